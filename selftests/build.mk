@@ -30,6 +30,8 @@ check-list: ## list the names of the tests, and when each last passed
 quick: $(test_deps) ## run the short tests that need no guest
 	@selftests/check.py --quick -- "$$CHECK_PATTERN"
 
+etcd_bin := $(B)/etcd/usr/bin
+
 include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit guards net abi bench \
 	vm debug))
 
@@ -60,6 +62,13 @@ model: $(test_deps) ### verify the Promela models; MODEL_ONLY=word
 # whose programs also run on later systems.
 archive := selftests/vm/archive.sh
 unpack_packages := $(archive) bookworm unpack
+
+# etcd 3.5 and etcdctl, for the differential test and the benchmark. Only Debian 13 has that
+# version, but its programs run on Debian 12 too. Installing them would start a server.
+$(etcd_bin)/etcd: | $(test_deps)
+	@rm -rf $(B)/etcd $(B)/etcd.new
+	@$(archive) trixie unpack $(B)/etcd.new etcd-server etcd-client
+	@mv $(B)/etcd.new $(B)/etcd
 
 # Debian's kernel source.
 $(B)/source/linux-source-%.tar.xz: | $(guest_deps)

@@ -280,6 +280,7 @@ def toolkit_tests():
         Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
         Test('kit/figures', 'build/bench/bench_kit -q', 'build/bench/bench_kit'),
         make('kit/mutants', 'kit-mutants', 'build/kit-sim', limit=3600),
+        make('kit/etcd', 'kit-etcd', 'build/kit/kv-driver', limit=3600),
         Test('kit/figures-full', 'build/bench/bench_kit', 'build/bench/bench_kit', limit=3600),
         make('kit/more-fuzz', 'kit-fuzz FUZZ_SECONDS=5', 'build/kit-fuzz'),
         make('kit/more-seeds', 'kit-sim KIT_SEEDS=100 FIRST=1001', 'build/kit-sim', limit=7200),

@@ -179,6 +179,7 @@ TEST(kv)
 {
 	GUARDED_SIZED(gsock_kv_bounds, bounds, .diff = -1);
 	struct gsock_kv_op op = { .type = GSOCK_KV_GET, .key = "k", .reserved = 1 };
+	struct gsock_kv_op keys = { .type = GSOCK_KV_GET, .flags = GSOCK_KV_PREFIX };
 	struct gsock_kv_mirror *mirror;
 	struct gsock_loop *loop;
 	struct gsock_kv *kv;
@@ -188,9 +189,9 @@ TEST(kv)
 	EXPECT_EQ(-EINVAL, gsock_kv_txn(kv, &op, 1, 0, 0, NULL));
 
 	/* The last field has an effect. */
-	EXPECT_EQ(-EINVAL, gsock_kv_mirror_new(kv, "", bounds, NULL, NULL, &mirror));
+	EXPECT_EQ(-EINVAL, gsock_kv_mirror_new(kv, &keys, bounds, NULL, NULL, &mirror));
 	bounds->diff = 1;
-	EXPECT_EQ(0, gsock_kv_mirror_new(kv, "", bounds, NULL, NULL, &mirror));
+	EXPECT_EQ(0, gsock_kv_mirror_new(kv, &keys, bounds, NULL, NULL, &mirror));
 }
 
 static int apply(void *arg, uint64_t index, const void *data, size_t len,

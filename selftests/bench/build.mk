@@ -17,11 +17,6 @@ $(B)/bench/bench_store: $(call objects,$(B)/obj/bench,$(wildcard selftests/bench
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@ -lnghttp2 $(NL_LIBS) $(SQLITE_LIBS)
 
-# etcd is only unpacked: installing its package would start a server on this machine.
-etcd_bin := $(B)/bench/etcd/usr/bin
-$(etcd_bin)/etcd: | $(B)/deps-bench.stamp
-	@$(unpack_packages) $(B)/bench/etcd etcd-server etcd-client
-
 $(B)/bench/bench_sniff: $(B)/obj/net/selftests/bench/sniff.o $(bench_payload)
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@

@@ -41,7 +41,16 @@ says 2 "'/d' looks like a directory" store serve /d /dev/null/conf
 says 1 "first run 'gsock backup receive" backup restore Makefile conf
 says 1 'the first argument must be a directory' backup restore conf /tmp
 says 2 'expected KEY' kv conf get
-says 2 'expected KEY' kv conf get a b
+says 2 'expected KEY' kv conf get a b c
+says 2 'exclude each other' kv conf del --prefix a b
+says 2 'exclude each other' kv conf get --prefix --from-key a
+says 2 'END is empty' kv conf del a ''
+says 2 'needs a single key' kv conf del --if-version 1 a b
+says 2 'after a backslash' kv conf get --escapes 'a\n'
+says 2 'exclude each other' kv conf put --ignore-value a b
+says 2 'exclude each other' kv conf watch --list --rev 5
+says 2 'at least 1' kv conf compact 0
+says 2 'must not be 0' kv conf lease grant 5s 0
 says 2 "unrecognized option '--ttl'" kv conf get --ttl 5 a
 says 2 "a dash must follow '--'" kv conf add a -5
 says 2 'expected NAME... -- COMMAND' lock a true
@@ -64,7 +73,7 @@ offers 'kv' --mode = 0660 k
 offers '' kv ''
 offers 'list lease' kv conf l
 offers '' kv conf get l
-offers '--if-version' kv conf put --if
+offers '--if-version' kv conf put --if-v
 offers '--json' store status conf --j
 offers 'show' lock s
 offers '' lock backup s

@@ -73,12 +73,12 @@ write_to_one_disk() {
 check 'only replica 1 logs a write' write_to_one_disk
 
 compact_log() {
-	local i index retain=4
-	start_replica 2 && start_replica 3 && wait_for 30 serving 2 3 || return
-	index=$(status | awk 'NR == 1 { print $NF }')
+	local i revision retain=4
+	start_replica 2 && start_replica 3 && wait_for 30 serving 2 3 &&
+		read -r revision _ < <(kv get -l /k) || return
 	for i in {1..12}; do kv put /filler "$i" || return; done
-	# Status 5 means that the entries after this index are no longer all in the log.
-	wait_for 10 gives 5 '' on 3 timeout 2 gsock kv conf watch --after "$index"
+	# The log is compacted as its entries become durable, and the history after that.
+	wait_for 10 gives 5 compacted kv get --rev "$revision" /k
 }
 check 'the others continue until their logs are compacted' compact_log
 

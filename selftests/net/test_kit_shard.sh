@@ -30,7 +30,6 @@ create() {
 	serve "$@" && gs store create "$1" "${list#,}" &>>$T/log
 }
 
-quiet() { "$@" >/dev/null; }
 no_writes() (ulimit -f 0 && "$@")
 txn() { printf '%s\n' "$@" | kv txn; }
 sum_is() { [ "$(gs kv "$1" list | awk '/^.\/n / { s += $2 } END { print s }')" = "$2" ]; }
@@ -70,7 +69,7 @@ check "the wrong shard refuses a key" gives 1 'belongs to shard 2' gs kv bank/1 
 check "a watch over shards is refused" gives 1 'within one shard' kv watch
 check "a mirror over shards is refused before it writes" gives 1 'within one shard' \
 	no_writes kv mirror '' $T/mirror
-check "a watch within a shard works" gives 0 'put c/n 100' kv watch c/ --after 0 -c 1
+check "a watch within a shard works" gives 0 'put c/n 100' kv watch c/ --rev 1 -c 1
 
 large_list() {
 	local k
@@ -80,8 +79,19 @@ large_list() {
 	[ "$(kv list | cut -c 1-3 | xargs)" = "a/1 a/n b/1 b/2 b/n c/1 c/n" ]
 }
 check "a list of several pages spans the shards" large_list
-check "such pages are no snapshot" gives 0 'not a snapshot' quiet kv list --limit 9
-check "a plain list warns, too" gives 0 'may not be a snapshot' quiet kv list
+check "a limit spans them, too" gives 0 '^a/1.a/n.b/1$' kv list --limit 3 --keys-only
+check "so does a count" gives 0 '^5$' kv get --count-only a/n c/n
+check "a revision does not" gives 1 'shard' kv list --rev 2
+
+lease_keys() {
+	local id
+	id=$(gs kv bank/2 lease grant 1h) && kv put --lease "$id" c/leased 1 &&
+		gives 0 ' c/leased$' gs kv bank/2 lease list --keys && kv lease revoke "$id"
+}
+check "a shard lists the keys of its leases" lease_keys
+check "a revision to compact needs a shard" gives 2 'bank/0' kv compact 2
+check "which may be the first" gives 0 'compacted revision 2' gs kv bank/0 compact 2
+check "compact reaches all shards" gives 0 '^bank: .*bank/1: .*bank/2: ' kv compact
 
 check "there is no backup at first" gives 1 backup.db gsock backup status $T/far
 mkfifo $T/link

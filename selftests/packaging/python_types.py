@@ -15,7 +15,11 @@ def store() -> None:
         assert_type(kv.get("a"), bytes | None)
         assert_type(kv.get("a", b""), bytes)
         assert_type(kv.put("a", b"1", if_version=0), int)
-        assert_type(kv.txn(gsock.Op.add("a", 1)).index, int)
+        assert_type(kv.txn(gsock.Op.add("a", 1)).revision, int)
+        assert_type(kv.item(b"a\0", revision=2), gsock.Item | None)
+        assert_type(kv.range("a", "b").responses[0].count, int)
+        assert_type(kv.lease(1, id=5).keys(), list[str])
+        gsock.Op.if_mod_revision("a", 1, "<=")  # type: ignore[arg-type]
         for changes in kv.watch("a"):
             assert_type(changes, list[gsock.Item])
         kv.put("a", "text")  # type: ignore[arg-type]

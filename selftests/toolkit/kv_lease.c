@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The key-value store: leases end, but never early. */
 #include "client/client.h"
+#include "kv/codec.h"
 #include "kv_test.h"
 #include "replica/rsm.h"
 
@@ -16,16 +17,17 @@ struct leases {
  */
 static void hold_lease(struct kvt_client *c, struct leases *w)
 {
-	uint64_t ttl = 1 + sim_random(2500), safe = sim_ms() + ttl, asked, id;
+	uint64_t ttl = 1 + sim_random(2500), safe = sim_ms() + ttl, asked;
 	int renewals = sim_random(4), name = w->names++;
 	char a[16], b[16];
 	struct kvt_result r;
+	int64_t id;
 
 	sprintf(a, "a%d", name);
 	sprintf(b, "b%d", name);
-	r = KVT(c, { GSOCK_KV_PUT, 0, a, .num = ttl });
-	id = r.item[0].lease;
-	if (r.error || KVT(c, { GSOCK_KV_PUT, 0, b, .lease = id }).error)
+	r = KVT(c, PUT(a, "", .num = ttl));
+	id = r.response[0].lease;
+	if (r.error || KVT(c, PUT(b, "", .lease = id)).error)
 		return;
 	do {
 		if (SIM_UNTIL(c->proc->stopping, sim_random(100)))
@@ -33,7 +35,7 @@ static void hold_lease(struct kvt_client *c, struct leases *w)
 		asked = sim_ms();
 		if (renewals && sim_one_in(8)) {
 			renewals--;
-			if (!KVT(c, { GSOCK_KV_RENEW, .lease = id }).error)
+			if (!KVT(c, OP(RENEW, .lease = id)).error)
 				safe = asked + ttl;
 		}
 		r = KVT(c, GET(a), GET(b));
@@ -42,7 +44,7 @@ static void hold_lease(struct kvt_client *c, struct leases *w)
 	if (sim_ms() < safe)
 		sim_fail("a lease of %d ms has ended %d ms early", (int)ttl,
 			 (int)(safe - sim_ms()));
-	r = KVT(c, { GSOCK_KV_RENEW, .lease = id });
+	r = KVT(c, OP(RENEW, .lease = id));
 	SIM_CHECK(r.error);
 	sim_count("leases ended");
 	w->ended++;
@@ -83,17 +85,19 @@ static bool exists(struct kvt_client *c, const char *key)
 SIM_SCENARIO(kv, lease_life)
 {
 	struct kvt_client *c;
-	uint64_t id;
+	int64_t id;
 	int i;
 
 	kvt_start(3, 0);
 	c = kvt_client(0, NULL, NULL);
-	id = KVT(c, { GSOCK_KV_GRANT, .num = 3000 }).item[0].lease;
-	SIM_CHECK(!KVT(c, { GSOCK_KV_PUT, 0, "n", "1", 1, .lease = id },
-		       { GSOCK_KV_PUT, 0, "freed", .lease = id })
+	id = KVT(c, OP(GRANT, .num = 3000)).response[0].lease;
+	SIM_CHECK(!KVT(c, PUT("n", "1", .lease = id),
+		       PUT("freed", "", .lease = id))
 			   .error);
-	SIM_CHECK(KVT(c, ADD("n", 1), PUT("freed", "")).item[0].lease == id);
-	SIM_CHECK(KVT(c, { GSOCK_KV_LEASES }).item[0].lease == id);
+	SIM_CHECK(
+		KVT(c, ADD("n", 1), PUT("freed", ""), GET("n")).item[0].lease ==
+		id);
+	SIM_CHECK(KVT(c, OP(LEASES)).response[0].lease == id);
 
 	/* The time without a majority does not count. */
 	sim_crash(sim_node(1));
@@ -104,10 +108,10 @@ SIM_SCENARIO(kv, lease_life)
 	sim_run(4500);
 	SIM_CHECK(!exists(c, "n") && exists(c, "freed"));
 
-	id = KVT(c, { GSOCK_KV_PUT, 0, "k", .num = 60000 }).item[0].lease;
-	SIM_CHECK(!KVT(c, { GSOCK_KV_REVOKE, .lease = id }).error);
-	SIM_CHECK(!exists(c, "k") && !KVT(c, { GSOCK_KV_LEASES }).count);
-	SIM_CHECK(KVT(c, { GSOCK_KV_RENEW, .lease = id }).error == -ESRCH);
+	id = KVT(c, PUT("k", "", .num = 60000)).response[0].lease;
+	SIM_CHECK(!KVT(c, OP(REVOKE, .lease = id)).error);
+	SIM_CHECK(!exists(c, "k") && !KVT(c, OP(LEASES)).nresponses);
+	SIM_CHECK(KVT(c, OP(RENEW, .lease = id)).error == -ESRCH);
 
 	/* Without leases, a store that only serves reads does not write. */
 	sim_run(5000);
@@ -123,25 +127,39 @@ static void ignore(void *arg, const struct gsock_result *result)
 {
 }
 
-/* Send a chain of ticks that begins at the first, as a client or as a replica. */
-static void forge_ticks(struct sim_proc *p)
+/* Send a chain of ticks that begins at the first, as @client or else as a replica. */
+static void forge_ticks(struct gsock_client *client)
 {
-	struct kvt_client *c = p->arg;
 	struct wbuf tick = {};
 	int i;
 
 	for (i = 0; i < 50; i++, tick.len = 0) {
 		put_num(&tick, KV_TICK, 1);
-		put_num(&tick, c ? i : 0, 8);
+		put_num(&tick, client ? i : 0, 8);
 		put_num(&tick, i + 1, 8);
-		if (c)
-			gsock_call_start(c->kv->client, tick.data, tick.len, 0,
-					 1000, ignore, NULL);
+		if (client)
+			gsock_call_start(client, tick.data, tick.len, 0, 1000,
+					 ignore, NULL);
 		else
 			rsm_submit(kv_rsm(kvt_store.kv[0]), tick.data,
 				   tick.len);
 	}
 	free(tick.data);
+}
+
+static void forge_as_client(struct sim_proc *p)
+{
+	struct gsock_client *client;
+
+	SIM_CHECK(!kit_client_new(p->loop, "s", "kv", &client));
+	forge_ticks(client);
+	sim_run(1000);
+	gsock_client_free(client);
+}
+
+static void forge_as_replica(struct sim_proc *p)
+{
+	forge_ticks(NULL);
 }
 
 /* A client's ticks do not count, and neither do the duplicates of two senior replicas. */
@@ -151,22 +169,22 @@ SIM_SCENARIO(kv, lease_ticks)
 
 	kvt_start(3, 0);
 	c = kvt_client(0, NULL, NULL);
-	SIM_CHECK(!KVT(c, { GSOCK_KV_PUT, 0, "k", .num = 5000 }).error);
-	sim_call(c->proc, forge_ticks);
+	SIM_CHECK(!KVT(c, PUT("k", "", .num = 5000)).error);
+	sim_spawn(sim_node(0), "forger", forge_as_client, NULL);
 	sim_run(1000);
 	SIM_CHECK(exists(c, "k"));
-	sim_call(kvt_store.proc[0], forge_ticks);
+	sim_call(kvt_store.proc[0], forge_as_replica);
 	sim_run(1000);
 	SIM_CHECK(exists(c, "k"));
 }
 
-/* The keys of one lease can exceed the changes of one transaction. */
+/* The keys of a lease end in one revision, even if they exceed a message. */
 SIM_SCENARIO(kv, lease_large)
 {
 	struct gsock_kv_op *ops = sim_alloc(600 * sizeof(*ops));
 	char *keys = sim_alloc(600 * 1001);
 	struct kvt_client *c;
-	uint64_t id;
+	int64_t id, revision;
 	int i;
 
 	/* This test is slow, and does not depend on the timing. */
@@ -174,18 +192,84 @@ SIM_SCENARIO(kv, lease_large)
 		return;
 	kvt_start(3, 0);
 	c = kvt_client(0, NULL, NULL);
-	id = KVT(c, { GSOCK_KV_GRANT, .num = 60000 }).item[0].lease;
+	id = KVT(c, OP(GRANT, .num = 60000)).response[0].lease;
 	for (i = 0; i < 1200; i++) {
 		sprintf(keys + i % 600 * 1001, "%01000d", i);
-		ops[i % 600] = (struct gsock_kv_op){ GSOCK_KV_PUT, 0,
-						     keys + i % 600 * 1001,
-						     .lease = id };
+		ops[i % 600] = (struct gsock_kv_op)PUT(keys + i % 600 * 1001,
+						       "", .lease = id);
 		if (i % 600 == 599)
 			SIM_CHECK(!kvt_run(c, ops, 600, 0, 30000).error);
 	}
-	SIM_CHECK(KVT(c, { GSOCK_KV_DEL, GSOCK_KV_PREFIX, "" }).error ==
-		  -E2BIG);
-	SIM_CHECK(!KVT(c, { GSOCK_KV_REVOKE, .lease = id }).error);
-	sim_run(2000);
+	revision = c->result.revision;
+	SIM_CHECK(KVT(c, OP(REVOKE, .lease = id)).response[0].keys == 1200);
 	SIM_CHECK(!KVT(c, LIST("")).count && !c->result.error);
+	SIM_CHECK(c->result.revision == revision + 1);
+}
+
+/* The keys of a lease are listed, and end in one revision if it expires. */
+SIM_SCENARIO(kv, lease_keys)
+{
+	struct kvt_client *c;
+	struct kvt_watch *w;
+	int64_t left;
+
+	kvt_start(3, 0);
+	c = kvt_client(0, NULL, NULL);
+	VERIFY(c, OP(GRANT, .lease = -5, .num = 4000));
+	SIM_CHECK(VERIFY(c, OP(GRANT, .lease = -5, .num = 1)).error == -EEXIST);
+	w = WATCH(c, GET("", .flags = GSOCK_KV_PREFIX | GSOCK_KV_PREV,
+			 .revision = 1));
+	VERIFY(c, PUT("c", "1", .lease = -5), PUT("a", "1", .lease = -5),
+	       PUT("moved", "1", .lease = -5), PUT("b", "1"));
+	VERIFY(c, PUT("moved", "2"));
+	SIM_CHECK(VERIFY(c, LIST("", .lease = -5)).count == 2);
+
+	sim_run(2000);
+	left = VERIFY(c, OP(TIME_TO_LIVE, .lease = -5)).response[0].num;
+	SIM_CHECK(left > 1000 && left <= 3000);
+
+	/* To the model, the expiry is a revocation. */
+	kvm_run(KVT_OPS(OP(REVOKE, .lease = -5)));
+	kvt_await_watches(c);
+	SIM_CHECK(w->check.events == 7);
+	SIM_CHECK(VERIFY(c, LIST("")).count == 2);
+
+	/* The ID is free again, and the new lease has none of the old keys. */
+	SIM_CHECK(!VERIFY(c, OP(GRANT, .lease = -5, .num = 60000)).error);
+	SIM_CHECK(!VERIFY(c, LIST("", .lease = -5)).count);
+}
+
+/* The numbers that the store chooses are new, also after a restart of all replicas. */
+SIM_SCENARIO(kv, lease_ids_and_tokens)
+{
+	struct kvt_client *c;
+	struct kvt_result r;
+	int64_t last, taken;
+
+	kvt_start(3, 0);
+	c = kvt_client(0, NULL, NULL);
+	r = KVT(c, OP(GRANT, .num = 60000), PUT("k", "", .num = 60000),
+		OP(TOKEN), OP(TOKEN));
+	SIM_CHECK(!r.error && r.response[0].lease != r.response[1].lease);
+	SIM_CHECK(r.response[3].num > r.response[2].num);
+	last = r.response[3].num;
+
+	/* A client has chosen the ID that would be next. */
+	taken = last + 1;
+	SIM_CHECK(!KVT(c, OP(GRANT, .lease = taken, .num = 50000)).error);
+	r = KVT(c, OP(GRANT, .num = 60000));
+	SIM_CHECK(!r.error && r.response[0].lease > taken);
+	last = r.response[0].lease;
+	r = KVT(c, OP(TIME_TO_LIVE, .lease = taken));
+	SIM_CHECK(r.response[0].ttl_ms == 50000);
+
+	/* Neither leases nor tokens use up revisions. */
+	SIM_CHECK(KVT(c, OP(REVOKE, .lease = last)).revision == 2);
+	last = KVT(c, OP(TOKEN)).response[0].num;
+	for (int i = 0; i < KVT_REPLICAS; i++)
+		sim_crash(sim_node(i));
+	sim_recover();
+	sim_run(5000);
+	r = KVT(c, OP(TOKEN));
+	SIM_CHECK(r.response[0].num > last && r.revision == 2);
 }

@@ -5,33 +5,40 @@
 
 #include <errno.h>
 #include <stdio.h>
-#include "kv/client.h"
+#include <stdlib.h>
+#include <gsock/kv.h>
 #include "kv/kv.h"
 #include "create.h"
+#include "kv_model.h"
 
 #define KVT_REPLICAS 3
 #define KVT_ITEMS 8
 
 /* The replicas of the current run. They are on the first nodes, and restart. */
 extern struct kvt_store {
+	const char *name;
 	struct sim_proc *proc[KVT_REPLICAS];
 	struct kv *kv[KVT_REPLICAS];
 	uint64_t retain;
 } kvt_store;
 
-/* A result, with its first items. Their values are reduced to numbers. */
+/* A result, with its first items and responses. The values are reduced to numbers. */
 struct kvt_result {
 	int error;
 	bool failed;
 	bool more;
-	uint64_t index;
+	int64_t revision;
+	uint64_t store;
 	size_t count;
+	size_t nresponses;
 	struct {
 		char key[16];
 		long long number;
-		uint64_t version;
-		uint64_t lease;
+		int64_t mod_revision;
+		int64_t lease;
 	} item[KVT_ITEMS];
+	/* Their pointers to items are not valid. */
+	struct gsock_kv_response response[KVT_ITEMS];
 };
 
 /* A client process. @kv is NULL until the process has started. */
@@ -40,6 +47,10 @@ struct kvt_client {
 	struct gsock_kv *kv;
 	void (*main)(struct kvt_client *c);
 	void *arg;
+	/* If not NULL, the model's result for the current call. */
+	struct kvm_expected *expected;
+	/* The watches of kvt_watch(), which the process frees before it exits. */
+	LIST_HEAD(, kvt_watch) watches;
 	/* The current call of kvt_run(). */
 	const struct gsock_kv_op *ops;
 	size_t count;
@@ -49,27 +60,55 @@ struct kvt_client {
 	struct kvt_result result;
 };
 
-/* Create a cluster of @nodes with a store that keeps @retain entries, 0 for many. */
+/* A watch that is compared with the model. @then runs after each result, or is NULL. */
+struct kvt_watch {
+	struct kvm_watch check;
+	struct kvt_client *client;
+	struct gsock_kv_watch *watch;
+	void (*then)(struct kvt_watch *w);
+	LIST_ENTRY(kvt_watch) link;
+};
+
+/* Create a cluster of @nodes with a store that keeps @retain changes, 0 for many. */
 void kvt_start(int nodes, uint64_t retain);
+/* Instead, use a @store that the script has started itself. */
+void kvt_attach(const char *store);
 /* Spawn a client on @node. Without @main it only runs the script's calls. */
 struct kvt_client *kvt_client(int node, void (*main)(struct kvt_client *c),
 			      void *arg);
+/* Start a transaction from the script. It has ended when @c->done is set. */
+void kvt_begin(struct kvt_client *c, const struct gsock_kv_op *ops,
+	       size_t count, unsigned int flags, int timeout_ms);
 /* Run a transaction and wait, in the script or in the process of @c. */
 struct kvt_result kvt_run(struct kvt_client *c, const struct gsock_kv_op *ops,
 			  size_t count, unsigned int flags, int timeout_ms);
+
+/* Like kvt_begin(), but also run the transaction on the model. */
+void kvt_verify_begin(struct kvt_client *c, const struct gsock_kv_op *ops,
+		      size_t count, unsigned int flags);
+/* Wait for its result, which must be that of the model. */
+struct kvt_result kvt_verify_end(struct kvt_client *c);
+/* Do both. */
+struct kvt_result kvt_verify(struct kvt_client *c,
+			     const struct gsock_kv_op *ops, size_t count);
+
+/* Start and end a watch, in the script or in the process of its client. */
+struct kvt_watch *kvt_watch(struct kvt_client *c, struct gsock_kv_op keys);
+void kvt_unwatch(struct kvt_watch *w);
+/* Wait until each watch of @c has ended, or has all events of the model. */
+void kvt_await_watches(struct kvt_client *c);
+/* Have @c free everything and exit, so that the simulator looks for leaks. */
+void kvt_exit(struct kvt_client *c);
+
+/* Return a string of @len times @byte, which lasts for the run. */
+char *kvt_text(char byte, size_t len);
 
 #define KVT_OPS(...)                             \
 	((struct gsock_kv_op[]){ __VA_ARGS__ }), \
 		ARRAY_SIZE(((struct gsock_kv_op[]){ __VA_ARGS__ }))
 /* Run the operations, with enough time for any recovery. */
 #define KVT(c, ...) kvt_run(c, KVT_OPS(__VA_ARGS__), 0, 30000)
-
-/* clang-format off */
-#define GET(key)	{ GSOCK_KV_GET, 0, key }
-#define LIST(key)	{ GSOCK_KV_GET, GSOCK_KV_PREFIX, key }
-#define PUT(key, text)	{ GSOCK_KV_PUT, 0, key, text, strlen(text) }
-#define DEL(key)	{ GSOCK_KV_DEL, 0, key }
-#define ADD(key, n)	{ GSOCK_KV_ADD, 0, key, .num = (n) }
-/* clang-format on */
+#define VERIFY(c, ...) kvt_verify(c, KVT_OPS(__VA_ARGS__))
+#define WATCH(c, keys) kvt_watch(c, (struct gsock_kv_op)keys)
 
 #endif /* KIT_KV_TEST_H */

@@ -2,7 +2,7 @@
 /* Fuzz the parser of "gsock kv txn", with its exit() as a jump and with simple options. */
 #include <setjmp.h>
 #include <stdlib.h>
-#include "kv/codec.h"
+#include "port/wire.h"
 #include "sim.h"
 
 static jmp_buf refused;
@@ -22,9 +22,10 @@ void *check_alloc(void *data)
 
 const char *cmd_opt(const struct cmd *cmd, const char *name)
 {
-	const struct given *g = cmd->given;
-
-	return g->opt && !strcmp(g->opt->name, name) ? g->value : NULL;
+	for (const struct given *g = cmd->given; g->opt; g++)
+		if (!strcmp(g->opt->name, name))
+			return g->value;
+	return NULL;
 }
 
 uint64_t cmd_num(const struct cmd *cmd, const char *name, uint64_t min,
@@ -41,12 +42,13 @@ int cmd_time(const struct cmd *cmd, const char *name, int absent)
 /* A byte from 0x80 on stands for a word, which the fuzzer would take long to find. */
 static char *expand(const uint8_t *input, size_t len)
 {
-	static const char *const words[] = { "\nif k ",	 "\nelse\n",  "\nget ",
-					     "\nput ",	 "\ndel ",    "\nadd ",
-					     "version ", "value ",    "= ",
-					     "!= ",	 "--prefix ", "--ttl ",
-					     "--lease ", "\\x",	      "\\x00",
-					     "7 " };
+	static const char *const words[] = {
+		"\nif k ", "\nelse\n", "\nget ", "\nput ", "\ndel ", "\nadd ",
+		"\ntxn\n", "\nend\n", "version ", "value ", "mod ", "lease ",
+		"= ", "!= ", "< ", "--prefix ", "--from-key ", "--ttl ",
+		"--lease ", "--rev ", "--limit ", "--prev-kv ", "\\x", "\\x00",
+		"7 ",
+	};
 	struct wbuf b = {};
 	const char *word;
 	char *text;
@@ -70,18 +72,35 @@ SIM_FUZZER(kv, text)
 	static struct gsock_kv_op ops[GSOCK_KV_OPS_MAX];
 	static struct given none;
 	struct cmd cmd = { .given = &none };
-	struct wbuf records = {};
+	struct wbuf copy = {};
 	size_t count, i;
-	bool writes;
+	int depth = 0;
 
 	if (setjmp(refused))
 		return;
 	count = kv_parse_txn(&cmd, expand(sim->input, sim->input_len), ops);
+
 	for (i = 0; i < count; i++) {
-		if (!*ops[i].key || ops[i].type > GSOCK_KV_ADD)
+		const struct gsock_kv_op *op = &ops[i];
+
+		if (op->type == GSOCK_KV_TXN)
+			depth++;
+		else if (op->type == GSOCK_KV_END)
+			depth--;
+		else if (op->type != GSOCK_KV_ELSE && !op->key_len && !kv_is_range(op))
 			abort();
-		kit_kv_put(&records, &ops[i]);
+		if (depth < 0 || !op->type || op->type > GSOCK_KV_ADD)
+			abort();
+
+		/* AddressSanitizer checks that the lengths are within the text. */
+		if (op->key_len)
+			put_bytes(&copy, op->key, op->key_len);
+		if (op->end_len)
+			put_bytes(&copy, op->end, op->end_len);
+		if (op->len)
+			put_bytes(&copy, op->value, op->len);
 	}
-	kit_kv_check(rbuf_of(records.data, records.len), &writes);
-	free(records.data);
+	if (depth)
+		abort();
+	free(copy.data);
 }

@@ -1,18 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * The key-value store: watches and mirrors. Each transaction is a step of a random walk
- * that also increments a counter, so that a gap, a duplicate or a lost step shows.
+ * that also increments a counter and records the number of the attempt, so that a gap, a
+ * duplicate or a step that is undone shows.
  */
 #include <math.h>
 #include "kv_test.h"
 
+/* The keys of a step, in their order: count, w/a, w/b and x. */
+#define STEP_KEYS 4
 #define STEPS_MAX 4096
 #define READS_MAX 4096
 
-/* A step as first observed, at the time @seen, by a writer or a watcher. */
+/* A step as first observed, at the time @seen, by any client. */
 struct step {
-	uint64_t index;
+	int64_t revision;
 	long long position;
+	long long attempt;
 	uint64_t seen;
 };
 
@@ -30,32 +34,56 @@ static struct walk {
 	int started;
 	int reads;
 	bool ending;
-} * walk;
+} *walk;
 
-static void observe(long long n, uint64_t index, long long position)
+static void observe(long long n, int64_t revision, long long position,
+		    long long attempt)
 {
 	struct step *step = &walk->step[n];
 
 	SIM_CHECK(n > 0 && n <= walk->started);
-	if (!step->index)
-		*step = (struct step){ index, position, sim_ms() };
-	if (step->index != index || step->position != position)
-		sim_fail("step %lld was observed at index %d, and then at %d",
-			 n, (int)step->index, (int)index);
+	if (!step->revision)
+		*step = (struct step){ revision, position, attempt, sim_ms() };
+	if (step->attempt != attempt)
+		sim_fail("step %lld was observed as attempt %lld, and then as "
+			 "%lld",
+			 n, step->attempt, attempt);
+	SIM_CHECK(step->revision == revision && step->position == position);
 }
 
 static void make_step(struct kvt_client *c)
 {
 	int64_t delta = sim_one_in(2) ? 1 : -1;
+	int attempt = ++walk->started;
 	struct kvt_result r;
+	char text[16];
 
-	SIM_CHECK(++walk->started < STEPS_MAX);
+	SIM_CHECK(attempt < STEPS_MAX);
+	sprintf(text, "%d", attempt);
 	r = kvt_run(c,
 		    KVT_OPS(ADD("count", 1), ADD("w/a", delta),
-			    ADD("w/b", -delta)),
+			    ADD("w/b", -delta), PUT("x", text)),
 		    0, 5000);
 	if (!r.error)
-		observe(r.item[0].number, r.index, r.item[1].number);
+		observe(r.response[0].num, r.revision, r.response[1].num,
+			attempt);
+}
+
+/* A stale read may be old, but what it shows must stay true. */
+static void stale_reader_main(struct kvt_client *c)
+{
+	struct kvt_result r;
+
+	while (!SIM_UNTIL(c->proc->stopping || walk->ending, sim_random(200))) {
+		r = kvt_run(c, KVT_OPS(LIST("")), GSOCK_KV_STALE, 1000);
+		if (r.error || !r.count)
+			continue;
+		SIM_CHECK(r.count == STEP_KEYS);
+		SIM_CHECK(r.item[0].mod_revision == r.revision);
+		observe(r.item[0].number, r.revision, r.item[1].number,
+			r.item[3].number);
+		sim_count("stale reads");
+	}
 }
 
 static void writer_main(struct kvt_client *c)
@@ -72,9 +100,9 @@ static void walk_start(int nodes, uint64_t retain)
 
 /* ---- watches ---- */
 
-/* A watcher of all keys, which continues from @index after a restart. */
+/* A watcher of all keys, which continues beyond @revision after a restart. */
 struct watcher {
-	uint64_t index;
+	int64_t revision;
 	long long steps;
 	int error;
 };
@@ -88,25 +116,27 @@ static void steps_watched(void *arg, const struct gsock_kv_result *r)
 	w->error = r->error;
 	if (r->error)
 		return;
-	SIM_CHECK(r->count % 3 == 0 && r->index >= w->index);
-	for (i = 0; i < r->count; i += 3) {
+	SIM_CHECK(r->count % STEP_KEYS == 0 && r->revision >= w->revision);
+	for (i = 0; i < r->count; i += STEP_KEYS) {
+		int64_t revision = item[i].mod_revision;
+
 		SIM_CHECK(atoll(item[i].value) == ++w->steps);
-		SIM_CHECK(item[i].version > w->index &&
-			  item[i].version <= r->index);
-		SIM_CHECK(item[i + 2].version == item[i].version);
-		observe(w->steps, item[i].version, atoll(item[i + 1].value));
+		SIM_CHECK(revision > w->revision && revision <= r->revision);
+		SIM_CHECK(item[i + 3].mod_revision == revision);
+		observe(w->steps, revision, atoll(item[i + 1].value),
+			atoll(item[i + 3].value));
 		sim_count("steps watched");
 	}
-	w->index = r->index;
+	w->revision = r->revision;
 }
 
 static void watcher_main(struct kvt_client *c)
 {
-	struct gsock_kv_watch *watch;
 	struct watcher *w = c->arg;
+	struct gsock_kv_op keys = LIST("", .revision = w->revision + 1);
+	struct gsock_kv_watch *watch;
 
-	SIM_CHECK(!gsock_kv_watch_new(c->kv, "", GSOCK_KV_PREFIX, w->index,
-				      steps_watched, w, &watch));
+	SIM_CHECK(!gsock_kv_watch_new(c->kv, &keys, steps_watched, w, &watch));
 	SIM_UNTIL(c->proc->stopping, SIM_FOREVER);
 	gsock_kv_watch_free(watch);
 }
@@ -131,7 +161,7 @@ static long long walk_end(void)
 	steps = KVT(c, GET("count")).item[0].number;
 	w = watcher(0);
 	SIM_AWAIT(w->steps >= steps, 30000);
-	SIM_CHECK(!walk->step[w->steps + 1].index);
+	SIM_CHECK(!walk->step[w->steps + 1].revision);
 	return steps;
 }
 
@@ -144,6 +174,7 @@ SIM_RANDOM(kv, watches)
 	walk_start(3, 0);
 	for (i = 0; i < 3; i++) {
 		kvt_client(i, writer_main, NULL);
+		kvt_client(i, stale_reader_main, NULL);
 		w[i] = watcher(i);
 	}
 	sim_run(2000);
@@ -168,8 +199,10 @@ SIM_SCENARIO(kv, watch_lost_write)
 	c = kvt_client(1, NULL, NULL);
 	SIM_CHECK(!KVT(c, GET("count")).error);
 	make_step(c);
-	for (i = 0; i < 8; i++)
+	for (i = 0; i < 8; i++) {
 		watcher(0);
+		kvt_client(0, stale_reader_main, NULL);
+	}
 	sim_run(500);
 	sim_break(kvt_store.proc[1], SIM_AT_WRITE, 1);
 	sim_break(kvt_store.proc[2], SIM_AT_WRITE, 1);
@@ -181,14 +214,13 @@ SIM_SCENARIO(kv, watch_lost_write)
 	sim_boot(sim_node(1));
 	sim_boot(sim_node(2));
 	SIM_CHECK(KVT(c, GET("count")).item[0].number == 1);
-	SIM_CHECK(!KVT(c, DEL("none")).error);
 	make_step(c);
 	walk_end();
 }
 
 /* Counts the changes of the keys with the prefix "big". */
 struct tally {
-	uint64_t after;
+	int64_t first;
 	int changes;
 	int error;
 };
@@ -203,52 +235,52 @@ static void tally_changes(void *arg, const struct gsock_kv_result *r)
 
 static void tally_main(struct kvt_client *c)
 {
-	struct gsock_kv_watch *watch;
 	struct tally *t = c->arg;
+	struct gsock_kv_op keys = LIST("big", .revision = t->first);
+	struct gsock_kv_watch *watch;
 
-	SIM_CHECK(!gsock_kv_watch_new(c->kv, "big", GSOCK_KV_PREFIX, t->after,
-				      tally_changes, t, &watch));
+	SIM_CHECK(!gsock_kv_watch_new(c->kv, &keys, tally_changes, t, &watch));
 	SIM_UNTIL(c->proc->stopping, SIM_FOREVER);
 	gsock_kv_watch_free(watch);
 }
 
-static struct tally *tally(uint64_t after)
+static struct tally *tally(int64_t first)
 {
 	struct tally *t = sim_alloc(sizeof(*t));
 
-	t->after = after;
+	t->first = first;
 	kvt_client(1, tally_main, t);
 	return t;
 }
 
-/* Replies have a size limit, and the history has an end in both directions. */
+/* Replies have a size limit, the history has a beginning, and a watch can wait for the future. */
 SIM_SCENARIO(kv, watch_history)
 {
-	char *big = memset(sim_alloc(400001), 'x', 400000);
-	struct tally *quiet, *t;
+	char *big = kvt_text('x', 400000);
+	struct tally *quiet, *future, *t;
 	struct kvt_client *c;
-	uint64_t index;
+	int64_t revision;
 	int i;
 
 	walk_start(3, 20);
 	c = kvt_client(0, NULL, NULL);
 	for (i = 0; i < 4; i++)
-		index = KVT(c, PUT("big", big)).index;
-	quiet = tally(0);
+		revision = KVT(c, PUT("big", big)).revision;
+	quiet = tally(1);
 	SIM_AWAIT(quiet->changes == 4, 5000);
-	t = tally(index + 1000);
-	SIM_AWAIT(t->error == -ERANGE, 5000);
+	future = tally(revision + 100);
+	SIM_CHECK(!KVT(c, PUT("big", "early")).error);
 	for (i = 0; i < 200; i++) {
 		make_step(c);
 		sim_run(50);
 	}
-	t = tally(index);
+	t = tally(revision + 1);
 	SIM_AWAIT(t->error == -ERANGE, 5000);
 	SIM_CHECK(!KVT(c, DEL("big")).error);
-	SIM_AWAIT(quiet->changes == 5, 5000);
+	SIM_AWAIT(quiet->changes == 6 && future->changes == 1, 5000);
 }
 
-/* The indexes of a store that is created again have nothing to do with the old ones. */
+/* The revisions of a store that is created again have nothing to do with the old ones. */
 SIM_SCENARIO(kv, watch_other_store)
 {
 	struct kvt_client *c;
@@ -258,7 +290,7 @@ SIM_SCENARIO(kv, watch_other_store)
 	walk_start(3, 0);
 	c = kvt_client(0, NULL, NULL);
 	SIM_CHECK(!KVT(c, PUT("big", "1")).error);
-	t = tally(0);
+	t = tally(1);
 	SIM_AWAIT(t->changes == 1, 5000);
 	for (i = 0; i < KVT_REPLICAS; i++) {
 		sim_kill(kvt_store.proc[i]);
@@ -289,14 +321,14 @@ static void read_mirror(struct mirror *m)
 	struct gsock_kv_result *r;
 
 	if (walk->reads == READS_MAX ||
-	    gsock_kv_mirror_get(m->mirror, "w/a", &r))
+	    gsock_kv_mirror_get(m->mirror, "w/a", 0, &r))
 		return;
 	SIM_CHECK(!r->count || atoll(r->items->value) == m->position);
 	walk->read[walk->reads++] =
 		(struct read){ &m->bounds,
 			       sim_ms(),
 			       walk->started,
-			       { r->index, r->count ? m->position : 0 } };
+			       { r->revision, r->count ? m->position : 0 } };
 	sim_count("mirror reads");
 	free(r);
 }
@@ -324,10 +356,11 @@ static void mirror_changed(void *arg, const struct gsock_kv_result *r)
 
 static void mirror_main(struct kvt_client *c)
 {
+	const struct gsock_kv_op keys = LIST("w/");
 	struct mirror *m = c->arg;
 
 	m->readable = false;
-	SIM_CHECK(!gsock_kv_mirror_new(c->kv, "w/", &m->bounds, mirror_changed,
+	SIM_CHECK(!gsock_kv_mirror_new(c->kv, &keys, &m->bounds, mirror_changed,
 				       m, &m->mirror));
 	while (!SIM_UNTIL(c->proc->stopping, m->read_ms ?: SIM_FOREVER))
 		read_mirror(m);
@@ -350,7 +383,7 @@ static int step_before(uint64_t time, uint64_t ms)
 {
 	int n, last = 0;
 
-	for (n = 1; walk->step[n].index; n++)
+	for (n = 1; walk->step[n].revision; n++)
 		if (walk->step[n].seen + ms < time)
 			last = n;
 	return last;
@@ -363,8 +396,8 @@ static void check_read(const struct read *r)
 	int copy = 0, n = step_before(r->time, b->delay_ms), held, given;
 	bool near = false;
 
-	while (walk->step[copy + 1].index &&
-	       walk->step[copy + 1].index <= r->copy.index)
+	while (walk->step[copy + 1].revision &&
+	       walk->step[copy + 1].revision <= r->copy.revision)
 		copy++;
 	SIM_CHECK(walk->step[copy].position == r->copy.position);
 	if (copy >= n)
@@ -373,7 +406,7 @@ static void check_read(const struct read *r)
 	held = b->versions && n - copy <= (int)b->versions;
 	held += b->period_ms &&
 		step_before(r->time, b->delay_ms + b->period_ms) <= copy;
-	for (; n <= r->started && walk->step[n].index; n++)
+	for (; n <= r->started && walk->step[n].revision; n++)
 		near |= llabs(walk->step[n].position - r->copy.position) <=
 			b->diff;
 	held += b->diff && near;
@@ -445,7 +478,7 @@ SIM_SCENARIO(kv, mirror_late_confirmation)
 /* The keys w/a and w/b are on different pages, and change between them. */
 SIM_SCENARIO(kv, mirror_pages)
 {
-	char *big = memset(sim_alloc(600001), 'x', 600000);
+	char *big = kvt_text('x', 600000);
 	struct kvt_client *c;
 	struct mirror *m;
 	int i;
@@ -468,8 +501,9 @@ SIM_SCENARIO(kv, mirror_pages)
 	sim_pause(m->proc);
 	for (i = 0; i < 200; i++)
 		SIM_CHECK(!KVT(c, ADD("w/a", 1), ADD("w/b", -1)).error);
+	sim_run(8000);
 	sim_resume(m->proc);
-	SIM_AWAIT(m->readable && m->position == c->result.item[0].number,
+	SIM_AWAIT(m->readable && m->position == c->result.response[0].num,
 		  20000);
 }
 
@@ -498,9 +532,7 @@ SIM_SCENARIO(kv, mirror_savings)
 	walk_start(3, 0);
 	sim->latency_us = 100;
 	c = kvt_client(0, NULL, NULL);
-	/* In a very young store, the protection from compaction forces updates. */
-	for (n = 0; n < 300; n++)
-		SIM_CHECK(!KVT(c, DEL("none")).error);
+	SIM_CHECK(!KVT(c, GET("count")).error);
 	make_step(c);
 	for (i = 0; i < 11; i++) {
 		b.versions = i < 6 ? bounds[i] : 0;

@@ -2,6 +2,7 @@
 /* Shards, and transactions over several: rules S1 to S5 of toolkit.rst. */
 #include <errno.h>
 #include <sqlite3.h>
+#include "kv_model.h"
 #include "shard.h"
 
 /* The calls of a client that has the map, for a transaction over two shards. */
@@ -68,7 +69,7 @@ static void splitter(struct sim_proc *p)
 	SIM_CHECK(TXN(one, PUT("b0", "1")).error == -ENXIO && says("no range"));
 	SIM_CHECK(!TXN(kv, PUT("a0", "1"), PUT("b0", "2")).error);
 	SIM_CHECK(bank_split(0, &good) == -EEXIST && says("has keys"));
-	SIM_CHECK(!TXN(kv, { GSOCK_KV_DEL, 0, "b0" }).error);
+	SIM_CHECK(!TXN(kv, DEL("b0")).error);
 	SIM_CHECK(bank_split(0, &(struct shard_map){ 3, { "", "c", "b" } }) ==
 		  -EINVAL);
 	SIM_CHECK(bank_split(2, &(struct shard_map){ 2, { "", "b" } }) ==
@@ -124,41 +125,45 @@ SIM_SCENARIO(shard, only_the_owner_splits)
 
 static void check_results(struct gsock_kv *kv)
 {
-	struct gsock_kv_op del = { GSOCK_KV_DEL, GSOCK_KV_PREFIX, "",
-				   .num = 3 };
 	struct outcome o;
 
-	o = TXN(kv, GET("c1"), LIST("", 0), ADD("a0", 1), GET("b9"), GET("b0"));
-	SIM_CHECK(!strcmp(o.keys, "c1 a0 a1 b0 b1 c0 c1 a0 b0 "));
-	SIM_CHECK(o.values[7] == 1001 && !o.more && !o.failed);
+	o = TXN(kv, GET("c1"), LIST(""), ADD("a0", 1), GET("b9"), GET("b0"));
+	SIM_CHECK(!strcmp(o.keys, "c1 a0 a1 b0 b1 c0 c1 b0 "));
+	SIM_CHECK(o.nums[2] == 1001 && !o.more && !o.failed);
 
 	/* An error counts only in the branch that is taken, and then for all shards. */
 	SIM_CHECK(!TXN(kv, PUT("a1", "text")).error);
-	o = TXN(kv, { GSOCK_KV_IF_VERSION, 0, "c0" }, ADD("a1", 1),
-		{ GSOCK_KV_ADD, GSOCK_KV_ELSE, "a0", .num = 1 });
-	SIM_CHECK(!o.error && o.failed && o.values[0] == 1002);
+	o = TXN(kv, OP(IF_VERSION, .key = "c0"), ADD("a1", 1), OP(ELSE),
+		ADD("a0", 1));
+	SIM_CHECK(!o.error && o.failed && o.nums[0] == 1002);
 	SIM_CHECK(TXN(kv, ADD("a1", 1), ADD("c0", 1)).error == -EDOM);
 	SIM_CHECK(TXN(kv, GET("c0")).values[0] == 1000);
 
-	SIM_CHECK(TXN(kv, LIST("", 3), GET("a0")).error == -EXDEV);
-	o = TXN(kv, LIST("", 5));
-	SIM_CHECK(!strcmp(o.keys, "a0 a1 b0 b1 ") && o.more);
-	o = TXN(kv, del);
-	SIM_CHECK(!strcmp(o.keys, "a0 a1 ") && o.more);
-	o = TXN(kv, LIST("", 4));
-	SIM_CHECK(!strcmp(o.keys, "b0 b1 c0 c1 ") && !o.more);
+	/* These cannot span shards. */
+	SIM_CHECK(TXN(kv, ADD("a0", 1), LIST("")).error == -EXDEV);
+	SIM_CHECK(TXN(kv, LIST("", .revision = 1)).error == -EXDEV);
+	SIM_CHECK(TXN(kv, GET("a0"), PUT("c0", "1", .num = 1000)).error ==
+		  -EXDEV);
+
+	o = TXN(kv, LIST("", .num = 5));
+	SIM_CHECK(!strcmp(o.keys, "a0 a1 b0 b1 c0 ") && o.more);
+	o = TXN(kv, DEL("a", .end = "b1", .flags = GSOCK_KV_PREV));
+	SIM_CHECK(!strcmp(o.keys, "a0 a1 b0 ") && !o.more);
+	o = TXN(kv, LIST("", .num = 3));
+	SIM_CHECK(!strcmp(o.keys, "b1 c0 c1 ") && !o.more);
 }
 
 static void check_leases(struct gsock_kv *kv)
 {
-	uint64_t lease = TXN(kv, PUT("c2", "1", 60000)).lease;
+	int64_t lease = TXN(kv, PUT("c2", "1", .num = 60000)).lease;
 
-	SIM_CHECK(lease && !TXN(kv, { GSOCK_KV_RENEW, .lease = lease }).error);
-	SIM_CHECK(!TXN(kv, PUT("c3", "1", 0, lease)).error);
-	SIM_CHECK(TXN(kv, PUT("b3", "1", 0, lease)).error == -EXDEV &&
+	SIM_CHECK(lease && !TXN(kv, OP(RENEW, .lease = lease)).error);
+	SIM_CHECK(!TXN(kv, PUT("c3", "1", .lease = lease)).error);
+	SIM_CHECK(TXN(kv, PUT("b3", "1", .lease = lease)).error == -EXDEV &&
 		  says("lease"));
-	SIM_CHECK(!TXN(kv, { GSOCK_KV_REVOKE, .lease = lease }).error);
-	SIM_CHECK(!strcmp(TXN(kv, LIST("c", 0)).keys, "c0 c1 "));
+	SIM_CHECK(!strcmp(TXN(kv, LIST("", .lease = lease)).keys, "c2 c3 "));
+	SIM_CHECK(!TXN(kv, OP(REVOKE, .lease = lease)).error);
+	SIM_CHECK(!strcmp(TXN(kv, LIST("c")).keys, "c0 c1 "));
 }
 
 static void observed(void *arg, const struct gsock_kv_result *result)
@@ -172,21 +177,21 @@ static void observed(void *arg, const struct gsock_kv_result *result)
 
 static void check_watches(struct gsock_kv *kv)
 {
+	const struct gsock_kv_op last_shard = LIST("c"), all_shards = LIST("");
 	struct outcome narrow = {}, wide = {}, copy = {};
 	struct gsock_kv_bounds bounds = GSOCK_INIT(bounds, .delay_ms = 500);
 	struct gsock_kv_watch *one, *all;
 	struct gsock_kv_mirror *mirror;
 	int i;
 
-	/* The index of the first shard must not be taken for that of the last. */
+	/* The revision of the first shard must not be taken for that of the last. */
 	for (i = 0; i < 30; i++)
 		SIM_CHECK(!TXN(kv, PUT("a0", "1")).error);
-	SIM_CHECK(!gsock_kv_watch_new(kv, "c", GSOCK_KV_PREFIX, GSOCK_KV_NOW,
-				      observed, &narrow, &one));
-	SIM_CHECK(!gsock_kv_watch_new(kv, "", GSOCK_KV_PREFIX, GSOCK_KV_NOW,
-				      observed, &wide, &all));
-	SIM_CHECK(!gsock_kv_mirror_new(kv, "c", &bounds, observed, &copy,
-				       &mirror));
+	SIM_CHECK(
+		!gsock_kv_watch_new(kv, &last_shard, observed, &narrow, &one));
+	SIM_CHECK(!gsock_kv_watch_new(kv, &all_shards, observed, &wide, &all));
+	SIM_CHECK(!gsock_kv_mirror_new(kv, &last_shard, &bounds, observed,
+				       &copy, &mirror));
 	SIM_AWAIT(narrow.done && wide.error == -EXDEV && copy.count == 2, 5000);
 	SIM_CHECK(!TXN(kv, PUT("a0", "7"), PUT("c0", "7")).error);
 	SIM_AWAIT(narrow.count == 1 && copy.count == 3, 5000);
@@ -212,6 +217,86 @@ SIM_SCENARIO(shard, operations)
 	bank_open(3, 0);
 	bank_run(user);
 	check_idle();
+}
+
+static void watch_across_split(struct sim_proc *p)
+{
+	const struct gsock_kv_op stays = LIST("a"), moves = LIST("c");
+	const struct shard_map map = { 2, { "", "b" } };
+	struct outcome kept = {}, moved_away = {}, copy = {};
+	struct gsock_kv *kv = bank_client("bank");
+	struct gsock_kv_watch *first, *second;
+	struct gsock_kv_mirror *mirror;
+
+	SIM_CHECK(!gsock_kv_watch_new(kv, &stays, observed, &kept, &first));
+	SIM_CHECK(!gsock_kv_watch_new(kv, &moves, observed, &moved_away,
+				      &second));
+	SIM_CHECK(!gsock_kv_mirror_new(kv, &moves, NULL, observed, &copy,
+				       &mirror));
+	SIM_AWAIT(kept.done && moved_away.done && copy.done, 10000);
+
+	SIM_CHECK(!bank_split(1, &map) && !bank_split(0, &map));
+	SIM_CHECK(!TXN(kv, PUT("a0", "1"), PUT("c0", "1")).error);
+	SIM_AWAIT(kept.count == 1 && moved_away.error == -EXDEV, 10000);
+	SIM_AWAIT(copy.count == 1, 10000);
+	SIM_CHECK(!kept.error && !copy.error);
+
+	gsock_kv_mirror_free(mirror);
+	gsock_kv_watch_free(second);
+	gsock_kv_watch_free(first);
+	gsock_kv_free(kv);
+}
+
+/* A watch whose keys go to another shard must end, or it would miss their changes. */
+SIM_SCENARIO(shard, split_under_watches)
+{
+	bank_serve(2, 0);
+	bank_run(watch_across_split);
+}
+
+static void count_generations(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+
+	while (!p->stopping) {
+		TXN(kv, ADD("a1", 1), ADD("b1", 1), ADD("c1", 1));
+		sim_run(sim_random(10));
+	}
+	gsock_kv_free(kv);
+}
+
+static void read_snapshots(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	const size_t len = 200000;
+	char *large = memset(sim_alloc(len + 1), 'x', len);
+	struct outcome o;
+	int first = 0;
+
+	/* In each shard, two pages precede the key that changes. */
+	SIM_CHECK(!TXN(kv, PUT("a", large), PUT("b", large), PUT("c", large))
+			   .error);
+	SIM_CHECK(!TXN(kv, PUT("a0", large), PUT("b0", large), PUT("c0", large))
+			   .error);
+
+	p->step_us = 10000;
+	for (int i = 0; i < 3; i++) {
+		o = TXN(kv, LIST(""));
+		SIM_CHECK(!strcmp(o.keys, "a a0 a1 b b0 b1 c c0 c1 "));
+		SIM_CHECK(o.values[2] == o.values[5]);
+		SIM_CHECK(o.values[2] == o.values[8]);
+		first = first ?: o.values[2];
+	}
+	SIM_CHECK(o.values[2] > first);
+	gsock_kv_free(kv);
+}
+
+/* The pages of all shards show the same instant, although they are read without locks. */
+SIM_SCENARIO(shard, snapshot_of_many_pages)
+{
+	bank_open(3, 0);
+	sim_spawn(sim_node(0), "writer", count_generations, NULL);
+	bank_run(read_snapshots);
 }
 
 /* ---- a transaction that is interrupted ---- */
@@ -289,7 +374,7 @@ SIM_SCENARIO(shard, client_is_overtaken)
 		sim_run(3000);
 		sim_resume(mover);
 		SIM_AWAIT(!mover->alive, 10000);
-		SIM_CHECK(!moved.error && moved.values[1] == 1000 + 5 * step);
+		SIM_CHECK(!moved.error && moved.nums[1] == 1000 + 5 * step);
 		SIM_CHECK(balance() == 1000 + 5 * step);
 	}
 	check_idle();
@@ -320,11 +405,12 @@ SIM_SCENARIO(shard, participant_is_down)
 static void lease_holder(struct sim_proc *p)
 {
 	struct gsock_kv *kv = bank_client("bank");
-	uint64_t lease = TXN(kv, PUT("c0", "1000", 2000)).lease;
+	int64_t lease = TXN(kv, PUT("c0", "1000", .num = 2000)).lease;
 
-	SIM_CHECK(!TXN(kv, PUT("c", "1", 0, lease), PUT("c2", "1", 0, lease))
+	SIM_CHECK(!TXN(kv, PUT("c", "1", .lease = lease),
+		       PUT("c2", "1", .lease = lease))
 			   .error);
-	SIM_CHECK(!TXN(kv, PUT("c3", "1", 2000)).error);
+	SIM_CHECK(!TXN(kv, PUT("c3", "1", .num = 2000)).error);
 	gsock_kv_free(kv);
 }
 
@@ -333,7 +419,7 @@ static void blocked_user(struct sim_proc *p)
 	struct gsock_kv *kv = bank_client("bank");
 
 	SIM_CHECK(TXN(kv, GET("c0")).error == -ECONNREFUSED && says("locked"));
-	SIM_CHECK(TXN(kv, LIST("c", 0)).error == -ECONNREFUSED);
+	SIM_CHECK(TXN(kv, LIST("c")).error == -ECONNREFUSED);
 	SIM_CHECK(
 		!strcmp(TXN(kv, GET("c"), GET("c2"), GET("c3")).keys, "c c2 "));
 	SIM_CHECK(!TXN(kv, PUT("a0", "1"), PUT("c1", "1")).error);
@@ -367,11 +453,14 @@ static struct gsock_kv_op random_op(void)
 {
 	static const char *const keys[] = { "b",   "b1", "b11",
 					    "b12", "b2", "b\xff" };
-	struct gsock_kv_op op = { GSOCK_KV_GET, 0,
-				  keys[sim_random(ARRAY_SIZE(keys))] };
+	struct gsock_kv_op op = GET(keys[sim_random(ARRAY_SIZE(keys))]);
 
-	op.type = sim_one_in(3) ? GSOCK_KV_DEL : GSOCK_KV_GET;
-	op.flags = sim_one_in(3) ? GSOCK_KV_PREFIX : 0;
+	if (sim_one_in(3))
+		op.type = GSOCK_KV_DEL;
+	if (sim_one_in(4))
+		op.flags = GSOCK_KV_PREFIX;
+	else if (sim_one_in(4))
+		op.end = keys[sim_random(ARRAY_SIZE(keys))];
 	return op;
 }
 
@@ -383,10 +472,10 @@ static bool prepares(uint64_t id, const struct gsock_kv_op *op)
 
 	put_num(&b, SHARD_PREPARE, 1);
 	put_num(&b, id, 8);
-	put_num(&b, false, 1);
+	kit_kv_put_outcomes(&b, &(struct kv_outcomes){});
 	kit_shard_put_map(&b, &(struct shard_map){ 2, { "", "b" } });
-	kit_kv_put(&b, &(struct gsock_kv_op)GET("a0"));
-	kit_kv_put(&b, op);
+	kit_kv_put_op(&b, &(struct gsock_kv_op)GET("a0"));
+	kit_kv_put_op(&b, op);
 	status = bank_request(1, b.data, b.len, 0);
 	free(b.data);
 	SIM_CHECK(!status || status == -SHARD_AGAIN);
@@ -405,8 +494,7 @@ static void locker(struct sim_proc *p)
 		for (conflict = false, h = held; h < held + count; h++)
 			conflict |= (op.type == GSOCK_KV_DEL ||
 				     h->type == GSOCK_KV_DEL) &&
-				    (kv_matches(&op, h->key) ||
-				     kv_matches(h, op.key));
+				    kvm_overlap(&op, h);
 		SIM_CHECK(prepares(i, &op) == !conflict);
 		if (!conflict)
 			held[count++] = op;
@@ -450,20 +538,29 @@ SIM_SCENARIO(shard, unsplit_store_takes_one_call)
 static void put_fuzzed_fields(struct wbuf *b, int type, struct rbuf in)
 {
 	static const char *const keys[] = { "", "a", "a0", "b", "b0", "c0" };
-	struct gsock_kv_op op = {};
+	struct shard_decision decision = {};
 
 	put_num(b, get_num(&in, 1) % 4, 8);
-	if (type == SHARD_DECIDE)
-		put_bytes(b, in.data, in.len < 13 ? in.len : 13);
+	decision.commit = get_num(&in, 1) % 4;
+	for (int i = 0; i < 3; i++)
+		decision.outcomes.of[i] = get_num(&in, 1) % 4;
+	if (type == SHARD_DECIDE) {
+		decision.epoch = get_num(&in, 8);
+		shard_put_decision(b, &decision);
+	}
 	if (type != SHARD_PREPARE)
 		return;
-	put_num(b, get_num(&in, 1) % 2, 1);
+
+	kit_kv_put_outcomes(b, &decision.outcomes);
 	kit_shard_put_map(b, &(struct shard_map){ 2, { "", "b" } });
-	for (int n = get_num(&in, 1) % 3; n >= 0; n--) {
-		op.type = 1 + get_num(&in, 1) % GSOCK_KV_ADD;
-		op.flags = get_num(&in, 1) & (GSOCK_KV_PREFIX | GSOCK_KV_ELSE);
-		op.key = keys[get_num(&in, 1) % ARRAY_SIZE(keys)];
-		kit_kv_put(b, &op);
+	for (int n = get_num(&in, 1) % 4; n >= 0; n--) {
+		struct gsock_kv_op op = { 1 + get_num(&in, 1) % GSOCK_KV_ADD };
+
+		if (op.type <= GSOCK_KV_IF_VALUE || op.type >= GSOCK_KV_GET) {
+			op.flags = get_num(&in, 1) & GSOCK_KV_PREFIX;
+			op.key = keys[get_num(&in, 1) % ARRAY_SIZE(keys)];
+		}
+		kit_kv_put_op(b, &op);
 	}
 }
 

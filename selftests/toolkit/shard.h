@@ -4,6 +4,7 @@
 #define KIT_TEST_SHARD_H
 
 #include "shard/map.h"
+#include "kv_ops.h"
 #include "sim.h"
 
 #define BANK_SHARDS 3
@@ -50,7 +51,7 @@ struct bank {
 
 extern struct bank bank;
 
-/* A copy of a struct gsock_kv_result. */
+/* A copy of a struct gsock_kv_result. @nums and @lease are from its responses. */
 struct outcome {
 	bool done;
 	int error;
@@ -59,7 +60,8 @@ struct outcome {
 	size_t count;
 	char keys[ITEMS_MAX * 4];
 	int values[ITEMS_MAX];
-	uint64_t lease;
+	int64_t nums[ITEMS_MAX];
+	int64_t lease;
 };
 
 /* Start the replicas of @shards stores on the nodes 0 to 2, of four. Do not split. */
@@ -90,21 +92,5 @@ int bank_split(int shard, const struct shard_map *map);
 #define TXN(kv, ...)                                        \
 	bank_txn(kv, (struct gsock_kv_op[]){ __VA_ARGS__ }, \
 		 ARRAY_SIZE(((struct gsock_kv_op[]){ __VA_ARGS__ })), 10000)
-#define PUT(k, v, ...)                                            \
-	{                                                         \
-		GSOCK_KV_PUT, 0, k, v, sizeof(v) - 1, __VA_ARGS__ \
-	}
-#define GET(k)                     \
-	{                          \
-		GSOCK_KV_GET, 0, k \
-	}
-#define LIST(k, limit)                                         \
-	{                                                      \
-		GSOCK_KV_GET, GSOCK_KV_PREFIX, k, .num = limit \
-	}
-#define ADD(k, n)                            \
-	{                                    \
-		GSOCK_KV_ADD, 0, k, .num = n \
-	}
 
 #endif /* KIT_TEST_SHARD_H */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The backup: rules S6 to S12 of toolkit.rst. */
+/* The backup: rules S6 to S13 of toolkit.rst. */
 #include <errno.h>
 #include "backup/backup.h"
 #include "shard.h"
@@ -7,6 +7,7 @@
 /**
  * struct site - the link to the far site, and what the checkers know of its backup
  * @epoch_ms: the sender's interval
+ * @frame_ms: how long the link takes for each large frame
  * @rough: the link is cut, and corrupts bytes
  * @stream: what the current sender has written
  * @streams: counts the senders
@@ -15,11 +16,13 @@
  * @time_ms: its time
  * @worst_ms: the greatest age that the backup has reached
  * @values: its accounts
+ * @others: the hash of its other keys
  * @receiver: the receiver
  */
 static struct site {
 	int epoch_ms;
 	bool rough;
+	int frame_ms;
 	struct wbuf stream;
 	int streams;
 	bool broken;
@@ -27,6 +30,7 @@ static struct site {
 	uint64_t time_ms;
 	uint64_t worst_ms;
 	int values[ACCOUNTS];
+	uint64_t others;
 	struct sim_proc *receiver;
 } site;
 
@@ -39,6 +43,8 @@ static int write_stream(void *arg, const void *data, size_t len)
 {
 	if (!arg)
 		return 0;
+	if (len > 10000)
+		sim_sleep(site.frame_ms);
 	if (site.broken)
 		return -EPIPE;
 	site.stream.data = sim_realloc(site.stream.data, site.stream.len + len);
@@ -70,26 +76,52 @@ static void sender(struct sim_proc *p)
 	}
 }
 
+/* The keys of a backup or of the store. Only the accounts have names of two bytes. */
+struct contents {
+	int values[ACCOUNTS];
+	int count;
+	uint64_t others;
+};
+
+static int add_key(void *arg, const struct backup_key *key)
+{
+	struct contents *c = arg;
+	struct wbuf b = {};
+	char text[16] = "";
+
+	if (key->key.len != 2) {
+		backup_put_record(&b, key);
+		c->others = db_hash(c->others, b.data, b.len);
+		free(b.data);
+		return 0;
+	}
+
+	SIM_CHECK(c->count < ACCOUNTS && key->value.len < sizeof(text));
+	SIM_CHECK(!memcmp(key->key.data, accounts[c->count], 2));
+	memcpy(text, key->value.data, key->value.len);
+	c->values[c->count++] = atoi(text);
+	return 0;
+}
+
 /* Read what the backup in @dir has committed. Return 0 or an error. */
 static int read_backup(const char *dir, struct backup_info *info, int *values)
 {
-	sqlite3_stmt *stmt = NULL;
+	struct contents contents = {};
 	struct backup b;
-	int n = 0, ret;
+	int err;
 
-	ret = backup_read(&b, sim_self()->loop, dir) ?:
-		      db_prepare(&b.db, "SELECT * FROM kv ORDER BY key", &stmt);
-	while (ret >= 0 && (ret = db_step(&b.db, stmt, "")) > 0) {
-		SIM_CHECK(n < ACCOUNTS &&
-			  !strcmp((const char *)sqlite3_column_text(stmt, 0),
-				  accounts[n]));
-		values[n++] = sqlite3_column_int(stmt, 1);
-	}
-	SIM_CHECK(ret || n == ACCOUNTS);
+	err = backup_read(&b, sim_self()->loop, dir);
+	if (!err)
+		err = backup_scan(&b, add_key, &contents);
 	*info = b.info;
-	sqlite3_finalize(stmt);
 	backup_close(&b);
-	return ret;
+	if (err)
+		return err;
+
+	SIM_CHECK(contents.count == ACCOUNTS);
+	memcpy(values, contents.values, sizeof(contents.values));
+	site.others = contents.others;
+	return 0;
 }
 
 static void check_backup(void)
@@ -99,7 +131,9 @@ static void check_backup(void)
 	int i;
 
 	if (read_backup("far", &info, site.values)) {
-		SIM_CHECK(!site.epoch);
+		SIM_CHECK(
+			!site.epoch &&
+			!strstr(gsock_loop_error(sim_self()->loop), "damaged"));
 		return;
 	}
 	bank_check(site.values);
@@ -137,6 +171,8 @@ static void receive(struct backup *b)
 		if (site.streams != stream || sim_self()->stopping)
 			return;
 		len = 1 + sim_random(sizeof(piece));
+		if (site.frame_ms)
+			len = sizeof(piece);
 		len = len < site.stream.len - at ? len : site.stream.len - at;
 		len = len < cut - at ? len : cut - at;
 		memcpy(piece, site.stream.data + at, len);
@@ -188,15 +224,44 @@ static void start_receiver(void)
 	site.receiver->restart = true;
 }
 
+static void listed(void *arg, const struct gsock_kv_result *result)
+{
+	const struct gsock_kv_item *item;
+
+	SIM_CHECK(!result->error);
+	for (item = result->items; item < result->items + result->count; item++)
+		add_key(arg, &(struct backup_key){
+				     rbuf_of(item->key, item->key_len),
+				     rbuf_of(item->value, item->len),
+				     item->create_revision, item->mod_revision,
+				     item->version });
+}
+
+static void compare_others(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	struct gsock_kv_op all = LIST("");
+	struct contents store = {};
+
+	SIM_CHECK(!gsock_kv_start(kv, &all, 1, 0, -1, listed, &store));
+	SIM_AWAIT(store.count, 60000);
+	SIM_CHECK(store.others == site.others);
+	gsock_kv_free(kv);
+}
+
+static void catch_up(void)
+{
+	uint64_t now = sim_ms();
+
+	SIM_AWAIT(site.time_ms > now, 60000);
+}
+
 /* Once the store is quiet, the backup must become equal to it. */
 static void converge(void)
 {
-	uint64_t closed;
-
 	site.rough = false;
 	bank_close();
-	closed = sim_ms();
-	SIM_AWAIT(site.time_ms > closed, 60000);
+	catch_up();
 	SIM_CHECK(!memcmp(site.values, bank.final, sizeof(bank.final)));
 }
 
@@ -266,15 +331,57 @@ SIM_SCENARIO(backup, outdated_replica)
 	converge();
 }
 
-static void fill_log(struct sim_proc *p)
+static void lost_write(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	struct gsock_kv_op put = PUT("lost", "1");
+
+	bank_txn(kv, &put, 1, 100);
+	gsock_kv_free(kv);
+}
+
+static void ask_for_change(struct sim_proc *p)
+{
+	struct wbuf b = {};
+
+	put_num(&b, SHARD_CHANGES, 1);
+	put_num(&b, KV_DURABLE_ONLY, 1);
+	put_num(&b, ACCOUNTS, 8);
+	put_num(&b, ACCOUNTS + 1, 8);
+	put_num(&b, ACCOUNTS + 1, 8);
+	put_num(&b, 1, 8);
+	SIM_CHECK(bank_request(0, b.data, b.len, GSOCK_CALL_STALE) == -EAGAIN);
+	free(b.data);
+}
+
+/* Only replica 0 has a change, which the store may yet lose. */
+SIM_SCENARIO(backup, lost_change)
+{
+	struct sim_proc **replicas = bank.replicas[0];
+	int i;
+
+	bank_open(1, 0);
+	for (i = 1; i < BANK_REPLICAS; i++) {
+		replicas[i]->restart = false;
+		sim_break(replicas[i], SIM_AT_SYNC, 1);
+	}
+	bank_run(lost_write);
+	for (i = 1; i < BANK_REPLICAS; i++)
+		sim_kill(replicas[i]);
+	bank_run(ask_for_change);
+}
+
+/* Write more changes than the store retains, and wait until it has purged them. */
+static void fill_history(struct sim_proc *p)
 {
 	struct gsock_kv *kv = bank_client("bank");
 	int i;
 
-	for (i = 0; i < 60; i++) {
-		SIM_CHECK(!TXN(kv, { GSOCK_KV_DEL, 0, "a9" }).error);
-		sim_run(10);
+	for (i = 0; i < 40; i++) {
+		SIM_CHECK(!TXN(kv, PUT("aaa", "1"), PUT("bbb", "1")).error);
+		SIM_CHECK(!TXN(kv, DEL("aaa"), DEL("bbb")).error);
 	}
+	sim_run(8000);
 	gsock_kv_free(kv);
 }
 
@@ -295,10 +402,81 @@ SIM_SCENARIO(backup, overtaken_by_compaction)
 	commits = bank.commits;
 	SIM_AWAIT(bank.commits > commits + 10, 100000);
 	bank_close();
-	bank_run(fill_log);
+	bank_run(fill_history);
 	sim_resume(p);
 	converge();
 	SIM_CHECK(site.streams == streams);
+}
+
+#define BULK_KEYS 10
+#define BULK_BYTES 140000
+
+/* Each value fills a page. The keys have null bytes, and bytes that are no text. */
+static void put_bulk(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	char *value = calloc(1, BULK_BYTES);
+	char key[] = "a9\0\xff?";
+	int i;
+
+	for (i = 0; i < BULK_KEYS; i++) {
+		key[4] = i;
+		value[0] = i;
+		SIM_CHECK(!TXN(kv, OP(PUT, .key = key, .key_len = 5,
+				      .value = value, .len = BULK_BYTES))
+				   .error);
+	}
+	free(value);
+	gsock_kv_free(kv);
+}
+
+static void delete_bulk(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+
+	SIM_CHECK(!TXN(kv, DEL("a9", .flags = GSOCK_KV_PREFIX)).error);
+	gsock_kv_free(kv);
+}
+
+/* Change keys that are copied early, and compact the whole history again and again. */
+static void churn(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	char key[16];
+	int i;
+
+	for (i = 0; !p->stopping; i++) {
+		sprintf(key, "a/%d", i);
+		SIM_CHECK(!TXN(kv, PUT(key, "1"), PUT("a/last", key)).error);
+		TXN(kv, OP(COMPACT));
+		SIM_UNTIL(p->stopping, 300);
+	}
+	gsock_kv_free(kv);
+}
+
+/* The copy takes much longer than the store keeps its history. */
+SIM_SCENARIO(backup, long_copy)
+{
+	struct sim_proc *p;
+
+	bank_open(1 + sim->seed % 2, 0);
+	bank_run(put_bulk);
+	site = (struct site){ .epoch_ms = 500, .frame_ms = 1000 };
+	p = sim_spawn(sim_node(BANK_REPLICAS), "churn", churn, NULL);
+	start_receiver();
+	start_sender(&site);
+	SIM_AWAIT(site.epoch, 2 * BULK_KEYS * site.frame_ms);
+	sim_stop(p);
+	SIM_AWAIT(!p->alive, 5000);
+	catch_up();
+	bank_run(compare_others);
+
+	/* An epoch has more changes than a reply. */
+	site.frame_ms = 1;
+	bank_run(delete_bulk);
+	bank_run(put_bulk);
+	catch_up();
+	bank_run(compare_others);
 }
 
 static void exhaust_epochs(struct sim_proc *p)
@@ -349,41 +527,66 @@ static void put_frame(struct wbuf *b, uint64_t *sum, int type,
 	put_num(b, payload.len, 4);
 	put_num(b, ~payload.len, 4);
 	put_bytes(b, payload.data, payload.len);
-	*sum = backup_sum(*sum, b->data + start, b->len - start);
+	*sum = db_hash(*sum, b->data + start, b->len - start);
 	put_num(b, *sum, FRAME_TAIL);
 }
 
-/* Return a stream that is an empty backup of @store, at @epoch. */
-static struct wbuf empty_backup(uint64_t store, uint64_t shards, uint64_t epoch)
+/* Return a stream of @version that is an empty backup with the description @info. */
+static struct wbuf empty_backup(const struct backup_info *info, int version)
 {
 	struct wbuf stream = {}, b = {};
 	uint64_t sum = 0;
 
-	put_num(&b, BACKUP_VERSION, 1);
-	put_num(&b, store, 8);
-	put_num(&b, shards, 8);
-	put_text(&b, "bank");
+	put_num(&b, version, 1);
+	backup_put_info(&b, info);
 	put_frame(&stream, &sum, FRAME_BEGIN, rbuf_of(b.data, b.len));
-	b.len = 0;
-	put_num(&b, epoch, 8);
-	put_num(&b, 0, 8);
-	put_frame(&stream, &sum, FRAME_COMMIT, rbuf_of(b.data, b.len));
+	put_frame(&stream, &sum, FRAME_COMMIT, rbuf_of(b.data + 1, b.len - 1));
 	free(b.data);
 	return stream;
+}
+
+static int feed_empty(const struct backup_info *info, int version)
+{
+	struct wbuf stream = empty_backup(info, version);
+	int err = feed("far", stream.data, stream.len);
+
+	free(stream.data);
+	return err;
+}
+
+/* Each of these streams differs in one field from one that would empty the backup. */
+static void feed_foreign_streams(struct backup_info info)
+{
+	const int version = BACKUP_STREAM_VERSION;
+	struct backup_info other;
+	int i;
+
+	SIM_CHECK(feed_empty(&info, version) == -ESTALE);
+	info.epoch++;
+	SIM_CHECK(feed_empty(&info, version + 1) == -EPROTONOSUPPORT);
+	for (i = 0; i < 2; i++) {
+		other = info;
+		other.shards[i].store++;
+		SIM_CHECK(feed_empty(&other, version) == -EMEDIUMTYPE);
+		other = info;
+		other.shards[i].revision--;
+		SIM_CHECK(feed_empty(&other, version) == -ESTALE);
+	}
 }
 
 static void attacker(struct sim_proc *p)
 {
 	uint8_t *data = site.stream.data;
 	struct backup_info info, after;
-	struct wbuf other;
 	size_t i;
 	int err;
 
 	/* The epoch rises only when a cut or a flipped bit comes after a commit. */
 	for (i = 0; i < site.stream.len && !site.epoch; i++) {
 		data[i] ^= 1 << sim_random(8);
-		SIM_CHECK(feed("far", data, site.stream.len) == -EBADMSG);
+		err = feed("far", data, site.stream.len);
+		SIM_CHECK(err == -EBADMSG ||
+			  (i == FRAME_HEAD && err == -EPROTONOSUPPORT));
 		check_backup();
 		memcpy(data, site.stream.data + site.stream.len,
 		       site.stream.len);
@@ -392,13 +595,7 @@ static void attacker(struct sim_proc *p)
 	}
 	SIM_CHECK(!read_backup("far", &info, site.values));
 	SIM_CHECK(feed("far", data, site.stream.len) == -ESTALE);
-	for (i = 0; i < 3; i++) {
-		other = empty_backup(info.store + (i == 1),
-				     info.shards + (i == 2), info.epoch + i);
-		err = feed("far", other.data, other.len);
-		free(other.data);
-		SIM_CHECK(err == (i ? -EMEDIUMTYPE : -ESTALE));
-	}
+	feed_foreign_streams(info);
 	SIM_CHECK(!read_backup("far", &after, site.values));
 	SIM_CHECK(after.epoch == info.epoch);
 }
@@ -420,6 +617,60 @@ SIM_SCENARIO(backup, bad_streams)
 	bank_run(attacker);
 }
 
+/* Change the backup in @dir by @sql, which leaves the pages intact. */
+static int read_altered(const char *dir, const char *sql)
+{
+	struct backup b;
+	int err;
+
+	SIM_CHECK(!feed(dir, site.stream.data, site.stream.len));
+	SIM_CHECK(!backup_open(&b, sim_self()->loop, dir));
+	SIM_CHECK(!db_exec(&b.db, sql, ""));
+	backup_close(&b);
+
+	err = backup_read(&b, sim_self()->loop, dir);
+	if (!err)
+		err = backup_scan(&b, NULL, NULL);
+	backup_close(&b);
+	return err;
+}
+
+static void vandal(struct sim_proc *p)
+{
+	static const char *const damage[] = {
+		"UPDATE kv SET value = x'31' WHERE rowid = 2",
+		"UPDATE kv SET key = x'31' WHERE rowid = 2",
+		"UPDATE kv SET version = 2",
+		"UPDATE kv SET mod_revision = 9",
+		"DELETE FROM kv WHERE rowid = 3",
+		"UPDATE backup SET info = replace(info, 'bank', 'tank')",
+	};
+	char dir[16];
+	size_t i;
+
+	SIM_CHECK(!read_altered("intact", "SELECT 1"));
+	for (i = 0; i < ARRAY_SIZE(damage); i++) {
+		sprintf(dir, "damaged%zu", i);
+		SIM_CHECK(read_altered(dir, damage[i]) == -EUCLEAN);
+	}
+
+	SIM_CHECK(read_altered("newer", "PRAGMA user_version = 99") ==
+		  -EPROTONOSUPPORT);
+}
+
+SIM_SCENARIO(backup, damaged_file)
+{
+	struct sim_proc *p;
+
+	bank_open(1, 0);
+	site = (struct site){ 1000 };
+	p = start_sender(&site);
+	sim_run(900);
+	p->restart = false;
+	sim_kill(p);
+	bank_run(vandal);
+}
+
 static void fuzzed_receiver(struct sim_proc *p)
 {
 	struct rbuf input = rbuf_of(sim->input, sim->input_len), tail;
@@ -429,7 +680,8 @@ static void fuzzed_receiver(struct sim_proc *p)
 
 	feed("raw", input.data, input.len);
 	/* The fuzzer would hardly find a valid beginning. */
-	stream = empty_backup(1, 1, 1);
+	stream = empty_backup(&(struct backup_info){ .epoch = 1, .count = 1 },
+			      BACKUP_STREAM_VERSION);
 	tail = rbuf_of(stream.data + stream.len - FRAME_TAIL, FRAME_TAIL);
 	sum = get_num(&tail, FRAME_TAIL);
 	while (input.len && !input.failed) {

@@ -85,7 +85,10 @@ static void txn_done(void *arg, const struct gsock_kv_result *result)
 	for (i = 0; i < result->count; i++) {
 		sprintf(strchr(o->keys, 0), "%.2s ", result->items[i].key);
 		o->values[i] = atoi(result->items[i].value);
-		o->lease = result->items[i].lease;
+	}
+	for (i = 0; i < result->nresponses && i < ITEMS_MAX; i++) {
+		o->nums[i] = result->responses[i].num;
+		o->lease = result->responses[i].lease;
 	}
 }
 
@@ -222,7 +225,7 @@ static void end_read(int op, const int *which, const struct outcome *o)
 static struct outcome audit(struct gsock_kv *kv, int timeout_ms)
 {
 	static const int all[ACCOUNTS] = { 0, 1, 2, 3, 4, 5 };
-	struct gsock_kv_op list = LIST("", 0);
+	struct gsock_kv_op list = LIST("");
 	int op = sim_op_begin("%s", "");
 	struct outcome o = bank_txn(kv, &list, 1, timeout_ms);
 
@@ -261,23 +264,20 @@ static void transfer(struct gsock_kv *kv, const int *which, const int *old,
 			       accounts[which[2]] };
 	struct transfer *t = new_transfer(which, old);
 	char text[5][16], effect[100];
-	struct gsock_kv_op ops[8];
+	struct gsock_kv_op ops[9];
 	struct outcome o;
 
 	for (i = 0; i < 3; i++) {
-		ops[i] = (struct gsock_kv_op){ GSOCK_KV_IF_VALUE, 0, key[i],
-					       text[i],
-					       sprintf(text[i], "%d", old[i]) };
-		ops[3 + i] = (struct gsock_kv_op){ GSOCK_KV_GET, GSOCK_KV_ELSE,
-						   key[i] };
+		sprintf(text[i], "%d", old[i]);
+		ops[i] = (struct gsock_kv_op)IF_VALUE(key[i], text[i]);
+		ops[6 + i] = (struct gsock_kv_op)GET(key[i]);
 	}
+	ops[5] = (struct gsock_kv_op)OP(ELSE);
 	for (i = 0; i < 2; i++) {
 		new[i] = (t - bank.transfers) * BALANCE_END +
 			 old[i] % BALANCE_END + (i ? amount : -amount);
-		ops[6 + i] = (struct gsock_kv_op){
-			GSOCK_KV_PUT, 0, key[i], text[3 + i],
-			sprintf(text[3 + i], "%d", new[i])
-		};
+		sprintf(text[3 + i], "%d", new[i]);
+		ops[3 + i] = (struct gsock_kv_op)PUT(key[i], text[3 + i]);
 	}
 	sprintf(effect, "r %s %d c %s %d %d c %s %d %d", key[2], old[2], key[0],
 		old[0], new[0], key[1], old[1], new[1]);

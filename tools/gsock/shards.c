@@ -10,14 +10,15 @@
 #define SUBMITS_MAX 100
 
 /* Send @request to @shard, and wait for the reply. The caller frees *@data. */
-static int call_shard(struct cmd *cmd, unsigned int shard, struct rbuf request,
-		      unsigned int flags, void **data, size_t *len)
+static int call_shard(struct cmd *cmd, const char *store, unsigned int shard,
+		      struct rbuf request, unsigned int flags, void **data,
+		      size_t *len)
 {
 	struct gsock_client *client = NULL;
 	char name[SHARD_NAME_SIZE];
 	int timeout_ms, err;
 
-	err = kit_shard_client(cmd->loop, cmd->argv[0], shard, &client);
+	err = kit_shard_client(cmd->loop, store, shard, &client);
 	if (!err) {
 		/* A store is split before a backup is restored into it. */
 		kit_client_bypass_hold(client);
@@ -27,7 +28,7 @@ static int call_shard(struct cmd *cmd, unsigned int shard, struct rbuf request,
 	}
 	if (err)
 		kit_fail(cmd->loop, 0, "%s: %s",
-			 kit_shard_name(cmd->argv[0], shard, name),
+			 kit_shard_name(store, shard, name),
 			 gsock_loop_error(cmd->loop));
 
 	gsock_client_free(client);
@@ -38,15 +39,16 @@ static int call_shard(struct cmd *cmd, unsigned int shard, struct rbuf request,
  * Send @request to @shard as a read. If @map is given, set it from the reply and return
  * 0. Otherwise return the first byte of the reply's fields. Errors are negative.
  */
-static int read_shard(struct cmd *cmd, unsigned int shard, struct rbuf request,
-		      struct shard_map *map)
+static int read_shard(struct cmd *cmd, const char *store, unsigned int shard,
+		      struct rbuf request, struct shard_map *map)
 {
 	struct gsock_result res = {};
 	struct rbuf reply;
 	void *data = NULL;
 	int ret;
 
-	ret = call_shard(cmd, shard, request, GSOCK_CALL_READ, &data, &res.len);
+	ret = call_shard(cmd, store, shard, request, GSOCK_CALL_READ, &data,
+			 &res.len);
 	if (ret)
 		goto out;
 
@@ -77,13 +79,13 @@ static int assign(struct cmd *cmd, unsigned int shard, struct rbuf submit,
 		void *data = NULL;
 		size_t len = 0;
 
-		ret = call_shard(cmd, shard, submit, KIT_CALL_ADMIN, &data,
-				 &len);
+		ret = call_shard(cmd, cmd->argv[0], shard, submit,
+				 KIT_CALL_ADMIN, &data, &len);
 		free(data);
 		if (ret)
 			return ret;
 
-		ret = read_shard(cmd, shard, split, NULL);
+		ret = read_shard(cmd, cmd->argv[0], shard, split, NULL);
 		if (ret)
 			return ret;
 	}
@@ -131,7 +133,7 @@ int store_split(struct cmd *cmd)
 
 	/* Check all shards first. The first shard comes last, as clients then use the rest. */
 	for (i = 0; i < cmd->argc && ret >= 0; i++)
-		ret = read_shard(cmd, i, split, NULL);
+		ret = read_shard(cmd, cmd->argv[0], i, split, NULL);
 	for (i = cmd->argc - 1; i >= 0 && ret >= 0; i--)
 		ret = assign(cmd, i, rbuf_of(request.data, request.len), split);
 
@@ -139,16 +141,30 @@ int store_split(struct cmd *cmd)
 	return ret < 0 ? cmd_failed(cmd) : EXIT_OK;
 }
 
-int store_shards(struct cmd *cmd)
+static int read_map(struct cmd *cmd, const char *store, struct shard_map *map)
 {
 	static const uint8_t mark[10] = { SHARD_MARK };
+
+	/* As a read, a mark changes nothing, and its reply begins with the map. */
+	return read_shard(cmd, store, 0, rbuf_of(mark, sizeof(mark)), map);
+}
+
+int store_count_shards(struct cmd *cmd, const char *store)
+{
+	struct shard_map map;
+	int err = read_map(cmd, store, &map);
+
+	return err ? err : (int)map.count;
+}
+
+int store_shards(struct cmd *cmd)
+{
 	struct json_object *all, *obj;
 	char name[SHARD_NAME_SIZE];
 	struct shard_map map;
 	unsigned int i;
 
-	/* As a read, a mark changes nothing, and its reply begins with the map. */
-	if (read_shard(cmd, 0, rbuf_of(mark, sizeof(mark)), &map))
+	if (read_map(cmd, cmd->argv[0], &map))
 		return cmd_failed(cmd);
 
 	all = check_alloc(json_object_new_array());

@@ -8,4 +8,7 @@
 int store_split(struct cmd *cmd);
 int store_shards(struct cmd *cmd);
 
+/* Return the number of shards of @store, which is 1 if it is not split, or -errno. */
+int store_count_shards(struct cmd *cmd, const char *store);
+
 #endif /* GSOCK_SHARDS_H */

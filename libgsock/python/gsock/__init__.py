@@ -89,7 +89,7 @@ from ._commit import Participant, acommit, commit
 from ._flow import Flow
 from ._gossip import Aggregate, Gossip, Peer
 from ._group import Group, NoReply, Query, Record, aconnect, ajoin, connect, join
-from ._kv import KV, Item, Lease, Mirror, Op, Result, Watch
+from ._kv import KV, Item, Lease, Mirror, Op, Response, Result, Watch
 from ._lock import LOCK_SHARED, Contender, Instance, Lock, LockWatch, Service
 from ._lock import ServiceWatch, lock
 from ._records import Evicted, Identity, Left, Member, Message, Nodes, Order, Owner
@@ -108,7 +108,7 @@ __all__ = [
     "Evicted", "ClientLeft", "State", "Stream", "Record", "TypedGroup",
     # The toolkit
     "lock", "Lock", "LOCK_SHARED", "LockWatch", "Contender", "Service", "ServiceWatch",
-    "Instance", "KV", "Op", "Result", "Item", "Watch", "Lease", "Mirror", "Client",
+    "Instance", "KV", "Op", "Result", "Response", "Item", "Watch", "Lease", "Mirror", "Client",
     "RemoteError", "Replica", "reads", "writes", "frees", "since",
     "Participant", "commit", "acommit",
     # Experimental

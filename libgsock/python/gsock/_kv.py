@@ -7,39 +7,67 @@ import contextlib
 import ctypes
 import errno
 import threading
+import weakref
 from collections.abc import ItemsView, Mapping, MutableMapping, ValuesView
 from ctypes import POINTER, c_char_p, c_double, c_int, c_int32, c_size_t, c_uint, c_void_p
-from ctypes import c_uint16, c_uint32, c_uint64
-from typing import Any, Dict, Iterable, Iterator, List, NamedTuple, Optional, Union, overload
+from ctypes import c_int64, c_uint16, c_uint32, c_uint64
+from typing import Any, Dict, Iterable, Iterator, List, Literal, NamedTuple, Optional, Sequence
+from typing import Tuple, Union, overload
 
 from . import _native as c
-from ._loop import HANDLE, Object, Receiver, asynchronous, decode, encode, operation
+from ._loop import HANDLE, Loop, Object, Receiver, asynchronous, decode, encode, operation
 from ._loop import timeout_ms, toolkit
 from ._native import Data
 from ._wait import Steps, T
 
-KV_IF_VERSION, KV_IF_VALUE, KV_GET, KV_PUT, KV_DEL, KV_ADD = range(1, 7)
-KV_GRANT, KV_RENEW, KV_REVOKE = range(7, 10)
-KV_PREFIX, KV_NOT, KV_ELSE, KV_DELETED, KV_STALE = 1, 2, 4, 8, 16
-KV_NOW = 2**64 - 1
+KV_IF_VERSION, KV_IF_CREATE_REVISION, KV_IF_MOD_REVISION, KV_IF_LEASE, KV_IF_VALUE = range(1, 6)
+KV_ELSE, KV_TXN, KV_END, KV_GET, KV_PUT, KV_DEL, KV_ADD = range(6, 13)
+KV_GRANT, KV_RENEW, KV_REVOKE, KV_TIME_TO_LIVE, KV_LEASES, KV_COMPACT, KV_TOKEN = range(13, 20)
+
+KV_PREFIX, KV_FROM_KEY = 0x001, 0x002
+KV_NOT_EQUAL, KV_LESS, KV_GREATER = 0x004, 0x008, 0x010
+KV_PREV, KV_KEYS_ONLY, KV_COUNT, KV_COUNT_ONLY = 0x020, 0x040, 0x080, 0x100
+KV_IGNORE_VALUE, KV_IGNORE_LEASE = 0x200, 0x400
+
+KV_DELETED = 1
+KV_STALE = 1
+
+Key = Union[str, bytes]
+Relation = Literal["=", "!=", "<", ">"]
+
+_RELATIONS = {"=": 0, "!=": KV_NOT_EQUAL, "<": KV_LESS, ">": KV_GREATER}
+
+# A watch pauses when its unread events have this many bytes, of which each event costs
+# _EVENT_BYTES besides its key and its values.
+_UNREAD_BYTES_MAX = 64 * 1024
+_EVENT_BYTES = 256
 
 
 class KvOp(ctypes.Structure):
-    _fields_ = [("type", c_uint32), ("flags", c_uint32), ("key", c_char_p), ("value", c_char_p),
-                ("len", c_size_t), ("num", c_uint64), ("lease", c_uint64),
+    _fields_ = [("type", c_uint32), ("flags", c_uint32), ("key", c_char_p), ("key_len", c_size_t),
+                ("end", c_char_p), ("end_len", c_size_t), ("value", c_char_p), ("len", c_size_t),
+                ("num", c_int64), ("revision", c_int64), ("lease", c_int64),
                 ("reserved", c_uint64)]
 
 
 class KvItem(ctypes.Structure):
-    _fields_ = [("op", c_uint32), ("flags", c_uint32), ("key", c_char_p), ("value", c_void_p),
-                ("len", c_size_t), ("version", c_uint64), ("lease", c_uint64),
-                ("reserved", c_uint64)]
+    _fields_ = [("op", c_uint32), ("flags", c_uint32), ("key", c_void_p), ("key_len", c_size_t),
+                ("value", c_void_p), ("len", c_size_t), ("create_revision", c_int64),
+                ("mod_revision", c_int64), ("version", c_int64), ("lease", c_int64),
+                ("prev", c_void_p), ("reserved", c_uint64)]
+
+
+class KvResponse(ctypes.Structure):
+    _fields_ = [("op", c_uint32), ("failed", c_uint16), ("more", c_uint16), ("revision", c_int64),
+                ("keys", c_int64), ("num", c_int64), ("lease", c_int64), ("ttl_ms", c_int64),
+                ("count", c_size_t), ("items", POINTER(KvItem)), ("reserved", c_uint64)]
 
 
 class KvResult(ctypes.Structure):
     _fields_ = [("error", c_int32), ("failed", c_uint16), ("more", c_uint16),
-                ("index", c_uint64), ("count", c_size_t), ("items", POINTER(KvItem)),
-                ("store", c_uint64)]
+                ("revision", c_int64), ("count", c_size_t), ("items", POINTER(KvItem)),
+                ("nresponses", c_size_t), ("responses", POINTER(KvResponse)),
+                ("oldest", c_int64), ("newest", c_int64), ("store", c_uint64)]
 
 
 class KvBounds(c.Sized):
@@ -54,92 +82,256 @@ _free = toolkit("kv_free", None, c_void_p)
 _errmsg = toolkit("kv_errmsg", c_char_p, c_void_p)
 _start = toolkit("kv_start", c_int, c_void_p, POINTER(KvOp), c_size_t, c_uint, c_int, _FN, c_void_p)
 _cancel = toolkit("kv_cancel", None, c_void_p, c_void_p)
-_watch_new = toolkit("kv_watch_new", c_int, c_void_p, c_char_p, c_uint, c_uint64, _FN, c_void_p,
-                     HANDLE)
+_watch_new = toolkit("kv_watch_new", c_int, c_void_p, POINTER(KvOp), _FN, c_void_p, HANDLE)
 _watch_free = toolkit("kv_watch_free", None, c_void_p)
-_mirror_new = toolkit("kv_mirror_new", c_int, c_void_p, c_char_p, POINTER(KvBounds), _FN,
+_mirror_new = toolkit("kv_mirror_new", c_int, c_void_p, POINTER(KvOp), POINTER(KvBounds), _FN,
                       c_void_p, HANDLE)
-_mirror_get = toolkit("kv_mirror_get", c_int, c_void_p, c_char_p, POINTER(POINTER(KvResult)))
+_mirror_get = toolkit("kv_mirror_get", c_int, c_void_p, c_char_p, c_size_t,
+                      POINTER(POINTER(KvResult)))
 _mirror_free = toolkit("kv_mirror_free", None, c_void_p)
 
 
 class Item(NamedTuple):
-    """A key. value is None in a deletion; version is the index of the write or deletion."""
+    """A key, or an event of a watch.
+
+    key.encode(errors="surrogateescape") has the bytes of the key. value is None in the
+    event of a deletion, and empty after keys_only. create_revision has created the key,
+    and mod_revision has last changed or deleted it. version counts its writes since its
+    creation. lease is the ID of its lease, or 0. prev is the key before the event, if
+    the watch has asked for that and the key existed.
+    """
 
     key: str
     value: Optional[bytes]
+    create_revision: int
+    mod_revision: int
     version: int
     lease: int
+    prev: Optional[Item] = None
+
+
+class Response(NamedTuple):
+    """What one operation of a transaction has returned; unused fields are 0 or empty.
+
+    items has the keys of Op.get(), or after prev_kv the keys as they were before. count
+    is the number of keys that were found or deleted. more is true if a limit has cut
+    items short. number is the sum of Op.add(). lease is the ID of the lease of Op.put()
+    with ttl. succeeded and responses are those of a nested Op.txn().
+    """
+
+    items: List[Item]
+    count: int  # type: ignore[assignment]  # hides tuple.count()
+    more: bool
+    number: int
+    lease: int
+    succeeded: bool
+    responses: List[Response]
 
 
 class Result(NamedTuple):
-    """The result of KV.txn(). It is true if all comparisons were.
+    """The result of a transaction. It is true if all comparisons were.
 
-    index is the version of the keys that were written. items has the keys that
-    Op.get(), Op.delete() and Op.add() have returned, in the order of the operations.
+    revision is that of the store after the transaction, and so the mod_revision of the
+    keys that it has written. responses has a Response for each operation that has run.
+    items has the items of all of them, and more is true if that of one of them is.
     """
 
     succeeded: bool
-    index: int  # type: ignore[assignment]  # hides tuple.index()
+    revision: int
     items: List[Item]
+    more: bool
+    responses: List[Response]
 
     def __bool__(self) -> bool:
         return self.succeeded
 
 
-def _result(result: KvResult) -> Result:
-    items = [Item(decode(i.key), None if i.flags & KV_DELETED else ctypes.string_at(i.value, i.len),
-                  i.version, i.lease) for i in result.items[:result.count]]
-    return Result(not result.failed, result.index, items)
+def _item(item: KvItem) -> Item:
+    key = decode(ctypes.string_at(item.key, item.key_len))
+    value = None if item.flags & KV_DELETED else ctypes.string_at(item.value, item.len)
+    prev = _item(KvItem.from_address(item.prev)) if item.prev else None
+    return Item(key, value, item.create_revision, item.mod_revision, item.version, item.lease, prev)
+
+
+def _items(owner: Union[KvResult, KvResponse]) -> List[Item]:
+    return [_item(item) for item in owner.items[:owner.count]]
+
+
+def _result(result: KvResult, entries: Sequence[KvOp]) -> Result:
+    """Convert the result of the transaction entries, and nest its responses."""
+    ran = {response.op: response for response in result.responses[:result.nresponses]}
+    items: List[Item] = []
+    # The responses of each transaction that is open, from the outermost.
+    lists: List[List[Response]] = [[]]
+
+    for position, entry in enumerate(entries):
+        nested: List[Response] = []
+        if (r := ran.get(position)) is not None:
+            response = Response(_items(r), r.keys, bool(r.more), r.num, r.lease, not r.failed,
+                                nested)
+            lists[-1].append(response)
+            items += response.items
+
+        if entry.type == KV_TXN:
+            lists.append(nested)
+        elif entry.type == KV_END:
+            lists.pop()
+
+    return Result(not result.failed, result.revision, items, bool(result.more), lists[0])
+
+
+def _key(key: Key) -> bytes:
+    if isinstance(key, str):
+        return key.encode(errors="surrogateescape")
+    if not isinstance(key, bytes):
+        raise TypeError(f"a key must be str or bytes, not {key!r}")
+    return key
+
+
+def _lease_id(lease: Union[Lease, int, None]) -> int:
+    return lease.id if isinstance(lease, Lease) else lease or 0
+
+
+def _flags(*choices: Tuple[int, bool]) -> int:
+    """Combine the flags of those pairs whose second part is true."""
+    return sum(flag for flag, chosen in choices if chosen)
+
+
+def _entry(kind: int, key: Key = b"", end: Optional[Key] = None, prefix: bool = False,
+           from_key: bool = False, *, flags: int = 0, value: bytes = b"", **numbers: int) -> KvOp:
+    """Make a struct gsock_kv_op. numbers has its fields num, revision and lease."""
+    # ctypes would silently drop the upper bits.
+    for number in numbers.values():
+        if not -2**63 <= number < 2**63:
+            raise OverflowError(f"not a signed 64-bit number: {number}")
+
+    first = _key(key)
+    flags |= _flags((KV_PREFIX, prefix), (KV_FROM_KEY, from_key))
+    entry = KvOp(kind, flags, first, len(first), value=value, len=len(value), **numbers)
+    if end is not None:
+        last = _key(end)
+        if not last:
+            raise ValueError("end is empty: for a range without an end, use from_key")
+        entry.end, entry.end_len = last, len(last)
+    return entry
+
+
+def _transaction(ops: Iterable[Op], otherwise: Iterable[Op]) -> List[KvOp]:
+    """Return the entries of a transaction, whose comparisons must come first."""
+    ordered = sorted(ops, key=lambda op: not op._compares())
+    entries = [entry for op in ordered for entry in op._entries]
+
+    alternative = list(otherwise)
+    if any(op._compares() for op in alternative):
+        raise ValueError("otherwise has a comparison: put it into an Op.txn()")
+    if alternative:
+        entries.append(_entry(KV_ELSE))
+    return entries + [entry for op in alternative for entry in op._entries]
 
 
 class Op:
-    """A comparison or an operation for KV.txn(), made by a static method. ~op negates."""
+    """A comparison or an operation for KV.txn(), made by a static method.
 
-    def __init__(self, kind: int, key: Optional[str] = None, value: Optional[bytes] = None,
-                 num: int = 0, lease: int = 0, flags: int = 0):
-        if not -2**63 <= num < 2**63:
-            raise OverflowError(f"not a signed 64-bit number: {num}")
-        self._args, self._flags = (kind, key, value, num, lease), flags
+    A key is a str or any bytes. Three arguments turn it into a range: end selects the keys
+    from key up to, but not including, end; prefix those that begin with key; and from_key
+    key and all that sort after it.
 
-    def __invert__(self) -> Op:
-        return Op(*self._args, self._flags ^ KV_NOT)
+    A comparison is true if "field relation operand" holds for all keys of its range. An
+    absent key has the number 0 in each field, and fails every comparison of its value.
+    """
 
-    def _entry(self, flags: int) -> KvOp:
-        kind, key, value, num, lease = self._args
-        return KvOp(kind, self._flags | flags, encode(key), value, len(value or b""), num, lease)
+    def __init__(self, *entries: KvOp):
+        self._entries = entries
 
-    @staticmethod
-    def if_version(key: str, version: int) -> Op:
-        """True if the key has this version; 0 means that it is absent."""
-        return Op(KV_IF_VERSION, key, num=version)
+    def _compares(self) -> bool:
+        return self._entries[0].type <= KV_IF_VALUE
 
     @staticmethod
-    def if_value(key: str, value: Data) -> Op:
-        """True if the key exists and has this value."""
-        return Op(KV_IF_VALUE, key, c.to_bytes(value))
+    def _comparison(kind: int, relation: Relation, *keys: Any, **operand: Any) -> Op:
+        if relation not in _RELATIONS:
+            raise ValueError(f'the relation must be "=", "!=", "<" or ">", not {relation!r}')
+        return Op(_entry(kind, *keys, flags=_RELATIONS[relation], **operand))
 
     @staticmethod
-    def get(key: str, *, prefix: bool = False) -> Op:
-        """Return the key if it exists, or with prefix all keys that begin with it."""
-        return Op(KV_GET, key, flags=KV_PREFIX if prefix else 0)
+    def if_value(key: Key, value: Data, relation: Relation = "=", *, end: Optional[Key] = None,
+                 prefix: bool = False, from_key: bool = False) -> Op:
+        """Compare the value of the key, byte by byte."""
+        return Op._comparison(KV_IF_VALUE, relation, key, end, prefix, from_key,
+                              value=c.to_bytes(value))
 
     @staticmethod
-    def put(key: str, value: Data, *, ttl: Optional[float] = None,
-            lease: Optional[Lease] = None) -> Op:
-        """Set the key. It is deleted after ttl seconds, or at the end of lease."""
+    def if_mod_revision(key: Key, revision: int, relation: Relation = "=", *,
+                        end: Optional[Key] = None, prefix: bool = False,
+                        from_key: bool = False) -> Op:
+        """Compare the revision that has last changed the key."""
+        return Op._comparison(KV_IF_MOD_REVISION, relation, key, end, prefix, from_key,
+                              num=revision)
+
+    @staticmethod
+    def if_create_revision(key: Key, revision: int, relation: Relation = "=", *,
+                           end: Optional[Key] = None, prefix: bool = False,
+                           from_key: bool = False) -> Op:
+        """Compare the revision that has created the key."""
+        return Op._comparison(KV_IF_CREATE_REVISION, relation, key, end, prefix, from_key,
+                              num=revision)
+
+    @staticmethod
+    def if_version(key: Key, version: int, relation: Relation = "=", *, end: Optional[Key] = None,
+                   prefix: bool = False, from_key: bool = False) -> Op:
+        """Compare how often the key has been written since it was created."""
+        return Op._comparison(KV_IF_VERSION, relation, key, end, prefix, from_key, num=version)
+
+    @staticmethod
+    def if_lease(key: Key, lease: Union[Lease, int], relation: Relation = "=", *,
+                 end: Optional[Key] = None, prefix: bool = False, from_key: bool = False) -> Op:
+        """Compare the ID of the key's lease, which is 0 if it has none."""
+        return Op._comparison(KV_IF_LEASE, relation, key, end, prefix, from_key,
+                              num=_lease_id(lease))
+
+    @staticmethod
+    def get(key: Key, end: Optional[Key] = None, *, prefix: bool = False, from_key: bool = False,
+            revision: int = 0, limit: int = 0, keys_only: bool = False, count: bool = False,
+            count_only: bool = False) -> Op:
+        """Return the keys of the range in byte order, as they are or as they were at revision.
+
+        limit: return at most this many. keys_only: omit the values. count: Response.count
+        includes the keys beyond the limit. count_only: count the keys, and return none.
+        """
+        flags = _flags((KV_KEYS_ONLY, keys_only), (KV_COUNT, count), (KV_COUNT_ONLY, count_only))
+        return Op(_entry(KV_GET, key, end, prefix, from_key, flags=flags, revision=revision,
+                         num=limit))
+
+    @staticmethod
+    def put(key: Key, value: Data = b"", *, ttl: Optional[float] = None,
+            lease: Union[Lease, int, None] = None, prev_kv: bool = False,
+            ignore_value: bool = False, ignore_lease: bool = False) -> Op:
+        """Set the key. It is deleted after ttl seconds, or at the end of lease.
+
+        prev_kv: return the key as it was before. ignore_value and ignore_lease: keep the
+        value or the lease of the key; FileNotFoundError is raised if it is absent.
+        """
         ms = 0 if ttl is None else timeout_ms(ttl) or 1
-        return Op(KV_PUT, key, c.to_bytes(value), ms, lease.id if lease else 0)
+        flags = _flags((KV_PREV, prev_kv), (KV_IGNORE_VALUE, ignore_value),
+                       (KV_IGNORE_LEASE, ignore_lease))
+        return Op(_entry(KV_PUT, key, flags=flags, value=c.to_bytes(value), num=ms,
+                         lease=_lease_id(lease)))
 
     @staticmethod
-    def delete(key: str, *, prefix: bool = False) -> Op:
-        """Like get(), but also delete the keys."""
-        return Op(KV_DEL, key, flags=KV_PREFIX if prefix else 0)
+    def delete(key: Key, end: Optional[Key] = None, *, prefix: bool = False,
+               from_key: bool = False, prev_kv: bool = False) -> Op:
+        """Delete the keys of the range. prev_kv: return them as they were."""
+        flags = KV_PREV if prev_kv else 0
+        return Op(_entry(KV_DEL, key, end, prefix, from_key, flags=flags))
 
     @staticmethod
-    def add(key: str, number: int) -> Op:
-        """Add to the decimal value of the key, or to 0 if it is absent; return the key."""
-        return Op(KV_ADD, key, num=number)
+    def add(key: Key, number: int = 1, *, prev_kv: bool = False) -> Op:
+        """Add to the decimal value of the key, or to 0 if it is absent; see Response.number."""
+        return Op(_entry(KV_ADD, key, flags=KV_PREV if prev_kv else 0, num=number))
+
+    @staticmethod
+    def txn(*ops: Op, otherwise: Iterable[Op] = ()) -> Op:
+        """Nest a transaction. Its comparisons see the state before the outermost one."""
+        return Op(_entry(KV_TXN), *_transaction(ops, otherwise), _entry(KV_END))
 
 
 class _Keys(Object, Mapping[str, bytes]):
@@ -156,7 +348,7 @@ class _Keys(Object, Mapping[str, bytes]):
 
     @abc.abstractmethod
     def _snapshot(self) -> Dict[str, bytes]:
-        """Return all keys, as they were at one index."""
+        """Return all keys, as they were at one revision."""
 
     def __iter__(self) -> Iterator[str]:
         return iter(self._snapshot())
@@ -165,11 +357,11 @@ class _Keys(Object, Mapping[str, bytes]):
         return len(self._snapshot())
 
     def items(self) -> ItemsView[str, bytes]:
-        """Return the keys and values as they were at one index."""
+        """Return the keys and values as they were at one revision."""
         return self._snapshot().items()
 
     def values(self) -> ValuesView[bytes]:
-        """Return the values as they were at one index."""
+        """Return the values as they were at one revision."""
         return self._snapshot().values()
 
 
@@ -187,127 +379,244 @@ class KV(_Keys, MutableMapping[str, bytes]):
     timeout seconds (None: no limit). It then raises ConnectionRefusedError if it had no
     effect, or TimeoutError if it may have one. So may a call that is interrupted.
 
-    len(), iteration and == read the whole store. ``if conf:`` reads at most one key.
+    After OSError with EOVERFLOW, a write has taken effect but its result is lost. ERANGE
+    means that a revision has been compacted, and ENXIO that it is in the future.
+    <gsock/kv.h> has the other errors.
+
+    A key is a str or any bytes; see Item. len(), iteration and == go through all keys of
+    the store. ``if conf:`` reads at most one.
     """
 
     def __init__(self, store: str, *, timeout: Optional[float] = 10, **options: Any):
         super().__init__(store, timeout, **options)
+        # The feeds whose Watch is gone. A finalizer can run anywhere, so it cannot free them.
+        self._dropped: List[_Feed] = []
 
-    def _txn(self, *ops: Op, otherwise: Iterable[Op] = (), stale: bool = False) -> Steps:
-        entries = [op._entry(0) for op in ops] + [op._entry(KV_ELSE) for op in otherwise]
-        args = ((KvOp * len(entries))(*entries), len(entries), KV_STALE if stale else 0,
-                timeout_ms(self.timeout))
+    def _run(self, entries: Sequence[KvOp], convert: Any, stale: bool = False) -> Steps:
+        """Run a transaction, and return convert(result), which must not be None."""
+        array = (KvOp * len(entries))(*entries)
+        args = array, len(entries), KV_STALE if stale else 0, timeout_ms(self.timeout)
         return self._loop.request(_FN, lambda *fn: self._loop.call(_start, self._kv, *args, *fn),
-                                  lambda arg: _cancel(self._kv, arg), _result)
+                                  lambda arg: _cancel(self._kv, arg), convert)
 
-    def _follow(self, new: Any, free: Any, args: tuple, convert: Any,
-                timeout: Optional[float]) -> Steps:
-        """Run a watch or mirror until its first result; see Loop.request()."""
-        handle = c_void_p()
-        return self._loop.request(
-            _FN, lambda *fn: self._loop.call(new, self._kv, *args, *fn, handle),
-            lambda _: free(handle), convert, timeout, self._errmsg)
+    def _txn(self, *ops: Op, otherwise: Iterable[Op] = (), stale: bool = False) -> Steps[Result]:
+        entries = _transaction(ops, otherwise)
+        return self._run(entries, lambda result: _result(result, entries), stale)
 
     @operation
     def txn(self, *ops: Op, otherwise: Iterable[Op] = (), stale: bool = False) -> Steps[Result]:
         """Run ops atomically if all comparisons among them are true, and else otherwise.
 
-        stale: read from any one replica, even without a majority.
+        Comparisons see the state before the transaction, and reads see its earlier writes.
+        Without arguments, the result has just the revision of the store.
+
+        stale: read from any one replica, even without a majority. Only Op.get() can.
         """
         return self._txn(*ops, otherwise=otherwise, stale=stale)
 
     atxn = asynchronous(txn)
 
-    def _write(self, op: Op, key: str, if_version: Optional[int]) -> Steps[Result]:
-        """Run an operation on a key, unless the key has another version than if_version."""
-        if if_version is None:
+    def _write(self, op: Op, key: Key, **conditions: Optional[int]) -> Steps[Result]:
+        """Run op if the fields of the key's Item have these values; None matches any."""
+        wanted = {field: value for field, value in conditions.items() if value is not None}
+        if not wanted:
             return (yield from self._txn(op))
 
-        result = yield from self._txn(Op.if_version(key, if_version), op, otherwise=[Op.get(key)])
-        if not result.succeeded:
-            version = result.items[0].version if result.items else 0
-            text = f"{key!r} has version {version}, not {if_version}"
-            raise c.error(self.name, errno.ECANCELED, text)
-        return result
+        comparisons = [getattr(Op, f"if_{field}")(key, value) for field, value in wanted.items()]
+        result = yield from self._txn(*comparisons, op, otherwise=[Op.get(key, keys_only=True)])
+        if result.succeeded:
+            return result
 
-    def _get(self, key: str, default: Any = None) -> Steps[Any]:
-        items = (yield from self._txn(Op.get(key))).items
-        return items[0].value if items else default
+        text = f"there is no key {key!r}"
+        for field, value in wanted.items():
+            if result.items and (found := getattr(result.items[0], field)) != value:
+                text = f"{key!r} has {field} {found}, not {value}"
+        raise c.error(self.name, errno.ECANCELED, text)
 
-    @overload
-    def get(self, key: str, default: None = None) -> Optional[bytes]: ...
+    @operation
+    def item(self, key: Key, *, revision: int = 0, stale: bool = False) -> Steps[Optional[Item]]:
+        """Return the key with its revisions, as it is or was at revision; None if absent."""
+        items = (yield from self._txn(Op.get(key, revision=revision), stale=stale)).items
+        return items[0] if items else None
 
-    @overload
-    def get(self, key: str, default: Union[bytes, T]) -> Union[bytes, T]: ...
-
-    def get(self, key: str, default: Any = None) -> Any:
-        """Return the value of the key, or default if it is absent."""
-        return self._loop.run(self._get(key, default), None)
+    aitem = asynchronous(item)
 
     @overload
-    async def aget(self, key: str, default: None = None) -> Optional[bytes]: ...
+    def get(self, key: Key, default: None = None, *, revision: int = 0) -> Optional[bytes]: ...
 
     @overload
-    async def aget(self, key: str, default: Union[bytes, T]) -> Union[bytes, T]: ...
+    def get(self, key: Key, default: Union[bytes, T], *, revision: int = 0) -> Union[bytes, T]: ...
 
-    async def aget(self, key: str, default: Any = None) -> Any:
+    def get(self, key: Key, default: Any = None, *, revision: int = 0) -> Any:
+        """Return the value of the key, now or at revision; or default if it is absent."""
+        item = self.item(key, revision=revision)
+        return item.value if item else default
+
+    @overload
+    async def aget(self, key: Key, default: None = None, *,
+                   revision: int = 0) -> Optional[bytes]: ...
+
+    @overload
+    async def aget(self, key: Key, default: Union[bytes, T], *,
+                   revision: int = 0) -> Union[bytes, T]: ...
+
+    async def aget(self, key: Key, default: Any = None, *, revision: int = 0) -> Any:
         """Like get(), but let other tasks run while waiting."""
-        return await self._loop.arun(self._get(key, default), None)
+        item = await self.aitem(key, revision=revision)
+        return item.value if item else default
 
     @operation
-    def put(self, key: str, value: Data, *, if_version: Optional[int] = None,
-            ttl: Optional[float] = None, lease: Optional[Lease] = None) -> Steps[int]:
-        """Set the key as Op.put() does, and return its new version.
-
-        if_version: only if the key has this version; 0 means that it is absent.
-        Otherwise nothing changes, and OSError with ECANCELED is raised.
-        """
-        op = Op.put(key, value, ttl=ttl, lease=lease)
-        return (yield from self._write(op, key, if_version)).index
-
-    aput = asynchronous(put)
-
-    @operation
-    def delete(self, key: str, *, prefix: bool = False,
-               if_version: Optional[int] = None) -> Steps[List[Item]]:
-        """Delete the key, or all keys that begin with it, and return those that existed.
-
-        if_version: as for put().
-        """
-        if prefix and if_version is not None:
-            raise ValueError("if_version needs a single key, not a prefix")
-        return (yield from self._write(Op.delete(key, prefix=prefix), key, if_version)).items
-
-    adelete = asynchronous(delete)
-
-    @operation
-    def list(self, prefix: str = "") -> Steps[Result]:
-        """Return any number of keys in byte order, as they were at Result.index."""
-        args = encode(prefix), KvBounds(delay_ms=2**32 - 1)
-        return self._follow(_mirror_new, _mirror_free, args, _result, self.timeout)
+    def list(self, prefix: Key = "", *, revision: int = 0, limit: int = 0, keys_only: bool = False,
+             stale: bool = False) -> Steps[Result]:
+        """Return a snapshot of any number of keys with this prefix; see Op.get()."""
+        op = Op.get(prefix, prefix=True, revision=revision, limit=limit, keys_only=keys_only)
+        return self._txn(op, stale=stale)
 
     alist = asynchronous(list)
 
     @operation
-    def watch(self, key: str, *, prefix: bool = False, after: Optional[int] = None) -> Steps[Watch]:
-        """Follow the changes of a key or prefix after the index after, or from now on."""
-        args = encode(key), KV_PREFIX if prefix else 0
-        start = yield from self._follow(
-            _watch_new, _watch_free, (*args, KV_NOW if after is None else after),
-            lambda result: (result.index, result.store), self.timeout)
-        return Watch(self, args, *start)
+    def range(self, key: Key, end: Optional[Key] = None, *, revision: int = 0, limit: int = 0,
+              keys_only: bool = False, stale: bool = False) -> Steps[Result]:
+        """Like list(), for the keys from key up to, but not including, end; None: no end."""
+        op = Op.get(key, end, from_key=end is None, revision=revision, limit=limit,
+                    keys_only=keys_only)
+        return self._txn(op, stale=stale)
+
+    arange = asynchronous(range)
+
+    @operation
+    def count(self, prefix: Key = "", *, revision: int = 0) -> Steps[int]:
+        """Return the number of keys with this prefix."""
+        op = Op.get(prefix, prefix=True, revision=revision, count_only=True)
+        return (yield from self._txn(op)).responses[0].count
+
+    acount = asynchronous(count)
+
+    @operation
+    def put(self, key: Key, value: Data = b"", *, ttl: Optional[float] = None,
+            lease: Union[Lease, int, None] = None, ignore_value: bool = False,
+            ignore_lease: bool = False, if_mod_revision: Optional[int] = None,
+            if_create_revision: Optional[int] = None,
+            if_version: Optional[int] = None) -> Steps[int]:
+        """Set the key as Op.put() does, and return its new mod_revision.
+
+        if_mod_revision, if_create_revision, if_version: only if the key has this number,
+        where 0 means that it is absent. Otherwise nothing changes, and OSError with
+        ECANCELED is raised. if_mod_revision detects every change since the key was read.
+        """
+        op = Op.put(key, value, ttl=ttl, lease=lease, ignore_value=ignore_value,
+                    ignore_lease=ignore_lease)
+        result = yield from self._write(op, key, mod_revision=if_mod_revision,
+                                        create_revision=if_create_revision, version=if_version)
+        return result.revision
+
+    aput = asynchronous(put)
+
+    @operation
+    def delete(self, key: Key, end: Optional[Key] = None, *, prefix: bool = False,
+               from_key: bool = False, if_mod_revision: Optional[int] = None,
+               if_create_revision: Optional[int] = None,
+               if_version: Optional[int] = None) -> Steps[int]:
+        """Delete the key, or a range of any size as for Op, and return the number of keys.
+
+        The conditions are those of put(). To get the deleted keys, use Op.delete().
+        """
+        conditions = dict(mod_revision=if_mod_revision, create_revision=if_create_revision,
+                          version=if_version)
+        is_range = end is not None or prefix or from_key
+        if is_range and any(value is not None for value in conditions.values()):
+            raise ValueError("a condition needs a single key: use txn() to compare a range")
+
+        op = Op.delete(key, end, prefix=prefix, from_key=from_key)
+        return (yield from self._write(op, key, **conditions)).responses[0].count
+
+    adelete = asynchronous(delete)
+
+    @operation
+    def add(self, key: Key, number: int = 1) -> Steps[int]:
+        """Add to the decimal value of the key, or to 0 if it is absent; return the sum."""
+        return (yield from self._txn(Op.add(key, number))).responses[0].number
+
+    aadd = asynchronous(add)
+
+    @operation
+    def compact(self, revision: int = 0) -> Steps[None]:
+        """Discard the history before revision, or all of it. The store also does so itself.
+
+        In a store with shards this concerns one of them: open "STORE/N".
+        """
+        yield from self._txn(Op(_entry(KV_COMPACT, revision=revision)))
+
+    acompact = asynchronous(compact)
+
+    @operation
+    def token(self) -> Steps[int]:
+        """Return a fencing token, which is greater than all earlier ones of the store."""
+        return (yield from self._txn(Op(_entry(KV_TOKEN)))).responses[0].number
+
+    atoken = asynchronous(token)
+
+    @operation
+    def watch(self, key: Key, end: Optional[Key] = None, *, prefix: bool = False,
+              from_key: bool = False, revision: int = 0, prev_kv: bool = False) -> Steps[Watch]:
+        """Follow the changes of a key, or of a range as for Op.
+
+        revision: the first whose changes are wanted, which may be in the future; by default
+        the next. prev_kv: the events have Item.prev.
+        """
+        keys = _entry(KV_GET, key, end, prefix, from_key, flags=KV_PREV if prev_kv else 0,
+                      revision=revision)
+        self._loop._check()
+        while self._dropped:
+            self._loop.disown(id(self._dropped.pop()))
+
+        feed = self._loop.own(_Feed(self._loop, self._kv, keys), _Feed.stop)
+        watch = Watch(self, feed)
+        yield from watch._wait(lambda: feed.store is not None, self.timeout)
+        return watch
 
     awatch = asynchronous(watch)
 
+    def _leases(self, kind: int, **numbers: Any) -> Steps[Tuple[List[Lease], bool]]:
+        """Run an operation that returns leases. Also return whether there are more."""
+
+        def convert(result: KvResult) -> Tuple[List[Lease], bool]:
+            responses = result.responses[:result.nresponses]
+            return [Lease(self, r.lease, r.ttl_ms / 1000) for r in responses], bool(result.more)
+
+        return self._run([_entry(kind, **numbers)], convert)
+
     @operation
-    def lease(self, ttl: float) -> Steps[Lease]:
-        """Create a Lease that ends ttl seconds after its last renewal, or later."""
-        items = (yield from self._txn(Op(KV_GRANT, num=timeout_ms(ttl)))).items
-        return Lease(self, items[0].lease, ttl)
+    def lease(self, ttl: float, *, id: int = 0) -> Steps[Lease]:
+        """Create a Lease that ends ttl seconds after its last renewal, or later.
+
+        id: its ID, if the store is not to choose one. FileExistsError: a lease has that ID.
+        """
+        leases, _ = yield from self._leases(KV_GRANT, num=timeout_ms(ttl), lease=id)
+        return leases[0]
 
     alease = asynchronous(lease)
 
-    def mirror(self, prefix: str = "", *, delay: float = 10, every: float = 0, versions: int = 0,
+    @operation
+    def find_lease(self, id: int) -> Steps[Lease]:
+        """Return the lease with this ID, or raise ProcessLookupError."""
+        leases, _ = yield from self._leases(KV_TIME_TO_LIVE, lease=id)
+        return leases[0]
+
+    afind_lease = asynchronous(find_lease)
+
+    @operation
+    def leases(self) -> Steps[List[Lease]]:
+        """Return all leases, in the order of their IDs."""
+        leases, more = yield from self._leases(KV_LEASES)
+        while more:
+            page, more = yield from self._leases(KV_LEASES, lease=leases[-1].id)
+            leases += page
+        return leases
+
+    aleases = asynchronous(leases)
+
+    def mirror(self, prefix: Key = "", *, delay: float = 10, every: float = 0, versions: int = 0,
                diff: float = 0, any_bound: bool = False) -> Mirror:
         """Keep a local copy of the keys with this prefix, for ``with`` or ``async with``.
 
@@ -317,95 +626,194 @@ class KV(_Keys, MutableMapping[str, bytes]):
         and without bounds the copy was exact. any_bound: one bound suffices.
         """
         bounds = KvBounds(timeout_ms(delay), timeout_ms(every), versions, bool(any_bound), diff)
-        return Mirror(self, prefix, bounds)
+        return Mirror(self, _entry(KV_GET, prefix, prefix=True), bounds)
+
+    def clear(self) -> None:
+        """Delete all keys in one revision."""
+        self.delete("", prefix=True)
 
     def _snapshot(self) -> Dict[str, bytes]:
         return {item.key: item.value or b"" for item in self.list().items}
 
+    def __iter__(self) -> Iterator[str]:
+        return (item.key for item in self.list(keys_only=True).items)
+
+    def __len__(self) -> int:
+        return self.count()
+
     def __bool__(self) -> bool:
         """Tell whether the store has a key. Unlike len(), this reads at most one."""
-        return bool(self.txn(Op(KV_GET, "", num=1, flags=KV_PREFIX)).items)
+        return bool(self.list(limit=1, keys_only=True).items)
 
-    def __getitem__(self, key: str) -> bytes:
+    def __getitem__(self, key: Key) -> bytes:
         if (value := self.get(key)) is None:
             raise KeyError(key)
         return value
 
-    def __setitem__(self, key: str, value: Data) -> None:
+    def __setitem__(self, key: Key, value: Data) -> None:
         self.put(key, value)
 
-    def __delitem__(self, key: str) -> None:
+    def __delitem__(self, key: Key) -> None:
         if not self.delete(key):
             raise KeyError(key)
+
+
+class _Feed:
+    """A watch of the C library, which collects events in the loop's thread.
+
+    events has the unread ones up to revision, and error ends them. The feed stops while
+    too many are unread, so that the store's history holds the backlog of a slow reader.
+    It has no reference to its Watch or its KV, which can therefore be collected.
+    """
+
+    def __init__(self, loop: Loop, kv: c_void_p, keys: KvOp):
+        self._loop, self._kv, self._keys = loop, kv, keys
+        self._handle, self._fn = c_void_p(), _FN(loop.guard(self._receive))
+        self._unread_bytes = 0
+        self.events: List[Item] = []
+        self.revision = keys.revision - 1
+        self.store: Optional[int] = None
+        self.error: Optional[OSError] = None
+
+    def resume(self) -> None:
+        if self._handle or self.events or self.error:
+            return
+        self._keys.revision = self.revision + 1
+        self._loop.call(_watch_new, self._kv, self._keys, self._fn, None, self._handle)
+
+    def stop(self) -> None:
+        handle, self._handle = self._handle, c_void_p()
+        _watch_free(handle)
+
+    def take(self) -> List[Item]:
+        events, self.events, self._unread_bytes = self.events, [], 0
+        return events
+
+    def _add(self, event: Item) -> None:
+        self.events.append(event)
+        self._unread_bytes += _EVENT_BYTES + len(event.key) + len(event.value or b"")
+        if event.prev:
+            self._unread_bytes += len(event.prev.value or b"")
+
+    def _receive(self, pointer: Any) -> None:
+        result = pointer.contents
+        first = self.store is None
+
+        if result.error:
+            self.error = self._loop.error(result.error)
+        elif not first and result.store != self.store:
+            self.error = c.error(self._loop.name, errno.ERANGE, "the store has been replaced")
+        else:
+            self.store, self.revision = result.store, max(self.revision, result.revision)
+            for event in _items(result):
+                self._add(event)
+
+        if self.error or self._unread_bytes > _UNREAD_BYTES_MAX:
+            self.stop()
+        if first or self.error or self.events:
+            self._loop.notify(self)
 
 
 class Watch(Receiver[List[Item]]):
     """Yields each durable change once and in order, as lists of Item; see KV.watch().
 
-    The store keeps the changes that were not yet received, so a Watch needs no closing.
-    All changes up to the attribute index have been received.
+    A client can have thousands. A Watch needs no closing, and takes little memory if it is
+    not read: the history of the store keeps the changes, until that is compacted.
     """
 
-    def __init__(self, kv: KV, args: tuple, index: int, store: int):
-        self._kv, self._loop, self._args, self._store = kv, kv._loop, args, store
-        self.index = index
+    def __init__(self, kv: KV, feed: _Feed):
+        self._kv, self._loop, self._feed = kv, kv._loop, feed
+        weakref.finalize(self, kv._dropped.append, feed).atexit = False
+
+    @property
+    def revision(self) -> int:
+        """The revision up to which recv() has returned all changes."""
+        with self._loop._lock:
+            unread = self._feed.events
+            return unread[0].mod_revision - 1 if unread else self._feed.revision
+
+    def _wait(self, test: Any, timeout: Optional[float]) -> Steps[None]:
+        """Wait until test() is true, or raise the error that has ended the feed."""
+        feed = self._feed
+        feed.resume()
+        yield from self._loop.until(lambda: test() or feed.error, timeout, self._kv._errmsg, feed)
+
+        # A copy keeps the traceback, and with it this Watch, out of the feed.
+        if feed.error and not test():
+            raise c.error(self._kv.name, feed.error.errno, feed.error.strerror)
 
     @operation
     def recv(self, *, timeout: Optional[float] = None) -> Steps[List[Item]]:
-        """Return the next changes, which are whole transactions.
+        """Return the next changes, which are whole revisions.
 
-        ERANGE: the store no longer has them. Call KV.list(), and watch after its index.
+        ERANGE: they have been compacted, or the store has been recovered. Call KV.list(),
+        and watch from the revision after that of its result.
         """
+        yield from self._wait(lambda: self._feed.events, timeout)
 
-        def changes(result: KvResult) -> Any:
-            if result.store != self._store:
-                return c.error(self._kv.name, errno.ERANGE, "the store has been replaced")
-            if result.count:
-                return _result(result)
-            self.index = result.index
-            return None
-
-        args = (*self._args, self.index)
-        result = yield from self._kv._follow(_watch_new, _watch_free, args, changes, timeout)
-        self.index = result.index
-        return result.items
+        events = self._feed.take()
+        self._feed.resume()
+        return events
 
     arecv = asynchronous(recv)
 
 
 class Lease:
-    """Keys that end together; see KV.lease(). The attribute id is Item.lease.
+    """Keys that end together; see KV.lease().
 
     Example::
 
         with conf.lease(10) as lease:
             conf.put("/alive/web1", b"", lease=lease)
 
+    The attribute id is Item.lease, and ttl the seconds with which the lease was granted.
     During ``with`` or ``async with``, a thread renews the lease; at the end it is revoked.
-    That, renew() and revoke() raise ProcessLookupError if the lease has ended.
+    That, renew(), revoke() and remaining() raise ProcessLookupError if the lease has ended.
     """
 
     def __init__(self, kv: KV, lease: int, ttl: float):
-        self._kv, self._loop, self.id, self._ttl = kv, kv._loop, lease, ttl
+        self._kv, self._loop, self.id, self.ttl = kv, kv._loop, lease, ttl
         self._revoked = threading.Event()
+
+    def __repr__(self) -> str:
+        return f"<gsock.Lease {self.id} of {self._kv.name!r}>"
+
+    def _run(self, kind: int, **fields: Any) -> Steps[Response]:
+        result = yield from self._kv._txn(Op(_entry(kind, lease=self.id, **fields)))
+        return result.responses[0]
 
     @operation
     def renew(self) -> Steps[None]:
         """Start the time to live again."""
-        yield from self._kv._txn(Op(KV_RENEW, lease=self.id))
+        yield from self._run(KV_RENEW)
 
     arenew = asynchronous(renew)
 
     @operation
     def revoke(self) -> Steps[None]:
-        """End the lease, and delete its keys."""
+        """End the lease, and delete its keys in one revision."""
         self._revoked.set()
-        yield from self._kv._txn(Op(KV_REVOKE, lease=self.id))
+        yield from self._run(KV_REVOKE)
 
     arevoke = asynchronous(revoke)
 
+    @operation
+    def remaining(self) -> Steps[float]:
+        """Return the seconds that are left of the lease."""
+        return (yield from self._run(KV_TIME_TO_LIVE)).number / 1000
+
+    aremaining = asynchronous(remaining)
+
+    @operation
+    def keys(self) -> Steps[List[str]]:
+        """Return the keys that end with the lease."""
+        response = yield from self._run(KV_GET, prefix=True, flags=KV_KEYS_ONLY)
+        return [item.key for item in response.items]
+
+    akeys = asynchronous(keys)
+
     def _keep_alive(self) -> None:
-        while not self._revoked.wait(self._ttl / 3):
+        while not self._revoked.wait(self.ttl / 3):
             with contextlib.suppress(OSError):
                 self.renew()
 
@@ -438,7 +846,7 @@ class Mirror(_Keys):
     not known to be within its bounds.
     """
 
-    def __init__(self, kv: KV, prefix: str, bounds: KvBounds):
+    def __init__(self, kv: KV, keys: KvOp, bounds: KvBounds):
         super().__init__(kv.name, kv.timeout, **kv._options)
         loop = self._loop
 
@@ -448,7 +856,7 @@ class Mirror(_Keys):
 
         fn = loop.own(_FN(loop.guard(changed)))
         self._mirror = loop.own(c_void_p(), _mirror_free)
-        loop.call(_mirror_new, self._kv, encode(prefix), bounds, fn, None, self._mirror)
+        loop.call(_mirror_new, self._kv, keys, bounds, fn, None, self._mirror)
 
     def _enter(self) -> Steps:
         def readable() -> bool:
@@ -456,14 +864,16 @@ class Mirror(_Keys):
 
         return self._loop.until(readable, self.timeout, self._errmsg)
 
-    def _snapshot(self, key: Optional[str] = None, allow: int = 0) -> Any:
+    def _snapshot(self, key: Optional[bytes] = None, allow: int = 0) -> Any:
         result = POINTER(KvResult)()
-        if self._loop.call(_mirror_get, self._mirror, encode(key), result, allow=allow):
+        if self._loop.call(_mirror_get, self._mirror, key, len(key or b""), result, allow=allow):
             return None
         try:
-            return {item.key: item.value for item in _result(result.contents).items}
+            return {item.key: item.value for item in _items(result.contents)}
         finally:
             c.free(result)
 
-    def __getitem__(self, key: str) -> bytes:
-        return self._snapshot(key)[key]
+    def __getitem__(self, key: Key) -> bytes:
+        for value in self._snapshot(_key(key)).values():
+            return value
+        raise KeyError(key)

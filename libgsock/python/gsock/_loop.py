@@ -109,7 +109,7 @@ class Loop(Waiters):
             self.fail(error)
         with self._lock:
             for key in reversed(list(self._owned)):
-                self._disown(key)
+                self.disown(key)
             _free(self.handle)
             self.close()
 
@@ -136,7 +136,8 @@ class Loop(Waiters):
         self._owned[id(value)] = value, free
         return value
 
-    def _disown(self, key: int) -> None:
+    def disown(self, key: int) -> None:
+        """Free and forget the value of own() whose id() is key."""
         with self._lock:
             value, free = self._owned.get(key, (None, None))
             # Wherever Ctrl-C strikes, nothing is freed twice, and a callback stays alive.
@@ -224,7 +225,7 @@ class Loop(Waiters):
             start(callback, key)
             yield from self.until(lambda: results, timeout, explain, key)
         finally:
-            self._disown(key)
+            self.disown(key)
         if isinstance(results[0], OSError):
             raise results[0]
         return results[0]

@@ -7,29 +7,109 @@
 #ifndef STORE_BACKUP_H
 #define STORE_BACKUP_H
 
+#include "backup/record.h"
 #include "db/db.h"
 #include "shard/map.h"
 
-/* The database in the directory of a backup. */
+/* The database in the directory of a backup, and the version of its tables. */
 #define BACKUP_FILE "backup.db"
+#define BACKUP_FILE_VERSION 1
 
 /*
  * A frame has a type, a length, the length inverted, the payload, and a checksum of all
- * that the stream has carried so far.
+ * that the stream has carried so far. In all versions of the stream, the payload of the
+ * first frame begins with the version, and the frame has this head.
  */
 enum { FRAME_BEGIN = 0xb1, FRAME_RECORDS, FRAME_COMMIT };
 #define FRAME_HEAD 9
 #define FRAME_TAIL 8
-#define BACKUP_VERSION 2
+#define BACKUP_STREAM_VERSION 1
 
-/* Extend the checksum @sum of a stream, which starts as 0. This is 64-bit FNV-1a. */
-static inline uint64_t backup_sum(uint64_t sum, const uint8_t *data, size_t len)
-{
-	sum ^= 0xcbf29ce484222325;
-	while (len--)
-		sum = (sum ^ *data++) * 0x100000001b3;
-	return sum ^ 0xcbf29ce484222325;
-}
+/**
+ * struct backup_shard - a shard of the store from which a backup was taken
+ * @store: its store id
+ * @revision: its revision; no key of the backup from this shard has a higher one
+ * @serial: its counter of lease IDs and fencing tokens
+ */
+struct backup_shard {
+	uint64_t store;
+	uint64_t revision;
+	uint64_t serial;
+};
+
+/**
+ * struct backup_info - the description of a backup
+ * @name: the name of the store
+ * @epoch: the backup has the epochs before this one; 0 if there is no backup yet
+ * @time_ms: the backup has all that was acknowledged before this wall-clock time
+ * @count: the number of @shards; 1 if the store is not split
+ * @shards: the shards
+ */
+struct backup_info {
+	char name[GROUP_NAME_MAX + 1];
+	uint64_t epoch;
+	uint64_t time_ms;
+	unsigned int count;
+	struct backup_shard shards[SHARDS_MAX];
+};
+
+/* ---- file.c ---- */
+
+/* The statements that are kept prepared. */
+enum { BACKUP_SQL_FIND, BACKUP_SQL_PUT, BACKUP_SQL_DEL, BACKUP_SQL_COUNT };
+
+/**
+ * struct backup - the database of a backup, and the stream that is being received
+ * @db: the database
+ * @sql: its prepared statements
+ * @info: the description, as last read or committed
+ * @keys_sum: the sum of the checksums of all keys, which reveals a missing key
+ * @input: the bytes of an incomplete frame
+ * @offset: the bytes of the stream before @input
+ * @sum: their checksum
+ */
+struct backup {
+	struct db db;
+	sqlite3_stmt *sql[BACKUP_SQL_COUNT];
+	struct backup_info info;
+	uint64_t keys_sum;
+	struct wbuf input;
+	uint64_t offset;
+	uint64_t sum;
+};
+
+/* Append @info, as in a frame. Taking an invalid description fails @b. */
+void backup_put_info(struct wbuf *b, const struct backup_info *info);
+void backup_get_info(struct rbuf *b, struct backup_info *info);
+
+/* Open or create the backup in @dir, in order to write to it. */
+int backup_open(struct backup *b, struct gsock_loop *loop, const char *dir);
+/* Begin a transaction, and set @b->info. */
+int backup_begin(struct backup *b);
+/* In the transaction, delete all keys. */
+int backup_clear(struct backup *b);
+/* In the transaction, set a key, or delete it if its version is 0. */
+int backup_put(struct backup *b, const struct backup_key *key);
+/* Commit the transaction, with the description @info. */
+int backup_commit(struct backup *b, const struct backup_info *info);
+
+/* Open a snapshot of the backup in @dir, which must exist, and set @b->info. */
+int backup_read(struct backup *b, struct gsock_loop *loop, const char *dir);
+/*
+ * Verify each key of the snapshot, and pass it to @fn unless that is NULL. The keys come
+ * in byte order. Return 0, the first error of @fn, or -EUCLEAN if a key is damaged or
+ * missing. A missing key is noticed only at the end.
+ */
+int backup_scan(struct backup *b,
+		int (*fn)(void *arg, const struct backup_key *key), void *arg);
+
+/* Drop an open transaction, and close. Call this also if opening has failed. */
+void backup_close(struct backup *b);
+
+/* ---- receive.c ---- */
+
+/* Take bytes of the stream. After an error, only backup_close() may follow. */
+int backup_receive(struct backup *b, const void *data, size_t len);
 
 /* ---- send.c ---- */
 
@@ -37,7 +117,7 @@ struct sender;
 
 /**
  * struct sender_ops - the owner of a sender
- * @write: takes bytes of the stream, and may block. An error ends the sender.
+ * @write: takes one frame of the stream, and may block. An error ends the sender.
  * @clock: returns the wall-clock time, in milliseconds since 1970
  */
 struct sender_ops {
@@ -55,52 +135,5 @@ const char *sender_errmsg(const struct sender *sender,
 			  char shard[SHARD_NAME_SIZE]);
 /* Free @sender, which may be NULL. */
 void sender_free(struct sender *sender);
-
-/* ---- receive.c ---- */
-
-/**
- * struct backup_info - what a backup holds
- * @name: the name of the store
- * @store: the id of the store
- * @shards: the sum of the ids of its other shards; 0 if it is not split
- * @epoch: the backup has the epochs before this one; 0 if there is no backup yet
- * @time_ms: the backup has all that was acknowledged before this wall-clock time
- */
-struct backup_info {
-	char name[GROUP_NAME_MAX + 1];
-	uint64_t store;
-	uint64_t shards;
-	uint64_t epoch;
-	uint64_t time_ms;
-};
-
-/**
- * struct backup - the database of a backup, and the stream that is being received
- * @db: the database
- * @put: the statement that sets a key
- * @del: the statement that deletes a key
- * @info: as of the last commit that was seen, but with the store of the stream
- * @input: the bytes of an incomplete frame
- * @offset: the bytes of the stream before @input
- * @sum: their checksum
- */
-struct backup {
-	struct db db;
-	sqlite3_stmt *put;
-	sqlite3_stmt *del;
-	struct backup_info info;
-	struct wbuf input;
-	uint64_t offset;
-	uint64_t sum;
-};
-
-/* Open or create the backup in @dir, to receive a stream. */
-int backup_open(struct backup *b, struct gsock_loop *loop, const char *dir);
-/* Take bytes of the stream. After an error, only backup_close() may follow. */
-int backup_receive(struct backup *b, const void *data, size_t len);
-/* Open a snapshot of the backup in @dir, which must exist, and set @b->info. */
-int backup_read(struct backup *b, struct gsock_loop *loop, const char *dir);
-/* Drop an incomplete epoch, and close. Call this also if opening has failed. */
-void backup_close(struct backup *b);
 
 #endif /* STORE_BACKUP_H */

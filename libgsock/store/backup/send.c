@@ -1,35 +1,38 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * The sender of a backup, which is an ordinary client of the shards. Each round has a
- * mark logged at all shards, and then fetches the changes before the mark. The first
- * round copies the keys instead; the changes of the second make that copy consistent.
+ * mark logged at all shards, and then fetches the changes before the mark.
+ *
+ * The first rounds also copy the keys, each for a limited time. So the store needs to keep
+ * its history only for one round, however long the whole copy takes. The round after the
+ * last page makes the copy consistent, and is the first to end with a commit (S10).
  */
 #include <errno.h>
 #include <stdio.h>
 #include "backup/backup.h"
 #include "kv/client.h"
 
-/* Bytes in a vote before its result: the outcome of the comparisons, and the epoch. */
-#define VOTE_HEAD 9
+/* How long a round copies keys. The store keeps compacted changes for some seconds. */
+#define COPY_MS 1000
+/* The longest wait for the replicas to learn that a mark is durable. */
+#define SETTLE_MS 100
 
-/* A round has the phase MARK, and then one of the others. A phase visits each shard. */
+/* The phases of a round. The first two visit each shard. */
 enum phase {
 	MARK, /* have the shard begin the epoch of this round */
-	COPY, /* read all keys, page by page */
 	CHANGES, /* fetch the changes of the earlier epochs */
+	COPY, /* read keys that the stream lacks, page by page */
 };
 
 /**
- * struct source - a shard
+ * struct source - a shard; the numbers are positions in its history
  * @client: its client
- * @store: its store id, or 0 until that is known
- * @after: the stream has the changes up to this index
- * @since: the index of the mark of this round
- * @until: no change of an earlier epoch has a higher index than this
+ * @after: the stream has the changes up to this position
+ * @since: the epoch of this round has begun after this position
+ * @until: no change of an earlier epoch has a higher position than this
  */
 struct source {
 	struct gsock_client *client;
-	uint64_t store;
 	uint64_t after;
 	uint64_t since;
 	uint64_t until;
@@ -42,18 +45,18 @@ struct source {
  * @arg: passed to @ops
  * @epoch_ms: the interval between rounds
  * @error: what has ended the sender
- * @name: the name of the store
+ * @info: the store, as of the marks of this round, and the epoch that these begin
  * @map: its ranges
  * @sources: its shards
  * @phase: the phase of the round
  * @shard: the shard that the phase has reached
  * @new_epoch: the round needs a new epoch from the first shard
- * @one_replica: the changes are fetched from one replica, which costs less than from all
- * @copied: the stream has a copy of all keys
- * @epoch: the epoch that the marks of this round begin
+ * @one_replica: requests go to one replica, which costs less than a majority
  * @began: when the round began, on the clock of kit_now()
- * @time_ms: the same, on the wall clock
- * @key: the last key that was copied from the current shard
+ * @copy_until: when the phase COPY of this round ends, on the same clock
+ * @begun: the stream has the FRAME_BEGIN of the current copy
+ * @copied: the number of shards whose keys the stream has
+ * @next: the first key of the next shard that the stream lacks; empty if it lacks all
  * @buf: the request or frame under construction
  * @sum: the checksum of the stream
  * @timer: sends the next request
@@ -64,22 +67,24 @@ struct sender {
 	void *arg;
 	int epoch_ms;
 	int error;
-	char name[GROUP_NAME_MAX + 1];
+	struct backup_info info;
 	struct shard_map map;
 	struct source sources[SHARDS_MAX];
 	enum phase phase;
 	unsigned int shard;
 	bool new_epoch;
 	bool one_replica;
-	bool copied;
-	uint64_t epoch;
 	uint64_t began;
-	uint64_t time_ms;
-	char key[GSOCK_KV_KEY_MAX + 1];
+	uint64_t copy_until;
+	bool begun;
+	unsigned int copied;
+	struct wbuf next;
 	struct wbuf buf;
 	uint64_t sum;
 	struct kit_timer timer;
 };
+
+/* ---- frames ---- */
 
 /* Begin a frame in @s->buf. The caller appends the payload, and calls frame_end(). */
 static struct wbuf *frame_begin(struct sender *s, int type)
@@ -103,7 +108,7 @@ static int frame_end(struct sender *s)
 	b->len = len;
 
 	if (!b->failed)
-		s->sum = backup_sum(s->sum, b->data, len);
+		s->sum = db_hash(s->sum, b->data, len);
 	put_num(b, s->sum, FRAME_TAIL);
 	if (b->failed)
 		return kv_no_memory(s->loop);
@@ -111,53 +116,56 @@ static int frame_end(struct sender *s)
 	return s->ops->write(s->arg, b->data, b->len);
 }
 
-static int malformed(struct sender *s)
-{
-	return kit_fail(s->loop, -EPROTO, "the store's reply is malformed");
-}
-
-/* Stream items or changes. Leases are not copied, and so their keys count as absent. */
-static int send_records(struct sender *s, struct rbuf records)
-{
-	struct wbuf *b = frame_begin(s, FRAME_RECORDS);
-	struct gsock_kv_op op;
-	bool absent;
-
-	while (kit_kv_get(&records, &op)) {
-		if (!*op.key)
-			continue;
-
-		absent = op.lease || op.flags & GSOCK_KV_DELETED;
-		put_text(b, op.key);
-		put_num(b, !absent, 1);
-		put_blob(b, op.value, absent ? 0 : op.len);
-		if (s->phase == COPY)
-			snprintf(s->key, sizeof(s->key), "%s", op.key);
-	}
-	if (!rbuf_done(&records))
-		return malformed(s);
-
-	/* Send no empty frame. */
-	if (b->len == FRAME_HEAD && !b->failed)
-		return 0;
-	return frame_end(s);
-}
-
 static int send_begin(struct sender *s)
 {
 	struct wbuf *b = frame_begin(s, FRAME_BEGIN);
-	uint64_t shards = 0;
-	unsigned int i;
 
-	for (i = 1; i < s->map.count; i++)
-		shards += s->sources[i].store;
-
-	put_num(b, BACKUP_VERSION, 1);
-	put_num(b, s->sources[0].store, 8);
-	put_num(b, shards, 8);
-	put_text(b, s->name);
+	put_num(b, BACKUP_STREAM_VERSION, 1);
+	backup_put_info(b, &s->info);
 	return frame_end(s);
 }
+
+static struct backup_key record_of(const struct gsock_kv_item *item)
+{
+	struct backup_key key = { .key = kv_item_key(item) };
+
+	/* Leases are not copied, and so their keys count as absent. */
+	if (item->lease || item->flags & GSOCK_KV_DELETED)
+		return key;
+
+	key.value = rbuf_of(item->value, item->len);
+	key.create_revision = item->create_revision;
+	key.mod_revision = item->mod_revision;
+	key.version = item->version;
+	return key;
+}
+
+/* Stream keys or changes. */
+static int send_items(struct sender *s, struct rbuf items)
+{
+	struct wbuf *b = frame_begin(s, FRAME_RECORDS);
+	struct gsock_kv_item item;
+	struct backup_key key;
+
+	if (!items.len)
+		return 0;
+
+	while (kit_kv_get_item(&items, &item)) {
+		key = record_of(&item);
+		backup_put_record(b, &key);
+	}
+	if (!rbuf_done(&items))
+		return kv_malformed(s->loop);
+	return frame_end(s);
+}
+
+static int send_commit(struct sender *s)
+{
+	backup_put_info(frame_begin(s, FRAME_COMMIT), &s->info);
+	return frame_end(s);
+}
+
+/* ---- rounds; these functions return the delay before the next request, or an error ---- */
 
 static void next_round(struct sender *s)
 {
@@ -167,10 +175,77 @@ static void next_round(struct sender *s)
 	s->one_replica = false;
 }
 
-/* The handlers of replies return the delay before the next request, or an error. */
-
-static int marked(struct sender *s, struct rbuf reply, uint64_t index)
+static void restart_copy(struct sender *s)
 {
+	s->begun = false;
+	s->copied = 0;
+	s->next.len = 0;
+}
+
+/* All changes of the earlier epochs are in the stream. Commit them, or go on copying. */
+static int changes_done(struct sender *s)
+{
+	uint64_t elapsed;
+	unsigned int i;
+	int err;
+
+	for (i = 0; i < s->map.count; i++)
+		s->sources[i].after = s->sources[i].since;
+
+	if (s->copied < s->map.count) {
+		s->phase = COPY;
+		s->shard = s->copied;
+		s->copy_until = kit_now(s->loop) + COPY_MS;
+		return 0;
+	}
+
+	err = send_commit(s);
+	if (err)
+		return err;
+
+	next_round(s);
+	elapsed = kit_now(s->loop) - s->began;
+	if (elapsed >= (uint64_t)s->epoch_ms)
+		return 0;
+	return s->epoch_ms - (int)elapsed;
+}
+
+/* Go on with the changes of @shard. They matter only once its copy has begun. */
+static int fetch_changes(struct sender *s, unsigned int shard)
+{
+	bool partly_copied = shard == s->copied && s->next.len;
+
+	if (shard >= s->copied && !partly_copied)
+		return changes_done(s);
+
+	s->phase = CHANGES;
+	s->shard = shard;
+	return 0;
+}
+
+static int marks_done(struct sender *s)
+{
+	int err;
+
+	if (!s->begun) {
+		err = send_begin(s);
+		if (err)
+			return err;
+		s->begun = true;
+	}
+
+	s->one_replica = true;
+	err = fetch_changes(s, 0);
+	if (err)
+		return err;
+
+	/* Give the replicas time to learn that the marks are durable. */
+	return MIN(s->epoch_ms / 10, SETTLE_MS);
+}
+
+static int marked(struct sender *s, struct rbuf reply)
+{
+	struct backup_shard *shard = &s->info.shards[s->shard];
 	struct source *src = &s->sources[s->shard];
 	struct shard_map map;
 	uint64_t epoch;
@@ -179,161 +254,121 @@ static int marked(struct sender *s, struct rbuf reply, uint64_t index)
 	kit_shard_get_map(&reply, &map);
 	epoch = get_num(&reply, 8);
 	src->since = get_num(&reply, 8);
-	src->until = index;
 	in_doubt = get_num(&reply, 1);
+	src->until = get_num(&reply, 8);
+	shard->revision = get_num(&reply, 8);
+	shard->serial = get_num(&reply, 8);
 	if (!rbuf_done(&reply))
-		return malformed(s);
+		return kv_malformed(s->loop);
 
 	/* The first shard sets the epoch and the map, and the others must agree. */
 	if (s->new_epoch) {
 		if (map.count != s->map.count)
-			s->copied = false;
+			restart_copy(s);
 		s->map = map;
-		s->epoch = epoch;
+		s->info.count = map.count;
+		s->info.epoch = epoch;
 		s->new_epoch = false;
-	} else if (memcmp(&map, &s->map, sizeof(map))) {
+	} else if (!shard_maps_equal(&map, &s->map)) {
 		return kit_fail(s->loop, -EXDEV,
 				"shard %u has other ranges than its store",
 				s->shard);
-	} else if (epoch != s->epoch) {
+	} else if (epoch != s->info.epoch) {
 		/* Another sender has overtaken this round. */
-		s->epoch = epoch + 1;
+		s->info.epoch = epoch + 1;
 		next_round(s);
 		return kit_random(s->loop) % s->epoch_ms;
 	}
 
 	/* A prepared transaction may still commit in an earlier epoch: ask again. */
 	if (in_doubt)
-		return s->epoch_ms / 20;
+		return MIN(s->epoch_ms / 20, SETTLE_MS);
 	if (++s->shard < s->map.count)
 		return 0;
-
-	s->shard = 0;
-	s->phase = s->copied ? CHANGES : COPY;
-	s->one_replica = s->copied;
-	if (!s->copied)
-		return send_begin(s);
-
-	/* Give the replicas time to learn that the marks are durable. */
-	return s->epoch_ms / 10;
+	return marks_done(s);
 }
 
-static int send_commit(struct sender *s)
-{
-	struct wbuf *b = frame_begin(s, FRAME_COMMIT);
-
-	put_num(b, s->epoch, 8);
-	put_num(b, s->time_ms, 8);
-	return frame_end(s);
-}
-
-/* The current shard has delivered all that belongs to this round. */
-static int next_shard(struct sender *s)
-{
-	uint64_t elapsed = kit_now(s->loop) - s->began;
-	struct source *src = &s->sources[s->shard];
-	bool commit = s->phase == CHANGES;
-	int err;
-
-	src->after = src->since - 1;
-	s->key[0] = 0;
-	if (++s->shard < s->map.count)
-		return 0;
-
-	s->copied = true;
-	next_round(s);
-
-	/* A copy is not consistent until the changes of the next round are applied. */
-	if (!commit)
-		return 0;
-
-	err = send_commit(s);
-	if (err)
-		return err;
-
-	if (elapsed >= (uint64_t)s->epoch_ms)
-		return 0;
-	return s->epoch_ms - (int)elapsed;
-}
-
-static int got_page(struct sender *s, struct rbuf vote)
-{
-	struct gsock_result result = {};
-	struct rbuf items;
-	bool more;
-	int err;
-
-	/* The page was read with SHARD_PREPARE, so it is the result within a vote. */
-	get_bytes(&vote, VOTE_HEAD);
-	result.data = vote.data;
-	result.len = vote.len;
-	err = kit_shard_reply(s->loop, &result, &items);
-	if (err)
-		return err;
-
-	more = get_num(&items, 1) & KV_MORE;
-	get_num(&items, 8); /* the index */
-	err = send_records(s, items);
-	if (err)
-		return err;
-
-	return more ? 0 : next_shard(s);
-}
-
-/* The reply has changes, and then the index up to which they are complete. */
+/* The reply has the position up to which it is complete, and then the changes. */
 static int got_changes(struct sender *s, struct rbuf reply)
 {
-	struct rbuf changes = get_bytes(&reply, reply.len - 8);
 	struct source *src = &s->sources[s->shard];
+	struct rbuf items;
 	int err;
 
 	src->after = get_num(&reply, 8);
-	err = send_records(s, changes);
+	items = get_blob(&reply);
+	if (!rbuf_done(&reply))
+		return kv_malformed(s->loop);
+
+	err = send_items(s, items);
+	if (err)
+		return err;
+	return src->after < src->until ? 0 : fetch_changes(s, s->shard + 1);
+}
+
+static int got_page(struct sender *s, struct rbuf reply)
+{
+	struct kv_page page;
+	int err;
+
+	kit_kv_get_page(&reply, &page);
+	if (!rbuf_done(&reply))
+		return kv_malformed(s->loop);
+	err = send_items(s, page.items);
 	if (err)
 		return err;
 
-	return src->after < src->until ? 0 : next_shard(s);
+	if (!(page.flags & KV_UNFINISHED)) {
+		s->next.len = 0;
+		s->copied++;
+		s->shard++;
+	} else if (page.next.len) {
+		s->next.len = 0;
+		put_bytes(&s->next, page.next.data, page.next.len);
+		if (s->next.failed)
+			return kv_no_memory(s->loop);
+	}
+
+	if (s->copied == s->map.count || kit_now(s->loop) >= s->copy_until)
+		next_round(s);
+	return 0;
 }
 
 static int handle_reply(struct sender *s, const struct gsock_result *res)
 {
-	struct source *src = &s->sources[s->shard];
+	uint64_t *store = &s->info.shards[s->shard].store;
 	struct rbuf reply;
 	int err;
 
-	if (shard_again(res))
-		err = -ERANGE;
-	else
-		err = kit_shard_reply(s->loop, res, &reply);
+	err = kit_shard_reply(s->loop, res, &reply);
 
 	/* One replica may be out of date, so repeat the request as a linearizable read. */
-	if (s->one_replica && (err || res->store != src->store)) {
+	if (s->one_replica && (err || res->store != *store)) {
 		s->one_replica = false;
 		return 0;
 	}
 
-	if (!res->error && src->store && res->store != src->store)
+	if (!res->error && *store && res->store != *store)
 		return kit_fail(s->loop, -ESTALE,
-				"the store was forced or created again");
+				"the store was recovered or created again");
 
-	/* The history is gone, or the store was split: copy again. */
+	/* The history is gone: copy again. */
 	if (err == -ERANGE) {
-		s->copied = false;
-		s->key[0] = 0;
+		restart_copy(s);
 		next_round(s);
 		return 0;
 	}
 	if (err)
 		return err;
 
-	src->store = res->store;
+	*store = res->store;
 	switch (s->phase) {
 	case MARK:
-		return marked(s, reply, res->index);
-	case COPY:
-		return got_page(s, reply);
-	default:
+		return marked(s, reply);
+	case CHANGES:
 		return got_changes(s, reply);
+	default:
+		return got_page(s, reply);
 	}
 }
 
@@ -348,42 +383,39 @@ static void replied(void *arg, const struct gsock_result *res)
 		kit_timer_start(s->loop, &s->timer, delay_ms);
 }
 
+/* ---- requests ---- */
+
 /* Build the next request. Return the flags of its call. */
 static unsigned int put_request(struct sender *s, struct wbuf *b)
 {
-	struct gsock_kv_op page = {
-		.type = GSOCK_KV_GET,
-		.flags = GSOCK_KV_PREFIX,
-		.key = "",
-		.value = s->key,
-		.len = strlen(s->key),
-		.num = UINT64_MAX,
-	};
 	const struct source *src = &s->sources[s->shard];
+	unsigned int flags = s->one_replica ? KV_DURABLE_ONLY : 0;
+	struct kv_read rest = {
+		.keys = { kv_bytes(&s->next), kit_kv_no_end() },
+		.position = src->until,
+		.limit = KV_NO_LIMIT,
+	};
 
 	if (s->phase == MARK) {
 		put_num(b, SHARD_MARK, 1);
-		put_num(b, s->epoch, 8);
+		put_num(b, s->info.epoch, 8);
 		put_num(b, s->new_epoch, 1);
 		return 0;
 	}
 
 	if (s->phase == COPY) {
-		/* As a read, this ignores locks and returns only durable values. */
-		put_num(b, SHARD_PREPARE, 1);
-		put_num(b, 0, 8);
-		put_num(b, false, 1);
-		kit_shard_put_map(b, &s->map);
-		kit_kv_put(b, &page);
-		return GSOCK_CALL_READ;
+		put_num(b, KV_PAGE, 1);
+		put_num(b, flags, 1);
+		put_num(b, s->info.shards[s->shard].store, 8);
+		kit_kv_put_read(b, &rest);
+	} else {
+		put_num(b, SHARD_CHANGES, 1);
+		put_num(b, flags, 1);
+		put_num(b, src->after, 8);
+		put_num(b, src->until, 8);
+		put_num(b, src->since, 8);
+		put_num(b, s->info.epoch, 8);
 	}
-
-	put_num(b, SHARD_CHANGES, 1);
-	put_num(b, src->after, 8);
-	put_num(b, src->until, 8);
-	put_num(b, src->since, 8);
-	put_num(b, s->epoch, 8);
-	put_num(b, s->one_replica, 1);
 
 	/* A poll would make the replicas send an ACK for each write. */
 	return s->one_replica ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
@@ -398,7 +430,7 @@ static void send_request(struct kit_timer *timer)
 
 	if (s->new_epoch) {
 		s->began = kit_now(s->loop);
-		s->time_ms = s->ops->clock(s->arg);
+		s->info.time_ms = s->ops->clock(s->arg);
 	}
 
 	s->buf.len = 0;
@@ -406,14 +438,17 @@ static void send_request(struct kit_timer *timer)
 	if (s->buf.failed)
 		s->error = kv_no_memory(s->loop);
 	else if (!*client)
-		s->error = kit_shard_client(s->loop, s->name, s->shard, client);
+		s->error = kit_shard_client(s->loop, s->info.name, s->shard,
+					    client);
 	if (s->error)
 		return;
 
-	timeout_ms = s->one_replica ? s->epoch_ms / 4 : -1;
+	timeout_ms = s->one_replica ? MIN(s->epoch_ms, COPY_MS) / 4 : -1;
 	s->error = gsock_call_start(*client, s->buf.data, s->buf.len, flags,
 				    timeout_ms, replied, s);
 }
+
+/* ---- the interface ---- */
 
 int sender_new(struct gsock_loop *loop, const char *store, int epoch_ms,
 	       const struct sender_ops *ops, void *arg, struct sender **sender)
@@ -434,7 +469,7 @@ int sender_new(struct gsock_loop *loop, const char *store, int epoch_ms,
 		.arg = arg,
 		.epoch_ms = epoch_ms,
 	};
-	snprintf(s->name, sizeof(s->name), "%s", store);
+	snprintf(s->info.name, sizeof(s->info.name), "%s", store);
 	next_round(s);
 	s->timer.fn = send_request;
 	kit_timer_start(loop, &s->timer, 0);
@@ -451,7 +486,7 @@ const char *sender_errmsg(const struct sender *s, char shard[SHARD_NAME_SIZE])
 {
 	struct gsock_client *client = s->sources[s->shard].client;
 
-	kit_shard_name(s->name, s->shard, shard);
+	kit_shard_name(s->info.name, s->shard, shard);
 	return client ? gsock_client_errmsg(client) : "";
 }
 
@@ -465,6 +500,7 @@ void sender_free(struct sender *s)
 	kit_timer_stop(s->loop, &s->timer);
 	for (i = 0; i < SHARDS_MAX; i++)
 		gsock_client_free(s->sources[i].client);
+	free(s->next.data);
 	free(s->buf.data);
 	free(s);
 }

@@ -62,8 +62,7 @@ int db_prepare(struct db *db, const char *sql, sqlite3_stmt **stmt)
 	return 0;
 }
 
-/* Bind the next of @args to parameter @i of @stmt. Return SQLite's result. */
-static int bind_argument(sqlite3_stmt *stmt, int i, char type, va_list *args)
+int db_bind(sqlite3_stmt *stmt, int i, char type, va_list *args)
 {
 	struct rbuf blob;
 
@@ -87,7 +86,7 @@ static int step(struct db *db, sqlite3_stmt *stmt, const char *types,
 	int i, code, err;
 
 	for (i = 0; types[i]; i++)
-		if (bind_argument(stmt, i + 1, types[i], args) != SQLITE_OK)
+		if (db_bind(stmt, i + 1, types[i], args) != SQLITE_OK)
 			goto fail;
 
 	code = sqlite3_step(stmt);

@@ -82,6 +82,8 @@ int db_prepare(struct db *db, const char *sql, sqlite3_stmt **stmt);
  * @stmt, and return 0 or an error.
  */
 int db_step(struct db *db, sqlite3_stmt *stmt, const char *types, ...);
+/* Bind the next of @args, of @type as above, to parameter @i. Return SQLite's result. */
+int db_bind(sqlite3_stmt *stmt, int i, char type, va_list *args);
 /* Run one statement, with parameters as for db_step(). Return 0 or an error. */
 int db_exec(struct db *db, const char *sql, const char *types, ...);
 /* Likewise, and get the first column of the first row, or 0 if there is no row. */

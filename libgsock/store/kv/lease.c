@@ -1,100 +1,141 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Leases. Their clock is the number of ticks in the log, so all replicas delete a key
- * at the same index, and no wall clock is involved.
+ * Leases (C. Gray and D. Cheriton, SOSP 1989). Their clock is the number of ticks in the
+ * log, so all replicas delete a key in the same revision, and no wall clock is involved.
+ *
+ * A lease whose time is up counts as ended at once. Its row stays until a tick has
+ * deleted its keys, which may have to wait for a lock, or for the leases before it.
  */
-#include <errno.h>
-#include <inttypes.h>
 #include "kv/state.h"
 #include "replica/rsm.h"
 
 /* The margin covers the resolution of the timers, and clocks that are 0.2 % fast. */
 #define TICK_INTERVAL_MS (KV_TICK_MS + 2)
+/* The clock before all ticks, at which even the leases exist that have ended. */
+#define BEFORE_ALL_TICKS INT64_C(-1)
 
-/* What a row counts against KV_WORK_MAX, besides its value. */
-#define ROW_WORK 256
-
-/*
- * Append a deletion for each key that @stmt yields. With @expiry, omit the leases that
- * have a locked key. The next tick takes any excess; only a first lease is divided.
- */
-static void delete_keys(struct kv *kv, sqlite3_stmt *stmt, bool expiry,
-			struct wbuf *changes)
+/* Get the first lease with an ID from @low to @high that lasts beyond the tick @now. */
+static bool find(struct kv *kv, int64_t low, int64_t high, int64_t now,
+		 struct gsock_kv_response *res)
 {
-	struct gsock_kv_op del = { GSOCK_KV_DEL, GSOCK_KV_DELETED };
-	size_t work = 0, start = 0;
-	int64_t lease = 0;
+	sqlite3_stmt *row = kv_bind(kv, KV_SQL_LEASES, "nnn", low, high, now);
+	int64_t whole_ticks;
+
+	if (!kv_row(kv, row))
+		return false;
+
+	res->lease = sqlite3_column_int64(row, 0);
+	res->ttl_ms = sqlite3_column_int64(row, 1);
+	whole_ticks = sqlite3_column_int64(row, 2) - kv->ticks - 1;
+	res->num = MIN(whole_ticks * KV_TICK_MS, res->ttl_ms);
+	kv_reset(row);
+	return true;
+}
+
+static bool has_row(struct kv *kv, int64_t low, int64_t high)
+{
+	struct gsock_kv_response unused;
+
+	return find(kv, low, high, BEFORE_ALL_TICKS, &unused);
+}
+
+bool kv_lease_get(struct kv *kv, int64_t id, struct gsock_kv_response *res)
+{
+	return find(kv, id, id, kv->ticks, res);
+}
+
+bool kv_lease_next(struct kv *kv, int64_t id, struct gsock_kv_response *res)
+{
+	if (id == INT64_MAX)
+		return false;
+	return find(kv, id ? id + 1 : INT64_MIN, INT64_MAX, kv->ticks, res);
+}
+
+bool kv_lease_check(struct kv *kv, const struct kv_op *op, struct wbuf *reply)
+{
+	struct gsock_kv_response unused;
+
+	if (op->type == GSOCK_KV_GRANT) {
+		if (!has_row(kv, op->lease, op->lease))
+			return true;
+		kv_refuse(reply, EEXIST, "lease %" PRId64 " exists already",
+			  op->lease);
+		return false;
+	}
+
+	if (kv_lease_get(kv, op->lease, &unused))
+		return true;
+	kv_refuse(reply, ESRCH, "lease %" PRId64 " has ended, or never existed",
+		  op->lease);
+	return false;
+}
+
+uint64_t kv_next_serial(struct kv *kv)
+{
+	kv->serial++;
+	kv_save_state(kv);
+	return kv->serial;
+}
+
+static int64_t new_id(struct kv *kv)
+{
+	uint64_t shard = (uint64_t)kv->shard.number << SHARD_LEASE_SHIFT;
+	int64_t id;
+
+	/* A client may have chosen the next ID. */
+	do {
+		id = shard | kv_next_serial(kv);
+	} while (has_row(kv, id, id));
+	return id;
+}
+
+void kv_lease_grant(struct kv *kv, int64_t id, int64_t ttl_ms,
+		    struct gsock_kv_response *res)
+{
+	/* The next tick may follow at once, so it does not count (KV7). */
+	uint64_t ticks = 1 + howmany(ttl_ms, KV_TICK_MS);
+
+	res->lease = id ? id : new_id(kv);
+	res->ttl_ms = ttl_ms;
+	res->num = ttl_ms;
+	kv_row(kv, kv_bind(kv, KV_SQL_GRANT, "nnn", res->lease, ttl_ms,
+			   kv->ticks + ticks));
+
+	if (!kv->timer.pending)
+		kv_lease_arm(kv);
+}
+
+static struct kv_range all_keys(void)
+{
+	return (struct kv_range){ rbuf_of(NULL, 0), kit_kv_no_end() };
+}
+
+bool kv_lease_is_locked(struct kv *kv, int64_t id)
+{
+	struct kv_range keys = all_keys();
+	struct kv_change c;
+	struct kv_scan scan;
 	bool locked = false;
 
-	while (kv_row(kv, stmt)) {
-		del.key = kv_text(kv, stmt, 0);
-		if (expiry && lease != sqlite3_column_int64(stmt, 1)) {
-			lease = sqlite3_column_int64(stmt, 1);
-			start = changes->len;
-			locked = false;
-		}
-		locked |= expiry && shard_locks(kv, &del);
-		work += ROW_WORK + (locked ? 0 : sqlite3_column_int(stmt, 2));
-		if (locked)
-			changes->len = start;
-		if (work > KV_WORK_MAX || !kv_fits(changes, &del)) {
-			changes->len = start ?: changes->len;
-			break;
-		}
-		if (!locked)
-			kit_kv_put(changes, &del);
-	}
-	kv_reset(stmt);
+	if (!kv->shard.active)
+		return false;
+
+	scan = kv_scan(kv, &keys, kv->last, id);
+	while (!locked && kv_scan_next(kv, &scan, &c))
+		locked = shard_locks_key(kv, kv_key(&c));
+	kv_reset(scan.rows);
+	return locked;
 }
 
-/* Return the time to live of @op's lease, or 0. For LEASES, add the leases to the reply. */
-static uint64_t find_leases(struct kv_plan *p, const struct gsock_kv_op *op)
+int64_t kv_lease_revoke(struct kv *kv, int64_t id)
 {
-	bool listing = op->type == GSOCK_KV_LEASES;
-	struct gsock_kv_op item = { p->position, .key = "" };
-	sqlite3_stmt *stmt;
-	uint64_t ttl = 0;
+	struct kv_range keys = all_keys();
 
-	stmt = kv_bind(p->kv, KV_SQL_LEASES, "nnn", op->lease,
-		       listing && !op->lease ? INT64_MAX : op->lease,
-		       p->kv->ticks);
-	while (!p->refused && kv_row(p->kv, stmt)) {
-		item.lease = sqlite3_column_int64(stmt, 0);
-		ttl = sqlite3_column_int64(stmt, 1);
-		item.num = (sqlite3_column_int64(stmt, 2) - p->kv->ticks - 1) *
-			   KV_TICK_MS;
-		if (listing)
-			kv_plan_add(p, p->reply, &item);
-	}
-	kv_reset(stmt);
-	if (!ttl && (op->lease || !listing))
-		kv_plan_refuse(p, ESRCH,
-			       "lease %" PRIu64 " has ended, or never existed",
-			       op->lease);
-	return ttl;
+	kv_row(kv, kv_bind(kv, KV_SQL_END_LEASE, "n", id));
+	return kv_delete(kv, &keys, id);
 }
 
-uint64_t kv_lease_plan(struct kv_plan *p, const struct gsock_kv_op *op)
-{
-	struct gsock_kv_op change = { GSOCK_KV_GRANT, .key = "" };
-	uint64_t first = ((uint64_t)p->kv->shard.number << SHARD_LEASE_SHIFT) +
-			 p->index * GSOCK_KV_OPS_MAX;
-
-	change.num = op->num ?: find_leases(p, op);
-	change.lease = op->num ? first + p->position : op->lease;
-	if (op->type == GSOCK_KV_REVOKE) {
-		change.type = GSOCK_KV_REVOKE;
-		kv_plan_add(p, p->changes, &change);
-		delete_keys(p->kv,
-			    kv_bind(p->kv, KV_SQL_LEASED, "n", op->lease),
-			    false, p->changes);
-	} else if (op->num || op->type == GSOCK_KV_RENEW) {
-		kv_plan_add(p, p->changes, &change);
-		change.type = p->position;
-		kv_plan_add(p, p->reply, &change);
-	}
-	return change.lease;
-}
+/* ---- ticks ---- */
 
 /* Submit again after each interval, since the tick or its sender may be lost. */
 static void tick_due(struct kit_timer *timer)
@@ -108,50 +149,51 @@ static void tick_due(struct kit_timer *timer)
 	if (!tick.failed && rsm_senior(kv->rsm))
 		rsm_submit(kv->rsm, tick.data, tick.len);
 	free(tick.data);
+
 	kit_timer_start(kv->loop, timer, TICK_INTERVAL_MS);
 }
 
 void kv_lease_arm(struct kv *kv)
 {
-	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_LEASES, "nnn", UINT64_C(0),
-				     (uint64_t)INT64_MAX, UINT64_MAX);
-
 	kv->timer.fn = tick_due;
-	if (kv_exists(kv, stmt))
+	if (has_row(kv, INT64_MIN, INT64_MAX))
 		kit_timer_start(kv->loop, &kv->timer, TICK_INTERVAL_MS);
 	else
 		kit_timer_stop(kv->loop, &kv->timer);
 }
 
-void kv_lease_write(struct kv *kv, const struct gsock_kv_op *change)
+/* End the leases whose time is up, each in a revision. The next tick takes any excess. */
+static void expire(struct kv *kv)
 {
-	/* The next tick may follow at once, so it does not count. */
-	uint64_t ticks = 1 + (change->num + KV_TICK_MS - 1) / KV_TICK_MS;
-	uint64_t end = change->type == GSOCK_KV_GRANT ? kv->ticks + ticks : 0;
+	sqlite3_stmt *row = kv_bind(kv, KV_SQL_EXPIRED, "n", kv->ticks);
+	uint64_t rows = 0;
 
-	kv_row(kv, kv_bind(kv, KV_SQL_GRANT, "nnn", change->lease, change->num,
-			   end));
-	if (!kv->timer.pending)
-		kv_lease_arm(kv);
+	while (rows < KV_SCAN_MAX && kv_row(kv, row)) {
+		int64_t id = sqlite3_column_int64(row, 0);
+
+		rows++;
+		if (kv_lease_is_locked(kv, id))
+			continue;
+
+		kv->revising = false;
+		rows += kv_lease_revoke(kv, id);
+	}
+	kv_reset(row);
 }
 
-void kv_lease_tick(struct kv *kv, uint64_t index, struct rbuf command)
+void kv_lease_tick(struct kv *kv, struct rbuf command)
 {
 	uint64_t previous = get_num(&command, 8);
 	uint64_t id = get_num(&command, 8);
 
-	/* Only a tick that names the last one is known to come a full interval later. */
+	/* Only a tick that names the last one is known to come a full interval later (KV8). */
 	if (!rbuf_done(&command) || previous != kv->tick_id)
 		return;
+
 	kv->tick_id = id;
 	kv->ticks++;
-	kv_save(kv);
-	kv->changes.len = 0;
-	delete_keys(kv, kv_bind(kv, KV_SQL_EXPIRED, "n", kv->ticks), true,
-		    &kv->changes);
-	if (kv->changes.failed)
-		kv->error = -ENOMEM;
-	kv_write(kv, index, rbuf_of(kv->changes.data, kv->changes.len));
-	kv_row(kv, kv_bind(kv, KV_SQL_REAP, "n", kv->ticks));
+	kv_save_state(kv);
+
+	expire(kv);
 	kv_lease_arm(kv);
 }

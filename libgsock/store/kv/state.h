@@ -1,8 +1,25 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* The state machine of the key-value store: what its files share. */
+/*
+ * The state machine of the key-value store: what its files share. "The key-value store"
+ * in toolkit.rst has the rules KV1 to KV14.
+ *
+ * Every put or deletion of a key appends a change to the table kv_history. The number of
+ * that row is its position, and "the state at a position" includes that change. The table
+ * kv has a row for each key, with the newest change of the key, without its value.
+ *
+ *	     swept         floor        purged           durable        last
+ *	-------|-------------|------------|-----------------|------------|--->
+ *	  old deletions   <--'            '--> can be read
+ *	  are gone           '--> no row is missing, so events can be sent
+ *
+ * A failure of the database or of an allocation sets kv.error. All later statements then
+ * yield nothing, so a caller needs to check only at the end of a request.
+ */
 #ifndef STORE_KV_STATE_H
 #define STORE_KV_STATE_H
 
+#include <errno.h>
+#include <inttypes.h>
 #include <sqlite3.h>
 #include "kv/codec.h"
 #include "kv/kv.h"
@@ -11,22 +28,32 @@
 
 /* The unit of time for leases. */
 #define KV_TICK_MS 500
-/* Bytes that one request may read or delete: a replica serves nobody else meanwhile. */
-#define KV_WORK_MAX (64 << 20)
+/* What a change is taken to occupy, besides its key and its value. */
+#define KV_CHANGE_OVERHEAD 64
+/* Rows that one page, or one reply to a watch, examines at most. */
+#define KV_SCAN_MAX 16384
+/* Bytes of items in a later page, or in a reply to a watch; one item may exceed this. */
+#define KV_PAGE_BYTES (256 << 10)
+/* For how many seconds compacted changes remain for running watches and reads. */
+#define KV_GRACE_SECONDS 4
 
-/* The prepared statements; kv.c has their text. */
+/* The prepared statements; sql.c has their text. */
 enum kv_sql {
-	KV_SQL_GET,
 	KV_SQL_RANGE,
-	KV_SQL_COMPARE,
-	KV_SQL_PUT,
-	KV_SQL_DEL,
-	KV_SQL_HISTORY,
+	KV_SQL_LEASED,
+	KV_SQL_POINT,
+	KV_SQL_UNPOINT,
+	KV_SQL_APPEND,
+	KV_SQL_CHANGE,
+	KV_SQL_VALUE,
+	KV_SQL_UNSWEPT,
+	KV_SQL_PURGE,
+	KV_SQL_MEASURE_HISTORY,
+	KV_SQL_MEASURE_KEYS,
 	KV_SQL_LEASES,
 	KV_SQL_GRANT,
-	KV_SQL_LEASED,
 	KV_SQL_EXPIRED,
-	KV_SQL_REAP,
+	KV_SQL_END_LEASE,
 	KV_SQL_LOAD,
 	KV_SQL_SAVE,
 	KV_SQL_SHARD,
@@ -46,6 +73,70 @@ enum kv_sql {
 };
 
 /**
+ * struct kv_change - a row of kv_history, or of kv
+ * @position: its position
+ * @skip: the last change of the key in an earlier block of positions, or 0
+ * @revision: the revision to which it belongs
+ * @created: the revision that has created the key; 0 for a deletion
+ * @version: the version of the key; 0 for a deletion
+ * @lease: the lease of the key, or 0
+ * @size: bytes in the value
+ * @checksum: see kv_checksum()
+ * @prev: the previous change of the key, or 0; not in kv
+ * @entry: the index of the log entry that has made the change; not in kv
+ * @key_len: bytes in @key
+ * @key: the key
+ */
+struct kv_change {
+	uint64_t position;
+	uint64_t skip;
+	int64_t revision;
+	int64_t created;
+	int64_t version;
+	int64_t lease;
+	size_t size;
+	uint64_t checksum;
+	uint64_t prev;
+	uint64_t entry;
+	size_t key_len;
+	uint8_t key[GSOCK_KV_KEY_MAX];
+};
+
+/**
+ * struct kv_history - the bounds of the history, which the table kv_state has
+ * @compacted: no new read may name a revision below this
+ * @oldest: no new watch may start below this revision
+ * @purged: the changes that were superseded at this position are deleted
+ * @floor: all changes after this position exist
+ * @floor_revision: the revision of the store at @floor
+ * @swept: the deletions up to this position are deleted
+ * @known_durable: a position that was durable when the last purge was proposed
+ */
+struct kv_history {
+	int64_t compacted;
+	int64_t oldest;
+	uint64_t purged;
+	uint64_t floor;
+	int64_t floor_revision;
+	uint64_t swept;
+	uint64_t known_durable;
+};
+
+/**
+ * struct kv_compactor - proposes the steps of compaction; this is not replicated
+ * @samples: the durable position in each of the last seconds, latest first
+ * @sample: takes the next sample
+ * @step: proposes the next step
+ * @stepping: a step was proposed since the last sample
+ */
+struct kv_compactor {
+	uint64_t samples[KV_GRACE_SECONDS + 1];
+	struct kit_timer sample;
+	struct kit_timer step;
+	bool stepping;
+};
+
+/**
  * struct kv - a replica of a key-value store
  * @loop: the event loop
  * @rsm: the replicated log and the database
@@ -53,13 +144,23 @@ enum kv_sql {
  * @arg: passed to @changed
  * @sql: the prepared statements
  * @error: the first failure of the database or of an allocation; it ends the replica
- * @command: the log entry that is being applied
+ * @entry: the index of the log entry that is being applied; 0 during a read
+ * @revising: the next change belongs to @revision, instead of beginning a new one
+ * @revision: the revision of the store
+ * @last: the position of the last change
+ * @last_entry: no change has a higher log index than this
+ * @live_keys: the number of keys
+ * @live_bytes: what their current changes occupy
+ * @history_bytes: what all other changes occupy
+ * @durable_index: a durable index of the log
+ * @durable_position: the position that belongs to @durable_index
+ * @value: the last value that was read
+ * @history: the bounds of the history
+ * @compactor: the timers of compaction
+ * @serial: the last number that was handed out as a token or in the ID of a lease
  * @ticks: the clock of the leases
  * @tick_id: the random ID of the last tick
- * @compacted: the history up to this index is deleted
  * @timer: expires when the next tick is due; pending while a lease exists
- * @changes: memory for the changes of the current transaction
- * @last: the upper bound of kv_range()
  * @shard: the state as a shard
  */
 struct kv {
@@ -69,106 +170,225 @@ struct kv {
 	void *arg;
 	sqlite3_stmt *sql[KV_SQL_COUNT];
 	int error;
-	struct rbuf command;
+
+	uint64_t entry;
+	bool revising;
+	int64_t revision;
+	uint64_t last;
+	uint64_t last_entry;
+	uint64_t live_keys;
+	uint64_t live_bytes;
+	uint64_t history_bytes;
+	uint64_t durable_index;
+	uint64_t durable_position;
+	struct wbuf value;
+
+	struct kv_history history;
+	struct kv_compactor compactor;
+
+	uint64_t serial;
 	uint64_t ticks;
 	uint64_t tick_id;
-	uint64_t compacted;
 	struct kit_timer timer;
-	struct wbuf changes;
-	char last[GSOCK_KV_KEY_MAX + 1];
+
 	struct shard shard;
 };
 
+static inline struct rbuf kv_key(const struct kv_change *change)
+{
+	return rbuf_of(change->key, change->key_len);
+}
+
+/* Return false if @change is a deletion, or stands for a key that never existed. */
+static inline bool kv_is_live(const struct kv_change *change)
+{
+	return change->version != 0;
+}
+
+static inline uint64_t kv_change_bytes(const struct kv_change *change)
+{
+	return KV_CHANGE_OVERHEAD + change->key_len + change->size;
+}
+
+/* ---- kv.c ---- */
+
+/* After work that no callback of the replica has started, report @kv->error to it. */
+void kv_check_error(struct kv *kv);
+
+/* ---- sql.c ---- */
+
+extern const char kv_schema[];
+extern const char *const kv_tables[];
+
+/* Prepare the statements for @db, unless that is done. Return 0 or -EIO. */
+int kv_prepare(struct kv *kv, sqlite3 *db);
+void kv_finalize(struct kv *kv);
+/* Set @kv->error to @err, unless it has an earlier one. */
+void kv_fail(struct kv *kv, int err);
 /*
  * Bind the parameters of a statement. Each letter of @types takes an argument: 'n' a
- * uint64_t, 't' a string, and 'b' a pointer and a size_t. Nothing is copied.
+ * 64-bit integer, and 'b' a struct rbuf, whose bytes are not copied.
  */
 sqlite3_stmt *kv_bind(struct kv *kv, enum kv_sql sql, const char *types, ...);
 /* Step to the next row. At the end, or after setting @kv->error, reset the statement. */
 bool kv_row(struct kv *kv, sqlite3_stmt *stmt);
 /* Reset @stmt, unless kv_row() has reached its end. */
 void kv_reset(sqlite3_stmt *stmt);
-/* Return a column of the current row as a string, which is never NULL. */
-const char *kv_text(struct kv *kv, sqlite3_stmt *stmt, int column);
+/* Return whether @stmt yields a row, and reset it. */
+bool kv_exists(struct kv *kv, sqlite3_stmt *stmt);
 /* Return a column of the current row as bytes. */
 struct rbuf kv_blob(struct kv *kv, sqlite3_stmt *stmt, int column);
-/* Write @kv->ticks, @kv->tick_id and @kv->compacted to the database. */
-void kv_save(struct kv *kv);
+/* Read and write the table kv_state: @kv->history, the serial and the clock. */
+void kv_load_state(struct kv *kv);
+void kv_save_state(struct kv *kv);
+
+/* ---- history.c ---- */
+
+/* Iterates over the keys of a range, as they were at @position. */
+struct kv_scan {
+	sqlite3_stmt *rows;
+	uint64_t position;
+	int64_t lease;
+};
+
+/* Return the checksum of all that a row of kv_history has. */
+uint64_t kv_checksum(const struct kv_change *change, struct rbuf value);
+/* Derive the revision, the last position and the sizes from the tables. */
+void kv_history_load(struct kv *kv);
+/* Read the change at @position, which must exist. Return false after an error. */
+bool kv_read_change(struct kv *kv, uint64_t position, struct kv_change *change);
+/* Read and verify the value of @change. It is valid until the next such call. */
+struct rbuf kv_read_value(struct kv *kv, const struct kv_change *change);
+/* Get the newest change of the one key in @keys. Without one, all its numbers are 0. */
+void kv_read_newest(struct kv *kv, const struct kv_range *keys,
+		    struct kv_change *change);
+/* Begin to scan @keys; if @lease is not 0, only those of that lease. Scans do not nest. */
+struct kv_scan kv_scan(struct kv *kv, const struct kv_range *keys,
+		       uint64_t position, int64_t lease);
+/*
+ * Get the next key, or return false. So that the caller can bound its work, this also
+ * yields keys that are absent, or have another lease; kv_is_live() is false for those.
+ * Call kv_reset(@scan->rows) to end early.
+ */
+bool kv_scan_next(struct kv *kv, struct kv_scan *scan,
+		  struct kv_change *change);
+/*
+ * Append @change, of which the key, the revisions, the version and the lease are set.
+ * @old is the newest change of the key, as from kv_read_newest().
+ */
+void kv_append(struct kv *kv, const struct kv_change *old,
+	       struct kv_change *change, struct rbuf value);
+/* Set the key whose newest change is @old, in the revision that is being made. */
+void kv_put(struct kv *kv, const struct kv_change *old, struct rbuf value,
+	    int64_t lease);
+/* Delete the keys that kv_scan() selects, likewise. Return their number. */
+int64_t kv_delete(struct kv *kv, const struct kv_range *keys, int64_t lease);
+/* Return the last position of @revision, or of the log index; at least the floor. */
+uint64_t kv_position_of(struct kv *kv, int64_t revision);
+uint64_t kv_position_of_entry(struct kv *kv, uint64_t index);
+/* Return the revision at @position, which must not be below the floor. */
+int64_t kv_revision_at(struct kv *kv, uint64_t position);
+/* Return a position that ends a revision, can be read, and will never be undone. */
+uint64_t kv_durable_position(struct kv *kv);
+
+/* ---- read.c ---- */
+
+/* What the pages of one reply may still have: bytes of items, and rows to examine. */
+struct kv_budget {
+	size_t bytes;
+	size_t rows;
+};
+
 /* Replace @reply by the error @err, a positive errno below 35, and a text. */
 void kv_refuse(struct wbuf *reply, int err, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
-/* Replace @reply by the head of a successful reply; @index is 0 except for a watch. */
-void kv_accept(struct wbuf *reply, unsigned int flags, uint64_t index);
+/* Replace @reply by the head of a successful reply. */
+void kv_accept(struct wbuf *reply, unsigned int flags, int64_t revision,
+	       int64_t oldest);
+/* Append @change to @items; @flags are GSOCK_KV_KEYS_ONLY, KV_ITEM_PREV or 0. */
+void kv_put_change(struct kv *kv, struct wbuf *items,
+		   const struct kv_change *change, unsigned int flags);
+/* Append a page of @read to @reply, and charge it to @budget. */
+void kv_put_page(struct kv *kv, const struct kv_read *read,
+		 struct kv_budget *budget, struct wbuf *reply);
+/* Execute KV_PAGE, after its first byte. */
+void kv_page_request(struct kv *kv, struct rbuf request, struct wbuf *reply);
 
-/* Return whether @stmt yields a row, and reset it. */
-static inline bool kv_exists(struct kv *kv, sqlite3_stmt *stmt)
-{
-	bool found = kv_row(kv, stmt);
-
-	kv_reset(stmt);
-	return found;
-}
-
-/* Return whether @record fits into a reply or a list of changes. */
-static inline bool kv_fits(const struct wbuf *b,
-			   const struct gsock_kv_op *record)
-{
-	return b->len + kv_record_size(record) <= KV_RECORDS_MAX;
-}
-
-/* ---- txn.c; @ops have passed kit_kv_check() ---- */
+/* ---- txn.c ---- */
 
 /**
- * struct kv_plan - the evaluation of a transaction
- * @kv: the replica
- * @index: the index of the transaction
- * @position: the position of the current operation
- * @reply: the reply so far
- * @changes: the changes so far
- * @refused: @reply is an error
- * @flags: KV_FAILED and KV_MORE
- * @work: bytes of values that were read
+ * struct kv_plan - a transaction on its way through the state machine
+ * @txn: the transaction
+ * @position: the state that the comparisons see
+ * @revision: the revision of that state
+ * @dry_run: the operations are to return their results, but to change nothing
+ * @outcomes: what the comparisons have found
+ * @path: the branches that follow from that
+ * @keys_examined: keys that the comparisons have examined
+ * @bytes_examined: bytes of values that are compared, or kept by a put
+ * @growth: the bytes that the puts and the new leases will occupy
  */
 struct kv_plan {
-	struct kv *kv;
-	uint64_t index;
-	uint32_t position;
-	struct wbuf *reply;
-	struct wbuf *changes;
-	bool refused;
-	unsigned int flags;
-	size_t work;
+	const struct kv_txn *txn;
+	uint64_t position;
+	int64_t revision;
+	bool dry_run;
+	struct kv_outcomes outcomes;
+	struct kv_path path;
+	uint64_t keys_examined;
+	uint64_t bytes_examined;
+	uint64_t growth;
 };
 
-#define kv_plan_refuse(p, ...) \
-	((p)->refused = true, kv_refuse((p)->reply, __VA_ARGS__))
-/* Append @record to the reply or the changes of @p, or refuse if it does not fit. */
-void kv_plan_add(struct kv_plan *p, struct wbuf *to,
-		 const struct gsock_kv_op *record);
-/* Bind KV_SQL_RANGE to the keys that begin with @prefix, from the key @from on. */
-sqlite3_stmt *kv_range(struct kv *kv, const char *from, const char *prefix);
-/* Return whether all comparisons in @ops are true. */
-bool kv_compare(struct kv *kv, struct rbuf ops);
+/* Decode @raw. Return false after a refusal or an error. Free @txn->ops in any case. */
+bool kv_decode(struct kv *kv, struct rbuf raw, struct kv_txn *txn,
+	       struct wbuf *reply);
+/* Prepare @plan for @txn on the current state. */
+void kv_plan_init(struct kv *kv, struct kv_plan *plan,
+		  const struct kv_txn *txn);
 /*
- * Evaluate one branch of @ops as the transaction @index, without writing anything. Set
- * @reply, and set @changes to records of the types PUT, DEL, GRANT and REVOKE. Return
- * false if @reply is an error; @changes is then empty.
+ * The first pass: evaluate the comparisons into @plan->outcomes, choose the branches, and
+ * find all that would make an operation fail. Return false if @reply is a refusal.
  */
-bool kv_plan(struct kv *kv, uint64_t index, struct rbuf ops, bool failed,
-	     struct wbuf *reply, struct wbuf *changes);
-/* Write @changes with the version @index. Call this at most once for each index. */
-void kv_write(struct kv *kv, uint64_t index, struct rbuf changes);
+bool kv_check(struct kv *kv, struct kv_plan *plan, struct wbuf *reply);
+/* The second pass, which cannot fail: run the operations of @plan->path, and set @reply. */
+void kv_run(struct kv *kv, const struct kv_plan *plan, struct wbuf *reply);
+/* Execute KV_TXN, after its first byte. */
+void kv_txn_request(struct kv *kv, struct rbuf request, struct wbuf *reply);
 
 /* ---- lease.c ---- */
 
-/* Evaluate an operation on leases, or the lease of a PUT. Return the ID of the lease. */
-uint64_t kv_lease_plan(struct kv_plan *p, const struct gsock_kv_op *op);
-/* Write a change of the type GRANT or REVOKE. */
-void kv_lease_write(struct kv *kv, const struct gsock_kv_op *change);
-/* Apply a KV_TICK command, after its first byte. */
-void kv_lease_tick(struct kv *kv, uint64_t index, struct rbuf command);
+/* Return whether the lease of @op is as @op needs it. If not, set @reply. */
+bool kv_lease_check(struct kv *kv, const struct kv_op *op, struct wbuf *reply);
+/* Set the fields of @res for the lease @id. Return whether that exists. */
+bool kv_lease_get(struct kv *kv, int64_t id, struct gsock_kv_response *res);
+/* Like kv_lease_get(), for the first lease after @id, or with 0, the very first. */
+bool kv_lease_next(struct kv *kv, int64_t id, struct gsock_kv_response *res);
+/* Create or renew the lease @id, or with 0 a new one, and set the fields of @res. */
+void kv_lease_grant(struct kv *kv, int64_t id, int64_t ttl_ms,
+		    struct gsock_kv_response *res);
+/* Return whether a transaction over several shards has locked a key of the lease @id. */
+bool kv_lease_is_locked(struct kv *kv, int64_t id);
+/* End the lease @id, and delete its keys. Return their number. */
+int64_t kv_lease_revoke(struct kv *kv, int64_t id);
+/* Return a number that the store has never handed out, and that is the highest yet. */
+uint64_t kv_next_serial(struct kv *kv);
+/* Apply KV_TICK, after its first byte. */
+void kv_lease_tick(struct kv *kv, struct rbuf command);
 /* Restart the timer for the next tick, or stop it if there is no lease. */
 void kv_lease_arm(struct kv *kv);
+
+/* ---- compact.c ---- */
+
+/* Refuse @revision as compacted or in the future, or else return true. */
+bool kv_check_revision(struct kv *kv, int64_t revision, int64_t newest,
+		       struct wbuf *reply);
+/* Refuse new reads before @revision, and new watches before @oldest. */
+void kv_compact(struct kv *kv, int64_t revision, int64_t oldest);
+/* Apply KV_PURGE, after its first byte. */
+void kv_purge(struct kv *kv, struct rbuf command);
+void kv_compactor_start(struct kv *kv);
+void kv_compactor_stop(struct kv *kv);
 
 /* ---- watch.c ---- */
 

@@ -1,224 +1,502 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The execution of transactions. A transaction is first evaluated without writing, and
- * only then are its changes written. So a refusal needs no rollback.
+ * Transactions, in two passes (KV1). The first changes nothing: it evaluates all
+ * comparisons, and finds each reason to refuse. The second runs the operations in order,
+ * so that reads see earlier writes, and cannot fail. The first pass can foresee the second
+ * because a transaction changes each key at most once.
  */
-#include <errno.h>
-#include <stdio.h>
 #include "kv/state.h"
-#include "replica/rsm.h"
 
-/* Read the next row of KV_SQL_GET or KV_SQL_RANGE, which stays valid until a reset. */
-static bool next_key(struct kv *kv, sqlite3_stmt *stmt,
-		     struct gsock_kv_op *item)
+/* What the first pass may examine. All replicas do so at once, and serve nobody else. */
+#define KEYS_EXAMINED_MAX 1000000
+#define BYTES_EXAMINED_MAX (64 << 20)
+/* The bytes of items in the reply to a transaction. It is logged, and all replicas send it. */
+#define FIRST_PAGES_BYTES (64 << 10)
+/* The size of a 64-bit integer in decimal, with its sign and a null byte. */
+#define DECIMAL_SIZE 21
+
+static bool runs(const struct kv_plan *plan, const struct kv_op *op)
 {
-	struct rbuf value;
-
-	*item = (struct gsock_kv_op){ .key = "" };
-	if (!kv_row(kv, stmt))
-		return false;
-	value = kv_blob(kv, stmt, 3);
-	item->key = kv_text(kv, stmt, 0);
-	item->num = sqlite3_column_int64(stmt, 1);
-	item->lease = sqlite3_column_int64(stmt, 2);
-	item->value = value.data;
-	item->len = value.len;
-	return true;
+	return plan->path.runs[op - plan->txn->ops];
 }
 
-bool kv_compare(struct kv *kv, struct rbuf ops)
-{
-	struct gsock_kv_op op;
-	sqlite3_stmt *stmt;
-	bool equal;
+/* ---- the first pass ---- */
 
-	while (kit_kv_get(&ops, &op)) {
-		if (op.type >= GSOCK_KV_GET)
+static bool examined_too_much(const struct kv_plan *plan)
+{
+	return plan->keys_examined > KEYS_EXAMINED_MAX ||
+	       plan->bytes_examined > BYTES_EXAMINED_MAX;
+}
+
+static int compare_numbers(int64_t a, int64_t b)
+{
+	if (a == b)
+		return 0;
+	return a < b ? -1 : 1;
+}
+
+static int compare_value(struct kv *kv, struct kv_plan *plan,
+			 const struct kv_op *op, const struct kv_change *c)
+{
+	bool needs_order = op->flags & (GSOCK_KV_LESS | GSOCK_KV_GREATER);
+
+	/* A value of another length is unequal, and need not be read. */
+	if (!needs_order && c->size != op->value.len)
+		return compare_numbers(c->size, op->value.len);
+
+	plan->bytes_examined += c->size;
+	return kv_compare_bytes(kv_read_value(kv, c), op->value);
+}
+
+/* Return the order of the field of the key @c that @op names, and the operand of @op. */
+static int compare_key(struct kv *kv, struct kv_plan *plan,
+		       const struct kv_op *op, const struct kv_change *c)
+{
+	switch (op->type) {
+	case GSOCK_KV_IF_VERSION:
+		return compare_numbers(c->version, op->num);
+	case GSOCK_KV_IF_CREATE_REVISION:
+		return compare_numbers(c->created, op->num);
+	case GSOCK_KV_IF_MOD_REVISION:
+		return compare_numbers(c->revision, op->num);
+	case GSOCK_KV_IF_LEASE:
+		return compare_numbers(c->lease, op->num);
+	default:
+		return compare_value(kv, plan, op, c);
+	}
+}
+
+static enum kv_outcome compare(struct kv *kv, struct kv_plan *plan,
+			       const struct kv_op *op)
+{
+	struct kv_scan scan = kv_scan(kv, &op->keys, plan->position, 0);
+	enum kv_outcome outcome = KV_NO_KEY;
+	struct kv_change c;
+
+	while (outcome != KV_VIOLATED && !examined_too_much(plan) &&
+	       kv_scan_next(kv, &scan, &c)) {
+		plan->keys_examined++;
+		if (!kv_is_live(&c))
 			continue;
-		stmt = kv_bind(kv, KV_SQL_COMPARE, "tb", op.key, op.value,
-			       op.len);
-		if (!kv_row(kv, stmt))
-			equal = op.type == GSOCK_KV_IF_VERSION && !op.num;
-		else if (op.type == GSOCK_KV_IF_VERSION)
-			equal = (uint64_t)sqlite3_column_int64(stmt, 0) ==
-				op.num;
+
+		if (kit_kv_relation_holds(op, compare_key(kv, plan, op, &c)))
+			outcome = KV_HOLDS;
 		else
-			equal = sqlite3_column_int(stmt, 1);
-		kv_reset(stmt);
-		if (equal == !!(op.flags & GSOCK_KV_NOT))
-			return false;
+			outcome = KV_VIOLATED;
 	}
-	return true;
+	kv_reset(scan.rows);
+	return outcome;
 }
 
-void kv_plan_add(struct kv_plan *p, struct wbuf *to,
-		 const struct gsock_kv_op *record)
+/* Add @addend to the value of the key @old. Return NULL, or why that is impossible. */
+static const char *add(struct kv *kv, const struct kv_change *old,
+		       int64_t addend, int64_t *sum)
 {
-	if (p->refused)
-		return;
-	if (kv_fits(to, record))
-		kit_kv_put(to, record);
-	else
-		kv_plan_refuse(p, E2BIG,
-			       "the result or the changes would exceed 1 MB: "
-			       "use a limit, or split the transaction");
-}
+	const char *no_number = "the value is not a decimal 64-bit integer";
+	char text[KV_NUMBER_MAX + 1] = "0";
+	size_t len = 1;
+	int64_t number;
+	char *end;
 
-sqlite3_stmt *kv_range(struct kv *kv, const char *from, const char *prefix)
-{
-	size_t len = strlen(prefix);
-
-	memcpy(kv->last, prefix, len);
-	memset(kv->last + len, 0xff, GSOCK_KV_KEY_MAX - len);
-	return kv_bind(kv, KV_SQL_RANGE, "tt", from, kv->last);
-}
-
-/* Evaluate GET or DEL. */
-static void plan_range(struct kv_plan *p, const struct gsock_kv_op *op)
-{
-	const char *after = op->value;
-	struct gsock_kv_op item;
-	sqlite3_stmt *stmt;
-	uint64_t count = 0;
-
-	if (op->flags & GSOCK_KV_PREFIX)
-		stmt = kv_range(p->kv,
-				strcmp(after, op->key) > 0 ? after : op->key,
-				op->key);
-	else
-		stmt = kv_bind(p->kv, KV_SQL_GET, "t", op->key);
-	while (!p->refused && next_key(p->kv, stmt, &item)) {
-		p->work += item.len;
-		if (p->work > KV_WORK_MAX && !(op->num && count))
-			kv_plan_refuse(
-				p, E2BIG,
-				"the transaction would read or delete more "
-				"than 64 MiB: use a limit, or split it");
-		if (!strcmp(item.key, after))
-			continue;
-		if (op->type == GSOCK_KV_DEL)
-			item = (struct gsock_kv_op){ GSOCK_KV_DEL,
-						     GSOCK_KV_DELETED, item.key,
-						     .num = p->index };
-		if (op->num && (count++ == op->num || p->work > KV_WORK_MAX ||
-				!kv_fits(p->reply, &item))) {
-			p->flags |= KV_MORE;
-			break;
-		}
-		if (op->type == GSOCK_KV_DEL)
-			kv_plan_add(p, p->changes, &item);
-		item.type = p->position;
-		kv_plan_add(p, p->reply, &item);
+	if (kv_is_live(old)) {
+		if (old->size > KV_NUMBER_MAX)
+			return no_number;
+		len = kv_read_value(kv, old).len;
+		memcpy(text, kv_bytes(&kv->value).data, len);
+		text[len] = 0;
 	}
-	kv_reset(stmt);
-}
 
-/* Parse a decimal integer, which a newline may follow. */
-static bool parse_integer(const struct gsock_kv_op *item, long long *num)
-{
-	char text[KV_NUMBER_MAX + 1] = "", *end;
-
-	if (item->len > KV_NUMBER_MAX)
-		return false;
-	memcpy(text, item->value, item->len);
 	errno = 0;
-	*num = strtoll(text, &end, 10);
-	return !errno && end != text &&
-	       end + (*end == '\n') == text + item->len;
+	number = strtoll(text, &end, 10);
+	if (end == text || errno)
+		return no_number;
+	if (*end == '\n')
+		end++;
+	if (end != text + len)
+		return no_number;
+
+	if (__builtin_add_overflow(number, addend, sum))
+		return "the sum does not fit into 64 bits";
+	return NULL;
 }
 
-static void plan_add(struct kv_plan *p, const struct gsock_kv_op *op)
+static bool check_put(struct kv *kv, struct kv_plan *plan,
+		      const struct kv_op *op, struct wbuf *reply)
 {
-	sqlite3_stmt *stmt = kv_bind(p->kv, KV_SQL_GET, "t", op->key);
-	char text[KV_NUMBER_MAX];
-	struct gsock_kv_op item;
-	long long num = 0;
+	struct kv_change old;
 
-	if (next_key(p->kv, stmt, &item) && !parse_integer(&item, &num))
-		kv_plan_refuse(p, EDOM, "the value is not a 64-bit integer");
-	else if (__builtin_add_overflow(num, (int64_t)op->num, &num))
-		kv_plan_refuse(p, EDOM, "the sum would overflow 64 bits");
-	kv_reset(stmt);
-	item.type = GSOCK_KV_PUT;
-	item.key = op->key;
-	item.value = text;
-	item.len = sprintf(text, "%lld", num);
-	item.num = p->index;
-	kv_plan_add(p, p->changes, &item);
-	item.type = p->position;
-	kv_plan_add(p, p->reply, &item);
+	plan->growth += KV_CHANGE_OVERHEAD + op->keys.key.len + op->value.len;
+	if (op->flags & (GSOCK_KV_IGNORE_VALUE | GSOCK_KV_IGNORE_LEASE)) {
+		kv_read_newest(kv, &op->keys, &old);
+		if (!kv_is_live(&old)) {
+			kv_refuse(reply, ENOENT,
+				  "a key whose value or lease is to be kept "
+				  "does not exist");
+			return false;
+		}
+		if (op->flags & GSOCK_KV_IGNORE_VALUE) {
+			plan->bytes_examined += old.size;
+			plan->growth += old.size;
+		}
+	}
+	return !op->lease || kv_lease_check(kv, op, reply);
 }
 
-static void plan_op(struct kv_plan *p, struct gsock_kv_op *op)
+static bool check_add(struct kv *kv, struct kv_plan *plan,
+		      const struct kv_op *op, struct wbuf *reply)
+{
+	struct kv_change old;
+	const char *problem;
+	int64_t sum;
+
+	plan->growth += KV_CHANGE_OVERHEAD + op->keys.key.len + DECIMAL_SIZE;
+	kv_read_newest(kv, &op->keys, &old);
+	problem = add(kv, &old, op->num, &sum);
+	if (problem)
+		kv_refuse(reply, EDOM, "%s", problem);
+	return !problem;
+}
+
+static bool check_compaction(struct kv *kv, int64_t revision,
+			     struct wbuf *reply)
+{
+	if (!revision)
+		return true;
+
+	/* As in etcd, it is an error to repeat a compaction. */
+	if (revision == kv->history.compacted) {
+		kv_refuse(reply, ERANGE,
+			  "the history has been compacted to revision %" PRId64
+			  " already",
+			  revision);
+		return false;
+	}
+	return kv_check_revision(kv, revision, kv->revision, reply);
+}
+
+/* Return whether @op can run. If not, set @reply. */
+static bool check_op(struct kv *kv, struct kv_plan *plan,
+		     const struct kv_op *op, struct wbuf *reply)
 {
 	switch (op->type) {
 	case GSOCK_KV_GET:
-	case GSOCK_KV_DEL:
-		plan_range(p, op);
-		break;
+		return !op->revision ||
+		       kv_check_revision(kv, op->revision, plan->revision,
+					 reply);
+	case GSOCK_KV_PUT:
+		return check_put(kv, plan, op, reply);
 	case GSOCK_KV_ADD:
-		plan_add(p, op);
+		return check_add(kv, plan, op, reply);
+	case GSOCK_KV_GRANT:
+		plan->growth += KV_CHANGE_OVERHEAD;
+		return !op->lease || kv_lease_check(kv, op, reply);
+	case GSOCK_KV_RENEW:
+	case GSOCK_KV_REVOKE:
+	case GSOCK_KV_TIME_TO_LIVE:
+		return kv_lease_check(kv, op, reply);
+	case GSOCK_KV_COMPACT:
+		return check_compaction(kv, op->revision, reply);
+	default:
+		return true;
+	}
+}
+
+static bool check_effort(const struct kv_plan *plan, struct wbuf *reply)
+{
+	if (!examined_too_much(plan))
+		return true;
+
+	kv_refuse(reply, E2BIG,
+		  "a transaction compares more than a million keys, or "
+		  "compares and keeps more than 64 MiB of values: split it");
+	return false;
+}
+
+bool kv_check(struct kv *kv, struct kv_plan *plan, struct wbuf *reply)
+{
+	const struct kv_txn *txn = plan->txn;
+	const struct kv_op *op;
+
+	/* Other shards may have contributed to the outcomes already. */
+	kv_for_each_op(op, txn) {
+		uint8_t *outcome = &plan->outcomes.of[op - txn->ops];
+		enum kv_outcome here;
+
+		if (!kv_is_comparison(op))
+			continue;
+		here = compare(kv, plan, op);
+		if (here > *outcome)
+			*outcome = here;
+	}
+	if (!check_effort(plan, reply))
+		return false;
+
+	kit_kv_find_path(txn, &plan->outcomes, &plan->path);
+	kv_for_each_op(op, txn)
+		if (runs(plan, op) && !check_op(kv, plan, op, reply))
+			return false;
+	return check_effort(plan, reply);
+}
+
+/* ---- the second pass ---- */
+
+/**
+ * struct run - the second pass
+ * @kv: the replica
+ * @plan: the result of the first pass
+ * @budget: what is left for the first pages
+ * @reply: the reply so far
+ */
+struct run {
+	struct kv *kv;
+	const struct kv_plan *plan;
+	struct kv_budget budget;
+	struct wbuf *reply;
+};
+
+/* Return the state that the next operation sees. */
+static uint64_t position_now(const struct run *run)
+{
+	return run->kv->revising ? run->kv->last : run->plan->position;
+}
+
+static int64_t revision_now(const struct run *run)
+{
+	return run->kv->revising ? run->kv->revision : run->plan->revision;
+}
+
+static void run_put(struct run *run, const struct kv_op *op,
+		    struct gsock_kv_response *res)
+{
+	struct rbuf value = op->value;
+	struct kv *kv = run->kv;
+	int64_t lease = op->lease;
+	struct kv_change old;
+
+	if (run->plan->dry_run)
+		return;
+
+	if (op->num) {
+		kv_lease_grant(kv, 0, op->num, res);
+		lease = res->lease;
+	}
+
+	kv_read_newest(kv, &op->keys, &old);
+	if (op->flags & GSOCK_KV_IGNORE_LEASE)
+		lease = old.lease;
+	if (op->flags & GSOCK_KV_IGNORE_VALUE)
+		value = kv_read_value(kv, &old);
+	kv_put(kv, &old, value, lease);
+}
+
+static void run_add(struct run *run, const struct kv_op *op,
+		    struct gsock_kv_response *res)
+{
+	char text[DECIMAL_SIZE];
+	struct kv_change old;
+	int len;
+
+	kv_read_newest(run->kv, &op->keys, &old);
+	add(run->kv, &old, op->num, &res->num);
+	if (run->plan->dry_run)
+		return;
+
+	len = snprintf(text, sizeof(text), "%" PRId64, res->num);
+	kv_put(run->kv, &old, rbuf_of(text, len), old.lease);
+}
+
+static int64_t run_delete(struct run *run, const struct kv_op *op)
+{
+	struct kv_change c;
+	struct kv_scan scan;
+	int64_t count = 0;
+
+	if (!run->plan->dry_run)
+		return kv_delete(run->kv, &op->keys, 0);
+
+	scan = kv_scan(run->kv, &op->keys, position_now(run), 0);
+	while (kv_scan_next(run->kv, &scan, &c))
+		if (kv_is_live(&c))
+			count++;
+	return count;
+}
+
+static void run_compaction(struct kv *kv, int64_t revision)
+{
+	if (revision)
+		kv_compact(kv, revision, revision);
+	else
+		kv_compact(kv, kv->revision, kv->revision + 1);
+}
+
+/* Make the changes of @op, and set the fields of @res that depend on its type. */
+static void run_op(struct run *run, const struct kv_op *op,
+		   struct gsock_kv_response *res)
+{
+	struct kv *kv = run->kv;
+
+	switch (op->type) {
+	case GSOCK_KV_TXN:
+		res->failed = run->plan->path.failed[res->op + 1];
 		break;
 	case GSOCK_KV_PUT:
-		if (op->num || op->lease)
-			op->lease = kv_lease_plan(p, op);
-		op->flags = 0;
-		kv_plan_add(p, p->changes, op);
+		run_put(run, op, res);
 		break;
-	default:
-		kv_lease_plan(p, op);
+	case GSOCK_KV_ADD:
+		run_add(run, op, res);
+		break;
+	case GSOCK_KV_DEL:
+		res->keys = run_delete(run, op);
+		break;
+	case GSOCK_KV_GRANT:
+		kv_lease_grant(kv, op->lease, op->num, res);
+		break;
+	case GSOCK_KV_RENEW:
+		kv_lease_get(kv, op->lease, res);
+		kv_lease_grant(kv, op->lease, res->ttl_ms, res);
+		break;
+	case GSOCK_KV_REVOKE:
+		res->keys = kv_lease_revoke(kv, op->lease);
+		break;
+	case GSOCK_KV_TIME_TO_LIVE:
+		kv_lease_get(kv, op->lease, res);
+		break;
+	case GSOCK_KV_COMPACT:
+		run_compaction(kv, op->revision);
+		break;
+	case GSOCK_KV_TOKEN:
+		res->num = kv_next_serial(kv);
+		break;
 	}
 }
 
-bool kv_plan(struct kv *kv, uint64_t index, struct rbuf ops, bool failed,
-	     struct wbuf *reply, struct wbuf *changes)
+/* Append @res to the reply, with the first page of @read, or with no keys for NULL. */
+static void respond(struct run *run, struct gsock_kv_response *res,
+		    const struct kv_read *read)
 {
-	struct kv_plan p = { kv, index, 0, reply, changes };
-	struct gsock_kv_op op;
+	res->revision = revision_now(run);
+	kit_kv_put_response(run->reply, res);
 
-	changes->len = 0;
-	kv_accept(reply, 0, 0);
-	for (; !p.refused && kit_kv_get(&ops, &op); p.position++)
-		if (op.type >= GSOCK_KV_GET &&
-		    failed == !!(op.flags & GSOCK_KV_ELSE))
-			plan_op(&p, &op);
-	if (reply->failed || changes->failed)
-		kv->error = -ENOMEM;
-	else if (p.refused)
-		changes->len = 0;
+	if (read)
+		kv_put_page(run->kv, read, &run->budget, run->reply);
 	else
-		reply->data[1] = p.flags | (failed ? KV_FAILED : 0);
-	return !p.refused;
+		kit_kv_put_page(run->reply, &(struct kv_page){});
 }
 
-/*
- * Keep @changes for watches. The changes of plain puts are the records of the request,
- * which is in the log already; a single byte stands for them.
- */
-static void record(struct kv *kv, struct rbuf changes)
+static void list_leases(struct run *run, const struct kv_op *op,
+			unsigned int position)
 {
-	if (changes.len + 1 == kv->command.len &&
-	    !memcmp(changes.data, kv->command.data + 1, changes.len))
-		changes.len = 1;
-	rsm_keep(kv->rsm, changes);
-}
+	struct gsock_kv_response res = { .op = position }, next = res;
+	bool found = kv_lease_next(run->kv, op->lease, &next);
+	unsigned int count;
 
-void kv_write(struct kv *kv, uint64_t index, struct rbuf changes)
-{
-	struct rbuf rest = changes;
-	struct gsock_kv_op c;
-	bool keys = false;
-
-	while (kit_kv_get(&rest, &c)) {
-		if (c.type == GSOCK_KV_PUT)
-			kv_row(kv, kv_bind(kv, KV_SQL_PUT, "tnnb", c.key, index,
-					   c.lease, c.value, c.len));
-		else if (c.type == GSOCK_KV_DEL)
-			kv_row(kv, kv_bind(kv, KV_SQL_DEL, "t", c.key));
-		else
-			kv_lease_write(kv, &c);
-		keys |= !!*c.key;
+	for (count = 1; found && !res.more; count++) {
+		res = next;
+		found = kv_lease_next(run->kv, res.lease, &next);
+		res.more = found && count == GSOCK_KV_LEASES_MAX;
+		respond(run, &res, NULL);
 	}
-	if (keys)
-		record(kv, changes);
+}
+
+static void run_and_respond(struct run *run, const struct kv_op *op)
+{
+	struct gsock_kv_response res = { .op = op - run->plan->txn->ops };
+	bool returns_keys = op->type == GSOCK_KV_GET ||
+			    op->flags & GSOCK_KV_PREV;
+	struct kv_read read = kit_kv_read_of(op);
+
+	if (op->type == GSOCK_KV_LEASES) {
+		list_leases(run, op, res.op);
+		return;
+	}
+
+	/* The previous keys of a write are a read of the state just before it. */
+	read.position = position_now(run);
+	if (op->type == GSOCK_KV_GET && op->revision)
+		read.position = kv_position_of(run->kv, op->revision);
+
+	run_op(run, op, &res);
+	respond(run, &res, returns_keys ? &read : NULL);
+}
+
+void kv_run(struct kv *kv, const struct kv_plan *plan, struct wbuf *reply)
+{
+	struct run run = { kv, plan, { FIRST_PAGES_BYTES, KV_SCAN_MAX }, reply };
+	unsigned int flags = plan->path.failed[0] ? KV_FAILED : 0;
+	const struct kv_op *op;
+	size_t len;
+
+	kv_accept(reply, flags, 0, 0);
+	kv_for_each_op(op, plan->txn)
+		if (runs(plan, op))
+			run_and_respond(&run, op);
+
+	/* Now that the revision is known, write the head again. */
+	len = reply->len;
+	kv_accept(reply, flags, revision_now(&run), kv->history.oldest);
+	reply->len = len;
+}
+
+/* ---- requests ---- */
+
+bool kv_decode(struct kv *kv, struct rbuf raw, struct kv_txn *txn,
+	       struct wbuf *reply)
+{
+	const char *problem;
+	int err = kit_kv_decode(raw, txn, &problem);
+
+	if (err == -EINVAL)
+		kv_refuse(reply, EINVAL, "%s", problem);
+	else if (err)
+		kv_fail(kv, err);
+	return !err;
+}
+
+void kv_plan_init(struct kv *kv, struct kv_plan *plan, const struct kv_txn *txn)
+{
+	*plan = (struct kv_plan){
+		.txn = txn,
+		.position = kv->last,
+		.revision = kv->revision,
+	};
+}
+
+static void execute(struct kv *kv, const struct kv_txn *txn, bool stale,
+		    struct wbuf *reply)
+{
+	struct kv_plan plan;
+
+	if (txn->writes && !kv->entry) {
+		kv_refuse(reply, EINVAL, "a read must not write");
+		return;
+	}
+
+	/* Leases have no history, and what is durable differs between the replicas. */
+	if (stale && (!txn->only_gets || kv->entry)) {
+		kv_refuse(reply, EINVAL,
+			  "a stale transaction can only get keys");
+		return;
+	}
+	if (kv->shard.active && !shard_admit(kv, txn, reply))
+		return;
+
+	/* One replica alone cannot tell whether its last entries will stay (KV2). */
+	kv_plan_init(kv, &plan, txn);
+	if (stale) {
+		plan.position = kv_durable_position(kv);
+		plan.revision = kv_revision_at(kv, plan.position);
+	}
+
+	if (kv_check(kv, &plan, reply))
+		kv_run(kv, &plan, reply);
+}
+
+void kv_txn_request(struct kv *kv, struct rbuf request, struct wbuf *reply)
+{
+	bool stale = get_num(&request, 1) & KV_DURABLE_ONLY;
+	struct kv_txn txn;
+
+	if (kv_decode(kv, request, &txn, reply))
+		execute(kv, &txn, stale, reply);
+	free(txn.ops);
 }

@@ -1,181 +1,348 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The replica's side of watches and mirrors. A request names the index up to which the
- * client has the changes, so any replica can serve it from the history.
+ * The replica's side of watches and mirrors. A poll names the revision up to which the
+ * client has the events, so any replica can serve it from the durable part of its history.
+ * The replica holds the poll until it has events that it may not withhold.
  */
-#include <errno.h>
-#include <inttypes.h>
 #include <math.h>
-#include "kv/client.h"
 #include "kv/state.h"
 #include "replica/rsm.h"
 
-/* The most log entries that a client may fall behind while the replica holds its poll. */
+/* The most changes that a client may fall behind while the replica holds its poll. */
 #define LAG_MAX 1024
-/* Bytes of history after which a reply ends. */
-#define SCAN_MAX (4 << 20)
 
-/* What the replica remembers of a poll that it holds, so as to read each entry once. */
-enum { MEMO_INDEX, MEMO_VERSIONS, MEMO_DIFFERS };
+/* What the replica remembers of a poll that it holds, so as to read each change once. */
+enum {
+	MEMO_SCANNED, /* one more than the last position that was examined; or 0 */
+	MEMO_START, /* the position before the first event that is withheld */
+	MEMO_VERSIONS, /* the number of revisions whose events are withheld */
+	MEMO_DIFFERS, /* one of these events breaks the difference bound */
+};
 
-static bool decode_poll(struct rbuf request, struct kv_poll *poll)
+/**
+ * struct watch - a poll that is being served
+ * @kv: the replica
+ * @poll: the request
+ * @ranges: its ranges
+ * @nranges: their number
+ * @end: the durable position
+ */
+struct watch {
+	struct kv *kv;
+	struct kv_poll poll;
+	struct kv_range ranges[KV_WATCH_RANGES_MAX];
+	size_t nranges;
+	uint64_t end;
+};
+
+static bool decode_poll(struct watch *w, struct rbuf request)
 {
-	struct gsock_kv_op base;
-	uint64_t diff;
-	size_t n = 0;
+	struct gsock_kv_item base;
+	struct rbuf ranges, bases;
+	size_t nbases = 0;
 
 	if (get_num(&request, 1) != KV_WATCH)
 		return false;
-	poll->store = get_num(&request, 8);
-	poll->after = get_num(&request, 8);
-	poll->until = get_num(&request, 8);
-	poll->versions = get_num(&request, 8);
-	diff = get_num(&request, 8);
-	memcpy(&poll->diff, &diff, sizeof(diff));
-	poll->any = get_num(&request, 1);
-	if (!kit_kv_get(&request, &poll->keys) ||
-	    strlen(poll->keys.key) > GSOCK_KV_KEY_MAX)
-		return false;
-	poll->bases = request;
-	while (kit_kv_get(&request, &base))
-		n++;
-	return rbuf_done(&request) && n <= KV_BASES_MAX &&
-	       poll->after <= INT64_MAX;
+	kit_kv_get_poll(&request, &w->poll);
+
+	ranges = w->poll.ranges;
+	while (w->nranges < KV_WATCH_RANGES_MAX &&
+	       kit_kv_get_range(&ranges, &w->ranges[w->nranges]))
+		w->nranges++;
+
+	bases = w->poll.bases;
+	while (nbases < KV_BASES_MAX && kit_kv_get_item(&bases, &base))
+		nbases++;
+
+	return rbuf_done(&request) && rbuf_done(&ranges) && rbuf_done(&bases);
 }
 
-/* Take the next change that @poll selects. */
-static bool next_change(const struct kv_poll *poll, struct rbuf *changes,
-			struct gsock_kv_op *change)
+static bool selects(const struct watch *w, const struct kv_change *c)
 {
-	while (kit_kv_get(changes, change))
-		if (*change->key && kv_matches(&poll->keys, change->key))
+	size_t i;
+
+	for (i = 0; i < w->nranges; i++)
+		if (kv_range_has(&w->ranges[i], kv_key(c)))
 			return true;
 	return false;
 }
 
-/* Return whether @change takes its key beyond the difference bound. */
-static bool differs(const struct kv_poll *poll,
-		    const struct gsock_kv_op *change)
-{
-	struct rbuf bases = poll->bases;
-	struct gsock_kv_op base;
+/* ---- withholding events ---- */
 
-	while (kit_kv_get(&bases, &base))
-		if (!strcmp(base.key, change->key))
-			return !(fabs(kit_kv_number(change) -
-				      kit_kv_number(&base)) <= poll->diff);
+/* Return the value of @c as a number, or NAN. */
+static double number_of(struct kv *kv, const struct kv_change *c)
+{
+	char text[KV_NUMBER_MAX + 1] = "";
+	struct gsock_kv_item item = { .value = text };
+	struct rbuf value;
+
+	if (c->size > KV_NUMBER_MAX)
+		return NAN;
+
+	value = kv_read_value(kv, c);
+	memcpy(text, value.data, value.len);
+	item.len = value.len;
+	return kit_kv_number(&item);
+}
+
+/* Return whether @c takes its key beyond the difference bound. */
+static bool differs(const struct watch *w, const struct kv_change *c)
+{
+	struct rbuf bases = w->poll.bases;
+	struct gsock_kv_item base;
+	double difference;
+
+	while (kit_kv_get_item(&bases, &base)) {
+		if (kv_compare_bytes(kv_item_key(&base), kv_key(c)))
+			continue;
+
+		/* This form of the test is also true for NaN. */
+		difference = fabs(number_of(w->kv, c) - kit_kv_number(&base));
+		return !(difference <= w->poll.diff);
+	}
 	return true;
 }
 
-/* Return whether the changes up to the index @end break the bounds of @poll. */
-static bool out_of_bounds(struct kv *kv, const struct kv_poll *poll,
-			  uint64_t *memo, uint64_t end)
+static bool breaks_bounds(const struct watch *w, const uint64_t *memo)
 {
-	uint64_t from = memo[MEMO_INDEX] ?: poll->after;
-	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_HISTORY, "nn", from, end);
-	bool selected, behind, broken = false;
-	struct gsock_kv_op change;
-	struct rbuf changes;
-	size_t work = 0;
+	bool behind = memo[MEMO_VERSIONS] > w->poll.versions;
 
-	while (!broken && kv_row(kv, stmt)) {
-		changes = kv_blob(kv, stmt, 1);
-		work += changes.len;
-		for (selected = false; next_change(poll, &changes, &change);) {
-			selected = true;
-			if (!poll->diff || memo[MEMO_DIFFERS] ||
-			    work > KV_WORK_MAX)
-				continue;
-			memo[MEMO_DIFFERS] = differs(poll, &change);
-			work += poll->bases.len;
-		}
-		memo[MEMO_VERSIONS] += selected;
-		behind = memo[MEMO_VERSIONS] > poll->versions;
-		broken = poll->any ? behind && memo[MEMO_DIFFERS] :
-				     behind || memo[MEMO_DIFFERS];
-		/* Sending the changes is always correct, and is cheaper by now. */
-		broken |= work > KV_WORK_MAX;
-	}
-	kv_reset(stmt);
-	memo[MEMO_INDEX] = end > from ? end : from;
-	return broken;
+	if (w->poll.flags & KV_ANY_BOUND)
+		return behind && memo[MEMO_DIFFERS];
+	return behind || memo[MEMO_DIFFERS];
 }
 
-/* Reply with whole transactions up to the index @end, or with as many as fit. */
-static void send_changes(struct kv *kv, const struct kv_poll *poll,
-			 uint64_t end, struct wbuf *reply)
+/* Examine the new changes. Return whether the events may no longer be withheld. */
+static bool must_send(const struct watch *w, uint64_t *memo)
 {
-	sqlite3_stmt *stmt =
-		kv_bind(kv, KV_SQL_HISTORY, "nn", poll->after, end);
-	size_t scanned = 0, whole = 0;
-	struct gsock_kv_op change;
-	struct wbuf items = {};
-	struct rbuf changes;
-	uint64_t index;
+	int64_t counted = 0;
+	struct kv_change c;
 
-	while (kv_row(kv, stmt)) {
-		index = sqlite3_column_int64(stmt, 0);
-		changes = kv_blob(kv, stmt, 1);
-		scanned += changes.len;
-		while (next_change(poll, &changes, &change)) {
-			change.type = 0;
-			change.num = index;
-			kit_kv_put(&items, &change);
+	/* Sending is always correct, and bounds the work that a poll can cause. */
+	if (w->end - memo[MEMO_START] >= LAG_MAX)
+		return true;
+
+	/* The durable position ends a revision, so none is counted in two attempts. */
+	for (; memo[MEMO_SCANNED] <= w->end; memo[MEMO_SCANNED]++) {
+		if (!kv_read_change(w->kv, memo[MEMO_SCANNED], &c))
+			return true;
+
+		if (!selects(w, &c)) {
+			if (!memo[MEMO_VERSIONS])
+				memo[MEMO_START] = c.position;
+			continue;
 		}
-		if (!rbuf_done(&changes))
-			kv->error = -EBADMSG;
-		if (items.len > KV_RECORDS_MAX || scanned > SCAN_MAX) {
-			end = index - 1;
-			break;
-		}
-		whole = items.len;
+
+		if (c.revision != counted)
+			memo[MEMO_VERSIONS]++;
+		counted = c.revision;
+		if (w->poll.diff && !memo[MEMO_DIFFERS])
+			memo[MEMO_DIFFERS] = differs(w, &c);
+		if (breaks_bounds(w, memo))
+			return true;
 	}
-	kv_reset(stmt);
-	kv_accept(reply, 0, end);
-	put_bytes(reply, items.data, whole);
-	reply->failed |= items.failed;
-	free(items.data);
+	return false;
+}
+
+/* Return whether a purge could soon overtake the client, although it misses little (KV6). */
+static bool needs_progress(const struct watch *w, const uint64_t *memo)
+{
+	struct kv *kv = w->kv;
+	int64_t second_ago;
+
+	/* Withholding is worth more to a mirror, which can always list the keys again. */
+	if (memo[MEMO_VERSIONS])
+		return w->poll.after < kv->history.compacted;
+
+	if (kv->compactor.samples[1] <= kv->history.floor)
+		return w->poll.after < kv->history.floor_revision;
+	second_ago = kv_revision_at(kv, kv->compactor.samples[1]);
+	return w->poll.after < second_ago;
+}
+
+/* ---- sending events ---- */
+
+/**
+ * struct batch - the events for one reply
+ * @items: the events
+ * @cursor: twice the position of the next change, plus 1 if the previous state of its key
+ *	has been sent. A reply that ends within a revision passes this to the next poll.
+ * @complete: the revision up to which no event is missing
+ * @complete_len: the bytes of @items that have the events up to that revision
+ */
+struct batch {
+	struct wbuf items;
+	uint64_t cursor;
+	int64_t complete;
+	size_t complete_len;
+};
+
+/* Append @c to the items of @batch, unless it is full. */
+static bool add_item(struct kv *kv, struct batch *batch,
+		     const struct kv_change *c, unsigned int flags)
+{
+	size_t size = kit_kv_item_size(c->key_len, c->size);
+
+	if (batch->items.len && batch->items.len + size > KV_PAGE_BYTES)
+		return false;
+
+	kv_put_change(kv, &batch->items, c, flags);
+	return true;
+}
+
+/* Append the event @c, after the previous state if that is wanted. Return as add_item(). */
+static bool add_event(const struct watch *w, struct batch *batch,
+		      const struct kv_change *c)
+{
+	bool wants_prev = w->poll.flags & KV_WITH_PREV;
+	bool has_prev = c->prev && c->position > w->kv->history.purged;
+	bool sent_prev = batch->cursor % 2;
+	struct kv_change prev;
+
+	if (wants_prev && has_prev && !sent_prev &&
+	    kv_read_change(w->kv, c->prev, &prev) && kv_is_live(&prev)) {
+		if (!add_item(w->kv, batch, &prev, KV_ITEM_PREV))
+			return false;
+		batch->cursor++;
+	}
+	return add_item(w->kv, batch, c, 0);
+}
+
+/* Fill @batch from its cursor on. Return whether it has reached the durable position. */
+static bool fill_batch(const struct watch *w, struct batch *batch)
+{
+	struct kv_change c;
+	size_t rows;
+
+	for (rows = 0; batch->cursor / 2 <= w->end; rows++) {
+		if (!kv_read_change(w->kv, batch->cursor / 2, &c))
+			return false;
+
+		if (c.revision - 1 > batch->complete) {
+			batch->complete = c.revision - 1;
+			batch->complete_len = batch->items.len;
+		}
+
+		if (rows == KV_SCAN_MAX)
+			return false;
+		if (selects(w, &c) && !add_event(w, batch, &c))
+			return false;
+		batch->cursor = 2 * (c.position + 1);
+	}
+	return true;
+}
+
+static void put_events(struct kv *kv, struct wbuf *reply, unsigned int flags,
+		       const struct batch *batch)
+{
+	kv_accept(reply, flags, batch->complete, kv->history.oldest);
+	put_num(reply, batch->cursor, 8);
+	put_bytes(reply, batch->items.data, batch->items.len);
+}
+
+/* Reply with whole revisions from @cursor on, or if the first is too large, with a part. */
+static void send_events(const struct watch *w, uint64_t cursor,
+			struct wbuf *reply)
+{
+	struct batch batch = { .cursor = cursor, .complete = w->poll.after };
+
+	if (fill_batch(w, &batch)) {
+		batch.complete = kv_revision_at(w->kv, w->end);
+		batch.cursor = 0;
+	} else if (batch.complete > w->poll.after) {
+		batch.items.len = batch.complete_len;
+		batch.cursor = 0;
+	}
+
+	if (batch.items.failed)
+		kv_fail(w->kv, -ENOMEM);
+	put_events(w->kv, reply, 0, &batch);
+	free(batch.items.data);
+}
+
+/* ---- polls ---- */
+
+/* Tell the client where the history begins, instead of skipping changes (KV5). */
+static bool report_compacted(struct kv *kv, struct wbuf *reply)
+{
+	kv_accept(reply, KV_COMPACTED, kv->revision,
+		  kv->history.floor_revision + 1);
+	put_num(reply, 0, 8);
+	return true;
+}
+
+/* Continue the revision within which the last reply has ended. */
+static bool resume(const struct watch *w, struct wbuf *reply)
+{
+	uint64_t next = w->poll.resume / 2;
+
+	if (next <= w->kv->history.floor)
+		return report_compacted(w->kv, reply);
+	if (next > w->end)
+		return false;
+
+	send_events(w, w->poll.resume, reply);
+	return true;
+}
+
+static bool serve(const struct watch *w, uint64_t *memo, struct wbuf *reply)
+{
+	const struct kv_poll *poll = &w->poll;
+	struct batch nothing = { .complete = poll->after };
+	struct kv *kv = w->kv;
+	int64_t durable = kv_revision_at(kv, w->end);
+
+	if (poll->resume)
+		return resume(w, reply);
+	if (poll->after > durable)
+		return false;
+
+	if (!memo[MEMO_SCANNED]) {
+		if (poll->after < kv->history.floor_revision &&
+		    kv->history.floor)
+			return report_compacted(kv, reply);
+		memo[MEMO_START] = kv_position_of(kv, poll->after);
+		memo[MEMO_SCANNED] = memo[MEMO_START] + 1;
+	}
+	if (memo[MEMO_START] < kv->history.floor)
+		return report_compacted(kv, reply);
+
+	if (must_send(w, memo) || needs_progress(w, memo)) {
+		send_events(w, 2 * (memo[MEMO_START] + 1), reply);
+		return true;
+	}
+
+	/* The client has asked for a reply at this revision, and the bounds hold. */
+	if (!poll->until || durable < poll->until)
+		return false;
+	if (memo[MEMO_VERSIONS]) {
+		put_events(kv, reply, KV_MORE, &nothing);
+	} else {
+		nothing.complete = durable;
+		put_events(kv, reply, 0, &nothing);
+	}
+	return true;
 }
 
 bool kv_watch(struct kv *kv, struct rbuf request, uint64_t *memo,
 	      struct wbuf *reply)
 {
-	uint64_t end = rsm_durable(kv->rsm);
-	struct kv_poll poll;
-	bool lagging;
+	struct watch w = { .kv = kv };
+	size_t i;
 
-	if (!decode_poll(request, &poll)) {
+	if (!decode_poll(&w, request)) {
 		kv_refuse(reply, EINVAL, "a watch request is malformed");
 		return true;
 	}
-	if (kv->shard.active && !shard_owns(kv, &poll.keys, reply))
-		return true;
-	if (poll.store != rsm_store(kv->rsm)) {
-		kv_refuse(reply, ERANGE,
-			  "the store was forced or created again: list the "
-			  "keys, and watch from there");
-		return true;
-	}
-	if (poll.after < kv->compacted) {
-		kv_refuse(reply, ERANGE,
-			  "the history up to index %" PRIu64
-			  " has been compacted: list the keys again, and watch "
-			  "from there",
-			  kv->compacted);
+	for (i = 0; kv->shard.active && i < w.nranges; i++)
+		if (!shard_owns(kv, &w.ranges[i], reply))
+			return true;
+	if (w.poll.store != rsm_store(kv->rsm)) {
+		kv_refuse(reply, ERANGE, KV_REPLACED);
 		return true;
 	}
-	if (end < poll.after)
-		return false;
-	/* Advance a client whose keys are quiet before compaction can overtake it. */
-	lagging = end - poll.after >= LAG_MAX ||
-		  end - poll.after > poll.after - kv->compacted;
-	if (lagging || out_of_bounds(kv, &poll, memo, end))
-		send_changes(kv, &poll, end, reply);
-	else if (!poll.until || end < poll.until)
-		return false;
-	else if (memo[MEMO_VERSIONS])
-		kv_accept(reply, KV_MORE, poll.after);
-	else
-		kv_accept(reply, 0, end);
-	return true;
+
+	/* An entry that only a minority has logged can be replaced in the next term (KV4). */
+	w.end = kv_durable_position(kv);
+	return serve(&w, memo, reply);
 }

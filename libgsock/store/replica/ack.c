@@ -420,8 +420,15 @@ static void count_silence(struct rsm *r)
 
 int ack_tick(struct rsm *r)
 {
+	int err;
+
 	if (!rsm_serving(r))
 		return 0;
+
+	/* The result of a poll may also depend on the time. */
+	err = calls_poll(r);
+	if (err)
+		return err;
 
 	/* Silence counts only while this replica's own messages get through. */
 	if (r->heard_self)

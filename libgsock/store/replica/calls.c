@@ -14,6 +14,7 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include "client/client.h"
 #include "client/digest.h"
 #include "replica/replica.h"
 
@@ -261,25 +262,36 @@ void calls_expire(struct rsm *r, bool all)
 	}
 }
 
-/* Return whether the limits for its client and for all clients admit the poll @rq. */
-static bool has_room_for_poll(const struct rsm *r, const struct request *rq)
+/*
+ * Return whether the limits admit the poll @rq. A client cannot withdraw a poll, and sends
+ * another whenever its watches change. So beyond a number of polls, or its share of the memory, its oldest ones go.
+ */
+static bool make_room_for_poll(struct rsm *r, const struct request *rq)
 {
-	size_t client_bytes = poll_cost(rq);
-	const struct poll *poll;
+	size_t client_bytes = poll_cost(rq), count = 1;
+	struct poll *poll, *next;
 
-	LIST_FOREACH(poll, &r->polls, link)
-		if (kit_addr_equal(poll->request.from, rq->from))
-			client_bytes += poll_cost(&poll->request);
+	for (poll = LIST_FIRST(&r->polls); poll; poll = next) {
+		next = LIST_NEXT(poll, link);
+		if (!kit_addr_equal(poll->request.from, rq->from))
+			continue;
 
-	return client_bytes <= POLL_CLIENT_BYTES_MAX &&
-	       r->poll_bytes + poll_cost(rq) <= POLL_BYTES_MAX;
+		count++;
+		client_bytes += poll_cost(&poll->request);
+		if (count > 2 * KIT_POLLS_MAX ||
+		    client_bytes > POLL_CLIENT_BYTES_MAX) {
+			decline(r, &poll->request);
+			drop_poll(r, poll);
+		}
+	}
+	return r->poll_bytes + poll_cost(rq) <= POLL_BYTES_MAX;
 }
 
 static int hold_poll(struct rsm *r, const struct request *rq)
 {
 	struct poll *poll = NULL;
 
-	if (r->ops->poll && has_room_for_poll(r, rq))
+	if (r->ops->poll && make_room_for_poll(r, rq))
 		poll = malloc(sizeof(*poll) + rq->data.len);
 	if (!poll) {
 		calls_explain(r, rq, STORE_WAIT, "%s has too many watchers",

@@ -25,7 +25,7 @@ static const char schema[] =
 	" durable, roster_index, roster, copied, disk_id, version, quota,"
 	" capacity, log_limit, local_sums);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
-	" hash, sums, changes, result, data);"
+	" hash, sums, result, data);"
 	"CREATE TABLE terms (idx INTEGER PRIMARY KEY, term);";
 
 /* The columns of the table "replica", which has one row. */
@@ -53,9 +53,7 @@ enum {
 static const char *const statements[SQL_COUNT] = {
 	[SQL_BEGIN] = "BEGIN",
 	[SQL_COMMIT] = "COMMIT",
-	[SQL_SAVEPOINT] = "SAVEPOINT entry",
-	[SQL_RELEASE] = "RELEASE entry",
-	[SQL_APPEND] = "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+	[SQL_APPEND] = "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
 	[SQL_FIND] =
 		("SELECT idx, result, hash FROM log WHERE idx > ?"
 		 " AND client = ? AND seq = ? AND kind = 0 ORDER BY idx DESC"),
@@ -315,7 +313,7 @@ int log_preserve(struct rsm *r)
 static int count_bytes(struct rsm *r, uint64_t before, uint64_t *bytes)
 {
 	return db_num(&r->db, bytes,
-		      "SELECT sum(length(changes) + length(result) +"
+		      "SELECT sum(length(result) +"
 		      " length(data)) FROM log WHERE idx < ?",
 		      "n", before);
 }
@@ -406,11 +404,6 @@ static int apply_compaction(struct rsm *r, struct rbuf data)
 	return log_delete_before(r, first);
 }
 
-void rsm_keep(struct rsm *r, struct rbuf changes)
-{
-	r->changes = changes;
-}
-
 static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
 {
 	bool submitted = e->kind != ENTRY_CALL;
@@ -452,7 +445,6 @@ static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
 		[LOG_SEQ] = db_integer(e->seq),
 		[LOG_HASH] = { .type = SQLITE_NULL },
 		[LOG_SUMS] = db_bytes(sums),
-		db_bytes(r->changes),
 		db_bytes(result),
 		db_bytes(e->data),
 	};
@@ -463,9 +455,9 @@ static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
 		hash = db_hash_value(hash, i, columns[i]);
 	r->disk.hash = hash;
 
-	return db_step(&r->db, r->sql[SQL_APPEND], "nnnnnnbbbb", r->disk.index,
-		       e->term, e->kind, e->client, e->seq, hash, sums,
-		       r->changes, result, e->data);
+	return db_step(&r->db, r->sql[SQL_APPEND], "nnnnnnbbb", r->disk.index,
+		       e->term, e->kind, e->client, e->seq, hash, sums, result,
+		       e->data);
 }
 
 int log_append(struct rsm *r, const struct entry *e)
@@ -486,7 +478,6 @@ int log_append(struct rsm *r, const struct entry *e)
 	}
 
 	result->len = 0;
-	r->changes = rbuf_of(NULL, 0);
 	err = apply_entry(r, index, e);
 	if (err)
 		return err;
@@ -502,7 +493,7 @@ int log_append(struct rsm *r, const struct entry *e)
 		result->len = GSOCK_CALL_MAX + 1;
 
 	/* The entry includes the result, for a client that repeats its call (R7). */
-	r->log_bytes += r->changes.len + result->len + e->data.len;
+	r->log_bytes += result->len + e->data.len;
 	r->batch_bytes += result->len + e->data.len;
 
 	sums->len = 0;

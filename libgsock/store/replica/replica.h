@@ -393,8 +393,6 @@ enum role {
 enum {
 	SQL_BEGIN,
 	SQL_COMMIT,
-	SQL_SAVEPOINT,
-	SQL_RELEASE,
 	SQL_APPEND,
 	SQL_FIND,
 	SQL_HASH,
@@ -424,7 +422,6 @@ struct rsm {
 	uint64_t batch_bytes; /* likewise, in the open transaction */
 	bool batch; /* a transaction is open, and replies wait for it */
 	struct wbuf result; /* of the last command or request */
-	struct rbuf changes; /* from rsm_keep() */
 
 	/* stamp.c */
 	int stamp_fd;
@@ -434,7 +431,6 @@ struct rsm {
 
 	/* sums.c */
 	struct sums sums; /* includes the open transaction */
-	struct sums savepoint_sums; /* at rsm_savepoint() */
 	struct wbuf encoded_sums; /* for the last entry */
 	bool local_sums_changed; /* since log_save() */
 	bool sums_failed; /* a change of a row could not be counted */

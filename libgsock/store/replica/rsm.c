@@ -690,6 +690,16 @@ int rsm_submit(struct rsm *r, const void *data, size_t len)
 	return 0;
 }
 
+uint64_t rsm_retain(const struct rsm *r)
+{
+	return r->retain;
+}
+
+void rsm_fail(struct rsm *r, int err)
+{
+	rsm_check(r, log_callback(r, err));
+}
+
 const char *rsm_errmsg(const struct rsm *r)
 {
 	return r->wait_reason;

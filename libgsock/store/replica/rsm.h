@@ -45,8 +45,8 @@ struct rsm_usage {
  *	@submitted tells an entry of rsm_submit() from a client's. Indexes have gaps.
  * @query: executes a read
  * @poll: executes a long poll. It returns 1 with a result, or 0 to be called again
- *	when rsm_durable() has grown, which polls speed up. @memo is initially zero,
- *	and is kept between these calls. A poll is dropped after a few seconds.
+ *	each second, and when rsm_durable() has grown, which polls speed up. @memo is
+ *	initially zero, and is kept between calls. A poll is dropped after a few seconds.
  * @durable: the entries up to @index are on the disks of a majority. Without polls,
  *	this lags by up to 50 ms.
  * @compact: the entries before @index are being deleted, and so may be the history
@@ -73,8 +73,8 @@ struct rsm_usage {
  * gets a result. -EUCLEAN says that the tables are damaged, and has the replica repaired.
  * Any other negative errno stops it; if a call of SQLite has failed, return -EIO, and the
  * replica takes SQLite's error. Reset all statements before returning, and finalize them
- * before or after rsm_free(). The replica sums up all changes of rows, so undo changes only
- * with rsm_release(), and never go on after a statement has failed.
+ * before or after rsm_free(). The replica sums up all changes of rows, so never roll changes
+ * back, and never go on after a statement has failed.
  */
 struct rsm_ops {
 	const char *type;
@@ -139,16 +139,10 @@ bool rsm_admit(struct rsm *rsm, uint64_t growth);
 bool rsm_on_hold(const struct rsm *rsm);
 /* Return the size of the last state transfer to this replica, in bytes. */
 uint64_t rsm_received(const struct rsm *rsm);
-/*
- * During @ops->apply: keep @changes in the column "changes" of the entry's row of the
- * table "log". Unlike a table for the history, this costs no further page in a commit.
- * @changes is not copied, and must stay valid until the next callback.
- */
-void rsm_keep(struct rsm *rsm, struct rbuf changes);
-/* During @ops->apply: mark the state of the tables. Savepoints do not nest. */
-int rsm_savepoint(struct rsm *rsm);
-/* End the savepoint, and with @undo, return to it. Both return 0 or an error. */
-int rsm_release(struct rsm *rsm, bool undo);
+/* Return how many entries the log keeps; see struct gsock_replica_config. */
+uint64_t rsm_retain(const struct rsm *rsm);
+/* Outside of a callback: handle @err as if a callback had returned it. */
+void rsm_fail(struct rsm *rsm, int err);
 /*
  * Have a command of the replica itself logged: at most once, at any later time, and
  * without a result. Return 0, -EMSGSIZE, or -EAGAIN if it cannot be sent now.

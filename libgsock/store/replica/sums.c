@@ -170,23 +170,3 @@ int sums_verify(struct rsm *r)
 	}
 	return 0;
 }
-
-int rsm_savepoint(struct rsm *r)
-{
-	r->savepoint_sums = r->sums;
-	return db_step(&r->db, r->sql[SQL_SAVEPOINT], "");
-}
-
-int rsm_release(struct rsm *r, bool undo)
-{
-	int err;
-
-	/* The hook learns nothing of a rollback. */
-	if (undo) {
-		err = db_exec(&r->db, "ROLLBACK TO entry", "");
-		if (err)
-			return err;
-		r->sums = r->savepoint_sums;
-	}
-	return db_step(&r->db, r->sql[SQL_RELEASE], "");
-}

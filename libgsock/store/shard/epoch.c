@@ -2,16 +2,15 @@
 /*
  * The epochs of the backup. A change belongs to the epoch in which its shard logs it,
  * except that all parts of a transaction belong to the highest epoch among the votes.
- * The table "late" has the parts that were logged after that epoch had ended.
+ * The table kv_late has the parts that were logged after that epoch had ended.
  */
 #include <errno.h>
 #include "kv/state.h"
-#include "replica/rsm.h"
 
 /* The most that one request adds to the epoch, so that no client can exhaust it. */
 #define STEP_MAX (1 << 24)
 
-void shard_advance(struct kv *kv, uint64_t index, uint64_t epoch)
+void shard_advance(struct kv *kv, uint64_t epoch)
 {
 	uint64_t step;
 
@@ -20,7 +19,7 @@ void shard_advance(struct kv *kv, uint64_t index, uint64_t epoch)
 
 	step = epoch - kv->shard.epoch;
 	kv->shard.epoch += step < STEP_MAX ? step : STEP_MAX;
-	kv->shard.since = index;
+	kv->shard.since = kv->last;
 	shard_save(kv);
 }
 
@@ -37,7 +36,7 @@ bool shard_mark(struct kv *kv, uint64_t index, struct rbuf request,
 		return false;
 
 	if (index)
-		shard_advance(kv, index, epoch);
+		shard_advance(kv, epoch);
 
 	kit_shard_put_map(reply, &s->map);
 	put_num(reply, s->epoch, 8);
@@ -46,53 +45,91 @@ bool shard_mark(struct kv *kv, uint64_t index, struct rbuf request,
 	/* A transaction that has voted in an earlier epoch may still commit in it. */
 	put_num(reply,
 		kv_exists(kv, kv_bind(kv, KV_SQL_IN_DOUBT, "n", s->epoch)), 1);
+
+	put_num(reply, kv->last, 8);
+	put_num(reply, kv->revision, 8);
+	put_num(reply, kv->serial, 8);
 	return true;
+}
+
+/**
+ * struct changes_request - a SHARD_CHANGES
+ * @after: the sender has the changes up to this position
+ * @until: it wants none after this position
+ * @since: @epoch has begun after this position
+ * @epoch: it wants the changes of the epochs before this one
+ */
+struct changes_request {
+	uint64_t after;
+	uint64_t until;
+	uint64_t since;
+	uint64_t epoch;
+};
+
+static bool is_wanted(struct kv *kv, const struct changes_request *rq,
+		      const struct kv_change *c)
+{
+	if (c->position <= rq->since)
+		return true;
+
+	/* After the mark, only the late parts belong to an earlier epoch (S7). */
+	return kv_exists(kv, kv_bind(kv, KV_SQL_LATE_GET, "nn", c->revision,
+				     rq->epoch));
+}
+
+/*
+ * Append the wanted changes to @items, as far as one reply allows. That may end within a
+ * transaction, since only a whole epoch takes effect. Return the position that is reached.
+ */
+static uint64_t put_changes(struct kv *kv, const struct changes_request *rq,
+			    struct wbuf *items)
+{
+	uint64_t end = MIN(rq->until, rq->after + KV_SCAN_MAX);
+	uint64_t position;
+	struct kv_change c;
+	size_t size;
+
+	for (position = rq->after; position < end; position++) {
+		if (!kv_read_change(kv, position + 1, &c))
+			break;
+
+		size = kit_kv_item_size(c.key_len, c.size);
+		if (items->len && items->len + size > KV_PAGE_BYTES)
+			break;
+
+		if (is_wanted(kv, rq, &c))
+			kv_put_change(kv, items, &c, 0);
+	}
+	return position;
 }
 
 bool shard_changes(struct kv *kv, struct rbuf request, struct wbuf *reply)
 {
-	uint64_t after = get_num(&request, 8);
-	uint64_t until = get_num(&request, 8);
-	uint64_t since = get_num(&request, 8);
-	uint64_t epoch = get_num(&request, 8);
-	bool one_replica = get_num(&request, 1);
-	struct rbuf changes;
-	sqlite3_stmt *stmt;
-	uint64_t index;
+	bool durable_only = get_num(&request, 1) & KV_DURABLE_ONLY;
+	struct changes_request rq;
+	struct wbuf items = {};
 
-	if (!rbuf_done(&request))
+	rq.after = get_num(&request, 8);
+	rq.until = get_num(&request, 8);
+	rq.since = get_num(&request, 8);
+	rq.epoch = get_num(&request, 8);
+	if (!rbuf_done(&request) || rq.after > rq.until)
 		return false;
 
-	/* What is not durable may still be lost, and must not reach the backup. */
-	if (one_replica && rsm_durable(kv->rsm) < until) {
+	/* What is not durable may still be lost, and must not reach the backup (S9). */
+	if (durable_only && kv_durable_position(kv) < rq.until) {
 		kv_refuse(reply, EAGAIN, "the mark is not durable here yet");
 		return true;
 	}
-	if (after < kv->compacted) {
+	if (rq.after < kv->history.floor || rq.until > kv->last) {
 		kv_refuse(reply, ERANGE, "the history has been compacted");
 		return true;
 	}
 
-	stmt = kv_bind(kv, KV_SQL_HISTORY, "nn", after, until);
-	while (kv_row(kv, stmt)) {
-		index = sqlite3_column_int64(stmt, 0);
-
-		/* After the mark, only the late parts belong to an earlier epoch. */
-		if (index >= since &&
-		    !kv_exists(kv, kv_bind(kv, KV_SQL_LATE_GET, "nn", index,
-					   epoch)))
-			continue;
-
-		/* If the reply is full, the sender continues from @until. */
-		changes = kv_blob(kv, stmt, 1);
-		if (reply->len + changes.len > 1 + KV_RECORDS_MAX) {
-			until = index - 1;
-			break;
-		}
-		put_bytes(reply, changes.data, changes.len);
-	}
-	kv_reset(stmt);
-
-	put_num(reply, until, 8);
+	put_num(reply, put_changes(kv, &rq, &items), 8);
+	put_blob(reply, items.data, items.len);
+	if (items.failed)
+		kv_fail(kv, -ENOMEM);
+	free(items.data);
 	return true;
 }

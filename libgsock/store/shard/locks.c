@@ -1,83 +1,60 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The locks of a shard are the operations of its prepared transactions. Comparing them
- * with each key of a request could take minutes, so they are indexed in memory.
+ * The locks of a shard are the ranges of its prepared transactions. Comparing them with
+ * each key of a request could take minutes, so they are indexed in memory.
  */
-#include <errno.h>
 #include "kv/state.h"
-
-static bool has_keys(const struct gsock_kv_op *op)
-{
-	return *op->key || op->flags & GSOCK_KV_PREFIX;
-}
-
-static bool writes(const struct gsock_kv_op *op)
-{
-	return op->type > GSOCK_KV_GET;
-}
-
-/* A prefix sorts before all that it contains. */
-static int compare_starts(const void *a, const void *b)
-{
-	const struct gsock_kv_op *x = a, *y = b;
-	bool x_is_prefix = x->flags & GSOCK_KV_PREFIX;
-	bool y_is_prefix = y->flags & GSOCK_KV_PREFIX;
-	int order = strcmp(x->key, y->key);
-
-	if (order)
-		return order;
-	if (x_is_prefix == y_is_prefix)
-		return 0;
-	return x_is_prefix ? -1 : 1;
-}
 
 /* Ranges that overlap compare as equal, so that bsearch() finds a conflict. */
 static int compare_ranges(const void *a, const void *b)
 {
-	const struct gsock_kv_op *x = a, *y = b;
+	const struct kv_range *x = a, *y = b;
 
-	if (kv_matches(x, y->key) || kv_matches(y, x->key))
+	if (kv_ranges_overlap(x, y))
 		return 0;
-	return strcmp(x->key, y->key);
+	return kv_compare_bytes(x->key, y->key);
 }
 
-/* Sort the array @set, and drop each lock that lies within another. */
+static int compare_key_with_range(const void *a, const void *b)
+{
+	const struct kv_range *range = b;
+	const struct rbuf *key = a;
+
+	if (kv_range_has(range, *key))
+		return 0;
+	return kv_compare_bytes(*key, range->key);
+}
+
 static void make_disjoint(struct wbuf *set)
 {
-	struct gsock_kv_op *locks = (struct gsock_kv_op *)set->data;
-	size_t count = set->len / sizeof(*locks), kept = 0, i;
+	struct kv_range *ranges = (struct kv_range *)set->data;
+	size_t count = set->len / sizeof(*ranges);
 
-	if (count)
-		qsort(locks, count, sizeof(*locks), compare_starts);
-
-	for (i = 0; i < count; i++)
-		if (!kept || !kv_matches(&locks[kept - 1], locks[i].key))
-			locks[kept++] = locks[i];
-	set->len = kept * sizeof(*locks);
+	set->len = kit_kv_join_ranges(ranges, count) * sizeof(*ranges);
 }
 
 static void load_locks(struct kv *kv, struct lock_index *l)
 {
 	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_LOCKS, "");
-	struct gsock_kv_op op;
 	struct rbuf ops;
+	struct kv_op op;
 
 	while (kv_row(kv, stmt)) {
 		ops = kv_blob(kv, stmt, 0);
-		put_bytes(&l->records, ops.data, ops.len);
+		put_bytes(&l->ops, ops.data, ops.len);
 	}
 
-	/* The index points into @l->records, which must not grow from here on. */
-	ops = rbuf_of(l->records.data, l->records.len);
-	while (kit_kv_get(&ops, &op)) {
-		if (!has_keys(&op))
+	/* The index points into @l->ops, which must not grow from here on. */
+	ops = kv_bytes(&l->ops);
+	while (ops.len && !kit_kv_get_op(&ops, &op)) {
+		if (kv_range_is_empty(&op.keys))
 			continue;
-		put_bytes(&l->all, &op, sizeof(op));
-		if (writes(&op))
-			put_bytes(&l->exclusive, &op, sizeof(op));
+		put_bytes(&l->all, &op.keys, sizeof(op.keys));
+		if (kv_changes_keys(&op))
+			put_bytes(&l->exclusive, &op.keys, sizeof(op.keys));
 	}
-	if (l->records.failed || l->all.failed || l->exclusive.failed)
-		kv->error = -ENOMEM;
+	if (l->ops.failed || l->all.failed || l->exclusive.failed)
+		kv_fail(kv, -ENOMEM);
 
 	make_disjoint(&l->all);
 	make_disjoint(&l->exclusive);
@@ -88,23 +65,36 @@ void shard_locks_changed(struct kv *kv)
 {
 	struct lock_index *l = &kv->shard.locks;
 
-	free(l->records.data);
+	free(l->ops.data);
 	free(l->all.data);
 	free(l->exclusive.data);
 	*l = (struct lock_index){};
 }
 
-bool shard_locks(struct kv *kv, const struct gsock_kv_op *op)
+/* Search the locks that conflict with a write, or else with a read. */
+static bool search_locks(struct kv *kv, bool writes, const void *wanted,
+			 int (*compare)(const void *, const void *))
 {
 	struct lock_index *l = &kv->shard.locks;
-	const struct wbuf *set;
+	const struct wbuf *set = writes ? &l->all : &l->exclusive;
+	size_t size = sizeof(struct kv_range);
 
 	if (!l->valid)
 		load_locks(kv, l);
+	return set->len &&
+	       bsearch(wanted, set->data, set->len / size, size, compare);
+}
 
-	/* A write conflicts with any lock, and a read only with an exclusive one. */
-	set = writes(op) ? &l->all : &l->exclusive;
-	return set->len && has_keys(op) &&
-	       bsearch(op, set->data, set->len / sizeof(*op), sizeof(*op),
-		       compare_ranges);
+bool shard_locks_key(struct kv *kv, struct rbuf key)
+{
+	return search_locks(kv, true, &key, compare_key_with_range);
+}
+
+bool shard_locks(struct kv *kv, const struct kv_op *op)
+{
+	if (op->type == GSOCK_KV_REVOKE)
+		return kv_lease_is_locked(kv, op->lease);
+	if (kv_range_is_empty(&op->keys))
+		return false;
+	return search_locks(kv, kv_changes_keys(op), &op->keys, compare_ranges);
 }

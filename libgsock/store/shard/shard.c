@@ -19,7 +19,7 @@ enum {
 	COL_INDEX,
 	COL_SHARDS,
 	COL_COMMIT,
-	COL_FAILED,
+	COL_OUTCOMES,
 	COL_EPOCH,
 	COL_OPS
 };
@@ -56,6 +56,7 @@ static void scan(struct kit_timer *timer)
 	memmove(s->scans + 1, s->scans, sizeof(s->scans) - sizeof(*s->scans));
 	s->scans[0] = rsm_index(kv->rsm);
 	kit_timer_start(kv->loop, timer, SCAN_MS);
+	kv_check_error(kv);
 }
 
 int shard_init(struct kv *kv, const char *name)
@@ -116,15 +117,14 @@ void shard_save(struct kv *kv)
 	if (map.failed)
 		kv->error = -ENOMEM;
 	else
-		kv_row(kv, kv_bind(kv, KV_SQL_SHARD_SAVE, "bnn", map.data,
-				   map.len, kv->shard.epoch, kv->shard.since));
+		kv_row(kv, kv_bind(kv, KV_SQL_SHARD_SAVE, "bnn", kv_bytes(&map),
+				   kv->shard.epoch, kv->shard.since));
 	free(map.data);
 }
 
 /* ---- ranges and locks ---- */
 
-/* Return whether this shard has no range, as after the loss of all its disks. */
-static bool unassigned(struct kv *kv, struct wbuf *reply)
+bool shard_unassigned(struct kv *kv, struct wbuf *reply)
 {
 	if (kv->shard.number < kv->shard.map.count)
 		return false;
@@ -142,41 +142,43 @@ static void reply_again(struct kv *kv, struct wbuf *reply)
 	kit_shard_put_map(reply, &kv->shard.map);
 }
 
-static bool locked(struct kv *kv, struct rbuf ops)
+static bool locked(struct kv *kv, const struct kv_txn *txn)
 {
-	struct gsock_kv_op op;
+	const struct kv_op *op;
 
-	while (kit_kv_get(&ops, &op))
-		if (shard_locks(kv, &op))
+	kv_for_each_op(op, txn)
+		if (shard_locks(kv, op))
 			return true;
 	return false;
 }
 
-bool shard_owns(struct kv *kv, const struct gsock_kv_op *op, struct wbuf *reply)
+static bool has_others(const struct shard *s, uint32_t shards)
+{
+	return shards & ~shard_bit(s->number);
+}
+
+bool shard_owns(struct kv *kv, const struct kv_range *keys, struct wbuf *reply)
 {
 	struct shard *s = &kv->shard;
 
-	if (unassigned(kv, reply))
+	if (shard_unassigned(kv, reply))
 		return false;
 
-	if (kit_shard_of(&s->map, op) & ~shard_bit(s->number)) {
+	if (has_others(s, kit_shard_of(&s->map, keys))) {
 		reply_again(kv, reply);
 		return false;
 	}
 	return true;
 }
 
-bool shard_admit(struct kv *kv, struct rbuf ops, struct rbuf changes,
-		 struct wbuf *reply)
+bool shard_admit(struct kv *kv, const struct kv_txn *txn, struct wbuf *reply)
 {
 	struct shard *s = &kv->shard;
 
-	if (unassigned(kv, reply))
+	if (shard_unassigned(kv, reply))
 		return false;
 
-	/* Only the changes name the keys of a lease that is revoked. */
-	if (kit_shard_span(&s->map, ops) & ~shard_bit(s->number) ||
-	    locked(kv, ops) || locked(kv, changes)) {
+	if (has_others(s, kit_shard_span(&s->map, txn)) || locked(kv, txn)) {
 		reply_again(kv, reply);
 		return false;
 	}
@@ -187,10 +189,22 @@ bool shard_admit(struct kv *kv, struct rbuf ops, struct rbuf changes,
 static bool has_foreign_key(struct kv *kv, const struct shard_map *map)
 {
 	unsigned int next = kv->shard.number + 1;
+	struct kv_range above;
+	struct kv_change c;
+	struct kv_scan scan;
+	bool found = false;
 
 	/* A shard other than the first has accepted no key yet. */
-	return next < map->count &&
-	       kv_exists(kv, kv_range(kv, map->first[next], ""));
+	if (next >= map->count)
+		return false;
+
+	above = (struct kv_range){ shard_first_key(map, next),
+				   kit_kv_no_end() };
+	scan = kv_scan(kv, &above, kv->last, 0);
+	while (!found && kv_scan_next(kv, &scan, &c))
+		found = kv_is_live(&c);
+	kv_reset(scan.rows);
+	return found;
 }
 
 bool shard_split(struct kv *kv, uint64_t index, struct rbuf request,
@@ -203,7 +217,7 @@ bool shard_split(struct kv *kv, uint64_t index, struct rbuf request,
 	if (!rbuf_done(&request) || s->number >= map.count)
 		return false;
 
-	if (s->map.count > 1 && memcmp(&map, &s->map, sizeof(map))) {
+	if (s->map.count > 1 && !shard_maps_equal(&map, &s->map)) {
 		kv_refuse(reply, EEXIST,
 			  "%s is already split at other keys, and ranges are "
 			  "fixed: restore a backup into a new store",
@@ -225,19 +239,30 @@ bool shard_split(struct kv *kv, uint64_t index, struct rbuf request,
 
 /* ---- two-phase commit ---- */
 
-/* Copy @ops. To keep the positions, an operation of another shard becomes a no-op. */
-static void own_part(struct kv *kv, struct rbuf ops, struct wbuf *part)
+/*
+ * Copy the operations of @txn. One that sets a key of another shard becomes a read of that
+ * key, which finds nothing here, and keeps the positions of the others.
+ */
+static void own_part(struct kv *kv, const struct kv_txn *txn, struct wbuf *part)
 {
 	struct shard *s = &kv->shard;
-	struct gsock_kv_op op;
+	const struct kv_op *op;
 
-	while (kit_kv_get(&ops, &op)) {
-		if (!(kit_shard_of(&s->map, &op) & shard_bit(s->number)))
-			op = (struct gsock_kv_op){ GSOCK_KV_GET, .key = "" };
-		kit_kv_put(part, &op);
+	kv_for_each_op(op, txn) {
+		struct gsock_kv_op get = {
+			.type = GSOCK_KV_GET,
+			.key = (const char *)op->keys.key.data,
+			.key_len = op->keys.key.len,
+		};
+
+		if (kv_sets_key(op) &&
+		    has_others(s, kit_shard_of(&s->map, &op->keys)))
+			kit_kv_put_op(part, &get);
+		else
+			put_bytes(part, op->raw.data, op->raw.len);
 	}
 	if (part->failed)
-		kv->error = -ENOMEM;
+		kv_fail(kv, -ENOMEM);
 }
 
 static bool is_full(struct kv *kv)
@@ -253,72 +278,127 @@ static void set_pending(struct kv *kv, sqlite3_stmt *stmt)
 	shard_locks_changed(kv);
 }
 
-/* Reply with the outcome of the comparisons so far, and with what @ops would return. */
-static void vote(struct kv *kv, struct rbuf ops, bool failed,
-		 struct wbuf *reply)
+/* A request for a vote. @outcomes are those of the shards that have voted before. */
+struct prepare {
+	uint64_t id;
+	struct kv_outcomes outcomes;
+	struct shard_map map;
+	uint64_t shards;
+};
+
+/* Reply with the outcomes of the comparisons so far, and with what @part would return. */
+static void vote(struct kv *kv, const struct prepare *rq,
+		 const struct kv_txn *part, struct wbuf *reply)
 {
 	struct wbuf result = {};
+	struct kv_plan plan;
 
-	failed |= !kv_compare(kv, ops);
-	kv_plan(kv, 0, ops, failed, &result, &kv->changes);
+	kv_plan_init(kv, &plan, part);
+	plan.dry_run = true;
+	plan.outcomes = rq->outcomes;
+	if (kv_check(kv, &plan, &result))
+		kv_run(kv, &plan, &result);
+	if (result.failed)
+		kv_fail(kv, -ENOMEM);
 
-	put_num(reply, failed, 1);
+	kit_kv_put_outcomes(reply, &plan.outcomes);
 	put_num(reply, kv->shard.epoch, 8);
 	put_bytes(reply, result.data, result.len);
 	free(result.data);
 }
 
-/* Vote on a transaction, and lock its keys. As a read, only vote, and ignore locks. */
+/* Vote on this shard's @part, and lock its keys. As a read, only vote, and ignore locks. */
+static void prepare_part(struct kv *kv, uint64_t index,
+			 const struct prepare *rq, const struct kv_txn *part,
+			 struct wbuf *reply)
+{
+	struct shard *s = &kv->shard;
+	bool must_wait = index && (locked(kv, part) || is_full(kv));
+
+	if (must_wait || !shard_maps_equal(&rq->map, &s->map)) {
+		reply_again(kv, reply);
+		return;
+	}
+
+	vote(kv, rq, part, reply);
+	if (index)
+		set_pending(kv,
+			    kv_bind(kv, KV_SQL_PREPARE, "nnnnb", rq->id, index,
+				    rq->shards, s->epoch, part->raw));
+}
+
+/* Return whether @txn is a transaction over several shards, of which this is one. */
+static bool takes_part(struct kv *kv, struct prepare *rq,
+		       const struct kv_txn *txn)
+{
+	rq->shards = kit_shard_span(&rq->map, txn);
+	return rq->map.count > 1 && rq->shards & shard_bit(kv->shard.number) &&
+	       !kit_shard_check(txn);
+}
+
 static bool prepare(struct kv *kv, uint64_t index, struct rbuf request,
 		    struct wbuf *reply)
 {
-	uint64_t id = get_num(&request, 8);
-	bool failed = get_num(&request, 1);
-	struct shard *s = &kv->shard;
-	struct wbuf part = {};
-	struct shard_map map;
-	struct rbuf ops;
-	uint64_t shards;
-	bool writes;
+	struct kv_txn txn = {}, part = {};
+	struct wbuf ops = {};
+	struct prepare rq;
+	bool valid;
 
-	kit_shard_get_map(&request, &map);
-	if (request.failed || kit_kv_check(request, &writes) ||
-	    kit_shard_check(&map, request))
-		return false;
+	rq.id = get_num(&request, 8);
+	kit_kv_get_outcomes(&request, &rq.outcomes);
+	kit_shard_get_map(&request, &rq.map);
 
-	shards = kit_shard_span(&map, request);
-	if (!(shards & shard_bit(s->number)) || (index && map.count == 1))
-		return false;
-
-	own_part(kv, request, &part);
-	ops = rbuf_of(part.data, part.failed ? 0 : part.len);
-	if (memcmp(&map, &s->map, sizeof(map)) ||
-	    (index && (locked(kv, ops) || is_full(kv)))) {
-		reply_again(kv, reply);
-	} else {
-		vote(kv, ops, failed, reply);
-		if (index)
-			set_pending(kv, kv_bind(kv, KV_SQL_PREPARE, "nnnnb", id,
-						index, shards, s->epoch,
-						ops.data, ops.len));
+	valid = !request.failed && kv_decode(kv, request, &txn, reply) &&
+		takes_part(kv, &rq, &txn);
+	if (valid) {
+		own_part(kv, &txn, &ops);
+		if (kv_decode(kv, kv_bytes(&ops), &part, reply))
+			prepare_part(kv, index, &rq, &part, reply);
 	}
-	free(part.data);
-	return true;
+
+	free(part.ops);
+	free(ops.data);
+	free(txn.ops);
+	return valid;
 }
 
 /* Write the part of this shard. The locks have kept the outcome what the vote said. */
-static void write_part(struct kv *kv, uint64_t index, struct rbuf ops,
+static void write_part(struct kv *kv, struct rbuf ops,
 		       const struct shard_decision *d)
 {
 	struct wbuf result = {};
+	struct kv_plan plan;
+	struct kv_txn part;
 
-	if (kv_plan(kv, index, ops, d->failed, &result, &kv->changes))
-		kv_write(kv, index, rbuf_of(kv->changes.data, kv->changes.len));
+	/* The first pass is repeated, because a decision comes from a client. */
+	if (kv_decode(kv, ops, &part, &result)) {
+		kv_plan_init(kv, &plan, &part);
+		plan.outcomes = d->outcomes;
+		if (kv_check(kv, &plan, &result))
+			kv_run(kv, &plan, &result);
+	}
+	free(part.ops);
 	free(result.data);
 
 	/* If the epoch of the transaction has ended here, note the part as late. */
-	if (d->epoch < kv->shard.epoch)
-		kv_row(kv, kv_bind(kv, KV_SQL_LATE, "nn", index, d->epoch));
+	if (kv->revising && d->epoch < kv->shard.epoch)
+		kv_row(kv,
+		       kv_bind(kv, KV_SQL_LATE, "nn", kv->revision, d->epoch));
+}
+
+static void keep_decision(struct kv *kv, uint64_t id,
+			  const struct shard_decision *d)
+{
+	struct wbuf outcomes = {};
+
+	kit_kv_put_outcomes(&outcomes, &d->outcomes);
+	if (outcomes.failed)
+		kv_fail(kv, -ENOMEM);
+
+	set_pending(kv,
+		    kv_bind(kv, KV_SQL_DECIDE, "nnbn", id, (uint64_t)d->commit,
+			    kv_bytes(&outcomes), d->epoch));
+	free(outcomes.data);
 }
 
 /* The first proposal that the coordinator logs is the decision. Reply with that. */
@@ -328,6 +408,7 @@ static bool decide(struct kv *kv, uint64_t index, struct rbuf request,
 	uint32_t self = shard_bit(kv->shard.number);
 	uint64_t id = get_num(&request, 8);
 	struct shard_decision d;
+	struct rbuf outcomes;
 	sqlite3_stmt *stmt;
 	bool keep = false;
 
@@ -342,24 +423,23 @@ static bool decide(struct kv *kv, uint64_t index, struct rbuf request,
 	} else if (sqlite3_column_int64(stmt, COL_COMMIT)) {
 		/* The decision was logged before, and stands. */
 		d.commit = sqlite3_column_int64(stmt, COL_COMMIT);
-		d.failed = sqlite3_column_int(stmt, COL_FAILED);
+		outcomes = kv_blob(kv, stmt, COL_OUTCOMES);
+		kit_kv_get_outcomes(&outcomes, &d.outcomes);
 		d.epoch = sqlite3_column_int64(stmt, COL_EPOCH);
 		keep = true;
 	} else if (d.commit) {
 		/* Commit. The coordinator keeps the decision for the other shards. */
 		keep = shard_lowest(sqlite3_column_int64(stmt, COL_SHARDS)) ==
 		       self;
-		shard_advance(kv, index, d.epoch);
+		shard_advance(kv, d.epoch);
 		if (d.commit & self)
-			write_part(kv, index, kv_blob(kv, stmt, COL_OPS), &d);
+			write_part(kv, kv_blob(kv, stmt, COL_OPS), &d);
 	}
 	kv_reset(stmt);
 
 	/* Either statement releases the locks. */
 	if (keep)
-		set_pending(kv, kv_bind(kv, KV_SQL_DECIDE, "nnnn", id,
-					(uint64_t)d.commit, (uint64_t)d.failed,
-					d.epoch));
+		keep_decision(kv, id, &d);
 	else
 		set_pending(kv, kv_bind(kv, KV_SQL_FORGET, "n", id));
 	shard_put_decision(reply, &d);
@@ -383,7 +463,7 @@ void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
 	bool valid = false;
 
 	put_num(reply, 0, 1);
-	if (type != SHARD_SPLIT && unassigned(kv, reply))
+	if (type != SHARD_SPLIT && shard_unassigned(kv, reply))
 		return;
 
 	switch (type) {

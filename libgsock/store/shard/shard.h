@@ -11,13 +11,13 @@ struct kv;
 /**
  * struct lock_index - a cache of the locks in the table of pending transactions
  * @valid: the other fields are up to date
- * @records: the operations of all prepared transactions
- * @all: disjoint ranges that are locked: a sorted array of struct gsock_kv_op
+ * @ops: the operations of all prepared transactions
+ * @all: disjoint ranges that are locked: a sorted array of struct kv_range
  * @exclusive: likewise, the ranges that may be written
  */
 struct lock_index {
 	bool valid;
-	struct wbuf records;
+	struct wbuf ops;
 	struct wbuf all;
 	struct wbuf exclusive;
 };
@@ -30,7 +30,7 @@ struct lock_index {
  * @number: the number of this shard
  * @map: the ranges
  * @epoch: the current epoch of the backup
- * @since: the index at which @epoch began
+ * @since: the position in the history after which @epoch began
  * @locks: the locks
  * @router: resolves abandoned transactions; NULL until there is one
  * @timer: looks for abandoned transactions, once a second
@@ -56,12 +56,12 @@ int shard_init(struct kv *kv, const char *name);
 void shard_load(struct kv *kv);
 void shard_save(struct kv *kv);
 void shard_destroy(struct kv *kv);
-/* Return whether all keys of @op are in this shard. If not, set @reply. */
-bool shard_owns(struct kv *kv, const struct gsock_kv_op *op,
-		struct wbuf *reply);
-/* Return whether the transaction @ops may make its @changes. If not, set @reply. */
-bool shard_admit(struct kv *kv, struct rbuf ops, struct rbuf changes,
-		 struct wbuf *reply);
+/* Return whether this shard has no range, as after the loss of all its disks; set @reply. */
+bool shard_unassigned(struct kv *kv, struct wbuf *reply);
+/* Return whether all @keys are in this shard. If not, set @reply. */
+bool shard_owns(struct kv *kv, const struct kv_range *keys, struct wbuf *reply);
+/* Return whether @txn may run here and now. If not, set @reply. */
+bool shard_admit(struct kv *kv, const struct kv_txn *txn, struct wbuf *reply);
 /*
  * Execute SHARD_SPLIT, which only the store's owner can have logged. As a read, reply
  * whether the shard has the map already. Return false if @request is malformed.
@@ -74,15 +74,16 @@ void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
 
 /* ---- locks.c ---- */
 
-/* Return whether a prepared transaction conflicts with the operation or change @op. */
-bool shard_locks(struct kv *kv, const struct gsock_kv_op *op);
+/* Return whether a prepared transaction conflicts with @op, or with a write of @key. */
+bool shard_locks(struct kv *kv, const struct kv_op *op);
+bool shard_locks_key(struct kv *kv, struct rbuf key);
 /* Free the cache of the locks. */
 void shard_locks_changed(struct kv *kv);
 
 /* ---- epoch.c ---- */
 
-/* Begin @epoch at @index, unless it is not higher than the current one. */
-void shard_advance(struct kv *kv, uint64_t index, uint64_t epoch);
+/* Begin @epoch, unless it is not higher than the current one. */
+void shard_advance(struct kv *kv, uint64_t epoch);
 /* Execute SHARD_MARK. Return false if @request is malformed. */
 bool shard_mark(struct kv *kv, uint64_t index, struct rbuf request,
 		struct wbuf *reply);

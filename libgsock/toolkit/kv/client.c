@@ -1,61 +1,455 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The client of a key-value store: requests and their results. */
-#include <errno.h>
+/*
+ * The client of a key-value store: transactions and their results.
+ *
+ * The reply to a transaction has a response for each operation that has run, with the
+ * first page of its keys. The client reads the other pages from the history, at the
+ * position of the first, so a result of any size is a snapshot (KV3). A transaction over
+ * several shards has one reply from each; their responses are joined in the order of the
+ * shards, which is that of the keys.
+ */
 #include "client/client.h"
 #include "kv/client.h"
-#include "shard/router.h"
 
-/* An outstanding request. The store may refuse it with a map, so keep it for the router. */
+/* The pause before a stale read asks another replica for a page. */
+#define PAGE_RETRY_MS 20
+
+/* The reply of one shard. @route.reply is the part of @memory that is still unread. */
+struct part {
+	struct route_part route;
+	struct wbuf memory;
+};
+
+/**
+ * struct kv_call - an outstanding transaction
+ * @link: in gsock_kv.calls
+ * @kv: the client
+ * @done: the callback
+ * @arg: its argument
+ * @stale: the transaction has GSOCK_KV_STALE
+ * @timeout_ms: the time for each page, or -1
+ * @request: the request
+ * @txn: the operations in @request
+ * @parts: the replies
+ * @nparts: their number
+ * @part: the reply that is being read
+ * @response: the response that is being joined from the replies
+ * @read: what is left to read for @response from @part
+ * @next: the memory of the first key of @read
+ * @page: the request for the next page
+ * @one_replica: that request goes to one replica
+ * @retry: repeats that request
+ * @deadline: when to give up the request
+ * @result: the result so far
+ */
 struct kv_call {
+	LIST_ENTRY(kv_call) link;
 	struct gsock_kv *kv;
 	gsock_kv_fn *done;
 	void *arg;
-	struct route route;
-	LIST_ENTRY(kv_call) link;
+	bool stale;
+	int timeout_ms;
+	struct wbuf request;
+	struct kv_txn txn;
+	struct part *parts;
+	size_t nparts;
+	size_t part;
+	struct gsock_kv_response response;
+	struct kv_read read;
+	struct wbuf next;
+	struct wbuf page;
+	bool one_replica;
+	struct kit_timer retry;
+	uint64_t deadline;
+	struct kv_builder result;
 };
 
-int gsock_kv_new(struct gsock_loop *loop, const char *store,
-		 struct gsock_kv **out)
-{
-	struct gsock_kv *kv = calloc(1, sizeof(*kv) + strlen(store) + 1);
-	int err;
+/* A result that is no error: the call waits for another page. */
+#define PAGE_NEEDED 1
 
-	if (!kv)
-		return kv_no_memory(loop);
-
-	kv->loop = loop;
-	strcpy(kv->name, store);
-
-	err = kit_client_new(loop, store, "kv", &kv->client);
-	if (err)
-		free(kv);
-	else
-		*out = kv;
-	return err;
-}
+static route_fn page_replied;
 
 static void call_free(struct kv_call *call)
 {
+	size_t i;
+
+	kit_timer_stop(call->kv->loop, &call->retry);
 	LIST_REMOVE(call, link);
-	free(call->route.request.data);
+
+	for (i = 0; i < call->nparts; i++)
+		free(call->parts[i].memory.data);
+	free(call->parts);
+	kv_builder_reset(&call->result);
+	free(call->page.data);
+	free(call->next.data);
+	free(call->txn.ops);
+	free(call->request.data);
 	free(call);
 }
 
-void gsock_kv_free(struct gsock_kv *kv)
+static void set_deadline(struct kv_call *call)
 {
-	if (!kv)
-		return;
-	gsock_client_free(kv->client);
-	kit_router_free(kv->router);
-	while (!LIST_EMPTY(&kv->calls))
-		call_free(LIST_FIRST(&kv->calls));
-	free(kv);
+	call->deadline = ROUTE_NO_DEADLINE;
+	if (call->timeout_ms >= 0)
+		call->deadline = kit_now(call->kv->loop) + call->timeout_ms;
 }
 
-const char *gsock_kv_errmsg(struct gsock_kv *kv)
+/* Pass the result, or @err, to the owner of @call, and free the call. */
+static void finish(struct kv_call *call, int err)
 {
-	return kv->router ? router_errmsg(kv->router) :
-			    gsock_client_errmsg(kv->client);
+	struct gsock_kv_result failure = { .error = err };
+	struct gsock_kv *kv = call->kv;
+	gsock_kv_fn *done = call->done;
+	void *arg = call->arg;
+
+	/* Free the call first, because the callback may cancel calls. */
+	call_free(call);
+	done(arg, err ? &failure : kv->result);
+	free(kv->result);
+	kv->result = NULL;
+}
+
+/* ---- pages ---- */
+
+static int request_page(struct kv_call *call)
+{
+	const struct route_part *part = &call->parts[call->part].route;
+	struct route route = {
+		.shard = part->shard,
+		.flags = call->one_replica ? GSOCK_CALL_STALE : GSOCK_CALL_READ,
+		.deadline = call->deadline,
+	};
+	struct wbuf *b = &call->page;
+	int err;
+
+	b->len = 0;
+	put_num(b, KV_PAGE, 1);
+	put_num(b, call->one_replica ? KV_DURABLE_ONLY : 0, 1);
+	put_num(b, part->store, 8);
+	kit_kv_put_read(b, &call->read);
+	if (b->failed)
+		return kv_no_memory(call->kv->loop);
+
+	route.request = kv_bytes(b);
+	err = router_start(call->kv->router, &route, page_replied, call);
+	return err ? err : PAGE_NEEDED;
+}
+
+/* Add the items of @page to the response, as far as its limit allows. */
+static bool take_items(struct kv_call *call, const struct kv_page *page)
+{
+	struct gsock_kv_response *res = &call->response;
+	struct rbuf rest = page->items;
+	struct gsock_kv_item item;
+
+	while (call->read.limit && kit_kv_get_item(&rest, &item)) {
+		if (item.flags)
+			return false;
+		call->read.limit--;
+		res->count++;
+	}
+	put_bytes(&call->result.items, page->items.data,
+		  page->items.len - rest.len);
+
+	/* Each shard has applied the limit only to its own keys. */
+	if (rest.len || page->flags & KV_MORE)
+		res->more = true;
+	return !rest.failed;
+}
+
+/* Take a page from @b, and ask for the next if one is needed. */
+static int take_page(struct kv_call *call, struct rbuf *b)
+{
+	bool counting = call->read.flags & GSOCK_KV_COUNT;
+	struct kv_page page;
+
+	kit_kv_get_page(b, &page);
+	if (b->failed || !take_items(call, &page))
+		return kv_malformed(call->kv->loop);
+	if (counting)
+		call->response.keys += page.keys;
+
+	if (!(page.flags & KV_UNFINISHED))
+		return 0;
+	if (call->response.more && !counting)
+		return 0;
+
+	call->read.position = page.position;
+	if (page.next.len) {
+		call->next.len = 0;
+		put_bytes(&call->next, page.next.data, page.next.len);
+		if (call->next.failed)
+			return kv_no_memory(call->kv->loop);
+		call->read.keys.key = kv_bytes(&call->next);
+	}
+
+	call->one_replica = true;
+	set_deadline(call);
+	return request_page(call);
+}
+
+/* ---- responses ---- */
+
+/* Take the next response from the reply of the current shard, and its first page. */
+static int take_response(struct kv_call *call)
+{
+	struct rbuf *reply = &call->parts[call->part].route.reply;
+	struct gsock_kv_response *joined = &call->response;
+	struct gsock_kv_response res;
+	const struct kv_op *op;
+
+	kit_kv_get_response(reply, &res);
+	if (reply->failed || res.op >= call->txn.count || res.keys < 0 ||
+	    res.keys > INT64_MAX / (2 * SHARDS_MAX))
+		return kv_malformed(call->kv->loop);
+	op = &call->txn.ops[res.op];
+
+	if (!call->part) {
+		*joined = res;
+		call->read = kit_kv_read_of(op);
+	} else if (res.op == joined->op) {
+		/* Only the shard that has the key of an addition reports a sum. */
+		joined->num |= res.num;
+		joined->keys += res.keys;
+		call->read.keys = op->keys;
+	} else {
+		return kv_malformed(call->kv->loop);
+	}
+	return take_page(call, reply);
+}
+
+/* The current shard has no more keys for the response. After the last, add it. */
+static void next_part(struct kv_call *call)
+{
+	struct gsock_kv_response *res = &call->response;
+	const struct kv_op *op = &call->txn.ops[res->op];
+
+	call->part++;
+	if (call->part < call->nparts)
+		return;
+	call->part = 0;
+
+	if (op->type == GSOCK_KV_GET && !(call->read.flags & GSOCK_KV_COUNT))
+		res->keys = res->count;
+	if (op->flags & GSOCK_KV_COUNT_ONLY)
+		res->more = false;
+	if (call->nparts > 1)
+		res->revision = 0;
+
+	if (res->more)
+		call->result.head.more = true;
+	put_bytes(&call->result.responses, res, sizeof(*res));
+}
+
+/* Take the remaining responses, and make the result. */
+static int assemble(struct kv_call *call)
+{
+	int err;
+
+	while (call->part || call->parts->route.reply.len) {
+		err = take_response(call);
+		if (err)
+			return err;
+		next_part(call);
+	}
+	return kv_build(call->kv->loop, &call->result, &call->kv->result);
+}
+
+/* The transaction has run. End the call, unless @err says that it waits for a page. */
+static void conclude(struct kv_call *call, int err)
+{
+	struct gsock_loop *loop = call->kv->loop;
+
+	if (err == PAGE_NEEDED)
+		return;
+
+	/* Any other error would tell the program that nothing was written. */
+	if (err && call->txn.writes)
+		err = kit_fail(loop, -EOVERFLOW,
+			       "the transaction has taken effect, but its "
+			       "result is lost: %s",
+			       gsock_loop_error(loop));
+	finish(call, err);
+}
+
+static void retry_due(struct kit_timer *timer)
+{
+	struct kv_call *call = container_of(timer, struct kv_call, retry);
+
+	conclude(call, request_page(call));
+}
+
+/* The replica that was asked for a page has refused with @err, or none has replied. */
+static int page_failed(struct kv_call *call, int err)
+{
+	bool replica_may_lag = err == -EAGAIN || err == -ERANGE;
+	struct gsock_loop *loop = call->kv->loop;
+
+	if (!call->one_replica || !replica_may_lag)
+		return err;
+
+	if (!call->stale) {
+		call->one_replica = false;
+		return request_page(call);
+	}
+
+	/* A stale read must do without a majority, so try the other replicas in turn. */
+	if (err == -ERANGE)
+		return err;
+	if (kit_now(loop) >= call->deadline)
+		return -ECONNREFUSED;
+	kit_timer_start(loop, &call->retry, PAGE_RETRY_MS);
+	return PAGE_NEEDED;
+}
+
+static void page_replied(void *arg, int err, struct route_part *parts,
+			 size_t count)
+{
+	struct kv_call *call = arg;
+
+	if (err)
+		err = page_failed(call, err);
+	else
+		err = take_page(call, &parts->reply);
+
+	if (!err) {
+		next_part(call);
+		err = assemble(call);
+	}
+	conclude(call, err);
+}
+
+/* Copy the replies, which have to outlast the requests for further pages. */
+static int keep_parts(struct kv_call *call, struct route_part *parts,
+		      size_t count)
+{
+	struct gsock_kv_result *head = &call->result.head;
+	size_t i;
+
+	call->parts = calloc(count, sizeof(*call->parts));
+	if (!call->parts)
+		return kv_no_memory(call->kv->loop);
+	call->nparts = count;
+
+	for (i = 0; i < count; i++) {
+		struct part *copy = &call->parts[i];
+
+		kv_take_head(&parts[i], head);
+		if (parts[i].reply.failed)
+			return kv_malformed(call->kv->loop);
+
+		put_bytes(&copy->memory, parts[i].reply.data,
+			  parts[i].reply.len);
+		if (copy->memory.failed)
+			return kv_no_memory(call->kv->loop);
+		copy->route = parts[i];
+		copy->route.reply = kv_bytes(&copy->memory);
+	}
+
+	/* Shards have no revision and no ID in common. */
+	if (count > 1)
+		*head = (struct gsock_kv_result){ .failed = head->failed };
+	return 0;
+}
+
+static void txn_replied(void *arg, int err, struct route_part *parts,
+			size_t count)
+{
+	struct kv_call *call = arg;
+
+	if (err) {
+		finish(call, err);
+		return;
+	}
+
+	err = keep_parts(call, parts, count);
+	if (!err)
+		err = assemble(call);
+	conclude(call, err);
+}
+
+/* ---- the interface ---- */
+
+/* Encode @ops as the request of @call, and check them. */
+static int encode(struct kv_call *call, const struct gsock_kv_op *ops,
+		  size_t count)
+{
+	struct gsock_loop *loop = call->kv->loop;
+	struct wbuf *b = &call->request;
+	const char *problem;
+	size_t head, i;
+	int err;
+
+	put_num(b, KV_TXN, 1);
+	put_num(b, call->stale ? KV_DURABLE_ONLY : 0, 1);
+	head = b->len;
+	for (i = 0; i < count && b->len - head <= KV_OPS_BYTES_MAX; i++) {
+		problem = kit_kv_put_op(b, &ops[i]);
+		if (problem)
+			return kit_fail(loop, -EINVAL, "%s", problem);
+	}
+	if (b->failed)
+		return kv_no_memory(loop);
+
+	err = kit_kv_decode(rbuf_of(b->data + head, b->len - head), &call->txn,
+			    &problem);
+	if (err == -ENOMEM)
+		return kv_no_memory(loop);
+	if (err)
+		return kit_fail(loop, err, "%s", problem);
+
+	if (call->stale && !call->txn.only_gets)
+		return kit_fail(loop, -EINVAL,
+				"a stale transaction can only get keys");
+	return 0;
+}
+
+static int send_txn(struct kv_call *call)
+{
+	struct route route = {
+		.request = kv_bytes(&call->request),
+		.txn = &call->txn,
+	};
+
+	if (call->stale)
+		route.flags = GSOCK_CALL_STALE;
+	else if (!call->txn.writes)
+		route.flags = GSOCK_CALL_READ;
+
+	set_deadline(call);
+	route.deadline = call->deadline;
+	return router_start(call->kv->router, &route, txn_replied, call);
+}
+
+int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
+		   size_t count, unsigned int flags, int timeout_ms,
+		   gsock_kv_fn *done, void *arg)
+{
+	struct kv_call *call;
+	int err;
+
+	if (flags & ~GSOCK_KV_STALE || !done)
+		return kit_fail(kv->loop, -EINVAL, "invalid flags or callback");
+
+	call = malloc(sizeof(*call));
+	if (!call)
+		return kv_no_memory(kv->loop);
+	*call = (struct kv_call){
+		.kv = kv,
+		.done = done,
+		.arg = arg,
+		.stale = flags & GSOCK_KV_STALE,
+		.timeout_ms = timeout_ms,
+		.retry.fn = retry_due,
+	};
+	LIST_INSERT_HEAD(&kv->calls, call, link);
+
+	err = encode(call, ops, count);
+	if (!err)
+		err = send_txn(call);
+	if (err)
+		call_free(call);
+	return err;
 }
 
 void gsock_kv_cancel(struct gsock_kv *kv, void *arg)
@@ -65,251 +459,44 @@ void gsock_kv_cancel(struct gsock_kv *kv, void *arg)
 	for (call = LIST_FIRST(&kv->calls); call; call = next) {
 		next = LIST_NEXT(call, link);
 		if (call->arg == arg) {
-			gsock_call_cancel(kv->client, call);
 			router_cancel(kv->router, call);
 			call_free(call);
 		}
 	}
 }
 
-void kv_put_item(struct wbuf *b, const struct gsock_kv_item *item)
+int gsock_kv_new(struct gsock_loop *loop, const char *store,
+		 struct gsock_kv **out)
 {
-	struct gsock_kv_op record = {
-		.type = item->op,
-		.flags = item->flags,
-		.key = item->key,
-		.value = item->value,
-		.len = item->len,
-		.num = item->version,
-		.lease = item->lease,
-	};
+	struct gsock_kv *kv = calloc(1, sizeof(*kv));
+	int err;
 
-	kit_kv_put(b, &record);
-}
-
-static struct gsock_kv_item item_of(const struct gsock_kv_op *record)
-{
-	return (struct gsock_kv_item){
-		.op = record->type,
-		.flags = record->flags,
-		.key = record->key,
-		.value = record->value,
-		.len = record->len,
-		.version = record->num,
-		.lease = record->lease,
-	};
-}
-
-static int result_new(struct gsock_loop *loop,
-		      const struct gsock_kv_result *head, struct rbuf records,
-		      struct gsock_kv_result **out)
-{
-	struct gsock_kv_result *result;
-	struct gsock_kv_item *item;
-	struct rbuf rest = records;
-	struct gsock_kv_op op;
-	size_t count = 0;
-
-	while (kit_kv_get(&rest, &op))
-		count++;
-	if (!rbuf_done(&rest))
-		return kit_fail(loop, -EPROTO,
-				"the store's reply is malformed");
-
-	/* One allocation has the result, its items, and the records that they point to. */
-	result = malloc(sizeof(*result) + count * sizeof(*item) + records.len);
-	if (!result)
+	if (!kv)
 		return kv_no_memory(loop);
+	kv->loop = loop;
 
-	item = (struct gsock_kv_item *)(result + 1);
-	*result = *head;
-	result->count = count;
-	result->items = item;
-
-	records.data = memcpy(item + count, records.data, records.len);
-	while (kit_kv_get(&records, &op))
-		*item++ = item_of(&op);
-	*out = result;
-	return 0;
-}
-
-int kv_result_take(struct gsock_loop *loop, const struct gsock_kv_result *head,
-		   struct wbuf *records, struct gsock_kv_result **result)
-{
-	struct rbuf all = rbuf_of(records->data, records->len);
-	int err;
-
-	if (records->failed)
-		err = kv_no_memory(loop);
-	else
-		err = result_new(loop, head, all, result);
-
-	free(records->data);
-	return err;
-}
-
-static int decode_reply(struct gsock_loop *loop, const struct gsock_result *res,
-			struct gsock_kv_result **result)
-{
-	struct gsock_kv_result head = { .store = res->store };
-	unsigned int flags;
-	struct rbuf reply;
-	int err = kit_shard_reply(loop, res, &reply);
-
-	if (err)
-		return err;
-
-	flags = get_num(&reply, 1);
-	head.failed = !!(flags & KV_FAILED);
-	head.more = !!(flags & KV_MORE);
-	head.index = get_num(&reply, 8);
-	if (!head.index)
-		head.index = res->index;
-
-	return result_new(loop, &head, reply, result);
-}
-
-static void call_done(void *arg, const struct gsock_result *res);
-
-/* The store is split, and @res has its map. */
-static int reroute(struct kv_call *call, const struct gsock_result *res)
-{
-	struct gsock_kv *kv = call->kv;
-	struct shard_map map;
-	int err;
-
-	shard_again_map(res, &map);
-	if (!kv->router) {
-		err = kit_router_new(kv->loop, kv->name, &map, &kv->router);
-		if (err)
-			return err;
-	}
-	return router_start(kv->router, &call->route, call_done, call);
-}
-
-static void call_done(void *arg, const struct gsock_result *res)
-{
-	struct kv_call *call = arg;
-	struct gsock_kv_result *result = NULL;
-	struct gsock_kv_result failure = {};
-	gsock_kv_fn *done = call->done;
-	void *done_arg = call->arg;
-
-	if (shard_again(res)) {
-		failure.error = reroute(call, res);
-		if (!failure.error)
-			return;
-	} else {
-		failure.error = decode_reply(call->kv->loop, res, &result);
-	}
-
-	/* Free the call first, because the callback may cancel calls. */
-	call_free(call);
-	done(done_arg, result ? result : &failure);
-	free(result);
-}
-
-/* Send @request, and free its memory. @flags are those of gsock_call_start(). */
-static int call_start(struct gsock_kv *kv, struct wbuf *request,
-		      unsigned int flags, int timeout_ms, gsock_kv_fn *done,
-		      void *arg)
-{
-	struct route route = {
-		.request = *request,
-		.flags = flags,
-		.deadline = UINT64_MAX,
-	};
-	struct kv_call *call;
-	int err;
-
-	if (timeout_ms >= 0)
-		route.deadline = kit_now(kv->loop) + timeout_ms;
-
-	call = malloc(sizeof(*call));
-	if (!call || request->failed)
-		err = kv_no_memory(kv->loop);
-	else if (kv->router)
-		err = router_start(kv->router, &route, call_done, call);
-	else
-		err = gsock_call_start(kv->client, request->data, request->len,
-				       flags, timeout_ms, call_done, call);
+	err = kit_router_new(loop, store, NULL, &kv->router);
 	if (err) {
-		free(request->data);
-		free(call);
+		free(kv);
 		return err;
 	}
-
-	*call = (struct kv_call){
-		.kv = kv,
-		.done = done,
-		.arg = arg,
-		.route = route,
-	};
-	LIST_INSERT_HEAD(&kv->calls, call, link);
+	*out = kv;
 	return 0;
 }
 
-int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
-		   size_t count, unsigned int flags, int timeout_ms,
-		   gsock_kv_fn *done, void *arg)
+void gsock_kv_free(struct gsock_kv *kv)
 {
-	struct wbuf request = {};
-	const char *problem = NULL;
-	bool writes = false;
-	size_t i;
+	if (!kv)
+		return;
 
-	put_num(&request, KV_TXN, 1);
-	for (i = 0; i < count && request.len <= KV_RECORDS_MAX + 1; i++) {
-		if ((ops[i].type | ops[i].flags) > UINT8_MAX)
-			problem = "an operation has an unknown type or flag";
-		if (ops[i].reserved)
-			problem = "an operation sets its reserved field";
-		kit_kv_put(&request, &ops[i]);
-	}
-
-	/* Apply the checks of the replicas, so that a mistake is reported at once. */
-	if (!problem && !request.failed)
-		problem = kit_kv_check(
-			rbuf_of(request.data + 1, request.len - 1), &writes);
-	if (!problem && flags & ~(writes ? 0 : GSOCK_KV_STALE))
-		problem = "only a transaction that does not write can be stale";
-	if (problem) {
-		free(request.data);
-		return kit_fail(kv->loop, -EINVAL, "%s", problem);
-	}
-
-	if (!writes)
-		flags = flags ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
-	return call_start(kv, &request, flags, timeout_ms, done, arg);
+	kv_watches_free(kv->watches);
+	kit_router_free(kv->router);
+	while (!LIST_EMPTY(&kv->calls))
+		call_free(LIST_FIRST(&kv->calls));
+	free(kv);
 }
 
-int kv_read_index(struct gsock_kv *kv, const char *key, gsock_kv_fn *done,
-		  void *arg)
+const char *gsock_kv_errmsg(struct gsock_kv *kv)
 {
-	/* The comparison only routes the transaction to the shard of @key. */
-	struct gsock_kv_op op = { .type = GSOCK_KV_IF_VERSION, .key = key };
-	size_t count = *key ? 1 : 0;
-
-	return gsock_kv_start(kv, &op, count, 0, -1, done, arg);
-}
-
-int kv_poll(struct gsock_kv *kv, const struct kv_poll *poll, gsock_kv_fn *done,
-	    void *arg)
-{
-	struct wbuf request = {};
-	uint64_t diff;
-
-	/* The difference travels as the bits of its double. */
-	memcpy(&diff, &poll->diff, sizeof(diff));
-
-	put_num(&request, KV_WATCH, 1);
-	put_num(&request, poll->store, 8);
-	put_num(&request, poll->after, 8);
-	put_num(&request, poll->until, 8);
-	put_num(&request, poll->versions, 8);
-	put_num(&request, diff, 8);
-	put_num(&request, poll->any, 1);
-	kit_kv_put(&request, &poll->keys);
-	put_bytes(&request, poll->bases.data, poll->bases.len);
-	return call_start(kv, &request, KIT_CALL_POLL, -1, done, arg);
+	return router_errmsg(kv->router);
 }

@@ -6,64 +6,120 @@
 #include <errno.h>
 #include "kv/codec.h"
 #include "port/port.h"
+#include "shard/router.h"
 
 /**
  * struct gsock_kv - a client of a key-value store
  * @loop: the event loop
- * @client: the client of the replicas
- * @calls: the outstanding requests
- * @router: takes the place of @client once the store has turned out to be split
- * @name: the name of the store
+ * @router: sends the requests to the store, or to its shards
+ * @calls: the outstanding transactions
+ * @result: during the callback of a transaction, its result. The callback may take it
+ *	over by setting this to NULL.
+ * @watches: the watches, or NULL before the first
  */
 struct gsock_kv {
 	struct gsock_loop *loop;
-	struct gsock_client *client;
-	LIST_HEAD(, kv_call) calls;
 	struct router *router;
-	char name[];
+	LIST_HEAD(, kv_call) calls;
+	struct gsock_kv_result *result;
+	struct kv_watches *watches;
 };
-
-/**
- * struct kv_poll - a request for changes
- * @keys: the key and flags that select the changes
- * @store: the ID of the store to which the indexes refer
- * @after: the index up to which the client has the changes
- * @until: if not 0, reply once this index is durable, even if the bounds hold
- * @versions: the number of transactions that may be withheld
- * @diff: the difference from @bases that may be withheld, or 0 for no such bound
- * @any: withhold the changes while either bound holds, instead of both
- * @bases: records with the client's values
- *
- * The result has the index up to which the client then has the changes. Its field
- * "more" says that changes up to @until are withheld.
- */
-struct kv_poll {
-	struct gsock_kv_op keys;
-	uint64_t store;
-	uint64_t after;
-	uint64_t until;
-	uint64_t versions;
-	double diff;
-	bool any;
-	struct rbuf bases;
-};
-
-/* Read the index of the store, or of the shard that has @key, which may be "". */
-int kv_read_index(struct gsock_kv *kv, const char *key, gsock_kv_fn *done,
-		  void *arg);
-/* Send @poll; gsock_kv_cancel() abandons it. */
-int kv_poll(struct gsock_kv *kv, const struct kv_poll *poll, gsock_kv_fn *done,
-	    void *arg);
-/* Make a copy of @head with the items in @records, in one allocation. Free @records. */
-int kv_result_take(struct gsock_loop *loop, const struct gsock_kv_result *head,
-		   struct wbuf *records, struct gsock_kv_result **result);
-/* Append @item to @b as a record. */
-void kv_put_item(struct wbuf *b, const struct gsock_kv_item *item);
 
 static inline int kv_no_memory(struct gsock_loop *loop)
 {
 	kit_fail(loop, -ENOMEM, "out of memory");
 	return -ENOMEM;
 }
+
+static inline int kv_malformed(struct gsock_loop *loop)
+{
+	kit_fail(loop, -EPROTO, "the store's reply is malformed");
+	return -EPROTO;
+}
+
+static inline int kv_fail_compacted(struct gsock_loop *loop, int64_t oldest)
+{
+	return kit_fail(loop, -ERANGE,
+			"the history before revision %lld has been compacted: "
+			"list the keys again, and watch from there",
+			(long long)oldest);
+}
+
+static inline int kv_fail_replaced(struct gsock_loop *loop)
+{
+	return kit_fail(loop, -ERANGE, KV_REPLACED);
+}
+
+/* ---- result.c ---- */
+
+/**
+ * struct kv_builder - a result under construction; zeroed memory is an empty one
+ * @head: the result without its arrays
+ * @responses: an array of struct gsock_kv_response, without the pointers to their items
+ * @items: the encoded items
+ */
+struct kv_builder {
+	struct gsock_kv_result head;
+	struct wbuf responses;
+	struct wbuf items;
+};
+
+/* Take the head of a reply from @part into @head. Return its flags. */
+unsigned int kv_take_head(struct route_part *part,
+			  struct gsock_kv_result *head);
+/* Make the result, in one allocation, and empty @b. */
+int kv_build(struct gsock_loop *loop, struct kv_builder *b,
+	     struct gsock_kv_result **result);
+/* Free the memory of @b, and empty it. */
+void kv_builder_reset(struct kv_builder *b);
+
+/* ---- poll.c ---- */
+
+/**
+ * struct kv_selection - the keys of a watch or a mirror
+ * @op: the GSOCK_KV_GET that selects them
+ * @raw: the memory of @op, which the owner frees
+ */
+struct kv_selection {
+	struct kv_op op;
+	struct wbuf raw;
+};
+
+/**
+ * struct kv_poller - requests the events or the status of one shard, one at a time
+ * @kv: the client; set by the owner
+ * @fn: receives each result; set by the owner
+ * @shard: the shard; set by the owner
+ * @busy: a request is outstanding
+ * @request: that request
+ * @events: the events that have arrived of a revision that has several pages
+ */
+struct kv_poller {
+	struct gsock_kv *kv;
+	void (*fn)(struct kv_poller *poller,
+		   const struct gsock_kv_result *result);
+	unsigned int shard;
+	bool busy;
+	struct wbuf request;
+	struct kv_builder events;
+};
+
+/* Validate and copy @keys, which may have only a range, a revision and GSOCK_KV_PREV. */
+int kv_select(struct gsock_loop *loop, const struct gsock_kv_op *keys,
+	      struct kv_selection *selection);
+/*
+ * Replace the request of @poller by @poll. The result has the events of whole revisions.
+ * Its field "more" says that events up to @poll->until are withheld.
+ */
+int kv_poll_events(struct kv_poller *poller, const struct kv_poll *poll);
+/* Replace the request by a linearizable read of the revisions and the map of the store. */
+int kv_poll_status(struct kv_poller *poller);
+/* Abandon the request, if there is one, and free its memory. */
+void kv_poll_stop(struct kv_poller *poller);
+
+/* ---- watch.c ---- */
+
+/* Free @watches, which may be NULL, after its last watch. */
+void kv_watches_free(struct kv_watches *watches);
 
 #endif /* KIT_KV_CLIENT_H */

@@ -1,179 +1,269 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Encoding and validation of records, for both the client and the replicas. */
+/* The encoding of ranges, items, responses, pages and polls; txn.c has that of operations. */
 #include <math.h>
 #include "kv/codec.h"
 
-/* The fields that a type of operation may use, and whether the type writes. */
-enum { KEY = 1, VALUE = 2, NUM = 4, LEASE = 8, WRITES = 16 };
+/* Bytes in an item besides its key and its value. */
+#define ITEM_OVERHEAD 43
 
-static const struct {
-	uint8_t uses;
-	uint8_t flags;
-} types[] = {
-	[GSOCK_KV_IF_VERSION] = { KEY | NUM, GSOCK_KV_NOT },
-	[GSOCK_KV_IF_VALUE] = { KEY | VALUE, GSOCK_KV_NOT },
-	[GSOCK_KV_GET] = { KEY, GSOCK_KV_ELSE | GSOCK_KV_PREFIX },
-	[GSOCK_KV_PUT] = { WRITES | KEY | VALUE | NUM | LEASE, GSOCK_KV_ELSE },
-	[GSOCK_KV_DEL] = { WRITES | KEY, GSOCK_KV_ELSE | GSOCK_KV_PREFIX },
-	[GSOCK_KV_ADD] = { WRITES | KEY | NUM, GSOCK_KV_ELSE },
-	[GSOCK_KV_GRANT] = { WRITES | NUM, GSOCK_KV_ELSE },
-	[GSOCK_KV_RENEW] = { WRITES | LEASE, GSOCK_KV_ELSE },
-	[GSOCK_KV_REVOKE] = { WRITES | LEASE, GSOCK_KV_ELSE },
-	[GSOCK_KV_LEASES] = { LEASE, GSOCK_KV_ELSE },
-};
+/* ---- ranges ---- */
 
-void kit_kv_put(struct wbuf *b, const struct gsock_kv_op *op)
+struct rbuf kit_kv_no_end(void)
 {
-	put_num(b, op->type, 2);
-	put_num(b, op->flags, 1);
-	put_text(b, op->key ?: "");
-	put_blob(b, op->value, op->len);
-	put_num(b, 0, 1); /* terminates the value */
-	put_num(b, op->num, 8);
-	put_num(b, op->lease, 8);
+	static const uint8_t highest[] = { [0 ... KV_BOUND_MAX - 1] = 0xff };
+
+	return rbuf_of(highest, sizeof(highest));
 }
 
-bool kit_kv_get(struct rbuf *b, struct gsock_kv_op *op)
+static struct rbuf get_bound(struct rbuf *b)
 {
-	struct rbuf value;
+	struct rbuf bound = get_blob(b);
 
+	if (bound.len > KV_BOUND_MAX)
+		b->failed = true;
+	return bound;
+}
+
+void kit_kv_put_range(struct wbuf *b, const struct kv_range *range)
+{
+	put_blob(b, range->key.data, range->key.len);
+	put_blob(b, range->end.data, range->end.len);
+}
+
+bool kit_kv_get_range(struct rbuf *b, struct kv_range *range)
+{
 	if (!b->len)
 		return false;
 
-	op->type = get_num(b, 2);
-	op->flags = get_num(b, 1);
-	op->key = get_text(b, KV_RECORDS_MAX);
-
-	value = get_blob(b);
-	op->value = value.data;
-	op->len = value.len;
-	if (get_num(b, 1))
-		b->failed = true;
-
-	op->num = get_num(b, 8);
-	op->lease = get_num(b, 8);
-	op->reserved = 0;
+	range->key = get_bound(b);
+	range->end = get_bound(b);
 	return !b->failed;
 }
 
-double kit_kv_number(const struct gsock_kv_op *op)
+static int compare_starts(const void *a, const void *b)
 {
-	const char *text = op->value;
+	const struct kv_range *x = a, *y = b;
+
+	return kv_compare_bytes(x->key, y->key);
+}
+
+size_t kit_kv_join_ranges(struct kv_range *ranges, size_t count)
+{
+	struct kv_range *last = ranges;
+	size_t i;
+
+	if (!count)
+		return 0;
+
+	qsort(ranges, count, sizeof(*ranges), compare_starts);
+	for (i = 1; i < count; i++) {
+		if (kv_before(last->end, ranges[i].key))
+			*++last = ranges[i];
+		else if (kv_before(last->end, ranges[i].end))
+			last->end = ranges[i].end;
+	}
+	return last - ranges + 1;
+}
+
+/* ---- items ---- */
+
+/* A null byte follows keys and values, so that programs can use them as strings. */
+static void put_terminated(struct wbuf *b, const char *data, size_t len)
+{
+	put_blob(b, data, len);
+	put_num(b, 0, 1);
+}
+
+static const char *get_terminated(struct rbuf *b, size_t *len)
+{
+	struct rbuf blob = get_blob(b);
+
+	if (get_num(b, 1))
+		b->failed = true;
+	*len = blob.len;
+	return (const char *)blob.data;
+}
+
+size_t kit_kv_item_size(size_t key_len, size_t value_len)
+{
+	return ITEM_OVERHEAD + key_len + value_len;
+}
+
+void kit_kv_put_item(struct wbuf *b, const struct gsock_kv_item *item)
+{
+	put_num(b, item->flags, 1);
+	put_terminated(b, item->key, item->key_len);
+	put_terminated(b, item->value, item->len);
+	put_num(b, item->create_revision, 8);
+	put_num(b, item->mod_revision, 8);
+	put_num(b, item->version, 8);
+	put_num(b, item->lease, 8);
+}
+
+bool kit_kv_get_item(struct rbuf *b, struct gsock_kv_item *item)
+{
+	if (!b->len)
+		return false;
+
+	*item = (struct gsock_kv_item){ .flags = get_num(b, 1) };
+	item->key = get_terminated(b, &item->key_len);
+	item->value = get_terminated(b, &item->len);
+	item->create_revision = get_num(b, 8);
+	item->mod_revision = get_num(b, 8);
+	item->version = get_num(b, 8);
+	item->lease = get_num(b, 8);
+
+	if (!item->key_len || item->key_len > GSOCK_KV_KEY_MAX)
+		b->failed = true;
+	return !b->failed;
+}
+
+double kit_kv_number(const struct gsock_kv_item *item)
+{
 	double num;
 	char *end;
 
-	if (!op->len || op->len > KV_NUMBER_MAX)
+	if (!item->len || item->len > KV_NUMBER_MAX)
 		return NAN;
 
-	num = strtod(text, &end);
-	if (end == text)
+	num = strtod(item->value, &end);
+	if (end == item->value)
 		return NAN;
 
 	if (*end == '\n')
 		end++;
-	return end == text + op->len ? num : NAN;
+	return end == item->value + item->len ? num : NAN;
 }
 
-/* Return the fields that are set in @op. */
-static unsigned int fields_of(const struct gsock_kv_op *op)
-{
-	unsigned int fields = 0;
+/* ---- responses and pages ---- */
 
-	if (*op->key)
-		fields |= KEY;
-	if (op->len)
-		fields |= VALUE;
+void kit_kv_put_response(struct wbuf *b, const struct gsock_kv_response *res)
+{
+	unsigned int flags = 0;
+
+	if (res->failed)
+		flags |= KV_FAILED;
+	if (res->more)
+		flags |= KV_MORE;
+
+	put_num(b, res->op, 2);
+	put_num(b, flags, 1);
+	put_num(b, res->revision, 8);
+	put_num(b, res->keys, 8);
+	put_num(b, res->num, 8);
+	put_num(b, res->lease, 8);
+	put_num(b, res->ttl_ms, 4);
+}
+
+void kit_kv_get_response(struct rbuf *b, struct gsock_kv_response *res)
+{
+	unsigned int flags;
+
+	*res = (struct gsock_kv_response){ .op = get_num(b, 2) };
+	flags = get_num(b, 1);
+	res->failed = (flags & KV_FAILED) != 0;
+	res->more = (flags & KV_MORE) != 0;
+	res->revision = get_num(b, 8);
+	res->keys = get_num(b, 8);
+	res->num = get_num(b, 8);
+	res->lease = get_num(b, 8);
+	res->ttl_ms = get_num(b, 4);
+}
+
+struct kv_read kit_kv_read_of(const struct kv_op *op)
+{
+	struct kv_read read = {
+		.keys = op->keys,
+		.limit = KV_NO_LIMIT,
+		.flags = op->flags & (GSOCK_KV_KEYS_ONLY | GSOCK_KV_COUNT),
+	};
+
+	/* The number and the lease of a write say nothing about its previous keys. */
+	if (op->type != GSOCK_KV_GET)
+		return read;
+
+	read.lease = op->lease;
 	if (op->num)
-		fields |= NUM;
-	if (op->lease)
-		fields |= LEASE;
-	return fields;
-}
-
-/* Return what is wrong with @op, or NULL. */
-static const char *check_op(const struct gsock_kv_op *op)
-{
-	bool prefix = op->flags & GSOCK_KV_PREFIX;
-	unsigned int uses;
-
-	if (!op->type || op->type > GSOCK_KV_LEASES)
-		return "an operation has an unknown type";
-
-	/* With a prefix, the value is the key to start after, and num is a limit. */
-	uses = types[op->type].uses;
-	if (prefix)
-		uses |= VALUE | NUM;
-	if ((op->flags & ~types[op->type].flags) || (fields_of(op) & ~uses))
-		return "an operation has a flag or field that its type does "
-		       "not use";
-
-	if (uses & KEY && !prefix && !*op->key)
-		return "a key is empty";
-	if (strlen(op->key) > GSOCK_KV_KEY_MAX)
-		return "a key is longer than 1,024 bytes";
-	if (op->len > GSOCK_KV_VALUE_MAX)
-		return "a value is longer than 1,000,000 bytes";
-
-	if (op->type == GSOCK_KV_PUT && op->num && op->lease)
-		return "a key cannot have both a time to live and a lease";
-	if ((op->type == GSOCK_KV_PUT && op->num > INT32_MAX) ||
-	    (op->type == GSOCK_KV_GRANT && (!op->num || op->num > INT32_MAX)))
-		return "a time to live must be from 1 ms to 596 h";
-	return NULL;
-}
-
-/*
- * Operations are evaluated on the state before the transaction. Return whether that
- * would hide the effect of @first from the later operation @op.
- */
-static bool depends(const struct gsock_kv_op *first,
-		    const struct gsock_kv_op *op)
-{
-	bool other_branch = (first->flags ^ op->flags) & GSOCK_KV_ELSE;
-	bool both_have_keys = types[first->type].uses & types[op->type].uses &
-			      KEY;
-
-	if (!(types[first->type].uses & WRITES) || other_branch)
-		return false;
-
-	/* The keys of a lease are unknown here, so assume any. */
-	if (first->type == GSOCK_KV_REVOKE || op->type == GSOCK_KV_REVOKE)
-		return true;
-
-	return both_have_keys &&
-	       (kv_matches(first, op->key) || kv_matches(op, first->key));
-}
-
-const char *kit_kv_check(struct rbuf ops, bool *writes)
-{
-	struct rbuf rest = ops, earlier;
-	struct gsock_kv_op op, first;
-	const char *problem;
-	size_t n, i;
-
-	*writes = false;
-	for (n = 0; kit_kv_get(&rest, &op); n++) {
-		problem = check_op(&op);
-		if (problem)
-			return problem;
-		if (n == GSOCK_KV_OPS_MAX)
-			return "a transaction has more than 1,000 operations";
-		if (types[op.type].uses & WRITES)
-			*writes = true;
-
-		/* Comparisons and puts may follow a write of their key. */
-		if (op.type < GSOCK_KV_GET || op.type == GSOCK_KV_PUT)
-			continue;
-		earlier = ops;
-		for (i = 0; i < n && kit_kv_get(&earlier, &first); i++)
-			if (depends(&first, &op))
-				return "a transaction uses a key that it has "
-				       "written: reorder or split it";
+		read.limit = op->num;
+	if (op->flags & GSOCK_KV_COUNT_ONLY) {
+		read.limit = 0;
+		read.flags |= GSOCK_KV_COUNT;
 	}
+	return read;
+}
 
-	if (!rbuf_done(&rest))
-		return "a transaction is malformed";
-	if (ops.len > KV_RECORDS_MAX)
-		return "a transaction is larger than 1 MB";
-	return NULL;
+void kit_kv_put_read(struct wbuf *b, const struct kv_read *read)
+{
+	put_num(b, read->position, 8);
+	put_num(b, read->limit, 8);
+	put_num(b, read->lease, 8);
+	put_num(b, read->flags, 2);
+	kit_kv_put_range(b, &read->keys);
+}
+
+void kit_kv_get_read(struct rbuf *b, struct kv_read *read)
+{
+	read->position = get_num(b, 8);
+	read->limit = get_num(b, 8);
+	read->lease = get_num(b, 8);
+	read->flags = get_num(b, 2);
+	if (!kit_kv_get_range(b, &read->keys) || read->limit < 0)
+		b->failed = true;
+}
+
+void kit_kv_put_page(struct wbuf *b, const struct kv_page *page)
+{
+	put_num(b, page->flags, 1);
+	put_num(b, page->position, 8);
+	put_num(b, page->keys, 4);
+	put_blob(b, page->next.data, page->next.len);
+	put_blob(b, page->items.data, page->items.len);
+}
+
+void kit_kv_get_page(struct rbuf *b, struct kv_page *page)
+{
+	page->flags = get_num(b, 1);
+	page->position = get_num(b, 8);
+	page->keys = get_num(b, 4);
+	page->next = get_bound(b);
+	page->items = get_blob(b);
+}
+
+/* ---- polls ---- */
+
+void kit_kv_put_poll(struct wbuf *b, const struct kv_poll *poll)
+{
+	uint64_t diff;
+
+	/* The difference travels as the bits of its double. */
+	memcpy(&diff, &poll->diff, sizeof(diff));
+
+	put_num(b, poll->flags, 1);
+	put_num(b, poll->store, 8);
+	put_num(b, poll->after, 8);
+	put_num(b, poll->until, 8);
+	put_num(b, poll->versions, 8);
+	put_num(b, diff, 8);
+	put_blob(b, poll->ranges.data, poll->ranges.len);
+	put_blob(b, poll->bases.data, poll->bases.len);
+	put_num(b, poll->resume, 8);
+}
+
+void kit_kv_get_poll(struct rbuf *b, struct kv_poll *poll)
+{
+	uint64_t diff;
+
+	poll->flags = get_num(b, 1);
+	poll->store = get_num(b, 8);
+	poll->after = get_num(b, 8);
+	poll->until = get_num(b, 8);
+	poll->versions = get_num(b, 8);
+	diff = get_num(b, 8);
+	memcpy(&poll->diff, &diff, sizeof(diff));
+	poll->ranges = get_blob(b);
+	poll->bases = get_blob(b);
+	poll->resume = get_num(b, 8);
+
+	if (poll->after < 0 || poll->until < 0)
+		b->failed = true;
 }

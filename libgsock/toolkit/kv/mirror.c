@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * A quasi-copy of a prefix (Alonso, Barbará and Garcia-Molina, 1990).
+ * A quasi-copy of a range (Alonso, Barbará and Garcia-Molina, 1990).
  *
  * The mirror lists the keys, and then polls for changes, which the store withholds while
  * the copy is within its bounds. A poll may reach a replica that is cut off, so silence
  * proves nothing. Hence the mirror confirms its copy in rounds: a linearizable read
- * yields the current index, and a poll then checks the bounds up to that index.
+ * yields the current revision, and a poll then checks the bounds up to that revision.
  */
 #include <errno.h>
 #include <math.h>
@@ -21,40 +21,41 @@
  * @fn: the owner's callback, or NULL
  * @arg: passed to @fn
  * @bounds: the permitted divergence
+ * @keys: selects the keys
  * @tree: the copy, a tsearch(3) tree of struct gsock_kv_item
  * @store: the ID of the store from which the copy stems
- * @index: the copy has all changes up to this index
+ * @revision: the copy has all changes up to this revision
  * @asked: when the current or last round began
- * @until: the index that the current round has read, or 0
+ * @until: the revision that the current round has read, or 0
  * @exact: when the last round began that found the copy exact
- * @expires: the copy is readable before this time; 0 until the first round ends
- * @paging: the first page of keys has been read, but not the last
+ * @expires: the copy is readable before this time; 0 until the keys are listed
  * @readable: the owner has the copy, and gets its changes
- * @round: starts the next round; also the argument of the round's read
+ * @changes: polls for changes
+ * @status: reads the revision for a round
+ * @round: starts the next round
  * @expiry: expires at @expires
- * @prefix: selects the keys
  */
 struct gsock_kv_mirror {
 	struct gsock_kv *kv;
 	gsock_kv_fn *fn;
 	void *arg;
 	struct gsock_kv_bounds bounds;
+	struct kv_selection keys;
 	void *tree;
 	uint64_t store;
-	uint64_t index;
+	int64_t revision;
 	uint64_t asked;
-	uint64_t until;
+	int64_t until;
 	uint64_t exact;
 	uint64_t expires;
-	bool paging;
 	bool readable;
+	struct kv_poller changes;
+	struct kv_poller status;
 	struct kit_timer round;
 	struct kit_timer expiry;
-	char prefix[];
 };
 
-static void polled(void *arg, const struct gsock_kv_result *result);
-static void page_read(void *arg, const struct gsock_kv_result *result);
+static gsock_kv_fn listed;
 
 /* ---- the copy ---- */
 
@@ -62,7 +63,7 @@ static int compare_items(const void *a, const void *b)
 {
 	const struct gsock_kv_item *x = a, *y = b;
 
-	return strcmp(x->key, y->key);
+	return kv_compare_bytes(kv_item_key(x), kv_item_key(y));
 }
 
 /* Return a copy of @item that has its value and key in the same allocation, or NULL. */
@@ -72,14 +73,14 @@ static struct gsock_kv_item *copy_item(const struct gsock_kv_item *item)
 	struct gsock_kv_item *copy;
 	char *bytes;
 
-	copy = malloc(sizeof(*copy) + value_size + strlen(item->key) + 1);
+	copy = malloc(sizeof(*copy) + value_size + item->key_len + 1);
 	if (!copy)
 		return NULL;
 
 	bytes = (char *)(copy + 1);
 	*copy = *item;
 	copy->value = memcpy(bytes, item->value, value_size);
-	copy->key = strcpy(bytes + value_size, item->key);
+	copy->key = memcpy(bytes + value_size, item->key, item->key_len + 1);
 	return copy;
 }
 
@@ -119,26 +120,29 @@ static int store_items(struct gsock_kv_mirror *m,
 static void put_node(const void *node, VISIT visit, void *records)
 {
 	if (visit == postorder || visit == leaf)
-		kv_put_item(records, *(struct gsock_kv_item *const *)node);
+		kit_kv_put_item(records, *(struct gsock_kv_item *const *)node);
 }
 
-/* Return a key of the copy, or all keys. */
-static int read_copy(struct gsock_kv_mirror *m, const char *key,
+/* Return the key @wanted of the copy, or with NULL, all keys. */
+static int read_copy(struct gsock_kv_mirror *m,
+		     const struct gsock_kv_item *wanted,
 		     struct gsock_kv_result **result)
 {
-	struct gsock_kv_result head = { .index = m->index, .store = m->store };
-	struct gsock_kv_item wanted = { .key = key };
-	struct wbuf records = {};
+	struct kv_builder copy = {
+		.head.revision = m->revision,
+		.head.newest = m->revision,
+		.head.store = m->store,
+	};
 	void **node;
 
-	if (key) {
-		node = tfind(&wanted, &m->tree, compare_items);
+	if (wanted) {
+		node = tfind(wanted, &m->tree, compare_items);
 		if (node)
-			kv_put_item(&records, *node);
+			kit_kv_put_item(&copy.items, *node);
 	} else {
-		twalk_r(m->tree, put_node, &records);
+		twalk_r(m->tree, put_node, &copy.items);
 	}
-	return kv_result_take(m->kv->loop, &head, &records, result);
+	return kv_build(m->kv->loop, &copy, result);
 }
 
 static int stale(struct gsock_kv_mirror *m)
@@ -151,12 +155,19 @@ static int stale(struct gsock_kv_mirror *m)
 }
 
 int gsock_kv_mirror_get(struct gsock_kv_mirror *m, const char *key,
-			struct gsock_kv_result **result)
+			size_t key_len, struct gsock_kv_result **result)
 {
+	struct gsock_kv_item wanted = { .key = key, .key_len = key_len };
+
 	/* The loop may not have run for a long time, so ask the clock. */
 	if (kit_now(m->kv->loop) >= m->expires)
 		return stale(m);
-	return read_copy(m, key, result);
+
+	if (!key)
+		return read_copy(m, NULL, result);
+	if (!key_len)
+		wanted.key_len = strlen(key);
+	return read_copy(m, &wanted, result);
 }
 
 /* ---- the protocol ---- */
@@ -181,30 +192,29 @@ static void expired(struct kit_timer *timer)
 static void reset(struct gsock_kv_mirror *m)
 {
 	gsock_kv_cancel(m->kv, m);
-	gsock_kv_cancel(m->kv, &m->round);
+	kv_poll_stop(&m->changes);
+	kv_poll_stop(&m->status);
 	kit_timer_stop(m->kv->loop, &m->round);
 	kit_timer_stop(m->kv->loop, &m->expiry);
 
 	tdestroy(m->tree, free);
 	m->tree = NULL;
 	m->expires = 0;
-	m->paging = false;
 }
 
-/* Read the page of keys that follows @after. */
-static int read_page(struct gsock_kv_mirror *m, const char *after)
+static int list_keys(struct gsock_kv_mirror *m)
 {
+	const struct kv_range *keys = &m->keys.op.keys;
 	struct gsock_kv_op get = {
 		.type = GSOCK_KV_GET,
-		.flags = GSOCK_KV_PREFIX,
-		.key = m->prefix,
-		.value = after,
-		.len = strlen(after),
-		.num = UINT64_MAX,
+		.key = keys->key.len ? (const char *)keys->key.data : NULL,
+		.key_len = keys->key.len,
+		.end = (const char *)keys->end.data,
+		.end_len = keys->end.len,
 	};
 
 	m->asked = kit_now(m->kv->loop);
-	return gsock_kv_start(m->kv, &get, 1, 0, -1, page_read, m);
+	return gsock_kv_start(m->kv, &get, 1, 0, -1, listed, m);
 }
 
 /* Handle @err, which may be 0. If the history is gone, list the keys again. */
@@ -217,7 +227,7 @@ static void handle_error(struct gsock_kv_mirror *m, int err)
 	if (err == -ERANGE) {
 		if (m->readable)
 			expired(&m->expiry);
-		err = read_page(m, "");
+		err = list_keys(m);
 	}
 	if (err)
 		notify(m, &(struct gsock_kv_result){ .error = err });
@@ -232,10 +242,9 @@ struct bases {
 static void put_base(const void *node, VISIT visit, void *arg)
 {
 	const struct gsock_kv_item *item = *(struct gsock_kv_item *const *)node;
-	struct gsock_kv_op op = { .value = item->value, .len = item->len };
 	struct bases *bases = arg;
 
-	if (bases->count < KV_BASES_MAX && !isnan(kit_kv_number(&op)) &&
+	if (bases->count < KV_BASES_MAX && !isnan(kit_kv_number(item)) &&
 	    (visit == postorder || visit == leaf)) {
 		put_node(node, visit, &bases->records);
 		bases->count++;
@@ -261,33 +270,34 @@ static void set_bounds(struct gsock_kv_mirror *m, struct kv_poll *poll)
 
 	poll->versions = b->versions;
 	poll->diff = b->diff;
-	poll->any = b->diff && (b->any || !b->versions);
+	if (b->diff && (b->any || !b->versions))
+		poll->flags |= KV_ANY_BOUND;
 }
 
 static int poll_changes(struct gsock_kv_mirror *m)
 {
 	struct kv_poll poll = {
-		.keys = { .flags = GSOCK_KV_PREFIX, .key = m->prefix },
 		.store = m->store,
-		.after = m->index,
+		.after = m->revision,
 		.until = m->until,
 	};
 	struct bases bases = {};
+	struct wbuf range = {};
 	int err;
 
-	/* Until its first confirmation, the copy may mix pages of different indexes. */
-	if (m->expires)
-		set_bounds(m, &poll);
+	kit_kv_put_range(&range, &m->keys.op.keys);
+	poll.ranges = kv_bytes(&range);
+
+	set_bounds(m, &poll);
 	if (poll.diff)
 		twalk_r(m->tree, put_base, &bases);
-	poll.bases = rbuf_of(bases.records.data, bases.records.len);
+	poll.bases = kv_bytes(&bases.records);
 
-	/* This poll replaces the one that is outstanding. */
-	gsock_kv_cancel(m->kv, m);
-	if (bases.records.failed)
+	if (range.failed || bases.records.failed)
 		err = kv_no_memory(m->kv->loop);
 	else
-		err = kv_poll(m->kv, &poll, polled, m);
+		err = kv_poll_events(&m->changes, &poll);
+	free(range.data);
 	free(bases.records.data);
 	return err;
 }
@@ -336,12 +346,12 @@ static int take_changes(struct gsock_kv_mirror *m,
 	if (err)
 		return err;
 
-	m->index = result->index;
+	m->revision = result->revision;
 	if (m->readable && result->count)
 		notify(m, result);
 
-	/* The round ends if the copy has its index, or the rest is within the bounds. */
-	if (m->until && (result->more || m->index >= m->until)) {
+	/* The round ends if the copy has its revision, or the rest is within the bounds. */
+	if (m->until && (result->more || m->revision >= m->until)) {
 		err = confirm(m, !result->more);
 		if (err)
 			return err;
@@ -349,29 +359,44 @@ static int take_changes(struct gsock_kv_mirror *m,
 	return poll_changes(m);
 }
 
-static void polled(void *arg, const struct gsock_kv_result *result)
-{
-	struct gsock_kv_mirror *m = arg;
-
-	handle_error(m, take_changes(m, result));
-}
-
-static void index_read(void *round, const struct gsock_kv_result *result)
+static void polled(struct kv_poller *poller,
+		   const struct gsock_kv_result *result)
 {
 	struct gsock_kv_mirror *m =
-		container_of(round, struct gsock_kv_mirror, round);
-	int err;
+		container_of(poller, struct gsock_kv_mirror, changes);
 
-	m->until = result->index;
-	if (result->error)
-		err = result->error;
-	else if (result->store != m->store)
-		err = -ERANGE;
-	else if (m->until <= m->index)
-		err = confirm(m, true);
+	/* The store was split meanwhile; a new list shows where the keys are. */
+	if (result->error == -EXDEV)
+		handle_error(m, -ERANGE);
 	else
-		err = poll_changes(m);
-	handle_error(m, err);
+		handle_error(m, take_changes(m, result));
+}
+
+static int take_status(struct gsock_kv_mirror *m,
+		       const struct gsock_kv_result *status)
+{
+	if (status->error)
+		return status->error;
+	if (status->store != m->store)
+		return -ERANGE;
+
+	m->until = status->revision;
+	if (m->until <= m->revision)
+		return confirm(m, true);
+
+	/* To replace a poll that is collecting a large revision would begin that again. */
+	if (m->changes.events.items.len)
+		return 0;
+	return poll_changes(m);
+}
+
+static void status_read(struct kv_poller *poller,
+			const struct gsock_kv_result *status)
+{
+	struct gsock_kv_mirror *m =
+		container_of(poller, struct gsock_kv_mirror, status);
+
+	handle_error(m, take_status(m, status));
 }
 
 static void round_due(struct kit_timer *timer)
@@ -380,46 +405,41 @@ static void round_due(struct kit_timer *timer)
 		container_of(timer, struct gsock_kv_mirror, round);
 
 	m->asked = kit_now(m->kv->loop);
-	handle_error(m, kv_read_index(m->kv, m->prefix, index_read, timer));
+	handle_error(m, kv_poll_status(&m->status));
 }
 
-/* Store a page of keys, and read the next page or begin to poll. */
-static int take_page(struct gsock_kv_mirror *m,
-		     const struct gsock_kv_result *result)
+/* A list is a linearizable snapshot, and so is the first round. */
+static int take_list(struct gsock_kv_mirror *m,
+		     const struct gsock_kv_result *list)
 {
-	int err = store_items(m, result);
+	int shard, err;
 
-	if (!m->paging) {
-		m->store = result->store;
-		m->index = result->index;
-	} else if (!err && result->store != m->store) {
-		err = -ERANGE;
-	}
-	m->paging = result->more && result->count;
-	m->until = result->index;
+	err = store_items(m, list);
 	if (err)
 		return err;
 
-	if (m->paging)
-		return read_page(m, result->items[result->count - 1].key);
+	shard = router_locate(m->kv->router, &m->keys.op.keys);
+	if (shard < 0)
+		return shard;
+	m->changes.shard = shard;
+	m->status.shard = shard;
+	m->store = list->store;
+	m->revision = list->revision;
 
-	/* Unless all pages have one index, only the changes between them make a snapshot. */
-	if (m->index == m->until) {
-		err = confirm(m, true);
-		if (err)
-			return err;
-	}
+	err = confirm(m, true);
+	if (err)
+		return err;
 	return poll_changes(m);
 }
 
-static void page_read(void *arg, const struct gsock_kv_result *result)
+static void listed(void *arg, const struct gsock_kv_result *list)
 {
 	struct gsock_kv_mirror *m = arg;
 
-	handle_error(m, take_page(m, result));
+	handle_error(m, take_list(m, list));
 }
 
-int gsock_kv_mirror_new(struct gsock_kv *kv, const char *prefix,
+int gsock_kv_mirror_new(struct gsock_kv *kv, const struct gsock_kv_op *keys,
 			const struct gsock_kv_bounds *given, gsock_kv_fn *fn,
 			void *arg, struct gsock_kv_mirror **mirror)
 {
@@ -431,34 +451,47 @@ int gsock_kv_mirror_new(struct gsock_kv *kv, const char *prefix,
 			     sizeof(bounds), given);
 	if (err)
 		return err;
+	if (!bounds.delay_ms)
+		bounds.delay_ms = DELAY_DEFAULT_MS;
 
 	/* This form of the test also refuses NaN. */
 	if (!(bounds.diff >= 0))
 		return kit_fail(kv->loop, -EINVAL,
 				"the difference bound must not be negative");
+	if (keys->revision || keys->flags & GSOCK_KV_PREV)
+		return kit_fail(kv->loop, -EINVAL, "a mirror has no history");
 
-	m = malloc(sizeof(*m) + strlen(prefix) + 1);
+	m = malloc(sizeof(*m));
 	if (!m)
 		return kv_no_memory(kv->loop);
-	*m = (struct gsock_kv_mirror){ .kv = kv, .fn = fn, .arg = arg };
-	m->bounds = bounds;
-	if (!m->bounds.delay_ms)
-		m->bounds.delay_ms = DELAY_DEFAULT_MS;
-	m->round.fn = round_due;
-	m->expiry.fn = expired;
-	strcpy(m->prefix, prefix);
+	*m = (struct gsock_kv_mirror){
+		.kv = kv,
+		.fn = fn,
+		.arg = arg,
+		.bounds = bounds,
+		.changes = { .kv = kv, .fn = polled },
+		.status = { .kv = kv, .fn = status_read },
+		.round.fn = round_due,
+		.expiry.fn = expired,
+	};
 
-	err = read_page(m, "");
-	if (err)
-		free(m);
-	else
-		*mirror = m;
-	return err;
+	err = kv_select(kv->loop, keys, &m->keys);
+	if (!err)
+		err = list_keys(m);
+	if (err) {
+		gsock_kv_mirror_free(m);
+		return err;
+	}
+	*mirror = m;
+	return 0;
 }
 
 void gsock_kv_mirror_free(struct gsock_kv_mirror *m)
 {
-	if (m)
-		reset(m);
+	if (!m)
+		return;
+
+	reset(m);
+	free(m->keys.raw.data);
 	free(m);
 }

@@ -1,87 +1,772 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* A watch: a series of long polls, each of which continues where the last has ended. */
-#include <errno.h>
-#include <inttypes.h>
+/*
+ * Watches. However many a client has, they share two streams of events from each shard.
+ * A stream is a series of polls for a few ranges that cover those of its watches, and
+ * the client sorts the events out.
+ *
+ *	waiting --> starting --> the stream "recent" --> the stream "established"
+ *
+ * A watch starts with a linearizable read of the store's revision, which it shares with
+ * the others that wait. It then joins the recent stream, which has to poll again for the
+ * new range, and may have to go back in the history. Once that stream has caught up, its
+ * watches move to the established one between two polls. So new watches never delay the
+ * established ones, much as etcd keeps its unsynced watchers apart.
+ *
+ * A callback may create and free other watches. So watches are first collected in a list
+ * of those that are due, from which freeing removes them, and then called one by one.
+ */
 #include "kv/client.h"
 
+/* How soon a watch without events learns that the revision has grown. */
+#define PROGRESS_MS 1000
+/* The size of the text of an error. */
+#define ERROR_MAX 512
+
+TAILQ_HEAD(watch_list, gsock_kv_watch);
+
+/**
+ * struct gsock_kv_watch - a watch
+ * @all: the watches of the client
+ * @fn: the callback
+ * @arg: its argument
+ * @keys: selects the keys, and has the first revision
+ * @list: the list that has @link; NULL once the watch has ended
+ * @link: in @list
+ * @stream: the stream to which @list belongs, or NULL
+ * @after: no event up to this revision is wanted. The stream's may be higher.
+ * @reported: the revision of the last result
+ * @due: the watch is in the list of those that get a result
+ * @due_link: in that list
+ * @events: the struct gsock_kv_item of that result
+ */
 struct gsock_kv_watch {
-	struct gsock_kv *kv;
+	struct kv_watches *all;
 	gsock_kv_fn *fn;
 	void *arg;
-	struct kv_poll poll;
-	char key[];
+	struct kv_selection keys;
+	struct watch_list *list;
+	TAILQ_ENTRY(gsock_kv_watch) link;
+	struct stream *stream;
+	int64_t after;
+	int64_t reported;
+	bool due;
+	TAILQ_ENTRY(gsock_kv_watch) due_link;
+	struct wbuf events;
 };
 
-static void watch_changed(void *arg, const struct gsock_kv_result *result)
-{
-	struct gsock_kv_watch *w = arg;
-	int err;
+/* An entry of an index. @reach is the highest end of this and all earlier entries. */
+struct interval {
+	struct gsock_kv_watch *watch;
+	struct rbuf reach;
+};
 
-	w->fn(w->arg, result);
-	if (result->error)
+/**
+ * struct stream - the polls for a set of watches
+ * @feed: the feed that has the stream
+ * @watches: the watches
+ * @poller: the poll
+ * @after: the watches have their events up to this revision
+ * @indexed: the next three fields describe @watches
+ * @index: an array of struct interval, sorted by their first keys
+ * @ranges: the encoded ranges that cover the watches
+ * @flags: the flags of the poll
+ */
+struct stream {
+	struct feed *feed;
+	struct watch_list watches;
+	struct kv_poller poller;
+	int64_t after;
+	bool indexed;
+	struct wbuf index;
+	struct wbuf ranges;
+	unsigned int flags;
+};
+
+/**
+ * struct feed - the watches of one shard
+ * @all: the watches of the client
+ * @starting: the watches for which @status is being read
+ * @status: reads the revisions of the shard
+ * @head: the ID and the revisions of the shard, as last heard
+ * @goal: the revision with which the recent stream has caught up
+ * @recent: the stream that new watches join
+ * @established: the stream of the other watches
+ * @progress: reports the revisions of the streams to their watches
+ */
+struct feed {
+	struct kv_watches *all;
+	struct watch_list starting;
+	struct kv_poller status;
+	struct gsock_kv_result head;
+	int64_t goal;
+	struct stream recent;
+	struct stream established;
+	struct kit_timer progress;
+};
+
+/**
+ * struct kv_watches - the watches of a client
+ * @kv: the client
+ * @waiting: the watches that have yet to start
+ * @start: starts them
+ * @due: the watches that are about to get a result
+ * @feeds: the feed of each shard, or NULL
+ */
+struct kv_watches {
+	struct gsock_kv *kv;
+	struct watch_list waiting;
+	struct kit_timer start;
+	struct watch_list due;
+	struct feed *feeds[SHARDS_MAX];
+};
+
+#define for_each_watch(w, list) TAILQ_FOREACH(w, list, link)
+
+static const struct kv_range *keys_of(const struct gsock_kv_watch *w)
+{
+	return &w->keys.op.keys;
+}
+
+static struct gsock_loop *loop_of(const struct feed *feed)
+{
+	return feed->all->kv->loop;
+}
+
+/* ---- lists and results ---- */
+
+static void unlink_watch(struct gsock_kv_watch *w)
+{
+	struct stream *s = w->stream;
+
+	if (w->list)
+		TAILQ_REMOVE(w->list, w, link);
+	w->list = NULL;
+	w->stream = NULL;
+	if (!s)
 		return;
 
-	w->poll.store = result->store;
-	w->poll.after = result->index;
-	err = kv_poll(w->kv, &w->poll, watch_changed, w);
-	if (err)
-		w->fn(w->arg, &(struct gsock_kv_result){ .error = err });
+	s->indexed = false;
+	if (TAILQ_EMPTY(&s->watches))
+		kv_poll_stop(&s->poller);
 }
 
-/* @now has the current index. The owner's first result has the index of the start. */
-static void watch_started(void *arg, const struct gsock_kv_result *now)
+static void move_to_list(struct gsock_kv_watch *w, struct watch_list *list)
 {
-	struct gsock_kv_result first = *now;
-	struct gsock_kv_watch *w = arg;
-
-	if (w->poll.after != GSOCK_KV_NOW)
-		first.index = w->poll.after;
-	if (!now->error && first.index > now->index)
-		first.error =
-			kit_fail(w->kv->loop, -ERANGE,
-				 "the store has only reached index %" PRIu64
-				 ": list the keys again, and watch from there",
-				 now->index);
-
-	watch_changed(w, &first);
+	unlink_watch(w);
+	w->list = list;
+	TAILQ_INSERT_TAIL(list, w, link);
 }
 
-int gsock_kv_watch_new(struct gsock_kv *kv, const char *key, unsigned int flags,
-		       uint64_t after, gsock_kv_fn *fn, void *arg,
+static void move_to_stream(struct gsock_kv_watch *w, struct stream *s)
+{
+	move_to_list(w, &s->watches);
+	w->stream = s;
+	s->indexed = false;
+}
+
+static void make_due(struct gsock_kv_watch *w)
+{
+	if (!w->due)
+		TAILQ_INSERT_TAIL(&w->all->due, w, due_link);
+	w->due = true;
+}
+
+static void clear_due(struct gsock_kv_watch *w)
+{
+	if (w->due)
+		TAILQ_REMOVE(&w->all->due, w, due_link);
+	w->due = false;
+}
+
+/* Return the revision up to which @w has all its events. */
+static int64_t revision_of(const struct gsock_kv_watch *w)
+{
+	return w->stream ? MAX(w->after, w->stream->after) : w->after;
+}
+
+/* Give each due watch a result with its events, and the other fields of @head. */
+static void call_due(struct kv_watches *all, struct gsock_kv_result head)
+{
+	char error[ERROR_MAX] = "";
+
+	/* A callback may replace the text of the error. */
+	if (head.error)
+		snprintf(error, sizeof(error), "%s",
+			 gsock_loop_error(all->kv->loop));
+
+	while (!TAILQ_EMPTY(&all->due)) {
+		struct gsock_kv_watch *w = TAILQ_FIRST(&all->due);
+		struct gsock_kv_result result = head;
+		struct wbuf events = w->events;
+
+		clear_due(w);
+		w->events = (struct wbuf){};
+		result.revision = revision_of(w);
+		w->reported = result.revision;
+
+		if (head.error) {
+			kit_fail(all->kv->loop, 0, "%s", error);
+		} else if (events.failed) {
+			result.error = kv_no_memory(all->kv->loop);
+		} else {
+			result.items = (struct gsock_kv_item *)events.data;
+			result.count = events.len / sizeof(*result.items);
+		}
+
+		if (result.error)
+			unlink_watch(w);
+		w->fn(w->arg, &result);
+		free(events.data);
+	}
+}
+
+/* End the due watches with @err. */
+static void fail_due(struct kv_watches *all, struct gsock_kv_result head,
+		     int err)
+{
+	head.error = err;
+	call_due(all, head);
+}
+
+static void fail_list(struct kv_watches *all, struct watch_list *list, int err)
+{
+	struct gsock_kv_watch *w;
+
+	for_each_watch(w, list)
+		make_due(w);
+	fail_due(all, (struct gsock_kv_result){}, err);
+}
+
+/* ---- the index of a stream ---- */
+
+static int compare_intervals(const void *a, const void *b)
+{
+	const struct interval *x = a, *y = b;
+
+	return kv_compare_bytes(keys_of(x->watch)->key, keys_of(y->watch)->key);
+}
+
+static struct interval *index_of(const struct stream *s, size_t *count)
+{
+	*count = s->index.len / sizeof(struct interval);
+	return (struct interval *)s->index.data;
+}
+
+/* Return whether no range of @index up to @i reaches into a later one. */
+static bool gap_follows(const struct interval *index, size_t count, size_t i)
+{
+	return i + 1 == count ||
+	       kv_before(index[i].reach, keys_of(index[i + 1].watch)->key);
+}
+
+/* Cover the watches with few ranges. The keys between those that are joined are surplus. */
+static void cover_index(struct stream *s)
+{
+	size_t count, gaps = 0, passed = 0, stride, first = 0, i;
+	const struct interval *index = index_of(s, &count);
+
+	for (i = 0; i < count; i++)
+		if (gap_follows(index, count, i))
+			gaps++;
+	stride = howmany(gaps, KV_WATCH_RANGES_MAX);
+
+	for (i = 0; i < count; i++) {
+		struct kv_range range = { keys_of(index[first].watch)->key,
+					  index[i].reach };
+
+		if (!gap_follows(index, count, i))
+			continue;
+		passed++;
+		if (passed % stride && passed < gaps)
+			continue;
+
+		kit_kv_put_range(&s->ranges, &range);
+		first = i + 1;
+	}
+}
+
+static void free_index(struct stream *s)
+{
+	free(s->index.data);
+	free(s->ranges.data);
+	s->index = (struct wbuf){};
+	s->ranges = (struct wbuf){};
+	s->flags = 0;
+}
+
+static int update_index(struct stream *s)
+{
+	struct rbuf reach = rbuf_of(NULL, 0);
+	struct gsock_kv_watch *w;
+	struct interval *index;
+	size_t count, i;
+
+	if (s->indexed)
+		return 0;
+
+	free_index(s);
+	for_each_watch(w, &s->watches) {
+		struct interval entry = { .watch = w };
+
+		put_bytes(&s->index, &entry, sizeof(entry));
+		if (w->keys.op.flags & GSOCK_KV_PREV)
+			s->flags = KV_WITH_PREV;
+	}
+
+	index = index_of(s, &count);
+	if (count)
+		qsort(index, count, sizeof(*index), compare_intervals);
+	for (i = 0; i < count; i++) {
+		if (kv_before(reach, keys_of(index[i].watch)->end))
+			reach = keys_of(index[i].watch)->end;
+		index[i].reach = reach;
+	}
+
+	cover_index(s);
+	if (s->index.failed || s->ranges.failed)
+		return kv_no_memory(loop_of(s->feed));
+	s->indexed = true;
+	return 0;
+}
+
+/* Return the number of entries of @index whose ranges begin at @key or before it. */
+static size_t count_begun(const struct interval *index, size_t count,
+			  struct rbuf key)
+{
+	size_t low = 0, high = count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (kv_before(key, keys_of(index[middle].watch)->key))
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return low;
+}
+
+/* Add @event to the result of each watch of @s that wants it. */
+static void dispatch(struct stream *s, const struct gsock_kv_item *event)
+{
+	struct rbuf key = kv_item_key(event);
+	size_t count, i;
+	const struct interval *index = index_of(s, &count);
+
+	i = count_begun(index, count, key);
+	for (; i && kv_before(key, index[i - 1].reach); i--) {
+		struct gsock_kv_watch *w = index[i - 1].watch;
+		struct gsock_kv_item copy = *event;
+
+		if (!kv_range_has(keys_of(w), key) ||
+		    event->mod_revision <= w->after)
+			continue;
+
+		if (!(w->keys.op.flags & GSOCK_KV_PREV))
+			copy.prev = NULL;
+		put_bytes(&w->events, &copy, sizeof(copy));
+		make_due(w);
+	}
+}
+
+/* ---- streams ---- */
+
+/* Make @s continue after the lowest revision that one of its watches has reached. */
+static void rewind_stream(struct stream *s)
+{
+	struct gsock_kv_watch *w;
+
+	s->after = INT64_MAX;
+	for_each_watch(w, &s->watches)
+		s->after = MIN(s->after, w->after);
+}
+
+/* Record the progress of @s in its watches, so that the stream may go back. */
+static void save_progress(struct stream *s)
+{
+	struct gsock_kv_watch *w;
+
+	for_each_watch(w, &s->watches)
+		w->after = revision_of(w);
+}
+
+/* Send the next poll of @s, in place of any other. */
+static void poll_stream(struct stream *s)
+{
+	struct feed *feed = s->feed;
+	struct kv_poll poll = { .store = feed->head.store, .after = s->after };
+	int err;
+
+	if (TAILQ_EMPTY(&s->watches))
+		return;
+
+	/* The recent stream needs a reply even without events, to know it has caught up. */
+	if (s == &feed->recent && s->after < feed->goal)
+		poll.until = feed->goal;
+
+	err = update_index(s);
+	if (!err) {
+		poll.flags = s->flags;
+		poll.ranges = kv_bytes(&s->ranges);
+		err = kv_poll_events(&s->poller, &poll);
+	}
+	if (err)
+		fail_list(feed->all, &s->watches, err);
+}
+
+/* Move the recent watches to the established stream, if neither is disturbed by that. */
+static void establish(struct feed *feed)
+{
+	struct stream *from = &feed->recent, *to = &feed->established;
+
+	if (TAILQ_EMPTY(&from->watches) || from->after < feed->goal)
+		return;
+
+	/* A watch of a future revision would keep its stream from ever getting a reply. */
+	if (to->poller.busy && to->after <= feed->head.newest)
+		return;
+
+	kv_poll_stop(&to->poller);
+	save_progress(from);
+	save_progress(to);
+	while (!TAILQ_EMPTY(&from->watches))
+		move_to_stream(TAILQ_FIRST(&from->watches), to);
+	rewind_stream(to);
+}
+
+/* Have both streams poll, if they have watches. This ends each event of a feed. */
+static void run_feed(struct feed *feed)
+{
+	establish(feed);
+	if (!feed->established.poller.busy)
+		poll_stream(&feed->established);
+	if (!feed->recent.poller.busy)
+		poll_stream(&feed->recent);
+}
+
+static void report_progress(struct stream *s)
+{
+	struct gsock_kv_watch *w;
+
+	for_each_watch(w, &s->watches)
+		if (w->reported < revision_of(w))
+			make_due(w);
+}
+
+static void progress_due(struct kit_timer *timer)
+{
+	struct feed *feed = container_of(timer, struct feed, progress);
+
+	report_progress(&feed->established);
+	report_progress(&feed->recent);
+	call_due(feed->all, feed->head);
+}
+
+static void note_revisions(struct feed *feed,
+			   const struct gsock_kv_result *result)
+{
+	feed->head.oldest = MAX(feed->head.oldest, result->oldest);
+	feed->head.newest = MAX(feed->head.newest, result->newest);
+}
+
+static int take_events(struct stream *s, const struct gsock_kv_result *result)
+{
+	struct feed *feed = s->feed;
+	size_t i;
+	int err;
+
+	err = update_index(s);
+	if (err)
+		return err;
+
+	for (i = 0; i < result->count; i++)
+		dispatch(s, &result->items[i]);
+	s->after = MAX(s->after, result->revision);
+	note_revisions(feed, result);
+
+	if (!feed->progress.pending)
+		kit_timer_start(loop_of(feed), &feed->progress, PROGRESS_MS);
+	call_due(feed->all, feed->head);
+	return 0;
+}
+
+/* Return 0 if the keys of @w are still in the shard of @feed, which may have been split. */
+static int check_location(struct feed *feed, const struct gsock_kv_watch *w)
+{
+	int shard = router_locate(feed->all->kv->router, keys_of(w));
+
+	if (shard < 0)
+		return shard;
+	if ((unsigned int)shard != feed->status.shard)
+		return kit_fail(loop_of(feed), -EXDEV,
+				"the store was split: start the watch again");
+	return 0;
+}
+
+/* A poll of @s has failed. End the watches that the error concerns; the others go on. */
+static void end_watches(struct stream *s, const struct gsock_kv_result *failure)
+{
+	bool compacted = failure->error == -ERANGE && failure->oldest;
+	struct kv_watches *all = s->feed->all;
+	struct gsock_kv_watch *w;
+
+	save_progress(s);
+	for_each_watch(w, &s->watches) {
+		if (compacted && w->after < failure->oldest - 1)
+			make_due(w);
+		if (failure->error == -EXDEV && check_location(s->feed, w))
+			make_due(w);
+	}
+
+	if (TAILQ_EMPTY(&all->due))
+		fail_list(all, &s->watches, failure->error);
+	else
+		call_due(all, *failure);
+	rewind_stream(s);
+}
+
+static void stream_replied(struct kv_poller *poller,
+			   const struct gsock_kv_result *result)
+{
+	struct stream *s = container_of(poller, struct stream, poller);
+	int err;
+
+	if (result->error) {
+		end_watches(s, result);
+	} else {
+		err = take_events(s, result);
+		if (err)
+			fail_list(s->feed->all, &s->watches, err);
+	}
+	run_feed(s->feed);
+}
+
+/* ---- starting ---- */
+
+/* If the store has a new ID, the revisions of its watches mean nothing any more. */
+static void check_store(struct feed *feed, uint64_t store)
+{
+	if (store == feed->head.store)
+		return;
+
+	fail_list(feed->all, &feed->established.watches,
+		  kv_fail_replaced(loop_of(feed)));
+	fail_list(feed->all, &feed->recent.watches,
+		  kv_fail_replaced(loop_of(feed)));
+	feed->head = (struct gsock_kv_result){ .store = store };
+}
+
+/* Add the starting watch @w to the recent stream, and give it its first result. */
+static void start_watch(struct feed *feed, struct gsock_kv_watch *w,
+			const struct gsock_kv_result *status)
+{
+	int64_t first = w->keys.op.revision;
+	struct stream *s = &feed->recent;
+
+	/* The status may have been the first to tell that the store is split. */
+	if (check_location(feed, w)) {
+		move_to_list(w, &feed->all->waiting);
+		return;
+	}
+
+	make_due(w);
+	if (first && first < status->oldest) {
+		fail_due(feed->all, *status,
+			 kv_fail_compacted(loop_of(feed), status->oldest));
+		return;
+	}
+
+	w->after = first ? first - 1 : status->revision;
+	move_to_stream(w, s);
+	s->after = MIN(s->after, w->after);
+	call_due(feed->all, feed->head);
+}
+
+static void status_replied(struct kv_poller *poller,
+			   const struct gsock_kv_result *status)
+{
+	struct feed *feed = container_of(poller, struct feed, status);
+	struct kv_watches *all = feed->all;
+
+	/* Watches may have been created while this status was read. */
+	kit_timer_start(loop_of(feed), &all->start, 0);
+	if (status->error) {
+		fail_list(all, &feed->starting, status->error);
+		return;
+	}
+
+	check_store(feed, status->store);
+	note_revisions(feed, status);
+	feed->goal = status->revision;
+
+	kv_poll_stop(&feed->recent.poller);
+	save_progress(&feed->recent);
+	rewind_stream(&feed->recent);
+	while (!TAILQ_EMPTY(&feed->starting))
+		start_watch(feed, TAILQ_FIRST(&feed->starting), status);
+	run_feed(feed);
+}
+
+static void init_stream(struct stream *s, struct feed *feed)
+{
+	s->feed = feed;
+	TAILQ_INIT(&s->watches);
+	s->poller = feed->status;
+	s->poller.fn = stream_replied;
+}
+
+static int find_feed(struct kv_watches *all, const struct gsock_kv_watch *w,
+		     struct feed **out)
+{
+	int shard = router_locate(all->kv->router, keys_of(w));
+	struct feed *feed;
+
+	if (shard < 0)
+		return shard;
+	*out = all->feeds[shard];
+	if (*out)
+		return 0;
+
+	feed = calloc(1, sizeof(*feed));
+	if (!feed)
+		return kv_no_memory(all->kv->loop);
+	feed->all = all;
+	TAILQ_INIT(&feed->starting);
+	feed->status = (struct kv_poller){ all->kv, status_replied, shard };
+	init_stream(&feed->recent, feed);
+	init_stream(&feed->established, feed);
+	feed->progress.fn = progress_due;
+
+	all->feeds[shard] = feed;
+	*out = feed;
+	return 0;
+}
+
+/* Pass the waiting watches to their feeds, and end those that have none. */
+static void assign_feeds(struct kv_watches *all)
+{
+	struct watch_list batch = TAILQ_HEAD_INITIALIZER(batch);
+	struct gsock_kv_watch *w;
+	struct feed *feed;
+	int err;
+
+	while (!TAILQ_EMPTY(&all->waiting))
+		move_to_list(TAILQ_FIRST(&all->waiting), &batch);
+
+	while (!TAILQ_EMPTY(&batch)) {
+		w = TAILQ_FIRST(&batch);
+		err = find_feed(all, w, &feed);
+		if (err) {
+			make_due(w);
+			fail_due(all, (struct gsock_kv_result){}, err);
+		} else if (feed->status.busy) {
+			/* A read that began before the watch may miss a completed write. */
+			move_to_list(w, &all->waiting);
+		} else {
+			move_to_list(w, &feed->starting);
+		}
+	}
+}
+
+static void start_due(struct kit_timer *timer)
+{
+	struct kv_watches *all = container_of(timer, struct kv_watches, start);
+	unsigned int shard;
+	struct feed *feed;
+	int err;
+
+	assign_feeds(all);
+	for (shard = 0; shard < SHARDS_MAX; shard++) {
+		feed = all->feeds[shard];
+		if (!feed || feed->status.busy || TAILQ_EMPTY(&feed->starting))
+			continue;
+
+		err = kv_poll_status(&feed->status);
+		if (err)
+			fail_list(all, &feed->starting, err);
+	}
+}
+
+/* ---- the interface ---- */
+
+static int create_watches(struct gsock_kv *kv)
+{
+	struct kv_watches *all = calloc(1, sizeof(*all));
+
+	if (!all)
+		return kv_no_memory(kv->loop);
+
+	all->kv = kv;
+	TAILQ_INIT(&all->waiting);
+	TAILQ_INIT(&all->due);
+	all->start.fn = start_due;
+	kv->watches = all;
+	return 0;
+}
+
+int gsock_kv_watch_new(struct gsock_kv *kv, const struct gsock_kv_op *keys,
+		       gsock_kv_fn *fn, void *arg,
 		       struct gsock_kv_watch **watch)
 {
 	struct gsock_kv_watch *w;
 	int err;
 
-	if (flags & ~GSOCK_KV_PREFIX || (!flags && !*key) ||
-	    strlen(key) > GSOCK_KV_KEY_MAX)
-		return kit_fail(
-			kv->loop, -EINVAL,
-			"a watch needs a prefix, or a key of 1 to 1,024 bytes");
+	if (!fn)
+		return kit_fail(kv->loop, -EINVAL, "a watch needs a callback");
+	if (!kv->watches && create_watches(kv))
+		return -ENOMEM;
 
-	w = malloc(sizeof(*w) + strlen(key) + 1);
+	w = malloc(sizeof(*w));
 	if (!w)
 		return kv_no_memory(kv->loop);
-	*w = (struct gsock_kv_watch){
-		.kv = kv,
-		.fn = fn,
-		.arg = arg,
-		.poll.after = after,
-	};
-	w->poll.keys.key = strcpy(w->key, key);
-	w->poll.keys.flags = flags;
+	*w = (struct gsock_kv_watch){ kv->watches, fn, arg };
 
-	err = kv_read_index(kv, key, watch_started, w);
-	if (err)
-		free(w);
-	else
-		*watch = w;
-	return err;
+	err = kv_select(kv->loop, keys, &w->keys);
+	if (err) {
+		gsock_kv_watch_free(w);
+		return err;
+	}
+
+	move_to_list(w, &w->all->waiting);
+	if (!w->all->start.pending)
+		kit_timer_start(kv->loop, &w->all->start, 0);
+	*watch = w;
+	return 0;
 }
 
 void gsock_kv_watch_free(struct gsock_kv_watch *w)
 {
-	if (w)
-		gsock_kv_cancel(w->kv, w);
+	if (!w)
+		return;
+
+	unlink_watch(w);
+	clear_due(w);
+	free(w->events.data);
+	free(w->keys.raw.data);
 	free(w);
+}
+
+static void free_feed(struct feed *feed)
+{
+	if (!feed)
+		return;
+
+	kit_timer_stop(loop_of(feed), &feed->progress);
+	kv_poll_stop(&feed->status);
+	free_index(&feed->recent);
+	free_index(&feed->established);
+	free(feed);
+}
+
+void kv_watches_free(struct kv_watches *all)
+{
+	unsigned int shard;
+
+	if (!all)
+		return;
+
+	kit_timer_stop(all->kv->loop, &all->start);
+	for (shard = 0; shard < SHARDS_MAX; shard++)
+		free_feed(all->feeds[shard]);
+	free(all);
 }

@@ -32,55 +32,83 @@ void kit_shard_get_map(struct rbuf *b, struct shard_map *map)
 	map->count = b->failed ? 1 : count;
 }
 
-uint32_t kit_shard_of(const struct shard_map *map, const struct gsock_kv_op *op)
+uint32_t kit_shard_of(const struct shard_map *map, const struct kv_range *keys)
 {
-	unsigned int lease_shard = op->lease >> SHARD_LEASE_SHIFT;
 	unsigned int i = map->count - 1;
 	uint32_t shards = 0;
 
-	if (op->lease && lease_shard <= i)
-		shards = shard_bit(lease_shard);
-	if (!*op->key && !(op->flags & GSOCK_KV_PREFIX))
-		return shards;
-
-	/* Descend to the shard of the key. A prefix may extend into those above it. */
-	while (strcmp(map->first[i], op->key) > 0) {
-		if (kv_matches(op, map->first[i]))
+	/* Descend to the shard of the first key. The range may extend into those above. */
+	for (; kv_before(keys->key, shard_first_key(map, i)); i--)
+		if (kv_before(shard_first_key(map, i), keys->end))
 			shards |= shard_bit(i);
-		i--;
-	}
 	return shards | shard_bit(i);
 }
 
-uint32_t kit_shard_span(const struct shard_map *map, struct rbuf ops)
+/* A client may choose any ID. One that names no shard belongs to the first. */
+static uint32_t shard_of_lease(const struct shard_map *map, uint64_t lease)
 {
-	struct gsock_kv_op op;
+	unsigned int shard = lease >> SHARD_LEASE_SHIFT;
+
+	return shard_bit(shard < map->count ? shard : 0);
+}
+
+uint32_t kit_shard_span(const struct shard_map *map, const struct kv_txn *txn)
+{
+	const struct kv_op *op;
 	uint32_t shards = 0;
 
-	while (kit_kv_get(&ops, &op))
-		shards |= kit_shard_of(map, &op);
+	kv_for_each_op(op, txn) {
+		bool has_keys = op->keys.end.len != 0;
+
+		/* The keys of a lease are all in its shard, whatever range is searched. */
+		if (op->type == GSOCK_KV_GET && op->lease)
+			has_keys = false;
+
+		if (has_keys)
+			shards |= kit_shard_of(map, &op->keys);
+		if (op->lease && op->type != GSOCK_KV_LEASES)
+			shards |= shard_of_lease(map, op->lease);
+	}
 	return shards;
 }
 
-const char *kit_shard_check(const struct shard_map *map, struct rbuf ops)
+/* Return whether the read @get could see an earlier write of its transaction. */
+static bool reads_own_write(const struct kv_txn *txn, const struct kv_op *get)
 {
-	struct gsock_kv_op op;
-	size_t len = ops.len;
+	const struct kv_op *op;
 
-	while (kit_kv_get(&ops, &op)) {
-		bool uses_lease = op.lease || op.type >= GSOCK_KV_GRANT;
-		bool has_ttl = op.type == GSOCK_KV_PUT && op.num;
-		bool has_limit = (op.flags & GSOCK_KV_PREFIX) && op.num;
+	if (kv_range_is_empty(&get->keys))
+		return false;
 
-		if (uses_lease || has_ttl)
-			return "a transaction with a lease or a time to live "
-			       "must stay within one shard";
+	for (op = txn->ops; op != get; op++)
+		if (kv_changes_keys(op) && !kv_range_is_empty(&op->keys) &&
+		    kv_ranges_overlap(&op->keys, &get->keys) &&
+		    kit_kv_can_both_run(txn, op, get))
+			return true;
+	return false;
+}
 
-		if (has_limit &&
-		    __builtin_popcount(kit_shard_of(map, &op)) > 1 &&
-		    kv_record_size(&op) != len)
-			return "a limit on a prefix that spans shards needs a "
-			       "transaction of its own";
+const char *kit_shard_check(const struct kv_txn *txn)
+{
+	const struct kv_op *op;
+
+	kv_for_each_op(op, txn) {
+		bool has_ttl = op->type == GSOCK_KV_PUT && op->num;
+		bool reads = op->type == GSOCK_KV_GET ||
+			     op->type == GSOCK_KV_DEL;
+
+		if (op->revision || op->type == GSOCK_KV_COMPACT)
+			return "each shard has revisions of its own, so a "
+			       "transaction that names one must stay within "
+			       "one shard";
+		if (op->lease || has_ttl || op->type >= GSOCK_KV_GRANT)
+			return "a transaction with a lease, a time to live or "
+			       "a token must stay within one shard";
+
+		/* The result comes with the votes, before anything is written. */
+		if (reads && reads_own_write(txn, op))
+			return "a transaction over several shards cannot use "
+			       "a key that it has written: reorder or split it";
 	}
 	return NULL;
 }

@@ -29,7 +29,7 @@ enum {
 #define SHARD_AGAIN 0x40
 
 /**
- * struct shard_map - the ranges; unused bytes are 0, so memcmp() compares maps
+ * struct shard_map - the ranges; unused bytes are 0
  * @count: the number of shards; 1 for a store that is not split
  * @first: the lowest key of each shard, in ascending order and beginning with ""
  */
@@ -41,14 +41,26 @@ struct shard_map {
 /**
  * struct shard_decision - the outcome of a transaction over several shards
  * @commit: the shards that write their part; none if the transaction is aborted
- * @failed: a comparison was false
+ * @outcomes: what the comparisons have found in all shards
  * @epoch: the epoch of the backup that the transaction belongs to
  */
 struct shard_decision {
 	uint32_t commit;
-	bool failed;
+	struct kv_outcomes outcomes;
 	uint64_t epoch;
 };
+
+static inline struct rbuf shard_first_key(const struct shard_map *map,
+					  unsigned int shard)
+{
+	return rbuf_of(map->first[shard], strlen(map->first[shard]));
+}
+
+static inline bool shard_maps_equal(const struct shard_map *a,
+				    const struct shard_map *b)
+{
+	return !memcmp(a, b, sizeof(*a));
+}
 
 static inline uint32_t shard_bit(unsigned int shard)
 {
@@ -65,14 +77,14 @@ static inline void shard_put_decision(struct wbuf *b,
 				      const struct shard_decision *d)
 {
 	put_num(b, d->commit, 4);
-	put_num(b, d->failed, 1);
+	kit_kv_put_outcomes(b, &d->outcomes);
 	put_num(b, d->epoch, 8);
 }
 
 static inline void shard_get_decision(struct rbuf *b, struct shard_decision *d)
 {
 	d->commit = get_num(b, 4);
-	d->failed = get_num(b, 1);
+	kit_kv_get_outcomes(b, &d->outcomes);
 	d->epoch = get_num(b, 8);
 }
 
@@ -96,13 +108,12 @@ static inline void shard_again_map(const struct gsock_result *res,
 	kit_shard_get_map(&reply, map);
 }
 
-/* Return the shards of the keys and of the lease of @op. */
-uint32_t kit_shard_of(const struct shard_map *map,
-		      const struct gsock_kv_op *op);
-/* Return the shards of the records @ops. */
-uint32_t kit_shard_span(const struct shard_map *map, struct rbuf ops);
-/* Return why the transaction @ops cannot span shards, or NULL. */
-const char *kit_shard_check(const struct shard_map *map, struct rbuf ops);
+/* Return the shards that have keys of @keys; if that is empty, the shard of its start. */
+uint32_t kit_shard_of(const struct shard_map *map, const struct kv_range *keys);
+/* Return the shards of the keys and of the leases of @txn. */
+uint32_t kit_shard_span(const struct shard_map *map, const struct kv_txn *txn);
+/* Return why @txn cannot span shards, or NULL. */
+const char *kit_shard_check(const struct kv_txn *txn);
 /* Return N if @name has the form STORE/N, which is reserved for shards, or else -1. */
 int kit_shard_number(const char *name);
 /* Return the name of @shard in @buf. @name is that of the store, or of any of its shards. */

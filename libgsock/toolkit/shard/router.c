@@ -16,7 +16,7 @@
 enum phase {
 	SINGLE, /* the request concerns one shard */
 	PREPARE, /* lock the keys, and collect the votes */
-	REPLAN, /* get the results of the other branch from the earlier voters */
+	REPLAN, /* get the results of the final branches from the earlier voters */
 	DECIDE, /* have the coordinator log the decision */
 	FINISH, /* pass the decision to the other shards */
 };
@@ -25,9 +25,9 @@ enum phase {
  * struct router - a router
  * @loop: the event loop
  * @name: the name of the store, or of the shard @only
- * @map: the ranges
+ * @map: the ranges; one shard until the router has learned of more
  * @only: the one shard that may be used, or -1
- * @clients: a client for each shard
+ * @clients: a client for each shard of @map
  * @calls: the outstanding calls
  * @errmsg: the last result of describe()
  */
@@ -42,44 +42,48 @@ struct router {
 };
 
 /**
+ * struct ballot - the state of two-phase commit
+ * @decision: the proposal, and from FINISH on the coordinator's decision
+ * @results: the result in the vote of each shard
+ * @stores: the ID of the store that has sent each vote
+ */
+struct ballot {
+	struct shard_decision decision;
+	struct wbuf results[SHARDS_MAX];
+	uint64_t stores[SHARDS_MAX];
+};
+
+/**
  * struct call - a request, or the resolution of an abandoned transaction
  * @router: the router
  * @done: receives the result
  * @arg: passed to @done
- * @request: the owner's request
- * @flags: the flags of gsock_call_start() for @request
- * @deadline: when to give up
- * @shards: the shards that @request concerns
+ * @route: the owner's request; empty for a resolution
+ * @shards: the shards that the request concerns
  * @phase: the phase
  * @todo: the shards that @phase has yet to visit, including the current one
- * @replan: the shards that have voted before a comparison was false
+ * @replan: the shards that have voted before the branches last changed
  * @id: the transaction; each attempt has a new one
- * @decision: the proposal, and from FINISH on the coordinator's decision
  * @missed: a participant has not confirmed the decision
  * @backoff_ms: the longest delay before the next visit
  * @timer: starts the next visit
- * @results: the result of each shard
- * @merged: the result for the owner
+ * @ballot: the votes and the decision; NULL in the phase SINGLE
  * @link: in the calls of @router
  */
 struct call {
 	struct router *router;
-	gsock_result_fn *done;
+	route_fn *done;
 	void *arg;
-	struct rbuf request;
-	unsigned int flags;
-	uint64_t deadline;
+	struct route route;
 	uint32_t shards;
 	enum phase phase;
 	uint32_t todo;
 	uint32_t replan;
 	uint64_t id;
-	struct shard_decision decision;
 	bool missed;
 	unsigned int backoff_ms;
 	struct kit_timer timer;
-	struct wbuf results[SHARDS_MAX];
-	struct wbuf merged;
+	struct ballot *ballot;
 	LIST_ENTRY(call) link;
 };
 
@@ -89,10 +93,26 @@ static void ignore(void *arg, const struct gsock_result *res)
 {
 }
 
-/* Return the client of the current shard, which is the lowest that is left to visit. */
-static struct gsock_client *current(const struct call *call)
+/* Return the current shard, which is the lowest that is left to visit. */
+static unsigned int current(const struct call *call)
 {
-	return call->router->clients[__builtin_ctz(call->todo)];
+	return __builtin_ctz(call->todo);
+}
+
+static struct gsock_client *current_client(const struct call *call)
+{
+	return call->router->clients[current(call)];
+}
+
+/* Return the shard that the owner has named. */
+static unsigned int home(const struct router *r)
+{
+	return r->only > 0 ? r->only : 0;
+}
+
+static bool is_split(const struct router *r)
+{
+	return r->map.count > 1;
 }
 
 static void next_shard(struct call *call)
@@ -103,18 +123,20 @@ static void next_shard(struct call *call)
 /* Return false if @call only resolves a transaction, and so has no request. */
 static bool has_request(const struct call *call)
 {
-	return call->request.len != 0;
+	return call->route.request.len != 0;
 }
 
-/* Return @text, preceded by the name of the current shard. */
+/* Return @text, preceded by the name of the current shard if there are several. */
 static const char *describe(const struct call *call, const char *text)
 {
 	struct router *r = call->router;
 	char name[SHARD_NAME_SIZE];
 
+	if (!is_split(r))
+		return text;
+
 	snprintf(r->errmsg, sizeof(r->errmsg), "shard %s: %s",
-		 kit_shard_name(r->name, __builtin_ctz(call->todo), name),
-		 text);
+		 kit_shard_name(r->name, current(call), name), text);
 	return r->errmsg;
 }
 
@@ -122,14 +144,9 @@ static int time_left(const struct call *call)
 {
 	uint64_t now = kit_now(call->router->loop);
 
-	if (call->deadline == UINT64_MAX)
+	if (call->route.deadline == ROUTE_NO_DEADLINE)
 		return -1;
-	return call->deadline > now ? call->deadline - now : 0;
-}
-
-static struct rbuf ops_of(const struct call *call)
-{
-	return rbuf_of(call->request.data + 1, call->request.len - 1);
+	return call->route.deadline > now ? call->route.deadline - now : 0;
 }
 
 /* Send a command without waiting. If it is lost, the shard resolves the transaction. */
@@ -154,9 +171,9 @@ static void call_free(struct call *call)
 
 	kit_timer_stop(call->router->loop, &call->timer);
 	LIST_REMOVE(call, link);
-	for (i = 0; i < SHARDS_MAX; i++)
-		free(call->results[i].data);
-	free(call->merged.data);
+	for (i = 0; call->ballot && i < SHARDS_MAX; i++)
+		free(call->ballot->results[i].data);
+	free(call->ballot);
 	free(call);
 }
 
@@ -183,57 +200,59 @@ static void call_end(struct call *call, bool failed)
 		kit_router_resolve(r, id, shards);
 }
 
-static void complete(struct call *call, struct gsock_result res)
+static void complete(struct call *call, int err, struct route_part *parts,
+		     size_t count)
 {
 	/* Without a proposal to commit, the transaction has certainly had no effect. */
-	if (voting(call) && res.error == -ETIMEDOUT)
-		res.error = -ECONNREFUSED;
+	if (voting(call) && err == -ETIMEDOUT)
+		err = -ECONNREFUSED;
 
 	/* Hide the call from the callback, which may reuse the argument and cancel. */
 	call->todo = 0;
-	call->done(call->arg, &res);
-	call_end(call, res.error);
+	if (call->done)
+		call->done(call->arg, err, parts, count);
+	call_end(call, err);
 }
 
 /* Complete @call if @err is an error. */
 static void complete_on_error(struct call *call, int err)
 {
 	if (err)
-		complete(call, (struct gsock_result){ .error = err });
+		complete(call, err, NULL, 0);
 }
 
 /* Build the request of two-phase commit for the phase of @call. */
 static void put_request(const struct call *call, struct wbuf *b)
 {
-	struct rbuf ops;
+	const struct shard_decision *decision = &call->ballot->decision;
 
 	if (!voting(call)) {
 		put_num(b, SHARD_DECIDE, 1);
 		put_num(b, call->id, 8);
-		shard_put_decision(b, &call->decision);
+		shard_put_decision(b, decision);
 		return;
 	}
 
-	ops = ops_of(call);
 	put_num(b, SHARD_PREPARE, 1);
 	put_num(b, call->id, 8);
-	put_num(b, call->decision.failed, 1);
+	kit_kv_put_outcomes(b, &decision->outcomes);
 	kit_shard_put_map(b, &call->router->map);
-	put_bytes(b, ops.data, ops.len);
+	put_bytes(b, call->route.txn->raw.data, call->route.txn->raw.len);
 }
 
 /* Send the request of the phase to the current shard. */
 static int visit(struct call *call)
 {
+	const struct route *route = &call->route;
 	int timeout = time_left(call);
 	unsigned int flags = 0;
 	struct wbuf b = {};
 	int err;
 
 	if (call->phase == SINGLE)
-		return gsock_call_start(current(call), call->request.data,
-					call->request.len, call->flags, timeout,
-					replied, call);
+		return gsock_call_start(current_client(call),
+					route->request.data, route->request.len,
+					route->flags, timeout, replied, call);
 
 	if (call->phase == REPLAN)
 		flags = GSOCK_CALL_READ;
@@ -244,8 +263,8 @@ static int visit(struct call *call)
 	if (b.failed)
 		err = kv_no_memory(call->router->loop);
 	else
-		err = gsock_call_start(current(call), b.data, b.len, flags,
-				       timeout, replied, call);
+		err = gsock_call_start(current_client(call), b.data, b.len,
+				       flags, timeout, replied, call);
 	free(b.data);
 	return err;
 }
@@ -271,103 +290,73 @@ static void begin(struct call *call, unsigned int extra)
 	call->id = kit_random(call->router->loop) &
 		   ~(uint64_t)ROUTER_EXTRA_MASK;
 	call->id |= extra < ROUTER_EXTRA_MASK ? extra : ROUTER_EXTRA_MASK;
-	call->decision = (struct shard_decision){};
+	call->ballot->decision = (struct shard_decision){};
 	call->replan = 0;
 	enter(call, PREPARE, call->shards);
 }
 
-static size_t count_records(struct rbuf records)
+/* Get the results from the votes. Return their number, or the first refusal. */
+static int get_results(const struct call *call,
+		       struct route_part parts[SHARDS_MAX])
 {
-	struct gsock_kv_op op;
-	size_t n = 0;
+	const struct ballot *ballot = call->ballot;
+	unsigned int shard;
+	int count = 0, err;
 
-	while (kit_kv_get(&records, &op))
-		n++;
-	return n;
-}
+	for (shard = 0; shard < SHARDS_MAX; shard++) {
+		struct gsock_result res = { .data = ballot->results[shard].data,
+					    .len = ballot->results[shard].len };
+		struct route_part *part = &parts[count];
 
-/* Move the items of the operation @position from @items to @to. */
-static void move_items(struct wbuf *to, struct rbuf *items, size_t position)
-{
-	struct gsock_kv_op item;
-	struct rbuf rest = *items;
-
-	while (kit_kv_get(&rest, &item) && item.type == position) {
-		kit_kv_put(to, &item);
-		*items = rest;
-	}
-}
-
-/*
- * Merge the results, and propose to commit. An operation with a limit takes effect only
- * in the first shards, as far as their results are complete and within the limit.
- */
-static int merge(struct call *call)
-{
-	struct rbuf items[SHARDS_MAX] = {}, ops = ops_of(call), part;
-	size_t count = count_records(ops), position, n;
-	struct gsock_loop *loop = call->router->loop;
-	unsigned int flags = 0, part_flags, i;
-	struct gsock_kv_op op = {};
-	bool limited;
-	int err;
-
-	limited = kit_kv_get(&ops, &op) && count == 1 && op.num;
-	for (i = 0; i < SHARDS_MAX; i++) {
-		struct gsock_result res = { .data = call->results[i].data,
-					    .len = call->results[i].len };
-
-		if (!(call->shards & shard_bit(i)))
+		if (!(call->shards & shard_bit(shard)))
 			continue;
 
-		err = kit_shard_reply(loop, &res, &part);
+		err = kit_shard_reply(call->router->loop, &res, &part->reply);
 		if (err)
 			return err;
-		part_flags = get_num(&part, 1);
-		get_num(&part, 8); /* the index */
-		n = count_records(part);
-
-		if (limited && (flags & KV_MORE || n > op.num)) {
-			flags |= KV_MORE;
-			continue;
-		}
-
-		op.num -= n;
-		flags |= part_flags;
-		items[i] = part;
-		call->decision.commit |= shard_bit(i);
+		part->shard = shard;
+		part->store = ballot->stores[shard];
+		count++;
 	}
-
-	/* Build a reply without an index. Its items are in the order of the operations. */
-	call->merged.len = 0;
-	put_num(&call->merged, flags, 2);
-	put_num(&call->merged, 0, 8);
-	for (position = 0; position < count; position++)
-		for (i = 0; i < call->router->map.count; i++)
-			move_items(&call->merged, &items[i], position);
-	return call->merged.failed ? kv_no_memory(loop) : 0;
+	return count;
 }
 
-/* Record the vote of the current shard. After the last vote, propose a decision. */
-static int voted(struct call *call, struct rbuf vote)
+static bool same_branches(const struct kv_txn *txn, const struct kv_outcomes *a,
+			  const struct kv_outcomes *b)
 {
-	struct wbuf *result = &call->results[__builtin_ctz(call->todo)];
-	bool failed = get_num(&vote, 1);
-	uint64_t epoch = get_num(&vote, 8);
-	int err;
+	struct kv_path x, y;
+
+	kit_kv_find_path(txn, a, &x);
+	kit_kv_find_path(txn, b, &y);
+	return !memcmp(x.failed, y.failed, (txn->count + 1) * sizeof(bool));
+}
+
+/* Record the vote of the current shard. After the last vote, propose to commit. */
+static int voted(struct call *call, struct rbuf vote, uint64_t store)
+{
+	struct shard_decision *decision = &call->ballot->decision;
+	struct wbuf *result = &call->ballot->results[current(call)];
+	struct route_part parts[SHARDS_MAX];
+	struct kv_outcomes outcomes;
+	uint64_t epoch;
+	int count;
+
+	kit_kv_get_outcomes(&vote, &outcomes);
+	epoch = get_num(&vote, 8);
+	if (vote.failed)
+		return kv_malformed(call->router->loop);
 
 	result->len = 0;
 	put_bytes(result, vote.data, vote.len);
 	if (result->failed)
 		return kv_no_memory(call->router->loop);
+	call->ballot->stores[current(call)] = store;
 
-	/* The shards that have voted so far returned the results of the wrong branch. */
-	if (failed && !call->decision.failed) {
+	/* The shards that have voted so far may have returned the wrong results. */
+	if (!same_branches(call->route.txn, &decision->outcomes, &outcomes))
 		call->replan = call->shards & ~call->todo;
-		call->decision.failed = true;
-	}
-	if (epoch > call->decision.epoch)
-		call->decision.epoch = epoch;
+	decision->outcomes = outcomes;
+	decision->epoch = MAX(decision->epoch, epoch);
 
 	next_shard(call);
 	if (!call->todo && call->phase == PREPARE)
@@ -375,9 +364,10 @@ static int voted(struct call *call, struct rbuf vote)
 	if (call->todo)
 		return 0;
 
-	err = merge(call);
-	if (err)
-		return err;
+	count = get_results(call, parts);
+	if (count < 0)
+		return count;
+	decision->commit = call->shards;
 	enter(call, DECIDE, shard_lowest(call->shards));
 	return 0;
 }
@@ -385,15 +375,20 @@ static int voted(struct call *call, struct rbuf vote)
 /* All participants were visited. Return false if the transaction has to run again. */
 static bool finished(struct call *call)
 {
+	bool committed = call->ballot->decision.commit;
+	struct route_part parts[SHARDS_MAX];
+	int count = 0;
+
 	/* The coordinator must keep a commit until all participants have it. */
-	if (call->decision.commit && !call->missed)
+	if (committed && !call->missed)
 		notify(call, SHARD_FORGET, shard_lowest(call->shards));
 
-	if (!call->decision.commit && has_request(call))
-		return false;
-
-	complete(call, (struct gsock_result){ .data = call->merged.data,
-					      .len = call->merged.len });
+	if (has_request(call)) {
+		if (!committed)
+			return false;
+		count = get_results(call, parts);
+	}
+	complete(call, 0, parts, count);
 	return true;
 }
 
@@ -417,18 +412,87 @@ static int back_off(struct call *call)
 	return 0;
 }
 
-/* Handle SHARD_AGAIN. If the maps agree, the cause is a lock or a full table. */
+static int fail_other_shard(struct router *r, uint32_t shards)
+{
+	return kit_fail(r->loop, -EXDEV,
+			"a key belongs to shard %d, not to shard %d: name the "
+			"store without '/%d'",
+			__builtin_ctz(shards & ~shard_bit(r->only)), r->only,
+			r->only);
+}
+
+static bool is_allowed(const struct router *r, uint32_t shards)
+{
+	return r->only <= 0 || shards == shard_bit(r->only);
+}
+
+static int add_ballot(struct call *call)
+{
+	call->ballot = calloc(1, sizeof(*call->ballot));
+	return call->ballot ? 0 : kv_no_memory(call->router->loop);
+}
+
+/* Choose the shards and the first phase for the request of @call. */
+static int plan(struct call *call)
+{
+	const struct kv_txn *txn = call->route.txn;
+	struct router *r = call->router;
+	const char *problem;
+	int err;
+
+	call->shards = 0;
+	if (!txn)
+		call->shards = shard_bit(call->route.shard);
+	else if (is_split(r))
+		call->shards = kit_shard_span(&r->map, txn);
+
+	/* A request without a key or lease goes to the shard that the client has named. */
+	if (!call->shards)
+		call->shards = shard_bit(home(r));
+	if (!is_allowed(r, call->shards))
+		return fail_other_shard(r, call->shards);
+
+	enter(call, SINGLE, call->shards);
+	if (call->shards == shard_lowest(call->shards))
+		return 0;
+
+	/* Several shards need two-phase commit, which not all transactions can use. */
+	problem = kit_shard_check(txn);
+	if (problem)
+		return kit_fail(r->loop, -EXDEV, "%s", problem);
+	err = add_ballot(call);
+	if (err)
+		return err;
+	begin(call, 0);
+	return 0;
+}
+
+/* Handle SHARD_AGAIN. If the map is no news, the cause is a lock or a full table. */
 static int refused(struct call *call, const struct gsock_result *res)
 {
+	struct router *r = call->router;
+	bool was_split = is_split(r);
+	uint32_t shards = call->shards;
 	struct shard_map map;
+	int err;
 
 	shard_again_map(res, &map);
-	if (!memcmp(&map, &call->router->map, sizeof(map)))
-		return back_off(call);
-	return kit_fail(call->router->loop, -EXDEV, "%s",
-			describe(call,
-				 "it has other ranges than its store, and so "
-				 "belongs to an earlier store of that name"));
+	err = router_learn(r, &map);
+	if (err)
+		return kit_fail(r->loop, err, "%s",
+				describe(call, gsock_loop_error(r->loop)));
+	if (!call->route.txn)
+		return kit_fail(r->loop, -EXDEV, "the store has been split");
+
+	/* The call may have been planned before the router had the map. */
+	if (call->phase == SINGLE) {
+		err = plan(call);
+		if (err)
+			return err;
+		if (call->shards != shards || was_split != is_split(r))
+			return visit(call);
+	}
+	return back_off(call);
 }
 
 /* Take the current shard's reply in two-phase commit, and select the next shard. */
@@ -448,10 +512,10 @@ static int advance(struct call *call, const struct gsock_result *res)
 	if (err)
 		return err;
 	if (voting(call))
-		return voted(call, reply);
+		return voted(call, reply, res->store);
 
 	/* The coordinator's decision may differ from the proposal. */
-	shard_get_decision(&reply, &call->decision);
+	shard_get_decision(&reply, &call->ballot->decision);
 	call->missed = false;
 	enter(call, FINISH, call->shards & ~call->todo);
 	return 0;
@@ -471,7 +535,10 @@ static void replied(void *arg, const struct gsock_result *res)
 		return;
 	}
 	if (call->phase == SINGLE) {
-		complete(call, *res);
+		struct route_part part = { current(call), res->store };
+
+		err = kit_shard_reply(loop, res, &part.reply);
+		complete(call, err, &part, 1);
 		return;
 	}
 
@@ -486,80 +553,40 @@ static void replied(void *arg, const struct gsock_result *res)
 	}
 }
 
-/* Start a copy of @init. */
-static int call_start(const struct call *init)
+static struct call *call_new(struct router *r)
 {
 	struct call *call = malloc(sizeof(*call));
+
+	if (!call)
+		return NULL;
+
+	*call = (struct call){ .router = r, .timer.fn = proceed };
+	LIST_INSERT_HEAD(&r->calls, call, link);
+	return call;
+}
+
+int router_start(struct router *r, const struct route *route, route_fn *done,
+		 void *arg)
+{
+	struct call *call = call_new(r);
 	int err;
 
 	if (!call)
-		return kv_no_memory(init->router->loop);
+		return kv_no_memory(r->loop);
+	call->done = done;
+	call->arg = arg;
+	call->route = *route;
 
-	*call = *init;
-	call->timer.fn = proceed;
-	LIST_INSERT_HEAD(&call->router->calls, call, link);
-
-	err = visit(call);
+	err = plan(call);
+	if (!err)
+		err = visit(call);
 	if (err)
 		call_free(call);
 	return err;
 }
 
-int router_start(struct router *r, const struct route *route,
-		 gsock_result_fn *done, void *arg)
-{
-	struct rbuf ops = rbuf_of(route->request.data, route->request.len);
-	struct call call = {
-		.router = r,
-		.done = done,
-		.arg = arg,
-		.request = ops,
-		.flags = route->flags,
-		.deadline = route->deadline,
-	};
-	uint32_t home = shard_bit(r->only > 0 ? r->only : 0);
-	bool watch = route->flags & KIT_CALL_POLL;
-	const char *problem;
-
-	/* A request without a key or lease goes to the shard that the client has named. */
-	get_bytes(&ops, watch ? KV_WATCH_HEAD : 1);
-	call.shards = kit_shard_span(&r->map, ops);
-	if (!call.shards)
-		call.shards = home;
-
-	if (r->only > 0 && call.shards != home)
-		return kit_fail(r->loop, -EXDEV,
-				"a key belongs to shard %d, not to shard %d: "
-				"name the store without '/%d'",
-				__builtin_ctz(call.shards & ~home), r->only,
-				r->only);
-
-	enter(&call, SINGLE, call.shards);
-	if (call.shards == shard_lowest(call.shards))
-		return call_start(&call);
-
-	/* Several shards need two-phase commit, which not all requests can use. */
-	if (watch)
-		problem = "a watch or mirror must stay within one shard: use a "
-			  "longer prefix";
-	else
-		problem = kit_shard_check(&r->map, ops);
-	if (problem)
-		return kit_fail(r->loop, -EXDEV, "%s", problem);
-
-	begin(&call, 0);
-	return call_start(&call);
-}
-
 void kit_router_resolve(struct router *r, uint64_t id, uint32_t shards)
 {
-	struct call init = {
-		.router = r,
-		.done = ignore,
-		.deadline = UINT64_MAX,
-		.shards = shards,
-		.id = id,
-	};
 	uint64_t unknown_shards = (uint64_t)shards >> r->map.count;
 	struct call *call;
 
@@ -569,60 +596,116 @@ void kit_router_resolve(struct router *r, uint64_t id, uint32_t shards)
 		if (call->id == id)
 			return;
 
+	call = call_new(r);
+	if (!call)
+		return;
+	call->route.deadline = ROUTE_NO_DEADLINE;
+	call->shards = shards;
+	call->id = id;
+
 	/* Propose to abort. If the coordinator has logged a commit, it replies with that. */
-	enter(&init, DECIDE, shard_lowest(shards));
-	call_start(&init);
+	enter(call, DECIDE, shard_lowest(shards));
+	if (add_ballot(call) || visit(call))
+		call_free(call);
 }
 
 void router_cancel(struct router *r, void *arg)
 {
-	struct call *call = r ? LIST_FIRST(&r->calls) : NULL;
+	struct call *call = LIST_FIRST(&r->calls);
 
 	while (call && (call->arg != arg || !call->todo))
 		call = LIST_NEXT(call, link);
 	if (!call)
 		return;
 
-	gsock_call_cancel(current(call), call);
+	gsock_call_cancel(current_client(call), call);
 	call_end(call, true);
 }
 
 const char *router_errmsg(struct router *r)
 {
+	const char *errmsg;
 	struct call *call;
 
-	LIST_FOREACH(call, &r->calls, link)
-		if (call->todo && *gsock_client_errmsg(current(call)))
-			return describe(call,
-					gsock_client_errmsg(current(call)));
-	return "";
+	LIST_FOREACH(call, &r->calls, link) {
+		if (!call->todo)
+			continue;
+		errmsg = gsock_client_errmsg(current_client(call));
+		if (*errmsg)
+			return describe(call, errmsg);
+	}
+	return is_split(r) ? "" : gsock_client_errmsg(r->clients[home(r)]);
+}
+
+int router_locate(struct router *r, const struct kv_range *keys)
+{
+	uint32_t shards = kit_shard_of(&r->map, keys);
+
+	if (!is_split(r))
+		return home(r);
+	if (!is_allowed(r, shards))
+		return fail_other_shard(r, shards);
+	if (shards != shard_lowest(shards))
+		return kit_fail(r->loop, -EXDEV,
+				"a watch or mirror must stay within one shard: "
+				"use a longer prefix");
+	return __builtin_ctz(shards);
+}
+
+int router_learn(struct router *r, const struct shard_map *map)
+{
+	unsigned int i;
+	int err;
+
+	if (shard_maps_equal(map, &r->map))
+		return 0;
+	if (is_split(r))
+		return kit_fail(r->loop, -EXDEV,
+				"it has other ranges than its store, and so "
+				"belongs to an earlier store of that name");
+	if (home(r) >= map->count)
+		return kit_fail(r->loop, -EPROTO, "%s is not in its own map",
+				r->name);
+
+	for (i = 0; i < map->count; i++) {
+		if (r->clients[i])
+			continue;
+		err = kit_shard_client(r->loop, r->name, i, &r->clients[i]);
+		if (err)
+			return err;
+	}
+	r->map = *map;
+	return 0;
 }
 
 int kit_router_new(struct gsock_loop *loop, const char *name,
 		   const struct shard_map *map, struct router **router)
 {
-	struct router *r = calloc(1, sizeof(*r));
-	unsigned int i;
-	int err = 0;
+	int only = kit_shard_number(name);
+	struct router *r;
+	int err;
 
+	if (only >= SHARDS_MAX)
+		return kit_fail(loop, -EINVAL, "a store has at most %d shards",
+				SHARDS_MAX);
+
+	r = calloc(1, sizeof(*r));
 	if (!r)
 		return kv_no_memory(loop);
-
 	r->loop = loop;
 	snprintf(r->name, sizeof(r->name), "%s", name);
-	r->map = *map;
-	r->only = kit_shard_number(name);
+	r->map.count = 1;
+	r->only = only;
 
-	if (r->only >= (int)map->count)
-		err = kit_fail(loop, -EPROTO, "%s is not in its own map", name);
-	for (i = 0; i < map->count && !err; i++)
-		err = kit_shard_client(loop, name, i, &r->clients[i]);
-
-	if (err)
+	err = kit_client_new(loop, name, "kv", &r->clients[home(r)]);
+	if (!err && map)
+		err = router_learn(r, map);
+	if (err) {
 		kit_router_free(r);
-	else
-		*router = r;
-	return err;
+		return err;
+	}
+	*router = r;
+	return 0;
 }
 
 void kit_router_free(struct router *r)

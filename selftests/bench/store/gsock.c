@@ -38,8 +38,8 @@ static void kv_put(int client, unsigned int key, unsigned int count,
 
 	for (i = 0; i < count; i++) {
 		load_key(names[i], key + i);
-		ops[i] = (struct gsock_kv_op){ GSOCK_KV_PUT, 0, names[i], value,
-					       len };
+		ops[i] = (struct gsock_kv_op){ .type = GSOCK_KV_PUT, .key = names[i],
+					       .value = value, .len = len };
 	}
 	submit(client, ops, count, put_done);
 }

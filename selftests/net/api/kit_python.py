@@ -195,68 +195,185 @@ def test_store_is_a_mapping():
         raises(KeyError, kv.__getitem__, "/m/b")
         raises(KeyError, kv.__delitem__, "/m/b")
         raises(TypeError, kv.put, "/m/b", "text")
-        assert [item.key for item in kv.delete("/m/", prefix=True)] == ["/m/ä"]
+        assert list(kv) == ["/m/ä"] and kv.delete("/m/", prefix=True) == 1
     error = refused(errno.ECONNREFUSED, gsock.KV("absent", timeout=0.2).get, "a")
     assert "no replica" in error.strerror and error.filename == "absent"
     interrupted(gsock.KV("absent", timeout=None).get, "a")
 
 
-def test_writes_can_require_a_version():
+def test_writes_can_be_conditional():
     with gsock.KV("conf", timeout=DEADLINE) as kv:
-        version = kv.put("/v", b"1", if_version=0)
-        error = refused(errno.ECANCELED, kv.put, "/v", b"2", if_version=0)
-        assert f"has version {version}, not 0" in error.strerror
-        refused(errno.ECANCELED, kv.delete, "/v", if_version=version + 1)
-        raises(ValueError, kv.delete, "/v", prefix=True, if_version=version)
-        assert kv["/v"] == b"1"
-        assert kv.delete("/v", if_version=kv.put("/v", b"3", if_version=version))
-        refused(errno.ECANCELED, kv.put, "/v", b"4", if_version=version)
+        created = kv.put("/v", b"1", if_mod_revision=0)
+        changed = kv.put("/v", b"2", if_version=1, if_create_revision=created)
+        error = refused(errno.ECANCELED, kv.put, "/v", b"3", if_mod_revision=created)
+        assert f"has mod_revision {changed}, not {created}" in error.strerror
+        refused(errno.ECANCELED, kv.delete, "/v", if_version=1)
+        raises(ValueError, kv.delete, "/v", prefix=True, if_version=2)
+        assert kv.item("/v") == gsock.Item("/v", b"2", created, changed, 2, 0)
+        assert kv.delete("/v", if_mod_revision=changed) == 1
+        assert "no key" in refused(errno.ECANCELED, kv.put, "/v", b"4", if_version=2).strerror
+        raises(FileNotFoundError, kv.put, "/v", ignore_value=True)
 
 
 def test_truth_of_a_store_reads_one_key():
     with gsock.KV("conf", timeout=DEADLINE) as kv:
-        kv.delete("", prefix=True)
+        kv.clear()
         assert not kv
-        # Together they exceed the limit of a transaction's result.
-        kv.update({"/b/1": bytes(600000), "/b/2": bytes(600000)})
-        kv.list = None
+        kv.update({"/b/1": b"", "/b/2": b""})
+        kv.count = None
         assert kv
-        del kv["/b/1"], kv["/b/2"]
+        kv.clear()
+
+
+def keys_of(result):
+    return [item.key for item in result.items]
+
+
+def test_ranges_of_any_bytes():
+    with gsock.KV("conf", timeout=DEADLINE) as kv:
+        kv.update({"r": b"1", "r\0": b"2", b"r\xff": b"3", "s": b"4"})
+        assert keys_of(kv.range("r", "s")) == ["r", "r\0", "r\udcff"]
+        assert kv["r\udcff"] == b"3" and kv[b"r\0"] == b"2" and kv.count("r") == 3
+        page = kv.range("r\0", limit=2, keys_only=True)
+        assert page.more and [item.value for item in page.items] == [b"", b""]
+        assert kv.txn(gsock.Op.get("r", prefix=True, limit=1, count=True)).responses[0].count == 3
+        raises(ValueError, kv.delete, "r", "")
+        raises(TypeError, kv.delete, None, prefix=True)
+        assert kv.delete("r\0", "s") == 2 and kv.delete("r", from_key=True) == 2
+
+
+def test_history_and_compaction():
+    with gsock.KV("conf", timeout=DEADLINE) as kv:
+        first, second = kv.put("/h", b"1"), kv.put("/h", b"2")
+        assert kv.txn().revision == second == first + 1
+        assert kv.get("/h", revision=first) == b"1" and not kv.item("/h", revision=first - 1)
+        refused(errno.ENXIO, kv.list, revision=second + 1)
+        kv.compact(second)
+        refused(errno.ERANGE, kv.get, "/h", revision=first)
+        refused(errno.ERANGE, kv.watch, "/h", revision=first)
+        assert kv.token() < kv.token()
+
+
+def test_unread_watch_pauses_and_never_skips():
+    with gsock.KV("conf", timeout=DEADLINE) as kv:
+        early, late, idle = kv.watch("/p"), kv.watch("/p"), kv.watch("/idle")
+        large = kv.put("/p", bytes(100000))
+        eventually(lambda: early._feed.events and late._feed.events)
+        assert early.revision == large - 1
+        missed = kv.put("/p", b"missed")
+        assert [item.mod_revision for item in early.recv() + early.recv()] == [large, missed]
+
+        # A watch without events keeps up, so a compaction does not end it.
+        last = kv.put("/p", b"last")
+        eventually(lambda: idle.revision == last)
+        kv.compact()
+        kv["/idle"] = b""
+        assert idle.recv(timeout=DEADLINE)[0].key == "/idle"
+
+        eventually(lambda: is_compacted(kv, missed))
+        assert [item.mod_revision for item in late.recv()] == [large]
+        refused(errno.ERANGE, late.recv, timeout=DEADLINE)
+
+
+def is_compacted(kv, revision):
+    try:
+        kv.watch("/p", revision=revision).recv(timeout=DEADLINE)
+    except OSError as error:
+        return error.errno == errno.ERANGE
+    return False
+
+
+def test_dropped_watches_are_freed():
+    with gsock.KV("conf", timeout=DEADLINE) as kv:
+        for _ in range(20):
+            kv.watch("/d")
+        assert len(kv._loop._owned) < 5
 
 
 def test_transactions():
     Op = gsock.Op
     with gsock.KV("conf") as kv:
-        version = kv.put("/t/a", b"1")
-        done = kv.txn(Op.if_version("/t/a", version), ~Op.if_value("/t/a", b"2"),
-                      Op.add("/t/a", -3))
-        assert done and done.items == [gsock.Item("/t/a", b"-2", done.index, 0)]
-        failed = kv.txn(Op.if_version("/t/a", version), Op.put("/t/b", b""),
+        revision = kv.put("/t/a", b"1")
+        done = kv.txn(Op.if_mod_revision("/t/a", revision), Op.add("/t/a", -3), Op.get("/t/a"),
+                      Op.if_value("/t/a", b"2", "<"), Op.if_lease("/t/", 0, prefix=True))
+        assert done and done.responses[0].number == -2
+        assert done.items == [gsock.Item("/t/a", b"-2", revision, done.revision, 2, 0)]
+        failed = kv.txn(Op.if_create_revision("/t/a", revision, "!="), Op.put("/t/b", b""),
                         otherwise=[Op.get("/t/", prefix=True)])
         assert not failed and failed.items == done.items
-        assert kv.txn(Op.get("/t/a"), stale=True).items == done.items
+        eventually(lambda: kv.list("/t/", stale=True).items == done.items)
+        assert kv.add("/t/a") == -1
         raises(OverflowError, Op.add, "/t/a", 2**63)
+        raises(ValueError, Op.if_version, "/t/a", 1, ">=")
+        raises(ValueError, kv.txn, otherwise=[Op.if_version("/t/a", 1)])
         refused(errno.EINVAL, kv.put, "", b"")
+
+
+def test_nested_transactions():
+    Op = gsock.Op
+    with gsock.KV("conf") as kv:
+        kv["/n/a"] = b"old"
+        inner = Op.txn(Op.if_value("/n/a", b"new"), Op.txn(Op.get("/n/skipped")),
+                       otherwise=[Op.get("/n/a")])
+        put, nested, count = kv.txn(Op.put("/n/a", b"new", prev_kv=True), inner,
+                                    Op.get("/n/", prefix=True, count_only=True)).responses
+        assert put.items[0].value == b"old" and count.count == 1
+        (get,) = nested.responses
+        assert not nested.succeeded and get.items[0].value == b"new"
 
 
 @in_asyncio
 async def test_watch_misses_nothing_while_nobody_waits():
     async with gsock.KV("conf") as kv:
-        watch = await kv.awatch("/w/", prefix=True)
+        watch = await kv.awatch("/w/", prefix=True, prev_kv=True)
         await cancelled(watch.arecv())
-        versions = await asyncio.gather(*(kv.aput(f"/w/{i}", b"x") for i in range(20)))
+        revisions = await asyncio.gather(*(kv.aput(f"/w/{i}", b"x") for i in range(20)))
         await kv.adelete("/w/0")
         seen = []
         async for changes in watch:
             seen += changes
             if len(seen) >= 21:
                 break
-        assert [item.version for item in seen[:-1]] == sorted(versions)
-        assert seen[-1][:2] == ("/w/0", None)
+        assert [item.mod_revision for item in seen[:-1]] == sorted(revisions)
+        assert seen[-1][:2] == ("/w/0", None) and seen[-1].prev in seen
         await arefused(errno.ETIMEDOUT, watch.arecv(timeout=0.1))
-        again = await kv.awatch("/w/0", after=max(versions))
-        assert await again.arecv() == seen[-1:]
+        again = await kv.awatch("/w/0", revision=max(revisions) + 1)
+        assert await again.arecv() == [seen[-1]._replace(prev=None)]
         assert len((await kv.alist("/w/")).items) == 19
+
+        future = await kv.awatch("/w/0", revision=watch.revision + 2)
+        await kv.aput("/w/0", b"early")
+        await arefused(errno.ETIMEDOUT, future.arecv(timeout=0.1))
+        await kv.aput("/w/0", b"late")
+        assert [item.value for item in await future.arecv()] == [b"late"]
+
+
+@in_asyncio
+async def test_thousands_of_watches():
+    keys = [f"/many/{i}" for i in range(5000)]
+    async with gsock.KV("conf", timeout=5 * DEADLINE) as kv:
+        watches = await asyncio.gather(*map(kv.awatch, keys))
+        waiting = [asyncio.ensure_future(watch.arecv()) for watch in watches]
+        assert not (await asyncio.wait(waiting, timeout=0.3 * SCALE))[0]
+
+        for first in range(0, len(keys), 1000):
+            await kv.atxn(*(gsock.Op.put(key, b"x") for key in keys[first:first + 1000]))
+        events = await asyncio.wait_for(asyncio.gather(*waiting), 5 * DEADLINE)
+        assert [[item.key for item in items] for items in events] == [[key] for key in keys]
+        assert await kv.adelete("/many/", prefix=True) == len(keys)
+
+
+def test_leases_have_ids_times_and_keys():
+    with gsock.KV("conf") as kv:
+        lease = kv.lease(60, id=-5)
+        raises(FileExistsError, kv.lease, 60, id=-5)
+        kv.put("/l/a", b"1", lease=-5)
+        kv.put("/l/a", b"2", ignore_lease=True)
+        assert kv.find_lease(-5).keys() == ["/l/a"] and 0 < lease.remaining() <= 60
+        assert [(each.id, each.ttl) for each in kv.leases()] == [(-5, 60)]
+        lease.revoke()
+        assert "/l/a" not in kv
+        raises(ProcessLookupError, kv.find_lease, -5)
 
 
 def test_lease_is_renewed_in_the_background():
@@ -275,8 +392,9 @@ def test_mirror_follows_the_store():
         kv["/q/a"] = b"1"
         with kv.mirror("/q/", delay=2 * SCALE) as mirror:
             assert dict(mirror) == {"/q/a": b"1"} and "/q/b" not in mirror
-            kv["/q/b"] = b"2"
-            eventually(lambda: mirror.get("/q/b") == b"2")
+            kv["/q/a\0b"] = b"2"
+            eventually(lambda: mirror.get("/q/a\0b") == b"2")
+            assert mirror[b"/q/a"] == b"1" and "" not in mirror
 
 
 class Log:

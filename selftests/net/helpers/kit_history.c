@@ -75,11 +75,20 @@ static void add_op(struct worker *w, uint32_t type, int key, uint64_t value)
 	}
 }
 
+/* Return the value that the GET or ADD at position @op has returned. */
 static uint64_t value_read(const struct gsock_kv_result *result, uint32_t op)
 {
-	for (size_t i = 0; i < result->count; i++)
-		if (result->items[i].op == op)
-			return strtoull(result->items[i].value, NULL, 10);
+	for (size_t i = 0; i < result->nresponses; i++) {
+		const struct gsock_kv_response *r = &result->responses[i];
+
+		if (r->op != op)
+			continue;
+		if (r->count)
+			return strtoull(r->items->value, NULL, 10);
+
+		/* This is the sum of an ADD, and 0 for a GET that has found nothing. */
+		return r->num;
+	}
 	return 0;
 }
 

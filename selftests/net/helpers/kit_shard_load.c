@@ -20,7 +20,8 @@ static void next(void *arg, const struct gsock_kv_result *result)
 {
 	static const char value[64];
 	char key[100];
-	struct gsock_kv_op put = { GSOCK_KV_PUT, 0, key, value, sizeof(value) };
+	struct gsock_kv_op put = { .type = GSOCK_KV_PUT, .key = key, .value = value,
+				   .len = sizeof(value) };
 
 	if (result && result->error)
 		errx(1, "%s", gsock_loop_error(loop));

@@ -142,7 +142,7 @@ static int backup_status(struct cmd *cmd)
 	seconds = info.time_ms / 1000;
 	if (gmtime_r(&seconds, &tm))
 		strftime(date, sizeof(date), "%F %T UTC", &tm);
-	sprintf(id, "%016" PRIx64, info.store);
+	sprintf(id, "%016" PRIx64, info.shards[0].store);
 
 	if (cmd->json) {
 		obj = check_alloc(json_object_new_object());
@@ -164,80 +164,17 @@ static int backup_status(struct cmd *cmd)
 	return EXIT_OK;
 }
 
-/* The @count records of a transaction that has yet to be sent. */
-struct batch {
-	struct wbuf records;
-	size_t count;
-};
-
-static bool batch_has_room(const struct batch *batch,
-			   const struct gsock_kv_op *op)
+static int put_key(void *kv, const struct backup_key *key)
 {
-	return batch->count < GSOCK_KV_OPS_MAX &&
-	       batch->records.len + kv_record_size(op) <= KV_RECORDS_MAX;
-}
-
-/* Run @batch as one transaction, and empty it. */
-static int batch_send(struct batch *batch, struct gsock_kv *kv)
-{
-	static struct gsock_kv_op ops[GSOCK_KV_OPS_MAX];
-	struct rbuf records = rbuf_of(batch->records.data, batch->records.len);
-	size_t count = 0;
-
-	while (kit_kv_get(&records, &ops[count]))
-		count++;
-
-	batch->records.len = 0;
-	batch->count = 0;
-	return gsock_kv_txn(kv, ops, count, 0, RESTORE_TIMEOUT_MS, NULL);
-}
-
-/* Add the key in @row to @batch. If that is full, send it first. */
-static int batch_add(struct batch *batch, struct gsock_kv *kv,
-		     sqlite3_stmt *row)
-{
-	struct rbuf value = db_blob(row, 1);
 	struct gsock_kv_op op = {
 		.type = GSOCK_KV_PUT,
-		.key = (const char *)sqlite3_column_text(row, 0),
-		.value = value.data,
-		.len = value.len,
+		.key = (const char *)key->key.data,
+		.key_len = key->key.len,
+		.value = key->value.data,
+		.len = key->value.len,
 	};
-	int err;
 
-	check_alloc(value.failed ? NULL : (char *)op.key);
-	if (!batch_has_room(batch, &op)) {
-		err = batch_send(batch, kv);
-		if (err)
-			return err;
-	}
-
-	kit_kv_put(&batch->records, &op);
-	check_alloc(batch->records.failed ? NULL : batch->records.data);
-	batch->count++;
-	return 0;
-}
-
-/* Write the keys of @b, in transactions that are as large as possible. */
-static int put_keys(struct backup *b, struct gsock_kv *kv)
-{
-	sqlite3_stmt *stmt = NULL;
-	struct batch batch = {};
-	int ret;
-
-	ret = db_prepare(&b->db, "SELECT * FROM kv ORDER BY key", &stmt);
-	while (!ret) {
-		ret = db_step(&b->db, stmt, "");
-		if (ret <= 0)
-			break;
-		ret = batch_add(&batch, kv, stmt);
-	}
-	if (!ret)
-		ret = batch_send(&batch, kv);
-
-	sqlite3_finalize(stmt);
-	free(batch.records.data);
-	return ret;
+	return gsock_kv_txn(kv, &op, 1, 0, RESTORE_TIMEOUT_MS, NULL);
 }
 
 static int backup_restore(struct cmd *cmd)
@@ -250,7 +187,8 @@ static int backup_restore(struct cmd *cmd)
 	int status = EXIT_OK;
 	struct backup b;
 
-	if (read_dir(cmd, &b) || gsock_kv_new(cmd->loop, store, &kv) ||
+	if (read_dir(cmd, &b) || backup_scan(&b, NULL, NULL) ||
+	    gsock_kv_new(cmd->loop, store, &kv) ||
 	    gsock_kv_txn(kv, &any, 1, 0, RESTORE_TIMEOUT_MS, &found))
 		status = cmd_failed(cmd);
 	else if (found->count)
@@ -258,7 +196,7 @@ static int backup_restore(struct cmd *cmd)
 			cmd, EXIT_REFUSED,
 			"store %s has keys: restore into an empty store",
 			store);
-	else if (put_keys(&b, kv))
+	else if (backup_scan(&b, put_key, kv))
 		status = cmd_error(cmd, EXIT_REFUSED,
 				   "%s. Store %s is incomplete: delete its "
 				   "keys, and restore again",

@@ -7,27 +7,45 @@
 #include "cmd.h"
 
 /* Exit status, as in gsock-kv(1). */
-enum { EXIT_NO = 3, EXIT_UNKNOWN, EXIT_COMPACTED };
+enum { EXIT_NO = 3, EXIT_UNKNOWN, EXIT_COMPACTED, EXIT_NO_RESULT };
+
+/* Bytes that are given on the command line or in a transaction; NULL if they are not. */
+struct kv_bytes {
+	const char *data;
+	size_t len;
+};
+
+/* Return true if @op selects a range, and not just its key. */
+static inline bool kv_is_range(const struct gsock_kv_op *op)
+{
+	return op->end || op->flags & (GSOCK_KV_PREFIX | GSOCK_KV_FROM_KEY);
+}
 
 /* ---- kv.c ---- */
 
 struct gsock_kv *kv_open(struct cmd *cmd);
 /* Print gsock_loop_error(), and exit with the status for @err; unless @err is 0. */
-void kv_check(const struct cmd *cmd, int err);
-/* Run @op, if the key has the version of --if-version. The caller frees the result. */
-struct gsock_kv_result *kv_run(struct cmd *cmd, struct gsock_kv *kv,
-			       struct gsock_kv_op op);
+void kv_exit_on_error(const struct cmd *cmd, int err);
+/* Run @op under the conditions of the --if options. The caller frees the result. */
+struct gsock_kv_result *kv_run_op(struct cmd *cmd, struct gsock_kv *kv,
+				  struct gsock_kv_op op);
 /* Like cmd_step() without a timeout, but report on standard error what @kv waits for. */
 int kv_step(struct cmd *cmd, struct gsock_kv *kv);
 
 /* ---- kv_text.c ---- */
 
-/*
- * Return an operation on @key with the options --prefix, --ttl and --lease of @cmd.
- * @word is its value or number, or NULL.
- */
-struct gsock_kv_op kv_make_op(const struct cmd *cmd, int type, const char *key,
-			      const char *word);
+/* Return the bytes of a @word of the command line, which may be NULL; see --escapes. */
+struct kv_bytes kv_argument(const struct cmd *cmd, const char *word);
+/* Parse a signed decimal number, or the ID of a lease, which is any such number but 0. */
+int64_t kv_parse_integer(const struct cmd *cmd, const char *text);
+int64_t kv_parse_lease(const struct cmd *cmd, const char *text);
+/* Return an operation on @key, or the range up to @end, with the options of @cmd. */
+struct gsock_kv_op kv_make_op(const struct cmd *cmd, int type,
+			      struct kv_bytes key, struct kv_bytes end);
+/* Likewise, with the first argument as the key. It is empty if there is none. */
+struct gsock_kv_op kv_key_op(const struct cmd *cmd, int type);
+/* Likewise, with the second argument as the end of the range, if there is one. */
+struct gsock_kv_op kv_range_op(const struct cmd *cmd, int type);
 /* Read all of standard input, and append a null byte. */
 char *kv_read_input(const struct cmd *cmd, size_t max, size_t *len);
 /* Parse @text, into which @ops then point. Return the number of @ops. */
@@ -36,12 +54,35 @@ size_t kv_parse_txn(const struct cmd *cmd, char *text,
 
 /* ---- kv_print.c ---- */
 
-void kv_print_result(const struct cmd *cmd,
+/* Return the beginning of a key, escaped for a message, until the next call. */
+const char *kv_key_text(const char *key, size_t len);
+/* Print a key with escapes, without a newline. */
+void kv_print_key(const char *key, size_t len);
+/* Print the result of kv_run_op() for @op. */
+void kv_print_result(const struct cmd *cmd, const struct gsock_kv_op *op,
 		     const struct gsock_kv_result *result);
-void kv_print_change(const struct cmd *cmd, const struct gsock_kv_item *item);
+/* Print the result of the transaction that consists of the @count @ops. */
+void kv_print_txn(const struct cmd *cmd, const struct gsock_kv_op *ops,
+		  size_t count, const struct gsock_kv_result *result);
+void kv_print_event(const struct cmd *cmd, const struct gsock_kv_item *event);
 
-/* ---- verbs in kv_lease.c and kv_mirror.c ---- */
+/* ---- kv_json.c; each function returns a new object ---- */
 
+/* Return an object that has only the header of @result. */
+struct json_object *kv_json_header(const struct gsock_kv_result *result);
+/* Return the header of @result, and the fields of its first response, that of @op. */
+struct json_object *kv_json_result(const struct gsock_kv_op *op,
+				   const struct gsock_kv_result *result);
+struct json_object *kv_json_txn(const struct gsock_kv_op *ops, size_t count,
+				const struct gsock_kv_result *result);
+struct json_object *kv_json_event(const struct gsock_kv_item *event);
+/* Describe a lease, with the @keys that it has unless that is NULL. */
+struct json_object *kv_json_lease(const struct gsock_kv_response *lease,
+				  const struct gsock_kv_result *keys);
+
+/* ---- verbs in kv_watch.c, kv_lease.c and kv_mirror.c ---- */
+
+int kv_verb_watch(struct cmd *cmd);
 int kv_verb_lease(struct cmd *cmd);
 int kv_verb_hold(struct cmd *cmd);
 int kv_verb_mirror(struct cmd *cmd);

@@ -34,9 +34,9 @@ static void renewed(void *arg, const struct gsock_kv_result *result)
 	}
 
 	k->error = result->error;
-	if (result->count)
+	if (!k->error)
 		kit_timer_start(k->cmd->loop, &k->timer,
-				result->items->version / 3 + 1);
+				result->responses->ttl_ms / 3 + 1);
 }
 
 static void renew(struct kit_timer *timer)
@@ -50,72 +50,183 @@ static void renew(struct kit_timer *timer)
 static void keep(struct keeper *k, const struct gsock_kv_result *granted)
 {
 	k->renew.type = GSOCK_KV_RENEW;
-	k->renew.lease = granted->count ? granted->items->lease : 0;
+	k->renew.lease = granted->responses->lease;
 	k->timer.fn = renew;
 	renewed(k, granted);
 }
 
-/* Return the operation for a verb of "gsock kv lease", or 0 if there is no such verb. */
-static int lease_op_type(const char *verb)
+/* Run an operation of this @type on the lease that the second argument names. */
+static struct gsock_kv_result *run_on_lease(struct cmd *cmd,
+					    struct gsock_kv *kv, int type)
 {
-	if (!strcmp(verb, "grant"))
-		return GSOCK_KV_GRANT;
-	if (!strcmp(verb, "renew") || !strcmp(verb, "keep"))
-		return GSOCK_KV_RENEW;
-	if (!strcmp(verb, "revoke"))
-		return GSOCK_KV_REVOKE;
-	if (!strcmp(verb, "list"))
-		return GSOCK_KV_LEASES;
-	return 0;
+	struct gsock_kv_op op = { .type = type };
+
+	op.lease = kv_parse_lease(cmd, cmd->argv[1]);
+	return kv_run_op(cmd, kv, op);
 }
 
-static void print_leases(const struct cmd *cmd, int type,
-			 const struct gsock_kv_result *r)
+static int lease_grant(struct cmd *cmd, struct gsock_kv *kv)
 {
-	size_t i;
-
-	if (cmd->json) {
-		kv_print_result(cmd, r);
-		return;
-	}
-
-	/* The version of a lease is its remaining time, in milliseconds. */
-	for (i = 0; i < r->count; i++) {
-		if (type == GSOCK_KV_GRANT)
-			printf("%" PRIu64 "\n", r->items[i].lease);
-		else if (type == GSOCK_KV_LEASES)
-			printf("%" PRIu64 " %.1fs\n", r->items[i].lease,
-			       r->items[i].version / 1e3);
-	}
-}
-
-int kv_verb_lease(struct cmd *cmd)
-{
-	const char *verb = cmd->argv[0];
-	const char *value = cmd->argv[1];
-	int type = lease_op_type(verb);
-	struct opt opt = { type == GSOCK_KV_GRANT ? "ttl" : "lease" };
-	struct given given[2] = { { value ? &opt : NULL, value } };
-	struct keeper k = { cmd, kv_open(cmd) };
+	struct gsock_kv_op op = { .type = GSOCK_KV_GRANT };
+	struct opt ttl = { "ttl" };
+	struct given given[2] = { { &ttl, cmd->argv[1] } };
 	struct cmd argument = *cmd;
 	struct gsock_kv_result *r;
 
-	if (!type || (type != GSOCK_KV_LEASES && !value))
-		return cmd_error(cmd, EXIT_USAGE, "expected %s",
-				 cmd->verb->syntax);
-
-	/* Parse the argument like the option of put that has the same meaning. */
+	/* Parse the time like the option of put that has the same meaning. */
 	argument.given = given;
-	r = kv_run(cmd, k.kv, kv_make_op(&argument, type, "", NULL));
-	print_leases(cmd, type, r);
+	op.num = cmd_time(&argument, ttl.name, 0);
+	if (!op.num)
+		return cmd_error(cmd, EXIT_USAGE, "the time must not be 0");
+	if (cmd->argv[2])
+		op.lease = kv_parse_lease(cmd, cmd->argv[2]);
 
-	if (!strcmp(verb, "keep")) {
-		keep(&k, r);
-		while (!k.error && !fflush(stdout))
-			kv_step(cmd, k.kv);
-	}
-	kv_check(cmd, k.error);
+	r = kv_run_op(cmd, kv, op);
+	if (cmd->json)
+		json_line(kv_json_lease(r->responses, NULL));
+	else
+		printf("%" PRId64 "\n", r->responses->lease);
 	return EXIT_OK;
+}
+
+static int lease_renew(struct cmd *cmd, struct gsock_kv *kv)
+{
+	struct gsock_kv_result *r = run_on_lease(cmd, kv, GSOCK_KV_RENEW);
+
+	if (cmd->json)
+		json_line(kv_json_lease(r->responses, NULL));
+	return EXIT_OK;
+}
+
+static int lease_keep(struct cmd *cmd, struct gsock_kv *kv)
+{
+	struct gsock_kv_result *r = run_on_lease(cmd, kv, GSOCK_KV_RENEW);
+	struct keeper k = { cmd, kv };
+
+	if (cmd->json)
+		json_line(kv_json_lease(r->responses, NULL));
+
+	keep(&k, r);
+	while (!k.error && !fflush(stdout))
+		kv_step(cmd, kv);
+
+	kit_timer_stop(cmd->loop, &k.timer);
+	gsock_kv_cancel(kv, &k);
+	kv_exit_on_error(cmd, k.error);
+	return EXIT_OK;
+}
+
+static int lease_revoke(struct cmd *cmd, struct gsock_kv *kv)
+{
+	struct gsock_kv_result *r = run_on_lease(cmd, kv, GSOCK_KV_REVOKE);
+	struct json_object *obj;
+
+	if (cmd->json) {
+		obj = kv_json_header(r);
+		json_add_num(obj, "deleted", r->responses->keys);
+		json_line(obj);
+	}
+	return EXIT_OK;
+}
+
+static void print_lease_text(const struct gsock_kv_response *lease,
+			     const struct gsock_kv_result *keys)
+{
+	size_t i;
+
+	printf("%" PRId64 " %.1fs %.1fs", lease->lease, lease->num / 1e3,
+	       lease->ttl_ms / 1e3);
+	for (i = 0; keys && i < keys->count; i++) {
+		putchar(' ');
+		kv_print_key(keys->items[i].key, keys->items[i].key_len);
+	}
+	putchar('\n');
+}
+
+/* Print a line for each lease of @r, with its keys if --keys is given. */
+static void print_leases(struct cmd *cmd, struct gsock_kv *kv,
+			 const struct gsock_kv_result *r)
+{
+	struct gsock_kv_op get_keys = {
+		.type = GSOCK_KV_GET,
+		.flags = GSOCK_KV_PREFIX | GSOCK_KV_KEYS_ONLY,
+	};
+	size_t i;
+
+	for (i = 0; i < r->nresponses; i++) {
+		const struct gsock_kv_response *lease = &r->responses[i];
+		struct gsock_kv_result *keys = NULL;
+
+		get_keys.lease = lease->lease;
+		if (cmd_opt(cmd, "keys"))
+			keys = kv_run_op(cmd, kv, get_keys);
+
+		if (cmd->json)
+			json_line(kv_json_lease(lease, keys));
+		else
+			print_lease_text(lease, keys);
+		free(keys);
+	}
+}
+
+static int lease_list(struct cmd *cmd, struct gsock_kv *kv)
+{
+	struct gsock_kv_op op = { .type = GSOCK_KV_LEASES };
+	struct gsock_kv_result *r;
+	bool more;
+
+	if (cmd->argv[1]) {
+		print_leases(cmd, kv,
+			     run_on_lease(cmd, kv, GSOCK_KV_TIME_TO_LIVE));
+		return EXIT_OK;
+	}
+
+	/* Each result continues after the last lease of the previous one. */
+	do {
+		r = kv_run_op(cmd, kv, op);
+		print_leases(cmd, kv, r);
+
+		more = r->more && r->nresponses;
+		if (more)
+			op.lease = r->responses[r->nresponses - 1].lease;
+		free(r);
+	} while (more);
+	return EXIT_OK;
+}
+
+/* The verbs of "gsock kv lease". @min and @max count the verb and its arguments. */
+static const struct lease_verb {
+	const char *name;
+	int (*run)(struct cmd *cmd, struct gsock_kv *kv);
+	int min;
+	int max;
+} lease_verbs[] = {
+	{ "grant", lease_grant, 2, 3 },
+	{ "renew", lease_renew, 2, 2 },
+	{ "keep", lease_keep, 2, 2 },
+	{ "revoke", lease_revoke, 2, 2 },
+	{ "list", lease_list, 1, 2 },
+
+	/* The names that etcdctl has for two of them. */
+	{ "keep-alive", lease_keep, 2, 2 },
+	{ "timetolive", lease_list, 2, 2 },
+};
+
+int kv_verb_lease(struct cmd *cmd)
+{
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(lease_verbs); i++) {
+		const struct lease_verb *verb = &lease_verbs[i];
+		bool fits = cmd->argc >= verb->min && cmd->argc <= verb->max;
+
+		if (strcmp(verb->name, cmd->argv[0]) || !fits)
+			continue;
+		if (cmd_opt(cmd, "keys") && verb->run != lease_list)
+			return cmd_error(cmd, EXIT_USAGE, "--keys needs list");
+		return verb->run(cmd, kv_open(cmd));
+	}
+	return cmd_error(cmd, EXIT_USAGE, "expected %s", cmd->verb->syntax);
 }
 
 /* Run the command, and end it if the lease ends. Return its exit status. */
@@ -151,19 +262,21 @@ static int supervise(struct keeper *k)
 
 	if (lost)
 		return EXIT_NO;
-	return WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+	return shell_status(status);
 }
 
 int kv_verb_hold(struct cmd *cmd)
 {
-	struct gsock_kv_op op =
-		kv_make_op(cmd, GSOCK_KV_PUT, cmd->argv[0], cmd->argv[1]);
+	struct gsock_kv_op op = kv_key_op(cmd, GSOCK_KV_PUT);
+	struct kv_bytes value = kv_argument(cmd, cmd->argv[1]);
 	struct keeper k = { cmd, kv_open(cmd) };
 	int status;
 
+	op.value = value.data;
+	op.len = value.len;
 	if (!op.num)
 		op.num = HOLD_TTL_MS;
-	keep(&k, kv_run(cmd, k.kv, op));
+	keep(&k, kv_run_op(cmd, k.kv, op));
 
 	/* An ignored SIGCHLD is inherited, and would discard the exit status. */
 	signal(SIGCHLD, SIG_DFL);

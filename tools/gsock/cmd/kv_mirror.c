@@ -6,7 +6,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,9 +19,13 @@
 #define MARKER ".gsock-mirror"
 #define TEMPORARY ".gsock-new"
 
-/* A mirror's directory. @status becomes the exit status at the first error. */
+/*
+ * A mirror's directory. The names of its files omit the first @prefix_len bytes of the
+ * keys. @status becomes the exit status at the first error.
+ */
 struct files {
 	struct cmd *cmd;
+	size_t prefix_len;
 	DIR *dir;
 	int status;
 };
@@ -67,18 +70,21 @@ static bool needs_escape(char c, bool first)
 }
 
 /* Encode what follows the prefix. Return false if the name would be too long. */
-static bool file_name(const char *rest, char name[NAME_MAX + 4])
+static bool file_name(const struct files *f, const struct gsock_kv_item *item,
+		      char name[NAME_MAX + 4])
 {
-	size_t len = 0;
+	size_t i, len = 0;
 
 	/* This name remains for the key that equals the prefix. */
 	strcpy(name, "%");
 
-	for (; *rest && len <= NAME_MAX; rest++) {
-		if (needs_escape(*rest, len == 0))
-			len += sprintf(name + len, "%%%02X", (uint8_t)*rest);
+	for (i = f->prefix_len; i < item->key_len && len <= NAME_MAX; i++) {
+		char byte = item->key[i];
+
+		if (needs_escape(byte, len == 0))
+			len += sprintf(name + len, "%%%02X", (uint8_t)byte);
 		else
-			len += sprintf(name + len, "%c", *rest);
+			len += sprintf(name + len, "%c", byte);
 	}
 	return len <= NAME_MAX;
 }
@@ -123,16 +129,15 @@ static void changed(void *arg, const struct gsock_kv_result *r)
 		return;
 	}
 
-	/* Keys without an index span shards, so the refusal of the mirror follows. */
-	if (!r->index)
+	/* Keys without a revision span shards, so the refusal of the mirror follows. */
+	if (!r->revision)
 		return;
 
 	for (item = r->items; item < r->items + r->count && !f->status; item++)
-		if (!file_name(item->key + strlen(f->cmd->argv[0]), name))
+		if (!file_name(f, item, name))
 			cmd_error(f->cmd, 0,
-				  "the key of version %" PRIu64
-				  " is too long for a file name",
-				  item->version);
+				  "the key '%s' is too long for a file name",
+				  kv_key_text(item->key, item->key_len));
 		else if (item->flags & GSOCK_KV_DELETED)
 			remove_file(f, name);
 		else
@@ -185,10 +190,11 @@ int kv_verb_mirror(struct cmd *cmd)
 		.versions = cmd_num(cmd, "versions", 1, UINT32_MAX, 0),
 		.any = !!cmd_opt(cmd, "any"),
 	};
+	struct gsock_kv_op keys = kv_key_op(cmd, GSOCK_KV_GET);
 	const char *diff = cmd_opt(cmd, "diff");
 	struct gsock_kv *kv = kv_open(cmd);
 	struct gsock_kv_mirror *mirror;
-	struct files f = { cmd };
+	struct files f = { cmd, keys.key_len };
 	bool valid = true;
 	char *end;
 
@@ -205,8 +211,9 @@ int kv_verb_mirror(struct cmd *cmd)
 			cmd, EXIT_USAGE,
 			"--diff, --delay and --every must be numbers above 0");
 
-	kv_check(cmd, gsock_kv_mirror_new(kv, cmd->argv[0], &bounds, changed,
-					  &f, &mirror));
+	keys.flags = GSOCK_KV_PREFIX;
+	kv_exit_on_error(cmd, gsock_kv_mirror_new(kv, &keys, &bounds, changed,
+						  &f, &mirror));
 	if (claim(&f, cmd->argv[1]))
 		return EXIT_REFUSED;
 

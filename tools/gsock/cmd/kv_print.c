@@ -1,9 +1,32 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock kv: the output of keys, as text and as JSON. */
+/* gsock kv: the output of results and events. */
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include "kv.h"
+
+/* Bytes of a key that a message shows. */
+#define KEY_SHOWN_MAX 100
+
+const char *kv_key_text(const char *key, size_t len)
+{
+	static char text[KEY_SHOWN_MAX * sizeof("\\xNN")];
+	char *at = text;
+	size_t i;
+
+	for (i = 0; i < len && i < KEY_SHOWN_MAX; i++) {
+		uint8_t byte = key[i];
+
+		if (isascii(byte) && isprint(byte) && byte != '\\')
+			*at++ = byte;
+		else
+			at += sprintf(at, "\\x%02x", byte);
+	}
+
+	strcpy(at, i < len ? "..." : "");
+	return text;
+}
 
 /* Print @len bytes, escaping those in @special and all that print_safe() escapes. */
 static void print_escaped(const char *text, size_t len, const char *special)
@@ -20,91 +43,100 @@ static void print_escaped(const char *text, size_t len, const char *special)
 	print_safe(text + start, len - start);
 }
 
+void kv_print_key(const char *key, size_t len)
+{
+	print_escaped(key, len, "\\ \t");
+}
+
 static void print_pair(const struct gsock_kv_item *item)
 {
-	print_escaped(item->key, strlen(item->key), "\\ \t");
+	kv_print_key(item->key, item->key_len);
 	if (item->len)
 		putchar(' ');
 	print_escaped(item->value, item->len, "\\");
 	putchar('\n');
 }
 
-/* Add @key to @obj as "key", or as "key_hex" if it is not text. */
-static void add_key(struct json_object *obj, const char *key)
+static void print_items(const struct cmd *cmd,
+			const struct gsock_kv_response *response)
 {
-	struct json_object *bytes = json_object_new_object();
-	struct json_object *value;
-	const char *name = "key";
+	bool with_numbers = cmd_opt(cmd, "long");
+	size_t i;
 
-	json_bytes(bytes, key, strlen(key));
-	value = json_object_object_get(bytes, "text");
-	if (!value) {
-		name = "key_hex";
-		value = json_object_object_get(bytes, "hex");
-	}
+	for (i = 0; i < response->count; i++) {
+		const struct gsock_kv_item *item = &response->items[i];
 
-	json_object_object_add(obj, name, json_object_get(value));
-	json_object_put(bytes);
-}
-
-static struct json_object *item_json(const struct gsock_kv_item *item)
-{
-	struct json_object *obj = json_object_new_object();
-	bool is_lease = !*item->key;
-
-	if (!is_lease)
-		add_key(obj, item->key);
-
-	if (item->flags & GSOCK_KV_DELETED)
-		json_object_object_add(obj, "deleted",
-				       json_object_new_boolean(1));
-	else if (!is_lease)
-		json_bytes(obj, item->value, item->len);
-
-	json_object_object_add(obj, is_lease ? "ttl_ms" : "version",
-			       json_num(item->version));
-	json_object_object_add(obj, "lease", json_num(item->lease));
-	return obj;
-}
-
-void kv_print_result(const struct cmd *cmd, const struct gsock_kv_result *r)
-{
-	struct json_object *obj, *items;
-	const struct gsock_kv_item *item;
-
-	if (cmd->json) {
-		obj = json_object_new_object();
-		items = json_object_new_array();
-		json_object_object_add(obj, "index", json_num(r->index));
-		json_object_object_add(obj, "failed",
-				       json_object_new_boolean(r->failed));
-		json_object_object_add(obj, "more",
-				       json_object_new_boolean(r->more));
-		json_object_object_add(obj, "items", items);
-		for (item = r->items; item < r->items + r->count; item++)
-			json_object_array_add(items, item_json(item));
-		json_line(obj);
-		return;
-	}
-
-	for (item = r->items; item < r->items + r->count; item++) {
-		if (!*item->key || item->flags & GSOCK_KV_DELETED)
-			continue;
-		if (cmd_opt(cmd, "long"))
-			printf("%" PRIu64 " %" PRIu64 " ", item->version,
-			       item->lease);
+		if (with_numbers)
+			printf("%" PRId64 " %" PRId64 " %" PRId64 " %" PRId64
+			       " ",
+			       item->mod_revision, item->create_revision,
+			       item->version, item->lease);
 		print_pair(item);
 	}
 }
 
-void kv_print_change(const struct cmd *cmd, const struct gsock_kv_item *item)
+void kv_print_result(const struct cmd *cmd, const struct gsock_kv_op *op,
+		     const struct gsock_kv_result *result)
 {
+	const struct gsock_kv_response *response = result->responses;
+	bool deletes_range = op->type == GSOCK_KV_DEL && kv_is_range(op);
+
 	if (cmd->json) {
-		json_line(item_json(item));
+		json_line(kv_json_result(op, result));
 		return;
 	}
 
-	printf("%" PRIu64 " %s ", item->version,
-	       item->flags & GSOCK_KV_DELETED ? "del" : "put");
-	print_pair(item);
+	if (op->type == GSOCK_KV_ADD)
+		printf("%" PRId64 "\n", response->num);
+	if (deletes_range || op->flags & GSOCK_KV_COUNT_ONLY)
+		printf("%" PRId64 "\n", response->keys);
+	print_items(cmd, response);
+}
+
+void kv_print_txn(const struct cmd *cmd, const struct gsock_kv_op *ops,
+		  size_t count, const struct gsock_kv_result *result)
+{
+	size_t i;
+
+	if (cmd->json) {
+		json_line(kv_json_txn(ops, count, result));
+		return;
+	}
+
+	for (i = 0; i < result->nresponses; i++) {
+		const struct gsock_kv_response *response =
+			&result->responses[i];
+		const struct gsock_kv_op *op = &ops[response->op];
+
+		if (op->type == GSOCK_KV_ADD) {
+			kv_print_key(op->key, op->key_len);
+			printf(" %" PRId64 "\n", response->num);
+		}
+		if (op->flags & GSOCK_KV_COUNT_ONLY)
+			printf("%" PRId64 "\n", response->keys);
+		print_items(cmd, response);
+	}
+}
+
+void kv_print_event(const struct cmd *cmd, const struct gsock_kv_item *event)
+{
+	if (cmd->json) {
+		json_line(kv_json_event(event));
+		return;
+	}
+
+	if (event->prev) {
+		printf("%" PRId64 " prev ", event->prev->mod_revision);
+		print_pair(event->prev);
+	}
+
+	printf("%" PRId64 " ", event->mod_revision);
+	if (event->flags & GSOCK_KV_DELETED) {
+		printf("del ");
+		kv_print_key(event->key, event->key_len);
+		putchar('\n');
+	} else {
+		printf("put ");
+		print_pair(event);
+	}
 }

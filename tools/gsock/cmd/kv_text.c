@@ -8,6 +8,35 @@
 #include "kv.h"
 
 #define BLANKS " \t"
+#define ESCAPE_LEN 4 /* bytes in \xNN */
+#define ESCAPE_SYNTAX "\\xNN after a backslash, which itself is \\x5c"
+
+/* The kinds of lines in a transaction, as bits. */
+enum { FOR_IF = 1, FOR_GET = 2, FOR_PUT = 4, FOR_DEL = 8, FOR_ADD = 16 };
+
+/**
+ * struct op_option - an option that describes an operation
+ * @opt: its name, and whether it takes a value
+ * @lines: the kinds of lines in a transaction that accept it
+ * @flag: the flag of the operation that it sets, or 0
+ */
+static const struct op_option {
+	struct opt opt;
+	unsigned int lines;
+	unsigned int flag;
+} op_options[] = {
+	{ { "prefix" }, FOR_IF | FOR_GET | FOR_DEL, GSOCK_KV_PREFIX },
+	{ { "from-key" }, FOR_IF | FOR_GET | FOR_DEL, GSOCK_KV_FROM_KEY },
+	{ { "prev-kv" }, FOR_PUT | FOR_DEL, GSOCK_KV_PREV },
+	{ { "keys-only" }, FOR_GET | FOR_DEL, GSOCK_KV_KEYS_ONLY },
+	{ { "count-only" }, FOR_GET, GSOCK_KV_COUNT_ONLY },
+	{ { "ignore-value" }, FOR_PUT, GSOCK_KV_IGNORE_VALUE },
+	{ { "ignore-lease" }, FOR_PUT, GSOCK_KV_IGNORE_LEASE },
+	{ { "rev", 0, "REVISION" }, FOR_GET },
+	{ { "limit", 0, "N" }, FOR_GET },
+	{ { "ttl", 0, "TIME" }, FOR_PUT },
+	{ { "lease", 0, "ID" }, FOR_PUT },
+};
 
 char *kv_read_input(const struct cmd *cmd, size_t max, size_t *len)
 {
@@ -25,177 +54,403 @@ char *kv_read_input(const struct cmd *cmd, size_t max, size_t *len)
 	return text;
 }
 
-struct gsock_kv_op kv_make_op(const struct cmd *cmd, int type, const char *key,
-			      const char *word)
+/* Replace each \xNN in place, and set *@len. Return false if an escape is malformed. */
+static bool unescape(char *text, size_t *len)
 {
-	struct gsock_kv_op op = { type, .key = key };
-	char *end;
+	const unsigned char *from = (unsigned char *)text;
+	char *to = text;
 
-	op.flags = cmd_opt(cmd, "prefix") ? GSOCK_KV_PREFIX : 0;
-	op.lease = cmd_num(cmd, "lease", 1, INT64_MAX, 0);
-	op.num = cmd_time(cmd, "ttl", 0);
-	if (!op.num && cmd_opt(cmd, "ttl"))
-		exit(cmd_error(cmd, EXIT_USAGE, "--ttl must not be 0"));
+	while (*from) {
+		if (*from != '\\') {
+			*to++ = *from++;
+			continue;
+		}
 
-	/* @word is a value, except for the two types that take a number. */
-	if (type != GSOCK_KV_ADD && type != GSOCK_KV_IF_VERSION) {
-		op.value = word;
-		op.len = word ? strlen(word) : 0;
-		return op;
+		if (from[1] != 'x' || !isxdigit(from[2]) || !isxdigit(from[3]))
+			return false;
+		*to++ = strtol((char[]){ from[2], from[3], 0 }, NULL, 16);
+		from += ESCAPE_LEN;
 	}
 
+	*to = 0;
+	*len = to - text;
+	return true;
+}
+
+struct kv_bytes kv_argument(const struct cmd *cmd, const char *word)
+{
+	size_t len;
+	char *copy;
+
+	if (!word)
+		return (struct kv_bytes){};
+	if (!cmd_opt(cmd, "escapes"))
+		return (struct kv_bytes){ word, strlen(word) };
+
+	copy = check_alloc(strdup(word));
+	if (!unescape(copy, &len))
+		exit(cmd_error(cmd, EXIT_USAGE, "'%s': expected %s", word,
+			       ESCAPE_SYNTAX));
+	return (struct kv_bytes){ copy, len };
+}
+
+int64_t kv_parse_integer(const struct cmd *cmd, const char *text)
+{
+	int64_t num;
+	char *end;
+
 	errno = 0;
-	op.num = strtoll(word, &end, 10);
-	if (errno || end == word || end[strspn(end, BLANKS)])
+	num = strtoll(text, &end, 10);
+	if (errno || end == text || end[strspn(end, BLANKS)])
 		exit(cmd_error(cmd, EXIT_USAGE, "'%s' is not a 64-bit integer",
-			       word));
+			       text));
+	return num;
+}
+
+int64_t kv_parse_lease(const struct cmd *cmd, const char *text)
+{
+	int64_t id = kv_parse_integer(cmd, text);
+
+	if (!id)
+		exit(cmd_error(cmd, EXIT_USAGE,
+			       "the ID of a lease must not be 0"));
+	return id;
+}
+
+/* Refuse a range that is described twice, or that ends before the first key. */
+static void check_range(const struct cmd *cmd, const struct gsock_kv_op *op)
+{
+	bool prefix = op->flags & GSOCK_KV_PREFIX;
+	bool from_key = op->flags & GSOCK_KV_FROM_KEY;
+
+	if ((prefix && from_key) || (op->end && (prefix || from_key)))
+		exit(cmd_error(cmd, EXIT_USAGE,
+			       "END, --prefix and --from-key exclude each "
+			       "other"));
+	if (op->end && !op->end_len)
+		exit(cmd_error(cmd, EXIT_USAGE,
+			       "END is empty: for a range without an end, use "
+			       "--from-key"));
+}
+
+struct gsock_kv_op kv_make_op(const struct cmd *cmd, int type,
+			      struct kv_bytes key, struct kv_bytes end)
+{
+	const char *lease = cmd_opt(cmd, "lease");
+	struct gsock_kv_op op = {
+		.type = type,
+		.key = key.data,
+		.key_len = key.len,
+		.end = end.data,
+		.end_len = end.len,
+	};
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(op_options); i++)
+		if (cmd_opt(cmd, op_options[i].opt.name))
+			op.flags |= op_options[i].flag;
+	check_range(cmd, &op);
+
+	op.revision = cmd_num(cmd, "rev", 0, INT64_MAX, 0);
+	op.num = cmd_num(cmd, "limit", 0, INT64_MAX, 0);
+	if (lease)
+		op.lease = kv_parse_lease(cmd, lease);
+
+	if (cmd_opt(cmd, "ttl")) {
+		op.num = cmd_time(cmd, "ttl", 0);
+		if (!op.num)
+			exit(cmd_error(cmd, EXIT_USAGE, "--ttl must not be 0"));
+		if (lease)
+			exit(cmd_error(cmd, EXIT_USAGE,
+				       "--ttl and --lease exclude each other"));
+	}
+
+	/* As in etcd, the count in JSON includes the keys beyond the limit. */
+	if (type == GSOCK_KV_GET && op.num && cmd->json &&
+	    !(op.flags & GSOCK_KV_COUNT_ONLY))
+		op.flags |= GSOCK_KV_COUNT;
 	return op;
 }
 
-/* The parser's place in the text of a transaction. */
-struct line {
-	const struct cmd *cmd;
-	unsigned int number;
+struct gsock_kv_op kv_key_op(const struct cmd *cmd, int type)
+{
+	const char *key = cmd->argc ? cmd->argv[0] : "";
+
+	return kv_make_op(cmd, type, kv_argument(cmd, key),
+			  (struct kv_bytes){});
+}
+
+struct gsock_kv_op kv_range_op(const struct cmd *cmd, int type)
+{
+	if (cmd->argc < 2)
+		return kv_key_op(cmd, type);
+	return kv_make_op(cmd, type, kv_argument(cmd, cmd->argv[0]),
+			  kv_argument(cmd, cmd->argv[1]));
+}
+
+/* ---- the text of a transaction ---- */
+
+/**
+ * struct parser - the parser's place in the text of a transaction
+ * @cmd: the command, with the options of the current line instead of its own
+ * @given: those options, ending with a NULL opt
+ * @line: the number of the line
+ * @rest: the part of the line that has not been read
+ * @comparing: the innermost transaction has had nothing but comparisons
+ * @depth: the number of nested transactions that are open
+ * @has_else: for each depth, whether its transaction has had its "else"
+ */
+struct parser {
+	struct cmd cmd;
+	struct given given[ARRAY_SIZE(op_options) + 1];
+	unsigned int line;
 	char *rest;
+	bool comparing;
+	unsigned int depth;
+	bool has_else[GSOCK_KV_OPS_MAX + 1];
 };
 
-static void expect(const struct line *l, bool found, const char *what)
+/* A word and its meaning; a table ends with a NULL @word. */
+struct keyword {
+	const char *word;
+	int value;
+};
+
+static const struct keyword line_types[] = {
+	{ "get", GSOCK_KV_GET },   { "put", GSOCK_KV_PUT },
+	{ "del", GSOCK_KV_DEL },   { "add", GSOCK_KV_ADD },
+	{ "else", GSOCK_KV_ELSE }, { "txn", GSOCK_KV_TXN },
+	{ "end", GSOCK_KV_END },   {}
+};
+
+static const struct keyword fields[] = {
+	{ "value", GSOCK_KV_IF_VALUE },
+	{ "version", GSOCK_KV_IF_VERSION },
+	{ "create_revision", GSOCK_KV_IF_CREATE_REVISION },
+	{ "create", GSOCK_KV_IF_CREATE_REVISION },
+	{ "mod_revision", GSOCK_KV_IF_MOD_REVISION },
+	{ "mod", GSOCK_KV_IF_MOD_REVISION },
+	{ "lease", GSOCK_KV_IF_LEASE },
+	{}
+};
+
+static const struct keyword relations[] = {
+	{ "=", 0 },
+	{ "!=", GSOCK_KV_NOT_EQUAL },
+	{ "<", GSOCK_KV_LESS },
+	{ ">", GSOCK_KV_GREATER },
+	{},
+};
+
+/* Return the meaning of @word in @table, or -1. */
+static int look_up(const struct keyword *table, const char *word)
+{
+	for (; table->word; table++)
+		if (!strcmp(table->word, word))
+			return table->value;
+	return -1;
+}
+
+static void expect(const struct parser *p, bool found, const char *what)
 {
 	if (!found)
-		exit(cmd_error(l->cmd, EXIT_USAGE, "line %u: expected %s",
-			       l->number, what));
+		exit(cmd_error(&p->cmd, EXIT_USAGE, "line %u: expected %s",
+			       p->line, what));
 }
 
 /* Take a word and the one blank after it. Return "" at the end of the line. */
-static char *next_word(struct line *l)
+static char *next_word(struct parser *p)
 {
-	char *word = l->rest + strspn(l->rest, BLANKS);
+	char *word = p->rest + strspn(p->rest, BLANKS);
 
-	l->rest = word + strcspn(word, BLANKS);
-	if (*l->rest)
-		*l->rest++ = 0;
+	p->rest = word + strcspn(word, BLANKS);
+	if (*p->rest)
+		*p->rest++ = 0;
 	return word;
 }
 
-/* Replace each \xNN in place, and return the new length. */
-static size_t unescape(const struct line *l, char *text)
+static struct kv_bytes decode(const struct parser *p, char *text)
 {
-	unsigned char *from = (unsigned char *)text;
-	size_t len = 0;
+	struct kv_bytes bytes = { text };
 
-	for (; *from; from++, len++) {
-		if (*from != '\\') {
-			text[len] = *from;
-			continue;
-		}
-		expect(l,
-		       from[1] == 'x' && isxdigit(from[2]) && isxdigit(from[3]),
-		       "\\xNN after a backslash, which itself is \\x5c");
-		text[len] = strtol((char[]){ from[2], from[3], 0 }, NULL, 16);
-		from += 3;
-	}
-	text[len] = 0;
-	return len;
+	expect(p, unescape(text, &bytes.len), ESCAPE_SYNTAX);
+	return bytes;
 }
 
-/* Make an operation from @key, the rest of the line, and the options in @cmd. */
-static struct gsock_kv_op end_op(struct line *l, const struct cmd *cmd,
-				 int type, char *key)
+/* Return the option with this @name that lines of this @kind accept, or NULL. */
+static const struct opt *find_option(const char *name, unsigned int kind)
 {
-	size_t len = unescape(l, key);
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(op_options); i++)
+		if (op_options[i].lines & kind &&
+		    !strcmp(op_options[i].opt.name, name))
+			return &op_options[i].opt;
+	return NULL;
+}
+
+/* Read the options of a line of this @kind into @p->cmd, and return the next word. */
+static char *parse_options(struct parser *p, unsigned int kind)
+{
+	struct given *given = p->given;
+	const struct opt *opt;
+	char *word;
+
+	memset(p->given, 0, sizeof(p->given));
+	for (word = next_word(p); !strncmp(word, "--", 2);
+	     word = next_word(p)) {
+		opt = find_option(word + 2, kind);
+		if (!opt)
+			exit(cmd_error(&p->cmd, EXIT_USAGE,
+				       "line %u: '%s' is not an option of this "
+				       "line",
+				       p->line, word));
+
+		/* This also bounds the number of options. */
+		expect(p, !cmd_opt(&p->cmd, opt->name), "each option once");
+		given->opt = opt;
+		given->value = opt->value ? next_word(p) : "";
+		given++;
+	}
+	return word;
+}
+
+/* Make an operation with the options of the line. An empty @end stands for none. */
+static struct gsock_kv_op line_op(struct parser *p, int type, char *key,
+				  char *end)
+{
+	struct kv_bytes end_bytes = {};
 	struct gsock_kv_op op;
 
-	expect(l, len && len == strlen(key), "a key without null bytes");
-	if (type == GSOCK_KV_GET || type == GSOCK_KV_DEL)
-		expect(l, !*next_word(l), "nothing after the key");
+	if (end && *end)
+		end_bytes = decode(p, end);
 
-	op = kv_make_op(cmd, type, key, l->rest);
-	if (op.len)
-		op.len = unescape(l, l->rest);
+	op = kv_make_op(&p->cmd, type, decode(p, key), end_bytes);
+	expect(p, op.key_len || kv_is_range(&op), "a key");
 	return op;
 }
 
-static struct gsock_kv_op parse_comparison(struct line *l)
+/* Take the rest of the line as the value of @op. */
+static void parse_value(struct parser *p, struct gsock_kv_op *op)
 {
-	char *key = next_word(l), *field = next_word(l), *sign = next_word(l);
-	bool version = !strcmp(field, "version"), equal = !strcmp(sign, "=");
+	struct kv_bytes value = decode(p, p->rest);
+
+	op->value = value.data;
+	op->len = value.len;
+}
+
+/* Parse "[OPTION]... KEY [END] FIELD RELATION OPERAND". */
+static struct gsock_kv_op parse_comparison(struct parser *p)
+{
+	char *key = parse_options(p, FOR_IF);
+	char *field = next_word(p);
+	char *relation = next_word(p);
 	struct gsock_kv_op op;
+	char *end = NULL;
 
-	expect(l, version || !strcmp(field, "value"),
-	       "version or value after the key");
-	expect(l, equal || !strcmp(sign, "!="), "= or !=");
+	expect(p, p->comparing, "all comparisons before the operations");
 
-	op = end_op(l, l->cmd,
-		    version ? GSOCK_KV_IF_VERSION : GSOCK_KV_IF_VALUE, key);
-	op.flags = equal ? 0 : GSOCK_KV_NOT;
+	/* No field is named like a relation, so this tells whether there is an END. */
+	if (look_up(fields, relation) >= 0) {
+		end = field;
+		field = relation;
+		relation = next_word(p);
+	}
+	expect(p, look_up(fields, field) >= 0,
+	       "value, version, create_revision, mod_revision or lease after "
+	       "the key");
+	expect(p, look_up(relations, relation) >= 0, "=, !=, < or >");
+
+	op = line_op(p, look_up(fields, field), key, end);
+	op.flags |= look_up(relations, relation);
+	if (op.type == GSOCK_KV_IF_VALUE)
+		parse_value(p, &op);
+	else
+		op.num = kv_parse_integer(&p->cmd, p->rest);
 	return op;
 }
 
-static bool takes_option(int type, const char *option)
+/* Parse "[OPTION]... KEY [END]". */
+static struct gsock_kv_op parse_range(struct parser *p, int type,
+				      unsigned int kind)
 {
-	if (type == GSOCK_KV_PUT)
-		return !strcmp(option, "--ttl") || !strcmp(option, "--lease");
-	return type != GSOCK_KV_ADD && !strcmp(option, "--prefix");
+	char *key = parse_options(p, kind);
+	char *end = next_word(p);
+
+	expect(p, !*next_word(p), "nothing after the end of the range");
+	return line_op(p, type, key, end);
 }
 
-static struct gsock_kv_op parse_operation(struct line *l, const char *verb)
+/* Check the place of an "else", "txn" or "end". */
+static void parse_structure(struct parser *p, int type)
 {
-	static const char *const verbs[] = { "get", "put", "del", "add" };
-	int type = GSOCK_KV_GET;
-	char *word = next_word(l);
-	struct given given[2] = {};
-	struct cmd cmd = *l->cmd;
-	struct opt opt = {};
+	expect(p, !*next_word(p), "else, txn or end on a line of its own");
 
-	while (type <= GSOCK_KV_ADD && strcmp(verb, verbs[type - GSOCK_KV_GET]))
-		type++;
-	expect(l, type <= GSOCK_KV_ADD, "if, else, get, put, del or add");
-
-	/* An option on the line is parsed as if it were on the command line. */
-	cmd.given = given;
-	if (!strncmp(word, "--", 2)) {
-		opt.name = word + 2;
-		expect(l, takes_option(type, word),
-		       "--ttl or --lease with put, --prefix with get or del");
-		given->opt = &opt;
-		given->value = type == GSOCK_KV_PUT ? next_word(l) : "";
-		word = next_word(l);
-		expect(l, strncmp(word, "--", 2), "a key after one option");
+	if (type == GSOCK_KV_ELSE) {
+		expect(p, !p->has_else[p->depth], "one else in a transaction");
+		p->has_else[p->depth] = true;
+	} else if (type == GSOCK_KV_TXN) {
+		p->depth++;
+		p->has_else[p->depth] = false;
+		p->comparing = true;
+	} else {
+		expect(p, p->depth, "a txn before this end");
+		p->depth--;
 	}
-	return end_op(l, &cmd, type, word);
+}
+
+/* Parse a line that begins with @word, and is no comparison. */
+static struct gsock_kv_op parse_operation(struct parser *p, const char *word)
+{
+	int type = look_up(line_types, word);
+	struct gsock_kv_op op;
+
+	expect(p, type >= 0, "if, else, get, put, del, add, txn or end");
+	p->comparing = false;
+
+	switch (type) {
+	case GSOCK_KV_GET:
+		return parse_range(p, type, FOR_GET);
+	case GSOCK_KV_DEL:
+		return parse_range(p, type, FOR_DEL);
+	case GSOCK_KV_PUT:
+		op = line_op(p, type, parse_options(p, FOR_PUT), NULL);
+		parse_value(p, &op);
+		return op;
+	case GSOCK_KV_ADD:
+		op = line_op(p, type, parse_options(p, FOR_ADD), NULL);
+		op.num = kv_parse_integer(&p->cmd, p->rest);
+		return op;
+	default:
+		parse_structure(p, type);
+		return (struct gsock_kv_op){ .type = type };
+	}
 }
 
 size_t kv_parse_txn(const struct cmd *cmd, char *text,
 		    struct gsock_kv_op ops[GSOCK_KV_OPS_MAX])
 {
-	struct line l = { cmd, 1 };
-	unsigned int branch = 0;
-	bool comparing = true;
-	size_t n = 0;
+	struct parser p = { .cmd = *cmd, .comparing = true };
+	size_t count = 0;
 	char *word;
 
-	for (; (l.rest = strsep(&text, "\n")); l.number++) {
-		word = next_word(&l);
+	/* The options of a line are parsed as if they were those of the command. */
+	p.cmd.given = p.given;
+
+	while (text) {
+		p.rest = strsep(&text, "\n");
+		p.line++;
+		word = next_word(&p);
 		if (!*word || *word == '#')
 			continue;
 
-		if (strcmp(word, "if"))
-			comparing = false;
-		if (!strcmp(word, "else")) {
-			expect(&l, !branch && !*next_word(&l),
-			       "one else, on a line of its own");
-			branch = GSOCK_KV_ELSE;
-			continue;
-		}
-
-		expect(&l, comparing || strcmp(word, "if"),
-		       "all comparisons before the operations");
-		expect(&l, n < GSOCK_KV_OPS_MAX, "at most 1,000 operations");
-		if (comparing)
-			ops[n] = parse_comparison(&l);
+		expect(&p, count < GSOCK_KV_OPS_MAX, "at most 1,000 lines");
+		if (!strcmp(word, "if"))
+			ops[count++] = parse_comparison(&p);
 		else
-			ops[n] = parse_operation(&l, word);
-		ops[n++].flags |= branch;
+			ops[count++] = parse_operation(&p, word);
 	}
-	return n;
+
+	expect(&p, !p.depth, "an end for each txn");
+	return count;
 }

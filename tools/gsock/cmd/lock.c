@@ -11,6 +11,7 @@
  * stored epoch. One from --store rises for as long as the store keeps its data.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,8 +26,6 @@
 #define CLUSTER_MS 10000
 /* How often a request that waits checks for a quorum. */
 #define QUORUM_CHECK_MS 5000
-/* The counter from which --store draws tokens. */
-#define TOKEN_KEY "/gsock/lock-token"
 /* Bytes in a token, with the space or NUL that follows it. */
 #define TOKEN_MAX 33
 
@@ -83,10 +82,10 @@ static int read_specs(const struct cmd *cmd, struct gsock_lock_spec *specs)
 	return 0;
 }
 
-/* Increment the counter in @store, and return its new value in @token. */
+/* Get a fencing token from @store, and return it as text in @token. */
 static int draw_token(struct cmd *cmd, const char *store, char token[TOKEN_MAX])
 {
-	struct gsock_kv_op op = { GSOCK_KV_ADD, .key = TOKEN_KEY, .num = 1 };
+	struct gsock_kv_op op = { .type = GSOCK_KV_TOKEN };
 	struct gsock_kv_result *result;
 	struct gsock_kv *kv = NULL;
 	int err;
@@ -99,8 +98,8 @@ static int draw_token(struct cmd *cmd, const char *store, char token[TOKEN_MAX])
 	if (err)
 		goto out;
 
-	if (result->count)
-		snprintf(token, TOKEN_MAX, "%s", result->items->value);
+	if (result->nresponses)
+		snprintf(token, TOKEN_MAX, "%" PRId64, result->responses->num);
 	else
 		err = kit_fail(cmd->loop, -EPROTO, "store %s has sent no token",
 			       store);

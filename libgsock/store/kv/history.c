@@ -1,0 +1,396 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The history: multi-version storage of the keys (D. Reed, Naming and Synchronization in
+ * a Decentralized Computer System, 1978). state.h describes the tables.
+ *
+ * The changes of a key form a list from the newest to the oldest. Each also points to the
+ * key's last change in an earlier block of positions. So finding an old version takes at
+ * most one step for each block, and one for each change within a block, however often the
+ * key is written; and no index of the history has to be written with each put.
+ */
+#include "db/db.h"
+#include "kv/state.h"
+#include "replica/rsm.h"
+
+/* Positions in a block. This is about the square root of the default history. */
+#define BLOCK 256
+
+/* The columns of KV_SQL_CHANGE. The statements for the table kv end with the size. */
+enum {
+	COLUMN_POSITION,
+	COLUMN_SKIP,
+	COLUMN_REVISION,
+	COLUMN_CREATED,
+	COLUMN_VERSION,
+	COLUMN_LEASE,
+	COLUMN_CHECKSUM,
+	COLUMN_KEY,
+	COLUMN_SIZE,
+	COLUMN_PREV,
+	COLUMN_ENTRY,
+};
+
+/* ---- reading ---- */
+
+uint64_t kv_checksum(const struct kv_change *c, struct rbuf value)
+{
+	const uint64_t numbers[] = {
+		htole64(c->position), htole64(c->skip),	   htole64(c->revision),
+		htole64(c->created),  htole64(c->version), htole64(c->lease),
+		htole64(c->prev),     htole64(c->entry),
+	};
+	uint64_t sum = db_hash(0, numbers, sizeof(numbers));
+
+	sum = db_hash(sum, c->key, c->key_len);
+	return db_hash(sum, value.data, value.len);
+}
+
+static void set_key(struct kv_change *c, struct rbuf key)
+{
+	memcpy(c->key, key.data, key.len);
+	c->key_len = key.len;
+}
+
+/* Make @c stand for an absent key, without touching the key. */
+static void clear_change(struct kv_change *c)
+{
+	memset(c, 0, offsetof(struct kv_change, key_len));
+}
+
+/* Take the columns that both tables have. Return false after an error. */
+static bool take_row(struct kv *kv, sqlite3_stmt *row, struct kv_change *c)
+{
+	struct rbuf key = kv_blob(kv, row, COLUMN_KEY);
+
+	clear_change(c);
+	c->position = sqlite3_column_int64(row, COLUMN_POSITION);
+	c->skip = sqlite3_column_int64(row, COLUMN_SKIP);
+	c->revision = sqlite3_column_int64(row, COLUMN_REVISION);
+	c->created = sqlite3_column_int64(row, COLUMN_CREATED);
+	c->version = sqlite3_column_int64(row, COLUMN_VERSION);
+	c->lease = sqlite3_column_int64(row, COLUMN_LEASE);
+	c->checksum = sqlite3_column_int64(row, COLUMN_CHECKSUM);
+	c->size = sqlite3_column_int64(row, COLUMN_SIZE);
+
+	if (!key.len || key.len > sizeof(c->key) ||
+	    c->size > GSOCK_KV_VALUE_MAX || c->skip >= c->position) {
+		kv_fail(kv, -EUCLEAN);
+		return false;
+	}
+	set_key(c, key);
+	return true;
+}
+
+bool kv_read_change(struct kv *kv, uint64_t position, struct kv_change *c)
+{
+	sqlite3_stmt *row = kv_bind(kv, KV_SQL_CHANGE, "n", position);
+	bool found = kv_row(kv, row) && take_row(kv, row, c);
+
+	if (found) {
+		c->prev = sqlite3_column_int64(row, COLUMN_PREV);
+		c->entry = sqlite3_column_int64(row, COLUMN_ENTRY);
+	}
+	kv_reset(row);
+
+	/* A row that is missing, or leads forward, could only hide a change. */
+	if (!found || c->prev >= position) {
+		kv_fail(kv, -EUCLEAN);
+		clear_change(c);
+		return false;
+	}
+	return true;
+}
+
+struct rbuf kv_read_value(struct kv *kv, const struct kv_change *change)
+{
+	sqlite3_stmt *row = kv_bind(kv, KV_SQL_VALUE, "n", change->position);
+	struct kv_change whole = *change;
+	struct rbuf value;
+
+	kv->value.len = 0;
+	if (kv_row(kv, row)) {
+		value = kv_blob(kv, row, 0);
+		put_bytes(&kv->value, value.data, value.len);
+		whole.prev = sqlite3_column_int64(row, 1);
+		whole.entry = sqlite3_column_int64(row, 2);
+		kv_reset(row);
+	}
+	if (kv->value.failed)
+		kv_fail(kv, -ENOMEM);
+
+	/* If @change is from the table kv, this also shows that the tables agree (KV14). */
+	value = kv_bytes(&kv->value);
+	if (value.len != change->size ||
+	    kv_checksum(&whole, value) != change->checksum)
+		kv_fail(kv, -EUCLEAN);
+	return kv->error ? rbuf_of(NULL, 0) : value;
+}
+
+struct kv_scan kv_scan(struct kv *kv, const struct kv_range *keys,
+		       uint64_t position, int64_t lease)
+{
+	struct kv_scan scan = { .position = position, .lease = lease };
+
+	/* The index of the leases knows only the current state. */
+	if (lease && position == kv->last)
+		scan.rows = kv_bind(kv, KV_SQL_LEASED, "bbn", keys->key,
+				    keys->end, lease);
+	else
+		scan.rows =
+			kv_bind(kv, KV_SQL_RANGE, "bb", keys->key, keys->end);
+	return scan;
+}
+
+/* Replace @c, the newest change of its key, by the last one up to @position. */
+static void go_back(struct kv *kv, struct kv_change *c, uint64_t position)
+{
+	uint64_t next = c->position;
+
+	while (next > position) {
+		if (!kv_read_change(kv, next, c))
+			return;
+		next = c->skip > position ? c->skip : c->prev;
+	}
+
+	if (next)
+		kv_read_change(kv, next, c);
+	else
+		clear_change(c);
+}
+
+bool kv_scan_next(struct kv *kv, struct kv_scan *scan, struct kv_change *c)
+{
+	if (!kv_row(kv, scan->rows))
+		return false;
+	if (!take_row(kv, scan->rows, c)) {
+		kv_reset(scan->rows);
+		return false;
+	}
+
+	if (c->position > scan->position)
+		go_back(kv, c, scan->position);
+	if (scan->lease && c->lease != scan->lease)
+		clear_change(c);
+	return true;
+}
+
+void kv_read_newest(struct kv *kv, const struct kv_range *keys,
+		    struct kv_change *c)
+{
+	struct kv_scan scan = kv_scan(kv, keys, kv->last, 0);
+
+	if (!kv_scan_next(kv, &scan, c)) {
+		clear_change(c);
+		set_key(c, keys->key);
+	}
+	kv_reset(scan.rows);
+}
+
+/* ---- writing ---- */
+
+static void count_change(struct kv *kv, const struct kv_change *old,
+			 const struct kv_change *c)
+{
+	if (kv_is_live(old)) {
+		kv->live_keys--;
+		kv->live_bytes -= kv_change_bytes(old);
+		kv->history_bytes += kv_change_bytes(old);
+	}
+
+	if (kv_is_live(c)) {
+		kv->live_keys++;
+		kv->live_bytes += kv_change_bytes(c);
+	} else {
+		kv->history_bytes += kv_change_bytes(c);
+	}
+}
+
+void kv_append(struct kv *kv, const struct kv_change *old, struct kv_change *c,
+	       struct rbuf value)
+{
+	c->position = ++kv->last;
+	c->prev = old->position;
+	c->skip = old->position;
+	if (old->position / BLOCK == c->position / BLOCK)
+		c->skip = old->skip;
+	c->entry = kv->entry;
+	c->size = value.len;
+	c->checksum = kv_checksum(c, value);
+
+	kv_row(kv,
+	       kv_bind(kv, KV_SQL_APPEND, "nnnnnnnnnbb", c->position, c->skip,
+		       c->revision, c->created, c->version, c->lease,
+		       c->checksum, c->prev, c->entry, kv_key(c), value));
+	kv_row(kv,
+	       kv_bind(kv, KV_SQL_POINT, "bnnnnnnnn", kv_key(c), c->position,
+		       c->skip, c->revision, c->created, c->version, c->lease,
+		       c->checksum, (uint64_t)c->size));
+
+	kv->last_entry = kv->entry;
+	count_change(kv, old, c);
+}
+
+/* Make @c the deletion of the key of @old. All changes of a transaction share a revision. */
+static void begin_change(struct kv *kv, const struct kv_change *old,
+			 struct kv_change *c)
+{
+	if (!kv->revising)
+		kv->revision++;
+	kv->revising = true;
+
+	clear_change(c);
+	set_key(c, kv_key(old));
+	c->revision = kv->revision;
+}
+
+void kv_put(struct kv *kv, const struct kv_change *old, struct rbuf value,
+	    int64_t lease)
+{
+	struct kv_change c;
+
+	begin_change(kv, old, &c);
+	c.created = kv_is_live(old) ? old->created : c.revision;
+	c.version = old->version + 1;
+	c.lease = lease;
+	kv_append(kv, old, &c, value);
+}
+
+int64_t kv_delete(struct kv *kv, const struct kv_range *keys, int64_t lease)
+{
+	struct kv_scan scan = kv_scan(kv, keys, kv->last, lease);
+	struct kv_change old, c;
+	int64_t count = 0;
+
+	/* SQLite may yield a row again that was updated; it must show as deleted then. */
+	scan.position = INT64_MAX;
+	while (kv_scan_next(kv, &scan, &old)) {
+		if (!kv_is_live(&old))
+			continue;
+		begin_change(kv, &old, &c);
+		kv_append(kv, &old, &c, rbuf_of(NULL, 0));
+		count++;
+	}
+	return count;
+}
+
+/* ---- positions ---- */
+
+static uint64_t revision_of(const struct kv_change *c)
+{
+	return c->revision;
+}
+
+static uint64_t entry_of(const struct kv_change *c)
+{
+	return c->entry;
+}
+
+/* Return the last position from @low to @high whose @field is at most @limit, or @low. */
+static uint64_t search(struct kv *kv, uint64_t low, uint64_t high,
+		       uint64_t (*field)(const struct kv_change *),
+		       uint64_t limit)
+{
+	uint64_t probe = high; /* most often the answer */
+	struct kv_change c;
+
+	while (low < high && kv_read_change(kv, probe, &c)) {
+		if (field(&c) <= limit)
+			low = probe;
+		else
+			high = probe - 1;
+		probe = high - (high - low) / 2;
+	}
+	return low;
+}
+
+uint64_t kv_position_of(struct kv *kv, int64_t revision)
+{
+	const struct kv_history *h = &kv->history;
+	uint64_t later;
+
+	if (revision >= kv->revision)
+		return kv->last;
+	if (revision < h->floor_revision)
+		return h->floor;
+
+	/* Each later revision has at least one change. */
+	later = MIN((uint64_t)(kv->revision - revision), kv->last - h->floor);
+	return search(kv, h->floor, kv->last - later, revision_of, revision);
+}
+
+uint64_t kv_position_of_entry(struct kv *kv, uint64_t index)
+{
+	uint64_t low = kv->history.floor;
+
+	if (index >= kv->last_entry)
+		return kv->last;
+
+	if (index >= kv->durable_index)
+		low = MAX(low, kv->durable_position);
+	return search(kv, low, kv->last, entry_of, index);
+}
+
+int64_t kv_revision_at(struct kv *kv, uint64_t position)
+{
+	struct kv_change c;
+
+	if (position == kv->last)
+		return kv->revision;
+	if (position == kv->history.floor)
+		return kv->history.floor_revision;
+
+	kv_read_change(kv, position, &c);
+	return c.revision;
+}
+
+uint64_t kv_durable_position(struct kv *kv)
+{
+	uint64_t index = rsm_durable(kv->rsm);
+
+	if (index > kv->durable_index) {
+		kv->durable_position = kv_position_of_entry(kv, index);
+		kv->durable_index = index;
+	}
+
+	/* The replica that proposed a purge may have known more than this one does. */
+	return MAX(kv->durable_position, kv->history.known_durable);
+}
+
+/* Return the bytes in the rows that @row, a count and a sum of lengths, describes. */
+static uint64_t measured_bytes(sqlite3_stmt *row)
+{
+	return sqlite3_column_int64(row, 0) * KV_CHANGE_OVERHEAD +
+	       sqlite3_column_int64(row, 1);
+}
+
+void kv_history_load(struct kv *kv)
+{
+	const struct kv_history *h = &kv->history;
+	sqlite3_stmt *row;
+	struct kv_change c;
+
+	row = kv_bind(kv, KV_SQL_MEASURE_KEYS, "");
+	if (!kv_row(kv, row))
+		return;
+	kv->live_keys = sqlite3_column_int64(row, 0);
+	kv->live_bytes = measured_bytes(row);
+	kv_reset(row);
+
+	row = kv_bind(kv, KV_SQL_MEASURE_HISTORY, "");
+	if (!kv_row(kv, row))
+		return;
+	kv->history_bytes = measured_bytes(row) - kv->live_bytes;
+	kv->last = MAX((uint64_t)sqlite3_column_int64(row, 2), h->floor);
+	kv_reset(row);
+
+	/* The revision is not saved by itself, which would cost each put another page. */
+	kv->revision = h->floor_revision;
+	kv->last_entry = 0;
+	if (kv->last > h->floor && kv_read_change(kv, kv->last, &c)) {
+		kv->revision = c.revision;
+		kv->last_entry = c.entry;
+	}
+
+	kv->durable_index = 0;
+	kv->durable_position = h->floor;
+}

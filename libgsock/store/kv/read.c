@@ -1,0 +1,167 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * Replies, and the pages in which a range is read. A page is bounded both in its bytes
+ * and in the rows that it examines, because a replica serves nobody else meanwhile. It
+ * depends only on the replicated state, so all replicas return the same page.
+ */
+#include <stdarg.h>
+#include "kv/state.h"
+#include "replica/rsm.h"
+
+/* The size of the text of a refusal. */
+#define REFUSAL_MAX 256
+
+void kv_refuse(struct wbuf *reply, int err, const char *fmt, ...)
+{
+	char text[REFUSAL_MAX];
+	va_list args;
+
+	va_start(args, fmt);
+	vsnprintf(text, sizeof(text), fmt, args);
+	va_end(args);
+
+	reply->len = 0;
+	put_num(reply, err, 1);
+	put_text(reply, text);
+}
+
+void kv_accept(struct wbuf *reply, unsigned int flags, int64_t revision,
+	       int64_t oldest)
+{
+	reply->len = 0;
+	put_num(reply, 0, 1);
+	put_num(reply, flags, 1);
+	put_num(reply, revision, 8);
+	put_num(reply, oldest, 8);
+}
+
+void kv_put_change(struct kv *kv, struct wbuf *items, const struct kv_change *c,
+		   unsigned int flags)
+{
+	struct gsock_kv_item item = {
+		.flags = flags & KV_ITEM_PREV,
+		.key = (const char *)c->key,
+		.key_len = c->key_len,
+		.create_revision = c->created,
+		.mod_revision = c->revision,
+		.version = c->version,
+		.lease = c->lease,
+	};
+	struct rbuf value;
+
+	if (!kv_is_live(c))
+		item.flags |= GSOCK_KV_DELETED;
+
+	if (!(flags & GSOCK_KV_KEYS_ONLY)) {
+		value = kv_read_value(kv, c);
+		item.value = (const char *)value.data;
+		item.len = value.len;
+	}
+	kit_kv_put_item(items, &item);
+}
+
+/* What becomes of a key that a page has reached. */
+enum verdict {
+	GO_ON,
+	LEAVE_TO_NEXT_PAGE,
+	END_OF_READ,
+};
+
+/* Add the key @c to @page and its @items, if @read wants it and @budget allows. */
+static enum verdict take_key(struct kv *kv, struct kv_read *read,
+			     const struct kv_change *c,
+			     struct kv_budget *budget, struct kv_page *page,
+			     struct wbuf *items)
+{
+	bool keys_only = read->flags & GSOCK_KV_KEYS_ONLY;
+	size_t size = kit_kv_item_size(c->key_len, keys_only ? 0 : c->size);
+	bool starts_later_page = budget->bytes == KV_PAGE_BYTES;
+
+	if (!budget->rows)
+		return LEAVE_TO_NEXT_PAGE;
+	budget->rows--;
+	if (!kv_is_live(c))
+		return GO_ON;
+
+	if (!read->limit) {
+		page->flags |= KV_MORE;
+		page->keys++;
+		return read->flags & GSOCK_KV_COUNT ? GO_ON : END_OF_READ;
+	}
+
+	/* A later page takes its first item whatever the size, so every read ends. */
+	if (size > budget->bytes && !starts_later_page)
+		return LEAVE_TO_NEXT_PAGE;
+	budget->bytes -= MIN(size, budget->bytes);
+
+	kv_put_change(kv, items, c, read->flags & GSOCK_KV_KEYS_ONLY);
+	page->keys++;
+	read->limit--;
+	return GO_ON;
+}
+
+void kv_put_page(struct kv *kv, const struct kv_read *read,
+		 struct kv_budget *budget, struct wbuf *reply)
+{
+	struct kv_page page = { .position = read->position };
+	enum verdict verdict = GO_ON;
+	struct kv_read rest = *read;
+	struct wbuf items = {};
+	struct kv_scan scan;
+	struct kv_change c;
+	size_t examined = 0;
+
+	scan = kv_scan(kv, &read->keys, read->position, read->lease);
+	while (verdict == GO_ON && kv_scan_next(kv, &scan, &c)) {
+		verdict = take_key(kv, &rest, &c, budget, &page, &items);
+		examined++;
+	}
+	kv_reset(scan.rows);
+
+	/* The later reads of the reply get nothing, so at most one names a key. */
+	if (verdict == LEAVE_TO_NEXT_PAGE) {
+		page.flags |= KV_UNFINISHED;
+		if (examined > 1)
+			page.next = kv_key(&c);
+		budget->rows = 0;
+	}
+
+	if (items.failed)
+		kv_fail(kv, -ENOMEM);
+	page.items = kv_bytes(&items);
+	kit_kv_put_page(reply, &page);
+	free(items.data);
+}
+
+void kv_page_request(struct kv *kv, struct rbuf request, struct wbuf *reply)
+{
+	struct kv_budget budget = { KV_PAGE_BYTES, KV_SCAN_MAX };
+	bool durable_only = get_num(&request, 1) & KV_DURABLE_ONLY;
+	uint64_t store = get_num(&request, 8);
+	struct kv_read read;
+
+	kit_kv_get_read(&request, &read);
+	if (!rbuf_done(&request)) {
+		kv_refuse(reply, EINVAL, "a request for a page is malformed");
+		return;
+	}
+	if (store != rsm_store(kv->rsm)) {
+		kv_refuse(reply, ERANGE, KV_REPLACED);
+		return;
+	}
+
+	/* What is not durable here may differ from what the first page came from (KV3). */
+	if (durable_only && read.position > kv_durable_position(kv)) {
+		kv_refuse(reply, EAGAIN, "no replica has the next page yet");
+		return;
+	}
+	if (read.position < kv->history.purged || read.position > kv->last) {
+		kv_refuse(reply, ERANGE,
+			  "the revision was compacted while its keys were "
+			  "being read: read them again");
+		return;
+	}
+
+	put_num(reply, 0, 1);
+	kv_put_page(kv, &read, &budget, reply);
+}
