@@ -137,7 +137,8 @@ static bool has_other_disk(const struct rsm *r, const struct roster *roster,
 {
 	const struct peer *p = roster_peer(r, roster->name[position]);
 
-	return p && p->disk_id && !roster_voter(r, roster, position);
+	return p && !p->damaged && p->disk_id &&
+	       !roster_voter(r, roster, position);
 }
 
 static bool is_ready(enum replica_state state)
@@ -284,11 +285,13 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 static void put_row(struct rsm *r, const struct status_row *row)
 {
 	const struct peer *p = row->peer;
+	const struct peer *named = roster_peer(r, row->name);
 	struct damage_record record = {};
 	uint64_t term = 0, index = 0;
 
-	if (p)
-		record = p->record;
+	/* The record belongs to the directory, and so outlasts the disk's id. */
+	if (named)
+		record = named->record;
 
 	/* The end of the member's log is in its last ACK, or in its hello. */
 	if (p && r->phase == SERVING && p->serving) {

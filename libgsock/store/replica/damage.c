@@ -239,6 +239,17 @@ static int remove_earlier_copies(struct rsm *r, const char *keep)
 	return 0;
 }
 
+void damage_free_space(struct rsm *r)
+{
+	char name[DB_NAME_MAX + 1];
+
+	if (!db_find_subdir(r->dir, DAMAGED_PREFIX, 0, name))
+		return;
+	if (!db_remove_subdir(r->loop, r->dir, name))
+		db_warn("%s/%s was deleted, because the disk is short of space",
+			r->dir, name);
+}
+
 /*
  * Move the files to a subdirectory. With @unique, they may have entries that the store
  * lacks, and are never deleted (R12). Otherwise they replace the last such copy: a

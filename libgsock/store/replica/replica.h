@@ -690,6 +690,8 @@ int damage_reopen(struct rsm *r);
 /* Multicast STORE_DAMAGED. */
 int damage_report(struct rsm *r);
 int damage_tick(struct rsm *r);
+/* Delete the damaged files that were moved aside, since the store needs their space. */
+void damage_free_space(struct rsm *r);
 /* Note that another replica serves, while this one is damaged. */
 void damage_hear_ack(struct rsm *r);
 /* Write what is wrong with this replica, and what it waits for. */

@@ -114,6 +114,7 @@ static int wait_for_space(struct rsm *r)
 	int err;
 
 	disconnect(r);
+	damage_free_space(r);
 	err = volume_recover(r, &pause_ms);
 	if (err)
 		return err;
@@ -644,6 +645,7 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	r->absence.fn = recover_timer;
 	r->ack_delay.fn = ack_timer;
 	r->volume.vacuum.fn = volume_timer;
+	r->volume.room.log = LOG_LIMIT_MIN; /* a damaged disk is not measured */
 
 	err = configure(r, config);
 	if (err)

@@ -263,6 +263,8 @@ int volume_tick(struct rsm *r)
 	err = volume_measure(r);
 	if (err)
 		return err;
+	if (v->shortage && rsm_votes(r) && roster_settled(r))
+		damage_free_space(r);
 	report_shortage(r);
 
 	v->vacuum_pays = vacuum_pays(r, idle);
