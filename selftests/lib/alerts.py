@@ -70,6 +70,10 @@ CASES = [
      {'store_replica_serving{store="s",replica="a",role="voter"}': 1,
       'store_replica_serving{store="s",replica="b",role="spare"}': 0},
      {'store_serving{store="s"}': 0}),
+    ('StoreReplicaDamaged', {'store_replica_damaged{store="s",replica="a"}': 1},
+     {'store_replica_damaged{store="s",replica="a"}': 0}),
+    ('StoreDamageFound', {'store_replica_damage_timestamp_seconds{store="s",replica="a"}': 1},
+     {'store_replica_damage_timestamp_seconds{store="s",replica="a"}': 0}),
     ('StoreDiskLow', {'store_available_bytes{store="s"}': 15, 'store_size_bytes{store="s"}': 10},
      {'store_available_bytes{store="s"}': 25}),
 ]

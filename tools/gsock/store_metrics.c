@@ -100,6 +100,44 @@ static void put_space(struct prom *p, const char *store,
 	}
 }
 
+/* Write a sample of the current metric for each replica, from its field @key. */
+static void put_each(struct prom *p, const char *store,
+		     struct json_object *replicas, const char *key)
+{
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(replicas); i++) {
+		struct json_object *r = json_object_array_get_idx(replicas, i);
+
+		/* Nothing is known of a replica that has not announced its version. */
+		if (*text(r, "version") || number(r, key))
+			prom_sample(p, number(r, key), "store", store,
+				    "replica", text(r, "name"));
+	}
+}
+
+static void put_damage(struct prom *p, const char *store,
+		       struct json_object *replicas)
+{
+	size_t i;
+
+	prom_metric(p, "gsock_store_replica_damaged",
+		    "1 if the replica is damaged, and has not been repaired.");
+	for (i = 0; i < json_object_array_length(replicas); i++) {
+		struct json_object *r = json_object_array_get_idx(replicas, i);
+
+		prom_sample(p, !strcmp(text(r, "state"), "damaged"), "store",
+			    store, "replica", text(r, "name"));
+	}
+
+	prom_metric(p, "gsock_store_replica_damage_total",
+		    "Times that the replica's directory was found damaged.");
+	put_each(p, store, replicas, "damage_count");
+	prom_metric(p, "gsock_store_replica_damage_timestamp_seconds",
+		    "When the replica was last found damaged, or 0.");
+	put_each(p, store, replicas, "damage_time");
+}
+
 static void put_versions(struct prom *p, const char *store,
 			 struct json_object *status,
 			 struct json_object *replicas)
@@ -151,6 +189,7 @@ static void put_replicas(struct prom *p, const char *store,
 	put_lags(p, store, replicas, number(status, "index"));
 	put_space(p, store, status, replicas);
 	put_versions(p, store, status, replicas);
+	put_damage(p, store, replicas);
 
 	put(p, store, "gsock_store_voters", "Replicas that have a vote.",
 	    voters);

@@ -178,6 +178,21 @@ groups:
     labels: { severity: warning }
     annotations:
       summary: The replica {{ $labels.replica }} of the store {{ $labels.store }} does not serve.
+  - alert: GsockStoreReplicaDamaged
+    expr: gsock_store_replica_damaged == 1
+    for: 5m
+    labels: { severity: critical }
+    annotations:
+      summary: The replica {{ $labels.replica }} of the store {{ $labels.store }} is damaged.
+  - alert: GsockStoreDamageFound
+    expr: >
+      gsock_store_replica_damage_timestamp_seconds > 0
+      and time() - gsock_store_replica_damage_timestamp_seconds < 86400
+    labels: { severity: warning }
+    annotations:
+      summary: >-
+        The replica {{ $labels.replica }} of the store {{ $labels.store }} was found damaged
+        within the last day.
   - alert: GsockStoreDiskLow
     expr: gsock_store_available_bytes < 2 * gsock_store_size_bytes
     for: 5m

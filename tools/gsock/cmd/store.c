@@ -13,6 +13,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <sys/param.h>
+#include <time.h>
 #include <unistd.h>
 #include <gsock.h>
 #include "backup/recovery.h"
@@ -112,7 +113,6 @@ static int exit_status(int err)
 	switch (err) {
 	case -EINVAL:
 	case -EMEDIUMTYPE:
-	case -EUCLEAN:
 	case -ESTALE:
 	case -EPROTONOSUPPORT:
 		return EXIT_USAGE;
@@ -323,6 +323,39 @@ static void print_absent(const char *store, struct json_object *list)
 	}
 }
 
+/* Name the replicas that are damaged, or have been since they got their directories. */
+static void print_damage(const char *store, struct json_object *list)
+{
+	char when[sizeof("2000-01-01 00:00:00 UTC")];
+	struct json_object *replica;
+	const char *state;
+	uint64_t count;
+	time_t last;
+	struct tm tm;
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(list); i++) {
+		replica = json_object_array_get_idx(list, i);
+		state = field(replica, "state");
+		count = number(replica, "damage_count");
+		last = number(replica, "damage_time");
+
+		/* A replica with a missing disk has a second row. */
+		if (!count || !strcmp(state, "missing"))
+			continue;
+		if (!gmtime_r(&last, &tm) ||
+		    !strftime(when, sizeof(when), "%F %T UTC", &tm))
+			strcpy(when, "?");
+
+		printf("%s %s (%" PRIu64
+		       " time%s, last at %s): check its device, "
+		       "and see 'journalctl -u gsock-store@%s' on its host\n",
+		       field(replica, "name"),
+		       strcmp(state, "damaged") ? "was damaged" : "is damaged",
+		       count, count == 1 ? "" : "s", when, store);
+	}
+}
+
 /* Name the replicas that support a newer version than the store has. */
 static void print_upgraded(struct json_object *status, struct json_object *list)
 {
@@ -443,6 +476,7 @@ static void print_status(const char *store, struct json_object *status)
 		printf("%s waits: %s\n", store, field(status, "why"));
 		print_replicas(list);
 	}
+	print_damage(store, list);
 
 	json_object_put(status);
 }
