@@ -137,9 +137,8 @@ static void note(struct host *h, int error, const char *errmsg)
 	h->serves = !*errmsg;
 	snprintf(h->errmsg, sizeof(h->errmsg), "%s", errmsg);
 	sim_trace("error %d: %s", error, h->serves ? "serves" : errmsg);
-	/* SQLite takes a failed read for a corrupt file. */
 	if (error && error != -EIO && error != -ENOSPC && error != -ENOMEM &&
-	    !(error == -EUCLEAN && h->proc->node->disk_fault) && !bed->may_fail)
+	    !bed->may_fail)
 		sim_fail("a replica has stopped: %s", errmsg);
 }
 
@@ -366,6 +365,11 @@ int await(struct job *job)
 		repeat(job);
 	}
 	return job->error;
+}
+
+const char *bed_client_errmsg(void)
+{
+	return gsock_client_errmsg(known->client);
 }
 
 bool bed_executed(const struct job *job)

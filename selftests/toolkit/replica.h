@@ -110,6 +110,8 @@ struct job *start_admin(enum store_admin op, const char *name, int timeout_ms);
 uint64_t bed_next_number(void);
 /* Wait for @job, and return its error. Repeat it if it reports a recovery. */
 int await(struct job *job);
+/* Return gsock_client_errmsg() of the client that runs the jobs. */
+const char *bed_client_errmsg(void);
 /* Return whether any replica has executed the write @job. */
 bool bed_executed(const struct job *job);
 /* Write @n times, and expect success. */

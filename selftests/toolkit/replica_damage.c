@@ -1,0 +1,652 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Damage to a minority of the replicas: R13 to R18. The checkers of replica.c apply. */
+#include <stdio.h>
+#include "replica.h"
+#include "replica/replica.h"
+
+#define H(i) (&bed->host[i])
+#define P(i) (bed->host[i].proc)
+#define WAL_PATH DB_PATH "-wal"
+#define STAMP_PATH "/data/" STAMP_FILE
+/* The scrub of a small store must have found any damage after this time. */
+#define SCRUB_MS 45000
+/* This is well below the pause between two scrubs. */
+#define PROMPT_MS 8000
+
+/* Return the internals of a running replica. They are first in struct gsock_replica. */
+static struct rsm *rsm_of(int i)
+{
+	return H(i)->replica ? *(struct rsm **)H(i)->replica : NULL;
+}
+
+static uint64_t damage_count(int i)
+{
+	return rsm_of(i) ? rsm_of(i)->stamp.record.count : 0;
+}
+
+static bool is_damaged(int i)
+{
+	return rsm_of(i) && rsm_of(i)->phase == DAMAGED;
+}
+
+static int count_files(int i, const char *prefix, const char *suffix)
+{
+	const char *path;
+	int n, count = 0;
+
+	for (n = 0; (path = sim_list(sim_node(i), prefix, n)); n++)
+		if (!strcmp(path + strlen(path) - strlen(suffix), suffix))
+			count++;
+	return count;
+}
+
+static int damaged_copies(int i)
+{
+	return count_files(i, "/data/damaged-", DB_FILE);
+}
+
+static void start_quiet(int hosts)
+{
+	bed_start(hosts, hosts);
+	writes(3);
+	sim_run(2 * TICK_MS);
+}
+
+/* Stop replica @i in order, which moves its write-ahead log into its database. */
+static void stop(int i)
+{
+	sim_stop(P(i));
+	SIM_AWAIT(!P(i)->alive, 1000);
+}
+
+static void start(int i)
+{
+	host_start(i);
+	SIM_AWAIT(H(i)->serves, PROMPT_MS);
+}
+
+static void expect_cause(int i, const char *cause)
+{
+	if (!strstr(rsm_of(i)->damage.cause, cause))
+		sim_fail("the cause is '%s'", rsm_of(i)->damage.cause);
+}
+
+/* Replica @i must find damage within @ms, and then vote again with a new disk. */
+static void expect_refill(int i, int ms, const char *cause)
+{
+	int other = i ? 0 : 1;
+
+	SIM_AWAIT(damage_count(i) == 1, ms);
+	expect_cause(i, cause);
+	SIM_AWAIT(H(i)->serves, PROMPT_MS);
+	SIM_CHECK(damaged_copies(i) == 1 && damage_count(i) == 1);
+
+	/* The others can still name it. */
+	SIM_CHECK(roster_peer(rsm_of(other), sim_node(i)->name)->record.count);
+	SIM_CHECK(!damage_count(other));
+
+	sim_kill(P(other));
+	writes(1);
+	bed_finish();
+}
+
+static const char *unseen_sql;
+
+static void run_unseen(struct sim_proc *p)
+{
+	struct rsm *r = rsm_of(p->node->index);
+
+	sums_track(r, false);
+	SIM_CHECK(!db_exec(&r->db, unseen_sql, ""));
+	SIM_CHECK(sqlite3_changes(r->db.sql) > 0);
+	sums_track(r, true);
+}
+
+/* Change rows of the idle replica @i as bad memory would: the pages get valid checksums. */
+static void change_unseen(int i, const char *sql)
+{
+	unseen_sql = sql;
+	SIM_CHECK(sim_call(P(i), run_unseen));
+}
+
+#define CHANGE_ENTRY                                                          \
+	"UPDATE log SET seq = seq + 1 WHERE idx = (SELECT max(idx) - 1 FROM " \
+	"log)"
+#define CHANGE_SNAPSHOT                                                       \
+	"UPDATE snapshot SET data = zeroblob(length(data)) || 'x' WHERE seq " \
+	"= 1"
+
+/* ---- R13 ---- */
+
+static void checkpoint(struct sim_proc *p)
+{
+	sqlite3_wal_checkpoint_v2(rsm_of(p->node->index)->db.sql, NULL,
+				  SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+}
+
+/* The replica has its pages in its cache, so only the scrub reads them. */
+SIM_SCENARIO(damage, page_at_rest)
+{
+	static const enum sim_damage kinds[] = { SIM_FLIPPED_BIT,
+						 SIM_JUNK_SECTOR,
+						 SIM_ZEROED_SECTOR,
+						 SIM_BAD_SECTOR };
+	long page = sim->seed % 2 ? 0 : 2 + sim_random(3);
+
+	start_quiet(3);
+	sim_call(P(2), checkpoint);
+	SIM_CHECK(sim_damage(sim_node(2), DB_PATH, kinds[sim_random(4)],
+			     (page + 1) * DB_PAGE_BYTES - 100));
+	expect_refill(2, SCRUB_MS, "the block at byte");
+}
+
+SIM_SCENARIO(damage, write_ahead_log_at_rest)
+{
+	size_t len;
+
+	start_quiet(3);
+	len = sim_file_size(sim_node(2), WAL_PATH);
+	SIM_CHECK(sim_damage(sim_node(2), WAL_PATH, SIM_FLIPPED_BIT,
+			     sim->seed % 2 ? 40 : sim_random(len)));
+	expect_refill(2, SCRUB_MS, "of the -wal file");
+}
+
+/* The checkpoint would give the damaged page a valid checksum, and SQLite ignores its error. */
+SIM_SCENARIO(damage, checkpoint_reads_damage)
+{
+	start_quiet(3);
+	SIM_CHECK(sim_damage(sim_node(2), WAL_PATH, SIM_FLIPPED_BIT,
+			     sim_file_size(sim_node(2), WAL_PATH) - 100));
+	sim_call(P(2), checkpoint);
+	expect_refill(2, 2 * TICK_MS, "of the -wal file");
+}
+
+/* The former version of the page has a valid checksum. */
+SIM_SCENARIO(damage, lost_write)
+{
+	start_quiet(3);
+	sim_call(P(2), checkpoint);
+	writes(1);
+	sim_run(2 * TICK_MS);
+	sim_damage(sim_node(2), DB_PATH, SIM_LOST_WRITE, SIM_ANYWHERE);
+	sim_call(P(2), checkpoint);
+	expect_refill(2, SCRUB_MS, "is not what was written");
+}
+
+/* A checkpoint by sqlite3(1) leaves pages without checksums, but with the right rows. */
+SIM_SCENARIO(damage, checksums_are_missing)
+{
+	size_t len, at;
+	uint8_t *file;
+
+	start_quiet(1);
+	stop(0);
+	file = sim_file(sim_node(0), DB_PATH, &len);
+	for (at = DB_PAGE_BYTES; at <= len; at += DB_PAGE_BYTES)
+		memset(file + at - DB_CHECKSUM_BYTES, 0, DB_CHECKSUM_BYTES);
+	start(0);
+	sim_run(SCRUB_MS);
+	SIM_CHECK(!damage_count(0));
+}
+
+/* ---- R14 ---- */
+
+/* Zeros replace the end of a long command, and with it the page's checksum. */
+SIM_SCENARIO(damage, zeros_while_stopped)
+{
+	size_t len;
+
+	start_quiet(3);
+	SIM_CHECK(!await(start_write(3 * DB_PAGE_BYTES, 5000)));
+	writes(1);
+	stop(2);
+	len = sim_file_size(sim_node(2), DB_PATH);
+	SIM_CHECK(sim_damage(sim_node(2), DB_PATH, SIM_ZEROED_SECTOR,
+			     len - 2 * DB_PAGE_BYTES - 1));
+	host_start(2);
+	expect_refill(2, 1000, "the table log");
+}
+
+SIM_SCENARIO(damage, snapshot_changes_while_stopped)
+{
+	start_quiet(3);
+	change_unseen(2, CHANGE_SNAPSHOT);
+	stop(2);
+	host_start(2);
+	expect_refill(2, 1000, "the table snapshot");
+}
+
+/* The disk has forgotten a change of the roster, but not its entry. */
+SIM_SCENARIO(damage, summary_is_outdated)
+{
+	start_quiet(3);
+	change_unseen(2, "UPDATE replica SET roster_index = 0");
+	stop(2);
+	host_start(2);
+	expect_refill(2, 1000, "the log is corrupt");
+}
+
+static void close_replica(struct sim_proc *p)
+{
+	struct host *h = p->arg;
+
+	gsock_replica_close(h->replica);
+	h->replica = NULL;
+	p->stopping = true;
+}
+
+/* One replica takes a snapshot of its own. */
+SIM_SCENARIO(damage, snapshots_may_differ)
+{
+	int i;
+
+	start_quiet(3);
+	sim_call(P(2), close_replica);
+	stop(2);
+	writes(2);
+	start(2);
+	writes(2);
+	sim_run(SCRUB_MS);
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(!damage_count(i));
+}
+
+/* ---- R15 ---- */
+
+SIM_SCENARIO(damage, scrub_adds_up_rows)
+{
+	start_quiet(3);
+	change_unseen(2, sim->seed % 2 ? CHANGE_ENTRY : CHANGE_SNAPSHOT);
+	expect_refill(2, SCRUB_MS, "does not have the rows");
+}
+
+/* The log needs several steps, between which entries are added and deleted. */
+SIM_SCENARIO(damage, scrub_under_load)
+{
+	const struct scrub *scrub;
+	int i;
+
+	bed_create(1, 1);
+	H(0)->config.retain = 12;
+	start(0);
+	for (i = 0; i < 12; i++)
+		SIM_CHECK(!await(start_write(60000, 5000)));
+
+	scrub = &rsm_of(0)->scrub;
+	SIM_AWAIT(scrub->key, 2 * SCRUB_MS);
+	for (i = 0; scrub->steps; i++) {
+		SIM_CHECK(i < 100 && !await(start_write(60000, 5000)));
+		sim_run(100);
+	}
+	SIM_CHECK(i > 3 && !damage_count(0));
+}
+
+SIM_SCENARIO(damage, scrub_does_not_write)
+{
+	start_quiet(3);
+	sim_run(5 * TICK_MS);
+	sim_break(P(0), SIM_AT_WRITE | SIM_AT_SYNC, 1);
+	SIM_AWAIT(rsm_of(0)->scrub.steps, SCRUB_MS);
+	SIM_AWAIT(!rsm_of(0)->scrub.steps, SCRUB_MS);
+	SIM_CHECK(!P(0)->paused);
+}
+
+/* ---- R16 ---- */
+
+/* Replica @i computes a wrong result for one write. */
+static void err_once(int i)
+{
+	H(i)->lies = true;
+	writes(1);
+	sim_run(20);
+	H(i)->lies = false;
+}
+
+SIM_SCENARIO(damage, state_is_outvoted)
+{
+	int victim = sim->seed % 2 ? 0 : 2;
+
+	start_quiet(3);
+	err_once(victim);
+	expect_refill(victim, 3 * TICK_MS, "differs from that of a majority");
+}
+
+/* The first attempt of a read gets only two replies, of which one is often wrong. */
+SIM_SCENARIO(damage, result_is_outvoted)
+{
+	bool named = false;
+	struct job *job;
+	int i;
+
+	start_quiet(3);
+	H(0)->lies = true;
+	for (i = 0; i < 20; i++) {
+		job = start_read(5000);
+		SIM_CHECK(!await(job));
+		named |= strstr(bed_client_errmsg(),
+				"outvoted the result of n0") != NULL;
+	}
+	SIM_CHECK(named);
+}
+
+/* The replies overrun the client, so it asks only the senior replica for large results. */
+SIM_SCENARIO(damage, large_result_is_outvoted)
+{
+	struct job *job[3];
+	int i, senior = 0;
+
+	start_quiet(5);
+	while (!rsm_senior(rsm_of(senior)))
+		senior++;
+	H(senior)->lies = true;
+	for (i = 0; i < 3; i++)
+		job[i] = start_write(GSOCK_CALL_MAX - 16, RECOVERY_MS);
+	bed->client->step_us = 100000;
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(!await(job[i]));
+}
+
+/* Two voters differ, and the third is down. Its own computation settles the dispute. */
+SIM_SCENARIO(damage, third_replica_decides)
+{
+	uint64_t durable;
+
+	start_quiet(3);
+	sim_kill(P(2));
+	durable = rsm_durable(rsm_of(1));
+	bed->may_fail = H(0)->lies = true;
+	SIM_CHECK(await(start_write(0, 1000)) == -ETIMEDOUT);
+	H(0)->lies = false;
+
+	/* The results agree again, but the states do not. */
+	SIM_CHECK(await(start_write(0, 3000)) == -ETIMEDOUT);
+	SIM_CHECK(rsm_durable(rsm_of(0)) == durable);
+	SIM_CHECK(strstr(H(1)->errmsg, "n0 is different"));
+	SIM_CHECK(!damage_count(0) && !damage_count(1));
+
+	host_start(2);
+	SIM_AWAIT(damage_count(0), PROMPT_MS);
+	SIM_CHECK(!damage_count(1) && !damage_count(2));
+	bed_finish();
+}
+
+/* A copy of either state would outvote the other by chance, so the operator must choose. */
+SIM_SCENARIO(damage, disputed_state_is_not_copied)
+{
+	start_quiet(3);
+	host_wipe(2);
+	bed->may_fail = H(0)->lies = true;
+	SIM_CHECK(await(start_write(0, 1000)) == -ETIMEDOUT);
+	H(0)->lies = false;
+
+	host_start(2);
+	sim_run(PROMPT_MS);
+	SIM_CHECK(!rsm_index(rsm_of(2)));
+	SIM_CHECK(strstr(H(1)->errmsg, "gsock store force"));
+
+	SIM_CHECK(!await(start_admin(STORE_FORCE, "n1", 5000)));
+	SIM_AWAIT(H(0)->error == -ESTALE, PROMPT_MS);
+	writes(1);
+}
+
+/* ---- R17 ---- */
+
+/* Replica 1 is the only donor, and has a row that it did not write. */
+static void meet_damage_as_donor(bool full)
+{
+	uint64_t index;
+
+	start_quiet(3);
+	stop(2);
+	writes(3);
+	sim_run(2 * TICK_MS);
+	index = rsm_index(rsm_of(1));
+	change_unseen(1, CHANGE_ENTRY);
+	sim_pause(P(0));
+	if (full)
+		host_wipe(2);
+
+	/* The paused replica is evicted if it is chosen. */
+	host_start(2);
+	SIM_AWAIT(damage_count(1), 2 * PROMPT_MS);
+	expect_cause(1, full ? "the table log" : "log entry");
+	sim_run(100);
+	SIM_CHECK(rsm_index(rsm_of(2)) < index);
+}
+
+SIM_SCENARIO(damage, donor_verifies_entries)
+{
+	meet_damage_as_donor(false);
+}
+
+SIM_SCENARIO(damage, donor_verifies_tables)
+{
+	meet_damage_as_donor(true);
+}
+
+/* To the recipient, a row that was changed on its way is one with another hash. */
+SIM_SCENARIO(damage, recipient_verifies_tables)
+{
+	int i;
+
+	start_quiet(3);
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(!await(start_write(60000, 5000)));
+	host_wipe(2);
+	host_start(2);
+	SIM_AWAIT(rsm_of(2) && rsm_of(2)->install &&
+			  rsm_of(2)->sums.table[TABLE_LOG],
+		  PROMPT_MS);
+	rsm_of(2)->sums.table[TABLE_LOG]++;
+	SIM_AWAIT(H(2)->serves, PROMPT_MS);
+	SIM_CHECK(strstr(sim_node(2)->warning, "with a wrong sum"));
+}
+
+/* The stamp says which disk this is. Without it, the replica has only its name. */
+SIM_SCENARIO(damage, database_cannot_be_opened)
+{
+	start_quiet(3);
+	stop(2);
+	SIM_CHECK(sim_damage(sim_node(2), DB_PATH, SIM_JUNK_SECTOR, 0));
+	if (sim->seed % 2)
+		sim_file_write(sim_node(2), STAMP_PATH, "junk", 4);
+	host_start(2);
+	expect_refill(2, 1000, "corrupt");
+}
+
+SIM_SCENARIO(damage, commits_are_lost)
+{
+	start_quiet(3);
+	sim_kill(P(2));
+	sim_file_resize(sim_node(2), WAL_PATH, 0);
+	host_start(2);
+	expect_refill(2, 1000, "has lost commits");
+}
+
+SIM_SCENARIO(damage, stamp_has_two_records)
+{
+	uint64_t disk_id;
+
+	start_quiet(1);
+	disk_id = rsm_of(0)->disk.disk_id;
+	stop(0);
+	SIM_CHECK(sim_damage(sim_node(0), STAMP_PATH, SIM_FLIPPED_BIT,
+			     sim->seed % 2 * SIM_SECTOR));
+	start(0);
+	SIM_CHECK(rsm_of(0)->disk.disk_id == disk_id);
+}
+
+/* A disk whose writes fail keeps its files and its vote, and returns when they work. */
+SIM_SCENARIO(damage, writes_fail_for_a_while)
+{
+	uint64_t disk_id;
+
+	start_quiet(3);
+	disk_id = rsm_of(2)->disk.disk_id;
+	sim_node(2)->disk_fault = SIM_DISK_EIO;
+	writes(2);
+	sim_run(PROMPT_MS);
+	SIM_CHECK(strstr(H(2)->errmsg, "n2 is damaged"));
+	SIM_CHECK(roster_lists(&rsm_of(0)->disk.roster, "n2", disk_id));
+
+	sim_node(2)->disk_fault = SIM_DISK_OK;
+	SIM_AWAIT(H(2)->serves, RECOVERY_MS);
+	SIM_CHECK(rsm_of(2)->disk.disk_id == disk_id && damage_count(2) == 1);
+	bed_finish();
+}
+
+/* ---- R18 ---- */
+
+static void damage_and_restart(int i)
+{
+	stop(i);
+	SIM_CHECK(sim_damage(sim_node(i), DB_PATH, SIM_JUNK_SECTOR,
+			     3 * DB_PAGE_BYTES - 1));
+	host_start(i);
+}
+
+static void pause_at_proposal(struct sim_proc *p, const struct kit_dest *dest,
+			      const void *data, size_t len)
+{
+	if (!dest->to && *(const uint8_t *)data == STORE_PROPOSE)
+		sim_break(P(1 - p->node->index), SIM_AT_RECV, 1);
+}
+
+/* Only the senior replica logs the removal, so the damaged disk may yet be needed. */
+SIM_SCENARIO(damage, removal_must_be_durable)
+{
+	start_quiet(3);
+	sim->on_send = pause_at_proposal;
+	damage_and_restart(2);
+	SIM_AWAIT(P(0)->paused || P(1)->paused, PROMPT_MS);
+	sim_run(2 * TICK_MS);
+	SIM_CHECK(is_damaged(2) && !damaged_copies(2));
+
+	sim->on_send = NULL;
+	bed_finish();
+}
+
+/* Replica 1 has damage that it has not found yet, so it must not become indispensable. */
+SIM_SCENARIO(damage, others_scrub_first)
+{
+	start_quiet(3);
+	change_unseen(1, CHANGE_ENTRY);
+	damage_and_restart(2);
+	SIM_AWAIT(damage_count(1), 2 * TICK_MS);
+	SIM_CHECK(roster_voters(&rsm_of(0)->disk.roster) == 3);
+}
+
+SIM_SCENARIO(damage, one_disk_at_a_time)
+{
+	start_quiet(5);
+	stop(3);
+	damage_and_restart(4);
+	SIM_CHECK(sim_damage(sim_node(3), DB_PATH, SIM_JUNK_SECTOR, 0));
+	host_start(3);
+	SIM_AWAIT((H(3)->serves && H(4)->serves) ||
+			  roster_voters(&rsm_of(0)->disk.roster) < 4,
+		  2 * PROMPT_MS);
+	SIM_CHECK(H(3)->serves && H(4)->serves);
+	bed_finish();
+}
+
+SIM_SCENARIO(damage, power_fails_during_the_repair)
+{
+	start_quiet(3);
+	damage_and_restart(2);
+	SIM_AWAIT(is_damaged(2), 1000);
+	sim_break(P(2), SIM_AT_WRITE | SIM_AT_SYNC | SIM_AT_XFER,
+		  1 + sim_random(40));
+	SIM_AWAIT(P(2)->paused || H(2)->serves, PROMPT_MS);
+	sim_crash(sim_node(2));
+	bed_finish();
+	SIM_AWAIT(H(2)->serves, PROMPT_MS);
+	SIM_CHECK(damaged_copies(2) == 1);
+}
+
+/* Each refill leaves one copy, and the third is not attempted. */
+SIM_SCENARIO(damage, refills_end)
+{
+	uint64_t i;
+
+	start_quiet(3);
+	for (i = 1; i <= 3; i++) {
+		SIM_AWAIT(H(2)->serves, PROMPT_MS);
+		err_once(2);
+		SIM_AWAIT(damage_count(2) == i, PROMPT_MS);
+	}
+	sim_run(PROMPT_MS);
+	SIM_CHECK(strstr(H(2)->errmsg, "Refilling it has not helped"));
+	SIM_CHECK(damaged_copies(2) == 1);
+	writes(1);
+}
+
+SIM_SCENARIO(damage, copy_yields_its_space)
+{
+	int i;
+
+	start_quiet(3);
+	for (i = 0; i < 4; i++)
+		SIM_CHECK(!await(start_write(200000, 5000)));
+	damage_and_restart(2);
+	SIM_AWAIT(damaged_copies(2) && H(2)->serves, PROMPT_MS);
+	sim_node(2)->disk_size = 4 << 20;
+	SIM_AWAIT(!damaged_copies(2), PROMPT_MS);
+}
+
+/* Make replica 0 log a write that the store goes on without, and stop it. */
+static void log_alone(void)
+{
+	int i;
+
+	sim_pause(P(1));
+	sim_pause(P(2));
+	SIM_CHECK(await(start_write(0, 500)) == -ETIMEDOUT);
+	for (i = 0; i < 3; i++)
+		sim_kill(P(i));
+	host_start(1);
+	host_start(2);
+	writes(1);
+}
+
+/* After a rollback, that write would have been acknowledged (R12). */
+SIM_SCENARIO(damage, lacking_entries_are_kept)
+{
+	start_quiet(3);
+	log_alone();
+	sim_file_resize(sim_node(0), WAL_PATH, 0);
+	start(0);
+	damage_and_restart(0);
+	SIM_AWAIT(damage_count(0) == 2 && H(0)->serves, PROMPT_MS);
+	SIM_CHECK(count_files(0, "/data/saved-", DB_FILE) == 1);
+}
+
+SIM_SCENARIO(damage, saved_copies_are_bounded)
+{
+	int i;
+
+	start_quiet(3);
+	for (i = 0; i < 4; i++) {
+		log_alone();
+		start(0);
+	}
+	SIM_CHECK(count_files(0, "/data/saved-", DB_FILE) == 2);
+	SIM_CHECK(count_files(0, "/data/saved-", "entries.db") == 2);
+}
+
+/* No majority can remove a disk of a store of one or two replicas. */
+SIM_SCENARIO(damage, small_store_keeps_its_files)
+{
+	int hosts = 1 + sim->seed % 2;
+
+	start_quiet(hosts);
+	stop(0);
+	if (hosts == 2)
+		stop(1);
+	sim_file_write(sim_node(0), DB_PATH, "junk", 4);
+	host_start(0);
+	sim_run(PROMPT_MS);
+	SIM_CHECK(strstr(rsm_errmsg(rsm_of(0)), "n0 is damaged"));
+	SIM_CHECK(sim_file_size(sim_node(0), DB_PATH) == 4);
+	SIM_CHECK(await(start_read(3000)) == -ECONNREFUSED);
+}
