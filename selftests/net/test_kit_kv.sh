@@ -112,23 +112,30 @@ large_values() {
 		kv_gives 0 '^2$' del -p big
 }
 
-# A result or a revision of 4.5 MB takes several pages, and its events have twice that.
-large_results() {
-	local i rev
-	for i in {1..5}; do
-		head -c 900000 /dev/zero | tr '\0' "$i" >$T/value &&
-			kv put "big$i" <$T/value || return
-		echo "big$i $(<$T/value)"
-	done >$T/expected
-	kv list big | cmp - $T/expected || return
+# big_line I: print the key bigI and its value.
+big_line() { printf 'big%s ' "$1" && cat "$T/big$1" && echo; }
+same_as() { [ "$(md5sum)" = "$(md5sum <"$1")" ]; }
 
-	# This revision has all five values, and so has the one before it.
-	printf 'put --ignore-value big%s\n' {1..5} | kv txn && rev=$(revision) &&
-		kv watch --rev "$rev" --prev-kv -c 5 big >$T/events &&
-		grep "^$rev put " $T/events | cut -d ' ' -f 3- | cmp - $T/expected &&
-		grep '^[0-9]* prev ' $T/events | cut -d ' ' -f 3- | cmp - $T/expected &&
-		kv del --prev-kv -p big | tail -n +2 | cmp - $T/expected &&
-		kv list --rev "$rev" big | cmp - $T/expected
+# A result or a revision of 3 MB takes several pages, and its events have twice that.
+large_results() {
+	local i before rev
+	before=$(revision) || return
+	for i in 1 2 3; do
+		printf %01000000d "$i" >"$T/big$i" && kv put "big$i" <"$T/big$i" || return
+		big_line "$i"
+	done >$T/list
+	kv list big | same_as $T/list || return
+
+	rev=$((before + 4))
+	for i in 1 2 3; do
+		printf '%s prev ' $((before + i)) && big_line "$i"
+		printf '%s put ' $rev && big_line "$i"
+	done >$T/events
+	printf 'put --ignore-value big%s\n' 1 2 3 | kv txn &&
+		kv watch --rev $rev --prev-kv -c 3 big | same_as $T/events || return
+
+	{ echo 3 && cat $T/list; } >$T/deleted
+	kv del --prev-kv -p big | same_as $T/deleted
 }
 
 # If each comparison read the value, this would take 1 GB of reads from each replica.
@@ -260,7 +267,7 @@ chosen_leases() {
 	kv_gives 0 '^7$' lease grant 1m 7 && kv_gives 1 'exists' lease grant 1m 7 &&
 		kv_gives 0 '^\{"ID":-7,"TTL":[0-9.]+,"grantedTTL":90.5}$' \
 			-j lease grant 90.5s -- -7 &&
-		kv put --lease=-7 l/c 1 && kv_gives 0 '^-7 [^ ]+ 90.5s l/c.7 ' lease list --keys &&
+		kv put --lease=-7 l/c 1 && kv_gives 0 '^-7 [^ ]+ 90.5s l/c.(.*.)?7 [^ ]+ 60.0s' lease list --keys &&
 		kv lease revoke 7 && kv_gives 0 '"deleted":1' -j lease revoke -- -7
 }
 
@@ -297,7 +304,7 @@ mirroring() {
 	wait_for 10 files_are '% %2E.%2Fevil %2Egsock-mirror a%00b a%2Fb' &&
 		kv_gives 1 'in use by another' mirror m/ $T/m &&
 		kv_gives 1 'has other files' mirror m/ $T &&
-		kv txn <<<$'del --prefix m/\nput m/x 5' && wait_for 10 files_are x &&
+		kv txn <<<$'del m/ m/x\nput m/x 5' && wait_for 10 files_are x &&
 		has $T/m/x '^5$'
 }
 

@@ -28,24 +28,39 @@ const char *kv_key_text(const char *key, size_t len)
 	return text;
 }
 
-/* Print @len bytes, escaping those in @special and all that print_safe() escapes. */
-static void print_escaped(const char *text, size_t len, const char *special)
+/* Return true if @byte stands for itself, in a key or else in a value. */
+static bool is_plain(uint8_t byte, bool in_key)
 {
-	size_t i, start = 0;
+	if (byte == ' ' || byte == '\t')
+		return !in_key;
+	return byte > ' ' && byte <= '~' && byte != '\\';
+}
 
-	for (i = 0; i < len; i++) {
-		if (!strchr(special, text[i]))
+/* Print @len bytes with escapes. Values can be large, so this works in runs of bytes. */
+static void print_escaped(const char *text, size_t len, bool in_key)
+{
+	const uint8_t *at = (const uint8_t *)text;
+	const uint8_t *end = at + len;
+	const uint8_t *run;
+
+	while (at < end) {
+		for (run = at; at < end && is_plain(*at, in_key); at++)
 			continue;
-		print_safe(text + start, i - start);
-		printf("\\x%02x", text[i]);
-		start = i + 1;
+		fwrite(run, 1, at - run, stdout);
+
+		/* Valid UTF-8 is kept, apart from its control characters. */
+		for (run = at; at < end && !isascii(*at); at++)
+			continue;
+		print_safe(run, at - run);
+
+		for (; at < end && isascii(*at) && !is_plain(*at, in_key); at++)
+			printf("\\x%02x", *at);
 	}
-	print_safe(text + start, len - start);
 }
 
 void kv_print_key(const char *key, size_t len)
 {
-	print_escaped(key, len, "\\ \t");
+	print_escaped(key, len, true);
 }
 
 static void print_pair(const struct gsock_kv_item *item)
@@ -53,7 +68,7 @@ static void print_pair(const struct gsock_kv_item *item)
 	kv_print_key(item->key, item->key_len);
 	if (item->len)
 		putchar(' ');
-	print_escaped(item->value, item->len, "\\");
+	print_escaped(item->value, item->len, false);
 	putchar('\n');
 }
 
