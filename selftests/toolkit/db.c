@@ -114,17 +114,13 @@ int db_rename(struct gsock_loop *loop, const char *dir, const char *from,
 	return 0;
 }
 
-int db_remove(struct gsock_loop *loop, const char *dir, const char *file)
+void db_remove(const char *dir, const char *file)
 {
 	char path[256];
-	int err;
 
 	snprintf(path, sizeof(path), "%s%s/%s", dot(dir), dir, file);
-	err = sim_unlink(path);
-	if (err && err != -ENOENT)
-		return kit_fail(loop, err, "cannot delete %s: %s", path,
-				strerror(-err));
-	return 0;
+	if (exists(path))
+		sim_unlink(path);
 }
 
 /* A directory exists for as long as a file's path names it. */

@@ -166,7 +166,10 @@ static void replica_main(struct sim_proc *p)
 	if (err)
 		note(h, err, gsock_loop_error(p->loop));
 	SIM_UNTIL(p->stopping || h->error, SIM_FOREVER);
-	gsock_replica_free(h->replica);
+	if (bed->closes)
+		gsock_replica_close(h->replica);
+	else
+		gsock_replica_free(h->replica);
 	free(m->result.data);
 	free(m);
 }

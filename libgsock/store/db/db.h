@@ -218,7 +218,7 @@ int db_rebuild_end(struct db *db, const char *dir, const char *file);
 int db_rebuild_resume(struct gsock_loop *loop, const char *dir,
 		      const char *file);
 /* Delete the files of an unfinished attempt, which is closed. */
-int db_rebuild_discard(struct gsock_loop *loop, const char *dir);
+void db_rebuild_discard(const char *dir);
 /* Get the root page of @table, or 0. It is the same in all databases of one schema. */
 int db_root_page(struct db *db, const char *table, uint64_t *root);
 
@@ -287,8 +287,8 @@ bool db_exists(const char *dir, const char *file);
 /* Rename a file within @dir, durably. */
 int db_rename(struct gsock_loop *loop, const char *dir, const char *from,
 	      const char *to);
-/* Delete @dir/@file, unless it is missing. */
-int db_remove(struct gsock_loop *loop, const char *dir, const char *file);
+/* Try to delete @dir/@file. */
+void db_remove(const char *dir, const char *file);
 /* Delete @dir/@subdir with the files in it. */
 int db_remove_subdir(struct gsock_loop *loop, const char *dir,
 		     const char *subdir);

@@ -270,15 +270,12 @@ int db_rename(struct gsock_loop *loop, const char *dir, const char *from,
 	return err;
 }
 
-int db_remove(struct gsock_loop *loop, const char *dir, const char *file)
+void db_remove(const char *dir, const char *file)
 {
-	int fd = open_directory(AT_FDCWD, dir), err = 0;
+	int fd = open_directory(AT_FDCWD, dir);
 
-	if ((fd < 0 || unlinkat(fd, file, 0)) && errno != ENOENT)
-		err = kit_fail(loop, -errno, "cannot delete %s/%s: %m", dir,
-			       file);
+	unlinkat(fd, file, 0);
 	close(fd);
-	return err;
 }
 
 bool db_find_subdir(const char *dir, const char *prefix, int n,

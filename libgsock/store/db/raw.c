@@ -112,14 +112,17 @@ static uint64_t file_size(sqlite3_file *file)
 /* Read @len bytes, with zeros in place of the sectors that cannot be read. */
 static void read_file(sqlite3_file *file, uint8_t *data, int len, uint64_t at)
 {
-	int n;
+	int n, code;
 
 	if (file && file->pMethods->xRead(file, data, len, at) == SQLITE_OK)
 		return;
 
+	/* SQLite fills a short read with zeros. */
 	for (; len; data += n, at += n, len -= n) {
 		n = MIN(len, (int)(SECTOR_BYTES - at % SECTOR_BYTES));
-		if (!file || file->pMethods->xRead(file, data, n, at))
+		code = file ? file->pMethods->xRead(file, data, n, at) :
+			      SQLITE_IOERR_READ;
+		if (code != SQLITE_OK && code != SQLITE_IOERR_SHORT_READ)
 			memset(data, 0, n);
 	}
 }
@@ -311,6 +314,20 @@ int db_reader_open(struct db_reader **reader, const char *path, bool torn_tail)
 		*reader = NULL;
 	}
 	return err;
+}
+
+int db_peek(const char *dir, const char *file, uint64_t offset, void *data,
+	    size_t len)
+{
+	char *path = sqlite3_mprintf("%s/%s", dir, file);
+	struct db_reader *reader = calloc(1, sizeof(*reader));
+	int err = path && reader ? open_files(reader, path) : -ENOMEM;
+
+	if (err != -ENOMEM)
+		read_file(reader->db, data, len, offset);
+	db_reader_close(reader);
+	sqlite3_free(path);
+	return err == -ENOMEM ? err : 0;
 }
 
 void db_reader_close(struct db_reader *reader)

@@ -14,7 +14,7 @@
 
 /* SQLite's limit for the depth of a b-tree. */
 #define DB_DEPTH_MAX 20
-#define DB_COLUMNS_MAX 16
+#define DB_COLUMNS_MAX 32
 /* A longer record counts as damage. */
 #define DB_RECORD_MAX (8 << 20)
 
@@ -37,6 +37,12 @@ uint32_t db_reader_pages(const struct db_reader *reader);
  * the right checksum.
  */
 bool db_reader_page(struct db_reader *reader, uint32_t number, uint8_t *page);
+/*
+ * Read @len bytes at @offset of any file, with zeros for what is missing or unreadable.
+ * Return 0 or -ENOMEM.
+ */
+int db_peek(const char *dir, const char *file, uint64_t offset, void *data,
+	    size_t len);
 
 /* ---- reader.c: the rows of a table ---- */
 

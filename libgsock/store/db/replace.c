@@ -11,31 +11,21 @@
 #define PARTIAL_FILE "rebuilding.db"
 #define COMPLETE_FILE "rebuilt.db"
 
-int db_rebuild_discard(struct gsock_loop *loop, const char *dir)
+void db_rebuild_discard(const char *dir)
 {
-	static const char *const files[] = { PARTIAL_FILE "-journal",
-					     PARTIAL_FILE "-wal",
-					     PARTIAL_FILE };
-	size_t i;
-	int err;
-
-	for (i = 0; i < ARRAY_SIZE(files); i++) {
-		err = db_remove(loop, dir, files[i]);
-		if (err)
-			return err;
-	}
-	return 0;
+	db_remove(dir, PARTIAL_FILE "-journal");
+	db_remove(dir, PARTIAL_FILE "-wal");
+	db_remove(dir, PARTIAL_FILE);
 }
 
 int db_rebuild_begin(struct db *db, struct gsock_loop *loop, const char *dir,
 		     int id, const char *schema)
 {
-	int err;
-
 	*db = (struct db){ .loop = loop };
-	err = db_rebuild_discard(loop, dir);
-	if (err)
-		return err;
+	db_rebuild_discard(dir);
+	if (db_exists(dir, PARTIAL_FILE) || db_exists(dir, PARTIAL_FILE "-wal"))
+		return kit_fail(loop, -EIO, "cannot delete %s/" PARTIAL_FILE,
+				dir);
 	return db_open(db, loop, dir, PARTIAL_FILE, id, schema);
 }
 

@@ -224,6 +224,16 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		       "deterministic: fix it, and keep the state of one with "
 		       "'gsock store force %s REPLICA'",
 		       r->name, r->store);
+	} else if (best && ready < quorum && damage_is_reported(r)) {
+		append(reason,
+		       "%d of %d disks can vote, and %d must. A damaged "
+		       "replica "
+		       "is rebuilt if each row that it needs is intact "
+		       "somewhere: "
+		       "start all replicas. If its log says that rows are "
+		       "lost, "
+		       "see 'gsock store salvage' in gsock-store(1)",
+		       ready, voters, quorum);
 	} else if (best && ready < quorum) {
 		append(reason, "%d of %d disks can vote, and %d must: start ",
 		       ready, voters, quorum);

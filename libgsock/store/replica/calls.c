@@ -453,14 +453,17 @@ static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
  */
 static bool can_execute(const struct rsm *r, unsigned int type, bool safe)
 {
+	/* A trimmed state cannot go back to the last durable one (R20). */
+	bool has_durable_state = r->disk.durable >= r->trim_index;
+
 	switch (type) {
 	case STORE_ADMIN:
 		return r->phase != JOINING;
 	case STORE_STALE:
 		return (r->phase == CLOSED || r->phase == SERVING) &&
-		       r->disk.term;
+		       r->disk.term && has_durable_state;
 	case STORE_POLL:
-		return r->phase == SERVING;
+		return r->phase == SERVING && has_durable_state;
 	default:
 		/*
 		 * The client chooses the order. In any but safe order, a

@@ -20,7 +20,6 @@
 #include <sys/param.h>
 #include "replica/replica.h"
 
-#define DAMAGED_PREFIX "damaged-"
 #define US_PER_S 1000000
 
 /* Damage is a relapse if it follows a repair within this time. */
@@ -313,6 +312,7 @@ int damage_take_release(struct rsm *r, struct rbuf msg)
 				"have the only copy of some writes",
 				r->dir, r->store);
 
+	repair_stop(r);
 	err = move_aside(r, unique);
 	if (err)
 		return try_later(r, err);
@@ -356,16 +356,12 @@ void damage_explain(const struct rsm *r, char reason[REASON_MAX])
 			 "It is refilled once a majority has verified its own "
 			 "disks, and no other disk is being replaced");
 	else
-		snprintf(reason, len,
-			 "It keeps its files until a majority serves without "
-			 "it: start the other replicas, and see 'gsock store "
-			 "status %s'. If there are none, restore a backup",
-			 r->store);
+		repair_explain(r, reason, len);
 }
 
 /* ---- the other replicas ---- */
 
-static bool any_peer_damaged(const struct rsm *r)
+bool damage_is_reported(const struct rsm *r)
 {
 	const struct peer *p;
 
@@ -378,7 +374,7 @@ static bool any_peer_damaged(const struct rsm *r)
 void damage_view(struct rsm *r)
 {
 	if (r->phase != DAMAGED)
-		scrub_demand(r, any_peer_damaged(r));
+		scrub_demand(r, damage_is_reported(r));
 }
 
 /* A scrub that has ended before new damage was reported proves too little. */
@@ -492,7 +488,7 @@ int damage_supervise(struct rsm *r)
 	struct peer *p;
 	int position, err;
 
-	if (!any_peer_damaged(r) || r->replacing || !rsm_senior(r))
+	if (!damage_is_reported(r) || r->replacing || !rsm_senior(r))
 		return 0;
 	/* Until its removal is durable, a disk may be needed for a majority. */
 	if (!roster_settled(r))

@@ -238,6 +238,10 @@ static int find_common_index(struct rsm *r, const uint8_t *hint,
 	if (err)
 		return err;
 
+	/* The joiner's state at that index has rows that this one has dropped (R20). */
+	if (index == r->trim_index)
+		return 0;
+
 	if (id == r->disk.id && term && term == own_term)
 		*common = index;
 	return 0;

@@ -454,7 +454,6 @@ static int commit_state(struct rsm *r, struct install *in)
 	/* The transaction becomes the batch, and so gets the checks of every commit. */
 	r->batch = true;
 	in->accepted = false;
-	r->wants_all_tables = false;
 	r->received = in->bytes;
 	return log_commit(r);
 }

@@ -26,7 +26,7 @@
 static const char schema[] =
 	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
 	" durable, roster_index, roster, copied, disk_id, version, quota,"
-	" capacity, log_limit, local_sums);"
+	" capacity, log_limit, local_sums, checksum);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
 	" hash, sums, result, data);"
 	"CREATE TABLE terms (idx INTEGER PRIMARY KEY, term);";
@@ -50,7 +50,10 @@ enum {
 	COLUMN_CAPACITY,
 	COLUMN_LOG_LIMIT,
 	COLUMN_LOCAL_SUMS,
+	COLUMN_CHECKSUM,
 };
+
+_Static_assert(COLUMN_CHECKSUM == SUMMARY_CHECKSUM, "see source.c");
 
 /* "kind = 0" selects ENTRY_CALL. */
 static const char *const statements[SQL_COUNT] = {
@@ -205,6 +208,26 @@ int log_commit(struct rsm *r)
 	return log_committed(r);
 }
 
+/* With a checksum of its own, the summary outlasts damage elsewhere in its page (R19). */
+static int seal_summary(struct rsm *r)
+{
+	sqlite3_stmt *row = NULL;
+	uint64_t hash = 0;
+	size_t bytes;
+	int ret;
+
+	ret = db_prepare(&r->db, "SELECT * FROM replica", &row);
+	if (!ret)
+		ret = db_step(&r->db, row, "");
+	if (ret > 0)
+		ret = db_hash_row(&r->db, row, COLUMN_CHECKSUM, &hash, &bytes);
+	sqlite3_finalize(row);
+
+	return ret   ?:
+		       db_exec(&r->db, "UPDATE replica SET checksum = ?", "n",
+			       hash);
+}
+
 int log_save(struct rsm *r)
 {
 	const struct disk *d = &r->disk;
@@ -234,6 +257,8 @@ int log_save(struct rsm *r)
 		      store_version_number(d->version), d->quota,
 		      d->room.capacity, d->room.log,
 		      rbuf_of(sums.data, sums.len));
+	if (!err)
+		err = seal_summary(r);
 out:
 	free(roster.data);
 	free(sums.data);
@@ -421,6 +446,9 @@ int log_fence(struct rsm *r)
 	if (err)
 		return err;
 	err = db_exec(&r->db, "UPDATE replica SET fenced = 1", "");
+	if (err)
+		return err;
+	err = seal_summary(r);
 	if (err)
 		return err;
 	err = log_commit(r);
@@ -718,6 +746,14 @@ static int measure_log(struct rsm *r)
 	err = db_num(&r->db, &r->first, "SELECT min(idx) FROM log", "");
 	if (err)
 		return err;
+
+	/* No replica proposes to compact the log to index 0; see trim_log(). */
+	err = db_num(&r->db, &r->trim_index,
+		     "SELECT idx FROM log WHERE idx = ? AND kind = ?"
+		     " AND data = zeroblob(8)",
+		     "nn", r->first, (uint64_t)ENTRY_COMPACT);
+	if (err)
+		return err;
 	return count_bytes(r, INT64_MAX, &r->log_bytes);
 }
 
@@ -861,13 +897,17 @@ static int check_summary(struct rsm *r)
 	return last_roster ? fail_corrupt(r) : 0;
 }
 
-/* Find what has happened to the files while no process had them open. */
-static int verify_disk(struct rsm *r, bool empty)
+int log_read_summary(struct rsm *r)
+{
+	int err = read_summary(r);
+
+	return err ?: check_summary(r);
+}
+
+/* This finds what has happened to the files while no process had them open. */
+int log_verify(struct rsm *r)
 {
 	int err;
-
-	if (empty)
-		return check_stamp(r);
 
 	err = version_check_database(r);
 	if (err)
@@ -893,6 +933,10 @@ static int examine(struct rsm *r, bool *empty)
 	int fault, err;
 
 	forget_disk(r);
+	err = db_rebuild_resume(r->loop, r->dir, DB_FILE);
+	if (err)
+		return err;
+
 	fault = db_examine(&r->db, r->loop, r->dir, DB_FILE, APPLICATION_ID,
 			   empty);
 	if (fault && fault != -EUCLEAN)
@@ -902,22 +946,12 @@ static int examine(struct rsm *r, bool *empty)
 	err = stamp_open(r);
 	if (err || fault)
 		return err ?: fault;
-	return verify_disk(r, *empty);
+	return *empty ? check_stamp(r) : log_verify(r);
 }
 
-static int activate(struct rsm *r, bool empty)
+static int prepare_statements(struct rsm *r)
 {
-	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
 	int i, err;
-
-	if (!sql)
-		return rsm_nomem(r);
-
-	db_use_reserve(&r->db, true);
-	err = db_activate(&r->db, APPLICATION_ID, empty ? sql : "");
-	sqlite3_free(sql);
-	if (err)
-		return err;
 
 	sums_track(r, true);
 	for (i = 0; i < SQL_COUNT; i++) {
@@ -926,6 +960,51 @@ static int activate(struct rsm *r, bool empty)
 			return err;
 	}
 	return 0;
+}
+
+void log_finalize(struct rsm *r)
+{
+	int i;
+
+	for (i = 0; i < SQL_COUNT; i++) {
+		sqlite3_finalize(r->sql[i]);
+		r->sql[i] = NULL;
+	}
+	if (r->db.sql)
+		sums_track(r, false);
+}
+
+static int activate(struct rsm *r, bool empty)
+{
+	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
+	int err;
+
+	if (!sql)
+		return rsm_nomem(r);
+
+	/* A crash may have left an unfinished rebuild, which is as large as the database. */
+	db_rebuild_discard(r->dir);
+
+	db_use_reserve(&r->db, true);
+	err = db_activate(&r->db, APPLICATION_ID, empty ? sql : "");
+	sqlite3_free(sql);
+	return err ?: prepare_statements(r);
+}
+
+int log_create(struct rsm *r)
+{
+	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
+	int err;
+
+	if (!sql)
+		return rsm_nomem(r);
+
+	log_finalize(r);
+	db_abandon(&r->db);
+	forget_disk(r);
+	err = db_rebuild_begin(&r->db, r->loop, r->dir, APPLICATION_ID, sql);
+	sqlite3_free(sql);
+	return err ?: prepare_statements(r);
 }
 
 /*
@@ -988,16 +1067,8 @@ int log_open(struct rsm *r)
 
 void log_close(struct rsm *r, bool damaged)
 {
-	int i;
-
 	scrub_stop(r);
-	for (i = 0; i < SQL_COUNT; i++) {
-		sqlite3_finalize(r->sql[i]);
-		r->sql[i] = NULL;
-	}
-
-	if (r->db.sql)
-		sums_track(r, false);
+	log_finalize(r);
 	if (damaged) {
 		if (r->ops->unload)
 			r->ops->unload(r->arg);

@@ -59,6 +59,7 @@ static int send_vote(struct rsm *r, uint64_t term)
 	put_num(&b, term, 8);
 	disk_put(&b, &r->disk);
 	damage_record_put(&b, r);
+	put_num(&b, rsm_is_trimmed(r), 1);
 	return rsm_multicast(r, &b);
 }
 
@@ -344,6 +345,28 @@ static void compare_hellos(struct rsm *r)
 }
 
 /*
+ * A disk that a rebuild has trimmed differs from others of the same log. It gives way to
+ * one that is complete, and otherwise to the one with the highest hash (R20).
+ */
+static bool gives_way(const struct rsm *r)
+{
+	const struct disk *own = &r->disk;
+	const struct peer *p;
+
+	if (!rsm_is_trimmed(r))
+		return false;
+
+	for_each_peer(p, r) {
+		bool same_log = p->hello && p->disk.term == own->term &&
+				p->disk.index == own->index;
+
+		if (same_log && (!p->trimmed || p->disk.hash > own->hash))
+			return true;
+	}
+	return false;
+}
+
+/*
  * @best has won @term. Each disk that equals it begins the term. The others join
  * again, and receive the state (R5).
  */
@@ -355,6 +378,8 @@ static int decide(struct rsm *r, const struct disk *best, uint64_t term)
 			!disk_newer(own, best);
 
 	if (!same_log || own->promised > term)
+		return REJOIN;
+	if (gives_way(r))
 		return REJOIN;
 
 	/* All founders have read the same nonce, which becomes the store's id. */
@@ -376,7 +401,7 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 	struct damage_record record;
 	const struct disk *best;
 	struct disk disk;
-	bool same_view;
+	bool same_view, trimmed;
 	int err;
 
 	epoch = get_num(&msg, 8);
@@ -385,6 +410,7 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 	term = get_num(&msg, 8);
 	disk_get(&msg, &disk);
 	record = damage_record_get(&msg);
+	trimmed = get_num(&msg, 1);
 	if (!rbuf_done(&msg))
 		return 0;
 
@@ -415,6 +441,7 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 	p->disk = disk;
 	p->disk_id = disk.disk_id;
 	p->record = record;
+	p->trimmed = trimmed;
 
 	if (term != HELLO) {
 		best = winner(r, term);

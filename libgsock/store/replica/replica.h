@@ -35,6 +35,8 @@
 #define STAMP_FILE "replica.stamp"
 /* The subdirectories with entries that the store lacks (R12). */
 #define SAVED_PREFIX "saved-"
+/* The subdirectories with damaged files. */
+#define DAMAGED_PREFIX "damaged-"
 
 #define REPLICA_NAME_MAX GROUP_LABEL_MAX
 #define ROSTER_TEXT_MAX (GSOCK_REPLICAS_MAX * (REPLICA_NAME_MAX + 1))
@@ -150,6 +152,7 @@ struct damage_record {
  * @term: likewise
  * @index: likewise
  * @hash: likewise
+ * @sums: of the tables, in case the last entry is damaged
  * @damaged: 1 from the detection of damage until the database is opened again
  * @record: the history
  */
@@ -162,6 +165,7 @@ struct stamp {
 	uint64_t term;
 	uint64_t index;
 	uint64_t hash;
+	uint64_t sums[TABLES_MAX];
 	uint64_t damaged;
 	struct damage_record record;
 };
@@ -237,6 +241,9 @@ struct damage {
 	bool emptied;
 };
 
+/* The column of the table "replica" that has the hash of its other columns. */
+#define SUMMARY_CHECKSUM 17
+
 /* The first columns of the table "log". The last one is the entry's data. */
 enum { LOG_INDEX, LOG_TERM, LOG_KIND, LOG_CLIENT, LOG_SEQ, LOG_HASH, LOG_SUMS };
 
@@ -273,6 +280,7 @@ struct entry {
  * @wants_refill: its last report asks to give up its disk, and has not been answered
  * @record: its history of damage
  * @silent_ticks: ticks since its last ACK
+ * @trimmed: its last VOTE says that rsm_is_trimmed()
  * @hello: it has sent a VOTE in this view
  * @vote: the term that it has promised in this view, or 0
  * @disk: the disk in its last VOTE
@@ -292,6 +300,7 @@ struct peer {
 	bool wants_refill;
 	struct damage_record record;
 	unsigned int silent_ticks;
+	bool trimmed;
 	bool hello;
 	uint64_t vote;
 	struct disk disk;
@@ -418,6 +427,7 @@ struct rsm {
 	struct disk disk; /* includes the open transaction */
 	uint64_t saved_durable; /* disk.durable, as last written */
 	uint64_t first; /* the index of the oldest entry */
+	uint64_t trim_index; /* the entry in which a rebuild has cut the log off, or 0 */
 	uint64_t log_bytes; /* in the commands and results of the log */
 	uint64_t batch_bytes; /* likewise, in the open transaction */
 	bool batch; /* a transaction is open, and replies wait for it */
@@ -438,6 +448,9 @@ struct rsm {
 	/* scrub.c and damage.c */
 	struct scrub scrub;
 	struct damage damage;
+
+	/* repair.c */
+	struct repair *repair; /* NULL unless a member is being rebuilt */
 
 	/* rsm.c */
 	struct kit_sock *sock;
@@ -491,7 +504,6 @@ struct rsm {
 	struct install *install; /* the transfer to this replica, or NULL */
 	int stalled_ticks; /* of such transfers, since their last byte */
 	int backoff; /* the limit for that has been doubled so many times */
-	bool wants_all_tables; /* the next transfer must be a full one */
 	bool donor_disputed; /* the last donor could not vouch for its state */
 	uint64_t received; /* bytes in the last one that was installed */
 };
@@ -514,6 +526,12 @@ static inline const struct peer *rsm_self(const struct rsm *r)
 static inline bool disk_roster_is_durable(const struct disk *disk)
 {
 	return disk->durable >= disk->roster_index;
+}
+
+/* Return whether the last entry stands for a state from which a rebuild has dropped rows. */
+static inline bool rsm_is_trimmed(const struct rsm *r)
+{
+	return r->trim_index && r->trim_index == r->disk.index;
 }
 
 /* ---- rsm.c ---- */
@@ -594,6 +612,14 @@ int log_callback(struct rsm *r, int err);
 int log_open(struct rsm *r);
 /* Close the database, if it is open. If it is @damaged, its files stay as they are. */
 void log_close(struct rsm *r, bool damaged);
+/* Give a replica that has no socket a new, empty database, for a rebuild. */
+int log_create(struct rsm *r);
+/* Finalize the prepared statements. */
+void log_finalize(struct rsm *r);
+/* Read the table "replica" into @r->disk, and check it against the log. */
+int log_read_summary(struct rsm *r);
+/* Read @r->disk, and verify the database against its sums and @r->stamp. */
+int log_verify(struct rsm *r);
 /* Read @r->disk, and have the state machine load its tables, in a transaction. */
 int log_load(struct rsm *r);
 /* Undo the open transaction, if there is one, on the disk and in memory. */
@@ -628,6 +654,8 @@ int log_fence(struct rsm *r);
 
 /* Open or create the file, and read @r->stamp. */
 int stamp_open(struct rsm *r);
+/* Read the stamp in @dir, or get zeros, without a change. Return 0 or -ENOMEM. */
+int stamp_peek(const char *dir, struct stamp *stamp);
 /* Write @r->stamp; with @sync, durably. */
 int stamp_write(struct rsm *r, bool sync);
 /* After a commit, make the stamp follow @r->disk; with @sync, durably. */
@@ -696,6 +724,8 @@ void damage_free_space(struct rsm *r);
 void damage_hear_ack(struct rsm *r);
 /* Write what is wrong with this replica, and what it waits for. */
 void damage_explain(const struct rsm *r, char reason[REASON_MAX]);
+/* Return whether a member of the view has reported damage. */
+bool damage_is_reported(const struct rsm *r);
 /* React to a new view, from which a damaged member may have left. */
 void damage_view(struct rsm *r);
 int damage_take_report(struct rsm *r, struct peer *p, struct rbuf msg);
@@ -704,6 +734,18 @@ int damage_take_release(struct rsm *r, struct rbuf msg);
 int damage_supervise(struct rsm *r);
 /* Return whether a voter has another state, and no majority is known to have this one. */
 bool damage_disputed(const struct rsm *r);
+
+/* ---- repair.c ---- */
+
+/* Handle STORE_ASK and STORE_ANSWER, after the first byte. */
+void repair_answer(struct rsm *r, struct peer *p, struct rbuf msg);
+int repair_take_answer(struct rsm *r, struct peer *p, struct rbuf msg);
+/* Begin or continue to rebuild the database, if it is damaged and no majority serves. */
+int repair_tick(struct rsm *r);
+void repair_view(struct rsm *r);
+void repair_stop(struct rsm *r);
+/* Write how far the rebuild has come. */
+void repair_explain(const struct rsm *r, char *text, size_t size);
 
 /* ---- recover.c ---- */
 

@@ -34,6 +34,7 @@ static void disconnect(struct rsm *r)
 {
 	install_stop(r, false);
 	donate_stop(r);
+	repair_stop(r);
 
 	kit_close(r->sock);
 	r->sock = NULL;
@@ -325,13 +326,19 @@ static void on_message(void *arg, const struct kit_msg *msg)
 		return;
 	}
 
-	/* Anything else must come from a replica, in the order that all share. */
+	/* Anything else must come from a replica. */
 	p = find_peer(r, msg->from);
-	if (!p || !msg->safe)
+	if (!p)
 		return;
 
+	/* A rebuild verifies what it gets. All else needs the order that all share. */
 	r->dirty = true;
-	rsm_check(r, take_message(r, p, type, b));
+	if (type == STORE_ASK)
+		repair_answer(r, p, b);
+	else if (type == STORE_ANSWER)
+		rsm_check(r, repair_take_answer(r, p, b));
+	else if (msg->safe)
+		rsm_check(r, take_message(r, p, type, b));
 }
 
 /*
@@ -430,6 +437,7 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 	r->nonce = 0;
 	r->decided = false;
 
+	repair_view(r);
 	if (r->phase == DAMAGED)
 		return damage_report(r);
 	damage_view(r);
@@ -554,10 +562,13 @@ static int join(struct rsm *r)
 	r->view = (struct group_view_id){};
 	r->dirty = true;
 
-	/* A damaged replica can neither give a state nor take one. */
+	/*
+	 * A damaged replica can neither give a state nor take one. The entries of
+	 * others do not continue a state that was trimmed (R20).
+	 */
 	if (r->phase == DAMAGED)
 		config.state.flags = 0;
-	else if (!r->wants_all_tables)
+	else if (!rsm_is_trimmed(r))
 		memcpy(config.state.hint, hint, sizeof(hint));
 	return kit_open(r->loop, &config, &sock_ops, r, &r->sock);
 }
@@ -578,6 +589,12 @@ static void tick_timer(struct kit_timer *timer)
 	calls_expire(r, false);
 	install_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
+
+	err = repair_tick(r);
+	if (err) {
+		rsm_check(r, err);
+		return;
+	}
 
 	if (r->phase == DAMAGED) {
 		rsm_settle(r, damage_tick(r));

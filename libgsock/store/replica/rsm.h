@@ -11,6 +11,8 @@
 #include "port/port.h"
 #include "port/wire.h"
 
+struct db_row;
+struct rebuild;
 struct rsm;
 
 #define RSM_MEMO_WORDS 4
@@ -68,6 +70,11 @@ struct rsm_usage {
  * @unmeasured: @usage does not know the live size, so a quota would have no effect
  * @reclaim: the store is short of space: use rsm_submit() to drop the history. Only the
  *	senior replica gets this call, again and again.
+ * @checked_table: a table whose rows have checksums of their own, or NULL
+ * @check_row: returns whether a row of that table is intact
+ * @recover: a rebuild has not found all rows; see rebuild.h. Make the tables of its
+ *	database a valid state that needs no log, or fail with rebuild_lacks(). It runs in
+ *	a transaction, between @unload and @load. Without it, only the log may lose rows.
  *
  * A result is initially empty, and may have GSOCK_CALL_MAX bytes. An invalid request
  * gets a result. -EUCLEAN says that the tables are damaged, and has the replica repaired.
@@ -100,6 +107,9 @@ struct rsm_ops {
 	void (*usage)(void *arg, struct rsm_usage *usage);
 	bool unmeasured;
 	void (*reclaim)(void *arg);
+	const char *checked_table;
+	bool (*check_row)(const struct db_row *row);
+	int (*recover)(void *arg, struct rebuild *rebuild);
 };
 
 /*

@@ -7,6 +7,7 @@
  * The file has two equal records, in different sectors. Each is struct stamp as a sequence
  * of little-endian words, followed by their hash.
  */
+#include "db/reader.h"
 #include "replica/replica.h"
 
 #define STAMP_WORDS (sizeof(struct stamp) / sizeof(uint64_t))
@@ -37,23 +38,40 @@ static bool decode(const struct record *record, struct stamp *stamp)
 	return true;
 }
 
+/* Without a valid record the stamp is missing, as in an incomplete copy. */
+static void decode_file(const struct record file[RECORDS], struct stamp *stamp)
+{
+	int i;
+
+	*stamp = (struct stamp){};
+	for (i = 0; i < RECORDS; i++)
+		if (decode(&file[i], stamp))
+			break;
+}
+
+int stamp_peek(const char *dir, struct stamp *stamp)
+{
+	struct record file[RECORDS];
+	int err;
+
+	err = db_peek(dir, STAMP_FILE, 0, file, sizeof(file));
+	if (!err)
+		decode_file(file, stamp);
+	return err;
+}
+
 int stamp_open(struct rsm *r)
 {
 	struct damage_record known = r->stamp.record;
 	uint64_t was_damaged = r->stamp.damaged;
 	struct record file[RECORDS] = {};
-	int i;
 
 	r->stamp_fd = db_stamp_open(r->loop, r->dir, STAMP_FILE, file,
 				    sizeof(file), &r->stamp_identity);
 	if (r->stamp_fd < 0)
 		return r->stamp_fd;
 
-	/* Without a valid record the stamp is missing, as in an incomplete copy. */
-	r->stamp = (struct stamp){};
-	for (i = 0; i < RECORDS; i++)
-		if (decode(&file[i], &r->stamp))
-			break;
+	decode_file(file, &r->stamp);
 
 	/* The file may be that of a new disk, or this process could not write it. */
 	if (known.count > r->stamp.record.count) {
@@ -96,6 +114,7 @@ int log_stamp(struct rsm *r, bool sync)
 	stamp->term = d->term;
 	stamp->index = d->index;
 	stamp->hash = d->hash;
+	memcpy(stamp->sums, r->sums.table, sizeof(stamp->sums));
 
 	/* A disk that is rebuilt must know its promise, even after a power failure. */
 	if (stamp->promised != old.promised)

@@ -60,6 +60,8 @@ enum store_message {
 	STORE_PROPOSE,
 	STORE_DAMAGED,
 	STORE_RELEASE,
+	STORE_ASK,
+	STORE_ANSWER,
 };
 
 /* The flags of a request. */
