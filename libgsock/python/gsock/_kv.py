@@ -543,7 +543,7 @@ class KV(_Keys, MutableMapping[str, bytes]):
     def compact(self, revision: int = 0) -> Steps[None]:
         """Discard the history before revision, or all of it. The store also does so itself.
 
-        In a store with shards this concerns one of them: open "STORE/N".
+        In a store with shards this concerns the first; open "STORE/N" for another.
         """
         yield from self._txn(Op(_entry(KV_COMPACT, revision=revision)))
 

@@ -376,9 +376,10 @@ static void compact_one(struct cmd *cmd, const char *store, int64_t revision)
 
 static int compact(struct cmd *cmd)
 {
+	int shard = kit_shard_number(cmd->subject);
 	char name[SHARD_NAME_SIZE];
 	int64_t revision = 0;
-	int i, shards = 1;
+	int i, shards;
 
 	if (cmd->argc) {
 		revision = kv_parse_integer(cmd, cmd->argv[0]);
@@ -387,8 +388,14 @@ static int compact(struct cmd *cmd)
 					 "a revision is at least 1");
 	}
 
-	if (kit_shard_number(cmd->subject) < 0)
-		shards = store_count_shards(cmd, cmd->subject);
+	/* The first shard has the name of the store, which here stands for all shards. */
+	if (shard >= 0) {
+		compact_one(cmd, kit_shard_name(cmd->subject, shard, name),
+			    revision);
+		return EXIT_OK;
+	}
+
+	shards = store_count_shards(cmd, cmd->subject);
 	if (shards < 0)
 		return cmd_failed(cmd);
 
