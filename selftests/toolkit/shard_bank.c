@@ -120,6 +120,7 @@ int bank_request(int shard, const void *request, size_t len, unsigned int flags)
 	int status = 1;
 
 	SIM_CHECK(!kit_shard_client(sim_self()->loop, "bank", shard, &client));
+	kit_client_bypass_hold(client);
 	SIM_CHECK(!gsock_call_start(client, request, len, flags, 20000,
 				    request_done, &status));
 	SIM_UNTIL(status != 1, SIM_FOREVER);

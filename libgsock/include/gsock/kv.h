@@ -163,7 +163,8 @@ struct gsock_kv_op {
  * @len: bytes in @value
  * @create_revision: the revision that has created the key
  * @mod_revision: the revision that has last changed the key
- * @version: how often the key has been written since it was created, from 1
+ * @version: how often the key has been written since it was created, from 1. The first
+ *	write after a recovery of the store makes it jump ahead, like the revision.
  * @lease: the ID of the key's lease, or 0
  * @prev: for a watch with GSOCK_KV_PREV, the key before the event. It is NULL if the key
  *	was absent, and may be if the history has been compacted up to this very event.
@@ -227,14 +228,16 @@ struct gsock_kv_response {
  *	GSOCK_KV_ELSE and GSOCK_KV_END have none.
  * @oldest: the lowest revision at which a new watch can start
  * @newest: the highest revision of the store that the client has learned of
- * @store: the ID of the store, which changes when the store is recovered by force or
- *	from a backup
+ * @store: the ID of the store, which changes when the store is recovered; see NUMBERS in
+ *	gsock-store(1)
  *
  * After -ETIMEDOUT it is unknown whether a transaction takes effect. After -EOVERFLOW it
  * has taken effect, but the later pages of its result could not be read. With any other
  * error it has no effect:
  *
  * * -ECONNREFUSED: the store does not serve.
+ * * -ESTALE: the transaction names a revision, a version or a lease, and the store or
+ *   shard has been recovered since the client last got this error. Read the keys again.
  * * -ERANGE: the revision has been compacted.
  * * -ENXIO: the revision is in the future.
  * * -ESRCH: there is no such lease.

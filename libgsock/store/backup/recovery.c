@@ -42,7 +42,8 @@ int recovery_call(struct recovery *rec, struct recovery_shard *shard,
 	struct gsock_result result = {};
 	int err;
 
-	err = call(rec, shard, request, flags, reply);
+	/* Each step relies on the earlier ones, which another recovery may undo. */
+	err = call(rec, shard, request, flags | KIT_CALL_NUMBERS, reply);
 	if (err)
 		return err;
 

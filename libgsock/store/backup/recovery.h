@@ -10,6 +10,8 @@
 #include "client/origin.h"
 #include "shard/map.h"
 
+struct backup;
+
 /**
  * struct recovery_options - the operator's choices
  * @number: the store continues from this number, normally the time of day in microseconds
@@ -84,5 +86,11 @@ int recovery_renumber(struct recovery *rec, struct recovery_shard *shard);
 /* Renumber all shards of @store, as after a rollback of its disks. */
 int store_renumber(struct gsock_loop *loop, const char *store,
 		   const struct recovery_options *options);
+/*
+ * Verify @b, a snapshot of the backup in @dir, and make it the contents of @store. Unless
+ * @replace is set, fail with -ENOTEMPTY if clients have given that store any keys.
+ */
+int backup_restore(struct backup *b, const char *dir, const char *store,
+		   const struct recovery_options *options, bool replace);
 
 #endif /* STORE_BACKUP_RECOVERY_H */

@@ -336,21 +336,22 @@ static int got_page(struct sender *s, struct rbuf reply)
 
 static int handle_reply(struct sender *s, const struct gsock_result *res)
 {
-	uint64_t *store = &s->info.shards[s->shard].store;
 	struct rbuf reply;
 	int err;
 
 	err = kit_shard_reply(s->loop, res, &reply);
 
+	if (err == -ESTALE)
+		return kit_fail(
+			s->loop, -ESTALE,
+			"the store was recovered, rolled back or created "
+			"again: send a new backup to a new directory");
+
 	/* One replica may be out of date, so repeat the request as a linearizable read. */
-	if (s->one_replica && (err || res->store != *store)) {
+	if (s->one_replica && err) {
 		s->one_replica = false;
 		return 0;
 	}
-
-	if (!res->error && *store && res->store != *store)
-		return kit_fail(s->loop, -ESTALE,
-				"the store was recovered or created again");
 
 	/* The history is gone: copy again. */
 	if (err == -ERANGE) {
@@ -361,7 +362,7 @@ static int handle_reply(struct sender *s, const struct gsock_result *res)
 	if (err)
 		return err;
 
-	*store = res->store;
+	s->info.shards[s->shard].store = res->store;
 	switch (s->phase) {
 	case MARK:
 		return marked(s, reply);
@@ -444,8 +445,9 @@ static void send_request(struct kit_timer *timer)
 		return;
 
 	timeout_ms = s->one_replica ? MIN(s->epoch_ms, COPY_MS) / 4 : -1;
-	s->error = gsock_call_start(*client, s->buf.data, s->buf.len, flags,
-				    timeout_ms, replied, s);
+	s->error = gsock_call_start(*client, s->buf.data, s->buf.len,
+				    flags | KIT_CALL_NUMBERS, timeout_ms,
+				    replied, s);
 }
 
 /* ---- the interface ---- */

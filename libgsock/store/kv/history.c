@@ -252,6 +252,11 @@ void kv_put(struct kv *kv, const struct kv_change *old, struct rbuf value,
 	c.created = kv_is_live(old) ? old->created : c.revision;
 	c.version = old->version + 1;
 	c.lease = lease;
+
+	/* A write that a recovery has lost may have had the next version (N1). */
+	if (kv_is_live(old) && old->revision < kv->renumbered)
+		c.version = MAX(c.version, kv->renumbered);
+
 	kv_append(kv, old, &c, value);
 }
 
@@ -390,6 +395,7 @@ void kv_history_load(struct kv *kv)
 		kv->revision = c.revision;
 		kv->last_entry = c.entry;
 	}
+	kv->revision = MAX(kv->revision, kv->renumbered);
 
 	kv->durable_index = 0;
 	kv->durable_position = h->floor;

@@ -115,6 +115,32 @@ static int long_poll(void *arg, struct rbuf request, uint64_t *memo,
 	return ready ? 1 : 0;
 }
 
+/* Continue above all numbers that a lost part of the history may have used (N1). */
+static int renumber(void *arg, uint64_t number, bool created)
+{
+	struct kv *kv = arg;
+
+	/* A new store is at revision 1, as in etcd, but may be the successor of another. */
+	kv->serial = MAX(kv->serial, number);
+	if (created) {
+		kv_save_state(kv);
+		return kv->error;
+	}
+
+	/* No change has this revision, and no earlier one can be read or watched. */
+	kv->revision = MAX(kv->revision + 1, (int64_t)number);
+	kv->renumbered = kv->revision;
+	kv_compact(kv, kv->revision, kv->revision + 1);
+	return kv->error;
+}
+
+static uint64_t highest_number(void *arg)
+{
+	struct kv *kv = arg;
+
+	return MAX(kv->serial, (uint64_t)kv->revision);
+}
+
 static void state_changed(void *arg, int error)
 {
 	struct kv *kv = arg;
@@ -136,6 +162,8 @@ static const struct rsm_ops kv_ops = {
 	.apply = apply,
 	.query = query,
 	.poll = long_poll,
+	.renumber = renumber,
+	.highest = highest_number,
 	.changed = state_changed,
 };
 

@@ -18,7 +18,7 @@ const char kv_schema[] =
 	"CREATE INDEX kv_by_expiry ON kv_lease(expires);"
 	"CREATE TABLE kv_state(id INTEGER PRIMARY KEY, compacted, oldest,"
 	" purged, floor, floor_revision, swept, known_durable, serial, ticks,"
-	" tick_id);"
+	" tick_id, renumbered);"
 	"CREATE TABLE kv_shard(id INTEGER PRIMARY KEY, map, epoch, since);"
 	"CREATE TABLE kv_pending(id INTEGER PRIMARY KEY, idx, shards, commits,"
 	" outcomes, epoch, ops);"
@@ -64,10 +64,11 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_EXPIRED] = "SELECT id FROM kv_lease WHERE expires <= ?"
 			   " ORDER BY expires, id",
 	[KV_SQL_END_LEASE] = "DELETE FROM kv_lease WHERE id = ?",
+	[KV_SQL_CLEAR_LEASES] = "DELETE FROM kv_lease",
 
 	[KV_SQL_LOAD] = "SELECT * FROM kv_state",
 	[KV_SQL_SAVE] = "REPLACE INTO kv_state"
-			" VALUES (0, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+			" VALUES (0, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
 
 	[KV_SQL_SHARD] = "SELECT map, epoch, since FROM kv_shard",
 	[KV_SQL_SHARD_SAVE] = "REPLACE INTO kv_shard VALUES (0, ?, ?, ?)",
@@ -85,6 +86,7 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_DECIDE] = "UPDATE kv_pending SET commits = ?2, outcomes = ?3,"
 			  " epoch = ?4, ops = NULL WHERE id = ?1",
 	[KV_SQL_FORGET] = "DELETE FROM kv_pending WHERE id = ?",
+	[KV_SQL_CLEAR_PENDING] = "DELETE FROM kv_pending",
 	[KV_SQL_LATE] = "INSERT INTO kv_late VALUES (?, ?)",
 	[KV_SQL_LATE_COMPACT] = "DELETE FROM kv_late WHERE revision <= ?",
 	[KV_SQL_LATE_GET] =
@@ -189,6 +191,7 @@ void kv_load_state(struct kv *kv)
 	kv->serial = 0;
 	kv->ticks = 0;
 	kv->tick_id = 0;
+	kv->renumbered = 0;
 	if (!kv_row(kv, row))
 		return;
 
@@ -202,6 +205,7 @@ void kv_load_state(struct kv *kv)
 	kv->serial = sqlite3_column_int64(row, column++);
 	kv->ticks = sqlite3_column_int64(row, column++);
 	kv->tick_id = sqlite3_column_int64(row, column++);
+	kv->renumbered = sqlite3_column_int64(row, column++);
 	kv_reset(row);
 }
 
@@ -209,8 +213,8 @@ void kv_save_state(struct kv *kv)
 {
 	const struct kv_history *h = &kv->history;
 
-	kv_row(kv,
-	       kv_bind(kv, KV_SQL_SAVE, "nnnnnnnnnn", h->compacted, h->oldest,
-		       h->purged, h->floor, h->floor_revision, h->swept,
-		       h->known_durable, kv->serial, kv->ticks, kv->tick_id));
+	kv_row(kv, kv_bind(kv, KV_SQL_SAVE, "nnnnnnnnnnn", h->compacted,
+			   h->oldest, h->purged, h->floor, h->floor_revision,
+			   h->swept, h->known_durable, kv->serial, kv->ticks,
+			   kv->tick_id, kv->renumbered));
 }

@@ -54,6 +54,7 @@ enum kv_sql {
 	KV_SQL_GRANT,
 	KV_SQL_EXPIRED,
 	KV_SQL_END_LEASE,
+	KV_SQL_CLEAR_LEASES,
 	KV_SQL_LOAD,
 	KV_SQL_SAVE,
 	KV_SQL_SHARD,
@@ -66,6 +67,7 @@ enum kv_sql {
 	KV_SQL_PREPARE,
 	KV_SQL_DECIDE,
 	KV_SQL_FORGET,
+	KV_SQL_CLEAR_PENDING,
 	KV_SQL_LATE,
 	KV_SQL_LATE_COMPACT,
 	KV_SQL_LATE_GET,
@@ -158,6 +160,7 @@ struct kv_compactor {
  * @history: the bounds of the history
  * @compactor: the timers of compaction
  * @serial: the last number that was handed out as a token or in the ID of a lease
+ * @renumbered: the revision to which the last recovery has jumped, or 0
  * @ticks: the clock of the leases
  * @tick_id: the random ID of the last tick
  * @timer: expires when the next tick is due; pending while a lease exists
@@ -187,6 +190,7 @@ struct kv {
 	struct kv_compactor compactor;
 
 	uint64_t serial;
+	int64_t renumbered;
 	uint64_t ticks;
 	uint64_t tick_id;
 	struct kit_timer timer;
@@ -238,7 +242,7 @@ void kv_reset(sqlite3_stmt *stmt);
 bool kv_exists(struct kv *kv, sqlite3_stmt *stmt);
 /* Return a column of the current row as bytes. */
 struct rbuf kv_blob(struct kv *kv, sqlite3_stmt *stmt, int column);
-/* Read and write the table kv_state: @kv->history, the serial and the clock. */
+/* Read and write the table kv_state: @kv->history, the numbers and the clock. */
 void kv_load_state(struct kv *kv);
 void kv_save_state(struct kv *kv);
 

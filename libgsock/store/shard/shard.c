@@ -480,6 +480,12 @@ void shard_request(struct kv *kv, uint64_t index, int type, struct rbuf request,
 	case SHARD_CHANGES:
 		valid = !index && shard_changes(kv, request, reply);
 		break;
+	case SHARD_CLEAR:
+		valid = shard_clear(kv, request, reply);
+		break;
+	case SHARD_LOAD:
+		valid = index && shard_load_keys(kv, request, reply);
+		break;
 	case SHARD_DECIDE:
 		valid = index && decide(kv, index, request, reply);
 		break;

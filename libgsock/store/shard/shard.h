@@ -90,4 +90,11 @@ bool shard_mark(struct kv *kv, uint64_t index, struct rbuf request,
 /* Execute SHARD_CHANGES, likewise. */
 bool shard_changes(struct kv *kv, struct rbuf request, struct wbuf *reply);
 
+/* ---- restore.c ---- */
+
+/* Execute SHARD_CLEAR, which as a read only counts the keys. Return as shard_mark(). */
+bool shard_clear(struct kv *kv, struct rbuf request, struct wbuf *reply);
+/* Execute SHARD_LOAD, likewise. */
+bool shard_load_keys(struct kv *kv, struct rbuf records, struct wbuf *reply);
+
 #endif /* STORE_SHARD_H */

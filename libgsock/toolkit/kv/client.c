@@ -404,6 +404,20 @@ static int encode(struct kv_call *call, const struct gsock_kv_op *ops,
 	return 0;
 }
 
+/* Return whether @txn names a revision, a version or a lease that the store has given. */
+static bool has_numbers(const struct kv_txn *txn)
+{
+	const struct kv_op *op;
+
+	kv_for_each_op(op, txn) {
+		if (op->revision || (kv_is_comparison(op) && op->num))
+			return true;
+		if (op->lease && op->type != GSOCK_KV_GRANT)
+			return true;
+	}
+	return false;
+}
+
 static int send_txn(struct kv_call *call)
 {
 	struct route route = {
@@ -415,6 +429,8 @@ static int send_txn(struct kv_call *call)
 		route.flags = GSOCK_CALL_STALE;
 	else if (!call->txn.writes)
 		route.flags = GSOCK_CALL_READ;
+	if (has_numbers(&call->txn))
+		route.flags |= KIT_CALL_NUMBERS;
 
 	set_deadline(call);
 	route.deadline = call->deadline;

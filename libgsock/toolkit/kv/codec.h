@@ -61,7 +61,7 @@ enum {
 
 /* What a client is told whose revisions and positions belong to a former store ID. */
 #define KV_REPLACED \
-	"the store was forced, restored or created again: list the keys again"
+	"the store was recovered or created again: list the keys again"
 
 /* The keys from @key up to, but not including, @end. It is empty unless @key < @end. */
 struct kv_range {

@@ -119,6 +119,9 @@ static void events_replied(void *arg, int err, struct route_part *parts,
 	struct kv_poller *poller = arg;
 
 	poller->busy = false;
+	if (err == -ESTALE)
+		err = kv_fail_replaced(poller->kv->loop);
+
 	if (err)
 		poller->events.head = (struct gsock_kv_result){};
 	else

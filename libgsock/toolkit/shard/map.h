@@ -23,6 +23,8 @@ enum {
 	SHARD_DECIDE,
 	SHARD_FORGET,
 	SHARD_CHANGES,
+	SHARD_CLEAR,
+	SHARD_LOAD,
 };
 
 /* The first byte of a reply: a key is locked or in another shard. The map follows. */

@@ -12,6 +12,8 @@
 /* How long a decision waits for one participant before it goes on to the next. */
 #define FINISH_MS 2000
 #define BACKOFF_MAX_MS 62
+/* How often the map is read again while a shard does not serve. */
+#define MAP_CHECK_MS 2000
 
 enum phase {
 	SINGLE, /* the request concerns one shard */
@@ -26,6 +28,8 @@ enum phase {
  * @loop: the event loop
  * @name: the name of the store, or of the shard @only
  * @map: the ranges; one shard until the router has learned of more
+ * @map_in_doubt: a shard has contradicted @map, which is to be learned again
+ * @map_check: looks for a shard that does not serve, and so may no longer exist
  * @only: the one shard that may be used, or -1
  * @clients: a client for each shard of @map
  * @calls: the outstanding calls
@@ -35,6 +39,8 @@ struct router {
 	struct gsock_loop *loop;
 	char name[SHARD_NAME_SIZE];
 	struct shard_map map;
+	bool map_in_doubt;
+	struct kit_timer map_check;
 	int only;
 	struct gsock_client *clients[SHARDS_MAX];
 	LIST_HEAD(, call) calls;
@@ -65,6 +71,8 @@ struct ballot {
  * @replan: the shards that have voted before the branches last changed
  * @id: the transaction; each attempt has a new one
  * @missed: a participant has not confirmed the decision
+ * @part_in_doubt: a participant was recovered between its vote and the decision
+ * @orphaned: the call waits for a shard that no longer exists
  * @backoff_ms: the longest delay before the next visit
  * @timer: starts the next visit
  * @ballot: the votes and the decision; NULL in the phase SINGLE
@@ -81,6 +89,8 @@ struct call {
 	uint32_t replan;
 	uint64_t id;
 	bool missed;
+	bool part_in_doubt;
+	bool orphaned;
 	unsigned int backoff_ms;
 	struct kit_timer timer;
 	struct ballot *ballot;
@@ -244,18 +254,25 @@ static void put_request(const struct call *call, struct wbuf *b)
 static int visit(struct call *call)
 {
 	const struct route *route = &call->route;
+	struct router *r = call->router;
 	int timeout = time_left(call);
 	unsigned int flags = 0;
 	struct wbuf b = {};
 	int err;
+
+	if (current(call) != home(r) && has_request(call) &&
+	    !r->map_check.pending)
+		kit_timer_start(r->loop, &r->map_check, MAP_CHECK_MS);
 
 	if (call->phase == SINGLE)
 		return gsock_call_start(current_client(call),
 					route->request.data, route->request.len,
 					route->flags, timeout, replied, call);
 
+	if (voting(call))
+		flags = route->flags & KIT_CALL_NUMBERS;
 	if (call->phase == REPLAN)
-		flags = GSOCK_CALL_READ;
+		flags |= GSOCK_CALL_READ;
 	if (call->phase == FINISH)
 		timeout = FINISH_MS;
 
@@ -292,6 +309,7 @@ static void begin(struct call *call, unsigned int extra)
 	call->id |= extra < ROUTER_EXTRA_MASK ? extra : ROUTER_EXTRA_MASK;
 	call->ballot->decision = (struct shard_decision){};
 	call->replan = 0;
+	call->part_in_doubt = false;
 	enter(call, PREPARE, call->shards);
 }
 
@@ -377,7 +395,7 @@ static bool finished(struct call *call)
 {
 	bool committed = call->ballot->decision.commit;
 	struct route_part parts[SHARDS_MAX];
-	int count = 0;
+	int count = 0, err = 0;
 
 	/* The coordinator must keep a commit until all participants have it. */
 	if (committed && !call->missed)
@@ -388,7 +406,12 @@ static bool finished(struct call *call)
 			return false;
 		count = get_results(call, parts);
 	}
-	complete(call, 0, parts, count);
+
+	if (call->part_in_doubt)
+		err = kit_fail(call->router->loop, -ETIMEDOUT,
+			       "a shard was recovered during the transaction, "
+			       "and may lack its part");
+	complete(call, err, parts, count);
 	return true;
 }
 
@@ -505,6 +528,8 @@ static int advance(struct call *call, const struct gsock_result *res)
 	if (call->phase == FINISH) {
 		if (err)
 			call->missed = true;
+		else if (res->store != call->ballot->stores[current(call)])
+			call->part_in_doubt = has_request(call);
 		next_shard(call);
 		return 0;
 	}
@@ -565,12 +590,107 @@ static struct call *call_new(struct router *r)
 	return call;
 }
 
+static struct call *first_orphan(struct router *r)
+{
+	struct call *call;
+
+	LIST_FOREACH(call, &r->calls, link)
+		if (call->orphaned && call->todo)
+			return call;
+	return NULL;
+}
+
+/* End the calls that wait for a shard from @count on, which the store no longer has. */
+static void end_orphans(struct router *r, unsigned int count)
+{
+	unsigned int reads = GSOCK_CALL_READ | GSOCK_CALL_STALE | KIT_CALL_POLL;
+	struct call *call;
+	int err;
+
+	/* Choose them first, because the callbacks may start and cancel calls. */
+	LIST_FOREACH(call, &r->calls, link)
+		call->orphaned = call->todo && current(call) >= count &&
+				 has_request(call);
+
+	for (call = first_orphan(r); call; call = first_orphan(r)) {
+		/* The former shard may have executed a write. */
+		err = call->route.flags & reads ? -EXDEV : -ETIMEDOUT;
+		kit_fail(r->loop, err,
+			 "the store was created again, with other shards");
+		gsock_call_cancel(current_client(call), call);
+		complete_on_error(call, err);
+	}
+}
+
+static void map_checked(void *arg, const struct gsock_result *res)
+{
+	struct gsock_kv_result head = {};
+	struct route_part part = {};
+	struct router *r = arg;
+	struct shard_map map;
+
+	if (kit_shard_reply(r->loop, res, &part.reply))
+		return;
+	kv_take_head(&part, &head);
+	kit_shard_get_map(&part.reply, &map);
+	if (!rbuf_done(&part.reply))
+		return;
+
+	if (is_split(r) && !shard_maps_equal(&map, &r->map))
+		r->map_in_doubt = true;
+	end_orphans(r, map.count);
+}
+
+static void check_map(struct kit_timer *timer)
+{
+	struct router *r = container_of(timer, struct router, map_check);
+	static const uint8_t status = KV_STATUS;
+	bool waits = false;
+	struct call *call;
+	unsigned int i;
+
+	if (!LIST_EMPTY(&r->calls))
+		kit_timer_start(r->loop, timer, MAP_CHECK_MS);
+
+	for (i = 1; i < r->map.count; i++)
+		if (*gsock_client_errmsg(r->clients[i]))
+			waits = true;
+
+	/* A call may outlast the map that has chosen its shard. */
+	LIST_FOREACH(call, &r->calls, link)
+		if (call->todo && has_request(call) &&
+		    current(call) >= r->map.count)
+			waits = true;
+
+	if (waits)
+		gsock_call_start(r->clients[0], &status, 1, GSOCK_CALL_READ,
+				 MAP_CHECK_MS, map_checked, r);
+}
+
+/* The store may have been restored into other shards: start again without a map. */
+static void forget_map(struct router *r)
+{
+	struct call *call;
+
+	/* A transaction over several shards must keep the map that has chosen them. */
+	LIST_FOREACH(call, &r->calls, link)
+		if (call->ballot && has_request(call))
+			return;
+
+	r->map = (struct shard_map){ .count = 1 };
+	r->map_in_doubt = false;
+}
+
 int router_start(struct router *r, const struct route *route, route_fn *done,
 		 void *arg)
 {
-	struct call *call = call_new(r);
+	struct call *call;
 	int err;
 
+	if (r->map_in_doubt)
+		forget_map(r);
+
+	call = call_new(r);
 	if (!call)
 		return kv_no_memory(r->loop);
 	call->done = done;
@@ -659,10 +779,14 @@ int router_learn(struct router *r, const struct shard_map *map)
 
 	if (shard_maps_equal(map, &r->map))
 		return 0;
-	if (is_split(r))
+	if (is_split(r)) {
+		r->map_in_doubt = true;
 		return kit_fail(r->loop, -EXDEV,
-				"it has other ranges than its store, and so "
-				"belongs to an earlier store of that name");
+				"it has other ranges than the store had. If "
+				"the store was created again, repeat the call; "
+				"otherwise this shard belongs to an earlier "
+				"store of that name");
+	}
 	if (home(r) >= map->count)
 		return kit_fail(r->loop, -EPROTO, "%s is not in its own map",
 				r->name);
@@ -695,6 +819,7 @@ int kit_router_new(struct gsock_loop *loop, const char *name,
 	r->loop = loop;
 	snprintf(r->name, sizeof(r->name), "%s", name);
 	r->map.count = 1;
+	r->map_check.fn = check_map;
 	r->only = only;
 
 	err = kit_client_new(loop, name, "kv", &r->clients[home(r)]);
@@ -714,6 +839,8 @@ void kit_router_free(struct router *r)
 
 	if (!r)
 		return;
+
+	kit_timer_stop(r->loop, &r->map_check);
 	for (i = 0; i < SHARDS_MAX; i++)
 		gsock_client_free(r->clients[i]);
 	while (!LIST_EMPTY(&r->calls))

@@ -7,7 +7,9 @@
 #include <time.h>
 #include <unistd.h>
 #include "backup/backup.h"
+#include "backup/recovery.h"
 #include "cmd.h"
+#include "numbers.h"
 
 #define EPOCH_DEFAULT_MS 1000
 #define EPOCH_MIN_MS 20
@@ -164,48 +166,26 @@ static int backup_status(struct cmd *cmd)
 	return EXIT_OK;
 }
 
-static int put_key(void *kv, const struct backup_key *key)
+static int backup_put_back(struct cmd *cmd)
 {
-	struct gsock_kv_op op = {
-		.type = GSOCK_KV_PUT,
-		.key = (const char *)key->key.data,
-		.key_len = key->key.len,
-		.value = key->value.data,
-		.len = key->value.len,
+	const char *dir = cmd->argv[0], *store = cmd->argv[1];
+	struct recovery_options options = {
+		.number = cmd_next_number(cmd),
+		.timeout_ms = cmd_time(cmd, "timeout", RESTORE_TIMEOUT_MS),
 	};
-
-	return gsock_kv_txn(kv, &op, 1, 0, RESTORE_TIMEOUT_MS, NULL);
-}
-
-static int backup_restore(struct cmd *cmd)
-{
-	struct gsock_kv_op any = { GSOCK_KV_GET, GSOCK_KV_PREFIX, "",
-				   .num = 1 };
-	struct gsock_kv_result *found = NULL;
-	const char *store = cmd->argv[1];
-	struct gsock_kv *kv = NULL;
-	int status = EXIT_OK;
+	bool replace = cmd_opt(cmd, "replace") != NULL;
 	struct backup b;
+	int err;
 
-	if (read_dir(cmd, &b) || backup_scan(&b, NULL, NULL) ||
-	    gsock_kv_new(cmd->loop, store, &kv) ||
-	    gsock_kv_txn(kv, &any, 1, 0, RESTORE_TIMEOUT_MS, &found))
-		status = cmd_failed(cmd);
-	else if (found->count)
-		status = cmd_error(
-			cmd, EXIT_REFUSED,
-			"store %s has keys: restore into an empty store",
-			store);
-	else if (backup_scan(&b, put_key, kv))
-		status = cmd_error(cmd, EXIT_REFUSED,
-				   "%s. Store %s is incomplete: delete its "
-				   "keys, and restore again",
-				   gsock_loop_error(cmd->loop), store);
-
-	free(found);
-	gsock_kv_free(kv);
+	err = read_dir(cmd, &b);
+	if (!err)
+		err = backup_restore(&b, dir, store, &options, replace);
 	backup_close(&b);
-	return status;
+	if (err)
+		return cmd_failed(cmd);
+
+	cmd_print_renumbered(cmd, store, options.number);
+	return EXIT_OK;
 }
 
 static const struct opt send_opts[] = {
@@ -218,6 +198,13 @@ static const struct opt status_opts[] = {
 	{ "max-age", 0, "TIME", "fail if the backup is older" }, {}
 };
 
+static const struct opt restore_opts[] = {
+	{ "replace", 0, NULL, "discard the keys that the store has" },
+	{ "number", 0, "N", "continue from N (the time in microseconds)" },
+	{ "timeout", 't', "TIME", "wait this long for each request (30s)" },
+	{}
+};
+
 static const struct verb verbs[] = {
 	{ "send", backup_send, "STORE",
 	  "write a copy, and then the changes, to standard output", 1, 1,
@@ -226,8 +213,8 @@ static const struct verb verbs[] = {
 	  "install the stream on standard input in DIR", 1, 1 },
 	{ "status", backup_status, "DIR", "show how old the backup in DIR is",
 	  1, 1, status_opts },
-	{ "restore", backup_restore, "DIR STORE",
-	  "write the keys of the backup to an empty store", 2, 2 },
+	{ "restore", backup_put_back, "DIR STORE",
+	  "make the backup the contents of a store", 2, 2, restore_opts },
 	{}
 };
 

@@ -1,0 +1,660 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Recoveries of a key-value store while a client keeps running: rules N1 to N4 of
+ * toolkit.rst. That client, the witness, checks that
+ *
+ * - tokens, lease IDs and the revisions of its writes only rise;
+ * - a version of its key never has another value;
+ * - it never sees the store empty, or with a part of a backup;
+ * - its watch gets each of its writes, or ends with an error.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include "backup/backup.h"
+#include "backup/recovery.h"
+#include "client/protocol.h"
+#include "create.h"
+#include "shard.h"
+
+#define ROUNDS_MAX 4096
+#define OPERATOR sim_node(BANK_REPLICAS)
+/* The key of the witness. It is in the last shard, which is the first to end its hold. */
+#define KEY "z"
+
+static const char *const stores[] = { "bank", "bank/1", "bank/2" };
+
+/**
+ * struct witness - the client that keeps running
+ * @rounds: counts its complete rounds of calls
+ * @stale_errors: counts its calls that have failed with -ESTALE
+ * @ended_watches: counts its watches that have failed with -ERANGE
+ * @token: its last token
+ * @lease: its last lease
+ * @revision: the revision of its last write
+ * @value: the value of that write
+ * @versions: the version of each of its writes
+ * @writes: their number
+ * @watch: its watch, or NULL
+ * @watched: the revision up to which that has the events
+ * @resting: it is to make no calls
+ * @at_rest: it makes none
+ * @lossless: the store must lose none of its writes
+ */
+static struct witness {
+	int rounds;
+	int stale_errors;
+	int ended_watches;
+	int64_t token;
+	int64_t lease;
+	int64_t revision;
+	int value;
+	int64_t versions[ROUNDS_MAX];
+	int writes;
+	struct gsock_kv_watch *watch;
+	int64_t watched;
+	bool resting;
+	bool at_rest;
+	bool lossless;
+} *witness;
+
+/**
+ * struct command - a command of the operator
+ * @dir: the directory of the backup
+ * @replace: restore with --replace
+ * @clock_us: if not 0, the operator's clock has stopped at this time
+ * @error: the result, or 1 while it runs
+ * @text: the text of @error
+ */
+static struct command {
+	const char *dir;
+	bool replace;
+	uint64_t clock_us;
+	int error;
+	char text[512];
+} command;
+
+/* ---- the witness ---- */
+
+/* The last key and the last response of a result. */
+struct answer {
+	int error;
+	bool failed;
+	size_t count;
+	int64_t revision;
+	int value;
+	struct gsock_kv_item item;
+	struct gsock_kv_response response;
+};
+
+static void answered(void *arg, const struct gsock_kv_result *result)
+{
+	struct answer *a = arg;
+
+	*a = (struct answer){ result->error, result->failed, result->count,
+			      result->revision };
+	if (result->count) {
+		a->item = result->items[result->count - 1];
+		a->value = atoi(a->item.value);
+	}
+	if (result->nresponses)
+		a->response = result->responses[result->nresponses - 1];
+}
+
+static struct answer ask(struct gsock_kv *kv, const struct gsock_kv_op *ops,
+			 size_t count)
+{
+	struct answer a = { .error = 1 };
+
+	SIM_CHECK(!gsock_kv_start(kv, ops, count, 0, 3000, answered, &a));
+	SIM_UNTIL(a.error != 1, SIM_FOREVER);
+	if (a.error == -ESTALE)
+		witness->stale_errors++;
+	else if (a.error && a.error != -ETIMEDOUT && a.error != -ECONNREFUSED &&
+		 a.error != -EXDEV)
+		sim_fail("witness: %s", gsock_loop_error(sim_self()->loop));
+	return a;
+}
+
+#define ASK(kv, ...)                                   \
+	ask(kv, (struct gsock_kv_op[]){ __VA_ARGS__ }, \
+	    ARRAY_SIZE(((struct gsock_kv_op[]){ __VA_ARGS__ })))
+
+static void watched(void *arg, const struct gsock_kv_result *result)
+{
+	if (!result->error) {
+		witness->watched = result->revision;
+		return;
+	}
+
+	SIM_CHECK(result->error == -ERANGE || result->error == -EXDEV);
+	witness->ended_watches++;
+	gsock_kv_watch_free(witness->watch);
+	witness->watch = NULL;
+}
+
+static bool draw_numbers(struct gsock_kv *kv)
+{
+	struct answer a;
+
+	a = ASK(kv, OP(TOKEN));
+	if (a.error)
+		return false;
+	SIM_CHECK(a.response.num > witness->token);
+	witness->token = a.response.num;
+
+	a = ASK(kv, OP(GRANT, .num = 500));
+	if (a.error)
+		return false;
+	SIM_CHECK(a.response.lease > witness->lease);
+	witness->lease = a.response.lease;
+	return true;
+}
+
+/* Read the key, and replace it if it still has that version. */
+static bool update_key(struct gsock_kv *kv)
+{
+	struct answer a = ASK(kv, GET(KEY));
+	char text[16];
+	int i;
+
+	if (a.error)
+		return false;
+	if (witness->lossless)
+		SIM_CHECK(a.value >= witness->value);
+
+	sprintf(text, "%d", witness->writes + 1);
+	a = ASK(kv, OP(IF_VERSION, .key = KEY, .num = a.item.version),
+		PUT(KEY, text), GET(KEY));
+	if (a.error || a.failed)
+		return false;
+
+	SIM_CHECK(a.revision > witness->revision &&
+		  witness->writes < ROUNDS_MAX);
+	for (i = 0; i < witness->writes; i++)
+		SIM_CHECK(witness->versions[i] != a.item.version);
+	witness->versions[witness->writes++] = a.item.version;
+	witness->revision = a.revision;
+	witness->value = a.value;
+	return true;
+}
+
+static bool check_accounts(struct gsock_kv *kv)
+{
+	struct answer a;
+	int i;
+
+	for (i = 0; i < ACCOUNTS; i++) {
+		a = ASK(kv, GET(accounts[i]));
+		if (a.error)
+			return false;
+		if (!a.count)
+			sim_fail("a client has found %s absent", accounts[i]);
+		SIM_CHECK(a.item.version == 1 && a.item.mod_revision == 2);
+	}
+	return true;
+}
+
+static void witness_main(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	struct gsock_kv_op key = GET(KEY);
+
+	while (!p->stopping) {
+		SIM_UNTIL(p->stopping, 50);
+		witness->at_rest = witness->resting;
+		if (witness->at_rest)
+			continue;
+
+		if (!witness->watch)
+			SIM_CHECK(!gsock_kv_watch_new(kv, &key, watched, NULL,
+						      &witness->watch));
+		if (update_key(kv) && draw_numbers(kv) && check_accounts(kv))
+			witness->rounds++;
+	}
+	gsock_kv_watch_free(witness->watch);
+	gsock_kv_free(kv);
+}
+
+/* Wait until the witness works, and its watch follows. */
+static void let_witness_work(void)
+{
+	int rounds = witness->rounds;
+	int64_t revision;
+
+	witness->resting = false;
+	SIM_AWAIT(witness->rounds >= rounds + 3, 60000);
+	revision = witness->revision;
+	SIM_AWAIT(witness->watched >= revision, 60000);
+}
+
+static void let_witness_rest(void)
+{
+	witness->resting = true;
+	SIM_AWAIT(witness->at_rest, 60000);
+}
+
+static void open_store(int shards)
+{
+	bank_open(shards, 0);
+	command = (struct command){};
+	witness = sim_alloc(sizeof(*witness));
+	sim_spawn(OPERATOR, "witness", witness_main, NULL)->immune = true;
+	let_witness_work();
+}
+
+/* ---- the operator ---- */
+
+static uint64_t clock_us(void)
+{
+	return command.clock_us ?: UINT64_C(1000000000000) + sim->now_us;
+}
+
+static uint64_t clock_ms(void *arg)
+{
+	return clock_us() / 1000;
+}
+
+static int write_stream(void *backup, const void *data, size_t len)
+{
+	SIM_CHECK(!backup_receive(backup, data, len));
+	return *(const uint8_t *)data == FRAME_COMMIT ? -ECANCELED : 0;
+}
+
+static void backup_main(struct sim_proc *p)
+{
+	static const struct sender_ops ops = { write_stream, clock_ms };
+	struct sender *s;
+	struct backup b;
+
+	SIM_CHECK(!backup_open(&b, p->loop, command.dir));
+	SIM_CHECK(!sender_new(p->loop, "bank", 100, &ops, &b, &s));
+	SIM_AWAIT(sender_error(s) == -ECANCELED, 60000);
+	sender_free(s);
+	backup_close(&b);
+}
+
+static void take_backup(const char *dir)
+{
+	command.dir = dir;
+	bank_run(backup_main);
+}
+
+static void end_command(struct sim_proc *p, int err)
+{
+	command.error = err;
+	snprintf(command.text, sizeof(command.text), "%s",
+		 gsock_loop_error(p->loop));
+}
+
+static void restore_main(struct sim_proc *p)
+{
+	struct recovery_options options = { clock_us(), 10000 };
+	struct backup b;
+	int err;
+
+	err = backup_read(&b, p->loop, command.dir);
+	if (!err)
+		err = backup_restore(&b, command.dir, "bank", &options,
+				     command.replace);
+	end_command(p, err);
+	backup_close(&b);
+}
+
+static int restore(const char *dir, bool replace)
+{
+	command.dir = dir;
+	command.replace = replace;
+	bank_run(restore_main);
+	return command.error;
+}
+
+static void renumber_main(struct sim_proc *p)
+{
+	struct recovery_options options = { clock_us(), 10000 };
+
+	end_command(p, store_renumber(p->loop, "bank", &options));
+}
+
+static int renumber(void)
+{
+	bank_run(renumber_main);
+	return command.error;
+}
+
+static void split_main(struct sim_proc *p)
+{
+	struct shard_map map = { bank.shards, { "", "b", "c" } };
+	int i;
+
+	for (i = bank.shards - 1; i >= 0 && bank.shards > 1; i--)
+		SIM_CHECK(!bank_split(i, &map));
+}
+
+static void kill_replicas(void)
+{
+	int i, j;
+
+	for (i = 0; i < bank.shards; i++) {
+		for (j = 0; j < BANK_REPLICAS; j++) {
+			bank.replicas[i][j]->restart = false;
+			sim_kill(bank.replicas[i][j]);
+		}
+	}
+}
+
+static void start_replicas(void)
+{
+	int i, j;
+
+	for (i = 0; i < bank.shards; i++) {
+		for (j = 0; j < BANK_REPLICAS; j++) {
+			bank.replicas[i][j]->restart = true;
+			sim_start(bank.replicas[i][j]);
+		}
+	}
+}
+
+/* Lose all disks, and create the store again on hold, with at most as many shards. */
+static void create_again(int shards)
+{
+	struct creation *c;
+	int i;
+
+	kill_replicas();
+	for (i = 0; i < BANK_REPLICAS; i++)
+		sim_disk_replace(sim_node(i), NULL);
+	bank.shards = shards;
+	start_replicas();
+
+	for (i = 0; i < shards; i++) {
+		c = create_store(OPERATOR, stores[i], "n0,n1,n2");
+		c->on_hold = true;
+		SIM_AWAIT(c->done, 60000);
+	}
+	bank_run(split_main);
+	sim_run(500);
+}
+
+/* ---- the tests ---- */
+
+/* A newer backup, the same again, and then an older one in place of the store's keys. */
+SIM_SCENARIO(restore, again_and_again)
+{
+	int shards = 1 + sim->seed % 3;
+	int i;
+
+	open_store(shards);
+	take_backup("old");
+	let_witness_work();
+	take_backup("new");
+	let_witness_work();
+
+	for (i = 1; i <= 2; i++) {
+		create_again(shards);
+		SIM_CHECK(!restore("new", false));
+		let_witness_work();
+		SIM_CHECK(witness->stale_errors == i);
+		SIM_CHECK(witness->ended_watches == i);
+	}
+
+	SIM_CHECK(restore("old", false) == -ENOTEMPTY);
+	SIM_CHECK(!restore("old", true));
+	let_witness_work();
+
+	/* The restored store restarts, and has a backup of its own. */
+	take_backup("third");
+	kill_replicas();
+	start_replicas();
+	let_witness_work();
+}
+
+/* The witness has the ranges of three shards, and the store then has fewer. */
+SIM_SCENARIO(restore, into_other_shards)
+{
+	open_store(3);
+	take_backup("far");
+	create_again(1 + sim->seed % 2);
+	SIM_CHECK(!restore("far", false));
+	let_witness_work();
+}
+
+/* The command is killed at any message, and the replicas may lose power. */
+SIM_RANDOM(restore, interrupted)
+{
+	int shards = 1 + sim_random(3);
+	struct sim_proc *p;
+	int i;
+
+	open_store(shards);
+	take_backup("far");
+	let_witness_work();
+	create_again(shards);
+	witness->value = 0;
+	witness->lossless = true;
+
+	command = (struct command){ .dir = "far", .error = 1 };
+	p = sim_spawn(OPERATOR, "restore", restore_main, NULL);
+	SIM_AWAIT(p->alive, 1000);
+	sim_break(p, SIM_AT_SEND, 14 * shards - sim_random(7 * shards));
+	SIM_AWAIT(p->paused || !p->alive, 60000);
+	sim_kill(p);
+	if (sim_one_in(2)) {
+		for (i = 0; i < BANK_REPLICAS; i++)
+			sim_crash(sim_node(i));
+		sim_recover();
+	}
+	sim_run(7000);
+
+	/* The last request may have ended the restore. */
+	if (command.error && restore("far", false))
+		SIM_CHECK(command.error == -ENOTEMPTY);
+	let_witness_work();
+}
+
+static void read_status(struct sim_proc *p)
+{
+	static const uint8_t status = KV_STATUS;
+	struct gsock_client *client;
+	void *reply = NULL;
+	size_t len;
+
+	SIM_CHECK(!kit_shard_client(p->loop, "bank", bank.shards - 1, &client));
+	command.error = gsock_call(client, &status, 1, GSOCK_CALL_READ, 50,
+				   &reply, &len);
+	free(reply);
+	gsock_client_free(client);
+}
+
+static bool last_shard_serves(void)
+{
+	bank_run(read_status);
+	return !command.error;
+}
+
+/* The command dies when the last shard serves again, and the first does not yet. */
+SIM_SCENARIO(restore, last_step_is_resumed)
+{
+	struct sim_proc *p;
+	int writes;
+
+	open_store(2);
+	take_backup("far");
+	create_again(2);
+	witness->value = 0;
+	witness->lossless = true;
+	writes = witness->writes;
+
+	p = sim_spawn(OPERATOR, "restore", restore_main, NULL);
+	while (witness->writes == writes) {
+		SIM_AWAIT(p->alive, 1000);
+		sim_break(p, SIM_AT_SEND, 1);
+		sim_resume(p);
+		SIM_AWAIT(p->paused, 10000);
+		if (last_shard_serves())
+			SIM_AWAIT(witness->writes > writes, 60000);
+	}
+	sim_kill(p);
+
+	SIM_CHECK(!restore("far", false));
+	let_witness_work();
+}
+
+static void hang_at_load(struct sim_proc *p, const struct kit_dest *dest,
+			 const void *data, size_t len)
+{
+	if (!strcmp(p->name, "restore") && memmem(data, len, "b1", 2))
+		sim_pause(p);
+}
+
+/* Begin a restore that hangs when it has loaded the first of two shards. */
+static struct sim_proc *restore_half(void)
+{
+	struct sim_proc *p;
+
+	open_store(2);
+	take_backup("far");
+	create_again(2);
+	sim->on_send = hang_at_load;
+	p = sim_spawn(OPERATOR, "restore", restore_main, NULL);
+	SIM_AWAIT(p->paused, 60000);
+	sim->on_send = NULL;
+	return p;
+}
+
+SIM_SCENARIO(restore, half_is_never_served)
+{
+	sim_kill(restore_half());
+	SIM_CHECK(renumber() == -EBUSY);
+	kill_replicas();
+	start_replicas();
+	sim_run(8000);
+
+	SIM_CHECK(!restore("far", false));
+	let_witness_work();
+}
+
+/* The first command wakes up after a second one has ended the restore. */
+SIM_SCENARIO(restore, overtaken_by_another)
+{
+	struct sim_proc *p = restore_half();
+
+	SIM_CHECK(!restore("far", false));
+	let_witness_work();
+	witness->lossless = true;
+	sim_resume(p);
+	SIM_AWAIT(!p->alive, 60000);
+	SIM_CHECK(command.error);
+	let_witness_work();
+}
+
+static void damage_backup(struct sim_proc *p)
+{
+	struct backup b;
+
+	SIM_CHECK(!backup_open(&b, p->loop, "far"));
+	SIM_CHECK(!db_exec(&b.db, "DELETE FROM kv WHERE rowid = 1", ""));
+	backup_close(&b);
+}
+
+SIM_SCENARIO(restore, damaged_backup_changes_nothing)
+{
+	open_store(1);
+	take_backup("far");
+	bank_run(damage_backup);
+	witness->lossless = true;
+	SIM_CHECK(restore("far", true) == -EUCLEAN);
+	let_witness_work();
+	SIM_CHECK(!witness->stale_errors);
+}
+
+static void expect_clock_refusal(uint64_t clock_us_then, const char *witness)
+{
+	command.clock_us = clock_us_then;
+	SIM_CHECK(restore("far", true) == -ERANGE);
+	if (!strstr(command.text, witness))
+		sim_fail("the refusal is '%s'", command.text);
+	command.clock_us = 0;
+}
+
+SIM_SCENARIO(restore, clock_is_behind)
+{
+	uint64_t before_backup, before_restore;
+
+	open_store(1);
+	before_backup = clock_us() - 10000;
+	take_backup("far");
+	create_again(1);
+	expect_clock_refusal(before_backup, "the backup has");
+
+	before_restore = clock_us() - 10000;
+	SIM_CHECK(!restore("far", false));
+	let_witness_work();
+	expect_clock_refusal(before_restore, "bank has");
+	create_again(1);
+	expect_clock_refusal(before_restore, "an earlier restore has");
+
+	SIM_CHECK(!restore("far", false));
+	let_witness_work();
+}
+
+/* The witness rests until the operator has renumbered, but its watch goes on. */
+SIM_SCENARIO(restore, rolled_back)
+{
+	struct sim_disk *copies[BANK_REPLICAS];
+	int i;
+
+	open_store(1 + sim->seed % 3);
+	for (i = 0; i < BANK_REPLICAS; i++)
+		copies[i] = sim_disk_copy(sim_node(i));
+	let_witness_work();
+	let_witness_rest();
+
+	kill_replicas();
+	for (i = 0; i < BANK_REPLICAS; i++)
+		sim_disk_replace(sim_node(i), copies[i]);
+	start_replicas();
+	SIM_AWAIT(witness->ended_watches, 60000);
+
+	SIM_CHECK(!renumber());
+	let_witness_work();
+	SIM_CHECK(witness->stale_errors == 1);
+}
+
+static void force_main(struct sim_proc *p)
+{
+	struct wbuf b = {};
+
+	put_num(&b, STORE_FORCE, 1);
+	put_text(&b, "n0");
+	put_num(&b, clock_us(), 8);
+	bank_request(sim->seed % 2, b.data, b.len, KIT_CALL_ADMIN);
+	free(b.data);
+}
+
+/* One shard goes on from a disk that lacks the last writes, tokens and leases. */
+SIM_SCENARIO(restore, one_shard_is_forced)
+{
+	struct sim_proc **replicas = bank.replicas[sim->seed % 2];
+	int i;
+
+	open_store(2);
+	for (i = 0; i < BANK_REPLICAS; i++)
+		replicas[i]->restart = false;
+	sim_kill(replicas[0]);
+	let_witness_work();
+	sim_kill(replicas[1]);
+	sim_kill(replicas[2]);
+	sim_start(replicas[0]);
+	sim_run(3000);
+
+	bank_run(force_main);
+	let_witness_work();
+
+	/* The jump survives a restart before any write. */
+	let_witness_rest();
+	SIM_CHECK(!renumber());
+	sim_kill(replicas[0]);
+	sim_start(replicas[0]);
+	let_witness_work();
+	SIM_CHECK(witness->revision > (int64_t)clock_us() - 30000000);
+}
