@@ -137,6 +137,31 @@ for host in db2 db3; do check "rolling restart: $host" works 'Rolling restart' $
 check 'upgrading' works Upgrading
 check 'rolling back' works 'Rolling back'
 
+# The store loses the writes after the backup or the snapshot, but reuses no number.
+token() { on 1 gsock lock guide --store conf -- sh -c 'echo $GSOCK_TOKEN'; }
+revision() { on 1 gsock -j kv conf put /probe x | tr -d ' \n' | sed 's/.*"revision":\([0-9]*\).*/\1/'; }
+note_numbers() { last_token=$(token) && last_token=$(token) && last_revision=$(revision); }
+numbers_rise() { [ "$(token)" -gt "$last_token" ] && [ "$(revision)" -gt "$last_revision" ]; }
+# recovers TITLE: after the recipe, the store has the writes in $dir/kept, and new ones.
+recovers() {
+	follow "$1" && numbers_rise && cp "$dir/kept" "$dir/confirmed" && intact 1
+}
+cp "$dir/confirmed" "$dir/kept"
+check 'taking a backup' works 'Taking a backup'
+note_numbers
+check 'restoring a backup' recovers 'Restoring a backup'
+
+# on_replicas COMMAND: run it while the store is stopped. cp keeps the inodes, like a snapshot.
+on_replicas() {
+	local i
+	for i in 1 2 4; do on $i systemctl stop gsock-store@conf && on $i sh -c "$1" || return; done
+	for i in 1 2 4; do on $i systemctl start gsock-store@conf || return; done
+}
+cp "$dir/confirmed" "$dir/kept"
+on_replicas 'cp -a /var/lib/gsock/conf /var/lib/snapshot' && intact 1 && note_numbers
+on_replicas 'cp /var/lib/snapshot/* /var/lib/gsock/conf'
+check 'a rollback of all disks' recovers 'After a rollback of all disks'
+
 userns_bearers 0
 /usr/bin/unshare -r -n sleep 99999 &
 pid[owner]=$!

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Recoveries of a key-value store while a client keeps running: rules N1 to N4 of
- * toolkit.rst. That client, the witness, checks that
+ * toolkit.rst. That client, the auditor, checks that
  *
  * - tokens, lease IDs and the revisions of its writes only rise;
  * - a version of its key never has another value;
@@ -18,13 +18,13 @@
 
 #define ROUNDS_MAX 4096
 #define OPERATOR sim_node(BANK_REPLICAS)
-/* The key of the witness. It is in the last shard, which is the first to end its hold. */
+/* The key of the auditor. It is in the last shard, which is the first to end its hold. */
 #define KEY "z"
 
 static const char *const stores[] = { "bank", "bank/1", "bank/2" };
 
 /**
- * struct witness - the client that keeps running
+ * struct auditor - the client that keeps running
  * @rounds: counts its complete rounds of calls
  * @stale_errors: counts its calls that have failed with -ESTALE
  * @ended_watches: counts its watches that have failed with -ERANGE
@@ -40,7 +40,7 @@ static const char *const stores[] = { "bank", "bank/1", "bank/2" };
  * @at_rest: it makes none
  * @lossless: the store must lose none of its writes
  */
-static struct witness {
+static struct auditor {
 	int rounds;
 	int stale_errors;
 	int ended_watches;
@@ -55,7 +55,7 @@ static struct witness {
 	bool resting;
 	bool at_rest;
 	bool lossless;
-} *witness;
+} *auditor;
 
 /**
  * struct command - a command of the operator
@@ -73,10 +73,10 @@ static struct command {
 	char text[512];
 } command;
 
-/* ---- the witness ---- */
+/* ---- the auditor ---- */
 
 /* The last key and the last response of a result. */
-struct answer {
+struct summary {
 	int error;
 	bool failed;
 	size_t count;
@@ -86,12 +86,12 @@ struct answer {
 	struct gsock_kv_response response;
 };
 
-static void answered(void *arg, const struct gsock_kv_result *result)
+static void summarize(void *arg, const struct gsock_kv_result *result)
 {
-	struct answer *a = arg;
+	struct summary *a = arg;
 
-	*a = (struct answer){ result->error, result->failed, result->count,
-			      result->revision };
+	*a = (struct summary){ result->error, result->failed, result->count,
+			       result->revision };
 	if (result->count) {
 		a->item = result->items[result->count - 1];
 		a->value = atoi(a->item.value);
@@ -100,18 +100,18 @@ static void answered(void *arg, const struct gsock_kv_result *result)
 		a->response = result->responses[result->nresponses - 1];
 }
 
-static struct answer ask(struct gsock_kv *kv, const struct gsock_kv_op *ops,
-			 size_t count)
+static struct summary ask(struct gsock_kv *kv, const struct gsock_kv_op *ops,
+			  size_t count)
 {
-	struct answer a = { .error = 1 };
+	struct summary a = { .error = 1 };
 
-	SIM_CHECK(!gsock_kv_start(kv, ops, count, 0, 3000, answered, &a));
+	SIM_CHECK(!gsock_kv_start(kv, ops, count, 0, 3000, summarize, &a));
 	SIM_UNTIL(a.error != 1, SIM_FOREVER);
 	if (a.error == -ESTALE)
-		witness->stale_errors++;
+		auditor->stale_errors++;
 	else if (a.error && a.error != -ETIMEDOUT && a.error != -ECONNREFUSED &&
 		 a.error != -EXDEV)
-		sim_fail("witness: %s", gsock_loop_error(sim_self()->loop));
+		sim_fail("auditor: %s", gsock_loop_error(sim_self()->loop));
 	return a;
 }
 
@@ -122,65 +122,65 @@ static struct answer ask(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 static void watched(void *arg, const struct gsock_kv_result *result)
 {
 	if (!result->error) {
-		witness->watched = result->revision;
+		auditor->watched = result->revision;
 		return;
 	}
 
 	SIM_CHECK(result->error == -ERANGE || result->error == -EXDEV);
-	witness->ended_watches++;
-	gsock_kv_watch_free(witness->watch);
-	witness->watch = NULL;
+	auditor->ended_watches++;
+	gsock_kv_watch_free(auditor->watch);
+	auditor->watch = NULL;
 }
 
 static bool draw_numbers(struct gsock_kv *kv)
 {
-	struct answer a;
+	struct summary a;
 
 	a = ASK(kv, OP(TOKEN));
 	if (a.error)
 		return false;
-	SIM_CHECK(a.response.num > witness->token);
-	witness->token = a.response.num;
+	SIM_CHECK(a.response.num > auditor->token);
+	auditor->token = a.response.num;
 
 	a = ASK(kv, OP(GRANT, .num = 500));
 	if (a.error)
 		return false;
-	SIM_CHECK(a.response.lease > witness->lease);
-	witness->lease = a.response.lease;
+	SIM_CHECK(a.response.lease > auditor->lease);
+	auditor->lease = a.response.lease;
 	return true;
 }
 
 /* Read the key, and replace it if it still has that version. */
 static bool update_key(struct gsock_kv *kv)
 {
-	struct answer a = ASK(kv, GET(KEY));
+	struct summary a = ASK(kv, GET(KEY));
 	char text[16];
 	int i;
 
 	if (a.error)
 		return false;
-	if (witness->lossless)
-		SIM_CHECK(a.value >= witness->value);
+	if (auditor->lossless)
+		SIM_CHECK(a.value >= auditor->value);
 
-	sprintf(text, "%d", witness->writes + 1);
+	sprintf(text, "%d", auditor->writes + 1);
 	a = ASK(kv, OP(IF_VERSION, .key = KEY, .num = a.item.version),
 		PUT(KEY, text), GET(KEY));
 	if (a.error || a.failed)
 		return false;
 
-	SIM_CHECK(a.revision > witness->revision &&
-		  witness->writes < ROUNDS_MAX);
-	for (i = 0; i < witness->writes; i++)
-		SIM_CHECK(witness->versions[i] != a.item.version);
-	witness->versions[witness->writes++] = a.item.version;
-	witness->revision = a.revision;
-	witness->value = a.value;
+	SIM_CHECK(a.revision > auditor->revision &&
+		  auditor->writes < ROUNDS_MAX);
+	for (i = 0; i < auditor->writes; i++)
+		SIM_CHECK(auditor->versions[i] != a.item.version);
+	auditor->versions[auditor->writes++] = a.item.version;
+	auditor->revision = a.revision;
+	auditor->value = a.value;
 	return true;
 }
 
 static bool check_accounts(struct gsock_kv *kv)
 {
-	struct answer a;
+	struct summary a;
 	int i;
 
 	for (i = 0; i < ACCOUNTS; i++) {
@@ -194,52 +194,52 @@ static bool check_accounts(struct gsock_kv *kv)
 	return true;
 }
 
-static void witness_main(struct sim_proc *p)
+static void auditor_main(struct sim_proc *p)
 {
 	struct gsock_kv *kv = bank_client("bank");
 	struct gsock_kv_op key = GET(KEY);
 
 	while (!p->stopping) {
 		SIM_UNTIL(p->stopping, 50);
-		witness->at_rest = witness->resting;
-		if (witness->at_rest)
+		auditor->at_rest = auditor->resting;
+		if (auditor->at_rest)
 			continue;
 
-		if (!witness->watch)
+		if (!auditor->watch)
 			SIM_CHECK(!gsock_kv_watch_new(kv, &key, watched, NULL,
-						      &witness->watch));
+						      &auditor->watch));
 		if (update_key(kv) && draw_numbers(kv) && check_accounts(kv))
-			witness->rounds++;
+			auditor->rounds++;
 	}
-	gsock_kv_watch_free(witness->watch);
+	gsock_kv_watch_free(auditor->watch);
 	gsock_kv_free(kv);
 }
 
-/* Wait until the witness works, and its watch follows. */
-static void let_witness_work(void)
+/* Wait until the auditor works, and its watch follows. */
+static void let_auditor_work(void)
 {
-	int rounds = witness->rounds;
+	int rounds = auditor->rounds;
 	int64_t revision;
 
-	witness->resting = false;
-	SIM_AWAIT(witness->rounds >= rounds + 3, 60000);
-	revision = witness->revision;
-	SIM_AWAIT(witness->watched >= revision, 60000);
+	auditor->resting = false;
+	SIM_AWAIT(auditor->rounds >= rounds + 3, 60000);
+	revision = auditor->revision;
+	SIM_AWAIT(auditor->watched >= revision, 60000);
 }
 
-static void let_witness_rest(void)
+static void let_auditor_rest(void)
 {
-	witness->resting = true;
-	SIM_AWAIT(witness->at_rest, 60000);
+	auditor->resting = true;
+	SIM_AWAIT(auditor->at_rest, 60000);
 }
 
 static void open_store(int shards)
 {
 	bank_open(shards, 0);
 	command = (struct command){};
-	witness = sim_alloc(sizeof(*witness));
-	sim_spawn(OPERATOR, "witness", witness_main, NULL)->immune = true;
-	let_witness_work();
+	auditor = sim_alloc(sizeof(*auditor));
+	sim_spawn(OPERATOR, "auditor", auditor_main, NULL)->immune = true;
+	let_auditor_work();
 }
 
 /* ---- the operator ---- */
@@ -385,37 +385,37 @@ SIM_SCENARIO(restore, again_and_again)
 
 	open_store(shards);
 	take_backup("old");
-	let_witness_work();
+	let_auditor_work();
 	take_backup("new");
-	let_witness_work();
+	let_auditor_work();
 
 	for (i = 1; i <= 2; i++) {
 		create_again(shards);
 		SIM_CHECK(!restore("new", false));
-		let_witness_work();
-		SIM_CHECK(witness->stale_errors == i);
-		SIM_CHECK(witness->ended_watches == i);
+		let_auditor_work();
+		SIM_CHECK(auditor->stale_errors == i);
+		SIM_CHECK(auditor->ended_watches == i);
 	}
 
 	SIM_CHECK(restore("old", false) == -ENOTEMPTY);
 	SIM_CHECK(!restore("old", true));
-	let_witness_work();
+	let_auditor_work();
 
 	/* The restored store restarts, and has a backup of its own. */
 	take_backup("third");
 	kill_replicas();
 	start_replicas();
-	let_witness_work();
+	let_auditor_work();
 }
 
-/* The witness has the ranges of three shards, and the store then has fewer. */
+/* The auditor has the ranges of three shards, and the store then has fewer. */
 SIM_SCENARIO(restore, into_other_shards)
 {
 	open_store(3);
 	take_backup("far");
 	create_again(1 + sim->seed % 2);
 	SIM_CHECK(!restore("far", false));
-	let_witness_work();
+	let_auditor_work();
 }
 
 /* The command is killed at any message, and the replicas may lose power. */
@@ -427,10 +427,10 @@ SIM_RANDOM(restore, interrupted)
 
 	open_store(shards);
 	take_backup("far");
-	let_witness_work();
+	let_auditor_work();
 	create_again(shards);
-	witness->value = 0;
-	witness->lossless = true;
+	auditor->value = 0;
+	auditor->lossless = true;
 
 	command = (struct command){ .dir = "far", .error = 1 };
 	p = sim_spawn(OPERATOR, "restore", restore_main, NULL);
@@ -448,7 +448,7 @@ SIM_RANDOM(restore, interrupted)
 	/* The last request may have ended the restore. */
 	if (command.error && restore("far", false))
 		SIM_CHECK(command.error == -ENOTEMPTY);
-	let_witness_work();
+	let_auditor_work();
 }
 
 static void read_status(struct sim_proc *p)
@@ -480,23 +480,23 @@ SIM_SCENARIO(restore, last_step_is_resumed)
 	open_store(2);
 	take_backup("far");
 	create_again(2);
-	witness->value = 0;
-	witness->lossless = true;
-	writes = witness->writes;
+	auditor->value = 0;
+	auditor->lossless = true;
+	writes = auditor->writes;
 
 	p = sim_spawn(OPERATOR, "restore", restore_main, NULL);
-	while (witness->writes == writes) {
+	while (auditor->writes == writes) {
 		SIM_AWAIT(p->alive, 1000);
 		sim_break(p, SIM_AT_SEND, 1);
 		sim_resume(p);
 		SIM_AWAIT(p->paused, 10000);
 		if (last_shard_serves())
-			SIM_AWAIT(witness->writes > writes, 60000);
+			SIM_AWAIT(auditor->writes > writes, 60000);
 	}
 	sim_kill(p);
 
 	SIM_CHECK(!restore("far", false));
-	let_witness_work();
+	let_auditor_work();
 }
 
 static void hang_at_load(struct sim_proc *p, const struct kit_dest *dest,
@@ -530,7 +530,7 @@ SIM_SCENARIO(restore, half_is_never_served)
 	sim_run(8000);
 
 	SIM_CHECK(!restore("far", false));
-	let_witness_work();
+	let_auditor_work();
 }
 
 /* The first command wakes up after a second one has ended the restore. */
@@ -539,12 +539,12 @@ SIM_SCENARIO(restore, overtaken_by_another)
 	struct sim_proc *p = restore_half();
 
 	SIM_CHECK(!restore("far", false));
-	let_witness_work();
-	witness->lossless = true;
+	let_auditor_work();
+	auditor->lossless = true;
 	sim_resume(p);
 	SIM_AWAIT(!p->alive, 60000);
 	SIM_CHECK(command.error);
-	let_witness_work();
+	let_auditor_work();
 }
 
 static void damage_backup(struct sim_proc *p)
@@ -561,17 +561,17 @@ SIM_SCENARIO(restore, damaged_backup_changes_nothing)
 	open_store(1);
 	take_backup("far");
 	bank_run(damage_backup);
-	witness->lossless = true;
+	auditor->lossless = true;
 	SIM_CHECK(restore("far", true) == -EUCLEAN);
-	let_witness_work();
-	SIM_CHECK(!witness->stale_errors);
+	let_auditor_work();
+	SIM_CHECK(!auditor->stale_errors);
 }
 
-static void expect_clock_refusal(uint64_t clock_us_then, const char *witness)
+static void expect_clock_refusal(uint64_t clock_us_then, const char *source)
 {
 	command.clock_us = clock_us_then;
 	SIM_CHECK(restore("far", true) == -ERANGE);
-	if (!strstr(command.text, witness))
+	if (!strstr(command.text, source))
 		sim_fail("the refusal is '%s'", command.text);
 	command.clock_us = 0;
 }
@@ -588,16 +588,16 @@ SIM_SCENARIO(restore, clock_is_behind)
 
 	before_restore = clock_us() - 10000;
 	SIM_CHECK(!restore("far", false));
-	let_witness_work();
+	let_auditor_work();
 	expect_clock_refusal(before_restore, "bank has");
 	create_again(1);
 	expect_clock_refusal(before_restore, "an earlier restore has");
 
 	SIM_CHECK(!restore("far", false));
-	let_witness_work();
+	let_auditor_work();
 }
 
-/* The witness rests until the operator has renumbered, but its watch goes on. */
+/* The auditor rests until the operator has renumbered, but its watch goes on. */
 SIM_SCENARIO(restore, rolled_back)
 {
 	struct sim_disk *copies[BANK_REPLICAS];
@@ -606,18 +606,18 @@ SIM_SCENARIO(restore, rolled_back)
 	open_store(1 + sim->seed % 3);
 	for (i = 0; i < BANK_REPLICAS; i++)
 		copies[i] = sim_disk_copy(sim_node(i));
-	let_witness_work();
-	let_witness_rest();
+	let_auditor_work();
+	let_auditor_rest();
 
 	kill_replicas();
 	for (i = 0; i < BANK_REPLICAS; i++)
 		sim_disk_replace(sim_node(i), copies[i]);
 	start_replicas();
-	SIM_AWAIT(witness->ended_watches, 60000);
+	SIM_AWAIT(auditor->ended_watches, 60000);
 
 	SIM_CHECK(!renumber());
-	let_witness_work();
-	SIM_CHECK(witness->stale_errors == 1);
+	let_auditor_work();
+	SIM_CHECK(auditor->stale_errors == 1);
 }
 
 static void force_main(struct sim_proc *p)
@@ -641,20 +641,20 @@ SIM_SCENARIO(restore, one_shard_is_forced)
 	for (i = 0; i < BANK_REPLICAS; i++)
 		replicas[i]->restart = false;
 	sim_kill(replicas[0]);
-	let_witness_work();
+	let_auditor_work();
 	sim_kill(replicas[1]);
 	sim_kill(replicas[2]);
 	sim_start(replicas[0]);
 	sim_run(3000);
 
 	bank_run(force_main);
-	let_witness_work();
+	let_auditor_work();
 
 	/* The jump survives a restart before any write. */
-	let_witness_rest();
+	let_auditor_rest();
 	SIM_CHECK(!renumber());
 	sim_kill(replicas[0]);
 	sim_start(replicas[0]);
-	let_witness_work();
-	SIM_CHECK(witness->revision > (int64_t)clock_us() - 30000000);
+	let_auditor_work();
+	SIM_CHECK(auditor->revision > (int64_t)clock_us() - 30000000);
 }

@@ -381,7 +381,8 @@ class KV(_Keys, MutableMapping[str, bytes]):
 
     After OSError with EOVERFLOW, a write has taken effect but its result is lost. ERANGE
     means that a revision has been compacted, and ENXIO that it is in the future.
-    <gsock/kv.h> has the other errors.
+    ESTALE comes once after the store was recovered, for a call that names a revision, a
+    version or a lease: read the keys again. <gsock/kv.h> has the other errors.
 
     A key is a str or any bytes; see Item. len(), iteration and == go through all keys of
     the store. ``if conf:`` reads at most one.

@@ -138,12 +138,12 @@ static int find_shards(struct recovery *rec, const char *store)
 	return 0;
 }
 
-int recovery_check_number(struct recovery *rec, const char *witness,
+int recovery_check_number(struct recovery *rec, const char *source,
 			  uint64_t highest)
 {
 	if (rec->options.number > highest)
 		return 0;
-	return kit_fail(rec->loop, -ERANGE, STORE_NUMBER_TOO_LOW, witness,
+	return kit_fail(rec->loop, -ERANGE, STORE_NUMBER_TOO_LOW, source,
 			highest, rec->options.number);
 }
 

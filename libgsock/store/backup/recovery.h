@@ -74,8 +74,8 @@ int recovery_call(struct recovery *rec, struct recovery_shard *shard,
 /* Read the ranges that @shard has. */
 int recovery_read_map(struct recovery *rec, struct recovery_shard *shard,
 		      struct shard_map *map);
-/* Fail unless the operator's number is above @highest, which @witness has reached. */
-int recovery_check_number(struct recovery *rec, const char *witness,
+/* Fail unless the operator's number is above @highest, which @source has reached. */
+int recovery_check_number(struct recovery *rec, const char *source,
 			  uint64_t highest);
 /* Change the origin of @shard durably. Fail if another command has changed it. */
 int recovery_set_origin(struct recovery *rec, struct recovery_shard *shard,

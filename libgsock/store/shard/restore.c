@@ -156,7 +156,7 @@ bool shard_load_keys(struct kv *kv, struct rbuf records, struct wbuf *reply)
 
 	if (!check_records(kv, records, &growth))
 		return false;
-	if (!check_on_hold(kv, reply))
+	if (!check_on_hold(kv, reply) || !rsm_admit(kv->rsm, growth))
 		return true;
 
 	while (backup_get_record(&records, &key))

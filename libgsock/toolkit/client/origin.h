@@ -12,7 +12,7 @@
  */
 #define STORE_NUMBER_MAX UINT64_C(8000000000000000)
 
-/* The refusal of a number. The arguments are the witness, its number, and the refused one. */
+/* The refusal of a number. The arguments are who has a higher one, that number, and the refused one. */
 #define STORE_NUMBER_TOO_LOW                                                   \
 	"%s has reached the number %" PRIu64 ", so the store cannot continue " \
 	"from %" PRIu64 ". If the clock of this host is behind, set it. "      \
