@@ -89,6 +89,7 @@ struct stream {
  * @status: reads the revisions of the shard
  * @head: the ID and the revisions of the shard, as last heard
  * @goal: the revision with which the recent stream has caught up
+ * @restarted: the recent stream has had no reply since watches last joined it
  * @recent: the stream that new watches join
  * @established: the stream of the other watches
  * @progress: reports the revisions of the streams to their watches
@@ -99,6 +100,7 @@ struct feed {
 	struct kv_poller status;
 	struct gsock_kv_result head;
 	int64_t goal;
+	bool restarted;
 	struct stream recent;
 	struct stream established;
 	struct kit_timer progress;
@@ -146,8 +148,13 @@ static void unlink_watch(struct gsock_kv_watch *w)
 		return;
 
 	s->indexed = false;
-	if (TAILQ_EMPTY(&s->watches))
-		kv_poll_stop(&s->poller);
+	if (!TAILQ_EMPTY(&s->watches))
+		return;
+
+	/* New watches may have been waiting for the reply to this poll. */
+	kv_poll_stop(&s->poller);
+	if (!TAILQ_EMPTY(&w->all->waiting))
+		kit_timer_start(w->all->kv->loop, &w->all->start, 0);
 }
 
 static void move_to_list(struct gsock_kv_watch *w, struct watch_list *list)
@@ -442,6 +449,9 @@ static void run_feed(struct feed *feed)
 		poll_stream(&feed->established);
 	if (!feed->recent.poller.busy)
 		poll_stream(&feed->recent);
+
+	if (!TAILQ_EMPTY(&feed->all->waiting))
+		kit_timer_start(loop_of(feed), &feed->all->start, 0);
 }
 
 static void report_progress(struct stream *s)
@@ -531,6 +541,9 @@ static void stream_replied(struct kv_poller *poller,
 	struct stream *s = container_of(poller, struct stream, poller);
 	int err;
 
+	if (s == &s->feed->recent)
+		s->feed->restarted = false;
+
 	if (result->error) {
 		end_watches(s, result);
 	} else {
@@ -598,6 +611,7 @@ static void status_replied(struct kv_poller *poller,
 	check_store(feed, status->store);
 	note_revisions(feed, status);
 	feed->goal = status->revision;
+	feed->restarted = true;
 
 	kv_poll_stop(&feed->recent.poller);
 	save_progress(&feed->recent);
@@ -642,6 +656,19 @@ static int find_feed(struct kv_watches *all, const struct gsock_kv_watch *w,
 	return 0;
 }
 
+/* Return whether new watches have to wait before they can start in @feed. */
+static bool must_wait(const struct feed *feed)
+{
+	const struct stream *s = &feed->recent;
+
+	/* A read that began before a watch may miss a completed write. */
+	if (feed->status.busy)
+		return true;
+
+	/* Each start replaces the poll. If they never paused, it could never finish. */
+	return feed->restarted && s->poller.busy && s->after < feed->goal;
+}
+
 /* Pass the waiting watches to their feeds, and end those that have none. */
 static void assign_feeds(struct kv_watches *all)
 {
@@ -659,8 +686,7 @@ static void assign_feeds(struct kv_watches *all)
 		if (err) {
 			make_due(w);
 			fail_due(all, (struct gsock_kv_result){}, err);
-		} else if (feed->status.busy) {
-			/* A read that began before the watch may miss a completed write. */
+		} else if (must_wait(feed)) {
 			move_to_list(w, &all->waiting);
 		} else {
 			move_to_list(w, &feed->starting);
