@@ -220,23 +220,36 @@ SIM_SCENARIO(kv, most_operations)
 	SIM_CHECK(kvt_run(c, ops, GSOCK_KV_OPS_MAX + 1, 0, 0).error == -EINVAL);
 }
 
-/* ---- a long history ---- */
-
-#define WORK_UNIT 100
-
-/* The instructions that SQLite has executed for all replicas. */
-static uint64_t work;
-
-static int count_work(void *arg)
+/* Each deletion has to pass the keys that the earlier ones have deleted. */
+SIM_SCENARIO(kv, repeated_deletions)
 {
-	work += WORK_UNIT;
-	return 0;
+	const size_t count = GSOCK_KV_OPS_MAX;
+	struct gsock_kv_op *ops = sim_alloc(count * sizeof(*ops));
+	struct kvt_client *c;
+
+	if (skip_short_run())
+		return;
+	kvt_start(3, 0);
+	c = connected_client(0);
+	fill(c, "a", 600, "v");
+	fill(c, "b", 600, "v");
+	for (size_t i = 0; i < count; i++)
+		ops[i] = (struct gsock_kv_op)DEL("", .flags = GSOCK_KV_PREFIX);
+	SIM_CHECK(kvt_run(c, ops, count, 0, 30000).error == -E2BIG);
+	SIM_CHECK(kvt_verify(c, ops, 3).response[0].keys == 1200);
 }
 
-static int install_counter(sqlite3 *db, char **error, const void *api)
+/* ---- a long history ---- */
+
+/* Return the instructions that SQLite has run for one state machine since the last call. */
+static int take_work(void)
 {
-	sqlite3_progress_handler(db, WORK_UNIT, count_work, NULL);
-	return SQLITE_OK;
+	int work = 0;
+
+	for (int i = 0; i < KV_SQL_COUNT; i++)
+		work += sqlite3_stmt_status(kvt_store.kv[0]->sql[i],
+					    SQLITE_STMTSTATUS_VM_STEP, true);
+	return work;
 }
 
 static void read_revisions(struct kvt_client *c)
@@ -252,22 +265,40 @@ static void read_revisions(struct kvt_client *c)
 	SIM_CHECK(!kvt_verify(c, ops, ARRAY_SIZE(ops)).error);
 }
 
-/* To follow each version of the hot key would take three replicas over 100,000. */
-#define OLD_READ_WORK 30000
-#define USUAL_WORK 3000
+/* To follow each version of the hot key would take 40,000 instructions. */
+#define OLD_READ_WORK 10000
+#define USUAL_WORK 1000
 
 static void check_cheap(struct kvt_client *c, struct gsock_kv_op op)
 {
-	uint64_t limit = op.revision ? OLD_READ_WORK : USUAL_WORK;
+	int limit = op.revision ? OLD_READ_WORK : USUAL_WORK;
+	int work;
 
-	work = 0;
+	/* The replica may be behind the majority that has answered. */
+	sim_run(200);
+	take_work();
 	SIM_CHECK(!kvt_verify(c, &op, 1).error);
-	if (work > limit)
+	sim_run(200);
+	work = take_work();
+	if (!work || work > limit)
 		sim_fail("operation %u takes %d instructions of SQLite",
-			 op.type, (int)work);
+			 op.type, work);
 }
 
 #define CHECK_CHEAP(c, op) check_cheap(c, (struct gsock_kv_op)op)
+
+/* All replicas make the first pages at once, so old versions count towards their limit. */
+static void check_reply_is_bounded(struct kvt_client *c)
+{
+	struct gsock_kv_op ops[200];
+
+	for (size_t i = 0; i < ARRAY_SIZE(ops); i++)
+		ops[i] = (struct gsock_kv_op)GET("hot", .revision = 3);
+	kvt_verify_begin(c, ops, ARRAY_SIZE(ops), 0);
+	SIM_CHECK(pause_at_next_page(c));
+	sim_resume(c->proc);
+	kvt_verify_end(c);
+}
 
 SIM_SCENARIO(kv, hot_key)
 {
@@ -276,10 +307,8 @@ SIM_SCENARIO(kv, hot_key)
 
 	if (skip_seed())
 		return;
-	sqlite3_auto_extension((void (*)(void))install_counter);
 	kvt_start(3, 0);
 	c = connected_client(0);
-	sqlite3_cancel_auto_extension((void (*)(void))install_counter);
 
 	VERIFY(c, OP(GRANT, .lease = 7, .num = 3600000));
 	for (i = 0; i < 2100; i++) {
@@ -291,7 +320,6 @@ SIM_SCENARIO(kv, hot_key)
 			VERIFY(c, ADD("hot", 1));
 	}
 	read_revisions(c);
-	SIM_CHECK(work);
 
 	CHECK_CHEAP(c, GET("hot", .revision = 3));
 	CHECK_CHEAP(c, LIST("", .revision = 1000));
@@ -299,6 +327,8 @@ SIM_SCENARIO(kv, hot_key)
 	CHECK_CHEAP(c, PUT("hot", "1", .lease = 7));
 	CHECK_CHEAP(c, LIST("", .lease = 7));
 	CHECK_CHEAP(c, OP(REVOKE, .lease = 7));
+
+	check_reply_is_bounded(c);
 
 	/* Compaction removes rows that the remaining ones point at. */
 	for (i = 0; i < 3; i++) {
@@ -566,6 +596,33 @@ SIM_SCENARIO(kv, watch_crowd)
 	kvt_exit(watcher);
 }
 
+static int replacements;
+
+static void replace_at_once(struct kvt_watch *w)
+{
+	replacements++;
+	WATCH(w->client, GET("other"))->then = replace_at_once;
+	kvt_unwatch(w);
+}
+
+/* Watches that start all the time do not keep an earlier one from catching up. */
+SIM_SCENARIO(kv, watch_behind_new_ones)
+{
+	struct kvt_client *c;
+	struct kvt_watch *w;
+
+	kvt_start(3, 0);
+	sim->latency_us = 1000;
+	c = connected_client(0);
+	fill(c, "k", 4, kvt_text('v', 140000));
+	WATCH(c, GET("other"))->then = replace_at_once;
+	w = WATCH(c, LIST("k", .revision = 1));
+	SIM_AWAIT(w->check.started, 5000);
+	replacements = 0;
+	SIM_AWAIT(w->check.events == 4, 5000);
+	SIM_CHECK(replacements <= 3);
+}
+
 /* Compaction overtakes a watcher at any of its requests, also within a revision. */
 SIM_RANDOM(kv, watch_overtaken)
 {
@@ -620,13 +677,7 @@ SIM_SCENARIO(kv, watch_idle)
 		fill(writer, "k", 3, "v");
 		if (!automatic)
 			VERIFY(writer, OP(COMPACT));
-		sim_run(250);
-		if (i % 15)
-			continue;
-
-		/* The progress must come before a purge could. */
-		SIM_AWAIT(w->check.next > kvm.revision, 3800);
-		sim_run(sim_random(PURGE_MS));
+		sim_run(i == 30 ? 2 * PURGE_MS : 250);
 	}
 	sim_run(2000);
 	SIM_CHECK(KVT(writer, GET("k", .revision = 40)).error == -ERANGE);
@@ -634,6 +685,25 @@ SIM_SCENARIO(kv, watch_idle)
 	VERIFY(writer, PUT("idle", "1"));
 	kvt_await_watches(watcher);
 	SIM_CHECK(w->check.events == 1 && future->check.events == 1);
+}
+
+/*
+ * The last change before a pause reaches an idle watch before a purge could: it takes up
+ * to a second until the replica's next sample, one for that to age, and one in the client.
+ */
+SIM_SCENARIO(kv, watch_progress)
+{
+	struct kvt_client *c;
+	struct kvt_watch *w;
+
+	kvt_start(3, 0);
+	c = connected_client(0);
+	w = WATCH(c, GET("idle"));
+	for (int i = 0; i < 40; i++) {
+		sim_run(sim_random(2000));
+		VERIFY(c, ADD("k", 1));
+		SIM_AWAIT(w->check.next > kvm.revision, 3300);
+	}
 }
 
 /* ---- allocations that fail ---- */

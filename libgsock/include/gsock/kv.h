@@ -244,8 +244,8 @@ struct gsock_kv_response {
  * * -EEXIST: a lease has that ID already.
  * * -ENOENT: a key whose value or lease is to be kept is absent.
  * * -EDOM: ADD has found no number, or the sum overflows.
- * * -E2BIG: the transaction compares more than a million keys, or compares and keeps
- *   more than 64 MiB of values.
+ * * -E2BIG: the transaction compares or repeatedly deletes more than a million keys, or
+ *   compares and keeps more than 64 MiB of values.
  */
 struct gsock_kv_result {
 	int32_t error;

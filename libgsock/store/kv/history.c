@@ -141,12 +141,13 @@ struct kv_scan kv_scan(struct kv *kv, const struct kv_range *keys,
 	return scan;
 }
 
-/* Replace @c, the newest change of its key, by the last one up to @position. */
-static void go_back(struct kv *kv, struct kv_change *c, uint64_t position)
+/* Replace @c, the newest change of its key, by the last one that @scan sees. */
+static void go_back(struct kv *kv, struct kv_scan *scan, struct kv_change *c)
 {
-	uint64_t next = c->position;
+	uint64_t position = scan->position, next = c->position;
 
 	while (next > position) {
+		scan->steps++;
 		if (!kv_read_change(kv, next, c))
 			return;
 		next = c->skip > position ? c->skip : c->prev;
@@ -168,7 +169,7 @@ bool kv_scan_next(struct kv *kv, struct kv_scan *scan, struct kv_change *c)
 	}
 
 	if (c->position > scan->position)
-		go_back(kv, c, scan->position);
+		go_back(kv, scan, c);
 	if (scan->lease && c->lease != scan->lease)
 		clear_change(c);
 	return true;

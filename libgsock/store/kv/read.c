@@ -112,9 +112,16 @@ void kv_put_page(struct kv *kv, const struct kv_read *read,
 	size_t examined = 0;
 
 	scan = kv_scan(kv, &read->keys, read->position, read->lease);
+
+	/* Without a budget, it only matters whether the range has any row. */
+	if (!budget->rows)
+		scan.position = kv->last;
+
 	while (verdict == GO_ON && kv_scan_next(kv, &scan, &c)) {
 		verdict = take_key(kv, &rest, &c, budget, &page, &items);
 		examined++;
+		budget->rows -= MIN(scan.steps, budget->rows);
+		scan.steps = 0;
 	}
 	kv_reset(scan.rows);
 

@@ -248,11 +248,12 @@ void kv_save_state(struct kv *kv);
 
 /* ---- history.c ---- */
 
-/* Iterates over the keys of a range, as they were at @position. */
+/* Iterates over the keys of a range, as they were at @position. @steps counts old rows. */
 struct kv_scan {
 	sqlite3_stmt *rows;
 	uint64_t position;
 	int64_t lease;
+	size_t steps;
 };
 
 /* Return the checksum of all that a row of kv_history has. */
@@ -328,7 +329,7 @@ void kv_page_request(struct kv *kv, struct rbuf request, struct wbuf *reply);
  * @dry_run: the operations are to return their results, but to change nothing
  * @outcomes: what the comparisons have found
  * @path: the branches that follow from that
- * @keys_examined: keys that the comparisons have examined
+ * @keys_examined: keys that the comparisons and the repeated deletions examine
  * @bytes_examined: bytes of values that are compared, or kept by a put
  * @growth: the bytes that the puts and the new leases will occupy
  */

@@ -157,6 +157,33 @@ static bool check_add(struct kv *kv, struct kv_plan *plan,
 	return !problem;
 }
 
+static bool repeats_deletion(const struct kv_plan *plan, const struct kv_op *op)
+{
+	const struct kv_op *earlier;
+
+	for (earlier = plan->txn->ops; earlier != op; earlier++)
+		if (earlier->type == GSOCK_KV_DEL && runs(plan, earlier) &&
+		    kv_ranges_overlap(&earlier->keys, &op->keys))
+			return true;
+	return false;
+}
+
+/* Disjoint deletions pass each key once. Others could pass all keys a thousand times. */
+static void charge_deletion(struct kv *kv, struct kv_plan *plan,
+			    const struct kv_op *op)
+{
+	struct kv_scan scan;
+	struct kv_change c;
+
+	if (!repeats_deletion(plan, op))
+		return;
+
+	scan = kv_scan(kv, &op->keys, plan->position, 0);
+	while (!examined_too_much(plan) && kv_scan_next(kv, &scan, &c))
+		plan->keys_examined++;
+	kv_reset(scan.rows);
+}
+
 static bool check_compaction(struct kv *kv, int64_t revision,
 			     struct wbuf *reply)
 {
@@ -187,6 +214,9 @@ static bool check_op(struct kv *kv, struct kv_plan *plan,
 		return check_put(kv, plan, op, reply);
 	case GSOCK_KV_ADD:
 		return check_add(kv, plan, op, reply);
+	case GSOCK_KV_DEL:
+		charge_deletion(kv, plan, op);
+		return true;
 	case GSOCK_KV_GRANT:
 		plan->growth += KV_CHANGE_OVERHEAD;
 		return !op->lease || kv_lease_check(kv, op, reply);
@@ -207,8 +237,9 @@ static bool check_effort(const struct kv_plan *plan, struct wbuf *reply)
 		return true;
 
 	kv_refuse(reply, E2BIG,
-		  "a transaction compares more than a million keys, or "
-		  "compares and keeps more than 64 MiB of values: split it");
+		  "a transaction compares or repeatedly deletes more than a "
+		  "million keys, or compares and keeps more than 64 MiB of "
+		  "values: split it");
 	return false;
 }
 
