@@ -66,8 +66,7 @@ check 'the first disk has its vote again' test "$(disk_of 2)" = "$first_disk"
 
 # The other replicas are stopped, and then killed before they read the write.
 write_to_one_disk() {
-	kill -STOP "${pid[replica2]}" "${pid[replica3]}"
-	gives 4 'may or may not' kv put /k unconfirmed -t 1 || return
+	on 3 kit_lone_put conf /k unconfirmed "${pid[replica2]}" "${pid[replica3]}" || return
 	kill_bg replica1 replica2 replica3
 }
 check 'only replica 1 logs a write' write_to_one_disk

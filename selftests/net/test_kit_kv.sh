@@ -267,7 +267,8 @@ chosen_leases() {
 	kv_gives 0 '^7$' lease grant 1m 7 && kv_gives 1 'exists' lease grant 1m 7 &&
 		kv_gives 0 '^\{"ID":-7,"TTL":[0-9.]+,"grantedTTL":90.5}$' \
 			-j lease grant 90.5s -- -7 &&
-		kv put --lease=-7 l/c 1 && kv_gives 0 '^-7 [^ ]+ 90.5s l/c.(.*.)?7 [^ ]+ 60.0s' lease list --keys &&
+		kv put --lease=-7 l/c 1 &&
+		kv_gives 0 '^-7 [^ ]+ 90.5s l/c.(.*.)?7 [^ ]+ 60.0s' lease list --keys &&
 		kv lease revoke 7 && kv_gives 0 '"deleted":1' -j lease revoke -- -7
 }
 
@@ -308,9 +309,26 @@ mirroring() {
 		has $T/m/x '^5$'
 }
 
+# Find a timeout that suffices to reach the store, but not for a slow write.
+times_out() {
+	local ms
+	for ((ms = 1; ms < 10000; ms *= 2)); do
+		{ printf 'if big value > %s\n' {1..10} && echo 'put slow'; } |
+			kv txn -t ${ms}ms 2>$T/slow.log
+		case $? in
+		4) return 0 ;;
+		0) return 1 ;;
+		esac
+	done
+	return 1
+}
+unknown_outcome() {
+	printf %01000000d 0 | tr 0 x | kv put big && wait_for 30 times_out &&
+		has $T/slow.log 'outcome is unknown' && kv del big
+}
+
 outage() {
-	kill -STOP "${pid[b]}" "${pid[c]}"
-	kv_gives 4 'outcome is unknown' put -t 1 m/x 6 || return
+	kit_lone_put conf m/x 6 "${pid[b]}" "${pid[c]}" || return
 	kill_bg b c
 	wait_for 10 files_are '*' && kv_gives 1 'b is absent' put -t 1 m/x 7 &&
 		kv_gives 0 '^5$' get --stale m/x || return
@@ -334,6 +352,7 @@ check 'JSON has no control characters' json_controls
 check 'binary and large values' large_values
 check 'a list, a revision and a deletion of several MB' large_results
 check 'comparisons read only the values that they need' unneeded_values
+check 'a write that times out has an unknown outcome' unknown_outcome
 check 'transactions' transactions
 check 'comparisons' comparisons
 check 'nested transactions' nesting
