@@ -360,7 +360,7 @@ int await(struct job *job)
 {
 	SIM_AWAIT(job->error != 1, 2 * RECOVERY_MS);
 
-	/* An attempt went unanswered before the client learned of a recovery. */
+	/* An attempt got no reply before the client learned of a recovery. */
 	if (job->error == -ETIMEDOUT && strstr(job->text, "then recovered"))
 		repeat(job);
 	if (job->error == -ESTALE) {

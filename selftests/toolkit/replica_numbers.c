@@ -90,6 +90,29 @@ SIM_SCENARIO(numbers, forced_twice)
 	}
 }
 
+/* The request is repeated, and finds a copy of a disk that an earlier one has forced. */
+SIM_SCENARIO(numbers, copy_of_a_forced_disk)
+{
+	struct job *job;
+	uint64_t last;
+
+	bed_start(HOSTS, HOSTS);
+	bed->may_fail = bed->may_forget = true;
+	SIM_CHECK(!force(0)->error);
+	last = next_index();
+
+	kill_all();
+	sim_node(0)->files_copied = true;
+	host_start(0);
+	sim_run(3000);
+	sim_pause(bed->host[0].proc);
+	job = start_admin(STORE_FORCE, "n0", 20000);
+	sim_run(100);
+	kill_all();
+	host_start(0);
+	SIM_CHECK(!await(job) && next_index() > last);
+}
+
 SIM_SCENARIO(numbers, clock_is_behind)
 {
 	struct job *job;

@@ -220,11 +220,17 @@ static void let_auditor_work(void)
 {
 	int rounds = auditor->rounds;
 	int64_t revision;
+	int i;
 
 	auditor->resting = false;
 	SIM_AWAIT(auditor->rounds >= rounds + 3, 60000);
 	revision = auditor->revision;
 	SIM_AWAIT(auditor->watched >= revision, 60000);
+
+	/* A replica would repair tables that a recovery has left inconsistent. */
+	for (i = 0; i < BANK_REPLICAS; i++)
+		if (strstr(sim_node(i)->warning, "damaged"))
+			sim_fail("%s", sim_node(i)->warning);
 }
 
 static void let_auditor_rest(void)
@@ -403,6 +409,55 @@ SIM_SCENARIO(restore, again_and_again)
 
 	/* The restored store restarts, and has a backup of its own. */
 	take_backup("third");
+	kill_replicas();
+	start_replicas();
+	let_auditor_work();
+}
+
+#define MANY_KEYS 5000
+
+static void put_many(struct sim_proc *p)
+{
+	static struct gsock_kv_op ops[GSOCK_KV_OPS_MAX];
+	static char keys[GSOCK_KV_OPS_MAX][8];
+	struct gsock_kv *kv = bank_client("bank");
+	int i, n;
+
+	for (i = 0; i < MANY_KEYS; i++) {
+		n = i % GSOCK_KV_OPS_MAX;
+		sprintf(keys[n], "m%d", i);
+		ops[n] = (struct gsock_kv_op)PUT(keys[n], "1");
+		if (n == GSOCK_KV_OPS_MAX - 1)
+			SIM_CHECK(!bank_txn(kv, ops, n + 1, 20000).error);
+	}
+	gsock_kv_free(kv);
+}
+
+static void count_and_compact(struct sim_proc *p)
+{
+	unsigned int flags = GSOCK_KV_PREFIX | GSOCK_KV_COUNT_ONLY;
+	struct gsock_kv *kv = bank_client("bank");
+
+	SIM_CHECK(ASK(kv, GET("m", .flags = flags)).response.keys == MANY_KEYS);
+	SIM_CHECK(!ASK(kv, DEL("m1", .flags = GSOCK_KV_PREFIX)).error);
+	SIM_CHECK(!ASK(kv, OP(COMPACT)).error);
+	gsock_kv_free(kv);
+}
+
+/* Clearing and loading take several entries, and purges then cross both jumps. */
+SIM_SCENARIO(restore, many_keys)
+{
+	open_store(1);
+	bank_run(put_many);
+	take_backup("far");
+	SIM_CHECK(!restore("far", true));
+	let_auditor_work();
+	SIM_CHECK(!renumber());
+	let_auditor_work();
+
+	bank_run(count_and_compact);
+	let_auditor_rest();
+	sim_run(8000);
 	kill_replicas();
 	start_replicas();
 	let_auditor_work();
@@ -618,6 +673,41 @@ SIM_SCENARIO(restore, rolled_back)
 	SIM_CHECK(!renumber());
 	let_auditor_work();
 	SIM_CHECK(auditor->stale_errors == 1);
+}
+
+static void hang_at_second_decision(struct sim_proc *p,
+				    const struct kit_dest *dest,
+				    const void *data, size_t len)
+{
+	/* Two votes and the coordinator's decision come first. */
+	if (!strcmp(p->name, "teller") &&
+	    *(const uint8_t *)data == STORE_WRITE && ++*(int *)p->arg == 4)
+		sim_pause(p);
+}
+
+static void teller_main(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	struct gsock_kv_op ops[] = { PUT("a9", "1"), PUT("b9", "1") };
+
+	SIM_CHECK(!TXN(kv, GET("b0")).error);
+	sim->on_send = hang_at_second_decision;
+	SIM_CHECK(bank_txn(kv, ops, 2, -1).error == -ETIMEDOUT);
+	gsock_kv_free(kv);
+}
+
+/* A participant is recovered between its vote and the decision, and has lost its part. */
+SIM_SCENARIO(restore, during_a_transaction)
+{
+	struct sim_proc *p;
+
+	open_store(2);
+	take_backup("far");
+	p = sim_spawn(OPERATOR, "teller", teller_main, sim_alloc(sizeof(int)));
+	SIM_AWAIT(p->paused, 60000);
+	SIM_CHECK(!restore("far", true));
+	sim_resume(p);
+	SIM_AWAIT(!p->alive, 60000);
 }
 
 static void force_main(struct sim_proc *p)

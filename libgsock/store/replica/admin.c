@@ -542,7 +542,8 @@ static int force(struct rsm *r, const struct request *rq, const char *name,
 {
 	bool is_target = !strcmp(name, r->name);
 	bool retry = rq->flags & STORE_RETRY;
-	bool done = r->disk.parent && !strcmp(name, r->disk.roster.text);
+	bool done = r->disk.parent && !strcmp(name, r->disk.roster.text) &&
+		    r->disk.roster.origin.number == number;
 	const char *refusal;
 	int err;
 

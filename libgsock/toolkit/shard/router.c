@@ -822,7 +822,7 @@ int kit_router_new(struct gsock_loop *loop, const char *name,
 	r->map_check.fn = check_map;
 	r->only = only;
 
-	err = kit_client_new(loop, name, "kv", &r->clients[home(r)]);
+	err = kit_shard_client(loop, name, home(r), &r->clients[home(r)]);
 	if (!err && map)
 		err = router_learn(r, map);
 	if (err) {
