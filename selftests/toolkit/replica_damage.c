@@ -381,7 +381,7 @@ SIM_SCENARIO(damage, disputed_state_is_not_copied)
 
 	host_start(2);
 	sim_run(PROMPT_MS);
-	SIM_CHECK(!rsm_index(rsm_of(2)));
+	SIM_CHECK(rsm_of(2) && !rsm_index(rsm_of(2)));
 	SIM_CHECK(strstr(H(1)->errmsg, "gsock store force"));
 
 	SIM_CHECK(!await(start_admin(STORE_FORCE, "n1", 5000)));
@@ -579,6 +579,10 @@ SIM_SCENARIO(damage, refills_end)
 	SIM_CHECK(strstr(H(2)->errmsg, "Refilling it has not helped"));
 	SIM_CHECK(damaged_copies(2) == 1);
 	writes(1);
+
+	/* The log has a result that the program does not compute again. */
+	stop(2);
+	start(2);
 }
 
 SIM_SCENARIO(damage, copy_yields_its_space)

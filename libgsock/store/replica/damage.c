@@ -118,7 +118,7 @@ void damage_enter(struct rsm *r, int err)
 
 	/* A restart finds the same damage again. If the write fails, only the count is lost. */
 	if (!r->stamp.damaged) {
-		r->stamp.damaged = true;
+		r->stamp.damaged = d->kind;
 		r->stamp.record.count++;
 		r->stamp.record.time = kit_wall_us() / US_PER_S;
 		if (r->stamp_fd >= 0)

@@ -121,7 +121,7 @@ int log_callback(struct rsm *r, int err)
 		return r->result.failed ? rsm_nomem(r) : 0;
 
 	/* The callback has described the error itself. */
-	if (r->stopped || r->db.full)
+	if (r->stopped || r->damage.outvoted || r->db.full)
 		return err;
 
 	/* If a call of SQLite has failed, its error says more than @err. */
@@ -1056,7 +1056,7 @@ int log_open(struct rsm *r)
 	if (err)
 		return err;
 	r->stamp.identity = r->stamp_identity;
-	r->stamp.damaged = false;
+	r->stamp.damaged = DAMAGE_NONE;
 
 	scrub_start(r, false);
 	err = log_stamp(r, true);

@@ -245,6 +245,10 @@ static int replay_row(struct gsock_replica *g, sqlite3_stmt *row)
 
 static int program_changed(struct rsm *r, long long index)
 {
+	/* It is the logged result that is wrong, and the replica waits for its refill. */
+	if (r->stamp.damaged == DAMAGE_OUTVOTED)
+		return damage_outvoted(r, index);
+
 	r->stopped = true;
 	return kit_fail(r->loop, -EBADMSG,
 			"%s: the command at index %lld now has another result: "

@@ -153,7 +153,7 @@ struct damage_record {
  * @index: likewise
  * @hash: likewise
  * @sums: of the tables, in case the last entry is damaged
- * @damaged: 1 from the detection of damage until the database is opened again
+ * @damaged: the enum damage_kind, from its detection until the database is opened again
  * @record: the history
  */
 struct stamp {
