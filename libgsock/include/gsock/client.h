@@ -34,8 +34,8 @@ struct gsock_client;
 /**
  * struct gsock_result - the outcome of a call, valid until its callback returns
  * @error: 0 if the call has taken effect, exactly once. -ETIMEDOUT if it is unknown
- *	whether the call has taken effect, or will. -EBADMSG if the replicas returned
- *	different results, and -EOVERFLOW if the result exceeds GSOCK_CALL_MAX; the
+ *	whether the call has taken effect, or will. -EBADMSG if no majority returned
+ *	the same result, and -EOVERFLOW if the result exceeds GSOCK_CALL_MAX; the
  *	call was executed. With any other error the call has no effect: -ECONNREFUSED
  *	means that the store did not serve in time, -ENOSPC that it is full, and
  *	-EPROTONOSUPPORT that the client is too new or too old for it. -ESTALE means that
@@ -92,7 +92,8 @@ int gsock_client_set_version(struct gsock_client *client, uint32_t version);
  * gsock_client_errmsg() - describe what makes the client repeat its calls
  * @client: the client
  *
- * Return: what the store waits for, or "" if the last attempt has succeeded. The
+ * Return: what the store waits for, or "" if the last attempt has succeeded. After
+ * a success it names the replicas whose results were outvoted, if there were any. The
  * string belongs to @client, and changes during gsock_loop_step().
  */
 const char *gsock_client_errmsg(struct gsock_client *client);

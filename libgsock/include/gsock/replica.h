@@ -55,7 +55,8 @@ struct gsock_replica;
  * @apply and @query point *@result to at most GSOCK_CALL_MAX bytes, which must stay
  * valid until the next callback; the result is initially empty. They must report an
  * invalid command in the result. A negative errno from any callback stops this replica,
- * and the command is not logged here. @save and @load must not close the stream.
+ * or if it is -EUCLEAN, has its state replaced. Then the command is not logged here.
+ * @save and @load must not close the stream.
  */
 struct gsock_replica_ops {
 	uint32_t size;
@@ -104,12 +105,13 @@ struct gsock_replica_config {
  *	It is set before the first callback, and is NULL after a failure.
  *
  * This function restores the state: it calls save, or load and apply. A replica with an
- * empty directory waits for the state of its store, or for "gsock store create".
+ * empty directory waits for the state of its store, or for "gsock store create". One
+ * with damaged files waits for its repair, and gsock_replica_errmsg() says so.
  *
  * Return: 0; -EINVAL for invalid settings; -EBUSY if another process uses the
  * directory; -EPERM if another user can write to it or to the replica's files;
- * -EMEDIUMTYPE if the database is not of this store and replica; -EUCLEAN
- * if it is corrupt; -ESTALE if the store was forced without it; -ENOLINK if the cluster
+ * -EMEDIUMTYPE if the database is not of this store and replica;
+ * -ESTALE if the store was forced without it; -ENOLINK if the cluster
  * has no quorum rule; -EBADMSG if apply returns another result than the log has;
  * -EPROTONOSUPPORT if the program does not support the version of the database;
  * -ENOSPC, -EIO and others. See gsock_loop_error().
