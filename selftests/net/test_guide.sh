@@ -131,6 +131,11 @@ check 'removing a node' works 'Removing a node'
 power_off 3 4
 new_host 4 db3
 check 'replacing a node' works 'Replacing a node'
+damage_disk() {
+	on 4 systemctl stop gsock-store@conf && seq 1000 >"$dir/4/lib/gsock/conf/replica.db" &&
+		on 4 systemctl start gsock-store@conf
+}
+check 'a damaged disk' eval 'damage_disk && works "A damaged disk"'
 check 'replacing the key' works 'Replacing the key'
 check 'all nodes still have the same file' cmp "$dir"/{1,4}/etc/gsock.conf
 for host in db2 db3; do check "rolling restart: $host" works 'Rolling restart' $host; done

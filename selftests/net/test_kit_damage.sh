@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # gsock store with files that were damaged, copied or planted.
+POLL_MS=200
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -36,13 +37,13 @@ outdate_c() {
 		cp -a "$T/b" "$T/copy" && start b && serving b && stop c && kv put /k new && kill_bg b a
 }
 
-# flip FILE: change one bit of the value "intact", in place.
-flip() { sed s/intact/intacu/g "$1" >"$T/flipped" && dd if="$T/flipped" of="$1" conv=notrunc; }
+damaged() { wait_for 10 logs "$1" "$1 is damaged: [^"$'\n'"]*$2"; }
 
 truncated_log() {
-	outdate_c && truncate -s 10000 "$T/b/replica.db-wal" && refused 2 'lost commits' b
+	outdate_c && truncate -s 10000 "$T/b/replica.db-wal" && start b &&
+		damaged b 'lost commits' && waits 'b is damaged.*b +voter +damaged' && kill_bg b
 }
-check 'a database with a truncated write-ahead log is refused' truncated_log
+check 'a database with a truncated write-ahead log is damaged' truncated_log
 without_stamp() { rm "$T/b/replica.stamp" && start b c && waits 'a is absent; b is copied'; }
 check 'without its stamp it starts, but does not vote' without_stamp
 check 'status has no term for an absent replica' waits 'a +voter +absent +- +-'
@@ -65,18 +66,99 @@ moved() {
 }
 check 'if all disks are copies, one can be forced' moved
 
-flipped_while_stopped() {
-	outdate_c && start a b c && serving a b c && kv put /k intact && stop b && flip "$T/b/replica.db" &&
-		refused 2 corrupt b
+# ---- damage to one replica ----
+
+# offset FILE TEXT: print the offset of the last TEXT in FILE.
+offset() {
+	strings -t d "$1" | awk -v text="$2" '
+		{ start = $1; sub(/^ *[0-9]+ /, "") }
+		index($0, text) { at = start + index($0, text) - 1 }
+		END { if (!at) exit 1; print at }'
 }
-check 'a database with a flipped bit is refused' flipped_while_stopped
-damaged_donor() {
-	stop a c && start a c && serving a c && flip "$T/a/replica.db" &&
-		flip "$T/c/replica.db" && rm -r "$T/b" && start b &&
-		wait_for 10 eval 'logs a corrupt || logs c corrupt' &&
-		! grep intacu "$T"/b/replica.db*
+# poke FILE OFFSET: overwrite bytes in place with standard input.
+poke() { dd of="$1" bs=1 seek="$2" conv=notrunc 2>/dev/null; }
+# flip FILE TEXT: change the first byte of the last TEXT in FILE.
+flip() { local at; at=$(offset "$1" "$2") && printf '#' | poke "$1" "$at"; }
+
+all_vote() {
+	wait_for "${1:-20}" gives 0 'a +voter +serving.*b +voter +serving.*c +voter +serving' \
+		store status conf
 }
-check 'a donor does not pass on a bit that flips while it runs' damaged_donor
+new_store() {
+	kill_bg a b c 2>/dev/null
+	rm -rf "$T"/[abc]
+	start a b c && store create conf a,b,c && all_vote
+}
+write() { printf '%s' "$1" >"$T/value" && kv put /k "$1"; }
+# Stale reads go to each replica in turn.
+reads_are_right() {
+	local option
+	for option in '' '' '' --stale --stale --stale; do
+		kv get /k $option >"$T/got" && cmp "$T/got" "$T/value" || return
+	done
+}
+repaired() {
+	wait_for "$2" logs "$1" "$1 of store conf is damaged" &&
+		wait_for 20 gives 0 "$1 +voter +serving.*$1 was damaged \(1 time, last at" \
+			store status conf
+}
+
+# Each of these damages the value of /k on replica a, and leaves that replica stopped.
+db=$T/a/replica.db
+last_sector() {
+	local at
+	write "$(printf '%05000d balance=100 %09000d' 0 0)" && stop a &&
+		at=$(offset "$db" balance=100) &&
+		head -c 512 /dev/zero | tr '\0' "$1" | poke "$db" $((at / 4096 * 4096 + 3584))
+}
+junk_in_a_sector() { last_sector x; }
+zeros_in_a_sector() { last_sector '\0'; }
+bit_in_the_log() { write balance=100 && flip "$db-wal" balance=100 && stop a; }
+lost_write() {
+	local at
+	write balance=900 && stop a && cp "$db" "$T/former" && start a && all_vote &&
+		write balance=100 && stop a && at=$(offset "$db" balance=100) &&
+		dd if="$T/former" of="$db" bs=4096 skip=$((at / 4096)) seek=$((at / 4096)) \
+			count=1 conv=notrunc
+}
+junk_for_a_database() { write balance=100 && stop a && seq 1000 >"$db"; }
+
+# The disks of the other replicas are replaced afterwards, so a is a donor.
+does_not_spread() {
+	local r
+	new_store && $1 && start a && reads_are_right && repaired a 20 || return
+	for r in b c; do stop $r && rm -r "${T:?}/$r" && start $r && serving $r && all_vote || return; done
+	reads_are_right
+}
+for kind in junk_in_a_sector zeros_in_a_sector bit_in_the_log lost_write junk_for_a_database; do
+	check "${kind//_/ } is neither served nor passed on" does_not_spread $kind
+done
+check 'the damaged files are kept' gives 0 '^1000$' tail -n 1 "$T"/a/damaged-*/replica.db
+check 'the log names the replica' logs a 'replica a of store conf is damaged.*has moved its damaged'
+check 'so does a metric' \
+	gives 0 'replica_damage_total\{store="conf",replica="a"\} 1' store metrics conf
+
+# ---- latent damage ----
+
+# Write values that no read needs any more, and damage another of them on each replica.
+damage_old_values() {
+	local r
+	new_store || return
+	for r in a b c; do kv put /k "$(printf 'old-%s %03000d' $r 0)" || return; done
+	write new && stop a b c && start a b c && all_vote || return
+	for r; do flip "$T/$r/replica.db" "old-$r" || return; done
+}
+scrubbed() { damage_old_values a && repaired a 60 && reads_are_right; }
+check 'the scrub finds damage that no read meets' scrubbed
+
+# No majority is intact, so the replicas get the missing rows from each other.
+all_damaged() {
+	damage_old_values a b c && stop a b c && start a b c && serving a b c && reads_are_right
+}
+check 'a store recovers when each replica has damage in another place' all_damaged
+
+deleted_files() { new_store && write kept && rm "$T"/c/replica.db* && repaired c 60 && reads_are_right; }
+check 'files that are deleted under a running replica are noticed' deleted_files
 kill_bg a b c 2>/dev/null
 
 read_only() {

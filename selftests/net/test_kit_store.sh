@@ -97,11 +97,6 @@ printf 'other' | dd of=$T/bad/replica.db bs=1 seek=68 conv=notrunc 2>/dev/null
 dd if=/dev/zero of=$T/bad/replica.db bs=1 seek=20 count=1 conv=notrunc 2>/dev/null
 check "another program's database is refused" \
 	refused 2 'another program' $T/bad --name c3
-cp $T/c3/replica.db $T/bad
-dd if=/dev/urandom of=$T/bad/replica.db bs=4096 seek=2 count=1 conv=notrunc 2>/dev/null
-check 'a corrupt database is refused' refused 2 corrupt $T/bad --name c3
-seq 1000 >$T/bad/replica.db
-check 'a text file is refused' refused 2 'not a database' $T/bad --name c3
 
 full_disk() {
 	rm -r $T/c3/* && mount -t tmpfs -o size=16m,mode=700 none $T/c3 &&
