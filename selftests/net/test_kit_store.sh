@@ -62,7 +62,7 @@ check 'status shows the replicas' \
 check 'an oversized value is refused' \
 	gives 2 'longer than' eval 'head -c 1100000 /dev/zero | kv put /big'
 check 'a second process cannot use the directory' \
-	refused 1 'another process is using' $T/a1 --name a1
+	gives 1 'another process is using' store serve conf $T/a1 --name a1
 check 'a second replica cannot use the name' \
 	gives 1 'another process is running as replica b2' store serve conf $T/x --name b2
 
@@ -102,10 +102,10 @@ full_disk() {
 	rm -r $T/c3/* && mount -t tmpfs -o size=16m,mode=700 none $T/c3 &&
 		serve c3 && serving c3 &&
 		! cat /dev/zero >$T/c3/filler && head -c 900000 /dev/zero | kv put /big2 &&
-		ends c3 1 'c3/replica.db: the disk is full' && kv put /k four &&
-		rm $T/c3/filler && serve c3 && serving c3
+		wait_for 10 grep 'c3/replica.db: the disk is full' $T/c3.log && kv put /k four &&
+		rm $T/c3/filler && wait_for 20 gives 0 'c3 +voter +serving' store status conf
 }
-check 'a full disk stops only its replica, which starts again later' full_disk
+check 'a full disk holds up only its replica, which returns by itself' full_disk
 
 check 'a replica that does not run cannot be added' \
 	gives 1 'add: d3 is not running' store add conf d3 -t 0.3

@@ -23,7 +23,8 @@
  * @pages: verifies the files; NULL for a file of another program
  * @full: a write has found no space; the owner may clear this
  * @reserve_used: a write has taken space from the reserve file; likewise
- * @reserve_floor: writes leave the reserve file so many bytes; the owner sets this
+ * @reserve: the size that the reserve file should have; the owner sets this
+ * @reserve_floor: writes leave the reserve file so many bytes; likewise
  */
 struct db {
 	struct gsock_loop *loop;
@@ -33,6 +34,7 @@ struct db {
 	struct db_pages *pages;
 	bool full;
 	bool reserve_used;
+	uint64_t reserve;
 	uint64_t reserve_floor;
 };
 

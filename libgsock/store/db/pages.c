@@ -329,10 +329,17 @@ static int checked_write(sqlite3_file *file, const void *data, int len,
 static int checked_truncate(sqlite3_file *file, sqlite3_int64 size)
 {
 	const struct checked *c = checked_of(file);
+	const struct db *owner = c->pages->reserve_owner;
+	int ret;
 
 	forget(c, size, INT64_MAX);
 	errno = 0;
-	return note_failure(c, c->base->xTruncate(file, size));
+	ret = note_failure(c, c->base->xTruncate(file, size));
+
+	/* Take the blocks back before another program does. */
+	if (owner && owner->reserve)
+		db_reserve(owner->path, owner->reserve);
+	return ret;
 }
 
 static int checked_sync(sqlite3_file *file, int flags)

@@ -251,6 +251,13 @@ static int take_proposal(struct rsm *r, struct rbuf b)
 	if (entry.kind == ENTRY_ROSTER && roster_index != r->disk.roster_index)
 		return 0;
 
+	/* This entry may need the whole reserve file, unlike calls that add data. */
+	if (r->db.reserve_floor) {
+		err = calls_flush(r);
+		if (err)
+			return err;
+	}
+
 	err = log_begin(r);
 	if (err)
 		return err;

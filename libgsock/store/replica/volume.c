@@ -74,6 +74,7 @@ static int read_sizes(struct rsm *r, const struct rsm_usage *usage)
 	v->fs = db_file_system(r->db.path);
 	wanted = base_reserve(r, v->used) + MIN(usage->cleanup, 2 * v->used);
 	v->reserve = roundup(wanted, RESERVE_UNIT);
+	r->db.reserve = v->reserve;
 	v->reserved = db_reserve(r->db.path, v->reserve);
 	r->db.reserve_used = false;
 
@@ -132,8 +133,13 @@ int volume_measure(struct rsm *r)
 void volume_protect_reserve(struct rsm *r)
 {
 	const struct volume *v = &r->volume;
+	uint64_t base = base_reserve(r, v->used);
 
-	r->db.reserve_floor = v->reserve - base_reserve(r, v->used) / 3;
+	/* The state machine's share is a part of the room for a second copy. */
+	if (r->install)
+		r->db.reserve_floor = base / 3;
+	else
+		r->db.reserve_floor = v->reserve - base / 3;
 }
 
 void volume_close(struct rsm *r)

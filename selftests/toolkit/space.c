@@ -1,0 +1,412 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Stores that are full: rules S1 to S6 of toolkit.rst. */
+#include "depot.h"
+
+#define H(i) (&depot->host[i])
+#define KB 1024
+#define DISK (4096 * KB)
+#define ITEM (20 * KB)
+#define BURST 60
+/* The file of another program. */
+#define OTHER "/other"
+
+/* Add items until the store is full. Return the call that was refused. */
+static struct depot_call *fill_store(void)
+{
+	struct depot_call *call;
+	int i;
+
+	for (i = 0; i < DISK / ITEM; i++) {
+		call = depot_begin(DEPOT_ADD, ITEM, DEPOT_WAIT_MS);
+		if (depot_end(call))
+			break;
+	}
+	if (call->error != -ENOSPC)
+		sim_fail("the error is %d: %s", call->error, call->text);
+	return call;
+}
+
+/* Have another program take the last free byte of disk @i. */
+static void fill_disk(int i)
+{
+	struct sim_node *node = sim_node(i);
+
+	sim_file_resize(node, OTHER,
+			sim_file_size(node, OTHER) + DISK - sim_disk_used(node));
+}
+
+static void fill_disks(void)
+{
+	int i;
+
+	for (i = 0; i < 3; i++)
+		fill_disk(i);
+}
+
+static void free_disks(void)
+{
+	int i;
+
+	for (i = 0; i < 3; i++)
+		sim_file_resize(sim_node(i), OTHER, 0);
+}
+
+/* Start BURST calls at once. Return how many succeed; the others must get -ENOSPC. */
+static int burst(enum depot_command command, size_t size)
+{
+	struct depot_call *calls[BURST];
+	int i, succeeded = 0;
+
+	for (i = 0; i < BURST; i++)
+		calls[i] = depot_begin(command, size, DEPOT_WAIT_MS);
+	for (i = 0; i < BURST; i++) {
+		if (!depot_end(calls[i]))
+			succeeded++;
+		else if (calls[i]->error != -ENOSPC)
+			sim_fail("%s", calls[i]->text);
+	}
+	return succeeded;
+}
+
+static void await_room(void)
+{
+	uint64_t deadline = sim_ms() + 10000;
+
+	while (depot_call(DEPOT_ADD, ITEM)) {
+		SIM_CHECK(sim_ms() < deadline);
+		sim_run(200);
+	}
+}
+
+/* Stop all replicas, cleanly or not. With @greedy, what that frees is taken. */
+static void restart_all(bool greedy)
+{
+	int i;
+
+	/* A full disk has no room for a full transfer, so none must fall behind. */
+	sim_run(200);
+	for (i = 0; i < 3; i++) {
+		if (sim_one_in(2))
+			sim_kill(H(i)->proc);
+		sim_stop(H(i)->proc);
+	}
+	for (i = 0; i < 3; i++)
+		SIM_AWAIT(!H(i)->proc->alive, DEPOT_WAIT_MS);
+
+	if (greedy)
+		fill_disks();
+	for (i = 0; i < 3; i++)
+		depot_run(i, 1);
+	for (i = 0; i < 3; i++)
+		depot_await(i);
+}
+
+/* No commit may have failed since the term was @term, which would have ended it. */
+static void expect_term(uint64_t term)
+{
+	int i;
+
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(H(i)->rsm->disk.term == term &&
+			  !H(i)->rsm->volume.failures);
+}
+
+/* ---- S1 ---- */
+
+SIM_SCENARIO(space, quota)
+{
+	int i;
+
+	depot_start(0, 1);
+	depot_set_quota(10 * ITEM);
+	SIM_CHECK(strstr(fill_store()->text, "gsock store quota s"));
+	SIM_CHECK(depot_read()->bytes == 10 * ITEM);
+	SIM_CHECK(!depot_call(DEPOT_TOUCH, 10));
+
+	/* The quota survives a restart, and reaches a new disk. */
+	restart_all(false);
+	depot_run(3, 1);
+	depot_await(3);
+	SIM_CHECK(depot_call(DEPOT_ADD, 1) == -ENOSPC);
+	for (i = 0; i < DEPOT_HOSTS; i++)
+		SIM_CHECK(H(i)->rsm->disk.quota == 10 * ITEM);
+
+	depot_set_quota(11 * ITEM);
+	SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+	SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	depot_check_equal();
+}
+
+/* ---- S2 ---- */
+
+SIM_SCENARIO(space, clients_fill_the_disks)
+{
+	uint64_t term;
+
+	depot_start(DISK, 1);
+	term = H(0)->rsm->disk.term;
+	SIM_CHECK(strstr(fill_store()->text, "free some space"));
+	SIM_CHECK(depot_read()->bytes > DISK / 5);
+	expect_term(term);
+
+	restart_all(false);
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+	await_room();
+	depot_check_equal();
+}
+
+SIM_SCENARIO(space, burst)
+{
+	uint64_t term;
+	int added;
+
+	depot_start(DISK, 1);
+	term = H(0)->rsm->disk.term;
+	added = burst(DEPOT_ADD, 100 * KB);
+	SIM_CHECK(added > 0 && added < BURST);
+	SIM_CHECK(depot_read()->bytes == (uint64_t)added * 100 * KB);
+	expect_term(term);
+}
+
+/* A replica that has missed much of a full store receives all of it, beside its own. */
+SIM_SCENARIO(space, full_transfer_fits)
+{
+	int round;
+
+	depot_start(DISK, 1);
+	for (round = 0; round < 4; round++) {
+		fill_store();
+		sim_run(1500);
+	}
+	sim_kill(H(2)->proc);
+	SIM_CHECK(burst(DEPOT_TOUCH, ITEM) == BURST);
+
+	depot_run(2, 1);
+	depot_await(2);
+	SIM_CHECK(rsm_received(H(2)->rsm) > depot_read()->bytes);
+}
+
+SIM_SCENARIO(space, one_disk_is_full)
+{
+	int i;
+
+	depot_start(DISK, 1);
+	fill_disk(0);
+	sim_run(2000);
+	SIM_CHECK(strstr(sim_node(0)->warning, "the disk is full"));
+	for (i = 0; i < 40; i++)
+		SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	SIM_AWAIT(H(0)->rsm->volume.failures, 5000);
+
+	/* The same process comes back. */
+	free_disks();
+	depot_check_equal();
+	SIM_CHECK(H(0)->proc->starts == 1);
+}
+
+SIM_SCENARIO(space, two_disks_are_full)
+{
+	depot_start(DISK, 1);
+	fill_disk(0);
+	fill_disk(1);
+	sim_run(2000);
+	SIM_CHECK(depot_call(DEPOT_ADD, ITEM) == -ENOSPC);
+}
+
+/* ---- S3 ---- */
+
+SIM_SCENARIO(space, rejected_calls_are_not_logged)
+{
+	uint64_t index;
+
+	depot_start(0, 1);
+	depot_set_quota(ITEM);
+	SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	sim_run(3000);
+
+	index = rsm_index(H(0)->rsm);
+	SIM_CHECK(burst(DEPOT_ADD, KB) == 0);
+	SIM_CHECK(rsm_index(H(0)->rsm) == index);
+}
+
+/* The call that has filled the store is repeated, because its replies were lost. */
+SIM_SCENARIO(space, retry_finds_its_result)
+{
+	struct depot_call *call;
+	uint64_t index;
+	int i;
+
+	depot_start(0, 1);
+	depot_set_quota(ITEM);
+	depot_read();
+	for (i = 0; i < 3; i++)
+		sim_node(i)->sync_min_ms = 100;
+
+	index = rsm_index(H(0)->rsm);
+	call = depot_begin(DEPOT_ADD, ITEM, -1);
+	SIM_AWAIT(rsm_index(H(0)->rsm) > index, 5000);
+	sim_cut(sim_node(DEPOT_CLIENT_NODE));
+	sim_run(3000);
+	sim_heal(sim_node(DEPOT_CLIENT_NODE));
+	SIM_CHECK(!depot_end(call));
+}
+
+SIM_SCENARIO(space, rejection_needs_a_majority)
+{
+	depot_start(0, 1);
+	depot_set_quota(ITEM);
+	depot_read();
+	sim_pause(H(1)->proc);
+	sim_pause(H(2)->proc);
+	SIM_CHECK(depot_end(depot_begin(DEPOT_ADD, 2 * ITEM, 1000)) ==
+		  -ETIMEDOUT);
+}
+
+/* ---- S4 ---- */
+
+/* Calls that add nothing to the state still take space in the log. */
+SIM_SCENARIO(space, log_is_bounded)
+{
+	uint64_t term;
+
+	depot_start(DISK, 1);
+	term = H(0)->rsm->disk.term;
+	SIM_CHECK(burst(DEPOT_TOUCH, 100 * KB) == BURST);
+	expect_term(term);
+}
+
+SIM_SCENARIO(space, call_exceeds_the_disk)
+{
+	uint64_t term;
+
+	depot_start(DISK, 1);
+	term = H(0)->rsm->disk.term;
+	fill_disks();
+	sim_run(2000);
+	SIM_CHECK(depot_call(DEPOT_TOUCH, 1000 * KB) == -ENOSPC);
+	expect_term(term);
+}
+
+/* ---- S5 ---- */
+
+SIM_SCENARIO(space, another_program_fills_the_disks)
+{
+	int i;
+
+	depot_start(DISK, 1);
+	for (i = 0; i < 10; i++)
+		SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	fill_disks();
+	sim_run(2000);
+	SIM_CHECK(depot_call(DEPOT_ADD, ITEM) == -ENOSPC);
+
+	/* The other program takes each byte that becomes free. */
+	for (i = 0; i < 300; i++) {
+		SIM_CHECK(!depot_call(DEPOT_TOUCH, 4 * KB));
+		fill_disks();
+		if (i % 30 == 0)
+			restart_all(true);
+	}
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+
+	free_disks();
+	await_room();
+	depot_check_equal();
+}
+
+/* The store has admitted writes for which there is no space any more. */
+SIM_SCENARIO(space, burst_meets_full_disks)
+{
+	struct depot_call *calls[BURST];
+	int i;
+
+	depot_start(DISK, 1);
+	SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	fill_disks();
+	for (i = 0; i < BURST; i++)
+		calls[i] = depot_begin(DEPOT_ADD, 200 * KB, 20000);
+	for (i = 0; i < BURST; i++)
+		if (depot_end(calls[i]) && calls[i]->error != -ENOSPC)
+			sim_fail("%s", calls[i]->text);
+
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+	restart_all(true);
+	depot_check_equal();
+}
+
+/* ---- S6 ---- */
+
+SIM_SCENARIO(space, files_shrink)
+{
+	int i;
+
+	depot_start(0, 1);
+	SIM_CHECK(burst(DEPOT_ADD, 50 * KB) == BURST);
+	sim_run(2000);
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+	sim_run(30000);
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(sim_disk_used(sim_node(i)) < 1200 * KB);
+
+	/* The pages that have moved must still be right. */
+	restart_all(false);
+	depot_check_equal();
+}
+
+/* ---- random loads on small disks ---- */
+
+static void write_for_ever(struct sim_proc *p)
+{
+	struct depot_call *call = p->arg;
+	struct gsock_client *client;
+	uint8_t *data = calloc(1, 100 * KB);
+
+	SIM_CHECK(!gsock_client_new(p->loop, "s", &client));
+	while (!p->stopping) {
+		*data = sim_one_in(4) ? DEPOT_TOUCH : DEPOT_ADD;
+		if (sim_one_in(100))
+			*data = DEPOT_CLEAR;
+
+		depot_start_call(client, data, 1 + sim_random(100 * KB), call);
+		SIM_UNTIL(p->stopping || call->error != 1, SIM_FOREVER);
+		sim_count(call->error == -ENOSPC ? "rejected calls" :
+						   "other calls");
+		SIM_UNTIL(p->stopping, sim_random(300));
+	}
+	gsock_client_free(client);
+	free(data);
+}
+
+static void fill_or_free_a_disk(void)
+{
+	int i = sim_random(3);
+
+	if (sim_one_in(2))
+		fill_disk(i);
+	else
+		sim_file_resize(sim_node(i), OTHER, 0);
+}
+
+SIM_RANDOM(space, chaos)
+{
+	struct sim_proc *writer;
+	int i;
+
+	depot_start(DISK, 1);
+	for (i = 0; i < 3; i++)
+		H(i)->proc->restart = true;
+	writer = sim_spawn(sim_node(DEPOT_CLIENT_NODE), "writer",
+			   write_for_ever, sim_alloc(sizeof(struct depot_call)));
+	writer->immune = true;
+
+	sim->fault = fill_or_free_a_disk;
+	sim_nemesis(SIM_KILL | SIM_STOP | SIM_PAUSE, 20000);
+	sim_recover();
+	sim_kill(writer);
+
+	free_disks();
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+	await_room();
+	depot_check_equal();
+}
