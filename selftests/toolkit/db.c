@@ -187,6 +187,9 @@ uint64_t db_file_allocate(const char *path, uint64_t bytes)
 		return bytes;
 
 	sim_file_resize(node, path, MIN(bytes, most));
+	sim_trace("%s has %lu of %lu kB; %lu kB are free", path,
+		  db_file_size(path) >> 10, bytes >> 10,
+		  db_file_system(path).free >> 10);
 	return db_file_size(path);
 }
 

@@ -297,6 +297,7 @@ SIM_SCENARIO(space, another_program_fills_the_disks)
 	depot_start(DISK, 1);
 	for (i = 0; i < 10; i++)
 		SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	sim_run(200);
 	fill_disks();
 	sim_run(2000);
 	SIM_CHECK(depot_call(DEPOT_ADD, ITEM) == -ENOSPC);
@@ -332,6 +333,26 @@ SIM_SCENARIO(space, burst_meets_full_disks)
 
 	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
 	restart_all(true);
+	depot_check_equal();
+}
+
+/* The state fits into the write-ahead log of a new disk, but not a second time. */
+SIM_SCENARIO(space, transfer_exceeds_the_disk)
+{
+	int i;
+
+	depot_start(0, 1);
+	for (i = 0; i < (depot->tables ? 25 : 50); i++)
+		SIM_CHECK(!depot_call(DEPOT_ADD, 50 * KB));
+
+	sim_node(3)->disk_size = DISK;
+	depot_run(3, 1);
+	SIM_AWAIT(H(3)->rsm && H(3)->rsm->volume.failures, 10000);
+
+	/* The replica can still start. */
+	depot_run(3, 1);
+	sim_run(1000);
+	sim_node(3)->disk_size = 0;
 	depot_check_equal();
 }
 

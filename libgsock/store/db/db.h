@@ -22,7 +22,8 @@
  * @shared: see db_open_shared()
  * @pages: verifies the files; NULL for a file of another program
  * @full: a write has found no space; the owner may clear this
- * @reserve_used: a write has taken space from the reserve file; likewise
+ * @reserve_used: the bytes that writes have taken from the reserve file; likewise
+ * @committed: the size of the database after the next checkpoint, or more
  * @reserve: the size that the reserve file should have; the owner sets this
  * @reserve_floor: writes leave the reserve file so many bytes; likewise
  */
@@ -33,7 +34,8 @@ struct db {
 	bool shared;
 	struct db_pages *pages;
 	bool full;
-	bool reserve_used;
+	uint64_t reserve_used;
+	uint64_t committed;
 	uint64_t reserve;
 	uint64_t reserve_floor;
 };
@@ -198,9 +200,11 @@ int db_checkpoint(struct db *db, bool *done);
  * is space for. Return its size.
  */
 uint64_t db_reserve(const char *path, uint64_t bytes);
+/* Likewise with the size @db->reserve, or more if the next checkpoint needs that. */
+uint64_t db_refill_reserve(const struct db *db);
 /* Write to @file. If its disk is full, shrink the reserve file of @db, unless that is NULL. */
 int db_write_or_make_room(struct db *db, const sqlite3_io_methods *methods,
-			  sqlite3_file *file, const void *data, int len,
+			  sqlite3_file *file, bool is_wal, struct rbuf data,
 			  sqlite3_int64 offset);
 
 /* ---- replace.c ---- */

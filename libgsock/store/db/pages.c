@@ -293,7 +293,8 @@ static int write_bytes(sqlite3_file *file, const void *data, int len,
 	forget(c, offset, offset + len - 1);
 	errno = 0;
 	ret = db_write_or_make_room(c->pages->reserve_owner, c->base, file,
-				    data, len, offset);
+				    c->kind == WAL_FILE, rbuf_of(data, len),
+				    offset);
 	return note_failure(c, ret);
 }
 
@@ -338,7 +339,7 @@ static int checked_truncate(sqlite3_file *file, sqlite3_int64 size)
 
 	/* Take the blocks back before another program does. */
 	if (owner && owner->reserve)
-		db_reserve(owner->path, owner->reserve);
+		db_refill_reserve(owner);
 	return ret;
 }
 

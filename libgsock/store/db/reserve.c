@@ -1,5 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The space that a database takes, and the reserve file beside it; see db.h. */
+/*
+ * The space that a database takes, and the reserve file beside it; see db.h.
+ *
+ * A commit goes to the write-ahead log (WAL), and only the next checkpoint makes the
+ * database grow. If that growth did not fit, the WAL could never be emptied, and nothing
+ * could be written again. So the reserve file always holds the pending growth, and a commit
+ * for which it cannot do that fails.
+ */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -7,8 +14,10 @@
 #include "db/db.h"
 
 #define RESERVE_SUFFIX "-reserve"
-/* The reserve file gives up so many bytes at a time, which another program may snatch. */
-#define RELEASE_BYTES (32 << 10)
+/* The most that the reserve file gives up at a time. */
+#define RELEASE_MAX (1 << 20)
+/* The header of a frame of the WAL has a page number, and then the size after a commit. */
+#define FRAME_HEADER_BYTES 24
 
 static uint64_t size_with_suffix(const char *path, const char *suffix)
 {
@@ -33,18 +42,53 @@ uint64_t db_reserve(const char *path, uint64_t bytes)
 	return db_file_allocate(name, bytes);
 }
 
-/* Free some blocks of the reserve file. Return false if it has none to spare. */
-static bool release(struct db *db)
+/* Return by how much the next checkpoint will extend the database. */
+static uint64_t pending_growth(const struct db *db)
+{
+	uint64_t size = db_file_size(db->path);
+
+	return db->committed > size ? db->committed - size : 0;
+}
+
+uint64_t db_refill_reserve(const struct db *db)
+{
+	return db_reserve(db->path, MAX(db->reserve, pending_growth(db)));
+}
+
+/* Before the frame with @header is written, see to the growth that it commits. */
+static bool reserve_growth(struct db *db, struct rbuf header)
+{
+	uint64_t size, growth;
+
+	get_num(&header, 4);
+	size = get_num(&header, 4) * DB_PAGE_BYTES;
+	if (size <= db->committed)
+		return true;
+
+	db->committed = size;
+	growth = pending_growth(db);
+	if (growth <= size_with_suffix(db->path, RESERVE_SUFFIX))
+		return true;
+	return db_reserve(db->path, growth) >= growth;
+}
+
+/* Free some blocks of the reserve file, down to @floor. Return false if it has none. */
+static bool release(struct db *db, uint64_t floor)
 {
 	uint64_t size = size_with_suffix(db->path, RESERVE_SUFFIX);
-	uint64_t spare;
+	uint64_t bytes;
 
-	if (size <= db->reserve_floor)
+	if (size <= floor)
 		return false;
 
-	spare = MIN(size - db->reserve_floor, RELEASE_BYTES);
-	db->reserve_used = true;
-	return db_reserve(db->path, size - spare) < size;
+	/*
+	 * Another program may take what this write leaves over, so begin with one
+	 * page. But a release can cost a sync, so a large transaction gets more.
+	 */
+	bytes = MIN(db->reserve_used / 4, RELEASE_MAX);
+	bytes = MIN(roundup(bytes + 1, DB_PAGE_BYTES), size - floor);
+	db->reserve_used += bytes;
+	return db_reserve(db->path, size - bytes) < size;
 }
 
 static int write_once(const sqlite3_io_methods *methods, sqlite3_file *file,
@@ -61,14 +105,24 @@ static int write_once(const sqlite3_io_methods *methods, sqlite3_file *file,
 }
 
 int db_write_or_make_room(struct db *db, const sqlite3_io_methods *methods,
-			  sqlite3_file *file, const void *data, int len,
+			  sqlite3_file *file, bool is_wal, struct rbuf data,
 			  sqlite3_int64 offset)
 {
+	bool is_frame_header = is_wal && data.len == FRAME_HEADER_BYTES;
+	uint64_t floor = 0;
 	int ret;
 
-	do {
-		ret = write_once(methods, file, data, len, offset);
-	} while (ret == SQLITE_FULL && db && release(db));
+	if (db && is_frame_header && !reserve_growth(db, data))
+		return SQLITE_FULL;
+
+	ret = write_once(methods, file, data.data, data.len, offset);
+	if (ret != SQLITE_FULL || !db)
+		return ret;
+
+	if (is_wal)
+		floor = MAX(db->reserve_floor, pending_growth(db));
+	while (ret == SQLITE_FULL && release(db, floor))
+		ret = write_once(methods, file, data.data, data.len, offset);
 	return ret;
 }
 
@@ -83,6 +137,10 @@ int db_count_pages(struct db *db, uint64_t *used, uint64_t *unused)
 	err = db_num(db, &free_pages, "PRAGMA freelist_count", "");
 	if (err)
 		return err;
+
+	/* Forget the size of a commit that has failed, or that a vacuum has lowered. */
+	if (sqlite3_get_autocommit(db->sql))
+		db->committed = pages * DB_PAGE_BYTES;
 
 	free_pages = MIN(free_pages, pages);
 	*used = (pages - free_pages) * DB_PAGE_BYTES;

@@ -424,6 +424,10 @@ static void usage(void *arg, struct rsm_usage *usage)
 	/* The log can be compacted only if a new snapshot fits into the WAL. */
 	usage->cleanup = MAX(usage->live, g->saved_bytes);
 	usage->cleanup += usage->cleanup / 8;
+
+	/* Its checkpoint then adds what the last snapshot lacks. */
+	if (usage->live > g->saved_bytes)
+		usage->cleanup += usage->live - g->saved_bytes;
 }
 
 /* What the program has deleted stays on the disk until the next snapshot. */

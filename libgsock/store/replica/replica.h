@@ -878,6 +878,8 @@ void space_tick(struct rsm *r);
 
 /* Refill the reserve file, and update @r->volume. */
 int volume_measure(struct rsm *r);
+/* Return whether a large commit may need the reserve file. */
+bool volume_is_tight(const struct rsm *r);
 /* Until the next commit, writes make the state grow, and get little of the reserve file. */
 void volume_protect_reserve(struct rsm *r);
 /* After a commit, report if it has needed the reserve file. */

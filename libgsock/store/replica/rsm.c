@@ -227,12 +227,32 @@ int rsm_propose_roster(struct rsm *r, const struct roster *roster)
 
 /* ---- the socket ---- */
 
+static int log_proposed(struct rsm *r, const struct entry *entry)
+{
+	/* Unlike a call that adds data, the entry may use the whole reserve file. */
+	bool own_commit = volume_is_tight(r);
+	int err;
+
+	if (own_commit) {
+		err = calls_flush(r);
+		if (err)
+			return err;
+	}
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_append(r, entry);
+	if (err)
+		return err;
+	return own_commit ? calls_flush(r) : 0;
+}
+
 /* Log the entry that a replica has proposed, unless the proposal is out of date. */
 static int take_proposal(struct rsm *r, struct rbuf b)
 {
 	struct entry entry = { .term = r->disk.term };
 	uint64_t term, roster_index;
-	int err;
 
 	entry.kind = get_num(&b, 1);
 	term = get_num(&b, 8);
@@ -251,17 +271,7 @@ static int take_proposal(struct rsm *r, struct rbuf b)
 	if (entry.kind == ENTRY_ROSTER && roster_index != r->disk.roster_index)
 		return 0;
 
-	/* This entry may need the whole reserve file, unlike calls that add data. */
-	if (r->db.reserve_floor) {
-		err = calls_flush(r);
-		if (err)
-			return err;
-	}
-
-	err = log_begin(r);
-	if (err)
-		return err;
-	return log_append(r, &entry);
+	return log_proposed(r, &entry);
 }
 
 static struct peer *find_peer(struct rsm *r, struct kit_addr addr)

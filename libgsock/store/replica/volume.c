@@ -75,8 +75,8 @@ static int read_sizes(struct rsm *r, const struct rsm_usage *usage)
 	wanted = base_reserve(r, v->used) + MIN(usage->cleanup, 2 * v->used);
 	v->reserve = roundup(wanted, RESERVE_UNIT);
 	r->db.reserve = v->reserve;
-	v->reserved = db_reserve(r->db.path, v->reserve);
-	r->db.reserve_used = false;
+	v->reserved = db_refill_reserve(&r->db);
+	r->db.reserve_used = 0;
 
 	/* A quota of the user can be exhausted although the file system has space. */
 	v->fs = db_file_system(r->db.path);
@@ -128,6 +128,11 @@ int volume_measure(struct rsm *r)
 		return 0;
 	v->wal_limit = wal_limit(r);
 	return db_limit_wal(&r->db, v->wal_limit);
+}
+
+bool volume_is_tight(const struct rsm *r)
+{
+	return r->volume.fs.free < 2 * r->volume.reserve;
 }
 
 void volume_protect_reserve(struct rsm *r)
@@ -192,7 +197,8 @@ static bool vacuum_pays(const struct rsm *r, bool idle)
 {
 	const struct volume *v = &r->volume;
 
-	if (idle || v->shortage)
+	/* On a disk that is full, few free pages are safer within the database. */
+	if (v->fs.free && (idle || v->shortage))
 		return v->unused >= VACUUM_MIN;
 
 	/* A busy store soon uses again what each compaction frees. */
