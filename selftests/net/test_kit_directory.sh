@@ -10,6 +10,7 @@ run() { timeout $((10 * scale)) nsenter -n/run/netns/n1 gsock "$@" </dev/null; }
 
 replica() { run store serve conf "$T/dir" -n a; }
 participant() { run commit serve conf "$T/dir" --name a -p a --commit :; }
+mirror() { run kv conf mirror / "$T/dir"; }
 backup() { run backup receive "$T/dir"; }
 backup_reader() { touch "$T/dir/backup.db" && run backup status "$T/dir"; }
 
@@ -38,6 +39,8 @@ for pair in replica:replica.db participant:commit.db backup:backup.db backup_rea
 done
 check 'a replica does not write through a link in place of its stamp' \
 	planted_link replica replica.stamp
+check 'a mirror refuses a directory that its group may write' group_may_write mirror
+check "and another user's marker" foreign_file mirror .gsock-mirror
 
 rm -r "$T"
 finish

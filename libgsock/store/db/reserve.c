@@ -104,25 +104,41 @@ static int write_once(const sqlite3_io_methods *methods, sqlite3_file *file,
 	return last_errno == EDQUOT ? SQLITE_FULL : ret;
 }
 
-int db_write_or_make_room(struct db *db, const sqlite3_io_methods *methods,
-			  sqlite3_file *file, bool is_wal, struct rbuf data,
-			  sqlite3_int64 offset)
+static int write_with_reserve(struct db *db, const sqlite3_io_methods *methods,
+			      sqlite3_file *file, bool is_wal, struct rbuf data,
+			      sqlite3_int64 offset)
 {
 	bool is_frame_header = is_wal && data.len == FRAME_HEADER_BYTES;
 	uint64_t floor = 0;
 	int ret;
 
-	if (db && is_frame_header && !reserve_growth(db, data))
+	if (is_frame_header && !reserve_growth(db, data))
 		return SQLITE_FULL;
 
 	ret = write_once(methods, file, data.data, data.len, offset);
-	if (ret != SQLITE_FULL || !db)
+	if (ret != SQLITE_FULL)
 		return ret;
 
 	if (is_wal)
 		floor = MAX(db->reserve_floor, pending_growth(db));
 	while (ret == SQLITE_FULL && release(db, floor))
 		ret = write_once(methods, file, data.data, data.len, offset);
+	return ret;
+}
+
+int db_write_or_make_room(struct db *db, const sqlite3_io_methods *methods,
+			  sqlite3_file *file, bool is_wal, struct rbuf data,
+			  sqlite3_int64 offset)
+{
+	int ret;
+
+	if (!db)
+		return write_once(methods, file, data.data, data.len, offset);
+
+	/* Only a write to the WAL fails its transaction. */
+	ret = write_with_reserve(db, methods, file, is_wal, data, offset);
+	if (ret == SQLITE_FULL && is_wal)
+		db->full = true;
 	return ret;
 }
 

@@ -15,6 +15,10 @@
 #define SAMPLE_MS 1000
 /* The history is compacted when superseded changes and deletions exceed this size. */
 #define HISTORY_BYTES_MAX (UINT64_C(128) << 20)
+/* A shortage of space is assumed to last for so many samples after it was reported. */
+#define SHORT_SAMPLES 2
+/* The grace period while writes wait for a purge. */
+#define SHORT_GRACE_SECONDS 1
 /* Automatic compaction waits for an excess of this fraction, so that it is rare. */
 #define EXCESS_DIVISOR 8
 /* A step examines STEP_ROWS rows, or this fraction of a backlog, so that it keeps up. */
@@ -171,15 +175,18 @@ static uint64_t excess_position(struct kv *kv)
 	uint64_t retain = rsm_retain(kv->rsm);
 	uint64_t changes = kv->last - begin;
 	uint64_t margin = MIN(retain / EXCESS_DIVISOR + 1, STEP_ROWS);
-	uint64_t target =
-		HISTORY_BYTES_MAX - HISTORY_BYTES_MAX / EXCESS_DIVISOR;
+	uint64_t limit = HISTORY_BYTES_MAX, target;
 	double share;
+
+	if (kv->compactor.short_samples)
+		limit = MIN(limit, kv->compactor.keep);
+	target = limit - limit / EXCESS_DIVISOR;
 
 	/*
 	 * The size does not fall until the rows are purged, so count from there. If the
 	 * large changes are not spread evenly, further rounds follow.
 	 */
-	if (kv->history_bytes > HISTORY_BYTES_MAX) {
+	if (kv->history_bytes > limit) {
 		share = 1 - (double)target / kv->history_bytes;
 		changes = kv->last - kv->history.purged;
 		return MAX(kv->history.purged + 1 + (uint64_t)(share * changes),
@@ -208,11 +215,19 @@ static int64_t excess_revision(struct kv *kv)
 	return revision >= kv->history.oldest ? revision : 0;
 }
 
+/* Return a position up to which the changes have been durable for long enough. */
+static uint64_t ripe_position(const struct kv_compactor *c)
+{
+	bool writes_wait = c->short_samples && !c->keep;
+
+	return c->samples[writes_wait ? SHORT_GRACE_SECONDS : KV_GRACE_SECONDS];
+}
+
 /* Propose a step, if one would delete something or @revision is not 0. */
 static void propose_step(struct kv *kv, int64_t revision)
 {
 	const struct kv_history *h = &kv->history;
-	uint64_t ripe = kv->compactor.samples[KV_GRACE_SECONDS];
+	uint64_t ripe = ripe_position(&kv->compactor);
 	uint64_t goal = purge_goal(kv, ripe);
 	uint64_t backlog = goal > h->swept ? goal - h->swept : 0;
 	uint64_t rows = MAX(STEP_ROWS, backlog / BACKLOG_DIVISOR);
@@ -222,6 +237,9 @@ static void propose_step(struct kv *kv, int64_t revision)
 
 	if (kv->error || (!has_work && !revision))
 		return;
+
+	/* Each row may lie in a page of its own. */
+	rows = MIN(rows, rsm_step_pages(kv->rsm));
 
 	put_num(&step, KV_PURGE, 1);
 	put_num(&step, revision, 8);
@@ -264,7 +282,16 @@ static void sample_due(struct kit_timer *timer)
 		if (revision || !was_stepping)
 			propose_step(kv, revision);
 	}
+
+	if (c->short_samples)
+		c->short_samples--;
 	kv_check_error(kv);
+}
+
+void kv_compactor_reclaim(struct kv *kv, uint64_t keep)
+{
+	kv->compactor.short_samples = SHORT_SAMPLES;
+	kv->compactor.keep = keep;
 }
 
 void kv_compactor_start(struct kv *kv)

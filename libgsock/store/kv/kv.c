@@ -4,6 +4,12 @@
 #include "kv/state.h"
 #include "replica/rsm.h"
 
+/*
+ * To delete a key is to append a row to kv_history and to rewrite one of kv, and perhaps of
+ * its index. All pass through the WAL, and the first then extends the database.
+ */
+#define ROWS_FOR_A_DELETION 4
+
 static void stop_timers(struct kv *kv)
 {
 	kit_timer_stop(kv->loop, &kv->timer);
@@ -21,6 +27,7 @@ static int load(void *arg, sqlite3 *db)
 
 	kv_load_state(kv);
 	kv_history_load(kv);
+	kv->leases = kv_number(kv, KV_SQL_MEASURE_LEASES);
 	kv_compactor_start(kv);
 	kv_lease_arm(kv);
 	shard_load(kv);
@@ -151,6 +158,22 @@ static void state_changed(void *arg, int error)
 		kv->changed(kv->arg, error);
 }
 
+static void usage(void *arg, struct rsm_usage *usage)
+{
+	const struct kv *kv = arg;
+	uint64_t keys = kv->live_keys * KV_CHANGE_OVERHEAD + kv->live_key_bytes;
+
+	usage->live = kv->live_bytes + kv->leases * KV_CHANGE_OVERHEAD +
+		      kv->shard.pending_bytes;
+	usage->history = kv->history_bytes;
+	usage->cleanup = ROWS_FOR_A_DELETION * keys;
+}
+
+static void reclaim(void *arg, uint64_t keep)
+{
+	kv_compactor_reclaim(arg, keep);
+}
+
 static const struct rsm_ops kv_ops = {
 	.type = "kv",
 	.version = 1,
@@ -165,6 +188,8 @@ static const struct rsm_ops kv_ops = {
 	.renumber = renumber,
 	.highest = highest_number,
 	.changed = state_changed,
+	.usage = usage,
+	.reclaim = reclaim,
 };
 
 void kv_check_error(struct kv *kv)

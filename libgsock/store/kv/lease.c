@@ -95,6 +95,9 @@ void kv_lease_grant(struct kv *kv, int64_t id, int64_t ttl_ms,
 	/* The next tick may follow at once, so it does not count (KV7). */
 	uint64_t ticks = 1 + howmany(ttl_ms, KV_TICK_MS);
 
+	if (!id || !has_row(kv, id, id))
+		kv->leases++;
+
 	res->lease = id ? id : new_id(kv);
 	res->ttl_ms = ttl_ms;
 	res->num = ttl_ms;
@@ -130,6 +133,10 @@ bool kv_lease_is_locked(struct kv *kv, int64_t id)
 int64_t kv_lease_revoke(struct kv *kv, int64_t id)
 {
 	struct kv_range keys = all_keys();
+
+	/* A transaction may revoke one lease twice. */
+	if (has_row(kv, id, id))
+		kv->leases--;
 
 	kv_row(kv, kv_bind(kv, KV_SQL_END_LEASE, "n", id));
 	return kv_delete(kv, &keys, id);

@@ -54,8 +54,10 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_PURGE] = "DELETE FROM kv_history WHERE id = ?",
 	[KV_SQL_MEASURE_HISTORY] = "SELECT count(*), sum(length(key) +"
 				   " length(value)), max(id) FROM kv_history",
-	[KV_SQL_MEASURE_KEYS] = "SELECT count(*), sum(length(key) + size)"
-				" FROM kv WHERE version != 0",
+	[KV_SQL_MEASURE_KEYS] = "SELECT count(*), sum(length(key) + size),"
+				" sum(length(key)) FROM kv WHERE version != 0",
+	[KV_SQL_MEASURE_LEASES] = "SELECT count(*) FROM kv_lease",
+	[KV_SQL_MEASURE_PENDING] = "SELECT sum(length(ops)) FROM kv_pending",
 
 	[KV_SQL_LEASES] = "SELECT id, ttl, expires FROM kv_lease WHERE id"
 			  " BETWEEN ? AND ? AND +expires > ? ORDER BY id",
@@ -169,6 +171,15 @@ bool kv_exists(struct kv *kv, sqlite3_stmt *stmt)
 
 	kv_reset(stmt);
 	return found;
+}
+
+uint64_t kv_number(struct kv *kv, enum kv_sql sql)
+{
+	sqlite3_stmt *row = kv_bind(kv, sql, "");
+	uint64_t number = kv_row(kv, row) ? sqlite3_column_int64(row, 0) : 0;
+
+	kv_reset(row);
+	return number;
 }
 
 struct rbuf kv_blob(struct kv *kv, sqlite3_stmt *stmt, int column)

@@ -50,6 +50,8 @@ enum kv_sql {
 	KV_SQL_PURGE,
 	KV_SQL_MEASURE_HISTORY,
 	KV_SQL_MEASURE_KEYS,
+	KV_SQL_MEASURE_LEASES,
+	KV_SQL_MEASURE_PENDING,
 	KV_SQL_LEASES,
 	KV_SQL_GRANT,
 	KV_SQL_EXPIRED,
@@ -130,12 +132,16 @@ struct kv_history {
  * @sample: takes the next sample
  * @step: proposes the next step
  * @stepping: a step was proposed since the last sample
+ * @short_samples: for so many samples, the store is taken to be short of space
+ * @keep: the bytes of history for which it has room meanwhile
  */
 struct kv_compactor {
 	uint64_t samples[KV_GRACE_SECONDS + 1];
 	struct kit_timer sample;
 	struct kit_timer step;
 	bool stepping;
+	unsigned int short_samples;
+	uint64_t keep;
 };
 
 /**
@@ -152,6 +158,7 @@ struct kv_compactor {
  * @last: the position of the last change
  * @last_entry: no change has a higher log index than this
  * @live_keys: the number of keys
+ * @live_key_bytes: the sum of their lengths
  * @live_bytes: what their current changes occupy
  * @history_bytes: what all other changes occupy
  * @durable_index: a durable index of the log
@@ -161,6 +168,7 @@ struct kv_compactor {
  * @compactor: the timers of compaction
  * @serial: the last number that was handed out as a token or in the ID of a lease
  * @renumbered: the revision to which the last recovery has jumped, or 0
+ * @leases: the number of rows in kv_lease
  * @ticks: the clock of the leases
  * @tick_id: the random ID of the last tick
  * @timer: expires when the next tick is due; pending while a lease exists
@@ -180,6 +188,7 @@ struct kv {
 	uint64_t last;
 	uint64_t last_entry;
 	uint64_t live_keys;
+	uint64_t live_key_bytes;
 	uint64_t live_bytes;
 	uint64_t history_bytes;
 	uint64_t durable_index;
@@ -191,6 +200,7 @@ struct kv {
 
 	uint64_t serial;
 	int64_t renumbered;
+	uint64_t leases;
 	uint64_t ticks;
 	uint64_t tick_id;
 	struct kit_timer timer;
@@ -240,6 +250,8 @@ bool kv_row(struct kv *kv, sqlite3_stmt *stmt);
 void kv_reset(sqlite3_stmt *stmt);
 /* Return whether @stmt yields a row, and reset it. */
 bool kv_exists(struct kv *kv, sqlite3_stmt *stmt);
+/* Return the first column of the one row of @sql, which has no parameters. */
+uint64_t kv_number(struct kv *kv, enum kv_sql sql);
 /* Return a column of the current row as bytes. */
 struct rbuf kv_blob(struct kv *kv, sqlite3_stmt *stmt, int column);
 /* Read and write the table kv_state: @kv->history, the numbers and the clock. */
@@ -392,6 +404,8 @@ bool kv_check_revision(struct kv *kv, int64_t revision, int64_t newest,
 void kv_compact(struct kv *kv, int64_t revision, int64_t oldest);
 /* Apply KV_PURGE, after its first byte. */
 void kv_purge(struct kv *kv, struct rbuf command);
+/* Compact sooner for the next seconds; see rsm_ops.reclaim. */
+void kv_compactor_reclaim(struct kv *kv, uint64_t keep);
 void kv_compactor_start(struct kv *kv);
 void kv_compactor_stop(struct kv *kv);
 

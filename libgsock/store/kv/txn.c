@@ -6,6 +6,7 @@
  * because a transaction changes each key at most once.
  */
 #include "kv/state.h"
+#include "replica/rsm.h"
 
 /* What the first pass may examine. All replicas do so at once, and serve nobody else. */
 #define KEYS_EXAMINED_MAX 1000000
@@ -518,7 +519,7 @@ static void execute(struct kv *kv, const struct kv_txn *txn, bool stale,
 		plan.revision = kv_revision_at(kv, plan.position);
 	}
 
-	if (kv_check(kv, &plan, reply))
+	if (kv_check(kv, &plan, reply) && rsm_admit(kv->rsm, plan.growth))
 		kv_run(kv, &plan, reply);
 }
 

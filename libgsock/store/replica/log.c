@@ -121,8 +121,13 @@ int log_callback(struct rsm *r, int err)
 		return r->result.failed ? rsm_nomem(r) : 0;
 
 	/* The callback has described the error itself. */
-	if (r->stopped || r->damage.outvoted || r->db.full)
+	if (r->stopped || r->damage.outvoted)
 		return err;
+
+	/* Later calls of SQLite may have overwritten this error. */
+	if (r->db.full)
+		return kit_fail(r->loop, -ENOSPC, "%s: the disk is full",
+				r->db.path);
 
 	/* If a call of SQLite has failed, its error says more than @err. */
 	if (db_check_damage(&r->db))

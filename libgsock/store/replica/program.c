@@ -431,7 +431,7 @@ static void usage(void *arg, struct rsm_usage *usage)
 }
 
 /* What the program has deleted stays on the disk until the next snapshot. */
-static void reclaim(void *arg)
+static void reclaim(void *arg, uint64_t keep)
 {
 	struct gsock_replica *g = arg;
 

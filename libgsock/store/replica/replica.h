@@ -399,14 +399,7 @@ enum role {
 };
 
 /* The statements that are kept prepared; log.c has their text. */
-enum {
-	SQL_BEGIN,
-	SQL_COMMIT,
-	SQL_APPEND,
-	SQL_FIND,
-	SQL_HASH,
-	SQL_COUNT
-};
+enum { SQL_BEGIN, SQL_COMMIT, SQL_APPEND, SQL_FIND, SQL_HASH, SQL_COUNT };
 
 /* A replica. Its fields are grouped by the file that maintains them. */
 struct rsm {

@@ -64,12 +64,13 @@ struct rsm_usage {
  * @min_version: the oldest, from 1 on, which is that of @schema. All callbacks must behave
  *	exactly as a build whose newest version is rsm_version() would.
  * @migrate: converts the tables, which may be empty, from @version - 1 to @version.
- *	@load follows. A table that it creates goes to the end of @tables.
+ *	@unload precedes it, and @load follows. A table that it creates goes to the end of @tables.
  * @oldest_request: returns the oldest version of a request that a store of @version serves
  * @usage: measures the state, in constant time
  * @unmeasured: @usage does not know the live size, so a quota would have no effect
- * @reclaim: the store is short of space: use rsm_submit() to drop the history. Only the
- *	senior replica gets this call, again and again.
+ * @reclaim: the store is short of space: use rsm_submit() to reduce the history to @keep
+ *	bytes. With 0, writes wait or fail meanwhile. Only the senior replica gets this
+ *	call, at least once a second while the shortage lasts.
  * @checked_table: a table whose rows have checksums of their own, or NULL
  * @check_row: returns whether a row of that table is intact
  * @recover: a rebuild has not found all rows; see rebuild.h. Make the tables of its
@@ -106,7 +107,7 @@ struct rsm_ops {
 	unsigned int (*oldest_request)(void *arg, unsigned int version);
 	void (*usage)(void *arg, struct rsm_usage *usage);
 	bool unmeasured;
-	void (*reclaim)(void *arg);
+	void (*reclaim)(void *arg, uint64_t keep);
 	const char *checked_table;
 	bool (*check_row)(const struct db_row *row);
 	int (*recover)(void *arg, struct rebuild *rebuild);
@@ -147,6 +148,8 @@ unsigned int rsm_version(const struct rsm *rsm);
 bool rsm_admit(struct rsm *rsm, uint64_t growth);
 /* Return whether the store is on hold, so that a client's write is part of a restore. */
 bool rsm_on_hold(const struct rsm *rsm);
+/* Return how many pages of the database a submitted command should change at most. */
+uint64_t rsm_step_pages(const struct rsm *rsm);
 /* Return the size of the last state transfer to this replica, in bytes. */
 uint64_t rsm_received(const struct rsm *rsm);
 /* Return how many entries the log keeps; see struct gsock_replica_config. */

@@ -286,20 +286,26 @@ static int propose_room(struct rsm *r)
 
 /* ---- making room ---- */
 
-/* Return whether the state machine should give up what it can do without. */
-static bool must_reclaim(const struct rsm *r)
+/* Have the state machine give up what it can do without, if the store needs that. */
+static void reclaim(struct rsm *r)
 {
 	struct rsm_usage usage = space_usage(r);
+	uint64_t keep = 0, left;
 
-	if (r->space.history_blocks)
-		return true;
-	if (r->space.reclaimed)
-		return false;
-	if (space_is_full(r))
-		return true;
+	if (!r->space.history_blocks && r->space.reclaimed)
+		return;
 
-	/* Begin early, so that writes seldom wait. The store is not full, so this is positive. */
-	return usage.history > (state_limit(r) - usage.live) / 2;
+	/* Begin early and keep a part, so that writes seldom wait, and watches go on. */
+	if (!r->space.history_blocks && !space_is_full(r)) {
+		left = state_limit(r) - usage.live;
+		if (usage.history <= left / 2)
+			return;
+		keep = left / 4;
+	}
+
+	r->space.history_blocks = false;
+	r->space.reclaimed = true;
+	r->ops->reclaim(r->arg, keep);
 }
 
 int space_settle(struct rsm *r)
@@ -307,12 +313,8 @@ int space_settle(struct rsm *r)
 	if (!rsm_senior(r))
 		return 0;
 
-	if (r->ops->reclaim && must_reclaim(r)) {
-		r->ops->reclaim(r->arg);
-		r->space.reclaimed = true;
-	}
-	r->space.history_blocks = false;
-
+	if (r->ops->reclaim)
+		reclaim(r);
 	return propose_room(r);
 }
 

@@ -145,6 +145,13 @@ int version_count_tables(struct rsm *r)
 	return 0;
 }
 
+/* The state machine's statements are about to lose their meaning. */
+static void unload(struct rsm *r)
+{
+	if (r->ops->unload)
+		r->ops->unload(r->arg);
+}
+
 /* Raise the tables and @r->disk to @target, one step at a time. */
 static int migrate(struct rsm *r, struct store_version target)
 {
@@ -176,6 +183,8 @@ int version_convert(struct rsm *r, struct store_version target)
 {
 	int err;
 
+	unload(r);
+
 	/*
 	 * This disk has logged a version that never became durable. There is no
 	 * migration back, so begin again with the oldest tables (U5).
@@ -202,6 +211,7 @@ static int raise_version(struct rsm *r, struct store_version target)
 
 	/* A donation would not find a new table in its snapshot. It starts again. */
 	donate_stop(r);
+	unload(r);
 
 	err = migrate(r, target);
 	if (err)

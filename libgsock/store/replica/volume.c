@@ -135,6 +135,13 @@ bool volume_is_tight(const struct rsm *r)
 	return r->volume.fs.free < 2 * r->volume.reserve;
 }
 
+uint64_t rsm_step_pages(const struct rsm *r)
+{
+	if (!volume_is_tight(r))
+		return UINT64_MAX;
+	return MAX(r->volume.wal_limit / DB_PAGE_BYTES / 2, 1);
+}
+
 void volume_protect_reserve(struct rsm *r)
 {
 	const struct volume *v = &r->volume;
@@ -300,6 +307,7 @@ int volume_recover(struct rsm *r, unsigned int *pause_ms)
 			r->db.path);
 
 	/* No sync has failed, so the disk has exactly what was committed (S5). */
+	r->db.full = false;
 	err = log_roll_back(r);
 	if (err)
 		return err;

@@ -104,6 +104,7 @@ void shard_load(struct kv *kv)
 	if (map.failed)
 		kv->error = -EBADMSG;
 
+	s->pending_bytes = kv_number(kv, KV_SQL_MEASURE_PENDING);
 	s->active = s->number || s->map.count > 1;
 	if (s->map.count > 1)
 		kit_timer_start(kv->loop, &s->timer, SCAN_MS);
@@ -275,7 +276,22 @@ static bool is_full(struct kv *kv)
 static void set_pending(struct kv *kv, sqlite3_stmt *stmt)
 {
 	kv_row(kv, stmt);
+	kv->shard.pending_bytes = kv_number(kv, KV_SQL_MEASURE_PENDING);
 	shard_locks_changed(kv);
+}
+
+/*
+ * Return by how much @part may make this shard grow. A commit cannot be rejected, and the
+ * branches depend on other shards, so the vote must allow for all of them.
+ */
+static uint64_t growth_of(const struct kv_txn *part)
+{
+	const struct kv_op *op;
+
+	kv_for_each_op(op, part)
+		if (kv_sets_key(op))
+			return part->raw.len + KV_CHANGE_OVERHEAD;
+	return 0;
 }
 
 /* A request for a vote. @outcomes are those of the shards that have voted before. */
@@ -319,6 +335,9 @@ static void prepare_part(struct kv *kv, uint64_t index,
 		reply_again(kv, reply);
 		return;
 	}
+
+	if (index && !rsm_admit(kv->rsm, growth_of(part)))
+		return;
 
 	vote(kv, rq, part, reply);
 	if (index)

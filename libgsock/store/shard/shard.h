@@ -31,6 +31,7 @@ struct lock_index {
  * @map: the ranges
  * @epoch: the current epoch of the backup
  * @since: the position in the history after which @epoch began
+ * @pending_bytes: the size of the operations in the table kv_pending
  * @locks: the locks
  * @router: resolves abandoned transactions; NULL until there is one
  * @timer: looks for abandoned transactions, once a second
@@ -43,6 +44,7 @@ struct shard {
 	struct shard_map map;
 	uint64_t epoch;
 	uint64_t since;
+	uint64_t pending_bytes;
 	struct lock_index locks;
 	struct router *router;
 	struct kit_timer timer;

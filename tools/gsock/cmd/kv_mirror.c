@@ -144,6 +144,11 @@ static void changed(void *arg, const struct gsock_kv_result *r)
 			write_file(f, name, item);
 }
 
+static bool is_foreign(const struct stat *st)
+{
+	return st->st_uid != 0 && st->st_uid != geteuid();
+}
+
 /* Open and lock the directory. It must be empty, or have been a mirror's. */
 static int claim(struct files *f, const char *path)
 {
@@ -156,12 +161,11 @@ static int claim(struct files *f, const char *path)
 		return fail(f, "open the directory");
 
 	/* Whoever has made the directory first could read and forge the values. */
-	if ((st.st_uid && st.st_uid != geteuid()) || st.st_mode & S_IWOTH)
-		return cmd_error(
-			f->cmd, EXIT_REFUSED,
-			"another user can write to %s: run as its owner, and "
-			"remove the write permission for others",
-			path);
+	if (is_foreign(&st) || st.st_mode & (S_IWGRP | S_IWOTH))
+		return cmd_error(f->cmd, EXIT_REFUSED,
+				 "another user can write to %s: run as its "
+				 "owner, and run 'chmod go-w' on it",
+				 path);
 
 	/* Create the marker only in an empty directory. */
 	fd = openat(dirfd(f->dir), MARKER,
@@ -171,8 +175,15 @@ static int claim(struct files *f, const char *path)
 			f->cmd, EXIT_REFUSED,
 			"%s has other files: name an empty or new directory",
 			path);
-	if (fd < 0)
+	if (fd < 0 || fstat(fd, &st))
 		return fail(f, "open " MARKER);
+
+	/* The other files are replaced, whoever owns them. */
+	if (is_foreign(&st))
+		return cmd_error(f->cmd, EXIT_REFUSED,
+				 "another user can write to %s/" MARKER
+				 ": name an empty or new directory",
+				 path);
 
 	/* The descriptor stays open, and so holds the lock until the process ends. */
 	if (flock(fd, LOCK_EX | LOCK_NB))

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: GPL-2.0
+/* A key-value store that is full: rules S1 and S5 of toolkit.rst. */
+#include "kv_ops.h"
+#include "kv_test.h"
+#include "replica/replica.h"
+
+#define KB 1024
+#define DISK (4096 * KB)
+
+static struct kvt_client *start_on_small_disks(void)
+{
+	int i;
+
+	kvt_start(KVT_REPLICAS, 0);
+	for (i = 0; i < KVT_REPLICAS; i++)
+		sim_node(i)->disk_size = DISK;
+	sim_run(2000);
+	return kvt_client(0, NULL, NULL);
+}
+
+/* Put keys below "junk/" until the store is full. */
+static void fill(struct kvt_client *c, const char *value)
+{
+	char key[16];
+	int i, err = 0;
+
+	for (i = 0; !err; i++) {
+		SIM_CHECK(i < 1000);
+		snprintf(key, sizeof(key), "junk/%d", i);
+		err = KVT(c, PUT(key, value)).error;
+	}
+	SIM_CHECK(err == -ENOSPC);
+}
+
+static struct rsm_usage usage_of(int i)
+{
+	return space_usage(kv_rsm(kvt_store.kv[i]));
+}
+
+SIM_SCENARIO(space, kv_is_full)
+{
+	struct kvt_client *c = start_on_small_disks();
+	const char *value = kvt_text('x', 20 * KB);
+	int64_t lease;
+
+	lease = KVT(c, OP(GRANT, .num = 600000)).response[0].lease;
+	SIM_CHECK(!KVT(c, PUT("a", "1", .lease = lease)).error);
+	fill(c, value);
+
+	SIM_CHECK(KVT(c, GET("a")).count == 1);
+	SIM_CHECK(!KVT(c, OP(RENEW, .lease = lease), OP(TOKEN)).error);
+	SIM_CHECK(!KVT(c, OP(COMPACT)).error);
+
+	/* The size that a replica finds at its start is the one that the others have counted. */
+	sim_kill(kvt_store.proc[1]);
+	sim_run(5000);
+	SIM_CHECK(usage_of(1).live == usage_of(0).live);
+
+	/* The next write waits for the compaction, and does not fail. */
+	SIM_CHECK(!KVT(c, DEL("junk/", .flags = GSOCK_KV_PREFIX)).error);
+	SIM_CHECK(!KVT(c, PUT("b", kvt_text('x', 100 * KB))).error);
+}
+
+/* Overwrites fill the disks with history, several times over. */
+SIM_SCENARIO(space, kv_history_gives_way)
+{
+	struct kvt_client *c = start_on_small_disks();
+	const char *value = kvt_text('x', 100 * KB);
+	int i;
+
+	for (i = 0; i < 50; i++)
+		SIM_CHECK(!KVT(c, PUT("a", value)).error);
+}
