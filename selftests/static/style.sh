@@ -168,6 +168,8 @@ step 'groff has no warning about the manual pages' manuals
 step 'packets.rst describes this version of the packets' packet_version
 step 'the patch of the upgrade test applies' \
 	command patch --dry-run -s -f -F0 -p1 -i selftests/vm/next_version.patch
+step 'so does that of the store' \
+	command patch --dry-run -s -f -F0 -p1 -i selftests/vm/next_store.patch
 step 'gsockctl(8) documents every JSON key' json_names
 step 'gsockctl(8) documents every counter' counter_names
 warn_long_files

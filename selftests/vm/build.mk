@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The test kernels, the module for each of them, and the targets that boot guests.
 .PHONY: module-tests module-others sparse vm demo play check-arm64 two-guests upgrade-test
+.PHONY: upgrade-test-module upgrade-test-store
 
 # Debian's kernels; see kernel.sh.
 KERNELS := 6.1 6.12
@@ -109,8 +110,26 @@ $(B)/next/gsock.ko: $(kmod_files) selftests/vm/next_version.patch selftests/vm/p
 	@touch $@
 
 upgrade_needs := $(addprefix $(B)/,6.12/gsock.ko next/gsock.ko bin/map bin/kit_history) lib tools
-upgrade-test: $(upgrade_needs) ### upgrade a running cluster to a module with a new version
+upgrade-test-module: $(upgrade_needs)
 	@selftests/vm/upgrade.sh
+
+# The command of a fictitious next release. The patched files take the place of the archive's.
+next_store_src := $(shell sed -n 's,^+++ b/,,p' selftests/vm/next_store.patch)
+$(B)/next-store/gsock-next: selftests/vm/next_store.patch $(gsock_obj) $(archives)
+	@rm -rf $(@D) && mkdir -p $(@D) && cp --parents $(wildcard $(next_store_src)) $(@D)
+	@patch -s -F0 -p1 -d $(@D) --no-backup-if-mismatch <$<
+	$(CC) $(CPPFLAGS) $(CFLAGS) $(WARN) $(KIT_CFLAGS) -Itools/common -Itools/gsock $(JSON_CFLAGS) \
+		$(LDFLAGS) $(next_store_src:%=$(@D)/%) $(gsock_obj) $(archives) -o $@ \
+		$(NL_LIBS) $(JSON_LIBS) $(SQLITE_LIBS)
+
+upgrade-test-store: $(B)/next-store/gsock-next
+	+@$(MAKE) -s vm VMKERNEL=6.12 VMICOUNT=2 VMSMP=1 VMTIMEOUT=900 \
+		VMTESTS='$(addprefix $(B)/bin/,kit_history kit_load linearizable)' \
+		VMFILES='$< selftests/vm/upgrade_store.sh' RUN='POLL_MS=400 bash /root/upgrade_store.sh'
+
+upgrade-test: ### upgrade a running store, and then a cluster, to builds with new versions
+	+@$(MAKE) --no-print-directory upgrade-test-store
+	+@$(MAKE) --no-print-directory upgrade-test-module
 
 # The arm64 guest runs the API tests that need one node and no library.
 arm64_tests := $(addprefix api_,socket syscalls memcg dgram leave nomem filter identity \

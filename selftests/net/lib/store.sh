@@ -21,10 +21,10 @@ start_service() {
 }
 stop_service() { on "$1" gsockctl restore /dev/null; }
 
-# start_replica HOST: $retain, if it is set, is the length of the log.
+# start_replica HOST: $retain, if it is set, is the length of the log, and $program the build.
 start_replica() {
-	/bin/nsenter "-n/run/netns/n$1" gsock store serve conf "$dir/disk$1/conf" --name "r$1" \
-		--retain "${retain:-100}" >>"$dir/replica$1" 2>&1 &
+	/bin/nsenter "-n/run/netns/n$1" "${program:-gsock}" store serve conf "$dir/disk$1/conf" \
+		--name "r$1" --retain "${retain:-100}" >>"$dir/replica$1" 2>&1 &
 	pid[replica$1]=$!
 }
 
