@@ -76,6 +76,9 @@ CASES = [
      {'store_replica_damage_timestamp_seconds{store="s",replica="a"}': 0}),
     ('StoreDiskLow', {'store_available_bytes{store="s"}': 15, 'store_size_bytes{store="s"}': 10},
      {'store_available_bytes{store="s"}': 25}),
+    ('StoreNearQuota', {'store_data_bytes{store="s"}': 95, 'store_quota_bytes{store="s"}': 100},
+     {'store_data_bytes{store="s"}': 85}),
+    ('StoreFull', {'store_full{store="s"}': 1}, {'store_full{store="s"}': 0}),
 ]
 
 # The alerts that fire if the guest's metrics stay as they are.

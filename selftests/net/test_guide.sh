@@ -139,6 +139,11 @@ check 'a damaged disk' eval 'damage_disk && works "A damaged disk"'
 check 'replacing the key' works 'Replacing the key'
 check 'all nodes still have the same file' cmp "$dir"/{1,4}/etc/gsock.conf
 for host in db2 db3; do check "rolling restart: $host" works 'Rolling restart' $host; done
+overfill() {
+	head -c 200000 /dev/zero | on 1 gsock kv conf put /junk/1 && on 1 gsock store quota conf 100K
+}
+check 'a full store' eval 'overfill && works "A full store"'
+for host in db2 db3; do check "upgrading a store: $host" works 'Upgrading a store' $host; done
 check 'upgrading' works Upgrading
 check 'rolling back' works 'Rolling back'
 

@@ -41,6 +41,7 @@ new_store() {
 
 # Let another program take the last free byte of each of these disks.
 fill() { for r; do ! cat /dev/zero >>"$T/$r/other" 2>/dev/null || return; done; }
+keep_filling() { while fill a b c; do pause 0.3; done; }
 put_large() { head -c "${2:-200000}" /dev/zero | kv put "$1"; }
 kilobytes() { du -sk "$T/a" | cut -f 1; }
 smaller_than() { [ "$(kilobytes)" -lt "$1" ]; }
@@ -49,7 +50,7 @@ smaller_than() { [ "$(kilobytes)" -lt "$1" ]; }
 is_usable() {
 	local lease=$1
 	gives 0 small kv get /k && kv lease renew "$lease" && kv compact &&
-		on 1 gsock lock --store conf job true && all_run &&
+		on 1 gsock lock --store conf job -- true && all_run &&
 		restart && gives 0 small kv get /k && kv lease renew "$lease"
 }
 
@@ -105,11 +106,14 @@ check 'a burst of twice the volume overruns no disk' burst
 
 others_fill() {
 	wait_for 30 put_large /probe && gives 0 ' 0 rejected' load /tiny/ 5000 50 0 1 100 &&
-		pause 1 && fill a b c && wait_for 10 gives 1 'is full' kv put /k small &&
-		is_usable "$lease" && fill a b c && gives 0 5000 kv del --prefix /tiny/ &&
+		pause 1 || return
+	keep_filling &
+	pid[other]=$!
+	wait_for 20 gives 1 'is full' kv put /k small && is_usable "$lease" &&
+		gives 0 5000 kv del --prefix /tiny/ && kill_bg other &&
 		rm "$T"/[abc]/other && wait_for 10 kv put /k small
 }
-check 'disks that are full to the last byte allow a deletion of 5,000 keys' others_fill
+check 'disks that stay full to the last byte allow a deletion of 5,000 keys' others_fill
 
 quota() {
 	new_store 100m 100m 100m && lease=$(kv lease grant 1h) &&
@@ -124,7 +128,7 @@ check 'a quota limits the data and the files' quota
 
 space_returns() {
 	local full
-	gives 0 ' 0 rejected' load /junk/ 200 200 50000 && full=$(kilobytes) &&
+	store quota conf none && gives 0 ' 0 rejected' load /junk/ 200 200 50000 && full=$(kilobytes) &&
 		kv del --prefix / && kv compact && wait_for 60 smaller_than $((full - 18000))
 }
 check 'the history and the log give their space back after a compaction' space_returns

@@ -278,9 +278,9 @@ static void run_tables(struct sim_proc *p, struct machine *m,
 
 static void replica_main(struct sim_proc *p)
 {
-	const struct gsock_replica_config config =
-		GSOCK_INIT(config, .store = "s", .dir = "/data");
 	struct machine m = { .host = p->arg };
+	const struct gsock_replica_config config = GSOCK_INIT(
+		config, .flags = m.host->flags, .store = "s", .dir = "/data");
 
 	m.host->error = 0;
 	m.host->machine = &m;

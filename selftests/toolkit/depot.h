@@ -30,6 +30,7 @@ enum depot_command {
  * @proc: its program
  * @version: the newest version of the build that starts next
  * @min_version: its oldest
+ * @flags: its GSOCK_REPLICA_*
  * @rsm: the replica, while the process runs
  * @machine: its state machine, which is private to depot.c
  * @error: with which the last process has stopped
@@ -39,6 +40,7 @@ struct depot_host {
 	struct sim_proc *proc;
 	unsigned int version;
 	unsigned int min_version;
+	uint32_t flags;
 	struct rsm *rsm;
 	const struct machine *machine;
 	int error;

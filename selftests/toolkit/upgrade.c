@@ -116,6 +116,21 @@ SIM_SCENARIO(upgrade, old_spare)
 	depot_check_equal();
 }
 
+SIM_SCENARIO(upgrade, operator_keeps_the_version)
+{
+	int i;
+
+	depot_start(0, 1);
+	H(1)->flags = GSOCK_REPLICA_KEEP_VERSION;
+	for (i = 0; i < 3; i++)
+		install(i, 2);
+	expect_version(1);
+
+	H(1)->flags = 0;
+	install(1, 2);
+	expect_version(2);
+}
+
 SIM_SCENARIO(upgrade, creation)
 {
 	unsigned int lowest = 1 + sim->seed / 2 % 2;

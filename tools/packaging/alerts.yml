@@ -201,3 +201,17 @@ groups:
       summary: >-
         The replica of {{ $labels.store }} on {{ $labels.instance }} has only
         {{ $value | humanize1024 }}B of free space.
+  - alert: GsockStoreNearQuota
+    expr: gsock_store_data_bytes > 0.9 * gsock_store_quota_bytes
+    for: 5m
+    labels: { severity: warning }
+    annotations:
+      summary: >-
+        The store {{ $labels.store }} has {{ $value | humanize1024 }}B of data, which is
+        close to its quota.
+  - alert: GsockStoreFull
+    expr: gsock_store_full == 1
+    for: 1m
+    labels: { severity: critical }
+    annotations:
+      summary: The store {{ $labels.store }} is full, and rejects writes that add data.

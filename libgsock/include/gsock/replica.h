@@ -22,6 +22,8 @@ struct gsock_replica;
 #define GSOCK_REPLICA_WAIT_ALL 1
 /* Likewise: accept that logged commands now have other results. This can lose data. */
 #define GSOCK_REPLICA_FORCE_REPLAY 2
+/* Likewise: do not let the version of the store rise, so that it can be rolled back. */
+#define GSOCK_REPLICA_KEEP_VERSION 4
 
 /**
  * struct gsock_replica_ops - the program's state machine

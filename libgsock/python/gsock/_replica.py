@@ -17,7 +17,7 @@ from ._wait import Steps
 
 store = c.Library("libgsock-store.so.1", needs=toolkit)
 
-REPLICA_WAIT_ALL, REPLICA_FORCE_REPLAY = 1, 2
+REPLICA_WAIT_ALL, REPLICA_FORCE_REPLAY, REPLICA_KEEP_VERSION = 1, 2, 4
 # The deepest nesting in a request. Python's own limit may differ between replicas.
 _DEPTH_MAX = 32
 # Exceptions that depend on the machine, and so may not occur at the other replicas.
@@ -272,6 +272,7 @@ class Replica(Object):
     new methods with ``@gsock.since(version)``. Once all replicas run it, each calls
     migrate(obj, version) for each step, and the new methods appear. obj is the initial
     state of min_version. oldest_client(version) may refuse a Client of a lower version.
+    keep_version on any replica holds the store at its version, so that it can be rolled back.
 
     While the store is full, a method with writes() raises OSError with ENOSPC, and one
     with frees() still runs. ``gsock store quota`` needs state_size(obj), which must
@@ -289,7 +290,7 @@ class Replica(Object):
     def __init__(self, name: str, directory: Any, obj: Any, *,
                  replica_name: Optional[str] = None, retain: int = 0,
                  wait_all: bool = False, force_replay: bool = False,
-                 version: int = 1, min_version: int = 1,
+                 version: int = 1, min_version: int = 1, keep_version: bool = False,
                  migrate: Optional[Callable[[Any, int], None]] = None,
                  oldest_client: Optional[Callable[[int], int]] = None,
                  state_size: Optional[Callable[[Any], int]] = None, **options: Any):
@@ -297,6 +298,7 @@ class Replica(Object):
         if isinstance(obj, type):
             raise TypeError(f"obj must be an instance, not a class: write {obj.__name__}()")
         flags = REPLICA_WAIT_ALL * bool(wait_all) | REPLICA_FORCE_REPLAY * bool(force_replay)
+        flags |= REPLICA_KEEP_VERSION * bool(keep_version)
         config = ReplicaConfig(flags, encode(name), encode(directory), encode(replica_name), retain)
         self._machine = _Machine(
             obj, config, {"version": version, "min_version": min_version},

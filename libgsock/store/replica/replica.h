@@ -329,7 +329,8 @@ struct rejection {
  * @reclaimed: likewise, the state machine was asked to make room
  * @history_blocks: a call waits for the compaction of the history
  * @was_full: the last line in the log has said that the store is full
- * @refused: the growth of the last call that did not fit, until one does
+ * @refused: the growth of the last call that did not fit, if that was recently
+ * @refused_at: the value of @ticks at that call
  * @quota_index: the last ENTRY_QUOTA is at or before this index
  * @ticks: counts the ticks of service
  * @past: the last index at each of the recent ones
@@ -340,6 +341,7 @@ struct space {
 	bool history_blocks;
 	bool was_full;
 	uint64_t refused;
+	unsigned int refused_at;
 	uint64_t quota_index;
 	unsigned int ticks;
 	uint64_t past[PAST_TICKS];
@@ -816,6 +818,8 @@ void calls_expire(struct rsm *r, bool all);
 /* Return the oldest and the newest version that this build supports. */
 struct store_version version_oldest(const struct rsm *r);
 struct store_version version_newest(const struct rsm *r);
+/* Return the newest version to which this replica lets the store rise. */
+struct store_version version_offered(const struct rsm *r);
 /* Fail with -EPROTONOSUPPORT unless this build supports the @version that @what has. */
 int version_check(struct rsm *r, const char *what,
 		  struct store_version version);

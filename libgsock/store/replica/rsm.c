@@ -27,7 +27,9 @@
 #define SLOW_MS 2000
 /* Calls that may queue up behind a state transfer before the clients block. */
 #define STATE_BYTES (64 << 20)
-#define VALID_FLAGS (GSOCK_REPLICA_WAIT_ALL | GSOCK_REPLICA_FORCE_REPLAY)
+#define VALID_FLAGS                                            \
+	(GSOCK_REPLICA_WAIT_ALL | GSOCK_REPLICA_FORCE_REPLAY | \
+	 GSOCK_REPLICA_KEEP_VERSION)
 
 /* Stop all activity. A transaction may remain open. */
 static void disconnect(struct rsm *r)
@@ -183,7 +185,7 @@ void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type)
 	put_num(b, type, 1);
 	put_num(b, r->disk.id, 8);
 	put_num(b, store_version_number(r->disk.version), 4);
-	put_num(b, store_version_number(version_newest(r)), 4);
+	put_num(b, store_version_number(version_offered(r)), 4);
 	room_put(b, &r->volume.room);
 }
 

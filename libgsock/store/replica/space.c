@@ -20,6 +20,8 @@
 #define LOG_KEEP_BYTES (1 << 20)
 /* A call up to this size, such as a renewal, may use the last quarter of the log. */
 #define SMALL_CALL_MAX 256
+/* A store counts as full for so many ticks after a write, while that would not fit. */
+#define REFUSED_TICKS 120
 /* A smaller change of the capacity is not worth an entry. */
 #define CAPACITY_STEP (16 << 10)
 
@@ -114,6 +116,7 @@ static bool admits_growth(struct rsm *r, uint64_t growth)
 
 	if (growth > limit || usage.live > limit - growth) {
 		r->space.refused = growth;
+		r->space.refused_at = r->space.ticks;
 		if (quota_is_the_limit(r))
 			return reject(r, STORE_OVER_QUOTA, limit);
 		return reject(r, STORE_DISK_FULL, 0);
@@ -124,8 +127,6 @@ static bool admits_growth(struct rsm *r, uint64_t growth)
 		r->space.history_blocks = true;
 		return reject_as_busy(r);
 	}
-
-	r->space.refused = 0;
 	return true;
 }
 
@@ -390,6 +391,8 @@ void space_tick(struct rsm *r)
 
 	space->past[space->ticks % PAST_TICKS] = r->disk.index;
 	space->ticks++;
+	if (space->ticks - space->refused_at > REFUSED_TICKS)
+		space->refused = 0;
 
 	/* A proposal may have been lost or ignored, so allow another. */
 	space->proposed = false;

@@ -27,6 +27,13 @@ struct store_version version_newest(const struct rsm *r)
 	return (struct store_version){ FORMAT_NEWEST, r->ops->version };
 }
 
+struct store_version version_offered(const struct rsm *r)
+{
+	if (r->flags & GSOCK_REPLICA_KEEP_VERSION)
+		return r->disk.version;
+	return version_newest(r);
+}
+
 /* Return the highest version that neither @a nor @b is below. */
 static struct store_version lower_of(struct store_version a,
 				     struct store_version b)

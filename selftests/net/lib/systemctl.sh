@@ -93,6 +93,7 @@ stop() {
 [ -d $state ] || mkdir -p $state $enabled
 case "$*" in
 start\ * | stop\ *) "$1" "$2" ;;
+restart\ *) stop "$2" && start "$2" ;;
 reload\ *) is_active "$2" && run "$2" ExecReload ;;
 is-active\ *) is_active "$2" ;;
 enable\ --now\ *) : >"$enabled/$3" && start "$3" ;;

@@ -138,7 +138,6 @@ static int store_serve(struct cmd *cmd)
 		.dir = cmd->argv[1],
 		.name = cmd_opt(cmd, "name"),
 		.retain = cmd_num(cmd, "retain", 1, INT64_MAX, 0),
-		.flags = cmd_opt(cmd, "wait-all") ? GSOCK_REPLICA_WAIT_ALL : 0,
 	};
 	struct server s = {
 		.cmd = cmd,
@@ -147,6 +146,11 @@ static int store_serve(struct cmd *cmd)
 			"?", /* differs from every state, so the first is logged */
 	};
 	int err;
+
+	if (cmd_opt(cmd, "wait-all"))
+		config.flags |= GSOCK_REPLICA_WAIT_ALL;
+	if (cmd_opt(cmd, "keep-version"))
+		config.flags |= GSOCK_REPLICA_KEEP_VERSION;
 
 	if (*config.store == '/' || *config.store == '.')
 		return cmd_error(cmd, EXIT_USAGE,
@@ -708,6 +712,7 @@ static int store_renumber_all(struct cmd *cmd)
 static const struct opt serve_opts[] = {
 	{ "name", 'n', "REPLICA", "the name of this replica (the host name)" },
 	{ "retain", 0, "N", "log entries to keep (100000)" },
+	{ "keep-version", 0, NULL, "do not let the version of the store rise" },
 	{ "wait-all", 0, NULL, "after an outage, wait for all replicas" },
 	{}
 };
