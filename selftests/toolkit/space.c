@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Stores that are full: rules S1 to S6 of toolkit.rst. */
+/* Stores that are full: rules SP1 to SP6 of toolkit.rst. */
 #include "depot.h"
 
 #define H(i) (&depot->host[i])
@@ -111,7 +111,7 @@ static void expect_term(uint64_t term)
 			  !H(i)->rsm->volume.failures);
 }
 
-/* ---- S1 ---- */
+/* ---- SP1 ---- */
 
 SIM_SCENARIO(space, quota)
 {
@@ -138,7 +138,7 @@ SIM_SCENARIO(space, quota)
 	depot_check_equal();
 }
 
-/* ---- S2 ---- */
+/* ---- SP2 ---- */
 
 SIM_SCENARIO(space, clients_fill_the_disks)
 {
@@ -214,7 +214,7 @@ SIM_SCENARIO(space, two_disks_are_full)
 	SIM_CHECK(depot_call(DEPOT_ADD, ITEM) == -ENOSPC);
 }
 
-/* ---- S3 ---- */
+/* ---- SP3 ---- */
 
 SIM_SCENARIO(space, rejected_calls_are_not_logged)
 {
@@ -263,7 +263,7 @@ SIM_SCENARIO(space, rejection_needs_a_majority)
 		  -ETIMEDOUT);
 }
 
-/* ---- S4 ---- */
+/* ---- SP4 ---- */
 
 /* Calls that add nothing to the state still take space in the log. */
 SIM_SCENARIO(space, log_is_bounded)
@@ -288,7 +288,7 @@ SIM_SCENARIO(space, call_exceeds_the_disk)
 	expect_term(term);
 }
 
-/* ---- S5 ---- */
+/* ---- SP5 ---- */
 
 SIM_SCENARIO(space, another_program_fills_the_disks)
 {
@@ -356,7 +356,7 @@ SIM_SCENARIO(space, transfer_exceeds_the_disk)
 	depot_check_equal();
 }
 
-/* ---- S6 ---- */
+/* ---- SP6 ---- */
 
 SIM_SCENARIO(space, files_shrink)
 {

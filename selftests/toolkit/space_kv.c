@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* A key-value store that is full: rules S1 and S5 of toolkit.rst. */
+/* A key-value store that is full: rules SP1 and SP5 of toolkit.rst. */
 #include "kv_ops.h"
 #include "kv_test.h"
 #include "replica/replica.h"

@@ -333,7 +333,7 @@ static void reply_as_voter(struct rsm *r, const struct request *rq,
 	queue_reply(r, rq, status, index, hash);
 }
 
-/* Reply with @r->rejection. Like a result, it counts only if a majority returns it (S3). */
+/* Reply with @r->rejection. Like a result, it counts only if a majority returns it (SP3). */
 static void reply_rejected(struct rsm *r, const struct request *rq,
 			   bool as_voter)
 {

@@ -599,7 +599,7 @@ int log_append(struct rsm *r, const struct entry *e)
 	if (err)
 		return err;
 
-	/* The state machine has changed nothing, and the call takes no space (S3). */
+	/* The state machine has changed nothing, and the call takes no space (SP3). */
 	if (r->rejection.reason) {
 		r->disk.index--;
 		return 0;

@@ -110,7 +110,7 @@ static int start_rejoin(struct rsm *r)
 	return 0;
 }
 
-/* The disk is full. Leave the group, undo the transaction, and try again later (S5). */
+/* The disk is full. Leave the group, undo the transaction, and try again later (SP5). */
 static int wait_for_space(struct rsm *r)
 {
 	unsigned int pause_ms;

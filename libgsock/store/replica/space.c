@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Which writes fit into the store: rules S1 to S4 of toolkit.rst.
+ * Which writes fit into the store: rules SP1 to SP4 of toolkit.rst.
  *
  * All replicas must admit the same calls, but their disks differ. So each replica reports
  * how large a state and a log its disk can take (volume.c), and the senior replica, the
@@ -197,7 +197,7 @@ static int descending(const void *a, const void *b)
 
 /*
  * Get the room that a majority of the voters has reported, so that a minority of low disks
- * stops no write (S2). Return false if too few have reported. @hellos selects the reports
+ * stops no write (SP2). Return false if too few have reported. @hellos selects the reports
  * of a recovery instead of those of the open term.
  */
 static bool majority_room(const struct rsm *r, bool hellos, struct room *room)
@@ -255,7 +255,7 @@ int space_begin_term(struct rsm *r)
 
 	/*
 	 * The last term may have ended because the disks were full. The calls that
-	 * clients repeat would fill them again before the first ACK arrives (S2).
+	 * clients repeat would fill them again before the first ACK arrives (SP2).
 	 */
 	if (!majority_room(r, true, &room) || !room_has_changed(r, &room))
 		return 0;

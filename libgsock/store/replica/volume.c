@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The replica and its file system: rules S2, S5 and S6 of toolkit.rst. Nothing here is
+ * The replica and its file system: rules SP2, SP5 and SP6 of toolkit.rst. Nothing here is
  * replicated. The replica measures how much its disk can take, keeps the reserve file
  * filled, returns free pages to the file system, and survives a write that does not fit.
  *
@@ -101,7 +101,7 @@ static void compute_room(struct rsm *r, uint64_t size)
 	v->state_bytes = MAX(v->used > log ? v->used - log : 0, size);
 	database = v->state_bytes + MAX(space_log_limit(r, v->room.log), log);
 
-	/* A full transfer, a migration and a repair each write a second copy (S2). */
+	/* A full transfer, a migration and a repair each write a second copy (SP2). */
 	needed = database + MAX(database, v->reserve) + 2 * wal_limit(r);
 	v->shortage = needed > total ? needed - total : 0;
 
@@ -168,7 +168,7 @@ void volume_close(struct rsm *r)
 
 /* ---- returning space ---- */
 
-/* Return free pages to the file system, a bounded number at a time (S6). */
+/* Return free pages to the file system, a bounded number at a time (SP6). */
 static int vacuum_step(struct rsm *r)
 {
 	struct volume *v = &r->volume;
@@ -306,7 +306,7 @@ int volume_recover(struct rsm *r, unsigned int *pause_ms)
 			"keeps trying",
 			r->db.path);
 
-	/* No sync has failed, so the disk has exactly what was committed (S5). */
+	/* No sync has failed, so the disk has exactly what was committed (SP5). */
 	r->db.full = false;
 	err = log_roll_back(r);
 	if (err)

@@ -376,7 +376,7 @@ static void end_rejected(struct call *call)
 	uint64_t number = get_num(&b, 8);
 	struct gsock_client *c = call->client;
 
-	/* The replicas have searched their logs, so no attempt was executed (S3). */
+	/* The replicas have searched their logs, so no attempt was executed (SP3). */
 	abandon_attempt(call);
 	if (!call->probing)
 		call->flags &= ~STORE_RETRY;
