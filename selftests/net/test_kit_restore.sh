@@ -96,7 +96,7 @@ check "a lost lease cannot be renewed" gives 3 '' kv lease renew "${lost[1]}"
 
 check "a store with keys is refused" gives 1 'has keys.*--replace' gs backup restore $T/twin conf
 sed s/kept/lost/ $T/twin/backup.db >$T/backup/backup.db
-check "a damaged backup is refused" gives 1 damaged gs backup restore --replace $T/backup conf
+check "a damaged backup is refused" gives 1 'wrong checksum' gs backup restore --replace $T/backup conf
 check "and has changed nothing" gives 0 "^${last[0]}$" kv get /key
 check "a copy of the backup is restored a second time" gs backup restore --replace $T/twin conf
 check "all numbers rise again" rise
