@@ -274,7 +274,7 @@ static void check_cheap(struct kvt_client *c, struct gsock_kv_op op)
 	int limit = op.revision ? OLD_READ_WORK : USUAL_WORK;
 	int work;
 
-	/* The replica may be behind the majority that has answered. */
+	/* The replica may be behind the majority that has replied. */
 	sim_run(200);
 	take_work();
 	SIM_CHECK(!kvt_verify(c, &op, 1).error);

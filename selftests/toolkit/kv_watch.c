@@ -297,6 +297,9 @@ SIM_SCENARIO(kv, watch_other_store)
 		sim_disk_replace(sim_node(i), NULL);
 	}
 	create_store(sim_node(0), "s", "n0,n1,n2");
+
+	/* The former client could not tell which store has got its write. */
+	c = kvt_client(0, NULL, NULL);
 	SIM_CHECK(!KVT(c, PUT("big", "2")).error);
 	SIM_AWAIT(t->error == -ERANGE, 10000);
 }

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 """Give the same random requests to a new etcd and to our store, and compare. Prints TAP.
 
-Each seed starts both anew. Results, revisions, events and the classes of errors must be
+Each seed starts both from scratch. Results, revisions, events and the classes of errors must be
 equal, apart from the differences that gsock-kv(1) lists. Those are counted.
 """
 import argparse

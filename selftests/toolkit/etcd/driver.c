@@ -282,7 +282,7 @@ static void run_command(struct gsock_kv *kv)
 	fflush(stdout);
 }
 
-/* Simulated time stands still while the client waits for input. */
+/* Simulated time is paused while the client waits for input. */
 static void client_main(struct kvt_client *c)
 {
 	size_t size = 0;
