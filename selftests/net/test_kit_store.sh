@@ -67,8 +67,10 @@ check 'a second replica cannot use the name' \
 	gives 1 'another process is running as replica b2' store serve conf $T/x --name b2
 
 missed_writes() {
+	local index
+	index=$(store status conf | awk 'NR == 1 { print $NF }')
 	head -c 900000 /dev/zero | kv put /big &&
-		wait_for 5 gives 0 'c3 +voter +serving +1 +3' store status conf &&
+		wait_for 5 gives 0 "c3 +voter +serving +1 +$((index + 1)) " store status conf &&
 		kill_bg c3 && kv put /k two && serve c3 && serving c3 &&
 		logs c3 'last transfer: [0-9]{3} bytes' &&
 		[ "$(kv get /big | wc -c)" -ge 900000 ]
