@@ -146,7 +146,7 @@ def check_metrics(files):
     for name, text in files.items():
         promtool(f'{name}: promtool accepts the metrics', 'check', 'metrics', text=text)
         samples = re.findall(r'(?m)^gsock_(\S+) (\S+)$', text)
-        series = {s: '+60' if 'timestamp' in s else value for s, value in samples}
+        series = {s: '+60' if 'metrics_timestamp' in s else value for s, value in samples}
         check(f'{name}: no series occurs twice', len(series) == len(samples))
         test_rules(f'{name}: the alerts are: {GUEST[name] or "none"}',
                    [scenario(series, GUEST[name].split())])

@@ -203,6 +203,13 @@ void db_warn(const char *fmt, ...)
 	va_end(args);
 	sim_trace("%s", node->warning);
 	sim_count("warnings");
+
+	/* A random test that injects no damage should show none of these. */
+	if (strstr(node->warning, " is damaged: ") &&
+	    !strstr(node->warning, "I/O error") &&
+	    !strstr(node->warning, "Input/output error") &&
+	    !strstr(node->warning, "cannot be read"))
+		sim_count("replicas with wrong data");
 }
 
 void db_host_name(char name[DB_HOST_MAX + 1])
