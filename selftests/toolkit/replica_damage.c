@@ -71,6 +71,13 @@ static void expect_cause(int i, const char *cause)
 		sim_fail("the cause is '%s'", rsm_of(i)->damage.cause);
 }
 
+static bool knows_of_damage(int observer, int i)
+{
+	const struct peer *p = roster_peer(rsm_of(observer), sim_node(i)->name);
+
+	return p && p->record.count;
+}
+
 /* Replica @i must find damage within @ms, and then vote again with a new disk. */
 static void expect_refill(int i, int ms, const char *cause)
 {
@@ -82,7 +89,7 @@ static void expect_refill(int i, int ms, const char *cause)
 	SIM_CHECK(damaged_copies(i) == 1 && damage_count(i) == 1);
 
 	/* The others can still name it. */
-	SIM_CHECK(roster_peer(rsm_of(other), sim_node(i)->name)->record.count);
+	SIM_AWAIT(knows_of_damage(other, i), 2 * TICK_MS);
 	SIM_CHECK(!damage_count(other));
 
 	sim_kill(P(other));
@@ -204,7 +211,7 @@ SIM_SCENARIO(damage, zeros_while_stopped)
 	SIM_CHECK(sim_damage(sim_node(2), DB_PATH, SIM_ZEROED_SECTOR,
 			     len - 2 * DB_PAGE_BYTES - 1));
 	host_start(2);
-	expect_refill(2, 1000, "the table log");
+	expect_refill(2, 1000, "is corrupt");
 }
 
 SIM_SCENARIO(damage, snapshot_changes_while_stopped)
@@ -296,9 +303,12 @@ SIM_SCENARIO(damage, scrub_does_not_write)
 /* Replica @i computes a wrong result for one write. */
 static void err_once(int i)
 {
+	struct job *job;
+
 	H(i)->lies = true;
-	writes(1);
-	sim_run(20);
+	job = start_write(0, RECOVERY_MS);
+	SIM_CHECK(!await(job));
+	SIM_AWAIT(rsm_index(rsm_of(i)) >= job->index, PROMPT_MS);
 	H(i)->lies = false;
 }
 
@@ -492,6 +502,19 @@ SIM_SCENARIO(damage, writes_fail_for_a_while)
 	sim_node(2)->disk_fault = SIM_DISK_OK;
 	SIM_AWAIT(H(2)->serves, RECOVERY_MS);
 	SIM_CHECK(rsm_of(2)->disk.disk_id == disk_id && damage_count(2) == 1);
+	bed_finish();
+}
+
+/* Nothing can refill or rebuild a disk before the store exists, but the error passes. */
+SIM_SCENARIO(damage, read_fails_once)
+{
+	bed_create(3, 3);
+	host_start(0);
+	sim_run(TICK_MS);
+	stop(0);
+	sim_damage(sim_node(0), DB_PATH, SIM_FAILED_READ, 2 * DB_PAGE_BYTES);
+	host_start(0);
+	SIM_AWAIT(is_damaged(0), 1000);
 	bed_finish();
 }
 

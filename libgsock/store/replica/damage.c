@@ -183,7 +183,8 @@ int damage_reopen(struct rsm *r)
 
 	err = log_open(r);
 	if (err) {
-		d->kind = err == -EUCLEAN ? DAMAGE_CORRUPT : DAMAGE_FAILING;
+		d->kind = kind_of(r, err) ?: DAMAGE_FAILING;
+		d->outvoted = false;
 		log_close(r, true);
 		return try_later(r, err);
 	}

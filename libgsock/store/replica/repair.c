@@ -534,6 +534,7 @@ static bool needs_rebuild(const struct rsm *r)
 int repair_tick(struct rsm *r)
 {
 	struct repair *repair = r->repair;
+	int err;
 
 	if (repair && !repair->asked_recently)
 		close_sources(repair);
@@ -559,6 +560,17 @@ int repair_tick(struct rsm *r)
 	if (repair->idle_ticks < PATIENCE_TICKS || repair->pause_ticks ||
 	    r->damage.delay_ticks)
 		return 0;
+
+	/*
+	 * The damage may have been a read that failed for a while, so try what a restart
+	 * would. Closing a source later would release the lock on the database.
+	 */
+	if (repair->failures) {
+		close_sources(repair);
+		err = damage_reopen(r);
+		if (err || !needs_rebuild(r))
+			return err;
+	}
 	return start_attempt(r);
 }
 
