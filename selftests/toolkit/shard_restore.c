@@ -725,6 +725,7 @@ static void force_main(struct sim_proc *p)
 SIM_SCENARIO(restore, one_shard_is_forced)
 {
 	struct sim_proc **replicas = bank.replicas[sim->seed % 2];
+	int64_t before;
 	int i;
 
 	open_store(2);
@@ -742,9 +743,10 @@ SIM_SCENARIO(restore, one_shard_is_forced)
 
 	/* The jump survives a restart before any write. */
 	let_auditor_rest();
+	before = clock_us();
 	SIM_CHECK(!renumber());
 	sim_kill(replicas[0]);
 	sim_start(replicas[0]);
 	let_auditor_work();
-	SIM_CHECK(auditor->revision > (int64_t)clock_us() - 30000000);
+	SIM_CHECK(auditor->revision > before);
 }
