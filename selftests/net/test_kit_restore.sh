@@ -66,7 +66,7 @@ check "a new store hands out numbers" rise
 background mirror kv conf mirror / $T/copy
 kv list -l >$T/listed
 gs backup send --once conf | gsock backup receive $T/backup
-cp -r $T/backup $T/twin
+cp -r $T/backup $T/second
 rise >/dev/null
 lost=("${last[@]}")
 
@@ -94,11 +94,11 @@ check "nor does a lost version" gives 3 '' kv put --if-version "${lost[3]}" /key
 check "a lost revision cannot be read" gives 5 compacted kv get --rev "${lost[2]}" /key
 check "a lost lease cannot be renewed" gives 3 '' kv lease renew "${lost[1]}"
 
-check "a store with keys is refused" gives 1 'has keys.*--replace' gs backup restore $T/twin conf
-sed s/kept/lost/ $T/twin/backup.db >$T/backup/backup.db
+check "a store with keys is refused" gives 1 'has keys.*--replace' gs backup restore $T/second conf
+sed s/kept/lost/ $T/second/backup.db >$T/backup/backup.db
 check "a damaged backup is refused" gives 1 'wrong checksum' gs backup restore --replace $T/backup conf
 check "and has changed nothing" gives 0 "^${last[0]}$" kv get /key
-check "a copy of the backup is restored a second time" gs backup restore --replace $T/twin conf
+check "a copy of the backup is restored a second time" gs backup restore --replace $T/second conf
 check "all numbers rise again" rise
 
 # Overwriting the files in place keeps their inodes, as a snapshot does.

@@ -583,9 +583,34 @@ SIM_SCENARIO(restore, half_is_never_served)
 	kill_replicas();
 	start_replicas();
 	sim_run(8000);
+	SIM_CHECK(!last_shard_serves());
 
 	SIM_CHECK(!restore("far", false));
 	let_auditor_work();
+}
+
+static void write_during_restore(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	struct sim_proc *restorer;
+
+	SIM_CHECK(!ASK(kv, PUT("early", "1")).error);
+	command.replace = true;
+	sim->on_send = hang_at_load;
+	restorer = sim_spawn(OPERATOR, "restore", restore_main, NULL);
+	while (!restorer->paused)
+		sim_run(10);
+
+	SIM_CHECK(ASK(kv, PUT("late", "1")).error == -ECONNREFUSED);
+	gsock_kv_free(kv);
+}
+
+/* A client that knows the store's id is held back, too, and learns that for certain. */
+SIM_SCENARIO(restore, write_is_held_back)
+{
+	open_store(1);
+	take_backup("far");
+	bank_run(write_during_restore);
 }
 
 /* The first command wakes up after a second one has ended the restore. */
