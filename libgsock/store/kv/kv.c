@@ -174,7 +174,7 @@ static void reclaim(void *arg, uint64_t keep)
 	kv_compactor_reclaim(arg, keep);
 }
 
-static const struct rsm_ops kv_ops = {
+const struct rsm_ops kv_ops = {
 	.type = "kv",
 	.version = 1,
 	.min_version = 1,
@@ -190,6 +190,9 @@ static const struct rsm_ops kv_ops = {
 	.changed = state_changed,
 	.usage = usage,
 	.reclaim = reclaim,
+	.checked_table = "kv_history",
+	.check_row = kv_check_row,
+	.recover = kv_recover,
 };
 
 void kv_check_error(struct kv *kv)

@@ -8,6 +8,9 @@ struct gsock_replica_config;
 struct kv;
 struct rsm;
 
+/* The state machine, for a rebuild without a replica. Its argument is then NULL. */
+extern const struct rsm_ops kv_ops;
+
 /* Start a replica. @changed is as in struct rsm_ops, and may be NULL. */
 int kv_serve(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	     void (*changed)(void *arg, int error), void *arg, struct kv **kv);

@@ -11,8 +11,9 @@
  *  3. all rows of each other source, since a lost write leaves no sign.
  *
  * In the first round the base is the primary, and a row from a damaged page counts only if
- * it has a checksum of its own, or if two sources agree on it. In each further round,
- * another source with the same sum is the primary, and all its rows are taken on trial.
+ * it has a checksum of its own, or if two sources agree on it. A fourth pass then takes the
+ * remainder of the base's rows on trial, and the sum decides. In each further round, a
+ * source with the same sum is the primary, and all its rows are taken on trial at once.
  */
 #include <stdarg.h>
 #include <stdio.h>
@@ -24,7 +25,7 @@
 /* The rows of one step of a scan, in bytes. */
 #define STEP_MAX (2 * DB_RECORD_MAX)
 
-enum pass { PASS_PRIMARY, PASS_LOST_RANGE, PASS_EVERYTHING, PASSES };
+enum pass { PASS_PRIMARY, PASS_LOST_RANGE, PASS_EVERYTHING, PASS_REMAINDER };
 
 enum round {
 	ROUND_STRICT,
@@ -311,7 +312,7 @@ static bool is_acceptable(struct rebuild *rb, const struct db_row *row)
 	if (rows_have_checksums(rb))
 		return rb->r.ops->check_row(row);
 
-	if (!row->suspect)
+	if (!row->suspect || c->pass == PASS_REMAINDER)
 		return true;
 	if (c->round == ROUND_ON_TRIAL && c->pass == PASS_PRIMARY)
 		return true;
@@ -396,7 +397,7 @@ static bool next_scan(struct rebuild *rb)
 						       PASS_LOST_RANGE;
 	}
 
-	for (; c->pass < PASSES; c->pass++, c->turn = 0) {
+	for (; c->pass < PASS_REMAINDER; c->pass++, c->turn = 0) {
 		while (c->turn < 2 * rb->count) {
 			s = source_in_turn(rb);
 			c->turn++;
@@ -409,7 +410,12 @@ static bool next_scan(struct rebuild *rb)
 			return true;
 		}
 	}
-	return false;
+
+	if (c->turn || c->round != ROUND_STRICT || rows_have_checksums(rb))
+		return false;
+	c->turn++;
+	start_scan(rb, c->primary, c->lost);
+	return true;
 }
 
 static int start_round(struct rebuild *rb, enum round round,
@@ -560,6 +566,48 @@ int rebuild_answer(struct rebuild *rb, struct rbuf answer)
 		err = take_slice(rb, answer);
 	}
 	return err ?: db_exec(&rb->r.db, "COMMIT", "");
+}
+
+int rebuild_run(struct rebuild *rb, char *const *paths)
+{
+	struct source sources[SOURCES_MAX] = {};
+	struct wbuf question = {}, answer = {};
+	unsigned int place;
+	int err = 0;
+
+	while (!err && rebuild_asks(rb)) {
+		place = rb->asked->place;
+		question.len = 0;
+		answer.len = 0;
+
+		rebuild_question(rb, &question);
+		source_answer(&sources[place], paths[place],
+			      rbuf_of(question.data, question.len), &answer);
+		if (question.failed || answer.failed)
+			err = rsm_nomem(&rb->r);
+		else
+			err = rebuild_answer(rb,
+					     rbuf_of(answer.data, answer.len));
+	}
+
+	for (place = 0; place < SOURCES_MAX; place++)
+		source_close(&sources[place]);
+	free(question.data);
+	free(answer.data);
+	return err;
+}
+
+int rebuild_remove_foreign_entries(struct rebuild *rb)
+{
+	if (table_is_complete(rb, TABLE_LOG))
+		return 0;
+
+	/* Another disk may have an entry of the same index from a term that has lost. */
+	return db_exec(
+		&rb->r.db,
+		"DELETE FROM log WHERE term IS NOT (SELECT term FROM terms"
+		" WHERE terms.idx <= log.idx ORDER BY terms.idx DESC)",
+		"");
 }
 
 /* Give the tables the version of the summary, and so the root pages of its database. */

@@ -128,12 +128,16 @@ static inline bool rebuild_asks(const struct rebuild *rb)
 void rebuild_question(const struct rebuild *rb, struct wbuf *question);
 /* Take the answer. If it is empty or invalid, the rebuild goes on without that source. */
 int rebuild_answer(struct rebuild *rb, struct rbuf answer);
+/* Answer all questions from local directories, which @paths has by place. */
+int rebuild_run(struct rebuild *rb, char *const *paths);
 /* Begin to rebuild the state of @base, in place of any earlier result. */
 int rebuild_copy(struct rebuild *rb, const struct source_state *base);
 /* Return whether the rows of the table @name add up to the sum of the base. */
 bool rebuild_is_complete(const struct rebuild *rb, const char *name);
 /* Return the first table of the state machine that is incomplete, but not @except. */
 const char *rebuild_incomplete(const struct rebuild *rb, const char *except);
+/* Delete the entries that cannot be shown to belong to the log of the base. */
+int rebuild_remove_foreign_entries(struct rebuild *rb);
 /* Fail with -ENODATA, because no source has @what. */
 int rebuild_lacks(struct rebuild *rb, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));

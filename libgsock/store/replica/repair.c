@@ -147,16 +147,12 @@ static int claim_summary(struct rsm *r, struct rebuild *rb)
 		       "tnn", r->name, r->stamp.disk_id, promised);
 }
 
-/*
- * Keep only the entries that certainly belong to the log of the base. Another disk may
- * have an entry of the same index from a term that has lost.
- */
-static int remove_foreign_entries(struct rebuild *rb)
+/* After a power failure, the stamp may not have recorded the end of the log. */
+static int check_end_of_log(struct rebuild *rb)
 {
 	uint64_t later;
 	int err;
 
-	/* After a power failure, the stamp may not have recorded the end of the log. */
 	err = db_num(&rb->r.db, &later, "SELECT 1 FROM terms WHERE idx > ?",
 		     "n", rb->base->index);
 	if (err)
@@ -164,14 +160,7 @@ static int remove_foreign_entries(struct rebuild *rb)
 	if (later || rb->r.disk.roster_index > rb->base->index ||
 	    rb->r.disk.durable > rb->base->index)
 		return rebuild_lacks(rb, "the end of the log");
-
-	if (rebuild_is_complete(rb, "log"))
-		return 0;
-	return db_exec(
-		&rb->r.db,
-		"DELETE FROM log WHERE term IS NOT (SELECT term FROM terms"
-		" WHERE terms.idx <= log.idx ORDER BY terms.idx DESC)",
-		"");
+	return 0;
 }
 
 /*
@@ -218,7 +207,10 @@ static int do_without_lost_rows(struct rsm *r, struct rebuild *rb)
 {
 	int err;
 
-	err = remove_foreign_entries(rb);
+	err = check_end_of_log(rb);
+	if (err)
+		return err;
+	err = rebuild_remove_foreign_entries(rb);
 	if (err)
 		return err;
 	if (r->ops->recover)
