@@ -130,7 +130,8 @@ static bool is_within(const char *dir, const char *ancestor)
 	if (!realpath(dir, inner) || !realpath(ancestor, outer))
 		return false;
 	len = strlen(outer);
-	return !strncmp(inner, outer, len) && (!inner[len] || inner[len] == '/');
+	return !strncmp(inner, outer, len) &&
+	       (!inner[len] || inner[len] == '/');
 }
 
 static bool has_entries(const char *dir)
@@ -277,8 +278,9 @@ static int add_sources(struct job *job, const char *dir)
 			break;
 		if (job->places == SOURCES_MAX) {
 			sqlite3_free(path);
-			return kit_fail(job->cmd->loop, -E2BIG,
-					"one store cannot have so many replicas");
+			return kit_fail(
+				job->cmd->loop, -E2BIG,
+				"one store cannot have so many replicas");
 		}
 
 		rebuild_add(job->rebuild, job->places, n ? SOURCE_COPY : 0);
@@ -463,7 +465,8 @@ static void report_key(void *arg, const struct kv_finding *f)
 	printf("%s: ", words[f->loss]);
 	print_safe(f->key.data, f->key.len);
 	if (f->loss == KV_UNCONFIRMED)
-		printf(" (%s at revision %" PRIu64 "; a later change may be lost)\n",
+		printf(" (%s at revision %" PRIu64
+		       "; a later change may be lost)\n",
 		       f->deleted ? "deleted" : "set", f->revision);
 	else if (f->loss == KV_OUTDATED)
 		printf(" (has the value of revision %" PRIu64 ", not %" PRIu64

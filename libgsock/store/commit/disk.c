@@ -18,8 +18,6 @@
 #include "db/reader.h"
 
 #define APPLICATION_ID 0x47436d33 /* "GCm3" */
-#define DB_FILE "commit.db"
-#define STAMP_FILE "commit.stamp"
 #define SCRUB_STEP_BYTES (256 << 10)
 
 /* The numbers of struct commit_stamp, and their hash. */
@@ -74,7 +72,8 @@ static int fail_nomem(struct commit_disk *d)
 
 static int fail_damaged(struct commit_disk *d, const char *what)
 {
-	return kit_fail(d->loop, -EUCLEAN, "%s/" DB_FILE ": %s", d->dir, what);
+	return kit_fail(d->loop, -EUCLEAN, "%s/" COMMIT_DB_FILE ": %s", d->dir,
+			what);
 }
 
 static bool is_latest_request(const struct commit_disk *d, struct rbuf request)
@@ -117,7 +116,7 @@ static int read_stamp(struct commit_disk *d, struct commit_stamp *stamp)
 	uint64_t identity;
 
 	db_stamp_close(d->stamp_fd);
-	d->stamp_fd = db_stamp_open(d->loop, d->dir, STAMP_FILE, bytes,
+	d->stamp_fd = db_stamp_open(d->loop, d->dir, COMMIT_STAMP_FILE, bytes,
 				    sizeof(bytes), &identity);
 	if (d->stamp_fd < 0)
 		return d->stamp_fd;
@@ -136,8 +135,8 @@ int commit_disk_stamp(struct commit_disk *d)
 	err = db_stamp_write(d->stamp_fd, words, sizeof(words), true);
 	if (err)
 		return kit_fail(d->loop, err,
-				"cannot write %s/" STAMP_FILE ": %s", d->dir,
-				strerror(-err));
+				"cannot write %s/" COMMIT_STAMP_FILE ": %s",
+				d->dir, strerror(-err));
 	return 0;
 }
 
@@ -373,7 +372,7 @@ static int scan_table(struct commit_disk *d, struct db_reader *reader,
 static int read_remains(struct commit_disk *d, struct db *layout,
 			struct remains *remains)
 {
-	char *path = sqlite3_mprintf("%s/" DB_FILE, d->dir);
+	char *path = sqlite3_mprintf("%s/" COMMIT_DB_FILE, d->dir);
 	struct db_reader *reader;
 	int err;
 
@@ -458,7 +457,7 @@ static int replace_database(struct commit_disk *d, struct commit_stamp *stamp)
 	err = rebuild(d, &db, &remains, stamp);
 	if (err)
 		goto out;
-	err = db_rebuild_end(&db, d->dir, DB_FILE);
+	err = db_rebuild_end(&db, d->dir, COMMIT_DB_FILE);
 out:
 	db_close(&db);
 	free(remains.records.data);
@@ -480,7 +479,8 @@ static int repair(struct commit_disk *d, int err)
 	err = replace_database(d, &stamp);
 	if (err)
 		return err;
-	err = db_open(&d->db, d->loop, d->dir, DB_FILE, APPLICATION_ID, schema);
+	err = db_open(&d->db, d->loop, d->dir, COMMIT_DB_FILE, APPLICATION_ID,
+		      schema);
 	if (err)
 		return err;
 
@@ -545,7 +545,8 @@ int commit_disk_scrub(struct commit_disk *d)
 	err = read_stamp(d, &stamp);
 	if (err || !memcmp(&stamp, &d->stamp, sizeof(stamp)))
 		return err;
-	db_warn("%s/" STAMP_FILE " was damaged, and is written again", d->dir);
+	db_warn("%s/" COMMIT_STAMP_FILE " was damaged, and is written again",
+		d->dir);
 	return commit_disk_stamp(d);
 }
 
@@ -635,7 +636,8 @@ static int load(struct commit_disk *d)
 	 * a stamp, since nothing shows that it still has all its records.
 	 */
 	if (inner.generation)
-		db_warn("%s/" STAMP_FILE " was missing or damaged, and is "
+		db_warn("%s/" COMMIT_STAMP_FILE
+			" was missing or damaged, and is "
 			"written again",
 			d->dir);
 	d->stamp.disk = kit_random(d->loop);
@@ -665,12 +667,13 @@ int commit_disk_open(struct commit_disk *d, struct gsock_loop *loop,
 	if (!d->dir)
 		return fail_nomem(d);
 
-	err = db_rebuild_resume(loop, d->dir, DB_FILE);
+	err = db_rebuild_resume(loop, d->dir, COMMIT_DB_FILE);
 	if (err)
 		return err;
 
 	/* This also locks the directory, so it precedes all that concerns the stamp. */
-	opened = db_open(&d->db, loop, d->dir, DB_FILE, APPLICATION_ID, schema);
+	opened = db_open(&d->db, loop, d->dir, COMMIT_DB_FILE, APPLICATION_ID,
+			 schema);
 	if (opened && opened != -EUCLEAN)
 		return opened;
 	err = read_stamp(d, &d->stamp);
@@ -696,6 +699,71 @@ void commit_disk_close(struct commit_disk *d)
 	db_stamp_close(d->stamp_fd);
 	free(d->request.data);
 	free(d->dir);
+}
+
+/* ---- salvaging ---- */
+
+static int compare_records(const void *left, const void *right)
+{
+	const struct commit_record *a = left, *b = right;
+
+	return a->field[RECORD_SEQ] < b->field[RECORD_SEQ] ? -1 : 1;
+}
+
+/* Sort the @remains, and make the stamp of @d and their last record agree. */
+static void settle_latest(struct commit_disk *d, struct remains *remains)
+{
+	struct commit_record *records = (void *)remains->records.data;
+	size_t count = remains->records.len / sizeof(*records);
+	uint64_t *latest = d->stamp.latest;
+	struct commit_record stamped = {};
+
+	if (count)
+		qsort(records, count, sizeof(*records), compare_records);
+	if (count && !d->stamp.generation)
+		memcpy(latest, records[count - 1].field, sizeof(stamped.field));
+
+	/* The participant has acted on the stamp, and on nothing newer. */
+	while (count &&
+	       records[count - 1].field[RECORD_SEQ] >= latest[RECORD_SEQ])
+		count--;
+	remains->records.len = count * sizeof(*records);
+	memcpy(stamped.field, latest, sizeof(stamped.field));
+	if (latest[RECORD_SEQ])
+		put_bytes(&remains->records, &stamped, sizeof(stamped));
+}
+
+int commit_salvage(struct commit_salvage *s, struct gsock_loop *loop,
+		   const char *dir, const char *scratch)
+{
+	struct commit_disk d = { .loop = loop, .dir = (char *)dir };
+	struct remains records = {}, request = {};
+	uint8_t bytes[STAMP_BYTES];
+	struct db layout;
+	int err;
+
+	*s = (struct commit_salvage){};
+	if (db_peek(dir, COMMIT_STAMP_FILE, 0, bytes, sizeof(bytes)))
+		return fail_nomem(&d);
+	decode_stamp(&d.stamp, rbuf_of(bytes, sizeof(bytes)));
+
+	/* Without a stamp, only the records tell which request to look for. */
+	err = db_rebuild_begin(&layout, loop, scratch, APPLICATION_ID, schema);
+	if (!err)
+		err = read_remains(&d, &layout, &records);
+	settle_latest(&d, &records);
+	if (!err)
+		err = read_remains(&d, &layout, &request);
+	db_close(&layout);
+	db_rebuild_discard(scratch);
+
+	s->records = (void *)records.records.data;
+	s->count = records.records.len / sizeof(*s->records);
+	s->complete = d.stamp.generation && records.sum == d.stamp.sum;
+	s->request = request.request;
+	free(records.request.data);
+	free(request.records.data);
+	return !err && records.records.failed ? fail_nomem(&d) : err;
 }
 
 /* ---- transactions ---- */

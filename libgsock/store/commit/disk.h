@@ -9,6 +9,9 @@
 #include "commit/msg.h"
 #include "db/db.h"
 
+#define COMMIT_DB_FILE "commit.db"
+#define COMMIT_STAMP_FILE "commit.stamp"
+
 /* How many of the latest transactions are remembered, for clients. */
 #define COMMIT_HISTORY 100
 
@@ -92,6 +95,24 @@ int commit_disk_get(struct commit_disk *d, struct commit_peer *p);
 int commit_disk_offer(struct commit_disk *d, struct rbuf request);
 /* Read both files again, to find damage before it is joined by more. */
 int commit_disk_scrub(struct commit_disk *d);
+
+/**
+ * struct commit_salvage - what is intact in a participant's directory
+ * @records: the records, oldest first, for free()
+ * @count: their number
+ * @complete: they add up to the sum in the stamp
+ * @request: the request of the last of them, or empty; free its data
+ */
+struct commit_salvage {
+	struct commit_record *records;
+	size_t count;
+	bool complete;
+	struct wbuf request;
+};
+
+/* Read @dir without changing it. This needs a temporary file in the directory @scratch. */
+int commit_salvage(struct commit_salvage *s, struct gsock_loop *loop,
+		   const char *dir, const char *scratch);
 
 /* Return whether the request of the latest transaction was lost. */
 static inline bool commit_disk_lacks_request(const struct commit_disk *d)

@@ -13,6 +13,22 @@
 
 #define ASCII_DEL 0x7f
 
+const char *commit_state_name(unsigned int state)
+{
+	static const char *const names[] = {
+		[GSOCK_COMMIT_UNKNOWN] = "unknown",
+		[GSOCK_COMMIT_PREPARING] = "preparing",
+		[GSOCK_COMMIT_PREPARED] = "prepared",
+		[GSOCK_COMMIT_PRECOMMITTED] = "precommitted",
+		[GSOCK_COMMIT_COMMITTING] = "committing",
+		[GSOCK_COMMIT_COMMITTED] = "committed",
+		[GSOCK_COMMIT_ABORTING] = "aborting",
+		[GSOCK_COMMIT_ABORTED] = "aborted",
+	};
+
+	return names[state < ARRAY_SIZE(names) ? state : GSOCK_COMMIT_UNKNOWN];
+}
+
 /* Texts are printed, so control characters are replaced. */
 static void get_printable(struct rbuf *b, char *text, size_t max)
 {

@@ -63,6 +63,8 @@ static inline bool commit_is_idle(int state)
 	       state == GSOCK_COMMIT_COMMITTED || state == GSOCK_COMMIT_ABORTED;
 }
 
+/* Return the word for an enum gsock_commit_state, as in gsock-commit(1). */
+const char *commit_state_name(unsigned int state);
 /* Decode a message, and return whether it is valid. */
 bool commit_decode(struct commit_msg *m, const void *data, size_t len);
 /* Encode @m with its first @m->count participants, and send it with kit_send(). */

@@ -118,7 +118,8 @@ static int take_key(struct job *job, sqlite3_stmt *row)
 	}
 	if (!has_value && !finding.deleted)
 		return take_lost_key(job, &finding,
-				     sqlite3_column_int64(row, COLUMN_POSITION));
+				     sqlite3_column_int64(row,
+							  COLUMN_POSITION));
 
 	if (!job->is_exact && !sqlite3_column_int(row, COLUMN_LISTED))
 		report(job, &finding);
@@ -153,7 +154,6 @@ static int list_keys(struct rebuild *rb)
 
 static int read_numbers(struct db *db, struct kv_salvage *s)
 {
-	uint64_t is_shard;
 	int err;
 
 	err = db_num(db, &s->shard.revision,
@@ -162,15 +162,32 @@ static int read_numbers(struct db *db, struct kv_salvage *s)
 		     "");
 	if (err)
 		return err;
-	err = db_num(db, &s->shard.serial, "SELECT serial FROM kv_state", "");
-	if (err)
-		return err;
+	return db_num(db, &s->shard.serial, "SELECT serial FROM kv_state", "");
+}
 
-	err = db_num(db, &is_shard, "SELECT 1 FROM kv_shard WHERE length(map)",
-		     "");
-	if (is_shard)
-		s->is_shard = true;
-	return err;
+static int read_shards(struct db *db, struct kv_salvage *s)
+{
+	sqlite3_stmt *row = NULL;
+	struct shard_map map;
+	struct rbuf bytes;
+	uint64_t pending;
+	int ret;
+
+	ret = db_num(db, &pending, "SELECT 1 FROM kv_pending", "");
+	if (pending)
+		s->pending = true;
+
+	if (!ret)
+		ret = db_prepare(db, "SELECT map FROM kv_shard", &row);
+	if (!ret)
+		ret = db_step(db, row, "");
+	if (ret > 0) {
+		bytes = db_blob(row, 0);
+		kit_shard_get_map(&bytes, &map);
+		s->shards = MAX(s->shards, map.count);
+	}
+	sqlite3_finalize(row);
+	return MIN(ret, 0);
 }
 
 int kv_salvage(struct rebuild *rb, struct backup *b, struct kv_salvage *s)
@@ -186,6 +203,8 @@ int kv_salvage(struct rebuild *rb, struct backup *b, struct kv_salvage *s)
 		s->incomplete = true;
 
 	err = read_numbers(job.db, s);
+	if (!err)
+		err = read_shards(job.db, s);
 	if (!err)
 		err = prepare_older(&job);
 	if (!err)

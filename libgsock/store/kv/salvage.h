@@ -4,6 +4,7 @@
 #define STORE_KV_SALVAGE_H
 
 #include "backup/backup.h"
+#include "kv/kv.h"
 #include "replica/rebuild.h"
 
 enum kv_loss {
@@ -39,7 +40,8 @@ struct kv_finding {
  * @losses: the findings of each kind
  * @incomplete: the list of the keys does not add up to its sum. Any key may then be out
  *	of date, or be missing without a trace.
- * @is_shard: the store is a shard of a larger one
+ * @shards: the number of shards of the whole store, as far as it is known
+ * @pending: a transaction over several shards was in progress
  * @shard: its id and its numbers
  */
 struct kv_salvage {
@@ -51,12 +53,10 @@ struct kv_salvage {
 	uint64_t leased;
 	uint64_t losses[KV_LOSSES];
 	bool incomplete;
-	bool is_shard;
+	unsigned int shards;
+	bool pending;
 	struct backup_shard shard;
 };
-
-/* The state machine for rebuild_new(), whose argument may then be NULL. */
-extern const struct rsm_ops kv_ops;
 
 /* Put the keys that @rb has copied, with @rb->keeps_partial, into the transaction of @b. */
 int kv_salvage(struct rebuild *rb, struct backup *b, struct kv_salvage *s);

@@ -15,6 +15,7 @@
 #include <string.h>
 #include <gsock/commit.h>
 #include "cmd.h"
+#include "commit/msg.h"
 #include "hook.h"
 
 /* Exit status, as in gsock-commit(1). */
@@ -26,17 +27,6 @@ enum { EXIT_ABORTED = 3, EXIT_UNKNOWN };
 #define ID_SIZE (ID_DIGITS + 1)
 /* Bytes of a hook's last message that are reported as the cause of its failure. */
 #define CAUSE_SIZE 200
-
-static const char *const states[] = {
-	[GSOCK_COMMIT_UNKNOWN] = "unknown",
-	[GSOCK_COMMIT_PREPARING] = "preparing",
-	[GSOCK_COMMIT_PREPARED] = "prepared",
-	[GSOCK_COMMIT_PRECOMMITTED] = "precommitted",
-	[GSOCK_COMMIT_COMMITTING] = "committing",
-	[GSOCK_COMMIT_COMMITTED] = "committed",
-	[GSOCK_COMMIT_ABORTING] = "aborting",
-	[GSOCK_COMMIT_ABORTED] = "aborted",
-};
 
 static char *id_text(uint64_t id, char *text)
 {
@@ -175,7 +165,7 @@ static struct json_object *status_json(const struct gsock_commit_status *s)
 		json_add_text(obj, "transaction", id_text(s->id, id));
 	else
 		json_object_object_add(obj, "transaction", NULL);
-	json_add_text(obj, "state", states[s->state]);
+	json_add_text(obj, "state", commit_state_name(s->state));
 	json_add_bool(obj, "blocked", s->blocked);
 	json_bytes(obj, s->text, strlen(s->text));
 	return obj;
@@ -200,7 +190,8 @@ static void print_table(const struct gsock_commit_result *r)
 	for (s = r->status; s < r->status + r->count; s++) {
 		table_cell(t, "%s", s->name);
 		table_cell(t, "%s", s->id ? id_text(s->id, id) : "-");
-		table_cell(t, "%s", s->id ? states[s->state] : "idle");
+		table_cell(t, "%s",
+			   s->id ? commit_state_name(s->state) : "idle");
 		table_cell(t, "%s%s", s->blocked ? "blocked: " : "", s->text);
 	}
 	table_print(t);

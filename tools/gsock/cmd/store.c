@@ -21,6 +21,7 @@
 #include "client/protocol.h"
 #include "cmd.h"
 #include "numbers.h"
+#include "salvage.h"
 #include "shards.h"
 #include "store_metrics.h"
 #include "kv/kv.h"
@@ -741,6 +742,12 @@ static const struct opt metrics_opts[] = {
 	{}
 };
 
+static const struct opt salvage_opts[] = {
+	{ "older", 0, NULL,
+	  "take an older value where the current one is lost" },
+	{}
+};
+
 static const struct verb verbs[] = {
 	{ "serve", store_serve, "STORE DIR",
 	  "Run a replica, with its database in DIR.", 2, 2, serve_opts },
@@ -762,6 +769,9 @@ static const struct verb verbs[] = {
 	{ "renumber", store_renumber_all, "STORE",
 	  "After a rollback of all disks, keep numbers from being reused.", 1,
 	  1, recovery_opts },
+	{ "salvage", store_salvage, "DIR... OUTPUT",
+	  "Get what is intact out of damaged directories, offline.", 2, 1000,
+	  salvage_opts },
 	{ "quota", store_quota, "STORE SIZE",
 	  "Limit the size of the data, such as to 2G, or to 'none'.", 2, 2,
 	  request_opts },
