@@ -78,8 +78,7 @@ kill_bg a b c
 
 # The command runs in the namespace of the test, which has no node.
 salvage() { gsock store salvage "$@"; }
-contents() { find "$T"/[abc] -type f -exec cksum {} + | sort; }
-before=$(contents)
+mkdir "$T/before" && cp -a "$T"/[abc] "$T/before"
 
 check 'salvage names what one directory lacks' \
 	gives 3 'missing: /1 .*missing: /2 .*1 keys are in' salvage "$T/a" "$T/one"
@@ -95,7 +94,13 @@ bad_arguments() {
 		gives 1 'has no replica.db' salvage "$T/all" "$T/out"
 }
 check 'bad arguments are refused with their cause' bad_arguments
-check 'the input has not changed' [ "$(contents)" = "$before" ]
+
+unchanged() {
+	local file
+	[ "$(cd "$T" && echo [abc]/*)" = "$(cd "$T/before" && echo [abc]/*)" ] || return
+	for file in "$T"/[abc]/*; do cmp "$file" "$T/before/${file#"$T"/}" || return; done
+}
+check 'the input has not changed' unchanged
 
 restore() {
 	serve conf d && gs store create conf d --hold && gs backup restore "$T/all" conf &&

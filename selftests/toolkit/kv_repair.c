@@ -206,9 +206,21 @@ SIM_SCENARIO(repair, one_page)
 	expect_repair(true);
 }
 
+/* The table kv has several levels, and overflow pages. Only it can name the key. */
 SIM_SCENARIO(repair, current_value)
 {
+	struct gsock_kv_op puts[100];
+
 	fill();
+	for (size_t i = 0; i < ARRAY_SIZE(puts); i++) {
+		char *key = kvt_text('m', GSOCK_KV_KEY_MAX);
+
+		key[1] = '!' + i % 50;
+		key[2] = '!' + i / 50;
+		puts[i] = (struct gsock_kv_op)PUT(key, "");
+	}
+	SIM_CHECK(!kvt_run(w->client, puts, ARRAY_SIZE(puts), 0, 30000).error);
+	sim_run(2000);
 	stop_all();
 	damage_all("new3");
 	start_all();

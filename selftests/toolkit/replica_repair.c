@@ -34,7 +34,8 @@ static uint64_t query(int host, const char *sql, uint64_t arg)
 /* Return the offset of the hash of the entry at @index in the file @path. */
 static long entry_offset(int host, const char *path, uint64_t index)
 {
-	uint64_t hash = query(host, "SELECT hash FROM log WHERE idx = ?", index);
+	uint64_t hash =
+		query(host, "SELECT hash FROM log WHERE idx = ?", index);
 	size_t len;
 	uint8_t *file = sim_file(sim_node(host), path, &len);
 	uint8_t *found = NULL, *next = file;
@@ -292,6 +293,42 @@ SIM_SCENARIO(repair, while_running)
 	SIM_CHECK(bed->host[0].proc->starts == 2);
 }
 
+/* The entry that a trimmed log replaces may be that of a call that is repeated. */
+SIM_SCENARIO(repair, at_most_once)
+{
+	uint64_t first = prepare_snapshot(1);
+	struct sim_proc *p = bed->host[0].proc;
+	struct job *job;
+
+	host_start(0);
+	writes(1);
+	sim_run(2 * TICK_MS + TICK_MS / 2);
+	SIM_CHECK(!await(start_read(RECOVERY_MS)));
+
+	sim_break(p, SIM_AT_SYNCED, 1);
+	job = start_write(0, RECOVERY_MS);
+	SIM_AWAIT(p->paused, TICK_MS);
+	sim_kill(p);
+	damage_entry(0, first);
+	host_start(0);
+	SIM_CHECK(await(job) == -ETIMEDOUT);
+	expect_repair(first, false);
+}
+
+/* An entry with its result exceeds the largest message. */
+SIM_SCENARIO(repair, largest_row)
+{
+	struct job *job;
+
+	bed_start(2, 2);
+	job = start_write(GSOCK_CALL_MAX - 64, RECOVERY_MS);
+	SIM_CHECK(!await(job));
+	fill();
+	damage_entry(0, job->index);
+	damage_entry(1, job->index + 2);
+	expect_repair(job->index, true);
+}
+
 /* Repair n0 alone, which drops the entry at @index. */
 static void trim_alone(uint64_t index)
 {
@@ -409,8 +446,8 @@ SIM_RANDOM(repair, everywhere)
 	for (int i = 0; i < hosts; i++) {
 		sim_file(sim_node(i), DB_PATH, &len);
 		sim_damage(sim_node(i), DB_PATH, sim_random(SIM_TORN_WRITE),
-			   (sim_random(len / DB_PAGE_BYTES / hosts) * hosts + i) *
-					   DB_PAGE_BYTES +
+			   (sim_random(len / DB_PAGE_BYTES / hosts) * hosts +
+			    i) * DB_PAGE_BYTES +
 				   sim_random(DB_PAGE_BYTES));
 	}
 	start_all();

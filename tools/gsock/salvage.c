@@ -245,17 +245,15 @@ static void end_rebuild(struct job *job)
 
 static int begin_rebuild(struct job *job, enum kind kind)
 {
-	static struct rsm_ops tables_of_program;
-	int err;
-
 	/* The snapshot is opaque here, so the program's version does not matter. */
-	tables_of_program = (struct rsm_ops){
+	const struct rsm_ops tables_of_program = {
 		.type = program_ops.type,
 		.schema = program_ops.schema,
 		.tables = program_ops.tables,
 		.local_tables = true,
 		.version = UINT16_MAX,
 	};
+	int err;
 
 	end_rebuild(job);
 	err = rebuild_new(&job->rebuild, job->cmd->loop, job->output,
@@ -308,6 +306,36 @@ static bool is_of_program(const struct job *job, const struct source_state *s)
 	       memmem(page, sizeof(page), schema, strlen(schema));
 }
 
+/* Forget the damaged copies that stem from an earlier store in the same directory. */
+static void drop_foreign_copies(struct rebuild *rb)
+{
+	unsigned int i, kept = 0;
+	uint64_t id = 0;
+
+	for (i = 0; i < rb->count && !id; i++)
+		if (!(rb->sources[i].flags & SOURCE_COPY))
+			id = rb->sources[i].id;
+
+	for (i = 0; i < rb->count; i++) {
+		struct source_state s = rb->sources[i];
+
+		if (id && s.id && s.id != id)
+			continue;
+		rb->sources[i] = rb->sources[kept];
+		rb->sources[kept++] = s;
+	}
+	rb->count = kept;
+}
+
+static int describe_sources(struct job *job)
+{
+	int err = rebuild_run(job->rebuild, job->paths);
+
+	if (!err)
+		drop_foreign_copies(job->rebuild);
+	return err;
+}
+
 /* Find out what @input belongs to. */
 static int identify(struct job *job, struct input *input)
 {
@@ -324,7 +352,7 @@ static int identify(struct job *job, struct input *input)
 	if (!err)
 		err = add_sources(job, input->dir);
 	if (!err)
-		err = rebuild_run(job->rebuild, job->paths);
+		err = describe_sources(job);
 	if (err)
 		return err;
 
@@ -353,7 +381,7 @@ static int describe_store(struct job *job, const struct input *first)
 		input->done = true;
 		err = add_sources(job, input->dir);
 	}
-	return err ?: rebuild_run(job->rebuild, job->paths);
+	return err ?: describe_sources(job);
 }
 
 static int copy_state(struct job *job, struct source_state *base)
@@ -628,7 +656,7 @@ static int write_snapshot(struct job *job, uint64_t *index)
 	while (ret >= 0 && (ret = db_step(db, rows, "")) > 0) {
 		*index = sqlite3_column_int64(rows, 0);
 		piece = db_blob(rows, 1);
-		check_alloc(piece.failed ? NULL : job);
+		check_alloc(piece.failed ? NULL : (void *)piece.data);
 		fwrite(piece.data, 1, piece.len, file);
 	}
 	sqlite3_finalize(rows);

@@ -131,17 +131,19 @@ static int check_values(struct rebuild *rb)
 }
 
 /* Record that the history begins with the current revision, and has no gap after it. */
-static int raise_floor(struct db *db, uint64_t last, uint64_t revision)
+static int raise_floor(struct rsm *r, uint64_t last, uint64_t revision)
 {
 	struct kv *kv = calloc(1, sizeof(*kv));
 	struct kv_history *h;
 	int err;
 
 	if (!kv)
-		return kit_fail(db->loop, -ENOMEM, "out of memory");
+		return rsm_nomem(r);
+	kv->loop = r->loop;
+	kv->rsm = r;
 	h = &kv->history;
 
-	kv->error = kv_prepare(kv, db->sql);
+	kv->error = kv_prepare(kv, r->db.sql);
 	if (!kv->error) {
 		kv_load_state(kv);
 		h->floor = MAX(h->floor, last);
@@ -152,14 +154,14 @@ static int raise_floor(struct db *db, uint64_t last, uint64_t revision)
 		kv_compact(kv, h->floor_revision, h->floor_revision + 1);
 	}
 
-	err = kv->error ? db_fail(db) : 0;
+	err = kv->error ? db_fail(&r->db) : 0;
 	kv_finalize(kv);
 	free(kv);
 	return err;
 }
 
 /* Compact the history to the current revision, and purge it at once. */
-static int drop_history(struct db *db)
+static int drop_history(struct rsm *r)
 {
 	static const char *const deletions[] = {
 		"DELETE FROM kv WHERE version = 0",
@@ -167,6 +169,7 @@ static int drop_history(struct db *db)
 		 " WHERE kv.key = kv_history.key AND kv.id = kv_history.id)"),
 		"DELETE FROM kv_late",
 	};
+	struct db *db = &r->db;
 	uint64_t last, revision;
 	size_t i;
 	int err;
@@ -184,7 +187,7 @@ static int drop_history(struct db *db)
 		if (err)
 			return err;
 	}
-	return raise_floor(db, last, revision);
+	return raise_floor(r, last, revision);
 }
 
 int kv_recover(void *unused, struct rebuild *rb)
@@ -206,5 +209,5 @@ int kv_recover(void *unused, struct rebuild *rb)
 	err = check_values(rb);
 	if (err)
 		return err;
-	return drop_history(&rb->r.db);
+	return drop_history(&rb->r);
 }

@@ -229,11 +229,13 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		       "%d of %d disks can vote, and %d must. A damaged "
 		       "replica "
 		       "is rebuilt if each row that it needs is intact "
-		       "somewhere: "
-		       "start all replicas. If its log says that rows are "
-		       "lost, "
-		       "see 'gsock store salvage' in gsock-store(1)",
-		       ready, voters, quorum);
+		       "somewhere: start all replicas. Only if its log says "
+		       "that "
+		       "rows are lost, use 'gsock store salvage', or at the "
+		       "risk "
+		       "of losing acknowledged writes, 'gsock store force %s "
+		       "%s'",
+		       ready, voters, quorum, r->store, best->name);
 	} else if (best && ready < quorum) {
 		append(reason, "%d of %d disks can vote, and %d must: start ",
 		       ready, voters, quorum);

@@ -401,10 +401,11 @@ static int write_call(struct rsm *r, const struct request *rq,
 			return reply_from_log(r, rq, find);
 
 		/*
-		 * The entry may have been deleted, so the outcome is unknown. After
+		 * The entry may have been deleted or trimmed, so the outcome is unknown. After
 		 * a rollback, the next retry might not search far enough back.
 		 */
-		if (since < r->first - 1 || since > r->disk.index) {
+		if (since < r->first - 1 || since < r->trim_index ||
+		    since > r->disk.index) {
 			reply_as_voter(r, rq, STORE_EXPIRED, 0, 0);
 			return 0;
 		}

@@ -52,6 +52,12 @@ struct gsock_replica {
 	int error;
 };
 
+static void forget_memory(struct gsock_replica *g)
+{
+	g->memory.term = 0;
+	g->memory.index = 0;
+}
+
 /* ---- the snapshot, as a stream of fopencookie(3) ---- */
 
 static ssize_t write_snapshot(void *cookie, const char *data, size_t len)
@@ -133,6 +139,10 @@ static int run_stream(struct gsock_replica *g, const char *mode,
 	}
 	sqlite3_finalize(g->rows);
 
+	/* The program may have found its memory damaged. */
+	if (err < 0 && !g->error)
+		forget_memory(g);
+
 	/* An error of the database is the cause of what the program has seen. */
 	return g->error ?: err;
 }
@@ -169,12 +179,6 @@ static int load_snapshot(struct gsock_replica *g)
 }
 
 /* ---- the state machine ---- */
-
-static void forget_memory(struct gsock_replica *g)
-{
-	g->memory.term = 0;
-	g->memory.index = 0;
-}
 
 /* Unless @err is an error, note that the memory has reached the end of the log. */
 static int note_memory(struct gsock_replica *g, int err)
@@ -351,6 +355,8 @@ static int query(void *arg, struct rbuf request, struct wbuf *result)
 				   &len);
 	if (err >= 0)
 		put_bytes(result, data, len);
+	else
+		forget_memory(g);
 	return err;
 }
 

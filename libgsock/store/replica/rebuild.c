@@ -665,8 +665,10 @@ int rebuild_new(struct rebuild **out, struct gsock_loop *loop, const char *dir,
 	if (!rb)
 		return kit_fail(loop, -ENOMEM, "out of memory");
 
+	rb->ops = *ops;
+	rb->ops.unload = NULL;
 	rb->r.loop = loop;
-	rb->r.ops = ops;
+	rb->r.ops = &rb->ops;
 	rb->r.arg = arg;
 	rb->r.stamp_fd = -1;
 	rb->r.dir = sqlite3_mprintf("%s", dir);

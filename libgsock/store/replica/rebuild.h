@@ -92,6 +92,7 @@ enum rebuild_stage {
 /**
  * struct rebuild - a rebuild
  * @r: a replica without a socket, whose database is the new one
+ * @ops: its state machine, which is never loaded, and so lacks @ops.unload
  * @stage: its progress
  * @sources: from REBUILD_DESCRIBED on, those that were found, best first
  * @count: their number
@@ -102,6 +103,7 @@ enum rebuild_stage {
  */
 struct rebuild {
 	struct rsm r;
+	struct rsm_ops ops;
 	enum rebuild_stage stage;
 	struct source_state sources[SOURCES_MAX];
 	unsigned int count;
@@ -111,7 +113,7 @@ struct rebuild {
 	struct table_copy *copy;
 };
 
-/* Begin a rebuild in @dir, for the state machine @ops. Call rebuild_free() in any case. */
+/* Begin a rebuild in @dir, for a copy of @ops. Call rebuild_free() in any case. */
 int rebuild_new(struct rebuild **rb, struct gsock_loop *loop, const char *dir,
 		const struct rsm_ops *ops, void *arg);
 /* Free @rb, which may be NULL, and delete its database unless that was installed. */

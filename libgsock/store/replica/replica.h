@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * What the files of the replica share. "Durable replicas" in toolkit.rst has the rules
- * R1 to R18.
+ * R1 to R21.
  *
  * All replicas read the same calls in the same order, and each logs them on its own disk,
  * so there is no leader. A term is a period in which one sequence of calls is logged.

@@ -5,7 +5,7 @@
  * A replica is JOINING until it has a state or knows that no member has one,
  * CLOSED while the replicas compare their disks, and SERVING while it logs the
  * calls of a term. The roster lists the disks that count for a majority, and
- * the senior replica is the oldest of those that is alive. The rules R1 to R18
+ * the senior replica is the oldest of those that is alive. The rules R1 to R21
  * are in toolkit.rst.
  *
  * There is no leader. To propose an entry is to multicast it in safe order, and
