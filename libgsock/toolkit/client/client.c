@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * The client of a store. A call is a series of attempts, each of which is one query. It
- * is complete when a majority of the voters has given the same answer to one attempt (R2 in
+ * is complete when a majority of the voters has given the same reply to one attempt (R2 in
  * toolkit.rst). Once an attempt may have been executed, all further ones are marked as
  * retries, so that the replicas execute the call at most once (R7).
  *
@@ -36,10 +36,10 @@
 #define RECONNECT_MS 100
 /* How often the time for an attempt is doubled, at most. */
 #define BACKOFF_MAX 2
-/* The highest position that has a bit in answer.votes. */
+/* The highest position that has a bit in tally.votes. */
 #define POSITION_MAX 30
-/* Different answers to one attempt; a store has no more voters than this. */
-#define ANSWERS_MAX 7
+/* Different replies to one attempt; a store has no more voters than this. */
+#define TALLIES_MAX 7
 #define NO_DEADLINE UINT64_MAX
 #define REASON_MAX STORE_ERRMSG_MAX
 #define NO_REPLICA \
@@ -59,17 +59,17 @@ struct reply {
 };
 
 /**
- * struct answer - the replies to an attempt that agree in @index, @hash, @digest and @status
+ * struct tally - the replies to an attempt that agree in @index, @hash, @digest and @status
  * @index: the index of the call, or for a read, that of the last entry
  * @hash: the hash of the state at that index
  * @digest: store_digest() of the result
  * @status: enum store_status, with STORE_OK for STORE_OMITTED
- * @votes: has a bit for the position of each replica that has given this answer
+ * @votes: has a bit for the position of each replica that has sent such a reply
  * @name: the first of these replicas
  * @have_result: one of their replies had the result
  * @result: that result
  */
-struct answer {
+struct tally {
 	uint64_t index;
 	uint64_t hash;
 	uint64_t digest;
@@ -102,9 +102,9 @@ struct answer {
  * @query: the id of the current attempt, or 0
  * @declined: all replies to this attempt so far say that it was not executed
  * @first: the first reply of a replica that has executed this attempt, without its name
- * @answers: what those replicas have returned
- * @nanswers: the number of @answers
- * @accepted: the answer that completes the call, or NULL
+ * @tallies: what those replicas have returned
+ * @ntallies: the number of @tallies
+ * @accepted: the tally that completes the call, or NULL
  * @request: the message
  */
 struct call {
@@ -128,9 +128,9 @@ struct call {
 	uint32_t query;
 	bool declined;
 	struct reply first;
-	struct answer answers[ANSWERS_MAX];
-	unsigned int nanswers;
-	const struct answer *accepted;
+	struct tally tallies[TALLIES_MAX];
+	unsigned int ntallies;
+	const struct tally *accepted;
 	struct wbuf request;
 };
 
@@ -276,16 +276,16 @@ static void unlink_call(struct call *call)
 		c->npolls--;
 }
 
-static void forget_answers(struct call *call)
+static void forget_tallies(struct call *call)
 {
-	while (call->nanswers)
-		free(call->answers[--call->nanswers].result.data);
+	while (call->ntallies)
+		free(call->tallies[--call->ntallies].result.data);
 	call->accepted = NULL;
 }
 
 static void free_call(struct call *call)
 {
-	forget_answers(call);
+	forget_tallies(call);
 	free(call->request.data);
 	free(call);
 }
@@ -295,11 +295,11 @@ static void finish(struct call *call, int err)
 	struct gsock_result result = { .error = err, .data = "" };
 
 	if (!err) {
-		const struct answer *answer = call->accepted;
+		const struct tally *tally = call->accepted;
 		struct rbuf data =
-			rbuf_of(answer->result.data, answer->result.len);
+			rbuf_of(tally->result.data, tally->result.len);
 
-		result.index = answer->index;
+		result.index = tally->index;
 		result.data = data.data;
 		result.len = data.len;
 		result.store = call->first.store;
@@ -516,19 +516,19 @@ static void begin_probe(struct call *call)
 
 /* ---- replies ---- */
 
-static bool same_answer(const struct answer *a, const struct answer *b)
+static bool same_outcome(const struct tally *a, const struct tally *b)
 {
 	return a->index == b->index && a->hash == b->hash &&
 	       a->digest == b->digest && a->status == b->status;
 }
 
-/* Return the answer that a reply gives, which may be new, or NULL if there are too many. */
-static struct answer *find_answer(struct call *call, int status,
-				  const struct reply *reply, struct rbuf result)
+/* Return the tally for which a reply counts, which may be new, or NULL if there are too many. */
+static struct tally *find_tally(struct call *call, int status,
+				const struct reply *reply, struct rbuf result)
 {
-	struct answer given = { .index = reply->index,
-				.hash = reply->hash,
-				.status = status };
+	struct tally given = { .index = reply->index,
+			       .hash = reply->hash,
+			       .status = status };
 	unsigned int i;
 
 	/* A large result is believed only if a majority has sent its digest. */
@@ -539,18 +539,18 @@ static struct answer *find_answer(struct call *call, int status,
 		given.digest = store_digest(result.data, result.len);
 	}
 
-	for (i = 0; i < call->nanswers; i++)
-		if (same_answer(&call->answers[i], &given))
-			return &call->answers[i];
-	if (call->nanswers == ANSWERS_MAX)
+	for (i = 0; i < call->ntallies; i++)
+		if (same_outcome(&call->tallies[i], &given))
+			return &call->tallies[i];
+	if (call->ntallies == TALLIES_MAX)
 		return NULL;
 
 	snprintf(given.name, sizeof(given.name), "%s", reply->name);
-	call->answers[call->nanswers] = given;
-	return &call->answers[call->nanswers++];
+	call->tallies[call->ntallies] = given;
+	return &call->tallies[call->ntallies++];
 }
 
-/* Make the wait reason @text, followed by a replica for each answer that is not accepted. */
+/* Make the wait reason @text, followed by a replica for each tally that is not accepted. */
 static void name_dissenters(struct call *call, const char *text)
 {
 	char *reason = call->client->wait_reason;
@@ -558,23 +558,23 @@ static void name_dissenters(struct call *call, const char *text)
 	size_t len;
 
 	set_wait_reason(call->client, text);
-	for (i = 0; i < call->nanswers; i++) {
-		if (&call->answers[i] == call->accepted)
+	for (i = 0; i < call->ntallies; i++) {
+		if (&call->tallies[i] == call->accepted)
 			continue;
 		len = strlen(reason);
 		snprintf(reason + len, REASON_MAX - len, " %s",
-			 call->answers[i].name);
+			 call->tallies[i].name);
 	}
 }
 
-/* No answer is complete yet, and they differ. Fail if no further reply can change that. */
+/* The replies differ, and no tally is complete yet. Fail if no further reply can change that. */
 static int handle_dissent(struct call *call)
 {
 	struct gsock_client *c = call->client;
 	unsigned int i, replied = 0, most = 0, votes;
 
-	for (i = 0; i < call->nanswers; i++) {
-		votes = __builtin_popcount(call->answers[i].votes);
+	for (i = 0; i < call->ntallies; i++) {
+		votes = __builtin_popcount(call->tallies[i].votes);
 		replied += votes;
 		most = MAX(most, votes);
 	}
@@ -595,11 +595,11 @@ static int count_vote(struct call *call, int status, const struct reply *reply,
 		      struct rbuf result)
 {
 	struct gsock_client *c = call->client;
-	struct answer *answer;
+	struct tally *tally;
 	bool has_majority = true;
 
 	/* Only the replies of one store and one term form a majority (R2). */
-	if (!call->nanswers) {
+	if (!call->ntallies) {
 		call->first = *reply;
 		call->first.name = NULL;
 	}
@@ -607,33 +607,33 @@ static int count_vote(struct call *call, int status, const struct reply *reply,
 	    reply->term != call->first.term)
 		return 0;
 
-	answer = find_answer(call, status, reply, result);
-	if (!answer)
+	tally = find_tally(call, status, reply, result);
+	if (!tally)
 		return 0;
-	answer->votes |= 1 << reply->position;
-	if (status != STORE_OMITTED && !answer->have_result) {
-		put_bytes(&answer->result, result.data, result.len);
-		answer->have_result = !answer->result.failed;
+	tally->votes |= 1 << reply->position;
+	if (status != STORE_OMITTED && !tally->have_result) {
+		put_bytes(&tally->result, result.data, result.len);
+		tally->have_result = !tally->result.failed;
 	}
 
 	if (needs_majority(call)) {
 		c->majority = reply->replicas / 2 + 1;
-		has_majority = __builtin_popcount(answer->votes) >=
+		has_majority = __builtin_popcount(tally->votes) >=
 			       (int)c->majority;
 	}
 
 	/* A large result comes only from the senior replica, which may be the last. */
-	if (!has_majority || !answer->have_result)
-		return call->nanswers > 1 ? handle_dissent(call) : 0;
+	if (!has_majority || !tally->have_result)
+		return call->ntallies > 1 ? handle_dissent(call) : 0;
 
-	if (answer->status == STORE_TOO_BIG)
+	if (tally->status == STORE_TOO_BIG)
 		return kit_fail(c->loop, -EOVERFLOW,
 				"the result exceeds %d bytes", GSOCK_CALL_MAX);
 
 	/* The first reply may have been one that is outvoted. */
 	call->first.index = reply->index;
 	call->first.durable = reply->durable;
-	call->accepted = answer;
+	call->accepted = tally;
 	return 1;
 }
 
@@ -736,7 +736,7 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 		end_rejected(call);
 	} else if (ret > 0) {
 		*c->wait_reason = 0;
-		if (call->nanswers > 1)
+		if (call->ntallies > 1)
 			name_dissenters(
 				call, "a majority has outvoted the result of");
 		note_position(call);
@@ -899,7 +899,7 @@ static void attempt(struct call *call)
 	/* If the kernel drops replies, the others do not prove that all have declined. */
 	call->declined = !dest.query.replies;
 	call->query = dest.query.id;
-	forget_answers(call);
+	forget_tallies(call);
 
 	wake_in(call, STORE_ATTEMPT_MS << call->backoff);
 }
