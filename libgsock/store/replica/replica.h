@@ -277,7 +277,7 @@ struct entry {
  * @differs: at a later index it was not
  * @scrubbed: its last ACK says that it has passed a scrub since damage was reported
  * @damaged: it has reported damage, and @disk has only the term and index of its stamp
- * @wants_refill: its last report asks to give up its disk, and has not been answered
+ * @wants_refill: its last report asks to give up its disk, and awaits a release
  * @record: its history of damage
  * @silent_ticks: ticks since its last ACK
  * @trimmed: its last VOTE says that rsm_is_trimmed()
