@@ -298,7 +298,7 @@ static uint64_t search(struct kv *kv, uint64_t low, uint64_t high,
 		       uint64_t (*field)(const struct kv_change *),
 		       uint64_t limit)
 {
-	uint64_t probe = high; /* most often the answer */
+	uint64_t probe = high; /* most often the result */
 	struct kv_change c;
 
 	while (low < high && kv_read_change(kv, probe, &c)) {
