@@ -55,6 +55,7 @@ void gsk_bearer_exit(struct gsk_net *gn)
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (gsk_bearer_used(&b->bearer[i]))
 			gsk_bearer_close(&b->bearer[i]);
+	gsk_udp_bulk_close(gn);
 
 	/* Retire the peers, so that the timer and worker queue no more packets. */
 	for (i = 0; i < b->n_peers; i++)
@@ -82,6 +83,7 @@ static int gsk_bearers_notify_engine(struct gsk_net *gn)
 		if (gsk_bearer_discovers(&b->bearer[i]))
 			ev.bearers.addr_hash[ev.bearers.discovering++] =
 				gsk_addr_hash(&b->bearer[i].addr);
+	ev.bearers.bulk_port = ntohs(b->bulk_port);
 	ev.bearers.wall_ns = ktime_get_real_ns();
 
 	gsk_run_task(gn, &ev);
@@ -254,6 +256,7 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	if (err)
 		return err;
 
+	gsk_udp_bulk_open(gn);
 	b->n_bearers++;
 	if (discover)
 		gsk_bearer_mcast_start(brr);
@@ -297,6 +300,8 @@ int gsk_bearer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 
 	gsk_peers_del_discovered(gn, brr);
 	gsk_bearer_close(brr);
+	if (!b->n_bearers)
+		gsk_udp_bulk_close(gn);
 
 	gsk_rejected_flush(gn);
 	gsk_peers_sync(gn);

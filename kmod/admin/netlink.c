@@ -63,6 +63,8 @@ static const struct nla_policy gsk_node_policy[] = {
 	[GSOCK_A_NODE_EPOCH_FLOOR] = { .type = NLA_U64 },
 	[GSOCK_A_NODE_VERSION] = NLA_POLICY_MAX(NLA_U32, U8_MAX),
 	[GSOCK_A_NODE_EPOCH_LIMIT] = { .type = NLA_U64 },
+	[GSOCK_A_NODE_DSCP] = NLA_POLICY_MAX(NLA_U32, 63),
+	[GSOCK_A_NODE_BULK_DSCP] = NLA_POLICY_MAX(NLA_U32, 63),
 };
 
 /* Bearers and peers share this policy, and the code that parses addresses. */
@@ -346,6 +348,15 @@ static int gsk_node_check_state(struct gsk_net *gn, struct genl_info *info,
 	return err;
 }
 
+static void gsk_node_set_dscp(struct gsk_net *gn, struct nlattr **a)
+{
+	if (a[GSOCK_A_NODE_DSCP])
+		WRITE_ONCE(gn->dscp, nla_get_u32(a[GSOCK_A_NODE_DSCP]));
+	if (a[GSOCK_A_NODE_BULK_DSCP])
+		WRITE_ONCE(gn->bulk_dscp,
+			   nla_get_u32(a[GSOCK_A_NODE_BULK_DSCP]));
+}
+
 static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 {
 	struct nlattr *cluster = info->attrs[GSOCK_A_NODE_CLUSTER];
@@ -391,6 +402,7 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 		return err;
 	}
 
+	gsk_node_set_dscp(gn, info->attrs);
 	if (name) {
 		strscpy(gn->cluster, name, sizeof(gn->cluster));
 		/* Forget the senders that were rejected under the old name. */

@@ -111,6 +111,9 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 			div_u64(info->cfg.heartbeat_ns, NSEC_PER_MSEC)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
 			div_u64(info->cfg.detect_ns, NSEC_PER_MSEC)) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_DSCP, READ_ONCE(gn->dscp)) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_BULK_DSCP,
+			READ_ONCE(gn->bulk_dscp)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !info->cfg.clustered) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE_AUTO,
 			gn->standalone_auto) ||

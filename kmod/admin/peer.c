@@ -248,6 +248,8 @@ static bool gsk_peer_new(struct gsk_bearers *b, const struct gsk_addr *addr,
 		peer->brr = brr;
 		gsk_peer_reset(peer);
 		hash_add_rcu(b->peer_hash, &peer->hash, gsk_addr_key(addr));
+		hash_add_rcu(b->peer_ip_hash, &peer->ip_hash,
+			     gsk_addr_ip_key(addr));
 		return true;
 	}
 	return false;

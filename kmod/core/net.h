@@ -137,6 +137,8 @@ struct gsk_net_changed {
  * @cost: work done in the current critical section, see GSK_LOCK_BUDGET
  * @cfg_lock: protects bearers, peers and node settings; taken before @lock
  * @cluster: name of the cluster; under @cfg_lock
+ * @dscp: DSCP of the normal traffic class; written under @cfg_lock, read without it
+ * @bulk_dscp: likewise, of the bulk class
  * @standalone_auto: nobody has configured the node, so it is standalone only while
  *	its host is; see node/host.c. Written under both @cfg_lock and @lock
  * @creator_clustered: a container that belonged to a cluster has created the
@@ -186,6 +188,8 @@ struct gsk_net {
 	u64 cost;
 	struct mutex cfg_lock;
 	char cluster[GROUP_NAME_MAX + 1];
+	u8 dscp;
+	u8 bulk_dscp;
 	bool standalone_auto;
 	bool creator_clustered;
 	struct gsk_bearers *bearers;

@@ -263,6 +263,7 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 		h = gpe_hash_bytes(h, act->send.to.path,
 				   act->send.to.n * sizeof(u16));
 		h = gpe_hash(h, act->send.mcast);
+		h = gpe_hash(h, act->send.port_probe);
 		h = gpe_hash(h, act->send.pad);
 		h = gpe_hash(h, act->send.len);
 		return gpe_hash_bytes(h, act->send.hdr, act->send.hdr_len);
@@ -284,6 +285,12 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 	case GPE_ACT_PMTU_CLAMP:
 		h = gpe_hash(h, act->clamp.path);
 		return gpe_hash(h, act->clamp.mtu);
+	case GPE_ACT_PORT_OFFERED:
+		h = gpe_hash(h, act->port.path);
+		return gpe_hash(h, act->port.number);
+	case GPE_ACT_PORT_WORKS:
+		h = gpe_hash(h, act->port.path);
+		return gpe_hash(h, act->port.valid_ns);
 	case GPE_ACT_PEER_EXPIRED:
 		return gpe_hash(h, act->peer.path);
 	case GPE_ACT_PEER:

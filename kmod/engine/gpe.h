@@ -347,6 +347,8 @@ enum gpe_ev_type {
  *	caller should add the address as a path
  * @fresh: out: set if the datagram shows that the peer is alive, or with @by_mcast that
  *	its multicasts arrive; never cleared. No other may influence how the caller sends
+ * @newest: out: set if the datagram has the highest packet number of its traffic class
+ *	so far, and so is no copy; never cleared
  */
 struct gpe_ev_packet {
 	u32 path;
@@ -364,6 +366,7 @@ struct gpe_ev_packet {
 	bool more;
 	bool discovered;
 	bool fresh;
+	bool newest;
 };
 
 /* Role of a message in a query/reply exchange; opaque to the engine. */
@@ -668,6 +671,8 @@ struct gpe_ev_config {
  * @count: number of bearers
  * @discovering: how many of them use multicast discovery, at most GPE_BEARERS_MAX
  * @addr_hash: the address hashes of those
+ * @bulk_port: the UDP source port that the caller has reserved for the bulk class, in
+ *	host byte order; 0: none
  * @wall_ns: wall clock
  * @ret: out: 0, or -EBUSY if a secure group would be exposed to plain packets
  */
@@ -675,6 +680,7 @@ struct gpe_ev_bearers {
 	u32 count;
 	u32 discovering;
 	u64 addr_hash[GPE_BEARERS_MAX];
+	u16 bulk_port;
 	u64 wall_ns;
 	int ret;
 };
@@ -780,6 +786,8 @@ enum gpe_act_type {
 	GPE_ACT_FAULT, /* a node was suspected, excluded or suspended */
 	GPE_ACT_CHAN, /* gpe_chan_poll() may have a new result */
 	GPE_ACT_CLIENT_LEFT, /* a client has left; all its messages are delivered */
+	GPE_ACT_PORT_OFFERED, /* accept the bulk class of a path from this port too */
+	GPE_ACT_PORT_WORKS, /* send the bulk class on a path from the bulk port */
 };
 
 struct gpe_seg {
@@ -803,7 +811,9 @@ struct gpe_dests {
  *	caller must drop it rather than let it delay other datagrams
  * @relayed: the payload is a range of the step's gpe_ev_packet.buf
  * @no_detour: for the engine: use @to even if it has a detour
- * @hdr: @hdr_len bytes of header, in gpe_out.arena
+ * @port_probe: send it from the bulk port, even without GPE_ACT_PORT_WORKS
+ * @hdr: @hdr_len bytes of header, in gpe_out.arena. With GPE_CLEAR_BULK the datagram
+ *	is to travel as a separate flow, and the others may overtake it
  * @segs: @n_segs payload segments, which follow the header
  * @pad: number of zero bytes after the payload. Without segments the datagram is a
  *	probe, to which GPE_ACT_PMTU_CLAMP does not apply
@@ -818,6 +828,7 @@ struct gpe_act_send {
 	bool lossy;
 	bool relayed;
 	bool no_detour;
+	bool port_probe;
 	const u8 *hdr;
 	u16 hdr_len;
 	u16 n_segs;
@@ -859,6 +870,11 @@ struct gpe_act {
 			u32 path;
 			u32 mtu;
 		} clamp;
+		struct {
+			u32 path;
+			u16 number; /* GPE_ACT_PORT_OFFERED; host byte order */
+			u64 valid_ns; /* GPE_ACT_PORT_WORKS: for how long */
+		} port;
 		struct gpe_fault fault;
 		void *chan; /* the cookie of GPE_CHAN_ACCEPT */
 	};

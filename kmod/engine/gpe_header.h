@@ -9,6 +9,8 @@
 #define GPE_MAGIC 0x4753
 /* In gpe_w_clear.flags: the datagram has items of a stream, for IP multicast. */
 #define GPE_CLEAR_MCAST 1
+/* Likewise: the datagram belongs to the bulk traffic class. */
+#define GPE_CLEAR_BULK 2
 
 /*
  * The start of every datagram, in all versions. It is never encrypted, and is the

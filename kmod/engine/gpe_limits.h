@@ -53,6 +53,16 @@
 /* Neighbors of a node in a large epoch: even, and equal on all nodes. */
 #define GPE_NEIGHBORS_DEFAULT 8
 
+/*
+ * A sender is in the bulk class if what it sends beyond GPE_BULK_ROUND bytes in each
+ * round trip adds up to GPE_BULK_BURST bytes. The first takes 0.7 ms at 200 Mbit/s.
+ * The second exceeds the default send buffer, so that one burst causes no change.
+ */
+#define GPE_BULK_ROUND_DEFAULT 16384
+#define GPE_BULK_BURST_DEFAULT 262144
+/* Bytes that each message counts for its headers. */
+#define GPE_BULK_OVERHEAD 32
+
 /* The protocol versions that the engine speaks; CONTRIBUTING.md has the rules. */
 #define GPE_VERSION_MIN 20
 #define GPE_VERSION_MAX 20
@@ -75,9 +85,10 @@ enum {
 	GPE_SETS_DEFAULT = 1536,
 	/*
 	 * Regions at one node: those before and after the next floor, and a reserve
-	 * for the directory log, the set of all nodes, and pairs of nodes.
+	 * for the directory log, the set of all nodes, and pairs of nodes, in both
+	 * traffic classes.
 	 */
-	GPE_REGIONS_MAX = 2 * GPE_SETS_DEFAULT + 2 * GPE_NODES_MAX,
+	GPE_REGIONS_MAX = 2 * GPE_SETS_DEFAULT + 3 * GPE_NODES_MAX,
 	/* The floor rises when views above it have ended in this many regions. */
 	GPE_FLOOR_REGIONS_DEFAULT = 16,
 	/*
@@ -221,6 +232,9 @@ enum {
 #define GPE_LARGE_GROUP GPE_LARGE_GROUP_DEFAULT
 #define GPE_LARGE_GROUP_NS GPE_LARGE_GROUP_NS_DEFAULT
 #define GPE_BACKLOG GPE_BACKLOG_DEFAULT
+#define GPE_BULK_ROUND GPE_BULK_ROUND_DEFAULT
+#define GPE_BULK_BURST GPE_BULK_BURST_DEFAULT
+#define GPE_BULK_KEEP_NS GPE_BULK_KEEP_NS_DEFAULT
 #define GPE_FANOUT GPE_FANOUT_DEFAULT
 #define GPE_NEIGHBORS GPE_NEIGHBORS_DEFAULT
 #define GPE_MARKER_DEPS GPE_MARKER_DEPS_DEFAULT
@@ -383,6 +397,15 @@ enum {
  * threshold would keep that machine from ever batching.
  */
 #define GPE_BURST_NS (4 * GPE_CORK_NS)
+
+/* ---- traffic classes ---- */
+
+/* A sender returns to the normal class this long after it was last seen to be bulk. */
+#define GPE_BULK_KEEP_NS_DEFAULT (3000 * GPE_MS)
+/* Interval at which a node repeats its request for the bulk class. */
+#define GPE_BULK_RENEW_NS (GPE_BULK_KEEP_NS / 3)
+/* Longest time that a sender waits for the coordinator to change the class. */
+#define GPE_BULK_HOLD_NS (50 * GPE_MS)
 
 /* ---- flow control ---- */
 

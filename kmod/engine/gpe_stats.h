@@ -25,6 +25,10 @@
 	X(RX_IP_MULTICAST, "rx_ip_multicast", "and those received")            \
 	X(IP_MULTICAST_LOST, "ip_multicast_lost",                              \
 	  "streams received by unicast again")                                 \
+	X(TX_BULK_ITEMS, "tx_bulk_items", "new items sent in the bulk class")  \
+	X(CLASS_CHANGES, "class_changes", "changes of a traffic class")        \
+	X(BULK_PORT_REFUSED, "bulk_port_refused",                              \
+	  "bulk packets from an unknown port")                                 \
 	X(RX_DUPLICATES, "rx_duplicates", "duplicate items received")          \
 	X(MSG_SENT, "msg_sent", "messages sent by local members")              \
 	X(MSG_DELIVERED, "msg_delivered", "messages delivered")                \

@@ -10,6 +10,7 @@
 #include "wire/packet.h"
 #include "stream/ack.h"
 #include "stream/pace.h"
+#include "stream/port.h"
 #include "stream/receive.h"
 #include "stream/region.h"
 #include "stream/secure.h"
@@ -28,6 +29,7 @@
 #include "group/lossy.h"
 #include "group/marker.h"
 #include "group/submit.h"
+#include "group/table.h"
 #include "group/unread.h"
 #include "directory/bootstrap.h"
 #include "directory/log.h"
@@ -64,6 +66,9 @@ static void gpe_timer_fire(struct gpe_node *node, struct gpe_timer *tm)
 		break;
 	case GPE_TM_MARK:
 		gpe_marker_timer(&node->ctx);
+		break;
+	case GPE_TM_HOLD:
+		gpe_group_wake_region(&node->ctx, NULL);
 		break;
 	case GPE_TM_DIR:
 		gpe_dir_timer(node);
@@ -106,14 +111,31 @@ static void gpe_timers_run(struct gpe_node *node)
 	ctx->out->more = true;
 }
 
+/* Count the datagrams that have followed @ev in its run as received. */
+static void gpe_rx_run_taken(struct gpe_node *node,
+			     const struct gpe_ev_packet *ev)
+{
+	struct gpe_path *p = &node->path[node->pkt->path];
+	struct gpe_replay *window = &p->window;
+	u64 number = node->pkt->number;
+
+	/* The bulk class has its own window, and the path's only has to keep up. */
+	if (node->pkt->bulk) {
+		gpe_replay_update(window, number + ev->taken);
+		window = &p->bulk_window;
+	}
+
+	gpe_replay_advance(window, number, ev->taken);
+	node->ctx.counters[GPE_CNT_RX_PACKETS] += ev->taken;
+}
+
 static void gpe_rx_data(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
 	gpe_region_rx_data(&node->ctx, node->pkt, ev);
 
 	/* The stream may have taken the following datagrams too ("Runs"). */
-	gpe_replay_advance(&node->path[node->pkt->path].window,
-			   node->pkt->number, ev->taken);
-	node->ctx.counters[GPE_CNT_RX_PACKETS] += ev->taken;
+	if (ev->taken)
+		gpe_rx_run_taken(node, ev);
 	if (ev->ends && ev->taken == ev->following)
 		ev->more = false;
 
@@ -214,6 +236,9 @@ static void gpe_rx_dispatch(struct gpe_node *node, struct gpe_ev_packet *ev,
 	case GPE_PK_REPORT:
 		gpe_pace_rx_report(&node->ctx, pkt);
 		break;
+	case GPE_PK_PORT:
+		gpe_port_rx(&node->ctx, pkt);
+		break;
 	default:
 		gpe_paxos_msg_rx(node, pkt);
 		break;
@@ -245,6 +270,7 @@ static void gpe_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 	else
 		accepted = gpe_detect_check_sender(node, pkt);
 	ev->fresh |= pkt->fresh;
+	ev->newest |= pkt->newest;
 	gpe_cluster_poll(node);
 	if (!accepted)
 		return;
@@ -348,6 +374,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		gpe_detect_ping(node, ev->peer.path);
 		break;
 	case GPE_EV_BEARERS:
+		node->ctx.bulk_port = ev->bearers.bulk_port;
 		gpe_cluster_bearers(node, &ev->bearers);
 		break;
 	case GPE_EV_PEER_ADD:
@@ -569,6 +596,7 @@ static void gpe_node_init_lists(struct gpe_node *node)
 	INIT_LIST_HEAD(&node->ctx.locals.list);
 	INIT_LIST_HEAD(&node->ctx.locals.work);
 	INIT_LIST_HEAD(&node->ctx.groups.blocked);
+	INIT_LIST_HEAD(&node->ctx.groups.bulk);
 	INIT_LIST_HEAD(&node->ctx.locals.gone);
 	INIT_LIST_HEAD(&node->ctx.quorum_recs);
 	INIT_LIST_HEAD(&node->ctx.reqs);
@@ -583,6 +611,7 @@ static void gpe_node_init_lists(struct gpe_node *node)
 	gpe_chans_init(&node->ctx);
 
 	node->ctx.mark_timer.kind = GPE_TM_MARK;
+	node->ctx.groups.hold_timer.kind = GPE_TM_HOLD;
 	node->dir.timer.kind = GPE_TM_DIR;
 	node->ctx.credit.timer.kind = GPE_TM_CREDIT;
 }

@@ -103,6 +103,14 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 		WRITE_ONCE(gn->bearers->peer[act->clamp.path]->mtu_clamp,
 			   act->clamp.mtu);
 		break;
+	case GPE_ACT_PORT_OFFERED:
+		WRITE_ONCE(gn->bearers->peer[act->port.path]->bulk_port,
+			   htons(act->port.number));
+		break;
+	case GPE_ACT_PORT_WORKS:
+		WRITE_ONCE(gn->bearers->peer[act->port.path]->bulk_port_until,
+			   jiffies + nsecs_to_jiffies(act->port.valid_ns));
+		break;
 	case GPE_ACT_PEER_EXPIRED:
 		set_bit(act->peer.path, gn->bearers->expired);
 		/* Pairs with xchg() in gsk_net_work(), which then sees the bit. */
@@ -547,6 +555,7 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	spin_unlock_bh(&gn->lock);
 
 	rx->fresh = ev.packet.fresh;
+	rx->newest = ev.packet.newest;
 	gsk_run_flush(gn);
 }
 

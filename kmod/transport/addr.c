@@ -166,6 +166,15 @@ u32 gsk_addr_key(const struct gsk_addr *addr)
 		      addr->family == AF_INET ? 1 : 4, (__force u32)addr->port);
 }
 
+/* Likewise, in gsk_bearers.peer_ip_hash. */
+u32 gsk_addr_ip_key(const struct gsk_addr *addr)
+{
+	struct gsk_addr ip = *addr;
+
+	ip.port = 0;
+	return gsk_addr_key(&ip);
+}
+
 /*
  * Return the peer with address @addr, or NULL. Under cfg_lock or in a softirq. If
  * another slot is reused meanwhile, a softirq may miss its peer and drop a packet.
@@ -181,6 +190,28 @@ struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
 		/* Pairs with smp_store_release() in gsk_peer_reset(). */
 		if (smp_load_acquire(&peer->used) &&
 		    gsk_addr_equal(&peer->addr, addr))
+			return peer;
+	return NULL;
+}
+
+/*
+ * Like gsk_peer_find(), for the peer that has offered @addr as the source of its bulk
+ * class. That peer must be up, since any user of its host can bind the port afterwards.
+ */
+struct gsk_peer *gsk_peer_find_bulk(struct gsk_bearers *b,
+				    const struct gsk_addr *addr)
+{
+	struct gsk_peer *peer;
+
+	if (!addr->port)
+		return NULL;
+
+	hash_for_each_possible_rcu(b->peer_ip_hash, peer, ip_hash,
+				   gsk_addr_ip_key(addr), true)
+		/* Pairs with smp_store_release() in gsk_peer_reset(). */
+		if (smp_load_acquire(&peer->used) && READ_ONCE(peer->up) &&
+		    READ_ONCE(peer->bulk_port) == addr->port &&
+		    gsk_addr_equal_ip(&peer->addr, addr))
 			return peer;
 	return NULL;
 }

@@ -13,6 +13,9 @@ int gsk_addr_ifindex(const struct gsk_bearer *brr);
 struct gsk_bearer *gsk_bearer_find(struct gsk_bearers *b,
 				   const struct gsk_addr *addr);
 u32 gsk_addr_key(const struct gsk_addr *addr);
+u32 gsk_addr_ip_key(const struct gsk_addr *addr);
+struct gsk_peer *gsk_peer_find_bulk(struct gsk_bearers *b,
+				    const struct gsk_addr *addr);
 struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
 			       const struct gsk_addr *addr);
 

@@ -68,6 +68,7 @@ static inline bool gsk_addr_equal(const struct gsk_addr *a,
  * @by_mcast: the socket is bound to a multicast address
  * @congested: the socket has a backlog, so best-effort datagrams are dropped
  * @fresh: result of gsk_run_rx(), see struct gpe_ev_packet
+ * @newest: likewise
  * @discovered: likewise
  */
 struct gsk_rx_state {
@@ -85,6 +86,7 @@ struct gsk_rx_state {
 	bool by_mcast;
 	bool congested;
 	bool fresh;
+	bool newest;
 	bool discovered;
 };
 
@@ -123,12 +125,16 @@ struct gsk_udp {
  * @gso_segs: number of datagrams
  * @lossy: the datagrams carry best-effort messages
  * @probe: the datagram is a probe, which a PMTU clamp must not fragment
+ * @bulk: the datagrams are in the bulk traffic class
+ * @port_probe: see struct gpe_act_send
  */
 struct gsk_skb_cb {
 	u32 gso_size;
 	u32 gso_segs;
 	bool lossy;
 	bool probe;
+	bool bulk;
+	bool port_probe;
 };
 
 static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
@@ -141,6 +147,7 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * struct gsk_peer - a slot for a remote address; freed only with its node
  * @path: its index in gsk_bearers.peer, which is the engine's path number
  * @hash: entry in gsk_bearers.peer_hash while @used; written under cfg_lock
+ * @ip_hash: likewise, in gsk_bearers.peer_ip_hash
  * @used: the slot is in use; read in softirq context. This field and those up
  *	to @brr are written under cfg_lock
  * @is_local: hidden from the engine, because the address belongs to this node
@@ -150,8 +157,11 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @brr: the bearer that discovered the peer and sends to it, or NULL to use
  *	@src
  * @addr: remote address
+ * @flow_hash: hash of @addr, from which its packets get their skb->hash
  * @queue: transmit queue, under its own lock; the tail packet may still grow
- * @queue_bytes: truesize of @queue; written under its lock, read without it
+ * @bulk_queue: the same for the bulk class, which is sent last; under @queue.lock
+ * @queue_bytes: truesize of both queues; written under the lock, read without it
+ * @bulk_bytes: the part of that in @bulk_queue; under the lock
  * @tx_lock: held by the CPU that transmits to the peer. The data path only uses
  *	trylock; configuration changes wait for it
  * @dst_cache: the route; allocated only while the slot is in use; under @tx_lock
@@ -162,6 +172,10 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  *	ones are cleared when the slot is reused
  * @mtu_clamp: upper bound of @route_mtu after a PMTU black hole, or 0; written
  *	under gn->lock
+ * @bulk_port: the further source port that the peer has offered, or 0; written under
+ *	gn->lock, read without it
+ * @bulk_port_until: jiffies until which the path is known to pass this node's bulk
+ *	port, or 0; likewise. Cleared under @tx_lock when it has passed
  * @src: result of source address selection; under @tx_lock
  * @src_expires: jiffies at which @src is selected again
  * @rx_bearers: atomic mask of the bearers that have received a fresh datagram
@@ -182,14 +196,18 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
 struct gsk_peer {
 	u32 path;
 	struct hlist_node hash;
+	struct hlist_node ip_hash;
 	bool used;
 	bool is_local;
 	bool changed;
 	u32 config_id;
 	struct gsk_bearer *brr;
 	struct gsk_addr addr;
+	u32 flow_hash;
 	struct sk_buff_head queue;
+	struct sk_buff_head bulk_queue;
 	u32 queue_bytes;
+	u32 bulk_bytes;
 	spinlock_t tx_lock;
 	struct dst_cache dst_cache;
 	const struct gsk_bearer *dst_bearer;
@@ -197,6 +215,8 @@ struct gsk_peer {
 	u32 route_mtu;
 	bool no_gso;
 	u32 mtu_clamp;
+	__be16 bulk_port;
+	unsigned long bulk_port_until;
 	struct gsk_bearer *src;
 	u64 src_expires;
 	unsigned long rx_bearers;
@@ -283,17 +303,21 @@ struct gsk_fault {
 
 /**
  * struct gsk_sealq - outgoing datagrams that have yet to be sealed
- * @lock: protects @list and @bytes; nests inside gn->lock and @seal_lock
+ * @lock: protects the lists and their sizes; nests inside gn->lock and @seal_lock
  * @list: struct gsk_dgram, in the order in which the engine has sent them
- * @bytes: memory of @list and of the datagram that is being sealed; also read
- *	without the lock
+ * @bulk: the same for the bulk class, which is sealed last
+ * @bytes: memory of both lists, including the datagram that is being sealed; also
+ *	read without the lock
+ * @bulk_bytes: the part of that in @bulk; likewise
  * @seal_lock: held by the CPU that seals. The data path only uses trylock;
  *	configuration changes wait for it
  */
 struct gsk_sealq {
 	spinlock_t lock;
 	struct list_head list;
+	struct list_head bulk;
 	u32 bytes;
+	u32 bulk_bytes;
 	spinlock_t seal_lock;
 };
 
@@ -303,6 +327,10 @@ struct gsk_sealq {
  * @peer: slots for the remote addresses, indexed by path number
  * @n_peers: slots that exist; only grows, under cfg_lock, see gsk_n_peers()
  * @peer_hash: the peers by address, see gsk_peer_find()
+ * @peer_ip_hash: the peers by IP address alone, see gsk_peer_find_bulk()
+ * @bulk_guard: reserves @bulk_port while there is a bearer, or NULL; under cfg_lock
+ * @bulk_port: source port of the bulk class, or 0; written under cfg_lock, read
+ *	without it
  * @n_bearers: bearers in use; under cfg_lock
  * @last_config_id: the gsk_peer.config_id that was allocated last
  * @keys: the accepted keys
@@ -330,6 +358,9 @@ struct gsk_bearers {
 	struct gsk_peer *peer[GPE_PATHS_MAX];
 	u32 n_peers;
 	DECLARE_HASHTABLE(peer_hash, 8);
+	DECLARE_HASHTABLE(peer_ip_hash, 8);
+	struct socket *bulk_guard;
+	__be16 bulk_port;
 	u32 n_bearers;
 	u32 last_config_id;
 	struct gsk_keys keys;

@@ -11,6 +11,9 @@
  * CPU at a time seals these datagrams without gn->lock, and only then adds them
  * to the transmit queues, which thus never hold one that is not ready to leave.
  *
+ * Both kinds of queue keep the bulk traffic class apart, and serve it last. So
+ * the order is preserved within each class.
+ *
  * There is no backpressure from the IP stack: the send windows of the streams
  * limit the data in flight. A full queue drops datagrams, and retransmission
  * recovers them.
@@ -29,16 +32,19 @@
 /* On PREEMPT_RT kernels, local_lock.h needs spinlock.h but may not include it. */
 #include <linux/spinlock.h>
 #include <linux/local_lock.h>
+#include <linux/jhash.h>
+#include <linux/random.h>
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 #include <net/sock.h>
 #include "core/buf.h"
+#include "transport/addr.h"
 #include "transport/seal.h"
 #include "transport/srcaddr.h"
 #include "transport/txqueue.h"
 #include "transport/udp_tx.h"
 
-/* Maximum truesize of one transmit queue, in bytes. */
+/* Maximum truesize of one transmit queue, in bytes, for each class. */
 #define GSK_TXQ_MAX (8 << 20)
 /* Queue size above which best-effort messages (no send window) are dropped. */
 #define GSK_TXQ_LOSSY (128 << 10)
@@ -64,6 +70,8 @@
  * @run: number of further datagrams of that length behind it in its only page
  * @lossy: see struct gsk_skb_cb
  * @probe: likewise
+ * @bulk: likewise
+ * @port_probe: likewise
  * @stream: it has GPE_CLEAR_MCAST
  * @mcast: see struct gpe_act_send
  * @to: likewise; in the seal queue, the paths follow this structure
@@ -79,6 +87,8 @@ struct gsk_dgram {
 	u32 run;
 	bool lossy;
 	bool probe;
+	bool bulk;
+	bool port_probe;
 	bool stream;
 	bool mcast;
 	struct gpe_dests to;
@@ -168,6 +178,7 @@ void gsk_tx_reserve_hb(struct gsk_net *gn)
 static void gsk_peer_init(struct gsk_peer *peer)
 {
 	skb_queue_head_init(&peer->queue);
+	__skb_queue_head_init(&peer->bulk_queue);
 	spin_lock_init(&peer->tx_lock);
 }
 
@@ -207,6 +218,7 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 	spin_lock_init(&b->sealq.lock);
 	spin_lock_init(&b->sealq.seal_lock);
 	INIT_LIST_HEAD(&b->sealq.list);
+	INIT_LIST_HEAD(&b->sealq.bulk);
 	INIT_WORK(&b->tx_work, gsk_tx_work);
 	INIT_KFIFO(b->faults);
 	/* Sample one rejected datagram per ms on average, in bursts of 20. */
@@ -275,6 +287,7 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 	struct sk_buff_head list;
 
 	hash_del_rcu(&peer->hash);
+	hash_del_rcu(&peer->ip_hash);
 	spin_lock_bh(&gn->lock);
 	WRITE_ONCE(peer->used, false);
 	/* Pairs with smp_load_acquire() in gsk_udp_packet(). */
@@ -287,7 +300,9 @@ void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer)
 	__skb_queue_head_init(&list);
 	spin_lock_bh(&peer->queue.lock);
 	skb_queue_splice_init(&peer->queue, &list);
+	skb_queue_splice_init(&peer->bulk_queue, &list);
 	WRITE_ONCE(peer->queue_bytes, 0);
+	peer->bulk_bytes = 0;
 	spin_unlock_bh(&peer->queue.lock);
 	__skb_queue_purge(&list);
 
@@ -319,6 +334,8 @@ void gsk_peer_reset(struct gsk_peer *peer)
 {
 	/* If this fails the cache stays empty, and each burst looks up its route. */
 	dst_cache_init(&peer->dst_cache, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	peer->flow_hash =
+		jhash_1word(gsk_addr_key(&peer->addr), get_random_u32());
 	peer->mtu = GSK_MTU_INIT;
 	peer->route_mtu = GSK_MTU_INIT;
 	memset_startat(peer, 0, no_gso);
@@ -340,6 +357,7 @@ void gsk_bearers_free(struct gsk_bearers *b)
 		return;
 
 	cancel_work_sync(&b->tx_work);
+	list_splice(&b->sealq.bulk, &b->sealq.list);
 	list_for_each_entry_safe(dg, next, &b->sealq.list, link) {
 		gsk_dgram_put_pages(dg);
 		kfree(dg);
@@ -464,6 +482,10 @@ static bool gsk_gso_can_append(const struct gsk_peer *peer,
 	if (cb->lossy != dg->lossy)
 		return false;
 
+	/* A probe of the bulk port may have another source port than the data. */
+	if (cb->port_probe || dg->port_probe)
+		return false;
+
 	/* All segments have one size, except that the last may be shorter. */
 	if (dg->len > cb->gso_size || skb->len != cb->gso_size * cb->gso_segs)
 		return false;
@@ -503,33 +525,55 @@ static struct sk_buff *gsk_dgram_new_skb(struct gsk_bearers *b,
 	gsk_skb_cb(skb)->gso_segs = 1;
 	gsk_skb_cb(skb)->lossy = dg->lossy;
 	gsk_skb_cb(skb)->probe = dg->probe;
+	gsk_skb_cb(skb)->bulk = dg->bulk;
+	gsk_skb_cb(skb)->port_probe = dg->port_probe;
 	return skb;
 }
 
-/* Return true if a queue of @bytes has no room for a datagram of this kind. */
-static bool gsk_txq_full(u32 bytes, bool lossy)
+/*
+ * Return true if a queue of @bytes, of which @bulk_bytes are in the bulk class, has no
+ * room for a datagram of this kind.
+ */
+static bool gsk_txq_full(u32 bytes, u32 bulk_bytes, bool bulk, bool lossy)
 {
-	return bytes > (lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX);
+	if (bulk)
+		return bulk_bytes > GSK_TXQ_MAX;
+	return bytes > bulk_bytes + (lossy ? GSK_TXQ_LOSSY : GSK_TXQ_MAX);
+}
+
+static struct sk_buff_head *gsk_peer_queue(struct gsk_peer *peer, bool bulk)
+{
+	return bulk ? &peer->bulk_queue : &peer->queue;
+}
+
+/* Add @delta bytes to the size of a queue of @peer, whose lock is held. */
+static void gsk_peer_account(struct gsk_peer *peer, bool bulk, int delta)
+{
+	WRITE_ONCE(peer->queue_bytes, peer->queue_bytes + delta);
+	if (bulk)
+		peer->bulk_bytes += delta;
 }
 
 /* Add @dg to the last packet of @peer, or to a new one. Return false if it is dropped. */
 static bool __gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
 			       struct gsk_dgram *dg)
 {
-	struct sk_buff *skb = skb_peek_tail(&peer->queue);
+	struct sk_buff_head *queue = gsk_peer_queue(peer, dg->bulk);
+	struct sk_buff *skb = skb_peek_tail(queue);
 
-	if (gsk_txq_full(peer->queue_bytes, dg->lossy))
+	if (gsk_txq_full(peer->queue_bytes, peer->bulk_bytes, dg->bulk,
+			 dg->lossy))
 		return false;
 
 	if (skb && gsk_gso_can_append(peer, skb, dg)) {
-		u32 other_packets = peer->queue_bytes - skb->truesize;
+		u32 old_size = skb->truesize;
 
 		if (!gsk_dgram_to_pages(b, dg))
 			return false;
 		if (gsk_dgram_append(dg, skb)) {
 			gsk_skb_cb(skb)->gso_segs++;
-			WRITE_ONCE(peer->queue_bytes,
-				   other_packets + skb->truesize);
+			gsk_peer_account(peer, dg->bulk,
+					 skb->truesize - old_size);
 			return true;
 		}
 	}
@@ -537,8 +581,8 @@ static bool __gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
 	skb = gsk_dgram_new_skb(b, dg);
 	if (!skb)
 		return false;
-	__skb_queue_tail(&peer->queue, skb);
-	WRITE_ONCE(peer->queue_bytes, peer->queue_bytes + skb->truesize);
+	__skb_queue_tail(queue, skb);
+	gsk_peer_account(peer, dg->bulk, skb->truesize);
 	return true;
 }
 
@@ -549,7 +593,7 @@ static bool __gsk_peer_enqueue(struct gsk_bearers *b, struct gsk_peer *peer,
 static u32 gsk_gso_extend(struct gsk_peer *peer, const struct gsk_dgram *dg,
 			  u32 n)
 {
-	struct sk_buff *skb = skb_peek_tail(&peer->queue);
+	struct sk_buff *skb = skb_peek_tail(gsk_peer_queue(peer, dg->bulk));
 	struct gsk_skb_cb *cb = gsk_skb_cb(skb);
 
 	if (!n || !gsk_gso_can_append(peer, skb, dg))
@@ -560,7 +604,7 @@ static u32 gsk_gso_extend(struct gsk_peer *peer, const struct gsk_dgram *dg,
 	skb_coalesce_rx_frag(skb, skb_shinfo(skb)->nr_frags - 1, n * dg->len,
 			     n * dg->len);
 	cb->gso_segs += n;
-	WRITE_ONCE(peer->queue_bytes, peer->queue_bytes + n * dg->len);
+	gsk_peer_account(peer, dg->bulk, n * dg->len);
 	return n;
 }
 
@@ -648,6 +692,12 @@ static void gsk_dgram_enqueue(struct gsk_bearers *b, struct gsk_dgram *dg,
 	}
 }
 
+/* Return the GPE_CLEAR_* flags of a datagram. */
+static u8 gsk_send_flags(const struct gpe_act_send *send)
+{
+	return ((const struct gpe_w_clear *)send->hdr)->flags;
+}
+
 static void gsk_dgram_init(struct gsk_dgram *dg,
 			   const struct gpe_act_send *send)
 {
@@ -657,7 +707,9 @@ static void gsk_dgram_init(struct gsk_dgram *dg,
 	dg->lossy = send->lossy;
 	/* A probe of the path MTU has padding, and no payload. */
 	dg->probe = send->pad && !send->n_segs;
-	dg->stream = ((const struct gpe_w_clear *)send->hdr)->flags;
+	dg->bulk = gsk_send_flags(send) & GPE_CLEAR_BULK;
+	dg->port_probe = send->port_probe;
+	dg->stream = gsk_send_flags(send) & GPE_CLEAR_MCAST;
 	dg->mcast = send->mcast;
 	dg->to = send->to;
 	dg->n_frags = 0;
@@ -674,6 +726,14 @@ static void gsk_count_drops(struct gsk_bearers *b, const struct gpe_dests *to)
 		atomic64_inc(&b->peer[to->path[i]]->tx_drops);
 }
 
+/* Add @delta bytes to the size of a list of @q, whose lock is held. */
+static void gsk_sealq_account(struct gsk_sealq *q, bool bulk, int delta)
+{
+	WRITE_ONCE(q->bytes, q->bytes + delta);
+	if (bulk)
+		WRITE_ONCE(q->bulk_bytes, q->bulk_bytes + delta);
+}
+
 /* Copy a datagram to the seal queue. Return false if it is full or out of memory. */
 static bool gsk_sealq_add(struct gsk_net *gn, const struct gpe_act_send *send,
 			  u32 key_id)
@@ -681,7 +741,8 @@ static bool gsk_sealq_add(struct gsk_net *gn, const struct gpe_act_send *send,
 	struct gsk_sealq *q = &gn->bearers->sealq;
 	struct gsk_dgram *dg;
 
-	if (gsk_txq_full(READ_ONCE(q->bytes), send->lossy))
+	if (gsk_txq_full(READ_ONCE(q->bytes), READ_ONCE(q->bulk_bytes),
+			 gsk_send_flags(send) & GPE_CLEAR_BULK, send->lossy))
 		return false;
 
 	dg = kmalloc(sizeof(*dg) + send->to.n * sizeof(u16),
@@ -702,8 +763,8 @@ static bool gsk_sealq_add(struct gsk_net *gn, const struct gpe_act_send *send,
 	dg->peers_gen = gn->peers_gen;
 
 	spin_lock(&q->lock);
-	list_add_tail(&dg->link, &q->list);
-	WRITE_ONCE(q->bytes, q->bytes + sizeof(*dg) + dg->len);
+	list_add_tail(&dg->link, dg->bulk ? &q->bulk : &q->list);
+	gsk_sealq_account(q, dg->bulk, sizeof(*dg) + dg->len);
 	spin_unlock(&q->lock);
 	return true;
 }
@@ -735,7 +796,7 @@ static bool gsk_dgram_seal(struct gsk_keys *keys, const struct gsk_dgram *dg)
 }
 
 /*
- * Move the oldest datagram, if any, to the transmit queues, and add their paths
+ * Move the next datagram, if any, to the transmit queues, and add their paths
  * to @paths. Return its cost in terms of GSK_SEAL_BURST, or 0.
  */
 static int gsk_sealq_next(struct gsk_net *gn, unsigned long *paths)
@@ -748,6 +809,8 @@ static int gsk_sealq_next(struct gsk_net *gn, unsigned long *paths)
 	lockdep_assert_held(&q->seal_lock);
 	spin_lock(&q->lock);
 	dg = list_first_entry_or_null(&q->list, struct gsk_dgram, link);
+	if (!dg)
+		dg = list_first_entry_or_null(&q->bulk, struct gsk_dgram, link);
 	spin_unlock(&q->lock);
 	if (!dg)
 		return 0;
@@ -763,7 +826,7 @@ static int gsk_sealq_next(struct gsk_net *gn, unsigned long *paths)
 	/* Only now, or a plain datagram could find the queue empty and overtake. */
 	spin_lock(&q->lock);
 	list_del(&dg->link);
-	WRITE_ONCE(q->bytes, q->bytes - sizeof(*dg) - len);
+	gsk_sealq_account(q, dg->bulk, -(int)(sizeof(*dg) + len));
 	spin_unlock(&q->lock);
 	gsk_dgram_put_pages(dg);
 	kfree(dg);
@@ -814,6 +877,7 @@ static bool gsk_act_continues(const struct gpe_act *act,
 	       act->send.to.path == send->to.path &&
 	       act->send.to.n == send->to.n && act->send.n_segs &&
 	       !act->send.lossy &&
+	       gsk_send_flags(&act->send) == gsk_send_flags(send) &&
 	       !gsk_dgram_key_id(act->send.hdr, act->send.hdr_len);
 }
 
@@ -888,10 +952,12 @@ static void gsk_peer_dequeue(struct gsk_peer *peer, struct sk_buff_head *list,
 	struct sk_buff *skb;
 
 	spin_lock(&peer->queue.lock);
-	while (*budget > 0 && (skb = __skb_dequeue(&peer->queue))) {
+	while (*budget > 0 && peer->queue_bytes) {
+		bool bulk = skb_queue_empty(&peer->queue);
+
+		skb = __skb_dequeue(gsk_peer_queue(peer, bulk));
 		*budget -= gsk_skb_cb(skb)->gso_segs;
-		WRITE_ONCE(peer->queue_bytes,
-			   peer->queue_bytes - skb->truesize);
+		gsk_peer_account(peer, bulk, -(int)skb->truesize);
 		__skb_queue_tail(list, skb);
 	}
 	spin_unlock(&peer->queue.lock);

@@ -103,7 +103,7 @@ static void gsk_udp_accepted(struct gsk_udp *udp, struct gsk_peer *peer,
 
 	/* A replayed datagram must not influence how this node sends. */
 	if (!rx->fresh) {
-		if (rx->key_id)
+		if (rx->key_id && !rx->newest)
 			WRITE_ONCE(rx->last_forged, jiffies);
 		return;
 	}
@@ -125,14 +125,14 @@ static u32 gsk_udp_segment_len(const struct sk_buff *skb)
 	return skb->len;
 }
 
-/* Return true if the datagram at @off belongs to a multicast stream. */
-static bool gsk_udp_is_stream(const struct sk_buff *skb, u32 off)
+/* Return true if the datagram at @off has the GPE_CLEAR_* @flag. */
+static bool gsk_udp_has_flag(const struct sk_buff *skb, u32 off, u8 flag)
 {
 	struct gpe_w_clear clear;
 
 	if (skb_copy_bits(skb, off, &clear, sizeof(clear)))
 		return false;
-	return clear.flags & GPE_CLEAR_MCAST;
+	return clear.magic == htons(GPE_MAGIC) && (clear.flags & flag);
 }
 
 /* Process a packet from @udp->rx.off on. Return true if datagrams remain. */
@@ -162,8 +162,22 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	rx->by_mcast = udp == &udp->brr->mcast_sock;
 	if (rx->by_mcast && !(peer && READ_ONCE(peer->up))) {
 		rx->off = rounddown(skb->len - 1, rx->seg);
-		if (gsk_udp_is_stream(skb, rx->off))
+		if (gsk_udp_has_flag(skb, rx->off, GPE_CLEAR_MCAST))
 			return false;
+	}
+
+	/*
+	 * The bulk class may come from a second port. NAT makes the probes of that
+	 * port fail, which is no fault to report as a rejected sender.
+	 */
+	if (!peer && !rx->by_mcast &&
+	    gsk_udp_has_flag(skb, 0, GPE_CLEAR_BULK)) {
+		peer = gsk_peer_find_bulk(gn->bearers, &from);
+		if (!peer) {
+			gsk_inc_stat(gn, GPE_CNT_BULK_PORT_REFUSED);
+			return false;
+		}
+		from.port = peer->addr.port;
 	}
 
 	if (!peer) {
@@ -486,15 +500,12 @@ static int gsk_udp_create(struct net *net, int family, struct socket **sock)
 static int gsk_udp_bind(struct gsk_bearer *brr, struct socket *sock,
 			const struct gsk_addr *addr, int ifindex)
 {
-	bool is_guard = !brr->guard;
 	int err;
 
-	if (!is_guard)
-		sock_set_reuseport(sock->sk);
+	sock_set_reuseport(sock->sk);
 
-	/* The guard covers IPv4 too, whatever net.ipv6.bindv6only says. */
 	if (addr->family == AF_INET6) {
-		err = gsk_udp_setopt(sock, SOL_IPV6, IPV6_V6ONLY, !is_guard);
+		err = gsk_udp_setopt(sock, SOL_IPV6, IPV6_V6ONLY, 1);
 		if (err)
 			return err;
 	}
@@ -516,11 +527,11 @@ static int gsk_udp_bind(struct gsk_bearer *brr, struct socket *sock,
 	if (err)
 		return err;
 
-	return gsk_udp_setopt(sock, SOL_SOCKET, SO_REUSEPORT, is_guard);
+	return gsk_udp_setopt(sock, SOL_SOCKET, SO_REUSEPORT, 0);
 }
 
 /*
- * Create and bind a socket. The first socket of a bearer is its guard.
+ * Create and bind a socket of @brr, which has its guard.
  * udp_sock_create() is unsuitable because it binds at once, and
  * gsk_udp_mem_exempt() must precede the first packet that is charged.
  */
@@ -538,6 +549,38 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 	if (err)
 		gsk_udp_release(*sock);
 	return err;
+}
+
+/*
+ * Create a guard: a socket that holds @port, or an ephemeral port for 0, on all
+ * addresses and devices, and receives nothing.
+ */
+static int gsk_udp_reserve(struct net *net, __be16 port, struct socket **sock)
+{
+	struct gsk_addr any = { ipv6_mod_enabled() ? AF_INET6 : AF_INET, port };
+	int err;
+
+	err = gsk_udp_create(net, any.family, sock);
+	if (err)
+		return err;
+	gsk_udp_mem_exempt((*sock)->sk);
+
+	/* It covers IPv4 too, whatever net.ipv6.bindv6only says. */
+	if (any.family == AF_INET6)
+		err = gsk_udp_setopt(*sock, SOL_IPV6, IPV6_V6ONLY, 0);
+	if (!err)
+		err = gsk_udp_bind_to(*sock, &any);
+	if (err) {
+		gsk_udp_release(*sock);
+		return err;
+	}
+
+	/*
+	 * Receive nothing, as if connected to a port that no node uses. A real
+	 * connect() would narrow the guard to one local address.
+	 */
+	inet_sk((*sock)->sk)->inet_dport = htons(1);
+	return 0;
 }
 
 static struct socket *gsk_udp_find_guard(const struct gsk_bearer *brr)
@@ -558,25 +601,61 @@ static struct socket *gsk_udp_find_guard(const struct gsk_bearer *brr)
  */
 static int gsk_udp_guard(struct gsk_bearer *brr)
 {
-	struct gsk_addr any = { ipv6_mod_enabled() ? AF_INET6 : AF_INET,
-				brr->addr.port };
 	struct socket *sock = gsk_udp_find_guard(brr);
 	int err;
 
 	/* Bearers with the same port share their guard. */
 	if (!sock) {
-		err = gsk_udp_socket(brr, &any, 0, &sock);
+		err = gsk_udp_reserve(brr->gn->net, brr->addr.port, &sock);
 		if (err)
 			return err;
+
+		err = gsk_udp_setopt(sock, SOL_SOCKET, SO_REUSEPORT, 1);
+		if (err) {
+			gsk_udp_release(sock);
+			return err;
+		}
 	}
 
-	/*
-	 * Receive nothing, as if connected to a port that no node uses. A real
-	 * connect() would narrow the guard to one local address.
-	 */
-	inet_sk(sock->sk)->inet_dport = htons(1);
 	brr->guard = sock;
 	return 0;
+}
+
+/*
+ * Reserve a source port for the bulk class, unless the node has one. Peers accept it
+ * like the bearer's port, so no user must be able to send from it. The node works
+ * without one, should all ephemeral ports be in use.
+ */
+void gsk_udp_bulk_open(struct gsk_net *gn)
+{
+	struct gsk_bearers *b = gn->bearers;
+	struct socket *sock;
+
+	lockdep_assert_held(&gn->cfg_lock);
+	if (b->bulk_guard || gsk_udp_reserve(gn->net, 0, &sock))
+		return;
+
+	b->bulk_guard = sock;
+	WRITE_ONCE(b->bulk_port, inet_sk(sock->sk)->inet_sport);
+}
+
+/* Release that port, if there is one. The node has no bearer. */
+void gsk_udp_bulk_close(struct gsk_net *gn)
+{
+	struct gsk_bearers *b = gn->bearers;
+	struct gsk_peer *peer;
+
+	lockdep_assert_held(&gn->cfg_lock);
+	if (!b->bulk_guard)
+		return;
+
+	WRITE_ONCE(b->bulk_port, 0);
+	gsk_udp_release(b->bulk_guard);
+	b->bulk_guard = NULL;
+
+	/* The next port has to be validated anew. */
+	gsk_for_each_peer(peer, b)
+		WRITE_ONCE(peer->bulk_port_until, 0);
 }
 
 /* Release the port of the closed bearer @brr, unless another bearer has it. */

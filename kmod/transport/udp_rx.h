@@ -10,6 +10,8 @@ int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
 int gsk_udp_mcast_open(struct gsk_bearer *brr, int ifindex,
 		       struct netlink_ext_ack *extack);
 void gsk_udp_close(struct gsk_udp *udp);
+void gsk_udp_bulk_open(struct gsk_net *gn);
+void gsk_udp_bulk_close(struct gsk_net *gn);
 void gsk_udp_unguard(struct gsk_bearer *brr);
 void gsk_udp_rebind(struct gsk_bearer *brr, int ifindex);
 

@@ -9,6 +9,10 @@
  * node. A clamp is a datagram size below the route's MTU. The engine sets one
  * for a black hole: a path that loses large datagrams without an ICMP error.
  * Best-effort (lossy) messages are sent once, without flow control.
+ *
+ * The bulk traffic class is a flow of its own in as many ways as the path permits:
+ * by skb->hash for the local qdisc, by its IPv6 flow label, by its DSCP if the
+ * operator has set one, and by its source port where the engine has validated that.
  */
 #include <linux/udp.h>
 #include <net/dst.h>
@@ -23,6 +27,13 @@
 
 /* Maximum bytes of best-effort messages queued in the qdisc and the device. */
 #define GSK_LOSSY_WMEM (128 << 10)
+/*
+ * The bits of skb->hash that are set in the bulk class and clear in the other. A qdisc
+ * takes either the high or the low bits, so the classes never share one of its queues.
+ */
+#define GSK_HASH_BULK 0x80000001U
+/* The DSCP is the upper six bits of the TOS or traffic class field (RFC 2474). */
+#define GSK_DSCP_SHIFT 2
 #define GSK_UDP_HDRS_V4 (sizeof(struct iphdr) + sizeof(struct udphdr))
 #define GSK_UDP_HDRS_V6 (sizeof(struct ipv6hdr) + sizeof(struct udphdr))
 
@@ -39,11 +50,15 @@ enum gsk_route_score {
  * @peer: destination
  * @sk: the bearer's socket
  * @dst: the route
- * @fl: the flow key, which also supplies addresses and ports of the packets
+ * @fl: the flow key, which also supplies the addresses and destination port
  * @route_len: maximum UDP payload that the route carries without fragmentation
  * @max_len: the same, or a PMTU clamp if that is lower
  * @frag_size: size of IP fragments including headers, or 0 for the route's MTU.
  *	This is an estimate, so it is not stored in the shared route
+ * @brr: the bearer
+ * @sport: source port of the current packet
+ * @tos: its TOS or traffic class field
+ * @label: its IPv6 flow label
  */
 struct gsk_udp_out {
 	struct gsk_peer *peer;
@@ -53,6 +68,10 @@ struct gsk_udp_out {
 	u32 route_len;
 	u32 max_len;
 	u32 frag_size;
+	const struct gsk_bearer *brr;
+	__be16 sport;
+	u8 tos;
+	__be32 label;
 };
 
 /*
@@ -246,12 +265,12 @@ static void gsk_udp_set_gso(struct sk_buff *skb)
 }
 
 static void gsk_udp_push_header(const struct gsk_udp_out *out,
-				struct sk_buff *skb, __be16 sport, __be16 dport)
+				struct sk_buff *skb, __be16 dport)
 {
 	struct udphdr *udp = skb_push(skb, sizeof(*udp));
 
 	skb_reset_transport_header(skb);
-	udp->source = sport;
+	udp->source = out->sport;
 	udp->dest = dport;
 	udp->len = htons(skb->len);
 	dst_hold(out->dst);
@@ -266,7 +285,7 @@ static void gsk_udp_xmit_frag_v4(const struct gsk_udp_out *out,
 	struct net *net = sock_net(out->sk);
 	struct iphdr *ip;
 
-	gsk_udp_push_header(out, skb, fl->fl4_sport, fl->fl4_dport);
+	gsk_udp_push_header(out, skb, fl->fl4_dport);
 	udp_set_csum(false, skb, fl->saddr, fl->daddr, skb->len);
 
 	memset(IPCB(skb), 0, sizeof(*IPCB(skb)));
@@ -277,6 +296,7 @@ static void gsk_udp_xmit_frag_v4(const struct gsk_udp_out *out,
 	memset(ip, 0, sizeof(*ip));
 	ip->version = 4;
 	ip->ihl = sizeof(*ip) / 4;
+	ip->tos = out->tos;
 	ip->protocol = IPPROTO_UDP;
 	ip->ttl = ip4_dst_hoplimit(out->dst);
 	ip->saddr = fl->saddr;
@@ -292,7 +312,7 @@ static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
 	const struct flowi6 *fl = &out->fl.u.ip6;
 	struct ipv6hdr *ip;
 
-	gsk_udp_push_header(out, skb, fl->fl6_sport, fl->fl6_dport);
+	gsk_udp_push_header(out, skb, fl->fl6_dport);
 	udp6_set_csum(false, skb, &fl->saddr, &fl->daddr, skb->len);
 
 	memset(IP6CB(skb), 0, sizeof(*IP6CB(skb)));
@@ -300,7 +320,7 @@ static void gsk_udp_xmit_frag_v6(const struct gsk_udp_out *out,
 
 	ip = skb_push(skb, sizeof(*ip));
 	skb_reset_network_header(skb);
-	ip6_flow_hdr(ip, 0, 0);
+	ip6_flow_hdr(ip, out->tos, out->label);
 	ip->nexthdr = IPPROTO_UDP;
 	ip->hop_limit = ip6_dst_hoplimit(out->dst);
 	ip->saddr = fl->saddr;
@@ -341,8 +361,8 @@ static void gsk_udp_xmit_v4(const struct gsk_udp_out *out, struct sk_buff *skb,
 
 	dst_hold(out->dst);
 	udp_tunnel_xmit_skb((struct rtable *)out->dst, out->sk, skb, fl->saddr,
-			    fl->daddr, 0, ttl, df, fl->fl4_sport, fl->fl4_dport,
-			    false, false, 0);
+			    fl->daddr, out->tos, ttl, df, out->sport,
+			    fl->fl4_dport, false, false, 0);
 }
 
 /* Send @skb over IPv6. Unless it @fits the path, this host may fragment it. */
@@ -359,9 +379,52 @@ static void gsk_udp_xmit_v6(struct gsk_udp_out *out, struct sk_buff *skb,
 
 	dst_hold(out->dst);
 	udp_tunnel6_xmit_skb(out->dst, out->sk, skb, NULL, &fl->saddr,
-			     &fl->daddr, 0, hop_limit, 0, fl->fl6_sport,
-			     fl->fl6_dport, false, 0);
+			     &fl->daddr, out->tos, hop_limit, out->label,
+			     out->sport, fl->fl6_dport, false, 0);
 #endif
+}
+
+/* Return true if the path to @peer is known to pass this node's bulk port. */
+static bool gsk_udp_bulk_port_works(struct gsk_peer *peer)
+{
+	unsigned long until = READ_ONCE(peer->bulk_port_until);
+
+	if (!until)
+		return false;
+	if (time_before(jiffies, until))
+		return true;
+
+	/* Otherwise it would become valid again when jiffies wraps around. */
+	cmpxchg(&peer->bulk_port_until, until, 0);
+	return false;
+}
+
+/* Give @skb and @out the marks of the traffic class of @skb. */
+static void gsk_udp_classify(struct gsk_udp_out *out, struct sk_buff *skb)
+{
+	const struct gsk_skb_cb *cb = gsk_skb_cb(skb);
+	const struct gsk_net *gn = out->brr->gn;
+	u32 hash = out->peer->flow_hash;
+	__be16 bulk_port;
+
+	out->sport = out->brr->addr.port;
+	if (!cb->bulk) {
+		out->tos = READ_ONCE(gn->dscp) << GSK_DSCP_SHIFT;
+		out->label = 0;
+		skb_set_hash(skb, hash & ~GSK_HASH_BULK, PKT_HASH_TYPE_L4);
+		return;
+	}
+
+	hash |= GSK_HASH_BULK;
+	out->tos = READ_ONCE(gn->bulk_dscp) << GSK_DSCP_SHIFT;
+	/* Labels that no socket has leased are in the upper half of the range. */
+	out->label = (htonl(hash) & IPV6_FLOWLABEL_MASK) |
+		     IPV6_FLOWLABEL_STATELESS_FLAG;
+	skb_set_hash(skb, hash, PKT_HASH_TYPE_L4);
+
+	bulk_port = READ_ONCE(gn->bearers->bulk_port);
+	if (bulk_port && (cb->port_probe || gsk_udp_bulk_port_works(out->peer)))
+		out->sport = bulk_port;
 }
 
 /* Count and send one packet, which may consist of several datagrams. */
@@ -380,6 +443,7 @@ static void gsk_udp_xmit(struct gsk_udp_out *out, struct sk_buff *skb)
 	atomic64_add(skb->len, &out->peer->tx_bytes);
 	if (cb->gso_segs > 1)
 		gsk_udp_set_gso(skb);
+	gsk_udp_classify(out, skb);
 
 	/* The IP stack does not know the clamp, so it has to be told the size. */
 	if (!fits && out->frag_size) {
@@ -416,9 +480,9 @@ static void gsk_udp_segment(struct gsk_udp_out *out, struct sk_buff *skb)
 			continue;
 		}
 
+		*gsk_skb_cb(one) = *gsk_skb_cb(skb);
 		gsk_skb_cb(one)->gso_size = len;
 		gsk_skb_cb(one)->gso_segs = 1;
-		gsk_skb_cb(one)->lossy = gsk_skb_cb(skb)->lossy;
 		gsk_udp_xmit(out, one);
 	}
 	consume_skb(skb);
@@ -431,7 +495,7 @@ static void gsk_udp_segment(struct gsk_udp_out *out, struct sk_buff *skb)
 void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
 		  struct sk_buff_head *list)
 {
-	struct gsk_udp_out out = { .peer = peer };
+	struct gsk_udp_out out = { .peer = peer, .brr = brr };
 	struct sk_buff *skb;
 
 	out.sk = rcu_dereference(brr->ucast_sock.sk);

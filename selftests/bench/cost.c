@@ -23,6 +23,7 @@
 #define GAP_NS 20000
 /* Messages whose credit the module returns at once; see GSK_BATCH. */
 #define BATCH 64
+#define BULK_LEN 1000
 #define WARM_UP 8
 #define BATCHES 16
 
@@ -148,6 +149,12 @@ static void measure(const char *order, u8 level, u32 len)
 		s[i] = u_member(net, i, "g");
 	for (i = 0; i < NODES; i++)
 		net->node[i].hold = true;
+	/* At this rate, larger messages belong to the bulk class. Begin there. */
+	if (len >= BULK_LEN) {
+		send_one(s[0], level, GPE_BULK_BURST);
+		u_run(net, 20 * GPE_MS);
+		read_all();
+	}
 	/* Slow start would decide how the messages fall into batches later. */
 	u_open_windows(net);
 	send_batches(s[0], level, len, WARM_UP);

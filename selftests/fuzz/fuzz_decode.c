@@ -101,6 +101,8 @@ static u32 check_body(const struct gpe_pkt *pkt, const struct gpe_ev_packet *ev,
 		return gpe_wire_lossy(again, &pkt->lossy);
 	case GPE_PK_REPORT:
 		return gpe_wire_report(again, &pkt->report);
+	case GPE_PK_PORT:
+		return gpe_wire_port(again, pkt->port.kind, pkt->port.value);
 	default:
 		return 0;
 	}

@@ -591,6 +591,17 @@ static void forge_report(struct forger *f)
 	forge_send(f, 0, false);
 }
 
+static void forge_port(struct forger *f)
+{
+	enum gpe_port_kind kind = GPE_PORT_OFFER + draw(f, 3);
+
+	forge_begin(f, GPE_PK_PORT);
+	if (one_in(f, 2))
+		gpe_wire_set_bulk(f->hdr);
+	f->len += gpe_wire_port(f->hdr + f->len, kind, draw(f, 4));
+	forge_send(f, 0, false);
+}
+
 /* Send a forgery (enum fuzz_forgery) to @to. Repeating @seed continues a stream. */
 void forge(struct fuzz_host *to, u8 what, u32 seed)
 {
@@ -613,6 +624,8 @@ void forge(struct fuzz_host *to, u8 what, u32 seed)
 		forge_credit(&f);
 	else if (what == FUZZ_FORGE_LOSSY && one_in(&f, 3))
 		forge_report(&f);
+	else if (what == FUZZ_FORGE_LOSSY && one_in(&f, 8))
+		forge_port(&f);
 	else if (what == FUZZ_FORGE_LOSSY)
 		forge_lossy(&f);
 	else if (what == FUZZ_FORGE_DETECT)

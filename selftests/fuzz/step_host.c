@@ -325,6 +325,10 @@ static void act(struct fuzz_host *h, const struct gpe_act *a)
 		CHECK(a->clamp.path < GPE_PATHS_MAX);
 		CHECK(!a->clamp.mtu || a->clamp.mtu >= GPE_PMTU_MIN);
 		break;
+	case GPE_ACT_PORT_OFFERED:
+	case GPE_ACT_PORT_WORKS:
+		CHECK(a->port.path < GPE_PATHS_MAX);
+		break;
 	case GPE_ACT_CHAN:
 		CHECK(a->chan == h);
 		break;

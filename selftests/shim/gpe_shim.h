@@ -464,6 +464,13 @@ extern u32 gpe_shim_sets_max;
 #define GPE_FLOOR_REGIONS gpe_shim_floor_regions
 extern u32 gpe_shim_floor_regions;
 
+/* When a sender changes its traffic class. */
+#define GPE_BULK_ROUND gpe_shim_bulk_round
+#define GPE_BULK_BURST gpe_shim_bulk_burst
+#define GPE_BULK_KEEP_NS gpe_shim_bulk_keep_ns
+extern u32 gpe_shim_bulk_round, gpe_shim_bulk_burst;
+extern u64 gpe_shim_bulk_keep_ns;
+
 /* Log entries that a stage records for lost markers, 1 to GPE_MARKER_DEPS_DEFAULT. */
 #define GPE_MARKER_DEPS gpe_shim_marker_deps
 extern u32 gpe_shim_marker_deps;

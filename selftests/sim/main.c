@@ -55,7 +55,8 @@ static struct sim_case request;
  * @rolled_back: runs in which a snapshot was resumed
  * @voided: those of them that ended early, see snapshot.c
  * @by_proxy: runs in which a lease was extended by proxy
- * @mcast_used, @mcast_lost: runs with that field of struct sim set
+ * @bulk_multicasts, @bulk_unicasts: runs with that field of struct sim set
+ * @mcast_used, @mcast_lost: likewise
  * @hash: sum of the seeds' hashes, which is independent of their order
  * @proc: per process: the current seed (0 when finished), and its first failed
  *	seed
@@ -77,6 +78,8 @@ struct tally {
 	u64 rolled_back;
 	u64 voided;
 	u64 by_proxy;
+	u64 bulk_multicasts;
+	u64 bulk_unicasts;
 	u64 mcast_used;
 	u64 mcast_lost;
 	bool hashed;
@@ -249,6 +252,8 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->rolled_back, S.rolled_back, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->voided, S.voided, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->by_proxy, !!S.proxy_leases, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->bulk_multicasts, S.bulk_multicasts, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->bulk_unicasts, S.bulk_unicasts, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->mcast_used, S.mcast_used, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->mcast_lost, S.mcast_lost, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
@@ -549,6 +554,19 @@ static bool report_multicast(const struct tally *t)
 	return false;
 }
 
+/* Likewise for the bulk class. */
+static bool report_bulk(const struct tally *t)
+{
+	if (request.scenario || request.nodes || t->done < 400)
+		return true;
+	printf("sim: %llu seeds had multicasts in the bulk class, and %llu unicasts\n",
+	       t->bulk_multicasts, t->bulk_unicasts);
+	if (t->bulk_multicasts >= t->done / 10 && t->bulk_unicasts >= t->done / 50)
+		return true;
+	printf("sim: those are too few\n");
+	return false;
+}
+
 static int run_range(struct tally *t, const struct sim_opts *o)
 {
 	double began = real_time();
@@ -585,6 +603,7 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 	if (t->by_proxy)
 		printf("sim: %llu seeds had leases by proxy\n", t->by_proxy);
 	died += !report_multicast(t);
+	died += !report_bulk(t);
 	printf("sim: up to %u nodes, %u groups, %u regions per node\n",
 	       t->max.nodes, t->max.groups, t->max.regions);
 	printf("sim: up to %u floors per epoch\n", t->max.floors);

@@ -244,6 +244,9 @@ static void arrive(struct sim_node *from, u32 path, u64 wait,
 	struct sim_link *l = &S.link[from->index][to];
 	u64 at = S.now + wait + latency(from, l);
 
+	if (S.faults && bulk_is(buf))
+		at += S.bulk_delay;
+
 	/* A GSO packet travels as a whole, less the datagrams that are lost. */
 	if (S.gro && !wait && l->last_sent == S.now &&
 	    l->last_len == buf->len && host_may_merge(buf, buf))
@@ -307,15 +310,18 @@ static bool policed(struct sim_link *l, const struct gpe_shim_buf *buf)
 
 /*
  * Pass a packet of @len bytes through @port, and add its queueing delay to
- * *@wait. Return false if the port drops the packet.
+ * *@wait. Return false if the port drops the packet. In a fair queue, a packet
+ * that is not @bulk waits only for its own class, and delays the other.
  */
-static bool forwarded(struct sim_port *port, u32 len, u64 *wait)
+static bool forwarded(struct sim_port *port, u32 len, bool bulk, u64 *wait)
 {
-	u64 paid_at, allowed_at, delay;
+	u64 *full_at = port->fair && !bulk ? &port->normal_full_at : &port->full_at;
+	u64 cost, paid_at, allowed_at, delay;
 
 	if (!port->rate)
 		return true;
-	paid_at = max(port->full_at, S.now) + (len + 46) * SIM_S / port->rate;
+	cost = (len + 46) * SIM_S / port->rate;
+	paid_at = max(*full_at, S.now) + cost;
 	allowed_at = S.now + port->burst * SIM_S / port->rate;
 	delay = paid_at > allowed_at ? paid_at - allowed_at : 0;
 	if (delay > port->queue * SIM_S / port->rate) {
@@ -324,7 +330,8 @@ static bool forwarded(struct sim_port *port, u32 len, u64 *wait)
 	}
 	port->passed++;
 	port->bytes += len + 46;
-	port->full_at = paid_at;
+	port->full_at = max(port->full_at, S.now) + cost;
+	*full_at = paid_at;
 	port->max_wait = max(port->max_wait, delay);
 	*wait += delay;
 	return true;
@@ -344,12 +351,14 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf,
 	version_check_packet(from, path, buf);
 	if (S.no_relay && ((struct gpe_w_head *)buf->data)->hop)
 		return;
+	if (S.bulk_cut && bulk_is(buf))
+		return;
 	if (!S.healed && attack_intercept(from->index, path, buf))
 		return;
 	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||
 	    (off & (sim_bit(from->index) | sim_bit(to))) ||
 	    (l->pmtu && min(buf->len, mtu) > l->pmtu) || policed(l, buf) ||
-	    !forwarded(&S.node[to].port, buf->len, &wait))
+	    !forwarded(&S.node[to].port, buf->len, bulk_is(buf), &wait))
 		return;
 	if (S.tap)
 		tap = S.tap(from->index, to, buf);
@@ -395,6 +404,8 @@ void sim_send(struct sim_node *from, const struct gpe_act_send *send,
 	     i++) {
 		u32 path = send->mcast ? i : send->to.path[i];
 
+		if (!send->mcast && !bulk_port_passes(from, path, send, buf))
+			continue;
 		/* Multicast is not looped back. */
 		if (sim_path_network(path) < S.n_networks &&
 		    !(send->mcast && sim_path_node(path) == from->index))

@@ -257,6 +257,10 @@ static void act(struct host *h, const struct gpe_act *a)
 	case GPE_ACT_PMTU_CLAMP:
 		clamp_mtu(n, a->clamp.path, a->clamp.mtu);
 		break;
+	case GPE_ACT_PORT_OFFERED:
+	case GPE_ACT_PORT_WORKS:
+		bulk_port_act(n, a);
+		break;
 	default:
 		break;
 	}
@@ -266,6 +270,7 @@ static void transmit(struct host *h, const struct gpe_act_send *send,
 		     struct gpe_shim_buf *buf)
 {
 	secure_check_send(container_of(h, struct sim_node, host), send);
+	bulk_check_send(container_of(h, struct sim_node, host), buf);
 	detour_check_send(container_of(h, struct sim_node, host), send, buf);
 	sim_send(container_of(h, struct sim_node, host), send, buf);
 }
@@ -578,6 +583,7 @@ static void set_bearers(struct sim_node *n, bool add, bool discover)
 	ev.bearers.discovering = discover * ev.bearers.count;
 	for (i = 0; i < ev.bearers.discovering; i++)
 		ev.bearers.addr_hash[i] = own_hash(n, i);
+	ev.bearers.bulk_port = bulk_port(n);
 	ev.bearers.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);
 	n->bearer = add;

@@ -199,6 +199,35 @@ static void draw_features(bool plain)
 	S.rng = was;
 }
 
+void sim_default_classes(void)
+{
+	gpe_shim_bulk_round = GPE_BULK_ROUND_DEFAULT;
+	gpe_shim_bulk_burst = GPE_BULK_BURST_DEFAULT;
+	gpe_shim_bulk_keep_ns = GPE_BULK_KEEP_NS_DEFAULT;
+	S.bulk_delay = 0;
+	S.one_port = 0;
+}
+
+/*
+ * Simulated applications send little. So in a third of the runs, little suffices
+ * for the bulk class, which ends soon, has a queue of its own, and meets firewalls.
+ */
+static void draw_classes(bool plain)
+{
+	u64 was = sim_rng_select(SIM_SETUP, 53, 0, 0);
+
+	bulk_reset();
+	sim_default_classes();
+	if (!plain && sim_chance(333)) {
+		gpe_shim_bulk_round = sim_rand(200);
+		gpe_shim_bulk_burst = 200 << sim_rand(7);
+		gpe_shim_bulk_keep_ns = 30 * SIM_MS << sim_rand(6);
+		S.bulk_delay = sim_chance(300) ? 0 : sim_rand(40 * SIM_MS);
+		S.one_port = sim_chance(300) ? sim_rand(U32_MAX) : 0;
+	}
+	S.rng = was;
+}
+
 /*
  * Draw the multihoming setup: the number of networks, whether a node's
  * addresses are configured as aliases, and whether nodes list their own
@@ -343,6 +372,7 @@ static void setup(const struct sim_case *c)
 	S.policy_none = sim_chance(100);
 	draw_features(scenario);
 	draw_multihoming(scenario);
+	draw_classes(scenario);
 	draw_restarts(scenario);
 	draw_multicast(scenario);
 	draw_attacks(scenario);
@@ -615,6 +645,7 @@ void sim_run_case(const struct sim_case *c)
 		S.healed = S.late_at;
 		await_convergence();
 	}
+	bulk_check_ended();
 	detour_check_ended();
 	if (!c->scenario && !big() && S.seed % 7 == 0)
 		detour_check_link();

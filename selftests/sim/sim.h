@@ -121,6 +121,8 @@ struct sim_port {
 	u32 burst; /* size of the token bucket, bytes */
 	u32 queue; /* size of the queue, bytes */
 	u64 full_at; /* time at which the bucket is full again */
+	bool fair; /* the normal class does not wait for the bulk class */
+	u64 normal_full_at; /* if @fair: @full_at without the bulk class */
 	u64 max_wait; /* longest queueing delay so far, ns */
 	u64 bytes; /* passed, with the headers of UDP, IP and Ethernet */
 	u32 passed; /* packets */
@@ -350,6 +352,12 @@ struct sim {
 	u32 mcast_loss; /* further loss per 1000 of such multicasts */
 	bool mcast_used; /* a node has received a stream by IP multicast */
 	bool mcast_lost; /* and a node has given that up */
+	u64 one_port; /* nodes whose firewall drops the bulk ports of the others */
+	u64 from_bulk_port; /* datagrams other than probes that have passed from one */
+	u32 bulk_delay; /* further delay of the bulk class during faults, ns */
+	bool bulk_cut; /* the network drops the bulk class */
+	bool bulk_multicasts; /* a multicast was sent in the bulk class */
+	bool bulk_unicasts; /* and a unicast */
 	u32 n_networks;		/* networks; every node is attached to all */
 	bool aliases; /* a peer's addresses are configured as one node */
 	bool nat; /* no node knows the addresses at which its peers see it */
@@ -463,6 +471,8 @@ bool sim_enabled(enum sim_decision kind, u32 a, u32 b, u32 c);
 void sim_shrink(const struct sim_case *bad);
 
 /* run.c */
+/* Give the traffic classes the limits of the module, and a network that treats them alike. */
+void sim_default_classes(void);
 void sim_run_case(const struct sim_case *c);
 void sim_run(u64 until);
 
@@ -757,6 +767,21 @@ void state_work(struct sim_sock *s);
 void secure_check_send(const struct sim_node *n,
 		       const struct gpe_act_send *send);
 void secure_observe(const struct sim_node *n, u64 epoch);
+
+/* check/bulk.c */
+void bulk_reset(void);
+/* Return the port that the host of @n has reserved for the bulk class. */
+u16 bulk_port(const struct sim_node *n);
+void bulk_port_act(const struct sim_node *n, const struct gpe_act *act);
+/* Return true if the datagram @buf is in the bulk class. */
+bool bulk_is(const struct gpe_shim_buf *buf);
+/* Return false if the unicast @buf is dropped on @path because of its source port. */
+bool bulk_port_passes(const struct sim_node *from, u32 path,
+		      const struct gpe_act_send *send,
+		      const struct gpe_shim_buf *buf);
+void bulk_check_send(const struct sim_node *n, const struct gpe_shim_buf *buf);
+/* In a cluster whose senders have stopped: wait until no group is in the bulk class. */
+void bulk_check_ended(void);
 
 /* check/detour.c */
 void detour_prepare(const struct gpe_event *ev);

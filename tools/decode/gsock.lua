@@ -22,13 +22,15 @@ end
 local NAMES = {
 	type = enum [[HB PROBE GOODBYE REFUSE HELLO CHALLENGE RESPONSE PREPARE PROMISE PROPOSE
 		READY ACCEPT ACCEPTED INSTALL GET PART DATA ACK STATUS REPAIR CREDIT LOSSY REPORT
-		FLUSHED]],
+		FLUSHED PORT]],
 	['item.type'] = enum [[multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN
 		FLUSHED 128=short continuation]],
 	['msg.level'] = enum '0=none fifo causal total safe',
 	['query.kind'] = enum 'query reply decline',
 	['chan.op'] = enum 'CREDIT CANCEL END ABORT',
-	['log.op'] = enum 'join connect leave transfer transferred permissions barrier floor',
+	['log.op'] = enum [[join connect leave transfer transferred permissions barrier floor
+		bulk normal]],
+	['bulk_port.kind'] = enum 'offer probe reply',
 	['credit.kind'] = enum '0=update request grant recall',
 	['hb.state'] = enum '0=joining normal wedged suspended stopped',
 	['hb.key_step'] = enum '0=none add use delete',
@@ -41,13 +43,14 @@ NAMES['frag.type'], NAMES['props.level'] = NAMES['item.type'], NAMES['msg.level'
 local BITS = {
 	['hb.flags'] = enum 'quorum formation 4=lease_low 8=closed 16=timer 32=queued',
 	['hb.key_flags'] = enum 'no_plain secure',
-	['stream.flags'] = enum 'directory repair 4=ack_now 8=tree 16=listener 32=listeners 128=wide',
-	['clear.flags'] = enum 'ip_multicast',
+	['stream.flags'] = enum [[directory repair 4=ack_now 8=tree 16=listener 32=listeners 64=bulk
+		128=wide]],
+	['clear.flags'] = enum 'ip_multicast bulk',
 	['msg.flags'] = enum '7=level query 16=uncontrolled 32=client 64=other_user 128=fragment',
 	['paxos.flags'] = enum 'nack flushed 4=unknown_epoch',
 	['props.flags'] = enum 'resync assigned 4=secure',
 	['credit.flags'] = enum 'slow wait',
-	['cut.flags'] = enum 'directory early 128=wide',
+	['cut.flags'] = enum 'directory early 64=bulk 128=wide',
 }
 
 -- The name of each field after "gsock.", its type and its label. A type is a letter and
@@ -119,6 +122,7 @@ req.cred_flags x1 Credential flags; req.gids u1 Supplementary groups
 
 lossy.flags x1 Flags; report.time u8 Time of the request; report.sent u8 Bytes sent
 report.lossy u8 Bytes sent in LOSSY; report.received u8 Bytes received
+bulk_port.kind u1 Kind; bulk_port.value u2 Port or path
 credit.limit u8 Limit or cost sent; credit.serial u4 Serial number
 credit.need u4 Blocked cost or window; credit.kind u1 Kind; credit.flags x1 Flags
 credit.idle i2 Idle less busy members
@@ -508,6 +512,7 @@ local BODIES = {
 	STATUS = acknowledgement,
 	LOSSY = 'group' .. STAMP .. 'seq lamport port dst_port lossy.flags zero zero zero',
 	REPORT = 'report.time report.sent report.lossy report.received',
+	PORT = 'bulk_port.kind zero bulk_port.value',
 }
 for name in ('PREPARE PROMISE PROPOSE READY ACCEPT ACCEPTED INSTALL GET PART'):gmatch('%u+') do
 	BODIES[name] = paxos
@@ -627,6 +632,6 @@ DissectorTable.get('udp.port'):add(PORT, gsock)
 
 -- Bearers may have any port.
 gsock:register_heuristic('udp', function(buffer, pinfo, root)
-	return buffer:len() >= HEADER_LEN and buffer(0, 4):raw() == MAGIC .. string.char(VERSION, 0) and
-		dissect(buffer, pinfo, root) > 0
+	return buffer:len() >= HEADER_LEN and buffer(0, 3):raw() == MAGIC .. string.char(VERSION) and
+		buffer(3, 1):uint() <= 3 and dissect(buffer, pinfo, root) > 0
 end)

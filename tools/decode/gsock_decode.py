@@ -24,11 +24,11 @@ except ImportError:
 VERSION = 20
 MAGIC = b'GS'
 PLAIN = bytes(4)
-IP_MULTICAST = 1
+IP_MULTICAST, BULK = 1, 2
 CLEAR_LEN, HEADER_LEN, STREAM_LEN = 32, 64, 28
 TYPES = dict(enumerate('HB PROBE GOODBYE REFUSE HELLO CHALLENGE RESPONSE PREPARE PROMISE '
                        'PROPOSE READY ACCEPT ACCEPTED INSTALL GET PART DATA ACK STATUS REPAIR '
-                       'CREDIT LOSSY REPORT FLUSHED'.split(), 1))
+                       'CREDIT LOSSY REPORT FLUSHED PORT'.split(), 1))
 ITEMS = dict(enumerate('multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN '
                        'FLUSHED'.split(), 1))
 SHORT_HEADER, CONTINUATION = 0x80, 0x81
@@ -253,6 +253,7 @@ class Decoder:
 def describe(d):
     key = 'plain' if d.key_id == PLAIN else f'key {d.key_id.hex()}'
     key += ' ip-multicast' if d.plain[3] & IP_MULTICAST else ''
+    key += ' bulk' if d.plain[3] & BULK else ''
     hop = [f'hop {d.plain[CLEAR_LEN + 1]}'] if d.plain[CLEAR_LEN + 1] else []
     return ' '.join([key, *hop, f'node {d.node} inc {d.incarnation} number {d.number}',
                      f'epoch {d.epoch}', d.type, *d.items, f'length {len(d.payload)}'])

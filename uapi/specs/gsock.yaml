@@ -446,6 +446,18 @@ attribute-sets:
           A promise that, after a reboot, epoch-floor will be far above this number;
           0 (default) if the host stores no epochs. A cluster that expects votes
           forms, or skips epoch numbers, only within the limits of a majority.
+      - name: dscp
+        type: u32
+        checks: { max: 63 }
+        doc: |
+          DSCP of the packets in the normal traffic class: heartbeats, view changes
+          and small messages. The default is 0.
+      - name: bulk-dscp
+        type: u32
+        checks: { max: 63 }
+        doc: |
+          DSCP of the packets in the bulk traffic class: state transfers, and the
+          messages of senders that keep much data in flight. The default is 0.
   -
     name: view-node
     subset-of: node
@@ -1013,7 +1025,7 @@ operations:
                         view-changes, view, awaits-donors, standalone, force,
                         epoch-floor, view-age-ms, version, version-min,
                         version-max, version-decided, standalone-auto,
-                        max-epoch, epoch-limit ]
+                        max-epoch, epoch-limit, dscp, bulk-dscp ]
     -
       name: node-set
       doc: |
@@ -1038,7 +1050,7 @@ operations:
         request:
           attributes: [ id, cluster, votes, expected-votes, partition,
                         heartbeat-ms, detect-ms, standalone, force,
-                        epoch-floor, version, epoch-limit ]
+                        epoch-floor, version, epoch-limit, dscp, bulk-dscp ]
     -
       name: bearer-add
       doc: |

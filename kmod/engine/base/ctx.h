@@ -14,6 +14,7 @@ enum gpe_timer_kind {
 	GPE_TM_REGION, /* gpe_region.timer */
 	GPE_TM_CREDIT, /* gpe_ctx.credit.timer */
 	GPE_TM_MARK, /* gpe_ctx.mark_timer */
+	GPE_TM_HOLD, /* gpe_ctx.groups.hold_timer */
 	GPE_TM_DIR, /* gpe_node.dir.timer */
 	GPE_TM_HB, /* gpe_detect.hb_timer: next heartbeat */
 	GPE_TM_CHECK, /* gpe_detect.check_timer: silent paths */
@@ -89,7 +90,7 @@ struct gpe_region_table {
 	struct list_head work; /* regions that have packets to send */
 	struct list_head pending; /* regions with gpe_region.pending set */
 	/* The rest follows from the log, and is the same on all nodes. */
-	struct gpe_region_use *uses; /* sorted by nodes and sequencer */
+	struct gpe_region_use *uses; /* sorted by nodes, class and sequencer */
 	u32 n_uses;
 	u32 n_ended; /* those in which a view has ended above @floor */
 	u64 floor; /* all nodes have finished the views that ended up to here */
@@ -106,6 +107,10 @@ struct gpe_group_table {
 	struct rb_root dying; /* dead groups that are not freed yet */
 	struct list_head blocked; /* groups with a blocked sender */
 	bool wake_due; /* a blocked group needs a wake-up */
+	/* Wakes the senders that wait for a change of their traffic class. */
+	struct gpe_timer hold_timer;
+	/* Coordinator: the groups in the bulk class, in the order of expiry. */
+	struct list_head bulk;
 };
 
 /* The members and clients on this node; owned by group/local.c. */
@@ -171,6 +176,8 @@ struct gpe_report {
  * @lossy_bytes: the best-effort part of @tx_bytes
  * @lossy_acked: the part of @lossy_bytes that precedes the latest reply
  * @lossy_window: limit of the remainder, bytes; 0 before the first use
+ * @port_probe_at: one heartbeat interval after the last probe of the bulk port, which
+ *	only bulk data causes; 0: none yet. Owned by stream/port.c
  */
 struct gpe_pace {
 	u64 tx_bytes;
@@ -190,6 +197,7 @@ struct gpe_pace {
 	u64 lossy_bytes;
 	u64 lossy_acked;
 	u64 lossy_window;
+	u64 port_probe_at;
 };
 
 /* A path whose datagrams go through a third node; see detect/failover.c. */
@@ -251,6 +259,7 @@ struct gpe_ctx {
 	struct gpe_set awaited; /* nodes that owe a reply, and are to be polled */
 	struct gpe_set suspects; /* gpe_detect_suspects() at the last check */
 	u32 n_discovering; /* bearers that use discovery */
+	u16 bulk_port; /* see struct gpe_ev_bearers */
 	u32 frag_len; /* payload bytes of a fragment */
 	u32 n_detours;
 	struct gpe_detour detour[GPE_DETOURS_MAX];
@@ -527,6 +536,7 @@ static inline u8 *gpe_send_begin(struct gpe_ctx *ctx, struct gpe_dests to,
 	send->lossy = false;
 	send->relayed = false;
 	send->no_detour = false;
+	send->port_probe = false;
 	send->pad = 0;
 	send->hdr = out->arena + out->used;
 	send->n_segs = 0;

@@ -65,7 +65,12 @@ enum {
 	GPE_TAG_DIR, /* the region of the directory log; has all nodes */
 };
 
-/* A tag has those values in its low half, and a generation in its high half. */
+/*
+ * The low half of a tag has one of those values, and GPE_TAG_BULK for a region of the
+ * bulk traffic class. The high half is a generation.
+ */
+#define GPE_TAG_BULK 0x8000ULL
+#define GPE_TAG_ROLE(tag) ((u32)((tag) & (GPE_TAG_BULK - 1)))
 #define GPE_GENERATION_SHIFT 32
 #define GPE_GENERATION(tag) ((u32)((tag) >> GPE_GENERATION_SHIFT))
 
@@ -88,7 +93,7 @@ static inline int gpe_region_id_cmp(struct gpe_region_id a,
 /* Return the rank that assigns the total order in region @id. */
 static inline u32 gpe_sequencer(struct gpe_region_id id)
 {
-	u32 tag = id.tag; /* without the generation */
+	u32 tag = GPE_TAG_ROLE(id.tag);
 
 	if (tag > GPE_TAG_DIR)
 		return tag - 1;

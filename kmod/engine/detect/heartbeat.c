@@ -152,6 +152,39 @@ static bool gpe_sender_verified(const struct gpe_node *node,
 	       node->ctx.now < p->proof.expires_ns;
 }
 
+/*
+ * Classify the unicast @pkt of the bulk class. Any number of other packets may have
+ * overtaken it, so a second window decides where the path's window has moved on.
+ */
+static enum gpe_replay_result gpe_bulk_check_replay(struct gpe_path *p,
+						    struct gpe_pkt *pkt)
+{
+	enum gpe_replay_result in_class, result;
+	bool overtaken;
+
+	/* Without a queue, nothing has overtaken it. */
+	if (pkt->number > p->window.top) {
+		gpe_replay_push(&p->bulk_window, pkt->number);
+		gpe_replay_push(&p->window, pkt->number);
+		return GPE_REPLAY_NEWEST;
+	}
+
+	/* A node that was rolled back must not find old numbers still usable. */
+	overtaken = gpe_replay_passed(&p->window, pkt->number);
+	if (overtaken && pkt->number + GPE_REPLAY_SPAN <= p->proof.mcast_floor)
+		return GPE_REPLAY_SEEN;
+
+	in_class = gpe_replay_update(&p->bulk_window, pkt->number);
+	if (in_class == GPE_REPLAY_SEEN)
+		return GPE_REPLAY_SEEN;
+
+	result = overtaken ? GPE_REPLAY_LATE :
+			     gpe_replay_update(&p->window, pkt->number);
+	pkt->newest = in_class == GPE_REPLAY_NEWEST &&
+		      result != GPE_REPLAY_SEEN;
+	return result;
+}
+
 /* Return true if the sender of @pkt has a proof on @p, and @pkt is no replay. */
 static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 				    struct gpe_pkt *pkt)
@@ -177,8 +210,10 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 	 * IP multicast may take another route, so it has a window of its own.
 	 * Numbers that unicast packets passed long ago count as seen.
 	 */
-	if (likely(!pkt->mcast))
+	if (likely(!pkt->mcast && !pkt->bulk))
 		result = gpe_replay_update(&p->window, pkt->number);
+	else if (!pkt->mcast)
+		result = gpe_bulk_check_replay(p, pkt);
 	else if (gpe_other_epoch(&node->ctx, pkt))
 		return gpe_drop(node, GPE_CNT_DROP_EPOCH);
 	else if (pkt->number > p->proof.mcast_floor)
@@ -198,6 +233,7 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 	 * crash. A multicast does not prove that unicast packets arrive.
 	 */
 	if (result == GPE_REPLAY_NEWEST && !pkt->mcast) {
+		pkt->newest = true;
 		pkt->fresh = true;
 		p->heard_ns = node->ctx.now;
 	}

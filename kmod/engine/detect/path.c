@@ -254,6 +254,7 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->proof.expires_ns = 0;
 	p->window.top = 0;
 	p->mcast_window.top = 0;
+	p->bulk_window.top = 0;
 	p->proof.mcast_floor = 0;
 	p->proof.tick_top = 0;
 

@@ -89,6 +89,7 @@ struct gpe_path {
 	struct gpe_path_proof proof;
 	struct gpe_replay window;
 	struct gpe_replay mcast_window; /* for packets with GPE_CLEAR_MCAST */
+	struct gpe_replay bulk_window; /* for the others with GPE_CLEAR_BULK */
 	struct gpe_path_hb hb;
 	struct gpe_path_rtt rtt;
 	struct gpe_path_multihome mh;

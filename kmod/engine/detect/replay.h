@@ -6,6 +6,8 @@
 #include "gpe_env.h"
 
 #define GPE_REPLAY_WORDS 32
+/* The most packet numbers that a window spans. */
+#define GPE_REPLAY_SPAN (64 * GPE_REPLAY_WORDS)
 
 /**
  * struct gpe_replay - the packet numbers that a path has accepted
@@ -32,25 +34,42 @@ static inline void gpe_replay_reset(struct gpe_replay *w, u64 top)
 	w->seen[top / 64 % GPE_REPLAY_WORDS] = U64_MAX >> (63 - top % 64);
 }
 
+/* Return true if @number is below the window, which no longer knows about it. */
+static inline bool gpe_replay_passed(const struct gpe_replay *w, u64 number)
+{
+	return number / 64 + GPE_REPLAY_WORDS <= w->top / 64;
+}
+
+/* Count @number, which is higher than all before, as seen. */
+static __always_inline void gpe_replay_push(struct gpe_replay *w, u64 number)
+{
+	u64 word = number / 64;
+
+	/* Slide the window: clear the words that the ring reuses. */
+	if (unlikely((number ^ w->top) >= 64)) {
+		u32 n = min_t(u64, word - w->top / 64, GPE_REPLAY_WORDS);
+
+		while (n--)
+			w->seen[(word - n) % GPE_REPLAY_WORDS] = 0;
+	}
+
+	w->top = number;
+	w->seen[word % GPE_REPLAY_WORDS] |= BIT_ULL(number % 64);
+}
+
 /* Classify @number, and count it as seen from now on. */
 static inline enum gpe_replay_result gpe_replay_update(struct gpe_replay *w,
 						       u64 number)
 {
-	u64 word = number / 64, top_word = w->top / 64;
-	u64 *seen = &w->seen[word % GPE_REPLAY_WORDS];
+	u64 *seen = &w->seen[number / 64 % GPE_REPLAY_WORDS];
 	u64 bit = BIT_ULL(number % 64);
-	u32 i;
 
 	if (likely(number > w->top)) {
-		/* Slide the window: clear the words that the ring reuses. */
-		for (i = 0; top_word + i < word && i < GPE_REPLAY_WORDS; i++)
-			w->seen[(word - i) % GPE_REPLAY_WORDS] = 0;
-		w->top = number;
-		*seen |= bit;
+		gpe_replay_push(w, number);
 		return GPE_REPLAY_NEWEST;
 	}
 
-	if (top_word - word >= GPE_REPLAY_WORDS || (*seen & bit))
+	if (gpe_replay_passed(w, number) || (*seen & bit))
 		return GPE_REPLAY_SEEN;
 
 	*seen |= bit;
@@ -68,7 +87,7 @@ static inline void gpe_replay_advance(struct gpe_replay *w, u64 number, u32 n)
 
 		number += count;
 		n -= count;
-		gpe_replay_update(w, number);
+		gpe_replay_push(w, number);
 		w->seen[number / 64 % GPE_REPLAY_WORDS] |= bits;
 	}
 }

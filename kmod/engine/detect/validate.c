@@ -58,6 +58,7 @@ static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
 				 max(p->window.top, pkt->number - 1));
 		gpe_replay_reset(&p->mcast_window,
 				 max(p->mcast_window.top, p->window.top));
+		gpe_replay_reset(&p->bulk_window, p->window.top);
 		proof->prompted = false;
 
 		/* Do not leave the path down until the next periodic heartbeat. */

@@ -314,6 +314,9 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 	/* The cut has delivered its unicasts. */
 	loc->unicast_to = GPE_SET_NONE;
 	loc->flush_seq = 0;
+	loc->unicast =
+		(struct gpe_unicast_class){ .load.level =
+						    loc->unicast.load.level };
 
 	switch (loc->state) {
 	case GPE_LS_JOIN_SENT:

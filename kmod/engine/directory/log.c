@@ -27,6 +27,7 @@
 #include "stream/store.h"
 #include "detect/pmtu.h"
 #include "group/channel.h"
+#include "group/grant.h"
 #include "group/view_change.h"
 #include "group/xfer.h"
 #include "group/local.h"
@@ -530,6 +531,39 @@ out:
 }
 
 /*
+ * Move @grp to the traffic class of @entry. As for a change of clients, a new stage
+ * begins under the same view id, and the flush of the old one keeps the order of the
+ * messages. Return 0, or -ENOMEM with @grp unchanged.
+ */
+static int gpe_log_class(struct gpe_node *node, struct gpe_group *grp,
+			 const struct gpe_log_entry *entry)
+{
+	struct gpe_view *view = gpe_view_grow(grp->latest, 0, 0);
+	bool was_bulk = grp->class.bulk;
+	int ret;
+
+	if (!view)
+		return -ENOMEM;
+	view->stamp = (struct gpe_vid){ node->ctx.ep.epoch, entry->index };
+	view->id = grp->latest->id;
+
+	grp->class.bulk = entry->op == GPE_OP_BULK;
+	ret = gpe_log_view_change(node, grp, entry, view);
+	if (ret) {
+		grp->class.bulk = was_bulk;
+		gpe_view_put(view);
+		return ret;
+	}
+
+	/* Senders may be waiting for the change, or may need the next one at once. */
+	if (!grp->class.bulk)
+		grp->class.renew_at = 0;
+	gpe_credit_wake(&node->ctx, grp);
+	gpe_count(&node->ctx, GPE_CNT_CLASS_CHANGES);
+	return 0;
+}
+
+/*
  * Apply @entry to its group @grp. Return 0, or -ENOMEM with the view unchanged.
  * Replicas that were created for recipients then remain, and the retry uses them.
  */
@@ -544,6 +578,9 @@ static int gpe_log_apply_group(struct gpe_node *node, struct gpe_group *grp,
 		gpe_perm_apply(node, grp, entry);
 		return 0;
 	}
+
+	if (gpe_op_is_class(entry->op))
+		return gpe_log_class(node, grp, entry);
 
 	ret = gpe_log_view(node, grp->latest, entry, &view);
 	if (ret)
@@ -588,7 +625,7 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 	 */
 	if (entry->op == GPE_OP_BARRIER)
 		gpe_barrier_apply(node, entry->grp_id);
-	if (entry->op >= GPE_OP_BARRIER)
+	if (gpe_op_is_global(entry->op))
 		return 0;
 
 	if (gpe_backlog_full(ctx, true))

@@ -45,6 +45,7 @@
 #include "group/unread.h"
 #include "directory/batch.h"
 #include "directory/bootstrap.h"
+#include "directory/class.h"
 #include "directory/log.h"
 #include "directory/perm.h"
 #include "directory/quota.h"
@@ -462,6 +463,8 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 	case GPE_OP_XFER_END:
 		return gpe_donor_xfer_end(node, grp, rank, req->port,
 					  req->reason);
+	case GPE_OP_BULK:
+		return gpe_class_request(node, grp);
 	default: /* GPE_OP_PERM: validation admits no other op */
 		return gpe_perm_request(node, grp, rank, req);
 	}
@@ -564,7 +567,8 @@ static bool gpe_local_has_request(const struct gpe_local *loc)
 {
 	return (loc->xfer_state == GPE_LX_REQ_DUE && !loc->following) ||
 	       loc->xfer_state == GPE_LX_DONE_DUE ||
-	       loc->xfer_state == GPE_LX_DISCARD_DUE || gpe_perm_due(loc);
+	       loc->xfer_state == GPE_LX_DISCARD_DUE || gpe_perm_due(loc) ||
+	       loc->bulk_due;
 }
 
 static void gpe_join_request_fill(const struct gpe_local *loc,
@@ -613,6 +617,9 @@ static void gpe_local_next_request(struct gpe_local *loc,
 	} else if (gpe_perm_due(loc)) {
 		*req = loc->perm_req->req;
 		loc->perm_req->sent = true;
+	} else if (loc->bulk_due) {
+		req->op = GPE_OP_BULK;
+		loc->bulk_due = false;
 	} else if (loc->xfer_state == GPE_LX_REQ_DUE) {
 		gpe_state_request_fill(loc, req);
 		loc->xfer_state = GPE_LX_REQ_SENT;
@@ -713,6 +720,8 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 		loc->xfer_state = xfer_state;
 		if (req.op == GPE_OP_PERM)
 			loc->perm_req->sent = false;
+		if (req.op == GPE_OP_BULK)
+			loc->bulk_due = true;
 		return false;
 	}
 
@@ -808,6 +817,7 @@ void gpe_dir_output(struct gpe_node *node)
 	}
 
 	gpe_dir_process_rejects(node);
+	gpe_class_output(node);
 	if (!gpe_data_enabled(&node->ctx))
 		return;
 

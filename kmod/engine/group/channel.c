@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Channels: the bytes of a state transfer travel as chunks in the stream from
- * the donor's node to the recipient's. The log entry of the transfer creates an
- * end of the channel on each of the two nodes, which may be the same. See
- * "Rules of transfer channels" in kmod/docs/protocol.rst.
+ * Channels: the bytes of a state transfer travel as chunks from the donor's node
+ * to the recipient's, in the stream of the bulk traffic class. The log entry of
+ * the transfer creates an end of the channel on each of the two nodes, which may
+ * be the same. See "Rules of transfer channels" in kmod/docs/protocol.rst.
  *
  *	donor                                   recipient
  *	        <--------- CREDIT ------------  accept, and after reading
@@ -634,11 +634,12 @@ static struct gpe_msg *gpe_chan_next_ctl(struct gpe_ctx *ctx,
 static bool gpe_chans_send(struct gpe_ctx *ctx, u32 rank)
 {
 	struct list_head *queue = &ctx->chans.send[rank];
+	bool remote = rank != ctx->ep.self;
 
 	while (!list_empty(queue)) {
 		struct gpe_chan *chan =
 			list_first_entry(queue, struct gpe_chan, send_link);
-		struct gpe_region *rgn = gpe_region_pair(ctx, rank);
+		struct gpe_region *rgn = gpe_region_pair_in(ctx, rank, remote);
 		struct gpe_msg *msg;
 
 		if (!rgn)

@@ -12,6 +12,7 @@
  * (group/timeline.c). A bootstrap is the choice of the member from whose state
  * the group continues when no donor is synced.
  */
+#include "group/bulk.h"
 #include "group/local.h"
 #include "base/ctx.h"
 #include "wire/item.h"
@@ -219,7 +220,8 @@ bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc)
 	u32 rank;
 
 	gpe_set_for_each(rank, loc->unicast_to) {
-		const struct gpe_region *rgn = gpe_region_pair(ctx, rank);
+		const struct gpe_region *rgn =
+			gpe_unicast_region(ctx, loc, rank);
 
 		if (!rgn)
 			return false;

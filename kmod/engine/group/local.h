@@ -6,6 +6,7 @@
 #include "gpe.h"
 #include "base/set.h"
 #include "wire/item.h"
+#include "group/load.h"
 
 struct gpe_group;
 struct gpe_ctx;
@@ -72,6 +73,8 @@ struct gpe_local {
 	bool client; /* a client rather than a member */
 	bool secure; /* see gpe_local_set_secure() */
 	bool evicted; /* see gpe_is_evicted() */
+	bool bulk_due; /* a request for the bulk class is to be sent */
+	struct gpe_unicast_class unicast;
 	/* Ranks at which unicasts may be in flight; see gpe_local_flushed(). */
 	struct gpe_set unicast_to;
 	u64 flush_seq; /* item awaited at the first of these ranks, or 0 */

@@ -5,8 +5,9 @@
  *
  * A message needs room in the send window of its stream, and credit at each
  * receiving node (group/credit.c). A multicast uses the stream of the group's
- * region, and a unicast that of the pair of nodes. Both carry the stamp of the
- * latest view in the directory, even if that is not installed yet.
+ * region, and a unicast that of the pair of nodes; group/bulk.c chooses between
+ * the two traffic classes of these. Both carry the stamp of the latest view in the
+ * directory, even if that is not installed yet.
  *
  * An anycast is a unicast to a member that the engine chooses. A query requests
  * replies, and a decline is a negative one. A client can send, but is not a
@@ -22,6 +23,7 @@
 #include "stream/region.h"
 #include "stream/send.h"
 #include "group/xfer.h"
+#include "group/bulk.h"
 #include "group/credit.h"
 #include "group/deliver.h"
 #include "group/local.h"
@@ -390,6 +392,18 @@ static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
 	gpe_region_append(ctx, rgn, msg);
 }
 
+/* Choose the traffic class of the unicasts @ev to @nodes. Return 0 or -errno. */
+static int gpe_submit_unicast_class(struct gpe_ctx *ctx, struct gpe_group *grp,
+				    struct gpe_ev_submit *ev,
+				    const struct gpe_set *nodes)
+{
+	int err = gpe_bulk_unicast(ctx, *ev->handle, nodes, ev->len);
+
+	if (err == -EAGAIN)
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
+	return err;
+}
+
 /*
  * Append a reliable message to its stream, if window and credit allow. For a
  * unicast, @dst is the rank of the destination, and @no_credit exempts it from
@@ -405,14 +419,20 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_set dst_node;
 	struct gpe_region *rgn;
 	struct gpe_msg *msg;
-	int block;
+	int block, err;
 
 	/* Choose the stream, and the nodes at which credit is needed. */
 	if (ev->unicast) {
-		dst_node = no_credit ? GPE_SET_NONE : gpe_set_of(dst);
+		dst_node = gpe_set_of(dst);
+		err = gpe_submit_unicast_class(ctx, grp, ev, &dst_node);
+		if (err)
+			return err;
+
+		if (no_credit)
+			dst_node = GPE_SET_NONE;
 		credit_nodes = &dst_node;
 		gpe_set_add(&loc->unicast_to, dst);
-		rgn = gpe_region_pair(ctx, dst);
+		rgn = gpe_unicast_region(ctx, loc, dst);
 	} else {
 		rgn = gpe_region_get(ctx, grp->region.mask, grp->region.tag);
 	}
@@ -443,6 +463,10 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (block)
 		return gpe_submit_blocked(ctx, grp, ev, block);
 
+	/* Keep bulk data out of the stream that the small messages of others use. */
+	if (!ev->unicast && gpe_bulk_multicast(ctx, loc, rgn, ev->len))
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
+
 	/* Build the message with its dependencies. */
 	for (; n_ahead; n_ahead--)
 		if (!gpe_submit_deps_ahead(ctx, st, rgn, loc->port))
@@ -461,6 +485,8 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (ev->rpc == GPE_RPC_QUERY && !ev->unicast)
 		ev->view = gpe_view_get(grp->latest);
 
+	if (ev->unicast)
+		gpe_bulk_unicast_sent(loc, rgn, dst, ev->len);
 	gpe_submit_batch_hint(ctx, rgn, ev, n_frags);
 	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
 	gpe_submit_append(ctx, grp, rgn, credit_nodes, msg);
@@ -542,7 +568,7 @@ static int gpe_dsts_resolve(const struct gpe_ctx *ctx, struct gpe_group *grp,
 static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_ev_submit *ev, const struct gpe_dsts *set)
 {
-	int block;
+	int block, err;
 	u32 rank;
 
 	/* The copies for a node enter its stream at once, like one message. */
@@ -550,8 +576,13 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if ((u64)set->n[rank] * ev->len > GPE_MSG_MAX)
 			return -EMSGSIZE;
 
+	err = gpe_submit_unicast_class(ctx, grp, ev, &set->nodes);
+	if (err)
+		return err;
+
 	gpe_set_for_each(rank, set->nodes) {
-		struct gpe_region *rgn = gpe_region_pair(ctx, rank);
+		struct gpe_region *rgn =
+			gpe_unicast_region(ctx, *ev->handle, rank);
 
 		if (!rgn)
 			return -ENOMEM;
@@ -590,7 +621,8 @@ static noinline void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_region *rgn;
 	struct gpe_msg *msg;
 
-	rgn = gpe_region_pair(ctx, rank);
+	rgn = gpe_unicast_region(ctx, loc, rank);
+	gpe_bulk_unicast_sent(loc, rgn, rank, ev->len);
 	msg = gpe_submit_msg(ctx, grp, ev, gpe_submit_frags(ctx, rgn, ev, 0),
 			     gpe_submit_flags(ev, client));
 	gpe_set_add(&loc->unicast_to, rank);

@@ -126,6 +126,7 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 	INIT_LIST_HEAD(&grp->batch_link);
 	INIT_LIST_HEAD(&grp->stages);
 	INIT_LIST_HEAD(&grp->blocked_link);
+	INIT_LIST_HEAD(&grp->class.link);
 	grp->grp_id = grp_id;
 	grp->props = *props;
 	gpe_credit_init(grp);
@@ -178,6 +179,7 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 	rb_erase(&grp->by_grp_id, &ctx->groups.by_grp_id);
 	list_del(&grp->work);
 	list_del(&grp->blocked_link);
+	list_del(&grp->class.link);
 	gpe_unread_detach(ctx, grp);
 
 	ctx->backlog -= sizeof(*grp) + gpe_view_size(grp->latest);

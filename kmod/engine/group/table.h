@@ -8,6 +8,7 @@
 #include "base/ctx.h"
 #include "wire/item.h"
 #include "group/credit.h"
+#include "group/load.h"
 #include "group/marker.h"
 
 struct gpe_xfer_group;
@@ -29,6 +30,7 @@ struct gpe_group {
 	struct gpe_set mask; /* nodes with members or clients in latest */
 	struct gpe_set member_nodes; /* nodes with members in latest */
 	struct gpe_region_id region; /* the region that carries its messages */
+	struct gpe_group_class class;
 	u32 dst_hint; /* view index of the last unicast destination */
 	u32 anycast_last; /* view index of the last anycast destination */
 

@@ -32,13 +32,15 @@
 
 /*
  * Return the region of a group on the nodes @mask, of which @members have
- * members. The choice depends only on the directory log, so all nodes agree.
+ * members. @class is its traffic class, as a tag. The choice depends only on the
+ * directory log, so all nodes agree.
  */
-static struct gpe_region_id
-gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask, struct gpe_set members)
+static struct gpe_region_id gpe_region_for(struct gpe_ctx *ctx,
+					   struct gpe_set mask,
+					   struct gpe_set members, u64 class)
 {
-	struct gpe_region_id all = { gpe_all(&ctx->ep), GPE_TAG_DEFAULT };
-	struct gpe_region_id id = { mask, GPE_TAG_DEFAULT };
+	struct gpe_region_id all = { gpe_all(&ctx->ep), class };
+	struct gpe_region_id id = { mask, class };
 	struct gpe_region_use *use;
 
 	if (gpe_set_empty(members))
@@ -49,7 +51,7 @@ gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask, struct gpe_set members)
 	 * client's node could stop the total order. The tag is that rank + 1.
 	 */
 	if (!gpe_set_has(members, gpe_sequencer(id)))
-		id.tag = 1 + gpe_set_first(members);
+		id.tag |= 1 + gpe_set_first(members);
 
 	/*
 	 * The region of all nodes needs no entry in the table of regions. So it
@@ -61,16 +63,17 @@ gpe_region_for(struct gpe_ctx *ctx, struct gpe_set mask, struct gpe_set members)
 	return use ? use->id : all;
 }
 
-/* Find the nodes and the region of @view in the current epoch. */
-static void gpe_view_place(struct gpe_ctx *ctx, const struct gpe_view *view,
-			   struct gpe_place *place)
+/* Find the nodes and the region of @view, a view of @grp, in the current epoch. */
+static void gpe_view_place(struct gpe_ctx *ctx, const struct gpe_group *grp,
+			   const struct gpe_view *view, struct gpe_place *place)
 {
+	u64 class = grp->class.bulk ? GPE_TAG_BULK : GPE_TAG_DEFAULT;
 	struct gpe_set clients;
 
 	place->members = gpe_members_mask(ctx, view->m, view->n);
 	clients = gpe_members_mask(ctx, gpe_clients(view), view->n_clients);
 	place->mask = gpe_set_or(clients, place->members);
-	place->region = gpe_region_for(ctx, place->mask, place->members);
+	place->region = gpe_region_for(ctx, place->mask, place->members, class);
 }
 
 /*
@@ -119,6 +122,8 @@ static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	/* Earlier multicasts must be charged to the nodes of the old view. */
 	gpe_credit_settle(grp);
+	if (new_epoch || gpe_region_id_cmp(grp->region, place->region))
+		grp->class.load.round_end = 0;
 	grp->mask = place->mask;
 	grp->member_nodes = place->members;
 	grp->region = place->region;
@@ -179,7 +184,7 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_stage *st = NULL;
 	struct gpe_place place;
 
-	gpe_view_place(ctx, view, &place);
+	gpe_view_place(ctx, grp, view, &place);
 
 	/* All nodes of the old region flush, even those outside the group. */
 	if (!gpe_set_empty(grp->mask) &&
@@ -251,7 +256,12 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 	bool was_in = last && last->view;
 	struct gpe_place place;
 
-	gpe_view_place(ctx, view ? view : grp->latest, &place);
+	/* Each epoch begins in the normal class, so no snapshot has to state it. */
+	list_del_init(&grp->class.link);
+	grp->class.bulk = false;
+	grp->class.renew_at = 0;
+
+	gpe_view_place(ctx, grp, view ? view : grp->latest, &place);
 
 	/*
 	 * The survivors have agreed on which markers of the closed epoch exist.

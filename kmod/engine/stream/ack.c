@@ -210,6 +210,8 @@ static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	if (progress)
 		pa->progress_ns = ctx->now;
 	pa->stable = max(pa->stable, ack->stable);
+	if (!ack->undispatched)
+		rgn->dispatched = max(rgn->dispatched, ack->cum);
 
 	/* Newly acknowledged items also end the backoff. */
 	if (ack->cum > pa->cum) {

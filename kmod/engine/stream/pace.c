@@ -100,6 +100,14 @@ u64 gpe_pace_sent(struct gpe_ctx *ctx, struct gpe_set ranks, u32 bytes)
 
 /* ---- requests for reports ---- */
 
+/* Return true if bulk data that was sent to the node of @p may still be in a queue. */
+static bool gpe_pace_bulk_queued(const struct gpe_ctx *ctx,
+				 const struct gpe_pace *p)
+{
+	return p->port_probe_at &&
+	       ctx->now < p->port_probe_at + ctx->cfg.detect_ns / 2;
+}
+
 /* If the output is full, the packet is lost. Later reports cover its bytes. */
 static void gpe_report_send(struct gpe_ctx *ctx, u32 rank,
 			    const struct gpe_report *report)
@@ -111,6 +119,11 @@ static void gpe_report_send(struct gpe_ctx *ctx, u32 rank,
 
 	gpe_wire_open(ctx, p, GPE_PK_REPORT, ctx->ep.nodes[rank].inc);
 	gpe_wire_report(p + GPE_WIRE_HDR, report);
+
+	/* If a request overtook the data, what is queued would count as lost. */
+	if (!report->rx_bytes && gpe_pace_bulk_queued(ctx, &ctx->pace[rank]))
+		gpe_wire_set_bulk(p);
+
 	gpe_wire_close(p, GPE_REPORT_LEN);
 	gpe_send_end(ctx, GPE_REPORT_LEN);
 }

@@ -459,7 +459,7 @@ static bool gpe_run_possible(const struct gpe_stream *s,
 		return false;
 
 	/* The packet numbers that follow the highest one cannot be replays. */
-	return pkt->fresh && pkt->number <= U64_MAX - ev->following;
+	return pkt->newest && pkt->number <= U64_MAX - ev->following;
 }
 
 /* Return true if item @seq of the DATA packet @d for @s belongs to the epoch. */

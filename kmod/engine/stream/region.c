@@ -8,9 +8,9 @@
  *	  send window    cwnd                            STATUS until acknowledged
  *
  * A region is a set of nodes with a tag. The tag's low half selects the sequencer or
- * the directory, and its high half is the generation. Only the nodes of a region have
- * a struct gpe_region. A use (struct gpe_region_use) records that the directory log
- * has given a region to groups; all nodes have it, and so agree on the generation.
+ * the directory, and the traffic class. Its high half is the generation. Only the nodes
+ * of a region have a struct gpe_region. A use (struct gpe_region_use) records that the
+ * log has given a region to groups; all nodes have it, and so agree on the generation.
  *
  * The floor is a log index up to which all nodes have finished the views that have
  * ended. Each new floor begins a generation, and frees the regions that are unused.
@@ -75,6 +75,7 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	rgn->self = self;
 	rgn->sequencer = gpe_sequencer(gpe_region_id(rgn));
 	rgn->dir = tag == GPE_TAG_DIR;
+	rgn->bulk = tag & GPE_TAG_BULK;
 	rgn->n = gpe_set_count(mask);
 
 	/* The ranks below this are all in @mask, so each is its own index. */
@@ -168,13 +169,13 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
  */
 static bool gpe_region_permanent(struct gpe_ctx *ctx, struct gpe_region_id id)
 {
-	if (id.tag > GPE_TAG_DIR)
+	if ((id.tag & ~GPE_TAG_BULK) > GPE_TAG_DIR)
 		return false;
 	return gpe_set_count(id.mask) <= 2 ||
 	       gpe_set_equal(id.mask, gpe_all(&ctx->ep));
 }
 
-/* Compare two regions by their nodes and sequencer, ignoring the generation. */
+/* Compare two regions by their nodes, class and sequencer, ignoring the generation. */
 static int gpe_region_use_cmp(struct gpe_region_id a, struct gpe_region_id b)
 {
 	int order = gpe_set_cmp(a.mask, b.mask);
@@ -185,8 +186,8 @@ static int gpe_region_use_cmp(struct gpe_region_id a, struct gpe_region_id b)
 }
 
 /*
- * Find the use with the nodes and sequencer of @id, in any generation. If there is
- * none, return NULL or, with @add, insert one. If the table is full, that returns
+ * Find the use with the nodes, class and sequencer of @id, in any generation. If there
+ * is none, return NULL or, with @add, insert one. If the table is full, that returns
  * NULL too, and the caller falls back on the region of all nodes.
  */
 struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
@@ -302,12 +303,12 @@ struct gpe_region *gpe_region_lookup(struct gpe_ctx *ctx,
 	return gpe_region_create(ctx, id);
 }
 
-struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank)
+struct gpe_region *gpe_region_pair_in(struct gpe_ctx *ctx, u32 rank, bool bulk)
 {
 	struct gpe_set pair = gpe_set_of(rank);
 
 	gpe_set_add(&pair, ctx->ep.self);
-	return gpe_region_get(ctx, pair, GPE_TAG_DEFAULT);
+	return gpe_region_get(ctx, pair, bulk ? GPE_TAG_BULK : GPE_TAG_DEFAULT);
 }
 
 void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn)

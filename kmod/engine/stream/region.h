@@ -224,6 +224,7 @@ struct gpe_tree {
  *	id has to be negotiated
  * @tag: see struct gpe_region_id
  * @dir: @tag is GPE_TAG_DIR
+ * @bulk: @tag has GPE_TAG_BULK
  * @dense: gpe_set_dense() of @mask
  * @stream: one per node in @mask, indexed by gpe_set_index()
  * @unused: stands for all streams that gpe_stream_get() has not allocated, and may
@@ -253,6 +254,7 @@ struct gpe_tree {
  * @members: nodes with members in the groups that have had safe messages since
  *	that entry
  * @optional: the other nodes; set by group/. The held mark may omit these
+ * @dispatched: in a pair, the other node has dispatched the messages up to this item
  * @secure_seq: items up to this one may be of secure groups that have ended
  */
 struct gpe_region {
@@ -270,6 +272,7 @@ struct gpe_region {
 	u16 self; /* rank of this node */
 	u16 sequencer; /* rank; see gpe_sequencer() */
 	bool dir;
+	bool bulk;
 	u32 n;
 	u32 dense;
 	struct gpe_stream *own; /* this node's entry in @stream */
@@ -310,6 +313,7 @@ struct gpe_region {
 	struct gpe_set status_to; /* nodes that need a STATUS packet */
 	u64 ack_at; /* delayed ACK timeout, U64_MAX: none */
 	struct gpe_fetch fetch;
+	u64 dispatched;
 	u64 secure_seq;
 	struct gpe_stream unused;
 	struct gpe_stream *stream[];
@@ -402,13 +406,15 @@ __gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask, u64 tag, bool create)
 	gpe_region_find(ctx, gpe_all(&(ctx)->ep), GPE_TAG_DIR)
 
 /* Like gpe_region_get(), for the region of this node and node @rank. */
-struct gpe_region *gpe_region_pair(struct gpe_ctx *ctx, u32 rank);
+struct gpe_region *gpe_region_pair_in(struct gpe_ctx *ctx, u32 rank, bool bulk);
+/* Likewise, in the normal traffic class. */
+#define gpe_region_pair(ctx, rank) gpe_region_pair_in(ctx, rank, false)
 /*
  * Return true if the send window admits a message, or with @ctl a control item. The
  * size does not matter, or small messages could starve a large one.
  */
 bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl);
-/* Return the use of the nodes and sequencer of @id. With @add, NULL means full. */
+/* Return the use of the nodes, class and sequencer of @id. With @add, NULL means full. */
 struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
 				      struct gpe_region_id id, bool add);
 /* Return true if region @id was freed when the floor rose, or cannot exist. */

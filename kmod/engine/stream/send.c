@@ -25,6 +25,7 @@
 #include "wire/packet.h"
 #include "stream/cut.h"
 #include "stream/pace.h"
+#include "stream/port.h"
 #include "stream/retransmit.h"
 #include "stream/region.h"
 #include "stream/store.h"
@@ -391,7 +392,7 @@ static inline void gpe_datagram_fill(struct gpe_ctx *ctx,
 /* Address the current datagram, whose header is @hdr, to the IP multicast group. */
 static void gpe_datagram_set_mcast(struct gpe_ctx *ctx, u8 *hdr)
 {
-	((struct gpe_w_clear *)hdr)->flags = GPE_CLEAR_MCAST;
+	((struct gpe_w_clear *)hdr)->flags |= GPE_CLEAR_MCAST;
 	gpe_send_current(ctx)->mcast = true;
 	gpe_count(ctx, GPE_CNT_TX_IP_MULTICAST);
 	gpe_count(ctx, GPE_CNT_TX_PACKETS);
@@ -446,6 +447,10 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			gpe_wire_by_tree(body, 0);
 		if (gpe_tx_ack_now(rgn, s, msg, next))
 			gpe_wire_ack_now(body);
+
+		/* Repairs are in the normal class, since all groups wait for them. */
+		if (rgn->bulk)
+			gpe_wire_set_bulk(dgram.hdr);
 	}
 	if (req->kind == GPE_SEND_MCAST)
 		gpe_datagram_set_mcast(ctx, dgram.hdr);
@@ -569,6 +574,9 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 	if (gpe_set_count(req->ranks) == 1)
 		req->dst_inc = ctx->ep.nodes[gpe_set_first(req->ranks)].inc;
+
+	if (rgn->bulk && req->kind != GPE_SEND_REPAIR)
+		gpe_port_poll(ctx, &req->ranks);
 
 	/* The flush of a closing epoch is not paced: all groups wait for it. */
 	if (req->kind != GPE_SEND_REPAIR &&
@@ -706,6 +714,8 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	if (all_silent)
 		rgn->resume_at = ctx->now;
 
+	if (rgn->bulk)
+		ctx->counters[GPE_CNT_TX_BULK_ITEMS] += rgn->tx_next - first;
 	if (rgn->tx_next != first)
 		gpe_tx_start_timers(ctx, rgn, first);
 	return done;
@@ -786,6 +796,18 @@ static bool gpe_tx_ack_subtree(struct gpe_region *rgn, struct gpe_stream *s,
 	return true;
 }
 
+/*
+ * Return true if @s can have unicasts, and a message that it has received in sequence
+ * may not be dispatched yet. A unicast of the other class could overtake that.
+ */
+static bool gpe_tx_undispatched(const struct gpe_region *rgn,
+				const struct gpe_stream *s)
+{
+	if (rgn->n != 2 || rgn->dir || s->by_tree)
+		return false;
+	return s->deferred || gpe_set_has(rgn->ready, s->rank);
+}
+
 /* Send the ACK for @s, with the NACKs that are due; false if the output is full. */
 static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_stream *s)
@@ -827,6 +849,8 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_wire_by_tree(body, n_nacks);
 		gpe_wire_listeners(body, s->mcast_score, listeners_below);
 	}
+	if (gpe_tx_undispatched(rgn, s))
+		gpe_wire_undispatched(body);
 	for (i = 0; i < n_nacks; i++)
 		len += gpe_wire_range(hdr + len, nacks[i].from, nacks[i].to);
 	gpe_wire_close(hdr, len);
@@ -877,6 +901,10 @@ static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_wire_by_tree(body, 0);
 	else if (s->held)
 		len += gpe_wire_held(hdr + len, s->held, s->held_without);
+
+	/* If it overtook the items, the receivers would take these for lost. */
+	if (rgn->bulk)
+		gpe_wire_set_bulk(hdr);
 
 	gpe_wire_close(hdr, len);
 	gpe_send_end(ctx, len);

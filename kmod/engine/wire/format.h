@@ -231,6 +231,12 @@ struct gpe_w_report {
 	__be64 rx_bytes;
 } __packed;
 
+struct gpe_w_port {
+	u8 kind; /* enum gpe_port_kind */
+	u8 zero;
+	__be16 value;
+} __packed;
+
 /* ---- items of DATA ---- */
 
 /*

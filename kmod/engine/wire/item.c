@@ -386,18 +386,10 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 		return reason <= GPE_XFER_END_DISCARD;
 	case GPE_OP_PERM:
 		return GPE_PERM_MASK(reason);
+	case GPE_OP_BULK:
+		return !reason;
 	}
 	return false;
-}
-
-/*
- * Return true if @op concerns the nodes of the epoch, and names no group. The
- * barrier states that their members have rejoined their groups, and the floor
- * that they have finished the views that have ended.
- */
-static bool gpe_op_is_global(u8 op)
-{
-	return op == GPE_OP_BARRIER || op == GPE_OP_FLOOR;
 }
 
 /* Validate a request without a group. It has nothing but its op and its reason. */
@@ -627,6 +619,19 @@ static bool gpe_op_ok(const struct gpe_w_log *w)
 	return false;
 }
 
+/* Validate a log entry that consists of only its header @w. */
+static bool gpe_bare_entry_ok(const struct gpe_w_log *w)
+{
+	if (w->name_len || w->n || w->ident_len)
+		return false;
+	if (gpe_op_is_class(w->op))
+		return true;
+
+	/* An entry without a group has the barrier's result in place of its id. */
+	return gpe_op_is_global(w->op) &&
+	       be64_to_cpu(w->grp_id) <= GPE_BARRIER_FORCED;
+}
+
 bool gpe_log_check(const u8 *p, u32 len)
 {
 	const struct gpe_w_log *w = (const void *)p;
@@ -636,11 +641,8 @@ bool gpe_log_check(const u8 *p, u32 len)
 	if (len < GPE_LEN(log) || len > GPE_INLINE_MAX)
 		return false;
 
-	/* An entry without a group has the barrier's result in place of its id. */
 	if (len == GPE_LEN(log))
-		return gpe_op_is_global(w->op) && !w->name_len && !w->n &&
-		       !w->ident_len &&
-		       be64_to_cpu(w->grp_id) <= GPE_BARRIER_FORCED;
+		return gpe_bare_entry_ok(w);
 
 	if (!w->n || w->n > GPE_PORT_RANGES_MAX || !gpe_op_ok(w))
 		return false;

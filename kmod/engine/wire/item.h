@@ -113,6 +113,8 @@ enum gpe_dir_op {
 	GPE_OP_PERM, /* change of owner or mode, or an eviction */
 	GPE_OP_BARRIER, /* the donors of the nodes have joined */
 	GPE_OP_FLOOR, /* the nodes have finished the ended views */
+	GPE_OP_BULK, /* a group moves to the bulk traffic class */
+	GPE_OP_NORMAL, /* log only: it returns to the normal class */
 };
 
 /* Reasons of a GPE_OP_BARRIER request. */
@@ -140,6 +142,21 @@ enum { GPE_XFER_END_OK, GPE_XFER_END_FAILED, GPE_XFER_END_DISCARD };
 static inline bool gpe_op_enters(u8 op)
 {
 	return op == GPE_OP_JOIN || op == GPE_OP_CONNECT;
+}
+
+static inline bool gpe_op_is_class(u8 op)
+{
+	return op == GPE_OP_BULK || op == GPE_OP_NORMAL;
+}
+
+/*
+ * Return true if @op concerns the nodes of the epoch, and names no group. The
+ * barrier states that their members have rejoined their groups, and the floor
+ * that they have finished the views that have ended.
+ */
+static inline bool gpe_op_is_global(u8 op)
+{
+	return op == GPE_OP_BARRIER || op == GPE_OP_FLOOR;
 }
 
 #define GPE_PORT_RANGES_MAX \

@@ -15,10 +15,12 @@
 /* gpe_w_stream.flags; see struct gpe_pkt_data and struct gpe_pkt_ack. */
 #define GPE_FLAG_DIR 1 /* the region is that of the directory */
 #define GPE_FLAG_REPAIR 2
-#define GPE_FLAG_ACK_NOW 4
+#define GPE_FLAG_ACK_NOW 4 /* in DATA */
+#define GPE_FLAG_UNDISPATCHED 4 /* in ACK */
 #define GPE_FLAG_TREE 8
 #define GPE_FLAG_LISTENER 0x10
 #define GPE_FLAG_LISTENERS 0x20
+#define GPE_FLAG_BULK 0x40 /* the region is in the bulk class */
 #define GPE_FLAG_WIDE 0x80 /* struct gpe_w_wide follows */
 #define GPE_DATA_FLAGS \
 	(GPE_FLAG_DIR | GPE_FLAG_REPAIR | GPE_FLAG_ACK_NOW | GPE_FLAG_TREE)
@@ -139,6 +141,8 @@ u32 gpe_wire_body(u8 *p, const struct gpe_stream_body *body)
 
 	if (tag == GPE_TAG_DIR)
 		flags |= GPE_FLAG_DIR;
+	if (tag & GPE_TAG_BULK)
+		flags |= GPE_FLAG_BULK;
 	if (body->repair)
 		flags |= GPE_FLAG_REPAIR;
 
@@ -160,6 +164,11 @@ u32 gpe_wire_body(u8 *p, const struct gpe_stream_body *body)
 void gpe_wire_ack_now(u8 *p)
 {
 	((struct gpe_w_stream *)p)->flags |= GPE_FLAG_ACK_NOW;
+}
+
+void gpe_wire_undispatched(u8 *p)
+{
+	((struct gpe_w_stream *)p)->flags |= GPE_FLAG_UNDISPATCHED;
 }
 
 void gpe_wire_by_tree(u8 *p, u32 ranges)
@@ -682,7 +691,8 @@ gpe_decode_region(const u8 *p, u32 len, struct gpe_region_id *id)
 {
 	const struct gpe_w_stream *w = (const void *)p;
 	const struct gpe_w_wide *wide = (const void *)(w + 1);
-	struct gpe_body body = { sizeof(*w), w->nr, w->flags & ~GPE_FLAG_WIDE };
+	struct gpe_body body = { sizeof(*w), w->nr,
+				 w->flags & ~(GPE_FLAG_WIDE | GPE_FLAG_BULK) };
 	u32 sequencer = w->sequencer;
 
 	id->mask = gpe_set_low_from_wire(w->region);
@@ -698,7 +708,8 @@ gpe_decode_region(const u8 *p, u32 len, struct gpe_region_id *id)
 		body.len = 0;
 	}
 
-	if (!gpe_tag_from_wire(id, w->flags & GPE_FLAG_DIR, sequencer))
+	if (!gpe_tag_from_wire(id, w->flags & GPE_FLAG_DIR,
+			       w->flags & GPE_FLAG_BULK, sequencer))
 		body.len = 0;
 	return body;
 }
@@ -870,6 +881,7 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
 	ack->cum = be64_to_cpu(w->seq);
 	ack->stable = be64_to_cpu(w->upto);
 	ack->by_tree = w->flags & GPE_FLAG_TREE;
+	ack->undispatched = w->flags & GPE_FLAG_UNDISPATCHED;
 	ack->held = 0;
 
 	/*
@@ -890,6 +902,8 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
 			return GPE_BAD(MALFORMED);
 		ack->origin = 0;
 		ack->n = body.nr;
+		if (!status)
+			allowed |= GPE_FLAG_UNDISPATCHED;
 	}
 	if ((body.flags & ~allowed) || ack->stable > ack->cum)
 		return GPE_BAD(MALFORMED);
@@ -997,6 +1011,30 @@ static int gpe_decode_report(const u8 *p, u32 len, struct gpe_report *r)
 	return 0;
 }
 
+u32 gpe_wire_port(u8 *p, enum gpe_port_kind kind, u16 value)
+{
+	struct gpe_w_port *w = (void *)p;
+
+	*w = (struct gpe_w_port){ .kind = kind, .value = cpu_to_be16(value) };
+	return sizeof(*w);
+}
+
+static int gpe_decode_port(const u8 *p, u32 len, struct gpe_pkt *pkt)
+{
+	const struct gpe_w_port *w = (const void *)p;
+
+	if (len != sizeof(*w))
+		return GPE_BAD(SHORT);
+	if (!w->kind || w->kind > GPE_PORT_REPLY || w->zero || pkt->hop)
+		return GPE_BAD(MALFORMED);
+
+	pkt->port.kind = w->kind;
+	pkt->port.value = be16_to_cpu(w->value);
+	if (w->kind != GPE_PORT_OFFER && pkt->port.value >= GPE_PATHS_MAX)
+		return GPE_BAD(MALFORMED);
+	return 0;
+}
+
 /*
  * Decode what follows the common header. The arguments are as for
  * gpe_decode_data().
@@ -1023,6 +1061,8 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 		return gpe_control_decode(p, len, pkt);
 	if (pkt->type == GPE_PK_CREDIT)
 		return gpe_credit_decode(p, len, pkt);
+	if (pkt->type == GPE_PK_PORT)
+		return gpe_decode_port(p, len, pkt);
 
 	if (len < GPE_LEN(stream))
 		return GPE_BAD(SHORT);
@@ -1053,9 +1093,33 @@ static bool gpe_mcast_valid(const struct gpe_w_head *w, u32 hdr_len)
 {
 	const struct gpe_w_stream *body = (const void *)(w + 1);
 
-	return w->clear.flags == GPE_CLEAR_MCAST && w->type == GPE_PK_DATA &&
-	       !w->hop && hdr_len >= sizeof(*w) + sizeof(*body) &&
+	return w->type == GPE_PK_DATA && !w->hop &&
+	       hdr_len >= sizeof(*w) + sizeof(*body) &&
 	       body->flags & GPE_FLAG_TREE;
+}
+
+/* Note the flags of the clear header in @pkt. Return false if they are not valid. */
+static __always_inline bool gpe_decode_clear_flags(const struct gpe_w_head *w,
+						   u32 hdr_len,
+						   struct gpe_pkt *pkt)
+{
+	pkt->mcast = false;
+	pkt->bulk = false;
+	if (!w->clear.flags)
+		return true;
+
+	/* Only data, and what must travel with it, is in the bulk class. */
+	if (w->clear.flags == GPE_CLEAR_BULK) {
+		pkt->bulk = true;
+		return likely(w->type == GPE_PK_DATA) ||
+		       w->type == GPE_PK_STATUS || w->type == GPE_PK_REPORT ||
+		       w->type == GPE_PK_PORT;
+	}
+
+	pkt->mcast = true;
+	pkt->bulk = w->clear.flags & GPE_CLEAR_BULK;
+	return (w->clear.flags & ~GPE_CLEAR_BULK) == GPE_CLEAR_MCAST &&
+	       gpe_mcast_valid(w, hdr_len);
 }
 
 /* A relayed datagram names its destination, and has at most the maximum size. */
@@ -1091,8 +1155,7 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	    hdr_len > ev->hdr_len)
 		return GPE_BAD(SHORT);
 
-	pkt->mcast = w->clear.flags;
-	if (unlikely(pkt->mcast) && !gpe_mcast_valid(w, hdr_len))
+	if (!gpe_decode_clear_flags(w, hdr_len, pkt))
 		return GPE_BAD(MALFORMED);
 	if (unlikely(w->hop) && !gpe_relayed_valid(w, ev->len))
 		return GPE_BAD(MALFORMED);
@@ -1108,6 +1171,7 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 	pkt->dst_inc = be64_to_cpu(w->dst_inc);
 	pkt->epoch = be64_to_cpu(w->epoch);
 	pkt->local_hash = ev->local_hash;
+	pkt->newest = false;
 	pkt->fresh = false;
 	pkt->len = ev->len;
 	pkt->buf = ev->buf;

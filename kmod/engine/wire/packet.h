@@ -54,6 +54,7 @@ enum gpe_pkt_type {
 	GPE_PK_LOSSY, /* best-effort message */
 	GPE_PK_REPORT, /* measures loss and delay of data */
 	GPE_PK_FLUSHED, /* a subtree is ready for a flush marker */
+	GPE_PK_PORT, /* validates the source port of the bulk class */
 	GPE_PK_N
 };
 
@@ -111,11 +112,19 @@ struct gpe_pkt_ack {
 	u64 held; /* STATUS: see struct gpe_stream; 0: none */
 	struct gpe_set held_without;
 	bool by_tree; /* ACK: speaks for a subtree; STATUS: is forwarded */
+	bool undispatched; /* ACK in a pair: a message up to @cum is still waiting */
 	bool listener; /* if @by_tree: the source gets the stream by IP multicast */
 	bool listeners; /* if @by_tree: any node of its subtree does */
 	u16 origin; /* if @by_tree: rank of the stream's sender */
 	u8 n;
 	struct gpe_range nack[GPE_NACKS_MAX];
+};
+
+enum gpe_port_kind { GPE_PORT_OFFER = 1, GPE_PORT_PROBE, GPE_PORT_REPLY };
+
+struct gpe_pkt_port {
+	enum gpe_port_kind kind;
+	u16 value; /* OFFER: the port; else the prober's number for the path */
 };
 
 struct gpe_pkt_repair {
@@ -342,6 +351,8 @@ struct gpe_pkt {
 	u64 epoch; /* sender's current epoch, 0: none */
 	u64 local_hash; /* see struct gpe_ev_packet */
 	bool mcast; /* has GPE_CLEAR_MCAST, however it has arrived */
+	bool bulk; /* has GPE_CLEAR_BULK */
+	bool newest; /* a verified unicast with the highest number of its class */
 	bool fresh; /* verified, and with the highest number so far on its path */
 	u32 len;
 	void *buf;
@@ -349,6 +360,7 @@ struct gpe_pkt {
 		struct gpe_pkt_data data;
 		struct gpe_pkt_ack ack;
 		struct gpe_pkt_repair repair;
+		struct gpe_pkt_port port;
 		struct gpe_pkt_credit credit;
 		struct gpe_lossy lossy;
 		struct gpe_report report;
@@ -452,6 +464,7 @@ struct gpe_stream_body {
  * selects a fragment of @msg.
  */
 u32 gpe_wire_body(u8 *p, const struct gpe_stream_body *body);
+u32 gpe_wire_port(u8 *p, enum gpe_port_kind kind, u16 value);
 u32 gpe_wire_range(u8 *p, u64 from, u64 to);
 u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without);
 u32 gpe_wire_item_len(const struct gpe_msg *msg, u32 idx);
@@ -483,10 +496,18 @@ bool gpe_wire_can_shorten(const struct gpe_msg *msg,
 			  const struct gpe_msg *prev);
 /* Make the DATA body at @p request an immediate ACK. */
 void gpe_wire_ack_now(u8 *p);
+/* State in the ACK body at @p that an acknowledged message is not dispatched yet. */
+void gpe_wire_undispatched(u8 *p);
 /* Mark the body at @p as travelling along the tree; an ACK has @ranges NACK ranges. */
 void gpe_wire_by_tree(u8 *p, u32 ranges);
 /* State in the ACK body at @p whether this node, or any below it, is a listener. */
 void gpe_wire_listeners(u8 *p, bool self, bool below);
+
+/* Put the datagram with the header @hdr into the bulk traffic class. */
+static inline void gpe_wire_set_bulk(u8 *hdr)
+{
+	((struct gpe_w_clear *)hdr)->flags |= GPE_CLEAR_BULK;
+}
 
 /* Return true if @pkt belongs to another epoch; such stream packets are ignored. */
 static inline bool gpe_other_epoch(const struct gpe_ctx *ctx,

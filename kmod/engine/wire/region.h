@@ -8,16 +8,21 @@
 /* Return the sequencer's rank that @tag names, or 0 if it names none. */
 static inline u32 gpe_tag_to_wire(u64 tag)
 {
-	return (u32)tag > GPE_TAG_DIR ? tag - 1 : 0;
+	u32 role = GPE_TAG_ROLE(tag);
+
+	return role > GPE_TAG_DIR ? role - 1 : 0;
 }
 
 /* Complete @id->tag; return false if @sequencer is not valid for @id->mask. */
 static inline bool gpe_tag_from_wire(struct gpe_region_id *id, bool dir,
-				     u32 sequencer)
+				     bool bulk, u32 sequencer)
 {
+	if (bulk)
+		id->tag |= GPE_TAG_BULK;
+
 	/*
-	 * The directory's region has neither a generation nor a named
-	 * sequencer.
+	 * The directory's region is in the normal class, and has neither a
+	 * generation nor a named sequencer.
 	 */
 	if (dir) {
 		if (id->tag || sequencer)

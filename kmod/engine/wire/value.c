@@ -22,6 +22,7 @@
 /* gpe_w_cut.flags */
 #define GPE_CUT_DIR 1
 #define GPE_CUT_EARLY 2
+#define GPE_CUT_BULK 0x40
 #define GPE_CUT_WIDE 0x80 /* struct gpe_w_wide follows */
 
 static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
@@ -41,6 +42,8 @@ static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 	w->flags = 0;
 	if (cut->region.tag == GPE_TAG_DIR)
 		w->flags |= GPE_CUT_DIR;
+	if (cut->region.tag & GPE_TAG_BULK)
+		w->flags |= GPE_CUT_BULK;
 	if (cut->early)
 		w->flags |= GPE_CUT_EARLY;
 	if (!gpe_wide_len(cut->region.mask, cut->region.tag))
@@ -118,9 +121,11 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 		sequencer |= wide->sequencer << 8;
 	}
 
-	if (w->flags & ~(GPE_CUT_DIR | GPE_CUT_EARLY | GPE_CUT_WIDE))
+	if (w->flags &
+	    ~(GPE_CUT_DIR | GPE_CUT_EARLY | GPE_CUT_BULK | GPE_CUT_WIDE))
 		return 0;
-	if (!gpe_tag_from_wire(&cut->region, w->flags & GPE_CUT_DIR, sequencer))
+	if (!gpe_tag_from_wire(&cut->region, w->flags & GPE_CUT_DIR,
+			       w->flags & GPE_CUT_BULK, sequencer))
 		return 0;
 	return gpe_cut_ok(cut) ? size : 0;
 }

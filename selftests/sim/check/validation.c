@@ -293,7 +293,7 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 			      "node %u takes the old datagram %llu on path %u "
 			      "for a sign of life",
 			      n->index, number, path);
-	if (p->heard_ns > before.heard_ns && head->clear.flags)
+	if (p->heard_ns > before.heard_ns && (head->clear.flags & GPE_CLEAR_MCAST))
 		sim_violation("replay",
 			      "node %u takes a multicast for a sign of life",
 			      n->index);
@@ -308,7 +308,7 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 		number = be64_to_cpu(head->clear.number);
 		/* note_accepted() may have moved the table. */
 		highest = &n->validation->highest[path];
-		if (inc == p->inc && !head->clear.flags)
+		if (inc == p->inc && !(head->clear.flags & GPE_CLEAR_MCAST))
 			*highest = max(*highest, number);
 		if (!note_accepted(n, path, inc, number) && !find(inc)->resumed)
 			sim_violation("replay",

@@ -149,6 +149,40 @@
 
 /* These need a scenario or many seeds. Only make sim-mutants tries them. */
 #define GPE_MUTANT_RARE(X)                                                     \
+	X(BULK_NOT_REQUESTED, "Class of a group", "class",                     \
+	  "a group with a bulk sender stays in the normal class")              \
+	X(BULK_NOT_RENEWED, "Class of a group", "class",                       \
+	  "a repeated request does not keep a group in the bulk class")        \
+	X(BULK_FOREVER, "Class of a group", "class",                           \
+	  "a group never returns to the normal class")                         \
+	X(BULK_NOT_HELD, "Waiting for the class", "class",                     \
+	  "a bulk sender fills the normal class until its request is logged")  \
+	X(BULK_HELD_FOREVER, "Waiting for the class", "class",                 \
+	  "a bulk sender waits for the coordinator without a limit")           \
+	X(BULK_WHEN_STALLED, "Bulk senders", "class",                          \
+	  "a group turns bulk while a receiver is silent")                     \
+	X(UNICASTS_NEVER_BULK, "Class of unicasts", "class",                   \
+	  "bulk unicasts stay in the normal class")                            \
+	X(UNICAST_OVERTAKES, "Class of unicasts", "V5",                        \
+	  "unicasts change their class while some are in flight")              \
+	X(UNICAST_PASSES_DEFERRED, "Class of unicasts", "V5",                  \
+	  "unicasts change their class while some wait for the log")           \
+	X(STATE_IN_NORMAL_CLASS, "Two classes", "class",                       \
+	  "a state travels in the normal class")                               \
+	X(STATUS_OVERTAKES, "Packets of the bulk class", "class",              \
+	  "STATUS of a bulk stream is in the normal class")                    \
+	X(REPORT_OVERTAKES, "Packets of the bulk class", "class",              \
+	  "requests for reports overtake bulk data")                           \
+	X(REPAIR_IN_BULK_CLASS, "Packets of the bulk class", "class",          \
+	  "the flush waits in the queue of the bulk class")                    \
+	X(BULK_SHARES_WINDOW, "Bulk window", "class",                          \
+	  "bulk data that was overtaken counts as replayed")                   \
+	X(BULK_NO_WINDOW, "Bulk window", "replay",                             \
+	  "copies of bulk data that was overtaken are accepted")               \
+	X(BULK_NO_FLOOR, "Bulk window", "class",                               \
+	  "bulk data is accepted with a number of any age")                    \
+	X(BULK_PORT_UNPROBED, "Bulk port", "class",                            \
+	  "the bulk port stays in use after its probes fail")                  \
 	X(VCLOCK_OMITS_TOTAL, "Short vectors", "V6",                           \
 	  "vector clocks omit total messages that are not stable")             \
 	X(VCLOCK_TRUNCATED, "Short vectors", "V6",                             \

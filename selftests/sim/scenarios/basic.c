@@ -775,6 +775,7 @@ static const struct sim_scenario *const tables[] = { scenarios,
 						     sim_scenarios_detour,
 						     sim_scenarios_dgram,
 						     sim_scenarios_congestion,
+						     sim_scenarios_bulk,
 						     sim_scenarios_high_latency,
 						     sim_scenarios_regressions,
 						     sim_scenarios_lease,
@@ -813,6 +814,7 @@ void sim_scenario_run(const struct sim_scenario *scenario)
 	S.faults = false;
 	S.policy_none = false;
 	S.discovery = false;
+	sim_default_classes();
 	/* The first group spans all nodes, so that any survivors have traffic. */
 	S.group_nodes[0] = all();
 	sim_trace("-- scenario %s, %u nodes", scenario->name, S.n_nodes);

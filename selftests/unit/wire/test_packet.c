@@ -798,15 +798,42 @@ static void gpe_wire_decode__ack_ranges(void **state)
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 }
 
+static void gpe_wire_decode__port(void **state)
+{
+	static const struct w_case cases[] = {
+		{ W_AT(clear.flags), 1, GPE_CLEAR_BULK, 1 },
+		{ W_AT(clear.flags), 1, GPE_CLEAR_MCAST, 0 },
+		{ BODY, 1, 0, 0 },
+		{ BODY, 1, GPE_PORT_REPLY + 1, 0 },
+		{ BODY + 1, 1, 1, 0 },
+		{ BODY + 2, 2, GPE_PATHS_MAX - 1, 1 },
+		{ BODY + 2, 2, GPE_PATHS_MAX, 0 },
+	};
+	struct w_pkt w;
+
+	(void)state;
+	w_open(&w, GPE_PK_PORT, 0);
+	w_close(&w, gpe_wire_port(w.p + BODY, GPE_PORT_PROBE, 7), 0);
+	assert_int_equal(w_decode(&w), 0);
+	assert_int_equal(w_out.port.value, 7);
+	w_cases(&w, cases, ARRAY_SIZE(cases));
+
+	put_unaligned_be64(1, w.p + W_AT(dst_inc));
+	w.p[W_AT(hop)] = GPE_HOP_FIRST;
+	assert_int_equal(w_decode(&w), GPE_BAD(MALFORMED));
+}
+
 static void gpe_wire_decode__ip_multicast(void **state)
 {
 	static const struct w_case data[] = {
 		{ W_AT(clear.flags), 1, 0, 1 },
-		{ W_AT(clear.flags), 1, 3, 0 },
+		{ W_AT(clear.flags), 1, GPE_CLEAR_MCAST | GPE_CLEAR_BULK, 1 },
+		{ W_AT(clear.flags), 1, 5, 0 },
 		{ BODY + 25, 1, 1, 0 }, /* not along the tree */
 	};
 	static const struct w_case ack[] = {
 		{ W_AT(clear.flags), 1, GPE_CLEAR_MCAST, 0 },
+		{ W_AT(clear.flags), 1, GPE_CLEAR_BULK, 0 },
 		{ BODY + 25, 1, 0x28, 1 },
 		{ BODY + 25, 1, 0x18, 0 }, /* a listener in a subtree without */
 	};
@@ -990,6 +1017,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_fragment__equal_datagrams),
 		cmocka_unit_test(gpe_wire_decode__control_items),
 		cmocka_unit_test(gpe_wire_decode__ack_ranges),
+		cmocka_unit_test(gpe_wire_decode__port),
 		cmocka_unit_test(gpe_wire_decode__ip_multicast),
 		cmocka_unit_test(gpe_wire_decode__max_nack_ranges),
 		cmocka_unit_test(gpe_wire_decode__repair_ranges),
