@@ -109,7 +109,8 @@ static const struct verb node_verbs[] = {
 	  .syntax = "[id N] [cluster NAME] [votes N] [expected-votes N]\n"
 		    "[partition primary|none] [heartbeat MS] [detect MS]\n"
 		    "[standalone on|off|auto] [epoch-floor N]\n"
-		    "[epoch-limit N] [version N|auto] [-f]",
+		    "[epoch-limit N] [version N|auto] [dscp N]\n"
+		    "[bulk-dscp N] [-f]",
 	  .what =
 	  "Change settings of this node. If one is rejected, none changes.\n"
 	  "  id              1 to 2147483647, unique in the cluster\n"
@@ -142,6 +143,8 @@ static const struct verb node_verbs[] = {
 	  "                  the highest that all nodes speak, once all are\n"
 	  "                  present. A number on all nodes does not wait for\n"
 	  "                  absent nodes\n"
+	  "  dscp            0 to 63: DSCP of heartbeats and small messages\n"
+	  "  bulk-dscp       0 to 63: DSCP of state transfers and bulk senders\n"
 	  "After a change of the id or the cluster name, the node leaves its\n"
 	  "cluster and joins as a new node.",
 	  .example = "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100 detect 1200" },

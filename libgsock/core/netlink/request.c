@@ -271,6 +271,8 @@ const char *gsock_error_attr_name(const struct gsock_ctx *ctx)
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_EPOCH_FLOOR, "epoch-floor" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_EPOCH_LIMIT, "epoch-limit" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_VERSION, "version" },
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_DSCP, "dscp" },
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_BULK_DSCP, "bulk-dscp" },
 		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_ADDR, "address" },
 		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_PORT, "port" },
 		{ GSOCK_CMD_BEARER_ADD, GSOCK_A_BEARER_DISCOVER, "discover" },

@@ -38,6 +38,8 @@ static const struct field node_fields[] = {
 	{ "version_decided", GSOCK_A_NODE_VERSION_DECIDED, FIELD_NUM },
 	{ "heartbeat_ms", GSOCK_A_NODE_HEARTBEAT_MS, FIELD_NUM },
 	{ "detect_ms", GSOCK_A_NODE_DETECT_MS, FIELD_NUM },
+	{ "dscp", GSOCK_A_NODE_DSCP, FIELD_NUM },
+	{ "bulk_dscp", GSOCK_A_NODE_BULK_DSCP, FIELD_NUM },
 	{ "addr_family", GSOCK_A_NODE_ADDR_FAMILY, FIELD_NUM },
 	{ "groups", GSOCK_A_NODE_GROUPS, FIELD_NUM },
 	{ "awaits_donors", GSOCK_A_NODE_AWAITS_DONORS, FIELD_BOOL },
@@ -98,6 +100,17 @@ static void show_quorum(const struct gsock_rec *node)
 	else if (suspended_by_host(node))
 		puts("standalone    off, because the host belongs to a "
 		     "cluster");
+}
+
+static void show_dscp(const struct gsock_rec *node)
+{
+	uint64_t dscp = gsock_rec_num(node, GSOCK_A_NODE_DSCP);
+	uint64_t bulk_dscp = gsock_rec_num(node, GSOCK_A_NODE_BULK_DSCP);
+
+	if (dscp || bulk_dscp)
+		printf("dscp          %" PRIu64 ", for bulk traffic %" PRIu64
+		       "\n",
+		       dscp, bulk_dscp);
 }
 
 static void show_version(const struct gsock_rec *node)
@@ -238,6 +251,7 @@ static void show_node(const struct gsock_rec *node,
 	printf("heartbeat     %" PRIu64 " ms, detection after %" PRIu64 " ms\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),
 	       gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));
+	show_dscp(node);
 	show_version(node);
 	printf("groups        %" PRIu64 "\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_GROUPS));

@@ -126,6 +126,8 @@ static void print_settings(const struct conf *conf,
 			   const struct gsock_rec *node, FILE *f)
 {
 	uint64_t version = gsock_rec_num(node, GSOCK_A_NODE_VERSION);
+	uint64_t dscp = gsock_rec_num(node, GSOCK_A_NODE_DSCP);
+	uint64_t bulk_dscp = gsock_rec_num(node, GSOCK_A_NODE_BULK_DSCP);
 
 	if (!is_shared(conf))
 		fprintf(f,
@@ -148,6 +150,9 @@ static void print_settings(const struct conf *conf,
 		gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));
 	if (version)
 		fprintf(f, "node set version %" PRIu64 "\n", version);
+	if (dscp || bulk_dscp)
+		fprintf(f, "node set dscp %" PRIu64 " bulk-dscp %" PRIu64 "\n",
+			dscp, bulk_dscp);
 }
 
 /* A rollback applies this word, so it must not turn the default into a choice. */

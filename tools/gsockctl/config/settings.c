@@ -27,6 +27,8 @@ static const struct setting_syntax {
 	{ "epoch-floor", GSOCK_A_NODE_EPOCH_FLOOR, 0, EPOCH_FLOOR_MAX },
 	{ "epoch-limit", GSOCK_A_NODE_EPOCH_LIMIT, 0, INT64_MAX },
 	{ "version", GSOCK_A_NODE_VERSION, 1, 255 },
+	{ "dscp", GSOCK_A_NODE_DSCP, 0, 63 },
+	{ "bulk-dscp", GSOCK_A_NODE_BULK_DSCP, 0, 63 },
 };
 
 #define N_KEYWORDS (sizeof(syntax) / sizeof(syntax[0]))
@@ -47,6 +49,8 @@ void settings_set_defaults(struct settings *settings)
 	settings_put(settings, GSOCK_A_NODE_HEARTBEAT_MS, 100, 0);
 	settings_put(settings, GSOCK_A_NODE_DETECT_MS, 1200, 0);
 	settings_put(settings, GSOCK_A_NODE_VERSION, VERSION_AUTO, 0);
+	settings_put(settings, GSOCK_A_NODE_DSCP, 0, 0);
+	settings_put(settings, GSOCK_A_NODE_BULK_DSCP, 0, 0);
 }
 
 void settings_merge(struct settings *to, const struct settings *from)
