@@ -786,7 +786,7 @@ enum gpe_act_type {
 	GPE_ACT_FAULT, /* a node was suspected, excluded or suspended */
 	GPE_ACT_CHAN, /* gpe_chan_poll() may have a new result */
 	GPE_ACT_CLIENT_LEFT, /* a client has left; all its messages are delivered */
-	GPE_ACT_PORT_OFFERED, /* accept the bulk class of a path from this port too */
+	GPE_ACT_PORT_OFFERED, /* until GPE_ACT_PEER, accept bulk from this port too */
 	GPE_ACT_PORT_WORKS, /* send the bulk class on a path from the bulk port */
 };
 

@@ -92,6 +92,8 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 	case GPE_ACT_PEER:
 		__set_bit(act->peer.path, gn->bearers->changed);
 		WRITE_ONCE(gn->bearers->peer[act->peer.path]->up, act->peer.up);
+		/* After a restart, any user of that host may have the old port. */
+		WRITE_ONCE(gn->bearers->peer[act->peer.path]->bulk_port, 0);
 		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_FAULT:

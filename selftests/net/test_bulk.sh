@@ -85,7 +85,7 @@ undisturbed() {
 	[ "$(counter 1 suspicions) $(counter 2 drop_replay) $(counter 2 drop_path)" = "$before" ]
 }
 
-calms_down() {
+returns_to_normal() {
 	local changes
 	changes=$(counter 1 class_changes)
 	kill_bg flood
@@ -106,8 +106,8 @@ beside 'buffers of 8 MiB' 65000 8388608
 check 'the classes have their DSCPs, and bulk data has another source port' marked
 check 'bulk data passes a firewall that drops the other port' passes_firewall
 check_timing 'and does not delay a small message then' small_is_fast
-check_timing 'no node was suspected, and no packet taken for a replay or a stranger' undisturbed
-check 'the idle group returns to the normal class' calms_down
+check_timing 'no node was suspected, and no packet was replayed or from an unknown node' undisturbed
+check 'the idle group returns to the normal class' returns_to_normal
 check 'the DSCPs are saved and restored' saved
 
 IPV=6 KEYED=1

@@ -120,7 +120,7 @@ static u64 class_changes(u32 i)
 	return counter_sum(bit(i), GPE_CNT_CLASS_CHANGES);
 }
 
-/* A sender turns bulk, stays so for longer than one request lasts, and calms down. */
+/* A sender turns bulk, stays so for longer than one request lasts, and then stops. */
 static void beside(bool unicast)
 {
 	struct flood flood = { .unicast = unicast };
@@ -150,7 +150,7 @@ static void beside(bool unicast)
 	flood.len = 64;
 	run_flood(&flood, 2);
 	expect(counter_sum(all(), GPE_CNT_TX_BULK_ITEMS) == items,
-	       "a calm sender should return to the normal class");
+	       "an idle sender should return to the normal class");
 
 	S.node[receiver()].port.rate = 0;
 }
@@ -339,7 +339,7 @@ static void firewall(void)
 }
 
 /* A group without the coordinator goes on although its request gets no reply. */
-static void deaf_coordinator(void)
+static void lost_request(void)
 {
 	struct flood flood = { .len = GPE_BULK_BURST };
 	u32 coordinator;
@@ -418,8 +418,8 @@ const struct sim_scenario sim_scenarios_bulk[] = {
 	  overtaken },
 	{ "bulk-firewall", "a firewall drops the bulk port at times", 2, 3,
 	  firewall },
-	{ "bulk-deaf-coordinator", "a request for the bulk class is lost", 3, 3,
-	  deaf_coordinator },
+	{ "bulk-lost-request", "a request for the bulk class is lost", 3, 3,
+	  lost_request },
 	{ "bulk-silent-receiver", "small messages pile up without ACKs", 2, 3,
 	  silent_receiver },
 	{ "bulk-crash", "a node crashes while a bulk queue stands", 3, 4,

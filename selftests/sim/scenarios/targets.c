@@ -24,7 +24,7 @@ static const struct {
 	{ "BULK_NOT_RENEWED", "bulk-beside" },
 	{ "BULK_FOREVER", "bulk-beside" },
 	{ "BULK_NOT_HELD", "bulk-beside" },
-	{ "BULK_HELD_FOREVER", "bulk-deaf-coordinator" },
+	{ "BULK_HELD_FOREVER", "bulk-lost-request" },
 	{ "BULK_WHEN_STALLED", "bulk-silent-receiver" },
 	{ "UNICASTS_NEVER_BULK", "bulk-unicasts" },
 	{ "UNICAST_OVERTAKES", "bulk-unicast-loss" },
