@@ -422,6 +422,7 @@ SIM_SCENARIO(kv, history_byte_limit)
 		return;
 	kvt_start(3, 0);
 	c = connected_client(0);
+	sim_crash(sim_node(2)); /* saves a third of the time */
 	for (int i = 0; i < 140; i++) {
 		SIM_CHECK(!KVT(c, PUT("k", value)).error);
 		if (i != 125)
