@@ -25,8 +25,7 @@ enum kv_request {
 
 /* The flags of a request. */
 enum {
-	KV_DURABLE_ONLY =
-		1, /* one replica answers, from what it knows to be durable */
+	KV_DURABLE_ONLY = 1, /* read only what is known to be durable */
 	KV_WITH_PREV = 2, /* KV_WATCH: send the previous state of each key */
 	KV_ANY_BOUND =
 		4, /* KV_WATCH: withhold changes while either bound holds */
