@@ -653,7 +653,7 @@ void gsk_udp_bulk_close(struct gsk_net *gn)
 	gsk_udp_release(b->bulk_guard);
 	b->bulk_guard = NULL;
 
-	/* The next port has to be validated anew. */
+	/* The next port has to be validated again. */
 	gsk_for_each_peer(peer, b)
 		WRITE_ONCE(peer->bulk_port_until, 0);
 }

@@ -51,7 +51,7 @@ struct depot_host {
  * struct depot_call - a call that a script makes
  * @error: 1 until the call has ended
  * @text: describes @error
- * @version: the version of the state that has answered
+ * @version: the version of the state that has replied
  * @bytes: the size of its items
  * @checksum: of all commands that have changed it
  */
