@@ -535,7 +535,7 @@ static int take_slice(struct rebuild *rb, struct rbuf b)
 
 /* ---- the interface ---- */
 
-void rebuild_question(const struct rebuild *rb, struct wbuf *b)
+void rebuild_put_query(const struct rebuild *rb, struct wbuf *b)
 {
 	const struct table_copy *c = rb->copy;
 	bool describing = rb->stage == REBUILD_DESCRIBING;
@@ -550,20 +550,20 @@ void rebuild_question(const struct rebuild *rb, struct wbuf *b)
 	put_num(b, c->rows.len, 4);
 }
 
-int rebuild_answer(struct rebuild *rb, struct rbuf answer)
+int rebuild_take_reply(struct rebuild *rb, struct rbuf reply)
 {
 	int err;
 
-	/* A commit for each answer keeps the write-ahead log short. */
+	/* A commit for each reply keeps the write-ahead log short. */
 	err = db_exec(&rb->r.db, "BEGIN", "");
 	if (err)
 		return err;
 
 	if (rb->stage == REBUILD_DESCRIBING) {
-		err = take_description(rb, answer);
+		err = take_description(rb, reply);
 		next_description(rb);
 	} else {
-		err = take_slice(rb, answer);
+		err = take_slice(rb, reply);
 	}
 	return err ?: db_exec(&rb->r.db, "COMMIT", "");
 }
@@ -571,29 +571,29 @@ int rebuild_answer(struct rebuild *rb, struct rbuf answer)
 int rebuild_run(struct rebuild *rb, char *const *paths)
 {
 	struct source sources[SOURCES_MAX] = {};
-	struct wbuf question = {}, answer = {};
+	struct wbuf query = {}, reply = {};
 	unsigned int place;
 	int err = 0;
 
 	while (!err && rebuild_asks(rb)) {
 		place = rb->asked->place;
-		question.len = 0;
-		answer.len = 0;
+		query.len = 0;
+		reply.len = 0;
 
-		rebuild_question(rb, &question);
-		source_answer(&sources[place], paths[place],
-			      rbuf_of(question.data, question.len), &answer);
-		if (question.failed || answer.failed)
+		rebuild_put_query(rb, &query);
+		source_reply(&sources[place], paths[place],
+			     rbuf_of(query.data, query.len), &reply);
+		if (query.failed || reply.failed)
 			err = rsm_nomem(&rb->r);
 		else
-			err = rebuild_answer(rb,
-					     rbuf_of(answer.data, answer.len));
+			err = rebuild_take_reply(rb, rbuf_of(reply.data,
+							     reply.len));
 	}
 
 	for (place = 0; place < SOURCES_MAX; place++)
 		source_close(&sources[place]);
-	free(question.data);
-	free(answer.data);
+	free(query.data);
+	free(reply.data);
 	return err;
 }
 

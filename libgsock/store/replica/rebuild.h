@@ -2,7 +2,7 @@
 /*
  * Rebuilding a database from the intact rows of several damaged ones (R19 and R20 in
  * toolkit.rst). A source is a directory with a replica's files. A rebuild asks its sources
- * one question at a time, and leaves it to its owner to carry questions and answers: over
+ * one query at a time, and leaves it to its owner to carry queries and replies: over
  * the network in repair.c, and by a call in the offline command.
  */
 #ifndef STORE_REBUILD_H
@@ -16,19 +16,19 @@
 #define SOURCES_MAX (PEERS_MAX * SOURCES_PER_REPLICA)
 
 /*
- * A question is  type:1 summary_root:4 log_root:4, and for SOURCE_ROWS  scan offset:4.
- * The answer to SOURCE_DESCRIBE is  id:8 term:8 index:8 sums summary:blob.
- * The answer to SOURCE_ROWS is  scan size:4 hash:8, and the step's rows from the offset on.
- * An empty answer says that there is no such source.
+ * A query is  type:1 summary_root:4 log_root:4, and for SOURCE_ROWS  scan offset:4.
+ * The reply to SOURCE_DESCRIBE is  id:8 term:8 index:8 sums summary:blob.
+ * The reply to SOURCE_ROWS is  scan size:4 hash:8, and the step's rows from the offset on.
+ * An empty reply says that there is no such source.
  */
 enum { SOURCE_DESCRIBE, SOURCE_ROWS };
 
 /* ---- source.c ---- */
 
 /**
- * struct source - the files in a directory, opened for answering; zeroed memory is closed
+ * struct source - the files in a directory, opened for queries; zeroed memory is closed
  * @reader: the database
- * @description: the answer to SOURCE_DESCRIBE
+ * @description: the reply to SOURCE_DESCRIBE
  */
 struct source {
 	struct db_reader *reader;
@@ -37,9 +37,9 @@ struct source {
 
 /* Return the path of source @n of the replica in @dir, for sqlite3_free(), or NULL. */
 char *source_path(const char *dir, unsigned int n);
-/* Append the answer to @question. This opens @s on @dir if necessary, and never writes. */
-void source_answer(struct source *s, const char *dir, struct rbuf question,
-		   struct wbuf *answer);
+/* Append the reply to @query. This opens @s on @dir if necessary, and never writes. */
+void source_reply(struct source *s, const char *dir, struct rbuf query,
+		  struct wbuf *reply);
 void source_close(struct source *s);
 /* Return whether @row, from the table "log", matches its own checksum. */
 bool source_entry_is_intact(const struct db_row *row);
@@ -96,7 +96,7 @@ enum rebuild_stage {
  * @stage: its progress
  * @sources: from REBUILD_DESCRIBED on, those that were found, best first
  * @count: their number
- * @asked: the source of the next question
+ * @asked: the source of the next query
  * @base: the source whose state is being rebuilt
  * @keeps_partial: a table that cannot be completed is left with only reliable rows
  * @copy: private to rebuild.c
@@ -118,19 +118,19 @@ int rebuild_new(struct rebuild **rb, struct gsock_loop *loop, const char *dir,
 		const struct rsm_ops *ops, void *arg);
 /* Free @rb, which may be NULL, and delete its database unless that was installed. */
 void rebuild_free(struct rebuild *rb);
-/* Add a source, before the first question. There must be one, and at most SOURCES_MAX. */
+/* Add a source, before the first query. There must be one, and at most SOURCES_MAX. */
 void rebuild_add(struct rebuild *rb, unsigned int place, unsigned int flags);
 
-/* Return whether the rebuild has a question for @rb->asked. */
+/* Return whether the rebuild has a query for @rb->asked. */
 static inline bool rebuild_asks(const struct rebuild *rb)
 {
 	return rb->stage == REBUILD_DESCRIBING || rb->stage == REBUILD_COPYING;
 }
 
-void rebuild_question(const struct rebuild *rb, struct wbuf *question);
-/* Take the answer. If it is empty or invalid, the rebuild goes on without that source. */
-int rebuild_answer(struct rebuild *rb, struct rbuf answer);
-/* Answer all questions from local directories, which @paths has by place. */
+void rebuild_put_query(const struct rebuild *rb, struct wbuf *query);
+/* Take the reply. If it is empty or invalid, the rebuild goes on without that source. */
+int rebuild_take_reply(struct rebuild *rb, struct rbuf reply);
+/* Serve all queries from local directories, which @paths has by place. */
 int rebuild_run(struct rebuild *rb, char *const *paths);
 /* Begin to rebuild the state of @base, in place of any earlier result. */
 int rebuild_copy(struct rebuild *rb, const struct source_state *base);

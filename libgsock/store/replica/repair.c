@@ -5,9 +5,9 @@
  * the intact rows of all members, and returns as the same disk:
  *
  *	damaged replica                    each member, in any phase, and itself
- *	   |-- ASK: what do you have? ----->|
- *	   |-- ASK: the rows of a range --->|  reads its files, and its damaged copies
- *	   |<-------------------- ANSWER ---|
+ *	   |-- FETCH: what do you have? --->|
+ *	   |-- FETCH: the rows of a range ->|  reads its files, and its damaged copies
+ *	   |<------------------- FETCHED ---|
  *	   |  verify the sums, swap the files, and join the recovery
  *
  * After protocol-aware recovery (R. Alagappan et al., FAST 2018).
@@ -18,26 +18,26 @@
 #include "replica/rebuild.h"
 
 /* How long a damaged replica waits for a majority to serve, before it rebuilds. */
-#define PATIENCE_TICKS 2
+#define START_TICKS 2
 /* How long it waits for absent replicas, before it gives up rows that it does not need. */
 #define ABSENCE_TICKS 10
-/* A question is repeated after the first time, and its source given up after the second. */
+/* A query is repeated after the first time, and its source given up after the second. */
 #define REPEAT_TICKS 3
-#define ANSWER_TICKS 8
+#define REPLY_TICKS 8
 /* That time, and the pause between two attempts, are doubled at most so often. */
 #define BACKOFF_MAX 8
 
 /**
  * struct repair - the part of a replica in repairs, its own and those of others
- * @sources: its own files, while questions arrive
+ * @sources: its own files, while queries arrive
  * @changes: the value of sqlite3_total_changes() when they were opened
- * @asked_recently: a question has arrived since the last tick
+ * @asked_recently: a query has arrived since the last tick
  * @rebuild: the current attempt, or NULL
  * @members: the view at its start. The place of a source is SOURCES_PER_REPLICA times
  *	its member's rank, plus its number.
  * @silent: the members that the attempt has given up, as a bit for each rank
  * @view_changed: the view has changed since its start
- * @question: the number of the last question
+ * @query: the number of the last query
  * @waited_ticks: ticks since that was first sent
  * @idle_ticks: ticks for which this replica has been damaged, and no majority has served
  * @pause_ticks: ticks until the next attempt
@@ -54,7 +54,7 @@ struct repair {
 	struct kit_addr members[PEERS_MAX];
 	unsigned int silent;
 	bool view_changed;
-	uint32_t question;
+	uint32_t query;
 	unsigned int waited_ticks;
 	unsigned int idle_ticks;
 	unsigned int pause_ticks;
@@ -70,7 +70,7 @@ static struct repair *repair_of(struct rsm *r)
 	return r->repair;
 }
 
-/* Send @msg to one member, and free it. If it is lost, the question is repeated. */
+/* Send @msg to one member, and free it. If it is lost, the query is repeated. */
 static void send_to(struct rsm *r, struct kit_addr to, struct wbuf *msg)
 {
 	struct kit_dest dest = { .to = &to, .order = GROUP_ORDER_FIFO };
@@ -80,7 +80,7 @@ static void send_to(struct rsm *r, struct kit_addr to, struct wbuf *msg)
 	free(msg->data);
 }
 
-/* ---- answering ---- */
+/* ---- replying ---- */
 
 static void close_sources(struct repair *repair)
 {
@@ -90,13 +90,13 @@ static void close_sources(struct repair *repair)
 		source_close(&repair->sources[i]);
 }
 
-void repair_answer(struct rsm *r, struct peer *p, struct rbuf msg)
+void repair_take_query(struct rsm *r, struct peer *p, struct rbuf msg)
 {
-	uint32_t question = get_num(&msg, 4);
+	uint32_t query = get_num(&msg, 4);
 	unsigned int n = get_num(&msg, 1);
 	struct repair *repair = repair_of(r);
 	int changes = r->db.sql ? sqlite3_total_changes(r->db.sql) : 0;
-	struct wbuf answer = {};
+	struct wbuf reply = {};
 	char *path;
 
 	if (!repair || msg.failed || n >= SOURCES_PER_REPLICA)
@@ -108,15 +108,15 @@ void repair_answer(struct rsm *r, struct peer *p, struct rbuf msg)
 	repair->changes = changes;
 	repair->asked_recently = true;
 
-	put_num(&answer, STORE_ANSWER, 1);
-	put_num(&answer, question, 4);
+	put_num(&reply, STORE_FETCHED, 1);
+	put_num(&reply, query, 4);
 
 	/* The rows of a replica that was outvoted match their checksums, but are wrong. */
 	path = source_path(r->dir, n);
 	if (path && r->damage.kind != DAMAGE_OUTVOTED)
-		source_answer(&repair->sources[n], path, msg, &answer);
+		source_reply(&repair->sources[n], path, msg, &reply);
 	sqlite3_free(path);
-	send_to(r, p->addr, &answer);
+	send_to(r, p->addr, &reply);
 }
 
 /* ---- the end of an attempt ---- */
@@ -326,7 +326,7 @@ static int fail_attempt(struct rsm *r, int err)
 	} else if (err == -EAGAIN) {
 		repair->pause_ticks = ABSENCE_TICKS - repair->idle_ticks;
 	} else {
-		repair->pause_ticks = PATIENCE_TICKS << repair->failures;
+		repair->pause_ticks = START_TICKS << repair->failures;
 		repair->failures = MIN(repair->failures + 1, BACKOFF_MAX);
 	}
 	return 0;
@@ -379,15 +379,15 @@ static unsigned int asked_rank(const struct repair *repair)
 	return repair->rebuild->asked->place / SOURCES_PER_REPLICA;
 }
 
-static void send_question(struct rsm *r)
+static void send_query(struct rsm *r)
 {
 	struct repair *repair = r->repair;
 	struct wbuf b = {};
 
-	put_num(&b, STORE_ASK, 1);
-	put_num(&b, repair->question, 4);
+	put_num(&b, STORE_FETCH, 1);
+	put_num(&b, repair->query, 4);
 	put_num(&b, repair->rebuild->asked->place % SOURCES_PER_REPLICA, 1);
-	rebuild_question(repair->rebuild, &b);
+	rebuild_put_query(repair->rebuild, &b);
 	send_to(r, repair->members[asked_rank(repair)], &b);
 }
 
@@ -405,7 +405,7 @@ static bool asked_member_is_gone(struct rsm *r)
 	return true;
 }
 
-/* The rebuild has no question. Return 1 if it goes on, 0 if it has succeeded, or an error. */
+/* The rebuild has no query. Return 1 if it goes on, 0 if it has succeeded, or an error. */
 static int conclude(struct rsm *r, struct rebuild *rb)
 {
 	int err, ret;
@@ -425,7 +425,7 @@ static int conclude(struct rsm *r, struct rebuild *rb)
 	return ret ?: err;
 }
 
-/* Take the attempt to its next question, or to its end. */
+/* Take the attempt to its next query, or to its end. */
 static int proceed(struct rsm *r)
 {
 	struct repair *repair = r->repair;
@@ -438,11 +438,11 @@ static int proceed(struct rsm *r)
 			if (!ret)
 				break;
 		} else if (asked_member_is_gone(r)) {
-			ret = rebuild_answer(rb, rbuf_of(NULL, 0));
+			ret = rebuild_take_reply(rb, rbuf_of(NULL, 0));
 		} else {
-			repair->question++;
+			repair->query++;
 			repair->waited_ticks = 0;
-			send_question(r);
+			send_query(r);
 			return 0;
 		}
 		if (ret < 0)
@@ -483,34 +483,34 @@ static int start_attempt(struct rsm *r)
 	return proceed(r);
 }
 
-int repair_take_answer(struct rsm *r, struct peer *p, struct rbuf msg)
+int repair_take_reply(struct rsm *r, struct peer *p, struct rbuf msg)
 {
 	struct repair *repair = r->repair;
-	uint32_t question = get_num(&msg, 4);
+	uint32_t query = get_num(&msg, 4);
 	int err;
 
-	if (!repair || !repair->rebuild || question != repair->question ||
+	if (!repair || !repair->rebuild || query != repair->query ||
 	    !kit_addr_equal(p->addr, repair->members[asked_rank(repair)]))
 		return 0;
 
-	err = rebuild_answer(repair->rebuild, msg);
+	err = rebuild_take_reply(repair->rebuild, msg);
 	return err ? fail_attempt(r, err) : proceed(r);
 }
 
-static int await_answer(struct rsm *r)
+static int await_reply(struct rsm *r)
 {
 	struct repair *repair = r->repair;
 
 	/* A member that is only slow gets more time in the next attempt. */
 	repair->waited_ticks++;
-	if (repair->waited_ticks > (unsigned int)ANSWER_TICKS
+	if (repair->waited_ticks > (unsigned int)REPLY_TICKS
 					   << repair->failures)
 		repair->silent |= 1U << asked_rank(repair);
 	if (asked_member_is_gone(r))
 		return proceed(r);
 
 	if (repair->waited_ticks % REPEAT_TICKS == 0)
-		send_question(r);
+		send_query(r);
 	return 0;
 }
 
@@ -545,11 +545,11 @@ int repair_tick(struct rsm *r)
 
 	repair->idle_ticks++;
 	if (repair->rebuild)
-		return await_answer(r);
+		return await_reply(r);
 
 	if (repair->pause_ticks)
 		repair->pause_ticks--;
-	if (repair->idle_ticks < PATIENCE_TICKS || repair->pause_ticks ||
+	if (repair->idle_ticks < START_TICKS || repair->pause_ticks ||
 	    r->damage.delay_ticks)
 		return 0;
 

@@ -732,9 +732,9 @@ bool damage_disputed(const struct rsm *r);
 
 /* ---- repair.c ---- */
 
-/* Handle STORE_ASK and STORE_ANSWER, after the first byte. */
-void repair_answer(struct rsm *r, struct peer *p, struct rbuf msg);
-int repair_take_answer(struct rsm *r, struct peer *p, struct rbuf msg);
+/* Handle STORE_FETCH and STORE_FETCHED, after the first byte. */
+void repair_take_query(struct rsm *r, struct peer *p, struct rbuf msg);
+int repair_take_reply(struct rsm *r, struct peer *p, struct rbuf msg);
 /* Begin or continue to rebuild the database, if it is damaged and no majority serves. */
 int repair_tick(struct rsm *r);
 void repair_view(struct rsm *r);

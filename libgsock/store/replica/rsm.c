@@ -352,10 +352,10 @@ static void on_message(void *arg, const struct kit_msg *msg)
 
 	/* A rebuild verifies what it gets. All else needs the order that all share. */
 	r->dirty = true;
-	if (type == STORE_ASK)
-		repair_answer(r, p, b);
-	else if (type == STORE_ANSWER)
-		rsm_check(r, repair_take_answer(r, p, b));
+	if (type == STORE_FETCH)
+		repair_take_query(r, p, b);
+	else if (type == STORE_FETCHED)
+		rsm_check(r, repair_take_reply(r, p, b));
 	else if (msg->safe)
 		rsm_check(r, take_message(r, p, type, b));
 }

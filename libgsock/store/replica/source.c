@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* Answering the questions of a rebuild from the files in a directory; see rebuild.h. */
+/* Replying to the queries of a rebuild from the files in a directory; see rebuild.h. */
 #include <sys/param.h>
 #include "replica/rebuild.h"
 
-/* A step of a scan can exceed a message, so an answer has at most so many of its bytes. */
+/* A step of a scan can exceed a message, so a reply has at most so many of its bytes. */
 #define SLICE_BYTES (512 << 10)
 
 /* The root pages of the tables "replica" and "log". */
@@ -160,42 +160,42 @@ void source_close(struct source *s)
 	*s = (struct source){};
 }
 
-static void answer_rows(struct source *s, struct rbuf question,
-			struct wbuf *answer)
+static void reply_with_rows(struct source *s, struct rbuf query,
+			    struct wbuf *reply)
 {
 	struct wbuf rows = {};
 	struct db_scan scan;
 	size_t offset;
 
-	db_scan_get(&question, &scan);
-	offset = get_num(&question, 4);
-	if (!rbuf_done(&question))
+	db_scan_get(&query, &scan);
+	offset = get_num(&query, 4);
+	if (!rbuf_done(&query))
 		return;
 
 	/* A step yields the same rows each time, unless the files have changed. */
 	db_scan_step(s->reader, &scan, &rows);
-	db_scan_put(answer, &scan);
-	put_num(answer, rows.len, 4);
-	put_num(answer, db_hash(0, rows.data, rows.len), 8);
+	db_scan_put(reply, &scan);
+	put_num(reply, rows.len, 4);
+	put_num(reply, db_hash(0, rows.data, rows.len), 8);
 	if (offset < rows.len)
-		put_bytes(answer, rows.data + offset,
+		put_bytes(reply, rows.data + offset,
 			  MIN(rows.len - offset, SLICE_BYTES));
 
 	if (rows.failed)
-		answer->failed = true;
+		reply->failed = true;
 	free(rows.data);
 }
 
-void source_answer(struct source *s, const char *dir, struct rbuf question,
-		   struct wbuf *answer)
+void source_reply(struct source *s, const char *dir, struct rbuf query,
+		  struct wbuf *reply)
 {
-	unsigned int type = get_num(&question, 1);
+	unsigned int type = get_num(&query, 1);
 	struct roots roots;
 	int err = 0;
 
-	roots.summary = get_num(&question, 4);
-	roots.log = get_num(&question, 4);
-	if (question.failed)
+	roots.summary = get_num(&query, 4);
+	roots.log = get_num(&query, 4);
+	if (query.failed)
 		return;
 
 	if (!s->reader)
@@ -203,12 +203,12 @@ void source_answer(struct source *s, const char *dir, struct rbuf question,
 	if (err) {
 		source_close(s);
 		if (err != -ENOENT)
-			answer->failed = true;
+			reply->failed = true;
 		return;
 	}
 
 	if (type == SOURCE_DESCRIBE)
-		put_bytes(answer, s->description.data, s->description.len);
+		put_bytes(reply, s->description.data, s->description.len);
 	else
-		answer_rows(s, question, answer);
+		reply_with_rows(s, query, reply);
 }

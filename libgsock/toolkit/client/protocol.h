@@ -60,8 +60,8 @@ enum store_message {
 	STORE_PROPOSE,
 	STORE_DAMAGED,
 	STORE_RELEASE,
-	STORE_ASK,
-	STORE_ANSWER,
+	STORE_FETCH,
+	STORE_FETCHED,
 };
 
 /* The flags of a request. */
