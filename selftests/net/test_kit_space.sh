@@ -19,7 +19,8 @@ kv() { on 1 gsock kv conf "$@"; }
 load() { on 1 kit_load conf "$@"; }
 start() {
 	for r; do
-		nsenter -n/run/netns/n1 gsock store serve conf "$T/$r" -n "$r" >>"$T/$r.log" 2>&1 &
+		nsenter -n/run/netns/n1 gsock store serve conf "$T/$r" -n "$r" \
+			--retain "${retain:-100000}" >>"$T/$r.log" 2>&1 &
 		pid[$r]=$!
 	done
 }
@@ -132,6 +133,12 @@ space_returns() {
 		kv del --prefix / && kv compact && wait_for 60 smaller_than $((full - 18000))
 }
 check 'the history and the log give their space back after a compaction' space_returns
+
+overwrites() {
+	retain=100 new_store 100m 100m 100m && gives 0 ' 0 rejected' load /hot/ 10 1000 4000 8 &&
+		wait_for 60 smaller_than 6000
+}
+check 'overwrites of the same keys leave the files small' overwrites
 
 kill_bg a b c
 umount "$T"/[abc]

@@ -44,7 +44,6 @@ start_clients() {
 setup() {
 	boot 1 2 3 && create_store && version_is 1.1 && lease=$(on 1 gsock kv conf lease grant 1h) &&
 		on 1 gsock kv conf put --lease "$lease" /leased x &&
-		on 1 gsock kv conf lease list "$lease" | awk '{ print $NF; exit }' >"$dir/ttl" &&
 		start_clients && writes_go_on
 }
 
@@ -68,7 +67,7 @@ empty_disk() {
 
 lease_is_migrated() {
 	on 1 gsock kv conf lease renew "$lease" && gives 0 x on 1 gsock kv conf get /leased &&
-		on 1 gsock kv conf lease list "$lease" | awk '{ print $NF; exit }' | cmp - "$dir/ttl"
+		says 0 "^$lease .* 3600.0s\$" on 1 gsock kv conf lease list "$lease"
 }
 
 no_call_failed() {

@@ -463,6 +463,53 @@ def test_replicated_object():
         pass
 
 
+class Shelf:
+    def __init__(self):
+        self.items = []
+
+    @gsock.writes
+    def add(self, item):
+        self.items.append(item)
+
+    @gsock.frees
+    def clear(self):
+        self.items.clear()
+
+    @gsock.since(2)
+    @gsock.reads
+    def count(self):
+        return len(self.items)
+
+
+def shelf_replica(name, version):
+    return gsock.Replica("shelf", f"{DIR}/shelf-{name}", Shelf(), replica_name=name,
+                         version=version, migrate=lambda shelf, _: shelf.items.append("migrated"),
+                         state_size=lambda shelf: sum(map(len, shelf.items)))
+
+
+def test_replicas_are_upgraded_and_have_a_quota():
+    def counts():
+        with contextlib.suppress(OSError):
+            return new.read("count")
+
+    with gsock.Client("shelf", timeout=DEADLINE) as old, \
+            gsock.Client("shelf", timeout=DEADLINE, version=2) as new, shelf_replica("a", 2):
+        with shelf_replica("b", 1):
+            create_store("shelf", "a,b")
+            old.call("add", "x")
+            refused(errno.EREMOTEIO, old.read, "count")
+            refused(errno.EPROTONOSUPPORT, new.read, "count")
+        with shelf_replica("b", 2):
+            eventually(lambda: counts() == 2)
+            subprocess.run(["gsock", "store", "quota", "shelf", "100"], check=True,
+                           stdout=subprocess.DEVNULL)
+            old.call("add", "y" * 70)
+            refused(errno.ENOSPC, old.call, "add", "z" * 70)
+            old.call("clear")
+            old.call("add", "z" * 70)
+    refused(errno.EPROTONOSUPPORT, shelf_replica("b", 1).serve)
+
+
 class Till:
     step = 1
 
