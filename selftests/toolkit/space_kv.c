@@ -71,3 +71,24 @@ SIM_SCENARIO(space, kv_history_gives_way)
 	for (i = 0; i < 50; i++)
 		SIM_CHECK(!KVT(c, PUT("a", value)).error);
 }
+
+/* Nobody asks for a compaction, and no write waits for one. */
+SIM_SCENARIO(space, kv_shrinks_on_full_disks)
+{
+	struct kvt_client *c = start_on_small_disks();
+	struct sim_node *node;
+	int i;
+
+	fill(c, kvt_text('x', 5 * KB));
+	sim_run(1000);
+	for (i = 0; i < KVT_REPLICAS; i++) {
+		node = sim_node(i);
+		sim_file_resize(node, "/other", DISK - sim_disk_used(node));
+	}
+	sim_run(2000);
+
+	node = sim_node(0);
+	SIM_CHECK(sim_file_size(node, "/s/replica.db") > 1000 * KB);
+	SIM_CHECK(!KVT(c, DEL("junk/", .flags = GSOCK_KV_PREFIX)).error);
+	SIM_AWAIT(sim_file_size(node, "/s/replica.db") < 500 * KB, 12000);
+}
