@@ -214,6 +214,22 @@ SIM_SCENARIO(space, two_disks_are_full)
 	SIM_CHECK(depot_call(DEPOT_ADD, ITEM) == -ENOSPC);
 }
 
+/* The first call of a term must not meet the capacity of the last. */
+SIM_SCENARIO(space, disks_fill_during_an_outage)
+{
+	int i;
+
+	depot_start(DISK, 1);
+	for (i = 0; i < 3; i++)
+		sim_kill(H(i)->proc);
+	fill_disks();
+	for (i = 0; i < 3; i++)
+		depot_run(i, 1);
+
+	SIM_AWAIT(H(0)->rsm && H(0)->rsm->role != ROLE_NONE, DEPOT_WAIT_MS);
+	SIM_CHECK(space_is_full(H(0)->rsm));
+}
+
 /* ---- SP3 ---- */
 
 SIM_SCENARIO(space, rejected_calls_are_not_logged)

@@ -32,6 +32,22 @@ static void fill(struct kvt_client *c, const char *value)
 	SIM_CHECK(err == -ENOSPC);
 }
 
+/* Put @n empty keys below "tiny/". */
+static void put_tiny_keys(struct kvt_client *c, int n)
+{
+	struct gsock_kv_op ops[200];
+	char keys[200][16];
+	size_t i;
+
+	while (n > 0) {
+		for (i = 0; i < ARRAY_SIZE(ops); i++) {
+			snprintf(keys[i], sizeof(keys[i]), "tiny/%d", n--);
+			ops[i] = (struct gsock_kv_op)PUT(keys[i], "");
+		}
+		SIM_CHECK(!kvt_run(c, ops, i, 0, 30000).error);
+	}
+}
+
 static struct rsm_usage usage_of(int i)
 {
 	return space_usage(kv_rsm(kvt_store.kv[i]));
@@ -79,6 +95,7 @@ SIM_SCENARIO(space, kv_shrinks_on_full_disks)
 	struct sim_node *node;
 	int i;
 
+	put_tiny_keys(c, 2000);
 	fill(c, kvt_text('x', 5 * KB));
 	sim_run(1000);
 	for (i = 0; i < KVT_REPLICAS; i++) {
@@ -89,6 +106,7 @@ SIM_SCENARIO(space, kv_shrinks_on_full_disks)
 
 	node = sim_node(0);
 	SIM_CHECK(sim_file_size(node, "/s/replica.db") > 1000 * KB);
+	SIM_CHECK(!KVT(c, DEL("tiny/", .flags = GSOCK_KV_PREFIX)).error);
 	SIM_CHECK(!KVT(c, DEL("junk/", .flags = GSOCK_KV_PREFIX)).error);
 	SIM_AWAIT(sim_file_size(node, "/s/replica.db") < 500 * KB, 12000);
 }
