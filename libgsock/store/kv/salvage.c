@@ -158,7 +158,8 @@ static int read_numbers(struct db *db, struct kv_salvage *s)
 
 	err = db_num(db, &s->shard.revision,
 		     "SELECT max(1, (SELECT ifnull(max(revision), 0) FROM kv),"
-		     " (SELECT ifnull(max(max(floor_revision, renumbered)), 0) FROM kv_state))",
+		     " (SELECT ifnull(max(max(floor_revision, renumbered)), 0) "
+		     "FROM kv_state))",
 		     "");
 	if (err)
 		return err;

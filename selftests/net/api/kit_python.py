@@ -748,8 +748,10 @@ def test_objects_leave_no_thread_or_descriptor():
 
 
 def test_stop_and_continue_do_not_fail_a_call():
-    signals = f"for i in 1 2 3; do sleep 0.2; kill -STOP {os.getpid()}; kill -CONT {os.getpid()}; done"
-    with gsock.Client("absent", timeout=2 * SCALE) as client, subprocess.Popen(["sh", "-c", signals]):
+    pid = os.getpid()
+    signals = f"for i in 1 2 3; do sleep 0.2; kill -STOP {pid}; kill -CONT {pid}; done"
+    with gsock.Client("absent", timeout=2 * SCALE) as client, \
+            subprocess.Popen(["sh", "-c", signals]):
         refused(errno.ECONNREFUSED, client.call, "anything")
 
 
