@@ -473,6 +473,50 @@ SIM_SCENARIO(damage, commits_are_lost)
 	expect_refill(2, 1000, "has lost commits");
 }
 
+static void reset_write_ahead_log(struct sim_proc *p)
+{
+	SIM_CHECK(!sqlite3_wal_checkpoint_v2(rsm_of(p->node->index)->db.sql,
+					     NULL, SQLITE_CHECKPOINT_RESTART,
+					     NULL, NULL));
+}
+
+/* The stamp is as old as the damage, so only the later frames reveal the lost commits. */
+SIM_SCENARIO(damage, hole_in_write_ahead_log)
+{
+	enum { FRAME, HEADER, NEW_HEADER, PLACES };
+
+	start_quiet(3);
+	for (int place = 0; place < PLACES; place++) {
+		struct sim_node *node = sim_node(place);
+		uint8_t old_stamp[2 * SIM_SECTOR];
+		size_t len, end;
+
+		sim_call(P(place), place == NEW_HEADER ? reset_write_ahead_log :
+							 checkpoint);
+		if (place == NEW_HEADER)
+			sim_damage(node, WAL_PATH, SIM_LOST_WRITE, 0);
+		memcpy(old_stamp, sim_file(node, STAMP_PATH, &len),
+		       sizeof(old_stamp));
+		writes(1);
+		sim_run(2 * TICK_MS);
+		end = sim_file_size(node, WAL_PATH);
+		writes(3);
+		sim_run(2 * TICK_MS);
+
+		sim_crash(node);
+		sim_file_write(node, STAMP_PATH, old_stamp, sizeof(old_stamp));
+		if (place != NEW_HEADER)
+			sim_damage(node, WAL_PATH, SIM_FLIPPED_BIT,
+				   place == FRAME ? end - 100 : 20);
+		sim_boot(node);
+		host_start(place);
+		SIM_AWAIT(damage_count(place) == 1, PROMPT_MS);
+		expect_cause(place, "damaged before its end");
+		SIM_AWAIT(H(place)->serves, PROMPT_MS);
+	}
+	bed_finish();
+}
+
 SIM_SCENARIO(damage, stamp_has_two_records)
 {
 	uint64_t disk_id;

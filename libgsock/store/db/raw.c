@@ -45,6 +45,7 @@ struct frame {
  * @wal: its write-ahead log, or NULL
  * @pages: the highest page number
  * @frames: an array of struct frame: the committed ones, by page and then by number
+ * @has_hole: see db_wal_has_hole()
  */
 struct db_reader {
 	const char *name;
@@ -52,6 +53,7 @@ struct db_reader {
 	sqlite3_file *wal;
 	uint32_t pages;
 	struct wbuf frames;
+	bool has_hole;
 };
 
 /**
@@ -61,6 +63,8 @@ struct db_reader {
  * @salt: marks the frames that were written since the log was last reset
  * @stored: the checksum that the last frame has
  * @computed: the one that it should have
+ * @broken: SQLite would have stopped by now
+ * @synced: what it would have stopped at was synchronized before any later commit
  */
 struct chain {
 	bool big_endian;
@@ -68,6 +72,8 @@ struct chain {
 	uint64_t salt;
 	uint64_t stored;
 	uint64_t computed;
+	bool broken;
+	bool synced;
 };
 
 /*
@@ -161,6 +167,19 @@ static uint64_t frame_sum(const struct chain *chain, uint64_t previous,
 			  DB_PAGE_BYTES);
 }
 
+/*
+ * A reset of the log increments the first half of the salt. If the first frame is ahead of
+ * the header in that, the write of the new header was lost.
+ */
+static bool header_is_outdated(sqlite3_file *wal, uint64_t header_salt)
+{
+	uint32_t first_half;
+
+	read_file(wal, (uint8_t *)&first_half, sizeof(first_half),
+		  frame_offset(0) + FRAME_SALT);
+	return be32toh(first_half) == (uint32_t)(header_salt >> 32) + 1;
+}
+
 static void start_chain(struct chain *chain, sqlite3_file *wal)
 {
 	uint8_t header[WAL_HEADER_BYTES];
@@ -174,9 +193,14 @@ static void start_chain(struct chain *chain, sqlite3_file *wal)
 	chain->computed = extend_sum(chain, 0, header, WAL_CHECKSUM);
 
 	/* Without a header, the first intact frame tells the salt. */
-	chain->has_salt = chain->stored && chain->stored == chain->computed;
+	chain->has_salt = chain->stored && chain->stored == chain->computed &&
+			  !header_is_outdated(wal, chain->salt);
 	if (!chain->has_salt)
 		chain->big_endian = BYTE_ORDER == BIG_ENDIAN;
+
+	/* The header is synchronized before the first frame is written. */
+	chain->broken = !chain->has_salt;
+	chain->synced = !chain->has_salt;
 }
 
 /* Return whether @frame, which stores the checksum @stored, is intact. */
@@ -195,20 +219,37 @@ static bool extend_chain(struct chain *chain, const uint8_t *frame,
 	return computed == stored;
 }
 
+/*
+ * Note a frame, which is @valid if it is intact and has the right salt. Return whether it
+ * proves that the chain has broken in a transaction that was complete. A rollback leaves
+ * valid frames too, but none that commits or that continues the checksum of a commit.
+ */
+static bool reveals_hole(struct chain *chain, bool valid, bool commits,
+			 bool follows_commit)
+{
+	bool revealed = valid && chain->synced && (commits || follows_commit);
+
+	if (!valid)
+		chain->broken = true;
+	if (chain->broken && commits)
+		chain->synced = true;
+	return revealed;
+}
+
 /* List the committed frames in @reader->frames. @data has room for one frame. */
 static void list_frames(struct db_reader *reader, uint8_t *data, bool torn_tail)
 {
 	uint64_t size = file_size(reader->wal);
 	size_t committed = 0, before_last = 0;
-	bool torn = false, last_torn = false;
+	bool torn = false, last_torn = false, commits = false;
 	struct frame frame = {};
 	struct chain chain;
 
 	start_chain(&chain, reader->wal);
 	for (; frame_offset(frame.number + 1) <= size; frame.number++) {
 		struct rbuf header = rbuf_of(data, FRAME_HEADER_BYTES);
+		bool follows_commit = commits, current;
 		uint64_t salt;
-		bool commits;
 
 		read_file(reader->wal, data, FRAME_BYTES,
 			  frame_offset(frame.number));
@@ -223,9 +264,15 @@ static void list_frames(struct db_reader *reader, uint8_t *data, bool torn_tail)
 			chain.has_salt = true;
 			chain.salt = salt;
 		}
-		if (!frame.intact || salt != chain.salt)
+		current = chain.has_salt && salt == chain.salt;
+		commits = commits && current;
+		if (reveals_hole(&chain, current && frame.intact, commits,
+				 follows_commit))
+			reader->has_hole = true;
+
+		if (!frame.intact || !current)
 			torn = true;
-		if (!chain.has_salt || salt != chain.salt)
+		if (!current)
 			continue;
 
 		put_bytes(&reader->frames, &frame, sizeof(frame));
@@ -278,21 +325,26 @@ static int index_wal(struct db_reader *reader, bool torn_tail)
 	return 0;
 }
 
-static int open_files(struct db_reader *reader, const char *path)
+static int open_wal(struct db_reader *reader, const char *path)
 {
 	char *wal = sqlite3_mprintf("%s-wal", path);
-	int err;
 
 	if (wal)
 		reader->name = sqlite3_create_filename(path, "", wal, 0, NULL);
 	sqlite3_free(wal);
 	if (!reader->name)
 		return -ENOMEM;
+	return open_file(sqlite3_filename_wal(reader->name), &reader->wal);
+}
 
-	err = open_file(reader->name, &reader->db);
+static int open_files(struct db_reader *reader, const char *path)
+{
+	int err;
+
+	err = open_wal(reader, path);
 	if (err)
 		return err;
-	err = open_file(sqlite3_filename_wal(reader->name), &reader->wal);
+	err = open_file(reader->name, &reader->db);
 	if (err)
 		return err;
 	return reader->db || reader->wal ? 0 : -ENOENT;
@@ -314,6 +366,19 @@ int db_reader_open(struct db_reader **reader, const char *path, bool torn_tail)
 		*reader = NULL;
 	}
 	return err;
+}
+
+int db_wal_has_hole(const char *path)
+{
+	struct db_reader *reader = calloc(1, sizeof(*reader));
+	int ret = reader ? open_wal(reader, path) : -ENOMEM;
+
+	if (!ret)
+		ret = index_wal(reader, false);
+	if (!ret)
+		ret = reader->has_hole;
+	db_reader_close(reader);
+	return ret;
 }
 
 int db_peek(const char *dir, const char *file, uint64_t offset, void *data,

@@ -38,6 +38,12 @@ uint32_t db_reader_pages(const struct db_reader *reader);
  */
 bool db_reader_page(struct db_reader *reader, uint32_t number, uint8_t *page);
 /*
+ * Return 1 if the write-ahead log of the database @path is damaged before its last
+ * transaction. SQLite takes that for the end of the log, and drops all later commits.
+ * Otherwise return 0, or -ENOMEM. The locks on the database are not affected.
+ */
+int db_wal_has_hole(const char *path);
+/*
  * Read @len bytes at @offset of any file, with zeros for what is missing or unreadable.
  * Return 0 or -ENOMEM.
  */

@@ -14,6 +14,7 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include "db/reader.h"
 #include "replica/replica.h"
 
 /* "gsr3" */
@@ -932,6 +933,19 @@ int log_verify(struct rsm *r)
 	return sums_verify(r);
 }
 
+/* After a power failure, the stamp may be too old to reveal such a loss (R10). */
+static int check_write_ahead_log(struct rsm *r)
+{
+	int ret = db_wal_has_hole(r->db.path);
+
+	if (ret <= 0)
+		return ret ? rsm_nomem(r) : 0;
+	return kit_fail(r->loop, -EUCLEAN,
+			"%s has lost commits: its -wal file is damaged before "
+			"its end",
+			r->db.path);
+}
+
 /* Open the stamp and the database, and verify them without a change. */
 static int examine(struct rsm *r, bool *empty)
 {
@@ -951,7 +965,9 @@ static int examine(struct rsm *r, bool *empty)
 	err = stamp_open(r);
 	if (err || fault)
 		return err ?: fault;
-	return *empty ? check_stamp(r) : log_verify(r);
+
+	err = *empty ? check_stamp(r) : log_verify(r);
+	return err ?: check_write_ahead_log(r);
 }
 
 static int prepare_statements(struct rsm *r)
