@@ -203,6 +203,8 @@ void db_warn(const char *fmt, ...)
 	va_end(args);
 	sim_trace("%s", node->warning);
 	sim_count("warnings");
+	if (sim->on_warning)
+		sim->on_warning(node, node->warning);
 
 	/* A random test that injects no damage should show none of these. */
 	if (strstr(node->warning, " is damaged: ") &&

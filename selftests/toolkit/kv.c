@@ -109,19 +109,30 @@ static void load_main(struct kvt_client *c)
 		transact(c);
 }
 
-SIM_RANDOM(kv, transactions)
+static void run_transactions(bool disk_faults)
 {
 	struct load *load = sim_alloc(sizeof(*load));
 	int i, before;
 
-	kvt_start(3, sim_one_in(2) ? 20 : 0);
+	kvt_start_random(sim_one_in(2) ? 20 : 0, disk_faults);
 	for (i = 0; i < 4; i++)
 		kvt_client(i % 3, load_main, load);
 	SIM_AWAIT(load->completed, 10000);
-	sim_nemesis(SIM_FAULTS | SIM_DISK, 15000);
-	sim_recover();
+	if (!kvt_nemesis(SIM_FAULTS | SIM_DISK, 15000))
+		return;
 	before = load->completed;
 	SIM_AWAIT(load->completed > before + 20, 60000);
+	kvt_finish();
+}
+
+SIM_RANDOM(kv, transactions)
+{
+	run_transactions(false);
+}
+
+SIM_RANDOM(faults, transactions)
+{
+	run_transactions(true);
 }
 
 /*

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The history of the key-value store: pages, old revisions, watches and compaction. */
 #include <sqlite3.h>
+#include "db/db.h"
 #include "kv/state.h"
 #include "kv_test.h"
 
@@ -144,6 +145,7 @@ SIM_SCENARIO(kv, pages_overtaken)
 static struct pair {
 	int attempts;
 	int snapshots;
+	uint64_t middle_hash;
 } *pair;
 
 static void pair_writer_main(struct kvt_client *c)
@@ -167,29 +169,43 @@ static void pair_reader_main(struct kvt_client *c)
 			continue;
 		SIM_CHECK(r.count == 3 && r.item[0].number == r.item[2].number);
 		SIM_CHECK(r.item[2].mod_revision == r.revision);
+		SIM_CHECK(r.item[1].hash == pair->middle_hash);
 		sim_count("snapshots");
 		pair->snapshots++;
 	}
 }
 
-SIM_RANDOM(kv, pages_with_faults)
+static void run_pairs(bool disk_faults)
 {
+	const char *middle = kvt_text('v', 66000);
 	int before;
 
-	kvt_start(3, sim_one_in(2) ? 20 : 0);
+	kvt_start_random(sim_one_in(2) ? 20 : 0, disk_faults);
 	pair = sim_alloc(sizeof(*pair));
-	VERIFY(connected_client(0), PUT("a", "0"),
-	       PUT("m", kvt_text('v', 66000)), PUT("z", "0"));
+	pair->middle_hash = db_hash(0, middle, strlen(middle));
+	VERIFY(connected_client(0), PUT("a", "0"), PUT("m", middle),
+	       PUT("z", "0"));
 	sim_run(1500);
 
 	for (int i = 0; i < KVT_REPLICAS; i++) {
 		kvt_client(i, pair_writer_main, NULL);
 		kvt_client(i, pair_reader_main, NULL);
 	}
-	sim_nemesis(SIM_FAULTS, 6000);
-	sim_recover();
+	if (!kvt_nemesis(SIM_FAULTS, 6000))
+		return;
 	before = pair->snapshots;
 	SIM_AWAIT(pair->snapshots > before + 5, 60000);
+	kvt_finish();
+}
+
+SIM_RANDOM(kv, pages_with_faults)
+{
+	run_pairs(false);
+}
+
+SIM_RANDOM(faults, pages)
+{
+	run_pairs(true);
 }
 
 /* The largest transactions: as deep as possible, and with as many responses. */

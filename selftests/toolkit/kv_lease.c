@@ -58,19 +58,30 @@ static void holder_main(struct kvt_client *c)
 		hold_lease(c, w);
 }
 
-SIM_RANDOM(kv, leases)
+static void run_leases(bool disk_faults)
 {
 	struct leases *w = sim_alloc(sizeof(*w));
 	int i, before;
 
-	kvt_start(3, sim_one_in(2) ? 20 : 0);
+	kvt_start_random(sim_one_in(2) ? 20 : 0, disk_faults);
 	for (i = 0; i < 3; i++)
 		kvt_client(i, holder_main, w);
 	sim_run(2000);
-	sim_nemesis(SIM_FAULTS, 12000);
-	sim_recover();
+	if (!kvt_nemesis(SIM_FAULTS, 12000))
+		return;
 	before = w->ended;
 	SIM_AWAIT(w->ended > before + 3, 90000);
+	kvt_finish();
+}
+
+SIM_RANDOM(kv, leases)
+{
+	run_leases(false);
+}
+
+SIM_RANDOM(faults, leases)
+{
+	run_leases(true);
 }
 
 /* Return whether @key exists. */

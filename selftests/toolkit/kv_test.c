@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The store and the clients of kv_test.h. */
 #include <gsock/replica.h>
+#include "db/db.h"
+#include "kv/state.h"
 #include "kv_test.h"
 
 struct kvt_store kvt_store;
@@ -11,9 +13,10 @@ static struct {
 	int64_t oldest;
 } acked;
 
-static void replica_changed(void *failed, int error)
+static void replica_changed(void *first_error, int error)
 {
-	*(bool *)failed |= !!error;
+	if (!*(int *)first_error)
+		*(int *)first_error = error;
 }
 
 static void replica_main(struct sim_proc *p)
@@ -26,14 +29,21 @@ static void replica_main(struct sim_proc *p)
 		.retain = kvt_store.retain,
 	};
 	struct kv **kv = &kvt_store.kv[p->node->index];
-	bool failed = false;
+	int err = 0;
 
-	if (kv_serve(p->loop, &config, replica_changed, &failed, kv))
-		return;
-	SIM_UNTIL(p->stopping || failed, SIM_FOREVER);
-	if (failed)
+	err = kv_serve(p->loop, &config, replica_changed, &err, kv);
+	SIM_UNTIL(p->stopping || err, SIM_FOREVER);
+	if (err)
 		sim_trace("%s", gsock_loop_error(p->loop));
-	kv_free(*kv);
+	if (err && sim->on_exit_error)
+		sim->on_exit_error(p->node, err, gsock_loop_error(p->loop));
+	if (*kv)
+		kv_free(*kv);
+}
+
+static void replica_died(struct sim_proc *p)
+{
+	kvt_store.kv[p->node->index] = NULL;
 }
 
 void kvt_attach(const char *store)
@@ -43,20 +53,58 @@ void kvt_attach(const char *store)
 	acked.revision = acked.oldest = 0;
 }
 
-void kvt_start(int nodes, uint64_t retain)
+static void start_store(int nodes, int replicas, uint64_t retain)
 {
-	int i;
-
 	sim_cluster(nodes);
 	kvt_attach("s");
+	kvt_store.replicas = replicas;
 	kvt_store.retain = retain;
 	kvm.auto_compacts = retain;
-	for (i = 0; i < KVT_REPLICAS; i++) {
+	for (int i = 0; i < replicas; i++) {
 		kvt_store.proc[i] =
 			sim_spawn(sim_node(i), "replica", replica_main, NULL);
 		kvt_store.proc[i]->restart = true;
+		kvt_store.proc[i]->on_death = replica_died;
 	}
-	create_store(sim_node(0), "s", "n0,n1,n2");
+	create_store(sim_node(0), "s",
+		     replicas == 5 ? "n0,n1,n2,n3,n4" : "n0,n1,n2");
+}
+
+void kvt_start(int nodes, uint64_t retain)
+{
+	start_store(nodes, KVT_REPLICAS, retain);
+}
+
+void kvt_start_random(uint64_t retain, bool disk_faults)
+{
+	int replicas = disk_faults && sim_one_in(4) ? 5 : KVT_REPLICAS;
+
+	start_store(replicas, replicas, retain);
+	kvt_store.has_disk_faults = disk_faults;
+}
+
+static struct rsm *rsm_of(int index)
+{
+	return kvt_store.kv[index] ? kvt_store.kv[index]->rsm : NULL;
+}
+
+bool kvt_nemesis(unsigned int faults, uint64_t ms)
+{
+	const struct faulty_store store = { kvt_store.replicas, "/s", rsm_of };
+
+	/* SIM_DISK would strike any replica, and not only a minority. */
+	if (kvt_store.has_disk_faults)
+		return disk_faults_run(store, faults & ~SIM_DISK, ms / 2);
+
+	sim_nemesis(faults, ms);
+	sim_recover();
+	return true;
+}
+
+void kvt_finish(void)
+{
+	if (kvt_store.has_disk_faults)
+		disk_faults_finish();
 }
 
 static void client_main(struct sim_proc *p)
@@ -108,6 +156,8 @@ static void call_done(void *arg, const struct gsock_kv_result *r)
 	for (i = 0; i < r->count && i < KVT_ITEMS; i++) {
 		snprintf(c->result.item[i].key, 16, "%s", r->items[i].key);
 		c->result.item[i].number = atoll(r->items[i].value);
+		c->result.item[i].hash =
+			db_hash(0, r->items[i].value, r->items[i].len);
 		c->result.item[i].mod_revision = r->items[i].mod_revision;
 		c->result.item[i].lease = r->items[i].lease;
 	}

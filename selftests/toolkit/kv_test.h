@@ -9,6 +9,7 @@
 #include <gsock/kv.h>
 #include "kv/kv.h"
 #include "create.h"
+#include "disk_faults.h"
 #include "kv_model.h"
 
 #define KVT_REPLICAS 3
@@ -17,12 +18,14 @@
 /* The replicas of the current run. They are on the first nodes, and restart. */
 extern struct kvt_store {
 	const char *name;
-	struct sim_proc *proc[KVT_REPLICAS];
-	struct kv *kv[KVT_REPLICAS];
+	int replicas;
+	struct sim_proc *proc[FAULTS_REPLICAS_MAX];
+	struct kv *kv[FAULTS_REPLICAS_MAX];
 	uint64_t retain;
+	bool has_disk_faults;
 } kvt_store;
 
-/* A result, with its first items and responses. The values are reduced to numbers. */
+/* A result, with its first items and responses. Values become numbers and hashes. */
 struct kvt_result {
 	int error;
 	bool failed;
@@ -34,6 +37,7 @@ struct kvt_result {
 	struct {
 		char key[16];
 		long long number;
+		uint64_t hash;
 		int64_t mod_revision;
 		int64_t lease;
 	} item[KVT_ITEMS];
@@ -71,7 +75,16 @@ struct kvt_watch {
 
 /* Create a cluster of @nodes with a store that keeps @retain changes, 0 for many. */
 void kvt_start(int nodes, uint64_t retain);
-/* Instead, use a @store that the script has started itself. */
+/*
+ * Begin a random test. With @disk_faults the store has three or five replicas, and
+ * kvt_nemesis() damages the disks of a minority.
+ */
+void kvt_start_random(uint64_t retain, bool disk_faults);
+/* Inject @faults for @ms, and undo them. If this returns false, the test must end. */
+bool kvt_nemesis(unsigned int faults, uint64_t ms);
+/* End a random test. */
+void kvt_finish(void);
+/* Instead of starting one, use a @store that the script has started itself. */
 void kvt_attach(const char *store);
 /* Spawn a client on @node. Without @main it only runs the script's calls. */
 struct kvt_client *kvt_client(int node, void (*main)(struct kvt_client *c),

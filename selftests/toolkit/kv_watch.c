@@ -165,23 +165,36 @@ static long long walk_end(void)
 	return steps;
 }
 
-SIM_RANDOM(kv, watches)
+static void run_watches(bool disk_faults)
 {
 	struct watcher *w[3];
 	long long steps;
 	int i;
 
-	walk_start(3, 0);
+	kvt_start_random(0, disk_faults);
+	walk = sim_alloc(sizeof(*walk));
 	for (i = 0; i < 3; i++) {
 		kvt_client(i, writer_main, NULL);
 		kvt_client(i, stale_reader_main, NULL);
 		w[i] = watcher(i);
 	}
 	sim_run(2000);
-	sim_nemesis(SIM_FAULTS | SIM_DISK, 8000);
+	if (!kvt_nemesis(SIM_FAULTS | SIM_DISK, 8000))
+		return;
 	steps = walk_end();
 	for (i = 0; i < 3; i++)
 		SIM_AWAIT(w[i]->steps >= steps, 30000);
+	kvt_finish();
+}
+
+SIM_RANDOM(kv, watches)
+{
+	run_watches(false);
+}
+
+SIM_RANDOM(faults, watches)
+{
+	run_watches(true);
 }
 
 static void step_main(struct kvt_client *c)

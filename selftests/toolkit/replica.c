@@ -10,6 +10,7 @@
  * - After the faults have ended, calls succeed and all replicas catch up.
  */
 #include <sqlite3.h>
+#include "disk_faults.h"
 #include "replica.h"
 #include "replica/replica.h"
 
@@ -137,6 +138,8 @@ static void note(struct host *h, int error, const char *errmsg)
 	h->serves = !*errmsg;
 	snprintf(h->errmsg, sizeof(h->errmsg), "%s", errmsg);
 	sim_trace("error %d: %s", error, h->serves ? "serves" : errmsg);
+	if (error && sim->on_exit_error)
+		sim->on_exit_error(h->proc->node, error, errmsg);
 	if (error && error != -EIO && error != -ENOSPC && error != -ENOMEM &&
 	    !bed->may_fail)
 		sim_fail("a replica has stopped: %s", errmsg);
@@ -621,18 +624,23 @@ static bool any_disk(struct sim_node *node)
 	return true;
 }
 
-static void chaos(int hosts, int founders, unsigned int faults,
-		  bool (*wipes)(struct sim_node *node))
+static void start_restarting(int hosts, int founders)
 {
-	int i;
-
 	bed_create(hosts, founders);
-	for (i = 0; i < hosts; i++) {
+	for (int i = 0; i < hosts; i++) {
 		bed->host[i].config.retain = sim_one_in(2) ? 0 :
 							     1 + sim_random(60);
 		host_start(i);
 		bed->host[i].proc->restart = true;
 	}
+}
+
+static void chaos(int hosts, int founders, unsigned int faults,
+		  bool (*wipes)(struct sim_node *node))
+{
+	int i;
+
+	start_restarting(hosts, founders);
 	/* A request that outlasted all disks would create the store again. */
 	if (wipes == any_disk || faults & SIM_REMOUNT)
 		SIM_AWAIT(bed->creation->done, 5000);
@@ -651,6 +659,34 @@ SIM_RANDOM(replica, chaos)
 	      SIM_FAULTS | SIM_DISK | SIM_WIPE | SIM_EVICT | SIM_NOMEM,
 	      may_wipe);
 	bed_finish();
+}
+
+/* The internals of a replica are first in struct gsock_replica. */
+static struct rsm *rsm_of(int host)
+{
+	struct gsock_replica *replica = bed->host[host].replica;
+
+	return replica ? *(struct rsm **)replica : NULL;
+}
+
+static void allow_loss(void)
+{
+	bed->may_forget = true;
+	bed->may_fail = true;
+}
+
+SIM_RANDOM(faults, program)
+{
+	int hosts = sim_one_in(4) ? 5 : 3;
+	const struct faulty_store store = { hosts, "/data", rsm_of, allow_loss };
+
+	start_restarting(hosts, hosts);
+	bed->closes = sim_one_in(2);
+	bed_load(2);
+	if (!disk_faults_run(store, SIM_FAULTS | SIM_EVICT, 10000))
+		return;
+	bed_finish();
+	disk_faults_finish();
 }
 
 SIM_RANDOM(replica, reconfiguration)

@@ -87,6 +87,8 @@ struct sim_proc;
  * @on_send: runs in the sender at the start of each kit_send()
  * @may_wipe: tells whether SIM_WIPE may erase the disk of @node now, and if so, will
  * @fault: the workload's own fault, which the nemesis injects among the others
+ * @on_warning: gets each line that the toolkit writes to standard error on @node
+ * @on_exit_error: gets the error with which a replica stops, from its workload
  */
 struct sim {
 	uint64_t seed;
@@ -103,6 +105,9 @@ struct sim {
 			const void *data, size_t len);
 	bool (*may_wipe)(struct sim_node *node);
 	void (*fault)(void);
+	void (*on_warning)(struct sim_node *node, const char *warning);
+	void (*on_exit_error)(struct sim_node *node, int error,
+			      const char *errmsg);
 };
 
 extern struct sim *const sim;
@@ -187,6 +192,7 @@ struct sim_disk;
  * @disk: the files that SQLite opens in the node's processes; any path is valid
  * @mounted: the number of that disk, from 0; see sim_disk_mount()
  * @warning: the last line that the toolkit has written to standard error
+ * @damages: counts the places in its files that sim_damage() has changed
  * @disk_fault: how the disk fails
  * @disk_size: if not 0, no file can grow once all of them have so many bytes together
  * @sync_us: the usual duration of a sync, during which other processes run
@@ -205,6 +211,7 @@ struct sim_node {
 	struct sim_disk *disk;
 	int mounted;
 	char warning[512];
+	unsigned int damages;
 	enum sim_disk_fault disk_fault;
 	size_t disk_size;
 	uint32_t sync_us;
@@ -283,6 +290,8 @@ enum sim_damage {
  */
 bool sim_damage(struct sim_node *node, const char *path, enum sim_damage kind,
 		long offset);
+/* Cancel the damage in transit and the errors that have yet to strike on @node. */
+void sim_disarm(struct sim_node *node);
 /* Return the first offset, from @from on, at which @path has @text, or -1. */
 long sim_file_find(struct sim_node *node, const char *path, const char *text,
 		   long from);
@@ -388,6 +397,8 @@ void sim_stop(struct sim_proc *p);
 void sim_kill(struct sim_proc *p);
 void sim_pause(struct sim_proc *p);
 void sim_resume(struct sim_proc *p);
+/* Kill the programs called @name, and do not restart them. The caller must not be one. */
+void sim_kill_all(const char *name);
 /*
  * Pause @p when it comes to one of the SIM_AT_* @points for the @nth time from now; 0
  * cancels. To fail at each step of a protocol, derive @nth from the seed, wait for

@@ -359,7 +359,14 @@ bool sim_damage(struct sim_node *node, const char *path, enum sim_damage kind,
 	if ((size_t)offset >= f->now.len)
 		return false;
 	damage_at_rest(f, kind, offset);
+	node->damages++;
 	return true;
+}
+
+void sim_disarm(struct sim_node *node)
+{
+	for (struct file *f = node->disk->files; f; f = f->next)
+		f->armed = false;
 }
 
 long sim_file_find(struct sim_node *node, const char *path, const char *text,
@@ -411,6 +418,7 @@ static bool strikes(struct file *f, enum sim_damage kind, size_t at, size_t len)
 		return false;
 	f->armed = false;
 	report_damage(f, kind, at);
+	current->pub.node->damages++;
 	return true;
 }
 
@@ -487,6 +495,7 @@ static int write_file(struct file *f, const void *data, size_t len, size_t at)
 	if (strikes(f, SIM_MISDIRECTED_WRITE, at, len)) {
 		at = len * sim_random(f->now.len / len);
 		mark_dirty(f, at, at + len);
+		current->pub.node->damages++;
 	}
 
 	if (at < f->bad_sector + SECTOR && f->bad_sector < at + len)

@@ -249,6 +249,18 @@ void sim_kill(struct sim_proc *pub)
 	proc_leave_if_dead();
 }
 
+void sim_kill_all(const char *name)
+{
+	struct proc *p;
+
+	TAILQ_FOREACH(p, &procs, link) {
+		if (strcmp(p->pub.name, name))
+			continue;
+		p->pub.restart = false;
+		sim_kill(&p->pub);
+	}
+}
+
 void procs_crash(struct node *node)
 {
 	struct proc *p;
