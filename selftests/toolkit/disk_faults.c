@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Random damage to the disks of a minority of a store, the victims. The workload checks
+ * Random damage to the disks of some or all replicas, the victims. The workload checks
  * what its clients see. The checkers of this file:
  *
  * - Only a victim is ever called damaged, and no replica stops.
@@ -8,6 +8,7 @@
  * - No term begins without an entry that a majority had, unless a disk has so forgotten it.
  *   The other replicas that have the entry must then report the conflict, and keep it.
  * - Each replica votes again without an operator, and the others have named it.
+ *   With damage everywhere, the store may instead wait, and say that a needed row is lost.
  * - After a scrub, all replicas have the same rows, as read without the product's code.
  */
 #include <stdio.h>
@@ -34,7 +35,7 @@ struct mark {
 };
 
 /**
- * struct witness - what the checkers know about the disk of one replica
+ * struct known_disk - what the checkers know about the disk of one replica
  * @victim: the disk gets damaged
  * @disk_id: its id
  * @recent: the ends of its log after its last commits, the newest first
@@ -47,7 +48,7 @@ struct mark {
  * @reported: the replica has reported entries that the store lacks
  * @must_keep: it has an acknowledged entry that the store has lost
  */
-struct witness {
+struct known_disk {
 	bool victim;
 	uint64_t disk_id;
 	struct mark recent[RECENT_MAX];
@@ -64,7 +65,7 @@ struct witness {
 /**
  * struct faults - the current run
  * @store: the store
- * @witness: for each replica
+ * @known: for each replica
  * @wal_frames: the length of a write-ahead log that causes a checkpoint
  * @term: the highest term that has begun
  * @forgot: a disk has lost commits without a trace
@@ -72,7 +73,7 @@ struct witness {
  */
 static struct faults {
 	struct faulty_store store;
-	struct witness witness[FAULTS_REPLICAS_MAX];
+	struct known_disk known[FAULTS_REPLICAS_MAX];
 	int wal_frames;
 	uint64_t term;
 	bool forgot;
@@ -105,20 +106,20 @@ static bool is_newer(struct mark a, struct mark b)
 /* The disk of @node has returned with a log that ends at @end, and does not know it. */
 static void note_forgetting(struct sim_node *node, struct mark end)
 {
-	struct witness *w = &faults->witness[node->index];
+	struct known_disk *disk = &faults->known[node->index];
 	unsigned int commits = 0;
 
-	while (commits < RECENT_MAX && is_newer(w->recent[commits], end))
+	while (commits < RECENT_MAX && is_newer(disk->recent[commits], end))
 		commits++;
-	if (commits > COMMITS_PER_DAMAGE * (node->damages - w->damages))
+	if (commits > COMMITS_PER_DAMAGE * (node->damages - disk->damages))
 		sim_fail("%s has lost %u commits in silence, after %u damages",
-			 node->name, commits, node->damages - w->damages);
+			 node->name, commits, node->damages - disk->damages);
 
 	sim_trace("FORGOTTEN: %u commits", commits);
 	if (!faults->forgot)
 		sim_count("runs in which a disk lost commits without a trace");
 	faults->forgot = true;
-	memset(w->recent, 0, sizeof(w->recent));
+	memset(disk->recent, 0, sizeof(disk->recent));
 }
 
 /* A term begins with a log that ends at @base. */
@@ -126,9 +127,7 @@ static void check_term(struct mark base)
 {
 	int holders = 0;
 
-	for_each_replica(i)
-		if (is_newer(faults->witness[i].had, base))
-			holders++;
+	for_each_replica(i) if (is_newer(faults->known[i].had, base)) holders++;
 	if (holders < majority() || faults->lost)
 		return;
 	if (!faults->forgot)
@@ -137,12 +136,13 @@ static void check_term(struct mark base)
 	sim_trace("LOST: the entries after %lu", base.index);
 	sim_count("runs in which the store lost a write for that reason");
 	faults->lost = true;
-	for_each_replica(i) {
-		struct witness *w = &faults->witness[i];
+	for_each_replica(i)
+	{
+		struct known_disk *disk = &faults->known[i];
 
-		w->reported = false;
-		if (!w->victim && is_newer(w->had, base))
-			w->must_keep = w->had;
+		disk->reported = false;
+		if (!disk->victim && is_newer(disk->had, base))
+			disk->must_keep = disk->had;
 	}
 
 	sim_kill_all("client");
@@ -153,41 +153,41 @@ static void check_term(struct mark base)
 /* The stamp in memory follows each commit, and a replica sends only what it has committed. */
 static void observe(struct sim_proc *p, const struct rsm *r)
 {
-	struct witness *w = &faults->witness[p->node->index];
+	struct known_disk *disk = &faults->known[p->node->index];
 	const struct mark end = { r->stamp.term, r->stamp.index };
 
-	if (w->disk_id != r->stamp.disk_id) {
-		memset(w->recent, 0, sizeof(w->recent));
-		w->had = end;
-		w->disk_id = r->stamp.disk_id;
+	if (disk->disk_id != r->stamp.disk_id) {
+		memset(disk->recent, 0, sizeof(disk->recent));
+		disk->had = end;
+		disk->disk_id = r->stamp.disk_id;
 	}
-	if (is_newer(w->recent[0], end))
+	if (is_newer(disk->recent[0], end))
 		note_forgetting(p->node, end);
 
 	if (end.term > faults->term && faults->term)
-		check_term(w->recent[0]);
+		check_term(disk->recent[0]);
 	faults->term = MAX(faults->term, end.term);
 
-	if (is_newer(end, w->recent[0])) {
-		memmove(w->recent + 1, w->recent,
-			sizeof(w->recent) - sizeof(*w->recent));
-		w->recent[0] = end;
+	if (is_newer(end, disk->recent[0])) {
+		memmove(disk->recent + 1, disk->recent,
+			sizeof(disk->recent) - sizeof(*disk->recent));
+		disk->recent[0] = end;
 	}
-	if (is_newer(end, w->had))
-		w->had = end;
+	if (is_newer(end, disk->had))
+		disk->had = end;
 
 	/* Each start empties the write-ahead log, and so ends the effect of earlier damage. */
-	if (w->starts != p->starts)
-		w->damages = p->node->damages;
-	w->starts = p->starts;
+	if (disk->starts != p->starts)
+		disk->damages = p->node->damages;
+	disk->starts = p->starts;
 }
 
 /* Do as SQLite's automatic checkpoint does, but early enough for a short run to have many. */
 static int on_commit(void *arg, sqlite3 *db, const char *name, int frames)
 {
-	struct witness *w = arg;
+	struct known_disk *disk = arg;
 
-	w->wal_end = WAL_HEADER_BYTES + (size_t)frames * FRAME_BYTES;
+	disk->wal_end = WAL_HEADER_BYTES + (size_t)frames * FRAME_BYTES;
 	if (frames >= faults->wal_frames)
 		sqlite3_wal_checkpoint(db, name);
 	return SQLITE_OK;
@@ -206,10 +206,10 @@ static void on_send(struct sim_proc *p, const struct kit_dest *dest,
 		return;
 
 	observe(p, r);
-	sqlite3_wal_hook(r->db.sql, on_commit, &faults->witness[index]);
+	sqlite3_wal_hook(r->db.sql, on_commit, &faults->known[index]);
 
 	/* A small store fits into SQLite's cache, and would never read its files. */
-	if (faults->witness[index].victim && sim_one_in(20))
+	if (faults->known[index].victim && sim_one_in(20))
 		sqlite3_db_release_memory(r->db.sql);
 }
 
@@ -240,26 +240,26 @@ static void count_detection(const char *warning)
 
 static void on_warning(struct sim_node *node, const char *warning)
 {
-	struct witness *w = &faults->witness[node->index];
+	struct known_disk *disk = &faults->known[node->index];
 	int subject;
 
 	if (sscanf(warning, "replica n%d", &subject) == 1 &&
 	    strstr(warning, "reports damage"))
-		faults->witness[subject].named = true;
+		faults->known[subject].named = true;
 
 	if (strstr(warning, "is damaged: ")) {
-		if (!w->victim)
+		if (!disk->victim)
 			sim_fail("a healthy disk is accused: %s", warning);
 		count_detection(warning);
 	}
 	if (strstr(warning, "has moved its damaged files")) {
-		w->moved_aside = true;
+		disk->moved_aside = true;
 		sim_count("repaired: refilled");
 	}
 	if (strstr(warning, "is repaired at index"))
 		sim_count("repaired: rebuilt without a majority");
 	if (strstr(warning, "has log entries that store"))
-		w->reported = true;
+		disk->reported = true;
 }
 
 static void on_exit_error(struct sim_node *node, int error, const char *errmsg)
@@ -271,7 +271,7 @@ static void on_exit_error(struct sim_node *node, int error, const char *errmsg)
 	if (!faults->lost || error != -ESTALE ||
 	    !strstr(errmsg, "has acknowledged calls"))
 		sim_fail("%s has stopped: %s", node->name, errmsg);
-	faults->witness[node->index].reported = true;
+	faults->known[node->index].reported = true;
 }
 
 /* ---- the faults ---- */
@@ -282,14 +282,14 @@ static struct sim_node *random_victim(void)
 
 	do
 		index = sim_random(faults->store.replicas);
-	while (!faults->witness[index].victim);
+	while (!faults->known[index].victim);
 	return sim_node(index);
 }
 
 /* Return an offset in the write-ahead log, which is often in one of the last commits. */
 static long recent_offset(const struct sim_node *node)
 {
-	size_t end = faults->witness[node->index].wal_end;
+	size_t end = faults->known[node->index].wal_end;
 	size_t span = DB_PAGE_BYTES << sim_random(8);
 
 	return end ? end - 1 - sim_random(MIN(end, span)) : 0;
@@ -301,7 +301,7 @@ static void damage_later_write(struct sim_node *node)
 	static const enum sim_damage kinds[] = { SIM_TORN_WRITE, SIM_LOST_WRITE,
 						 SIM_MISDIRECTED_WRITE };
 	enum sim_damage kind = kinds[sim_random(ARRAY_SIZE(kinds))];
-	size_t wal_end = faults->witness[node->index].wal_end;
+	size_t wal_end = faults->known[node->index].wal_end;
 	const char *db = path_of(DB_FILE);
 
 	if (sim_one_in(2))
@@ -349,7 +349,7 @@ static void fail_for_a_while(struct sim_node *node)
  * The worst case for damage. Entries are acknowledged by a bare majority that includes
  * @victim, whose log is damaged in a power failure. The next majority has no other copy.
  */
-static void damage_the_only_witness(struct sim_node *victim)
+static void damage_the_only_copy(struct sim_node *victim)
 {
 	bool behind[FAULTS_REPLICAS_MAX] = {};
 
@@ -364,18 +364,28 @@ static void damage_the_only_witness(struct sim_node *victim)
 	}
 	sim_run(SIM_DETECT_MS + sim_random(2000));
 
-	for_each_replica(i)
-		if (!behind[i])
-			sim_crash(sim_node(i));
+	for_each_replica(i) if (!behind[i]) sim_crash(sim_node(i));
 	sim_damage(victim, path_of(DB_FILE "-wal"), sim_random(SIM_TORN_WRITE),
 		   sim_one_in(10) ? 0 : recent_offset(victim));
 
 	sim_boot(victim);
-	for_each_replica(i)
-		sim_heal(sim_node(i));
+	for_each_replica(i) sim_heal(sim_node(i));
 	sim_run(sim_random(10000));
+	for_each_replica(i) sim_boot(sim_node(i));
+}
+
+/* No replica has the time to be repaired before the next one is damaged. */
+static void damage_all_at_once(void)
+{
 	for_each_replica(i)
-		sim_boot(sim_node(i));
+	{
+		const char *file = sim_one_in(2) ? DB_FILE : DB_FILE "-wal";
+
+		sim_crash(sim_node(i));
+		sim_damage(sim_node(i), path_of(file),
+			   sim_random(SIM_TORN_WRITE), SIM_ANYWHERE);
+	}
+	for_each_replica(i) sim_boot(sim_node(i));
 }
 
 static void inject(void)
@@ -386,9 +396,14 @@ static void inject(void)
 	if (faults->lost)
 		return;
 
+	if (faults->store.victims == VICTIMS_ALL && sim_one_in(6)) {
+		damage_all_at_once();
+		return;
+	}
+
 	switch (sim_random(12)) {
 	case 0:
-		damage_the_only_witness(node);
+		damage_the_only_copy(node);
 		return;
 	case 1:
 		fill_or_free(node);
@@ -426,28 +441,50 @@ static void inject_some(void)
 /* Return whether each replica serves, and counts each other one as a voter. */
 static bool all_vote(void)
 {
-	for_each_replica(i) {
+	for_each_replica(i)
+	{
 		const struct rsm *r = faults->store.rsm_of(i);
 
 		if (!r || !rsm_serving(r) || !roster_settled(r))
 			return false;
-		for_each_replica(j)
-			if (!peer_live(roster_voter(r, &r->disk.roster, j)))
-				return false;
+		for_each_replica(
+			j) if (!peer_live(roster_voter(r, &r->disk.roster,
+						       j))) return false;
 	}
 	return true;
 }
 
-static void await_repair(void)
+static bool lacks_a_row(void)
+{
+	for_each_replica(i)
+	{
+		const struct rsm *r = faults->store.rsm_of(i);
+
+		if (r && strstr(rsm_errmsg(r), "gsock store salvage")) {
+			sim_trace("WAITS: %s", rsm_errmsg(r));
+			return true;
+		}
+	}
+	return false;
+}
+
+/* Return whether the store has all its voters and all acknowledged entries. */
+static bool await_repair(void)
 {
 	uint64_t deadline = sim_ms() + REPAIR_MS;
 
 	while (!all_vote() && !faults->lost && sim_ms() < deadline)
 		sim_run(100);
 	if (all_vote() || faults->lost)
-		return;
+		return !faults->lost;
 
-	for_each_replica(i) {
+	if (faults->store.victims == VICTIMS_ALL && lacks_a_row()) {
+		sim_count("runs that wait for a row that is lost");
+		return false;
+	}
+
+	for_each_replica(i)
+	{
 		const struct rsm *r = faults->store.rsm_of(i);
 
 		if (!r || *rsm_errmsg(r))
@@ -463,9 +500,8 @@ static bool has_entry(struct sim_node *node, const char *path, struct mark mark)
 	sqlite3_stmt *row = NULL;
 	bool found = false;
 
-	if (db &&
-	    !sqlite3_prepare_v2(db, "SELECT term FROM log WHERE idx = ?", -1,
-				&row, NULL)) {
+	if (db && !sqlite3_prepare_v2(db, "SELECT term FROM log WHERE idx = ?",
+				      -1, &row, NULL)) {
 		sqlite3_bind_int64(row, 1, mark.index);
 		found = sqlite3_step(row) == SQLITE_ROW &&
 			(uint64_t)sqlite3_column_int64(row, 0) == mark.term;
@@ -489,14 +525,15 @@ static bool keeps(struct sim_node *node, struct mark mark)
 
 static void check_conflict(void)
 {
-	for_each_replica(i) {
-		const struct witness *w = &faults->witness[i];
+	for_each_replica(i)
+	{
+		const struct known_disk *disk = &faults->known[i];
 
-		if (!w->must_keep.index)
+		if (!disk->must_keep.index)
 			continue;
-		SIM_AWAIT(w->reported, REPAIR_MS);
+		SIM_AWAIT(disk->reported, REPAIR_MS);
 		sim_run(5 * TICK_MS);
-		SIM_CHECK(keeps(sim_node(i), w->must_keep));
+		SIM_CHECK(keeps(sim_node(i), disk->must_keep));
 		sim_count("conflicts reported, with the other copy kept");
 	}
 }
@@ -507,7 +544,9 @@ bool disk_faults_run(struct faulty_store store, unsigned int kinds, uint64_t ms)
 	faults->store = store;
 	faults->wal_frames = 10 + sim_random(100);
 	for (int n = store.replicas - majority(); n; n--)
-		faults->witness[sim_random(store.replicas)].victim = true;
+		faults->known[sim_random(store.replicas)].victim = true;
+	if (store.victims == VICTIMS_ALL)
+		for_each_replica(i) faults->known[i].victim = true;
 
 	sim->on_send = on_send;
 	sim->on_warning = on_warning;
@@ -521,14 +560,16 @@ bool disk_faults_run(struct faulty_store store, unsigned int kinds, uint64_t ms)
 	sim_nemesis(kinds, ms);
 
 	sim_recover();
-	for_each_replica(i) {
+	for_each_replica(i)
+	{
 		sim_disarm(sim_node(i));
 		if (sim_node(i)->disk_size)
 			sim_node(i)->disk_size = DISK_BYTES;
 	}
-	await_repair();
+	if (await_repair())
+		return true;
 	check_conflict();
-	return !faults->lost;
+	return false;
 }
 
 /* Return the rows of @table as text, in the order of their keys. Free it with sqlite3_free(). */
@@ -566,7 +607,8 @@ static void compare_table(const char *table)
 		char *rows = dump_table(sim_node(i), table);
 
 		if (strcmp(first, rows))
-			sim_fail("the table %s differs on n0 and n%d", table, i);
+			sim_fail("the table %s differs on n0 and n%d", table,
+				 i);
 		sqlite3_free(rows);
 	}
 	sqlite3_free(first);
@@ -574,7 +616,8 @@ static void compare_table(const char *table)
 
 static bool all_have_committed_the_same(void)
 {
-	for_each_replica(i) {
+	for_each_replica(i)
+	{
 		const struct rsm *r = faults->store.rsm_of(i);
 
 		if (r->batch || r->disk.index != r->stamp.index ||
@@ -587,15 +630,14 @@ static bool all_have_committed_the_same(void)
 /* The log of the others and their status must name a replica that was refilled. */
 static void check_named(int index)
 {
-	const struct witness *w = &faults->witness[index];
+	const struct known_disk *disk = &faults->known[index];
 	uint64_t count = faults->store.rsm_of(index)->stamp.record.count;
 
-	SIM_CHECK(w->victim || !count);
-	SIM_CHECK(!w->moved_aside || w->named);
-	for_each_replica(i)
-		SIM_CHECK(roster_peer(faults->store.rsm_of(i),
-				      sim_node(index)->name)
-				  ->record.count == count);
+	SIM_CHECK(disk->victim || !count);
+	SIM_CHECK(!disk->moved_aside || disk->named);
+	for_each_replica(i) SIM_CHECK(
+		roster_peer(faults->store.rsm_of(i), sim_node(index)->name)
+			->record.count == count);
 }
 
 void disk_faults_finish(void)
@@ -604,8 +646,10 @@ void disk_faults_finish(void)
 
 	sim_kill_all("client");
 	sim_run(SCRUB_MS);
-	await_repair();
-	SIM_CHECK(!faults->lost);
+	if (!await_repair()) {
+		check_conflict();
+		return;
+	}
 	sim_run(2 * TICK_MS);
 	SIM_AWAIT(all_vote() && all_have_committed_the_same(), 30000);
 
@@ -615,7 +659,6 @@ void disk_faults_finish(void)
 		if (n < TABLE_STATE_MACHINE || !r->ops->local_tables)
 			compare_table(rsm_table(r, n));
 
-	for_each_replica(i)
-		check_named(i);
+	for_each_replica(i) check_named(i);
 	sim_count("runs that end with equal rows");
 }

@@ -26,7 +26,10 @@ static long long value_of(const struct kvt_result *r, const char *key)
 /* Return whether the operation has a result; end it if it is known to have no effect. */
 static bool completed(struct kvt_client *c, int op)
 {
-	if (c->result.error == -ECONNREFUSED)
+	bool may_be_full = kvt_store.victims == VICTIMS_ALL;
+
+	if (c->result.error == -ECONNREFUSED ||
+	    (c->result.error == -ENOSPC && may_be_full))
 		sim_op_end(op, "%s", "");
 	else if (c->result.error && c->result.error != -ETIMEDOUT)
 		sim_fail("unexpected error %d", c->result.error);
@@ -109,12 +112,12 @@ static void load_main(struct kvt_client *c)
 		transact(c);
 }
 
-static void run_transactions(bool disk_faults)
+static void run_transactions(enum victims victims)
 {
 	struct load *load = sim_alloc(sizeof(*load));
 	int i, before;
 
-	kvt_start_random(sim_one_in(2) ? 20 : 0, disk_faults);
+	kvt_start_random(sim_one_in(2) ? 20 : 0, victims);
 	for (i = 0; i < 4; i++)
 		kvt_client(i % 3, load_main, load);
 	SIM_AWAIT(load->completed, 10000);
@@ -127,12 +130,17 @@ static void run_transactions(bool disk_faults)
 
 SIM_RANDOM(kv, transactions)
 {
-	run_transactions(false);
+	run_transactions(VICTIMS_NONE);
 }
 
 SIM_RANDOM(faults, transactions)
 {
-	run_transactions(true);
+	run_transactions(VICTIMS_MINORITY);
+}
+
+SIM_RANDOM(repair, faults_transactions)
+{
+	run_transactions(VICTIMS_ALL);
 }
 
 /*

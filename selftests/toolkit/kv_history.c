@@ -175,12 +175,12 @@ static void pair_reader_main(struct kvt_client *c)
 	}
 }
 
-static void run_pairs(bool disk_faults)
+static void run_pairs(enum victims victims)
 {
 	const char *middle = kvt_text('v', 66000);
 	int before;
 
-	kvt_start_random(sim_one_in(2) ? 20 : 0, disk_faults);
+	kvt_start_random(sim_one_in(2) ? 20 : 0, victims);
 	pair = sim_alloc(sizeof(*pair));
 	pair->middle_hash = db_hash(0, middle, strlen(middle));
 	VERIFY(connected_client(0), PUT("a", "0"), PUT("m", middle),
@@ -200,12 +200,12 @@ static void run_pairs(bool disk_faults)
 
 SIM_RANDOM(kv, pages_with_faults)
 {
-	run_pairs(false);
+	run_pairs(VICTIMS_NONE);
 }
 
 SIM_RANDOM(faults, pages)
 {
-	run_pairs(true);
+	run_pairs(VICTIMS_MINORITY);
 }
 
 /* The largest transactions: as deep as possible, and with as many responses. */

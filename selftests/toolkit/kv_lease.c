@@ -58,12 +58,12 @@ static void holder_main(struct kvt_client *c)
 		hold_lease(c, w);
 }
 
-static void run_leases(bool disk_faults)
+static void run_leases(enum victims victims)
 {
 	struct leases *w = sim_alloc(sizeof(*w));
 	int i, before;
 
-	kvt_start_random(sim_one_in(2) ? 20 : 0, disk_faults);
+	kvt_start_random(sim_one_in(2) ? 20 : 0, victims);
 	for (i = 0; i < 3; i++)
 		kvt_client(i, holder_main, w);
 	sim_run(2000);
@@ -76,12 +76,12 @@ static void run_leases(bool disk_faults)
 
 SIM_RANDOM(kv, leases)
 {
-	run_leases(false);
+	run_leases(VICTIMS_NONE);
 }
 
 SIM_RANDOM(faults, leases)
 {
-	run_leases(true);
+	run_leases(VICTIMS_MINORITY);
 }
 
 /* Return whether @key exists. */

@@ -75,12 +75,12 @@ void kvt_start(int nodes, uint64_t retain)
 	start_store(nodes, KVT_REPLICAS, retain);
 }
 
-void kvt_start_random(uint64_t retain, bool disk_faults)
+void kvt_start_random(uint64_t retain, enum victims victims)
 {
-	int replicas = disk_faults && sim_one_in(4) ? 5 : KVT_REPLICAS;
+	int replicas = victims && sim_one_in(4) ? 5 : KVT_REPLICAS;
 
 	start_store(replicas, replicas, retain);
-	kvt_store.has_disk_faults = disk_faults;
+	kvt_store.victims = victims;
 }
 
 static struct rsm *rsm_of(int index)
@@ -90,10 +90,11 @@ static struct rsm *rsm_of(int index)
 
 bool kvt_nemesis(unsigned int faults, uint64_t ms)
 {
-	const struct faulty_store store = { kvt_store.replicas, "/s", rsm_of };
+	const struct faulty_store store = { kvt_store.replicas,
+					    kvt_store.victims, "/s", rsm_of };
 
 	/* SIM_DISK would strike any replica, and not only a minority. */
-	if (kvt_store.has_disk_faults)
+	if (kvt_store.victims)
 		return disk_faults_run(store, faults & ~SIM_DISK, ms / 2);
 
 	sim_nemesis(faults, ms);
@@ -103,7 +104,7 @@ bool kvt_nemesis(unsigned int faults, uint64_t ms)
 
 void kvt_finish(void)
 {
-	if (kvt_store.has_disk_faults)
+	if (kvt_store.victims)
 		disk_faults_finish();
 }
 

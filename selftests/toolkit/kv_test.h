@@ -22,7 +22,7 @@ extern struct kvt_store {
 	struct sim_proc *proc[FAULTS_REPLICAS_MAX];
 	struct kv *kv[FAULTS_REPLICAS_MAX];
 	uint64_t retain;
-	bool has_disk_faults;
+	enum victims victims;
 } kvt_store;
 
 /* A result, with its first items and responses. Values become numbers and hashes. */
@@ -76,10 +76,10 @@ struct kvt_watch {
 /* Create a cluster of @nodes with a store that keeps @retain changes, 0 for many. */
 void kvt_start(int nodes, uint64_t retain);
 /*
- * Begin a random test. With @disk_faults the store has three or five replicas, and
- * kvt_nemesis() damages the disks of a minority.
+ * Begin a random test. With @victims the store has three or five replicas, and
+ * kvt_nemesis() damages their disks.
  */
-void kvt_start_random(uint64_t retain, bool disk_faults);
+void kvt_start_random(uint64_t retain, enum victims victims);
 /* Inject @faults for @ms, and undo them. If this returns false, the test must end. */
 bool kvt_nemesis(unsigned int faults, uint64_t ms);
 /* End a random test. */

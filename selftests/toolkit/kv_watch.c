@@ -165,13 +165,13 @@ static long long walk_end(void)
 	return steps;
 }
 
-static void run_watches(bool disk_faults)
+static void run_watches(enum victims victims)
 {
 	struct watcher *w[3];
 	long long steps;
 	int i;
 
-	kvt_start_random(0, disk_faults);
+	kvt_start_random(0, victims);
 	walk = sim_alloc(sizeof(*walk));
 	for (i = 0; i < 3; i++) {
 		kvt_client(i, writer_main, NULL);
@@ -189,12 +189,12 @@ static void run_watches(bool disk_faults)
 
 SIM_RANDOM(kv, watches)
 {
-	run_watches(false);
+	run_watches(VICTIMS_NONE);
 }
 
 SIM_RANDOM(faults, watches)
 {
-	run_watches(true);
+	run_watches(VICTIMS_MINORITY);
 }
 
 static void step_main(struct kvt_client *c)

@@ -675,10 +675,11 @@ static void allow_loss(void)
 	bed->may_fail = true;
 }
 
-SIM_RANDOM(faults, program)
+static void run_with_disk_faults(enum victims victims)
 {
 	int hosts = sim_one_in(4) ? 5 : 3;
-	const struct faulty_store store = { hosts, "/data", rsm_of, allow_loss };
+	const struct faulty_store store = { hosts, victims, "/data", rsm_of,
+					    allow_loss };
 
 	start_restarting(hosts, hosts);
 	bed->closes = sim_one_in(2);
@@ -687,6 +688,16 @@ SIM_RANDOM(faults, program)
 		return;
 	bed_finish();
 	disk_faults_finish();
+}
+
+SIM_RANDOM(faults, program)
+{
+	run_with_disk_faults(VICTIMS_MINORITY);
+}
+
+SIM_RANDOM(repair, faults_program)
+{
+	run_with_disk_faults(VICTIMS_ALL);
 }
 
 SIM_RANDOM(replica, reconfiguration)
