@@ -51,6 +51,7 @@ static void drop_change(struct kv *kv, const struct kv_change *c)
 
 	if (was_newest && kv_is_live(c)) {
 		kv->live_keys--;
+		kv->live_key_bytes -= c->key_len;
 		kv->live_bytes -= kv_change_bytes(c);
 	} else {
 		kv->history_bytes -= kv_change_bytes(c);
@@ -92,6 +93,8 @@ bool shard_clear(struct kv *kv, struct rbuf request, struct wbuf *reply)
 		kv_row(kv, kv_bind(kv, KV_SQL_CLEAR_LEASES, ""));
 		kv_row(kv, kv_bind(kv, KV_SQL_CLEAR_PENDING, ""));
 		kv_row(kv, kv_bind(kv, KV_SQL_LATE_COMPACT, "n", kv->revision));
+		kv->leases = 0;
+		kv->shard.pending_bytes = 0;
 		kv_lease_arm(kv);
 		shard_locks_changed(kv);
 
