@@ -90,6 +90,10 @@ bool origin_holds_back(const struct rsm *r, const struct request *rq,
 	if (!rsm_on_hold(r))
 		return false;
 
+	/* A client chooses its id, so it could pass for a holder that is no secret. */
+	if (type == STORE_WRITE && client == STORE_NO_HOLDER_YET)
+		return true;
+
 	/* Two commands that restore at once must not mix their writes (N4). */
 	if (type == STORE_WRITE)
 		return client != origin_of(r)->holder;
