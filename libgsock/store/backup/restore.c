@@ -23,6 +23,7 @@
  * @rec: the store
  * @backup: the backup
  * @fingerprint: identifies the backup in the origins of the shards; never 0
+ * @highest: the highest revision or version of its keys
  * @restored_fd: the file RESTORED_FILE, or negative if it cannot be written
  * @batch: a SHARD_LOAD that has yet to be sent
  * @batch_keys: the number of its keys
@@ -33,6 +34,7 @@ struct restore {
 	struct recovery rec;
 	struct backup *backup;
 	uint64_t fingerprint;
+	uint64_t highest;
 	int restored_fd;
 	struct wbuf batch;
 	size_t batch_keys;
@@ -42,11 +44,21 @@ struct restore {
 
 /* ---- the checks ---- */
 
+/* The store takes its revision from the keys, whatever the description of the backup says. */
+static int note_numbers(void *arg, const struct backup_key *key)
+{
+	struct restore *r = arg;
+
+	r->highest = MAX(r->highest, key->mod_revision);
+	r->highest = MAX(r->highest, key->version);
+	return 0;
+}
+
 /* Check the number against the backup, whose time shows that a clock has been there. */
 static int check_backup_numbers(struct restore *r)
 {
 	const struct backup_info *info = &r->backup->info;
-	uint64_t highest = info->time_ms * 1000;
+	uint64_t highest = MAX(r->highest, info->time_ms * 1000);
 	unsigned int i;
 
 	for (i = 0; i < info->count; i++) {
@@ -420,7 +432,7 @@ int backup_restore(struct backup *b, const char *dir, const char *store,
 	};
 	int err;
 
-	err = backup_scan(b, NULL, NULL);
+	err = backup_scan(b, note_numbers, &r);
 	if (err)
 		return err;
 
