@@ -187,6 +187,32 @@ SIM_SCENARIO(space, full_transfer_fits)
 	SIM_CHECK(rsm_received(H(2)->rsm) > depot_read()->bytes);
 }
 
+/* The disk has no room for a third copy, beside its own state and the transfer (R12). */
+SIM_SCENARIO(space, lacking_entries_fit)
+{
+	int i;
+
+	depot_start(DISK, 1);
+	for (i = 0; i < 4; i++) {
+		fill_store();
+		sim_run(1500);
+	}
+
+	/* Only one replica logs the last call before a power failure. */
+	sim_pause(H(0)->proc);
+	sim_pause(H(1)->proc);
+	SIM_CHECK(depot_end(depot_begin(DEPOT_TOUCH, 0, 500)) == -ETIMEDOUT);
+	for (i = 0; i < 3; i++)
+		sim_kill(H(i)->proc);
+	depot_run(0, 1);
+	depot_run(1, 1);
+	SIM_CHECK(!depot_call(DEPOT_TOUCH, 0));
+
+	depot_run(2, 1);
+	depot_await(2);
+	SIM_CHECK(sim_list(sim_node(2), "/data/saved-", 0));
+}
+
 SIM_SCENARIO(space, one_disk_is_full)
 {
 	int i;

@@ -409,10 +409,17 @@ int log_preserve(struct rsm *r)
 		return rsm_nomem(r);
 
 	/* No copy is ever deleted, so further ones have only what the store lacks. */
-	if (has_enough_copies(r, dir))
+	if (has_enough_copies(r, dir) || !volume_can_spare_copy(r)) {
+		volume_lend_reserve(r, true);
 		err = copy_entries(r, dir);
-	else
+		volume_lend_reserve(r, false);
+	} else {
 		err = db_copy(&r->db, dir, DB_FILE, APPLICATION_ID);
+	}
+
+	/* As if the transfer itself did not fit, the replica keeps trying (SP5). */
+	if (err == -ENOSPC)
+		r->db.full = true;
 
 	if (!err)
 		db_warn("%s has log entries that store %s lacks, up to index "

@@ -877,6 +877,10 @@ void space_tick(struct rsm *r);
 int volume_measure(struct rsm *r);
 /* Return whether a large commit may need the reserve file. */
 bool volume_is_tight(const struct rsm *r);
+/* Return whether a copy of the database can stay on the disk for good. */
+bool volume_can_spare_copy(const struct rsm *r);
+/* Give the blocks of the reserve file to other files, or take back what those have left. */
+void volume_lend_reserve(struct rsm *r, bool lend);
 /* Until the next commit, writes make the state grow, and get little of the reserve file. */
 void volume_protect_reserve(struct rsm *r);
 /* After a commit, report if it has needed the reserve file. */
