@@ -1108,6 +1108,7 @@ void log_close(struct rsm *r, bool damaged)
 
 	stamp_close(r);
 	r->batch = false;
+	r->rejection.reason = 0;
 	r->sums_failed = false;
 	r->stamp_failed = false;
 }
