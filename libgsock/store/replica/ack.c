@@ -135,6 +135,24 @@ static int learn_durable(struct rsm *r, uint64_t index, uint64_t hash)
 	return damage_outvoted(r, index);
 }
 
+/*
+ * @p has logged a call that this replica has rejected, so one of them is wrong (R16). If
+ * that is @p, its longer log would win the next recovery. An entry without an effect gives
+ * the logs an index at which their hashes differ, and so lets a majority decide.
+ */
+static int challenge_longer_log(struct rsm *r, struct peer *p, uint64_t durable)
+{
+	uint64_t first = htobe64(r->first);
+
+	if (durable > r->disk.index)
+		return damage_outvoted(r, durable);
+	if (p->differs)
+		return 0;
+
+	p->differs = true;
+	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
+}
+
 int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 {
 	uint64_t disk_id = get_num(&msg, 8);
@@ -153,10 +171,6 @@ int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 	/* Only an ACK of the open term says that the sender has our entries (R9). */
 	if (r->phase != SERVING || term != r->disk.term)
 		return 0;
-	/* Those entries precede the ACK in the order of delivery. */
-	if (index > r->disk.index)
-		return 0;
-
 	p->disk_id = disk_id;
 	p->serving = true;
 	p->acked = index;
@@ -167,6 +181,10 @@ int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 		r->ack_pending = false;
 		r->heard_self = true;
 	}
+
+	/* The sender's entries precede its ACK in the order of delivery. */
+	if (index > r->disk.index)
+		return challenge_longer_log(r, p, durable);
 
 	err = compare_state(r, p, index, hash);
 	if (err)

@@ -974,7 +974,17 @@ static int examine(struct rsm *r, bool *empty)
 		return err ?: fault;
 
 	err = *empty ? check_stamp(r) : log_verify(r);
-	return err ?: check_write_ahead_log(r);
+	if (err)
+		return err;
+
+	err = check_write_ahead_log(r);
+	if (err || *empty)
+		return err;
+
+	/* No check of the files shows that a majority has another state (R16). */
+	if (r->stamp.damaged == DAMAGE_OUTVOTED && r->phase != DAMAGED)
+		return damage_outvoted(r, r->disk.index);
+	return 0;
 }
 
 static int prepare_statements(struct rsm *r)

@@ -557,7 +557,7 @@ int repair_tick(struct rsm *r)
 	 * The damage may have been a read that failed for a while, so try what a restart
 	 * would. Closing a source later would release the lock on the database.
 	 */
-	if (repair->failures) {
+	if (repair->failures && r->damage.kind != DAMAGE_OUTVOTED) {
 		close_sources(repair);
 		err = damage_reopen(r);
 		if (err || !needs_rebuild(r))
