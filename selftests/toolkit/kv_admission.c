@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * All replicas of a key-value store must admit the same writes (SP1 and SP3 in toolkit.rst),
+ * also after a restore or a repair.
+ */
+#include "backup/backup.h"
+#include "backup/recovery.h"
+#include "client/client.h"
+#include "kv/state.h"
+#include "kv_ops.h"
+#include "kv_test.h"
+#include "replica/replica.h"
+
+#define OPERATOR sim_node(KVT_REPLICAS)
+#define CLOCK_US UINT64_C(1000000000000)
+#define QUOTA 10000
+#define RECOVERY_MS 60000
+/* The offset of the client's id in a request. */
+#define CLIENT_OFFSET 6
+
+/* A command of the operator: the one key of its backup, and its result. */
+static struct {
+	struct backup_key key;
+	int error;
+} command;
+
+static struct rsm *rsm_of(int replica)
+{
+	return kv_rsm(kvt_store.kv[replica]);
+}
+
+static int run_command(void (*main)(struct sim_proc *p))
+{
+	command.error = 1;
+	sim_spawn(OPERATOR, "operator", main, NULL);
+	SIM_AWAIT(command.error != 1, RECOVERY_MS);
+	return command.error;
+}
+
+static int call_store(struct gsock_client *client, struct wbuf *request,
+		      unsigned int flags)
+{
+	void *reply = NULL;
+	size_t len;
+	int err;
+
+	err = gsock_call(client, request->data, request->len, flags, 5000,
+			 &reply, &len);
+	free(reply);
+	free(request->data);
+	gsock_client_free(client);
+	return err;
+}
+
+static void quota_main(struct sim_proc *p)
+{
+	struct gsock_client *client;
+	struct wbuf request = {};
+	char text[16];
+
+	snprintf(text, sizeof(text), "%d", QUOTA);
+	put_num(&request, STORE_QUOTA, 1);
+	put_text(&request, text);
+	SIM_CHECK(!kit_client_new(p->loop, "s", "kv", &client));
+	command.error = call_store(client, &request, KIT_CALL_ADMIN);
+}
+
+static struct kvt_client *start_with_quota(void)
+{
+	struct kvt_client *c;
+
+	kvt_start(KVT_REPLICAS + 1, 0);
+	c = kvt_client(KVT_REPLICAS, NULL, NULL);
+	SIM_CHECK(!KVT(c, PUT("a", "1")).error);
+	SIM_CHECK(!run_command(quota_main));
+	sim_run(2000);
+	return c;
+}
+
+static bool all_are_equal(void)
+{
+	for (int i = 0; i < KVT_REPLICAS; i++)
+		if (*rsm_errmsg(rsm_of(i)) ||
+		    rsm_of(i)->disk.hash != rsm_of(0)->disk.hash)
+			return false;
+	return true;
+}
+
+/* ---- restores ---- */
+
+static void restore_main(struct sim_proc *p)
+{
+	struct recovery_options options = { CLOCK_US, 10000 };
+	struct backup_info info = { .epoch = 1, .count = 1 };
+	struct backup b;
+
+	SIM_CHECK(!backup_open(&b, p->loop, "far") && !backup_begin(&b));
+	SIM_CHECK(!backup_put(&b, &command.key) && !backup_commit(&b, &info));
+	command.error = backup_restore(&b, "far", "s", &options, true);
+	backup_close(&b);
+}
+
+static int restore_key(uint64_t revision, uint64_t version)
+{
+	command.key = (struct backup_key){ rbuf_of("b", 1), rbuf_of("2", 1), 1,
+					   revision, version };
+	return run_command(restore_main);
+}
+
+/* A replica that restarts measures its tables, and the others go on counting. */
+SIM_SCENARIO(restore, sizes_are_counted)
+{
+	struct kvt_client *c = start_with_quota();
+	struct rsm_usage counted, measured;
+
+	SIM_CHECK(!KVT(c, PUT("leased", "1", .num = 600000)).error);
+	SIM_CHECK(!restore_key(2, 1));
+	sim_kill(kvt_store.proc[1]);
+	sim_run(5000);
+
+	counted = space_usage(rsm_of(0));
+	measured = space_usage(rsm_of(1));
+	SIM_CHECK(!memcmp(&counted, &measured, sizeof(counted)));
+}
+
+/* The description of the backup does not admit to the numbers of its key. */
+SIM_SCENARIO(restore, key_is_ahead_of_the_clock)
+{
+	struct kvt_client *c = start_with_quota();
+
+	SIM_CHECK(restore_key(STORE_NUMBER_MAX, 1) == -ERANGE);
+	SIM_CHECK(restore_key(2, INT64_MAX) == -ERANGE);
+	SIM_CHECK(KVT(c, GET("a")).count == 1);
+}
+
+static void hold_main(struct sim_proc *p)
+{
+	struct recovery_options options = { CLOCK_US, 10000 };
+	struct store_origin origin;
+	struct recovery rec;
+
+	SIM_CHECK(!recovery_open(&rec, p->loop, "s", &options));
+	origin = rec.shards->origin;
+	origin.holder = STORE_NO_HOLDER_YET;
+	command.error = recovery_set_origin(&rec, rec.shards, &origin);
+	recovery_close(&rec);
+}
+
+static void forge_client_id(struct sim_proc *p, const struct kit_dest *dest,
+			    const void *data, size_t len)
+{
+	uint64_t id = htobe64(STORE_NO_HOLDER_YET);
+
+	if (p->uid)
+		memcpy((uint8_t *)data + CLIENT_OFFSET, &id, sizeof(id));
+}
+
+static void intruder_main(struct sim_proc *p)
+{
+	struct gsock_client *client;
+	struct wbuf request = {};
+
+	p->uid = 1000;
+	sim->on_send = forge_client_id;
+	SIM_CHECK(!kit_client_new(p->loop, "s", "kv", &client));
+	kit_client_bypass_hold(client);
+	put_num(&request, SHARD_CLEAR, 1);
+	command.error = call_store(client, &request, 0);
+}
+
+/* A holder may load keys with any revision, and a client chooses its own id. */
+SIM_SCENARIO(restore, nobody_passes_for_the_holder)
+{
+	start_with_quota();
+	SIM_CHECK(!run_command(hold_main));
+	SIM_CHECK(run_command(intruder_main));
+	SIM_CHECK(kvt_store.kv[0]->live_keys == 1);
+}
+
+/* ---- replicas that decide differently ---- */
+
+/* The others evict a replica that they do not hear, and its longer log would then win. */
+SIM_SCENARIO(damage, admits_alone)
+{
+	struct kvt_client *c = start_with_quota();
+
+	rsm_of(sim->seed % KVT_REPLICAS)->disk.quota = 0;
+	SIM_CHECK(KVT(c, PUT("b", kvt_text('x', QUOTA))).error == -ENOSPC);
+	sim_run(15000);
+	SIM_CHECK(!KVT(c, GET("b")).count);
+	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
+}
+
+/* The files pass all checks, and the others would apply the last entry a second time. */
+SIM_SCENARIO(damage, outvoted_and_restarted)
+{
+	struct kvt_client *c = start_with_quota();
+	struct sim_proc *p = kvt_store.proc[0];
+
+	rsm_of(0)->disk.quota = 0;
+	SIM_CHECK(KVT(c, PUT("b", kvt_text('x', QUOTA))).error == -ENOSPC);
+	SIM_AWAIT(rsm_of(0)->disk.index > rsm_of(1)->disk.index &&
+			  rsm_of(1)->peers[rsm_of(0)->rank].differs,
+		  2000);
+	SIM_CHECK(!KVT(c, ADD("a", 1)).error);
+	SIM_AWAIT(rsm_of(0)->phase == DAMAGED, 5000);
+
+	sim_kill(p);
+	sim_run(10000);
+	SIM_CHECK(KVT(c, GET("a")).item[0].number == 2);
+	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
+}
+
+SIM_SCENARIO(damage, rejects_alone)
+{
+	struct kvt_client *c = start_with_quota();
+
+	rsm_of(sim->seed % KVT_REPLICAS)->disk.quota = 1;
+	SIM_CHECK(!KVT(c, PUT("b", "1")).error);
+	sim_run(1000);
+	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
+}
+
+static void change_values(struct sim_proc *p)
+{
+	struct db *db = &rsm_of(p->node->index)->db;
+
+	SIM_CHECK(!db_exec(db, "UPDATE kv_history SET value = x'32'", ""));
+}
+
+/* One replica finds damage in the call that all reject. It must forget that rejection. */
+SIM_SCENARIO(damage, found_by_a_rejected_call)
+{
+	struct kvt_client *c = start_with_quota();
+	struct rsm *r = rsm_of(2);
+
+	sim_call(kvt_store.proc[2], change_values);
+	SIM_CHECK(KVT(c, IF_VALUE("a", "0"), OP(ELSE),
+		      PUT("b", kvt_text('x', QUOTA))).error == -ENOSPC);
+	SIM_AWAIT(r->phase == DAMAGED, 1000);
+	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
+	SIM_CHECK(r->stamp.record.count == 1);
+}
