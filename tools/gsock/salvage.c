@@ -263,10 +263,18 @@ static int begin_rebuild(struct job *job, enum kind kind)
 	return err;
 }
 
+/* The rows of a replica that was outvoted match their checksums, but some are wrong. */
+static bool was_outvoted(const char *dir)
+{
+	struct stamp stamp;
+
+	return !stamp_peek(dir, &stamp) && stamp.damaged == DAMAGE_OUTVOTED;
+}
+
 /* Add @dir and the damaged copies in it to the sources. */
 static int add_sources(struct job *job, const char *dir)
 {
-	unsigned int n;
+	unsigned int n, flags;
 	char *path;
 	int err;
 
@@ -281,7 +289,10 @@ static int add_sources(struct job *job, const char *dir)
 				"one store cannot have so many replicas");
 		}
 
-		rebuild_add(job->rebuild, job->places, n ? SOURCE_COPY : 0);
+		flags = n ? SOURCE_COPY : 0;
+		if (!was_outvoted(path))
+			flags |= SOURCE_HEALTHY;
+		rebuild_add(job->rebuild, job->places, flags);
 		job->paths[job->places++] = path;
 		err = check_files(job, path);
 		if (err)
@@ -434,6 +445,13 @@ static void report_base(struct job *job, const char *name)
 {
 	const struct source_state *base = job->rebuild->base;
 
+	if (!(base->flags & SOURCE_HEALTHY)) {
+		add_finding(job, "outvoted");
+		say(job,
+		    "A majority has outvoted %s, so any of its data may be "
+		    "wrong: leave it out if you have other directories.\n",
+		    job->paths[base->place]);
+	}
 	if (job->json)
 		return;
 

@@ -54,7 +54,7 @@ extern const struct rsm_ops program_ops;
 /* What the owner knows of a source. */
 enum {
 	SOURCE_OWN = 1, /* it is the disk that is being rebuilt */
-	SOURCE_HEALTHY = 2, /* its replica has found no damage */
+	SOURCE_HEALTHY = 2, /* it is preferred to others of the same index */
 	SOURCE_COPY = 4, /* it was set aside earlier, and only supplies rows */
 };
 
