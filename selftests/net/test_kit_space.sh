@@ -77,7 +77,7 @@ one_full_disk() {
 check 'a replica whose disk another program fills comes back by itself' one_full_disk
 
 client_fills() {
-	gives 0 ' [1-9][0-9]{2} written, [0-9]+ rejected' eval 'echo " $(load /junk/ 999 500 20000)"' &&
+	gives 0 '^[1-9][0-9]{2} written, [0-9]+ rejected' load /junk/ 999 500 20000 &&
 		gives 1 'store conf is full: delete data, or free some space' put_large /more 1000000 &&
 		shows 'store conf is full' store status conf &&
 		shows '^gsock_store_full.* 1$' store metrics conf

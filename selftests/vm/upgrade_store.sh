@@ -54,10 +54,10 @@ old_build_is_refused() {
 	local before
 	stop 3 && before=$(md5sum "$dir"/disk3/conf/*) &&
 		gives 2 'has version 2.2, but this build supports 1.1 to 1.1: upgrade' \
-			on 3 $old store serve conf "$dir/disk3/conf" --name r3 &&
+			on 3 "$old" store serve conf "$dir/disk3/conf" --name r3 &&
 		[ "$(md5sum "$dir"/disk3/conf/*)" = "$before" ] &&
 		gives 2 'the running store has version 2.2' \
-			on 3 $old store serve conf "$dir/disk3/empty" --name r3
+			on 3 "$old" store serve conf "$dir/disk3/empty" --name r3
 }
 
 # The replica has the tables of version 1, and receives rows of version 2.
