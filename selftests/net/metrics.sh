@@ -159,7 +159,9 @@ store_serves() {
 	local i
 	for i in 1 2 3; do start "r$i" "$i" gsock store serve conf "$dir/store/$i" --name "r$i"; done
 	on 1 gsock store create conf r1,r2,r3 && on 1 gsock kv conf put /k v &&
+		on 1 gsock store quota conf 10M &&
 		shows store 1 'gsock_store_serving{store="conf"} == 1' \
+			'gsock_store_quota_bytes{store="conf"} > 0' \
 			'gsock_store_voters_serving{store="conf"} == 3' \
 			'gsock_store_index{store="conf"} > 0' 'gsock_store_size_bytes{store="conf"} > 0' &&
 		keep store-healthy

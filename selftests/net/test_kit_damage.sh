@@ -81,7 +81,7 @@ poke() { dd of="$1" bs=1 seek="$2" conv=notrunc 2>/dev/null; }
 flip() { local at; at=$(offset "$1" "$2") && printf '#' | poke "$1" "$at"; }
 
 all_vote() {
-	wait_for "${1:-20}" gives 0 'a +voter +serving.*b +voter +serving.*c +voter +serving' \
+	wait_for 20 gives 0 'a +voter +serving.*b +voter +serving.*c +voter +serving' \
 		store status conf
 }
 new_store() {

@@ -48,6 +48,7 @@ draw() {
 }
 # rise COUNT: the first COUNT numbers of draw are higher than ever before.
 last=(0 0 0 0)
+# shellcheck disable=SC2120 # check passes the argument
 rise() {
 	local i now
 	read -ra now < <(draw) || return
