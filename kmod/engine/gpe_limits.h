@@ -404,6 +404,8 @@ enum {
 #define GPE_BULK_KEEP_NS_DEFAULT (3000 * GPE_MS)
 /* Interval at which a node repeats its request for the bulk class. */
 #define GPE_BULK_RENEW_NS (GPE_BULK_KEEP_NS / 3)
+/* A pause that empties a sender's bucket. No shorter one lets its class expire. */
+#define GPE_BULK_IDLE_NS (GPE_BULK_KEEP_NS - GPE_BULK_RENEW_NS)
 /* Longest time that a sender waits for the coordinator to change the class. */
 #define GPE_BULK_HOLD_NS (50 * GPE_MS)
 

@@ -134,7 +134,7 @@ int gpe_bulk_unicast(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (!rgn)
 		return -ENOMEM;
 
-	if (gpe_load_overflows(&class->load, rgn, len) &&
+	if (gpe_load_overflows(ctx, &class->load, rgn, len) &&
 	    gpe_stream_flows(rgn)) {
 		class->wanted = gpe_set_or(class->wanted, remote);
 		class->expires = ctx->now + GPE_BULK_KEEP_NS;

@@ -13,11 +13,17 @@
  * Return true if a message of @len bytes for this node's stream in @rgn would
  * overflow @load. The message is not counted yet, since it may be refused.
  */
-static inline bool gpe_load_overflows(struct gpe_load *load,
+static inline bool gpe_load_overflows(const struct gpe_ctx *ctx,
+				      struct gpe_load *load,
 				      const struct gpe_region *rgn, u32 len)
 {
 	if (unlikely(rgn->own->stable >= load->round_end)) {
+		/* An idle stream has no round trips that could drain the bucket. */
+		if (ctx->now - load->round_start >= GPE_BULK_IDLE_NS)
+			load->level = 0;
+
 		load->level -= min_t(u32, load->level, GPE_BULK_ROUND);
+		load->round_start = ctx->now;
 		load->round_end = rgn->own->top + 1;
 	}
 	return load->level + len + GPE_BULK_OVERHEAD > GPE_BULK_BURST;
@@ -54,7 +60,7 @@ static inline bool gpe_bulk_multicast(struct gpe_ctx *ctx,
 	if (unlikely(class->bulk) && ctx->now < class->renew_at)
 		return false;
 
-	if (unlikely(gpe_load_overflows(&class->load, rgn, len)))
+	if (unlikely(gpe_load_overflows(ctx, &class->load, rgn, len)))
 		return gpe_bulk_request(ctx, loc, rgn);
 
 	gpe_load_add(&class->load, len);

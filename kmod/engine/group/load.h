@@ -8,10 +8,12 @@
 /**
  * struct gpe_load - a leaky bucket whose clock is the round trip of a stream
  * @round_end: the current round trip ends when this item is acknowledged
+ * @round_start: when it began
  * @level: bytes, at most GPE_BULK_BURST. Each round trip drains GPE_BULK_ROUND
  */
 struct gpe_load {
 	u64 round_end;
+	u64 round_start;
 	u32 level;
 };
 

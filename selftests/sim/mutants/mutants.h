@@ -161,6 +161,8 @@
 	  "a bulk sender waits for the coordinator without a limit")           \
 	X(BULK_WHEN_STALLED, "Bulk senders", "class",                          \
 	  "a group turns bulk while a receiver is silent")                     \
+	X(BULK_WHEN_IDLE, "Bulk senders", "class",                             \
+	  "a pause does not empty the bucket of a sender")                     \
 	X(UNICASTS_NEVER_BULK, "Class of unicasts", "class",                   \
 	  "bulk unicasts stay in the normal class")                            \
 	X(UNICAST_OVERTAKES, "Class of unicasts", "V5",                        \

@@ -165,6 +165,26 @@ static void beside_unicasts(void)
 	beside(true);
 }
 
+/* Each message exceeds what one round trip drains, but long pauses separate them. */
+static void occasional(void)
+{
+	struct flood flood = { .unicast = S.seed % 2, .len = GPE_BULK_BURST / 2 };
+	const struct flood idle = { 0 };
+	u32 i;
+
+	form_groups();
+	flood.from = any_other_node();
+	address(flood.from, receiver(), BULK);
+
+	for (i = 0; i < 4; i++) {
+		step(&flood);
+		run_flood(&idle, 20);
+		run_ms(2500);
+	}
+	expect(sock_of(receiver(), BULK)->n_read == i, "all messages should arrive");
+	expect(!class_changes(flood.from), "an occasional sender is not bulk");
+}
+
 static bool report_overtakes;
 
 static enum sim_tap watch_reports(u32 from, u32 to, const struct gpe_shim_buf *buf)
@@ -408,6 +428,8 @@ const struct sim_scenario sim_scenarios_bulk[] = {
 	{ "bulk-beside", "a group sends small messages beside a bulk group", 2, 4,
 	  beside_multicasts },
 	{ "bulk-unicasts", "likewise with unicasts", 2, 3, beside_unicasts },
+	{ "bulk-occasional", "a sender pauses between large messages", 2, 3,
+	  occasional },
 	{ "bulk-short-queue", "the queue of the bulk class overflows", 2, 3,
 	  short_queue },
 	{ "bulk-unicast-order", "a sender turns bulk while its receiver lags", 3, 3,

@@ -26,6 +26,7 @@ static const struct {
 	{ "BULK_NOT_HELD", "bulk-beside" },
 	{ "BULK_HELD_FOREVER", "bulk-lost-request" },
 	{ "BULK_WHEN_STALLED", "bulk-silent-receiver" },
+	{ "BULK_WHEN_IDLE", "bulk-occasional" },
 	{ "UNICASTS_NEVER_BULK", "bulk-unicasts" },
 	{ "UNICAST_OVERTAKES", "bulk-unicast-loss" },
 	{ "UNICAST_PASSES_DEFERRED", "bulk-unicast-order" },
