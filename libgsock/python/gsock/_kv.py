@@ -6,6 +6,7 @@ import abc
 import contextlib
 import ctypes
 import errno
+import math
 import threading
 import weakref
 from collections.abc import ItemsView, Mapping, MutableMapping, ValuesView
@@ -36,6 +37,8 @@ Key = Union[str, bytes]
 Relation = Literal["=", "!=", "<", ">"]
 
 _RELATIONS = {"=": 0, "!=": KV_NOT_EQUAL, "<": KV_LESS, ">": KV_GREATER}
+
+_TTL_MS_MAX = 2**31 - 1
 
 # A watch pauses when its unread events have this many bytes, of which each event costs
 # _EVENT_BYTES besides its key and its values.
@@ -192,6 +195,13 @@ def _lease_id(lease: Union[Lease, int, None]) -> int:
     return lease.id if isinstance(lease, Lease) else lease or 0
 
 
+def _ttl_ms(ttl: float) -> int:
+    """Convert a time to live. It is never clamped, because its keys would end too early."""
+    if not 0 < ttl * 1000 <= _TTL_MS_MAX:
+        raise ValueError(f"ttl must be above 0 seconds, and at most 596 hours: {ttl!r}")
+    return math.ceil(ttl * 1000)
+
+
 def _flags(*choices: Tuple[int, bool]) -> int:
     """Combine the flags of those pairs whose second part is true."""
     return sum(flag for flag, chosen in choices if chosen)
@@ -210,18 +220,28 @@ def _entry(kind: int, key: Key = b"", end: Optional[Key] = None, prefix: bool = 
     entry = KvOp(kind, flags, first, len(first), value=value, len=len(value), **numbers)
     if end is not None:
         last = _key(end)
-        if not last:
-            raise ValueError("end is empty: for a range without an end, use from_key")
+        # To etcd, a null byte means all following keys, but here it would select none.
+        if last in (b"", b"\0"):
+            raise ValueError(f"no key sorts before {end!r}: for a range without an end, "
+                             "use from_key")
         entry.end, entry.end_len = last, len(last)
     return entry
 
 
+def _op_list(ops: Iterable[Op]) -> List[Op]:
+    listed = list(ops)
+    for op in listed:
+        if not isinstance(op, Op):
+            raise TypeError(f"expected an Op, not {op!r}: write txn(*ops, otherwise=[...])")
+    return listed
+
+
 def _transaction(ops: Iterable[Op], otherwise: Iterable[Op]) -> List[KvOp]:
     """Return the entries of a transaction, whose comparisons must come first."""
-    ordered = sorted(ops, key=lambda op: not op._compares())
+    ordered = sorted(_op_list(ops), key=lambda op: not op._compares())
     entries = [entry for op in ordered for entry in op._entries]
 
-    alternative = list(otherwise)
+    alternative = _op_list(otherwise)
     if any(op._compares() for op in alternative):
         raise ValueError("otherwise has a comparison: put it into an Op.txn()")
     if alternative:
@@ -307,10 +327,11 @@ class Op:
             ignore_value: bool = False, ignore_lease: bool = False) -> Op:
         """Set the key. It is deleted after ttl seconds, or at the end of lease.
 
+        ttl must be above 0, and at most 596 hours; with None, the key does not expire.
         prev_kv: return the key as it was before. ignore_value and ignore_lease: keep the
         value or the lease of the key; FileNotFoundError is raised if it is absent.
         """
-        ms = 0 if ttl is None else timeout_ms(ttl) or 1
+        ms = 0 if ttl is None else _ttl_ms(ttl)
         flags = _flags((KV_PREV, prev_kv), (KV_IGNORE_VALUE, ignore_value),
                        (KV_IGNORE_LEASE, ignore_lease))
         return Op(_entry(KV_PUT, key, flags=flags, value=c.to_bytes(value), num=ms,
@@ -382,7 +403,8 @@ class KV(_Keys, MutableMapping[str, bytes]):
     After OSError with EOVERFLOW, a write has taken effect but its result is lost. ERANGE
     means that a revision has been compacted, and ENXIO that it is in the future.
     ESTALE comes once after the store was recovered, for a call that names a revision, a
-    version or a lease: read the keys again. <gsock/kv.h> has the other errors.
+    version or a lease: read the keys again. ENOSPC means that the store is full.
+    <gsock/kv.h> has the other errors.
 
     A key is a str or any bytes; see Item. len(), iteration and == go through all keys of
     the store. ``if conf:`` reads at most one.
@@ -591,9 +613,10 @@ class KV(_Keys, MutableMapping[str, bytes]):
     def lease(self, ttl: float, *, id: int = 0) -> Steps[Lease]:
         """Create a Lease that ends ttl seconds after its last renewal, or later.
 
+        ttl must be above 0, and at most 596 hours.
         id: its ID, if the store is not to choose one. FileExistsError: a lease has that ID.
         """
-        leases, _ = yield from self._leases(KV_GRANT, num=timeout_ms(ttl), lease=id)
+        leases, _ = yield from self._leases(KV_GRANT, num=_ttl_ms(ttl), lease=id)
         return leases[0]
 
     alease = asynchronous(lease)
@@ -626,6 +649,9 @@ class KV(_Keys, MutableMapping[str, bytes]):
         transactions. diff: only numbers differed, by at most that much. 0 omits a bound,
         and without bounds the copy was exact. any_bound: one bound suffices.
         """
+        if not 0 <= versions < 2**32:
+            raise ValueError(f"versions must be from 0 to {2**32 - 1}: {versions!r}")
+
         bounds = KvBounds(timeout_ms(delay), timeout_ms(every), versions, bool(any_bound), diff)
         return Mirror(self, _entry(KV_GET, prefix, prefix=True), bounds)
 
@@ -733,11 +759,16 @@ class Watch(Receiver[List[Item]]):
             unread = self._feed.events
             return unread[0].mod_revision - 1 if unread else self._feed.revision
 
+    def _explain(self) -> str:
+        """Describe a timeout, which is no fault if the watch has begun and the store serves."""
+        begun = self._feed.store is not None
+        return self._kv._errmsg() or ("no change has arrived in time" if begun else "")
+
     def _wait(self, test: Any, timeout: Optional[float]) -> Steps[None]:
         """Wait until test() is true, or raise the error that has ended the feed."""
         feed = self._feed
         feed.resume()
-        yield from self._loop.until(lambda: test() or feed.error, timeout, self._kv._errmsg, feed)
+        yield from self._loop.until(lambda: test() or feed.error, timeout, self._explain, feed)
 
         # A copy keeps the traceback, and with it this Watch, out of the feed.
         if feed.error and not test():

@@ -309,6 +309,18 @@ def test_transactions():
         refused(errno.EINVAL, kv.put, "", b"")
 
 
+def test_misleading_arguments_are_refused():
+    Op = gsock.Op
+    with gsock.KV("conf") as kv:
+        for ttl in 0, -1, 30 * 24 * 3600, float("inf"), float("nan"):
+            raises(ValueError, Op.put, "/t/a", ttl=ttl)
+            raises(ValueError, kv.lease, ttl)
+        raises(ValueError, kv.range, "/t/", "\0")
+        raises(ValueError, kv.mirror, versions=-1)
+        raises(TypeError, kv.txn, [Op.get("/t/a")])
+        assert "no change" in str(raises(TimeoutError, kv.watch("/t/idle").recv, timeout=0.1))
+
+
 def test_nested_transactions():
     Op = gsock.Op
     with gsock.KV("conf") as kv:
