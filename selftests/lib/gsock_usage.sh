@@ -17,6 +17,13 @@ says() {
 	matches "gsock ${*:3}" "$1 *$2*" "$? $text"
 }
 
+# refuses_txn PATTERN LINE...: check that a transaction is refused before it is sent.
+refuses_txn() {
+	local text
+	text=$(printf '%s\n' "${@:2}" | gsock kv conf txn -t 1ms 2>&1)
+	matches "txn ${*:2}" "2 *$1*" "$? $text"
+}
+
 # offers WORDS ARGUMENT...: check the completions of the last argument.
 offers() {
 	COMP_WORDS=(gsock "${@:2}") COMP_CWORD=$(($# - 1)) COMPREPLY=()
@@ -51,6 +58,23 @@ says 2 'exclude each other' kv conf put --ignore-value a b
 says 2 'exclude each other' kv conf watch --list --rev 5
 says 2 'at least 1' kv conf compact 0
 says 2 'must not be 0' kv conf lease grant 5s 0
+says 2 "lease: 'soon' is not a time" kv conf lease grant soon
+says 2 'standard input is empty' kv conf put -t 1ms a
+says 2 'use --from-key' kv conf del -t 1ms --escapes a '\x00'
+says 0 'Example:*else' kv conf txn --help
+refuses_txn "line 2: '--prefix' follows the key" 'put b 1' 'del a --prefix'
+refuses_txn "'--prefix' follows the key" 'if a --prefix version = 0'
+refuses_txn "'--lease=5' follows the key" 'put a one two --lease=5'
+refuses_txn 'takes no value' 'del --prefix=false a'
+refuses_txn 'expected a key' 'del --prefix'
+refuses_txn 'not quoted' 'put a "one two"'
+refuses_txn 'not quoted' "del --prefix 'a'"
+refuses_txn 'not quoted' 'if a value != "x"'
+refuses_txn 'line 5: an empty line' 'if a version = 0' '' 'put b 1' '' 'del c'
+refuses_txn 'line 4: an empty line' 'if a version = 0' '' '' 'del c'
+refuses_txn 'carriage return' $'put a 1\r'
+refuses_txn 'line 2: --rev' 'put a 1' 'get --rev x a'
+refuses_txn "line 2: 'x' is not" 'put a 1' 'add b x'
 says 2 "unrecognized option '--ttl'" kv conf get --ttl 5 a
 says 2 "a dash must follow '--'" kv conf add a -5
 says 2 'expected NAME... -- COMMAND' lock a true

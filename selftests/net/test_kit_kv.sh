@@ -159,6 +159,15 @@ transactions() {
 		kv_gives 3 't/\\x20b.t/a two  words\\x00\\x5c.t/n 7' txn <<<"$text"
 }
 
+# What the parser refuses as a habit from etcdctl can still be written.
+literal_data() {
+	txn_gives 0 '^q/a "x" --ttl --other.q/b$' 'put --ttl=1h q/a \x22x" \x2d-ttl --other' '' \
+		'put q/b ""' '' 'get --from-key --limit=2 q/' &&
+		txn_gives 0 '^[1-9]' 'if q/b value = ""' '' 'get --count-only --prefix ""' '' \
+			else '' 'del q/a' &&
+		kv put q/a '' && kv_gives 0 '^q/a.q/b$' list q/ && kv del -p q/
+}
+
 comparisons() {
 	txn_gives 0 '' 'if t/n value > 10' 'if t/n value < 8' 'if t/n version != 2' &&
 		txn_gives 3 '' 'if absent value != x' &&
@@ -354,6 +363,7 @@ check 'a list, a revision and a deletion of several MB' large_results
 check 'comparisons read only the values that they need' unneeded_values
 check 'a write that times out has an unknown outcome' unknown_outcome
 check 'transactions' transactions
+check 'quotes, dashes and empty values in transactions' literal_data
 check 'comparisons' comparisons
 check 'nested transactions' nesting
 check 'bad input changes nothing' bad_input

@@ -16,20 +16,26 @@
 #include "cmd.h"
 #include "parse.h"
 
+#define NOT_A_TIME "is not a time of up to 596h: write 500ms, 1.5s, 10m or 2h"
+
 int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
 {
 	const char *noun = cmd->noun ? cmd->noun->name : "";
 	const char *verb = cmd->verb ? cmd->verb->name : "";
 	char text[2 * KIT_ERROR_MAX];
+	char place[24] = "";
 	va_list args;
 
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
 
+	if (cmd->input_line)
+		snprintf(place, sizeof(place), "line %u: ", cmd->input_line);
+
 	/* A single call keeps the line whole if other processes share standard error. */
-	fprintf(stderr, "gsock%s%s%s%s: %s\n", *noun ? " " : "", noun,
-		*verb ? " " : "", verb, text);
+	fprintf(stderr, "gsock%s%s%s%s: %s%s\n", *noun ? " " : "", noun,
+		*verb ? " " : "", verb, place, text);
 	return status;
 }
 
@@ -106,10 +112,17 @@ int cmd_time(const struct cmd *cmd, const char *name, int absent)
 
 	ms = parse_time(text);
 	if (ms < 0)
-		exit(cmd_error(cmd, EXIT_USAGE,
-			       "--%s: '%s' is not a time of up to 596h: "
-			       "write 500ms, 1.5s, 10m or 2h",
-			       name, text));
+		exit(cmd_error(cmd, EXIT_USAGE, "--%s: '%s' " NOT_A_TIME, name,
+			       text));
+	return ms;
+}
+
+int cmd_time_argument(const struct cmd *cmd, const char *text)
+{
+	int ms = parse_time(text);
+
+	if (ms < 0)
+		exit(cmd_error(cmd, EXIT_USAGE, "'%s' " NOT_A_TIME, text));
 	return ms;
 }
 

@@ -33,6 +33,7 @@ extern const struct noun __stop_nouns[];
  * @command: the command after "--", null-terminated, or NULL
  * @given: the options in their order, ending with a NULL @opt
  * @json: --json was given
+ * @input_line: the line of the input that is being parsed, which messages name; or 0
  * @loop: the event loop, with the common options applied
  * @signals: the signalfd of cmd_catch()
  * @signal: the signal that the current cmd_step() has read
@@ -47,6 +48,7 @@ struct cmd {
 	char **command;
 	struct given *given;
 	bool json;
+	unsigned int input_line;
 	struct gsock_loop *loop;
 	struct kit_watch signals;
 	int signal;
@@ -75,6 +77,8 @@ const char *cmd_opt(const struct cmd *cmd, const char *name);
 uint64_t cmd_num(const struct cmd *cmd, const char *name, uint64_t min,
 		 uint64_t max, uint64_t absent);
 int cmd_time(const struct cmd *cmd, const char *name, int absent);
+/* Like cmd_time(), for the argument @text. */
+int cmd_time_argument(const struct cmd *cmd, const char *text);
 
 /*
  * Block signal @sig, and have cmd_step() return it. A child process inherits the

@@ -124,8 +124,9 @@ static int report_unknown_option(const struct cmd *cmd,
 				 cmd->noun->name);
 	if (!has_separator(line) && !bad->opt)
 		return cmd_error(cmd, EXIT_USAGE,
-				 "an argument that begins with a dash must "
-				 "follow '--'; see 'gsock %s --help'",
+				 "see 'gsock %s --help' for the options; an "
+				 "argument that begins with a dash must "
+				 "follow '--'",
 				 cmd->noun->name);
 	return cmd_error(cmd, EXIT_USAGE, "see 'gsock %s --help'",
 			 cmd->noun->name);

@@ -185,9 +185,10 @@ static const char *check_ttl(int64_t ms)
 static const char *check_put(const struct kv_op *op)
 {
 	if (op->flags & GSOCK_KV_IGNORE_VALUE && op->value.len)
-		return "a put that keeps the value has a value";
+		return "a put cannot both keep the value and set one";
 	if (op->flags & GSOCK_KV_IGNORE_LEASE && (op->lease || op->num))
-		return "a put that keeps the lease has a lease";
+		return "a put cannot both keep the lease and set a lease or a "
+		       "time to live";
 	if (op->num && op->lease)
 		return "a key cannot have both a time to live and a lease";
 	return op->num ? check_ttl(op->num) : NULL;

@@ -207,14 +207,14 @@ static const struct opt restore_opts[] = {
 
 static const struct verb verbs[] = {
 	{ "send", backup_send, "STORE",
-	  "write a copy, and then the changes, to standard output", 1, 1,
+	  "Write a copy, and then the changes, to standard output.", 1, 1,
 	  send_opts },
 	{ "receive", backup_take, "DIR",
-	  "install the stream on standard input in DIR", 1, 1 },
-	{ "status", backup_status, "DIR", "show how old the backup in DIR is",
+	  "Install the stream on standard input in DIR.", 1, 1 },
+	{ "status", backup_status, "DIR", "Show how old the backup in DIR is.",
 	  1, 1, status_opts },
 	{ "restore", backup_put_back, "DIR STORE",
-	  "make the backup the contents of a store", 2, 2, restore_opts },
+	  "Make the backup the contents of a store.", 2, 2, restore_opts },
 	{}
 };
 

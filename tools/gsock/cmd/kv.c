@@ -293,6 +293,21 @@ static int list(struct cmd *cmd)
 	return EXIT_OK;
 }
 
+static struct kv_bytes read_value(const struct cmd *cmd)
+{
+	struct kv_bytes value;
+
+	value.data = kv_read_input(cmd, GSOCK_KV_VALUE_MAX, &value.len);
+
+	/* A command that has failed in a pipeline must not erase the value. */
+	if (!value.len)
+		exit(cmd_error(
+			cmd, EXIT_USAGE,
+			"there is no VALUE, and standard input is empty: "
+			"for an empty value, write ''"));
+	return value;
+}
+
 static int put(struct cmd *cmd)
 {
 	struct gsock_kv_op op = kv_key_op(cmd, GSOCK_KV_PUT);
@@ -303,7 +318,7 @@ static int put(struct cmd *cmd)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--ignore-value and VALUE exclude each other");
 	if (!keeps_value && !value.data)
-		value.data = kv_read_input(cmd, GSOCK_KV_VALUE_MAX, &value.len);
+		value = read_value(cmd);
 
 	op.value = value.data;
 	op.len = value.len;
@@ -480,6 +495,13 @@ static const struct opt mirror_opts[] = {
 	ESCAPES, {}
 };
 
+#define TXN_EXAMPLE				\
+	"if /app/mode value = slow\n"		\
+	"put /app/mode fast\n"			\
+	"del --prefix /app/cache/\n"		\
+	"else\n"				\
+	"get /app/mode"
+
 static const struct verb verbs[] = {
 	{ "get", get, "KEY [END]", "Print the value of a key, or the keys of a range.",
 	  1, 2, get_opts },
@@ -487,7 +509,8 @@ static const struct verb verbs[] = {
 	{ "del", del, "KEY [END]", "Delete a key, or the keys of a range.", 1, 2, del_opts },
 	{ "list", list, "[PREFIX]", "Print keys and their values.", 0, 1, list_opts },
 	{ "add", add, "KEY [N]", "Add N, or 1, to a number, and print the sum.", 1, 2, add_opts },
-	{ "txn", txn, "<FILE", "Run a transaction.", 0, 0, txn_opts },
+	{ "txn", txn, "<FILE", "Run a transaction, with one comparison or operation on each line.",
+	  0, 0, txn_opts, .example = TXN_EXAMPLE },
 	{ "compact", compact, "[REVISION]", "Discard the history before a revision, or all of it.",
 	  0, 1, compact_opts },
 	{ "watch", kv_verb_watch, "[KEY [END]]", "Print changes as they become durable.",

@@ -68,14 +68,9 @@ static struct gsock_kv_result *run_on_lease(struct cmd *cmd,
 static int lease_grant(struct cmd *cmd, struct gsock_kv *kv)
 {
 	struct gsock_kv_op op = { .type = GSOCK_KV_GRANT };
-	struct opt ttl = { "ttl" };
-	struct given given[2] = { { &ttl, cmd->argv[1] } };
-	struct cmd argument = *cmd;
 	struct gsock_kv_result *r;
 
-	/* Parse the time like the option of put that has the same meaning. */
-	argument.given = given;
-	op.num = cmd_time(&argument, ttl.name, 0);
+	op.num = cmd_time_argument(cmd, cmd->argv[1]);
 	if (!op.num)
 		return cmd_error(cmd, EXIT_USAGE, "the time must not be 0");
 	if (cmd->argv[2])

@@ -8,6 +8,8 @@
 #include "kv.h"
 
 #define BLANKS " \t"
+#define QUOTES "\"'"
+#define EMPTY "\"\"" /* an empty key or value in a transaction */
 #define ESCAPE_LEN 4 /* bytes in \xNN */
 #define ESCAPE_SYNTAX "\\xNN after a backslash, which itself is \\x5c"
 
@@ -131,6 +133,12 @@ static void check_range(const struct cmd *cmd, const struct gsock_kv_op *op)
 		exit(cmd_error(cmd, EXIT_USAGE,
 			       "END is empty: for a range without an end, use "
 			       "--from-key"));
+
+	/* To etcd this END means all following keys, but here it would select none. */
+	if (op->end_len == 1 && !op->end[0])
+		exit(cmd_error(cmd, EXIT_USAGE,
+			       "no key sorts before \\x00: for a range without "
+			       "an end, use --from-key"));
 }
 
 struct gsock_kv_op kv_make_op(const struct cmd *cmd, int type,
@@ -192,22 +200,27 @@ struct gsock_kv_op kv_range_op(const struct cmd *cmd, int type)
 
 /**
  * struct parser - the parser's place in the text of a transaction
- * @cmd: the command, with the options of the current line instead of its own
+ * @cmd: the command, with the number of the current line, and with that line's options
+ *	instead of its own
  * @given: those options, ending with a NULL opt
- * @line: the number of the line
  * @rest: the part of the line that has not been read
  * @comparing: the innermost transaction has had nothing but comparisons
  * @depth: the number of nested transactions that are open
  * @has_else: for each depth, whether its transaction has had its "else"
+ * @empty_lines: their number since the last comparison
+ * @separated: an empty line follows the comparisons of the outermost transaction
+ * @failure_line: the first line that etcdctl would run if a comparison is false, or 0
  */
 struct parser {
 	struct cmd cmd;
 	struct given given[ARRAY_SIZE(op_options) + 1];
-	unsigned int line;
 	char *rest;
 	bool comparing;
 	unsigned int depth;
 	bool has_else[GSOCK_KV_OPS_MAX + 1];
+	unsigned int empty_lines;
+	bool separated;
+	unsigned int failure_line;
 };
 
 /* A word and its meaning; a table ends with a NULL @word. */
@@ -254,8 +267,7 @@ static int look_up(const struct keyword *table, const char *word)
 static void expect(const struct parser *p, bool found, const char *what)
 {
 	if (!found)
-		exit(cmd_error(&p->cmd, EXIT_USAGE, "line %u: expected %s",
-			       p->line, what));
+		exit(cmd_error(&p->cmd, EXIT_USAGE, "expected %s", what));
 }
 
 /* Take a word and the one blank after it. Return "" at the end of the line. */
@@ -273,20 +285,57 @@ static struct kv_bytes decode(const struct parser *p, char *text)
 {
 	struct kv_bytes bytes = { text };
 
+	if (!strcmp(text, EMPTY))
+		return (struct kv_bytes){ "" };
+
+	/* etcdctl would remove the quotes, which here would become part of the data. */
+	if (*text && strchr(QUOTES, *text))
+		exit(cmd_error(&p->cmd, EXIT_USAGE,
+			       "keys and values are not quoted: omit the "
+			       "quotes, or write a leading %c as \\x%02x",
+			       *text, *text));
+
 	expect(p, unescape(text, &bytes.len), ESCAPE_SYNTAX);
 	return bytes;
 }
 
-/* Return the option with this @name that lines of this @kind accept, or NULL. */
-static const struct opt *find_option(const char *name, unsigned int kind)
+static bool is_option(const char *word)
 {
-	size_t i;
+	return !strncmp(word, "--", 2);
+}
 
-	for (i = 0; i < ARRAY_SIZE(op_options); i++)
-		if (op_options[i].lines & kind &&
-		    !strcmp(op_options[i].opt.name, name))
-			return &op_options[i].opt;
+/* Return the option that begins @text, if lines of this @kind accept it; or NULL. */
+static const struct opt *find_option(const char *text, unsigned int kind)
+{
+	size_t i, len;
+
+	if (!is_option(text))
+		return NULL;
+	text += strlen("--");
+	len = strcspn(text, "=" BLANKS);
+
+	for (i = 0; i < ARRAY_SIZE(op_options); i++) {
+		const struct opt *opt = &op_options[i].opt;
+
+		if (op_options[i].lines & kind && strlen(opt->name) == len &&
+		    !strncmp(opt->name, text, len))
+			return opt;
+	}
 	return NULL;
+}
+
+/* Return the value of @opt, which is the rest of its @word after "=", or the next word. */
+static const char *option_value(struct parser *p, const struct opt *opt,
+				const char *word)
+{
+	const char *equals = strchr(word, '=');
+
+	if (!opt->value && equals)
+		exit(cmd_error(&p->cmd, EXIT_USAGE, "--%s takes no value",
+			       opt->name));
+	if (!opt->value)
+		return "";
+	return equals ? equals + 1 : next_word(p);
 }
 
 /* Read the options of a line of this @kind into @p->cmd, and return the next word. */
@@ -297,22 +346,29 @@ static char *parse_options(struct parser *p, unsigned int kind)
 	char *word;
 
 	memset(p->given, 0, sizeof(p->given));
-	for (word = next_word(p); !strncmp(word, "--", 2);
-	     word = next_word(p)) {
-		opt = find_option(word + 2, kind);
+	for (word = next_word(p); is_option(word); word = next_word(p)) {
+		opt = find_option(word, kind);
 		if (!opt)
 			exit(cmd_error(&p->cmd, EXIT_USAGE,
-				       "line %u: '%s' is not an option of this "
-				       "line",
-				       p->line, word));
+				       "'%s' is not an option of this line",
+				       word));
 
 		/* This also bounds the number of options. */
 		expect(p, !cmd_opt(&p->cmd, opt->name), "each option once");
 		given->opt = opt;
-		given->value = opt->value ? next_word(p) : "";
+		given->value = option_value(p, opt, word);
 		given++;
 	}
 	return word;
+}
+
+/* Exit because the first word of @text looks like an option, but follows the key. */
+static void refuse_late_option(const struct parser *p, const char *text)
+{
+	exit(cmd_error(&p->cmd, EXIT_USAGE,
+		       "'%.*s' follows the key: move an option before the key, "
+		       "or write the first dash of data as \\x2d",
+		       (int)strcspn(text, BLANKS), text));
 }
 
 /* Make an operation with the options of the line. An empty @end stands for none. */
@@ -322,11 +378,16 @@ static struct gsock_kv_op line_op(struct parser *p, int type, char *key,
 	struct kv_bytes end_bytes = {};
 	struct gsock_kv_op op;
 
+	/* If a missing key were the empty one, "del --prefix $UNSET" would delete all. */
+	expect(p, *key, "a key; the empty prefix is " EMPTY);
+
+	if (end && is_option(end))
+		refuse_late_option(p, end);
 	if (end && *end)
 		end_bytes = decode(p, end);
 
 	op = kv_make_op(&p->cmd, type, decode(p, key), end_bytes);
-	expect(p, op.key_len || kv_is_range(&op), "a key");
+	expect(p, op.key_len || kv_is_range(&op), "a key that is not empty");
 	return op;
 }
 
@@ -376,9 +437,29 @@ static struct gsock_kv_op parse_range(struct parser *p, int type,
 {
 	char *key = parse_options(p, kind);
 	char *end = next_word(p);
+	struct gsock_kv_op op = line_op(p, type, key, end);
 
 	expect(p, !*next_word(p), "nothing after the end of the range");
-	return line_op(p, type, key, end);
+	return op;
+}
+
+/* Parse "[OPTION]... KEY VALUE". */
+static struct gsock_kv_op parse_put(struct parser *p)
+{
+	char *key = parse_options(p, FOR_PUT);
+	struct gsock_kv_op op = line_op(p, GSOCK_KV_PUT, key, NULL);
+	const char *word = p->rest;
+
+	/* A misplaced --lease would silently become part of a value that never expires. */
+	while (*word) {
+		if (find_option(word, FOR_PUT))
+			refuse_late_option(p, word);
+		word += strcspn(word, BLANKS);
+		word += strspn(word, BLANKS);
+	}
+
+	parse_value(p, &op);
+	return op;
 }
 
 /* Check the place of an "else", "txn" or "end". */
@@ -405,7 +486,9 @@ static struct gsock_kv_op parse_operation(struct parser *p, const char *word)
 	int type = look_up(line_types, word);
 	struct gsock_kv_op op;
 
-	expect(p, type >= 0, "if, else, get, put, del, add, txn or end");
+	expect(p, type >= 0,
+	       "if, else, get, put, del, add, txn or end; see 'gsock kv STORE "
+	       "txn --help'");
 	p->comparing = false;
 
 	switch (type) {
@@ -414,9 +497,7 @@ static struct gsock_kv_op parse_operation(struct parser *p, const char *word)
 	case GSOCK_KV_DEL:
 		return parse_range(p, type, FOR_DEL);
 	case GSOCK_KV_PUT:
-		op = line_op(p, type, parse_options(p, FOR_PUT), NULL);
-		parse_value(p, &op);
-		return op;
+		return parse_put(p);
 	case GSOCK_KV_ADD:
 		op = line_op(p, type, parse_options(p, FOR_ADD), NULL);
 		op.num = kv_parse_integer(&p->cmd, p->rest);
@@ -425,6 +506,30 @@ static struct gsock_kv_op parse_operation(struct parser *p, const char *word)
 		parse_structure(p, type);
 		return (struct gsock_kv_op){ .type = type };
 	}
+}
+
+/*
+ * etcdctl separates the comparisons and the two branches by empty lines. Here both of those
+ * branches would run, so note where the second begins. @count lines precede this operation.
+ */
+static void note_layout(struct parser *p, size_t count)
+{
+	if (p->comparing && !p->depth)
+		p->separated = count && p->empty_lines;
+	if (p->separated && p->empty_lines > 1 && !p->failure_line)
+		p->failure_line = p->cmd.input_line;
+}
+
+/* Refuse the layout of etcdctl, unless an "else" shows that it is not meant. */
+static void check_layout(struct parser *p)
+{
+	if (!p->failure_line || p->has_else[0])
+		return;
+
+	p->cmd.input_line = p->failure_line;
+	exit(cmd_error(&p->cmd, EXIT_USAGE,
+		       "an empty line does not begin the other branch: write "
+		       "else, or remove the empty lines"));
 }
 
 size_t kv_parse_txn(const struct cmd *cmd, char *text,
@@ -437,20 +542,29 @@ size_t kv_parse_txn(const struct cmd *cmd, char *text,
 	/* The options of a line are parsed as if they were those of the command. */
 	p.cmd.given = p.given;
 
-	while (text) {
+	while (text && *text) {
 		p.rest = strsep(&text, "\n");
-		p.line++;
+		p.cmd.input_line++;
+		expect(&p, !strchr(p.rest, '\r'),
+		       "no carriage return: remove it, or write it as \\x0d");
+
 		word = next_word(&p);
+		if (!*word)
+			p.empty_lines++;
 		if (!*word || *word == '#')
 			continue;
 
 		expect(&p, count < GSOCK_KV_OPS_MAX, "at most 1,000 lines");
-		if (!strcmp(word, "if"))
+		if (!strcmp(word, "if")) {
 			ops[count++] = parse_comparison(&p);
-		else
+			p.empty_lines = 0;
+		} else {
+			note_layout(&p, count);
 			ops[count++] = parse_operation(&p, word);
+		}
 	}
 
 	expect(&p, !p.depth, "an end for each txn");
+	check_layout(&p);
 	return count;
 }
