@@ -17,6 +17,7 @@
 #include "shard.h"
 
 #define ROUNDS_MAX 4096
+#define DISK_BYTES (16 << 20)
 #define OPERATOR sim_node(BANK_REPLICAS)
 /* The key of the auditor. It is in the last shard, which is the first to end its hold. */
 #define KEY "z"
@@ -62,6 +63,7 @@ static struct auditor {
  * @dir: the directory of the backup
  * @replace: restore with --replace
  * @clock_us: if not 0, the operator's clock has stopped at this time
+ * @quota: the quota that it sets, in decimal
  * @error: the result, or 1 while it runs
  * @text: the text of @error
  */
@@ -69,6 +71,7 @@ static struct command {
 	const char *dir;
 	bool replace;
 	uint64_t clock_us;
+	const char *quota;
 	int error;
 	char text[512];
 } command;
@@ -490,7 +493,7 @@ SIM_RANDOM(restore, interrupted)
 	command = (struct command){ .dir = "far", .error = 1 };
 	p = sim_spawn(OPERATOR, "restore", restore_main, NULL);
 	SIM_AWAIT(p->alive, 1000);
-	sim_break(p, SIM_AT_SEND, 14 * shards - sim_random(7 * shards));
+	sim_break(p, SIM_AT_SEND, 15 * shards - sim_random(7 * shards));
 	SIM_AWAIT(p->paused || !p->alive, 60000);
 	sim_kill(p);
 	if (sim_one_in(2)) {
@@ -643,6 +646,69 @@ SIM_SCENARIO(restore, damaged_backup_changes_nothing)
 	bank_run(damage_backup);
 	auditor->lossless = true;
 	SIM_CHECK(restore("far", true) == -EUCLEAN);
+	let_auditor_work();
+	SIM_CHECK(!auditor->stale_errors);
+}
+
+static void expect_no_room(const char *cause)
+{
+	if (restore("far", true) != -ENOSPC || !strstr(command.text, cause))
+		sim_fail("the restore has ended with %d: %s", command.error,
+			 command.text);
+	SIM_CHECK(last_shard_serves());
+}
+
+static void set_quota(struct sim_proc *p)
+{
+	struct wbuf b = {};
+
+	put_num(&b, STORE_QUOTA, 1);
+	put_text(&b, command.quota);
+	bank_request(1, b.data, b.len, KIT_CALL_ADMIN);
+	free(b.data);
+}
+
+/* The first shard has room, and must not be cleared either. */
+SIM_SCENARIO(restore, backup_above_quota_changes_nothing)
+{
+	open_store(2);
+	take_backup("far");
+	let_auditor_rest();
+	auditor->lossless = true;
+
+	command.quota = "100";
+	bank_run(set_quota);
+	expect_no_room("bank/1, whose quota is 100");
+
+	command.quota = "0";
+	bank_run(set_quota);
+	let_auditor_work();
+	SIM_CHECK(!auditor->stale_errors);
+}
+
+/* Another program has filled the disks, so the keys could be cleared but not loaded. */
+SIM_SCENARIO(restore, full_disks_change_nothing)
+{
+	int i;
+
+	open_store(1);
+	take_backup("far");
+	let_auditor_rest();
+	auditor->lossless = true;
+
+	/* The replicas first set their reserves aside. */
+	for (i = 0; i < BANK_REPLICAS; i++)
+		sim_node(i)->disk_size = DISK_BYTES;
+	sim_run(3000);
+	for (i = 0; i < BANK_REPLICAS; i++)
+		sim_file_resize(sim_node(i), "/other",
+				DISK_BYTES - sim_disk_used(sim_node(i)));
+	sim_run(3000);
+	expect_no_room("free some space");
+
+	for (i = 0; i < BANK_REPLICAS; i++)
+		sim_file_resize(sim_node(i), "/other", 0);
+	sim_run(3000);
 	let_auditor_work();
 	SIM_CHECK(!auditor->stale_errors);
 }

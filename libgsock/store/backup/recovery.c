@@ -170,6 +170,8 @@ int recovery_open(struct recovery *rec, struct gsock_loop *loop,
 
 		store_get_origin(&reply, &shard->origin);
 		shard->highest = get_num(&reply, 8);
+		shard->quota = get_num(&reply, 8);
+		shard->capacity = get_num(&reply, 8);
 		if (!rbuf_done(&reply))
 			return malformed(rec, shard);
 

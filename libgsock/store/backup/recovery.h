@@ -28,12 +28,16 @@ struct recovery_options {
  * @client: its client, which a hold does not stop
  * @origin: its origin, as last read or set
  * @highest: the highest number that it had reached at the beginning
+ * @quota: its quota at that time in bytes, or 0 for none
+ * @capacity: the size of the state that its disks could certainly take then
  */
 struct recovery_shard {
 	char name[SHARD_NAME_SIZE];
 	struct gsock_client *client;
 	struct store_origin origin;
 	uint64_t highest;
+	uint64_t quota;
+	uint64_t capacity;
 };
 
 /**

@@ -2,7 +2,7 @@
 /*
  * Restoring a backup into a store whose clients may be running (N4 in toolkit.rst):
  *
- *  1. Verify the backup, the store and the number. Nothing has changed so far.
+ *  1. Verify the backup, the store, its room and the number. Nothing has changed so far.
  *  2. Put all shards on hold.
  *  3. Clear them, and load the keys.
  *  4. Mark each shard as loaded with this backup, the first shard last.
@@ -12,8 +12,10 @@
  * completes, because clients may have written to the shards that serve already.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include "backup/backup.h"
 #include "backup/recovery.h"
+#include "kv/codec.h"
 
 /* Beside the backup: the highest number from which a restore of it has continued. */
 #define RESTORED_FILE "restored"
@@ -25,6 +27,7 @@
  * @fingerprint: identifies the backup in the origins of the shards; never 0
  * @highest: the highest revision or version of its keys
  * @restored_fd: the file RESTORED_FILE, or negative if it cannot be written
+ * @bytes: what the keys of each shard will occupy, as its quota counts that
  * @batch: a SHARD_LOAD that has yet to be sent
  * @batch_keys: the number of its keys
  * @batch_shard: its shard
@@ -36,21 +39,32 @@ struct restore {
 	uint64_t fingerprint;
 	uint64_t highest;
 	int restored_fd;
+	uint64_t bytes[SHARDS_MAX];
 	struct wbuf batch;
 	size_t batch_keys;
 	unsigned int batch_shard;
 	uint64_t sent[SHARDS_MAX];
 };
 
+static unsigned int shard_of(const struct restore *r,
+			     const struct backup_key *key)
+{
+	struct kv_range start = { key->key, key->key };
+
+	return __builtin_ctz(kit_shard_of(&r->rec.map, &start));
+}
+
 /* ---- the checks ---- */
 
-/* The store takes its revision from the keys, whatever the description of the backup says. */
-static int note_numbers(void *arg, const struct backup_key *key)
+/* Note the size of @key, and its numbers, from which the store takes its revision. */
+static int measure_key(void *arg, const struct backup_key *key)
 {
 	struct restore *r = arg;
 
 	r->highest = MAX(r->highest, key->mod_revision);
 	r->highest = MAX(r->highest, key->version);
+	r->bytes[shard_of(r, key)] +=
+		KV_CHANGE_OVERHEAD + key->key.len + key->value.len;
 	return 0;
 }
 
@@ -176,6 +190,50 @@ static int check_empty(struct recovery *rec, uint32_t shards)
 	return 0;
 }
 
+/*
+ * Fail unless the backup fits, since a restore that runs out of room has already discarded
+ * the keys of the store. The capacity is a cautious figure that grows while a store fills,
+ * so it decides only if there are keys to lose.
+ */
+static int check_room(struct restore *r, bool replace)
+{
+	struct recovery *rec = &r->rec;
+	struct recovery_shard *shard;
+	bool discards_keys = false;
+	uint64_t bytes, keys;
+	int err;
+
+	for_each_shard(shard, rec) {
+		err = count_keys(rec, shard, &keys);
+		if (err)
+			return err;
+		if (replace && keys && !shard->origin.holder)
+			discards_keys = true;
+	}
+
+	for_each_shard(shard, rec) {
+		bytes = r->bytes[shard - rec->shards];
+
+		if (shard->quota && bytes > shard->quota)
+			return kit_fail(rec->loop, -ENOSPC,
+					"the backup has %" PRIu64 " bytes for "
+					"store %s, whose quota is %" PRIu64
+					": raise it with 'gsock store quota %s "
+					"SIZE'",
+					bytes, shard->name, shard->quota,
+					shard->name);
+		if (discards_keys && bytes > shard->capacity)
+			return kit_fail(rec->loop, -ENOSPC,
+					"the backup has %" PRIu64 " bytes for "
+					"store %s, whose disks are sure to "
+					"take only %" PRIu64 ": free some "
+					"space. To try anyway, first delete "
+					"all keys of the store",
+					bytes, shard->name, shard->capacity);
+	}
+	return 0;
+}
+
 /* ---- holds ---- */
 
 /* Return the set of the shards that are not on hold. */
@@ -296,9 +354,8 @@ static int send_batch(struct restore *r)
 /* Add @key to the batch. If that is full, or is for another shard, send it first. */
 static int add_key(void *arg, const struct backup_key *key)
 {
-	struct kv_range start = { key->key, key->key };
 	struct restore *r = arg;
-	unsigned int shard = __builtin_ctz(kit_shard_of(&r->rec.map, &start));
+	unsigned int shard = shard_of(r, key);
 	bool fits = r->batch_keys < BACKUP_RECORDS_COUNT &&
 		    r->batch.len + backup_record_size(key) <=
 			    BACKUP_RECORDS_MAX;
@@ -404,6 +461,9 @@ static int run(struct restore *r, const char *dir, bool replace)
 	err = check_ranges(&r->rec);
 	if (err)
 		return err;
+	err = backup_scan(r->backup, measure_key, r);
+	if (err)
+		return err;
 	err = check_backup_numbers(r);
 	if (err)
 		return err;
@@ -412,6 +472,9 @@ static int run(struct restore *r, const char *dir, bool replace)
 		return err;
 
 	if (!is_loaded(r)) {
+		err = check_room(r, replace);
+		if (err)
+			return err;
 		err = hold_all(&r->rec, replace);
 		if (err)
 			return err;
@@ -431,10 +494,6 @@ int backup_restore(struct backup *b, const char *dir, const char *store,
 		.restored_fd = -1,
 	};
 	int err;
-
-	err = backup_scan(b, note_numbers, &r);
-	if (err)
-		return err;
 
 	err = recovery_open(&r.rec, b->db.loop, store, options);
 	if (!err)

@@ -31,8 +31,6 @@ struct rebuild;
 
 /* The unit of time for leases. */
 #define KV_TICK_MS 500
-/* What a change is taken to occupy, besides its key and its value. */
-#define KV_CHANGE_OVERHEAD 64
 /* Rows that one page, or one reply to a watch, examines at most. */
 #define KV_SCAN_MAX 16384
 /* Bytes of items in a later page, or in a reply to a watch; one item may exceed this. */

@@ -107,7 +107,7 @@ enum store_admin {
 	STORE_REMOVE,
 	STORE_FORCE, /* number:8 */
 	STORE_CREATE, /* number:8 on_hold:1 */
-	STORE_GET_ORIGIN, /* the result is the origin, and the highest number:8 */
+	STORE_GET_ORIGIN, /* the result is origin highest_number:8 quota:8 capacity:8 */
 	STORE_SET_ORIGIN, /* the present origin, and the next */
 	STORE_QUOTA, /* the text is a number of bytes, or 0 for no quota */
 	STORE_SUBMIT, /* a command follows, which each replica passes to rsm_submit() */

@@ -55,6 +55,8 @@ enum {
 #define KV_BASES_MAX 256
 /* Bytes in a value that counts as a number. */
 #define KV_NUMBER_MAX 32
+/* What a change is taken to occupy in a store, besides its key and its value. */
+#define KV_CHANGE_OVERHEAD 64
 /* The limit of a read that has none. */
 #define KV_NO_LIMIT INT64_MAX
 
