@@ -555,7 +555,10 @@ static void report_keys(struct job *job, const struct kv_salvage *s,
 	if (s->leased)
 		say(job, "%" PRIu64 " keys with a lease are left out.\n",
 		    s->leased);
-	say(job, "To use them, run 'gsock backup restore %s STORE'.\n",
+	say(job,
+	    "To use them, start the replicas with empty directories, and run\n"
+	    "'gsock store create STORE REPLICA,... --hold' and\n"
+	    "'gsock backup restore %s STORE'.\n",
 	    job->output);
 }
 
