@@ -230,6 +230,43 @@ SIM_SCENARIO(repair, current_value)
 			  .error);
 }
 
+/* Between its attempts, a replica must not advise the operator to replace its device. */
+SIM_SCENARIO(repair, remedy_stays_the_same)
+{
+	fill();
+	stop_all();
+	damage_all("new3");
+	start_all();
+	sim_run(20000);
+	for (int second = 0; second < 60; second++) {
+		sim_run(1000);
+		if (!strstr(errmsg(0), "rebuilt"))
+			sim_fail("the replica says '%s'", errmsg(0));
+	}
+}
+
+/* However long the disks have been full, the store returns soon after they have room. */
+SIM_SCENARIO(repair, full_disks)
+{
+	fill();
+	stop_all();
+	for (int i = 0; i < KVT_REPLICAS; i++) {
+		char text[8];
+
+		snprintf(text, sizeof(text), "new%d", i + 1);
+		damage(i, text);
+		sim_node(i)->disk_size = sim_disk_used(sim_node(i));
+	}
+	start_all();
+	sim_run(140000);
+	SIM_CHECK(strstr(errmsg(0), "free some space"));
+
+	for (int i = 0; i < KVT_REPLICAS; i++)
+		sim_node(i)->disk_size = 0;
+	SIM_AWAIT(!*errmsg(0), 20000);
+	VERIFY(w->client, LIST("k"));
+}
+
 /* Without the list of keys, the former value would pass for the current one. */
 SIM_SCENARIO(repair, current_value_and_keys)
 {

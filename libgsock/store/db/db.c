@@ -38,7 +38,7 @@ int db_fail(struct db *db)
 		   sys_errno == EDQUOT) {
 		err = -ENOSPC;
 		db->full = code == SQLITE_FULL;
-		text = "the disk is full: free some space, and start again";
+		text = "the disk is full: free some space";
 	} else if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
 		err = -EUCLEAN;
 		text = "the file is corrupt, or is not a database";

@@ -90,7 +90,8 @@ static void count_relapse(struct rsm *r)
 		d->times_outvoted++;
 
 	d->delay_ticks = 0;
-	if (d->relapses >= PROMPT_RELAPSES) {
+	d->delayed_by_relapses = d->relapses >= PROMPT_RELAPSES;
+	if (d->delayed_by_relapses) {
 		shift = MIN(d->relapses - PROMPT_RELAPSES, DELAY_SHIFT_MAX);
 		d->delay_ticks = 1 << shift;
 	}
@@ -172,6 +173,7 @@ static int try_later(struct rsm *r, int err)
 
 	take_cause(r);
 	d->delay_ticks = d->retry_ticks;
+	d->delayed_by_relapses = false;
 	d->retry_ticks = MIN(2 * d->retry_ticks, RETRY_TICKS_MAX);
 	return 0;
 }
@@ -348,7 +350,7 @@ void damage_explain(const struct rsm *r, char reason[REASON_MAX])
 			 "It keeps trying: check the device with 'dmesg', or "
 			 "restart the replica with an empty directory on "
 			 "another one");
-	else if (d->delay_ticks)
+	else if (d->delay_ticks && d->delayed_by_relapses)
 		snprintf(reason, len,
 			 "That has happened repeatedly, so its repair is "
 			 "delayed: replace the device");

@@ -26,6 +26,8 @@
 #define REPLY_TICKS 8
 /* That time, and the pause between two attempts, are doubled at most so often. */
 #define BACKOFF_MAX 8
+/* The pause after a full disk does not grow, since nothing announces that space is free. */
+#define FULL_DISK_TICKS 10
 
 /**
  * struct repair - the part of a replica in repairs, its own and those of others
@@ -325,6 +327,8 @@ static int fail_attempt(struct rsm *r, int err)
 		repair->pause_ticks = 0;
 	} else if (err == -EAGAIN) {
 		repair->pause_ticks = ABSENCE_TICKS - repair->idle_ticks;
+	} else if (err == -ENOSPC) {
+		repair->pause_ticks = FULL_DISK_TICKS;
 	} else {
 		repair->pause_ticks = START_TICKS << repair->failures;
 		repair->failures = MIN(repair->failures + 1, BACKOFF_MAX);

@@ -221,6 +221,7 @@ enum damage_kind {
  * @ticks: ticks since the damage was found, or since the last ACK of another replica
  * @store_serves: such an ACK has arrived recently
  * @delay_ticks: ticks until the next attempt at a repair
+ * @delayed_by_relapses: that delay is due to @relapses, and not to an attempt that failed
  * @retry_ticks: the delay if that attempt fails
  * @repaired_ms: the time of the last repair on the clock of kit_now(), or 0
  * @relapses: how often in a row damage has soon followed a repair
@@ -234,6 +235,7 @@ struct damage {
 	unsigned int ticks;
 	bool store_serves;
 	unsigned int delay_ticks;
+	bool delayed_by_relapses;
 	unsigned int retry_ticks;
 	uint64_t repaired_ms;
 	unsigned int relapses;
