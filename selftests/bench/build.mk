@@ -44,14 +44,17 @@ $(B)/bench/bench_kit: $(call objects,$(B)/obj/simnet,$(wildcard selftests/bench/
 
 # The figures of a system that is left out are those of its last run.
 kit_parts := flow channel gossip register
-all_parts := socket rate memory lock pause restart $(kit_parts)
+all_parts := socket rate disk overwrite size memory lock pause restart $(kit_parts)
 PARTS := $(if $(ROWS),socket,$(all_parts))
 SYSTEMS := gsock etcd
+OVERWRITES := 1000000
+STORE_MB := 1000
 store_parts = $(filter-out socket $(kit_parts),$(PARTS))
 with_etcd = $(if $(filter etcd,$(SYSTEMS)),$(1))
 
 bench: ## compare with TCP, TIPC, Corosync, etcd; see kmod/docs/performance.rst
 	@PARTS='$(PARTS)' SYSTEMS='$(SYSTEMS)' ROWS='$(ROWS)' NODES='$(NODES)' \
+		OVERWRITES='$(OVERWRITES)' STORE_MB='$(STORE_MB)' \
 		SECONDS_EACH='$(SECONDS_EACH)' selftests/bench/check_args.sh $(all_parts)
 	+@$(if $(filter socket,$(PARTS)),$(MAKE) -s bench-socket)
 	+@$(if $(store_parts),$(MAKE) -s bench-store)
@@ -66,7 +69,7 @@ bench-kit: $(B)/bench/bench_kit | $(B)/deps-bench.stamp
 
 # In virtual time by default; VMICOUNT= VMSMP=2 measures in real time.
 bench-socket bench-store: VMSMP := 1
-bench-socket bench-store: VMTIMEOUT := 3000
+bench-socket: VMTIMEOUT := 3000
 bench-socket: VMICOUNT := 0
 bench-socket: VMKERNEL := 6.12
 # Haswell has AVX2 and AES-NI. With ERMS, copies use REP MOVSB, for which QEMU counts an
@@ -81,15 +84,20 @@ bench-socket: selftests/bench/fan/measure.sh $(B)/bench/bench_fan $(B)/bench/ben
 			COUNTED=$(VMICOUNT) POLL_MS=500 bash /root/measure.sh'
 	@selftests/bench/fan/report.py $(B)/vm/bench.out $(B) $(if $(ROWS),--merge)
 
+# In the part "size", two members of etcd have the values in their memory and their files.
+store_memory = $(if $(filter size,$(PARTS)),$$((3000 + 9 * $(STORE_MB)))M,6G)
 bench-store: VMICOUNT := 1
+bench-store: VMTIMEOUT := 7200
 bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd)
-	+@$(MAKE) -s vm VMNAME=bench-store VMMEM=6G VMPROGRAMS='gsockctl gsock bench_latency' \
+	+@$(MAKE) -s vm VMNAME=bench-store VMMEM=$(store_memory) VMMODULES=null_blk \
+		VMPROGRAMS='gsockctl gsock bench_latency' \
 		VMTESTS='$(B)/guest/gsockctl $(B)/guest/gsock $(B)/bin/bench_latency' \
-		VMFILES='selftests/bench/store/measure.sh $< $(call with_etcd,$(etcd_bin)/*)' \
+		VMFILES='selftests/bench/store/measure.sh $< $(call with_etcd,$(etcd_bin)/etcd \
+			$(etcd_bin)/etcdctl) /sbin/mke2fs' \
 		RUN='PARTS="$(store_parts)" SYSTEMS="$(SYSTEMS)" SECONDS_EACH=$(SECONDS_EACH) \
-			POLL_MS=500 bash /root/measure.sh'
+			OVERWRITES=$(OVERWRITES) STORE_MB=$(STORE_MB) POLL_MS=500 bash /root/measure.sh'
 	@cat $(B)/vm/bench-store.out >>$(B)/bench/figures
-	@echo 'three replicas on tmpfs, values of 64 B, 200 writes/s during a failure;' \
+	@echo 'unless noted: three replicas on tmpfs, 64 B, 200 writes/s during a failure;' \
 		'$(if $(VMICOUNT),'$$((1 << $(VMICOUNT)))' ns per instruction,real time)'
 	@$(if $(word 2,$(SYSTEMS)),,echo 'only $(SYSTEMS) was measured; other figures are from earlier runs')
 	@awk -v parts='$(store_parts)' -f selftests/bench/store/table.awk $(B)/bench/figures

@@ -39,6 +39,10 @@ for n in $NODES; do
 done
 [[ -z $SECONDS_EACH || ($SECONDS_EACH =~ ^[0-9]*\.?[0-9]+$ && $SECONDS_EACH == *[1-9]*) ]] ||
 	fail "SECONDS_EACH is '$SECONDS_EACH'; give a number above 0, such as 0.5"
+[[ -z $OVERWRITES || $OVERWRITES =~ ^[1-9][0-9]{0,5}000$ ]] ||
+	fail "OVERWRITES is '$OVERWRITES'; give a multiple of 1000"
+[[ -z $STORE_MB || ($STORE_MB =~ ^[1-9][0-9]{0,3}$ && $STORE_MB -le 4000) ]] ||
+	fail "STORE_MB is '$STORE_MB'; give a number from 1 to 4000"
 
 [ -n "$ROWS" ] || exit 0
 [[ " $PARTS " == *' socket '* ]] || fail "ROWS selects rows of the part socket, which PARTS lacks"

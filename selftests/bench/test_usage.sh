@@ -19,6 +19,8 @@ refuses "bench: SYSTEMS has 'tcp'" bench SYSTEMS=tcp
 refuses "bench: NODES has '4,8'" bench NODES=4,8
 refuses "bench: NODES has '255'" bench NODES='8 255'
 refuses "bench: SECONDS_EACH is '1s'" bench SECONDS_EACH=1s
+refuses "bench: OVERWRITES is '1500'" bench OVERWRITES=1500
+refuses "bench: STORE_MB is '1G'" bench STORE_MB=1G
 refuses 'bench: ROWS is no extended' bench ROWS='size/(total'
 refuses 'bench: ROWS matches no*/(64|1000|*view/(total)/(kill|cut)' bench ROWS=size
 refuses 'bench: ROWS matches no*nodes/*/(5|6)' bench ROWS=nodes/total/12 NODES='5 6'

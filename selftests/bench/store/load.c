@@ -8,6 +8,9 @@
  *
  * fill KEYS BYTES BATCH
  *	Write KEYS keys with values of BYTES bytes, BATCH in each transaction.
+ * overwrite TRANSACTIONS BATCH
+ *	Overwrite BATCH of the first 1,000 keys in each transaction. Print the mean and
+ *	the highest latency in milliseconds.
  * put|get CLIENTS SECONDS
  *	Each client starts a request when its last one has ended. Print the requests
  *	per second. The first 1,000 keys must exist.
@@ -15,11 +18,16 @@
  *	Start a write every 5 ms, whether or not earlier ones have ended. Print "ready"
  *	after the warm-up, and at the end the longest time in milliseconds in which no
  *	write succeeded.
+ * steady
+ *	Start a write every 5 ms, but only after the last one has ended. Print "ready"
+ *	after the first, and on SIGTERM the writes per second and the longest pause.
  */
 #include <err.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 #include "load.h"
 
@@ -27,7 +35,7 @@
 #define VALUE_LEN 64
 #define WARM_UP 0.2 /* seconds */
 #define PACE 0.005 /* seconds */
-#define FILL_TIMEOUT 20 /* seconds for one transaction */
+#define WRITE_TIMEOUT 60 /* seconds for one transaction */
 
 static const struct driver *driver;
 static char value[1 << 16];
@@ -36,6 +44,7 @@ static void (*next)(int client);
 static bool errors_expected;
 static unsigned long successes;
 static double last_success, longest_pause;
+static volatile sig_atomic_t terminated;
 
 static double now(void)
 {
@@ -66,14 +75,20 @@ void load_done(int client, const char *error)
 		next(client);
 }
 
-/* Every write changes its key, because SQLite does not write an unchanged page. */
-static void next_put(int client)
+/* Every write changes its keys, because SQLite does not write an unchanged page. */
+static void start_overwrite(int client, unsigned int batch)
 {
 	static unsigned int serial;
 
 	serial++;
 	memcpy(value, &serial, sizeof(serial));
-	driver->put(client, random() % KEYS, 1, value, VALUE_LEN);
+	driver->put(client, random() % (KEYS + 1 - batch), batch, value,
+		    VALUE_LEN);
+}
+
+static void next_put(int client)
+{
+	start_overwrite(client, 1);
 }
 
 static void next_get(int client)
@@ -89,21 +104,45 @@ static void run_until(double end)
 		driver->step(left * 1000 + 1);
 }
 
+/* Wait for the only write that is in progress. */
+static void await_write(void)
+{
+	double end = now() + WRITE_TIMEOUT;
+	unsigned long before = successes;
+
+	while (successes == before) {
+		if (now() > end)
+			errx(1, "a write timed out");
+		driver->step(1000);
+	}
+}
+
 static void fill(unsigned int keys, size_t len, unsigned int batch)
 {
-	unsigned long i;
-	double end;
+	unsigned int key;
 
 	if (len > sizeof(value) || !batch || batch > BATCH_MAX || keys % batch)
 		errx(2, "invalid size or batch");
-	for (i = 0; i < keys / batch; i++) {
-		driver->put(0, i * batch, batch, value, len);
-		for (end = now() + FILL_TIMEOUT; successes == i;) {
-			if (now() > end)
-				errx(1, "a write timed out");
-			driver->step(1000);
-		}
+	for (key = 0; key < keys; key += batch) {
+		driver->put(0, key, batch, value, len);
+		await_write();
 	}
+}
+
+static void overwrite(unsigned int transactions, unsigned int batch)
+{
+	double start = now();
+
+	if (!transactions || !batch || batch > BATCH_MAX)
+		errx(2, "invalid number of transactions or batch");
+
+	last_success = start;
+	while (successes < transactions) {
+		start_overwrite(0, batch);
+		await_write();
+	}
+	printf("%.2f %.1f\n", (now() - start) * 1000 / transactions,
+	       longest_pause * 1000);
 }
 
 static void rate(int clients, double seconds)
@@ -145,29 +184,74 @@ static void pace(double seconds)
 	printf("%.1f\n", longest_pause * 1000);
 }
 
+static void on_sigterm(int signo)
+{
+	terminated = true;
+}
+
+static void steady(void)
+{
+	double start, due;
+
+	signal(SIGTERM, on_sigterm);
+	fill(1, VALUE_LEN, 1);
+	puts("ready");
+	fflush(stdout);
+
+	longest_pause = 0;
+	successes = 0;
+	start = now();
+	due = start;
+	while (!terminated) {
+		next_put(0);
+		await_write();
+
+		/* Make up for the rounding of timeouts, but not for a pause. */
+		due = MAX(due + PACE, now());
+		run_until(due);
+	}
+	printf("%.0f %.1f\n", successes / (now() - start),
+	       longest_pause * 1000);
+}
+
+static bool is_mode(int argc, char **argv, const char *mode, int arguments)
+{
+	return argc == 4 + arguments && !strcmp(argv[3], mode);
+}
+
 int main(int argc, char **argv)
 {
-	const char *mode = argc > 4 ? argv[3] : "";
+	const char *usage = "usage: see selftests/bench/store/load.c";
 	int clients = 1;
 	size_t i;
 
-	if (argc == 6 && (!strcmp(mode, "put") || !strcmp(mode, "get"))) {
-		next = !strcmp(mode, "put") ? next_put : next_get;
+	if (argc < 4)
+		errx(2, "%s", usage);
+	if (is_mode(argc, argv, "put", 2))
+		next = next_put;
+	if (is_mode(argc, argv, "get", 2))
+		next = next_get;
+	if (next)
 		clients = atoi(argv[4]);
-	} else if (strcmp(mode, argc == 7 ? "fill" : "pace")) {
-		errx(2, "usage: see selftests/bench/store/load.c");
-	}
 	if (clients < 1 || clients > CLIENTS_MAX)
 		errx(2, "use 1 to %d clients", CLIENTS_MAX);
+
 	for (i = 0; i < sizeof(value); i++)
 		value[i] = random();
 	driver = !strcmp(argv[1], "etcd") ? &etcd_driver : &gsock_driver;
 	driver->open(argv[2], clients);
+
 	if (next)
 		rate(clients, atof(argv[5]));
-	else if (argc == 7)
+	else if (is_mode(argc, argv, "fill", 3))
 		fill(atoi(argv[4]), atoi(argv[5]), atoi(argv[6]));
-	else
+	else if (is_mode(argc, argv, "overwrite", 2))
+		overwrite(atoi(argv[4]), atoi(argv[5]));
+	else if (is_mode(argc, argv, "pace", 1))
 		pace(atof(argv[4]));
+	else if (is_mode(argc, argv, "steady", 0))
+		steady();
+	else
+		errx(2, "%s", usage);
 	return 0;
 }

@@ -5,13 +5,18 @@
 #
 # The replicas are on nodes 1 to 3, the active clients on node 4, and the idle clients
 # and lock holders on node 5. Each part begins with an empty store in /tmp. All settings
-# are the defaults, except that etcd logs less. A node fails by the loss of its link.
+# are the defaults, except that etcd logs less, and those that a part names. A node fails
+# by the loss of its link.
 # shellcheck source=selftests/net/lib.sh
 . /selftests/net/lib.sh || exit 4
 dir=/tmp/bench
 seconds=${SECONDS_EACH:-2}
+overwrites=${OVERWRITES:-1000000}
+store_mb=${STORE_MB:-1000}
 # The module's default.
 detect_ms=1200
+# The seconds that a replica may take to start, or to be filled.
+start_timeout=$((30 + store_mb / 2))
 
 fail() {
 	echo "bench: $system: $*" >&2
@@ -38,10 +43,20 @@ logged() { wait_for 30 grep -q "$2" "$dir/$1.log" || fail "$1 has not printed '$
 #
 # SYSTEM_replica N	start the replica of node N
 # SYSTEM_ready N...	wait until these replicas serve, and set $target for bench_store
+# SYSTEM_grow		start a second replica beside the first, and wait until it votes
 # SYSTEM_lock NAME NODE LOCK COMMAND...	start a process that runs COMMAND under LOCK
 # SYSTEM_queued LOCK	succeed if LOCK has a holder and a waiter
 # SYSTEM_watch NAME NODE	start a client that watches /idle/
 # SYSTEM_put KEY VALUE
+#
+# $members has the nodes of the replicas, and $etcd_flags further options of etcd.
+
+# for_members FORMAT: print FORMAT for each member, with its node for @, and commas between.
+for_members() {
+	local i list=
+	for i in $members; do list+=,${1//@/$i}; done
+	echo "${list#,}"
+}
 
 gsock_replica() {
 	start "replica$1" "$1" gsock store serve bench "$dir/data$1" --name "n$1"
@@ -50,9 +65,14 @@ gsock_replica() {
 gsock_serving() { tail -n 1 "$dir/replica$1.log" | grep -q serves; }
 gsock_ready() {
 	local i
-	[ -e "$dir/created" ] || in_node 4 gsock store create bench n1,n2,n3 >"$dir/created"
-	for i; do wait_for 30 gsock_serving "$i" || fail "replica $i does not serve"; done
+	[ -e "$dir/created" ] || in_node 4 gsock store create bench "$(for_members n@)" >"$dir/created"
+	for i; do wait_for $start_timeout gsock_serving "$i" || fail "replica $i does not serve"; done
 	target=bench
+}
+
+gsock_grow() {
+	gsock_replica 2
+	wait_for $start_timeout in_node 4 gsock store add bench n2 || fail "replica 2 is not filled"
 }
 
 gsock_lock() { start "$1" "$2" gsock lock "$3" -- "${@:4}"; }
@@ -66,7 +86,7 @@ etcd_replica() {
 		--logger zap --log-level warn \
 		--listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
 		--listen-client-urls "$client" --advertise-client-urls "$client" \
-		--initial-cluster n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,n3=http://10.0.0.3:2380
+		--initial-cluster "$(for_members n@=http://10.0.0.@:2380)" "${etcd_flags[@]}"
 }
 
 # A member's health check is a linearizable read.
@@ -75,12 +95,22 @@ etcd_healthy() { in_node 4 wget -qO- "http://10.0.0.$1:2379/health" | grep -q tr
 etcd_ready() {
 	local i endpoints=
 	for i; do
-		wait_for 30 etcd_healthy "$i" || fail "member $i does not serve"
+		wait_for $start_timeout etcd_healthy "$i" || fail "member $i does not serve"
 		endpoints+=,10.0.0.$i:2379
 	done
 	target=$(in_node 4 etcdctl --endpoints "${endpoints#,}" endpoint status |
 		awk -F '[:,] *' '$6 == "true" { print $1 }')
 	[ -n "$target" ] || fail "no leader"
+}
+
+# A learner can be promoted once it has caught up.
+etcd_grow() {
+	local ctl=(in_node 4 etcdctl --endpoints "$target:2379") id
+	id=$("${ctl[@]}" member add n2 --learner --peer-urls http://10.0.0.2:2380 |
+		awk '$1 == "Member" { print $2 }')
+	etcd_flags+=(--initial-cluster-state existing)
+	etcd_replica 2
+	poll=2 wait_for $start_timeout "${ctl[@]}" member promote "$id" || fail "member 2 is not filled"
 }
 
 etcd_lock() { start "$1" "$2" etcdctl --endpoints "$target:2379" lock "$3" -- "${@:4}"; }
@@ -91,6 +121,14 @@ etcd_watch() { start "$1" "$2" etcdctl --endpoints "$target:2379" watch --prefix
 etcd_put() { in_node 4 etcdctl --endpoints "$target:2379" put "$@"; }
 
 # ---- the parts ----
+
+# start_store NODE...
+start_store() {
+	local i
+	members=$*
+	for i; do "${system}_replica" "$i"; done
+	"${system}_ready" "$@"
+}
 
 load() { in_node 4 bench_store "$system" "$target" "$@"; }
 fill() { load fill "$@" || fail "cannot fill the store"; }
@@ -104,11 +142,11 @@ heal() {
 	"${system}_ready" 1 2 3
 }
 
-# rates PLACE NODE. The clients have priority. Otherwise a replica that the first request
-# wakes could take the processor from them, and no second request would be outstanding.
+# rates PLACE NODE RUN... The clients have priority. Otherwise a replica that the first
+# request wakes could take the processor from them, and no second would be outstanding.
 rates() {
 	local run
-	for run in 'put 1' 'put 32' 'get 32'; do
+	for run in "${@:3}"; do
 		# shellcheck disable=SC2086
 		figure "${run/ /}_$1" \
 			"$(in_node "$2" chrt -f 1 bench_store "$system" "$target" $run "$seconds")"
@@ -116,13 +154,15 @@ rates() {
 }
 
 part_rate() {
+	start_store 1 2 3
 	fill 1000 64 100
-	rates local "$(leader)"
-	rates remote 4
+	rates local "$(leader)" 'put 1' 'put 32' 'get 32'
+	rates remote 4 'put 1' 'put 32' 'get 32'
 }
 
 # The mean of the three replicas. etcd gets time to finish its garbage collection.
 part_memory() {
+	start_store 1 2 3
 	fill 100000 64 100
 	sleep 5
 	figure memory "$(awk '/^VmRSS/ { kb += $2 } END { print kb * 1024 / 3e6 }' \
@@ -151,6 +191,7 @@ handover() {
 }
 
 part_lock() {
+	start_store 1 2 3
 	handover kill kill -9 HOLDER
 	handover cut ip link set v5 down
 	heal 5
@@ -171,6 +212,7 @@ watching() { "${system}_put" /idle/key seen >/dev/null && grep -q seen "$dir/idl
 
 part_pause() {
 	local i leader worst=0
+	start_store 1 2 3
 	"${system}_watch" idle 5
 	wait_for 30 watching || fail "the idle client does not watch"
 	pause 5
@@ -201,6 +243,7 @@ link_bytes() { awk '{ n += $1 } END { print n }' "/sys/class/net/v$1/statistics/
 # that needs the replica for its majority proves that the replica has caught up.
 part_restart() {
 	local late other before
+	start_store 1 2 3
 	late=$(($(leader) % 3 + 1))
 	other=$((late % 3 + 1))
 	fill 2000 50000 10
@@ -215,6 +258,111 @@ part_restart() {
 	figure restart $((($(link_bytes $late) - before) / 1000))
 }
 
+# Give each replica ext4 on a disk of its own, on which a write and a flush of the cache
+# take 1 ms each. Requests overlap, so a sync takes 2 ms if it changes no metadata.
+mount_slow_disks() {
+	local i
+	rmmod null_blk
+	insmod "$(grep null_blk /mods)" nr_devices=3 gb=1 memory_backed=1 cache_size=64 \
+		irqmode=2 completion_nsec=1000000 || fail "cannot create the disks"
+	for i in 1 2 3; do
+		/root/mke2fs -q -t ext4 -E lazy_itable_init=0,lazy_journal_init=1 -N 128 \
+			"/dev/nullb$((i - 1))" >/dev/null || fail "cannot create a file system"
+		mount_data $i -t ext4 "/dev/nullb$((i - 1))"
+	done
+}
+
+# mount_data NODE ARGUMENT...: mount a file system as the data directory of NODE.
+mount_data() {
+	mkdir "$dir/data$1"
+	mount "${@:2}" "$dir/data$1" || fail "cannot mount a disk"
+	chmod 700 "$dir/data$1"
+}
+
+# Print the flushes and the written sectors of the leader's disk.
+disk_counters() { awk '{ print $16, $7 }' "/sys/block/nullb$(($(leader) - 1))/stat"; }
+
+part_disk() {
+	local puts=1000 flushes sectors
+	mount_slow_disks
+	start_store 1 2 3
+	fill 1000 64 100
+
+	# A new write-ahead log grows with each commit, which is not the steady state.
+	load overwrite 400 1 >/dev/null || fail "cannot write"
+	read -r flushes sectors < <(disk_counters)
+	load overwrite $puts 1 >/dev/null || fail "cannot write"
+	figure syncs "$(disk_counters | awk "{ print (\$1 - $flushes) / $puts }")"
+	figure written "$(disk_counters | awk "{ print (\$2 - $sectors) / 2 / $puts }")"
+
+	rates disk "$(leader)" 'put 1' 'put 32'
+}
+
+# files_mb NODE: print the space that the replica of NODE takes.
+files_mb() { du -sk "$dir/data$1" | awk '{ print $1 * 1024 / 1e6 }'; }
+
+# etcd keeps its whole history unless it is told otherwise.
+part_overwrite() {
+	local tenth mean worst
+	etcd_flags=(--auto-compaction-mode periodic --auto-compaction-retention 10s
+		--snapshot-count 1000)
+	start_store 1
+	fill 1000 64 100
+
+	figure overwrites "$overwrites"
+	for tenth in {1..10}; do
+		read -r mean worst < <(load overwrite $((overwrites / 1000)) 100)
+		figure "latency_$tenth" "$mean"
+		figure "worst_$tenth" "$worst"
+		figure "files_$tenth" "$(files_mb 1)"
+	done
+}
+
+# peak_mb NODE: print the highest resident memory of the replica of NODE so far.
+peak_mb() { awk '/^VmHWM/ { print $2 * 1024 / 1e6 }' "/proc/${pid[replica$1]}/status"; }
+
+# timed FIGURE COMMAND...
+timed() {
+	local start=$EPOCHREALTIME
+	"${@:2}"
+	figure "$1" "$(awk "BEGIN { print $EPOCHREALTIME - $start }")"
+}
+
+restart_second() {
+	"${system}_replica" 2
+	"${system}_ready" 2
+}
+
+# Each disk has three times the size of the values, and room for etcd's preallocated logs.
+part_size() {
+	local i rate longest
+	for i in 1 2; do mount_data $i -t tmpfs -o size=$((3 * store_mb + 300))m tmpfs; done
+	etcd_flags=(--quota-backend-bytes 8000000000)
+	start_store 1
+
+	figure store_mb "$store_mb"
+	timed fill_time fill $((store_mb * 100)) 10000 50
+	figure fill_memory "$(peak_mb 1)"
+	figure fill_files "$(files_mb 1)"
+
+	start writer 4 bench_store "$system" "$target" steady
+	logged writer ready
+	members='1 2'
+	timed grow_time "${system}_grow"
+	kill "${pid[writer]}"
+	wait "${pid[writer]}" || fail "the writer has failed"
+	unset 'pid[writer]'
+	read -r rate longest < <(tail -n 1 $dir/writer.log)
+	figure grow_rate "$rate"
+	figure grow_pause "$longest"
+	figure donor_memory "$(peak_mb 1)"
+	figure recipient_memory "$(peak_mb 2)"
+
+	kill_bg replica2 2>/dev/null
+	timed start_time restart_second
+	figure start_memory "$(peak_mb 2)"
+}
+
 system=cluster
 mkdir -p $dir
 nodes_up 5 || fail "no cluster of five"
@@ -222,10 +370,10 @@ for i in 1 2 3 4 5; do set_detect_time $i $detect_ms; done
 figure detect $detect_ms
 for part in $PARTS; do
 	for system in $SYSTEMS; do
-		for i in 1 2 3; do "${system}_replica" $i; done
-		"${system}_ready" 1 2 3
+		etcd_flags=()
 		"part_$part"
 		kill_bg "${!pid[@]}" 2>/dev/null
+		umount $dir/data* 2>/dev/null
 		rm -rf "${dir:?}"/*
 	done
 done

@@ -5,10 +5,11 @@
 { value[$1, $2] = $3 }
 
 function show(number) {
-	return number == "" ? "-" : sprintf(number < 100 ? "%.1f" : "%.0f", number)
+	return number == "" ? "-" : sprintf(number < 100 ? "%.3g" : "%.0f", number)
 }
 
-# The target is a bound on gsock's value, or with the unit "x" on the ratio.
+# The target is a bound on gsock's value, or with the unit "x" on the ratio. A row without
+# a relation has no target.
 function row(part, name, text, relation, bound, unit,    ours, etcd, ratio, x, result) {
 	if (!index(" " parts " ", " " part " "))
 		return
@@ -16,7 +17,7 @@ function row(part, name, text, relation, bound, unit,    ours, etcd, ratio, x, r
 	etcd = value["etcd", name]
 	ratio = ours != "" && etcd > 0 ? ours / etcd : ""
 	x = unit == "x" ? ratio : ours
-	if (x == "")
+	if (x == "" || relation == "")
 		result = "-"
 	else
 		result = (relation == ">=" ? x + 0 >= bound : x + 0 <= bound) ? "met" : "missed"
@@ -30,12 +31,42 @@ function rates(place, where) {
 	row("rate", "get32_" place, "linear. reads/s, 32 clients " where, ">=", 3.5, "x")
 }
 
+# The history is complete after a tenth, and its compaction is under way in the fifth.
+function levels_off(name, text) {
+	row("overwrite", name "_1", "  " text ", first tenth")
+	row("overwrite", name "_5", "  " text ", fifth tenth")
+	row("overwrite", name "_10", "  " text ", last tenth", "<=",
+	    show(1.2 * value["gsock", name "_5"]))
+}
+
 END {
 	format = "%-50s %7s %7s %8s  %-11s %s\n"
 	detect = value["cluster", "detect"]
 	printf format, "", "gsock", "etcd", "ratio", "target", "result"
 	rates("local", "on a replica's node")
 	rates("remote", "on a fourth node")
+	row("disk", "put1_disk", "writes/s, 1 client, a sync takes 2 ms")
+	row("disk", "put32_disk", "writes/s, 32 clients, a sync takes 2 ms")
+	row("disk", "syncs", "syncs of a replica for a put, 1 client", "<=", 1.05)
+	row("disk", "written", "KiB to its disk for a put, 1 client")
+
+	row("overwrite", "overwrites", "overwrites, 100 in a transaction, one replica")
+	levels_off("files", "MB of files")
+	levels_off("latency", "mean ms of a transaction")
+	row("overwrite", "worst_10", "  highest ms of a transaction, last tenth")
+
+	row("size", "store_mb", "MB in values of 10 kB, one replica")
+	row("size", "fill_time", "  seconds to write them")
+	row("size", "fill_files", "  MB of files")
+	row("size", "fill_memory", "  peak resident MB while they are written", "<=", 30, "MB")
+	row("size", "grow_time", "  seconds to fill a new replica")
+	row("size", "grow_rate", "  writes/s meanwhile, of 200")
+	row("size", "grow_pause", "  their longest pause, ms")
+	row("size", "donor_memory", "  peak resident MB of the donor", "<=", 30, "MB")
+	row("size", "recipient_memory", "  peak resident MB of the new replica", "<=", 30, "MB")
+	row("size", "start_time", "  seconds to restart it")
+	row("size", "start_memory", "  peak resident MB during the restart", "<=", 30, "MB")
+
 	row("memory", "memory", "resident MB of a replica, 100,000 keys", "<=", 0.2, "x")
 	row("lock", "lock_kill", "lock handover, ms: kill -9 of the holder", "<=", 10, "ms")
 	row("lock", "lock_cut", "lock handover, ms: holder's node cut off", "<=", detect + 500, "ms")
