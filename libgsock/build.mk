@@ -35,8 +35,10 @@ $(eval $(call compile_rule,$(B)/obj/lib, \
 	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(LIB_CODE) $(LIB_INC) -Ilibgsock $$(NL_CFLAGS), \
 	$(B)/deps-build.stamp))
 $(eval $(call compile_rule,$(B)/obj/kit, \
-	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(LIB_CODE) $(KIT_CFLAGS), \
+	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $$(HASH_CFLAGS) $(WARN) $(LIB_CODE) $(KIT_CFLAGS), \
 	$(B)/deps-build.stamp))
+# Every page is hashed, and at -O2 GCC does not unroll the inner loop of XXH3.
+$(B)/obj/kit/libgsock/store/db/hash.o: HASH_CFLAGS := -O3
 
 # The parser of the flow language includes its lexer and the standard library.
 $(flow_gen)/parser.c: libgsock/experimental/flow/lang/parser.y $(flow_gen)/lexer.inc \

@@ -100,6 +100,8 @@ struct rbuf db_blob(sqlite3_stmt *stmt, int column);
 
 /* Return the 64-bit hash of @len bytes. To hash several parts, pass each hash as @seed. */
 uint64_t db_hash(uint64_t seed, const void *data, size_t len);
+/* Likewise for the 8 bytes of @num, in little-endian order. */
+uint64_t db_hash_number(uint64_t seed, uint64_t num);
 
 /* ---- row.c ---- */
 
@@ -131,6 +133,11 @@ static inline struct db_value db_bytes(struct rbuf bytes)
 struct db_value db_value_of(sqlite3_value *value);
 /* The hash of a row is 0, passed through this function for each column in turn. */
 uint64_t db_hash_value(uint64_t hash, int column, struct db_value value);
+/* Return the hash of the row that has the values of @row in its first @columns. */
+uint64_t db_hash_values(const struct db_value *row, int columns);
+/* Bind these values, which are integers or blobs, to the first parameters of @stmt. */
+int db_bind_values(struct db *db, sqlite3_stmt *stmt,
+		   const struct db_value *row, int columns);
 /* Get the hash and the size of @row, without the column @skip, which may be -1. */
 int db_hash_row(struct db *db, sqlite3_stmt *row, int skip, uint64_t *hash,
 		size_t *bytes);

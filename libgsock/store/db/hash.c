@@ -12,3 +12,10 @@ uint64_t db_hash(uint64_t seed, const void *data, size_t len)
 {
 	return XXH3_64bits_withSeed(data, len, seed);
 }
+
+uint64_t db_hash_number(uint64_t seed, uint64_t num)
+{
+	/* With a constant length, a third of the instructions remain. */
+	num = htole64(num);
+	return XXH3_64bits_withSeed(&num, sizeof(num), seed);
+}

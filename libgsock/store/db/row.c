@@ -41,21 +41,58 @@ static struct db_value canonical(struct db_value v)
 	return v;
 }
 
+static uint64_t seed_of(uint64_t hash, int column, int type)
+{
+	return hash + ((uint64_t)column << TYPE_BITS | type) * GOLDEN_RATIO;
+}
+
 uint64_t db_hash_value(uint64_t hash, int column, struct db_value v)
 {
-	uint64_t seed, num;
+	uint64_t seed;
 
 	/* A new column, which is NULL in all rows, does not change their hashes. */
 	if (v.type == SQLITE_NULL)
 		return hash;
 
 	v = canonical(v);
-	seed = hash + ((uint64_t)column << TYPE_BITS | v.type) * GOLDEN_RATIO;
+	seed = seed_of(hash, column, v.type);
 	if (v.type == SQLITE_TEXT || v.type == SQLITE_BLOB)
 		return db_hash(seed, v.bytes.data, v.bytes.len);
+	return db_hash_number(seed, v.num);
+}
 
-	num = htole64(v.num);
-	return db_hash(seed, &num, sizeof(num));
+uint64_t db_hash_values(const struct db_value *row, int columns)
+{
+	uint64_t hash = 0;
+	int i;
+
+	for (i = 0; i < columns; i++) {
+		/* Most columns are integers, which are worth a shortcut. */
+		if (row[i].type == SQLITE_INTEGER)
+			hash = db_hash_number(seed_of(hash, i, SQLITE_INTEGER),
+					      row[i].num);
+		else
+			hash = db_hash_value(hash, i, row[i]);
+	}
+	return hash;
+}
+
+int db_bind_values(struct db *db, sqlite3_stmt *stmt,
+		   const struct db_value *row, int columns)
+{
+	int i, code;
+
+	for (i = 0; i < columns; i++) {
+		if (row[i].type == SQLITE_INTEGER)
+			code = sqlite3_bind_int64(stmt, i + 1, row[i].num);
+		else
+			code = sqlite3_bind_blob(stmt, i + 1, row[i].bytes.data,
+						 row[i].bytes.len,
+						 SQLITE_STATIC);
+		if (code != SQLITE_OK)
+			return db_fail(db);
+	}
+	return 0;
 }
 
 int db_hash_row(struct db *db, sqlite3_stmt *row, int skip, uint64_t *hash,

@@ -14,6 +14,8 @@
 
 /* Positions in a block. This is about the square root of the default history. */
 #define BLOCK 256
+/* The number of columns in the table kv. */
+#define KEY_COLUMNS 9
 
 /* The columns of KV_SQL_CHANGE. The statements for the table kv end with the size. */
 enum {
@@ -178,13 +180,13 @@ bool kv_scan_next(struct kv *kv, struct kv_scan *scan, struct kv_change *c)
 void kv_read_newest(struct kv *kv, const struct kv_range *keys,
 		    struct kv_change *c)
 {
-	struct kv_scan scan = kv_scan(kv, keys, kv->last, 0);
+	sqlite3_stmt *row = kv_bind(kv, KV_SQL_KEY, "b", keys->key);
 
-	if (!kv_scan_next(kv, &scan, c)) {
+	if (!kv_row(kv, row) || !take_row(kv, row, c)) {
 		clear_change(c);
 		set_key(c, keys->key);
 	}
-	kv_reset(scan.rows);
+	kv_reset(row);
 }
 
 /* ---- writing ---- */
@@ -208,6 +210,64 @@ static void count_change(struct kv *kv, const struct kv_change *old,
 	}
 }
 
+static void insert_change(struct kv *kv, const struct kv_change *c,
+			  struct rbuf value)
+{
+	const struct db_value row[] = {
+		db_integer(c->position), db_integer(c->skip),
+		db_integer(c->revision), db_integer(c->created),
+		db_integer(c->version),	 db_integer(c->lease),
+		db_integer(c->checksum), db_integer(c->prev),
+		db_integer(c->entry),	 db_bytes(kv_key(c)),
+		db_bytes(value),
+	};
+
+	if (kv->error)
+		return;
+	kv->error = rsm_write_row(kv->rsm, KV_TABLE_HISTORY,
+				  kv->sql[KV_SQL_APPEND], NULL, row,
+				  sizeof(row) / sizeof(*row));
+}
+
+/* A row of the table kv. */
+struct key_row {
+	struct db_value column[KEY_COLUMNS];
+};
+
+static struct key_row key_row_of(const struct kv_change *c)
+{
+	return (struct key_row){ {
+		db_bytes(kv_key(c)),
+		db_integer(c->position),
+		db_integer(c->skip),
+		db_integer(c->revision),
+		db_integer(c->created),
+		db_integer(c->version),
+		db_integer(c->lease),
+		db_integer(c->checksum),
+		db_integer(c->size),
+	} };
+}
+
+/* Make the row of a key in the table kv point to @c instead of @old. */
+static void point_to(struct kv *kv, const struct kv_change *old,
+		     const struct kv_change *c)
+{
+	struct key_row before = key_row_of(old), after = key_row_of(c);
+	bool has_row = old->position != 0;
+	enum kv_sql sql = KV_SQL_POINT;
+
+	if (kv->error)
+		return;
+
+	/* Most puts leave the index of the leases as it is. */
+	if (has_row && old->lease == c->lease)
+		sql = KV_SQL_REPOINT;
+	kv->error = rsm_write_row(kv->rsm, KV_TABLE_KEYS, kv->sql[sql],
+				  has_row ? before.column : NULL, after.column,
+				  KEY_COLUMNS);
+}
+
 void kv_append(struct kv *kv, const struct kv_change *old, struct kv_change *c,
 	       struct rbuf value)
 {
@@ -220,14 +280,8 @@ void kv_append(struct kv *kv, const struct kv_change *old, struct kv_change *c,
 	c->size = value.len;
 	c->checksum = kv_checksum(c, value);
 
-	kv_row(kv,
-	       kv_bind(kv, KV_SQL_APPEND, "nnnnnnnnnbb", c->position, c->skip,
-		       c->revision, c->created, c->version, c->lease,
-		       c->checksum, c->prev, c->entry, kv_key(c), value));
-	kv_row(kv,
-	       kv_bind(kv, KV_SQL_POINT, "bnnnnnnnn", kv_key(c), c->position,
-		       c->skip, c->revision, c->created, c->version, c->lease,
-		       c->checksum, (uint64_t)c->size));
+	insert_change(kv, c, value);
+	point_to(kv, old, c);
 
 	kv->last_entry = kv->entry;
 	count_change(kv, old, c);

@@ -33,6 +33,7 @@ const char *const kv_tables[] = {
 #define CHANGE "id, skip, revision, created, version, lease, checksum, key"
 
 static const char *const statements[KV_SQL_COUNT] = {
+	[KV_SQL_KEY] = "SELECT " CHANGE ", size FROM kv WHERE key = ?",
 	[KV_SQL_RANGE] = "SELECT " CHANGE ", size FROM kv"
 			 " WHERE key >= ? AND key < ? ORDER BY key",
 	[KV_SQL_LEASED] = "SELECT " CHANGE ", size FROM kv"
@@ -42,6 +43,9 @@ static const char *const statements[KV_SQL_COUNT] = {
 			 " ?8, ?9) ON CONFLICT DO UPDATE SET id = ?2,"
 			 " skip = ?3, revision = ?4, created = ?5,"
 			 " version = ?6, lease = ?7, checksum = ?8, size = ?9",
+	[KV_SQL_REPOINT] = "UPDATE kv SET id = ?2, skip = ?3, revision = ?4,"
+			   " created = ?5, version = ?6, checksum = ?8,"
+			   " size = ?9 WHERE key = ?1",
 	[KV_SQL_UNPOINT] = "DELETE FROM kv WHERE key = ? AND id = ?",
 	[KV_SQL_APPEND] = "INSERT INTO kv_history"
 			  " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",

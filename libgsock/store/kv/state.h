@@ -38,11 +38,16 @@ struct rebuild;
 /* For how many seconds compacted changes remain for running watches and reads. */
 #define KV_GRACE_SECONDS 4
 
+/* The first two of kv_tables: kv_history and kv. */
+enum { KV_TABLE_HISTORY, KV_TABLE_KEYS };
+
 /* The prepared statements; sql.c has their text. */
 enum kv_sql {
+	KV_SQL_KEY,
 	KV_SQL_RANGE,
 	KV_SQL_LEASED,
 	KV_SQL_POINT,
+	KV_SQL_REPOINT,
 	KV_SQL_UNPOINT,
 	KV_SQL_APPEND,
 	KV_SQL_CHANGE,

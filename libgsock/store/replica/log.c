@@ -562,7 +562,7 @@ static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
 static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
 {
 	struct rbuf result = rbuf_of(r->result.data, r->result.len);
-	const struct db_value columns[] = {
+	struct db_value row[] = {
 		[LOG_INDEX] = db_integer(r->disk.index),
 		[LOG_TERM] = db_integer(e->term),
 		[LOG_KIND] = db_integer(e->kind),
@@ -573,16 +573,12 @@ static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
 		db_bytes(result),
 		db_bytes(e->data),
 	};
-	uint64_t hash = 0;
-	size_t i;
+	int columns = sizeof(row) / sizeof(*row);
 
-	for (i = 0; i < sizeof(columns) / sizeof(*columns); i++)
-		hash = db_hash_value(hash, i, columns[i]);
-	r->disk.hash = hash;
-
-	return db_step(&r->db, r->sql[SQL_APPEND], "nnnnnnbbb", r->disk.index,
-		       e->term, e->kind, e->client, e->seq, hash, sums, result,
-		       e->data);
+	r->disk.hash = db_hash_values(row, columns);
+	row[LOG_HASH] = db_integer(r->disk.hash);
+	return sums_write_row(r, TABLE_LOG, r->sql[SQL_APPEND], NULL, row,
+			      columns);
 }
 
 int log_append(struct rsm *r, const struct entry *e)

@@ -672,6 +672,10 @@ enum sums_part {
  * reported if it was prepared while this was off.
  */
 void sums_track(struct rsm *r, bool on);
+/* Like rsm_write_row(), where @table is a number for rsm_table(). */
+int sums_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,
+		   const struct db_value *old, const struct db_value *row,
+		   int columns);
 /* Fail if @r->sums has missed a change. */
 int sums_check_tracking(struct rsm *r);
 /* Append the table's number (1 byte) and its sum (8), for each sum that is not 0. */

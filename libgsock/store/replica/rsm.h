@@ -12,6 +12,7 @@
 #include "port/wire.h"
 
 struct db_row;
+struct db_value;
 struct rebuild;
 struct rsm;
 
@@ -146,6 +147,23 @@ unsigned int rsm_version(const struct rsm *rsm);
  * logged, and its client waits or gets -ENOSPC.
  */
 bool rsm_admit(struct rsm *rsm, uint64_t growth);
+/**
+ * rsm_write_row - write one row, at less cost than by stepping the statement directly
+ * @rsm: the replica, during @ops->apply
+ * @table: the position of the table in @ops->tables
+ * @stmt: stores its parameters as the columns of one row, and changes nothing else
+ * @old: the row with the same key that this replaces, or NULL if there is none
+ * @row: the new row, of integers and blobs
+ * @columns: the number of values in @old and in @row; further columns must be NULL
+ *
+ * The sum of the table follows from @old and @row (R14). If they are not what the table
+ * had and gets, the scrub finds the replica damaged.
+ *
+ * Return: 0, or an error that @ops->apply must return.
+ */
+int rsm_write_row(struct rsm *rsm, unsigned int table, sqlite3_stmt *stmt,
+		  const struct db_value *old, const struct db_value *row,
+		  int columns);
 /* Return whether the store is on hold, so that a client's write is part of a restore. */
 bool rsm_on_hold(const struct rsm *rsm);
 /* Return how many pages of the database a submitted command should change at most. */

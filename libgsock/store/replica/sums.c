@@ -2,7 +2,9 @@
 /*
  * The sums of the tables (R14 in toolkit.rst). The sum of a table adds up the hashes of its
  * rows, modulo 2^64, so each change of a row updates it in constant time. SQLite reports
- * these changes to a hook, and the state machine need not know of the sums.
+ * these changes to a hook, and the state machine need not know of the sums. The hook
+ * has to decode each row again, which would be a quarter of the cost of a put. So the most
+ * frequent statements go through sums_write_row(), which hashes the values that it binds.
  *
  * Each log entry records the sums as of that entry, which costs a commit no further page.
  * For the log itself it records the sum of the rows before it. Local tables may differ
@@ -16,6 +18,17 @@ typedef int column_fn(sqlite3 *sql, int column, sqlite3_value **value);
 static bool is_local(const struct rsm *r, unsigned int table)
 {
 	return table >= TABLE_STATE_MACHINE && r->ops->local_tables;
+}
+
+/* Add @amount to the sum of @table, and if the row was @scrubbed, to that of the scrub. */
+static void add_to_sum(struct rsm *r, unsigned int table, bool scrubbed,
+		       uint64_t amount)
+{
+	r->sums.table[table] += amount;
+	if (scrubbed)
+		r->sums.scrubbed += amount;
+	if (is_local(r, table))
+		r->local_sums_changed = true;
 }
 
 /* Add the row that @column yields to the sum of @table, or with @sign -1, subtract it. */
@@ -42,9 +55,7 @@ static void count_row(struct rsm *r, unsigned int table, column_fn *column,
 		hash = db_hash_value(hash, i, v);
 	}
 
-	r->sums.table[table] += sign * hash;
-	if (scrubbed)
-		r->sums.scrubbed += sign * hash;
+	add_to_sum(r, table, scrubbed, sign * hash);
 }
 
 static void on_change(void *arg, sqlite3 *sql, int op, const char *schema,
@@ -63,13 +74,42 @@ static void on_change(void *arg, sqlite3 *sql, int op, const char *schema,
 		count_row(r, n, sqlite3_preupdate_old, -1);
 	if (op != SQLITE_DELETE)
 		count_row(r, n, sqlite3_preupdate_new, 1);
-	if (is_local(r, n))
-		r->local_sums_changed = true;
 }
 
 void sums_track(struct rsm *r, bool on)
 {
 	sqlite3_preupdate_hook(r->db.sql, on ? on_change : NULL, r);
+}
+
+int sums_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,
+		   const struct db_value *old, const struct db_value *row,
+		   int columns)
+{
+	uint64_t change = db_hash_values(row, columns);
+	int err;
+
+	err = db_bind_values(&r->db, stmt, row, columns);
+	if (err)
+		return err;
+
+	sums_track(r, false);
+	err = db_step(&r->db, stmt, "");
+	sums_track(r, true);
+	if (err)
+		return err;
+
+	if (old)
+		change -= db_hash_values(old, columns);
+	add_to_sum(r, table, scrub_has_passed(r, table, row[0]), change);
+	return 0;
+}
+
+int rsm_write_row(struct rsm *r, unsigned int table, sqlite3_stmt *stmt,
+		  const struct db_value *old, const struct db_value *row,
+		  int columns)
+{
+	return sums_write_row(r, TABLE_STATE_MACHINE + table, stmt, old, row,
+			      columns);
 }
 
 int sums_check_tracking(struct rsm *r)
