@@ -19,6 +19,10 @@
 
 /* Consecutive timeouts that count as persistent congestion (RFC 9002, 7.6). */
 #define GPE_CC_TIMEOUTS 5
+/* A queue of this share of the detection time resets the window. */
+#define GPE_CC_RESET_SHARE 2
+/* An RTT estimate is obsolete if it is this many times a new sample. */
+#define GPE_CC_STALE_FACTOR 4
 /* The window grows slowly for this time after a queue was seen. */
 #define GPE_CC_SLOW_NS (2000 * GPE_MS)
 
@@ -35,11 +39,11 @@ u64 gpe_rto_base(const struct gpe_region *rgn)
 			     GPE_ACK_DELAY_NS);
 }
 
-/* Return true if @rtt shows a queue that is too long for heartbeats. */
+/* Return true if @rtt shows a queue of over 1/@share of the detection time. */
 static bool gpe_cc_queued(const struct gpe_ctx *ctx,
-			  const struct gpe_region *rgn, u64 rtt)
+			  const struct gpe_region *rgn, u64 rtt, u32 share)
 {
-	u64 target = ctx->cfg.detect_ns / GPE_QUEUE_SHARE;
+	u64 target = div_u64(ctx->cfg.detect_ns, share);
 	u32 hops = gpe_tree_hops(rgn), rank;
 
 	if (rtt <= target)
@@ -59,6 +63,7 @@ static void gpe_cc_rtt_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_rtx_timer *t = &rgn->rtx;
 
 	t->rtt_seq = 0;
+	t->rtt_sent = ctx->now;
 
 	/*
 	 * After a poll, the sample counts only if it shows a queue. It may still
@@ -70,6 +75,13 @@ static void gpe_cc_rtt_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 			return;
 		rtt = min3(rtt, 2 * gpe_rto_base(rgn), ctx->cfg.detect_ns / 4);
 	}
+
+	/*
+	 * The delay that the estimate stems from is over. An idle stream gets few
+	 * samples, and would wait for seconds after each tail loss.
+	 */
+	if (t->srtt_ns > GPE_CC_STALE_FACTOR * rtt + ctx->cfg.heartbeat_ns)
+		t->srtt_ns = 0;
 
 	gpe_rtt_smooth(&t->srtt_ns, &t->rttvar_ns, rtt);
 }
@@ -99,12 +111,23 @@ void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from, u64 to)
 	struct gpe_cc *cc = &rgn->cc;
 	u64 rtt = ctx->now - t->rtt_sent;
 	u64 in_flight = rgn->tx_next - 1 - from;
-	bool queued = t->rtt_seq && gpe_cc_queued(ctx, rgn, rtt);
+	bool queued = t->rtt_seq &&
+		      gpe_cc_queued(ctx, rgn, rtt, GPE_QUEUE_SHARE);
 	bool round_over = t->rtt_seq && to >= t->rtt_seq;
 
 	cc->timeouts = 0;
 	if (round_over)
 		gpe_cc_rtt_sample(ctx, rgn, rtt, queued);
+
+	/*
+	 * Halving would take several such round trips, each without a lease. This
+	 * also applies to the rest of a burst, of which only the first item is timed.
+	 */
+	if (gpe_cc_queued(ctx, rgn, rtt, GPE_CC_RESET_SHARE)) {
+		cc->slow_until = ctx->now + GPE_CC_SLOW_NS;
+		cc->cwnd = GPE_CWND_MIN;
+		return;
+	}
 
 	/* Halve the window once in each round trip with a queue. */
 	if (queued) {

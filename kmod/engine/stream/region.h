@@ -175,7 +175,7 @@ struct gpe_rtx_timer {
 	u64 rttvar_ns;
 	u64 rto_ns;
 	u64 rtt_seq; /* item being timed, 0: none */
-	u64 rtt_sent;
+	u64 rtt_sent; /* when it was sent; without one, no item in flight is newer */
 	bool rtt_polled; /* the timer has expired since @rtt_sent */
 	u64 rto_at; /* expiry; U64_MAX: nothing outstanding */
 	u64 busy_ns; /* since when items are outstanding */
