@@ -45,6 +45,7 @@ enum gpe_peer_reason {
 	GPE_PEER_REASON_LOOPED,
 	GPE_PEER_REASON_EXPELLED,
 	GPE_PEER_REASON_RELAYED,
+	GPE_PEER_REASON_SLOW,
 };
 
 enum gpe_fault_type {

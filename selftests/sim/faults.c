@@ -478,6 +478,9 @@ static const struct {
 	{ &S.mix.set_version, sim_fault_set_version },
 	{ &S.mix.mcast, toggle_mcast },
 	{ &S.mix.disk, disk_toggle_stall },
+	{ &S.mix.slow_node, slow_fault_node },
+	{ &S.mix.slow_link, slow_fault_link },
+	{ &S.mix.slow_node, slow_end },
 };
 
 void sim_fault(void)
@@ -597,7 +600,7 @@ void sim_heal(void)
 	if (S.copy != SIM_COPY_RUNS)
 		snapshot_discard();
 	for (i = 0; i < S.n_nodes; i++) {
-		S.node[i].port.rate = 0;
+		slow_end(&S.node[i]);
 		heal_node(&S.node[i]);
 	}
 	for (i = 0; i < S.n_nodes; i++)

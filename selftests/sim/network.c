@@ -127,6 +127,7 @@ bool sim_next(u64 until)
 	}
 	ev = host_queue_pop(&events);
 	n = &S.node[ev.node];
+	slow_throttle(n, ev.at);
 	if (ev.type < SIM_EV_FAULT && n->paused_until > ev.at) {
 		defer(n, &ev);
 		return true;
@@ -227,7 +228,7 @@ void sim_delays(u64 ns)
 
 static u64 latency(struct sim_node *n, const struct sim_link *l)
 {
-	u64 ns = l->delay + sim_draw(&n->rng, 200000);
+	u64 ns = l->delay + l->slow_ns + sim_draw(&n->rng, 200000);
 
 	if (S.faults && sim_node_chance(n, S.mix.reorder))
 		ns += sim_draw(&n->rng, 20) * SIM_MS;
@@ -355,7 +356,9 @@ static void send_to(struct sim_node *from, u32 path, struct gpe_shim_buf *buf,
 		return;
 	if (!S.healed && attack_intercept(from->index, path, buf))
 		return;
-	if (!queued(from, buf->len, &wait) || S.cut[from->index][to] ||
+	if (!queued(from, buf->len, &wait) ||
+	    !forwarded(&from->slow.uplink, buf->len, false, &wait) ||
+	    S.cut[from->index][to] ||
 	    (off & (sim_bit(from->index) | sim_bit(to))) ||
 	    (l->pmtu && min(buf->len, mtu) > l->pmtu) || policed(l, buf) ||
 	    !forwarded(&S.node[to].port, buf->len, bulk_is(buf), &wait))

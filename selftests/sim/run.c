@@ -314,6 +314,17 @@ static void draw_disks(bool plain)
 	S.rng = was;
 }
 
+static void draw_slowness(bool plain)
+{
+	u64 was = sim_rng_select(SIM_SETUP, 55, 0, 0);
+
+	if (!plain && sim_chance(400)) {
+		S.mix.slow_node = draw(400);
+		S.mix.slow_link = draw(200);
+	}
+	S.rng = was;
+}
+
 /* Apply --groups, with enough sockets for two members per group if possible. */
 static void set_groups(u32 groups)
 {
@@ -377,6 +388,7 @@ static void setup(const struct sim_case *c)
 	draw_multicast(scenario);
 	draw_attacks(scenario);
 	draw_disks(scenario);
+	draw_slowness(scenario);
 	S.xfers = !scenario;
 	/* With relays, few failed links would lead to the search for a clique. */
 	S.no_relay = !scenario && S.seed % 5 == 0;
@@ -417,6 +429,23 @@ static bool unconverged(struct sim_node *n, u32 up, struct gpe_node_info *info)
 	return info->state != GPE_ST_NORMAL || info->n_nodes != up ||
 	       !votes_right(info) || !version_settled(info) ||
 	       sim_node_waiting(n) || validation_stray_path(n) != GPE_NO_PATH;
+}
+
+/* Return true if all nodes are in one view, whatever their programs wait for. */
+static bool in_one_view(void)
+{
+	struct gpe_node_info info;
+	const struct sim_node *n;
+
+	for (n = S.node; n < S.node + S.n_nodes; n++) {
+		if (!n->host.engine)
+			continue;
+		gpe_node_info(n->host.engine, &info);
+		if (info.state != GPE_ST_NORMAL ||
+		    info.n_nodes != sim_present())
+			return false;
+	}
+	return true;
 }
 
 static bool converged(void)
@@ -570,6 +599,25 @@ static void grow_to_size(u32 groups)
 	S.working = true;
 }
 
+/*
+ * Before the other faults begin, check that a slow node does not hold up the rest.
+ * That needs a network on which the rest is fast.
+ */
+static void run_slow_node(void)
+{
+	u64 was = sim_rng_select(SIM_SETUP, 54, 0, 0);
+
+	if (S.mix.slow_node && S.n_nodes > 2 && !big() && !S.rate &&
+	    16 * S.rtt_ns < S.detect_ns) {
+		S.faults = false;
+		sim_run(S.now + 2 * SIM_S);
+		if (!S.failed && in_one_view())
+			progress_check_random();
+		S.faults = true;
+	}
+	S.rng = was;
+}
+
 /* Start all nodes, and inject random faults for some seconds. */
 static void run_random_faults(const struct sim_case *c)
 {
@@ -580,6 +628,7 @@ static void run_random_faults(const struct sim_case *c)
 	/* The other seeds test the formation under faults. */
 	if (c->nodes && big() && S.seed % 2)
 		grow_to_size(c->groups);
+	run_slow_node();
 	sim_schedule(S.now + 500 * SIM_MS, SIM_EV_FAULT, 0, 0, NULL);
 	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * SIM_MS);
 }

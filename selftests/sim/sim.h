@@ -129,6 +129,25 @@ struct sim_port {
 	u32 dropped;
 };
 
+/* What makes a node slow, besides its port and its links; see slow.c. */
+struct sim_slow {
+	struct sim_port uplink; /* all that the node sends passes it */
+	u64 period_ns; /* its processor runs once in this time; 0: always */
+	u64 read_ns; /* its programs read once in this time; 0: always */
+	u64 last_read;
+};
+
+enum sim_slowness {
+	SIM_SLOW_DELAY_IN,
+	SIM_SLOW_DELAY_OUT,
+	SIM_SLOW_DELAY_BOTH,
+	SIM_SLOW_RATE_IN,
+	SIM_SLOW_RATE_OUT,
+	SIM_SLOW_PROCESSOR,
+	SIM_SLOW_READER,
+	SIM_SLOW_KINDS
+};
+
 /* The disk of a node, which outlasts its crashes; see disk.c. */
 struct sim_disk {
 	u64 epoch; /* stored durably, or 0 */
@@ -140,6 +159,7 @@ struct sim_node {
 	struct host host;
 	struct sim_disk disk;
 	struct sim_port port;
+	struct sim_slow slow;
 	u32 index;
 	u64 inc;
 	struct sim_clock clock;
@@ -192,6 +212,7 @@ struct sim_link {
 	u32 unclamped; /* @mtu before a PMTU clamp; 0: none */
 	u32 pmtu; /* larger IP fragments are silently dropped; 0: no limit */
 	u32 delay;	/* one-way delay, ns */
+	u64 slow_ns; /* further delay, while the link or a node is slow */
 	u32 drop_types;	/* mask of packet types with extra loss */
 	u32 drop_rate;	/* loss per 1000 of the types in @drop_types */
 	u32 rate;	/* policer for DATA, bytes/s; 0: none */
@@ -231,6 +252,8 @@ struct sim_mix {
 	u32 no_tx;
 	u32 flap;
 	u32 lossy_link;
+	u32 slow_link;
+	u32 slow_node; /* by its link, its processor or its readers */
 	u32 mtu;
 	u32 bearer;
 	u32 peer;		/* a peer address is removed temporarily */
@@ -619,6 +642,19 @@ bool sim_delay_config(struct sim_node *n);
 void sim_undo(struct sim_node *n, u32 what);
 void sim_heal(void);
 
+/* slow.c */
+/* Make @n slow in the way @kind, by a random amount. */
+void slow_begin(struct sim_node *n, enum sim_slowness kind);
+/* Set the further delay of all links towards @n, and from it. */
+void slow_delay(struct sim_node *n, u64 in_ns, u64 out_ns);
+void slow_end(struct sim_node *n);
+void slow_fault_node(struct sim_node *n);
+void slow_fault_link(struct sim_node *n);
+/* Pause @n if its processor is throttled at the time @at. */
+void slow_throttle(struct sim_node *n, u64 at);
+/* Return true if it is time for the programs of @n to read. */
+bool slow_may_read(struct sim_node *n);
+
 /* upgrade.c */
 void sim_upgrade_setup(bool plain);
 /* Restart @n with a module that speaks the versions @min to @max. */
@@ -793,6 +829,16 @@ u32 detour_relay(u32 from, u32 to);
 /* In a cluster that has converged: wait for the end of all detours; cut one link. */
 void detour_check_ended(void);
 void detour_check_link(void);
+
+/* check/progress.c */
+/* Return the longest pause that a slow node may cause; 3 s by default. */
+u64 progress_bound(void);
+/* Begin to watch the nodes in @healthy, which are in one view. */
+void progress_watch(u64 healthy);
+/* Run for @ns, and check the progress of the watched nodes. */
+void progress_run(u64 ns);
+/* In a cluster that has converged: make one node slow, and perhaps crash another. */
+void progress_check_random(void);
 
 /* check/expel.c */
 void expel_observe(const struct sim_node *n, const struct gpe_node_info *info);

@@ -544,7 +544,8 @@ void sim_work(struct sim_node *n, u32 start)
 		all = draw_mass_change(n);
 		for (i = 0; S.working && i < S.n_socks && !S.failed; i++)
 			work_sock(n, i, all);
-		sim_read(n, !S.faults);
+		if (slow_may_read(n))
+			sim_read(n, !S.faults);
 		xfer_work(n);
 		chan_work(n);
 	}

@@ -269,6 +269,9 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 	    node->ctx.now - p->hb.joining_ns < GPE_GATHER_NS)
 		return false;
 
+	if (p->delay.delayed)
+		return false;
+
 	/* Flap damping: a node that left soon after it joined is held off. */
 	return node->ctx.now >= p->flap.until;
 }

@@ -37,6 +37,12 @@
 
 /* ---- conditions for a ballot ---- */
 
+/* Return this node, and the reachable ranks that are not delayed. */
+static struct gpe_set gpe_ranks_timely(const struct gpe_node *node)
+{
+	return gpe_set_minus(gpe_ranks_reachable(node), node->detect->delayed);
+}
+
 /* Return true if the unsuspected nodes of the view are not all linked in pairs. */
 static bool gpe_cluster_asymmetric(const struct gpe_node *node)
 {
@@ -92,6 +98,14 @@ static bool gpe_asymmetry_settled(struct gpe_node *node)
 	 */
 	return 2 * (node->ctx.now - cl->elect.asymmetric_ns) >
 	       node->ctx.cfg.detect_ns + 2 * node->response_max_ns;
+}
+
+/* Return true if the view has a slow node, and can do without all delayed ones. */
+static bool gpe_slow_node_removable(const struct gpe_node *node)
+{
+	if (gpe_set_empty(gpe_delay_slow_nodes(node)))
+		return false;
+	return !gpe_set_empty(gpe_clique_select(node, gpe_ranks_timely(node)));
 }
 
 /* Return true if a ballot would admit a node, or apply a changed setting. */
@@ -161,7 +175,7 @@ static bool gpe_led_by_other(const struct gpe_node *node, u64 closing)
 		if (!closing)
 			return true;
 		return p->view_rank < node->ctx.ep.n &&
-		       gpe_set_has(gpe_ranks_reachable(node), p->view_rank);
+		       gpe_set_has(gpe_ranks_timely(node), p->view_rank);
 	}
 	return false;
 }
@@ -212,7 +226,7 @@ static bool gpe_ballot_needed(struct gpe_node *node)
 	/* A node has to be excluded. */
 	if (gpe_set_intersects(gpe_detect_suspects(node),
 			       gpe_all(&node->ctx.ep)) ||
-	    gpe_asymmetry_settled(node))
+	    gpe_asymmetry_settled(node) || gpe_slow_node_removable(node))
 		return true;
 
 	return may_admit && gpe_admission_due(node);
@@ -325,10 +339,13 @@ static struct gpe_set gpe_ranks_linked_to(const struct gpe_node *node,
  * must reach every node of the best clique. So a node that still reaches a peer
  * which we suspect leads, and finds out whether the peer or only a link has
  * failed. Across a broken link the lower rank leads, and the other is excluded.
+ * A delayed node does not lead, but its links count: not all nodes may agree that
+ * it is delayed, and with different weights each could defer to another.
  */
 static bool gpe_is_preferred_leader(const struct gpe_node *node)
 {
 	struct gpe_set reachable = gpe_ranks_reachable(node);
+	struct gpe_set timely = gpe_set_minus(reachable, node->detect->delayed);
 	const struct gpe_path *p;
 	u32 own_weight = gpe_clique_weight(node, reachable), i;
 
@@ -342,7 +359,7 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 		u32 weight;
 
 		if (p->view_rank >= node->ctx.ep.n ||
-		    !gpe_set_has(reachable, p->view_rank) ||
+		    !gpe_set_has(timely, p->view_rank) ||
 		    p->hb.epoch != node->ctx.ep.epoch ||
 		    !(p->hb.flags & GPE_HBF_QUORATE))
 			continue;

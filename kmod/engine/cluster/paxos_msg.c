@@ -27,6 +27,7 @@
 #include "base/ctx.h"
 #include "wire/control.h"
 #include "wire/packet.h"
+#include "detect/lease.h"
 #include "detect/negotiate.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
@@ -551,6 +552,8 @@ static bool gpe_send_ready(struct gpe_node *node, u32 path)
 		v.flags = GPE_VF_DONE;
 	else
 		v.nonce = gpe_acceptor_progress(node);
+	if (prop->ready && gpe_lease_binds(node))
+		v.flags |= GPE_VF_BOUND;
 	return gpe_paxos_send(node, path, GPE_PK_READY, &v);
 }
 

@@ -33,19 +33,25 @@
 
 /*
  * Return the nodes that stay in the next epoch, or the empty set if no clique
- * has a quorum. Include nodes that timed out in a flush only if needed for it.
+ * has a quorum. Include nodes that are delayed, or have timed out in a flush, only
+ * if needed for it.
  */
 static struct gpe_set gpe_survivors(struct gpe_node *node)
 {
 	const struct gpe_cluster *cl = node->cluster;
-	struct gpe_set cand = GPE_SET_NONE, set;
+	struct gpe_set cand = GPE_SET_NONE, flushing, set;
 	const struct gpe_voter *voter;
 
 	gpe_for_each_voter(voter, &cl->proposer)
 		if (voter->promised)
 			gpe_set_add(&cand, voter->rank);
 	cand = gpe_set_minus(cand, gpe_detect_gone(node));
-	set = gpe_clique_select(node, gpe_set_minus(cand, cl->flush_failed));
+	flushing = gpe_set_minus(cand, cl->flush_failed);
+
+	set = gpe_clique_select(node,
+				gpe_set_minus(flushing, node->detect->delayed));
+	if (gpe_set_empty(set))
+		set = gpe_clique_select(node, flushing);
 	if (gpe_set_empty(set))
 		set = gpe_clique_select(node, cand);
 	return set;

@@ -40,6 +40,7 @@
 #include "base/ctx.h"
 #include "wire/packet.h"
 #include "wire/value.h"
+#include "detect/lease.h"
 #include "detect/multihome.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
@@ -159,6 +160,10 @@ static u32 gpe_voter_request(const struct gpe_proposer *proposer,
 	if (proposer->phase == GPE_PH_FLUSH)
 		return voter->included && !voter->ready ? GPE_DUE_PROPOSE : 0;
 
+	/* PROPOSE prompts another READY, which tells if the grants have ended. */
+	if (proposer->awaits_grants && voter->included)
+		return voter->bound ? GPE_DUE_PROPOSE : 0;
+
 	/*
 	 * Newcomers have no vote. Nodes that the proposal omits do. ACCEPT also
 	 * tells them to give up their leases, for whose end the other votes
@@ -214,6 +219,8 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 	proposer->closing = closing;
 	proposer->ballot = ballot;
 	proposer->quorum_ns = 0;
+	proposer->flushed_ns = 0;
+	proposer->awaits_grants = false;
 	proposer->top = (struct gpe_promise){ 0 };
 	proposer->epoch = 0;
 	if (closing)
@@ -339,10 +346,56 @@ static void gpe_vote_own(struct gpe_node *node)
 		gpe_proposer_back_off(node);
 }
 
+/* Return true if a grant is known to forbid the vote of the survivor @voter. */
+static bool gpe_voter_bound(const struct gpe_node *node,
+			    const struct gpe_voter *voter)
+{
+	u64 silence = node->ctx.now - node->cluster->proposer.bound_ns;
+
+	if (voter->self)
+		return gpe_lease_binds(node);
+
+	/* A node that has failed since must not stop the ballot. */
+	return voter->bound && silence < gpe_ballot_timeout(node);
+}
+
+/*
+ * Return true if the survivors that could vote now are no quorum. A node that has
+ * voted renews no lease, so all would be suspended if the last vote came much later
+ * than the first. Their grants to a slow node can end seconds apart.
+ */
+static bool gpe_quorum_bound(const struct gpe_node *node)
+{
+	struct gpe_set bound = GPE_SET_NONE, unbound = GPE_SET_NONE;
+	const struct gpe_voter *voter;
+
+	gpe_for_each_voter(voter, &node->cluster->proposer) {
+		if (!voter->included || !voter->incumbent)
+			continue;
+
+		if (gpe_voter_bound(node, voter))
+			gpe_set_add(&bound, voter->rank);
+		else
+			gpe_set_add(&unbound, voter->rank);
+	}
+	return !gpe_set_empty(bound) && !gpe_quorum(&node->ctx.ep, unbound);
+}
+
+/* Ask for the votes, or, while grants forbid them, only for the releases. */
 static void gpe_vote_begin(struct gpe_node *node)
 {
+	struct gpe_proposer *proposer = &node->cluster->proposer;
+
+	proposer->awaits_grants = gpe_quorum_bound(node);
 	gpe_phase_begin(node, GPE_PH_ACCEPT);
-	gpe_vote_own(node);
+	if (!proposer->awaits_grants)
+		gpe_vote_own(node);
+}
+
+static void gpe_vote_check_grants(struct gpe_node *node)
+{
+	if (!gpe_quorum_bound(node))
+		gpe_vote_begin(node);
 }
 
 void gpe_proposer_rx_accepted(struct gpe_node *node, u16 path,
@@ -389,6 +442,7 @@ static void gpe_flush_check(struct gpe_node *node)
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	bool self_ready = node->cluster->prop.ready;
 	bool all_ready = true, newcomers = false;
+	struct gpe_set flushed = GPE_SET_NONE;
 	struct gpe_voter *voter;
 
 	gpe_for_each_voter(voter, proposer) {
@@ -404,7 +458,13 @@ static void gpe_flush_check(struct gpe_node *node)
 			newcomers = true;
 		if (!voter->ready)
 			all_ready = false;
+		else if (voter->incumbent)
+			gpe_set_add(&flushed, voter->rank);
 	}
+
+	if (!proposer->flushed_ns && self_ready &&
+	    gpe_can_continue(&node->ctx.ep, flushed))
+		proposer->flushed_ns = node->ctx.now;
 
 	if (newcomers && !proposer->snapshot && self_ready)
 		gpe_proposer_snapshot(node);
@@ -422,6 +482,7 @@ static void gpe_flush_begin(struct gpe_node *node)
 		return;
 	}
 
+	proposer->proposed_ns = node->ctx.now;
 	gpe_phase_begin(node, GPE_PH_FLUSH);
 	gpe_flush_check(node);
 }
@@ -433,9 +494,20 @@ void gpe_proposer_rx_ready(struct gpe_node *node, u16 path,
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	bool done = v->flags & GPE_VF_DONE;
 	u64 progress = v->nonce;
+	enum gpe_phase phase;
 
-	if (!voter || !voter->included ||
-	    gpe_proposer_runs(node, v->closing, &v->ballot) != GPE_PH_FLUSH)
+	if (!voter || !voter->included)
+		return;
+
+	phase = gpe_proposer_runs(node, v->closing, &v->ballot);
+	if (phase && done) {
+		voter->bound = v->flags & GPE_VF_BOUND;
+		if (voter->bound)
+			proposer->bound_ns = node->ctx.now;
+	}
+	if (phase == GPE_PH_ACCEPT && proposer->awaits_grants)
+		gpe_vote_check_grants(node);
+	if (phase != GPE_PH_FLUSH)
 		return;
 
 	/* A long flush does not time out while some node advances. */
@@ -458,6 +530,15 @@ static bool gpe_voter_unreachable(const struct gpe_node *node,
 	       !node->path[voter->path].two_way;
 }
 
+/* Return the ranks that a proposal omits unless its quorum needs them. */
+static struct gpe_set gpe_ranks_unwanted(const struct gpe_node *node)
+{
+	struct gpe_set slow =
+		gpe_set_or(node->detect->delayed, node->cluster->flush_failed);
+
+	return gpe_set_or(gpe_detect_suspects(node), slow);
+}
+
 /*
  * Return true if a quorum has promised. Set *@all if no further promise is
  * worth waiting for.
@@ -465,7 +546,7 @@ static bool gpe_voter_unreachable(const struct gpe_node *node,
 static bool gpe_promise_quorum(const struct gpe_node *node, bool *all)
 {
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
-	struct gpe_set suspects = gpe_detect_suspects(node);
+	struct gpe_set unwanted = gpe_ranks_unwanted(node);
 	struct gpe_set mask = GPE_SET_NONE;
 	const struct gpe_voter *voter;
 	u32 votes = 0, expected = 0;
@@ -479,7 +560,7 @@ static bool gpe_promise_quorum(const struct gpe_node *node, bool *all)
 			continue;
 		}
 
-		if (proposer->closing && gpe_set_has(suspects, voter->rank))
+		if (proposer->closing && gpe_set_has(unwanted, voter->rank))
 			continue;
 		if (!gpe_voter_unreachable(node, voter))
 			*all = false;
@@ -574,8 +655,13 @@ static void gpe_prepare_check(struct gpe_node *node)
 
 	if (!gpe_promise_quorum(node, &all))
 		return;
-	if (!proposer->quorum_ns)
+	if (!proposer->quorum_ns) {
 		proposer->quorum_ns = node->ctx.now;
+
+		/* Replies that came with the promises may show who is delayed. */
+		gpe_delay_check(node);
+		gpe_promise_quorum(node, &all);
+	}
 	if (!all && gpe_promise_wait_lasts(node))
 		return;
 
@@ -645,6 +731,32 @@ void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
 }
 
 /* ---- timeouts ---- */
+
+/*
+ * Return true if a quorum has long been READY, and another survivor is not. Its
+ * progress is no excuse: a slow link would wedge all nodes for as long as the cut
+ * takes to cross it.
+ */
+static bool gpe_flush_overdue(const struct gpe_node *node)
+{
+	const struct gpe_proposer *proposer = &node->cluster->proposer;
+	u64 tolerance = node->detect->tolerance_ns, allowance;
+	const struct gpe_voter *voter;
+
+	if (!proposer->flushed_ns || tolerance == GPE_TOLERANCE_NONE)
+		return false;
+
+	/* On busy hosts, allow the others as much again as the quorum has needed. */
+	allowance = max(GPE_READY_WAIT_NS, 2 * tolerance) +
+		    (proposer->flushed_ns - proposer->proposed_ns);
+	if (node->ctx.now - proposer->flushed_ns <= allowance)
+		return false;
+
+	gpe_for_each_voter(voter, proposer)
+		if (voter->included && voter->incumbent && !voter->ready)
+			return true;
+	return false;
+}
 
 /* Restart the ballot without the nodes that did not finish the flush in time. */
 static void gpe_flush_expired(struct gpe_node *node)
@@ -761,13 +873,15 @@ void gpe_proposer_tick(struct gpe_node *node)
 		gpe_flush_check(node);
 		if (proposer->phase != GPE_PH_FLUSH)
 			break;
-		if (idle > gpe_ballot_timeout(node))
+		if (idle > gpe_ballot_timeout(node) || gpe_flush_overdue(node))
 			gpe_flush_expired(node);
 		else
 			gpe_flush_check_gone(node);
 		break;
 	default: /* GPE_PH_ACCEPT */
-		if (idle > gpe_ballot_timeout(node))
+		if (proposer->awaits_grants)
+			gpe_vote_check_grants(node);
+		else if (idle > gpe_ballot_timeout(node))
 			gpe_proposer_back_off(node);
 		else
 			gpe_vote_own(node);

@@ -33,6 +33,7 @@ struct gpe_voter {
 	bool promised;
 	bool included; /* the node is in the proposed view */
 	bool ready;
+	bool bound; /* its last READY had GPE_VF_BOUND */
 	bool accepted;
 };
 
@@ -44,7 +45,11 @@ struct gpe_proposer {
 	u64 closing; /* Paxos instance: the epoch it ends */
 	struct gpe_ballot ballot;
 	u64 quorum_ns; /* when a quorum had promised, or 0 */
+	u64 proposed_ns; /* when the flush began */
+	u64 flushed_ns; /* when a quorum was READY, or 0 */
 	u64 progress_ns; /* last progress in this phase */
+	u64 bound_ns; /* arrival of the last READY with GPE_VF_BOUND */
+	bool awaits_grants; /* the survivors are not asked to vote yet */
 	struct gpe_blob *value;
 	struct gpe_blob *snapshot; /* directory for the newcomers */
 	struct gpe_promise top; /* has the highest accepted ballot */

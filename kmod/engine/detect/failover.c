@@ -50,12 +50,14 @@ enum {
 /*
  * Path states, in ascending order of preference. A path is unreachable if its
  * local link or route is down, or the peer does not hear this node. It is
- * demoted during the hold-down that follows a failure.
+ * delayed while its replies are late (delay.c), and demoted during the hold-down
+ * that follows a failure.
  */
 enum {
 	GPE_PATH_DOWN,
 	GPE_PATH_BLACKHOLE,
 	GPE_PATH_UNREACHABLE,
+	GPE_PATH_DELAYED,
 	GPE_PATH_DEMOTED,
 	GPE_PATH_ACTIVE
 };
@@ -76,6 +78,8 @@ static u32 gpe_path_state(const struct gpe_node *node, const struct gpe_path *p)
 	if (p->fo.unreachable || !p->two_way)
 		return GPE_PATH_UNREACHABLE;
 
+	if (p->delay.delayed)
+		return GPE_PATH_DELAYED;
 	if (node->ctx.now < p->fo.holddown_until)
 		return GPE_PATH_DEMOTED;
 	return GPE_PATH_ACTIVE;
@@ -376,6 +380,9 @@ enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,
 		return GPE_PEER_REASON_NONE;
 	if (p->fo.blackhole)
 		return GPE_PEER_REASON_BLACKHOLE;
+	/* Without any late reply, the node may just be about to be suspected. */
+	if (p->delay.delayed && p->delay.episode_ns)
+		return GPE_PEER_REASON_SLOW;
 	if (node->ctx.now < p->fo.holddown_until)
 		return GPE_PEER_REASON_FAILED_OVER;
 	if (p->pmtu.clamp)

@@ -73,7 +73,6 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 
 	det->silence_floor_ns = node->ctx.now;
 	det->secure_ns = 0;
-	det->lease.rtt_ns = 0;
 	gpe_watch_new_epoch(node);
 
 	/* The first choice of a path for each rank is no failover. */
@@ -88,6 +87,7 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 			gpe_set_add(&det->departed, p->view_rank);
 	}
 
+	gpe_delay_check(node);
 	gpe_lease_new_epoch(node);
 	gpe_detect_restart(node);
 	if (!det->watch.large)
@@ -574,7 +574,6 @@ static bool gpe_check_silence(struct gpe_node *node, struct gpe_path *p)
 	const struct gpe_cfg *cfg = &node->ctx.cfg;
 	u64 silence = gpe_path_silence(node, p);
 
-	gpe_queue_check(node, p);
 	if (silence > gpe_suspect_timeout(node, p))
 		gpe_path_set_up(node, p - node->path, false);
 
@@ -625,6 +624,7 @@ static void gpe_detect_check(struct gpe_node *node)
 		gpe_watch_alert(node);
 	}
 
+	gpe_queue_check(node);
 	gpe_for_each_path(p, node) {
 		gpe_path_check_redirected(node, p);
 		if (!p->id || p->departed)
@@ -634,6 +634,7 @@ static void gpe_detect_check(struct gpe_node *node)
 	}
 
 	gpe_update_suspects(node);
+	gpe_delay_check(node);
 	gpe_rtt_update_response_max(node);
 	gpe_discovery_expire(node);
 	node->ctx.pending |= GPE_PENDING_CHANGE;
@@ -918,6 +919,7 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 		if (!gpe_probe_send(node, to, 0))
 			return false;
 		gpe_loss_sample(node, to);
+		gpe_delay_probed(node, to);
 		return true;
 	case GPE_TX_TRIAL:
 		return gpe_trial_send(node, to);
@@ -933,6 +935,84 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 	default:
 		return gpe_data_probe_send(node, to);
 	}
+}
+
+/* Return true if the outgoing heartbeat to @to may be omitted. */
+static bool gpe_hb_may_back_off(const struct gpe_node *node,
+				const struct gpe_path *to)
+{
+	const struct gpe_detect *det = node->detect;
+
+	/* Behind such a queue, a grant would come too late anyway. */
+	if (gpe_delay_queued(node, to) > det->tolerance_ns)
+		return true;
+
+	/* The first heartbeats of an epoch renew leases that have run low. */
+	if (node->ctx.now - node->installed_ns < node->ctx.cfg.detect_ns)
+		return false;
+
+	/* Only in a large epoch does delay cause more periodic heartbeats. */
+	return det->watch.large || !(det->hb.flags & GPE_HBF_PERIODIC);
+}
+
+/* Return when @what was last sent to @to, or NULL if it does not back off. */
+static u64 *gpe_request_time(const struct gpe_node *node, struct gpe_path *to,
+			     enum gpe_detect_tx what)
+{
+	switch (what) {
+	case GPE_TX_HB:
+		if (!gpe_hb_may_back_off(node, to))
+			return NULL;
+		return &to->backoff.heartbeat_ns;
+	case GPE_TX_PROBE:
+		return &to->backoff.probe_ns;
+	case GPE_TX_TRIAL:
+		return &to->backoff.trial_ns;
+	case GPE_TX_CHALLENGE:
+		return &to->backoff.challenge_ns;
+	default:
+		return NULL;
+	}
+}
+
+/*
+ * Return the least time between two requests @what to @to: twice the delay of its
+ * queue. Delay prompts probes and urgent heartbeats, which would otherwise add to
+ * it. The limits leave enough packets for the lease and the suspicion timeout.
+ */
+static u64 gpe_request_gap(const struct gpe_node *node,
+			   const struct gpe_path *to, enum gpe_detect_tx what)
+{
+	const struct gpe_cfg *cfg = &node->ctx.cfg;
+	u64 gap = 2 * gpe_delay_queued(node, to);
+
+	/* Jitter is no queue. */
+	if (gap <= cfg->heartbeat_ns / 4)
+		return 0;
+
+	if (what == GPE_TX_HB)
+		return min(gap, div_u64(cfg->detect_ns, 6));
+	return min(gap, cfg->detect_ns / 2);
+}
+
+/*
+ * Like gpe_detect_send(), but omit a request that follows another too soon. A timer
+ * repeats it for as long as it is needed.
+ */
+static bool gpe_detect_send_paced(struct gpe_node *node, struct gpe_path *to,
+				  enum gpe_detect_tx what)
+{
+	u64 *last = gpe_request_time(node, to, what);
+
+	if (last && *last &&
+	    node->ctx.now - *last < gpe_request_gap(node, to, what))
+		return true;
+	if (!gpe_detect_send(node, to, what))
+		return false;
+
+	if (last)
+		*last = node->ctx.now;
+	return true;
 }
 
 void gpe_detect_output(struct gpe_node *node)
@@ -957,7 +1037,7 @@ void gpe_detect_output(struct gpe_node *node)
 			return;
 
 		gpe_for_each_path_in(p, node, &det->due[what]) {
-			if (!gpe_detect_send(node, p, what))
+			if (!gpe_detect_send_paced(node, p, what))
 				return;
 			gpe_paths_del(&det->due[what], p);
 		}
@@ -1030,4 +1110,5 @@ void gpe_detect_init(struct gpe_node *node)
 	node->detect->hb_timer.kind = GPE_TM_HB;
 	node->detect->check_timer.kind = GPE_TM_CHECK;
 	node->detect->lease.started_ns = node->ctx.now;
+	node->detect->tolerance_ns = GPE_TOLERANCE_NONE;
 }

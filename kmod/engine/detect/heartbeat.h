@@ -17,6 +17,7 @@ struct gpe_path_hb {
 	u8 version; /* protocol version of @epoch */
 	u64 number; /* its packet number, or 0 */
 	u64 seq_ns; /* arrival of that heartbeat or a later probe, or 0 */
+	u64 queue_until; /* until then, heartbeats count as queued behind data */
 	u32 votes;
 	u32 expected; /* expected votes */
 	u32 view_votes; /* total votes of the sender's node view */
@@ -31,6 +32,14 @@ struct gpe_path_hb {
 	u16 echo_via; /* the path on which that probe has arrived */
 	u32 next_id; /* where the list in our next heartbeat begins */
 	char host[GPE_HOST_MAX + 1];
+};
+
+/* When each kind of request was last sent on a path, or 0; see "Backoff". */
+struct gpe_path_backoff {
+	u64 heartbeat_ns;
+	u64 probe_ns;
+	u64 trial_ns;
+	u64 challenge_ns;
 };
 
 /* The lowest bit of a probe's timestamp marks a PMTU probe. */

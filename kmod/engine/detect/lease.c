@@ -39,6 +39,37 @@
 #define GPE_GRANT_SIXTEENTHS 21
 
 /*
+ * Return the round trip that the lease should allow for: the longest one in the
+ * epoch, but so that the lease is at most 5/2 of the tolerance. The others wait
+ * for the grants to a failed node, so one slow node must not stretch them.
+ */
+static u64 gpe_lease_rtt(const struct gpe_node *node)
+{
+	const struct gpe_detect *det = node->detect;
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	struct gpe_set ranks = gpe_set_minus(gpe_all(ep), det->delayed);
+
+	return min(gpe_ranks_rtt(ep, ranks), det->tolerance_ns / 8 * 5);
+}
+
+/*
+ * Follow the round trips, but lengthen the lease by at most a second per second. A
+ * grant cannot be shortened, so a burst of delayed probes would otherwise bind the
+ * grantors long after it.
+ */
+static void gpe_lease_update_rtt(struct gpe_node *node)
+{
+	struct gpe_lease *lease = &node->detect->lease;
+	const struct gpe_ctx *ctx = &node->ctx;
+	u64 elapsed =
+		min(ctx->now - lease->rtt_updated_ns, ctx->cfg.heartbeat_ns);
+	u64 present = max(lease->rtt_ns, div_u64(ctx->cfg.detect_ns, 6));
+
+	lease->rtt_ns = min(gpe_lease_rtt(node), present + elapsed / 4);
+	lease->rtt_updated_ns = ctx->now;
+}
+
+/*
  * Return the length of the lease to request, at most 40 s. With 2/3 of the
  * detection time, a grant ends before its silent holder is suspected. A slow
  * network needs four round trips, or no grant would arrive in time.
@@ -272,7 +303,7 @@ bool gpe_lease_renew(struct gpe_node *node)
 	u64 threshold;
 	bool by_proxy;
 
-	lease->rtt_ns = gpe_ranks_rtt(&ctx->ep, gpe_all(&ctx->ep));
+	gpe_lease_update_rtt(node);
 
 	/* Periodic heartbeats suffice until a third of the lease has run out. */
 	threshold = ctx->now + div_u64(2 * gpe_lease_len(node), 3);
@@ -376,7 +407,7 @@ static void gpe_lease_grant_by_proxy(struct gpe_node *node,
 static void gpe_lease_rx_request(struct gpe_node *node,
 				 const struct gpe_pkt *pkt)
 {
-	const struct gpe_path *p = &node->path[pkt->path];
+	struct gpe_path *p = &node->path[pkt->path];
 	struct gpe_lease *lease = &node->detect->lease;
 	struct gpe_lease_peer *peer = &lease->peer[p->view_rank];
 	const struct gpe_pkt_hb *hb = &pkt->hb;
@@ -388,6 +419,10 @@ static void gpe_lease_rx_request(struct gpe_node *node,
 		lease->urgent = true;
 	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
 		gpe_detect_queue(node, p, GPE_TX_HB);
+
+	/* The holder has backed off already, so the reply need not. */
+	if (hb->flags & GPE_HBF_URGENT)
+		p->backoff.heartbeat_ns = 0;
 
 	/* Grant no more than this node would wait for after a restart. */
 	len = min(requested, gpe_lease_max(node));
@@ -432,6 +467,10 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 	if (hb->heard_inc == node->ctx.inc &&
 	    !gpe_set_has(lease->omitted, node->ctx.ep.self))
 		gpe_lease_rx_grant(node, rank, hb);
+
+	/* Grants would reach a delayed node too late, and put off its exclusion. */
+	if (gpe_set_has(node->detect->delayed, rank))
+		return;
 
 	/* A node that kept getting grants could never be excluded. */
 	if (!release && !gpe_set_has(lease->omitted, rank))
@@ -554,6 +593,7 @@ void gpe_lease_new_epoch(struct gpe_node *node)
 	u32 rank;
 
 	gpe_lease_close_epoch(&node->detect->lease);
+	node->detect->lease.rtt_ns = gpe_lease_rtt(node);
 
 	/* An endless lease was valid for the votes of the last epoch only. */
 	if (!ctx->ep.n || ctx->lease_ns == U64_MAX)

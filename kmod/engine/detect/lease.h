@@ -41,7 +41,8 @@ struct gpe_lease_peer {
  * @past_ns: end of the grants given in earlier epochs and incarnations
  * @requested_ns: end of the lease last requested; never decreases
  * @void_ns: the requests that end by this time were released
- * @rtt_ns: at least the longest RTT to a node of the epoch
+ * @rtt_ns: the round trip that the length of the lease allows for
+ * @rtt_updated_ns: when that was last adjusted
  * @missing: lower bound of the votes that must renew their grants before the
  *	lease can be extended; saves counting them with each heartbeat
  * @confirmed: nodes of the epoch that have granted a request beyond @void_ns
@@ -57,6 +58,7 @@ struct gpe_lease {
 	u64 requested_ns;
 	u64 void_ns;
 	u64 rtt_ns;
+	u64 rtt_updated_ns;
 	int missing;
 	u32 confirmed;
 	struct gpe_set omitted;

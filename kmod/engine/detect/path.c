@@ -264,6 +264,7 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 
 	/* Void the nonces of the probes that are in flight. */
 	p->salt = gpe_random64(&node->ctx);
+	p->delay.pending_ns = 0;
 }
 
 /* Remember the node at @p, in case the next one turns out to be redirected. */
@@ -324,6 +325,10 @@ static void gpe_path_displace(struct gpe_node *node, struct gpe_path *p,
 	if (restarted || owns_address)
 		gpe_path_evict(node, p);
 
+	/* A slow machine does not become fast by rejoining. */
+	if (!restarted)
+		memset(&p->delay, 0, sizeof(p->delay));
+
 	gpe_path_save_former(p);
 	gpe_path_reset(node, p);
 }
@@ -370,7 +375,8 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 	gpe_path_notify(node, p, GPE_PATH_ACT_PEER);
 	gpe_expel_sync(node, p);
 
-	/* Probes that an outage has lost say nothing about loss rate or MTU. */
+	/* Probes that an outage has lost say nothing about loss, delay or MTU. */
+	p->delay.pending_ns = 0;
 	p->rtt.loss_bits = 0;
 	p->rtt.loss_samples = 0;
 	gpe_pmtu_confirm(node, p);

@@ -5,6 +5,7 @@
 
 #include "base/node.h"
 #include "wire/packet.h"
+#include "detect/delay.h"
 #include "detect/failover.h"
 #include "detect/heartbeat.h"
 #include "detect/keys.h"
@@ -92,6 +93,8 @@ struct gpe_path {
 	struct gpe_replay bulk_window; /* for the others with GPE_CLEAR_BULK */
 	struct gpe_path_hb hb;
 	struct gpe_path_rtt rtt;
+	struct gpe_path_delay delay;
+	struct gpe_path_backoff backoff;
 	struct gpe_path_multihome mh;
 	struct gpe_path_failover fo;
 	struct gpe_path_pmtu pmtu;
@@ -125,6 +128,10 @@ enum gpe_detect_tx {
  * @silent: ranks that have exceeded the suspicion timeout
  * @restarted: ranks that another incarnation has replaced
  * @departed: ranks that have sent GOODBYE
+ * @delayed: ranks all of whose paths are delayed; see detect/delay.c
+ * @tolerance_ns: the longest round trip that this node waits for, or
+ *	GPE_TOLERANCE_NONE
+ * @queued: the paths whose suspicion timeout is extended until gpe_lag.queue_until
  * @suspension: the last reported reason for the ongoing suspension, or 0
  * @fault_due: some path has gone down in this step; see gpe_path.fault_due
  * @replaced: pending report of a node whose address now belongs to another node
@@ -151,6 +158,9 @@ struct gpe_detect {
 	struct gpe_set silent;
 	struct gpe_set restarted;
 	struct gpe_set departed;
+	struct gpe_set delayed;
+	u64 tolerance_ns;
+	struct gpe_paths queued;
 	u64 hb_count;
 	enum gpe_node_reason suspension;
 	bool fault_due;

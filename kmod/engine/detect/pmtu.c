@@ -123,6 +123,10 @@ static bool gpe_pmtu_check_due(const struct gpe_node *node,
 	if (p->view_rank < ctx->ep.n && gpe_set_has(ctx->paced, p->view_rank))
 		return false;
 
+	/* These large probes would be most of the load on a slow link. */
+	if (gpe_delay_congested(node, p))
+		return false;
+
 	return size > GPE_PMTU_BASE &&
 	       ctx->now - p->pmtu.confirmed_ns >= interval;
 }

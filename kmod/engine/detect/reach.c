@@ -25,6 +25,15 @@ static bool gpe_link_refused(const struct gpe_node *node,
 	       gpe_expel_cuts(node, p);
 }
 
+/*
+ * Return true if the node at @p is outside the view, and would delay it. Only
+ * that node is told that it is heard, so no other node admits it.
+ */
+static bool gpe_admission_vetoed(const struct gpe_path *p)
+{
+	return p->delay.delayed && p->view_rank == GPE_NO_RANK;
+}
+
 static bool gpe_path_is_heard(const struct gpe_node *node,
 			      const struct gpe_path *p)
 {
@@ -62,7 +71,7 @@ void gpe_reach_collect(struct gpe_node *node)
 		    5 * gpe_path_silence(node, p) < ctx->cfg.detect_ns)
 			gpe_set_del(&det->late, p->view_rank);
 
-		if (!gpe_path_is_heard(node, p))
+		if (!gpe_path_is_heard(node, p) || gpe_admission_vetoed(p))
 			continue;
 
 		gpe_paths_add(&det->heard, p);

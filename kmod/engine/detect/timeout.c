@@ -3,7 +3,8 @@
  * Retransmission timeouts. Probes sample the RTT of each path, which is
  * smoothed as in RFC 6298. Steps that involve several nodes (promises, votes,
  * flush, admission) have their timeouts extended by the largest RTO between any
- * two nodes. Each node advertises its own largest RTO in heartbeats.
+ * two nodes. Each node advertises its own largest RTO in heartbeats. Slow nodes
+ * that a quorum can do without do not count (delay.c).
  *
  * The suspicion timeout grows with the lag (scheduling delay) of both nodes; see
  * "Suspicion timeout" in protocol.rst, and Dadgar et al., Lifeguard, DSN-W 2018.
@@ -64,13 +65,16 @@ bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent)
 {
 	u64 rtt = node->ctx.now - sent;
+	bool paused;
 
 	/* Ignore a reply that a newer one has overtaken: it is an outlier. */
 	if (sent <= p->rtt.sampled_ns)
 		return;
 	p->rtt.sampled_ns = sent;
 
-	if (gpe_rtt_skewed_by_pause(node, p, rtt))
+	paused = gpe_rtt_skewed_by_pause(node, p, rtt);
+	gpe_delay_sample(node, p, rtt, paused);
+	if (paused)
 		return;
 	gpe_rtt_update(p, rtt);
 	gpe_rtt_publish(node, p->view_rank);
@@ -84,8 +88,15 @@ u64 gpe_rtt_rto(const struct gpe_path *p)
 
 bool gpe_rtt_unstable(const struct gpe_node *node, const struct gpe_path *p)
 {
-	return !p->rtt.smoothed_ns ||
-	       4 * p->rtt.var_ns > node->ctx.cfg.heartbeat_ns;
+	if (!p->rtt.smoothed_ns || p->delay.episode_ns)
+		return true;
+
+	/* Replies tell whether a queue is in front of this node. */
+	if (node->ctx.now < node->lag.own_queue_until)
+		return true;
+
+	return 4 * p->rtt.var_ns > node->ctx.cfg.heartbeat_ns ||
+	       gpe_delay_overdue(node, p);
 }
 
 u64 gpe_path_rto(const struct gpe_node *node, u16 path)
@@ -101,7 +112,6 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 {
 	const struct gpe_path_rtt *rtt;
 	struct gpe_epoch_node *enode;
-	struct gpe_lease *lease;
 
 	if (rank >= node->ctx.ep.n)
 		return;
@@ -115,9 +125,6 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank)
 	rtt = &node->path[enode->path].rtt;
 	enode->rtt_ns = rtt->smoothed_ns;
 	enode->min_rtt_ns = rtt->min_ns;
-
-	lease = &node->detect->lease;
-	lease->rtt_ns = max(lease->rtt_ns, rtt->smoothed_ns);
 }
 
 const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node)
@@ -145,17 +152,24 @@ const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node)
 
 void gpe_rtt_update_response_max(struct gpe_node *node)
 {
+	u64 limit = gpe_delay_timely_max(node);
 	u64 own = 0, advertised = 0;
 	const struct gpe_path *p;
 	bool high_rtt;
 
 	gpe_for_each_path(p, node) {
-		/* Skip silent nodes: nothing would correct a bad estimate. */
-		if (!p->up)
+		/*
+		 * Nothing would correct a bad estimate of a silent node, and
+		 * nobody waits for a delayed one.
+		 */
+		if (!p->up || p->delay.delayed)
 			continue;
 		own = max(own, gpe_rtt_rto(p));
 		advertised = max(advertised, p->hb.response_ns);
 	}
+	own = min(own, limit);
+	advertised = min(advertised, limit);
+
 	node->response_own_ns = own;
 	node->response_max_ns =
 		min_t(u64, max(own, advertised), GPE_RTT_MAX_NS);
@@ -211,37 +225,88 @@ u64 gpe_lag_max(const struct gpe_node *node)
 	return max(lag->max_ns, lag->prev_max_ns);
 }
 
+/* Return true if heartbeats on @p wait behind other packets, which keep arriving. */
+static bool gpe_queue_seen(struct gpe_node *node, struct gpe_path *p)
+{
+	u64 last_hb = max(p->hb.seq_ns, p->unmonitored_ns);
+	u64 detect = node->ctx.cfg.detect_ns;
+	struct gpe_lag *lag = &node->lag;
+
+	/*
+	 * One heartbeat in the middle of the queue hides it for half a detection
+	 * time, so the conclusion must last longer than that.
+	 */
+	if (node->ctx.now > last_hb + detect / 2 &&
+	    gpe_heartbeat_missed(node, last_hb, p->heard_ns))
+		p->hb.queue_until = p->heard_ns + detect;
+
+	lag->own_queue_until = max(lag->own_queue_until, p->hb.queue_until);
+	return node->ctx.now < p->hb.queue_until;
+}
+
+/*
+ * Return true if the node at @p sees a queue that may delay its sender's heartbeats
+ * to us. If that delays our probes too, the queue is in front of the node itself.
+ */
+static bool gpe_queue_reported(const struct gpe_node *node,
+			       const struct gpe_path *p)
+{
+	return (p->hb.flags & GPE_HBF_QUEUE) &&
+	       node->ctx.now < p->hb.seq_ns + node->ctx.cfg.detect_ns / 2 &&
+	       !gpe_delay_congested(node, p);
+}
+
+/* Return true if a prompt reply on @p has just shown that no queue is in front of us. */
+static bool gpe_replies_promptly(const struct gpe_node *node,
+				 const struct gpe_path *p)
+{
+	return node->ctx.now <
+		       p->delay.replied_ns + node->ctx.cfg.detect_ns / 2 &&
+	       !gpe_delay_congested(node, p);
+}
+
 /*
  * If a link suddenly becomes slow, a whole congestion window queues up in front
  * of it, and heartbeats wait behind that data. Their absence must not cause
- * suspicions; see "Queued heartbeats" in protocol.rst.
+ * suspicions; see "Queued heartbeats" in protocol.rst. But the crash of a node
+ * whose heartbeats cannot be in that queue must be detected as fast as ever.
  */
-void gpe_queue_check(struct gpe_node *node, const struct gpe_path *p)
+void gpe_queue_check(struct gpe_node *node)
 {
-	u64 detect = node->ctx.cfg.detect_ns;
-	u64 half_detect = div_u64(detect, 2);
-	u64 last_hb = max(p->hb.seq_ns, p->unmonitored_ns);
+	u32 words = DIV_ROUND_UP(node->paths_end, BITS_PER_LONG), i;
+	struct gpe_paths seen = {}, reported = {};
+	struct gpe_detect *det = node->detect;
 	struct gpe_lag *lag = &node->lag;
+	u64 reported_ns = 0;
+	bool prompt = false;
+	struct gpe_path *p;
 
-	if (!p->up)
-		return;
+	gpe_for_each_path(p, node) {
+		if (!p->up)
+			continue;
 
-	/*
-	 * Other packets have kept arriving, but no heartbeats or probes. One
-	 * heartbeat in the middle of the queue hides it for half a detection
-	 * time, so the conclusion must last longer than that.
-	 */
-	if (node->ctx.now > last_hb + half_detect &&
-	    gpe_heartbeat_missed(node, last_hb, p->heard_ns))
-		lag->own_queue_until =
-			max(lag->own_queue_until, p->heard_ns + detect);
+		if (gpe_queue_seen(node, p))
+			gpe_paths_add(&seen, p);
+		else if (!prompt)
+			prompt = gpe_replies_promptly(node, p);
 
-	/* A queue that the peer sees may delay the sender's heartbeats to us. */
-	if (p->hb.flags & GPE_HBF_QUEUE)
-		lag->queue_until =
-			max(lag->queue_until, p->hb.seq_ns + half_detect);
+		if (!gpe_queue_reported(node, p))
+			continue;
+		reported_ns = max(reported_ns, p->hb.seq_ns);
+		for (i = 0; i < words; i++)
+			reported.map[i] |= p->reaches.map[i];
+	}
 
-	lag->queue_until = max(lag->queue_until, lag->own_queue_until);
+	/* Two nodes that relied on each other's reports would never give one up. */
+	if (node->ctx.now < lag->own_queue_until) {
+		lag->queue_until = lag->own_queue_until;
+		det->queued = seen;
+		if (!prompt)
+			memset(&det->queued, 0xff, sizeof(det->queued));
+	} else if (reported_ns) {
+		lag->queue_until = reported_ns + node->ctx.cfg.detect_ns / 2;
+		det->queued = reported;
+	}
 }
 
 u64 gpe_suspect_timeout(const struct gpe_node *node, const struct gpe_path *p)
@@ -250,7 +315,8 @@ u64 gpe_suspect_timeout(const struct gpe_node *node, const struct gpe_path *p)
 	u64 detect = node->ctx.cfg.detect_ns;
 
 	/* Queued heartbeats do not revive a path that is already down. */
-	if (p->up && node->ctx.now < node->lag.queue_until)
+	if (p->up && node->ctx.now < node->lag.queue_until &&
+	    gpe_paths_has(&node->detect->queued, p))
 		return GPE_SUSPECT_QUEUED * detect;
 
 	/* The extension has a limit, so that every crash is detected. */

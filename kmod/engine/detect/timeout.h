@@ -44,7 +44,7 @@ bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent);
 /* Return SRTT + 4 * RTTVAR of @p, or 0 before the first sample. */
 u64 gpe_rtt_rto(const struct gpe_path *p);
-/* Return true if the RTT is unknown or jittery: probe with every heartbeat. */
+/* Return true if the RTT is unknown or in doubt: probe with every heartbeat. */
 bool gpe_rtt_unstable(const struct gpe_node *node, const struct gpe_path *p);
 /* Return the retransmission timeout for control packets on @path. */
 u64 gpe_path_rto(const struct gpe_node *node, u16 path);
@@ -53,7 +53,8 @@ void gpe_rtt_publish(struct gpe_node *node, u32 rank);
 /*
  * Update node->response_own_ns, the largest RTO of this node's paths, and
  * node->response_max_ns, the largest between any two nodes. Live nodes outside
- * the view count too, because they may be about to join.
+ * the view count too, because they may be about to join. Delayed nodes do not,
+ * and neither value exceeds gpe_delay_timely_max().
  */
 void gpe_rtt_update_response_max(struct gpe_node *node);
 /* Return the view's slowest path if it is too slow for the detection time. */
@@ -64,8 +65,8 @@ u64 gpe_ballot_timeout(const struct gpe_node *node);
 void gpe_lag_record(struct gpe_node *node, u64 lag);
 /* Return this node's largest scheduling lag of the last 10 to 20 seconds. */
 u64 gpe_lag_max(const struct gpe_node *node);
-/* Note whether the heartbeats on @p, or those to its node, wait behind data. */
-void gpe_queue_check(struct gpe_node *node, const struct gpe_path *p);
+/* Update gpe_detect.queued, the paths whose heartbeats may wait behind data. */
+void gpe_queue_check(struct gpe_node *node);
 /* Return the silence after which the node at @p is suspected. */
 u64 gpe_suspect_timeout(const struct gpe_node *node, const struct gpe_path *p);
 

@@ -125,6 +125,18 @@ static void gpe_update_unmonitored(struct gpe_node *node, struct gpe_path *p,
 	}
 }
 
+/*
+ * Return true if @p is so slow that an alert raised on demand would come too late to
+ * hear from its node within the detection time. A queue counts for less than distance:
+ * the alert itself may be causing it, and would then never end.
+ */
+static bool gpe_too_far_for_alert(const struct gpe_ctx *ctx,
+				  const struct gpe_path *p)
+{
+	return 8 * p->rtt.min_ns > ctx->cfg.detect_ns ||
+	       2 * p->delay.last_ns > ctx->cfg.detect_ns;
+}
+
 bool gpe_watch_check(struct gpe_node *node)
 {
 	const struct gpe_ctx *ctx = &node->ctx;
@@ -139,7 +151,8 @@ bool gpe_watch_check(struct gpe_node *node)
 
 		gpe_update_unmonitored(node, p, established);
 		if (p->two_way && p->hb.epoch == ctx->ep.epoch &&
-		    gpe_path_silence(node, p) < max_silence)
+		    gpe_path_silence(node, p) < max_silence &&
+		    !gpe_too_far_for_alert(ctx, p))
 			gpe_set_add(&healthy, p->view_rank);
 	}
 
@@ -147,12 +160,8 @@ bool gpe_watch_check(struct gpe_node *node)
 	    !gpe_set_equal(healthy, gpe_all(&ctx->ep)))
 		return true;
 
-	/*
-	 * If heartbeats or replies are this slow, an alert raised on demand
-	 * would come too late to hear from all nodes within the detection time.
-	 */
-	return 4 * max(ctx->cfg.heartbeat_ns, node->response_max_ns) >
-	       max_silence;
+	/* With so few heartbeats, too, an alert on demand would come too late. */
+	return 4 * ctx->cfg.heartbeat_ns > max_silence;
 }
 
 /* ---- polling ---- */

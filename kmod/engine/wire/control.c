@@ -450,7 +450,8 @@ static bool gpe_ballot_ok(enum gpe_pkt_type type,
 		return blob && !v->flags && v->parts && !v->len && !v->total &&
 		       v->off < GPE_BLOB_MAX && !(v->off % GPE_BLOB_PART);
 	case GPE_PK_READY:
-		return empty && !v->kind && !(v->flags & ~GPE_VF_DONE);
+		return empty && !v->kind &&
+		       !(v->flags & ~(GPE_VF_DONE | GPE_VF_BOUND));
 	default: /* PREPARE, ACCEPTED */
 		return empty && !v->kind && !v->flags;
 	}

@@ -503,6 +503,40 @@
 	  "heartbeats behind data do not extend the timeout")                  \
 	X(QUEUE_FORGOTTEN, "Queued heartbeats", "congestion",                  \
 	  "a queue is assumed for only half a detection time")                 \
+	X(QUEUE_EXCUSES_ALL, "Queued heartbeats", "progress",                  \
+	  "a queue extends the timeouts of all nodes")                         \
+	X(CWND_NOT_RESET, "Congestion window", "congestion",                   \
+	  "a queue of seconds only halves the window")                         \
+	X(NO_TOLERANCE, "Tolerance", "progress",                               \
+	  "all wait for the slowest node")                                     \
+	X(TOLERANCE_FIXED, "Tolerance", "V11",                                 \
+	  "the tolerance does not follow the quorum")                          \
+	X(DELAYED_LEADS, "Delayed nodes", "progress",                          \
+	  "the ballot of a delayed node is awaited")                           \
+	X(DELAYED_STILL_GRANTED, "Delayed nodes", "progress",                  \
+	  "a delayed node gets grants")                                        \
+	X(SLOW_NOT_EXCLUDED, "Slow nodes", "progress",                         \
+	  "a slow node stays in the view")                                     \
+	X(SLOW_LINK_EXCLUDES, "Slow nodes", "disruption",                      \
+	  "one slow link excludes a node")                                     \
+	X(DRAINING_IS_SLOW, "Slow nodes", "congestion",                        \
+	  "a queue that drains excludes a node")                               \
+	X(SLOW_READMITTED, "Recovery", "disruption",                           \
+	  "a node is admitted while it is slow")                               \
+	X(RELAPSE_IGNORED, "Recovery", "disruption",                           \
+	  "the hold-down does not grow")                                       \
+	X(FLUSH_UNLIMITED, "Flush deadline", "progress",                       \
+	  "a flush lasts while any survivor advances")                         \
+	X(VOTE_WHILE_BOUND, "Voting together", "progress",                     \
+	  "nodes vote before a quorum can")                                    \
+	X(LEASE_UNCAPPED, "Lease length", "progress",                          \
+	  "one distant node stretches all leases")                             \
+	X(LEASE_JUMPS, "Lease length", "progress",                             \
+	  "a burst of delay leaves long grants")                               \
+	X(NO_BACKOFF, "Backoff", "progress",                                   \
+	  "delay prompts ever more packets")                                   \
+	X(STALE_RTT_KEPT, "Stability", "progress",                             \
+	  "the RTO of a stream outlasts a delay")                              \
 	X(QUEUE_NOT_SHARED, "Queued heartbeats", "congestion",                 \
 	  "only a node that sees the queue extends its timeout")               \
 	X(LAG_IGNORED, "Suspicion timeout", "disruption",                      \

@@ -221,6 +221,12 @@ static void relay_fails(void)
 	expect_relayed(a, b, true);
 	if (S.failed)
 		return;
+
+	/* The probes of the search must not look like data in front of heartbeats. */
+	if (S.node[a].host.engine->lag.own_queue_until ||
+	    S.node[b].host.engine->lag.own_queue_until)
+		fail("detour", "a failed link should not count as a queue");
+
 	relay = detour_relay(a, b);
 	if (sim_chance(500)) {
 		rest &= ~bit(relay);

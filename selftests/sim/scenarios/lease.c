@@ -519,8 +519,8 @@ static void lease_long_request(void)
 	r.types = BIT(GPE_PK_PROBE);
 	r.delay_ns = 5 * SIM_S;
 	r.diverts = true;
-	attack_forward(&r, 10000);
-	run_ms(13000);
+	attack_forward(&r, 30000);
+	run_ms(33000);
 
 	split(bit(i), true);
 	run_ms(1000);

@@ -43,6 +43,7 @@ extern const struct sim_scenario sim_scenarios_dgram[];
 extern const struct sim_scenario sim_scenarios_congestion[];
 extern const struct sim_scenario sim_scenarios_bulk[];
 extern const struct sim_scenario sim_scenarios_high_latency[];
+extern const struct sim_scenario sim_scenarios_slow[];
 extern const struct sim_scenario sim_scenarios_regressions[];
 extern const struct sim_scenario sim_scenarios_lease[];
 extern const struct sim_scenario sim_scenarios_bootstrap[];

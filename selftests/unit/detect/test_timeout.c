@@ -91,7 +91,8 @@ static void gpe_rtt_skewed_by_pause__series_of_long_samples(void **state)
  */
 static void gpe_rtt_probe_acked__reordered(void **state)
 {
-	struct gpe_node node = { .ctx.now = 1000000 * U_MS };
+	static struct gpe_detect detect = { .tolerance_ns = GPE_TOLERANCE_NONE };
+	struct gpe_node node = { .ctx.now = 1000000 * U_MS, .detect = &detect };
 	struct gpe_path p = { .view_rank = GPE_NO_PATH };
 	u64 delayed = node.ctx.now;
 	u32 i;
@@ -121,6 +122,7 @@ static void gpe_rtt_update_response_max__dead_nodes_do_not_count(void **state)
 	struct gpe_node *node = net->node[0].host.engine;
 
 	(void)state;
+	node->detect->tolerance_ns = GPE_TOLERANCE_NONE;
 	node->path[2].rtt.smoothed_ns = 10000 * U_MS;
 	gpe_rtt_update_response_max(node);
 	assert_int_equal(gpe_response_time_max(node), 10000 * U_MS);

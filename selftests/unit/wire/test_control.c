@@ -377,7 +377,7 @@ static void gpe_control_decode__paxos_ranges(void **state)
 		{ BODY + 20, 1, GPE_BK_N, 0 },		/* kind */
 		{ BODY + 20, 1, 255, 0 },
 		{ BODY + 21, 1, GPE_VF_GONE, 0 },	/* flags */
-		{ BODY + 21, 1, 8, 0 },
+		{ BODY + 21, 1, 16, 0 },
 		{ BODY + 22, 2, 11, 0 },		/* len */
 		{ BODY + 22, 2, 0xffff, 0 },
 		{ BODY + 25, 1, 1, 0 },

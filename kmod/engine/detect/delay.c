@@ -1,0 +1,354 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * Detection of slow nodes; see "Rules of slow nodes" in protocol.rst. A node that
+ * is never silent is never suspected, however late its packets are. So each node
+ * compares the round trips of its probes with those to its fastest quorum.
+ *
+ * The tolerance is the longest round trip for which this node waits. A reply that
+ * takes longer is late. A path is delayed while its replies are late, and the
+ * others then go on without its node. It is slow once that has lasted, and its
+ * node is then excluded. As in CoDel (RFC 8289), a standing delay counts, and a
+ * queue that drains does not.
+ *
+ * A path is one UDP address of a peer, and a rank is the index of a node in the
+ * current epoch. A node's lag is its longest recent scheduling delay. D is the
+ * detection time. Nothing here affects safety.
+ */
+#include "detect/delay.h"
+#include "base/epoch.h"
+#include "detect/path.h"
+
+/* The tolerance is at least this many retransmission timeouts of the quorum. */
+#define GPE_TOLERANCE_RTOS 4
+/* Late replies for this many detection times make a path slow. */
+#define GPE_STANDING_TIMES 2
+/* A queue drains if its delay falls by this share of the time that passes. */
+#define GPE_DRAIN_SHARE 4
+/* The first hold-down in detection times, and its growth with each relapse. */
+#define GPE_SLOW_HOLDDOWN_TIMES 4
+#define GPE_RELAPSE_FACTOR 4
+/* A path that becomes slow again within this time has relapsed. */
+#define GPE_RELAPSE_NS (60000 * GPE_MS)
+/* Detection times for which a queue is remembered on a path that is down. */
+#define GPE_QUEUE_MEMORY_TIMES 4
+/* The operator is told of a delay above this share of D: 50 ms by default. */
+#define GPE_REPORT_SHARE 24
+
+/* ---- samples ---- */
+
+void gpe_delay_probed(const struct gpe_node *node, struct gpe_path *p)
+{
+	p->delay.probed_ns = node->ctx.now;
+	if (!p->delay.pending_ns)
+		p->delay.pending_ns = node->ctx.now;
+}
+
+/* Return the time for which the probes on @p have had no reply, or 0. */
+static u64 gpe_probe_pending(const struct gpe_node *node,
+			     const struct gpe_path *p)
+{
+	if (!p->delay.pending_ns)
+		return 0;
+	return node->ctx.now - p->delay.pending_ns;
+}
+
+u64 gpe_delay_timely_max(const struct gpe_node *node)
+{
+	return node->detect->tolerance_ns - node->detect->tolerance_ns / 8;
+}
+
+/* A slow path must do better than others, or one at the tolerance would flap. */
+static bool gpe_rtt_is_late(const struct gpe_node *node,
+			    const struct gpe_path *p, u64 rtt)
+{
+	if (p->delay.slow)
+		return rtt > gpe_delay_timely_max(node);
+	return rtt > node->detect->tolerance_ns;
+}
+
+static void gpe_delay_set_slow(const struct gpe_ctx *ctx,
+			       struct gpe_path_delay *delay)
+{
+	u64 holddown = GPE_SLOW_HOLDDOWN_TIMES * ctx->cfg.detect_ns;
+	bool relapsed = delay->recovered_ns &&
+			ctx->now - delay->recovered_ns < GPE_RELAPSE_NS;
+
+	if (relapsed)
+		holddown = GPE_RELAPSE_FACTOR * delay->holddown_ns;
+	delay->holddown_ns = min_t(u64, holddown, GPE_FLAP_MAX_NS);
+	delay->slow = true;
+}
+
+/*
+ * Return true if the late reply after @rtt shows that the delay stands. A window of
+ * data in front of a slow link may delay replies for many seconds, but it drains.
+ */
+static bool gpe_delay_stands(const struct gpe_ctx *ctx,
+			     const struct gpe_path_delay *delay, u64 rtt)
+{
+	u64 sent = ctx->now - rtt;
+
+	if (ctx->now - delay->episode_ns <
+	    GPE_STANDING_TIMES * ctx->cfg.detect_ns)
+		return false;
+
+	/* An earlier probe may have been in the same queue as the first one. */
+	if (sent < delay->episode_ns)
+		return false;
+
+	return GPE_DRAIN_SHARE * (delay->peak_rtt_ns - rtt) <=
+	       sent - delay->peak_sent_ns;
+}
+
+static void gpe_delay_late_reply(const struct gpe_ctx *ctx,
+				 struct gpe_path_delay *delay, u64 rtt)
+{
+	if (!delay->episode_ns || rtt >= delay->peak_rtt_ns) {
+		delay->peak_rtt_ns = rtt;
+		delay->peak_sent_ns = ctx->now - rtt;
+	}
+	if (!delay->episode_ns)
+		delay->episode_ns = ctx->now;
+	delay->late_rtt_ns = rtt;
+	delay->timely_ns = 0;
+
+	if (!delay->slow && gpe_delay_stands(ctx, delay, rtt))
+		gpe_delay_set_slow(ctx, delay);
+}
+
+/*
+ * One timely reply does not end an episode. A throttled processor gives such a
+ * reply whenever it runs.
+ */
+static void gpe_delay_timely_reply(const struct gpe_ctx *ctx,
+				   struct gpe_path_delay *delay)
+{
+	u64 needed = delay->slow ? delay->holddown_ns : ctx->cfg.detect_ns;
+
+	if (!delay->timely_ns)
+		delay->timely_ns = ctx->now;
+	if (ctx->now - delay->timely_ns < needed)
+		return;
+
+	if (delay->slow)
+		delay->recovered_ns = ctx->now;
+	delay->slow = false;
+	delay->episode_ns = 0;
+}
+
+void gpe_delay_sample(const struct gpe_node *node, struct gpe_path *p, u64 rtt,
+		      bool paused)
+{
+	u64 lag = gpe_lag_max(node) + p->hb.lag_ns;
+	struct gpe_path_delay *delay = &p->delay;
+
+	delay->replied_ns = node->ctx.now;
+
+	/* Without lag, a sample that looks like a pause is a growing delay. */
+	if (!paused || lag <= node->ctx.cfg.heartbeat_ns)
+		delay->last_ns = rtt;
+
+	/* A probe that was sent after this one still awaits its reply. */
+	delay->pending_ns = 0;
+	if (gpe_probe_time(delay->probed_ns) > node->ctx.now - rtt)
+		delay->pending_ns = delay->probed_ns;
+
+	if (gpe_rtt_is_late(node, p, rtt))
+		gpe_delay_late_reply(&node->ctx, delay, rtt);
+	else if (delay->episode_ns)
+		gpe_delay_timely_reply(&node->ctx, delay);
+}
+
+bool gpe_delay_overdue(const struct gpe_node *node, const struct gpe_path *p)
+{
+	return gpe_probe_pending(node, p) >
+	       gpe_rtt_rto(p) + node->ctx.cfg.heartbeat_ns / 2;
+}
+
+u64 gpe_delay_queued(const struct gpe_node *node, const struct gpe_path *p)
+{
+	u64 memory = GPE_QUEUE_MEMORY_TIMES * node->ctx.cfg.detect_ns;
+
+	if (p->delay.last_ns <= p->rtt.min_ns)
+		return 0;
+	if (!p->up && node->ctx.now - p->delay.replied_ns > memory)
+		return 0;
+	return p->delay.last_ns - p->rtt.min_ns;
+}
+
+bool gpe_delay_congested(const struct gpe_node *node, const struct gpe_path *p)
+{
+	return gpe_delay_overdue(node, p) ||
+	       gpe_delay_queued(node, p) > node->ctx.cfg.heartbeat_ns;
+}
+
+u64 gpe_delay_current(const struct gpe_node *node, const struct gpe_path *p)
+{
+	u64 rtt = p->rtt.smoothed_ns;
+
+	if (p->delay.slow || (p->delay.episode_ns && !p->delay.timely_ns))
+		rtt = p->delay.late_rtt_ns;
+	if (p->delay.delayed)
+		rtt = max(rtt, gpe_probe_pending(node, p));
+	return rtt;
+}
+
+/* ---- the tolerance ---- */
+
+/* Return true if this node and @others, of which there must be some, can continue. */
+static bool gpe_quorum_with(const struct gpe_epoch *ep, struct gpe_set others)
+{
+	return !gpe_set_empty(others) &&
+	       gpe_can_continue(ep, gpe_set_or(others, gpe_set_of(ep->self)));
+}
+
+/* Return true if @tolerance is ample for the round trips to some quorum. */
+static bool gpe_tolerates_quorum(const struct gpe_node *node, u64 tolerance)
+{
+	/* A node measures its lag only to within half a heartbeat interval. */
+	u64 own_lag = gpe_lag_max(node) + node->ctx.cfg.heartbeat_ns;
+	struct gpe_set ranks = GPE_SET_NONE;
+	const struct gpe_path *p;
+
+	gpe_for_each_path(p, node) {
+		u64 needed;
+
+		if (!p->two_way || p->view_rank == GPE_NO_RANK ||
+		    !p->rtt.smoothed_ns)
+			continue;
+
+		needed = GPE_TOLERANCE_RTOS * gpe_rtt_rto(p) + p->hb.lag_ns;
+		if (needed + own_lag <= tolerance)
+			gpe_set_add(&ranks, p->view_rank);
+	}
+	return gpe_quorum_with(&node->ctx.ep, ranks);
+}
+
+/* Return 2/3 D, or, to within a quarter, what the fastest quorum needs. */
+static u64 gpe_tolerance(const struct gpe_node *node)
+{
+	u64 tolerance = div_u64(2 * node->ctx.cfg.detect_ns, 3);
+
+	/* Without expected votes, an excluded node would form a second cluster. */
+	if (!node->ctx.ep.n || !node->ctx.ep.expected)
+		return GPE_TOLERANCE_NONE;
+
+	if (gpe_tolerates_quorum(node, tolerance))
+		return tolerance;
+	if (!gpe_tolerates_quorum(node, GPE_TOLERANCE_NONE))
+		return GPE_TOLERANCE_NONE;
+
+	do
+		tolerance += tolerance / 4 + 1;
+	while (!gpe_tolerates_quorum(node, tolerance));
+	return tolerance;
+}
+
+/* ---- delayed paths and slow nodes ---- */
+
+/* Return for how long a probe may lack its reply: it may also have been lost. */
+static u64 gpe_probe_timeout(const struct gpe_node *node)
+{
+	return max(node->detect->tolerance_ns, node->ctx.cfg.detect_ns);
+}
+
+static bool gpe_path_is_late(const struct gpe_node *node,
+			     const struct gpe_path *p)
+{
+	const struct gpe_path_delay *delay = &p->delay;
+
+	if (p->up && gpe_probe_pending(node, p) > gpe_probe_timeout(node))
+		return true;
+
+	/* If the quorum has become as slow as this path was, it is slow no more. */
+	return gpe_rtt_is_late(
+		node, p, delay->slow ? delay->late_rtt_ns : delay->last_ns);
+}
+
+/* Note since when the delay of @p is high enough to be reported. */
+static void gpe_delay_note_high(const struct gpe_node *node, struct gpe_path *p)
+{
+	u64 threshold = node->ctx.cfg.detect_ns;
+	struct gpe_path_delay *delay = &p->delay;
+	bool high;
+
+	if (delay->high_ns)
+		threshold -= threshold / 4;
+	high = GPE_REPORT_SHARE * p->rtt.smoothed_ns > threshold;
+
+	if (!p->up || !(high || delay->delayed || delay->episode_ns))
+		delay->high_ns = 0;
+	else if (!delay->high_ns)
+		delay->high_ns = node->ctx.now;
+}
+
+/* Mark no path as delayed. */
+static void gpe_delay_excuse_all(struct gpe_node *node)
+{
+	struct gpe_path *p;
+
+	gpe_for_each_path(p, node)
+		p->delay.delayed = false;
+	node->detect->delayed = GPE_SET_NONE;
+}
+
+void gpe_delay_check(struct gpe_node *node)
+{
+	struct gpe_set timely = GPE_SET_NONE, late = GPE_SET_NONE;
+	struct gpe_set replying = GPE_SET_NONE;
+	struct gpe_detect *det = node->detect;
+	struct gpe_path *p;
+
+	det->tolerance_ns = gpe_tolerance(node);
+
+	gpe_for_each_path(p, node) {
+		p->delay.delayed = gpe_path_is_late(node, p);
+		gpe_delay_note_high(node, p);
+		if (!p->two_way || p->view_rank == GPE_NO_RANK)
+			continue;
+
+		if (p->delay.delayed) {
+			gpe_set_add(&late, p->view_rank);
+			continue;
+		}
+		gpe_set_add(&timely, p->view_rank);
+		if (gpe_probe_pending(node, p) <= gpe_probe_timeout(node) / 2)
+			gpe_set_add(&replying, p->view_rank);
+	}
+
+	/* A node with several paths is delayed only if all of them are. */
+	det->delayed = gpe_set_minus(late, timely);
+
+	/*
+	 * Unless a quorum keeps replying, this node may be the slow one, or all
+	 * are. Its paths then become late one by one, and none is to blame.
+	 */
+	if (!node->ctx.ep.n || !gpe_quorum_with(&node->ctx.ep, replying))
+		gpe_delay_excuse_all(node);
+}
+
+/*
+ * Return true if the heartbeats on @p show that their sender pauses, or is far from
+ * every quorum. With a fast quorum, it would have limited its response time.
+ */
+static bool gpe_peer_admits_slowness(const struct gpe_node *node,
+				     const struct gpe_path *p)
+{
+	return p->hb.response_ns > gpe_delay_timely_max(node) ||
+	       p->hb.lag_ns > node->detect->tolerance_ns / 2;
+}
+
+struct gpe_set gpe_delay_slow_nodes(const struct gpe_node *node)
+{
+	struct gpe_set slow = GPE_SET_NONE;
+	const struct gpe_path *p;
+
+	if (gpe_set_empty(node->detect->delayed))
+		return slow;
+
+	gpe_for_each_path(p, node)
+		if (p->delay.slow && p->view_rank != GPE_NO_RANK &&
+		    gpe_peer_admits_slowness(node, p))
+			gpe_set_add(&slow, p->view_rank);
+	return gpe_set_and(slow, node->detect->delayed);
+}

@@ -1,0 +1,470 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Scenarios of slow nodes, with the default settings. The healthy nodes exchange
+ * safe messages in a group of their own, which must never pause for long.
+ */
+#include "detect/path.h"
+#include "scenarios/steps.h"
+#include "scenarios/scenario.h"
+
+enum { HEALTHY, EVERYONE }; /* the groups */
+enum { KBIT = 1000 / 8, SEND_EVERY_MS = 100 };
+
+/* The safe message of the group HEALTHY that is in flight, and its sender. */
+static struct {
+	struct sim_sock *sock;
+	u32 n_sent;
+	u64 sent_at;
+	u64 longest; /* the longest latency so far */
+} probe;
+
+/* Draw a node, which is the coordinator in half of the runs. */
+static u32 draw_slow(void)
+{
+	return sim_chance(500) ? at_rank(0, 0) : sim_rand(S.n_nodes);
+}
+
+static u32 draw_except(u32 mask)
+{
+	u32 i = sim_rand(S.n_nodes);
+
+	while (mask & bit(i))
+		i = (i + 1) % S.n_nodes;
+	return i;
+}
+
+static void watch_healthy(u32 healthy)
+{
+	join_group(healthy, HEALTHY, false);
+	/* Let the alert of a large epoch end. */
+	run_ms(3000);
+
+	probe = (typeof(probe)){ .sock = sock_of(__ffs64(healthy), HEALTHY) };
+	progress_watch(healthy);
+}
+
+/* Run for @ms, and keep one message of the healthy nodes in flight. */
+static void run_healthy(u32 ms)
+{
+	u64 end = S.now + ms * SIM_MS;
+
+	while (!S.failed && S.now < end) {
+		if (probe.sock->n_read == probe.n_sent) {
+			sim_multicast(probe.sock, GPE_SAFE, 64);
+			probe.n_sent++;
+			probe.sent_at = S.now;
+		}
+		progress_run(SEND_EVERY_MS * SIM_MS);
+		if (probe.sock->n_read == probe.n_sent)
+			continue;
+
+		probe.longest = max(probe.longest, S.now - probe.sent_at);
+		if (probe.longest > progress_bound())
+			fail("progress", "a group of healthy nodes has stalled");
+	}
+	sim_trace("-- longest pause: %llu ms", probe.longest / SIM_MS);
+}
+
+static void expect_pause_below(u32 ms, const char *what)
+{
+	if (!S.failed && probe.longest >= ms * SIM_MS)
+		fail("progress", what);
+}
+
+/* Like run_healthy(), until the nodes in @mask share a view. */
+static void await_view(u32 mask, u32 ms, const char *what)
+{
+	u64 end = S.now + ms * SIM_MS;
+
+	while (!S.failed && !one_view(mask) && S.now < end)
+		run_healthy(SEND_EVERY_MS);
+	if (!S.failed && !one_view(mask))
+		fail("progress", what);
+}
+
+static void expect_return(u32 slow, u32 mask)
+{
+	slow_end(&S.node[slow]);
+	await_view(mask, 90000, "the node should return when it is well");
+}
+
+/* Any kind and amount of slowness. A second node crashes at any time. */
+static void slow_and_crash(void)
+{
+	u32 slow, victim;
+
+	form_quiet_cluster();
+	slow = draw_slow();
+	victim = S.n_nodes < 5 ? slow : draw_except(bit(slow));
+	watch_healthy(all() & ~bit(slow) & ~bit(victim));
+
+	slow_fault_node(&S.node[slow]);
+	run_healthy(sim_rand(8000));
+	if (victim != slow)
+		crash(bit(victim));
+	run_healthy(12000);
+
+	start(bit(victim));
+	expect_return(slow, all());
+}
+
+/* The link towards a node carries less than the failure detector sends. */
+static void slow_downlink(void)
+{
+	u32 slow;
+
+	form_quiet_cluster();
+	slow = draw_slow();
+	watch_healthy(all() & ~bit(slow));
+
+	S.node[slow].port = (struct sim_port){
+		.rate = 100 * KBIT,
+		.burst = 3000,
+		.queue = sim_chance(300) ? 3000 : 200000,
+	};
+	run_healthy(30000);
+	sim_trace("-- queue: %llu ms", S.node[slow].port.max_wait / SIM_MS);
+	if (S.node[slow].port.max_wait > 3 * SIM_S)
+		fail("progress", "heartbeats and probes should back off");
+	expect_return(slow, all());
+}
+
+/* Add @rtt_ms to the round trips of @slow, in steps too small for a suspicion. */
+static void ramp_delay(u32 slow, u32 rtt_ms)
+{
+	bool inbound = sim_chance(500);
+	u32 ms = 0;
+
+	while (!S.failed && ms < rtt_ms) {
+		ms = min(ms + 250, rtt_ms);
+		slow_delay(&S.node[slow], inbound ? ms * SIM_MS : 0,
+			   inbound ? 0 : ms * SIM_MS);
+		run_healthy(300);
+	}
+}
+
+/* A node that is never silent, but always late, is excluded once and for all. */
+static void slow_excluded(void)
+{
+	u32 slow, rest;
+	struct baseline b;
+
+	form_quiet_cluster();
+	slow = draw_slow();
+	rest = all() & ~bit(slow);
+	watch_healthy(rest);
+	b = take_baseline(rest);
+
+	ramp_delay(slow, between(1000, 3000));
+	await_view(rest, 8000, "a slow node should be excluded");
+	run_healthy(20000);
+	expect_at_most(&b, 1, 2, "a slow node should stay out");
+
+	/* The lease by proxy of a large epoch is renewed until the alert. */
+	if (!S.node[slow].host.engine->detect->watch.large)
+		expect_pause_below(300, "the exclusion should wait for nothing");
+	expect_return(slow, all());
+}
+
+/* A node is slow and well in turns, each for some seconds. */
+static void slow_relapses(void)
+{
+	u32 slow, rest, round;
+	struct baseline b;
+
+	form_quiet_cluster();
+	slow = draw_slow();
+	rest = all() & ~bit(slow);
+	watch_healthy(rest);
+	b = take_baseline(rest);
+
+	for (round = 0; round < 6; round++) {
+		ramp_delay(slow, 1000);
+		run_healthy(6000);
+		slow_end(&S.node[slow]);
+		run_healthy(8000);
+	}
+	expect_at_most(&b, 3, 6, "a node that relapses should stay out");
+	expect_return(slow, all());
+}
+
+/* A minority is 300 ms away, in one direction or in each, when another node crashes. */
+static void distant_site(void)
+{
+	u64 out_ns = sim_chance(500) ? 300 * SIM_MS : 0;
+	u32 far, victim;
+
+	form_quiet_cluster();
+	far = draw_slow();
+	victim = draw_except(bit(far));
+	watch_healthy(all() & ~bit(far) & ~bit(victim));
+
+	slow_delay(&S.node[far], 300 * SIM_MS, out_ns);
+	run_healthy(5000);
+	/* At twice the distance, a view change may outlast the node's lease. */
+	if (!out_ns)
+		progress_watch(all() & ~bit(victim));
+	run_healthy(20000);
+
+	crash(bit(victim));
+	await_view(all() & ~bit(victim), 6000, "the distant node should stay");
+	start(bit(victim));
+	await_view(all(), 10000, "the distant node should stay");
+}
+
+/* A tolerated node crashes. The grants to it must end soon. */
+static void distant_crash(void)
+{
+	u32 far;
+
+	form_quiet_cluster();
+	far = draw_slow();
+	watch_healthy(all() & ~bit(far));
+
+	ramp_delay(far, 750);
+	run_healthy(10000);
+	crash(bit(far));
+	await_view(all() & ~bit(far), 3800, "the grants should have ended");
+	expect_pause_below(2000, "the view change should be short");
+}
+
+/* The quorum needs the slow node, so the timeouts must follow it. */
+static void slow_needed(void)
+{
+	u32 slow, victim;
+
+	form_quiet_cluster();
+	slow = draw_slow();
+	victim = draw_except(bit(slow));
+	crash(bit(victim));
+	slow_delay(&S.node[slow], between(1000, 3000) * SIM_MS, 0);
+
+	run_ms(40000);
+	expect_view(all() & ~bit(victim), 20000, "the two should continue");
+	run_ms(15000);
+	expect_same_view(all() & ~bit(victim), 10000, "the two should stay");
+	if (info_of(slow).no_lease ||
+	    info_of(draw_except(bit(slow) | bit(victim))).no_lease)
+		fail("V11", "the two should have leases");
+	slow_end(&S.node[slow]);
+}
+
+/* All processors are throttled, some by more, but none far more than a quorum. */
+static void all_throttled(void)
+{
+	u32 i, ms;
+
+	form_quiet_cluster();
+	for (ms = 200; ms <= 2600; ms += 300) {
+		for (i = 0; i < S.n_nodes; i++)
+			S.node[i].slow.period_ns = between(2 * ms / 3, ms) *
+						   SIM_MS;
+		expect_same_view(all(), ms * 8, "no node should be slow");
+	}
+	for (i = 0; i < S.n_nodes; i++)
+		slow_end(&S.node[i]);
+}
+
+/* The link between two nodes is slow. Neither is, so both stay. */
+static void slow_link(void)
+{
+	u32 a, b, ms;
+
+	form_quiet_cluster();
+	a = draw_slow();
+	b = draw_except(bit(a));
+	for (ms = 250; ms <= 1500; ms += 250) {
+		S.link[a][b].slow_ns = ms * SIM_MS;
+		expect_same_view(all(), 300, "both nodes should stay");
+	}
+	expect_same_view(all(), 15000, "both nodes should stay");
+	slow_end(&S.node[a]);
+}
+
+/*
+ * The proposer's link to a node is slow when another node crashes. The proposer has
+ * long stopped granting to that node, but the others have not.
+ */
+static void slow_link_crash(void)
+{
+	u32 proposer, far, victim, ms;
+
+	form_quiet_cluster();
+	proposer = at_rank(0, 0);
+	far = sim_chance(500) ? at_rank(4, 0) : draw_except(bit(proposer));
+	victim = draw_except(bit(proposer) | bit(far));
+	/* If both ends of the link lead, either may be the one that stays. */
+	watch_healthy(all() & ~bit(far) & ~bit(victim) &
+		      (rank_of(far) == 4 ? all() : ~bit(proposer)));
+
+	for (ms = 250; ms <= 2000; ms += 250) {
+		S.link[proposer][far].slow_ns = ms * SIM_MS;
+		run_healthy(300);
+	}
+	run_healthy(5000);
+	crash(bit(victim));
+	run_healthy(10000);
+	expect_return(far, all() & ~bit(victim));
+}
+
+/* A survivor behind a slow link lacks a megabyte of the cut. */
+static void slow_flush(void)
+{
+	u32 slow, victim, sender;
+
+	form_quiet_cluster();
+	slow = draw_slow();
+	victim = draw_except(bit(slow));
+	sender = draw_except(bit(slow) | bit(victim));
+	join_group(bit(slow) | bit(sender), EVERYONE, false);
+	watch_healthy(all() & ~bit(slow) & ~bit(victim));
+
+	/* Only DATA is limited, so the node's round trips stay short. */
+	S.link[sender][slow].rate = 400 * KBIT;
+	S.link[sender][slow].burst = 10000;
+	if (!S.failed)
+		sim_multicast(sock_of(sender, EVERYONE), GPE_FIFO, 1000000);
+	crash(bit(victim));
+	run_healthy(10000);
+
+	S.link[sender][slow].rate = 0;
+	await_view(all() & ~bit(victim), 40000, "the node should return");
+}
+
+/*
+ * A node crashes while a sender's heartbeats wait behind its data. That excuses the
+ * silence of the sender, but not that of the crashed node.
+ */
+static void queue_and_crash(void)
+{
+	u32 sender, receiver, victim, i;
+
+	form_quiet_cluster();
+	sender = sim_rand(S.n_nodes);
+	receiver = draw_except(bit(sender));
+	victim = draw_except(bit(sender) | bit(receiver));
+	join_group(bit(sender) | bit(receiver), EVERYONE, false);
+	/* The healthy group includes the victim. */
+	watch_healthy(all() & ~bit(sender) & ~bit(victim));
+	join_group(bit(victim), HEALTHY, false);
+	probe.sock = sock_of(receiver, HEALTHY);
+
+	for (i = 0; i < S.n_nodes; i++) {
+		tap(sender, i, GPE_PK_HB, SIM_DROP);
+		tap(sender, i, GPE_PK_PROBE, SIM_DROP);
+	}
+	for (i = 0; i < 50 && !S.failed; i++) {
+		if (i == 8)
+			crash(bit(victim));
+		if (!sock_of(sender, EVERYONE)->pending)
+			sim_multicast(sock_of(sender, EVERYONE), GPE_FIFO, 64);
+		run_healthy(SEND_EVERY_MS);
+	}
+	tap_end();
+}
+
+/* The proposer becomes slow when the others have promised its ballot. */
+static void slow_proposer(void)
+{
+	u32 slow, victim, ms;
+
+	form_quiet_cluster();
+	slow = at_rank(0, 0);
+	victim = draw_except(bit(slow));
+	watch_healthy(all() & ~bit(slow) & ~bit(victim));
+
+	crash(bit(victim));
+	await_proposer();
+	progress_watch(all() & ~bit(slow));
+	/* A queue grows in front of it, so it is never without packets for long. */
+	for (ms = 800; ms <= 8000; ms += 800) {
+		slow_delay(&S.node[slow], ms * SIM_MS, 0);
+		run_healthy(2 * SEND_EVERY_MS);
+	}
+	run_healthy(5000);
+	expect_return(slow, all() & ~bit(victim));
+}
+
+/* A burst of delay on all links must not leave long grants behind. */
+static void delay_burst(void)
+{
+	u32 victim, i;
+
+	form_quiet_cluster();
+	victim = sim_rand(S.n_nodes);
+	for (i = 0; i < S.n_nodes; i++) {
+		struct sim_route r = attack_route(i);
+
+		r.types = BIT(GPE_PK_PROBE);
+		r.delay_ns = 4 * SIM_S;
+		r.diverts = true;
+		attack_forward(&r, 5500);
+	}
+	run_ms(6000);
+
+	crash(bit(victim));
+	progress_watch(all());
+	progress_run(8 * SIM_S);
+}
+
+/* A stream begins while its link is slow. When that is over, it loses its last item. */
+static void loss_after_delay(void)
+{
+	struct sim_sock *sender, *receiver;
+
+	form_quiet_cluster();
+	slow_delay(&S.node[1], 700 * SIM_MS, 0);
+	run_ms(8000);
+	join_group(all(), EVERYONE, false);
+	run_ms(8000);
+	slow_end(&S.node[1]);
+	run_ms(5000);
+	if (S.failed)
+		return;
+
+	sender = sock_of(0, EVERYONE);
+	receiver = sock_of(1, EVERYONE);
+	sim_multicast(sender, GPE_FIFO, 64);
+	run_ms(100);
+	tap(0, 1, GPE_PK_DATA, SIM_DROP);
+	sim_multicast(sender, GPE_FIFO, 64);
+	run_ms(1);
+	tap_end();
+
+	run_ms(200);
+	if (!S.failed && receiver->n_read != 2)
+		fail("progress", "the lost item should have been repeated");
+}
+
+const struct sim_scenario sim_scenarios_slow[] = {
+	{ "slow-node", "a node is slow in any way", 3, 4, slow_and_crash },
+	{ "slow-and-crash", "a node is slow in any way, and another crashes", 5,
+	  6, slow_and_crash },
+	{ "slow-downlink", "the link towards a node drops to 100 kbit/s", 5, 5,
+	  slow_downlink },
+	{ "slow-excluded", "a node's round trips grow to seconds", 3, 5,
+	  slow_excluded },
+	{ "slow-relapses", "a node is slow and well in turns", 3, 3,
+	  slow_relapses },
+	{ "distant-site", "a node is 300 ms away, and another crashes", 5, 5,
+	  distant_site },
+	{ "distant-crash", "a node that is 750 ms away crashes", 3, 5,
+	  distant_crash },
+	{ "slow-needed", "the quorum needs a slow node", 3, 3, slow_needed },
+	{ "all-throttled", "all processors are throttled", 3, 5,
+	  all_throttled },
+	{ "slow-link", "the link between two nodes is slow", 3, 5, slow_link },
+	{ "slow-link-crash", "a link of the proposer is slow, and a node crashes",
+	  5, 5, slow_link_crash },
+	{ "slow-flush", "a node behind a slow link lacks much of the cut", 5, 5,
+	  slow_flush },
+	{ "queue-and-crash", "a node crashes while the heartbeats of another wait",
+	  5, 5, queue_and_crash },
+	{ "slow-proposer", "a node becomes slow during its ballot", 5, 5,
+	  slow_proposer },
+	{ "delay-burst", "all probes are delayed once, then a node crashes", 3,
+	  3, delay_burst },
+	{ "loss-after-delay", "a stream loses an item after its link was slow", 2,
+	  3, loss_after_delay },
+	{ 0 }
+};
