@@ -216,17 +216,22 @@ static bool gsk_peer_unconfirmed(const struct gsk_peer *peer,
 static int gsk_put_peer_stats(struct sk_buff *skb, const struct gsk_peer *peer,
 			      const struct gpe_peer_info *info, u64 now)
 {
-	u64 silent_ns = 0, holddown_ns = 0;
+	u64 silent_ns = 0, holddown_ns = 0, delayed_ns = 0;
 
 	if (info->heard_ns)
 		silent_ns = now - info->heard_ns;
 	if (info->holddown_until > now)
 		holddown_ns = info->holddown_until - now;
+	if (info->delayed_since)
+		delayed_ns = now - info->delayed_since;
 
 	if (gsk_put_ms(skb, GSOCK_A_PEER_LAST_SEEN_MS, silent_ns) ||
 	    gsk_put_ms(skb, GSOCK_A_PEER_DAMPING_MS, holddown_ns) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_RTT_US,
 			div_u64(info->rtt_ns, NSEC_PER_USEC)) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_DELAY_US,
+			div_u64(info->delay_ns, NSEC_PER_USEC)) ||
+	    gsk_put_ms(skb, GSOCK_A_PEER_DELAYED_MS, delayed_ns) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PROBES, info->probes) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PROBES_LOST, info->probes_lost) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_MTU, info->mtu) ||
@@ -478,6 +483,8 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKED_BY, grp->blocked_by) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_BLOCKING, grp->blocking) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_SLOW_NODE, grp->slow) ||
+	    gsk_put_ms(skb, GSOCK_A_GROUP_HOLDUP_MS, grp->holdup_ns) ||
+	    gsk_put_ms(skb, GSOCK_A_GROUP_BLOCKED_MS, grp->blocked_ns) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_SLOWEST_PID, stats.reader_pid) ||
 	    gsk_put_u64(skb, GSOCK_A_GROUP_SLOWEST_IDLE_MS, stats.idle_ms))
 		return -EMSGSIZE;

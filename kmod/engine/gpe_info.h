@@ -138,6 +138,8 @@ struct gpe_peer_info {
 	bool two_way; /* the peer receives from this node */
 	u64 heard_ns; /* time of the last packet received */
 	u64 rtt_ns; /* smoothed RTT; 0: unknown */
+	u64 delay_ns; /* like @rtt_ns, but with late replies and overdue ones */
+	u64 delayed_since; /* since when that is high, or 0 */
 	u64 ping_ns; /* round trip of the last GPE_EV_PING; 0: no reply yet */
 	u32 probes; /* recent probes that sample the loss, 0 to 31 */
 	u32 probes_lost; /* those without a reply */
@@ -197,6 +199,9 @@ int gpe_peer_keys(const struct gpe_node *node, u32 path,
  * @waiting: the node of a replica that waits for absent nodes or for a donor
  * @conflict: the node of a replica whose state conflicts with the group's
  * @awaited: an absent node for which the bootstrap waits, or GPE_ANY_NODE
+ * @holdup_ns: for how long senders on this node, or senders to it, have kept
+ *	waiting for credit; 0 if they have not lately
+ * @blocked_ns: total time for which senders on this node have waited for credit
  * @stalls: attempts to send on this node that flow control has blocked
  *
  * A node id of 0 means none.
@@ -225,6 +230,8 @@ struct gpe_group_info {
 	u64 sent;
 	u64 delivered_bytes;
 	u64 sent_bytes;
+	u64 holdup_ns;
+	u64 blocked_ns;
 	u64 stalls;
 };
 

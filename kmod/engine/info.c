@@ -358,6 +358,8 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 
 	info->heard_ns = p->heard_ns;
 	info->rtt_ns = p->rtt.smoothed_ns;
+	info->delay_ns = gpe_delay_current(node, p);
+	info->delayed_since = p->delay.high_ns;
 	info->ping_ns = p->rtt.ping_ns;
 	info->mtu = p->pmtu.route;
 	info->detours = p->fo.detours;
@@ -493,6 +495,8 @@ static int gpe_group_fill(const struct gpe_node *node, struct gpe_group *grp,
 	info->delivered_bytes = grp->delivered_bytes;
 	info->sent_bytes = grp->sent_bytes;
 	info->stalls = grp->stalls;
+	info->holdup_ns = gpe_holdup_age(&grp->holdup, node->ctx.now);
+	info->blocked_ns = gpe_holdup_blocked(&grp->holdup, node->ctx.now);
 
 	list_for_each_entry(st, &grp->stages, list) {
 		info->backlog += st->n_msgs;

@@ -99,6 +99,14 @@ groups:
       summary: >-
         A round trip from {{ $labels.instance }} to {{ $labels.peer }} takes
         {{ $value | humanizeDuration }}.
+  - alert: GsockPeerSlow
+    expr: gsock_peer_slow == 1
+    for: 1m
+    labels: { severity: warning }
+    annotations:
+      summary: >-
+        The replies of {{ $labels.peer }} at {{ $labels.address }} are so late that
+        {{ $labels.instance }} does not wait for them.
   - alert: GsockPeerLossy
     expr: gsock_peer_probes_lost > 2
     for: 5m
@@ -132,6 +140,14 @@ groups:
     labels: { severity: critical }
     annotations:
       summary: A slow consumer blocks the senders of the group {{ $labels.group }}.
+  - alert: GsockGroupHeldUp
+    expr: rate(gsock_group_blocked_seconds_total[5m]) > 0.5
+    for: 10m
+    labels: { severity: warning }
+    annotations:
+      summary: >-
+        The senders of {{ $labels.group }} on {{ $labels.instance }} wait for a reader
+        {{ $value | humanizePercentage }} of the time.
   - alert: GsockConsumerIdle
     expr: gsock_group_consumer_idle_seconds > 60
     for: 5m

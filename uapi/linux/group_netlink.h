@@ -151,6 +151,7 @@ enum gsock_bearer_state {
  *   address
  * @GSOCK_PEER_REASON_RELAYED: the direct link has failed, and a third node
  *   forwards the datagrams
+ * @GSOCK_PEER_REASON_SLOW: replies take far longer than those of a quorum
  */
 enum gsock_peer_reason {
 	GSOCK_PEER_REASON_NONE,
@@ -163,6 +164,7 @@ enum gsock_peer_reason {
 	GSOCK_PEER_REASON_LOOPED,
 	GSOCK_PEER_REASON_EXPELLED,
 	GSOCK_PEER_REASON_RELAYED,
+	GSOCK_PEER_REASON_SLOW,
 };
 
 /**
@@ -361,6 +363,8 @@ enum {
 	GSOCK_A_PEER_DETOURS,
 	GSOCK_A_PEER_RELAYING,
 	GSOCK_A_PEER_LAST_MULTICAST_MS,
+	GSOCK_A_PEER_DELAY_US,
+	GSOCK_A_PEER_DELAYED_MS,
 
 	__GSOCK_A_PEER_MAX,
 	GSOCK_A_PEER_MAX = (__GSOCK_A_PEER_MAX - 1)
@@ -404,6 +408,8 @@ enum {
 	GSOCK_A_GROUP_SENT_BYTES,
 	GSOCK_A_GROUP_DELIVERED_BYTES,
 	GSOCK_A_GROUP_STALLS,
+	GSOCK_A_GROUP_HOLDUP_MS,
+	GSOCK_A_GROUP_BLOCKED_MS,
 
 	__GSOCK_A_GROUP_MAX,
 	GSOCK_A_GROUP_MAX = (__GSOCK_A_GROUP_MAX - 1)

@@ -180,6 +180,8 @@ definitions:
         doc: the administrator has expelled the node at this address
       - name: relayed
         doc: the direct link has failed, and a third node forwards the datagrams
+      - name: slow
+        doc: replies take far longer than those of a quorum
   -
     name: reject-reason
     type: enum
@@ -659,6 +661,16 @@ attribute-sets:
         doc: |
           Unstable. Time since the last IP multicast from this address; 0 if
           there was none.
+      - name: delay-us
+        type: u64
+        doc: |
+          Unstable. Like rtt-us, but the last late round trip while replies are
+          late, or the wait for one that is overdue.
+      - name: delayed-ms
+        type: u64
+        doc: |
+          Unstable. For how long the delay has exceeded a 24th of the detection
+          time; 0 if it does not.
   -
     name: peer-addr
     subset-of: peer
@@ -797,6 +809,16 @@ attribute-sets:
         type: u64
         doc: |
           Unstable. Attempts to send on this node that flow control has blocked.
+      - name: holdup-ms
+        type: u64
+        doc: |
+          Unstable. For how long senders on this node, or senders to it, have
+          kept waiting for credit; 0 if none has for three seconds.
+      - name: blocked-ms
+        type: u64
+        doc: |
+          Unstable. Total time for which senders on this node have waited for
+          credit.
   -
     name: member
     doc: A member or client of a group.
@@ -1117,7 +1139,8 @@ operations:
                         rx-bytes, epoch, version, version-min, version-max,
                         version-decided,
                         ping-ns, expulsions-synced, probes, probes-lost, relay,
-                        detours, relaying, last-multicast-ms ]
+                        detours, relaying, last-multicast-ms, delay-us,
+                        delayed-ms ]
     -
       name: group-get
       doc: |
@@ -1135,7 +1158,7 @@ operations:
                         xfer-tries, xfer-recipient, xfer-donor,
                         state-discarded, donors, synced-donors, awaited-node,
                         waiting-node, conflict-node, type, secure, sent-bytes,
-                        delivered-bytes, stalls ]
+                        delivered-bytes, stalls, holdup-ms, blocked-ms ]
       dump:
         reply: *group
     -

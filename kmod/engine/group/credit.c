@@ -323,6 +323,7 @@ static void gpe_credit_report_slow(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	if (!gpe_credit_peer_blocked(cr))
 		return;
 	GPE_TRACE(backpressure, grp->host, cr->id);
+	gpe_holdup_note(&grp->holdup, ctx->now);
 	if (ctx->now < cr->rx_blocked_ns + GPE_CREDIT_SLOW_NS)
 		return;
 

@@ -289,6 +289,7 @@ static void gpe_group_release_host(struct gpe_ctx *ctx, struct gpe_group *grp)
 	gpe_group_schedule_successors(ctx, grp);
 	grp->host = NULL;
 	list_del_init(&grp->blocked_link);
+	gpe_holdup_unblock(&grp->holdup, ctx->now);
 	gpe_group_reap(ctx, grp);
 
 	/* Request another step: a lone node gets no packet to cause one. */
@@ -437,6 +438,7 @@ static void gpe_wake_output(struct gpe_ctx *ctx)
 		grp->woken_ns = ctx->now;
 		grp->wake_due = false;
 		list_del_init(&grp->blocked_link);
+		gpe_holdup_unblock(&grp->holdup, ctx->now);
 	}
 
 	ctx->groups.wake_due = still_due;

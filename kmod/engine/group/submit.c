@@ -222,6 +222,8 @@ static int gpe_submit_blocked(struct gpe_ctx *ctx, struct gpe_group *grp,
 		gpe_count(ctx, GPE_CNT_BLOCKED_CREDIT);
 	if (grp && (by_credit || by_window))
 		grp->stalls++;
+	if (grp && by_credit)
+		gpe_holdup_block(&grp->holdup, ctx->now);
 
 	/* New credit and window space wake only the groups on this list. */
 	if (grp && list_empty(&grp->blocked_link))

@@ -8,6 +8,7 @@
 #include "base/ctx.h"
 #include "wire/item.h"
 #include "group/credit.h"
+#include "group/holdup.h"
 #include "group/load.h"
 #include "group/marker.h"
 
@@ -76,6 +77,7 @@ struct gpe_group {
 	u64 sent;
 	u64 delivered_bytes;
 	u64 sent_bytes;
+	struct gpe_holdup holdup;
 	u64 stalls; /* sends blocked by flow control */
 	char name[GPE_NAME_MAX + 1];
 };

@@ -75,6 +75,8 @@ static const struct reason peer_reasons[] = {
 	[GSOCK_PEER_REASON_EXPELLED] = { "expelled",
 		"expelled by the administrator, until gsockctl node readmit" },
 	[GSOCK_PEER_REASON_RELAYED] = { "relayed", "the direct link has failed" },
+	[GSOCK_PEER_REASON_SLOW] = { "slow",
+		"slow: replies take far longer than those of a quorum" },
 };
 
 static const struct reason fault_reasons[] = {

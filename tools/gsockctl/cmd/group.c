@@ -43,6 +43,8 @@ const struct field group_fields[] = {
 	{ "blocked_by", GSOCK_A_GROUP_BLOCKED_BY, FIELD_NUM },
 	{ "blocking", GSOCK_A_GROUP_BLOCKING, FIELD_NUM },
 	{ "slow_node", GSOCK_A_GROUP_SLOW_NODE, FIELD_NUM },
+	{ "holdup_ms", GSOCK_A_GROUP_HOLDUP_MS, FIELD_NUM },
+	{ "blocked_ms", GSOCK_A_GROUP_BLOCKED_MS, FIELD_NUM },
 	{ "xfer_tries", GSOCK_A_GROUP_XFER_TRIES, FIELD_NUM },
 	{ "xfer_recipient", GSOCK_A_GROUP_XFER_RECIPIENT, FIELD_NUM },
 	{ "state_discarded", GSOCK_A_GROUP_STATE_DISCARDED, FIELD_NUM },

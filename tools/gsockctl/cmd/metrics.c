@@ -121,6 +121,12 @@ static const struct attr_metric peer_metrics[] = {
 	  "Times that a third node has replaced the direct link." },
 	{ "gsock_peer_round_trip_seconds", GSOCK_A_PEER_RTT_US, 1e-6,
 	  "Smoothed round-trip time; absent while it is unknown." },
+	{ "gsock_peer_delayed_seconds", GSOCK_A_PEER_DELAYED_MS, 1e-3,
+	  "Time for which round trips have taken over a 24th of the detection "
+	  "time." },
+	{ "gsock_peer_slow", GSOCK_A_PEER_REASON, IS_SET,
+	  "1 if the peer replies so late that this node does not wait for "
+	  "it." },
 	{ "gsock_peer_probes", GSOCK_A_PEER_PROBES, 1,
 	  "Recent probes that sample the loss on the path; at most 31." },
 	{ "gsock_peer_probes_lost", GSOCK_A_PEER_PROBES_LOST, 1,
@@ -152,6 +158,9 @@ static void put_peer(struct prom *p, const struct gsock_rec *peer,
 	/* An unknown or outdated round-trip time must not look like a measurement. */
 	if (m->attr == GSOCK_A_PEER_RTT_US && (!value || !up))
 		return;
+	if (m->attr == GSOCK_A_PEER_REASON &&
+	    gsock_rec_num(peer, m->attr) != GSOCK_PEER_REASON_SLOW)
+		value = 0;
 
 	addr_text(peer, ip);
 	snprintf(address, sizeof(address),
@@ -192,6 +201,11 @@ static const struct attr_metric group_metrics[] = {
 	{ "gsock_group_stalled", GSOCK_A_GROUP_SLOW_NODE, IS_SET,
 	  "1 if a slow consumer on any node has blocked a sender for a "
 	  "second." },
+	{ "gsock_group_blocked_seconds_total", GSOCK_A_GROUP_BLOCKED_MS, 1e-3,
+	  "Time for which senders on this node have waited for readers." },
+	{ "gsock_group_holdup_seconds", GSOCK_A_GROUP_HOLDUP_MS, 1e-3,
+	  "Time since senders on this node, or to it, began to wait for "
+	  "readers again and again." },
 	{ "gsock_group_held_messages", GSOCK_A_GROUP_BACKLOG, 1,
 	  "Messages held back for ordering or for a later view." },
 	{ "gsock_group_unread_records", GSOCK_A_GROUP_QUEUED, 1,
@@ -217,6 +231,7 @@ static const struct attr_metric group_metrics[] = {
 static bool is_in_trouble(const struct gsock_rec *group)
 {
 	return gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE) ||
+	       gsock_rec_num(group, GSOCK_A_GROUP_HOLDUP_MS) ||
 	       gsock_rec_num(group, GSOCK_A_GROUP_WAITING_NODE) ||
 	       gsock_rec_num(group, GSOCK_A_GROUP_CONFLICT_NODE) ||
 	       gsock_rec_num(group, GSOCK_A_GROUP_XFER_TRIES) ||

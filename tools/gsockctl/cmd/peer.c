@@ -40,6 +40,8 @@ const struct field peer_fields[] = {
 	{ "last_seen_ms", GSOCK_A_PEER_LAST_SEEN_MS, FIELD_NUM },
 	{ "last_multicast_ms", GSOCK_A_PEER_LAST_MULTICAST_MS, FIELD_NUM },
 	{ "rtt_us", GSOCK_A_PEER_RTT_US, FIELD_NUM },
+	{ "delay_us", GSOCK_A_PEER_DELAY_US, FIELD_NUM },
+	{ "delayed_ms", GSOCK_A_PEER_DELAYED_MS, FIELD_NUM },
 	{ "probes", GSOCK_A_PEER_PROBES, FIELD_NUM },
 	{ "probes_lost", GSOCK_A_PEER_PROBES_LOST, FIELD_NUM },
 	{ "mtu", GSOCK_A_PEER_MTU, FIELD_NUM },

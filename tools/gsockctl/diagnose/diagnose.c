@@ -16,6 +16,7 @@
 #include "diagnose/key.h"
 #include "diagnose/node.h"
 #include "diagnose/peer.h"
+#include "diagnose/slow.h"
 #include "diagnose/util.h"
 #include "diagnose/version.h"
 #include "wait.h"
@@ -177,6 +178,7 @@ static void check_network(struct report *r)
 	check_size(r);
 	check_heartbeats(r);
 	check_incomplete(r);
+	check_slow_peers(r);
 	check_peers(r);
 	check_expected_votes(r, VOTES_CONFLICTING);
 	check_upgrade(r);

@@ -9,13 +9,18 @@
  * conflict if its state has updates that the group's lacks. A slow consumer is
  * a member whose unread messages block the senders.
  */
+#include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include "diagnose/group.h"
 #include "diagnose/util.h"
 #include "lookup.h"
 
 /* A state transfer is a problem from this many attempts on. */
 #define XFER_TRIES_MAX 3
+/* A reader is named once it has held up its senders for this long, and this much. */
+#define HOLDUP_MS 3000
+#define HOLDUP_PERCENT 50
 /* GSOCK_A_GROUP_AWAITED_NODE of a group that waits for all expected votes. */
 #define AWAITS_ALL_VOTES UINT32_MAX
 
@@ -221,11 +226,18 @@ void check_state_protection(struct report *r)
 }
 
 /* Report a slow consumer on another node. */
-static void report_remote_consumer(struct report *r, const char *group,
+static void report_remote_consumer(struct report *r,
+				   const struct gsock_rec *rec,
 				   unsigned int node)
 {
+	const char *group = gsock_rec_str(rec, GSOCK_A_GROUP_NAME);
+	uint64_t ms = gsock_rec_num(rec, GSOCK_A_GROUP_HOLDUP_MS);
 	unsigned int pid = only_member(r, group, node);
-	char text[NODE_TEXT_MAX];
+	char text[NODE_TEXT_MAX], ago[AGO_TEXT_MAX];
+
+	if (ms)
+		add_msg(r->notes, "group %s has been held up for %s", group,
+			ago_text(ms, ago));
 
 	view_node_text(r->now->node, node, text);
 	if (pid)
@@ -283,6 +295,76 @@ static void report_local_consumer(struct report *r,
 		process_text(pid, process), ago);
 }
 
+/* Return the percentage of the time since @before that local senders have waited. */
+static uint64_t blocked_percent(const struct gsock_rec *before,
+				const struct gsock_rec *group)
+{
+	uint64_t earlier = gsock_rec_num(before, GSOCK_A_GROUP_HOLDUP_MS);
+	uint64_t later = gsock_rec_num(group, GSOCK_A_GROUP_HOLDUP_MS);
+	uint64_t blocked = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_MS) -
+			   gsock_rec_num(before, GSOCK_A_GROUP_BLOCKED_MS);
+
+	if (!earlier || later <= earlier)
+		return 0;
+	return MIN(100 * blocked / (later - earlier), 100);
+}
+
+/* Note that the senders on this node mostly wait for a reader on @node. */
+static void note_remote_holdup(struct report *r, const struct gsock_rec *group,
+			       unsigned int node, const char *ago)
+{
+	const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
+	uint64_t percent = blocked_percent(group_before(r, group), group);
+	char text[NODE_TEXT_MAX], process[32] = "a member";
+	unsigned int pid;
+
+	if (percent < HOLDUP_PERCENT)
+		return;
+
+	pid = only_member(r, name, node);
+	if (pid)
+		snprintf(process, sizeof(process), "process %u", pid);
+	add_msg(r->notes,
+		"group %s has been held up for %s: senders here wait %" PRIu64
+		" %% of the time for %s of node %s: make it read faster",
+		name, ago, percent, process,
+		view_node_text(r->now->node, node, text));
+}
+
+static bool local_reader_blocks(const struct report *r,
+				const struct gsock_rec *group)
+{
+	return gsock_rec_num(group, GSOCK_A_GROUP_BLOCKING) ||
+	       gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY) ==
+		       node_num(r, GSOCK_A_NODE_ID);
+}
+
+/* Name the reader that sets the pace of a group which still moves. */
+static void check_holdup(struct report *r, const struct gsock_rec *group)
+{
+	unsigned int node = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
+	unsigned int pid = gsock_rec_num(group, GSOCK_A_GROUP_SLOWEST_PID);
+	uint64_t ms = gsock_rec_num(group, GSOCK_A_GROUP_HOLDUP_MS);
+	const struct gsock_rec *before = group_before(r, group);
+	char process[PROCESS_TEXT_MAX], ago[AGO_TEXT_MAX];
+
+	if (ms < HOLDUP_MS || !before)
+		return;
+
+	ago_text(ms, ago);
+	if (node && node != node_num(r, GSOCK_A_NODE_ID))
+		note_remote_holdup(r, group, node, ago);
+	if (pid && local_reader_blocks(r, group) &&
+	    local_reader_blocks(r, before))
+		add_msg(r->notes,
+			"group %s has been held up for %s: senders wait for "
+			"process %u (%s) here, which is %" PRIu64
+			" bytes behind: make it read faster",
+			gsock_rec_str(group, GSOCK_A_GROUP_NAME), ago, pid,
+			process_text(pid, process),
+			gsock_rec_num(group, GSOCK_A_GROUP_QUEUED_BYTES));
+}
+
 static void check_consumers(struct report *r, const struct gsock_rec *group)
 {
 	unsigned int self = node_num(r, GSOCK_A_NODE_ID);
@@ -298,12 +380,13 @@ static void check_consumers(struct report *r, const struct gsock_rec *group)
 	}
 
 	/* Flow control is no problem as long as the group moves. */
-	if (group_makes_progress(r, group))
+	if (group_makes_progress(r, group)) {
+		check_holdup(r, group);
 		return;
+	}
 
 	if (slow_node && slow_node != self)
-		report_remote_consumer(
-			r, gsock_rec_str(group, GSOCK_A_GROUP_NAME), slow_node);
+		report_remote_consumer(r, group, slow_node);
 	if (blocks_others || slow_node == self)
 		report_local_consumer(r, group);
 }

@@ -418,8 +418,9 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 
 	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF))
 		return;
-	/* check_expulsions() and check_incomplete() report these. */
-	if (reason == GSOCK_PEER_REASON_EXPELLED || is_unresolved(peer))
+	/* check_expulsions(), check_slow_peers() and check_incomplete() report these. */
+	if (reason == GSOCK_PEER_REASON_EXPELLED ||
+	    reason == GSOCK_PEER_REASON_SLOW || is_unresolved(peer))
 		return;
 
 	endpoint_text(peer, at);
