@@ -6,6 +6,7 @@
 # reproducible.
 #
 #   noise     a node's packets are lost, duplicated, reordered or corrupted
+#   slow      a node's link has a long delay or a low rate, in one direction
 #   drop_tx   all outgoing packets of a node are dropped
 #   drop_rx   all incoming packets of a node are dropped
 #   cut       a node's link is down
@@ -126,6 +127,17 @@ noise() { # noise in|out NODE
 		corrupt 0.$corrupt%
 }
 
+slow_link() { # slow_link in|out NODE
+	rnd 2
+	if [ $R = 0 ]; then
+		rnd 1500
+		link_qdisc "$1" "$2" replace netem limit 10000 delay $((R + 100))ms
+	else
+		rnd 1000
+		link_qdisc "$1" "$2" replace netem rate $((R + 100))kbit
+	fi
+}
+
 # blackhole replace|del FROM TO...: add or delete routes that drop all packets from node
 # FROM to the nodes TO. Errors are ignored, because an overlapping fault may have added
 # or deleted one of the routes already.
@@ -202,7 +214,7 @@ fault_start() {
 	[ -z "${fault_deadline[recreate $i]-}" ] || return
 	key="$1 $i"
 	case $1 in
-	noise | drop_tx | drop_rx)
+	noise | slow | drop_tx | drop_rx)
 		local direction=in
 		rnd 2
 		[ $R = 0 ] || direction=out
@@ -212,6 +224,8 @@ fault_start() {
 		[ -z "${fault_deadline[$key]-}" ] || return
 		if [ "$1" = noise ]; then
 			noise $direction $i
+		elif [ "$1" = slow ]; then
+			slow_link $direction $i
 		else
 			link_qdisc $direction $i replace netem loss 100%
 		fi
@@ -267,8 +281,8 @@ fault_stop() {
 	esac
 }
 
-kinds=(noise noise noise noise drop_tx drop_rx cut pair pair split kill kill kill
-	stop stop stop recreate bearer cpu mem)
+kinds=(noise noise noise noise slow drop_tx drop_rx cut pair pair split kill kill
+	kill stop stop stop recreate bearer cpu mem)
 kind_queue=()
 
 # Refill the queue of fault kinds in random order. The first pass contains each kind
