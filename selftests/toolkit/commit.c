@@ -294,6 +294,13 @@ static void revive(unsigned int set)
 	}
 }
 
+/* Return whether the victim waits for the data of a request that reached nobody else. */
+static bool lost_only_copy(const struct gsock_commit_status *s)
+{
+	return strstr(s->text, "damaged: waits") &&
+	       !(txn_of(s->id)->prepared & ~(1 << w->victim));
+}
+
 /* Bring everything back, and check termination. After a wipe, an operator may help. */
 static void settle(void)
 {
@@ -306,7 +313,9 @@ static void settle(void)
 		if (tries == 40)
 			sim_fail("termination: the participants stay busy");
 		s = &w->client->result.status[tries % N];
-		if (w->wiped && tries > 10 && s->blocked)
+		if (tries > 10 && lost_only_copy(s))
+			wipe(w->victim);
+		else if (w->wiped && tries > 10 && s->blocked)
 			call(txn_of(s->id)->outcome == COMMIT ?
 				     GSOCK_COMMIT_FORCE_COMMIT :
 				     GSOCK_COMMIT_FORCE_ABORT,
@@ -963,7 +972,10 @@ static void damage_database(void)
 	sim_damage_randomly(sim_node(w->victim), DB_PATH, NULL);
 }
 
-/* The database of one participant is damaged again and again. No operator helps. */
+/*
+ * The database of one participant is damaged again and again. An operator helps only if
+ * that has destroyed the one copy of a request.
+ */
 SIM_RANDOM(commit, damage)
 {
 	struct client *c;
