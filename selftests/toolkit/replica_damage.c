@@ -491,10 +491,14 @@ SIM_SCENARIO(damage, hole_in_write_ahead_log)
 		uint8_t old_stamp[2 * SIM_SECTOR];
 		size_t len, end;
 
-		sim_call(P(place), place == NEW_HEADER ? reset_write_ahead_log :
-							 checkpoint);
-		if (place == NEW_HEADER)
+		sim_call(P(place), checkpoint);
+		if (place == NEW_HEADER) {
+			/* The former log is so short that the new one covers it. */
+			writes(1);
+			sim_run(2 * TICK_MS);
+			sim_call(P(place), reset_write_ahead_log);
 			sim_damage(node, WAL_PATH, SIM_LOST_WRITE, 0);
+		}
 		memcpy(old_stamp, sim_file(node, STAMP_PATH, &len),
 		       sizeof(old_stamp));
 		writes(1);
