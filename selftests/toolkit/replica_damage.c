@@ -233,6 +233,35 @@ SIM_SCENARIO(damage, summary_is_outdated)
 	expect_refill(2, 1000, "the log is corrupt");
 }
 
+static void propose_quota(struct sim_proc *p)
+{
+	uint64_t bytes = htobe64(1 << 30);
+
+	SIM_CHECK(!rsm_propose(rsm_of(p->node->index), ENTRY_QUOTA, &bytes,
+			       sizeof(bytes)));
+}
+
+static void forget_quota(struct sim_proc *p)
+{
+	struct rsm *r = rsm_of(p->node->index);
+
+	r->disk.quota = 0;
+	SIM_CHECK(!log_begin(r) && !log_save(r) && !log_commit(r));
+}
+
+/* Likewise for the quota. The former summary has a valid checksum. */
+SIM_SCENARIO(damage, quota_is_outdated)
+{
+	start_quiet(3);
+	SIM_CHECK(sim_call(P(0), propose_quota));
+	SIM_AWAIT(rsm_of(2)->disk.quota, 1000);
+
+	SIM_CHECK(sim_call(P(2), forget_quota));
+	stop(2);
+	host_start(2);
+	expect_refill(2, 1000, "the log is corrupt");
+}
+
 static void close_replica(struct sim_proc *p)
 {
 	struct host *h = p->arg;

@@ -892,6 +892,44 @@ static int check_stamp(struct rsm *r)
 	return 0;
 }
 
+/* Fail unless the last entry of @kind, if the log has one, has the data in @expected. */
+static int check_last_entry(struct rsm *r, enum entry_kind kind,
+			    const struct wbuf *expected)
+{
+	uint64_t differs;
+	int err;
+
+	if (expected->failed)
+		return rsm_nomem(r);
+
+	err = db_num(&r->db, &differs,
+		     "SELECT data != ? FROM log WHERE kind = ?"
+		     " ORDER BY idx DESC LIMIT 1",
+		     "bn", rbuf_of(expected->data, expected->len),
+		     (uint64_t)kind);
+	if (err)
+		return err;
+	return differs ? fail_corrupt(r) : 0;
+}
+
+/* With other limits, this replica would admit other writes than the rest. */
+static int check_limits(struct rsm *r)
+{
+	struct wbuf quota = {}, room = {};
+	int err;
+
+	put_num(&quota, r->disk.quota, 8);
+	room_put(&room, &r->disk.room);
+
+	err = check_last_entry(r, ENTRY_QUOTA, &quota);
+	if (!err)
+		err = check_last_entry(r, ENTRY_ROOM, &room);
+
+	free(quota.data);
+	free(room.data);
+	return err;
+}
+
 /* A lost write can leave a former summary beside the current log. */
 static int check_summary(struct rsm *r)
 {
@@ -903,14 +941,19 @@ static int check_summary(struct rsm *r)
 		     "nn", (uint64_t)ENTRY_ROSTER, r->disk.roster_index);
 	if (err)
 		return err;
-	return last_roster ? fail_corrupt(r) : 0;
+	if (last_roster)
+		return fail_corrupt(r);
+
+	return check_limits(r);
 }
 
 int log_read_summary(struct rsm *r)
 {
 	int err = read_summary(r);
 
-	return err ?: check_summary(r);
+	if (err)
+		return err;
+	return check_summary(r);
 }
 
 /* This finds what has happened to the files while no process had them open. */
