@@ -107,6 +107,7 @@ restore() {
 		has /1 new1 && has /3 new3 && ! kv get /2
 }
 check 'the output can be restored' restore
+check 'a replica that runs is refused' gives 1 'is in use' salvage "$T/d" "$T/busy"
 
 intact() {
 	stop d && gives 0 '2 keys are in' salvage "$T/d" "$T/intact" &&

@@ -95,6 +95,21 @@ static int fail_errno(struct job *job, const char *action, const char *path)
 			path);
 }
 
+/* Return whether another process has locked the file, as a replica does while it runs. */
+static bool is_in_use(const char *path)
+{
+	struct flock lock = { .l_type = F_RDLCK };
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	bool locked;
+
+	if (fd < 0)
+		return false;
+
+	locked = !fcntl(fd, F_GETLK, &lock) && lock.l_type != F_UNLCK;
+	close(fd);
+	return locked;
+}
+
 /* Note the age of the files in @dir. One that may not be read must not pass for lost. */
 static int check_files(struct job *job, const char *dir)
 {
@@ -116,6 +131,14 @@ static int check_files(struct job *job, const char *dir)
 		if (!S_ISREG(st.st_mode))
 			return kit_fail(job->cmd->loop, -EINVAL,
 					"%s is not a regular file", path);
+
+		/* Files that change while they are read would look damaged, or complete. */
+		if (is_in_use(path))
+			return kit_fail(job->cmd->loop, -EBUSY,
+					"%s is in use: stop its replica or "
+					"participant first",
+					path);
+
 		job->time_ms = MAX(job->time_ms, st.st_mtime * UINT64_C(1000));
 	}
 	return 0;
