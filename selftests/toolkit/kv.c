@@ -217,6 +217,8 @@ SIM_SCENARIO(kv, refusals)
 	SIM_CHECK(KVT(c, DEL("a"), IF_VALUE("a", "1")).error == -EINVAL);
 	SIM_CHECK(KVT(c, DEL("a"), OP(COMPACT)).error == -EINVAL);
 	SIM_CHECK(KVT(c, DEL("a", .reserved = 1)).error == -EINVAL);
+	SIM_CHECK(KVT(c, DEL("a", .end_len = 1)).error == -EINVAL);
+	SIM_CHECK(KVT(c, OP(PUT, .key = "a", .len = 1)).error == -EINVAL);
 	SIM_CHECK(KVT(c, DEL("a", .flags = 1U << 20)).error == -EINVAL);
 	SIM_CHECK(KVT(c, { .type = 256 + GSOCK_KV_DEL, .key = "a" }).error ==
 		  -EINVAL);

@@ -126,7 +126,7 @@ enum gsock_kv_op_flag {
  *	and without a flag, the range is @key alone.
  * @end_len: bytes in @end; with 0, @end is a string or NULL
  * @value: the value
- * @len: bytes in @value
+ * @len: bytes in @value. Unlike a key, a value is never a string: with 0, it is empty.
  * @num: an operand, a limit, an addend or a time to live
  * @revision: a revision
  * @lease: the ID of a lease
@@ -236,6 +236,8 @@ struct gsock_kv_response {
  * error it has no effect:
  *
  * * -ECONNREFUSED: the store does not serve.
+ * * -ENOSPC: the store is full; see SPACE in gsock-store(1).
+ * * -EPROTONOSUPPORT: the version of the store does not support the request.
  * * -ESTALE: the transaction names a revision, a version or a lease, and the store or
  *   shard has been recovered since the client last got this error. Read the keys again.
  * * -ERANGE: the revision has been compacted.

@@ -91,6 +91,12 @@ static struct rbuf end_of_prefix(struct rbuf prefix, uint8_t buf[KV_BOUND_MAX])
 	return rbuf_of(buf, len);
 }
 
+static bool lacks_data(const struct gsock_kv_op *op)
+{
+	return (!op->key && op->key_len) || (!op->end && op->end_len) ||
+	       (!op->value && op->len);
+}
+
 const char *kit_kv_put_op(struct wbuf *b, const struct gsock_kv_op *op)
 {
 	struct rbuf key = given_key(op->key, op->key_len);
@@ -106,6 +112,8 @@ const char *kit_kv_put_op(struct wbuf *b, const struct gsock_kv_op *op)
 		return LONG_KEY;
 	if (op->len > GSOCK_KV_VALUE_MAX)
 		return LONG_VALUE;
+	if (lacks_data(op))
+		return "a key, an end or a value is NULL, but has a length";
 
 	/* The replicas know only ranges. */
 	if (flags & GSOCK_KV_PREFIX) {
