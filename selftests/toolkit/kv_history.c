@@ -141,6 +141,48 @@ SIM_SCENARIO(kv, pages_overtaken)
 	kvt_exit(reader);
 }
 
+/* At this speed, a page takes longer than the first attempt of a call lasts. */
+#define SLOW_BYTES_PER_MS 100
+#define LARGE_REPLY (100 << 10)
+
+static int large_replies;
+
+static void send_slowly(struct sim_proc *p, const struct kit_dest *dest,
+			const void *data, size_t len)
+{
+	if (p->node->index >= KVT_REPLICAS || len < LARGE_REPLY / 4)
+		return;
+	if (len >= LARGE_REPLY)
+		large_replies++;
+	sim_sleep(len / SLOW_BYTES_PER_MS);
+}
+
+/* A list and a watch get through, and the list needs each page only once. */
+SIM_SCENARIO(kv, slow_link)
+{
+	struct kvt_client *reader;
+
+	kvt_start(KVT_REPLICAS + 1, 0);
+	sim->latency_us = 100;
+	reader = connected_client(KVT_REPLICAS);
+	fill(reader, "k", 20, kvt_text('v', 30000));
+	sim_run(2000);
+
+	large_replies = 0;
+	sim->on_send = send_slowly;
+	SIM_CHECK(!VERIFY(reader, LIST("k")).error);
+	SIM_CHECK(large_replies == 2);
+	kvt_exit(reader);
+
+	/* This client has had no result that would tell it the speed. */
+	reader = connected_client(KVT_REPLICAS);
+	WATCH(reader, LIST("big"));
+	sim_run(1000);
+	VERIFY(reader, PUT("big", kvt_text('v', 320000)));
+	kvt_await_watches(reader);
+	kvt_exit(reader);
+}
+
 /* The keys "a" and "z" always have the same value, and a page ends between them. */
 static struct pair {
 	int attempts;

@@ -36,6 +36,10 @@
 #define RECONNECT_MS 100
 /* How often the time for an attempt is doubled, at most. */
 #define BACKOFF_MAX 2
+/* The same if one replica replies, since it may send the largest result on a slow link. */
+#define SINGLE_BACKOFF_MAX 4
+/* A result of this size shows the speed of the link. */
+#define TIMED_RESULT_MIN (32 << 10)
 /* The highest position that has a bit in tally.votes. */
 #define POSITION_MAX 30
 /* Different replies to one attempt; a store has no more voters than this. */
@@ -100,6 +104,7 @@ struct tally {
  * @attempts: counts the attempts that have failed
  * @backoff: the time for an attempt has been doubled so many times
  * @query: the id of the current attempt, or 0
+ * @sent_at: when that was sent, on the clock of kit_now()
  * @declined: all replies to this attempt so far say that it was not executed
  * @first: the first reply of a replica that has executed this attempt, without its name
  * @tallies: what those replicas have returned
@@ -126,6 +131,7 @@ struct call {
 	unsigned int attempts;
 	unsigned int backoff;
 	uint32_t query;
+	uint64_t sent_at;
 	bool declined;
 	struct reply first;
 	struct tally tallies[TALLIES_MAX];
@@ -150,6 +156,7 @@ struct call {
  * @generation: counts the recoveries of the store that the client has noticed
  * @reported_generation: the value of @generation at the last -ESTALE
  * @majority: how many replies the last call has needed, or 0
+ * @transfer_ms: the time that the largest result would take at the speed of the last large one
  * @calls: the outstanding calls, oldest first
  * @ncalls: their number
  * @npolls: the number of polls among them
@@ -170,6 +177,7 @@ struct gsock_client {
 	unsigned int generation;
 	unsigned int reported_generation;
 	unsigned int majority;
+	uint64_t transfer_ms;
 	TAILQ_HEAD(, call) calls;
 	unsigned int ncalls;
 	unsigned int npolls;
@@ -696,6 +704,21 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	}
 }
 
+/* The attempt is complete. Learn from a large result how long the link needs. */
+static void note_speed(struct call *call)
+{
+	struct gsock_client *c = call->client;
+	size_t len = call->accepted->result.len;
+	uint64_t elapsed = kit_now(c->loop) - call->sent_at;
+
+	/* The time of a poll includes that for which the replica has held it. */
+	if (len < TIMED_RESULT_MIN || call->type == STORE_POLL)
+		return;
+
+	c->transfer_ms = MIN(elapsed * GSOCK_CALL_MAX / len,
+			     STORE_ATTEMPT_MS << SINGLE_BACKOFF_MAX);
+}
+
 static struct call *find_call(struct gsock_client *c, uint32_t query)
 {
 	struct call *call;
@@ -740,12 +763,17 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 			name_dissenters(
 				call, "a majority has outvoted the result of");
 		note_position(call);
+		note_speed(call);
 		if (call->probing)
 			end_probe(call);
 		else
 			finish(call, 0);
 	} else if (ret < 0) {
 		finish(call, ret);
+	} else if (last_reply && call->type == STORE_POLL && call->backoff) {
+		/* The poll had merely no result, and the link was not the cause. */
+		call->backoff = 0;
+		wake_in(call, 0);
 	} else if (last_reply) {
 		retry_later(call);
 	}
@@ -872,6 +900,28 @@ static struct kit_dest next_query(struct call *call)
 	return dest;
 }
 
+/*
+ * Return the time for an attempt. A reply that is given up still crosses the link, ahead of
+ * the next one, so a time that is too short would keep all of them from arriving.
+ */
+static uint64_t attempt_ms(const struct call *call)
+{
+	uint64_t ms = STORE_ATTEMPT_MS << call->backoff;
+
+	if (needs_majority(call) || call->type == STORE_ADMIN)
+		return ms;
+	return MAX(ms, call->client->transfer_ms);
+}
+
+static void back_off(struct call *call)
+{
+	unsigned int limit = needs_majority(call) ? BACKOFF_MAX :
+						    SINGLE_BACKOFF_MAX;
+
+	if (call->type != STORE_ADMIN)
+		call->backoff = MIN(call->backoff + 1, limit);
+}
+
 static void attempt(struct call *call)
 {
 	struct gsock_client *c = call->client;
@@ -899,9 +949,10 @@ static void attempt(struct call *call)
 	/* If the kernel drops replies, the others do not prove that all have declined. */
 	call->declined = !dest.query.replies;
 	call->query = dest.query.id;
+	call->sent_at = kit_now(c->loop);
 	forget_tallies(call);
 
-	wake_in(call, STORE_ATTEMPT_MS << call->backoff);
+	wake_in(call, attempt_ms(call));
 }
 
 /* An attempt has timed out. Without a quorum, no replica can give the reason. */
@@ -956,11 +1007,10 @@ static void call_timer(struct kit_timer *timer)
 		return;
 	}
 
-	/* A slow store must get the time to reply. */
+	/* A slow store, or a slow link, must get the time to reply. */
 	if (timed_out) {
 		call->attempts++;
-		if (needs_majority(call) && call->backoff < BACKOFF_MAX)
-			call->backoff++;
+		back_off(call);
 		abandon_attempt(call);
 	}
 
