@@ -21,6 +21,8 @@ explain() { tail -n 4 "$T"/*.log; }
 
 ip netns add n1 && make_standalone n1
 start() {
+	# The child may empty the log only after the caller has read that of an earlier run.
+	: >"$T/$1.log"
 	nsenter -n/run/netns/n1 gsock store serve conf "$T/$1" -n "$1" >"$T/$1.log" 2>&1 &
 	pid[$1]=$!
 }

@@ -32,6 +32,8 @@ figure() {
 
 # start NAME NODE COMMAND...: run COMMAND in the background, with output to NAME.log.
 start() {
+	# The child may empty the log only after the caller has read that of an earlier run.
+	: >"$dir/$1.log"
 	/bin/nsenter "-n/run/netns/n$2" "${@:3}" >"$dir/$1.log" 2>&1 &
 	pid[$1]=$!
 }
