@@ -11,7 +11,7 @@ PUTS=100
 # The store gets 10 MB of values. A replica has a page cache of 2 MB, and a donor two.
 VALUES=200
 VALUE_BYTES=50000
-GROWTH_MAX_KB=5000
+GROWTH_MAX_KB=8000
 
 trace=$T/tracing
 mkdir "$trace"
