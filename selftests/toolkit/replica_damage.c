@@ -147,6 +147,19 @@ SIM_SCENARIO(damage, page_at_rest)
 	expect_refill(2, SCRUB_MS, "the block at byte");
 }
 
+static void delete_wal(struct sim_proc *p)
+{
+	SIM_CHECK(!sim_unlink(DB_PATH "-wal"));
+}
+
+/* Commits to the open file would succeed, and be gone at the next start. */
+SIM_SCENARIO(damage, file_is_deleted)
+{
+	start_quiet(3);
+	SIM_CHECK(sim_call(P(2), delete_wal));
+	expect_refill(2, 2 * TICK_MS, "deleted or truncated");
+}
+
 SIM_SCENARIO(damage, write_ahead_log_at_rest)
 {
 	size_t len;

@@ -187,6 +187,11 @@ bool db_write_failed(const struct db *db);
  * device has them. Return 1, 0 at the end of the pass, or an error such as -EUCLEAN.
  */
 int db_scrub(struct db *db, struct db_scrub *scrub, size_t bytes);
+/*
+ * Fail with -EUCLEAN if a file of @db was deleted or truncated. Writes through the open
+ * descriptors would still succeed, and be lost. This costs three calls of stat(2).
+ */
+int db_check_files(struct db *db);
 /* Let the writes of @db shrink its reserve file, or with @use false, no longer. */
 void db_use_reserve(struct db *db, bool use);
 

@@ -582,14 +582,31 @@ static size_t known_regions(const struct memory *m)
 	return n;
 }
 
-static int check_not_moved(struct db *db)
+/* Return whether the file at @path is too short for what was written to it as @kind. */
+static bool is_cut_short(const struct db *db, enum file_kind kind,
+			 const char *path)
 {
+	size_t regions = known_regions(&db->pages->memory[kind]);
+
+	return regions && db_file_size(path) < region_start(kind, regions);
+}
+
+int db_check_files(struct db *db)
+{
+	const char *path = sqlite3_db_filename(db->sql, "main");
 	int moved = 0;
 
 	sqlite3_file_control(db->sql, NULL, SQLITE_FCNTL_HAS_MOVED, &moved);
 	if (moved)
 		return kit_fail(db->loop, -EUCLEAN,
 				"%s was deleted or replaced", db->path);
+
+	if (is_cut_short(db, MAIN_FILE, path) ||
+	    is_cut_short(db, WAL_FILE, sqlite3_filename_wal(path)))
+		return kit_fail(db->loop, -EUCLEAN,
+				"%s or its write-ahead log was deleted or "
+				"truncated",
+				db->path);
 	return 0;
 }
 
@@ -601,7 +618,7 @@ int db_scrub(struct db *db, struct db_scrub *scrub, size_t bytes)
 	int err;
 
 	if (kind == FILE_KINDS)
-		return check_not_moved(db);
+		return db_check_files(db);
 	file = file_of(db, kind);
 
 	/* What is appended later waits for the next pass, so that each pass ends. */

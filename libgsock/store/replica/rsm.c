@@ -620,7 +620,11 @@ static void tick_timer(struct kit_timer *timer)
 		return;
 	}
 
-	err = volume_tick(r);
+	/* A damaged replica that is joining again has closed its database. */
+	if (r->db.sql)
+		err = db_check_files(&r->db);
+	if (!err)
+		err = volume_tick(r);
 	if (!err)
 		err = ack_tick(r);
 	rsm_settle(r, err);
