@@ -134,9 +134,12 @@ space_returns() {
 }
 check 'the history and the log give their space back after a compaction' space_returns
 
+# Without compaction, the history and the log would have 4 MB each. The reserve file has
+# a size of its own.
+database_is_small() { [ "$(cat "$T"/a/replica.db{,-wal} | wc -c)" -lt 2000000 ]; }
 overwrites() {
 	retain=100 new_store 100m 100m 100m && gives 0 ' 0 rejected' load /hot/ 10 1000 4000 8 &&
-		wait_for 60 smaller_than 6000
+		wait_for 60 database_is_small
 }
 check 'overwrites of the same keys leave the files small' overwrites
 
