@@ -415,7 +415,9 @@ static int describe_store(struct job *job, const struct input *first)
 		input->done = true;
 		err = add_sources(job, input->dir);
 	}
-	return err ?: describe_sources(job);
+	if (err)
+		return err;
+	return describe_sources(job);
 }
 
 static int copy_state(struct job *job, struct source_state *base)
@@ -431,7 +433,9 @@ static int copy_state(struct job *job, struct source_state *base)
 				  s->summary.len);
 
 	err = rebuild_copy(rb, base);
-	return err ?: rebuild_run(rb, job->paths);
+	if (err)
+		return err;
+	return rebuild_run(rb, job->paths);
 }
 
 /* Get the name and the id under which clients know the store, as far as they are known. */
@@ -790,7 +794,9 @@ static int salvage_program(struct job *job, const struct input *input)
 		add_finding(job, "snapshot");
 		say(job, "missing: the snapshot\n");
 	}
-	return err ?: write_commands(job, saved, job->rebuild->sources->index);
+	if (err)
+		return err;
+	return write_commands(job, saved, job->rebuild->sources->index);
 }
 
 /* ---- participants of atomic commit ---- */

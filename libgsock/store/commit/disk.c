@@ -503,7 +503,9 @@ static int commit(struct commit_disk *d, const struct change *change)
 		return 0;
 
 	err = repair(d, err);
-	return err ?: try_commit(d, change);
+	if (err)
+		return err;
+	return try_commit(d, change);
 }
 
 static int get_record(struct commit_disk *d, uint64_t id,
@@ -515,7 +517,9 @@ static int get_record(struct commit_disk *d, uint64_t id,
 		return 0;
 
 	err = repair(d, err);
-	return err ?: find_record(d, id, record);
+	if (err)
+		return err;
+	return find_record(d, id, record);
 }
 
 static int verify_database(struct commit_disk *d)
@@ -527,7 +531,9 @@ static int verify_database(struct commit_disk *d)
 	do
 		ret = db_scrub(&d->db, &position, SCRUB_STEP_BYTES);
 	while (ret > 0);
-	return ret ?: find_record(d, 0, &unused);
+	if (ret)
+		return ret;
+	return find_record(d, 0, &unused);
 }
 
 int commit_disk_scrub(struct commit_disk *d)
@@ -842,7 +848,9 @@ int commit_disk_offer(struct commit_disk *d, struct rbuf request)
 	if (err)
 		return err;
 	err = commit_disk_stamp(d);
-	return err ?: 1;
+	if (err)
+		return err;
+	return 1;
 }
 
 int commit_disk_get(struct commit_disk *d, struct commit_peer *p)

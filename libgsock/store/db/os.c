@@ -232,7 +232,9 @@ static int move_file(int from, const char *file, const char *subdir)
 	if (!ret)
 		ret = fsync(to);
 	close(to);
-	return ret ?: fsync(from);
+	if (ret)
+		return ret;
+	return fsync(from);
 }
 
 int db_move_aside(struct gsock_loop *loop, const char *dir, const char *file,

@@ -88,7 +88,9 @@ int kv_complete_keys(struct rebuild *rb)
 		rb->r.sums = saved;
 		err = db_exec(db, "ROLLBACK TO keys", "");
 	}
-	return err ?: db_exec(db, "RELEASE keys", "");
+	if (err)
+		return err;
+	return db_exec(db, "RELEASE keys", "");
 }
 
 static int fail_lost_value(struct rebuild *rb, struct rbuf key, uint64_t count)

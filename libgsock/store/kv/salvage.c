@@ -73,7 +73,9 @@ static int prepare_older(struct job *job)
 	int err;
 
 	err = db_exec(job->db, "CREATE INDEX by_key ON kv_history(key)", "");
-	return err ?: db_prepare(job->db, select_older, &job->older);
+	if (err)
+		return err;
+	return db_prepare(job->db, select_older, &job->older);
 }
 
 /* Report the key of @finding, whose change at @position is lost. */
@@ -149,7 +151,9 @@ static int list_keys(struct rebuild *rb)
 		return err;
 
 	err = db_exec(db, "INSERT OR IGNORE INTO listed SELECT id FROM kv", "");
-	return err ?: kv_complete_keys(rb);
+	if (err)
+		return err;
+	return kv_complete_keys(rb);
 }
 
 static int read_numbers(struct db *db, struct kv_salvage *s)

@@ -228,10 +228,10 @@ static int seal_summary(struct rsm *r)
 	if (ret > 0)
 		ret = db_hash_row(&r->db, row, COLUMN_CHECKSUM, &hash, &bytes);
 	sqlite3_finalize(row);
+	if (ret)
+		return ret;
 
-	return ret   ?:
-		       db_exec(&r->db, "UPDATE replica SET checksum = ?", "n",
-			       hash);
+	return db_exec(&r->db, "UPDATE replica SET checksum = ?", "n", hash);
 }
 
 int log_save(struct rsm *r)
@@ -1065,7 +1065,9 @@ static int activate(struct rsm *r, bool empty)
 	db_use_reserve(&r->db, true);
 	err = db_activate(&r->db, APPLICATION_ID, empty ? sql : "");
 	sqlite3_free(sql);
-	return err ?: prepare_statements(r);
+	if (err)
+		return err;
+	return prepare_statements(r);
 }
 
 int log_create(struct rsm *r)
@@ -1081,7 +1083,9 @@ int log_create(struct rsm *r)
 	forget_disk(r);
 	err = db_rebuild_begin(&r->db, r->loop, r->dir, APPLICATION_ID, sql);
 	sqlite3_free(sql);
-	return err ?: prepare_statements(r);
+	if (err)
+		return err;
+	return prepare_statements(r);
 }
 
 /*

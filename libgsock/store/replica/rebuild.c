@@ -565,7 +565,9 @@ int rebuild_take_reply(struct rebuild *rb, struct rbuf reply)
 	} else {
 		err = take_slice(rb, reply);
 	}
-	return err ?: db_exec(&rb->r.db, "COMMIT", "");
+	if (err)
+		return err;
+	return db_exec(&rb->r.db, "COMMIT", "");
 }
 
 int rebuild_run(struct rebuild *rb, char *const *paths)
@@ -624,7 +626,9 @@ static int create_tables(struct rebuild *rb)
 		return version_convert(r, version_newest(r));
 
 	err = version_check(r, "the store", store_version_of(number));
-	return err ?: version_convert(r, store_version_of(number));
+	if (err)
+		return err;
+	return version_convert(r, store_version_of(number));
 }
 
 int rebuild_copy(struct rebuild *rb, const struct source_state *base)

@@ -414,19 +414,24 @@ static int conclude(struct rsm *r, struct rebuild *rb)
 {
 	int err, ret;
 
-	if (rb->stage == REBUILD_DESCRIBED)
-		return try_next_base(r, rb) ?:
-					      rebuild_lacks(rb,
-							    "an intact summary and a log that "
-									   "reaches index %" PRIu64,
-							    r->stamp.index);
+	if (rb->stage == REBUILD_DESCRIBED) {
+		ret = try_next_base(r, rb);
+		if (ret)
+			return ret;
+		return rebuild_lacks(rb,
+				     "an intact summary and a log that "
+				     "reaches index %" PRIu64,
+				     r->stamp.index);
+	}
 
 	/* Another state may lack nothing. -EUCLEAN says that this one is inconsistent. */
 	err = install_database(r, rb);
 	if (err != -ENODATA && err != -EUCLEAN)
 		return err;
 	ret = try_next_base(r, rb);
-	return ret ?: err;
+	if (ret)
+		return ret;
+	return err;
 }
 
 /* Take the attempt to its next query, or to its end. */
