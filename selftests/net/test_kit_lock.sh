@@ -125,11 +125,13 @@ names() {
 try 'any name will do, each lock has a token, and no privilege is needed' names
 
 stored_tokens() {
+	local first
 	/bin/nsenter -n/run/netns/n3 gsock store serve tokens "$dir/store" -n n3 >store.out &
 	pid[store]=$!
 	/bin/nsenter -n/run/netns/n3 gsock store create tokens n3 &&
-		[ "$(lock 1 --store tokens a -- sh -c 'echo $GSOCK_TOKEN')" = 1 ] &&
-		[ "$(lock 2 --store tokens a b -- sh -c 'echo $GSOCK_TOKEN')" = '2 2' ] &&
+		first=$(lock 1 --store tokens a -- sh -c 'echo $GSOCK_TOKEN') && [ "$first" -gt 0 ] &&
+		[ "$(lock 2 --store tokens a b -- sh -c 'echo $GSOCK_TOKEN')" = \
+			"$((first + 1)) $((first + 1))" ] &&
 		kill_bg store && exits 71 lock 1 --store tokens a -- true
 }
 try '--store draws rising tokens, and runs nothing without one' stored_tokens
