@@ -687,21 +687,28 @@ static int parse_summary(struct rsm *r, sqlite3_stmt *row)
 	return 0;
 }
 
-/* Read the table "replica" into @r->disk. A new database has no row there. */
-static int read_summary(struct rsm *r)
+/* Pass the first row that @sql yields to @parse. Without a row, return 0. */
+static int read_row(struct rsm *r, const char *sql,
+		    int (*parse)(struct rsm *r, sqlite3_stmt *row))
 {
 	sqlite3_stmt *row = NULL;
 	int ret;
 
-	ret = db_prepare(&r->db, "SELECT * FROM replica", &row);
+	ret = db_prepare(&r->db, sql, &row);
 	if (ret)
 		return ret;
 
 	ret = db_step(&r->db, row, "");
 	if (ret > 0)
-		ret = parse_summary(r, row);
+		ret = parse(r, row);
 	sqlite3_finalize(row);
 	return ret;
+}
+
+/* Read the table "replica" into @r->disk. A new database has no row there. */
+static int read_summary(struct rsm *r)
+{
+	return read_row(r, "SELECT * FROM replica", parse_summary);
 }
 
 /* Take the term, the index, the hash and the sums from @row, the last entry. */
@@ -727,29 +734,13 @@ static int parse_last_entry(struct rsm *r, sqlite3_stmt *row)
 	return err;
 }
 
-static int read_last_entry(struct rsm *r)
-{
-	sqlite3_stmt *row = NULL;
-	int ret;
-
-	ret = db_prepare(&r->db, "SELECT * FROM log ORDER BY idx DESC LIMIT 1",
-			 &row);
-	if (ret)
-		return ret;
-
-	ret = db_step(&r->db, row, "");
-	if (ret > 0)
-		ret = parse_last_entry(r, row);
-	sqlite3_finalize(row);
-	return ret;
-}
-
 /* Find the first and the last entry of the log, and its size. */
 static int measure_log(struct rsm *r)
 {
 	int err;
 
-	err = read_last_entry(r);
+	err = read_row(r, "SELECT * FROM log ORDER BY idx DESC LIMIT 1",
+		       parse_last_entry);
 	if (err)
 		return err;
 	err = db_num(&r->db, &r->first, "SELECT min(idx) FROM log", "");
