@@ -341,7 +341,7 @@ static int scan_table(struct commit_disk *d, struct db_reader *reader,
 				   const struct db_row *row),
 		      struct remains *remains)
 {
-	struct wbuf rows = {};
+	struct db_rows rows = {};
 	struct db_scan scan;
 	struct db_row row;
 	uint64_t root;
@@ -352,18 +352,12 @@ static int scan_table(struct commit_disk *d, struct db_reader *reader,
 		return err;
 
 	db_scan_start(&scan, root, false, DB_ALL_ROWS);
-	while (!scan.done && !rows.failed) {
-		struct rbuf unread;
+	while (db_scan_next(reader, &scan, &rows, &row))
+		keep(d, remains, &row);
+	free(rows.batch.data);
 
-		rows.len = 0;
-		db_scan_step(reader, &scan, &rows);
-		unread = rbuf_of(rows.data, rows.len);
-		while (db_row_get(&unread, &row))
-			keep(d, remains, &row);
-	}
-	free(rows.data);
-
-	if (rows.failed || remains->records.failed || remains->request.failed)
+	if (rows.batch.failed || remains->records.failed ||
+	    remains->request.failed)
 		return fail_nomem(d);
 	return 0;
 }

@@ -537,6 +537,20 @@ bool db_row_get(struct rbuf *rows, struct db_row *row)
 	return true;
 }
 
+bool db_scan_next(struct db_reader *reader, struct db_scan *scan,
+		  struct db_rows *rows, struct db_row *row)
+{
+	while (!rows->unread.len || !db_row_get(&rows->unread, row)) {
+		if (scan->done || rows->batch.failed)
+			return false;
+
+		rows->batch.len = 0;
+		db_scan_step(reader, scan, &rows->batch);
+		rows->unread = rbuf_of(rows->batch.data, rows->batch.len);
+	}
+	return true;
+}
+
 static int bind_column(sqlite3_stmt *stmt, int i, const struct db_value *v)
 {
 	switch (v->type) {

@@ -120,6 +120,19 @@ void db_scan_get(struct rbuf *b, struct db_scan *scan);
 
 /* Take the next row from the output of db_scan_step(). Return false at its end. */
 bool db_row_get(struct rbuf *rows, struct db_row *row);
+
+/* The output of the last step of a pass. It starts zeroed; the owner frees @batch.data. */
+struct db_rows {
+	struct wbuf batch;
+	struct rbuf unread;
+};
+
+/*
+ * Take the next row of @scan, in as many steps as that needs. Return false at the end of
+ * the pass, or if @rows->batch.failed is set.
+ */
+bool db_scan_next(struct db_reader *reader, struct db_scan *scan,
+		  struct db_rows *rows, struct db_row *row);
 /* Bind the columns of @row to the parameters of @stmt. Return SQLite's result. */
 int db_row_bind(const struct db_row *row, sqlite3_stmt *stmt);
 

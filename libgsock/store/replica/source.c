@@ -63,29 +63,24 @@ static void consider_entry(struct stamp *end, struct db_row *row)
 static bool find_last_entry(struct db_reader *reader, uint32_t root,
 			    uint64_t from, struct stamp *end)
 {
-	struct wbuf rows = {};
+	struct db_rows rows = {};
 	struct db_scan scan;
 	struct db_row row;
 
 	*end = (struct stamp){};
 	db_scan_start(&scan, root, false, (struct db_range){ from, INT64_MAX });
-	while (!scan.done && !rows.failed) {
-		struct rbuf unread;
+	while (db_scan_next(reader, &scan, &rows, &row))
+		consider_entry(end, &row);
 
-		rows.len = 0;
-		db_scan_step(reader, &scan, &rows);
-		unread = rbuf_of(rows.data, rows.len);
-		while (db_row_get(&unread, &row))
-			consider_entry(end, &row);
-	}
-
-	free(rows.data);
-	return !rows.failed;
+	free(rows.batch.data);
+	return !rows.batch.failed;
 }
 
 static bool is_behind(const struct stamp *a, const struct stamp *b)
 {
-	return a->term != b->term ? a->term < b->term : a->index < b->index;
+	if (a->term != b->term)
+		return a->term < b->term;
+	return a->index < b->index;
 }
 
 /* Append the row of the table "replica" as a blob, which is empty if it is damaged. */
