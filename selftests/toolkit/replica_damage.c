@@ -711,7 +711,7 @@ SIM_SCENARIO(damage, copy_yields_its_space)
 	SIM_AWAIT(!damaged_copies(2), PROMPT_MS);
 }
 
-/* Make replica 0 log a write that the store goes on without, and stop it. */
+/* Make replica 0 log a write that never becomes durable, and stop it. */
 static void log_alone(void)
 {
 	int i;

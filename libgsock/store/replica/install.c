@@ -12,7 +12,7 @@
  * An entry is durable if it is known to be on the disks of a majority. A store
  * that an operator has forced to go on without a majority has a new id, and the
  * old one as its parent. REJOIN is no error, but asks the caller to join again
- * with a new socket. The rules R1 to R12 are in toolkit.rst.
+ * with a new socket. The rules are in toolkit.rst.
  */
 #include <inttypes.h>
 #include "replica/replica.h"

@@ -128,7 +128,7 @@ static inline bool rebuild_asks(const struct rebuild *rb)
 }
 
 void rebuild_put_query(const struct rebuild *rb, struct wbuf *query);
-/* Take the reply. If it is empty or invalid, the rebuild goes on without that source. */
+/* Take the reply. If it is empty or invalid, the rebuild skips that source. */
 int rebuild_take_reply(struct rebuild *rb, struct rbuf reply);
 /* Serve all queries from local directories, which @paths has by place. */
 int rebuild_run(struct rebuild *rb, char *const *paths);
