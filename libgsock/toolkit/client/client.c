@@ -25,6 +25,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <sys/param.h>
+#include "client/call.h"
 #include "client/client.h"
 #include "client/digest.h"
 #include "client/protocol.h"
@@ -36,153 +37,11 @@
 #define RECONNECT_MS 100
 /* How often the time for an attempt is doubled, at most. */
 #define BACKOFF_MAX 2
-/* The same if one replica replies, since it may send the largest result on a slow link. */
-#define SINGLE_BACKOFF_MAX 4
-/* A result of this size shows the speed of the link. */
-#define TIMED_RESULT_MIN (32 << 10)
 /* The highest position that has a bit in tally.votes. */
 #define POSITION_MAX 30
-/* Different replies to one attempt; a store has no more voters than this. */
-#define TALLIES_MAX 7
-#define NO_DEADLINE UINT64_MAX
-#define REASON_MAX STORE_ERRMSG_MAX
 #define NO_REPLICA \
 	"no replica is running: start the replicas, or check the store's name"
 #define NO_QUORUM "the node has no quorum; see 'gsockctl status'"
-
-/* A reply, apart from its status and its result; see calls_reply() of the replica. */
-struct reply {
-	unsigned int position;
-	unsigned int replicas;
-	uint64_t store;
-	uint64_t term;
-	uint64_t index;
-	uint64_t durable;
-	uint64_t hash;
-	const char *name;
-};
-
-/**
- * struct tally - the replies to an attempt that agree in @index, @hash, @digest and @status
- * @index: the index of the call, or for a read, that of the last entry
- * @hash: the hash of the state at that index
- * @digest: store_digest() of the result
- * @status: enum store_status, with STORE_OK for STORE_OMITTED
- * @votes: has a bit for the position of each replica that has sent such a reply
- * @name: the first of these replicas
- * @have_result: one of their replies had the result
- * @result: that result
- */
-struct tally {
-	uint64_t index;
-	uint64_t hash;
-	uint64_t digest;
-	int status;
-	unsigned int votes;
-	char name[GROUP_LABEL_MAX + 1];
-	bool have_result;
-	struct wbuf result;
-};
-
-/**
- * struct call - an outstanding call
- * @link: in gsock_client.calls
- * @client: the client
- * @timer: ends the attempt, or the pause after it
- * @done: the callback
- * @arg: its argument
- * @deadline: on the clock of kit_now(), or NO_DEADLINE
- * @type: enum store_message
- * @version: of the request
- * @flags: STORE_RETRY and STORE_BRIEF
- * @seq: the number of the call
- * @has_numbers: see KIT_CALL_NUMBERS
- * @caller_generation: the caller knew of this generation when it started the call
- * @generation: the client's generation at the last attempt
- * @probing: the current or next attempt is a probe
- * @since: no attempt was logged at or before this index
- * @attempts: counts the attempts that have failed
- * @backoff: the time for an attempt has been doubled so many times
- * @query: the id of the current attempt, or 0
- * @sent_at: when that was sent, on the clock of kit_now()
- * @declined: all replies to this attempt so far say that it was not executed
- * @first: the first reply of a replica that has executed this attempt, without its name
- * @tallies: what those replicas have returned
- * @ntallies: the number of @tallies
- * @accepted: the tally that completes the call, or NULL
- * @request: the message
- */
-struct call {
-	TAILQ_ENTRY(call) link;
-	struct gsock_client *client;
-	struct kit_timer timer;
-	gsock_result_fn *done;
-	void *arg;
-	uint64_t deadline;
-	unsigned int type;
-	struct store_version version;
-	unsigned int flags;
-	uint64_t seq;
-	bool has_numbers;
-	unsigned int caller_generation;
-	unsigned int generation;
-	bool probing;
-	uint64_t since;
-	unsigned int attempts;
-	unsigned int backoff;
-	uint32_t query;
-	uint64_t sent_at;
-	bool declined;
-	struct reply first;
-	struct tally tallies[TALLIES_MAX];
-	unsigned int ntallies;
-	const struct tally *accepted;
-	struct wbuf request;
-};
-
-/**
- * struct gsock_client - a client
- * @loop: the loop
- * @name: the name of the store
- * @group: the store's group
- * @version: of the calls that start from now on
- * @sock: the socket, or NULL
- * @id: random; with call.seq, it identifies a call
- * @seq: the number of the last call
- * @query: the id of the last query
- * @call_flags: flags of gsock_call_start() that all calls get
- * @request_flags: STORE_OPERATOR or 0
- * @seen: how much of the store's history the results so far have shown
- * @generation: counts the recoveries of the store that the client has noticed
- * @reported_generation: the value of @generation at the last -ESTALE
- * @majority: how many replies the last call has needed, or 0
- * @transfer_ms: the time that the largest result would take at the speed of the last large one
- * @calls: the outstanding calls, oldest first
- * @ncalls: their number
- * @npolls: the number of polls among them
- * @wait_reason: the text of gsock_client_errmsg()
- */
-struct gsock_client {
-	struct gsock_loop *loop;
-	char name[GROUP_NAME_MAX + 1];
-	struct store_group group;
-	struct store_version version;
-	struct kit_sock *sock;
-	uint64_t id;
-	uint64_t seq;
-	uint32_t query;
-	unsigned int call_flags;
-	unsigned int request_flags;
-	struct store_position seen;
-	unsigned int generation;
-	unsigned int reported_generation;
-	unsigned int majority;
-	uint64_t transfer_ms;
-	TAILQ_HEAD(, call) calls;
-	unsigned int ncalls;
-	unsigned int npolls;
-	char wait_reason[REASON_MAX];
-};
 
 static bool store_name_is_valid(const char *store)
 {
@@ -262,7 +121,7 @@ static void abandon_attempt(struct call *call)
 {
 	bool never_sent;
 
-	if (!call->query)
+	if (single_abandon(call) || !call->query)
 		return;
 
 	/* If the query has left the backlog, a replica may execute it (R7). */
@@ -336,8 +195,7 @@ static void give_up(struct call *call, int err, const char *reason)
 	finish(call, err);
 }
 
-/* Run call_timer() in @ms milliseconds, or at the deadline if that comes first. */
-static void wake_in(struct call *call, uint64_t ms)
+void call_wake_in(struct call *call, uint64_t ms)
 {
 	struct gsock_loop *loop = call->client->loop;
 
@@ -347,12 +205,16 @@ static void wake_in(struct call *call, uint64_t ms)
 
 		ms = MIN(ms, left);
 	}
-	kit_timer_start(loop, &call->timer, ms);
+
+	if (ms == NO_DEADLINE)
+		kit_timer_stop(loop, &call->timer);
+	else
+		kit_timer_start(loop, &call->timer, ms);
 }
 
-static void retry_later(struct call *call)
+void call_retry_later(struct call *call)
 {
-	wake_in(call, PAUSE_MS * MIN(call->attempts, PAUSE_STEPS_MAX));
+	call_wake_in(call, PAUSE_MS * MIN(call->attempts, PAUSE_STEPS_MAX));
 	call->attempts++;
 }
 
@@ -392,7 +254,7 @@ static void end_rejected(struct call *call)
 	switch (reason) {
 	case STORE_BUSY:
 		set_wait_reason(c, "the store is compacting to make room");
-		retry_later(call);
+		call_retry_later(call);
 		break;
 	case STORE_OVER_QUOTA:
 	case STORE_DISK_FULL:
@@ -519,7 +381,7 @@ static void begin_probe(struct call *call)
 {
 	call->probing = true;
 	abandon_attempt(call);
-	retry_later(call);
+	call_retry_later(call);
 }
 
 /* ---- replies ---- */
@@ -653,6 +515,19 @@ static bool is_decline(const struct kit_msg *msg, int status)
 	       (!msg->len || status == STORE_WAIT);
 }
 
+bool call_parse_reply(struct rbuf *b, struct reply *reply)
+{
+	reply->position = get_num(b, 1);
+	reply->replicas = get_num(b, 1);
+	reply->store = get_num(b, 8);
+	reply->term = get_num(b, 8);
+	reply->index = get_num(b, 8);
+	reply->durable = get_num(b, 8);
+	reply->hash = get_num(b, 8);
+	reply->name = get_text(b, GROUP_LABEL_MAX);
+	return !b->failed && reply->position <= POSITION_MAX;
+}
+
 /* Return 1 if the reply @msg completes the call, 0 if not, or an error that ends it. */
 static int take_reply(struct call *call, const struct kit_msg *msg)
 {
@@ -664,15 +539,7 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	if (!is_decline(msg, status))
 		call->declined = false;
 
-	reply.position = get_num(&b, 1);
-	reply.replicas = get_num(&b, 1);
-	reply.store = get_num(&b, 8);
-	reply.term = get_num(&b, 8);
-	reply.index = get_num(&b, 8);
-	reply.durable = get_num(&b, 8);
-	reply.hash = get_num(&b, 8);
-	reply.name = get_text(&b, GROUP_LABEL_MAX);
-	if (b.failed || reply.position > POSITION_MAX)
+	if (!call_parse_reply(&b, &reply))
 		return 0;
 
 	/*
@@ -704,21 +571,6 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	}
 }
 
-/* The attempt is complete. Learn from a large result how long the link needs. */
-static void note_speed(struct call *call)
-{
-	struct gsock_client *c = call->client;
-	size_t len = call->accepted->result.len;
-	uint64_t elapsed = kit_now(c->loop) - call->sent_at;
-
-	/* The time of a poll includes that for which the replica has held it. */
-	if (len < TIMED_RESULT_MIN || call->type == STORE_POLL)
-		return;
-
-	c->transfer_ms = MIN(elapsed * GSOCK_CALL_MAX / len,
-			     STORE_ATTEMPT_MS << SINGLE_BACKOFF_MAX);
-}
-
 static struct call *find_call(struct gsock_client *c, uint32_t query)
 {
 	struct call *call;
@@ -729,27 +581,20 @@ static struct call *find_call(struct gsock_client *c, uint32_t query)
 	return NULL;
 }
 
-static void client_reply(void *arg, const struct kit_msg *msg)
+bool call_handle_reply(struct call *call, const struct kit_msg *msg)
 {
-	bool last_reply = !msg->reply.remaining;
-	struct gsock_client *c = arg;
-	struct call *call;
+	struct gsock_client *c = call->client;
 	int ret;
-
-	/* The attempt may have been abandoned. */
-	call = find_call(c, msg->reply.id);
-	if (!call)
-		return;
 
 	if (msg->len && *(const uint8_t *)msg->data == STORE_CHANGED) {
 		begin_probe(call);
-		return;
+		return true;
 	}
 
 	ret = take_reply(call, msg);
 
 	/* Unless every replica has declined, the attempt may have been executed (R7). */
-	if (last_reply) {
+	if (call->query && !msg->reply.remaining) {
 		if (!call->declined && !call->probing)
 			call->flags |= STORE_RETRY;
 		call->query = 0;
@@ -763,20 +608,31 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 			name_dissenters(
 				call, "a majority has outvoted the result of");
 		note_position(call);
-		note_speed(call);
 		if (call->probing)
 			end_probe(call);
 		else
 			finish(call, 0);
 	} else if (ret < 0) {
 		finish(call, ret);
-	} else if (last_reply && call->type == STORE_POLL && call->backoff) {
-		/* The poll had merely no result, and the link was not the cause. */
-		call->backoff = 0;
-		wake_in(call, 0);
-	} else if (last_reply) {
-		retry_later(call);
 	}
+	return ret != 0;
+}
+
+static void client_reply(void *arg, const struct kit_msg *msg)
+{
+	struct gsock_client *c = arg;
+	struct call *call;
+
+	if (single_reply(c, msg))
+		return;
+
+	/* The attempt may have been abandoned. */
+	call = find_call(c, msg->reply.id);
+	if (!call)
+		return;
+
+	if (!call_handle_reply(call, msg) && !msg->reply.remaining)
+		call_retry_later(call);
 }
 
 /* ---- attempts ---- */
@@ -794,7 +650,7 @@ static void reschedule_attempts(struct gsock_client *c, int err)
 	struct call *call;
 
 	TAILQ_FOREACH(call, &c->calls, link) {
-		if (!call->query)
+		if (!call->query && !call->single.query)
 			continue;
 		abandon_attempt(call);
 
@@ -803,8 +659,8 @@ static void reschedule_attempts(struct gsock_client *c, int err)
 			call->flags |= STORE_BRIEF;
 
 		call->attempts++;
-		wake_in(call,
-			RECONNECT_MS + PAUSE_MS * (n % GROUP_QUERIES_MAX));
+		call_wake_in(call,
+			     RECONNECT_MS + PAUSE_MS * (n % GROUP_QUERIES_MAX));
 		n++;
 	}
 }
@@ -826,6 +682,7 @@ static void client_closed(void *arg, int err)
 					    gsock_loop_error(c->loop));
 	reschedule_attempts(c, err);
 
+	single_disconnect(c);
 	kit_close(c->sock);
 	c->sock = NULL;
 
@@ -876,50 +733,33 @@ static size_t put_head(struct call *call)
 	return head_len;
 }
 
+uint32_t client_next_query(struct gsock_client *c)
+{
+	/* The id 0 stands for no query. */
+	c->query++;
+	if (!c->query)
+		c->query++;
+	return c->query;
+}
+
 /* Return the destination of the next attempt, with a new query id. */
 static struct kit_dest next_query(struct call *call)
 {
 	struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
-	unsigned int type = attempt_type(call);
 	struct gsock_client *c = call->client;
-
-	if (type == STORE_STALE || type == STORE_POLL) {
-		dest.any = true;
-		dest.order = GROUP_ORDER_FIFO;
-	}
 
 	/* The kernel drops the surplus replies. After a failure, hear everybody. */
 	if (!call->attempts && needs_majority(call))
 		dest.query.replies = c->majority;
 
-	/* The id 0 stands for no query. */
-	c->query++;
-	if (!c->query)
-		c->query++;
-	dest.query.id = c->query;
+	dest.query.id = client_next_query(c);
 	return dest;
-}
-
-/*
- * Return the time for an attempt. A reply that is given up still crosses the link, ahead of
- * the next one, so a time that is too short would keep all of them from arriving.
- */
-static uint64_t attempt_ms(const struct call *call)
-{
-	uint64_t ms = STORE_ATTEMPT_MS << call->backoff;
-
-	if (needs_majority(call) || call->type == STORE_ADMIN)
-		return ms;
-	return MAX(ms, call->client->transfer_ms);
 }
 
 static void back_off(struct call *call)
 {
-	unsigned int limit = needs_majority(call) ? BACKOFF_MAX :
-						    SINGLE_BACKOFF_MAX;
-
 	if (call->type != STORE_ADMIN)
-		call->backoff = MIN(call->backoff + 1, limit);
+		call->backoff = MIN(call->backoff + 1, BACKOFF_MAX);
 }
 
 static void attempt(struct call *call)
@@ -937,26 +777,30 @@ static void attempt(struct call *call)
 	if (!(call->flags & STORE_RETRY))
 		call->since = c->seen.index;
 
-	dest = next_query(call);
+	forget_tallies(call);
 	len = put_head(call);
+	if (attempt_type(call) == STORE_STALE ||
+	    attempt_type(call) == STORE_POLL) {
+		single_attempt(call);
+		return;
+	}
+
+	dest = next_query(call);
 	if (!call->probing)
 		len = call->request.len;
 	if (kit_send(c->sock, &dest, call->request.data, len)) {
-		retry_later(call);
+		call_retry_later(call);
 		return;
 	}
 
 	/* If the kernel drops replies, the others do not prove that all have declined. */
 	call->declined = !dest.query.replies;
 	call->query = dest.query.id;
-	call->sent_at = kit_now(c->loop);
-	forget_tallies(call);
 
-	wake_in(call, attempt_ms(call));
+	call_wake_in(call, STORE_ATTEMPT_MS << call->backoff);
 }
 
-/* An attempt has timed out. Without a quorum, no replica can give the reason. */
-static void explain_silence(struct gsock_client *c)
+void client_explain_silence(struct gsock_client *c)
 {
 	if (kit_lacks_quorum(c->loop))
 		set_wait_reason(c, NO_QUORUM);
@@ -993,13 +837,13 @@ static void call_timer(struct kit_timer *timer)
 {
 	struct call *call = container_of(timer, struct call, timer);
 	struct gsock_client *c = call->client;
-	bool timed_out = call->query != 0;
+	bool timed_out = call->query || call->single.query;
 	bool attempted = timed_out || call->attempts;
 	int err;
 
 	/* For a poll, it is normal to get no reply. */
 	if (timed_out && call->type != STORE_POLL)
-		explain_silence(c);
+		client_explain_silence(c);
 
 	/* The first attempt is made even with a timeout of 0. */
 	if (attempted && kit_now(c->loop) >= call->deadline) {
@@ -1024,7 +868,7 @@ static void call_timer(struct kit_timer *timer)
 		attempt(call);
 	} else if (transient(err)) {
 		set_wait_reason(c, NO_REPLICA);
-		retry_later(call);
+		call_retry_later(call);
 	} else {
 		give_up(call, err, gsock_loop_error(c->loop));
 	}
@@ -1111,7 +955,7 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 	if (c->sock && !is_outdated(call))
 		attempt(call);
 	else
-		wake_in(call, 0);
+		call_wake_in(call, 0);
 	return 0;
 }
 
@@ -1180,6 +1024,7 @@ void gsock_client_free(struct gsock_client *c)
 	if (!c)
 		return;
 	cancel(c, true, NULL);
+	single_disconnect(c);
 	kit_close(c->sock);
 	free(c);
 }
