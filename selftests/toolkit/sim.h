@@ -335,6 +335,9 @@ enum sim_point {
 	SIM_AT_ANY = 63,
 };
 
+/* The clients of this user may only read. */
+#define SIM_READER_UID 444
+
 /**
  * struct sim_proc - a program on a node, which outlasts its runs as a process; the
  *	workload may set the fields from @arg on

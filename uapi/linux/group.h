@@ -131,6 +131,8 @@ struct group_view_id {
 
 /* group_msg_info.flags */
 #define GROUP_MSG_GAP		1	/* first message after a rejoin; some were missed */
+#define GROUP_MSG_READER	2	/* from a client with GROUP_ROLE_READER */
+#define GROUP_MSG_OWNER		4	/* from a client with GROUP_ROLE_OWNER */
 
 struct group_msg_info {
 	struct group_view_id view;	/* view of delivery */
@@ -139,7 +141,7 @@ struct group_msg_info {
 					 */
 	__aligned_u64 lamport;		/* Lamport timestamp */
 	__u32	order;			/* GROUP_ORDER_* */
-	__u32	flags;			/* GROUP_MSG_GAP */
+	__u32	flags;			/* GROUP_MSG_* */
 };
 
 /* Reasons for a membership change or a negative reply */
@@ -155,7 +157,7 @@ struct group_msg_info {
 #define GROUP_REASON_DECLINED	9	/* reply: the member declined the query */
 #define GROUP_REASON_TIMEOUT	10	/* reply: the query timed out or was cancelled */
 #define GROUP_REASON_NO_MEMBERS	11	/* reply: there is no other member */
-#define GROUP_REASON_EVICTED	12	/* evicted with GROUP_EVICT */
+#define GROUP_REASON_EVICTED	12	/* GROUP_EVICT, or access was withdrawn */
 
 /* Group RPC. In a received query, only id is set. */
 struct group_query {
@@ -201,13 +203,19 @@ struct group_view {
 	__u32	pad;
 };
 
+/* What a process may do in a group. Each role includes the lower ones. */
+#define GROUP_ROLE_READER	1	/* connect to a group with GROUP_READERS */
+#define GROUP_ROLE_CLIENT	2	/* connect */
+#define GROUP_ROLE_MEMBER	3	/* join */
+#define GROUP_ROLE_OWNER	4	/* evict, and administer the group's service */
+
 /* The process that bound a member. An unmapped uid or gid reads as 65534. */
 struct group_identity {
 	struct sockaddr_group member;		/* input: address of the member */
-	__u32	pid;				/* in the process's own PID namespace */
+	__u32	pid;				/* in the initial PID namespace */
 	__u32	uid;				/* effective user ID */
 	__u32	gid;				/* effective group ID */
-	__u32	pad;
+	__u32	role;				/* GROUP_ROLE_* */
 	char	label[GROUP_LABEL_MAX + 1];	/* GROUP_LABEL, NUL-padded */
 	char	host[GROUP_HOST_MAX + 1];	/* host name; "" if unknown */
 };
@@ -311,26 +319,31 @@ struct group_xfer {
 
 /* group_props.flags. No socket option has this number. */
 #define GROUP_SECURE		0x100	/* only on nodes that refuse plain packets */
+#define GROUP_READERS		0x200	/* readers may connect; see GROUP_MSG_READER */
+#define GROUP_MANAGED		0x400	/* get only: access rules decide who enters */
 
 /* Properties of a group, fixed by its first member. 0 selects the default. */
 struct group_props {
 	__u32	order;		/* default order (GROUP_ORDER_TOTAL) */
 	__u32	orders;		/* mask of permitted 1 << GROUP_ORDER_* (all) */
 	__u32	msg_max;	/* maximum message size in bytes (GROUP_MSG_MAX) */
-	__u32	mode;		/* permissions of a new group, before the umask (0666) */
+	__u32	mode;		/* permissions of a new group (0600) */
 	__u32	slow_ms;	/* time that a slow consumer may block senders (no limit) */
 	__u32	slow_policy;	/* GROUP_SLOW_*, applied after slow_ms */
 	__u32	state_bytes;	/* receive buffer during a state transfer (SO_RCVBUF) */
 	__u32	max_recipients;	/* concurrent state transfers of one donor (10) */
-	__u32	flags;		/* GROUP_SECURE (none) */
+	__u32	flags;		/* GROUP_SECURE, GROUP_READERS (none) */
 	__u8	type[GROUP_TYPE_LEN];	/* opaque tag of the program's choice (none) */
 };
 
-/* IDs are in the caller's user namespace. Set: -1 leaves a field unchanged. */
+/*
+ * IDs are in the caller's user namespace. Set: -1 leaves a field unchanged. Before
+ * bind() or connect(), uid names a further user whose group the socket may enter.
+ */
 struct group_owner {
 	__u32	uid;
 	__u32	gid;
-	__u32	mode;		/* read (0444): join; write (0222): send */
+	__u32	mode;		/* read (0444): reader; write (0222): client; both: member */
 };
 
 /* group_status.state */

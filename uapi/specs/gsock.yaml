@@ -264,6 +264,21 @@ definitions:
         doc: a transfer is in progress
       - name: synced
         doc: it has the current state
+  -
+    name: role
+    type: enum
+    doc: what a process may do in a group; equal to GROUP_ROLE_READER and so on
+    entries:
+      - name: none
+        doc: nothing
+      - name: reader
+        doc: inspect the group, and tap it or connect as a reader
+      - name: client
+        doc: connect and send
+      - name: member
+        doc: join; only the mode of a group gives this role
+      - name: owner
+        doc: join, evict and administer; gsockctl calls this "member"
 
 # The module and libgsock rely on pad, addr and port having the same values in all
 # sets that contain them.
@@ -460,6 +475,11 @@ attribute-sets:
         doc: |
           DSCP of the packets in the bulk traffic class: state transfers, and the
           messages of senders that keep much data in flight. The default is 0.
+      - name: container
+        type: string
+        doc: |
+          Present if the caller's namespace is attached, with the name of that
+          container. The other attributes then describe the host's node.
   -
     name: view-node
     subset-of: node
@@ -819,6 +839,12 @@ attribute-sets:
         doc: |
           Unstable. Total time for which senders on this node have waited for
           credit.
+      - name: managed
+        type: u32
+        doc: 1 if the group has the property GROUP_MANAGED, else 0.
+      - name: closing
+        type: u32
+        doc: 1 if the name is being taken from the group, which evicts all.
   -
     name: member
     doc: A member or client of a group.
@@ -881,6 +907,9 @@ attribute-sets:
       - name: age-ms
         type: u64
         doc: Time since it has left.
+      - name: role
+        type: u32
+        enum: role
   -
     name: counters
     doc: Unstable. The statistics of the node.
@@ -1030,6 +1059,58 @@ attribute-sets:
         type: u32
         doc: 1 to expel the node even if no quorum remains.
         checks: { max: 1 }
+  -
+    name: grant
+    doc: |
+      A role for one user or user group (in a rule), or for one name or prefix
+      (in a container).
+    attributes:
+      - name: role
+        type: u32
+        enum: role
+        doc: reader, client or owner.
+      - name: uid
+        type: u32
+      - name: gid
+        type: u32
+      - name: name
+        type: string
+        checks: { max-len: 63 }
+  -
+    name: rule
+    doc: An access rule, which reserves names for accounts of this host.
+    attributes:
+      - name: name
+        type: string
+        checks: { max-len: 63 }
+        doc: The name of a group, or a prefix followed by an asterisk.
+      - name: source
+        type: string
+        checks: { max-len: 63 }
+        doc: |
+          The program that maintains the rule. Absent for the administrator's
+          rules, which override a program's rule of the same name.
+      - name: grant
+        type: nest
+        nested-attributes: grant
+        multi-attr: true
+  -
+    name: container
+    doc: A network namespace that uses the node of this one.
+    attributes:
+      - name: name
+        type: string
+        checks: { max-len: 63 }
+      - name: netns-fd
+        type: u32
+        doc: A descriptor of the namespace.
+      - name: netns-ino
+        type: u32
+        doc: Its inode number.
+      - name: grant
+        type: nest
+        nested-attributes: grant
+        multi-attr: true
 
 operations:
   list:
@@ -1047,7 +1128,7 @@ operations:
                         view-changes, view, awaits-donors, standalone, force,
                         epoch-floor, view-age-ms, version, version-min,
                         version-max, version-decided, standalone-auto,
-                        max-epoch, epoch-limit, dscp, bulk-dscp ]
+                        max-epoch, epoch-limit, dscp, bulk-dscp, container ]
     -
       name: node-set
       doc: |
@@ -1158,7 +1239,8 @@ operations:
                         xfer-tries, xfer-recipient, xfer-donor,
                         state-discarded, donors, synced-donors, awaited-node,
                         waiting-node, conflict-node, type, secure, sent-bytes,
-                        delivered-bytes, stalls, holdup-ms, blocked-ms ]
+                        delivered-bytes, stalls, holdup-ms, blocked-ms, managed,
+                        closing ]
       dump:
         reply: *group
     -
@@ -1170,7 +1252,7 @@ operations:
           attributes: [ group-name ]
         reply:
           attributes: [ node, inc, host, port, rank, client, local, label, pid,
-                        uid, gid, replica, donor ]
+                        uid, gid, replica, donor, role ]
     -
       name: counters-get
       doc: Get all counters of the node.
@@ -1334,6 +1416,93 @@ operations:
         attributes: [ group-name, node, inc, host, port, label, pid, epoch,
                       seq, reason, signal, age-ms ]
       mcgrp: events
+    -
+      name: rule-set
+      doc: |
+        Add a rule, or replace the one with that name and source. The sockets
+        that no longer qualify have lost their access when the request is
+        acknowledged. Fails with ENOSPC if there are 1024 rules, and with E2BIG
+        for more than 32 grants.
+      attribute-set: rule
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ name, source, grant ]
+    -
+      name: rule-del
+      doc: Delete a rule, or fail with ENOENT. Sockets are checked as for rule-set.
+      attribute-set: rule
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ name, source ]
+    -
+      name: rule-get
+      doc: Dump the rules.
+      attribute-set: rule
+      dump:
+        reply:
+          attributes: [ name, source, grant ]
+    -
+      name: container-attach
+      doc: |
+        Let a network namespace use this node, or replace its grants. The caller
+        needs CAP_NET_ADMIN over both namespaces. Fails with EEXIST if the name
+        or the namespace belongs to another attachment, with EBUSY if the
+        namespace uses a node of its own, with ENOSPC if there are 4096
+        containers, and with E2BIG for more than 32 grants.
+      attribute-set: container
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ name, netns-fd, grant ]
+    -
+      name: container-detach
+      doc: Detach a container and evict its sockets, or fail with ENOENT.
+      attribute-set: container
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ name ]
+    -
+      name: container-get
+      doc: Dump the attached containers.
+      attribute-set: container
+      dump:
+        reply:
+          attributes: [ name, netns-ino, grant ]
+    -
+      name: group-set
+      doc: |
+        Ask the cluster to change the owner or mode of a group. The request needs
+        no place in the group, and is lost if the node view changes, so repeat it
+        until group-get shows the result. Fails with ENOENT, or with EAGAIN if it
+        cannot be sent now.
+      attribute-set: group
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ name, uid, gid, mode ]
+    -
+      name: group-take
+      doc: |
+        Like group-set, but evict all members and clients, and admit no others,
+        so that the group ends.
+      attribute-set: group
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ name ]
+    -
+      name: member-evict
+      doc: |
+        Like group-set, but evict a member or client. Fails with EHOSTUNREACH if
+        the group does not have it.
+      attribute-set: member
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ group-name, node, inc, port ]
 
 mcast-groups:
   list:

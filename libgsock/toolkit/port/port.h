@@ -109,6 +109,8 @@ static inline bool kit_addr_equal(struct kit_addr a, struct kit_addr b)
  * @len: bytes in @data
  * @safe: the message is a multicast in safe order. The sender chooses destination and
  *	order, so check this before the message changes replicated state.
+ * @reader: the sender is a client that may only read; see kit_sock_config.readers
+ * @owner: the sender is a client that may administer the group's service
  * @query: the id to reply with, or 0 if the message is not a query
  * @reply: for a reply, the id that was passed to kit_send(), the reason and the number
  *	of replies to come; otherwise zero
@@ -118,6 +120,8 @@ struct kit_msg {
 	const void *data;
 	size_t len;
 	bool safe;
+	bool reader;
+	bool owner;
 	uint32_t query;
 	struct group_reply reply;
 };
@@ -171,6 +175,7 @@ struct kit_sock_ops {
  *	their order says
  * @owner_joins: whatever the mode of the loop, other users can only be clients,
  *	and so are not trusted as the owner. Set this in the clients, too.
+ * @readers: users who may only read can connect, so the members check kit_msg.reader
  * @members_write: the mode gives read permission only together with write permission,
  *	because a member that cannot send would hold the others up
  * @linger: when evicted, stay in the view until kit_close(), for up to a second
@@ -184,6 +189,7 @@ struct kit_sock_config {
 	bool client;
 	bool dgram;
 	bool owner_joins;
+	bool readers;
 	bool members_write;
 	bool linger;
 	struct group_props props;

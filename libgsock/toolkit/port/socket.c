@@ -336,6 +336,8 @@ static void deliver_message(struct kit_sock *s, const struct gsock_rx *rx)
 		/* Only a reliable multicast has a position. */
 		.safe = info && info->position &&
 			info->order == GROUP_ORDER_SAFE,
+		.reader = info && info->flags & GROUP_MSG_READER,
+		.owner = info && info->flags & GROUP_MSG_OWNER,
 		.query = query ? query->id : 0,
 	};
 

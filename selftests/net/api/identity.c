@@ -142,7 +142,7 @@ TEST(identity_is_that_of_the_other_process)
 	EXPECT_EQ(child, id.pid);
 	EXPECT_EQ(USER, id.uid);
 	EXPECT_EQ(GROUP, id.gid);
-	EXPECT_EQ(0, id.pad);
+	EXPECT_EQ(GROUP_ROLE_OWNER, id.role);
 	EXPECT_EQ(0, strcmp(id.label, "web-3"));
 	EXPECT_EQ('\0', id.label[GROUP_LABEL_MAX]);
 	/* The identity is still available after the member has left. */

@@ -120,6 +120,17 @@ static bool props_match(const struct kit_sock *s)
 	       MATCHES(state_bytes) && MATCHES(max_recipients);
 }
 
+static uint32_t role_of(const struct kit_sock *s)
+{
+	uint32_t uid = s->proc->pub.uid;
+
+	if (!uid || uid == s->group->owner)
+		return GROUP_ROLE_OWNER;
+	if (!s->config.client)
+		return GROUP_ROLE_MEMBER;
+	return uid == SIM_READER_UID ? GROUP_ROLE_READER : GROUP_ROLE_CLIENT;
+}
+
 static struct peer *new_peer(struct kit_sock *s)
 {
 	struct peer *peer =
@@ -127,6 +138,7 @@ static struct peer *new_peer(struct kit_sock *s)
 		    .addr = { s->node->pub.index + 1, s->port, s->node->inc },
 		    .identity = { .pid = s->pid, .uid = s->proc->pub.uid });
 
+	peer->identity.role = role_of(s);
 	strcpy(peer->identity.label, s->config.label);
 	strcpy(peer->identity.host, s->node->pub.name);
 	return peer;

@@ -170,6 +170,8 @@ static void read_message(struct kit_sock *s, const struct record *rec)
 	if (m && !reply) {
 		msg.safe = !m->to && m->order == GROUP_ORDER_SAFE;
 		msg.query = m->query ? query_number(m->query) : 0;
+		msg.reader = from->identity.role == GROUP_ROLE_READER;
+		msg.owner = from->identity.role == GROUP_ROLE_OWNER;
 	}
 	if (m && sim->input) {
 		data = memcpy(altered, data, msg.len);
