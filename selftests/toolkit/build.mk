@@ -3,7 +3,8 @@
 .PHONY: kit-sim kit-mutants kit-fuzz kit-etcd
 
 kit_machine_src := $(filter-out libgsock/toolkit/port/% %/os.c %/sync.c, \
-	$(toolkit_src) $(store_src) $(experimental_src)) libgsock/toolkit/client/sync.c
+	$(toolkit_src) $(store_src) $(experimental_src)) libgsock/toolkit/client/sync.c \
+	libgsock/toolkit/port/backlog.c
 kit_linear_src := selftests/toolkit/linear/linear.c
 kit_sim_src := $(kit_machine_src) $(kit_linear_src) $(wildcard selftests/toolkit/*.c) \
 	$(filter-out %/main.c %/fuzz.c,$(wildcard selftests/toolkit/sim/*.c))

@@ -80,8 +80,10 @@ void kit_timer_stop(struct gsock_loop *loop, struct kit_timer *timer);
 
 /* ---- sockets ---- */
 
-/* Bytes that a socket queues while flow control or a suspension blocks it. */
+/* Bytes that a socket queues for one destination; all multicasts and anycasts are one. */
 #define KIT_BACKLOG_MAX (32 << 20)
+/* Bytes of replies that a socket queues for all destinations on one node. */
+#define KIT_REPLIES_MAX (16 << 20)
 
 struct kit_sock;
 
@@ -225,14 +227,17 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 void kit_close(struct kit_sock *sock);
 /*
  * Send a message, or copy it to the backlog if the socket cannot take it now. The
- * backlog keeps its order, but a reply may overtake it. A message from the backlog may
+ * backlog keeps the order of the messages to each destination, and that of multicasts
+ * and anycasts. No message waits for another destination. A message from the backlog may
  * be sent in a later view, or after a rejoin. If it is refused then, the message is
  * dropped, and a query gets one last reply with GROUP_REASON_MISSED. A best-effort
  * message bypasses the backlog, and is dropped if the socket cannot take it now. Return 0,
- * -ENOBUFS if the backlog is full, or an error of sendmsg(2).
+ * -ENOBUFS if the backlog is full for this destination, or an error of sendmsg(2).
  */
 int kit_send(struct kit_sock *sock, const struct kit_dest *dest,
 	     const void *data, size_t len);
+/* Return the bytes in the backlog for @to, or with NULL, for multicasts and anycasts. */
+size_t kit_backlog(struct kit_sock *sock, const struct kit_addr *to);
 /*
  * End the query @id. Return true if the query was still in the backlog, so that no
  * member receives it and no reply follows. Otherwise its remaining replies follow.

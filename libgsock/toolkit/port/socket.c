@@ -14,15 +14,20 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include <gsock.h>
+#include "port/backlog.h"
 #include "port/loop.h"
 
 /* Records that one step reads from a socket. */
 #define BATCH_MAX 256
 /* How often a new socket tries to read the group's owner. */
 #define OWNER_RETRY_MS 50
+/* The range of kit_sock.resend_ms. */
+#define RESEND_MIN_MS 1
+#define RESEND_MAX_MS 16
 /* EPOLLRDHUP announces an eviction before the other members go on. */
 #define READ_EVENTS (EPOLLIN | EPOLLRDHUP)
 
@@ -42,15 +47,6 @@ struct control {
 	};
 };
 
-/* A message in the backlog. @dest.to points to @to. */
-struct queued {
-	TAILQ_ENTRY(queued) link;
-	struct kit_dest dest;
-	struct kit_addr to;
-	size_t len;
-	char data[];
-};
-
 /**
  * struct kit_sock - a group socket
  * @loop: the loop
@@ -68,7 +64,8 @@ struct queued {
  * @evicting: the result of the request to evict @victim has yet to be read
  * @victim: the last member whose eviction was requested
  * @backlog: the messages that wait for POLLOUT
- * @backlog_bytes: their size, including struct queued
+ * @resend: tries the backlog again while it has several destinations
+ * @resend_ms: the period of @resend, which doubles while the kernel accepts nothing
  */
 struct kit_sock {
 	struct gsock_loop *loop;
@@ -85,8 +82,9 @@ struct kit_sock {
 	bool busy;
 	bool evicting;
 	struct kit_addr victim;
-	TAILQ_HEAD(, queued) backlog;
-	size_t backlog_bytes;
+	struct backlog backlog;
+	struct kit_timer resend;
+	unsigned int resend_ms;
 };
 
 /* Set the text of gsock_loop_error() for the error @err of a socket. Return @err. */
@@ -213,55 +211,31 @@ static int transmit(struct kit_sock *s, const struct kit_dest *dest,
 	return sendmsg(s->watch.fd, &msg, flags) < 0 ? -errno : 0;
 }
 
-/* Copy a message to the end of the backlog. */
-static int enqueue(struct kit_sock *s, const struct kit_dest *dest,
-		   const void *data, size_t len)
+/* Arrange for send_backlog() to run when the kernel may accept a message. */
+static void await_room(struct kit_sock *s)
 {
-	struct queued *q;
+	/* check_owner() asks for EPOLLOUT when it has succeeded. */
+	if (!s->trusted)
+		return;
 
-	if (len > GROUP_MSG_MAX)
-		return -EMSGSIZE;
-	if (s->backlog_bytes + sizeof(*q) + len > KIT_BACKLOG_MAX)
-		return -ENOBUFS;
+	kit_watch(s->loop, &s->watch,
+		  s->backlog.nqueues ? READ_EVENTS | EPOLLOUT : READ_EVENTS);
 
-	q = malloc(sizeof(*q) + len);
-	if (!q)
-		return -ENOMEM;
-	*q = (struct queued){ .dest = *dest, .len = len };
-	if (dest->to) {
-		q->to = *dest->to;
-		q->dest.to = &q->to;
-	}
-	if (len)
-		memcpy(q->data, data, len);
-
-	TAILQ_INSERT_TAIL(&s->backlog, q, link);
-	s->backlog_bytes += sizeof(*q) + len;
-
-	/* Otherwise check_owner() asks for EPOLLOUT when it has succeeded. */
-	if (s->trusted)
-		kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
-	return 0;
-}
-
-static void dequeue(struct kit_sock *s, struct queued *q)
-{
-	TAILQ_REMOVE(&s->backlog, q, link);
-	s->backlog_bytes -= sizeof(*q) + q->len;
-	free(q);
+	/* EPOLLOUT tells only about the destination that was refused last. */
+	if (s->backlog.nqueues > 1 && !s->resend.pending)
+		kit_timer_start(s->loop, &s->resend, s->resend_ms);
 }
 
 int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 	     size_t len)
 {
 	bool lossy = s->dgram || dest->order == GROUP_ORDER_LOSSY;
-	bool may_overtake = lossy || dest->reply.id;
 	int err;
 
 	if (s->ended)
 		return -EPIPE;
 
-	if (s->trusted && (may_overtake || TAILQ_EMPTY(&s->backlog))) {
+	if (s->trusted && (lossy || !backlog_bytes(&s->backlog, dest->to))) {
 		err = transmit(s, dest, data, len);
 		if (err != -EAGAIN)
 			return err;
@@ -270,7 +244,15 @@ int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 	/* A best-effort message that cannot be sent now is dropped. */
 	if (lossy)
 		return 0;
-	return enqueue(s, dest, data, len);
+
+	err = backlog_add(&s->backlog, dest, data, len);
+	await_room(s);
+	return err;
+}
+
+size_t kit_backlog(struct kit_sock *s, const struct kit_addr *to)
+{
+	return backlog_bytes(&s->backlog, to);
 }
 
 /* Give the query @id, which the kernel has refused, its one and last reply. */
@@ -286,39 +268,46 @@ static void report_missed(struct kit_sock *s, uint32_t id)
 
 static void send_backlog(struct kit_sock *s)
 {
-	struct queued *q;
+	struct backlog_msg *msg;
+	unsigned int sent = 0;
 	uint32_t query;
-	int n, err;
+	int err;
 
 	/* A callback may end the socket. */
-	for (n = 0; n < BATCH_MAX && !s->ended; n++) {
-		q = TAILQ_FIRST(&s->backlog);
-		if (!q) {
-			kit_watch(s->loop, &s->watch, READ_EVENTS);
-			return;
-		}
+	backlog_begin_round(&s->backlog);
+	while (sent < BATCH_MAX && !s->ended) {
+		msg = backlog_next(&s->backlog);
+		if (!msg)
+			break;
 
-		err = transmit(s, &q->dest, q->data, q->len);
+		query = msg->dest.query.id;
+		err = transmit(s, &msg->dest, msg->data, msg->len);
+		backlog_end_turn(&s->backlog, msg, err == -EAGAIN);
 		if (err == -EAGAIN)
-			return;
+			continue;
 
-		query = q->dest.query.id;
-		dequeue(s, q);
+		sent++;
 		if (err && query)
 			report_missed(s, query);
 	}
+	if (s->ended)
+		return;
+
+	if (sent) {
+		s->resend_ms = RESEND_MIN_MS;
+		kit_timer_stop(s->loop, &s->resend);
+	}
+	await_room(s);
 }
 
 bool kit_cancel(struct kit_sock *s, uint32_t id)
 {
-	struct queued *q;
-
-	TAILQ_FOREACH(q, &s->backlog, link) {
-		if (q->dest.query.id == id) {
-			dequeue(s, q);
-			return true;
-		}
+	if (backlog_cancel(&s->backlog, id)) {
+		/* EPOLLOUT may have been waiting for the destination of that query. */
+		kit_timer_start(s->loop, &s->resend, RESEND_MIN_MS);
+		return true;
 	}
+
 	gsock_cancel(s->watch.fd, id);
 	return false;
 }
@@ -568,6 +557,15 @@ static void sock_retry(struct kit_timer *timer)
 	sock_ready(&s->watch, EPOLLIN);
 }
 
+static void sock_resend(struct kit_timer *timer)
+{
+	struct kit_sock *s = container_of(timer, struct kit_sock, resend);
+
+	s->resend_ms = MIN(2 * s->resend_ms, RESEND_MAX_MS);
+	if (s->trusted && !s->ended)
+		sock_ready(&s->watch, EPOLLOUT);
+}
+
 static int join(struct kit_sock *s, const char *group)
 {
 	mode_t mask;
@@ -693,13 +691,15 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		.loop = loop,
 		.watch.fn = sock_ready,
 		.retry.fn = sock_retry,
+		.resend.fn = sock_resend,
+		.resend_ms = RESEND_MIN_MS,
 		.ops = ops,
 		.arg = arg,
 		.mode = group_mode(loop->options.mode, config),
 		.client = config->client,
 		.dgram = config->dgram,
 	};
-	TAILQ_INIT(&s->backlog);
+	backlog_init(&s->backlog);
 	snprintf(s->group.sgr_name, sizeof(s->group.sgr_name), "%s",
 		 config->group);
 
@@ -719,8 +719,8 @@ void kit_close(struct kit_sock *s)
 	if (!s)
 		return;
 
-	while (!TAILQ_EMPTY(&s->backlog))
-		dequeue(s, TAILQ_FIRST(&s->backlog));
+	backlog_clear(&s->backlog);
+	kit_timer_stop(s->loop, &s->resend);
 	kit_timer_stop(s->loop, &s->retry);
 	kit_watch(s->loop, &s->watch, 0);
 

@@ -280,7 +280,7 @@ void group_kick(struct group *g)
 	TAILQ_FOREACH(s, &g->socks, group_link) {
 		deliver_kick(s);
 		send_kick(s);
-		if (!TAILQ_EMPTY(&s->backlog))
+		if (s->backlog.nqueues)
 			proc_notify(s->proc);
 	}
 }

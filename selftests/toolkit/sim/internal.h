@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "port/backlog.h"
 #include "sim.h"
 
 #define MS UINT64_C(1000)
@@ -380,7 +381,6 @@ struct version {
  * @no_views: kit_ignore_views() was called
  * @again: the last batch was full, so another must follow
  * @backlog: see kit_send()
- * @backlog_bytes: its size
  * @queue: the receive queue
  * @queue_bytes: its size, as flow control counts it
  * @read_view: the last view that was read
@@ -426,8 +426,7 @@ struct kit_sock {
 	bool busy;
 	bool no_views;
 	bool again;
-	TAILQ_HEAD(, queued) backlog;
-	size_t backlog_bytes;
+	struct backlog backlog;
 	TAILQ_HEAD(, record) queue;
 	size_t queue_bytes;
 	const struct view *read_view;

@@ -13,15 +13,6 @@
 #define TAMPER_ROOM 64
 #define TRACE_BYTES 24
 
-/* A message in the backlog. @dest.to points to @to. */
-struct queued {
-	TAILQ_ENTRY(queued) link;
-	struct kit_dest dest;
-	struct kit_addr to;
-	size_t len;
-	char data[];
-};
-
 void sock_check(const struct kit_sock *s)
 {
 	if (s->proc != current || s->pid != current->pid)
@@ -48,37 +39,6 @@ static void trace_message(const struct kit_sock *s, const char *what,
 
 /* ---- sending ---- */
 
-static void dequeue(struct kit_sock *s, struct queued *q)
-{
-	TAILQ_REMOVE(&s->backlog, q, link);
-	s->backlog_bytes -= sizeof(*q) + q->len;
-	free(q);
-}
-
-static int enqueue(struct kit_sock *s, const struct kit_dest *dest,
-		   const void *data, size_t len)
-{
-	struct queued *q;
-
-	if (len > GROUP_MSG_MAX)
-		return -EMSGSIZE;
-	if (s->backlog_bytes + sizeof(*q) + len > KIT_BACKLOG_MAX)
-		return -ENOBUFS;
-	q = malloc(sizeof(*q) + len);
-	if (!q)
-		return -ENOMEM;
-	*q = (struct queued){ .dest = *dest, .len = len };
-	if (dest->to) {
-		q->to = *dest->to;
-		q->dest.to = &q->to;
-	}
-	if (len)
-		memcpy(q->data, data, len);
-	TAILQ_INSERT_TAIL(&s->backlog, q, link);
-	s->backlog_bytes += sizeof(*q) + len;
-	return 0;
-}
-
 int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 	     size_t len)
 {
@@ -99,44 +59,43 @@ int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 		      dest->to, dest->reply.id ?: dest->query.id, data, len);
 	if (s->config.dgram)
 		err = datagram_send(s, dest, data, len);
-	else if (lossy || ((dest->reply.id || TAILQ_EMPTY(&s->backlog)) &&
+	else if (lossy || (!backlog_bytes(&s->backlog, dest->to) &&
 			   !sim_one_in(SEND_AGAIN)))
 		err = send_message(s, dest, data, len);
 	if (lossy && err == -EAGAIN)
 		return 0;
 	if (err)
 		TRACE("%s", err == -EAGAIN ? "(backlog)" : strerror(-err));
-	return err == -EAGAIN ? enqueue(s, dest, data, len) : err;
+	return err == -EAGAIN ? backlog_add(&s->backlog, dest, data, len) : err;
+}
+
+size_t kit_backlog(struct kit_sock *s, const struct kit_addr *to)
+{
+	sock_check(s);
+	return backlog_bytes(&s->backlog, to);
 }
 
 static void send_backlog(struct kit_sock *s)
 {
 	struct kit_msg failed = { .reply.reason = GROUP_REASON_MISSED };
-	struct queued *q;
+	struct backlog_msg *m;
 	int err;
 
-	while (!s->ended && (q = TAILQ_FIRST(&s->backlog))) {
-		err = send_message(s, &q->dest, q->data, q->len);
-		if (err == -EAGAIN)
-			return;
-		failed.reply.id = q->dest.query.id;
-		dequeue(s, q);
-		if (err && failed.reply.id && s->ops->reply)
+	backlog_begin_round(&s->backlog);
+	while (!s->ended && (m = backlog_next(&s->backlog))) {
+		err = send_message(s, &m->dest, m->data, m->len);
+		failed.reply.id = m->dest.query.id;
+		backlog_end_turn(&s->backlog, m, err == -EAGAIN);
+		if (err && err != -EAGAIN && failed.reply.id && s->ops->reply)
 			s->ops->reply(s->arg, &failed);
 	}
 }
 
 bool kit_cancel(struct kit_sock *s, uint32_t id)
 {
-	struct queued *q;
-
 	sock_check(s);
-	TAILQ_FOREACH(q, &s->backlog, link) {
-		if (q->dest.query.id == id) {
-			dequeue(s, q);
-			return true;
-		}
-	}
+	if (backlog_cancel(&s->backlog, id))
+		return true;
 	if (id)
 		query_end(s, id, GROUP_REASON_TIMEOUT);
 	return false;
@@ -357,12 +316,19 @@ void kit_ignore_views(struct kit_sock *s)
 	s->no_views = true;
 }
 
+static bool backlog_ready(struct kit_sock *s)
+{
+	const struct backlog_queue *queue;
+
+	TAILQ_FOREACH(queue, &s->backlog.queues, link)
+		if (!send_blocked(s, &TAILQ_FIRST(&queue->msgs)->dest))
+			return true;
+	return false;
+}
+
 bool sock_ready(struct kit_sock *s)
 {
-	const struct queued *q = TAILQ_FIRST(&s->backlog);
-
-	return !s->ended && (s->again || next_record(s) ||
-			     (q && !send_blocked(s, &q->dest)));
+	return !s->ended && (s->again || next_record(s) || backlog_ready(s));
 }
 
 void sock_step(struct kit_sock *s)
@@ -410,7 +376,7 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	s->config.group = s->group->name;
 	s->config.type = keep(config->type, sizeof(s->group->type) - 1);
 	s->config.label = keep(config->label, GROUP_LABEL_MAX);
-	TAILQ_INIT(&s->backlog);
+	backlog_init(&s->backlog);
 	TAILQ_INIT(&s->queue);
 	TAILQ_INIT(&s->multicasts);
 	TAILQ_INIT(&s->unicasts);
@@ -426,8 +392,7 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 
 void sock_close(struct kit_sock *s, int reason)
 {
-	while (!TAILQ_EMPTY(&s->backlog))
-		dequeue(s, TAILQ_FIRST(&s->backlog));
+	backlog_clear(&s->backlog);
 	TAILQ_REMOVE(&s->proc->loop.socks, s, loop_link);
 	s->closed = true;
 	s->ended = true;
