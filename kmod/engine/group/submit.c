@@ -6,8 +6,9 @@
  * A message needs room in the send window of its stream, and credit at each
  * receiving node (group/credit.c). A multicast uses the stream of the group's
  * region, and a unicast that of the pair of nodes; group/bulk.c chooses between
- * the two traffic classes of these. Both carry the stamp of the latest view in the
- * directory, even if that is not installed yet.
+ * the two traffic classes of these. A multicast carries the stamp of the latest view
+ * in the directory, even if that is not installed yet. A unicast carries that of the
+ * oldest possible view, so that it does not wait for a flush.
  *
  * An anycast is a unicast to a member that the engine chooses. A query requests
  * replies, and a decline is a negative one. A client can send, but is not a
@@ -174,12 +175,38 @@ static u8 gpe_submit_flags(const struct gpe_ev_submit *ev, bool no_credit)
 	return flags;
 }
 
-/* Build the message for @ev in the latest view. NULL if out of memory. */
+/*
+ * Return the view in which to send @ev. For a unicast that is the oldest view of this
+ * epoch that is unfinished here and lists the destination. It never goes back, which
+ * keeps the unicasts to one destination in order.
+ */
+static const struct gpe_view *gpe_submit_view(const struct gpe_ctx *ctx,
+					      const struct gpe_group *grp,
+					      const struct gpe_ev_submit *ev)
+{
+	const struct gpe_stage *st;
+
+	if (!ev->unicast)
+		return grp->latest;
+
+	list_for_each_entry(st, &grp->stages, list) {
+		if (st->epoch != ctx->ep.epoch || !st->view)
+			continue;
+		if (st->view == grp->latest ||
+		    gpe_participant_find(st->view, &ev->dst) <
+			    gpe_participants(st->view))
+			return st->view;
+	}
+	return grp->latest;
+}
+
+/* Build the message for @ev, and set @ev->vid. NULL if out of memory. */
 static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 				      struct gpe_group *grp,
-				      const struct gpe_ev_submit *ev,
-				      u32 n_frags, u8 flags)
+				      struct gpe_ev_submit *ev, u32 n_frags,
+				      u8 flags)
 {
+	const struct gpe_view *view = gpe_submit_view(ctx, grp, ev);
 	struct gpe_msg *msg =
 		gpe_msg_new(ctx, ev->unicast ? GPE_IT_UNICAST : GPE_IT_DATA);
 
@@ -194,7 +221,7 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	msg->len = ev->len;
 	msg->n_frags = n_frags;
 	msg->grp_id = grp->grp_id;
-	msg->vid = grp->latest->stamp;
+	msg->vid = view->stamp;
 	msg->lamport = ++ctx->lamport;
 	msg->sender = gpe_addr_at(ctx, ctx->ep.self, (*ev->handle)->port);
 	msg->dst_port = ev->unicast ? ev->dst.port : 0;
@@ -203,6 +230,7 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 		msg->buf = ev->buf;
 		gpe_buf_get(ev->buf);
 	}
+	ev->vid = view->id;
 	return msg;
 }
 
@@ -483,7 +511,6 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	}
 
 	/* Nothing can fail now. A querier must know whose replies to expect. */
-	ev->vid = grp->latest->id;
 	if (ev->rpc == GPE_RPC_QUERY && !ev->unicast)
 		ev->view = gpe_view_get(grp->latest);
 
@@ -633,7 +660,6 @@ static noinline void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 	/* A unicast to a client needs no credit. */
 	credit_nodes = client ? GPE_SET_NONE : gpe_set_of(rank);
 	gpe_submit_append(ctx, grp, rgn, &credit_nodes, msg);
-	ev->vid = grp->latest->id;
 }
 
 /* Send one unicast per destination, all or none. The copies share the payload. */
