@@ -391,6 +391,8 @@ SIM_SCENARIO(damage, large_result_is_outvoted)
 	while (!rsm_senior(rsm_of(senior)))
 		senior++;
 	H(senior)->lies = true;
+	/* It stops if it gets to replay the calls after its repair. */
+	bed->may_fail = true;
 	for (i = 0; i < 3; i++)
 		job[i] = start_write(GSOCK_CALL_MAX - 16, RECOVERY_MS);
 	bed->client->step_us = 100000;

@@ -197,6 +197,7 @@ struct sim_disk;
  * @disk_size: if not 0, no file can grow once all of them have so many bytes together
  * @sync_us: the usual duration of a sync, during which other processes run
  * @sync_min_ms: is added to the duration of each sync
+ * @cpu_us: if not 0, the usual time that its processes lose at each SIM_AT_* point
  * @files_copied: the next replica that starts finds that its directory is a copy
  * @votes: 1; 0 suits a node that has only clients
  */
@@ -216,19 +217,44 @@ struct sim_node {
 	size_t disk_size;
 	uint32_t sync_us;
 	uint32_t sync_min_ms;
+	uint32_t cpu_us;
 	bool files_copied;
 	int votes;
+};
+
+/**
+ * struct sim_link - how slow the link of a node is, in each direction; all 0 if healthy
+ * @delay_ms: is added to the latency
+ * @kbit: if not 0, the rate in kbit/s
+ * @loss: the percentage of packets that need a retransmission, below 100
+ * @down_ms: if not 0, the link flaps: it carries nothing for so long
+ * @up_ms: and then works for so long
+ */
+struct sim_link {
+	uint32_t delay_ms;
+	uint32_t kbit;
+	uint32_t loss;
+	uint32_t down_ms;
+	uint32_t up_ms;
 };
 
 /* Create a cluster of @nodes, which has formed. A script begins with this. */
 void sim_cluster(int nodes);
 struct sim_node *sim_node(int index);
+/* Return the node that handles joins, leaves and connects in the current node view. */
+struct sim_node *sim_coordinator(void);
 /* Cut @node off. It is suspended, and then excluded if the others have a quorum. */
 void sim_cut(struct sim_node *node);
 /* Likewise for the nodes whose bits are set in @nodes, which still reach each other. */
 void sim_partition(uint32_t nodes);
 /* Undo sim_cut() or sim_partition() for @node. Its members resume or rejoin. */
 void sim_heal(struct sim_node *node);
+/*
+ * Make the link of @node slow, or healthy again. The node stays in the cluster. Safe
+ * multicasts and view changes wait for the slowest node that has a member of the group,
+ * and unicasts only for the links of their two ends.
+ */
+void sim_set_link(struct sim_node *node, struct sim_link link);
 /* Cut the power: kill the processes, and drop or tear all unsynchronized writes. */
 void sim_crash(struct sim_node *node);
 /* Power @node on. If all nodes were off, the new cluster may have lower view ids. */
@@ -353,6 +379,7 @@ enum sim_point {
  * @immune: the nemesis does not pick this process, though it may pick its node
  * @uid: the user; 0 initially
  * @step_us: the usual delay before each step; raise it for a slow process
+ * @read_us: if not 0, the usual time that it takes for each record; a slow reader
  * @fail_alloc: if not 0, counts allocations down, and the one that reaches 0 fails
  * @on_death: runs when the process ends for any reason, before its memory is freed.
  *	It must not call the toolkit.
@@ -372,6 +399,7 @@ struct sim_proc {
 	bool immune;
 	uint32_t uid;
 	uint32_t step_us;
+	uint32_t read_us;
 	uint32_t fail_alloc;
 	void (*on_death)(struct sim_proc *p);
 	void (*on_signal)(struct sim_proc *p);
@@ -415,8 +443,8 @@ enum sim_fault {
 	SIM_KILL = 1 << 0, /* often at a SIM_AT_* point, as is SIM_CRASH */
 	SIM_STOP = 1 << 1,
 	SIM_PAUSE = 1 << 2,
-	SIM_SLOW =
-		1 << 3, /* a process, a disk or the network; or small buffers */
+	/* A link, processor, disk, process or reader; the network; or small buffers. */
+	SIM_SLOW = 1 << 3,
 	SIM_CUT =
 		1 << 4, /* of one node or several, so the quorum may be lost */
 	SIM_CRASH = 1 << 5,
@@ -437,11 +465,14 @@ enum sim_fault {
 
 /*
  * Run for @ms, injecting faults and undoing them. Each run uses a random subset of
- * @faults, at a rate of its own. Killed processes return only if they have @restart.
+ * @faults, at a rate of its own. Most runs have SIM_SLOW besides, even if @faults lacks it.
+ * Killed processes return only if they have @restart.
  */
 void sim_nemesis(unsigned int faults, uint64_t ms);
 /* Boot, heal, resume and repair everything. The script then checks for progress. */
 void sim_recover(void);
+/* Return one of the slow links that the nemesis uses. */
+struct sim_link sim_random_link(void);
 /* Make the next state transfer fail midway. */
 void sim_fail_xfer(void);
 /* Evict the members of @p from their groups, as the administrator can. */

@@ -206,6 +206,11 @@ struct sim_node *sim_node(int index)
 	return &cluster.nodes[index].pub;
 }
 
+struct sim_node *sim_coordinator(void)
+{
+	return &cluster.coordinator->pub;
+}
+
 void sim_cut(struct sim_node *node)
 {
 	TRACE("CUT %s", node->name);

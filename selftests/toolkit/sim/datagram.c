@@ -51,6 +51,12 @@ static void arrive(void *arg)
 
 	do {
 		msg = TAILQ_FIRST(&path->messages);
+		if (!transit_over(&msg->transit)) {
+			event_at(&path->event,
+				 transit_next_check(&msg->transit), arrive,
+				 path);
+			return;
+		}
 		TAILQ_REMOVE(&path->messages, msg, link);
 		path->n--;
 		if (passes(path) && to->queue_bytes < sim->rcvbuf)
@@ -80,6 +86,8 @@ static void transmit(struct kit_sock *s, struct peer *to, const void *data,
 				 GROUP_ORDER_LOSSY, .len = len };
 	if (len)
 		memcpy(msg->data, data, len);
+	msg->transit = transit_begin();
+	transit_hop(&msg->transit, s->node, to->sock->node, len);
 	TAILQ_INSERT_TAIL(&path->messages, msg, link);
 	path->n++;
 	event_kick(&path->event, arrive, path);

@@ -122,6 +122,18 @@ static bool deliverable(const struct kit_sock *s, size_t index)
 	       (!s->config.client && node_reaches(s->node, g->sequencer));
 }
 
+/* Like deliverable(), but the record must also have passed the link of the node. */
+static bool has_arrived(const struct kit_sock *s, size_t index)
+{
+	const struct transit *transits;
+
+	if (!deliverable(s, index))
+		return false;
+	transits = s->group->log[index]->transits;
+	return !transits ||
+	       group_awaited(s->group, &transits[s->node->pub.index]);
+}
+
 /* Return whether the order of @b permits its delivery before @a. */
 static bool may_overtake(const struct record *a, const struct record *b)
 {
@@ -138,7 +150,7 @@ static void deliver_next(struct kit_sock *s)
 {
 	struct record **next = &s->group->log[s->cursor++];
 
-	if (deliverable(s, s->cursor) && may_overtake(next[0], next[1]) &&
+	if (has_arrived(s, s->cursor) && may_overtake(next[0], next[1]) &&
 	    sim_one_in(2)) {
 		s->cursor++;
 		deliver_record(s, next[1]);
@@ -158,13 +170,13 @@ static void deliver(void *arg)
 	struct kit_sock *s = arg;
 	size_t n = sim_one_in(2) ? SIZE_MAX : random_between(1, 3);
 
-	while (n-- && deliverable(s, s->cursor))
+	while (n-- && has_arrived(s, s->cursor))
 		deliver_next(s);
 	deliver_kick(s);
 }
 
 void deliver_kick(struct kit_sock *s)
 {
-	if (deliverable(s, s->cursor))
+	if (has_arrived(s, s->cursor))
 		event_kick(&s->deliver, deliver, s);
 }

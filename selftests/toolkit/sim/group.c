@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Membership. A group has one log, which each socket delivers at its own pace. A view is
- * appended only while all nodes of the group can be reached, or when the others are
- * excluded, and after all accepted multicasts. So views are never lost, and only the
- * messages after the last view or safe message can be.
+ * appended only after a round trip to all nodes with members, or when the others are
+ * excluded, and after all multicasts that members have sent. So views are never lost, and
+ * only the messages after the last view or safe message can be. Clients come and go
+ * without a view change, and nobody waits for their nodes.
  */
 #include "internal.h"
 
@@ -59,6 +60,50 @@ struct peer *group_find(const struct group *g, const struct view *view,
 
 /* ---- the log ---- */
 
+static void kick(void *arg)
+{
+	group_kick(arg);
+}
+
+bool group_awaited(struct group *g, const struct transit *t)
+{
+	if (transit_over(t))
+		return true;
+	if (!g->arrival.pending || t->due < g->arrival.when)
+		event_at(&g->arrival, t->due, kick, g);
+	return false;
+}
+
+/* Send @rec to the nodes that have slow links. Return its record.transits. */
+static struct transit *distribute(const struct group *g,
+				  const struct record *rec)
+{
+	const struct message *msg = rec->msg;
+	struct transit *transits = NULL, *t;
+	struct kit_sock *s;
+	size_t bytes = 0;
+
+	/* A safe message has reached all members before it enters the log. */
+	if (msg && msg->order != GROUP_ORDER_SAFE)
+		bytes = msg->len;
+
+	TAILQ_FOREACH(s, &g->socks, group_link) {
+		if (!link_is_slow(s->node) || !attached(s))
+			continue;
+		if (msg && (s->config.client || msg->from->sock->node == s->node))
+			continue;
+
+		if (!transits)
+			transits = heap_keep(sim->nodes * sizeof(*transits));
+		t = &transits[s->node->pub.index];
+		if (!t->links) {
+			*t = transit_begin();
+			transit_cross(t, s->node, LINK_IN, bytes);
+		}
+	}
+	return transits;
+}
+
 void group_append(struct group *g, const struct record *rec)
 {
 	struct kit_sock *s;
@@ -67,6 +112,7 @@ void group_append(struct group *g, const struct record *rec)
 		g->log =
 			sim_realloc(g->log, 2 * (g->len + 1) * sizeof(*g->log));
 	g->log[g->len++] = memcpy(heap_keep(sizeof(*rec)), rec, sizeof(*rec));
+	g->log[g->len - 1]->transits = distribute(g, rec);
 	if (rec->type != REC_MESSAGE || rec->msg->order == GROUP_ORDER_SAFE)
 		g->stable = g->len;
 	TAILQ_FOREACH(s, &g->socks, group_link)
@@ -95,9 +141,12 @@ static void append_view(struct group *g, struct peer *joiner)
 	if (view->n)
 		g->sequencer = view->members[sim_random(view->n)]->sock->node;
 	/* The clients leave with the last member. */
-	TAILQ_FOREACH(s, &g->socks, group_link)
-		if (!view->n && attached(s))
-			s->peer->left_at = g->len;
+	TAILQ_FOREACH(s, &g->socks, group_link) {
+		if (view->n || !attached(s))
+			continue;
+		s->peer->left_at = g->len;
+		send_drop_multicasts(s);
+	}
 }
 
 void group_repeat_view(struct group *g)
@@ -168,8 +217,10 @@ static void join(struct kit_sock *s)
 		queue_end(s, -EPROTOTYPE);
 		return;
 	}
-	send_flush_multicasts(g);
+	if (!s->config.client)
+		send_flush_multicasts(g);
 	s->peer = new_peer(s);
+	s->connecting = false;
 	s->give_up = 0;
 	if (!s->config.client)
 		append_view(g, s->peer);
@@ -184,6 +235,7 @@ static bool depart(struct kit_sock *s)
 	struct group *g = s->group;
 
 	send_flush_unicasts(s);
+	send_drop_multicasts(s);
 	/* A client that was evicted learns so at once. */
 	if (s->config.client && s->peer->reason != GROUP_REASON_NODE_DOWN)
 		queue_end(s, -ECONNRESET);
@@ -212,58 +264,136 @@ void group_leave(struct kit_sock *s, int reason)
 	group_kick(s->group);
 }
 
-static bool may_change(const struct group *g)
+static bool members_reachable(const struct group *g)
 {
-	struct kit_sock *s;
-
-	TAILQ_FOREACH(s, &g->socks, group_link)
-		if (attached(s) && !node_reaches(s->node, cluster.coordinator))
+	for (int i = 0; i < g->view->n; i++)
+		if (!node_reaches(g->view->members[i]->sock->node,
+				  cluster.coordinator))
 			return false;
 	return true;
 }
 
-/* Return whether the join or leave of @s can be handled now. */
-static bool wants_change(struct kit_sock *s)
+/* Begin or continue the flush before a view change. Return whether it has ended. */
+static bool flush(struct group *g, const struct kit_sock *joiner)
+{
+	if (!g->flushing) {
+		g->flushing = true;
+		g->flush = transit_begin();
+		for (int i = 0; i < g->view->n; i++)
+			transit_include_round_trip(
+				&g->flush, cluster.coordinator,
+				g->view->members[i]->sock->node, 0);
+		if (joiner)
+			transit_include_round_trip(
+				&g->flush, cluster.coordinator, joiner->node, 0);
+	}
+	return group_awaited(g, &g->flush);
+}
+
+static bool wants_to_leave(const struct kit_sock *s)
+{
+	if (!attached(s) || !s->peer->reason)
+		return false;
+	if (!s->closed)
+		return sim->now_us >= s->linger_end;
+
+	/* The departure of a client follows all of its messages. */
+	return !s->config.client || send_done(s);
+}
+
+static bool wants_to_connect(struct kit_sock *s)
 {
 	struct group *g = s->group;
 
-	if (s->peer)
-		return attached(s) && s->peer->reason &&
-		       (s->closed || sim->now_us >= s->linger_end);
-	if (s->error || !node_reaches(s->node, cluster.coordinator))
+	if (!s->connecting) {
+		s->connecting = true;
+		s->request = transit_begin();
+		transit_include_round_trip(&s->request, s->node,
+					   cluster.coordinator, 0);
+	}
+	if (!group_awaited(g, &s->request))
 		return false;
-	if (!s->config.client || !s->was_in || g->view->n)
+	if (!s->was_in || g->view->n)
 		return true;
+
 	s->give_up = s->give_up ?: sim->now_us + RECONNECT_US;
 	if (sim->now_us < s->give_up)
 		event_at(&s->slow, s->give_up, work, g);
 	return sim->now_us >= s->give_up;
 }
 
+/* Return whether the join or leave of @s can be handled now. */
+static bool wants_change(struct kit_sock *s)
+{
+	if (!node_reaches(s->node, cluster.coordinator))
+		return false;
+	if (s->peer)
+		return wants_to_leave(s);
+	if (s->error)
+		return false;
+	return !s->config.client || wants_to_connect(s);
+}
+
+/* Requests mostly take effect in the order in which the sockets were opened. */
+static struct kit_sock *choose_change(struct group *g, bool members_too)
+{
+	struct kit_sock *s, *chosen = NULL;
+	int n = 0;
+
+	TAILQ_FOREACH(s, &g->socks, group_link) {
+		if (!s->config.client && !members_too)
+			continue;
+		if (wants_change(s) && (!n++ || sim_one_in(2 * n)))
+			chosen = s;
+	}
+	return chosen;
+}
+
+/* Return whether the view can change now. */
+static bool view_may_change(struct group *g)
+{
+	struct kit_sock *s;
+
+	if (!members_reachable(g))
+		return false;
+
+	TAILQ_FOREACH(s, &g->socks, group_link)
+		if (!s->config.client && wants_change(s))
+			break;
+	if ((s || state_requested(g)) && !flush(g, s))
+		return false;
+
+	if (g->flushing) {
+		g->flushing = false;
+		TAILQ_FOREACH(s, &g->socks, group_link)
+			send_kick(s);
+	}
+	return true;
+}
+
 /* Make one change, so that anything can happen before the next. */
 static void work(void *arg)
 {
-	struct kit_sock *s, *chosen = NULL;
+	struct kit_sock *s, *chosen;
 	struct group *g = arg;
-	int n = 0;
+	bool may_change;
 
 	FOREACH_SOCK(s, g)
 	if (s->closed && !attached(s))
 		TAILQ_REMOVE(&g->socks, s, group_link);
-	if (!may_change(g))
-		return;
-	/* Requests mostly take effect in the order in which the sockets were opened. */
-	TAILQ_FOREACH(s, &g->socks, group_link)
-		if (wants_change(s) && (!n++ || sim_one_in(2 * n)))
-			chosen = s;
-	if ((!chosen || sim_one_in(2)) && state_work(g)) {
+
+	may_change = view_may_change(g);
+	chosen = choose_change(g, may_change);
+	if (may_change && (!chosen || sim_one_in(2)) && state_work(g)) {
 		group_kick(g);
 		return;
 	}
 	if (!chosen)
 		return;
+
 	if (chosen->peer) {
-		send_flush_multicasts(g);
+		if (!chosen->config.client)
+			send_flush_multicasts(g);
 		if (depart(chosen))
 			append_view(g, NULL);
 	} else {

@@ -77,6 +77,8 @@ void *heap_keep(size_t size);
 
 /* ---- cluster.c: nodes, leases and node views ---- */
 
+enum link_direction { LINK_OUT, LINK_IN };
+
 /**
  * struct node - a host
  * @pub: what the workload sees
@@ -89,6 +91,9 @@ void *heap_keep(size_t size);
  * @lease: suspends the node
  * @exclude_at: from when the others may go on without the node, or NEVER
  * @disks: those that have been mounted before; @pub.disk is the current one
+ * @link: see sim_set_link()
+ * @link_changed: when that was last called
+ * @link_busy: until when the link transmits, for each enum link_direction
  */
 struct node {
 	struct sim_node pub;
@@ -101,6 +106,9 @@ struct node {
 	struct event lease;
 	uint64_t exclude_at;
 	struct sim_disk *disks[SIM_DISKS];
+	struct sim_link link;
+	uint64_t link_changed;
+	uint64_t link_busy[2];
 };
 
 /**
@@ -135,6 +143,35 @@ static inline uint32_t node_bit(const struct node *node)
 bool node_active(const struct node *node);
 /* Return whether both nodes are active, and a packet can pass between them. */
 bool node_reaches(const struct node *a, const struct node *b);
+
+/* ---- link.c: slow links ---- */
+
+/**
+ * struct transit - the passage of something over slow links; zeroed memory has arrived
+ * @sent: when it began
+ * @due: when it ends, unless @links are changed
+ * @links: the node_bit() of each slow link on its way
+ */
+struct transit {
+	uint64_t sent;
+	uint64_t due;
+	uint32_t links;
+};
+
+bool link_is_slow(const struct node *node);
+struct transit transit_begin(void);
+/* Extend @t by the link of @node. With @bytes == 0 it waits, but takes no bandwidth. */
+void transit_cross(struct transit *t, struct node *node,
+		   enum link_direction direction, size_t bytes);
+/* Extend @t by the way from @from to @to. */
+void transit_hop(struct transit *t, struct node *from, struct node *to,
+		 size_t bytes);
+/* Make @t last at least until @to has acknowledged @bytes that @from sends now. */
+void transit_include_round_trip(struct transit *t, struct node *from,
+				struct node *to, size_t bytes);
+bool transit_over(const struct transit *t);
+/* Return when to call transit_over() again. */
+uint64_t transit_next_check(const struct transit *t);
 
 /* ---- proc.c: processes; loop.c: their event loops ---- */
 
@@ -260,6 +297,7 @@ struct view {
  * @query: the query that the message is, or replies to
  * @is_reply: it is a reply
  * @reason: of a reply
+ * @transit: to the destination, or for a multicast, into the log
  * @link: in the sender's @multicasts or @unicasts
  * @len: bytes in @data
  * @data: the payload
@@ -272,6 +310,7 @@ struct message {
 	struct query *query;
 	bool is_reply;
 	uint32_t reason;
+	struct transit transit;
 	TAILQ_ENTRY(message) link;
 	size_t len;
 	uint8_t data[];
@@ -301,6 +340,7 @@ enum record_type {
  * @ev: an event
  * @reply: a reply
  * @err: why the socket has ended
+ * @transits: from the log to each node, by index; NULL if no link was slow
  * @link: in the receive queue
  */
 struct record {
@@ -313,6 +353,7 @@ struct record {
 	struct group_event ev;
 	struct group_reply reply;
 	int err;
+	struct transit *transits;
 	TAILQ_ENTRY(record) link;
 };
 
@@ -331,6 +372,9 @@ struct record {
  * @sequencer: the only node that is sure to have the records beyond @stable
  * @timeline: the history of the state
  * @absent: the excluded nodes that had donors
+ * @flushing: a view change waits for @flush, and multicasts wait for the view change
+ * @flush: the round trip to the slowest node with a member
+ * @arrival: calls group_kick() when the next transit ends
  * @work: handles joins, leaves and state requests
  * @link: in the list of all groups
  */
@@ -348,6 +392,9 @@ struct group {
 	struct node *sequencer;
 	const struct timeline *timeline;
 	uint32_t absent;
+	bool flushing;
+	struct transit flush;
+	struct event arrival;
 	struct event work;
 	TAILQ_ENTRY(group) link;
 };
@@ -396,6 +443,9 @@ struct version {
  * @suspended: the last such event in @queue was GROUP_EV_SUSPENDED
  * @error: the socket was refused, evicted or has lost its group, and sends fail so
  * @give_up: when a client stops waiting for its group to return, or 0
+ * @connecting: @request has begun
+ * @request: the round trip of a client's request to connect
+ * @in_flight: the bytes in @unicasts for each node, by index
  * @multicasts: accepted, and not yet in the log
  * @unicasts: accepted, and not yet at their destination
  * @queries: those that have replies to come
@@ -444,6 +494,9 @@ struct kit_sock {
 	int error;
 	uint64_t give_up;
 	uint64_t linger_end;
+	bool connecting;
+	struct transit request;
+	size_t in_flight[SIM_NODES_MAX];
 	TAILQ_HEAD(, message) multicasts, unicasts;
 	TAILQ_HEAD(, query) queries;
 	uint32_t query_ids[GROUP_QUERIES_MAX];
@@ -481,6 +534,8 @@ void groups_reset(void);
 struct group *group_get(const char *name);
 /* Have the group and all its sockets look for something to do. */
 void group_kick(struct group *g);
+/* Return whether @t is over. If not, group_kick() will follow when it is. */
+bool group_awaited(struct group *g, const struct transit *t);
 void group_append(struct group *g, const struct record *rec);
 /* Append a view with unchanged membership. */
 void group_repeat_view(struct group *g);
@@ -513,10 +568,14 @@ int send_message(struct kit_sock *s, const struct kit_dest *dest,
 		 const void *data, size_t len);
 /* Decline the query @msg on behalf of @s. */
 void send_decline(struct kit_sock *s, const struct message *msg);
+/* Return whether all messages of @s are in the log or at their destinations. */
+bool send_done(const struct kit_sock *s);
 void send_kick(struct kit_sock *s);
-/* Put all accepted multicasts of @g into its log. */
+/* Put the accepted multicasts of the members of @g into its log. */
 void send_flush_multicasts(struct group *g);
 void send_flush_unicasts(struct kit_sock *s);
+/* Drop the multicasts of @s that are not in the log, and end their queries. */
+void send_drop_multicasts(struct kit_sock *s);
 /* The node of @s has failed: drop its messages from a random one on, or all. */
 void send_lose(struct kit_sock *s, bool all);
 
@@ -530,6 +589,10 @@ uint32_t *query_slot(struct kit_sock *s, uint32_t id);
 /* Start a query to @to, or to all other members if that is NULL. */
 struct query *query_new(struct kit_sock *s, const struct group_query *params,
 			struct peer *to);
+/* The multicast of @q enters the log: await the replies of the current members. */
+void query_sequenced(struct query *q);
+/* The multicast of @q will never enter the log. */
+void query_dropped(struct query *q);
 uint32_t query_number(const struct query *q);
 struct query *query_by_number(uint32_t number);
 struct peer *query_requester(const struct query *q);
@@ -550,6 +613,8 @@ void sock_check(const struct kit_sock *s);
 bool state_is_donor(const struct kit_sock *s);
 /* Return whether multicasts must wait for a bootstrap. */
 bool state_pending(const struct group *g);
+/* Return whether a member has a request for the state that has had no answer yet. */
+bool state_requested(const struct group *g);
 /* Log one state event, if one is due. */
 bool state_work(struct group *g);
 /* Note a record that is delivered to @s. */

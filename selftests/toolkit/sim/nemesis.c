@@ -4,6 +4,9 @@
 
 #define SLOW_STEP_US 20000
 #define SLOW_SYNC_US 100000
+#define SLOW_SYNC_MAX_MS 1000
+#define SLOW_CPU_US 2000
+#define SLOW_READ_US 20000
 #define SLOW_LATENCY_US 10000
 #define SMALL_RCVBUF 2048
 
@@ -137,23 +140,93 @@ static void strike(struct sim_proc *p, void (*fault)(struct sim_proc *p))
 	proc_of(p)->on_break = fault;
 }
 
+struct sim_link sim_random_link(void)
+{
+	static const struct sim_link links[] = {
+		{ .delay_ms = 20 },
+		{ .delay_ms = 100 },
+		{ .delay_ms = 300 },
+		{ .kbit = 2000 },
+		{ .kbit = 100 },
+		{ .loss = 10 },
+		{ .loss = 30, .delay_ms = 10 },
+		{ .down_ms = 100, .up_ms = 100 },
+		{ .down_ms = 500, .up_ms = 300 },
+	};
+
+	return links[sim_random(ARRAY_SIZE(links))];
+}
+
+static void repair_link(void *node)
+{
+	sim_set_link(node, (struct sim_link){});
+}
+
+static void slow_link(struct sim_proc *p)
+{
+	undo_later(repair_link, p->node);
+	sim_set_link(p->node, sim_random_link());
+}
+
+static void slow_processor(struct sim_proc *p)
+{
+	raise_for_a_while(&p->node->cpu_us, SLOW_CPU_US);
+}
+
+static void slow_disk(struct sim_proc *p)
+{
+	if (sim_one_in(2))
+		raise_for_a_while(&p->node->sync_us, SLOW_SYNC_US);
+	else
+		raise_for_a_while(&p->node->sync_min_ms, SLOW_SYNC_MAX_MS);
+}
+
+static void slow_process(struct sim_proc *p)
+{
+	raise_for_a_while(&p->step_us, SLOW_STEP_US);
+}
+
+static void slow_reader(struct sim_proc *p)
+{
+	raise_for_a_while(&p->read_us, SLOW_READ_US);
+}
+
+static void slow_network(struct sim_proc *p)
+{
+	raise_for_a_while(&sim->latency_us, SLOW_LATENCY_US);
+}
+
+static void small_buffers(struct sim_proc *p)
+{
+	if (sim->rcvbuf <= SMALL_RCVBUF)
+		return;
+	undo_later(restore_rcvbuf, (void *)sim->rcvbuf);
+	sim->rcvbuf = SMALL_RCVBUF;
+}
+
 static void slow_down(struct sim_proc *p)
 {
-	int what = sim_random(4);
+	/* Links have the most kinds of slowness, so they are chosen most often. */
+	static const struct {
+		const char *name;
+		void (*inject)(struct sim_proc *p);
+	} parts[] = {
+		{ "slow links", slow_link },
+		{ "slow links", slow_link },
+		{ "slow links", slow_link },
+		{ "slow processors", slow_processor },
+		{ "slow disks", slow_disk },
+		{ "slow processes", slow_process },
+		{ "slow readers", slow_reader },
+		{ "slow networks", slow_network },
+		{ "small buffers", small_buffers },
+	};
+	int part = sim_random(ARRAY_SIZE(parts));
 
-	TRACE("SLOW %s, at %s on %s",
-	      (const char *[]){ "process", "disk", "network", "buffers" }[what],
-	      p->name, p->node->name);
-	if (what == 0) {
-		raise_for_a_while(&p->step_us, SLOW_STEP_US);
-	} else if (what == 1) {
-		raise_for_a_while(&p->node->sync_us, SLOW_SYNC_US);
-	} else if (what == 2) {
-		raise_for_a_while(&sim->latency_us, SLOW_LATENCY_US);
-	} else if (sim->rcvbuf > SMALL_RCVBUF) {
-		undo_later(restore_rcvbuf, (void *)sim->rcvbuf);
-		sim->rcvbuf = SMALL_RCVBUF;
-	}
+	TRACE("SLOW: %s, at %s on %s", parts[part].name, p->name,
+	      p->node->name);
+	sim_count(parts[part].name);
+	parts[part].inject(p);
 }
 
 static void inject_in_process(unsigned int fault, struct sim_proc *p)
@@ -235,6 +308,7 @@ void sim_nemesis(unsigned int faults, uint64_t ms)
 	static const uint64_t gaps[] = { 300, 1000, 1000, 3000 };
 	uint64_t gap = gaps[sim_random(ARRAY_SIZE(gaps))], end = sim_ms() + ms;
 	unsigned int some = faults & (sim_random(0) | sim_random(0)), fault;
+	bool with_slowness = !sim_one_in(4);
 
 	SIM_CHECK(!current);
 	faults = some ?: faults;
@@ -245,6 +319,8 @@ void sim_nemesis(unsigned int faults, uint64_t ms)
 		sim_run(MIN(wait, end - sim_ms()));
 		if (sim_ms() >= end)
 			return;
+		if (with_slowness && sim_one_in(2))
+			inject(SIM_SLOW);
 		if (sim->fault && (!faults || sim_one_in(4))) {
 			sim->fault();
 			end = MAX(end, sim_ms());

@@ -346,7 +346,15 @@ void proc_point(enum sim_point point)
 {
 	struct proc *p = current;
 
-	if (p && p->break_in && p->break_points & point && !--p->break_in) {
+	if (!p)
+		return;
+
+	if (p->pub.node->cpu_us)
+		proc_block(sim->now_us + random_delay(p->pub.node->cpu_us));
+	if (point == SIM_AT_RECV && p->pub.read_us)
+		proc_block(sim->now_us + random_delay(p->pub.read_us));
+
+	if (p->break_in && p->break_points & point && !--p->break_in) {
 		TRACE("breaks at point %d", point);
 		p->on_break(&p->pub);
 	}

@@ -2,6 +2,21 @@
 /* Sending: flow control, and the way of a message into the log or to its destination. */
 #include "internal.h"
 
+/* The part of a socket's send buffer that the unicasts to one node can take. */
+#define NODE_SHARE (256 << 10)
+#define MESSAGE_OVERHEAD 256
+
+static size_t *in_flight(struct kit_sock *s, const struct peer *to)
+{
+	return &s->in_flight[to->sock->node->pub.index];
+}
+
+static bool is_congested(const struct kit_sock *s, struct kit_addr to)
+{
+	return to.node >= 1 && to.node <= SIM_NODES_MAX &&
+	       s->in_flight[to.node - 1] >= NODE_SHARE;
+}
+
 static void evict_slow(void *arg)
 {
 	struct kit_sock *s = arg;
@@ -39,6 +54,8 @@ bool send_blocked(struct kit_sock *s, const struct kit_dest *dest)
 		return true;
 	if (dest->order == GROUP_ORDER_LOSSY || dest->reply.reason)
 		return false;
+	if (dest->to && is_congested(s, *dest->to))
+		return true;
 	for (int i = 0; i < view->n; i++) {
 		const struct peer *peer = view->members[i];
 
@@ -68,6 +85,44 @@ static struct peer *choose_any(const struct kit_sock *s)
 	return chosen[SYNCED] ?: chosen[RECEIVING];
 }
 
+/*
+ * Return the way of a multicast into the log. That of a client passes the node of the
+ * senior member. A total order needs the sequencer, and a safe message all members.
+ */
+static struct transit multicast_transit(struct kit_sock *s, int order,
+					size_t len)
+{
+	const struct group *g = s->group;
+	struct transit t = transit_begin();
+	struct node *origin = s->node;
+	uint32_t reached;
+	uint64_t ingress_us;
+
+	if (s->config.client && g->view->n)
+		origin = g->view->members[0]->sock->node;
+	transit_hop(&t, s->node, origin, len);
+	ingress_us = t.due - t.sent;
+
+	t.due = t.sent;
+	reached = node_bit(origin);
+	for (int i = 0; i < g->view->n; i++) {
+		struct node *node = g->view->members[i]->sock->node;
+
+		if (reached & node_bit(node))
+			continue;
+		if (order == GROUP_ORDER_SAFE)
+			transit_include_round_trip(&t, origin, node, len);
+		else if (reached == node_bit(origin))
+			transit_cross(&t, origin, LINK_OUT, len);
+		reached |= node_bit(node);
+	}
+	if (order == GROUP_ORDER_TOTAL && g->view->n)
+		transit_include_round_trip(&t, origin, g->sequencer, 0);
+
+	t.due += ingress_us;
+	return t;
+}
+
 static struct message *submit(struct kit_sock *s, struct peer *to, int order,
 			      const void *data, size_t len)
 {
@@ -76,6 +131,14 @@ static struct message *submit(struct kit_sock *s, struct peer *to, int order,
 	*msg = (struct message){ s->peer, to, s->view, order, .len = len };
 	if (len)
 		memcpy(msg->data, data, len);
+
+	if (to) {
+		msg->transit = transit_begin();
+		transit_hop(&msg->transit, s->node, to->sock->node, len);
+		*in_flight(s, to) += len + MESSAGE_OVERHEAD;
+	} else {
+		msg->transit = multicast_transit(s, order, len);
+	}
 	TAILQ_INSERT_TAIL(to ? &s->unicasts : &s->multicasts, msg, link);
 	send_kick(s);
 	return msg;
@@ -158,9 +221,14 @@ int send_message(struct kit_sock *s, const struct kit_dest *dest,
 static bool may_sequence(const struct kit_sock *s)
 {
 	const struct message *msg = TAILQ_FIRST(&s->multicasts);
-	const struct group *g = s->group;
+	struct group *g = s->group;
 
-	if (!msg || !node_reaches(s->node, g->sequencer))
+	if (!msg || g->flushing || !node_reaches(s->node, g->sequencer))
+		return false;
+	if (s->config.client &&
+	    !node_reaches(s->node, g->view->members[0]->sock->node))
+		return false;
+	if (!group_awaited(g, &msg->transit))
 		return false;
 	for (int i = 0; msg->order == GROUP_ORDER_SAFE && i < g->view->n; i++)
 		if (!node_reaches(s->node, g->view->members[i]->sock->node))
@@ -173,7 +241,19 @@ static void sequence(struct kit_sock *s)
 	struct message *msg = TAILQ_FIRST(&s->multicasts);
 
 	TAILQ_REMOVE(&s->multicasts, msg, link);
+	if (msg->query)
+		query_sequenced(msg->query);
 	group_append(s->group, &(struct record){ REC_MESSAGE, msg });
+}
+
+void send_drop_multicasts(struct kit_sock *s)
+{
+	struct message *msg;
+
+	TAILQ_FOREACH(msg, &s->multicasts, link)
+		if (msg->query)
+			query_dropped(msg->query);
+	TAILQ_INIT(&s->multicasts);
 }
 
 void send_flush_multicasts(struct group *g)
@@ -184,6 +264,8 @@ void send_flush_multicasts(struct group *g)
 	do {
 		more = false;
 		TAILQ_FOREACH(s, &g->socks, group_link) {
+			if (s->config.client)
+				continue;
 			if (!TAILQ_EMPTY(&s->multicasts) && sim_one_in(2))
 				sequence(s);
 			more |= !TAILQ_EMPTY(&s->multicasts);
@@ -194,8 +276,13 @@ void send_flush_multicasts(struct group *g)
 static void arrive(struct kit_sock *s, struct message *msg)
 {
 	struct kit_sock *to = msg->to->sock;
+	size_t *bytes = in_flight(s, msg->to);
 
 	TAILQ_REMOVE(&s->unicasts, msg, link);
+	if (*bytes >= NODE_SHARE)
+		proc_notify(s->proc);
+	*bytes -= msg->len + MESSAGE_OVERHEAD;
+
 	if (msg->to->left_at || !node_active(to->node))
 		return;
 	deliver_until(to, msg->view);
@@ -211,15 +298,27 @@ void send_flush_unicasts(struct kit_sock *s)
 		arrive(s, TAILQ_FIRST(&s->unicasts));
 }
 
+static bool may_arrive(const struct kit_sock *s, const struct message *msg)
+{
+	if (msg->to->left_at)
+		return true;
+	return node_reaches(s->node, msg->to->sock->node) &&
+	       group_awaited(s->group, &msg->transit);
+}
+
 /* Return a unicast that can arrive. Those to one destination keep their order. */
 static struct message *next_unicast(const struct kit_sock *s)
 {
 	struct message *msg, *chosen = NULL, *earlier;
+	uint32_t blocked = 0;
 
 	TAILQ_FOREACH(msg, &s->unicasts, link) {
-		if (!msg->to->left_at &&
-		    !node_reaches(s->node, msg->to->sock->node))
+		uint32_t node = node_bit(msg->to->sock->node);
+
+		if (blocked & node || !may_arrive(s, msg)) {
+			blocked |= node;
 			continue;
+		}
 		chosen = msg;
 		if (!sim_one_in(3))
 			break;
@@ -243,14 +342,24 @@ static void transmit(void *arg)
 		else if (msg)
 			arrive(s, msg);
 		else
-			return;
+			break;
 	}
-	send_kick(s);
+	if (n < 0)
+		send_kick(s);
+
+	/* The departure of a client waits for its last message. */
+	if (s->closed && s->config.client && send_done(s))
+		group_kick(s->group);
+}
+
+bool send_done(const struct kit_sock *s)
+{
+	return TAILQ_EMPTY(&s->multicasts) && TAILQ_EMPTY(&s->unicasts);
 }
 
 void send_kick(struct kit_sock *s)
 {
-	if (!TAILQ_EMPTY(&s->multicasts) || !TAILQ_EMPTY(&s->unicasts))
+	if (!send_done(s))
 		event_kick(&s->send, transmit, s);
 }
 
@@ -261,6 +370,7 @@ void send_lose(struct kit_sock *s, bool all)
 	while (!TAILQ_EMPTY(&s->unicasts) && sim_one_in(2) &&
 	       node_active(TAILQ_FIRST(&s->unicasts)->to->sock->node))
 		arrive(s, TAILQ_FIRST(&s->unicasts));
-	TAILQ_INIT(&s->multicasts);
+	send_drop_multicasts(s);
 	TAILQ_INIT(&s->unicasts);
+	memset(s->in_flight, 0, sizeof(s->in_flight));
 }

@@ -91,6 +91,18 @@ static bool requests(const struct peer *peer)
 	       !peer->reason;
 }
 
+bool state_requested(const struct group *g)
+{
+	for (int i = 0; i < g->view->n; i++) {
+		const struct peer *peer = g->view->members[i];
+
+		if (requests(peer) && peer->notified != GROUP_STATE_WAIT &&
+		    peer->notified != GROUP_STATE_CONFLICT)
+			return true;
+	}
+	return false;
+}
+
 /* Return whether a returning node still has to rejoin. Forget the nodes that have. */
 static bool barrier_active(struct group *g)
 {

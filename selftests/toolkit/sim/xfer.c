@@ -5,6 +5,9 @@
 #define ACCEPT_US (GROUP_ACCEPT_MS * MS)
 #define IDLE_US (30000 * MS)
 #define RETRY_US (20 * MS)
+#define WINDOW_MAX (1 << 20)
+/* What one transit carries at most, so that a slow link makes steady progress. */
+#define FLIGHT_MAX (64 << 10)
 
 /**
  * struct transfer - a state transfer
@@ -16,6 +19,10 @@
  * @data: the snapshot
  * @written: bytes in @data
  * @size: bytes allocated
+ * @sent: bytes that have arrived, or are in @flight
+ * @arrived: bytes that the recipient can read
+ * @flight: the passage of the bytes between @arrived and @sent
+ * @landing: ends @flight
  * @read: bytes that the recipient has read
  * @window: how far the donor may be ahead
  * @fail_in: if not 0, the number of calls until an injected failure
@@ -35,6 +42,10 @@ struct transfer {
 	uint8_t *data;
 	size_t written;
 	size_t size;
+	size_t sent;
+	size_t arrived;
+	struct transit flight;
+	struct event landing;
 	size_t read;
 	size_t window;
 	int fail_in;
@@ -152,7 +163,7 @@ struct transfer *xfer_new(struct peer *donor, struct peer *recipient)
 	t->out = (struct kit_xfer){ t, donor->sock, true };
 	t->in = (struct kit_xfer){ t, recipient->sock };
 	memcpy(t->hint, recipient->sock->config.state.hint, sizeof(t->hint));
-	t->window = sim_one_in(2) ? 1 << 20 : 4096;
+	t->window = sim_one_in(2) ? WINDOW_MAX : 4096;
 	t->fail_in = xfer_fail_next ? random_between(1, 4) : 0;
 	xfer_fail_next = false;
 	t->progress = sim->now_us;
@@ -193,6 +204,30 @@ void xfers_abort(struct kit_sock *s, bool excluded)
 		fail(t);
 }
 
+/* Move the bytes that the donor has written over the links. */
+static void carry(void *arg)
+{
+	struct transfer *t = arg;
+
+	while (!t->failed && t->arrived < t->written) {
+		if (t->sent == t->arrived) {
+			t->sent = MIN(t->written, t->arrived + FLIGHT_MAX);
+			t->flight = transit_begin();
+			transit_hop(&t->flight, t->out.sock->node,
+				    t->in.sock->node, t->sent - t->arrived);
+		}
+		if (!transit_over(&t->flight)) {
+			/* A transport opens its window on a path with delay. */
+			t->window = WINDOW_MAX;
+			event_at(&t->landing, transit_next_check(&t->flight),
+				 carry, t);
+			return;
+		}
+		t->arrived = t->sent;
+		notify(t);
+	}
+}
+
 bool xfer_ready(const struct kit_xfer *x)
 {
 	const struct transfer *t = x->transfer;
@@ -201,7 +236,10 @@ bool xfer_ready(const struct kit_xfer *x)
 		return true;
 	if (x->donor)
 		return t->in.accepted && t->written - t->read < t->window;
-	return connected(t) && (t->read < t->written || t->out.finished);
+	if (!connected(t))
+		return false;
+	return t->read < t->arrived ||
+	       (t->out.finished && t->read == t->written);
 }
 
 int kit_xfer_accept(struct gsock_loop *loop, struct kit_sock *s, bool donor,
@@ -257,7 +295,7 @@ ssize_t kit_xfer_io(struct kit_xfer *x, void *data, size_t len)
 	if (x->donor && x->finished)
 		return -EPIPE;
 	len = MIN(len, x->donor ? t->window - (t->written - t->read) :
-				  t->written - t->read);
+				  t->arrived - t->read);
 	if (len && sim_one_in(3))
 		len = random_between(1, len);
 	if (x->donor) {
@@ -267,6 +305,7 @@ ssize_t kit_xfer_io(struct kit_xfer *x, void *data, size_t len)
 		}
 		memcpy(t->data + t->written, data, len);
 		t->written += len;
+		carry(t);
 	} else if (len) {
 		memcpy(data, t->data + t->read, len);
 		t->read += len;
