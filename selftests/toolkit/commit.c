@@ -476,6 +476,9 @@ static bool may_wipe(struct sim_node *node)
 	return true;
 }
 
+/* The time in which a participant notices that its disk can be read again. */
+#define DISK_RETURN_MS 1500
+
 /* Two clients compete, hooks fail, and so does everything else. */
 SIM_RANDOM(commit, chaos)
 {
@@ -498,6 +501,22 @@ SIM_RANDOM(commit, chaos)
 		c[i]->proc->restart = false;
 	sim_recover();
 	SIM_AWAIT(!c[0]->proc->alive && !c[1]->proc->alive, 20000);
+	sim_run(DISK_RETURN_MS);
+	settle();
+	EXPECT(RUN, 0, 0, "");
+}
+
+/* A disk that is away when its participant starts is not given up for good. */
+SIM_SCENARIO(commit, disk_returns)
+{
+	setup(2);
+	EXPECT(RUN, 0, 0, "");
+	sim_kill(role(0));
+	sim_node(0)->disk_fault = SIM_DISK_DEAD;
+	sim_start(role(0));
+	sim_run(100);
+	sim_recover();
+	sim_run(DISK_RETURN_MS);
 	settle();
 	EXPECT(RUN, 0, 0, "");
 }

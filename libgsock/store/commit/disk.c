@@ -530,13 +530,26 @@ static int verify_database(struct commit_disk *d)
 	return find_record(d, 0, &unused);
 }
 
+/* A disk that failed as a whole at the start looks like one with two damaged files. */
+static int recheck_unusable(struct commit_disk *d)
+{
+	struct commit_stamp stamp;
+
+	if (read_stamp(d, &stamp) || !stamp.generation)
+		return 0;
+	return kit_fail(d->loop, -EIO,
+			"%s can be read again: start the participant again, "
+			"and keep the directory",
+			d->dir);
+}
+
 int commit_disk_scrub(struct commit_disk *d)
 {
 	struct commit_stamp stamp;
 	int err;
 
 	if (d->unusable)
-		return 0;
+		return recheck_unusable(d);
 
 	err = verify_database(d);
 	if (err)

@@ -30,6 +30,8 @@
 #define RETRY_MS 1000
 /* The interval at which the files are read again. */
 #define SCRUB_MS 30000
+/* The interval while the files are unusable, since their disk may return. */
+#define RECHECK_MS 1000
 #define TEXT_SIZE (GSOCK_COMMIT_TEXT_MAX + 1)
 /* A set of participants has a bit for each entry of gsock_commit.txn. */
 #define ONLY(index) (UINT64_C(1) << (index))
@@ -761,13 +763,19 @@ static void take_fetched(struct gsock_commit *c, const struct kit_msg *msg)
 	announce(c);
 }
 
+static void schedule_scrub(struct gsock_commit *c)
+{
+	kit_timer_start(c->loop, &c->scrub,
+			c->disk.unusable ? RECHECK_MS : SCRUB_MS);
+}
+
 static void on_scrub(struct kit_timer *timer)
 {
 	struct gsock_commit *c =
 		container_of(timer, struct gsock_commit, scrub);
 	int err;
 
-	kit_timer_start(c->loop, &c->scrub, SCRUB_MS);
+	schedule_scrub(c);
 	err = commit_disk_scrub(&c->disk);
 	if (err)
 		stop(c, err);
@@ -1081,7 +1089,7 @@ int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,
 
 	/* A hook that a crash has interrupted runs again. */
 	kit_timer_start(loop, &c->work, 0);
-	kit_timer_start(loop, &c->scrub, SCRUB_MS);
+	schedule_scrub(c);
 	*commit = c;
 	return 0;
 }
