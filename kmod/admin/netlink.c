@@ -31,6 +31,7 @@
 #include "admin/peer.h"
 #include "member/cred.h"
 #include "member/sockaddr.h"
+#include "node/host.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "transport/key.h"
@@ -818,6 +819,27 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 
 /* ---- groups and members ---- */
 
+/* An empty or outdated directory must not pass for that of the cluster. */
+static int gsk_nl_check_directory(struct gsk_net *gn,
+				  struct netlink_ext_ack *extack)
+{
+	int err = 0;
+
+	lockdep_assert_held(&gn->lock);
+	if (gn->node)
+		err = gpe_directory_check(gn->node);
+	else if (gsk_host_clustered(gn))
+		err = -ENOLINK;
+
+	if (err == -EAGAIN)
+		NL_SET_ERR_MSG(extack, "the groups are not known yet, since "
+				       "their members are rejoining");
+	else if (err)
+		NL_SET_ERR_MSG(extack, "this node has no quorum, and does not "
+				       "know the groups: see gsockctl status");
+	return err;
+}
+
 /* Find the group that the attribute @name of a request names, under gn->lock. */
 static int gsk_nl_find_group(struct gsk_net *gn, const struct nlattr *name,
 			     struct gpe_group_info *grp,
@@ -831,8 +853,16 @@ static int gsk_nl_find_group(struct gsk_net *gn, const struct nlattr *name,
 		return -EINVAL;
 	}
 
-	err = gsk_user_find_group(gn, nla_data(name), grp);
+	err = gsk_nl_check_directory(gn, extack);
 	if (err)
+		return err;
+
+	err = gsk_user_find_group(gn, nla_data(name), grp);
+	if (err == -EACCES)
+		NL_SET_ERR_MSG_ATTR(extack, name,
+				    "permission denied: the group exists, but "
+				    "this user may not read it");
+	else if (err)
 		NL_SET_ERR_MSG_ATTR(extack, name, "no such group");
 	return err;
 }
@@ -884,13 +914,17 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	u64 cursor = get_unaligned((u64 *)cb->ctx);
 	struct gpe_group_info grp;
 	const struct cred *old;
+	int err;
 
 	old = gsk_user_as_opener(cb->skb);
 	spin_lock_bh(&gn->lock);
-	while (gn->node && !gpe_group_next(gn->node, cursor, &grp)) {
+	err = gsk_nl_check_directory(gn, cb->extack);
+	while (!err && gn->node && !gpe_group_next(gn->node, cursor, &grp)) {
 		bool visible = gsk_may_inspect(gn, &grp.props.perm);
 
-		if (visible && gsk_group_dump_one(skb, cb, gn, &grp))
+		if (!visible)
+			cb->answer_flags |= NLM_F_DUMP_FILTERED;
+		else if (gsk_group_dump_one(skb, cb, gn, &grp))
 			break;
 		cursor = grp.grp_id;
 	}
@@ -898,7 +932,7 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	revert_creds(old);
 
 	put_unaligned(cursor, (u64 *)cb->ctx);
-	return skb->len;
+	return err ?: skb->len;
 }
 
 /* Add the members of @grp from the cursor on. A new view sets NLM_F_DUMP_INTR. */
@@ -947,7 +981,7 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	revert_creds(old);
 
 	/* If the group disappears after the first part, the dump just ends. */
-	if (err && first_part)
+	if (err && (first_part || err != -ENOENT))
 		return err;
 	return skb ? skb->len : 0;
 }

@@ -130,11 +130,13 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 
 	/* Diagnostics. */
 	if (nla_put_u32(skb, GSOCK_A_NODE_AWAITS_DONORS, info->awaits_donors) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, info->groups) ||
 	    gsk_put_ms(skb, GSOCK_A_NODE_VIEW_AGE_MS,
 		       ktime_get_boottime_ns() - info->installed_ns) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_BALLOTS, info->ballots) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_VIEW_CHANGES, info->view_changes))
+		return -EMSGSIZE;
+	if (!gpe_directory_check(gn->node) &&
+	    nla_put_u32(skb, GSOCK_A_NODE_GROUPS, info->groups))
 		return -EMSGSIZE;
 	if (info->reason == GPE_NODE_REASON_HIGH_RTT &&
 	    (nla_put_u32(skb, GSOCK_A_NODE_MAX_RTT_NODE, info->max_rtt_node) ||

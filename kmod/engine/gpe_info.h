@@ -49,6 +49,12 @@ struct gpe_node_info {
 };
 
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
+/*
+ * Return 0 if the node knows the groups of its cluster; -ENOLINK if it is in no
+ * view or has no lease, so that its directory is empty or may be outdated; or
+ * -EAGAIN while the members of a view that has just formed rejoin their groups.
+ */
+int gpe_directory_check(const struct gpe_node *node);
 const struct gpe_cfg *gpe_settings(const struct gpe_node *node);
 /*
  * Check a change of the configuration to @cfg. Return 0; -EBUSY if the node

@@ -122,6 +122,19 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->view_changes = node->ctx.counters[GPE_CNT_VIEW_CHANGES];
 }
 
+int gpe_directory_check(const struct gpe_node *node)
+{
+	const struct gpe_ctx *ctx = &node->ctx;
+	bool in_view = ctx->state == GPE_ST_NORMAL ||
+		       ctx->state == GPE_ST_WEDGED;
+
+	if (!ctx->cfg.clustered)
+		return 0;
+	if (!in_view || (ctx->suspended && !gpe_has_lease(ctx)))
+		return -ENOLINK;
+	return ctx->suspended || node->dir.incomplete ? -EAGAIN : 0;
+}
+
 void gpe_self(const struct gpe_node *node, struct gpe_addr *addr)
 {
 	addr->node = node->ctx.cfg.id;

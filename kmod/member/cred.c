@@ -197,17 +197,16 @@ bool gsk_may_inspect(const struct gsk_net *gn, const struct gpe_perm *perm)
 }
 
 /*
- * Look up the group @name. Return 0, or -ENOENT if it does not exist or the
- * caller may not inspect it.
+ * Look up the group @name. Return 0, -ENOENT if it does not exist, or -EACCES if
+ * the caller may not inspect it.
  */
 int gsk_user_find_group(const struct gsk_net *gn, const char *name,
 			struct gpe_group_info *info)
 {
 	lockdep_assert_held(&gn->lock);
-	if (!gn->node || gpe_group_find(gn->node, name, info) ||
-	    !gsk_may_inspect(gn, &info->props.perm))
+	if (!gn->node || gpe_group_find(gn->node, name, info))
 		return -ENOENT;
-	return 0;
+	return gsk_may_inspect(gn, &info->props.perm) ? 0 : -EACCES;
 }
 
 /*

@@ -511,7 +511,12 @@ int gsock_node_get(struct gsock_ctx *ctx, struct gsock_rec **node);
 int gsock_bearer_list(struct gsock_ctx *ctx, struct gsock_rec **bearers);
 /* Set peers to a list of GSOCK_A_PEER_* records, one per address. */
 int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers);
-/* Set group to one GSOCK_A_GROUP_* record. -ENOENT: no such group. */
+/*
+ * Set group to one GSOCK_A_GROUP_* record. -ENOENT: no such group. -EACCES: the
+ * caller may not read it. This and the next two functions fail with -ENOLINK if
+ * the node does not know the groups, as without a quorum. After a cluster has
+ * formed, they wait up to two seconds for the members to rejoin.
+ */
 int gsock_group_get(struct gsock_ctx *ctx, const char *name,
 		    struct gsock_rec **group);
 /*
@@ -526,6 +531,8 @@ int gsock_group_list(struct gsock_ctx *ctx, struct gsock_rec **groups);
  */
 int gsock_member_list(struct gsock_ctx *ctx, const char *group,
 		      struct gsock_rec **members);
+/* Return 1 if the last request has omitted groups that the caller may not read, else 0. */
+int gsock_ctx_filtered(const struct gsock_ctx *ctx);
 /* Set counters to one record, with a nested GSOCK_A_COUNTER_* record per counter. */
 int gsock_counters_get(struct gsock_ctx *ctx, struct gsock_rec **counters);
 /*

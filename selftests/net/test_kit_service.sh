@@ -53,7 +53,7 @@ checks() {
 	wait_for 5 test -e started && found '' && echo true >health && wait_for 5 watched n1 &&
 		echo 'sleep 999' >health && wait_for 5 watched '' &&
 		echo true >health && wait_for 5 watched n1 && ! ps -o args | grep '^sleep 999' &&
-		kill -STOP "${pid[a]}" && wait_for 5 watched '' && found '' &&
+		kill -STOP "${pid[a]}" && wait_for 5 watched '' &&
 		kill -CONT "${pid[a]}" && wait_for 5 watched n1
 }
 check 'an instance is not listed while its check fails or hangs, or gsock is stopped' checks

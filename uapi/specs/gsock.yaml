@@ -387,7 +387,7 @@ attribute-sets:
         doc: Number of the address family AF_GROUP.
       - name: groups
         type: u32
-        doc: Unstable. Number of groups in the directory.
+        doc: Number of groups in the cluster; absent if the node does not know them.
       - name: ballots
         type: u64
         doc: Unstable. Paxos ballots started by this node.
@@ -1225,8 +1225,11 @@ operations:
     -
       name: group-get
       doc: |
-        Get one group, or fail with ENOENT; or dump all groups that the caller
-        may read.
+        Get one group, or fail with ENOENT, or with EACCES if the caller may
+        not read it; or dump all groups that the caller may read. If that omits
+        any, NLMSG_DONE has NLM_F_DUMP_FILTERED. A node that does not know the
+        groups fails with ENOLINK if it has no quorum, and with EAGAIN while
+        the members of a cluster that has just formed rejoin their groups.
       attribute-set: group
       do:
         request:
@@ -1245,7 +1248,9 @@ operations:
         reply: *group
     -
       name: member-get
-      doc: Dump the members of a group in rank order, followed by its clients.
+      doc: |
+        Dump the members of a group in rank order, followed by its clients. The
+        errors are those of group-get.
       attribute-set: member
       dump:
         request:

@@ -90,6 +90,8 @@ struct gpe_dir_state {
 		xfer_reqs; /* coordinator: groups for gpe_donor_output() */
 	struct gpe_barrier barrier;
 	struct gpe_floor floor;
+	/* The directory was dropped, and members may still be rejoining. */
+	bool incomplete;
 	bool xfer_reqs_due; /* @xfer_reqs needs gpe_donor_output() */
 	bool deferred_due; /* retry items that awaited a directory log entry */
 	struct gpe_timer timer;

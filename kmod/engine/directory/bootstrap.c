@@ -163,6 +163,8 @@ void gpe_barrier_start(struct gpe_node *node)
 	barrier->active = absent->n;
 	barrier->report_due = barrier->active;
 	barrier->missing = gpe_all(ep);
+	if (!barrier->active)
+		node->dir.incomplete = false;
 
 	if (barrier->active)
 		absent->expected = max(absent->expected, ep->expected);
@@ -288,6 +290,7 @@ void gpe_barrier_apply(struct gpe_node *node, u64 result)
 	if (result == GPE_BARRIER_FORCED)
 		gpe_fault_forgotten(node);
 	node->dir.barrier.active = false;
+	node->dir.incomplete = false;
 
 	/* Any group may be able to bootstrap now. */
 	gpe_work_add(&node->ctx, node->ctx.groups.n / GPE_WORK_ENTRIES);

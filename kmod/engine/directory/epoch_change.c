@@ -249,6 +249,7 @@ void gpe_epoch_drop(struct gpe_node *node)
 		.uid = GPE_NOBODY,
 	};
 	node->dir.absent.n = 1;
+	node->dir.incomplete = true;
 
 	gpe_locals_reset(node);
 	while ((grp = gpe_group_after(&node->ctx, 0)))

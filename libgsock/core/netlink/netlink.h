@@ -33,6 +33,7 @@ struct gsock_recs {
  * @ret: 0, or the kernel's -errno
  * @done: the reply is complete
  * @interrupted: the reply is a dump with NLM_F_DUMP_INTR
+ * @filtered: the reply is a dump with NLM_F_DUMP_FILTERED
  * @cmd: command of the last request, which determines the attribute set of
  *	@attr
  * @attr: the offending attribute, or 0
@@ -47,6 +48,7 @@ struct gsock_ctx {
 	int ret;
 	bool done;
 	bool interrupted;
+	bool filtered;
 	int cmd;
 	int attr;
 	char text[GSOCK_TEXT_MAX];

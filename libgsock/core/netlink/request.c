@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <linux/netlink.h>
 #include <netlink/attr.h>
 #include <netlink/genl/ctrl.h>
@@ -132,6 +133,7 @@ static int on_finish(struct nl_msg *msg, void *arg)
 	int err = 0;
 
 	ctx->done = true;
+	ctx->filtered = nlh->nlmsg_flags & NLM_F_DUMP_FILTERED;
 
 	if (len >= (int)sizeof(int))
 		memcpy(&err, nlmsg_data(nlh), sizeof(int));
@@ -243,6 +245,11 @@ void gsock_ctx_free(struct gsock_ctx *ctx)
 	free(ctx);
 }
 
+int gsock_ctx_filtered(const struct gsock_ctx *ctx)
+{
+	return ctx->filtered;
+}
+
 const char *gsock_error_text(const struct gsock_ctx *ctx)
 {
 	return ctx->text;
@@ -347,6 +354,8 @@ static int exchange(struct gsock_ctx *ctx)
 	ctx->ret = 0;
 	ctx->done = false;
 	ctx->interrupted = false;
+	ctx->filtered = false;
+	ctx->text[0] = 0;
 
 	/* Each attempt needs a new sequence number. */
 	nlmsg_hdr(ctx->req)->nlmsg_seq = NL_AUTO_SEQ;
@@ -376,6 +385,24 @@ static int exchange_until_consistent(struct gsock_ctx *ctx)
 	return -EBUSY;
 }
 
+/* Wait while the directory is being rebuilt, which takes a few round trips. */
+static int exchange_until_known(struct gsock_ctx *ctx)
+{
+	enum { PAUSE_NS = 10 * 1000 * 1000, TRIES = 200 };
+	int tries, ret;
+
+	if (ctx->cmd != GSOCK_CMD_GROUP_GET && ctx->cmd != GSOCK_CMD_MEMBER_GET)
+		return exchange_until_consistent(ctx);
+
+	for (tries = 0; tries < TRIES; tries++) {
+		ret = exchange_until_consistent(ctx);
+		if (ret != -EAGAIN)
+			return ret;
+		nanosleep(&(struct timespec){ .tv_nsec = PAUSE_NS }, NULL);
+	}
+	return -ENOLINK;
+}
+
 int gsock_nl_request(struct gsock_ctx *ctx, struct nl_msg *req,
 		     struct gsock_rec **out)
 {
@@ -396,7 +423,7 @@ int gsock_nl_request(struct gsock_ctx *ctx, struct nl_msg *req,
 
 	ctx->req = req;
 	ctx->cmd = genlmsg_hdr(nlh)->cmd;
-	ret = exchange_until_consistent(ctx);
+	ret = exchange_until_known(ctx);
 	ctx->req = NULL;
 
 	if (!ret && out) {

@@ -85,7 +85,9 @@ int gsock_service_find(struct gsock_loop *loop, const char *name,
  * @service: an instance or a search
  *
  * Return: -EINPROGRESS until an instance has joined or a search has its first list;
- * then 0; or a final error, which also sets gsock_loop_error(). -ECONNRESET: evicted.
+ * then 0. A search returns to -EINPROGRESS while it does not know the instances: its node
+ * has no quorum, or none is listed and one has yet to reply. gsock_loop_error() then tells
+ * why, as it does for the final errors. -ENOLINK: the node is not configured. -ECONNRESET: evicted.
  * -EACCES: the group's mode excludes the caller. -EPERM: its owner is not trusted; see
  * <gsock/loop.h>.
  */
@@ -104,6 +106,8 @@ int gsock_service_wait(struct gsock_service *service, int timeout_ms);
  * gsock_service_list() - get the instances that match, oldest first
  * @service: a search
  * @entries: receives an array that is valid until the next step of the loop
+ *
+ * The list is current only while gsock_service_state() is 0; otherwise it is the last one.
  *
  * Return: the number of entries.
  */

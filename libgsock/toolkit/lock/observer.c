@@ -29,9 +29,18 @@ static void probe_closed(void *arg, int err)
 		return;
 	}
 
-	observer_start(o, true);
-	if (!already_reported)
-		o->report(o->arg, 0);
+	if (already_reported) {
+		observer_start(o, true);
+		return;
+	}
+
+	/* A node that has yet to get its configuration refuses for lack of a cluster. */
+	err = kit_check_directory(o->loop);
+	if (!err || err == -EINPROGRESS) {
+		observer_start(o, true);
+		o->absent = !err;
+	}
+	o->report(o->arg, err);
 }
 
 static void probe_connected(void *arg)

@@ -12,7 +12,8 @@
  * struct observer - the user sets the fields up to @arg, and zeroes the others
  * @loop: the loop
  * @join: the group exists; open a member
- * @report: gets 0 if the group does not exist, -EINPROGRESS if the cluster does not reply
+ * @report: gets 0 if the group does not exist, -EINPROGRESS if that is unknown, or a
+ *	final error
  * @group: name of the group
  * @arg: the argument of the callbacks
  * @probe: a client that finds out whether the group exists, or NULL

@@ -233,6 +233,23 @@ static int check_configuration(struct gsock_loop *loop)
 			"accept that with --unsafe");
 }
 
+int kit_check_directory(struct gsock_loop *loop)
+{
+	struct gsock_rec *node;
+	bool standalone, known;
+
+	/* A program that may not use netlink has only the events of its sockets. */
+	if (get_node(loop, &node))
+		return 0;
+	standalone = gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
+	known = gsock_rec_has(node, GSOCK_A_NODE_GROUPS);
+	gsock_rec_free(node);
+
+	if (standalone && !(loop->options.flags & GSOCK_LOOP_UNSAFE))
+		return check_configuration(loop);
+	return known ? 0 : -EINPROGRESS;
+}
+
 /* Return the setting without which each side of a partition continues, or NULL. */
 static const char *missing_quorum_setting(const struct gsock_rec *node)
 {

@@ -44,6 +44,12 @@ uint64_t kit_random(struct gsock_loop *loop);
 int kit_check_quorum(struct gsock_loop *loop);
 /* Return true if a netlink request shows that this node has no quorum, or no lease. */
 bool kit_lacks_quorum(struct gsock_loop *loop);
+/*
+ * Return 0 if this node knows the groups of its cluster, so that an empty result means
+ * that there is nothing; -EINPROGRESS if it does not yet; or fail with -ENOLINK if it
+ * runs alone although the host is meant for a cluster. This costs a netlink request.
+ */
+int kit_check_directory(struct gsock_loop *loop);
 /* Get the milliseconds since this node installed its node view, by a netlink request. */
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms);
 

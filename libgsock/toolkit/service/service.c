@@ -19,10 +19,14 @@
 #define SEARCH_LABEL "search"
 /* The timeout of a query, and the pause after a failed one. */
 #define QUERY_MS 1000
+/* How often a search checks whether its node knows the groups again. */
+#define DIRECTORY_POLL_MS 50
 /* A member that has stopped reading, and blocks the others this long, is evicted. */
 #define SLOW_MS 2000
 /* How often a search queries an instance within its time to live. */
 #define QUERIES_PER_TTL 4
+
+#define NO_QUORUM_TEXT "there is no quorum; see 'gsockctl status'"
 
 /**
  * struct peer - an instance, as a search knows it
@@ -32,6 +36,7 @@
  * @query: id of the outstanding query, or 0
  * @asked: when the last query was sent
  * @known: a query has ended
+ * @replied: a query has succeeded, so @listed is a fact
  * @listed: the instance matches, and has not expired
  * @poll: sends the next query
  * @expiry: ends the time to live
@@ -44,6 +49,7 @@ struct peer {
 	uint32_t query;
 	uint64_t asked;
 	bool known;
+	bool replied;
 	bool listed;
 	struct kit_timer poll;
 	struct kit_timer expiry;
@@ -64,6 +70,7 @@ struct peer {
  * @ttl_ms: the time to live of an instance, or 0
  * @expires: when that time ends
  * @viewed: a search has read a view
+ * @cut_off: its node is suspended, or does not reply, so it has no list
  * @peers: the instances of that view
  * @queries: counts the queries
  * @publish: pending while @list is out of date
@@ -83,6 +90,7 @@ struct gsock_service {
 	uint32_t ttl_ms;
 	uint64_t expires;
 	bool viewed;
+	bool cut_off;
 	TAILQ_HEAD(, peer) peers;
 	uint32_t queries;
 	struct kit_timer publish;
@@ -249,14 +257,54 @@ void gsock_service_renew(struct gsock_service *s)
 
 /* ---- a search ---- */
 
+/* Withdraw the list, which is not known to be true. The text gives the cause. */
+static void report_unknown(struct gsock_service *s, const struct peer *mute)
+{
+	if (mute)
+		snprintf(s->error, sizeof(s->error),
+			 "the instance with pid %u on %s does not reply",
+			 mute->entry.pid, mute->entry.host);
+	else
+		strcpy(s->error, NO_QUORUM_TEXT);
+
+	if (s->state == -EINPROGRESS)
+		return;
+	s->state = -EINPROGRESS;
+	if (s->changed)
+		s->changed(s->arg);
+}
+
+/*
+ * Return whether the view of a search has all instances. After a cluster has formed,
+ * it may lack those that are still rejoining (SV2).
+ */
+static bool view_is_complete(struct gsock_service *s)
+{
+	int err = kit_check_directory(s->loop);
+
+	if (!err && !(s->sock && s->state && kit_pending(s->sock)))
+		return true;
+
+	if (err && err != -EINPROGRESS) {
+		report(s, err);
+		return false;
+	}
+	kit_timer_start(s->loop, &s->publish, err ? DIRECTORY_POLL_MS : 0);
+	report_unknown(s, NULL);
+	return false;
+}
+
 /* Build the caller's list from the instances that are listed, and report it. */
 static void publish(struct kit_timer *timer)
 {
 	struct gsock_service *s =
 		container_of(timer, struct gsock_service, publish);
 	bool first_list = s->state != 0;
+	struct peer *p, *mute = NULL;
 	unsigned int n = 0;
-	struct peer *p;
+
+	if (s->cut_off)
+		return;
 
 	TAILQ_FOREACH(p, &s->peers, link) {
 		/* The first list must be complete, so it waits for every query. */
@@ -264,7 +312,17 @@ static void publish(struct kit_timer *timer)
 			return;
 		if (p->listed)
 			n++;
+		if (!p->replied)
+			mute = p;
 	}
+
+	/* An empty list says that there is no instance, which must be a fact (SV2). */
+	if (!n && mute) {
+		report_unknown(s, mute);
+		return;
+	}
+	if (!view_is_complete(s))
+		return;
 
 	/* With the spare entry, NULL means a failure even if @n is 0. */
 	free(s->list);
@@ -370,6 +428,8 @@ static void search_reply(void *arg, const struct kit_msg *msg)
 		return;
 	}
 
+	p->replied = true;
+
 	/* Attributes never change, so such an instance is not queried again. */
 	if (!service_matches(reply.attrs, s->attrs)) {
 		set_listed(p, false);
@@ -429,9 +489,38 @@ static void search_absent(void *arg, int state)
 	struct gsock_service *s = arg;
 	bool first_list_pending = s->state != 0;
 
+	s->cut_off = state == -EINPROGRESS;
+	if (s->cut_off)
+		report_unknown(s, NULL);
+	else if (state)
+		report(s, state);
 	/* Any later list has lost its instances one by one, and is up to date. */
-	if (!state && first_list_pending)
+	else if (first_list_pending)
 		kit_timer_start(s->loop, &s->publish, 0);
+}
+
+static void search_event(void *arg, const struct group_event *ev,
+			 const uint8_t *hint)
+{
+	struct gsock_service *s = arg;
+	struct peer *p;
+
+	if (ev->type == GROUP_EV_SUSPENDED) {
+		s->cut_off = true;
+		report_unknown(s, NULL);
+		return;
+	}
+
+	/* A time to live that has ended meanwhile says nothing about the instance. */
+	TAILQ_FOREACH(p, &s->peers, link) {
+		p->known = false;
+		p->replied = false;
+		kit_timer_start(s->loop, &p->poll, 0);
+	}
+
+	/* After any other kind of resumption, a view follows. */
+	if (ev->resumed == GROUP_RESUMED_SAME)
+		s->cut_off = false;
 }
 
 static void search_view(void *arg, const struct group_event *ev,
@@ -444,6 +533,7 @@ static void search_view(void *arg, const struct group_event *ev,
 	int err;
 
 	s->viewed = true;
+	s->cut_off = false;
 	for (i = 0; i < ev->left; i++)
 		remove_peer(s, &left[i]);
 
@@ -473,6 +563,7 @@ static void search_view(void *arg, const struct group_event *ev,
 static void search_join(void *arg)
 {
 	static const struct kit_sock_ops ops = { .view = search_view,
+						 .event = search_event,
 						 .reply = search_reply,
 						 .closed = report };
 	struct gsock_service *s = arg;
@@ -568,6 +659,7 @@ int gsock_service_find(struct gsock_loop *loop, const char *name,
 	s->arg = arg;
 
 	/* A search joins only once the group exists, so that it never owns it (L8). */
+	strcpy(s->error, NO_QUORUM_TEXT);
 	s->observer.join = search_join;
 	s->observer.report = search_absent;
 	s->observer.group = s->group;
@@ -580,7 +672,7 @@ int gsock_service_find(struct gsock_loop *loop, const char *name,
 
 int gsock_service_state(struct gsock_service *s)
 {
-	if (s->state && s->state != -EINPROGRESS)
+	if (s->state && *s->error)
 		kit_fail(s->loop, 0, "%s", s->error);
 	return s->state;
 }

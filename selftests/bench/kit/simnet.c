@@ -246,6 +246,11 @@ bool kit_lacks_quorum(struct gsock_loop *loop)
 	return false;
 }
 
+int kit_check_directory(struct gsock_loop *loop)
+{
+	return 0;
+}
+
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
 {
 	*ms = kit_now(loop);

@@ -68,6 +68,11 @@ bool kit_lacks_quorum(struct gsock_loop *loop)
 	return node_of(loop->proc->pub.node)->pub.suspended;
 }
 
+int kit_check_directory(struct gsock_loop *loop)
+{
+	return kit_lacks_quorum(loop) ? -EINPROGRESS : 0;
+}
+
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
 {
 	*ms = (sim->now_us - node_of(loop->proc->pub.node)->installed) / MS;

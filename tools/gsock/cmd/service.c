@@ -226,15 +226,17 @@ static int service_find(struct cmd *cmd)
 	/* With --watch, print the list at each change, until the output fails. */
 	while (fflush(stdout) == 0) {
 		changed = false;
-		while (!changed) {
-			if (!watch && kit_now(cmd->loop) > deadline)
-				return cmd_error(cmd, EX_OSERR,
-						 "there is no quorum; see "
-						 "'gsockctl status'");
+		while (!changed && (watch || kit_now(cmd->loop) <= deadline))
 			cmd_step(cmd, watch ? -1 : POLL_MS);
-		}
 
+		/* While the list is unknown, the last one that was printed stands. */
 		err = gsock_service_state(service);
+		if (err == -EINPROGRESS) {
+			cmd_failed(cmd);
+			if (!watch)
+				return EX_OSERR;
+			continue;
+		}
 		if (err)
 			return cmd_failed_with(cmd, err);
 

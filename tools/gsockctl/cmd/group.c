@@ -14,6 +14,7 @@
 #include "args.h"
 #include "names.h"
 #include "print.h"
+#include "config/file.h"
 
 /* Time to wait for the cluster to accept a client, or its request. */
 #define REQUEST_TIMEOUT_SECONDS 10
@@ -123,33 +124,43 @@ static int check_group_name(const struct cmd *cmd, const char *name)
 	return bad ? usage_error(cmd, "'%s' %s", name, bad) : 0;
 }
 
-/* A node without a quorum has an old directory or none, which must not look current. */
-static void warn_if_suspended(struct gsock_ctx *ctx)
+/* A node that has yet to get its file is standalone, and has not the cluster's groups. */
+static int check_configured(const struct cmd *cmd)
 {
-	char reason[REASON_TEXT_MAX];
-	struct gsock_rec *node;
-	uint64_t state;
+	struct gsock_rec *node = NULL;
+	struct gsock_ctx *ctx = NULL;
+	bool standalone;
 
-	if (gsock_node_get(ctx, &node))
-		return;
+	if (!conf_file_is_pending())
+		return 0;
 
-	state = gsock_rec_num(node, GSOCK_A_NODE_STATE);
-	if (state == GSOCK_NODE_STATE_SUSPENDED ||
-	    state == GSOCK_NODE_STATE_JOINING)
-		fprintf(stderr,
-			"gsockctl: warning: this node is suspended (%s), and "
-			"does not know the current groups and members: see "
-			"gsockctl status\n",
-			node_reason_text(node, reason));
+	/* The request that follows reports a failure of these. */
+	standalone = !gsock_ctx_new(&ctx) && !gsock_node_get(ctx, &node) &&
+		     gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
 	gsock_rec_free(node);
+	gsock_ctx_free(ctx);
+	if (!standalone)
+		return 0;
+	return refusal(cmd,
+		       "this node does not know the groups, since " CONF_FILE
+		       " is not applied yet: systemctl start gsock");
 }
 
 static int get_groups(struct gsock_ctx *ctx, const struct cmd *cmd,
 		      struct gsock_rec **recs)
 {
-	warn_if_suspended(ctx);
-	return cmd->argc ? gsock_group_get(ctx, cmd->argv[0], recs) :
-			   gsock_group_list(ctx, recs);
+	int err;
+
+	if (cmd->argc)
+		return gsock_group_get(ctx, cmd->argv[0], recs);
+
+	err = gsock_group_list(ctx, recs);
+	if (err || !gsock_ctx_filtered(ctx))
+		return err;
+
+	fputs("gsockctl: note: there are groups that this user may not read\n",
+	      stderr);
+	return *recs ? 0 : -EACCES;
 }
 
 static void print_groups(const struct cmd *cmd, const struct gsock_rec *recs)
@@ -173,6 +184,9 @@ int group_show(struct cmd *cmd)
 		if (ret)
 			return ret;
 	}
+	ret = check_configured(cmd);
+	if (ret)
+		return ret;
 	return show_records(cmd, get_groups, print_groups);
 }
 
@@ -415,7 +429,6 @@ static void show_members(const struct gsock_rec *rec)
 static int get_members(struct gsock_ctx *ctx, const struct cmd *cmd,
 		       struct gsock_rec **recs)
 {
-	warn_if_suspended(ctx);
 	return gsock_member_list(ctx, cmd->argv[0], recs);
 }
 
@@ -434,6 +447,9 @@ int member_show(struct cmd *cmd)
 	int ret;
 
 	ret = check_group_name(cmd, cmd->argv[0]);
+	if (ret)
+		return ret;
+	ret = check_configured(cmd);
 	if (ret)
 		return ret;
 	return show_records(cmd, get_members, print_members);

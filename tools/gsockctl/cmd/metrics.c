@@ -92,7 +92,8 @@ static void put_node(struct prom *p, const struct report *r)
 			    gsock_node_state_name(state));
 
 	for (m = node_metrics; m->name; m++)
-		prom_single(p, m->name, m->help, attr_value(node, m));
+		if (gsock_rec_has(node, m->attr))
+			prom_single(p, m->name, m->help, attr_value(node, m));
 	prom_single(p, "gsock_votes_expected",
 		    "Votes of which a quorum is a majority; 0 if none apply.",
 		    r->quorum_base);
@@ -461,7 +462,8 @@ static int collect(struct prom *p, struct gsock_ctx *ctx, uint32_t max_groups)
 		put_counters(p, gsock_rec_nested(counters));
 		put_heartbeats(p, gsock_rec_nested(counters));
 		put_peers(p, r.now->peers);
-		put_groups(p, r.now->groups, max_groups);
+		if (!r.now->groups_unknown)
+			put_groups(p, r.now->groups, max_groups);
 	}
 
 	gsock_rec_free(counters);

@@ -253,8 +253,11 @@ static void show_node(const struct gsock_rec *node,
 	       gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));
 	show_dscp(node);
 	show_version(node);
-	printf("groups        %" PRIu64 "\n",
-	       gsock_rec_num(node, GSOCK_A_NODE_GROUPS));
+	if (gsock_rec_has(node, GSOCK_A_NODE_GROUPS))
+		printf("groups        %" PRIu64 "\n",
+		       gsock_rec_num(node, GSOCK_A_NODE_GROUPS));
+	else
+		puts("groups        unknown");
 
 	if (details)
 		show_node_details(node);

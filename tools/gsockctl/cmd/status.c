@@ -76,11 +76,16 @@ static void print_list(const struct json_object *list, const char *before)
 }
 
 /* List as many groups as fit on one line. */
-static void print_groups(const struct gsock_rec *group)
+static void print_groups(const struct snapshot *snap)
 {
+	const struct gsock_rec *group = snap->groups;
 	int column = printf("groups");
 
-	if (!group)
+	if (snap->groups_unknown)
+		fputs(" unknown", stdout);
+	else if (!group && snap->groups_filtered)
+		fputs(" exist, but this user may not read them", stdout);
+	else if (!group)
 		fputs(" none", stdout);
 	for (; group; group = gsock_rec_next(group)) {
 		const char *name = gsock_rec_str(group, GSOCK_A_GROUP_NAME);
@@ -137,7 +142,7 @@ static void print_report(const struct report *r)
 	       gsock_rec_str(node, GSOCK_A_NODE_CLUSTER),
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)));
 	print_view(node);
-	print_groups(r->now->groups);
+	print_groups(r->now);
 }
 
 static struct json_object *report_json(const struct report *r)

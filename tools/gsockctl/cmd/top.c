@@ -234,11 +234,15 @@ static void print_summary(const struct frame *f)
 	const struct gsock_rec *node = f->now->node;
 	size_t i;
 
-	printf("node %s: %s, %s; %zu group%s\nper second:",
-	       node_rec_text(node, text),
+	printf("node %s: %s, %s; ", node_rec_text(node, text),
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)),
-	       votes_text(node, quorum_base(f->now), votes), f->n,
-	       f->n == 1 ? "" : "s");
+	       votes_text(node, quorum_base(f->now), votes));
+	if (f->now->groups_unknown)
+		fputs("groups unknown", stdout);
+	else
+		printf("%zu group%s", f->n, f->n == 1 ? "" : "s");
+
+	fputs("\nper second:", stdout);
 	for (i = 0; i < N_NODE_RATES; i++)
 		printf("%s %s %s", i ? "," : "", si_text(f->rate[i], rate),
 		       node_rates[i].text);
@@ -317,6 +321,10 @@ static struct json_object *frame_json(const struct frame *f)
 			add_decimal(group, group_rates[k].key,
 				    f->rows[i].rate[k]);
 		json_object_array_add(groups, group);
+	}
+	if (f->now->groups_unknown) {
+		json_object_put(groups);
+		groups = NULL;
 	}
 	json_object_object_add(obj, "groups", groups);
 	return obj;

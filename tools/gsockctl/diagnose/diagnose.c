@@ -8,6 +8,7 @@
  * is the number of votes of which a quorum needs a majority. A fault is the
  * kernel's record of why a node was lost, and a bearer is a local UDP address.
  */
+#include <errno.h>
 #include <string.h>
 #include <sys/param.h>
 #include "diagnose/diagnose.h"
@@ -63,7 +64,11 @@ int snapshot_take(struct gsock_ctx *ctx, struct snapshot *snap)
 	ret = keyring_read(&snap->keys, ctx);
 	if (ret)
 		return ret;
-	return gsock_group_list(ctx, &snap->groups);
+
+	ret = gsock_group_list(ctx, &snap->groups);
+	snap->groups_unknown = ret == -ENOLINK;
+	snap->groups_filtered = gsock_ctx_filtered(ctx);
+	return snap->groups_unknown ? 0 : ret;
 }
 
 bool group_is_used(const struct gsock_rec *group)

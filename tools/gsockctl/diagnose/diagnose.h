@@ -21,6 +21,8 @@ struct snapshot {
 	struct gsock_rec *peers;
 	struct gsock_rec *rejected;
 	struct gsock_rec *groups;
+	bool groups_unknown; /* as without a quorum; @groups is then NULL */
+	bool groups_filtered; /* some exist that this user may not read */
 	struct gsock_rec *faults;
 	struct gsock_rec *expulsions;
 	struct keyring keys;
