@@ -112,6 +112,10 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
 			div_u64(info->cfg.detect_ns, NSEC_PER_MSEC)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_DSCP, READ_ONCE(gn->dscp)) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_MAX_TOLERANCE_MS,
+			info->cfg.hold_max.tolerance_ms) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_MAX_STOP_MS,
+			info->cfg.hold_max.stop_ms) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_BULK_DSCP,
 			READ_ONCE(gn->bulk_dscp)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !info->cfg.clustered) ||
@@ -130,6 +134,8 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 
 	/* Diagnostics. */
 	if (nla_put_u32(skb, GSOCK_A_NODE_AWAITS_DONORS, info->awaits_donors) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_ABSENT_HOLDERS,
+			info->absent_holders) ||
 	    gsk_put_ms(skb, GSOCK_A_NODE_VIEW_AGE_MS,
 		       ktime_get_boottime_ns() - info->installed_ns) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_BALLOTS, info->ballots) ||
@@ -528,6 +534,13 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 static int gsk_put_ident(struct sk_buff *skb, const struct gpe_ident *ident)
 {
 	struct user_namespace *ns = current_user_ns();
+
+	if (ident->hold.count &&
+	    nla_put_u32(skb, GSOCK_A_MEMBER_HOLD_COUNT, ident->hold.count))
+		return -EMSGSIZE;
+	if (ident->hold.resumed &&
+	    nla_put_flag(skb, GSOCK_A_MEMBER_HOLD_RESUMED))
+		return -EMSGSIZE;
 
 	if (nla_put_string(skb, GSOCK_A_MEMBER_LABEL, ident->label) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_PID, ident->pid) ||

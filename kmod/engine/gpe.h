@@ -18,6 +18,7 @@
 #include "gpe_fault.h"
 #include "gpe_header.h"
 #include "gpe_key.h"
+#include "gpe_hold.h"
 #include "gpe_limits.h"
 #include "gpe_stats.h"
 #include "gpe_view.h"
@@ -306,6 +307,7 @@ enum gpe_ev_type {
 	GPE_EV_PERM, /* change a group's owner or mode, or evict */
 	GPE_EV_FORGET, /* stop waiting for the donors of absent nodes */
 	GPE_EV_IDLE, /* how many local members keep up with a group */
+	GPE_EV_HOLD, /* a member becomes a holder, or ceases to be one */
 	GPE_EV_CHAN, /* use the channel of a state transfer */
 	GPE_EV_KEY, /* add, use or delete a key */
 	GPE_EV_EXPEL, /* expel or readmit a host */
@@ -517,6 +519,12 @@ struct gpe_ev_idle {
 	s16 balance;
 };
 
+/* A member that is @held when it rejoins asks for its turn back; see gpe_hold.h. */
+struct gpe_ev_hold {
+	struct gpe_local *const *handle;
+	bool held;
+};
+
 enum gpe_xfer_result {
 	GPE_XFER_RETRY, /* failed: request another transfer */
 	GPE_XFER_COMPLETE, /* the member has read the whole state */
@@ -640,6 +648,7 @@ static inline bool gpe_speaks(const struct gpe_proto *proto, u32 version)
  * @partition: enum gpe_partition; with GPE_PARTITION_NONE no votes are expected
  * @heartbeat_ns: heartbeat interval, 10 ms to 10 s
  * @detect_ns: silence after which a node is suspected, at least 3 heartbeats
+ * @hold_max: the longest times of a hold, up to GPE_HOLD_LIMIT_MS; 0: the default
  * @proto: if @proto.max is 0, GPE_VERSION_MIN to GPE_VERSION_MAX; only tests give
  *	another range. GPE_EV_CONFIG changes only @proto.set
  * @host: host name for display: printable ASCII without spaces, may be empty
@@ -656,6 +665,7 @@ struct gpe_cfg {
 	u32 partition;
 	u64 heartbeat_ns;
 	u64 detect_ns;
+	struct gpe_hold_times hold_max;
 	struct gpe_proto proto;
 	char host[GPE_HOST_MAX + 1];
 };
@@ -755,6 +765,7 @@ struct gpe_event {
 		struct gpe_ev_leave leave;
 		struct gpe_ev_limit limit;
 		struct gpe_ev_idle idle;
+		struct gpe_ev_hold hold;
 		struct gpe_ev_config config;
 		struct gpe_ev_bearers bearers;
 		struct gpe_ev_peer peer;

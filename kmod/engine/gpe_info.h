@@ -42,6 +42,7 @@ struct gpe_node_info {
 	u32 members;
 	u64 ballots; /* Paxos ballots started by this node */
 	u64 view_changes;
+	u32 absent_holders; /* whose times have not passed; see gpe_hold.h */
 	u64 installed_ns; /* time of the last view change */
 	enum gpe_node_reason reason;
 	u32 max_rtt_node;

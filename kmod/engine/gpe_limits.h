@@ -115,6 +115,10 @@ enum {
 	GPE_CLIENTS_MAX = 4096,
 	/* Records of absent donors; with more, those of one owner are merged. */
 	GPE_ABSENT_MAX = 512,
+	/* Records of absent holders of one class; with more, all its groups wait. */
+	GPE_ABSENT_HOLDERS_MAX = 2048,
+	/* Length of a label that shares its field with a hold. */
+	GPE_HOLD_LABEL_MAX = 27,
 	/* Earlier timelines that a group's state remembers. */
 	GPE_ANCESTORS = 4,
 	/* Length of the hint that a recipient passes to its donor. */

@@ -25,11 +25,26 @@ static inline bool gpe_addr_equal(const struct gpe_addr *a,
 }
 
 /**
+ * struct gpe_hold - what all nodes know of a member's hold; all 0 if it has none
+ * @count: how many may hold together; 0 if the member is no contender
+ * @guard: its tolerance plus its stop time, in GPE_HOLD_UNIT_MS
+ * @resumed: it was a holder when it rejoined
+ * @forces: its join ends all holds of the group
+ */
+struct gpe_hold {
+	u16 count;
+	u16 guard;
+	bool resumed;
+	bool forces;
+};
+
+/**
  * struct gpe_ident - identity of the process behind a member
  * @refs: see gpe_ident_get() and gpe_ident_put()
  * @pid: process id in the process's own pid namespace
  * @uid: user id in the initial user namespace
  * @gid: Unix group id in the initial user namespace
+ * @hold: if the member has one, @label has at most GPE_HOLD_LABEL_MAX bytes
  * @label: chosen by the application, NUL-terminated, may be empty
  *
  * Filled in by the member's node, and immutable. Consecutive members of a view
@@ -40,6 +55,7 @@ struct gpe_ident {
 	u32 pid;
 	u32 uid;
 	u32 gid;
+	struct gpe_hold hold;
 	char label[];
 };
 

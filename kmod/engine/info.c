@@ -26,6 +26,7 @@
 #include "group/xfer.h"
 #include "group/table.h"
 #include "directory/bootstrap.h"
+#include "directory/hold.h"
 #include "cluster/fsm.h"
 #include "cluster/paxos.h"
 #include "stream/region.h"
@@ -100,6 +101,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->prev_epoch = dec ? dec->closing : 0;
 	info->max_epoch = gpe_known_epoch(node);
 	info->version = ep->version;
+	info->absent_holders = gpe_holds_absent(node);
 	info->installed_ns = node->installed_ns;
 
 	info->quorate = node->quorate;

@@ -360,6 +360,10 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	case GPE_EV_IDLE:
 		gpe_grant_set_idle(&node->ctx, &ev->idle);
 		break;
+	case GPE_EV_HOLD:
+		if (*ev->hold.handle)
+			(*ev->hold.handle)->hold.held = ev->hold.held;
+		break;
 	case GPE_EV_CONFIG:
 		ev->config.ret = gpe_cluster_config(node, &ev->config);
 		break;

@@ -57,6 +57,7 @@ static void gsk_cred_fill(struct gsk_net *gn, const char *name,
 int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join)
 {
 	struct gpe_perm *perm = &join->props.perm;
+	const struct group_hold *hold = &gsk->hold.opt;
 	u32 label_len = strlen(gsk->opt.label);
 
 	gsk->uid = current_euid();
@@ -78,6 +79,12 @@ int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join)
 		return -ENOMEM;
 	gpe_ident_init(join->ident, task_tgid_vnr(current), perm->uid,
 		       perm->gid, gsk->opt.label, label_len);
+	join->ident->hold = (struct gpe_hold){
+		.count = hold->count,
+		.guard = gpe_hold_guard((struct gpe_hold_times){
+			hold->tolerance_ms, hold->stop_ms }),
+		.forces = hold->flags & GROUP_HOLD_FORCE,
+	};
 	return 0;
 }
 

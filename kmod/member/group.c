@@ -61,6 +61,7 @@ void gsk_group_perm_changed(struct gsk_net *gn, struct gsk_group *grp)
 			gsk->evicting = GPE_REASON_EVICTED;
 			gsk_queue_schedule_evict(gsk);
 		}
+		gsk_hold_schedule(gsk);
 	}
 
 	/* The mode decides whether the group is visible in sysfs. */
@@ -87,6 +88,8 @@ static void gsk_group_member_rejoined(struct gsk_sock *gsk)
 	 */
 	gsk_stable_lost(gsk);
 	gsk->query.rejoins++;
+	gsk->hold.turn = false;
+	gsk_hold_schedule(gsk);
 
 	/*
 	 * Report GROUP_EV_RESUMED even without a suspension: a client reads no
@@ -221,6 +224,8 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 		gsk_group_log_left(gn, grp, view);
 
 	gsk_group_view_entries(gn, grp, rec, first);
+	if (grp->has_holds)
+		gsk_holds_view(gn, grp, view);
 	gsk_group_changed(gn, grp);
 	if (!first)
 		return;
@@ -350,9 +355,13 @@ static void gsk_group_deliver_to(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	if (rec->type == GPE_REC_SUSPENDED) {
 		gsk->suspended = true;
-		gsk_wake_sock(gsk, GSK_WAKE_SIGNAL);
+		/* A holder is signalled only when its tolerance has ended. */
+		if (!gsk_is_holder(&gsk->hold))
+			gsk_wake_sock(gsk, GSK_WAKE_SIGNAL);
+		gsk_hold_schedule(gsk);
 	} else if (rec->type == GPE_REC_RESUMED) {
 		gsk->suspended = false;
+		gsk_hold_schedule(gsk);
 		gsk_wake_sock(gsk, GSK_WAKE_WRITE);
 	} else if (gsk_has_queries(gsk) && rec->type == GPE_REC_VIEW) {
 		gsk_group_check_queries(gsk, rec);
@@ -501,6 +510,7 @@ void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 	gsk_query_end_all(gsk);
 	gsk_queue_set_error(gsk);
 	gsk_orphan_del(gsk);
+	gsk_hold_update(gsk);
 
 	/* Its queue stays readable, but no longer grows or blocks senders. */
 	gsk->grp->idle -= gsk->slow.idle;

@@ -30,6 +30,7 @@
  *	for that much, so a member is evicted only at twice this value
  * @xfer_checked: jiffies of the last check whether a transfer is in progress
  * @had_subscriber: a member has subscribed to GROUP_EV_CLIENT_LEFT
+ * @has_holds: a socket with GROUP_HOLD has joined
  * @props: the group's last known properties
  * @name: name of the group
  *
@@ -58,6 +59,7 @@ struct gsk_group {
 	u32 xfer_limit_max;
 	unsigned long xfer_checked;
 	bool had_subscriber;
+	bool has_holds;
 	struct gpe_props props;
 	char name[GROUP_NAME_MAX + 1];
 };

@@ -35,7 +35,8 @@ static inline bool gsk_rec_is_for(const struct gsk_sock *gsk,
 
 static inline bool gsk_sock_reads_views(const struct gsk_sock *gsk)
 {
-	return gsk_wants(gsk, GROUP_EV_VIEW) && !gsk->client;
+	return gsk_wants(gsk, GROUP_EV_VIEW) && !gsk->client &&
+	       !gsk->hold.behind;
 }
 
 /* Return true if the socket's current options or state exclude @rec. */

@@ -276,6 +276,7 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 
 	gsk->rxq.view_read = gpe_view_get(gsk->rxq.view);
 	gsk->rxq.rejoined = false;
+	gsk->hold.behind = gsk->hold.opt.count && !gsk->hold.turn;
 
 	/* Keep the old view only if the new one is not its direct successor. */
 	gpe_view_put(gsk->rxq.view_read_prev);

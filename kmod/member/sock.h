@@ -8,6 +8,7 @@
 #include "member/departure.h"
 #include "member/dgram.h"
 #include "member/filter.h"
+#include "member/hold.h"
 #include "member/memcg.h"
 #include "member/query.h"
 #include "member/queue.h"
@@ -176,6 +177,7 @@ struct gsk_sock_xfer {
  * @stable: stability notification
  * @departures: clients that have left
  * @slow: slow-consumer detection
+ * @hold: GROUP_HOLD
  * @xfer: state transfer
  * @request: the last change of the owner, or eviction
  * @usage: per-user accounting
@@ -224,6 +226,7 @@ struct gsk_sock {
 	struct gsk_sock_stable stable;
 	struct gsk_sock_departures departures;
 	struct gsk_sock_slow slow;
+	struct gsk_sock_hold hold;
 	struct gsk_sock_xfer xfer;
 	struct gsk_sock_request request;
 	struct gsk_sock_usage usage;

@@ -59,6 +59,8 @@ static void gsk_wake_now(struct gsk_sock_wake *wake)
 
 	if (what & GSK_WAKE_SIGNAL)
 		kill_fasync(&wake->signal, SIGIO, POLL_MSG);
+	if (what & GSK_WAKE_KILL)
+		kill_fasync(&wake->kill, SIGIO, POLL_MSG);
 	if (what & GSK_WAKE_READ)
 		sk->sk_data_ready(sk);
 	if (what & GSK_WAKE_WRITE)

@@ -24,6 +24,7 @@
 #include "socket/af_group.h"
 #include "socket/chown.h"
 #include "socket/consume.h"
+#include "socket/hold.h"
 #include "socket/join.h"
 #include "socket/recvmsg.h"
 #include "socket/sendmsg.h"
@@ -328,6 +329,7 @@ static int gsk_release(struct socket *sock)
 	sock_orphan(sk);
 	sock->sk = NULL;
 	gsk_signal_set(gsk, 0);
+	gsk_signal_set_kill(gsk, false);
 
 	gsk_query_purge(gsk);
 	if (gsk->bound) {
@@ -380,6 +382,7 @@ static void gsk_init_fields(struct gsk_sock *gsk)
 	INIT_LIST_HEAD(&gsk->group_node);
 	INIT_LIST_HEAD(&gsk->evict_node);
 	gsk_queue_init(gsk);
+	gsk_hold_init(gsk);
 	INIT_LIST_HEAD(&gsk->xfer.pending);
 	INIT_LIST_HEAD(&gsk->query.list);
 	INIT_LIST_HEAD(&gsk->query.declines);

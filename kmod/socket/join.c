@@ -27,6 +27,7 @@
 #include "member/wake.h"
 #include "node/run.h"
 #include "node/setup.h"
+#include "socket/hold.h"
 #include "socket/join.h"
 
 /* ---- joining ---- */
@@ -84,6 +85,8 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp)
 
 	gn->n_members++;
 	gsk->grp = grp;
+	if (gsk->hold.opt.count)
+		grp->has_holds = true;
 	list_add_tail(&gsk->group_node, &grp->members);
 	/* The entry is reserved, so this does not allocate. */
 	xa_store(&gn->socks, gsk->port, gsk, GFP_ATOMIC);
@@ -203,6 +206,10 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 	if (err)
 		goto err_uncharge;
 
+	err = gsk_hold_check_join(gsk);
+	if (err)
+		goto err_uncharge;
+
 	err = gsk_port_new(gn, gsk);
 	if (err)
 		goto err_uncharge;
@@ -304,6 +311,7 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 {
 	struct gpe_event ev = { .type = GPE_EV_LEAVE };
 	struct gsk_net *gn = gsk->gn;
+	bool stays;
 
 	ev.leave.handle = &gsk->local;
 	ev.leave.reason = close ? gsk_task_leave_reason(gsk) : GPE_REASON_LEAVE;
@@ -314,7 +322,13 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 	gsk_wake_senders(gsk);
 	if (close)
 		gsk_member_close(gsk);
+	stays = gsk_hold_leave(gsk, ev.leave.reason);
 	spin_unlock_bh(&gn->lock);
+
+	if (stays) {
+		gsk_wake_flush(gn);
+		return;
+	}
 
 	gsk_run_task(gn, &ev);
 	if (close)
@@ -421,7 +435,11 @@ static bool gsk_members_evict_step(struct gsk_net *gn)
 	gsk_member_evict_event(gsk, &ev);
 
 	submit = !gsk->gone;
-	if (submit && gsk->evicting) {
+	if (gsk->evicting && gsk_is_holder(&gsk->hold)) {
+		/* A holder is notified at once, and leaves after its stop time. */
+		gsk_hold_update(gsk);
+		submit = false;
+	} else if (submit && gsk->evicting) {
 		/* A member that has lingered was notified when that time began. */
 		notify = !gsk_member_linger_began(gsk);
 		submit = !gsk_member_lingers(gsk);

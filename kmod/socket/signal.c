@@ -49,8 +49,9 @@ static int gsk_signal_copy_owner(struct file *file, struct file *from)
 	return err;
 }
 
-/* Create a file that gets @sig from gsk->wake.signal. Return it or an ERR_PTR(). */
-static struct file *gsk_signal_open(struct gsk_sock *gsk, int sig)
+/* Create a file that gets @sig from @list. Return it or an ERR_PTR(). */
+static struct file *gsk_signal_open(struct gsk_sock *gsk, int sig,
+				    struct fasync_struct **list)
 {
 	struct file *file;
 	int err;
@@ -64,7 +65,7 @@ static struct file *gsk_signal_open(struct gsk_sock *gsk, int sig)
 		goto err_put;
 
 	file_f_owner(file)->signum = sig;
-	err = fasync_helper(-1, file, 1, &gsk->wake.signal);
+	err = fasync_helper(-1, file, 1, list);
 	if (err < 0)
 		goto err_put;
 	return file;
@@ -87,7 +88,7 @@ int gsk_signal_set(struct gsk_sock *gsk, int sig)
 		return -EINVAL;
 
 	if (sig) {
-		file = gsk_signal_open(gsk, sig);
+		file = gsk_signal_open(gsk, sig, &gsk->wake.signal);
 		if (IS_ERR(file))
 			return PTR_ERR(file);
 	}
@@ -98,6 +99,24 @@ int gsk_signal_set(struct gsk_sock *gsk, int sig)
 	if (old) {
 		fasync_helper(-1, old, 0, &gsk->wake.signal);
 		fput(old);
+	}
+	return 0;
+}
+
+/* Like gsk_signal_set(), for the SIGKILL of GROUP_HOLD_KILL. Its target is set once. */
+int gsk_signal_set_kill(struct gsk_sock *gsk, bool on)
+{
+	struct file *file = gsk->wake.kill_file;
+
+	if (on && !file) {
+		file = gsk_signal_open(gsk, SIGKILL, &gsk->wake.kill);
+		if (IS_ERR(file))
+			return PTR_ERR(file);
+		gsk->wake.kill_file = file;
+	} else if (!on && file) {
+		fasync_helper(-1, file, 0, &gsk->wake.kill);
+		fput(file);
+		gsk->wake.kill_file = NULL;
 	}
 	return 0;
 }

@@ -5,5 +5,6 @@
 struct gsk_sock;
 
 int gsk_signal_set(struct gsk_sock *gsk, int sig);
+int gsk_signal_set_kill(struct gsk_sock *gsk, bool on);
 
 #endif /* GSK_SOCKET_SIGNAL_H */

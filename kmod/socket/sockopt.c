@@ -25,6 +25,7 @@
 #include "member/wake.h"
 #include "node/run.h"
 #include "socket/chown.h"
+#include "socket/hold.h"
 #include "socket/recvmsg.h"
 #include "socket/signal.h"
 #include "socket/sockopt.h"
@@ -44,6 +45,7 @@ union gsk_optval {
 	struct group_props props;
 	struct group_xfer xfer;
 	struct group_status status;
+	struct group_hold hold;
 	struct sockaddr_group addr;
 };
 
@@ -268,6 +270,8 @@ static int gsk_set_locked(struct gsk_sock *gsk, int opt,
 	/* These steps may sleep, so they cannot hold gn->lock. */
 	if (opt == GROUP_XFER)
 		return gsk_set_xfer(gsk, &v->xfer);
+	if (opt == GROUP_HOLD)
+		return gsk_hold_set(gsk, &v->hold);
 	if (opt == GROUP_SUSPEND_SIGNAL)
 		return gsk_signal_set(gsk, v->num);
 	if (opt == GROUP_EVENTS) {
@@ -304,6 +308,8 @@ static int gsk_read_optval(int opt, sockptr_t val, unsigned int len,
 		return gsk_read_struct(&v->xfer, hint, val, len);
 	case GROUP_OWNER:
 		return gsk_read_struct(&v->owner, mode, val, len);
+	case GROUP_HOLD:
+		return gsk_read_struct(&v->hold, flags, val, len);
 	case GROUP_EVICT:
 		return gsk_read_struct(&v->addr, sgr_name, val, len);
 	case GROUP_LABEL:
@@ -572,6 +578,8 @@ static int gsk_fill_identity(const struct gpe_view *view,
 	id->pid = m->ident->pid;
 	id->uid = from_kuid_munged(ns, KUIDT_INIT(m->ident->uid));
 	id->gid = from_kgid_munged(ns, KGIDT_INIT(m->ident->gid));
+	id->hold_count = m->ident->hold.count;
+	id->hold_flags = m->ident->hold.resumed ? GROUP_HOLD_HELD : 0;
 	strscpy(id->label, m->ident->label, sizeof(id->label));
 	return 0;
 }
@@ -621,6 +629,14 @@ static int gsk_get_identity(struct gsk_sock *gsk, const char __user *val,
 	return gsk_put_struct(to, &id, sizeof(id));
 }
 
+static int gsk_get_hold(struct gsk_sock *gsk, struct iov_iter *to)
+{
+	struct group_hold_status status;
+	int err = gsk_hold_get(gsk, &status);
+
+	return err ?: gsk_put_struct(to, &status, sizeof(status));
+}
+
 int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 		   int __user *optlen)
 {
@@ -642,6 +658,8 @@ int gsk_getsockopt(struct socket *sock, int level, int opt, char __user *val,
 		err = gsk_get_view(gsk, &to);
 	else if (opt == GROUP_NODES)
 		err = gsk_get_nodes(gsk, &to);
+	else if (opt == GROUP_HOLD)
+		err = gsk_get_hold(gsk, &to);
 	else if (opt == GROUP_IDENTITY)
 		err = gsk_get_identity(gsk, val, &to);
 	else

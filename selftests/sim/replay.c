@@ -4,6 +4,7 @@
  * this binary's engine, and reports the first step whose actions differ from
  * the kernel's.
  */
+#include "wire/item.h"
 #include "sim.h"
 #include "gpe_capture.h"
 
@@ -129,12 +130,12 @@ static void get_submit(struct gpe_ev_submit *sub, struct gpe_shim_buf **buf)
 
 static struct gpe_ident *get_ident(const u8 *p, u32 len)
 {
-	struct gpe_ident *ident =
-		len < 12 ? NULL : gpe_ident_new(get_unaligned_be32(p),
-						get_unaligned_be32(p + 4),
-						get_unaligned_be32(p + 8),
-						(const char *)p + 12, len - 12);
+	u8 encoded[1 + U8_MAX] = { len };
+	struct gpe_ident *ident = NULL;
 
+	memcpy(encoded + 1, p, encoded[0]);
+	if (gpe_ident_check(encoded, sizeof(encoded)))
+		ident = gpe_ident_decode(encoded, NULL);
 	if (!ident)
 		abort();
 	return ident;
@@ -206,6 +207,7 @@ static void get_pointers(struct gpe_capture_step *step, struct list_head *list,
 	case GPE_EV_PERM:
 	case GPE_EV_LIMIT:
 	case GPE_EV_IDLE:
+	case GPE_EV_HOLD:
 		ev->leave.handle = &sock_of(step->port)->local;
 		break;
 	case GPE_EV_CHAN:

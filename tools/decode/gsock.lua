@@ -29,7 +29,7 @@ local NAMES = {
 	['query.kind'] = enum 'query reply decline',
 	['chan.op'] = enum 'CREDIT CANCEL END ABORT',
 	['log.op'] = enum [[join connect leave transfer transferred permissions barrier floor
-		bulk normal]],
+		bulk normal maxima]],
 	['bulk_port.kind'] = enum 'offer probe reply',
 	['credit.kind'] = enum '0=update request grant recall',
 	['hb.state'] = enum '0=joining normal wedged suspended stopped',
@@ -117,6 +117,7 @@ props.recipients u1 Recipients per donor; props.buffer u4 Buffer during a transf
 props.msg_max u4 Maximum message size; props.mode x2 Mode
 props.slow u4 Timeout for slow consumers (ms); props.type b16 Type tag
 ident.len u1 Length of the identity; ident.pid u4 Process; ident.label s Label
+hold.head x2 Flags and count of the hold; hold.guard u2 Tolerance and stop time (100 ms)
 req.flags x1 Flags; req.messages u2 Multicasts in the last view
 req.cred_flags x1 Credential flags; req.gids u1 Supplementary groups
 
@@ -303,6 +304,10 @@ local function identity()
 	local size = take('ident.len')
 	if size == 0 or size == 255 then return end
 	read('ident.pid uid gid')
+	if size >= 16 and peek(1):uint() >= 0x80 then
+		read('hold.head hold.guard')
+		size = size - 4
+	end
 	take('ident.label', size - 12)
 end
 

@@ -110,7 +110,8 @@ static const struct verb node_verbs[] = {
 		    "[partition primary|none] [heartbeat MS] [detect MS]\n"
 		    "[standalone on|off|auto] [epoch-floor N]\n"
 		    "[epoch-limit N] [version N|auto] [dscp N]\n"
-		    "[bulk-dscp N] [-f]",
+		    "[bulk-dscp N] [max-tolerance MS] [max-stop-time MS]\n"
+		    "[-f]",
 	  .what =
 	  "Change settings of this node. If one is rejected, none changes.\n"
 	  "  id              1 to 2147483647, unique in the cluster\n"
@@ -145,6 +146,10 @@ static const struct verb node_verbs[] = {
 	  "                  absent nodes\n"
 	  "  dscp            0 to 63: DSCP of heartbeats and small messages\n"
 	  "  bulk-dscp       0 to 63: DSCP of state transfers and bulk senders\n"
+	  "  max-tolerance   1000 to 1800000: the longest tolerance of a lock\n"
+	  "                  in milliseconds (10000)\n"
+	  "  max-stop-time   200 to 1800000: the longest stop time of a lock\n"
+	  "                  in milliseconds (30000)\n"
 	  "After a change of the id or the cluster name, the node leaves its\n"
 	  "cluster and joins as a new node.",
 	  .example = "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100 detect 1200" },

@@ -39,6 +39,7 @@
 /* Limits. String lengths exclude the terminating NUL. */
 #define GROUP_NAME_MAX		63	 /* length of a group name */
 #define GROUP_LABEL_MAX		31	 /* length of a member's label */
+#define GROUP_HOLD_LABEL_MAX	27	 /* the same for a member with GROUP_HOLD */
 #define GROUP_HOST_MAX		63	 /* length of a host name */
 #define GROUP_MSG_MAX		1048576	 /* bytes in a message */
 #define GROUP_LOSSY_MAX		1024	 /* bytes in a best-effort message */
@@ -52,6 +53,7 @@
 #define GROUP_TYPE_LEN		16	 /* bytes in group_props.type */
 #define GROUP_DEPARTURES_MAX	1024	 /* unread GROUP_EV_CLIENT_LEFT that are kept */
 #define GROUP_DEADLOCK_MS	2000	 /* time until a send fails with EDEADLK */
+#define GROUP_TURN_MS		2000	 /* time to take a turn; see GROUP_HOLD */
 #define GROUP_ACCEPT_MS		10000	 /* time to accept() a state transfer */
 
 /*
@@ -101,6 +103,7 @@ struct sockaddr_group {
 #define GROUP_SUSPEND_SIGNAL	15	/* int: signal on suspension or eviction, or 0 */
 #define GROUP_CANCEL	16	/* set: end a query now; __u32: its id */
 #define GROUP_EVICT	17	/* set: struct sockaddr_group of a member or client */
+#define GROUP_HOLD	18	/* set: struct group_hold; get: struct group_hold_status */
 
 /* Control messages, level SOL_GROUP */
 #define GROUP_CMSG_INFO		1	/* recv: struct group_msg_info */
@@ -218,6 +221,43 @@ struct group_identity {
 	__u32	role;				/* GROUP_ROLE_* */
 	char	label[GROUP_LABEL_MAX + 1];	/* GROUP_LABEL, NUL-padded */
 	char	host[GROUP_HOST_MAX + 1];	/* host name; "" if unknown */
+	__u32	hold_count;			/* group_hold.count */
+	__u32	hold_flags;			/* GROUP_HOLD_HELD: it rejoined as a holder */
+};
+
+/* group_hold.flags */
+#define GROUP_HOLD_HELD		1	/* after bind(): the member is a holder */
+#define GROUP_HOLD_ON_CLOSE	2	/* the stop time also follows the last close() */
+#define GROUP_HOLD_KILL		4	/* SIGKILL to the owner at the end of the stop time */
+#define GROUP_HOLD_FORCE	8	/* before bind(): the join ends all holds at once */
+
+/* A place in the queue of a group; see "Holds" in group(7). Only flags change after bind(). */
+struct group_hold {
+	__u32	count;		/* how many may hold together, 1 to 4096; 0: not in the queue */
+	__u32	tolerance_ms;	/* time for which a holder may be suspended */
+	__u32	stop_ms;	/* time for which a holder stays after it has lost the hold */
+	__u32	flags;		/* GROUP_HOLD_* */
+};
+
+/* group_hold_status.flags */
+#define GROUP_HOLD_IS_RECORDED	0x100	/* all nodes know the member's times */
+#define GROUP_HOLD_IS_UNKNOWN	0x200	/* there may be absent holders besides the rivals */
+#define GROUP_HOLD_IS_LATE	0x400	/* evicted for not taking its turn */
+#define GROUP_HOLD_IS_CUT_OFF	0x800	/* the hold was lost in an outage */
+
+/* The rivals of a member are the other holders, and the members ahead of it in the queue. */
+struct group_hold_status {
+	__u32	flags;			/* GROUP_HOLD_IS_* */
+	__s32	remaining_ms;		/* of a holder: until it must have stopped */
+	__u32	rivals;			/* their number */
+	__u32	count;			/* the count that they all have, or else 1 */
+	__u32	absent;			/* rivals that were lost with their nodes */
+	__u32	wait_ms;		/* until all absent holders must have stopped */
+	__u32	max_tolerance_ms;	/* lowest maximum of all nodes; 0: not agreed yet */
+	__u32	max_stop_ms;		/* likewise */
+	__u32	node;			/* node id of a rival, an absent one if possible */
+	__u32	pid;			/* its process */
+	char	host[GROUP_HOST_MAX + 1];	/* its host name; "" if unknown */
 };
 
 /* Whether a node view has a majority of the cluster's votes */

@@ -475,6 +475,15 @@ attribute-sets:
         doc: |
           DSCP of the packets in the bulk traffic class: state transfers, and the
           messages of senders that keep much data in flight. The default is 0.
+      - name: max-tolerance-ms
+        type: u32
+        doc: The longest tolerance of a hold, 1000 to 1800000; 10000 by default.
+      - name: max-stop-ms
+        type: u32
+        doc: The longest stop time of a hold, 200 to 1800000; 30000 by default.
+      - name: absent-holders
+        type: u32
+        doc: Holders that were lost with their nodes, and may not have stopped yet.
       - name: container
         type: string
         doc: |
@@ -910,6 +919,12 @@ attribute-sets:
       - name: role
         type: u32
         enum: role
+      - name: hold-count
+        type: u32
+        doc: The count of its GROUP_HOLD; absent if it has none.
+      - name: hold-resumed
+        type: flag
+        doc: It was a holder when it rejoined.
   -
     name: counters
     doc: Unstable. The statistics of the node.
@@ -1153,7 +1168,8 @@ operations:
         request:
           attributes: [ id, cluster, votes, expected-votes, partition,
                         heartbeat-ms, detect-ms, standalone, force,
-                        epoch-floor, version, epoch-limit, dscp, bulk-dscp ]
+                        epoch-floor, version, epoch-limit, dscp, bulk-dscp,
+                        max-tolerance-ms, max-stop-ms, absent-holders ]
     -
       name: bearer-add
       doc: |
@@ -1257,7 +1273,8 @@ operations:
           attributes: [ group-name ]
         reply:
           attributes: [ node, inc, host, port, rank, client, local, label, pid,
-                        uid, gid, replica, donor, role ]
+                        uid, gid, replica, donor, role, hold-count,
+                        hold-resumed ]
     -
       name: counters-get
       doc: Get all counters of the node.

@@ -250,6 +250,7 @@ struct gpe_ctx {
 	enum gpe_state state;
 	bool suspended; /* members were told so; implied by a lack of lease */
 	u64 lease_ns; /* end of the lease; U64_MAX: this node is a quorum */
+	u64 lease_end_ns; /* when the lease ended before the last suspension */
 	struct gpe_epoch ep; /* current node view; ep.epoch 0: none */
 	struct gpe_nodes *nodes; /* @ep in the form that members see */
 	struct gpe_epoch closed; /* the previous epoch, for leave reasons */

@@ -75,6 +75,55 @@ struct gpe_floor {
 	bool report_due;
 };
 
+/* The records of root and of other users have separate limits. */
+enum gpe_holder_class {
+	GPE_HOLDER_ROOT,
+	GPE_HOLDER_USER,
+	GPE_HOLDER_WAIVER, /* no holder: the group does not wait for unknown ones */
+	GPE_HOLDER_CLASSES,
+};
+
+/* A holder that a node view has removed from its group, and that may act until @until_ns. */
+struct gpe_absent_holder {
+	struct gpe_absent_holder *next;
+	u64 name_hash;
+	u64 until_ns;
+	struct gpe_addr addr;
+	u32 pid;
+	u16 count;
+	u8 class; /* enum gpe_holder_class */
+};
+
+/**
+ * struct gpe_holds - holders that are in no view; see directory/hold.c
+ * @first: the records, latest first
+ * @n: their number in each class
+ * @overflow_ns: until when root and other users may have holders without a record
+ * @formed_ns: when the cluster formed; negative if that was before this machine started
+ * @incomplete: since then, there has been no barrier with all expected votes
+ */
+struct gpe_holds {
+	struct gpe_absent_holder *first;
+	u32 n[GPE_HOLDER_CLASSES];
+	u64 overflow_ns[GPE_HOLDER_WAIVER];
+	s64 formed_ns;
+	bool incomplete;
+};
+
+/**
+ * struct gpe_maxima - the exchange of the maxima of holds in this epoch
+ * @needed: a group has had a contender
+ * @sent: this node's last report, see GPE_MAXIMA(); 0: none
+ * @agreed: the last log entry, see GPE_MAXIMA_AGREED(); 0: none
+ * @report: coordinator: the reports by rank
+ */
+struct gpe_maxima {
+	bool needed;
+	u32 sent;
+	u64 agreed;
+	u32 report[GPE_NODES_MAX];
+};
+
 /* Pending work on the directory; owned by directory/. */
 struct gpe_dir_state {
 	u64 log_out; /* coordinator: last log index written */
@@ -96,6 +145,8 @@ struct gpe_dir_state {
 	bool deferred_due; /* retry items that awaited a directory log entry */
 	struct gpe_timer timer;
 	struct gpe_absent absent;
+	struct gpe_holds holds;
+	struct gpe_maxima maxima;
 };
 
 /* All protocol state of a node. stream/ and group/ see only @ctx. */

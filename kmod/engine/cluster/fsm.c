@@ -40,6 +40,7 @@
 #include "detect/validate.h"
 #include "group/install.h"
 #include "directory/epoch_change.h"
+#include "directory/hold.h"
 #include "directory/snapshot.h"
 #include "cluster/acceptor.h"
 #include "cluster/proposer.h"
@@ -138,6 +139,7 @@ static int gpe_form_singleton(struct gpe_node *node)
 	int ret;
 
 	gpe_epoch_drop(node);
+	gpe_holds_formed(node);
 	ep->epoch = gpe_first_epoch(node);
 	ep->n = 1;
 	ep->expected = 1;
@@ -312,6 +314,8 @@ static int gpe_install_view(struct gpe_node *node, struct gpe_value *val,
 	if (ret)
 		return ret;
 
+	if (!val->closing)
+		gpe_holds_formed(node);
 	node->ctx.ep = val->next;
 	node->ctx.ep.self = rank;
 	return gpe_cluster_enter(node, val->bye);

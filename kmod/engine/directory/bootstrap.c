@@ -33,8 +33,7 @@
 
 /* ---- absent donors ---- */
 
-/* A collision makes another group wait. The key is public, but finding one is hard. */
-static u64 gpe_name_hash(const char *name)
+u64 gpe_name_hash(const char *name)
 {
 	return siphash(name, strlen(name), &(const siphash_key_t){});
 }
@@ -279,6 +278,10 @@ void gpe_barrier_apply(struct gpe_node *node, u64 result)
 {
 	struct gpe_absent *absent = &node->dir.absent;
 	struct gpe_group *grp;
+
+	/* Every holder that is left is in the view of its group again. */
+	if (result == GPE_BARRIER_COMPLETE)
+		node->dir.holds.incomplete = false;
 
 	if (result == GPE_BARRIER_PARTIAL)
 		gpe_absent_drop_present(node);

@@ -9,6 +9,8 @@ struct gpe_group;
 struct gpe_log_entry;
 struct gpe_xfer_req;
 
+/* A collision makes another group wait. The key is public, but finding one is hard. */
+u64 gpe_name_hash(const char *name);
 /* Record the donors of @grp whose nodes are not in the epoch being opened. */
 void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp);
 /* Return a node that may have a donor of @grp, GPE_ANY_NODE, or 0 if none. */

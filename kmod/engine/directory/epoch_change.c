@@ -35,6 +35,7 @@
 #include "group/xfer.h"
 #include "directory/batch.h"
 #include "directory/bootstrap.h"
+#include "directory/hold.h"
 #include "directory/log.h"
 #include "directory/request.h"
 #include "directory/quota.h"
@@ -251,6 +252,7 @@ void gpe_epoch_drop(struct gpe_node *node)
 	node->dir.absent.n = 1;
 	node->dir.incomplete = true;
 
+	gpe_holds_drop(node);
 	gpe_locals_reset(node);
 	while ((grp = gpe_group_after(&node->ctx, 0)))
 		gpe_group_free(&node->ctx, grp);
@@ -280,6 +282,7 @@ static int gpe_open_group(struct gpe_node *node, struct gpe_group *grp)
 
 	if (gpe_view_without(&node->ctx, grp->latest, NULL, &view))
 		return -ENOMEM;
+	gpe_holds_open_group(node, grp);
 
 	/*
 	 * A group that loses nobody keeps its view. One that loses only clients
@@ -437,6 +440,7 @@ int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 		return -ENOMEM;
 
 	gpe_epoch_clear(node);
+	gpe_holds_new_epoch(node);
 	gpe_chans_check(ctx, GPE_SET_NONE);
 	ctx->opening.active = true;
 	ctx->opening.bye = bye;

@@ -37,6 +37,7 @@
 #include "group/unread.h"
 #include "directory/bootstrap.h"
 #include "directory/donor.h"
+#include "directory/hold.h"
 #include "directory/perm.h"
 #include "directory/request.h"
 #include "directory/quota.h"
@@ -477,6 +478,8 @@ static void gpe_log_commit(struct gpe_node *node, struct gpe_group *grp,
 	    (entry->op == GPE_OP_XFER || entry->op == GPE_OP_XFER_END))
 		gpe_xfer_apply_entry(&node->ctx, grp, entry);
 	gpe_log_locals(node, grp, entry);
+	if (entry->op == GPE_OP_JOIN)
+		gpe_holds_joined(node, grp);
 	if (grp->xfer)
 		gpe_xfer_update(&node->ctx, grp);
 	gpe_donor_schedule(node, grp);
@@ -625,6 +628,8 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 	 */
 	if (entry->op == GPE_OP_BARRIER)
 		gpe_barrier_apply(node, entry->grp_id);
+	if (entry->op == GPE_OP_MAXIMA)
+		node->dir.maxima.agreed = entry->grp_id;
 	if (gpe_op_is_global(entry->op))
 		return 0;
 

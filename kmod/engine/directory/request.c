@@ -20,13 +20,14 @@
  * exactly once and in order. A request that is not logged when its epoch ends
  * is repeated.
  *
- * Two requests are reports of a node, and name no group. The coordinator writes a
+ * Three requests are reports of a node, and name no group. The coordinator writes a
  * log entry when it has the report of every node:
  *
  * - GPE_OP_BARRIER: the node's members have rejoined their groups in this epoch.
  *   Until that entry, the barrier, no group bootstraps its state.
  * - GPE_OP_FLOOR: the node has finished the views that had ended by a log index.
  *   The entry makes that index the floor, which frees the unused regions.
+ * - GPE_OP_MAXIMA: the longest times of a hold that the node permits (hold.c).
  */
 #include "directory/request.h"
 #include "base/epoch.h"
@@ -46,6 +47,7 @@
 #include "directory/batch.h"
 #include "directory/bootstrap.h"
 #include "directory/class.h"
+#include "directory/hold.h"
 #include "directory/log.h"
 #include "directory/perm.h"
 #include "directory/quota.h"
@@ -450,6 +452,8 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 		return gpe_barrier_request(node, rank, req->reason);
 	case GPE_OP_FLOOR:
 		return gpe_floor_request(node, rank);
+	case GPE_OP_MAXIMA:
+		return gpe_maxima_request(node, rank, req->port);
 	}
 
 	/* The other requests are void if their group has ended. */
@@ -583,6 +587,8 @@ static void gpe_join_request_fill(const struct gpe_local *loc,
 		req->reason |= GPE_JOIN_DONOR;
 
 	gpe_ident_encode(req->ident, loc->ident);
+	if (loc->hold.held)
+		gpe_ident_mark_resumed(req->ident);
 	req->cred = loc->cred;
 }
 
@@ -833,6 +839,7 @@ void gpe_dir_output(struct gpe_node *node)
 
 	gpe_batches_output(node);
 	gpe_barrier_output(node);
+	gpe_maxima_output(node);
 	gpe_donor_output(node);
 	if (retry && node->dir.floor.report_due)
 		gpe_floor_output(node);

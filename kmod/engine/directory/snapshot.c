@@ -9,12 +9,14 @@
 #include "stream/store.h"
 #include "group/xfer.h"
 #include "group/table.h"
+#include "directory/hold.h"
 #include "directory/log.h"
 
 /*
  * Snapshot header. The nodes of the closing epoch, the absent donors and the groups
  * follow, then the unapplied log entries of that epoch, each with a length byte. The
- * sender cannot apply them itself until the node view change is decided.
+ * sender cannot apply them itself until the node view change is decided. Between the
+ * absent donors and the groups are struct gpe_w_holds and the absent holders.
  */
 struct gpe_w_dir {
 	__be64 next_grp_id;
@@ -29,6 +31,24 @@ struct gpe_w_absent {
 	__be32 node;
 	__be32 uid;
 	__be64 name_hash;
+} __packed;
+
+/* See struct gpe_holds. The times are relative to the moment of the snapshot. */
+struct gpe_w_holds {
+	__be32 formed_ms;
+	__be32 overflow_ms[GPE_HOLDER_WAIVER];
+	__be16 n;
+	u8 incomplete;
+} __packed;
+
+struct gpe_w_holder {
+	__be64 name_hash;
+	__be32 remaining_ms;
+	struct gpe_w_node node;
+	__be32 port;
+	__be32 pid;
+	__be16 count;
+	u8 class;
 } __packed;
 
 /*
@@ -85,15 +105,16 @@ static_assert(GPE_MEMBERS_MAX <= U16_MAX);
 #define GPE_SNAP_TIMELINE (GPE_LEN(branch) + 1)
 
 /* A full directory must fit in a snapshot, or no node could join the cluster. */
-static_assert(GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
-		      GPE_ABSENT_MAX * GPE_LEN(absent) +
-		      GPE_CLUSTER_GROUPS_MAX * (GPE_LEN(group) + GPE_NAME_MAX +
-						2 + GPE_SNAP_TIMELINE) +
-		      GPE_CLUSTER_MEMBERS_MAX *
-			      (GPE_LEN(member) + GPE_IDENT_LEN +
-			       GPE_LEN(replica)) +
-		      GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
-	      GPE_BLOB_MAX);
+static_assert(
+	GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
+		GPE_ABSENT_MAX * GPE_LEN(absent) + GPE_LEN(holds) +
+		GPE_HOLDER_CLASSES * GPE_ABSENT_HOLDERS_MAX * GPE_LEN(holder) +
+		GPE_CLUSTER_GROUPS_MAX * (GPE_LEN(group) + GPE_NAME_MAX + 2 +
+					  GPE_SNAP_TIMELINE) +
+		GPE_CLUSTER_MEMBERS_MAX *
+			(GPE_LEN(member) + GPE_IDENT_LEN + GPE_LEN(replica)) +
+		GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
+	GPE_BLOB_MAX);
 
 /* ---- serializing ---- */
 
@@ -237,6 +258,47 @@ static u32 gpe_snap_put_entries(struct gpe_snap_out *out, struct gpe_ctx *ctx)
 	return n;
 }
 
+/* Return the ms from @now to @time, rounded up; 0 if that has passed. */
+static __be32 gpe_snap_ms_until(u64 time, u64 now)
+{
+	if (time <= now)
+		return 0;
+	return cpu_to_be32(div_u64(time - now, GPE_MS) + 1);
+}
+
+static void gpe_snap_put_holds(struct gpe_snap_out *out,
+			       const struct gpe_holds *holds, u64 now)
+{
+	struct gpe_w_holds head = { .incomplete = holds->incomplete };
+	const struct gpe_absent_holder *rec;
+	u64 age_ms = div_u64(now - holds->formed_ns, GPE_MS);
+	u32 class, n = 0;
+
+	head.formed_ms = cpu_to_be32(min_t(u64, age_ms, U32_MAX));
+	for (class = 0; class < GPE_HOLDER_WAIVER; class ++)
+		head.overflow_ms[class] =
+			gpe_snap_ms_until(holds->overflow_ns[class], now);
+	for (class = 0; class < GPE_HOLDER_CLASSES; class ++)
+		n += holds->n[class];
+	head.n = cpu_to_be16(n);
+	gpe_snap_put(out, &head, sizeof(head));
+
+	for (rec = holds->first; rec; rec = rec->next) {
+		struct gpe_w_holder w = {
+			.name_hash = cpu_to_be64(rec->name_hash),
+			.remaining_ms = gpe_snap_ms_until(rec->until_ns, now),
+			.node.id = cpu_to_be32(rec->addr.node),
+			.node.inc = cpu_to_be64(rec->addr.inc),
+			.port = cpu_to_be32(rec->addr.port),
+			.pid = cpu_to_be32(rec->pid),
+			.count = cpu_to_be16(rec->count),
+			.class = rec->class,
+		};
+
+		gpe_snap_put(out, &w, sizeof(w));
+	}
+}
+
 u32 gpe_snapshot_put(struct gpe_node *node, u8 *p)
 {
 	const struct gpe_absent *absent = &node->dir.absent;
@@ -269,6 +331,8 @@ u32 gpe_snapshot_put(struct gpe_node *node, u8 *p)
 
 		gpe_snap_put(&out, &w, sizeof(w));
 	}
+
+	gpe_snap_put_holds(&out, &node->dir.holds, ctx->now);
 
 	/* The header is written last, when the counts are known. */
 	head.n_groups = cpu_to_be32(gpe_snap_put_groups(&out, ctx));
@@ -486,6 +550,49 @@ static int gpe_snap_get_absent(struct gpe_snap_in *in,
 	return 0;
 }
 
+/* The snapshot is older than this step, so the holders are awaited a little longer. */
+static int gpe_snap_get_holds(struct gpe_snap_in *in, struct gpe_node *node)
+{
+	const struct gpe_w_holds *head = gpe_snap_pull(in, sizeof(*head));
+	struct gpe_holds *holds = &node->dir.holds;
+	const struct gpe_w_holder *w;
+	u64 now = node->ctx.now;
+	u32 class, n;
+
+	if (!head)
+		return -EINVAL;
+	n = be16_to_cpu(head->n);
+	w = gpe_snap_pull(in, n * sizeof(*w));
+	if (!w || n > GPE_HOLDER_CLASSES * GPE_ABSENT_HOLDERS_MAX)
+		return -EINVAL;
+
+	holds->incomplete = head->incomplete;
+	holds->formed_ns = now - be32_to_cpu(head->formed_ms) * (s64)GPE_MS;
+	for (class = 0; class < GPE_HOLDER_WAIVER; class ++)
+		holds->overflow_ns[class] =
+			now +
+			be32_to_cpu(head->overflow_ms[class]) * (u64)GPE_MS;
+
+	for (; n; n--, w++) {
+		struct gpe_absent_holder rec = {
+			.name_hash = be64_to_cpu(w->name_hash),
+			.until_ns = now +
+				    be32_to_cpu(w->remaining_ms) * (u64)GPE_MS,
+			.addr.node = be32_to_cpu(w->node.id),
+			.addr.inc = be64_to_cpu(w->node.inc),
+			.addr.port = be32_to_cpu(w->port),
+			.pid = be32_to_cpu(w->pid),
+			.count = be16_to_cpu(w->count),
+			.class = w->class,
+		};
+
+		if (rec.class >= GPE_HOLDER_CLASSES)
+			return -EINVAL;
+		gpe_holds_add(node, &rec);
+	}
+	return 0;
+}
+
 /* Apply the next log entry to the directory, which is as of log index *@index. */
 static int gpe_snap_get_entry(struct gpe_snap_in *in, struct gpe_node *node,
 			      u64 *index)
@@ -520,6 +627,10 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 		return ret;
 	ret = gpe_snap_get_absent(&in, &node->dir.absent,
 				  be16_to_cpu(w->n_absent));
+	if (ret)
+		return ret;
+
+	ret = gpe_snap_get_holds(&in, node);
 	if (ret)
 		return ret;
 

@@ -493,6 +493,9 @@ void gpe_groups_suspend(struct gpe_ctx *ctx)
 		return;
 	ctx->suspended = true;
 
+	/* After a pause of the machine, the lease has ended long before this step. */
+	ctx->lease_end_ns = min(ctx->now, ctx->lease_ns ?: ctx->now);
+
 	for (grp = first; grp; grp = gpe_group_next_by_id(grp)) {
 		/* A datagram group goes on working ("No suspension"). */
 		if (!grp->host || gpe_is_dgram(&grp->props))

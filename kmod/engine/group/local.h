@@ -42,6 +42,22 @@ struct gpe_perm_req {
 	int error; /* see gpe_perm_result() */
 };
 
+/**
+ * struct gpe_local_hold - the hold of a local member; see directory/hold.c
+ * @join_seq: an item of the log's stream that is not before the member's join
+ * @slack_ms: see struct gpe_hold_state
+ * @held: see GPE_EV_HOLD
+ * @recorded: the join was stable when the node dropped its epoch
+ * @forced: see struct gpe_hold_state
+ */
+struct gpe_local_hold {
+	u64 join_seq;
+	u32 slack_ms;
+	bool held;
+	bool recorded;
+	bool forced;
+};
+
 /*
  * A local socket in a group, from GPE_EV_JOIN until GPE_ACT_GONE.
  *
@@ -74,6 +90,7 @@ struct gpe_local {
 	bool secure; /* see gpe_local_set_secure() */
 	bool evicted; /* see gpe_is_evicted() */
 	bool bulk_due; /* a request for the bulk class is to be sent */
+	struct gpe_local_hold hold;
 	struct gpe_unicast_class unicast;
 	/* Ranks at which unicasts may be in flight; see gpe_local_flushed(). */
 	struct gpe_set unicast_to;

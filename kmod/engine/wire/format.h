@@ -357,6 +357,18 @@ struct gpe_w_ident {
 	char label[];
 } __packed;
 
+/* gpe_w_hold.head. No label begins with a byte that has the highest bit. */
+#define GPE_W_HOLD 0x8000
+#define GPE_W_HOLD_RESUMED 0x4000
+#define GPE_W_HOLD_FORCES 0x2000
+#define GPE_W_HOLD_COUNT 0x1fff
+
+/* Precedes the label of a member that has a hold. */
+struct gpe_w_hold {
+	__be16 head;
+	__be16 guard;
+} __packed;
+
 struct gpe_w_position {
 	struct gpe_w_vid vid;
 	__be64 n_safe;

@@ -300,25 +300,80 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 		req->cred.groups[i] = get_unaligned_be32(p + at);
 }
 
+static_assert(GPE_LEN(hold) + GPE_HOLD_LABEL_MAX == GPE_LABEL_MAX);
+
+static u32 gpe_hold_encode(struct gpe_w_hold *w, const struct gpe_hold *hold)
+{
+	u16 head = GPE_W_HOLD | hold->count;
+
+	if (!hold->count && !hold->forces)
+		return 0;
+
+	if (hold->resumed)
+		head |= GPE_W_HOLD_RESUMED;
+	if (hold->forces)
+		head |= GPE_W_HOLD_FORCES;
+	w->head = cpu_to_be16(head);
+	w->guard = cpu_to_be16(hold->guard);
+	return sizeof(*w);
+}
+
+/* Return the size of the hold in the identity at @p, whose length is valid; 0: none. */
+static u32 gpe_ident_hold_len(const u8 *p)
+{
+	bool fits = *p >= GPE_IDENT_FIXED + GPE_LEN(hold);
+
+	if (fits && get_unaligned_be16(p + GPE_LEN(ident)) & GPE_W_HOLD)
+		return GPE_LEN(hold);
+	return 0;
+}
+
+static struct gpe_hold gpe_hold_decode(const u8 *p)
+{
+	const struct gpe_w_hold *w = (const void *)(p + GPE_LEN(ident));
+
+	if (!gpe_ident_hold_len(p))
+		return (struct gpe_hold){};
+
+	return (struct gpe_hold){
+		.count = be16_to_cpu(w->head) & GPE_W_HOLD_COUNT,
+		.guard = be16_to_cpu(w->guard),
+		.resumed = be16_to_cpu(w->head) & GPE_W_HOLD_RESUMED,
+		.forces = be16_to_cpu(w->head) & GPE_W_HOLD_FORCES,
+	};
+}
+
 u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident)
 {
 	struct gpe_w_ident *w = (void *)p;
-	u32 len = ident ? GPE_IDENT_FIXED + strlen(ident->label) : 0;
+	u32 hold_len, label_len;
 
-	*p = len;
-	if (!len)
+	*p = 0;
+	if (!ident)
 		return 1;
 
 	w->pid = cpu_to_be32(ident->pid);
 	w->uid = cpu_to_be32(ident->uid);
 	w->gid = cpu_to_be32(ident->gid);
-	memcpy(w->label, ident->label, len - GPE_IDENT_FIXED);
-	return 1 + len;
+	hold_len = gpe_hold_encode((void *)w->label, &ident->hold);
+	label_len = strlen(ident->label);
+	memcpy(w->label + hold_len, ident->label, label_len);
+
+	*p = GPE_IDENT_FIXED + hold_len + label_len;
+	return 1 + *p;
+}
+
+void gpe_ident_mark_resumed(u8 *p)
+{
+	struct gpe_w_hold *w = (void *)(p + GPE_LEN(ident));
+
+	if (gpe_ident_hold_len(p))
+		w->head |= cpu_to_be16(GPE_W_HOLD_RESUMED);
 }
 
 u32 gpe_ident_check(const u8 *p, u32 len)
 {
-	u32 size;
+	u32 size, label_at;
 
 	if (!len)
 		return 0;
@@ -327,7 +382,9 @@ u32 gpe_ident_check(const u8 *p, u32 len)
 	size = 1 + p[0];
 	if (size > len || size < GPE_LEN(ident) || size > GPE_IDENT_LEN)
 		return 0;
-	if (!gpe_printable(p + GPE_LEN(ident), size - GPE_LEN(ident)))
+
+	label_at = GPE_LEN(ident) + gpe_ident_hold_len(p);
+	if (!gpe_printable(p + label_at, size - label_at))
 		return 0;
 	return size;
 }
@@ -335,6 +392,8 @@ u32 gpe_ident_check(const u8 *p, u32 len)
 struct gpe_ident *gpe_ident_decode(const u8 *p, struct gpe_ident *last)
 {
 	const struct gpe_w_ident *w = (const void *)p;
+	u32 hold_len = gpe_ident_hold_len(p);
+	struct gpe_ident *ident;
 	u8 prev[GPE_IDENT_LEN];
 
 	/*
@@ -342,9 +401,13 @@ struct gpe_ident *gpe_ident_decode(const u8 *p, struct gpe_ident *last)
 	 */
 	if (gpe_ident_encode(prev, last) == 1u + *p && !memcmp(prev, p, 1 + *p))
 		return gpe_ident_get(last);
-	return gpe_ident_new(be32_to_cpu(w->pid), be32_to_cpu(w->uid),
-			     be32_to_cpu(w->gid), w->label,
-			     *p - GPE_IDENT_FIXED);
+
+	ident = gpe_ident_new(be32_to_cpu(w->pid), be32_to_cpu(w->uid),
+			      be32_to_cpu(w->gid), w->label + hold_len,
+			      *p - GPE_IDENT_FIXED - hold_len);
+	if (ident)
+		ident->hold = gpe_hold_decode(p);
+	return ident;
 }
 
 bool gpe_name_ok(const u8 *p, u32 len)
@@ -392,11 +455,13 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 	return false;
 }
 
-/* Validate a request without a group. It has nothing but its op and its reason. */
+/* Validate a request without a group. It has only its op, and a reason or maxima. */
 static bool gpe_global_request_ok(const struct gpe_w_request *w)
 {
-	const struct gpe_w_request bare = { .op = w->op, .reason = w->reason };
+	struct gpe_w_request bare = { .op = w->op, .reason = w->reason };
 
+	if (w->op == GPE_OP_MAXIMA)
+		bare.port = w->port;
 	return gpe_op_is_global(w->op) &&
 	       be16_to_cpu(w->reason) <= GPE_BARRIER_REQ_FORGET &&
 	       !memcmp(w, &bare, sizeof(bare));
@@ -624,7 +689,7 @@ static bool gpe_bare_entry_ok(const struct gpe_w_log *w)
 {
 	if (w->name_len || w->n || w->ident_len)
 		return false;
-	if (gpe_op_is_class(w->op))
+	if (gpe_op_is_class(w->op) || w->op == GPE_OP_MAXIMA)
 		return true;
 
 	/* An entry without a group has the barrier's result in place of its id. */

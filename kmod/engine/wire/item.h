@@ -115,6 +115,7 @@ enum gpe_dir_op {
 	GPE_OP_FLOOR, /* the nodes have finished the ended views */
 	GPE_OP_BULK, /* a group moves to the bulk traffic class */
 	GPE_OP_NORMAL, /* log only: it returns to the normal class */
+	GPE_OP_MAXIMA, /* the longest times of a hold that the nodes permit */
 };
 
 /* Reasons of a GPE_OP_BARRIER request. */
@@ -129,6 +130,14 @@ enum {
 	GPE_BARRIER_COMPLETE, /* none: all expected votes are present */
 	GPE_BARRIER_FORCED, /* none: the administrator has given them up */
 };
+
+/* The port of a GPE_OP_MAXIMA request: a node's maxima, in GPE_HOLD_UNIT_MS. */
+#define GPE_MAXIMA(tolerance, stop) ((u32)(tolerance) << 16 | (stop))
+#define GPE_MAXIMA_TOLERANCE(maxima) ((u16)((maxima) >> 16))
+#define GPE_MAXIMA_STOP(maxima) ((u16)(maxima))
+/* The group id of its log entry: the lowest maxima, and the highest sum of any node. */
+#define GPE_MAXIMA_AGREED(lowest, guard) ((u64)(guard) << 32 | (lowest))
+#define GPE_MAXIMA_GUARD(agreed) ((u16)((agreed) >> 32))
 
 /* Flag in the reason of a join: the member may write, and donates the state. */
 #define GPE_JOIN_DONOR 0x80
@@ -156,7 +165,8 @@ static inline bool gpe_op_is_class(u8 op)
  */
 static inline bool gpe_op_is_global(u8 op)
 {
-	return op == GPE_OP_BARRIER || op == GPE_OP_FLOOR;
+	return op == GPE_OP_BARRIER || op == GPE_OP_FLOOR ||
+	       op == GPE_OP_MAXIMA;
 }
 
 #define GPE_PORT_RANGES_MAX \
@@ -257,10 +267,12 @@ u8 gpe_branch_encode(u8 *p, u64 id, const struct gpe_timeline *ancestors);
 /* Decode struct gpe_w_branch, in which any value is valid. Return the id. */
 u64 gpe_branch_decode(struct gpe_timeline *ancestors, const u8 *p);
 /*
- * Encode an identity as length byte, pid, uid, gid and label, or NULL as a
+ * Encode an identity as length byte, pid, uid, gid, hold and label, or NULL as a
  * single 0. Return the bytes written, at most GPE_IDENT_LEN.
  */
 u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident);
+/* Set gpe_hold.resumed in the encoded identity at @p, if that has a hold. */
+void gpe_ident_mark_resumed(u8 *p);
 /* Return the size of the identity in the @len bytes at @p, or 0 if malformed. */
 u32 gpe_ident_check(const u8 *p, u32 len);
 /*

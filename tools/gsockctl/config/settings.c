@@ -29,6 +29,8 @@ static const struct setting_syntax {
 	{ "version", GSOCK_A_NODE_VERSION, 1, 255 },
 	{ "dscp", GSOCK_A_NODE_DSCP, 0, 63 },
 	{ "bulk-dscp", GSOCK_A_NODE_BULK_DSCP, 0, 63 },
+	{ "max-tolerance", GSOCK_A_NODE_MAX_TOLERANCE_MS, 1000, 1800000 },
+	{ "max-stop-time", GSOCK_A_NODE_MAX_STOP_MS, 200, 1800000 },
 };
 
 #define N_KEYWORDS (sizeof(syntax) / sizeof(syntax[0]))
@@ -51,6 +53,10 @@ void settings_set_defaults(struct settings *settings)
 	settings_put(settings, GSOCK_A_NODE_VERSION, VERSION_AUTO, 0);
 	settings_put(settings, GSOCK_A_NODE_DSCP, 0, 0);
 	settings_put(settings, GSOCK_A_NODE_BULK_DSCP, 0, 0);
+	settings_put(settings, GSOCK_A_NODE_MAX_TOLERANCE_MS,
+		     DEFAULT_MAX_TOLERANCE_MS, 0);
+	settings_put(settings, GSOCK_A_NODE_MAX_STOP_MS, DEFAULT_MAX_STOP_MS,
+		     0);
 }
 
 void settings_merge(struct settings *to, const struct settings *from)

@@ -1,0 +1,527 @@
+// SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
+/*
+ * What the directory knows about holders that it can no longer see. "Rules of holds" in
+ * kmod/docs/protocol.rst has the rules, and member/hold.c the holder's side.
+ *
+ * A contender is a member whose identity has a hold with a count. The contenders of a
+ * view form a queue, and those at its front may be holders: they act on something outside
+ * the group. A holder that is cut off goes on for its tolerance and then needs its stop
+ * time. So when a node view removes it, every node keeps a record of the absent holder
+ * for that long. The records are part of a snapshot, and expire on each node's own clock.
+ *
+ * A cluster that has just formed has no records. It waits for the longest times that any
+ * of its nodes permits, or until all nodes are back. For that the nodes exchange their
+ * maxima, in each epoch in which there is a contender.
+ */
+#include "directory/hold.h"
+#include "base/epoch.h"
+#include "base/node.h"
+#include "wire/item.h"
+#include "stream/region.h"
+#include "group/local.h"
+#include "group/table.h"
+#include "directory/batch.h"
+#include "directory/bootstrap.h"
+#include "directory/request.h"
+
+/* A successor waits longer by this fraction, since clocks run at different rates. */
+#define GPE_HOLD_DRIFT 128
+/* Permissions that let a user other than the owner use a group. */
+#define GPE_MODES_SHARED 0066
+
+static u32 gpe_hold_units(u32 ms)
+{
+	return (ms + GPE_HOLD_UNIT_MS - 1) / GPE_HOLD_UNIT_MS;
+}
+
+u16 gpe_hold_guard(struct gpe_hold_times times)
+{
+	return gpe_hold_units(times.tolerance_ms + times.stop_ms);
+}
+
+/* Return for how many ns a holder with this gpe_hold.guard is awaited. */
+static u64 gpe_guard_ns(u32 guard)
+{
+	u32 ms = guard * GPE_HOLD_UNIT_MS;
+
+	return (u64)(ms + ms / GPE_HOLD_DRIFT + GPE_HOLD_MARGIN_MS) * GPE_MS;
+}
+
+static const struct gpe_hold_times gpe_base_times = {
+	GPE_HOLD_BASE_TOLERANCE_MS,
+	GPE_HOLD_BASE_STOP_MS,
+};
+
+/* ---- the queue ---- */
+
+static struct gpe_hold gpe_hold_of(const struct gpe_member *m)
+{
+	return m->ident ? m->ident->hold : (struct gpe_hold){};
+}
+
+/* Count one more contender with @count among @ahead. */
+static void gpe_rivals_add(struct gpe_rivals *ahead, u32 count)
+{
+	ahead->count = !ahead->n || ahead->count == count ? count : 1;
+	ahead->n++;
+}
+
+/* Return true if a contender with @count may hold together with all of @ahead. */
+static bool gpe_has_turn(const struct gpe_rivals *ahead, u32 count)
+{
+	return !ahead->n || (ahead->count == count && ahead->n < count);
+}
+
+u32 gpe_hold_front(const struct gpe_view *view)
+{
+	struct gpe_rivals ahead = {};
+	u32 i;
+
+	for (i = 0; i < view->n; i++) {
+		u32 count = gpe_hold_of(&view->m[i]).count;
+
+		if (!count)
+			continue;
+		if (!gpe_has_turn(&ahead, count))
+			break;
+		gpe_rivals_add(&ahead, count);
+	}
+	return i;
+}
+
+/* ---- records ---- */
+
+/* Free the record that *@link points to. */
+static void gpe_holds_del(struct gpe_holds *holds,
+			  struct gpe_absent_holder **link)
+{
+	struct gpe_absent_holder *rec = *link;
+
+	*link = rec->next;
+	holds->n[rec->class]--;
+	gpe_free(rec);
+}
+
+/* Free the records that expire by @time, and all those of @class. */
+static void gpe_holds_prune(struct gpe_holds *holds, u64 time, u32 class)
+{
+	struct gpe_absent_holder **link = &holds->first;
+
+	while (*link) {
+		if ((*link)->until_ns <= time || (*link)->class == class)
+			gpe_holds_del(holds, link);
+		else
+			link = &(*link)->next;
+	}
+}
+
+void gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec)
+{
+	struct gpe_holds *holds = &node->dir.holds;
+	struct gpe_absent_holder *copy = NULL;
+
+	if (holds->n[rec->class] < GPE_ABSENT_HOLDERS_MAX)
+		copy = gpe_alloc(sizeof(*copy));
+	if (copy) {
+		*copy = *rec;
+		copy->next = holds->first;
+		holds->first = copy;
+		holds->n[rec->class]++;
+		return;
+	}
+
+	/* Without its waiver, a group merely goes on waiting. */
+	if (rec->class == GPE_HOLDER_WAIVER)
+		return;
+
+	/* A waiver does not cover a holder that is lost later. */
+	holds->overflow_ns[rec->class] =
+		max(holds->overflow_ns[rec->class], rec->until_ns);
+	if (holds->n[GPE_HOLDER_WAIVER])
+		gpe_holds_prune(holds, 0, GPE_HOLDER_WAIVER);
+}
+
+static void gpe_holds_add_member(struct gpe_node *node,
+				 const struct gpe_group *grp,
+				 const struct gpe_member *m)
+{
+	const struct gpe_ident *ident = m->ident;
+	struct gpe_absent_holder rec = {
+		.name_hash = gpe_name_hash(grp->name),
+		.until_ns = node->ctx.now + gpe_guard_ns(ident->hold.guard),
+		.addr = m->addr,
+		.pid = ident->pid,
+		.count = ident->hold.count,
+		.class = ident->uid ? GPE_HOLDER_USER : GPE_HOLDER_ROOT,
+	};
+
+	gpe_holds_add(node, &rec);
+}
+
+/*
+ * The lost nodes may have agreed on leaves that no survivor has heard of. So any of their
+ * contenders may be a holder, unless those of the surviving nodes exclude it.
+ */
+void gpe_holds_open_group(struct gpe_node *node, const struct gpe_group *grp)
+{
+	const struct gpe_view *view = grp->latest;
+	struct gpe_rivals survivors = {};
+	const struct gpe_member *m;
+
+	for (m = view->m; m < view->m + view->n; m++) {
+		struct gpe_hold hold = gpe_hold_of(m);
+
+		if (!hold.count)
+			continue;
+		node->dir.maxima.needed = true;
+
+		if (gpe_addr_rank(&node->ctx, &m->addr) >= 0)
+			gpe_rivals_add(&survivors, hold.count);
+		else if (hold.resumed || gpe_has_turn(&survivors, hold.count))
+			gpe_holds_add_member(node, grp, m);
+	}
+}
+
+/*
+ * Free the record of the holder @m, which has rejoined the group with @name_hash and is
+ * in its view again. Return the ms that were left of the record, or 0 if there was none.
+ */
+static u32 gpe_holds_resume(struct gpe_node *node, u64 name_hash,
+			    const struct gpe_member *m)
+{
+	struct gpe_holds *holds = &node->dir.holds;
+	struct gpe_absent_holder **link;
+	u64 now = node->ctx.now;
+
+	for (link = &holds->first; *link; link = &(*link)->next) {
+		const struct gpe_absent_holder *rec = *link;
+		u64 until = max(rec->until_ns, now);
+
+		/* The node has a new incarnation, so that cannot be compared. */
+		if (rec->name_hash != name_hash || rec->pid != m->ident->pid ||
+		    rec->addr.node != m->addr.node ||
+		    rec->addr.port != m->addr.port)
+			continue;
+
+		gpe_holds_del(holds, link);
+		return div_u64(until - now, GPE_MS);
+	}
+	return 0;
+}
+
+/* The administrator asserts that no holder of @grp acts any more. */
+static void gpe_holds_force(struct gpe_node *node, struct gpe_group *grp)
+{
+	struct gpe_holds *holds = &node->dir.holds;
+	struct gpe_absent_holder **link = &holds->first;
+	struct gpe_absent_holder waiver = {
+		.name_hash = gpe_name_hash(grp->name),
+		.until_ns = node->ctx.now + gpe_guard_ns(U16_MAX),
+		.class = GPE_HOLDER_WAIVER,
+	};
+	struct gpe_local *loc;
+
+	while (*link) {
+		if ((*link)->name_hash == waiver.name_hash)
+			gpe_holds_del(holds, link);
+		else
+			link = &(*link)->next;
+	}
+	gpe_holds_add(node, &waiver);
+
+	list_for_each_entry(loc, &grp->locals, group_link)
+		if (loc->hold.held)
+			loc->hold.forced = true;
+	if (grp->host)
+		gpe_local_perm_changed(&node->ctx, grp);
+}
+
+/* Return the coordinator's log as this node has it, or NULL. */
+static const struct gpe_stream *gpe_log_stream(struct gpe_ctx *ctx)
+{
+	struct gpe_region *dir = gpe_region_dir(ctx);
+
+	return dir ? gpe_stream(dir, GPE_COORDINATOR) : NULL;
+}
+
+static void gpe_contender_joined(struct gpe_node *node, struct gpe_group *grp,
+				 const struct gpe_member *m)
+{
+	const struct gpe_stream *log = gpe_log_stream(&node->ctx);
+	struct gpe_local *loc = NULL;
+	u32 slack_ms = U32_MAX;
+
+	node->dir.maxima.needed = true;
+	if (m->ident->hold.resumed)
+		slack_ms = gpe_holds_resume(node, gpe_name_hash(grp->name), m);
+
+	if (m->addr.node == node->ctx.cfg.id && m->addr.inc == node->ctx.inc)
+		loc = gpe_local_by_port(&node->ctx, m->addr.port);
+	if (!loc || loc->grp != grp)
+		return;
+
+	loc->hold.slack_ms = slack_ms;
+	loc->hold.join_seq = log ? log->cum : 0;
+	loc->hold.recorded = false;
+}
+
+void gpe_holds_joined(struct gpe_node *node, struct gpe_group *grp)
+{
+	const struct gpe_view *view = grp->latest;
+	bool forces = false;
+	u32 i;
+
+	for (i = view->n - view->n_joined; i < view->n; i++) {
+		struct gpe_hold hold = gpe_hold_of(&view->m[i]);
+
+		if (hold.count)
+			gpe_contender_joined(node, grp, &view->m[i]);
+
+		/* A rejoin must not repeat an order that has been carried out. */
+		if (hold.forces && view->m[i].reason != GPE_REASON_MERGED)
+			forces = true;
+	}
+
+	if (forces)
+		gpe_holds_force(node, grp);
+}
+
+/* ---- epochs ---- */
+
+static bool gpe_join_is_recorded(struct gpe_ctx *ctx,
+				 const struct gpe_local *loc)
+{
+	const struct gpe_stream *log = gpe_log_stream(ctx);
+
+	if (loc->hold.recorded || !loc->grp)
+		return loc->hold.recorded;
+
+	/* An entry of an earlier epoch is in the cut, which all survivors have. */
+	if (loc->first_vid.epoch != ctx->ep.epoch)
+		return true;
+	return log && log->stable >= loc->hold.join_seq;
+}
+
+void gpe_holds_new_epoch(struct gpe_node *node)
+{
+	memset(&node->dir.maxima, 0, sizeof(node->dir.maxima));
+	gpe_holds_prune(&node->dir.holds, node->ctx.now, GPE_HOLDER_CLASSES);
+}
+
+void gpe_holds_drop(struct gpe_node *node)
+{
+	struct gpe_holds *holds = &node->dir.holds;
+	struct gpe_local *loc;
+
+	list_for_each_entry(loc, &node->ctx.locals.list, list)
+		if (loc->hold.held)
+			loc->hold.recorded =
+				gpe_join_is_recorded(&node->ctx, loc);
+
+	gpe_holds_prune(holds, U64_MAX, GPE_HOLDER_CLASSES);
+	memset(holds, 0, sizeof(*holds));
+}
+
+void gpe_holds_formed(struct gpe_node *node)
+{
+	node->dir.holds.formed_ns = node->ctx.now;
+	node->dir.holds.incomplete = true;
+}
+
+/* ---- maxima ---- */
+
+static struct gpe_hold_times gpe_configured_max(const struct gpe_cfg *cfg)
+{
+	return (struct gpe_hold_times){
+		cfg->hold_max.tolerance_ms ?: GPE_HOLD_MAX_TOLERANCE_MS,
+		cfg->hold_max.stop_ms ?: GPE_HOLD_MAX_STOP_MS,
+	};
+}
+
+struct gpe_hold_times gpe_hold_own_max(const struct gpe_node *node)
+{
+	/* A new cluster cannot tell that a node without votes is missing. */
+	if (!node->ctx.cfg.votes)
+		return gpe_base_times;
+	return gpe_configured_max(&node->ctx.cfg);
+}
+
+void gpe_maxima_output(struct gpe_node *node)
+{
+	struct gpe_maxima *maxima = &node->dir.maxima;
+	struct gpe_hold_times own;
+	struct gpe_request req;
+	u32 report;
+
+	if (!maxima->needed)
+		return;
+
+	own = gpe_configured_max(&node->ctx.cfg);
+	report = GPE_MAXIMA(gpe_hold_units(own.tolerance_ms),
+			    gpe_hold_units(own.stop_ms));
+	if (report == maxima->sent)
+		return;
+
+	req = (struct gpe_request){ .op = GPE_OP_MAXIMA, .port = report };
+	if (gpe_request_send(node, &req))
+		maxima->sent = report;
+	else
+		gpe_dir_retry(node);
+}
+
+bool gpe_maxima_request(struct gpe_node *node, u32 rank, u32 report)
+{
+	struct gpe_log_entry entry = { .op = GPE_OP_MAXIMA };
+	struct gpe_maxima *maxima = &node->dir.maxima;
+	u32 tolerance = U16_MAX, stop = U16_MAX, guard = 0;
+	u32 i;
+
+	maxima->report[rank] = report;
+	for (i = 0; i < node->ctx.ep.n; i++) {
+		u32 its_tolerance = GPE_MAXIMA_TOLERANCE(maxima->report[i]);
+		u32 its_stop = GPE_MAXIMA_STOP(maxima->report[i]);
+
+		if (!maxima->report[i])
+			return true;
+		tolerance = min(tolerance, its_tolerance);
+		stop = min(stop, its_stop);
+		guard = max(guard, its_tolerance + its_stop);
+	}
+
+	entry.grp_id = GPE_MAXIMA_AGREED(GPE_MAXIMA(tolerance, stop), guard);
+	return entry.grp_id == maxima->agreed || gpe_log_write(node, &entry);
+}
+
+/* ---- queries of the host ---- */
+
+struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
+				     const struct gpe_local *loc, u64 now)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+	struct gpe_hold_state state = {
+		.interrupted = ctx->suspended || !loc->grp || loc->awaits_view,
+		.recorded = gpe_join_is_recorded(ctx, loc),
+		.forced = loc->hold.forced,
+		.slack_ms = loc->hold.slack_ms,
+		.lease_end_ns = ctx->lease_end_ns,
+	};
+
+	/* The lease may have ended since the last step. */
+	if (!ctx->suspended && now >= ctx->lease_ns) {
+		state.interrupted = true;
+		state.lease_end_ns = ctx->lease_ns;
+	}
+	return state;
+}
+
+u32 gpe_holds_absent(const struct gpe_node *node)
+{
+	const struct gpe_absent_holder *rec;
+	u32 n = 0;
+
+	for (rec = node->dir.holds.first; rec; rec = rec->next)
+		if (rec->class != GPE_HOLDER_WAIVER &&
+		    rec->until_ns > node->ctx.now)
+			n++;
+	return n;
+}
+
+/* Return until when @grp may have holders of which this node has no record. */
+static u64 gpe_unknown_until(const struct gpe_node *node,
+			     const struct gpe_group *grp)
+{
+	const struct gpe_holds *holds = &node->dir.holds;
+	const struct gpe_perm *perm = &grp->props.perm;
+	u64 agreed = node->dir.maxima.agreed;
+	u64 until = holds->overflow_ns[GPE_HOLDER_ROOT];
+	u32 guard = gpe_hold_guard(gpe_base_times);
+
+	/* No user can make a group wait that only root can use. */
+	if (perm->uid || perm->assigned || perm->mode & GPE_MODES_SHARED)
+		until = max(until, holds->overflow_ns[GPE_HOLDER_USER]);
+
+	if (!node->ctx.cfg.clustered)
+		return until;
+
+	/* With all votes present, only a node without votes can be absent. */
+	if (holds->incomplete)
+		guard = agreed ? GPE_MAXIMA_GUARD(agreed) : U16_MAX;
+	return max_t(s64, until, holds->formed_ns + gpe_guard_ns(guard));
+}
+
+static void gpe_rivals_present(struct gpe_rivals *rivals,
+			       const struct gpe_node *node,
+			       const struct gpe_local *loc)
+{
+	const struct gpe_view *view = loc->grp->latest;
+	const struct gpe_member *m;
+	bool ahead = true;
+
+	for (m = view->m; m < view->m + view->n; m++) {
+		struct gpe_hold hold = gpe_hold_of(m);
+
+		if (m->addr.port == loc->port &&
+		    m->addr.node == node->ctx.cfg.id) {
+			ahead = false;
+			continue;
+		}
+
+		/* A holder that has rejoined is last in the view, but keeps its turn. */
+		if (!hold.count || !(ahead || hold.resumed))
+			continue;
+		if (!rivals->n || hold.resumed) {
+			rivals->addr = m->addr;
+			rivals->pid = m->ident->pid;
+		}
+		gpe_rivals_add(rivals, hold.count);
+	}
+}
+
+static void gpe_rivals_absent(struct gpe_rivals *rivals,
+			      const struct gpe_node *node,
+			      const struct gpe_group *grp, u64 now)
+{
+	u64 unknown_until = gpe_unknown_until(node, grp);
+	u64 name_hash = gpe_name_hash(grp->name);
+	const struct gpe_absent_holder *rec;
+	u64 until = now;
+
+	for (rec = node->dir.holds.first; rec; rec = rec->next) {
+		if (rec->name_hash != name_hash || rec->until_ns <= now)
+			continue;
+		if (rec->class == GPE_HOLDER_WAIVER) {
+			unknown_until = 0;
+			continue;
+		}
+
+		gpe_rivals_add(rivals, rec->count);
+		rivals->absent++;
+		if (rec->until_ns > until) {
+			until = rec->until_ns;
+			rivals->addr = rec->addr;
+			rivals->pid = rec->pid;
+		}
+	}
+
+	rivals->unknown = unknown_until > now;
+	until = max(until, unknown_until);
+	rivals->wait_ms = div_u64(until - now + GPE_MS - 1, GPE_MS);
+}
+
+struct gpe_rivals gpe_hold_rivals(const struct gpe_node *node,
+				  const struct gpe_local *loc, u64 now)
+{
+	u32 lowest = node->dir.maxima.agreed;
+	struct gpe_rivals rivals = {
+		.max = { GPE_MAXIMA_TOLERANCE(lowest) * GPE_HOLD_UNIT_MS,
+			 GPE_MAXIMA_STOP(lowest) * GPE_HOLD_UNIT_MS },
+	};
+
+	if (!loc->grp)
+		return (struct gpe_rivals){ .unknown = true };
+
+	if (loc->ident && loc->ident->hold.count)
+		gpe_rivals_present(&rivals, node, loc);
+	gpe_rivals_absent(&rivals, node, loc->grp, now);
+	return rivals;
+}

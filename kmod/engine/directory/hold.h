@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
+/* Absent holders, and the maxima of the times of holds. */
+#ifndef GPE_DIRECTORY_HOLD_H
+#define GPE_DIRECTORY_HOLD_H
+
+#include "gpe.h"
+
+struct gpe_absent_holder;
+struct gpe_group;
+
+/* Record the holders of @grp whose nodes are not in the epoch being opened. */
+void gpe_holds_open_group(struct gpe_node *node, const struct gpe_group *grp);
+/* Take note of the members that have joined in the latest view of @grp. */
+void gpe_holds_joined(struct gpe_node *node, struct gpe_group *grp);
+/* Begin the exchange of the maxima anew, and free the records that have expired. */
+void gpe_holds_new_epoch(struct gpe_node *node);
+/* Forget all holders, before the node drops its epoch. */
+void gpe_holds_drop(struct gpe_node *node);
+/* This node is entering a cluster that has just formed. */
+void gpe_holds_formed(struct gpe_node *node);
+/* Add a copy of @rec, or else wait for all holders of its class. */
+void gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec);
+/* Return the number of absent holders that may still be acting. */
+u32 gpe_holds_absent(const struct gpe_node *node);
+/* Report this node's maxima to the coordinator, if that is due. */
+void gpe_maxima_output(struct gpe_node *node);
+/* Coordinator: handle the report @maxima of node @rank. Return false to retry later. */
+bool gpe_maxima_request(struct gpe_node *node, u32 rank, u32 maxima);
+
+#endif /* GPE_DIRECTORY_HOLD_H */
