@@ -245,9 +245,9 @@ try 'the lock passes on at once after kill -9' fast_kill
 fast_cut() {
 	timed_handover 9 link_cut 1 && note "cut, detection time 600 ms: after $took us" &&
 		ends a 75 && grep 'lost lock:k' a.out && exits 71 lock 1 -w 0.2 k -- true &&
-		heal 1 && [ "$took" -lt $((1100000 * scale)) ]
+		heal 1 && [ "$took" -lt $((2100000 * scale)) ]
 }
-try 'after a cut it passes on within the detection time and 0.5 s' fast_cut
+try 'after a cut it passes on within the detection time, the default times and 0.3 s' fast_cut
 
 stopped_and_cut() {
 	two_in_line escaped && kill -STOP "${pid[a]}" "$(supervisor a)" && link_cut 1 &&
@@ -314,7 +314,7 @@ try 'break ends the holder before the next one starts' broken
 evicted() {
 	local port begin
 	clear && start a 1 k -- "${escaped[@]}" && wait_for 5 holders 1 &&
-		port=$(in_node 1 gsockctl member show lock:k | awk '$7 == "1:" { print $4 }') &&
+		port=$(in_node 1 gsockctl member show lock:k | awk -v pid="${pid[a]}" '$5 == pid { print $4 }') &&
 		now_us && begin=$now && in_node 3 gsockctl member evict lock:k "1/$port" &&
 		start b 2 k -- "${escaped[@]}" && ends a 75 && now_us && passed 2 &&
 		[ $((now - begin)) -lt $((900000 * scale)) ]

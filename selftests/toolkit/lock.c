@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Locks: no overlap including the grace time, increasing tokens, order, and progress. */
+/* Locks: no overlap including the stop times, increasing tokens, order, and progress. */
 #include <errno.h>
 #include <string.h>
 #include <gsock/lock.h>
@@ -10,9 +10,11 @@
 #define SHARED GSOCK_LOCK_SHARED
 /* A holder uses the resource this often. */
 #define TICK_MS 10
-/* A holder that has stalled for longer is kept out by its token only. */
-#define STALL_MS 40
-/* Long enough for an exclusion or a rejoin, and the wait for the grace time. */
+/* Times other than the defaults. */
+#define TOLERANCE_MS 6000
+#define STOP_MS 3000
+#define ORPHANS_MAX 64
+/* Long enough for an exclusion or a rejoin, and the wait for the default times. */
 #define CHANGE_MS (5 * SIM_DETECT_MS)
 
 static const char *const names[LOCKS] = { "a", "b", "/a long/path" };
@@ -26,9 +28,10 @@ static const char *const names[LOCKS] = { "a", "b", "/a long/path" };
  * @n: entries in @specs
  * @timeout_ms: of the request
  * @state: the last state of the request
- * @until: when it ceases to use the resources; 0 if it does not use them
- * @tick: when it last ran as a holder
- * @stalled: it has missed ticks as a holder
+ * @until: its last gsock_lock_deadline(), until which the resources are in use even if
+ *	the process does not run, as an address with a lifetime is; 0 after a release
+ * @tolerance_ms: of the request, or 0
+ * @stop_ms: likewise; if not 0, the resources outlive the process
  * @grants: counts its grants
  * @turn: the position of its last grant among all grants
  */
@@ -41,18 +44,21 @@ struct user {
 	int timeout_ms;
 	int state;
 	uint64_t until;
-	uint64_t tick;
-	bool stalled;
+	uint32_t tolerance_ms;
+	uint32_t stop_ms;
 	int grants;
 	int turn;
 };
 
 /*
  * @token has the highest token so far for each lock and for each of @counts. With
- * @crashes, the nodes may forget their epochs, and tokens may then fall.
+ * @crashes, the nodes may forget their epochs, and tokens may then fall. @orphan has the
+ * last users that died while their resources were in use.
  */
 static struct world {
 	struct user user[USERS_MAX];
+	struct user orphan[ORPHANS_MAX];
+	int orphans;
 	int users;
 	int grants;
 	bool crashes;
@@ -63,23 +69,36 @@ static const uint32_t counts[3] = { 1, 2, SHARED };
 
 /* ---- the checker ---- */
 
-static bool uses(const struct user *u)
+static void check_against(const struct user *me, int lock, const struct user *u,
+			  uint32_t *holders)
 {
-	return u->until > sim_ms() && !u->stalled &&
-	       sim_ms() - u->tick <= STALL_MS;
+	if (u == me || u->until <= sim_ms() || !u->count[lock])
+		return;
+	if (u->count[lock] != me->count[lock] || ++*holders > me->count[lock])
+		sim_fail("overlap: %s is in use on %s for another %ju ms",
+			 names[lock], u->proc->node->name, u->until - sim_ms());
 }
 
 static void check_exclusion(const struct user *me, int lock)
 {
-	const struct user *u;
 	uint32_t holders = 1;
+	int i;
 
-	for (u = w->user; u < w->user + w->users; u++)
-		if (u != me && uses(u) && u->count[lock] &&
-		    (u->count[lock] != me->count[lock] ||
-		     ++holders > me->count[lock]))
-			sim_fail("overlap: users %td and %td hold %s",
-				 u - w->user, me - w->user, names[lock]);
+	for (i = 0; i < w->users; i++)
+		check_against(me, lock, &w->user[i], &holders);
+	for (i = 0; i < ORPHANS_MAX; i++)
+		check_against(me, lock, &w->orphan[i], &holders);
+}
+
+/* Go on using the resources for as long as the library permits. */
+static void prolong(struct user *u)
+{
+	int lock;
+
+	u->until = gsock_lock_deadline(u->lock) - kit_now(u->proc->loop) + sim_ms();
+	for (lock = 0; lock < LOCKS; lock++)
+		if (u->count[lock] && u->until > sim_ms())
+			check_exclusion(u, lock);
 }
 
 static void check_token(int lock, uint32_t count, const char *token)
@@ -106,10 +125,8 @@ static void changed(void *arg)
 
 	u->state = gsock_lock_state(u->lock);
 	sim_trace("state %d", u->state);
-	if (u->state == -ENOLCK) {
-		u->until = sim_ms() + GSOCK_LOCK_GRACE_MS;
+	if (u->state == -ENOLCK)
 		sim_count("losses");
-	}
 	if (u->state)
 		return;
 	if (u->proc->node->suspended)
@@ -117,12 +134,10 @@ static void changed(void *arg)
 	for (i = 0; i < u->n; i++) {
 		for (lock = 0; names[lock] != u->specs[i].name;)
 			lock++;
-		check_exclusion(u, lock);
 		check_token(lock, u->count[lock], gsock_lock_token(u->lock, i));
 	}
-	u->until = UINT64_MAX;
-	u->tick = sim_ms();
-	u->stalled = false;
+	prolong(u);
+	SIM_CHECK(u->until == sim_ms() + (u->stop_ms ?: GSOCK_LOCK_STOP_MS));
 	u->grants++;
 	u->turn = ++w->grants;
 	sim_count("grants");
@@ -132,17 +147,23 @@ static void died(struct sim_proc *p)
 {
 	struct user *u = p->arg;
 
+	if (u->stop_ms && u->until > sim_ms() && p->node->up)
+		w->orphan[w->orphans++ % ORPHANS_MAX] = *u;
 	u->until = 0;
 }
 
 /* ---- processes ---- */
 
-/* Take the locks, and hold them for @ms or until told to stop. Use all the grace time. */
+/* Take the locks, and hold them for @ms or until told to stop. Use all the stop time. */
 static void take(struct user *u, uint64_t ms)
 {
 	struct sim_proc *p = u->proc;
 	uint64_t end;
 
+	for (unsigned int i = 0; i < u->n; i++) {
+		u->specs[i].tolerance_ms = u->tolerance_ms;
+		u->specs[i].stop_ms = u->stop_ms;
+	}
 	u->state = gsock_lock_request(p->loop, u->specs, u->n, u->timeout_ms,
 				      changed, u, &u->lock);
 	if (u->state)
@@ -153,8 +174,7 @@ static void take(struct user *u, uint64_t ms)
 	while (u->until > sim_ms() &&
 	       (u->state || (sim_ms() < end && !p->stopping))) {
 		sim_run(TICK_MS);
-		u->stalled |= sim_ms() - u->tick > STALL_MS;
-		u->tick = sim_ms();
+		prolong(u);
 	}
 	u->until = 0;
 	gsock_lock_free(u->lock);
@@ -191,6 +211,8 @@ static void random_user(struct sim_proc *p)
 			if (!i || sim_one_in(4))
 				want(u, (first + i) % LOCKS,
 				     counts[sim_one_in(2) ? 0 : sim_random(3)]);
+		u->tolerance_ms = sim_one_in(3) ? sim_random(TOLERANCE_MS) : 0;
+		u->stop_ms = sim_one_in(3) ? sim_random(STOP_MS) : 0;
 		u->timeout_ms = timeouts[sim_random(ARRAY_SIZE(timeouts))];
 		take(u, sim_random(sim_one_in(4) ? 2000 : 100));
 		sim_run(sim_random(500) + 1);
@@ -204,6 +226,16 @@ static void breaker(struct sim_proc *p)
 
 	SIM_CHECK(!gsock_lock_break(p->loop, names[0], NULL, NULL, &lock));
 	SIM_UNTIL(gsock_lock_state(lock) != -EINPROGRESS, SIM_FOREVER);
+	gsock_lock_free(lock);
+}
+
+static void forcer(struct sim_proc *p)
+{
+	struct gsock_lock *lock;
+
+	SIM_CHECK(!gsock_lock_force(p->loop, names[0], NULL, NULL, &lock));
+	SIM_UNTIL(gsock_lock_state(lock) != -EINPROGRESS, SIM_FOREVER);
+	SIM_CHECK(!gsock_lock_state(lock));
 	gsock_lock_free(lock);
 }
 
@@ -232,7 +264,7 @@ static void begin(int nodes)
 {
 	w = sim_alloc(sizeof(*w));
 	sim_cluster(nodes);
-	sim_run(1000);
+	sim_run(1500);
 }
 
 /* Start a user that wants lock "a" with @count, unless that is 0. */
@@ -257,6 +289,18 @@ static struct user *enqueue(int node, void (*main)(struct sim_proc *p),
 	struct user *u = spawn(node, main, count);
 
 	sim_run(1000);
+	return u;
+}
+
+/* Start a holder of lock "a" that has long times. */
+static struct user *slow_holder(int node)
+{
+	struct user *u = spawn(node, holder, 1);
+
+	u->tolerance_ms = TOLERANCE_MS;
+	u->stop_ms = STOP_MS;
+	SIM_AWAIT(u->grants, 1000);
+	sim_run(100);
 	return u;
 }
 
@@ -310,37 +354,198 @@ SIM_SCENARIO(lock, counts)
 	SIM_AWAIT(third->grants, 1000);
 }
 
-/* The successor sees the holder's node go, or comes when the group is gone too. */
+/*
+ * The successor has shorter times than the holder. It sees the holder's node go, comes
+ * when the group is gone too, or comes on a node that has rebooted since.
+ */
 SIM_SCENARIO(lock, cut)
 {
-	struct user *first, *next;
-	bool newcomer = sim->seed & 1;
+	struct user *first, *next = NULL;
 
-	begin(3);
-	first = enqueue(0, holder, 1);
-	next = newcomer ? NULL : enqueue(1, holder, 1);
+	begin(5);
+	first = slow_holder(0);
+	if (sim->seed % 3 == 0)
+		next = enqueue(1, holder, 1);
 	sim_cut(sim_node(0));
 	SIM_AWAIT(!sim_node(0)->in_view, CHANGE_MS);
+	if (sim->seed % 3 == 1) {
+		sim_crash(sim_node(1));
+		sim_boot(sim_node(1));
+	}
 	next = next ?: spawn(1, holder, 1);
-	SIM_AWAIT(next->grants, 1000);
+	SIM_AWAIT(next->grants, TOLERANCE_MS + STOP_MS + 500);
 	SIM_CHECK(first->state == -ENOLCK);
 }
 
-SIM_SCENARIO(lock, short_outage)
+/* The others are excluded before they hear of the holder, which so has no tolerance. */
+SIM_SCENARIO(lock, unrecorded)
 {
 	struct user *first, *next;
 
 	begin(3);
+	first = spawn(0, holder, 1);
+	if (sim->seed & 1)
+		first->stop_ms = STOP_MS;
+	SIM_AWAIT(first->grants, 1000);
+	sim_cut(sim_node(0));
+	next = spawn(1, holder, 1);
+	SIM_AWAIT(next->grants, CHANGE_MS + STOP_MS);
+}
+
+/* The default times suffice for an outage that changes no view. */
+SIM_SCENARIO(lock, short_outage)
+{
+	struct user *first;
+
+	begin(3);
 	first = enqueue(0, holder, 1);
-	next = enqueue(1, holder, 1);
+	enqueue(1, holder, 1);
 	sim_cut(sim_node(0));
 	SIM_AWAIT(sim_node(0)->suspended, CHANGE_MS);
 	sim_heal(sim_node(0));
-	SIM_AWAIT(next->grants, CHANGE_MS);
-	SIM_CHECK(first->state == -ENOLCK);
+	sim_run(CHANGE_MS);
+	SIM_CHECK(!first->state && w->grants == 1);
 }
 
-/* The waiter reads its grant, or its timer expires, only after its node was excluded. */
+/* The holder rejoins behind the waiter, keeps the lock, and passes it on at once. */
+SIM_SCENARIO(lock, ride_through)
+{
+	struct user *first, *next;
+
+	begin(3);
+	first = slow_holder(0);
+	next = enqueue(1, holder, 1);
+	sim_cut(sim_node(0));
+	sim_run(TOLERANCE_MS - 100);
+	sim_heal(sim_node(0));
+	sim_run(sim->seed & 1 ? 1000 : 2 * TOLERANCE_MS);
+	SIM_CHECK(!first->state && !next->grants);
+	sim_stop(first->proc);
+	SIM_AWAIT(next->grants, 500);
+}
+
+/* The holder is back within its tolerance, but the lock was given to another. */
+SIM_SCENARIO(lock, not_confirmed)
+{
+	struct user *first, *next;
+
+	begin(3);
+	first = slow_holder(0);
+	next = enqueue(1, visitor, 1);
+	sim_cut(sim_node(0));
+	SIM_AWAIT(!sim_node(0)->in_view, CHANGE_MS);
+
+	/* The administrator is mistaken, and the checker must not mind. */
+	first->count[0] = 0;
+	sim_spawn(sim_node(2), "forcer", forcer, NULL);
+	SIM_AWAIT(next->grants, 1000);
+	sim_heal(sim_node(0));
+	SIM_AWAIT(first->state == -ENOLCK, 1000);
+}
+
+/* The holder is killed, and its resource lives on. The successor waits, or comes later. */
+SIM_SCENARIO(lock, death)
+{
+	struct user *first, *next = NULL;
+
+	begin(3);
+	first = slow_holder(0);
+	if (sim->seed & 1)
+		next = enqueue(1, holder, 1);
+	sim_kill(first->proc);
+	sim_run(500);
+	next = next ?: spawn(1, holder, 1);
+	SIM_AWAIT(next->grants, STOP_MS);
+}
+
+/* Neither a release, nor the loss of a waiter or of another lock's holder, is waited out. */
+SIM_SCENARIO(lock, no_needless_wait)
+{
+	struct user *first, *lost, *other, *next;
+
+	begin(3);
+	first = slow_holder(0);
+	lost = spawn(2, holder, 1);
+	other = spawn(2, holder, 0);
+	want(other, 1, 1);
+	lost->stop_ms = other->stop_ms = STOP_MS;
+	sim_run(1000);
+	next = enqueue(1, holder, 1);
+	sim_cut(sim_node(2));
+	SIM_AWAIT(!sim_node(2)->in_view, CHANGE_MS);
+	sim_stop(first->proc);
+	SIM_AWAIT(next->grants, 500);
+}
+
+/*
+ * The other nodes reboot and form a cluster without the holder's. The successor's own node
+ * has lower maxima than the holder's times, and was down when the lock was granted.
+ */
+SIM_SCENARIO(lock, new_cluster)
+{
+	struct user *next;
+
+	begin(3);
+	sim_crash(sim_node(1));
+	sim_node(1)->max_tolerance_ms = GSOCK_LOCK_TOLERANCE_MS;
+	sim_node(1)->max_stop_ms = GSOCK_LOCK_STOP_MS;
+	sim_run(CHANGE_MS);
+	slow_holder(0);
+	sim_cut(sim_node(0));
+	sim_crash(sim_node(2));
+	sim_boot(sim_node(1));
+	sim_boot(sim_node(2));
+	w->crashes = true;
+	next = spawn(1, holder, 1);
+	if (sim->seed & 1) {
+		sim_run(3000);
+		sim_heal(sim_node(0));
+		SIM_AWAIT(next->grants, TOLERANCE_MS + STOP_MS);
+	}
+	SIM_AWAIT(next->grants, 45000);
+}
+
+SIM_SCENARIO(lock, maxima)
+{
+	struct user *u;
+
+	begin(3);
+	sim_node(sim->seed & 1)->max_stop_ms = STOP_MS - 1;
+	u = spawn(0, holder, 1);
+	u->stop_ms = STOP_MS;
+	SIM_AWAIT(u->state == -ERANGE, 1000);
+}
+
+SIM_SCENARIO(lock, stopped_waiter)
+{
+	struct user *first, *stopped, *next;
+
+	begin(3);
+	first = enqueue(0, holder, 1);
+	stopped = enqueue(1, holder, 1);
+	next = enqueue(2, visitor, 1);
+	sim_pause(stopped->proc);
+	sim_stop(first->proc);
+	SIM_AWAIT(next->grants, GROUP_TURN_MS + 500);
+	sim_resume(stopped->proc);
+	SIM_AWAIT(stopped->grants, 1000);
+}
+
+/* A waiter that runs keeps its turn, however long the holder is absent. */
+SIM_SCENARIO(lock, turn_is_kept)
+{
+	struct user *second, *third;
+
+	begin(3);
+	slow_holder(0);
+	second = enqueue(1, holder, 1);
+	third = enqueue(2, holder, 1);
+	sim_crash(sim_node(0));
+	SIM_AWAIT(second->grants || third->grants, CHANGE_MS + TOLERANCE_MS + STOP_MS);
+	SIM_CHECK(second->grants);
+}
+
+/* The waiter reads its grant only after its node was excluded. */
 SIM_SCENARIO(lock, void_grant)
 {
 	struct user *first, *late, *next;
@@ -349,17 +554,9 @@ SIM_SCENARIO(lock, void_grant)
 	first = enqueue(0, holder, 1);
 	late = enqueue(1, holder, 1);
 	next = enqueue(2, holder, 1);
-	if (sim->seed & 1) {
-		/* The waiter's turn comes within the guard time of a node view. */
-		sim_cut(sim_node(0));
-		SIM_AWAIT(!sim_node(0)->in_view, CHANGE_MS);
-		sim_run(150);
-		sim_pause(late->proc);
-	} else {
-		sim_pause(late->proc);
-		sim_kill(first->proc);
-		sim_run(500);
-	}
+	sim_pause(late->proc);
+	sim_kill(first->proc);
+	sim_run(500);
 	sim_cut(sim_node(1));
 	SIM_AWAIT(next->grants, CHANGE_MS);
 	sim_resume(late->proc);
@@ -437,7 +634,7 @@ SIM_SCENARIO(lock, eviction)
 	bool newcomer = sim->seed & 1;
 
 	begin(3);
-	first = enqueue(0, holder, 1);
+	first = slow_holder(0);
 	next = newcomer ? NULL : enqueue(1, holder, 1);
 	if (sim->seed & 2)
 		sim_evict(first->proc);

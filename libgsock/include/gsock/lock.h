@@ -15,8 +15,13 @@ extern "C" {
 #define GSOCK_LOCK_MAX 32
 /* Characters in a value. */
 #define GSOCK_LOCK_VALUE_MAX 26
-/* A holder must stop using the resource within this time after it has lost the lock. */
-#define GSOCK_LOCK_GRACE_MS 200
+/* The times of a request that states none; see struct gsock_lock_spec. */
+#define GSOCK_LOCK_TOLERANCE_MS 1000
+#define GSOCK_LOCK_STOP_MS 200
+#define GSOCK_LOCK_GRACE_MS GSOCK_LOCK_STOP_MS
+
+/* gsock_lock_spec.flags: SIGKILL ends a process that keeps a lost lock past its stop time. */
+#define GSOCK_LOCK_KILL 1
 
 /* A request for locks, a watch, or a break. */
 struct gsock_lock;
@@ -29,12 +34,26 @@ struct gsock_lock;
  * @name: any string but ""
  * @value: shown to watchers, such as the leader's address: up to GSOCK_LOCK_VALUE_MAX
  *	printable ASCII characters without spaces, or NULL
+ * @tolerance_ms: how long the holder keeps the lock while its node is out of touch with
+ *	the quorum; 0 for GSOCK_LOCK_TOLERANCE_MS
+ * @stop_ms: the holder must have stopped using the resource this long after it has lost
+ *	the lock; 0 for GSOCK_LOCK_STOP_MS. If it is not 0, the resource may also outlive
+ *	the process: when the holder dies without a release, the next one waits this long.
+ * @flags: GSOCK_LOCK_KILL, or 0
+ * @reserved: 0
+ *
+ * The next holder waits for the times of the last one, whatever its own are. The node
+ * settings max-tolerance and max-stop-time limit them.
  */
 struct gsock_lock_spec {
 	uint32_t size;
 	uint32_t count;
 	const char *name;
 	const char *value;
+	uint32_t tolerance_ms;
+	uint32_t stop_ms;
+	uint32_t flags;
+	uint32_t reserved;
 };
 
 /**
@@ -43,7 +62,7 @@ struct gsock_lock_spec {
  * @count: the count of the request
  * @node: node id
  * @pid: process ID on that node
- * @uid: user ID
+ * @uid: user ID; -1 for a holder whose node is out of touch
  * @host: host name; "" if unknown
  * @value: the value of the request, or ""
  * @reserved: 0; room for later fields
@@ -70,7 +89,11 @@ struct gsock_lock_entry {
  * @arg: the argument of @changed
  * @lock: receives the request, which the caller frees
  *
- * Return: 0; -EINVAL; -ENOLINK if the cluster has no quorum rule; an error of bind(2).
+ * A waiter that does not step the loop for two seconds after its turn has come loses
+ * that turn, and queues again.
+ *
+ * Return: 0; -EINVAL; -ERANGE if a time exceeds this node's maximum; -ENOLINK if the
+ * cluster has no quorum rule; an error of bind(2).
  */
 int gsock_lock_request(struct gsock_loop *loop,
 		       const struct gsock_lock_spec *specs, unsigned int n,
@@ -103,11 +126,28 @@ int gsock_lock_watch(struct gsock_loop *loop, const char *name,
  * @lock: receives the operation, which the caller frees
  *
  * When the state is 0, gsock_lock_queue() has the holders that were evicted. They have
- * left, which takes a second if they hang.
+ * left, which takes their stop time if they hang. It is -EBUSY if a holder is out of touch.
  *
  * Return: 0; -EINVAL; an error of bind(2).
  */
 int gsock_lock_break(struct gsock_loop *loop, const char *name,
+		     void (*changed)(void *arg), void *arg,
+		     struct gsock_lock **lock);
+
+/**
+ * gsock_lock_force() - break a lock, and let nobody wait for its former holders
+ * @loop: the loop
+ * @name: the lock
+ * @changed: runs when gsock_lock_state() has changed; may be NULL
+ * @arg: the argument of @changed
+ * @lock: receives the operation, which the caller frees
+ *
+ * The caller asserts that no holder uses the resource any more, on any node. The queue of
+ * the operation stays empty.
+ *
+ * Return: as gsock_lock_break(); -EPERM without CAP_NET_ADMIN.
+ */
+int gsock_lock_force(struct gsock_loop *loop, const char *name,
 		     void (*changed)(void *arg), void *arg,
 		     struct gsock_lock **lock);
 
@@ -121,8 +161,32 @@ int gsock_lock_break(struct gsock_loop *loop, const char *name,
  * holder. -ETIMEDOUT: it expired while waiting for the cluster. -ECONNRESET: the waiter
  * was evicted. -EACCES: the group's mode excludes the caller. -EPERM: its owner is not
  * trusted; see <gsock/loop.h>. -ENOLINK: each side of a partition would continue.
+ * -ERANGE: a time exceeds the maximum of another node.
  */
 int gsock_lock_state(struct gsock_lock *lock);
+
+/**
+ * gsock_lock_deadline() - tell until when the holder may certainly go on acting
+ * @lock: a request that was granted
+ *
+ * No conflicting request is granted before that time, whatever happens after this call,
+ * unless the lock is released or forced. It is at most the stop time ahead. So call this
+ * periodically, and give the result to whatever ends the use of the resource without the
+ * help of this process, such as the lifetime of an address or a watchdog. After a loss,
+ * it is the end of the stop time. The call asks the kernel and needs no step of the loop,
+ * so it also works in a child process.
+ *
+ * Return: milliseconds on CLOCK_BOOTTIME, which may be in the past; 0 before the grant.
+ */
+uint64_t gsock_lock_deadline(struct gsock_lock *lock);
+
+/**
+ * gsock_lock_waits_for() - describe what a request is waiting for
+ * @lock: a request whose state is -EINPROGRESS
+ *
+ * Return: one line with the condition and any remedy, which is valid until the next call.
+ */
+const char *gsock_lock_waits_for(struct gsock_lock *lock);
 
 /**
  * gsock_lock_wait() - step the loop until the state is not -EINPROGRESS
@@ -149,6 +213,9 @@ const char *gsock_lock_token(const struct gsock_lock *lock, unsigned int i);
  * @lock: a request that was granted
  * @i: index into the specs of the request
  *
+ * The signal is sent when the lock is lost, and not during an outage below the tolerance.
+ * From then on the socket reports POLLRDHUP.
+ *
  * Return: a descriptor that belongs to @lock and must not be read, or -EBADF.
  */
 int gsock_lock_fd(const struct gsock_lock *lock, unsigned int i);
@@ -167,7 +234,9 @@ unsigned int gsock_lock_queue(const struct gsock_lock *lock,
  * gsock_lock_free() - release the locks or leave the queue, without blocking
  * @lock: a request, watch or break; or NULL. No callback follows.
  *
- * A child process that has inherited the sockets keeps the locks, as with flock(2).
+ * The caller asserts that the resource is no longer in use, so the next holder does not
+ * wait for the stop time. A child process that has inherited the sockets keeps the locks,
+ * as with flock(2).
  */
 void gsock_lock_free(struct gsock_lock *lock);
 

@@ -7,6 +7,7 @@ import ctypes
 import errno
 import re
 import threading
+import time
 from ctypes import POINTER, c_char, c_char_p, c_int, c_uint, c_uint32, c_uint64, c_void_p
 from signal import SIGTERM
 from typing import Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Union
@@ -17,11 +18,14 @@ from ._loop import timeout_ms, toolkit
 from ._wait import Steps, T
 
 LOCK_SHARED = 4096
+_LOCK_KILL = 1
 SERVICE_ATTRS_MAX = 1023
 
 
 class LockSpec(c.Sized):
-    _fields_ = [("size", c_uint32), ("count", c_uint32), ("name", c_char_p), ("value", c_char_p)]
+    _fields_ = [("size", c_uint32), ("count", c_uint32), ("name", c_char_p), ("value", c_char_p),
+                ("tolerance_ms", c_uint32), ("stop_ms", c_uint32), ("flags", c_uint32),
+                ("reserved", c_uint32)]
 
 
 _PROCESS: List[Any] = [("node", c_uint32), ("pid", c_uint32), ("uid", c_uint32),
@@ -45,6 +49,7 @@ _lock_watch = toolkit("lock_watch", c_int, c_void_p, c_char_p, *_NEW)
 _lock_state = toolkit("lock_state", c_int, c_void_p)
 _lock_wait = toolkit("lock_wait", c_int, c_void_p, c_int)
 _lock_token = toolkit("lock_token", c_char_p, c_void_p, c_uint)
+_lock_deadline = toolkit("lock_deadline", c_uint64, c_void_p)
 _lock_fd = toolkit("lock_fd", c_int, c_void_p, c_uint)
 _lock_queue = toolkit("lock_queue", c_uint, c_void_p, POINTER(POINTER(LockEntry)))
 _lock_free = toolkit("lock_free", None, c_void_p)
@@ -70,6 +75,11 @@ class _Polled(Object):
         return not self._loop.call(self._state, self._handle, allow=errno.EINPROGRESS)
 
 
+def _time_ms(seconds: Optional[float]) -> int:
+    """Convert a tolerance or a stop time for the library, where 0 is the default."""
+    return 0 if seconds is None else max(timeout_ms(seconds), 1)
+
+
 class Lock(_Polled):
     """Locks that are held during one with statement; see lock().
 
@@ -79,10 +89,16 @@ class Lock(_Polled):
 
     _state = _lock_state
     token = ""
+    _default_signal: int = SIGTERM
+    _cancelled = False
 
     def __init__(self, counts: Dict[str, int], value: Optional[str],
-                 timeout: Optional[float], signal: int, **options: Any):
-        specs = [LockSpec(n, encode(name), encode(value)) for name, n in counts.items()]
+                 timeout: Optional[float], signal: Optional[int],
+                 tolerance: Optional[float] = None, stop_time: Optional[float] = None,
+                 **options: Any):
+        flags = 0 if signal == 0 else _LOCK_KILL
+        specs = [LockSpec(n, encode(name), encode(value), _time_ms(tolerance),
+                          _time_ms(stop_time), flags) for name, n in counts.items()]
         self._request = (LockSpec * len(specs))(*specs), len(specs), timeout_ms(timeout)
         self._signal, self._entered = signal, threading.Lock()
         self.tokens = dict.fromkeys(counts, "")
@@ -97,10 +113,11 @@ class Lock(_Polled):
     def _acquire(self) -> Steps:
         self._create(_lock_request, _lock_release, *self._request)
         yield from self._loop.until(self._ready)
+        signal = self._default_signal if self._signal is None else self._signal
         for i, name in enumerate(self.tokens):
             self.tokens[name] = _lock_token(self._handle, i).decode()
-            if self._signal:
-                c.call(name, c.set_suspend_signal, _lock_fd(self._handle, i), self._signal)
+            if signal:
+                c.call(name, c.set_suspend_signal, _lock_fd(self._handle, i), signal)
         self.token = next(iter(self.tokens.values()))
         # No signal is sent for a loss that came before it was requested.
         self.check()
@@ -116,6 +133,11 @@ class Lock(_Polled):
             self._loop.call(_lock_wait, self._held(), 0)
         finally:
             self._loop.notify()
+
+    def remaining(self) -> float:
+        """Return the seconds for which no conflicting holder can start, whatever happens."""
+        deadline_ms: int = self._loop.call(_lock_deadline, self._held())
+        return max(deadline_ms / 1000 - time.clock_gettime(time.CLOCK_BOOTTIME), 0.0)
 
     @operation
     def wait_lost(self, *, timeout: Optional[float] = None) -> Steps[OSError]:
@@ -136,17 +158,45 @@ class Lock(_Polled):
         finally:
             self.close()
 
+    async def _cancel_at_loss(self, task: Any) -> None:
+        try:
+            await self.await_lost()
+        except OSError:
+            return  # The body has closed the lock.
+        self._cancelled = task.cancel()
+
+    async def __aenter__(self) -> Lock:
+        import asyncio
+
+        self._default_signal = 0
+        await super().__aenter__()
+        self._task: Any = asyncio.current_task()
+        self._guard = asyncio.ensure_future(self._cancel_at_loss(self._task))
+        return self
+
     async def __aexit__(self, error: object, *_: object) -> None:
+        import asyncio
+
+        self._guard.cancel()
+        # As with asyncio.timeout(), a cancellation by somebody else takes precedence.
+        if self._cancelled:
+            others = self._task.uncancel() if hasattr(self._task, "uncancel") else 0
+            if error is asyncio.CancelledError and not others:
+                error = None
         try:
             if not error:
                 self.check()
         finally:
+            # The stop time is running, and the release of a lost lock does not block.
+            if self._cancelled:
+                self.close()
             await self.aclose()
 
 
 def lock(names: Union[str, Iterable[str], Mapping[str, int]], *, shared: bool = False,
          count: int = 1, value: Optional[str] = None, timeout: Optional[float] = None,
-         signal: int = SIGTERM, **options: Any) -> Lock:
+         tolerance: Optional[float] = None, stop_time: Optional[float] = None,
+         signal: Optional[int] = None, **options: Any) -> Lock:
     """Hold a cluster-wide lock during a ``with`` or ``async with`` statement.
 
     Example::
@@ -161,12 +211,17 @@ def lock(names: Union[str, Iterable[str], Mapping[str, int]], *, shared: bool = 
     timeout: then raise BlockingIOError if the lock is taken, or TimeoutError if the
     cluster has no quorum. 0 does not wait for a holder.
 
-    The lock is lost when this node is cut off, or by ``gsock lock break``. The program
-    must then stop using the resource within 0.2 s. So the kernel sends it signal, even
-    while it is busy, and by default SIGTERM ends the process. A program that is to
-    survive handles the signal, or passes signal=0 and uses Lock.wait_lost() or
-    Lock.check(). If the lock was lost, the end of the statement raises ENOLCK. Child
-    processes get no signal: run other programs with ``gsock lock``.
+    The lock is lost when this node is cut off for more than tolerance seconds (1), or by
+    ``gsock lock break``. The program must then leave the statement within stop_time
+    seconds (0.2), and the statement raises ENOLCK. The body of ``async with`` is
+    cancelled. For ``with``, the kernel sends SIGTERM, which by default ends the process.
+    signal names another signal, for either statement. If the program is still in the
+    statement after the stop time, the kernel sends SIGKILL, whatever the program handles.
+
+    With signal=0 neither signal is sent, and the program must stop in time by itself,
+    using Lock.wait_lost() or Lock.check(). Child processes get no signal: run other
+    programs with ``gsock lock``. If stop_time is given, the next holder also waits that
+    long after the death of this process.
 
     A paused machine may still act late. Only a resource that checks Lock.token is safe
     against that; see gsock-lock(1).
@@ -174,7 +229,7 @@ def lock(names: Union[str, Iterable[str], Mapping[str, int]], *, shared: bool = 
     if not isinstance(names, Mapping):
         names = [names] if isinstance(names, str) else names
         names = dict.fromkeys(names, LOCK_SHARED if shared else count)
-    return Lock(dict(names), value, timeout, signal, **options)
+    return Lock(dict(names), value, timeout, signal, tolerance, stop_time, **options)
 
 
 class Contender(NamedTuple):

@@ -3,8 +3,8 @@
  * What requests, watches and breaks of locks share.
  *
  * The queue of a lock is the view of the group "lock:NAME". A request joins the
- * group, a release leaves it, and no message is ever sent. The label of each
- * member says what it requests. "Locks" in toolkit.rst has the rules L1 to L8.
+ * group, a release leaves it, and no message is ever sent. The hold of each
+ * member says what it requests. "Locks" in toolkit.rst has the rules L1 to L10.
  */
 #ifndef KIT_LOCK_H
 #define KIT_LOCK_H
@@ -12,8 +12,6 @@
 #include <gsock/lock.h>
 #include "lock/observer.h"
 
-/* The label of a member that is in the view, but not in the queue. */
-#define LOCK_WATCH_LABEL "watch"
 /* A fencing token is a view id in hexadecimal. */
 #define LOCK_TOKEN_LEN 32
 
@@ -22,10 +20,13 @@
  * @lock: the object that has this slot
  * @sock: the member, or NULL
  * @group: name of the lock's group
- * @label: "COUNT:VALUE", or LOCK_WATCH_LABEL
+ * @label: the value of the request
+ * @hold: its count and times; a watcher has no count
+ * @held_flags: the GROUP_HOLD_* of a holder
+ * @status: the last result of kit_get_hold()
  * @index: position among the caller's specs
- * @head: the first request in the last view; @head.count is 0 before the first view
- * @turn: no earlier request of that view conflicts with this one
+ * @has_view: the member has read a view
+ * @turn: no earlier request of the last view conflicts with this one
  * @suspended: the member is suspended, so that view may be obsolete
  * @token: the fencing token, which is the id of that view
  */
@@ -33,9 +34,12 @@ struct lock_slot {
 	struct gsock_lock *lock;
 	struct kit_sock *sock;
 	char group[GROUP_NAME_MAX + 1];
-	char label[GROUP_LABEL_MAX + 1];
+	char label[GROUP_HOLD_LABEL_MAX + 1];
+	struct group_hold hold;
+	uint32_t held_flags;
+	struct group_hold_status status;
 	unsigned int index;
-	struct gsock_lock_entry head;
+	bool has_view;
 	bool turn;
 	bool suspended;
 	char token[LOCK_TOKEN_LEN + 1];
@@ -47,12 +51,12 @@ struct lock_slot {
  * @changed: the caller's callback, or NULL
  * @arg: its argument
  * @state: see gsock_lock_state()
- * @error: describes a final @state
+ * @error: describes a final @state, or what a request waits for
  * @no_wait: the request fails instead of waiting for a holder
  * @granted: the request has been granted, and may have been lost since
  * @deadline: the request's timeout
- * @guard: pending while a former holder may be in its grace time; for a break,
- *	until the next attempt to evict
+ * @guard: of a request whose turn has come, until it looks at its rivals again; of a
+ *	watch, while a holder is absent; of a break, until the next attempt to evict
  * @observer: of a watch
  * @queue: see gsock_lock_queue()
  * @addrs: the member of each entry of @queue; for a break, its victims
@@ -66,7 +70,7 @@ struct gsock_lock {
 	void (*changed)(void *arg);
 	void *arg;
 	int state;
-	char error[256];
+	char error[384];
 	bool no_wait;
 	bool granted;
 	struct kit_timer deadline;
@@ -78,6 +82,18 @@ struct gsock_lock {
 	unsigned int victims;
 	unsigned int n;
 	struct lock_slot slots[];
+};
+
+enum lock_member {
+	LOCK_WATCHER,
+	LOCK_REQUEST,
+	LOCK_RESUMED, /* a holder that has rejoined, and keeps its turn */
+};
+
+/* The @n requests before some place in a queue, and their common @count; 1 if they differ. */
+struct lock_ahead {
+	uint32_t n;
+	uint32_t count;
 };
 
 /* Store "@kind:@name" in @group; hash a name that a group cannot have. 0 or -EINVAL. */
@@ -98,11 +114,14 @@ bool lock_state_is_error(int state);
  */
 void lock_report(struct gsock_lock *lock, int state);
 /*
- * Return whether all requests among the first @n members of a view hold the lock. Set
- * @slot->head. With @record, append the requests to the queue, which must have room.
+ * Fill in @entry for @member, except for @entry->holds. Return the member's kind; a watcher
+ * has no entry.
  */
-bool lock_scan(struct lock_slot *slot, const struct group_member *members,
-	       unsigned int n, bool record);
+enum lock_member lock_read_member(struct lock_slot *slot,
+				  const struct group_member *member,
+				  struct gsock_lock_entry *entry);
+/* Put a request with @count behind @ahead. Return whether it is its turn. */
+bool lock_queue_up(struct lock_ahead *ahead, uint32_t count);
 /* Return whether any socket of a request has an event that was not read yet. */
 bool lock_has_unread_events(const struct gsock_lock *lock);
 /* Return the slot for spec @index of a request that was granted, or NULL. */

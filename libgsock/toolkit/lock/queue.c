@@ -3,11 +3,11 @@
  * The queue of a lock, which is the view of its group, and the objects that
  * join it.
  *
- * A request is a member, and its place in the queue is its rank. Its label is
- * "COUNT:VALUE": the number of requests that may hold the lock together, and a
- * text for watchers. A watcher is a member that only reads the views. A struct
- * gsock_lock has a slot, with a socket, for each lock that it names. The rules
- * L1 to L8 are in toolkit.rst.
+ * A request is a member, and its place in the queue is its rank. Its hold has the
+ * number of requests that may hold the lock together, and its label a text for
+ * watchers. A watcher is a member that only reads the views. A struct gsock_lock
+ * has a slot, with a socket, for each lock that it names. The rules L1 to L10 are
+ * in toolkit.rst.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -57,67 +57,38 @@ int kit_group_name(struct gsock_loop *loop, const char *kind, const char *name,
 	return 0;
 }
 
-/*
- * Fill in @entry from the identity of @member. Return false if the member is a
- * watcher. A member whose label is not "COUNT:VALUE", or cannot be read, counts
- * as an exclusive request, which is the safe assumption.
- */
-static bool read_request(struct kit_sock *sock,
-			 const struct group_member *member,
-			 struct gsock_lock_entry *entry)
+enum lock_member lock_read_member(struct lock_slot *slot,
+				  const struct group_member *member,
+				  struct gsock_lock_entry *entry)
 {
 	struct group_identity id;
-	unsigned long count;
-	char *end;
 
+	/* Without its identity, the safe assumption is an exclusive request. */
 	*entry = (struct gsock_lock_entry){ .count = 1, .node = member->node };
-	if (kit_identity(sock, kit_addr_of(member), &id))
-		return true;
+	if (kit_identity(slot->sock, kit_addr_of(member), &id))
+		return LOCK_REQUEST;
+	if (!id.hold_count)
+		return LOCK_WATCHER;
 
+	entry->count = id.hold_count;
 	entry->pid = id.pid;
 	entry->uid = id.uid;
 	strcpy(entry->host, id.host);
-
-	count = strtoul(id.label, &end, 10);
-	if (*end == ':' && count >= 1 && count <= GSOCK_LOCK_SHARED) {
-		entry->count = count;
-		strcpy(entry->value, end + 1);
-	}
-	return strcmp(id.label, LOCK_WATCH_LABEL) != 0;
+	strcpy(entry->value, id.label);
+	return id.hold_flags & GROUP_HOLD_HELD ? LOCK_RESUMED : LOCK_REQUEST;
 }
 
-bool lock_scan(struct lock_slot *slot, const struct group_member *members,
-	       unsigned int n, bool record)
+/*
+ * It is a request's turn if all earlier requests have the same count as itself, and are
+ * fewer than that count. So once one request has to wait, all later ones wait too (L1).
+ */
+bool lock_queue_up(struct lock_ahead *ahead, uint32_t count)
 {
-	struct gsock_lock *lock = slot->lock;
-	struct gsock_lock_entry entry;
-	unsigned int earlier = 0, i;
-	bool holds = true;
+	bool same_count = !ahead->n || ahead->count == count;
 
-	for (i = 0; i < n; i++) {
-		if (!read_request(slot->sock, &members[i], &entry))
-			continue;
-		if (!earlier)
-			slot->head = entry;
-
-		/*
-		 * A request holds the lock if all earlier requests have the same
-		 * count as itself, and are fewer than that count. So once one
-		 * request has to wait, all later ones wait too (L1).
-		 */
-		if (entry.count != slot->head.count || earlier >= entry.count)
-			holds = false;
-		earlier++;
-
-		if (record) {
-			entry.holds = holds;
-			lock->addrs[lock->queued] = kit_addr_of(&members[i]);
-			lock->queue[lock->queued++] = entry;
-		} else if (!holds) {
-			break;
-		}
-	}
-	return holds;
+	ahead->count = same_count ? count : 1;
+	ahead->n++;
+	return same_count && ahead->n <= count;
 }
 
 bool lock_has_unread_events(const struct gsock_lock *lock)
@@ -160,16 +131,12 @@ int lock_open(struct lock_slot *slot, const struct kit_sock_ops *ops)
 		.group = slot->group,
 		.type = "gsock-lock-1",
 		.label = slot->label,
-		/*
-		 * An evicted holder stays in the view until it has stopped, so
-		 * that its successor does not start beside it (L7).
-		 */
-		.linger = true,
+		.hold = slot->hold,
 		/* No message is ever sent, so the least receive buffer will do. */
 		.props.msg_max = 1,
 	};
 
-	slot->head.count = 0;
+	slot->has_view = false;
 	slot->turn = false;
 	slot->suspended = false;
 	return kit_open(slot->lock->loop, &config, ops, slot, &slot->sock);
@@ -201,8 +168,8 @@ void lock_report(struct gsock_lock *lock, int state)
 
 	/*
 	 * A waiter that has failed leaves the queue. A holder that has lost the
-	 * lock keeps its place until the caller has stopped and frees it, because
-	 * its node may resume in the same view (L4).
+	 * lock keeps its place until the caller has stopped and frees it, or for
+	 * its stop time (L7).
 	 */
 	if (lock_state_is_error(state) && !lock->granted)
 		lock_close(lock);
@@ -220,8 +187,14 @@ int gsock_lock_state(struct gsock_lock *lock)
 
 void gsock_lock_free(struct gsock_lock *lock)
 {
+	unsigned int i;
+
 	if (!lock)
 		return;
+
+	/* Unlike the death of the process, this says that the holder has stopped (L7). */
+	for (i = 0; lock->granted && i < lock->n; i++)
+		kit_set_hold(lock->slots[i].sock, GROUP_HOLD_HELD);
 
 	lock_close(lock);
 	kit_timer_stop(lock->loop, &lock->deadline);

@@ -6,9 +6,9 @@
  *
  * The view of a lock's group is its queue, and a request's turn has come when
  * no earlier member excludes it (queue.c). A slot is the request's socket in
- * one such group. A holder loses its locks if it is evicted, or if its node is
- * suspended for lack of a quorum. It must then stop within the grace time,
- * which a successor waits out. The rules L1 to L8 are in toolkit.rst.
+ * one such group. The kernel keeps the times of a holder, and evicts it when its
+ * node has been out of touch for longer than the tolerance. It also remembers the
+ * holders that are in no view any more. The rules L1 to L10 are in toolkit.rst.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -20,8 +20,22 @@
 
 /* How long a request that does not wait for holders waits for the cluster. */
 #define NO_WAIT_MS 3000
-/* A lost holder's grace time, plus a margin for scheduling and for killing it. */
-#define LOCK_GUARD_MS (GSOCK_LOCK_GRACE_MS + 100)
+/* The default stop time, plus a margin for scheduling and for killing the holder. */
+#define LOCK_GUARD_MS (GSOCK_LOCK_STOP_MS + 100)
+/* How often a request looks at its rivals, and so keeps the turns that it has. */
+#define KEEP_TURN_MS (GROUP_TURN_MS / 8)
+/* How often it looks while it waits only for a round trip between the nodes. */
+#define ROUND_TRIP_MS 2
+
+/* What a request waits for in one queue. */
+enum obstacle {
+	NOTHING,
+	QUORUM, /* a view, or the end of a suspension */
+	HOLDER, /* a holder or an earlier request that is in the view */
+	ABSENT_HOLDER, /* one that was lost with its node */
+	UNKNOWN_HOLDER, /* any that a new cluster cannot know of */
+	AGREEMENT, /* all nodes have to learn the times, and to state their maxima */
+};
 
 static const struct kit_sock_ops request_ops;
 
@@ -37,31 +51,124 @@ static struct lock_slot *awaited_slot(struct gsock_lock *lock)
 	return NULL;
 }
 
-/* Return whether the awaited @slot waits for a holder, and not for the cluster. */
-static bool behind_holder(const struct lock_slot *slot)
+static bool has_default_times(const struct lock_slot *slot)
 {
-	bool has_view = slot->sock && slot->head.count;
+	return slot->hold.tolerance_ms <= GSOCK_LOCK_TOLERANCE_MS &&
+	       slot->hold.stop_ms <= GSOCK_LOCK_STOP_MS;
+}
 
-	return has_view && !slot->suspended;
+/* Ask the kernel about the rivals of @slot, and return what the request waits for. */
+static enum obstacle find_obstacle(struct lock_slot *slot)
+{
+	struct group_hold_status *status = &slot->status;
+	struct lock_ahead rivals;
+	bool agreed;
+
+	if (!slot->sock || !slot->has_view)
+		return QUORUM;
+
+	kit_get_hold(slot->sock, status);
+	if (slot->suspended)
+		return QUORUM;
+
+	/* A holder that is absent, or has rejoined, is not ahead in the view (L4, L6). */
+	rivals = (struct lock_ahead){ status->rivals, status->count };
+	if (!lock_queue_up(&rivals, slot->hold.count))
+		return status->absent == status->rivals ? ABSENT_HOLDER :
+							  HOLDER;
+	if (!slot->turn)
+		return QUORUM;
+
+	agreed = status->max_stop_ms;
+	if (status->flags & GROUP_HOLD_IS_UNKNOWN)
+		return agreed ? UNKNOWN_HOLDER : AGREEMENT;
+
+	/* The others would not wait for longer times unless they knew them (L9). */
+	if (has_default_times(slot))
+		return NOTHING;
+	if (!agreed || !(status->flags & GROUP_HOLD_IS_RECORDED))
+		return AGREEMENT;
+	return NOTHING;
+}
+
+/* Return the first obstacle of the request, and its slot in *@at. Keep all its turns. */
+static enum obstacle first_obstacle(struct gsock_lock *lock,
+				    struct lock_slot **at)
+{
+	enum obstacle first = NOTHING, obstacle;
+	struct lock_slot *slot;
+
+	for (slot = lock->slots; slot < lock->slots + lock->n; slot++) {
+		obstacle = find_obstacle(slot);
+		if (obstacle != NOTHING && first == NOTHING) {
+			first = obstacle;
+			*at = slot;
+		}
+	}
+	return first;
+}
+
+/* Describe @obstacle of @slot in lock->error. Return the error of a timeout there. */
+static int describe(struct gsock_lock *lock, const struct lock_slot *slot,
+		    enum obstacle obstacle)
+{
+	const struct group_hold_status *status = &slot->status;
+	unsigned int seconds = (status->wait_ms + 999) / 1000;
+	char node[GROUP_HOST_MAX + 1];
+
+	kit_node_text(status->node, status->host, node);
+	switch (obstacle) {
+	case HOLDER:
+		snprintf(lock->error, sizeof(lock->error),
+			 "%s is held by process %u on node %s", slot->group,
+			 status->pid, node);
+		return -EAGAIN;
+	case ABSENT_HOLDER:
+		snprintf(lock->error, sizeof(lock->error),
+			 "%s is held by process %u on node %s, which is out of "
+			 "touch and must have stopped in %u s; if that host is "
+			 "down, 'gsock lock break --force' ends the wait",
+			 slot->group, status->pid, node, seconds);
+		return -EAGAIN;
+	case UNKNOWN_HOLDER:
+		snprintf(lock->error, sizeof(lock->error),
+			 "%s may be held for another %u s on a host that is "
+			 "absent; start that host or, if it is down, end the "
+			 "wait with 'gsock lock break --force'",
+			 slot->group, seconds);
+		return -EAGAIN;
+	default:
+		snprintf(lock->error, sizeof(lock->error),
+			 "the cluster is changing or has no quorum; see "
+			 "'gsockctl status'");
+		return -ETIMEDOUT;
+	}
+}
+
+static int describe_wait(struct gsock_lock *lock)
+{
+	struct lock_slot *slot = lock->slots;
+	enum obstacle obstacle = first_obstacle(lock, &slot);
+
+	return describe(lock, slot, obstacle);
+}
+
+const char *gsock_lock_waits_for(struct gsock_lock *lock)
+{
+	if (lock->state != -EINPROGRESS)
+		return "";
+
+	describe_wait(lock);
+	return lock->error;
 }
 
 /* End the request with an error that says what it was waiting for. */
 static void give_up(struct gsock_lock *lock)
 {
-	const struct lock_slot *slot = awaited_slot(lock);
-	char node[GROUP_HOST_MAX + 1];
-	int err;
+	int err = describe_wait(lock);
 
-	if (slot && behind_holder(slot)) {
-		kit_node_text(slot->head.node, slot->head.host, node);
-		err = kit_fail(lock->loop, -EAGAIN,
-			       "%s is held by process %u on node %s",
-			       slot->group, slot->head.pid, node);
-	} else {
-		err = kit_fail(lock->loop, -ETIMEDOUT,
-			       "timed out while the cluster was changing or "
-			       "had no quorum; see 'gsockctl status'");
-	}
+	kit_fail(lock->loop, err, "%s%s",
+		 err == -ETIMEDOUT ? "timed out: " : "", lock->error);
 	lock_report(lock, err);
 }
 
@@ -70,9 +177,49 @@ static void deadline_expired(struct kit_timer *timer)
 	give_up(container_of(timer, struct gsock_lock, deadline));
 }
 
+/* A new cluster waits for the maxima of its own nodes, whichever those are (L9). */
+static int check_maxima(const struct lock_slot *slot)
+{
+	const struct group_hold_status *status = &slot->status;
+
+	if (!status->max_stop_ms)
+		return 0;
+	if (slot->hold.tolerance_ms <= status->max_tolerance_ms &&
+	    slot->hold.stop_ms <= status->max_stop_ms)
+		return 0;
+
+	return kit_fail(slot->lock->loop, -ERANGE,
+			"another node permits a tolerance of %u ms and a stop "
+			"time of %u ms: request less, or raise 'node set "
+			"max-tolerance' and 'max-stop-time' on all hosts",
+			status->max_tolerance_ms, status->max_stop_ms);
+}
+
+/* Become the holder in all queues. Return 0, or an error and hold nothing. */
+static int take_turns(struct gsock_lock *lock)
+{
+	struct lock_slot *slot, *end = lock->slots + lock->n;
+	int err = 0;
+
+	for (slot = lock->slots; slot < end && !err; slot++)
+		err = kit_set_hold(slot->sock, slot->held_flags);
+
+	/*
+	 * If this process was stopped, an unread event may say that its turn has
+	 * passed (L4). Reading the event leads back here.
+	 */
+	if (!err && lock_has_unread_events(lock))
+		err = -EAGAIN;
+
+	if (err)
+		for (slot = lock->slots; slot < end; slot++)
+			kit_set_hold(slot->sock, 0);
+	return err;
+}
+
 /*
- * Grant a request whose turn has come in all queues, if that is safe now. Return
- * the next state of the request: 0, -EINPROGRESS or an error.
+ * Grant a request that has no obstacle, if that is safe now. Return the next state of the
+ * request: 0, -EINPROGRESS or an error.
  */
 static int try_grant(struct gsock_lock *lock)
 {
@@ -86,8 +233,8 @@ static int try_grant(struct gsock_lock *lock)
 		return err;
 
 	/*
-	 * A holder on a node that was just excluded may still be stopping, and
-	 * may be in none of our views. Wait out its grace time (L6).
+	 * A node that was just excluded may have had a holder whose join no other node
+	 * has seen. That one had no tolerance, and the default stop time (L6).
 	 */
 	err = kit_view_age(lock->loop, &view_age);
 	if (err)
@@ -98,12 +245,9 @@ static int try_grant(struct gsock_lock *lock)
 		return -EINPROGRESS;
 	}
 
-	/*
-	 * If this process was stopped, an unread event may say that its turn has
-	 * passed (L4). Reading the event leads back here.
-	 */
-	if (lock_has_unread_events(lock))
-		return -EINPROGRESS;
+	err = take_turns(lock);
+	if (err)
+		return err == -EAGAIN ? -EINPROGRESS : err;
 
 	/* Unread views would pile up at a busy holder, until it is evicted. */
 	for (i = 0; i < lock->n; i++)
@@ -113,35 +257,78 @@ static int try_grant(struct gsock_lock *lock)
 	return 0;
 }
 
-/* Take the next step of a request that is waiting, if there is one to take. */
-static void advance(struct gsock_lock *lock)
+/* Return whether a request that does not wait for holders has to fail at @obstacle. */
+static bool is_conflict(const struct lock_slot *slot, enum obstacle obstacle)
+{
+	const struct gsock_lock *lock = slot->lock;
+	uint64_t over = kit_now(lock->loop) + slot->status.wait_ms;
+
+	if (obstacle == ABSENT_HOLDER || obstacle == UNKNOWN_HOLDER)
+		return over > lock->deadline.expires;
+	return obstacle == HOLDER;
+}
+
+/* Arrange to look at the rivals again: the kernel reports no change of those (L10). */
+static void look_again(const struct lock_slot *slot, enum obstacle obstacle)
+{
+	struct gsock_lock *lock = slot->lock;
+	uint32_t ms = KEEP_TURN_MS;
+
+	if (obstacle == AGREEMENT)
+		ms = ROUND_TRIP_MS;
+	else if (slot->status.wait_ms && slot->status.wait_ms < ms)
+		ms = slot->status.wait_ms;
+
+	/* A request without any turn sleeps until it gets a view. */
+	if (lock->slots[0].turn)
+		kit_timer_start(lock->loop, &lock->guard, ms);
+}
+
+/* Take the next step of a waiting request. Return its next state. */
+static int next_state(struct gsock_lock *lock)
 {
 	struct lock_slot *slot = awaited_slot(lock);
-	int state, err;
-
-	if (lock->state != -EINPROGRESS)
-		return;
-
-	if (!slot) {
-		state = try_grant(lock);
-		if (state != -EINPROGRESS)
-			lock_report(lock, state);
-		return;
-	}
+	enum obstacle obstacle;
+	unsigned int i;
+	int err;
 
 	/*
 	 * Join a queue only when the turn has come in all earlier ones. Otherwise
 	 * two requests could each be ahead of the other in one queue (L5).
 	 */
-	if (!slot->sock) {
+	if (slot && !slot->sock) {
 		err = lock_open(slot, &request_ops);
 		if (err)
-			lock_report(lock, err);
-		return;
+			return err;
 	}
 
-	if (lock->no_wait && behind_holder(slot))
-		give_up(lock);
+	slot = lock->slots;
+	obstacle = first_obstacle(lock, &slot);
+	for (i = 0; i < lock->n; i++) {
+		err = check_maxima(&lock->slots[i]);
+		if (err)
+			return err;
+	}
+
+	if (lock->no_wait && is_conflict(slot, obstacle)) {
+		err = describe(lock, slot, obstacle);
+		return kit_fail(lock->loop, err, "%s", lock->error);
+	}
+
+	look_again(slot, obstacle);
+	return obstacle == NOTHING ? try_grant(lock) : -EINPROGRESS;
+}
+
+static void advance(struct gsock_lock *lock)
+{
+	int state;
+
+	if (lock->state != -EINPROGRESS)
+		return;
+
+	state = next_state(lock);
+	if (state != -EINPROGRESS)
+		lock_report(lock, state);
 }
 
 static void guard_expired(struct kit_timer *timer)
@@ -153,10 +340,16 @@ static void request_view(void *arg, const struct group_event *ev,
 			 const struct group_member *members)
 {
 	struct lock_slot *slot = arg;
+	struct gsock_lock_entry entry;
+	struct lock_ahead ahead = {};
+	unsigned int i;
 
 	/* Only this request and those before it decide whose turn it is. */
-	slot->turn = ev->members &&
-		     lock_scan(slot, members, ev->rank + 1, false);
+	slot->has_view = true;
+	slot->turn = ev->members;
+	for (i = 0; i <= ev->rank && slot->turn; i++)
+		if (lock_read_member(slot, &members[i], &entry) != LOCK_WATCHER)
+			slot->turn = lock_queue_up(&ahead, entry.count);
 
 	/*
 	 * The fencing token is the id of the view in which the lock is granted.
@@ -168,16 +361,26 @@ static void request_view(void *arg, const struct group_event *ev,
 }
 
 /* Tell a holder that it has lost its locks, unless it knows that already. */
-static void report_loss(struct lock_slot *slot, const char *reason)
+static void report_loss(struct lock_slot *slot)
 {
+	const char *reason = "the holder was evicted";
 	struct gsock_lock *lock = slot->lock;
 	int err;
 
 	if (lock->state)
 		return;
 
+	if (slot->status.flags & GROUP_HOLD_IS_CUT_OFF)
+		reason = "this node was out of touch with the quorum";
 	err = kit_fail(lock->loop, -ENOLCK, "lost %s: %s", slot->group, reason);
 	lock_report(lock, err);
+}
+
+/* Leave all queues, and begin again with the first. */
+static void start_over(struct gsock_lock *lock)
+{
+	lock_close(lock);
+	advance(lock);
 }
 
 static void request_event(void *arg, const struct group_event *ev,
@@ -189,22 +392,11 @@ static void request_event(void *arg, const struct group_event *ev,
 	slot->suspended = ev->type == GROUP_EV_SUSPENDED;
 
 	/*
-	 * The other nodes may give the lock to a successor while this one is
-	 * suspended. So the holder has lost it, even if its node resumes (L4).
+	 * The members have rejoined their queues in no particular order, which could
+	 * deadlock (L5). A holder goes on until the kernel evicts it (L4).
 	 */
-	if (lock->granted) {
-		report_loss(slot, "this node was out of touch with the quorum");
-		return;
-	}
-
-	/*
-	 * The members have rejoined their queues in no particular order, which
-	 * could deadlock. Leave all queues, and start again with the first (L5).
-	 */
-	if (ev->resumed == GROUP_RESUMED_REJOINED) {
-		lock_close(lock);
-		advance(lock);
-	}
+	if (ev->resumed == GROUP_RESUMED_REJOINED && !lock->granted)
+		start_over(lock);
 }
 
 static void request_flush(void *arg, bool empty)
@@ -219,8 +411,11 @@ static void request_closed(void *arg, int err)
 {
 	struct lock_slot *slot = arg;
 
+	kit_get_hold(slot->sock, &slot->status);
 	if (slot->lock->granted)
-		report_loss(slot, "the holder was evicted");
+		report_loss(slot);
+	else if (slot->status.flags & GROUP_HOLD_IS_LATE)
+		start_over(slot->lock);
 	else
 		lock_report(slot->lock, err);
 }
@@ -242,7 +437,7 @@ static bool value_is_valid(const char *value)
 	return len <= GSOCK_LOCK_VALUE_MAX;
 }
 
-/* Check @spec, and set the label and the group of @slot from it. */
+/* Check @spec, and set the label, the hold and the group of @slot from it. */
 static int set_spec(struct lock_slot *slot, const struct gsock_lock_spec *spec)
 {
 	struct gsock_loop *loop = slot->lock->loop;
@@ -259,7 +454,22 @@ static int set_spec(struct lock_slot *slot, const struct gsock_lock_spec *spec)
 				"set it from 1 (exclusive) to %d",
 				spec->count, GSOCK_LOCK_SHARED);
 
-	snprintf(slot->label, sizeof(slot->label), "%u:%s", spec->count, value);
+	if (spec->flags & ~GSOCK_LOCK_KILL || spec->reserved)
+		return kit_fail(loop, -EINVAL, "a lock has unknown flags");
+
+	strcpy(slot->label, value);
+	slot->hold = (struct group_hold){
+		.count = spec->count,
+		.tolerance_ms = spec->tolerance_ms ?: GSOCK_LOCK_TOLERANCE_MS,
+		.stop_ms = spec->stop_ms ?: GSOCK_LOCK_STOP_MS,
+	};
+
+	slot->held_flags = GROUP_HOLD_HELD;
+	if (spec->stop_ms)
+		slot->held_flags |= GROUP_HOLD_ON_CLOSE;
+	if (spec->flags & GSOCK_LOCK_KILL)
+		slot->held_flags |= GROUP_HOLD_KILL;
+
 	return kit_group_name(loop, "lock", spec->name, slot->group);
 }
 
@@ -381,4 +591,24 @@ const char *gsock_lock_token(const struct gsock_lock *lock, unsigned int i)
 	const struct lock_slot *slot = lock_granted(lock, i);
 
 	return slot ? slot->token : "";
+}
+
+uint64_t gsock_lock_deadline(struct gsock_lock *lock)
+{
+	struct group_hold_status status;
+	int64_t remaining = INT32_MAX;
+	unsigned int i;
+	int64_t now;
+
+	if (!lock->granted)
+		return 0;
+
+	/* The clock is read first, so that a delay makes the result earlier. */
+	now = kit_now(lock->loop);
+	for (i = 0; i < lock->n; i++) {
+		kit_get_hold(lock->slots[i].sock, &status);
+		if (status.remaining_ms < remaining)
+			remaining = status.remaining_ms;
+	}
+	return now + remaining > 0 ? now + remaining : 0;
 }

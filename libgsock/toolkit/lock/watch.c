@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Watching the queue of a lock, and breaking the lock. Both join the group with
- * LOCK_WATCH_LABEL, so that they receive its views without being in the queue.
+ * Watching the queue of a lock, and breaking the lock. Both join the group without
+ * a count, so that they receive its views without being in the queue.
  *
  * The queue is the other members, in the order of the view. To break a lock is
  * to evict its present holders, the victims. A victim lingers: it stays in the
- * view until it has stopped, for up to a second. While the group does not
+ * view until it has stopped, for up to its stop time. While the group does not
  * exist, a watch waits outside it as an observer (observer.c).
  */
 #include <errno.h>
@@ -15,6 +15,46 @@
 
 /* An eviction can be lost, so a break repeats it until its victims have left. */
 #define EVICT_RETRY_MS 50
+
+static void append(struct gsock_lock *lock, struct lock_ahead *ahead,
+		   const struct gsock_lock_entry *entry, struct kit_addr addr)
+{
+	lock->addrs[lock->queued] = addr;
+	lock->queue[lock->queued] = *entry;
+	lock->queue[lock->queued++].holds = lock_queue_up(ahead, entry->count);
+}
+
+/* Append one entry, which has no address, for the holders that were lost with their nodes. */
+static void append_absent(struct lock_slot *slot, struct lock_ahead *ahead)
+{
+	struct group_hold_status *status = &slot->status;
+	struct gsock_lock_entry entry = {};
+
+	kit_get_hold(slot->sock, status);
+	if (!status->absent)
+		return;
+
+	entry.count = status->count;
+	entry.node = status->node;
+	entry.pid = status->pid;
+	entry.uid = -1;
+	strcpy(entry.host, status->host);
+	append(slot->lock, ahead, &entry, (struct kit_addr){});
+	ahead->n = status->absent;
+}
+
+static void append_members(struct lock_slot *slot, struct lock_ahead *ahead,
+			   const struct group_member *members, unsigned int n,
+			   enum lock_member kind)
+{
+	struct gsock_lock_entry entry;
+	unsigned int i;
+
+	for (i = 0; i < n; i++)
+		if (lock_read_member(slot, &members[i], &entry) == kind)
+			append(slot->lock, ahead, &entry,
+			       kit_addr_of(&members[i]));
+}
 
 /*
  * Replace the queue by the requests among the first @n of @members. Return 1 if it
@@ -26,9 +66,10 @@ static int read_queue(struct lock_slot *slot,
 	struct gsock_lock *lock = slot->lock;
 	struct gsock_lock_entry *old = lock->queue;
 	unsigned int old_len = lock->queued;
+	struct lock_ahead ahead = {};
 	bool changed;
 
-	/* With the spare entry, NULL means a failure even if @n is 0. */
+	/* The further entry is for absent holders. */
 	free(lock->addrs);
 	lock->queued = 0;
 	lock->queue = calloc(n + 1, sizeof(*lock->queue));
@@ -38,7 +79,9 @@ static int read_queue(struct lock_slot *slot,
 		return kit_fail(lock->loop, -ENOMEM, "out of memory");
 	}
 
-	lock_scan(slot, members, n, true);
+	append_absent(slot, &ahead);
+	append_members(slot, &ahead, members, n, LOCK_RESUMED);
+	append_members(slot, &ahead, members, n, LOCK_REQUEST);
 	changed = !old || lock->queued != old_len ||
 		  memcmp(old, lock->queue, old_len * sizeof(*old));
 	free(old);
@@ -50,6 +93,29 @@ static void watch_report(void *arg, int state)
 	struct lock_slot *slot = arg;
 
 	lock_report(slot->lock, state);
+}
+
+static void watch_join(void *slot);
+
+/* No view marks the end of an absent holder's time, so get the queue by a new join. */
+static void watch_timer(struct kit_timer *timer)
+{
+	struct gsock_lock *lock = container_of(timer, struct gsock_lock, guard);
+
+	lock_close(lock);
+	watch_join(lock->slots);
+}
+
+/* The observer has found no group, or cannot tell. */
+static void watch_no_group(void *arg, int state)
+{
+	struct lock_slot *slot = arg;
+
+	/* A holder that is out of touch is in no group. Only a member learns of it. */
+	if (!state && kit_has_absent_holders(slot->lock->loop))
+		watch_timer(&slot->lock->guard);
+	else
+		watch_report(slot, state);
 }
 
 static void watch_view(void *arg, const struct group_event *ev,
@@ -66,6 +132,11 @@ static void watch_view(void *arg, const struct group_event *ev,
 	 */
 	if (!lock->queued) {
 		lock_close(lock);
+		/* After a formation, the holders may still be rejoining. */
+		if (changed >= 0 && kit_check_directory(lock->loop)) {
+			observer_start(&lock->observer, false);
+			return;
+		}
 		observer_start(&lock->observer, true);
 	}
 
@@ -73,6 +144,9 @@ static void watch_view(void *arg, const struct group_event *ev,
 		lock_report(lock, changed);
 	else if (changed || lock->state)
 		lock_report(lock, 0);
+
+	if (slot->sock && slot->status.absent)
+		kit_timer_start(lock->loop, &lock->guard, slot->status.wait_ms);
 }
 
 static void watch_event(void *arg, const struct group_event *ev,
@@ -87,8 +161,11 @@ static void watch_event(void *arg, const struct group_event *ev,
 	}
 
 	/* After any other kind of resumption, a view follows and is reported. */
-	if (ev->resumed == GROUP_RESUMED_SAME && lock->queued)
-		lock_report(lock, 0);
+	if (ev->resumed != GROUP_RESUMED_SAME || !lock->queued)
+		return;
+	lock_report(lock, 0);
+	if (slot->status.absent)
+		kit_timer_start(lock->loop, &lock->guard, 0);
 }
 
 static void watch_join(void *slot)
@@ -103,7 +180,7 @@ static void watch_join(void *slot)
 }
 
 /*
- * A socket has one request at a time, and a victim can linger for a second. Begin
+ * A socket has one request at a time, and a victim can linger for long. Begin
  * each attempt with another victim, so that they all linger at the same time.
  */
 static void rotate_victims(struct gsock_lock *lock)
@@ -149,7 +226,7 @@ static void break_timer(struct kit_timer *timer)
 	kit_timer_start(lock->loop, timer, EVICT_RETRY_MS);
 }
 
-/* Make the holders among the first @n of @members the victims. 0 or -ENOMEM. */
+/* Make the holders among the first @n of @members the victims. 0 or -errno. */
 static int choose_victims(struct lock_slot *slot,
 			  const struct group_member *members, unsigned int n)
 {
@@ -162,6 +239,14 @@ static int choose_victims(struct lock_slot *slot,
 	while (lock->queued && !lock->queue[lock->queued - 1].holds)
 		lock->queued--;
 	lock->victims = lock->queued;
+
+	if (slot->status.absent)
+		return kit_fail(lock->loop, -EBUSY,
+				"a holder of %s is out of touch, and must have "
+				"stopped in %u s; if its host is down, add "
+				"--force",
+				slot->group,
+				(slot->status.wait_ms + 999) / 1000);
 	return 0;
 }
 
@@ -214,7 +299,7 @@ static int watcher_new(struct gsock_loop *loop, const char *name,
 		return kit_fail(loop, -ENOMEM, "out of memory");
 
 	slot = &lock->slots[0];
-	strcpy(slot->label, LOCK_WATCH_LABEL);
+	strcpy(slot->label, "watch");
 	err = kit_group_name(loop, "lock", name, slot->group);
 	if (err) {
 		gsock_lock_free(lock);
@@ -240,10 +325,11 @@ int gsock_lock_watch(struct gsock_loop *loop, const char *name,
 	lock->observer = (struct observer){
 		.loop = loop,
 		.join = watch_join,
-		.report = watch_report,
+		.report = watch_no_group,
 		.group = lock->slots[0].group,
 		.arg = &lock->slots[0],
 	};
+	lock->guard.fn = watch_timer;
 	observer_start(&lock->observer, false);
 
 	*out = lock;
@@ -265,6 +351,43 @@ int gsock_lock_break(struct gsock_loop *loop, const char *name,
 
 	lock->guard.fn = break_timer;
 	err = lock_open(&lock->slots[0], &ops);
+	if (err) {
+		gsock_lock_free(lock);
+		return err;
+	}
+
+	*out = lock;
+	return 0;
+}
+
+/* The join has ended all holds on all nodes, so there is nothing left to do (L7). */
+static void force_view(void *arg, const struct group_event *ev,
+		       const struct group_member *members)
+{
+	struct lock_slot *slot = arg;
+
+	lock_close(slot->lock);
+	lock_report(slot->lock, 0);
+}
+
+int gsock_lock_force(struct gsock_loop *loop, const char *name,
+		     void (*changed)(void *arg), void *arg,
+		     struct gsock_lock **out)
+{
+	static const struct kit_sock_ops ops = { .view = force_view,
+						 .closed = watch_report };
+	struct gsock_lock *lock = NULL;
+	int err;
+
+	err = watcher_new(loop, name, changed, arg, &lock);
+	if (err)
+		return err;
+
+	lock->slots[0].hold.flags = GROUP_HOLD_FORCE;
+	err = lock_open(&lock->slots[0], &ops);
+	if (err == -EPERM)
+		kit_fail(loop, err, "cannot force %s: run as root",
+			 lock->slots[0].group);
 	if (err) {
 		gsock_lock_free(lock);
 		return err;

@@ -105,6 +105,42 @@ int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
 	return 0;
 }
 
+bool kit_has_absent_holders(struct gsock_loop *loop)
+{
+	struct gsock_rec *node;
+	bool any;
+
+	if (get_node(loop, &node))
+		return false;
+
+	any = gsock_rec_num(node, GSOCK_A_NODE_ABSENT_HOLDERS);
+	gsock_rec_free(node);
+	return any;
+}
+
+int kit_fail_hold_range(struct gsock_loop *loop)
+{
+	struct gsock_rec *node;
+
+	if (get_node(loop, &node))
+		return -ERANGE;
+
+	if (!gsock_rec_num(node, GSOCK_A_NODE_VOTES))
+		kit_fail(loop, 0,
+			 "a node without votes permits only the default "
+			 "tolerance and stop time: give it a vote");
+	else
+		kit_fail(loop, 0,
+			 "this node permits a tolerance of %" PRIu64
+			 " ms and a stop time of %" PRIu64
+			 " ms: request less, or raise 'node set max-tolerance' "
+			 "and 'max-stop-time' in " CONF_FILE " on all hosts",
+			 gsock_rec_num(node, GSOCK_A_NODE_MAX_TOLERANCE_MS),
+			 gsock_rec_num(node, GSOCK_A_NODE_MAX_STOP_MS));
+	gsock_rec_free(node);
+	return -ERANGE;
+}
+
 static enum kit_cluster cluster_state(const struct gsock_rec *node)
 {
 	uint64_t present = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);

@@ -63,6 +63,8 @@ struct gsock_loop {
  * a cluster: a socket would then wait for ever. After one success, this costs nothing.
  */
 int kit_check_host(struct gsock_loop *loop);
+/* Fail with -ERANGE, and say which times this node permits a hold. */
+int kit_fail_hold_range(struct gsock_loop *loop);
 /* Poll @watch for the EPOLL* @events. Pass 0 before closing the descriptor. */
 int kit_watch(struct gsock_loop *loop, struct kit_watch *watch,
 	      uint32_t events);

@@ -50,6 +50,8 @@ bool kit_lacks_quorum(struct gsock_loop *loop);
  * runs alone although the host is meant for a cluster. This costs a netlink request.
  */
 int kit_check_directory(struct gsock_loop *loop);
+/* Return true if a netlink request shows that the holder of some lock is out of touch. */
+bool kit_has_absent_holders(struct gsock_loop *loop);
 /* Get the milliseconds since this node installed its node view, by a netlink request. */
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms);
 
@@ -187,6 +189,7 @@ struct kit_sock_ops {
  * @members_write: the mode gives read permission only together with write permission,
  *	because a member that cannot send would hold the others up
  * @linger: when evicted, stay in the view until kit_close(), for up to a second
+ * @hold: GROUP_HOLD, if its count or its flags are not 0
  * @props: GROUP_PROPS, without the mode and the type
  * @state: GROUP_XFER, if its flags are not 0
  */
@@ -200,6 +203,7 @@ struct kit_sock_config {
 	bool readers;
 	bool members_write;
 	bool linger;
+	struct group_hold hold;
 	struct group_props props;
 	struct group_xfer state;
 };
@@ -272,6 +276,13 @@ static inline const char *kit_node_text(uint32_t node, const char *host,
  * nor the owner of the group. -EHOSTUNREACH: there is no such member.
  */
 int kit_evict(struct kit_sock *sock, struct kit_addr member);
+/*
+ * Change the flags of the member's hold; see "Holds" in group(7). -EAGAIN: it cannot
+ * become a holder now, and a callback will tell why. Any other error is described.
+ */
+int kit_set_hold(struct kit_sock *sock, uint32_t flags);
+/* Get GROUP_HOLD, which keeps the member's turn. This also works after ops->closed. */
+void kit_get_hold(struct kit_sock *sock, struct group_hold_status *status);
 /* Change the flags or the hint of GROUP_XFER. */
 int kit_set_xfer(struct kit_sock *sock, const struct group_xfer *state);
 

@@ -9,6 +9,7 @@
  * for replies, and a decline is a negative reply.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,6 +57,7 @@ struct control {
  * @arg: their argument
  * @group: the group's address, from which the addresses of members are made
  * @mode: the permissions that a new group is to have
+ * @hold: the last value of GROUP_HOLD
  * @client: the socket is a client
  * @dgram: the socket is of type SOCK_DGRAM
  * @trusted: the owner of the group has been checked; nothing is sent or read before
@@ -75,6 +77,7 @@ struct kit_sock {
 	void *arg;
 	struct sockaddr_group group;
 	uint32_t mode;
+	struct group_hold hold;
 	bool client;
 	bool dgram;
 	bool trusted;
@@ -94,6 +97,8 @@ static int describe(struct kit_sock *s, int err)
 
 	if (err == -EAFNOSUPPORT)
 		return kit_fail(s->loop, err, KIT_NO_MODULE);
+	if (err == -ERANGE && s->hold.count)
+		return kit_fail_hold_range(s->loop);
 
 	if (err == -EACCES)
 		text = "permission denied: run as its owner, or have it "
@@ -595,6 +600,14 @@ static int set_props(struct kit_sock *s, const struct kit_sock_config *config)
 	return gsock_set_props(s->watch.fd, &props, sizeof(props));
 }
 
+static int set_hold(struct kit_sock *s)
+{
+	if (setsockopt(s->watch.fd, gsock_level(), GROUP_HOLD, &s->hold,
+		       sizeof(s->hold)))
+		return -errno;
+	return 0;
+}
+
 static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
 {
 	const struct linger linger = { .l_onoff = 1, .l_linger = 1 };
@@ -621,6 +634,12 @@ static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
 	if (config->linger &&
 	    setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger)))
 		return -errno;
+
+	if (s->hold.count || s->hold.flags) {
+		err = set_hold(s);
+		if (err)
+			return err;
+	}
 
 	if (config->label) {
 		err = gsock_set_label(fd, config->label);
@@ -696,6 +715,7 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		.ops = ops,
 		.arg = arg,
 		.mode = group_mode(loop->options.mode, config),
+		.hold = config->hold,
 		.client = config->client,
 		.dgram = config->dgram,
 	};
@@ -784,6 +804,30 @@ int kit_evict(struct kit_sock *s, struct kit_addr member)
 	s->evicting = err == -EINPROGRESS;
 	s->victim = member;
 	return is_decision(err) ? err : -EAGAIN;
+}
+
+int kit_set_hold(struct kit_sock *s, uint32_t flags)
+{
+	int err;
+
+	/* SIGKILL goes to the owner of the socket. */
+	if (flags & GROUP_HOLD_KILL && !fcntl(s->watch.fd, F_GETOWN))
+		fcntl(s->watch.fd, F_SETOWN, getpid());
+
+	s->hold.flags = flags;
+	err = set_hold(s);
+	return err && err != -EAGAIN ? describe(s, err) : err;
+}
+
+void kit_get_hold(struct kit_sock *s, struct group_hold_status *status)
+{
+	socklen_t len = sizeof(*status);
+
+	/* Nothing may be granted or prolonged on the strength of a failure. */
+	if (getsockopt(s->watch.fd, gsock_level(), GROUP_HOLD, status, &len))
+		*status = (struct group_hold_status){
+			.flags = GROUP_HOLD_IS_UNKNOWN,
+		};
 }
 
 int kit_set_xfer(struct kit_sock *s, const struct group_xfer *state)

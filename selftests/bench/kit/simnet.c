@@ -541,6 +541,22 @@ bool kit_pending(struct kit_sock *s)
 	return false;
 }
 
+/* The benchmarks take no locks. */
+bool kit_has_absent_holders(struct gsock_loop *loop)
+{
+	abort();
+}
+
+int kit_set_hold(struct kit_sock *s, uint32_t flags)
+{
+	abort();
+}
+
+void kit_get_hold(struct kit_sock *s, struct group_hold_status *status)
+{
+	abort();
+}
+
 void kit_ignore_views(struct kit_sock *s)
 {
 	s->no_views = true;

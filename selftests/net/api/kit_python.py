@@ -767,6 +767,38 @@ def test_stop_and_continue_do_not_fail_a_call():
         refused(errno.ECONNREFUSED, client.call, "anything")
 
 
+def break_lock(name):
+    return subprocess.Popen(["gsock", "lock", "break", name], stdout=subprocess.DEVNULL)
+
+
+@in_asyncio
+async def test_loss_cancels_the_body_although_sigterm_is_handled():
+    async def serve():
+        async with gsock.lock("served", stop_time=2 * SCALE) as held:
+            assert SCALE < held.remaining() <= 2 * SCALE
+            breakers.append(break_lock("served"))
+            await asyncio.sleep(DEADLINE)
+            raise AssertionError("the body has outlived the lock")
+
+    breakers = []
+    asyncio.get_running_loop().add_signal_handler(signal.SIGTERM, list)
+    await arefused(errno.ENOLCK, serve())
+    asyncio.get_running_loop().remove_signal_handler(signal.SIGTERM)
+    assert breakers[0].wait() == 0
+
+
+def test_holder_that_ignores_sigterm_is_killed():
+    if not (child := os.fork()):
+        try:
+            signal.signal(signal.SIGTERM, lambda *_: None)
+            with gsock.lock("deaf"):
+                break_lock("deaf")
+                time.sleep(DEADLINE)
+        finally:
+            os._exit(1)
+    assert os.waitpid(child, 0)[1] == signal.SIGKILL
+
+
 def test_cut_ends_a_busy_holder_and_is_reported():
     read, write = os.pipe()
     if not (child := os.fork()):

@@ -86,6 +86,8 @@ static void install(uint32_t gone, bool forms)
 	bool complete = true;
 
 	next_epoch(forms);
+	if (forms)
+		cluster.formed = sim->now_us;
 	groups_exclude(gone);
 	FOREACH_NODE(node)
 	{
@@ -195,6 +197,8 @@ void sim_cluster(int nodes)
 		node->pub.disk = disk_new();
 		node->pub.sync_us = sim_one_in(2) ? 200 : 2000;
 		node->pub.votes = 1;
+		node->pub.max_tolerance_ms = 10000;
+		node->pub.max_stop_ms = 30000;
 		power_on(node);
 	}
 	settle(NULL);

@@ -98,6 +98,7 @@ static void deliver_view(struct kit_sock *s, const struct record *rec)
 	query_view(s);
 	if (first)
 		proc_notify(s->proc);
+	hold_view(s, s->view);
 }
 
 static void deliver_record(struct kit_sock *s, const struct record *rec)

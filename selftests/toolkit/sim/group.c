@@ -224,6 +224,7 @@ static void join(struct kit_sock *s)
 	s->give_up = 0;
 	if (!s->config.client)
 		append_view(g, s->peer);
+	hold_joined(s);
 	s->peer->first = g->view;
 	s->cursor = g->view->index;
 	deliver_kick(s);
@@ -261,6 +262,7 @@ void group_leave(struct kit_sock *s, int reason)
 		if (!s->closed && !s->config.client)
 			queue_end(s, -ECONNRESET);
 	}
+	hold_update(s);
 	group_kick(s->group);
 }
 
@@ -292,7 +294,7 @@ static bool flush(struct group *g, const struct kit_sock *joiner)
 
 static bool wants_to_leave(const struct kit_sock *s)
 {
-	if (!attached(s) || !s->peer->reason)
+	if (!attached(s) || !s->peer->reason || hold_lingers(s))
 		return false;
 	if (!s->closed)
 		return sim->now_us >= s->linger_end;
@@ -442,7 +444,8 @@ void groups_suspend(struct node *node)
 				continue;
 			s->suspended = true;
 			queue_event(s, GROUP_EV_SUSPENDED, 0);
-			if (s->proc->pub.on_signal)
+			hold_update(s);
+			if (s->proc->pub.on_signal && !s->hold.flags)
 				s->proc->pub.on_signal(&s->proc->pub);
 		}
 	}
@@ -458,6 +461,7 @@ void groups_resume(struct node *node)
 			if (s->node != node || !s->view || !s->suspended)
 				continue;
 			s->suspended = false;
+			hold_update(s);
 			queue_event(s, GROUP_EV_RESUMED,
 				    s->view == g->view ? GROUP_RESUMED_SAME :
 							 GROUP_RESUMED_NEXT);
@@ -510,6 +514,7 @@ static void exclude(struct group *g, uint32_t nodes)
 	bool lost = g->view->n && nodes & node_bit(g->sequencer), view = false;
 	struct kit_sock *s;
 
+	holds_exclude(g, nodes);
 	if (lost)
 		lose_tail(g, nodes);
 	TAILQ_FOREACH(s, &g->socks, group_link)
@@ -533,6 +538,17 @@ static void exclude(struct group *g, uint32_t nodes)
 	}
 	if (view)
 		append_view(g, NULL);
+}
+
+bool kit_has_absent_holders(struct gsock_loop *loop)
+{
+	struct group *g;
+
+	TAILQ_FOREACH(g, &groups, link)
+		for (struct kit_sock *s = g->holds; s; s = s->hold.next)
+			if (s->hold.absent_until > sim->now_us)
+				return true;
+	return false;
 }
 
 void groups_exclude(uint32_t nodes)

@@ -117,6 +117,7 @@ struct node {
  * @coordinator: the node without which no group changes its view
  * @view: the epoch of the node view, and the last sequence number in it
  * @incomplete: no node view has had all votes since the cluster formed
+ * @formed: when that was
  * @settle: makes the next node view
  */
 struct cluster {
@@ -124,6 +125,7 @@ struct cluster {
 	struct node *coordinator;
 	struct group_view_id view;
 	bool incomplete;
+	uint64_t formed;
 	struct event settle;
 };
 
@@ -375,6 +377,8 @@ struct record {
  * @flushing: a view change waits for @flush, and multicasts wait for the view change
  * @flush: the round trip to the slowest node with a member
  * @arrival: calls group_kick() when the next transit ends
+ * @holds: the sockets with a hold, even closed ones
+ * @forced_at: when the holds were last forced
  * @work: handles joins, leaves and state requests
  * @link: in the list of all groups
  */
@@ -392,6 +396,8 @@ struct group {
 	struct node *sequencer;
 	const struct timeline *timeline;
 	uint32_t absent;
+	struct kit_sock *holds;
+	uint64_t forced_at;
 	bool flushing;
 	struct transit flush;
 	struct event arrival;
@@ -410,6 +416,38 @@ struct version {
 	const struct timeline *timeline;
 	struct position end;
 	struct position changed;
+};
+
+/**
+ * struct hold - the kernel's state of GROUP_HOLD; see hold.c
+ * @flags: as last set
+ * @turn: the member's turn has come in the last view that was delivered
+ * @behind: it reads no views until then
+ * @late: it was evicted for not taking its turn
+ * @recorded: all nodes know of its join
+ * @forgotten: a cluster has formed since it was last in its group
+ * @turn_end: when it loses its turn
+ * @outage_end: when its tolerance ends, or 0
+ * @stop_end: when it must have stopped, or 0
+ * @absent_until: while a node view has removed it: until when the others wait, or 0
+ * @timer: calls hold_update()
+ * @record: sets @recorded
+ * @next: the next socket with a hold that the group has ever had
+ */
+struct hold {
+	uint32_t flags;
+	bool turn;
+	bool behind;
+	bool late;
+	bool recorded;
+	bool forgotten;
+	uint64_t turn_end;
+	uint64_t outage_end;
+	uint64_t stop_end;
+	uint64_t absent_until;
+	struct event timer;
+	struct event record;
+	struct kit_sock *next;
 };
 
 /**
@@ -494,6 +532,7 @@ struct kit_sock {
 	int error;
 	uint64_t give_up;
 	uint64_t linger_end;
+	struct hold hold;
 	bool connecting;
 	struct transit request;
 	size_t in_flight[SIM_NODES_MAX];
@@ -550,6 +589,21 @@ void groups_suspend(struct node *node);
 void groups_resume(struct node *node);
 /* Remove the sockets on the @nodes, a set of node_bit(), from all groups. */
 void groups_exclude(uint32_t nodes);
+
+/* hold.c: GROUP_HOLD */
+/* Register the hold of the new socket @s. Return 0 or -ERANGE. */
+int hold_open(struct kit_sock *s);
+/* Act on any change of @s or of its node. */
+void hold_update(struct kit_sock *s);
+/* Return whether @s stays in its group for its stop time. */
+bool hold_lingers(const struct kit_sock *s);
+void hold_joined(struct kit_sock *s);
+/* @s reads @view next. Return whether it gets to see it. */
+bool hold_read_view(struct kit_sock *s, const struct view *view);
+/* @view is delivered to @s. */
+void hold_view(struct kit_sock *s, const struct view *view);
+/* The members on @nodes are about to be removed from @g. */
+void holds_exclude(struct group *g, uint32_t nodes);
 
 /* deliver.c: from the log to the receive queues */
 void deliver_kick(struct kit_sock *s);

@@ -211,7 +211,7 @@ static void read_view(struct kit_sock *s, const struct record *rec)
 	s->read_gap = false;
 	if (tracing)
 		trace_view(s, &ev, list);
-	if (s->ops->view && !s->no_views)
+	if (hold_read_view(s, view) && s->ops->view && !s->no_views)
 		s->ops->view(s->arg, &ev, list);
 }
 
@@ -373,6 +373,8 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		run_bug("GROUP_SLOW_RESYNC is not modelled");
 	s = NEW(struct kit_sock, current, node, group_get(config->group),
 		*config, ops, arg, ++node->ports, current->pid);
+	if (hold_open(s))
+		return kit_fail(loop, -ERANGE, "the times exceed the maxima");
 	s->config.group = s->group->name;
 	s->config.type = keep(config->type, sizeof(s->group->type) - 1);
 	s->config.label = keep(config->label, GROUP_LABEL_MAX);

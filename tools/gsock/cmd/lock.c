@@ -20,6 +20,7 @@
 #include <gsock/kv.h>
 #include <gsock/lock.h>
 #include "job.h"
+#include "listing.h"
 #include "parse.h"
 
 /* How long show and break wait for a quorum, and --store for the store. */
@@ -374,10 +375,31 @@ static int lock_show(struct cmd *cmd)
 
 static int lock_break(struct cmd *cmd)
 {
+	bool force = cmd_opt(cmd, "force");
 	struct gsock_lock *lock;
+	int err;
 
-	if (gsock_lock_break(cmd->loop, cmd->argv[0], NULL, NULL, &lock))
+	if (force)
+		err = gsock_lock_force(cmd->loop, cmd->argv[0], NULL, NULL,
+				       &lock);
+	else
+		err = gsock_lock_break(cmd->loop, cmd->argv[0], NULL, NULL,
+				       &lock);
+	if (err)
 		return cmd_failed(cmd);
+
+	/* A victim that hangs leaves only after its stop time, which may be long. */
+	while (gsock_lock_wait(lock, CLUSTER_MS) == -EINPROGRESS) {
+		if (kit_lacks_quorum(cmd->loop))
+			return cmd_error(
+				cmd, EXIT_REFUSED,
+				"there is no quorum; see 'gsockctl status'");
+		cmd_error(
+			cmd,
+			0, "waiting for the holder to stop; --force ends the wait");
+	}
+	if (force && !gsock_lock_state(lock))
+		return EXIT_OK;
 	return print_first_result(cmd, lock, "evicted");
 }
 
@@ -401,6 +423,12 @@ static const struct opt show_opts[] = {
 	{ "watch", 'w', NULL, "print the queue again at each change" }, {}
 };
 
+static const struct opt break_opts[] = {
+	{ "force", 'f', NULL,
+	  "the holders have stopped: let nobody wait for them" },
+	{}
+};
+
 static const struct verb verbs[] = {
 	{ "", lock_run, "NAME... -- COMMAND...",
 	  "Run a command while holding the locks.", 1, GSOCK_LOCK_MAX,
@@ -408,7 +436,8 @@ static const struct verb verbs[] = {
 	{ "show", lock_show, "NAME", "List the holders and waiters of a lock.",
 	  1, 1, show_opts },
 	{ "break", lock_break, "NAME", "Take a lock away from its holders.", 1,
-	  1 },
+	  1, break_opts },
+	{ "list", lock_list, "", "List the locks that are held.", 0, 0 },
 	{}
 };
 

@@ -15,6 +15,7 @@
 #include <sysexits.h>
 #include <gsock/service.h>
 #include "job.h"
+#include "listing.h"
 
 /* How long find waits for a quorum. */
 #define CLUSTER_MS 10000
@@ -266,6 +267,8 @@ static const struct verb verbs[] = {
 	{ "find", service_find, "NAME [KEY=VALUE]...",
 	  "List the instances that have these attributes.", 1, INT_MAX,
 	  find_opts },
+	{ "list", service_list, "", "List the services that have instances.", 0,
+	  0 },
 	{}
 };
 

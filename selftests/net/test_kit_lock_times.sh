@@ -1,0 +1,154 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# The tolerance and the stop time of locks in the kernel: holders that use all their time
+# never overlap, and nobody waits for more than that. Also stopped waiters and long queues.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+dir=$(mktemp -d)
+cd "$dir" || exit
+explain() {
+	tail -n 5 ./*.out
+	uniq -c spans | tail
+}
+try() { ! [[ $2 =~ ${ONLY-} ]] || check "$@"; }
+now_ms() { now=$((${EPOCHREALTIME/./} / 1000)); }
+: >notes
+note() { echo "# $*" >>notes; }
+
+lock() { /bin/nsenter "-n/run/netns/n$1" gsock lock "${@:2}"; }
+# start NAME NODE TOLERANCE_MS STOP_MS [LOCK]: contend for the lock k in the background.
+start() {
+	/bin/nsenter "-n/run/netns/n$2" kit_lock_user hold "${5-k}" "$3" "$4" "spans${5-}" >"$1.out" &
+	pid[$1]=$!
+}
+holds() { grep -q held "$1.out"; }
+lost() { grep -q lost "$1.out"; }
+queue() { [ "$(lock "$1" show k | awk '{ printf "%s ", $1 }')" = "$2 " ]; }
+# The checker: the tokens in the file never fall, so the lines of each holder are contiguous.
+passed_to() { wait_for 15 holds "$1" && sleep 0.3 && sort -c spans && [ "$(uniq spans | wc -l)" = 2 ]; }
+clear() {
+	local name
+	for name in "${!pid[@]}"; do
+		kill "${pid[$name]}" 2>/dev/null
+		wait "${pid[$name]}"
+		unset "pid[$name]"
+	done
+	rm -f ./*.out spans*
+}
+heal() { link_heal "$1" && wait_for 40 all_in_view 3 1 2 3; }
+# holder TOLERANCE_MS STOP_MS: "a" holds the lock on node 1.
+holder() { clear && start a 1 "$@" && wait_for 10 holds a; }
+# two_in_line TOLERANCE_MS STOP_MS: also, "b" waits on node 2, with the default times.
+two_in_line() { holder "$@" && start b 2 0 0 && wait_for 5 queue 2 'holds waits'; }
+set_maxima() { in_node "$1" gsockctl node set max-tolerance "$2" max-stop-time "$3"; }
+excluded() { link_cut 1 && wait_for 10 all_in_view 2 2 3; }
+
+check 'three nodes form a cluster' nodes_up 3
+
+# The detection time of these nodes is half the default, and so is this outage.
+short_outage() {
+	two_in_line 0 0 && link_cut 1 && sleep 0.5 && heal 1 && sleep 1.5 && ! lost a && ! holds b
+}
+try 'by default, a holder rides through an outage that suspends its node' short_outage
+
+ride_through() {
+	two_in_line 8000 2000 && excluded && queue 2 'holds waits' &&
+		lock 3 -n --verbose k -- true 2>&1 | grep 'held by' && heal 1 &&
+		wait_for 5 queue 1 'holds waits' && lock 3 list | grep '^k  n1 .* waiters 1' &&
+		sleep 9 && ! lost a && ! holds b && kill "${pid[a]}" && wait_for 2 holds b && passed_to b
+}
+try 'an excluded holder keeps the lock if it is back within its tolerance' ride_through
+
+cut() {
+	two_in_line 2000 1500 && link_cut 1 && passed_to b && grep 'out of touch' a.out && heal 1
+}
+try 'a waiter with shorter times waits for those of the holder' cut
+
+# A node that changes its id starts again without any knowledge, as after a reboot.
+newcomer() {
+	holder 6000 2000 && excluded && queue 2 holds && ! lock 2 list &&
+		in_node 3 gsockctl node set id 33 && start b 3 0 0 && passed_to b &&
+		in_node 3 gsockctl node set id 3 && heal 1
+}
+for i in 1 2 3; do set_maxima $i 6000 2000; done
+try 'a cluster that cannot know of the holder waits for the maxima' newcomer
+
+unrelated() {
+	holder 6000 2000 && excluded && lock 3 -w 1 other -- true &&
+		lock 3 -n --verbose k -- true 2>&1 | grep 'out of touch.*--force' &&
+		start b 3 0 0 && passed_to b && heal 1
+}
+try 'the loss of a holder delays no other lock, and a request says what it waits for' unrelated
+
+killed() {
+	holder 0 1500 && kill -9 "${pid[a]}" && start b 2 0 0 && passed_to b
+}
+try 'after kill -9 of the only member, a newcomer waits for the stop time' killed
+
+broken() {
+	two_in_line 0 1500 && kill -STOP "${pid[a]}" && lock 3 break k && passed_to b &&
+		kill -CONT "${pid[a]}" && wait_for 5 lost a
+}
+try 'break waits for the stop time of a holder that hangs' broken
+
+forced() {
+	two_in_line 6000 2000 && excluded && exits 1 lock 3 break k && lock 3 break --force k &&
+		wait_for 2 holds b && heal 1 && wait_for 3 lost a && ! lost b
+}
+try 'break --force ends the wait, and the holder that returns is not confirmed' forced
+
+forced_death() {
+	holder 0 2000 && kill -9 "${pid[a]}" && lock 3 break --force k && lock 2 -w 1 k -- true &&
+		exits 1 /bin/nsenter -n/run/netns/n2 -S 1000 -G 1000 gsock lock break --force mine
+}
+try 'it also ends the stop time of a dead holder, and needs root' forced_death
+
+maxima() {
+	clear && set_maxima 2 5000 1000 && start a 2 0 1001 && wait_for 5 grep 'this node permits' a.out &&
+		start b 1 5100 0 && wait_for 5 grep 'another node permits' b.out &&
+		start c 1 5000 1000 && wait_for 5 holds c && ! set_maxima 2 999 1000
+}
+try 'a request above the maximum of any node is refused' maxima
+
+stopped_waiter() {
+	two_in_line 0 0 && kill -STOP "${pid[b]}" && kill "${pid[a]}" &&
+		lock 3 -w $((4 * scale)) k -- true && kill -CONT "${pid[b]}" && passed_to b
+}
+try 'a stopped waiter loses its turn, and queues again' stopped_waiter
+
+listed() { lock 1 list | grep -q "^k .* waiters $1\$"; }
+# pass_on N: set "cost" to the microseconds for which each of N waiters has the lock.
+pass_on() {
+	local i begin
+	holder 0 0 || return
+	for i in 1 2 3; do
+		/bin/nsenter "-n/run/netns/n$i" kit_lock_user queue k $(($1 / 3)) inside &
+		pid[$i]=$!
+	done
+	wait_for 60 listed "$1" && sleep 1 && now_ms && begin=$now && kill "${pid[a]}" &&
+		wait "${pid[1]}" && wait "${pid[2]}" && wait "${pid[3]}" && now_ms || return
+	cost=$(((now - begin) * 1000 / $1))
+	note "$1 waiters: $cost us each"
+}
+many_waiters() {
+	local few
+	pass_on 30 && few=$cost && pass_on 300 && [ "$cost" -le $((2 * few)) ]
+}
+try 'passing the lock on costs at most twice as much with 300 waiters as with 30' many_waiters
+
+services() {
+	clear && [ -z "$(lock 1 list)" ] || return
+	/bin/nsenter -n/run/netns/n1 gsock service add web -- sleep 1000 &
+	pid[web]=$!
+	wait_for 5 eval 'in_node 2 gsock service list | grep -x "web  instances 1"' &&
+		in_node 2 gsock service list -j | json_check && link_cut 3 &&
+		wait_for 10 eval '! in_node 3 gsock service list' && ! lock 3 list && heal 3
+}
+try 'service list; without a quorum, the lists fail' services
+
+clear
+cat notes
+cd / && rm -r "$dir"
+nodes_down
+finish
