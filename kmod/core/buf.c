@@ -11,7 +11,7 @@
  * The gpe_buf_*() functions are called by the engine, to which a buffer is
  * opaque. A segment (struct gpe_seg) is a range of a buffer or, on receive, of
  * a packet behind a struct gsk_skb_reader. An account (struct gsk_acct) counts
- * the bytes in a socket's send buffer. It has its own reference count, since
+ * the bytes in a socket's send buffers. It has its own reference count, since
  * messages may outlive their socket. A batch is a run of pages that form one
  * compound page.
  */
@@ -33,7 +33,8 @@
  * @refs: held by the engine and the delivery logs; may be dropped in any
  *	context
  * @len: payload length
- * @acct: the sender's account, charged until all nodes have the message
+ * @sndbuf: charged, with a reference to its account, until all nodes have the
+ *	message
  * @copies: unacknowledged copies for GROUP_CMSG_TO, minus one; under gn->lock
  * @n_pages: number of pages; 0 if the payload is inline
  * @embedded: stored in its message's struct gpe_store, and freed with the
@@ -43,7 +44,7 @@
 struct gsk_buf {
 	refcount_t refs;
 	u32 len;
-	struct gsk_acct *acct;
+	struct gsk_sndbuf *sndbuf;
 	u32 copies;
 	u16 n_pages;
 	bool embedded;
@@ -60,14 +61,22 @@ struct gsk_acct *gsk_acct_new(void)
 		return NULL;
 
 	refcount_set(&acct->refs, 1);
+	acct->common.acct = acct;
+	INIT_LIST_HEAD(&acct->nodes);
 	spin_lock_init(&acct->lock);
 	return acct;
 }
 
 void gsk_acct_put(struct gsk_acct *acct)
 {
-	if (refcount_dec_and_test(&acct->refs))
-		kfree(acct);
+	struct gsk_sndbuf *sndbuf, *next;
+
+	if (!refcount_dec_and_test(&acct->refs))
+		return;
+
+	list_for_each_entry_safe(sndbuf, next, &acct->nodes, link)
+		kfree(sndbuf);
+	kfree(acct);
 }
 
 /* Set the socket to wake when space is freed; reset it before freeing @sk. */
@@ -83,7 +92,7 @@ void gsk_acct_request_wake(struct gsk_acct *acct)
 {
 	WRITE_ONCE(acct->nospace, true);
 	/*
-	 * Pairs with the barrier in gsk_acct_release(): either the caller sees
+	 * Pairs with the barrier in gsk_sndbuf_release(): either the caller sees
 	 * the uncharged bytes, or that function sees @nospace.
 	 */
 	smp_mb();
@@ -94,28 +103,99 @@ static bool gsk_acct_fits(u32 charged, u32 len, u32 limit)
 	return !charged || charged + len <= limit;
 }
 
-/* Return true if @len more bytes stay within @limit. One message always fits. */
-bool gsk_acct_has_space(const struct gsk_acct *acct, u32 len, u32 limit)
+/*
+ * Return the send buffer for unicasts to @node. If the limit or a lack of memory
+ * prevents that it gets its own, that is the common one.
+ */
+static struct gsk_sndbuf *gsk_acct_sndbuf(struct gsk_acct *acct, u32 node)
 {
-	return gsk_acct_fits(atomic_read(&acct->bytes), len, limit);
+	struct gsk_sndbuf *sndbuf, *empty = NULL;
+	u32 n = 0;
+
+	lockdep_assert_held(&acct->lock);
+	list_for_each_entry(sndbuf, &acct->nodes, link) {
+		if (sndbuf->node == node)
+			return sndbuf;
+		if (!atomic_read(&sndbuf->bytes))
+			empty = sndbuf;
+		n++;
+	}
+
+	if (!empty && n < GPE_NODES_MAX) {
+		empty = kzalloc(sizeof(*empty),
+				GFP_NOWAIT | __GFP_NOWARN | __GFP_ACCOUNT);
+		if (empty) {
+			empty->acct = acct;
+			list_add_tail(&empty->link, &acct->nodes);
+		}
+	}
+	if (!empty)
+		return &acct->common;
+
+	empty->node = node;
+	return empty;
 }
 
-/* Atomically check for space and charge @len bytes. Return false if they do not fit. */
-bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 limit)
+/*
+ * Return true if @len more bytes for @node, which may be GSK_NO_NODE, stay within
+ * @limit. One message always fits.
+ */
+bool gsk_acct_has_space(struct gsk_acct *acct, u32 node, u32 len, u32 limit)
 {
-	int charged = atomic_read(&acct->bytes);
+	u32 charged;
+
+	if (node == GSK_NO_NODE)
+		return gsk_acct_fits(atomic_read(&acct->common.bytes), len,
+				     limit);
+
+	spin_lock_bh(&acct->lock);
+	charged = atomic_read(&gsk_acct_sndbuf(acct, node)->bytes);
+	spin_unlock_bh(&acct->lock);
+	return gsk_acct_fits(charged, len, limit);
+}
+
+/* Atomically check for space and charge @len bytes. Return @sndbuf, or NULL if it is full. */
+static struct gsk_sndbuf *gsk_sndbuf_charge(struct gsk_sndbuf *sndbuf, u32 len,
+					    u32 limit)
+{
+	int charged = atomic_read(&sndbuf->bytes);
 
 	do {
 		if (!gsk_acct_fits(charged, len, limit))
-			return false;
-	} while (!atomic_try_cmpxchg(&acct->bytes, &charged, charged + len));
-	return true;
+			return NULL;
+	} while (!atomic_try_cmpxchg(&sndbuf->bytes, &charged, charged + len));
+
+	if (sndbuf != &sndbuf->acct->common)
+		atomic_add(len, &sndbuf->acct->node_bytes);
+	return sndbuf;
+}
+
+/*
+ * Charge @len bytes to the send buffer for @node, which may be GSK_NO_NODE. Return
+ * that buffer, or NULL if they do not fit.
+ */
+struct gsk_sndbuf *gsk_acct_charge(struct gsk_acct *acct, u32 node, u32 len,
+				   u32 limit)
+{
+	struct gsk_sndbuf *sndbuf;
+
+	if (node == GSK_NO_NODE)
+		return gsk_sndbuf_charge(&acct->common, len, limit);
+
+	spin_lock_bh(&acct->lock);
+	sndbuf = gsk_sndbuf_charge(gsk_acct_sndbuf(acct, node), len, limit);
+	spin_unlock_bh(&acct->lock);
+	return sndbuf;
 }
 
 /* Uncharge @len bytes and wake a waiting sender. If @in_step, gn->lock is held. */
-static void gsk_acct_release(struct gsk_acct *acct, u32 len, bool in_step)
+static void gsk_sndbuf_release(struct gsk_sndbuf *sndbuf, u32 len, bool in_step)
 {
-	atomic_sub(len, &acct->bytes);
+	struct gsk_acct *acct = sndbuf->acct;
+
+	if (sndbuf != &acct->common)
+		atomic_sub(len, &acct->node_bytes);
+	atomic_sub(len, &sndbuf->bytes);
 
 	/* Pairs with smp_mb() in gsk_acct_request_wake(). */
 	smp_mb__after_atomic();
@@ -133,9 +213,9 @@ static void gsk_acct_release(struct gsk_acct *acct, u32 len, bool in_step)
 	spin_unlock_bh(&acct->lock);
 }
 
-void gsk_acct_uncharge(struct gsk_acct *acct, u32 len)
+void gsk_sndbuf_uncharge(struct gsk_sndbuf *sndbuf, u32 len)
 {
-	gsk_acct_release(acct, len, false);
+	gsk_sndbuf_release(sndbuf, len, false);
 }
 
 static struct page **gsk_buf_pages(struct gsk_buf *buf)
@@ -145,11 +225,11 @@ static struct page **gsk_buf_pages(struct gsk_buf *buf)
 
 static void gsk_buf_uncharge(struct gsk_buf *buf, bool in_step)
 {
-	if (!buf->acct)
+	if (!buf->sndbuf)
 		return;
-	gsk_acct_release(buf->acct, buf->len, in_step);
-	gsk_acct_put(buf->acct);
-	buf->acct = NULL;
+	gsk_sndbuf_release(buf->sndbuf, buf->len, in_step);
+	gsk_acct_put(buf->sndbuf->acct);
+	buf->sndbuf = NULL;
 }
 
 /* Keep @buf charged until all its @n unicast copies are acknowledged. */
@@ -335,20 +415,20 @@ struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len, gfp_t account)
 
 /*
  * Like gsk_buf_from_iter(), for a message. The caller has charged @len bytes to
- * @acct; they are uncharged on failure, or when the message is stable.
+ * @sndbuf; they are uncharged on failure, or when the message is stable.
  */
 struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
-				  struct gsk_acct *acct)
+				  struct gsk_sndbuf *sndbuf)
 {
-	struct gsk_buf *buf = gsk_buf_from_iter(from, len, acct->gfp);
+	struct gsk_buf *buf = gsk_buf_from_iter(from, len, sndbuf->acct->gfp);
 
 	if (IS_ERR(buf)) {
-		gsk_acct_uncharge(acct, len);
+		gsk_sndbuf_uncharge(sndbuf, len);
 		return buf;
 	}
 
-	refcount_inc(&acct->refs);
-	buf->acct = acct;
+	refcount_inc(&sndbuf->acct->refs);
+	buf->sndbuf = sndbuf;
 	return buf;
 }
 

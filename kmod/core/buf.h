@@ -13,12 +13,35 @@ struct sock;
 struct gsk_buf;
 
 /**
+ * struct gsk_sndbuf - one send buffer of a socket, to which SO_SNDBUF applies
+ * @acct: the socket's account, which owns this
+ * @bytes: payload bytes charged
+ * @node: the destination of the unicasts that are charged; under acct->lock
+ * @link: in acct->nodes
+ *
+ * Each destination node has its own send buffer, so that a slow one takes no space
+ * from the others. It is charged only under acct->lock, and so can be given to
+ * another node whenever it is empty.
+ */
+struct gsk_sndbuf {
+	struct gsk_acct *acct;
+	atomic_t bytes;
+	u32 node;
+	struct list_head link;
+};
+
+/* In place of a node id: the message is not a unicast to a known node. */
+#define GSK_NO_NODE 0
+
+/**
  * struct gsk_acct - send buffer accounting: a socket's unstable messages
  * @refs: held by the socket and by each charged buffer, which may outlive it
- * @bytes: payload bytes charged
+ * @common: the send buffer of all messages that have none in @nodes
+ * @nodes: the send buffers for unicasts, at most GPE_NODES_MAX; under @lock
+ * @node_bytes: the sum of their bytes
  * @nospace: a sender is waiting for space; cleared when the socket is woken
- * @lock: protects @sk; nests inside gn->lock
- * @sk: the socket to be woken when @bytes falls; NULL after close
+ * @lock: protects @sk and @nodes; nests inside gn->lock
+ * @sk: the socket to be woken when bytes are uncharged; NULL after close
  * @write_space_deferred: replaces sk_write_space() under gn->lock, because user
  *	space controls the number of waiters
  * @gfp: __GFP_ACCOUNT if the memory cgroup does not count socket memory.
@@ -27,7 +50,9 @@ struct gsk_buf;
  */
 struct gsk_acct {
 	refcount_t refs;
-	atomic_t bytes;
+	struct gsk_sndbuf common;
+	struct list_head nodes;
+	atomic_t node_bytes;
 	bool nospace;
 	spinlock_t lock;
 	struct sock *sk;
@@ -68,14 +93,22 @@ struct gsk_acct *gsk_acct_new(void);
 void gsk_acct_put(struct gsk_acct *acct);
 void gsk_acct_set_sock(struct gsk_acct *acct, struct sock *sk);
 void gsk_acct_request_wake(struct gsk_acct *acct);
-bool gsk_acct_has_space(const struct gsk_acct *acct, u32 len, u32 limit);
-bool gsk_acct_charge(struct gsk_acct *acct, u32 len, u32 limit);
-void gsk_acct_uncharge(struct gsk_acct *acct, u32 len);
+bool gsk_acct_has_space(struct gsk_acct *acct, u32 node, u32 len, u32 limit);
+struct gsk_sndbuf *gsk_acct_charge(struct gsk_acct *acct, u32 node, u32 len,
+				   u32 limit);
+void gsk_sndbuf_uncharge(struct gsk_sndbuf *sndbuf, u32 len);
+
+/* Return the bytes in all send buffers of @acct. */
+static inline u32 gsk_acct_bytes(const struct gsk_acct *acct)
+{
+	return atomic_read(&acct->common.bytes) +
+	       atomic_read(&acct->node_bytes);
+}
 
 struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len,
 				  gfp_t account);
 struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
-				  struct gsk_acct *acct);
+				  struct gsk_sndbuf *sndbuf);
 void gsk_buf_set_copies(struct gsk_buf *buf, u32 n);
 void gsk_buf_copy(void *buf, u32 off, void *dst, u32 len);
 int gsk_buf_to_user(void *buf, u32 off, u32 len, struct iov_iter *to);

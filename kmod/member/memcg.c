@@ -164,8 +164,7 @@ void gsk_memcg_uncharge_xfer(struct gsk_sock *gsk)
 /* Return the memory of open queries, and of sent messages still held here. */
 static u32 gsk_own_truesize(const struct gsk_sock *gsk)
 {
-	return READ_ONCE(gsk->rxq.own_truesize) +
-	       atomic_read(&gsk->acct->bytes);
+	return READ_ONCE(gsk->rxq.own_truesize) + gsk_acct_bytes(gsk->acct);
 }
 
 /* Return the charge for gsk_own_truesize(), less what charge.rcvbuf covers. */

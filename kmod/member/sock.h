@@ -80,6 +80,7 @@ struct gsk_sock_request {
  * @sent: number of messages sent
  * @needed: size of the last send that had to wait, else 0; poll reports POLLOUT
  *	only when the send buffer has that much space
+ * @needed_node: selects that send buffer; see gsk_acct_charge()
  * @n_blocked: senders that are blocked only by local members' full queues. This
  *	field and the following ones are under gn->lock
  * @refused: a send was refused, and wake.gen has not changed since
@@ -89,6 +90,7 @@ struct gsk_sock_request {
 struct gsk_sock_snd {
 	atomic64_t sent;
 	u32 needed;
+	u32 needed_node;
 	u32 n_blocked;
 	bool refused;
 	bool own_full;

@@ -4,8 +4,8 @@
  * node of the group has received all messages that a socket has sent.
  *
  * Such a message is called stable. It stays charged to the send buffer until
- * then, so all are stable when acct->bytes is 0. A socket is suspended while
- * its node lacks a quorum or a lease, and gone once the engine has released it.
+ * then, so all are stable when gsk_acct_bytes() is 0. A socket is suspended
+ * while its node lacks a quorum or a lease, and gone once the engine has released it.
  */
 #include <linux/sched/signal.h>
 #include "member/sock.h"
@@ -16,7 +16,7 @@ static bool gsk_stable(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	/* A suspended group cannot know what the other nodes have received. */
-	return !gsk->suspended && !atomic_read(&gsk->acct->bytes);
+	return !gsk->suspended && !gsk_acct_bytes(gsk->acct);
 }
 
 /* Like gsk_stable(); if false, wake the socket when messages become stable. */

@@ -202,7 +202,8 @@ static bool gsk_writable(const struct gsk_sock *gsk)
 	if (!gsk->joined || gsk->suspended || gsk->leaving || gsk->snd.refused)
 		return false;
 
-	return gsk_acct_has_space(gsk->acct, READ_ONCE(gsk->snd.needed),
+	return gsk_acct_has_space(gsk->acct, READ_ONCE(gsk->snd.needed_node),
+				  READ_ONCE(gsk->snd.needed),
 				  READ_ONCE(gsk->sk.sk_sndbuf));
 }
 
@@ -270,7 +271,7 @@ static int gsk_ioctl(struct socket *sock, unsigned int cmd, unsigned long arg)
 
 	switch (cmd) {
 	case TIOCOUTQ:
-		val = atomic_read(&gsk->acct->bytes);
+		val = gsk_acct_bytes(gsk->acct);
 		break;
 	case FIONREAD:
 		val = gsk_recv_next_len(gsk);

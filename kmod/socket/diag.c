@@ -68,7 +68,7 @@ static int gsk_diag_fill(struct sk_buff *skb, struct netlink_callback *cb,
 			sk_user_ns(NETLINK_CB(cb->skb).sk), sk_uid(sk)),
 		.gdiag_rqueue = min_t(
 			u64, status.queued_bytes + status.own_bytes, U32_MAX),
-		.gdiag_wqueue = atomic_read(&gsk->acct->bytes),
+		.gdiag_wqueue = gsk_acct_bytes(gsk->acct),
 		.gdiag_ino = sock_i_ino(sk),
 	};
 	sock_diag_save_cookie(sk, msg.gdiag_cookie);

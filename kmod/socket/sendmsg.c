@@ -33,6 +33,8 @@
  * struct gsk_send - the state of one sendmsg() call
  * @ev: the event for the engine, with its result
  * @query: the GROUP_CMSG_QUERY control message; its id is 0 if there is none
+ * @node: the destination node of a unicast, or else GSK_NO_NODE
+ * @sndbuf: the send buffer to which the payload is charged, or NULL
  * @gen: the socket's wake.gen before the last attempt, to detect wake-ups
  * @timeo: remaining timeout in jiffies; 0 for a nonblocking send
  * @wait_start: jiffies of the first attempt to submit the message
@@ -43,6 +45,8 @@
 struct gsk_send {
 	struct gpe_ev_submit *ev;
 	struct group_query query;
+	u32 node;
+	struct gsk_sndbuf *sndbuf;
 	u32 gen;
 	long timeo;
 	unsigned long wait_start;
@@ -360,6 +364,14 @@ static void gsk_send_trace(struct gsk_sock *gsk, const struct gsk_send *send)
 		gsk_trace_stall(gsk, send->ev);
 }
 
+/* Keep POLLOUT clear until the send buffer of @send has space for it. */
+static void gsk_send_needs_space(struct gsk_sock *gsk,
+				 const struct gsk_send *send)
+{
+	WRITE_ONCE(gsk->snd.needed, send->ev->len);
+	WRITE_ONCE(gsk->snd.needed_node, send->node);
+}
+
 /* Record a refused send, which clears POLLOUT until the next wake-up. */
 static void gsk_send_refused(struct gsk_sock *gsk, const struct gsk_send *send)
 {
@@ -372,8 +384,7 @@ static void gsk_send_refused(struct gsk_sock *gsk, const struct gsk_send *send)
 	if (send->own_full)
 		gsk->snd.own_full = true;
 
-	/* POLLOUT stays clear until the send buffer has this much. */
-	WRITE_ONCE(gsk->snd.needed, send->ev->len);
+	gsk_send_needs_space(gsk, send);
 
 	/* Return credit for messages read, to unblock other senders. */
 	if (gsk->gn->consumed.n)
@@ -473,45 +484,47 @@ static int gsk_send_submit(struct gsk_sock *gsk, struct gpe_event *ev,
 
 /* ---- the send buffer ---- */
 
-/* Charge @len bytes, possibly 0, to the send buffer. Return false if it is full. */
-static bool gsk_send_charge(struct gsk_sock *gsk, u32 len)
+/* Charge the payload, if any, to its send buffer. Return false if that is full. */
+static bool gsk_send_charge(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	return !len ||
-	       gsk_acct_charge(gsk->acct, len, READ_ONCE(gsk->sk.sk_sndbuf));
+	if (!send->ev->len)
+		return true;
+
+	send->sndbuf = gsk_acct_charge(gsk->acct, send->node, send->ev->len,
+				       READ_ONCE(gsk->sk.sk_sndbuf));
+	return send->sndbuf;
 }
 
 /*
  * Like gsk_send_charge(), but request a wake-up if the send buffer is full.
  * Return 0, -EAGAIN, or the error of a socket that has left its group.
  */
-static int gsk_send_charge_or_await(struct gsk_sock *gsk, u32 len)
+static int gsk_send_charge_or_await(struct gsk_sock *gsk, struct gsk_send *send)
 {
-	if (gsk_send_charge(gsk, len))
+	if (gsk_send_charge(gsk, send))
 		return 0;
 
 	/* Try again, since space may have been freed just before the request. */
 	gsk_wake_request_space(gsk);
-	if (gsk_send_charge(gsk, len))
+	if (gsk_send_charge(gsk, send))
 		return 0;
 
 	return gsk_send_error(gsk) ?: -EAGAIN;
 }
 
 /*
- * Charge @len bytes to the send buffer, waiting for space. A message occupies
+ * Charge the payload to its send buffer, waiting for space. A message occupies
  * the buffer until it is stable, that is, until all its nodes have it.
  */
-static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
-			   struct gsk_send *send)
+static int gsk_send_memory(struct gsk_sock *gsk, struct gsk_send *send)
 {
 	long left;
 	int err;
 
-	if (gsk_send_charge(gsk, len))
+	if (gsk_send_charge(gsk, send))
 		return 0;
 
-	/* POLLOUT stays clear until this many bytes fit. */
-	WRITE_ONCE(gsk->snd.needed, len);
+	gsk_send_needs_space(gsk, send);
 	if (trace_group_stall_begin_enabled()) {
 		spin_lock_bh(&gsk->gn->lock);
 		gsk_send_trace(gsk, send);
@@ -520,7 +533,7 @@ static int gsk_send_memory(struct gsk_sock *gsk, size_t len,
 
 	left = wait_event_interruptible_timeout(
 		*sk_sleep(&gsk->sk),
-		(err = gsk_send_charge_or_await(gsk, len)) != -EAGAIN,
+		(err = gsk_send_charge_or_await(gsk, send)) != -EAGAIN,
 		send->timeo);
 	trace_group_stall_end(gsk);
 	if (left < 0)
@@ -539,20 +552,22 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	struct gsk_buf *buf = NULL;
 	int err;
 
-	err = gsk_send_memory(gsk, len, send);
+	send->node = ev->submit.unicast ? ev->submit.dst.node : GSK_NO_NODE;
+	err = gsk_send_memory(gsk, send);
 	if (err)
 		return err;
 
 	/* Charge the cgroup after the wait, as other threads may have sent. */
 	err = gsk_memcg_charge_own(gsk);
 	if (err) {
-		gsk_acct_uncharge(gsk->acct, len);
+		if (len)
+			gsk_sndbuf_uncharge(send->sndbuf, len);
 		return err;
 	}
 
 	/* The buffer takes over the send buffer charge, even if this fails. */
 	if (len) {
-		buf = gsk_buf_from_user(&msg->msg_iter, len, gsk->acct);
+		buf = gsk_buf_from_user(&msg->msg_iter, len, send->sndbuf);
 		if (IS_ERR(buf))
 			return PTR_ERR(buf);
 		if (ev->submit.dsts)
@@ -570,6 +585,7 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	}
 
 	WRITE_ONCE(gsk->snd.needed, 0);
+	WRITE_ONCE(gsk->snd.needed_node, send->node);
 	atomic64_inc(&gsk->snd.sent);
 
 	/* Wake for GROUP_EV_STABLE, which may be due already. */

@@ -221,6 +221,56 @@ TEST(query_after_shutdown_fails_although_the_send_buffer_is_full)
 	ASSERT_EQ(0, system("ip link set v2 up"));
 }
 
+/* Return the address from which @fd sends. */
+static struct sockaddr_group address_of(int fd)
+{
+	struct sockaddr_group addr = {};
+	socklen_t len = sizeof(addr);
+
+	wait_for(fd, POLLOUT);
+	getsockname(fd, (struct sockaddr *)&addr, &len);
+	return addr;
+}
+
+static int send_to(int fd, const struct sockaddr_group *to, int flags)
+{
+	static char data[16384];
+
+	if (sendto(fd, data, sizeof(data), flags, (struct sockaddr *)to, sizeof(*to)) < 0)
+		return -errno;
+	return 0;
+}
+
+TEST(a_slow_node_takes_no_send_buffer_from_the_others)
+{
+	int host = open("/proc/self/ns/net", O_RDONLY), one = 1, fd;
+	struct sockaddr_group slow, fast;
+
+	enter(2);
+	slow = address_of(join("shares"));
+	enter(1);
+	fast = address_of(join("shares"));
+	ASSERT_LE(0, fd = join("shares"));
+	setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &one, sizeof(one));
+	set_timeo(fd, SO_SNDTIMEO, 10000);
+
+	/* Get credit for the next message, which then cannot become stable. */
+	ASSERT_EQ(0, send_to(fd, &slow, 0) ?: send_to(fd, &fast, 0));
+	ASSERT_EQ(0, set_int(fd, GROUP_FLUSH, 10000));
+	ASSERT_EQ(0, setns(host, CLONE_NEWNET) || system("ip link set v2 down"));
+	EXPECT_EQ(0, send_to(fd, &slow, MSG_DONTWAIT));
+
+	EXPECT_EQ(0, send_to(fd, &fast, MSG_DONTWAIT));
+	EXPECT_EQ(-EAGAIN, send_to(fd, &slow, MSG_DONTWAIT));
+	EXPECT_FALSE(polled(fd, POLLOUT));
+	EXPECT_EQ(0, send_to(fd, &fast, MSG_DONTWAIT));
+	EXPECT_EQ(-EAGAIN, send_to(fd, &slow, MSG_DONTWAIT));
+
+	ASSERT_EQ(0, system("ip link set v2 up"));
+	EXPECT_TRUE(wait_for(fd, POLLOUT));
+	EXPECT_EQ(0, send_to(fd, &slow, 0));
+}
+
 /* A client with GROUP_QUERIES_MAX outstanding queries, which the server has read. */
 FIXTURE(full)
 {
