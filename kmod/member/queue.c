@@ -276,7 +276,6 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 
 	gsk->rxq.view_read = gpe_view_get(gsk->rxq.view);
 	gsk->rxq.rejoined = false;
-	gsk->hold.behind = gsk->hold.opt.count && !gsk->hold.turn;
 
 	/* Keep the old view only if the new one is not its direct successor. */
 	gpe_view_put(gsk->rxq.view_read_prev);
@@ -284,6 +283,13 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 	if (old && gsk_vid_equal(&old->id, &gsk->rxq.view_read->prev)) {
 		gpe_view_put(old);
 		gsk->rxq.view_read_prev = NULL;
+	}
+
+	/* A waiter skips the views until its turn. Each would otherwise pin one of its own. */
+	gsk->hold.behind = gsk->hold.opt.count && !gsk->hold.turn;
+	if (gsk->hold.behind) {
+		gpe_view_put(gsk->rxq.view_read);
+		gsk->rxq.view_read = NULL;
 	}
 }
 

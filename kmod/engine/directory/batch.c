@@ -24,6 +24,9 @@
 #include "directory/log.h"
 #include "directory/request.h"
 
+/* A group that can have holds counts as large only at this multiple of the usual size. */
+#define GPE_LARGE_QUEUE_FACTOR 8
+
 /* Retransmission timeouts of the log after which no batch waits for its ACKs. */
 #define GPE_BATCH_TIMEOUTS 3
 
@@ -160,13 +163,22 @@ static bool gpe_group_is_wide(const struct gpe_group *grp)
 	return gpe_set_count(grp->mask) > GPE_FANOUT + 1;
 }
 
+/* Return the size from which the views of @grp fall under the rate limit. */
+static u32 gpe_large_size(const struct gpe_group *grp)
+{
+	/* In the queue of a lock, a delay would batch nothing: each leave awaits the last. */
+	if (grp->props.msg_max == 1)
+		return GPE_LARGE_GROUP * GPE_LARGE_QUEUE_FACTOR;
+	return GPE_LARGE_GROUP;
+}
+
 /* Queue @grp for gpe_batches_output(), under the rate limit if it is large. */
 static void gpe_batch_schedule(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	if (!list_empty(&grp->batch_link))
 		return;
 
-	if (gpe_participants(grp->latest) >= GPE_LARGE_GROUP ||
+	if (gpe_participants(grp->latest) >= gpe_large_size(grp) ||
 	    gpe_group_is_wide(grp))
 		list_add_tail(&grp->batch_link, &ctx->large_batches);
 	else
@@ -230,7 +242,7 @@ bool gpe_batch_write(struct gpe_node *node, struct gpe_group *grp)
 	list_del_init(&grp->batch_link);
 
 	/* Delay the next large batch in proportion to the size of these views. */
-	if (cost >= GPE_LARGE_GROUP) {
+	if (cost >= gpe_large_size(grp)) {
 		node->dir.large_batch_at =
 			node->ctx.now + cost * GPE_LARGE_GROUP_NS;
 		node->dir.large_batch_ns = node->ctx.now;
