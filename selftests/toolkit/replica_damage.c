@@ -388,7 +388,7 @@ SIM_SCENARIO(damage, large_result_is_outvoted)
 	int i, senior = 0;
 
 	start_quiet(5);
-	while (!rsm_senior(rsm_of(senior)))
+	while (!rsm_sequencer(rsm_of(senior)))
 		senior++;
 	H(senior)->lies = true;
 	/* It stops if it gets to replay the calls after its repair. */

@@ -254,7 +254,7 @@ static void step_due(struct kit_timer *timer)
 {
 	struct kv *kv = container_of(timer, struct kv, compactor.step);
 
-	if (rsm_senior(kv->rsm))
+	if (rsm_sequencer(kv->rsm))
 		propose_step(kv, 0);
 	kv_check_error(kv);
 }
@@ -277,7 +277,7 @@ static void sample_due(struct kit_timer *timer)
 	c->stepping = false;
 
 	/* Each step leads to the next, so a series that is running needs no other. */
-	if (rsm_senior(kv->rsm)) {
+	if (rsm_sequencer(kv->rsm)) {
 		revision = excess_revision(kv);
 		if (revision || !was_stepping)
 			propose_step(kv, revision);

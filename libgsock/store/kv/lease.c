@@ -153,7 +153,7 @@ static void tick_due(struct kit_timer *timer)
 	put_num(&tick, KV_TICK, 1);
 	put_num(&tick, kv->tick_id, 8);
 	put_num(&tick, kit_random(kv->loop), 8);
-	if (!tick.failed && rsm_senior(kv->rsm))
+	if (!tick.failed && rsm_sequencer(kv->rsm))
 		rsm_submit(kv->rsm, tick.data, tick.len);
 	free(tick.data);
 

@@ -1,44 +1,25 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * Acknowledgments between replicas (R9 in toolkit.rst), and what follows from them: the
- * durable index, the senior replica, the replacement of disks, the compaction of the log,
- * and the eviction of a replica that hangs. Calls do not wait for any of this.
+ * durable index, the replacement of disks, the compaction of the log, and the eviction of
+ * a replica that hangs. Calls do not wait for any of this.
  *
- * An ACK is a multicast with the last index that its sender has committed, and
- * is also its heartbeat, once in each tick. The voters are the disks that the
- * roster lists. An entry is durable when a majority of them has acknowledged it
- * in the current term. A poll is a client's request that a replica holds until
- * a durable entry gives it a result, so ACKs are sent sooner while there are
- * polls.
+ * An ACK goes from each replica to each other one, with the last index that its
+ * sender has committed, and is also its heartbeat, once in each tick. The voters
+ * are the disks that the roster lists. An entry is durable when a majority of
+ * them has acknowledged it in the current term. A poll is a client's request
+ * that a replica holds until a durable entry gives it a result, so a replica
+ * with polls gets an ACK after each commit.
  */
 #include <sys/param.h>
 #include "replica/replica.h"
 
-/* The delay of an ACK while nobody polls. */
+/* The delay of an ACK to a replica without polls. */
 #define ACK_DELAY_MS 50
-/*
- * The least time between two ACKs for polls. Without it, a write would cost one more
- * safe multicast for each replica, and these would fill the kernel's send window long
- * before the failure of a client's node is detected.
- */
-#define FAST_ACK_MS 20
 /* Entries that one compaction deletes, at most; this bounds the pause. */
 #define COMPACT_MAX 2048
 /* A compaction deletes at least this fraction of the entries, so that it is rare. */
 #define COMPACT_DIVISOR 8
-
-bool rsm_senior(const struct rsm *r)
-{
-	const struct peer *p;
-
-	/* The senior replica is the oldest voter whose heartbeats arrive. */
-	for_each_peer(p, r) {
-		if (peer_live(p) &&
-		    roster_lists(&r->disk.roster, p->name, p->disk_id))
-			return p == rsm_self(r) && rsm_serving(r);
-	}
-	return false;
-}
 
 void ack_serve(struct rsm *r)
 {
@@ -49,51 +30,122 @@ void ack_serve(struct rsm *r)
 		p->serving = false;
 		p->differs = false;
 		p->agreed = 0;
+		p->silent_ticks = 0;
+		memset(p->claims, 0, sizeof(p->claims));
 	}
 
 	r->phase = SERVING;
 	r->must_ack = true;
-	r->ack_pending = false;
+	r->must_announce = true;
 	r->dirty = true;
 }
 
-static int send_ack(struct rsm *r)
+/* ---- sending ---- */
+
+static int put_ack(struct rsm *r, struct wbuf *b)
 {
-	bool scrubbed = r->scrub.demand == SCRUB_PASSED;
-	bool polled = r->poll_ticks > 0;
 	uint64_t durable_hash;
-	struct wbuf b = {};
 	int err;
 
 	err = log_hash(r, r->disk.durable, &durable_hash);
 	if (err)
 		return err;
 
-	if (r->volume.measured != r->disk.index) {
-		err = volume_measure(r);
-		if (err)
-			return err;
-	}
+	rsm_message(r, b, STORE_ACK);
+	put_num(b, r->disk.disk_id, 8);
+	put_num(b, r->disk.term, 8);
+	put_num(b, r->disk.index, 8);
+	put_num(b, r->disk.hash, 8);
+	put_num(b, r->stream.live ? r->stream.position : 0, 8);
+	put_num(b, r->disk.durable, 8);
+	put_num(b, durable_hash, 8);
+	put_num(b, r->poll_ticks > 0, 1);
+	put_num(b, r->scrub.demand == SCRUB_PASSED, 1);
+	damage_record_put(b, r);
+	return 0;
+}
 
-	rsm_message(r, &b, STORE_ACK);
-	put_num(&b, r->disk.disk_id, 8);
-	put_num(&b, r->disk.term, 8);
-	put_num(&b, r->disk.index, 8);
-	put_num(&b, r->disk.durable, 8);
-	put_num(&b, polled, 1);
-	put_num(&b, r->disk.hash, 8);
-	put_num(&b, durable_hash, 8);
-	put_num(&b, scrubbed, 1);
-	damage_record_put(&b, r);
+/* Return whether @p gets the next ACK. Unless it is @for_all, it only serves polls. */
+static bool gets_ack(const struct rsm *r, const struct peer *p, bool for_all)
+{
+	if (p == rsm_self(r))
+		return false;
+	if (r->must_announce)
+		return true;
+
+	/* ACKs must not pile up at a replica that hangs, or that receives the state. */
+	if (kit_backlog(r->sock, &p->addr))
+		return false;
+	if (for_all)
+		return p->serving || p->damaged;
+	return p->serving && p->polled && !p->timing.slow_since;
+}
+
+static int send_ack(struct rsm *r, bool for_all)
+{
+	struct wbuf b = {};
+	struct peer *p;
+	int err = 0;
+
+	for_each_peer(p, r) {
+		if (err || !gets_ack(r, p, for_all))
+			continue;
+		if (!b.len)
+			err = put_ack(r, &b);
+		if (!err)
+			err = rsm_unicast(r, p, &b);
+	}
+	free(b.data);
+	return err;
+}
+
+/* Acknowledge to all, and note in this replica's own entry of the view what they learn. */
+static int send_ack_to_all(struct rsm *r)
+{
+	struct peer *self = &r->peers[r->rank];
+	int err = 0;
+
+	if (r->volume.measured != r->disk.index)
+		err = volume_measure(r);
+	if (!err)
+		err = send_ack(r, true);
+
+	self->serving = true;
+	self->disk_id = r->disk.disk_id;
+	self->scrubbed = r->scrub.demand == SCRUB_PASSED;
+	self->record = r->stamp.record;
+	self->newest = version_offered(r);
+	self->room = r->volume.room;
 
 	r->acked = r->disk.index;
 	r->must_ack = false;
-	r->ack_pending = true;
-	if (r->fast_ack_ticks)
-		kit_timer_start(r->loop, &r->ack_delay, FAST_ACK_MS);
-
-	return rsm_multicast(r, &b);
+	r->must_announce = false;
+	r->dirty = true;
+	return err;
 }
+
+/* After a commit, send the ACKs that are due, and start the timer for the others. */
+static int acknowledge(struct rsm *r)
+{
+	struct peer *self = &r->peers[r->rank];
+	bool has_committed = self->agreed != r->disk.index;
+
+	self->acked = r->disk.index;
+	self->agreed = r->disk.index;
+	if (r->must_ack)
+		return send_ack_to_all(r);
+	if (!has_committed)
+		return 0;
+
+	/* This commit may complete a majority for which a poll waits here. */
+	if (r->poll_ticks)
+		r->dirty = true;
+	if (!r->ack_delay.pending)
+		kit_timer_start(r->loop, &r->ack_delay, ACK_DELAY_MS);
+	return send_ack(r, false);
+}
+
+/* ---- receiving ---- */
 
 /* Note whether @p, whose state has @hash at @index, agrees with this replica (R16). */
 static int compare_state(struct rsm *r, struct peer *p, uint64_t index,
@@ -112,8 +164,7 @@ static int compare_state(struct rsm *r, struct peer *p, uint64_t index,
 	return 0;
 }
 
-/* Another replica knows that a majority has the state with @hash at @index (R16). */
-static int learn_durable(struct rsm *r, uint64_t index, uint64_t hash)
+int ack_learn_durable(struct rsm *r, uint64_t index, uint64_t hash)
 {
 	uint64_t own_hash;
 	int err;
@@ -153,56 +204,90 @@ static int challenge_longer_log(struct rsm *r, struct peer *p, uint64_t durable)
 	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
 }
 
+/* Compare @claim of @p with this log, once that has come as far, and then clear it. */
+static int check_claim(struct rsm *r, struct peer *p, struct claim *claim)
+{
+	bool executed_same_records = r->stream.live && claim->position &&
+				     claim->position <= r->stream.position;
+	bool is_longer = claim->index > r->disk.index;
+	struct claim checked = *claim;
+	int err;
+
+	if (!claim->index || (is_longer && !executed_same_records))
+		return 0;
+	*claim = (struct claim){};
+	r->dirty = true;
+
+	if (is_longer)
+		return challenge_longer_log(r, p, checked.durable);
+
+	err = compare_state(r, p, checked.index, checked.hash);
+	if (err)
+		return err;
+	return ack_learn_durable(r, checked.durable, checked.durable_hash);
+}
+
+static int check_claims(struct rsm *r)
+{
+	struct peer *p;
+	int err;
+
+	for_each_peer(p, r) {
+		err = check_claim(r, p, &p->claims[0]);
+		if (!err)
+			err = check_claim(r, p, &p->claims[1]);
+		if (err)
+			return err;
+
+		if (!p->claims[0].index) {
+			p->claims[0] = p->claims[1];
+			p->claims[1] = (struct claim){};
+		}
+	}
+	return 0;
+}
+
 int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 {
 	uint64_t disk_id = get_num(&msg, 8);
 	uint64_t term = get_num(&msg, 8);
-	uint64_t index = get_num(&msg, 8);
-	uint64_t durable = get_num(&msg, 8);
-	bool polled = get_num(&msg, 1);
-	uint64_t hash = get_num(&msg, 8);
-	uint64_t durable_hash = get_num(&msg, 8);
-	bool scrubbed = get_num(&msg, 1);
-	struct damage_record record = damage_record_get(&msg);
-	int err;
+	struct damage_record record;
+	bool polled, scrubbed;
+	struct claim claim;
 
-	if (!rbuf_done(&msg) || !disk_id || durable > index)
+	claim.index = get_num(&msg, 8);
+	claim.hash = get_num(&msg, 8);
+	claim.position = get_num(&msg, 8);
+	claim.durable = get_num(&msg, 8);
+	claim.durable_hash = get_num(&msg, 8);
+	polled = get_num(&msg, 1);
+	scrubbed = get_num(&msg, 1);
+	record = damage_record_get(&msg);
+	if (!rbuf_done(&msg) || !disk_id || claim.durable > claim.index)
 		return 0;
+
 	/* Only an ACK of the open term says that the sender has our entries (R9). */
 	if (r->phase != SERVING || term != r->disk.term)
 		return 0;
+
+	/* The sender may have ignored all ACKs until now, or may wait for one. */
+	if (!p->serving || (polled && !p->polled))
+		r->must_ack = true;
+
 	p->disk_id = disk_id;
 	p->serving = true;
-	p->acked = index;
+	p->acked = claim.index;
+	p->polled = polled;
 	p->scrubbed = scrubbed;
 	p->record = record;
 	p->silent_ticks = 0;
-	if (p == rsm_self(r)) {
-		r->ack_pending = false;
-		r->heard_self = true;
-	}
 
-	/* The sender's entries precede its ACK in the order of delivery. */
-	if (index > r->disk.index)
-		return challenge_longer_log(r, p, durable);
-
-	err = compare_state(r, p, index, hash);
-	if (err)
-		return err;
-	err = learn_durable(r, durable, durable_hash);
-	if (err)
-		return err;
-
-	/* A poll at the sender waits for the ACKs of all replicas. */
-	if (polled)
-		r->fast_ack_ticks = SILENT_TICKS;
-
-	/*
-	 * The sender may have been taken for a voter because of its name. An ACK also
-	 * follows each change of the roster, whose voters may have left meanwhile.
-	 */
-	return recover_check_quorum(r);
+	/* A replica that always lags never reaches the newest claim, so one is kept. */
+	p->claims[p->claims[0].index ? 1 : 0] = claim;
+	return 0;
 }
+
+/* ---- consequences ---- */
 
 /* Return whether a replica of each name in the roster has the current term. */
 static bool all_names_serve(const struct rsm *r)
@@ -286,7 +371,7 @@ static int propose_replacement(struct rsm *r)
 {
 	struct roster next;
 
-	if (r->replacing || !rsm_senior(r))
+	if (r->replacing || !rsm_sequencer(r))
 		return 0;
 	/* Each step must be durable before the next is proposed (R8). */
 	if (!roster_settled(r))
@@ -322,43 +407,24 @@ static int propose_compaction(struct rsm *r)
 {
 	/* Only durable entries are deleted. */
 	uint64_t limit = MIN(r->first + COMPACT_MAX, r->disk.durable);
-	uint64_t first;
+	uint64_t first, needed;
 	int err;
 
-	if (r->compacting || !rsm_senior(r))
+	if (r->compacting || !rsm_sequencer(r))
 		return 0;
 
-	err = space_log_start(r, limit, &first);
+	/* Only a lack of space takes its entries from a replica that catches up (R25). */
+	needed = MIN(limit, feed_first_needed(r));
+	err = space_log_start(r, limit, needed, &first);
 	if (err)
 		return err;
-	first = MAX(first, MIN(first_to_retain(r), limit));
+	first = MAX(first, MIN(first_to_retain(r), needed));
 	if (first <= r->first)
 		return 0;
 
 	r->compacting = true;
 	first = htobe64(first);
 	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
-}
-
-/* Send an ACK if one is due, or start the timer for the next. */
-static int schedule_ack(struct rsm *r)
-{
-	if (r->must_ack)
-		return send_ack(r);
-	if (r->acked == r->disk.index || r->ack_delay.pending)
-		return 0;
-
-	if (!r->fast_ack_ticks) {
-		kit_timer_start(r->loop, &r->ack_delay, ACK_DELAY_MS);
-		return 0;
-	}
-
-	/* Waiting for the last ACK to return combines those of a busy replica. */
-	if (r->ack_pending) {
-		kit_timer_start(r->loop, &r->ack_delay, FAST_ACK_MS);
-		return 0;
-	}
-	return send_ack(r);
 }
 
 int ack_settle(struct rsm *r)
@@ -371,13 +437,24 @@ int ack_settle(struct rsm *r)
 	err = volume_settle(r);
 	if (err)
 		return err;
-	err = schedule_ack(r);
+	err = acknowledge(r);
+	if (err)
+		return err;
+	err = check_claims(r);
 	if (err)
 		return err;
 
 	/* A batch of nothing but calls has brought no ACK, and so no news. */
 	if (!r->dirty)
 		return 0;
+
+	/*
+	 * A member may have been taken for a voter because of its name. Also, the
+	 * voters of a roster that was just logged may have left meanwhile.
+	 */
+	err = recover_check_quorum(r);
+	if (err || r->phase != SERVING)
+		return err;
 
 	advance_durable(r);
 	err = report_durable(r);
@@ -393,6 +470,10 @@ int ack_settle(struct rsm *r)
 		if (err)
 			return err;
 	}
+
+	/* A sequencer that was removed from the roster hands over to a voter. */
+	if (rsm_sequencer(r) && !rsm_votes(r) && roster_settled(r))
+		return recover_close(r);
 
 	err = propose_replacement(r);
 	if (err)
@@ -422,12 +503,13 @@ void ack_timer(struct kit_timer *timer)
 static void count_silence(struct rsm *r)
 {
 	/* It is better to wait for a slow replica than to lose the majority. */
-	bool may_evict = rsm_senior(r) &&
+	bool may_evict = rsm_sequencer(r) &&
 			 roster_quorum_live(r, &r->disk.roster);
 	struct peer *p;
 
 	for_each_peer(p, r) {
-		if (!p->serving || p == rsm_self(r))
+		/* A replica that is receiving the state has sent nothing yet. */
+		if (!p->disk_id || p->damaged || p == rsm_self(r))
 			continue;
 
 		p->silent_ticks++;
@@ -448,10 +530,7 @@ int ack_tick(struct rsm *r)
 	if (err)
 		return err;
 
-	/* Silence counts only while this replica's own messages get through. */
-	if (r->heard_self)
-		count_silence(r);
-	r->heard_self = false;
+	count_silence(r);
 
 	/* Send the heartbeat. */
 	r->must_ack = true;
@@ -464,8 +543,6 @@ int ack_tick(struct rsm *r)
 
 	if (r->poll_ticks)
 		r->poll_ticks--;
-	if (r->fast_ack_ticks)
-		r->fast_ack_ticks--;
 
 	if (r->saved_durable == r->disk.durable)
 		return 0;

@@ -267,7 +267,7 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 		       r->db.path);
 	else if (r->install)
 		append(reason, "%s is receiving the state", r->name);
-	else if (r->phase == JOINING && r->donor_disputed)
+	else if (r->phase == JOINING && r->last_donor == DONOR_DISPUTED)
 		append(reason,
 		       "%s needs the whole state, on which no majority agrees; "
 		       "see 'gsock store status %s'",
@@ -276,6 +276,8 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 		append(reason,
 		       "%s is joining; if that lasts, see 'gsockctl status'",
 		       r->name);
+	else if (r->phase == CATCHING_UP)
+		append(reason, "%s is catching up", r->name);
 	else
 		explain_store(r, reason);
 	origin_explain_hold(r, reason);
@@ -493,10 +495,6 @@ static int reconfigure(struct rsm *r, const struct request *rq,
 	}
 
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
-
-	/* A spare cannot tell whether the only voter refuses because of its list. */
-	if (!rsm_votes(r))
-		return 0;
 	return rsm_propose_roster(r, &roster);
 }
 
@@ -529,7 +527,7 @@ static const char *force_refusal(const struct rsm *r)
 
 	if (damage_disputed(r))
 		return NULL;
-	if (r->phase == SERVING || recover_possible(r))
+	if (rsm_term_is_open(r) || recover_possible(r))
 		return "the store has a majority, and needs no force";
 	if (!r->disk.term)
 		return "its disk is empty";
@@ -736,7 +734,7 @@ static int set_quota(struct rsm *r, const struct request *rq, const char *text)
 	}
 
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
-	if (quota == r->disk.quota || !rsm_senior(r))
+	if (quota == r->disk.quota)
 		return 0;
 	quota = htobe64(quota);
 	return rsm_propose(r, ENTRY_QUOTA, &quota, sizeof(quota));
@@ -767,6 +765,25 @@ static bool declines_as_damaged(struct rsm *r, const struct request *rq,
 	return true;
 }
 
+/*
+ * A follower may lag, so it leaves a request about the log to the sequencer. Return false
+ * if this replica may go on with @op.
+ */
+static bool declines_as_follower(struct rsm *r, const struct request *rq,
+				 unsigned int op)
+{
+	bool needs_no_log = op == STORE_STATUS || op == STORE_FORCE;
+
+	if (!rsm_term_is_open(r) || r->sequencer.active)
+		return false;
+	if (r->phase == SERVING && needs_no_log)
+		return false;
+
+	/* The sequencer gives the reason, if there is one. */
+	calls_explain(r, rq, STORE_WAIT, "%s", "");
+	return true;
+}
+
 int admin_request(struct rsm *r, const struct request *rq)
 {
 	struct rbuf b = rq->data;
@@ -778,7 +795,7 @@ int admin_request(struct rsm *r, const struct request *rq)
 	struct store_origin origin = {};
 	struct roster founders;
 
-	if (declines_as_damaged(r, rq, op))
+	if (declines_as_damaged(r, rq, op) || declines_as_follower(r, rq, op))
 		return 0;
 
 	/* Every client may read the status. */

@@ -3,10 +3,11 @@
  * Executing the requests of clients: calls and long polls. The calls that a replica reads
  * in one batch share a transaction, and their replies are queued until it is committed.
  *
- * There is no leader: all replicas execute each call, and the client counts the
- * replies of the voters, which are the disks that the roster lists.
+ * The sequencer orders the calls, all replicas execute them, and the client
+ * counts the replies of the voters, which are the disks that the roster lists.
  * STORE_UNCOUNTED is the reply of a replica that has executed the call but must
- * not be counted. The senior replica is the oldest voter that is alive.
+ * not be counted. The sequencer replies to the client's query, and a follower
+ * sends a STORE_RESULT.
  *
  * A poll goes to one replica, which holds it until the state machine has a
  * result. It is tried again whenever more entries are durable, that is, known
@@ -20,14 +21,18 @@
 
 /* A batch ends early when its replies have this many bytes. */
 #define REPLIES_MAX (256 << 10)
-/* With STORE_BRIEF, only the senior replica sends a result that is larger. */
+/* With STORE_BRIEF, only the sequencer sends a result that is larger. */
 #define BRIEF_MAX 2048
+/* A follower sends no result to a client for which so many bytes wait already. */
+#define CLIENT_BACKLOG_MAX (256 << 10)
 /* A held poll counts as its request plus POLL_COST bytes against two limits. */
 #define POLL_COST 4096
 #define POLL_BYTES_MAX (32 << 20)
 #define POLL_CLIENT_BYTES_MAX (2 << 20)
 
-/* In rsm.replies, this precedes @len bytes of a reply. */
+#define MALFORMED "the request is malformed"
+
+/* In rsm.replies, this precedes @len bytes of a reply, or without @query, a STORE_RESULT. */
 struct queued_reply {
 	struct kit_addr to;
 	uint32_t query;
@@ -53,7 +58,7 @@ static enum store_status result_status(const struct rsm *r,
 
 	if (r->result.len > GSOCK_CALL_MAX)
 		return STORE_TOO_BIG;
-	if (brief && r->result.len > BRIEF_MAX && !rsm_senior(r))
+	if (brief && r->result.len > BRIEF_MAX && !rq->query)
 		return STORE_OMITTED;
 	return STORE_OK;
 }
@@ -79,6 +84,10 @@ static void queue_reply(struct rsm *r, const struct request *rq,
 	has_text = status == STORE_REFUSED || status == STORE_WAIT;
 
 	put_bytes(b, &head, sizeof(head));
+	if (!rq->query) {
+		put_num(b, STORE_RESULT, 1);
+		put_num(b, rq->attempt, 8);
+	}
 	put_num(b, status, 1);
 	put_num(b, position < 0 ? 0 : position, 1);
 	put_num(b, roster_voters(&r->disk.roster), 1);
@@ -149,16 +158,18 @@ static size_t send_reply(struct rsm *r, size_t at)
 	/* The replies to one node can share a packet. */
 	dest.more = queued_for(r, next, head.to.node);
 	dest.reply.id = head.query;
-	if (status >= STORE_WAIT)
+	if (head.query && status >= STORE_WAIT)
 		dest.reply.reason = GROUP_REASON_DECLINED;
 
 	/* A client repeats its call if the reply cannot be sent. */
-	kit_send(r->sock, &dest, reply, head.len);
+	if (head.query || kit_backlog(r->sock, &head.to) < CLIENT_BACKLOG_MAX)
+		kit_send(r->sock, &dest, reply, head.len);
 	return next;
 }
 
 int calls_flush(struct rsm *r)
 {
+	uint64_t began_at = r->batch_bytes ? kit_now(r->loop) : 0;
 	size_t at = 0;
 	int err;
 
@@ -167,6 +178,8 @@ int calls_flush(struct rsm *r)
 	 * disk, and will survive a power failure (R1).
 	 */
 	err = log_commit(r);
+	if (began_at)
+		failover_note_commit(r, kit_now(r->loop) - began_at);
 	if (!err && (r->replies.failed || r->result.failed))
 		err = rsm_nomem(r);
 
@@ -178,7 +191,7 @@ int calls_flush(struct rsm *r)
 	return err;
 }
 
-static int flush_if_full(struct rsm *r)
+int calls_flush_if_full(struct rsm *r)
 {
 	/* The log and the state each have the bytes, and both pass through the WAL. */
 	bool fills_wal = 2 * r->batch_bytes > r->volume.wal_limit;
@@ -188,8 +201,7 @@ static int flush_if_full(struct rsm *r)
 	return 0;
 }
 
-/* Reply that @rq was not executed, and what the replica waits for. */
-static void decline(struct rsm *r, const struct request *rq)
+void calls_decline(struct rsm *r, const struct request *rq)
 {
 	char reason[REASON_MAX];
 
@@ -227,7 +239,7 @@ static int try_poll(struct rsm *r, struct poll *poll)
 
 	calls_reply(r, &poll->request, STORE_OK, r->disk.durable);
 	drop_poll(r, poll);
-	return flush_if_full(r);
+	return calls_flush_if_full(r);
 }
 
 int calls_poll(struct rsm *r)
@@ -257,7 +269,7 @@ void calls_expire(struct rsm *r, bool all)
 			continue;
 		}
 
-		decline(r, &poll->request);
+		calls_decline(r, &poll->request);
 		drop_poll(r, poll);
 	}
 }
@@ -280,7 +292,7 @@ static bool make_room_for_poll(struct rsm *r, const struct request *rq)
 		client_bytes += poll_cost(&poll->request);
 		if (count > 2 * KIT_POLLS_MAX ||
 		    client_bytes > POLL_CLIENT_BYTES_MAX) {
-			decline(r, &poll->request);
+			calls_decline(r, &poll->request);
 			drop_poll(r, poll);
 		}
 	}
@@ -310,10 +322,9 @@ static int hold_poll(struct rsm *r, const struct request *rq)
 	 * A poll waits for the durable index, which grows with the ACKs of all
 	 * replicas. Ask them, by an ACK, not to delay theirs (R9).
 	 */
-	if (!r->fast_ack_ticks)
+	if (!r->poll_ticks)
 		r->must_ack = true;
 	r->poll_ticks = SILENT_TICKS;
-	r->fast_ack_ticks = SILENT_TICKS;
 
 	return try_poll(r, poll);
 }
@@ -327,6 +338,10 @@ static void reply_as_voter(struct rsm *r, const struct request *rq,
 {
 	/* Until all founders have a term, the store could be created again (R6). */
 	bool established = r->saved_durable != 0;
+
+	/* The client counts the replies of the voters, and waits for the sequencer's. */
+	if (!rsm_votes(r) && !rq->query)
+		return;
 
 	if (!established || !rsm_votes(r))
 		status = STORE_UNCOUNTED;
@@ -384,17 +399,21 @@ static int reply_from_log(struct rsm *r, const struct request *rq,
 
 /*
  * Execute a write at most once (R7). If an earlier attempt was executed, its entry
- * follows the index @since.
+ * follows the index @rq->since.
  */
-static int write_call(struct rsm *r, const struct request *rq,
-		      const struct entry *entry, uint64_t since)
+static int write_call(struct rsm *r, const struct request *rq)
 {
+	const struct entry entry = { .term = r->disk.term,
+				     .kind = ENTRY_CALL,
+				     .client = rq->client,
+				     .seq = rq->seq,
+				     .data = rq->data };
 	sqlite3_stmt *find = r->sql[SQL_FIND];
+	uint64_t since = rq->since;
 	int found, err;
 
 	if (rq->flags & STORE_RETRY) {
-		found = db_step(&r->db, find, "nnn", since, entry->client,
-				entry->seq);
+		found = db_step(&r->db, find, "nnn", since, rq->client, rq->seq);
 		if (found < 0)
 			return found;
 		if (found)
@@ -411,7 +430,7 @@ static int write_call(struct rsm *r, const struct request *rq,
 		}
 	}
 
-	err = append_call(r, rq, entry);
+	err = append_call(r, rq, &entry);
 	if (err)
 		return err;
 
@@ -423,7 +442,7 @@ static int write_call(struct rsm *r, const struct request *rq,
 }
 
 /* Execute a STORE_READ, a STORE_STALE, or a STORE_PING, which reads nothing. */
-static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
+static int read_call(struct rsm *r, const struct request *rq)
 {
 	int err;
 
@@ -432,7 +451,7 @@ static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
 	if (err)
 		return err;
 
-	if (type != STORE_PING) {
+	if (rq->type != STORE_PING) {
 		err = r->ops->query(r->arg, rq->data, &r->result);
 		err = log_callback(r, err);
 		if (err)
@@ -440,7 +459,7 @@ static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
 	}
 
 	/* Any one replica can serve a stale read, even a spare. */
-	if (type == STORE_STALE)
+	if (rq->type == STORE_STALE)
 		calls_reply(r, rq, STORE_OK, r->disk.index);
 	else
 		reply_as_voter(r, rq, STORE_OK, r->disk.index, r->disk.hash);
@@ -448,16 +467,15 @@ static int read_call(struct rsm *r, const struct request *rq, unsigned int type)
 }
 
 /*
- * Return whether the replica's phase permits a request of @type. It has no
- * state while JOINING or DAMAGED, and an open term only while SERVING. @safe says that the
- * request was multicast in safe order.
+ * Return whether the replica's phase permits @rq, which goes to no sequencer. It has no
+ * state while JOINING or DAMAGED.
  */
-static bool can_execute(const struct rsm *r, unsigned int type, bool safe)
+static bool can_execute(const struct rsm *r, const struct request *rq)
 {
 	/* A trimmed state cannot go back to the last durable one (R20). */
 	bool has_durable_state = r->disk.durable >= r->trim_index;
 
-	switch (type) {
+	switch (rq->type) {
 	case STORE_ADMIN:
 		return r->phase != JOINING;
 	case STORE_STALE:
@@ -466,34 +484,33 @@ static bool can_execute(const struct rsm *r, unsigned int type, bool safe)
 	case STORE_POLL:
 		return r->phase == SERVING && has_durable_state;
 	default:
-		/*
-		 * The client chooses the order. In any but safe order, a
-		 * partitioned replica could log another call at the same term
-		 * and index (R1).
-		 */
-		return r->phase == SERVING && safe;
+		return true;
 	}
 }
 
 /*
- * Compare the position that the client has @seen with this log. Return 1 after declining
+ * Compare the position that the client has seen with this log. Return 1 after declining
  * @rq, 0 if it may be executed, or an error. For a ping, a difference is the result.
  */
-static int check_position(struct rsm *r, const struct request *rq,
-			  unsigned int type, const struct store_position *seen)
+static int check_position(struct rsm *r, const struct request *rq)
 {
+	struct store_position seen = rq->seen;
 	bool includes;
 	int err;
 
 	/* Only a write must name its store, so that no other store repeats it (N2). */
-	if (!seen->store && type != STORE_WRITE)
+	if (!seen.store && rq->type != STORE_WRITE)
 		return 0;
 
-	err = origin_includes(r, seen, &includes);
+	/* A term is never rolled back, so this replica merely lags behind a majority. */
+	if (rq->type == STORE_POLL && seen.term == r->stream.term)
+		seen.index = 0;
+
+	err = origin_includes(r, &seen, &includes);
 	if (err || includes)
 		return err;
 
-	if (type == STORE_PING) {
+	if (rq->type == STORE_PING) {
 		put_num(&r->result, true, 1);
 		return 0;
 	}
@@ -502,90 +519,127 @@ static int check_position(struct rsm *r, const struct request *rq,
 }
 
 /* Decline @rq because the store is on hold (N4). */
-static void hold_back(struct rsm *r, const struct request *rq,
-		      unsigned int type)
+static void hold_back(struct rsm *r, const struct request *rq)
 {
 	/*
 	 * A client that probes knows that its write was not executed, so the write
 	 * need not end with an unknown outcome when the store gets its new id.
 	 */
-	if (type == STORE_WRITE && !(rq->flags & STORE_OPERATOR))
+	if (rq->type == STORE_WRITE && !(rq->flags & STORE_OPERATOR))
 		calls_reply(r, rq, STORE_CHANGED, 0);
 	else
-		decline(r, rq);
+		calls_decline(r, rq);
 }
 
-static int execute(struct rsm *r, const struct request *rq, unsigned int type,
-		   const struct entry *entry, uint64_t since,
-		   const struct store_position *seen)
+/* Return whether @rq is complete only with the replies of a majority. */
+static bool needs_majority(const struct request *rq)
+{
+	return rq->type >= STORE_WRITE && rq->type <= STORE_PING;
+}
+
+static int dispatch(struct rsm *r, const struct request *rq)
 {
 	int declined;
 
-	if (type == STORE_ADMIN)
-		return admin_request(r, rq);
-
-	if (origin_holds_back(r, rq, type, entry->client)) {
-		hold_back(r, rq, type);
+	/* A write is checked only after the search for an earlier attempt (SP3). */
+	if (rq->type != STORE_WRITE &&
+	    !version_admits(r, rq->type, rq->version)) {
+		reply_rejected(r, rq, needs_majority(rq));
 		return 0;
 	}
 
-	declined = check_position(r, rq, type, seen);
+	if (rq->type == STORE_ADMIN)
+		return admin_request(r, rq);
+
+	if (origin_holds_back(r, rq, rq->type, rq->client)) {
+		hold_back(r, rq);
+		return 0;
+	}
+
+	declined = check_position(r, rq);
 	if (declined)
 		return declined < 0 ? declined : 0;
 
-	if (type == STORE_WRITE)
-		return write_call(r, rq, entry, since);
-	if (type == STORE_POLL)
+	if (rq->type == STORE_WRITE)
+		return write_call(r, rq);
+	if (rq->type == STORE_POLL)
 		return hold_poll(r, rq);
-	return read_call(r, rq, type);
+	return read_call(r, rq);
 }
 
-int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
-		  struct rbuf b)
+static int execute(struct rsm *r, const struct request *rq)
 {
-	struct request rq = { .from = msg->from, .query = msg->query };
-	struct entry entry = { .term = r->disk.term, .kind = ENTRY_CALL };
-	bool known_type = type >= STORE_WRITE && type <= STORE_ADMIN;
-	bool needs_majority = type <= STORE_PING;
-	struct store_position seen;
-	uint64_t since;
-	bool malformed;
-	int err = 0;
-
-	/* No version may change this header (U4). */
-	rq.version = store_version_of(get_num(&b, 4));
-	rq.flags = get_num(&b, 1);
-	entry.client = get_num(&b, 8);
-	entry.seq = get_num(&b, 8);
-	since = get_num(&b, 8);
-	seen.store = get_num(&b, 8);
-	seen.term = get_num(&b, 8);
-	seen.index = get_num(&b, 8);
-	rq.data = b;
-	entry.data = b;
-
-	/* A client that takes a single reply has no second source for the result. */
-	if (!needs_majority)
-		rq.flags &= ~STORE_BRIEF;
-
-	/* A newer client may use what is unknown here, and must be told so. */
-	malformed = !known_type || rq.flags & ~STORE_FLAGS ||
-		    b.len > GSOCK_CALL_MAX;
-	if (rq.version.format > r->disk.version.format)
-		malformed = false;
+	int err;
 
 	r->result.len = 0;
-	if (b.failed || malformed)
-		calls_explain(r, &rq, STORE_REFUSED,
-			      "the request is malformed");
-	else if (known_type && !can_execute(r, type, msg->safe))
-		decline(r, &rq);
-	else if (type != STORE_WRITE && !version_admits(r, type, rq.version))
-		reply_rejected(r, &rq, needs_majority);
-	else
-		err = execute(r, &rq, type, &entry, since, &seen);
+	err = dispatch(r, rq);
 	if (err)
 		return err;
+	return calls_flush_if_full(r);
+}
 
-	return flush_if_full(r);
+/* Fill in @rq, apart from its sender. Return false if @b is truncated or too long. */
+static bool parse_request(struct request *rq, struct rbuf b)
+{
+	/* No version may change this header (U4). */
+	rq->type = get_num(&b, 1);
+	rq->version = store_version_of(get_num(&b, 4));
+	rq->flags = get_num(&b, 1);
+	rq->client = get_num(&b, 8);
+	rq->seq = get_num(&b, 8);
+	rq->since = get_num(&b, 8);
+	rq->seen.store = get_num(&b, 8);
+	rq->seen.term = get_num(&b, 8);
+	rq->seen.index = get_num(&b, 8);
+	rq->attempt = get_num(&b, 8);
+	rq->term = get_num(&b, 8);
+	rq->data = b;
+
+	/* A client that takes a single reply has no second source for the result. */
+	if (!needs_majority(rq))
+		rq->flags &= ~STORE_BRIEF;
+	return !b.failed && b.len <= GSOCK_CALL_MAX;
+}
+
+/* Return whether @rq has an unknown type or flag, although the store has its version. */
+static bool is_unknown(const struct rsm *r, const struct request *rq)
+{
+	/* A newer client may use what is unknown here, and must be told so. */
+	if (rq->version.format > r->disk.version.format)
+		return false;
+	return rq->type < STORE_WRITE || rq->type > STORE_ADMIN ||
+	       rq->flags & ~STORE_FLAGS;
+}
+
+int calls_execute(struct rsm *r, struct kit_addr from, uint32_t query,
+		  struct rbuf message)
+{
+	struct request rq = { .from = from, .query = query };
+
+	/* The sequencer has checked that, but the version may have risen since. */
+	if (!parse_request(&rq, message) || !needs_majority(&rq) ||
+	    is_unknown(r, &rq)) {
+		calls_explain(r, &rq, STORE_REFUSED, MALFORMED);
+		return 0;
+	}
+	return execute(r, &rq);
+}
+
+int calls_receive(struct rsm *r, const struct kit_msg *msg)
+{
+	struct request rq = { .from = msg->from, .query = msg->query };
+	struct rbuf message = rbuf_of(msg->data, msg->len);
+
+	if (!parse_request(&rq, message) || is_unknown(r, &rq)) {
+		calls_explain(r, &rq, STORE_REFUSED, MALFORMED);
+		return calls_flush_if_full(r);
+	}
+
+	if (needs_majority(&rq))
+		return sequencer_take_call(r, &rq, message);
+	if (can_execute(r, &rq))
+		return execute(r, &rq);
+
+	calls_decline(r, &rq);
+	return calls_flush_if_full(r);
 }

@@ -5,7 +5,7 @@
  * A replica that finds damage closes its database, and joins again as a member without a
  * state. It neither votes nor donates, and only reports itself in each tick:
  *
- *	damaged replica                    senior replica, and the other voters
+ *	damaged replica                    sequencer, and the other voters
  *	   |-- DAMAGED -------------------->|  all scrub their disks
  *	   |                                |  log the removal of the damaged disk
  *	   |<------------------- RELEASE ---|  once that is durable
@@ -491,7 +491,7 @@ int damage_supervise(struct rsm *r)
 	struct peer *p;
 	int position, err;
 
-	if (!damage_is_reported(r) || r->replacing || !rsm_senior(r))
+	if (!damage_is_reported(r) || r->replacing || !rsm_sequencer(r))
 		return 0;
 	/* Until its removal is durable, a disk may be needed for a majority. */
 	if (!roster_settled(r))

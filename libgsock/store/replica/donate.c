@@ -6,14 +6,11 @@
  * The stream is a sequence of frames, each a blob. The first has the summary of the
  * donor's disk, and each other one row.
  *
- * The donor's event is the kernel's request to send the state, and has a fixed
- * place among the calls. It carries the joiner's hint: its store id, and the
- * term and index of its last entry. If this log has that entry, the transfer is
- * incremental, and has only the later entries. A closed replica is one without
- * an open term.
+ * The joiner's hint says whether it needs the rows. Otherwise it only learns the
+ * open term and its sequencer, from whose log it then catches up (follow.c).
  *
- * The donor verifies what it reads: each entry by its hash, and each table by its sum. It
- * completes no transfer in which it has met damage (R17).
+ * The donor verifies each table that it reads by its sum, and completes no transfer in
+ * which it has met damage (R17).
  */
 #include "replica/replica.h"
 
@@ -28,7 +25,6 @@
  * @db: the snapshot
  * @rows: yields the rest of the current table, or is NULL at the end
  * @table: the number of that table
- * @from: only the log after this index is sent; 0 for all tables
  * @unsent: the sums of the snapshot, less the rows that were sent
  * @frame: the frame that is being encoded
  * @out: the frames that are being written
@@ -41,7 +37,6 @@ struct donation {
 	struct db db;
 	sqlite3_stmt *rows;
 	unsigned int table;
-	uint64_t from;
 	struct sums unsent;
 	struct wbuf frame;
 	struct wbuf out;
@@ -93,23 +88,6 @@ static void put_value(struct wbuf *frame, sqlite3_stmt *row, int column)
 	}
 }
 
-/* The recipient applies an entry itself, and so computes the columns that are left out. */
-static int put_entry(struct donation *d)
-{
-	int data = sqlite3_column_count(d->rows) - 1;
-	int i, err;
-
-	err = log_verify_entry(&d->db, d->rows);
-	if (err)
-		return err;
-
-	put_num(&d->frame, d->table, 1);
-	for (i = 0; i < LOG_HASH; i++)
-		put_value(&d->frame, d->rows, i);
-	put_value(&d->frame, d->rows, data);
-	return end_frame(d);
-}
-
 static int put_row(struct donation *d)
 {
 	uint64_t hash;
@@ -131,21 +109,15 @@ static int put_row(struct donation *d)
 static int select_table(struct donation *d)
 {
 	const char *table = rsm_table(d->rsm, d->table);
-	bool incremental = d->from != 0;
 	char *sql;
 	int err;
 
 	sqlite3_finalize(d->rows);
 	d->rows = NULL;
-	if (!table || (incremental && d->table != TABLE_LOG))
+	if (!table)
 		return 0;
 
-	if (incremental)
-		sql = sqlite3_mprintf("SELECT * FROM log WHERE idx > %lld",
-				      (long long)d->from);
-	else
-		sql = sqlite3_mprintf("SELECT * FROM %s", table);
-
+	sql = sqlite3_mprintf("SELECT * FROM %s", table);
 	err = db_prepare(&d->db, sql, &d->rows);
 	sqlite3_free(sql);
 	return err;
@@ -153,7 +125,7 @@ static int select_table(struct donation *d)
 
 static int end_table(struct donation *d)
 {
-	if (!d->from && d->unsent.table[d->table])
+	if (d->unsent.table[d->table])
 		return sums_mismatch(d->rsm, d->table);
 
 	d->table++;
@@ -173,12 +145,7 @@ static int encode_chunk(struct donation *d)
 		if (found < 0)
 			return found;
 
-		if (!found)
-			err = end_table(d);
-		else if (d->from)
-			err = put_entry(d);
-		else
-			err = put_row(d);
+		err = found ? put_row(d) : end_table(d);
 		if (err)
 			return err;
 	}
@@ -191,7 +158,7 @@ static void on_writable(void *arg)
 	ssize_t n;
 	int err;
 
-	if (d->rows && !d->from && damage_disputed(d->rsm)) {
+	if (d->rows && damage_disputed(d->rsm)) {
 		drop(d);
 		return;
 	}
@@ -219,67 +186,38 @@ static void on_writable(void *arg)
 		drop(d);
 }
 
-/*
- * Find the index up to which the log of the joiner with @hint equals this one, or 0.
- * Logs that have an entry of the same term and index agree up to that entry (R5).
- */
-static int find_common_index(struct rsm *r, const uint8_t *hint,
-			     uint64_t *common)
+/* Return what this replica can tell a joiner, which asks for the tables if @full. */
+static enum donor_state donor_state(const struct rsm *r, bool full)
 {
-	struct rbuf b = rbuf_of(hint, GROUP_HINT_LEN);
-	uint64_t id = get_num(&b, 8);
-	uint64_t term = get_num(&b, 8);
-	uint64_t index = get_num(&b, 8);
-	uint64_t own_term;
-	int err;
-
-	*common = 0;
-	err = log_term(r, index, &own_term);
-	if (err)
-		return err;
-
-	/* The joiner's state at that index has rows that this one has dropped (R20). */
-	if (index == r->trim_index)
-		return 0;
-
-	if (id == r->disk.id && term && term == own_term)
-		*common = index;
-	return 0;
-}
-
-/* Return whether this replica may send the log after @from, or with 0, all tables. */
-static enum donor_state donor_state(const struct rsm *r, uint64_t from)
-{
-	bool serving = r->phase == SERVING;
+	bool has_open_term = rsm_term_is_open(r);
 
 	/*
 	 * A closed replica sends no rows. The joiner's disk may be the most recent
 	 * one, and must not be overwritten before the disks are compared (R3).
 	 */
-	if (!serving)
+	if (!has_open_term)
 		return DONOR_CLOSED;
+	if (full && r->phase == CATCHING_UP)
+		return DONOR_BEHIND;
 
 	/*
 	 * A copy of a disputed state would give it a majority by chance. A joiner that
 	 * applies entries forms an opinion of its own (R16).
 	 */
-	if (!from && damage_disputed(r))
+	if (full && damage_disputed(r))
 		return DONOR_DISPUTED;
 	return DONOR_SERVING;
 }
 
 int donate_start(struct rsm *r, const uint8_t *hint)
 {
+	bool full = hint[0];
 	enum donor_state state;
 	struct donation *d;
-	uint64_t from;
 	int err;
 
-	/* The snapshot must include every call that precedes the joiner's view. */
+	/* The snapshot must have all that the summary describes. */
 	err = calls_flush(r);
-	if (err)
-		return err;
-	err = find_common_index(r, hint, &from);
 	if (err)
 		return err;
 
@@ -287,7 +225,6 @@ int donate_start(struct rsm *r, const uint8_t *hint)
 	if (!d)
 		return rsm_nomem(r);
 	d->rsm = r;
-	d->from = from;
 	d->unsent = r->sums;
 	LIST_INSERT_HEAD(&r->donations, d, link);
 
@@ -297,15 +234,16 @@ int donate_start(struct rsm *r, const uint8_t *hint)
 		return 0;
 	}
 
-	state = donor_state(r, from);
+	state = donor_state(r, full);
 	put_num(&d->frame, state, 1);
 	put_num(&d->frame, r->disk.id, 8);
 	put_num(&d->frame, store_version_number(r->disk.version), 4);
-	put_num(&d->frame, d->from, 8);
+	put_num(&d->frame, r->stream.term, 8);
+	store_put_addr(&d->frame, r->stream.sequencer);
 	disk_put(&d->frame, &r->disk);
 	sums_put(&d->frame, r, SUMS_ALL);
 	err = end_frame(d);
-	if (err || state != DONOR_SERVING)
+	if (err || !full || state != DONOR_SERVING)
 		return err;
 
 	err = db_snapshot(&d->db, &r->db);

@@ -3,9 +3,9 @@
  * Receiving the state, in one transaction, so that a broken transfer changes
  * nothing.
  *
- * The donor (donate.c) first sends the summary of its disk: the store id, the
- * promised term, and the term and index of its last entry. Then come all tables
- * or, in an incremental transfer, the entries that this log lacks. A replica
+ * The donor (donate.c) first sends the open term, its sequencer, and the summary
+ * of its disk. Then come all tables, if this replica has asked for them. In either
+ * case, it then catches up from the sequencer's log (follow.c). A replica
  * that refuses the state says hello: it multicasts its own summary, which makes
  * all replicas compare their disks (recover.c).
  *
@@ -30,7 +30,8 @@
  * @input: what was read, from the start of a frame
  * @started: the first frame was read
  * @accepted: the transaction is open. Otherwise the rows are ignored.
- * @from: only the log after this index arrives; 0 for all tables
+ * @term: the open term, if this replica can take part in it, or else 0
+ * @sequencer: of that term
  * @disk: the donor's disk
  * @sums: the sums of its tables
  * @durable_term: the term of this disk's entry at its durable index
@@ -44,7 +45,8 @@ struct install {
 	struct wbuf input;
 	bool started;
 	bool accepted;
-	uint64_t from;
+	uint64_t term;
+	struct kit_addr sequencer;
 	struct disk disk;
 	struct sums sums;
 	uint64_t durable_term;
@@ -129,9 +131,6 @@ static int accept_state(struct rsm *r, struct install *in)
 		return err;
 	in->accepted = true;
 
-	if (in->from)
-		return 0;
-
 	volume_protect_reserve(r);
 	err = empty_tables(r);
 	if (err)
@@ -150,6 +149,7 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 	uint64_t store = get_num(&b, 8);
 	struct store_version version = store_version_of(get_num(&b, 4));
 	bool readable;
+	uint64_t term;
 	int err;
 
 	/* The fields so far are the same in all versions (U3). */
@@ -162,12 +162,13 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 	if (err || !readable)
 		return err;
 
-	in->from = get_num(&b, 8);
+	term = get_num(&b, 8);
+	in->sequencer = store_get_addr(&b);
 	disk_get(&b, &in->disk);
-	if (!sums_get(b, &in->sums) || (in->from && in->from != own->index))
+	if (!sums_get(b, &in->sums))
 		return REJOIN;
 	in->disk.version = version;
-	r->donor_disputed = false;
+	r->last_donor = DONOR_CLOSED;
 
 	/* A closed group overwrites no disk before the disks are compared (R3). */
 	if (state == DONOR_CLOSED)
@@ -180,43 +181,27 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 	if (err)
 		return err;
 
-	/* A state that is older than this disk or its promise may lack calls (R5). */
-	if (own->promised > donor->term || disk_newer(own, donor))
+	/* A term below the promise of this disk may lack calls (R5). */
+	if (own->promised > term)
 		return 0;
+	if (!r->needs_state) {
+		in->term = term;
+		return 0;
+	}
+
+	/* No donor may ever reach the end of a trimmed log, which must then be compared. */
+	if (disk_newer(own, donor) && rsm_is_trimmed(r))
+		return 0;
+	if (disk_newer(own, donor))
+		state = DONOR_BEHIND;
 
 	/* Ask again later, when a majority may have agreed on a state (R16). */
-	r->donor_disputed = state != DONOR_SERVING;
-	if (r->donor_disputed)
+	r->last_donor = state;
+	if (state != DONOR_SERVING)
 		return REJOIN;
 
+	in->term = term;
 	return accept_state(r, in);
-}
-
-/* Take a value of a row, which must be an integer. */
-static uint64_t get_integer(struct rbuf *b)
-{
-	if (get_num(b, 1) != SQLITE_INTEGER)
-		b->failed = true;
-	return get_num(b, 8);
-}
-
-/* Log and apply the next entry of an incremental transfer. */
-static int take_entry(struct rsm *r, struct rbuf b)
-{
-	uint64_t table = get_num(&b, 1);
-	uint64_t index = get_integer(&b);
-	struct entry entry;
-
-	entry.term = get_integer(&b);
-	entry.kind = get_integer(&b);
-	entry.client = get_integer(&b);
-	entry.seq = get_integer(&b);
-	get_num(&b, 1); /* the type of the data */
-	entry.data = get_blob(&b);
-	if (!rbuf_done(&b) || table != TABLE_LOG || index != r->disk.index + 1)
-		return REJOIN;
-
-	return log_append(r, &entry);
 }
 
 /* Return the SQL that inserts a row, for sqlite3_free(), or NULL without memory. */
@@ -318,7 +303,7 @@ static int take_frame(struct rsm *r, struct install *in, struct rbuf frame)
 		return take_summary(r, in, frame);
 	if (!in->accepted)
 		return 0;
-	return in->from ? take_entry(r, frame) : take_row(r, in, frame);
+	return take_row(r, in, frame);
 }
 
 /* Consume the complete frames of the input, and keep the rest. */
@@ -410,29 +395,18 @@ static int verify_rows(struct rsm *r, const struct install *in)
 static int commit_state(struct rsm *r, struct install *in)
 {
 	uint64_t own_durable = r->disk.durable;
-	bool full = !in->from;
 	int err;
 
 	err = sums_check_tracking(r);
 	if (err)
 		return err;
 
-	if (full) {
-		err = verify_rows(r, in);
-		if (err)
-			return err;
-		err = protect_entries(r, in);
-		if (err)
-			return err;
-	} else if (r->disk.index != in->disk.index) {
-		return REJOIN;
-	}
-
-	/* If the entries have led to another state here, the ACKs will settle it (R16). */
-	if (!full && r->disk.hash != in->disk.hash) {
-		in->disk.hash = r->disk.hash;
-		in->disk.durable = own_durable;
-	}
+	err = verify_rows(r, in);
+	if (err)
+		return err;
+	err = protect_entries(r, in);
+	if (err)
+		return err;
 
 	/* The disk keeps its own id (R11), and what it knows to be durable. */
 	in->disk.disk_id = r->disk.disk_id;
@@ -443,32 +417,32 @@ static int commit_state(struct rsm *r, struct install *in)
 	if (err)
 		return err;
 
-	/* A full transfer has replaced the tables behind the state machine's back. */
-	if (full) {
-		err = log_load(r);
-		if (err)
-			return err;
-		scrub_start(r, true);
-	}
+	/* The tables were replaced behind the state machine's back. */
+	err = log_load(r);
+	if (err)
+		return err;
+	scrub_start(r, true);
 
 	/* The transaction becomes the batch, and so gets the checks of every commit. */
 	r->batch = true;
 	in->accepted = false;
 	r->received = in->bytes;
+	r->needs_state = false;
 	return log_commit(r);
 }
 
-/* The donor has sent everything. Serve its state, or if that was refused, say hello. */
+/* The donor has sent everything. Follow its term, or if that was refused, say hello. */
 static int finish_transfer(struct rsm *r, struct install *in)
 {
 	bool truncated = !in->started || in->input.len;
-	bool accepted = in->accepted;
+	struct kit_addr sequencer = in->sequencer;
+	uint64_t term = in->term;
 	int err;
 
 	if (truncated)
 		return REJOIN;
 
-	if (accepted) {
+	if (in->accepted) {
 		err = commit_state(r, in);
 		if (err)
 			return err;
@@ -482,12 +456,11 @@ static int finish_transfer(struct rsm *r, struct install *in)
 		return REJOIN;
 	install_stop(r, false);
 
-	if (!accepted)
+	if (!term)
 		return recover_close(r);
 
 	r->backoff = 0;
-	ack_serve(r);
-	return recover_view(r);
+	return recover_follow(r, term, sequencer);
 }
 
 /* Read from the transfer, through the buffer @chunk of CHUNK bytes. */

@@ -5,7 +5,7 @@
  * The summary (struct disk) has the ids of this database and of its store, the
  * highest term that the replica has promised, the end of the log, and the
  * roster, which lists the disks that vote. Entries up to its durable index are
- * known to be on a majority of those. The rules R1 to R21 are in toolkit.rst.
+ * known to be on a majority of those. The rules R1 to R28 are in toolkit.rst.
  *
  * The stamp (stamp.c) is a small file beside the database that reveals whether it
  * has lost commits or was copied. A disk is fenced, and never used again, once an
@@ -65,6 +65,7 @@ static const char *const statements[SQL_COUNT] = {
 		("SELECT idx, result, hash FROM log WHERE idx > ?"
 		 " AND client = ? AND seq = ? AND kind = 0 ORDER BY idx DESC"),
 	[SQL_HASH] = "SELECT hash FROM log WHERE idx = ?",
+	[SQL_FEED] = "SELECT * FROM log WHERE idx > ?",
 };
 
 void disk_put(struct wbuf *b, const struct disk *disk)

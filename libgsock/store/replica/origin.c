@@ -209,7 +209,5 @@ int origin_set(struct rsm *r, const struct request *rq, struct rbuf args)
 		return 0;
 
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
-	if (!rsm_votes(r))
-		return 0;
 	return rsm_propose_roster(r, &roster);
 }

@@ -2,15 +2,15 @@
 /*
  * Closing a term and agreeing on the next: rules R3 to R6 of toolkit.rst, after the
  * recovery of Zab (Junqueira, Reed and Serafini, 2011). All replicas of a view read the
- * same VOTE messages in the same order, so all find the same winner without a leader.
+ * same VOTE messages in the same order, so all find the same winner and the same sequencer.
  *
- * A recovery lies within one view, and has three steps:
+ * A recovery lies within one view, in which it is one round. It has three steps:
  *
  *  1. Each closed replica says hello: it sends a VOTE with the summary of its disk.
  *  2. Once the hellos suffice for a term, each voter writes a new term to its disk, and
  *     promises it in a second VOTE.
- *  3. Once a majority has promised the same term, the most recent disks begin it. The
- *     other replicas join again, and receive the state.
+ *  3. Once a majority has promised the same term, the most recent disks begin it, and
+ *     one of them is its sequencer. The other replicas catch up from that one's log.
  *
  * A term is a period in which one sequence of calls is logged, and its number
  * serves as a ballot does in Paxos. A replica without an open term is closed. A
@@ -22,6 +22,8 @@
 
 /* How long a majority waits for the other replicas, and a new term for a majority. */
 #define ABSENT_MS 1000
+/* How long a failover waits for a voter that is neither gone nor known to be slow. */
+#define FAILOVER_MS 30
 /* In place of a promised term, this stands for a hello. */
 #define HELLO 0
 
@@ -36,10 +38,10 @@ static uint64_t next_term(uint64_t term, uint64_t nonce)
 	return counter << TERM_COUNTER_SHIFT | (uint32_t)nonce;
 }
 
-static void start_absence_timer(struct rsm *r)
+static void start_absence_timer(struct rsm *r, uint64_t ms)
 {
 	if (!r->absence.pending)
-		kit_timer_start(r->loop, &r->absence, ABSENT_MS);
+		kit_timer_start(r->loop, &r->absence, ms);
 }
 
 /* Multicast the summary of the disk, with the promised @term or with HELLO. */
@@ -55,11 +57,13 @@ static int send_vote(struct rsm *r, uint64_t term)
 	rsm_message(r, &b, STORE_VOTE);
 	put_num(&b, r->view.epoch, 8);
 	put_num(&b, r->view.seq, 8);
+	put_num(&b, r->round, 4);
 	put_num(&b, kit_random(r->loop), 8);
 	put_num(&b, term, 8);
 	disk_put(&b, &r->disk);
 	damage_record_put(&b, r);
 	put_num(&b, rsm_is_trimmed(r), 1);
+	put_num(&b, failover_slow_ranks(r), 2);
 	return rsm_multicast(r, &b);
 }
 
@@ -72,6 +76,12 @@ int recover_close(struct rsm *r)
 		kit_timer_stop(r->loop, &r->absence);
 		r->absence_expired = false;
 	}
+	if (rsm_term_is_open(r))
+		failover_end_term(r);
+	if (!roster_quorum_present(r, &r->disk.roster))
+		r->was_current = false;
+
+	sequencer_stop(r);
 	r->phase = CLOSED;
 	r->dirty = true;
 
@@ -97,10 +107,10 @@ int recover_check_quorum(struct rsm *r)
 		return recover_close(r);
 
 	/*
-	 * The term may just have begun. The replicas with older disks then leave
+	 * The term may just have begun. The replicas with older disks may leave
 	 * only to join again, so give them time to return.
 	 */
-	start_absence_timer(r);
+	start_absence_timer(r, ABSENT_MS);
 	return 0;
 }
 
@@ -117,8 +127,9 @@ int recover_view(struct rsm *r)
 		return recover_close(r);
 	}
 
-	/* A new member has yet to learn of this replica's disk and index. */
-	r->must_ack = true;
+	/* Only its sequencer knows the stream of a term, so no other may go on (R22). */
+	if (rsm_term_is_open(r) && !rsm_sequencer_peer(r))
+		return recover_close(r);
 	return recover_check_quorum(r);
 }
 
@@ -216,7 +227,7 @@ static bool all_voters_said_hello(const struct rsm *r,
 	return true;
 }
 
-/* Return the highest term that a member has promised in this view, or 0. */
+/* Return the highest term that a member has promised in this round, or 0. */
 static uint64_t highest_vote(const struct rsm *r)
 {
 	const struct peer *p;
@@ -226,6 +237,40 @@ static uint64_t highest_vote(const struct rsm *r)
 		if (p->vote > term)
 			term = p->vote;
 	return term;
+}
+
+/* Return whether a voter that is present, and not known to be slow, has yet to say hello. */
+static bool fast_voter_is_unheard(const struct rsm *r,
+				  const struct roster *roster)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		if (!p->hello && !p->timing.slow_since &&
+		    roster_lists(roster, p->name, p->disk_id))
+			return true;
+	return false;
+}
+
+/* Return whether to wait for further hellos, although those so far elect @best. */
+static bool waits_for_voters(struct rsm *r, const struct disk *best)
+{
+	if (all_voters_said_hello(r, &best->roster))
+		return false;
+
+	/* Only a disk that has not been seen to have all calls can be rolled back (R26). */
+	if (r->flags & GSOCK_REPLICA_WAIT_ALL && !r->was_current)
+		return true;
+
+	/* Another replica may have stopped waiting, and promised already (R4). */
+	if (highest_vote(r) || r->absence_expired)
+		return false;
+
+	/* A voter that is left out may have entries that it then has to give up. */
+	if (r->was_current && !fast_voter_is_unheard(r, &best->roster))
+		return false;
+	start_absence_timer(r, r->was_current ? FAILOVER_MS : ABSENT_MS);
+	return true;
 }
 
 /*
@@ -271,19 +316,8 @@ static int promise(struct rsm *r)
 
 	if (!best || !may_vote(best, r->name, &r->disk))
 		return 0;
-
-	/*
-	 * A majority gives the absent voters some time, unless another replica
-	 * has stopped waiting and promised already (R4).
-	 */
-	if (!all_voters_said_hello(r, &best->roster)) {
-		if (r->flags & GSOCK_REPLICA_WAIT_ALL)
-			return 0;
-		if (!highest_vote(r) && !r->absence_expired) {
-			start_absence_timer(r);
-			return 0;
-		}
-	}
+	if (waits_for_voters(r, best))
+		return 0;
 
 	term = choose_term(r);
 	if (term <= r->disk.promised)
@@ -348,56 +382,164 @@ static void compare_hellos(struct rsm *r)
  * A disk that a rebuild has trimmed differs from others of the same log. It gives way to
  * one that is complete, and otherwise to the one with the highest hash (R20).
  */
-static bool gives_way(const struct rsm *r)
+static bool gives_way(const struct rsm *r, const struct disk *disk,
+		      bool trimmed)
 {
-	const struct disk *own = &r->disk;
 	const struct peer *p;
 
-	if (!rsm_is_trimmed(r))
+	if (!trimmed)
 		return false;
 
 	for_each_peer(p, r) {
-		bool same_log = p->hello && p->disk.term == own->term &&
-				p->disk.index == own->index;
+		bool same_log = p->hello && p->disk.term == disk->term &&
+				p->disk.index == disk->index;
 
-		if (same_log && (!p->trimmed || p->disk.hash > own->hash))
+		if (same_log && (!p->trimmed || p->disk.hash > disk->hash))
 			return true;
 	}
 	return false;
 }
 
-/*
- * @best has won @term. Each disk that equals it begins the term. The others join
- * again, and receive the state (R5).
- */
-static int decide(struct rsm *r, const struct disk *best, uint64_t term)
+/* Return whether @disk has the log of @best, and so can begin @term by itself (R5). */
+static bool can_begin(const struct rsm *r, const struct disk *disk,
+		      bool trimmed, const struct disk *best, uint64_t term)
+{
+	bool same_log = disk->id == best->id && !disk_newer(best, disk) &&
+			!disk_newer(disk, best);
+
+	return same_log && disk->promised <= term &&
+	       !gives_way(r, disk, trimmed);
+}
+
+/* Return how many hellos name @suspect as slow. */
+static int count_complaints(const struct rsm *r, const struct peer *suspect)
+{
+	const struct peer *p;
+	int count = 0;
+
+	for_each_peer(p, r)
+		if (p->hello && p->slow_ranks & 1 << (suspect - r->peers))
+			count++;
+	return count;
+}
+
+/* Return whether @a makes a better sequencer for @term than @b (R27). */
+static bool is_better_sequencer(const struct rsm *r, const struct peer *a,
+				const struct peer *b, const struct disk *best,
+				uint64_t term)
+{
+	bool a_votes = may_vote(best, a->name, &a->disk);
+	int a_complaints = count_complaints(r, a);
+	int b_complaints = count_complaints(r, b);
+
+	if (a_votes != may_vote(best, b->name, &b->disk))
+		return a_votes;
+	if (a_complaints != b_complaints)
+		return a_complaints < b_complaints;
+
+	/* The first majority of promises comes from the fastest disks and links. */
+	if ((a->vote == term) != (b->vote == term))
+		return a->vote == term;
+	return strcmp(a->name, b->name) < 0;
+}
+
+/* Choose from the VOTEs alone, so that all replicas agree (R22). This may return NULL. */
+static const struct peer *
+choose_sequencer(const struct rsm *r, const struct disk *best, uint64_t term)
+{
+	const struct peer *p, *chosen = NULL;
+
+	for_each_peer(p, r) {
+		if (!p->hello || !can_begin(r, &p->disk, p->trimmed, best, term))
+			continue;
+		if (!chosen || is_better_sequencer(r, p, chosen, best, term))
+			chosen = p;
+	}
+	return chosen;
+}
+
+/* Take the messages of @sequencer from now on, and name it to the clients that wait. */
+static void open_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
+{
+	r->stream = (struct stream){ .term = term, .sequencer = sequencer };
+	r->phase = CATCHING_UP;
+	r->needs_state = false;
+	r->dirty = true;
+
+	kit_timer_stop(r->loop, &r->absence);
+	failover_begin_term(r);
+	locate_announce(r);
+}
+
+int recover_follow(struct rsm *r, uint64_t term, struct kit_addr sequencer)
+{
+	open_term(r, term, sequencer);
+	return follow_start(r);
+}
+
+/* Begin @term, as one of the disks that equal @best. */
+static int begin_as_winner(struct rsm *r, const struct disk *best,
+			   uint64_t term, const struct peer *sequencer)
 {
 	struct roster roster = best->roster;
-	struct disk *own = &r->disk;
-	bool same_log = own->id == best->id && !disk_newer(best, own) &&
-			!disk_newer(own, best);
-
-	if (!same_log || own->promised > term)
-		return REJOIN;
-	if (gives_way(r))
-		return REJOIN;
+	int err;
 
 	/* All founders have read the same nonce, which becomes the store's id. */
-	if (!own->id) {
-		own->id = r->nonce;
-		roster.origin.id = own->id;
+	if (!r->disk.id) {
+		r->disk.id = r->nonce;
+		roster.origin.id = r->disk.id;
 	}
 
-	r->decided = true;
-	kit_timer_stop(r->loop, &r->absence);
+	open_term(r, term, sequencer->addr);
 	ack_serve(r);
 	compare_hellos(r);
-	return begin_term(r, term, &roster);
+	r->was_current = true;
+	err = begin_term(r, term, &roster);
+	if (err)
+		return err;
+
+	if (sequencer != rsm_self(r))
+		return follow_start(r);
+	r->stream.live = true;
+	sequencer_start(r);
+	return 0;
+}
+
+/*
+ * @best has won @term. Each disk that equals it begins the term. The others catch up if
+ * they can, and otherwise join again to receive the state (R5).
+ */
+static int decide(struct rsm *r, const struct disk *best, uint64_t term,
+		  const struct peer *sequencer)
+{
+	const struct disk *own = &r->disk;
+	bool trimmed = rsm_is_trimmed(r);
+	struct peer *p;
+	int err;
+
+	if (can_begin(r, own, trimmed, best, term))
+		err = begin_as_winner(r, best, term, sequencer);
+	else if (own->term && own->id == best->id && own->promised <= term &&
+		 !trimmed)
+		err = recover_follow(r, term, sequencer->addr);
+	else
+		err = REJOIN;
+
+	/* A failover may follow in the same view (R4). */
+	r->round++;
+	r->nonce = 0;
+	for_each_peer(p, r) {
+		p->hello = false;
+		p->vote = 0;
+	}
+	return err;
 }
 
 int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 {
-	uint64_t epoch, seq, nonce, term;
+	uint64_t epoch, seq, round, nonce, term;
+	const struct peer *sequencer;
+	unsigned int slow_ranks;
 	struct damage_record record;
 	const struct disk *best;
 	struct disk disk;
@@ -406,11 +548,13 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 
 	epoch = get_num(&msg, 8);
 	seq = get_num(&msg, 8);
+	round = get_num(&msg, 4);
 	nonce = get_num(&msg, 8);
 	term = get_num(&msg, 8);
 	disk_get(&msg, &disk);
 	record = damage_record_get(&msg);
 	trimmed = get_num(&msg, 1);
+	slow_ranks = get_num(&msg, 2);
 	if (!rbuf_done(&msg))
 		return 0;
 
@@ -423,17 +567,17 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 
 	/* Ignore a late VOTE: its sender reads the next view or the decision too. */
 	same_view = epoch == r->view.epoch && seq == r->view.seq;
-	if (!same_view || r->decided)
+	if (!same_view || round != r->round)
 		return 0;
 
-	/* The sender could not take part in the open term, so begin another (R3). */
-	if (r->phase == SERVING) {
+	/* The sender has closed the open term, or could not take part in it (R3). */
+	if (rsm_term_is_open(r)) {
 		err = recover_close(r);
 		if (err)
 			return err;
 	}
 
-	/* The first VOTE of the view gives all replicas the same number, never 0. */
+	/* The first VOTE of the round gives all replicas the same number, never 0. */
 	if (!r->nonce)
 		r->nonce = nonce | 1;
 	p->hello = true;
@@ -442,11 +586,13 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 	p->disk_id = disk.disk_id;
 	p->record = record;
 	p->trimmed = trimmed;
+	p->slow_ranks = slow_ranks;
 
 	if (term != HELLO) {
 		best = winner(r, term);
-		if (best)
-			return decide(r, best, term);
+		sequencer = best ? choose_sequencer(r, best, term) : NULL;
+		if (sequencer)
+			return decide(r, best, term, sequencer);
 	}
 	return promise(r);
 }

@@ -1,20 +1,23 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * What the files of the replica share. "Durable replicas" in toolkit.rst has the rules
- * R1 to R21.
+ * R1 to R28.
  *
- * All replicas read the same calls in the same order, and each logs them on its own disk,
- * so there is no leader. A term is a period in which one sequence of calls is logged.
- * When the voters are no majority, or cannot tell whose disk is current, the term is
- * closed, and they compare their disks in order to begin the next one.
+ * A term is a period in which one replica, the sequencer, orders the calls. Its followers
+ * execute them in that order, and each logs them on its own disk. When the sequencer has
+ * failed or is slow, or the voters are no majority, the term is closed, and they compare
+ * their disks in order to begin the next one.
  *
- *	         no donor, or one that does not serve
- *	JOINING ---------------------------------------> CLOSED
- *	   |                                              |  ^
- *	   | the state of a term       this disk has won  v  | no majority, or a hello
- *	   '--------------------------------------------> SERVING
+ *	          no donor, or one without an open term
+ *	JOINING ----------------------------------------> CLOSED
+ *	   |                      .----------------------' |  ^
+ *	   | an open term         | another disk has won   |  | the term ends
+ *	   v                      |      this disk has won v  |
+ *	CATCHING_UP <-------------'                      SERVING
+ *	   '------------------------------------------------^
+ *	          the log has the sequencer's entries
  *
- * A replica returns to JOINING with a new socket, for example if another disk has won.
+ * A replica returns to JOINING with a new socket, for example to receive the whole state.
  * From any phase it may become DAMAGED, and then has no open database (damage.c).
  *
  * Unless noted otherwise, functions return 0, REJOIN, or an error that they have
@@ -51,7 +54,7 @@
 
 /* The interval of heartbeats. Timeouts count ticks, so that a pause causes none. */
 #define TICK_MS 1000
-/* A replica that has been silent for so many ticks is not senior, and is evicted. */
+/* A replica that has been silent for so many ticks is not live, and is evicted. */
 #define SILENT_TICKS 3
 #define EVICT_TICKS 6
 
@@ -268,6 +271,172 @@ struct entry {
 	struct rbuf data;
 };
 
+/* The kinds of records in STORE_FEED. Those up to RECORD_PROPOSAL form the stream. */
+enum record_kind {
+	RECORD_CALL, /* the address of a client, and its request */
+	RECORD_PROPOSAL, /* an entry that a replica wants to have logged */
+	RECORD_ENTRY, /* an entry of the sequencer's log, for a follower that lags */
+	RECORD_START, /* the stream continues after the position of this record */
+	RECORD_REFUSAL, /* the follower needs a full transfer */
+};
+
+/**
+ * struct stream_record - a call or a proposal in the sequencer's queue
+ * @link: in sequencer.queue
+ * @kind: RECORD_CALL or RECORD_PROPOSAL
+ * @position: its number in the stream of the term, from 1
+ * @is_read: it cannot change the log
+ * @from: the client of a call
+ * @query: the id with which the sequencer replies to that client, or 0
+ * @len: the bytes in @body
+ * @body: as in STORE_FEED
+ */
+struct stream_record {
+	TAILQ_ENTRY(stream_record) link;
+	enum record_kind kind;
+	uint64_t position;
+	bool is_read;
+	struct kit_addr from;
+	uint32_t query;
+	size_t len;
+	uint8_t body[];
+};
+
+/* The cost of the messages that a follower has yet to read, at which sending pauses. */
+#define FEED_WINDOW (512 << 10)
+
+/* Return what a STORE_FEED of @len bytes takes of the window, with the kernel's overhead. */
+static inline uint64_t feed_cost(size_t len)
+{
+	return len + 512;
+}
+
+enum feed_state { FEED_NONE, FEED_ASKED, FEED_LOG, FEED_LIVE };
+
+/**
+ * struct feed - the sequencer's record of a follower; feed.c explains the states
+ * @state: what is being sent
+ * @term: the term that the follower has asked to follow
+ * @last_term: the term of its last entry at that time
+ * @index: unless FEED_LIVE, the index of its last entry, once it has read all messages
+ * @next: the first record of the queue that has yet to be sent, or NULL
+ * @sent: the last position that was sent
+ * @received: the last position in its receipts
+ * @sent_bytes: the feed_cost() of all messages that were sent
+ * @received_bytes: likewise, of those that it has confirmed
+ */
+struct feed {
+	enum feed_state state;
+	uint64_t term;
+	uint64_t last_term;
+	uint64_t index;
+	struct stream_record *next;
+	uint64_t sent;
+	uint64_t received;
+	uint64_t sent_bytes;
+	uint64_t received_bytes;
+};
+
+/**
+ * struct sequencer - what only the sequencer of the open term keeps; otherwise zero
+ * @active: this replica is that sequencer
+ * @queue: the records that it has yet to execute
+ * @bytes: their size
+ * @last: the position of the last record that was queued
+ * @run: sends a proposal that was made outside a batch
+ * @retries: a hash table of the clients that have repeated a write, or NULL
+ * @nretries: their number
+ * @message: the STORE_FEED under construction
+ */
+struct sequencer {
+	bool active;
+	TAILQ_HEAD(, stream_record) queue;
+	size_t bytes;
+	uint64_t last;
+	struct kit_timer run;
+	struct retry *retries;
+	size_t nretries;
+	struct wbuf message;
+};
+
+/**
+ * struct stream - the open term, and how far this replica has executed it
+ * @term: the term
+ * @sequencer: the address of its sequencer
+ * @live: the log is that after @position, so the next record of the stream may follow
+ * @position: of the last record that was executed
+ * @current_at: the sequencer's last position when this replica had caught up
+ * @bytes: the feed_cost() of all messages that were read
+ * @confirmed: @bytes, as of the last receipt
+ */
+struct stream {
+	uint64_t term;
+	struct kit_addr sequencer;
+	bool live;
+	uint64_t position;
+	uint64_t current_at;
+	uint64_t bytes;
+	uint64_t confirmed;
+};
+
+/**
+ * struct timing - how fast a peer responds; times are those of kit_now()
+ * @probing: it owes the echo of a probe
+ * @probed_at: when that was sent
+ * @round_trip_ms: of the last probe that has returned
+ * @commit_ms: how long its commits take, by its own report
+ * @suspected_term: the term whose sequencer it finds too slow, or 0
+ * @score: rises with each slow response, and falls with each other
+ * @slow_since: when it was found to be slow, or 0 if it is not
+ */
+struct timing {
+	bool probing;
+	uint64_t probed_at;
+	uint64_t round_trip_ms;
+	uint64_t commit_ms;
+	uint64_t suspected_term;
+	unsigned int score;
+	uint64_t slow_since;
+};
+
+/**
+ * struct failover - this replica's part in replacing a slow sequencer
+ * @timer: sends the next probes
+ * @busy_probes: so many more rounds of probes follow each other closely
+ * @began_at: when the open term began here
+ * @follows_failover: the sequencer of the term before it has not failed, but was replaced
+ * @patience: multiplies the time for which the sequencer must be slow
+ * @commit_ms: the shorter of the last two commits
+ * @last_commit_ms: the last one
+ * @committed_at: when it ended
+ */
+struct failover {
+	struct kit_timer timer;
+	unsigned int busy_probes;
+	uint64_t began_at;
+	bool follows_failover;
+	unsigned int patience;
+	uint64_t commit_ms;
+	uint64_t last_commit_ms;
+	uint64_t committed_at;
+};
+
+/**
+ * struct claim - what an ACK says about its sender's log
+ * @index: its last index, or 0 if there is no claim
+ * @hash: the hash at that index
+ * @position: the position in the stream that has led there, or 0 if that is unknown
+ * @durable: its durable index
+ * @durable_hash: the hash at that index
+ */
+struct claim {
+	uint64_t index;
+	uint64_t hash;
+	uint64_t position;
+	uint64_t durable;
+	uint64_t durable_hash;
+};
+
 /**
  * struct peer - a member of the view, which may be this replica
  * @addr: its address
@@ -275,6 +444,8 @@ struct entry {
  * @disk_id: the id of its disk, or 0 until it has sent an ACK or a VOTE
  * @serving: it has sent an ACK in the current term
  * @acked: the index in its last ACK
+ * @claims: of its oldest and its newest ACK that this replica has yet to compare
+ * @polled: its last ACK says that it holds polls
  * @agreed: the last such index at which its hash was that of this replica
  * @differs: at a later index it was not
  * @scrubbed: its last ACK says that it has passed a scrub since damage was reported
@@ -283,11 +454,14 @@ struct entry {
  * @record: its history of damage
  * @silent_ticks: ticks since its last ACK
  * @trimmed: its last VOTE says that rsm_is_trimmed()
- * @hello: it has sent a VOTE in this view
- * @vote: the term that it has promised in this view, or 0
+ * @hello: it has sent a VOTE in this round
+ * @vote: the term that it has promised in this round, or 0
+ * @slow_ranks: has a bit for the rank of each member that its last VOTE names as slow
  * @disk: the disk in its last VOTE
  * @newest: the newest version that it supports, or 0 until it has sent a message
  * @room: what its disk can take, as of its last message
+ * @feed: what the sequencer has sent to it
+ * @timing: how fast it responds
  */
 struct peer {
 	struct kit_addr addr;
@@ -295,6 +469,8 @@ struct peer {
 	uint64_t disk_id;
 	bool serving;
 	uint64_t acked;
+	struct claim claims[2];
+	bool polled;
 	uint64_t agreed;
 	bool differs;
 	bool scrubbed;
@@ -305,17 +481,41 @@ struct peer {
 	bool trimmed;
 	bool hello;
 	uint64_t vote;
+	unsigned int slow_ranks;
 	struct disk disk;
 	struct store_version newest;
 	struct room room;
+	struct feed feed;
+	struct timing timing;
 };
 
-/* A client's request, which is valid while the message is. */
+/**
+ * struct request - a client's request, which is valid while the message is
+ * @from: the client's address
+ * @query: the id to reply with, or 0 if the sequencer has forwarded the request
+ * @type: enum store_message
+ * @version: the oldest that can express the request
+ * @flags: STORE_FLAGS
+ * @client: the client's random id
+ * @seq: the number of its call
+ * @since: no earlier attempt was logged at or before this index
+ * @seen: the position in the store's history that the client has seen
+ * @attempt: identifies the attempt, and grows with each of this client
+ * @term: the term whose sequencer the client has addressed
+ * @data: the command
+ */
 struct request {
 	struct kit_addr from;
 	uint32_t query;
+	unsigned int type;
 	struct store_version version;
 	unsigned int flags;
+	uint64_t client;
+	uint64_t seq;
+	uint64_t since;
+	struct store_position seen;
+	uint64_t attempt;
+	uint64_t term;
 	struct rbuf data;
 };
 
@@ -392,6 +592,7 @@ struct volume {
 enum phase {
 	JOINING, /* waits for the state, or to learn that no member has one */
 	CLOSED, /* has no open term, and takes part in the recovery */
+	CATCHING_UP, /* logs the entries of the open term that it lacks */
 	SERVING, /* logs and applies the calls of the term of its disk */
 	DAMAGED, /* has closed its database, and waits for its repair */
 };
@@ -399,11 +600,27 @@ enum phase {
 enum role {
 	ROLE_NONE,
 	ROLE_SERVING, /* see rsm_serving() */
-	ROLE_SENIOR, /* also see rsm_senior() */
+	ROLE_SEQUENCER, /* also see rsm_sequencer() */
 };
 
 /* The statements that are kept prepared; log.c has their text. */
-enum { SQL_BEGIN, SQL_COMMIT, SQL_APPEND, SQL_FIND, SQL_HASH, SQL_COUNT };
+enum {
+	SQL_BEGIN,
+	SQL_COMMIT,
+	SQL_APPEND,
+	SQL_FIND,
+	SQL_HASH,
+	SQL_FEED,
+	SQL_COUNT
+};
+
+/* The first byte of a transfer. Rows follow only from a donor that serves. */
+enum donor_state {
+	DONOR_CLOSED,
+	DONOR_SERVING,
+	DONOR_DISPUTED, /* it has an open term, but no majority agrees with its state */
+	DONOR_BEHIND, /* it has an open term, but not its entries */
+};
 
 /* A replica. Its fields are grouped by the file that maintains them. */
 struct rsm {
@@ -468,18 +685,23 @@ struct rsm {
 	/* recover.c */
 	struct kit_timer absence; /* ends the wait for absent replicas */
 	bool absence_expired; /* that wait has ended */
-	uint64_t nonce; /* from the first VOTE in this view, or 0 */
-	bool decided; /* a term has begun in this view */
+	uint64_t nonce; /* from the first VOTE in this round, or 0 */
+	uint32_t round; /* so many terms have begun in this view */
+	bool was_current; /* it has had all calls, and a majority has been present since */
+
+	/* sequencer.c, feed.c, follow.c, failover.c and locate.c */
+	struct stream stream; /* valid while rsm_term_is_open() */
+	struct sequencer sequencer;
+	struct failover failover;
+	struct wbuf questions; /* of the clients that wait for the next sequencer */
 
 	/* ack.c */
 	struct kit_timer ack_delay; /* pending while the next ACK is held back */
-	uint64_t acked; /* the index in the last ACK that was sent */
+	uint64_t acked; /* the index in the last ACK to all that serve */
 	uint64_t reported; /* the last index passed to ops->durable */
 	bool must_ack; /* send an ACK at the end of this batch */
-	bool ack_pending; /* the last ACK has not been read back */
-	bool heard_self; /* an ACK was read back since the last tick */
+	bool must_announce; /* also to the members that are not known to serve */
 	unsigned int poll_ticks; /* not 0 after a poll at this replica */
-	unsigned int fast_ack_ticks; /* not 0 after a poll at any replica */
 	bool compacting; /* an ENTRY_COMPACT was proposed since the last tick */
 	bool replacing; /* likewise, a step of the replacement of a disk */
 
@@ -501,7 +723,8 @@ struct rsm {
 	struct install *install; /* the transfer to this replica, or NULL */
 	int stalled_ticks; /* of such transfers, since their last byte */
 	int backoff; /* the limit for that has been doubled so many times */
-	bool donor_disputed; /* the last donor could not vouch for its state */
+	bool needs_state; /* no log continues this disk, so it asks for all tables */
+	enum donor_state last_donor; /* what the last donor has said */
 	uint64_t received; /* bytes in the last one that was installed */
 };
 
@@ -517,6 +740,12 @@ static inline int rsm_nomem(struct rsm *r)
 static inline const struct peer *rsm_self(const struct rsm *r)
 {
 	return &r->peers[r->rank];
+}
+
+/* Return whether the replica knows of a sequencer, and takes its messages. */
+static inline bool rsm_term_is_open(const struct rsm *r)
+{
+	return r->phase == CATCHING_UP || r->phase == SERVING;
 }
 
 /* Return whether the last roster entry is on the disks of a majority. */
@@ -541,7 +770,9 @@ void rsm_settle(struct rsm *r, int err);
 void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type);
 /* Multicast @msg in safe order, and free it. */
 int rsm_multicast(struct rsm *r, struct wbuf *msg);
-/* Ask all replicas to log an entry. */
+/* Send @msg to @p, in order with all else that is sent to it. */
+int rsm_unicast(struct rsm *r, const struct peer *p, const struct wbuf *msg);
+/* Ask the sequencer to have an entry logged. It may never be. */
 int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
 		size_t len);
 int rsm_propose_roster(struct rsm *r, const struct roster *roster);
@@ -731,7 +962,7 @@ bool damage_is_reported(const struct rsm *r);
 void damage_view(struct rsm *r);
 int damage_take_report(struct rsm *r, struct peer *p, struct rbuf msg);
 int damage_take_release(struct rsm *r, struct rbuf msg);
-/* As the senior replica, take the next step in the removal of a damaged disk. */
+/* As the sequencer, take the next step in the removal of a damaged disk. */
 int damage_supervise(struct rsm *r);
 /* Return whether a voter has another state, and no majority is known to have this one. */
 bool damage_disputed(const struct rsm *r);
@@ -752,6 +983,8 @@ void repair_explain(const struct rsm *r, char *text, size_t size);
 
 /* Close the term if it is open, and say hello. */
 int recover_close(struct rsm *r);
+/* Take part in @term, whose sequencer is @sequencer, with a log that may lack entries. */
+int recover_follow(struct rsm *r, uint64_t term, struct kit_addr sequencer);
 /* Close an open term if the view lacks a majority of the listed disks. */
 int recover_check_quorum(struct rsm *r);
 /* React to a new view, or to having received the state. */
@@ -768,6 +1001,73 @@ bool recover_possible(const struct rsm *r);
 int recover_found(struct rsm *r, const struct roster *founders);
 /* Begin a new store from this disk, whose numbers continue from @number. */
 int recover_force(struct rsm *r, uint64_t number);
+
+/* ---- sequencer.c ---- */
+
+/* Return the sequencer of the open term, which may be this replica, or NULL. */
+const struct peer *rsm_sequencer_peer(const struct rsm *r);
+void sequencer_start(struct rsm *r);
+/* If this replica is the sequencer, end that, and queue a reply to each waiting call. */
+void sequencer_stop(struct rsm *r);
+/* Queue or decline @rq, a call for a majority that was parsed from @message. */
+int sequencer_take_call(struct rsm *r, const struct request *rq,
+			struct rbuf message);
+/* Queue @proposal, which is what follows the head of STORE_PROPOSE. */
+int sequencer_take_proposal(struct rsm *r, struct rbuf proposal);
+/* Send what the followers can take, and execute what a majority has. */
+int sequencer_run(struct rsm *r);
+/* Execute the first record of the queue, which must not be empty. */
+int sequencer_execute_next(struct rsm *r);
+
+/* ---- feed.c ---- */
+
+/* @record has just been queued, or is about to be executed and freed. */
+void feed_append(struct rsm *r, struct stream_record *record);
+void feed_retire(struct rsm *r, const struct stream_record *record);
+/* Send to each follower what its window admits. This may close the term. */
+int feed_send(struct rsm *r);
+void feed_take_follow(struct rsm *r, struct peer *p, struct rbuf msg);
+void feed_take_receipt(struct rsm *r, struct peer *p, struct rbuf msg);
+/* Return the oldest index that a member may still need from the sequencer's log. */
+uint64_t feed_first_needed(const struct rsm *r);
+void feed_stop(struct rsm *r);
+
+/* ---- follow.c ---- */
+
+/* Ask the sequencer of the open term for what follows this log. */
+int follow_start(struct rsm *r);
+/* Handle a STORE_FEED of @len bytes in all. @msg is what follows its head. */
+int follow_take_feed(struct rsm *r, const struct peer *p, struct rbuf msg,
+		     size_t len);
+/* Execute a record of the stream. Only the sequencer has a @query to reply to. */
+int follow_execute(struct rsm *r, enum record_kind kind, struct rbuf body,
+		   uint32_t query);
+
+/* ---- failover.c ---- */
+
+/* Return how long @p needs to receive, commit and confirm a call. Silence counts. */
+uint64_t peer_response_ms(const struct rsm *r, const struct peer *p);
+/* Return a bit for the rank of each member that is slow. */
+unsigned int failover_slow_ranks(const struct rsm *r);
+/* A commit of log entries has taken @ms. */
+void failover_note_commit(struct rsm *r, uint64_t ms);
+/* A client depends on the sequencer now, so watch that closely. The term must be open. */
+void failover_note_activity(struct rsm *r);
+/* Handle STORE_PROBE or STORE_ECHO. */
+int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
+			 struct rbuf msg);
+/* The term has just been opened, or is about to be closed. */
+void failover_begin_term(struct rsm *r);
+void failover_end_term(struct rsm *r);
+
+/* ---- locate.c ---- */
+
+/* Handle STORE_LOCATE, after the first byte. */
+void locate_take_question(struct rsm *r, struct kit_addr client,
+			  struct rbuf msg);
+/* A term has begun: tell the clients that have asked recently. */
+void locate_announce(struct rsm *r);
+void locate_tick(struct rsm *r);
 
 /* ---- origin.c ---- */
 
@@ -795,6 +1095,8 @@ int origin_set(struct rsm *r, const struct request *rq, struct rbuf args);
 /* Begin to serve in the term of the disk. */
 void ack_serve(struct rsm *r);
 int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg);
+/* Another replica knows that a majority has the state with @hash at @index. */
+int ack_learn_durable(struct rsm *r, uint64_t index, uint64_t hash);
 /* After a commit, acknowledge, advance the durable index, replace disks and compact. */
 int ack_settle(struct rsm *r);
 /* Ask for a heartbeat, evict silent replicas, and save the durable index. */
@@ -803,9 +1105,13 @@ void ack_timer(struct kit_timer *timer);
 
 /* ---- calls.c ---- */
 
-/* Execute or decline a query. @b is what follows its first byte, @type. */
-int calls_receive(struct rsm *r, const struct kit_msg *msg, unsigned int type,
-		  struct rbuf b);
+/* Execute, decline or sequence a client's query. */
+int calls_receive(struct rsm *r, const struct kit_msg *msg);
+/* Execute the request in @message, at its place in the stream. */
+int calls_execute(struct rsm *r, struct kit_addr from, uint32_t query,
+		  struct rbuf message);
+/* Reply that @rq was not executed, and what the replica waits for. */
+void calls_decline(struct rsm *r, const struct request *rq);
 /* Queue a reply with @r->result, or with a text. */
 void calls_reply(struct rsm *r, const struct request *rq,
 		 enum store_status status, uint64_t index);
@@ -814,6 +1120,8 @@ void calls_explain(struct rsm *r, const struct request *rq,
 	__attribute__((format(printf, 4, 5)));
 /* Commit the batch, and then send the queued replies. */
 int calls_flush(struct rsm *r);
+/* Likewise, if the batch has become large. */
+int calls_flush_if_full(struct rsm *r);
 /* Try the held polls again. */
 int calls_poll(struct rsm *r);
 /* Age the held polls by a tick, or with @all, end them. */
@@ -871,8 +1179,12 @@ int space_apply_quota(struct rsm *r, struct rbuf data);
 int space_begin_term(struct rsm *r);
 /* After ACKs, propose new limits, and have the history compacted if it is in the way. */
 int space_settle(struct rsm *r);
-/* Get the index, up to @limit, at which the log should begin because of its size. */
-int space_log_start(struct rsm *r, uint64_t limit, uint64_t *first);
+/*
+ * Get the index, up to @limit, at which the log should begin because of its size. It
+ * exceeds @needed only if the log is near its limit.
+ */
+int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
+		    uint64_t *first);
 /* Write why the store is full and the remedy, or "", to @text. */
 void space_explain(const struct rsm *r, char text[REASON_MAX]);
 void space_tick(struct rsm *r);
@@ -904,9 +1216,6 @@ void volume_close(struct rsm *r);
 /* The types of the values in a row are those of SQLite. A frame has at most this size. */
 #define FRAME_MAX (8 << 20)
 
-/* The first byte of a transfer. Rows follow only from a donor that serves. */
-enum donor_state { DONOR_CLOSED, DONOR_SERVING, DONOR_DISPUTED };
-
 /* The numbers of the tables in a transfer. Those of the state machine come last. */
 enum { TABLE_LOG, TABLE_TERMS, TABLE_STATE_MACHINE };
 
@@ -922,7 +1231,7 @@ static inline const char *rsm_table(const struct rsm *r, unsigned int n)
 	return r->ops->tables[n - TABLE_STATE_MACHINE];
 }
 
-/* Send the state to the joiner whose disk @hint describes. */
+/* Send the summary to a joiner, and all tables if the first byte of its @hint asks. */
 int donate_start(struct rsm *r, const uint8_t *hint);
 void donate_stop(struct rsm *r);
 int install_start(struct rsm *r, const struct group_member *donor);

@@ -3,15 +3,15 @@
  * A replica: its settings, its socket, and the dispatch of what it reads.
  *
  * A replica is JOINING until it has a state or knows that no member has one,
- * CLOSED while the replicas compare their disks, and SERVING while it logs the
- * calls of a term. The roster lists the disks that count for a majority, and
- * the senior replica is the oldest of those that is alive. The rules R1 to R21
- * are in toolkit.rst.
+ * CLOSED while the replicas compare their disks, CATCHING_UP until its log is
+ * that of the open term, and SERVING while it logs the calls of that term. The
+ * roster lists the disks that count for a majority. The rules R1 to R28 are in
+ * toolkit.rst.
  *
- * There is no leader. To propose an entry is to multicast it in safe order, and
- * each replica logs it when it reads it. All that is read in one batch shares a
- * commit. A function returns REJOIN, which is no error, to have the socket
- * replaced by a new one.
+ * Hellos, promises and reports of damage are multicasts in safe order. All else
+ * between replicas is unicast, so that no call waits for a minority. All that
+ * is read in one batch shares a commit. A function returns REJOIN, which is no
+ * error, to have the socket replaced by a new one.
  */
 #include <stdio.h>
 #include <sys/param.h>
@@ -23,10 +23,8 @@
 #define REJOIN_MS 20
 /* The former socket of this replica may still be in the view; try so many times. */
 #define CONFLICTS_MAX 100
-/* How long a replica that does not read may block the clients. */
+/* How long a replica that does not read may block a sender. */
 #define SLOW_MS 2000
-/* Calls that may queue up behind a state transfer before the clients block. */
-#define STATE_BYTES (64 << 20)
 #define VALID_FLAGS                                            \
 	(GSOCK_REPLICA_WAIT_ALL | GSOCK_REPLICA_FORCE_REPLAY | \
 	 GSOCK_REPLICA_KEEP_VERSION)
@@ -37,28 +35,32 @@ static void disconnect(struct rsm *r)
 	install_stop(r, false);
 	donate_stop(r);
 	repair_stop(r);
+	sequencer_stop(r);
 
 	kit_close(r->sock);
 	r->sock = NULL;
 	r->phase = r->damage.kind ? DAMAGED : JOINING;
 	r->suspended = false;
+	r->was_current = false;
 	r->npeers = 0;
 
 	/* There is no socket for the replies, so clients repeat their requests. */
 	calls_expire(r, true);
 	r->replies.len = 0;
+	r->questions.len = 0;
 
 	kit_timer_stop(r->loop, &r->rejoin);
 	kit_timer_stop(r->loop, &r->tick);
 	kit_timer_stop(r->loop, &r->absence);
 	kit_timer_stop(r->loop, &r->ack_delay);
+	kit_timer_stop(r->loop, &r->failover.timer);
 	kit_timer_stop(r->loop, &r->volume.vacuum);
 }
 
 static enum role current_role(const struct rsm *r)
 {
-	if (rsm_senior(r))
-		return ROLE_SENIOR;
+	if (rsm_sequencer(r))
+		return ROLE_SEQUENCER;
 	return rsm_serving(r) ? ROLE_SERVING : ROLE_NONE;
 }
 
@@ -105,7 +107,7 @@ static int start_rejoin(struct rsm *r)
 
 	disconnect(r);
 	kit_timer_start(r->loop, &r->rejoin,
-			r->donor_disputed ? TICK_MS : REJOIN_MS);
+			r->last_donor > DONOR_SERVING ? TICK_MS : REJOIN_MS);
 	report_changes(r);
 	return 0;
 }
@@ -156,6 +158,10 @@ static int end_batch(struct rsm *r)
 {
 	int err;
 
+	err = sequencer_run(r);
+	if (err)
+		return err;
+
 	/* An ACK says that entries are on the disk, so commit first. */
 	err = calls_flush(r);
 	if (err)
@@ -202,17 +208,42 @@ int rsm_multicast(struct rsm *r, struct wbuf *msg)
 	return err ? REJOIN : 0;
 }
 
+int rsm_unicast(struct rsm *r, const struct peer *p, const struct wbuf *msg)
+{
+	const struct kit_dest dest = { .to = &p->addr,
+				       .order = GROUP_ORDER_FIFO };
+	int err = -ENOMEM;
+
+	if (!msg->failed)
+		err = kit_send(r->sock, &dest, msg->data, msg->len);
+
+	/* No message may be missing, unless the next view lacks its destination. */
+	return err && err != -EHOSTUNREACH ? REJOIN : 0;
+}
+
 int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
 		size_t len)
 {
+	const struct peer *sequencer = rsm_sequencer_peer(r);
 	struct wbuf b = {};
+	int err = REJOIN;
 
-	rsm_message(r, &b, STORE_PROPOSE);
+	if (!sequencer)
+		return 0;
+
+	if (!r->sequencer.active)
+		rsm_message(r, &b, STORE_PROPOSE);
 	put_num(&b, kind, 1);
 	put_num(&b, r->disk.term, 8);
 	put_num(&b, r->disk.roster_index, 8);
 	put_bytes(&b, data, len);
-	return rsm_multicast(r, &b);
+
+	if (!r->sequencer.active)
+		err = rsm_unicast(r, sequencer, &b);
+	else if (!b.failed)
+		err = sequencer_take_proposal(r, rbuf_of(b.data, b.len));
+	free(b.data);
+	return err;
 }
 
 int rsm_propose_roster(struct rsm *r, const struct roster *roster)
@@ -229,53 +260,6 @@ int rsm_propose_roster(struct rsm *r, const struct roster *roster)
 
 /* ---- the socket ---- */
 
-static int log_proposed(struct rsm *r, const struct entry *entry)
-{
-	/* Unlike a call that adds data, the entry may use the whole reserve file. */
-	bool own_commit = volume_is_tight(r);
-	int err;
-
-	if (own_commit) {
-		err = calls_flush(r);
-		if (err)
-			return err;
-	}
-
-	err = log_begin(r);
-	if (err)
-		return err;
-	err = log_append(r, entry);
-	if (err)
-		return err;
-	return own_commit ? calls_flush(r) : 0;
-}
-
-/* Log the entry that a replica has proposed, unless the proposal is out of date. */
-static int take_proposal(struct rsm *r, struct rbuf b)
-{
-	struct entry entry = { .term = r->disk.term };
-	uint64_t term, roster_index;
-
-	entry.kind = get_num(&b, 1);
-	term = get_num(&b, 8);
-	roster_index = get_num(&b, 8);
-	entry.data = b;
-	if (b.failed || entry.kind == ENTRY_CALL)
-		return 0;
-
-	if (r->phase != SERVING || term != r->disk.term)
-		return 0;
-
-	/*
-	 * Of several changes to one roster, only the first applies. The majorities
-	 * of two different successors need not intersect (R8).
-	 */
-	if (entry.kind == ENTRY_ROSTER && roster_index != r->disk.roster_index)
-		return 0;
-
-	return log_proposed(r, &entry);
-}
-
 static struct peer *find_peer(struct rsm *r, struct kit_addr addr)
 {
 	struct peer *p;
@@ -286,8 +270,56 @@ static struct peer *find_peer(struct rsm *r, struct kit_addr addr)
 	return NULL;
 }
 
-/* Handle a message of the replica @p. @b is what follows its first byte, @type. */
-static int take_message(struct rsm *r, struct peer *p, unsigned int type,
+/* Handle a multicast in safe order. @b is what follows its head. */
+static int take_multicast(struct rsm *r, struct peer *p, unsigned int type,
+			  struct rbuf b)
+{
+	bool has_state = r->phase != JOINING && r->phase != DAMAGED;
+
+	r->dirty = true;
+	switch (type) {
+	case STORE_DAMAGED:
+		return damage_take_report(r, p, b);
+	case STORE_RELEASE:
+		return damage_take_release(r, b);
+	case STORE_VOTE:
+		return has_state ? recover_vote(r, p, b) : 0;
+	default:
+		return 0;
+	}
+}
+
+/* Handle a unicast of @len bytes. @b is what follows its head. */
+static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
+			struct rbuf b, size_t len)
+{
+	switch (type) {
+	case STORE_FEED:
+		return follow_take_feed(r, p, b, len);
+	case STORE_RECEIPT:
+		feed_take_receipt(r, p, b);
+		return 0;
+	case STORE_FOLLOW:
+		feed_take_follow(r, p, b);
+		return 0;
+	case STORE_PROPOSE:
+		return sequencer_take_proposal(r, b);
+	case STORE_PROBE:
+	case STORE_ECHO:
+		return failover_take_timing(r, p, type, b);
+	case STORE_ACK:
+		r->dirty = true;
+		if (r->phase == DAMAGED)
+			damage_hear_ack(r);
+		return ack_receive(r, p, b);
+	default:
+		return 0;
+	}
+}
+
+/* Handle @msg of the replica @p. @b is what follows its first byte, @type. */
+static int take_message(struct rsm *r, struct peer *p,
+			const struct kit_msg *msg, unsigned int type,
 			struct rbuf b)
 {
 	uint64_t store = get_num(&b, 8);
@@ -309,27 +341,9 @@ static int take_message(struct rsm *r, struct peer *p, unsigned int type,
 	p->newest = newest;
 	p->room = room;
 
-	if (type == STORE_DAMAGED)
-		return damage_take_report(r, p, b);
-	if (type == STORE_RELEASE)
-		return damage_take_release(r, b);
-
-	/* All other messages need a state. */
-	if (r->phase == DAMAGED && type == STORE_ACK)
-		damage_hear_ack(r);
-	if (r->phase == JOINING || r->phase == DAMAGED)
-		return 0;
-
-	switch (type) {
-	case STORE_ACK:
-		return ack_receive(r, p, b);
-	case STORE_VOTE:
-		return recover_vote(r, p, b);
-	case STORE_PROPOSE:
-		return take_proposal(r, b);
-	default:
-		return 0;
-	}
+	if (msg->safe)
+		return take_multicast(r, p, type, b);
+	return take_unicast(r, p, type, b, msg->len);
 }
 
 static void on_message(void *arg, const struct kit_msg *msg)
@@ -339,9 +353,12 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	struct rsm *r = arg;
 	struct peer *p;
 
-	/* The requests of clients are queries. */
 	if (msg->query) {
-		rsm_check(r, calls_receive(r, msg, type, b));
+		rsm_check(r, calls_receive(r, msg));
+		return;
+	}
+	if (type == STORE_LOCATE) {
+		locate_take_question(r, msg->from, b);
 		return;
 	}
 
@@ -350,14 +367,14 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	if (!p)
 		return;
 
-	/* A rebuild verifies what it gets. All else needs the order that all share. */
-	r->dirty = true;
-	if (type == STORE_FETCH)
+	if (type == STORE_FETCH) {
 		repair_take_query(r, p, b);
-	else if (type == STORE_FETCHED)
+	} else if (type == STORE_FETCHED) {
+		r->dirty = true;
 		rsm_check(r, repair_take_reply(r, p, b));
-	else if (msg->safe)
-		rsm_check(r, take_message(r, p, type, b));
+	} else {
+		rsm_check(r, take_message(r, p, msg, type, b));
+	}
 }
 
 /*
@@ -454,7 +471,7 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 	/* Any recovery starts again in this view (R4). */
 	r->view = ev->view;
 	r->nonce = 0;
-	r->decided = false;
+	r->round = 0;
 
 	repair_view(r);
 	if (r->phase == DAMAGED)
@@ -554,17 +571,13 @@ static const struct kit_sock_ops sock_ops = {
 
 static int join(struct rsm *r)
 {
-	/* From the hint, a donor learns which entries this disk lacks. */
-	const uint64_t hint[] = { htobe64(r->disk.id), htobe64(r->disk.term),
-				  htobe64(r->disk.index) };
 	struct kit_sock_config config = {
 		.group = r->group.name,
 		.type = r->group.type,
 		.label = r->name,
 		.owner_joins = true,
 		.props = { .slow_ms = SLOW_MS,
-			   .slow_policy = GROUP_SLOW_EVICT,
-			   .state_bytes = STATE_BYTES },
+			   .slow_policy = GROUP_SLOW_EVICT },
 		/*
 		 * The disks decide which state is current, so the kernel need
 		 * not wait for absent nodes.
@@ -581,14 +594,14 @@ static int join(struct rsm *r)
 	r->view = (struct group_view_id){};
 	r->dirty = true;
 
-	/*
-	 * A damaged replica can neither give a state nor take one. The entries of
-	 * others do not continue a state that was trimmed (R20).
-	 */
+	/* The entries of others do not continue a state that was trimmed (R20). */
+	if (r->phase != DAMAGED && (!r->disk.term || rsm_is_trimmed(r)))
+		r->needs_state = true;
+	config.state.hint[0] = r->needs_state;
+
+	/* A damaged replica can neither give a state nor take one. */
 	if (r->phase == DAMAGED)
 		config.state.flags = 0;
-	else if (!rsm_is_trimmed(r))
-		memcpy(config.state.hint, hint, sizeof(hint));
 	return kit_open(r->loop, &config, &sock_ops, r, &r->sock);
 }
 
@@ -606,6 +619,7 @@ static void tick_timer(struct kit_timer *timer)
 
 	r->dirty = true;
 	calls_expire(r, false);
+	locate_tick(r);
 	install_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 
@@ -720,6 +734,7 @@ void rsm_free(struct rsm *r)
 	free(r->encoded_sums.data);
 	free(r->result.data);
 	free(r->replies.data);
+	free(r->questions.data);
 	free(r);
 }
 

@@ -59,7 +59,7 @@ struct rsm_usage {
  *	normally the time of day in microseconds. All replicas do this at the same point
  *	of the log.
  * @highest: returns the highest number that the state machine has handed out
- * @changed: rsm_serving(), rsm_senior() or rsm_errmsg() has changed. If @error is not 0,
+ * @changed: rsm_serving(), rsm_sequencer() or rsm_errmsg() has changed. If @error is not 0,
  *	the replica has stopped for good, and gsock_loop_error() has the cause.
  * @version: the newest version that this build supports
  * @min_version: the oldest, from 1 on, which is that of @schema. All callbacks must behave
@@ -70,7 +70,7 @@ struct rsm_usage {
  * @usage: measures the state, in constant time
  * @unmeasured: @usage does not know the live size, so a quota would have no effect
  * @reclaim: the store is short of space: use rsm_submit() to reduce the history to @keep
- *	bytes. With 0, writes wait or fail meanwhile. Only the senior replica gets this
+ *	bytes. With 0, writes wait or fail meanwhile. Only the sequencer gets this
  *	call, at least once a second while the shortage lasts.
  * @checked_table: a table whose rows have checksums of their own, or NULL
  * @check_row: returns whether a row of that table is intact
@@ -127,10 +127,10 @@ const char *rsm_errmsg(const struct rsm *rsm);
 /* Return whether the replica applies the store's log, and is not suspended. */
 bool rsm_serving(const struct rsm *rsm);
 /*
- * Return whether this serving replica is the one to run timers, such as those of leases.
- * This only saves work: for a moment, two replicas or none may be senior.
+ * Return whether this serving replica orders the calls, and so is the one to run timers,
+ * such as those of leases. For a moment, a replica of an earlier term may think so too.
  */
-bool rsm_senior(const struct rsm *rsm);
+bool rsm_sequencer(const struct rsm *rsm);
 /* Return the index of the last entry that was applied. */
 uint64_t rsm_index(const struct rsm *rsm);
 /* Return the index of the oldest entry of the log: that of the last @ops->compact. */

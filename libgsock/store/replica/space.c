@@ -3,8 +3,8 @@
  * Which writes fit into the store: rules SP1 to SP4 of toolkit.rst.
  *
  * All replicas must admit the same calls, but their disks differ. So each replica reports
- * how large a state and a log its disk can take (volume.c), and the senior replica, the
- * oldest voter that is alive, logs the figures that a majority has reached. A call is
+ * how large a state and a log its disk can take (volume.c), and the sequencer
+ * logs the figures that a majority has reached. A call is
  * measured against these limits and the operator's quota, never against the local disk.
  * A call that is rejected is not logged.
  */
@@ -311,7 +311,7 @@ static void reclaim(struct rsm *r)
 
 int space_settle(struct rsm *r)
 {
-	if (!rsm_senior(r))
+	if (!rsm_sequencer(r))
 		return 0;
 
 	if (r->ops->reclaim)
@@ -345,7 +345,8 @@ static int skip_bytes(struct rsm *r, uint64_t bytes, uint64_t limit,
 	return found;
 }
 
-int space_log_start(struct rsm *r, uint64_t limit, uint64_t *first)
+int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
+		    uint64_t *first)
 {
 	uint64_t size = space_log_size(r);
 	uint64_t target = space_log_limit(r, r->disk.room.log) / 2;
@@ -357,7 +358,7 @@ int space_log_start(struct rsm *r, uint64_t limit, uint64_t *first)
 	 */
 	if (size <= target) {
 		target = useful;
-		limit = MIN(limit, r->space.past[r->space.ticks % PAST_TICKS]);
+		limit = MIN(needed, r->space.past[r->space.ticks % PAST_TICKS]);
 	}
 
 	*first = r->first;

@@ -7,7 +7,7 @@
  * its log, and a replica behaves as that version says, whatever else its build can do.
  * So replicas of different builds write the same rows, and give the same replies.
  *
- * The senior replica is the oldest voter that is alive. It proposes a higher version
+ * The sequencer proposes a higher version
  * when all replicas have announced that they support it.
  */
 #include <sys/param.h>
@@ -283,7 +283,7 @@ int version_propose(struct rsm *r)
 
 	if (store_version_within(target, r->disk.version) || r->upgrading)
 		return 0;
-	if (!rsm_senior(r) || !roster_settled(r) || !all_replicas_serve(r))
+	if (!rsm_sequencer(r) || !roster_settled(r) || !all_replicas_serve(r))
 		return 0;
 	/* A migration may write the whole state again. */
 	if (!space_suffices_for_copy(r))

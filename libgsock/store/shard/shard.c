@@ -43,7 +43,7 @@ static void scan(struct kit_timer *timer)
 	sqlite3_stmt *stmt = kv_bind(kv, KV_SQL_PENDING, "");
 	struct shard *s = &kv->shard;
 
-	while (rsm_senior(kv->rsm) && kv_row(kv, stmt)) {
+	while (rsm_sequencer(kv->rsm) && kv_row(kv, stmt)) {
 		uint64_t id = sqlite3_column_int64(stmt, COL_ID);
 		uint64_t index = sqlite3_column_int64(stmt, COL_INDEX);
 

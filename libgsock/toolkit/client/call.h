@@ -65,7 +65,14 @@ struct tally {
  * @since: no attempt was logged at or before this index
  * @attempts: counts the attempts that have failed
  * @backoff: the time for an attempt has been doubled so many times
- * @query: the id of the current attempt, or 0; always 0 for one that single.c makes
+ * @query: the id of the current attempt's query, or 0; always 0 for one that single.c makes
+ * @attempt: the id that the replies to the current attempt have, or 0 likewise. It
+ *	outlasts @query, which ends with the reply of the sequencer.
+ * @term: the term to whose sequencer the current attempt has gone, or 0
+ * @unrouted: the next attempt waits until a sequencer is known
+ * @began_at: when the attempt, or that wait, has begun
+ * @replied: has a bit for the position of each replica that has replied to the attempt
+ * @voters: the number of voters that the last of these replies has named
  * @declined: all replies to this attempt so far say that it was not executed
  * @first: the first reply of a replica that has executed this attempt, without its name
  * @tallies: what those replicas have returned
@@ -93,6 +100,12 @@ struct call {
 	unsigned int attempts;
 	unsigned int backoff;
 	uint32_t query;
+	uint64_t attempt;
+	uint64_t term;
+	bool unrouted;
+	uint64_t began_at;
+	unsigned int replied;
+	unsigned int voters;
 	bool declined;
 	struct reply first;
 	struct tally tallies[TALLIES_MAX];
@@ -100,6 +113,22 @@ struct call {
 	const struct tally *accepted;
 	struct single_call single;
 	struct wbuf request;
+};
+
+/**
+ * struct locator - what a client knows about the sequencer
+ * @known: calls can be sent to @sequencer
+ * @term: the last term that a replica has named
+ * @sequencer: the address of its sequencer
+ * @token: random; the replicas repeat it in STORE_LOCATION
+ * @timer: asks the replicas
+ */
+struct locator {
+	bool known;
+	uint64_t term;
+	struct kit_addr sequencer;
+	uint64_t token;
+	struct kit_timer timer;
 };
 
 /**
@@ -112,6 +141,9 @@ struct call {
  * @id: random; with call.seq, it identifies a call
  * @seq: the number of the last call
  * @query: the id of the last query
+ * @attempt: the id of the last attempt. It starts at random, so that no other client can
+ *	forge a STORE_RESULT.
+ * @locator: where the attempts for a majority go
  * @call_flags: flags of gsock_call_start() that all calls get
  * @request_flags: STORE_OPERATOR or 0
  * @seen: how much of the store's history the results so far have shown
@@ -133,6 +165,8 @@ struct gsock_client {
 	uint64_t id;
 	uint64_t seq;
 	uint32_t query;
+	uint64_t attempt;
+	struct locator locator;
 	unsigned int call_flags;
 	unsigned int request_flags;
 	struct store_position seen;
@@ -161,5 +195,16 @@ bool call_parse_reply(struct rbuf *b, struct reply *reply);
  * which case @call may have been freed.
  */
 bool call_handle_reply(struct call *call, const struct kit_msg *msg);
+
+/* ---- locate.c ---- */
+
+/* A call depends on the sequencer. Ask for one if none is known, or if it takes long. */
+void locate_watch(struct gsock_client *c);
+/* The sequencer of @term has failed, or is no longer one. */
+void locate_forget(struct gsock_client *c, uint64_t term);
+/* Handle STORE_LOCATION, after the first byte. Return true if it names a new sequencer. */
+bool locate_take_location(struct gsock_client *c, struct rbuf msg);
+/* The socket of @c is about to be closed. */
+void locate_disconnect(struct gsock_client *c);
 
 #endif /* KIT_CLIENT_CALL_H */

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The client of a store. A call is a series of attempts, each of which is one query. It
+ * The client of a store. A call is a series of attempts, each with one query. It
  * is complete when a majority of the voters has given the same reply to one attempt (R2 in
  * toolkit.rst). Once an attempt may have been executed, all further ones are marked as
  * retries, so that the replicas execute the call at most once (R7).
  *
- * The store has no leader, so each replica executes a call and replies. The
+ * The query goes to the sequencer, and each replica executes it and replies. The
  * voters are the replicas that count for a majority; a reply has the sender's
  * position among them, and their number. A log index is durable if a majority
  * has the entries up to it. A retry names one that precedes all attempts, and
  * the replicas search their logs for the call only after it.
  *
  * A stale read needs the reply of only one replica. So does a poll, which that
- * replica holds until it has a result. With STORE_BRIEF, only the senior
- * replica, the oldest voter that is alive, sends a large result.
+ * replica holds until it has a result. With STORE_BRIEF, only the
+ * sequencer sends a large result. An operator's request is a multicast.
  *
  * A request names the position in the store's history that the client has seen,
  * and a replica whose log lacks it declines. The call then probes: its next
@@ -37,6 +37,10 @@
 #define RECONNECT_MS 100
 /* How often the time for an attempt is doubled, at most. */
 #define BACKOFF_MAX 2
+/* After the reply of the sequencer, a first attempt waits at least so long for the others. */
+#define FOLLOWERS_MS 80
+/* The time for a large result that a majority has announced, since the link may be slow. */
+#define RESULT_MS (16 * STORE_ATTEMPT_MS)
 /* The highest position that has a bit in tally.votes. */
 #define POSITION_MAX 30
 #define NO_REPLICA \
@@ -116,19 +120,27 @@ static void set_wait_reason(struct gsock_client *c, const char *text)
 	snprintf(c->wait_reason, sizeof(c->wait_reason), "%s", text);
 }
 
+static void forget_attempt(struct call *call)
+{
+	call->query = 0;
+	call->attempt = 0;
+	call->term = 0;
+	call->unrouted = false;
+}
+
 /* End the current attempt, if there is one, before all its replies have arrived. */
 static void abandon_attempt(struct call *call)
 {
-	bool never_sent;
+	bool was_sent = call->attempt != 0;
 
-	if (single_abandon(call) || !call->query)
-		return;
+	single_abandon(call);
 
 	/* If the query has left the backlog, a replica may execute it (R7). */
-	never_sent = kit_cancel(call->client->sock, call->query);
-	if (!never_sent && !call->probing)
+	if (call->query && kit_cancel(call->client->sock, call->query))
+		was_sent = false;
+	if (was_sent && !call->probing)
 		call->flags |= STORE_RETRY;
-	call->query = 0;
+	forget_attempt(call);
 }
 
 static void unlink_call(struct call *call)
@@ -492,7 +504,9 @@ static int count_vote(struct call *call, int status, const struct reply *reply,
 			       (int)c->majority;
 	}
 
-	/* A large result comes only from the senior replica, which may be the last. */
+	/* A large result comes only from the sequencer, which may be the last. */
+	if (has_majority && !tally->have_result && call->query)
+		call_wake_in(call, RESULT_MS);
 	if (!has_majority || !tally->have_result)
 		return call->ntallies > 1 ? handle_dissent(call) : 0;
 
@@ -535,12 +549,15 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	struct gsock_client *c = call->client;
 	int status = get_num(&b, 1);
 	struct reply reply;
+	const char *reason;
 
 	if (!is_decline(msg, status))
 		call->declined = false;
 
 	if (!call_parse_reply(&b, &reply))
 		return 0;
+	call->replied |= 1 << reply.position;
+	call->voters = reply.replicas;
 
 	/*
 	 * What was durable when a replica read this attempt precedes it in the
@@ -564,7 +581,9 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 		return kit_fail(c->loop, -EINVAL, "%s",
 				get_text(&b, REASON_MAX));
 	case STORE_WAIT:
-		set_wait_reason(c, get_text(&b, REASON_MAX - 1));
+		reason = get_text(&b, REASON_MAX - 1);
+		if (*reason)
+			set_wait_reason(c, reason);
 		return 0;
 	default:
 		return 0;
@@ -592,14 +611,6 @@ bool call_handle_reply(struct call *call, const struct kit_msg *msg)
 	}
 
 	ret = take_reply(call, msg);
-
-	/* Unless every replica has declined, the attempt may have been executed (R7). */
-	if (call->query && !msg->reply.remaining) {
-		if (!call->declined && !call->probing)
-			call->flags |= STORE_RETRY;
-		call->query = 0;
-	}
-
 	if (ret > 0 && call->accepted->status == STORE_REJECTED) {
 		end_rejected(call);
 	} else if (ret > 0) {
@@ -618,6 +629,70 @@ bool call_handle_reply(struct call *call, const struct kit_msg *msg)
 	return ret != 0;
 }
 
+/* All replies to the attempt have arrived, and do not complete the call. */
+static void end_failed_attempt(struct call *call)
+{
+	/* Unless it was declined, the attempt may have been executed (R7). */
+	if (call->declined)
+		forget_attempt(call);
+	else
+		abandon_attempt(call);
+	call_retry_later(call);
+}
+
+/* Return whether @msg, a reply to the query of an attempt, is that of no open term. */
+static bool sequencer_is_gone(const struct kit_msg *msg)
+{
+	return !msg->len || *(const uint8_t *)msg->data == STORE_WAIT ||
+	       *(const uint8_t *)msg->data == STORE_INTERRUPTED;
+}
+
+static bool all_have_replied(const struct call *call)
+{
+	return !call->query &&
+	       __builtin_popcount(call->replied) >= (int)call->voters;
+}
+
+/* The sequencer has replied, but no majority yet. */
+static void await_followers(struct call *call)
+{
+	uint64_t elapsed = kit_now(call->client->loop) - call->began_at;
+
+	/* The reply of a follower is lost if it has failed, or has just fallen behind. */
+	if (call->attempts)
+		call_wake_in(call, STORE_ATTEMPT_MS << call->backoff);
+	else
+		call_wake_in(call, MAX(FOLLOWERS_MS, 2 * elapsed));
+}
+
+static void take_sequencer_reply(struct call *call, const struct kit_msg *msg)
+{
+	uint64_t term = call->term;
+
+	if (call_handle_reply(call, msg))
+		return;
+
+	if (sequencer_is_gone(msg)) {
+		locate_forget(call->client, term);
+		end_failed_attempt(call);
+	} else if (all_have_replied(call)) {
+		end_failed_attempt(call);
+	} else {
+		await_followers(call);
+	}
+}
+
+static void take_admin_reply(struct call *call, const struct kit_msg *msg)
+{
+	if (call_handle_reply(call, msg))
+		return;
+
+	/* The request is under way, and a replica that hangs must not delay its end. */
+	if (!msg->reply.remaining ||
+	    (msg->len && *(const uint8_t *)msg->data == STORE_UNCOUNTED))
+		end_failed_attempt(call);
+}
+
 static void client_reply(void *arg, const struct kit_msg *msg)
 {
 	struct gsock_client *c = arg;
@@ -630,9 +705,65 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 	call = find_call(c, msg->reply.id);
 	if (!call)
 		return;
+	if (!msg->reply.remaining)
+		call->query = 0;
 
-	if (!call_handle_reply(call, msg) && !msg->reply.remaining)
-		call_retry_later(call);
+	if (call->term)
+		take_sequencer_reply(call, msg);
+	else
+		take_admin_reply(call, msg);
+}
+
+/* Handle STORE_RESULT, after the first byte. */
+static void take_follower_reply(struct gsock_client *c, struct rbuf b)
+{
+	uint64_t id = get_num(&b, 8);
+	const struct kit_msg msg = { .data = b.data, .len = b.len };
+	struct call *call;
+
+	TAILQ_FOREACH(call, &c->calls, link)
+		if (call->term && call->attempt == id)
+			break;
+
+	/* The sequencer declines too, and only its word shows that no replica has executed. */
+	if (!call || !b.len || *b.data == STORE_WAIT)
+		return;
+
+	if (!call_handle_reply(call, &msg) && all_have_replied(call))
+		end_failed_attempt(call);
+}
+
+/* Have the calls that waited for a sequencer, or went to a former one, sent to the new one. */
+static void redirect_calls(struct gsock_client *c)
+{
+	struct call *call;
+
+	TAILQ_FOREACH(call, &c->calls, link) {
+		bool misdirected = call->term && call->term != c->locator.term;
+
+		if (!call->unrouted && !misdirected)
+			continue;
+		abandon_attempt(call);
+		call_wake_in(call, 0);
+	}
+}
+
+static void client_message(void *arg, const struct kit_msg *msg)
+{
+	struct rbuf b = rbuf_of(msg->data, msg->len);
+	unsigned int type = get_num(&b, 1);
+	struct gsock_client *c = arg;
+
+	if (type == STORE_RESULT)
+		take_follower_reply(c, b);
+	else if (type == STORE_LOCATION && locate_take_location(c, b))
+		redirect_calls(c);
+}
+
+/* A best-effort question that was sent before the connection is lost. */
+static void client_connected(void *arg)
+{
+	locate_watch(arg);
 }
 
 /* ---- attempts ---- */
@@ -650,7 +781,7 @@ static void reschedule_attempts(struct gsock_client *c, int err)
 	struct call *call;
 
 	TAILQ_FOREACH(call, &c->calls, link) {
-		if (!call->query && !call->single.query)
+		if (!call->attempt && !call->unrouted && !call->single.query)
 			continue;
 		abandon_attempt(call);
 
@@ -683,6 +814,7 @@ static void client_closed(void *arg, int err)
 	reschedule_attempts(c, err);
 
 	single_disconnect(c);
+	locate_disconnect(c);
 	kit_close(c->sock);
 	c->sock = NULL;
 
@@ -691,6 +823,8 @@ static void client_closed(void *arg, int err)
 }
 
 static const struct kit_sock_ops sock_ops = {
+	.connected = client_connected,
+	.message = client_message,
 	.reply = client_reply,
 	.closed = client_closed,
 };
@@ -726,6 +860,8 @@ static size_t put_head(struct call *call)
 	put_num(&call->request, seen.store, 8);
 	put_num(&call->request, seen.term, 8);
 	put_num(&call->request, seen.index, 8);
+	put_num(&call->request, call->client->attempt, 8);
+	put_num(&call->request, call->client->locator.term, 8);
 	head_len = call->request.len;
 
 	/* Keep the command, if it has been appended already. */
@@ -742,18 +878,40 @@ uint32_t client_next_query(struct gsock_client *c)
 	return c->query;
 }
 
-/* Return the destination of the next attempt, with a new query id. */
-static struct kit_dest next_query(struct call *call)
+/* Send @len bytes of the request to the sequencer, or an operator's to all replicas. */
+static void send_attempt(struct call *call, size_t len)
 {
 	struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
 	struct gsock_client *c = call->client;
+	int err;
 
-	/* The kernel drops the surplus replies. After a failure, hear everybody. */
-	if (!call->attempts && needs_majority(call))
-		dest.query.replies = c->majority;
+	call->began_at = kit_now(c->loop);
+	if (needs_majority(call)) {
+		locate_watch(c);
+		if (!c->locator.known) {
+			call->unrouted = true;
+			call_wake_in(call, STORE_ATTEMPT_MS);
+			return;
+		}
+		dest.to = &c->locator.sequencer;
+		dest.order = GROUP_ORDER_FIFO;
+	}
 
 	dest.query.id = client_next_query(c);
-	return dest;
+	err = kit_send(c->sock, &dest, call->request.data, len);
+	if (err) {
+		if (err == -EHOSTUNREACH)
+			locate_forget(c, c->locator.term);
+		call_retry_later(call);
+		return;
+	}
+
+	call->query = dest.query.id;
+	call->attempt = c->attempt;
+	call->term = dest.to ? c->locator.term : 0;
+	call->declined = true;
+	call->replied = 0;
+	call_wake_in(call, STORE_ATTEMPT_MS << call->backoff);
 }
 
 static void back_off(struct call *call)
@@ -765,7 +923,6 @@ static void back_off(struct call *call)
 static void attempt(struct call *call)
 {
 	struct gsock_client *c = call->client;
-	struct kit_dest dest;
 	size_t len;
 
 	/* Only the store that a write names executes it, so that no other repeats it (N2). */
@@ -778,6 +935,7 @@ static void attempt(struct call *call)
 		call->since = c->seen.index;
 
 	forget_tallies(call);
+	c->attempt++;
 	len = put_head(call);
 	if (attempt_type(call) == STORE_STALE ||
 	    attempt_type(call) == STORE_POLL) {
@@ -785,19 +943,7 @@ static void attempt(struct call *call)
 		return;
 	}
 
-	dest = next_query(call);
-	if (!call->probing)
-		len = call->request.len;
-	if (kit_send(c->sock, &dest, call->request.data, len)) {
-		call_retry_later(call);
-		return;
-	}
-
-	/* If the kernel drops replies, the others do not prove that all have declined. */
-	call->declined = !dest.query.replies;
-	call->query = dest.query.id;
-
-	call_wake_in(call, STORE_ATTEMPT_MS << call->backoff);
+	send_attempt(call, call->probing ? len : call->request.len);
 }
 
 void client_explain_silence(struct gsock_client *c)
@@ -837,7 +983,7 @@ static void call_timer(struct kit_timer *timer)
 {
 	struct call *call = container_of(timer, struct call, timer);
 	struct gsock_client *c = call->client;
-	bool timed_out = call->query || call->single.query;
+	bool timed_out = call->attempt || call->unrouted || call->single.query;
 	bool attempted = timed_out || call->attempts;
 	int err;
 
@@ -853,6 +999,8 @@ static void call_timer(struct kit_timer *timer)
 
 	/* A slow store, or a slow link, must get the time to reply. */
 	if (timed_out) {
+		if (call->query)
+			locate_forget(c, call->term);
 		call->attempts++;
 		back_off(call);
 		abandon_attempt(call);
@@ -926,7 +1074,7 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 		.deadline = NO_DEADLINE,
 		.type = type,
 		.version = c->version,
-		.flags = c->request_flags,
+		.flags = c->request_flags | STORE_BRIEF,
 		.seq = ++c->seq,
 		.caller_generation = c->reported_generation,
 	};
@@ -995,6 +1143,8 @@ int kit_client_new(struct gsock_loop *loop, const char *name, const char *type,
 				    .group = group,
 				    .version = { STORE_PROTOCOL, 1 },
 				    .id = kit_random(loop) };
+	c->attempt = kit_random(loop) >> 1;
+	c->locator.token = kit_random(loop);
 	strcpy(c->name, name);
 	TAILQ_INIT(&c->calls);
 
@@ -1025,6 +1175,7 @@ void gsock_client_free(struct gsock_client *c)
 		return;
 	cancel(c, true, NULL);
 	single_disconnect(c);
+	locate_disconnect(c);
 	kit_close(c->sock);
 	free(c);
 }

@@ -47,7 +47,7 @@ static inline bool store_version_within(struct store_version version,
 	       version.machine <= limit.machine;
 }
 
-/* The first byte of a message. Only replicas send those from STORE_VOTE on. */
+/* The first byte of a message. Only replicas send those from STORE_LOCATION on. */
 enum store_message {
 	STORE_WRITE = 1,
 	STORE_READ,
@@ -55,6 +55,9 @@ enum store_message {
 	STORE_STALE,
 	STORE_POLL,
 	STORE_ADMIN,
+	STORE_LOCATE, /* no query: which replica is the sequencer? */
+	STORE_LOCATION, /* to a client: the reply to that */
+	STORE_RESULT, /* to a client: the reply of a follower to a call */
 	STORE_VOTE,
 	STORE_ACK,
 	STORE_PROPOSE,
@@ -62,12 +65,34 @@ enum store_message {
 	STORE_RELEASE,
 	STORE_FETCH,
 	STORE_FETCHED,
+	STORE_FOLLOW,
+	STORE_FEED,
+	STORE_RECEIPT,
+	STORE_PROBE,
+	STORE_ECHO,
 };
+
+static inline void store_put_addr(struct wbuf *b, struct kit_addr addr)
+{
+	put_num(b, addr.node, 4);
+	put_num(b, addr.port, 4);
+	put_num(b, addr.inc, 8);
+}
+
+static inline struct kit_addr store_get_addr(struct rbuf *b)
+{
+	struct kit_addr addr;
+
+	addr.node = get_num(b, 4);
+	addr.port = get_num(b, 4);
+	addr.inc = get_num(b, 8);
+	return addr;
+}
 
 /* The flags of a request. */
 enum {
 	STORE_RETRY = 1, /* an earlier attempt may have been executed */
-	STORE_BRIEF = 2, /* only the senior replica is to send a large result */
+	STORE_BRIEF = 2, /* only the sequencer is to send a large result */
 	STORE_OPERATOR = 4, /* read even if the store is on hold */
 	STORE_FLAGS = STORE_RETRY | STORE_BRIEF | STORE_OPERATOR,
 };
@@ -83,6 +108,7 @@ enum store_status {
 	STORE_WAIT, /* not executed; a text follows */
 	STORE_UNCOUNTED, /* executed, but this reply is no vote */
 	STORE_CHANGED, /* executed by no replica: the client is to probe */
+	STORE_INTERRUPTED, /* the term has ended; followers may have executed the call */
 };
 
 /*
@@ -110,7 +136,7 @@ enum store_admin {
 	STORE_GET_ORIGIN, /* the result is origin highest_number:8 quota:8 capacity:8 */
 	STORE_SET_ORIGIN, /* the present origin, and the next */
 	STORE_QUOTA, /* the text is a number of bytes, or 0 for no quota */
-	STORE_SUBMIT, /* a command follows, which each replica passes to rsm_submit() */
+	STORE_SUBMIT, /* a command follows, which the sequencer passes to rsm_submit() */
 };
 
 /**

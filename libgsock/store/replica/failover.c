@@ -1,0 +1,282 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * Finding slow replicas, and replacing a slow sequencer: rule R27 of toolkit.rst.
+ *
+ * Each replica probes all others. The response time of a peer is the round trip of a probe,
+ * which waits for its link and for its process, plus the time that it needs for a commit.
+ * A peer is slow only in comparison with the majority that remains without it. So a
+ * replica that is slow itself, or whose peers are equally slow, suspects nobody.
+ *
+ * Probes and their echoes say whether the sender suspects the sequencer. Like the pre-vote
+ * of Raft, that lets only a majority close the term. No safety rule depends on this file.
+ */
+#include <sys/param.h>
+#include "replica/replica.h"
+
+/* The interval of probes until a tick after the last call. Otherwise it is a tick. */
+#define PROBE_MS 100
+/* A response time is slow above SLOW_MS, and above SLOW_FACTOR times the alternative. */
+#define SLOW_MS 15
+#define SLOW_FACTOR 4
+/* A slow response adds PENALTY points to the score of a peer, and any other takes one. */
+#define PENALTY 2
+/* The score of a slow peer. A sequencer is suspected at this score times the patience. */
+#define SLOW_SCORE (3 * PENALTY)
+/* A failover has not helped if the next sequencer is slow within this time. */
+#define PROBATION_MS 2000
+/* The patience then grows by this factor, up to five minutes of probes. */
+#define PATIENCE_FACTOR 4
+#define PATIENCE_MAX 1024
+/* No patience protects a sequencer that has been silent for so long. */
+#define SILENCE_MS 2000
+
+/* ---- response times ---- */
+
+void failover_note_commit(struct rsm *r, uint64_t ms)
+{
+	struct failover *f = &r->failover;
+
+	/* A single long commit is usually a checkpoint. */
+	f->commit_ms = MIN(ms, f->last_commit_ms);
+	f->last_commit_ms = ms;
+	f->committed_at = kit_now(r->loop);
+}
+
+/* Return how long a commit takes here, or 0 if there has been no recent one. */
+static uint64_t own_commit_ms(const struct rsm *r)
+{
+	const struct failover *f = &r->failover;
+
+	if (kit_now(r->loop) - f->committed_at > TICK_MS)
+		return 0;
+	return f->commit_ms;
+}
+
+/* Return for how long @p has owed an echo. */
+static uint64_t silence_ms(const struct rsm *r, const struct peer *p)
+{
+	return p->timing.probing ? kit_now(r->loop) - p->timing.probed_at : 0;
+}
+
+uint64_t peer_response_ms(const struct rsm *r, const struct peer *p)
+{
+	if (p == rsm_self(r))
+		return own_commit_ms(r);
+	return MAX(p->timing.round_trip_ms, silence_ms(r, p)) +
+	       p->timing.commit_ms;
+}
+
+static bool is_voter(const struct rsm *r, const struct peer *p)
+{
+	return !p->damaged &&
+	       roster_lists(&r->disk.roster, p->name, p->disk_id);
+}
+
+/* Return whether @suspect is much slower than this replica and a majority without it. */
+static bool responds_slowly(const struct rsm *r, const struct peer *suspect)
+{
+	uint64_t ms = peer_response_ms(r, suspect);
+	const struct peer *p;
+	int faster = 0;
+
+	if (ms <= SLOW_MS || ms <= SLOW_FACTOR * own_commit_ms(r))
+		return false;
+
+	for_each_peer(p, r)
+		if (is_voter(r, p) && SLOW_FACTOR * peer_response_ms(r, p) < ms)
+			faster++;
+	return faster >= roster_quorum(&r->disk.roster);
+}
+
+static void update_score(struct rsm *r, struct peer *p, unsigned int limit)
+{
+	struct timing *t = &p->timing;
+
+	if (responds_slowly(r, p))
+		t->score += PENALTY;
+	else if (t->score)
+		t->score--;
+	t->score = MIN(t->score, limit);
+
+	if (!t->score)
+		t->slow_since = 0;
+	else if (t->score >= SLOW_SCORE && !t->slow_since)
+		t->slow_since = kit_now(r->loop);
+}
+
+unsigned int failover_slow_ranks(const struct rsm *r)
+{
+	unsigned int rank, ranks = 0;
+
+	for (rank = 0; rank < r->npeers; rank++)
+		if (r->peers[rank].timing.slow_since)
+			ranks |= 1 << rank;
+	return ranks;
+}
+
+/* ---- the pre-vote ---- */
+
+/* Return the open term if this replica suspects its sequencer, or else 0. */
+static uint64_t suspected_term(const struct rsm *r)
+{
+	const struct peer *p = rsm_sequencer_peer(r);
+
+	if (!p || !p->timing.slow_since)
+		return 0;
+	if (p->timing.score < SLOW_SCORE * r->failover.patience &&
+	    silence_ms(r, p) < SILENCE_MS)
+		return 0;
+	return r->stream.term;
+}
+
+/* Close the term if a majority of the voters suspects its sequencer. */
+static int count_suspicions(struct rsm *r)
+{
+	uint64_t term = suspected_term(r);
+	const struct peer *p;
+	int count = 0;
+
+	if (!term)
+		return 0;
+
+	for_each_peer(p, r)
+		if (is_voter(r, p) &&
+		    (p == rsm_self(r) || p->timing.suspected_term == term))
+			count++;
+	if (count < roster_quorum(&r->disk.roster))
+		return 0;
+
+	db_warn("replica %s of store %s is replaced as the sequencer, because "
+		"it is slow: %llu ms",
+		rsm_sequencer_peer(r)->name, r->store,
+		(unsigned long long)peer_response_ms(r, rsm_sequencer_peer(r)));
+	return recover_close(r);
+}
+
+void failover_end_term(struct rsm *r)
+{
+	struct failover *f = &r->failover;
+	uint64_t needed_ms = f->patience * (SLOW_SCORE / PENALTY) * PROBE_MS;
+	bool slow_at_once = kit_now(r->loop) - f->began_at <
+			    needed_ms + PROBATION_MS;
+
+	/* If the role itself makes a replica slow, a rotation would never end. */
+	if (slow_at_once && f->follows_failover && rsm_sequencer_peer(r))
+		f->patience = MIN(f->patience * PATIENCE_FACTOR, PATIENCE_MAX);
+	else
+		f->patience = 1;
+	f->follows_failover = rsm_sequencer_peer(r) != NULL;
+}
+
+/* ---- probes ---- */
+
+/* Send STORE_PROBE or STORE_ECHO. */
+static int send_timing(struct rsm *r, const struct peer *p,
+		       enum store_message type)
+{
+	struct wbuf b = {};
+	int err;
+
+	rsm_message(r, &b, type);
+	put_num(&b, r->disk.disk_id, 8);
+	put_num(&b, suspected_term(r), 8);
+	put_num(&b, MIN(own_commit_ms(r), UINT32_MAX), 4);
+	err = rsm_unicast(r, p, &b);
+	free(b.data);
+	return err;
+}
+
+int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
+			 struct rbuf msg)
+{
+	uint64_t disk_id = get_num(&msg, 8);
+	uint64_t suspected = get_num(&msg, 8);
+	uint64_t commit_ms = get_num(&msg, 4);
+	struct timing *t = &p->timing;
+	int err;
+
+	if (!rbuf_done(&msg))
+		return 0;
+	t->suspected_term = suspected;
+	t->commit_ms = commit_ms;
+
+	/* A replica that is catching up sends no ACKs, but does not hang. */
+	if (!p->serving)
+		p->silent_ticks = 0;
+
+	/* Only a replica with an open term probes, and so has the disk that it will keep. */
+	if (type == STORE_PROBE) {
+		p->disk_id = disk_id;
+		err = send_timing(r, p, STORE_ECHO);
+		if (err)
+			return err;
+	} else if (t->probing) {
+		t->round_trip_ms = silence_ms(r, p);
+		t->probing = false;
+	}
+	return count_suspicions(r);
+}
+
+static int probe_peers(struct rsm *r)
+{
+	const struct peer *sequencer = rsm_sequencer_peer(r);
+	struct peer *p;
+	int err;
+
+	for_each_peer(p, r) {
+		unsigned int patience = p == sequencer ? r->failover.patience :
+							 1;
+
+		if (p != rsm_self(r))
+			update_score(r, p, SLOW_SCORE * patience);
+	}
+
+	/* A peer gets one probe at a time, so none pile up at one that hangs. */
+	for_each_peer(p, r) {
+		if (p == rsm_self(r) || p->timing.probing)
+			continue;
+
+		p->timing.probing = true;
+		p->timing.probed_at = kit_now(r->loop);
+		err = send_timing(r, p, STORE_PROBE);
+		if (err)
+			return err;
+	}
+	return count_suspicions(r);
+}
+
+static void probe_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, failover.timer);
+	struct failover *f = &r->failover;
+
+	if (!rsm_term_is_open(r))
+		return;
+
+	if (f->busy_probes)
+		f->busy_probes--;
+	kit_timer_start(r->loop, timer, f->busy_probes ? PROBE_MS : TICK_MS);
+
+	if (!r->suspended)
+		rsm_settle(r, probe_peers(r));
+}
+
+void failover_note_activity(struct rsm *r)
+{
+	struct failover *f = &r->failover;
+
+	if (!f->busy_probes)
+		kit_timer_start(r->loop, &f->timer, 0);
+	f->busy_probes = TICK_MS / PROBE_MS;
+}
+
+void failover_begin_term(struct rsm *r)
+{
+	struct failover *f = &r->failover;
+
+	f->began_at = kit_now(r->loop);
+	f->patience = MAX(f->patience, 1);
+	f->busy_probes = 0;
+	f->timer.fn = probe_timer;
+	kit_timer_start(r->loop, &f->timer, TICK_MS);
+}

@@ -1,0 +1,307 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * What the sequencer sends to each follower: rules R24 and R25 of toolkit.rst.
+ *
+ * Each follower has a cursor and a window of its own, so it delays no other:
+ *
+ *	        FOLLOW            the logs agree            the end of the log
+ *	NONE ----------> ASKED -------------------> LOG <=======================> LIVE
+ *	                                                 the sequencer executes
+ *	                                                 a record that was not sent
+ *
+ * A LIVE follower gets the records of the stream, and replies to the clients. Otherwise it
+ * gets entries from the log, so the sequencer keeps nothing in memory for one that lags.
+ */
+#include <sys/param.h>
+#include "replica/replica.h"
+
+/* A message takes no further record beyond this size. */
+#define MESSAGE_BYTES (64 << 10)
+
+/* ---- messages ---- */
+
+static bool window_is_open(const struct feed *feed)
+{
+	return feed->sent_bytes - feed->received_bytes < FEED_WINDOW;
+}
+
+/* Send the message under construction, if there is one. */
+static int end_message(struct rsm *r, struct peer *p)
+{
+	struct wbuf *b = &r->sequencer.message;
+	int err;
+
+	if (!b->len && !b->failed)
+		return 0;
+
+	p->feed.sent_bytes += feed_cost(b->len);
+	err = rsm_unicast(r, p, b);
+	b->len = 0;
+	return err;
+}
+
+/* Append the head of a record with a body of @len bytes to a message for @p. */
+static int begin_record(struct rsm *r, struct peer *p, enum record_kind kind,
+			uint64_t position, size_t len)
+{
+	struct wbuf *b = &r->sequencer.message;
+	int err;
+
+	if (b->len + len > MESSAGE_BYTES) {
+		err = end_message(r, p);
+		if (err)
+			return err;
+	}
+	if (!b->len) {
+		rsm_message(r, b, STORE_FEED);
+		put_num(b, r->stream.term, 8);
+	}
+
+	put_num(b, kind, 1);
+	put_num(b, position, 8);
+	put_num(b, len, 4);
+	return 0;
+}
+
+/* ---- the log ---- */
+
+/* The log cannot continue that of @p, which therefore needs a full transfer. */
+static int refuse(struct rsm *r, struct peer *p)
+{
+	p->feed.state = FEED_NONE;
+	return begin_record(r, p, RECORD_REFUSAL, 0, 0);
+}
+
+/* Append the entry in @row, with the last durable index up to it, and the hash there. */
+static int put_entry(struct rsm *r, struct peer *p, sqlite3_stmt *row)
+{
+	struct rbuf data = db_blob(row, sqlite3_column_count(row) - 1);
+	uint64_t index = sqlite3_column_int64(row, LOG_INDEX);
+	uint64_t durable = MIN(index, r->disk.durable);
+	uint64_t hash = sqlite3_column_int64(row, LOG_HASH);
+	struct wbuf *b = &r->sequencer.message;
+	int column, err;
+
+	if (data.failed)
+		return rsm_nomem(r);
+	/* Damage must not spread (R17). */
+	err = log_verify_entry(&r->db, row);
+	if (!err && durable != index)
+		err = log_hash(r, durable, &hash);
+	if (!err)
+		err = begin_record(r, p, RECORD_ENTRY, 0,
+				   8 * (2 + LOG_HASH) + data.len);
+	if (err)
+		return err;
+
+	put_num(b, durable, 8);
+	put_num(b, hash, 8);
+	for (column = 0; column < LOG_HASH; column++)
+		put_num(b, sqlite3_column_int64(row, column), 8);
+	put_bytes(b, data.data, data.len);
+
+	p->feed.index = index;
+	return 0;
+}
+
+/* @p has all that the sequencer has executed, and goes on with the queue. */
+static int go_live(struct rsm *r, struct peer *p)
+{
+	struct sequencer *s = &r->sequencer;
+	int err;
+
+	p->feed.state = FEED_LIVE;
+	p->feed.next = TAILQ_FIRST(&s->queue);
+
+	err = begin_record(r, p, RECORD_START, r->stream.position, 2 * 8);
+	put_num(&s->message, r->disk.index, 8);
+	put_num(&s->message, s->last, 8);
+	return err;
+}
+
+static int send_log(struct rsm *r, struct peer *p)
+{
+	sqlite3_stmt *row = r->sql[SQL_FEED];
+	struct feed *feed = &p->feed;
+	int ret;
+
+	/* A trimmed entry stands for a state that lacks rows of the follower's (R20). */
+	if (feed->index < r->first || feed->index == r->trim_index)
+		return refuse(r, p);
+	if (!window_is_open(feed))
+		return 0;
+
+	ret = db_step(&r->db, row, "n", feed->index);
+	while (ret > 0) {
+		ret = put_entry(r, p, row);
+		if (!ret && window_is_open(feed))
+			ret = db_step(&r->db, row, "");
+	}
+	sqlite3_reset(row);
+
+	if (ret || feed->index != r->disk.index)
+		return ret;
+	return go_live(r, p);
+}
+
+/* ---- the stream ---- */
+
+static int send_queue(struct rsm *r, struct peer *p)
+{
+	struct feed *feed = &p->feed;
+	struct stream_record *record;
+	int err;
+
+	while ((record = feed->next) && window_is_open(feed)) {
+		err = begin_record(r, p, record->kind, record->position,
+				   record->len);
+		if (err)
+			return err;
+		put_bytes(&r->sequencer.message, record->body, record->len);
+
+		feed->sent = record->position;
+		feed->next = TAILQ_NEXT(record, link);
+	}
+	return 0;
+}
+
+void feed_append(struct rsm *r, struct stream_record *record)
+{
+	struct peer *p;
+
+	for_each_peer(p, r)
+		if (p->feed.state == FEED_LIVE && !p->feed.next)
+			p->feed.next = record;
+}
+
+void feed_retire(struct rsm *r, const struct stream_record *record)
+{
+	struct peer *p;
+
+	for_each_peer(p, r) {
+		if (p->feed.next != record)
+			continue;
+		p->feed.state = FEED_LOG;
+		p->feed.next = NULL;
+		p->feed.index = r->disk.index;
+	}
+}
+
+/* ---- followers ---- */
+
+/* Compare the log of @p, which has asked to follow, with this one. */
+static int admit(struct rsm *r, struct peer *p)
+{
+	struct feed *feed = &p->feed;
+	bool same_term = feed->last_term == r->stream.term;
+	uint64_t term;
+	int err;
+
+	/* A follower executes a record before the sequencer does, so it may be ahead. */
+	while (same_term && feed->index > r->disk.index) {
+		/* The two have admitted different calls, which a recovery settles (R16). */
+		if (TAILQ_EMPTY(&r->sequencer.queue))
+			return recover_close(r);
+		err = sequencer_execute_next(r);
+		if (err)
+			return err;
+	}
+
+	/* Logs that have an entry of the same term and index agree up to it (R25). */
+	err = log_term(r, feed->index, &term);
+	if (err)
+		return err;
+	if (!term || term != feed->last_term)
+		return refuse(r, p);
+
+	feed->state = FEED_LOG;
+	return 0;
+}
+
+static int send_to(struct rsm *r, struct peer *p)
+{
+	struct feed *feed = &p->feed;
+	int err = 0;
+
+	if (feed->state == FEED_ASKED && feed->term == r->stream.term)
+		err = admit(r, p);
+	if (!err && feed->state == FEED_LOG)
+		err = send_log(r, p);
+	if (!err && feed->state == FEED_LIVE)
+		err = send_queue(r, p);
+	if (err)
+		return err;
+	return end_message(r, p);
+}
+
+int feed_send(struct rsm *r)
+{
+	struct peer *p;
+	int err;
+
+	for_each_peer(p, r) {
+		err = send_to(r, p);
+		if (err || !r->sequencer.active)
+			return err;
+	}
+	return 0;
+}
+
+void feed_take_follow(struct rsm *r, struct peer *p, struct rbuf msg)
+{
+	struct feed feed = { .state = FEED_ASKED };
+	uint64_t disk_id = get_num(&msg, 8);
+
+	feed.term = get_num(&msg, 8);
+	feed.last_term = get_num(&msg, 8);
+	feed.index = get_num(&msg, 8);
+	if (!rbuf_done(&msg) || !disk_id)
+		return;
+
+	/* The request is kept, since this replica may not have read the last promise yet. */
+	p->disk_id = disk_id;
+	p->feed = feed;
+}
+
+void feed_take_receipt(struct rsm *r, struct peer *p, struct rbuf msg)
+{
+	uint64_t term = get_num(&msg, 8);
+	uint64_t position = get_num(&msg, 8);
+	uint64_t bytes = get_num(&msg, 8);
+	struct feed *feed = &p->feed;
+
+	if (!rbuf_done(&msg) || term != feed->term ||
+	    position > feed->sent || bytes > feed->sent_bytes)
+		return;
+
+	feed->received = MAX(feed->received, position);
+	feed->received_bytes = MAX(feed->received_bytes, bytes);
+	p->silent_ticks = 0;
+}
+
+uint64_t feed_first_needed(const struct rsm *r)
+{
+	uint64_t first = r->disk.index;
+	const struct peer *p;
+
+	for_each_peer(p, r) {
+		if (p == rsm_self(r) || p->damaged ||
+		    p->feed.state == FEED_LIVE)
+			continue;
+
+		/* A joiner will continue from its disk or from a snapshot, at any index. */
+		if (p->feed.state != FEED_LOG)
+			return r->first;
+		first = MIN(first, p->feed.index);
+	}
+	return first;
+}
+
+void feed_stop(struct rsm *r)
+{
+	struct peer *p;
+
+	for_each_peer(p, r)
+		if (p->feed.term == r->stream.term)
+			p->feed = (struct feed){};
+}

@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * Following the sequencer of the open term: rules R22 and R25 of toolkit.rst.
+ *
+ * A follower names the end of its log. It then gets the entries that it lacks, a start
+ * record, and from there on the stream of calls and proposals. Whenever it falls behind,
+ * it gets entries and a start record again. Its receipts say what it has read, not what
+ * it has committed, and serve only for flow control and for R24.
+ */
+#include "replica/replica.h"
+
+int follow_start(struct rsm *r)
+{
+	const struct peer *sequencer = rsm_sequencer_peer(r);
+	struct wbuf b = {};
+	int err;
+
+	if (!sequencer)
+		return recover_close(r);
+
+	/* The disk is about to get entries of this term, and takes part in no earlier one. */
+	if (r->disk.promised != r->stream.term || r->disk.copied) {
+		r->disk.promised = r->stream.term;
+		r->disk.copied = false;
+		err = log_begin(r);
+		if (!err)
+			err = log_save(r);
+		if (err)
+			return err;
+	}
+
+	rsm_message(r, &b, STORE_FOLLOW);
+	put_num(&b, r->disk.disk_id, 8);
+	put_num(&b, r->stream.term, 8);
+	put_num(&b, r->disk.term, 8);
+	put_num(&b, r->disk.index, 8);
+	err = rsm_unicast(r, sequencer, &b);
+	free(b.data);
+	return err;
+}
+
+/* ---- executing records ---- */
+
+/* Log @entry, which cannot be rejected. */
+static int log_decided(struct rsm *r, const struct entry *entry)
+{
+	/* Unlike a call that adds data, a proposal may use the whole reserve file. */
+	bool own_commit = entry->kind != ENTRY_CALL && volume_is_tight(r);
+	int err;
+
+	if (own_commit) {
+		err = calls_flush(r);
+		if (err)
+			return err;
+	}
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_append(r, entry);
+	if (err)
+		return err;
+	return own_commit ? calls_flush(r) : calls_flush_if_full(r);
+}
+
+/* Log the entry that a replica has proposed, unless the proposal is out of date. */
+static int take_proposal(struct rsm *r, struct rbuf b)
+{
+	struct entry entry = { .term = r->disk.term };
+	uint64_t durable = get_num(&b, 8);
+	uint64_t durable_hash = get_num(&b, 8);
+	uint64_t term, roster_index;
+	int err;
+
+	entry.kind = get_num(&b, 1);
+	term = get_num(&b, 8);
+	roster_index = get_num(&b, 8);
+	entry.data = b;
+	if (b.failed || entry.kind == ENTRY_CALL || term != r->disk.term)
+		return 0;
+
+	/*
+	 * Of several changes to one roster, only the first applies. The majorities
+	 * of two different successors need not intersect (R8).
+	 */
+	if (entry.kind == ENTRY_ROSTER && roster_index != r->disk.roster_index)
+		return 0;
+
+	r->dirty = true;
+	err = ack_learn_durable(r, durable, durable_hash);
+	if (err)
+		return err;
+	return log_decided(r, &entry);
+}
+
+int follow_execute(struct rsm *r, enum record_kind kind, struct rbuf body,
+		   uint32_t query)
+{
+	struct kit_addr from;
+
+	if (kind == RECORD_PROPOSAL)
+		return take_proposal(r, body);
+
+	from = store_get_addr(&body);
+	return calls_execute(r, from, query, body);
+}
+
+/* Log and apply an entry of the sequencer's log. */
+static int take_entry(struct rsm *r, struct rbuf b)
+{
+	uint64_t durable = get_num(&b, 8);
+	uint64_t durable_hash = get_num(&b, 8);
+	uint64_t index = get_num(&b, 8);
+	struct entry entry;
+	uint64_t own_hash;
+	int err;
+
+	entry.term = get_num(&b, 8);
+	entry.kind = get_num(&b, 8);
+	entry.client = get_num(&b, 8);
+	entry.seq = get_num(&b, 8);
+	entry.data = b;
+	if (b.failed || index != r->disk.index + 1 ||
+	    entry.term < r->disk.term || entry.term > r->stream.term)
+		return REJOIN;
+
+	r->stream.live = false;
+	r->dirty = true;
+	err = log_decided(r, &entry);
+	if (err || durable <= r->disk.durable)
+		return err;
+
+	/* If the entries have led to another state here, the ACKs will settle it (R16). */
+	err = log_hash(r, durable, &own_hash);
+	if (own_hash && own_hash == durable_hash)
+		r->disk.durable = durable;
+	return err;
+}
+
+/* The log is complete, and the stream continues after @position. */
+static int take_start(struct rsm *r, uint64_t position, struct rbuf b)
+{
+	uint64_t index = get_num(&b, 8);
+	uint64_t last = get_num(&b, 8);
+
+	if (!rbuf_done(&b) || index != r->disk.index ||
+	    r->disk.term != r->stream.term)
+		return REJOIN;
+
+	r->stream.live = true;
+	r->stream.position = position;
+	if (r->phase == CATCHING_UP) {
+		r->stream.current_at = last;
+		ack_serve(r);
+	}
+	return 0;
+}
+
+static int take_record(struct rsm *r, enum record_kind kind, uint64_t position,
+		       struct rbuf body)
+{
+	switch (kind) {
+	case RECORD_CALL:
+	case RECORD_PROPOSAL:
+		/* The logs of a term are prefixes of one sequence only without gaps (R22). */
+		if (!r->stream.live || position != r->stream.position + 1)
+			return REJOIN;
+		r->stream.position = position;
+		return follow_execute(r, kind, body, 0);
+	case RECORD_ENTRY:
+		return take_entry(r, body);
+	case RECORD_START:
+		return take_start(r, position, body);
+	case RECORD_REFUSAL:
+		r->needs_state = true;
+		return REJOIN;
+	default:
+		return REJOIN;
+	}
+}
+
+/* ---- messages ---- */
+
+static bool is_read(enum record_kind kind, struct rbuf body)
+{
+	store_get_addr(&body);
+	return kind == RECORD_CALL && get_num(&body, 1) != STORE_WRITE;
+}
+
+/* Confirm @records before they are executed, if the sequencer waits for that. */
+static int send_receipt(struct rsm *r, const struct peer *p,
+			struct rbuf records)
+{
+	struct stream *stream = &r->stream;
+	uint64_t awaited = 0;
+	struct wbuf b = {};
+	int err;
+
+	while (records.len && !records.failed) {
+		enum record_kind kind = get_num(&records, 1);
+		uint64_t position = get_num(&records, 8);
+		struct rbuf body = get_blob(&records);
+
+		if (kind <= RECORD_PROPOSAL && !is_read(kind, body))
+			awaited = position;
+	}
+	if (!awaited && stream->bytes - stream->confirmed < FEED_WINDOW / 4)
+		return 0;
+
+	stream->confirmed = stream->bytes;
+	rsm_message(r, &b, STORE_RECEIPT);
+	put_num(&b, stream->term, 8);
+	put_num(&b, awaited, 8);
+	put_num(&b, stream->bytes, 8);
+	err = rsm_unicast(r, p, &b);
+	free(b.data);
+	return err;
+}
+
+int follow_take_feed(struct rsm *r, const struct peer *p, struct rbuf msg,
+		     size_t len)
+{
+	struct stream *stream = &r->stream;
+	uint64_t term = get_num(&msg, 8);
+	int err;
+
+	/* After its hello, a replica must log nothing that the hello lacks (R22). */
+	if (!rsm_term_is_open(r) || term != stream->term ||
+	    !kit_addr_equal(p->addr, stream->sequencer))
+		return 0;
+
+	failover_note_activity(r);
+	stream->bytes += feed_cost(len);
+	err = send_receipt(r, p, msg);
+
+	while (!err && msg.len) {
+		enum record_kind kind = get_num(&msg, 1);
+		uint64_t position = get_num(&msg, 8);
+		struct rbuf body = get_blob(&msg);
+
+		err = msg.failed ? REJOIN : take_record(r, kind, position, body);
+	}
+	if (err)
+		return err;
+
+	/* It now has every call that was complete when it began to follow (R26). */
+	if (stream->live && stream->position >= stream->current_at)
+		r->was_current = true;
+	return 0;
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * Telling clients which replica is the sequencer: rule R28 of toolkit.rst.
+ *
+ * A client asks when it knows no sequencer, or has waited long for the one that it knows.
+ * The replica remembers the question for a while, and replies as soon as the next term
+ * begins, so the client need not poll.
+ */
+#include "replica/replica.h"
+
+/* The questions that are remembered. A client whose question is not asks again. */
+#define QUESTIONS_MAX GROUP_CLIENTS_MAX
+
+/* In rsm.questions: @client has asked with @token, before the last tick if @aged. */
+struct question {
+	struct kit_addr client;
+	uint64_t token;
+	bool aged;
+};
+
+static struct question *question_at(const struct rsm *r, size_t i)
+{
+	return (struct question *)r->questions.data + i;
+}
+
+static size_t count_questions(const struct rsm *r)
+{
+	return r->questions.len / sizeof(struct question);
+}
+
+/* Send the open term and its sequencer, or else what the replica waits for. */
+static void answer(struct rsm *r, const struct question *q)
+{
+	const struct kit_dest dest = { .to = &q->client,
+				       .order = GROUP_ORDER_FIFO };
+	char reason[REASON_MAX] = "";
+	struct wbuf b = {};
+
+	if (!rsm_term_is_open(r))
+		admin_wait_reason(r, reason);
+
+	put_num(&b, STORE_LOCATION, 1);
+	put_num(&b, q->token, 8);
+	put_num(&b, rsm_term_is_open(r) ? r->stream.term : 0, 8);
+	store_put_addr(&b, r->stream.sequencer);
+	put_text(&b, reason);
+
+	/* The client asks again if the reply cannot be sent. */
+	if (!b.failed && !kit_backlog(r->sock, &q->client))
+		kit_send(r->sock, &dest, b.data, b.len);
+	free(b.data);
+}
+
+void locate_take_question(struct rsm *r, struct kit_addr client,
+			  struct rbuf msg)
+{
+	struct question q = { .client = client, .token = get_num(&msg, 8) };
+	uint64_t known_term = get_num(&msg, 8);
+
+	if (!rbuf_done(&msg))
+		return;
+
+	/* A client that knows the sequencer asks because that does not reply. */
+	if (rsm_term_is_open(r) && known_term == r->stream.term)
+		failover_note_activity(r);
+	else
+		answer(r, &q);
+
+	if (count_questions(r) < QUESTIONS_MAX)
+		put_bytes(&r->questions, &q, sizeof(q));
+	r->questions.failed = false;
+}
+
+void locate_announce(struct rsm *r)
+{
+	size_t i;
+
+	for (i = 0; i < count_questions(r); i++)
+		answer(r, question_at(r, i));
+	r->questions.len = 0;
+}
+
+void locate_tick(struct rsm *r)
+{
+	size_t i, kept = 0;
+
+	for (i = 0; i < count_questions(r); i++) {
+		struct question q = *question_at(r, i);
+
+		if (q.aged)
+			continue;
+		q.aged = true;
+		*question_at(r, kept++) = q;
+	}
+	r->questions.len = kept * sizeof(struct question);
+}

@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The sequencer of a term: rules R22 to R24 of toolkit.rst.
+ *
+ * The sequencer numbers the calls of clients and the proposals of replicas in one stream
+ * of records. A record waits in the queue until a majority has it, and is then executed
+ * here as it is on the followers. feed.c sends the stream, and follow.c receives it.
+ *
+ * The stream is not on the disk: a term ends when its sequencer leaves the view.
+ */
+#include <sys/param.h>
+#include "replica/replica.h"
+
+/* Further calls are declined while so many bytes wait for a majority. */
+#define QUEUE_BYTES_MAX (32 << 20)
+/* The slots of the table of retries, of which half may be used. */
+#define RETRY_SLOTS (4 * GROUP_CLIENTS_MAX)
+
+/* The last attempt in this term by which @client has repeated a write; 0 in a free slot. */
+struct retry {
+	uint64_t client;
+	uint64_t attempt;
+};
+
+bool rsm_sequencer(const struct rsm *r)
+{
+	return rsm_serving(r) && r->sequencer.active;
+}
+
+const struct peer *rsm_sequencer_peer(const struct rsm *r)
+{
+	const struct peer *p;
+
+	if (!rsm_term_is_open(r))
+		return NULL;
+
+	for_each_peer(p, r)
+		if (kit_addr_equal(p->addr, r->stream.sequencer))
+			return p;
+	return NULL;
+}
+
+/* ---- the queue ---- */
+
+/* Append a record whose body is @head and then @tail. Return NULL without memory. */
+static struct stream_record *append(struct rsm *r, enum record_kind kind,
+			     const struct wbuf *head, struct rbuf tail)
+{
+	struct sequencer *s = &r->sequencer;
+	size_t len = head->len + tail.len;
+	struct stream_record *record;
+
+	record = head->failed ? NULL : malloc(sizeof(*record) + len);
+	if (!record)
+		return NULL;
+
+	*record = (struct stream_record){
+		.kind = kind,
+		.position = ++s->last,
+		.len = len,
+	};
+	memcpy(record->body, head->data, head->len);
+	memcpy(record->body + head->len, tail.data, tail.len);
+
+	TAILQ_INSERT_TAIL(&s->queue, record, link);
+	s->bytes += sizeof(*record) + len;
+	feed_append(r, record);
+	return record;
+}
+
+static void unlink_record(struct sequencer *s, struct stream_record *record)
+{
+	TAILQ_REMOVE(&s->queue, record, link);
+	s->bytes -= sizeof(*record) + record->len;
+}
+
+int sequencer_execute_next(struct rsm *r)
+{
+	struct stream_record *record = TAILQ_FIRST(&r->sequencer.queue);
+	int err;
+
+	feed_retire(r, record);
+	unlink_record(&r->sequencer, record);
+
+	r->stream.position = record->position;
+	err = follow_execute(r, record->kind,
+			     rbuf_of(record->body, record->len), record->query);
+	free(record);
+	return err;
+}
+
+/*
+ * Return whether the sequencer may execute @record. A majority must have received what may
+ * be logged, or a sequencer that is cut off or deposed would have entries that the next
+ * term lacks, and would need a full transfer (R24). A read only has to be on its way.
+ */
+static bool majority_has(const struct rsm *r, const struct stream_record *record)
+{
+	const struct roster *roster = &r->disk.roster;
+	const struct peer *p;
+	int count = 0;
+
+	for_each_peer(p, r) {
+		uint64_t reached = record->is_read ? p->feed.sent :
+						     p->feed.received;
+
+		if (p != rsm_self(r) && reached < record->position)
+			continue;
+		if (roster_lists(roster, p->name, p->disk_id))
+			count++;
+	}
+	return count >= roster_quorum(roster);
+}
+
+int sequencer_run(struct rsm *r)
+{
+	struct sequencer *s = &r->sequencer;
+	int err;
+
+	if (!s->active)
+		return 0;
+
+	/* Send first, so that the disks of all replicas work at the same time. */
+	err = feed_send(r);
+	while (!err && s->active && !TAILQ_EMPTY(&s->queue) &&
+	       majority_has(r, TAILQ_FIRST(&s->queue)))
+		err = sequencer_execute_next(r);
+	return err;
+}
+
+/* ---- calls and proposals ---- */
+
+/* Return the slot of @client, or the free slot that it would get. */
+static struct retry *find_retry(struct sequencer *s, uint64_t client)
+{
+	size_t i = client % RETRY_SLOTS;
+
+	while (s->retries[i].attempt && s->retries[i].client != client)
+		i = (i + 1) % RETRY_SLOTS;
+	return &s->retries[i];
+}
+
+/*
+ * An attempt on a client's new socket can overtake one on its former socket, which would
+ * then be executed without a search of the log, or after a rejection (R23).
+ */
+static bool is_overtaken(struct sequencer *s, const struct request *rq)
+{
+	return s->retries && rq->attempt < find_retry(s, rq->client)->attempt;
+}
+
+static int remember_retry(struct rsm *r, const struct request *rq)
+{
+	struct sequencer *s = &r->sequencer;
+	struct retry *slot;
+
+	if (!s->retries)
+		s->retries = calloc(RETRY_SLOTS, sizeof(*s->retries));
+	if (!s->retries)
+		return rsm_nomem(r);
+
+	slot = find_retry(s, rq->client);
+	if (!slot->attempt)
+		s->nretries++;
+	*slot = (struct retry){ rq->client, MAX(rq->attempt, 1) };
+	return 0;
+}
+
+int sequencer_take_call(struct rsm *r, const struct request *rq,
+			struct rbuf message)
+{
+	bool is_write = rq->type == STORE_WRITE;
+	struct sequencer *s = &r->sequencer;
+	struct wbuf sender = {};
+	struct stream_record *record;
+	int err;
+
+	/* An attempt for an earlier term may have been overtaken by its retry (R23). */
+	if (!s->active || rq->term != r->stream.term ||
+	    (is_write && is_overtaken(s, rq))) {
+		calls_decline(r, rq);
+		return 0;
+	}
+	if (s->bytes > QUEUE_BYTES_MAX) {
+		calls_explain(r, rq, STORE_WAIT,
+			      "no majority keeps up with the calls");
+		return 0;
+	}
+
+	/* No retry may be forgotten within a term, so a full table ends the term. */
+	if (s->nretries == RETRY_SLOTS / 2) {
+		calls_decline(r, rq);
+		return recover_close(r);
+	}
+	if (is_write && rq->flags & STORE_RETRY) {
+		err = remember_retry(r, rq);
+		if (err)
+			return err;
+	}
+
+	store_put_addr(&sender, rq->from);
+	record = append(r, RECORD_CALL, &sender, message);
+	free(sender.data);
+	if (!record)
+		return rsm_nomem(r);
+
+	record->is_read = !is_write;
+	record->from = rq->from;
+	record->query = rq->query;
+	failover_note_activity(r);
+	return 0;
+}
+
+int sequencer_take_proposal(struct rsm *r, struct rbuf proposal)
+{
+	struct sequencer *s = &r->sequencer;
+	struct stream_record *record;
+	struct wbuf mark = {};
+	uint64_t hash;
+	int err;
+
+	/* A proposal may be lost, and is then made again. */
+	if (!s->active || s->bytes > QUEUE_BYTES_MAX)
+		return 0;
+
+	/* The entry may delete what is durable, which each follower must know first. */
+	err = log_hash(r, r->disk.durable, &hash);
+	if (err)
+		return err;
+	put_num(&mark, r->disk.durable, 8);
+	put_num(&mark, hash, 8);
+
+	record = append(r, RECORD_PROPOSAL, &mark, proposal);
+	free(mark.data);
+	if (!record)
+		return rsm_nomem(r);
+
+	kit_timer_start(r->loop, &s->run, 0);
+	return 0;
+}
+
+/* ---- the term ---- */
+
+static void run_timer(struct kit_timer *timer)
+{
+	rsm_settle(container_of(timer, struct rsm, sequencer.run), 0);
+}
+
+void sequencer_start(struct rsm *r)
+{
+	struct sequencer *s = &r->sequencer;
+
+	*s = (struct sequencer){ .active = true, .run.fn = run_timer };
+	TAILQ_INIT(&s->queue);
+}
+
+void sequencer_stop(struct rsm *r)
+{
+	struct sequencer *s = &r->sequencer;
+	struct stream_record *record;
+
+	if (!s->active)
+		return;
+
+	/* The followers may have executed these calls. */
+	while ((record = TAILQ_FIRST(&s->queue))) {
+		const struct request rq = { .from = record->from,
+					    .query = record->query };
+
+		if (rq.query)
+			calls_reply(r, &rq, STORE_INTERRUPTED, 0);
+		unlink_record(s, record);
+		free(record);
+	}
+
+	feed_stop(r);
+	kit_timer_stop(r->loop, &s->run);
+	free(s->retries);
+	free(s->message.data);
+	*s = (struct sequencer){};
+}
