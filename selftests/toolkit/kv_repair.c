@@ -286,8 +286,9 @@ SIM_SCENARIO(repair, no_stale_read_of_trimmed_state)
 	struct kvt_result res;
 
 	fill();
-	sim_pause(kvt_store.proc[1]);
-	sim_pause(kvt_store.proc[2]);
+	sim_run(2500);
+	sim_break(kvt_store.proc[1], SIM_AT_WRITE, 1);
+	sim_break(kvt_store.proc[2], SIM_AT_WRITE, 1);
 	kvt_run(w->client, KVT_OPS(PUT("k1", "1")), 0, 500);
 	for (int i = 0; i < KVT_REPLICAS; i++) {
 		kvt_store.proc[i]->restart = false;

@@ -204,6 +204,46 @@ void host_wipe(int i)
 	sim_disk_replace(sim_node(i), NULL);
 }
 
+void others_hang_at_next_entry(int i)
+{
+	int k;
+
+	/* An idle replica writes its durable index once more. */
+	sim_run(2 * TICK_MS + 100);
+	for (k = 0; k < bed->hosts; k++)
+		if (k != i)
+			sim_break(bed->host[k].proc, SIM_AT_WRITE, 1);
+}
+
+/* The internals of a replica are first in struct gsock_replica. */
+struct rsm *host_rsm(int i)
+{
+	struct gsock_replica *replica = bed->host[i].replica;
+
+	return replica ? *(struct rsm **)replica : NULL;
+}
+
+/* Return the sequencer of the highest term, or -1. */
+static int find_sequencer(void)
+{
+	int i, found = -1;
+
+	for (i = 0; i < bed->hosts; i++) {
+		const struct rsm *r = host_rsm(i);
+
+		if (r && rsm_sequencer(r) &&
+		    (found < 0 || r->disk.term > host_rsm(found)->disk.term))
+			found = i;
+	}
+	return found;
+}
+
+int await_sequencer(void)
+{
+	SIM_AWAIT(find_sequencer() >= 0, RECOVERY_MS);
+	return find_sequencer();
+}
+
 /* ---- clients ---- */
 
 static uint32_t new_write(void)
@@ -661,14 +701,6 @@ SIM_RANDOM(replica, chaos)
 	bed_finish();
 }
 
-/* The internals of a replica are first in struct gsock_replica. */
-static struct rsm *rsm_of(int host)
-{
-	struct gsock_replica *replica = bed->host[host].replica;
-
-	return replica ? *(struct rsm **)replica : NULL;
-}
-
 static void allow_loss(void)
 {
 	bed->may_forget = true;
@@ -678,7 +710,7 @@ static void allow_loss(void)
 static void run_with_disk_faults(enum victims victims)
 {
 	int hosts = sim_one_in(4) ? 5 : 3;
-	const struct faulty_store store = { hosts, victims, "/data", rsm_of,
+	const struct faulty_store store = { hosts, victims, "/data", host_rsm,
 					    allow_loss };
 
 	start_restarting(hosts, hosts);

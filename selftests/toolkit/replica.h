@@ -97,6 +97,12 @@ void bed_start(int hosts, int founders);
 void host_start(int i);
 /* Kill replica @i, and give it an empty disk. */
 void host_wipe(int i);
+/* Have all replicas but @i confirm the next entry to the sequencer, and hang before they log it. */
+void others_hang_at_next_entry(int i);
+/* Return the internals of replica @i, or NULL if it does not run. */
+struct rsm *host_rsm(int i);
+/* Wait until a replica is the sequencer, and return its number. */
+int await_sequencer(void);
 /* Start @n clients that call without end. */
 void bed_load(int n);
 /* Start a process that adds and removes replicas at random. */

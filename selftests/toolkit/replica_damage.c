@@ -13,20 +13,14 @@
 /* This is well below the pause between two scrubs. */
 #define PROMPT_MS 8000
 
-/* Return the internals of a running replica. They are first in struct gsock_replica. */
-static struct rsm *rsm_of(int i)
-{
-	return H(i)->replica ? *(struct rsm **)H(i)->replica : NULL;
-}
-
 static uint64_t damage_count(int i)
 {
-	return rsm_of(i) ? rsm_of(i)->stamp.record.count : 0;
+	return host_rsm(i) ? host_rsm(i)->stamp.record.count : 0;
 }
 
 static bool is_damaged(int i)
 {
-	return rsm_of(i) && rsm_of(i)->phase == DAMAGED;
+	return host_rsm(i) && host_rsm(i)->phase == DAMAGED;
 }
 
 static int count_files(int i, const char *prefix, const char *suffix)
@@ -67,13 +61,13 @@ static void start(int i)
 
 static void expect_cause(int i, const char *cause)
 {
-	if (!strstr(rsm_of(i)->damage.cause, cause))
-		sim_fail("the cause is '%s'", rsm_of(i)->damage.cause);
+	if (!strstr(host_rsm(i)->damage.cause, cause))
+		sim_fail("the cause is '%s'", host_rsm(i)->damage.cause);
 }
 
 static bool knows_of_damage(int observer, int i)
 {
-	const struct peer *p = roster_peer(rsm_of(observer), sim_node(i)->name);
+	const struct peer *p = roster_peer(host_rsm(observer), sim_node(i)->name);
 
 	return p && p->record.count;
 }
@@ -101,7 +95,7 @@ static const char *unseen_sql;
 
 static void run_unseen(struct sim_proc *p)
 {
-	struct rsm *r = rsm_of(p->node->index);
+	struct rsm *r = host_rsm(p->node->index);
 
 	sums_track(r, false);
 	SIM_CHECK(!db_exec(&r->db, unseen_sql, ""));
@@ -127,7 +121,7 @@ static void change_unseen(int i, const char *sql)
 
 static void checkpoint(struct sim_proc *p)
 {
-	sqlite3_wal_checkpoint_v2(rsm_of(p->node->index)->db.sql, NULL,
+	sqlite3_wal_checkpoint_v2(host_rsm(p->node->index)->db.sql, NULL,
 				  SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
 }
 
@@ -250,13 +244,13 @@ static void propose_quota(struct sim_proc *p)
 {
 	uint64_t bytes = htobe64(1 << 30);
 
-	SIM_CHECK(!rsm_propose(rsm_of(p->node->index), ENTRY_QUOTA, &bytes,
+	SIM_CHECK(!rsm_propose(host_rsm(p->node->index), ENTRY_QUOTA, &bytes,
 			       sizeof(bytes)));
 }
 
 static void forget_quota(struct sim_proc *p)
 {
-	struct rsm *r = rsm_of(p->node->index);
+	struct rsm *r = host_rsm(p->node->index);
 
 	r->disk.quota = 0;
 	SIM_CHECK(!log_begin(r) && !log_save(r) && !log_commit(r));
@@ -267,7 +261,7 @@ SIM_SCENARIO(damage, quota_is_outdated)
 {
 	start_quiet(3);
 	SIM_CHECK(sim_call(P(0), propose_quota));
-	SIM_AWAIT(rsm_of(2)->disk.quota, 1000);
+	SIM_AWAIT(host_rsm(2)->disk.quota, 1000);
 
 	SIM_CHECK(sim_call(P(2), forget_quota));
 	stop(2);
@@ -321,7 +315,7 @@ SIM_SCENARIO(damage, scrub_under_load)
 	for (i = 0; i < 12; i++)
 		SIM_CHECK(!await(start_write(60000, 5000)));
 
-	scrub = &rsm_of(0)->scrub;
+	scrub = &host_rsm(0)->scrub;
 	SIM_AWAIT(scrub->key, 2 * SCRUB_MS);
 	for (i = 0; scrub->steps; i++) {
 		SIM_CHECK(i < 100 && !await(start_write(60000, 5000)));
@@ -335,8 +329,8 @@ SIM_SCENARIO(damage, scrub_does_not_write)
 	start_quiet(3);
 	sim_run(5 * TICK_MS);
 	sim_break(P(0), SIM_AT_WRITE | SIM_AT_SYNC, 1);
-	SIM_AWAIT(rsm_of(0)->scrub.steps, SCRUB_MS);
-	SIM_AWAIT(!rsm_of(0)->scrub.steps, SCRUB_MS);
+	SIM_AWAIT(host_rsm(0)->scrub.steps, SCRUB_MS);
+	SIM_AWAIT(!host_rsm(0)->scrub.steps, SCRUB_MS);
 	SIM_CHECK(!P(0)->paused);
 }
 
@@ -350,7 +344,7 @@ static void err_once(int i)
 	H(i)->lies = true;
 	job = start_write(0, RECOVERY_MS);
 	SIM_CHECK(!await(job));
-	SIM_AWAIT(rsm_index(rsm_of(i)) >= job->index, PROMPT_MS);
+	SIM_AWAIT(rsm_index(host_rsm(i)) >= job->index, PROMPT_MS);
 	H(i)->lies = false;
 }
 
@@ -381,16 +375,16 @@ SIM_SCENARIO(damage, result_is_outvoted)
 	SIM_CHECK(named);
 }
 
-/* The replies overrun the client, so it asks only the senior replica for large results. */
+/* Only the sequencer sends large results, until the client finds that the replicas differ. */
 SIM_SCENARIO(damage, large_result_is_outvoted)
 {
 	struct job *job[3];
-	int i, senior = 0;
+	int i, sequencer = 0;
 
 	start_quiet(5);
-	while (!rsm_sequencer(rsm_of(senior)))
-		senior++;
-	H(senior)->lies = true;
+	while (!rsm_sequencer(host_rsm(sequencer)))
+		sequencer++;
+	H(sequencer)->lies = true;
 	/* It stops if it gets to replay the calls after its repair. */
 	bed->may_fail = true;
 	for (i = 0; i < 3; i++)
@@ -407,14 +401,14 @@ SIM_SCENARIO(damage, third_replica_decides)
 
 	start_quiet(3);
 	sim_kill(P(2));
-	durable = rsm_durable(rsm_of(1));
+	durable = rsm_durable(host_rsm(1));
 	bed->may_fail = H(0)->lies = true;
 	SIM_CHECK(await(start_write(0, 1000)) == -ETIMEDOUT);
 	H(0)->lies = false;
 
 	/* The results agree again, but the states do not. */
 	SIM_CHECK(await(start_write(0, 3000)) == -ETIMEDOUT);
-	SIM_CHECK(rsm_durable(rsm_of(0)) == durable);
+	SIM_CHECK(rsm_durable(host_rsm(0)) == durable);
 	SIM_CHECK(strstr(H(1)->errmsg, "n0 is different"));
 	SIM_CHECK(!damage_count(0) && !damage_count(1));
 
@@ -435,7 +429,7 @@ SIM_SCENARIO(damage, disputed_state_is_not_copied)
 
 	host_start(2);
 	sim_run(PROMPT_MS);
-	SIM_CHECK(rsm_of(2) && !rsm_index(rsm_of(2)));
+	SIM_CHECK(host_rsm(2) && !rsm_index(host_rsm(2)));
 	SIM_CHECK(strstr(H(1)->errmsg, "gsock store force"));
 
 	SIM_CHECK(!await(start_admin(STORE_FORCE, "n1", 5000)));
@@ -445,37 +439,42 @@ SIM_SCENARIO(damage, disputed_state_is_not_copied)
 
 /* ---- R17 ---- */
 
-/* Replica 1 is the only donor, and has a row that it did not write. */
-static void meet_damage_as_donor(bool full)
+/* The sequencer has an entry that it did not write, and that replica 2 lacks. */
+SIM_SCENARIO(damage, donor_verifies_entries)
 {
-	uint64_t index;
+	int sequencer;
 
 	start_quiet(3);
 	stop(2);
 	writes(3);
 	sim_run(2 * TICK_MS);
-	index = rsm_index(rsm_of(1));
-	change_unseen(1, CHANGE_ENTRY);
-	sim_pause(P(0));
-	if (full)
-		host_wipe(2);
+	sequencer = await_sequencer();
+	change_unseen(sequencer, CHANGE_ENTRY);
+
+	host_start(2);
+	SIM_AWAIT(damage_count(sequencer), PROMPT_MS);
+	expect_cause(sequencer, "log entry");
+	bed_finish();
+	SIM_CHECK(!damage_count(2));
+}
+
+/* Replica 0 is the only donor, and has a row that it did not write. */
+SIM_SCENARIO(damage, donor_verifies_tables)
+{
+	start_quiet(3);
+	stop(2);
+	writes(3);
+	sim_run(2 * TICK_MS);
+	change_unseen(0, CHANGE_ENTRY);
+	sim_pause(P(1));
+	host_wipe(2);
 
 	/* The paused replica is evicted if it is chosen. */
 	host_start(2);
-	SIM_AWAIT(damage_count(1), 2 * PROMPT_MS);
-	expect_cause(1, full ? "the table log" : "log entry");
+	SIM_AWAIT(damage_count(0), 2 * PROMPT_MS);
+	expect_cause(0, "the table log");
 	sim_run(100);
-	SIM_CHECK(rsm_index(rsm_of(2)) < index);
-}
-
-SIM_SCENARIO(damage, donor_verifies_entries)
-{
-	meet_damage_as_donor(false);
-}
-
-SIM_SCENARIO(damage, donor_verifies_tables)
-{
-	meet_damage_as_donor(true);
+	SIM_CHECK(!rsm_index(host_rsm(2)));
 }
 
 /* To the recipient, a row that was changed on its way is one with another hash. */
@@ -488,10 +487,10 @@ SIM_SCENARIO(damage, recipient_verifies_tables)
 		SIM_CHECK(!await(start_write(60000, 5000)));
 	host_wipe(2);
 	host_start(2);
-	SIM_AWAIT(rsm_of(2) && rsm_of(2)->install &&
-			  rsm_of(2)->sums.table[TABLE_LOG],
+	SIM_AWAIT(host_rsm(2) && host_rsm(2)->install &&
+			  host_rsm(2)->sums.table[TABLE_LOG],
 		  PROMPT_MS);
-	rsm_of(2)->sums.table[TABLE_LOG]++;
+	host_rsm(2)->sums.table[TABLE_LOG]++;
 	SIM_AWAIT(H(2)->serves, PROMPT_MS);
 	SIM_CHECK(strstr(sim_node(2)->warning, "with a wrong sum"));
 }
@@ -519,7 +518,7 @@ SIM_SCENARIO(damage, commits_are_lost)
 
 static void reset_write_ahead_log(struct sim_proc *p)
 {
-	SIM_CHECK(!sqlite3_wal_checkpoint_v2(rsm_of(p->node->index)->db.sql,
+	SIM_CHECK(!sqlite3_wal_checkpoint_v2(host_rsm(p->node->index)->db.sql,
 					     NULL, SQLITE_CHECKPOINT_RESTART,
 					     NULL, NULL));
 }
@@ -570,12 +569,12 @@ SIM_SCENARIO(damage, stamp_has_two_records)
 	uint64_t disk_id;
 
 	start_quiet(1);
-	disk_id = rsm_of(0)->disk.disk_id;
+	disk_id = host_rsm(0)->disk.disk_id;
 	stop(0);
 	SIM_CHECK(sim_damage(sim_node(0), STAMP_PATH, SIM_FLIPPED_BIT,
 			     sim->seed % 2 * SIM_SECTOR));
 	start(0);
-	SIM_CHECK(rsm_of(0)->disk.disk_id == disk_id);
+	SIM_CHECK(host_rsm(0)->disk.disk_id == disk_id);
 }
 
 /* A disk whose writes fail keeps its files and its vote, and returns when they work. */
@@ -584,16 +583,16 @@ SIM_SCENARIO(damage, writes_fail_for_a_while)
 	uint64_t disk_id;
 
 	start_quiet(3);
-	disk_id = rsm_of(2)->disk.disk_id;
+	disk_id = host_rsm(2)->disk.disk_id;
 	sim_node(2)->disk_fault = SIM_DISK_EIO;
 	writes(2);
 	sim_run(PROMPT_MS);
 	SIM_CHECK(strstr(H(2)->errmsg, "n2 is damaged"));
-	SIM_CHECK(roster_lists(&rsm_of(0)->disk.roster, "n2", disk_id));
+	SIM_CHECK(roster_lists(&host_rsm(0)->disk.roster, "n2", disk_id));
 
 	sim_node(2)->disk_fault = SIM_DISK_OK;
 	SIM_AWAIT(H(2)->serves, RECOVERY_MS);
-	SIM_CHECK(rsm_of(2)->disk.disk_id == disk_id && damage_count(2) == 1);
+	SIM_CHECK(host_rsm(2)->disk.disk_id == disk_id && damage_count(2) == 1);
 	bed_finish();
 }
 
@@ -620,18 +619,18 @@ static void damage_and_restart(int i)
 	host_start(i);
 }
 
-static void pause_at_proposal(struct sim_proc *p, const struct kit_dest *dest,
-			      const void *data, size_t len)
+static void hang_at_removal(struct sim_proc *p, const struct kit_dest *dest,
+			    const void *data, size_t len)
 {
-	if (!dest->to && *(const uint8_t *)data == STORE_PROPOSE)
-		sim_break(P(1 - p->node->index), SIM_AT_RECV, 1);
+	if (p != P(2) && *(const uint8_t *)data == STORE_RECEIPT)
+		sim_break(p, SIM_AT_WRITE, 1);
 }
 
-/* Only the senior replica logs the removal, so the damaged disk may yet be needed. */
+/* Only the sequencer logs the removal, so the damaged disk may yet be needed. */
 SIM_SCENARIO(damage, removal_must_be_durable)
 {
 	start_quiet(3);
-	sim->on_send = pause_at_proposal;
+	sim->on_send = hang_at_removal;
 	damage_and_restart(2);
 	SIM_AWAIT(P(0)->paused || P(1)->paused, PROMPT_MS);
 	sim_run(2 * TICK_MS);
@@ -648,7 +647,7 @@ SIM_SCENARIO(damage, others_scrub_first)
 	change_unseen(1, CHANGE_ENTRY);
 	damage_and_restart(2);
 	SIM_AWAIT(damage_count(1), 2 * TICK_MS);
-	SIM_CHECK(roster_voters(&rsm_of(0)->disk.roster) == 3);
+	SIM_CHECK(roster_voters(&host_rsm(0)->disk.roster) == 3);
 }
 
 SIM_SCENARIO(damage, one_disk_at_a_time)
@@ -659,7 +658,7 @@ SIM_SCENARIO(damage, one_disk_at_a_time)
 	SIM_CHECK(sim_damage(sim_node(3), DB_PATH, SIM_JUNK_SECTOR, 0));
 	host_start(3);
 	SIM_AWAIT((H(3)->serves && H(4)->serves) ||
-			  roster_voters(&rsm_of(0)->disk.roster) < 4,
+			  roster_voters(&host_rsm(0)->disk.roster) < 4,
 		  2 * PROMPT_MS);
 	SIM_CHECK(H(3)->serves && H(4)->serves);
 	bed_finish();
@@ -718,8 +717,7 @@ static void log_alone(void)
 {
 	int i;
 
-	sim_pause(P(1));
-	sim_pause(P(2));
+	others_hang_at_next_entry(0);
 	SIM_CHECK(await(start_write(0, 500)) == -ETIMEDOUT);
 	for (i = 0; i < 3; i++)
 		sim_kill(P(i));
@@ -765,7 +763,7 @@ SIM_SCENARIO(damage, small_store_keeps_its_files)
 	sim_file_write(sim_node(0), DB_PATH, "junk", 4);
 	host_start(0);
 	sim_run(PROMPT_MS);
-	SIM_CHECK(strstr(rsm_errmsg(rsm_of(0)), "n0 is damaged"));
+	SIM_CHECK(strstr(rsm_errmsg(host_rsm(0)), "n0 is damaged"));
 	SIM_CHECK(sim_file_size(sim_node(0), DB_PATH) == 4);
 	SIM_CHECK(await(start_read(3000)) == -ECONNREFUSED);
 }

@@ -7,12 +7,6 @@
 #define H(i) (&bed->host[i])
 #define P(i) (bed->host[i].proc)
 
-/* Return the internals of a running replica. They are first in struct gsock_replica. */
-static struct rsm *rsm_of(int i)
-{
-	return H(i)->replica ? *(struct rsm **)H(i)->replica : NULL;
-}
-
 /* The store must refuse a read for a long time, and give @reason. */
 static void expect_wait(const char *reason)
 {
@@ -67,23 +61,26 @@ static void send_forgeries(struct sim_proc *p)
 
 	SIM_CHECK(!kit_open(p->loop, &config, &ops, NULL, &sock));
 	put_num(&b, STORE_WRITE, 1);
-	put_num(&b, store_version_number(rsm_of(0)->disk.version), 4);
+	put_num(&b, store_version_number(host_rsm(0)->disk.version), 4);
 	for (i = 0; i < 25; i++)
 		put_num(&b, 0, 1);
 	put_num(&b, *(uint64_t *)p->arg, 8);
-	put_num(&b, 0, 8);
-	put_num(&b, 0, 8);
+	for (i = 0; i < 4; i++)
+		put_num(&b, 0, 8);
 	put_command(&b, forbidden_write(), 0, 0);
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
 	/* A hello from a forced store would fence the disks. */
 	b.len = 0;
-	rsm_message(rsm_of(0), &b, STORE_VOTE);
+	rsm_message(host_rsm(0), &b, STORE_VOTE);
 	for (i = 0; i < 4; i++)
 		put_num(&b, 0, 8);
+	put_num(&b, 0, 4);
 	disk_put(&b, &(struct disk){ .disk_id = 1,
 				     .id = 1,
-				     .room = rsm_of(0)->disk.room,
+				     .room = host_rsm(0)->disk.room,
 				     .parent = *(uint64_t *)p->arg });
+	damage_record_put(&b, host_rsm(0));
+	put_num(&b, 0, 3);
 	dest = (struct kit_dest){ .order = GROUP_ORDER_SAFE };
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
 	sim_run(1000);
@@ -91,14 +88,14 @@ static void send_forgeries(struct sim_proc *p)
 	free(b.data);
 }
 
-/* A client sends a write in another order than safe, and poses as a replica. */
+/* A client sends a write that names no open term, and poses as a replica. */
 SIM_SCENARIO(replica, forged_messages)
 {
 	struct sim_proc *forger;
 
 	bed_start(3, 3);
 	forger = sim_spawn(sim_node(3), "forger", send_forgeries,
-			   &rsm_of(0)->disk.id);
+			   &host_rsm(0)->disk.id);
 	SIM_AWAIT(!forger->alive, 5000);
 	bed_finish();
 }
@@ -126,8 +123,7 @@ SIM_SCENARIO(replica, one_disk_is_no_majority)
 
 	bed_start(3, 3);
 	SIM_CHECK(!await(start_read(5000)));
-	sim_pause(P(1));
-	sim_pause(P(2));
+	others_hang_at_next_entry(0);
 	job = start_write(0, 1000);
 	sim_run(500);
 	/* R9 */
@@ -148,8 +144,7 @@ SIM_SCENARIO(replica, memory_is_rolled_back)
 
 	bed_start(3, 3);
 	SIM_CHECK(!await(start_read(5000)));
-	sim_pause(P(1));
-	sim_pause(P(2));
+	others_hang_at_next_entry(0);
 	job = start_write(0, 500);
 	SIM_CHECK(await(job) == -ETIMEDOUT);
 	sim_cut(sim_node(0));
@@ -186,10 +181,16 @@ SIM_SCENARIO(replica, longer_log_loses)
 
 	bed_start(3, 3);
 	SIM_CHECK(!await(start_read(5000)));
+	others_hang_at_next_entry(0);
+
+	/* The followers read these writes in one batch. */
 	sim_pause(P(1));
 	sim_pause(P(2));
 	for (i = 0; i < 4; i++)
-		SIM_CHECK(await(start_write(0, 100)) == -ETIMEDOUT);
+		SIM_CHECK(await(start_write(0, 50)) == -ETIMEDOUT);
+	sim_resume(P(1));
+	SIM_AWAIT(rsm_index(host_rsm(0)) > rsm_index(host_rsm(2)) + 2, 1000);
+	sim_run(100);
 	kill_all();
 	host_start(1);
 	host_start(2);
@@ -239,11 +240,11 @@ SIM_SCENARIO(replica, loser_never_returns)
 	leave_old_disk();
 	host_start(0);
 	host_start(2);
-	SIM_AWAIT(rsm_of(0) && rsm_serving(rsm_of(0)), 5000);
+	SIM_AWAIT(host_rsm(0) && rsm_serving(host_rsm(0)), 5000);
 	sim_kill(P(2));
 
 	/* The winner tolerates the minority for a while, and must then close its term. */
-	SIM_AWAIT(!rsm_serving(rsm_of(0)), 5000);
+	SIM_AWAIT(!rsm_serving(host_rsm(0)), 5000);
 	expect_wait("n1 is absent; n2 is absent; 1 of 3");
 	expect_wait("must: start n1 with disk");
 	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
@@ -306,12 +307,12 @@ SIM_SCENARIO(replica, founders_have_different_lists)
 	sim_pause(P(0));
 	SIM_CHECK(await(start_admin(STORE_CREATE, "n0,n1", 500)));
 	SIM_CHECK(await(start_admin(STORE_CREATE, "n1,n2", 500)));
-	SIM_CHECK(!strcmp(rsm_of(2)->disk.roster.text, "n1,n2"));
-	SIM_CHECK(!rsm_of(1)->disk.term && !rsm_of(2)->disk.term);
+	SIM_CHECK(!strcmp(host_rsm(2)->disk.roster.text, "n1,n2"));
+	SIM_CHECK(!host_rsm(1)->disk.term && !host_rsm(2)->disk.term);
 
 	sim_resume(P(0));
 	bed_finish();
-	SIM_CHECK(!strcmp(rsm_of(2)->disk.roster.text, "n0,n1"));
+	SIM_CHECK(!strcmp(host_rsm(2)->disk.roster.text, "n0,n1"));
 }
 
 /* All hosts start without their file systems, and then with them. */
@@ -344,7 +345,7 @@ SIM_SCENARIO(replica, founder_of_another_store)
 	host_wipe(1);
 	host_start(1);
 	job = start_admin(STORE_CREATE, "n1", 1000);
-	SIM_AWAIT(rsm_of(1) && rsm_of(1)->disk.promised, 5000);
+	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk.promised, 5000);
 	sim_break(P(1), SIM_AT_SEND, 1);
 	SIM_AWAIT(P(1)->paused, 1000);
 	sim_kill(P(1));
@@ -376,10 +377,10 @@ static void create_with_stuck_founder(void)
 	bed_create(3, 3);
 	for (i = 0; i < 3; i++)
 		host_start(i);
-	SIM_AWAIT(rsm_of(0) && rsm_of(0)->disk.roster.size, 5000);
+	SIM_AWAIT(host_rsm(0) && host_rsm(0)->disk.roster.size, 5000);
 	/* The first commit is the promise, and the second the term. */
 	sim_break(P(0), SIM_AT_SYNC, 2);
-	SIM_AWAIT(rsm_serving(rsm_of(1)) && rsm_serving(rsm_of(2)), 5000);
+	SIM_AWAIT(rsm_serving(host_rsm(1)) && rsm_serving(host_rsm(2)), 5000);
 }
 
 /* If the other two disks were lost now, the store could be created again. */
@@ -436,9 +437,9 @@ SIM_SCENARIO(replica, promise_outlives_process)
 	kill_all();
 	host_start(0);
 	host_start(1);
-	SIM_AWAIT(rsm_of(1) && rsm_of(1)->disk.promised >> 32 == 2, 5000);
+	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk.promised >> 32 == 2, 5000);
 	sim_break(P(1), SIM_AT_RECV, 1);
-	SIM_AWAIT(rsm_serving(rsm_of(0)), 5000);
+	SIM_AWAIT(rsm_serving(host_rsm(0)), 5000);
 	sim_run(100);
 	kill_all();
 	host_start(1);
@@ -458,11 +459,11 @@ SIM_SCENARIO(replica, higher_promise_closes_term)
 
 	bed_start(3, 3);
 	writes(1);
-	term = rsm_of(2)->disk.term;
+	term = host_rsm(2)->disk.term;
 	/* Such a promise comes from a view that the others have not been in. */
-	rsm_of(2)->disk.promised = term + (5ULL << 32);
+	host_rsm(2)->disk.promised = term + (5ULL << 32);
 	sim_evict(P(2));
-	SIM_AWAIT(rsm_of(0)->disk.term > term + (5ULL << 32), RECOVERY_MS);
+	SIM_AWAIT(host_rsm(0)->disk.term > term + (5ULL << 32), RECOVERY_MS);
 	bed_finish();
 }
 
@@ -582,7 +583,7 @@ SIM_SCENARIO(replica, restored_copy_is_detected)
 	host_start(0);
 	expect_wait("force s n0");
 	SIM_CHECK(!await(start_admin(STORE_FORCE, "n0", 5000)));
-	SIM_CHECK(!await(start_read(5000)) && rsm_of(0)->disk.index > 6);
+	SIM_CHECK(!await(start_read(5000)) && host_rsm(0)->disk.index > 6);
 }
 
 /* ---- R7 ---- */
@@ -593,8 +594,8 @@ static uint64_t highest_index(void)
 	int i;
 
 	for (i = 0; i < bed->hosts; i++)
-		if (rsm_index(rsm_of(i)) > index)
-			index = rsm_index(rsm_of(i));
+		if (rsm_index(host_rsm(i)) > index)
+			index = rsm_index(host_rsm(i));
 	return index;
 }
 
@@ -619,9 +620,9 @@ static struct job *lose_reply(int more)
 	sim_run(3000);
 	if (more)
 		bed_load(6);
-	SIM_AWAIT(rsm_index(rsm_of(0)) > index + more, 10 * RECOVERY_MS);
+	SIM_AWAIT(rsm_index(host_rsm(0)) > index + more, 10 * RECOVERY_MS);
 	for (i = 0; i < 3 && more; i++)
-		SIM_AWAIT(rsm_first(rsm_of(i)) > index + 1, RECOVERY_MS);
+		SIM_AWAIT(rsm_first(host_rsm(i)) > index + 1, RECOVERY_MS);
 	sim_heal(sim_node(3));
 	return job;
 }
@@ -674,7 +675,7 @@ SIM_SCENARIO(replica, concurrent_changes)
 	b = start_admin(STORE_REMOVE, "n0", 5000);
 	SIM_CHECK(!await(a) && !await(b));
 	/* The changes are durable, but replica 1 need not be part of that majority. */
-	SIM_AWAIT(!strcmp(rsm_of(1)->disk.roster.text, "n1,n2,n3"), 5000);
+	SIM_AWAIT(!strcmp(host_rsm(1)->disk.roster.text, "n1,n2,n3"), 5000);
 	bed_finish();
 }
 
@@ -693,7 +694,7 @@ SIM_SCENARIO(replica, voter_leaves_before_change)
 	sim_run(200);
 	sim_resume(P(0));
 	sim_resume(P(1));
-	SIM_AWAIT(rsm_of(0)->disk.roster.size == 2, 5000);
+	SIM_AWAIT(host_rsm(0)->disk.roster.size == 2, 5000);
 	expect_wait("n2 is absent; 1 of 2 disks can vote");
 	bed_finish();
 }
@@ -702,12 +703,10 @@ SIM_SCENARIO(replica, voter_leaves_before_change)
 SIM_SCENARIO(replica, change_waits_for_last)
 {
 	bed_start(5, 3);
-	sim_run(2000);
-	sim_pause(P(1));
-	sim_pause(P(2));
+	others_hang_at_next_entry(0);
 	SIM_CHECK(await(start_admin(STORE_REMOVE, "n2", 300)) == -ETIMEDOUT);
 	SIM_CHECK(await(start_admin(STORE_REMOVE, "n1", 300)) == -ETIMEDOUT);
-	SIM_CHECK(rsm_of(0)->disk.roster.size == 2);
+	SIM_CHECK(host_rsm(0)->disk.roster.size == 2);
 	bed_finish();
 }
 
@@ -847,7 +846,7 @@ static void expect_wait_for_disk(int i, uint64_t disk_id)
 /* Return true if the roster of replica @i has the disk @disk_id. */
 static bool knows_disk(int i, uint64_t disk_id)
 {
-	const struct roster *roster = &rsm_of(i)->disk.roster;
+	const struct roster *roster = &host_rsm(i)->disk.roster;
 	int k;
 
 	for (k = 0; k < roster->size; k++)
@@ -865,7 +864,7 @@ SIM_SCENARIO(replica, earlier_disk_returns)
 	writes(2);
 	restart_with_disk(1, 1);
 	SIM_AWAIT(H(1)->serves, 5000);
-	second = rsm_of(1)->disk.disk_id;
+	second = host_rsm(1)->disk.disk_id;
 
 	/* Replica 2 must have logged the second disk, or it cannot name it later. */
 	SIM_AWAIT(knows_disk(2, second), 5000);
@@ -890,13 +889,12 @@ SIM_SCENARIO(replica, earlier_disk_returns)
 	bed_finish();
 }
 
-static void pause_at_proposal(struct sim_proc *p, const struct kit_dest *dest,
-			      const void *data, size_t len)
+/* Replica 2 confirms the removal of a disk to the sequencer, but never logs it. */
+static void hang_at_removal(struct sim_proc *p, const struct kit_dest *dest,
+			    const void *data, size_t len)
 {
-	bool is_reply = dest->to;
-
-	if (!is_reply && *(const uint8_t *)data == STORE_PROPOSE)
-		sim_break(P(2), SIM_AT_RECV, 1);
+	if (p == P(2) && *(const uint8_t *)data == STORE_RECEIPT)
+		sim_break(P(2), SIM_AT_WRITE, 1);
 }
 
 /*
@@ -910,12 +908,12 @@ SIM_SCENARIO(replica, new_disk_waits_for_removal)
 	bed_start(3, 3);
 	writes(2);
 	sim_run(200);
-	durable = rsm_durable(rsm_of(0));
-	sim->on_send = pause_at_proposal;
+	durable = rsm_durable(host_rsm(0));
+	sim->on_send = hang_at_removal;
 	restart_with_disk(1, 1);
-	SIM_AWAIT(roster_voters(&rsm_of(0)->disk.roster) == 2, RECOVERY_MS);
+	SIM_AWAIT(roster_voters(&host_rsm(0)->disk.roster) == 2, RECOVERY_MS);
 	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
-	SIM_CHECK(rsm_durable(rsm_of(0)) == durable);
+	SIM_CHECK(rsm_durable(host_rsm(0)) == durable);
 
 	kill_all();
 	sim->on_send = NULL;
@@ -933,14 +931,17 @@ SIM_SCENARIO(replica, unlisted_disk_does_not_count)
 	bed_start(3, 3);
 	writes(2);
 	sim_run(200);
-	durable = rsm_durable(rsm_of(0));
+	durable = rsm_durable(host_rsm(0));
 	sim_pause(P(2));
 	sim_kill(P(1));
 	sim_run(2 * SILENT_TICKS * TICK_MS);
 	restart_with_disk(1, 1);
-	SIM_AWAIT(rsm_of(1) && rsm_serving(rsm_of(1)), RECOVERY_MS);
+	SIM_AWAIT(host_rsm(1) && rsm_serving(host_rsm(1)), RECOVERY_MS);
+
+	/* As if replica 2 had received the next write just before it stopped. */
+	((struct peer *)roster_peer(host_rsm(0), "n2"))->feed.received = UINT64_MAX;
 	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
-	SIM_CHECK(rsm_durable(rsm_of(0)) == durable);
+	SIM_CHECK(rsm_durable(host_rsm(0)) == durable);
 
 	/* The view now has two of the names, but only one of the disks. */
 	sim_kill(P(2));
@@ -957,7 +958,7 @@ SIM_SCENARIO(replica, unlisted_disk_closes_term)
 	writes(2);
 	sim_run(200);
 	restart_with_disk(1, 1);
-	SIM_AWAIT(rsm_of(1) && rsm_of(1)->install, 5000);
+	SIM_AWAIT(host_rsm(1) && host_rsm(1)->install, 5000);
 	sim_pause(P(1));
 	sim_kill(P(2));
 	sim_run(200);
@@ -974,7 +975,7 @@ SIM_SCENARIO(replica, replacement_is_interrupted)
 	bed_start(3, 3);
 	bed_load(1);
 	restart_with_disk(1, 1);
-	SIM_AWAIT(rsm_of(1) && rsm_serving(rsm_of(1)), 5000);
+	SIM_AWAIT(host_rsm(1) && rsm_serving(host_rsm(1)), 5000);
 	sim_break(P(victim), SIM_AT_SEND | SIM_AT_SYNC, 1 + sim_random(8));
 	SIM_AWAIT(P(victim)->paused, 5000);
 	for (i = 0; i < 3; i++)
@@ -1008,8 +1009,8 @@ SIM_SCENARIO(replica, small_store_waits_for_its_disk)
 	/* With one voter, replica 1 is a spare. */
 	bed_start(2, voters);
 	writes(2);
-	SIM_AWAIT(rsm_of(1) && rsm_serving(rsm_of(1)), 5000);
-	first = rsm_of(0)->disk.disk_id;
+	SIM_AWAIT(host_rsm(1) && rsm_serving(host_rsm(1)), 5000);
+	first = host_rsm(0)->disk.disk_id;
 	restart_with_disk(0, 1);
 	expect_wait_for_disk(0, first);
 	expect_wait("force s n1");
@@ -1073,7 +1074,7 @@ SIM_SCENARIO(replica, wait_all_counts_disks)
 /* Write until the log of replica @i no longer has the entries up to @index. */
 static void compact_beyond(int i, uint64_t index)
 {
-	while (rsm_first(rsm_of(i)) <= index)
+	while (rsm_first(host_rsm(i)) <= index)
 		writes(1);
 }
 
@@ -1116,10 +1117,9 @@ SIM_SCENARIO(replica, lacking_entries_are_copied)
 	uint64_t index;
 
 	start_with_short_logs();
-	sim_pause(P(1));
-	sim_pause(P(2));
+	others_hang_at_next_entry(0);
 	SIM_CHECK(await(start_write(0, 500)) == -ETIMEDOUT);
-	index = rsm_index(rsm_of(0));
+	index = rsm_index(host_rsm(0));
 	kill_all();
 	host_start(1);
 	host_start(2);
@@ -1128,7 +1128,7 @@ SIM_SCENARIO(replica, lacking_entries_are_copied)
 		compact_beyond(1, index);
 
 	host_start(0);
-	SIM_AWAIT(rsm_of(0) && rsm_of(0)->install, 5000);
+	SIM_AWAIT(host_rsm(0) && host_rsm(0)->install, 5000);
 	sim_break(P(0), SIM_AT_SYNC | SIM_AT_SYNCED, 1 + sim_random(30));
 	SIM_AWAIT(P(0)->paused || H(0)->serves, 5000);
 	sim_crash(sim_node(0));
@@ -1142,7 +1142,7 @@ SIM_SCENARIO(replica, old_disk_is_not_copied)
 	uint64_t index;
 
 	start_with_short_logs();
-	index = rsm_index(rsm_of(2));
+	index = rsm_index(host_rsm(2));
 	sim_kill(P(2));
 	compact_beyond(0, index);
 	compact_beyond(1, index);
@@ -1191,10 +1191,10 @@ SIM_SCENARIO(replica, slow_replica_is_needed)
 	bed_start(3, 3);
 	writes(1);
 	sim_kill(P(2));
-	term = rsm_of(0)->disk.term;
+	term = host_rsm(0)->disk.term;
 	sim_node(1)->sync_min_ms = 9000;
 	writes(3);
-	SIM_CHECK(rsm_of(0)->disk.term == term);
+	SIM_CHECK(host_rsm(0)->disk.term == term);
 }
 
 /* The program needs longer for save and load than any timeout allows. */
@@ -1230,10 +1230,10 @@ SIM_SCENARIO(replica, restart_gets_only_the_missing)
 	writes(100);
 	host_start(2);
 	SIM_AWAIT(H(2)->serves, 5000);
-	SIM_CHECK(rsm_received(rsm_of(2)) < 10000);
+	SIM_CHECK(rsm_received(host_rsm(2)) < 10000);
 	/* After an outage, equal disks need no transfer. */
 	kill_all();
 	bed_finish();
 	for (i = 0; i < 3; i++)
-		SIM_CHECK(!rsm_received(rsm_of(i)));
+		SIM_CHECK(!rsm_received(host_rsm(i)));
 }

@@ -327,15 +327,12 @@ SIM_SCENARIO(upgrade, client_is_too_old)
 	depot_set_quota(1 << 20);
 }
 
-/* The statuses of the replies to the current request of send_unknown(). */
-static struct {
-	unsigned int count;
-	unsigned int status[DEPOT_HOSTS];
-} replies;
+/* The status of the sequencer's reply to the current request of send_unknown(), or -1. */
+static int reply_status;
 
 static void note_reply(void *arg, const struct kit_msg *msg)
 {
-	replies.status[replies.count++] = *(const uint8_t *)msg->data;
+	reply_status = *(const uint8_t *)msg->data;
 }
 
 /* Send requests with every kind of unknown type, flag and version. */
@@ -355,7 +352,8 @@ static void send_unknown(struct sim_proc *p)
 	};
 	static const struct kit_sock_ops ops = { .reply = note_reply };
 	const struct kit_sock_config config = { "store:s", .client = true };
-	struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
+	const struct stream *stream = &H(0)->rsm->stream;
+	struct kit_dest dest = { .to = &stream->sequencer };
 	struct kit_sock *sock;
 	struct wbuf b = {};
 	unsigned int i, j;
@@ -370,18 +368,18 @@ static void send_unknown(struct sim_proc *p)
 		for (j = 0; j < 3; j++)
 			put_num(&b, 0, 8);
 		put_num(&b, rsm_store(H(0)->rsm), 8);
-		put_num(&b, 0, 8);
-		put_num(&b, 0, 8);
+		for (j = 0; j < 3; j++)
+			put_num(&b, 0, 8);
+		put_num(&b, stream->term, 8);
 
 		/* This is neither a command nor an operator's request. */
 		put_num(&b, UINT64_MAX, 8);
 
-		replies.count = 0;
+		reply_status = -1;
 		dest.query.id++;
 		SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
-		SIM_AWAIT(replies.count == 3, 5000);
-		for (j = 0; j < 3; j++)
-			SIM_CHECK(replies.status[j] == requests[i].status);
+		SIM_AWAIT(reply_status >= 0, 5000);
+		SIM_CHECK(reply_status == (int)requests[i].status);
 	}
 	kit_close(sock);
 	free(b.data);
@@ -415,7 +413,7 @@ static void pause_the_others(struct sim_proc *p, const struct kit_dest *dest,
 	sim->on_send = NULL;
 	for (i = 0; i < 3; i++)
 		if (H(i) != sender)
-			sim_pause(H(i)->proc);
+			sim_break(H(i)->proc, SIM_AT_WRITE, 1);
 }
 
 SIM_SCENARIO(upgrade, version_is_undone)

@@ -583,6 +583,7 @@ int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 	p->hello = true;
 	p->vote = term;
 	p->disk = disk;
+	p->voted_room = p->room;
 	p->disk_id = disk.disk_id;
 	p->record = record;
 	p->trimmed = trimmed;

@@ -458,6 +458,7 @@ struct claim {
  * @vote: the term that it has promised in this round, or 0
  * @slow_ranks: has a bit for the rank of each member that its last VOTE names as slow
  * @disk: the disk in its last VOTE
+ * @voted_room: the room in its last VOTE, which unlike @room all replicas know alike
  * @newest: the newest version that it supports, or 0 until it has sent a message
  * @room: what its disk can take, as of its last message
  * @feed: what the sequencer has sent to it
@@ -483,6 +484,7 @@ struct peer {
 	uint64_t vote;
 	unsigned int slow_ranks;
 	struct disk disk;
+	struct room voted_room;
 	struct store_version newest;
 	struct room room;
 	struct feed feed;

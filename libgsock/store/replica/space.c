@@ -195,6 +195,13 @@ static int descending(const void *a, const void *b)
 	return first > second ? -1 : 1;
 }
 
+/* A voter counts before its first ACK of a term, or a low disk could decide meanwhile. */
+static bool has_reported(const struct peer *p)
+{
+	return p->room.log && !p->damaged && !p->differs &&
+	       p->silent_ticks < SILENT_TICKS;
+}
+
 /*
  * Get the room that a majority of the voters has reported, so that a minority of low disks
  * stops no write (SP2). Return false if too few have reported. @hellos selects the reports
@@ -205,14 +212,16 @@ static bool majority_room(const struct rsm *r, bool hellos, struct room *room)
 	uint64_t capacity[GSOCK_REPLICAS_MAX], log[GSOCK_REPLICAS_MAX];
 	const struct roster *roster = &r->disk.roster;
 	int i, n = 0, quorum = roster_quorum(roster);
+	const struct room *report;
 	const struct peer *p;
 
 	for (i = 0; i < roster->size; i++) {
 		p = roster_voter(r, roster, i);
-		if (!p || !(hellos ? p->hello : peer_live(p)))
+		if (!p || !(hellos ? p->hello : has_reported(p)))
 			continue;
-		capacity[n] = p->room.capacity;
-		log[n] = p->room.log;
+		report = hellos ? &p->voted_room : &p->room;
+		capacity[n] = report->capacity;
+		log[n] = report->log;
 		n++;
 	}
 	if (n < quorum)
