@@ -413,7 +413,8 @@ static int write_call(struct rsm *r, const struct request *rq)
 	int found, err;
 
 	if (rq->flags & STORE_RETRY) {
-		found = db_step(&r->db, find, "nnn", since, rq->client, rq->seq);
+		found = db_step(&r->db, find, "nnn", since, rq->client,
+				rq->seq);
 		if (found < 0)
 			return found;
 		if (found)

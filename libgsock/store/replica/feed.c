@@ -270,8 +270,8 @@ void feed_take_receipt(struct rsm *r, struct peer *p, struct rbuf msg)
 	uint64_t bytes = get_num(&msg, 8);
 	struct feed *feed = &p->feed;
 
-	if (!rbuf_done(&msg) || term != feed->term ||
-	    position > feed->sent || bytes > feed->sent_bytes)
+	if (!rbuf_done(&msg) || term != feed->term || position > feed->sent ||
+	    bytes > feed->sent_bytes)
 		return;
 
 	feed->received = MAX(feed->received, position);

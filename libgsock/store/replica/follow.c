@@ -238,7 +238,8 @@ int follow_take_feed(struct rsm *r, const struct peer *p, struct rbuf msg,
 		uint64_t position = get_num(&msg, 8);
 		struct rbuf body = get_blob(&msg);
 
-		err = msg.failed ? REJOIN : take_record(r, kind, position, body);
+		err = msg.failed ? REJOIN :
+				   take_record(r, kind, position, body);
 	}
 	if (err)
 		return err;

@@ -450,7 +450,8 @@ choose_sequencer(const struct rsm *r, const struct disk *best, uint64_t term)
 	const struct peer *p, *chosen = NULL;
 
 	for_each_peer(p, r) {
-		if (!p->hello || !can_begin(r, &p->disk, p->trimmed, best, term))
+		if (!p->hello ||
+		    !can_begin(r, &p->disk, p->trimmed, best, term))
 			continue;
 		if (!chosen || is_better_sequencer(r, p, chosen, best, term))
 			chosen = p;

@@ -695,7 +695,8 @@ struct rsm {
 	struct stream stream; /* valid while rsm_term_is_open() */
 	struct sequencer sequencer;
 	struct failover failover;
-	struct wbuf questions; /* of the clients that wait for the next sequencer */
+	struct wbuf
+		questions; /* of the clients that wait for the next sequencer */
 
 	/* ack.c */
 	struct kit_timer ack_delay; /* pending while the next ACK is held back */

@@ -317,6 +317,16 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 	}
 }
 
+/*
+ * A replica sends these messages before it knows whether its log is that of the store, so
+ * its version may be one that never became durable. No version may change them (U3).
+ */
+static bool is_unversioned(unsigned int type)
+{
+	return type == STORE_FOLLOW || type == STORE_PROBE ||
+	       type == STORE_ECHO;
+}
+
 /* Handle @msg of the replica @p. @b is what follows its first byte, @type. */
 static int take_message(struct rsm *r, struct peer *p,
 			const struct kit_msg *msg, unsigned int type,
@@ -331,9 +341,11 @@ static int take_message(struct rsm *r, struct peer *p,
 
 	if (b.failed)
 		return 0;
-	err = version_check_peer(r, store, version, &readable);
-	if (err || !readable)
-		return err;
+	if (!is_unversioned(type)) {
+		err = version_check_peer(r, store, version, &readable);
+		if (err || !readable)
+			return err;
+	}
 
 	room_get(&b, &room);
 	if (b.failed)

@@ -44,7 +44,7 @@ const struct peer *rsm_sequencer_peer(const struct rsm *r)
 
 /* Append a record whose body is @head and then @tail. Return NULL without memory. */
 static struct stream_record *append(struct rsm *r, enum record_kind kind,
-			     const struct wbuf *head, struct rbuf tail)
+				    const struct wbuf *head, struct rbuf tail)
 {
 	struct sequencer *s = &r->sequencer;
 	size_t len = head->len + tail.len;
@@ -94,7 +94,8 @@ int sequencer_execute_next(struct rsm *r)
  * be logged, or a sequencer that is cut off or deposed would have entries that the next
  * term lacks, and would need a full transfer (R24). A read only has to be on its way.
  */
-static bool majority_has(const struct rsm *r, const struct stream_record *record)
+static bool majority_has(const struct rsm *r,
+			 const struct stream_record *record)
 {
 	const struct roster *roster = &r->disk.roster;
 	const struct peer *p;
