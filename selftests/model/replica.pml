@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * Rules R3 to R6 and R11 of libgsock/docs/toolkit.rst, for three replicas.
+ * Rules R3 to R6, R11, R22 and R25 of libgsock/docs/toolkit.rst, for three replicas.
  *
  * The group is reduced to its guarantees. All members see one sequence of views, hellos
  * and promises, so these are variables of the group. The calls of a term are a sequence
@@ -22,6 +22,12 @@
  * second for which a new term waits for its majority. Each NO_* removes a rule. The
  * refusal of an older state matters only within that second, for which
  * NO_CLOSE_IN_MINORITY stands. With CHANGES, only one replica may have a second disk.
+ *
+ * Without LAG, the replicas that stay have executed the whole stream when a term ends, and
+ * a joiner gets all of it at once. With LAG, each executes any prefix, and goes on until it
+ * reads the first hello, even while the next term serves. A joiner catches up entry by
+ * entry, and a term may end at any time, which stands for the failure of its sequencer
+ * and for a failover. LAG excludes CHANGES.
  */
 #ifndef WIPES
 #define WIPES 1
@@ -57,6 +63,9 @@ typedef Replica {
 	byte vote; /* in this view */
 	bool hello; /* in this view */
 	bit group;
+#ifdef LAG
+	byte stream; /* of the last term, while its records may still arrive */
+#endif
 }
 typedef Group {
 	byte term; /* 0 if closed */
@@ -65,6 +74,9 @@ typedef Group {
 	byte confirmed; /* the disks that have the last roster entry of this term */
 	byte voters[ENTRIES]; /* the disks that have replied to each write */
 	bool established;
+#ifdef LAG
+	byte base; /* the log with which the term began */
+#endif
 }
 
 Replica r[3];
@@ -73,6 +85,10 @@ Group g[2];
 Replica away; /* the disk of replica 1 that is not mounted */
 #endif
 byte roster_at[ENTRIES]; /* the roster that is in force after each entry */
+#ifdef LAG
+byte term_at[ENTRIES]; /* the term of each entry */
+byte replied[ENTRIES]; /* like Group.voters, but it outlasts the term */
+#endif
 byte changes; /* the entries that change the roster */
 byte acked, entries, wipes;
 bool founded; /* all founders have had a term */
@@ -119,7 +135,6 @@ hidden byte j, k, best, top;
 #endif
 #define ENOUGH(f) (FOUNDING -> COUNT(f) >= FOUNDERS : MAJORITY(DISKS(f), G.roster))
 
-/* The replicas that stay read all calls before they read why the term ends. */
 inline close() {
 	for (j : 0 .. 2) {
 		if
@@ -127,11 +142,18 @@ inline close() {
 			r[j].phase = CLOSED;
 			r[j].promised = G.term;
 			r[j].term = G.term;
+#ifdef LAG
+			r[j].stream = (G.log & ~r[j].log -> G.log : 0);
+#else
 			r[j].log = G.log;
+#endif
 			r[j].roster = G.roster
 		:: else
 		fi
 	}
+#ifdef LAG
+	G.base = 0;
+#endif
 	G.term = 0;
 	G.log = 0;
 	G.roster = 0;
@@ -202,7 +224,16 @@ inline find_best() {
 	skip
 }
 
+#ifdef LAG
+#define DROP_STREAM(x) r[x].stream = 0
+#else
+#define DROP_STREAM(x) skip
+#endif
+
 inline say_hello() {
+#ifndef NO_STOP_AT_HELLO
+	DROP_STREAM(i); /* R22 */
+#endif
 	r[i].hello = true;
 	find_best();
 	G.roster = r[best].roster
@@ -219,12 +250,18 @@ inline decide() {
 	founded = founded && !(FOUNDING && acked == 0);
 	G.term = r[i].vote;
 	G.log = r[best].log;
+#ifdef LAG
+	G.base = G.log;
+#endif
 	top = r[best].term;
 	for (j : 0 .. 2) {
 		if
 		:: SYNCED(j) ->
 			r[j].phase = (r[j].term == top && r[j].log == G.log &&
-				      r[j].promised <= G.term -> WON : JOINING)
+				      r[j].promised <= G.term -> WON : JOINING);
+#ifdef LAG
+			r[j].stream = (r[j].phase == WON -> 0 : r[j].stream)
+#endif
 		:: else
 		fi
 	}
@@ -240,9 +277,14 @@ inline confirm(disk) {
 
 inline adopt() {
 	r[i].phase = SERVING;
+#ifdef LAG
+	r[i].log = (r[i].term == G.term -> r[i].log : G.base);
+	DROP_STREAM(i);
+#else
+	r[i].log = G.log;
+#endif
 	r[i].promised = G.term;
 	r[i].term = G.term;
-	r[i].log = G.log;
 	r[i].roster = G.roster;
 #if CHANGES
 	confirm(r[i].id);
@@ -265,15 +307,51 @@ inline served_elsewhere() {
 	skip
 }
 
-/* R1 and R2: commit the next entry, and reply or acknowledge. */
-inline commit() {
+/* Log the first entry of @source that this disk lacks, and leave its number in k. */
+inline log_next(source) {
 	k = 0;
 	do
-	:: (G.log & ~r[i].log) >> k & 1 -> break
+	:: (source & ~r[i].log) >> k & 1 -> break
 	:: else -> k++
 	od;
 	r[i].log = r[i].log | 1 << k;
-	r[i].roster = roster_at[k];
+	r[i].roster = roster_at[k]
+}
+
+#ifdef LAG
+/* R1, R2 and R22: commit the next record of a stream, and reply. */
+inline execute(source) {
+	log_next(source);
+	replied[k] = replied[k] | (founded -> r[i].id : 0);
+	acked = acked | (MAJORITY(replied[k], roster_at[k]) -> 1 << k : 0);
+	replied[k] = (acked >> k & 1 -> 0 : replied[k]);
+	served_elsewhere()
+}
+
+/*
+ * R25: the log of replica i is a prefix of that with which the term began. Each entry that
+ * it gets is a commit of its own, and keeps its term.
+ */
+#define LACKS (G.base & ~r[i].log)
+#define MAY_CATCH_UP (r[i].phase == JOINING && COUNT(SERVES) > 0 && r[i].term && \
+		      r[i].promised <= G.term && (r[i].log & ~G.base) == 0 && \
+		      (LACKS & -LACKS) > r[i].log)
+
+inline catch_up() {
+	DROP_STREAM(i);
+	r[i].promised = G.term;
+	log_next(G.base);
+#ifdef NO_TERM_OF_ENTRY
+	r[i].term = G.term
+#else
+	r[i].term = term_at[k]
+#endif
+}
+#endif
+
+/* R1 and R2: commit the next entry, and reply or acknowledge. */
+inline commit() {
+	log_next(G.log);
 	if
 #if CHANGES
 	:: changes >> k & 1 ->
@@ -290,6 +368,9 @@ inline commit() {
 inline send_entry() {
 	G.log = G.log | 1 << entries;
 	roster_at[entries] = G.roster;
+#ifdef LAG
+	term_at[entries] = G.term;
+#endif
 	entries++
 }
 
@@ -326,6 +407,7 @@ end:	do
 	:: d_step { r[i].phase == DOWN -> r[i].phase = JOINING; new_view() }
 	:: d_step { r[i].phase != DOWN ->
 		r[i].phase = DOWN;
+		DROP_STREAM(i);
 		new_view();
 		close_minority(G.established)
 	}
@@ -401,7 +483,18 @@ end:	do
 #if CHANGES
 	:: d_step { MAY_REPLACE -> replace() }
 #endif
+#ifdef LAG
+	:: d_step { r[i].phase == SERVING && G.log & ~r[i].log -> execute(G.log) }
+	:: d_step { r[i].stream & ~r[i].log -> execute(r[i].stream) }
+	:: d_step { MAY_CATCH_UP -> catch_up() }
+	:: d_step { r[i].phase == SERVING && G.term < TERMS -> close() }
+#ifdef NO_ONE_SEQUENCER
+	/* Another replica continues the term from its own log. */
+	:: d_step { r[i].phase == SERVING -> G.log = r[i].log; served() }
+#endif
+#else
 	:: d_step { r[i].phase == SERVING && r[i].log != G.log -> commit() }
+#endif
 	od
 }
 

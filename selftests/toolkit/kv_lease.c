@@ -173,7 +173,7 @@ static void forge_as_replica(struct sim_proc *p)
 	forge_ticks(NULL);
 }
 
-/* A client's ticks do not count, and neither do the duplicates of two senior replicas. */
+/* A client's ticks do not count, and neither do the duplicates of two sequencers. */
 SIM_SCENARIO(kv, lease_ticks)
 {
 	struct kvt_client *c;

@@ -246,7 +246,7 @@ int await_sequencer(void)
 
 /* ---- clients ---- */
 
-static uint32_t new_write(void)
+uint32_t new_write(void)
 {
 	SIM_CHECK(known->writes < WRITES_MAX - 1);
 	return ++known->writes;

@@ -126,6 +126,8 @@ bool bed_executed(const struct job *job);
 void writes(int n);
 /* Encode the command of the write with the number @id. */
 void put_command(struct wbuf *b, uint32_t id, int key, size_t pad);
+/* Return the number of a new write. */
+uint32_t new_write(void);
 /* Return the number of a new write that must never be executed. */
 uint32_t forbidden_write(void);
 

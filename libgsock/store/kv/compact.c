@@ -4,7 +4,7 @@
  * below which new reads and watches are refused. Purging deletes the rows some seconds
  * later, so that reads and watches that are running can finish.
  *
- * The senior replica proposes each step of a purge as a log entry of bounded cost. So all
+ * The sequencer proposes each step of a purge as a log entry of bounded cost. So all
  * replicas have the same rows at each index, and calls go on between the steps. A step
  * walks the history once from its old end. For each change it deletes the one that this
  * has superseded. A second walk deletes the deletions that no watch can ask for any more.

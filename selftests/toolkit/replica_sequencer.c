@@ -1,0 +1,466 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * The sequencer and its followers: R22 to R28. The checkers of replica.c apply. Replica 0
+ * is the sequencer of the first term.
+ */
+#include "replica.h"
+#include "replica/replica.h"
+
+#define H(i) (&bed->host[i])
+#define P(i) (bed->host[i].proc)
+/* A write of this size fills more than half of a follower's window. */
+#define LARGE (FEED_WINDOW * 2 / 3)
+/* A slow sequencer is replaced within this time. */
+#define FAILOVER_MS 1500
+
+/* Start a store on fast disks and links. */
+static void start_fast(int hosts, uint32_t flags, uint64_t retain)
+{
+	int i;
+
+	bed_create(hosts, hosts);
+	sim->latency_us = 100;
+	for (i = 0; i < hosts; i++) {
+		sim_node(i)->sync_us = 200;
+		H(i)->config.flags = flags;
+		H(i)->config.retain = retain;
+		host_start(i);
+	}
+	writes(2);
+	sim_run(200);
+	SIM_CHECK(await_sequencer() == 0);
+}
+
+/* Return what replica @observer knows about replica @i. */
+static struct peer *peer_at(int observer, int i)
+{
+	return (struct peer *)roster_peer(host_rsm(observer),
+					  sim_node(i)->name);
+}
+
+static uint64_t term_counter(int i)
+{
+	return host_rsm(i)->disk.term >> TERM_COUNTER_SHIFT;
+}
+
+static void write_for(uint64_t ms)
+{
+	uint64_t end = sim_ms() + ms;
+
+	while (sim_ms() < end) {
+		writes(1);
+		sim_run(30);
+	}
+}
+
+static void expect_write_within(size_t pad, uint64_t ms)
+{
+	uint64_t began = sim_ms();
+
+	SIM_CHECK(!await(start_write(pad, RECOVERY_MS)));
+	if (sim_ms() - began > ms)
+		sim_fail("a write has taken %lu ms", sim_ms() - began);
+}
+
+/* No replica may have needed a full transfer, or have been outvoted. */
+static void finish_without_transfers(void)
+{
+	int i;
+
+	bed_finish();
+	for (i = 0; i < bed->hosts; i++)
+		SIM_CHECK(!rsm_received(host_rsm(i)) &&
+			  !host_rsm(i)->stamp.record.count);
+}
+
+/* ---- R22 ---- */
+
+SIM_SCENARIO(sequencer, is_killed)
+{
+	start_fast(sim->seed % 2 ? 3 : 5, 0, 0);
+	bed_load(2);
+	sim_run(sim_random(100));
+	sim_kill(P(0));
+	expect_write_within(0, 150);
+	bed_finish();
+}
+
+static void forbid_closed_followers(struct sim_proc *p,
+				    const struct kit_dest *dest,
+				    const void *data, size_t len)
+{
+	unsigned int type = len ? *(const uint8_t *)data : 0;
+
+	if (dest->reply.id || (type != STORE_RESULT && type != STORE_RECEIPT))
+		return;
+
+	/* The replies of the last batch leave before the hello. */
+	if (peer_at(p->node->index, p->node->index)->hello)
+		sim_fail("a replica follows after its hello");
+}
+
+/* The former sequencer goes on for a while, and its records arrive during the recovery. */
+SIM_SCENARIO(sequencer, records_arrive_late)
+{
+	int i;
+
+	start_fast(3, 0, 0);
+	sim_node(1)->sync_min_ms = 10;
+	sim_node(2)->sync_min_ms = 10;
+	sim_set_link(sim_node(0), (struct sim_link){ .delay_ms = 100 });
+	sim->on_send = forbid_closed_followers;
+	for (i = 0; term_counter(1) == 1; i++) {
+		SIM_CHECK(i < 1000);
+		start_write(0, RECOVERY_MS);
+		sim_run(7);
+	}
+	finish_without_transfers();
+}
+
+/* Have the sequencer omit a record for the follower that it serves second. */
+static void omit_record(struct sim_proc *p, const struct kit_dest *dest,
+			const void *data, size_t len)
+{
+	if (p != P(0) || *(const uint8_t *)data != STORE_FEED)
+		return;
+
+	peer_at(0, 1)->feed.next = NULL;
+	peer_at(0, 2)->feed.next = NULL;
+	sim->on_send = NULL;
+}
+
+SIM_SCENARIO(sequencer, record_is_missing)
+{
+	start_fast(3, 0, 0);
+	sim->on_send = omit_record;
+	writes(3);
+	finish_without_transfers();
+}
+
+/* ---- R23 ---- */
+
+static void send_attempt(struct kit_sock *sock, uint32_t id,
+			 unsigned int attempt)
+{
+	const struct rsm *r = host_rsm(0);
+	const struct kit_dest dest = { .to = &r->stream.sequencer,
+				       .query.id = attempt };
+	struct wbuf b = {};
+
+	put_num(&b, STORE_WRITE, 1);
+	put_num(&b, store_version_number(r->disk.version), 4);
+	put_num(&b, attempt > 1 ? STORE_RETRY : 0, 1);
+	put_num(&b, 77, 8); /* the client */
+	put_num(&b, 1, 8); /* the call */
+	put_num(&b, 1, 8); /* no attempt precedes the first entry */
+	put_num(&b, rsm_store(r), 8);
+	put_num(&b, 0, 8);
+	put_num(&b, 0, 8);
+	put_num(&b, attempt, 8);
+	put_num(&b, r->stream.term, 8);
+	put_command(&b, id, 1, 0);
+	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
+	free(b.data);
+}
+
+static void overtake_main(struct sim_proc *p)
+{
+	static const struct kit_sock_ops ops = {};
+	const struct kit_sock_config config = { "store:s", .client = true };
+	uint32_t id = new_write();
+	struct kit_sock *sock;
+
+	SIM_CHECK(!kit_open(p->loop, &config, &ops, NULL, &sock));
+	send_attempt(sock, id, 2);
+	send_attempt(sock, id, 1);
+	sim_run(500);
+	kit_close(sock);
+}
+
+/* The first attempt was on a client's former socket, and arrives after the second. */
+SIM_SCENARIO(sequencer, attempt_is_overtaken)
+{
+	struct sim_proc *client;
+	uint64_t index;
+
+	start_fast(3, 0, 0);
+	index = rsm_index(host_rsm(0));
+	client = sim_spawn(sim_node(3), "client", overtake_main, NULL);
+	SIM_AWAIT(!client->alive, 5000);
+	SIM_CHECK(rsm_index(host_rsm(0)) == index + 1);
+}
+
+/* ---- R24 ---- */
+
+/* The sequencer is cut off with a call that no follower ever reads. */
+SIM_SCENARIO(sequencer, logs_nothing_alone)
+{
+	int i;
+
+	start_fast(3, 0, 0);
+	sim_pause(P(1));
+	sim_pause(P(2));
+	SIM_CHECK(await(start_write(0, 200)) == -ETIMEDOUT);
+	sim_cut(sim_node(0));
+	for (i = 1; i < 3; i++) {
+		sim_kill(P(i));
+		host_start(i);
+	}
+	writes(2);
+	finish_without_transfers();
+}
+
+/* ---- R25 ---- */
+
+/* A follower stops for longer than the log is to be kept, and stays in the view. */
+SIM_SCENARIO(sequencer, follower_catches_up)
+{
+	struct group_view_id view;
+	const struct feed *feed;
+	int i;
+
+	start_fast(3, 0, 8);
+	view = host_rsm(0)->view;
+	feed = &peer_at(0, 2)->feed;
+
+	sim_pause(P(2));
+	for (i = 0; i < 30; i++) {
+		expect_write_within(i < 6 ? LARGE : 0, 100);
+		SIM_CHECK(feed->sent_bytes - feed->received_bytes <
+			  2 * FEED_WINDOW);
+		sim_run(20);
+	}
+
+	finish_without_transfers();
+	SIM_CHECK(host_rsm(0)->view.seq == view.seq);
+	SIM_AWAIT(rsm_first(host_rsm(0)) > 20, 5000);
+}
+
+/* Keep the window of replica @i closed, so that it lags although it is healthy. */
+static void starve(int i)
+{
+	peer_at(0, i)->feed.sent_bytes += 2 * FEED_WINDOW;
+}
+
+/* The loser of a recovery gets the missing entries without a change of the view. */
+SIM_SCENARIO(sequencer, loser_catches_up)
+{
+	struct kit_addr addr;
+
+	start_fast(3, 0, 0);
+	addr = rsm_self(host_rsm(2))->addr;
+	starve(2);
+	writes(5);
+	sim_kill(P(0));
+	expect_write_within(0, 150);
+	SIM_CHECK(kit_addr_equal(addr, rsm_self(host_rsm(2))->addr));
+	finish_without_transfers();
+}
+
+/* A follower has logged a call, but its receipt was lost with its process. */
+SIM_SCENARIO(sequencer, follower_is_ahead)
+{
+	uint64_t index;
+
+	start_fast(3, 0, 0);
+	index = rsm_index(host_rsm(0));
+	starve(1);
+	sim_pause(P(2));
+	start_write(0, RECOVERY_MS);
+	sim_run(20);
+	peer_at(0, 2)->feed.sent = 0;
+	sim_resume(P(2));
+	sim_run(20);
+	SIM_CHECK(rsm_index(host_rsm(2)) > index);
+	SIM_CHECK(rsm_index(host_rsm(0)) == index);
+
+	sim_kill(P(2));
+	host_start(2);
+	SIM_AWAIT(H(2)->serves, 1000);
+	SIM_CHECK(term_counter(2) == 1 && !rsm_received(host_rsm(2)));
+}
+
+/* ---- R26 ---- */
+
+SIM_SCENARIO(sequencer, failover_waits_not_for_all)
+{
+	start_fast(3, GSOCK_REPLICA_WAIT_ALL, 0);
+	sim_kill(P(1));
+	host_start(1);
+	SIM_AWAIT(H(1)->serves, 1000);
+	sim_kill(P(0));
+	expect_write_within(0, 150);
+}
+
+static void hang_before_feeding(struct sim_proc *p, const struct kit_dest *dest,
+				const void *data, size_t len)
+{
+	if (p == P(1) && *(const uint8_t *)data == STORE_FOLLOW)
+		sim_pause(P(0));
+}
+
+/* Replica 1 was rolled back, and the sequencer dies before it has caught up. */
+SIM_SCENARIO(sequencer, rolled_back_follower_waits)
+{
+	struct sim_disk *copy;
+	struct job *job;
+
+	start_fast(3, GSOCK_REPLICA_WAIT_ALL, 0);
+	copy = sim_disk_copy(sim_node(1));
+	starve(2);
+	writes(3);
+
+	sim_kill(P(1));
+	sim_disk_replace(sim_node(1), copy);
+	sim->on_send = hang_before_feeding;
+	host_start(1);
+	SIM_AWAIT(P(0)->paused, 1000);
+	sim->on_send = NULL;
+	sim_kill(P(0));
+
+	job = start_read(3000);
+	SIM_CHECK(await(job) == -ECONNREFUSED);
+	bed_finish();
+}
+
+/* ---- R27 ---- */
+
+static void make_slow(int i, unsigned int kind)
+{
+	if (kind == 0)
+		sim_node(i)->sync_min_ms = 50;
+	else if (kind == 1)
+		sim_set_link(sim_node(i), (struct sim_link){ .delay_ms = 30 });
+	else
+		sim_pause(P(i));
+}
+
+static void replace_slow_sequencer(unsigned int kind)
+{
+	int i;
+
+	start_fast(sim->seed % 2 ? 3 : 5, 0, 0);
+	make_slow(0, kind);
+	write_for(FAILOVER_MS);
+	for (i = 0; i < 20; i++) {
+		expect_write_within(0, 25);
+		sim_run(50);
+	}
+	SIM_CHECK(term_counter(1) == 2);
+	finish_without_transfers();
+}
+
+SIM_SCENARIO(sequencer, has_slow_disk)
+{
+	replace_slow_sequencer(0);
+}
+
+SIM_SCENARIO(sequencer, has_slow_link)
+{
+	replace_slow_sequencer(1);
+}
+
+SIM_SCENARIO(sequencer, is_stopped)
+{
+	replace_slow_sequencer(2);
+}
+
+/* The slow replica's promise is among the first, since it is slow only in its reports. */
+SIM_SCENARIO(sequencer, is_not_chosen_again)
+{
+	start_fast(3, 0, 0);
+	sim_node(2)->sync_min_ms = 3;
+	while (term_counter(1) == 1) {
+		host_rsm(0)->failover.commit_ms = 100;
+		host_rsm(0)->failover.committed_at = sim_ms();
+		SIM_CHECK(sim_ms() < 20000);
+		sim_run(50);
+	}
+	sim_run(100);
+	SIM_CHECK(await_sequencer() != 0 && term_counter(1) == 2);
+}
+
+SIM_SCENARIO(sequencer, minority_cannot_depose)
+{
+	start_fast(3, 0, 0);
+	SIM_AWAIT(!peer_at(1, 0)->timing.probing, 1000);
+
+	/* Replica 1 waits for the echo of a probe that it has never sent. */
+	peer_at(1, 0)->timing.probing = true;
+	write_for(3000);
+	SIM_CHECK(peer_at(1, 0)->timing.slow_since && term_counter(1) == 1);
+}
+
+SIM_SCENARIO(sequencer, all_are_slow)
+{
+	int i;
+
+	start_fast(3, 0, 0);
+	for (i = 0; i < 3; i++)
+		make_slow(i, sim->seed % 2);
+	write_for(5000);
+	SIM_CHECK(term_counter(1) == 1);
+}
+
+/* Whichever replica is the sequencer is slow, so no failover helps. */
+SIM_SCENARIO(sequencer, role_is_slow)
+{
+	uint64_t end;
+	int i, slow;
+
+	start_fast(3, 0, 0);
+	for (end = sim_ms() + 12000; sim_ms() < end; write_for(100)) {
+		slow = await_sequencer();
+		for (i = 0; i < 3; i++)
+			sim_node(i)->sync_min_ms = i == slow ? 50 : 0;
+	}
+	SIM_CHECK(term_counter(1) > 2 && term_counter(1) <= 6);
+}
+
+SIM_SCENARIO(sequencer, is_removed)
+{
+	start_fast(3, 0, 0);
+	SIM_CHECK(!await(start_admin(STORE_REMOVE, "n0", 5000)));
+	SIM_AWAIT(rsm_sequencer(host_rsm(1)) || rsm_sequencer(host_rsm(2)), 200);
+	bed_finish();
+}
+
+/* ---- R28 ---- */
+
+/* The client has waited for so long that it asks only twice a second. */
+SIM_SCENARIO(sequencer, client_is_told)
+{
+	struct job *job;
+
+	start_fast(3, 0, 0);
+	sim_pause(P(0));
+	sim_pause(P(1));
+	job = start_write(0, RECOVERY_MS);
+	sim_run(900 + sim_random(100));
+	sim_resume(P(1));
+
+	SIM_AWAIT(term_counter(1) == 2 && term_counter(2) == 2, FAILOVER_MS);
+	SIM_AWAIT(!job->error, 30);
+	bed_finish();
+}
+
+static int large_replies;
+
+static void count_large_replies(struct sim_proc *p, const struct kit_dest *dest,
+				const void *data, size_t len)
+{
+	bool to_client = dest->to && dest->to->node > (uint32_t)bed->hosts;
+
+	if (to_client && len > LARGE / 2)
+		large_replies++;
+}
+
+SIM_SCENARIO(sequencer, large_result_comes_once)
+{
+	start_fast(5, 0, 0);
+	large_replies = 0;
+	sim->on_send = count_large_replies;
+	SIM_CHECK(!await(start_write(LARGE, RECOVERY_MS)));
+	sim_run(100);
+	SIM_CHECK(large_replies == 1);
+}
