@@ -183,8 +183,8 @@ struct gpe_nodes_rec {
  *	since the node rejoined the cluster. Local members that are not listed
  *	are in no view yet. If false, gpe_member.change describes all changes
  *	since the previous record
- * @clients_only: only clients have connected or disconnected, some of them
- *	local. Members are not notified
+ * @clients_only: local clients have connected. The record concerns no member, and
+ *	may overtake the records of earlier views, which wait for their flush
  */
 struct gpe_view_rec {
 	struct gpe_rec rec;
@@ -275,7 +275,8 @@ struct gpe_msg_info {
 	bool other_user; /* see gpe_ev_submit.other_user */
 	u32 query_id; /* see gpe_ev_submit.query_id */
 	bool client; /* sent by a client */
-	const struct gpe_ident *ident; /* sending client's process, or NULL */
+	const struct gpe_ident
+		*ident; /* if from or to a client: the sender, or NULL */
 };
 
 /* A delivered message; only the engine knows its layout. */
@@ -424,7 +425,8 @@ enum gpe_block {
  * @vid: in: see @check_view; out: the view in which the message was sent.
  *	During a view change, the copies of a GPE_LOSSY message for @dsts can be
  *	sent in different views; @vid is then that of the last copy. The current
- *	view of a datagram group is the last one that was delivered
+ *	view of a datagram group is the last one that was delivered. A message of a
+ *	client may be delivered in another view
  * @view: out: for a multicast GPE_RPC_QUERY, a reference to the sending view
  */
 struct gpe_ev_submit {

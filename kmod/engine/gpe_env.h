@@ -66,11 +66,13 @@ struct gpe_store {
  * GPE_EV_SUBMIT (with a destination list, once for each copy) when no
  * retransmission can follow: all nodes have acknowledged the message, or its
  * epoch has ended. For a view that is not installed yet, it waits for delivery.
+ * For the multicast of a client, it waits for the receipt of the ingress node.
  *
  * gpe_buf_from_packet() creates the buffer of a received message of @total bytes,
  * and copies @seg, a non-empty range of gpe_ev_packet.buf, to offset @at of the
  * message. On success @seg has the buffer, with a reference, and the offset of the
  * message in it. The buffer may be in @store, which outlasts that reference.
+ * A copy of such a store is a buffer too, with a reference of its own.
  * gpe_buf_add() copies a further range to offset @at of such a buffer. Both return
  * false if out of memory. gpe_buf_equal() compares a range of gpe_ev_packet.buf, of
  * 16 to GPE_RUN_HDR_MAX bytes, with those at @p.

@@ -412,6 +412,8 @@ enum {
 #define GPE_BULK_IDLE_NS (GPE_BULK_KEEP_NS - GPE_BULK_RENEW_NS)
 /* Longest time that a sender waits for the coordinator to change the class. */
 #define GPE_BULK_HOLD_NS (50 * GPE_MS)
+/* How long the leave of a member waits for the ACKs of its unicasts to clients. */
+#define GPE_LINGER_NS (20 * GPE_MS)
 
 /* ---- flow control ---- */
 

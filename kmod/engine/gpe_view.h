@@ -107,8 +107,8 @@ struct gpe_member {
  * @n_left: members that have left since @prev
  * @n_joined: members that have joined since @prev; the last ones of @n
  * @stamp: epoch and directory log index at which this object was created.
- *	Messages carry it to name the view in which they were sent. It equals
- *	@id, unless only clients have changed: that leaves @id as it was
+ *	It equals @id, unless only clients or the traffic class have changed:
+ *	that leaves @id as it was
  * @n_clients: number of clients: connected sockets that are not members
  * @n_new_clients: clients that are new; the last ones of @n_clients
  * @n_left_clients: clients that have left since the previous @stamp

@@ -600,6 +600,9 @@ static void gpe_node_init_lists(struct gpe_node *node)
 	INIT_LIST_HEAD(&node->ctx.locals.list);
 	INIT_LIST_HEAD(&node->ctx.locals.work);
 	INIT_LIST_HEAD(&node->ctx.groups.blocked);
+	INIT_LIST_HEAD(&node->ctx.groups.forwarding);
+	INIT_LIST_HEAD(&node->ctx.groups.stalled);
+	INIT_LIST_HEAD(&node->ctx.groups.receipts);
 	INIT_LIST_HEAD(&node->ctx.groups.bulk);
 	INIT_LIST_HEAD(&node->ctx.locals.gone);
 	INIT_LIST_HEAD(&node->ctx.quorum_recs);

@@ -150,9 +150,9 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 	creds.pid = from ? pid_vnr(from->task) : 0;
 	spin_unlock_bh(&gsk->gn->lock);
 
-	/* A client may not be in the view, so its messages carry its ids. */
+	/* Views say nothing of clients, so messages from and to them carry the ids. */
 	m = gsk_view_find_member(view, &info->sender, false);
-	if (info->client)
+	if (info->client || info->ident)
 		ident = info->ident;
 	else if (m)
 		ident = m->ident;

@@ -189,8 +189,12 @@ static void gsk_group_view_entries(struct gsk_net *gn, struct gsk_group *grp,
 	u32 first_member = all ? 0 : view->n - view->n_joined;
 	u32 i;
 
-	for (i = first_member; i < view->n + view->n_left; i++)
-		gsk_group_view_entry(gn, grp, rec, &view->m[i], i >= view->n);
+	/* The view of new clients may list members whose own view is yet to come. */
+	if (!gsk_rec_clients_only(rec)) {
+		for (i = first_member; i < view->n + view->n_left; i++)
+			gsk_group_view_entry(gn, grp, rec, &view->m[i],
+					     i >= view->n);
+	}
 
 	for (i = first_client; i < view->n_clients; i++)
 		gsk_group_view_entry(gn, grp, rec, gpe_clients(view) + i,

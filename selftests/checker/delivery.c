@@ -52,6 +52,19 @@ void checker_send(struct checker *ck, struct checker_member *m, u32 id,
 	checker_order_send(ck, m, id);
 }
 
+/* Return true if @msg, which was sent in view @sent, may be delivered in @vid. */
+static bool view_permitted(const struct checker_msg *msg,
+			   const struct checker_vid *sent,
+			   const struct checker_vid *vid)
+{
+	/* A client has received no view that its unicast would have to follow. */
+	if (msg->unicast && msg->sender->client)
+		return true;
+	if (msg->unicast || msg->sender->client)
+		return !checker_vid_before(vid, sent);
+	return checker_vid_equal(vid, sent);
+}
+
 void checker_sent(struct checker *ck, u32 id, struct checker_vid vid)
 {
 	struct checker_msg *msg = &ck->msg[id];
@@ -60,7 +73,7 @@ void checker_sent(struct checker *ck, u32 id, struct checker_vid vid)
 	if (!vid.epoch)
 		return;
 	/* A local delivery may precede the return from the system call. */
-	if (msg->vid.epoch && !checker_vid_equal(&msg->vid, &vid))
+	if (msg->vid.epoch && !view_permitted(msg, &vid, &msg->vid))
 		checker_violation(ck, "V4", msg->sent_at, 0,
 				  "message %s is stamped %llu.%llu but was "
 				  "delivered in %llu.%llu",
@@ -134,7 +147,7 @@ static void check_multicast(struct checker *ck, struct checker_member *m,
 			"message %s of view %llu.%llu at %s in view %llu.%llu",
 			checker_msg_name(ck, id), d->vid.epoch, d->vid.seq,
 			m->name, m->view->vid.epoch, m->view->vid.seq);
-	if (msg->vid.epoch && !checker_vid_equal(&d->vid, &msg->vid))
+	if (msg->vid.epoch && !view_permitted(msg, &msg->vid, &d->vid))
 		checker_violation(
 			ck, "V4", msg->sent_at,
 			0, "message %s of view %llu.%llu is stamped %llu.%llu at %s",
@@ -220,7 +233,8 @@ void checker_deliver(struct checker *ck, struct checker_member *m, u32 id,
 		check_unicast(ck, m, id, d);
 	else
 		check_multicast(ck, m, id, d);
-	msg->vid = d->vid;
+	if (!msg->sender->client || !msg->vid.epoch)
+		msg->vid = d->vid;
 }
 
 void checker_early(struct checker *ck, struct checker_member *m, u32 id)
@@ -259,8 +273,8 @@ static struct checker_table surviving_nodes(const struct checker *ck)
 
 /*
  * Check a message that its sender does not deliver, because the sender has left
- * (but its node has survived) or is a client. All members that continued from
- * the sending view must have delivered it.
+ * (but its node has survived). All members that continued from the sending view
+ * must have delivered it.
  */
 static void check_others(struct checker *ck, const struct checker_msg *msg,
 			 u32 id)
@@ -276,6 +290,30 @@ static void check_others(struct checker *ck, const struct checker_msg *msg,
 					  "read it, never arrived at %s",
 					  checker_msg_name(ck, id),
 					  msg->sender->name, iv->m->name);
+}
+
+/*
+ * Check the multicast of a client, which may be delivered in a later view. All members
+ * that have stayed from the sending view to the end must have delivered it.
+ */
+static void check_stayers(struct checker *ck, const struct checker_msg *msg,
+			  u32 id)
+{
+	const struct checker_view *v;
+	const struct checker_member *m;
+	u32 i;
+
+	v = checker_find_view(ck, msg->sender->group, &msg->vid);
+	for (i = 0; v && i < v->n; i++) {
+		m = checker_owner(ck, &v->m[i]);
+		if (m && m->ended && !checker_vid_before(&msg->vid, &m->since) &&
+		    !checker_seen(m, msg))
+			checker_violation(ck, "V13", msg->sent_at, 0,
+					  "message %s of the client %s never "
+					  "arrived at %s",
+					  checker_msg_name(ck, id),
+					  msg->sender->name, m->name);
+	}
 }
 
 /*
@@ -312,7 +350,9 @@ static void check_arrived(struct checker *ck, const struct checker_table *nodes,
 			checker_violation(ck, "V13", msg->sent_at, 0,
 					  "message %s to %s never arrived",
 					  checker_msg_name(ck, id), dst->name);
-	} else if (m->left || m->client) {
+	} else if (m->client) {
+		check_stayers(ck, msg, id);
+	} else if (m->left) {
 		check_others(ck, msg, id);
 	} else if (!checker_seen(m, msg)) {
 		checker_violation(ck, "V9", msg->sent_at, 0,

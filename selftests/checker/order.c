@@ -100,6 +100,29 @@ static bool due_before(const struct checker *ck, const struct checker_member *m,
 }
 
 /*
+ * Return true if @m has delivered the multicast that a client sent before its @seq-th.
+ * The next one is then due, even if it was sent before @m joined.
+ */
+static bool follows_seen(const struct checker *ck,
+			 const struct checker_member *m,
+			 const struct checker_msg *msg, u32 seq)
+{
+	const struct checker_msg *prev;
+
+	if (!msg->sender->client || m->n_breaks)
+		return false;
+
+	/* Skip the attempts that were refused. */
+	while (--seq) {
+		prev = &ck->msg[msg->sender->sends[seq - 1]];
+		if (prev->seq == seq && prev->state != CHECKER_REFUSED)
+			return prev->n_breaks == msg->n_breaks &&
+			       checker_seen(m, prev);
+	}
+	return false;
+}
+
+/*
  * Return true if @m lacks @msg although it was due. A message that was refused
  * and sent again counts only at its later position.
  */
@@ -110,7 +133,8 @@ static bool lost(const struct checker *ck, const struct checker_member *m,
 	return msg->seq == seq && msg->state != CHECKER_REFUSED &&
 	       !checker_seen(m, msg) &&
 	       (checker_vid_equal(&msg->vid, &m->view->vid) ||
-		due_before(ck, m, msg, later));
+		due_before(ck, m, msg, later) ||
+		follows_seen(ck, m, msg, seq));
 }
 
 /* Check that @m has delivered the first @upto messages of @sender before @id. */

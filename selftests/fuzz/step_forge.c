@@ -526,9 +526,6 @@ static void forge_stream(struct forger *f)
 			gpe_wire_listeners(f->hdr + GPE_WIRE_HDR, one_in(f, 4),
 					   one_in(f, 2));
 		}
-		if (type == GPE_PK_STATUS && !n && one_in(f, 2))
-			f->len += gpe_wire_held(f->hdr + f->len, about(f, last),
-						forge_region(f));
 		while (n--)
 			f->len += gpe_wire_range(f->hdr + f->len, from + n + 1,
 						 about(f, from + n + 1));

@@ -43,7 +43,7 @@ static void check_group(const struct gpe_ctx *ctx, struct gpe_group *grp)
 
 	CHECK(gpe_set_subset(grp->mask, gpe_all(&ctx->ep)));
 	CHECK(!grp->host ==
-	      (list_empty(&grp->locals) && list_empty(&grp->clients)));
+	      (list_empty(&grp->locals) && list_empty(&grp->local_clients)));
 	CHECK(!grp->host == !grp->n_local);
 	if (!gpe_set_has(grp->mask, ctx->ep.self))
 		return;

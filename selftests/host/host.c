@@ -186,13 +186,19 @@ static bool apply_view(const struct host *h, struct host_sock *s,
 	const struct gpe_member *end = view->m + view->n;
 	bool left;
 
+	/* The view that connects a client may have overtaken this one. */
 	if (s->client) {
-		s->attached = listed(h, s, gpe_clients(view), view->n_clients);
+		if (rec->clients_only || rec->first)
+			s->attached = listed(h, s, gpe_clients(view),
+					     view->n_clients);
 		return s->attached;
 	}
-	/* The first view after a rejoin shows who must join again. */
-	if (rec->clients_only && !rec->first)
+	/* After a rejoin, a member is detached until its own view. */
+	if (rec->clients_only) {
+		if (rec->first)
+			s->attached = false;
 		return false;
+	}
 	left = s->attached && listed(h, s, end, view->n_left);
 	if (view->n <= LARGE_VIEW || rec->first)
 		s->attached = listed(h, s, view->m, view->n);

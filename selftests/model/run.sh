@@ -25,8 +25,6 @@ all | viewchange | K=2 NONE |
 all | viewchange | K=1 S=2 CAUSAL |
 all | viewchange | K=1 S=2 CAUSAL VOTES_2=3 |
 all | viewchange | K=1 SAFE |
-all | viewchange | K=1 SAFE MEMBERS=3 |
-all | viewchange | K=1 SAFE MEMBERS=6 |
 all | viewchange | K=1 STABLE |
 all | viewchange | K=1 NEWCOMER |
 all | quorum | B=3 RESTARTS=2 |
@@ -44,7 +42,6 @@ see | viewchange | K=1 SEE_OUT |
 see | viewchange | K=2 NONE SEE_SINGLE |
 see | viewchange | K=1 S=2 CAUSAL VOTES_2=3 SEE_VOID |
 see | viewchange | K=1 SAFE SEE_SAFE |
-see | viewchange | K=1 SAFE MEMBERS=3 SEE_HELD |
 see | viewchange | K=1 STABLE SEE_STABLE |
 see | viewchange | K=1 NEWCOMER SEE_NEWCOMER |
 see | quorum | B=3 SEE_NEWCOMER |
@@ -67,7 +64,6 @@ not | viewchange | K=2 NONE NO_CUT_SINGLES | NOT_BEYOND
 not | viewchange | K=1 S=2 CAUSAL VOTES_2=3 NO_VOID_WITHOUT_CAUSE | V6
 not | viewchange | K=1 STABLE NO_STABLE_IS_ALL | V2
 not | viewchange | K=1 SAFE NO_SAFE_WHEN_STABLE | V8
-not | viewchange | K=1 SAFE MEMBERS=3 NO_HELD_BY_MEMBERS | V8
 not | viewchange | K=1 NO_PROMISE_HIGHER | AGREEMENT
 not | viewchange | K=1 NO_TAKE_HIGHEST_ACCEPTED | AGREEMENT
 not | viewchange | K=1 B=3 NO_TAKE_THE_HIGHEST | AGREEMENT

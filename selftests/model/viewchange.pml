@@ -27,8 +27,7 @@
  *			predecessor is outside the cut
  * STABLE_IS_ALL	a message is stable when every node of the region has
  *			it, not just a quorum
- * SAFE_WHEN_STABLE	a safe message is delivered only when it is held
- * HELD_BY_MEMBERS	by every node with members, not just by most of them
+ * SAFE_WHEN_STABLE	a safe message is delivered only when all nodes hold it
  * PROMISE_HIGHER	a node that has promised a ballot ignores lower ones
  * TAKE_HIGHEST_ACCEPTED a proposer adopts a value that a promise reports as
  *			accepted,
@@ -72,9 +71,6 @@
 #endif
 #ifndef VOTES_2
 #define VOTES_2 1		/* votes of node 2; all others have one */
-#endif
-#ifndef MEMBERS
-#define MEMBERS 7		/* nodes with members; the others have clients */
 #endif
 #ifdef NONE
 #define SINGLES 2		/* the second message is of order none */
@@ -192,8 +188,6 @@ hidden byte SEEN;
 #endif
 #ifdef SEE_SAFE			/* a safe message was delivered in time */
 #define SAW_INSTALL SAW(safe_seen && chose == B)
-#elif defined(SEE_HELD)		/* although a node with only clients lacked it */
-#define SAW_INSTALL SAW(safe_seen && !(held[AT(2, 0)] & 1))
 #elif defined(SEE_ADOPTED)	/* an adopted value is decided */
 #define SAW_INSTALL SAW(adopted)
 #elif defined(SEE_LAST)		/* the last ballot decides */
@@ -800,10 +794,8 @@ inline crash(n)
 		 (held[AT(2, 0)] & 1) << 2)
 #ifdef NO_SAFE_WHEN_STABLE
 #define HELD true
-#elif defined(NO_HELD_BY_MEMBERS)
-#define HELD (2 * COUNT(HOLDERS & MEMBERS) >= COUNT(MEMBERS))
 #else
-#define HELD ((HOLDERS & MEMBERS) == MEMBERS)
+#define HELD (COUNT(HOLDERS) == N)
 #endif
 
 #if K == 1

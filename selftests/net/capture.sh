@@ -51,7 +51,8 @@ messages() {
 
 query() {
 	on 3 query_member SecretQuery reply SecretReply >/dev/null &
-	on 1 query_member SecretQuery query 2 1 10000 any | grep SecretReply
+	on 1 query_member SecretQuery query 2 1 10000 any | grep SecretReply &&
+		on 2 paced_member visit SecretQuery 1
 }
 
 # The value never travels as a message.

@@ -81,6 +81,7 @@ static void receive_record(struct sim_sock *s, const struct gpe_rec *rec)
 		id = sim_dst_msg_id(s, id);
 		check_deliver(s->member, info, id);
 		check_sender(s->member, info);
+		progress_note_read(s, id);
 		/* Reply to the client with a later unicast. */
 		if (info->client)
 			s->peer = info->sender;

@@ -89,6 +89,7 @@ struct sim_sock {
 	struct sim_xfer xfer;
 	struct sim_state state;
 	u32 n_read; /* messages delivered to the socket */
+	u64 probe_read; /* see progress_note_read() */
 	struct sim_client *clients; /* see check/departure.c */
 	u32 n_clients;
 	/* Last best-effort multicast and unicast read from each node. */
@@ -837,6 +838,15 @@ u64 progress_bound(void);
 void progress_watch(u64 healthy);
 /* Run for @ns, and check the progress of the watched nodes. */
 void progress_run(u64 ns);
+/* Record that @s has read message @id. */
+void progress_note_read(struct sim_sock *s, u64 id);
+/*
+ * Send a safe multicast of @len bytes from @s, and check that the first socket of each
+ * node in @members reads it promptly.
+ */
+void progress_expect_delivery(struct sim_sock *s, u64 members, u32 len);
+/* Check that the join, connect or leave of @s completes promptly. */
+void progress_expect_settled(const struct sim_sock *s);
 /* In a cluster that has converged: make one node slow, and perhaps crash another. */
 void progress_check_random(void);
 

@@ -24,7 +24,7 @@ local NAMES = {
 		READY ACCEPT ACCEPTED INSTALL GET PART DATA ACK STATUS REPAIR CREDIT LOSSY REPORT
 		FLUSHED PORT]],
 	['item.type'] = enum [[multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN
-		FLUSHED 128=short continuation]],
+		FLUSHED RECEIPT 128=short continuation]],
 	['msg.level'] = enum '0=none fifo causal total safe',
 	['query.kind'] = enum 'query reply decline',
 	['chan.op'] = enum 'CREDIT CANCEL END ABORT',
@@ -88,18 +88,20 @@ expel.stamp u8 Stamp; expel.host s Host name
 challenge.inc u8 Verified incarnation; challenge.number u8 Highest packet number
 challenge.version_min u1 Lowest version; challenge.version_max u1 Highest version
 
-region set Region; sender u1 Rank of the sender; sequencer u1 Sequencer; stream.flags x1 Flags; seq u8 Sequence number
+region set Region; sender u1 Rank of the sender; stream.flags x1 Flags; seq u8 Sequence number
 stable u8 Stable mark; items u1 Items; ranges u1 NACK ranges
 nack.first u8 First missing item; nack.last u8 Last missing item
-held u8 Held mark; silent set Silent ranks
 wide.words u1 Further words of the region; wide.region set Further ranks of the region
-wide.sender u1 High byte of the sender; wide.sequencer u1 High byte of the sequencer
+wide.sender u1 High byte of the sender
 wide.holder u1 High byte of the holder; wide.generation u4 Generation of the region
 
 item.type u1 Item type; item.len u1 Length of the content
 msg.flags x1 Level and flags; msg.ext_len u2 Length of the ordering extension
 msg.len u4 Length of the message; msg.record u8 Order record
 msg.clock b6 Vector clock entry
+origin.inc u8 Incarnation of the origin; origin.id u4 Origin; origin.in_doubt u1 In doubt
+origin.epoch u8 Epoch of the credit; origin.index u8 Log index of the credit
+receipt.refused u1 Refused
 query.kind u1 Query kind; query.id u4 Query id; frag.type u1 Type of the message
 frag.index u2 Fragment; frag.count u2 Fragments; frag.shift u2 Shift
 frag.len u2 Length of a fragment; short.lamport u1 Increment of the timestamp
@@ -357,6 +359,7 @@ local CONTROL = {
 	ORDER = function() repeat read('rank order.count') until at == limit end,
 	MARK = 'log.index',
 	OPEN = 'group log.index',
+	RECEIPT = 'group' .. STAMP .. 'lamport receipt.refused',
 	LOG = log_entry,
 	REQ = request,
 	REJECT = 'port errno reject.reason',
@@ -367,7 +370,8 @@ local function message(kind)
 	local v = read('msg.flags msg.ext_len msg.len group' .. STAMP .. 'port')
 	local flags, words = v['msg.flags'], { kind }
 
-	if kind ~= 'multicast' then take('dst_port') end
+	local dst_port = kind ~= 'multicast' and take('dst_port') or 0
+	local client_multicast = band(flags, 0x20) ~= 0 and dst_port == 0
 	if kind ~= 'chunk' then
 		words[2] = expect(NAMES['msg.level'][band(flags, 7)], 'unknown order level')
 	end
@@ -381,6 +385,9 @@ local function message(kind)
 	end
 	within(v['msg.ext_len'], function()
 		if at < limit then take('lamport') end
+		if client_multicast then
+			read('origin.inc origin.id origin.epoch origin.index origin.in_doubt')
+		end
 		if at < limit then take('msg.record') end
 		while at < limit do read('rank msg.clock') end
 	end)
@@ -409,7 +416,7 @@ end
 -- Reads the extension of a region, if the flags announce one, and adds its ranks.
 local function wide(flags, ranks)
 	if band(flags, 0x80) == 0 then return end
-	local v = read('wide.words wide.sender wide.sequencer wide.holder wide.generation')
+	local v = read('wide.words wide.sender zero wide.holder wide.generation')
 	local words = v['wide.words']
 	expect(words > 0 or v['wide.generation'] > 0, 'the extension of a region is empty')
 	if words == 0 then return end
@@ -419,7 +426,7 @@ end
 ---- Paxos ----
 
 local function cut_entry()
-	wide(read('region cut.last log.index sender cut.holder cut.flags sequencer')['cut.flags'], {})
+	wide(read('region cut.last log.index sender cut.holder cut.flags zero')['cut.flags'], {})
 end
 CONTROL.FLUSHED = cut_entry
 
@@ -483,7 +490,7 @@ end
 ---- Bodies ----
 
 local function stream(list, count)
-	local v = read(list .. ' stream.flags ' .. (count or 'items') .. ' sequencer')
+	local v = read(list .. ' stream.flags ' .. (count or 'items') .. ' zero')
 	wide(v['stream.flags'], v.region)
 	say('region={%s} seq=%s', table.concat(v.region, ','), tostring(v.seq or v['nack.first']))
 	return v
@@ -496,10 +503,6 @@ local function acknowledgement()
 		stream('region seq stable ranges')
 	times(v.ranges, 'NACK range', 'nack.first nack.last')
 	if v.ranges > 0 then say('nacks=%d', v.ranges) end
-	if at < limit then
-		take('held')
-		take('silent', limit - at)
-	end
 end
 
 local function challenge()

@@ -30,7 +30,7 @@ TYPES = dict(enumerate('HB PROBE GOODBYE REFUSE HELLO CHALLENGE RESPONSE PREPARE
                        'PROPOSE READY ACCEPT ACCEPTED INSTALL GET PART DATA ACK STATUS REPAIR '
                        'CREDIT LOSSY REPORT FLUSHED PORT'.split(), 1))
 ITEMS = dict(enumerate('multicast unicast chunk ORDER MARK OPEN LOG REQ REJECT CHAN '
-                       'FLUSHED'.split(), 1))
+                       'FLUSHED RECEIPT'.split(), 1))
 SHORT_HEADER, CONTINUATION = 0x80, 0x81
 LEVELS = dict(enumerate('none fifo causal total safe'.split()))
 QUERY_KINDS = dict(enumerate('query reply decline'.split(), 1))

@@ -90,7 +90,7 @@ struct gpe_region_table {
 	struct list_head work; /* regions that have packets to send */
 	struct list_head pending; /* regions with gpe_region.pending set */
 	/* The rest follows from the log, and is the same on all nodes. */
-	struct gpe_region_use *uses; /* sorted by nodes, class and sequencer */
+	struct gpe_region_use *uses; /* sorted by nodes and class */
 	u32 n_uses;
 	u32 n_ended; /* those in which a view has ended above @floor */
 	u64 floor; /* all nodes have finished the views that ended up to here */
@@ -107,7 +107,10 @@ struct gpe_group_table {
 	struct rb_root dying; /* dead groups that are not freed yet */
 	struct list_head blocked; /* groups with a blocked sender */
 	bool wake_due; /* a blocked group needs a wake-up */
-	/* Wakes the senders that wait for a change of their traffic class. */
+	struct list_head forwarding; /* groups with client multicasts to send */
+	struct list_head stalled; /* the same, while they have to wait */
+	struct list_head receipts; /* requests to forward whose receipt is due */
+	/* Wakes the senders that wait for a change of their class, or for memory. */
 	struct gpe_timer hold_timer;
 	/* Coordinator: the groups in the bulk class, in the order of expiry. */
 	struct list_head bulk;

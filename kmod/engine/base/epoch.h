@@ -59,9 +59,9 @@ struct gpe_epoch {
 	struct gpe_epoch_node nodes[GPE_NODES_MAX];
 };
 
-/* Values of gpe_region_id.tag, other than 1 + the rank of the sequencer. */
+/* Values of gpe_region_id.tag. */
 enum {
-	GPE_TAG_DEFAULT, /* the sequencer is the lowest rank */
+	GPE_TAG_DEFAULT, /* a region of groups, or of a pair of nodes */
 	GPE_TAG_DIR, /* the region of the directory log; has all nodes */
 };
 
@@ -70,7 +70,6 @@ enum {
  * bulk traffic class. The high half is a generation.
  */
 #define GPE_TAG_BULK 0x8000ULL
-#define GPE_TAG_ROLE(tag) ((u32)((tag) & (GPE_TAG_BULK - 1)))
 #define GPE_GENERATION_SHIFT 32
 #define GPE_GENERATION(tag) ((u32)((tag) >> GPE_GENERATION_SHIFT))
 
@@ -93,10 +92,6 @@ static inline int gpe_region_id_cmp(struct gpe_region_id a,
 /* Return the rank that assigns the total order in region @id. */
 static inline u32 gpe_sequencer(struct gpe_region_id id)
 {
-	u32 tag = GPE_TAG_ROLE(id.tag);
-
-	if (tag > GPE_TAG_DIR)
-		return tag - 1;
 	return gpe_set_first(id.mask);
 }
 
@@ -160,6 +155,11 @@ static inline int gpe_vid_cmp(const struct gpe_vid *a, const struct gpe_vid *b)
 	if (a->seq != b->seq)
 		return a->seq < b->seq ? -1 : 1;
 	return 0;
+}
+
+static inline struct gpe_vid gpe_vid_max(struct gpe_vid a, struct gpe_vid b)
+{
+	return gpe_vid_cmp(&a, &b) > 0 ? a : b;
 }
 
 /* Return true if @votes exceeds half of @total; with @half, a tie suffices. */

@@ -46,6 +46,16 @@ void gpe_msg_free(struct gpe_ctx *ctx, struct gpe_msg *msg)
 	gpe_cell_put(ctx, msg);
 }
 
+void gpe_msgs_drop(struct gpe_ctx *ctx, struct list_head *list)
+{
+	struct gpe_msg *msg, *next;
+
+	list_for_each_entry_safe(msg, next, list, q) {
+		list_del_init(&msg->q);
+		gpe_msg_put(ctx, msg);
+	}
+}
+
 static const struct gpe_msg *gpe_rec_msg(const struct gpe_rec *rec)
 {
 	return container_of(rec, const struct gpe_msg, rec);

@@ -20,7 +20,7 @@ struct gpe_unread;
  */
 enum gpe_item_type {
 	GPE_IT_DATA = 1, /* multicast to all members */
-	GPE_IT_UNICAST, /* message to one member, in a two-node region */
+	GPE_IT_UNICAST, /* to one socket or ingress node, in a two-node region */
 	GPE_IT_CHUNK, /* bytes of a state transfer, likewise */
 	GPE_IT_ORDER, /* sequencer's order record for total order */
 	GPE_IT_MARK, /* flush marker for a directory log entry */
@@ -30,6 +30,7 @@ enum gpe_item_type {
 	GPE_IT_REJECT, /* rejection of a directory request */
 	GPE_IT_CHAN, /* credit, end or abort of a state transfer */
 	GPE_IT_FLUSHED, /* reliable GPE_PK_FLUSHED, for its sender alone */
+	GPE_IT_RECEIPT, /* an ingress node confirms or refuses client multicasts */
 	GPE_IT_N
 };
 
@@ -58,6 +59,9 @@ enum gpe_item_type {
  *	its stability immediately
  * @tentative: sent by this node in a view that it has not installed, and not
  *	delivered yet. A lost marker could void it, even if it is stable
+ * @phase: of a client message in a stage; see group/client.c
+ * @in_doubt: of a client multicast: it was unconfirmed when an epoch ended
+ * @refused: of a request to forward, whose receipt is due: it was not forwarded
  * @charged: counted in gpe_ctx.backlog
  * @flags: mask of GPE_MSG_*
  * @epoch: epoch of its stream
@@ -72,6 +76,7 @@ enum gpe_item_type {
  * @dep_rec: sequence number of the last order record that the sender had used
  *	in this view
  * @rec_seq: sequence number of the order record for this message, 0: none yet
+ * @forwarded_seq: of a request that was forwarded: last item of the multicast
  * @vec: other causal dependencies, or NULL if they are unchanged
  * @seq: link in gpe_stream.msgs
  * @q: link in its sender's queue in a stage, or in another list of waiting
@@ -81,7 +86,9 @@ enum gpe_item_type {
  * @buf: payload, @len bytes at @off; NULL if none has arrived
  * @have: bitmap of the fragments received, a cell; NULL while those are the
  *	first @n_received
- * @ident: after delivery: identity of the sending client, or NULL
+ * @ident: after dispatch, if sent by or to a client: identity of the sender, or NULL
+ * @sent: of a client multicast: the log position at which its origin charged the
+ *	credit; index 0 is the start of the epoch
  * @user_vid: after delivery: the view id that members see
  * @store: of a received message, see gpe_buf_from_packet()
  * @inl: content of a control item, @inl_len bytes
@@ -97,6 +104,9 @@ struct gpe_msg {
 	bool ordered;
 	bool urgent;
 	bool tentative;
+	bool phase;
+	bool in_doubt;
+	bool refused;
 	bool charged;
 	u8 flags;
 	u8 inl_len;
@@ -116,7 +126,10 @@ struct gpe_msg {
 	u64 position;
 	u64 lamport;
 	u64 dep_rec;
-	u64 rec_seq;
+	union {
+		u64 rec_seq;
+		u64 forwarded_seq;
+	};
 	struct gpe_vec *vec;
 	struct list_head seq;
 	struct list_head q;
@@ -128,6 +141,7 @@ struct gpe_msg {
 	union {
 		struct {
 			struct gpe_vid user_vid;
+			struct gpe_vid sent;
 			u64 credit;
 			u32 query_id; /* valid if GPE_MSG_RPC is set */
 			struct gpe_store store;
@@ -168,6 +182,27 @@ struct gpe_vec {
 static inline bool gpe_msg_only_deps(const struct gpe_msg *msg)
 {
 	return (msg->flags & GPE_MSG_NO_CREDIT) && msg->type == GPE_IT_DATA;
+}
+
+/* Return true for a client's multicast, or for the request to forward it. */
+static inline bool gpe_msg_is_client_multicast(const struct gpe_msg *msg)
+{
+	return (msg->flags & GPE_MSG_CLIENT) && !msg->dst_port;
+}
+
+/* Return true for a multicast that its stream's node has forwarded for a client. */
+static inline bool gpe_msg_is_forwarded(const struct gpe_msg *msg)
+{
+	return (msg->flags & GPE_MSG_CLIENT) && msg->type == GPE_IT_DATA;
+}
+
+/*
+ * Return true if the multicast @msg waits for no other. A forwarded one always waits
+ * for its predecessors, so that one number tells which of them a node has delivered.
+ */
+static inline bool gpe_msg_is_unordered(const struct gpe_msg *msg)
+{
+	return msg->level == GPE_NONE && !gpe_msg_is_forwarded(msg);
 }
 
 static inline bool gpe_item_is_ctl(u8 type)
@@ -230,6 +265,9 @@ static inline void gpe_msg_put(struct gpe_ctx *ctx, struct gpe_msg *msg)
 		gpe_msg_free(ctx, msg);
 }
 
+/* Empty @list, whose messages are linked by gpe_msg.q, and drop its references. */
+void gpe_msgs_drop(struct gpe_ctx *ctx, struct list_head *list);
+
 /* Get the payload of fragment @idx; return false if it has not arrived. */
 static inline bool gpe_msg_frag(const struct gpe_msg *msg, u32 idx,
 				struct gpe_seg *seg)
@@ -262,7 +300,7 @@ static inline u32 gpe_view_size(const struct gpe_view *view)
 	return sizeof(*view) + gpe_view_len(view) * sizeof(view->m[0]);
 }
 
-/* Return true if @view differs from its predecessor in its clients only. */
+/* Return true if @view has the members of its predecessor, and so its id. */
 static inline bool gpe_view_clients_only(const struct gpe_view *view)
 {
 	return view->id.epoch != view->stamp.epoch ||

@@ -160,7 +160,7 @@ bool gpe_group_full(const struct gpe_group *grp, u8 op)
 /* Return true if @grp is on more nodes than a sender reaches in one hop. */
 static bool gpe_group_is_wide(const struct gpe_group *grp)
 {
-	return gpe_set_count(grp->mask) > GPE_FANOUT + 1;
+	return gpe_set_count(grp->member_nodes) > GPE_FANOUT + 1;
 }
 
 /* Return the size from which the views of @grp fall under the rate limit. */
@@ -274,7 +274,7 @@ static struct gpe_group *gpe_batch_first(const struct list_head *list)
 }
 
 /*
- * Return true if the batch of @grp waits until all nodes have its last change,
+ * Return true if the batch of @grp waits until all nodes have its last view,
  * so that concurrent requests share a view. An ACK or a timeout of the log ends
  * the wait. The stamp of a view has its log index, which is also the sequence
  * number of its entry in the stream.
@@ -284,8 +284,8 @@ static bool gpe_batch_waits(struct gpe_ctx *ctx, const struct gpe_group *grp)
 	struct gpe_region *dir = gpe_region_dir(ctx);
 
 	return dir && gpe_group_is_wide(grp) &&
-	       grp->latest->stamp.epoch == ctx->ep.epoch &&
-	       grp->latest->stamp.seq > dir->own->stable &&
+	       grp->stamp.epoch == ctx->ep.epoch &&
+	       grp->stamp.seq > dir->own->stable &&
 	       dir->cc.timeouts < GPE_BATCH_TIMEOUTS;
 }
 

@@ -42,22 +42,13 @@
 
 /* ---- closing an epoch ---- */
 
-static void gpe_msgs_drop(struct gpe_node *node, struct list_head *list)
-{
-	struct gpe_msg *msg, *next;
-
-	list_for_each_entry_safe(msg, next, list, q) {
-		list_del_init(&msg->q);
-		gpe_msg_put(&node->ctx, msg);
-	}
-}
-
 /* Reset the per-epoch state of the directory: requests, batches and log indexes. */
 static void gpe_epoch_clear(struct gpe_node *node)
 {
-	gpe_msgs_drop(node, &node->ctx.reqs);
-	gpe_msgs_drop(node, &node->dir.rejects);
-	gpe_msgs_drop(node, &node->ctx.rejected);
+	gpe_msgs_drop(&node->ctx, &node->ctx.reqs);
+	gpe_msgs_drop(&node->ctx, &node->dir.rejects);
+	gpe_msgs_drop(&node->ctx, &node->ctx.rejected);
+	gpe_msgs_drop(&node->ctx, &node->ctx.groups.receipts);
 	gpe_batches_drop(node);
 	while (!list_empty(&node->dir.xfer_reqs))
 		list_del_init(node->dir.xfer_reqs.next);

@@ -14,8 +14,9 @@
  * GPE_NO_RANK.
  *
  * The participants of a view are its members and its clients, which only send
- * to the group. (epoch, k) is the view's stamp, which messages carry. Programs
- * see its id, which stays the same if only clients change. A replica is a
+ * to the group. (epoch, k) is the view's stamp. Programs see its id, which
+ * stays the same if only clients change; such a view begins no stage.
+ * A replica is a
  * member that takes part in state transfer.
  */
 #include "directory/log.h"
@@ -402,7 +403,7 @@ static void gpe_log_local(struct gpe_ctx *ctx, struct gpe_group *grp,
 			gpe_local_joined(ctx, loc, grp);
 		break;
 	case GPE_OP_LEAVE:
-		gpe_local_removed(loc, grp);
+		gpe_local_left(ctx, loc, grp);
 		break;
 	case GPE_OP_XFER:
 		/* The recipient is the first of each pair of ranges. */
@@ -524,7 +525,10 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 	if (gpe_chans_open(&node->ctx, &recs, grp->props.secure))
 		goto out;
 
-	ret = gpe_view_change(&node->ctx, grp, view, entry->index);
+	if (gpe_view_clients_only(view) && !gpe_op_is_class(entry->op))
+		ret = gpe_clients_change(&node->ctx, grp, view);
+	else
+		ret = gpe_view_change(&node->ctx, grp, view, entry->index);
 	if (!ret && gpe_stage_last(grp))
 		list_splice_tail_init(&recs, &gpe_stage_last(grp)->xfer_recs);
 out:
@@ -534,7 +538,7 @@ out:
 }
 
 /*
- * Move @grp to the traffic class of @entry. As for a change of clients, a new stage
+ * Move @grp to the traffic class of @entry. A new stage
  * begins under the same view id, and the flush of the old one keeps the order of the
  * messages. Return 0, or -ENOMEM with @grp unchanged.
  */

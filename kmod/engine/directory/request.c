@@ -116,6 +116,7 @@ void gpe_dir_leave(struct gpe_node *node, struct gpe_ev_leave *ev)
 	if (!loc || loc->state >= GPE_LS_LEAVE_DUE)
 		return;
 	loc->reason = ev->reason;
+	loc->leave_ns = node->ctx.now;
 
 	/* The coordinator has no join of this member, so it needs no leave. */
 	if (!loc->grp && loc->state == GPE_LS_JOIN_DUE) {
@@ -661,11 +662,35 @@ bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req)
 				GPE_IT_REQ, w, gpe_request_encode(req, w));
 }
 
+/*
+ * Return how long the leave of the member @loc waits for its unicasts to clients, which
+ * the leave could overtake ("Last replies"). Only the last member holds up nobody.
+ */
+static u64 gpe_linger_time(const struct gpe_ctx *ctx,
+			   const struct gpe_local *loc)
+{
+	if (loc->reason != GPE_REASON_LEAVE && loc->reason != GPE_REASON_EXIT)
+		return 0;
+	if (loc->grp && loc->grp->latest->n == 1)
+		return ctx->cfg.detect_ns;
+	return GPE_LINGER_NS;
+}
+
+static bool gpe_leave_must_wait(struct gpe_ctx *ctx, struct gpe_local *loc)
+{
+	if (gpe_local_flushed(ctx, loc))
+		return false;
+
+	/* All messages of a client must precede GPE_ACT_CLIENT_LEFT. */
+	if (loc->client)
+		return true;
+	return ctx->now < loc->leave_ns + gpe_linger_time(ctx, loc);
+}
+
 static bool gpe_local_must_wait(struct gpe_node *node, struct gpe_local *loc)
 {
-	/* Markers do not flush unicasts, which must precede GPE_ACT_CLIENT_LEFT. */
-	if (loc->client && loc->state == GPE_LS_LEAVE_DUE)
-		return !gpe_local_flushed(&node->ctx, loc);
+	if (loc->state == GPE_LS_LEAVE_DUE)
+		return gpe_leave_must_wait(&node->ctx, loc);
 
 	/* A name is not free until the returning members have rejoined. */
 	return node->dir.barrier.active && loc->state == GPE_LS_JOIN_DUE &&

@@ -25,12 +25,11 @@
  */
 static bool gpe_stream_flows(const struct gpe_region *rgn)
 {
-	return rgn->n > 1 && !rgn->cc.timeouts &&
-	       gpe_set_empty(rgn->own->held_without);
+	return rgn->n > 1 && !rgn->cc.timeouts;
 }
 
 bool gpe_bulk_request(struct gpe_ctx *ctx, struct gpe_local *loc,
-		      const struct gpe_region *rgn)
+		      struct gpe_load *load, const struct gpe_region *rgn)
 {
 	struct gpe_group_class *class = &loc->grp->class;
 
@@ -46,7 +45,7 @@ bool gpe_bulk_request(struct gpe_ctx *ctx, struct gpe_local *loc,
 
 	/* A slow coordinator must not stop the group, so the wait has a limit. */
 	if (class->bulk || ctx->now >= class->hold_until) {
-		class->load.level = GPE_BULK_BURST;
+		load->level = GPE_BULK_BURST;
 		return false;
 	}
 

@@ -38,13 +38,14 @@ static inline void gpe_load_add(struct gpe_load *load, u32 len)
 
 /* The slow path of gpe_bulk_multicast(), for a message that overflows the load. */
 bool gpe_bulk_request(struct gpe_ctx *ctx, struct gpe_local *loc,
-		      const struct gpe_region *rgn);
+		      struct gpe_load *load, const struct gpe_region *rgn);
 
 /**
  * gpe_bulk_multicast() - count a multicast, and request the bulk class if it needs that
  * @ctx: the node
  * @loc: the sender, which has window space and credit
- * @rgn: the region of its group
+ * @load: the load of its group's multicasts on this node's stream in @rgn
+ * @rgn: the region of its group or, for a client, that of the route to the ingress node
  * @len: length of the message in bytes
  *
  * Return: true if the sender must wait for the change of class. It is then woken
@@ -52,6 +53,7 @@ bool gpe_bulk_request(struct gpe_ctx *ctx, struct gpe_local *loc,
  */
 static inline bool gpe_bulk_multicast(struct gpe_ctx *ctx,
 				      struct gpe_local *loc,
+				      struct gpe_load *load,
 				      const struct gpe_region *rgn, u32 len)
 {
 	struct gpe_group_class *class = &loc->grp->class;
@@ -60,10 +62,10 @@ static inline bool gpe_bulk_multicast(struct gpe_ctx *ctx,
 	if (unlikely(class->bulk) && ctx->now < class->renew_at)
 		return false;
 
-	if (unlikely(gpe_load_overflows(ctx, &class->load, rgn, len)))
-		return gpe_bulk_request(ctx, loc, rgn);
+	if (unlikely(gpe_load_overflows(ctx, load, rgn, len)))
+		return gpe_bulk_request(ctx, loc, load, rgn);
 
-	gpe_load_add(&class->load, len);
+	gpe_load_add(load, len);
 	return false;
 }
 

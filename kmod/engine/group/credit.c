@@ -19,9 +19,10 @@
  *
  * Windows shrink, but a limit stands once it is advertised. So the receiver also
  * keeps a budget (group/grant.c), which alone bounds its queues: less than twice
- * the receive limit is unread. There are two exceptions: a unicast can arrive
- * after the view in which its sender left, and a message with several
- * destinations on one node needs credit for one copy only.
+ * the receive limit is unread. There are two exceptions: a unicast or a client's
+ * multicast can arrive after the entry that it was charged to has ended or before
+ * it began, and a message with several destinations on one node needs credit for
+ * one copy only.
  *
  * A sender requests its grants from all nodes at once. To avoid deadlock, it gives
  * back those above a rank that makes it wait (resource ordering, Havender 1968).
@@ -51,7 +52,6 @@
 #include "wire/control.h"
 #include "wire/item.h"
 #include "group/grant.h"
-#include "group/stage.h"
 #include "group/table.h"
 #include "group/unread.h"
 
@@ -126,11 +126,17 @@ static bool gpe_credit_less(struct rb_node *a, const struct rb_node *b)
 
 /*
  * Return the index of the directory log entry since which this node and node
- * @rank are both in @grp, or 0 if they were when the epoch began.
+ * @rank are both in @grp in their present roles, or 0 if they were when
+ * the epoch began.
  */
-static u64 gpe_credit_since(struct gpe_group *grp, u32 rank)
+static u64 gpe_credit_since(const struct gpe_ctx *ctx,
+			    const struct gpe_group *grp, u32 rank)
 {
-	return gpe_sender_of(gpe_stage_last(grp), rank)->since;
+	struct gpe_vid since =
+		gpe_vid_max(gpe_group_node(grp, ctx->ep.self)->since,
+			    gpe_group_node(grp, rank)->since);
+
+	return since.epoch == ctx->ep.epoch ? since.seq : 0;
 }
 
 struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
@@ -156,7 +162,7 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 	cr->id = node->id;
 	cr->inc = node->inc;
 	cr->since.epoch = ctx->ep.epoch;
-	cr->since.seq = gpe_credit_since(grp, rank);
+	cr->since.seq = gpe_credit_since(ctx, grp, rank);
 	cr->nr = ++ctx->credit.last_nr;
 
 	list_add_tail(&cr->list, &grp->credit.entries);
@@ -193,58 +199,76 @@ static struct gpe_credit *gpe_credit_after(struct gpe_ctx *ctx,
 	return cr;
 }
 
-void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
+/* Return true if the counts of @cr continue, now that its node has @rank, or -1. */
+static bool gpe_credit_lasts(const struct gpe_ctx *ctx,
+			     const struct gpe_credit *cr, int rank)
 {
-	bool in_group = gpe_set_has(grp->mask, ctx->ep.self);
+	const struct gpe_group *grp = cr->grp;
+	u64 since_index = cr->since.epoch == ctx->ep.epoch ? cr->since.seq : 0;
+
+	if (!grp->nodes || rank < 0 || !gpe_set_has(grp->mask, rank))
+		return false;
+
+	/*
+	 * A client's multicast in flight misses a node that loses its members, and
+	 * reaches one that gets its first. The counts would then differ for good.
+	 */
+	return gpe_credit_since(ctx, grp, rank) == since_index;
+}
+
+u64 gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
+{
 	struct gpe_credit *cr, *next;
+	u64 promised = 0;
 	u32 node;
 
-	/* An entry lasts for as long as both nodes are in the group. */
 	list_for_each_entry_safe(cr, next, &grp->credit.entries, list) {
 		int rank = cr->rank;
 
 		if (new_epoch)
 			rank = gpe_rank_of(ctx, cr->id, cr->inc);
-		if (in_group && rank >= 0 && gpe_set_has(grp->mask, rank)) {
+		if (gpe_credit_lasts(ctx, cr, rank)) {
 			cr->rank = rank;
 			continue;
 		}
 
-		/*
-		 * The node's messages of earlier views may still be delivered,
-		 * so its credit counts until the new view is installed.
-		 */
-		gpe_stage_last(grp)->credit_left += gpe_credit_promised(cr);
+		promised += gpe_credit_promised(cr);
 		gpe_credit_del(cr);
 	}
 	gpe_grant_set_window(grp);
 
 	/* Credit outlasts the epoch. gpe_epoch_output() wakes all senders. */
 	if (new_epoch)
-		return;
+		return promised;
 
 	/*
 	 * A group on few nodes gives credit unsolicited, without a request.
 	 * Without memory for an entry, the peer has to request its credit.
 	 */
-	if (in_group && gpe_credit_unsolicited(grp)) {
-		gpe_set_for_each(node, grp->mask)
+	if (grp->nodes && gpe_credit_unsolicited(grp)) {
+		bool has_members = gpe_set_has(grp->member_nodes, ctx->ep.self);
+		struct gpe_set peers = has_members ? grp->mask :
+						     grp->member_nodes;
+
+		gpe_set_for_each(node, peers)
 			gpe_credit_get(ctx, grp, node);
 	}
 	gpe_grant_update_all(ctx, grp);
 	gpe_credit_wake(ctx, grp);
+	return promised;
 }
 
-void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_stage *st)
+void gpe_credit_release(struct gpe_ctx *ctx, struct gpe_group *grp,
+			u64 promised)
 {
-	if (!st->credit_left)
+	if (!promised)
 		return;
 
-	st->grp->credit.promised -= st->credit_left;
-	gpe_grant_next(ctx, st->grp);
+	grp->credit.promised -= promised;
+	gpe_grant_next(ctx, grp);
 
 	/* gpe_credit_own_copy_fits() may now admit a local sender. */
-	gpe_credit_wake(ctx, st->grp);
+	gpe_credit_wake(ctx, grp);
 }
 
 /*
@@ -407,20 +431,35 @@ static void gpe_credit_request_end(struct gpe_credit *cr)
 	cr->tx_refused = false;
 }
 
+/* Return true if the node of @cr has ever given credit. Otherwise request some. */
+static bool gpe_credit_solicit(struct gpe_ctx *ctx, struct gpe_credit *cr)
+{
+	if (cr->tx_window || gpe_credit_is_self(cr))
+		return true;
+
+	if (list_empty(&cr->request_link))
+		gpe_credit_request_now(ctx, cr);
+	return false;
+}
+
+bool gpe_credit_established(struct gpe_ctx *ctx, struct gpe_group *grp,
+			    u32 rank)
+{
+	struct gpe_credit *cr = gpe_credit_get(ctx, grp, rank);
+
+	return cr && gpe_credit_solicit(ctx, cr);
+}
+
 u64 gpe_credit_available_at(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    u32 rank)
 {
 	struct gpe_credit *cr = gpe_credit_get(ctx, grp, rank);
-	bool never_had_credit;
 
 	if (!cr)
 		return 0;
+
 	gpe_credit_settle(grp);
-
-	never_had_credit = !cr->tx_window && !gpe_credit_is_self(cr);
-	if (never_had_credit && list_empty(&cr->request_link))
-		gpe_credit_request_now(ctx, cr);
-
+	gpe_credit_solicit(ctx, cr);
 	return gpe_credit_available(cr);
 }
 
@@ -880,8 +919,8 @@ static struct gpe_credit *gpe_credit_rx_entry(struct gpe_ctx *ctx, u32 rank,
 	    !gpe_set_has(grp->mask, rank))
 		return NULL;
 
-	/* The counts restart when either node leaves the group and returns. */
-	if (gpe_credit_since(grp, rank) != in->since_index)
+	/* The counts restart when either node enters the group or changes its role. */
+	if (gpe_credit_since(ctx, grp, rank) != in->since_index)
 		return NULL;
 
 	return gpe_credit_get(ctx, grp, rank);

@@ -10,7 +10,6 @@ struct gpe_credit;
 struct gpe_group;
 struct gpe_msg;
 struct gpe_pkt;
-struct gpe_stage;
 
 /**
  * struct gpe_group_credit - flow control state of one group at this node
@@ -131,6 +130,9 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 int gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 		     const struct gpe_set *mask,
 		     const struct gpe_ev_submit *ev);
+/* Return true if node @rank has given this node any credit yet. If not, request some. */
+bool gpe_credit_established(struct gpe_ctx *ctx, struct gpe_group *grp,
+			    u32 rank);
 /* Return this node's credit at node @rank, in bytes. If it never had any, request some. */
 u64 gpe_credit_available_at(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    u32 rank);
@@ -141,12 +143,13 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 void gpe_credit_settle(struct gpe_group *grp);
 /*
  * After a view change, free the entries of departed nodes, and wake blocked
- * senders, whose receiver may have left.
+ * senders, whose receiver may have left. Return the credit that was promised to
+ * these nodes. It counts until their messages are delivered.
  */
-void gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp,
-		     bool new_epoch);
-/* Release the credit of the nodes that left with @st: their messages are delivered. */
-void gpe_credit_installed(struct gpe_ctx *ctx, struct gpe_stage *st);
+u64 gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch);
+/* Release the result of gpe_credit_sync(), once those messages are delivered. */
+void gpe_credit_release(struct gpe_ctx *ctx, struct gpe_group *grp,
+			u64 promised);
 
 void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt);
 void gpe_credit_timer(struct gpe_ctx *ctx);

@@ -14,7 +14,9 @@
  *     deliver the one from the lowest rank, and go to step 1.
  *  4. Discard the rest, which depends on messages outside the cut.
  *
- * No survivor can have delivered a message that is discarded here.
+ * No survivor can have delivered a message that is discarded here. Steps 2 and 4
+ * spare the multicasts that a node has forwarded for clients. These depend on
+ * nothing, and their clients may have survived.
  *
  * A stage holds the queues of one view at this node. The cut is the set of
  * items on which the survivors of an epoch have agreed. An order record is an
@@ -59,11 +61,11 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 
 	/*
 	 * A later safe message must wait until all members have this one, so
-	 * mark its sender as unheld. If it is itself safe, they have it, and
+	 * mark its sender as unstable. If it is itself safe, they have it, and
 	 * all earlier ones of its sender.
 	 */
 	if (st->has_safe && msg->level != GPE_SAFE)
-		gpe_set_add(&st->unheld, msg->rank);
+		gpe_set_add(&st->unstable, msg->rank);
 
 	/*
 	 * The vector clock covers totally ordered messages too: the sequencer's
@@ -94,39 +96,13 @@ static bool gpe_sole_member_sent(const struct gpe_group *grp,
 	return loc->port == msg->sender.port;
 }
 
-/*
- * Return true if the sender of @msg has used credit for it at this node.
- * Unicasts to a client and empty declines of a query use none, nor do
- * multicasts at a node that has only clients.
- */
-static bool gpe_msg_used_credit(const struct gpe_stage *st,
-				const struct gpe_msg *msg)
-{
-	if (msg->flags & GPE_MSG_NO_CREDIT)
-		return false;
-	return msg->type == GPE_IT_UNICAST || st->has_members;
-}
-
-void gpe_deliver_set_client(const struct gpe_view *view, struct gpe_msg *msg)
-{
-	const struct gpe_member *clients = gpe_clients(view);
-	u32 i;
-
-	for (i = 0; i < view->n_clients; i++) {
-		if (gpe_addr_equal(&clients[i].addr, &msg->sender)) {
-			msg->ident = gpe_ident_get(clients[i].ident);
-			return;
-		}
-	}
-}
-
 u32 gpe_deliver_work(const struct gpe_view *view, u32 n_local,
 		     const struct gpe_msg *msg)
 {
 	u32 work = msg->type == GPE_IT_UNICAST ? 1 : n_local;
 
-	/* The sender of a client message or of an RPC is looked up in the view. */
-	if (msg->flags & (GPE_MSG_CLIENT | GPE_MSG_RPC))
+	/* The sender of an RPC is looked up in the view. */
+	if (msg->flags & GPE_MSG_RPC)
 		work += gpe_participants(view) / GPE_WORK_ENTRIES;
 	return work;
 }
@@ -151,8 +127,6 @@ static void gpe_deliver_annotate(struct gpe_stage *st, struct gpe_msg *msg)
 {
 	/* Report the view id that members see, not the internal one. */
 	msg->user_vid = st->visible_vid;
-	if (msg->flags & GPE_MSG_CLIENT)
-		gpe_deliver_set_client(st->view, msg);
 
 	/* Only the multicasts that members see have a position in the view. */
 	if (msg->type == GPE_IT_DATA && !gpe_msg_only_deps(msg)) {
@@ -182,8 +156,7 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 		loc = gpe_local_by_port(ctx, msg->dst_port);
 		no_reader = !loc || loc->grp != grp || loc->awaits_view;
 	} else {
-		no_reader = !grp->host || !st->has_members ||
-			    gpe_msg_only_deps(msg);
+		no_reader = !grp->host || gpe_msg_only_deps(msg);
 	}
 	if (!no_reader && !gpe_deliver_rec(ctx, grp->host, loc, &msg->rec))
 		return false;
@@ -198,7 +171,10 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 
 	gpe_deliver_annotate(st, msg);
 
-	if (gpe_msg_used_credit(st, msg)) {
+	if (gpe_msg_is_forwarded(msg))
+		gpe_forward_delivered(ctx, grp, msg);
+
+	if (!(msg->flags & GPE_MSG_NO_CREDIT)) {
 		bool credit_free = no_reader || gpe_sole_member_sent(grp, msg);
 
 		gpe_grant_delivered(ctx, grp, msg, credit_free);
@@ -287,7 +263,7 @@ static bool gpe_deps_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 static __always_inline bool
 gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st, u32 rank, u64 seq)
 {
-	if (!seq || gpe_stream_held(gpe_stream(rgn, rank), seq, st->members))
+	if (!seq || gpe_stream(rgn, rank)->stable >= seq)
 		return true;
 
 	st->wait_rank = rank;
@@ -322,7 +298,7 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	 * counted, a flow of causal messages could starve @msg.
 	 */
 	if (st->next_safe != msg) {
-		gpe_set_for_each(rank, st->unheld) {
+		gpe_set_for_each(rank, st->unstable) {
 			sender = gpe_sender_of(st, rank);
 			sender->safe_seq = sender->delivered;
 		}
@@ -339,12 +315,12 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 		return false;
 
 	/* Wait for the earlier deliveries. */
-	gpe_set_for_each(rank, st->unheld) {
+	gpe_set_for_each(rank, st->unstable) {
 		sender = gpe_sender_of(st, rank);
 		if (!gpe_stable_wait(rgn, st, rank, sender->safe_seq))
 			return false;
 		if (sender->safe_seq == sender->delivered)
-			gpe_set_del(&st->unheld, rank);
+			gpe_set_del(&st->unstable, rank);
 	}
 	return true;
 }
@@ -353,7 +329,7 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 static bool gpe_fifo_causal_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 				const struct gpe_msg *msg)
 {
-	if (msg->level == GPE_FIFO)
+	if (msg->level <= GPE_FIFO)
 		return true;
 	if (msg->level == GPE_CAUSAL)
 		return gpe_deps_met(ctx, st, msg);
@@ -470,6 +446,29 @@ void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 	ctx->counters[GPE_CNT_MSG_VOID] += n_before - st->n_msgs;
 }
 
+/* Discard the blocked messages that the members on the nodes @ranks have sent. */
+static void gpe_discard_blocked(struct gpe_ctx *ctx, struct gpe_stage *st,
+				struct gpe_set ranks)
+{
+	u32 rank, n_before = st->n_msgs;
+	struct gpe_msg *msg, *next;
+
+	gpe_set_for_each(rank, ranks) {
+		list_for_each_entry_safe(msg, next, &gpe_sender_of(st, rank)->q,
+					 q) {
+			if (gpe_msg_is_forwarded(msg))
+				continue;
+			gpe_stage_del(st, msg);
+			gpe_msg_put(ctx, msg);
+			gpe_count(ctx, GPE_CNT_MSG_VOID);
+		}
+	}
+
+	/* Only a faulty sequencer can block a forwarded message by itself. */
+	if (st->n_msgs == n_before)
+		gpe_deliver_discard(ctx, st, ranks);
+}
+
 /*
  * Return the first deliverable total message that was never sequenced, or NULL.
  */
@@ -500,7 +499,7 @@ static bool gpe_resolve_at_cut(struct gpe_ctx *ctx, struct gpe_stage *st)
 	/* Step 2: the next sequenced message depends on a lost message. */
 	if (!list_empty(&st->total_q)) {
 		msg = gpe_total_first(st);
-		gpe_deliver_discard(ctx, st, gpe_set_of(msg->rank));
+		gpe_discard_blocked(ctx, st, gpe_set_of(msg->rank));
 		return true;
 	}
 
@@ -510,7 +509,7 @@ static bool gpe_resolve_at_cut(struct gpe_ctx *ctx, struct gpe_stage *st)
 		return gpe_deliver(ctx, st, msg);
 
 	/* Step 4: all remaining messages depend on lost messages. */
-	gpe_deliver_discard(ctx, st, st->mask);
+	gpe_discard_blocked(ctx, st, st->mask);
 	return true;
 }
 

@@ -19,8 +19,6 @@ bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st);
  */
 bool gpe_deliver_rec(struct gpe_ctx *ctx, void *host,
 		     const struct gpe_local *loc, struct gpe_rec *rec);
-/* Attach the sending client's identity to @msg: members cannot look up clients. */
-void gpe_deliver_set_client(const struct gpe_view *view, struct gpe_msg *msg);
 /* Discard, undelivered, the multicasts in @st from the nodes @ranks. */
 void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 			 struct gpe_set ranks);

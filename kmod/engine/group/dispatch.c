@@ -21,6 +21,9 @@
 #include "stream/region.h"
 #include "stream/store.h"
 #include "group/channel.h"
+#include "group/client.h"
+#include "group/forward.h"
+#include "group/local.h"
 #include "group/total_order.h"
 #include "group/stage.h"
 #include "group/table.h"
@@ -33,21 +36,9 @@ static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	 * Deliveries are tracked only from the first safe message on, so assume
 	 * that some node lacks an earlier one of every sender.
 	 */
-	if (!st->has_safe) {
-		st->unheld = st->mask;
-		rgn->members_of = NULL;
-	}
+	if (!st->has_safe)
+		st->unstable = st->mask;
 	st->has_safe = true;
-
-	/*
-	 * Let the streams know which nodes have members. Safe delivery does not
-	 * wait for a silent node that has only clients ("Held").
-	 */
-	if (!st->closing_index && rgn->members_of != st) {
-		rgn->members_of = st;
-		rgn->members = gpe_set_or(rgn->members, st->members);
-		rgn->optional = gpe_set_minus(rgn->mask, rgn->members);
-	}
 
 	/* Delivery waits for the ACKs of all nodes, so do not delay ours. */
 	msg->urgent = true;
@@ -87,6 +78,7 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 					  struct gpe_region *rgn,
 					  struct gpe_msg *msg)
 {
+	bool forwarded = gpe_msg_is_forwarded(msg);
 	struct gpe_stage *st = NULL;
 
 	/*
@@ -96,6 +88,14 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	 */
 	if (msg->level == GPE_NONE)
 		list_del_init(&msg->q);
+
+	/*
+	 * Members must know a client before they get its messages. If the epoch has
+	 * ended without its log entry, a failed member may have delivered the message
+	 * as safe, so it stays.
+	 */
+	if (forwarded && gpe_ahead_of_log(ctx, &msg->sent) && !ctx->draining)
+		return GPE_DEFERRED;
 
 	/*
 	 * Wait for the log entry of the message's view, or a lagging node would
@@ -118,6 +118,8 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 		 */
 		if (!st->installed && msg->rank == ctx->ep.self && msg->buf)
 			msg->tentative = true;
+		if (forwarded)
+			gpe_client_identify(ctx, st->grp, msg);
 
 		gpe_stage_add(st, msg);
 		if (msg->level == GPE_SAFE)
@@ -167,33 +169,96 @@ static void gpe_dispatch_to(struct gpe_msg *msg, struct list_head *list)
 	list_add_tail(&msg->q, list);
 }
 
+/* Return true if this node has sent @msg, in the pair region @rgn, to the other node. */
+static bool gpe_is_outgoing(const struct gpe_region *rgn,
+			    const struct gpe_msg *msg)
+{
+	return msg->rank == rgn->self && rgn->n > 1;
+}
+
+/* Queue the request @msg to forward a client's multicast. */
+static enum gpe_verdict gpe_dispatch_forward(struct gpe_ctx *ctx,
+					     struct gpe_msg *msg)
+{
+	struct gpe_group *grp = gpe_group_by_id(ctx, msg->grp_id);
+
+	if (gpe_ahead_of_log(ctx, &msg->sent))
+		return GPE_DEFERRED;
+
+	/* The origin learns from the log that the group, or the epoch, has ended. */
+	if (!grp || grp->dead || ctx->draining)
+		return GPE_DISPATCHED;
+
+	if (gpe_addr_rank(ctx, &msg->sender) == msg->rank)
+		gpe_forward_rx_request(ctx, grp, msg);
+	else
+		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
+	return GPE_DISPATCHED;
+}
+
+/*
+ * Return the stage for the unicast @msg to the member @loc, which is NULL if it is gone.
+ * Return NULL if this node has no view of @grp left.
+ */
+static struct gpe_stage *gpe_unicast_stage(const struct gpe_ctx *ctx,
+					   const struct gpe_group *grp,
+					   const struct gpe_local *loc,
+					   const struct gpe_msg *msg)
+{
+	struct gpe_stage *st;
+
+	/* A client receives no views, so its unicast need not follow any. */
+	if (!(msg->flags & GPE_MSG_CLIENT)) {
+		st = gpe_stage_find(ctx, grp, &msg->vid);
+		if (st)
+			return st;
+	}
+
+	/* Take the first stage with @loc. Markers do not flush unicasts. */
+	list_for_each_entry(st, &grp->stages, list) {
+		if (!st->view)
+			continue;
+		if (!loc || gpe_vid_cmp(&loc->first_vid, &st->vid) <= 0)
+			return st;
+	}
+	return NULL;
+}
+
 static enum gpe_verdict gpe_dispatch_unicast(struct gpe_ctx *ctx,
 					     struct gpe_region *rgn,
 					     struct gpe_msg *msg)
 {
+	struct gpe_stage *st = NULL;
 	struct gpe_group *grp;
-	struct gpe_stage *st;
+	struct gpe_local *loc;
 
 	if (gpe_ahead_of_log(ctx, &msg->vid))
 		return GPE_DEFERRED;
-
-	/* Skip our own unicast to a member on another node. */
-	if (msg->rank == ctx->ep.self && rgn->n > 1)
+	if (gpe_is_outgoing(rgn, msg))
 		return GPE_DISPATCHED;
+	if (gpe_msg_is_client_multicast(msg))
+		return gpe_dispatch_forward(ctx, msg);
 
 	grp = gpe_group_by_id(ctx, msg->grp_id);
-	if (!grp || list_empty(&grp->stages)) {
+	loc = gpe_local_by_port(ctx, msg->dst_port);
+	if (loc && loc->grp != grp)
+		loc = NULL;
+
+	if (grp && loc && loc->client) {
+		gpe_client_receive(ctx, grp, msg);
+		return GPE_DISPATCHED;
+	}
+
+	if (grp)
+		st = gpe_unicast_stage(ctx, grp, loc, msg);
+	if (!st) {
 		gpe_count(ctx, GPE_CNT_DROP_MISMATCH);
 		return GPE_DISPATCHED;
 	}
 
-	/* Markers do not flush unicasts, so the view may be finished here. */
-	st = gpe_stage_find(ctx, grp, &msg->vid);
-	if (!st)
-		st = gpe_stage_first(grp);
-
-	gpe_dispatch_to(msg, &st->unicast_q);
-	st->n_msgs++;
+	if (msg->flags & GPE_MSG_CLIENT)
+		gpe_client_identify(ctx, grp, msg);
+	gpe_stage_add(st, msg);
 	gpe_group_schedule(ctx, grp);
 	return GPE_DISPATCHED;
 }
@@ -293,6 +358,10 @@ enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	case GPE_IT_FLUSHED:
 		if (!gpe_flushed_rx_item(ctx, msg))
 			return GPE_DEFERRED;
+		return GPE_DISPATCHED;
+	case GPE_IT_RECEIPT:
+		if (!gpe_is_outgoing(rgn, msg))
+			gpe_forward_rx_receipt(ctx, msg);
 		return GPE_DISPATCHED;
 	case GPE_IT_REQ:
 		gpe_dispatch_request(ctx, msg);
@@ -402,8 +471,10 @@ void gpe_dispatch_pending(struct gpe_ctx *ctx)
 		else if (pending & GPE_PENDING_ITEMS)
 			gpe_dispatch_streams(ctx, rgn);
 
-		if (pending & GPE_PENDING_STABLE)
+		if (pending & GPE_PENDING_STABLE) {
 			gpe_stages_stable(ctx, rgn);
+			gpe_forward_stable(ctx, rgn);
+		}
 		if (pending & GPE_PENDING_WINDOW)
 			gpe_group_wake_region(ctx, rgn);
 	}

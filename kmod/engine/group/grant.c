@@ -25,6 +25,7 @@
  * next group of that name, and gpe_unread.grp is its present owner, or NULL.
  */
 #include "group/grant.h"
+#include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"
 #include "group/credit.h"
@@ -427,6 +428,9 @@ static void gpe_grant_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
 static bool gpe_grant_counts(const struct gpe_credit *cr,
 			     const struct gpe_msg *msg)
 {
+	if (gpe_msg_is_forwarded(msg))
+		return gpe_vid_cmp(&msg->sent, &cr->since) >= 0;
+
 	if (msg->epoch != cr->since.epoch)
 		return msg->epoch > cr->since.epoch;
 

@@ -11,7 +11,7 @@
  * messages may follow. The previous view ends when its flush marker, an item of
  * the sequencer, is stable: all nodes of the region have it. A node that is new
  * in the group was not in that view, and waits for an OPEN item instead. An end
- * stage has no view, and only reports that this node has left the group.
+ * stage has no view, and only reports one to a node that has no member in it.
  *
  * The glue is the module around the engine, and grp->host is its object for a
  * group with local sockets. The output is the bounded list of actions of one
@@ -147,31 +147,8 @@ static bool gpe_stage_deliver_nodes(struct gpe_ctx *ctx, struct gpe_stage *st)
 	return true;
 }
 
-/* Report the clients that leave with @st. Return false if the output is full. */
-static bool gpe_stage_report_clients(struct gpe_ctx *ctx, struct gpe_stage *st)
-{
-	while (st->left_clients) {
-		/* These clients are the last entries of the view. */
-		u32 i = gpe_view_len(st->view) - st->left_clients;
-		struct gpe_act *act;
-
-		if (gpe_work_exhausted(ctx))
-			return false;
-		act = gpe_act_new(ctx, GPE_ACT_CLIENT_LEFT);
-		if (!act)
-			return false;
-
-		act->client.host = st->grp->host;
-		act->client.addr = st->view->m[i].addr;
-		act->client.reason = st->view->m[i].reason;
-		gpe_work_add(ctx, st->grp->n_local);
-		st->left_clients--;
-	}
-	return true;
-}
-
 /*
- * Deliver the departures of clients, the view and its state transfer records.
+ * Deliver the view and its state transfer records.
  * Return false if the output is full; the next call continues with the rest.
  */
 static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
@@ -181,9 +158,6 @@ static bool gpe_stage_deliver_view(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 	if (!grp->host)
 		return true;
-
-	if (!gpe_stage_report_clients(ctx, st))
-		return false;
 
 	if (st->view_rec) {
 		if (!gpe_group_deliver_rec(ctx, grp, &st->view_rec->rec))
@@ -215,8 +189,9 @@ static bool gpe_stage_install(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 	st->installed = true;
 	if (grp->host)
-		gpe_lossy_installed(ctx, st);
-	gpe_credit_installed(ctx, st);
+		gpe_lossy_set_view(ctx, grp, st->view ?: grp->latest);
+	gpe_credit_release(ctx, grp, st->credit_left);
+	gpe_forward_schedule(ctx, grp);
 
 	/* Multicasts may have waited for this view; see gpe_marker_deps_add(). */
 	if (st->epoch == ctx->ep.epoch && grp->evicted_dep &&
@@ -256,7 +231,13 @@ static void gpe_stage_finish(struct gpe_ctx *ctx, struct gpe_stage *st)
 static bool gpe_group_awaits_dead(const struct gpe_ctx *ctx,
 				  const struct gpe_group *grp)
 {
-	const struct gpe_group *old = gpe_group_first_dead(ctx, grp->name);
+	const struct gpe_stage *st = gpe_stage_first(grp);
+	const struct gpe_group *old;
+
+	/* A group that has begun to deliver has waited already. */
+	if (st && st->installed)
+		return false;
+	old = gpe_group_first_dead(ctx, grp->name);
 
 	/* Dead groups of one name are sorted by id, so the oldest is first. */
 	while (old && old->grp_id < grp->grp_id) {
@@ -331,15 +312,14 @@ static void gpe_gone_output(struct gpe_ctx *ctx)
  * Install the views of @grp and deliver their messages, as far as possible.
  * Return false if the output is full and @grp must stay scheduled.
  */
-static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
+static bool gpe_stages_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	for (;;) {
 		struct gpe_stage *st = gpe_stage_first(grp);
 
 		if (!st)
 			return true;
-		if (!st->installed &&
-		    (!gpe_may_install(st) || gpe_group_awaits_dead(ctx, grp)))
+		if (!st->installed && !gpe_may_install(st))
 			return true;
 
 		/* A new node view comes first, and then the group's view. */
@@ -348,7 +328,7 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 		if (!st->installed && !gpe_stage_install(ctx, st))
 			return false;
 
-		/* An end stage only reports that this node has left. */
+		/* An end stage has no messages. */
 		if (!st->view) {
 			gpe_stage_free(ctx, st);
 			continue;
@@ -360,6 +340,23 @@ static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
 			return true;
 		gpe_stage_finish(ctx, st);
 	}
+}
+
+/* Deliver all that is due in @grp. Return as gpe_stages_advance() does. */
+static bool gpe_group_advance(struct gpe_ctx *ctx, struct gpe_group *grp)
+{
+	if (gpe_group_awaits_dead(ctx, grp))
+		return true;
+
+	/* Clients come first, since the stages may fill the output of every step. */
+	if (!gpe_clients_deliver(ctx, grp) || !gpe_departures_report(ctx, grp))
+		return false;
+
+	if (!gpe_stages_advance(ctx, grp))
+		return false;
+
+	/* A departure may have waited for those messages. */
+	return gpe_departures_report(ctx, grp);
 }
 
 /* Advance the scheduled groups, until the output is full. */
@@ -444,30 +441,47 @@ static void gpe_wake_output(struct gpe_ctx *ctx)
 	ctx->groups.wake_due = still_due;
 }
 
+/* Send what the groups have to send, and deliver what they can. */
+static void gpe_groups_run(struct gpe_ctx *ctx)
+{
+	bool has_memory = true;
+
+	/* Forward the multicasts of clients, which include this node's own. */
+	gpe_dispatch_poll(ctx);
+	if (!list_empty(&ctx->groups.forwarding) ||
+	    !list_empty(&ctx->groups.receipts)) {
+		has_memory = gpe_forward_output(ctx);
+		gpe_dispatch_poll(ctx);
+	}
+
+	/*
+	 * Write order records, and then the markers that must follow them. This
+	 * node receives its own items through dispatch too.
+	 */
+	if (!list_empty(&ctx->seq_regions))
+		gpe_sequencer_output(ctx);
+	if (gpe_markers_pending(ctx))
+		gpe_markers_send(ctx);
+	gpe_dispatch_poll(ctx);
+
+	gpe_groups_advance(ctx);
+
+	/* Installing a view may have queued an OPEN, or let this node forward. */
+	if (gpe_markers_pending(ctx))
+		gpe_markers_send(ctx);
+	gpe_dispatch_poll(ctx);
+	if (has_memory && !list_empty(&ctx->groups.forwarding))
+		ctx->out->more = true;
+}
+
 void gpe_group_output(struct gpe_ctx *ctx)
 {
 	/* Members learn of a suspension, or its end, before anything else. */
 	if (!gpe_quorum_recs_output(ctx))
 		return;
 
-	if (gpe_data_enabled(ctx)) {
-		/*
-		 * Write order records, and then the markers that must follow
-		 * them. This node receives its own items through dispatch too.
-		 */
-		if (!list_empty(&ctx->seq_regions))
-			gpe_sequencer_output(ctx);
-		if (gpe_markers_pending(ctx))
-			gpe_markers_send(ctx);
-		gpe_dispatch_poll(ctx);
-
-		gpe_groups_advance(ctx);
-
-		/* Installing a view may have queued an OPEN. */
-		if (gpe_markers_pending(ctx))
-			gpe_markers_send(ctx);
-		gpe_dispatch_poll(ctx);
-	}
+	if (gpe_data_enabled(ctx))
+		gpe_groups_run(ctx);
 
 	gpe_gone_output(ctx);
 	gpe_wake_output(ctx);
@@ -502,7 +516,7 @@ void gpe_groups_suspend(struct gpe_ctx *ctx)
 			continue;
 
 		if (gpe_any_has_view(&grp->locals) ||
-		    gpe_any_has_view(&grp->clients))
+		    gpe_any_has_view(&grp->local_clients))
 			gpe_group_notify_quorum(ctx, grp, true, false);
 	}
 }
@@ -513,8 +527,7 @@ static bool gpe_view_pending(const struct gpe_group *grp)
 	const struct gpe_stage *st;
 
 	list_for_each_entry(st, &grp->stages, list)
-		if (!st->installed && st->view_rec &&
-		    !st->view_rec->clients_only)
+		if (!st->installed && st->view_rec)
 			return true;
 	return false;
 }

@@ -188,13 +188,14 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (grp->props.secure)
 		gpe_local_set_secure(ctx, loc);
 
-	/* It cannot send until the view that adds it is installed. */
+	/* It cannot send until the view that adds it is delivered. */
 	loc->awaits_view = true;
 	loc->first_vid = grp->latest->stamp;
-	list_add_tail(&loc->first_view_link, &grp->joining);
+	list_add_tail(&loc->first_view_link,
+		      loc->client ? &grp->clients.connecting : &grp->joining);
 
 	list_add_tail(&loc->group_link,
-		      loc->client ? &grp->clients : &grp->locals);
+		      loc->client ? &grp->local_clients : &grp->locals);
 	grp->n_local++;
 	grp->host = loc->host;
 
@@ -210,14 +211,12 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 		gpe_perm_notify(ctx, grp);
 }
 
-/*
- * Flush markers do not cover unicasts. So a client leaves only when its
- * unicasts are acknowledged, or one could arrive after its departure is
- * reported.
- */
 bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
 	u32 rank;
+
+	if (loc->grp && !gpe_forward_confirmed(loc->grp, loc->last_multicast))
+		return false;
 
 	gpe_set_for_each(rank, loc->unicast_to) {
 		const struct gpe_region *rgn =
@@ -238,7 +237,8 @@ bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc)
 	return true;
 }
 
-void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp)
+/* Mark @loc as removed by the latest view. GPE_ACT_GONE follows its installation. */
+static void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp)
 {
 	if (loc->grp != grp || loc->state >= GPE_LS_REMOVED)
 		return;
@@ -249,11 +249,21 @@ void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp)
 	list_move_tail(&loc->work, &grp->leaving);
 }
 
+void gpe_local_left(struct gpe_ctx *ctx, struct gpe_local *loc,
+		    struct gpe_group *grp)
+{
+	gpe_local_removed(loc, grp);
+
+	/* A client has no last view to wait for. */
+	if (loc->client && loc->grp == grp && loc->state == GPE_LS_REMOVED)
+		gpe_local_gone(ctx, loc);
+}
+
 void gpe_local_reset_clients(struct gpe_group *grp)
 {
 	struct gpe_local *loc;
 
-	list_for_each_entry(loc, &grp->clients, group_link) {
+	list_for_each_entry(loc, &grp->local_clients, group_link) {
 		bool leaving = loc->state >= GPE_LS_LEAVE_DUE;
 
 		gpe_local_removed(loc, grp);
@@ -338,7 +348,7 @@ void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 	list_for_each_entry(loc, &grp->locals, group_link)
 		loc->props.perm = grp->props.perm;
-	list_for_each_entry(loc, &grp->clients, group_link)
+	list_for_each_entry(loc, &grp->local_clients, group_link)
 		loc->props.perm = grp->props.perm;
 	gpe_perm_notify(ctx, grp);
 }

@@ -70,8 +70,9 @@ struct gpe_local {
 	struct list_head list; /* on ctx->locals.list */
 	struct rb_node by_port; /* in ctx->locals.by_port */
 	struct list_head work;
-	struct list_head group_link; /* on gpe_group.locals or .clients */
-	struct list_head first_view_link; /* on gpe_group.joining */
+	struct list_head group_link; /* on gpe_group.locals or .local_clients */
+	struct list_head
+		first_view_link; /* on gpe_group.joining or .clients.connecting */
 	struct rb_node by_limit; /* members only: in gpe_group_credit.limits */
 	void *host;
 	void *cookie;
@@ -95,6 +96,8 @@ struct gpe_local {
 	/* Ranks at which unicasts may be in flight; see gpe_local_flushed(). */
 	struct gpe_set unicast_to;
 	u64 flush_seq; /* item awaited at the first of these ranks, or 0 */
+	u64 last_multicast; /* of a client: its Lamport timestamp */
+	u64 leave_ns; /* when it began to leave */
 	u64 rejected_ns; /* first rejection of a reconnecting client, or 0 */
 	bool awaits_view; /* no view delivered since it joined or rejoined */
 	bool rejoining; /* its node rejoined the cluster, so it must too */
@@ -133,12 +136,14 @@ struct gpe_local *gpe_local_by_port(const struct gpe_ctx *ctx, u32 port);
 void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 		      struct gpe_group *grp);
 /*
- * Return true once the destination nodes have all unicasts of the leaving @loc.
- * The caller polls.
+ * Return true once all messages of the leaving @loc that no flush marker covers have
+ * reached their nodes: all those of a client, and those of a member to clients. The
+ * caller polls.
  */
 bool gpe_local_flushed(struct gpe_ctx *ctx, struct gpe_local *loc);
-/* Mark @loc as removed by the latest view. GPE_ACT_GONE follows its installation. */
-void gpe_local_removed(struct gpe_local *loc, struct gpe_group *grp);
+/* Apply the leave of @loc. A member is gone once the latest view is installed. */
+void gpe_local_left(struct gpe_ctx *ctx, struct gpe_local *loc,
+		    struct gpe_group *grp);
 /* Remove the local clients of @grp, which has no members left, with -ECONNRESET. */
 void gpe_local_reset_clients(struct gpe_group *grp);
 /* Have the replica @loc send a state request, once it is not following. */

@@ -9,8 +9,8 @@
  * or have been freed. So it uses only its last installed view, and finds ranks by
  * the addresses in that view.
  *
- * A view has two names. Messages carry its stamp, which changes with every join or
- * leave. Programs see its id, which stays if only clients have changed.
+ * A view has two names. Messages carry the stamp of its stage, and programs see its
+ * id. Clients are in no stage, so the latest view decides who is a client.
  */
 #include "group/lossy.h"
 #include "base/epoch.h"
@@ -44,40 +44,73 @@ struct gpe_lossy_peer {
 /**
  * struct gpe_lossy_dests - where a best-effort message is sent
  * @view: the view in which it is sent
+ * @stamp: the stamp that names @view
  * @n_sent: counts this node's multicasts in @view
  * @nodes: ranks of the receiving nodes; this node's own is ignored
  * @local: deliver the message on this node too
  */
 struct gpe_lossy_dests {
 	const struct gpe_view *view;
+	struct gpe_vid stamp;
 	u64 *n_sent;
 	struct gpe_set nodes;
 	bool local;
 };
 
-void gpe_lossy_installed(struct gpe_ctx *ctx, const struct gpe_stage *st)
+void gpe_lossy_update_clients(struct gpe_group *grp)
 {
-	struct gpe_lossy_state *ls = &st->grp->unread->lossy;
+	struct gpe_lossy_state *ls = &grp->unread->lossy;
+
+	/* Before its first view, and after its end, the name is another group's. */
+	if (!gpe_is_dgram(&grp->props) || !grp->view_delivered || grp->dead)
+		return;
+
+	gpe_view_put(ls->clients);
+	ls->clients = gpe_view_get(grp->latest);
+}
+
+void gpe_lossy_set_view(struct gpe_ctx *ctx, struct gpe_group *grp,
+			struct gpe_view *view)
+{
+	struct gpe_lossy_state *ls = &grp->unread->lossy;
 
 	/* A view that continues in a new epoch keeps its stamp. */
-	if (ls->view == st->view)
+	if (ls->view == view)
 		return;
 
 	gpe_view_put(ls->view);
+	gpe_view_put(ls->clients);
 	ls->view = NULL;
-	if (gpe_is_dgram(&st->grp->props))
-		ls->view = gpe_view_get(st->view);
+	ls->clients = NULL;
+	if (gpe_is_dgram(&grp->props)) {
+		ls->view = gpe_view_get(view);
+		ls->clients = gpe_view_get(grp->latest);
+	}
 	ls->self = gpe_addr_at(ctx, ctx->ep.self, 0);
 	ls->sent = 0;
 }
 
-static bool gpe_view_lists(struct gpe_ctx *ctx, const struct gpe_view *view,
-			   const struct gpe_addr *addr)
+static bool gpe_view_has_member(struct gpe_ctx *ctx,
+				const struct gpe_view *view,
+				const struct gpe_addr *addr)
 {
-	u32 at = gpe_participant_find(view, addr);
+	return gpe_member_find(ctx, view->m, view->n, addr);
+}
 
-	gpe_work_add(ctx, at / GPE_WORK_ENTRIES);
-	return at < gpe_participants(view);
+static bool gpe_view_has_client(struct gpe_ctx *ctx,
+				const struct gpe_view *view,
+				const struct gpe_addr *addr)
+{
+	return gpe_member_find(ctx, gpe_clients(view), view->n_clients, addr);
+}
+
+/* Return true if the sockets of a datagram group know the member or client @addr. */
+static bool gpe_dgram_lists(struct gpe_ctx *ctx,
+			    const struct gpe_lossy_state *ls,
+			    const struct gpe_addr *addr)
+{
+	return gpe_view_has_member(ctx, ls->view, addr) ||
+	       gpe_view_has_client(ctx, ls->clients, addr);
 }
 
 /* ---- delivery ---- */
@@ -123,10 +156,23 @@ static struct gpe_msg *gpe_lossy_msg(struct gpe_ctx *ctx,
 	}
 	msg->buf = seg.buf;
 	msg->off = seg.off;
-
-	if (l->flags & GPE_MSG_CLIENT)
-		gpe_deliver_set_client(view, msg);
 	return msg;
+}
+
+/* Attach the identity of the sender to @msg, which is from or to a client. */
+static void gpe_lossy_identify(struct gpe_ctx *ctx, struct gpe_group *grp,
+			       struct gpe_msg *msg)
+{
+	const struct gpe_local *loc;
+
+	if (grp) {
+		gpe_client_identify(ctx, grp, msg);
+		return;
+	}
+
+	/* While the node rejoins, all senders are local. */
+	loc = gpe_local_by_port(ctx, msg->sender.port);
+	msg->ident = gpe_ident_get(loc->ident);
 }
 
 /* Return true if @loc exists, and can receive a unicast in the group @host. */
@@ -160,6 +206,8 @@ static struct gpe_rec *gpe_lossy_deliver(struct gpe_ctx *ctx, void *host,
 	msg = gpe_lossy_msg(ctx, view, l, local);
 	if (!msg)
 		return NULL;
+	if ((l->flags & GPE_MSG_CLIENT) || (unicast && loc->client))
+		gpe_lossy_identify(ctx, grp, msg);
 	if (!gpe_deliver_rec(ctx, host, loc, &msg->rec)) {
 		gpe_msg_put(ctx, msg);
 		return NULL;
@@ -175,6 +223,46 @@ static struct gpe_rec *gpe_lossy_deliver(struct gpe_ctx *ctx, void *host,
 	}
 	gpe_count(ctx, GPE_CNT_MSG_DELIVERED);
 	return &msg->rec;
+}
+
+/* Return the view in which @grp, no datagram group, delivers @l of node @rank, or NULL. */
+static const struct gpe_view *gpe_lossy_view(struct gpe_ctx *ctx,
+					     const struct gpe_group *grp,
+					     const struct gpe_lossy *l,
+					     u32 rank)
+{
+	const struct gpe_local *loc = gpe_local_by_port(ctx, l->dst_port);
+	const struct gpe_stage *st = gpe_stage_current(ctx, grp);
+	bool from_client = l->flags & GPE_MSG_CLIENT;
+
+	/* Nothing may follow the departure of a client. */
+	if (from_client && !gpe_view_has_client(ctx, grp->latest, &l->sender))
+		return NULL;
+
+	/* Clients receive no views, so any view suits their messages. */
+	if (loc && loc->client)
+		return grp->latest;
+	if (!st)
+		return NULL;
+	if (from_client)
+		return st->view;
+
+	/* Deliver it only in its own view, so that programs know who got it. */
+	if (gpe_vid_cmp(&st->vid, &l->vid) || !gpe_set_has(st->mask, rank))
+		return NULL;
+	return st->view;
+}
+
+/* Deliver @l, which @loc has sent in @view, on this node, as any receiver would. */
+static void gpe_lossy_deliver_own(struct gpe_ctx *ctx,
+				  const struct gpe_local *loc,
+				  const struct gpe_view *view,
+				  const struct gpe_lossy *l)
+{
+	if (!gpe_is_dgram(&loc->props))
+		view = gpe_lossy_view(ctx, loc->grp, l, ctx->ep.self);
+	if (view)
+		gpe_lossy_deliver(ctx, loc->host, loc->grp, view, l, true);
 }
 
 /* ---- sending ---- */
@@ -209,7 +297,7 @@ static void gpe_lossy_send(struct gpe_ctx *ctx, struct gpe_ev_submit *ev,
 	struct gpe_local *loc = *ev->handle;
 	struct gpe_set to = dests->nodes;
 
-	l->vid = dests->view->stamp;
+	l->vid = dests->stamp;
 	l->lamport = ++ctx->lamport;
 	l->own_copy = ev->own_copy;
 	l->len = ev->len;
@@ -238,8 +326,7 @@ static void gpe_lossy_send(struct gpe_ctx *ctx, struct gpe_ev_submit *ev,
 		gpe_lossy_tx(ctx, to, l);
 
 	if (dests->local)
-		gpe_lossy_deliver(ctx, loc->host, loc->grp, dests->view, l,
-				  true);
+		gpe_lossy_deliver_own(ctx, loc, dests->view, l);
 
 	/* Nothing is kept for retransmission, so the send is complete. */
 	if (ev->len)
@@ -283,25 +370,33 @@ static struct gpe_stage *gpe_lossy_stage(const struct gpe_ctx *ctx,
 int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 		     struct gpe_ev_submit *ev, struct gpe_set to, u8 flags)
 {
-	struct gpe_stage *st = gpe_lossy_stage(ctx, grp, ev, gpe_set_first(to));
 	struct gpe_lossy l = {
 		.sender = gpe_addr_at(ctx, ctx->ep.self, (*ev->handle)->port),
 		.dst_port = ev->unicast ? ev->dst.port : 0,
 		.flags = flags,
 	};
-	struct gpe_lossy_dests dests = { .nodes = to };
+	struct gpe_lossy_dests dests = {
+		.view = grp->latest,
+		.stamp = grp->stamp,
+		.n_sent = &grp->clients.lossy_sent,
+		.nodes = to,
+		.local = gpe_set_has(to, ctx->ep.self),
+	};
 	int err;
 
 	err = gpe_lossy_check(ctx, ev);
 	if (err)
 		return err;
 
-	dests.view = st->view;
-	dests.n_sent = &st->lossy_sent;
+	/* A node that has only clients has no stage to send in. */
+	if (gpe_set_has(grp->member_nodes, ctx->ep.self)) {
+		struct gpe_stage *st =
+			gpe_lossy_stage(ctx, grp, ev, gpe_set_first(to));
 
-	/* Like any receiver, this node drops it unless its view is current. */
-	dests.local = gpe_set_has(to, ctx->ep.self) &&
-		      gpe_stage_current(ctx, grp) == st;
+		dests.view = st->view;
+		dests.stamp = st->vid;
+		dests.n_sent = &st->lossy_sent;
+	}
 
 	gpe_lossy_send(ctx, ev, &l, &dests);
 	return 0;
@@ -374,7 +469,7 @@ static struct gpe_set gpe_dgram_nodes(struct gpe_ctx *ctx,
 	}
 
 	/* While an epoch opens, the group's ranks may be those of the last. */
-	if (view == grp->latest && !ctx->opening.active)
+	if (!gpe_vid_cmp(&view->id, &grp->latest->id) && !ctx->opening.active)
 		return grp->member_nodes;
 
 	gpe_work_add(ctx, view->n / GPE_WORK_ENTRIES);
@@ -389,6 +484,7 @@ static void gpe_dgram_send(struct gpe_ctx *ctx, struct gpe_ev_submit *ev,
 	struct gpe_lossy_state *ls = &loc->unread->lossy;
 	struct gpe_lossy_dests dests = {
 		.view = ls->view,
+		.stamp = ls->view->stamp,
 		.n_sent = &ls->sent,
 		.local = !dst || gpe_dgram_is_local(ls, dst),
 	};
@@ -422,7 +518,7 @@ int gpe_dgram_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev, u8 flags)
 	l.sender.port = loc->port;
 	if (!ls->view)
 		return 0;
-	if (loc->awaits_view && !gpe_view_lists(ctx, ls->view, &l.sender))
+	if (loc->awaits_view && !gpe_dgram_lists(ctx, ls, &l.sender))
 		return 0;
 
 	if (ev->anycast && !gpe_dgram_anycast(ctx, ls, ev, &l.sender))
@@ -442,7 +538,7 @@ int gpe_dgram_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev, u8 flags)
 
 	/* Send to all destinations or to none. */
 	for (i = 0; i < n_dsts; i++)
-		if (!gpe_view_lists(ctx, ls->view, &dsts[i]))
+		if (!gpe_dgram_lists(ctx, ls, &dsts[i]))
 			return -EHOSTUNREACH;
 	for (i = 0; i < n_dsts; i++)
 		gpe_dgram_send(ctx, ev, &l, &dsts[i]);
@@ -540,41 +636,20 @@ static const struct gpe_view *gpe_dgram_rx_view(struct gpe_ctx *ctx,
 	if (!view || !grp->view_delivered)
 		return NULL;
 
-	/*
-	 * A client must be in the latest view too, since its departure may have
-	 * been reported before the view without it is installed.
-	 */
-	if ((l->flags & GPE_MSG_CLIENT) && view != grp->latest &&
-	    !gpe_view_lists(ctx, grp->latest, &l->sender))
-		return NULL;
+	/* Nothing may follow the departure of a client. */
+	if (l->flags & GPE_MSG_CLIENT)
+		return gpe_view_has_client(ctx, grp->latest, &l->sender) ?
+			       view :
+			       NULL;
 
 	/*
 	 * Nodes install a view at different times. So accept a message of any
 	 * view, provided that ours lists its sender ("Listed sender").
 	 */
 	if (gpe_vid_cmp(&view->stamp, &l->vid) &&
-	    !gpe_view_lists(ctx, view, &l->sender))
+	    !gpe_view_has_member(ctx, view, &l->sender))
 		return NULL;
 	return view;
-}
-
-/* Likewise for any other group, and the packet @pkt of node @rank. */
-static const struct gpe_view *gpe_lossy_rx_view(const struct gpe_ctx *ctx,
-						const struct gpe_group *grp,
-						const struct gpe_pkt *pkt,
-						u32 rank)
-{
-	const struct gpe_stage *st = gpe_stage_current(ctx, grp);
-
-	if (!st || !gpe_data_enabled(ctx) || gpe_other_epoch(ctx, pkt))
-		return NULL;
-
-	/* Deliver it only in its own view, so that programs know who got it. */
-	if (gpe_vid_cmp(&st->vid, &pkt->lossy.vid))
-		return NULL;
-	if (!gpe_set_has(st->mask, rank))
-		return NULL;
-	return st->view;
 }
 
 void gpe_lossy_rx(struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
@@ -590,8 +665,8 @@ void gpe_lossy_rx(struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
 	if (known_node && grp && grp->host) {
 		if (gpe_is_dgram(&grp->props))
 			view = gpe_dgram_rx_view(ctx, grp, &pkt->lossy);
-		else
-			view = gpe_lossy_rx_view(ctx, grp, pkt, pkt->rank);
+		else if (gpe_data_enabled(ctx) && !gpe_other_epoch(ctx, pkt))
+			view = gpe_lossy_view(ctx, grp, &pkt->lossy, pkt->rank);
 	}
 
 	if (view)

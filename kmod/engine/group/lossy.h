@@ -9,7 +9,6 @@
 
 struct gpe_lossy_peer;
 struct gpe_pkt;
-struct gpe_stage;
 
 /**
  * struct gpe_lossy_state - best-effort state of the local sockets of one group name
@@ -19,6 +18,7 @@ struct gpe_stage;
  * @anycast_last: index in @view of the last anycast destination
  * @view: the last view that was installed for these sockets; NULL unless that is
  *	a view of a datagram group
+ * @clients: with @view, the latest view of that group, which lists its clients
  * @self: this node's id and incarnation in @view
  * @sent: number of multicasts sent in @view
  */
@@ -28,6 +28,7 @@ struct gpe_lossy_state {
 	u32 anycast_last;
 	struct gpe_lossy_peer *peer;
 	struct gpe_view *view;
+	struct gpe_view *clients;
 	struct gpe_addr self;
 	u64 sent;
 };
@@ -48,7 +49,10 @@ int gpe_lossy_submit(struct gpe_ctx *ctx, struct gpe_group *grp,
 /* Likewise for a datagram group, in any state of the node. */
 int gpe_dgram_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev, u8 flags);
 void gpe_lossy_rx(struct gpe_ctx *ctx, const struct gpe_pkt *pkt);
-/* Record that @st has been installed in a group with local sockets. */
-void gpe_lossy_installed(struct gpe_ctx *ctx, const struct gpe_stage *st);
+/* Record that the local sockets of @grp have received @view. */
+void gpe_lossy_set_view(struct gpe_ctx *ctx, struct gpe_group *grp,
+			struct gpe_view *view);
+/* Let the local sockets of a datagram group reach the clients of its latest view. */
+void gpe_lossy_update_clients(struct gpe_group *grp);
 
 #endif /* GPE_GROUP_LOSSY_H */

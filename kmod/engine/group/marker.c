@@ -324,7 +324,7 @@ void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 	 * travel in one stream, so if the earlier is lost, the later is too.
 	 */
 	for (i = 0; i < deps->n; i++) {
-		if (gpe_set_equal(deps->dep[i].prev_mask, grp->mask) &&
+		if (gpe_set_equal(deps->dep[i].prev_mask, grp->member_nodes) &&
 		    !gpe_region_id_cmp(deps->dep[i].prev_region, grp->region)) {
 			gpe_marker_deps_remove(deps, i);
 			break;
@@ -345,7 +345,7 @@ void gpe_marker_deps_add(struct gpe_ctx *ctx, struct gpe_group *grp, u64 index)
 	deps->dep[deps->n++] = (struct gpe_marker_dep){
 		.index = index,
 		.prev_region = grp->region,
-		.prev_mask = grp->mask,
+		.prev_mask = grp->member_nodes,
 	};
 }
 

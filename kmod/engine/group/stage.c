@@ -35,8 +35,7 @@ static bool gpe_stage_wait_over(struct gpe_region *rgn, struct gpe_stage *st)
 		return true;
 	if (st->wait_rank == GPE_NO_RANK)
 		return false;
-	return gpe_stream_held(gpe_stream(rgn, st->wait_rank), st->wait_seq,
-			       st->members);
+	return gpe_stream(rgn, st->wait_rank)->stable >= st->wait_seq;
 }
 
 void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn)
@@ -51,9 +50,8 @@ void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	}
 }
 
-/* Allocate the record that reports @view to members. NULL if out of memory. */
-static struct gpe_view_rec *gpe_view_rec_new(struct gpe_ctx *ctx,
-					     struct gpe_view *view)
+struct gpe_view_rec *gpe_view_rec_new(struct gpe_ctx *ctx,
+				      struct gpe_view *view)
 {
 	struct gpe_view_rec *rec = gpe_alloc_shared(sizeof(*rec));
 
@@ -90,8 +88,8 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 				struct gpe_view *view,
 				const struct gpe_place *place, bool event)
 {
-	bool in_view = gpe_set_has(place->mask, ctx->ep.self);
-	struct gpe_set mask = in_view ? place->mask : GPE_SET_NONE;
+	bool in_view = gpe_set_has(place->members, ctx->ep.self);
+	struct gpe_set mask = in_view ? place->members : GPE_SET_NONE;
 	u32 n_senders = gpe_set_count(mask);
 	struct gpe_stage *st;
 	u32 size = sizeof(*st) + n_senders * sizeof(st->sender[0]);
@@ -123,15 +121,6 @@ struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 	st->mask = mask;
 	st->dense = gpe_set_dense(mask);
 	st->region = place->region;
-	st->members = place->members;
-	st->has_members = gpe_set_has(st->members, ctx->ep.self);
-
-	/*
-	 * Members learn which clients have left. If the view only continues in
-	 * a new epoch, they have learned that from its first stage.
-	 */
-	if (st->has_members && view != grp->latest)
-		st->left_clients = view->n_left_clients;
 
 	gpe_stage_init_lists(st, n_senders);
 	gpe_stage_wait_cancel(st);
@@ -161,7 +150,10 @@ void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 	if (msg->from && list_empty(&msg->from->q))
 		gpe_set_del(&st->ready, msg->from - st->sender);
 	msg->from = NULL;
+
 	st->n_msgs--;
+	if (msg->flags & GPE_MSG_CLIENT)
+		st->grp->clients.queued[msg->phase]--;
 }
 
 void gpe_stage_purge(struct gpe_ctx *ctx, struct gpe_stage *st,
@@ -242,17 +234,25 @@ struct gpe_stage *gpe_stage_last(struct gpe_group *grp)
 
 void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 {
-	u32 nr = gpe_set_index_dense(st->mask, st->dense, msg->rank);
+	struct gpe_group_clients *clients = &st->grp->clients;
 
 	gpe_msg_get(msg);
 	st->n_msgs++;
 
-	if (msg->level == GPE_NONE) {
+	/* The departure of a client waits for its messages. */
+	if (msg->flags & GPE_MSG_CLIENT) {
+		msg->phase = clients->phase;
+		clients->queued[msg->phase]++;
+	}
+
+	if (msg->type == GPE_IT_UNICAST) {
+		list_add_tail(&msg->q, &st->unicast_q);
+	} else if (gpe_msg_is_unordered(msg)) {
 		list_add_tail(&msg->q, &st->unordered_q);
 	} else {
-		msg->from = &st->sender[nr];
+		msg->from = gpe_sender_of(st, msg->rank);
 		list_add_tail(&msg->q, &msg->from->q);
-		gpe_set_add(&st->ready, nr);
+		gpe_set_add(&st->ready, msg->from - st->sender);
 	}
 }
 

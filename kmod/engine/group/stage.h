@@ -14,7 +14,7 @@
 struct gpe_place {
 	struct gpe_set mask; /* nodes with members or clients */
 	struct gpe_set members; /* nodes with members */
-	struct gpe_region_id region; /* the region that carries its messages */
+	struct gpe_region_id region; /* the region that carries its multicasts */
 };
 
 /* Per-sender state of a stage. Positions are sequence numbers in the sender's stream. */
@@ -27,14 +27,13 @@ struct gpe_sender {
 	bool vclock_total; /* that message has a place in the total order */
 	/* @delivered when a safe message became next in the total order. */
 	u64 safe_seq;
-	u64 since; /* log index since which both nodes are in the group, or 0 */
 };
 
 /*
  * The hold-back queues and delivery state of one group view at this node. Ranks
  * are those of @epoch. An order record, in which the sequencer publishes the
  * total order, is named by its sequence number. A stage without @view is an end
- * stage: it only reports that this node has left the group.
+ * stage: it only reports a view to a node that has no member in it.
  */
 struct gpe_stage {
 	struct list_head list; /* on gpe_group.stages, oldest first */
@@ -52,21 +51,16 @@ struct gpe_stage {
 	struct gpe_vid visible_vid; /* view id that members see */
 	u64 epoch;
 	u64 index; /* directory log index; 0: view began with the epoch */
-	struct gpe_set mask; /* nodes with members or clients in the view */
+	struct gpe_set mask; /* nodes with members in the view */
 	u32 dense; /* gpe_set_dense() of @mask */
-	struct gpe_set members; /* nodes with members in the view */
 	struct gpe_region_id region; /* the region that carries its messages */
 	struct gpe_set prev_mask; /* nodes of the previous view in this epoch */
-	bool same_view; /* members see no view: only epoch or clients changed */
-	bool has_members; /* this node has members in the view, not just clients */
+	bool same_view; /* members see no view: only epoch or class changed */
 	bool epoch_ended; /* the epoch is over: nothing more will arrive */
 	bool installed; /* the view is delivered, so its messages may follow */
 	bool prev_done; /* the previous view has ended here, or OPEN says so */
 	bool has_safe; /* a safe-delivery message has arrived */
-	/*
-	 * Rank whose stream all @members must have up to @wait_seq, or
-	 * GPE_NO_RANK.
-	 */
+	/* Rank whose stream must be stable up to @wait_seq, or GPE_NO_RANK. */
 	u16 wait_rank;
 	struct list_head open_link; /* on ctx->opens while our OPEN is queued */
 	/* On gpe_region.waits, for @wait_order or @wait_seq. */
@@ -81,13 +75,12 @@ struct gpe_stage {
 	struct gpe_set ready; /* indexes in sender[] with a non-empty queue */
 	struct gpe_set vclock_dirty; /* vclocks changed since our last send */
 	/* If @has_safe: ranks with deliveries that a node may lack. */
-	struct gpe_set unheld;
+	struct gpe_set unstable;
 	u64 order_delivered; /* last order record of a delivered message */
 	u64 order_end; /* if epoch_ended: last order record of the region */
 	u64 credit_left; /* promised to the nodes that leave with this view */
 	u32 backlog; /* bytes charged to gpe_ctx.backlog, including the view */
 	u32 n_msgs; /* number of queued messages */
-	u32 left_clients; /* the last entries of @view: clients yet to be reported */
 	const struct gpe_msg *next_safe; /* safe message at the head of total_q */
 	struct list_head total_q; /* sequenced messages, in total order */
 	struct list_head unicast_q; /* unicasts waiting for the view */
@@ -110,6 +103,9 @@ static inline struct gpe_sender *gpe_sender_of(struct gpe_stage *st, u32 rank)
 void gpe_stages_stable(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Dequeue @msg from @st. The stage's reference passes to the caller. */
 void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg);
+/* Allocate the record that reports @view to local sockets. NULL if out of memory. */
+struct gpe_view_rec *gpe_view_rec_new(struct gpe_ctx *ctx,
+				      struct gpe_view *view);
 /* Drop the messages from @ranks, or all if NULL, in the queue @list of @st. */
 void gpe_stage_purge(struct gpe_ctx *ctx, struct gpe_stage *st,
 		     struct list_head *list, const struct gpe_set *ranks);
@@ -123,9 +119,9 @@ void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Stop @st waiting for the sequencer's order record or for acknowledgements. */
 void gpe_stage_wait_cancel(struct gpe_stage *st);
 /*
- * Allocate hold-back queues for @view; if this node is not in @place, it leaves the
- * group and the stage has none. With @event, the view is delivered to local
- * members on installation. Return NULL if out of memory.
+ * Allocate hold-back queues for @view; if this node has no member in @place, the
+ * stage is an end stage. With @event, the view is delivered to the local sockets
+ * on installation. Return NULL if out of memory.
  */
 struct gpe_stage *gpe_stage_new(struct gpe_ctx *ctx, struct gpe_group *grp,
 				struct gpe_view *view,
@@ -138,7 +134,7 @@ struct gpe_stage *gpe_stage_find(const struct gpe_ctx *ctx,
 /* Return the installed stage of the current epoch that is being delivered, or NULL. */
 struct gpe_stage *gpe_stage_current(const struct gpe_ctx *ctx,
 				    const struct gpe_group *grp);
-/* Queue the multicast @msg in @st, taking a reference. */
+/* Queue @msg in @st, taking a reference. */
 void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg);
 
 #endif /* GPE_GROUP_STAGE_H */

@@ -8,7 +8,8 @@
  * region, and a unicast that of the pair of nodes; group/bulk.c chooses between
  * the two traffic classes of these. A multicast carries the stamp of the latest view
  * in the directory, even if that is not installed yet. A unicast carries that of the
- * oldest possible view, so that it does not wait for a flush.
+ * oldest possible view, so that it does not wait for a flush. The multicast of a
+ * client takes a detour, through a node with members (group/forward.c).
  *
  * An anycast is a unicast to a member that the engine chooses. A query requests
  * replies, and a decline is a negative one. A client can send, but is not a
@@ -176,28 +177,61 @@ static u8 gpe_submit_flags(const struct gpe_ev_submit *ev, bool no_credit)
 }
 
 /*
- * Return the view in which to send @ev. For a unicast that is the oldest view of this
- * epoch that is unfinished here and lists the destination. It never goes back, which
- * keeps the unicasts to one destination in order.
+ * Return the stage in which a member sends the unicast @ev: the oldest of this epoch
+ * that lists the destination, or for a client the oldest of all. It never goes back,
+ * which keeps the unicasts to one destination in order.
  */
-static const struct gpe_view *gpe_submit_view(const struct gpe_ctx *ctx,
-					      const struct gpe_group *grp,
-					      const struct gpe_ev_submit *ev)
+static const struct gpe_stage *gpe_unicast_stage(const struct gpe_ctx *ctx,
+						 struct gpe_group *grp,
+						 const struct gpe_ev_submit *ev)
 {
-	const struct gpe_stage *st;
-
-	if (!ev->unicast)
-		return grp->latest;
+	const struct gpe_stage *last = gpe_stage_last(grp), *st;
 
 	list_for_each_entry(st, &grp->stages, list) {
+		if (st == last)
+			break;
 		if (st->epoch != ctx->ep.epoch || !st->view)
 			continue;
-		if (st->view == grp->latest ||
-		    gpe_participant_find(st->view, &ev->dst) <
-			    gpe_participants(st->view))
-			return st->view;
+
+		if (gpe_participant_find(st->view, &ev->dst) < st->view->n ||
+		    gpe_participant_find(grp->latest, &ev->dst) >=
+			    grp->latest->n)
+			return st;
 	}
-	return grp->latest;
+	return last;
+}
+
+/*
+ * Return the log position at which the client @loc sends. Receivers wait for that entry,
+ * so it is the earliest that has the client, the members and the credit entries.
+ */
+static struct gpe_vid gpe_client_stamp(const struct gpe_ctx *ctx,
+				       const struct gpe_local *loc)
+{
+	struct gpe_vid epoch_start = { .epoch = ctx->ep.epoch };
+
+	return gpe_vid_max(epoch_start,
+			   gpe_vid_max(loc->first_vid, loc->grp->stamp));
+}
+
+/* Stamp @msg, and report its view in @ev->vid. */
+static void gpe_submit_stamp(const struct gpe_ctx *ctx, struct gpe_group *grp,
+			     struct gpe_ev_submit *ev, struct gpe_msg *msg)
+{
+	const struct gpe_local *loc = *ev->handle;
+
+	msg->vid = grp->stamp;
+	ev->vid = grp->latest->id;
+
+	if (loc->client) {
+		msg->sent = gpe_client_stamp(ctx, loc);
+		msg->vid = msg->sent;
+	} else if (ev->unicast) {
+		const struct gpe_stage *st = gpe_unicast_stage(ctx, grp, ev);
+
+		msg->vid = st->vid;
+		ev->vid = st->visible_vid;
+	}
 }
 
 /* Build the message for @ev, and set @ev->vid. NULL if out of memory. */
@@ -206,7 +240,6 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 				      struct gpe_ev_submit *ev, u32 n_frags,
 				      u8 flags)
 {
-	const struct gpe_view *view = gpe_submit_view(ctx, grp, ev);
 	struct gpe_msg *msg =
 		gpe_msg_new(ctx, ev->unicast ? GPE_IT_UNICAST : GPE_IT_DATA);
 
@@ -221,7 +254,6 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	msg->len = ev->len;
 	msg->n_frags = n_frags;
 	msg->grp_id = grp->grp_id;
-	msg->vid = view->stamp;
 	msg->lamport = ++ctx->lamport;
 	msg->sender = gpe_addr_at(ctx, ctx->ep.self, (*ev->handle)->port);
 	msg->dst_port = ev->unicast ? ev->dst.port : 0;
@@ -230,7 +262,7 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 		msg->buf = ev->buf;
 		gpe_buf_get(ev->buf);
 	}
-	ev->vid = view->id;
+	gpe_submit_stamp(ctx, grp, ev, msg);
 	return msg;
 }
 
@@ -347,50 +379,10 @@ static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 			    const struct gpe_ev_submit *ev, u32 n_vec)
 {
 	u32 len = ev->len + n_vec * sizeof(__be64);
-	u32 frag_len;
 
 	if (ev->rpc)
 		len += GPE_ITEM_RPC;
-
-	/* A single-node region sends no packets. */
-	if (rgn->n == 1 || len <= ctx->frag_len)
-		return 1;
-
-	/* All fragments but the first have a header that is so much shorter. */
-	frag_len = min_t(u32, ctx->frag_len + GPE_FRAG_SAVED, GPE_FRAG_MAX);
-	return DIV_ROUND_UP(len + GPE_FRAG_SAVED, frag_len);
-}
-
-/*
- * Return true if user @uid must leave the send window of @rgn to another user,
- * who was refused after @uid was last admitted. Otherwise a user with many
- * sockets could keep the others out ("Turns"). The other user may have given
- * up, so the wait ends when no message is in flight.
- */
-static bool gpe_submit_must_yield(const struct gpe_region *rgn, u32 uid)
-{
-	if (likely(!rgn->other_waits) || uid != rgn->last_uid)
-		return false;
-	return rgn->inflight_data && rgn->own->stable < rgn->own->top;
-}
-
-/* Admit the sender of @ev to the send window of @rgn, or return false. */
-static bool gpe_submit_window(struct gpe_region *rgn,
-			      const struct gpe_ev_submit *ev)
-{
-	const struct gpe_local *loc = *ev->handle;
-	u32 uid = loc->ident ? loc->ident->uid : 0;
-
-	if (!gpe_region_has_window(rgn, false) ||
-	    gpe_submit_must_yield(rgn, uid)) {
-		if (uid != rgn->last_uid)
-			rgn->other_waits = true;
-		return false;
-	}
-
-	rgn->other_waits = false;
-	rgn->last_uid = uid;
-	return true;
+	return gpe_region_frags(ctx, rgn, len);
 }
 
 /*
@@ -409,9 +401,8 @@ static void gpe_submit_batch_hint(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		rgn->cork.last_ns = ctx->now;
 }
 
-/* Charge credit at the nodes @mask and append @msg, which has passed all checks. */
-static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
-			      struct gpe_region *rgn,
+/* Charge credit at the nodes @mask for @msg, which has passed all checks. */
+static void gpe_submit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 			      const struct gpe_set *mask, struct gpe_msg *msg)
 {
 	gpe_credit_charge(ctx, grp, mask, msg);
@@ -419,6 +410,14 @@ static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
 	grp->sent_bytes += msg->len;
 	gpe_count(ctx, GPE_CNT_MSG_SENT);
 	gpe_msg_charge(ctx, msg);
+}
+
+/* Likewise, and append @msg to this node's stream in @rgn. */
+static void gpe_submit_append(struct gpe_ctx *ctx, struct gpe_group *grp,
+			      struct gpe_region *rgn,
+			      const struct gpe_set *mask, struct gpe_msg *msg)
+{
+	gpe_submit_charge(ctx, grp, mask, msg);
 	gpe_region_append(ctx, rgn, msg);
 }
 
@@ -461,7 +460,6 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (no_credit)
 			dst_node = GPE_SET_NONE;
 		credit_nodes = &dst_node;
-		gpe_set_add(&loc->unicast_to, dst);
 		rgn = gpe_unicast_region(ctx, loc, dst);
 	} else {
 		rgn = gpe_region_get(ctx, grp->region.mask, grp->region.tag);
@@ -485,7 +483,7 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	n_frags = gpe_submit_frags(ctx, rgn, ev, n_vec);
 
 	/* Apply congestion control and flow control. */
-	if (!gpe_submit_window(rgn, ev))
+	if (!gpe_region_admit(rgn, loc->ident))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
 	block = gpe_credit_check(ctx, grp, credit_nodes, ev);
 	if (block < 0)
@@ -494,7 +492,8 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return gpe_submit_blocked(ctx, grp, ev, block);
 
 	/* Keep bulk data out of the stream that the small messages of others use. */
-	if (!ev->unicast && gpe_bulk_multicast(ctx, loc, rgn, ev->len))
+	if (!ev->unicast &&
+	    gpe_bulk_multicast(ctx, loc, &grp->class.load, rgn, ev->len))
 		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
 
 	/* Build the message with its dependencies. */
@@ -519,6 +518,67 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	gpe_submit_batch_hint(ctx, rgn, ev, n_frags);
 	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
 	gpe_submit_append(ctx, grp, rgn, credit_nodes, msg);
+	return 0;
+}
+
+/* Like gpe_bulk_multicast(), for the client multicast @ev on the route @rgn. */
+static bool gpe_client_bulk(struct gpe_ctx *ctx, struct gpe_group *grp,
+			    const struct gpe_ev_submit *ev,
+			    const struct gpe_region *rgn)
+{
+	struct gpe_load *load = &grp->forward.route.load;
+
+	/* If this node is the ingress, the load is on its stream of the group. */
+	if (rgn->n == 1) {
+		load = &grp->class.load;
+		rgn = gpe_region_find(ctx, grp->region.mask, grp->region.tag);
+	}
+	return rgn && gpe_bulk_multicast(ctx, *ev->handle, load, rgn, ev->len);
+}
+
+/* Send the reliable multicast @ev of a client to its ingress node. */
+static int gpe_submit_forwarded(struct gpe_ctx *ctx, struct gpe_group *grp,
+				struct gpe_ev_submit *ev)
+{
+	struct gpe_local *loc = *ev->handle;
+	struct gpe_region *rgn;
+	struct gpe_msg *msg;
+	int block, err;
+
+	err = gpe_forward_route(ctx, grp, &rgn);
+	if (err == -EAGAIN)
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_VIEW);
+	if (err)
+		return err;
+
+	/* The ingress node forwards without credit, so it is needed here. */
+	if (!gpe_region_admit(rgn, loc->ident))
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
+	block = gpe_credit_check(ctx, grp, &grp->member_nodes, ev);
+	if (block < 0)
+		return block;
+	if (block)
+		return gpe_submit_blocked(ctx, grp, ev, block);
+	if (gpe_client_bulk(ctx, grp, ev, rgn))
+		return gpe_submit_blocked(ctx, grp, ev, GPE_BLOCK_WINDOW);
+
+	/* The message that this node keeps, and the request, take a cell each. */
+	if (ctx->pool.n < 2) {
+		ctx->pool.exhausted = true;
+		return -ENOMEM;
+	}
+	msg = gpe_submit_msg(ctx, grp, ev, 1, gpe_submit_flags(ev, false));
+	loc->last_multicast = msg->lamport;
+
+	/* Members that join before it is delivered are not waited for. */
+	if (ev->rpc == GPE_RPC_QUERY)
+		ev->view = gpe_view_get(grp->latest);
+
+	gpe_submit_batch_hint(ctx, rgn, ev,
+			      gpe_forward_frags(ctx, rgn, ev->len));
+	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
+	gpe_submit_charge(ctx, grp, &grp->member_nodes, msg);
+	gpe_forward_send(ctx, grp, rgn, msg);
 	return 0;
 }
 
@@ -615,7 +675,7 @@ static int gpe_dsts_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 		if (!rgn)
 			return -ENOMEM;
-		if (!gpe_submit_window(rgn, ev))
+		if (!gpe_region_admit(rgn, (*ev->handle)->ident))
 			return gpe_submit_blocked(ctx, grp, ev,
 						  GPE_BLOCK_WINDOW);
 	}
@@ -654,7 +714,8 @@ static noinline void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 	gpe_bulk_unicast_sent(loc, rgn, rank, ev->len);
 	msg = gpe_submit_msg(ctx, grp, ev, gpe_submit_frags(ctx, rgn, ev, 0),
 			     gpe_submit_flags(ev, client));
-	gpe_set_add(&loc->unicast_to, rank);
+	if (client || loc->client)
+		gpe_set_add(&loc->unicast_to, rank);
 	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
 
 	/* A unicast to a client needs no credit. */
@@ -724,6 +785,7 @@ static int gpe_submit_dgram(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 static int gpe_submit_single(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     struct gpe_ev_submit *ev)
 {
+	struct gpe_local *loc = *ev->handle;
 	bool to_client = false, no_credit;
 	int dst = 0;
 
@@ -735,7 +797,7 @@ static int gpe_submit_single(struct gpe_ctx *ctx, struct gpe_group *grp,
 		/* No view reports that a client has left, to end the query. */
 		if (to_client && ev->rpc == GPE_RPC_QUERY)
 			return -EOPNOTSUPP;
-	} else if (grp->state_pending || grp->evicted_dep) {
+	} else if (grp->state_pending || (grp->evicted_dep && !loc->client)) {
 		/*
 		 * The group has donors but no state yet, so the multicast would
 		 * be part of none ("No state yet"). Or so many view changes are
@@ -753,6 +815,13 @@ static int gpe_submit_single(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return gpe_lossy_submit(ctx, grp, ev, to,
 					gpe_submit_flags(ev, false));
 	}
+
+	if (loc->client && !ev->unicast)
+		return gpe_submit_forwarded(ctx, grp, ev);
+
+	/* No flush marker covers these unicasts, so the sender's leave waits for them. */
+	if (loc->client || to_client)
+		gpe_set_add(&loc->unicast_to, dst);
 
 	/* Clients exert no backpressure, and hosts queue no bare decline. */
 	no_credit = to_client || gpe_is_bare_decline(ev);

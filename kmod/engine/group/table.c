@@ -120,7 +120,7 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 
 	INIT_LIST_HEAD(&grp->work);
 	INIT_LIST_HEAD(&grp->locals);
-	INIT_LIST_HEAD(&grp->clients);
+	INIT_LIST_HEAD(&grp->local_clients);
 	INIT_LIST_HEAD(&grp->joining);
 	INIT_LIST_HEAD(&grp->leaving);
 	INIT_LIST_HEAD(&grp->batch_link);
@@ -129,6 +129,8 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 	INIT_LIST_HEAD(&grp->class.link);
 	grp->grp_id = grp_id;
 	grp->props = *props;
+	gpe_clients_init(grp);
+	gpe_forward_init(grp);
 	gpe_credit_init(grp);
 	memcpy(grp->name, name, strlen(name));
 
@@ -148,8 +150,26 @@ void gpe_group_set_view(struct gpe_ctx *ctx, struct gpe_group *grp,
 			struct gpe_view *view)
 {
 	ctx->backlog += (s64)gpe_view_size(view) - gpe_view_size(grp->latest);
-	gpe_view_put(grp->latest);
+
+	/* The last view lists no clients, but their messages may still arrive. */
+	if (!view->n && !grp->clients.last_view)
+		grp->clients.last_view = grp->latest;
+	else
+		gpe_view_put(grp->latest);
 	grp->latest = view;
+}
+
+void gpe_group_set_nodes(struct gpe_ctx *ctx, struct gpe_group *grp,
+			 struct gpe_set mask, struct gpe_group_node *nodes)
+{
+	if (grp->nodes)
+		ctx->backlog -= gpe_group_nodes_size(grp->mask);
+	gpe_free(grp->nodes);
+
+	grp->mask = mask;
+	grp->nodes = nodes;
+	if (nodes)
+		ctx->backlog += gpe_group_nodes_size(mask);
 }
 
 void gpe_group_check_dead(struct gpe_ctx *ctx, struct gpe_group *grp)
@@ -158,6 +178,7 @@ void gpe_group_check_dead(struct gpe_ctx *ctx, struct gpe_group *grp)
 		return;
 
 	gpe_local_reset_clients(grp);
+	gpe_forward_free(ctx, grp);
 
 	/* Release the name. The group stays until its stages are finished. */
 	grp->dead = true;
@@ -170,6 +191,9 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	while (!list_empty(&grp->stages))
 		gpe_stage_free(ctx, gpe_stage_first(grp));
+	gpe_clients_free(ctx, grp);
+	gpe_forward_free(ctx, grp);
+	gpe_group_set_nodes(ctx, grp, GPE_SET_NONE, NULL);
 	gpe_credit_free(grp);
 	gpe_group_free_batches(ctx, grp);
 	gpe_xfer_group_free(ctx, grp);
@@ -217,6 +241,8 @@ void gpe_group_wake_region(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	/* The unicasts of any group can use a region of one or two nodes. */
 	bool wake_all = !rgn || rgn->n <= 2;
+
+	list_splice_tail_init(&ctx->groups.stalled, &ctx->groups.forwarding);
 
 	ctx->groups.wake_due = true;
 	list_for_each_entry(grp, &ctx->groups.blocked, blocked_link)

@@ -7,7 +7,9 @@
 #include "base/epoch.h"
 #include "base/ctx.h"
 #include "wire/item.h"
+#include "group/client.h"
 #include "group/credit.h"
+#include "group/forward.h"
 #include "group/holdup.h"
 #include "group/load.h"
 #include "group/marker.h"
@@ -15,9 +17,21 @@
 struct gpe_xfer_group;
 struct gpe_unread;
 
+/**
+ * struct gpe_group_node - what a node in a group knows of each node in it
+ * @since: the log entry with which that node entered the group, got its first member
+ *	or lost its last one; but none before this node entered
+ * @delivered: Lamport timestamp of the last multicast of its clients that this node
+ *	has delivered since it got its first member, or 0
+ */
+struct gpe_group_node {
+	struct gpe_vid since;
+	u64 delivered;
+};
+
 /*
- * A group of the directory. @stages and the credit entries exist only while the
- * group has local members or clients. If @evicted_dep is not 0, it is the log
+ * A group of the directory. @nodes, @stages and the credit entries exist only while
+ * the group has local members or clients. If @evicted_dep is not 0, it is the log
  * index of an uninstalled view that no longer fits in @marker_deps; this node
  * sends no multicast until that view is installed.
  */
@@ -30,16 +44,18 @@ struct gpe_group {
 	struct gpe_view *latest; /* view as of the applied directory log */
 	struct gpe_set mask; /* nodes with members or clients in latest */
 	struct gpe_set member_nodes; /* nodes with members in latest */
-	struct gpe_region_id region; /* the region that carries its messages */
+	struct gpe_group_node *nodes; /* one per node in mask */
+	struct gpe_vid stamp; /* of the latest stage; clients do not change it */
+	struct gpe_region_id region; /* the region that carries its multicasts */
 	struct gpe_group_class class;
 	u32 dst_hint; /* view index of the last unicast destination */
 	u32 anycast_last; /* view index of the last anycast destination */
 
 	void *host; /* the glue's group; NULL without local sockets */
 	struct list_head locals; /* local members */
-	struct list_head clients; /* local clients */
-	u32 n_local; /* length of locals plus clients */
-	/* Local sockets that await the view that adds them. */
+	struct list_head local_clients;
+	u32 n_local; /* length of locals plus local_clients */
+	/* Local members that await the view that adds them. */
 	struct list_head joining;
 	/* Local sockets that await the view that removes them. */
 	struct list_head leaving;
@@ -49,6 +65,8 @@ struct gpe_group {
 	struct list_head batch_link; /* on ctx->batches or ctx->large_batches */
 
 	struct list_head stages; /* views that are not finished at this node */
+	struct gpe_group_clients clients;
+	struct gpe_forwarding forward;
 	struct gpe_group_credit credit;
 	struct gpe_unread *unread; /* NULL if it never had local members */
 	struct gpe_xfer_group *xfer; /* NULL without state transfer */
@@ -91,6 +109,26 @@ static inline struct gpe_addr gpe_addr_at(const struct gpe_ctx *ctx, u32 rank,
 	return (struct gpe_addr){ node->inc, node->id, port };
 }
 
+/* Return the entry of node @rank. Both that node and this one must be in @grp. */
+static inline struct gpe_group_node *gpe_group_node(const struct gpe_group *grp,
+						    u32 rank)
+{
+	return &grp->nodes[gpe_set_index(grp->mask, rank)];
+}
+
+/* Return the size of gpe_group.nodes for the nodes @mask. */
+static inline u32 gpe_group_nodes_size(struct gpe_set mask)
+{
+	return gpe_set_count(mask) * sizeof(struct gpe_group_node);
+}
+
+/* Cause a step soon, which retries what has lacked memory or window space. */
+static inline void gpe_groups_retry(struct gpe_ctx *ctx)
+{
+	gpe_timer_reduce(ctx, &ctx->groups.hold_timer,
+			 ctx->now + GPE_CTL_RTX_NS);
+}
+
 static inline void gpe_group_schedule(struct gpe_ctx *ctx,
 				      struct gpe_group *grp)
 {
@@ -119,6 +157,9 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 /* Replace @grp->latest with @view, consuming the caller's reference. */
 void gpe_group_set_view(struct gpe_ctx *ctx, struct gpe_group *grp,
 			struct gpe_view *view);
+/* Make @mask the nodes of @grp. @nodes has their entries, or is NULL without this node. */
+void gpe_group_set_nodes(struct gpe_ctx *ctx, struct gpe_group *grp,
+			 struct gpe_set mask, struct gpe_group_node *nodes);
 /* Return true if @grp_id, which comes from the network, is in range and unused. */
 bool gpe_grp_id_available(const struct gpe_ctx *ctx, u64 grp_id);
 /*

@@ -46,6 +46,7 @@ void gpe_unread_put(struct gpe_ctx *ctx, struct gpe_unread *u)
 
 	rb_erase(&u->rb, &ctx->unread);
 	gpe_view_put(u->lossy.view);
+	gpe_view_put(u->lossy.clients);
 	gpe_free(u->lossy.peer);
 	gpe_free(u);
 }

@@ -9,9 +9,9 @@
  * sequencer then states in a marker (group/marker.c). The place of a view is
  * its nodes and its region in the current epoch.
  *
- * A client sends to the group, but is not a member. A change of clients makes a
- * new stage, with a new stamp for its messages, but programs see the same view
- * id.
+ * A client sends to the group, but is not a member. Its node is in no region of
+ * the group, and a change of clients begins no stage. A node that has only clients
+ * gets an end stage for each change of the members, which waits for nothing.
  *
  * OPEN is the item by which a node of the old view tells a node that is new in
  * the group that it may install the view. ctx->opening holds what the survivors
@@ -30,28 +30,36 @@
 #include "group/stage.h"
 #include "group/table.h"
 
+/**
+ * struct gpe_change - what a change of a group needs, allocated before it takes effect
+ * @view: the new view; NULL if it is unchanged in a new epoch
+ * @place: where that view is
+ * @nodes: the new gpe_group.nodes
+ * @departure: the clients that leave, if this node has members to tell; else NULL
+ * @new_epoch: the change moves the group into a new epoch
+ */
+struct gpe_change {
+	struct gpe_view *view;
+	struct gpe_place place;
+	struct gpe_group_node *nodes;
+	struct gpe_departure *departure;
+	bool new_epoch;
+};
+
 /*
- * Return the region of a group on the nodes @mask, of which @members have
- * members. @class is its traffic class, as a tag. The choice depends only on the
- * directory log, so all nodes agree.
+ * Return the region of a group with members on the nodes @members. @class is its
+ * traffic class, as a tag. The choice depends only on the directory log, so all
+ * nodes agree.
  */
 static struct gpe_region_id gpe_region_for(struct gpe_ctx *ctx,
-					   struct gpe_set mask,
 					   struct gpe_set members, u64 class)
 {
 	struct gpe_region_id all = { gpe_all(&ctx->ep), class };
-	struct gpe_region_id id = { mask, class };
+	struct gpe_region_id id = { members, class };
 	struct gpe_region_use *use;
 
 	if (gpe_set_empty(members))
 		return id;
-
-	/*
-	 * The sequencer is the lowest rank with members, or the crash of a
-	 * client's node could stop the total order. The tag is that rank + 1.
-	 */
-	if (!gpe_set_has(members, gpe_sequencer(id)))
-		id.tag |= 1 + gpe_set_first(members);
 
 	/*
 	 * The region of all nodes needs no entry in the table of regions. So it
@@ -63,17 +71,138 @@ static struct gpe_region_id gpe_region_for(struct gpe_ctx *ctx,
 	return use ? use->id : all;
 }
 
-/* Find the nodes and the region of @view, a view of @grp, in the current epoch. */
-static void gpe_view_place(struct gpe_ctx *ctx, const struct gpe_group *grp,
-			   const struct gpe_view *view, struct gpe_place *place)
+/* Return the rank that node @rank had before @change, or -1 if it was not in @grp. */
+static int gpe_previous_rank(const struct gpe_ctx *ctx,
+			     const struct gpe_group *grp,
+			     const struct gpe_change *change, u32 rank)
+{
+	const struct gpe_epoch_node *node = &ctx->ep.nodes[rank];
+	u32 old;
+
+	if (!grp->nodes)
+		return -1;
+	if (!change->new_epoch)
+		return gpe_set_has(grp->mask, rank) ? (int)rank : -1;
+
+	gpe_set_for_each(old, grp->mask)
+		if (gpe_rank_is(&ctx->closed, old, node->id, node->inc))
+			return old;
+	return -1;
+}
+
+/* Fill in @change->nodes. An entry continues while its node keeps its role. */
+static void gpe_change_fill_nodes(const struct gpe_ctx *ctx,
+				  const struct gpe_group *grp,
+				  const struct gpe_change *change)
+{
+	const struct gpe_view *view = change->view ?: grp->latest;
+	struct gpe_group_node *entry = change->nodes;
+	u32 rank;
+
+	gpe_set_for_each(rank, change->place.mask) {
+		bool has_members = gpe_set_has(change->place.members, rank);
+		int old = gpe_previous_rank(ctx, grp, change, rank);
+
+		if (old >= 0)
+			*entry = *gpe_group_node(grp, old);
+		if (old < 0 ||
+		    gpe_set_has(grp->member_nodes, old) != has_members)
+			entry->since = view->stamp;
+
+		/* Without members, this node does not see what is delivered. */
+		if (!gpe_set_has(change->place.members, ctx->ep.self))
+			entry->delivered = 0;
+		entry++;
+	}
+}
+
+static void gpe_change_abort(struct gpe_ctx *ctx, struct gpe_change *change)
+{
+	gpe_free(change->nodes);
+	gpe_departure_free(ctx, change->departure);
+}
+
+/*
+ * Complete @change, which has its view and the place of the members. Return 0 or
+ * -ENOMEM. After success, gpe_change_commit() or gpe_change_abort() must follow.
+ */
+static int gpe_change_prepare(struct gpe_ctx *ctx, const struct gpe_group *grp,
+			      struct gpe_change *change)
+{
+	const struct gpe_view *view = change->view ?: grp->latest;
+	const struct gpe_member *clients = gpe_clients(view);
+	struct gpe_place *place = &change->place;
+
+	place->mask =
+		gpe_set_or(place->members,
+			   gpe_members_mask(ctx, clients, view->n_clients));
+
+	if (gpe_set_has(place->mask, ctx->ep.self)) {
+		change->nodes = gpe_alloc(gpe_group_nodes_size(place->mask));
+		if (!change->nodes)
+			return -ENOMEM;
+		gpe_change_fill_nodes(ctx, grp, change);
+	}
+
+	if (!change->view || !view->n_left_clients || list_empty(&grp->locals))
+		return 0;
+
+	change->departure = gpe_departure_new(ctx, clients + view->n_clients,
+					      view->n_left_clients);
+	if (!change->departure) {
+		gpe_change_abort(ctx, change);
+		return -ENOMEM;
+	}
+	return 0;
+}
+
+/* Find the nodes with members and the region of @view, a view of @grp. */
+static void gpe_place_region(struct gpe_ctx *ctx, const struct gpe_group *grp,
+			     const struct gpe_view *view,
+			     struct gpe_place *place)
 {
 	u64 class = grp->class.bulk ? GPE_TAG_BULK : GPE_TAG_DEFAULT;
-	struct gpe_set clients;
 
 	place->members = gpe_members_mask(ctx, view->m, view->n);
-	clients = gpe_members_mask(ctx, gpe_clients(view), view->n_clients);
-	place->mask = gpe_set_or(clients, place->members);
-	place->region = gpe_region_for(ctx, place->mask, place->members, class);
+	place->region = gpe_region_for(ctx, place->members, class);
+}
+
+/* Let @change take effect. @st is its stage, or NULL if this node has none. */
+static void gpe_change_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
+			      struct gpe_change *change, struct gpe_stage *st)
+{
+	struct gpe_view *view = change->view;
+	u64 promised;
+
+	if (view) {
+		gpe_replicas_remove(grp, view->m + view->n, view->n_left);
+
+		/* A view with the same members keeps the id, and its predecessor. */
+		if (gpe_view_clients_only(view))
+			view->prev = grp->latest->prev;
+		else
+			view->prev = grp->latest->id;
+		gpe_group_set_view(ctx, grp, view);
+	}
+
+	/* Earlier multicasts must be charged to the nodes of the old view. */
+	gpe_credit_settle(grp);
+	gpe_group_set_nodes(ctx, grp, change->place.mask, change->nodes);
+	grp->member_nodes = change->place.members;
+
+	/* The credit of nodes that leave counts until their messages are delivered. */
+	promised = gpe_credit_sync(ctx, grp, change->new_epoch);
+	if (st) {
+		st->credit_left = promised;
+		promised = 0;
+	}
+	if (change->departure)
+		gpe_departure_queue(grp, change->departure, promised);
+	else
+		gpe_credit_release(ctx, grp, promised);
+
+	gpe_forward_schedule(ctx, grp);
+	gpe_group_schedule(ctx, grp);
 }
 
 /*
@@ -96,54 +225,32 @@ static void gpe_region_view_ended(struct gpe_ctx *ctx, struct gpe_region_id id,
 	use->groups--;
 }
 
-/* Commit a view change whose stage is allocated. @view is NULL if it is unchanged. */
-static void gpe_view_commit(struct gpe_ctx *ctx, struct gpe_group *grp,
-			    struct gpe_view *view,
-			    const struct gpe_place *place, bool new_epoch)
+/* Move @grp to the region of @place, in which it sends under @stamp from now on. */
+static void gpe_group_move(struct gpe_ctx *ctx, struct gpe_group *grp,
+			   const struct gpe_place *place, struct gpe_vid stamp,
+			   bool new_epoch)
 {
 	struct gpe_region_use *use = gpe_region_use(ctx, place->region, false);
 
-	/* Move the group to its region. Those of an earlier epoch are gone. */
+	/* The regions of an earlier epoch are gone. */
 	if (use)
 		use->groups++;
 	if (!new_epoch)
-		gpe_region_view_ended(ctx, grp->region, view->stamp.seq);
+		gpe_region_view_ended(ctx, grp->region, stamp.seq);
 
-	if (view) {
-		gpe_replicas_remove(grp, view->m + view->n, view->n_left);
-
-		/* A change of clients leaves the view id, and its predecessor. */
-		if (gpe_view_clients_only(view))
-			view->prev = grp->latest->prev;
-		else
-			view->prev = grp->latest->id;
-		gpe_group_set_view(ctx, grp, view);
-	}
-
-	/* Earlier multicasts must be charged to the nodes of the old view. */
-	gpe_credit_settle(grp);
 	if (new_epoch || gpe_region_id_cmp(grp->region, place->region))
 		grp->class.load.round_end = 0;
-	grp->mask = place->mask;
-	grp->member_nodes = place->members;
 	grp->region = place->region;
-	gpe_credit_sync(ctx, grp, new_epoch);
-
-	gpe_group_schedule(ctx, grp);
+	grp->stamp = stamp;
+	grp->clients.lossy_sent = 0;
 }
 
-/*
- * Return true if @view must be delivered to the glue: the members have changed,
- * or a local client is new in it.
- */
-static bool gpe_view_is_reported(const struct gpe_ctx *ctx,
-				 const struct gpe_view *view)
+/* Return true if a client of this node is new in @view. */
+static bool gpe_view_connects_local(const struct gpe_ctx *ctx,
+				    const struct gpe_view *view)
 {
 	const struct gpe_member *clients = gpe_clients(view);
 	u32 i;
-
-	if (!gpe_view_clients_only(view))
-		return true;
 
 	/* The new clients are the last ones. */
 	for (i = 1; i <= view->n_new_clients; i++) {
@@ -156,67 +263,74 @@ static bool gpe_view_is_reported(const struct gpe_ctx *ctx,
 	return false;
 }
 
-/*
- * Fill in gpe_sender.since of @st, the log index from which flow control counts
- * for each node. @st follows @last, which is NULL if this node is new in the
- * group.
- */
-static void gpe_stage_set_since(struct gpe_stage *st, struct gpe_stage *last)
+int gpe_clients_change(struct gpe_ctx *ctx, struct gpe_group *grp,
+		       struct gpe_view *view)
 {
-	u32 rank;
+	struct gpe_change change = { .view = view,
+				     .place.members = grp->member_nodes };
 
-	gpe_set_for_each(rank, st->mask) {
-		struct gpe_sender *sender = gpe_sender_of(st, rank);
+	if (gpe_change_prepare(ctx, grp, &change))
+		return -ENOMEM;
 
-		if (last && gpe_set_has(last->mask, rank))
-			sender->since = gpe_sender_of(last, rank)->since;
-		else
-			sender->since = st->index;
+	if (gpe_view_connects_local(ctx, view)) {
+		struct gpe_view_rec *rec = gpe_view_rec_new(ctx, view);
+
+		if (!rec) {
+			gpe_change_abort(ctx, &change);
+			return -ENOMEM;
+		}
+		list_add_tail(&rec->rec.link, &grp->clients.inbox);
 	}
+
+	gpe_change_commit(ctx, grp, &change, NULL);
+	return 0;
 }
 
 int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		    struct gpe_view *view, u64 index)
 {
-	bool was_in = gpe_set_has(grp->mask, ctx->ep.self);
-	struct gpe_stage *last = was_in ? gpe_stage_last(grp) : NULL;
+	bool had_members = gpe_set_has(grp->member_nodes, ctx->ep.self);
+	struct gpe_stage *last = had_members ? gpe_stage_last(grp) : NULL;
+	bool members_change = !gpe_view_clients_only(view);
+	struct gpe_change change = { .view = view };
 	struct gpe_region *old_rgn = NULL;
 	struct gpe_stage *st = NULL;
-	struct gpe_place place;
-
-	gpe_view_place(ctx, grp, view, &place);
 
 	/* All nodes of the old region flush, even those outside the group. */
-	if (!gpe_set_empty(grp->mask) &&
+	if (!gpe_set_empty(grp->member_nodes) &&
 	    gpe_set_has(grp->region.mask, ctx->ep.self)) {
 		old_rgn =
 			gpe_region_get(ctx, grp->region.mask, grp->region.tag);
 		if (!old_rgn)
 			return -ENOMEM;
-		if (was_in && GPE_ASSERT(last))
+		if (had_members && GPE_ASSERT(last))
 			return -ENOMEM;
 	}
 
-	/*
-	 * A node that leaves the group gets an end stage without queues, so
-	 * that its last member still receives the view that excludes it.
-	 */
-	if (was_in || gpe_set_has(place.mask, ctx->ep.self)) {
-		bool event = gpe_view_is_reported(ctx, view);
+	gpe_place_region(ctx, grp, view, &change.place);
+	if (gpe_change_prepare(ctx, grp, &change))
+		return -ENOMEM;
 
-		st = gpe_stage_new(ctx, grp, view, &place, event);
-		if (!st)
+	/*
+	 * A node without members in @view gets an end stage. So its last member
+	 * receives the view that excludes it, and its clients learn who has left.
+	 */
+	if (had_members || (members_change && (grp->nodes || change.nodes))) {
+		st = gpe_stage_new(ctx, grp, view, &change.place,
+				   members_change);
+		if (!st) {
+			gpe_change_abort(ctx, &change);
 			return -ENOMEM;
+		}
 	}
 
 	/* Nothing can fail from here on. Queue the new stage. */
 	gpe_marker_deps_add(ctx, grp, index);
 	if (st) {
 		st->index = index;
-		st->same_view = gpe_view_clients_only(view);
-		st->prev_mask = grp->mask;
+		st->same_view = !members_change;
+		st->prev_mask = grp->member_nodes;
 		st->marker_deps = grp->marker_deps;
-		gpe_stage_set_since(st, last);
 		list_add_tail(&st->list, &grp->stages);
 	}
 
@@ -227,12 +341,11 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 	}
 	if (old_rgn) {
 		old_rgn->mark_index = index;
-		old_rgn->members = GPE_SET_NONE;
-		old_rgn->members_of = NULL;
 		gpe_marker_schedule(ctx, old_rgn);
 	}
 
-	gpe_view_commit(ctx, grp, view, &place, false);
+	gpe_group_move(ctx, grp, &change.place, view->stamp, false);
+	gpe_change_commit(ctx, grp, &change, st);
 	return 0;
 }
 
@@ -252,16 +365,20 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_view *view)
 {
 	bool members_changed = view && !gpe_view_clients_only(view);
-	struct gpe_stage *last = gpe_stage_last(grp), *st;
-	bool was_in = last && last->view;
-	struct gpe_place place;
+	struct gpe_change change = { .view = view, .new_epoch = true };
+	struct gpe_view *next = view ?: grp->latest;
+	struct gpe_stage *st = NULL;
 
 	/* Each epoch begins in the normal class, so no snapshot has to state it. */
 	list_del_init(&grp->class.link);
 	grp->class.bulk = false;
 	grp->class.renew_at = 0;
 
-	gpe_view_place(ctx, grp, view ? view : grp->latest, &place);
+	gpe_forward_new_epoch(ctx, grp);
+
+	gpe_place_region(ctx, grp, next, &change.place);
+	if (gpe_change_prepare(ctx, grp, &change))
+		return -ENOMEM;
 
 	/*
 	 * The survivors have agreed on which markers of the closed epoch exist.
@@ -270,23 +387,28 @@ int gpe_view_change_epoch(struct gpe_ctx *ctx, struct gpe_group *grp,
 	grp->evicted_dep = 0;
 
 	/*
-	 * Each epoch needs a stage of its own. If no member remains, it is an
-	 * end stage, which disconnects the local clients.
+	 * Each epoch needs a stage of its own. If no member remains, that disconnects
+	 * the local clients.
 	 */
-	if (was_in) {
-		st = gpe_stage_new(ctx, grp, view ? view : last->view, &place,
+	if (grp->nodes) {
+		st = gpe_stage_new(ctx, grp, next, &change.place,
 				   members_changed);
 		if (!st)
-			return -ENOMEM;
+			goto no_memory;
 
 		st->same_view = !members_changed;
 		list_add_tail(&st->list, &grp->stages);
-		if (st->view && gpe_stage_add_nodes_rec(ctx, st))
-			return -ENOMEM;
+		if (next->n && gpe_stage_add_nodes_rec(ctx, st))
+			goto no_memory;
 	}
 
-	gpe_view_commit(ctx, grp, view, &place, true);
+	gpe_group_move(ctx, grp, &change.place, next->stamp, true);
+	gpe_change_commit(ctx, grp, &change, st);
 	return 0;
+
+no_memory:
+	gpe_change_abort(ctx, &change);
+	return -ENOMEM;
 }
 
 static int gpe_order_end_cmp(const void *region, const void *end)

@@ -14,6 +14,9 @@ struct gpe_ctx;
  */
 int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 		    struct gpe_view *view, u64 index);
+/* Likewise for a @view in which only clients change. That begins no stage. */
+int gpe_clients_change(struct gpe_ctx *ctx, struct gpe_group *grp,
+		       struct gpe_view *view);
 /*
  * Move @grp into a new epoch. @view omits the members of departed nodes,
  * and is NULL if there are none. Return as gpe_view_change().

@@ -8,11 +8,6 @@
  * the others. Receivers keep items until they learn that these are stable, so
  * they acknowledge the stable mark too. A STATUS packet carries it, and polls
  * for an ACK. In a large region, ACKs are aggregated along a tree (tree.c).
- *
- * A safe message is delivered only when all nodes with members of its group
- * have it. A receiver is optional if it has only clients, which send to a group
- * without being members. The held mark is the last item that all receivers
- * have, except the optional ones that are silent.
  */
 #include "stream/ack.h"
 #include "base/ctx.h"
@@ -79,63 +74,6 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 			       GPE_PENDING_STABLE | GPE_PENDING_WINDOW);
 	if (rgn->tx_next <= own->top)
 		gpe_tx_uncork(ctx, rgn);
-}
-
-/* Return true if the held mark of this node's stream may have to change. */
-static bool gpe_held_applies(const struct gpe_region *rgn)
-{
-	/* Through the tree, an ACK does not show which node is silent. */
-	if (rgn->own->by_tree)
-		return false;
-	return !gpe_set_empty(
-		gpe_set_or(rgn->optional, rgn->own->held_without));
-}
-
-/* Return true if receiver @rank lacks items, and has not replied for a timeout. */
-static bool gpe_receiver_silent(const struct gpe_ctx *ctx,
-				struct gpe_region *rgn, u32 rank)
-{
-	const struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
-	u64 timeout = max(ctx->ep.nodes[rank].wait_ns, gpe_rto_base(rgn));
-	u64 since = max(pa->heard_ns, rgn->rtx.busy_ns);
-
-	return pa->cum < rgn->tx_next - 1 && ctx->now >= since + timeout;
-}
-
-/*
- * A silent node that has only clients must not delay the safe messages of members
- * (rule "Held"). So find the optional receivers that are silent, and advance the
- * held mark to the lowest cumulative ACK of all others.
- */
-static void gpe_held_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
-{
-	struct gpe_stream *own = rgn->own;
-	u64 held = rgn->tx_next - 1, base = gpe_window_base(rgn);
-	struct gpe_set silent = GPE_SET_NONE;
-	u32 rank;
-
-	gpe_set_for_each(rank, gpe_others(rgn)) {
-		if (gpe_set_has(rgn->optional, rank) &&
-		    gpe_receiver_silent(ctx, rgn, rank))
-			gpe_set_add(&silent, rank);
-		else
-			held = min(held, gpe_ack_of(rgn, rank)->cum);
-	}
-
-	/* Take no RTT sample from an item that has waited for that timeout. */
-	if (!gpe_set_subset(silent, own->held_without))
-		rgn->rtx.rtt_seq = 0;
-
-	own->held_without = silent;
-	own->held = gpe_set_empty(silent) ? 0 : held;
-	if (own->held <= base)
-		return;
-
-	/* The congestion window moves with the mark, and the others learn it. */
-	gpe_cc_acked(ctx, rgn, base, held);
-	rgn->status_to = gpe_others(rgn);
-	gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
-	gpe_tx_uncork(ctx, rgn);
 }
 
 /*
@@ -206,7 +144,6 @@ static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	if (ack->by_tree)
 		gpe_mcast_rx_ack(&rgn->tree.listeners, rank, ack);
 
-	pa->heard_ns = ctx->now;
 	if (progress)
 		pa->progress_ns = ctx->now;
 	pa->stable = max(pa->stable, ack->stable);
@@ -220,8 +157,6 @@ static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		rgn->rtx.rto_ns = gpe_rto_base(rgn);
 	}
 
-	if (gpe_held_applies(rgn))
-		gpe_held_update(ctx, rgn);
 	gpe_rx_nacks(ctx, rgn, rank, ack);
 
 	gpe_rto_update(ctx, rgn, progress);
@@ -329,12 +264,9 @@ static void gpe_rto_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	/* Only unacknowledged items are a sign of congestion, not a stable mark. */
 	rgn->rtx.rto_at = U64_MAX;
-	if (gpe_window_base(rgn) < rgn->tx_next - 1)
+	if (rgn->own->stable < rgn->tx_next - 1)
 		gpe_cc_timeout(rgn);
 
-	/* The held mark is not acknowledged, so repeat it. */
-	if (rgn->own->held)
-		rgn->status_to = gpe_others(rgn);
 	if (!gpe_set_empty(lagging))
 		gpe_rto_poll(ctx, rgn, lagging);
 
@@ -344,9 +276,6 @@ static void gpe_rto_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	if (gpe_held_applies(rgn) && ctx->state == GPE_ST_NORMAL)
-		gpe_held_update(ctx, rgn);
-
 	/* One timer serves all timeouts of the region. */
 	if (ctx->now >= rgn->ack_at)
 		gpe_ack_timer(ctx, rgn);

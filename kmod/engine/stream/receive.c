@@ -3,10 +3,8 @@
  * Receive path for DATA, STATUS and REPAIR: fragment reassembly, duplicate
  * detection and ACK scheduling.
  *
- * A sender reports two marks of its stream. All nodes of the region have the items
- * up to the stable mark, so these need not be kept for repairs. All but some silent
- * nodes without members have those up to the held mark, which suffices to deliver
- * safe messages. The held mark is unrelated to a held ACK (gpe_ack_held()).
+ * A sender reports the stable mark of its stream. All nodes of the region have the
+ * items up to that mark, so these need not be kept for repairs.
  */
 #include "stream/receive.h"
 #include "base/epoch.h"
@@ -65,6 +63,14 @@ static bool gpe_rx_first(struct gpe_ctx *ctx, struct gpe_msg *msg,
 	msg->vid = it->vid;
 	msg->sender.port = it->port;
 	msg->dst_port = it->dst_port;
+
+	/* The stream of an ingress node carries the multicasts of other nodes' clients. */
+	if (unlikely(it->origin)) {
+		msg->sender.node = be32_to_cpu(it->origin->node);
+		msg->sender.inc = be64_to_cpu(it->origin->inc);
+		msg->sent = gpe_vid_from_wire(it->origin->sent);
+		msg->in_doubt = it->origin->in_doubt;
+	}
 
 	/* The content of a control item. */
 	if (it->inl) {
@@ -436,7 +442,8 @@ static void gpe_rx_early(struct gpe_region *rgn, struct gpe_stream *s,
 
 		/* Trust the stored message: the item may contradict it. */
 		msg = gpe_msg_at(s, d->base + i);
-		if (!msg || msg->type != GPE_IT_DATA || msg->level != GPE_NONE)
+		if (!msg || msg->type != GPE_IT_DATA ||
+		    !gpe_msg_is_unordered(msg))
 			continue;
 		if (msg->n_received != msg->n_frags)
 			continue;
@@ -576,7 +583,7 @@ static bool gpe_status_skips_ack(const struct gpe_stream *s,
 }
 
 /*
- * Handle STATUS, in which a sender reports its last item and its marks without
+ * Handle STATUS, in which a sender reports its last item and stable mark without
  * sending data. The ACK confirms the stable mark, and requests missing items.
  */
 void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
@@ -609,16 +616,6 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	skip_ack = gpe_status_skips_ack(s, status);
 
 	gpe_rx_stable(ctx, rgn, s, status->stable);
-
-	/*
-	 * Safe messages up to the held mark need not wait for the silent nodes in
-	 * held_without. That set may change while the mark stays. 0 is no mark.
-	 */
-	if (status->held && status->held >= s->held) {
-		s->held = status->held;
-		s->held_without = status->held_without;
-		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
-	}
 
 	if (rgn->tree.depth > 1)
 		gpe_tree_rx_status(ctx, rgn, s, status);

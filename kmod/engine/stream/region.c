@@ -7,7 +7,7 @@
  *	sequenced ----> sent ----> acknowledged by all = stable ----> idle
  *	  send window    cwnd                            STATUS until acknowledged
  *
- * A region is a set of nodes with a tag. The tag's low half selects the sequencer or
+ * A region is a set of nodes with a tag. The tag's low half selects
  * the directory, and the traffic class. Its high half is the generation. Only the nodes
  * of a region have a struct gpe_region. A use (struct gpe_region_use) records that the
  * log has given a region to groups; all nodes have it, and so agree on the generation.
@@ -19,6 +19,7 @@
 #include "base/epoch.h"
 #include "base/msg.h"
 #include "base/ctx.h"
+#include "wire/packet.h"
 #include "stream/congestion.h"
 #include "stream/cut.h"
 #include "stream/store.h"
@@ -103,6 +104,7 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	INIT_LIST_HEAD(&rgn->mark_work);
 	INIT_LIST_HEAD(&rgn->closing);
 	INIT_LIST_HEAD(&rgn->waits);
+	INIT_LIST_HEAD(&rgn->forwarded);
 
 	/*
 	 * All streams share one empty placeholder until their first use. Its cut,
@@ -139,6 +141,7 @@ static void gpe_region_free(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	while (!list_empty(&rgn->waits))
 		list_del_init(rgn->waits.next);
 
+	gpe_msgs_drop(ctx, &rgn->forwarded);
 	gpe_list_put(ctx, &rgn->recs);
 	for (i = 0; i < rgn->n; i++) {
 		struct gpe_stream *s = rgn->stream[i];
@@ -175,7 +178,7 @@ static bool gpe_region_permanent(struct gpe_ctx *ctx, struct gpe_region_id id)
 	       gpe_set_equal(id.mask, gpe_all(&ctx->ep));
 }
 
-/* Compare two regions by their nodes, class and sequencer, ignoring the generation. */
+/* Compare two regions by their nodes and class, ignoring the generation. */
 static int gpe_region_use_cmp(struct gpe_region_id a, struct gpe_region_id b)
 {
 	int order = gpe_set_cmp(a.mask, b.mask);
@@ -186,7 +189,7 @@ static int gpe_region_use_cmp(struct gpe_region_id a, struct gpe_region_id b)
 }
 
 /*
- * Find the use with the nodes, class and sequencer of @id, in any generation. If there
+ * Find the use with the nodes and class of @id, in any generation. If there
  * is none, return NULL or, with @add, insert one. If the table is full, that returns
  * NULL too, and the caller falls back on the region of all nodes.
  */
@@ -332,6 +335,49 @@ bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl)
 	if (ctl)
 		return rgn->inflight_ctl < GPE_WINDOW_CTL;
 	return rgn->inflight_data < GPE_WINDOW_DATA;
+}
+
+/*
+ * Return true if user @uid must leave the send window of @rgn to another user,
+ * who was refused after @uid was last admitted. Otherwise a user with many
+ * sockets could keep the others out ("Turns"). The other user may have given
+ * up, so the wait ends when no message is in flight.
+ */
+static bool gpe_region_must_yield(const struct gpe_region *rgn, u32 uid)
+{
+	if (likely(!rgn->other_waits) || uid != rgn->last_uid)
+		return false;
+	return rgn->inflight_data && rgn->own->stable < rgn->own->top;
+}
+
+bool gpe_region_admit(struct gpe_region *rgn, const struct gpe_ident *sender)
+{
+	u32 uid = sender ? sender->uid : 0;
+
+	if (!gpe_region_has_window(rgn, false) ||
+	    gpe_region_must_yield(rgn, uid)) {
+		if (uid != rgn->last_uid)
+			rgn->other_waits = true;
+		return false;
+	}
+
+	rgn->other_waits = false;
+	rgn->last_uid = uid;
+	return true;
+}
+
+u32 gpe_region_frags(const struct gpe_ctx *ctx, const struct gpe_region *rgn,
+		     u32 len)
+{
+	u32 frag_len;
+
+	/* A single-node region sends no packets. */
+	if (rgn->n == 1 || len <= ctx->frag_len)
+		return 1;
+
+	/* All fragments but the first have a header that is so much shorter. */
+	frag_len = min_t(u32, ctx->frag_len + GPE_FRAG_SAVED, GPE_FRAG_MAX);
+	return DIV_ROUND_UP(len + GPE_FRAG_SAVED, frag_len);
 }
 
 void gpe_regions_set_floor(struct gpe_ctx *ctx, u64 floor)

@@ -24,7 +24,6 @@ struct gpe_rtx_range {
  * @cum: the receiver's cumulative ACK
  * @stable: the stable mark that the receiver has acknowledged
  * @progress_ns: when @cum or @stable last advanced, or nothing was outstanding
- * @heard_ns: when its last ACK arrived
  * @nack_high: highest item that the receiver has NACKed
  * @rtx_cum, @rtx_missing: @cum and the count of missing items at the last
  *	retransmission
@@ -37,7 +36,6 @@ struct gpe_peerack {
 	u64 cum;
 	u64 stable;
 	u64 progress_ns;
-	u64 heard_ns;
 	u64 nack_high;
 	u64 rtx_cum;
 	u64 rtx_missing;
@@ -55,8 +53,6 @@ struct gpe_peerack {
  * @next: first item not yet dispatched to its group or to the directory
  * @stable: stable mark: every node of the region has all items up to this one.
  *	The sender derives it from ACKs and announces it to the receivers
- * @held, @held_without: held mark: every node but the silent ones in
- *	@held_without has all items up to this one; 0: none
  * @top: highest sequence number known to exist
  * @marked_index: highest directory log index in a dispatched flush marker
  * @stable_index: highest directory log index in a stable flush marker
@@ -89,8 +85,6 @@ struct gpe_stream {
 	u64 cum;
 	u64 next;
 	u64 stable;
-	u64 held;
-	struct gpe_set held_without;
 	u64 top;
 	u64 marked_index;
 	u64 stable_index;
@@ -122,7 +116,7 @@ struct gpe_stream {
 /**
  * enum gpe_region_pending - events that a region raises for the group layer
  * @GPE_PENDING_ITEMS: the streams in gpe_region.ready have items to dispatch
- * @GPE_PENDING_STABLE: the stable or held mark of a stream has advanced
+ * @GPE_PENDING_STABLE: the stable mark of a stream has advanced
  * @GPE_PENDING_WINDOW: the send window has opened
  *
  * Streams do not call up into group/; gpe_dispatch_poll() collects these flags
@@ -250,10 +244,8 @@ struct gpe_tree {
  * @mark_index: the last directory log entry that has ended a view in this region
  * @closing: stages of ending views that wait for flush markers in this region,
  *	sorted by log index
- * @members_of: the stage that was last added to @members; only for comparison
- * @members: nodes with members in the groups that have had safe messages since
- *	that entry
- * @optional: the other nodes; set by group/. The held mark may omit these
+ * @forwarded: requests of clients whose multicasts in this node's stream are not
+ *	stable yet, in sequence, linked by gpe_msg.q
  * @dispatched: in a pair, the other node has dispatched the messages up to this item
  * @secure_seq: items up to this one may be of secure groups that have ended
  */
@@ -294,9 +286,7 @@ struct gpe_region {
 	struct gpe_flush flush;
 	struct list_head mark_work; /* in ctx->mark_regions or mark_waiting */
 	struct list_head closing;
-	struct gpe_set members;
-	const struct gpe_stage *members_of;
-	struct gpe_set optional;
+	struct list_head forwarded;
 
 	/* transmit state of this node's stream */
 	u64 tx_next; /* first item not yet sent */
@@ -334,21 +324,6 @@ static __always_inline bool gpe_region_is(const struct gpe_region *rgn,
 static inline u32 gpe_tree_hops(const struct gpe_region *rgn)
 {
 	return rgn->own->by_tree ? rgn->tree.depth : 1;
-}
-
-/* Return true if all of @nodes are known to have the items of @s up to @seq. */
-static __always_inline bool gpe_stream_held(const struct gpe_stream *s, u64 seq,
-					    struct gpe_set nodes)
-{
-	if (s->stable >= seq)
-		return true;
-	return s->held >= seq && !gpe_set_intersects(s->held_without, nodes);
-}
-
-/* Return the item of this node's stream from which the congestion window counts. */
-static inline u64 gpe_window_base(const struct gpe_region *rgn)
-{
-	return max(rgn->own->stable, rgn->own->held);
 }
 
 static __always_inline struct gpe_stream *gpe_stream(struct gpe_region *rgn,
@@ -414,7 +389,12 @@ struct gpe_region *gpe_region_pair_in(struct gpe_ctx *ctx, u32 rank, bool bulk);
  * size does not matter, or small messages could starve a large one.
  */
 bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl);
-/* Return the use of the nodes, class and sequencer of @id. With @add, NULL means full. */
+/* Admit a message of the process @sender, which may be NULL, to the send window. */
+bool gpe_region_admit(struct gpe_region *rgn, const struct gpe_ident *sender);
+/* Return the number of fragments for @len bytes of payload and optional headers. */
+u32 gpe_region_frags(const struct gpe_ctx *ctx, const struct gpe_region *rgn,
+		     u32 len);
+/* Return the use of the nodes and class of @id. With @add, NULL means full. */
 struct gpe_region_use *gpe_region_use(struct gpe_ctx *ctx,
 				      struct gpe_region_id id, bool add);
 /* Return true if region @id was freed when the floor rose, or cannot exist. */

@@ -525,6 +525,15 @@ static u32 gpe_tx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return n * (hdr_len + seg.len);
 }
 
+/* All groups wait for the flush of an epoch and for new log entries, so neither is paced. */
+static bool gpe_tx_may_pace(const struct gpe_region *rgn,
+			    const struct gpe_tx_request *req)
+{
+	if (req->kind == GPE_SEND_REPAIR)
+		return false;
+	return !rgn->dir || req->kind != GPE_SEND_NEW;
+}
+
 /* Like gpe_tx_range(), for destinations of which some have a rate limit. */
 static bool gpe_tx_paced(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_tx_request *req)
@@ -578,8 +587,7 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (rgn->bulk && req->kind != GPE_SEND_REPAIR)
 		gpe_port_poll(ctx, &req->ranks);
 
-	/* The flush of a closing epoch is not paced: all groups wait for it. */
-	if (req->kind != GPE_SEND_REPAIR &&
+	if (gpe_tx_may_pace(rgn, req) &&
 	    gpe_set_intersects(req->ranks, ctx->paced))
 		return gpe_tx_paced(ctx, rgn, req);
 
@@ -667,10 +675,24 @@ static void gpe_tx_start_timers(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	 * If no earlier item is outstanding, the timer ran only for a STATUS.
 	 * That is obsolete, since DATA carries the stable mark too.
 	 */
-	if (idle || gpe_window_base(rgn) == first - 1) {
+	if (idle || rgn->own->stable == first - 1) {
 		timer->rto_at = ctx->now + timer->rto_ns;
 		gpe_region_rearm(ctx, rgn);
 	}
+}
+
+/*
+ * Return the last item that the congestion window admits. That window stops at the
+ * slowest receiver, so the log is exempt: a failed node must not delay the connects
+ * on all others. Its send window limits it to a few hundred small items.
+ */
+static u64 gpe_tx_limit(const struct gpe_region *rgn)
+{
+	const struct gpe_stream *own = rgn->own;
+
+	if (rgn->dir)
+		return own->top;
+	return min(own->top, own->stable + rgn->cc.cwnd);
 }
 
 /*
@@ -682,24 +704,22 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	struct gpe_stream *own = rgn->own;
 	u64 first = rgn->tx_next, last;
 	struct gpe_tx_request req;
-	bool done, all_silent;
+	bool done;
 
 	if (gpe_tx_cork(ctx, rgn))
 		return true;
 
-	last = min(own->top, gpe_window_base(rgn) + rgn->cc.cwnd);
+	last = gpe_tx_limit(rgn);
 	if (first > last)
 		return true;
 
-	/* The window does not protect a silent node. It will NACK these items. */
 	req = (struct gpe_tx_request){
 		.kind = GPE_SEND_NEW,
 		.origin = rgn->self,
 		.cursor = &rgn->tx_next,
 		.last = last,
-		.ranks = gpe_set_minus(rgn->receivers, own->held_without),
+		.ranks = rgn->receivers,
 	};
-	all_silent = gpe_set_empty(req.ranks);
 
 	if (own->by_tree && gpe_mcast_use(ctx, rgn))
 		done = gpe_tx_with_mcast(ctx, rgn, &req);
@@ -709,10 +729,6 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	/* If the output is full, the next step sends the rest of the batch. */
 	if (!done)
 		rgn->cork.push_seq = own->top;
-
-	/* No ACK will come, so let the timer advance the held mark. */
-	if (all_silent)
-		rgn->resume_at = ctx->now;
 
 	if (rgn->bulk)
 		ctx->counters[GPE_CNT_TX_BULK_ITEMS] += rgn->tx_next - first;
@@ -899,8 +915,6 @@ static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	len += gpe_wire_body(body, &fields);
 	if (s->by_tree)
 		gpe_wire_by_tree(body, 0);
-	else if (s->held)
-		len += gpe_wire_held(hdr + len, s->held, s->held_without);
 
 	/* If it overtook the items, the receivers would take these for lost. */
 	if (rgn->bulk)

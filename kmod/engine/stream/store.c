@@ -78,9 +78,11 @@ void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 	/*
 	 * The sender gets its buffer space back, unless the message is
 	 * tentative: it was sent in a view that is not installed yet, and a
-	 * failure could still make all nodes discard it.
+	 * failure could still make all nodes discard it. The multicast of a
+	 * client is only a copy of the one that its origin keeps.
 	 */
-	if (msg->buf && msg->rank == ctx->ep.self && !msg->tentative)
+	if (msg->buf && msg->rank == ctx->ep.self && !msg->tentative &&
+	    !gpe_msg_is_client_multicast(msg))
 		gpe_buf_sent(msg->buf);
 
 	gpe_msg_put(ctx, msg);

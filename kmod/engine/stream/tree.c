@@ -25,18 +25,8 @@
 
 /* A stalled stream falls back after the detection time divided by this. */
 #define GPE_TREE_STALL_SHARE 8
-
-static u32 gpe_tree_index(const struct gpe_region *rgn, u32 rank)
-{
-	u32 index;
-
-	if (rank == rgn->sequencer)
-		return 0;
-
-	/* The sequencer has moved ahead of the nodes with lower ranks. */
-	index = gpe_set_index(rgn->mask, rank);
-	return rank < rgn->sequencer ? index + 1 : index;
-}
+/* The directory log falls back after this time. */
+#define GPE_LOG_STALL_NS (15 * GPE_MS)
 
 /* Return the index of the parent of @index, which must exceed GPE_FANOUT. */
 static u32 gpe_tree_parent(u32 index)
@@ -75,12 +65,12 @@ static bool gpe_streams_get(struct gpe_region *rgn, struct gpe_set ranks)
 
 bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	u32 self = gpe_tree_index(rgn, rgn->self), rank;
+	u32 self = gpe_set_index(rgn->mask, rgn->self), rank;
 	struct gpe_tree *tree = &rgn->tree;
 
 	tree->parent = GPE_NO_RANK;
 	gpe_set_for_each(rank, gpe_others(rgn)) {
-		u32 index = gpe_tree_index(rgn, rank);
+		u32 index = gpe_set_index(rgn->mask, rank);
 
 		if (index <= GPE_FANOUT)
 			gpe_set_add(&tree->first_hop, rank);
@@ -274,15 +264,11 @@ void gpe_tree_timeout(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	u64 stalled_since = max(rgn->tree.since_ns, rgn->rtx.busy_ns);
 	u64 rto = gpe_rto_base(rgn), wait;
 
-	/*
-	 * Fall back sooner if there are optional nodes, which have only clients
-	 * of the groups. Safe messages need not wait for such a node if it is
-	 * silent, but only direct ACKs can show that.
-	 */
-	if (gpe_set_empty(rgn->optional))
-		wait = max(4 * rto, ctx->cfg.detect_ns / GPE_TREE_STALL_SHARE);
+	/* A parent of the log may be in no group, and must not delay any for long. */
+	if (rgn->dir)
+		wait = max_t(u64, 2 * rto, GPE_LOG_STALL_NS);
 	else
-		wait = 2 * rto;
+		wait = max(4 * rto, ctx->cfg.detect_ns / GPE_TREE_STALL_SHARE);
 	if (ctx->now < stalled_since + wait)
 		return;
 
@@ -310,8 +296,7 @@ void gpe_tree_progress(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		return;
 	rgn->tree.since_ns = ctx->now;
 
-	/* A silent receiver would stall the tree again. */
-	if (gpe_set_empty(rgn->own->held_without) && gpe_tree_is_fast(ctx, rgn))
+	if (gpe_tree_is_fast(ctx, rgn))
 		gpe_tree_switch(ctx, rgn, true);
 }
 

@@ -169,7 +169,7 @@ struct gpe_w_range {
 struct gpe_w_wide {
 	u8 words;
 	u8 rank;
-	u8 sequencer;
+	u8 zero;
 	u8 holder; /* gpe_w_cut only, else 0 */
 	__be32 generation;
 	__be64 word[];
@@ -185,13 +185,7 @@ struct gpe_w_stream {
 	u8 nr;
 	u8 flags;
 	u8 items; /* DATA; ACK along the tree: NACK ranges; else 0 */
-	u8 sequencer; /* of the region; 0: its lowest rank */
-} __packed;
-
-/* Optional end of STATUS: all nodes but @without have the items up to @seq. */
-struct gpe_w_held {
-	__be64 seq;
-	u8 without[]; /* a set; the rest of the body */
+	u8 zero;
 } __packed;
 
 struct gpe_w_credit {
@@ -282,6 +276,15 @@ struct gpe_w_ext {
 	__be64 vec[]; /* see GPE_VEC_ENTRY() */
 } __packed;
 
+/* Replaces struct gpe_w_ext in a client's multicast, and in the request to forward it. */
+struct gpe_w_origin {
+	__be64 lamport;
+	__be64 inc; /* of the client's node */
+	__be32 node;
+	struct gpe_w_vid sent; /* see gpe_msg.sent */
+	u8 in_doubt; /* see gpe_msg.in_doubt; only in a request */
+} __packed;
+
 /*
  * Short message header. It follows another message header of the same datagram,
  * and has only the fields that differ from it. @lamport and @rec are increments.
@@ -312,6 +315,14 @@ struct gpe_w_order {
 struct gpe_w_open {
 	__be64 grp_id;
 	__be64 index;
+} __packed;
+
+/* Content of GPE_IT_RECEIPT. */
+struct gpe_w_receipt {
+	__be64 grp_id;
+	struct gpe_w_vid route; /* the stamp of the request */
+	__be64 lamport; /* the last message that is stable, or the first refused */
+	u8 refused;
 } __packed;
 
 enum gpe_w_chan_op {
@@ -456,7 +467,7 @@ struct gpe_w_cut {
 	u8 rank;
 	u8 holder;
 	u8 flags;
-	u8 sequencer;
+	u8 zero;
 } __packed;
 
 struct gpe_w_epoch_node {

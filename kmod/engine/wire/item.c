@@ -521,6 +521,9 @@ bool gpe_item_check(u8 type, const u8 *inl, u32 len)
 		return len == sizeof(__be64);
 	case GPE_IT_OPEN:
 		return len == GPE_LEN(open);
+	case GPE_IT_RECEIPT:
+		return len == GPE_LEN(receipt) &&
+		       ((const struct gpe_w_receipt *)inl)->refused <= 1;
 	case GPE_IT_LOG:
 		return gpe_log_check(inl, len);
 	case GPE_IT_REQ:

@@ -35,8 +35,6 @@
  */
 #define GPE_LAMPORT_LIMIT GPE_EPOCH_LIMIT
 
-/* Length of the destination port of a unicast or chunk. */
-#define GPE_ITEM_DST 4
 /* Length of the ordering extension up to and including each field. */
 #define GPE_EXT_LAMPORT offsetof(struct gpe_w_ext, rec)
 #define GPE_EXT_REC offsetof(struct gpe_w_ext, vec)
@@ -152,7 +150,7 @@ u32 gpe_wire_body(u8 *p, const struct gpe_stream_body *body)
 	w->nr = body->nr;
 	w->flags = flags;
 	w->items = body->items;
-	w->sequencer = gpe_tag_to_wire(tag);
+	w->zero = 0;
 	if (!gpe_wide_len(*body->mask, tag))
 		return sizeof(*w);
 
@@ -198,15 +196,6 @@ u32 gpe_wire_range(u8 *p, u64 from, u64 to)
 	return GPE_LEN(range);
 }
 
-u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without)
-{
-	struct gpe_w_held *w = (void *)p;
-
-	w->seq = cpu_to_be64(seq);
-	return sizeof(*w) +
-	       gpe_set_put(w->without, &without, gpe_set_wire_len(without));
-}
-
 /*
  * Return true for a multicast of causal or stronger order, which has
  * dependencies.
@@ -219,6 +208,8 @@ static bool gpe_ordered_level(u8 type, u8 level)
 /* Return the length of the ordering extension (struct gpe_w_ext). */
 static u32 gpe_ext_len(const struct gpe_msg *msg)
 {
+	if (unlikely(gpe_msg_is_client_multicast(msg)))
+		return GPE_LEN(origin);
 	if (!gpe_ordered_level(msg->type, msg->level))
 		return GPE_EXT_LAMPORT;
 	if (!msg->vec)
@@ -319,6 +310,18 @@ u32 gpe_wire_continue(u8 *p, const u8 *prev, u32 body_len,
 	return len;
 }
 
+static u8 *gpe_origin_put(u8 *p, const struct gpe_msg *msg)
+{
+	struct gpe_w_origin *w = (void *)p;
+
+	w->lamport = cpu_to_be64(msg->lamport);
+	w->inc = cpu_to_be64(msg->sender.inc);
+	w->node = cpu_to_be32(msg->sender.node);
+	w->sent = gpe_vid_to_wire(msg->sent);
+	w->in_doubt = msg->in_doubt;
+	return p + sizeof(*w);
+}
+
 static u8 *gpe_ext_put(u8 *p, const struct gpe_msg *msg, u32 len)
 {
 	struct gpe_w_ext *w = (void *)p;
@@ -376,8 +379,13 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 		q += GPE_LEN(frag);
 	}
 
+	if (unlikely(gpe_msg_is_client_multicast(msg)))
+		return gpe_origin_put(q, msg) - p;
 	return gpe_ext_put(q, msg, ext) - p;
 }
+
+/* A message with one of these flags has no short header, and none may follow it. */
+#define GPE_MSG_LONG (GPE_MSG_RPC | GPE_MSG_NO_CREDIT | GPE_MSG_CLIENT)
 
 bool gpe_wire_can_shorten(const struct gpe_msg *msg, const struct gpe_msg *prev)
 {
@@ -386,7 +394,7 @@ bool gpe_wire_can_shorten(const struct gpe_msg *msg, const struct gpe_msg *prev)
 		return false;
 	if (msg->n_frags != 1 || prev->n_frags != 1)
 		return false;
-	if (msg->vec || (msg->flags & (GPE_MSG_RPC | GPE_MSG_NO_CREDIT)))
+	if (msg->vec || (msg->flags & GPE_MSG_LONG))
 		return false;
 
 	/* The fields that a short header omits must be equal. */
@@ -458,6 +466,16 @@ static bool gpe_decode_ext(const u8 *p, u32 len, struct gpe_item *it)
 
 	it->rec = 0;
 	it->n_vec = 0;
+	it->origin = NULL;
+
+	/* A client's multicast depends on nothing, but names the client's node. */
+	if (unlikely(it->flags & GPE_MSG_CLIENT) && !it->dst_port) {
+		it->origin = (const void *)p;
+		return len == GPE_LEN(origin) && it->origin->node &&
+		       it->origin->sent.epoch && it->origin->in_doubt <= 1 &&
+		       !(it->flags & GPE_MSG_NO_CREDIT);
+	}
+
 	if (!gpe_ordered_level(it->type, it->level))
 		return len == GPE_EXT_LAMPORT;
 
@@ -494,8 +512,7 @@ static bool gpe_decode_rpc(const u8 *p, struct gpe_item *it)
 		return true;
 
 	/* Replies are always unicast. */
-	return it->type == GPE_IT_UNICAST && it->rpc &&
-	       it->rpc <= GPE_RPC_DECLINE;
+	return it->dst_port && it->rpc && it->rpc <= GPE_RPC_DECLINE;
 }
 
 /* Return true if the fields that @it has from the header @w are valid. */
@@ -552,8 +569,9 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 		return -GPE_BAD(SHORT);
 
 	if (it->type != GPE_IT_DATA) {
+		/* Only the request to forward a client's multicast names no socket. */
 		it->dst_port = get_unaligned_be32(p + used);
-		if (!it->dst_port)
+		if (!it->dst_port && !(it->flags & GPE_MSG_CLIENT))
 			return -GPE_BAD(MALFORMED);
 		used += GPE_ITEM_DST;
 	}
@@ -585,7 +603,7 @@ static int gpe_decode_short(const u8 *p, u32 len, const struct gpe_item *prev,
 	if (len < sizeof(*w))
 		return -GPE_BAD(SHORT);
 	if (!prev || prev->type != GPE_IT_DATA || prev->n_frags != 1 ||
-	    prev->flags & (GPE_MSG_RPC | GPE_MSG_NO_CREDIT))
+	    prev->flags & GPE_MSG_LONG)
 		return -GPE_BAD(MALFORMED);
 
 	*it = *prev;
@@ -670,7 +688,7 @@ static int gpe_decode_data_probe(const u8 *p, u32 len)
 	const struct gpe_w_stream *w = (const void *)p;
 
 	if (w->region || !w->seq || w->upto || w->nr != GPE_DATA_PROBE ||
-	    w->flags || w->items || w->sequencer)
+	    w->flags || w->items || w->zero)
 		return GPE_BAD(MALFORMED);
 	return len == GPE_LEN(stream) ? 0 : GPE_BAD(SHORT);
 }
@@ -693,7 +711,6 @@ gpe_decode_region(const u8 *p, u32 len, struct gpe_region_id *id)
 	const struct gpe_w_wide *wide = (const void *)(w + 1);
 	struct gpe_body body = { sizeof(*w), w->nr,
 				 w->flags & ~(GPE_FLAG_WIDE | GPE_FLAG_BULK) };
-	u32 sequencer = w->sequencer;
 
 	id->mask = gpe_set_low_from_wire(w->region);
 	id->tag = 0;
@@ -703,13 +720,12 @@ gpe_decode_region(const u8 *p, u32 len, struct gpe_region_id *id)
 			return (struct gpe_body){};
 
 		body.nr |= wide->rank << 8;
-		sequencer |= wide->sequencer << 8;
 	} else if (!w->region) {
 		body.len = 0;
 	}
 
-	if (!gpe_tag_from_wire(id, w->flags & GPE_FLAG_DIR,
-			       w->flags & GPE_FLAG_BULK, sequencer))
+	if (w->zero || !gpe_tag_from_wire(id, w->flags & GPE_FLAG_DIR,
+					  w->flags & GPE_FLAG_BULK))
 		body.len = 0;
 	return body;
 }
@@ -803,7 +819,8 @@ u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
 	u8 hdr[GPE_RUN_HDR_MAX];
 	struct gpe_w_ext *ext;
 
-	if (gpe_item_is_ctl(it->type) || it->n_vec || head.len > sizeof(hdr))
+	if (gpe_item_is_ctl(it->type) || it->n_vec || it->origin ||
+	    head.len > sizeof(hdr))
 		return 0;
 	if (it->grp_id != prev->grp_id || it->lamport != prev->lamport + 1)
 		return 0;
@@ -852,20 +869,6 @@ static bool gpe_decode_nacks(const struct gpe_w_range *range,
 	return true;
 }
 
-/* Decode the @len bytes at @held. Return false if they are no held mark. */
-static bool gpe_decode_held(const struct gpe_w_held *held, u32 len,
-			    struct gpe_pkt_ack *ack)
-{
-	if (len <= sizeof(*held))
-		return false;
-	if (!gpe_set_get(held->without, len - sizeof(*held),
-			 &ack->held_without))
-		return false;
-
-	ack->held = be64_to_cpu(held->seq);
-	return true;
-}
-
 /* Decode ACK or FLUSHED, or STATUS if @status is set. */
 static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
 			  bool status)
@@ -882,7 +885,6 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
 	ack->stable = be64_to_cpu(w->upto);
 	ack->by_tree = w->flags & GPE_FLAG_TREE;
 	ack->undispatched = w->flags & GPE_FLAG_UNDISPATCHED;
-	ack->held = 0;
 
 	/*
 	 * Along the tree, @nr names the stream, so @items counts the NACK
@@ -908,10 +910,8 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
 	if ((body.flags & ~allowed) || ack->stable > ack->cum)
 		return GPE_BAD(MALFORMED);
 
-	/* The rest is the NACK ranges, or in STATUS possibly a held mark. */
+	/* The rest is the NACK ranges. */
 	len -= body.len;
-	if (status && !ack->n && gpe_decode_held(tail, len, ack))
-		return 0;
 	if (len != ack->n * sizeof(struct gpe_w_range))
 		return GPE_BAD(SHORT);
 	return gpe_decode_nacks(tail, ack) ? 0 : GPE_BAD(MALFORMED);

@@ -17,6 +17,8 @@
 /* Bytes by which the following fragments have a shorter header than that. */
 #define GPE_FRAG_SAVED \
 	(GPE_FRAG_HDR - GPE_LEN(head) - GPE_LEN(stream) - GPE_LEN(cont))
+/* Length of the destination port of a unicast or chunk. */
+#define GPE_ITEM_DST 4
 /* Additional header bytes of a query or reply. */
 #define GPE_ITEM_RPC GPE_LEN(rpc)
 /*
@@ -82,6 +84,7 @@ struct gpe_item {
 	u64 rec; /* gpe_msg.dep_rec */
 	u32 n_vec; /* entries of the vector clock */
 	const u8 *vec;
+	const struct gpe_w_origin *origin; /* of a client multicast, else NULL */
 };
 
 struct gpe_pkt_data {
@@ -109,8 +112,6 @@ struct gpe_pkt_ack {
 	struct gpe_region_id region;
 	u64 cum; /* cumulative ACK; STATUS: last item sent */
 	u64 stable;
-	u64 held; /* STATUS: see struct gpe_stream; 0: none */
-	struct gpe_set held_without;
 	bool by_tree; /* ACK: speaks for a subtree; STATUS: is forwarded */
 	bool undispatched; /* ACK in a pair: a message up to @cum is still waiting */
 	bool listener; /* if @by_tree: the source gets the stream by IP multicast */
@@ -468,7 +469,6 @@ struct gpe_stream_body {
 u32 gpe_wire_body(u8 *p, const struct gpe_stream_body *body);
 u32 gpe_wire_port(u8 *p, enum gpe_port_kind kind, u16 value);
 u32 gpe_wire_range(u8 *p, u64 from, u64 to);
-u32 gpe_wire_held(u8 *p, u64 seq, struct gpe_set without);
 u32 gpe_wire_item_len(const struct gpe_msg *msg, u32 idx);
 u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx);
 u32 gpe_wire_short(u8 *p, const struct gpe_msg *msg,

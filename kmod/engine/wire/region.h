@@ -5,42 +5,20 @@
 
 #include "wire/format.h"
 
-/* Return the sequencer's rank that @tag names, or 0 if it names none. */
-static inline u32 gpe_tag_to_wire(u64 tag)
-{
-	u32 role = GPE_TAG_ROLE(tag);
-
-	return role > GPE_TAG_DIR ? role - 1 : 0;
-}
-
-/* Complete @id->tag; return false if @sequencer is not valid for @id->mask. */
+/* Complete @id->tag. Return false if there can be no such region. */
 static inline bool gpe_tag_from_wire(struct gpe_region_id *id, bool dir,
-				     bool bulk, u32 sequencer)
+				     bool bulk)
 {
 	if (bulk)
 		id->tag |= GPE_TAG_BULK;
-
-	/*
-	 * The directory's region is in the normal class, and has neither a
-	 * generation nor a named sequencer.
-	 */
-	if (dir) {
-		if (id->tag || sequencer)
-			return false;
-		id->tag = GPE_TAG_DIR;
-		return true;
-	}
-
-	if (!sequencer)
+	if (!dir)
 		return true;
 
-	/*
-	 * The lowest rank is the default, and must not be named: each region
-	 * has exactly one encoding.
-	 */
-	id->tag |= sequencer + 1;
-	return sequencer < GPE_NODES_MAX && gpe_set_has(id->mask, sequencer) &&
-	       sequencer != gpe_set_first(id->mask);
+	/* The directory's region is in the normal class, and has no generation. */
+	if (id->tag)
+		return false;
+	id->tag = GPE_TAG_DIR;
+	return true;
 }
 
 /* Return the length of struct gpe_w_wide for a region; 0 if it needs none. */
@@ -61,7 +39,7 @@ static inline u32 gpe_wide_put(u8 *p, const struct gpe_set *mask, u64 tag,
 	w->words = (len - sizeof(*w)) / sizeof(__be64);
 	w->generation = cpu_to_be32(GPE_GENERATION(tag));
 	w->rank = rank >> 8;
-	w->sequencer = gpe_tag_to_wire(tag) >> 8;
+	w->zero = 0;
 	w->holder = holder >> 8;
 	for (i = 1; i < GPE_SET_WORDS && i <= w->words; i++)
 		w->word[i - 1] = gpe_set_word_to_wire(mask, i);
@@ -77,7 +55,8 @@ static inline u32 gpe_wide_get(const u8 *p, u32 len, struct gpe_region_id *id)
 	const struct gpe_w_wide *w = (const void *)p;
 	u32 i, size;
 
-	if (len < sizeof(*w) || (!w->words && gpe_set_empty(id->mask)))
+	if (len < sizeof(*w) || w->zero ||
+	    (!w->words && gpe_set_empty(id->mask)))
 		return 0;
 
 	id->tag = (u64)be32_to_cpu(w->generation) << 32;

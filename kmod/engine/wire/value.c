@@ -37,7 +37,7 @@ static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 	w->marked_index = cpu_to_be64(cut->marked_index);
 	w->rank = cut->rank;
 	w->holder = cut->holder;
-	w->sequencer = gpe_tag_to_wire(cut->region.tag);
+	w->zero = 0;
 
 	w->flags = 0;
 	if (cut->region.tag == GPE_TAG_DIR)
@@ -94,7 +94,7 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 {
 	const struct gpe_w_cut *w = (const void *)p;
 	const struct gpe_w_wide *wide = (const void *)(w + 1);
-	u32 size = sizeof(*w), sequencer;
+	u32 size = sizeof(*w);
 
 	if (len < size)
 		return 0;
@@ -106,7 +106,6 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 	cut->rank = w->rank;
 	cut->holder = w->holder;
 	cut->early = w->flags & GPE_CUT_EARLY;
-	sequencer = w->sequencer;
 
 	/*
 	 * The extension has what the fixed fields lack room for: more nodes,
@@ -118,14 +117,13 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 			return 0;
 		cut->rank |= wide->rank << 8;
 		cut->holder |= wide->holder << 8;
-		sequencer |= wide->sequencer << 8;
 	}
 
 	if (w->flags &
 	    ~(GPE_CUT_DIR | GPE_CUT_EARLY | GPE_CUT_BULK | GPE_CUT_WIDE))
 		return 0;
-	if (!gpe_tag_from_wire(&cut->region, w->flags & GPE_CUT_DIR,
-			       w->flags & GPE_CUT_BULK, sequencer))
+	if (w->zero || !gpe_tag_from_wire(&cut->region, w->flags & GPE_CUT_DIR,
+					  w->flags & GPE_CUT_BULK))
 		return 0;
 	return gpe_cut_ok(cut) ? size : 0;
 }

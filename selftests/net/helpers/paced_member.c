@@ -5,6 +5,7 @@
  *	paced_member send GROUP MEMBERS ORDER BYTES RATE MS
  *	paced_member read GROUP
  *	paced_member connect GROUP
+ *	paced_member visit GROUP MS
  *
  * The sender waits for MEMBERS members and prints "ready". For MS milliseconds
  * it then offers RATE messages a second, in the order that is named ORDER. A message
@@ -12,7 +13,8 @@
  * The result is one line of names and numbers.
  *
  * A reader discards messages, and fails when it is suspended. "connect"
- * prints "ready", and stays an idle client.
+ * prints "ready", and stays an idle client. For MS milliseconds, "visit" connects,
+ * sends a safe message, waits until that is stable and closes, again and again.
  */
 #define _GNU_SOURCE
 #include <err.h>
@@ -53,6 +55,9 @@ static int read_one(int fd, int flags)
 		seen.suspended += in.ev.type == GROUP_EV_SUSPENDED;
 		return m.msg_flags;
 	}
+	/* The messages of visitors are not timed. */
+	if (!in.due_us)
+		return m.msg_flags;
 	us = now_us() - in.due_us;
 	seen.n++;
 	seen.sum_us += us;
@@ -101,15 +106,41 @@ static void offer(int fd, size_t bytes, unsigned int rate, unsigned int ms)
 	       seen.max_us / 1000, seen.suspended);
 }
 
+static void visit(const struct sockaddr_group *addr, unsigned int ms)
+{
+	uint64_t end = now_us() + ms * 1000ULL, start, visits = 0, max_us = 0;
+
+	for (start = now_us(); start < end; start = now_us()) {
+		int fd = group_socket();
+
+		if (connect(fd, (const struct sockaddr *)addr, sizeof(*addr)) ||
+		    set_int(fd, GROUP_ORDER, GROUP_ORDER_SAFE) ||
+		    send(fd, &out, 64, 0) < 0 || set_int(fd, GROUP_FLUSH, -1))
+			err(1, "visit");
+		close(fd);
+
+		if (now_us() - start > max_us)
+			max_us = now_us() - start;
+		if (!visits++)
+			puts("ready");
+		usleep(20000);
+	}
+	printf("visits %lu max_ms %lu\n", visits, max_us / 1000);
+}
+
 int main(int argc, char **argv)
 {
 	int fd = group_socket();
 	struct sockaddr_group addr;
 
-	if (argc != 3 && (argc != 8 || atoi(argv[6]) < 2))
+	if (argc != 3 && argc != 4 && (argc != 8 || atoi(argv[6]) < 2))
 		errx(2, "usage: see the source");
 	setlinebuf(stdout);
 	addr = addr_of(argv[2]);
+	if (argc == 4) {
+		visit(&addr, atoi(argv[3]));
+		return 0;
+	}
 	if (!strcmp(argv[1], "connect")) {
 		if (connect(fd, (struct sockaddr *)&addr, sizeof(addr)))
 			err(1, "connect");

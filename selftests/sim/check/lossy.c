@@ -3,7 +3,7 @@
  * Checks best-effort messages, which the history checker does not cover. Any of
  * them may be lost. A delivered one was sent by the sender that it names (V3),
  * arrives once and in order (V3, V5), and in its sending view (V4). In a datagram
- * group, that is any view that lists the sender.
+ * group, that is any view that lists the sender. Any view suits a client's message.
  */
 #include "base/epoch.h"
 #include "base/msg.h"
@@ -71,11 +71,12 @@ static bool view_permits(const struct sim_sock *s,
 
 	if (gpe_vid_cmp(&info->vid, &view->id))
 		return false;
+	/* Members do not see clients come; check/departure.c covers their end. */
+	if (info->client)
+		return true;
 	if (!dgram_enabled(s->group))
 		return !stamp || !gpe_vid_cmp(&info->vid, stamp);
-	/* Members do not see clients come; check/departure.c covers their end. */
-	return info->client ||
-	       gpe_participant_find(view, &info->sender) < view->n;
+	return gpe_participant_find(view, &info->sender) < view->n;
 }
 
 void lossy_check(struct sim_sock *s, const struct gpe_msg_info *info, u64 id,

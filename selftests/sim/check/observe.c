@@ -6,6 +6,7 @@
  */
 #define _GNU_SOURCE /* strerrorname_np() */
 #include <stdarg.h>
+#include "base/node.h"
 #include "checker.h"
 #include "sim.h"
 #include "history.h"
@@ -433,13 +434,18 @@ void check_client(struct sim_member *m, const struct gpe_view *v)
 	checker_client(S.check->checker, m->m, &self, vid);
 }
 
-/* Check that a client's multicast carries the client's process identity. */
+/*
+ * Check that a client's multicast carries the client's process identity. That can be
+ * lost with the client's node, if no survivor has the log entry of its connect.
+ */
 void check_sender(const struct sim_member *m, const struct gpe_msg_info *info)
 {
 	const struct gpe_ident *ident = info->ident;
 
-	if (info->client && !info->dst_port &&
-	    (!ident || ident->pid != info->sender.port / 4))
+	if (!info->client || info->dst_port)
+		return;
+	if (ident ? ident->pid != info->sender.port / 4 :
+		    gpe_addr_rank(&m->node->host.engine->ctx, &info->sender) >= 0)
 		sim_violation("identity",
 			      "%s sees a wrong process identity for client %s",
 			      m->name, addr_text(&info->sender));

@@ -2,11 +2,18 @@
 /*
  * The progress of the healthy part; see "Rules of slow nodes" in protocol.rst. While a
  * minority is slow, the other nodes stay in the view and keep their leases, and no
- * view change wedges them for long.
+ * view change wedges them for long. Between node view changes, a group with no member
+ * on those nodes does not wait for them at all.
  */
 #include "sim.h"
 
 #define STEP_NS (5 * SIM_MS)
+/* How long a healthy group may take for an operation, and how often that is checked. */
+#define PROMPT_NS (50 * SIM_MS)
+#define PROMPT_STEP_NS SIM_MS
+
+/* The message of progress_expect_delivery(), plus 1. */
+static u64 probe;
 
 static struct {
 	u64 inc; /* 0: the node is not watched */
@@ -68,6 +75,67 @@ void progress_run(u64 ns)
 			if (watched[i].inc)
 				check_node(i);
 	}
+}
+
+static bool all_watched_normal(void)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_nodes; i++)
+		if (watched[i].inc &&
+		    S.node[i].host.engine->ctx.state != GPE_ST_NORMAL)
+			return false;
+	return true;
+}
+
+/*
+ * Run for a moment, and add it to *@waited unless the node view is changing, which has
+ * a bound of its own. Return false if the wait for @what has become too long.
+ */
+static bool wait_promptly(u64 *waited, const char *what)
+{
+	progress_run(PROMPT_STEP_NS);
+	if (all_watched_normal())
+		*waited += PROMPT_STEP_NS;
+
+	if (*waited > PROMPT_NS)
+		sim_violation("latency", "%s takes more than %llu ms", what,
+			      PROMPT_NS / SIM_MS);
+	return !S.failed;
+}
+
+void progress_note_read(struct sim_sock *s, u64 id)
+{
+	if (id + 1 == probe)
+		s->probe_read = probe;
+}
+
+void progress_expect_delivery(struct sim_sock *s, u64 members, u32 len)
+{
+	u64 waited = 0;
+	u32 i;
+
+	if (S.failed)
+		return;
+	probe = S.n_msgs + 1;
+	sim_multicast(s, GPE_SAFE, len);
+
+	for (i = 0; i < S.n_nodes; i++) {
+		const struct sim_sock *member = &S.node[i].sock[0];
+
+		while ((members & sim_bit(i)) && member->probe_read != probe)
+			if (!wait_promptly(&waited, "a safe multicast"))
+				return;
+	}
+}
+
+void progress_expect_settled(const struct sim_sock *s)
+{
+	u64 waited = 0;
+
+	while (s->base.bound && (s->closing || !s->base.attached))
+		if (!wait_promptly(&waited, "a join, connect or leave"))
+			return;
 }
 
 /* Return true if the nodes in @mask have a majority of the votes that @info expects. */

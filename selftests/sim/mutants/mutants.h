@@ -32,11 +32,7 @@
 	  "reading a message returns no credit")                               \
 	X(WAKEUP_LOST, "Wake-up", "V11",                                       \
 	  "a blocked sender is not woken")                                     \
-	X(CLIENT_NEEDS_CREDIT, "No credit", "V11",                             \
-	  "senders need credit at nodes that have only clients")               \
-	X(CLIENT_RESETS_POSITION, "Stamp", "V4",                               \
-	  "message positions restart when a client connects")                  \
-	X(CLIENT_NEW_VIEW, "Stamp", "V1",                                      \
+	X(CLIENT_NEW_VIEW, "Outside", "V1",                                    \
 	  "members get a new view for each client")                            \
 	X(LEAVE_BEFORE_UNICASTS, "Departure", "departure",                     \
 	  "a client leaves while its unicasts are in flight")                  \
@@ -661,14 +657,52 @@
 	  "a datagram is refused while the node rejoins")                      \
 	X(DGRAM_UNLISTED_SENDS, "While rejoining", "datagram",                 \
 	  "a socket sends to those that have rejoined before it")              \
-	X(NO_HELD_MARK, "Held", "latency",                                     \
-	  "safe messages wait for a silent node without members")              \
-	X(HELD_COUNTS_AS_RTT, "Held", "disruption",                            \
-	  "the wait for a silent node lengthens the timeout")                  \
-	X(HELD_OMITS_MEMBERS, "Held", "V8",                                    \
-	  "safe messages do not wait for a silent node with members")          \
-	X(CLIENT_IS_SEQUENCER, "Sequencer with members", "latency",            \
-	  "a node with only clients is the sequencer")                         \
+	X(CLASS_RESETS_POSITION, "Class of a group", "V4",                     \
+	  "message positions restart at a change of class")                    \
+	X(CLIENT_IN_REGION, "Outside", "latency",                              \
+	  "nodes without members are in the region")                           \
+	X(LOG_WAITS_FOR_ALL, "Window of the log", "latency",                   \
+	  "the log stops at its slowest receiver")                             \
+	X(UNICAST_WAITS_FOR_FLUSH, "Unicasts in a flush", "latency",           \
+	  "a unicast is sent in the latest view")                              \
+	X(REQUEST_WAITS_FOR_FLUSH, "Unicasts of clients", "latency",           \
+	  "a client's unicast waits for the latest view")                      \
+	X(FORWARD_NOT_RESENT, "Receipt", "V13",                                \
+	  "unconfirmed multicasts are not sent again")                         \
+	X(RECEIPT_BEFORE_STABLE, "Receipt", "V13",                             \
+	  "a multicast is confirmed when it is sent")                          \
+	X(FORWARD_DUPLICATES, "In doubt", "V3",                                \
+	  "a delivered multicast is forwarded again")                          \
+	X(FORWARD_IN_DOUBT, "In doubt", "V3",                                  \
+	  "a new node forwards what it cannot know of")                        \
+	X(INGRESS_NOT_OLDEST, "In doubt", "V13",                               \
+	  "any node is the ingress for messages in doubt")                     \
+	X(INGRESS_NO_REFUSAL, "Change of ingress", "V13",                      \
+	  "a node without members confirms requests")                          \
+	X(INGRESS_CHANGES_EARLY, "Change of ingress", "V13",                   \
+	  "the origin does not wait for the refusal")                          \
+	X(INGRESS_BEFORE_INSTALL, "Ingress", "V3",                             \
+	  "a node forwards before it has installed the view")                  \
+	X(FORWARDED_DISCARDED, "No causes", "V13",                             \
+	  "a client's multicast is discarded with its ingress")                \
+	X(FORWARDED_UNORDERED, "In doubt", "V13",                              \
+	  "a forwarded multicast overtakes earlier ones")                      \
+	X(CLIENT_NOT_AWAITED, "Known client", "identity",                      \
+	  "a multicast precedes its client's log entry")                       \
+	X(UNKNOWN_CLIENT_VOID, "Known client", "V8",                           \
+	  "the multicast of an unknown client is void")                        \
+	X(UNKNOWN_CLIENT_STAYS, "Known client", "departure",                   \
+	  "an unknown client never departs")                                   \
+	X(CREDIT_OUTLASTS_ROLE, "Credit of clients", "credit",                 \
+	  "a node counts a multicast that was not charged")                    \
+	X(SAFE_BEFORE_JOIN_APPLIED, "Credit of clients", "V8",                 \
+	  "a safe message does not wait for a new node's log")                 \
+	X(LEAVE_BEFORE_RECEIPT, "Departure", "departure",                      \
+	  "a client leaves with multicasts in flight")                         \
+	X(DEPARTURE_NO_GRACE, "Departure", "departure",                        \
+	  "a departure overtakes messages that are held back")                 \
+	X(LEAVE_BEFORE_REPLIES, "Last replies", "V13",                         \
+	  "a member leaves with a reply in flight")                            \
 	X(NO_REORDER_WINDOW, "Retransmission", "retransmits",                  \
 	  "a gap is NACKed immediately")                                       \
 	X(NO_RETRANSMIT_BACKOFF, "Retransmission", "retransmits",              \

@@ -1,159 +1,497 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Scenarios of a group that has a node with only clients. */
+/*
+ * Scenarios of clients; see "Rules of clients" in protocol.rst. At the end of each run,
+ * the history checker verifies that their messages arrived once, and in order.
+ */
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
-enum { GAP_MS = 5, PAUSE_MAX_MS = 50 };
+/* Many round trips, but much less than the detection time. */
+enum { SETTLE_MS = 50 };
 
-/* Put an idle client on a random node and members on all others; return that node. */
-static u32 form_with_client(void)
+/* Form a cluster whose regions have a tree only if @trees is set, and the seed says so. */
+static void form_with(bool trees)
 {
-	u32 client;
-
+	if (!trees)
+		gpe_shim_fanout = GPE_FANOUT_DEFAULT;
 	gpe_shim_sets_max = GPE_SETS_DEFAULT;
 	form_quiet_cluster();
-	/* The senior of two nodes is the quorum. */
-	client = at_rank(between(S.n_nodes == 2, S.n_nodes - 1), 0);
-	join_group(all() & ~bit(client), 0, false);
-	join_group(bit(client), 0, true);
-	return client;
 }
 
-static u32 draw_node(u32 mask)
+static void form(void)
+{
+	form_with(false);
+}
+
+static u32 node_at(u32 rank)
+{
+	return at_rank(rank, 0);
+}
+
+/* Put a member or a client of group 0 on the node with @rank, and return the node. */
+static u32 place(u32 rank, bool client)
+{
+	join_group(bit(node_at(rank)), 0, client);
+	return node_at(rank);
+}
+
+static u32 n_read(u32 node)
+{
+	return sock_of(node, 0)->n_read;
+}
+
+/* Send @n multicasts of the order @level from @node, each in a step of its own. */
+static void send_from(u32 node, u8 level, u32 n)
+{
+	while (n-- && !S.failed && !sock_of(node, 0)->pending) {
+		sim_multicast(sock_of(node, 0), level, 64);
+		run_ms(1);
+	}
+}
+
+static u8 draw_level(void)
+{
+	return between(GPE_NONE, GPE_SAFE);
+}
+
+/* Drop all that @from sends to @to in the region of these two nodes. */
+static void drop_pair(u32 from, u32 to)
+{
+	tap_region(from, to, bit(rank_of(from)) | bit(rank_of(to)), SIM_DROP);
+}
+
+/* ---- a client holds up nobody ---- */
+
+/*
+ * The nodes of a group: @bad and @good have a client, and the @members, of which
+ * @sender is one, have a member. The second socket of each node is spare.
+ */
+struct layout {
+	u32 bad;
+	u32 good;
+	u32 sender;
+	u32 members;
+};
+
+static struct layout form_with_clients(bool trees)
+{
+	u32 bad_rank = sim_rand(S.n_nodes);
+	struct layout at;
+
+	form_with(trees);
+	at.bad = node_at(bad_rank);
+	at.good = node_at((bad_rank + 1) % S.n_nodes);
+	at.sender = node_at((bad_rank + 2) % S.n_nodes);
+	at.members = all() & ~bit(at.bad) & ~bit(at.good);
+	join_group(at.members, 0, false);
+	join_group(bit(at.bad) | bit(at.good), 0, true);
+	return at;
+}
+
+/* Let the node of a client die or become slow, with safe multicasts in flight. */
+static void fail_client(u32 node, bool dies)
 {
 	u32 i;
 
-	do
-		i = sim_rand(S.n_nodes);
-	while (!(mask & bit(i)));
-	return i;
+	for (i = sim_rand(4); i; i--)
+		sim_multicast(sock_of(node, 0), GPE_SAFE, between(8, 4000));
+	sim_run(S.now + sim_rand(400) * 1000ULL);
+
+	if (dies)
+		crash(bit(node));
+	else
+		slow_fault_node(&S.node[node]);
 }
 
-/* Send a safe message from @sender, unless it is blocked, and wait for GAP_MS. */
-static void send_safe(u32 sender)
+/* Open the spare socket of @node, or close it, and expect that to complete promptly. */
+static void toggle_spare(u32 node, bool client)
 {
-	if (!sock_of(sender, 0)->pending)
-		sim_multicast(sock_of(sender, 0), GPE_SAFE, 64);
-	run_ms(GAP_MS);
+	struct sim_sock *s = sock_of(node, 1);
+
+	if (s->base.bound)
+		sim_leave(s);
+	else
+		sim_join(&S.node[node], s, 0, client);
+	progress_expect_settled(s);
 }
 
-/* Send for @ms. No member on @members may fall behind by more than PAUSE_MAX_MS. */
-static void expect_prompt_delivery(u32 members, u32 sender, u32 ms)
+/* Members and other clients send, come and go, while one client is slow or dead. */
+static void client_fails(void)
 {
-	u32 read[SIM_NODES], due, i;
+	/* A slow parent in the tree of the log does delay the connects below it. */
+	bool dies = sim_chance(400);
+	struct layout at = form_with_clients(dies);
+	bool coordinator_fails = rank_of(at.bad) == 0;
+	u64 end;
 
-	for (i = 0; i < S.n_nodes; i++)
-		read[i] = sock_of(i, 0)->n_read;
-	for (due = 1; due <= ms / GAP_MS && !S.failed; due++) {
-		send_safe(sender);
-		for (i = 0; i < S.n_nodes; i++)
-			if ((members & bit(i)) &&
-			    sock_of(i, 0)->n_read - read[i] +
-					    PAUSE_MAX_MS / GAP_MS <
-				    due)
-				sim_violation("latency",
-					      "node %u waits for safe messages "
-					      "for more than %u ms",
-					      i, PAUSE_MAX_MS);
+	progress_watch(all() & ~bit(at.bad));
+	fail_client(at.bad, dies);
+
+	for (end = S.now + 2 * S.detect_ns; S.now < end && !S.failed;) {
+		progress_expect_delivery(sock_of(at.sender, 0), at.members, 64);
+		progress_expect_delivery(sock_of(at.good, 0), at.members, 64);
+		if (!sock_of(at.bad, 0)->pending && S.node[at.bad].host.engine)
+			sim_multicast(sock_of(at.bad, 0), GPE_SAFE, 64);
+
+		if (!coordinator_fails) {
+			toggle_spare(at.good, true);
+			toggle_spare(at.sender, false);
+		}
+		progress_run(20 * SIM_MS);
 	}
+	slow_end(&S.node[at.bad]);
 }
 
-/* The crash may be preceded by no safe message. */
-static void client_crash(void)
+/* A member or a client begins to send in bulk when another client has just failed. */
+static void client_fails_bulk(void)
 {
-	u32 client = form_with_client(), members = all() & ~bit(client);
-	u32 sender = draw_node(members);
+	struct layout at = form_with_clients(true);
+	u32 from = sim_chance(500) ? at.sender : at.good, i;
+	u64 changes = counter_sum(bit(at.sender), GPE_CNT_CLASS_CHANGES);
 
-	expect_prompt_delivery(members, sender, sim_rand(2) * 200);
-	crash(bit(client));
-	expect_prompt_delivery(members, sender, 2000);
-	expect_view(members, 0, "the crashed node should be excluded");
+	/* The class cannot change without the coordinator. */
+	if (rank_of(at.bad) == 0)
+		return;
+
+	progress_watch(all() & ~bit(at.bad));
+	crash(bit(at.bad));
+	for (i = 0; i < 4 && !S.failed; i++)
+		progress_expect_delivery(sock_of(from, 0), at.members, 300000);
+
+	if (counter_sum(bit(at.sender), GPE_CNT_CLASS_CHANGES) == changes)
+		fail("class", "the group should move to the bulk class");
 }
 
-/* The node has missed many messages when it returns, and must catch up. */
-static void client_returns(void)
+/* The multicasts of members and of other clients do not reach a node with a client. */
+static void client_hears_nothing(void)
 {
-	u32 client = form_with_client(), members = all() & ~bit(client);
-	u32 sender = draw_node(members), i;
+	struct layout at = form_with_clients(true);
+	u64 items = counter_sum(bit(at.bad), GPE_CNT_RX_ITEMS);
 
-	split(bit(client), true);
-	expect_prompt_delivery(members, sender, between(50, 400));
-	split(bit(client), false);
-	for (i = 0; i < 100; i++)
-		send_safe(sender);
-	expect_prompt_delivery(members, sender, 200);
-	expect_view(all(), 0, "no node should be excluded");
+	send_from(at.sender, draw_level(), 20);
+	send_from(at.good, draw_level(), 20);
+	run_ms(SETTLE_MS);
+
+	if (n_read(at.sender) != 40)
+		fail("V13", "a member should read all multicasts");
+	if (counter_sum(bit(at.bad), GPE_CNT_RX_ITEMS) != items)
+		fail("latency", "a node with only a client should receive nothing");
 }
 
-/* A silent node with a member is still awaited: here it is the only one to survive. */
-static void member_silent(void)
+/* A member is cut off, so a join cannot be flushed. Unicasts and connects go on. */
+static void unicast_in_flush(void)
 {
-	u32 client = form_with_client(), i;
-	u32 sender = at_rank(rank_of(client) ? 0 : 1, 0); /* the sequencer */
+	u32 a, b, silent, client;
+	struct sim_sock *late;
 
-	send_safe(sender);
-	split(bit(sender), true);
-	for (i = 0; i < 40; i++)
-		send_safe(sender);
-	crash(bit(sender));
-	expect_view(all() & ~bit(sender), 2 * BOUND_MS,
+	form();
+	a = place(0, false);
+	b = place(1, false);
+	silent = place(2, false);
+	client = place(3, true);
+
+	split(bit(silent), true);
+	sim_join(&S.node[a], sock_of(a, 1), 0, false);
+	run_ms(SETTLE_MS);
+
+	sock_of(a, 0)->peer = check_last_view(sock_of(b, 0)->member)->m[1].addr;
+	sock_of(client, 0)->peer = sock_of(a, 0)->peer;
+	late = sock_of(b, 1);
+	sim_join(&S.node[b], late, 0, true);
+	sim_unicast(sock_of(a, 0), 64);
+	sim_unicast(sock_of(client, 0), 64);
+	run_ms(SETTLE_MS);
+	if (n_read(b) != 2 || !late->base.attached)
+		fail("latency", "unicasts and connects should not wait for a flush");
+
+	/* A member replies to the last client that it has heard from. */
+	sim_unicast(sock_of(b, 0), 64);
+	run_ms(SETTLE_MS);
+	if (n_read(client) != 1)
+		fail("latency", "a reply should not wait for a flush");
+	split(bit(silent), false);
+}
+
+/* ---- exactly once ---- */
+
+/* The ingress node crashes, and has lost requests, multicasts or receipts before. */
+static void ingress_crash(void)
+{
+	u32 ingress, other, client;
+
+	form();
+	ingress = place(0, false);
+	other = place(1, false);
+	place(2, false);
+	client = place(3, true);
+	send_from(client, draw_level(), 3);
+
+	if (sim_chance(500))
+		drop_pair(ingress, client);
+	send_from(client, draw_level(), 5);
+	tap(ingress, other, GPE_PK_DATA, SIM_DROP);
+	tap(ingress, node_at(2), GPE_PK_DATA, sim_rand(2) ? SIM_DROP : SIM_PASS);
+	send_from(client, draw_level(), 5);
+	drop_pair(client, ingress);
+	send_from(client, draw_level(), 5);
+
+	crash(bit(ingress));
+	expect_view(all() & ~bit(ingress), BOUND_MS, "the others should continue");
+	run_ms(SETTLE_MS);
+	if (n_read(other) != 18)
+		fail("V13", "a survivor should read each message once");
+}
+
+/* A survivor gets only the second of two multicasts of order none before the crash. */
+static void ingress_reorders(void)
+{
+	u32 ingress, other, client;
+
+	form();
+	ingress = place(0, false);
+	other = place(1, false);
+	client = place(2, true);
+
+	tap(other, ingress, GPE_PK_ACK, SIM_DROP);
+	tap(ingress, other, GPE_PK_DATA, SIM_DROP);
+	send_from(client, GPE_NONE, 1);
+	run_ms(10);
+	tap(ingress, other, GPE_PK_DATA, SIM_PASS);
+	send_from(client, GPE_NONE, 1);
+	run_ms(10);
+
+	crash(bit(ingress));
+	expect_view(all() & ~bit(ingress), BOUND_MS, "the others should continue");
+	run_ms(SETTLE_MS);
+	if (n_read(other) != 2)
+		fail("V13", "the survivor should read both messages");
+}
+
+/* The only member hands over to a new one while the requests of a client are delayed. */
+static void ingress_leaves(void)
+{
+	u32 old, new, client;
+
+	form();
+	old = place(1, false);
+	client = place(2, true);
+	drop_pair(client, old);
+	send_from(client, draw_level(), 5);
+
+	new = place(0, false);
+	sim_leave(sock_of(old, 0));
+	run_ms(SETTLE_MS);
+	send_from(client, draw_level(), 1);
+
+	tap_end();
+	run_ms(BOUND_MS);
+	if (n_read(new) != 6)
+		fail("V13", "the new member should read all messages");
+}
+
+/*
+ * A member on the lowest rank joins after a client has sent, and the ingress node
+ * crashes. Only the older member can tell that the messages were not delivered.
+ */
+static void ingress_oldest(void)
+{
+	u32 ingress, older, client;
+
+	form();
+	ingress = place(1, false);
+	older = place(2, false);
+	client = place(3, true);
+	drop_pair(client, ingress);
+	send_from(client, draw_level(), 5);
+
+	place(0, false);
+	crash(bit(ingress));
+	expect_view(all() & ~bit(ingress), BOUND_MS, "the others should continue");
+	run_ms(SETTLE_MS);
+	if (n_read(older) != 5)
+		fail("V13", "the older member should read all messages");
+}
+
+/* The only member that has read some messages crashes. A later one must not get them. */
+static void ingress_only_new(void)
+{
+	u32 ingress, client, late;
+
+	form();
+	ingress = place(1, false);
+	client = place(2, true);
+	drop_pair(ingress, client);
+	send_from(client, draw_level(), 5);
+
+	late = place(0, false);
+	crash(bit(ingress));
+	expect_view(all() & ~bit(ingress), BOUND_MS, "the others should continue");
+	send_from(client, draw_level(), 1);
+	run_ms(SETTLE_MS);
+	if (n_read(late) != 1)
+		fail("V3", "a new member should read only the later message");
+}
+
+/*
+ * A confirmed multicast follows a causal message of the ingress node, whose cause is
+ * lost with two crashes. The survivor discards that message, but not the client's.
+ */
+static void ingress_orphan(void)
+{
+	u32 ingress, cause, survivor, client;
+
+	form();
+	ingress = place(0, false);
+	cause = place(1, false);
+	survivor = place(2, false);
+	client = place(3, true);
+
+	tap(cause, survivor, GPE_PK_DATA, SIM_DROP);
+	send_from(cause, GPE_CAUSAL, 1);
+	run_ms(SETTLE_MS);
+	send_from(ingress, between(GPE_CAUSAL, GPE_TOTAL), 1);
+	send_from(client, between(GPE_NONE, GPE_TOTAL), 1);
+	run_ms(SETTLE_MS);
+
+	crash(bit(ingress) | bit(cause));
+	expect_view(all() & ~bit(ingress) & ~bit(cause), BOUND_MS,
 		    "the others should continue");
+	run_ms(SETTLE_MS);
+	if (n_read(survivor) != 1)
+		fail("V13", "the survivor should read the client's message");
 }
 
-/* The client leaves while the stream with its last unicast loses all packets. */
+/*
+ * The ingress node delivers the safe message of a new client. Then all nodes that know
+ * of that client crash. The survivor delivers the message, and reports the departure.
+ */
+static void client_unknown(void)
+{
+	u32 coordinator, ingress, survivor, client, rank, dead;
+
+	form();
+	coordinator = node_at(0);
+	ingress = place(1, false);
+	survivor = place(3, false);
+
+	/* An earlier client gets the credit, which the survivor could not give later. */
+	client = place(2, true);
+	for (rank = 3; rank < S.n_nodes; rank++)
+		tap_log(coordinator, node_at(rank), SIM_DROP);
+
+	sim_join(&S.node[client], sock_of(client, 1), 0, true);
+	run_ms(SETTLE_MS);
+	sim_multicast(sock_of(client, 1), GPE_SAFE, 64);
+	run_ms(SETTLE_MS);
+
+	dead = bit(coordinator) | bit(ingress) | bit(client);
+	crash(dead);
+	expect_view(all() & ~dead, BOUND_MS, "the others should continue");
+	run_ms(SETTLE_MS);
+	if (n_read(survivor) != 1)
+		fail("V8", "the survivor should read the safe message");
+}
+
+/* A safe message is forwarded in a view whose new node lacks the log entry. */
+static void ingress_new_node(void)
+{
+	u32 ingress, client;
+
+	form();
+	ingress = place(1, false);
+	client = place(2, true);
+	drop_pair(client, ingress);
+	send_from(client, GPE_SAFE, 1);
+
+	tap_log(node_at(0), node_at(3), SIM_DROP);
+	place(3, false);
+	tap(client, ingress, GPE_PK_DATA, SIM_PASS);
+	run_ms(2 * SETTLE_MS);
+	if (n_read(ingress))
+		fail("V8", "a safe message should wait for the new node");
+	tap_end();
+}
+
+/* ---- leaving ---- */
+
+/* The client leaves while the stream with its last message loses all packets. */
 static void client_leaves(void)
 {
-	u32 client = form_with_client();
-	struct sim_sock *s = sock_of(client, 0);
-	u32 to = sim_index(s->peer.node), read = sock_of(to, 0)->n_read;
+	struct sim_sock *s;
+	u32 member;
 
-	tap_region(client, to, bit(rank_of(client)) | bit(rank_of(to)),
-		   SIM_DROP);
-	sim_unicast(s, 64);
-	/* The first message may have to wait for credit. */
+	form();
+	member = place(1, false);
+	s = sock_of(place(2, true), 0);
+
+	drop_pair(s->node->index, member);
+	if (sim_chance(500))
+		sim_unicast(s, 64);
+	else
+		sim_multicast(s, draw_level(), 64);
 	run_ms(20);
 	sim_leave(s);
 	run_ms(between(20, 100));
+
 	tap_end();
 	run_ms(BOUND_MS);
-	if (sock_of(to, 0)->n_read != read + 1 || s->base.bound)
+	if (n_read(member) != 1 || s->base.bound)
 		fail("departure",
-		     "the unicast should arrive, and the client leave");
+		     "the message should arrive, and the client leave");
 }
 
-/* Each first transmission to the client's node is lost. The delay must not grow. */
-static void client_lossy(void)
+/* The last member replies and leaves, and the reply is lost for a while. */
+static void last_reply(void)
 {
-	u32 client = form_with_client();
-	u32 sender = at_rank(rank_of(client) ? 0 : 1, 0), i, read;
+	struct sim_sock *client;
+	u32 member, read;
 
-	sim_delays(10 * SIM_MS);
-	run_ms(3000);
-	for (i = 0; i < 60 && !S.failed; i++) {
-		read = sock_of(sender, 0)->n_read;
-		/* At first, the stream learns the round trip. */
-		if (i >= 30)
-			tap(sender, client, GPE_PK_DATA, SIM_DROP);
-		sim_multicast(sock_of(sender, 0), GPE_SAFE, 64);
-		run_ms(1);
-		tap_end();
-		run_ms(300);
-		sim_read(&S.node[sender], true);
-		if (sock_of(sender, 0)->n_read == read)
-			fail("disruption", "a safe message waits too long");
-	}
+	form();
+	member = place(1, false);
+	client = sock_of(place(2, true), 0);
+	sim_unicast(client, 64);
+	run_ms(SETTLE_MS);
+
+	drop_pair(member, client->node->index);
+	sim_unicast(sock_of(member, 0), 64);
+	sim_leave(sock_of(member, 0));
+	run_ms(SETTLE_MS);
+
+	tap_end();
+	for (read = 0; client->base.bound && !S.failed; sim_run(S.now + 10000))
+		read = client->n_read;
+	if (!read)
+		fail("V13", "the client should read the reply before the end");
 }
 
 const struct sim_scenario sim_scenarios_client[] = {
-	{ "client-lossy", "a node with an idle client loses each message once",
-	  3, 3, client_lossy },
-	{ "client-crash", "a node with an idle client crashes", 2, 5,
-	  client_crash },
-	{ "client-returns", "a node with an idle client is briefly cut off", 3,
-	  5, client_returns },
-	{ "client-leaves", "a client leaves with a unicast in flight", 3, 5,
+	{ "client-fails", "a node with a client is slow or dead", 4, 6,
+	  client_fails },
+	{ "client-fails-bulk", "the traffic class changes after a client's crash",
+	  4, 5, client_fails_bulk },
+	{ "client-hears-nothing", "a node with a client gets no multicast", 3, 5,
+	  client_hears_nothing },
+	{ "unicast-in-flush", "unicasts and a connect while a flush is stuck", 4,
+	  5, unicast_in_flush },
+	{ "ingress-crash", "the node that forwards for a client crashes", 4, 5,
+	  ingress_crash },
+	{ "ingress-reorders", "the ingress crashes behind a gap in its stream", 3,
+	  4, ingress_reorders },
+	{ "ingress-leaves", "all members change while requests are delayed", 3, 4,
+	  ingress_leaves },
+	{ "ingress-oldest", "an old and a new member survive the ingress", 4, 5,
+	  ingress_oldest },
+	{ "ingress-only-new", "only a new member survives the ingress", 3, 4,
+	  ingress_only_new },
+	{ "ingress-orphan", "a client's message follows one that is discarded", 5,
+	  6, ingress_orphan },
+	{ "ingress-new-node", "a safe message overtakes the join of a node", 4, 5,
+	  ingress_new_node },
+	{ "client-unknown", "a safe message outlives its client's log entry", 7,
+	  7, client_unknown },
+	{ "client-leaves", "a client leaves with a message in flight", 3, 5,
 	  client_leaves },
-	{ "member-silent", "a sender loses both a member and a client", 3, 3,
-	  member_silent },
+	{ "last-reply", "the last member leaves with a reply in flight", 3, 4,
+	  last_reply },
 	{ 0 }
 };
