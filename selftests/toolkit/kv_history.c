@@ -3,6 +3,7 @@
 #include <sqlite3.h>
 #include "db/db.h"
 #include "kv/state.h"
+#include "client/protocol.h"
 #include "kv_test.h"
 
 /* Compacted history is deleted within this time. */
@@ -55,13 +56,26 @@ static struct kvt_client *connected_client(int node)
 
 static int requests;
 
+static struct sim_proc *paging;
+
+static void break_at_request(struct sim_proc *p, const struct kit_dest *dest,
+			     const void *data, size_t len)
+{
+	const uint8_t *bytes = data;
+	bool to_source = len > 5 && bytes[0] == STORE_SINGLE && bytes[5] == STORE_SOURCE;
+
+	if (p == paging && (to_source || dest->query.id))
+		sim_break(p, SIM_AT_SEND, 1);
+}
+
 /* Pause @c before its next request. Return false if its call has ended instead. */
 static bool pause_at_next_page(struct kvt_client *c)
 {
-	sim_break(c->proc, SIM_AT_SEND, 1);
+	paging = c->proc;
+	sim->on_send = break_at_request;
 	sim_resume(c->proc);
 	SIM_AWAIT(c->proc->paused || c->done, 30000);
-	sim_break(c->proc, 0, 0);
+	sim->on_send = NULL;
 	return !c->done;
 }
 
@@ -138,48 +152,6 @@ SIM_SCENARIO(kv, pages_overtaken)
 	sim_resume(reader->proc);
 	SIM_CHECK(kvt_verify_end(reader).error ==
 		  (deletes ? -EOVERFLOW : -ERANGE));
-	kvt_exit(reader);
-}
-
-/* At this speed, a page takes longer than the first attempt of a call lasts. */
-#define SLOW_BYTES_PER_MS 100
-#define LARGE_REPLY (100 << 10)
-
-static int large_replies;
-
-static void send_slowly(struct sim_proc *p, const struct kit_dest *dest,
-			const void *data, size_t len)
-{
-	if (p->node->index >= KVT_REPLICAS || len < LARGE_REPLY / 4)
-		return;
-	if (len >= LARGE_REPLY)
-		large_replies++;
-	sim_sleep(len / SLOW_BYTES_PER_MS);
-}
-
-/* A list and a watch get through, and the list needs each page only once. */
-SIM_SCENARIO(kv, slow_link)
-{
-	struct kvt_client *reader;
-
-	kvt_start(KVT_REPLICAS + 1, 0);
-	sim->latency_us = 100;
-	reader = connected_client(KVT_REPLICAS);
-	fill(reader, "k", 20, kvt_text('v', 30000));
-	sim_run(2000);
-
-	large_replies = 0;
-	sim->on_send = send_slowly;
-	SIM_CHECK(!VERIFY(reader, LIST("k")).error);
-	SIM_CHECK(large_replies == 2);
-	kvt_exit(reader);
-
-	/* This client has had no result that would tell it the speed. */
-	reader = connected_client(KVT_REPLICAS);
-	WATCH(reader, LIST("big"));
-	sim_run(1000);
-	VERIFY(reader, PUT("big", kvt_text('v', 320000)));
-	kvt_await_watches(reader);
 	kvt_exit(reader);
 }
 

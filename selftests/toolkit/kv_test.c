@@ -53,7 +53,7 @@ void kvt_attach(const char *store)
 	acked.revision = acked.oldest = 0;
 }
 
-static void start_store(int nodes, int replicas, uint64_t retain)
+void kvt_start_replicas(int nodes, int replicas, uint64_t retain)
 {
 	sim_cluster(nodes);
 	kvt_attach("s");
@@ -72,14 +72,14 @@ static void start_store(int nodes, int replicas, uint64_t retain)
 
 void kvt_start(int nodes, uint64_t retain)
 {
-	start_store(nodes, KVT_REPLICAS, retain);
+	kvt_start_replicas(nodes, KVT_REPLICAS, retain);
 }
 
 void kvt_start_random(uint64_t retain, enum victims victims)
 {
 	int replicas = victims && sim_one_in(4) ? 5 : KVT_REPLICAS;
 
-	start_store(replicas, replicas, retain);
+	kvt_start_replicas(replicas, replicas, retain);
 	kvt_store.victims = victims;
 }
 

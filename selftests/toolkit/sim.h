@@ -85,6 +85,7 @@ struct sim_proc;
  * @unsafe: kit_check_quorum() fails
  * @standalone: kit_cluster() reports a standalone node
  * @on_send: runs in the sender at the start of each kit_send()
+ * @blocks: tells whether flow control holds back the messages of @p to @dest
  * @may_wipe: tells whether SIM_WIPE may erase the disk of @node now, and if so, will
  * @fault: the workload's own fault, which the nemesis injects among the others
  * @on_warning: gets each line that the toolkit writes to standard error on @node
@@ -103,6 +104,7 @@ struct sim {
 	bool standalone;
 	void (*on_send)(struct sim_proc *p, const struct kit_dest *dest,
 			const void *data, size_t len);
+	bool (*blocks)(struct sim_proc *p, const struct kit_dest *dest);
 	bool (*may_wipe)(struct sim_node *node);
 	void (*fault)(void);
 	void (*on_warning)(struct sim_node *node, const char *warning);

@@ -427,7 +427,6 @@ static void send_request(struct kit_timer *timer)
 	struct sender *s = container_of(timer, struct sender, timer);
 	struct gsock_client **client = &s->sources[s->shard].client;
 	unsigned int flags;
-	int timeout_ms;
 
 	if (s->new_epoch) {
 		s->began = kit_now(s->loop);
@@ -444,10 +443,8 @@ static void send_request(struct kit_timer *timer)
 	if (s->error)
 		return;
 
-	timeout_ms = s->one_replica ? MIN(s->epoch_ms, COPY_MS) / 4 : -1;
 	s->error = gsock_call_start(*client, s->buf.data, s->buf.len,
-				    flags | KIT_CALL_NUMBERS, timeout_ms,
-				    replied, s);
+				    flags | KIT_CALL_NUMBERS, -1, replied, s);
 }
 
 /* ---- the interface ---- */

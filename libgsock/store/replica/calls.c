@@ -23,8 +23,6 @@
 #define REPLIES_MAX (256 << 10)
 /* With STORE_BRIEF, only the sequencer sends a result that is larger. */
 #define BRIEF_MAX 2048
-/* A follower sends no result to a client for which so many bytes wait already. */
-#define CLIENT_BACKLOG_MAX (256 << 10)
 /* A held poll counts as its request plus POLL_COST bytes against two limits. */
 #define POLL_COST 4096
 #define POLL_BYTES_MAX (32 << 20)
@@ -32,7 +30,10 @@
 
 #define MALFORMED "the request is malformed"
 
-/* In rsm.replies, this precedes @len bytes of a reply, or without @query, a STORE_RESULT. */
+/*
+ * In rsm.replies, this precedes @len bytes of a message. That is the reply to @query, or
+ * without one, a STORE_SINGLE or a STORE_RESULT.
+ */
 struct queued_reply {
 	struct kit_addr to;
 	uint32_t query;
@@ -58,6 +59,8 @@ static enum store_status result_status(const struct rsm *r,
 
 	if (r->result.len > GSOCK_CALL_MAX)
 		return STORE_TOO_BIG;
+	if (rq->mode == STORE_STANDBY && r->result.len > STORE_STANDBY_MAX)
+		return STORE_OFFERED;
 	if (brief && r->result.len > BRIEF_MAX && !rq->query)
 		return STORE_OMITTED;
 	return STORE_OK;
@@ -73,7 +76,7 @@ static uint64_t durable_in_term(const struct rsm *r)
 static void queue_reply(struct rsm *r, const struct request *rq,
 			enum store_status status, uint64_t index, uint64_t hash)
 {
-	struct queued_reply head = { .to = rq->from, .query = rq->query };
+	struct queued_reply head = { .to = rq->from };
 	int position = roster_find(&r->disk.roster, r->name);
 	struct wbuf *b = &r->replies;
 	size_t start = b->len;
@@ -83,8 +86,13 @@ static void queue_reply(struct rsm *r, const struct request *rq,
 		status = result_status(r, rq);
 	has_text = status == STORE_REFUSED || status == STORE_WAIT;
 
+	if (!rq->mode)
+		head.query = rq->query;
 	put_bytes(b, &head, sizeof(head));
-	if (!rq->query) {
+	if (rq->mode) {
+		put_num(b, STORE_SINGLE, 1);
+		put_num(b, rq->query, 4);
+	} else if (!rq->query) {
 		put_num(b, STORE_RESULT, 1);
 		put_num(b, rq->attempt, 8);
 	}
@@ -99,6 +107,8 @@ static void queue_reply(struct rsm *r, const struct request *rq,
 	put_text(b, r->name);
 	if (status == STORE_OMITTED)
 		put_num(b, store_digest(r->result.data, r->result.len), 8);
+	if (status == STORE_OFFERED)
+		put_num(b, r->result.len, 4);
 	if (status == STORE_OK || status == STORE_REJECTED || has_text)
 		put_bytes(b, r->result.data, r->result.len);
 	if (b->failed)
@@ -157,13 +167,13 @@ static size_t send_reply(struct rsm *r, size_t at)
 
 	/* The replies to one node can share a packet. */
 	dest.more = queued_for(r, next, head.to.node);
+	dest.response = true;
 	dest.reply.id = head.query;
 	if (head.query && status >= STORE_WAIT)
 		dest.reply.reason = GROUP_REASON_DECLINED;
 
 	/* A client repeats its call if the reply cannot be sent. */
-	if (head.query || kit_backlog(r->sock, &head.to) < CLIENT_BACKLOG_MAX)
-		kit_send(r->sock, &dest, reply, head.len);
+	kit_send(r->sock, &dest, reply, head.len);
 	return next;
 }
 
@@ -287,6 +297,12 @@ static bool make_room_for_poll(struct rsm *r, const struct request *rq)
 		next = LIST_NEXT(poll, link);
 		if (!kit_addr_equal(poll->request.from, rq->from))
 			continue;
+
+		/* A repeated poll replaces the earlier one, so that its result is sent once. */
+		if (poll->request.seq == rq->seq) {
+			drop_poll(r, poll);
+			continue;
+		}
 
 		count++;
 		client_bytes += poll_cost(&poll->request);
@@ -642,5 +658,44 @@ int calls_receive(struct rsm *r, const struct kit_msg *msg)
 		return execute(r, &rq);
 
 	calls_decline(r, &rq);
+	return calls_flush_if_full(r);
+}
+
+/* Reply to a STORE_SURVEY or a STORE_SAMPLE, which is declined like a stale read. */
+static int reply_to_survey(struct rsm *r, struct request *rq)
+{
+	static const uint8_t zeros[STORE_SAMPLE_BYTES];
+
+	r->result.len = 0;
+	if (rq->mode == STORE_SAMPLE)
+		put_bytes(&r->result, zeros, sizeof(zeros));
+
+	rq->type = STORE_STALE;
+	if (can_execute(r, rq))
+		calls_reply(r, rq, STORE_OK, r->disk.index);
+	else
+		calls_decline(r, rq);
+	return calls_flush_if_full(r);
+}
+
+int calls_receive_single(struct rsm *r, const struct kit_msg *msg,
+			 struct rbuf b)
+{
+	struct request rq = { .from = msg->from };
+
+	rq.query = get_num(&b, 4);
+	rq.mode = get_num(&b, 1);
+	if (rq.mode == STORE_SURVEY || rq.mode == STORE_SAMPLE)
+		return reply_to_survey(r, &rq);
+	if (rq.mode != STORE_SOURCE && rq.mode != STORE_STANDBY)
+		return 0;
+
+	if (!parse_request(&rq, b) || is_unknown(r, &rq) ||
+	    !store_is_single(rq.type, rq.data))
+		calls_explain(r, &rq, STORE_REFUSED, MALFORMED);
+	else if (can_execute(r, &rq))
+		return execute(r, &rq);
+	else
+		calls_decline(r, &rq);
 	return calls_flush_if_full(r);
 }

@@ -495,6 +495,7 @@ struct peer {
  * struct request - a client's request, which is valid while the message is
  * @from: the client's address
  * @query: the id to reply with, or 0 if the sequencer has forwarded the request
+ * @mode: the enum store_mode of a STORE_SINGLE, whose id is then @query; otherwise 0
  * @type: enum store_message
  * @version: the oldest that can express the request
  * @flags: STORE_FLAGS
@@ -509,6 +510,7 @@ struct peer {
 struct request {
 	struct kit_addr from;
 	uint32_t query;
+	unsigned int mode;
 	unsigned int type;
 	struct store_version version;
 	unsigned int flags;
@@ -1110,6 +1112,9 @@ void ack_timer(struct kit_timer *timer);
 
 /* Execute, decline or sequence a client's query. */
 int calls_receive(struct rsm *r, const struct kit_msg *msg);
+/* Execute or decline a STORE_SINGLE. @b is what follows its first byte. */
+int calls_receive_single(struct rsm *r, const struct kit_msg *msg,
+			 struct rbuf b);
 /* Execute the request in @message, at its place in the stream. */
 int calls_execute(struct rsm *r, struct kit_addr from, uint32_t query,
 		  struct rbuf message);

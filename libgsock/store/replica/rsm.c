@@ -369,6 +369,10 @@ static void on_message(void *arg, const struct kit_msg *msg)
 		rsm_check(r, calls_receive(r, msg));
 		return;
 	}
+	if (type == STORE_SINGLE) {
+		rsm_check(r, calls_receive_single(r, msg, b));
+		return;
+	}
 	if (type == STORE_LOCATE) {
 		locate_take_question(r, msg->from, b);
 		return;

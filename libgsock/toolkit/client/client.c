@@ -698,9 +698,6 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 	struct gsock_client *c = arg;
 	struct call *call;
 
-	if (single_reply(c, msg))
-		return;
-
 	/* The attempt may have been abandoned. */
 	call = find_call(c, msg->reply.id);
 	if (!call)
@@ -754,7 +751,9 @@ static void client_message(void *arg, const struct kit_msg *msg)
 	unsigned int type = get_num(&b, 1);
 	struct gsock_client *c = arg;
 
-	if (type == STORE_RESULT)
+	if (type == STORE_SINGLE)
+		single_reply(c, msg->from, b);
+	else if (type == STORE_RESULT)
 		take_follower_reply(c, b);
 	else if (type == STORE_LOCATION && locate_take_location(c, b))
 		redirect_calls(c);
@@ -764,6 +763,15 @@ static void client_message(void *arg, const struct kit_msg *msg)
 static void client_connected(void *arg)
 {
 	locate_watch(arg);
+	single_connected(arg);
+}
+
+static void client_event(void *arg, const struct group_event *ev,
+			 const uint8_t *hint)
+{
+	if (ev->type == GROUP_EV_RESUMED &&
+	    ev->resumed == GROUP_RESUMED_REJOINED)
+		single_connected(arg);
 }
 
 /* ---- attempts ---- */
@@ -781,7 +789,7 @@ static void reschedule_attempts(struct gsock_client *c, int err)
 	struct call *call;
 
 	TAILQ_FOREACH(call, &c->calls, link) {
-		if (!call->attempt && !call->unrouted && !call->single.query)
+		if (!call->attempt && !call->unrouted && !call->single.active)
 			continue;
 		abandon_attempt(call);
 
@@ -824,6 +832,7 @@ static void client_closed(void *arg, int err)
 
 static const struct kit_sock_ops sock_ops = {
 	.connected = client_connected,
+	.event = client_event,
 	.message = client_message,
 	.reply = client_reply,
 	.closed = client_closed,
@@ -923,6 +932,7 @@ static void back_off(struct call *call)
 static void attempt(struct call *call)
 {
 	struct gsock_client *c = call->client;
+	struct rbuf command;
 	size_t len;
 
 	/* Only the store that a write names executes it, so that no other repeats it (N2). */
@@ -937,8 +947,8 @@ static void attempt(struct call *call)
 	forget_tallies(call);
 	c->attempt++;
 	len = put_head(call);
-	if (attempt_type(call) == STORE_STALE ||
-	    attempt_type(call) == STORE_POLL) {
+	command = rbuf_of(call->request.data + len, call->request.len - len);
+	if (store_is_single(attempt_type(call), command)) {
 		single_attempt(call);
 		return;
 	}
@@ -983,7 +993,7 @@ static void call_timer(struct kit_timer *timer)
 {
 	struct call *call = container_of(timer, struct call, timer);
 	struct gsock_client *c = call->client;
-	bool timed_out = call->attempt || call->unrouted || call->single.query;
+	bool timed_out = call->attempt || call->unrouted || call->single.active;
 	bool attempted = timed_out || call->attempts;
 	int err;
 

@@ -8,10 +8,10 @@
 /*
  * A flag of gsock_call_start(): a long poll. One serving replica gets the request in
  * rsm_ops.poll, and replies when it has a result. The client repeats the request every
- * few seconds, and when that replica fails; any replica may get the next one.
+ * few seconds, and may have other replicas hold it as well; see client/single.c.
  */
 #define KIT_CALL_POLL 0x100
-/* Outstanding polls of a client. Each occupies one of the socket's queries. */
+/* Outstanding polls of a client. Each costs the replicas memory and work. */
 #define KIT_POLLS_MAX 32
 /* A flag of gsock_call_start(): an operator's request; see enum store_admin. */
 #define KIT_CALL_ADMIN 0x200

@@ -55,6 +55,7 @@ enum store_message {
 	STORE_STALE,
 	STORE_POLL,
 	STORE_ADMIN,
+	STORE_SINGLE, /* no query: a request to one replica, or the reply; see enum store_mode */
 	STORE_LOCATE, /* no query: which replica is the sequencer? */
 	STORE_LOCATION, /* to a client: the reply to that */
 	STORE_RESULT, /* to a client: the reply of a follower to a call */
@@ -89,6 +90,22 @@ static inline struct kit_addr store_get_addr(struct rbuf *b)
 	return addr;
 }
 
+/* The largest result that a standby sends. */
+#define STORE_STANDBY_MAX 2048
+/* The size of the result of STORE_SAMPLE. */
+#define STORE_SAMPLE_BYTES (32 << 10)
+
+/*
+ * What a STORE_SINGLE asks for, after an id of 4 bytes that the reply repeats. A stale
+ * read, a poll or a request for the status follows the first two.
+ */
+enum store_mode {
+	STORE_SOURCE = 1, /* the result */
+	STORE_STANDBY, /* the result if it is small, or else STORE_OFFERED */
+	STORE_SURVEY, /* a reply without a result */
+	STORE_SAMPLE, /* a result of zeros, with which the client measures its link */
+};
+
 /* The flags of a request. */
 enum {
 	STORE_RETRY = 1, /* an earlier attempt may have been executed */
@@ -101,6 +118,7 @@ enum {
 enum store_status {
 	STORE_OK,
 	STORE_OMITTED, /* like STORE_OK, but with the result's store_digest() */
+	STORE_OFFERED, /* like STORE_OK, but with the size of the result in 4 bytes */
 	STORE_TOO_BIG, /* executed, but the result does not fit */
 	STORE_REJECTED, /* a vote that no attempt was executed; see enum store_rejection */
 	STORE_EXPIRED, /* the log no longer tells whether the call was executed */
@@ -138,6 +156,14 @@ enum store_admin {
 	STORE_QUOTA, /* the text is a number of bytes, or 0 for no quota */
 	STORE_SUBMIT, /* a command follows, which the sequencer passes to rsm_submit() */
 };
+
+/* Return whether any one replica can serve a request of @type with this @command. */
+static inline bool store_is_single(unsigned int type, struct rbuf command)
+{
+	if (type == STORE_ADMIN)
+		return command.len && *command.data == STORE_STATUS;
+	return type == STORE_STALE || type == STORE_POLL;
+}
 
 /**
  * struct store_group - how to address a store

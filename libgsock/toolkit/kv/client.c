@@ -293,7 +293,7 @@ static int page_failed(struct kv_call *call, int err)
 		return request_page(call);
 	}
 
-	/* A stale read must do without a majority, so try the other replicas in turn. */
+	/* A stale read must do without a majority, so wait for a replica that has the page. */
 	if (err == -ERANGE)
 		return err;
 	if (kit_now(loop) >= call->deadline)

@@ -44,6 +44,11 @@ static struct backlog_queue *new_queue(struct backlog *b,
 	return queue;
 }
 
+static bool is_reply(const struct kit_dest *dest)
+{
+	return dest->to && (dest->reply.id || dest->response);
+}
+
 static size_t cost_of(size_t len)
 {
 	return sizeof(struct backlog_msg) + len;
@@ -56,7 +61,7 @@ static void remove_msg(struct backlog *b, struct backlog_msg *msg)
 
 	TAILQ_REMOVE(&queue->msgs, msg, link);
 	queue->bytes -= cost_of(msg->len);
-	if (msg->dest.reply.id)
+	if (is_reply(&msg->dest))
 		queue->reply_bytes -= cost_of(msg->len);
 	free(msg);
 
@@ -95,7 +100,7 @@ static bool has_room(const struct backlog *b, const struct kit_dest *dest,
 		     size_t cost)
 {
 	/* A node can have many clients, so the limit of each would be no bound. */
-	if (dest->reply.id && dest->to &&
+	if (is_reply(dest) &&
 	    reply_bytes_of_node(b, dest->to->node) + cost > KIT_REPLIES_MAX)
 		return false;
 	return backlog_bytes(b, dest->to) + cost <= KIT_BACKLOG_MAX;
@@ -131,7 +136,7 @@ int backlog_add(struct backlog *b, const struct kit_dest *dest,
 
 	TAILQ_INSERT_TAIL(&queue->msgs, msg, link);
 	queue->bytes += cost_of(len);
-	if (dest->reply.id)
+	if (is_reply(dest))
 		queue->reply_bytes += cost_of(len);
 	return 0;
 }

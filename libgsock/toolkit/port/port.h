@@ -213,6 +213,7 @@ struct kit_sock_config {
  * @to: the destination of a unicast, or NULL
  * @any: send to any one member (GROUP_ADDR_ANY)
  * @more: another message to the same nodes follows at once; see MSG_MORE in group(7)
+ * @response: the unicast answers a request, and so counts against KIT_REPLIES_MAX
  * @order: GROUP_ORDER_*
  * @query: makes the message a query, if its id is not 0
  * @reply: makes the message a reply to @to, if its id is not 0
@@ -221,6 +222,7 @@ struct kit_dest {
 	const struct kit_addr *to;
 	bool any;
 	bool more;
+	bool response;
 	int order;
 	struct group_query query;
 	struct group_reply reply;
@@ -257,6 +259,11 @@ bool kit_cancel(struct kit_sock *sock, uint32_t id);
 bool kit_pending(struct kit_sock *sock);
 /* Stop the view callbacks, and have the kernel drop unread views. */
 void kit_ignore_views(struct kit_sock *sock);
+/*
+ * Get the addresses of up to @max members, in rank order, from the view that GROUP_VIEW
+ * shows. Return their number, which is 0 until the socket has joined or connected.
+ */
+int kit_members(struct kit_sock *sock, struct kit_addr *members, int max);
 /* Get the identity of a member of the last view, or of a client; see GROUP_IDENTITY. */
 int kit_identity(struct kit_sock *sock, struct kit_addr addr,
 		 struct group_identity *identity);

@@ -768,6 +768,25 @@ void kit_ignore_views(struct kit_sock *s)
 	gsock_set_events(s->watch.fd, NODE_EVENTS);
 }
 
+int kit_members(struct kit_sock *s, struct kit_addr *members, int max)
+{
+	struct group_member *list;
+	struct group_view view;
+	int n, i;
+
+	if (!s->trusted)
+		return 0;
+	list = calloc(max, sizeof(*list));
+	if (!list)
+		return 0;
+
+	n = gsock_get_view(s->watch.fd, &view, sizeof(view), list, max);
+	for (i = 0; i < n; i++)
+		members[i] = kit_addr_of(&list[i]);
+	free(list);
+	return MAX(n, 0);
+}
+
 int kit_identity(struct kit_sock *s, struct kit_addr addr,
 		 struct group_identity *identity)
 {

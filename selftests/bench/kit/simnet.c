@@ -562,6 +562,20 @@ void kit_ignore_views(struct kit_sock *s)
 	s->no_views = true;
 }
 
+size_t kit_backlog(struct kit_sock *s, const struct kit_addr *to)
+{
+	return 0;
+}
+
+int kit_members(struct kit_sock *s, struct kit_addr *members, int max)
+{
+	int n;
+
+	for (n = 0; s->attached && n < max && (size_t)n < s->group->n_members; n++)
+		members[n] = s->group->members[n]->addr;
+	return n;
+}
+
 int kit_identity(struct kit_sock *s, struct kit_addr addr,
 		 struct group_identity *identity)
 {

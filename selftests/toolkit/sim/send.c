@@ -54,6 +54,8 @@ bool send_blocked(struct kit_sock *s, const struct kit_dest *dest)
 		return true;
 	if (dest->order == GROUP_ORDER_LOSSY || dest->reply.reason)
 		return false;
+	if (sim->blocks && sim->blocks(&s->proc->pub, dest))
+		return true;
 	if (dest->to && is_congested(s, *dest->to))
 		return true;
 	for (int i = 0; i < view->n; i++) {

@@ -415,6 +415,17 @@ void kit_close(struct kit_sock *s)
 	sock_close(s, GROUP_REASON_LEAVE);
 }
 
+int kit_members(struct kit_sock *s, struct kit_addr *members, int max)
+{
+	const struct view *view = s->config.client ? s->view : s->read_view;
+	int n;
+
+	sock_check(s);
+	for (n = 0; view && n < MIN(view->n, max); n++)
+		members[n] = view->members[n]->addr;
+	return n;
+}
+
 int kit_identity(struct kit_sock *s, struct kit_addr addr,
 		 struct group_identity *identity)
 {
