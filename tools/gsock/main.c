@@ -16,6 +16,7 @@
 #include <unistd.h>
 #include "cmd.h"
 #include "help.h"
+#include "init.h"
 
 /* A group's mode permits reading and writing, at least to its owner. */
 #define MODE_MIN 0600UL
@@ -299,6 +300,7 @@ int main(int argc, char **argv)
 
 	if (!argc)
 		return EXIT_USAGE;
+	end_on_signals_as_init();
 	if (!reserve_standard_streams())
 		return EXIT_REFUSED;
 	/* Statistics take a mutex for each allocation, and nothing reads them. */

@@ -7,6 +7,7 @@
 #include "help.h"
 #include "config/parse.h"
 #include "config/transaction.h"
+#include "init.h"
 
 /* An unknown noun within this edit distance of "status" is taken for a typo. */
 #define TYPO_DISTANCE 2
@@ -186,6 +187,7 @@ int main(int argc, char **argv)
 
 	if (!argc)
 		return EXIT_USAGE;
+	end_on_signals_as_init();
 
 	cmdline_parse(&line, &gsockctl, argc - 1, argv + 1);
 	cmd = (struct cmd){
