@@ -27,7 +27,7 @@ PROCESSORS = len(os.sched_getaffinity(0))
 TESTS_PER_GUEST = 15
 BUILD_LIMIT = 7200
 # Lists of what a guest contains. A shared guest gets what any of its tests asks for.
-CONTENTS = ('VMPROGRAMS', 'VMFILES', 'VMPYTHON')
+CONTENTS = ('VMPROGRAMS', 'VMFILES', 'VMMODULES', 'VMPYTHON')
 
 # The exit status with which a kselftest skips itself.
 KSFT_SKIP = 4

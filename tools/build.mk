@@ -21,7 +21,7 @@ $(foreach dir,tools examples,$(eval $(call compile_rule,$(B)/obj/$(dir), \
 	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(LIB_INC) -Itools/common -Itools/gsockctl \
 	$$(JSON_CFLAGS) $$(version_flag),$(B)/deps-build.stamp)))
 $(eval $(call compile_rule,$(B)/obj/gsock,$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(KIT_CFLAGS) \
-	-Itools/common -Itools/gsock $$(JSON_CFLAGS) $$(version_flag),$(B)/deps-build.stamp))
+	-Itools/common -Itools/gsock $$(JSON_CFLAGS) $$(NL_CFLAGS) $$(version_flag),$(B)/deps-build.stamp))
 
 # These print the release.
 version_obj := $(B)/obj/tools/tools/gsockctl/main.o $(B)/obj/gsock/tools/gsock/main.o

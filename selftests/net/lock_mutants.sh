@@ -9,9 +9,12 @@ mutants=/root/lock-mutants
 
 # run REGEX [DIRECTORY]: run these checks with the gsock in DIRECTORY.
 run() {
-	local script=test_kit_lock.sh
-	[ "$1" != service ] || script=test_kit_service.sh
-	ONLY=$1 PATH=${2:+$2:}$PATH bash "$(dirname "$0")/$script" </dev/null
+	local script=lock only=$1
+	case $1 in
+	service) script=service ;;
+	*:*) script=${1%%:*} only=${1#*:} ;;
+	esac
+	ONLY=$only PATH=${2:+$2:}$PATH bash "$(dirname "$0")/test_kit_$script.sh" </dev/null
 }
 caught() { run "$1" && run "$1" "$mutants/$2" | grep '^not ok'; }
 while read -r name regex; do

@@ -303,7 +303,7 @@ holding() {
 		kv_gives 3 'no key' get h || return
 	start h hold --ttl 2s h v -- sleep 100
 	wait_for 10 kv get h && read -r _ _ _ id _ < <(kv get -l h) && kv lease revoke "$id" &&
-		ends_with h 3
+		ends_with h 75
 }
 
 files_are() { [ "$(cd $T/m && echo *)" = "$1" ]; }

@@ -77,7 +77,7 @@ statuses() {
 		exits 137 lock 1 a -- sh -c 'kill -9 $$' && exits 69 lock 1 a -- /missing &&
 		exits 2 lock 1 a a -- true && exits 2 lock 1 a -s -- true &&
 		exits 2 lock 1 -c 0 a -- true && exits 2 lock 1 '' -- true &&
-		exits 2 lock 1 --value 'a b' a -- true && exits 2 lock 1 --grace 1 a -- true
+		exits 2 lock 1 --value 'a b' a -- true
 }
 try 'the exit status is that of the command, or names the failure' statuses
 
@@ -155,7 +155,7 @@ try 'five philosophers all eat, and lose no update' philosophers
 daemons() {
 	clear && start a 1 d -- sh -c 'setsid bash writer &' && wait_for 5 holders 1 &&
 		exits 1 lock 2 -n d -- true && clear &&
-		exits 3 lock 1 d -- sh -c 'setsid bash writer & until [ -s spans ]; do usleep 9000; done; exit 3' &&
+		exits 3 lock 1 --grace 0.2 d -- sh -c 'setsid bash writer & until [ -s spans ]; do usleep 9000; done; exit 3' &&
 		no_writers && [ -s warned ]
 }
 try 'a daemon keeps the lock, unless the command has failed' daemons
@@ -195,7 +195,8 @@ kill_at_terminal() {
 }
 try 'the same if gsock shares a process group with the command' kill_at_terminal
 kill_command() {
-	two_in_line escaped && kill -9 "$(child "$(supervisor a)")" && passed 2 && ends a 137
+	two_in_line escaped --grace 0.2 && kill -9 "$(child "$(supervisor a)")" && passed 2 &&
+		ends a 137
 }
 try 'kill -9 of the command' kill_command
 # Stopping both first keeps either from reacting to the death of the other.

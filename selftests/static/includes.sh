@@ -73,8 +73,10 @@ for f in uapi/linux/*.h; do
 done
 forbid 'user space includes nothing of kmod' \
 	'#include .*(kmod|engine|gpe)' "${outside[@]}"
+# address.c uses rtnetlink, for which the library has nothing.
+mapfile -t others < <(printf '%s\n' "${commands[@]}" | grep -vx tools/gsock/address.c)
 forbid 'the tools use netlink only through the library' \
-	'#include <netlink/' "${commands[@]}"
+	'#include <netlink/' "${others[@]}"
 forbid 'nothing includes the selftests' '#include .*selftests' \
 	"${glue[@]}" "${outside[@]}"
 [ $bad = 0 ] && echo 'includes: ok'

@@ -18,7 +18,6 @@ extern "C" {
 /* The times of a request that states none; see struct gsock_lock_spec. */
 #define GSOCK_LOCK_TOLERANCE_MS 1000
 #define GSOCK_LOCK_STOP_MS 200
-#define GSOCK_LOCK_GRACE_MS GSOCK_LOCK_STOP_MS
 
 /* gsock_lock_spec.flags: SIGKILL ends a process that keeps a lost lock past its stop time. */
 #define GSOCK_LOCK_KILL 1

@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sysexits.h>
 #include <unistd.h>
+#include "job.h"
 #include "kv.h"
 #include "shard/map.h"
 #include "shards.h"
@@ -47,6 +49,10 @@ void kv_exit_on_error(const struct cmd *cmd, int err)
 			  gsock_loop_error(cmd->loop));
 	else
 		cmd_failed(cmd);
+
+	/* All verbs that run a command have the statuses of gsock-lock(1). */
+	if (verb_takes_command(cmd->verb) && err != -EINVAL)
+		exit(EX_OSERR);
 	exit(exit_status_of(err));
 }
 
@@ -105,7 +111,7 @@ static struct gsock_kv_result *transact(struct cmd *cmd, struct gsock_kv *kv,
 
 	err = gsock_kv_txn(kv, ops, count, flags, timeout(cmd), &result);
 	for (i = 0; err && i < count; i++)
-		if (is_write(&ops[i]))
+		if (is_write(&ops[i]) && !verb_takes_command(cmd->verb))
 			check_outcome(cmd, err);
 
 	kv_exit_on_error(cmd, err);
@@ -195,15 +201,21 @@ struct gsock_kv_result *kv_run_op(struct cmd *cmd, struct gsock_kv *kv,
 	exit(report_condition(cmd, &op, r));
 }
 
-int kv_step(struct cmd *cmd, struct gsock_kv *kv)
+void kv_report_trouble(const struct cmd *cmd, struct gsock_kv *kv)
 {
 	static char last[KIT_ERROR_MAX];
-	int sig = cmd_step(cmd, -1);
 	const char *errmsg = gsock_kv_errmsg(kv);
 
 	if (*errmsg && strncmp(errmsg, last, sizeof(last) - 1))
 		cmd_error(cmd, 0, "%s", errmsg);
 	snprintf(last, sizeof(last), "%s", errmsg);
+}
+
+int kv_step(struct cmd *cmd, struct gsock_kv *kv)
+{
+	int sig = cmd_step(cmd, -1);
+
+	kv_report_trouble(cmd, kv);
 	return sig;
 }
 
@@ -484,6 +496,7 @@ static const struct opt lease_opts[] = {
 static const struct opt hold_opts[] = {
 	IF_MOD, IF_CREATE, IF_VERSION,
 	{ "ttl", 0, "TIME", "how long the key outlives a crash (10s)" },
+	JOB_GRACE_OPT,
 	ESCAPES, TIMEOUT, {}
 };
 static const struct opt mirror_opts[] = {

@@ -31,6 +31,8 @@ struct gsock_kv_result *kv_run_op(struct cmd *cmd, struct gsock_kv *kv,
 				  struct gsock_kv_op op);
 /* Like cmd_step() without a timeout, but report on standard error what @kv waits for. */
 int kv_step(struct cmd *cmd, struct gsock_kv *kv);
+/* Print why the client is retrying, unless that is what was printed last. */
+void kv_report_trouble(const struct cmd *cmd, struct gsock_kv *kv);
 
 /* ---- kv_text.c ---- */
 

@@ -2,12 +2,11 @@
 /* gsock kv lease and gsock kv hold: grant, renew and revoke leases. */
 #include <errno.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
+#include <sysexits.h>
+#include "job.h"
 #include "kv.h"
 
 #define HOLD_TTL_MS 10000
@@ -224,40 +223,21 @@ int kv_verb_lease(struct cmd *cmd)
 	return cmd_error(cmd, EXIT_USAGE, "expected %s", cmd->verb->syntax);
 }
 
-/* Run the command, and end it if the lease ends. Return its exit status. */
-static int supervise(struct keeper *k)
+/* Run the job, and end it if the lease ends. Return whether that has happened. */
+static bool run_job(struct job *job, struct keeper *k)
 {
-	struct cmd *cmd = k->cmd;
 	bool lost = false;
-	pid_t pid = fork();
-	int status, sig;
-	sigset_t none;
 
-	if (pid < 0)
-		return cmd_error(cmd, EXIT_REFUSED, "cannot fork: %m");
-	if (!pid) {
-		sigemptyset(&none);
-		sigprocmask(SIG_SETMASK, &none, NULL);
-		execvp(cmd->command[0], cmd->command);
-		_exit(cmd_error(cmd, errno == ENOENT ? 127 : 126,
-				"cannot run '%s': %m", cmd->command[0]));
-	}
-
-	/* Pass signals on to the command, and terminate it once if the lease is lost. */
-	while (waitpid(pid, &status, WNOHANG) != pid) {
-		sig = kv_step(cmd, k->kv);
-		if (sig && sig != SIGCHLD)
-			kill(pid, sig);
+	job_start(job, NULL);
+	while (job_step(job, -1)) {
+		kv_report_trouble(k->cmd, k->kv);
 		if (k->error && !lost) {
 			lost = true;
-			cmd_failed(cmd);
-			kill(pid, SIGTERM);
+			cmd_failed(k->cmd);
+			job_stop(job, JOB_LOST, JOB_NO_DEADLINE);
 		}
 	}
-
-	if (lost)
-		return EXIT_NO;
-	return shell_status(status);
+	return lost;
 }
 
 int kv_verb_hold(struct cmd *cmd)
@@ -265,7 +245,10 @@ int kv_verb_hold(struct cmd *cmd)
 	struct gsock_kv_op op = kv_key_op(cmd, GSOCK_KV_PUT);
 	struct kv_bytes value = kv_argument(cmd, cmd->argv[1]);
 	struct keeper k = { cmd, kv_open(cmd) };
-	int status;
+	struct job job;
+	bool lost;
+
+	job_init(&job, cmd, 0);
 
 	op.value = value.data;
 	op.len = value.len;
@@ -273,13 +256,7 @@ int kv_verb_hold(struct cmd *cmd)
 		op.num = HOLD_TTL_MS;
 	keep(&k, kv_run_op(cmd, k.kv, op));
 
-	/* An ignored SIGCHLD is inherited, and would discard the exit status. */
-	signal(SIGCHLD, SIG_DFL);
-	cmd_catch(cmd, SIGCHLD);
-	cmd_catch(cmd, SIGHUP);
-	cmd_catch(cmd, SIGINT);
-	cmd_catch(cmd, SIGTERM);
-	status = supervise(&k);
+	lost = run_job(&job, &k);
 
 	kit_timer_stop(cmd->loop, &k.timer);
 	gsock_kv_cancel(k.kv, &k);
@@ -287,5 +264,5 @@ int kv_verb_hold(struct cmd *cmd)
 	/* If this fails, the lease still ends by itself. */
 	k.renew.type = GSOCK_KV_REVOKE;
 	gsock_kv_txn(k.kv, &k.renew, 1, 0, REVOKE_TIMEOUT_MS, NULL);
-	return status;
+	return lost ? EX_TEMPFAIL : job_status(&job);
 }

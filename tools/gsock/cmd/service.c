@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sysexits.h>
 #include <gsock/service.h>
+#include "health.h"
 #include "job.h"
 #include "listing.h"
 
@@ -21,11 +22,6 @@
 #define CLUSTER_MS 10000
 /* How often find looks at the clock meanwhile. */
 #define POLL_MS 100
-/* The time from SIGTERM to SIGKILL for what is left of a job. */
-#define GRACE_MS 5000
-#define TTL_DEFAULT_MS 10000
-/* The script of --check is started this many times per TTL. */
-#define CHECKS_PER_TTL 3
 
 /* Return the arguments after the name as lines. The library validates them. */
 static char *join_attrs(const struct cmd *cmd)
@@ -41,85 +37,45 @@ static char *join_attrs(const struct cmd *cmd)
 	return check_alloc(text);
 }
 
-/**
- * struct health_check - the script of --check, which runs as the helper of the job
- * @script: the shell command, or NULL
- * @ttl_ms: how long a success lasts, which is also the time limit of a run
- * @group: the process group of the current run, or 0 between runs
- * @started: when that run was started
- * @due: when to kill the current run, or to start the next
- */
-struct health_check {
-	const char *script;
-	int ttl_ms;
-	pid_t group;
-	uint64_t started;
-	uint64_t due;
-};
-
-/* Finish, kill or start a run as needed. Return the milliseconds until the next call. */
-static int check_step(struct health_check *check, struct job *job,
-		      struct gsock_service *service)
+/* Run the job and its checks, and free @service. Return 0, or the error of the service. */
+static int run_job(struct job *job, struct gsock_service *service,
+		   struct health *health)
 {
-	char *argv[] = { "/bin/sh", "-c", (char *)check->script, NULL };
-	uint64_t now = kit_now(job->cmd->loop);
-	bool has_ended = check->group && !job->helper;
-	bool is_overdue = check->group && now >= check->due;
+	int timeout_ms, err;
+	bool running;
 
-	if (has_ended) {
-		/* The script may have left processes behind. */
-		kill(-check->group, SIGKILL);
-		if (job->helper_ok)
-			gsock_service_renew(service);
-		check->group = 0;
-		check->due = check->started + check->ttl_ms / CHECKS_PER_TTL;
-	} else if (is_overdue) {
-		/* The run ends when job_step() has reaped it. */
-		kill(-check->group, SIGKILL);
-		check->due = now + check->ttl_ms;
-	}
-
-	if (!check->group && now >= check->due) {
-		job_start_helper(job, argv);
-		check->group = job->helper;
-		check->started = now;
-		check->due = now + check->ttl_ms;
-	}
-
-	return check->due - now;
-}
-
-/* Run the job and its checks, until the job ends or the service fails. */
-static void run_job(struct job *job, struct gsock_service *service,
-		    struct health_check *check)
-{
-	int timeout_ms = -1;
-
-	job_start(job, NULL, 0);
+	job_start(job, NULL);
 	do {
-		if (check->script)
-			timeout_ms = check_step(check, job, service);
-	} while (job_step(job, timeout_ms) && !gsock_service_state(service));
+		if (health_step(health, job, &timeout_ms) == HEALTH_PASSED)
+			gsock_service_renew(service);
+		running = job_step(job, timeout_ms);
+		err = gsock_service_state(service);
+	} while (running && !err && !job_reason(job));
 
-	if (check->group)
-		kill(-check->group, SIGKILL);
+	if (err) {
+		cmd_failed(job->cmd);
+		job_stop(job, JOB_LOST, JOB_NO_DEADLINE);
+	}
+
+	/* Withdraw the instance now, so that nobody finds it during the grace time. */
+	gsock_service_free(service);
+	job_end_helper(job);
+	while (running)
+		running = job_step(job, -1);
+	return err;
 }
 
 static int service_add(struct cmd *cmd)
 {
-	struct health_check check = { .script = cmd_opt(cmd, "check") };
 	struct gsock_service *service;
+	struct health health;
 	struct job job;
 	int err;
 
-	check.ttl_ms = cmd_time(cmd, "ttl", check.script ? TTL_DEFAULT_MS : 0);
-	if ((check.script && !check.ttl_ms) || (!check.script && check.ttl_ms))
-		return cmd_error(cmd, EXIT_USAGE,
-				 "--ttl needs --check, and must not be 0");
-
-	job_init(&job, cmd, GRACE_MS);
+	health_init(&health, cmd);
+	job_init(&job, cmd, 0);
 	err = gsock_service_add(cmd->loop, cmd->argv[0], join_attrs(cmd),
-				check.ttl_ms, NULL, NULL, &service);
+				health.ttl_ms, NULL, NULL, &service);
 	if (err)
 		return cmd_failed_with(cmd, err);
 
@@ -130,17 +86,8 @@ static int service_add(struct cmd *cmd)
 		return EX_OSERR;
 	}
 
-	run_job(&job, service, &check);
-
-	/* Withdraw the instance first, so that nobody finds it during the grace time. */
-	err = gsock_service_state(service);
-	gsock_service_free(service);
-	job_end(&job);
-
-	if (err) {
-		cmd_failed(cmd);
+	if (run_job(&job, service, &health))
 		return EX_TEMPFAIL;
-	}
 	return job_status(&job);
 }
 
@@ -253,6 +200,7 @@ static int service_find(struct cmd *cmd)
 static const struct opt add_opts[] = {
 	{ "check", 0, "SCRIPT", "list the instance only while this succeeds" },
 	{ "ttl", 0, "TIME", "how long a successful check lasts (10s)" },
+	JOB_GRACE_OPT,
 	{}
 };
 

@@ -1,0 +1,190 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# What gsock lock has for failover: the health check, the release command, floating
+# addresses and the watchdog. ../packaging/failover.sh tests the systemd unit.
+# check: VMMODULES=softdog
+# shellcheck disable=SC2016 # The commands under the locks expand their own variables.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/lib.sh"
+dir=$(mktemp -d)
+cd "$dir" || exit
+explain() { tail -n 8 ./*.out log; }
+# ONLY=REGEX selects checks by their functions; see lock_mutants.txt.
+try() { ! [[ $2 =~ ${ONLY-} ]] || check "$@"; }
+
+lock() { on "$1" gsock lock "${@:2}"; }
+# start NAME NODE ARGUMENT...: run gsock lock in the background, in a session of its own.
+start() {
+	NAME=$1 setsid /bin/nsenter "-n/run/netns/n$2" gsock lock "${@:3}" >"$1.out" 2>&1 &
+	pid[$1]=$!
+}
+supervisor() { awk '{ print $1 }' "/proc/${pid[$1]}/task/${pid[$1]}/children"; }
+ends() { wait_for 15 gone "${pid[$1]}" && exits "$2" wait "${pid[$1]}"; }
+queue() { [ "$(lock 3 show "$current" | awk '{ printf "%s ", $1 }')" = "$1 " ]; }
+heal() { link_heal "$1" && wait_for 40 all_in_view 3 1 2 3; }
+
+# The commands of all holders write to one log.
+serve=(sh -c 'echo "$NAME starts" >>log; exec sleep 1000')
+release=(--on-release 'sleep 0.5; echo "$NAME $GSOCK_REASON" >>log')
+log_is() { [ "$(tr '\n' , <log)" = "$1," ]; }
+logs() { wait_for 20 log_is "$1"; }
+
+# fresh: end all holders, and choose a lock for which nobody has to wait.
+locks=0
+fresh() {
+	local p
+	for p in "${pid[@]}"; do kill "$p" && wait_for 5 gone "$p"; done 2>/dev/null
+	kill_bg "${!pid[@]}" 2>/dev/null
+	current=lock$((++locks))
+	rm -f ./*.out && : >log
+}
+# two_in_line OPTION...: "a" on node 1 holds the lock, and "b" on node 2 waits.
+two_in_line() {
+	fresh && start a 1 "$@" "$current" -- "${serve[@]}" && logs 'a starts' &&
+		start b 2 "$@" "$current" -- "${serve[@]}" && wait_for 5 queue 'holds waits'
+}
+
+# The events after which "a" no longer holds the lock.
+terminate() { kill "${pid[a]}"; }
+kill_front() { kill -9 "${pid[a]}"; }
+kill_supervisor() { kill -9 "$(supervisor a)"; }
+# Stopping both first keeps either from reacting to the death of the other.
+kill_both() {
+	local both
+	both=("$(supervisor a)" "${pid[a]}") && kill -STOP "${both[@]}" && kill -9 "${both[@]}"
+}
+break_lock() { lock 3 break "$current"; }
+cut() { link_cut 1; }
+
+check 'three nodes form a cluster' nodes_up 3
+
+bad_options() {
+	exits 2 lock 1 --ttl 1 a -- true && exits 2 lock 1 --stop-time 0 a -- true &&
+		says 2 'at least 5 s' lock 1 --stop-time 4 --address 10.0.0.100 a -- true &&
+		says 2 exclusive lock 1 --address 10.0.0.100 -s a -- true &&
+		exits 2 lock 1 --address 10.0.0.100/33 a -- true &&
+		exits 2 lock 1 --address ff02::1 a -- true && exits 2 lock 1 --address '' a -- true &&
+		says 71 'already' lock 1 --address 10.0.0.1 a -- true &&
+		says 71 'no interface is in' lock 1 --address 10.9.0.1 a -- true &&
+		says 71 'no such interface' lock 1 --address 10.0.0.100%eth9 a -- true &&
+		says 71 'as root' on 1 /bin/nsenter -S 1000 -G 1000 gsock lock --address fd00::100 a -- true &&
+		says 71 'not listed' lock 1 --watchdog /dev/null a -- true
+}
+try 'options that cannot work are refused before the lock is requested' bad_options
+
+# ---- the release command ----
+
+# released EVENT REASON
+released() {
+	two_in_line "${release[@]}" && "$1" && logs "a starts,a $2,b starts" && heal 1
+}
+try 'the release command precedes the next holder after SIGTERM' released terminate stopped
+try '... after kill -9 of gsock' released kill_front killed
+try '... of its supervisor' released kill_supervisor killed
+try '... of both' released kill_both killed
+try '... after a break' released break_lock lost
+try '... and after a cut' released cut lost
+
+own_end() {
+	fresh && NAME=a exits 3 lock 1 "${release[@]}" "$current" -- sh -c 'exit 3' &&
+		NAME=b exits 69 lock 1 -n "${release[@]}" "$current" -- /missing &&
+		log_is 'a exited,b exited'
+}
+try 'it also runs when the command ends by itself' own_end
+
+stubborn() {
+	local serve=(sh -c 'trap "" TERM; echo "$NAME starts" >>log; exec sleep 1000')
+	two_in_line --stop-time 2 "${release[@]}" && kill -STOP "${pid[a]}" && cut &&
+		logs 'a starts,a lost,b starts' && ends a 75 && kill_bg b && heal 1
+}
+try 'a command that ignores SIGTERM leaves it half of the stop time' stubborn
+
+failed_release() {
+	fresh && exits 70 lock 1 --stop-time 20 --on-release false "$current" -- true &&
+		no lock 2 -w 1 "$current" -- true &&
+		fresh && exits 70 lock 1 --stop-time 0.3 --on-release 'sleep 1000' "$current" -- true
+}
+try 'if it fails or hangs, the next holder waits for the stop time' failed_release
+
+# ---- the health check ----
+
+unhealthy() {
+	echo true | tee a.health >b.health
+	two_in_line --stand-by --ttl 1 --check '. "./$NAME.health"' "${release[@]}" &&
+		pause 2 && log_is 'a starts' && echo 'sleep 1000' >a.health &&
+		logs 'a starts,a unhealthy,b starts' && wait_for 10 queue 'holds waits' &&
+		echo true >a.health && echo false >b.health &&
+		logs 'a starts,a unhealthy,b starts,b unhealthy,a starts' &&
+		fresh && says 75 'no check has' lock 1 --ttl 0.3 --check false "$current" -- sleep 1000
+}
+try 'a check that hangs or fails passes the lock on' unhealthy
+
+# ---- floating addresses ----
+
+floating=(--address 10.0.0.100 --address fd00::100/64)
+count() { ip -n "n$1" addr show | grep -cE ' (10.0.0.100|fd00::100)/'; }
+has() { [ "$(count "$1")" = 2 ]; }
+lacks() { [ "$(count "$1")" = 0 ]; }
+mac() { ip -n "n$1" link show eth0 | awk '/ether/ { print $2 }'; }
+# Node 3 is a client. It sends nothing while its cache is examined.
+reaches() { on 3 ping -c 1 10.0.0.100 && on 3 ping -c 1 fd00::100; }
+cached() { [ "$(ip -n n3 neigh show | grep -E '^(10.0.0|fd00:)[.:]100 ' | grep -c "$(mac "$1")")" = 2 ]; }
+
+# follows EVENT: the addresses have left node 1 by the time that node 2 has one. They can
+# only return with the lock, so no overlap escapes this order of looking.
+moved() { ! lacks 2; }
+follows() {
+	two_in_line "${floating[@]}" && has 1 && lacks 2 && wait_for 5 cached_or_reached 1 &&
+		"$1" && poll=0.02 wait_for 20 moved && lacks 1 && logs 'a starts,b starts' &&
+		has 2 && wait_for 3 cached 2 && reaches && heal 1
+}
+cached_or_reached() { reaches && cached "$1"; }
+try 'both addresses follow the lock, and are announced, after SIGTERM' follows terminate
+try '... after kill -9 of all processes of gsock' follows kill_both
+try '... and after a cut' follows cut
+
+renewed() {
+	two_in_line "${floating[@]}" && pause 8 && has 1 && log_is 'a starts' &&
+		ip -n n1 addr del 10.0.0.100/32 dev eth0 && wait_for 5 has 1 &&
+		fresh && lacks 1 && lacks 2 && ip -n n1 -6 route | grep '^fd00::/64' | grep -v expires
+}
+try "they are renewed, and leave the host's own routes alone" renewed
+
+# The cluster does not use the device of the address.
+no_carrier() {
+	local n
+	for n in 1 2; do
+		ip -n "n$n" link add lan type veth peer name switch &&
+			ip -n "n$n" link set lan up && ip -n "n$n" link set switch up || return
+	done
+	two_in_line --stand-by --address 10.1.0.100/24%lan && ip -n n1 route | grep '^10.1.0.0/24' &&
+		ip -n n1 link set switch down && logs 'a starts,b starts' &&
+		grep 'cannot serve' a.out && ! ip -n n1 addr show | grep 10.1.0.100
+}
+try 'a holder whose link fails gives the lock up' no_carrier
+
+# ---- the watchdog ----
+
+# With soft_noboot, the driver only logs that it would reset the machine.
+resets() { [ "$(dmesg | grep -c 'Triggered - Reboot ignored')" = "$1" ]; }
+armed() { grep -qx active /sys/class/watchdog/watchdog0/state; }
+watched() {
+	fresh && start a 1 --watchdog /dev/watchdog "$current" -- "${serve[@]}" && logs 'a starts' &&
+		armed && start b 2 "$current" -- "${serve[@]}" && wait_for 5 queue 'holds waits'
+}
+# spared EVENT
+spared() { watched && pause 5 && "$1" && logs 'a starts,b starts' && ! armed && resets 0 && heal 1; }
+watchdog() {
+	rmmod softdog && insmod "$(find /lib/modules -name softdog.ko)" soft_noboot=1 &&
+		spared terminate && spared kill_front && spared cut &&
+		watched && kill_both && logs 'a starts,b starts' && resets 1 &&
+		lock 1 --watchdog /dev/watchdog0 other -- true && ! armed
+}
+title='the watchdog resets a host only if gsock cannot clean up, and before the next holder starts'
+if in_guest && [ -d /sys/module/softdog ]; then try "$title" watchdog; else skip "$title" 'needs softdog in a guest'; fi
+
+fresh
+cd / && rm -r "$dir"
+nodes_down
+finish
