@@ -98,6 +98,7 @@ packages-check-distros := chroot
 packages-check-dkms := chroot
 packages-check-deb := lint
 packages-check-machines := machines
+packages-check-failover := machines
 packages-machines := machines
 packages-deb := deb
 packages-html := html

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests. suite.py lists them; kmod/docs/testing.rst explains them.
 .PHONY: quick check check-all check-list check-long check-debug check-dkms check-deb \
-	check-distros check-machines machines static layers model
+	check-distros check-machines check-failover machines static layers model
 
 test_deps := $(B)/deps-test.stamp
 guest_deps := $(B)/deps-guest.stamp
@@ -50,6 +50,8 @@ machines: deb $(B)/deps-machines.stamp ### a disk image with the packages, for Q
 	@selftests/packaging/machines.sh update
 check-machines: machines ### run a cluster under systemd on three machines, and reboot them
 	@selftests/packaging/reboot.sh
+check-failover: machines ### fail nginx over between three machines, and measure the outages
+	@selftests/packaging/failover.sh
 
 static: $(B)/linux/stamp ### checkpatch, shellcheck and the other source checks
 	@selftests/static/style.sh

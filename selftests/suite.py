@@ -265,6 +265,7 @@ def host_tests():
         make('distros', 'check-distros', '', limit=14400),
         make('deb', 'check-deb', 'deb', limit=3600),
         make('machines', 'check-machines', 'deb', limit=3600, realtime=True),
+        make('failover', 'check-failover', 'deb', limit=3600, realtime=True),
     ])
 
 

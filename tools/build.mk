@@ -53,7 +53,9 @@ install-tools: tools
 	install -D -t $(dest)/share/gsock/bpftrace tools/bpftrace/*.bt
 ifeq ($(private_install),)
 	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/*.{service,timer}
-	mkdir -p $(DESTDIR)/etc/gsock
+	install -D -t $(dest)/bin tools/failover/gsock-failover
+	install -D -t $(dest)/lib/systemd/system-generators tools/failover/gsock-failover-generator
+	mkdir -p $(DESTDIR)/etc/gsock/failover
 	install -d -m 700 $(DESTDIR)/etc/gsock/keys
 	[ -e $(DESTDIR)/etc/modprobe.d/gsock.conf ] || \
 		install -D -m 644 tools/packaging/modprobe.conf $(DESTDIR)/etc/modprobe.d/gsock.conf

@@ -37,7 +37,8 @@ installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	include/gsock/channel.h share/man/man1/gsock-channel.1 share/gsock/flow/atomic.flow \
 	share/bash-completion/completions/gsock{,ctl} share/doc/gsock/admin-guide.rst \
 	share/gsock/alerts.yml lib/systemd/system/gsock-{metrics,store-metrics@}.{service,timer} \
-	lib/systemd/system/gsock{,-epoch,-retry,-store@,-register@}.service)
+	lib/systemd/system/gsock{,-epoch,-retry,-store@,-register@,-failover@}.service \
+	bin/gsock-failover lib/systemd/system-generators/gsock-failover-generator)
 all_installed() {
 	local f status=0
 	for f in "${installed[@]}"; do
@@ -89,10 +90,10 @@ unit() {
 	printf '[Unit]\nDescription=x\n' | tee "$sys"/{sysinit,basic}.target \
 		"$sys"/{shutdown,network-online}.target >/dev/null
 	cp "$to"/usr/lib/systemd/system/gsock* "$sys"
-	cp "$to"/usr/bin/gsock{,ctl} "$to.systemd/usr/bin"
+	cp "$to"/usr/bin/gsock{,ctl,-failover} "$to.systemd/usr/bin"
 	cp "$(type -P true)" "$to.systemd/usr/bin/modprobe"
 	! systemd-analyze verify --man=no --root="$to.systemd" \
-		gsock{,-epoch,-retry,-store@conf,-register@routes}.service \
+		gsock{,-epoch,-retry,-store@conf,-register@routes,-failover@web}.service \
 		gsock-{metrics,store-metrics@conf}.{service,timer} 2>&1 |
 		grep -E 'gsock.*[.](service|timer)'
 }

@@ -44,7 +44,7 @@ install_system() {
 	fresh_root
 	echo 'man-db man-db/auto-update boolean false' | in_root debconf-set-selections
 	add_kernel systemd-sysv openssh-server iproute2 iputils-ping nftables tcpdump strace \
-		curl procps less man-db jq prometheus-node-exporter
+		curl procps less man-db jq prometheus-node-exporter nginx
 	touch "$top/root.stamp"
 }
 
@@ -63,7 +63,7 @@ configure_system() {
 		ssh-keygen -q -t ed25519 -N '' -C machines -f "$root/root/.ssh/id_ed25519"
 	cp "$root/root/.ssh/id_ed25519.pub" "$root/root/.ssh/authorized_keys"
 	in_root systemctl -q enable network.service
-	in_root systemctl -q disable prometheus-node-exporter.service
+	in_root systemctl -q disable prometheus-node-exporter.service nginx.service
 	in_root systemctl -q mask getty.target {apt-daily{,-upgrade},dpkg-db-backup}.timer \
 		{e2scrub_all,fstrim,man-db,systemd-tmpfiles-clean}.timer \
 		{e2scrub_reap,ldconfig,systemd-{pstore,update-utmp{,-runlevel}}}.service \

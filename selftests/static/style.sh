@@ -74,7 +74,7 @@ unit_test_names() {
 scripts() {
 	# SC2319: `[ CONDITION ]; result $? NAME` does mean the status of the condition.
 	local ignored=SC2317,SC2001,SC2319
-	local files=(selftests/**/*.sh tools/*/*.sh .ci/run
+	local files=(selftests/**/*.sh tools/*/*.sh .ci/run tools/failover/gsock-failover{,-generator}
 		tools/packaging/debian/*.{postinst,prerm,postrm})
 
 	if [ "${1-}" != quick ]; then

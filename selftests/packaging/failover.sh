@@ -1,0 +1,130 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Three machines with systemd follow "Failover of a service" in the administrator's guide.
+# A fourth polls nginx through each kind of fault, reports the outage, and checks that two
+# hosts never serve or have the address at once. The image comes from `make machines`.
+# With KEEP=1, the machines stay up afterwards. Prints TAP.
+# shellcheck disable=SC2016 # The machines expand their own variables.
+set -u
+cd "$(dirname "$0")/../.." || exit
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
+export CLUSTER=failover
+machines=selftests/packaging/machines.sh
+trap '"$machines" status | sed "s/^/# /"; [ -n "${KEEP-}" ] || "$machines" down; rm -rf "$tmp"' EXIT
+unit=gsock-failover@nginx
+
+on() { $machines run "$@" </dev/null; }
+all() { on 1 "$@" && on 2 "$@" && on 3 "$@"; }
+
+# eventually COMMAND...: only the output of the last attempt is printed.
+eventually() {
+	local end=$((SECONDS + 180))
+	until "$@" >"$tmp/attempt" 2>&1; do
+		[ "$SECONDS" -lt "$end" ] || { cat "$tmp/attempt" && return 1; }
+		sleep 2
+	done
+}
+
+# must NAME COMMAND...: a step on which the following ones depend.
+must() {
+	step "$@" && return
+	all 'journalctl -q -n 25 -u "gsock*" -u nginx; gsockctl status; true' 2>&1 | sed 's/^/# /'
+	finish
+}
+
+# As after "apt install nginx", it is enabled and runs on all hosts.
+boot() {
+	$machines down && $machines up 4 &&
+		all 'hostname >/var/www/html/index.html && systemctl enable --now nginx'
+}
+must 'four machines boot' boot
+
+serving() { on 1 gsock store status conf | grep -c 'voter.*serving' | grep -x 3; }
+cluster() {
+	on 1 'gsockctl cluster init n1 n2 n3 >init && grep "| ssh" init | sh -ex' &&
+		all systemctl enable --now gsock && eventually all gsockctl status &&
+		all systemctl enable --now gsock-store@conf &&
+		eventually on 1 gsock store create conf n1,n2,n3 && eventually serving &&
+		eventually on 1 gsock kv conf put /key value
+}
+must 'three of them form a cluster with a store' cluster
+
+# settled: all hosts are in the queue, and the client reaches the first. Set "primary".
+settled() {
+	on 1 gsock lock show failover.nginx >"$tmp/queue" && [ "$(wc -l <"$tmp/queue")" = 3 ] &&
+		primary=$(sed -n 's/^holds  n\(.\) .*/\1/p' "$tmp/queue") && client_reaches "n$primary"
+}
+client_reaches() { on 4 'curl -fsS -m 2 http://192.0.2.100/' | grep -x "$1"; }
+moved() { eventually client_reaches "n[^$primary]"; }
+status_is() { on "$1" systemctl status "$unit" | grep "Status: \"$2\""; }
+
+# The settings are those of the guide.
+recipe() {
+	sed -n '/# cat .*failover.nginx.conf/,/# scp/s/^ *\([A-Z_]*=\)/\1/p' \
+		tools/docs/admin-guide.rst >"$tmp/nginx.conf" &&
+		$machines put 1 "$tmp/nginx.conf" /etc/gsock/failover &&
+		on 1 'for n in n2 n3; do scp /etc/gsock/failover/nginx.conf $n:/etc/gsock/failover; done' &&
+		all systemctl enable --now "$unit" && eventually settled &&
+		status_is 1 primary && status_is 2 stand-by && status_is 3 stand-by
+}
+must 'one is the primary of nginx, and two are stand-bys' recipe
+
+client() {
+	$machines put 4 selftests/packaging/failover_client.py /root &&
+		on 4 'systemd-run python3 /root/failover_client.py poll' &&
+		eventually on 4 'grep -q ^client /run/replies'
+}
+must 'a client polls it' client
+
+# observed COMMAND...: run COMMAND, and let the client check that time. The client has to
+# see each primary for a while.
+observed() {
+	sleep 2 && "$@" && eventually settled && sleep 2 &&
+		on 4 python3 failover_client.py report | tee "$tmp/report" && [ -s "$tmp/report" ]
+}
+# fault NAME COMMAND...
+fault() { must "$1" observed "${@:2}" && echo "# $1: $(<"$tmp/report")"; }
+# A new invocation ID would mean that nginx has restarted.
+invocation() { on "$primary" systemctl show -P InvocationID nginx | grep .; }
+
+by_hand() { on 2 'systemctl start nginx; systemctl restart nginx; ! pgrep -a nginx'; }
+fault 'a start by hand on a stand-by' by_hand
+restart() { on "$primary" systemctl restart nginx && sleep 3 && client_reaches "n$primary"; }
+fault 'a restart of nginx on the primary' restart
+
+pause() {
+	invocation >"$tmp/before" && $machines pause "$primary" && sleep 3 &&
+		$machines resume "$primary" && sleep 12 && invocation | diff "$tmp/before" -
+}
+fault 'a pause of 3 s' pause
+planned() { on 3 gsock lock break failover.nginx && moved; }
+fault 'a planned move' planned
+partition() { $machines link "$primary" down && moved && $machines link "$primary" up; }
+fault 'a partition' partition
+
+# Its own ExecStop= and TimeoutStopSec= would take longer than the stop time.
+hang() { on "$primary" pkill -STOP nginx && moved && on "$primary" '! pgrep -a nginx'; }
+fault 'a hung nginx' hang
+killed() { on "$primary" systemctl kill --signal KILL "$unit" && moved; }
+fault 'kill -9 of all processes of the unit' killed
+crash() { $machines poweroff "$primary" && moved && $machines start "$primary"; }
+fault 'a crash' crash
+
+# The primary goes first, so that the service moves at each reboot.
+reboot() { $machines reboot "$primary" && moved; }
+for round in 1 2 3; do fault "reboot $round of a rolling reboot" reboot; done
+
+store_intact() { eventually serving && on 2 gsock kv conf get /key | grep -x value; }
+step 'the store has survived' store_intact
+no_warning() { all journalctl -q >"$tmp/journal" && ! grep -E 'ordering cycle|kernel: (WARNING|BUG)' "$tmp/journal"; }
+step 'no kernel has warned' no_warning
+
+# The check can fail: with the condition forged, nginx runs on a second host.
+two_servers() {
+	on $((primary % 3 + 1)) 'touch /run/gsock-failover/nginx/primary && systemctl start nginx' &&
+		sleep 3 &&
+		on 4 python3 failover_client.py report 2>&1 | grep 'have both served'
+}
+step 'the client notices two hosts that serve at once' two_servers
+finish
