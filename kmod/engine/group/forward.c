@@ -154,9 +154,11 @@ static struct gpe_set gpe_route_candidates(const struct gpe_group *grp)
 	const struct gpe_msg *first;
 	u32 rank;
 
-	first = list_first_entry_or_null(&grp->forward.unsent, struct gpe_msg,
-					 q);
-	if (!first || !first->in_doubt)
+	if (list_empty(&grp->forward.unsent))
+		return grp->member_nodes;
+
+	first = list_first_entry(&grp->forward.unsent, struct gpe_msg, q);
+	if (!first->in_doubt)
 		return grp->member_nodes;
 
 	gpe_set_for_each(rank, grp->member_nodes)
@@ -338,13 +340,12 @@ void gpe_forward_rx_receipt(struct gpe_ctx *ctx, const struct gpe_msg *item)
 bool gpe_forward_confirmed(const struct gpe_group *grp, u64 lamport)
 {
 	const struct gpe_forwarding *fwd = &grp->forward;
-	const struct gpe_msg *oldest;
+	const struct list_head *oldest = &fwd->unconfirmed;
 
-	oldest = list_first_entry_or_null(&fwd->unconfirmed, struct gpe_msg, q);
-	if (!oldest)
-		oldest = list_first_entry_or_null(&fwd->unsent, struct gpe_msg,
-						  q);
-	return !oldest || oldest->lamport > lamport;
+	if (list_empty(oldest))
+		oldest = &fwd->unsent;
+	return list_empty(oldest) ||
+	       list_first_entry(oldest, struct gpe_msg, q)->lamport > lamport;
 }
 
 /* ---- the ingress node ---- */
