@@ -449,6 +449,45 @@ SIM_SCENARIO(model, safe_is_never_lost)
 	SIM_CHECK(!read_while_cut(GROUP_ORDER_SAFE));
 }
 
+/* Return the time until member 0 has read its own multicast. */
+static uint64_t multicast_ms(void)
+{
+	struct user *u = w->members;
+	uint64_t began = sim_ms();
+	int before = u->messages;
+
+	sim_call(u->p, multicast);
+	SIM_AWAIT(u->messages > before, 5000);
+	return sim_ms() - began;
+}
+
+SIM_SCENARIO(model, slow_member_delays_all)
+{
+	struct user *m = START();
+
+	sim_set_link(sim_node(2), (struct sim_link){ .delay_ms = 300 });
+	SIM_CHECK(multicast_ms() >= 600);
+
+	sim_kill(m[1].p);
+	SIM_CHECK(!SIM_UNTIL(m->view.members == 2, 590));
+	SIM_AWAIT(m->view.members == 2, 1000);
+}
+
+SIM_SCENARIO(model, slow_client_delays_nobody)
+{
+	struct user *m = START();
+
+	sim_kill(m[2].p);
+	spawn(&w->client, 2);
+	sim_run(500);
+	sim_set_link(sim_node(2), (struct sim_link){ .delay_ms = 3000 });
+	sim_call(w->client.p, query);
+	SIM_CHECK(multicast_ms() < 300);
+
+	SIM_CHECK(!SIM_UNTIL(!w->client.outstanding, 5000));
+	SIM_AWAIT(w->client.replies[0] == 2, 2000);
+}
+
 /* Leave the only state, with one safe message, on an excluded node. */
 static void strand_state(struct user *m)
 {

@@ -145,7 +145,7 @@ static void append_view(struct group *g, struct peer *joiner)
 		if (view->n || !attached(s))
 			continue;
 		s->peer->left_at = g->len;
-		send_drop_multicasts(s);
+		TAILQ_INIT(&s->multicasts);
 	}
 }
 
@@ -236,7 +236,7 @@ static bool depart(struct kit_sock *s)
 	struct group *g = s->group;
 
 	send_flush_unicasts(s);
-	send_drop_multicasts(s);
+	TAILQ_INIT(&s->multicasts);
 	/* A client that was evicted learns so at once. */
 	if (s->config.client && s->peer->reason != GROUP_REASON_NODE_DOWN)
 		queue_end(s, -ECONNRESET);

@@ -628,8 +628,6 @@ void send_kick(struct kit_sock *s);
 /* Put the accepted multicasts of the members of @g into its log. */
 void send_flush_multicasts(struct group *g);
 void send_flush_unicasts(struct kit_sock *s);
-/* Drop the multicasts of @s that are not in the log, and end their queries. */
-void send_drop_multicasts(struct kit_sock *s);
 /* The node of @s has failed: drop its messages from a random one on, or all. */
 void send_lose(struct kit_sock *s, bool all);
 
@@ -643,10 +641,6 @@ uint32_t *query_slot(struct kit_sock *s, uint32_t id);
 /* Start a query to @to, or to all other members if that is NULL. */
 struct query *query_new(struct kit_sock *s, const struct group_query *params,
 			struct peer *to);
-/* The multicast of @q enters the log: await the replies of the current members. */
-void query_sequenced(struct query *q);
-/* The multicast of @q will never enter the log. */
-void query_dropped(struct query *q);
 uint32_t query_number(const struct query *q);
 struct query *query_by_number(uint32_t number);
 struct peer *query_requester(const struct query *q);

@@ -7,8 +7,7 @@
  * @from: the requester
  * @id: the requester's id
  * @number: the id that members receive
- * @wanted: the number of replies that was asked for, or 0 for all
- * @remaining: replies to come; 1 until a client's multicast enters the log
+ * @remaining: replies to come
  * @timeout: ends the query
  * @link: in the socket's list, while replies remain
  * @n: entries in @awaited
@@ -18,12 +17,11 @@ struct query {
 	struct peer *from;
 	uint32_t id;
 	uint32_t number;
-	uint32_t wanted;
 	uint32_t remaining;
 	struct event timeout;
 	TAILQ_ENTRY(query) link;
 	uint32_t n;
-	struct peer **awaited;
+	struct peer *awaited[];
 };
 
 /* All queries of the run, by their number less one. */
@@ -86,8 +84,6 @@ static void take_reply(struct query *q, uint32_t index, uint32_t reason,
 
 static void end(struct query *q, uint32_t reason)
 {
-	if (q->remaining && !q->n)
-		push_reply(q, NULL, reason, NULL);
 	while (q->remaining)
 		take_reply(q, 0, reason, NULL);
 }
@@ -97,54 +93,30 @@ static void expire(void *arg)
 	end(arg, GROUP_REASON_TIMEOUT);
 }
 
-/* Await a reply from @to, or from all other members if that is NULL. */
-static void await_replies(struct query *q, struct peer *to)
-{
-	const struct view *view = q->from->sock->group->view;
-
-	q->awaited = heap_keep((view->n + 1) * sizeof(to));
-	if (to)
-		q->awaited[q->n++] = to;
-	for (int i = 0; !to && i < view->n; i++)
-		if (view->members[i] != q->from)
-			q->awaited[q->n++] = view->members[i];
-
-	if (q->n)
-		q->remaining = MIN(q->wanted ?: q->n, q->n);
-	else
-		end(q, GROUP_REASON_NO_MEMBERS);
-}
-
 struct query *query_new(struct kit_sock *s, const struct group_query *params,
 			struct peer *to)
 {
-	struct query *q = NEW(struct query, s->peer, params->id, n_queries + 1,
-			      .wanted = params->replies, .remaining = 1);
+	const struct view *view = s->group->view;
+	struct query *q = heap_keep(sizeof(*q) + (view->n + 1) * sizeof(to));
 
 	if (!(n_queries & (n_queries - 1)))
 		queries = sim_realloc(queries, 2 * (n_queries + 1) * sizeof(q));
 	queries[n_queries++] = q;
+	*q = (struct query){ s->peer, params->id, n_queries };
+	if (to)
+		q->awaited[q->n++] = to;
+	for (int i = 0; !to && i < view->n; i++)
+		if (view->members[i] != s->peer)
+			q->awaited[q->n++] = view->members[i];
+	q->remaining = MIN(params->replies ?: q->n, q->n) ?: 1;
 	*query_slot(s, 0) = q->id;
 	TAILQ_INSERT_TAIL(&s->queries, q, link);
-
-	if (params->timeout_ms)
+	if (!q->n)
+		push_reply(q, NULL, GROUP_REASON_NO_MEMBERS, NULL);
+	else if (params->timeout_ms)
 		event_at(&q->timeout, sim->now_us + params->timeout_ms * MS,
 			 expire, q);
-	if (to || !s->config.client)
-		await_replies(q, to);
 	return q;
-}
-
-void query_sequenced(struct query *q)
-{
-	if (q->remaining && !q->awaited)
-		await_replies(q, NULL);
-}
-
-void query_dropped(struct query *q)
-{
-	if (!q->awaited)
-		end(q, GROUP_REASON_MISSED);
 }
 
 void query_reply(const struct message *msg)

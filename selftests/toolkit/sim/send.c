@@ -243,19 +243,7 @@ static void sequence(struct kit_sock *s)
 	struct message *msg = TAILQ_FIRST(&s->multicasts);
 
 	TAILQ_REMOVE(&s->multicasts, msg, link);
-	if (msg->query)
-		query_sequenced(msg->query);
 	group_append(s->group, &(struct record){ REC_MESSAGE, msg });
-}
-
-void send_drop_multicasts(struct kit_sock *s)
-{
-	struct message *msg;
-
-	TAILQ_FOREACH(msg, &s->multicasts, link)
-		if (msg->query)
-			query_dropped(msg->query);
-	TAILQ_INIT(&s->multicasts);
 }
 
 void send_flush_multicasts(struct group *g)
@@ -372,7 +360,7 @@ void send_lose(struct kit_sock *s, bool all)
 	while (!TAILQ_EMPTY(&s->unicasts) && sim_one_in(2) &&
 	       node_active(TAILQ_FIRST(&s->unicasts)->to->sock->node))
 		arrive(s, TAILQ_FIRST(&s->unicasts));
-	send_drop_multicasts(s);
+	TAILQ_INIT(&s->multicasts);
 	TAILQ_INIT(&s->unicasts);
 	memset(s->in_flight, 0, sizeof(s->in_flight));
 }
