@@ -53,7 +53,7 @@ PROGRAMS = {p.stem for d in (NET / 'helpers', 'tools/examples') for p in Path(d)
 PROGRAMS |= {f'api_{p.stem}' for p in NET.glob('api/*.c')}
 PROGRAMS |= {'gsock', 'gsockctl.bash'}
 PROGRAMS |= {'api_abi_layout32', 'bench_latency', 'bench_throughput', 'checker', 'readme', 'sim'}
-PROGRAMS |= {'linearizable'}
+PROGRAMS |= {'bench_kv', 'linearizable'}
 # Scripts that a guest may run. Those named run.sh cannot be told apart by name, and
 # lib.sh does not run sandbox.sh in a guest.
 SCRIPTS = [p for pattern in ('*/*.sh', 'net/*/*.sh') for p in Path('selftests').glob(pattern)

@@ -17,6 +17,13 @@ $(B)/bench/bench_store: $(call objects,$(B)/obj/bench,$(wildcard selftests/bench
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@ -lnghttp2 $(NL_LIBS) $(SQLITE_LIBS)
 
+# For the tests: the same program without the client for etcd.
+selftests: $(B)/bin/bench_kv
+$(B)/bin/bench_kv: NET_EXTRA := $(KIT_CFLAGS)
+$(B)/bin/bench_kv: $(addprefix $(B)/obj/net/selftests/bench/store/,load.o gsock.o) $(archives)
+	@mkdir -p $(@D)
+	@$(CC) $^ -o $@ -Wl,--as-needed $(NL_LIBS) $(SQLITE_LIBS)
+
 $(B)/bench/bench_sniff: $(B)/obj/net/selftests/bench/sniff.o $(bench_payload)
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@
@@ -44,7 +51,7 @@ $(B)/bench/bench_kit: $(call objects,$(B)/obj/simnet,$(wildcard selftests/bench/
 
 # The figures of a system that is left out are those of its last run.
 kit_parts := flow channel gossip register
-all_parts := socket rate disk overwrite size memory lock pause restart $(kit_parts)
+all_parts := socket rate disk overwrite size memory lock pause restart faults $(kit_parts)
 PARTS := $(if $(ROWS),socket,$(all_parts))
 SYSTEMS := gsock etcd
 OVERWRITES := 1000000
@@ -90,17 +97,21 @@ bench-store: VMICOUNT := 1
 bench-store: VMTIMEOUT := 7200
 bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd)
 	+@$(MAKE) -s vm VMNAME=bench-store VMMEM=$(store_memory) VMMODULES=null_blk \
-		VMPROGRAMS='gsockctl gsock bench_latency' \
-		VMTESTS='$(B)/guest/gsockctl $(B)/guest/gsock $(B)/bin/bench_latency' \
-		VMFILES='selftests/bench/store/measure.sh $< $(call with_etcd,$(etcd_bin)/etcd \
+		VMPROGRAMS='gsockctl gsock bench_latency slow_sync' \
+		VMTESTS='$(B)/guest/gsockctl $(B)/guest/gsock $(B)/bin/bench_latency $(B)/bin/slow_sync' \
+		VMFILES='$(wildcard selftests/bench/store/*.sh) $< $(call with_etcd,$(etcd_bin)/etcd \
 			$(etcd_bin)/etcdctl) /sbin/mke2fs' \
 		RUN='PARTS="$(store_parts)" SYSTEMS="$(SYSTEMS)" SECONDS_EACH=$(SECONDS_EACH) \
-			OVERWRITES=$(OVERWRITES) STORE_MB=$(STORE_MB) POLL_MS=500 bash /root/measure.sh'
+			OVERWRITES=$(OVERWRITES) STORE_MB=$(STORE_MB) ROWS="$(ROWS)" \
+			POLL_MS=500 bash /root/measure.sh'
 	@cat $(B)/vm/bench-store.out >>$(B)/bench/figures
 	@echo 'unless noted: three replicas on tmpfs, 64 B, 200 writes/s during a failure;' \
 		'$(if $(VMICOUNT),'$$((1 << $(VMICOUNT)))' ns per instruction,real time)'
 	@$(if $(word 2,$(SYSTEMS)),,echo 'only $(SYSTEMS) was measured; other figures are from earlier runs')
-	@awk -v parts='$(store_parts)' -f selftests/bench/store/table.awk $(B)/bench/figures
+	@$(if $(filter-out faults,$(store_parts)), \
+		awk -v parts='$(store_parts)' -f selftests/bench/store/table.awk $(B)/bench/figures)
+	@$(if $(filter faults,$(store_parts)), \
+		awk -v rows='$(ROWS)' -f selftests/bench/store/faults.awk $(B)/bench/figures)
 
 $(eval $(call compile_rule,$(B)/obj/cost,@$$(CC) $(SIM_CFLAGS) $(WARN) $(UNIT_INC),$(test_deps)))
 optimized_engine := $(call objects,$(B)/obj/sim,$(engine_src) $(shim_src))

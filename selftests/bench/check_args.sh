@@ -45,9 +45,17 @@ done
 	fail "STORE_MB is '$STORE_MB'; give a number from 1 to 4000"
 
 [ -n "$ROWS" ] || exit 0
-[[ " $PARTS " == *' socket '* ]] || fail "ROWS selects rows of the part socket, which PARTS lacks"
+[[ " $PARTS " =~ \ (socket|faults)\  ]] ||
+	fail "ROWS selects rows of the part socket or faults, and PARTS has neither"
 grep -qE -e "$ROWS" /dev/null 2>/dev/null
 [ $? = 1 ] || fail "ROWS is no extended regular expression: $ROWS"
+
+if [[ " $PARTS " == *' faults '* ]]; then
+	names=$(awk '$1 == "row" { print $2 }' "$(dirname "$0")/store/faults.sh")
+	grep -qxE -e "$ROWS" <<<"$names" || fail "ROWS matches no whole name of a fault: ${names//$'\n'/ }"
+fi
+
+[[ " $PARTS " == *' socket '* ]] || exit 0
 measure=$(dirname "$0")/fan/measure.sh
 [ -n "$(LIST=1 bash "$measure")" ] ||
 	fail "ROWS matches no whole name SERIES/SYSTEM/X; NODES sets the X of join and nodes:

@@ -24,6 +24,7 @@ refuses "bench: STORE_MB is '1G'" bench STORE_MB=1G
 refuses 'bench: ROWS is no extended' bench ROWS='size/(total'
 refuses 'bench: ROWS matches no*/(64|1000|*view/(total)/(kill|cut)' bench ROWS=size
 refuses 'bench: ROWS matches no*nodes/*/(5|6)' bench ROWS=nodes/total/12 NODES='5 6'
+refuses 'bench: ROWS matches no*disk_1s' bench ROWS=disk PARTS=faults
 refuses 'bench: ROWS selects' bench ROWS=size/total/64 PARTS=lock
 text=$(PARTS=socket SYSTEMS=gsock NODES=12 SECONDS_EACH=.5 ROWS='nodes/(total|tcp)/12' \
 	selftests/bench/check_args.sh socket 2>&1)

@@ -29,6 +29,7 @@
 
 /**
  * struct request - a request in progress
+ * @client: for load_done()
  * @error: the cause of failure, or "" once gRPC has reported success
  * @key: for a read, the key that the response must contain; otherwise ""
  * @found: the response has contained @key
@@ -37,6 +38,7 @@
  * @body: the gRPC message with its prefix
  */
 struct request {
+	int client;
 	char error[100];
 	char key[KEY_LEN + 1];
 	bool found;
@@ -49,7 +51,7 @@ static struct connection {
 	nghttp2_session *session;
 	int fd;
 } connections[CLIENTS_MAX];
-static int epoll;
+static int nconnections, epoll;
 
 /* ---- Protocol Buffers ---- */
 
@@ -129,8 +131,7 @@ static int on_close(nghttp2_session *session, int32_t stream, uint32_t code,
 
 	if (!r->error[0] && r->key[0] && !r->found)
 		strcpy(r->error, "no such key");
-	load_done((struct connection *)arg - connections,
-		  r->error[0] ? r->error : NULL);
+	load_done(r->client, r->error[0] ? r->error : NULL);
 	free(r);
 	return 0;
 }
@@ -176,7 +177,7 @@ static void submit(int client, const char *path, struct request *r)
 {
 	nghttp2_data_provider body = { { .ptr = r }, read_body };
 	uint32_t len = htonl(r->len - GRPC_PREFIX);
-	struct connection *c = &connections[client];
+	struct connection *c = &connections[client % nconnections];
 	const nghttp2_nv headers[] = {
 		HEADER(":method", "POST"),
 		HEADER(":scheme", "http"),
@@ -186,6 +187,7 @@ static void submit(int client, const char *path, struct request *r)
 		HEADER("te", "trailers"),
 	};
 
+	r->client = client;
 	r->body[0] = 0;
 	memcpy(r->body + 1, &len, sizeof(len));
 	if (nghttp2_submit_request(c->session, NULL, headers,
@@ -257,6 +259,7 @@ static void etcd_open(const char *target, int clients)
 	struct connection *c;
 	int on = 1;
 
+	nconnections = clients;
 	epoll = epoll_create1(0);
 	if (nghttp2_session_callbacks_new(&cbs))
 		errx(1, "out of memory");

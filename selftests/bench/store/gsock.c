@@ -7,6 +7,7 @@
 
 static struct gsock_loop *loop;
 static struct gsock_kv *connections[CLIENTS_MAX];
+static int nconnections;
 
 static void put_done(void *arg, const struct gsock_kv_result *result)
 {
@@ -24,8 +25,8 @@ static void get_done(void *arg, const struct gsock_kv_result *result)
 static void submit(intptr_t client, const struct gsock_kv_op *ops, size_t count,
 		   gsock_kv_fn *done)
 {
-	if (gsock_kv_start(connections[client], ops, count, 0, -1, done,
-			   (void *)client))
+	if (gsock_kv_start(connections[client % nconnections], ops, count, 0,
+			   -1, done, (void *)client))
 		errx(1, "%s", gsock_loop_error(loop));
 }
 
@@ -62,6 +63,7 @@ static void kv_open(const char *target, int clients)
 {
 	if (gsock_loop_new(&loop, NULL))
 		errx(1, "cannot create a loop");
+	nconnections = clients;
 	while (clients--)
 		if (gsock_kv_new(loop, target, &connections[clients]))
 			errx(1, "%s", gsock_loop_error(loop));

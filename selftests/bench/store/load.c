@@ -21,6 +21,11 @@
  * steady
  *	Start a write every 5 ms, but only after the last one has ended. Print "ready"
  *	after the first, and on SIGTERM the writes per second and the longest pause.
+ * offer RATE BYTES
+ *	Start RATE writes a second from 32 clients in turn, whether or not earlier ones
+ *	have ended. Print "ready" after the warm-up. On each SIGUSR1, print three figures
+ *	for the time since the last: the successes per second, their median latency in
+ *	milliseconds, and the longest time in milliseconds without a success.
  */
 #include <err.h>
 #include <signal.h>
@@ -36,6 +41,11 @@
 #define WARM_UP 0.2 /* seconds */
 #define PACE 0.005 /* seconds */
 #define WRITE_TIMEOUT 60 /* seconds for one transaction */
+/* The writes of "offer" that may be outstanding, and that one report may cover. */
+#define OFFERS_MAX 4096
+#define LATENCIES_MAX (1 << 20)
+/* A writer that was not scheduled for longer does not make up for it. */
+#define OFFER_LATE_MAX 0.1 /* seconds */
 
 static const struct driver *driver;
 static char value[1 << 16];
@@ -44,7 +54,9 @@ static void (*next)(int client);
 static bool errors_expected;
 static unsigned long successes;
 static double last_success, longest_pause;
-static volatile sig_atomic_t terminated;
+static volatile sig_atomic_t terminated, report_wanted;
+/* For "offer": when each outstanding write began, and the latency of each success. */
+static double offered_at[OFFERS_MAX], latencies[LATENCIES_MAX];
 
 static double now(void)
 {
@@ -61,12 +73,16 @@ void load_key(char name[KEY_LEN + 1], unsigned int key)
 
 void load_done(int client, const char *error)
 {
-	double t = now();
+	double t = now(), began = offered_at[client];
 
+	offered_at[client] = 0;
 	if (error && !errors_expected)
 		errx(1, "a request failed: %s", error);
 	if (error)
 		return;
+
+	if (began && successes < LATENCIES_MAX)
+		latencies[successes] = t - began;
 	successes++;
 	if (t - last_success > longest_pause)
 		longest_pause = t - last_success;
@@ -214,6 +230,87 @@ static void steady(void)
 	       longest_pause * 1000);
 }
 
+static void on_sigusr1(int signo)
+{
+	report_wanted = true;
+}
+
+static int compare_latencies(const void *left, const void *right)
+{
+	double a = *(const double *)left, b = *(const double *)right;
+
+	if (a == b)
+		return 0;
+	return a < b ? -1 : 1;
+}
+
+static double begin_interval(void)
+{
+	successes = 0;
+	longest_pause = 0;
+	last_success = now();
+	return last_success;
+}
+
+/* Without any success, the median is given as the length of the interval. */
+static void report_interval(double start)
+{
+	size_t count = MIN(successes, LATENCIES_MAX);
+	double end = now(), median = end - start;
+
+	qsort(latencies, count, sizeof(*latencies), compare_latencies);
+	if (count)
+		median = latencies[count / 2];
+	printf("%.0f %.1f %.0f\n", successes / (end - start), median * 1000,
+	       MAX(longest_pause, end - last_success) * 1000);
+	fflush(stdout);
+}
+
+static void offer_write(size_t len)
+{
+	static unsigned int serial;
+	int client = serial++ % OFFERS_MAX;
+
+	if (offered_at[client])
+		return;
+
+	offered_at[client] = now();
+	memcpy(value, &serial, sizeof(serial));
+	driver->put(client, serial % BATCH_MAX, 1, value, len);
+}
+
+static void offer(double per_second, size_t len)
+{
+	double start, due;
+	int i;
+
+	if (per_second <= 0 || len > sizeof(value))
+		errx(2, "invalid rate or size");
+	signal(SIGUSR1, on_sigusr1);
+
+	/* Each client connects and finds its way with its first write. */
+	for (i = 0; i < CLIENTS_MAX; i++) {
+		offer_write(len);
+		await_write();
+	}
+	puts("ready");
+	fflush(stdout);
+
+	errors_expected = true;
+	start = begin_interval();
+	for (due = start;; due += 1 / per_second) {
+		due = MAX(due, now() - OFFER_LATE_MAX);
+		run_until(due);
+		offer_write(len);
+
+		if (report_wanted) {
+			report_wanted = false;
+			report_interval(start);
+			start = begin_interval();
+		}
+	}
+}
+
 static bool is_mode(int argc, char **argv, const char *mode, int arguments)
 {
 	return argc == 4 + arguments && !strcmp(argv[3], mode);
@@ -233,12 +330,16 @@ int main(int argc, char **argv)
 		next = next_get;
 	if (next)
 		clients = atoi(argv[4]);
+	if (is_mode(argc, argv, "offer", 2))
+		clients = CLIENTS_MAX;
 	if (clients < 1 || clients > CLIENTS_MAX)
 		errx(2, "use 1 to %d clients", CLIENTS_MAX);
 
 	for (i = 0; i < sizeof(value); i++)
 		value[i] = random();
 	driver = !strcmp(argv[1], "etcd") ? &etcd_driver : &gsock_driver;
+	if (!driver)
+		errx(2, "this build has no client for etcd");
 	driver->open(argv[2], clients);
 
 	if (next)
@@ -251,6 +352,8 @@ int main(int argc, char **argv)
 		pace(atof(argv[4]));
 	else if (is_mode(argc, argv, "steady", 0))
 		steady();
+	else if (is_mode(argc, argv, "offer", 2))
+		offer(atof(argv[4]), atoi(argv[5]));
 	else
 		errx(2, "%s", usage);
 	return 0;

@@ -18,7 +18,9 @@
  * @get: start a linearizable read of one key
  * @step: wait up to @timeout_ms, and call load_done() for requests that have ended
  *
- * A client can have several requests in progress. The functions exit on local errors.
+ * A client can have several requests in progress. To tell them apart, @client may exceed
+ * the number of clients: the remainder selects the socket, and load_done() gets the whole
+ * number. The functions exit on local errors.
  */
 struct driver {
 	void (*open)(const char *target, int clients);
@@ -28,7 +30,9 @@ struct driver {
 	void (*step)(int timeout_ms);
 };
 
-extern const struct driver etcd_driver, gsock_driver;
+extern const struct driver gsock_driver;
+/* The tests' build of the program, bench_kv, lacks this one, and so needs no libnghttp2. */
+extern const struct driver etcd_driver __attribute__((weak));
 
 /* Write the name of @key, which has KEY_LEN characters. */
 void load_key(char name[KEY_LEN + 1], unsigned int key);

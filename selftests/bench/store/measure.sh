@@ -10,6 +10,8 @@
 # shellcheck source=selftests/net/lib.sh
 . /selftests/net/lib.sh || exit 4
 dir=/tmp/bench
+# shellcheck source=selftests/bench/store/faults.sh
+. "$(dirname "$0")/faults.sh"
 seconds=${SECONDS_EACH:-2}
 overwrites=${OVERWRITES:-1000000}
 store_mb=${STORE_MB:-1000}
@@ -38,6 +40,9 @@ start() {
 	pid[$1]=$!
 }
 
+# start_replica NODE COMMAND...: with $wrap_disk set, slow_disk can delay its syncs.
+start_replica() { start "replica$1" "$1" ${wrap_disk:+slow_sync "$dir/sync$1"} "${@:2}"; }
+
 # logged NAME PATTERN
 logged() { wait_for 30 grep -q "$2" "$dir/$1.log" || fail "$1 has not printed '$2'"; }
 
@@ -49,6 +54,7 @@ logged() { wait_for 30 grep -q "$2" "$dir/$1.log" || fail "$1 has not printed '$
 # SYSTEM_lock NAME NODE LOCK COMMAND...	start a process that runs COMMAND under LOCK
 # SYSTEM_queued LOCK	succeed if LOCK has a holder and a waiter
 # SYSTEM_watch NAME NODE	start a client that watches /idle/
+# SYSTEM_get NAME NODE KEY	start a client that reads KEY
 # SYSTEM_put KEY VALUE
 #
 # $members has the nodes of the replicas, and $etcd_flags further options of etcd.
@@ -61,7 +67,7 @@ for_members() {
 }
 
 gsock_replica() {
-	start "replica$1" "$1" gsock store serve bench "$dir/data$1" --name "n$1"
+	start_replica "$1" gsock store serve bench "$dir/data$1" --name "n$1"
 }
 
 gsock_serving() { tail -n 1 "$dir/replica$1.log" | grep -q serves; }
@@ -80,11 +86,12 @@ gsock_grow() {
 gsock_lock() { start "$1" "$2" gsock lock "$3" -- "${@:4}"; }
 gsock_queued() { in_node 4 gsock lock show "$1" | grep -q waits; }
 gsock_watch() { start "$1" "$2" gsock kv bench watch /idle/; }
+gsock_get() { start "$1" "$2" gsock kv bench get "$3"; }
 gsock_put() { in_node 4 gsock kv bench put "$@"; }
 
 etcd_replica() {
 	local peer=http://10.0.0.$1:2380 client=http://10.0.0.$1:2379
-	start "replica$1" "$1" etcd --name "n$1" --data-dir "$dir/data$1" \
+	start_replica "$1" etcd --name "n$1" --data-dir "$dir/data$1" \
 		--logger zap --log-level warn \
 		--listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" \
 		--listen-client-urls "$client" --advertise-client-urls "$client" \
@@ -120,6 +127,7 @@ etcd_queued() {
 	[ "$(in_node 4 etcdctl --endpoints "$target:2379" get --prefix --keys-only "$1/" | grep -c .)" = 2 ]
 }
 etcd_watch() { start "$1" "$2" etcdctl --endpoints "$target:2379" watch --prefix /idle/; }
+etcd_get() { start "$1" "$2" etcdctl --endpoints "$target:2379" get "$3"; }
 etcd_put() { in_node 4 etcdctl --endpoints "$target:2379" put "$@"; }
 
 # ---- the parts ----
@@ -132,11 +140,23 @@ start_store() {
 	"${system}_ready" "$@"
 }
 
+remove_store() {
+	kill_bg "${!pid[@]}" 2>/dev/null
+	umount $dir/data* 2>/dev/null
+	rm -rf "${dir:?}"/*
+}
+
 load() { in_node 4 bench_store "$system" "$target" "$@"; }
 fill() { load fill "$@" || fail "cannot fill the store"; }
 
-# Print the node of etcd's leader, or for gsock that of the first replica.
-leader() { if [ "$system" = etcd ]; then echo "${target##*.}"; else echo 1; fi; }
+# Print the node of etcd's leader, or of the sequencer of gsock.
+leader() {
+	if [ "$system" = etcd ]; then
+		echo "${target##*.}"
+	else
+		in_node 4 gsock -j store status bench | sed -n 's/.*"sequencer": *"n\([0-9]\)".*/\1/p'
+	fi
+}
 
 heal() {
 	link_heal "$1"
@@ -199,8 +219,8 @@ part_lock() {
 	heal 5
 }
 
-# pause NODE: set $pause to the longest pause of the writes when NODE fails.
-pause() {
+# measure_pause NODE: set $pause to the longest pause of the writes when NODE fails.
+measure_pause() {
 	start writer 4 bench_store "$system" "$target" pace 3
 	poll=0.1 logged writer ready
 	link_cut "$1"
@@ -213,29 +233,21 @@ pause() {
 watching() { "${system}_put" /idle/key seen >/dev/null && grep -q seen "$dir/idle.log"; }
 
 part_pause() {
-	local i leader worst=0
+	local leader
 	start_store 1 2 3
 	"${system}_watch" idle 5
 	wait_for 30 watching || fail "the idle client does not watch"
-	pause 5
+	measure_pause 5
 	figure pause_client "$pause"
 	kill_bg idle
-	if [ "$system" = gsock ]; then
-		# The store has no leader, but the kernel has a coordinator. Use the worst node.
-		for i in 1 2 3; do
-			pause $i
-			[ "${pause%.*}" -lt "${worst%.*}" ] || worst=$pause
-		done
-		figure pause_follower "$worst"
-		figure pause_leader "$worst"
-		return
-	fi
-	pause $(($(leader) % 3 + 1))
+
+	measure_pause $(($(leader) % 3 + 1))
 	figure pause_follower "$pause"
-	# The writer uses a member that survives, and so need not reconnect.
+
+	# etcd's writer uses a member that survives, and so need not reconnect.
 	leader=$(leader)
-	target=10.0.0.$((leader % 3 + 1))
-	pause "$leader"
+	[ "$system" != etcd ] || target=10.0.0.$((leader % 3 + 1))
+	measure_pause "$leader"
 	figure pause_leader "$pause"
 }
 
@@ -374,8 +386,6 @@ for part in $PARTS; do
 	for system in $SYSTEMS; do
 		etcd_flags=()
 		"part_$part"
-		kill_bg "${!pid[@]}" 2>/dev/null
-		umount $dir/data* 2>/dev/null
-		rm -rf "${dir:?}"/*
+		remove_store
 	done
 done

@@ -71,9 +71,8 @@ END {
 	row("lock", "lock_kill", "lock handover, ms: kill -9 of the holder", "<=", 10, "ms")
 	row("lock", "lock_cut", "lock handover, ms: holder's node cut off", "<=", detect + 500, "ms")
 	row("pause", "pause_client", "longest pause, ms: idle client's node dies", "<=", 50, "ms")
-	row("pause", "pause_follower", "longest pause, ms: replica's node (etcd: follower)",
-	    "<=", detect + 200, "ms")
-	row("pause", "pause_leader", "longest pause, ms: replica's node (etcd: leader)",
+	row("pause", "pause_follower", "longest pause, ms: a follower's node dies", "<=", 100, "ms")
+	row("pause", "pause_leader", "longest pause, ms: the leader's node dies",
 	    "<=", detect + 200, "ms")
 	row("restart", "restart", "kB to restart after 100 missed writes, 100 MB", "<=", 1000, "kB")
 }
