@@ -5,6 +5,9 @@
 # linearizable, and its transactions strictly serializable. The disks are in memory, so
 # a power loss drops no writes here; the simulator and vm/power.sh cover that.
 #
+# Links, disks, processors and readers are slow during some of these faults, and also by
+# themselves. Then a writer on another host must keep its pace.
+#
 # Each of CHAOS_ROUNDS rounds has every fault once; CHAOS_SEED selects order and timing.
 set -u
 # shellcheck source=selftests/net/lib.sh
@@ -12,7 +15,10 @@ set -u
 needs_guest 'it sets the clock'
 # shellcheck source=selftests/net/lib/store.sh
 . "$(dirname "$0")/lib/store.sh"
+# shellcheck source=selftests/net/lib/slow.sh
+. "$(dirname "$0")/lib/slow.sh"
 
+wrap_disk=1
 RANDOM=${CHAOS_SEED:-1}
 clients=0 clock_offset=0
 paces=(0.01 0.1 0.3 0.7 1 1.5 2.5 4)
@@ -64,6 +70,51 @@ wipe() {
 		any_pause && start_replica "$3"
 }
 
+# ---- slowness ----
+
+# Each gets a host, and lasts until end_slowness.
+lagging_link() {
+	local kinds=('delay 100ms' 'rate 500kbit' 'loss 10%')
+	# shellcheck disable=SC2086
+	slow_link "$1" ${kinds[RANDOM % ${#kinds[@]}]}
+}
+lagging_disk() { slow_disk "$1" $((RANDOM % 2 ? 100 : 1000)); }
+lagging_processor() { slow_processor "${pid[replica$1]}"; }
+lagging_replica() { slow_reader "${pid[replica$1]}"; }
+lagging_client() { slow_reader "${pid[client$1]}"; }
+slowness=(lagging_link lagging_disk lagging_processor lagging_replica lagging_client)
+
+# check_pace SLOWNESS HOST HEALTHY_HOST: a miss is recorded in $dir/missed, and fails later.
+check_pace() {
+	local result
+	recovered && start_writer "$3" bench_kv gsock conf 25 64 || return
+	if [ "$(sequencer_host "$3")" = "$2" ]; then
+		# The failover may cost the detection time and a recovery.
+		"$1" "$2" && pause 1.5 && read_writer || return
+	else
+		read_writer && "$1" "$2" || return
+	fi
+	pause 2
+	result=$dir/paced
+	writer_kept_pace >"$dir/pace" || result=$dir/missed
+	echo "$1 $2: $(<"$dir/pace")" >>"$result"
+	kill_bg writer
+}
+
+# inject FAULT HOST HOST HOST: a fault that is no slowness has some beside it half of the time.
+inject() {
+	local beside=${slowness[RANDOM % ${#slowness[@]}]}
+	if [[ $1 = lagging_* ]]; then
+		check_pace "$@" || return
+	elif ((RANDOM % 2)); then
+		note "with $beside $4"
+		"$beside" "$4" && "$@" || return
+	else
+		"$@" || return
+	fi
+	end_slowness
+}
+
 # shuffle WORD...: put the words into the array $shuffled, in a random order.
 shuffle() {
 	local word at
@@ -78,11 +129,11 @@ chaos() {
 	local round fault
 	for ((round = 0; round < ${CHAOS_ROUNDS:-1}; round++)); do
 		shuffle kill_one kill_two pause_one cut_one cut_two crash_one jump blackout \
-			sudden_blackout wipe
+			sudden_blackout wipe "${slowness[@]}"
 		for fault in "${shuffled[@]}"; do
 			shuffle 1 2 3
 			note "$fault ${shuffled[*]}, at $(</proc/uptime)"
-			"$fault" "${shuffled[@]}" || return
+			inject "$fault" "${shuffled[@]}" || return
 			[ $((RANDOM % 3)) = 0 ] || { recovered && pause 1; } || return
 		done
 	done
@@ -95,6 +146,8 @@ setup() { power_on 1 && power_on 2 && power_on 3 && create_store && recovered; }
 nobody_gave_up() {
 	cat "$dir/errors" && [ ! -s "$dir/errors" ] && kill -0 "${pid[@]}"
 }
+
+healthy_part_progressed() { ! cat "$dir/missed" 2>/dev/null && [ -s "$dir/paced" ]; }
 
 last_reads() {
 	kill_bg client{1,2,3}
@@ -120,6 +173,7 @@ finds_lost_write() {
 
 check 'three hosts found a store' setup
 check 'the store recovers from each fault by itself' chaos
+check_timing 'a slow part does not delay a writer on another host' healthy_part_progressed
 check 'all replicas serve in the end' recovered
 check 'no replica or client has given up' nobody_gave_up
 check 'each key can be read' last_reads

@@ -22,9 +22,11 @@ start_service() {
 stop_service() { on "$1" gsockctl restore /dev/null; }
 
 # start_replica HOST: $retain, if it is set, is the length of the log, and $program the build.
+# With $wrap_disk set, slow_disk of slow.sh can delay its syncs.
 start_replica() {
-	/bin/nsenter "-n/run/netns/n$1" "${program:-gsock}" store serve conf "$dir/disk$1/conf" \
-		--name "r$1" --retain "${retain:-100}" >>"$dir/replica$1" 2>&1 &
+	/bin/nsenter "-n/run/netns/n$1" ${wrap_disk:+slow_sync "$dir/sync$1"} "${program:-gsock}" \
+		store serve conf "$dir/disk$1/conf" --name "r$1" --retain "${retain:-100}" \
+		>>"$dir/replica$1" 2>&1 &
 	pid[replica$1]=$!
 }
 
@@ -56,4 +58,10 @@ serving() {
 	local i status
 	status=$(on "$1" gsock store status conf -t 1) || return
 	for i; do [[ $status =~ r$i\ +voter\ +serving ]] || return; done
+}
+
+# sequencer_host HOST: print the host of the sequencer, as HOST sees it.
+sequencer_host() {
+	[[ $(on "$1" gsock -j store status conf) =~ \"sequencer\":\ *\"r([0-9])\" ]] &&
+		echo "${BASH_REMATCH[1]}"
 }
