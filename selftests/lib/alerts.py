@@ -73,6 +73,12 @@ CASES = [
      {'store_replica_serving{store="s",replica="a",role="voter"}': 1,
       'store_replica_serving{store="s",replica="b",role="spare"}': 0},
      {'store_serving{store="s"}': 0}),
+    *[('StoreReplicaSlow', {series: '+60'}, {series: 30})
+      for cause in ('disk', 'link', 'processor', 'process', 'silent')
+      for series in [f'store_replica_slow_seconds{{store="s",replica="a",cause="{cause}"}}']],
+    ('StoreClientSlow', {'store_client_response_seconds{store="s",node="n",pid="7"}': 3},
+     {'store_client_response_seconds{store="s",node="n",pid="7"}': 0.3},
+     {'store_client_response_seconds{store="s",node="n",pid="7"}': '0x18 3 3'}),
     ('StoreReplicaDamaged', {'store_replica_damaged{store="s",replica="a"}': 1},
      {'store_replica_damaged{store="s",replica="a"}': 0}),
     ('StoreDamageFound', {'store_replica_damage_timestamp_seconds{store="s",replica="a"}': 1},
@@ -90,6 +96,7 @@ GUEST = {
     'degraded': 'VotesMissing PeerDown Degraded', 'minority': 'NoQuorum PeerDown Degraded',
     'stopped': 'NodeStopped Degraded', 'unloaded': 'ModuleNotLoaded', 'store-healthy': '',
     'store-degraded': 'StoreReplicaMissing', 'store-down': 'StoreDown',
+    'store-slow-client': 'StoreClientSlow',
 }
 results = []
 

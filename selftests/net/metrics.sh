@@ -167,6 +167,15 @@ store_serves() {
 		keep store-healthy
 }
 
+stopped_watcher() {
+	start watcher 2 gsock kv conf watch /k
+	wait_for 30 eval "on 1 gsock kv conf put /k seen && grep -q seen $dir/watcher.log" &&
+		kill -STOP "${pid[watcher]}" &&
+		shows store 1 \
+			"gsock_store_client_response_seconds{store=\"conf\",node=\"n2\",pid=\"${pid[watcher]}\"} > 1" &&
+		keep store-slow-client
+}
+
 node_lost() {
 	link_cut 3
 	shows node 1 "$(lost timeout) == 1" "$(lost goodbye) == 0" 'gsock_votes_present == 2' \
@@ -213,6 +222,8 @@ check 'a stopped consumer shows as a stall and as lag, also in top' stall
 check "a user's older group does not displace one of root" decoy
 kill_bg decoy service
 check 'a store has metrics' store_serves
+check 'they name a watcher that has stopped reading' stopped_watcher
+kill_bg watcher
 check 'a node that is cut off is lost by timeout, and its replica is missing' node_lost
 check 'that node has no quorum, and no store' minority
 check 'status and the metrics name a path that loses packets' lossy_path

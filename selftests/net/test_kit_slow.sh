@@ -17,7 +17,7 @@ needs_guest 'it needs cgroups, and measures time'
 wrap_disk=1 retain=10000
 
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
-store() { on 4 gsock store "$@" conf; }
+store() { on 4 gsock store "$1" conf "${@:2}"; }
 kv() { on 4 gsock kv conf "$@"; }
 
 setup() {
@@ -103,6 +103,8 @@ check '... until it is fast again' recovers
 
 check_timing 'a slow link goes unnoticed' unnoticed slow_link "$follower" delay 100ms
 check_timing '... and is named' wait_for 20 named "$follower" link '.* takes 1[0-9][0-9] ms'
+check_timing '... also on its own host' \
+	wait_for 20 shows "r$follower has been slow .* link" on "$follower" gsock store status conf
 check '... until it is fast again' recovers
 
 check_timing 'a slow processor goes unnoticed' unnoticed slow_processor "${pid[replica$follower]}"

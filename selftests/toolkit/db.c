@@ -214,6 +214,11 @@ void db_warn(const char *fmt, ...)
 		sim_count("replicas with wrong data");
 }
 
+uint64_t db_processor_wait_ms(void)
+{
+	return sim_self()->starved_us / 1000;
+}
+
 void db_host_name(char name[DB_HOST_MAX + 1])
 {
 	strcpy(name, sim_self()->node->name);

@@ -380,6 +380,7 @@ enum sim_point {
  * @paused: by sim_pause() or sim_break()
  * @stopping: sim_stop() has asked the main function to free its objects and return
  * @starts: counts the processes, from 1
+ * @starved_us: the time that it has lost to sim_node.cpu_us
  * @arg: for the workload
  * @restart: after each death, start again within two seconds of having power
  * @immune: the nemesis does not pick this process, though it may pick its node
@@ -400,6 +401,7 @@ struct sim_proc {
 	bool paused;
 	bool stopping;
 	int starts;
+	uint64_t starved_us;
 	void *arg;
 	bool restart;
 	bool immune;

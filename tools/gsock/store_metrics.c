@@ -138,6 +138,77 @@ static void put_damage(struct prom *p, const char *store,
 	put_each(p, store, replicas, "damage_time");
 }
 
+static void put_slow_replicas(struct prom *p, const char *store,
+			      struct json_object *replicas)
+{
+	static const struct {
+		const char *name;
+		const char *help;
+		const char *key;
+		double divisor;
+	} measures[] = {
+		{ "gsock_store_replica_response_seconds",
+		  "A round trip to the replica, plus one of its commits.",
+		  "response_ms", 1000 },
+		{ "gsock_store_replica_commit_seconds",
+		  "Time that a commit to the replica's disk takes.",
+		  "commit_ms", 1000 },
+		{ "gsock_store_replica_starved_ratio",
+		  "Share of the time that the replica waits for a processor.",
+		  "starved_percent", 100 },
+	};
+	size_t n = json_object_array_length(replicas), i, k;
+	struct json_object *r;
+
+	prom_metric(p, "gsock_store_replica_slow_seconds",
+		    "For how long the replica has been slow, or 0.");
+	for (i = 0; i < n; i++) {
+		r = json_object_array_get_idx(replicas, i);
+		prom_sample(p, number(r, "slow_ms") / 1000, "store", store,
+			    "replica", text(r, "name"), "cause",
+			    *text(r, "slow") ? text(r, "slow") : "none");
+	}
+
+	for (k = 0; k < ARRAY_SIZE(measures); k++) {
+		prom_metric(p, measures[k].name, measures[k].help);
+		for (i = 0; i < n; i++) {
+			r = json_object_array_get_idx(replicas, i);
+			prom_sample(p,
+				    number(r, measures[k].key) /
+					    measures[k].divisor,
+				    "store", store, "replica", text(r, "name"));
+		}
+	}
+}
+
+/* Write a sample of the current metric for each slow client, from its field @key in ms. */
+static void put_each_client(struct prom *p, const char *store,
+			    struct json_object *clients, const char *key)
+{
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(clients); i++) {
+		struct json_object *c = json_object_array_get_idx(clients, i);
+
+		prom_sample(p, number(c, key) / 1000, "store", store, "node",
+			    text(c, "node"), "pid", text(c, "pid"));
+	}
+}
+
+static void put_slow_clients(struct prom *p, const char *store,
+			     struct json_object *status)
+{
+	struct json_object *clients =
+		json_object_object_get(status, "slow_clients");
+
+	prom_metric(p, "gsock_store_client_slow_seconds",
+		    "For how long a slow client has been so.");
+	put_each_client(p, store, clients, "slow_ms");
+	prom_metric(p, "gsock_store_client_response_seconds",
+		    "Time for which the replies to a slow client wait.");
+	put_each_client(p, store, clients, "response_ms");
+}
+
 static void put_versions(struct prom *p, const char *store,
 			 struct json_object *status,
 			 struct json_object *replicas)
@@ -190,6 +261,14 @@ static void put_replicas(struct prom *p, const char *store,
 	put_space(p, store, status, replicas);
 	put_versions(p, store, status, replicas);
 	put_damage(p, store, replicas);
+	put_slow_replicas(p, store, replicas);
+	put_slow_clients(p, store, status);
+
+	prom_metric(p, "gsock_store_sequencer_info",
+		    "The replica that orders the calls.");
+	if (*text(status, "sequencer"))
+		prom_sample(p, 1, "store", store, "replica",
+			    text(status, "sequencer"));
 
 	put(p, store, "gsock_store_voters", "Replicas that have a vote.",
 	    voters);

@@ -194,6 +194,21 @@ groups:
     labels: { severity: warning }
     annotations:
       summary: The replica {{ $labels.replica }} of the store {{ $labels.store }} does not serve.
+  - alert: GsockStoreReplicaSlow
+    expr: gsock_store_replica_slow_seconds > 120
+    labels: { severity: warning }
+    annotations:
+      summary: >-
+        The replica {{ $labels.replica }} of the store {{ $labels.store }} has been slow for
+        {{ $value | humanizeDuration }}. Cause: {{ $labels.cause }}.
+  - alert: GsockStoreClientSlow
+    expr: gsock_store_client_response_seconds > 1
+    for: 2m
+    labels: { severity: warning }
+    annotations:
+      summary: >-
+        Process {{ $labels.pid }} on {{ $labels.node }} lags {{ $value | humanizeDuration }}
+        behind the store {{ $labels.store }}.
   - alert: GsockStoreReplicaDamaged
     expr: gsock_store_replica_damaged == 1
     for: 5m

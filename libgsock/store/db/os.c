@@ -392,6 +392,21 @@ void db_warn(const char *fmt, ...)
 	funlockfile(stderr);
 }
 
+uint64_t db_processor_wait_ms(void)
+{
+	FILE *file = fopen("/proc/thread-self/schedstat", "re");
+	unsigned long long waited_ns;
+
+	if (!file)
+		return 0;
+
+	/* The first field is the time on a processor, the second that on a run queue. */
+	if (fscanf(file, "%*s %llu", &waited_ns) != 1)
+		waited_ns = 0;
+	fclose(file);
+	return waited_ns / 1000000;
+}
+
 void db_host_name(char name[DB_HOST_MAX + 1])
 {
 	memset(name, 0, DB_HOST_MAX + 1);

@@ -326,6 +326,7 @@ static void put_row(struct rsm *r, const struct status_row *row)
 	put_num(&r->result, p ? p->room.capacity : 0, 8);
 	put_num(&r->result, record.count, 8);
 	put_num(&r->result, record.time, 8);
+	lag_put_replica(r, p);
 }
 
 static void put_voter(struct rsm *r, const struct roster *roster, int position)
@@ -376,6 +377,7 @@ static void put_limits(struct rsm *r)
 /* Write the summary of the store to @r->result, then its voters, then its spares. */
 static void put_status(struct rsm *r)
 {
+	const struct peer *sequencer = rsm_sequencer_peer(r);
 	const struct disk *disk = newest_disk(r);
 	char reason[REASON_MAX];
 	const struct peer *p;
@@ -388,6 +390,8 @@ static void put_status(struct rsm *r)
 	put_num(&r->result, disk->term >> TERM_COUNTER_SHIFT, 4);
 	put_num(&r->result, disk->index, 8);
 	put_limits(r);
+	put_text(&r->result, sequencer ? sequencer->name : "");
+	lag_put_clients(r);
 
 	for (i = 0; i < disk->roster.size; i++)
 		put_voter(r, &disk->roster, i);

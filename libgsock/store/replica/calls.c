@@ -38,6 +38,7 @@ struct queued_reply {
 	struct kit_addr to;
 	uint32_t query;
 	uint32_t len;
+	bool to_poll;
 };
 
 /* A poll that waits for a result. @request.data points to @data. */
@@ -88,6 +89,7 @@ static void queue_reply(struct rsm *r, const struct request *rq,
 
 	if (!rq->mode)
 		head.query = rq->query;
+	head.to_poll = rq->type == STORE_POLL;
 	put_bytes(b, &head, sizeof(head));
 	if (rq->mode) {
 		put_num(b, STORE_SINGLE, 1);
@@ -174,6 +176,9 @@ static size_t send_reply(struct rsm *r, size_t at)
 
 	/* A client repeats its call if the reply cannot be sent. */
 	kit_send(r->sock, &dest, reply, head.len);
+
+	if (head.to_poll || kit_backlog(r->sock, &head.to))
+		lag_probe_client(r, head.to);
 	return next;
 }
 

@@ -181,6 +181,7 @@ static int send_timing(struct rsm *r, const struct peer *p,
 	put_num(&b, r->disk.disk_id, 8);
 	put_num(&b, suspected_term(r), 8);
 	put_num(&b, MIN(own_commit_ms(r), UINT32_MAX), 4);
+	lag_put_report(&b, r, p);
 	err = rsm_unicast(r, p, &b);
 	free(b.data);
 	return err;
@@ -192,6 +193,7 @@ int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
 	uint64_t disk_id = get_num(&msg, 8);
 	uint64_t suspected = get_num(&msg, 8);
 	uint64_t commit_ms = get_num(&msg, 4);
+	struct lag_report report = lag_get_report(&msg);
 	struct timing *t = &p->timing;
 	int err;
 
@@ -199,6 +201,7 @@ int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
 		return 0;
 	t->suspected_term = suspected;
 	t->commit_ms = commit_ms;
+	t->report = report;
 
 	/* A replica that is catching up sends no ACKs, but does not hang. */
 	if (!p->serving)
@@ -250,6 +253,7 @@ static void probe_timer(struct kit_timer *timer)
 	struct rsm *r = container_of(timer, struct rsm, failover.timer);
 	struct failover *f = &r->failover;
 
+	lag_note_timer(r, timer);
 	if (!rsm_term_is_open(r))
 		return;
 

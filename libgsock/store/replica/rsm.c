@@ -377,6 +377,10 @@ static void on_message(void *arg, const struct kit_msg *msg)
 		locate_take_question(r, msg->from, b);
 		return;
 	}
+	if (type == STORE_CLIENT_ECHO) {
+		lag_take_echo(r, msg->from);
+		return;
+	}
 
 	/* Anything else must come from a replica. */
 	p = find_peer(r, msg->from);
@@ -636,6 +640,7 @@ static void tick_timer(struct kit_timer *timer)
 	r->dirty = true;
 	calls_expire(r, false);
 	locate_tick(r);
+	lag_tick(r);
 	install_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 

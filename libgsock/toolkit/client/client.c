@@ -745,6 +745,15 @@ static void redirect_calls(struct gsock_client *c)
 	}
 }
 
+static void echo_probe(struct gsock_client *c, struct kit_addr replica)
+{
+	struct kit_dest dest = { .to = &replica, .order = GROUP_ORDER_FIFO };
+	const uint8_t echo = STORE_CLIENT_ECHO;
+
+	/* Only the status of the store depends on it, so a failure is ignored. */
+	kit_send(c->sock, &dest, &echo, sizeof(echo));
+}
+
 static void client_message(void *arg, const struct kit_msg *msg)
 {
 	struct rbuf b = rbuf_of(msg->data, msg->len);
@@ -755,6 +764,8 @@ static void client_message(void *arg, const struct kit_msg *msg)
 		single_reply(c, msg->from, b);
 	else if (type == STORE_RESULT)
 		take_follower_reply(c, b);
+	else if (type == STORE_CLIENT_PROBE)
+		echo_probe(c, msg->from);
 	else if (type == STORE_LOCATION && locate_take_location(c, b))
 		redirect_calls(c);
 }

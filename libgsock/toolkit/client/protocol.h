@@ -57,8 +57,10 @@ enum store_message {
 	STORE_ADMIN,
 	STORE_SINGLE, /* no query: a request to one replica, or the reply; see enum store_mode */
 	STORE_LOCATE, /* no query: which replica is the sequencer? */
+	STORE_CLIENT_ECHO, /* no query: the reply to STORE_CLIENT_PROBE */
 	STORE_LOCATION, /* to a client: the reply to that */
 	STORE_RESULT, /* to a client: the reply of a follower to a call */
+	STORE_CLIENT_PROBE, /* to a client: measures how far it lags */
 	STORE_VOTE,
 	STORE_ACK,
 	STORE_PROPOSE,

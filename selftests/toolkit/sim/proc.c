@@ -349,8 +349,12 @@ void proc_point(enum sim_point point)
 	if (!p)
 		return;
 
-	if (p->pub.node->cpu_us)
-		proc_block(sim->now_us + random_delay(p->pub.node->cpu_us));
+	if (p->pub.node->cpu_us) {
+		uint64_t delay = random_delay(p->pub.node->cpu_us);
+
+		p->pub.starved_us += delay;
+		proc_block(sim->now_us + delay);
+	}
 	if (point == SIM_AT_RECV && p->pub.read_us)
 		proc_block(sim->now_us + random_delay(p->pub.read_us));
 

@@ -256,7 +256,62 @@ static struct json_object *decode_replica(struct rbuf *b)
 	json_add_num(replica, "capacity_bytes", get_num(b, 8));
 	json_add_num(replica, "damage_count", get_num(b, 8));
 	json_add_num(replica, "damage_time", get_num(b, 8));
+	json_add_text(replica, "slow", get_text(b, TEXT_MAX));
+	json_add_num(replica, "slow_ms", get_num(b, 8));
+	json_add_num(replica, "response_ms", get_num(b, 8));
+	json_add_num(replica, "commit_ms", get_num(b, 8));
+	json_add_num(replica, "starved_percent", get_num(b, 1));
 	return replica;
+}
+
+/* Return a field of any type as text. */
+static const char *field(struct json_object *obj, const char *key)
+{
+	return json_object_get_string(json_object_object_get(obj, key));
+}
+
+static uint64_t number(struct json_object *obj, const char *key)
+{
+	return json_object_get_int64(json_object_object_get(obj, key));
+}
+
+static bool lists_process(struct json_object *list, const char *node,
+			  uint64_t pid)
+{
+	struct json_object *client;
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(list); i++) {
+		client = json_object_array_get_idx(list, i);
+		if (!strcmp(field(client, "node"), node) &&
+		    number(client, "pid") == pid)
+			return true;
+	}
+	return false;
+}
+
+/* Several replicas may report a process, and it may have several sockets. List it once. */
+static struct json_object *decode_slow_clients(struct rbuf *b)
+{
+	struct json_object *list = json_object_new_array(), *client;
+	const char *node;
+
+	while (*(node = get_text(b, TEXT_MAX))) {
+		uint64_t pid = get_num(b, 4);
+		uint64_t response_ms = get_num(b, 8);
+		uint64_t slow_ms = get_num(b, 8);
+
+		if (lists_process(list, node, pid))
+			continue;
+
+		client = json_object_new_object();
+		json_add_text(client, "node", node);
+		json_add_num(client, "pid", pid);
+		json_add_num(client, "response_ms", response_ms);
+		json_add_num(client, "slow_ms", slow_ms);
+		json_object_array_add(list, client);
+	}
+	return list;
 }
 
 /* Decode the reply to STORE_STATUS. An empty @b yields a status without replicas. */
@@ -276,22 +331,13 @@ static struct json_object *decode_status(struct rbuf b)
 	json_add_num(status, "log_bytes", get_num(&b, 8));
 	json_add_num(status, "quota_bytes", get_num(&b, 8));
 	json_add_num(status, "capacity_bytes", get_num(&b, 8));
+	json_add_text(status, "sequencer", get_text(&b, TEXT_MAX));
+	json_object_object_add(status, "slow_clients", decode_slow_clients(&b));
 
 	json_object_object_add(status, "replicas", replicas);
 	while (b.len && !b.failed)
 		json_object_array_add(replicas, decode_replica(&b));
 	return status;
-}
-
-/* Return a field of any type as text. */
-static const char *field(struct json_object *obj, const char *key)
-{
-	return json_object_get_string(json_object_object_get(obj, key));
-}
-
-static uint64_t number(struct json_object *obj, const char *key)
-{
-	return json_object_get_int64(json_object_object_get(obj, key));
 }
 
 /* Write @bytes with a binary unit, as parse_size() reads it, and return @text. */
@@ -325,6 +371,76 @@ static void print_absent(const char *store, struct json_object *list)
 			       "see 'gsockctl why HOST', and on that host "
 			       "'journalctl -u gsock-store@%s'\n",
 			       field(replica, "name"), store);
+	}
+}
+
+/* Say why @replica is slow, and by how much. */
+static void print_cause(struct json_object *replica)
+{
+	const char *response_ms = field(replica, "response_ms");
+	const char *cause = field(replica, "slow");
+
+	if (!strcmp(cause, "disk"))
+		printf("a commit to its disk takes %s ms",
+		       field(replica, "commit_ms"));
+	else if (!strcmp(cause, "processor"))
+		printf("it waits for a processor %s %% of the time, and "
+		       "responds in %s ms",
+		       field(replica, "starved_percent"), response_ms);
+	else if (!strcmp(cause, "process"))
+		printf("its process is often blocked, and responds in %s ms",
+		       response_ms);
+	else if (!strcmp(cause, "silent"))
+		printf("it has not responded for %s ms, so its process, disk "
+		       "or link hangs",
+		       response_ms);
+	else
+		printf("a response over its link takes %s ms", response_ms);
+}
+
+/* Return for how many seconds a replica or client has been slow, rounded up. */
+static uint64_t slow_seconds(struct json_object *part)
+{
+	return number(part, "slow_ms") / 1000 + 1;
+}
+
+static void print_slow_replicas(struct json_object *status,
+				struct json_object *list)
+{
+	uint64_t last = number(status, "index"), index;
+	struct json_object *replica;
+	size_t i;
+
+	for (i = 0; i < json_object_array_length(list); i++) {
+		replica = json_object_array_get_idx(list, i);
+		if (!*field(replica, "slow"))
+			continue;
+
+		printf("%s has been slow for %" PRIu64 " s: ",
+		       field(replica, "name"), slow_seconds(replica));
+		print_cause(replica);
+
+		index = number(replica, "index");
+		if (number(replica, "term") && index < last)
+			printf("; it is %" PRIu64 " %s behind", last - index,
+			       last - index == 1 ? "entry" : "entries");
+		putchar('\n');
+	}
+}
+
+static void print_slow_clients(struct json_object *status)
+{
+	struct json_object *list, *client;
+	size_t i;
+
+	list = json_object_object_get(status, "slow_clients");
+	for (i = 0; i < json_object_array_length(list); i++) {
+		client = json_object_array_get_idx(list, i);
+		printf("the client in process %s of node %s has been slow for "
+		       "%" PRIu64 " s: its replies wait %s ms for its link or "
+		       "its process\n",
+		       field(client, "pid"), field(client, "node"),
+		       slow_seconds(client), field(client, "response_ms"));
 	}
 }
 
@@ -471,9 +587,9 @@ static void print_status(const char *store, struct json_object *status)
 	struct json_object *list = json_object_object_get(status, "replicas");
 
 	if (status_serves(status)) {
-		printf("%s serves: id %s, term %s, index %s\n", store,
-		       field(status, "id"), field(status, "term"),
-		       field(status, "index"));
+		printf("%s serves: id %s, term %s, index %s, sequencer %s\n",
+		       store, field(status, "id"), field(status, "term"),
+		       field(status, "index"), field(status, "sequencer"));
 		print_replicas(list);
 		print_limits(status, list);
 		print_absent(store, list);
@@ -481,6 +597,8 @@ static void print_status(const char *store, struct json_object *status)
 		printf("%s waits: %s\n", store, field(status, "why"));
 		print_replicas(list);
 	}
+	print_slow_replicas(status, list);
+	print_slow_clients(status);
 	print_damage(store, list);
 
 	json_object_put(status);
