@@ -154,7 +154,7 @@ leader() {
 	if [ "$system" = etcd ]; then
 		echo "${target##*.}"
 	else
-		in_node 4 gsock -j store status bench | sed -n 's/.*"sequencer": *"n\([0-9]\)".*/\1/p'
+		in_node 4 gsock store status bench -j | sed -n 's/.*"sequencer": *"n\([0-9]\)".*/\1/p'
 	fi
 }
 

@@ -62,6 +62,6 @@ serving() {
 
 # sequencer_host HOST: print the host of the sequencer, as HOST sees it.
 sequencer_host() {
-	[[ $(on "$1" gsock -j store status conf) =~ \"sequencer\":\ *\"r([0-9])\" ]] &&
+	[[ $(on "$1" gsock store status conf -j) =~ \"sequencer\":\ *\"r([0-9])\" ]] &&
 		echo "${BASH_REMATCH[1]}"
 }
