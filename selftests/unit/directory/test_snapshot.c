@@ -2,7 +2,7 @@
 /* Directory snapshots: round trip, malformed input, and transfer to a joining node. */
 #include "lib/packets.h"
 
-#define HEAD (28 + 12) /* header with one node */
+#define HEAD (28 + 12 + 15) /* header with one node and no holders */
 #define GROUP HEAD /* offset of the first group */
 #define MEMBER (6 + 13 + 1)	/* with a label of one byte */
 
@@ -122,6 +122,8 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ 26, 2, 0, 0 }, /* nodes */
 		{ 26, 2, 65, 0 },
 		{ 26, 2, U16_MAX, 0 },
+		{ HEAD - 3, 2, 1, 0 }, /* absent holders */
+		{ HEAD - 3, 2, U16_MAX, 0 },
 		{ GROUP, 8, 0, 0 }, /* group id */
 		{ GROUP, 8, U64_MAX, 0 },
 		{ GROUP + 24, 1, 0, 0 }, /* name length */

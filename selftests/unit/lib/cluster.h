@@ -171,6 +171,7 @@ struct u_net {
 	u8 xfer_flags;		/* of new sockets */
 	u16 umask;		/* mode bits to clear in new groups */
 	struct gpe_cred cred;	/* of new sockets */
+	struct gpe_hold hold;	/* of new sockets */
 	u32 gid;		/* of new sockets; 0 means 7 */
 	u64 rng;
 	struct u_node node[U_NODES];

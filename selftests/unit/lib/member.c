@@ -39,6 +39,7 @@ int u_try_join(struct u_net *net, u32 i, const char *name,
 			      net->gid ? net->gid : 7, "unit",
 			      net->own_process ? s->base.port % 5 : 1);
 	assert_non_null(ident);
+	ident->hold = net->hold;
 	ev.join.ident = ident;
 	u_event(net, i, &ev);
 	gpe_ident_put(ident);

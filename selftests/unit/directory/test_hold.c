@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The directory's records of absent holders, and the exchange of the maxima. */
+#include "lib/cluster.h"
+#include "directory/hold.h"
+
+#define GUARD_MS 20000
+
+/* Join @name on node @i, whose index is also the member's uid, as a contender. */
+static struct u_sock *contender(struct u_net *net, u32 i, const char *name,
+				u16 count)
+{
+	struct u_sock *s;
+
+	net->hold = (struct gpe_hold){ count, GUARD_MS / GPE_HOLD_UNIT_MS };
+	s = u_member(net, i, name);
+	net->hold = (struct gpe_hold){};
+	u_run(net, 50 * U_MS);
+	return s;
+}
+
+static struct u_sock *holder(struct u_net *net, u32 i, const char *name)
+{
+	struct u_sock *s = contender(net, i, name, 1);
+	struct gpe_event ev = { GPE_EV_HOLD, .hold = { &s->base.local, true } };
+
+	u_event(net, i, &ev);
+	return s;
+}
+
+static struct gpe_rivals rivals(const struct u_sock *s)
+{
+	struct gpe_node *node = s->node->host.engine;
+
+	return gpe_hold_rivals(node, s->base.local, node->ctx.now);
+}
+
+static struct gpe_hold_state state_of(const struct u_sock *s)
+{
+	struct gpe_node *node = s->node->host.engine;
+
+	return gpe_hold_state(node, s->base.local, node->ctx.now);
+}
+
+/* Form a cluster, and wait until that is too long ago to matter. */
+static struct u_net *settled(u32 n)
+{
+	struct u_net *net = u_cluster(n);
+
+	u_run(net, 2000 * U_MS);
+	return net;
+}
+
+static void exclude(struct u_net *net, u32 i, u32 others)
+{
+	u_isolate(net, i, true);
+	u_wait(net, u_one_view(net, others), 5000);
+}
+
+static void gpe_snapshot_load__absent_holders(void **state)
+{
+	struct u_net *net = settled(5);
+	struct u_sock *s;
+
+	(void)state;
+	holder(net, 4, "a");
+	exclude(net, 4, 15);
+	u_kill(net, 3);
+	u_wait(net, u_one_view(net, 7), 5000);
+	u_start(net, 3);
+	u_wait(net, u_one_view(net, 15), 10000);
+
+	s = contender(net, 3, "a", 1);
+	assert_int_equal(rivals(s).absent, 1);
+	assert_false(rivals(s).unknown);
+	assert_in_range(rivals(s).wait_ms, GUARD_MS / 2, GUARD_MS + 300);
+	assert_int_equal(rivals(contender(net, 3, "b", 1)).wait_ms, 0);
+
+	u_wait(net, !rivals(s).n, GUARD_MS + 300);
+	u_free(net);
+}
+
+static void gpe_holds_open_group__only_possible_holders(void **state)
+{
+	struct u_net *net = settled(3);
+	struct u_sock *first = holder(net, 0, "a");
+	struct u_sock *shared = contender(net, 0, "b", 2);
+
+	(void)state;
+	contender(net, 2, "a", 1);
+	contender(net, 2, "b", 2);
+	exclude(net, 2, 3);
+	assert_int_equal(rivals(first).absent, 0);
+	assert_int_equal(rivals(shared).absent, 1);
+	assert_int_equal(rivals(shared).count, 2);
+	u_free(net);
+}
+
+/* The holder is lost a second time, now from behind the waiter. */
+static void gpe_holds_resume__holder_keeps_its_turn(void **state)
+{
+	struct u_net *net = settled(3);
+	struct u_sock *first = holder(net, 2, "a");
+	struct u_sock *next = contender(net, 0, "a", 1);
+
+	(void)state;
+	exclude(net, 2, 3);
+	u_isolate(net, 2, false);
+	u_wait(net, u_members(next) == 2 && !state_of(first).interrupted, 10000);
+	assert_in_range(state_of(first).slack_ms, GUARD_MS / 2, GUARD_MS + 300);
+	assert_int_equal(rivals(next).n, 1);
+	assert_int_equal(rivals(next).absent, 0);
+
+	exclude(net, 2, 3);
+	assert_int_equal(rivals(next).absent, 1);
+	u_run(net, (GUARD_MS + 300) * U_MS);
+	u_isolate(net, 2, false);
+	u_wait(net, u_members(next) == 2, 40000);
+	u_run(net, 50 * U_MS);
+	assert_int_equal(state_of(first).slack_ms, 0);
+	u_free(net);
+}
+
+static void gpe_hold_state__recorded_when_stable(void **state)
+{
+	struct u_net *net = settled(3);
+	u32 coordinator = u_at_rank(net, 0);
+	struct u_sock *s;
+
+	(void)state;
+	assert_true(state_of(holder(net, coordinator, "a")).recorded);
+	u_isolate(net, coordinator, true);
+	s = holder(net, coordinator, "b");
+	assert_false(state_of(s).recorded);
+	u_free(net);
+}
+
+static void gpe_holds_add__users_do_not_delay_root(void **state)
+{
+	struct u_net *net = settled(3);
+	struct gpe_node *node = net->node[0].host.engine;
+	struct gpe_absent_holder rec = {
+		.until_ns = node->ctx.now + GUARD_MS * U_MS,
+		.count = 1,
+		.class = GPE_HOLDER_USER,
+	};
+	struct u_sock *open = contender(net, 0, "open", 1), *private;
+	u32 i;
+
+	(void)state;
+	net->umask = 0077;
+	private = contender(net, 0, "private", 1);
+	for (i = 0; i < GPE_ABSENT_HOLDERS_MAX; i++)
+		gpe_holds_add(node, &rec);
+	assert_false(rivals(open).unknown);
+
+	gpe_holds_add(node, &rec);
+	assert_true(rivals(open).unknown);
+	assert_false(rivals(private).unknown);
+	u_free(net);
+}
+
+static void gpe_maxima_request__new_cluster_waits_for_the_highest(void **state)
+{
+	struct u_net *net = u_new(3);
+	struct u_sock *s, *forced;
+
+	(void)state;
+	net->node[0].cfg.hold_max = (struct gpe_hold_times){ 2000, 1000 };
+	net->node[1].cfg.hold_max = (struct gpe_hold_times){ 1000, 50000 };
+	u_start(net, 0);
+	u_start(net, 1);
+	u_wait(net, u_one_view(net, 3), 5000);
+
+	s = contender(net, 0, "a", 1);
+	assert_true(rivals(s).unknown);
+	assert_in_range(rivals(s).wait_ms, 50000, 52000);
+	assert_int_equal(rivals(s).max.tolerance_ms, 1000);
+	assert_int_equal(rivals(s).max.stop_ms, 1000);
+
+	net->hold.forces = true;
+	forced = u_member(net, 1, "b");
+	net->hold.forces = false;
+	assert_false(rivals(forced).unknown);
+	assert_true(rivals(s).unknown);
+
+	u_start(net, 2);
+	u_wait(net, !rivals(s).unknown, 10000);
+	u_free(net);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(gpe_snapshot_load__absent_holders),
+		cmocka_unit_test(gpe_holds_open_group__only_possible_holders),
+		cmocka_unit_test(gpe_holds_resume__holder_keeps_its_turn),
+		cmocka_unit_test(gpe_hold_state__recorded_when_stable),
+		cmocka_unit_test(gpe_holds_add__users_do_not_delay_root),
+		cmocka_unit_test(
+			gpe_maxima_request__new_cluster_waits_for_the_highest),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
