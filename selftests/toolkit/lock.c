@@ -534,14 +534,15 @@ SIM_SCENARIO(lock, stopped_waiter)
 /* A waiter that runs keeps its turn, however long the holder is absent. */
 SIM_SCENARIO(lock, turn_is_kept)
 {
-	struct user *second, *third;
+	struct user *second;
 
 	begin(3);
 	slow_holder(0);
 	second = enqueue(1, holder, 1);
-	third = enqueue(2, holder, 1);
+	while (w->users < USERS_MAX)
+		enqueue(2, holder, 1);
 	sim_crash(sim_node(0));
-	SIM_AWAIT(second->grants || third->grants, CHANGE_MS + TOLERANCE_MS + STOP_MS);
+	SIM_AWAIT(w->grants == 2, CHANGE_MS + TOLERANCE_MS + STOP_MS);
 	SIM_CHECK(second->grants);
 }
 
@@ -563,6 +564,30 @@ SIM_SCENARIO(lock, void_grant)
 	sim_run(500);
 	sim_heal(sim_node(1));
 	sim_stop(next->proc);
+	SIM_AWAIT(late->grants, CHANGE_MS);
+}
+
+/* The waiter's timer expires before it reads that it has rejoined, and has a new turn. */
+SIM_SCENARIO(lock, void_token)
+{
+	struct user *late, *next;
+
+	begin(5);
+	slow_holder(0);
+	late = enqueue(1, holder, 1);
+	next = enqueue(2, visitor, 1);
+	sim_crash(sim_node(0));
+	SIM_AWAIT(!sim_node(0)->in_view, CHANGE_MS);
+	sim_run(50);
+
+	sim_pause(late->proc);
+	sim_cut(sim_node(1));
+	SIM_AWAIT(!sim_node(1)->in_view, CHANGE_MS);
+	sim_spawn(sim_node(2), "forcer", forcer, NULL);
+	SIM_AWAIT(next->grants, 1000);
+	sim_heal(sim_node(1));
+	sim_run(500);
+	sim_resume(late->proc);
 	SIM_AWAIT(late->grants, CHANGE_MS);
 }
 
