@@ -35,6 +35,7 @@
 #include "directory/log.h"
 #include "directory/perm.h"
 #include "directory/epoch_change.h"
+#include "directory/hold.h"
 #include "directory/request.h"
 #include "cluster/clique.h"
 #include "cluster/fsm.h"
@@ -366,6 +367,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_CONFIG:
 		ev->config.ret = gpe_cluster_config(node, &ev->config);
+		gpe_maxima_changed(node);
 		break;
 	case GPE_EV_KEY:
 		ev->key.ret = gpe_key_change(node, &ev->key);

@@ -65,6 +65,12 @@ cut() {
 }
 try 'a waiter with shorter times waits for those of the holder' cut
 
+cut_longer() {
+	holder 0 0 && start b 2 2000 1500 && wait_for 5 queue 2 'holds waits' && link_cut 1 &&
+		wait_for 4 holds b && passed_to b && heal 1
+}
+try 'and one with longer times does not wait for its own' cut_longer
+
 # A node that changes its id starts again without any knowledge, as after a reboot.
 newcomer() {
 	holder 6000 2000 && excluded && queue 2 holds && ! lock 2 list &&

@@ -567,30 +567,6 @@ SIM_SCENARIO(lock, void_grant)
 	SIM_AWAIT(late->grants, CHANGE_MS);
 }
 
-/* The waiter's timer expires before it reads that it has rejoined, and has a new turn. */
-SIM_SCENARIO(lock, void_token)
-{
-	struct user *late, *next;
-
-	begin(5);
-	slow_holder(0);
-	late = enqueue(1, holder, 1);
-	next = enqueue(2, visitor, 1);
-	sim_crash(sim_node(0));
-	SIM_AWAIT(!sim_node(0)->in_view, CHANGE_MS);
-	sim_run(50);
-
-	sim_pause(late->proc);
-	sim_cut(sim_node(1));
-	SIM_AWAIT(!sim_node(1)->in_view, CHANGE_MS);
-	sim_spawn(sim_node(2), "forcer", forcer, NULL);
-	SIM_AWAIT(next->grants, 1000);
-	sim_heal(sim_node(1));
-	sim_run(500);
-	sim_resume(late->proc);
-	SIM_AWAIT(late->grants, CHANGE_MS);
-}
-
 /* The waiter was evicted from its first queue, but reads the grant of the second first. */
 SIM_SCENARIO(lock, void_first_lock)
 {

@@ -113,13 +113,13 @@ struct gpe_holds {
 /**
  * struct gpe_maxima - the exchange of the maxima of holds in this epoch
  * @needed: a group has had a contender
- * @sent: this node's last report, see GPE_MAXIMA(); 0: none
+ * @report_due: this node has yet to report its present maxima
  * @agreed: the last log entry, see GPE_MAXIMA_AGREED(); 0: none
- * @report: coordinator: the reports by rank
+ * @report: coordinator: the reports by rank, see GPE_MAXIMA(); 0: none
  */
 struct gpe_maxima {
 	bool needed;
-	u32 sent;
+	bool report_due;
 	u64 agreed;
 	u32 report[GPE_NODES_MAX];
 };

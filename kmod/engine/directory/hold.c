@@ -52,6 +52,14 @@ static const struct gpe_hold_times gpe_base_times = {
 	GPE_HOLD_BASE_STOP_MS,
 };
 
+static void gpe_maxima_need(struct gpe_maxima *maxima)
+{
+	if (maxima->needed)
+		return;
+	maxima->needed = true;
+	maxima->report_due = true;
+}
+
 /* ---- the queue ---- */
 
 static struct gpe_hold gpe_hold_of(const struct gpe_member *m)
@@ -173,7 +181,7 @@ void gpe_holds_open_group(struct gpe_node *node, const struct gpe_group *grp)
 
 		if (!hold.count)
 			continue;
-		node->dir.maxima.needed = true;
+		gpe_maxima_need(&node->dir.maxima);
 
 		if (gpe_addr_rank(&node->ctx, &m->addr) >= 0)
 			gpe_rivals_add(&survivors, hold.count);
@@ -251,7 +259,7 @@ static void gpe_contender_joined(struct gpe_node *node, struct gpe_group *grp,
 	struct gpe_local *loc = NULL;
 	u32 slack_ms = U32_MAX;
 
-	node->dir.maxima.needed = true;
+	gpe_maxima_need(&node->dir.maxima);
 	if (m->ident->hold.resumed)
 		slack_ms = gpe_holds_resume(node, gpe_name_hash(grp->name), m);
 
@@ -346,25 +354,22 @@ struct gpe_hold_times gpe_hold_own_max(const struct gpe_node *node)
 	return gpe_configured_max(&node->ctx.cfg);
 }
 
+void gpe_maxima_changed(struct gpe_node *node)
+{
+	node->dir.maxima.report_due = node->dir.maxima.needed;
+}
+
 void gpe_maxima_output(struct gpe_node *node)
 {
-	struct gpe_maxima *maxima = &node->dir.maxima;
-	struct gpe_hold_times own;
-	struct gpe_request req;
-	u32 report;
+	struct gpe_hold_times own = gpe_configured_max(&node->ctx.cfg);
+	const struct gpe_request req = {
+		.op = GPE_OP_MAXIMA,
+		.port = GPE_MAXIMA(gpe_hold_units(own.tolerance_ms),
+				   gpe_hold_units(own.stop_ms)),
+	};
 
-	if (!maxima->needed)
-		return;
-
-	own = gpe_configured_max(&node->ctx.cfg);
-	report = GPE_MAXIMA(gpe_hold_units(own.tolerance_ms),
-			    gpe_hold_units(own.stop_ms));
-	if (report == maxima->sent)
-		return;
-
-	req = (struct gpe_request){ .op = GPE_OP_MAXIMA, .port = report };
 	if (gpe_request_send(node, &req))
-		maxima->sent = report;
+		node->dir.maxima.report_due = false;
 	else
 		gpe_dir_retry(node);
 }

@@ -22,7 +22,9 @@ void gpe_holds_formed(struct gpe_node *node);
 void gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec);
 /* Return the number of absent holders that may still be acting. */
 u32 gpe_holds_absent(const struct gpe_node *node);
-/* Report this node's maxima to the coordinator, if that is due. */
+/* The settings have changed, and perhaps the maxima. */
+void gpe_maxima_changed(struct gpe_node *node);
+/* Report this node's maxima to the coordinator. */
 void gpe_maxima_output(struct gpe_node *node);
 /* Coordinator: handle the report @maxima of node @rank. Return false to retry later. */
 bool gpe_maxima_request(struct gpe_node *node, u32 rank, u32 maxima);

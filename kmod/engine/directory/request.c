@@ -864,7 +864,8 @@ void gpe_dir_output(struct gpe_node *node)
 
 	gpe_batches_output(node);
 	gpe_barrier_output(node);
-	gpe_maxima_output(node);
+	if (node->dir.maxima.report_due)
+		gpe_maxima_output(node);
 	gpe_donor_output(node);
 	if (retry && node->dir.floor.report_due)
 		gpe_floor_output(node);

@@ -159,6 +159,24 @@ static void gpe_holds_add__users_do_not_delay_root(void **state)
 	u_free(net);
 }
 
+/* No request of any member follows the node view, or the change of the setting. */
+static void gpe_maxima_output__in_an_idle_cluster(void **state)
+{
+	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+	struct u_net *net = settled(3);
+	struct u_sock *s = contender(net, 0, "a", 1);
+
+	(void)state;
+	exclude(net, 2, 3);
+	u_wait(net, rivals(s).max.stop_ms == GPE_HOLD_MAX_STOP_MS, 100);
+
+	ev.config.cfg = *gpe_settings(net->node[1].host.engine);
+	ev.config.cfg.hold_max.stop_ms = 5000;
+	u_event(net, 1, &ev);
+	u_wait(net, rivals(s).max.stop_ms == 5000, 100);
+	u_free(net);
+}
+
 static void gpe_maxima_request__new_cluster_waits_for_the_highest(void **state)
 {
 	struct u_net *net = u_new(3);
@@ -196,6 +214,7 @@ int main(void)
 		cmocka_unit_test(gpe_holds_resume__holder_keeps_its_turn),
 		cmocka_unit_test(gpe_hold_state__recorded_when_stable),
 		cmocka_unit_test(gpe_holds_add__users_do_not_delay_root),
+		cmocka_unit_test(gpe_maxima_output__in_an_idle_cluster),
 		cmocka_unit_test(
 			gpe_maxima_request__new_cluster_waits_for_the_highest),
 	};
