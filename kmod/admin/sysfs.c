@@ -52,6 +52,7 @@ struct gsk_group_snapshot {
 	struct gpe_group_info info;
 	struct gsk_group_stats stats;
 	u32 members;
+	int directory_err; /* see gpe_directory_check() */
 };
 
 static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
@@ -64,6 +65,7 @@ static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
 	if (!err) {
 		gsk_group_stats(gn, s->info.host, &s->stats);
 		s->members = s->info.view->n;
+		s->directory_err = gpe_directory_check(gn->node);
 	}
 	spin_unlock_bh(&gn->lock);
 	return err;
@@ -85,7 +87,6 @@ static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
 
 GSK_GROUP_ATTR(view_id, "%llu.%llu", s.info.installed.epoch,
 	       s.info.installed.seq);
-GSK_GROUP_ATTR(members, "%u", s.members);
 GSK_GROUP_ATTR(order, "%s", gsk_orders[gsk_props_order(&s.info.props)]);
 GSK_GROUP_ATTR(msg_max, "%u",
 	       s.info.props.msg_max ? s.info.props.msg_max : GROUP_MSG_MAX);
@@ -95,6 +96,21 @@ GSK_GROUP_ATTR(queue_len, "%u", s.stats.queued);
 GSK_GROUP_ATTR(queue_bytes, "%llu", s.stats.queued_bytes);
 GSK_GROUP_ATTR(delivered, "%llu", s.info.delivered);
 GSK_GROUP_ATTR(sent, "%llu", s.info.sent);
+
+/* Unlike the other files, this one makes a statement about other nodes. */
+static ssize_t members_show(struct device *dev, struct device_attribute *attr,
+			    char *buf)
+{
+	struct gsk_group_snapshot s;
+	int err = gsk_group_snapshot(to_gsk_dev(dev), &s);
+
+	if (err)
+		return err;
+	if (s.directory_err)
+		return s.directory_err;
+	return sysfs_emit(buf, "%u\n", s.members);
+}
+static DEVICE_ATTR_RO(members);
 
 static struct attribute *gsk_group_attrs[] = {
 	&dev_attr_view_id.attr,

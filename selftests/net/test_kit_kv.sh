@@ -339,11 +339,11 @@ unknown_outcome() {
 outage() {
 	kit_lone_put conf m/x 6 "${pid[b]}" "${pid[c]}" || return
 	kill_bg b c
-	wait_for 10 files_are '*' && kv_gives 1 'b is absent' put -t 1 m/x 7 &&
+	wait_for 10 test ! -e $T/m && kv_gives 1 'b is absent' put -t 1 m/x 7 &&
 		kv_gives 0 '^5$' get --stale m/x || return
 	serve b
 	wait_for 20 files_are x && has $T/m/x '^[56]$' && kill "${pid[m]}" && ends_with m 0 &&
-		files_are '*'
+		[ ! -e $T/m ] && [ -z "$(ls $T/m.stale)" ]
 }
 
 check 'a store that does not run is an error' kv_gives 1 'conf: no replica' put -t 0.2 a b

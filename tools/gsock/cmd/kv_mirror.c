@@ -2,6 +2,9 @@
 /*
  * gsock kv mirror: a mirror as files. The name of a key's file never has a slash or a
  * leading dot, so no key can leave the directory or replace the mirror's own files.
+ *
+ * An empty directory would say that there are no keys. So while the mirror has no valid
+ * copy, the directory is hidden: it has another name.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -18,16 +21,22 @@
 /* Marks a directory whose files the mirror may remove. It is locked while that runs. */
 #define MARKER ".gsock-mirror"
 #define TEMPORARY ".gsock-new"
+#define HIDDEN_SUFFIX ".stale"
 
 /*
  * A mirror's directory. The names of its files omit the first @prefix_len bytes of the
- * keys. @status becomes the exit status at the first error.
+ * keys. @status becomes the exit status at the first error. The directory is at @hidden_path
+ * if it is @hidden, and otherwise at @path. It is @fixed if it cannot be renamed.
  */
 struct files {
 	struct cmd *cmd;
 	size_t prefix_len;
 	DIR *dir;
 	int status;
+	char path[PATH_MAX];
+	char hidden_path[PATH_MAX + sizeof(HIDDEN_SUFFIX)];
+	bool hidden;
+	bool fixed;
 };
 
 static int fail(struct files *f, const char *what)
@@ -62,6 +71,47 @@ static void remove_files(struct files *f)
 	for (name = next_file(f); name; name = next_file(f))
 		remove_file(f, name);
 	remove_file(f, TEMPORARY);
+}
+
+/* Remove what an earlier mirror has left, if somebody has since created a new directory. */
+static void remove_abandoned(const char *path)
+{
+	int dir = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW);
+	int marker = openat(dir, MARKER, O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
+
+	if (marker >= 0 && !flock(marker, LOCK_EX | LOCK_NB) &&
+	    !unlinkat(dir, MARKER, 0))
+		rmdir(path);
+	close(marker);
+	close(dir);
+}
+
+/* Hide the directory, and then empty it. */
+static void withdraw(struct files *f)
+{
+	if (!f->hidden && !f->fixed) {
+		remove_abandoned(f->hidden_path);
+		f->hidden = !renameat2(AT_FDCWD, f->path, AT_FDCWD,
+				       f->hidden_path, RENAME_NOREPLACE);
+		f->fixed = !f->hidden;
+		if (f->fixed)
+			cmd_error(f->cmd, 0,
+				  "warning: cannot rename %s (%m), so it is "
+				  "empty "
+				  "while there is no valid copy: name a "
+				  "directory "
+				  "below it",
+				  f->path);
+	}
+	remove_files(f);
+}
+
+static void reveal(struct files *f)
+{
+	if (f->hidden && rename(f->hidden_path, f->path))
+		fail(f, "rename the directory");
+	else
+		f->hidden = false;
 }
 
 static bool needs_escape(char c, bool first)
@@ -122,7 +172,7 @@ static void changed(void *arg, const struct gsock_kv_result *r)
 	struct files *f = arg;
 
 	if (r->error) {
-		remove_files(f);
+		withdraw(f);
 		cmd_failed(f->cmd);
 		if (r->error != -ESTALE)
 			f->status = EXIT_REFUSED;
@@ -142,11 +192,30 @@ static void changed(void *arg, const struct gsock_kv_result *r)
 			remove_file(f, name);
 		else
 			write_file(f, name, item);
+
+	if (!f->status)
+		reveal(f);
 }
 
 static bool is_foreign(const struct stat *st)
 {
 	return st->st_uid != 0 && st->st_uid != geteuid();
+}
+
+/* Derive both names from @path. Return the one at which the directory is, or is to be. */
+static const char *locate(struct files *f, const char *path)
+{
+	size_t len = strlen(path);
+	struct stat st;
+
+	while (len > 1 && path[len - 1] == '/')
+		len--;
+	snprintf(f->path, sizeof(f->path), "%.*s", (int)len, path);
+	snprintf(f->hidden_path, sizeof(f->hidden_path), "%s" HIDDEN_SUFFIX,
+		 f->path);
+
+	f->hidden = len && lstat(f->path, &st) && errno == ENOENT;
+	return f->hidden ? f->hidden_path : f->path;
 }
 
 /* Open and lock the directory. It must be empty, or have been a mirror's. */
@@ -225,7 +294,7 @@ int kv_verb_mirror(struct cmd *cmd)
 	keys.flags = GSOCK_KV_PREFIX;
 	kv_exit_on_error(cmd, gsock_kv_mirror_new(kv, &keys, &bounds, changed,
 						  &f, &mirror));
-	if (claim(&f, cmd->argv[1]))
+	if (claim(&f, locate(&f, cmd->argv[1])))
 		return EXIT_REFUSED;
 
 	signal(SIGPIPE, SIG_IGN);
@@ -234,9 +303,9 @@ int kv_verb_mirror(struct cmd *cmd)
 	cmd_catch(cmd, SIGTERM);
 
 	/* Files exist only while the mirror keeps them within the bounds. */
-	remove_files(&f);
+	withdraw(&f);
 	while (!f.status && !kv_step(cmd, kv))
 		continue;
-	remove_files(&f);
+	withdraw(&f);
 	return f.status;
 }
