@@ -34,6 +34,7 @@
 #include "node/host.h"
 #include "node/run.h"
 #include "node/setup.h"
+#include "transport/addr.h"
 #include "transport/key.h"
 #include "transport/rejected.h"
 
@@ -87,6 +88,13 @@ static const struct nla_policy gsk_peer_policy[] = {
 	[GSOCK_A_PEER_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
 	[GSOCK_A_PEER_PORT] = { .type = NLA_U32 },
 	[GSOCK_A_PEER_ALT_ADDR] = NLA_POLICY_NESTED(gsk_addr_policy),
+};
+
+static const struct nla_policy gsk_peer_set_policy[] = {
+	[GSOCK_A_PEER_ADDR] = NLA_POLICY_RANGE(NLA_BINARY, 4, 16),
+	[GSOCK_A_PEER_PORT] = { .type = NLA_U32 },
+	[GSOCK_A_PEER_ALT_ADDR] = NLA_POLICY_NESTED(gsk_addr_policy),
+	[GSOCK_A_PEER_NODE] = { .type = NLA_U32 },
 };
 
 /* The request for the members of a group uses this policy too. */
@@ -493,17 +501,6 @@ static struct nlattr *gsk_attr_find(struct genl_info *info,
 	return nest ? nla_find_nested(nest, type) : info->attrs[type];
 }
 
-static bool gsk_addr_is_unicast(const struct gsk_addr *addr)
-{
-	/* This also detects 0.0.0.0, because the unused bytes are zero. */
-	if (ipv6_addr_any(&addr->v6))
-		return false;
-
-	if (addr->family == AF_INET)
-		return !ipv4_is_multicast(addr->v6.s6_addr32[0]);
-	return !ipv6_addr_is_multicast(&addr->v6);
-}
-
 /* Parse the address and the port in @nest or, if that is NULL, in the request. */
 static int gsk_addr_parse(struct genl_info *info, const struct nlattr *nest,
 			  struct gsk_addr *addr)
@@ -612,6 +609,36 @@ static int gsk_nl_peer_del(struct gsk_net *gn, struct genl_info *info)
 	return gsk_peer_del(gn, &addr, info->extack);
 }
 
+static int gsk_nl_peer_set(struct gsk_net *gn, struct genl_info *info)
+{
+	struct nlattr *node = info->attrs[GSOCK_A_PEER_NODE];
+	struct gsk_addr addr, home;
+	int err;
+
+	err = gsk_addr_parse(info, NULL, &addr);
+	if (err)
+		return err;
+	/* Without that attribute, this parses @addr again. */
+	err = gsk_addr_parse(info, info->attrs[GSOCK_A_PEER_ALT_ADDR], &home);
+	if (err)
+		return err;
+
+	return gsk_peer_set(gn, &addr, &home, node ? nla_get_u32(node) : 0,
+			    info->extack);
+}
+
+static int gsk_nl_peer_try(struct gsk_net *gn, struct genl_info *info)
+{
+	struct gsk_addr addr;
+	int err;
+
+	err = gsk_addr_parse(info, NULL, &addr);
+	if (err)
+		return err;
+
+	return gsk_peer_try(gn, &addr, true);
+}
+
 static int gsk_nl_peer_ping(struct sk_buff *req, struct genl_info *info)
 {
 	struct gpe_event ev = { .type = GPE_EV_PING };
@@ -703,6 +730,10 @@ static int gsk_change_dispatch(struct gsk_net *gn, struct genl_info *info)
 		return gsk_nl_peer_add(gn, info);
 	case GSOCK_CMD_PEER_DEL:
 		return gsk_nl_peer_del(gn, info);
+	case GSOCK_CMD_PEER_SET:
+		return gsk_nl_peer_set(gn, info);
+	case GSOCK_CMD_PEER_TRY:
+		return gsk_nl_peer_try(gn, info);
 	case GSOCK_CMD_KEY_ADD:
 		return gsk_nl_key_add(gn, info);
 	case GSOCK_CMD_KEY_USE:
@@ -1147,6 +1178,8 @@ static const struct genl_ops gsk_genl_ops[] = {
 	GSK_CHANGE_OP(GSOCK_CMD_BEARER_DEL, gsk_addr_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_PEER_ADD, gsk_peer_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_PEER_DEL, gsk_addr_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_PEER_SET, gsk_peer_set_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_PEER_TRY, gsk_addr_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_KEY_USE, gsk_key_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_KEY_DEL, gsk_key_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_EXPULSION_SET, gsk_expulsion_policy),

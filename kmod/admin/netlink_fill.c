@@ -177,13 +177,16 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn)
 	return err;
 }
 
+static int gsk_addr_len(const struct gsk_addr *addr)
+{
+	return addr->family == AF_INET ? sizeof(struct in_addr) :
+					 sizeof(struct in6_addr);
+}
+
 /* Add the address and the port of a bearer, a peer or a rejected sender. */
 static int gsk_put_addr(struct sk_buff *skb, const struct gsk_addr *addr)
 {
-	int len = addr->family == AF_INET ? sizeof(struct in_addr) :
-					    sizeof(struct in6_addr);
-
-	if (nla_put(skb, GSOCK_A_PEER_ADDR, len, &addr->v6) ||
+	if (nla_put(skb, GSOCK_A_PEER_ADDR, gsk_addr_len(addr), &addr->v6) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PORT, ntohs(addr->port)))
 		return -EMSGSIZE;
 	return 0;
@@ -262,6 +265,22 @@ static int gsk_put_peer_stats(struct sk_buff *skb, const struct gsk_peer *peer,
 	return 0;
 }
 
+/* Add the configured address of @peer, and the present one if that differs. */
+static int gsk_put_peer_addrs(struct sk_buff *skb, const struct gsk_peer *peer)
+{
+	const struct gsk_addr *now = &peer->addr;
+
+	if (peer->candidate || gsk_addr_equal(now, &peer->home))
+		return gsk_put_addr(skb, now);
+
+	if (gsk_put_addr(skb, &peer->home) ||
+	    nla_put(skb, GSOCK_A_PEER_MOVED_ADDR, gsk_addr_len(now),
+		    &now->v6) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_MOVED_PORT, ntohs(now->port)))
+		return -EMSGSIZE;
+	return 0;
+}
+
 int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 {
 	struct gsk_peer *peer = gn->bearers->peer[path];
@@ -287,8 +306,13 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 		info.first_path = path;
 	}
 
+	/* A replay can make any address a candidate, but only a clone stays one. */
+	if (peer->candidate && !info.dup_id)
+		return -ENOENT;
+
 	/* The address, and the node behind it. */
-	if (gsk_put_addr(skb, &peer->addr) ||
+	if (gsk_put_peer_addrs(skb, peer) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_NODE, peer->node) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PATH, path) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_SELF, peer->is_local) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_FIRST_PATH, info.first_path) ||

@@ -8,6 +8,10 @@
  * config_id. A discovered peer has the config_id 0, and expires when the engine
  * says so. A bearer is a local UDP address; peer->brr is the one that has
  * discovered the peer.
+ *
+ * A configured peer is named by its home, the address that it was given. Its
+ * present address follows the node (engine/detect/migrate.c). A candidate is
+ * like a discovered peer, but only serves to find out which node has an address.
  */
 #include <linux/netlink.h>
 #include "admin/peer.h"
@@ -27,6 +31,11 @@ static void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 	ev.peer.addr_hash = gsk_addr_hash(&peer->addr);
 	ev.peer.discovered = !peer->config_id;
 	ev.peer.config_id = peer->config_id;
+	gsk_addr_to_endpoint(&peer->addr, &ev.peer.addr);
+	gsk_addr_to_endpoint(&peer->home, &ev.peer.home);
+	ev.peer.node = peer->node;
+	ev.peer.candidate = peer->candidate;
+	ev.peer.invited = peer->invited;
 	ev.peer.unreachable = peer->unreachable_reported;
 
 	gsk_run_task(gn, &ev);
@@ -71,6 +80,39 @@ static bool gsk_addr_is_local(struct gsk_net *gn, const struct gsk_addr *addr)
 	return local;
 }
 
+static u32 gsk_own_id(struct gsk_net *gn)
+{
+	struct gpe_cfg cfg;
+
+	gsk_node_get_cfg(gn, &cfg);
+	return cfg.id;
+}
+
+/* Return true if @peer stands for this node, whose id is @own_id. */
+static bool gsk_peer_is_self(struct gsk_net *gn, const struct gsk_peer *peer,
+			     u32 own_id)
+{
+	if (peer->node == own_id)
+		return true;
+
+	/* This host may have been given the address of another, whose vote must stay. */
+	if (READ_ONCE(peer->remote))
+		return false;
+	return gsk_addr_is_local(gn, &peer->addr);
+}
+
+/* Return the peer that is named @home, or NULL. */
+static struct gsk_peer *gsk_peer_find_home(const struct gsk_bearers *b,
+					   const struct gsk_addr *home)
+{
+	struct gsk_peer *peer;
+
+	gsk_for_each_peer(peer, b)
+		if (peer->used && gsk_addr_equal(&peer->home, home))
+			return peer;
+	return NULL;
+}
+
 /* Count the peers that have @config_id, and add them to @paths unless that is NULL. */
 static u32 gsk_peers_with_id(const struct gsk_bearers *b, u32 config_id,
 			     unsigned long *paths)
@@ -104,10 +146,15 @@ void gsk_peers_sync(struct gsk_net *gn)
 	DECLARE_BITMAP(local, GPE_PATHS_MAX) = {};
 	struct gsk_bearers *b = gn->bearers;
 	struct gsk_peer *peer;
+	u32 own_id;
+
+	if (!b->n_peers)
+		return;
+	own_id = gsk_own_id(gn);
 
 	/* If one address of a configured node is local, that node is this one. */
 	gsk_for_each_peer(peer, b)
-		if (peer->used && gsk_addr_is_local(gn, &peer->addr))
+		if (peer->used && gsk_peer_is_self(gn, peer, own_id))
 			gsk_peer_mark_node(b, peer, local);
 
 	gsk_for_each_peer(peer, b) {
@@ -123,19 +170,64 @@ void gsk_peers_sync(struct gsk_net *gn)
 			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_ADD);
 		else if (!peer->is_local)
 			gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
-		peer->is_local = is_local;
+		WRITE_ONCE(peer->is_local, is_local);
 		peer->changed = false;
 	}
 }
 
 static void gsk_peer_remove(struct gsk_net *gn, struct gsk_peer *peer)
 {
+	struct gsk_peer *other;
+
 	if (!peer->is_local)
 		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
 	gsk_peer_retire(gn, peer);
 
-	/* A pending expiry must not remove the next peer in this slot. */
+	/* A pending expiry or exchange must not affect the next peer in this slot. */
 	clear_bit(peer->path, gn->bearers->expired);
+	spin_lock_bh(&gn->lock);
+	gsk_for_each_peer(other, gn->bearers)
+		if (other == peer || other->exchange == peer)
+			other->exchange = NULL;
+	spin_unlock_bh(&gn->lock);
+}
+
+static void gsk_peer_hash(struct gsk_bearers *b, struct gsk_peer *peer)
+{
+	hash_add_rcu(b->peer_hash, &peer->hash, gsk_addr_key(&peer->addr));
+	hash_add_rcu(b->peer_ip_hash, &peer->ip_hash,
+		     gsk_addr_ip_key(&peer->addr));
+}
+
+/* Let @peer lead to @addr. gsk_peers_sync() must follow. */
+static void gsk_peer_relocate(struct gsk_net *gn, struct gsk_peer *peer,
+			      struct gsk_addr addr)
+{
+	gsk_peer_retire(gn, peer);
+	peer->addr = addr;
+	peer->changed = true;
+	gsk_peer_publish(peer);
+	gsk_peer_hash(gn->bearers, peer);
+}
+
+/* Send the peer that has migrated to @addr home, and so on for the one that is there. */
+static void gsk_addr_vacate(struct gsk_net *gn, struct gsk_addr addr)
+{
+	struct gsk_peer *peer = gsk_peer_find(gn->bearers, &addr);
+
+	/* Each round leaves one more peer at home, so the loop ends. */
+	while (peer &&
+	       (peer->candidate || !gsk_addr_equal(&peer->addr, &peer->home))) {
+		struct gsk_peer *next;
+
+		if (peer->candidate) {
+			gsk_peer_remove(gn, peer);
+			return;
+		}
+		next = gsk_peer_find(gn->bearers, &peer->home);
+		gsk_peer_relocate(gn, peer, peer->home);
+		peer = next;
+	}
 }
 
 void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
@@ -143,6 +235,9 @@ void gsk_peers_del_discovered(struct gsk_net *gn, const struct gsk_bearer *brr)
 	struct gsk_peer *peer;
 
 	gsk_for_each_peer(peer, gn->bearers) {
+		/* Without a bearer, the engine has no timer that would expire it. */
+		if (peer->used && peer->candidate)
+			gsk_peer_remove(gn, peer);
 		if (peer->brr != brr)
 			continue;
 
@@ -226,33 +321,41 @@ static int gsk_peers_make_room(struct gsk_net *gn, int n,
 }
 
 /*
- * Create a peer: either configured, with @config_id, or discovered by the
- * bearer @brr. Return false if the peer exists, or if no slot is free.
+ * Create a peer: configured, with @config_id; discovered by the bearer @brr; or, with
+ * neither, a candidate. Return NULL if the address is in use, or if no slot is free.
  */
-static bool gsk_peer_new(struct gsk_bearers *b, const struct gsk_addr *addr,
-			 u32 config_id, struct gsk_bearer *brr)
+static struct gsk_peer *gsk_peer_new(struct gsk_bearers *b,
+				     const struct gsk_addr *addr, u32 config_id,
+				     struct gsk_bearer *brr)
 {
+	bool candidate = !config_id && !brr;
 	struct gsk_peer *peer;
 
 	if (gsk_peer_find(b, addr))
-		return false;
+		return NULL;
+	if (!candidate && gsk_peer_find_home(b, addr))
+		return NULL;
 
 	gsk_for_each_peer(peer, b) {
 		if (peer->used)
 			continue;
 
 		peer->addr = *addr;
+		/* A candidate has no name, since its address may be the home of a peer. */
+		peer->home = candidate ? (struct gsk_addr){} : *addr;
 		/* Hide it from the engine until gsk_peers_sync() has checked it. */
-		peer->is_local = true;
+		WRITE_ONCE(peer->is_local, true);
 		peer->config_id = config_id;
 		peer->brr = brr;
+		peer->candidate = candidate;
+		peer->invited = false;
+		peer->node = 0;
+		peer->remote = candidate;
 		gsk_peer_reset(peer);
-		hash_add_rcu(b->peer_hash, &peer->hash, gsk_addr_key(addr));
-		hash_add_rcu(b->peer_ip_hash, &peer->ip_hash,
-			     gsk_addr_ip_key(addr));
-		return true;
+		gsk_peer_hash(b, peer);
+		return peer;
 	}
-	return false;
+	return NULL;
 }
 
 /* Return a configuration id that no peer has. */
@@ -290,7 +393,7 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 
 	/* An address that is known already brings in the others of its node. */
 	for (i = 0; i < n; i++) {
-		peer = gsk_peer_find(b, &addr[i]);
+		peer = gsk_peer_find_home(b, &addr[i]);
 		if (peer)
 			gsk_peer_mark_node(b, peer, known);
 		else
@@ -309,8 +412,12 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 
 	/* Give all addresses one id. A discovered peer thereby ceases to expire. */
 	config_id = gsk_config_id_new(b);
-	for (i = 0; i < n; i++)
+	for (i = 0; i < n; i++) {
+		if (gsk_peer_find_home(b, &addr[i]))
+			continue;
+		gsk_addr_vacate(gn, addr[i]);
 		gsk_peer_new(b, &addr[i], config_id, NULL);
+	}
 	for_each_set_bit(path, known, GPE_PATHS_MAX) {
 		b->peer[path]->config_id = config_id;
 		b->peer[path]->changed = true;
@@ -323,7 +430,7 @@ int gsk_peer_add(struct gsk_net *gn, const struct gsk_addr *addr, u32 n,
 int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 		 struct netlink_ext_ack *extack)
 {
-	struct gsk_peer *peer = gsk_peer_find(gn->bearers, addr);
+	struct gsk_peer *peer = gsk_peer_find_home(gn->bearers, addr);
 
 	lockdep_assert_held(&gn->cfg_lock);
 
@@ -334,6 +441,119 @@ int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 
 	gsk_peer_remove(gn, peer);
 	return 0;
+}
+
+/* Give @peer a new home. If it is down, go there at once, unless a node is there. */
+static void gsk_peer_set_home(struct gsk_net *gn, struct gsk_peer *peer,
+			      struct gsk_addr home)
+{
+	peer->home = home;
+	peer->changed = true;
+	if (peer->is_local ||
+	    (!READ_ONCE(peer->up) && !gsk_peer_find(gn->bearers, &home)))
+		gsk_peer_relocate(gn, peer, home);
+}
+
+static void gsk_peer_rename(struct gsk_net *gn, struct gsk_peer *peer,
+			    const struct gsk_addr *home)
+{
+	struct gsk_peer *other = gsk_peer_find_home(gn->bearers, home);
+
+	if (other == peer)
+		return;
+
+	if (other && other->config_id)
+		gsk_peer_set_home(gn, other, peer->home);
+	else if (other)
+		gsk_peer_remove(gn, other);
+	gsk_peer_set_home(gn, peer, *home);
+}
+
+int gsk_peer_set(struct gsk_net *gn, const struct gsk_addr *addr,
+		 const struct gsk_addr *home, u32 node,
+		 struct netlink_ext_ack *extack)
+{
+	struct gsk_peer *peer = gsk_peer_find_home(gn->bearers, addr);
+
+	lockdep_assert_held(&gn->cfg_lock);
+
+	if (!peer || !peer->config_id) {
+		NL_SET_ERR_MSG(extack, "no such peer");
+		return -ENOENT;
+	}
+
+	peer->node = node;
+	peer->changed = true;
+	if (node)
+		WRITE_ONCE(peer->remote, node != gsk_own_id(gn));
+	gsk_peer_rename(gn, peer, home);
+	gsk_peers_sync(gn);
+	return 0;
+}
+
+int gsk_peer_try(struct gsk_net *gn, const struct gsk_addr *addr, bool invited)
+{
+	struct gsk_bearers *b = gn->bearers;
+	struct gsk_peer *peer;
+	u32 candidates = 0;
+
+	lockdep_assert_held(&gn->cfg_lock);
+	if (!b->n_bearers || !gsk_addr_is_unicast(addr) ||
+	    gsk_peer_find(b, addr))
+		return 0;
+
+	gsk_for_each_peer(peer, b)
+		if (peer->used && peer->candidate)
+			candidates++;
+	if (candidates >= GSK_CANDIDATES_MAX || gsk_peers_grow(gn, 1))
+		return -EBUSY;
+
+	peer = gsk_peer_new(b, addr, 0, NULL);
+	peer->invited = invited;
+	gsk_peers_sync(gn);
+	return 0;
+}
+
+static void gsk_peers_add_candidates(struct gsk_net *gn)
+{
+	struct gsk_addr found[GSK_DISCOVERED_MAX];
+	u32 i, n;
+
+	spin_lock_bh(&gn->lock);
+	n = kfifo_out(&gn->bearers->candidates, found, GSK_DISCOVERED_MAX);
+	spin_unlock_bh(&gn->lock);
+
+	for (i = 0; i < n; i++)
+		gsk_peer_try(gn, &found[i], false);
+}
+
+/* Carry out GPE_ACT_PEER_EXCHANGE, if the engine has requested it for @peer. */
+static void gsk_peer_exchange(struct gsk_net *gn, struct gsk_peer *peer)
+{
+	struct gsk_addr addr = peer->addr;
+	struct gsk_peer *own;
+
+	spin_lock_bh(&gn->lock);
+	own = peer->exchange;
+	peer->exchange = NULL;
+
+	/* Of two nodes that have swapped addresses, each prompts the same exchange. */
+	if (own)
+		own->exchange = NULL;
+	spin_unlock_bh(&gn->lock);
+	if (!own)
+		return;
+
+	if (peer->config_id)
+		gsk_peer_relocate(gn, peer, own->addr);
+	else
+		gsk_peer_remove(gn, peer);
+
+	/* Neither peer is this node, even if it now leads to an address of this host. */
+	WRITE_ONCE(peer->remote, true);
+	WRITE_ONCE(own->remote, true);
+	gsk_peer_relocate(gn, own, addr);
+	gsk_peers_sync(gn);
 }
 
 /* Create peers for the addresses that @brr has discovered. */
@@ -388,6 +608,10 @@ void gsk_peers_update(struct gsk_net *gn)
 
 	mutex_lock(&gn->cfg_lock);
 
+	gsk_for_each_peer(peer, b)
+		if (READ_ONCE(peer->exchange))
+			gsk_peer_exchange(gn, peer);
+
 	gsk_for_each_peer(peer, b) {
 		bool expired = test_and_clear_bit(peer->path, b->expired);
 
@@ -403,6 +627,7 @@ void gsk_peers_update(struct gsk_net *gn)
 
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		gsk_peers_add_discovered(&b->bearer[i]);
+	gsk_peers_add_candidates(gn);
 
 	mutex_unlock(&gn->cfg_lock);
 }

@@ -348,6 +348,7 @@ enum gpe_ev_type {
  *	cleared
  * @discovered: out, for an unknown source: it is a node of this cluster, so the
  *	caller should add the address as a path
+ * @candidate: out, likewise: the caller should add the address as a candidate
  * @fresh: out: set if the datagram shows that the peer is alive, or with @by_mcast that
  *	its multicasts arrive; never cleared. No other may influence how the caller sends
  * @newest: out: set if the datagram has the highest packet number of its traffic class
@@ -368,6 +369,7 @@ struct gpe_ev_packet {
 	bool ends;
 	bool more;
 	bool discovered;
+	bool candidate;
 	bool fresh;
 	bool newest;
 };
@@ -693,8 +695,15 @@ struct gpe_ev_bearers {
 	u32 discovering;
 	u64 addr_hash[GPE_BEARERS_MAX];
 	u16 bulk_port;
+	u32 digest; /* of the addresses that the bearers have at present */
 	u64 wall_ns;
 	int ret;
+};
+
+/* A UDP address, which the engine only compares and passes on. Port 0: none. */
+struct gpe_endpoint {
+	u8 ip[16]; /* IPv6, or IPv4-mapped */
+	u16 port; /* host byte order */
 };
 
 /**
@@ -706,6 +715,11 @@ struct gpe_ev_bearers {
  * @config_id: paths with the same nonzero id lead to one multihomed node
  * @unreachable: there is no route, or the link is down
  * @addr_hash: hash of the address and port, which all nodes compute alike
+ * @addr: the address, which GPE_ACT_PEER_EXCHANGE changes
+ * @home: the configured address
+ * @node: the node id that the configuration expects there, or 0
+ * @candidate: only find out which node is at @addr; implies @discovered
+ * @invited: the administrator has named the candidate, so it needs no key
  *
  * GPE_EV_PEER_ADD for an existing path updates its other fields. The caller does
  * not add this node's own addresses: each would count as a vote.
@@ -717,6 +731,11 @@ struct gpe_ev_peer {
 	u32 config_id;
 	bool unreachable;
 	u64 addr_hash;
+	struct gpe_endpoint addr;
+	struct gpe_endpoint home;
+	u32 node;
+	bool candidate;
+	bool invited;
 };
 
 /**
@@ -801,6 +820,8 @@ enum gpe_act_type {
 	GPE_ACT_CLIENT_LEFT, /* a client has left; all its messages are delivered */
 	GPE_ACT_PORT_OFFERED, /* until GPE_ACT_PEER, accept bulk from this port too */
 	GPE_ACT_PORT_WORKS, /* send the bulk class on a path from the bulk port */
+	GPE_ACT_PEER_TRY, /* add an address as a candidate, unless it is a path */
+	GPE_ACT_PEER_EXCHANGE, /* swap the addresses of two paths; drop a discovered one */
 };
 
 struct gpe_seg {
@@ -877,8 +898,10 @@ struct gpe_act {
 		} client;
 		struct {
 			u32 path;
-			bool up;
-		} peer; /* GPE_ACT_PEER_EXPIRED sets only @path */
+			bool up; /* GPE_ACT_PEER */
+			u32 other; /* GPE_ACT_PEER_EXCHANGE */
+			struct gpe_endpoint addr; /* GPE_ACT_PEER_TRY */
+		} peer;
 		struct {
 			u32 path;
 			u32 mtu;

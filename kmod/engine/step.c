@@ -175,9 +175,10 @@ static bool gpe_rx_decode(struct gpe_node *node, struct gpe_ev_packet *ev)
 	struct gpe_ctx *ctx = &node->ctx;
 	int drop;
 
-	/* A datagram from an unknown address is of use only to discovery. */
+	/* A datagram from an unknown address is of use only to discovery and migration. */
 	if (ev->path >= node->paths_end || !node->path[ev->path].used) {
-		if (ev->path >= GPE_PATHS_MAX && ctx->n_discovering)
+		if (ev->path >= GPE_PATHS_MAX &&
+		    (ctx->n_discovering || ctx->key_id))
 			gpe_discovery_rx(node, ev);
 		else
 			gpe_count(ctx, GPE_CNT_DROP_PATH);
@@ -381,6 +382,7 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_BEARERS:
 		node->ctx.bulk_port = ev->bearers.bulk_port;
+		node->bearer_digest = ev->bearers.digest;
 		gpe_cluster_bearers(node, &ev->bearers);
 		break;
 	case GPE_EV_PEER_ADD:
@@ -401,7 +403,8 @@ static bool gpe_path_output(struct gpe_node *node, struct gpe_path *p)
 {
 	/* The action for each bit of enum gpe_path_act. */
 	static const u8 types[] = { GPE_ACT_PEER, GPE_ACT_PEER_EXPIRED,
-				    GPE_ACT_PMTU_CLAMP };
+				    GPE_ACT_PMTU_CLAMP, GPE_ACT_PEER_TRY,
+				    GPE_ACT_PEER_EXCHANGE };
 
 	while (p->acts) {
 		u32 bit = __ffs64(p->acts);
@@ -416,6 +419,8 @@ static bool gpe_path_output(struct gpe_node *node, struct gpe_path *p)
 		} else {
 			act->peer.path = p->nr;
 			act->peer.up = p->up;
+			act->peer.other = p->mig.exchange;
+			act->peer.addr = p->mig.wanted;
 		}
 		p->acts &= ~BIT(bit);
 	}

@@ -29,6 +29,7 @@
 #include "node/debugfs.h"
 #include "node/run.h"
 #include "node/tap.h"
+#include "transport/addr.h"
 #include "transport/auth.h"
 #include "transport/seal.h"
 #include "transport/txqueue.h"
@@ -46,6 +47,14 @@ static void gsk_run_tap(struct gsk_net *gn, const struct gpe_act *act)
 {
 	if (act->type == GPE_ACT_DELIVER || act->type == GPE_ACT_DELIVER_ONE)
 		gsk_tap_deliver(gn, act->deliver.host, act->deliver.rec);
+}
+
+static void gsk_run_try(struct gsk_net *gn, const struct gpe_act *act)
+{
+	struct gsk_addr addr;
+
+	gsk_addr_from_endpoint(&addr, &act->peer.addr);
+	gsk_candidate_queue(gn, &addr);
 }
 
 /*
@@ -92,6 +101,9 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 	case GPE_ACT_PEER:
 		__set_bit(act->peer.path, gn->bearers->changed);
 		WRITE_ONCE(gn->bearers->peer[act->peer.path]->up, act->peer.up);
+		if (act->peer.up)
+			WRITE_ONCE(gn->bearers->peer[act->peer.path]->remote,
+				   true);
 		/* After a restart, any user of that host may have the old port. */
 		WRITE_ONCE(gn->bearers->peer[act->peer.path]->bulk_port, 0);
 		gsk_net_schedule_locked(gn);
@@ -112,6 +124,15 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 	case GPE_ACT_PORT_WORKS:
 		WRITE_ONCE(gn->bearers->peer[act->port.path]->bulk_port_until,
 			   jiffies + nsecs_to_jiffies(act->port.valid_ns));
+		break;
+	case GPE_ACT_PEER_TRY:
+		gsk_run_try(gn, act);
+		break;
+	case GPE_ACT_PEER_EXCHANGE:
+		gn->bearers->peer[act->peer.path]->exchange =
+			gn->bearers->peer[act->peer.other];
+		WRITE_ONCE(gn->changed.peers, 1);
+		gsk_net_schedule_locked(gn);
 		break;
 	case GPE_ACT_PEER_EXPIRED:
 		set_bit(act->peer.path, gn->bearers->expired);
@@ -510,6 +531,7 @@ static void gsk_run_datagrams(struct gsk_net *gn, struct gpe_event *ev, u32 end,
 			gsk_run_event(gn, now, ev);
 
 		rx->discovered |= pkt->discovered;
+		rx->candidate |= pkt->candidate;
 		pkt->off += (1 + pkt->taken) * seg;
 	}
 
@@ -546,6 +568,7 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	/* If the engine does not get them, the datagrams are dropped. */
 	rx->off = end;
 	rx->discovered = false;
+	rx->candidate = false;
 
 	spin_lock_bh(&gn->lock);
 	if (gen == gn->peers_gen && gsk_run_begin(gn, GSK_PAYER_NODE)) {

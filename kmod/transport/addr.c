@@ -19,6 +19,52 @@
 #include "transport/addr.h"
 #include "compat/blake2s.h"
 
+void gsk_addr_to_endpoint(const struct gsk_addr *addr, struct gpe_endpoint *to)
+{
+	struct in6_addr ip = addr->v6;
+
+	if (addr->family == AF_INET)
+		ipv6_addr_set_v4mapped(addr->v6.s6_addr32[0], &ip);
+	memcpy(to->ip, &ip, sizeof(to->ip));
+	to->port = ntohs(addr->port);
+}
+
+void gsk_addr_from_endpoint(struct gsk_addr *addr,
+			    const struct gpe_endpoint *from)
+{
+	struct in6_addr ip;
+
+	memcpy(&ip, from->ip, sizeof(ip));
+	*addr = (struct gsk_addr){ .port = htons(from->port) };
+	if (ipv6_addr_v4mapped(&ip)) {
+		addr->family = AF_INET;
+		addr->v6.s6_addr32[0] = ip.s6_addr32[3];
+	} else {
+		addr->family = AF_INET6;
+		addr->v6 = ip;
+	}
+}
+
+bool gsk_addr_is_unicast(const struct gsk_addr *addr)
+{
+	/* This also detects 0.0.0.0, because the unused bytes are zero. */
+	if (ipv6_addr_any(&addr->v6))
+		return false;
+
+	if (addr->family == AF_INET)
+		return !ipv4_is_multicast(addr->v6.s6_addr32[0]);
+	return !ipv6_addr_is_multicast(&addr->v6);
+}
+
+/* Have the worker make @addr a candidate. If too many wait, a later packet does. */
+void gsk_candidate_queue(struct gsk_net *gn, const struct gsk_addr *addr)
+{
+	lockdep_assert_held(&gn->lock);
+	kfifo_put(&gn->bearers->candidates, *addr);
+	WRITE_ONCE(gn->changed.peers, 1);
+	gsk_net_schedule_locked(gn);
+}
+
 /* Return the address hash, by which packets name a bearer; see packets.rst. */
 u64 gsk_addr_hash(const struct gsk_addr *addr)
 {
@@ -176,7 +222,7 @@ u32 gsk_addr_ip_key(const struct gsk_addr *addr)
 }
 
 /*
- * Return the peer with address @addr, or NULL. Under cfg_lock or in a softirq. If
+ * Return the other node that is now at @addr, or NULL. Under cfg_lock or in a softirq. If
  * another slot is reused meanwhile, a softirq may miss its peer and drop a packet.
  */
 struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
@@ -187,8 +233,9 @@ struct gsk_peer *gsk_peer_find(struct gsk_bearers *b,
 	/* Slots are never freed, so this needs no RCU read lock. */
 	hash_for_each_possible_rcu(b->peer_hash, peer, hash, gsk_addr_key(addr),
 				   true)
-		/* Pairs with smp_store_release() in gsk_peer_reset(). */
+		/* Pairs with smp_store_release() in gsk_peer_publish(). */
 		if (smp_load_acquire(&peer->used) &&
+		    !READ_ONCE(peer->is_local) &&
 		    gsk_addr_equal(&peer->addr, addr))
 			return peer;
 	return NULL;
@@ -208,7 +255,7 @@ struct gsk_peer *gsk_peer_find_bulk(struct gsk_bearers *b,
 
 	hash_for_each_possible_rcu(b->peer_ip_hash, peer, ip_hash,
 				   gsk_addr_ip_key(addr), true)
-		/* Pairs with smp_store_release() in gsk_peer_reset(). */
+		/* Pairs with smp_store_release() in gsk_peer_publish(). */
 		if (smp_load_acquire(&peer->used) && READ_ONCE(peer->up) &&
 		    READ_ONCE(peer->bulk_port) == addr->port &&
 		    gsk_addr_equal_ip(&peer->addr, addr))

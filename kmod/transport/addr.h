@@ -7,6 +7,11 @@
 int gsk_addr_init(void);
 void gsk_addr_exit(void);
 u32 gsk_addr_state(struct net *net, const struct gsk_addr *addr, int bound);
+void gsk_addr_to_endpoint(const struct gsk_addr *addr, struct gpe_endpoint *to);
+void gsk_addr_from_endpoint(struct gsk_addr *addr,
+			    const struct gpe_endpoint *from);
+bool gsk_addr_is_unicast(const struct gsk_addr *addr);
+void gsk_candidate_queue(struct gsk_net *gn, const struct gsk_addr *addr);
 u64 gsk_addr_hash(const struct gsk_addr *addr);
 bool gsk_addr_ready(struct gsk_bearer *brr);
 int gsk_addr_ifindex(const struct gsk_bearer *brr);

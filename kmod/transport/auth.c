@@ -156,3 +156,19 @@ void gsk_auth_identify(struct gsk_net *gn, const struct gsk_addr *from,
 					min(rx->off + rx->seg, skb->len));
 	gsk_auth_record(gn, from, skb, rx, reason, is_peer);
 }
+
+/*
+ * Open the datagram at @rx->off, whose source is not a peer. Return true if it is
+ * sealed and authentic. Called in softirq context, under RCU.
+ */
+bool gsk_auth_stranger(struct gsk_net *gn, const struct sk_buff *skb,
+		       struct gsk_rx_state *rx)
+{
+	u32 end = min(rx->off + rx->seg, skb->len);
+	u32 reason = gsk_auth_check(&gn->bearers->keys, skb, rx, end);
+
+	/* A copy costs as much as a forgery, and no window limits either. */
+	if (rx->key_id && reason != GSOCK_REJECT_REASON_KEY)
+		WRITE_ONCE(rx->last_forged, jiffies);
+	return !reason && rx->key_id;
+}

@@ -22,6 +22,8 @@ struct netlink_ext_ack;
 #define GSK_PEER_ADDRS_MAX 8
 /* Maximum discovered nodes that a bearer queues; others are found again. */
 #define GSK_DISCOVERED_MAX 8
+/* Maximum number of peers that are candidates; see engine/detect/migrate.c. */
+#define GSK_CANDIDATES_MAX 32
 /* Maximum number of datagrams and of payload bytes in a GSO packet. */
 #define GSK_GSO_MAX_SEGS 64
 #define GSK_GSO_MAX_SIZE (65535 - 48)
@@ -70,6 +72,7 @@ static inline bool gsk_addr_equal(const struct gsk_addr *a,
  * @fresh: result of gsk_run_rx(), see struct gpe_ev_packet
  * @newest: likewise
  * @discovered: likewise
+ * @candidate: likewise
  */
 struct gsk_rx_state {
 	u32 off;
@@ -88,6 +91,7 @@ struct gsk_rx_state {
 	bool fresh;
 	bool newest;
 	bool discovered;
+	bool candidate;
 };
 
 struct gsk_bearer;
@@ -156,7 +160,15 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @config_id: shared by the addresses configured for one node; 0 if discovered
  * @brr: the bearer that discovered the peer and sends to it, or NULL to use
  *	@src
- * @addr: remote address
+ * @candidate: see struct gpe_ev_peer; such a peer is not listed unless it is a clone
+ * @invited: likewise
+ * @node: the node id that the configuration expects, or 0
+ * @remote: another node is expected or has been up here, so the peer keeps its vote even
+ *	if this host gets its address; also set under gn->lock
+ * @exchange: the peer whose address the worker is to swap with this one's, or NULL;
+ *	under gn->lock
+ * @home: the configured address, by which netlink names the peer; unique
+ * @addr: where the node is now; changes only while the slot is not @used
  * @flow_hash: hash of @addr, from which its packets get their skb->hash
  * @queue: transmit queue, under its own lock; the tail packet may still grow
  * @bulk_queue: the same for the bulk class, which is sent last; under @queue.lock
@@ -202,6 +214,12 @@ struct gsk_peer {
 	bool changed;
 	u32 config_id;
 	struct gsk_bearer *brr;
+	bool candidate;
+	bool invited;
+	u32 node;
+	bool remote;
+	struct gsk_peer *exchange;
+	struct gsk_addr home;
 	struct gsk_addr addr;
 	u32 flow_hash;
 	struct sk_buff_head queue;
@@ -350,6 +368,8 @@ struct gsk_sealq {
  * @faults: GPE_ACT_FAULT reports, for the worker; here for the same reason
  * @changed: likewise, peers whose state has changed; under gn->lock
  * @expired: likewise, discovered peers to be removed; atomic
+ * @candidates: likewise, addresses to be added as candidates; under gn->lock
+ * @digest: the gpe_ev_bearers.digest that the engine knows; under cfg_lock
  * @faultlog: the most recent fault of each node; under cfg_lock
  * @rx_hdr: copy of the headers that the engine is parsing; under gn->lock
  */
@@ -379,6 +399,8 @@ struct gsk_bearers {
 	DECLARE_KFIFO(faults, struct gpe_fault, GPE_FAULTS_MAX);
 	DECLARE_BITMAP(changed, GPE_PATHS_MAX);
 	DECLARE_BITMAP(expired, GPE_PATHS_MAX);
+	DECLARE_KFIFO(candidates, struct gsk_addr, GSK_DISCOVERED_MAX);
+	u32 digest;
 	struct gsk_fault faultlog[GSK_FAULTLOG_SIZE];
 	u8 rx_hdr[GPE_HDR_MAX];
 };

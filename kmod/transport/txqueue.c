@@ -221,6 +221,7 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 	INIT_LIST_HEAD(&b->sealq.bulk);
 	INIT_WORK(&b->tx_work, gsk_tx_work);
 	INIT_KFIFO(b->faults);
+	INIT_KFIFO(b->candidates);
 	/* Sample one rejected datagram per ms on average, in bursts of 20. */
 	ratelimit_state_init(&b->rejected_ratelimit, msecs_to_jiffies(20), 20);
 	ratelimit_set_flags(&b->rejected_ratelimit, RATELIMIT_MSG_ON_RELEASE);
@@ -329,8 +330,8 @@ bool gsk_peers_quiesce(struct gsk_bearers *b)
 	return any;
 }
 
-/* Initialise and publish a peer slot whose address is already set. May sleep. */
-void gsk_peer_reset(struct gsk_peer *peer)
+/* Publish a peer slot whose address is new, and keep its counters. May sleep. */
+void gsk_peer_publish(struct gsk_peer *peer)
 {
 	/* If this fails the cache stays empty, and each burst looks up its route. */
 	dst_cache_init(&peer->dst_cache, GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
@@ -338,9 +339,17 @@ void gsk_peer_reset(struct gsk_peer *peer)
 		jhash_1word(gsk_addr_key(&peer->addr), get_random_u32());
 	peer->mtu = GSK_MTU_INIT;
 	peer->route_mtu = GSK_MTU_INIT;
-	memset_startat(peer, 0, no_gso);
+	peer->no_gso = false;
+	WRITE_ONCE(peer->bulk_port_until, 0);
 	/* Pairs with smp_load_acquire() in gsk_peer_find(). */
 	smp_store_release(&peer->used, true);
+}
+
+/* Initialise and publish a peer slot whose address is already set. May sleep. */
+void gsk_peer_reset(struct gsk_peer *peer)
+{
+	memset_startat(peer, 0, no_gso);
+	gsk_peer_publish(peer);
 }
 
 /*

@@ -10,6 +10,7 @@ u32 gsk_tx_queue(struct gsk_net *gn, const struct gpe_act *act, u32 n);
 void gsk_tx_reserve_hb(struct gsk_net *gn);
 void gsk_tx_flush(struct gsk_net *gn);
 
+void gsk_peer_publish(struct gsk_peer *peer);
 void gsk_peer_reset(struct gsk_peer *peer);
 void gsk_peer_retire(struct gsk_net *gn, struct gsk_peer *peer);
 bool gsk_peer_alloc(struct gsk_net *gn);

@@ -58,10 +58,29 @@ static void gsk_udp_source(const struct sk_buff *skb, struct gsk_addr *from)
 	}
 }
 
+/* Handle a unicast from an unknown address, to which a peer may have moved. */
+static void gsk_udp_stranger(struct gsk_net *gn, struct gsk_rx_state *rx,
+			     const struct gsk_addr *from, struct sk_buff *skb)
+{
+	if (rx->seg > GSK_AUTH_CONTROL_MAX || !gsk_auth_stranger(gn, skb, rx)) {
+		gsk_inc_stat(gn, GPE_CNT_DROP_PATH);
+		return;
+	}
+
+	/* No HELLO names this hash, so a unicast discovers nothing. */
+	rx->src_hash = 0;
+	gsk_run_rx(gn, GPE_PATHS_MAX, READ_ONCE(gn->peers_gen), skb, rx);
+	if (!rx->candidate)
+		return;
+
+	spin_lock_bh(&gn->lock);
+	gsk_candidate_queue(gn, from);
+	spin_unlock_bh(&gn->lock);
+}
+
 /*
- * Handle a packet whose source is not a peer. Only link-local multicast is
- * passed to the engine, for discovery; a unicast packet could come from
- * anywhere.
+ * Handle a packet whose source is not a peer. Only link-local multicast serves
+ * discovery; a unicast packet could come from anywhere.
  */
 static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 			     struct sk_buff *skb)
@@ -70,8 +89,11 @@ static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 	struct gsk_rx_state *rx = &udp->rx;
 
 	gsk_auth_identify(gn, from, skb, rx, false);
-	if (udp != &udp->brr->mcast_sock ||
-	    skb->len - rx->off > GSK_AUTH_CONTROL_MAX) {
+	if (udp != &udp->brr->mcast_sock) {
+		gsk_udp_stranger(gn, rx, from, skb);
+		return;
+	}
+	if (skb->len - rx->off > GSK_AUTH_CONTROL_MAX) {
 		gsk_inc_stat(gn, GPE_CNT_DROP_PATH);
 		return;
 	}

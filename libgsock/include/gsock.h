@@ -691,6 +691,19 @@ int gsock_peer_add(struct gsock_ctx *ctx, int family, const void *addr,
  */
 int gsock_peer_add_node(struct gsock_ctx *ctx,
 			const struct sockaddr *const addrs[], size_t n);
+/*
+ * Change the peer at addr, which keeps its vote. Unless it is NULL, new_addr replaces
+ * its address; a peer that has that address gets the old one. node is 0, or the
+ * id of the node that the peer stands for. -ENOENT: no such peer.
+ */
+int gsock_peer_set(struct gsock_ctx *ctx, const struct sockaddr *addr,
+		   const struct sockaddr *new_addr, uint32_t node);
+/*
+ * Look for a node at an address. If one responds whose peer is silent, that peer moves
+ * there, even without a key. -EBUSY: too many addresses are being tried.
+ */
+int gsock_peer_try(struct gsock_ctx *ctx, int family, const void *addr,
+		   uint16_t port);
 /* Delete a peer. -ENOENT: no such peer. */
 int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port);

@@ -313,6 +313,12 @@ static void act(struct fuzz_host *h, const struct gpe_act *a)
 	case GPE_ACT_PEER:
 		CHECK(a->peer.path < GPE_PATHS_MAX);
 		break;
+	case GPE_ACT_PEER_TRY:
+		CHECK(a->peer.addr.port);
+		break;
+	case GPE_ACT_PEER_EXCHANGE:
+		CHECK(a->peer.other < GPE_PATHS_MAX && a->peer.other != a->peer.path);
+		break;
 	case GPE_ACT_PEER_EXPIRED:
 		CHECK(a->peer.path < GPE_PATHS_MAX);
 		h->expired |= BIT_ULL(a->peer.path);

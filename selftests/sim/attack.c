@@ -55,7 +55,7 @@ static bool matches(const struct sim_route *r, const struct captured *c)
 
 static void inject(const struct sim_route *r, const struct captured *c, u64 at)
 {
-	u32 source = sim_path(c->from, sim_path_network(c->path));
+	u32 source = address_of(sim_path(c->from, sim_path_network(c->path)));
 
 	gpe_buf_get(c->buf);
 	sim_schedule(at + r->delay_ns, SIM_EV_INJECT,

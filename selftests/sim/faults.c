@@ -481,6 +481,7 @@ static const struct {
 	{ &S.mix.slow_node, slow_fault_node },
 	{ &S.mix.slow_link, slow_fault_link },
 	{ &S.mix.slow_node, slow_end },
+	{ &S.mix.address, address_fault },
 };
 
 void sim_fault(void)
@@ -603,6 +604,8 @@ void sim_heal(void)
 		slow_end(&S.node[i]);
 		heal_node(&S.node[i]);
 	}
+	if (S.migration)
+		address_follow_names();
 	for (i = 0; i < S.n_nodes; i++)
 		if (!S.node[i].host.engine &&
 		    (2 * votes_alive() <= max_expected_votes() ||

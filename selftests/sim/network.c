@@ -255,7 +255,8 @@ static void arrive(struct sim_node *from, u32 path, u64 wait,
 	l->last_sent = S.now;
 	l->last_len = buf->len;
 	l->last_at = at;
-	deliver(at, to, sim_path(from->index, sim_path_network(path)), buf);
+	deliver(at, to,
+		address_of(sim_path(from->index, sim_path_network(path))), buf);
 }
 
 static void hold(u32 from, u32 path, struct gpe_shim_buf *buf)
@@ -405,8 +406,11 @@ void sim_send(struct sim_node *from, const struct gpe_act_send *send,
 	}
 	for (i = 0; i < (send->mcast ? S.n_nodes * S.n_networks : send->to.n);
 	     i++) {
-		u32 path = send->mcast ? i : send->to.path[i];
+		u32 path = send->mcast ? i :
+					 address_route(from, send->to.path[i], buf);
 
+		if (path == GPE_PATHS_MAX)
+			continue;
 		if (!send->mcast && !bulk_port_passes(from, path, send, buf))
 			continue;
 		/* Multicast is not looped back. */

@@ -255,6 +255,10 @@ static void act(struct host *h, const struct gpe_act *a)
 	case GPE_ACT_PEER_EXPIRED:
 		__set_bit(a->peer.path, n->expired.map);
 		break;
+	case GPE_ACT_PEER_TRY:
+	case GPE_ACT_PEER_EXCHANGE:
+		address_act(n, a);
+		break;
 	case GPE_ACT_PMTU_CLAMP:
 		clamp_mtu(n, a->clamp.path, a->clamp.mtu);
 		break;
@@ -305,6 +309,7 @@ static void observe(struct sim_node *n, const struct gpe_node_info *info)
 		  n->index, info->inc & 0xffff, info->epoch, info->n_nodes,
 		  info->expected_votes, info->version, n->last_epoch);
 	check_epoch(info);
+	address_observe(n, info);
 	n->last_epoch = info->epoch;
 }
 
@@ -401,8 +406,6 @@ void sim_node_rearm(struct sim_node *n)
 	arm(n);
 }
 
-static void peer(struct sim_node *n, u32 path, bool add);
-
 /* Supply random bits with the same events as the module. */
 static void add_entropy(struct sim_node *n, struct gpe_event *ev)
 {
@@ -448,9 +451,11 @@ void sim_node_step(struct sim_node *n, struct gpe_event *ev)
 	S.at_group = 0;
 	arm(n);
 	while (take_path(n, &n->expired, &path))
-		peer(n, path, false);
+		sim_node_path(n, path, false);
 	while (take_path(n, &n->clamped, &path))
 		sim_node_peer(n, sim_path_node(path), true);
+	if (S.migration)
+		address_work(n);
 }
 
 /* Detect a timer that keeps expiring immediately, which would hog a CPU. */
@@ -485,14 +490,15 @@ u64 sim_addr_hash(u32 path)
 /* Return the hash of the address that @n believes it has in @network. */
 static u64 own_hash(const struct sim_node *n, u32 network)
 {
-	return sim_addr_hash(sim_path(n->index, network) +
+	return sim_addr_hash(address_own(sim_path(n->index, network)) +
 			     S.nat * GPE_PATHS_MAX);
 }
 
-static void peer(struct sim_node *n, u32 path, bool add)
+void sim_node_path(struct sim_node *n, u32 path, bool add)
 {
 	struct gpe_event ev = { .type = add ? GPE_EV_PEER_ADD :
 					      GPE_EV_PEER_DEL };
+	bool is_new = !test_bit(path, n->paths.map);
 	u32 to = sim_path_node(path);
 
 	(add ? __set_bit : __clear_bit)(path, n->paths.map);
@@ -501,6 +507,8 @@ static void peer(struct sim_node *n, u32 path, bool add)
 	ev.peer.mtu = S.link[n->index][to].mtu;
 	ev.peer.discovered = S.discovery;
 	ev.peer.config_id = S.aliases && !S.discovery ? to + 1 : 0;
+	if (S.migration)
+		address_describe(n, &ev.peer, is_new);
 	sim_node_step(n, &ev);
 }
 
@@ -532,9 +540,10 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 	if (n->host.engine && n->bearer) {
 		if (S.discovery && !test_bit(path, n->paths.map))
 			ev.packet.path = GPE_PATHS_MAX;
+		if (S.migration)
+			ev.packet.path = address_find_path(n, path);
 		ev.packet.src_hash = sim_addr_hash(path);
-		ev.packet.local_hash =
-			own_hash(n, sim_path_network(path) % S.n_networks);
+		ev.packet.local_hash = own_hash(n, address_network(path));
 		/* Pretend that a quarter of the datagrams are non-final GRO segments. */
 		ev.packet.more = (buf->sent_ns / 1000 + path) % 4 == 0;
 		if (buf->merged)
@@ -549,10 +558,12 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 		counters = gpe_counters(n->host.engine);
 		S.mcast_used |= !!counters[GPE_CNT_RX_IP_MULTICAST];
 		S.mcast_lost |= !!counters[GPE_CNT_IP_MULTICAST_LOST];
+		if (ev.packet.candidate && S.migration)
+			address_try(n, path);
 		if (ev.packet.discovered)
 			validation_discovered(n, path, buf);
 		if (ev.packet.discovered && !S.failed)
-			peer(n, path, true);
+			sim_node_path(n, path, true);
 	}
 	return (1 + ev.packet.taken) * len;
 }
@@ -567,10 +578,13 @@ void sim_node_peer(struct sim_node *n, u32 to, bool add)
 
 	if (S.node[to].absent || to == n->index)
 		return;
+	/* A clone is nobody's peer, and takes its original's line for its own. */
+	if (S.clone && (to == S.n_nodes - 1 || (!to && n->id == 1)))
+		return;
 	for (network = 0; network < S.n_networks && !S.failed; network++)
 		if (!S.discovery ||
 		    test_bit(sim_path(to, network), n->paths.map))
-			peer(n, sim_path(to, network), add);
+			sim_node_path(n, sim_path(to, network), add);
 }
 
 static void set_bearers(struct sim_node *n, bool add, bool discover)
@@ -584,6 +598,7 @@ static void set_bearers(struct sim_node *n, bool add, bool discover)
 	ev.bearers.discovering = discover * ev.bearers.count;
 	for (i = 0; i < ev.bearers.discovering; i++)
 		ev.bearers.addr_hash[i] = own_hash(n, i);
+	ev.bearers.digest = address_digest(n);
 	ev.bearers.bulk_port = bulk_port(n);
 	ev.bearers.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);
@@ -721,6 +736,8 @@ void sim_node_start(struct sim_node *n)
 	node_reset(n);
 	sim_trace("node %u starts, inc %llx", n->index, n->inc & 0xffff);
 	n->bearer = false;
+	if (S.migration)
+		address_start(n);
 	if (!late)
 		sim_node_configure(n);
 	sim_schedule(S.now + SIM_MS, SIM_EV_WORK, n->index, n->starts, NULL);

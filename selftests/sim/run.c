@@ -301,6 +301,20 @@ static void draw_attacks(bool plain)
 	S.rng = was;
 }
 
+/* Draw changes of addresses. Only nodes that keep their ids can be followed. */
+static void draw_migration(bool plain)
+{
+	u64 was = sim_rng_select(SIM_SETUP, 54, 0, 0);
+
+	if (!plain && !S.discovery && !S.copied &&
+	    S.n_nodes <= SIM_MIGRATION_NODES && sim_chance(200)) {
+		address_enable();
+		S.mix.address = draw(600);
+		S.mix.reboot = 0;
+	}
+	S.rng = was;
+}
+
 /* Draw whether the nodes store their epochs. A snapshot would roll a disk back. */
 static void draw_disks(bool plain)
 {
@@ -388,6 +402,7 @@ static void setup(const struct sim_case *c)
 	draw_multicast(scenario);
 	draw_attacks(scenario);
 	draw_disks(scenario);
+	draw_migration(scenario);
 	draw_slowness(scenario);
 	S.xfers = !scenario;
 	/* With relays, few failed links would lead to the search for a clique. */

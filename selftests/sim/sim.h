@@ -22,6 +22,8 @@ enum {
 	SIM_NODES_TYPICAL = 7,
 	SIM_GROUPS = 200,
 	SIM_NETWORKS = 3, /* networks at most; one address per node in each */
+	SIM_MIGRATION_NODES = 16, /* addresses change only in clusters up to this size */
+	SIM_CANDIDATES = 8, /* paths of a node that may be candidates */
 	SIM_SOCKS = 48, /* maximum number of sockets per node */
 	SIM_MSGS = 1 << 16,
 	SIM_DSTS = 3, /* destinations of a multi-destination send */
@@ -281,6 +283,7 @@ struct sim_mix {
 	u32 redirect; /* it delays them, or changes destination or source */
 	u32 reflect; /* it returns them to their sender */
 	u32 relay; /* it makes a node appear at the address of another */
+	u32 address; /* an interface gets another address */
 	u32 snapshot;
 	u32 restore; /* the snapshot replaces its original */
 	u32 clone; /* it runs beside its original */
@@ -385,6 +388,11 @@ struct sim {
 	u32 n_networks;		/* networks; every node is attached to all */
 	bool aliases; /* a peer's addresses are configured as one node */
 	bool nat; /* no node knows the addresses at which its peers see it */
+	bool migration; /* addresses may change; see address.c */
+	bool plain; /* with @migration: the nodes have no key */
+	bool anonymous; /* with @migration: no ids are configured for the peers */
+	bool clone; /* with @migration: the last node has the id of the first */
+	u32 moves; /* paths that have migrated */
 	u64 nic_down[SIM_NETWORKS]; /* per network: nodes whose NIC is down */
 	bool no_relay; /* the network drops the datagrams for relays */
 	bool relayed; /* a relay has forwarded DATA */
@@ -524,6 +532,38 @@ u32 sim_path(u32 to, u32 network);
 u32 sim_path_node(u32 path);
 u32 sim_path_network(u32 path);
 
+/* address.c; an interface has the number of the path to it */
+/* Let addresses change, and give the nodes a key. Call this before any node starts. */
+void address_enable(void);
+/* Return the address at which the others see @interface, and the one that it has. */
+u32 address_of(u32 interface);
+u32 address_own(u32 interface);
+u32 address_network(u32 addr);
+u32 address_digest(const struct sim_node *n);
+/* Return the path of @n to @addr, or the interface that @path leads to; or GPE_PATHS_MAX. */
+u32 address_find_path(const struct sim_node *n, u32 addr);
+u32 address_route(const struct sim_node *from, u32 path,
+		  const struct gpe_shim_buf *buf);
+/* What the module does for migration. address_work() follows each step. */
+void address_start(struct sim_node *n);
+void address_describe(const struct sim_node *n, struct gpe_ev_peer *ev,
+		      bool is_new);
+void address_try(struct sim_node *n, u32 addr);
+void address_act(struct sim_node *n, const struct gpe_act *act);
+void address_work(struct sim_node *n);
+void address_observe(const struct sim_node *n, const struct gpe_node_info *info);
+/* Return an address that nobody has. */
+u32 address_fresh(void);
+void address_set(u32 interface, u32 addr);
+/* Change the address of @interface without its node's knowledge. */
+void address_rebind(u32 interface);
+/* Return an address of the attacker that leads to @interface, until the end. */
+u32 address_relay(u32 interface);
+void address_relay_end(void);
+/* Configure all nodes with the present addresses. */
+void address_follow_names(void);
+void address_fault(struct sim_node *n);
+
 /* attack.c */
 void attack_reset(void);
 /* Show the attacker a datagram that is being sent. Return true if it is diverted. */
@@ -609,6 +649,7 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 /* Return the hash of the address to which @path leads. */
 u64 sim_addr_hash(u32 path);
 void sim_node_bearer(struct sim_node *n, bool add);
+void sim_node_path(struct sim_node *n, u32 path, bool add);
 void sim_node_peer(struct sim_node *n, u32 to, bool add);
 const char *sim_node_waiting(const struct sim_node *n);
 void sim_sock_free(struct sim_sock *s);

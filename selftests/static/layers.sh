@@ -217,7 +217,7 @@ if [ "$part" != user ]; then
 	check 'uses of symbols' <"$tmp/uses" || bad=1
 	includes | check includes || bad=1
 	grep -v ' kmod/engine/' "$tmp/uses" | cut -d ' ' -f 1,2 | tsort >/dev/null || bad=1
-	reach gpe_detect_rx 13 || bad=1
+	reach gpe_detect_rx 14 || bad=1
 fi
 if [ "$part" != kmod ]; then
 	{ user_uses gsock && user_uses gsockctl; } >"$tmp/uses" || exit 1

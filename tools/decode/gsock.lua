@@ -34,7 +34,7 @@ local NAMES = {
 	['credit.kind'] = enum '0=update request grant recall',
 	['hb.state'] = enum '0=joining normal wedged suspended stopped',
 	['hb.key_step'] = enum '0=none add use delete',
-	['refuse.reason'] = enum 'duplicate-id expelled',
+	['refuse.reason'] = enum 'duplicate-id expelled referral',
 	['blob.kind'] = enum '0=none promise value decision snapshot',
 }
 NAMES['frag.type'], NAMES['props.level'] = NAMES['item.type'], NAMES['msg.level']
@@ -86,6 +86,8 @@ probe.len u4 Length of the padding
 refuse.reason u1 Reason; addr_hash x8 Address hash; expel.digest x8 Digest
 expel.stamp u8 Stamp; expel.host s Host name
 challenge.inc u8 Verified incarnation; challenge.number u8 Highest packet number
+challenge.bearers x4 Digest of the addresses; referral.node u4 Node; referral.port u2 Port
+referral.prefix x8 Address, first half; referral.suffix x8 Address, second half
 challenge.version_min u1 Lowest version; challenge.version_max u1 Highest version
 
 region set Region; sender u1 Rank of the sender; stream.flags x1 Flags; seq u8 Sequence number
@@ -507,7 +509,7 @@ end
 
 local function challenge()
 	read [[nonce addr_hash challenge.inc challenge.number challenge.version_min
-		challenge.version_max]]
+		challenge.version_max challenge.bearers]]
 	rest('extension')
 end
 
@@ -527,7 +529,9 @@ for name in ('PREPARE PROMISE PROPOSE READY ACCEPT ACCEPTED INSTALL GET PART'):g
 end
 
 function BODIES.REFUSE()
-	if NAMES['refuse.reason'][take('refuse.reason')] ~= 'expelled' then return end
+	local reason = NAMES['refuse.reason'][take('refuse.reason')]
+	if reason == 'referral' then read 'referral.node referral.prefix referral.suffix referral.port' end
+	if reason ~= 'expelled' then return end
 	times(read('count expel.digest').count, 'Expulsion', function()
 		take('expel.stamp')
 		take('expel.host', 64)

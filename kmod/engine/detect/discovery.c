@@ -15,6 +15,7 @@
 #include "base/ctx.h"
 #include "wire/control.h"
 #include "wire/packet.h"
+#include "detect/migrate.h"
 #include "detect/path.h"
 
 /* Return true if the HELLO @pkt lists @addr_hash among its sender's bearers. */
@@ -28,6 +29,14 @@ static bool gpe_hello_names(const struct gpe_pkt *pkt, u64 addr_hash)
 	return false;
 }
 
+/* Drop a packet from an unknown address. Its sender may be a peer that has moved. */
+static void gpe_stranger_rx(struct gpe_node *node, struct gpe_ev_packet *ev,
+			    const struct gpe_pkt *pkt)
+{
+	gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
+	ev->candidate = !ev->by_mcast && gpe_migrate_worth_trying(node, pkt);
+}
+
 void gpe_discovery_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 {
 	struct gpe_pkt *pkt = node->pkt;
@@ -38,11 +47,11 @@ void gpe_discovery_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		gpe_count(&node->ctx, reason - 1);
 	else if (pkt->src_inc == node->ctx.inc)
 		gpe_count(&node->ctx, GPE_CNT_DROP_SELF);
-	else if (pkt->type == GPE_PK_HELLO &&
+	else if (pkt->type == GPE_PK_HELLO && node->ctx.n_discovering &&
 		 gpe_hello_names(pkt, ev->src_hash))
 		ev->discovered = true;
 	else
-		gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
+		gpe_stranger_rx(node, ev, pkt);
 }
 
 void gpe_discovery_refresh(struct gpe_node *node, const struct gpe_pkt *pkt)
@@ -90,7 +99,8 @@ void gpe_discovery_expire(struct gpe_node *node)
 	gpe_for_each_path(p, node) {
 		u64 silence, limit;
 
-		if (!p->discovered || gpe_discovery_needed(node, p))
+		if (!p->discovered || p->mig.candidate ||
+		    gpe_discovery_needed(node, p))
 			continue;
 
 		silence = node->ctx.now - max(gpe_path_heard(p), p->hello_ns);

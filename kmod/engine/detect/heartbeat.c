@@ -34,6 +34,7 @@
 #include "wire/packet.h"
 #include "detect/discovery.h"
 #include "detect/expel.h"
+#include "detect/migrate.h"
 #include "detect/multihome.h"
 #include "detect/lease.h"
 #include "detect/pmtu.h"
@@ -236,6 +237,8 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 		pkt->newest = true;
 		pkt->fresh = true;
 		p->heard_ns = node->ctx.now;
+		if (likely(!pkt->hop))
+			p->mig.direct_ns = node->ctx.now;
 	}
 	return true;
 }
@@ -489,6 +492,11 @@ static void gpe_refuse_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 		return;
 	}
 
+	if (pkt->refuse.reason == GPE_REFUSE_REFERRAL) {
+		gpe_referral_rx(node, pkt);
+		return;
+	}
+
 	/* Our node id is a duplicate, if the packet names this incarnation. */
 	if (pkt->dst_inc && node->ctx.state == GPE_ST_JOINING)
 		node->ctx.pending |= GPE_PENDING_REFUSED;
@@ -666,6 +674,7 @@ static void gpe_detect_tick(struct gpe_node *node)
 	det->hb_count++;
 	gpe_watch_tick(node);
 	gpe_discovery_tick(node);
+	gpe_migrate_tick(node);
 	gpe_validate_tick(node);
 	gpe_pmtu_tick(node);
 	gpe_failover_tick(node);
@@ -927,6 +936,8 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 		return gpe_refuse_send(node, to);
 	case GPE_TX_EXPELLED:
 		return gpe_expel_send(node, to);
+	case GPE_TX_REFERRAL:
+		return gpe_referral_send(node, to);
 	case GPE_TX_PMTU_PROBE:
 		return gpe_pmtu_probe_send(node, to);
 	case GPE_TX_DATA_ACK:
@@ -1003,6 +1014,12 @@ static bool gpe_detect_send_paced(struct gpe_node *node, struct gpe_path *to,
 				  enum gpe_detect_tx what)
 {
 	u64 *last = gpe_request_time(node, to, what);
+	bool validates = what == GPE_TX_CHALLENGE || what == GPE_TX_RESPONSE ||
+			 what == GPE_TX_REFUSE;
+
+	/* A replay can make any address a candidate. */
+	if (to->mig.candidate && !validates)
+		return true;
 
 	if (last && *last &&
 	    node->ctx.now - *last < gpe_request_gap(node, to, what))
@@ -1050,6 +1067,7 @@ void gpe_detect_output(struct gpe_node *node)
 static void gpe_peer_add(struct gpe_node *node, struct gpe_path *p,
 			 const struct gpe_ev_peer *ev)
 {
+	gpe_migrate_configure(node, p, ev);
 	if (!p->used) {
 		p->used = true;
 		p->salt = gpe_random64(&node->ctx);

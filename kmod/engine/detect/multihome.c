@@ -35,8 +35,8 @@ static void gpe_ring_leave(struct gpe_node *node, struct gpe_path *p,
 	p->mh.next[ring] = p->nr;
 }
 
-/* Make one ring of those of @p and @q. */
-static void gpe_ring_merge(struct gpe_node *node, struct gpe_path *p,
+/* Make one ring of those of @p and @q. Return false if they are one already. */
+static bool gpe_ring_merge(struct gpe_node *node, struct gpe_path *p,
 			   struct gpe_path *q, enum gpe_alias_ring ring)
 {
 	const struct gpe_path *member = p;
@@ -44,11 +44,12 @@ static void gpe_ring_merge(struct gpe_node *node, struct gpe_path *p,
 	/* The swap would split a ring that has both. */
 	do {
 		if (member == q)
-			return;
+			return false;
 		member = &node->path[member->mh.next[ring]];
 	} while (member != p);
 
 	swap(p->mh.next[ring], q->mh.next[ring]);
+	return true;
 }
 
 void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id)
@@ -184,20 +185,37 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 
 /* ---- the address of a node ---- */
 
-/* Link @p with all other paths that the same incarnation has confirmed. */
 static void gpe_path_confirm(struct gpe_node *node, struct gpe_path *p)
 {
-	struct gpe_path *q;
-
 	if (p->mh.owner != p->id)
 		gpe_ring_leave(node, p, GPE_RING_LEARNED);
 	p->mh.owner = p->id;
 	p->mh.confirmed = true;
 	p->mh.redirected = false;
+}
 
-	gpe_for_each_path_to(q, node, p->id, p->inc)
-		if (q->mh.confirmed)
-			gpe_ring_merge(node, p, q, GPE_RING_LEARNED);
+/*
+ * Link the confirmed path @p with the others that the same incarnation has confirmed while
+ * it had the same addresses. One that it has left meanwhile may stand for another node.
+ * Return true if that makes new aliases.
+ */
+static bool gpe_link_aliases(struct gpe_node *node, struct gpe_path *p)
+{
+	bool linked = false;
+	struct gpe_path *q;
+
+	gpe_for_each_path_to(q, node, p->id, p->inc) {
+		if (q == p || !q->mh.confirmed ||
+		    q->mh.bearers != p->mh.bearers)
+			continue;
+
+		if (gpe_ring_merge(node, p, q, GPE_RING_LEARNED))
+			linked = true;
+		if (!q->mh.alias_tag)
+			q->mh.alias_tag = p->mh.alias_tag ?: p->inc;
+		p->mh.alias_tag = q->mh.alias_tag;
+	}
+	return linked;
 }
 
 /*
@@ -251,6 +269,8 @@ void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
 
 	if (!p->mh.confirmed && bearer_hash == p->mh.addr_hash)
 		gpe_path_confirm(node, p);
+	if (p->mh.confirmed && gpe_link_aliases(node, p))
+		recount = true;
 
 	gpe_multihome_aliases(node, p->nr, &aliases);
 	if (!p->mh.confirmed)

@@ -23,6 +23,8 @@ enum gpe_alias_ring {
  * struct gpe_path_multihome - how a path relates to the other addresses of its node
  * @addr_hash: see struct gpe_ev_peer
  * @looped_until: own packets have arrived lately; for display only
+ * @alias_tag: equal for paths that have ever been learned aliases; 0 if there was none
+ * @bearers: the digest of its addresses that the node has stated with its confirmation
  * @config_id: if not 0, shared by the paths that are configured as one node
  * @owner: id of the last node that has confirmed the address, or 0. Only another
  *	confirmation changes it, so an attacker cannot
@@ -33,6 +35,8 @@ enum gpe_alias_ring {
 struct gpe_path_multihome {
 	u64 addr_hash;
 	u64 looped_until;
+	u64 alias_tag;
+	u32 bearers;
 	u32 config_id;
 	u32 owner;
 	u16 next[GPE_RINGS];

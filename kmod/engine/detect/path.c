@@ -213,8 +213,7 @@ bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p)
 	return p->dup_last_ns - p->dup_first_ns > longest_timeout;
 }
 
-/* Queue a REFUSE for the sender of the RESPONSE @pkt, whose node id is in use. */
-static void gpe_refuse(struct gpe_node *node, struct gpe_pkt *pkt)
+void gpe_path_refuse(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 
@@ -293,7 +292,7 @@ static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
 	}
 	status = gpe_multihome_check_id(node, pkt);
 	if (status == GPE_ID_IN_USE)
-		gpe_refuse(node, pkt);
+		gpe_path_refuse(node, pkt);
 	return status == GPE_ID_FREE;
 }
 
@@ -307,10 +306,12 @@ static void gpe_path_displace(struct gpe_node *node, struct gpe_path *p,
 
 	/*
 	 * A node with another id may still be running, so the lease that this
-	 * node has granted to it stays in force.
+	 * node has granted to it stays in force. So may one with the same id at
+	 * the path's previous address.
 	 */
 	if (restarted) {
-		gpe_lease_release(node, p);
+		if (!p->mig.unproven)
+			gpe_lease_release(node, p);
 	} else if (p->up) {
 		*fault = (struct gpe_fault){ .node = p->id,
 					     .inc = p->inc,
@@ -341,7 +342,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (pkt->src == node->ctx.cfg.id) {
 		if (node->ctx.state == GPE_ST_JOINING)
 			node->ctx.pending |= GPE_PENDING_REFUSED;
-		gpe_refuse(node, pkt);
+		gpe_path_refuse(node, pkt);
 		return false;
 	}
 
@@ -429,6 +430,7 @@ void gpe_path_detach(struct gpe_node *node, struct gpe_path *p)
 static void gpe_path_forget(struct gpe_node *node, struct gpe_path *p)
 {
 	const struct gpe_path_multihome mh = p->mh;
+	const struct gpe_path_migration mig = p->mig;
 	bool discovered = p->discovered, unreachable = p->fo.unreachable;
 	u32 mtu = p->pmtu.route, detours = p->fo.detours;
 	bool clamped = p->pmtu.clamp;
@@ -443,6 +445,7 @@ static void gpe_path_forget(struct gpe_node *node, struct gpe_path *p)
 	p->acts = acts;
 	p->hello_ns = hello_ns;
 	p->salt = gpe_random64(&node->ctx);
+	p->mig = mig;
 	p->mh = mh;
 	p->mh.redirected = false;
 	p->fo.unreachable = unreachable;

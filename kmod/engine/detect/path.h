@@ -10,6 +10,7 @@
 #include "detect/heartbeat.h"
 #include "detect/keys.h"
 #include "detect/lease.h"
+#include "detect/migrate.h"
 #include "detect/multihome.h"
 #include "detect/pmtu.h"
 #include "detect/replay.h"
@@ -42,6 +43,8 @@ enum gpe_path_act {
 	GPE_PATH_ACT_PEER = 1,
 	GPE_PATH_ACT_EXPIRED = 2,
 	GPE_PATH_ACT_CLAMP = 4,
+	GPE_PATH_ACT_TRY = 8,
+	GPE_PATH_ACT_EXCHANGE = 16,
 };
 
 /*
@@ -101,6 +104,7 @@ struct gpe_path {
 	struct gpe_path_flap flap;
 	struct gpe_path_keys keys;
 	struct gpe_path_former former;
+	struct gpe_path_migration mig;
 };
 
 /* Packets that can be due on a path, in order of transmission. */
@@ -113,6 +117,7 @@ enum gpe_detect_tx {
 	GPE_TX_TRIAL, /* a probe on another way than the one in use */
 	GPE_TX_REFUSE,
 	GPE_TX_EXPELLED, /* the REFUSE that carries the list of expulsions */
+	GPE_TX_REFERRAL, /* the REFUSE that carries the address of a third node */
 	GPE_TX_HELLO, /* has no path */
 	GPE_TX_PMTU_PROBE,
 	GPE_TX_DATA_ACK, /* the reply to a data probe */
@@ -315,6 +320,8 @@ bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p);
  * the caller must go on to gpe_multihome_locate().
  */
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt);
+/* Queue a REFUSE for the sender of the RESPONSE @pkt, whose node id is in use. */
+void gpe_path_refuse(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Make @p the unused entry @nr of the path table. */
 void gpe_path_clear(struct gpe_path *p, u32 nr);
 /* Remove the node from @p, and @p from the sets that refer to that node. */

@@ -25,6 +25,7 @@
 #include "base/ctx.h"
 #include "wire/control.h"
 #include "wire/packet.h"
+#include "detect/migrate.h"
 #include "detect/multihome.h"
 #include "detect/path.h"
 
@@ -90,6 +91,9 @@ static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	    !gpe_nonce_outstanding(node, &p->proof))
 		return;
 
+	if (!pkt->hop && gpe_migrate_response(node, pkt))
+		return;
+
 	/*
 	 * A response from another address, as through an attacker, cannot
 	 * displace a node that has confirmed this one.
@@ -100,6 +104,11 @@ static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (!gpe_path_identify(node, pkt))
 		return;
 	gpe_proof_accept(node, p, pkt);
+	p->mig.unproven = false;
+	if (direct) {
+		p->mig.confirmed_addr = p->mig.addr;
+		p->mh.bearers = pkt->challenge.bearers;
+	}
 	gpe_multihome_locate(node, p, pkt->challenge.addr_hash);
 }
 
@@ -235,6 +244,7 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 
 	c->inc = to->inc;
 	c->highest = gpe_highest_accepted(node, to);
+	c->bearers = node->bearer_digest;
 	c->version_min = ctx->cfg.proto.min;
 	c->version_max = ctx->cfg.proto.max;
 	gpe_control_end(ctx, body, gpe_control_challenge(body, c));

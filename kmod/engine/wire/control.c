@@ -234,6 +234,30 @@ static int gpe_expelled_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
 	return 0;
 }
 
+u32 gpe_control_referral(u8 *p, u32 node, const struct gpe_endpoint *addr)
+{
+	struct gpe_w_referral *w = (void *)p;
+
+	w->reason = GPE_REFUSE_REFERRAL;
+	w->node = cpu_to_be32(node);
+	memcpy(w->ip, addr->ip, sizeof(w->ip));
+	w->port = cpu_to_be16(addr->port);
+	return sizeof(*w);
+}
+
+static int gpe_referral_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
+{
+	const struct gpe_w_referral *w = (const void *)p;
+
+	if (len != sizeof(*w) || !w->node || !w->port)
+		return GPE_BAD(MALFORMED);
+
+	r->node = be32_to_cpu(w->node);
+	memcpy(r->addr.ip, w->ip, sizeof(w->ip));
+	r->addr.port = be16_to_cpu(w->port);
+	return 0;
+}
+
 static int gpe_refuse_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
 {
 	if (!len)
@@ -242,6 +266,8 @@ static int gpe_refuse_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
 	r->reason = p[0];
 	if (r->reason == GPE_REFUSE_EXPELLED)
 		return gpe_expelled_decode(p, len, r);
+	if (r->reason == GPE_REFUSE_REFERRAL)
+		return gpe_referral_decode(p, len, r);
 	if (r->reason != GPE_REFUSE_DUP_ID || len != 1)
 		return GPE_BAD(MALFORMED);
 	return 0;
@@ -371,6 +397,7 @@ u32 gpe_control_challenge(u8 *p, const struct gpe_pkt_challenge *c)
 	w->highest = cpu_to_be64(c->highest);
 	w->version_min = c->version_min;
 	w->version_max = c->version_max;
+	w->bearers = cpu_to_be32(c->bearers);
 	return sizeof(*w);
 }
 
@@ -388,6 +415,7 @@ static int gpe_challenge_decode(const u8 *p, u32 len,
 	c->highest = be64_to_cpu(w->highest);
 	c->version_min = w->version_min;
 	c->version_max = w->version_max;
+	c->bearers = be32_to_cpu(w->bearers);
 
 	if (!c->nonce || c->version_min > c->version_max)
 		return GPE_BAD(MALFORMED);

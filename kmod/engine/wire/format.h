@@ -123,6 +123,14 @@ struct gpe_w_expelled {
 	struct gpe_w_expulsion entry[];
 } __packed;
 
+/* Body of REFUSE with the reason GPE_REFUSE_REFERRAL. */
+struct gpe_w_referral {
+	u8 reason;
+	__be32 node;
+	u8 ip[16];
+	__be16 port;
+} __packed;
+
 /* Body of HELLO. Later versions may append fields. */
 struct gpe_w_hello {
 	u8 n;
@@ -137,6 +145,7 @@ struct gpe_w_challenge {
 	__be64 highest;
 	u8 version_min;
 	u8 version_max;
+	__be32 bearers;
 } __packed;
 
 /* Body of the Paxos messages, GPE_PK_PREPARE to GPE_PK_PART. */

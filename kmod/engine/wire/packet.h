@@ -205,12 +205,15 @@ enum gpe_hb_flags {
 /* The reason, with which the body of REFUSE begins. */
 #define GPE_REFUSE_DUP_ID 1
 #define GPE_REFUSE_EXPELLED 2
+#define GPE_REFUSE_REFERRAL 3 /* no refusal, but the address of a third node */
 
-/* Body of REFUSE. The fields after @reason belong to GPE_REFUSE_EXPELLED. */
+/* Body of REFUSE. @digest and @list belong to GPE_REFUSE_EXPELLED. */
 struct gpe_pkt_refuse {
 	u8 reason;
 	u64 digest; /* of the receiver's list, as far as the sender knows */
 	struct gpe_expulsions list;
+	u32 node; /* of a referral, like @addr */
+	struct gpe_endpoint addr;
 };
 
 /**
@@ -288,6 +291,7 @@ struct gpe_pkt_challenge {
 	u64 addr_hash;
 	u64 inc;
 	u64 highest;
+	u32 bearers; /* gpe_ev_bearers.digest of the sender */
 	u8 version_min;
 	u8 version_max;
 };

@@ -294,6 +294,34 @@ int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 	return addr_request(ctx, GSOCK_CMD_PEER_DEL, family, addr, port, NULL);
 }
 
+int gsock_peer_set(struct gsock_ctx *ctx, const struct sockaddr *addr,
+		   const struct sockaddr *new_addr, uint32_t node)
+{
+	struct nl_msg *msg = gsock_nl_msg(ctx, GSOCK_CMD_PEER_SET, 0);
+	int ret;
+
+	if (!msg)
+		return -ENOMEM;
+
+	ret = put_sockaddr(msg, addr);
+	if (!ret && new_addr)
+		ret = put_alt_addr(msg, new_addr);
+	if (!ret && nla_put_u32(msg, GSOCK_A_PEER_NODE, node))
+		ret = -EMSGSIZE;
+	if (ret) {
+		nlmsg_free(msg);
+		return ret;
+	}
+
+	return gsock_nl_request(ctx, msg, NULL);
+}
+
+int gsock_peer_try(struct gsock_ctx *ctx, int family, const void *addr,
+		   uint16_t port)
+{
+	return addr_request(ctx, GSOCK_CMD_PEER_TRY, family, addr, port, NULL);
+}
+
 int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers)
 {
 	return get(ctx, GSOCK_CMD_PEER_GET, NLM_F_DUMP, peers);

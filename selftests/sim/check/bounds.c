@@ -60,7 +60,7 @@ static u64 path_table_bytes(void)
 {
 	u64 entries = 8;
 
-	while (entries < S.n_nodes * S.n_networks)
+	while (entries < S.n_nodes * S.n_networks + (S.migration ? SIM_CANDIDATES : 0))
 		entries *= 2;
 	return entries *
 	       (sizeof(struct gpe_path) + sizeof(struct gpe_paxos_peer));

@@ -73,7 +73,9 @@ void version_check_packet(const struct sim_node *from, u32 path,
 	/* IP multicast also reaches the nodes outside the epoch. */
 	if (head->clear.flags & GPE_CLEAR_MCAST)
 		return;
-	/* A sender cannot know that its peer has just restarted. */
+	/* A sender cannot know that its peer has just restarted, or has moved. */
+	if (S.migration)
+		path = address_find_path(from, address_of(path));
 	if (gpe_speaks(&to->proto, version) || !to->host.engine ||
 	    gpe_peer_info(from->host.engine, path, &peer) ||
 	    peer.inc != to->host.engine->ctx.inc)

@@ -145,6 +145,26 @@
 
 /* These need a scenario or many seeds. Only make sim-mutants tries them. */
 #define GPE_MUTANT_RARE(X)                                                     \
+	X(MOVE_WITHOUT_PROOF, "Proof of the move", "migration",                \
+	  "any response from a candidate moves a path")                        \
+	X(MOVE_WORKING_PATH, "Silent paths only", "migration",                 \
+	  "a path that works migrates")                                        \
+	X(DETOUR_HIDES_MOVE, "Silent paths only", "migration",                 \
+	  "relayed packets keep a path at a dead address")                     \
+	X(CANDIDATE_GETS_ALL, "Candidates", "migration",                       \
+	  "heartbeats are sent to a candidate")                                \
+	X(PATH_OF_OTHER_TAKEN, "Address of another node", "disruption",        \
+	  "a node takes the path of another with its address")                 \
+	X(SUCCESSIVE_ALIASES, "Simultaneous aliases", "votes",                 \
+	  "addresses that a node had in turn become aliases")                  \
+	X(NO_REFERRAL, "Referrals", "V11",                                     \
+	  "nodes that move at once are not told of each other")                \
+	X(NO_EARLIER_ADDRESS, "Earlier addresses", "V11",                      \
+	  "a silent path stays where it has migrated")                         \
+	X(CLONE_DISPLACES, "Clones", "migration",                              \
+	  "a clone takes a path that has missed a heartbeat")                  \
+	X(CLONES_UNORDERED, "Precedence of clones", "V11",                     \
+	  "each node keeps the machine that it has found first")               \
 	X(BULK_NOT_REQUESTED, "Class of a group", "class",                     \
 	  "a group with a bulk sender stays in the normal class")              \
 	X(BULK_NOT_RENEWED, "Class of a group", "class",                       \

@@ -786,6 +786,7 @@ static const struct sim_scenario *const tables[] = { scenarios,
 						     sim_scenarios_expel,
 						     sim_scenarios_attack,
 						     sim_scenarios_rollback,
+						     sim_scenarios_migration,
 						     sim_scenarios_failover };
 
 const struct sim_scenario *

@@ -53,6 +53,7 @@ extern const struct sim_scenario sim_scenarios_expel[];
 extern const struct sim_scenario sim_scenarios_failover[];
 extern const struct sim_scenario sim_scenarios_attack[];
 extern const struct sim_scenario sim_scenarios_rollback[];
+extern const struct sim_scenario sim_scenarios_migration[];
 
 /* ---- scenarios/no_quorum.c ---- */
 

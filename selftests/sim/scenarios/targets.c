@@ -8,6 +8,16 @@ static const struct {
 	const char *mutant;
 	const char *scenario;
 } targets[] = {
+	{ "MOVE_WITHOUT_PROOF", "move-by-replay" },
+	{ "MOVE_WORKING_PATH", "move-by-relay" },
+	{ "DETOUR_HIDES_MOVE", "move-running" },
+	{ "CANDIDATE_GETS_ALL", "move-by-replay" },
+	{ "PATH_OF_OTHER_TAKEN", "move-to-used-address" },
+	{ "SUCCESSIVE_ALIASES", "move-before-seen" },
+	{ "NO_REFERRAL", "move-all-but-one" },
+	{ "NO_EARLIER_ADDRESS", "move-and-return" },
+	{ "CLONE_DISPLACES", "clone-beside" },
+	{ "CLONES_UNORDERED", "clone-race" },
 	{ "PROMISE_LOWER_BALLOT", "stale-prepare" },
 	{ "ACCEPT_LOWER_BALLOT", "stale-accept" },
 	{ "NO_VALUE_ADOPTION", "adopt-value" },

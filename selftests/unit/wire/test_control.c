@@ -128,7 +128,7 @@ static void gpe_control_challenge__round_trip(void **state)
 		{ BODY + 32, 1, 6, 1 }, /* version_min */
 		{ BODY + 32, 1, 7, 0 },
 	};
-	const struct gpe_pkt_challenge c = { 1, 2, 3, 4, 5, 6 };
+	const struct gpe_pkt_challenge c = { 1, 2, 3, 4, 5, 6, 7 };
 	struct w_pkt w;
 
 	(void)state;
