@@ -97,7 +97,10 @@ reload_without_dns() {
 check 'a reload without DNS changes nothing' reload_without_dns
 check 'a running node refuses an unknown name' gives 1 'db9 does not' on 1 gsockctl peer add db9
 reboot 1
-check 'a boot without DNS fails' gives 1 'no peer has an address' on 1 systemctl start gsock
+check 'a host that has run before joins without DNS' \
+	eval 'on 1 systemctl start gsock && wait_for 30 all_in_view 3 1 2 3'
+reboot 1 && rm "$dir/1/lib/gsock/addresses"
+check 'a first boot without DNS fails' gives 1 'no peer has an address' on 1 systemctl start gsock
 check 'and the node has no quorum' gives 2 'no bearer' on 1 gsockctl status
 dns 1 "${all[@]:1}"
 check 'it joins when DNS is back' wait_for 30 healthy 1
@@ -114,7 +117,6 @@ check 'that node has no quorum alone' wait_for 20 gives 2 '1 of 3 votes' on 2 gs
 power_on 3 && on 3 systemctl boot && dns 2 "${all[@]}"
 check 'the name is added when it resolves, even then' wait_for 30 all_in_view 2 2 3
 check 'a node has the same id after a reboot' test "$(field 3 id)" = "$id3"
-check 'the retries have ended' wait_for 10 eval '! on 2 systemctl is-active gsock-retry'
 
 # A name server that never replies would cost ten seconds for each name.
 slow_dns() {

@@ -14,6 +14,7 @@
 #include "cmd/node.h"
 #include "cmd/peer.h"
 #include "cmd/ping.h"
+#include "cmd/retry.h"
 #include "cmd/socket.h"
 #include "cmd/status.h"
 #include "cmd/tap.h"
@@ -208,9 +209,9 @@ static const struct verb cluster_verbs[] = {
 	{ .name = "retry", .run = cluster_retry,
 	  .syntax = "",
 	  .what =
-	  "Keep trying what restore had to leave out at boot: names that did\n"
-	  "not resolve, and bearers whose networks were not up. Exit when\n"
-	  "nothing is left. gsock-retry.service runs this command.",
+	  "Keep the addresses up to date: look up the names of peers that are\n"
+	  "down, add the bearers whose networks were not up, and replace one\n"
+	  "whose address is lost. gsock-retry.service runs this command.",
 	  .example = "gsockctl cluster retry" },
 	{}
 };

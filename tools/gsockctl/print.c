@@ -9,6 +9,8 @@
 #include <string.h>
 #include <time.h>
 #include "print.h"
+#include "endpoint.h"
+#include "resolve.h"
 #include "args.h"
 #include "parse.h"
 
@@ -253,10 +255,17 @@ static struct json_object *field_json(const struct gsock_rec *rec,
 {
 	char buf[REASON_TEXT_MAX];
 	uint64_t num = gsock_rec_num(rec, f->attr);
+	struct inaddr moved;
 
 	switch (f->kind) {
 	case FIELD_NUM:
 		return json_num(num);
+	case FIELD_OPT_NUM:
+		return gsock_rec_has(rec, f->attr) ? json_num(num) : NULL;
+	case FIELD_MOVED:
+		if (!rec_moved_addr(rec, &moved))
+			return json_object_new_string("");
+		return json_object_new_string(inaddr_text(&moved, buf));
 	case FIELD_ID:
 		return json_id(num);
 	case FIELD_BOOL:

@@ -12,6 +12,8 @@
 
 enum field_kind {
 	FIELD_NUM,
+	FIELD_OPT_NUM, /* null if it is absent */
+	FIELD_MOVED, /* the address to which a peer has moved, or "" */
 	FIELD_ID, /* a number of up to 20 digits: a string in JSON */
 	FIELD_BOOL,
 	FIELD_STR,

@@ -5,6 +5,7 @@
 #include <endian.h>
 #include <ifaddrs.h>
 #include <limits.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <resolv.h>
 #include <string.h>
@@ -49,8 +50,36 @@ bool rec_addr(const struct gsock_rec *rec, struct inaddr *addr)
 	return bytes;
 }
 
-/* Take the IP address of @sa, unless other hosts cannot use it. */
-static bool take_ip(struct inaddr *addr, const struct sockaddr *sa)
+bool rec_moved_addr(const struct gsock_rec *peer, struct inaddr *addr)
+{
+	const void *v4 = gsock_rec_bytes(peer, GSOCK_A_PEER_MOVED_ADDR, 4);
+	const void *v6 = gsock_rec_bytes(peer, GSOCK_A_PEER_MOVED_ADDR, 16);
+
+	*addr = (struct inaddr){};
+	if (!v4 && !v6)
+		return false;
+
+	addr->family = v6 ? AF_INET6 : AF_INET;
+	addr->port = gsock_rec_num(peer, GSOCK_A_PEER_MOVED_PORT);
+	memcpy(addr->bytes, v6 ? v6 : v4, ip_len(addr));
+	return true;
+}
+
+void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa)
+{
+	struct sockaddr_in *v4 = (struct sockaddr_in *)sa;
+
+	memset(sa, 0, sizeof(*sa));
+	sa->sin6_family = addr->family;
+	/* sin_port and sin6_port are at the same offset. */
+	sa->sin6_port = htons(addr->port);
+	if (addr->family == AF_INET)
+		memcpy(&v4->sin_addr, addr->bytes, sizeof(v4->sin_addr));
+	else
+		memcpy(&sa->sin6_addr, addr->bytes, sizeof(sa->sin6_addr));
+}
+
+bool take_ip(struct inaddr *addr, const struct sockaddr *sa)
 {
 	const struct in6_addr *v6;
 
@@ -83,10 +112,31 @@ bool is_own_name(const char *name)
 	return len == strcspn(own, ".") && !strncasecmp(name, own, len);
 }
 
-/* Get the IPv4 addresses of @name or, if it has none, those of IPv6. Return 0 or EAI_*. */
+/* Return the IP version in which this host has addresses, and of two IPv4. */
+static int preferred_family(void)
+{
+	struct ifaddrs *list, *ifa;
+	int family = AF_INET;
+	struct inaddr addr;
+
+	if (getifaddrs(&list))
+		return family;
+
+	for (ifa = list; ifa; ifa = ifa->ifa_next) {
+		if (!take_ip(&addr, ifa->ifa_addr))
+			continue;
+		family = addr.family;
+		if (family == AF_INET)
+			break;
+	}
+	freeifaddrs(list);
+	return family;
+}
+
+/* Get the addresses of @name in the preferred IP version, or else the other. 0 or EAI_*. */
 static int lookup(const char *name, struct addrinfo **list)
 {
-	struct addrinfo hints = { .ai_family = AF_INET,
+	struct addrinfo hints = { .ai_family = preferred_family(),
 				  .ai_socktype = SOCK_DGRAM };
 	int err = getaddrinfo(name, NULL, &hints, list);
 
@@ -98,7 +148,7 @@ static int lookup(const char *name, struct addrinfo **list)
 	if (err != EAI_NONAME && err != EAI_NODATA && err != EAI_ADDRFAMILY)
 		return err;
 
-	hints.ai_family = AF_INET6;
+	hints.ai_family = hints.ai_family == AF_INET ? AF_INET6 : AF_INET;
 	return getaddrinfo(name, NULL, &hints, list);
 }
 
@@ -165,15 +215,39 @@ bool local_has(const char *dev, const struct inaddr *addr)
 	return local_find(dev, addr, &(struct inaddr){});
 }
 
+bool local_lacks(const struct inaddr *addr)
+{
+	struct sockaddr_in6 sa;
+
+	to_sockaddr(addr, &sa);
+	return take_ip(&(struct inaddr){}, (struct sockaddr *)&sa) &&
+	       !local_has(NULL, addr);
+}
+
 bool local_first(const char *dev, struct inaddr *found)
 {
 	return local_find(dev, NULL, found);
 }
 
+unsigned int local_ifindex(const struct inaddr *addr)
+{
+	struct ifaddrs *list, *ifa;
+	unsigned int ifindex = 0;
+	struct inaddr found;
+
+	if (getifaddrs(&list))
+		return 0;
+
+	for (ifa = list; ifa; ifa = ifa->ifa_next)
+		if (take_ip(&found, ifa->ifa_addr) && same_ip(&found, addr))
+			ifindex = if_nametoindex(ifa->ifa_name);
+	freeifaddrs(list);
+	return ifindex;
+}
+
 bool local_source(const struct inaddr *to, struct inaddr *found)
 {
-	struct sockaddr_in6 sa = { .sin6_family = to->family,
-				   .sin6_port = htons(to->port) };
+	struct sockaddr_in6 sa;
 	int fd = socket(to->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	socklen_t len = sizeof(sa);
 	bool routed;
@@ -181,10 +255,7 @@ bool local_source(const struct inaddr *to, struct inaddr *found)
 	if (fd < 0)
 		return false;
 
-	if (to->family == AF_INET)
-		memcpy(&((struct sockaddr_in *)&sa)->sin_addr, to->bytes, 4);
-	else
-		memcpy(&sa.sin6_addr, to->bytes, 16);
+	to_sockaddr(to, &sa);
 
 	/* Connecting a UDP socket sends nothing, but makes the kernel choose a source. */
 	routed = !connect(fd, (struct sockaddr *)&sa, len) &&

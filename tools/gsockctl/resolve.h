@@ -3,6 +3,7 @@
 #ifndef GSOCKCTL_RESOLVE_H
 #define GSOCKCTL_RESOLVE_H
 
+#include <netinet/in.h>
 #include "gsockctl.h"
 
 /* Return true if @a and @b have the same IP address; the second also compares the ports. */
@@ -12,10 +13,17 @@ bool same_addr(const struct inaddr *a, const struct inaddr *b);
 void copy_ip(struct inaddr *to, const struct inaddr *from);
 /* Fill @addr with the IP address and port of @rec. Return false if it has none. */
 bool rec_addr(const struct gsock_rec *rec, struct inaddr *addr);
+/* Likewise, with the address to which the node of @peer has moved. */
+bool rec_moved_addr(const struct gsock_rec *peer, struct inaddr *addr);
+/* Take the IP address of @sa. Return false if other hosts cannot use it. */
+bool take_ip(struct inaddr *addr, const struct sockaddr *sa);
+/* Fill @sa with a struct sockaddr_in or sockaddr_in6. */
+void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa);
 
 /*
  * Give @addr the one address of its name: the IPv4 address if it has any, so that
- * all nodes choose alike. Return NULL, or a phrase to print after the name. That is
+ * all nodes choose alike, unless this host has only IPv6.
+ * Return NULL, or a phrase to print after the name. That is
  * resolve_own if the name is this host's, but stands for no single address.
  */
 const char *resolve_host(struct inaddr *addr);
@@ -29,6 +37,10 @@ bool is_own_name(const char *name);
  */
 bool local_has(const char *dev, const struct inaddr *addr);
 bool local_first(const char *dev, struct inaddr *found);
+/* Return true if @addr is neither an address of this host, nor loopback or link-local. */
+bool local_lacks(const struct inaddr *addr);
+/* Return the index of the device that has @addr, or 0. */
+unsigned int local_ifindex(const struct inaddr *addr);
 /* Find the address from which this host sends to @to. */
 bool local_source(const struct inaddr *to, struct inaddr *found);
 

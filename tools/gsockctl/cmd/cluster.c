@@ -13,12 +13,9 @@
 #include "cmd/cluster.h"
 #include "args.h"
 #include "resolve.h"
-#include "wait.h"
 #include "config/edit.h"
 #include "config/file.h"
-#include "config/transaction.h"
 
-#define RETRY_MS 2000
 /* In the text of host_lines(), the first host follows the line of the bearer. */
 #define FIRST_HOST_LINE 2
 
@@ -96,16 +93,6 @@ static char *host_lines(const struct cmd *cmd)
 	return check_alloc(fclose(f) ? NULL : text);
 }
 
-static bool has_bearer_of_family(const struct conf *conf, int family)
-{
-	const struct endpoint *p;
-
-	for_each_endpoint(p, &conf->bearers)
-		if (p->addr.family == family)
-			return true;
-	return false;
-}
-
 /* Apply @lines to the model @conf, to see whether they would work on this host. */
 static int check_lines(const struct cmd *cmd, struct gsock_ctx *ctx,
 		       struct conf *conf, const char *lines)
@@ -121,6 +108,8 @@ static int check_lines(const struct cmd *cmd, struct gsock_ctx *ctx,
 		return refusal(cmd, "this node is in a cluster: to leave it, "
 				    "systemctl stop gsock");
 
+	/* A new cluster owes nothing to one in which this host has been. */
+	conf->known_id = conf->stored.id = conf->stored.endpoints.n = 0;
 	conf->may_wait = cmd->force;
 	ret = conf_edit_text(&line, conf, lines);
 	if (ret)
@@ -128,7 +117,7 @@ static int check_lines(const struct cmd *cmd, struct gsock_ctx *ctx,
 
 	for_each_live_endpoint(p, &conf->peers) {
 		if (is_placeholder(&p->addr) ||
-		    has_bearer_of_family(conf, p->addr.family))
+		    conf_has_bearer_of_family(conf, p->addr.family))
 			continue;
 		return refusal(
 			cmd,
@@ -246,26 +235,6 @@ int cluster_init(struct cmd *cmd)
 
 	free(lines);
 	conf_free(conf);
-	gsock_ctx_free(ctx);
-	return ret;
-}
-
-int cluster_retry(struct cmd *cmd)
-{
-	struct gsock_ctx *ctx;
-	bool done;
-	int ret;
-
-	ret = open_ctx(cmd, &ctx);
-	if (ret)
-		return ret;
-
-	for (;;) {
-		ret = transact_retry(cmd, ctx, &done);
-		if (ret || done)
-			break;
-		wait_ms(-1, RETRY_MS);
-	}
 	gsock_ctx_free(ctx);
 	return ret;
 }

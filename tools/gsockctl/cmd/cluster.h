@@ -6,6 +6,5 @@
 #include "gsockctl.h"
 
 int cluster_init(struct cmd *cmd);
-int cluster_retry(struct cmd *cmd);
 
 #endif /* GSOCKCTL_CMD_CLUSTER_H */

@@ -43,7 +43,7 @@ static const struct field node_fields[] = {
 	{ "max_tolerance_ms", GSOCK_A_NODE_MAX_TOLERANCE_MS, FIELD_NUM },
 	{ "max_stop_ms", GSOCK_A_NODE_MAX_STOP_MS, FIELD_NUM },
 	{ "addr_family", GSOCK_A_NODE_ADDR_FAMILY, FIELD_NUM },
-	{ "groups", GSOCK_A_NODE_GROUPS, FIELD_NUM },
+	{ "groups", GSOCK_A_NODE_GROUPS, FIELD_OPT_NUM },
 	{ "awaits_donors", GSOCK_A_NODE_AWAITS_DONORS, FIELD_BOOL },
 	{ "ballots", GSOCK_A_NODE_BALLOTS, FIELD_NUM },
 	{ "view_changes", GSOCK_A_NODE_VIEW_CHANGES, FIELD_NUM },

@@ -14,6 +14,7 @@
 const struct field peer_fields[] = {
 	{ "address", GSOCK_A_PEER_ADDR, FIELD_ADDR },
 	{ "port", GSOCK_A_PEER_PORT, FIELD_NUM },
+	{ "moved_to", GSOCK_A_PEER_MOVED_ADDR, FIELD_MOVED },
 	{ "path", GSOCK_A_PEER_PATH, FIELD_NUM },
 	{ "node", GSOCK_A_PEER_NODE, FIELD_NUM },
 	{ "host", GSOCK_A_PEER_HOST, FIELD_STR },
@@ -126,16 +127,20 @@ static void show_peer_notes(struct table *t, const struct gsock_rec *rec,
 			    const struct gsock_rec *all,
 			    const struct gsock_rec *rejected)
 {
-	char notes[ADDR_TEXT_MAX + sizeof("with , discovered")] = "";
-	char addr[ADDR_TEXT_MAX], text[PATH_TEXT_MAX];
+	char notes[2 * INADDR_TEXT_MAX + sizeof("with , moved to ")] = "";
+	char addr[INADDR_TEXT_MAX], text[PATH_TEXT_MAX];
 	const struct gsock_rec *first;
+	struct inaddr moved;
 	const char *fault;
 
 	first = find_num(all, GSOCK_A_PEER_PATH,
 			 gsock_rec_num(rec, GSOCK_A_PEER_FIRST_PATH));
 	if (first && first != rec)
 		sprintf(notes, "with %s", addr_text(first, addr));
-	if (gsock_rec_num(rec, GSOCK_A_PEER_DISCOVERED))
+	if (rec_moved_addr(rec, &moved))
+		sprintf(notes + strlen(notes), "%smoved to %s",
+			*notes ? ", " : "", inaddr_text(&moved, addr));
+	else if (gsock_rec_num(rec, GSOCK_A_PEER_DISCOVERED))
 		strcat(notes, *notes ? ", discovered" : "discovered");
 
 	fault = peer_fault_text(rec, rejected, text);

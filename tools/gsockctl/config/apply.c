@@ -266,20 +266,6 @@ static int add_bearers(struct apply *apply)
 
 /* ---- peers ---- */
 
-static void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa)
-{
-	struct sockaddr_in *v4 = (struct sockaddr_in *)sa;
-
-	memset(sa, 0, sizeof(*sa));
-	sa->sin6_family = addr->family;
-	/* sin_port and sin6_port are at the same offset. */
-	sa->sin6_port = htons(addr->port);
-	if (addr->family == AF_INET)
-		memcpy(&v4->sin_addr, addr->bytes, sizeof(v4->sin_addr));
-	else
-		memcpy(&sa->sin6_addr, addr->bytes, sizeof(sa->sin6_addr));
-}
-
 /* Add up to ADDRS_MAX @peers as one node. It is no error if they already are one. */
 static int request_node(struct apply *apply,
 			const struct endpoint *const *peers, int n)
@@ -333,6 +319,103 @@ static int add_node(struct apply *apply, uint32_t node)
 	return request_node(apply, request, n);
 }
 
+/* Give the peer at @from the address @to, and have the kernel expect @node_id there. */
+static int set_peer(struct apply *apply, const struct inaddr *from,
+		    const struct inaddr *to, uint32_t node_id)
+{
+	const struct endpoint peer = { .addr = *to };
+	struct sockaddr_in6 old, new;
+	int err;
+
+	to_sockaddr(from, &old);
+	to_sockaddr(to, &new);
+	err = gsock_peer_set(apply->conf->ctx, (struct sockaddr *)&old,
+			     (struct sockaddr *)&new, node_id);
+	return record_result(apply, "peer add", &peer, err);
+}
+
+/* A rollback knows the peers only by their old addresses, so it needs this first. */
+static void undo_moves(struct apply *apply, int n)
+{
+	while (n--) {
+		const struct move *move = &apply->conf->moves[n];
+
+		set_peer(apply, &move->to, &move->from, move->node_id);
+	}
+}
+
+static int move_peers(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+	int i, ret;
+
+	for (i = 0; i < conf->n_moves; i++) {
+		const struct move *move = &conf->moves[i];
+
+		ret = set_peer(apply, &move->from, &move->to, move->node_id);
+		if (ret) {
+			undo_moves(apply, i);
+			return ret;
+		}
+	}
+	return 0;
+}
+
+/* Return the id by which the kernel is to recognize the node of @peer, or 0. */
+static uint32_t expected_id(const struct conf *conf,
+			    const struct endpoint *peer, uint32_t own_id)
+{
+	const struct endpoint *first,
+		*stored = stored_find(&conf->stored, peer);
+
+	if (peer->node == conf->own_node)
+		return own_id;
+
+	/* What the node has said comes first: its id may date from an earlier file. */
+	if (stored && stored->seen_id && stored->seen_id != own_id)
+		return stored->seen_id;
+
+	if (!conf->self_id)
+		return 0;
+	for_each_live_endpoint(first, &conf->peers)
+		if (first->node == peer->node)
+			break;
+	return derive_node_id(&first->addr);
+}
+
+/* Tell the kernel which node each peer stands for, so that it can follow that. */
+static int identify_peers(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+	const struct endpoint *p;
+	struct gsock_rec *node;
+	uint32_t own_id;
+	int ret;
+
+	if (!conf_is_restore(conf) && !conf->own_node)
+		return 0;
+
+	ret = gsock_node_get(conf->ctx, &node);
+	if (ret)
+		return kernel_error(&apply->cmd, conf->ctx, ret);
+	own_id = gsock_rec_num(node, GSOCK_A_NODE_ID);
+	gsock_rec_free(node);
+
+	for_each_live_endpoint(p, &conf->peers) {
+		uint32_t id = expected_id(conf, p, own_id);
+
+		/* Two lines with one id would hide a vote. */
+		if (id == own_id && p->node != conf->own_node)
+			id = 0;
+		if (id == p->expected_id)
+			continue;
+		ret = set_peer(apply, &p->addr, &p->addr, id);
+		if (ret)
+			return ret;
+	}
+	return 0;
+}
+
 static int add_peers(struct apply *apply)
 {
 	const struct conf *conf = apply->conf;
@@ -354,7 +437,7 @@ static int add_peers(struct apply *apply)
 		if (ret)
 			return ret;
 	}
-	return 0;
+	return identify_peers(apply);
 }
 
 /* ---- deletions ---- */
@@ -470,6 +553,11 @@ static int apply_offline(struct apply *apply)
 	/* Take the id that the own peer implies. It never changes while the node runs. */
 	if (conf_is_restore(conf) && conf->self_id)
 		settings_put(&conf->settings, GSOCK_A_NODE_ID, conf->self_id,
+			     0);
+	/* At a new address, the peers would not recognize a random id. */
+	else if (conf->substituted && conf->stored.id &&
+		 !conf->settings.attr[GSOCK_A_NODE_ID].given)
+		settings_put(&conf->settings, GSOCK_A_NODE_ID, conf->stored.id,
 			     0);
 	ret = set_node(apply);
 	if (ret)
@@ -619,8 +707,15 @@ static int send_requests(struct apply *apply)
 			  conf->bearers.n;
 	int ret;
 
-	if (had_bearer)
-		return apply_online(apply);
+	ret = move_peers(apply);
+	if (ret)
+		return ret;
+	if (had_bearer) {
+		ret = apply_online(apply);
+		if (ret)
+			undo_moves(apply, conf->n_moves);
+		return ret;
+	}
 
 	/* At boot, a rollback could make the node a cluster of its own. Keep the changes. */
 	ret = apply_offline(apply);
@@ -689,24 +784,31 @@ int conf_apply(struct apply *apply)
 	return 0;
 }
 
+static void keep_old_bearers(struct conf *conf)
+{
+	struct endpoint *p;
+
+	for_each_endpoint(p, &conf->bearers)
+		if (p->state == ENDPOINT_DELETED)
+			p->state = ENDPOINT_KEPT;
+}
+
 int conf_apply_late(struct apply *apply)
 {
 	struct conf *conf = apply->conf;
 	int ret;
 
-	ret = del_endpoints(apply, &conf->peers, DELETE_OBSTACLES);
-	if (ret)
-		return ret;
-	ret = add_peers(apply);
-	if (ret)
-		return ret;
-	ret = add_bearers(apply);
-	if (ret)
-		return ret;
-	ret = del_endpoints(apply, &conf->peers, DELETE_ALL);
+	ret = move_peers(apply);
 	if (ret)
 		return ret;
 
+	/* The run state must name the moved peers, even if a bearer cannot be added. */
+	ret = add_endpoints(apply);
+	if (!ret)
+		ret = del_obsolete_endpoints(apply);
+	else
+		keep_old_bearers(conf);
+
 	write_run_state(conf);
-	return 0;
+	return ret;
 }

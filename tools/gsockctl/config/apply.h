@@ -24,7 +24,7 @@ struct apply {
 
 /* Check and make all changes, and record them in the run state. */
 int conf_apply(struct apply *apply);
-/* Only give addresses to the peers that lack one, and add the late bearers. */
+/* Only change the addresses of bearers and peers, and add the late bearers. */
 int conf_apply_late(struct apply *apply);
 
 #endif /* GSOCKCTL_CONFIG_APPLY_H */

@@ -14,6 +14,7 @@
 #include "config/edit.h"
 #include "args.h"
 #include "resolve.h"
+#include "config/moves.h"
 #include "config/names.h"
 
 /* ---- bearers and peers ---- */
@@ -186,11 +187,11 @@ static int add_peer(const struct cmd *cmd, struct conf *conf,
 	int ret;
 
 	for (addr = statement->addr; addr < end; addr++) {
-		if (!*addr->name)
-			continue;
-		ret = conf_resolve_peer(cmd, conf, addr);
+		ret = *addr->name ? conf_resolve_peer(cmd, conf, addr) : 0;
 		if (ret)
 			return ret;
+		if (conf_is_restore(conf))
+			conf_move_peer(conf, addr);
 	}
 
 	if (node_exists(&conf->peers, statement))
@@ -356,5 +357,8 @@ int conf_edit_text(struct cmd *cmd, struct conf *conf, const char *text)
 	free(copy);
 	if (ret)
 		return ret;
-	return conf_resolve_host(cmd, conf);
+	ret = conf_resolve_host(cmd, conf);
+	if (ret)
+		return ret;
+	return conf_substitute_bearers(cmd, conf);
 }

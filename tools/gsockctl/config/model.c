@@ -69,6 +69,9 @@ static int read_bearers(struct conf *conf)
 	for (rec = list; rec; rec = gsock_rec_next(rec)) {
 		struct endpoint bearer = { .bearer = true };
 
+		bearer.ready = gsock_rec_num(rec, GSOCK_A_BEARER_STATE) ==
+			       GSOCK_BEARER_STATE_READY;
+		bearer.stale = !bearer.ready;
 		bearer.opts.discover =
 			gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER);
 		snprintf(bearer.opts.dev, sizeof(bearer.opts.dev), "%s",
@@ -96,6 +99,23 @@ static uint32_t node_number(struct gsock_rec *list, struct gsock_rec *peer)
 	return number;
 }
 
+/* Add to @peer what the kernel knows of its node. */
+static void read_peer_state(struct endpoint *peer, const struct gsock_rec *rec)
+{
+	bool moved = rec_moved_addr(rec, &peer->moved);
+
+	peer->self = gsock_rec_num(rec, GSOCK_A_PEER_SELF);
+	peer->up = gsock_rec_num(rec, GSOCK_A_PEER_UP);
+	peer->seen_id = gsock_rec_num(rec, GSOCK_A_PEER_NODE);
+	peer->expected_id = gsock_rec_num(rec, GSOCK_A_PEER_EXPECTED_NODE);
+
+	rec_addr(rec, &peer->addr);
+	if (peer->self)
+		peer->stale = local_lacks(&peer->addr);
+	else
+		peer->stale = !peer->up || moved;
+}
+
 static int read_peers(struct conf *conf)
 {
 	struct gsock_rec *list, *rec;
@@ -113,6 +133,7 @@ static int read_peers(struct conf *conf)
 		if (!gsock_rec_num(rec, GSOCK_A_PEER_CONFIG_ID))
 			continue;
 		peer.order = ++conf->last_order;
+		read_peer_state(&peer, rec);
 		add_existing(conf, &conf->peers, rec, &peer);
 		if (conf->last_kernel_node < node)
 			conf->last_kernel_node = node;
@@ -152,6 +173,7 @@ static void read_run_state(struct conf *conf)
 			/* The recorded peers precede all others. */
 			existing->order = i - ENDPOINTS_MAX;
 			entry->late = false;
+			entry->stale = existing->stale;
 		}
 
 		/* A node that has been stopped awaits no late bearer. */
@@ -161,6 +183,24 @@ static void read_run_state(struct conf *conf)
 			endpoint_remove(recorded, entry);
 	}
 	conf_sort_peers(conf);
+}
+
+static int read_known_id(struct conf *conf)
+{
+	struct gsock_rec *node;
+	int err;
+
+	stored_read(&conf->stored);
+	conf->known_id = conf->stored.id;
+	if (!conf->bearers.n)
+		return 0;
+
+	err = gsock_node_get(conf->ctx, &node);
+	if (err)
+		return err;
+	conf->known_id = gsock_rec_num(node, GSOCK_A_NODE_ID);
+	gsock_rec_free(node);
+	return 0;
 }
 
 int conf_read(struct conf *conf, struct gsock_ctx *ctx)
@@ -179,7 +219,7 @@ int conf_read(struct conf *conf, struct gsock_ctx *ctx)
 		return err;
 
 	read_run_state(conf);
-	return 0;
+	return read_known_id(conf);
 }
 
 /* ---- additions ---- */
@@ -240,7 +280,10 @@ int conf_add_bearer(const struct cmd *cmd, struct conf *conf,
 	/* restore does not disturb a bearer that the file lists as it is. */
 	deleted = endpoint_find(&conf->bearers, &new->addr, true);
 	if (deleted && conf_is_restore(conf) && same_options(deleted, new)) {
+		bool ready = deleted->ready;
+
 		*deleted = *new;
+		deleted->ready = ready;
 		deleted->state = ENDPOINT_KEPT;
 		return 0;
 	}
@@ -263,7 +306,23 @@ bool conf_is_incomplete(const struct conf *conf)
 	const struct endpoint *p;
 
 	for_each_endpoint(p, &conf->recorded)
-		if (p->late || is_placeholder(&p->addr))
+		if (p->late)
+			return true;
+	for_each_endpoint(p, &conf->bearers)
+		if (p->stale)
+			return true;
+	for_each_endpoint(p, &conf->peers)
+		if (p->stale)
+			return true;
+	return false;
+}
+
+bool conf_has_bearer_of_family(const struct conf *conf, int family)
+{
+	const struct endpoint *p;
+
+	for_each_live_endpoint(p, &conf->bearers)
+		if (p->addr.family == family)
 			return true;
 	return false;
 }

@@ -4,6 +4,7 @@
 #define GSOCKCTL_CONFIG_MODEL_H
 
 #include "config/settings.h"
+#include "config/stored.h"
 #include "endpoint.h"
 #include "key/change.h"
 
@@ -26,7 +27,14 @@ enum conf_mode {
 };
 
 /* Which names are looked up. The others get their addresses from the run state. */
-enum lookup { LOOKUP_ALL, LOOKUP_MISSING, LOOKUP_NONE };
+enum lookup { LOOKUP_ALL, LOOKUP_STALE, LOOKUP_NONE };
+
+/* A peer of the kernel, which expects @node_id, gets another address. */
+struct move {
+	struct inaddr from;
+	struct inaddr to;
+	uint32_t node_id;
+};
 
 /**
  * struct conf - the configuration of a node, with pending changes
@@ -36,6 +44,11 @@ enum lookup { LOOKUP_ALL, LOOKUP_MISSING, LOOKUP_NONE };
  * @peers: the configured peers, excluding discovered ones
  * @named: bearers that were given by name, and get their addresses after the last line
  * @recorded: the entries of the run state that still apply
+ * @stored: what this host remembers from before its reboot
+ * @moves, @n_moves: to be made in this order, before all other changes of peers
+ * @known_id: the id of the running node, or else the stored one, or 0
+ * @own_node: the value of endpoint.node that is this host, or 0 if that is left open
+ * @substituted: a bearer has another address than it was given
  * @lookup: which names are looked up
  * @may_wait: names may lack an address, and bearers may be late, as at boot
  * @self_id: the node id that "bearer add self" implies, or 0
@@ -61,6 +74,12 @@ struct conf {
 	struct endpoints peers;
 	struct endpoints named;
 	struct endpoints recorded;
+	struct stored stored;
+	struct move moves[PEERS_MAX];
+	int n_moves;
+	uint32_t known_id;
+	uint32_t own_node;
+	bool substituted;
 	enum lookup lookup;
 	bool may_wait;
 	uint32_t self_id;
@@ -112,8 +131,9 @@ int conf_add_bearer(const struct cmd *cmd, struct conf *conf,
 void conf_sort_peers(struct conf *conf);
 /* Return the line that sets standalone to on or auto, or 0. */
 int conf_standalone_line(const struct conf *conf);
-/* Return true if a peer has no address yet, or a bearer is late. */
+/* Return true if a peer or a bearer is not known to be at its address, or is late. */
 bool conf_is_incomplete(const struct conf *conf);
+bool conf_has_bearer_of_family(const struct conf *conf, int family);
 /* Return true if the file @saved has a bearer of the running node, with any options. */
 bool conf_describes_node(const struct conf *saved);
 /* Return true if the pending changes add or delete a node, not just an alias. */

@@ -14,6 +14,7 @@
 #include "config/names.h"
 #include "args.h"
 #include "resolve.h"
+#include "config/moves.h"
 
 /* No peer has this value of endpoint.node. */
 #define NO_NODE 0
@@ -79,9 +80,35 @@ static bool is_own_addr(struct conf *conf, const struct inaddr *addr)
 static bool needs_lookup(const struct conf *conf,
 			 const struct endpoint *recorded)
 {
-	if (conf->lookup == LOOKUP_MISSING)
-		return !recorded || is_placeholder(&recorded->addr);
+	if (conf->lookup == LOOKUP_STALE)
+		return !recorded || recorded->stale ||
+		       is_placeholder(&recorded->addr);
 	return conf->lookup == LOOKUP_ALL;
+}
+
+/* Give an address to the name of this host, for which the resolver has none. */
+static void resolve_own_name(struct conf *conf, struct inaddr *addr,
+			     const struct endpoint *recorded)
+{
+	if (recorded && local_lacks(&recorded->addr) &&
+	    conf_find_substitute(conf, "", addr) &&
+	    !endpoint_find(&conf->peers, addr, false))
+		return;
+
+	/* resolve_own_peer() replaces a placeholder after the last line. */
+	if (recorded && !is_own_addr(conf, &recorded->addr))
+		recorded = NULL;
+	use_recorded(addr, recorded);
+}
+
+/* Return true if @addr is that of another peer, so that one of the two names is late. */
+static bool is_taken(struct conf *conf, const struct inaddr *addr)
+{
+	const struct endpoint *later = endpoint_find(&conf->peers, addr, true);
+
+	if (endpoint_find(&conf->peers, addr, false))
+		return true;
+	return later && !later->stale;
 }
 
 int conf_resolve_peer(const struct cmd *cmd, struct conf *conf,
@@ -101,14 +128,16 @@ int conf_resolve_peer(const struct cmd *cmd, struct conf *conf,
 
 	failure = resolve_host(addr);
 	if (failure == resolve_own) {
-		/* resolve_own_peer() replaces a placeholder after the last line. */
-		if (recorded && !is_own_addr(conf, &recorded->addr))
-			recorded = NULL;
-		use_recorded(addr, recorded);
+		resolve_own_name(conf, addr, recorded);
 		return 0;
 	}
 	if (failure)
 		return handle_failed_lookup(cmd, conf, addr, recorded, failure);
+
+	if (conf->lookup == LOOKUP_STALE && is_taken(conf, addr)) {
+		use_recorded(addr, recorded);
+		return 0;
+	}
 
 	/* Merging the two hosts would lower the number of expected votes. */
 	if (restore && endpoint_find(&conf->peers, addr, false)) {
@@ -177,15 +206,47 @@ static int resolve_own_peer(struct cmd *cmd, struct conf *conf,
 	return conf_append(cmd, conf, &conf->peers, &new);
 }
 
-/* Set *@node to the peer that is this host, or to NO_NODE. Return the exit status. */
-static int find_own_node(const struct cmd *cmd, struct conf *conf,
-			 uint32_t *node)
+/* Return the peer under whose id this host runs or has run, or NULL. */
+static const struct endpoint *find_known_peer(const struct conf *conf)
 {
 	const struct endpoint *p;
 
+	if (!conf->known_id)
+		return NULL;
+
+	for_each_live_endpoint(p, &conf->peers) {
+		const struct endpoint *stored = stored_find(&conf->stored, p);
+
+		if (p->expected_id == conf->known_id ||
+		    derive_node_id(&p->addr) == conf->known_id ||
+		    (stored && stored->seen_id == conf->known_id))
+			return p;
+	}
+	return NULL;
+}
+
+/*
+ * Set *@node to the peer that is this host, or to NO_NODE. Return the exit status. A host
+ * that has lost its address stays the same node, even if it has got that of another.
+ */
+static int find_own_node(const struct cmd *cmd, struct conf *conf,
+			 uint32_t *node)
+{
+	const struct endpoint *known = find_known_peer(conf), *p;
+	bool has_moved = known && local_lacks(&known->addr);
+
 	*node = NO_NODE;
 	for_each_live_endpoint(p, &conf->peers) {
+		/* A copy of a disk may have been given a new line of its own. */
+		bool is_other_host = p->kernel_node ||
+				     stored_find(&conf->stored, p);
+
 		if (!is_own_addr(conf, &p->addr))
+			continue;
+		/* Another host may have got the address that a bearer has lost. */
+		if (known && local_lacks(&p->addr))
+			continue;
+		if (has_moved && is_other_host)
 			continue;
 		if (*node != NO_NODE && *node != p->node)
 			return refusal(cmd,
@@ -193,7 +254,34 @@ static int find_own_node(const struct cmd *cmd, struct conf *conf,
 				       "with 'alias' between its addresses");
 		*node = p->node;
 	}
+
+	if (*node == NO_NODE && known)
+		*node = known->node;
 	return 0;
+}
+
+/* Return true if the configuration is that of the cluster in which this host has run. */
+static bool has_stored_peer(const struct conf *conf)
+{
+	const struct endpoint *p;
+
+	for_each_live_endpoint(p, &conf->peers)
+		if (stored_find(&conf->stored, p))
+			return true;
+	return false;
+}
+
+/* Return the id of this host, whose first address among the peers is @own. */
+static uint32_t own_id(const struct conf *conf, const struct endpoint *own)
+{
+	const struct endpoint *known = find_known_peer(conf);
+	bool is_copy = known && known->node != own->node;
+
+	/* If the file has followed a new address, the peers still know the old id. */
+	if (!*own->addr.name && conf->stored.id && !is_copy &&
+	    has_stored_peer(conf))
+		return conf->stored.id;
+	return derive_node_id(&own->addr);
 }
 
 /* Add a copy of @bearer for each address of the peer that is this host. */
@@ -218,11 +306,12 @@ static int add_self_bearers(const struct cmd *cmd, struct conf *conf,
 				    "check that the host is listed, and that "
 				    "its network is up");
 
+	conf->own_node = own_node;
 	for_each_live_endpoint(p, &conf->peers) {
 		if (p->node != own_node)
 			continue;
 		if (!conf->self_id)
-			conf->self_id = derive_node_id(&p->addr);
+			conf->self_id = own_id(conf, p);
 
 		copy_ip(&bearer.addr, &p->addr);
 		bearer.addr.port = p->addr.port;

@@ -10,6 +10,7 @@
  * local UDP address) whose network is down; transact_retry() makes up for that.
  * A standalone node is a cluster of its own.
  */
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #include "args.h"
 #include "print.h"
 #include "runstate.h"
+#include "wait.h"
 #include "config/apply.h"
 #include "config/check.h"
 #include "config/edit.h"
@@ -211,6 +213,34 @@ static int run_text(struct transaction *t, const char *file, const char *text)
 	return 0;
 }
 
+/*
+ * A node without a quorum must not replace peers. But the new addresses in @text may be
+ * those of the same nodes, so give these the time to prove that.
+ */
+static void try_new_peers(struct gsock_ctx *ctx, const char *text)
+{
+	enum { PROOF_MS = 1000 };
+	struct conf *conf = conf_new(CONF_RESTORE);
+	struct cmd cmd = { .quiet = true };
+	const struct endpoint *p;
+	bool tried = false;
+
+	conf->lookup = LOOKUP_NONE;
+	if (!conf_read(conf, ctx) && conf->bearers.n &&
+	    conf_check_quorum(&cmd, conf) &&
+	    !conf_edit_text(&cmd, conf, text)) {
+		for_each_endpoint(p, &conf->peers)
+			if (p->state == ENDPOINT_NEW && !*p->addr.name)
+				tried |= !gsock_peer_try(ctx, p->addr.family,
+							 p->addr.bytes,
+							 p->addr.port);
+	}
+	conf_free(conf);
+
+	if (tried)
+		wait_ms(-1, PROOF_MS);
+}
+
 static int transact_text(const struct cmd *cmd, struct gsock_ctx *ctx,
 			 enum conf_mode mode, const char *file,
 			 const char *text)
@@ -219,6 +249,8 @@ static int transact_text(const struct cmd *cmd, struct gsock_ctx *ctx,
 	struct transaction t;
 	int ret;
 
+	if (mode == CONF_RESTORE)
+		try_new_peers(ctx, text);
 	ret = transaction_begin(&t, cmd, ctx, mode);
 	if (!ret)
 		ret = run_text(&t, file, text);
@@ -260,37 +292,41 @@ int transact_restore(const struct cmd *cmd, const char *file)
 	return transact_file(cmd, CONF_RESTORE, file);
 }
 
-/* ---- what restore has left out ---- */
+/* ---- addresses that are late, or change ---- */
 
-/* Restore the bearers and peers of @conf itself, with new lookups where they lack. */
-static int retry_endpoints(struct conf *conf)
+/* Restore the bearers and peers of @conf itself, with new lookups where they are stale. */
+static void retry_endpoints(struct conf *conf)
 {
 	struct apply apply = { .cmd.quiet = true, .conf = conf };
 	char *text = conf_endpoints_to_text(conf);
+	sigset_t all, old;
 	bool valid;
 
-	conf->lookup = LOOKUP_MISSING;
+	conf->lookup = LOOKUP_STALE;
 	valid = !conf_edit_text(&apply.cmd, conf, text);
 	free(text);
 
-	/* A name that is still wrong is no reason to give up. Status reports it. */
-	return valid ? conf_apply_late(&apply) : 0;
+	/* A failure here or below is no reason to give up. Status reports it. */
+	if (!valid)
+		return;
+
+	/* A peer that has moved would lose its name if the run state were not written. */
+	sigfillset(&all);
+	sigprocmask(SIG_BLOCK, &all, &old);
+	conf_apply_late(&apply);
+	sigprocmask(SIG_SETMASK, &old, NULL);
 }
 
-int transact_retry(const struct cmd *cmd, struct gsock_ctx *ctx, bool *done)
+int transact_retry(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
 	struct conf *conf = conf_new(CONF_RESTORE);
 	int lock = runstate_lock();
-	int err, ret = 0;
+	int err = conf_read(conf, ctx);
 
-	err = conf_read(conf, ctx);
-	*done = !conf->bearers.n || !conf_is_incomplete(conf);
-	if (err)
-		ret = kernel_error(cmd, ctx, err);
-	else if (!*done)
-		ret = retry_endpoints(conf);
+	if (!err && conf->bearers.n)
+		retry_endpoints(conf);
 
 	runstate_unlock(lock);
 	conf_free(conf);
-	return ret;
+	return err ? kernel_error(cmd, ctx, err) : 0;
 }

@@ -15,10 +15,7 @@ int transact_statement(const struct cmd *cmd, struct gsock_ctx *ctx,
 int transact_batch(const struct cmd *cmd, const char *file);
 /* Make @file the whole configuration. If that fails, the node is no longer standalone. */
 int transact_restore(const struct cmd *cmd, const char *file);
-/*
- * Try once to resolve the names that have no address, and to add the late bearers. Set
- * *@done if there are none.
- */
-int transact_retry(const struct cmd *cmd, struct gsock_ctx *ctx, bool *done);
+/* Try once to bring the addresses of the bearers and peers up to date. */
+int transact_retry(const struct cmd *cmd, struct gsock_ctx *ctx);
 
 #endif /* GSOCKCTL_CONFIG_TRANSACTION_H */

@@ -233,8 +233,9 @@ static void check_removed_addr(struct report *r, const struct gsock_rec *bearer,
 	if (!has_backup(r, bearer)) {
 		add_msg(r->problems,
 			"address %s was removed from this host: check its "
-			"link. If the address has changed, add a bearer for "
-			"the new one before you delete this one",
+			"link. If the address has changed, and "
+			"gsock-retry.service does not follow it, add a bearer "
+			"for the new one before you delete this one",
 			at);
 		return;
 	}

@@ -115,26 +115,6 @@ static bool explained_by_rejected(const struct report *r,
 		       GSOCK_REJECT_REASON_NOT_PEER;
 }
 
-/*
- * Report that the node at @at has a duplicate id. Only the node that came first
- * is admitted.
- */
-static void report_dup_id(struct report *r, unsigned int id, const char *at)
-{
-	char name[NODE_TEXT_MAX];
-
-	if (id == node_num(r, GSOCK_A_NODE_ID))
-		add_msg(r->problems,
-			"duplicate node id: %s has id %u, like this node: on "
-			"one of the two, gsockctl node set id NUMBER",
-			at, id);
-	else
-		add_msg(r->problems,
-			"duplicate node id: %s has the id of node %s: on one "
-			"of the two, gsockctl node set id NUMBER",
-			at, view_node_text(r->now->node, id, name));
-}
-
 /* Return a peer at which @node is up, or NULL. */
 static const struct gsock_rec *find_up(const struct report *r,
 				       unsigned int node)
@@ -144,6 +124,44 @@ static const struct gsock_rec *find_up(const struct report *r,
 	while (p && !is_up_with_id(p, node))
 		p = gsock_rec_next(p);
 	return p;
+}
+
+/* Format the address at which the node of @peer is now, in INADDR_TEXT_MAX bytes. */
+static const char *present_addr_text(const struct gsock_rec *peer, char *buf)
+{
+	struct inaddr addr;
+
+	if (!rec_moved_addr(peer, &addr))
+		rec_addr(peer, &addr);
+	return inaddr_text(&addr, buf);
+}
+
+/* Report that the machine at @at has the id of another, which has come first. */
+static void report_dup_id(struct report *r, unsigned int id, const char *at)
+{
+	const char *remedy =
+		"stop one of the two machines, or give it a line of its own in "
+		"/etc/gsock.conf, or gsockctl node set id NUMBER";
+	char name[NODE_TEXT_MAX], other[INADDR_TEXT_MAX];
+	bool is_own = id == node_num(r, GSOCK_A_NODE_ID);
+	const struct gsock_rec *first = is_own ? r->now->bearers :
+						 find_up(r, id);
+
+	if (first)
+		present_addr_text(first, other);
+	else
+		strcpy(other, "another address");
+
+	if (is_own)
+		add_msg(r->problems,
+			"duplicate node id: %s has id %u, like this node at "
+			"%s: %s",
+			at, id, other, remedy);
+	else
+		add_msg(r->problems,
+			"duplicate node id: %s has the id of node %s at %s: %s",
+			at, view_node_text(r->now->node, id, name), other,
+			remedy);
 }
 
 /* Return true if nothing but the id suggests that two peers are one machine. */
@@ -425,6 +443,13 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 
 	endpoint_text(peer, at);
 	named_peer_text(peer, who);
+	if (gsock_rec_has(peer, GSOCK_A_PEER_MOVED_ADDR))
+		add_msg(r->notes,
+			"%s has moved to %s: correct its %s when convenient",
+			who, present_addr_text(peer, text),
+			*runstate_peer_name(peer) ? "name" :
+						    "line in /etc/gsock.conf");
+
 	check_alias(r, peer, at);
 	if (check_peer_version(r, peer, at))
 		return;
@@ -662,10 +687,34 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	}
 
 	node_text(id, gsock_rec_str(peer, GSOCK_A_PEER_HOST), name);
+	if (*runstate_peer_name(peer) && !has_path_up(r, peer)) {
+		add_msg(r->problems,
+			"node %s sends from %s, but the name %s has another "
+			"address "
+			"here: correct DNS or /etc/hosts, which "
+			"gsock-retry.service "
+			"follows. With a key, the node would be followed at "
+			"once",
+			name, at, runstate_peer_name(peer));
+		return;
+	}
 	add_msg(r->problems,
 		"node %s sends from %s, and is a peer at %s: on all nodes, "
 		"merge both addresses so that it keeps a single vote: %s",
 		name, at, endpoint_text(peer, peer_at), merge);
+}
+
+/* Return true if a peer has moved to @sender, which stays listed for some seconds. */
+static bool was_followed(const struct report *r, const struct gsock_rec *sender)
+{
+	struct inaddr addr, moved;
+	const struct gsock_rec *p;
+
+	rec_addr(sender, &addr);
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (rec_moved_addr(p, &moved) && same_addr(&moved, &addr))
+			return true;
+	return false;
 }
 
 /* Report a sender whose datagrams are rejected. */
@@ -701,7 +750,7 @@ static void check_rejected(struct report *r, const struct gsock_rec *rec)
 				at);
 		break;
 	default:
-		if (!peer)
+		if (!peer && !was_followed(r, rec))
 			check_not_peer(r, rec, at);
 		break;
 	}
