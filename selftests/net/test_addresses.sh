@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Addresses change under a cluster that the shipped units run, and no operator acts.
-# check: VMFILES=tools/packaging
+# check: extended VMFILES=tools/packaging
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"

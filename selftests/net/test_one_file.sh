@@ -257,6 +257,11 @@ for text in 'node set expected-votes 3' 'node set standalone on # new' ''; do
 	echo "$text" >"$dir/4/etc/gsock.conf"
 	check "it grants none with another file: '$text'" unapplied
 done
+for command in 'gsockctl group show' 'gsock service find a' 'gsock service list' \
+	'gsock lock show a' 'gsock lock list' 'gsock kv list -t 1' 'gsock commit show a'; do
+	check "$command does not say that there is none" \
+		shows 'not (been )?applied' eval "on 4 $command"
+done
 check 'status names that file' reports 4 1 'gsock.conf has not been applied'
 echo 'peer add 10.0.0.1' >"$dir/4/etc/gsock.conf"
 on 4 gsockctl node set standalone on

@@ -97,6 +97,10 @@ static int describe(struct kit_sock *s, int err)
 
 	if (err == -EAFNOSUPPORT)
 		return kit_fail(s->loop, err, KIT_NO_MODULE);
+
+	/* A node that awaits its configuration cannot tell, and the check says so. */
+	if (err == -ECONNREFUSED && kit_check_directory(s->loop) == -ENOLINK)
+		return err;
 	if (err == -ERANGE && s->hold.count)
 		return kit_fail_hold_range(s->loop);
 

@@ -151,6 +151,8 @@
 	  "a path that works migrates")                                        \
 	X(DETOUR_HIDES_MOVE, "Silent paths only", "migration",                 \
 	  "relayed packets keep a path at a dead address")                     \
+	X(MOVE_WITHOUT_KEY, "Key required", "migration",                       \
+	  "a plain packet makes a candidate")                                  \
 	X(CANDIDATE_GETS_ALL, "Candidates", "migration",                       \
 	  "heartbeats are sent to a candidate")                                \
 	X(PATH_OF_OTHER_TAKEN, "Address of another node", "disruption",        \

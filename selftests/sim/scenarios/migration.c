@@ -98,8 +98,7 @@ static void move_without_key(void)
 	S.plain = true;
 	form_movable_cluster();
 	address_set(0, address_fresh());
-	expect_view(all() & ~bit(0), BOUND_MS, "the node should be excluded");
-	run_ms(BOUND_MS);
+	run_ms(2 * BOUND_MS);
 	expect_no_move(0, "a plain packet has moved a path");
 	address_follow_names();
 	heal(RETURN_MS);

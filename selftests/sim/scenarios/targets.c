@@ -11,6 +11,7 @@ static const struct {
 	{ "MOVE_WITHOUT_PROOF", "move-by-replay" },
 	{ "MOVE_WORKING_PATH", "move-by-relay" },
 	{ "DETOUR_HIDES_MOVE", "move-running" },
+	{ "MOVE_WITHOUT_KEY", "move-without-key" },
 	{ "CANDIDATE_GETS_ALL", "move-by-replay" },
 	{ "PATH_OF_OTHER_TAKEN", "move-to-used-address" },
 	{ "SUCCESSIVE_ALIASES", "move-before-seen" },

@@ -318,9 +318,13 @@ static int receive(struct tap *tap)
 static void announce(const struct tap *tap, const char *name)
 {
 	struct gsock_rec *group = NULL;
+	int err = gsock_group_get(tap->ctx, name, &group);
 	char view[VIEW_TEXT_MAX];
 
-	if (gsock_group_get(tap->ctx, name, &group))
+	if (err && err != -ENOENT)
+		fprintf(stderr, "gsockctl: tap: %s; waiting\n",
+			gsock_error_text(tap->ctx));
+	else if (err)
 		fprintf(stderr,
 			"gsockctl: tap: there is no group %s; waiting for a "
 			"member on this node\n",
