@@ -147,7 +147,7 @@ static bool gpe_has_members_since(const struct gpe_group *grp, u32 rank,
  * doubt, it must know whether they were delivered. So it must have had members since
  * they were sent or, if no node has, for as long as any.
  */
-static struct gpe_set gpe_route_candidates(const struct gpe_group *grp)
+static struct gpe_set gpe_route_candidates(struct gpe_group *grp)
 {
 	struct gpe_vid oldest = { U64_MAX, U64_MAX };
 	struct gpe_set informed = GPE_SET_NONE;
@@ -280,6 +280,9 @@ static int gpe_origin_resend(struct gpe_ctx *ctx, struct gpe_group *grp)
 	struct gpe_region *rgn;
 	int err;
 
+	/* Only a faulty coordinator removes a client that has messages in flight. */
+	if (!grp->nodes)
+		gpe_origin_release_upto(ctx, &grp->forward.unsent, U64_MAX);
 	if (list_empty(&grp->forward.unsent))
 		return 0;
 
@@ -337,9 +340,9 @@ void gpe_forward_rx_receipt(struct gpe_ctx *ctx, const struct gpe_msg *item)
 		gpe_credit_wake(ctx, grp);
 }
 
-bool gpe_forward_confirmed(const struct gpe_group *grp, u64 lamport)
+bool gpe_forward_confirmed(struct gpe_group *grp, u64 lamport)
 {
-	const struct gpe_forwarding *fwd = &grp->forward;
+	struct gpe_forwarding *fwd = &grp->forward;
 	const struct list_head *oldest = &fwd->unconfirmed;
 
 	if (list_empty(oldest))

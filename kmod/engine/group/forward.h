@@ -70,7 +70,7 @@ void gpe_forward_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 u32 gpe_forward_frags(const struct gpe_ctx *ctx, const struct gpe_region *rgn,
 		      u32 len);
 /* Return true if this node's client multicasts up to timestamp @lamport are confirmed. */
-bool gpe_forward_confirmed(const struct gpe_group *grp, u64 lamport);
+bool gpe_forward_confirmed(struct gpe_group *grp, u64 lamport);
 
 /* Queue the @request of an origin, which has arrived for @grp, taking a reference. */
 void gpe_forward_rx_request(struct gpe_ctx *ctx, struct gpe_group *grp,
