@@ -335,7 +335,8 @@ static void forge_chunk(struct forger *f, struct gpe_msg *msg)
 static void forge_control(struct forger *f, struct gpe_msg *msg)
 {
 	static const u8 types[] = { GPE_IT_ORDER,  GPE_IT_MARK, GPE_IT_OPEN,
-				    GPE_IT_REJECT, GPE_IT_CHAN, GPE_IT_FLUSHED };
+				    GPE_IT_REJECT, GPE_IT_CHAN, GPE_IT_FLUSHED,
+				    GPE_IT_RECEIPT };
 	const struct gpe_group *grp = some_group(f);
 	struct gpe_w_order *order = (void *)msg->inl;
 	struct gpe_w_reject *reply = (void *)msg->inl;
@@ -361,6 +362,14 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 		cut.marked_index = about(f, f->ctx->last_index);
 		gpe_cuts_put(msg->inl, &cut, 1);
 		msg->inl_len = gpe_cuts_len(&cut, 1);
+	} else if (msg->type == GPE_IT_RECEIPT) {
+		struct gpe_w_receipt *receipt = (void *)msg->inl;
+
+		receipt->grp_id = cpu_to_be64(grp->grp_id);
+		receipt->route = gpe_vid_to_wire(grp->forward.route.stamp);
+		receipt->lamport = cpu_to_be64(about(f, f->ctx->lamport));
+		receipt->refused = draw(f, 2);
+		msg->inl_len = sizeof(*receipt);
 	} else if (msg->type == GPE_IT_CHAN) {
 		forge_chan(f, msg);
 	} else {
@@ -370,6 +379,20 @@ static void forge_control(struct forger *f, struct gpe_msg *msg)
 					    some_reason(f, GPE_OP_PERM, 0));
 		msg->inl_len = sizeof(*reply);
 	}
+}
+
+/* Make @msg the multicast of a client, or the request to forward one. */
+static void forge_origin(struct forger *f, const struct gpe_group *grp,
+			 struct gpe_msg *msg)
+{
+	u32 rank = one_in(f, 2) ? f->rank : some_rank(f);
+
+	msg->flags &= ~GPE_MSG_NO_CREDIT;
+	msg->rec.rpc = GPE_RPC_QUERY;
+	msg->sender = gpe_addr_at(f->ctx, rank % GPE_NODES_MAX, msg->sender.port);
+	msg->sent = some_vid(f, grp);
+	msg->lamport = draw(f, 8);
+	msg->in_doubt = draw(f, 2);
 }
 
 static void forge_message(struct forger *f, const struct gpe_group *grp,
@@ -385,7 +408,11 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 	msg->grp_id = grp->grp_id;
 	msg->vid = some_vid(f, grp);
 	msg->sender.port = some_port(f);
-	msg->dst_port = some_port(f);
+	if (msg->type == GPE_IT_UNICAST &&
+	    (!(msg->flags & GPE_MSG_CLIENT) || one_in(f, 2)))
+		msg->dst_port = some_port(f);
+	if (gpe_msg_is_client_multicast(msg))
+		forge_origin(f, grp, msg);
 	msg->dep_rec = about(f, 0);
 	msg->len = one_in(f, 32) ? GPE_FRAG_MAX : draw(f, 20);
 	if (one_in(f, 5)) {

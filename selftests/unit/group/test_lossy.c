@@ -437,7 +437,7 @@ static void gpe_dgram_nodes__installed_view(void **state)
 	u_free(net);
 }
 
-/* Once a client's leave is logged, its departure may be reported at any time. */
+/* A client's departure waits for no other node, and no datagram follows it. */
 static void gpe_dgram_rx_view__departed_client(void **state)
 {
 	struct u_net *net = u_cluster(4);
@@ -454,7 +454,7 @@ static void gpe_dgram_rx_view__departed_client(void **state)
 	u_leave(net, client);
 	u_run(net, 20 * U_MS);
 	u_inject(net, 1, 0, kept->data, kept->len);
-	assert_int_equal(net->node[1].n_departures, 0);
+	assert_int_equal(net->node[1].n_departures, 1);
 	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_MISMATCH), 1);
 	free_kept();
 	u_free(net);

@@ -229,13 +229,55 @@ static void gpe_wire_item__unicast_round_trip(void **state)
 	assert_int_equal(w_decode(&w), BAD(MALFORMED));
 }
 
+/* A request to forward names no socket, and has the client's node in its extension. */
+static void gpe_wire_decode__request_to_forward(void **state)
+{
+	enum { ORIGIN = ITEM + 40 };
+	static const struct w_case cases[] = {
+		{ ITEM + 1, 1, GPE_SAFE, 0 }, /* not from a client */
+		{ ITEM + 1, 1, GPE_MSG_CLIENT | GPE_MSG_NO_CREDIT, 0 },
+		{ ITEM + 36, 4, 1, 0 }, /* a unicast has no such extension */
+		{ ORIGIN + 16, 4, 0, 0 }, /* node id */
+		{ ORIGIN + 20, 8, 0, 0 }, /* epoch */
+		{ ORIGIN + 28, 8, 0, 1 }, /* log index */
+		{ ORIGIN + 36, 1, 0, 1 }, /* in doubt */
+		{ ORIGIN + 36, 1, 2, 0 },
+	};
+	const struct gpe_item *it = &w_out.data.item[0];
+	struct gpe_msg msg;
+	struct w_pkt w;
+	u32 n;
+
+	(void)state;
+	msg_fill(&msg, GPE_IT_UNICAST);
+	msg.n_frags = 1;
+	msg.len = 10;
+	msg.flags = GPE_MSG_CLIENT;
+	msg.dst_port = 0;
+	msg.sender.node = 7;
+	msg.sent = (struct gpe_vid){ 5, 6 };
+	msg.in_doubt = true;
+
+	w_open(&w, GPE_PK_DATA, 0);
+	n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(3), .seq = 9, .items = 1 });
+	n += gpe_wire_item(w.p + BODY + n, &msg, 0);
+	w_close(&w, n, msg.len);
+
+	assert_int_equal(w_decode(&w), 0);
+	assert_int_equal(be32_to_cpu(it->origin->node), 7);
+	assert_int_equal(gpe_vid_from_wire(it->origin->sent).seq, 6);
+	assert_int_equal(it->origin->in_doubt, 1);
+	w_cases(&w, cases, ARRAY_SIZE(cases));
+}
+
 /* Fill in two small messages; the second has the largest increments. */
 static void pair_fill(struct gpe_msg *prev, struct gpe_msg *msg)
 {
 	msg_fill(prev, GPE_IT_DATA);
 	prev->n_frags = 1;
 	prev->len = 10;
-	prev->flags = GPE_MSG_CLIENT;
+	prev->flags = GPE_MSG_OTHER_USER;
 	prev->lamport = 1000;
 	prev->dep_rec = 7;
 	*msg = *prev;
@@ -272,7 +314,7 @@ static void gpe_wire_short__round_trip(void **state)
 	assert_int_equal(pair_decode(&prev, &msg), 0);
 	assert_int_equal(it->type, GPE_IT_DATA);
 	assert_int_equal(it->level, GPE_TOTAL);
-	assert_int_equal(it->flags, GPE_MSG_CLIENT);
+	assert_int_equal(it->flags, GPE_MSG_OTHER_USER);
 	assert_true(it->grp_id == msg.grp_id && it->port == msg.sender.port);
 	assert_true(it->vid.epoch == msg.vid.epoch &&
 		    it->vid.seq == msg.vid.seq);
@@ -304,6 +346,7 @@ static void gpe_wire_can_shorten__only_if_nothing_is_lost(void **state)
 	ASSERT_FULL_HEADER(msg.level = GPE_SAFE);
 	ASSERT_FULL_HEADER(msg.flags = 0);
 	ASSERT_FULL_HEADER(msg.flags = prev.flags = GPE_MSG_RPC);
+	ASSERT_FULL_HEADER(msg.flags = prev.flags = GPE_MSG_CLIENT);
 	ASSERT_FULL_HEADER(msg.grp_id++);
 	ASSERT_FULL_HEADER(msg.vid.epoch++);
 	ASSERT_FULL_HEADER(msg.vid.seq++);
@@ -906,9 +949,7 @@ static void gpe_wire_decode__repair_ranges(void **state)
 		{ BODY + 25, 1, 1, 1 },
 		{ BODY + 25, 1, 2, 0 },
 		{ BODY + 26, 1, 1, 0 },
-		{ BODY + 27, 1, 1, 1 }, /* sequencer */
-		{ BODY + 27, 1, 3, 0 },
-		{ BODY + 27, 1, 65, 0 },
+		{ BODY + 27, 1, 1, 0 }, /* reserved */
 	};
 	struct w_pkt w;
 
@@ -1002,6 +1043,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_body__repair_round_trip),
 		cmocka_unit_test(gpe_wire_item__message_round_trip),
 		cmocka_unit_test(gpe_wire_item__unicast_round_trip),
+		cmocka_unit_test(gpe_wire_decode__request_to_forward),
 		cmocka_unit_test(gpe_wire_short__round_trip),
 		cmocka_unit_test(gpe_wire_can_shorten__only_if_nothing_is_lost),
 		cmocka_unit_test(gpe_wire_decode__short_header_ranges),
