@@ -24,12 +24,33 @@
 #include "base/node.h"
 #include "base/ctx.h"
 #include "wire/value.h"
+#include "detect/delay.h"
 #include "detect/path.h"
 #include "cluster/admission.h"
 #include "cluster/clique.h"
 #include "cluster/paxos.h"
 
 /* ---- nodes ---- */
+
+/*
+ * Return the best clique of @cand. A node that has just paused has lost links for
+ * that reason, before it counts as delayed. So of two equal cliques take the one
+ * without it, or a healthy junior node would be excluded in its place.
+ */
+static struct gpe_set gpe_healthiest_clique(const struct gpe_node *node,
+					    struct gpe_set cand)
+{
+	struct gpe_set slow = gpe_delay_admitted(node);
+	struct gpe_set best = gpe_clique_select(node, cand), healthy;
+
+	if (gpe_set_equal(best, cand) || !gpe_set_intersects(best, slow))
+		return best;
+
+	healthy = gpe_clique_select(node, gpe_set_minus(cand, slow));
+	if (gpe_clique_weight(node, healthy) >= gpe_clique_weight(node, best))
+		return healthy;
+	return best;
+}
 
 /*
  * Return the nodes that stay in the next epoch, or the empty set if no clique
@@ -48,8 +69,8 @@ static struct gpe_set gpe_survivors(struct gpe_node *node)
 	cand = gpe_set_minus(cand, gpe_detect_gone(node));
 	flushing = gpe_set_minus(cand, cl->flush_failed);
 
-	set = gpe_clique_select(node,
-				gpe_set_minus(flushing, node->detect->delayed));
+	set = gpe_healthiest_clique(node, gpe_set_minus(flushing,
+							node->detect->delayed));
 	if (gpe_set_empty(set))
 		set = gpe_clique_select(node, flushing);
 	if (gpe_set_empty(set))

@@ -338,6 +338,21 @@ static bool gpe_peer_admits_slowness(const struct gpe_node *node,
 	       p->hb.lag_ns > node->detect->tolerance_ns / 2;
 }
 
+struct gpe_set gpe_delay_admitted(const struct gpe_node *node)
+{
+	struct gpe_set ranks = GPE_SET_NONE;
+	const struct gpe_path *p;
+
+	if (node->detect->tolerance_ns == GPE_TOLERANCE_NONE)
+		return ranks;
+
+	gpe_for_each_path(p, node)
+		if (p->view_rank != GPE_NO_RANK &&
+		    gpe_peer_admits_slowness(node, p))
+			gpe_set_add(&ranks, p->view_rank);
+	return ranks;
+}
+
 struct gpe_set gpe_delay_slow_nodes(const struct gpe_node *node)
 {
 	struct gpe_set slow = GPE_SET_NONE;
