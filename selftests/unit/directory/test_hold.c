@@ -11,7 +11,8 @@ static struct u_sock *contender(struct u_net *net, u32 i, const char *name,
 {
 	struct u_sock *s;
 
-	net->hold = (struct gpe_hold){ count, GUARD_MS / GPE_HOLD_UNIT_MS };
+	net->hold = (struct gpe_hold){ .count = count,
+				       .guard = GUARD_MS / GPE_HOLD_UNIT_MS };
 	s = u_member(net, i, name);
 	net->hold = (struct gpe_hold){};
 	u_run(net, 50 * U_MS);
