@@ -259,7 +259,7 @@ inline decide() {
 		:: SYNCED(j) ->
 			r[j].phase = (r[j].term == top && r[j].log == G.log &&
 				      r[j].promised <= G.term -> WON : JOINING);
-#ifdef LAG
+#if defined(LAG) && !defined(NO_STOP_AT_HELLO)
 			r[j].stream = (r[j].phase == WON -> 0 : r[j].stream)
 #endif
 		:: else

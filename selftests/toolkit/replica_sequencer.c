@@ -365,19 +365,47 @@ SIM_SCENARIO(sequencer, is_stopped)
 	replace_slow_sequencer(2);
 }
 
-/* The slow replica's promise is among the first, since it is slow only in its reports. */
+/* Even a few milliseconds would take most of the rate. */
+SIM_SCENARIO(sequencer, is_a_little_slow)
+{
+	start_fast(3, 0, 0);
+	sim_node(0)->sync_min_ms = 8;
+	write_for(2 * FAILOVER_MS);
+	SIM_CHECK(term_counter(1) == 2 && await_sequencer() != 0);
+}
+
+static void recover_at_hello(struct sim_proc *p, const struct kit_dest *dest,
+			     const void *data, size_t len)
+{
+	if (dest->reply.id || *(const uint8_t *)data != STORE_VOTE)
+		return;
+	sim_node(0)->sync_min_ms = 0;
+	sim_node(2)->sync_min_ms = 100;
+	sim_node(1)->sync_min_ms = 100;
+}
+
+/* The slow disk is the fastest just when the promises are written. */
 SIM_SCENARIO(sequencer, is_not_chosen_again)
 {
 	start_fast(3, 0, 0);
-	sim_node(2)->sync_min_ms = 3;
-	while (term_counter(1) == 1) {
-		host_rsm(0)->failover.commit_ms = 100;
-		host_rsm(0)->failover.committed_at = sim_ms();
-		SIM_CHECK(sim_ms() < 20000);
-		sim_run(50);
+	make_slow(0, 0);
+	sim->on_send = recover_at_hello;
+	write_for(FAILOVER_MS);
+	SIM_CHECK(term_counter(1) == 2 && await_sequencer() != 0);
+}
+
+/* Between two commits, the sequencer returns each probe at once. */
+SIM_SCENARIO(sequencer, is_rarely_written)
+{
+	int i;
+
+	start_fast(3, 0, 0);
+	make_slow(0, 0);
+	for (i = 0; i < 4; i++) {
+		writes(1);
+		sim_run(700);
 	}
-	sim_run(100);
-	SIM_CHECK(await_sequencer() != 0 && term_counter(1) == 2);
+	SIM_CHECK(term_counter(1) == 2);
 }
 
 SIM_SCENARIO(sequencer, minority_cannot_depose)

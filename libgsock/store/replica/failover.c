@@ -16,12 +16,15 @@
 /* The interval of probes until a tick after the last call. Otherwise it is a tick. */
 #define PROBE_MS 100
 /* A response time is slow above SLOW_MS, and above SLOW_FACTOR times the alternative. */
-#define SLOW_MS 15
+#define SLOW_MS 4
 #define SLOW_FACTOR 4
-/* A slow response adds PENALTY points to the score of a peer, and any other takes one. */
-#define PENALTY 2
+/* A slow response adds a point to the score of a peer, and one above SEVERE_MS adds more. */
+#define SEVERE_MS 15
+#define SEVERE_POINTS 4
+/* Any other response takes so many points off. */
+#define FAST_POINTS 2
 /* The score of a slow peer. A sequencer is suspected at this score times the patience. */
-#define SLOW_SCORE (3 * PENALTY)
+#define SLOW_SCORE 12
 /* A failover has not helped if the next sequencer is slow within this time. */
 #define PROBATION_MS 2000
 /* The patience then grows by this factor, up to five minutes of probes. */
@@ -92,10 +95,12 @@ static void update_score(struct rsm *r, struct peer *p, unsigned int limit)
 {
 	struct timing *t = &p->timing;
 
-	if (responds_slowly(r, p))
-		t->score += PENALTY;
-	else if (t->score)
-		t->score--;
+	if (!responds_slowly(r, p))
+		t->score -= MIN(t->score, FAST_POINTS);
+	else if (peer_response_ms(r, p) > SEVERE_MS)
+		t->score += SEVERE_POINTS;
+	else
+		t->score++;
 	t->score = MIN(t->score, limit);
 
 	if (!t->score)
@@ -155,17 +160,24 @@ static int count_suspicions(struct rsm *r)
 
 void failover_end_term(struct rsm *r)
 {
+	const struct peer *sequencer = rsm_sequencer_peer(r);
 	struct failover *f = &r->failover;
-	uint64_t needed_ms = f->patience * (SLOW_SCORE / PENALTY) * PROBE_MS;
-	bool slow_at_once = kit_now(r->loop) - f->began_at <
-			    needed_ms + PROBATION_MS;
+	uint64_t needed_ms =
+		f->patience * SLOW_SCORE / SEVERE_POINTS * PROBE_MS;
+	bool slow_at_once;
+
+	/* A sequencer that is only a little slow takes longer to be found. */
+	if (sequencer && peer_response_ms(r, sequencer) <= SEVERE_MS)
+		needed_ms *= SEVERE_POINTS;
+	slow_at_once = kit_now(r->loop) - f->began_at <
+		       needed_ms + PROBATION_MS;
 
 	/* If the role itself makes a replica slow, a rotation would never end. */
-	if (slow_at_once && f->follows_failover && rsm_sequencer_peer(r))
+	if (slow_at_once && f->follows_failover && sequencer)
 		f->patience = MIN(f->patience * PATIENCE_FACTOR, PATIENCE_MAX);
 	else
 		f->patience = 1;
-	f->follows_failover = rsm_sequencer_peer(r) != NULL;
+	f->follows_failover = sequencer != NULL;
 }
 
 /* ---- probes ---- */
