@@ -23,14 +23,14 @@ commands=(
 	'gsock lock show job'
 	'gsock lock show -j job'
 	'gsock lock list'
-	'gsock kv list'
-	'gsock kv list --stale'
-	'gsock kv get key'
-	'gsock kv watch key'
-	'gsock kv mirror key FILE'
+	'gsock kv conf list'
+	'gsock kv conf list --stale'
+	'gsock kv conf get key'
+	'gsock kv conf watch key'
+	'gsock kv conf mirror key FILE'
 	'gsock commit show deploy'
-	'gsock kv lease list'
-	'gsock store status'
+	'gsock kv conf lease list'
+	'gsock store status conf'
 	'gsock register get routes web'
 	'gsock register status routes'
 	'gsock gossip get load'
@@ -50,7 +50,7 @@ none_denies() {
 	done
 	for i in "${!commands[@]}"; do
 		if wait "${jobs[i]}" || [ -s "run/$i.out" ] || [ -e "run/$i.file" ] ||
-			grep -qE "$denial|unknown (verb|command|option)" "run/$i.err"; then
+			grep -qE "$denial|--help" "run/$i.err"; then
 			echo "WRONG ${commands[i]}: $(cat "run/$i.out" "run/$i.err")"
 			status=1
 		fi
@@ -97,7 +97,7 @@ check 'an instance that does not reply is not taken for none' mute
 link_up 4 && on 4 gsockctl node set standalone off
 check 'no command denies anything on a node that is not configured' none_denies on 4
 on 4 gsockctl peer add 10.0.0.8 && on 4 gsockctl peer add 10.0.0.9 &&
-	on 4 gsockctl bearer add 10.0.0.4
+	on 4 gsockctl bearer add 10.0.0.4 --force
 check 'nor on one that looks for its cluster' none_denies on 4
 
 cd / && rm -r "$dir"

@@ -37,6 +37,8 @@
  * @asked: when the last query was sent
  * @known: a query has ended
  * @replied: a query has succeeded, so @listed is a fact
+ * @silent: the last query has not succeeded, or not yet
+ * @token: of the multicast that is to confirm its expiry, or 0
  * @listed: the instance matches, and has not expired
  * @poll: sends the next query
  * @expiry: ends the time to live
@@ -50,6 +52,8 @@ struct peer {
 	uint64_t asked;
 	bool known;
 	bool replied;
+	bool silent;
+	uint64_t token;
 	bool listed;
 	struct kit_timer poll;
 	struct kit_timer expiry;
@@ -350,9 +354,39 @@ static void set_listed(struct peer *p, bool listed)
 	p->listed = listed;
 }
 
+/*
+ * End the time to live. If the instance is silent, the fault may be that of this node,
+ * which is suspended only later. A safe multicast returns only if it is not (SV2).
+ */
 static void peer_expired(struct kit_timer *timer)
 {
-	set_listed(container_of(timer, struct peer, expiry), false);
+	struct peer *p = container_of(timer, struct peer, expiry);
+	struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
+	struct gsock_service *s = p->search;
+
+	set_listed(p, false);
+	if (!p->silent)
+		return;
+
+	p->token = kit_random(s->loop) | 1;
+	if (!kit_send(s->sock, &dest, &p->token, sizeof(p->token)))
+		p->replied = false;
+}
+
+static void search_message(void *arg, const struct kit_msg *msg)
+{
+	struct gsock_service *s = arg;
+	struct peer *p;
+
+	if (!msg->safe || msg->len != sizeof(p->token))
+		return;
+
+	TAILQ_FOREACH(p, &s->peers, link) {
+		if (p->token && !memcmp(msg->data, &p->token, msg->len)) {
+			p->replied = true;
+			set_listed(p, p->listed);
+		}
+	}
 }
 
 /* Query an instance. */
@@ -369,6 +403,7 @@ static void peer_poll(struct kit_timer *timer)
 		s->queries++;
 	p->query = s->queries;
 	p->asked = kit_now(s->loop);
+	p->silent = true;
 
 	dest.query.id = p->query;
 	dest.query.replies = 1;
@@ -429,6 +464,7 @@ static void search_reply(void *arg, const struct kit_msg *msg)
 	}
 
 	p->replied = true;
+	p->silent = false;
 
 	/* Attributes never change, so such an instance is not queried again. */
 	if (!service_matches(reply.attrs, s->attrs)) {
@@ -515,6 +551,7 @@ static void search_event(void *arg, const struct group_event *ev,
 	TAILQ_FOREACH(p, &s->peers, link) {
 		p->known = false;
 		p->replied = false;
+		p->token = 0;
 		kit_timer_start(s->loop, &p->poll, 0);
 	}
 
@@ -564,6 +601,7 @@ static void search_join(void *arg)
 {
 	static const struct kit_sock_ops ops = { .view = search_view,
 						 .event = search_event,
+						 .message = search_message,
 						 .reply = search_reply,
 						 .closed = report };
 	struct gsock_service *s = arg;
