@@ -103,7 +103,7 @@ try 'a command that ignores SIGTERM leaves it half of the stop time' stubborn
 failed_release() {
 	fresh && exits 70 lock 1 --stop-time 20 --on-release false "$current" -- true &&
 		no lock 2 -w 1 "$current" -- true &&
-		fresh && exits 70 lock 1 --stop-time 0.3 --on-release 'sleep 1000' "$current" -- true
+		fresh && exits 70 lock 1 --stop-time 0.3 --grace 0.1 --on-release 'sleep 1000' "$current" -- true
 }
 try 'if it fails or hangs, the next holder waits for the stop time' failed_release
 

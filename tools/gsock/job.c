@@ -356,7 +356,7 @@ static void prepare_release(struct job *job)
 static void trigger_release(struct job *job, uint64_t now)
 {
 	struct job_shared *shared = job->shared;
-	uint64_t end = earlier(shared->deadline, shared->phase_end);
+	uint64_t end = earlier(shared->deadline, now + job->locks->stop_ms);
 
 	/* Somebody may have killed the shell while it was waiting. */
 	if (!shared->release)
@@ -414,7 +414,7 @@ static int end_step(struct job *job)
 					     shared->release);
 
 		/* A late release is better than none, so the deadline does not cut it short. */
-		shared->phase_end = now + job->locks->stop_ms;
+		shared->phase_end = now + job->locks->stop_ms + job->grace_ms;
 		if (job->locks->on_release)
 			trigger_release(job, now);
 		shared->phase = PHASE_RELEASING;
