@@ -23,6 +23,7 @@ endif
 gsock-has = $(if $(shell grep -E '$(1)' $(srctree)/include/$(2) 2>/dev/null),-D$(3))
 ccflags-y += $(call gsock-has,get_unaligned,linux/unaligned.h,GSK_HAVE_LINUX_UNALIGNED)
 ccflags-y += $(call gsock-has,struct genl_info info;,net/genetlink.h,GSK_HAVE_DUMP_INFO)
+ccflags-y += $(call gsock-has,GENL_MCAST_CAP_NET_ADMIN,net/genetlink.h,GSK_HAVE_MCAST_CAP)
 ccflags-y += $(call gsock-has,namespace..const struct device,linux/device/class.h,GSK_HAVE_CONST_CLASS)
 ccflags-y += $(call gsock-has,register_net_sysctl_sz,net/net_namespace.h,GSK_HAVE_SYSCTL_SZ)
 ccflags-y += $(call gsock-has,SOCK_CUSTOM_SOCKOPT,linux/net.h,GSK_HAVE_CUSTOM_SOCKOPT)

@@ -24,6 +24,7 @@
 #include "admin/netlink.h"
 #include "admin/peer.h"
 #include "admin/sysfs.h"
+#include "core/container.h"
 #include "core/sysctl.h"
 #include "member/consumed.h"
 #include "member/deferred.h"
@@ -187,6 +188,7 @@ static int __net_init gsk_net_init(struct net *net)
 	gn->peers_gen = GSK_GEN_INITIAL;
 
 	INIT_LIST_HEAD(&gn->changed.groups);
+	INIT_LIST_HEAD(&gn->containers);
 	INIT_LIST_HEAD(&gn->taps);
 	INIT_LIST_HEAD(&gn->evict_list);
 	INIT_LIST_HEAD(&gn->deferred);
@@ -210,6 +212,7 @@ static void __net_exit gsk_net_pre_exit(struct net *net)
 	struct gsk_net *gn = gsk_net(net);
 
 	gsk_sysctl_exit(gn);
+	gsk_containers_net_exit(gn);
 	if (gsk_bearers(gn))
 		gsk_net_stop(gn);
 }
@@ -223,6 +226,7 @@ static void __net_exit gsk_net_exit(struct net *net)
 		gsk_udp_exit(gn->bearers);
 		gsk_bearers_free(gn->bearers);
 	}
+	gsk_rules_free(&gn->rules);
 	xa_destroy(&gn->socks);
 	xa_destroy(&gn->open);
 }

@@ -160,6 +160,8 @@ def own_guests(kernel):
         guest(kernel, 'abi-growth', 'bash /selftests/net/old_program.sh',
               {**COUNTED, 'VMFILES': 'build/abi/old_program build/abi/grown'},
               needs='build/abi/old_program'),
+        guest(kernel, 'oci', 'POLL_MS=400 bash /selftests/net/oci.sh /root/runc',
+              {**COUNTED, 'VMFILES': 'build/guest/runc'}, needs='build/guest/runc', extended=True),
         guest(kernel, 'real-host', 'POLL_MS=400 bash /selftests/net/real_host.sh', REAL_HOST),
         guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/stall.sh 0', STALL),
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,

@@ -56,6 +56,8 @@ ifeq ($(private_install),)
 	install -D -t $(dest)/bin tools/failover/gsock-failover
 	install -D -t $(dest)/lib/systemd/system-generators tools/failover/gsock-failover-generator
 	mkdir -p $(DESTDIR)/etc/gsock/failover
+	install -D -m 644 tools/packaging/sysusers.conf $(dest)/lib/sysusers.d/gsock.conf
+	[ -n '$(DESTDIR)' ] || ! command -v systemd-sysusers >/dev/null || systemd-sysusers gsock.conf
 	install -d -m 700 $(DESTDIR)/etc/gsock/keys
 	[ -e $(DESTDIR)/etc/modprobe.d/gsock.conf ] || \
 		install -D -m 644 tools/packaging/modprobe.conf $(DESTDIR)/etc/modprobe.d/gsock.conf

@@ -18,12 +18,16 @@
  * epoch that the floor is certain to exceed after a restart. An expulsion bars
  * a host name from the cluster, and its stamp orders the changes for that host.
  * The key "none" stands for unauthenticated packets.
+ *
+ * A namespace that is attached as a container can read the state of its host's
+ * node, and the groups for which it has a grant. All else fails with EPERM.
  */
 #include <linux/cred.h>
 #include <linux/jhash.h>
 #include <net/genetlink.h>
 #include <net/ipv6.h>
 #include <linux/group_netlink.h>
+#include "admin/access.h"
 #include "admin/bearer.h"
 #include "admin/key.h"
 #include "admin/netlink.h"
@@ -41,7 +45,7 @@
 static struct genl_family gsk_genl;
 
 /* Indices into gsk_genl_groups. */
-enum { GSK_MC_EVENTS };
+enum gsk_mcgrp { GSK_MC_EVENTS, GSK_MC_PRIVATE };
 
 /* Limits of the settings; the texts of the errors repeat them. */
 #define GSK_DETECT_MIN_HEARTBEATS 3
@@ -130,6 +134,55 @@ static const struct nla_policy gsk_expulsion_policy[] = {
 	[GSOCK_A_EXPULSION_FORCE] = NLA_POLICY_MAX(NLA_U32, 1),
 };
 
+#define GSK_NAME_POLICY { .type = NLA_NUL_STRING, .len = GROUP_NAME_MAX }
+
+static const struct nla_policy gsk_account_policy[] = {
+	[GSOCK_A_GRANT_ROLE] = NLA_POLICY_MAX(NLA_U32, GSOCK_ROLE_OWNER),
+	[GSOCK_A_GRANT_UID] = { .type = NLA_U32 },
+	[GSOCK_A_GRANT_GID] = { .type = NLA_U32 },
+};
+
+static const struct nla_policy gsk_rule_set_policy[] = {
+	[GSOCK_A_RULE_NAME] = GSK_NAME_POLICY,
+	[GSOCK_A_RULE_SOURCE] = GSK_NAME_POLICY,
+	[GSOCK_A_RULE_GRANT] = NLA_POLICY_NESTED(gsk_account_policy),
+};
+
+static const struct nla_policy gsk_rule_del_policy[] = {
+	[GSOCK_A_RULE_NAME] = GSK_NAME_POLICY,
+	[GSOCK_A_RULE_SOURCE] = GSK_NAME_POLICY,
+};
+
+static const struct nla_policy gsk_container_grant_policy[] = {
+	[GSOCK_A_GRANT_ROLE] = NLA_POLICY_MAX(NLA_U32, GSOCK_ROLE_OWNER),
+	[GSOCK_A_GRANT_NAME] = GSK_NAME_POLICY,
+};
+
+static const struct nla_policy gsk_attach_policy[] = {
+	[GSOCK_A_CONTAINER_NAME] = GSK_NAME_POLICY,
+	[GSOCK_A_CONTAINER_NETNS_FD] = { .type = NLA_U32 },
+	[GSOCK_A_CONTAINER_GRANT] =
+		NLA_POLICY_NESTED(gsk_container_grant_policy),
+};
+
+static const struct nla_policy gsk_detach_policy[] = {
+	[GSOCK_A_CONTAINER_NAME] = GSK_NAME_POLICY,
+};
+
+static const struct nla_policy gsk_group_set_policy[] = {
+	[GSOCK_A_GROUP_NAME] = GSK_NAME_POLICY,
+	[GSOCK_A_GROUP_MODE] = NLA_POLICY_MASK(NLA_U32, GPE_MODES),
+	[GSOCK_A_GROUP_UID] = { .type = NLA_U32 },
+	[GSOCK_A_GROUP_GID] = { .type = NLA_U32 },
+};
+
+static const struct nla_policy gsk_evict_policy[] = {
+	[GSOCK_A_MEMBER_GROUP_NAME] = GSK_NAME_POLICY,
+	[GSOCK_A_MEMBER_NODE] = { .type = NLA_U32 },
+	[GSOCK_A_MEMBER_INC] = { .type = NLA_U64 },
+	[GSOCK_A_MEMBER_PORT] = { .type = NLA_U32 },
+};
+
 /* An operation without a policy rejects all attributes. */
 #define GSK_POLICY(p) .policy = (p), .maxattr = ARRAY_SIZE(p) - 1
 
@@ -142,6 +195,18 @@ static bool gsk_attr_bool(const struct nlattr *attr)
 static u64 gsk_attr_ms_to_ns(const struct nlattr *attr)
 {
 	return (u64)nla_get_u32(attr) * NSEC_PER_MSEC;
+}
+
+/* Return 0, or -EPERM if @gn is a namespace that uses the node of another. */
+static int gsk_check_own_node(const struct gsk_net *gn,
+			      struct netlink_ext_ack *extack)
+{
+	if (!READ_ONCE(gn->attachment))
+		return 0;
+
+	NL_SET_ERR_MSG(extack, "this container uses the node of its host; "
+			       "run the command on the host");
+	return -EPERM;
 }
 
 /* ---- replies and notifications ---- */
@@ -178,27 +243,27 @@ static int gsk_reply(struct genl_info *req, struct sk_buff *skb, int err)
 }
 
 /* Make the listeners fail with ENOBUFS, so that they read the state again. */
-static void gsk_notify_lost(struct gsk_net *gn)
+static void gsk_notify_lost(struct gsk_net *gn, enum gsk_mcgrp to)
 {
-	genl_set_err(&gsk_genl, gn->net, 0, GSK_MC_EVENTS, -ENOBUFS);
+	genl_set_err(&gsk_genl, gn->net, 0, to, -ENOBUFS);
 }
 
 /*
  * Send the notification @skb. If building it has failed with @err, free @skb, which
  * may be NULL. -ENOENT means that there was nothing to report, so nothing is lost.
  */
-static void gsk_notify(struct gsk_net *gn, struct sk_buff *skb, int err)
+static void gsk_notify(struct gsk_net *gn, enum gsk_mcgrp to,
+		       struct sk_buff *skb, int err)
 {
 	if (err) {
 		nlmsg_free(skb);
 		if (err != -ENOENT)
-			gsk_notify_lost(gn);
+			gsk_notify_lost(gn, to);
 		return;
 	}
 
 	nlmsg_end(skb, nlmsg_hdr(skb));
-	genlmsg_multicast_netns(&gsk_genl, gn->net, skb, 0, GSK_MC_EVENTS,
-				GFP_KERNEL);
+	genlmsg_multicast_netns(&gsk_genl, gn->net, skb, 0, to, GFP_KERNEL);
 }
 
 /* ---- node ---- */
@@ -206,13 +271,26 @@ static void gsk_notify(struct gsk_net *gn, struct sk_buff *skb, int err)
 /* Message size for the largest view with long host names. */
 #define GSK_NODE_MSG_SIZE (125 * GPE_NODES_MAX)
 
-static int gsk_nl_node_get(struct sk_buff *req, struct genl_info *info)
+static int gsk_nl_start_node(struct gsk_net *gn, struct netlink_ext_ack *extack)
 {
-	struct gsk_net *gn = gsk_net(genl_info_net(info));
+	int err = gsk_node_start(gn);
+
+	if (err == -EPERM)
+		NL_SET_ERR_MSG(extack, "net.group.userns_sockets is 0");
+	else if (err && err != -EINTR)
+		NL_SET_ERR_MSG(extack, "cannot start the node: "
+				       "out of memory or quota");
+	return err;
+}
+
+static int gsk_node_reply(const struct gsk_node_ref *ref,
+			  struct genl_info *info)
+{
+	struct gsk_net *gn = ref->gn;
 	struct sk_buff *skb;
 	int err;
 
-	err = gsk_node_start(gn);
+	err = gsk_nl_start_node(gn, info->extack);
 	if (err)
 		return err;
 
@@ -221,7 +299,19 @@ static int gsk_nl_node_get(struct sk_buff *req, struct genl_info *info)
 		return -ENOMEM;
 
 	err = gsk_nl_fill_node(skb, gn);
+	if (!err && ref->container)
+		err = nla_put_string(skb, GSOCK_A_NODE_CONTAINER,
+				     ref->container->name);
 	return gsk_reply(info, skb, err);
+}
+
+static int gsk_nl_node_get(struct sk_buff *req, struct genl_info *info)
+{
+	struct gsk_node_ref ref = gsk_node_get(genl_info_net(info));
+	int err = gsk_node_reply(&ref, info);
+
+	gsk_node_put(&ref);
+	return err;
 }
 
 /* Overwrite those settings in @cfg that the attributes @a of a request contain. */
@@ -643,6 +733,8 @@ static int gsk_nl_peer_ping(struct sk_buff *req, struct genl_info *info)
 {
 	struct gpe_event ev = { .type = GPE_EV_PING };
 
+	if (gsk_check_own_node(gsk_net(genl_info_net(info)), info->extack))
+		return -EPERM;
 	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_PEER_PATH))
 		return -EINVAL;
 
@@ -739,6 +831,19 @@ static int gsk_change_dispatch(struct gsk_net *gn, struct genl_info *info)
 	case GSOCK_CMD_KEY_USE:
 	case GSOCK_CMD_KEY_DEL:
 		return gsk_nl_key_change(gn, info);
+	case GSOCK_CMD_RULE_SET:
+		return gsk_nl_rule_set(gn, info);
+	case GSOCK_CMD_RULE_DEL:
+		return gsk_nl_rule_del(gn, info);
+	case GSOCK_CMD_CONTAINER_ATTACH:
+		return gsk_nl_container_attach(gn, info);
+	case GSOCK_CMD_CONTAINER_DETACH:
+		return gsk_nl_container_detach(gn, info);
+	case GSOCK_CMD_GROUP_SET:
+	case GSOCK_CMD_GROUP_TAKE:
+		return gsk_nl_group_change(gn, info);
+	case GSOCK_CMD_MEMBER_EVICT:
+		return gsk_nl_member_evict(gn, info);
 	default:
 		return -EOPNOTSUPP;
 	}
@@ -750,13 +855,13 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 	struct gsk_net *gn = gsk_net(genl_info_net(info));
 	int err;
 
-	err = gsk_node_start(gn);
-	if (err) {
-		if (err != -EINTR)
-			NL_SET_ERR_MSG(info->extack, "cannot start the node: "
-						     "out of memory or quota");
+	err = gsk_check_own_node(gn, info->extack);
+	if (err)
 		return err;
-	}
+
+	err = gsk_nl_start_node(gn, info->extack);
+	if (err)
+		return err;
 
 	if (mutex_lock_killable(&gn->cfg_lock))
 		return -EINTR;
@@ -843,6 +948,9 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	const struct gsk_nl_table *table = &gsk_nl_tables[cmd];
 	const struct cred *old;
 
+	if (gsk_check_own_node(gn, cb->extack))
+		return -EPERM;
+
 	/* Without a node, all tables are empty. */
 	if (!gsk_bearers(gn))
 		return 0;
@@ -873,6 +981,92 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	return skb->len;
 }
 
+/* ---- dumps of rules and containers ---- */
+
+/* The cursor of a dump of the rules: the key of the last one that was sent. */
+static int gsk_nl_rule_start(struct netlink_callback *cb)
+{
+	cb->args[0] =
+		(long)kzalloc(sizeof(struct gsk_rule), GFP_KERNEL_ACCOUNT);
+	return cb->args[0] ? 0 : -ENOMEM;
+}
+
+static int gsk_nl_rule_done(struct netlink_callback *cb)
+{
+	kfree((void *)cb->args[0]);
+	return 0;
+}
+
+static int gsk_nl_rule_dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
+	struct gsk_rule *last = (void *)cb->args[0];
+	const struct gsk_rule *rule;
+	const struct cred *old;
+
+	if (gsk_check_own_node(gn, cb->extack))
+		return -EPERM;
+
+	old = gsk_user_as_opener(cb->skb);
+	spin_lock_bh(&gn->lock);
+	while ((rule = gsk_rules_after(&gn->rules, last->name, last->source))) {
+		void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_RULE_GET);
+		int err;
+
+		if (!hdr)
+			break;
+		err = gsk_nl_fill_rule(skb, rule);
+		gsk_dump_end(skb, hdr, err);
+		if (err)
+			break;
+		*last = *rule;
+	}
+	spin_unlock_bh(&gn->lock);
+	revert_creds(old);
+	return skb->len;
+}
+
+/* Add the message for @container to a dump. Return 0 or -EMSGSIZE. */
+static int gsk_container_dump_one(struct sk_buff *skb,
+				  struct netlink_callback *cb,
+				  const struct gsk_container *container)
+{
+	void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_CONTAINER_GET);
+	int err;
+
+	if (!hdr)
+		return -EMSGSIZE;
+
+	spin_lock_bh(&container->host->lock);
+	err = gsk_nl_fill_container(skb, container);
+	spin_unlock_bh(&container->host->lock);
+	gsk_dump_end(skb, hdr, err);
+	return err;
+}
+
+/* The cursor is the serial number of the last container. A container sees only itself. */
+static int gsk_nl_container_dump(struct sk_buff *skb,
+				 struct netlink_callback *cb)
+{
+	struct gsk_node_ref ref = gsk_node_get(sock_net(skb->sk));
+	struct gsk_container *container;
+
+	mutex_lock(&gsk_containers_lock);
+	list_for_each_entry(container, &ref.gn->containers, link) {
+		if (container->serial <= (unsigned long)cb->args[0])
+			continue;
+		if (ref.container && container != ref.container)
+			continue;
+		if (gsk_container_dump_one(skb, cb, container))
+			break;
+		cb->args[0] = container->serial;
+	}
+	mutex_unlock(&gsk_containers_lock);
+
+	gsk_node_put(&ref);
+	return skb->len;
+}
+
 /* ---- groups and members ---- */
 
 /* An empty or outdated directory must not pass for that of the cluster. */
@@ -897,7 +1091,8 @@ static int gsk_nl_check_directory(struct gsk_net *gn,
 }
 
 /* Find the group that the attribute @name of a request names, under gn->lock. */
-static int gsk_nl_find_group(struct gsk_net *gn, const struct nlattr *name,
+static int gsk_nl_find_group(const struct gsk_node_ref *ref,
+			     const struct nlattr *name,
 			     struct gpe_group_info *grp,
 			     struct netlink_ext_ack *extack)
 {
@@ -909,11 +1104,11 @@ static int gsk_nl_find_group(struct gsk_net *gn, const struct nlattr *name,
 		return -EINVAL;
 	}
 
-	err = gsk_nl_check_directory(gn, extack);
+	err = gsk_nl_check_directory(ref->gn, extack);
 	if (err)
 		return err;
 
-	err = gsk_user_find_group(gn, nla_data(name), grp);
+	err = gsk_user_find_group(ref, nla_data(name), grp);
 	if (err == -EACCES)
 		NL_SET_ERR_MSG_ATTR(extack, name,
 				    "permission denied: the group exists, but "
@@ -925,9 +1120,10 @@ static int gsk_nl_find_group(struct gsk_net *gn, const struct nlattr *name,
 
 static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
 {
-	struct gsk_net *gn = gsk_net(genl_info_net(info));
 	struct gpe_group_info grp;
+	struct gsk_node_ref ref;
 	const struct cred *old;
+	struct gsk_net *gn;
 	struct sk_buff *skb;
 	int err;
 
@@ -935,14 +1131,17 @@ static int gsk_nl_group_get(struct sk_buff *req, struct genl_info *info)
 	if (!skb)
 		return -ENOMEM;
 
+	ref = gsk_node_get(genl_info_net(info));
+	gn = ref.gn;
 	old = gsk_user_as_opener(req);
 	spin_lock_bh(&gn->lock);
-	err = gsk_nl_find_group(gn, info->attrs[GSOCK_A_GROUP_NAME], &grp,
+	err = gsk_nl_find_group(&ref, info->attrs[GSOCK_A_GROUP_NAME], &grp,
 				info->extack);
 	if (!err)
 		err = gsk_nl_fill_group(skb, gn, &grp, GSK_FOR_REQUESTER);
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
+	gsk_node_put(&ref);
 
 	return gsk_reply(info, skb, err);
 }
@@ -966,7 +1165,8 @@ static int gsk_group_dump_one(struct sk_buff *skb, struct netlink_callback *cb,
 /* The cursor is the id of the last group visited. New groups get higher ids. */
 static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
-	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
+	struct gsk_node_ref ref = gsk_node_get(sock_net(skb->sk));
+	struct gsk_net *gn = ref.gn;
 	u64 cursor = get_unaligned((u64 *)cb->ctx);
 	struct gpe_group_info grp;
 	const struct cred *old;
@@ -976,7 +1176,8 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	spin_lock_bh(&gn->lock);
 	err = gsk_nl_check_directory(gn, cb->extack);
 	while (!err && gn->node && !gpe_group_next(gn->node, cursor, &grp)) {
-		bool visible = gsk_may_inspect(gn, &grp.props.perm);
+		bool visible = gsk_may_inspect(gn, ref.container, grp.name,
+					       &grp.props.perm);
 
 		if (!visible)
 			cb->answer_flags |= NLM_F_DUMP_FILTERED;
@@ -986,6 +1187,7 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	}
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
+	gsk_node_put(&ref);
 
 	put_unaligned(cursor, (u64 *)cb->ctx);
 	return err ?: skb->len;
@@ -1021,7 +1223,8 @@ static void gsk_members_put(struct sk_buff *skb, struct netlink_callback *cb,
 static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
 	struct nlattr **attrs = gsk_dump_attrs(genl_dumpit_info(cb));
-	struct gsk_net *gn = gsk_net(sock_net(cb->skb->sk));
+	struct gsk_node_ref ref = gsk_node_get(sock_net(cb->skb->sk));
+	struct gsk_net *gn = ref.gn;
 	bool first_part = !cb->args[0];
 	struct gpe_group_info grp;
 	const struct cred *old;
@@ -1029,12 +1232,13 @@ static int gsk_nl_member_dump(struct sk_buff *skb, struct netlink_callback *cb)
 
 	old = gsk_user_as_opener(cb->skb);
 	spin_lock_bh(&gn->lock);
-	err = gsk_nl_find_group(gn, attrs[GSOCK_A_MEMBER_GROUP_NAME], &grp,
+	err = gsk_nl_find_group(&ref, attrs[GSOCK_A_MEMBER_GROUP_NAME], &grp,
 				first_part ? cb->extack : NULL);
 	if (!err && skb)
 		gsk_members_put(skb, cb, gn, &grp);
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
+	gsk_node_put(&ref);
 
 	/* If the group disappears after the first part, the dump just ends. */
 	if (err && (first_part || err != -ENOENT))
@@ -1060,6 +1264,10 @@ static int gsk_nl_counters(struct sk_buff *req, struct genl_info *info)
 	struct sk_buff *skb;
 	int err;
 
+	err = gsk_check_own_node(gn, info->extack);
+	if (err)
+		return err;
+
 	skb = gsk_msg_new(info, GSOCK_CMD_COUNTERS_GET, NLMSG_GOODSIZE);
 	if (!skb)
 		return -ENOMEM;
@@ -1076,7 +1284,14 @@ static bool gsk_nl_registered;
 static bool gsk_has_listeners(struct gsk_net *gn)
 {
 	return READ_ONCE(gsk_nl_registered) &&
-	       genl_has_listeners(&gsk_genl, gn->net, GSK_MC_EVENTS);
+	       (genl_has_listeners(&gsk_genl, gn->net, GSK_MC_EVENTS) ||
+		genl_has_listeners(&gsk_genl, gn->net, GSK_MC_PRIVATE));
+}
+
+/* Any user can listen to the events, so not even a loss there tells of a private group. */
+static enum gsk_mcgrp gsk_mcgrp_for(const struct gpe_perm *perm)
+{
+	return perm->mode & GPE_MAY_READ ? GSK_MC_EVENTS : GSK_MC_PRIVATE;
 }
 
 void gsk_netlink_notify_node(struct gsk_net *gn)
@@ -1090,33 +1305,31 @@ void gsk_netlink_notify_node(struct gsk_net *gn)
 	skb = gsk_msg_new(NULL, GSOCK_CMD_NODE_NTF, GSK_NODE_MSG_SIZE);
 	if (skb)
 		err = gsk_nl_fill_node(skb, gn);
-	gsk_notify(gn, skb, err);
+	gsk_notify(gn, GSK_MC_EVENTS, skb, err);
 }
 
 void gsk_netlink_notify_group(struct gsk_net *gn, const char *name)
 {
 	struct gpe_group_info grp;
 	struct sk_buff *skb;
-	bool is_public;
+	enum gsk_mcgrp to = GSK_MC_PRIVATE;
 	int err;
 
 	if (!gsk_has_listeners(gn))
 		return;
 	skb = gsk_msg_new(NULL, GSOCK_CMD_GROUP_NTF, NLMSG_DEFAULT_SIZE);
 
-	/* Any user can listen, so not even a loss is reported for a private group. */
 	spin_lock_bh(&gn->lock);
-	is_public = !gpe_group_find(gn->node, name, &grp) &&
-		    (grp.props.perm.mode & GPE_MAY_READ);
-	if (!is_public)
-		err = -ENOENT;
-	else if (!skb)
-		err = -ENOMEM;
-	else
-		err = gsk_nl_fill_group(skb, gn, &grp, GSK_FOR_LISTENERS);
+	err = gpe_group_find(gn->node, name, &grp);
+	if (!err) {
+		to = gsk_mcgrp_for(&grp.props.perm);
+		err = skb ? gsk_nl_fill_group(skb, gn, &grp,
+					      GSK_FOR_LISTENERS) :
+			    -ENOMEM;
+	}
 	spin_unlock_bh(&gn->lock);
 
-	gsk_notify(gn, skb, err);
+	gsk_notify(gn, to, skb, err);
 }
 
 void gsk_netlink_notify_left(struct gsk_net *gn, const struct gsk_left *left)
@@ -1127,19 +1340,15 @@ void gsk_netlink_notify_left(struct gsk_net *gn, const struct gsk_left *left)
 	if (!gsk_has_listeners(gn))
 		return;
 	if (!left) {
-		gsk_notify_lost(gn);
+		gsk_notify_lost(gn, GSK_MC_EVENTS);
 		return;
 	}
-
-	/* Any user can listen, so the members of a private group are not reported. */
-	if (!(left->perm.mode & GPE_MAY_READ))
-		return;
 
 	/* Twice the size leaves room for the headers of the attributes. */
 	skb = gsk_msg_new(NULL, GSOCK_CMD_LEFT_NTF, 2 * sizeof(*left));
 	if (skb)
 		err = gsk_nl_put_left(skb, left);
-	gsk_notify(gn, skb, err);
+	gsk_notify(gn, gsk_mcgrp_for(&left->perm), skb, err);
 }
 
 void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
@@ -1152,7 +1361,7 @@ void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
 
 	skb = gsk_msg_new(NULL, GSOCK_CMD_PEER_NTF, NLMSG_DEFAULT_SIZE);
 	if (!skb) {
-		gsk_notify_lost(gn);
+		gsk_notify_lost(gn, GSK_MC_EVENTS);
 		return;
 	}
 
@@ -1162,7 +1371,7 @@ void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
 	spin_unlock_bh(&gn->lock);
 	mutex_unlock(&gn->cfg_lock);
 
-	gsk_notify(gn, skb, err);
+	gsk_notify(gn, GSK_MC_EVENTS, skb, err);
 }
 
 /* ---- the family ---- */
@@ -1183,6 +1392,14 @@ static const struct genl_ops gsk_genl_ops[] = {
 	GSK_CHANGE_OP(GSOCK_CMD_KEY_USE, gsk_key_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_KEY_DEL, gsk_key_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_EXPULSION_SET, gsk_expulsion_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_RULE_SET, gsk_rule_set_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_RULE_DEL, gsk_rule_del_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_CONTAINER_ATTACH, gsk_attach_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_CONTAINER_DETACH, gsk_detach_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_GROUP_SET, gsk_group_set_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_GROUP_TAKE, gsk_group_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_MEMBER_EVICT, gsk_evict_policy),
+	{ .cmd = GSOCK_CMD_CONTAINER_GET, .dumpit = gsk_nl_container_dump },
 	{ .cmd = GSOCK_CMD_BEARER_GET, .dumpit = gsk_nl_table_dump },
 	{ .cmd = GSOCK_CMD_PEER_GET, .dumpit = gsk_nl_table_dump },
 	{ .cmd = GSOCK_CMD_REJECTED_GET, .dumpit = gsk_nl_table_dump },
@@ -1203,6 +1420,11 @@ static const struct genl_ops gsk_genl_ops[] = {
 		GSK_POLICY(gsk_group_policy),
 		.start = gsk_nl_member_start,
 		.dumpit = gsk_nl_member_dump,
+	}, {
+		.cmd = GSOCK_CMD_RULE_GET,
+		.start = gsk_nl_rule_start,
+		.dumpit = gsk_nl_rule_dump,
+		.done = gsk_nl_rule_done,
 	}, {
 		.cmd = GSOCK_CMD_COUNTERS_GET,
 		.doit = gsk_nl_counters,
@@ -1230,6 +1452,8 @@ static const struct genl_ops gsk_genl_ops[] = {
 
 static const struct genl_multicast_group gsk_genl_groups[] = {
 	[GSK_MC_EVENTS] = { .name = GSOCK_MCGRP_EVENTS },
+	[GSK_MC_PRIVATE] = { .name = GSOCK_MCGRP_PRIVATE,
+			     .flags = GENL_MCAST_CAP_NET_ADMIN },
 };
 
 static struct genl_family gsk_genl __ro_after_init = {

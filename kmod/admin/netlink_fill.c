@@ -546,6 +546,8 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 	/* Who may join. */
 	if (nla_put(skb, GSOCK_A_GROUP_TYPE, GROUP_TYPE_LEN, grp->props.type) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_SECURE, grp->props.secure) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_MANAGED, perm->managed) ||
+	    nla_put_u32(skb, GSOCK_A_GROUP_CLOSING, perm->closing) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_MODE, perm->mode) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_UID,
 			from_kuid_munged(ns, KUIDT_INIT(perm->uid))) ||
@@ -568,6 +570,7 @@ static int gsk_put_ident(struct sk_buff *skb, const struct gpe_ident *ident)
 
 	if (nla_put_string(skb, GSOCK_A_MEMBER_LABEL, ident->label) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_PID, ident->pid) ||
+	    nla_put_u32(skb, GSOCK_A_MEMBER_ROLE, ident->role) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_UID,
 			from_kuid_munged(ns, KUIDT_INIT(ident->uid))) ||
 	    nla_put_u32(skb, GSOCK_A_MEMBER_GID,
@@ -636,7 +639,7 @@ int gsk_nl_fill_left(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	u32 slot = (gn->left->n + i) & (GSK_LEFT_MAX - 1);
 	const struct gsk_left *left = &gn->left->entry[slot];
 
-	if (!left->at || !gsk_may_inspect(gn, &left->perm))
+	if (!left->at || !gsk_may_inspect(gn, NULL, left->group, &left->perm))
 		return -ENOENT;
 
 	return gsk_nl_put_left(skb, left);

@@ -32,6 +32,10 @@
 #define sk_drops_read(sk) atomic_read(&(sk)->sk_drops)
 #endif
 
+#ifndef GSK_HAVE_MCAST_CAP
+#define GENL_MCAST_CAP_NET_ADMIN GENL_UNS_ADMIN_PERM
+#endif
+
 #ifndef GSK_HAVE_SK_UID
 #define sk_uid(sk) READ_ONCE((sk)->sk_uid)
 #endif

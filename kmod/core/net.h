@@ -15,12 +15,14 @@
 #include <net/netns/generic.h>
 #include <linux/group.h>
 #include "compat/bh_work.h"
+#include "core/rules.h"
 #include "gpe_info.h"
 #include "gpe_step.h"
 #include "gpe_view_diff.h"
 
 struct ctl_table_header;
 struct gsk_bearers;
+struct gsk_container;
 struct gsk_group;
 struct gsk_quota;
 struct gsk_reserves;
@@ -47,6 +49,7 @@ enum gsk_limit {
 	GSK_MAX_STATE_KBYTES, /* gsk_group.xfer_limit */
 	GSK_MAX_STATE_IDLE_MS, /* time for which a state transfer may stall */
 	GSK_USERNS_BEARERS, /* allow bearers in user namespaces: 0 or 1 */
+	GSK_USERNS_SOCKETS, /* allow sockets and nodes there: 0 or 1 */
 	GSK_LIMITS
 };
 
@@ -149,6 +152,11 @@ struct gsk_net_changed {
  * @quota: the per-user memory quota that @node is charged to: that of the
  *	creator of @net's user namespace, or NULL if that is root
  * @extra_peers: slots for peers that are charged to @quota singly; under @cfg_lock
+ * @rules: the access rules; written under both @cfg_lock and @lock
+ * @attachment: set if the namespace uses another's node. This field and the next
+ *	two are under gsk_containers_lock; this one is set under @lock, too
+ * @containers: struct gsk_container: the namespaces that use this node
+ * @n_containers: their number
  * @groups: struct gsk_group by name
  * @taps: the bound struct gsk_tap
  * @socks: members by port; a port may be reserved without @lock
@@ -196,6 +204,10 @@ struct gsk_net {
 	struct gsk_reserves *reserves;
 	struct gsk_quota *quota;
 	u32 extra_peers;
+	struct gsk_rules rules;
+	struct gsk_container *attachment;
+	struct list_head containers;
+	u32 n_containers;
 	struct rb_root groups;
 	struct list_head taps;
 	struct xarray socks;

@@ -2,13 +2,14 @@
 /*
  * The sysctls in /proc/sys/net/group: limits per namespace, per user and for
  * state transfer. A namespace can lower its limits, but not raise them above
- * those of the initial namespace. The state transfer limits and userns_bearers
- * exist only in the initial namespace.
+ * those of the initial namespace. The state transfer limits and the switches
+ * for user namespaces exist only in the initial namespace.
  */
 #include <linux/mm.h>
 #include <linux/sizes.h>
 #include <linux/slab.h>
 #include <linux/sysctl.h>
+#include <linux/user_namespace.h>
 #include "core/sysctl.h"
 
 /*
@@ -39,6 +40,7 @@ static struct {
 	[GSK_MAX_STATE_IDLE_MS] = { "max_state_idle_ms", INT_MAX,
 				    3 * GROUP_ACCEPT_MS },
 	[GSK_USERNS_BEARERS] = { "userns_bearers", 1, 0 },
+	[GSK_USERNS_SOCKETS] = { "userns_sockets", 1, 1 },
 };
 
 /* Return the lower of the namespace's limit and that of the initial namespace. */
@@ -46,6 +48,13 @@ unsigned int gsk_limit(const struct gsk_net *gn, enum gsk_limit which)
 {
 	return min(READ_ONCE(gn->limit[which]),
 		   READ_ONCE(gsk_net(&init_net)->limit[which]));
+}
+
+/* Return true if the sysctl userns_sockets keeps @ns out of the module. */
+bool gsk_userns_barred(const struct user_namespace *ns)
+{
+	return ns != &init_user_ns &&
+	       !gsk_limit(gsk_net(&init_net), GSK_USERNS_SOCKETS);
 }
 
 /* Return the default of max_user_kbytes: a quarter of the memory, or 64 MiB. */
@@ -67,7 +76,7 @@ static void gsk_sysctl_fill(struct gsk_net *gn, enum gsk_limit which,
 	entry->maxlen = sizeof(gn->limit[which]);
 	entry->mode = 0644;
 	entry->proc_handler = proc_douintvec_minmax;
-	entry->extra1 = which == GSK_USERNS_BEARERS ? SYSCTL_ZERO : SYSCTL_ONE;
+	entry->extra1 = gsk_limits[which].max == 1 ? SYSCTL_ZERO : SYSCTL_ONE;
 
 	/* The initial namespace is always initialised first, and bounds the others. */
 	if (gn == init_gn) {

@@ -83,6 +83,7 @@ static u8 *gpe_put_indirect(u8 *p, struct gpe_capture_step *step)
 	case GPE_EV_LEAVE:
 	case GPE_EV_XFER:
 	case GPE_EV_PERM:
+	case GPE_EV_GRANT:
 	case GPE_EV_LIMIT:
 	case GPE_EV_IDLE:
 	case GPE_EV_HOLD:

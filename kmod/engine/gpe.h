@@ -85,6 +85,7 @@ static inline bool gpe_is_eviction(u16 reason)
  * @resync: used by the caller: drop a slow consumer's queue instead of evicting
  *	it
  * @secure: the group exists only among nodes that refuse plain packets
+ * @readers: processes with GPE_ROLE_READER may connect
  * @perm: owner and mode. Taken from the join that creates the group, and used
  *	as given even if zero
  * @type: opaque tag
@@ -98,6 +99,7 @@ struct gpe_props {
 	u8 max_recipients;
 	bool resync;
 	bool secure;
+	bool readers;
 	struct gpe_perm perm;
 	u8 type[GPE_TYPE_LEN];
 };
@@ -225,7 +227,6 @@ static inline bool gpe_is_bootstrap(u8 kind)
  * @vid: the view that this record follows; identifies the transfer
  * @kind: enum gpe_xfer_kind
  * @forced: the bootstrap has not waited for absent nodes (GPE_XFER_FORCE)
- * @reader: GPE_XFER_FROM_DONOR: the recipient lacks write access
  * @recipient: the member that has requested the state. A bootstrap record
  *	concerns all replicas: any other replica skips multicasts from here on
  * @hint: GPE_XFER_FROM_DONOR: the recipient's hint
@@ -236,7 +237,6 @@ struct gpe_xfer_rec {
 	struct gpe_vid vid;
 	u8 kind;
 	bool forced;
-	bool reader;
 	struct gpe_addr recipient;
 	u8 hint[GPE_HINT_LEN];
 	struct gpe_addr donor;
@@ -313,6 +313,8 @@ enum gpe_ev_type {
 	GPE_EV_KEY, /* add, use or delete a key */
 	GPE_EV_EXPEL, /* expel or readmit a host */
 	GPE_EV_PING, /* probe the path peer.path; see gpe_peer_info.ping_ns */
+	GPE_EV_GRANT, /* the grant of a member or client has changed */
+	GPE_EV_ADMIN, /* like GPE_EV_PERM, by the administrator without a socket */
 };
 
 /* In place of a node id: every node that is missing from the expected votes. */
@@ -597,8 +599,8 @@ struct gpe_ev_chan {
  *	not closed by an event with @mask 0
  *
  * The coordinator node decides, because only it knows the current owner for
- * certain; see gpe_perm_result(). As with open files, existing members keep
- * their access.
+ * certain; see gpe_perm_result(). The sockets that lose their role are
+ * evicted.
  */
 struct gpe_ev_perm {
 	struct gpe_local *const *handle;
@@ -607,6 +609,31 @@ struct gpe_ev_perm {
 	struct gpe_addr victim;
 	u32 uid;
 	struct gpe_cred cred;
+	int ret;
+};
+
+/* New credentials for a socket. It is evicted if they do not give it its role. */
+struct gpe_ev_grant {
+	struct gpe_local *const *handle;
+	struct gpe_cred cred;
+};
+
+/**
+ * struct gpe_ev_admin - a privileged change of a group, from outside of it
+ * @name: the group, NUL-padded
+ * @mask: as in struct gpe_ev_perm, but not 0
+ * @to: the new values
+ * @victim: GPE_PERM_EVICT: the member or client to evict
+ * @ret: out: 0, -ENOENT, -EHOSTUNREACH if the group lacks @victim, or -EAGAIN
+ *
+ * The request needs no place in any table. It has no result either, and is lost if
+ * the epoch ends, so the caller watches the group and repeats it.
+ */
+struct gpe_ev_admin {
+	char name[GPE_NAME_MAX + 1];
+	u8 mask;
+	struct gpe_perm to;
+	struct gpe_addr victim;
 	int ret;
 };
 
@@ -793,6 +820,8 @@ struct gpe_event {
 		struct gpe_ev_read read;
 		struct gpe_ev_xfer xfer;
 		struct gpe_ev_perm perm;
+		struct gpe_ev_grant grant;
+		struct gpe_ev_admin admin;
 		/* GPE_EV_FORGET: out: 0, or -ENOLINK outside a working epoch */
 		int forget_ret;
 		struct gpe_ev_chan chan;

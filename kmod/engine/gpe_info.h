@@ -74,15 +74,9 @@ const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc);
 u64 gpe_response_time_max(const struct gpe_node *node);
 /* Return true if @addr belongs to the current incarnation of this node. */
 bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr);
-/*
- * Return true if the member or client at @port may send; declining a query is
- * always allowed. Takes a port because a later action of the same step may
- * already have freed the member's handle.
- */
-bool gpe_may_send(const struct gpe_node *node, u32 port);
 /* Return the properties of the group that @loc has joined, even if that has ended. */
 const struct gpe_props *gpe_local_props(const struct gpe_local *loc);
-/* Return true if @loc may write, and is a replica or in a group without any. */
+/* Return true if @loc is a replica, or is in a group without any. */
 bool gpe_idle_counts(const struct gpe_local *loc);
 /* Return the sum of gpe_ev_idle.balance over the other nodes of @loc's group. */
 int gpe_idle_elsewhere(const struct gpe_local *loc);
@@ -99,6 +93,8 @@ int gpe_perm_result(const struct gpe_local *loc);
  * The caller must then submit GPE_EV_LEAVE with GPE_REASON_EVICTED.
  */
 bool gpe_is_evicted(const struct gpe_local *loc);
+/* Return true if @loc is evicted because it has lost its role. */
+bool gpe_is_revoked(const struct gpe_local *loc);
 
 enum gpe_xfer_status_flag {
 	GPE_XFER_HAS_STATE = 1, /* the member has the group's state */

@@ -309,6 +309,9 @@ enum {
  */
 #define GPE_RECONNECT_NS (100 * GPE_MS)
 #define GPE_RECONNECT_MAX_NS (5000 * GPE_MS)
+/* How long, and for how many names, a takeover keeps ordinary users out. */
+#define GPE_NAME_CLAIM_NS (5000 * GPE_MS)
+#define GPE_NAME_CLAIMS_MAX 32
 
 /* ---- paths ---- */
 

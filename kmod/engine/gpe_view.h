@@ -41,10 +41,11 @@ struct gpe_hold {
 /**
  * struct gpe_ident - identity of the process behind a member
  * @refs: see gpe_ident_get() and gpe_ident_put()
- * @pid: process id in the process's own pid namespace
+ * @pid: process id in the initial pid namespace
  * @uid: user id in the initial user namespace
  * @gid: Unix group id in the initial user namespace
  * @hold: if the member has one, @label has at most GPE_HOLD_LABEL_MAX bytes
+ * @role: enum gpe_role with which the coordinator has admitted the socket
  * @label: chosen by the application, NUL-terminated, may be empty
  *
  * Filled in by the member's node, and immutable. Consecutive members of a view
@@ -56,6 +57,7 @@ struct gpe_ident {
 	u32 uid;
 	u32 gid;
 	struct gpe_hold hold;
+	u8 role;
 	char label[];
 };
 

@@ -259,13 +259,6 @@ const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
 	return "";
 }
 
-bool gpe_may_send(const struct gpe_node *node, u32 port)
-{
-	const struct gpe_local *loc = gpe_local_by_port(&node->ctx, port);
-
-	return loc && loc->access & GPE_MAY_WRITE;
-}
-
 const struct gpe_props *gpe_local_props(const struct gpe_local *loc)
 {
 	return &loc->props;
@@ -275,12 +268,7 @@ bool gpe_idle_counts(const struct gpe_local *loc)
 {
 	const struct gpe_group *grp = loc->grp;
 
-	/*
-	 * The counts of idle and busy members decide whether a slow consumer is
-	 * evicted. If a member without write access counted, it could have a
-	 * writer evicted.
-	 */
-	if (!grp || !(loc->access & GPE_MAY_WRITE))
+	if (!grp)
 		return false;
 
 	return loc->xfer_flags || !grp->xfer ||

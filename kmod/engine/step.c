@@ -350,6 +350,12 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	case GPE_EV_PERM:
 		ev->perm.ret = gpe_perm_submit(node, &ev->perm);
 		break;
+	case GPE_EV_GRANT:
+		gpe_perm_set_cred(node, &ev->grant);
+		break;
+	case GPE_EV_ADMIN:
+		ev->admin.ret = gpe_perm_admin(node, &ev->admin);
+		break;
 	case GPE_EV_CONSUMED:
 		gpe_grant_consumed(&node->ctx, ev->consumed);
 		break;

@@ -1,16 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Credentials of members: recorded at the join, distributed in views, and
- * passed to readers as SCM_CREDENTIALS. Access control (engine/gpe_access.h).
+ * passed to readers as SCM_CREDENTIALS. member/principal.c derives the roles.
  *
- * A group has an owner, a gid and a mode, like a file. An ident (struct
- * gpe_ident) holds the pid, uid, gid and label of the process that joined. A
- * client is a socket that is connected to a group: it can send, but gets only
- * unicasts and is not a member.
+ * An ident (struct gpe_ident) holds the pid, uid, gid and label of the process
+ * that joined. A client is a socket that is connected to a group: it can send,
+ * but gets only unicasts and is not a member.
  */
-#include <linux/bsearch.h>
 #include <linux/cred.h>
-#include <linux/fs_struct.h>
 #include <linux/netlink.h>
 #include <linux/pid.h>
 #include <linux/sched.h>
@@ -18,67 +15,72 @@
 #include <linux/slab.h>
 #include "member/cred.h"
 
-/*
- * Fill the zeroed @cred with the privilege and supplementary gids of a process that
- * joins the group @name. @cred may be too small for all gids, so if this node knows
- * the group, put first the gid that owns it, provided the process has that gid.
- */
-static void gsk_cred_fill(struct gsk_net *gn, const char *name,
-			  struct gpe_cred *cred)
+/* Like gsk_principal_cred(), for the socket's principal. */
+int gsk_cred_of(const struct gsk_sock *gsk, const char *name,
+		struct gpe_cred *cred)
 {
-	const struct group_info *in = current_cred()->group_info;
-	struct gpe_group_info info;
-	int err, i;
+	int err = gsk_principal_cred(gsk->gn, &gsk->who, name, cred);
 
-	cred->privileged = gsk_user_privileged(gn);
-
-	spin_lock_bh(&gn->lock);
-	err = gpe_group_find(gn->node, name, &info);
-	spin_unlock_bh(&gn->lock);
-	if (!err && in_egroup_p(KGIDT_INIT(info.props.perm.gid)))
-		cred->groups[cred->n_groups++] = info.props.perm.gid;
-
-	for (i = 0; i < in->ngroups; i++) {
-		if (cred->n_groups >= GPE_CRED_GROUPS_MAX) {
-			cred->truncated = true;
-			return;
-		}
-		cred->groups[cred->n_groups++] =
-			from_kgid(&init_user_ns, in->gid[i]);
-	}
+	cred->trusted_uid = gsk->opt.trusted_uid;
+	return err;
 }
 
 /*
- * Record the caller's credentials in the locked socket, and in its request @join,
- * whose name and properties are set. The pid is that of the caller's own pid
- * namespace; other processes only display it. Return 0 with a reference to
- * @join->ident, or -ENOMEM.
+ * Record the caller in the locked socket that it binds or connects to @name, and
+ * compute its @cred. Return 0, or -EACCES if its grant is insufficient.
+ */
+int gsk_cred_set(struct gsk_sock *gsk, const char *name, struct gpe_cred *cred)
+{
+	/* An earlier bind may have failed. */
+	const struct cred *old = gsk->who.cred;
+	struct gsk_net *gn = gsk->gn;
+	struct gsk_principal who;
+	int err;
+
+	who = gsk_principal_current(gn, gsk->who.container);
+
+	spin_lock_bh(&gn->lock);
+	gsk->who.cred = get_cred(who.cred);
+	gsk->who.privileged = who.privileged;
+	err = gsk_cred_of(gsk, name, cred);
+	gsk->grant = cred->grant;
+	gsk->reserved = cred->reserved;
+	spin_unlock_bh(&gn->lock);
+	put_cred(old);
+
+	if (!gsk->client && cred->grant && cred->grant < GPE_ROLE_MEMBER)
+		return -EACCES;
+	return err;
+}
+
+/*
+ * Add the identity of the caller to the request @join, whose properties and
+ * credentials are set. The pid is that of the initial pid namespace, where the
+ * administrator can use it. Return 0 with a reference to @join->ident, or -ENOMEM.
  */
 int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join)
 {
 	struct gpe_perm *perm = &join->props.perm;
 	const struct group_hold *hold = &gsk->hold.opt;
 	u32 label_len = strlen(gsk->opt.label);
-
-	gsk->uid = current_euid();
-	gsk->gid = current_egid();
+	u32 uid = gsk_principal_uid(&gsk->who);
+	u32 gid = gsk_principal_gid(&gsk->who);
 
 	/* Owner and mode of the group, in case this join creates it. */
-	perm->uid = from_kuid(&init_user_ns, gsk->uid);
-	perm->gid = from_kgid(&init_user_ns, gsk->gid);
+	perm->uid = uid;
+	perm->gid = gid;
 	if (!perm->mode)
-		perm->mode = GPE_MODES;
-	perm->mode &= ~current_umask();
-
-	gsk_cred_fill(gsk->gn, join->name, &join->cred);
+		perm->mode = GPE_MODE_PRIVATE;
+	if (join->cred.grant)
+		*perm = gsk_managed_perm;
 
 	/* Like a view, this is not charged: other members can pin it. */
 	join->ident =
 		kzalloc(gpe_ident_size(label_len), GFP_KERNEL | __GFP_NOWARN);
 	if (!join->ident)
 		return -ENOMEM;
-	gpe_ident_init(join->ident, task_tgid_vnr(current), perm->uid,
-		       perm->gid, gsk->opt.label, label_len);
+	gpe_ident_init(join->ident, task_tgid_nr(current), uid, gid,
+		       gsk->opt.label, label_len);
 	join->ident->hold = (struct gpe_hold){
 		.count = hold->count,
 		.guard = gpe_hold_guard((struct gpe_hold_times){
@@ -94,8 +96,24 @@ int gsk_cred_join(struct gsk_sock *gsk, struct gpe_ev_join *join)
  */
 bool gsk_cred_changed(const struct gsk_sock *gsk)
 {
-	return !uid_eq(current_euid(), gsk->uid) ||
-	       !gid_eq(current_egid(), gsk->gid);
+	return !uid_eq(current_euid(), gsk->who.cred->euid) ||
+	       !gid_eq(current_egid(), gsk->who.cred->egid);
+}
+
+/* Return the GROUP_MSG_* flags that tell the role of the sender of @info. */
+u32 gsk_cred_msg_flags(const struct gsk_sock *gsk,
+		       const struct gpe_msg_info *info)
+{
+	if (!info->client)
+		return 0;
+
+	/* A sender whose role is unknown gets the lowest that it can have. */
+	if (!info->ident)
+		return READ_ONCE(gsk->grp->props.readers) ? GROUP_MSG_READER :
+							    0;
+	if (info->ident->role == GPE_ROLE_OWNER)
+		return GROUP_MSG_OWNER;
+	return info->ident->role < GPE_ROLE_CLIENT ? GROUP_MSG_READER : 0;
 }
 
 /*
@@ -170,50 +188,33 @@ void gsk_cred_put_cmsg(struct gsk_sock *gsk, struct msghdr *msg,
 
 /* ---- access control ---- */
 
-static int gsk_gid_cmp(const void *key, const void *entry)
+/*
+ * Return true if the caller, which is in @container or else NULL, may inspect the
+ * group @name with @perm. Under gn->lock.
+ */
+bool gsk_may_inspect(const struct gsk_net *gn, struct gsk_container *container,
+		     const char *name, const struct gpe_perm *perm)
 {
-	kgid_t a = KGIDT_INIT(*(const u32 *)key);
-	kgid_t b = *(const kgid_t *)entry;
+	struct gsk_principal who = gsk_principal_current(gn, container);
 
-	if (gid_eq(a, b))
-		return 0;
-	return gid_lt(a, b) ? -1 : 1;
-}
-
-/* Return true if @perm lets @cred read, without regard to privilege. */
-bool gsk_cred_may_read(const struct cred *cred, const struct gpe_perm *perm)
-{
-	const struct group_info *in = cred->group_info;
-	struct gpe_cred groups = { .groups = { perm->gid } };
-	u32 uid = from_kuid(&init_user_ns, cred->euid);
-	u32 gid = from_kgid(&init_user_ns, cred->egid);
-
-	/* Of the supplementary gids, only the one that owns the group matters. */
-	if (bsearch(&perm->gid, in->gid, in->ngroups, sizeof(in->gid[0]),
-		    gsk_gid_cmp))
-		groups.n_groups = 1;
-
-	return gpe_may(perm, uid, gid, &groups) & GPE_MAY_READ;
-}
-
-/* Return true if the caller may inspect a group that has the permissions @perm. */
-bool gsk_may_inspect(const struct gsk_net *gn, const struct gpe_perm *perm)
-{
-	return gsk_cred_may_read(current_cred(), perm) ||
-	       gsk_user_privileged(gn);
+	return gsk_principal_may_inspect(gn, &who, name, perm);
 }
 
 /*
  * Look up the group @name. Return 0, -ENOENT if it does not exist, or -EACCES if
  * the caller may not inspect it.
  */
-int gsk_user_find_group(const struct gsk_net *gn, const char *name,
+int gsk_user_find_group(const struct gsk_node_ref *ref, const char *name,
 			struct gpe_group_info *info)
 {
+	const struct gsk_net *gn = ref->gn;
+
 	lockdep_assert_held(&gn->lock);
 	if (!gn->node || gpe_group_find(gn->node, name, info))
 		return -ENOENT;
-	return gsk_may_inspect(gn, &info->props.perm) ? 0 : -EACCES;
+	if (!gsk_may_inspect(gn, ref->container, name, &info->props.perm))
+		return -EACCES;
+	return 0;
 }
 
 /*

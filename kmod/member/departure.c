@@ -81,7 +81,7 @@ void gsk_departure_add(struct gsk_net *gn, struct gsk_group *grp,
 
 	/* The event takes a log position, which orders it among the records. */
 	grp->next_pos++;
-	list_for_each_entry(gsk, &grp->members, group_node) {
+	list_for_each_entry(gsk, &grp->live, live_node) {
 		if (!gsk->rxq.attached || !gsk->departures.ring ||
 		    !gsk_wants(gsk, GROUP_EV_CLIENT_LEFT))
 			continue;

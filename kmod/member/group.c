@@ -6,8 +6,7 @@
  * struct gsk_sock.
  *
  * A client is a socket that is connected to a group: it can send, but gets only
- * unicasts and is not a member. A reader is a member that has never had write
- * access; its unread messages block no sender.
+ * unicasts and is not a member.
  *
  * A socket is attached while delivered records are added to its queue, and gone
  * once the engine has released it (gsk->local is then NULL). It is suspended
@@ -38,6 +37,25 @@ static void gsk_group_changed(struct gsk_net *gn, struct gsk_group *grp)
 }
 
 /*
+ * Begin to evict a socket that is not gone. It may keep its place for a while, so that
+ * its program can stop. With @revoke it neither sends nor receives meanwhile.
+ */
+void gsk_group_evict(struct gsk_sock *gsk, bool revoke)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+	if (revoke) {
+		WRITE_ONCE(gsk->revoked, true);
+		gsk_queue_detach(gsk, gsk->grp->next_pos);
+		gsk_wake_senders(gsk);
+	}
+
+	if (gsk->evicting || gsk->leaving)
+		return;
+	gsk->evicting = GPE_REASON_EVICTED;
+	gsk_queue_schedule_evict(gsk);
+}
+
+/*
  * Handle a change of the group's owner or mode, or an eviction. GPE_ACT_WAKE
  * reports these after all GPE_ACT_GONE of its step, so gsk->local is not stale.
  */
@@ -50,17 +68,12 @@ void gsk_group_perm_changed(struct gsk_net *gn, struct gsk_group *grp)
 	if (!gpe_group_find(gn->node, grp->name, &info))
 		grp->props.perm = info.props.perm;
 
-	list_for_each_entry(gsk, &grp->members, group_node) {
-		bool evicted;
-
+	list_for_each_entry(gsk, &grp->live, live_node) {
 		/* Wake tasks that wait in gsk_perm_request(). */
 		gsk_wake_sock(gsk, GSK_WAKE_STATE);
 
-		evicted = gsk->local && gpe_is_evicted(gsk->local);
-		if (evicted && !gsk->evicting && !gsk->leaving) {
-			gsk->evicting = GPE_REASON_EVICTED;
-			gsk_queue_schedule_evict(gsk);
-		}
+		if (gsk->local && gpe_is_evicted(gsk->local))
+			gsk_group_evict(gsk, gpe_is_revoked(gsk->local));
 		gsk_hold_schedule(gsk);
 	}
 
@@ -132,12 +145,11 @@ static void gsk_group_view_entry(struct gsk_net *gn, struct gsk_group *grp,
 	if (gsk->joined && joins)
 		gsk_group_member_rejoined(gsk);
 
-	/* With write access, the messages after this view withhold credit. */
-	if (gsk_is_reader(gsk) &&
-	    (gsk->client || gpe_may_send(gn->node, gsk->port)))
-		gsk->rxq.credit_from = gsk_rec_pos(rec) + 1;
+	/* The engine has reported no change while this node had no live socket. */
+	if (joins && list_is_first(&gsk->live_node, &grp->live))
+		gsk_group_load_props(gn, grp);
 
-	if (!gsk->rxq.attached || (gsk->suspended && joins))
+	if (!gsk->revoked && (!gsk->rxq.attached || (gsk->suspended && joins)))
 		gsk_queue_attach(gsk, rec);
 
 	/* gsk_connect_wait() reads @joined without the lock. */
@@ -239,7 +251,7 @@ static void gsk_group_view(struct gsk_net *gn, struct gsk_group *grp,
 	 * view may lack local members that have yet to rejoin. Stop delivering
 	 * to them until they do.
 	 */
-	list_for_each_entry(gsk, &grp->members, group_node)
+	list_for_each_entry(gsk, &grp->live, live_node)
 		if (gsk->seen_gen != grp->view_gen)
 			gsk_queue_detach(gsk, gsk_rec_pos(rec));
 }
@@ -281,7 +293,7 @@ static void gsk_group_coalesce_view(struct gsk_net *gn, struct gsk_group *grp,
 	/* Hold @old while the sockets drop their references. */
 	gsk_rec_cb(old)->superseded = true;
 	gsk_rec_cb(old)->refs++;
-	list_for_each_entry(gsk, &grp->members, group_node)
+	list_for_each_entry(gsk, &grp->live, live_node)
 		if (gsk->rxq.attached)
 			gsk_queue_coalesce_view(gsk, old);
 	grp->last_superseded = gsk_rec_pos(old);
@@ -396,7 +408,7 @@ void gsk_group_deliver(struct gsk_net *gn, struct gsk_group *grp,
 		gsk_group_log_xfer(gn, grp, gsk_rec_xfer(rec));
 	}
 
-	list_for_each_entry(gsk, &grp->members, group_node)
+	list_for_each_entry(gsk, &grp->live, live_node)
 		if (gsk->rxq.attached)
 			gsk_group_deliver_to(gsk, rec);
 
@@ -474,6 +486,7 @@ void gsk_sock_unlink(struct gsk_sock *gsk)
 	xa_erase(&gn->socks, gsk->port);
 	gsk_user_leave(gsk);
 	list_del_init(&gsk->group_node);
+	list_del_init(&gsk->live_node);
 	if (grp->has_excess)
 		gsk_view_charge_schedule(gn, grp);
 	gn->n_members--;
@@ -501,6 +514,7 @@ void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 {
 	lockdep_assert_held(&gn->lock);
 	gsk->local = NULL;
+	list_del_init(&gsk->live_node);
 	gsk->error = error;
 	gsk->reason = reason;
 	gsk->perm_result = perm_result;
@@ -612,13 +626,11 @@ void gsk_group_stats(struct gsk_net *gn, struct gsk_group *grp,
 	if (!grp)
 		return;
 
-	list_for_each_entry(gsk, &grp->members, group_node) {
-		/* Clients and departed members never block senders. */
-		if (gsk->client || gsk->gone)
+	list_for_each_entry(gsk, &grp->live, live_node) {
+		/* Clients never block senders. */
+		if (gsk->client)
 			continue;
 		stats->locals++;
-		if (gsk_is_reader(gsk))
-			continue;
 
 		if (gsk->rxq.len && gsk->rxq.bytes >= stats->queued_bytes) {
 			stats->reader_pid = pid_vnr(gsk->task);

@@ -8,6 +8,8 @@
  * struct gsk_group - the local members of a group, and their delivery log
  * @node: in gn->groups
  * @members: sockets by gsk_sock.group_node, oldest first; clients included
+ * @live: those of @members that are not gone, by gsk_sock.live_node. Delivery
+ *	walks only these, since a user can keep thousands of refused sockets open
  * @log: delivered records that are still referenced, oldest first
  * @next_pos: log position of the next record; the first is 1
  * @log_cost: flow-control cost of the records in @log and in the unicast lists
@@ -41,6 +43,7 @@
 struct gsk_group {
 	struct rb_node node;
 	struct list_head members;
+	struct list_head live;
 	struct list_head log;
 	u64 next_pos;
 	u64 log_cost;
@@ -94,6 +97,7 @@ void gsk_group_deliver(struct gsk_net *gn, struct gsk_group *grp,
 		       struct gpe_rec *rec);
 void gsk_group_deliver_unicast(struct gsk_net *gn, struct gsk_group *grp,
 			       struct gsk_sock *gsk, struct gpe_rec *rec);
+void gsk_group_evict(struct gsk_sock *gsk, bool revoke);
 void gsk_group_perm_changed(struct gsk_net *gn, struct gsk_group *grp);
 void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 			   u16 reason, int perm_result);

@@ -74,8 +74,6 @@ static inline bool gsk_rec_holds_credit(const struct gsk_sock *gsk,
 {
 	if (rec->type != GPE_REC_MSG || gsk_rec_is_own(gsk, rec))
 		return false;
-	if (gsk_rec_pos(rec) < gsk->rxq.credit_from)
-		return false;
 	if (!gsk->gone)
 		return true;
 

@@ -8,9 +8,7 @@
  * holds a reference to its record.
  *
  * A member that is gone exerts no backpressure: the credit of its unread
- * messages is released in batches, but the socket may still read them. A member
- * without write access (gsk_is_reader()) exerts none either, since otherwise any
- * user could stop a group.
+ * messages is released in batches, but the socket may still read them.
  *
  * A replica is a member that takes part in state transfer (opt.xfer_flags). It gets
  * its state from a donor, or by a bootstrap, in which one replica founds the group's
@@ -48,7 +46,6 @@ void gsk_queue_init(struct gsk_sock *gsk)
 {
 	INIT_LIST_HEAD(&gsk->rxq.unicast);
 	INIT_LIST_HEAD(&gsk->rxq.deferred_node);
-	gsk->rxq.credit_from = U64_MAX;
 	gsk->rxq.rejoins.range = gsk->rxq.rejoin_buf;
 	gsk->rxq.gaps.range = gsk->rxq.gap_buf;
 	gsk->rxq.coalesced.range = &gsk->rxq.coalesced_buf;
@@ -154,8 +151,7 @@ static __always_inline void gsk_queue_count(struct gsk_sock *gsk,
 	}
 
 	rxq->bytes += n * cost;
-	if (rec->type == GPE_REC_MSG && !rec->lossy &&
-	    gsk_rec_pos(rec) >= rxq->credit_from)
+	if (rec->type == GPE_REC_MSG && !rec->lossy)
 		rxq->n_credited += n;
 	if (rec->type == GPE_REC_VIEW)
 		rxq->view_bytes += n * gsk_view_truesize(gsk_rec_view(rec));
@@ -642,11 +638,11 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 	u32 space = U32_MAX;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	list_for_each_entry(other, &gsk->grp->members, group_node) {
+	list_for_each_entry(other, &gsk->grp->live, live_node) {
 		if (other == gsk || !other->rxq.attached)
 			continue;
-		/* Clients and readers exert no backpressure. */
-		if (other->client || gsk_is_reader(other))
+		/* Clients exert no backpressure. */
+		if (other->client)
 			continue;
 
 		if (other->rxq.bytes >= other->rxq.limit)
@@ -801,12 +797,6 @@ void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 		return;
 	}
 
-	/*
-	 * A member without write access has declined on delivery, and the
-	 * credit may be gone.
-	 */
-	if (!gsk_rec_cb(rec)->credit_refs)
-		return;
 	/* Only a faulty node sends a query without credit, or exceeds it. */
 	if (!rec->holds_credit ||
 	    query->declines_cost > 4ULL * gsk_queue_limit_max(gsk))
@@ -829,14 +819,6 @@ void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_wake_declines(gsk);
 }
 
-/* A member without write access cannot reply, so decline a query at once. */
-static void gsk_queue_check_access(struct gsk_sock *gsk, struct gpe_rec *rec)
-{
-	if (unlikely(rec->rpc == GPE_RPC_QUERY) &&
-	    !gpe_may_send(gsk->gn->node, gsk->port))
-		gsk_queue_decline(gsk, rec);
-}
-
 /* Add @rec to the queue's counters; evict the member if they are too high. */
 static __always_inline void gsk_queue_account_add(struct gsk_sock *gsk,
 						  const struct gpe_rec *rec)
@@ -856,9 +838,6 @@ static __always_inline void gsk_queue_account_add(struct gsk_sock *gsk,
 	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
 	    rxq->bytes > 2ULL * gsk_queue_limit_max(gsk))
 		gsk_queue_overrun(gsk);
-	/* No flow control bounds the queue of a reader until it has left. */
-	if (unlikely(gsk->evicting) && gsk_is_reader(gsk))
-		gsk_queue_detach(gsk, gsk->grp->next_pos);
 
 	/* Watch a member whose unread messages could block senders. */
 	if (gsk->grp->slow_timeout && rxq->n_credited && !gsk->closed &&
@@ -1020,7 +999,6 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 
 	if (rec->type == GPE_REC_XFER)
 		gsk_queue_xfer_offered(gsk, gsk_rec_xfer(rec));
-	gsk_queue_check_access(gsk, rec);
 	gsk_queue_add(gsk, rec, defer);
 	return;
 
@@ -1093,7 +1071,6 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, true))
 		return;
 
-	gsk_queue_check_access(gsk, rec);
 	gsk_queue_add_unicast(gsk, rec, defer);
 	return;
 

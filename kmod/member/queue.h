@@ -33,8 +33,6 @@
  * @rejoined: @cursor has passed a rejoin since the event of @view_read
  * @after_gap: @reading is the first message after one of @gaps
  * @end_pos: if detached, the first log position that is not in the queue
- * @credit_from: first log position at which messages withhold credit; U64_MAX for
- *	a reader, which is a member that has never had write access
  * @len: number of queued records
  * @n_credited: queued messages that withhold their senders' credit
  * @bytes: cost of the queued records, except for own messages
@@ -80,7 +78,6 @@ struct gsk_rxq {
 	bool rejoined;
 	bool after_gap;
 	u64 end_pos;
-	u64 credit_from;
 	u32 len;
 	u32 n_credited;
 	u64 bytes;

@@ -15,7 +15,7 @@
  * @refs: sockets that have the record queued, bookmarks (gsk_mark_set()), and
  *	readers copying it
  * @credit_refs: sockets among @refs that withhold the sender's credit: members
- *	that are not gone, except for readers and the sender itself; unsent
+ *	that are not gone, except for the sender itself; unsent
  *	declines; and the delivery in progress
  * @local_port: port of the sender if that is on this node, else 0
  * @cost: bytes in flow control: the payload plus GPE_RECORD_COST

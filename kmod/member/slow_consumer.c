@@ -15,18 +15,15 @@
  * process.
  *
  * A member is idle if it mostly waits for records. It adds 1 to gsk_group.idle
- * if so, and -1 if not; each node announces that sum to the others. A reader is
- * a member without write access. The coordinator is the node that orders all
- * changes of groups. rxq.n_credited counts the unread messages that withhold
+ * if so, and -1 if not; each node announces that sum to the others.
+ * The coordinator is the node that orders all changes of groups.
+ * rxq.n_credited counts the unread messages that withhold
  * flow-control credit from their senders.
  */
 #include "member/group.h"
 #include "member/queue.h"
 #include "member/slow_consumer.h"
 #include "member/sock.h"
-
-/* A donor refuses readers for this many times as long as one has stalled it. */
-#define GSK_READER_BACKOFF 50
 
 /* The timer runs for this many periods after the last read. */
 #define GSK_SLOW_TRAILING_PERIODS 4
@@ -63,28 +60,6 @@ static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
 	       gpe_xfer_status(gsk->gn->node, gsk->local, GPE_XFER_IS_DONATING);
 }
 
-/*
- * Called during and after a transfer from @gsk to a reader, which can keep a donor
- * from reading by not taking the state. If the donor blocks senders, back off from
- * all readers, since a new socket costs nothing. Return true if the transfer must
- * be aborted. Takes gn->lock.
- */
-bool gsk_slow_charge_reader(struct gsk_sock *gsk)
-{
-	u64 limit = msecs_to_jiffies(GSK_READER_STALL_MS);
-	u64 now, stall = 0;
-
-	spin_lock_bh(&gsk->gn->lock);
-	now = get_jiffies_64();
-	if (gsk->local && !gsk->closed && gsk_slow_blocks_senders(gsk)) {
-		stall = min(now - gsk->rxq.last_read, 2 * limit);
-		gsk->slow.readers_from = max(gsk->slow.readers_from,
-					     now + GSK_READER_BACKOFF * stall);
-	}
-	spin_unlock_bh(&gsk->gn->lock);
-	return stall >= limit;
-}
-
 /* Discard the member's queue, so that it needs a new state transfer. */
 static void gsk_slow_discard(struct gsk_sock *gsk)
 {
@@ -107,7 +82,7 @@ void gsk_slow_discard_agreed(struct gsk_net *gn, struct gsk_group *grp)
 	if (!grp->props.resync)
 		return;
 
-	list_for_each_entry(gsk, &grp->members, group_node) {
+	list_for_each_entry(gsk, &grp->live, live_node) {
 		if (!gsk->local || gsk->closed || gsk->xfer.discarding)
 			continue;
 		if (gpe_xfer_status(gn->node, gsk->local,

@@ -4,9 +4,6 @@
 
 #include "core/net.h"
 
-/* How long a donor may block senders while it serves a reader. */
-#define GSK_READER_STALL_MS 100U
-
 /**
  * struct gsk_sock_slow - slow-consumer detection, under gn->lock
  * @timer: if the group has a slow_timeout, runs while messages are unread and
@@ -17,7 +14,6 @@
  * @idle: its part of gsk_group.idle: 1 if it mostly waits, -1 if not, or 0
  * @blocking_since: jiffies when @blocking became true
  * @lagging_since: jiffies when @lagging became true
- * @readers_from: jiffies_64 before which it refuses to send the state to readers
  * @checked: when @timer last expired. This field and the following ones are in
  *	ns of CLOCK_BOOTTIME
  * @last_in_xfer: when @timer last found the member in a state transfer
@@ -32,7 +28,6 @@ struct gsk_sock_slow {
 	s8 idle;
 	unsigned long blocking_since;
 	unsigned long lagging_since;
-	u64 readers_from;
 	u64 checked;
 	u64 last_in_xfer;
 	u64 waiting_since;
@@ -41,7 +36,6 @@ struct gsk_sock_slow {
 
 void gsk_slow_discard_agreed(struct gsk_net *gn, struct gsk_group *grp);
 void gsk_slow_wait_begin(struct gsk_sock *gsk);
-bool gsk_slow_charge_reader(struct gsk_sock *gsk);
 bool gsk_slow_check(struct gsk_sock *gsk);
 
 #endif /* GSK_MEMBER_SLOW_CONSUMER_H */

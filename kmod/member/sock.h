@@ -10,6 +10,7 @@
 #include "member/filter.h"
 #include "member/hold.h"
 #include "member/memcg.h"
+#include "member/principal.h"
 #include "member/query.h"
 #include "member/queue.h"
 #include "member/record.h"
@@ -36,6 +37,7 @@
  *	are constant after bind
  * @hint: group_xfer.hint
  * @props: the group properties that bind requests
+ * @trusted_uid: see gpe_cred.trusted_uid; from GROUP_OWNER
  * @label: the member's label, from GROUP_LABEL
  *
  * Written under the socket lock. The fields that getsockopt() returns are also
@@ -51,6 +53,7 @@ struct gsk_sock_opt {
 	u8 xfer_flags;
 	u8 hint[GROUP_HINT_LEN];
 	struct gpe_props props;
+	u32 trusted_uid;
 	char label[GROUP_LABEL_MAX + 1];
 };
 
@@ -140,19 +143,23 @@ struct gsk_sock_xfer {
 /**
  * struct gsk_sock - an AF_GROUP socket
  * @sk: must be first
- * @gn: the node
+ * @gn: the node, whose namespace is held until close. In a container that is
+ *	not the namespace of @sk
  * @acct: send buffer accounting: bytes sent and not stable yet
  * @index: in gn->open, from socket() to close
  * @rd_lock: serialises readers; taken before gn->lock
  * @bound: set once, with release semantics, under the socket lock. A bound
  *	socket has @grp until it is closed
  * @client: made a client by connect(), and not a member; set before @bound
- * @uid: effective user id of the process that called bind()
- * @gid: effective group id of that process
+ * @who: the container from socket() on, and the process that called bind();
+ *	referenced until the socket is freed
  * @task: the process that last used the socket, referenced. This field and
  *	those up to @orphan_timer are written under gn->lock
  * @grp: the group, from bind until gsk_sock_unlink()
  * @group_node: in @grp->members
+ * @live_node: in @grp->live, until the socket is gone
+ * @grant: gpe_cred.grant, as the engine last got it
+ * @reserved: likewise, gpe_cred.reserved
  * @local: the engine's handle; NULL before bind and after GPE_ACT_GONE
  * @port: identifies the socket within the node
  * @self: the socket's address in the last view that lists it
@@ -162,6 +169,8 @@ struct gsk_sock_xfer {
  * @leaving: shut down or closed
  * @closed: the last descriptor has been closed
  * @evicting: the reason for which the member is being evicted, or 0
+ * @revoked: it is evicted because it has lost its role, so it can neither send nor
+ *	receive while it keeps its place. Also read without the lock
  * @gone: the engine has released the member (GPE_ACT_GONE)
  * @reason: the cause of @gone, see GPE_REASON()
  * @error: negative errno for calls after @gone; 0 after a regular leave
@@ -197,11 +206,13 @@ struct gsk_sock {
 	struct mutex rd_lock;
 	bool bound;
 	bool client;
-	kuid_t uid;
-	kgid_t gid;
+	struct gsk_principal who;
 	struct pid *task;
 	struct gsk_group *grp;
 	struct list_head group_node;
+	struct list_head live_node;
+	u8 grant;
+	bool reserved;
 	struct gpe_local *local;
 	u32 port;
 	struct gpe_addr self;
@@ -211,6 +222,7 @@ struct gsk_sock {
 	bool leaving;
 	bool closed;
 	u8 evicting;
+	bool revoked;
 	bool gone;
 	u16 reason;
 	int error;
@@ -263,12 +275,6 @@ static inline bool gsk_sock_matches(const struct gsk_sock *gsk,
 				    const struct gpe_addr *addr)
 {
 	return addr->port == gsk->port && addr->node == gsk->self.node;
-}
-
-/* Return true if the member has never had write access. Under gn->lock. */
-static inline bool gsk_is_reader(const struct gsk_sock *gsk)
-{
-	return gsk->rxq.credit_from == U64_MAX;
 }
 
 /* Return true if a GROUP_EV_CLIENT_LEFT is unread. Under gn->lock. */

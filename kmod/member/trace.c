@@ -70,7 +70,7 @@ void gpe_trace_backpressure(void *host, u32 sender_node)
 	if (!grp)
 		return;
 
-	list_for_each_entry(gsk, &grp->members, group_node) {
+	list_for_each_entry(gsk, &grp->live, live_node) {
 		if (!gsk->rxq.n_credited)
 			continue;
 		if (!slowest || gsk->rxq.bytes > slowest->rxq.bytes)

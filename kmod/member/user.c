@@ -13,6 +13,9 @@
  * that process could raise the limits. The quota still applies, unless it has
  * CAP_NET_ADMIN in init_user_ns.
  *
+ * All processes of an attached container count as one user, since they can
+ * choose their uids.
+ *
  * A hold keeps a socket accounted to its user. Being in a group is one, and
  * each descriptor of a state transfer is another, since it may outlive the
  * membership.
@@ -37,16 +40,17 @@
  * struct gsk_quota - the usage of one user, in one network namespace or in all
  * @node: in gsk_quotas
  * @refs: sockets and nodes that refer to it
- * @gn: the namespace, or NULL for all; only compared, since it may have exited
+ * @scope: the node, a container, or NULL for all nodes; only compared, since it
+ *	may have been freed
  * @uid: the user
  * @kbytes: memory, in KiB
- * @members: the user's members and clients in @gn; under its lock
- * @groups: groups of @gn whose oldest local socket is the user's; likewise
+ * @members: the user's members and clients on the node; under its lock
+ * @groups: groups of the node whose oldest local socket is the user's; likewise
  */
 struct gsk_quota {
 	struct rb_node node;
 	refcount_t refs;
-	const struct gsk_net *gn;
+	const void *scope;
 	kuid_t uid;
 	atomic_long_t kbytes;
 	u32 members;
@@ -62,22 +66,22 @@ static int gsk_quota_cmp(struct rb_node *a, const struct rb_node *b)
 	const struct gsk_quota *x = rb_entry(a, struct gsk_quota, node);
 	const struct gsk_quota *y = rb_entry(b, struct gsk_quota, node);
 
-	if (x->gn != y->gn)
-		return x->gn < y->gn ? -1 : 1;
+	if (x->scope != y->scope)
+		return x->scope < y->scope ? -1 : 1;
 	if (!uid_eq(x->uid, y->uid))
 		return uid_lt(x->uid, y->uid) ? -1 : 1;
 	return 0;
 }
 
 /* Find or create an entry, and take a reference. May sleep; NULL without memory. */
-static struct gsk_quota *gsk_quota_lookup(const struct gsk_net *gn, kuid_t uid)
+static struct gsk_quota *gsk_quota_lookup(const void *scope, kuid_t uid)
 {
 	struct gsk_quota *quota = kzalloc(sizeof(*quota), GFP_KERNEL_ACCOUNT);
 	struct rb_node *old;
 
 	if (!quota)
 		return NULL;
-	quota->gn = gn;
+	quota->scope = scope;
 	quota->uid = uid;
 	refcount_set(&quota->refs, 1);
 
@@ -154,29 +158,44 @@ static kuid_t gsk_user_uid(const struct gsk_net *gn)
 }
 
 /*
- * Record the caller's quotas and privileges in the locked socket that it binds.
- * They apply for the socket's lifetime, even if a set-user-ID program inherits
- * the descriptor. Return 0 or -ENOMEM.
+ * Set *@quota to the caller's quota in all namespaces, or to NULL for the machine's
+ * administrator. @container is the caller's, or NULL. Return 0 or -ENOMEM.
+ */
+int gsk_quota_get_current(const struct gsk_container *container,
+			  struct gsk_quota **quota)
+{
+	*quota = NULL;
+	if (container)
+		*quota = gsk_quota_lookup(container, INVALID_UID);
+	else if (!ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN))
+		*quota = gsk_quota_get(current_user_ns(), current_euid());
+	else
+		return 0;
+	return *quota ? 0 : -ENOMEM;
+}
+
+/*
+ * Record the caller's quotas in the locked socket that it binds. They apply for
+ * the socket's lifetime, even if a set-user-ID program inherits the descriptor.
+ * Return 0 or -ENOMEM.
  */
 int gsk_user_set(struct gsk_sock *gsk)
 {
-	bool admin = ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN);
+	const struct gsk_container *container = gsk->who.container;
 	struct gsk_sock_usage *usage = &gsk->usage;
+	int err;
 
 	/* An earlier bind may have failed. */
 	gsk_quota_put(usage->user);
 	gsk_quota_put(usage->quota);
 
-	usage->privileged = gsk_user_privileged(gsk->gn);
-	usage->user = gsk_quota_lookup(gsk->gn, gsk_user_uid(gsk->gn));
-	usage->quota = NULL;
-	if (!admin) {
-		usage->quota = gsk_quota_get(current_user_ns(), current_euid());
-		if (!usage->quota)
-			return -ENOMEM;
-	}
+	if (container)
+		usage->user = gsk_quota_lookup(container, GLOBAL_ROOT_UID);
+	else
+		usage->user = gsk_quota_lookup(gsk->gn, gsk_user_uid(gsk->gn));
+	err = gsk_quota_get_current(container, &usage->quota);
 
-	return usage->user ? 0 : -ENOMEM;
+	return usage->user ? err : -ENOMEM;
 }
 
 /* Add @kbytes, which may be negative, to the usage. Return 0 or -EDQUOT. */
@@ -184,7 +203,7 @@ static int gsk_user_count(struct gsk_sock *gsk, int kbytes)
 {
 	struct gsk_quota *user = gsk->usage.user;
 	u64 total = (u64)atomic_long_read(&user->kbytes) + kbytes;
-	bool limited = kbytes > 0 && !gsk->usage.privileged;
+	bool limited = kbytes > 0 && !gsk->who.privileged;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (limited && total > gsk_limit(gsk->gn, GSK_MAX_USER_KBYTES))
@@ -209,7 +228,7 @@ int gsk_user_join(struct gsk_sock *gsk, bool first)
 	struct gsk_quota *user = gsk->usage.user;
 	struct gsk_net *gn = gsk->gn;
 
-	if (!gsk->usage.privileged) {
+	if (!gsk->who.privileged) {
 		if (user->members >= gsk_limit(gn, GSK_MAX_USER_MEMBERS))
 			return -EDQUOT;
 		if (first && user->groups >= gsk_limit(gn, GSK_MAX_USER_GROUPS))
@@ -277,10 +296,4 @@ void gsk_user_leave(struct gsk_sock *gsk)
 			list_next_entry(gsk, group_node)->usage.user->groups++;
 	}
 	gsk_user_release(gsk);
-}
-
-/* Return true if the caller may configure this namespace; not audited. */
-bool gsk_user_privileged(const struct gsk_net *gn)
-{
-	return ns_capable_noaudit(gn->net->user_ns, CAP_NET_ADMIN);
 }

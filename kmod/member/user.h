@@ -12,17 +12,17 @@
  * @holds: one for the membership, and one for each open transfer descriptor,
  *	which pins the socket and its buffers. The socket is accounted while this
  *	is not 0; under gn->lock
- * @privileged: the limits of this namespace are not enforced for the socket
  */
 struct gsk_sock_usage {
 	struct gsk_quota *user;
 	struct gsk_quota *quota;
 	int kbytes;
 	u32 holds;
-	bool privileged;
 };
 
 struct gsk_quota *gsk_quota_get(const struct user_namespace *ns, kuid_t uid);
+int gsk_quota_get_current(const struct gsk_container *container,
+			  struct gsk_quota **quota);
 void gsk_quota_put(struct gsk_quota *quota);
 int gsk_quota_charge(struct gsk_quota *quota, long kbytes);
 int gsk_user_set(struct gsk_sock *gsk);
@@ -31,6 +31,5 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes);
 bool gsk_user_hold(struct gsk_sock *gsk);
 void gsk_user_release(struct gsk_sock *gsk);
 void gsk_user_leave(struct gsk_sock *gsk);
-bool gsk_user_privileged(const struct gsk_net *gn);
 
 #endif /* GSK_MEMBER_USER_H */

@@ -128,7 +128,7 @@ void gsk_wake_group(struct gsk_net *gn, struct gsk_group *grp)
 	struct gsk_sock *gsk;
 
 	lockdep_assert_held(&gn->lock);
-	list_for_each_entry(gsk, &grp->members, group_node) {
+	list_for_each_entry(gsk, &grp->live, live_node) {
 		gsk_wake_declines(gsk);
 		if (gsk->snd.refused)
 			gsk_wake_senders(gsk);
@@ -143,7 +143,7 @@ void gsk_wake_blocked(struct gsk_group *grp)
 {
 	struct gsk_sock *gsk;
 
-	list_for_each_entry(gsk, &grp->members, group_node) {
+	list_for_each_entry(gsk, &grp->live, live_node) {
 		gsk->gn->cost += GSK_COST_ENTRY;
 		if (gsk->snd.n_blocked)
 			gsk_wake_senders(gsk);

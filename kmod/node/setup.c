@@ -20,6 +20,7 @@
 #include <linux/slab.h>
 #include <linux/user_namespace.h>
 #include <linux/utsname.h>
+#include "core/sysctl.h"
 #include "member/filter.h"
 #include "member/user.h"
 #include "node/alloc.h"
@@ -242,8 +243,9 @@ void gsk_node_uncharge(struct gsk_quota *quota, u32 n_extra)
 }
 
 /*
- * Create the node unless it exists. Return 0, -ENOMEM, -EINTR, or -EDQUOT if the
- * owner of the user namespace has reached max_user_kbytes.
+ * Create the node unless it exists. Return 0, -ENOMEM, -EINTR, -EPERM because of
+ * userns_sockets, or -EDQUOT if the owner of the user namespace has reached
+ * max_user_kbytes.
  */
 int gsk_node_start(struct gsk_net *gn)
 {
@@ -253,6 +255,9 @@ int gsk_node_start(struct gsk_net *gn)
 
 	if (gsk_bearers(gn))
 		return 0;
+
+	if (gsk_userns_barred(ns))
+		return -EPERM;
 
 	/* An incarnation must not repeat, nor a challenge be predictable. */
 	if (wait_for_random_bytes())

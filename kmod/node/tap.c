@@ -10,9 +10,9 @@
  */
 #include <linux/module.h>
 #include <linux/sizes.h>
-#include "member/cred.h"
 #include "member/memcg.h"
 #include "member/order.h"
+#include "member/principal.h"
 #include "member/sockaddr.h"
 #include "member/user.h"
 #include "node/tap.h"
@@ -27,8 +27,8 @@
  * struct gsk_tap - a tap; the fields from @node on are under gn->lock
  * @sk: the socket, which holds the namespace
  * @wake: wakes the readers, whose number user space controls, outside gn->lock
- * @cred: the credentials of its creator
- * @privileged: the creator may read all groups, and unicasts
+ * @ref: the node
+ * @who: its creator, who sees unicasts too if privileged; holds the credentials
  * @quota: the creator's, or NULL
  * @charge_sk: charges the creator's memory cgroup; under the socket lock
  * @limit: bytes of the queue, or 0; set under the socket lock while @node is unlinked
@@ -39,8 +39,8 @@
 struct gsk_tap {
 	struct sock sk;
 	struct work_struct wake;
-	const struct cred *cred;
-	bool privileged;
+	struct gsk_node_ref ref;
+	struct gsk_principal who;
 	struct gsk_quota *quota;
 	struct sock *charge_sk;
 	int limit;
@@ -60,14 +60,15 @@ static struct gsk_tap *gsk_tap_sk(struct sock *sk)
 static bool gsk_tap_open(struct gsk_net *gn, struct gsk_tap *tap)
 {
 	struct gpe_group_info info;
+	struct gpe_cred cred;
 
 	tap->grp_id = 0;
 
 	/* A tap may wait for a group that does not exist yet. */
 	if (!gn->node || gpe_group_find(gn->node, tap->name, &info))
-		return true;
+		return !gsk_principal_cred(gn, &tap->who, tap->name, &cred);
 
-	if (tap->privileged || gsk_cred_may_read(tap->cred, &info.props.perm))
+	if (gsk_principal_may_tap(gn, &tap->who, tap->name, &info.props))
 		tap->grp_id = info.grp_id;
 	return tap->grp_id != 0;
 }
@@ -114,7 +115,7 @@ static bool gsk_tap_header(const struct gsk_tap *tap, const struct gpe_rec *rec,
 	}
 
 	hdr->view = (struct group_view_id){ vid.epoch, vid.seq };
-	return readable || tap->privileged;
+	return readable || tap->who.privileged;
 }
 
 /*
@@ -196,19 +197,25 @@ static bool gsk_tap_recheck(struct gsk_net *gn, struct gsk_tap *tap,
 			    const struct gsk_group *grp,
 			    const struct gpe_rec *rec)
 {
-	bool had_view = grp->view_gen;
+	const struct gpe_props *props = &grp->props;
+	struct gpe_group_info info;
 
 	/* Another user may have created a new group under the name. */
 	if (rec->type == GPE_REC_VIEW &&
-	    (container_of(rec, struct gpe_view_rec, rec)->first || !had_view)) {
+	    (container_of(rec, struct gpe_view_rec, rec)->first ||
+	     !grp->view_gen)) {
 		gsk_tap_open(gn, tap);
 		return true;
 	}
 
-	/* A tap cannot be evicted, so a change of the mode applies to it. */
-	if (tap->privileged || !had_view)
-		return true;
-	return gsk_cred_may_read(tap->cred, &grp->props.perm);
+	/*
+	 * A tap cannot be evicted, so the current mode and rules apply to each
+	 * record. Only the last records of a group that has ended use a copy.
+	 */
+	if (!gpe_group_find(gn->node, tap->name, &info) &&
+	    info.grp_id == tap->grp_id)
+		props = &info.props;
+	return gsk_principal_may_tap(gn, &tap->who, tap->name, props);
 }
 
 /* Copy @rec, which is about to be delivered to @grp, to the group's taps. */
@@ -258,7 +265,7 @@ static int gsk_tap_set_limit(struct gsk_tap *tap, int limit)
 static int gsk_tap_link(struct gsk_net *gn, struct gsk_tap *tap,
 			const char *name)
 {
-	u32 max = tap->privileged ? GSK_TAPS_PRIVILEGED_MAX : GSK_TAPS_MAX;
+	u32 max = tap->who.privileged ? GSK_TAPS_PRIVILEGED_MAX : GSK_TAPS_MAX;
 	const struct gsk_tap *other;
 	u32 all = 0, same_user = 0;
 
@@ -270,7 +277,7 @@ static int gsk_tap_link(struct gsk_net *gn, struct gsk_tap *tap,
 	}
 	if (all >= max)
 		return -ENOSPC;
-	if (!tap->privileged && same_user >= GSK_TAPS_USER_MAX)
+	if (!tap->who.privileged && same_user >= GSK_TAPS_USER_MAX)
 		return -ENOSPC;
 
 	strscpy_pad(tap->name, name, sizeof(tap->name));
@@ -286,8 +293,8 @@ static int gsk_tap_bind(struct socket *sock, struct sockaddr_unsized *uaddr,
 {
 	struct sockaddr_group *addr = (struct sockaddr_group *)uaddr;
 	int limit = PAGE_ALIGN(min(READ_ONCE(sock->sk->sk_rcvbuf), SZ_1G));
-	struct gsk_net *gn = gsk_net(sock_net(sock->sk));
 	struct gsk_tap *tap = gsk_tap_sk(sock->sk);
+	struct gsk_net *gn = tap->ref.gn;
 	int err;
 
 	err = gsk_sockaddr_check_kind(addr, len, GROUP_ADDR_NAME);
@@ -312,8 +319,8 @@ unlock:
 
 static int gsk_tap_getname(struct socket *sock, struct sockaddr *addr, int peer)
 {
-	struct gsk_net *gn = gsk_net(sock_net(sock->sk));
 	struct gsk_tap *tap = gsk_tap_sk(sock->sk);
+	struct gsk_net *gn = tap->ref.gn;
 
 	spin_lock_bh(&gn->lock);
 	gsk_sockaddr_fill((struct sockaddr_group *)addr,
@@ -354,7 +361,7 @@ static int gsk_tap_release(struct socket *sock)
 		return 0;
 
 	/* Once the tap is unlinked, nothing adds to its queue or schedules @wake. */
-	gn = gsk_net(sock_net(sock->sk));
+	gn = tap->ref.gn;
 	spin_lock_bh(&gn->lock);
 	list_del(&tap->node);
 	spin_unlock_bh(&gn->lock);
@@ -364,7 +371,8 @@ static int gsk_tap_release(struct socket *sock)
 	gsk_tap_set_limit(tap, 0);
 	sk_free(tap->charge_sk);
 	gsk_quota_put(tap->quota);
-	put_cred(tap->cred);
+	put_cred(tap->who.cred);
+	gsk_node_put(&tap->ref);
 
 	sock_orphan(&tap->sk);
 	sock->sk = NULL;
@@ -396,23 +404,19 @@ static struct proto gsk_tap_proto = {
 	.obj_size = sizeof(struct gsk_tap),
 };
 
-/* Make @sock a tap with the caller's credentials. Return 0 or -ENOMEM. */
-int gsk_tap_create(struct net *net, struct socket *sock, int kern)
+/* Make @sock, which is in @net, the caller's tap on the node @ref. Return 0 or -ENOMEM. */
+int gsk_tap_create(struct net *net, struct socket *sock,
+		   const struct gsk_node_ref *ref, int kern)
 {
-	struct gsk_quota *quota = NULL;
 	struct sock *charge_sk, *sk;
+	struct gsk_quota *quota;
 	struct gsk_tap *tap;
 
 	charge_sk = gsk_memcg_sock_alloc(net, gsk_family);
 	if (!charge_sk)
 		return -ENOMEM;
-
-	/* The machine's administrator has no quota. */
-	if (!ns_capable_noaudit(&init_user_ns, CAP_NET_ADMIN)) {
-		quota = gsk_quota_get(current_user_ns(), current_euid());
-		if (!quota)
-			goto err_free;
-	}
+	if (gsk_quota_get_current(ref->container, &quota))
+		goto err_free;
 
 	sk = sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_tap_proto,
 		      kern);
@@ -424,8 +428,10 @@ int gsk_tap_create(struct net *net, struct socket *sock, int kern)
 	tap = gsk_tap_sk(sk);
 	INIT_LIST_HEAD(&tap->node);
 	INIT_WORK(&tap->wake, gsk_tap_wake);
-	tap->cred = get_current_cred();
-	tap->privileged = gsk_user_privileged(gsk_net(net));
+	tap->ref = *ref;
+	gsk_node_hold(ref);
+	tap->who = gsk_principal_current(ref->gn, ref->container);
+	get_cred(tap->who.cred);
 	tap->quota = quota;
 	tap->charge_sk = charge_sk;
 	return 0;

@@ -13,6 +13,7 @@
 #include <linux/poll.h>
 #include <linux/slab.h>
 #include <linux/termios.h>
+#include "core/sysctl.h"
 #include "member/dgram.h"
 #include "member/memcg.h"
 #include "member/query.h"
@@ -306,6 +307,8 @@ static void gsk_destruct(struct sock *sk)
 
 	gsk_memcg_destruct(gsk);
 	gsk_acct_put(gsk->acct);
+	put_cred(gsk->who.cred);
+	gsk_container_put(gsk->who.container);
 	put_pid(gsk->task);
 	kfree(gsk->filter.ranges.range);
 	gsk_obj_destroyed(GSK_OBJ_SOCK);
@@ -319,11 +322,11 @@ static int gsk_release(struct socket *sock)
 
 	if (!sk)
 		return 0;
-	net = sock_net(sk);
+	net = gsk->gn->net;
 
 	/* If gsk_create() has failed, the index may belong to another socket. */
 	xa_cmpxchg_bh(&gsk->gn->open, gsk->index, sk, NULL, 0);
-	sock_prot_inuse_add(net, &gsk_proto, -1);
+	sock_prot_inuse_add(sock_net(sk), &gsk_proto, -1);
 
 	/* Nobody is to be woken or signalled any more. */
 	gsk_acct_set_sock(gsk->acct, NULL);
@@ -381,6 +384,7 @@ static void gsk_init_fields(struct gsk_sock *gsk)
 	gsk->wake.gen = GSK_GEN_INITIAL;
 
 	INIT_LIST_HEAD(&gsk->group_node);
+	INIT_LIST_HEAD(&gsk->live_node);
 	INIT_LIST_HEAD(&gsk->evict_node);
 	gsk_queue_init(gsk);
 	gsk_hold_init(gsk);
@@ -394,33 +398,18 @@ static void gsk_init_fields(struct gsk_sock *gsk)
 	timer_setup(&gsk->xfer.accept_timer, gsk_xfer_accept_timer, 0);
 }
 
-static int gsk_create(struct net *net, struct socket *sock, int protocol,
-		      int kern)
+/* Make @sock, which is in @net, an unbound socket of the node @ref. */
+static int gsk_sock_create(struct net *net, struct socket *sock,
+			   const struct gsk_node_ref *ref)
 {
 	struct sock *sk, *charge_sk;
 	struct gsk_acct *acct;
 	struct gsk_sock *gsk;
 
-	if (sock->type != SOCK_SEQPACKET && sock->type != SOCK_DGRAM &&
-	    sock->type != SOCK_RAW)
-		return -ESOCKTNOSUPPORT;
-	if (protocol)
-		return -EPROTONOSUPPORT;
-
-	/*
-	 * A node needs random numbers. Wait here instead of in gsk_node_start(),
-	 * since a bind() that is interrupted must have begun its join.
-	 */
-	if (wait_for_random_bytes())
-		return -ERESTARTSYS;
-
-	if (sock->type == SOCK_RAW)
-		return gsk_tap_create(net, sock, kern);
-
 	acct = gsk_acct_new();
 	if (!acct)
 		return -ENOMEM;
-	charge_sk = gsk_memcg_sock_alloc(net, gsk_family);
+	charge_sk = gsk_memcg_sock_alloc(ref->gn->net, gsk_family);
 	if (!charge_sk)
 		goto err_acct;
 
@@ -428,8 +417,11 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	 * Allocate a kernel socket, since a user socket would pin the namespace
 	 * until it is freed, which without a quorum may never happen. Instead,
 	 * the namespace is held until close, and briefly after (join.c).
+	 * The socket of a container must pin its own, since only the exit of the
+	 * node's namespace frees the closed sockets.
 	 */
-	sk = sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_sock_proto, 1);
+	sk = sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_sock_proto,
+		      !ref->container);
 	if (!sk)
 		goto err_charge_sk;
 
@@ -441,7 +433,9 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 
 	/* From here on, gsk_release() undoes everything. */
 	gsk = gsk_sk(sk);
-	gsk->gn = gsk_net(get_net(net));
+	gsk->gn = ref->gn;
+	gsk->who.container = ref->container;
+	gsk_node_hold(ref);
 	gsk->acct = acct;
 	gsk->charge.sk = charge_sk;
 	mutex_init(&gsk->charge.lock);
@@ -465,6 +459,36 @@ err_charge_sk:
 err_acct:
 	gsk_acct_put(acct);
 	return -ENOMEM;
+}
+
+static int gsk_create(struct net *net, struct socket *sock, int protocol,
+		      int kern)
+{
+	struct gsk_node_ref ref;
+	int err;
+
+	if (sock->type != SOCK_SEQPACKET && sock->type != SOCK_DGRAM &&
+	    sock->type != SOCK_RAW)
+		return -ESOCKTNOSUPPORT;
+	if (protocol)
+		return -EPROTONOSUPPORT;
+
+	/*
+	 * A node needs random numbers. Wait here instead of in gsk_node_start(),
+	 * since a bind() that is interrupted must have begun its join.
+	 */
+	if (wait_for_random_bytes())
+		return -ERESTARTSYS;
+
+	ref = gsk_node_get(net);
+	if (!ref.container && gsk_userns_barred(current_user_ns()))
+		err = -EPERM;
+	else if (sock->type == SOCK_RAW)
+		err = gsk_tap_create(net, sock, &ref, kern);
+	else
+		err = gsk_sock_create(net, sock, &ref);
+	gsk_node_put(&ref);
+	return err;
 }
 
 static struct net_proto_family gsk_family_ops = {

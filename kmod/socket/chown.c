@@ -13,7 +13,6 @@
  */
 #include <linux/sched/signal.h>
 #include "member/sockaddr.h"
-#include "member/user.h"
 #include "node/run.h"
 #include "socket/chown.h"
 
@@ -102,6 +101,26 @@ static int gsk_request_submit(struct gsk_sock *gsk, struct gpe_event *ev)
 	return 0;
 }
 
+/* Add the caller's credentials to @ev. Return 0, or -EPERM if a rule excludes it. */
+static int gsk_request_set_cred(struct gsk_sock *gsk, struct gpe_ev_perm *ev)
+{
+	struct gsk_principal who;
+	struct gpe_cred cred;
+	int err;
+
+	who = gsk_principal_current(gsk->gn, gsk->who.container);
+	spin_lock_bh(&gsk->gn->lock);
+	err = gsk_principal_cred(gsk->gn, &who, gsk->grp->name, &cred);
+	spin_unlock_bh(&gsk->gn->lock);
+	if (err || READ_ONCE(gsk->revoked))
+		return -EPERM;
+
+	ev->uid = gsk_principal_uid(&who);
+	ev->cred.privileged = cred.privileged;
+	ev->cred.grant = cred.grant;
+	return 0;
+}
+
 /*
  * Submit the request @ev of a bound socket and, unless @nonblock, wait up to
  * SO_SNDTIMEO for the result. Return 0 or a negative errno, see group(7). The socket
@@ -116,8 +135,9 @@ static int gsk_perm_request(struct gsk_sock *gsk, struct gpe_event *ev,
 	int err;
 
 	ev->perm.handle = &gsk->local;
-	ev->perm.uid = from_kuid(&init_user_ns, current_euid());
-	ev->perm.cred.privileged = gsk_user_privileged(gsk->gn);
+	err = gsk_request_set_cred(gsk, &ev->perm);
+	if (err)
+		return err;
 
 	lock_sock(sk);
 	err = gsk_request_submit(gsk, ev);
@@ -138,6 +158,19 @@ static int gsk_perm_request(struct gsk_sock *gsk, struct gpe_event *ev,
 out:
 	release_sock(sk);
 	return err;
+}
+
+/* Let an unbound socket enter a group of @uid. Return false if it is bound. */
+static bool gsk_trust_owner(struct gsk_sock *gsk, u32 uid)
+{
+	bool unbound;
+
+	lock_sock(&gsk->sk);
+	unbound = !gsk->bound;
+	if (unbound)
+		gsk->opt.trusted_uid = uid;
+	release_sock(&gsk->sk);
+	return unbound;
 }
 
 /* Set the fields of @owner that are not U32_MAX. Return as gsk_perm_request(). */
@@ -169,6 +202,9 @@ int gsk_chown(struct gsk_sock *gsk, const struct group_owner *owner,
 		ev.perm.mask |= GPE_PERM_MODE;
 	}
 
+	if (ev.perm.mask == GPE_PERM_UID &&
+	    gsk_trust_owner(gsk, ev.perm.to.uid))
+		return 0;
 	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
 	if (!ev.perm.mask)
@@ -176,7 +212,7 @@ int gsk_chown(struct gsk_sock *gsk, const struct group_owner *owner,
 
 	/* Of the caller's gids, the coordinator needs to know only the new one. */
 	if (in_egroup_p(KGIDT_INIT(ev.perm.to.gid)))
-		ev.perm.cred.groups[ev.perm.cred.n_groups++] = ev.perm.to.gid;
+		ev.perm.cred.ids[ev.perm.cred.n_ids++] = ev.perm.to.gid;
 	return gsk_perm_request(gsk, &ev, nonblock);
 }
 

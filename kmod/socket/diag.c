@@ -10,29 +10,31 @@
 #include "member/cred.h"
 #include "member/extensible.h"
 #include "member/sockaddr.h"
-#include "member/user.h"
 #include "socket/diag.h"
 #include "socket/sockopt.h"
 
 /* Return true if the caller may learn the address and status of a bound socket. */
-static bool gsk_diag_may_inspect(struct gsk_sock *gsk)
+static bool gsk_diag_may_inspect(const struct gsk_node_ref *ref,
+				 struct gsk_sock *gsk)
 {
 	struct gpe_group_info info;
 
-	if (uid_eq(sk_uid(&gsk->sk), current_euid()))
+	if (gsk->who.container == ref->container &&
+	    uid_eq(sk_uid(&gsk->sk), current_euid()))
 		return true;
-	if (gsk_user_privileged(gsk->gn))
+	if (gsk_principal_current(ref->gn, ref->container).privileged)
 		return true;
-	return gsk_user_find_group(gsk->gn, gsk->grp->name, &info) == 0;
+	return gsk_user_find_group(ref, gsk->grp->name, &info) == 0;
 }
 
 /* Fill @addr, and return true, if the socket is bound and the caller may know more. */
-static bool gsk_diag_addr(struct gsk_sock *gsk, struct sockaddr_group *addr)
+static bool gsk_diag_addr(const struct gsk_node_ref *ref, struct gsk_sock *gsk,
+			  struct sockaddr_group *addr)
 {
 	struct gpe_addr self = gsk->self;
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk_is_bound(gsk) || !gsk->grp || !gsk_diag_may_inspect(gsk))
+	if (!gsk_is_bound(gsk) || !gsk->grp || !gsk_diag_may_inspect(ref, gsk))
 		return false;
 
 	/* The socket has a port even before a view lists it. */
@@ -42,7 +44,7 @@ static bool gsk_diag_addr(struct gsk_sock *gsk, struct sockaddr_group *addr)
 }
 
 static int gsk_diag_fill(struct sk_buff *skb, struct netlink_callback *cb,
-			 struct gsk_sock *gsk)
+			 const struct gsk_node_ref *ref, struct gsk_sock *gsk)
 {
 	const struct group_diag_req *req = nlmsg_data(cb->nlh);
 	struct group_status status = {};
@@ -52,8 +54,12 @@ static int gsk_diag_fill(struct sk_buff *skb, struct netlink_callback *cb,
 	struct nlmsghdr *nlh;
 	bool details;
 
+	/* The host sees all sockets of its node, and a container only its own. */
+	if (ref->container && ref->container != gsk->who.container)
+		return 0;
+
 	spin_lock_bh(&gsk->gn->lock);
-	details = gsk_diag_addr(gsk, &addr);
+	details = gsk_diag_addr(ref, gsk, &addr);
 	if (gsk_is_bound(gsk))
 		status = gsk_get_status(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
@@ -97,7 +103,8 @@ err_cancel:
 
 static int gsk_diag_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
-	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
+	struct gsk_node_ref ref = gsk_node_get(sock_net(skb->sk));
+	struct gsk_net *gn = ref.gn;
 	const struct cred *old = gsk_user_as_opener(cb->skb);
 	unsigned long index = cb->args[0];
 	struct gsk_sock *gsk;
@@ -112,7 +119,7 @@ static int gsk_diag_dump(struct sk_buff *skb, struct netlink_callback *cb)
 		if (!gsk)
 			break;
 
-		err = gsk_diag_fill(skb, cb, gsk);
+		err = gsk_diag_fill(skb, cb, &ref, gsk);
 		sock_put(&gsk->sk);
 
 		/* A socket that did not fit begins the next part of the dump. */
@@ -123,6 +130,7 @@ static int gsk_diag_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	}
 
 	revert_creds(old);
+	gsk_node_put(&ref);
 	return skb->len ?: err;
 }
 

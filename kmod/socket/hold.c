@@ -58,7 +58,8 @@ static int gsk_hold_set_unbound(struct gsk_sock *gsk,
 	if (opt->flags & GROUP_HOLD_FORCE) {
 		if (opt->flags != GROUP_HOLD_FORCE || opt->count)
 			return -EINVAL;
-		if (!ns_capable(gsk->gn->net->user_ns, CAP_NET_ADMIN))
+		if (gsk->who.container ||
+		    !ns_capable(gsk->gn->net->user_ns, CAP_NET_ADMIN))
 			return -EPERM;
 	} else if (opt->flags) {
 		return -ENOTCONN;

@@ -25,6 +25,7 @@
 #include "member/task.h"
 #include "member/user.h"
 #include "member/wake.h"
+#include "node/access.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "socket/hold.h"
@@ -40,6 +41,7 @@ static struct gsk_group *gsk_group_new(const char *name)
 		return NULL;
 
 	INIT_LIST_HEAD(&grp->members);
+	INIT_LIST_HEAD(&grp->live);
 	INIT_LIST_HEAD(&grp->log);
 	INIT_LIST_HEAD(&grp->changed_node);
 	INIT_LIST_HEAD(&grp->charge_node);
@@ -56,17 +58,24 @@ static int gsk_group_cmp(struct rb_node *a, const struct rb_node *b)
 
 /*
  * Add the socket to the group named like @new_grp, and charge its user. Return 0,
- * -ENOSPC or -EDQUOT. From here on the socket can be looked up by port; lookups
+ * -ESTALE, -ENOSPC or -EDQUOT. From here on the socket can be looked up by port; lookups
  * and removal both hold gn->lock.
  */
-static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp)
+static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
+			   enum gpe_share share)
 {
 	struct gsk_net *gn = gsk->gn;
 	struct gsk_group *grp;
 	struct rb_node *old;
 
 	lockdep_assert_held(&gn->lock);
-	if (gn->n_members >= gsk_limit(gn, GSK_MAX_MEMBERS)) {
+
+	/* The namespace was attached to another node after socket(). */
+	if (READ_ONCE(gn->attachment))
+		return -ESTALE;
+
+	if (gn->n_members >=
+	    gpe_share_of(gsk_limit(gn, GSK_MAX_MEMBERS), share)) {
 		gsk_inc_stat(gn, GPE_CNT_LIMIT_MEMBERS);
 		return -ENOSPC;
 	}
@@ -88,6 +97,7 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp)
 	if (gsk->hold.opt.count)
 		grp->has_holds = true;
 	list_add_tail(&gsk->group_node, &grp->members);
+	list_add_tail(&gsk->live_node, &grp->live);
 	/* The entry is reserved, so this does not allocate. */
 	xa_store(&gn->socks, gsk->port, gsk, GFP_ATOMIC);
 
@@ -101,10 +111,13 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp)
 
 /*
  * Account the socket to the caller, and add it to the local group @name. Return
- * 0, -ENOMEM, -ENOSPC or -EDQUOT.
+ * 0, -ENOMEM, or as gsk_member_link().
  */
-static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
+static int gsk_member_admit(struct gsk_sock *gsk, const char *name,
+			    const struct gpe_cred *cred)
 {
+	enum gpe_share share =
+		gpe_cred_share(gsk_principal_uid(&gsk->who), cred);
 	struct gsk_group *new_grp;
 	int err;
 
@@ -118,7 +131,7 @@ static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 		return -ENOMEM;
 
 	spin_lock_bh(&gsk->gn->lock);
-	err = gsk_member_link(gsk, new_grp);
+	err = gsk_member_link(gsk, new_grp, share);
 	spin_unlock_bh(&gsk->gn->lock);
 
 	if (gsk->grp != new_grp)
@@ -126,7 +139,8 @@ static int gsk_member_admit(struct gsk_sock *gsk, const char *name)
 	return err;
 }
 
-static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
+static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name,
+				  const struct gpe_cred *cred)
 {
 	struct gpe_event ev = { .type = GPE_EV_JOIN };
 
@@ -134,6 +148,7 @@ static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name)
 	ev.join.cookie = gsk;
 	ev.join.name = name;
 	ev.join.props = gsk->opt.props;
+	ev.join.cred = *cred;
 	ev.join.client = gsk->client;
 	ev.join.xfer_flags = gsk->opt.xfer_flags;
 	memcpy(ev.join.hint, gsk->opt.hint, sizeof(ev.join.hint));
@@ -182,14 +197,19 @@ static int gsk_port_new(struct gsk_net *gn, struct gsk_sock *gsk)
 
 /*
  * Make a locked, unbound socket a member of the group @name, or a client if
- * @gsk->client. Return 0, or -ENOMEM, -ENOSPC, -EDQUOT, -ENOKEY or -ESHUTDOWN
- * with nothing changed.
+ * @gsk->client. Return 0, or an error of bind() in group(7) with nothing
+ * changed.
  */
 int gsk_member_join(struct gsk_sock *gsk, const char *name)
 {
 	u32 limit = gsk_sock_rcvbuf_limit(gsk);
 	struct gsk_net *gn = gsk->gn;
+	struct gpe_cred cred;
 	int err;
+
+	err = gsk_cred_set(gsk, name, &cred);
+	if (err)
+		return err;
 
 	gsk_task_update(gsk);
 	if (gsk_filter_attached(gsk) && !gsk->filter.ranges.range)
@@ -214,7 +234,7 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 	if (err)
 		goto err_uncharge;
 
-	err = gsk_member_admit(gsk, name);
+	err = gsk_member_admit(gsk, name, &cred);
 	if (err) {
 		xa_erase_bh(&gn->socks, gsk->port);
 		goto err_uncharge;
@@ -224,9 +244,10 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 	if (err)
 		goto err_unlink;
 
-	err = gsk_member_submit_join(gsk, name);
+	err = gsk_member_submit_join(gsk, name, &cred);
 	if (err)
 		goto err_unlink;
+	gsk_access_check(gsk);
 
 	/* Pairs with smp_load_acquire() in gsk_is_bound(). */
 	smp_store_release(&gsk->bound, true);

@@ -569,9 +569,11 @@ static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
 			.position = info.position,
 			.lamport = info.lamport,
 			.order = gsk_level_to_order(info.level),
-			.flags = gsk->rxq.after_gap ? GROUP_MSG_GAP : 0,
+			.flags = gsk_cred_msg_flags(gsk, &info),
 		};
 
+		if (gsk->rxq.after_gap)
+			out.flags |= GROUP_MSG_GAP;
 		put_cmsg(msg, gsk_sol_group, GROUP_CMSG_INFO, sizeof(out),
 			 &out);
 	}

@@ -251,6 +251,8 @@ static int gsk_send_error(struct gsk_sock *gsk)
 {
 	int err = -EPIPE;
 
+	if (unlikely(READ_ONCE(gsk->revoked)))
+		return -EACCES;
 	if (likely(!READ_ONCE(gsk->gone) && !READ_ONCE(gsk->leaving)))
 		return 0;
 

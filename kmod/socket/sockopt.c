@@ -79,7 +79,7 @@ static bool gsk_props_in_range(const struct group_props *p)
 	       p->msg_max <= GROUP_MSG_MAX && !(p->mode & ~GPE_MODES) &&
 	       p->slow_ms <= S32_MAX && p->slow_policy <= GROUP_SLOW_RESYNC &&
 	       p->max_recipients <= GROUP_RECIPIENTS_MAX &&
-	       !(p->flags & ~GROUP_SECURE);
+	       !(p->flags & ~(GROUP_SECURE | GROUP_READERS));
 }
 
 /* Set the orders in @props for a datagram group, which has only best-effort messages. */
@@ -131,6 +131,7 @@ static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
 		.slow_ms = p->slow_ms,
 		.resync = p->slow_policy == GROUP_SLOW_RESYNC,
 		.secure = p->flags & GROUP_SECURE,
+		.readers = p->flags & GROUP_READERS,
 		.state_bytes = p->state_bytes,
 		.max_recipients = p->max_recipients,
 		.perm.mode = p->mode,
@@ -420,8 +421,14 @@ static struct group_props gsk_get_props(const struct gpe_props *props)
 					       GROUP_SLOW_EVICT,
 		.state_bytes = props->state_bytes,
 		.max_recipients = props->max_recipients,
-		.flags = props->secure ? GROUP_SECURE : 0,
 	};
+
+	if (props->secure)
+		out.flags |= GROUP_SECURE;
+	if (props->readers)
+		out.flags |= GROUP_READERS;
+	if (props->perm.managed)
+		out.flags |= GROUP_MANAGED;
 
 	/* A request for neither an order nor a set of orders reads as it was set. */
 	if (props->order || props->orders)
@@ -576,6 +583,7 @@ static int gsk_fill_identity(const struct gpe_view *view,
 		return -EHOSTUNREACH;
 
 	id->pid = m->ident->pid;
+	id->role = m->ident->role;
 	id->uid = from_kuid_munged(ns, KUIDT_INIT(m->ident->uid));
 	id->gid = from_kgid_munged(ns, KGIDT_INIT(m->ident->gid));
 	id->hold_count = m->ident->hold.count;

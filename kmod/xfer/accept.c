@@ -7,7 +7,7 @@
  * A state transfer copies the application's state from one member, the donor,
  * to another, the recipient, as of a view (vid). Each of the two reads an event
  * that offers the transfer, and calls accept() to get a descriptor for it
- * (fd.c). A reader is a member without write access. The cursor is the next
+ * (fd.c). The cursor is the next
  * record of the group's delivery log that the socket will read.
  */
 #include <linux/slab.h>
@@ -21,7 +21,6 @@ static_assert(GROUP_RECIPIENTS_MAX == GPE_RECIPIENTS_MAX);
 struct gsk_xfer {
 	struct list_head list;
 	struct gpe_chan_id id;
-	bool to_reader;
 };
 
 /* Remove the oldest pending transfer and return it, or NULL. The caller frees it. */
@@ -53,7 +52,6 @@ int gsk_xfer_read(struct gsk_sock *gsk, const struct gpe_xfer_rec *rec)
 
 	spin_lock_bh(&gsk->gn->lock);
 	xfer->id = gpe_chan_id_of(rec, gsk_sock_matches(gsk, &rec->donor));
-	xfer->to_reader = xfer->id.donor && rec->reader;
 
 	/*
 	 * Make room by dropping the oldest transfers. A recipient drops all, since
@@ -90,7 +88,7 @@ int gsk_xfer_accept(gsk_accept_args(sock, newsock))
 		gsk->xfer.rx_state = GSK_XFER_RX_ACTIVE;
 	spin_unlock_bh(&gsk->gn->lock);
 
-	err = gsk_xfer_fd_open(gsk, &xfer->id, xfer->to_reader, newsock);
+	err = gsk_xfer_fd_open(gsk, &xfer->id, newsock);
 	kfree(xfer);
 	return err;
 }

@@ -7,8 +7,7 @@
  *
  * The donor is the member that sends the application's state, as of the view
  * id.vid, and the recipient gets it. The channel carries it in chunks, under
- * flow control of its own that counts blocks. A reader is a member without
- * write access; it is not trusted to keep a donor busy.
+ * flow control of its own that counts blocks.
  */
 #include <linux/module.h>
 #include <linux/security.h>
@@ -28,7 +27,7 @@
 /**
  * struct gsk_xfer_sock - the socket of a transfer
  * @sk: must be first. Holds the namespace; sk_timer is the idle timer
- * @gsk: the member's socket, referenced; it may be closed first
+ * @gsk: the member's socket, referenced with its node; it may be closed first
  * @id: the engine's end
  * @wake: pending wake-ups; the engine's cookie
  * @lock: protects the following fields, and is held while a chunk is copied.
@@ -39,7 +38,6 @@
  * @bytes: bytes of the state that were read or written
  * @charge: bytes charged to the cgroup and user of @gsk
  * @idle: ms of consecutive ticks at which the program could have read or written
- * @to_reader: a donor's end, and the recipient lacks write access
  * @active: the timer runs, and gsk_sock.xfer.n_active counts this socket. The
  *	timer clears it; others stop the timer first
  * @held: see gsk_user_hold()
@@ -60,7 +58,6 @@ struct gsk_xfer_sock {
 	u64 bytes;
 	u32 charge;
 	u32 idle;
-	bool to_reader;
 	bool active;
 	bool held;
 	bool eof;
@@ -117,6 +114,9 @@ static int gsk_xfer_op(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 {
 	struct gpe_event ev = { .type = GPE_EV_CHAN };
 
+	if (READ_ONCE(gsk->revoked) && op != GPE_CHAN_CLOSE)
+		return -ECONNRESET;
+
 	ev.chan = (struct gpe_ev_chan){ .id = *id, .op = op, .len = len };
 	if (ptr)
 		ev.chan.ptr = *ptr;
@@ -165,8 +165,6 @@ static u32 gsk_xfer_timer_arm(struct gsk_xfer_sock *xsk)
 	u32 limit = gsk_limit(xsk->gsk->gn, GSK_MAX_STATE_IDLE_MS);
 	u32 ms = limit / GSK_XFER_TICKS + 1;
 
-	if (xsk->to_reader)
-		ms = min(ms, GSK_READER_STALL_MS);
 	sk_reset_timer(&xsk->sk, &xsk->sk.sk_timer,
 		       jiffies + msecs_to_jiffies(ms) + 1);
 	return ms;
@@ -201,23 +199,15 @@ static void gsk_xfer_abort_stalled(struct gsk_xfer_sock *xsk)
 	xsk->sk.sk_state_change(&xsk->sk);
 }
 
-/*
- * Abort the transfer if this program stalls it, or if it stalls the group for a
- * reader. The peer's node times the peer.
- */
+/* Abort the transfer if this program stalls it. The peer's node times the peer. */
 static void gsk_xfer_timer(struct timer_list *t)
 {
 	struct gsk_xfer_sock *xsk = timer_container_of(xsk, t, sk.sk_timer);
 	bool ready = gsk_xfer_avail(xsk);
 	u32 idle = READ_ONCE(xsk->idle);
 	struct gsk_sock *gsk = xsk->gsk;
-	bool stalled;
 
-	stalled = ready && idle > gsk_limit(gsk->gn, GSK_MAX_STATE_IDLE_MS);
-	if (!stalled && xsk->to_reader)
-		stalled = gsk_slow_charge_reader(gsk);
-
-	if (stalled) {
+	if (ready && idle > gsk_limit(gsk->gn, GSK_MAX_STATE_IDLE_MS)) {
 		gsk_xfer_abort_stalled(xsk);
 	} else {
 		/* Waiting for the peer does not count as idle time. */
@@ -252,8 +242,6 @@ static int gsk_xfer_close(struct gsk_xfer_sock *xsk, bool confirm)
 
 	xsk->closed = true;
 	gsk_xfer_timer_stop(xsk);
-	if (xsk->to_reader)
-		gsk_slow_charge_reader(gsk);
 
 	confirmed = gsk_xfer_end(gsk, &xsk->id, confirm);
 	WRITE_ONCE(xsk->confirmed, confirmed);
@@ -302,7 +290,6 @@ static int gsk_xfer_get_chunk(struct gsk_xfer_sock *xsk)
 {
 	struct gsk_sock *gsk = xsk->gsk;
 	void *chunk = NULL;
-	bool trusted;
 	int ret;
 
 	ret = gsk_xfer_op(gsk, &xsk->id, GPE_CHAN_READ, &chunk, 0);
@@ -315,15 +302,8 @@ static int gsk_xfer_get_chunk(struct gsk_xfer_sock *xsk)
 
 	xsk->eof = true;
 
-	/*
-	 * Installing the state may take any time. But a member that may only
-	 * read must not be able to occupy a donor forever.
-	 */
-	spin_lock_bh(&gsk->gn->lock);
-	trusted = gpe_may_send(gsk->gn->node, xsk->id.port);
-	spin_unlock_bh(&gsk->gn->lock);
-	if (trusted)
-		gsk_xfer_timer_stop(xsk);
+	/* Installing the state may take any time. */
+	gsk_xfer_timer_stop(xsk);
 	return 0;
 }
 
@@ -474,6 +454,7 @@ static int gsk_xfer_getname(struct socket *sock, struct sockaddr *uaddr,
 static int gsk_xfer_release(struct socket *sock)
 {
 	struct gsk_xfer_sock *xsk;
+	struct net *node_net;
 
 	/* accept() on a transfer fails, and releases a socket with these calls. */
 	if (!sock->sk)
@@ -489,7 +470,9 @@ static int gsk_xfer_release(struct socket *sock)
 	if (xsk->held)
 		gsk_user_release(xsk->gsk);
 	spin_unlock_bh(&xsk->gsk->gn->lock);
+	node_net = xsk->gsk->gn->net;
 	sock_put(&xsk->gsk->sk);
+	put_net(node_net);
 
 	sock_orphan(&xsk->sk);
 	sock->sk = NULL;
@@ -527,10 +510,10 @@ static struct proto gsk_xfer_proto = {
  * at the latest when the caller releases @sock.
  */
 int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
-		     bool to_reader, struct socket *sock)
+		     struct socket *sock)
 {
-	struct sock *sk = sk_alloc(gsk->gn->net, gsk_family, GFP_KERNEL_ACCOUNT,
-				   &gsk_xfer_proto, 0);
+	struct sock *sk = sk_alloc(sock_net(&gsk->sk), gsk_family,
+				   GFP_KERNEL_ACCOUNT, &gsk_xfer_proto, 0);
 	struct gsk_xfer_sock *xsk;
 	void *cookie;
 	int err;
@@ -548,23 +531,19 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	security_sk_clone(&gsk->sk, sk);
 	timer_setup(&sk->sk_timer, gsk_xfer_timer, 0);
 
+	get_net(gsk->gn->net);
 	sock_hold(&gsk->sk);
 	xsk = gsk_xfer_sk(sk);
 	xsk->gsk = gsk;
 	xsk->id = *id;
-	xsk->to_reader = to_reader;
 	xsk->wake.sk = sk;
 	mutex_init(&xsk->lock);
 	memcpy(xsk->name, gsk->grp->name, sizeof(xsk->name));
 	trace_group_transfer(gsk->gn, xsk->name, id, 0, "accepted");
 
-	/*
-	 * Fail if the member has left, or if it refuses readers for now because
-	 * one has stalled it; see gsk_slow_charge_reader().
-	 */
+	/* Fail if the member has left. */
 	spin_lock_bh(&gsk->gn->lock);
-	if (!to_reader || !time_is_after_jiffies64(gsk->slow.readers_from))
-		xsk->held = gsk_user_hold(gsk);
+	xsk->held = gsk_user_hold(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!xsk->held)
 		return -ECONNABORTED;

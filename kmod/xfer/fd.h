@@ -7,6 +7,6 @@
 bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid,
 		     bool installed);
 int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
-		     bool to_reader, struct socket *sock);
+		     struct socket *sock);
 
 #endif /* GSK_XFER_FD_H */

@@ -746,6 +746,65 @@ int gsock_key_del(struct gsock_ctx *ctx, uint32_t id, int force);
  */
 int gsock_key_list(struct gsock_ctx *ctx, struct gsock_rec **nodes);
 
+/* ---- Access rules and containers ---- */
+
+struct gsock_grants;
+
+/* Allocate an empty list of grants. Free it with gsock_grants_free(). */
+int gsock_grants_new(struct gsock_grants **grants);
+/* Free a list of grants. grants may be NULL. */
+void gsock_grants_free(struct gsock_grants *grants);
+/*
+ * Add a role for a user to the grants of a rule: GSOCK_ROLE_READER,
+ * GSOCK_ROLE_CLIENT or GSOCK_ROLE_OWNER. -E2BIG: the list is full.
+ */
+int gsock_grants_add_user(struct gsock_grants *grants, int role, uint32_t uid);
+/* Like gsock_grants_add_user(), for a user group. */
+int gsock_grants_add_group(struct gsock_grants *grants, int role, uint32_t gid);
+/* Add a role for a name or prefix to the grants of a container. */
+int gsock_grants_add_name(struct gsock_grants *grants, int role,
+			  const char *name);
+/*
+ * Reserve a name, or a prefix that is followed by an asterisk, or replace its rule.
+ * grants is NULL if only root has a role. A program passes its own name as source,
+ * so that a reload of the configuration keeps the rule; the administrator's rules
+ * have NULL. -ENOSPC: the node has 1024 rules. -E2BIG: more than 32 grants.
+ */
+int gsock_rule_set(struct gsock_ctx *ctx, const char *name, const char *source,
+		   const struct gsock_grants *grants);
+/* Delete a rule. -ENOENT: no such rule. */
+int gsock_rule_del(struct gsock_ctx *ctx, const char *name, const char *source);
+/*
+ * Set rules to a list of GSOCK_A_RULE_* records, sorted by name and source. Their
+ * grants are nested GSOCK_A_GRANT_* records.
+ */
+int gsock_rule_list(struct gsock_ctx *ctx, struct gsock_rec **rules);
+/*
+ * Let a network namespace use this node, or replace its grants. -EEXIST: the name
+ * or the namespace has another attachment. -EBUSY: the namespace uses its own node.
+ */
+int gsock_container_attach(struct gsock_ctx *ctx, const char *name,
+			   int netns_fd, const struct gsock_grants *grants);
+/* Detach a container, and evict its sockets. -ENOENT: no such container. */
+int gsock_container_detach(struct gsock_ctx *ctx, const char *name);
+/* Like gsock_rule_list(), for GSOCK_A_CONTAINER_* records. */
+int gsock_container_list(struct gsock_ctx *ctx, struct gsock_rec **containers);
+/*
+ * Ask the cluster to change those attributes of a group that are not UINT32_MAX.
+ * The request may be lost, so repeat it until gsock_group_get() shows the result.
+ * -ENOENT: no such group. -EAGAIN: the request cannot be sent now.
+ */
+int gsock_group_set(struct gsock_ctx *ctx, const char *name, uint32_t uid,
+		    uint32_t gid, uint32_t mode);
+/* Like gsock_group_set(), but evict all sockets, so that the group ends. */
+int gsock_group_take(struct gsock_ctx *ctx, const char *name);
+/*
+ * Like gsock_group_set(), but evict a member or client. -EHOSTUNREACH: the group
+ * does not have it.
+ */
+int gsock_member_evict(struct gsock_ctx *ctx, const char *group,
+		       const struct group_member *member);
+
 /* ---- Notifications ---- */
 
 struct gsock_mon;

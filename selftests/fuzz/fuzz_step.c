@@ -42,7 +42,11 @@ static void op_join(struct fuzz_host *h, const u8 *arg)
 			(arg[5] & (GPE_XFER_FORCE | GPE_XFER_EXISTING));
 	join->hint[0] = arg[5] % 4;
 	join->props.perm.mode = GPE_MODES & ~(arg[4] >= 0xe0 ? arg[4] : 0);
-	join->cred.n_groups = arg[4] % 3;
+	join->cred.n_ids = arg[4] % 3;
+	if (arg[4] >= 0xf0) {
+		join->cred.grant = GPE_ROLE_READER + arg[4] % GPE_ROLE_OWNER;
+		join->cred.reserved = true;
+	}
 	if (arg[3] >= 0xc0) {
 		join->props.order = arg[3] % (GPE_LOSSY + 1);
 		join->props.max_recipients = arg[3] % 2;
@@ -176,7 +180,6 @@ static void op_perm(struct fuzz_host *h, struct sock *s, const u8 *arg)
 	struct gpe_addr victims[3];
 
 	gpe_perm_result(s->local);
-	gpe_may_send(h->engine, s->port);
 	ev.perm.handle = &s->local;
 	ev.perm.mask = arg[1] & (GPE_PERM_ALL | GPE_PERM_EVICT);
 	receivers(h, s, arg[3], victims);
@@ -184,7 +187,7 @@ static void op_perm(struct fuzz_host *h, struct sock *s, const u8 *arg)
 	ev.perm.to.uid = arg[2] % 2;
 	ev.perm.to.gid = arg[2] / 2 % 2;
 	ev.perm.to.mode = GPE_MODES & ~arg[3];
-	ev.perm.cred.n_groups = arg[3] % 2;
+	ev.perm.cred.n_ids = arg[3] % 2;
 	ev.perm.cred.privileged = arg[2] & 4;
 	fuzz_event(h, &ev);
 }

@@ -158,8 +158,6 @@ static struct gpe_props some_props(struct forger *f)
 static u16 some_reason(struct forger *f, u8 op, u32 i)
 {
 	static const u16 kinds[] = { GPE_XFER_FROM_DONOR,
-				     GPE_XFER_REASON(GPE_XFER_FROM_DONOR,
-						     GPE_TRANSFER_READER),
 				     GPE_XFER_WAIT, GPE_XFER_CONFLICT };
 	static const u16 leaves[] = { GPE_REASON_LEAVE, GPE_REASON_OVERRUN,
 				      GPE_REASON_EVICTED };
@@ -175,7 +173,7 @@ static u16 some_reason(struct forger *f, u8 op, u32 i)
 	case GPE_OP_XFER_END:
 		return draw(f, GPE_XFER_END_DISCARD + 1);
 	case GPE_OP_PERM:
-		return GPE_PERM_REASON(1 + draw(f, GPE_PERM_EVICT), draw(f, 3));
+		return GPE_PERM_REASON(1 + draw(f, GPE_PERM_MANAGE), draw(f, 3));
 	default:
 		return one_in(f, 4) ? GPE_REASON_MERGED : 0;
 	}
@@ -269,7 +267,7 @@ static u8 forge_request(struct forger *f, u64 seq, u8 *p)
 	if (req.op == GPE_OP_XFER) {
 		const struct gpe_group *grp = some_group(f);
 
-		req.reason = draw(f, 2 * GPE_REQ_READER);
+		req.reason = draw(f, 2 * GPE_REQ_UPDATE);
 		req.grp_id = grp->grp_id;
 		req.version = some_version(f, grp);
 		return gpe_request_encode(&req, p);

@@ -50,7 +50,7 @@ check 'socket show: another user sees the socket without its process' as_nobody
 # With its peer cut off, a node cannot have a message acknowledged.
 unacknowledged() {
 	mkfifo /tmp/lines
-	ip netns exec n2 gsockctl cat -k jobs <>/tmp/lines >/dev/null 2>&1 &
+	ip netns exec n2 gsockctl cat -k -m 644 jobs <>/tmp/lines >/dev/null 2>&1 &
 	pid[cat]=$!
 	set_detect_time 1 20000 && set_detect_time 2 20000 &&
 		wait_for 10 in_node 1 grep -qx 2 $class/jobs/members || return

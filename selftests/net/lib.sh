@@ -123,6 +123,9 @@ ctl() { in_node "$1" gsockctl "${@:2}"; }
 # prints PATTERN N ARGUMENT...: succeed if gsockctl on node N prints a matching line.
 prints() { shows "$1" in_node "$2" gsockctl "${@:3}"; }
 
+# group_has N GROUP COUNT: succeed if node N knows COUNT members of GROUP.
+group_has() { [[ $(ctl "$1" -j group show "$2") =~ \"members\":\ *$3, ]]; }
+
 # epoch N: print the number of the current epoch of node N.
 epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
 

@@ -147,7 +147,7 @@ stall() {
 idle() {
 	start "$1" 1 "${@:2}" gsockctl cat -k "$1"
 	shows node 1 "gsock_group_members{group=\"$1\"} == 1" && kill -STOP "${pid[$1]}" &&
-		echo unread | on 1 gsockctl cat "$1" &&
+		echo unread | on 1 gsockctl cat --owner 1000 "$1" &&
 		shows node 1 "gsock_group_consumer_idle_seconds{group=\"$1\"} > 1"
 }
 decoy() {

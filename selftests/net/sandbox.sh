@@ -113,6 +113,7 @@ create_root() {
 	mkdir -m 1777 $root/tmp $root/dev/shm
 	ln -s ../run $root/var/run
 	printf '%s\n' root:x:0:0:root:/root:/bin/sh nobody:x:65534:65534:nobody:/:/bin/sh \
+		gsock:x:999:999::/:/bin/false \
 		>$root/etc/passwd
 	echo root:x:0: >$root/etc/group
 	# lib.sh and lib/confined.h look for this file.

@@ -43,7 +43,7 @@ node_view_change() {
 	grep -q ready /tmp/nodes1 && grep -q ready /tmp/nodes2 &&
 		link_cut 2 && wait_for 60 view_is 1 1 && link_heal 2 &&
 		wait_for 60 all_in_view 2 1 2 &&
-		wait_for 60 in_node 2 grep -qx 8 "/sys/class/group/stall$(($1 / 8))/members"
+		wait_for 60 group_has 2 "stall$(($1 / 8))" 8
 	i=$?
 	touch /tmp/done
 	wait

@@ -13,7 +13,7 @@ check 'five nodes form a cluster' nodes_up 5
 api_tests() { in_node 1 api_client; }
 check 'connect() and its errors' api_tests
 
-has_members() { in_node 1 grep -qx "$2" "/sys/class/group/$1/members"; }
+has_members() { group_has 1 "$1" "$2"; }
 man_example() {
 	ip netns exec n1 man_echo &
 	pid[echo]=$!
@@ -65,7 +65,7 @@ start_client() {
 		>"$logs/$2" 2>"$logs/$2.err" &
 	pid[$2]=$!
 }
-view_id() { in_node 1 cat /sys/class/group/map/view_id; }
+view_id() { ctl 1 -j group show map | grep -E '"(epoch|seq)"'; }
 clients_cause_no_view() {
 	local view_before
 	view_before=$(view_id) || return

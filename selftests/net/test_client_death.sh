@@ -33,7 +33,7 @@ form() {
 	client=$(node_at "$1") sender=$(node_at "$2") reader=$(node_at "$3") other=$(node_at "$4")
 	rm -f "$logs"/*
 	start reader "$reader" read g
-	wait_for 10 in_node "$reader" grep -qx 1 /sys/class/group/g/members
+	wait_for 10 group_has "$reader" g 1
 }
 
 link_bytes() { ip -s link show "v$1" | awk '/TX:/ { getline; print $1 }'; }

@@ -210,7 +210,7 @@ cut_off() {
 	log_has a 'left\( 3/[0-9]* (node down)\)\{3\}$' || return
 	wait_for 10 log_has c '^suspended' && wait_for 10 log_has d '^suspended' &&
 		wait_for 10 log_has f '^suspended' &&
-		[ "$(in_node 3 cat /sys/class/group/cut/members)" = 5 ]
+		group_has 3 cut 5
 }
 check 'a disconnected node is excluded, and its members are suspended' cut_off
 suspended_send() {

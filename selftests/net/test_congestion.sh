@@ -48,7 +48,7 @@ efficient() {
 # Remove the limit, and wait until node 3 has all that was sent.
 drain() {
 	tc qdisc del dev v3 root
-	wait_for 20 in_node 3 grep -qx 1 "/sys/class/group/$1/members"
+	wait_for 20 group_has 3 "$1" 1
 	kill_bg "$1"
 }
 

@@ -14,8 +14,8 @@ check 'three nodes form a cluster' nodes_up 3
 
 # as UID ARGUMENT...: run gsockctl on node 3 as UID.
 as() { in_node 3 setpriv --reuid "$1" --regid "$1" --clear-groups gsockctl "${@:2}" 2>&1; }
-(umask 0 && exec ip netns exec n2 setpriv --reuid 1001 --regid 1001 --clear-groups \
-	gsockctl cat -k hung </dev/null >"$log") &
+ip netns exec n2 setpriv --reuid 1001 --regid 1001 --clear-groups \
+	gsockctl cat -k -m 666 hung </dev/null >"$log" &
 pid[victim]=$!
 check 'a member joins' wait_for 20 shows ' n2 ' as 1002 member show hung
 port=$(as 1002 member show hung | awk '$3 == "n2" { print $4 }')

@@ -58,7 +58,7 @@ flood_spares_others() {
 	pid[flood]=$!
 	ip netns exec n2 flood_member read beside &
 	pid[beside]=$!
-	wait_for 10 in_node 2 grep -qx 1 /sys/class/group/beside/members || return
+	wait_for 10 group_has 2 beside 1 || return
 	in_node 1 flood_member alternate beside 200 1000 >"$logs/beside" &&
 		kill -0 "${pid[flood]}" && wait "${pid[flood]}" &&
 		grep -qx 'sent 200' "$logs/beside" &&

@@ -18,7 +18,7 @@ counted() {
 }
 check 'filtered messages are counted in msg_filtered' counted
 
-has_members() { in_node 1 grep -qx "$1" /sys/class/group/news/members; }
+has_members() { group_has 1 news "$1"; }
 man_example() {
 	ip netns exec n1 man_filter '!' >"$news" &
 	pid[topic]=$!

@@ -404,8 +404,8 @@ report 'cat -j: prints one JSON value per line' $?
 out=$(cat "$tmp/b")
 report 'cat -o fifo: sends its lines with this order level' $?
 
-expect 0 '^rw-r--r-- +0 +0 +room +[0-9]+[.][0-9]+ +2 +2 +total +[0-9]+$' group show
-json 0.mode rw-r--r-- group show
+expect 0 '^rw------- +0 +0 +room +[0-9]+[.][0-9]+ +2 +2 +total +[0-9]+$' group show
+json 0.mode rw------- group show
 expect 0 '^name room .* epoch [0-9]+ ' -d group show
 json name room group show room
 json 0.members 2 group show

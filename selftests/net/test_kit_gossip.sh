@@ -57,7 +57,7 @@ bad_input() {
 		gives 73 'cannot write' gossip 4 run other -o /missing/file &&
 		gives 71 'same --round' gossip 4 run fleet --round 7 &&
 		in_node 1 gsockctl group set gossip:fleet mode 0644 &&
-		gives 71 'needs write permission' /bin/nsenter -n/run/netns/n1 -S 1000 -G 1000 \
+		gives 71 'permission denied' /bin/nsenter -n/run/netns/n1 -S 1000 -G 1000 \
 			gsock gossip run fleet --round "$round"
 }
 check 'bad input is refused' bad_input

@@ -47,9 +47,9 @@ start tap 1 gsockctl tap room
 start monitor 1 gsockctl monitor
 start other 1 /usr/bin/setpriv --reuid 65534 --regid 65534 --clear-groups gsockctl monitor
 check 'a tap founds no group' wait_for 10 has tap 'there is no group room'
-start a 1 gsockctl cat -k room
+start a 1 gsockctl cat -k -m 644 room
 wait_for 10 has a '1 member'
-start b 2 gsockctl cat -k room
+start b 2 gsockctl cat -k -m 644 room
 check 'it shows the views, and is in none' wait_for 10 has tap ': 2 members: n1/[0-9]+ n2/[0-9]+ joined n2'
 start far 3 gsockctl tap room
 check 'it says that a node has no member' wait_for 10 has far 'no member of room'
@@ -86,9 +86,10 @@ check 'so does why' gives 0 "$killed" ctl 1 why n2
 check 'why of an unknown node fails' gives 2 'no node is known' ctl 1 why 77
 nobody() { in_node 1 setpriv --reuid 65534 --regid 65534 --clear-groups gsockctl "$@"; }
 private() {
-	(umask 077 && ctl 1 cat vault </dev/null) && wait_for 10 gives 0 vault ctl 1 why n1 &&
+	ctl 1 cat vault </dev/null && wait_for 10 gives 0 vault ctl 1 why n1 &&
 		gives 0 room nobody why n2 && ! gives 0 vault nobody why n1 &&
-		wait_for 10 has monitor 'group vault: .*left: ' && has other room && ! has other vault
+		wait_for 10 has monitor 'group vault: .*left: ' && has monitor 'vault.* view ' &&
+		 has other room && ! has other vault
 }
 check 'root sees who leaves a private group, and other users learn nothing of it' private
 check 'monitor prints each departure once' test "$(grep -Ec "$killed" "$dir/monitor.log")" = 1

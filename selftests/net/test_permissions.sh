@@ -28,15 +28,15 @@ as() {
 
 sees() { "$@" gsockctl group show | grep -q ' secret '; }
 cannot_see() { ! sees "$@"; }
-joins() { echo hello | "$@" timeout 20 gsockctl cat secret; }
+joins() { echo hello | "$@" timeout 20 gsockctl cat --owner 1001 secret; }
 refused() { joins "$@" 2>&1 | grep -q 'Permission denied'; }
 
 check 'owner, mode and per-user limits are enforced on one node' api_permissions
 check "other users cannot bind a bearer's port" api_bearer_port
 
 check 'two nodes form a cluster' nodes_up 2
-(umask 007 && exec ip netns exec n1 setpriv --reuid 1001 --regid 50 --clear-groups \
-	gsockctl cat -k secret </dev/null >/dev/null) &
+ip netns exec n1 setpriv --reuid 1001 --regid 50 --clear-groups \
+	gsockctl cat -k -m 660 secret </dev/null >/dev/null &
 check 'root sees a remote group of mode 0660' wait_for 20 sees in_node 2
 check 'the owner sees the group' sees as 1001 --
 check 'a user with a matching GID sees the group' sees as 1002 60 50 --
@@ -50,7 +50,8 @@ check 'sysfs does not show the group' hidden_in_sysfs
 check 'another user cannot join from the other node' refused as 1002 60 --
 check 'a user with a matching GID can join' joins as 1002 60 50 --
 check 'root can join' joins in_node 2
-check 'root in a user namespace cannot join' refused as 1002 -- unshare -Ur
+check 'root in a user namespace cannot join' \
+	shows 'Permission denied' as 1002 -- unshare -Ur gsockctl cat secret </dev/null
 check 'root in a user namespace does not see the group' cannot_see as 1002 -- unshare -Ur
 
 group_set() {
@@ -67,6 +68,8 @@ check 'root sets mode 0666 and another GID' group_set 'mode 666 group 60' in_nod
 check 'sysfs shows the world-readable group' wait_for 10 in_node 1 ls /sys/class/group/secret
 not_owner() { group_set 'mode 600' as 1002 -- | grep -q 'belongs to another user'; }
 check 'another user cannot change the mode' not_owner
+as 1002 -- gsockctl cat -k --owner 1001 secret </dev/null >/dev/null &
+check 'that user joins' wait_for 10 group_has 1 secret 2
 check 'root changes the owner, and sets mode 0660' group_set 'user 1002 mode 660' in_node 2
 new_owner_shown() { in_node 1 gsockctl group show secret | grep -q 'rw-rw---- *1002 *60 '; }
 check 'the other node shows the new owner and mode' wait_for 10 new_owner_shown

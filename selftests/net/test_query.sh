@@ -9,7 +9,7 @@ set -u
 logs=$(mktemp -d)
 explain() { tail -n 5 "$logs"/*; }
 members=()
-has_members() { in_node 2 grep -qx "$1" "/sys/class/group/$2/members"; }
+has_members() { group_has 2 "$2" "$1"; }
 
 # wait_node_view NODE...: wait until the node view consists of exactly these nodes.
 wait_node_view() { wait_for 60 all_in_view $# "$@"; }

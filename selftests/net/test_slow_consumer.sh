@@ -14,7 +14,7 @@ subtest 'each socket is charged for exactly the memory that it holds' api_memcg
 
 # has_members COUNT GROUP [NODE]: succeed if NODE (default 1) sees COUNT members in
 # GROUP.
-has_members() { in_node "${3:-1}" grep -qx "$1" "/sys/class/group/$2/members"; }
+has_members() { group_has "${3:-1}" "$2" "$1"; }
 # start_member NODE NAME ARGS...: start helpers/flood_member.c in the background.
 start_member() {
 	local node=$1 name=$2

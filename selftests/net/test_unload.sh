@@ -10,7 +10,7 @@ set -u
 needs_guest 'it unloads the module'
 
 queued() { in_node 1 tc -s qdisc show dev eth0 | grep -q 'backlog .* [0-9]\{2,\}p'; }
-has_members() { in_node 1 grep -qx "$1" /sys/class/group/late/members; }
+has_members() { group_has 1 late "$1"; }
 
 # Queued best-effort datagrams hold a reference to the bearer's socket. The sender
 # starts as soon as a receiver joins, so it is stopped until the qdisc is installed.

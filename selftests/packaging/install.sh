@@ -38,7 +38,7 @@ installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	share/bash-completion/completions/gsock{,ctl} share/doc/gsock/admin-guide.rst \
 	share/gsock/alerts.yml lib/systemd/system/gsock-{metrics,store-metrics@}.{service,timer} \
 	lib/systemd/system/gsock{,-epoch,-retry,-store@,-register@,-failover@}.service \
-	bin/gsock-failover lib/systemd/system-generators/gsock-failover-generator)
+	lib/sysusers.d/gsock.conf bin/gsock-failover lib/systemd/system-generators/gsock-failover-generator)
 all_installed() {
 	local f status=0
 	for f in "${installed[@]}"; do

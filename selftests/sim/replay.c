@@ -205,6 +205,7 @@ static void get_pointers(struct gpe_capture_step *step, struct list_head *list,
 	case GPE_EV_LEAVE:
 	case GPE_EV_XFER:
 	case GPE_EV_PERM:
+	case GPE_EV_GRANT:
 	case GPE_EV_LIMIT:
 	case GPE_EV_IDLE:
 	case GPE_EV_HOLD:

@@ -126,6 +126,7 @@ static void translate(struct gpe_event *ev, struct list_head *list)
 	case GPE_EV_LEAVE:
 	case GPE_EV_XFER:
 	case GPE_EV_PERM:
+	case GPE_EV_GRANT:
 		/* Each of these begins with the handle. */
 		ev->leave.handle = &copy_sock(ev->leave.handle)->local;
 		break;

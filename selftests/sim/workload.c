@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Simulated applications, which join, send, read and leave at random. */
 #include "sim.h"
+#include "group/local.h"
 
 /* Choose the group for a new member on @n. Most groups span only some nodes. */
 static bool pick_group(struct sim_node *n, u32 *group)
@@ -174,6 +175,14 @@ static void evict_peer(struct sim_sock *s)
 	sim_node_step(s->node, &ev);
 }
 
+/* Return true if @s is a client whose user has owned the group, and no longer does. */
+static bool lost_ownership(const struct sim_sock *s)
+{
+	const struct gpe_local *loc = s->base.local;
+
+	return s->base.client && loc && loc->revoked && loc->role == GPE_ROLE_OWNER;
+}
+
 /* Make the evicted sockets leave, as the module's worker does. */
 static void run_evictions(struct sim_node *n)
 {
@@ -182,7 +191,7 @@ static void run_evictions(struct sim_node *n)
 	for (s = n->sock; s < n->sock + S.n_socks && !S.failed; s++) {
 		if (!s->evicted || s->closing)
 			continue;
-		if (!s->may_be_evicted)
+		if (!s->may_be_evicted && !lost_ownership(s))
 			sim_violation("eviction",
 				      "n%u-%u is evicted without permission",
 				      n->index + 1, s->base.port);

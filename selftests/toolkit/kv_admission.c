@@ -163,7 +163,6 @@ static void intruder_main(struct sim_proc *p)
 	p->uid = 1000;
 	sim->on_send = forge_client_id;
 	SIM_CHECK(!kit_client_new(p->loop, "s", "kv", &client));
-	kit_client_bypass_hold(client);
 	put_num(&request, SHARD_CLEAR, 1);
 	command.error = call_store(client, &request, 0);
 }
@@ -175,6 +174,26 @@ SIM_SCENARIO(restore, nobody_passes_for_the_holder)
 	SIM_CHECK(!run_command(hold_main));
 	SIM_CHECK(run_command(intruder_main));
 	SIM_CHECK(kvt_store.kv[0]->live_keys == 1);
+}
+
+static void false_operator_main(struct sim_proc *p)
+{
+	struct gsock_client *client;
+	struct wbuf request = {};
+
+	p->uid = 1000;
+	SIM_CHECK(!kit_client_new(p->loop, "s", "kv", &client));
+	kit_client_bypass_hold(client);
+	put_num(&request, SHARD_CLEAR, 1);
+	command.error = call_store(client, &request, GSOCK_CALL_READ);
+}
+
+/* A store that is half restored must not be read by its clients. */
+SIM_SCENARIO(restore, client_is_no_operator)
+{
+	start_with_quota();
+	SIM_CHECK(!run_command(hold_main));
+	SIM_CHECK(run_command(false_operator_main) == -EACCES);
 }
 
 /* ---- replicas that decide differently ---- */

@@ -748,7 +748,7 @@ static void expect_denial(enum store_admin op, const char *name)
 {
 	struct job *job = start_admin(op, name, 5000);
 
-	SIM_CHECK(await(job) == -EINVAL && strstr(job->text, "only root"));
+	SIM_CHECK(await(job) == -EACCES && strstr(job->text, "only root"));
 }
 
 SIM_SCENARIO(replica, other_user_changes_nothing)
@@ -773,6 +773,17 @@ SIM_SCENARIO(replica, other_user_changes_nothing)
 	SIM_CHECK(!await(start_admin(STORE_ADD, "n3", 5000)));
 	become_user(bed->client, 0);
 	SIM_CHECK(!await(start_admin(STORE_REMOVE, "n2", 5000)));
+	bed_finish();
+}
+
+SIM_SCENARIO(replica, reader_cannot_write)
+{
+	bed_start(3, 3);
+	writes(1);
+	become_user(bed->client, SIM_READER_UID);
+	SIM_CHECK(!await(start_read(5000)));
+	SIM_CHECK(await(start_write(0, 5000)) == -EACCES);
+	become_user(bed->client, 0);
 	bed_finish();
 }
 

@@ -106,7 +106,7 @@ static void other_user(struct sim_proc *p)
 	struct wbuf b = {};
 
 	p->uid = 1000;
-	SIM_CHECK(bank_split(0, &map) == -EINVAL && says("only root"));
+	SIM_CHECK(bank_split(0, &map) == -EACCES && says("only root"));
 	put_num(&b, SHARD_SPLIT, 1);
 	kit_shard_put_map(&b, &map);
 	SIM_CHECK(bank_request(0, b.data, b.len, 0) == -EINVAL);

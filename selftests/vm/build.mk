@@ -32,6 +32,11 @@ $(B)/guest/bash: | $(guest_deps)
 	@$(unpack_packages) $@.package bash-static
 	@mv $@.package/bin/bash-static $@
 	@rm -r $@.package
+# A container runtime, for net/oci.sh.
+$(B)/guest/runc: | $(guest_deps)
+	@$(unpack_packages) $@.package runc
+	@mv $$(find $@.package/usr/*bin -type f -name runc) $@
+	@rm -r $@.package
 # No guest boots without them.
 $(patsubst %,$(B)/kernels/%/release,$(KERNELS) 6.1-rt $(NEWEST_KERNELS) $(DEBUG_KERNELS)): \
 	| $(B)/guest/busybox $(B)/guest/bash

@@ -94,6 +94,7 @@ make_base() {
 	ln -s ../usr/bin/bash "$root/bin/bash"
 	echo 'root:x:0:0:root:/root:/bin/sh' >"$root/etc/passwd"
 	echo 'nobody:x:65534:65534:nobody:/:/bin/sh' >>"$root/etc/passwd"
+	echo 'gsock:x:999:999::/:/bin/false' >>"$root/etc/passwd"
 	echo 'root:x:0:' >"$root/etc/group"
 	put_modules "$root" "$modules"
 	cp "$top/selftests/vm/init" "$root/init"

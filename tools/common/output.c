@@ -130,7 +130,7 @@ static bool is_control(const unsigned char *p)
 	return (*p < ' ' && *p != '\t') || *p == DEL || is_c1_control(p);
 }
 
-void print_safe(const void *data, size_t len)
+static void write_safe(const void *data, size_t len, FILE *f)
 {
 	const unsigned char *p = data, *end = p + len;
 
@@ -138,13 +138,29 @@ void print_safe(const void *data, size_t len)
 		size_t n = utf8_len(p, end);
 
 		if (n && !is_control(p)) {
-			fwrite(p, 1, n, stdout);
+			fwrite(p, 1, n, f);
 			p += n;
 		} else {
-			printf("\\x%02x", *p);
+			fprintf(f, "\\x%02x", *p);
 			p++;
 		}
 	}
+}
+
+void print_safe(const void *data, size_t len)
+{
+	write_safe(data, len, stdout);
+}
+
+/* Return @text as print_safe() would print it. The caller frees the result. */
+static char *safe_copy(const char *text)
+{
+	char *copy = NULL;
+	size_t size;
+	FILE *f = check_alloc(open_memstream(&copy, &size));
+
+	write_safe(text, strlen(text), f);
+	return check_alloc(fclose(f) ? NULL : copy);
 }
 
 /* ---- tables ---- */
@@ -186,7 +202,10 @@ void table_cell(struct table *t, const char *fmt, ...)
 	if (vasprintf(&text, fmt, args) < 0)
 		text = NULL;
 	va_end(args);
-	t->cell[t->n++] = check_alloc(text);
+
+	/* A cell may have the words of another user, or of another host. */
+	t->cell[t->n++] = safe_copy(check_alloc(text));
+	free(text);
 }
 
 void table_free(struct table *t)

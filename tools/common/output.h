@@ -30,7 +30,7 @@ void print_safe(const void *data, size_t len);
 #define COLUMNS 100
 /*
  * A table whose columns are as wide as their widest cell. If a row is too long,
- * its last cell is printed on a separate line.
+ * its last cell is printed on a separate line. Cells are escaped as by print_safe().
  */
 struct table;
 struct table *table_new(unsigned int columns);

@@ -120,10 +120,11 @@ props.level u1 Default level; props.levels x1 Permitted levels; props.flags x1 F
 props.recipients u1 Recipients per donor; props.buffer u4 Buffer during a transfer
 props.msg_max u4 Maximum message size; props.mode x2 Mode
 props.slow u4 Timeout for slow consumers (ms); props.type b16 Type tag
-ident.len u1 Length of the identity; ident.pid u4 Process; ident.label s Label
+ident.len u1 Length of the identity; ident.pid u4 Process; ident.role u1 Role
+ident.label s Label
 hold.head x2 Flags and count of the hold; hold.guard u2 Tolerance and stop time (100 ms)
 req.flags x1 Flags; req.messages u2 Multicasts in the last view
-req.cred_flags x1 Credential flags; req.gids u1 Supplementary groups
+req.cred_flags x1 Credential flags; req.gids u1 Further ids; req.trusted u4 Trusted user
 
 lossy.flags x1 Flags; report.time u8 Time of the request; report.sent u8 Bytes sent
 report.lossy u8 Bytes sent in LOSSY; report.received u8 Bytes received
@@ -307,12 +308,12 @@ end
 local function identity()
 	local size = take('ident.len')
 	if size == 0 or size == 255 then return end
-	read('ident.pid uid gid')
-	if size >= 16 and peek(1):uint() >= 0x80 then
+	read('ident.pid uid gid ident.role')
+	if size >= 17 and peek(1):uint() >= 0x80 then
 		read('hold.head hold.guard')
 		size = size - 4
 	end
-	take('ident.label', size - 12)
+	take('ident.label', size - 13)
 end
 
 local function log_entry()
@@ -345,7 +346,7 @@ local function request()
 	end
 	local v = read('group.name_len log.reason port')
 	properties()
-	local gids = read('req.cred_flags req.gids')['req.gids']
+	local gids = read('req.cred_flags req.gids req.trusted')['req.gids']
 	if op == 'permissions' then read('uid node.id node.inc port') end
 	take('group.name', v['group.name_len'])
 	if at + 4 * gids < limit then subtree('Identity', identity) end

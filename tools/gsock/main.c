@@ -26,6 +26,7 @@ static const struct opt common_opts[] = {
 	{ "json", 'j', NULL, "print JSON" },
 	{ "mode", 0, "MODE", "permissions of a new group (0600)" },
 	{ "owner", 0, "USER", "also trust the groups of this user" },
+	{ "secure", 0, NULL, "run only while all packets are encrypted" },
 	{ "unsafe", 0, NULL, "run even if the cluster has no quorum rule" },
 	{ "help", 'h', NULL, "print help" },
 	{ "version", 'V', NULL, "print the version", .alone = true },
@@ -227,7 +228,9 @@ static int open_loop(struct cmd *cmd)
 	int status, err;
 
 	if (cmd_opt(cmd, "unsafe"))
-		options.flags = GSOCK_LOOP_UNSAFE;
+		options.flags |= GSOCK_LOOP_UNSAFE;
+	if (cmd_opt(cmd, "secure"))
+		options.flags |= GSOCK_LOOP_SECURE;
 	status = parse_mode(cmd, &options);
 	if (status)
 		return status;
@@ -238,7 +241,6 @@ static int open_loop(struct cmd *cmd)
 	err = gsock_loop_new(&cmd->loop, &options);
 	if (err)
 		return cmd_error(cmd, EXIT_REFUSED, "%s", strerror(-err));
-	cmd->loop->single_threaded = true;
 	return 0;
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Argument parsing and error reporting shared by all verbs. */
 #include <errno.h>
+#include <grp.h>
+#include <pwd.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -224,4 +226,50 @@ int show_records(const struct cmd *cmd, get_fn *get, print_fn *print)
 	}
 	gsock_ctx_free(ctx);
 	return ret;
+}
+
+/* Parse @text, which is no known name, as the number of a user or group (@what). */
+static int parse_id(const struct cmd *cmd, const char *what, const char *text,
+		    uint32_t *id)
+{
+	if (*text < '0' || *text > '9')
+		return usage_error(cmd, "%s: there is no %s '%s' on this host",
+				   what, what, text);
+	return args_num(cmd, what, text, 0, UINT32_MAX - 1, id);
+}
+
+int args_uid(const struct cmd *cmd, const char *text, uint32_t *uid)
+{
+	const struct passwd *user = getpwnam(text);
+
+	if (!user)
+		return parse_id(cmd, "user", text, uid);
+	*uid = user->pw_uid;
+	return 0;
+}
+
+int args_gid(const struct cmd *cmd, const char *text, uint32_t *gid)
+{
+	const struct group *group = getgrnam(text);
+
+	if (!group)
+		return parse_id(cmd, "group", text, gid);
+	*gid = group->gr_gid;
+	return 0;
+}
+
+int args_mode(const struct cmd *cmd, const char *text, uint32_t *mode)
+{
+	char *end;
+	unsigned long num = strtoul(text, &end, 8);
+	bool is_octal = *text >= '0' && *text <= '7' && !*end;
+
+	if (!is_octal || (num & ~0666UL))
+		return usage_error(
+			cmd,
+			"mode: '%s' is not a mode: three digits, each 0, 2 "
+			"(connect), 4 (read) or 6 (join), as 660",
+			text);
+	*mode = num;
+	return 0;
 }

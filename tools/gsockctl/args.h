@@ -54,6 +54,10 @@ int args_num(const struct cmd *cmd, const char *word, const char *text,
 /* The same for "on" or "off". */
 int args_bool(const struct cmd *cmd, const char *word, const char *text,
 	      bool *on);
+/* Parse the name or number of a user, that of a user group, and the mode of a group. */
+int args_uid(const struct cmd *cmd, const char *text, uint32_t *uid);
+int args_gid(const struct cmd *cmd, const char *text, uint32_t *gid);
+int args_mode(const struct cmd *cmd, const char *text, uint32_t *mode);
 /* Check that there are @min to @max arguments. @what names a missing one. */
 int args_count(const struct cmd *cmd, int min, int max, const char *what);
 int open_ctx(const struct cmd *cmd, struct gsock_ctx **ctx);

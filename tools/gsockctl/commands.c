@@ -2,10 +2,12 @@
 /* The tables of nouns, verbs and options, with their help texts. */
 #include <limits.h>
 #include "commands.h"
+#include "cmd/access.h"
 #include "cmd/bearer.h"
 #include "cmd/cat.h"
 #include "cmd/cluster.h"
 #include "cmd/config.h"
+#include "cmd/container.h"
 #include "cmd/expel.h"
 #include "cmd/group.h"
 #include "cmd/key.h"
@@ -353,6 +355,78 @@ static const struct verb key_verbs[] = {
 	{}
 };
 
+static const struct opt access_add_opts[] = {
+	{ .name = "source", .letter = 's', .value = "PROGRAM",
+	  .what = "a rule of this program, which restore keeps" },
+	{ .name = "if-free", .letter = 'n',
+	  .what = "with --source: only if no rule applies yet" },
+	{}
+};
+
+static const struct opt access_del_opts[] = {
+	{ .name = "source", .letter = 's', .value = "PROGRAM",
+	  .what = "the rule of this program" },
+	{}
+};
+
+static const struct verb access_verbs[] = {
+	{ .name = "add", .run = access_change, .max = STATEMENT_ARGS,
+	  .opts = access_add_opts,
+	  .syntax = "NAME [ROLE user|group ACCOUNT]... [-s PROGRAM] [-n]",
+	  .what =
+	  "Reserve the name of a group for root and these accounts of this host,\n"
+	  "or replace its rule. A NAME that ends in * is a prefix; only the\n"
+	  "longest match applies. Sockets that lose their role are evicted. To\n"
+	  "keep the rule, add it to /etc/gsock.conf on all hosts. ROLE is one of:\n"
+	  "  member  join, as a replica or the holder of a lock; and administer\n"
+	  "  client  connect, as to read and write a store\n"
+	  "  reader  read a store, watch a lock, or find a service",
+	  .example = "gsockctl access add store:conf member user root reader group staff" },
+	{ .name = "del", .run = access_change, .max = STATEMENT_ARGS,
+	  .opts = access_del_opts,
+	  .syntax = "NAME [-s PROGRAM]",
+	  .what =
+	  "Delete a rule. Sockets that lose their role are evicted.",
+	  .example = "gsockctl access del store:conf" },
+	{ .name = "show", .run = access_show, .max = 1,
+	  .syntax = "[NAME]",
+	  .what =
+	  "Show the rules of this node, or the one that applies to a group.",
+	  .example = "gsockctl access show" },
+	{}
+};
+
+static const struct verb container_verbs[] = {
+	{ .name = "attach", .run = container_attach, .min = 3, .max = INT_MAX,
+	  .missing = "the name of the container, or its namespace,",
+	  .syntax = "CONTAINER pid PID|netns NETNS [ROLE NAME]...",
+	  .what =
+	  "Let the network namespace of a process, or one of ip-netns(8), use this\n"
+	  "node; or replace its roles. Its processes have only these roles,\n"
+	  "whatever their user. ROLE and NAME are as for access add.",
+	  .example = "gsockctl container attach web netns web member lock:web reader store:conf" },
+	{ .name = "detach", .run = container_detach, .min = 1, .max = 1,
+	  .missing = "the name of the container",
+	  .syntax = "CONTAINER",
+	  .what =
+	  "Detach a container, and evict its sockets. A container is also\n"
+	  "detached when its network namespace ends.",
+	  .example = "gsockctl container detach web" },
+	{ .name = "hook", .run = container_hook, .max = INT_MAX,
+	  .syntax = "[ROLE NAME]...",
+	  .what =
+	  "Run as an OCI hook, with the state of a container on standard input:\n"
+	  "attach it at the stage createRuntime, and detach it at poststop.",
+	  .example = "gsockctl container hook member lock:web" },
+	{ .name = "show", .run = container_show,
+	  .syntax = "",
+	  .what =
+	  "Show the attached containers and their roles. A container sees only\n"
+	  "itself.",
+	  .example = "gsockctl container show" },
+	{}
+};
+
 static const struct verb group_verbs[] = {
 	{ .name = "show", .run = group_show, .max = 1,
 	  .syntax = "[NAME]",
@@ -367,14 +441,22 @@ static const struct verb group_verbs[] = {
 	  .syntax = "NAME [mode MODE] [user USER] [group GROUP]",
 	  .what =
 	  "Change the owner or mode of a group, like chown and chmod. If one\n"
-	  "change is rejected, none is made. Current members keep their access\n"
-	  "rights.\n"
+	  "change is rejected, none is made. Members and clients that lose their\n"
+	  "access are evicted.\n"
 	  "  mode   three digits, for the owner, the group and all others: the\n"
-	  "         sum of 4 (join and read) and 2 (send)\n"
+	  "         sum of 4 (read) and 2 (connect). A member needs both\n"
 	  "  user   name or number. Needs CAP_NET_ADMIN; the owner may set the\n"
 	  "         others\n"
 	  "  group  name or number",
 	  .example = "gsockctl group set chat mode 660 group staff" },
+	{ .name = "take", .run = group_take, .min = 1, .max = 1,
+	  .missing = "the name of a group",
+	  .syntax = "NAME",
+	  .what =
+	  "Take a name from another user: evict all members and clients, wait\n"
+	  "until they have stopped, and reserve the name for root on this node\n"
+	  "unless it has a rule. The state of the group is lost.",
+	  .example = "gsockctl group take chat" },
 	{}
 };
 
@@ -488,6 +570,10 @@ static const struct opt cat_opts[] = {
 	{ .name = "secure", .letter = 's',
 	  .what = "create or require a secure group, which exists\n"
 		  "only while no node accepts plain packets" },
+	{ .name = "mode", .letter = 'm', .value = "MODE",
+	  .what = "of a new group; the default is 600" },
+	{ .name = "owner", .letter = 'u', .value = "USER",
+	  .what = "also enter a group that belongs to this user" },
 	{ .name = "order", .letter = 'o', .value = "ORDER",
 	  .what = "delivery order; the default is the group's\n"
 		  "  none    as they arrive\n"
@@ -503,7 +589,7 @@ static const struct verb cat_verbs[] = {
 	{ .name = "", .run = cat_run, .min = 1, .max = 1,
 	  .opts = cat_opts,
 	  .missing = "the name of a group",
-	  .syntax = "GROUP [-k] [-s] [-o ORDER]",
+	  .syntax = "GROUP [-k] [-s] [-m MODE] [-u USER] [-o ORDER]",
 	  .what =
 	  "Join a group, send it the lines of standard input, and print its\n"
 	  "messages and views. Leave when the input has ended and all lines\n"
@@ -553,7 +639,7 @@ static const struct verb restore_verbs[] = {
 	  .syntax = "[FILE]",
 	  .what =
 	  "Apply the configuration in FILE, by default /etc/gsock.conf: run its\n"
-	  "commands, and delete the bearers and peers that it does not list.\n"
+	  "commands, and delete the bearers, peers and rules that it lacks.\n"
 	  "Existing ones that it lists are not disturbed. Settings that it omits\n"
 	  "get their defaults, except the id, standalone and epoch-*. A file\n"
 	  "without key lines leaves the keys unchanged. If a line is invalid or\n"
@@ -584,13 +670,15 @@ static const struct noun nouns[] = {
 	{ "save", NULL, "the configuration as text", save_verbs },
 	{ "restore", NULL, "the configuration from a file", restore_verbs },
 	{ "cluster", NULL, "one configuration for all nodes", cluster_verbs },
+	{ "access", NULL, "who may use which names", access_verbs },
+	{ "container", NULL, "the namespaces that use this node", container_verbs },
 };
 
 static const struct opt common_opts[] = {
 	{ .name = "batch", .letter = 'b', .value = "FILE", .alone = true,
 	  .what = "run the commands in FILE, all or none: node set,\n"
-		  "key, bearer and peer commands, one per line,\n"
-		  "without the word gsockctl",
+		  "key, bearer, peer and access commands, one per\n"
+		  "line, without the word gsockctl",
 	  .missing = "--batch: the name of a file is missing" },
 	{ .name = "json", .letter = 'j',
 	  .what = "print JSON; for cat and monitor, one object per\n"

@@ -619,5 +619,6 @@ enum {
 };
 
 #define GSOCK_MCGRP_EVENTS	"events"
+#define GSOCK_MCGRP_PRIVATE	"private"
 
 #endif /* _UAPI_LINUX_GROUP_NETLINK_H */

@@ -1305,8 +1305,8 @@ operations:
     -
       name: group-ntf
       doc: |
-        A group with local members has a new view. Sent only for groups that
-        all users may read.
+        A group with local members has a new view. Unless all users may read the
+        group, it is sent to the multicast group "private".
       notify: group-get
       mcgrp: events
     -
@@ -1440,8 +1440,8 @@ operations:
     -
       name: left-ntf
       doc: |
-        A member has left a group with local members. Sent only for groups that
-        all users may read.
+        A member has left a group with local members. Unless all users may read the
+        group, it is sent to the multicast group "private".
       attribute-set: member
       event:
         attributes: [ group-name, node, inc, host, port, label, pid, epoch,
@@ -1562,3 +1562,6 @@ operations:
 mcast-groups:
   list:
     - name: events
+    # group-ntf and left-ntf for the groups that not all users may read. Listening
+    # needs CAP_NET_ADMIN.
+    - name: private

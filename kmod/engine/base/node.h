@@ -124,6 +124,12 @@ struct gpe_maxima {
 	u32 report[GPE_NODES_MAX];
 };
 
+/* A name that ordinary users may not take before @until; see directory/takeover.c. */
+struct gpe_name_claim {
+	u64 name_hash;
+	u64 until;
+};
+
 /* Pending work on the directory; owned by directory/. */
 struct gpe_dir_state {
 	u64 log_out; /* coordinator: last log index written */
@@ -147,6 +153,7 @@ struct gpe_dir_state {
 	struct gpe_absent absent;
 	struct gpe_holds holds;
 	struct gpe_maxima maxima;
+	struct gpe_name_claim name_claims[GPE_NAME_CLAIMS_MAX]; /* coordinator */
 };
 
 /* All protocol state of a node. stream/ and group/ see only @ctx. */

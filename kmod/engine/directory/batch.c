@@ -148,13 +148,14 @@ bool gpe_log_create_group(struct gpe_node *node, const struct gpe_request *req,
 	return gpe_log_write(node, &entry);
 }
 
-bool gpe_group_full(const struct gpe_group *grp, u8 op)
+bool gpe_group_full(const struct gpe_group *grp, u8 op, enum gpe_share share)
 {
 	u32 batched = grp->batch[op - 1] ? grp->batch[op - 1]->members : 0;
 
 	if (op == GPE_OP_CONNECT)
-		return grp->latest->n_clients + batched >= GPE_CLIENTS_MAX;
-	return grp->latest->n + batched >= GPE_MEMBERS_MAX;
+		return grp->latest->n_clients + batched >=
+		       gpe_share_of(GPE_CLIENTS_MAX, share);
+	return grp->latest->n + batched >= gpe_share_of(GPE_MEMBERS_MAX, share);
 }
 
 /* Return true if @grp is on more nodes than a sender reaches in one hop. */

@@ -11,7 +11,7 @@ struct gpe_port_range;
 struct gpe_request;
 
 /* Return true if @grp, with its batched joins, has no slot left for join type @op. */
-bool gpe_group_full(const struct gpe_group *grp, u8 op);
+bool gpe_group_full(const struct gpe_group *grp, u8 op, enum gpe_share share);
 /*
  * Return true if the coordinator must decide nothing now: the step's work budget is
  * used up, or an entry that is written but not applied could change the outcome.

@@ -12,8 +12,7 @@
  *   they must wait.
  *
  * A request has the version of the state that its member holds, and a hint: opaque
- * bytes from the recipient's program for the donor's. A reader is a member without
- * write access.
+ * bytes from the recipient's program for the donor's.
  *
  * A replica is synced if it has the group's state. A log entry is stable when all
  * nodes have it.
@@ -124,7 +123,6 @@ bool gpe_donor_request(struct gpe_node *node, u32 rank,
 
 	xreq->addr = addr;
 	xreq->rank = rank;
-	xreq->reader = req->reason & GPE_REQ_READER;
 	xreq->flags = req->reason;
 	xreq->version = req->version;
 	memcpy(xreq->hint, req->hint, sizeof(xreq->hint));
@@ -200,7 +198,7 @@ static bool gpe_donors_count_recipients(struct gpe_xfer_group *xfer)
 	bool any = false;
 
 	list_for_each_entry(replica, &xfer->replicas, list)
-		memset(replica->n_recipients, 0, sizeof(replica->n_recipients));
+		replica->n_recipients = 0;
 
 	list_for_each_entry(replica, &xfer->replicas, list) {
 		if (replica->synced && replica->can_donate)
@@ -210,35 +208,30 @@ static bool gpe_donors_count_recipients(struct gpe_xfer_group *xfer)
 
 		donor = gpe_replica_find(xfer, &replica->donor);
 		if (donor)
-			donor->n_recipients[replica->reader]++;
+			donor->n_recipients++;
 	}
 	return any;
 }
 
-/*
- * Return true if @replica can serve @xreq, and is not @avoid. Readers have a
- * limit of their own, or they could lock writers out.
- */
+/* Return true if @replica can serve another recipient, and is not @avoid. */
 static bool gpe_donor_available(const struct gpe_xfer_group *xfer,
 				const struct gpe_replica *replica,
-				const struct gpe_xfer_req *xreq,
 				const struct gpe_addr *avoid)
 {
 	return replica->synced && replica->can_donate &&
-	       replica->n_recipients[xreq->reader] <
+	       replica->n_recipients <
 		       gpe_props_max_recipients(&xfer->grp->props) &&
 	       !(avoid && gpe_addr_equal(&replica->addr, avoid));
 }
 
 static u32 gpe_donors_available(const struct gpe_xfer_group *xfer,
-				const struct gpe_xfer_req *xreq,
 				const struct gpe_addr *avoid)
 {
 	const struct gpe_replica *replica;
 	u32 n = 0;
 
 	list_for_each_entry(replica, &xfer->replicas, list)
-		if (gpe_donor_available(xfer, replica, xreq, avoid))
+		if (gpe_donor_available(xfer, replica, avoid))
 			n++;
 	return n;
 }
@@ -249,12 +242,12 @@ gpe_donor_select(struct gpe_xfer_group *xfer, const struct gpe_xfer_req *xreq)
 {
 	struct gpe_replica *replica = gpe_replica_find(xfer, &xreq->addr);
 	const struct gpe_addr *avoid = replica ? &replica->donor : NULL;
-	u32 n = gpe_donors_available(xfer, xreq, avoid);
+	u32 n = gpe_donors_available(xfer, avoid);
 	u32 skip;
 
 	if (!n) {
 		avoid = NULL;
-		n = gpe_donors_available(xfer, xreq, NULL);
+		n = gpe_donors_available(xfer, NULL);
 	}
 	if (!n)
 		return NULL;
@@ -262,13 +255,13 @@ gpe_donor_select(struct gpe_xfer_group *xfer, const struct gpe_xfer_req *xreq)
 	/* The available donors take turns. */
 	skip = xfer->next_donor++ % n;
 	list_for_each_entry(replica, &xfer->replicas, list) {
-		if (!gpe_donor_available(xfer, replica, xreq, avoid))
+		if (!gpe_donor_available(xfer, replica, avoid))
 			continue;
 		if (!skip)
 			break;
 		skip--;
 	}
-	replica->n_recipients[xreq->reader]++;
+	replica->n_recipients++;
 	return replica;
 }
 
@@ -313,15 +306,12 @@ static bool gpe_transfer_put(struct gpe_node *node, struct gpe_xfer_group *xfer,
 			     const struct gpe_xfer_req *xreq)
 {
 	const struct gpe_replica *donor = gpe_donor_select(xfer, xreq);
-	u8 flags = xreq->reader ? GPE_TRANSFER_READER : 0;
 
 	if (!donor)
 		return false;
 
 	memcpy(entry->ident, xreq->hint, GPE_HINT_LEN);
-	gpe_recipient_put(node, entry, xreq,
-			  GPE_XFER_REASON(GPE_XFER_FROM_DONOR, flags),
-			  &donor->addr);
+	gpe_recipient_put(node, entry, xreq, GPE_XFER_FROM_DONOR, &donor->addr);
 	return true;
 }
 
@@ -333,7 +323,7 @@ static void gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 			     struct gpe_log_entry *entry,
 			     struct gpe_donor_wait *wait)
 {
-	bool busy[2] = {}; /* no donor is free for a writer [0], a reader [1] */
+	bool busy = false; /* no donor is free */
 	struct gpe_xfer_req *xreq;
 
 	list_for_each_entry(xreq, &xfer->reqs, list) {
@@ -362,12 +352,11 @@ static void gpe_donor_assign(struct gpe_node *node, struct gpe_xfer_group *xfer,
 			continue;
 		}
 
-		if (!busy[xreq->reader] &&
-		    gpe_transfer_put(node, xfer, entry, xreq))
+		if (!busy && gpe_transfer_put(node, xfer, entry, xreq))
 			continue;
 
 		/* It stays queued until a transfer ends. Count that only once. */
-		busy[xreq->reader] = true;
+		busy = true;
 		if (!xreq->queued) {
 			xreq->queued = true;
 			gpe_count(&node->ctx, GPE_CNT_STATE_QUEUED);

@@ -321,6 +321,7 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 	case GPE_LS_JOINED:
 		if (loc->perm_req)
 			loc->perm_req->sent = false;
+		loc->adoption_sent = false;
 
 		/*
 		 * The request that told the directory that this member has
@@ -331,7 +332,7 @@ static void gpe_open_local(struct gpe_node *node, struct gpe_local *loc)
 			loc->xfer_state = GPE_LX_DONE_DUE;
 		else if (loc->xfer_state == GPE_LX_REQ_SENT)
 			loc->xfer_state = GPE_LX_REQ_DUE;
-		else if (!loc->perm_req)
+		else if (!loc->perm_req && !gpe_local_adopts(loc))
 			break;
 		gpe_local_schedule(&node->ctx, loc);
 		break;

@@ -241,7 +241,7 @@ static void gpe_holds_force(struct gpe_node *node, struct gpe_group *grp)
 		if (loc->hold.held)
 			loc->hold.forced = true;
 	if (grp->host)
-		gpe_local_perm_changed(&node->ctx, grp);
+		gpe_local_perm_changed(&node->ctx, grp, false);
 }
 
 /* Return the coordinator's log as this node has it, or NULL. */
@@ -362,7 +362,7 @@ void gpe_maxima_changed(struct gpe_node *node)
 void gpe_maxima_output(struct gpe_node *node)
 {
 	struct gpe_hold_times own = gpe_configured_max(&node->ctx.cfg);
-	const struct gpe_request req = {
+	struct gpe_request req = {
 		.op = GPE_OP_MAXIMA,
 		.port = GPE_MAXIMA(gpe_hold_units(own.tolerance_ms),
 				   gpe_hold_units(own.stop_ms)),
@@ -442,7 +442,8 @@ static u64 gpe_unknown_until(const struct gpe_node *node,
 	u32 guard = gpe_hold_guard(gpe_base_times);
 
 	/* No user can make a group wait that only root can use. */
-	if (perm->uid || perm->assigned || perm->mode & GPE_MODES_SHARED)
+	if (perm->uid || perm->assigned || perm->managed ||
+	    perm->mode & GPE_MODES_SHARED)
 		until = max(until, holds->overflow_ns[GPE_HOLDER_USER]);
 
 	if (!node->ctx.cfg.clustered)

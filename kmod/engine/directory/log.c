@@ -388,6 +388,15 @@ static bool gpe_log_creates(const struct gpe_ctx *ctx,
 	       !gpe_group_by_name(ctx, entry->name);
 }
 
+/* Return the role with which @entry admits the sockets of its range @i. */
+static enum gpe_role gpe_log_role(const struct gpe_log_entry *entry, u32 i)
+{
+	const struct gpe_w_ident *ident =
+		(const void *)gpe_log_ident(entry, &entry->range[i]);
+
+	return ident ? ident->role : GPE_ROLE_READER;
+}
+
 /* Update the socket @loc, which is in range @i of @entry. */
 static void gpe_log_local(struct gpe_ctx *ctx, struct gpe_group *grp,
 			  struct gpe_local *loc,
@@ -400,7 +409,7 @@ static void gpe_log_local(struct gpe_ctx *ctx, struct gpe_group *grp,
 	case GPE_OP_CONNECT:
 		/* A socket joins only in the role that it requested. */
 		if (entry->op == (loc->client ? GPE_OP_CONNECT : GPE_OP_JOIN))
-			gpe_local_joined(ctx, loc, grp);
+			gpe_local_joined(ctx, loc, grp, gpe_log_role(entry, i));
 		break;
 	case GPE_OP_LEAVE:
 		gpe_local_left(ctx, loc, grp);

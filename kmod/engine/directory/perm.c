@@ -17,6 +17,7 @@
 #include "group/table.h"
 #include "directory/batch.h"
 #include "directory/request.h"
+#include "directory/takeover.h"
 
 int gpe_perm_submit(struct gpe_node *node, const struct gpe_ev_perm *ev)
 {
@@ -55,6 +56,48 @@ int gpe_perm_submit(struct gpe_node *node, const struct gpe_ev_perm *ev)
 	return 0;
 }
 
+void gpe_perm_set_cred(struct gpe_node *node, const struct gpe_ev_grant *ev)
+{
+	struct gpe_local *loc = *ev->handle;
+
+	if (!loc)
+		return;
+
+	loc->cred = ev->cred;
+	if (loc->grp)
+		gpe_local_check_role(&node->ctx, loc);
+}
+
+static bool gpe_group_has(const struct gpe_group *grp,
+			  const struct gpe_addr *addr)
+{
+	return gpe_participant_find(grp->latest, addr) <
+	       gpe_participants(grp->latest);
+}
+
+int gpe_perm_admin(struct gpe_node *node, const struct gpe_ev_admin *ev)
+{
+	const struct gpe_group *grp = gpe_group_by_name(&node->ctx, ev->name);
+	struct gpe_request req = {
+		.op = GPE_OP_PERM,
+		.reason = ev->mask,
+		.port = GPE_NODE_PORT,
+		.props.perm = ev->to,
+		.cred.privileged = true,
+		.victim = ev->victim,
+	};
+
+	if (!gpe_data_enabled(&node->ctx))
+		return -EAGAIN;
+	if (!grp)
+		return -ENOENT;
+	if (ev->mask & GPE_PERM_EVICT && !gpe_group_has(grp, &ev->victim))
+		return -EHOSTUNREACH;
+
+	memcpy(req.name, ev->name, sizeof(req.name));
+	return gpe_request_send(node, &req) ? 0 : -EAGAIN;
+}
+
 int gpe_perm_result(const struct gpe_local *loc)
 {
 	return loc->perm_req ? loc->perm_req->error : 0;
@@ -63,6 +106,11 @@ int gpe_perm_result(const struct gpe_local *loc)
 bool gpe_is_evicted(const struct gpe_local *loc)
 {
 	return loc->evicted;
+}
+
+bool gpe_is_revoked(const struct gpe_local *loc)
+{
+	return loc->revoked;
 }
 
 bool gpe_perm_due(const struct gpe_local *loc)
@@ -79,18 +127,16 @@ static int gpe_perm_check(const struct gpe_ctx *ctx,
 {
 	struct gpe_addr addr = gpe_addr_at(ctx, rank, req->port);
 	bool evict = req->reason & GPE_PERM_EVICT;
-	u32 not_found = gpe_participants(grp->latest);
 
 	/* The requester may be in an earlier group of the same name. */
-	if (gpe_participant_find(grp->latest, &addr) == not_found)
+	if (req->port != GPE_NODE_PORT && !gpe_group_has(grp, &addr))
 		return -ENOTCONN;
 
 	if (!gpe_may_change(&grp->props.perm, &req->props.perm,
 			    GPE_PERM_MASK(req->reason), req->uid, &req->cred))
 		return -EPERM;
 
-	if (evict &&
-	    gpe_participant_find(grp->latest, &req->victim) == not_found)
+	if (evict && !gpe_group_has(grp, &req->victim))
 		return -EHOSTUNREACH;
 	return 0;
 }
@@ -113,12 +159,20 @@ bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 	};
 	int err;
 
+	/* All members of a node ask for the adoption when it gets the rule. */
+	if (req->reason == GPE_PERM_MANAGE && !req->props.perm.closing &&
+	    grp->props.perm.managed)
+		return true;
+
 	err = gpe_perm_check(&node->ctx, grp, rank, req);
 	if (err) {
 		gpe_work_add(&node->ctx,
 			     gpe_participants(grp->latest) / GPE_WORK_ENTRIES);
 		return gpe_dir_reject(node, rank, req, err);
 	}
+
+	if (req->reason & GPE_PERM_MANAGE && req->props.perm.closing)
+		gpe_name_claim(node, req->name);
 
 	/* First log the joins that were accepted under the old mode. */
 	if (!gpe_batch_write(node, grp))
@@ -156,7 +210,18 @@ void gpe_perm_apply(struct gpe_node *node, struct gpe_group *grp,
 		perm->gid = to->gid;
 	if (range->reason & GPE_PERM_MODE)
 		perm->mode = to->mode;
-	gpe_local_perm_changed(&node->ctx, grp);
+	if (range->reason & GPE_PERM_MANAGE) {
+		perm->managed = true;
+		perm->closing |= to->closing;
+		perm->mode &= GPE_MODE_PRIVATE;
+	}
+
+	/*
+	 * An adoption evicts nobody: a member on a node that has yet to get the
+	 * rule may hold the lock, or have the only copy of the state.
+	 */
+	gpe_local_perm_changed(&node->ctx, grp,
+			       range->reason & GPE_PERM_ALL || perm->closing);
 
 	if (range->rank == node->ctx.ep.self)
 		gpe_local_perm_done(&node->ctx,

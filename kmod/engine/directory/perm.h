@@ -22,6 +22,9 @@ struct gpe_request;
 
 /* Handle GPE_EV_PERM: queue a request, or cancel it if @ev->mask is 0. */
 int gpe_perm_submit(struct gpe_node *node, const struct gpe_ev_perm *ev);
+/* Handle GPE_EV_GRANT and GPE_EV_ADMIN. */
+void gpe_perm_set_cred(struct gpe_node *node, const struct gpe_ev_grant *ev);
+int gpe_perm_admin(struct gpe_node *node, const struct gpe_ev_admin *ev);
 bool gpe_perm_due(const struct gpe_local *loc);
 /* Coordinator: log or reject @req of node @rank. Return false to retry later. */
 bool gpe_perm_request(struct gpe_node *node, struct gpe_group *grp, u32 rank,

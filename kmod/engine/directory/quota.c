@@ -7,6 +7,9 @@
  * may add a group or member only while it holds fewer than GPE_QUOTA_FACTOR
  * times the free slots, which leaves room for the others. Clients count as
  * members. Only the coordinator, which admits the joins, keeps the counts.
+ *
+ * A user may have an account on every node, so the last slots are reserved for root
+ * and for those with a grant; see enum gpe_share.
  */
 #include "directory/quota.h"
 #include "base/epoch.h"
@@ -41,12 +44,14 @@ void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view, int by)
 }
 
 /* Return true if a node that holds @held of the @used slots, out of @max, may add one. */
-static bool gpe_quota_below(u32 held, u32 used, u32 max)
+static bool gpe_quota_below(u32 held, u32 used, u32 max, enum gpe_share share)
 {
-	return used < max && held < GPE_QUOTA_FACTOR * (max - used);
+	return used < gpe_share_of(max, share) &&
+	       held < GPE_QUOTA_FACTOR * (max - used);
 }
 
-bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create)
+bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create,
+		      enum gpe_share share)
 {
 	const struct gpe_quotas *quotas = &node->dir.quotas;
 	u32 members = quotas->node[rank].members;
@@ -56,11 +61,11 @@ bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create)
 
 	/* Joins that are still batched take their slots already. */
 	if (!gpe_quota_below(members, quotas->members + quotas->joining,
-			     GPE_CLUSTER_MEMBERS_MAX))
+			     GPE_CLUSTER_MEMBERS_MAX, share))
 		return false;
 
 	if (!create)
 		return true;
 	return gpe_quota_below(quotas->node[rank].groups, node->ctx.groups.n,
-			       GPE_CLUSTER_GROUPS_MAX);
+			       GPE_CLUSTER_GROUPS_MAX, share);
 }

@@ -16,6 +16,7 @@
 void gpe_quota_count(struct gpe_node *node, const struct gpe_view *view,
 		     int by);
 /* Return true if node @rank may add a member and, with @create, a group. */
-bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create);
+bool gpe_quota_allows(const struct gpe_node *node, u32 rank, bool create,
+		      enum gpe_share share);
 
 #endif /* GPE_DIRECTORY_QUOTA_H */

@@ -52,6 +52,7 @@
 #include "directory/perm.h"
 #include "directory/quota.h"
 #include "directory/donor.h"
+#include "directory/takeover.h"
 
 /* Delay before retrying an operation that lacked memory or window space. */
 #define GPE_DIR_RETRY_NS (5 * GPE_MS)
@@ -290,6 +291,8 @@ static bool gpe_props_match(const struct gpe_props *requested,
 		return false;
 	if (requested->secure && !have->secure)
 		return false;
+	if (requested->readers && !have->readers)
+		return false;
 	if (requested->state_bytes &&
 	    requested->state_bytes != have->state_bytes)
 		return false;
@@ -301,114 +304,141 @@ static bool gpe_props_match(const struct gpe_props *requested,
 	return true;
 }
 
-/* Return the requester's access rights under @perm, as a mask of GPE_MAY_*. */
-static u8 gpe_request_access(const struct gpe_request *req,
-			     const struct gpe_perm *perm)
+static u32 gpe_request_uid(const struct gpe_request *req)
 {
 	const struct gpe_w_ident *w = (const void *)req->ident;
 
-	if (!w->len)
-		return gpe_may(perm, GPE_NOBODY, GPE_NOBODY, &req->cred);
-	return gpe_may(perm, be32_to_cpu(w->uid), be32_to_cpu(w->gid),
-		       &req->cred);
+	return w->len ? be32_to_cpu(w->uid) : GPE_NOBODY;
 }
 
-/*
- * Return true if a member of a group with @old may rejoin one with @cur. Any
- * user can create a group of the same name while the member is partitioned, and
- * must not get or replace its state that way ("Same owner" in protocol.rst).
- * Only one gid of the new owner is known.
- */
-static bool gpe_owner_trusted(const struct gpe_perm *old,
-			      const struct gpe_perm *cur)
-{
-	const struct gpe_cred cred = { .privileged = !cur->uid,
-				       .truncated = true };
-
-	return cur->uid == old->uid || cur->assigned ||
-	       gpe_may(old, cur->uid, cur->gid, &cred) ==
-		       (GPE_MAY_READ | GPE_MAY_WRITE);
-}
-
-/* Return true if @perm lets the process of @req join or connect. */
-static bool gpe_join_permitted(const struct gpe_request *req,
-			       const struct gpe_perm *perm)
+/* Return the role of the process of @req in @grp or, if that is NULL, in its own. */
+static enum gpe_role gpe_request_role(const struct gpe_request *req,
+				      const struct gpe_group *grp)
 {
 	const struct gpe_w_ident *w = (const void *)req->ident;
-	u8 access = gpe_request_access(req, perm);
+	const struct gpe_props *props = grp ? &grp->props : &req->props;
+	u32 gid = w->len ? be32_to_cpu(w->gid) : GPE_NOBODY;
 
-	if (req->op != GPE_OP_CONNECT)
-		return access & GPE_MAY_READ;
+	return gpe_role(&props->perm, gpe_request_uid(req), gid, &req->cred);
+}
 
-	/* A client reads only its own unicasts, so it needs only write access. */
-	if (access & GPE_MAY_WRITE)
-		return true;
+static enum gpe_share gpe_request_share(const struct gpe_request *req)
+{
+	return gpe_cred_share(gpe_request_uid(req), &req->cred);
+}
 
-	/* The owner may always connect, to change a mode that lets nobody send. */
-	return w->len && be32_to_cpu(w->uid) == perm->uid;
+/* Return true if @grp has no room for @req. No role can crowd out a higher one. */
+static bool gpe_request_lacks_room(const struct gpe_request *req,
+				   const struct gpe_group *grp)
+{
+	switch (gpe_request_role(req, grp)) {
+	case GPE_ROLE_OWNER:
+		return gpe_group_full(grp, req->op, GPE_SHARE_ALL);
+	case GPE_ROLE_READER:
+		return gpe_group_full(grp, req->op, GPE_SHARE_LOW);
+	default:
+		return gpe_group_full(grp, req->op, GPE_SHARE_HIGH);
+	}
+}
+
+/* Return the role that the join or connect @req needs in @grp. */
+static enum gpe_role gpe_role_needed(const struct gpe_request *req,
+				     const struct gpe_group *grp)
+{
+	if (req->op == GPE_OP_JOIN)
+		return GPE_ROLE_MEMBER;
+	return grp->props.readers ? GPE_ROLE_READER : GPE_ROLE_CLIENT;
+}
+
+/* Like gpe_join_check(), if the group does not exist. */
+static int gpe_create_check(const struct gpe_node *node, u32 rank,
+			    const struct gpe_request *req)
+{
+	enum gpe_share share = gpe_request_share(req);
+
+	if (req->op == GPE_OP_CONNECT)
+		return -ECONNREFUSED;
+	if (gpe_request_role(req, NULL) < GPE_ROLE_MEMBER)
+		return -EACCES;
+	if (share == GPE_SHARE_LOW && gpe_name_is_claimed(node, req->name))
+		return -EACCES;
+	return gpe_quota_allows(node, rank, true, share) ? 0 : -ENOSPC;
 }
 
 /*
- * Return 0 if the join or connect @req of node @rank is acceptable, else the
- * error for its socket. @grp is NULL if the group does not exist.
+ * Return 0 if the join or connect @req of node @rank is acceptable, -EAGAIN if it
+ * gets the name when @grp has ended, or else the error for its socket.
  */
 static int gpe_join_check(const struct gpe_node *node,
 			  const struct gpe_group *grp, u32 rank,
 			  const struct gpe_request *req)
 {
 	bool rejoins = (req->reason & ~GPE_JOIN_DONOR) == GPE_REASON_MERGED;
+	const struct gpe_perm *perm = &grp->props.perm;
+	bool trusted = gpe_owner_trusted(&req->props.perm, perm, &req->cred);
+	enum gpe_share share = gpe_request_share(req);
 	bool client = req->op == GPE_OP_CONNECT;
 
-	/* Only a member creates a group. */
-	if (!grp) {
-		if (client)
-			return -ECONNREFUSED;
-		return gpe_quota_allows(node, rank, true) ? 0 : -ENOSPC;
-	}
+	if (perm->closing && client)
+		return -ECONNREFUSED;
+	if (perm->closing && share != GPE_SHARE_LOW)
+		return -EAGAIN;
+	if (!trusted && !client && req->cred.reserved)
+		return -EAGAIN;
 
-	if (rejoins && !gpe_owner_trusted(&req->props.perm, &grp->props.perm))
+	/* Root may have given the group away during the partition. */
+	if (rejoins && !trusted && !perm->assigned)
 		return -EADDRINUSE;
-	if (!gpe_join_permitted(req, &grp->props.perm))
+	if (gpe_request_role(req, grp) < gpe_role_needed(req, grp))
 		return -EACCES;
+	if (!rejoins && !trusted)
+		return -EADDRINUSE;
+
 	if (!gpe_props_match(&req->props, &grp->props))
 		return -EPROTOTYPE;
-	if (gpe_group_full(grp, req->op))
+	if (gpe_request_lacks_room(req, grp))
 		return client ? -EUSERS : -ENOSPC;
-	return gpe_quota_allows(node, rank, false) ? 0 : -ENOSPC;
+	return gpe_quota_allows(node, rank, false, share) ? 0 : -ENOSPC;
 }
 
 /* Handle a join or connect from node @rank. Return false to retry later. */
 static bool gpe_join_request(struct gpe_node *node, u32 rank,
-			     const struct gpe_request *req)
+			     struct gpe_request *req)
 {
 	struct gpe_group *grp = gpe_group_by_name(&node->ctx, req->name);
-	struct gpe_port_range range = {
+	struct gpe_w_ident *ident = (void *)req->ident;
+	const struct gpe_port_range range = {
 		.port = req->port,
 		.reason = req->reason,
 		.rank = rank,
 	};
-	const struct gpe_perm *perm;
 	int err;
 
 	/*
 	 * If the group is full, log its pending requests. They may be leaves,
 	 * which make room or even end the group.
 	 */
-	if (grp && gpe_group_full(grp, req->op)) {
+	if (grp && gpe_request_lacks_room(req, grp)) {
 		if (!gpe_batch_write(node, grp))
 			return false;
 		grp = gpe_group_by_name(&node->ctx, req->name);
 	}
 
-	err = gpe_join_check(node, grp, rank, req);
+	if (grp)
+		err = gpe_join_check(node, grp, rank, req);
+	else
+		err = gpe_create_check(node, rank, req);
+
+	if (err == -EAGAIN) {
+		gpe_name_claim(node, req->name);
+		if (!gpe_takeover_begin(node, grp))
+			return false;
+	}
 	if (err)
 		return gpe_dir_reject(node, rank, req, err);
 
-	/* Only a member that may write may donate the state. */
-	perm = grp ? &grp->props.perm : &req->props.perm;
-	if (!(gpe_request_access(req, perm) & GPE_MAY_WRITE))
-		range.reason &= ~GPE_JOIN_DONOR;
-
+	if (ident->len)
+		ident->role = gpe_request_role(req, grp);
 	if (!grp)
 		return gpe_log_create_group(node, req, &range);
 	return gpe_batch_add(node, grp, req->op, &range, req->ident);
@@ -431,7 +461,7 @@ static bool gpe_floor_request(struct gpe_node *node, u32 rank)
  * rejected or void, and false if it must be retried later.
  */
 static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
-				   const struct gpe_request *req)
+				   struct gpe_request *req)
 {
 	const struct gpe_port_range range = {
 		.port = req->port,
@@ -477,6 +507,15 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 
 /* ---- sending the requests of local members ---- */
 
+/* Repeat the rejected join or connect of @loc after a pause. */
+static void gpe_local_retry_join(struct gpe_node *node, struct gpe_local *loc)
+{
+	gpe_timer_reduce(&node->ctx, &node->dir.timer,
+			 node->ctx.now + GPE_RECONNECT_NS);
+	loc->state = GPE_LS_JOIN_DUE;
+	list_move_tail(&loc->work, &node->dir.reconnects);
+}
+
 /*
  * Schedule another connect attempt for a client whose node has changed
  * clusters: the members of its group may be about to rejoin. Return false after
@@ -491,9 +530,7 @@ static bool gpe_client_reconnect(struct gpe_node *node, struct gpe_local *loc)
 	if (now - loc->rejected_ns >= GPE_RECONNECT_MAX_NS)
 		return false;
 
-	gpe_timer_reduce(&node->ctx, &node->dir.timer, now + GPE_RECONNECT_NS);
-	loc->state = GPE_LS_JOIN_DUE;
-	list_move_tail(&loc->work, &node->dir.reconnects);
+	gpe_local_retry_join(node, loc);
 	return true;
 }
 
@@ -546,6 +583,15 @@ static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
 	    loc->state != GPE_LS_LEAVE_SENT)
 		return;
 
+	/* The name is being taken from another group. */
+	if (err == EAGAIN) {
+		if (loc->state == GPE_LS_JOIN_SENT)
+			gpe_local_retry_join(node, loc);
+		else
+			gpe_local_gone(&node->ctx, loc);
+		return;
+	}
+
 	loc->error = gpe_reject_error(GPE_OP_JOIN, err);
 	if (loc->client && loc->rejoining && err == ECONNREFUSED) {
 		if (loc->state == GPE_LS_JOIN_SENT &&
@@ -573,7 +619,7 @@ static bool gpe_local_has_request(const struct gpe_local *loc)
 	return (loc->xfer_state == GPE_LX_REQ_DUE && !loc->following) ||
 	       loc->xfer_state == GPE_LX_DONE_DUE ||
 	       loc->xfer_state == GPE_LX_DISCARD_DUE || gpe_perm_due(loc) ||
-	       loc->bulk_due;
+	       loc->bulk_due || gpe_local_adopts(loc);
 }
 
 static void gpe_join_request_fill(const struct gpe_local *loc,
@@ -599,8 +645,6 @@ static void gpe_state_request_fill(const struct gpe_local *loc,
 	req->op = GPE_OP_XFER;
 	req->reason = loc->req_flags;
 	req->reason |= loc->xfer_flags & (GPE_REQ_FORCE | GPE_REQ_EXISTING);
-	if (!(loc->access & GPE_MAY_WRITE))
-		req->reason |= GPE_REQ_READER;
 
 	req->grp_id = loc->grp->grp_id;
 	req->version = *loc->version;
@@ -621,6 +665,11 @@ static void gpe_local_next_request(struct gpe_local *loc,
 		req->op = GPE_OP_LEAVE;
 		req->reason = loc->reason;
 		loc->state = GPE_LS_LEAVE_SENT;
+	} else if (gpe_local_adopts(loc)) {
+		req->op = GPE_OP_PERM;
+		req->reason = GPE_PERM_MANAGE;
+		req->cred = loc->cred;
+		loc->adoption_sent = true;
 	} else if (gpe_perm_due(loc)) {
 		*req = loc->perm_req->req;
 		loc->perm_req->sent = true;
@@ -652,7 +701,7 @@ static void gpe_local_next_request(struct gpe_local *loc,
 	memcpy(req->name, loc->name, sizeof(req->name));
 }
 
-bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req)
+bool gpe_request_send(struct gpe_node *node, struct gpe_request *req)
 {
 	u8 w[GPE_INLINE_MAX];
 
@@ -749,7 +798,9 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 	if (!gpe_request_send(node, &req)) {
 		loc->state = state;
 		loc->xfer_state = xfer_state;
-		if (req.op == GPE_OP_PERM)
+		if (req.op == GPE_OP_PERM && req.reason == GPE_PERM_MANAGE)
+			loc->adoption_sent = false;
+		else if (req.op == GPE_OP_PERM)
 			loc->perm_req->sent = false;
 		if (req.op == GPE_OP_BULK)
 			loc->bulk_due = true;
@@ -817,7 +868,7 @@ static void gpe_locals_output(struct gpe_node *node)
 /* Report if no view that has ended up to the next floor is left at this node. */
 static void gpe_floor_output(struct gpe_node *node)
 {
-	const struct gpe_request req = { .op = GPE_OP_FLOOR };
+	struct gpe_request req = { .op = GPE_OP_FLOOR };
 	struct gpe_floor *floor = &node->dir.floor;
 	struct gpe_region *rgn;
 	struct gpe_stage *st;

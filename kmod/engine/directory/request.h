@@ -18,7 +18,7 @@ int gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev);
 bool gpe_dir_reject(struct gpe_node *node, u32 rank,
 		    const struct gpe_request *req, int err);
 /* Send @req to the coordinator. Return false if it must be retried later. */
-bool gpe_request_send(struct gpe_node *node, const struct gpe_request *req);
+bool gpe_request_send(struct gpe_node *node, struct gpe_request *req);
 
 /* Return true if gpe_dir_output() has work to do. */
 static inline bool gpe_dir_pending(const struct gpe_node *node)

@@ -53,7 +53,7 @@ void gpe_grant_set_window(struct gpe_group *grp)
 		u32 spare;
 
 		/* All nodes share half of the smallest limit ("Credit"). */
-		gc->limit = gpe_local_limit(smallest);
+		gc->limit = smallest->limit;
 		gc->share = gc->limit / 2 / n_nodes;
 
 		/*

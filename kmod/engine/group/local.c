@@ -24,19 +24,10 @@
 #include "group/timeline.h"
 #include "group/unread.h"
 
-u32 gpe_local_limit(const struct gpe_local *loc)
-{
-	if (loc->access & GPE_MAY_WRITE)
-		return loc->limit;
-
-	/* Otherwise read access would suffice to throttle a group. */
-	return max_t(u32, loc->limit, GPE_MSG_MAX);
-}
-
 static bool gpe_limit_less(struct rb_node *a, const struct rb_node *b)
 {
-	return gpe_local_limit(rb_entry(a, struct gpe_local, by_limit)) <
-	       gpe_local_limit(rb_entry(b, struct gpe_local, by_limit));
+	return rb_entry(a, struct gpe_local, by_limit)->limit <
+	       rb_entry(b, struct gpe_local, by_limit)->limit;
 }
 
 void gpe_local_limit_add(struct gpe_local *loc)
@@ -154,18 +145,29 @@ static void gpe_perm_notify(struct gpe_ctx *ctx, struct gpe_group *grp)
 	gpe_group_wake(ctx, grp);
 }
 
-/* Return the GPE_MAY_* rights that @grp gives to the process of @loc. */
-static u8 gpe_local_access(const struct gpe_local *loc,
-			   const struct gpe_group *grp)
+void gpe_local_check_role(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
 	u32 uid = loc->ident ? loc->ident->uid : GPE_NOBODY;
 	u32 gid = loc->ident ? loc->ident->gid : GPE_NOBODY;
 
-	return gpe_may(&grp->props.perm, uid, gid, &loc->cred);
+	if (gpe_role(&loc->props.perm, uid, gid, &loc->cred) < loc->role) {
+		loc->evicted = true;
+		loc->revoked = true;
+		gpe_perm_notify(ctx, loc->grp);
+	}
+	if (gpe_local_adopts(loc))
+		gpe_local_schedule(ctx, loc);
+}
+
+bool gpe_local_adopts(const struct gpe_local *loc)
+{
+	return loc->state == GPE_LS_JOINED && !loc->client && !loc->evicted &&
+	       loc->cred.reserved && !loc->props.perm.managed &&
+	       !loc->adoption_sent;
 }
 
 void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
-		      struct gpe_group *grp)
+		      struct gpe_group *grp, enum gpe_role role)
 {
 	if (loc->grp || loc->state == GPE_LS_GONE ||
 	    strcmp(loc->name, grp->name))
@@ -180,7 +182,8 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	}
 
 	loc->grp = grp;
-	loc->access = gpe_local_access(loc, grp);
+	loc->role = loc->client ? role : GPE_ROLE_MEMBER;
+	loc->adoption_sent = false;
 	loc->props = grp->props;
 	loc->rejected_ns = 0;
 
@@ -205,6 +208,9 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	gpe_unread_attach(ctx, grp, loc->unread);
 	if (!loc->client && list_is_singular(&grp->locals))
 		gpe_grant_update_all(ctx, grp);
+
+	/* Its grant may have changed while the request was on its way. */
+	gpe_local_check_role(ctx, loc);
 
 	/* Report a request that failed, or an eviction, from before a rejoin. */
 	if (loc->perm_req || loc->evicted)
@@ -342,14 +348,23 @@ void gpe_locals_discard(struct gpe_group *grp)
 	grp->discard_due = false;
 }
 
-void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp)
+static void gpe_locals_set_perm(struct gpe_ctx *ctx, struct list_head *locals,
+				bool check)
 {
 	struct gpe_local *loc;
 
-	list_for_each_entry(loc, &grp->locals, group_link)
-		loc->props.perm = grp->props.perm;
-	list_for_each_entry(loc, &grp->local_clients, group_link)
-		loc->props.perm = grp->props.perm;
+	list_for_each_entry(loc, locals, group_link) {
+		loc->props.perm = loc->grp->props.perm;
+		if (check)
+			gpe_local_check_role(ctx, loc);
+	}
+}
+
+void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp,
+			    bool check)
+{
+	gpe_locals_set_perm(ctx, &grp->locals, check);
+	gpe_locals_set_perm(ctx, &grp->local_clients, check);
 	gpe_perm_notify(ctx, grp);
 }
 

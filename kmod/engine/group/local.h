@@ -63,7 +63,7 @@ struct gpe_local_hold {
  *
  * @work is on ctx->locals.work while a request is pending, on gpe_group.leaving
  * until the last view, and on ctx->locals.gone while GPE_ACT_GONE is pending.
- * @perm_serial is per socket because only 12 bits are sent: a shared counter
+ * @perm_serial is per socket because only 11 bits are sent: a shared counter
  * could wrap around to the number of an outstanding request.
  */
 struct gpe_local {
@@ -82,7 +82,7 @@ struct gpe_local {
 	struct gpe_props props; /* to create the group; then the group's */
 	struct gpe_props wanted; /* required of an existing group */
 	struct gpe_cred cred;
-	u8 access; /* GPE_MAY_* rights in grp, fixed at join time */
+	u8 role; /* the enum gpe_role that it needs to stay in grp */
 	enum gpe_local_state state;
 	u32 port;
 	u32 limit; /* receive limit: unread bytes at which senders block */
@@ -90,6 +90,8 @@ struct gpe_local {
 	bool client; /* a client rather than a member */
 	bool secure; /* see gpe_local_set_secure() */
 	bool evicted; /* see gpe_is_evicted() */
+	bool revoked; /* see gpe_is_revoked() */
+	bool adoption_sent; /* in this epoch; see gpe_local_adopts() */
 	bool bulk_due; /* a request for the bulk class is to be sent */
 	struct gpe_local_hold hold;
 	struct gpe_unicast_class unicast;
@@ -130,11 +132,18 @@ struct gpe_local *gpe_local_next(const struct gpe_local *loc);
 /* Return the local member with @port, or NULL. @port may come from a packet and be 0. */
 struct gpe_local *gpe_local_by_port(const struct gpe_ctx *ctx, u32 port);
 /*
- * Add @loc to @grp, whose latest view has added its port. Do nothing if @loc is
- * already in a group, is gone, or has asked to join another group.
+ * Add @loc to @grp, whose latest view has added its port with @role. Do nothing if
+ * @loc is already in a group, is gone, or has asked to join another group.
  */
 void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
-		      struct gpe_group *grp);
+		      struct gpe_group *grp, enum gpe_role role);
+/*
+ * Evict @loc, which is in a group, if it has lost its role there. Members rely on the
+ * role with which a client was admitted, so a client cannot stay with a lower one.
+ */
+void gpe_local_check_role(struct gpe_ctx *ctx, struct gpe_local *loc);
+/* Return true if @loc is a member under a rule, and has to make its group managed. */
+bool gpe_local_adopts(const struct gpe_local *loc);
 /*
  * Return true once all messages of the leaving @loc that no flush marker covers have
  * reached their nodes: all those of a client, and those of a member to clients. The
@@ -160,13 +169,15 @@ void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
  * The host then never learns of it, and the member keeps a complete state.
  */
 void gpe_locals_discard(struct gpe_group *grp);
-/* Copy the new owner and mode of @grp to its local members; notify the glue. */
-void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp);
+/*
+ * Copy the new owner and mode of @grp to its local sockets, and notify the glue. With
+ * @check, evict those that have lost their role.
+ */
+void gpe_local_perm_changed(struct gpe_ctx *ctx, struct gpe_group *grp,
+			    bool check);
 /* Complete the owner or mode request @tag of @loc with @error, unless it is stale. */
 void gpe_local_perm_done(struct gpe_ctx *ctx, struct gpe_local *loc, u16 tag,
 			 int error);
-/* Return the limit of @loc in flow control, where a reader cannot throttle senders. */
-u32 gpe_local_limit(const struct gpe_local *loc);
 /* Add or remove the receive limit of @loc, and recompute its group's credit window. */
 void gpe_local_limit_add(struct gpe_local *loc);
 void gpe_local_limit_del(struct gpe_local *loc);

@@ -845,13 +845,6 @@ int gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 	if (block)
 		return gpe_submit_blocked(ctx, grp, ev, block);
 
-	/*
-	 * Without write access a member may still decline a query, so that the
-	 * querier does not wait forever.
-	 */
-	if (!(loc->access & GPE_MAY_WRITE) && !gpe_is_bare_decline(ev))
-		return -EACCES;
-
 	if (gpe_is_dgram(&loc->props))
 		return gpe_submit_dgram(ctx, ev);
 

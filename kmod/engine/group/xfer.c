@@ -236,7 +236,6 @@ static void gpe_replica_xfer_begin(struct gpe_ctx *ctx,
 	else if (replica->receiving)
 		replica->tries++;
 
-	replica->reader = GPE_XFER_FLAGS(pair[0].reason) & GPE_TRANSFER_READER;
 	replica->discarded = false;
 	replica->assigned_ns = ctx->now;
 
@@ -421,7 +420,6 @@ int gpe_xfer_recs_alloc(struct gpe_ctx *ctx, const struct gpe_group *grp,
 		rec->vid = *vid;
 		rec->kind = GPE_XFER_KIND(recipient->reason);
 		rec->forced = flags & GPE_BOOTSTRAP_FORCED;
-		rec->reader = flags & GPE_TRANSFER_READER;
 		rec->recipient =
 			gpe_addr_at(ctx, recipient->rank, recipient->port);
 		rec->donor = gpe_addr_at(ctx, donor->rank, donor->port);

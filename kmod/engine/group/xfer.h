@@ -24,11 +24,9 @@ struct gpe_replica {
 	bool discarded; /* gave up its state as a slow consumer; no new transfer yet */
 	bool receiving; /* a transfer from donor is in progress */
 	bool can_donate; /* may act as a donor once synced */
-	bool reader; /* lacks write access; set when a donor is assigned */
 	u8 blocked; /* 0, GPE_XFER_WAIT or GPE_XFER_CONFLICT, as last logged */
 	u32 tries; /* donors assigned since it joined or was last synced */
-	/* Coordinator's scratch: transfers that it serves, by their @reader. */
-	u32 n_recipients[2];
+	u32 n_recipients; /* coordinator's scratch: transfers that it serves */
 };
 
 /* On the coordinator: the state request of a member that is waiting for a donor. */
@@ -37,7 +35,6 @@ struct gpe_xfer_req {
 	struct gpe_addr addr;
 	u16 rank; /* of @addr */
 	bool can_donate; /* may act as a donor once synced */
-	bool reader; /* lacks write access */
 	u8 flags; /* GPE_REQ_* */
 	u8 notified; /* 0, or the GPE_XFER_WAIT or GPE_XFER_CONFLICT logged last */
 	bool queued; /* counted in GPE_CNT_STATE_QUEUED: all donors busy */

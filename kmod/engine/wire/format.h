@@ -352,8 +352,10 @@ struct gpe_w_chan {
 #define GPE_W_PROPS_RESYNC 1
 #define GPE_W_PROPS_ASSIGNED 2 /* gpe_perm.assigned */
 #define GPE_W_PROPS_SECURE 4
-#define GPE_W_PROPS_FLAGS \
-	(GPE_W_PROPS_RESYNC | GPE_W_PROPS_ASSIGNED | GPE_W_PROPS_SECURE)
+#define GPE_W_PROPS_READERS 8
+#define GPE_W_PROPS_MANAGED 0x10 /* gpe_perm.managed */
+#define GPE_W_PROPS_CLOSING 0x20 /* gpe_perm.closing */
+#define GPE_W_PROPS_FLAGS 0x3f
 
 struct gpe_w_props {
 	u8 order;
@@ -374,6 +376,7 @@ struct gpe_w_ident {
 	__be32 pid;
 	__be32 uid;
 	__be32 gid;
+	u8 role; /* set by the coordinator */
 	char label[];
 } __packed;
 
@@ -419,10 +422,12 @@ struct gpe_w_xfer_request {
 
 #define GPE_W_CRED_PRIVILEGED 1
 #define GPE_W_CRED_TRUNCATED 2
+#define GPE_W_CRED_RESERVED 4
+#define GPE_W_CRED_GRANT_SHIFT 3 /* the higher bits are gpe_cred.grant */
 
 /*
  * Any other directory request. Followed by struct gpe_w_perm (GPE_OP_PERM), the
- * group name, an identity, and the supplementary gids.
+ * group name, an identity, and gpe_cred.ids.
  */
 struct gpe_w_request {
 	u8 op;
@@ -431,7 +436,8 @@ struct gpe_w_request {
 	__be32 port;
 	struct gpe_w_props props;
 	u8 cred_flags; /* GPE_W_CRED_* */
-	u8 n_groups;
+	u8 n_ids;
+	__be32 trusted_uid;
 } __packed;
 
 /* The requesting user and, for GPE_PERM_EVICT, the victim. */

@@ -25,8 +25,8 @@
 
 /* The highest signal number that fits into a wait status. */
 #define GPE_SIGNAL_MAX 127
-/* Length of a supplementary gid in a request. */
-#define GPE_GID_LEN 4
+/* Length of an entry of gpe_cred.ids in a request. */
+#define GPE_ID_LEN 4
 
 static_assert(GPE_LEN(log) + GPE_LEN(props) + GPE_NAME_MAX +
 		      GPE_LEN(port_range) + GPE_IDENT_LEN <=
@@ -36,7 +36,7 @@ static_assert(GPE_LEN(xfer_request) <= GPE_INLINE_MAX);
 static_assert(GPE_LEN(log) + 2 * GPE_LEN(port_range) + GPE_LEN(branch) <=
 	      GPE_INLINE_MAX);
 static_assert(GPE_LEN(request) + GPE_NAME_MAX + GPE_IDENT_LEN +
-		      GPE_GID_LEN * GPE_CRED_GROUPS_MAX <=
+		      GPE_ID_LEN * GPE_CRED_IDS_MAX <=
 	      GPE_INLINE_MAX);
 
 int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
@@ -81,6 +81,12 @@ void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 		flags |= GPE_W_PROPS_ASSIGNED;
 	if (props->secure)
 		flags |= GPE_W_PROPS_SECURE;
+	if (props->readers)
+		flags |= GPE_W_PROPS_READERS;
+	if (props->perm.managed)
+		flags |= GPE_W_PROPS_MANAGED;
+	if (props->perm.closing)
+		flags |= GPE_W_PROPS_CLOSING;
 
 	w->order = props->order;
 	w->orders = props->orders;
@@ -108,7 +114,10 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 	props->perm.gid = be32_to_cpu(w->gid);
 	props->perm.mode = be16_to_cpu(w->mode);
 	props->perm.assigned = w->flags & GPE_W_PROPS_ASSIGNED;
+	props->perm.managed = w->flags & GPE_W_PROPS_MANAGED;
+	props->perm.closing = w->flags & GPE_W_PROPS_CLOSING;
 	props->secure = w->flags & GPE_W_PROPS_SECURE;
+	props->readers = w->flags & GPE_W_PROPS_READERS;
 	props->slow_ms = be32_to_cpu(w->slow_ms);
 	memcpy(props->type, w->type, sizeof(w->type));
 }
@@ -236,8 +245,11 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 	w->port = cpu_to_be32(req->port);
 	gpe_props_encode(&req->props, &w->props);
 
-	w->n_groups = req->cred.n_groups;
-	w->cred_flags = 0;
+	w->n_ids = req->cred.n_ids;
+	w->trusted_uid = cpu_to_be32(req->cred.trusted_uid);
+	w->cred_flags = req->cred.grant << GPE_W_CRED_GRANT_SHIFT;
+	if (req->cred.reserved)
+		w->cred_flags |= GPE_W_CRED_RESERVED;
 	if (req->cred.privileged)
 		w->cred_flags |= GPE_W_CRED_PRIVILEGED;
 	if (req->cred.truncated)
@@ -257,8 +269,8 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p)
 	at += name_len;
 	memcpy(p + at, req->ident, ident_len);
 	at += ident_len;
-	for (i = 0; i < req->cred.n_groups; i++, at += GPE_GID_LEN)
-		put_unaligned_be32(req->cred.groups[i], p + at);
+	for (i = 0; i < req->cred.n_ids; i++, at += GPE_ID_LEN)
+		put_unaligned_be32(req->cred.ids[i], p + at);
 	return at;
 }
 
@@ -279,7 +291,10 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 	gpe_props_decode(&req->props, &w->props);
 	req->cred.privileged = w->cred_flags & GPE_W_CRED_PRIVILEGED;
 	req->cred.truncated = w->cred_flags & GPE_W_CRED_TRUNCATED;
-	req->cred.n_groups = w->n_groups;
+	req->cred.reserved = w->cred_flags & GPE_W_CRED_RESERVED;
+	req->cred.grant = w->cred_flags >> GPE_W_CRED_GRANT_SHIFT;
+	req->cred.trusted_uid = be32_to_cpu(w->trusted_uid);
+	req->cred.n_ids = w->n_ids;
 
 	if (req->op == GPE_OP_PERM) {
 		const struct gpe_w_perm *perm = (const void *)(w + 1);
@@ -296,8 +311,8 @@ void gpe_request_decode(struct gpe_request *req, const u8 *p)
 	at += w->name_len;
 	memcpy(req->ident, p + at, ident_len);
 	at += ident_len;
-	for (i = 0; i < req->cred.n_groups; i++, at += GPE_GID_LEN)
-		req->cred.groups[i] = get_unaligned_be32(p + at);
+	for (i = 0; i < req->cred.n_ids; i++, at += GPE_ID_LEN)
+		req->cred.ids[i] = get_unaligned_be32(p + at);
 }
 
 static_assert(GPE_LEN(hold) + GPE_HOLD_LABEL_MAX == GPE_LABEL_MAX);
@@ -355,6 +370,7 @@ u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident)
 	w->pid = cpu_to_be32(ident->pid);
 	w->uid = cpu_to_be32(ident->uid);
 	w->gid = cpu_to_be32(ident->gid);
+	w->role = ident->role;
 	hold_len = gpe_hold_encode((void *)w->label, &ident->hold);
 	label_len = strlen(ident->label);
 	memcpy(w->label + hold_len, ident->label, label_len);
@@ -382,6 +398,8 @@ u32 gpe_ident_check(const u8 *p, u32 len)
 	size = 1 + p[0];
 	if (size > len || size < GPE_LEN(ident) || size > GPE_IDENT_LEN)
 		return 0;
+	if (((const struct gpe_w_ident *)p)->role > GPE_ROLE_OWNER)
+		return 0;
 
 	label_at = GPE_LEN(ident) + gpe_ident_hold_len(p);
 	if (!gpe_printable(p + label_at, size - label_at))
@@ -405,8 +423,11 @@ struct gpe_ident *gpe_ident_decode(const u8 *p, struct gpe_ident *last)
 	ident = gpe_ident_new(be32_to_cpu(w->pid), be32_to_cpu(w->uid),
 			      be32_to_cpu(w->gid), w->label + hold_len,
 			      *p - GPE_IDENT_FIXED - hold_len);
-	if (ident)
-		ident->hold = gpe_hold_decode(p);
+	if (!ident)
+		return NULL;
+
+	ident->role = w->role;
+	ident->hold = gpe_hold_decode(p);
 	return ident;
 }
 
@@ -471,11 +492,10 @@ static bool gpe_global_request_ok(const struct gpe_w_request *w)
 static bool gpe_req_cred_ok(const struct gpe_w_request *w)
 {
 	if (!gpe_op_enters(w->op) && w->op != GPE_OP_PERM)
-		return !w->cred_flags && !w->n_groups;
+		return !w->cred_flags && !w->n_ids && !w->trusted_uid;
 
-	return !(w->cred_flags &
-		 ~(GPE_W_CRED_PRIVILEGED | GPE_W_CRED_TRUNCATED)) &&
-	       w->n_groups <= GPE_CRED_GROUPS_MAX;
+	return w->cred_flags >> GPE_W_CRED_GRANT_SHIFT <= GPE_ROLE_OWNER &&
+	       w->n_ids <= GPE_CRED_IDS_MAX;
 }
 
 static bool gpe_request_check(const u8 *p, u32 len)
@@ -496,11 +516,11 @@ static bool gpe_request_check(const u8 *p, u32 len)
 	if (!gpe_props_ok(&w->props) || !gpe_req_cred_ok(w))
 		return false;
 
-	/* The name, the identity and the gids must fill the rest exactly. */
+	/* The name, the identity and the ids must fill the rest exactly. */
 	name_off = gpe_req_name_off(w->op);
 	ident_off = name_off + w->name_len;
 	ident_len = gpe_req_ident_len(w);
-	if (len != ident_off + ident_len + GPE_GID_LEN * w->n_groups)
+	if (len != ident_off + ident_len + GPE_ID_LEN * w->n_ids)
 		return false;
 
 	if (ident_len && gpe_ident_check(p + ident_off, ident_len) != ident_len)
@@ -631,10 +651,8 @@ static bool gpe_recipient_ok(const struct gpe_w_log *w, u16 reason)
 
 	if (w->ident_len != GPE_HINT_LEN)
 		return false;
-	return reason == GPE_XFER_FROM_DONOR ||
-	       reason == GPE_XFER_REASON(GPE_XFER_FROM_DONOR,
-					 GPE_TRANSFER_READER) ||
-	       reason == GPE_XFER_WAIT || reason == GPE_XFER_CONFLICT;
+	return reason == GPE_XFER_FROM_DONOR || reason == GPE_XFER_WAIT ||
+	       reason == GPE_XFER_CONFLICT;
 }
 
 /*

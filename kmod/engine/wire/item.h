@@ -65,7 +65,6 @@ enum {
 	GPE_REQ_STANDALONE = 0x10,
 	GPE_REQ_PARTIAL = 0x20,
 	GPE_REQ_UPDATE = 0x40, /* only options or the hint have changed */
-	GPE_REQ_READER = 0x80, /* the member lacks write access */
 };
 
 /**
@@ -139,7 +138,7 @@ enum {
 #define GPE_MAXIMA_AGREED(lowest, guard) ((u64)(guard) << 32 | (lowest))
 #define GPE_MAXIMA_GUARD(agreed) ((u16)((agreed) >> 32))
 
-/* Flag in the reason of a join: the member may write, and donates the state. */
+/* Flag in the reason of a join: the member donates the state. */
 #define GPE_JOIN_DONOR 0x80
 
 /* Reason codes of GPE_OP_XFER_END: the member has, lacks or discards the state. */
@@ -173,8 +172,11 @@ static inline bool gpe_op_is_global(u8 op)
 	((GPE_INLINE_MAX - GPE_LEN(log)) / GPE_LEN(port_range))
 
 /* gpe_port_range.reason in GPE_OP_PERM: mask of GPE_PERM_* and a serial number. */
-#define GPE_PERM_REASON(mask, nr) ((u16)((mask) | (nr) << 4))
-#define GPE_PERM_MASK(reason) ((reason) & (GPE_PERM_ALL | GPE_PERM_EVICT))
+#define GPE_PERM_REASON(mask, nr) ((u16)((mask) | (nr) << 5))
+#define GPE_PERM_MASK(reason) \
+	((reason) & (GPE_PERM_ALL | GPE_PERM_EVICT | GPE_PERM_MANAGE))
+/* In place of the requester's port in GPE_OP_PERM: the administrator of the node. */
+#define GPE_NODE_PORT U32_MAX
 
 /*
  * gpe_port_range.reason of a recipient in GPE_OP_XFER: enum gpe_xfer_kind, and
@@ -185,7 +187,6 @@ static inline bool gpe_op_is_global(u8 op)
 #define GPE_XFER_FLAGS(reason) ((reason) >> 8)
 #define GPE_BOOTSTRAP_FORCED 1 /* see gpe_xfer_rec.forced */
 #define GPE_BOOTSTRAP_STANDALONE 2 /* see gpe_version.standalone */
-#define GPE_TRANSFER_READER 4 /* see gpe_xfer_rec.reader */
 
 /**
  * struct gpe_port_range - members on one node with consecutive ports
@@ -267,8 +268,8 @@ u8 gpe_branch_encode(u8 *p, u64 id, const struct gpe_timeline *ancestors);
 /* Decode struct gpe_w_branch, in which any value is valid. Return the id. */
 u64 gpe_branch_decode(struct gpe_timeline *ancestors, const u8 *p);
 /*
- * Encode an identity as length byte, pid, uid, gid, hold and label, or NULL as a
- * single 0. Return the bytes written, at most GPE_IDENT_LEN.
+ * Encode an identity as length byte, pid, uid, gid, role, hold and label, or NULL as
+ * a single 0. Return the bytes written, at most GPE_IDENT_LEN.
  */
 u32 gpe_ident_encode(u8 *p, const struct gpe_ident *ident);
 /* Set gpe_hold.resumed in the encoded identity at @p, if that has a hold. */

@@ -40,7 +40,7 @@ static int on_seq(struct nl_msg *msg, void *arg)
 static int mon_join(struct gsock_mon *mon)
 {
 	struct gsock_ctx *ctx = &mon->ctx;
-	int family, group, ret;
+	int family, group, private_group, ret;
 
 	gsock_recs_init(&ctx->recs);
 	ret = gsock_nl_open(ctx);
@@ -59,6 +59,11 @@ static int mon_join(struct gsock_mon *mon)
 	if (group < 0)
 		return gsock_nl_errno(group);
 
+	private_group = genl_ctrl_resolve_grp(ctx->sk, GSOCK_FAMILY_NAME,
+					      GSOCK_MCGRP_PRIVATE);
+	if (private_group < 0)
+		return gsock_nl_errno(private_group);
+
 	nl_socket_set_buffer_size(ctx->sk, MON_RCVBUF, 0);
 	nl_cb_set(ctx->cb, NL_CB_SEQ_CHECK, NL_CB_CUSTOM, on_seq, NULL);
 	nl_cb_set(ctx->cb, NL_CB_VALID, NL_CB_CUSTOM, on_notification, mon);
@@ -66,6 +71,9 @@ static int mon_join(struct gsock_mon *mon)
 	ret = nl_socket_add_membership(ctx->sk, group);
 	if (ret)
 		return gsock_nl_errno(ret);
+
+	/* This fails without CAP_NET_ADMIN. */
+	nl_socket_add_membership(ctx->sk, private_group);
 
 	return gsock_nl_errno(nl_socket_set_nonblocking(ctx->sk));
 }

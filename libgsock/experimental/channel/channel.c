@@ -334,8 +334,7 @@ static int join(struct gsock_channel *ch, const char *name, const char *object,
 	char type[16];
 	struct kit_sock_config config = { .group = ch->group,
 					  .type = type,
-					  .label = ch->label,
-					  .members_write = true };
+					  .label = ch->label };
 	int err;
 
 	/* If both sides of a partition continued, they could decide differently (CH9). */

@@ -143,9 +143,7 @@ static int open_socket(struct gsock_gossip *m, struct gsock_loop *loop,
 		.closed = on_closed
 	};
 	char group[GROUP_NAME_MAX + 1], type[32];
-	struct kit_sock_config config = { .group = group,
-					  .dgram = true,
-					  .members_write = true };
+	struct kit_sock_config config = { .group = group, .dgram = true };
 	int err;
 
 	err = kit_group_name(loop, "gossip", name, group);

@@ -33,21 +33,24 @@ struct gsock_loop;
 
 /* gsock_loop_options.flags: run even if each side of a partition would continue. */
 #define GSOCK_LOOP_UNSAFE 1
+/* Create and require groups with GROUP_SECURE, which exist only under encryption. */
+#define GSOCK_LOOP_SECURE 2
 
 /**
  * struct gsock_loop_options - settings for all objects of a loop; 0 is the default
  * @size: bytes in this structure; see GSOCK_INIT()
- * @mode: permissions of the groups that the objects create, a subset of 0666 that
- *	the umask does not reduce. The default is 0600. If the umask has bits of @mode,
- *	a new group refuses other users until its creator's next gsock_loop_step().
+ * @mode: permissions of the groups that the objects create, a subset of 0666. The
+ *	default is 0600. An object of the owner narrows a group whose mode is wider.
  * @owner: a user ID whose groups are trusted
  * @flags: GSOCK_LOOP_*
  *
  * Any user can create a group of any name, and could then pose as a lock holder or a
  * store. So an object fails with -EPERM unless its group belongs to root, to the
  * caller, to @owner, or to a user who could join a group with @mode. No mode lets
- * another user join the group of a store, a commit or a memory. To join a flow, a channel
- * or a gossip group, a user must have write permission too. The owner has both.
+ * another user join the group of a store, a commit or a memory. Read permission
+ * alone lets a user read a store, show a commit group, watch a lock and find a service.
+ * For a name that an access rule reserves, only the rule counts, and neither @mode nor
+ * @owner; see "Access rules" in group(7).
  */
 struct gsock_loop_options {
 	uint32_t size;

@@ -29,6 +29,8 @@ Self = TypeVar("Self", bound="Object")
 
 # The key of Wait that is notified after each step of the loop.
 _STEP = "step"
+# GSOCK_LOOP_*
+_UNSAFE, _SECURE = 1, 2
 
 
 class LoopOptions(c.Sized):
@@ -83,14 +85,15 @@ class Loop(Waiters):
     """
 
     def __init__(self, name: str, setup: Callable[[Loop], None] = lambda loop: None, /,
-                 *, mode: int = 0, owner: int = 0, unsafe: bool = False):
+                 *, mode: int = 0, owner: int = 0, unsafe: bool = False, secure: bool = False):
         super().__init__(name, new_eventfd())
         self.handle = c_void_p()
         self._failure: Optional[BaseException] = None
         self._owned: Dict[int, Any] = {}  # by id(), in order of creation
         self._pid = os.getpid()
         _loops[id(self)] = self
-        c.call(name, _new, self.handle, LoopOptions(mode, owner, bool(unsafe)))
+        flags = (_UNSAFE if unsafe else 0) | (_SECURE if secure else 0)
+        c.call(name, _new, self.handle, LoopOptions(mode, owner, flags))
         self._thread = threading.Thread(None, self._serve, f"gsock {name}", (setup,), daemon=True)
         self._thread.start()
 

@@ -157,6 +157,7 @@ int commit_open(struct gsock_loop *loop, const char *group,
 		.type = "commit 2",
 		.client = !ops->view,
 		.owner_joins = true,
+		.readers = true,
 	};
 
 	snprintf(name, sizeof(name), "commit:%s", group);

@@ -664,16 +664,6 @@ static const char *begin(struct gsock_commit *c, const struct kit_msg *msg,
 	return NULL;
 }
 
-static bool may_force(struct gsock_commit *c, struct kit_addr addr)
-{
-	struct group_identity client, self;
-
-	if (kit_identity(c->sock, addr, &client) ||
-	    kit_identity(c->sock, c->addr, &self))
-		return false;
-	return client.uid == 0 || client.uid == self.uid;
-}
-
 /*
  * Return whether the replies in @m show that the transaction is blocked: all its disks
  * that have replied are blocked, and one that is needed for a decision is absent.
@@ -707,7 +697,7 @@ static const char *force(struct gsock_commit *c, const struct kit_msg *msg,
 	if (m->id != c->txn.id || !in_doubt(c))
 		return NULL;
 
-	if (!may_force(c, msg->from))
+	if (!msg->owner)
 		return "only root and the user of the participants may force "
 		       "an outcome";
 	if (!lists_view(c, m))
@@ -794,7 +784,9 @@ static void take_request(struct gsock_commit *c, const struct kit_msg *msg,
 	const char *refusal = NULL;
 	char text[TEXT_SIZE];
 
-	if (commit_is_force(m->type)) {
+	if (msg->reader && commit_is_run(m->type)) {
+		refusal = "this user may only show the commit group";
+	} else if (commit_is_force(m->type)) {
 		refusal = force(c, msg, m);
 		if (refusal)
 			back.reply.reason = GROUP_REASON_DECLINED;

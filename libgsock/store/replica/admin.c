@@ -695,17 +695,6 @@ static int access_origin(struct rsm *r, const struct request *rq,
 	return 0;
 }
 
-/* Other users may be clients, but must not change the store. */
-static bool authorized(struct rsm *r, struct kit_addr addr)
-{
-	struct group_identity client, self;
-
-	if (kit_identity(r->sock, addr, &client) ||
-	    kit_identity(r->sock, rsm_self(r)->addr, &self))
-		return false;
-	return client.uid == 0 || client.uid == self.uid;
-}
-
 /* Reply with @refusal. That is no error of this replica, so return 0. */
 static int refuse(struct rsm *r, const struct request *rq, const char *refusal)
 {
@@ -826,11 +815,6 @@ int admin_request(struct rsm *r, const struct request *rq)
 			      GSOCK_REPLICAS_MAX);
 		return 0;
 	}
-
-	if (!authorized(r, rq->from))
-		return refuse(r, rq,
-			      "only root and the user who runs the replicas "
-			      "may change them");
 
 	switch (op) {
 	case STORE_CREATE:

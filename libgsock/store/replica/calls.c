@@ -85,7 +85,8 @@ static void queue_reply(struct rsm *r, const struct request *rq,
 
 	if (status == STORE_OK)
 		status = result_status(r, rq);
-	has_text = status == STORE_REFUSED || status == STORE_WAIT;
+	has_text = status == STORE_REFUSED || status == STORE_DENIED ||
+		   status == STORE_WAIT;
 
 	if (!rq->mode)
 		head.query = rq->query;
@@ -647,13 +648,41 @@ int calls_execute(struct rsm *r, struct kit_addr from, uint32_t query,
 	return execute(r, &rq);
 }
 
+/* Return why the sender of @msg may not make the request @rq, or NULL if it may. */
+static const char *denial(const struct rsm *r, const struct request *rq,
+			  const struct kit_msg *msg)
+{
+	struct rbuf data = rq->data;
+
+	if (msg->owner)
+		return NULL;
+
+	if (rq->type == STORE_ADMIN && get_num(&data, 1) != STORE_STATUS)
+		return "only root and the user who runs the replicas may "
+		       "change them";
+	if (rq->type == STORE_WRITE && msg->reader)
+		return "this user may only read the store";
+	if (rq->flags & STORE_OPERATOR && rsm_on_hold(r))
+		return "only root and the user who runs the replicas may use a "
+		       "store that is on hold";
+	return NULL;
+}
+
 int calls_receive(struct rsm *r, const struct kit_msg *msg)
 {
 	struct request rq = { .from = msg->from, .query = msg->query };
 	struct rbuf message = rbuf_of(msg->data, msg->len);
+	const char *denied;
 
 	if (!parse_request(&rq, message) || is_unknown(r, &rq)) {
 		calls_explain(r, &rq, STORE_REFUSED, MALFORMED);
+		return calls_flush_if_full(r);
+	}
+
+	/* Followers execute only what the sequencer has let pass here. */
+	denied = denial(r, &rq, msg);
+	if (denied) {
+		calls_explain(r, &rq, STORE_DENIED, "%s", denied);
 		return calls_flush_if_full(r);
 	}
 

@@ -596,6 +596,7 @@ static int join(struct rsm *r)
 		.type = r->group.type,
 		.label = r->name,
 		.owner_joins = true,
+		.readers = true,
 		.props = { .slow_ms = SLOW_MS,
 			   .slow_policy = GROUP_SLOW_EVICT },
 		/*

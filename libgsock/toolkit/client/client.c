@@ -580,6 +580,9 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	case STORE_REFUSED:
 		return kit_fail(c->loop, -EINVAL, "%s",
 				get_text(&b, REASON_MAX));
+	case STORE_DENIED:
+		return kit_fail(c->loop, -EACCES, "%s",
+				get_text(&b, REASON_MAX));
 	case STORE_WAIT:
 		reason = get_text(&b, REASON_MAX - 1);
 		if (*reason)

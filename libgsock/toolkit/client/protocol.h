@@ -112,7 +112,7 @@ enum store_mode {
 enum {
 	STORE_RETRY = 1, /* an earlier attempt may have been executed */
 	STORE_BRIEF = 2, /* only the sequencer is to send a large result */
-	STORE_OPERATOR = 4, /* read even if the store is on hold */
+	STORE_OPERATOR = 4, /* read even if the store is on hold; only an owner may */
 	STORE_FLAGS = STORE_RETRY | STORE_BRIEF | STORE_OPERATOR,
 };
 
@@ -125,6 +125,7 @@ enum store_status {
 	STORE_REJECTED, /* a vote that no attempt was executed; see enum store_rejection */
 	STORE_EXPIRED, /* the log no longer tells whether the call was executed */
 	STORE_REFUSED, /* an operator's request is invalid; a text follows */
+	STORE_DENIED, /* the sender's role does not permit it; a text follows */
 	STORE_WAIT, /* not executed; a text follows */
 	STORE_UNCOUNTED, /* executed, but this reply is no vote */
 	STORE_CHANGED, /* executed by no replica: the client is to probe */

@@ -129,6 +129,7 @@ int lock_open(struct lock_slot *slot, const struct kit_sock_ops *ops)
 {
 	struct kit_sock_config config = {
 		.group = slot->group,
+		.observer = slot->lock->observer.join,
 		.type = "gsock-lock-1",
 		.label = slot->label,
 		.hold = slot->hold,

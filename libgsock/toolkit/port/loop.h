@@ -35,8 +35,6 @@ struct kit_watch {
  * @timers: the pending timers, by expiry
  * @serial: counts the starts of timers
  * @stepping: gsock_loop_step() is running
- * @single_threaded: the process has one thread, so the port may change the umask for
- *	an instant; set by the owner
  * @host_checked: kit_check_host() has nothing more to check
  * @rx: the receive buffer of all sockets
  * @error: the text of gsock_loop_error()
@@ -52,7 +50,6 @@ struct gsock_loop {
 	TAILQ_HEAD(kit_timers, kit_timer) timers;
 	uint64_t serial;
 	bool stepping;
-	bool single_threaded;
 	bool host_checked;
 	struct gsock_rx *rx;
 	char error[KIT_ERROR_MAX];

@@ -186,8 +186,9 @@ struct kit_sock_ops {
  * @owner_joins: whatever the mode of the loop, other users can only be clients,
  *	and so are not trusted as the owner. Set this in the clients, too.
  * @readers: users who may only read can connect, so the members check kit_msg.reader
- * @members_write: the mode gives read permission only together with write permission,
- *	because a member that cannot send would hold the others up
+ * @observer: the member only watches the others, and so does not narrow the mode. If its
+ *	user may only read, it polls for the views instead of joining. With @readers it
+ *	is then a client, and otherwise it cannot send.
  * @linger: when evicted, stay in the view until kit_close(), for up to a second
  * @hold: GROUP_HOLD, if its count or its flags are not 0
  * @props: GROUP_PROPS, without the mode and the type
@@ -201,7 +202,7 @@ struct kit_sock_config {
 	bool dgram;
 	bool owner_joins;
 	bool readers;
-	bool members_write;
+	bool observer;
 	bool linger;
 	struct group_hold hold;
 	struct group_props props;

@@ -20,6 +20,7 @@
 #include <unistd.h>
 #include <gsock.h>
 #include "port/backlog.h"
+#include "port/inspect.h"
 #include "port/loop.h"
 
 /* Records that one step reads from a socket. */
@@ -29,11 +30,15 @@
 /* The range of kit_sock.resend_ms. */
 #define RESEND_MIN_MS 1
 #define RESEND_MAX_MS 16
+/* How often an observer that may not join reads the list of the members. */
+#define MEMBER_POLL_MS 100
 /* EPOLLRDHUP announces an eviction before the other members go on. */
 #define READ_EVENTS (EPOLLIN | EPOLLRDHUP)
 
 /* The events that every socket subscribes to. */
 #define NODE_EVENTS (GROUP_EV_SUSPENDED | GROUP_EV_RESUMED)
+/* The bits of a mode for one class of users. */
+#define CLASS_BITS 3
 /* The write permission for owner, group and others. */
 #define MODE_WRITE (S_IWUSR | S_IWGRP | S_IWOTH)
 
@@ -53,14 +58,19 @@ struct control {
  * @loop: the loop
  * @watch: the descriptor; -1 after kit_close()
  * @retry: repeats check_owner(), or continues after a full batch
+ * @poll_timer: runs while @polling
+ * @poll: the views while @polling
+ * @observer: see kit_sock_config.observer
+ * @props: the properties that the socket requests
+ * @polling: an observer that may not join gets its views from @poll
+ * @unknown: @polling, and the node does not know the members
  * @ops: the callbacks
  * @arg: their argument
  * @group: the group's address, from which the addresses of members are made
- * @mode: the permissions that a new group is to have
  * @hold: the last value of GROUP_HOLD
  * @client: the socket is a client
  * @dgram: the socket is of type SOCK_DGRAM
- * @trusted: the owner of the group has been checked; nothing is sent or read before
+ * @trusted: the socket has joined, and the mode is checked; nothing is sent or read before
  * @ended: the socket has failed or was closed, so no callback may run
  * @busy: a callback may be running, so kit_close() must not free the socket
  * @evicting: the result of the request to evict @victim has yet to be read
@@ -73,10 +83,15 @@ struct kit_sock {
 	struct gsock_loop *loop;
 	struct kit_watch watch;
 	struct kit_timer retry;
+	struct kit_timer poll_timer;
+	struct member_poll poll;
+	bool observer;
+	struct group_props props;
+	bool polling;
+	bool unknown;
 	const struct kit_sock_ops *ops;
 	void *arg;
 	struct sockaddr_group group;
-	uint32_t mode;
 	struct group_hold hold;
 	bool client;
 	bool dgram;
@@ -89,6 +104,19 @@ struct kit_sock {
 	struct kit_timer resend;
 	unsigned int resend_ms;
 };
+
+static bool was_evicted(const struct kit_sock *s)
+{
+	struct group_status status;
+
+	if (!s->client ||
+	    gsock_get_status(s->watch.fd, &status, sizeof(status)))
+		return false;
+
+	/* A client that is still connected has been told of its eviction. */
+	return status.state == GROUP_STATUS_EVICTED ||
+	       status.state == GROUP_STATUS_CLIENT;
+}
 
 /* Set the text of gsock_loop_error() for the error @err of a socket. Return @err. */
 static int describe(struct kit_sock *s, int err)
@@ -104,17 +132,28 @@ static int describe(struct kit_sock *s, int err)
 	if (err == -ERANGE && s->hold.count)
 		return kit_fail_hold_range(s->loop);
 
+	/* The kernel does not enter the group of a user whom the socket does not trust. */
+	if (err == -EADDRINUSE && !s->trusted)
+		return describe_refusal(s->loop, s->group.sgr_name, -EPERM);
 	if (err == -EACCES)
-		text = "permission denied: run as its owner, or have it "
-		       "created with a wider --mode";
+		return describe_refusal(s->loop, s->group.sgr_name, err);
+
+	if (err == -EPROTOTYPE && s->props.flags & GROUP_SECURE)
+		text = "it was created without --secure, or by another kind of "
+		       "program";
 	else if (err == -EPROTOTYPE)
 		text = "it is in use by another kind of program, or with other "
 		       "settings";
+	else if (err == -ENOKEY)
+		text = "it needs encryption, but a node accepts plain packets; "
+		       "see 'gsockctl status'";
+	else if (err == -ECONNRESET && was_evicted(s))
+		text = "this socket was evicted, or its access was withdrawn";
 	else if (err == -ECONNREFUSED || (err == -ECONNRESET && s->client))
 		text = "it has no members: check the name, and start the "
 		       "servers";
 	else if (err == -ECONNRESET)
-		text = "this member was evicted";
+		text = "this member was evicted, or its access was withdrawn";
 	else if (err == -EADDRINUSE)
 		text = "another user took its name while this node was absent";
 
@@ -138,7 +177,55 @@ static void end(struct kit_sock *s, int err)
 {
 	s->ended = true;
 	kit_watch(s->loop, &s->watch, 0);
+	kit_timer_stop(s->loop, &s->poll_timer);
 	s->ops->closed(s->arg, err);
+}
+
+/* ---- an observer that may only read ---- */
+
+static void deliver_polled_event(struct kit_sock *s, uint32_t type,
+				 uint32_t resumed)
+{
+	struct kit_event event = { .head = { .type = type,
+					     .resumed = resumed } };
+
+	s->unknown = type == GROUP_EV_SUSPENDED;
+	if (s->ops->event)
+		s->ops->event(s->arg, &event.head, NULL);
+}
+
+/* Deliver what the result @ret of member_poll_next() stands for. */
+static void deliver_polled(struct kit_sock *s, int ret)
+{
+	if (ret == -ENOLINK) {
+		if (!s->unknown)
+			deliver_polled_event(s, GROUP_EV_SUSPENDED, 0);
+		return;
+	}
+	if (ret < 0) {
+		end(s, describe(s, ret));
+		return;
+	}
+
+	if (s->unknown)
+		deliver_polled_event(s, GROUP_EV_RESUMED,
+				     ret ? GROUP_RESUMED_NEXT :
+					   GROUP_RESUMED_SAME);
+	if (ret && !s->ended)
+		s->ops->view(s->arg, &s->poll.head, s->poll.members);
+}
+
+/* End the socket after its descriptor has failed with @err, which is not described. */
+static void fail(struct kit_sock *s, int err)
+{
+	bool group_ended = err == -ECONNREFUSED ||
+			   (err == -ECONNRESET && !was_evicted(s));
+
+	/* A member would read a view without the others, and then close the socket. */
+	if (s->polling && group_ended)
+		deliver_polled(s, member_poll_clear(&s->poll));
+	if (!s->ended)
+		end(s, describe(s, err));
 }
 
 /* ---- sending ---- */
@@ -367,7 +454,7 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 	case GROUP_EV_STATE:
 		if (peer)
 			event.peer = *peer;
-		if (s->ops->event)
+		if (s->ops->event && !s->polling)
 			s->ops->event(s->arg, &event.head, gsock_rx_hint(rx));
 		break;
 	default:
@@ -420,23 +507,10 @@ static void receive(struct kit_sock *s, bool evicted)
 	if (ret == 0 || (empty && evicted))
 		end(s, describe(s, -ECONNRESET));
 	else if (!empty)
-		end(s, describe(s, ret));
+		fail(s, ret);
 }
 
 /* ---- opening and closing ---- */
-
-/* Any user can create a group of any name, and could then pose as a holder or a store. */
-static bool trusts(const struct kit_sock *s, const struct group_owner *owner)
-{
-	if (owner->uid == 0 || owner->uid == geteuid() ||
-	    owner->uid == s->loop->options.owner)
-		return true;
-
-	/* A user who could join a group with this mode is trusted anyway. */
-	if (s->mode & S_IROTH)
-		return true;
-	return s->mode & S_IRGRP && owner->gid == getegid();
-}
 
 /* Return the result of the socket's last GROUP_OWNER or GROUP_EVICT. */
 static int request_result(const struct kit_sock *s)
@@ -447,30 +521,41 @@ static int request_result(const struct kit_sock *s)
 	return err ? err : -status.request_error;
 }
 
-/* Return whether the socket's first view, which is unread, has no other member. */
-static bool created_group(struct kit_sock *s)
+/* Return the more restrictive of the modes @a and @b for each class of users. */
+static uint32_t narrower_mode(uint32_t a, uint32_t b)
 {
-	const struct group_event *ev;
+	static const int role[] = { [S_IROTH] = GROUP_ROLE_READER,
+				    [S_IWOTH] = GROUP_ROLE_CLIENT,
+				    [S_IROTH | S_IWOTH] = GROUP_ROLE_MEMBER };
+	uint32_t mode = a & S_IRWXU;
+	int shift;
 
-	if (gsock_recv(s->watch.fd, s->loop->rx, MSG_PEEK) != GSOCK_EVENT)
-		return false;
+	for (shift = 0; shift <= CLASS_BITS; shift += CLASS_BITS) {
+		uint32_t x = a >> shift & (S_IROTH | S_IWOTH);
+		uint32_t y = b >> shift & (S_IROTH | S_IWOTH);
 
-	ev = gsock_rx_event(s->loop->rx);
-	return ev->type == GROUP_EV_VIEW && ev->members == 1;
+		mode |= (role[x] <= role[y] ? x : y) << shift;
+	}
+	return mode;
 }
 
 /*
- * The umask has reduced the mode of a group that this socket has created. Correct
- * that, if the cluster permits it. Return 0, -EINPROGRESS or another error.
+ * No server runs under a wider mode than its own. Otherwise a mode would outlive all
+ * servers that had it, when they are restarted one at a time. Return 0, -EINPROGRESS or
+ * another error.
  */
-static int widen_mode(struct kit_sock *s, const struct group_owner *owner)
+static int narrow_mode(struct kit_sock *s, const struct group_owner *owner)
 {
-	struct group_owner change = { -1, -1, s->mode };
+	struct group_owner change = {
+		-1, -1, narrower_mode(owner->mode, s->props.mode)
+	};
 	int err;
 
-	if (s->client || owner->uid != geteuid() || owner->mode == s->mode)
+	if (s->client || s->observer || change.mode == owner->mode)
 		return 0;
-	if (!created_group(s) || request_result(s) == -EPERM)
+
+	/* The mode is for the owner to choose, and a rule overrides it. */
+	if (request_result(s) == -EPERM)
 		return 0;
 
 	err = gsock_set_owner(s->watch.fd, &change, sizeof(change));
@@ -480,25 +565,78 @@ static int widen_mode(struct kit_sock *s, const struct group_owner *owner)
 	return err == -EPERM ? 0 : err;
 }
 
-/* Get the group's owner, once the socket has joined and the mode is right. */
-static int get_owner(struct kit_sock *s, struct group_owner *owner)
+/* Return 0 once the socket has joined, and the mode is right. */
+static int check_joined(struct kit_sock *s)
 {
+	struct group_owner owner;
 	int err;
 
 	err = gsock_join_wait(s->watch.fd, 0);
 	if (err)
 		return err;
-	err = gsock_get_owner(s->watch.fd, owner, sizeof(*owner));
+	err = gsock_get_owner(s->watch.fd, &owner, sizeof(owner));
 	if (err)
 		return err;
-	return widen_mode(s, owner);
+	return narrow_mode(s, &owner);
+}
+
+/* Open a descriptor with the socket's properties and trust. Return it, or -errno. */
+static int open_fd(const struct kit_sock *s)
+{
+	struct group_owner owner = { s->loop->options.owner, -1, -1 };
+	int type = s->dgram ? SOCK_DGRAM : SOCK_SEQPACKET;
+	int fd = gsock_open(type | SOCK_NONBLOCK | SOCK_CLOEXEC);
+	int err;
+
+	if (fd < 0)
+		return fd;
+
+	err = gsock_set_props(fd, &s->props, sizeof(s->props));
+	if (!err && owner.uid)
+		err = gsock_set_owner(fd, &owner, sizeof(owner));
+	if (err) {
+		close(fd);
+		return err;
+	}
+	return fd;
+}
+
+/* Go on without a membership, after the join of an observer was refused. */
+static int start_polling(struct kit_sock *s)
+{
+	int fd, err;
+
+	s->polling = true;
+	kit_watch(s->loop, &s->watch, 0);
+	if (!(s->props.flags & GROUP_READERS)) {
+		kit_timer_start(s->loop, &s->poll_timer, 0);
+		return 0;
+	}
+
+	fd = open_fd(s);
+	if (fd < 0)
+		return fd;
+	close(s->watch.fd);
+	s->watch.fd = fd;
+	s->client = true;
+
+	/* check_owner() begins to poll, or reports a refusal by the cluster. */
+	err = gsock_connect(fd, s->group.sgr_name);
+	if (err == -EACCES)
+		return err;
+	return kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
 }
 
 /* Make a new socket usable, end it, or arrange to be called again. */
 static void check_owner(struct kit_sock *s)
 {
-	struct group_owner owner;
-	int err = get_owner(s, &owner);
+	int err = check_joined(s);
+
+	if (err == -EACCES && s->observer && !s->polling) {
+		err = start_polling(s);
+		if (!err)
+			return;
+	}
 
 	/* Come back when the cluster has decided on the mode. */
 	if (err == -EINPROGRESS) {
@@ -515,15 +653,7 @@ static void check_owner(struct kit_sock *s)
 	}
 
 	if (err) {
-		end(s, describe(s, err));
-		return;
-	}
-	if (!trusts(s, &owner)) {
-		end(s, kit_fail(s->loop, -EPERM,
-				"group %s belongs to user %u: if you trust "
-				"that user, add --owner %u; otherwise see "
-				"'gsockctl member show'",
-				s->group.sgr_name, owner.uid, owner.uid));
+		fail(s, err);
 		return;
 	}
 
@@ -535,8 +665,29 @@ static void check_owner(struct kit_sock *s)
 	}
 
 	s->trusted = true;
+	if (s->polling)
+		kit_timer_start(s->loop, &s->poll_timer, 0);
 	if (s->client && s->ops->connected)
 		s->ops->connected(s->arg);
+}
+
+static void sock_free(struct kit_sock *s)
+{
+	member_poll_free(&s->poll);
+	free(s);
+}
+
+static void poll_members(struct kit_timer *timer)
+{
+	struct kit_sock *s = container_of(timer, struct kit_sock, poll_timer);
+
+	kit_timer_start(s->loop, timer, MEMBER_POLL_MS);
+	s->busy = true;
+	deliver_polled(s, member_poll_next(&s->poll, s->group.sgr_name));
+	s->busy = false;
+
+	if (s->watch.fd < 0)
+		sock_free(s);
 }
 
 static void sock_ready(struct kit_watch *watch, uint32_t events)
@@ -556,7 +707,7 @@ static void sock_ready(struct kit_watch *watch, uint32_t events)
 
 	/* A callback has called kit_close(), which has left this to us. */
 	if (s->watch.fd < 0)
-		free(s);
+		sock_free(s);
 }
 
 static void sock_retry(struct kit_timer *timer)
@@ -573,35 +724,6 @@ static void sock_resend(struct kit_timer *timer)
 	s->resend_ms = MIN(2 * s->resend_ms, RESEND_MAX_MS);
 	if (s->trusted && !s->ended)
 		sock_ready(&s->watch, EPOLLOUT);
-}
-
-static int join(struct kit_sock *s, const char *group)
-{
-	mode_t mask;
-	int err;
-
-	/* The umask belongs to the process, so another thread may depend on it. */
-	if (!s->loop->single_threaded)
-		return gsock_join(s->watch.fd, group);
-
-	/* With the umask, other users would be refused until widen_mode() has run. */
-	mask = umask(0);
-	err = gsock_join(s->watch.fd, group);
-	umask(mask);
-	return err;
-}
-
-static int set_props(struct kit_sock *s, const struct kit_sock_config *config)
-{
-	struct group_props props = config->props;
-
-	/* The type fills its field, and need not end with a null byte. */
-	if (config->type)
-		memcpy(props.type, config->type,
-		       strnlen(config->type, sizeof(props.type)));
-	if (!s->client)
-		props.mode = s->mode;
-	return gsock_set_props(s->watch.fd, &props, sizeof(props));
 }
 
 static int set_hold(struct kit_sock *s)
@@ -621,10 +743,6 @@ static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
 	if (s->ops->view)
 		events |= GROUP_EV_VIEW;
 	err = gsock_set_events(fd, events);
-	if (err)
-		return err;
-
-	err = set_props(s, config);
 	if (err)
 		return err;
 
@@ -660,10 +778,9 @@ static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
 /* Open the descriptor, and begin to join or connect. check_owner() goes on from there. */
 static int start(struct kit_sock *s, const struct kit_sock_config *config)
 {
-	int type = s->dgram ? SOCK_DGRAM : SOCK_SEQPACKET;
 	int err;
 
-	s->watch.fd = gsock_open(type | SOCK_NONBLOCK | SOCK_CLOEXEC);
+	s->watch.fd = open_fd(s);
 	if (s->watch.fd < 0)
 		return s->watch.fd;
 	s->group.sgr_family = gsock_family();
@@ -675,26 +792,39 @@ static int start(struct kit_sock *s, const struct kit_sock_config *config)
 	if (s->client)
 		err = gsock_connect(s->watch.fd, config->group);
 	else
-		err = join(s, config->group);
+		err = gsock_join(s->watch.fd, config->group);
+	if (err == -EACCES && s->observer)
+		return start_polling(s);
 	if (err && err != -EINPROGRESS)
 		return err;
 
 	return kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
 }
 
-/* Derive the mode of a group from the loop's @mode. A join takes read permission. */
-static uint32_t group_mode(uint32_t mode, const struct kit_sock_config *config)
+/* Return the properties that a socket with @config requests. */
+static struct group_props props_for(const struct gsock_loop *loop,
+				    const struct kit_sock_config *config)
 {
-	/* Each read bit is the one above the write bit of the same class. */
-	uint32_t read_if_write = (mode & MODE_WRITE) << 1;
+	struct group_props props = config->props;
 
+	/* The type fills its field, and need not end with a null byte. */
+	if (config->type)
+		memcpy(props.type, config->type,
+		       strnlen(config->type, sizeof(props.type)));
+	if (config->readers)
+		props.flags |= GROUP_READERS;
+	if (loop->options.flags & GSOCK_LOOP_SECURE)
+		props.flags |= GROUP_SECURE;
+
+	/*
+	 * A member needs both bits of its class, and the read bit is the higher one.
+	 * The mode also tells whose groups the socket trusts, so a client has one too.
+	 */
+	props.mode = loop->options.mode;
 	if (config->owner_joins)
-		mode &= MODE_WRITE;
-	if (config->members_write)
-		mode &= MODE_WRITE | read_if_write;
-
-	/* The result is never 0, which the kernel would take for 0666. */
-	return mode | S_IRUSR | S_IWUSR;
+		props.mode &= ~((props.mode & MODE_WRITE) << 1);
+	props.mode |= S_IRUSR | S_IWUSR;
+	return props;
 }
 
 int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
@@ -718,8 +848,10 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		.resend_ms = RESEND_MIN_MS,
 		.ops = ops,
 		.arg = arg,
-		.mode = group_mode(loop->options.mode, config),
 		.hold = config->hold,
+		.poll_timer.fn = poll_members,
+		.props = props_for(loop, config),
+		.observer = config->observer,
 		.client = config->client,
 		.dgram = config->dgram,
 	};
@@ -729,7 +861,7 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 
 	err = start(s, config);
 	if (err) {
-		describe(s, err);
+		err = describe(s, err);
 		kit_close(s);
 		return err;
 	}
@@ -746,6 +878,7 @@ void kit_close(struct kit_sock *s)
 	backlog_clear(&s->backlog);
 	kit_timer_stop(s->loop, &s->resend);
 	kit_timer_stop(s->loop, &s->retry);
+	kit_timer_stop(s->loop, &s->poll_timer);
 	kit_watch(s->loop, &s->watch, 0);
 
 	close(s->watch.fd);
@@ -754,7 +887,7 @@ void kit_close(struct kit_sock *s)
 
 	/* During a callback, sock_ready() still uses the socket, and frees it. */
 	if (!s->busy)
-		free(s);
+		sock_free(s);
 }
 
 int kit_sock_fd(const struct kit_sock *s)
@@ -764,6 +897,8 @@ int kit_sock_fd(const struct kit_sock *s)
 
 bool kit_pending(struct kit_sock *s)
 {
+	if (s->polling)
+		return false;
 	return gsock_poll(s->watch.fd, POLLIN | POLLRDHUP, 0) != -ETIMEDOUT;
 }
 
@@ -796,6 +931,8 @@ int kit_identity(struct kit_sock *s, struct kit_addr addr,
 {
 	struct sockaddr_group sa = address(s, addr);
 
+	if (s->polling)
+		return member_poll_identity(&s->poll, addr, identity);
 	return gsock_get_identity(s->watch.fd, &sa, identity,
 				  sizeof(*identity));
 }
@@ -810,6 +947,9 @@ int kit_evict(struct kit_sock *s, struct kit_addr member)
 {
 	struct sockaddr_group sa = address(s, member);
 	int err;
+
+	if (s->polling)
+		return -EPERM;
 
 	/* The previous request decides this one if it was the same, or was refused. */
 	if (s->evicting) {

@@ -201,6 +201,8 @@ static int join(struct gsock_service *s, const char *label,
 		.group = s->group,
 		.type = "gsock-service-1",
 		.label = label,
+		.readers = true,
+		.observer = !strcmp(label, SEARCH_LABEL),
 		.props = { .msg_max = 2 * GSOCK_SERVICE_ATTRS_MAX,
 			   .slow_ms = SLOW_MS,
 			   .slow_policy = GROUP_SLOW_EVICT },
@@ -409,11 +411,7 @@ static void peer_poll(struct kit_timer *timer)
 	dest.query.replies = 1;
 	dest.query.timeout_ms = QUERY_MS;
 	err = kit_send(s->sock, &dest, NULL, 0);
-	if (err == -EACCES)
-		report(s, kit_fail(s->loop, err,
-				   "a search needs write permission: create "
-				   "the service with --mode 0660 or 0666"));
-	else if (err)
+	if (err)
 		kit_timer_start(s->loop, &p->poll, QUERY_MS);
 }
 

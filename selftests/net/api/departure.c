@@ -28,7 +28,7 @@ struct event {
 
 static int open_on(int node, int events)
 {
-	struct group_props props = { .msg_max = SMALL };
+	struct group_props props = { .msg_max = SMALL, .mode = 0666 };
 	uid_t uid = geteuid();
 	int fd;
 
@@ -157,7 +157,6 @@ TEST(only_the_owner_evicts)
 	struct sockaddr_group a;
 	int owner, other, client;
 
-	umask(0);
 	ASSERT_EQ(0, seteuid(ALICE));
 	owner = member_on(1, "owned", 0);
 	ASSERT_EQ(0, seteuid(0) || seteuid(BOB));

@@ -166,8 +166,7 @@ TEST_F(diag, hides_private_groups_from_other_users)
 	struct group_props private = { .mode = 0600 };
 	int secret = join_with("secret", &private, 0), open, own;
 
-	umask(022);
-	open = join("open");
+	open = join_with("open", &(struct group_props){ .mode = 0644 }, 0);
 	ASSERT_EQ(0, setresgid(1000, 1000, 1000));
 	ASSERT_EQ(0, seteuid(1000));
 	own = join_with("own", &private, 0);

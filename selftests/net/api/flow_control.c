@@ -225,6 +225,9 @@ TEST(sender_resumes_when_the_receiver_drains)
 	close(other);
 }
 
+/* Only a group that all users may read appears in sysfs. */
+static const struct group_props public = { .mode = 0644 };
+
 /*
  * Wait until the group's sysfs directory exists. Creating the directory is the
  * worker's last task for a new group.
@@ -247,7 +250,7 @@ static int wait_sysfs(const char *name)
 TEST(loopback_off_returns_credit_without_a_read)
 {
 	static char big[GROUP_MSG_MAX];
-	int fd = join("mute"), n;
+	int fd = join_with("mute", &public, 0), n;
 
 	ASSERT_EQ(0, set_int(fd, GROUP_LOOPBACK, 0));
 	ASSERT_EQ(0, wait_sysfs("mute"));
@@ -257,7 +260,7 @@ TEST(loopback_off_returns_credit_without_a_read)
 	EXPECT_EQ(GROUP_MSG_MAX, send(fd, big, sizeof(big), 0));
 	close(fd);
 
-	fd = join("unread");
+	fd = join_with("unread", &public, 0);
 	n = fill(fd, 1000000);
 	ASSERT_LT(10, n);
 	ASSERT_EQ(0, polled(fd, POLLOUT));

@@ -13,6 +13,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <linux/filter.h>
 #include "nodes.h"
 #include "sockets.h"
 #include "harness.h"
@@ -36,7 +37,6 @@ static int join_as(uid_t uid, int node, const char *name, int mode)
 	int fd;
 
 	enter(node);
-	umask(0);
 	if (setegid(uid) || seteuid(uid))
 		abort();
 	fd = join_with(name, &props, 0);
@@ -495,9 +495,12 @@ TEST_F(hostile, others_need_no_free_region)
 		groups++;
 	}
 	TH_LOG("%d groups, %ld kB", groups, unreclaimable_kb() - kb);
-	/* The member on node 4 may only read, and so blocks no sender. */
 	for (int i = 0; i < 3; i++)
-		fd[i] = join_as(VICTIM + (i == 1), 3 + i, "new", 0644);
+		fd[i] = join_as(VICTIM, 3 + i, "new", 0644);
+	/* The member on node 4 reads nothing, so it must not block the sender. */
+	ASSERT_EQ(0, setsockopt(fd[1], SOL_SOCKET, SO_ATTACH_FILTER,
+				&(struct sock_fprog){ 1, &(struct sock_filter)BPF_STMT(BPF_RET, 0) },
+				sizeof(struct sock_fprog)));
 	/* Node 11 is not in the group, but in the region that it has to take. */
 	before = items_at(NODES);
 	EXPECT_LE(0, passes(fd[0], fd[2]));

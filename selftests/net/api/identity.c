@@ -101,14 +101,10 @@ TEST(identity_of_a_non_member_is_rejected)
 	close(other);
 }
 
-/* Join with a umask of 0, so that all users can send to a new group. */
+/* Join, and let all users join a new group. */
 static int join_open(const char *name)
 {
-	mode_t mask = umask(0);
-	int fd = join(name);
-
-	umask(mask);
-	return fd;
+	return join_with(name, &(struct group_props){ .mode = 0666 }, 0);
 }
 
 /* Join as another user, send one byte, and wait to be killed. */
@@ -142,7 +138,7 @@ TEST(identity_is_that_of_the_other_process)
 	EXPECT_EQ(child, id.pid);
 	EXPECT_EQ(USER, id.uid);
 	EXPECT_EQ(GROUP, id.gid);
-	EXPECT_EQ(GROUP_ROLE_OWNER, id.role);
+	EXPECT_EQ(GROUP_ROLE_MEMBER, id.role);
 	EXPECT_EQ(0, strcmp(id.label, "web-3"));
 	EXPECT_EQ('\0', id.label[GROUP_LABEL_MAX]);
 	/* The identity is still available after the member has left. */

@@ -76,17 +76,16 @@ TEST(eviction_does_not_wait_for_the_cluster)
 	EXPECT_TRUE(wait_for(client, 0) & POLLERR);
 }
 
-TEST(widening_the_mode_does_not_wait_for_the_cluster)
+TEST(narrowing_the_mode_does_not_wait_for_the_cluster)
 {
-	struct gsock_loop_options options = GSOCK_INIT(options, .mode = 0666);
-	struct kit_sock_config config = { .group = "widen" };
+	struct kit_sock_config config = { .group = "narrow" };
 	struct group_owner owner = {};
 	struct gsock_loop *loop;
 	struct kit_sock *sock;
 	uint64_t start;
 
-	umask(077);
-	ASSERT_EQ(0, gsock_loop_new(&loop, &options));
+	ASSERT_LE(0, join_with("narrow", &(struct group_props){ .mode = 0666 }, 0));
+	ASSERT_EQ(0, gsock_loop_new(&loop, NULL));
 	ASSERT_EQ(0, kit_open(loop, &config, &ops, NULL, &sock));
 	ASSERT_TRUE(wait_for(kit_sock_fd(sock), POLLIN));
 
@@ -98,7 +97,7 @@ TEST(widening_the_mode_does_not_wait_for_the_cluster)
 	ASSERT_TRUE(RUN_UNTIL(loop, seen.joined));
 	EXPECT_TRUE(
 		RUN_UNTIL(loop, !gsock_get_owner(kit_sock_fd(sock), &owner, sizeof(owner))));
-	EXPECT_EQ(0666, owner.mode);
+	EXPECT_EQ(0600, owner.mode);
 }
 
 TEST_HARNESS_MAIN

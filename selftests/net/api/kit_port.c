@@ -227,7 +227,6 @@ TEST(the_group_of_another_user_is_refused)
 	ASSERT_EQ(0, gsock_loop_new(&theirs, &shared)	 ?:
 			     gsock_loop_new(&ours, NULL) ?:
 			     gsock_loop_new(&other, &trusting));
-	umask(077);
 	ASSERT_EQ(0, seteuid(NOBODY));
 	ASSERT_EQ(0, open_probe(theirs, &squatter, false));
 	AWAIT(theirs, squatter.members);
@@ -287,23 +286,6 @@ TEST(a_group_of_another_type_is_refused)
 	client.closed = kit_open(loop, &config, &ops, &client, &client.sock);
 	AWAIT(loop, client.closed || client.connected);
 	EXPECT_EQ(-EPROTOTYPE, client.closed);
-}
-
-TEST(a_single_thread_creates_a_group_with_its_final_mode)
-{
-	struct gsock_loop_options shared = GSOCK_INIT(shared, .mode = 0666);
-	struct group_owner owner = {};
-	struct gsock_loop *loop;
-	struct probe p = {};
-
-	ASSERT_EQ(0, gsock_loop_new(&loop, &shared));
-	loop->single_threaded = true;
-	umask(077);
-	ASSERT_EQ(0, open_probe(loop, &p, false));
-	EXPECT_EQ(077, umask(077));
-	ASSERT_EQ(0, gsock_join_wait(kit_sock_fd(p.sock), DEADLINE_MS));
-	ASSERT_EQ(0, gsock_get_owner(kit_sock_fd(p.sock), &owner, sizeof(owner)));
-	EXPECT_EQ(0666, owner.mode);
 }
 
 static void ignore_expiry(struct kit_timer *timer)

@@ -28,11 +28,14 @@ static void become(uid_t uid)
 		abort();
 }
 
-/* Join and return the socket, or -errno. */
+/* Join a group that is open to all users, and return the socket, or -errno. */
 static int may_join(const char *name)
 {
-	int fd = group_socket(), err = fd < 0 ? -errno : try_join(fd, name);
+	struct group_props open = { .mode = 0666 };
+	int fd = group_socket(), err;
 
+	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &open, sizeof(open));
+	err = try_join(fd, name);
 	if (!err && wait_for(fd, POLLOUT) & POLLOUT)
 		return fd;
 	close(fd);
@@ -213,42 +216,6 @@ TEST_F(limit, failed_charge_discards_the_queue)
 	EXPECT_EQ(ECONNRESET, errno);
 }
 
-/*
- * The kernel declines a query for read-only members. Alice's 1,100 must not
- * crowd out Bob's.
- */
-TEST_F(limit, declines_of_a_user)
-{
-	char control[CMSG_SPACE(sizeof(struct group_query))] = {};
-	struct msghdr msg = { .msg_control = control, .msg_controllen = sizeof(control) };
-	struct group_props p = { .msg_max = 1, .mode = 0644 };
-	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&msg);
-	struct sockaddr_group bob, from = {};
-	socklen_t len = sizeof(bob);
-	int i, fd, requester;
-
-	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 2048, 2048 }));
-	ASSERT_LE(0, requester = join_with("a", &p, 200000));
-	become(ALICE);
-	for (i = 0; i < 1100; i++) {
-		fd = group_socket();
-		setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p));
-		ASSERT_EQ(0, try_join(fd, "a"));
-	}
-	become(BOB);
-	ASSERT_LE(0, fd = join_with("a", &p, 1));
-	ASSERT_EQ(0, getsockname(fd, (void *)&bob, &len));
-	become(0);
-	*cmsg = (struct cmsghdr){ CMSG_LEN(sizeof(struct group_query)),
-				  SOL_GROUP, GROUP_CMSG_QUERY };
-	((struct group_query *)CMSG_DATA(cmsg))->id = 1;
-	ASSERT_EQ(0, sendmsg(requester, &msg, 0));
-	set_timeo(requester, SO_RCVTIMEO, DEADLINE_MS);
-	while (from.sgr_port != bob.sgr_port)
-		ASSERT_EQ(0,
-			  recvfrom(requester, NULL, 0, 0, (void *)&from, &len));
-}
-
 /* A group counts against the user of its oldest member. */
 TEST_F(limit, groups_of_a_user)
 {
@@ -335,57 +302,64 @@ static int join_mode(const char *name, unsigned int mode)
 	return fd;
 }
 
-/* Return the caller's rights in a group: "rw", "r-", or "--" if the join gets EACCES. */
-static const char *rights(const char *name)
+static int set_owner(int fd, unsigned int uid, unsigned int gid,
+		     unsigned int mode)
 {
-	int fd = group_socket(), err = 0;
-	const char *result = "??";
-	socklen_t len = sizeof(err);
+	struct group_owner o = { uid, gid, mode };
 
-	if (try_join(fd, name))
-		return result;
-	if (wait_for(fd, POLLOUT) & POLLERR) {
-		if (!getsockopt(fd, SOL_SOCKET, SO_ERROR, &err, &len) &&
-		    err == EACCES)
-			result = "--";
-	} else if (send(fd, "m", 1, 0) == 1) {
-		result = "rw";
-	} else if (errno == EACCES) {
-		result = "r-";
-	}
-	close(fd);
-	return result;
+	return setsockopt(fd, SOL_GROUP, GROUP_OWNER, &o, sizeof(o)) ? -errno :
+								       0;
 }
 
-FIXTURE(mode) { mode_t umask; };
+/* Return true if the caller can join, or with @client connect to, a group of Alice. */
+static bool admitted(const char *name, bool client)
+{
+	struct sockaddr_group addr = addr_of(name);
+	int fd = group_socket();
+	bool in;
+
+	set_owner(fd, ALICE, -1, -1);
+	if (client)
+		in = !connect(fd, (struct sockaddr *)&addr, sizeof(addr));
+	else
+		in = !try_join(fd, name) && wait_for(fd, POLLOUT) == POLLOUT;
+	close(fd);
+	return in;
+}
+
+static const char *role(const char *name)
+{
+	if (admitted(name, false))
+		return "member";
+	return admitted(name, true) ? "client" : "none";
+}
+
+FIXTURE(mode) { int unused; };
 
 FIXTURE_SETUP(mode)
 {
 	ASSERT_EQ(0, enter_new_netns());
-	self->umask = umask(0);
 }
 
 FIXTURE_TEARDOWN(mode)
 {
 	become(0);
 	setgroups(0, NULL);
-	umask(self->umask);
 }
 
 TEST_F(mode, owner_group_and_others)
 {
 	static const struct {
 		unsigned int mode;
-		const char *owner, *group, *others;
+		const char *group, *others;
 	} c[] = {
-		{ 0, "rw", "rw", "rw" },
-		{ 0666, "rw", "rw", "rw" },
-		{ 0644, "rw", "r-", "r-" },
-		{ 0660, "rw", "rw", "--" },
-		{ 0640, "rw", "r-", "--" },
-		{ 0600, "rw", "--", "--" },
-		{ 0466, "r-", "rw", "rw" },
-		{ 0606, "rw", "--", "rw" },
+		{ 0, "none", "none" },
+		{ 0666, "member", "member" },
+		{ 0644, "none", "none" },
+		{ 0660, "member", "none" },
+		{ 0622, "client", "client" },
+		{ 0466, "member", "member" },
+		{ 0606, "none", "member" },
 	};
 	gid_t in = ALICE;
 	size_t i;
@@ -398,27 +372,18 @@ TEST_F(mode, owner_group_and_others)
 		become(ALICE);
 		fd = join_mode(name, c[i].mode);
 		ASSERT_LE(0, fd);
-		EXPECT_STREQ(c[i].owner, rights(name));
+		EXPECT_STREQ("member", role(name));
 		become(BOB);
-		EXPECT_STREQ(c[i].others, rights(name));
+		EXPECT_STREQ(c[i].others, role(name));
 		become(0);
 		ASSERT_EQ(0, setgroups(1, &in));
 		become(BOB);
-		EXPECT_STREQ(c[i].group, rights(name));
+		EXPECT_STREQ(c[i].group, role(name));
 		become(0);
 		ASSERT_EQ(0, setgroups(0, NULL));
-		EXPECT_STREQ("rw", rights(name));
+		EXPECT_STREQ("member", role(name));
 		close(fd);
 	}
-}
-
-static int set_owner(int fd, unsigned int uid, unsigned int gid,
-		     unsigned int mode)
-{
-	struct group_owner o = { uid, gid, mode };
-
-	return setsockopt(fd, SOL_GROUP, GROUP_OWNER, &o, sizeof(o)) ? -errno :
-								       0;
 }
 
 TEST_F(mode, owner_and_mode_change)
@@ -456,36 +421,36 @@ TEST_F(mode, owner_and_mode_change)
 	become(0);
 	ASSERT_EQ(0, setgroups(0, NULL));
 	become(BOB);
-	/*
-	 * Existing members keep their rights; a new join is checked against the
-	 * new mode.
-	 */
-	EXPECT_EQ(1, send(b, "m", 1, 0));
-	EXPECT_STREQ("--", rights("a"));
+	/* The narrower mode has evicted Bob. */
+	EXPECT_TRUE(wait_for(b, POLLRDHUP) & POLLRDHUP);
+	EXPECT_EQ(EACCES, send(b, "m", 1, 0) < 0 ? errno : 0);
+	EXPECT_STREQ("none", role("a"));
 	/* Root can change everything. */
 	become(0);
+	close(b);
+	ASSERT_LE(0, b = may_join("a"));
 	EXPECT_EQ(0, set_owner(b, BOB, -1, 0600));
 	become(ALICE);
-	EXPECT_STREQ("--", rights("a"));
+	EXPECT_STREQ("none", role("a"));
 	become(BOB);
-	EXPECT_STREQ("rw", rights("a"));
+	EXPECT_STREQ("member", role("a"));
 	EXPECT_EQ(-ENOTCONN, set_owner(group_socket(), -1, -1, 0600));
 	close(a);
 	close(b);
 }
 
-TEST_F(mode, umask_and_owner_of_a_new_group)
+TEST_F(mode, a_new_group_is_private_whatever_the_umask)
 {
 	struct group_props p;
 	struct group_owner o;
 	socklen_t len = sizeof(p);
 	int fd;
 
-	umask(027);
+	umask(0);
 	become(ALICE);
-	ASSERT_LE(0, fd = may_join("a"));
+	ASSERT_LE(0, fd = join("a"));
 	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, &len));
-	EXPECT_EQ(0640, p.mode);
+	EXPECT_EQ(0600, p.mode);
 	len = sizeof(o);
 	ASSERT_EQ(0, getsockopt(fd, SOL_GROUP, GROUP_OWNER, &o, &len));
 	EXPECT_EQ(ALICE, o.uid);
@@ -498,37 +463,6 @@ TEST_F(mode, umask_and_owner_of_a_new_group)
 	EXPECT_EQ(-1, setsockopt(fd, SOL_GROUP, GROUP_PROPS, &p, sizeof(p)));
 	EXPECT_EQ(EINVAL, errno);
 	close(fd);
-}
-
-/* A query does not wait for a member that lacks write permission. */
-TEST_F(mode, read_only_member_declines_queries)
-{
-	char ctl[CMSG_SPACE(sizeof(struct group_query))] = {}, text[8];
-	struct iovec iov = { text, 1 };
-	struct msghdr msg = { .msg_iov = &iov, .msg_iovlen = 1,
-			      .msg_control = ctl,
-			      .msg_controllen = sizeof(ctl) };
-	struct cmsghdr *cmsg = CMSG_FIRSTHDR(&msg);
-	struct group_reply *reply = (void *)CMSG_DATA(cmsg);
-	int fd, off = 0;
-
-	become(ALICE);
-	ASSERT_LE(0, fd = join_mode("a", 0644));
-	setsockopt(fd, SOL_GROUP, GROUP_LOOPBACK, &off, sizeof(off));
-	become(BOB);
-	ASSERT_LE(0, may_join("a"));
-	become(ALICE);
-	*cmsg = (struct cmsghdr){ CMSG_LEN(sizeof(struct group_query)),
-				  SOL_GROUP, GROUP_CMSG_QUERY };
-	*(struct group_query *)CMSG_DATA(cmsg) =
-		(struct group_query){ .id = 5 };
-	ASSERT_EQ(1, sendmsg(fd, &msg, 0));
-	ASSERT_EQ(POLLIN, wait_for(fd, POLLIN));
-	ASSERT_EQ(0, recvmsg(fd, &msg, 0));
-	EXPECT_EQ(GROUP_CMSG_REPLY, cmsg->cmsg_type);
-	EXPECT_EQ(5, reply->id);
-	EXPECT_EQ(GROUP_REASON_DECLINED, reply->reason);
-	EXPECT_EQ(0, reply->remaining);
 }
 
 /* The process has more supplementary groups than fit in a join request. */
@@ -545,11 +479,11 @@ TEST_F(mode, many_supplementary_groups)
 	ASSERT_EQ(0, seteuid(ALICE));
 	ASSERT_LE(0, join_mode("staff", 0660));
 	become(BOB);
-	EXPECT_STREQ("--", rights("staff"));
+	EXPECT_STREQ("none", role("staff"));
 	become(0);
 	ASSERT_EQ(0, setgroups(40, in));
 	become(BOB);
-	EXPECT_STREQ("rw", rights("staff"));
+	EXPECT_STREQ("member", role("staff"));
 }
 
 TEST_HARNESS_MAIN

@@ -139,10 +139,8 @@ def test_member_has_an_identity():
 
 
 def test_mode_applies_only_to_a_new_group():
-    umask = os.umask(0o022)
     with gsock.join("py", props=gsock.Props(mode=0o660)) as a:
-        os.umask(umask)
-        assert a.owner == (os.geteuid(), os.getegid(), 0o640)
+        assert a.owner == (os.geteuid(), os.getegid(), 0o660)
         with gsock.join("py", props=gsock.Props(mode=0o600)) as b:
             assert b.owner == a.owner
 

@@ -155,7 +155,6 @@ TEST_F(quota, all_holders_of_uncharged_views_are_evicted)
 	uid_t uid = geteuid();
 	int i;
 
-	umask(0);
 	ASSERT_EQ(0, seteuid(0));
 	for (i = 0; i < 260; i++)
 		ASSERT_LE(0, join_with("unpaid", &p, 1));
@@ -268,7 +267,7 @@ TEST_F(quota, bytes_among_other_traffic)
 	ASSERT_EQ(0, seteuid(0));
 	ASSERT_LE(0, reader = join("bulk"));
 	enter(2);
-	ASSERT_LE(0, tiny = join("tiny"));
+	ASSERT_LE(0, tiny = join_with("tiny", &p, 0));
 	ASSERT_LE(0, bulk = join("bulk"));
 	set_int(tiny, GROUP_LOOPBACK, 0);
 	set_int(bulk, GROUP_LOOPBACK, 0);

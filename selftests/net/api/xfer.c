@@ -760,6 +760,7 @@ TEST_F(remote, descriptor_outlives_its_member_but_not_its_charge)
 	int conn = 0, i;
 
 	props.msg_max = 64;
+	props.mode = 0666;
 	self->a = xfer_member(1);
 	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
 	uid = 65533;

@@ -5,7 +5,9 @@
 
 int main(int argc, char **argv)
 {
-	int fd = argc == 2 ? join(argv[1]) : -1;
+	/* Only a group that all users may read appears in sysfs. */
+	struct group_props public = { .mode = 0644 };
+	int fd = argc == 2 ? join_with(argv[1], &public, 0) : -1;
 
 	if (fd < 0) {
 		fprintf(stderr, "idle_member: cannot join: %s\n",

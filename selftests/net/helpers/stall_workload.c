@@ -66,7 +66,7 @@ static struct group_status status(int fd)
 /* Size the socket so that 4,096 fit into a user's limit, and each holds two bursts. */
 static int make_small(int fd)
 {
-	struct group_props props = { .msg_max = 64 };
+	struct group_props props = { .msg_max = 64, .mode = 0644 };
 
 	MUST(!setsockopt(fd, SOL_GROUP, GROUP_PROPS, &props, sizeof(props)));
 	set_sol_socket(fd, SO_RCVBUF, 48 << 10);

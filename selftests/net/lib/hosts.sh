@@ -44,6 +44,7 @@ install_host() {
 	mkdir -p "$dir/$1"/{etc,lib}
 	echo 'hosts: files' >"$dir/$1/etc/nsswitch.conf"
 	echo 'multi on' >"$dir/$1/etc/host.conf"
+	cp /etc/passwd "$dir/$1/etc"
 }
 
 # power_on N: start host N, but none of its units.

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # systemctl for the hosts of hosts.sh, in a guest without systemd. It runs the Exec lines
-# of the shipped units, and follows their Wants, PartOf and Restart settings.
+# of the shipped units, and follows their User, Wants, PartOf and Restart settings.
 #
 #	systemctl start|stop|reload|is-active|enable --now|disable --now UNIT
 #	systemctl boot|halt
@@ -19,18 +19,20 @@ setting() {
 	done <"/root/packaging/$file.service"
 }
 
-# run UNIT KEY: run the commands KEY, and replace this process with the last one.
+# run UNIT KEY [PREFIX]: run the commands KEY, and replace this process with the last one.
 run() {
 	local commands command
 	commands=$(setting "$1" "$2")
 	commands=${commands//%S//var/lib}
+	commands=${commands#+}
+	commands=${commands#-}
 	eval "$(setting "$1" Environment)"
 	while [[ $commands == *$'\n'* ]]; do
 		command=${commands%%$'\n'*}
 		commands=${commands#*$'\n'}
 		eval "$command" || exit
 	done
-	eval "exec $commands"
+	eval "exec ${3-} $commands"
 }
 
 configure() {
@@ -56,11 +58,13 @@ retry() {
 is_active() { [[ -e $state/$1 && (! -s $state/$1 || -e /proc/$(<"$state/$1")/cwd) ]]; }
 
 start() {
-	local status
+	local status user dir
 	! is_active "$1" || return 0
 	if [ "$(setting "$1" Type)" != oneshot ]; then
-		mkdir -p /var/lib/gsock
-		run "$1" ExecStart >>/var/lib/journal 2>&1 </dev/null &
+		user=$(setting "$1" User) dir=/var/lib/$(setting "$1" StateDirectory)
+		[ "$dir" = /var/lib/ ] || { mkdir -p "$dir" && chown -R "${user:-0}" "$dir"; }
+		(run "$1" ExecStartPre) || return
+		run "$1" ExecStart "${user:+/usr/bin/setpriv --reuid $user}" >>/var/lib/journal 2>&1 </dev/null &
 		echo $! >"$state/$1"
 		return
 	fi
@@ -80,6 +84,7 @@ stop() {
 			[ $SECONDS -lt $end ] || { echo "$1 does not stop" >&2 && exit 1; }
 			usleep 100000
 		done
+		(run "$1" ExecStopPost)
 	elif [ -e "$state/$1" ]; then
 		for file in "$state"/*; do
 			unit=${file##*/}

@@ -122,17 +122,16 @@ static void donate(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 {
 	const struct gpe_group *grp = s->base.local->grp;
 	const struct gpe_replica *rep;
-	u32 n[2] = { 0 };
+	u32 n = 0;
 
 	check_donor(s->member, &rec->vid);
 	state_donate(s, rec);
 	if (!grp || !grp->xfer)
 		return;
-	/* Readers and writers have a limit each. */
 	list_for_each_entry(rep, &grp->xfer->replicas, list)
 		if (rep->receiving &&
 		    gpe_addr_equal(&rep->donor, &rec->donor) &&
-		    ++n[rep->reader] > max_recipients(s->group))
+		    ++n > max_recipients(s->group))
 			sim_violation(
 				"limits",
 				"n%u-%u has too many concurrent recipients",

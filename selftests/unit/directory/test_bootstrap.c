@@ -295,30 +295,6 @@ static void gpe_barrier_result__votes_of_one_view(void **state)
 	u_free(net);
 }
 
-/* The owner is the user on node 0, so the user on node 1 may only read. */
-static void gpe_bootstrap_choose__readers_are_not_donors(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	struct u_sock *writer, *reader, *a;
-
-	(void)state;
-	net->umask = 022;
-	writer = u_member(net, 0, "g");
-	reader = join_replica(net, 1, GPE_XFER_DONATE | GPE_XFER_FORCE);
-	await(net, reader, GPE_XFER_WAIT);
-	update(net, writer);
-	cut_off(net, 1, 5);
-	a = founder(net, 0);
-	u_isolate(net, 1, false);
-	sync_up(net, reader);
-	/* A synced reader neither delays nor outlives the next timeline. */
-	u_leave(net, a);
-	a = founder(net, 0);
-	await(net, reader, GPE_XFER_CONFLICT);
-	update(net, a);
-	u_free(net);
-}
-
 /* A transfer that is not confirmed leaves the recipient's old version in force. */
 static void gpe_version_freeze__recipient_keeps_its_version(void **state)
 {
@@ -546,7 +522,6 @@ int main(void)
 		cmocka_unit_test(
 			gpe_barrier_request__waits_for_a_join_in_flight),
 		cmocka_unit_test(gpe_barrier_result__votes_of_one_view),
-		cmocka_unit_test(gpe_bootstrap_choose__readers_are_not_donors),
 		cmocka_unit_test(
 			gpe_version_freeze__recipient_keeps_its_version),
 		cmocka_unit_test(gpe_dir_xfer_result__late_confirmation_fails),

@@ -76,12 +76,12 @@ static void gpe_may_change__table(void **state)
 		{ GPE_PERM_GID, { .gid = 50 }, 5, 0, true },
 		{ GPE_PERM_ALL, { 6, 51, .mode = 0 }, 5, 51, false },
 	};
-	struct gpe_cred cred = { .n_groups = 1 };
+	struct gpe_cred cred = { .n_ids = 1 };
 	u32 i;
 
 	(void)state;
 	for (i = 0; i < ARRAY_SIZE(table); i++) {
-		cred.groups[0] = table[i].in;
+		cred.ids[0] = table[i].in;
 		assert_int_equal(gpe_may_change(&is, &table[i].to,
 						table[i].what, table[i].uid,
 						&cred),
@@ -133,7 +133,7 @@ static void gpe_perm_submit__reaches_all_nodes(void **state)
 	u_free(net);
 }
 
-/* The owner may always connect, so that no mode can lock the owner out. */
+/* No mode can lock the owner out. */
 static void gpe_join_check__owner_may_connect(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -143,7 +143,7 @@ static void gpe_join_check__owner_may_connect(void **state)
 	assert_int_equal(set_mode(net, a, 1, 0), 0);
 	c = u_connect(net, 1, "g");
 	u_wait(net, c->base.attached, 500);
-	assert_int_equal(u_send(net, c, GPE_TOTAL, 10, 1), -EACCES);
+	assert_int_equal(u_send(net, c, GPE_TOTAL, 10, 1), 0);
 	assert_int_equal(set_mode(net, c, 1, 0600), 0);
 	u_free(net);
 }
@@ -234,7 +234,7 @@ static void gpe_perm_request__joins_go_first(void **state)
 	ctx->state = GPE_ST_NORMAL;
 	assert_int_equal(wait_result(net, a), 0);
 	u_wait(net, b->base.attached, 500);
-	assert_int_equal(b->base.local->access, GPE_MAY_READ | GPE_MAY_WRITE);
+	assert_int_equal(b->base.local->role, GPE_ROLE_MEMBER);
 	u_wait(net, owned(net, 50, 50, 0600), 500);
 	u_free(net);
 }
@@ -351,7 +351,6 @@ static void gpe_owner_trusted__changed_meanwhile(void **state)
 	struct u_sock *a, *b;
 
 	(void)state;
-	net->umask = 022;
 	a = u_member(net, 1, "g");
 	b = u_member(net, 2, "g");
 	u_isolate(net, 2, true);
@@ -484,17 +483,6 @@ static void gpe_perm_apply__marks_the_victim(void **state)
 	u_free(net);
 }
 
-static void gpe_idle_counts__not_for_readers(void **state)
-{
-	struct u_net *net = u_cluster(2);
-
-	(void)state;
-	net->umask = 022;
-	assert_true(gpe_idle_counts(u_member(net, 0, "g")->base.local));
-	assert_false(gpe_idle_counts(u_member(net, 1, "g")->base.local));
-	u_free(net);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -512,7 +500,6 @@ int main(void)
 		cmocka_unit_test(gpe_local_send_request__rejoins_go_first),
 		cmocka_unit_test(gpe_local_joined__properties_stay),
 		cmocka_unit_test(gpe_perm_apply__marks_the_victim),
-		cmocka_unit_test(gpe_idle_counts__not_for_readers),
 		cmocka_unit_test(
 			gpe_local_send_request__requires_only_requested),
 	};

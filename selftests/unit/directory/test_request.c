@@ -464,48 +464,6 @@ static void gpe_join_check__groups_limit(void **state)
 	u_free(net);
 }
 
-/* Access rights for join and send. Sockets on node i have user id i and group id 7. */
-static void gpe_may__owner_group_others(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	struct u_sock *own, *s;
-	struct gpe_addr addr;
-
-	(void)state;
-	/* Others have no access, and the owning group has no write access. */
-	net->umask = 026;
-	own = u_member(net, 1, "g");
-	assert_int_equal(u_send(net, own, GPE_TOTAL, 10, 1), 0);
-	s = u_member(net, 2, "g");
-	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 2), -EACCES);
-	assert_true(gpe_may_send(own->node->host.engine, own->base.port));
-	assert_false(gpe_may_send(s->node->host.engine, s->base.port));
-	/* Without write access, a member can only decline a query, with no payload. */
-	addr = u_addr(own);
-	assert_int_equal(u_decline(net, s, &addr, 0), 0);
-	assert_int_equal(u_decline(net, s, &addr, 1), -EACCES);
-	net->gid = 8;
-	s = u_join(net, 0, "g");
-	u_wait(net, !s->base.bound, 1000);
-	assert_int_equal(s->error, -EACCES);
-	/* The owning group is a supplementary group of the process. */
-	net->cred.groups[net->cred.n_groups++] = 9;
-	net->cred.groups[net->cred.n_groups++] = 7;
-	s = u_member(net, 0, "g");
-	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 3), -EACCES);
-	/* A truncated list of supplementary groups grants no rights beyond "others". */
-	net->cred.n_groups = 0;
-	net->cred.truncated = true;
-	s = u_join(net, 0, "g");
-	u_wait(net, !s->base.bound, 1000);
-	net->cred.privileged = true;
-	s = u_member(net, 0, "g");
-	assert_int_equal(u_send(net, s, GPE_TOTAL, 10, 4), 0);
-	u_wait(net, u_got(own, 4), 1000);
-	u_check(net);
-	u_free(net);
-}
-
 /* A member remembers the owner, in case it has to recreate the group. */
 static void gpe_local_joined__owner_stays(void **state)
 {
@@ -514,7 +472,7 @@ static void gpe_local_joined__owner_stays(void **state)
 	struct u_sock *own, *s;
 
 	(void)state;
-	net->umask = 022;
+	net->umask = 006;
 	own = u_member(net, 1, "g");
 	s = u_member(net, 2, "g");
 	u_leave(net, own);
@@ -522,7 +480,7 @@ static void gpe_local_joined__owner_stays(void **state)
 	/* Node 2 drops its epoch, as when it forms a new cluster. */
 	gpe_epoch_drop(net->node[2].host.engine);
 	assert_int_equal(s->base.local->props.perm.uid, 1);
-	assert_int_equal(s->base.local->props.perm.mode, 0644);
+	assert_int_equal(s->base.local->props.perm.mode, 0660);
 	assert_int_equal(gpe_group_find(net->node[0].host.engine, "g", &info),
 			 0);
 	assert_int_equal(info.props.perm.uid, 1);
@@ -539,6 +497,7 @@ static void gpe_quota_allows__other_nodes_keep_a_quota(void **state)
 
 	(void)state;
 	net->quiet = true;
+	net->cred.privileged = true;
 	for (i = 0; i < GPE_GROUPS_MAX; i++) {
 		snprintf(name, sizeof(name), "g%u", i);
 		last = u_join(net, 1, name);
@@ -599,52 +558,54 @@ static void gpe_item_check__requests(void **state)
 		{ 8, 1, GPE_LOSSY + 1, 0 },
 		{ 9, 1, GPE_LEVELS, 1 }, /* orders */
 		{ 9, 1, GPE_LEVELS + 1, 0 },
-		{ 10, 1, 7, 1 }, /* flags */
-		{ 10, 1, 8, 0 },
+		{ 10, 1, 0x3f, 1 }, /* flags */
+		{ 10, 1, 0x40, 0 },
 		{ 16, 4, GPE_MSG_MAX, 1 },
 		{ 16, 4, GPE_MSG_MAX + 1, 0 },
 		{ 28, 2, 0666, 1 }, /* mode */
 		{ 28, 2, 0667, 0 },
 		{ 28, 2, 01666, 0 },
-		{ 50, 1, 3, 1 }, /* credential flags */
-		{ 50, 1, 4, 0 },
+		{ 50, 1, GPE_ROLE_OWNER << 3 | 7, 1 }, /* credential flags */
+		{ 50, 1, (GPE_ROLE_OWNER + 1) << 3, 0 },
 		{ 51, 1, 1, 0 }, /* number of supplementary groups */
-		{ 52, 1, '/', 0 },
-		{ 54, 1, 0, 0 },
+		{ 56, 1, '/', 0 },
+		{ 58, 1, 0, 0 },
 	};
 	/* With an identity, which is invalid in a leave. */
 	static const struct w_case named[] = {
 		{ 0, 1, GPE_OP_LEAVE, 0 },
 		{ 1, 1, 2, 0 },
 		{ 2, 1, 0, 0 },
-		{ 2, 1, 13, 0 },
+		{ 2, 1, 14, 0 },
 		{ 3, 1, GPE_REASON_LEAVE, 0 },
 		{ 3, 1, GPE_REASON_MERGED, 1 },
-		{ 55, 1, 12, 0 },
-		{ 55, 1, 14, 0 },
-		{ 55, 1, 0, 0 },
-		{ 56, 8, U64_MAX, 1 }, /* pid and uid */
-		{ 68, 1, 0x7e, 1 },
-		{ 68, 1, 0x7f, 0 },
+		{ 59, 1, 13, 0 },
+		{ 59, 1, 15, 0 },
+		{ 59, 1, 0, 0 },
+		{ 60, 8, U64_MAX, 1 }, /* pid and uid */
+		{ 72, 1, GPE_ROLE_OWNER, 1 },
+		{ 72, 1, GPE_ROLE_OWNER + 1, 0 },
+		{ 73, 1, 0x7e, 1 },
+		{ 73, 1, 0x7f, 0 },
 	};
 	static const struct w_case with_groups[] = {
 		{ 0, 1, GPE_OP_LEAVE, 0 },
 		{ 51, 1, 1, 0 },
-		{ 51, 1, GPE_CRED_GROUPS_MAX + 1, 0 },
-		{ 69, 8, U64_MAX, 1 },
+		{ 51, 1, GPE_CRED_IDS_MAX + 1, 0 },
+		{ 74, 8, U64_MAX, 1 },
 	};
 	u8 p[GPE_INLINE_MAX] = { GPE_OP_JOIN, 3, 0, 0, 0, 0, 0, 1 };
 
 	(void)state;
-	memcpy(p + 52, "abc", 3);
-	check_cases(GPE_IT_REQ, p, 55, cases, ARRAY_SIZE(cases));
-	p[2] = 14;
-	p[55] = 13;
-	p[68] = 'a';
-	check_cases(GPE_IT_REQ, p, 69, named, ARRAY_SIZE(named));
+	memcpy(p + 56, "abc", 3);
+	check_cases(GPE_IT_REQ, p, 59, cases, ARRAY_SIZE(cases));
+	p[2] = 15;
+	p[59] = 14;
+	p[73] = 'a';
+	check_cases(GPE_IT_REQ, p, 74, named, ARRAY_SIZE(named));
 	/* With two supplementary groups, which are invalid in a leave. */
 	p[51] = 2;
-	check_cases(GPE_IT_REQ, p, 77, with_groups, ARRAY_SIZE(with_groups));
+	check_cases(GPE_IT_REQ, p, 82, with_groups, ARRAY_SIZE(with_groups));
 }
 
 static void gpe_item_check__reasons_of_a_leave(void **state)
@@ -653,7 +614,7 @@ static void gpe_item_check__reasons_of_a_leave(void **state)
 	u32 i;
 
 	(void)state;
-	memcpy(p + 52, "abc", 3);
+	memcpy(p + 56, "abc", 3);
 	for (i = 0; i < 1 << 16; i++) {
 		/* The valid leave reasons; only GPE_REASON_KILLED has a signal number. */
 		static const u8 valid[] = { [GPE_REASON_LEAVE] = 1,
@@ -665,14 +626,14 @@ static void gpe_item_check__reasons_of_a_leave(void **state)
 
 		p[2] = sig;
 		p[3] = nr;
-		assert_int_equal(gpe_item_check(GPE_IT_REQ, p, 55),
+		assert_int_equal(gpe_item_check(GPE_IT_REQ, p, 59),
 				 nr < sizeof(valid) && valid[nr] &&
 					 (nr == GPE_REASON_KILLED ?
 						  sig && sig < 128 :
 						  !sig));
 	}
-	assert_false(gpe_item_check(GPE_IT_DATA, p, 55));
-	assert_false(gpe_item_check(GPE_IT_N, p, 55));
+	assert_false(gpe_item_check(GPE_IT_DATA, p, 59));
+	assert_false(gpe_item_check(GPE_IT_N, p, 59));
 }
 
 static void gpe_request_encode__supplementary_groups(void **state)
@@ -684,9 +645,9 @@ static void gpe_request_encode__supplementary_groups(void **state)
 
 	(void)state;
 	in.cred.truncated = true;
-	in.cred.n_groups = 2;
-	in.cred.groups[0] = 5;
-	in.cred.groups[1] = U32_MAX;
+	in.cred.n_ids = 2;
+	in.cred.ids[0] = 5;
+	in.cred.ids[1] = U32_MAX;
 	len = gpe_request_encode(&in, p);
 	assert_true(gpe_item_check(GPE_IT_REQ, p, len));
 	gpe_request_decode(&out, p);
@@ -704,7 +665,7 @@ static void gpe_item_check__state_requests(void **state)
 	u8 p[GPE_INLINE_MAX];
 
 	(void)state;
-	in.reason = GPE_REQ_FORCE | GPE_REQ_UPDATE | GPE_REQ_READER;
+	in.reason = GPE_REQ_FORCE | GPE_REQ_UPDATE;
 	in.hint[GPE_HINT_LEN - 1] = 2;
 	in.version.history[GPE_ANCESTORS - 1].end.n_safe = 3;
 	in.version.changed.vid.seq = 4;
@@ -773,15 +734,23 @@ static void gpe_log_check__malformed(void **state)
 		{ 27, 2, GPE_REASON_NODE_LEFT, 0 },
 		{ 36, 2, 0, 0 },
 	};
-	/* Two port ranges at offsets 20 and 29, and identities of 13 and 14 bytes. */
+	/* Two port ranges at offsets 20 and 29, and identities of 14 and 15 bytes. */
 	static const struct w_case named[] = {
-		{ 3, 1, 13, 0 },       { 3, 1, 26, 0 },
+		{ 3, 1, 14, 0 },
+		{ 3, 1, 28, 0 },
 		{ 27, 2, 0, 1 }, /* offset of the identity */
-		{ 27, 2, 14 << 8, 1 }, { 27, 2, 1, 0 },
-		{ 27, 2, 2 << 8, 0 },  { 27, 2, 28 << 8, 0 },
-		{ 36, 2, 0xff00, 0 },  { 38, 1, 13, 0 },
-		{ 38, 1, 0, 0 },       { 38, 1, 255, 0 },
-		{ 51, 1, 12, 0 },      { 64, 1, ' ', 0 },
+		{ 27, 2, 15 << 8, 1 },
+		{ 27, 2, 1, 0 },
+		{ 27, 2, 2 << 8, 0 },
+		{ 27, 2, 30 << 8, 0 },
+		{ 36, 2, 0xff00, 0 },
+		{ 38, 1, 14, 0 },
+		{ 38, 1, 0, 0 },
+		{ 38, 1, 255, 0 },
+		{ 51, 1, GPE_ROLE_OWNER, 1 },
+		{ 51, 1, GPE_ROLE_OWNER + 1, 0 },
+		{ 52, 1, 13, 0 },
+		{ 66, 1, ' ', 0 },
 	};
 	u8 p[GPE_INLINE_MAX] = { GPE_OP_JOIN, 3, 1 };
 
@@ -796,14 +765,14 @@ static void gpe_log_check__malformed(void **state)
 	p[28] = p[37] = GPE_REASON_LEAVE;
 	check_cases(GPE_IT_LOG, p, 38, left, ARRAY_SIZE(left));
 	p[0] = GPE_OP_JOIN;
-	p[3] = 13 + 14;
+	p[3] = 14 + 15;
 	p[27] = 1;
-	p[36] = 14;
+	p[36] = 15;
 	p[28] = p[37] = 0;
-	p[38] = 12;
-	p[51] = 13;
-	p[64] = 'a';
-	check_cases(GPE_IT_LOG, p, 65, named, ARRAY_SIZE(named));
+	p[38] = 13;
+	p[52] = 14;
+	p[66] = 'a';
+	check_cases(GPE_IT_LOG, p, 67, named, ARRAY_SIZE(named));
 }
 
 /* ---- failures ---- */
@@ -844,7 +813,6 @@ int main(void)
 		cmocka_unit_test(gpe_props_match__defaults_may_be_named),
 		cmocka_unit_test(gpe_join_check__members_limit),
 		cmocka_unit_test(gpe_join_check__groups_limit),
-		cmocka_unit_test(gpe_may__owner_group_others),
 		cmocka_unit_test(gpe_local_joined__owner_stays),
 		cmocka_unit_test(gpe_quota_allows__other_nodes_keep_a_quota),
 		cmocka_unit_test(gpe_dir_reject__many_at_once),

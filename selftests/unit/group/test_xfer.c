@@ -161,18 +161,15 @@ static bool has_status(const struct u_sock *s, u32 which)
 static void gpe_donor_available__recipient_limit(void **state)
 {
 	struct u_net *net = u_cluster(3);
-	struct u_sock *a, *b, *last, *writer;
+	struct u_sock *a, *b, *last;
 	u32 i;
 
 	(void)state;
-	/* Only the user on node 1 may write. */
-	net->umask = 022;
 	a = join_replica(net, 1, GPE_XFER_DONATE);
 	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
 	for (i = 0; i < GPE_RECIPIENTS_DEFAULT; i++) {
 		b = join_replica(net, 2, GPE_XFER_RECEIVE);
 		u_wait(net, last_xfer_is(b, GPE_XFER_FROM_DONOR), 1000);
-		assert_true(last_xfer(b)->reader);
 	}
 	last = join_replica(net, 0, GPE_XFER_RECEIVE);
 	u_wait(net,
@@ -181,11 +178,6 @@ static void gpe_donor_available__recipient_limit(void **state)
 	assert_null(last_xfer(last));
 	assert_true(has_status(a, GPE_XFER_NODE_ACTIVE));
 	assert_false(has_status(last, GPE_XFER_NODE_ACTIVE));
-	/* Readers cannot lock a writer out, even one that does not donate. */
-	writer = join_replica(net, 1, GPE_XFER_RECEIVE);
-	u_wait(net, last_xfer_is(writer, GPE_XFER_FROM_DONOR), 1000);
-	assert_false(last_xfer(writer)->reader);
-	assert_null(last_xfer(last));
 	xfer_result(net, b, GPE_XFER_LOST);
 	u_wait(net, last_xfer_is(last, GPE_XFER_FROM_DONOR), 1000);
 	u_free(net);

@@ -39,6 +39,8 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
  * @order: the delivery order of the lines, or GROUP_ORDER_DEFAULT
  * @keep: stay in the group after the end of the input
  * @secure: the group must be secure
+ * @mode: of a new group, or 0
+ * @owner: a further user whose group is entered
  * @fd: the group socket
  * @rx: the most recently read message or event
  * @view: the most recently read view; epoch 0 before the first
@@ -64,6 +66,8 @@ struct cat {
 	int order;
 	bool keep;
 	bool secure;
+	uint32_t mode;
+	uint32_t owner;
 	int fd;
 	struct gsock_rx *rx;
 	struct group_view_id view;
@@ -173,12 +177,6 @@ static int handle_send_error(struct cat *cat, int err)
 		cat->stale = true;
 		return 0;
 	case -EACCES:
-		report_error(cat,
-			     "this user may read the messages of group %s, but "
-			     "not send any; no lines are sent: see gsockctl "
-			     "group show",
-			     cat->cmd->argv[0]);
-		break;
 	case -EPIPE:
 		/* An unread event has the reason. */
 		report_error(cat, "no longer a member; no more lines are sent");
@@ -662,7 +660,10 @@ static int poll_once(struct cat *cat, struct pollfd *fds)
 /* Set the options of the socket, and request the join. */
 static int join_group(struct cat *cat)
 {
-	const struct group_props secure = { .flags = GROUP_SECURE };
+	const struct group_owner owner = { cat->owner, UINT32_MAX, UINT32_MAX };
+	const struct group_props props = { .mode = cat->mode,
+					   .flags = cat->secure ? GROUP_SECURE :
+								  0 };
 	int ret;
 
 	ret = gsock_set_events(cat->fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
@@ -673,8 +674,11 @@ static int join_group(struct cat *cat)
 	ret = gsock_set_info(cat->fd, 1);
 	if (ret)
 		return ret;
-	if (cat->secure) {
-		ret = gsock_set_props(cat->fd, &secure, sizeof(secure));
+	ret = gsock_set_props(cat->fd, &props, sizeof(props));
+	if (ret)
+		return ret;
+	if (cat->owner) {
+		ret = gsock_set_owner(cat->fd, &owner, sizeof(owner));
 		if (ret)
 			return ret;
 	}
@@ -708,6 +712,13 @@ static int start(struct cat *cat, struct pollfd *fds)
 static int parse_options(const struct cmd *cmd, struct cat *cat)
 {
 	const char *order = cmd_opt(cmd, "order");
+	const char *owner = cmd_opt(cmd, "owner");
+	const char *mode = cmd_opt(cmd, "mode");
+
+	if (mode && args_mode(cmd, mode, &cat->mode))
+		return EXIT_USAGE;
+	if (owner && args_uid(cmd, owner, &cat->owner))
+		return EXIT_USAGE;
 
 	cat->keep = cmd_opt(cmd, "keep");
 	cat->secure = cmd_opt(cmd, "secure");
@@ -729,6 +740,10 @@ static int exit_status(struct cat *cat, int err)
 	if (err == -ENOKEY)
 		report_error(cat, "a secure group needs encryption, but a node "
 				  "accepts plain packets: see gsockctl status");
+	else if (err == -EADDRINUSE)
+		report_error(cat, "the group belongs to another user: if you "
+				  "trust that user, add --owner; root can take "
+				  "the name with gsockctl group take");
 	else if (err == -EPROTOTYPE && cat->secure)
 		report_error(cat, "the group exists, and is not secure or has "
 				  "other properties");

@@ -19,6 +19,12 @@
 /* In the text of host_lines(), the first host follows the line of the bearer. */
 #define FIRST_HOST_LINE 2
 
+/* The names that the shipped units use. */
+#define UNIT_RULES                                    \
+	"access add 'store:*' member user gsock\n"    \
+	"access add 'register:*' member user gsock\n" \
+	"access add 'lock:failover.*' member user root\n"
+
 /* Refuse to replace a configuration. A file that has only comments is none. */
 static int check_no_file(const struct cmd *cmd)
 {
@@ -140,7 +146,7 @@ static int write_file(const struct cmd *cmd, uint32_t key, const char *lines)
 	written = fd >= 0 && !fchmod(fd, 0644) &&
 		  dprintf(fd,
 			  "# The same file on all nodes; see gsockctl(8).\n"
-			  "key use %08x\n%s",
+			  "key use %08x\n" UNIT_RULES "%s",
 			  key, lines) >= 0;
 	if (!written || fsync(fd) || rename(temp, CONF_FILE) || fsync(dir)) {
 		ret = refusal(cmd, CONF_FILE ": %s", strerror(errno));

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* gsockctl group, gsockctl member, gsockctl counters */
 #include <errno.h>
-#include <grp.h>
 #include <inttypes.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,12 +10,18 @@
 #include <unistd.h>
 #include "cmd/group.h"
 #include "args.h"
+#include "cmd/access.h"
 #include "names.h"
 #include "print.h"
+#include "wait.h"
 #include "config/file.h"
 
 /* Time to wait for the cluster to accept a client, or its request. */
 #define REQUEST_TIMEOUT_SECONDS 10
+/* The pause between two attempts of a request by netlink, which can be lost. */
+#define REPEAT_MS 20
+/* Likewise while a member stops; each attempt is an entry in the cluster's log. */
+#define EVICT_REPEAT_MS 100
 /* A field of struct group_owner that is not to be changed. */
 #define UNCHANGED UINT32_MAX
 
@@ -31,6 +35,7 @@ const struct field group_fields[] = {
 	{ "clients", GSOCK_A_GROUP_CLIENTS, FIELD_NUM },
 	{ "type", GSOCK_A_GROUP_TYPE, FIELD_TYPE },
 	{ "secure", GSOCK_A_GROUP_SECURE, FIELD_BOOL },
+	{ "managed", GSOCK_A_GROUP_MANAGED, FIELD_BOOL },
 	{ "order", GSOCK_A_GROUP_ORDER, FIELD_ORDER },
 	{ "msg_max", GSOCK_A_GROUP_MSG_MAX, FIELD_NUM },
 	{ "mode", GSOCK_A_GROUP_MODE, FIELD_MODE },
@@ -88,7 +93,9 @@ static void show_group(struct table *t, const struct gsock_rec *group)
 	int order = gsock_rec_num(group, GSOCK_A_GROUP_ORDER);
 
 	mode_text(gsock_rec_num(group, GSOCK_A_GROUP_MODE), mode);
-	table_cell(t, "%s", mode);
+	table_cell(t, "%s",
+		   gsock_rec_num(group, GSOCK_A_GROUP_MANAGED) ? "by rule" :
+								 mode);
 	table_attr(t, group, GSOCK_A_GROUP_UID);
 	table_attr(t, group, GSOCK_A_GROUP_GID);
 	table_cell(t, "%s", gsock_rec_str(group, GSOCK_A_GROUP_NAME));
@@ -192,52 +199,6 @@ int group_show(struct cmd *cmd)
 
 /* ---- owner and mode ---- */
 
-/* Parse @text, which is no known name, as the number of a user or group (@what). */
-static int parse_id(const struct cmd *cmd, const char *what, const char *text,
-		    uint32_t *id)
-{
-	if (*text < '0' || *text > '9')
-		return usage_error(cmd, "%s: there is no %s '%s' on this host",
-				   what, what, text);
-	return args_num(cmd, what, text, 0, UNCHANGED - 1, id);
-}
-
-static int parse_uid(const struct cmd *cmd, const char *text, uint32_t *uid)
-{
-	const struct passwd *user = getpwnam(text);
-
-	if (!user)
-		return parse_id(cmd, "user", text, uid);
-	*uid = user->pw_uid;
-	return 0;
-}
-
-static int parse_gid(const struct cmd *cmd, const char *text, uint32_t *gid)
-{
-	const struct group *group = getgrnam(text);
-
-	if (!group)
-		return parse_id(cmd, "group", text, gid);
-	*gid = group->gr_gid;
-	return 0;
-}
-
-static int parse_mode(const struct cmd *cmd, const char *text, uint32_t *mode)
-{
-	char *end;
-	unsigned long num = strtoul(text, &end, 8);
-	bool is_octal = *text >= '0' && *text <= '7' && !*end;
-
-	if (!is_octal || (num & ~0666UL))
-		return usage_error(
-			cmd,
-			"mode: '%s' is not a mode: three digits, each 0, 2 "
-			"(send), 4 (join and read) or 6, as 660",
-			text);
-	*mode = num;
-	return 0;
-}
-
 static int parse_owner(const struct cmd *cmd, struct group_owner *to)
 {
 	enum { MODE, USER, GROUP, N };
@@ -255,17 +216,17 @@ static int parse_owner(const struct cmd *cmd, struct group_owner *to)
 				   "no setting is given: mode, user or group");
 
 	if (k[MODE].given) {
-		ret = parse_mode(cmd, k[MODE].value, &to->mode);
+		ret = args_mode(cmd, k[MODE].value, &to->mode);
 		if (ret)
 			return ret;
 	}
 	if (k[USER].given) {
-		ret = parse_uid(cmd, k[USER].value, &to->uid);
+		ret = args_uid(cmd, k[USER].value, &to->uid);
 		if (ret)
 			return ret;
 	}
 	if (k[GROUP].given)
-		return parse_gid(cmd, k[GROUP].value, &to->gid);
+		return args_gid(cmd, k[GROUP].value, &to->gid);
 	return 0;
 }
 
@@ -304,9 +265,11 @@ static int report_change(const struct cmd *cmd, const char *name, int ret,
 	case 0:
 		return 0;
 	case -ECONNREFUSED:
+	case -ENOENT:
 		usage_error(cmd, "there is no group '%s'", name);
 		break;
 	case -EACCES:
+	case -EADDRINUSE:
 		usage_error(cmd, "this user may not change '%s'", name);
 		break;
 	case -EPERM:
@@ -329,9 +292,61 @@ static int report_change(const struct cmd *cmd, const char *name, int ret,
 	return EXIT_REFUSED;
 }
 
+/*
+ * Call @attempt until it no longer returns -EAGAIN, and return its result. Root changes a
+ * group by netlink, since other users could take all places for clients.
+ */
+static int repeat(int (*attempt)(struct gsock_ctx *ctx, const char *name,
+				 const void *arg),
+		  const char *name, const void *arg)
+{
+	int tries = REQUEST_TIMEOUT_SECONDS * 1000 / REPEAT_MS;
+	struct gsock_ctx *ctx;
+	int ret;
+
+	ret = gsock_ctx_new(&ctx);
+	if (ret)
+		return ret;
+
+	while ((ret = attempt(ctx, name, arg)) == -EAGAIN && tries--)
+		wait_ms(-1, REPEAT_MS);
+	gsock_ctx_free(ctx);
+	return ret;
+}
+
+static bool attr_matches(const struct gsock_rec *group, int attr, uint32_t to)
+{
+	return to == UNCHANGED || gsock_rec_num(group, attr) == to;
+}
+
+static int try_set_owner(struct gsock_ctx *ctx, const char *name,
+			 const void *arg)
+{
+	const struct group_owner *to = arg;
+	struct gsock_rec *group;
+	bool done;
+	int ret;
+
+	ret = gsock_group_set(ctx, name, to->uid, to->gid, to->mode);
+	if (!ret)
+		ret = gsock_group_get(ctx, name, &group);
+	if (ret)
+		return ret;
+
+	done = attr_matches(group, GSOCK_A_GROUP_UID, to->uid) &&
+	       attr_matches(group, GSOCK_A_GROUP_GID, to->gid) &&
+	       attr_matches(group, GSOCK_A_GROUP_MODE, to->mode);
+	gsock_rec_free(group);
+	return done ? 0 : -EAGAIN;
+}
+
 static int set_owner(const char *name, const struct group_owner *to)
 {
 	int fd, ret;
+
+	ret = repeat(try_set_owner, name, to);
+	if (ret != -EPERM)
+		return ret;
 
 	fd = connect_client(name);
 	if (fd < 0)
@@ -361,6 +376,108 @@ int group_set(struct cmd *cmd)
 	else if (to.gid != UNCHANGED)
 		denied = ": this user is not its owner, or not in that group";
 	return report_change(cmd, name, set_owner(name, &to), denied);
+}
+
+/* ---- taking a name ---- */
+
+/* Return 0 once the group with the id *@arg has ended. */
+static int try_take(struct gsock_ctx *ctx, const char *name, const void *arg)
+{
+	struct gsock_rec *group;
+	bool same, closing;
+	int ret;
+
+	ret = gsock_group_get(ctx, name, &group);
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+
+	same = gsock_rec_num(group, GSOCK_A_GROUP_ID) == *(const uint64_t *)arg;
+	closing = gsock_rec_num(group, GSOCK_A_GROUP_CLOSING);
+	gsock_rec_free(group);
+	if (!same)
+		return 0;
+	if (closing)
+		return -EINPROGRESS;
+
+	ret = gsock_group_take(ctx, name);
+	return !ret || ret == -ENOENT ? -EAGAIN : ret;
+}
+
+/* End the group @name if another user has it. Return 0 or -errno. */
+static int end_foreign_group(struct gsock_ctx *ctx, const char *name)
+{
+	struct gsock_rec *group;
+	bool foreign;
+	uint64_t id;
+	int ret;
+
+	ret = gsock_group_get(ctx, name, &group);
+	if (ret)
+		return ret == -ENOENT ? 0 : ret;
+	id = gsock_rec_num(group, GSOCK_A_GROUP_ID);
+	foreign = gsock_rec_num(group, GSOCK_A_GROUP_UID) != 0;
+	gsock_rec_free(group);
+	if (!foreign)
+		return -EEXIST;
+
+	/* The members keep their places for their stop time, which has a maximum. */
+	while ((ret = repeat(try_take, name, &id)) == -EINPROGRESS)
+		wait_ms(-1, REPEAT_MS);
+	return ret;
+}
+
+/*
+ * The rule makes each later join of root on this node take the name again, so the other
+ * user gains nothing by creating the group again.
+ */
+static int take(const struct cmd *cmd, struct gsock_ctx *ctx, const char *name)
+{
+	bool reserved;
+	int ret;
+
+	ret = end_foreign_group(ctx, name);
+	if (ret == -EEXIST)
+		return refusal(cmd,
+			       "'%s' belongs to root: to withdraw access, use "
+			       "access add or group set",
+			       name);
+	if (ret == -EPERM || ret == -EACCES)
+		return refusal(cmd, "needs CAP_NET_ADMIN");
+	if (ret)
+		return report_change(cmd, name, ret, "");
+
+	ret = access_is_reserved(ctx, name, &reserved);
+	if (!ret && !reserved)
+		ret = gsock_rule_set(ctx, name, NULL, NULL);
+	if (ret)
+		return kernel_error(cmd, ctx, ret);
+
+	if (!reserved)
+		fprintf(stderr,
+			"gsockctl: note: to keep the name, put this line into "
+			"/etc/gsock.conf on all hosts: access add '%s'\n",
+			name);
+	return 0;
+}
+
+int group_take(struct cmd *cmd)
+{
+	const char *name = cmd->argv[0];
+	struct gsock_ctx *ctx;
+	int ret;
+
+	ret = check_group_name(cmd, name);
+	if (ret)
+		return ret;
+	if (name[strlen(name) - 1] == '*')
+		return usage_error(cmd, "for a prefix, use access add");
+
+	ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+	ret = take(cmd, ctx, name);
+	gsock_ctx_free(ctx);
+	return ret;
 }
 
 /* ---- members ---- */
@@ -519,10 +636,26 @@ static int find_member(const struct cmd *cmd, struct group_member *found)
 	return EXIT_REFUSED;
 }
 
+/* Return 0 once the member @arg has left. */
+static int try_evict(struct gsock_ctx *ctx, const char *name, const void *arg)
+{
+	int ret = gsock_member_evict(ctx, name, arg);
+
+	if (ret == -EHOSTUNREACH || ret == -ENOENT)
+		return 0;
+	return ret ?: -EINPROGRESS;
+}
+
 static int evict(const char *name, const struct group_member *member)
 {
 	struct sockaddr_group addr;
 	int fd, ret;
+
+	/* The member keeps its place for its stop time, which has a maximum. */
+	while ((ret = repeat(try_evict, name, member)) == -EINPROGRESS)
+		wait_ms(-1, EVICT_REPEAT_MS);
+	if (ret != -EPERM)
+		return ret;
 
 	fd = connect_client(name);
 	if (fd < 0)

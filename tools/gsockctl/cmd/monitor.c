@@ -183,7 +183,7 @@ static bool record_departure(struct json_object *old, struct json_object *seen,
 }
 
 /*
- * Anybody can listen to notifications, so private groups have none. Fetch the
+ * Only root gets the notifications of private groups. Fetch the
  * departures that the caller may see instead, and print those that @old lacks; none
  * if it is NULL. Return the set that replaces @old.
  */

@@ -291,8 +291,34 @@ static int status_watch(const struct cmd *cmd, struct gsock_ctx *ctx)
 	return ret;
 }
 
+/* A container sees little more of its host's @node than whether that has a quorum. */
+static int status_of_container(const struct cmd *cmd,
+			       const struct gsock_rec *node)
+{
+	const char *name = gsock_rec_str(node, GSOCK_A_NODE_CONTAINER);
+	bool works = gsock_rec_num(node, GSOCK_A_NODE_QUORATE) &&
+		     gsock_rec_num(node, GSOCK_A_NODE_STATE) !=
+			     GSOCK_NODE_STATE_SUSPENDED;
+	const char *verdict = works ? "attached" : "no quorum";
+	struct json_object *obj;
+	char text[NODE_TEXT_MAX];
+
+	if (cmd->json) {
+		obj = check_alloc(json_object_new_object());
+		json_add_str(obj, "status", verdict);
+		json_add_str(obj, "container", name);
+		json_show(obj);
+	} else {
+		printf("%s: the container %s uses node %s; for details, run "
+		       "gsockctl status on its host\n",
+		       verdict, name, node_rec_text(node, text));
+	}
+	return works ? STATUS_HEALTHY : STATUS_NO_QUORUM;
+}
+
 int status_run(struct cmd *cmd)
 {
+	struct gsock_rec *node = NULL;
 	struct gsock_ctx *ctx;
 	int ret;
 
@@ -302,8 +328,12 @@ int status_run(struct cmd *cmd)
 
 	if (cmd_opt(cmd, "watch"))
 		ret = status_watch(cmd, ctx);
+	else if (!gsock_node_get(ctx, &node) &&
+		 gsock_rec_has(node, GSOCK_A_NODE_CONTAINER))
+		ret = status_of_container(cmd, node);
 	else
 		ret = status_once(cmd, ctx);
+	gsock_rec_free(node);
 	gsock_ctx_free(ctx);
 	return ret;
 }

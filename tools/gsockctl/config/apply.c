@@ -210,6 +210,31 @@ static int set_node(struct apply *apply)
 	return 0;
 }
 
+/* ---- access rules ---- */
+
+static int rules_flags(const struct conf *conf)
+{
+	int flags = 0;
+
+	if (!conf_is_restore(conf))
+		return 0;
+
+	/* Stopping the service restores an empty file, which must evict nobody. */
+	if (conf->has_statement)
+		flags |= RULES_REPLACE;
+	if (conf->may_wait)
+		flags |= RULES_BOOT;
+	return flags | RULES_SHARED;
+}
+
+static int set_rules(struct apply *apply)
+{
+	struct conf *conf = apply->conf;
+
+	return rules_apply(apply->cmd, conf->ctx, &conf->rules,
+			   rules_flags(conf), &apply->to_undo);
+}
+
 /* ---- bearers ---- */
 
 static int add_bearer(struct apply *apply, const struct endpoint *bearer)
@@ -543,6 +568,10 @@ static int apply_offline(struct apply *apply)
 	struct conf *conf = apply->conf;
 	int ret;
 
+	/* No name may be free when the node begins to admit joins. */
+	ret = set_rules(apply);
+	if (ret)
+		return ret;
 	ret = set_keys(apply);
 	if (ret)
 		return ret;
@@ -633,8 +662,14 @@ static int apply_online(struct apply *apply)
 			return ret;
 	}
 
-	/* The keys come last, because a deleted key may have no file for a rollback. */
+	/*
+	 * The keys and rules come last. A deleted key may have no file for a rollback,
+	 * and an eviction cannot be undone.
+	 */
 	ret = set_keys(apply);
+	if (ret)
+		return ret;
+	ret = set_rules(apply);
 	if (ret)
 		return ret;
 
@@ -653,6 +688,9 @@ static int check_changes(struct apply *apply)
 	const struct conf *conf = apply->conf;
 	int ret;
 
+	ret = rules_check(apply->cmd, &conf->rules, rules_flags(conf));
+	if (ret)
+		return ret;
 	ret = prepare_keys(apply);
 	if (ret)
 		return ret;

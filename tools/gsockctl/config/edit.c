@@ -303,6 +303,8 @@ static int edit_keys(const struct cmd *cmd, struct conf *conf,
 int conf_edit(const struct cmd *cmd, struct conf *conf,
 	      struct statement *statement)
 {
+	conf->has_statement |= statement->type != STATEMENT_NONE;
+
 	switch (statement->type) {
 	case STATEMENT_NONE:
 		break;
@@ -326,6 +328,10 @@ int conf_edit(const struct cmd *cmd, struct conf *conf,
 	case STATEMENT_KEY_USE:
 	case STATEMENT_KEY_DEL:
 		return edit_keys(cmd, conf, statement);
+	case STATEMENT_ACCESS_ADD:
+		return rules_add(cmd, &conf->rules, &statement->rule);
+	case STATEMENT_ACCESS_DEL:
+		return rules_del(cmd, &conf->rules, statement->rule.name);
 	}
 	return 0;
 }

@@ -40,6 +40,7 @@ struct conf *conf_new(enum conf_mode mode)
 void conf_free(struct conf *conf)
 {
 	keychange_end(&conf->keys);
+	rules_free(&conf->rules);
 	free(conf);
 }
 
@@ -212,6 +213,9 @@ int conf_read(struct conf *conf, struct gsock_ctx *ctx)
 	if (err)
 		return err;
 	err = read_peers(conf);
+	if (err)
+		return err;
+	err = rules_read(&conf->rules, ctx);
 	if (err)
 		return err;
 	err = keychange_init(&conf->keys, ctx);

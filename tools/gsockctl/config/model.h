@@ -3,6 +3,7 @@
 #ifndef GSOCKCTL_CONFIG_MODEL_H
 #define GSOCKCTL_CONFIG_MODEL_H
 
+#include "config/rules.h"
 #include "config/settings.h"
 #include "config/stored.h"
 #include "endpoint.h"
@@ -58,6 +59,8 @@ struct move {
  *	gives its node a number above this one.
  * @settings: the node settings to change
  * @set_line: the last line with a node setting, or 0
+ * @rules: the access rules
+ * @has_statement: a line is more than a comment
  * @keys: the keys
  * @key_line: the last line with a key command, or 0
  * @use_line: the line with "key use", or 0
@@ -88,6 +91,8 @@ struct conf {
 	uint32_t last_kernel_node;
 	struct settings settings;
 	int set_line;
+	struct rules rules;
+	bool has_statement;
 	struct keychange keys;
 	int key_line;
 	int use_line;
@@ -100,7 +105,7 @@ struct conf {
 
 /* Return an empty model. */
 struct conf *conf_new(enum conf_mode mode);
-/* Read the kernel's bearers, peers and keys into a new model. Return 0 or -errno. */
+/* Read the kernel's bearers, peers, keys and rules into a new model. Return 0 or -errno. */
 int conf_read(struct conf *conf, struct gsock_ctx *ctx);
 void conf_free(struct conf *conf);
 

@@ -180,6 +180,22 @@ static int parse_key_del(struct cmd *cmd)
 	return parse_key(cmd, STATEMENT_KEY_DEL);
 }
 
+static int parse_access_add(struct cmd *cmd)
+{
+	cmd->statement->type = STATEMENT_ACCESS_ADD;
+	return rule_parse(cmd, &cmd->statement->rule);
+}
+
+static int parse_access_del(struct cmd *cmd)
+{
+	int ret = args_count(cmd, 1, 1, "a name or prefix");
+
+	if (ret)
+		return ret;
+	cmd->statement->type = STATEMENT_ACCESS_DEL;
+	return rule_parse(cmd, &cmd->statement->rule);
+}
+
 /* ---- nouns and verbs ---- */
 
 static const struct verb node_verbs[] = {
@@ -206,11 +222,18 @@ static const struct verb key_verbs[] = {
 	{},
 };
 
+static const struct verb access_verbs[] = {
+	{ .name = "add", .run = parse_access_add },
+	{ .name = "del", .run = parse_access_del },
+	{},
+};
+
 static const struct noun nouns[] = {
 	{ .name = "node", .verbs = node_verbs },
 	{ .name = "bearer", .verbs = bearer_verbs },
 	{ .name = "peer", .verbs = peer_verbs },
 	{ .name = "key", .verbs = key_verbs },
+	{ .name = "access", .verbs = access_verbs },
 };
 
 static const struct program grammar = {
@@ -237,7 +260,8 @@ static int parse_statement(struct cmd *cmd, const char *noun_word,
 		return usage_error(
 			cmd,
 			"not allowed in a file: only node set, key use, and "
-			"add and del of a key, bearer or peer are");
+			"add and del of a key, bearer, peer or access rule "
+			"are");
 
 	*statement = (struct statement){ .force = cmd->force };
 	cmd->statement = statement;

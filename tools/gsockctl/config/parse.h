@@ -8,6 +8,7 @@
 
 #include "config/settings.h"
 #include "endpoint.h"
+#include "rule.h"
 
 /* Maximum number of addresses in one "peer add", and in one request. */
 #define ADDRS_MAX 8
@@ -23,6 +24,8 @@ enum statement_type {
 	STATEMENT_KEY_ADD,
 	STATEMENT_KEY_USE,
 	STATEMENT_KEY_DEL,
+	STATEMENT_ACCESS_ADD,
+	STATEMENT_ACCESS_DEL,
 };
 
 /**
@@ -35,6 +38,7 @@ enum statement_type {
  * @opts: the options of "bearer add"
  * @key_file: the file that has the key, or NULL. Only a command can name one.
  * @key: the id of the key. With @key_file, conf_edit() sets it.
+ * @rule: the arguments of "access add", or the name of "access del"
  */
 struct statement {
 	enum statement_type type;
@@ -45,6 +49,7 @@ struct statement {
 	struct bearer_opts opts;
 	const char *key_file;
 	uint32_t key;
+	struct rule rule;
 };
 
 /* Return true if an address of @statement is a name. */

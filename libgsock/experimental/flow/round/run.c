@@ -386,7 +386,6 @@ static int join(struct gsock_flow *f, enum gsock_flow_aggregation aggregation)
 		.group = f->group,
 		.type = type,
 		.label = f->label,
-		.members_write = true,
 		/* An evicted member, too, stays for the guard time (F9). */
 		.linger = true
 	};

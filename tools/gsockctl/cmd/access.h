@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* gsockctl access. */
+#ifndef GSOCKCTL_CMD_ACCESS_H
+#define GSOCKCTL_CMD_ACCESS_H
+
+#include "gsockctl.h"
+
+int access_change(struct cmd *cmd);
+int access_show(struct cmd *cmd);
+/* Set *@reserved if a rule of this node matches @name. Return 0 or -errno. */
+int access_is_reserved(struct gsock_ctx *ctx, const char *name, bool *reserved);
+
+#endif /* GSOCKCTL_CMD_ACCESS_H */
