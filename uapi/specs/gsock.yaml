@@ -702,6 +702,7 @@ attribute-sets:
           time; 0 if it does not.
       - name: moved-addr
         type: binary
+        display-hint: ipv4
         doc: The address to which the node has moved; absent while it is at addr.
       - name: moved-port
         type: u32

@@ -185,11 +185,13 @@ static void request_any(struct request *r, int cmd)
 		put_any_address(r);
 		break;
 	case GSOCK_CMD_PEER_ADD:
+	case GSOCK_CMD_PEER_SET:
 		put_other_addresses(r, ONE_OF(0, 0, 1, below(10)));
 		put_any_address(r);
 		break;
 	case GSOCK_CMD_BEARER_DEL:
 	case GSOCK_CMD_PEER_DEL:
+	case GSOCK_CMD_PEER_TRY:
 		put_any_address(r);
 		break;
 	case GSOCK_CMD_KEY_ADD:
@@ -218,7 +220,8 @@ static bool call_configure(void)
 	request_any(&r,
 		    ONE_OF(GSOCK_CMD_NODE_SET, GSOCK_CMD_BEARER_ADD,
 			   GSOCK_CMD_BEARER_DEL, GSOCK_CMD_PEER_ADD,
-			   GSOCK_CMD_PEER_DEL, GSOCK_CMD_KEY_ADD + below(3)));
+			   GSOCK_CMD_PEER_DEL, GSOCK_CMD_PEER_SET,
+			   GSOCK_CMD_PEER_TRY, GSOCK_CMD_KEY_ADD + below(3)));
 	return !request_run(&r);
 }
 

@@ -35,6 +35,7 @@ OPS = {op['name']: op for op in spec['operations']['list']}
 SETS = {s['name']: {a['name']: a for a in s['attributes']} for s in spec['attribute-sets']}
 client = runpy.run_path('/root/ynl/cli.py')['main']
 used = set()
+MOVED = ['moved-addr', 'moved-port']
 
 
 def cli(*args):
@@ -123,14 +124,24 @@ def bearers_are_dumped():
 
 def peers_are_dumped():
     first, second = dump('peer-get')
-    has(first, 'peer-get', 'dump', addr='10.0.0.2', node=2, up=1, reason='none')
-    has(second, 'peer-get', 'dump', addr='fd00::2', port=7019, up=0,
+    has(first, 'peer-get', 'dump', MOVED, addr='10.0.0.2', node=2, up=1, reason='none')
+    has(second, 'peer-get', 'dump', MOVED, addr='fd00::2', port=7019, up=0,
         config_id=first['config-id'])
 
 
 def peers_are_pinged():
     do('peer-ping', {'path': dump('peer-get')[0]['path']})
     until(lambda: dump('peer-get')[0]['ping-ns'])
+
+
+def peers_are_changed():
+    old = {'addr': address('10.0.0.2'), 'port': 7018}
+    new = {'addr': address('10.0.0.9'), 'port': 7018}
+    do('peer-set', {**old, 'alt-addr': [new], 'node': 2})
+    has(dump('peer-get')[0], 'peer-get', 'dump', addr='10.0.0.9', expected_node=2, up=1,
+        moved_port=7018)
+    do('peer-set', {**new, 'alt-addr': [old]})
+    do('peer-try', new)
 
 
 def hosts_are_expelled():
@@ -189,7 +200,7 @@ def notifications_are_received():
     assert ok, text
     last = {message['name']: message['msg'] for message in json.loads(text)}
     used.update(last)
-    has(last['peer-ntf'], 'peer-get', 'dump', node=2, up=0)
+    has(last['peer-ntf'], 'peer-get', 'dump', MOVED, node=2, up=0)
     has(last['group-ntf'], 'group-get', 'do', name='news')
     has(last['left-ntf'], 'left-get', 'dump', group_name='news')
     assert [n['id'] for n in last['node-ntf']['view']] == [1], last
@@ -225,7 +236,7 @@ def all_operations_of_the_spec_were_used():
 def main():
     tests = [node_is_configured, limits_of_the_spec_are_enforced, bearers_are_dumped,
              peers_are_dumped, groups_and_members_are_dumped, counters_are_read,
-             peers_are_pinged, hosts_are_expelled,
+             peers_are_pinged, peers_are_changed, hosts_are_expelled,
              keys_are_changed, notifications_are_received, rejected_senders_are_dumped,
              faults_are_dumped, absent_nodes_are_forgotten, configuration_is_deleted,
              all_operations_of_the_spec_were_used]
