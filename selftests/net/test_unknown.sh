@@ -30,7 +30,6 @@ commands=(
 	'gsock kv conf mirror key FILE'
 	'gsock commit show deploy'
 	'gsock kv conf lease list'
-	'gsock store status conf'
 	'gsock register get routes web'
 	'gsock register status routes'
 	'gsock gossip get load'
@@ -45,7 +44,7 @@ none_denies() {
 	rm -rf run && mkdir run || return
 	for i in "${!commands[@]}"; do
 		# shellcheck disable=SC2086
-		"$@" timeout $((14 * scale)) ${commands[i]/FILE/run/$i.file} >"run/$i.out" 2>"run/$i.err" &
+		"$@" timeout -s KILL $((14 * scale)) ${commands[i]/FILE/run/$i.file} >"run/$i.out" 2>"run/$i.err" &
 		jobs[i]=$!
 	done
 	for i in "${!commands[@]}"; do

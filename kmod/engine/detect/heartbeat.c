@@ -1014,12 +1014,6 @@ static bool gpe_detect_send_paced(struct gpe_node *node, struct gpe_path *to,
 				  enum gpe_detect_tx what)
 {
 	u64 *last = gpe_request_time(node, to, what);
-	bool validates = what == GPE_TX_CHALLENGE || what == GPE_TX_RESPONSE ||
-			 what == GPE_TX_REFUSE;
-
-	/* A replay can make any address a candidate. */
-	if (to->mig.candidate && !validates)
-		return true;
 
 	if (last && *last &&
 	    node->ctx.now - *last < gpe_request_gap(node, to, what))

@@ -10,8 +10,9 @@
  *	the host exchanges the addresses  <---  the sender's path is silent
  *
  * A candidate is a short-lived path that only carries path validation. No node
- * is ever identified on it. The home of a path is its configured address. A
- * referral tells a node the address at which its sender reaches a third node.
+ * is ever identified on it, so it has no protocol version for other packets.
+ * The home of a path is its configured address. A referral tells a node the
+ * address at which its sender reaches a third node.
  */
 #include "detect/migrate.h"
 #include "base/node.h"

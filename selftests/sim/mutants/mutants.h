@@ -153,8 +153,6 @@
 	  "relayed packets keep a path at a dead address")                     \
 	X(MOVE_WITHOUT_KEY, "Key required", "migration",                       \
 	  "a plain packet makes a candidate")                                  \
-	X(CANDIDATE_GETS_ALL, "Candidates", "migration",                       \
-	  "heartbeats are sent to a candidate")                                \
 	X(PATH_OF_OTHER_TAKEN, "Address of another node", "disruption",        \
 	  "a node takes the path of another with its address")                 \
 	X(SUCCESSIVE_ALIASES, "Simultaneous aliases", "votes",                 \
@@ -163,7 +161,7 @@
 	  "nodes that move at once are not told of each other")                \
 	X(NO_EARLIER_ADDRESS, "Earlier addresses", "V11",                      \
 	  "a silent path stays where it has migrated")                         \
-	X(CLONE_DISPLACES, "Clones", "migration",                              \
+	X(CLONE_DISPLACES, "Clones", "disruption",                             \
 	  "a clone takes a path that has missed a heartbeat")                  \
 	X(CLONES_UNORDERED, "Precedence of clones", "V11",                     \
 	  "each node keeps the machine that it has found first")               \

@@ -33,10 +33,26 @@ static void move_running(void)
 		address_rebind(i);
 	expect_same_view(all(), BOUND_MS, "the view should survive a move");
 
-	/* No detour may hide that a path has stayed behind. */
 	if (!S.failed && S.moves != S.n_nodes - 1)
 		fail("migration", "each other node should move one path");
 	heal(0);
+}
+
+/* A node moves while a relay carries its packets, so its path never goes down. */
+static void move_during_detour(void)
+{
+	S.working = false;
+	form_movable_cluster();
+	cut(bit(0), bit(1), true);
+	S.no_relay = false;
+	run_ms(BOUND_MS);
+	address_rebind(0);
+	run_ms(BOUND_MS);
+	memset(S.cut, 0, sizeof(S.cut));
+	run_ms(BOUND_MS);
+	if (!S.failed && S.moves != S.n_nodes - 1)
+		fail("migration", "each other node should move one path");
+	expect_view(all(), RETURN_MS, "all should share a view");
 }
 
 /*
@@ -118,18 +134,26 @@ static struct sim_route copy_from(u32 from, u32 to, u32 source)
 static void move_by_replay(void)
 {
 	struct sim_route r;
+	u64 unseen;
 
 	S.captures = true;
+	S.no_relay = true;
 	form_movable_cluster();
 	r = copy_from(0, 1, address_fresh());
 
 	/* Node 1 has not seen the last of these packets. */
-	cut(0, 1, true);
+	unseen = S.now;
+	cut(bit(0), bit(1), true);
 	run_ms(300);
 	crash(bit(0));
-	cut(0, 1, false);
+	cut(bit(0), bit(1), false);
 	run_ms(BOUND_MS);
-	attack_replay(&r, 0, S.now, 0);
+
+	/* Those make the address a candidate, and the old responses follow. */
+	attack_replay(&r, unseen, S.now, SIM_MS);
+	run_ms(400);
+	r.types = BIT(GPE_PK_RESPONSE);
+	attack_replay(&r, 0, S.now, 10 * SIM_MS);
 	run_ms(2 * BOUND_MS);
 	expect_no_move(0, "a replay has moved a path");
 	start(all());
@@ -219,9 +243,9 @@ static void clone_beside(void)
 	start(all());
 	for (i = 0; i < 4; i++) {
 		expect_same_view(others, BOUND_MS, "a clone should change no view");
-		cut(0, 1, true);
+		cut(bit(0), bit(1), true);
 		run_ms(450);
-		cut(0, 1, false);
+		cut(bit(0), bit(1), false);
 	}
 
 	expect_no_move(0, "a clone has taken the path of a running node");
@@ -235,8 +259,8 @@ static void clone_race(void)
 {
 	u32 others = prepare_clone(), clone = S.n_nodes - 1;
 
-	cut(0, 1, true);
-	cut(1, 0, true);
+	cut(bit(0), bit(1), true);
+	cut(bit(1), bit(0), true);
 	start(all());
 	run_ms(2 * BOUND_MS);
 	memset(S.cut, 0, sizeof(S.cut));
@@ -251,6 +275,8 @@ static void clone_race(void)
 
 const struct sim_scenario sim_scenarios_migration[] = {
 	{ "move-running", "a running node changes its address", 2, 7, move_running },
+	{ "move-during-detour", "a node moves while it has a detour", 3, 5,
+	  move_during_detour },
 	{ "move-all-but-one", "nodes restart at new addresses", 3, 7,
 	  move_all_but_one },
 	{ "move-to-used-address", "a node gets the address of another", 3, 5,

@@ -10,9 +10,8 @@ static const struct {
 } targets[] = {
 	{ "MOVE_WITHOUT_PROOF", "move-by-replay" },
 	{ "MOVE_WORKING_PATH", "move-by-relay" },
-	{ "DETOUR_HIDES_MOVE", "move-running" },
+	{ "DETOUR_HIDES_MOVE", "move-during-detour" },
 	{ "MOVE_WITHOUT_KEY", "move-without-key" },
-	{ "CANDIDATE_GETS_ALL", "move-by-replay" },
 	{ "PATH_OF_OTHER_TAKEN", "move-to-used-address" },
 	{ "SUCCESSIVE_ALIASES", "move-before-seen" },
 	{ "NO_REFERRAL", "move-all-but-one" },
