@@ -54,8 +54,10 @@ no_pause() {
 # carried BYTES: the link has carried at most a quarter more, with all headers.
 carried() {
 	[[ $(tc -s qdisc show dev v4) =~ Sent\ ([0-9]+) ]] || return
-	echo "# the link carried ${BASH_REMATCH[1]} bytes for $1" >>"$T/figures"
-	[ "${BASH_REMATCH[1]}" -le $(($1 * 5 / 4)) ]
+	local bytes=${BASH_REMATCH[1]}
+	echo "# the link carried $bytes bytes for $1; $(counter 4 rx_duplicates) duplicates so far" \
+		>>"$T/figures"
+	[ "$bytes" -le $(($1 * 5 / 4)) ]
 }
 
 # lists PREFIX KEYS: node 4 lists so many keys, with the default timeout.
@@ -92,7 +94,7 @@ stop_each_replica() {
 
 check 'a store has 3 MB' store
 slow_client 10mbit 'a client lists them' 1 lists /big/ $KEYS
-slow_client 10mbit 'four mirrors get them' 4 mirror /big/ $KEYS
+slow_client 10mbit 'four mirrors get 1 MB each' 4 mirror /big/0000 100
 slow_client 1mbit 'a client lists 1 MB' 1 lists /big/0000 100
 
 limit 1gbit

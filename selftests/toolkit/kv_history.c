@@ -122,6 +122,9 @@ SIM_SCENARIO(kv, pages)
 	sim_run(2000);
 	requests = 0;
 	kvt_verify_begin(reader, KVT_OPS(LIST("k")), GSOCK_KV_STALE);
+
+	/* The first request follows a survey, and must precede the next write. */
+	SIM_CHECK(pause_at_next_page(reader));
 	while (pause_at_next_page(reader))
 		interfere(writer);
 	SIM_CHECK(!kvt_verify_end(reader).error && requests >= 2);
