@@ -144,7 +144,7 @@ static bool feeds_lagging_replica(struct sim_proc *p, const struct kit_dest *des
 	       (int)dest->to->node - 1 == lagging;
 }
 
-/* The source answers at once, but gets no more writes. The client reads often, or rarely. */
+/* The source replies at once, but gets no more writes. The client reads often, or rarely. */
 SIM_SCENARIO(reads, lagging_replica)
 {
 	uint64_t gap_ms = sim->seed % 2 ? 5 : 150, written_at;

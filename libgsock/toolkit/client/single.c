@@ -237,8 +237,8 @@ static int fruitless_slot(const struct call *call)
 
 	for_each_slot(slot, witnesses) {
 		r = &survey_of(call)->replicas[slot];
-		if (r->answered && id_reaches(r->answered, a->check) &&
-		    id_reaches(r->answered, a->ids[slot]))
+		if (r->replied && id_reaches(r->replied, a->check) &&
+		    id_reaches(r->replied, a->ids[slot]))
 			return slot;
 	}
 	return NO_SLOT;

@@ -104,7 +104,7 @@ uint64_t survey_late_ms(const struct survey *s)
 	int slot;
 
 	for_each_slot(slot, s->present)
-		if (s->replicas[slot].answered)
+		if (s->replicas[slot].replied)
 			rtt_ms = MIN(rtt_ms, s->replicas[slot].rtt_ms);
 	return rtt_ms == UINT64_MAX ? LATE_MS : LATE_MS + 2 * rtt_ms;
 }
@@ -261,8 +261,8 @@ void survey_note_reply(struct gsock_client *c, int slot, uint32_t id,
 	if (!s->settling || id_reaches(id, s->round))
 		s->heard |= 1U << slot;
 	r->durable = reply->durable;
-	if (!r->answered || id_reaches(id, r->answered))
-		r->answered = id;
+	if (!r->replied || id_reaches(id, r->replied))
+		r->replied = id;
 
 	/* Replies keep their order, so a later one shows that the survey was lost. */
 	if (r->asked && id_reaches(id, r->asked)) {

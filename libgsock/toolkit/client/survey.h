@@ -17,9 +17,9 @@ struct reply;
 /**
  * struct surveyed - a replica; times are on the clock of kit_now()
  * @addr: its address
- * @asked: the id of the last STORE_SURVEY, or 0 if that has been answered
+ * @asked: the id of the last STORE_SURVEY, or 0 if that has its reply
  * @asked_at: when that was sent
- * @answered: the highest id to which it has replied, or 0
+ * @replied: the highest id to which it has replied, or 0
  * @large_at: when its last large result arrived
  * @rtt_ms: an estimate of the time that a survey takes
  * @durable: the durable index in its last reply
@@ -29,7 +29,7 @@ struct surveyed {
 	struct kit_addr addr;
 	uint32_t asked;
 	uint64_t asked_at;
-	uint32_t answered;
+	uint32_t replied;
 	uint64_t large_at;
 	uint64_t rtt_ms;
 	uint64_t durable;
@@ -38,7 +38,7 @@ struct surveyed {
 
 /**
  * struct link_sample - a measurement of the client's link with STORE_SAMPLE
- * @id: of the request, or 0 if that has been answered
+ * @id: of the request, or 0 if that has its reply
  * @asked_at: when it was sent
  * @taken_at: when the first reply arrived, or 0 if none ever has
  * @ms: the time that this reply has taken, beyond a round trip

@@ -214,7 +214,7 @@ struct kit_sock_config {
  * @to: the destination of a unicast, or NULL
  * @any: send to any one member (GROUP_ADDR_ANY)
  * @more: another message to the same nodes follows at once; see MSG_MORE in group(7)
- * @response: the unicast answers a request, and so counts against KIT_REPLIES_MAX
+ * @response: the unicast replies to a request, and so counts against KIT_REPLIES_MAX
  * @order: GROUP_ORDER_*
  * @query: makes the message a query, if its id is not 0
  * @reply: makes the message a reply to @to, if its id is not 0
