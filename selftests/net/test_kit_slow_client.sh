@@ -11,6 +11,7 @@ T=$(mktemp -d)
 KEYS=300
 VALUE=10000
 PAUSE_MS=100
+PAGE=262144
 
 explain() { tail -n 5 "$T"/*.log "$T/figures"; }
 
@@ -51,13 +52,14 @@ no_pause() {
 	[ "$ms" -le $PAUSE_MS ]
 }
 
-# carried BYTES: the link has carried at most a quarter more, with all headers.
+# carried BYTES: the link has carried at most a quarter more, with all headers, and a
+# second copy of one page (D4 in toolkit.rst).
 carried() {
 	[[ $(tc -s qdisc show dev v4) =~ Sent\ ([0-9]+) ]] || return
 	local bytes=${BASH_REMATCH[1]}
 	echo "# the link carried $bytes bytes for $1; $(counter 4 rx_duplicates) duplicates so far" \
 		>>"$T/figures"
-	[ "$bytes" -le $(($1 * 5 / 4)) ]
+	[ "$bytes" -le $(($1 * 5 / 4 + PAGE)) ]
 }
 
 # lists PREFIX KEYS: node 4 lists so many keys, with the default timeout.

@@ -668,31 +668,38 @@ static const char *denial(const struct rsm *r, const struct request *rq,
 	return NULL;
 }
 
+/* Deny, sequence, execute or decline @rq, which a client has sent as @msg. */
+static int admit(struct rsm *r, struct request *rq, const struct kit_msg *msg)
+{
+	const char *denied;
+
+	/* Followers execute only what the sequencer has let pass here. */
+	denied = denial(r, rq, msg);
+	if (denied) {
+		calls_explain(r, rq, STORE_DENIED, "%s", denied);
+		return calls_flush_if_full(r);
+	}
+
+	if (needs_majority(rq))
+		return sequencer_take_call(r, rq, rbuf_of(msg->data, msg->len));
+	if (can_execute(r, rq))
+		return execute(r, rq);
+
+	calls_decline(r, rq);
+	return calls_flush_if_full(r);
+}
+
 int calls_receive(struct rsm *r, const struct kit_msg *msg)
 {
 	struct request rq = { .from = msg->from, .query = msg->query };
 	struct rbuf message = rbuf_of(msg->data, msg->len);
-	const char *denied;
 
 	if (!parse_request(&rq, message) || is_unknown(r, &rq)) {
 		calls_explain(r, &rq, STORE_REFUSED, MALFORMED);
 		return calls_flush_if_full(r);
 	}
 
-	/* Followers execute only what the sequencer has let pass here. */
-	denied = denial(r, &rq, msg);
-	if (denied) {
-		calls_explain(r, &rq, STORE_DENIED, "%s", denied);
-		return calls_flush_if_full(r);
-	}
-
-	if (needs_majority(&rq))
-		return sequencer_take_call(r, &rq, message);
-	if (can_execute(r, &rq))
-		return execute(r, &rq);
-
-	calls_decline(r, &rq);
-	return calls_flush_if_full(r);
+	return admit(r, &rq, msg);
 }
 
 /* Reply to a STORE_SURVEY or a STORE_SAMPLE, which is declined like a stale read. */
@@ -725,11 +732,10 @@ int calls_receive_single(struct rsm *r, const struct kit_msg *msg,
 		return 0;
 
 	if (!parse_request(&rq, b) || is_unknown(r, &rq) ||
-	    !store_is_single(rq.type, rq.data))
+	    !store_is_single(rq.type, rq.data)) {
 		calls_explain(r, &rq, STORE_REFUSED, MALFORMED);
-	else if (can_execute(r, &rq))
-		return execute(r, &rq);
-	else
-		calls_decline(r, &rq);
-	return calls_flush_if_full(r);
+		return calls_flush_if_full(r);
+	}
+
+	return admit(r, &rq, msg);
 }
