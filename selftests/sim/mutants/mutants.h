@@ -677,6 +677,8 @@
 	  "a datagram is refused while the node rejoins")                      \
 	X(DGRAM_UNLISTED_SENDS, "While rejoining", "datagram",                 \
 	  "a socket sends to those that have rejoined before it")              \
+	X(CLIQUE_KEEPS_PAUSING, "Asymmetric links", "progress",                \
+	  "a pausing node displaces a healthy junior one")                     \
 	X(CLASS_RESETS_POSITION, "Class of a group", "V4",                     \
 	  "message positions restart at a change of class")                    \
 	X(CLIENT_IN_REGION, "Outside", "latency",                              \

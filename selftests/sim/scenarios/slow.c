@@ -436,10 +436,35 @@ static void loss_after_delay(void)
 		fail("progress", "the lost item should have been repeated");
 }
 
+/*
+ * A senior node that has paused, but is not delayed, lacks its link to the most junior.
+ * A longer pause has that effect by itself, if it ends during a ballot.
+ */
+static void pause_loses_link(void)
+{
+	u32 slow, junior;
+
+	form_quiet_cluster();
+	slow = at_rank(1, 0);
+	junior = at_rank(S.n_nodes - 1, 0);
+	watch_healthy(all() & ~bit(slow));
+
+	pause_nodes(bit(slow), 600);
+	run_ms(700);
+	cut(bit(slow), bit(junior), true);
+	cut(bit(junior), bit(slow), true);
+	await_view(all() & ~bit(slow), 6000, "the node that pauses should leave");
+
+	split(bit(slow), false);
+	expect_return(slow, all());
+}
+
 const struct sim_scenario sim_scenarios_slow[] = {
 	{ "slow-node", "a node is slow in any way", 3, 4, slow_and_crash },
 	{ "slow-and-crash", "a node is slow in any way, and another crashes", 5,
 	  6, slow_and_crash },
+	{ "pause-loses-link", "a node that has paused lacks one link", 4, 6,
+	  pause_loses_link },
 	{ "slow-downlink", "the link towards a node drops to 100 kbit/s", 5, 5,
 	  slow_downlink },
 	{ "slow-excluded", "a node's round trips grow to seconds", 3, 5,
