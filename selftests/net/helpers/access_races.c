@@ -58,7 +58,9 @@ static void move_to_some_namespace(void)
 static void reopen(int slot)
 {
 	struct group_props props = { .mode = 0666, .msg_max = 4096, .flags = GROUP_READERS };
-	struct group_xfer xfer = { below(4) ? GROUP_XFER_DONATE | GROUP_XFER_FORCE : 0 };
+	struct group_xfer xfer = {
+		.flags = below(4) ? GROUP_XFER_DONATE | GROUP_XFER_FORCE : 0
+	};
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET | SOCK_NONBLOCK, 0);
 
 	gsock_set_props(fd, &props, sizeof(props));
