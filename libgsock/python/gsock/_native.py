@@ -198,6 +198,8 @@ class Identity(ctypes.Structure):
         ("pad", c_uint32),
         ("label", ctypes.c_char * 32),
         ("host", ctypes.c_char * 64),
+        ("hold_count", c_uint32),
+        ("hold_flags", c_uint32),
     ]
 
 

@@ -791,8 +791,8 @@ def test_holder_that_ignores_sigterm_is_killed():
     if not (child := os.fork()):
         try:
             signal.signal(signal.SIGTERM, lambda *_: None)
-            with gsock.lock("deaf"):
-                break_lock("deaf")
+            with gsock.lock("stubborn"):
+                break_lock("stubborn")
                 time.sleep(DEADLINE)
         finally:
             os._exit(1)
