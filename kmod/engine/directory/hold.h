@@ -12,7 +12,7 @@ struct gpe_group;
 void gpe_holds_open_group(struct gpe_node *node, const struct gpe_group *grp);
 /* Take note of the members that have joined in the latest view of @grp. */
 void gpe_holds_joined(struct gpe_node *node, struct gpe_group *grp);
-/* Begin the exchange of the maxima anew, and free the records that have expired. */
+/* Begin the exchange of the maxima again, and free the records that have expired. */
 void gpe_holds_new_epoch(struct gpe_node *node);
 /* Forget all holders, before the node drops its epoch. */
 void gpe_holds_drop(struct gpe_node *node);
