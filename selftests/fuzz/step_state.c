@@ -24,7 +24,7 @@ static void check_region(const struct gpe_region *rgn)
 
 	CHECK(list_empty(&rgn->early));
 	CHECK(!rgn->unused.top && !rgn->unused.ack_due &&
-	      !rgn->unused.ack.heard_ns && !rgn->unused.ack.n_rtx);
+	      !rgn->unused.ack.progress_ns && !rgn->unused.ack.n_rtx);
 	CHECK(rgn->tx_next - 1 <= rgn->own->top);
 	for (i = 0; i < rgn->n; i++) {
 		const struct gpe_stream *s = rgn->stream[i];

@@ -665,8 +665,7 @@ inline install(n)
 		assert(V6 || !VOID_1(del[AT(n, 0)], del[AT(n, 1)]));
 #endif
 #ifdef SAFE
-		assert(V8 || !safe_seen || !(MEMBERS & BIT(n)) ||
-		       (del[AT(n, 0)] & 1));
+		assert(V8 || !safe_seen || (del[AT(n, 0)] & 1));
 #endif
 		SAW_INSTALL
 	fi;
