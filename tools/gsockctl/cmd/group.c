@@ -269,9 +269,9 @@ static int report_change(const struct cmd *cmd, const char *name, int ret,
 		usage_error(cmd, "there is no group '%s'", name);
 		break;
 	case -EACCES:
-	case -EADDRINUSE:
 		usage_error(cmd, "this user may not change '%s'", name);
 		break;
+	case -EADDRINUSE:
 	case -EPERM:
 		usage_error(cmd, "'%s'%s", name, denied);
 		break;
