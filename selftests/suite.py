@@ -275,8 +275,8 @@ def toolkit_tests():
     """The toolkit's simulator has a test for each part that defines scripts."""
     sources = ''.join(p.read_text() for p in Path('selftests/toolkit').glob('*.c'))
     parts = sorted(set(re.findall(r'(?m)^SIM_(?:SCENARIO|RANDOM)\((\w+),', sources)))
-    # A run with disk faults costs several times as much as any other.
-    options = {'faults': '--seeds 4 '}
+    # A run with disk faults or a steady load costs several times as much as any other.
+    options = {'faults': '--seeds 4 ', 'progress': '--seeds 6 '}
     return [Test(f'kit/sim/{part}', f'build/kit-sim {options.get(part, "")}^{part}/',
                  'build/kit-sim', quick=True) for part in parts] + [
         Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear', quick=True),
