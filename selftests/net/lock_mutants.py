@@ -20,8 +20,8 @@ for mutant in mutants:
     folder.mkdir(parents=True, exist_ok=True)
     others = [o for o in objects if not o.endswith(f'/{mutant.file.with_suffix(".o")}')]
     # The linker warns about getpwnam() in a static program.
-    result = subprocess.run([*compiler, '-w', '-static', '-s', '-xc', '-', '-xnone', *others,
-                             *libs, '-o', folder / 'gsock'],
+    result = subprocess.run([*compiler, f'-I{mutant.file.parent}', '-w', '-static', '-s',
+                             '-xc', '-', '-xnone', *others, *libs, '-o', folder / 'gsock'],
                             input=mutant.source(), text=True, capture_output=True, check=False)
     if result.returncode:
         sys.exit(f'{mutant.name} does not build\n{result.stderr}')

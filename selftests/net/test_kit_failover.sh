@@ -144,8 +144,10 @@ try 'both addresses follow the lock, and are announced, after SIGTERM' follows t
 try '... after kill -9 of all processes of gsock' follows kill_both
 try '... and after a cut' follows cut
 
+# The kernel may be over a second late, which a test cannot bring about.
+short_lived() { ! ip -n n1 addr show | grep -E 'valid_lft ([4-9]|[0-9]{2,})sec'; }
 renewed() {
-	two_in_line "${floating[@]}" && pause 8 && has 1 && log_is 'a starts' &&
+	two_in_line "${floating[@]}" && short_lived && pause 8 && has 1 && log_is 'a starts' &&
 		ip -n n1 addr del 10.0.0.100/32 dev eth0 && wait_for 5 has 1 &&
 		fresh && lacks 1 && lacks 2 && ip -n n1 -6 route | grep '^fd00::/64' | grep -v expires
 }
