@@ -62,7 +62,8 @@ start() {
 	! is_active "$1" || return 0
 	if [ "$(setting "$1" Type)" != oneshot ]; then
 		user=$(setting "$1" User) dir=/var/lib/$(setting "$1" StateDirectory)
-		[ "$dir" = /var/lib/ ] || { mkdir -p "$dir" && chown -R "${user:-0}" "$dir"; }
+		mkdir -p "$dir"
+		[[ -z $user || $dir = /var/lib/ ]] || chown -R "$user" "$dir"
 		(run "$1" ExecStartPre) || return
 		run "$1" ExecStart "${user:+/usr/bin/setpriv --reuid $user}" >>/var/lib/journal 2>&1 </dev/null &
 		echo $! >"$state/$1"
