@@ -127,7 +127,7 @@ struct server {
  * @other: a client on the last node, which may be a victim
  * @faults: describes the faults, for a failure
  * @unreachable: a bit for each node with a fault of its link or its power
- * @excused_until: the targets hold from here on
+ * @exempt_until: the targets hold from here on
  * @coordinator_away: NEW_CLIENTS has met a coordinator among @unreachable
  */
 static struct world {
@@ -141,7 +141,7 @@ static struct world {
 	struct user other;
 	char faults[256];
 	uint32_t unreachable;
-	uint64_t excused_until;
+	uint64_t exempt_until;
 	bool coordinator_away;
 } *w;
 
@@ -393,8 +393,8 @@ static void keep_a_lease(struct user *user)
 		return;
 	}
 
-	if (counts_from < w->excused_until)
-		counts_from = w->excused_until;
+	if (counts_from < w->exempt_until)
+		counts_from = w->exempt_until;
 	if (sim_ms() > counts_from + LEASE_MS + LEASE_LATE_MS)
 		sim_fail("%sa lease of %d ms has not ended after %ju ms",
 			 w->faults, LEASE_MS, sim_ms() - user->lease_began);
@@ -659,7 +659,7 @@ static void hurt(int index)
 
 		if (rsm_sequencer(s->rsm)) {
 			role = "sequencer";
-			w->excused_until = sim_ms() + FAILOVER_MS;
+			w->exempt_until = sim_ms() + FAILOVER_MS;
 		}
 		hurt_process(s->proc, faults[chosen].fault);
 	}
@@ -681,7 +681,7 @@ static void hurt_minority(void)
 	if (!victims && !sim_one_in(3))
 		victims = w->replicas / 2;
 
-	w->excused_until = sim_ms();
+	w->exempt_until = sim_ms();
 	for (int i = 0; i < victims; i++)
 		hurt((first + i * distance) % w->replicas);
 	if (!victims || sim_one_in(3))
@@ -756,8 +756,8 @@ static void run(enum subject subject)
 	check_progress("without faults", sim_ms() - WARM_UP_MS / 2);
 
 	hurt_minority();
-	sim_run(w->excused_until - sim_ms() + 2000 + sim_random(2000));
-	check_progress("during the faults", w->excused_until);
+	sim_run(w->exempt_until - sim_ms() + 2000 + sim_random(2000));
+	check_progress("during the faults", w->exempt_until);
 
 	repaired = sim_ms();
 	repair();

@@ -250,7 +250,7 @@ struct lag_report lag_get_report(struct rbuf *b)
  * struct verdict - how slow a replica is
  * @slow_ms: for how long it has been slow, or 0 if it is not
  * @response_ms: as from peer_response_ms()
- * @round_trip_ms: of the last probe that it has answered
+ * @round_trip_ms: of the last probe that has returned
  * @commit_ms: how long its commits take
  * @report: what it has observed itself
  */

@@ -80,7 +80,7 @@ static void delay_next_sync(int listener, const char *path)
 	response.id = request.id;
 	if (ioctl(listener, SECCOMP_IOCTL_NOTIF_SEND, &response) &&
 	    errno != ENOENT)
-		err(1, "cannot answer a notification");
+		err(1, "cannot reply to a notification");
 }
 
 int main(int argc, char **argv)

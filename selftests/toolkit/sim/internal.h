@@ -661,7 +661,7 @@ void sock_check(const struct kit_sock *s);
 bool state_is_donor(const struct kit_sock *s);
 /* Return whether multicasts must wait for a bootstrap. */
 bool state_pending(const struct group *g);
-/* Return whether a member has a request for the state that has had no answer yet. */
+/* Return whether a member has a request for the state that has had no reply yet. */
 bool state_requested(const struct group *g);
 /* Log one state event, if one is due. */
 bool state_work(struct group *g);
