@@ -258,7 +258,7 @@ for text in 'node set expected-votes 3' 'node set standalone on # new' ''; do
 	check "it grants none with another file: '$text'" unapplied
 done
 for command in 'gsockctl group show' 'gsock service find a' 'gsock service list' \
-	'gsock lock show a' 'gsock lock list' 'gsock kv list -t 1' 'gsock commit show a'; do
+	'gsock lock show a' 'gsock lock list' 'gsock kv a list -t 1' 'gsock commit show a'; do
 	check "$command does not say that there is none" \
 		shows 'not (been )?applied' eval "on 4 $command"
 done
