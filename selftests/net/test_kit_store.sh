@@ -72,10 +72,10 @@ missed_writes() {
 	head -c 900000 /dev/zero | kv put /big &&
 		wait_for 5 gives 0 "c3 +voter +serving +1 +$((index + 1)) " store status conf &&
 		kill_bg c3 && kv put /k two && serve c3 && serving c3 &&
-		logs c3 'last transfer: [0-9]{3} bytes' &&
+		logs c3 'last transfer: 0 bytes' &&
 		[ "$(kv get /big | wc -c)" -ge 900000 ]
 }
-check 'a restart transfers only what was missed' missed_writes
+check 'a restart needs only the entries that were missed' missed_writes
 
 hung_replica() {
 	kill -STOP "${pid[a1]}"

@@ -210,6 +210,28 @@ SIM_SCENARIO(sequencer, logs_nothing_alone)
 	finish_without_transfers();
 }
 
+/* The follower that gets each record at once stops, or becomes slow. */
+SIM_SCENARIO(sequencer, fastest_follower_fails)
+{
+	uint64_t began;
+	int prompt;
+
+	start_fast(3, 0, 0);
+	writes(5);
+	SIM_AWAIT(peer_at(0, 1)->feed.deferred || peer_at(0, 2)->feed.deferred,
+		  100);
+	prompt = peer_at(0, 1)->feed.deferred ? 2 : 1;
+	if (sim->seed % 2)
+		sim_pause(P(prompt));
+	else
+		sim_node(prompt)->sync_min_ms = 100;
+
+	expect_write_within(0, 25);
+	began = sim_ms();
+	writes(50);
+	SIM_CHECK(sim_ms() - began < 50 * 4);
+}
+
 /* ---- R25 ---- */
 
 /* A follower stops for longer than the log is to be kept, and stays in the view. */

@@ -11,14 +11,24 @@
  *
  * A LIVE follower gets the records of the stream, and replies to the clients. Otherwise it
  * gets entries from the log, so the sequencer keeps nothing in memory for one that lags.
+ *
+ * Only the fastest majority gets each record at once. The other followers get those of a few
+ * milliseconds in one message, which saves them most of their commits.
  */
 #include <sys/param.h>
 #include "replica/replica.h"
 
 /* A message takes no further record beyond this size. */
 #define MESSAGE_BYTES (64 << 10)
+/* The records for a follower outside the fastest majority wait at most so long. */
+#define DEFERRAL_MS 5
 
 /* ---- messages ---- */
+
+static struct wbuf *message_for(struct rsm *r, const struct peer *p)
+{
+	return &r->sequencer.messages[p - r->peers];
+}
 
 static bool window_is_open(const struct feed *feed)
 {
@@ -28,7 +38,7 @@ static bool window_is_open(const struct feed *feed)
 /* Send the message under construction, if there is one. */
 static int end_message(struct rsm *r, struct peer *p)
 {
-	struct wbuf *b = &r->sequencer.message;
+	struct wbuf *b = message_for(r, p);
 	int err;
 
 	if (!b->len && !b->failed)
@@ -44,7 +54,7 @@ static int end_message(struct rsm *r, struct peer *p)
 static int begin_record(struct rsm *r, struct peer *p, enum record_kind kind,
 			uint64_t position, size_t len)
 {
-	struct wbuf *b = &r->sequencer.message;
+	struct wbuf *b = message_for(r, p);
 	int err;
 
 	if (b->len + len > MESSAGE_BYTES) {
@@ -79,7 +89,7 @@ static int put_entry(struct rsm *r, struct peer *p, sqlite3_stmt *row)
 	uint64_t index = sqlite3_column_int64(row, LOG_INDEX);
 	uint64_t durable = MIN(index, r->disk.durable);
 	uint64_t hash = sqlite3_column_int64(row, LOG_HASH);
-	struct wbuf *b = &r->sequencer.message;
+	struct wbuf *b = message_for(r, p);
 	int column, err;
 
 	if (data.failed)
@@ -114,8 +124,8 @@ static int go_live(struct rsm *r, struct peer *p)
 	p->feed.next = TAILQ_FIRST(&s->queue);
 
 	err = begin_record(r, p, RECORD_START, r->stream.position, 2 * 8);
-	put_num(&s->message, r->disk.index, 8);
-	put_num(&s->message, s->last, 8);
+	put_num(message_for(r, p), r->disk.index, 8);
+	put_num(message_for(r, p), s->last, 8);
 	return err;
 }
 
@@ -157,7 +167,7 @@ static int send_queue(struct rsm *r, struct peer *p)
 				   record->len);
 		if (err)
 			return err;
-		put_bytes(&r->sequencer.message, record->body, record->len);
+		put_bytes(message_for(r, p), record->body, record->len);
 
 		feed->sent = record->position;
 		feed->next = TAILQ_NEXT(record, link);
@@ -182,9 +192,122 @@ void feed_retire(struct rsm *r, const struct stream_record *record)
 		if (p->feed.next != record)
 			continue;
 		p->feed.state = FEED_LOG;
+		p->feed.deferred = false;
 		p->feed.next = NULL;
 		p->feed.index = r->disk.index;
 	}
+}
+
+/* ---- the fastest majority ---- */
+
+/* Return whether @p, a follower, could reply to the next call. */
+static bool is_live_voter(const struct rsm *r, const struct peer *p)
+{
+	return p->feed.state == FEED_LIVE &&
+	       roster_lists(&r->disk.roster, p->name, p->disk_id);
+}
+
+static bool responds_much_later(const struct rsm *r, const struct peer *a,
+				const struct peer *b)
+{
+	return peer_response_ms(r, a) > 2 * peer_response_ms(r, b) + 1;
+}
+
+static bool is_faster(const struct rsm *r, const struct peer *a,
+		      const struct peer *b)
+{
+	if (responds_much_later(r, a, b) || responds_much_later(r, b, a))
+		return responds_much_later(r, b, a);
+	if (a->feed.received != b->feed.received)
+		return a->feed.received > b->feed.received;
+	return a < b;
+}
+
+void feed_defer_surplus(struct rsm *r)
+{
+	int needed = roster_quorum(&r->disk.roster) - 1;
+	struct peer *p, *other;
+	int faster;
+
+	for_each_peer(p, r) {
+		if (p->feed.state != FEED_LIVE || p->feed.deferred)
+			continue;
+
+		faster = 0;
+		for_each_peer(other, r)
+			if (other != p && !other->feed.deferred &&
+			    is_live_voter(r, other) && is_faster(r, other, p))
+				faster++;
+		p->feed.deferred = faster >= needed;
+	}
+}
+
+int feed_end_deferral(struct rsm *r)
+{
+	struct peer *p;
+	int err;
+
+	for_each_peer(p, r) {
+		p->feed.deferred = false;
+		err = end_message(r, p);
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
+/* Return whether the followers that get each record at once may not be the fastest. */
+static bool deferral_delays_calls(const struct rsm *r)
+{
+	const struct sequencer *s = &r->sequencer;
+	const struct peer *p, *other;
+
+	/* A record has waited for their receipts during the whole deferral. */
+	if (r->stream.position < s->deferred_at)
+		return true;
+
+	for_each_peer(p, r) {
+		if (p->feed.deferred || !is_live_voter(r, p))
+			continue;
+		for_each_peer(other, r)
+			if (other->feed.deferred && is_live_voter(r, other) &&
+			    responds_much_later(r, p, other))
+				return true;
+	}
+	return false;
+}
+
+static void deferral_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, sequencer.deferral);
+	struct peer *p;
+	int err = 0;
+
+	if (deferral_delays_calls(r))
+		err = feed_end_deferral(r);
+	for_each_peer(p, r)
+		if (!err)
+			err = end_message(r, p);
+	rsm_check(r, err);
+}
+
+/* Send the message for @p now, or with the next batch of a follower that is deferred. */
+static int send_or_defer(struct rsm *r, struct peer *p)
+{
+	const struct wbuf *b = message_for(r, p);
+	struct sequencer *s = &r->sequencer;
+
+	/* The watches at a follower must not lag. */
+	if (!p->feed.deferred || p->polled || b->failed ||
+	    b->len >= MESSAGE_BYTES)
+		return end_message(r, p);
+
+	if (b->len && !s->deferral.pending) {
+		s->deferred_at = s->last;
+		s->deferral.fn = deferral_timer;
+		kit_timer_start(r->loop, &s->deferral, DEFERRAL_MS);
+	}
+	return 0;
 }
 
 /* ---- followers ---- */
@@ -231,7 +354,7 @@ static int send_to(struct rsm *r, struct peer *p)
 		err = send_queue(r, p);
 	if (err)
 		return err;
-	return end_message(r, p);
+	return send_or_defer(r, p);
 }
 
 int feed_send(struct rsm *r)
@@ -300,6 +423,11 @@ uint64_t feed_first_needed(const struct rsm *r)
 void feed_stop(struct rsm *r)
 {
 	struct peer *p;
+	int rank;
+
+	kit_timer_stop(r->loop, &r->sequencer.deferral);
+	for (rank = 0; rank < PEERS_MAX; rank++)
+		free(r->sequencer.messages[rank].data);
 
 	for_each_peer(p, r)
 		if (p->feed.term == r->stream.term)

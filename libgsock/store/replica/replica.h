@@ -322,6 +322,7 @@ enum feed_state { FEED_NONE, FEED_ASKED, FEED_LOG, FEED_LIVE };
  * @next: the first record of the queue that has yet to be sent, or NULL
  * @sent: the last position that was sent
  * @received: the last position in its receipts
+ * @deferred: a majority is fast enough without it, so its records are sent in batches
  * @sent_bytes: the feed_cost() of all messages that were sent
  * @received_bytes: likewise, of those that it has confirmed
  */
@@ -333,6 +334,7 @@ struct feed {
 	struct stream_record *next;
 	uint64_t sent;
 	uint64_t received;
+	bool deferred;
 	uint64_t sent_bytes;
 	uint64_t received_bytes;
 };
@@ -346,7 +348,9 @@ struct feed {
  * @run: sends a proposal that was made outside a batch
  * @retries: a hash table of the clients that have repeated a write, or NULL
  * @nretries: their number
- * @message: the STORE_FEED under construction
+ * @messages: for each rank, the STORE_FEED under construction
+ * @deferral: sends those that were deferred
+ * @deferred_at: the value of @last when that timer was started
  */
 struct sequencer {
 	bool active;
@@ -356,7 +360,9 @@ struct sequencer {
 	struct kit_timer run;
 	struct retry *retries;
 	size_t nretries;
-	struct wbuf message;
+	struct wbuf messages[PEERS_MAX];
+	struct kit_timer deferral;
+	uint64_t deferred_at;
 };
 
 /**
@@ -1099,6 +1105,10 @@ void feed_append(struct rsm *r, struct stream_record *record);
 void feed_retire(struct rsm *r, const struct stream_record *record);
 /* Send to each follower what its window admits. This may close the term. */
 int feed_send(struct rsm *r);
+/* The sequencer has executed records. Defer the followers that were not needed for that. */
+void feed_defer_surplus(struct rsm *r);
+/* Send all that was deferred, and defer no follower. Do this before ranks change. */
+int feed_end_deferral(struct rsm *r);
 void feed_take_follow(struct rsm *r, struct peer *p, struct rbuf msg);
 void feed_take_receipt(struct rsm *r, struct peer *p, struct rbuf msg);
 /* Return the oldest index that a member may still need from the sequencer's log. */

@@ -478,6 +478,9 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 				"store %s has %d replicas and spares already",
 				r->store, PEERS_MAX);
 
+	err = feed_end_deferral(r);
+	if (err)
+		return err;
 	err = update_peers(r, ev, members);
 	if (err)
 		return err;

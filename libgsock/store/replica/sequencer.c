@@ -116,6 +116,7 @@ static bool majority_has(const struct rsm *r,
 int sequencer_run(struct rsm *r)
 {
 	struct sequencer *s = &r->sequencer;
+	uint64_t position = r->stream.position;
 	int err;
 
 	if (!s->active)
@@ -126,6 +127,9 @@ int sequencer_run(struct rsm *r)
 	while (!err && s->active && !TAILQ_EMPTY(&s->queue) &&
 	       majority_has(r, TAILQ_FIRST(&s->queue)))
 		err = sequencer_execute_next(r);
+
+	if (!err && s->active && r->stream.position != position)
+		feed_defer_surplus(r);
 	return err;
 }
 
@@ -277,6 +281,5 @@ void sequencer_stop(struct rsm *r)
 	feed_stop(r);
 	kit_timer_stop(r->loop, &s->run);
 	free(s->retries);
-	free(s->message.data);
 	*s = (struct sequencer){};
 }
