@@ -64,10 +64,17 @@ check 'the first disk has its vote again' test "$(disk_of 2)" = "$first_disk"
 
 # ---- a disk has an entry that the store lacks ----
 
-# The other replicas are stopped, and then killed before they read the write.
+# The sequencer sends the write to two stopped followers, and is killed before it has a
+# receipt. Only replica 1, which is no sequencer after its restart, then reads the write.
 write_to_one_disk() {
-	on 3 kit_lone_put conf /k unconfirmed "${pid[replica2]}" "${pid[replica3]}" || return
-	kill_bg replica1 replica2 replica3
+	local follower
+	kill_bg replica1 && wait_for 30 serving 2 3 && start_replica 1 &&
+		wait_for 30 serving 1 2 3 && follower=$((5 - $(sequencer_host 3))) || return
+
+	on 3 kit_lone_put conf /k unconfirmed "${pid[replica1]}" "${pid[replica$follower]}" || return
+	kill_bg replica2 replica3
+	kill -CONT "${pid[replica1]}" && wait_for 10 gives 1 'r1 +voter +waiting' status &&
+		kill_bg replica1
 }
 check 'only replica 1 logs a write' write_to_one_disk
 
