@@ -946,8 +946,11 @@ SIM_SCENARIO(replica, unlisted_disk_does_not_count)
 	sim_pause(P(2));
 	sim_kill(P(1));
 	sim_run(2 * SILENT_TICKS * TICK_MS);
-	restart_with_disk(1, 1);
-	SIM_AWAIT(host_rsm(1) && rsm_serving(host_rsm(1)), RECOVERY_MS);
+
+	/* Replica 2 would be evicted if it remained the donor. */
+	do
+		restart_with_disk(1, 1);
+	while (!SIM_UNTIL(host_rsm(1) && rsm_serving(host_rsm(1)), 300));
 
 	/* As if replica 2 had received the next write just before it stopped. */
 	((struct peer *)roster_peer(host_rsm(0), "n2"))->feed.received = UINT64_MAX;
@@ -1208,6 +1211,13 @@ SIM_SCENARIO(replica, slow_replica_is_needed)
 	SIM_CHECK(host_rsm(0)->disk.term == term);
 }
 
+/* The sequencer may begin to save only when a follower has finished. */
+static void patient_writes(int n)
+{
+	while (n--)
+		SIM_CHECK(!await(start_write(0, 2 * RECOVERY_MS)));
+}
+
 /* The program needs longer for save and load than any timeout allows. */
 SIM_SCENARIO(replica, slow_save_and_load)
 {
@@ -1222,11 +1232,11 @@ SIM_SCENARIO(replica, slow_save_and_load)
 	sim_kill(P(2));
 	for (i = 0; i < 3; i++)
 		H(i)->stream_ms = sim->seed % 2 ? 40000 : 4000 * (i + 1);
-	writes(12);
+	patient_writes(12);
 	host_start(2);
 	SIM_AWAIT(H(2)->serves, 3 * RECOVERY_MS);
 	sim_kill(P(0));
-	writes(12);
+	patient_writes(12);
 }
 
 SIM_SCENARIO(replica, restart_gets_only_the_missing)
