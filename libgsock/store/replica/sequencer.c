@@ -13,6 +13,8 @@
 
 /* Further calls are declined while so many bytes wait for a majority. */
 #define QUEUE_BYTES_MAX (32 << 20)
+/* A proposal in the stream follows a durable index and its hash. */
+#define MARK_BYTES 16
 /* The slots of the table of retries, of which half may be used. */
 #define RETRY_SLOTS (4 * GROUP_CLIENTS_MAX)
 
@@ -216,6 +218,20 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 	return 0;
 }
 
+/* Proposals are repeated in each tick, and must not pile up while the majority is slow. */
+static bool is_queued(const struct sequencer *s, struct rbuf proposal)
+{
+	const struct stream_record *record;
+
+	TAILQ_FOREACH(record, &s->queue, link)
+		if (record->kind == RECORD_PROPOSAL &&
+		    record->len == MARK_BYTES + proposal.len &&
+		    !memcmp(record->body + MARK_BYTES, proposal.data,
+			    proposal.len))
+			return true;
+	return false;
+}
+
 int sequencer_take_proposal(struct rsm *r, struct rbuf proposal)
 {
 	struct sequencer *s = &r->sequencer;
@@ -225,7 +241,7 @@ int sequencer_take_proposal(struct rsm *r, struct rbuf proposal)
 	int err;
 
 	/* A proposal may be lost, and is then made again. */
-	if (!s->active || s->bytes > QUEUE_BYTES_MAX)
+	if (!s->active || s->bytes > QUEUE_BYTES_MAX || is_queued(s, proposal))
 		return 0;
 
 	/* The entry may delete what is durable, which each follower must know first. */
