@@ -206,13 +206,21 @@ void host_wipe(int i)
 
 void others_hang_at_next_entry(int i)
 {
-	int k;
+	int k, sequencer;
 
 	/* An idle replica writes its durable index once more. */
 	sim_run(2 * TICK_MS + 100);
-	for (k = 0; k < bed->hosts; k++)
-		if (k != i)
+	sequencer = await_sequencer();
+	for (k = 0; k < bed->hosts; k++) {
+		if (k == i)
+			continue;
+
+		/* If @i is a follower, the sequencer must not be able to defer it. */
+		if (sequencer == i || sequencer == k)
 			sim_break(bed->host[k].proc, SIM_AT_WRITE, 1);
+		else
+			sim_pause(bed->host[k].proc);
+	}
 }
 
 /* The internals of a replica are first in struct gsock_replica. */

@@ -97,7 +97,7 @@ void bed_start(int hosts, int founders);
 void host_start(int i);
 /* Kill replica @i, and give it an empty disk. */
 void host_wipe(int i);
-/* Have all replicas but @i confirm the next entry to the sequencer, and hang before they log it. */
+/* Have replica @i of three log the next entry, and the others hang before they do. */
 void others_hang_at_next_entry(int i);
 /* Return the internals of replica @i, or NULL if it does not run. */
 struct rsm *host_rsm(int i);

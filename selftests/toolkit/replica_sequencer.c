@@ -486,7 +486,7 @@ SIM_SCENARIO(sequencer, client_is_told)
 	sim_pause(P(0));
 	sim_pause(P(1));
 	job = start_write(0, RECOVERY_MS);
-	sim_run(900 + sim_random(100));
+	sim_run(600 + sim_random(50));
 	sim_resume(P(1));
 
 	SIM_AWAIT(term_counter(1) == 2 && term_counter(2) == 2, FAILOVER_MS);

@@ -200,7 +200,7 @@ SIM_SCENARIO(space, lacking_entries_fit)
 
 	/* Only one replica logs the last call before a power failure. */
 	sim_break(H(0)->proc, SIM_AT_WRITE, 1);
-	sim_break(H(1)->proc, SIM_AT_WRITE, 1);
+	sim_pause(H(1)->proc);
 	SIM_CHECK(depot_end(depot_begin(DEPOT_TOUCH, 0, 500)) == -ETIMEDOUT);
 	for (i = 0; i < 3; i++)
 		sim_kill(H(i)->proc);
