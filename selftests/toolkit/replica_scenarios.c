@@ -1212,7 +1212,7 @@ SIM_SCENARIO(replica, slow_replica_is_needed)
 }
 
 /* The sequencer may begin to save only when a follower has finished. */
-static void patient_writes(int n)
+static void slow_writes(int n)
 {
 	while (n--)
 		SIM_CHECK(!await(start_write(0, 2 * RECOVERY_MS)));
@@ -1232,11 +1232,11 @@ SIM_SCENARIO(replica, slow_save_and_load)
 	sim_kill(P(2));
 	for (i = 0; i < 3; i++)
 		H(i)->stream_ms = sim->seed % 2 ? 40000 : 4000 * (i + 1);
-	patient_writes(12);
+	slow_writes(12);
 	host_start(2);
 	SIM_AWAIT(H(2)->serves, 3 * RECOVERY_MS);
 	sim_kill(P(0));
-	patient_writes(12);
+	slow_writes(12);
 }
 
 SIM_SCENARIO(replica, restart_gets_only_the_missing)

@@ -23,14 +23,14 @@
 #define SEVERE_POINTS 4
 /* Any other response takes so many points off. */
 #define FAST_POINTS 2
-/* The score of a slow peer. A sequencer is suspected at this score times the patience. */
+/* The score of a slow peer. A sequencer is suspected at this score times the backoff. */
 #define SLOW_SCORE 12
 /* A failover has not helped if the next sequencer is slow within this time. */
 #define PROBATION_MS 2000
-/* The patience then grows by this factor, up to five minutes of probes. */
-#define PATIENCE_FACTOR 4
-#define PATIENCE_MAX 1024
-/* No patience protects a sequencer that has been silent for so long. */
+/* The backoff then grows by this factor, up to five minutes of probes. */
+#define BACKOFF_FACTOR 4
+#define BACKOFF_MAX 1024
+/* No backoff protects a sequencer that has been silent for so long. */
 #define SILENCE_MS 2000
 
 /* ---- response times ---- */
@@ -128,7 +128,7 @@ static uint64_t suspected_term(const struct rsm *r)
 
 	if (!p || !p->timing.slow_since)
 		return 0;
-	if (p->timing.score < SLOW_SCORE * r->failover.patience &&
+	if (p->timing.score < SLOW_SCORE * r->failover.backoff &&
 	    silence_ms(r, p) < SILENCE_MS)
 		return 0;
 	return r->stream.term;
@@ -162,8 +162,7 @@ void failover_end_term(struct rsm *r)
 {
 	const struct peer *sequencer = rsm_sequencer_peer(r);
 	struct failover *f = &r->failover;
-	uint64_t needed_ms =
-		f->patience * SLOW_SCORE / SEVERE_POINTS * PROBE_MS;
+	uint64_t needed_ms = f->backoff * SLOW_SCORE / SEVERE_POINTS * PROBE_MS;
 	bool slow_at_once;
 
 	/* A sequencer that is only a little slow takes longer to be found. */
@@ -174,9 +173,9 @@ void failover_end_term(struct rsm *r)
 
 	/* If the role itself makes a replica slow, a rotation would never end. */
 	if (slow_at_once && f->follows_failover && sequencer)
-		f->patience = MIN(f->patience * PATIENCE_FACTOR, PATIENCE_MAX);
+		f->backoff = MIN(f->backoff * BACKOFF_FACTOR, BACKOFF_MAX);
 	else
-		f->patience = 1;
+		f->backoff = 1;
 	f->follows_failover = sequencer != NULL;
 }
 
@@ -239,11 +238,10 @@ static int probe_peers(struct rsm *r)
 	int err;
 
 	for_each_peer(p, r) {
-		unsigned int patience = p == sequencer ? r->failover.patience :
-							 1;
+		unsigned int backoff = p == sequencer ? r->failover.backoff : 1;
 
 		if (p != rsm_self(r))
-			update_score(r, p, SLOW_SCORE * patience);
+			update_score(r, p, SLOW_SCORE * backoff);
 	}
 
 	/* A peer gets one probe at a time, so none pile up at one that hangs. */
@@ -291,7 +289,7 @@ void failover_begin_term(struct rsm *r)
 	struct failover *f = &r->failover;
 
 	f->began_at = kit_now(r->loop);
-	f->patience = MAX(f->patience, 1);
+	f->backoff = MAX(f->backoff, 1);
 	f->busy_probes = 0;
 	f->timer.fn = probe_timer;
 	kit_timer_start(r->loop, &f->timer, TICK_MS);

@@ -3,33 +3,33 @@
  * Telling clients which replica is the sequencer: rule R28 of toolkit.rst.
  *
  * A client asks when it knows no sequencer, or has waited long for the one that it knows.
- * The replica remembers the question for a while, and replies as soon as the next term
+ * The replica remembers the request for a while, and replies as soon as the next term
  * begins, so the client need not poll.
  */
 #include "replica/replica.h"
 
-/* The questions that are remembered. A client whose question is not asks again. */
-#define QUESTIONS_MAX GROUP_CLIENTS_MAX
+/* The requests that are remembered. A client whose request is not asks again. */
+#define WAITERS_MAX GROUP_CLIENTS_MAX
 
-/* In rsm.questions: @client has asked with @token, before the last tick if @aged. */
-struct question {
+/* In rsm.waiters: @client has asked with @token, before the last tick if @aged. */
+struct waiter {
 	struct kit_addr client;
 	uint64_t token;
 	bool aged;
 };
 
-static struct question *question_at(const struct rsm *r, size_t i)
+static struct waiter *waiter_at(const struct rsm *r, size_t i)
 {
-	return (struct question *)r->questions.data + i;
+	return (struct waiter *)r->waiters.data + i;
 }
 
-static size_t count_questions(const struct rsm *r)
+static size_t count_waiters(const struct rsm *r)
 {
-	return r->questions.len / sizeof(struct question);
+	return r->waiters.len / sizeof(struct waiter);
 }
 
 /* Send the open term and its sequencer, or else what the replica waits for. */
-static void answer(struct rsm *r, const struct question *q)
+static void answer(struct rsm *r, const struct waiter *q)
 {
 	const struct kit_dest dest = { .to = &q->client,
 				       .order = GROUP_ORDER_FIFO };
@@ -51,10 +51,9 @@ static void answer(struct rsm *r, const struct question *q)
 	free(b.data);
 }
 
-void locate_take_question(struct rsm *r, struct kit_addr client,
-			  struct rbuf msg)
+void locate_take_request(struct rsm *r, struct kit_addr client, struct rbuf msg)
 {
-	struct question q = { .client = client, .token = get_num(&msg, 8) };
+	struct waiter q = { .client = client, .token = get_num(&msg, 8) };
 	uint64_t known_term = get_num(&msg, 8);
 
 	if (!rbuf_done(&msg))
@@ -66,31 +65,31 @@ void locate_take_question(struct rsm *r, struct kit_addr client,
 	else
 		answer(r, &q);
 
-	if (count_questions(r) < QUESTIONS_MAX)
-		put_bytes(&r->questions, &q, sizeof(q));
-	r->questions.failed = false;
+	if (count_waiters(r) < WAITERS_MAX)
+		put_bytes(&r->waiters, &q, sizeof(q));
+	r->waiters.failed = false;
 }
 
 void locate_announce(struct rsm *r)
 {
 	size_t i;
 
-	for (i = 0; i < count_questions(r); i++)
-		answer(r, question_at(r, i));
-	r->questions.len = 0;
+	for (i = 0; i < count_waiters(r); i++)
+		answer(r, waiter_at(r, i));
+	r->waiters.len = 0;
 }
 
 void locate_tick(struct rsm *r)
 {
 	size_t i, kept = 0;
 
-	for (i = 0; i < count_questions(r); i++) {
-		struct question q = *question_at(r, i);
+	for (i = 0; i < count_waiters(r); i++) {
+		struct waiter q = *waiter_at(r, i);
 
 		if (q.aged)
 			continue;
 		q.aged = true;
-		*question_at(r, kept++) = q;
+		*waiter_at(r, kept++) = q;
 	}
-	r->questions.len = kept * sizeof(struct question);
+	r->waiters.len = kept * sizeof(struct waiter);
 }

@@ -478,7 +478,7 @@ struct timing {
  * @busy_probes: so many more rounds of probes follow each other closely
  * @began_at: when the open term began here
  * @follows_failover: the sequencer of the term before it has not failed, but was replaced
- * @patience: multiplies the time for which the sequencer must be slow
+ * @backoff: multiplies the time for which the sequencer must be slow
  * @commit_ms: the shorter of the last two commits
  * @last_commit_ms: the last one
  * @committed_at: when it ended
@@ -488,7 +488,7 @@ struct failover {
 	unsigned int busy_probes;
 	uint64_t began_at;
 	bool follows_failover;
-	unsigned int patience;
+	unsigned int backoff;
 	uint64_t commit_ms;
 	uint64_t last_commit_ms;
 	uint64_t committed_at;
@@ -772,7 +772,7 @@ struct rsm {
 	struct failover failover;
 	struct lag lag;
 	struct wbuf
-		questions; /* of the clients that wait for the next sequencer */
+		requests; /* of the clients that wait for the next sequencer */
 
 	/* ack.c */
 	struct kit_timer ack_delay; /* pending while the next ACK is held back */
@@ -1165,7 +1165,7 @@ void failover_end_term(struct rsm *r);
 /* ---- locate.c ---- */
 
 /* Handle STORE_LOCATE, after the first byte. */
-void locate_take_question(struct rsm *r, struct kit_addr client,
+void locate_take_request(struct rsm *r, struct kit_addr client,
 			  struct rbuf msg);
 /* A term has begun: tell the clients that have asked recently. */
 void locate_announce(struct rsm *r);

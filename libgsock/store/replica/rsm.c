@@ -47,7 +47,7 @@ static void disconnect(struct rsm *r)
 	/* There is no socket for the replies, so clients repeat their requests. */
 	calls_expire(r, true);
 	r->replies.len = 0;
-	r->questions.len = 0;
+	r->waiters.len = 0;
 
 	kit_timer_stop(r->loop, &r->rejoin);
 	kit_timer_stop(r->loop, &r->tick);
@@ -374,7 +374,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 		return;
 	}
 	if (type == STORE_LOCATE) {
-		locate_take_question(r, msg->from, b);
+		locate_take_request(r, msg->from, b);
 		return;
 	}
 	if (type == STORE_CLIENT_ECHO) {
@@ -759,7 +759,7 @@ void rsm_free(struct rsm *r)
 	free(r->encoded_sums.data);
 	free(r->result.data);
 	free(r->replies.data);
-	free(r->questions.data);
+	free(r->waiters.data);
 	free(r);
 }
 

@@ -773,7 +773,7 @@ static void client_message(void *arg, const struct kit_msg *msg)
 		redirect_calls(c);
 }
 
-/* A best-effort question that was sent before the connection is lost. */
+/* A best-effort request that was sent before the connection is lost. */
 static void client_connected(void *arg)
 {
 	locate_watch(arg);

@@ -11,8 +11,8 @@
 #include "client/call.h"
 
 /* A call may wait so long for the sequencer before the client asks for another. */
-#define PATIENCE_MS 50
-/* The question is repeated after the time that the oldest call has waited, within these. */
+#define ASK_AFTER_MS 50
+/* The request is repeated after the time that the oldest call has waited, within these. */
 #define REPEAT_MIN_MS 20
 #define REPEAT_MAX_MS 500
 
@@ -60,8 +60,8 @@ static void locate_timer(struct kit_timer *timer)
 		return;
 
 	waited = kit_now(c->loop) - call->began_at;
-	if (c->locator.known && waited < PATIENCE_MS) {
-		kit_timer_start(c->loop, timer, PATIENCE_MS - waited);
+	if (c->locator.known && waited < ASK_AFTER_MS) {
+		kit_timer_start(c->loop, timer, ASK_AFTER_MS - waited);
 		return;
 	}
 
@@ -73,7 +73,7 @@ static void locate_timer(struct kit_timer *timer)
 void locate_watch(struct gsock_client *c)
 {
 	struct locator *l = &c->locator;
-	uint64_t ms = l->known ? PATIENCE_MS : 0;
+	uint64_t ms = l->known ? ASK_AFTER_MS : 0;
 
 	l->timer.fn = locate_timer;
 	if (!l->timer.pending || l->timer.expires > kit_now(c->loop) + ms)
