@@ -29,7 +29,7 @@ static size_t count_waiters(const struct rsm *r)
 }
 
 /* Send the open term and its sequencer, or else what the replica waits for. */
-static void answer(struct rsm *r, const struct waiter *q)
+static void send_location(struct rsm *r, const struct waiter *q)
 {
 	const struct kit_dest dest = { .to = &q->client,
 				       .order = GROUP_ORDER_FIFO };
@@ -63,7 +63,7 @@ void locate_take_request(struct rsm *r, struct kit_addr client, struct rbuf msg)
 	if (rsm_term_is_open(r) && known_term == r->stream.term)
 		failover_note_activity(r);
 	else
-		answer(r, &q);
+		send_location(r, &q);
 
 	if (count_waiters(r) < WAITERS_MAX)
 		put_bytes(&r->waiters, &q, sizeof(q));
@@ -75,7 +75,7 @@ void locate_announce(struct rsm *r)
 	size_t i;
 
 	for (i = 0; i < count_waiters(r); i++)
-		answer(r, waiter_at(r, i));
+		send_location(r, waiter_at(r, i));
 	r->waiters.len = 0;
 }
 

@@ -771,8 +771,7 @@ struct rsm {
 	struct sequencer sequencer;
 	struct failover failover;
 	struct lag lag;
-	struct wbuf
-		requests; /* of the clients that wait for the next sequencer */
+	struct wbuf waiters; /* the clients that wait for the next sequencer */
 
 	/* ack.c */
 	struct kit_timer ack_delay; /* pending while the next ACK is held back */
@@ -1166,7 +1165,7 @@ void failover_end_term(struct rsm *r);
 
 /* Handle STORE_LOCATE, after the first byte. */
 void locate_take_request(struct rsm *r, struct kit_addr client,
-			  struct rbuf msg);
+			 struct rbuf msg);
 /* A term has begun: tell the clients that have asked recently. */
 void locate_announce(struct rsm *r);
 void locate_tick(struct rsm *r);
