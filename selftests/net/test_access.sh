@@ -81,6 +81,19 @@ check 'a client cannot administer' gives 1 'only root' as 2 992 gsock store quot
 check 'the value is unchanged' gives 0 v as 1 990 gsock kv app get /k
 kill_bg store
 
+rollout_keeps_state() {
+	job store 1 990 gsock store serve old "$tmp/old" --name a &&
+		wait_for 20 as 1 990 gsock store create old a &&
+		ctl 2 access add store:old member user 991 &&
+		gives 1 'belongs to' as 2 991 timeout 10 gsock store serve old "$tmp/new" --name b &&
+		! exited store && ctl 1 access add store:old member user 990 &&
+		job spare 2 991 gsock store serve old "$tmp/new" --name b &&
+		wait_for 10 group_has 1 store:old 2 && ! exited store
+}
+check 'a rule that reaches another host first does not evict a group with state' \
+	rollout_keeps_state
+kill_bg store spare
+
 # participant NODE MODE: start or restart a participant whose hook fails with a CSI.
 participant() {
 	kill_bg "c$1"

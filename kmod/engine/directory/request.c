@@ -383,8 +383,13 @@ static int gpe_join_check(const struct gpe_node *node,
 		return -ECONNREFUSED;
 	if (perm->closing && share != GPE_SHARE_LOW)
 		return -EAGAIN;
-	if (!trusted && !client && req->cred.reserved)
-		return -EAGAIN;
+	if (!trusted && !client && req->cred.reserved) {
+		bool overrules = share == GPE_SHARE_ALL || rejoins;
+
+		if (overrules || gpe_takeover_is_harmless(grp))
+			return -EAGAIN;
+		return -EADDRINUSE;
+	}
 
 	/* Root may have given the group away during the partition. */
 	if (rejoins && !trusted && !perm->assigned)

@@ -16,6 +16,7 @@
 #include "base/node.h"
 #include "wire/item.h"
 #include "group/table.h"
+#include "group/xfer.h"
 #include "directory/bootstrap.h"
 #include "directory/perm.h"
 
@@ -34,6 +35,11 @@ bool gpe_takeover_begin(struct gpe_node *node, struct gpe_group *grp)
 
 	memcpy(req.name, grp->name, sizeof(req.name));
 	return gpe_perm_request(node, grp, node->ctx.ep.self, &req);
+}
+
+bool gpe_takeover_is_harmless(const struct gpe_group *grp)
+{
+	return !grp->xfer || list_empty(&grp->xfer->replicas);
 }
 
 void gpe_name_claim(struct gpe_node *node, const char *name)

@@ -197,8 +197,8 @@ int describe_refusal(struct gsock_loop *loop, const char *group, int err)
 		       "user with 'gsockctl group take'";
 	else
 		text = "it belongs to another user: if you trust that user, "
-		       "add --owner; root can take the name with 'gsockctl "
-		       "group take'";
+		       "add --owner or install the access rule on its host; "
+		       "root can take the name with 'gsockctl group take'";
 
 	if (!gsock_ctx_new(&ctx) && in_container(ctx)) {
 		if (err == -EACCES)
