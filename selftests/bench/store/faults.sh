@@ -115,6 +115,7 @@ five_replicas() {
 }
 
 part_faults() {
+	# shellcheck disable=SC2034 # start_replica uses it.
 	local wrap_disk=1
 	members='1 2 3'
 	three_replicas

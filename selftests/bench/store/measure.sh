@@ -7,6 +7,8 @@
 # and lock holders on node 5. Each part begins with an empty store in /tmp. All settings
 # are the defaults, except that etcd logs less, and those that a part names. A node fails
 # by the loss of its link.
+# The values of $dir and of the node numbers have no spaces.
+# shellcheck disable=SC2086
 # shellcheck source=selftests/net/lib.sh
 . /selftests/net/lib.sh || exit 4
 dir=/tmp/bench
@@ -70,7 +72,8 @@ gsock_replica() {
 	start_replica "$1" gsock store serve bench "$dir/data$1" --name "n$1"
 }
 
-gsock_serving() { tail -n 1 "$dir/replica$1.log" | grep -q serves; }
+# The log also has warnings, which do not begin with the name of the store.
+gsock_serving() { grep '^bench ' "$dir/replica$1.log" | tail -n 1 | grep -q serves; }
 gsock_ready() {
 	local i
 	[ -e "$dir/created" ] || in_node 4 gsock store create bench "$(for_members n@)" >"$dir/created"
