@@ -6,7 +6,6 @@
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <sys/ioctl.h>
-#include <sys/stat.h>
 #include "gsock.h"
 #include "harness.h"
 #include "sockets.h"
@@ -42,23 +41,6 @@ static int next_state(int fd)
 	if (n < 0)
 		return n;
 	return flags & MSG_NOTIFICATION ? (int)in.ev.state : 0;
-}
-
-/* Transfer an empty snapshot. Return true on success. */
-static bool transfer(int donor, int recipient)
-{
-	int to, from;
-	char byte;
-
-	if (next_state(recipient) != GROUP_STATE_RECIPIENT ||
-	    next_state(donor) != GROUP_STATE_DONOR)
-		return false;
-	from = accept(recipient, NULL, NULL);
-	to = accept(donor, NULL, NULL);
-	if (shutdown(to, SHUT_WR) || read(from, &byte, 1))
-		return false;
-	shutdown(from, SHUT_RD);
-	return !close(to) && !close(from);
 }
 
 TEST(options_need_a_role_that_bind_fixes)
