@@ -161,8 +161,8 @@ void gsk_auth_identify(struct gsk_net *gn, const struct gsk_addr *from,
  * Open the datagram at @rx->off, whose source is not a peer. Return true if it is
  * sealed and authentic. Called in softirq context, under RCU.
  */
-bool gsk_auth_stranger(struct gsk_net *gn, const struct sk_buff *skb,
-		       struct gsk_rx_state *rx)
+bool gsk_auth_unknown_source(struct gsk_net *gn, const struct sk_buff *skb,
+			     struct gsk_rx_state *rx)
 {
 	u32 end = min(rx->off + rx->seg, skb->len);
 	u32 reason = gsk_auth_check(&gn->bearers->keys, skb, rx, end);

@@ -27,8 +27,8 @@ gsk_auth_reader(const struct gsk_rx_state *rx, const struct sk_buff *skb)
 
 bool gsk_auth_next(struct gsk_net *gn, const struct gsk_addr *from,
 		   const struct sk_buff *skb, struct gsk_rx_state *rx);
-bool gsk_auth_stranger(struct gsk_net *gn, const struct sk_buff *skb,
-		       struct gsk_rx_state *rx);
+bool gsk_auth_unknown_source(struct gsk_net *gn, const struct sk_buff *skb,
+			     struct gsk_rx_state *rx);
 void gsk_auth_identify(struct gsk_net *gn, const struct gsk_addr *from,
 		       const struct sk_buff *skb, struct gsk_rx_state *rx,
 		       bool is_peer);

@@ -59,10 +59,12 @@ static void gsk_udp_source(const struct sk_buff *skb, struct gsk_addr *from)
 }
 
 /* Handle a unicast from an unknown address, to which a peer may have moved. */
-static void gsk_udp_stranger(struct gsk_net *gn, struct gsk_rx_state *rx,
-			     const struct gsk_addr *from, struct sk_buff *skb)
+static void gsk_udp_unknown_source(struct gsk_net *gn, struct gsk_rx_state *rx,
+				   const struct gsk_addr *from,
+				   struct sk_buff *skb)
 {
-	if (rx->seg > GSK_AUTH_CONTROL_MAX || !gsk_auth_stranger(gn, skb, rx)) {
+	if (rx->seg > GSK_AUTH_CONTROL_MAX ||
+	    !gsk_auth_unknown_source(gn, skb, rx)) {
 		gsk_inc_stat(gn, GPE_CNT_DROP_PATH);
 		return;
 	}
@@ -90,7 +92,7 @@ static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 
 	gsk_auth_identify(gn, from, skb, rx, false);
 	if (udp != &udp->brr->mcast_sock) {
-		gsk_udp_stranger(gn, rx, from, skb);
+		gsk_udp_unknown_source(gn, rx, from, skb);
 		return;
 	}
 	if (skb->len - rx->off > GSK_AUTH_CONTROL_MAX) {

@@ -30,8 +30,9 @@ static bool gpe_hello_names(const struct gpe_pkt *pkt, u64 addr_hash)
 }
 
 /* Drop a packet from an unknown address. Its sender may be a peer that has moved. */
-static void gpe_stranger_rx(struct gpe_node *node, struct gpe_ev_packet *ev,
-			    const struct gpe_pkt *pkt)
+static void gpe_unknown_source_rx(struct gpe_node *node,
+				  struct gpe_ev_packet *ev,
+				  const struct gpe_pkt *pkt)
 {
 	gpe_count(&node->ctx, GPE_CNT_DROP_PATH);
 	ev->candidate = !ev->by_mcast && gpe_migrate_worth_trying(node, pkt);
@@ -51,7 +52,7 @@ void gpe_discovery_rx(struct gpe_node *node, struct gpe_ev_packet *ev)
 		 gpe_hello_names(pkt, ev->src_hash))
 		ev->discovered = true;
 	else
-		gpe_stranger_rx(node, ev, pkt);
+		gpe_unknown_source_rx(node, ev, pkt);
 }
 
 void gpe_discovery_refresh(struct gpe_node *node, const struct gpe_pkt *pkt)

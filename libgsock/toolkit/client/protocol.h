@@ -112,7 +112,7 @@ enum store_mode {
 enum {
 	STORE_RETRY = 1, /* an earlier attempt may have been executed */
 	STORE_BRIEF = 2, /* only the sequencer is to send a large result */
-	STORE_OPERATOR = 4, /* read even if the store is on hold; only an owner may */
+	STORE_OPERATOR = 4, /* an owner reads even if the store is on hold */
 	STORE_FLAGS = STORE_RETRY | STORE_BRIEF | STORE_OPERATOR,
 };
 

@@ -195,7 +195,7 @@ static void read_members(struct gsock_client *c)
 
 /*
  * Silence alone does not tell whether a reply is lost or in transit. Replies keep their
- * order, so send a survey after the requests: see fruitless_slot().
+ * order, so send a survey after the requests: see find_idle_replica().
  */
 static void check_progress(struct call *call, uint64_t now)
 {
@@ -221,10 +221,10 @@ static void check_progress(struct call *call, uint64_t now)
 }
 
 /* Return a replica whose reply to the check shows that no result is in transit, or NO_SLOT. */
-static int fruitless_slot(const struct call *call)
+static int find_idle_replica(const struct call *call)
 {
 	const struct single_call *a = &call->single;
-	unsigned int witnesses = a->sources;
+	unsigned int candidates = a->sources;
 	const struct surveyed *r;
 	int slot;
 
@@ -233,9 +233,9 @@ static int fruitless_slot(const struct call *call)
 
 	/* If the standbys have no result, a silent source is not sending one either. */
 	if (a->rechecked && !a->offers && __builtin_popcount(a->sources) == 1)
-		witnesses |= a->standbys;
+		candidates |= a->standbys;
 
-	for_each_slot(slot, witnesses) {
+	for_each_slot(slot, candidates) {
 		r = &survey_of(call)->replicas[slot];
 		if (r->replied && id_reaches(r->replied, a->check) &&
 		    id_reaches(r->replied, a->ids[slot]))
@@ -256,13 +256,13 @@ static void step(struct call *call)
 	struct gsock_loop *loop = call->client->loop;
 	struct single_call *a = &call->single;
 	uint64_t now = kit_now(loop), fetch_at, late_at, next;
-	int witness;
+	int idle;
 
 	if (now >= a->check_at)
 		check_progress(call, now);
-	witness = fruitless_slot(call);
-	if (witness != NO_SLOT) {
-		survey_of(call)->preferred = witness;
+	idle = find_idle_replica(call);
+	if (idle != NO_SLOT) {
+		survey_of(call)->preferred = idle;
 		repeat(call);
 		return;
 	}

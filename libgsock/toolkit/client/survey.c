@@ -6,7 +6,7 @@
  * A replica that lags may well reply at once, so its own replies tell nothing. While the
  * client makes requests, it therefore surveys all replicas in rounds: each returns its
  * durable index. The client leaves a replica that lacks what another had a round ago. An
- * idle client sends nothing. After a pause it chooses anew, among the first majority
+ * idle client sends nothing. After a pause it chooses again, among the first majority
  * that replies.
  */
 #include <sys/param.h>
