@@ -200,6 +200,10 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 		if (pkt->epoch && !p->up)
 			p->proof.in_view_until =
 				node->ctx.now + node->ctx.cfg.detect_ns;
+
+		/* A detour would take the challenge to the former node of this address. */
+		if (!pkt->hop && pkt->src != p->id)
+			p->proof.challenge_direct = true;
 		if (!pkt->mcast)
 			gpe_challenge_prompt(node, p);
 		return gpe_drop(node, GPE_CNT_DROP_UNVERIFIED);

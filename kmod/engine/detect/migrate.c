@@ -330,8 +330,10 @@ static void gpe_refer(struct gpe_node *node, const struct gpe_path *subject)
 	struct gpe_path *to;
 
 	gpe_for_each_path(to, node) {
-		bool lacks = to->id != id &&
-			     !gpe_paths_have_id(node, &to->reaches, id);
+		/* A node with a detour may reach the subject only through this one. */
+		bool relayed = node->ctx.now < to->fo.relaying_until;
+		bool reaches = gpe_paths_have_id(node, &to->reaches, id);
+		bool lacks = to->id != id && (relayed || !reaches);
 
 		if (!to->up || !(subject->mig.candidate ? to->id == id : lacks))
 			continue;

@@ -241,6 +241,8 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 	/* A relayed response would count for the challenger's selected path. */
 	if (type == GPE_PK_RESPONSE && to->proof.reply_direct)
 		gpe_send_current(ctx)->no_detour = true;
+	if (type == GPE_PK_CHALLENGE && to->proof.challenge_direct)
+		gpe_send_current(ctx)->no_detour = true;
 
 	c->inc = to->inc;
 	c->highest = gpe_highest_accepted(node, to);
@@ -260,7 +262,11 @@ bool gpe_challenge_send(struct gpe_node *node, struct gpe_path *to)
 		to->proof.nonce_ns = node->ctx.now;
 	}
 	c.nonce = to->proof.nonce;
-	return gpe_validate_send(node, to, GPE_PK_CHALLENGE, 0, &c);
+	if (!gpe_validate_send(node, to, GPE_PK_CHALLENGE, 0, &c))
+		return false;
+
+	to->proof.challenge_direct = false;
+	return true;
 }
 
 bool gpe_response_send(struct gpe_node *node, const struct gpe_path *to)

@@ -18,6 +18,7 @@ struct gpe_pkt;
  * @tick_top, @mcast_floor: the highest unicast one and two heartbeat ticks ago
  * @key_id: the key of the response
  * @prompted: a packet has prompted a challenge in this heartbeat interval
+ * @challenge_direct: the next challenge is for another node that sends from the address
  * @reply_direct: the last challenge did not come through a relay
  * @reply_nonce: nonce of the last challenge received, for the response
  * @reply_inc: the incarnation that has sent it
@@ -33,6 +34,7 @@ struct gpe_path_proof {
 	u64 mcast_floor;
 	u32 key_id;
 	bool prompted;
+	bool challenge_direct;
 	bool reply_direct;
 	u64 reply_nonce;
 	u64 reply_inc;

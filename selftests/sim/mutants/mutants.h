@@ -157,6 +157,10 @@
 	  "a node takes the path of another with its address")                 \
 	X(SUCCESSIVE_ALIASES, "Simultaneous aliases", "votes",                 \
 	  "addresses that a node had in turn become aliases")                  \
+	X(NO_DIRECT_CHALLENGE, "Direct challenge", "detour",                   \
+	  "a challenge for another node at an address takes the detour")       \
+	X(NO_REFERRAL_BY_RELAY, "Referrals", "detour",                         \
+	  "a relay does not tell the ends of a detour their new addresses")    \
 	X(NO_REFERRAL, "Referrals", "V11",                                     \
 	  "nodes that move at once are not told of each other")                \
 	X(NO_EARLIER_ADDRESS, "Earlier addresses", "V11",                      \

@@ -55,6 +55,25 @@ static void move_during_detour(void)
 	expect_view(all(), RETURN_MS, "all should share a view");
 }
 
+/* Two nodes exchange their addresses while a third reaches both through a relay. */
+static void swap_during_detours(void)
+{
+	S.working = false;
+	form_movable_cluster();
+	cut(bit(0) | bit(1), bit(2), true);
+	cut(bit(2), bit(0) | bit(1), true);
+	S.no_relay = false;
+	run_ms(BOUND_MS);
+
+	address_set(0, 1);
+	address_set(1, 0);
+	run_ms(BOUND_MS);
+
+	memset(S.cut, 0, sizeof(S.cut));
+	expect_view(all(), RETURN_MS, "all should share a view");
+	detour_check_ended();
+}
+
 /*
  * All nodes but one restart at new addresses, with their old configuration. Only
  * that one can tell them where the others are.
@@ -277,6 +296,8 @@ const struct sim_scenario sim_scenarios_migration[] = {
 	{ "move-running", "a running node changes its address", 2, 7, move_running },
 	{ "move-during-detour", "a node moves while it has a detour", 3, 5,
 	  move_during_detour },
+	{ "swap-during-detours", "two nodes with detours exchange addresses", 5, 6,
+	  swap_during_detours },
 	{ "move-all-but-one", "nodes restart at new addresses", 3, 7,
 	  move_all_but_one },
 	{ "move-to-used-address", "a node gets the address of another", 3, 5,

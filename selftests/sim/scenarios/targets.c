@@ -14,6 +14,8 @@ static const struct {
 	{ "MOVE_WITHOUT_KEY", "move-without-key" },
 	{ "PATH_OF_OTHER_TAKEN", "move-to-used-address" },
 	{ "SUCCESSIVE_ALIASES", "move-before-seen" },
+	{ "NO_DIRECT_CHALLENGE", "swap-during-detours" },
+	{ "NO_REFERRAL_BY_RELAY", "swap-during-detours" },
 	{ "NO_REFERRAL", "move-all-but-one" },
 	{ "NO_EARLIER_ADDRESS", "move-and-return" },
 	{ "CLONE_DISPLACES", "clone-beside" },
