@@ -277,6 +277,33 @@ SIM_SCENARIO(reads, four_slow_clients)
 	list_slowly(4, sim->seed % 2 ? 1000 : 10000, 40);
 }
 
+/* The offers of the standbys arrive first, because the source is a little late. */
+SIM_SCENARIO(reads, offer_precedes_result)
+{
+	struct gsock_kv_op get = GET("k");
+	const size_t len = 300000;
+	struct kvt_client *c;
+	int late;
+
+	start(3);
+	c = client_on(3);
+	VERIFY(c, PUT("k", kvt_text('v', len)));
+	sim_run(1500);
+
+	observe_node(3);
+	sim_set_link(sim_node(3), (struct sim_link){ .kbit = 1000 });
+	kvt_begin(c, &get, 1, GSOCK_KV_STALE, 60000);
+	SIM_AWAIT(source >= 0, 1000);
+	late = source;
+	sim_pause(kvt_store.proc[late]);
+	sim_run(100);
+	sim_resume(kvt_store.proc[late]);
+
+	SIM_AWAIT(c->done, 10000);
+	SIM_CHECK(c->result.count == 1 && bytes_to_watched < len + len / 2);
+	kvt_exit(c);
+}
+
 /* An event that takes much longer than an attempt crosses the link once. */
 SIM_SCENARIO(reads, slow_watcher)
 {

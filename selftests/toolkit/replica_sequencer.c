@@ -190,6 +190,26 @@ SIM_SCENARIO(sequencer, attempt_is_overtaken)
 	SIM_CHECK(rsm_index(host_rsm(0)) == index + 1);
 }
 
+/* The client may only read when it repeats a write that has been executed. */
+SIM_SCENARIO(sequencer, retry_is_denied)
+{
+	struct job *job;
+	int i;
+
+	start_fast(3, 0, 0);
+	others_hang_at_next_entry(0);
+	job = start_write(0, RECOVERY_MS);
+	SIM_AWAIT(bed_executed(job), 100);
+
+	bed->client->uid = SIM_READER_UID;
+	for (i = 0; i < 3; i++)
+		sim_kill(P(i));
+	sim_run(100);
+	for (i = 0; i < 3; i++)
+		host_start(i);
+	SIM_CHECK(await(job) == -ETIMEDOUT);
+}
+
 /* ---- R24 ---- */
 
 /* The sequencer is cut off with a call that no follower ever reads. */
@@ -300,6 +320,32 @@ SIM_SCENARIO(sequencer, follower_is_ahead)
 	host_start(2);
 	SIM_AWAIT(H(2)->serves, 1000);
 	SIM_CHECK(term_counter(2) == 1 && !rsm_received(host_rsm(2)));
+}
+
+/* Stop the follower that is about to tell a joiner the open term. */
+static void stop_at_transfer(void)
+{
+	sim_break(P(1), SIM_AT_XFER, 1);
+	do {
+		sim_kill(P(2));
+		host_start(2);
+		SIM_AWAIT(P(1)->paused || H(2)->serves, 1000);
+	} while (!P(1)->paused);
+}
+
+/* The majority needs the joiner, which must not wait long for a donor that is stopped. */
+SIM_SCENARIO(sequencer, donor_is_stopped)
+{
+	struct group_view_id view;
+
+	start_fast(3, 0, 0);
+	stop_at_transfer();
+	view = host_rsm(0)->view;
+
+	/* The request for another donor begins a view. */
+	SIM_AWAIT(host_rsm(0)->view.seq != view.seq, 500);
+	writes(1);
+	bed_finish();
 }
 
 /* ---- R26 ---- */
@@ -465,6 +511,102 @@ SIM_SCENARIO(sequencer, role_is_slow)
 			sim_node(i)->sync_min_ms = i == slow ? 50 : 0;
 	}
 	SIM_CHECK(term_counter(1) > 2 && term_counter(1) <= 6);
+}
+
+/* The backoff after futile failovers must not protect a sequencer that later turns slow. */
+SIM_SCENARIO(sequencer, backoff_ends)
+{
+	uint64_t term;
+	int i, slow;
+
+	start_fast(3, 0, 0);
+	while (term_counter(1) < 4) {
+		slow = await_sequencer();
+		for (i = 0; i < 3; i++)
+			sim_node(i)->sync_min_ms = i == slow ? 50 : 0;
+		write_for(100);
+	}
+	for (i = 0; i < 3; i++)
+		sim_node(i)->sync_min_ms = 0;
+	write_for(4000);
+
+	term = term_counter(1);
+	make_slow(await_sequencer(), 0);
+	write_for(FAILOVER_MS);
+	SIM_CHECK(term_counter(1) == term + 1);
+}
+
+/* Each stall is too short for a failover, and the sequencer is fast in between. */
+SIM_SCENARIO(sequencer, flaps)
+{
+	const struct sim_link link = { .down_ms = 180, .up_ms = 850 };
+	int i;
+
+	start_fast(sim->seed % 2 ? 3 : 5, 0, 0);
+	sim_set_link(sim_node(0), link);
+	if (bed->hosts == 5)
+		sim_set_link(sim_node(1), link);
+
+	write_for(5000);
+	for (i = 0; i < 100; i++) {
+		expect_write_within(0, 100);
+		sim_run(30);
+	}
+	SIM_CHECK(term_counter(2) == 2);
+}
+
+/* Stalls that the others share, or that lie far apart, are no reason for a failover. */
+SIM_SCENARIO(sequencer, flaps_harmlessly)
+{
+	struct sim_link link = { .down_ms = 180, .up_ms = 850 };
+
+	start_fast(3, 0, 0);
+	if (sim->seed % 2)
+		sim_set_link(sim_node(1), link);
+	else
+		link.up_ms = 5500;
+	sim_set_link(sim_node(0), link);
+	write_for(13000);
+	SIM_CHECK(term_counter(2) == 1);
+}
+
+/* The restarted follower gets nothing from the sequencer, which may also be its donor. */
+SIM_SCENARIO(sequencer, is_stopped_while_follower_restarts)
+{
+	struct job *job;
+
+	start_fast(sim->seed % 2 ? 3 : 5, 0, 0);
+	sim_pause(P(0));
+	sim_kill(P(1));
+	if (bed->hosts == 5 && sim->seed % 4)
+		sim_kill(P(2));
+	job = start_write(0, RECOVERY_MS);
+	sim_run(300);
+	host_start(1);
+
+	/* Unlike the kernel, the simulator may choose the stopped donor again. */
+	SIM_AWAIT(host_rsm(1) && host_rsm(1)->phase != JOINING, 9000);
+	SIM_AWAIT(!job->error, FAILOVER_MS);
+	bed_finish();
+}
+
+/* Each restart begins a view, and a slow link makes a recovery take longer than that. */
+SIM_SCENARIO(sequencer, is_distant_while_follower_flaps)
+{
+	int i;
+
+	start_fast(5, 0, 0);
+	sim_set_link(sim_node(0), (struct sim_link){ .delay_ms = 150 });
+	for (i = 0; i < 12; i++) {
+		start_write(0, RECOVERY_MS);
+		sim_kill(P(4));
+		sim_run(50);
+		host_start(4);
+		sim_run(150 + sim_random(100));
+	}
+	SIM_CHECK(term_counter(1) > 1);
+	expect_write_within(0, 100);
+	bed_finish();
 }
 
 SIM_SCENARIO(sequencer, is_removed)

@@ -32,6 +32,11 @@
 #define BACKOFF_MAX 1024
 /* No backoff protects a sequencer that has been silent for so long. */
 #define SILENCE_MS 2000
+/* A round trip is a stall if it takes this much more than SLOW_FACTOR times the last one. */
+#define STALL_MS 50
+/* A peer flaps after so many stalls, each within STALL_MEMORY_MS of the one before. */
+#define FLAP_STALLS 3
+#define STALL_MEMORY_MS 5000
 
 /* ---- response times ---- */
 
@@ -109,14 +114,70 @@ static void update_score(struct rsm *r, struct peer *p, unsigned int limit)
 		t->slow_since = kit_now(r->loop);
 }
 
+static unsigned int recent_stalls(const struct rsm *r, const struct peer *p)
+{
+	if (kit_now(r->loop) - p->timing.stalled_at > STALL_MEMORY_MS)
+		return 0;
+	return p->timing.stalls;
+}
+
+static void note_round_trip(struct rsm *r, struct peer *p, uint64_t ms)
+{
+	struct timing *t = &p->timing;
+
+	if (ms > STALL_MS + SLOW_FACTOR * t->round_trip_ms) {
+		t->stalls = recent_stalls(r, p) + 1;
+		t->stalled_at = kit_now(r->loop);
+	}
+	t->round_trip_ms = ms;
+}
+
+/*
+ * Return whether @suspect stalls much more often than a majority without it. Its score does
+ * not show that, because the fast responses between the stalls take the points off.
+ */
+static bool flaps(const struct rsm *r, const struct peer *suspect)
+{
+	unsigned int stalls = recent_stalls(r, suspect);
+	const struct peer *p;
+	int steadier = 0;
+
+	if (stalls < FLAP_STALLS)
+		return false;
+
+	for_each_peer(p, r)
+		if (is_voter(r, p) &&
+		    SLOW_FACTOR * recent_stalls(r, p) < stalls)
+			steadier++;
+	return steadier >= roster_quorum(&r->disk.roster);
+}
+
 unsigned int failover_slow_ranks(const struct rsm *r)
 {
 	unsigned int rank, ranks = 0;
 
 	for (rank = 0; rank < r->npeers; rank++)
-		if (r->peers[rank].timing.slow_since)
+		if (r->peers[rank].timing.slow_since ||
+		    flaps(r, &r->peers[rank]))
 			ranks |= 1 << rank;
 	return ranks;
+}
+
+void failover_evict_slow(struct rsm *r)
+{
+	unsigned int slow = failover_slow_ranks(r);
+	const struct peer *p;
+	int others = 0;
+
+	for_each_peer(p, r)
+		if (is_voter(r, p) && !(slow & 1 << (p - r->peers)))
+			others++;
+	if (others < roster_quorum(&r->disk.roster))
+		return;
+
+	for_each_peer(p, r)
+		if (slow & 1 << (p - r->peers))
+			kit_evict(r->sock, p->addr);
 }
 
 /* ---- the pre-vote ---- */
@@ -126,12 +187,29 @@ static uint64_t suspected_term(const struct rsm *r)
 {
 	const struct peer *p = rsm_sequencer_peer(r);
 
+	if (p && flaps(r, p))
+		return r->stream.term;
 	if (!p || !p->timing.slow_since)
 		return 0;
 	if (p->timing.score < SLOW_SCORE * r->failover.backoff &&
 	    silence_ms(r, p) < SILENCE_MS)
 		return 0;
 	return r->stream.term;
+}
+
+static void warn_of_failover(const struct rsm *r)
+{
+	const struct peer *p = rsm_sequencer_peer(r);
+
+	if (flaps(r, p))
+		db_warn("replica %s of store %s is replaced as the sequencer, "
+			"because it has stalled %u times",
+			p->name, r->store, p->timing.stalls);
+	else
+		db_warn("replica %s of store %s is replaced as the sequencer, "
+			"because it is slow: %llu ms",
+			p->name, r->store,
+			(unsigned long long)peer_response_ms(r, p));
 }
 
 /* Close the term if a majority of the voters suspects its sequencer. */
@@ -151,10 +229,7 @@ static int count_suspicions(struct rsm *r)
 	if (count < roster_quorum(&r->disk.roster))
 		return 0;
 
-	db_warn("replica %s of store %s is replaced as the sequencer, because "
-		"it is slow: %llu ms",
-		rsm_sequencer_peer(r)->name, r->store,
-		(unsigned long long)peer_response_ms(r, rsm_sequencer_peer(r)));
+	warn_of_failover(r);
 	return recover_close(r);
 }
 
@@ -177,6 +252,20 @@ void failover_end_term(struct rsm *r)
 	else
 		f->backoff = 1;
 	f->follows_failover = sequencer != NULL;
+}
+
+/* A sequencer that is fast after its probation shows that the role makes no replica slow. */
+static void end_probation(struct rsm *r)
+{
+	const struct peer *p = rsm_sequencer_peer(r);
+	struct failover *f = &r->failover;
+
+	if (!p || p == rsm_self(r) || p->timing.score ||
+	    kit_now(r->loop) - f->began_at < PROBATION_MS)
+		return;
+
+	f->patience = 1;
+	f->follows_failover = false;
 }
 
 /* ---- probes ---- */
@@ -225,7 +314,7 @@ int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
 		if (err)
 			return err;
 	} else if (t->probing) {
-		t->round_trip_ms = silence_ms(r, p);
+		note_round_trip(r, p, silence_ms(r, p));
 		t->probing = false;
 	}
 	return count_suspicions(r);
@@ -243,6 +332,7 @@ static int probe_peers(struct rsm *r)
 		if (p != rsm_self(r))
 			update_score(r, p, SLOW_SCORE * backoff);
 	}
+	end_probation(r);
 
 	/* A peer gets one probe at a time, so none pile up at one that hangs. */
 	for_each_peer(p, r) {

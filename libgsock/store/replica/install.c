@@ -21,9 +21,15 @@
 #define CHUNK (64 << 10)
 /* How often the time that a donor gets is doubled, at most. */
 #define BACKOFF_MAX 4
+/* The time for a donor's first byte. It doubles with each donor that is given up. */
+#define FIRST_BYTE_MS 200
+/* After so many, the next donor gets the time until its eviction. */
+#define SILENT_DONORS_MAX 3
 
 /**
  * struct install - a transfer to this replica
+ * @rsm: the replica
+ * @first_byte: gives up a donor that has sent nothing
  * @xfer: the transfer
  * @donor: its other end
  * @bytes: the bytes read so far
@@ -39,6 +45,8 @@
  * @insert: inserts a row, or is NULL
  */
 struct install {
+	struct rsm *rsm;
+	struct kit_timer first_byte;
 	struct kit_xfer *xfer;
 	struct kit_addr donor;
 	uint64_t bytes;
@@ -63,6 +71,7 @@ int install_stop(struct rsm *r, bool undo)
 		return 0;
 
 	in_transaction = in->accepted;
+	kit_timer_stop(r->loop, &in->first_byte);
 	kit_xfer_close(in->xfer);
 	sqlite3_finalize(in->insert);
 	free(in->input.data);
@@ -478,6 +487,8 @@ static int read_chunk(struct rsm *r, struct install *in, uint8_t *chunk)
 
 	in->bytes += n;
 	r->stalled_ticks = 0;
+	r->silent_donors = 0;
+	kit_timer_stop(r->loop, &in->first_byte);
 	put_bytes(&in->input, chunk, n);
 	if (in->input.failed)
 		return rsm_nomem(r);
@@ -501,6 +512,16 @@ static bool donor_is_late(const struct rsm *r)
 	return r->stalled_ticks >= EVICT_TICKS << r->backoff;
 }
 
+/* Have the kernel name another donor: the majority may need this replica. */
+static void first_byte_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct install, first_byte)->rsm;
+
+	r->silent_donors++;
+	r->stalled_ticks = 0;
+	rsm_settle(r, install_stop(r, true));
+}
+
 int install_start(struct rsm *r, const struct group_member *donor)
 {
 	struct install *in = calloc(1, sizeof(*in));
@@ -519,7 +540,13 @@ int install_start(struct rsm *r, const struct group_member *donor)
 	}
 
 	r->install = in;
+	in->rsm = r;
 	in->donor = kit_addr_of(donor);
+
+	in->first_byte.fn = first_byte_timer;
+	if (r->npeers > 2 && r->silent_donors < SILENT_DONORS_MAX)
+		kit_timer_start(r->loop, &in->first_byte,
+				FIRST_BYTE_MS << r->silent_donors);
 
 	/* After a failure, the kernel names another donor. */
 	if (kit_xfer_accept(r->loop, r->sock, false, on_readable, r, &in->xfer))

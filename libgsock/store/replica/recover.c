@@ -24,6 +24,8 @@
 #define ABSENT_MS 1000
 /* How long a failover waits for a voter that is neither gone nor known to be slow. */
 #define FAILOVER_MS 30
+/* After so many restarts, a recovery goes on without the slow members. */
+#define RESTARTS_MAX 3
 /* In place of a promised term, this stands for a hello. */
 #define HELLO 0
 
@@ -124,6 +126,14 @@ int recover_view(struct rsm *r)
 	if (r->phase == CLOSED) {
 		if (!roster_quorum_present(r, &r->disk.roster))
 			r->absence_expired = false;
+
+		/*
+		 * Each VOTE waits for the slowest link. If a member keeps
+		 * joining and leaving, no view may last long enough (R26).
+		 */
+		r->restarts++;
+		if (r->restarts >= RESTARTS_MAX)
+			failover_evict_slow(r);
 		return recover_close(r);
 	}
 
@@ -465,7 +475,11 @@ static void open_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 	r->stream = (struct stream){ .term = term, .sequencer = sequencer };
 	r->phase = CATCHING_UP;
 	r->needs_state = false;
+	r->restarts = 0;
 	r->dirty = true;
+
+	/* A joiner counts in the pre-vote, even if the sequencer never feeds it (R27). */
+	r->peers[r->rank].disk_id = r->disk.disk_id;
 
 	kit_timer_stop(r->loop, &r->absence);
 	failover_begin_term(r);

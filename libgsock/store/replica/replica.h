@@ -459,6 +459,8 @@ struct lag {
  * @suspected_term: the term whose sequencer it finds too slow, or 0
  * @score: rises with each slow response, and falls with each other
  * @slow_since: when it was found to be slow, or 0 if it is not
+ * @stalls: how many round trips have taken far longer than the one before, in a series
+ * @stalled_at: when the last of them has ended
  * @report: its last report, for the status
  */
 struct timing {
@@ -469,6 +471,8 @@ struct timing {
 	uint64_t suspected_term;
 	unsigned int score;
 	uint64_t slow_since;
+	unsigned int stalls;
+	uint64_t stalled_at;
 	struct lag_report report;
 };
 
@@ -764,6 +768,7 @@ struct rsm {
 	bool absence_expired; /* that wait has ended */
 	uint64_t nonce; /* from the first VOTE in this round, or 0 */
 	uint32_t round; /* so many terms have begun in this view */
+	unsigned int restarts; /* of the recovery, because of new views */
 	bool was_current; /* it has had all calls, and a majority has been present since */
 
 	/* sequencer.c, feed.c, follow.c, failover.c and locate.c */
@@ -801,6 +806,8 @@ struct rsm {
 	struct install *install; /* the transfer to this replica, or NULL */
 	int stalled_ticks; /* of such transfers, since their last byte */
 	int backoff; /* the limit for that has been doubled so many times */
+	unsigned int
+		silent_donors; /* given up in a row, before their first byte */
 	bool needs_state; /* no log continues this disk, so it asks for all tables */
 	enum donor_state last_donor; /* what the last donor has said */
 	uint64_t received; /* bytes in the last one that was installed */
@@ -1148,8 +1155,10 @@ void lag_put_clients(struct rsm *r);
 
 /* Return how long @p needs to receive, commit and confirm a call. Silence counts. */
 uint64_t peer_response_ms(const struct rsm *r, const struct peer *p);
-/* Return a bit for the rank of each member that is slow. */
+/* Return a bit for the rank of each member that is slow, or that flaps. */
 unsigned int failover_slow_ranks(const struct rsm *r);
+/* Evict those members, if the other voters are a majority. */
+void failover_evict_slow(struct rsm *r);
 /* A commit of log entries has taken @ms. */
 void failover_note_commit(struct rsm *r, uint64_t ms);
 /* A client depends on the sequencer now, so watch that closely. The term must be open. */

@@ -581,6 +581,12 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 		return kit_fail(c->loop, -EINVAL, "%s",
 				get_text(&b, REASON_MAX));
 	case STORE_DENIED:
+		/* The client may have had the right when it made an earlier attempt. */
+		if (call->type == STORE_WRITE && call->flags & STORE_RETRY)
+			return kit_fail(
+				c->loop, -ETIMEDOUT,
+				"the call may or may not take effect: %s",
+				get_text(&b, REASON_MAX));
 		return kit_fail(c->loop, -EACCES, "%s",
 				get_text(&b, REASON_MAX));
 	case STORE_WAIT:
