@@ -300,6 +300,7 @@ SIM_SCENARIO(reads, offer_precedes_result)
 	sim_resume(kvt_store.proc[late]);
 
 	SIM_AWAIT(c->done, 10000);
+	sim_trace("%zu bytes for %zu", bytes_to_watched, len);
 	SIM_CHECK(c->result.count == 1 && bytes_to_watched < len + len / 2);
 	kvt_exit(c);
 }
@@ -358,7 +359,7 @@ SIM_SCENARIO(reads, standbys_return)
 	kvt_exit(watcher);
 }
 
-/* All replicas that have the request restart before they read it. */
+/* All replicas that have the request die before they read it, and one returns. */
 SIM_SCENARIO(reads, lost_request)
 {
 	struct gsock_kv_op get = GET("k");
@@ -375,10 +376,11 @@ SIM_SCENARIO(reads, lost_request)
 	sim_run(500);
 	for (int i = 0; i < 3; i++) {
 		sim_kill(kvt_store.proc[i]);
-		sim_start(kvt_store.proc[i]);
+		if (!i)
+			sim_start(kvt_store.proc[i]);
 		sim_run(200);
 	}
-	SIM_AWAIT(c->done, 5000);
+	SIM_AWAIT(c->done, STORE_ATTEMPT_MS);
 	SIM_CHECK(c->result.count == 1);
 	kvt_exit(c);
 }

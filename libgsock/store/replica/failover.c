@@ -264,7 +264,7 @@ static void end_probation(struct rsm *r)
 	    kit_now(r->loop) - f->began_at < PROBATION_MS)
 		return;
 
-	f->patience = 1;
+	f->backoff = 1;
 	f->follows_failover = false;
 }
 

@@ -5,7 +5,7 @@
 #include <stdarg.h>
 #include "internal.h"
 
-#define TESTS_MAX 512
+#define TESTS_MAX 1024
 #define COUNTS_MAX 128
 /* No test needs as many events; something spins. */
 #define EVENTS_MAX 20000000
