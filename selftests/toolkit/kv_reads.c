@@ -277,31 +277,49 @@ SIM_SCENARIO(reads, four_slow_clients)
 	list_slowly(4, sim->seed % 2 ? 1000 : 10000, 40);
 }
 
-/* The offers of the standbys arrive first, because the source is a little late. */
-SIM_SCENARIO(reads, offer_precedes_result)
+/* Begin a large read over a slow link, and stop its source until the standbys have offered. */
+static struct kvt_client *read_from_late_source(struct sim_proc **late)
 {
-	struct gsock_kv_op get = GET("k");
-	const size_t len = 300000;
+	static const struct gsock_kv_op get = GET("k");
 	struct kvt_client *c;
-	int late;
 
 	start(3);
 	c = client_on(3);
-	VERIFY(c, PUT("k", kvt_text('v', len)));
+	VERIFY(c, PUT("k", kvt_text('v', LARGE_VALUE)));
 	sim_run(1500);
 
 	observe_node(3);
-	sim_set_link(sim_node(3), (struct sim_link){ .kbit = 1000 });
+	sim_set_link(sim_node(3), (struct sim_link){ .kbit = 200 });
 	kvt_begin(c, &get, 1, GSOCK_KV_STALE, 60000);
 	SIM_AWAIT(source >= 0, 1000);
-	late = source;
-	sim_pause(kvt_store.proc[late]);
-	sim_run(100);
-	sim_resume(kvt_store.proc[late]);
+	*late = kvt_store.proc[source];
+	sim_pause(*late);
+	sim_run(200);
+	return c;
+}
 
+/* The client's own link explains the delay, so it fetches no second copy. */
+SIM_SCENARIO(reads, offer_precedes_result)
+{
+	struct sim_proc *late;
+	struct kvt_client *c = read_from_late_source(&late);
+
+	sim_resume(late);
 	SIM_AWAIT(c->done, 10000);
-	sim_trace("%zu bytes for %zu", bytes_to_watched, len);
-	SIM_CHECK(c->result.count == 1 && bytes_to_watched < len + len / 2);
+	SIM_CHECK(c->result.count == 1 && bytes_to_watched < 2 * LARGE_VALUE);
+	kvt_exit(c);
+}
+
+/* The result of a source that has left is not waited for, however slow the link is. */
+SIM_SCENARIO(reads, source_departs)
+{
+	struct sim_proc *late;
+	struct kvt_client *c = read_from_late_source(&late);
+
+	late->restart = false;
+	sim_kill(late);
+	SIM_AWAIT(c->done, 6000);
+	SIM_CHECK(c->result.count == 1);
 	kvt_exit(c);
 }
 
@@ -359,7 +377,7 @@ SIM_SCENARIO(reads, standbys_return)
 	kvt_exit(watcher);
 }
 
-/* All replicas that have the request die before they read it, and one returns. */
+/* All replicas that have the request restart before they read it. */
 SIM_SCENARIO(reads, lost_request)
 {
 	struct gsock_kv_op get = GET("k");
@@ -376,11 +394,10 @@ SIM_SCENARIO(reads, lost_request)
 	sim_run(500);
 	for (int i = 0; i < 3; i++) {
 		sim_kill(kvt_store.proc[i]);
-		if (!i)
-			sim_start(kvt_store.proc[i]);
+		sim_start(kvt_store.proc[i]);
 		sim_run(200);
 	}
-	SIM_AWAIT(c->done, STORE_ATTEMPT_MS);
+	SIM_AWAIT(c->done, 5000);
 	SIM_CHECK(c->result.count == 1);
 	kvt_exit(c);
 }

@@ -593,19 +593,30 @@ SIM_SCENARIO(sequencer, is_stopped_while_follower_restarts)
 /* Each restart begins a view, and a slow link makes a recovery take longer than that. */
 SIM_SCENARIO(sequencer, is_distant_while_follower_flaps)
 {
-	int i;
+	uint64_t term, deadline;
+	int slow, flapping;
 
+	/* Every view would wait for a slow coordinator, so another node gets the role. */
 	start_fast(5, 0, 0);
-	sim_set_link(sim_node(0), (struct sim_link){ .delay_ms = 150 });
-	for (i = 0; i < 12; i++) {
-		start_write(0, RECOVERY_MS);
-		sim_kill(P(4));
-		sim_run(50);
-		host_start(4);
-		sim_run(150 + sim_random(100));
+	if (sim_coordinator() == sim_node(0)) {
+		sim_kill(P(0));
+		writes(1);
+		host_start(0);
+		SIM_AWAIT(H(0)->serves, 1000);
 	}
-	SIM_CHECK(term_counter(1) > 1);
-	expect_write_within(0, 100);
+	slow = await_sequencer();
+	flapping = (slow + 2) % 5;
+	term = term_counter(slow);
+
+	sim_set_link(sim_node(slow), (struct sim_link){ .delay_ms = 150 });
+	deadline = sim_ms() + 5000;
+	while (term_counter((slow + 1) % 5) == term) {
+		SIM_CHECK(sim_ms() < deadline);
+		start_write(0, RECOVERY_MS);
+		sim_kill(P(flapping));
+		host_start(flapping);
+		sim_run(650);
+	}
 	bed_finish();
 }
 

@@ -21,6 +21,8 @@
 #define RETAIN_DEFAULT 100000
 /* The pause between closing a socket and joining with the next. */
 #define REJOIN_MS 20
+/* That pause, after an eviction during a recovery. */
+#define EVICTED_MS 3000
 /* The former socket of this replica may still be in the view; try so many times. */
 #define CONFLICTS_MAX 100
 /* How long a replica that does not read may block a sender. */
@@ -93,8 +95,8 @@ static void stop(struct rsm *r, int err)
 	r->ops->changed(r->arg, err);
 }
 
-/* Leave the group with no transaction open, and join again after a pause. */
-static int start_rejoin(struct rsm *r)
+/* Leave the group with no transaction open, and join again after @pause_ms. */
+static int start_rejoin(struct rsm *r, unsigned int pause_ms)
 {
 	int err;
 
@@ -106,8 +108,7 @@ static int start_rejoin(struct rsm *r)
 		return err;
 
 	disconnect(r);
-	kit_timer_start(r->loop, &r->rejoin,
-			r->last_donor > DONOR_SERVING ? TICK_MS : REJOIN_MS);
+	kit_timer_start(r->loop, &r->rejoin, pause_ms);
 	report_changes(r);
 	return 0;
 }
@@ -143,8 +144,10 @@ static void become_damaged(struct rsm *r, int err)
 
 void rsm_check(struct rsm *r, int err)
 {
+	bool donor_needs_time = r->last_donor > DONOR_SERVING;
+
 	if (err == REJOIN)
-		err = start_rejoin(r);
+		err = start_rejoin(r, donor_needs_time ? TICK_MS : REJOIN_MS);
 	if (err == -ENOSPC && r->db.full)
 		err = wait_for_space(r);
 
@@ -580,8 +583,13 @@ static void on_flush(void *arg, bool empty)
 static void on_closed(void *arg, int err)
 {
 	bool evicted = err == -ECONNRESET;
+	struct rsm *r = arg;
 
-	rsm_check(arg, evicted ? REJOIN : err);
+	/* The recovery needs views that do not wait for this replica (R26). */
+	if (evicted && r->phase == CLOSED)
+		rsm_check(r, start_rejoin(r, EVICTED_MS));
+	else
+		rsm_check(r, evicted ? REJOIN : err);
 }
 
 static const struct kit_sock_ops sock_ops = {
