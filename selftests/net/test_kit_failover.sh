@@ -66,6 +66,10 @@ bad_options() {
 		exits 2 lock 1 --address 10.0.0.100/33 a -- true &&
 		exits 2 lock 1 --address ff02::1 a -- true && exits 2 lock 1 --address '' a -- true &&
 		says 71 'already' lock 1 --address 10.0.0.1 a -- true &&
+		says 71 'a node of the cluster' lock 1 --address 10.0.0.2 a -- true &&
+		says 71 broadcast lock 1 --address 10.0.0.255 a -- true &&
+		says 71 broadcast lock 1 --address 10.9.0.128/25%eth0 a -- true &&
+		says 71 broadcast lock 1 --address fd00:: a -- true &&
 		says 71 'no interface is in' lock 1 --address 10.9.0.1 a -- true &&
 		says 71 'no such interface' lock 1 --address 10.0.0.100%eth9 a -- true &&
 		says 71 'as root' on 1 /bin/nsenter -S 1000 -G 1000 gsock lock --address fd00::100 a -- true &&

@@ -16,6 +16,7 @@
 #include <netlink/attr.h>
 #include <netlink/msg.h>
 #include <netlink/netlink.h>
+#include <gsock.h>
 #include "address.h"
 #include "parse.h"
 
@@ -150,6 +151,51 @@ static int survey_address(struct nl_msg *msg, void *arg)
 	return NL_OK;
 }
 
+/* Return whether @addr is the first or the broadcast address of a subnet of @prefix_len. */
+static bool is_reserved(const struct address *addr, unsigned int prefix_len)
+{
+	unsigned int bits = 8 * address_size(addr->family);
+	unsigned int ones = 0, i;
+
+	/* A subnet of two addresses reserves neither (RFC 3021 and RFC 6164). */
+	if (!prefix_len || prefix_len + 1 >= bits)
+		return false;
+
+	for (i = prefix_len; i < bits; i++)
+		if (addr->bytes[i / 8] & 0x80 >> i % 8)
+			ones++;
+	return !ones || (addr->family == AF_INET && ones == bits - prefix_len);
+}
+
+/* Return whether @addr is that of a peer, which its announcement would cut off. */
+static bool is_peer(const struct address *addr)
+{
+	size_t size = address_size(addr->family);
+	struct gsock_rec *peers = NULL, *peer;
+	struct gsock_ctx *ctx = NULL;
+	bool found = false;
+	int family;
+
+	/* If the node cannot be inspected, the request for the lock reports that. */
+	if (!gsock_ctx_new(&ctx))
+		gsock_peer_list(ctx, &peers);
+
+	for (peer = peers; peer && !found; peer = gsock_rec_next(peer)) {
+		const void *bytes = gsock_rec_addr(peer, &family);
+
+		if (gsock_rec_has(peer, GSOCK_A_PEER_MOVED_ADDR))
+			bytes = gsock_rec_bytes(peer, GSOCK_A_PEER_MOVED_ADDR,
+						size);
+		else if (bytes && family != addr->family)
+			continue;
+		found = bytes && !memcmp(bytes, addr->bytes, size);
+	}
+
+	gsock_rec_free(peers);
+	gsock_ctx_free(ctx);
+	return found;
+}
+
 /* Set the interface of @addr; @device is the name that was given, or NULL. */
 static const char *find_device(struct address *addr, const char *device)
 {
@@ -171,6 +217,13 @@ static const char *find_device(struct address *addr, const char *device)
 	if (survey.foreign)
 		return "this host has that address already: remove it from its "
 		       "network configuration";
+	if (is_peer(addr))
+		return "a node of the cluster has that address: choose an "
+		       "unused one";
+	if (is_reserved(addr, survey.prefix_len) ||
+	    is_reserved(addr, addr->prefix_len))
+		return "that is the subnet's own or its broadcast address: "
+		       "choose another";
 	if (!if_indextoname(survey.wanted ?: survey.index, addr->device))
 		return "no interface is in that subnet: name one, as in "
 		       "ADDRESS%eth0";
