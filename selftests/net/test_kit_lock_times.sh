@@ -80,6 +80,30 @@ newcomer() {
 for i in 1 2 3; do set_maxima $i 6000 2000; done
 try 'a cluster that cannot know of the holder waits for the maxima' newcomer
 
+# The lock k gets a waiter, and the lock "idle" has no group.
+missing_host() {
+	local name
+	clear && excluded && in_node 3 gsockctl node set id 33 &&
+		wait_for 10 all_in_view 2 2 3 && start b 2 0 0 || return
+	for name in k idle; do
+		/bin/nsenter -n/run/netns/n3 gsock lock show -w $name >$name.out &
+		pid[$name]=$!
+	done
+	ctl 3 access add lock:idle reader user 1000 || return
+	/bin/nsenter -n/run/netns/n3 -S 1000 -G 1000 gsock lock show -w idle >reader.out 2>&1 &
+	pid[reader]=$!
+	says 71 'may be held.*--force' lock 3 -n -E 0 other -- true &&
+		says 1 'may hold locks' lock 3 list && says 1 'may be held' lock 3 break other &&
+		wait_for 3 grep unknown k.out && wait_for 3 grep unknown idle.out &&
+		wait_for 3 grep unknown reader.out &&
+		! grep -E 'holds|free' k.out idle.out reader.out && ! holds b &&
+		lock 3 break --force other && says 0 free lock 3 show other && wait_for 15 holds b &&
+		wait_for 3 grep holds k.out && wait_for 3 grep free idle.out &&
+		wait_for 3 grep free reader.out &&
+		in_node 3 gsockctl node set id 3 && heal 1
+}
+try 'meanwhile no command says that a lock is free, or names a holder' missing_host
+
 unrelated() {
 	holder 6000 2000 && excluded && lock 3 -w 1 other -- true &&
 		lock 3 -n --verbose k -- true 2>&1 | grep 'out of touch.*--force' &&
@@ -97,6 +121,26 @@ broken() {
 		kill -CONT "${pid[a]}" && wait_for 5 lost a
 }
 try 'break waits for the stop time of a holder that hangs' broken
+
+# withdrawn COMMAND...: after COMMAND, "b" waits until "a", which is stopped, must have ended.
+withdrawn() {
+	wait_for 10 holds a && start b 2 0 0 && wait_for 5 queue 2 'holds waits' &&
+		kill -STOP "${pid[a]}" && "$@" && passed_to b && kill -CONT "${pid[a]}" && wait_for 5 lost a
+}
+rule_deleted() {
+	clear && ctl 1 access add lock:k member user 1000 && ctl 2 access add lock:k &&
+		chmod 777 . || return
+	/bin/nsenter -n/run/netns/n1 -S 1000 -G 1000 kit_lock_user hold k 2000 1500 spans >a.out &
+	pid[a]=$!
+	withdrawn ctl 1 access del lock:k && ctl 2 access del lock:k
+}
+try 'so does a holder whose access is withdrawn' rule_deleted
+
+detached() {
+	clear && ip netns add nbox && ctl 1 container attach box netns /run/netns/nbox member lock:k &&
+		start a box 2000 1500 && withdrawn ctl 1 container detach box
+}
+try '... or whose container is detached' detached
 
 forced() {
 	two_in_line 6000 2000 && excluded && exits 1 lock 3 break k && lock 3 break --force k &&

@@ -190,8 +190,7 @@ static void print_rows(const struct cmd *cmd, const struct kind *kind,
 	json_object_put(obj);
 }
 
-/* Print the list. Unless @gap is NULL, it says why the list is incomplete. */
-static int list(struct cmd *cmd, const struct kind *kind, const char *gap)
+static int list(struct cmd *cmd, const struct kind *kind)
 {
 	struct json_object *rows = json_object_new_array();
 	int ret = collect(cmd, kind, rows);
@@ -202,13 +201,12 @@ static int list(struct cmd *cmd, const struct kind *kind, const char *gap)
 	}
 
 	if (ret)
-		gap = "groups that this user may not read are omitted; run as "
-		      "root";
-	if (gap)
-		cmd_error(cmd, 0, "%s", gap);
+		cmd_error(cmd, 0,
+			  "groups that this user may not read are omitted; run "
+			  "as root");
 
 	/* An empty list would say that there is none. */
-	if (gap && !json_object_array_length(rows)) {
+	if (ret && !json_object_array_length(rows)) {
 		json_object_put(rows);
 		return EXIT_REFUSED;
 	}
@@ -221,12 +219,13 @@ int lock_list(struct cmd *cmd)
 {
 	static const struct kind locks = { "lock:", "locks", describe_lock,
 					   print_lock };
-	const char *gap = NULL;
 
-	if (kit_has_absent_holders(cmd->loop))
-		gap = "holders whose hosts are out of touch are omitted; see "
-		      "'gsock lock show'";
-	return list(cmd, &locks, gap);
+	/* Such a holder is in no group, and the first waiter would be listed in its place. */
+	if (!kit_lacks_quorum(cmd->loop) && kit_has_absent_holders(cmd->loop))
+		return cmd_error(cmd, EXIT_REFUSED,
+				 "a host that is out of touch may hold locks; "
+				 "try again later, or see 'gsock lock show'");
+	return list(cmd, &locks);
 }
 
 int service_list(struct cmd *cmd)
@@ -234,5 +233,5 @@ int service_list(struct cmd *cmd)
 	static const struct kind services = { "service:", "services",
 					      describe_service, print_service };
 
-	return list(cmd, &services, NULL);
+	return list(cmd, &services);
 }

@@ -483,7 +483,9 @@ attribute-sets:
         doc: The longest stop time of a hold, 200 to 1800000; 30000 by default.
       - name: absent-holders
         type: u32
-        doc: Holders that were lost with their nodes, and may not have stopped yet.
+        doc: |
+          Holders that were lost with their nodes, and may not have stopped yet. Those
+          that a new cluster cannot know of, because a host is missing, count as one.
       - name: container
         type: string
         doc: |

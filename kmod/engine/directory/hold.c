@@ -419,10 +419,28 @@ struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
 	return state;
 }
 
+/* Return until when a new cluster may have holders from before its formation. */
+static u64 gpe_formation_wait_end(const struct gpe_node *node)
+{
+	const struct gpe_holds *holds = &node->dir.holds;
+	u64 agreed = node->dir.maxima.agreed;
+	u32 guard = gpe_hold_guard(gpe_base_times);
+
+	/* With all votes present, only a node without votes can be absent. */
+	if (holds->incomplete)
+		guard = agreed ? GPE_MAXIMA_GUARD(agreed) : U16_MAX;
+	return max_t(s64, 0, holds->formed_ns + gpe_guard_ns(guard));
+}
+
 u32 gpe_holds_absent(const struct gpe_node *node)
 {
 	const struct gpe_absent_holder *rec;
 	u32 n = 0;
+
+	/* The holders that a missing host may have count as one. */
+	if (node->ctx.cfg.clustered && node->dir.holds.incomplete &&
+	    gpe_formation_wait_end(node) > node->ctx.now)
+		n++;
 
 	for (rec = node->dir.holds.first; rec; rec = rec->next)
 		if (rec->class != GPE_HOLDER_WAIVER &&
@@ -437,9 +455,7 @@ static u64 gpe_unknown_until(const struct gpe_node *node,
 {
 	const struct gpe_holds *holds = &node->dir.holds;
 	const struct gpe_perm *perm = &grp->props.perm;
-	u64 agreed = node->dir.maxima.agreed;
 	u64 until = holds->overflow_ns[GPE_HOLDER_ROOT];
-	u32 guard = gpe_hold_guard(gpe_base_times);
 
 	/* No user can make a group wait that only root can use. */
 	if (perm->uid || perm->assigned || perm->managed ||
@@ -448,11 +464,7 @@ static u64 gpe_unknown_until(const struct gpe_node *node,
 
 	if (!node->ctx.cfg.clustered)
 		return until;
-
-	/* With all votes present, only a node without votes can be absent. */
-	if (holds->incomplete)
-		guard = agreed ? GPE_MAXIMA_GUARD(agreed) : U16_MAX;
-	return max_t(s64, until, holds->formed_ns + gpe_guard_ns(guard));
+	return max(until, gpe_formation_wait_end(node));
 }
 
 static void gpe_rivals_present(struct gpe_rivals *rivals,

@@ -107,8 +107,9 @@ int gsock_lock_request(struct gsock_loop *loop,
  * @arg: the argument of @changed
  * @lock: receives the watch, which the caller frees
  *
- * The state is 0 while the queue is known, and -EINPROGRESS while there is no quorum.
- * While the lock is free, the watch looks for a request only four times a second.
+ * The state is 0 while the queue is known, and -EINPROGRESS while there is no quorum, or
+ * while a new cluster cannot know whether a missing host holds the lock. While the lock is
+ * free, the watch looks for a request only four times a second.
  *
  * Return: 0; -EINVAL; -ENOMEM.
  */
@@ -125,7 +126,8 @@ int gsock_lock_watch(struct gsock_loop *loop, const char *name,
  * @lock: receives the operation, which the caller frees
  *
  * When the state is 0, gsock_lock_queue() has the holders that were evicted. They have
- * left, which takes their stop time if they hang. It is -EBUSY if a holder is out of touch.
+ * left, which takes their stop time if they hang. It is -EBUSY if a holder may be out of
+ * touch.
  *
  * Return: 0; -EINVAL; an error of bind(2).
  */
@@ -180,8 +182,8 @@ int gsock_lock_state(struct gsock_lock *lock);
 uint64_t gsock_lock_deadline(struct gsock_lock *lock);
 
 /**
- * gsock_lock_waits_for() - describe what a request is waiting for
- * @lock: a request whose state is -EINPROGRESS
+ * gsock_lock_waits_for() - describe what a request or a watch is waiting for
+ * @lock: a request or a watch whose state is -EINPROGRESS
  *
  * Return: one line with the condition and any remedy, which is valid until the next call.
  */

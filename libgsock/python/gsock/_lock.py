@@ -209,7 +209,7 @@ def lock(names: Union[str, Iterable[str], Mapping[str, int]], *, shared: bool = 
     count=LOCK_SHARED. Requests with different counts exclude each other. value: what
     LockWatch shows, such as a leader's address; up to 26 characters without spaces.
     timeout: then raise BlockingIOError if the lock is taken, or TimeoutError if the
-    cluster has no quorum. 0 does not wait for a holder.
+    cluster has no quorum or waits for a missing host. 0 does not wait for a holder.
 
     The lock is lost when this node is cut off for more than tolerance seconds (1), or by
     ``gsock lock break``. The program must then leave the statement within stop_time

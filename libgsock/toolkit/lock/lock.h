@@ -54,9 +54,10 @@ struct lock_slot {
  * @error: describes a final @state, or what a request waits for
  * @no_wait: the request fails instead of waiting for a holder
  * @granted: the request has been granted, and may have been lost since
+ * @unknown: the lock of a watch or break may be held on a host that a new cluster lacks
  * @deadline: the request's timeout
  * @guard: of a request whose turn has come, until it looks at its rivals again; of a
- *	watch, while a holder is absent; of a break, until the next attempt to evict
+ *	watch, while a holder may be absent; of a break, until the next attempt to evict
  * @observer: of a watch
  * @queue: see gsock_lock_queue()
  * @addrs: the member of each entry of @queue; for a break, its victims
@@ -73,6 +74,7 @@ struct gsock_lock {
 	char error[384];
 	bool no_wait;
 	bool granted;
+	bool unknown;
 	struct kit_timer deadline;
 	struct kit_timer guard;
 	struct observer observer;
@@ -108,10 +110,9 @@ int lock_open(struct lock_slot *slot, const struct kit_sock_ops *ops);
 void lock_close(struct gsock_lock *lock);
 /* Return whether @state is an error. A request never leaves such a state. */
 bool lock_state_is_error(int state);
-/*
- * Enter @state and run the caller's callback, which may free @lock. An error takes its
- * text from gsock_loop_error().
- */
+/* Enter @state, and stop the timers. An error takes its text from gsock_loop_error(). */
+void lock_enter(struct gsock_lock *lock, int state);
+/* Enter @state and run the caller's callback, which may free @lock. */
 void lock_report(struct gsock_lock *lock, int state);
 /*
  * Fill in @entry for @member, except for @entry->holds. Return the member's kind; a watcher

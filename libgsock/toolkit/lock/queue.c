@@ -159,7 +159,7 @@ bool lock_state_is_error(int state)
 	return state && state != -EINPROGRESS;
 }
 
-void lock_report(struct gsock_lock *lock, int state)
+void lock_enter(struct gsock_lock *lock, int state)
 {
 	lock->state = state;
 	snprintf(lock->error, sizeof(lock->error), "%s",
@@ -174,7 +174,11 @@ void lock_report(struct gsock_lock *lock, int state)
 	 */
 	if (lock_state_is_error(state) && !lock->granted)
 		lock_close(lock);
+}
 
+void lock_report(struct gsock_lock *lock, int state)
+{
+	lock_enter(lock, state);
 	if (lock->changed)
 		lock->changed(lock->arg);
 }

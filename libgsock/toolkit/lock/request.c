@@ -136,7 +136,8 @@ static int describe(struct gsock_lock *lock, const struct lock_slot *slot,
 			 "absent; start that host or, if it is down, end the "
 			 "wait with 'gsock lock break --force'",
 			 slot->group, seconds);
-		return -EAGAIN;
+		/* This is no conflict: there may be no holder to do the caller's work. */
+		return -ETIMEDOUT;
 	default:
 		snprintf(lock->error, sizeof(lock->error),
 			 "the cluster is changing or has no quorum; see "
@@ -158,7 +159,8 @@ const char *gsock_lock_waits_for(struct gsock_lock *lock)
 	if (lock->state != -EINPROGRESS)
 		return "";
 
-	describe_wait(lock);
+	if (!lock->unknown)
+		describe_wait(lock);
 	return lock->error;
 }
 

@@ -15,6 +15,8 @@
 
 /* An eviction can be lost, so a break repeats it until its victims have left. */
 #define EVICT_RETRY_MS 50
+/* How often a watch looks whether a new cluster still waits for a missing host. */
+#define UNKNOWN_RETRY_MS 500
 
 static void append(struct gsock_lock *lock, struct lock_ahead *ahead,
 		   const struct gsock_lock_entry *entry, struct kit_addr addr)
@@ -81,6 +83,12 @@ static int read_queue(struct lock_slot *slot,
 
 	append_absent(slot, &ahead);
 	append_members(slot, &ahead, members, n, LOCK_RESUMED);
+
+	/* Unless the holder is known by now, the first request may be only a waiter. */
+	lock->unknown = !lock->queued &&
+			slot->status.flags & GROUP_HOLD_IS_UNKNOWN &&
+			kit_has_absent_holders(lock->loop);
+
 	append_members(slot, &ahead, members, n, LOCK_REQUEST);
 	changed = !old || lock->queued != old_len ||
 		  memcmp(old, lock->queue, old_len * sizeof(*old));
@@ -88,10 +96,20 @@ static int read_queue(struct lock_slot *slot,
 	return changed ? 1 : 0;
 }
 
+static int fail_unknown(const struct lock_slot *slot, int err)
+{
+	return kit_fail(
+		slot->lock->loop, err,
+		"%s may be held on a host that is absent; start that "
+		"host or, if it is down, run 'gsock lock break --force'",
+		slot->group);
+}
+
 static void watch_report(void *arg, int state)
 {
 	struct lock_slot *slot = arg;
 
+	slot->lock->unknown = false;
 	lock_report(slot->lock, state);
 }
 
@@ -110,12 +128,38 @@ static void watch_timer(struct kit_timer *timer)
 static void watch_no_group(void *arg, int state)
 {
 	struct lock_slot *slot = arg;
+	struct gsock_lock *lock = slot->lock;
 
-	/* A holder that is out of touch is in no group. Only a member learns of it. */
-	if (!state && kit_has_absent_holders(slot->lock->loop))
-		watch_timer(&slot->lock->guard);
-	else
+	if (state || !kit_has_absent_holders(lock->loop)) {
 		watch_report(slot, state);
+		return;
+	}
+
+	/*
+	 * A holder that is out of touch is in no group. Only a member learns of it. If
+	 * that was futile, have the observer report again after its next probe.
+	 */
+	if (lock->unknown)
+		lock->observer.absent = false;
+	else
+		watch_timer(&lock->guard);
+}
+
+/* Publish the queue that was read, and tell the caller if there is any @news. */
+static void watch_publish(struct lock_slot *slot, bool news)
+{
+	struct gsock_lock *lock = slot->lock;
+
+	lock_enter(lock, lock->unknown ? fail_unknown(slot, -EINPROGRESS) : 0);
+
+	if (slot->sock && lock->unknown)
+		kit_timer_start(lock->loop, &lock->guard, UNKNOWN_RETRY_MS);
+	else if (slot->sock && slot->status.absent)
+		kit_timer_start(lock->loop, &lock->guard, slot->status.wait_ms);
+
+	/* This comes last, because the callback may free the watch. */
+	if (news && lock->changed)
+		lock->changed(lock->arg);
 }
 
 static void watch_view(void *arg, const struct group_event *ev,
@@ -123,6 +167,7 @@ static void watch_view(void *arg, const struct group_event *ev,
 {
 	struct lock_slot *slot = arg;
 	struct gsock_lock *lock = slot->lock;
+	bool was_unknown = lock->unknown;
 	int changed = read_queue(slot, members, ev->members);
 
 	/*
@@ -134,19 +179,19 @@ static void watch_view(void *arg, const struct group_event *ev,
 		lock_close(lock);
 		/* After a formation, the holders may still be rejoining. */
 		if (changed >= 0 && kit_check_directory(lock->loop)) {
+			lock->unknown = false;
 			observer_start(&lock->observer, false);
 			return;
 		}
-		observer_start(&lock->observer, true);
+		observer_start(&lock->observer, !lock->unknown);
 	}
 
 	if (changed < 0)
-		lock_report(lock, changed);
-	else if (changed || lock->state)
-		lock_report(lock, 0);
-
-	if (slot->sock && slot->status.absent)
-		kit_timer_start(lock->loop, &lock->guard, slot->status.wait_ms);
+		watch_report(slot, changed);
+	else if (lock->unknown)
+		watch_publish(slot, !was_unknown);
+	else
+		watch_publish(slot, changed || lock->state);
 }
 
 static void watch_event(void *arg, const struct group_event *ev,
@@ -156,16 +201,19 @@ static void watch_event(void *arg, const struct group_event *ev,
 	struct gsock_lock *lock = slot->lock;
 
 	if (ev->type == GROUP_EV_SUSPENDED) {
-		lock_report(lock, -EINPROGRESS);
+		watch_report(slot, -EINPROGRESS);
 		return;
 	}
 
 	/* After any other kind of resumption, a view follows and is reported. */
 	if (ev->resumed != GROUP_RESUMED_SAME || !lock->queued)
 		return;
-	lock_report(lock, 0);
-	if (slot->status.absent)
+
+	/* The wait for a holder that is in no view may have ended meanwhile. */
+	if (slot->status.absent || slot->status.flags & GROUP_HOLD_IS_UNKNOWN)
 		kit_timer_start(lock->loop, &lock->guard, 0);
+	else
+		watch_report(slot, 0);
 }
 
 static void watch_join(void *slot)
@@ -240,6 +288,8 @@ static int choose_victims(struct lock_slot *slot,
 		lock->queued--;
 	lock->victims = lock->queued;
 
+	if (lock->unknown)
+		return fail_unknown(slot, -EBUSY);
 	if (slot->status.absent)
 		return kit_fail(lock->loop, -EBUSY,
 				"a holder of %s is out of touch, and must have "

@@ -50,7 +50,7 @@ bool kit_lacks_quorum(struct gsock_loop *loop);
  * runs alone although the host is meant for a cluster. This costs a netlink request.
  */
 int kit_check_directory(struct gsock_loop *loop);
-/* Return true if a netlink request shows that the holder of some lock is out of touch. */
+/* Return true if a netlink request shows that a holder of some lock may be out of touch. */
 bool kit_has_absent_holders(struct gsock_loop *loop);
 /* Get the milliseconds since this node installed its node view, by a netlink request. */
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms);

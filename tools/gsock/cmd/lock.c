@@ -73,6 +73,12 @@ static void print_queue(const struct cmd *cmd, const struct gsock_lock *lock,
 	json_line(obj);
 }
 
+/* Return whether the watch @lock has a quorum, but waits for a host that is missing. */
+static bool awaits_host(struct gsock_lock *lock)
+{
+	return strstr(gsock_lock_waits_for(lock), "break --force");
+}
+
 /* Wait for the first result of a watch or break, and print it. */
 static int print_first_result(struct cmd *cmd, struct gsock_lock *lock,
 			      const char *holder_state)
@@ -83,6 +89,9 @@ static int print_first_result(struct cmd *cmd, struct gsock_lock *lock,
 		err = gsock_lock_wait(lock, CLUSTER_MS);
 	} while (err == -EINTR);
 
+	if (err == -EINPROGRESS && awaits_host(lock))
+		return cmd_error(cmd, EXIT_REFUSED, "%s",
+				 gsock_lock_waits_for(lock));
 	if (err == -EINPROGRESS)
 		return cmd_error(cmd, EXIT_REFUSED,
 				 "there is no quorum; see 'gsockctl status'");
@@ -117,8 +126,10 @@ static int lock_show(struct cmd *cmd)
 			cmd_step(cmd, -1);
 
 		err = gsock_lock_state(lock);
-		if (err == -EINPROGRESS)
-			puts(cmd->json ? "{\"queue\":null}" : "no quorum");
+		if (err == -EINPROGRESS && cmd->json)
+			puts("{\"queue\":null}");
+		else if (err == -EINPROGRESS)
+			puts(awaits_host(lock) ? "unknown" : "no quorum");
 		else if (err)
 			return cmd_failed(cmd);
 		else
