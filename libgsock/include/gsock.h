@@ -140,14 +140,14 @@ int gsock_set_props(int fd, const struct group_props *props, size_t size);
  */
 int gsock_get_props(int fd, struct group_props *props, size_t size);
 /*
- * Get the owner of the socket's group, and the mode that controls who may join
- * and send. -ENOTCONN: the socket is not a member or client, or is suspended.
+ * Get the owner of the socket's group, and the mode that gives other users their
+ * roles. -ENOTCONN: the socket is not a member or client, or is suspended.
  */
 int gsock_get_owner(int fd, struct group_owner *owner, size_t size);
 /*
  * Change the owner or mode of the socket's group, like chown() and chmod(), and
- * wait for the change. A field of -1 is left unchanged. Existing members and
- * clients keep their rights. -EPERM: without CAP_NET_ADMIN, only the owner may
+ * wait for the change. A field of -1 is left unchanged. Members and clients that
+ * lose their role are evicted. -EPERM: without CAP_NET_ADMIN, only the owner may
  * change the mode, or the user group to another that the owner belongs to.
  * -EINVAL: invalid user or mode. -EINPROGRESS: the socket is nonblocking, or
  * SO_SNDTIMEO has expired; poll for POLLMSG, and then take the result from the
@@ -391,8 +391,7 @@ int gsock_set_xfer(int fd, const struct group_xfer *state, size_t size);
  * blocking and close-on-exec, and which the caller closes. A donor may pass it to
  * a child process. After any failure of a transfer the recipient gets another
  * event. -EINVAL: no such event was read. -ECONNABORTED: the transfer has already
- * failed, or this donor refuses read-only recipients after a stall. -EDQUOT: the
- * user's memory limit is reached.
+ * failed. -EDQUOT: the user's memory limit is reached.
  */
 int gsock_state_accept(int fd);
 /*

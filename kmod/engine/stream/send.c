@@ -5,9 +5,8 @@
  * A region is a set of nodes, each of which has a stream: a reliable multicast
  * to the others. Its items, which have sequence numbers, are message fragments,
  * chunks of a state transfer, and control items. An item is stable when all
- * nodes have it and all earlier ones. The held mark is the same point if silent
- * nodes without members are ignored (ack.c). STATUS announces these marks, and
- * polls for ACKs.
+ * nodes have it and all earlier ones. STATUS announces that point, and polls for
+ * ACKs.
  *
  * In a large region, parents forward the streams along a tree, and a listener
  * is a node that gets a stream by IP multicast (tree.c). An epoch, one agreed
