@@ -78,8 +78,9 @@ static struct probed_client *find_client(struct rsm *r, struct kit_addr addr)
 {
 	struct probed_client *c;
 
-	for_each_client(c, r) if (c->used &&
-				  kit_addr_equal(c->addr, addr)) return c;
+	for_each_client(c, r)
+		if (c->used && kit_addr_equal(c->addr, addr))
+			return c;
 	return NULL;
 }
 
@@ -88,8 +89,7 @@ static struct probed_client *add_client(struct rsm *r, struct kit_addr addr)
 {
 	struct probed_client *c;
 
-	for_each_client(c, r)
-	{
+	for_each_client(c, r) {
 		if (!c->used) {
 			*c = (struct probed_client){ .addr = addr,
 						     .used = true };
@@ -152,7 +152,9 @@ void lag_tick(struct rsm *r)
 
 	observe_process(r);
 
-	for_each_client(c, r) if (c->used && may_forget(r, c)) c->used = false;
+	for_each_client(c, r)
+		if (c->used && may_forget(r, c))
+			c->used = false;
 }
 
 /* ---- reports ---- */
@@ -183,8 +185,7 @@ static struct lag_report own_report(const struct rsm *r)
 	};
 	const struct probed_client *c;
 
-	for_each_client(c, r)
-	{
+	for_each_client(c, r) {
 		struct slow_client slow = { .addr = c->addr };
 
 		if (!client_is_slow(r, c))

@@ -23,8 +23,9 @@ static struct rule_edit *rules_find(const struct rules *rules, const char *name)
 {
 	struct rule_edit *edit;
 
-	for_each_edit(edit,
-		      rules) if (!strcmp(edit->rule.name, name)) return edit;
+	for_each_edit(edit, rules)
+		if (!strcmp(edit->rule.name, name))
+			return edit;
 	return NULL;
 }
 
@@ -59,8 +60,7 @@ void rules_print(const struct rules *rules, FILE *f)
 	const struct rule_edit *edit;
 
 	/* The quotes protect a name that begins like a comment. */
-	for_each_edit(edit, rules)
-	{
+	for_each_edit(edit, rules) {
 		fprintf(f, "access add '%s'", edit->rule.name);
 		rule_print_grants(&edit->rule, f);
 		fputc('\n', f);
@@ -195,8 +195,7 @@ int rules_check(struct cmd cmd, const struct rules *rules, int flags)
 	const struct rule_edit *edit;
 	int n = 0, ret;
 
-	for_each_edit(edit, rules)
-	{
+	for_each_edit(edit, rules) {
 		if (!is_removed(edit, flags))
 			n++;
 		if (!is_added(edit))
@@ -233,15 +232,14 @@ static void note_lost_members(const struct rules *rules,
 	if (!rule->n_grants || has_member(rule))
 		return;
 
-	for_each_edit(edit,
-		      rules) if (!is_removed(edit, flags) &&
-				 has_member(&edit->rule) &&
-				 pattern_covers(edit->rule.name, rule->name))
-		fprintf(stderr,
-			"gsockctl: note: only root can be a member of "
-			"'%s', since the rule for '%s' does not apply "
-			"to it\n",
-			rule->name, edit->rule.name);
+	for_each_edit(edit, rules)
+		if (!is_removed(edit, flags) && has_member(&edit->rule) &&
+		    pattern_covers(edit->rule.name, rule->name))
+			fprintf(stderr,
+				"gsockctl: note: only root can be a member of "
+				"'%s', since the rule for '%s' does not apply "
+				"to it\n",
+				rule->name, edit->rule.name);
 }
 
 static int most_specific_first(const void *a, const void *b)
@@ -267,8 +265,7 @@ int rules_apply(struct cmd cmd, struct gsock_ctx *ctx, struct rules *rules,
 		return 0;
 	qsort(rules->at, rules->n, sizeof(*rules->at), most_specific_first);
 
-	for_each_edit(edit, rules)
-	{
+	for_each_edit(edit, rules) {
 		if (!is_added(edit))
 			continue;
 		ret = rule_send(blame(&cmd, edit), ctx, &edit->rule, flags);
