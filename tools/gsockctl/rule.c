@@ -141,15 +141,17 @@ int grant_lookup(const struct grant *grant, uint32_t *id)
 	errno = 0;
 	if (grant->is_group) {
 		group = getgrnam(grant->account);
-		if (group)
-			*id = group->gr_gid;
-		return group ? 0 : -(errno ?: ENOENT);
+		if (!group)
+			return errno ? -errno : -ENOENT;
+		*id = group->gr_gid;
+		return 0;
 	}
 
 	user = getpwnam(grant->account);
-	if (user)
-		*id = user->pw_uid;
-	return user ? 0 : -(errno ?: ENOENT);
+	if (!user)
+		return errno ? -errno : -ENOENT;
+	*id = user->pw_uid;
+	return 0;
 }
 
 /* Name the account @id in @grant, by its number unless a name leads back to that. */

@@ -303,7 +303,8 @@ static int edit_keys(const struct cmd *cmd, struct conf *conf,
 int conf_edit(const struct cmd *cmd, struct conf *conf,
 	      struct statement *statement)
 {
-	conf->has_statement |= statement->type != STATEMENT_NONE;
+	if (statement->type != STATEMENT_NONE)
+		conf->has_statement = true;
 
 	switch (statement->type) {
 	case STATEMENT_NONE:
