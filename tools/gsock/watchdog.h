@@ -19,6 +19,7 @@ struct watchdog {
 
 /* Start the timer. Return false, after a message, if the device is not suitable. */
 bool watchdog_arm(struct watchdog *dog, const struct cmd *cmd);
+/* Restart the timer, if the device is armed. */
 void watchdog_feed(const struct watchdog *dog);
 /* Stop the timer. This takes effect when all processes have closed the device. */
 void watchdog_disarm(struct watchdog *dog);

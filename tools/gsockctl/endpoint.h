@@ -61,6 +61,7 @@ struct endpoint {
 	uint32_t expected_id;
 };
 
+/* Return the address to which @endpoint has moved, or else the configured one. */
 static inline const struct inaddr *
 endpoint_present_addr(const struct endpoint *endpoint)
 {

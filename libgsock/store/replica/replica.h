@@ -1091,6 +1091,7 @@ int recover_force(struct rsm *r, uint64_t number);
 
 /* Return the sequencer of the open term, which may be this replica, or NULL. */
 const struct peer *rsm_sequencer_peer(const struct rsm *r);
+/* Make this replica the sequencer of the open term, with an empty queue. */
 void sequencer_start(struct rsm *r);
 /* If this replica is the sequencer, end that, and queue a reply to each waiting call. */
 void sequencer_stop(struct rsm *r);
@@ -1106,8 +1107,9 @@ int sequencer_execute_next(struct rsm *r);
 
 /* ---- feed.c ---- */
 
-/* @record has just been queued, or is about to be executed and freed. */
+/* @record has just been queued. */
 void feed_append(struct rsm *r, struct stream_record *record);
+/* @record is about to be freed. The followers that lack it go on from the log. */
 void feed_retire(struct rsm *r, const struct stream_record *record);
 /* Send to each follower what its window admits. This may close the term. */
 int feed_send(struct rsm *r);
@@ -1115,10 +1117,13 @@ int feed_send(struct rsm *r);
 void feed_defer_surplus(struct rsm *r);
 /* Send all that was deferred, and defer no follower. Do this before ranks change. */
 int feed_end_deferral(struct rsm *r);
+/* Handle STORE_FOLLOW, in which @p names its last entry. @msg follows the head. */
 void feed_take_follow(struct rsm *r, struct peer *p, struct rbuf msg);
+/* Handle STORE_RECEIPT, which opens the window of @p. @msg follows the head. */
 void feed_take_receipt(struct rsm *r, struct peer *p, struct rbuf msg);
 /* Return the oldest index that a member may still need from the sequencer's log. */
 uint64_t feed_first_needed(const struct rsm *r);
+/* Drop the deferred messages, and forget the followers of this term. */
 void feed_stop(struct rsm *r);
 
 /* ---- follow.c ---- */
@@ -1134,6 +1139,7 @@ int follow_execute(struct rsm *r, enum record_kind kind, struct rbuf body,
 
 /* ---- lag.c ---- */
 
+/* Measure the delays of this process, and forget the clients that need no watching. */
 void lag_tick(struct rsm *r);
 /* Note how late @timer runs. Call this first in its function. */
 void lag_note_timer(struct rsm *r, const struct kit_timer *timer);
@@ -1141,7 +1147,9 @@ void lag_note_timer(struct rsm *r, const struct kit_timer *timer);
 void lag_probe_client(struct rsm *r, struct kit_addr addr);
 /* Handle STORE_CLIENT_ECHO. */
 void lag_take_echo(struct rsm *r, struct kit_addr from);
+/* Append this replica's report to a STORE_PROBE or STORE_ECHO for @to. */
 void lag_put_report(struct wbuf *b, const struct rsm *r, const struct peer *to);
+/* Parse what lag_put_report() has written. An invalid report sets @b->failed. */
 struct lag_report lag_get_report(struct rbuf *b);
 /*
  * Append to the status in @r->result: "cause:text slow_ms:8 response_ms:8 commit_ms:8
@@ -1166,8 +1174,9 @@ void failover_note_activity(struct rsm *r);
 /* Handle STORE_PROBE or STORE_ECHO. */
 int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
 			 struct rbuf msg);
-/* The term has just been opened, or is about to be closed. */
+/* The term has just been opened. */
 void failover_begin_term(struct rsm *r);
+/* The term is about to be closed. */
 void failover_end_term(struct rsm *r);
 
 /* ---- locate.c ---- */
@@ -1177,6 +1186,7 @@ void locate_take_request(struct rsm *r, struct kit_addr client,
 			 struct rbuf msg);
 /* A term has begun: tell the clients that have asked recently. */
 void locate_announce(struct rsm *r);
+/* Forget the clients that have asked before the previous tick. */
 void locate_tick(struct rsm *r);
 
 /* ---- origin.c ---- */

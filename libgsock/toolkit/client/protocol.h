@@ -75,6 +75,7 @@ enum store_message {
 	STORE_ECHO,
 };
 
+/* Append the address of a socket: "node:4 port:4 incarnation:8". */
 static inline void store_put_addr(struct wbuf *b, struct kit_addr addr)
 {
 	put_num(b, addr.node, 4);
@@ -82,6 +83,7 @@ static inline void store_put_addr(struct wbuf *b, struct kit_addr addr)
 	put_num(b, addr.inc, 8);
 }
 
+/* Parse what store_put_addr() has written. */
 static inline struct kit_addr store_get_addr(struct rbuf *b)
 {
 	struct kit_addr addr;

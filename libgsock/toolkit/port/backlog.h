@@ -63,6 +63,7 @@ int backlog_add(struct backlog *b, const struct kit_dest *dest,
 /* Drop the query @id. Return false if it is not in the backlog. */
 bool backlog_cancel(struct backlog *b, uint32_t id);
 
+/* Give every destination a turn, also those that were refused in the last round. */
 void backlog_begin_round(struct backlog *b);
 /* Return the message whose turn it is, or NULL at the end of the round. */
 struct backlog_msg *backlog_next(const struct backlog *b);

@@ -5,6 +5,7 @@
 
 #include "gsockctl.h"
 
+/* The verbs "add" and "del", and the verb "show". Return the exit status. */
 int access_change(struct cmd *cmd);
 int access_show(struct cmd *cmd);
 /* Set *@reserved if a rule of this node matches @name. Return 0 or -errno. */

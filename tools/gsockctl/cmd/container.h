@@ -5,6 +5,7 @@
 
 #include "gsockctl.h"
 
+/* The verbs of that name in gsockctl(8). Return the exit status. */
 int container_attach(struct cmd *cmd);
 int container_detach(struct cmd *cmd);
 int container_hook(struct cmd *cmd);

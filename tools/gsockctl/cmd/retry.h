@@ -5,6 +5,7 @@
 
 #include "gsockctl.h"
 
+/* Keep the addresses of bearers and peers up to date. Return the exit status. */
 int cluster_retry(struct cmd *cmd);
 
 #endif /* GSOCKCTL_CMD_RETRY_H */

@@ -138,6 +138,7 @@ void conf_sort_peers(struct conf *conf);
 int conf_standalone_line(const struct conf *conf);
 /* Return true if a peer or a bearer is not known to be at its address, or is late. */
 bool conf_is_incomplete(const struct conf *conf);
+/* Return true if a bearer that is not being deleted has the address @family. */
 bool conf_has_bearer_of_family(const struct conf *conf, int family);
 /* Return true if the file @saved has a bearer of the running node, with any options. */
 bool conf_describes_node(const struct conf *saved);

@@ -16,6 +16,7 @@ struct stored {
 	struct endpoints endpoints;
 };
 
+/* Fill @stored from the file. Reading ends at the first invalid entry. */
 void stored_read(struct stored *stored);
 /* Return the entry of a bearer or peer that is configured like @endpoint, or NULL. */
 const struct endpoint *stored_find(const struct stored *stored,
