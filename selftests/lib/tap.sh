@@ -9,6 +9,8 @@ KSFT_SKIP=4
 # The numbers of results and of failures so far.
 tests=0
 fails=0
+# The name of the check that has begun, and has no result yet.
+tap_pending=''
 
 # $tmp is the script's scratch directory, which is removed on exit. This library uses
 # the name $tap_dir, so that a script may assign to $tmp.
@@ -40,8 +42,18 @@ ok() {
 # skip NAME REASON: report that one check cannot run.
 skip() { ok "$1 # SKIP $2" 0; }
 
+# After an error in an expansion such as $((...)), Bash abandons the whole command of the
+# script, and goes on with the next. A check that has ended like that is a failure.
+report_abandoned() {
+	[ -n "$tap_pending" ] && [ -z "${tap_in_check-}" ] || return 0
+	echo '# the shell has abandoned this check'
+	ok "$tap_pending" 1
+	tap_pending=''
+}
+
 # finish: print the plan, and exit with the overall result.
 finish() {
+	report_abandoned
 	echo "1..$tests"
 	[ $fails = 0 ] || exit 1
 	exit 0
@@ -64,10 +76,14 @@ explain() { :; }
 # check NAME COMMAND...: report a pass if COMMAND succeeds, else print its output.
 # COMMAND runs in the current shell, so the script can wait for its background jobs.
 check() {
-	local name=$1 rc out=$tap_dir/check.$tests
+	report_abandoned
+
+	local name=$1 rc out=$tap_dir/check.$tests tap_in_check=1
 	shift
+	tap_pending=$name
 	"$@" >"$out" 2>&1
 	rc=$?
+	tap_pending=''
 
 	# An option that BusyBox lacks, or an error of a negated grep, looks like success.
 	if [ -s "$out" ] && grep -q '^BusyBox v\|^grep: ' "$out"; then
