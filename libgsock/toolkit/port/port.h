@@ -230,8 +230,8 @@ struct kit_dest {
 };
 
 /*
- * Join or connect. @ops must outlive the socket. Errors that the group reports arrive
- * through @ops->closed, and -EPERM if the owner of the group is not trusted. Fails
+ * Join or connect. @ops must outlive the socket. A refusal, such as -EPERM if the owner
+ * of the group is not trusted, is either returned or arrives through @ops->closed. Fails
  * with -ENOLINK in an unconfigured network namespace on a host of a cluster.
  */
 int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,

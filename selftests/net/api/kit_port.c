@@ -237,9 +237,9 @@ TEST(the_group_of_another_user_is_refused)
 	AWAIT(ours, member.closed);
 	EXPECT_EQ(-EPERM, member.closed);
 	EXPECT_EQ(0, member.members);
-	ASSERT_EQ(0, open_probe(ours, &client, true));
-	AWAIT(ours, client.closed || client.connected);
-	EXPECT_EQ(-EPERM, client.closed);
+
+	/* The node of a client knows the owner, and need not ask the coordinator. */
+	EXPECT_EQ(-EPERM, open_probe(ours, &client, true));
 
 	ASSERT_EQ(0, open_probe(other, &friend, false));
 	AWAIT(other, friend.members);
