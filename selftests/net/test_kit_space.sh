@@ -85,7 +85,7 @@ client_fills() {
 check 'a client that fills 16 MB is told the remedy' client_fills
 check 'the full store is usable' is_usable "$lease"
 
-log_index() { store status conf | sed -n '1s/.*index //p'; }
+log_index() { store status conf | sed -n '1s/.*index \([0-9]*\).*/\1/p'; }
 rejected_writes() {
 	local before
 	before=$(log_index) && gives 0 '[0-9]{3} rejected' load /more/ 200 200 100000 4 &&
@@ -99,8 +99,19 @@ resumes() {
 }
 check 'writes resume after a deletion' resumes
 
+count_failovers() { cat "$T"/?.log | grep -c 'is replaced as the sequencer'; }
+
+# Each of these writes is larger than the log's limit, and is deleted from it at once. So if
+# the load causes a failover, the client cannot learn the outcome of those under way (R7).
 burst() {
-	gives 0 '[1-9] written, [0-9]+ rejected' load /junk/ 30 30 1000000 30 &&
+	local before out status
+	before=$(count_failovers)
+	out=$(load /junk/ 30 30 1000000 30)
+	status=$?
+	echo "status $status: $out"
+
+	[ $status = 0 ] || { [ $status = 3 ] && [ "$(count_failovers)" -gt "$before" ]; } || return
+	[[ $out =~ [1-9]\ written,\ [0-9]+\ rejected ]] &&
 		! grep 'keeps trying' "$T/a.log" && kv del --prefix /junk/
 }
 check 'a burst of twice the volume overruns no disk' burst

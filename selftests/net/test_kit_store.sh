@@ -63,12 +63,13 @@ check 'an oversized value is refused' \
 	gives 2 'longer than' eval 'head -c 1100000 /dev/zero | kv put /big'
 check 'a second process cannot use the directory' \
 	gives 1 'another process is using' store serve conf $T/a1 --name a1
+# Without --mode, its join would narrow the mode of the group.
 check 'a second replica cannot use the name' \
-	gives 1 'another process is running as replica b2' store serve conf $T/x --name b2
+	gives 1 'another process is running as replica b2' store serve conf $T/x -n b2 --mode 0666
 
 missed_writes() {
 	local index
-	index=$(store status conf | awk 'NR == 1 { print $NF }')
+	index=$(store status conf | sed -n '1s/.*index \([0-9]*\).*/\1/p')
 	head -c 900000 /dev/zero | kv put /big &&
 		wait_for 5 gives 0 "c3 +voter +serving +1 +$((index + 1)) " store status conf &&
 		kill_bg c3 && kv put /k two && serve c3 && serving c3 &&

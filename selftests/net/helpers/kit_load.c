@@ -6,19 +6,22 @@
  *
  * This makes WRITES transactions, PARALLEL at a time. Each puts BATCH values of BYTES, to
  * the next of KEYS keys with PREFIX. It prints "W written, R rejected", and counts a put
- * as rejected if it gets ENOSPC. Any other failure is an error.
+ * as rejected if it gets ENOSPC. It goes on after a call that has expired (R7), and then
+ * exits with status 3. Any other failure ends it at once.
  */
 #include <err.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <gsock/kv.h>
 
 #define TIMEOUT_MS 30000
 #define KEY_SIZE 64
+#define EXIT_EXPIRED 3
 
 static struct gsock_loop *loop;
-static int outstanding, written, rejected;
+static int outstanding, written, rejected, expired;
 
 static void done(void *arg, const struct gsock_kv_result *result)
 {
@@ -27,6 +30,9 @@ static void done(void *arg, const struct gsock_kv_result *result)
 		written++;
 	else if (result->error == -ENOSPC)
 		rejected++;
+	else if (result->error == -ETIMEDOUT &&
+		 strstr(gsock_loop_error(loop), "the log has moved on"))
+		expired++;
 	else
 		errx(1, "%s", gsock_loop_error(loop));
 }
@@ -72,5 +78,7 @@ int main(int argc, char **argv)
 	}
 
 	printf("%d written, %d rejected\n", written * batch, rejected * batch);
+	if (expired)
+		errx(EXIT_EXPIRED, "the outcome of %d calls is unknown", expired);
 	return 0;
 }
