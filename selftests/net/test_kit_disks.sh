@@ -88,6 +88,13 @@ compact_log() {
 }
 check 'the others continue until their logs are compacted' compact_log
 
+last_index() { [[ $(status) =~ index\ ([0-9]+) ]] && echo "${BASH_REMATCH[1]}"; }
+log_is_at_rest() {
+	local before
+	before=$(last_index) && sleep 1 && [ "$(last_index)" = "$before" ]
+}
+check 'the compaction of so short a log ends when the writes do' wait_for 15 log_is_at_rest
+
 copy=''
 saves_a_copy() {
 	start_replica 1 && wait_for 30 serving 1 2 3 || return

@@ -20,6 +20,8 @@
 #define COMPACT_MAX 2048
 /* A compaction deletes at least this fraction of the entries, so that it is rare. */
 #define COMPACT_DIVISOR 8
+/* A compaction is an entry itself. If it deleted only one, it would cause the next. */
+#define COMPACT_MIN 2
 
 void ack_serve(struct rsm *r)
 {
@@ -390,8 +392,10 @@ static uint64_t first_to_retain(const struct rsm *r)
 	uint64_t count;
 
 	count = MIN(entries, r->retain) / COMPACT_DIVISOR + 1;
-	count = MIN(count, COMPACT_MAX);
-	if (entries - count < r->retain || r->first + count > r->disk.durable)
+	count = MIN(MAX(count, COMPACT_MIN), COMPACT_MAX);
+	if (entries < r->retain || entries - r->retain < count)
+		return r->first;
+	if (r->first + count > r->disk.durable)
 		return r->first;
 
 	/* Catch up if the entries have come faster than they were deleted. */
