@@ -195,7 +195,7 @@ class Identity(ctypes.Structure):
         ("pid", c_uint32),
         ("uid", c_uint32),
         ("gid", c_uint32),
-        ("pad", c_uint32),
+        ("role", c_uint32),
         ("label", ctypes.c_char * 32),
         ("host", ctypes.c_char * 64),
         ("hold_count", c_uint32),
