@@ -61,6 +61,7 @@ struct control {
  * @poll_timer: runs while @polling
  * @poll: the views while @polling
  * @observer: see kit_sock_config.observer
+ * @owner_joins: see kit_sock_config.owner_joins
  * @props: the properties that the socket requests
  * @polling: an observer that may not join gets its views from @poll
  * @unknown: @polling, and the node does not know the members
@@ -86,6 +87,7 @@ struct kit_sock {
 	struct kit_timer poll_timer;
 	struct member_poll poll;
 	bool observer;
+	bool owner_joins;
 	struct group_props props;
 	bool polling;
 	bool unknown;
@@ -554,6 +556,10 @@ static int narrow_mode(struct kit_sock *s, const struct group_owner *owner)
 	if (s->client || s->observer || change.mode == owner->mode)
 		return 0;
 
+	/* Root could narrow any mode, but does so only where it serves the other users. */
+	if (owner->uid != geteuid() && !s->owner_joins)
+		return 0;
+
 	/* The mode is for the owner to choose, and a rule overrides it. */
 	if (request_result(s) == -EPERM)
 		return 0;
@@ -852,6 +858,7 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		.poll_timer.fn = poll_members,
 		.props = props_for(loop, config),
 		.observer = config->observer,
+		.owner_joins = config->owner_joins,
 		.client = config->client,
 		.dgram = config->dgram,
 	};
