@@ -119,7 +119,8 @@ static void gpe_grace_period_begin(struct gpe_group_clients *clients)
 static bool gpe_departure_report(struct gpe_ctx *ctx, struct gpe_group *grp,
 				 struct gpe_departure *dep)
 {
-	if (list_empty(&grp->locals))
+	/* Members that have yet to rejoin may have been told in their earlier cluster. */
+	if (list_empty(&grp->locals) || !grp->view_delivered)
 		return true;
 
 	for (; dep->n_reported < dep->n; dep->n_reported++) {
