@@ -428,6 +428,63 @@ static bool is_unresolved(const struct gsock_rec *peer)
 	       *runstate_peer_name(peer);
 }
 
+/* Return true if any path to the node of @peer is up. */
+static bool has_path_up(const struct report *r, const struct gsock_rec *peer)
+{
+	const struct gsock_rec *p;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (gsock_rec_num(p, GSOCK_A_PEER_UP) &&
+		    same_num(p, peer, GSOCK_A_PEER_FIRST_PATH))
+			return true;
+	return false;
+}
+
+/* Return the peer that is configured with @addr, or NULL. */
+static const struct gsock_rec *find_peer_at(const struct report *r,
+					    const struct inaddr *addr)
+{
+	const struct gsock_rec *p;
+	struct inaddr home;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (rec_addr(p, &home) && same_addr(&home, addr))
+			return p;
+	return NULL;
+}
+
+/*
+ * Note that the node of @peer, whose name is @who, replies from another address.
+ * The address of a peer that is down proves no move: it may be left over from an
+ * exchange with another path.
+ */
+static void check_move(struct report *r, const struct gsock_rec *peer,
+		       const char *who)
+{
+	const struct gsock_rec *displaced;
+	char text[PATH_TEXT_MAX];
+	struct inaddr moved;
+
+	if (!gsock_rec_num(peer, GSOCK_A_PEER_UP) ||
+	    !rec_moved_addr(peer, &moved))
+		return;
+
+	present_addr_text(peer, text);
+	displaced = find_peer_at(r, &moved);
+	if (displaced && !has_path_up(r, displaced)) {
+		add_msg(r->notes,
+			"%s has moved to %s, the address of a peer that is "
+			"down: if that is another machine, give it an id of "
+			"its own",
+			who, text);
+		return;
+	}
+
+	add_msg(r->notes, "%s has moved to %s: correct its %s when convenient",
+		who, text,
+		*runstate_peer_name(peer) ? "name" : "line in /etc/gsock.conf");
+}
+
 static void check_peer(struct report *r, const struct gsock_rec *peer)
 {
 	unsigned int dup_id = gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID);
@@ -443,13 +500,7 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 
 	endpoint_text(peer, at);
 	named_peer_text(peer, who);
-	if (gsock_rec_has(peer, GSOCK_A_PEER_MOVED_ADDR))
-		add_msg(r->notes,
-			"%s has moved to %s: correct its %s when convenient",
-			who, present_addr_text(peer, text),
-			*runstate_peer_name(peer) ? "name" :
-						    "line in /etc/gsock.conf");
-
+	check_move(r, peer, who);
 	check_alias(r, peer, at);
 	if (check_peer_version(r, peer, at))
 		return;
@@ -593,18 +644,6 @@ static const char *merge_command(const struct gsock_rec *old,
 	sprintf(buf, "gsockctl peer add %s alias %s", endpoint_text(old, was),
 		endpoint_text(new, at));
 	return buf;
-}
-
-/* Return true if any path to the node of @peer is up. */
-static bool has_path_up(const struct report *r, const struct gsock_rec *peer)
-{
-	const struct gsock_rec *p;
-
-	for (p = r->now->peers; p; p = gsock_rec_next(p))
-		if (gsock_rec_num(p, GSOCK_A_PEER_UP) &&
-		    same_num(p, peer, GSOCK_A_PEER_FIRST_PATH))
-			return true;
-	return false;
 }
 
 /* Return the first configured peer whose node is down on all its paths, or NULL. */
