@@ -1155,7 +1155,9 @@ operations:
                         view-changes, view, awaits-donors, standalone, force,
                         epoch-floor, view-age-ms, version, version-min,
                         version-max, version-decided, standalone-auto,
-                        max-epoch, epoch-limit, dscp, bulk-dscp, container ]
+                        max-epoch, epoch-limit, dscp, bulk-dscp,
+                        max-tolerance-ms, max-stop-ms, absent-holders,
+                        container ]
     -
       name: node-set
       doc: |
@@ -1181,7 +1183,7 @@ operations:
           attributes: [ id, cluster, votes, expected-votes, partition,
                         heartbeat-ms, detect-ms, standalone, force,
                         epoch-floor, version, epoch-limit, dscp, bulk-dscp,
-                        max-tolerance-ms, max-stop-ms, absent-holders ]
+                        max-tolerance-ms, max-stop-ms ]
     -
       name: bearer-add
       doc: |

@@ -103,7 +103,7 @@ def node_is_configured():
 END''')
     until(lambda: len(do('node-get').get('view', [])) == 2)
     node = do('node-get')
-    has(node, 'node-get', 'do', ['max-rtt-node', 'max-rtt-us'], id=1, cluster='ynl',
+    has(node, 'node-get', 'do', ['max-rtt-node', 'max-rtt-us', 'container'], id=1, cluster='ynl',
         state='normal', reason='none', partition='primary', total_votes=3, detect_ms=3000)
     assert {(n['id'], n['votes']) for n in node['view']} == {(1, 2), (2, 1)}, node
 
@@ -160,7 +160,8 @@ def groups_and_members_are_dumped():
         has(group, 'group-get', 'dump', name='atlas', members=1, local_sockets=1)
         has(do('group-get', {'name': 'atlas'}), 'group-get', 'do', id=group['id'])
         member, = dump('member-get', {'group-name': 'atlas'})
-        has(member, 'member-get', 'dump', ['client'], node=1, rank=0, pid=os.getpid())
+        has(member, 'member-get', 'dump', ['client', 'hold-count', 'hold-resumed'], node=1,
+            rank=0, pid=os.getpid(), role='owner')
     left, = until(lambda: dump('left-get'))
     has(left, 'left-get', 'dump', group_name='atlas', reason=1, pid=os.getpid())
 
@@ -190,7 +191,7 @@ def keys_are_changed():
 def notifications_are_received():
     def change():
         time.sleep(1)
-        with gsock.join('news'):
+        with gsock.join('news', props=gsock.Props(mode=0o644)):
             shell('ip netns exec other gsockctl node set cluster wrong; sleep 1')
 
     thread = threading.Thread(target=change)
@@ -223,6 +224,45 @@ def absent_nodes_are_forgotten():
     until(lambda: not do('node-get')['awaits-donors'])
 
 
+def rules_are_changed():
+    key = {'name': 'app.*', 'source': 'ynl'}
+    grants = [{'role': 'owner', 'uid': 990}, {'role': 'reader', 'gid': 991}]
+    do('rule-set', {**key, 'grant': grants})
+    rule, = dump('rule-get')
+    has(rule, 'rule-get', 'dump', grant=grants, **key)
+    do('rule-del', key)
+    assert not dump('rule-get')
+
+
+def containers_are_attached():
+    grants = [{'role': 'client', 'name': 'app.*'}]
+    shell('ip netns add box')
+    with open('/run/netns/box', 'rb') as netns:
+        do('container-attach', {'name': 'box', 'netns-fd': netns.fileno(), 'grant': grants})
+    container, = dump('container-get')
+    has(container, 'container-get', 'dump', name='box', grant=grants,
+        netns_ino=os.stat('/run/netns/box').st_ino)
+    do('container-detach', {'name': 'box'})
+    assert not dump('container-get')
+    shell('ip netns del box')
+
+
+def groups_are_administered():
+    def members():
+        return dump('member-get', {'group-name': 'team'})
+
+    with gsock.join('team'), gsock.join('team'):
+        do('group-set', {'name': 'team', 'mode': 0o640})
+        until(lambda: do('group-get', {'name': 'team'})['mode'] == 0o640)
+
+        first, second = members()
+        do('member-evict', {'group-name': 'team', **{k: first[k] for k in ('node', 'inc', 'port')}})
+        until(lambda: [member['port'] for member in members()] == [second['port']])
+
+        do('group-take', {'name': 'team'})
+        until(lambda: not dump('group-get'))
+
+
 def configuration_is_deleted():
     do('peer-del', {'addr': address('fd00::2'), 'port': 7019})
     do('bearer-del', {'addr': address('10.0.0.1')})
@@ -238,7 +278,8 @@ def main():
              peers_are_dumped, groups_and_members_are_dumped, counters_are_read,
              peers_are_pinged, peers_are_changed, hosts_are_expelled,
              keys_are_changed, notifications_are_received, rejected_senders_are_dumped,
-             faults_are_dumped, absent_nodes_are_forgotten, configuration_is_deleted,
+             faults_are_dumped, absent_nodes_are_forgotten, rules_are_changed,
+             containers_are_attached, groups_are_administered, configuration_is_deleted,
              all_operations_of_the_spec_were_used]
     failed = False
     shell('''ip netns add other
