@@ -63,9 +63,10 @@ state() {
 	wait_for 10 eval 'on 2 gsockctl member show SecretMap | grep -c "synced donor" | grep 2'
 }
 
-# The coordinator, node 1, grants the first request and rejects the second.
+# The coordinator, node 1, rejects the join of another user, and grants the change.
 permissions() {
-	on 2 gsockctl group set SecretGroup mode 666 && ! on 2 gsockctl group set SecretNone mode 666
+	! /bin/nsenter -n/run/netns/n2 -S 1000 -G 1000 gsockctl cat SecretGroup </dev/null &&
+		on 2 gsockctl group set SecretGroup mode 666
 }
 
 # The log reaches node 3 late, so that node 2 repeats FLUSHED as an item.

@@ -145,6 +145,10 @@ value.survivors u2 Survivors; value.goodbye_len u1 Length of the set; value.good
 cut.count u4 Cut entries; cut.last u8 Last item; cut.holder u1 Holder; cut.flags x1 Flags
 snapshot.next_group u8 Next group number; snapshot.groups u4 Groups
 snapshot.entries u4 Log entries; snapshot.absent u2 Absent donors; snapshot.nodes u2 Nodes
+holds.formed u4 Time since the formation (ms); holds.absent u2 Absent holders
+holds.root u4 Unrecorded holders of root (ms); holds.others u4 Those of other users (ms)
+holds.incomplete u1 Never had all votes; holder.remaining u4 Remaining time (ms)
+holder.count u2 Count of the hold; holder.class u1 Class of the holder
 snapshot.name_hash x8 Hash of the name; snapshot.members u2 Members
 snapshot.clients u4 Clients; snapshot.replicas u2 Replicas; replica.index u2 Index in the view
 replica.flags x1 Flags; replica.standalone u1 Standalone
@@ -471,6 +475,10 @@ local function snapshot()
 		snapshot.absent snapshot.nodes]]
 	times(v['snapshot.nodes'], 'Node', 'node.id node.inc')
 	times(v['snapshot.absent'], 'Absent donor', 'node.id uid snapshot.name_hash')
+	local holders = read([[holds.formed holds.root holds.others holds.absent
+		holds.incomplete]])['holds.absent']
+	times(holders, 'Absent holder', [[snapshot.name_hash holder.remaining node.id node.inc
+		port ident.pid holder.count holder.class]])
 	times(v['snapshot.groups'], 'Group', snapshot_group)
 	times(v['snapshot.entries'], 'Log entry', function() within(take('item.len'), log_entry) end)
 end
