@@ -185,7 +185,7 @@ class Left(NamedTuple):
 class Identity(NamedTuple):
     """The process that bound a member.
 
-    pid: valid only on that host and in that PID namespace, so not for sending
+    pid: valid only in the initial PID namespace of that host, so not for sending
     signals. uid, gid: effective IDs. host: the host name of its node, or "".
     """
 
@@ -271,8 +271,8 @@ class Props(NamedTuple):
     order: the default order. A group whose default is Order.NONE does not permit
     Order.TOTAL.
     orders: the mask of permitted orders, 1 << Order for each. msg_max: the maximum
-    message size in bytes. mode: permission bits; read allows joining, and write
-    allows sending. The mode applies only if the join creates the group, so check
+    message size in bytes. mode: permission bits, by default 0o600; a client needs
+    write, and a member read and write. The mode applies only if the join creates the group, so check
     Group.owner after joining. slow_ms: a member that blocks senders, and for this
     long reads nothing or far more slowly than the others, is evicted; with resync it
     receives StateKind.LOST and a new snapshot instead.
