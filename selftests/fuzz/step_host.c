@@ -162,6 +162,16 @@ static void receive_view(struct group *g, const struct gpe_view_rec *rec)
 	check_nodes(rec->nodes);
 	if (g->view && !rec->first)
 		CHECK(gpe_vid_cmp(&g->view->stamp, &rec->view->stamp) < 0);
+
+	/* The record of new clients may overtake views, so it is no base for the next one. */
+	if (rec->clients_only) {
+		if (rec->first && g->view) {
+			gpe_view_put(g->view);
+			g->view = NULL;
+		}
+		return;
+	}
+
 	/*
 	 * Skip large views: diffing them is slow, and the module does it
 	 * without locks.

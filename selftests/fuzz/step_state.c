@@ -34,7 +34,7 @@ static void check_region(const struct gpe_region *rgn)
 	}
 }
 
-/* Sending relies on the group's last stage, which lists the node of each credit entry. */
+/* Sending relies on the group's last stage, and on an entry for each node with credit. */
 static void check_group(const struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	const struct gpe_stage *last = gpe_stage_last(grp);
@@ -47,11 +47,16 @@ static void check_group(const struct gpe_ctx *ctx, struct gpe_group *grp)
 	CHECK(!grp->host == !grp->n_local);
 	if (!gpe_set_has(grp->mask, ctx->ep.self))
 		return;
-	CHECK(last && last->view && gpe_set_equal(last->mask, grp->mask));
-	CHECK(gpe_set_subset(grp->mask, last->region.mask));
+	CHECK(grp->nodes && gpe_set_subset(grp->member_nodes, grp->mask));
 	list_for_each_entry(cr, &grp->credit.entries, list)
 		gpe_set_add(&credits, cr->rank);
 	CHECK(gpe_set_subset(credits, grp->mask));
+
+	/* A node with only clients is in no stage and no region of the group. */
+	if (!gpe_set_has(grp->member_nodes, ctx->ep.self))
+		return;
+	CHECK(last && last->view && gpe_set_equal(last->mask, grp->member_nodes));
+	CHECK(gpe_set_subset(grp->member_nodes, last->region.mask));
 }
 
 /* A joined socket must be listed in its group's view, as member or as client. */
