@@ -148,8 +148,11 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ GROUP + 102, 1, 11, 0 },
 		{ GROUP + 102, 1, 12, 0 },
 		{ GROUP + 102, 1, 44, 0 },
-		{ GROUP + 115, 1, ' ', 0 },
-		{ GROUP + 115, 1, '!', 1 },
+		{ GROUP + 102, 1, 45, 0 },
+		{ GROUP + 115, 1, GPE_ROLE_OWNER, 1 },
+		{ GROUP + 115, 1, GPE_ROLE_OWNER + 1, 0 },
+		{ GROUP + 116, 1, ' ', 0 }, /* label */
+		{ GROUP + 116, 1, '!', 1 },
 	};
 	struct u_net *net;
 	u8 q[1024];

@@ -128,7 +128,13 @@ static void gpe_control_challenge__round_trip(void **state)
 		{ BODY + 32, 1, 6, 1 }, /* version_min */
 		{ BODY + 32, 1, 7, 0 },
 	};
-	const struct gpe_pkt_challenge c = { 1, 2, 3, 4, 5, 6, 7 };
+	const struct gpe_pkt_challenge c = { .nonce = 1,
+					     .addr_hash = 2,
+					     .inc = 3,
+					     .highest = 4,
+					     .version_min = 5,
+					     .version_max = 6,
+					     .bearers = 7 };
 	struct w_pkt w;
 
 	(void)state;
