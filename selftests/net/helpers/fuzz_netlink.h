@@ -132,6 +132,18 @@ static void put_other_addresses(struct request *r, int n)
 	}
 }
 
+static void put_grants(struct request *r, int n)
+{
+	while (n--) {
+		struct nlattr *nest = put(r, GSOCK_A_RULE_GRANT | NLA_F_NESTED, "", 0);
+
+		put_u32(r, GSOCK_A_GRANT_ROLE,
+			ONE_OF(GSOCK_ROLE_READER, GSOCK_ROLE_CLIENT, GSOCK_ROLE_OWNER));
+		put_u32(r, ONE_OF(GSOCK_A_GRANT_UID, GSOCK_A_GRANT_GID), below(3));
+		nest->nla_len = (char *)r + r->head.nlmsg_len - (char *)nest;
+	}
+}
+
 /* Keys are numbered. Key 0 is the key none, and there are more than a node can hold. */
 #define KEYS 7
 
@@ -200,6 +212,17 @@ static void request_any(struct request *r, int cmd)
 	case GSOCK_CMD_KEY_DERIVE:
 		put_key(r, cmd, below(KEYS), below(2));
 		break;
+	case GSOCK_CMD_RULE_SET:
+	case GSOCK_CMD_RULE_DEL:
+		put_string(r, GSOCK_A_RULE_NAME, one_in(8) ? "*" : any_group());
+		if (one_in(4))
+			put_string(r, GSOCK_A_RULE_SOURCE, "fuzz");
+		if (cmd == GSOCK_CMD_RULE_SET)
+			put_grants(r, below(4));
+		break;
+	case GSOCK_CMD_GROUP_TAKE:
+		put_string(r, GSOCK_A_GROUP_NAME, any_group());
+		break;
 	case GSOCK_CMD_GROUP_GET:
 	case GSOCK_CMD_MEMBER_GET:
 		if (!one_in(4))
@@ -221,7 +244,9 @@ static bool call_configure(void)
 		    ONE_OF(GSOCK_CMD_NODE_SET, GSOCK_CMD_BEARER_ADD,
 			   GSOCK_CMD_BEARER_DEL, GSOCK_CMD_PEER_ADD,
 			   GSOCK_CMD_PEER_DEL, GSOCK_CMD_PEER_SET,
-			   GSOCK_CMD_PEER_TRY, GSOCK_CMD_KEY_ADD + below(3)));
+			   GSOCK_CMD_PEER_TRY, GSOCK_CMD_KEY_ADD + below(3),
+			   GSOCK_CMD_RULE_SET, GSOCK_CMD_RULE_DEL,
+			   GSOCK_CMD_GROUP_TAKE));
 	return !request_run(&r);
 }
 
@@ -231,7 +256,8 @@ static void request_query(struct request *r)
 			      GSOCK_CMD_PEER_GET, GSOCK_CMD_GROUP_GET,
 			      GSOCK_CMD_MEMBER_GET, GSOCK_CMD_COUNTERS_GET,
 			      GSOCK_CMD_REJECTED_GET, GSOCK_CMD_FAULT_GET,
-			      GSOCK_CMD_KEY_GET, below(GSOCK_CMD_MAX + 2)));
+			      GSOCK_CMD_KEY_GET, GSOCK_CMD_RULE_GET,
+			      below(GSOCK_CMD_MAX + 2)));
 	if (!one_in(3))
 		r->head.nlmsg_flags |= NLM_F_DUMP;
 }

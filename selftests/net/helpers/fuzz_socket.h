@@ -36,14 +36,27 @@ static int set_number(int fd, int level, int opt, int val)
 	return set_option(fd, level, opt, &val, sizeof(val));
 }
 
+/* The request is never corrupted, since GROUP_HOLD_KILL would end the round. */
+static int set_hold(int fd, unsigned int flags)
+{
+	struct group_hold hold = { .count = ONE_OF(0, 1, 1, 2),
+				   .tolerance_ms = ONE_OF(0, 50),
+				   .stop_ms = ONE_OF(0, 20),
+				   .flags = flags | ONE_OF(0, GROUP_HOLD_ON_CLOSE) };
+
+	return setsockopt(fd, SOL_GROUP, GROUP_HOLD, &hold, fuzz_len(sizeof(hold)));
+}
+
 /*
  * Set the options that must precede bind(). A group rejects sockets with
  * different properties, so the properties mostly depend on the name: "b" uses
- * state transfer, and "c" has small queues and evicts slow consumers.
+ * state transfer, and "c" has small queues and evicts slow consumers. Unlike the
+ * private groups with other names, these two appear in sysfs and admit other users.
  */
 static void prepare(int fd, const char *name)
 {
 	struct group_props shared = { .msg_max = 20000,
+				      .mode = 0666,
 				      .slow_ms = 50,
 				      .slow_policy = GROUP_SLOW_RESYNC,
 				      .state_bytes = 1 << 20 };
@@ -52,6 +65,7 @@ static void prepare(int fd, const char *name)
 	};
 	struct group_xfer state = { ONE_OF(GROUP_XFER_RECEIVE,
 					    GROUP_XFER_DONATE) };
+	struct group_owner trusted = { .uid = below(3), .gid = -1, .mode = -1 };
 	char label[GROUP_LABEL_MAX + 8] = "label";
 
 	if (keyed || one_in(30))
@@ -61,6 +75,10 @@ static void prepare(int fd, const char *name)
 			   sizeof(small));
 	if (*name == 'b' || one_in(30))
 		set_option(fd, SOL_GROUP, GROUP_XFER, &state, sizeof(state));
+	if (one_in(2))
+		set_option(fd, SOL_GROUP, GROUP_OWNER, &trusted, sizeof(trusted));
+	if (one_in(*name == 'a' ? 3 : 30))
+		set_hold(fd, one_in(10) ? GROUP_HOLD_FORCE : 0);
 	if (one_in(4))
 		set_option(fd, SOL_GROUP, GROUP_LABEL, label, 5);
 	if (*name == 'c' || one_in(4))
@@ -253,7 +271,7 @@ static bool call_set(void)
 				     ONE_OF(-1, 0600, 0644, 0666) };
 	int fd = any_socket();
 
-	switch (below(7)) {
+	switch (below(8)) {
 	case 0:
 		return !set_filter(fd);
 	case 1:
@@ -266,6 +284,8 @@ static bool call_set(void)
 		return !set_option(fd, SOL_GROUP, GROUP_EVICT,
 				   &last_received[fd - FD_SOCKET].from,
 				   sizeof(struct sockaddr_group));
+	case 5:
+		return !set_hold(fd, ONE_OF(0, GROUP_HOLD_HELD, GROUP_HOLD_HELD));
 	default:
 		return !set_number(fd, SOL_GROUP, below(20), any_number());
 	}

@@ -316,7 +316,6 @@ static void run_round(void)
 	long i;
 
 	random_seed(seed, 0);
-	umask(0);
 	create_cluster();
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	lose_every = ONE_OF(0, 0, 100, 10);
