@@ -210,7 +210,7 @@ cut_off() {
 	log_has a 'left\( 3/[0-9]* (node down)\)\{3\}$' || return
 	wait_for 10 log_has c '^suspended' && wait_for 10 log_has d '^suspended' &&
 		wait_for 10 log_has f '^suspended' &&
-		group_has 3 cut 5
+		in_view 5 c d f && wait_for 10 no ctl 3 group show cut
 }
 check 'a disconnected node is excluded, and its members are suspended' cut_off
 suspended_send() {

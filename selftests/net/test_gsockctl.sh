@@ -322,6 +322,8 @@ report 'peer show: prints nothing without peers' $?
 out=$(gsockctl -j peer show | json_check 2>&1)
 report '-j peer show: prints JSON without peers, too' $?
 expect 0 '' node set expected-votes 1
+wait_for 10 gsockctl group show
+report 'group show: succeeds once the node has a quorum' $?
 
 # ---- unprivileged users may query, but not configure ----
 

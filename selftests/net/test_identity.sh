@@ -28,9 +28,12 @@ remote_identity() {
 }
 check 'a member learns the label, process and host of a remote member' remote_identity
 
+# The process id is that of the initial PID namespace, which the sandbox cannot see.
 listed_by_gsockctl() {
+	local process
+	process=$(sed -n 's/^+ web-2 (process \([0-9]*\) .*/\1/p' "$dir/web-2")
 	in_node 3 gsockctl member show web | tee /dev/stderr |
-		grep -qE "^1 +2 +n2 +[0-9]+ +${pid[web-2]} +0 +web-2$"
+		grep -qE "^1 +2 +n2 +[0-9]+ +$process +0 +web-2$"
 }
 check 'gsockctl shows identities on a node without members' listed_by_gsockctl
 

@@ -108,7 +108,7 @@ count_bytes() {
 # Print the bytes that insmod allocates, which include the per-namespace data. The count
 # is per process, because system-wide totals change with unrelated frees. Socket buffers
 # are excluded: generic netlink announces the family in each namespace, and frees those
-# messages immediately.
+# messages immediately. The data of a small one is allocated in kmalloc_reserve().
 load_cost() {
 	local pid
 	wait_for 10 rmmod gsock && count_bytes on || return
@@ -117,7 +117,7 @@ load_cost() {
 	wait $pid && (cd $trace/events && for a in $allocators; do
 		cat "$a"/hist
 	done) | tr -d '{},' | awk -v pid=$pid '
-		$1 == "common_pid:" && $2 == pid && !/skb/ { sum += $NF }
+		$1 == "common_pid:" && $2 == pid && !/skb|kmalloc_reserve/ { sum += $NF }
 		END { print sum; exit !sum }' && count_bytes off
 }
 

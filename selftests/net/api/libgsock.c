@@ -394,7 +394,8 @@ static struct gsock_rec *find_eviction(struct gsock_ctx *ctx)
 
 TEST(fault_log_names_an_evicted_member)
 {
-	const struct group_props props = { .slow_ms = 100 };
+	/* The log names only groups that all users may read. */
+	const struct group_props props = { .slow_ms = 100, .mode = 0644 };
 	struct gsock_rec *fault = NULL;
 	int slow, sender, reason, i;
 	struct sockaddr_group self;

@@ -65,7 +65,7 @@ static uint32_t flags_of(int fd)
 TEST(unknown_flags_are_invalid)
 {
 	EXPECT_EQ(-EINVAL, open_with(1));
-	EXPECT_EQ(-EINVAL, open_with(GROUP_SECURE << 1));
+	EXPECT_EQ(-EINVAL, open_with(GROUP_MANAGED << 1));
 }
 
 TEST(plain_node_refuses_bind_and_connect)

@@ -85,7 +85,7 @@ TEST(views_and_messages_are_copied)
 
 TEST(members_get_no_view_and_all_anycasts)
 {
-	int a = join("any"), b = join_events("any"), root, user, i;
+	int a = join_mode("any", 0644), b = join_events("any"), root, user, i;
 	struct group_event ev;
 	char buf[8];
 
@@ -112,7 +112,8 @@ TEST(members_get_no_view_and_all_anycasts)
 TEST(a_full_tap_counts_its_drops)
 {
 	enum { N = 5000 };
-	int a = join("flood"), tap = tap_as(USER, "flood"), i, kept = 0;
+	int a = join_mode("flood", 0644), tap = tap_as(USER, "flood");
+	int i, kept = 0;
 	uint32_t info[SK_MEMINFO_VARS];
 	socklen_t len = sizeof(info);
 	char buf[1000] = "";
