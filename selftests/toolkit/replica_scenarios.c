@@ -757,6 +757,8 @@ SIM_SCENARIO(replica, other_user_changes_nothing)
 
 	bed_start(4, 3);
 	kill_all();
+	/* Root's group must end first, or it would keep its owner. */
+	sim_run(1000);
 	for (i = 0; i < 4; i++)
 		become_user(P(i), 1000);
 	become_user(bed->client, 1001);
