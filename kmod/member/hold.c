@@ -22,19 +22,56 @@
 /* How often a holder checks whether its outage is over, which no action reports. */
 #define GSK_HOLD_RECHECK_NS (100 * NSEC_PER_MSEC)
 
+/* Dequeue the timer, unless its callback is running. The caller has a reference. */
+static void gsk_hold_try_to_disarm(struct gsk_sock *gsk)
+{
+	if (!gsk->hold.armed || hrtimer_try_to_cancel(&gsk->hold.timer) != 1)
+		return;
+
+	gsk->hold.armed = false;
+	__sock_put(&gsk->sk);
+}
+
+static void gsk_hold_disarm(struct gsk_sock *gsk)
+{
+	gsk_hold_try_to_disarm(gsk);
+	if (!gsk->hold.armed)
+		return;
+
+	/*
+	 * A timer cannot be dequeued while its callback runs, and must not expire after
+	 * the namespace has ended. Have the same softirq run it once more. The second
+	 * attempt is for a callback that has just returned.
+	 */
+	hrtimer_start(&gsk->hold.timer, 0, HRTIMER_MODE_ABS_SOFT);
+	gsk_hold_try_to_disarm(gsk);
+}
+
 /* Make the timer expire at @time, or with U64_MAX not at all. */
 static void gsk_hold_set_timer(struct gsk_sock *gsk, u64 time)
 {
-	struct hrtimer *timer = &gsk->hold.timer;
-
-	/* The caller has a reference. A callback that is running keeps its own. */
-	if (hrtimer_try_to_cancel(timer) == 1)
-		__sock_put(&gsk->sk);
-	if (time == U64_MAX)
+	if (time == U64_MAX) {
+		gsk_hold_disarm(gsk);
 		return;
+	}
 
-	sock_hold(&gsk->sk);
-	hrtimer_start(timer, ns_to_ktime(time), HRTIMER_MODE_ABS_SOFT);
+	if (!gsk->hold.armed)
+		sock_hold(&gsk->sk);
+	gsk->hold.armed = true;
+	hrtimer_start(&gsk->hold.timer, ns_to_ktime(time),
+		      HRTIMER_MODE_ABS_SOFT);
+}
+
+/* Give the callback of the timer, which has just taken gn->lock, a reference of its own. */
+void gsk_hold_timer_expired(struct gsk_sock *gsk)
+{
+	lockdep_assert_held(&gsk->gn->lock);
+
+	/* Another processor may have started the timer again since it expired. */
+	if (hrtimer_is_queued(&gsk->hold.timer))
+		sock_hold(&gsk->sk);
+	else
+		gsk->hold.armed = false;
 }
 
 /* Evict a member that lets its turn pass. Return the time of the next check. */

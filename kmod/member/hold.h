@@ -17,7 +17,9 @@
  * @leave_at: when it then leaves the group
  * @killed: GROUP_HOLD_KILL has been carried out
  * @left: the leave has been submitted
- * @timer: expires at the next of those times, in softirq context; holds the socket.
+ * @armed: @timer is queued, or its callback has yet to take gn->lock. This holds the
+ *	socket once, however often the timer is started
+ * @timer: expires at the next of those times, in softirq context.
  *	The timer wheel would be late by up to an eighth of the time
  *
  * Times are in ns on CLOCK_BOOTTIME.
@@ -29,6 +31,7 @@ struct gsk_sock_hold {
 	bool late;
 	bool killed;
 	bool left;
+	bool armed;
 	u16 reason;
 	u64 turn_end;
 	u64 outage_end;
@@ -43,6 +46,7 @@ static inline bool gsk_is_holder(const struct gsk_sock_hold *hold)
 }
 
 void gsk_hold_update(struct gsk_sock *gsk);
+void gsk_hold_timer_expired(struct gsk_sock *gsk);
 void gsk_hold_schedule(struct gsk_sock *gsk);
 void gsk_hold_renew_turn(struct gsk_sock *gsk);
 void gsk_holds_view(struct gsk_net *gn, struct gsk_group *grp,

@@ -21,6 +21,7 @@ static enum hrtimer_restart gsk_hold_timer(struct hrtimer *timer)
 
 	/* The namespace is freed only a grace period after its last reference. */
 	spin_lock_bh(&gn->lock);
+	gsk_hold_timer_expired(gsk);
 	if (gn->dead) {
 		spin_unlock_bh(&gn->lock);
 		goto out;

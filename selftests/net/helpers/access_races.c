@@ -2,8 +2,9 @@
 /*
  * access_races SECONDS: threads of an ordinary user make random calls on shared
  * descriptors, on the node and in containers. Meanwhile root changes the rules, attaches
- * and detaches those containers, and takes the names. The kernel's log is the verdict;
- * the program fails only if the calls have had too little effect to prove anything.
+ * and detaches those containers, and takes the names. Two more threads race with the
+ * timer of a hold. The kernel's log, and its count of objects, are the verdict; the program
+ * fails only if the calls have had too little effect to prove anything.
  */
 #define _GNU_SOURCE
 #include <pthread.h>
@@ -18,9 +19,9 @@
 #define USER 65534
 #define WORKERS 3
 /* The threads share SLOTS descriptors of each kind, from these numbers on. */
-enum { SOCKETS = 100, TRANSFERS = 110, TAPS = 120, CONTAINERS = 130, SLOTS = 6 };
+enum { SOCKETS = 100, TRANSFERS = 110, TAPS = 120, CONTAINERS = 130, HOLDER = 140, SLOTS = 6 };
 
-static _Atomic long calls, received, transfers, revoked, contained, changes;
+static _Atomic long calls, received, transfers, revoked, contained, holds, changes;
 static __thread unsigned int seed;
 static uint64_t end;
 static int host;
@@ -153,6 +154,56 @@ static void *work(void *arg)
 	return NULL;
 }
 
+static int request_hold(const struct group_hold *hold)
+{
+	struct group_props props = { .msg_max = 1 };
+	int fd = socket(AF_GROUP, SOCK_SEQPACKET | SOCK_NONBLOCK, 0);
+
+	gsock_set_props(fd, &props, sizeof(props));
+	setsockopt(fd, SOL_GROUP, GROUP_HOLD, hold, sizeof(*hold));
+	if (!try_join(fd, "rhold"))
+		gsock_join_wait(fd, 20);
+	return fd;
+}
+
+/* Replace the holder, and evict it, which starts its timer. A chmod makes that expire. */
+static void *hold(void *arg)
+{
+	struct sockaddr_group addr;
+
+	seed = getpid();
+	thread_euid(USER);
+	while (now_ms() < end) {
+		struct group_hold hold = { .count = 4096, .stop_ms = below(200) };
+
+		move_to_some_namespace();
+		replace(HOLDER, request_hold(&hold));
+		hold.flags = GROUP_HOLD_HELD | (below(2) ? GROUP_HOLD_ON_CLOSE : 0);
+		if (setsockopt(HOLDER, SOL_GROUP, GROUP_HOLD, &hold, sizeof(hold)))
+			continue;
+
+		holds++;
+		if (!getsockname(HOLDER, (void *)&addr, &(socklen_t){ sizeof(addr) }))
+			gsock_evict(HOLDER, &addr);
+		for (int i = 0; i < 50; i++)
+			gsock_set_owner(HOLDER, &(struct group_owner){ -1, -1, 0600 },
+					sizeof(struct group_owner));
+	}
+	return NULL;
+}
+
+/* Each of these calls sets the timer of the holder, whose callback may be running. */
+static void *ask_for_hold(void *arg)
+{
+	struct group_hold_status status;
+
+	while (now_ms() < end)
+		for (int i = 0; i < 100; i++)
+			getsockopt(HOLDER, SOL_GROUP, GROUP_HOLD, &status,
+				   &(socklen_t){ sizeof(status) });
+	return NULL;
+}
+
 static void new_container(int slot)
 {
 	unshare(CLONE_NEWNET);
@@ -189,7 +240,7 @@ static int administer(struct gsock_ctx *ctx, struct gsock_grants *grants)
 
 int main(int argc, char **argv)
 {
-	pthread_t threads[WORKERS];
+	pthread_t threads[WORKERS + 2];
 	struct gsock_grants *grants;
 	struct gsock_ctx *ctx;
 
@@ -204,16 +255,18 @@ int main(int argc, char **argv)
 
 	for (long i = 0; i < WORKERS; i++)
 		pthread_create(&threads[i], NULL, work, (void *)i);
+	pthread_create(&threads[WORKERS], NULL, hold, NULL);
+	pthread_create(&threads[WORKERS + 1], NULL, ask_for_hold, NULL);
 	while (now_ms() < end && !gsock_grants_new(&grants)) {
 		changes += !administer(ctx, grants);
 		gsock_grants_free(grants);
 		poll(NULL, 0, below(40 * time_scale()));
 	}
-	for (int i = 0; i < WORKERS; i++)
+	for (int i = 0; i < WORKERS + 2; i++)
 		pthread_join(threads[i], NULL);
 
 	printf("# %ld calls and %ld changes: %ld records, %ld transfer ends, %ld revoked sends, "
-	       "%ld requests from containers\n",
-	       calls, changes, received, transfers, revoked, contained);
-	return !(received && transfers && revoked && contained);
+	       "%ld requests from containers, %ld holds\n",
+	       calls, changes, received, transfers, revoked, contained, holds);
+	return !(received && transfers && revoked && contained && holds);
 }
