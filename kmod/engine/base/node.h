@@ -101,6 +101,7 @@ struct gpe_absent_holder {
  * @overflow_ns: until when root and other users may have holders without a record
  * @formed_ns: when the cluster formed; negative if that was before this machine started
  * @incomplete: since then, there has been no barrier with all expected votes
+ * @began_complete: when this epoch began, every absent holder had a record
  */
 struct gpe_holds {
 	struct gpe_absent_holder *first;
@@ -108,6 +109,7 @@ struct gpe_holds {
 	u64 overflow_ns[GPE_HOLDER_WAIVER];
 	s64 formed_ns;
 	bool incomplete;
+	bool began_complete;
 };
 
 /**

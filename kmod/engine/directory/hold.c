@@ -123,7 +123,7 @@ static void gpe_holds_prune(struct gpe_holds *holds, u64 time, u32 class)
 	}
 }
 
-void gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec)
+bool gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec)
 {
 	struct gpe_holds *holds = &node->dir.holds;
 	struct gpe_absent_holder *copy = NULL;
@@ -135,22 +135,22 @@ void gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec)
 		copy->next = holds->first;
 		holds->first = copy;
 		holds->n[rec->class]++;
-		return;
+		return true;
 	}
 
 	/* Without its waiver, a group merely goes on waiting. */
 	if (rec->class == GPE_HOLDER_WAIVER)
-		return;
+		return false;
 
 	/* A waiver does not cover a holder that is lost later. */
 	holds->overflow_ns[rec->class] =
 		max(holds->overflow_ns[rec->class], rec->until_ns);
 	if (holds->n[GPE_HOLDER_WAIVER])
 		gpe_holds_prune(holds, 0, GPE_HOLDER_WAIVER);
+	return false;
 }
 
-static void gpe_holds_add_member(struct gpe_node *node,
-				 const struct gpe_group *grp,
+static void gpe_holds_add_member(struct gpe_node *node, struct gpe_group *grp,
 				 const struct gpe_member *m)
 {
 	const struct gpe_ident *ident = m->ident;
@@ -163,18 +163,22 @@ static void gpe_holds_add_member(struct gpe_node *node,
 		.class = ident->uid ? GPE_HOLDER_USER : GPE_HOLDER_ROOT,
 	};
 
-	gpe_holds_add(node, &rec);
+	if (!gpe_holds_add(node, &rec))
+		grp->holders_recorded = false;
 }
 
 /*
  * The lost nodes may have agreed on leaves that no survivor has heard of. So any of their
  * contenders may be a holder, unless those of the surviving nodes exclude it.
  */
-void gpe_holds_open_group(struct gpe_node *node, const struct gpe_group *grp)
+void gpe_holds_open_group(struct gpe_node *node, struct gpe_group *grp)
 {
 	const struct gpe_view *view = grp->latest;
 	struct gpe_rivals survivors = {};
 	const struct gpe_member *m;
+
+	if (node->dir.holds.began_complete)
+		grp->holders_recorded = true;
 
 	for (m = view->m; m < view->m + view->n; m++) {
 		struct gpe_hold hold = gpe_hold_of(m);
@@ -312,8 +316,13 @@ static bool gpe_join_is_recorded(struct gpe_ctx *ctx,
 
 void gpe_holds_new_epoch(struct gpe_node *node)
 {
+	struct gpe_holds *holds = &node->dir.holds;
+	u64 now = node->ctx.now;
+
 	memset(&node->dir.maxima, 0, sizeof(node->dir.maxima));
-	gpe_holds_prune(&node->dir.holds, node->ctx.now, GPE_HOLDER_CLASSES);
+	gpe_holds_prune(holds, now, GPE_HOLDER_CLASSES);
+	holds->began_complete = holds->overflow_ns[GPE_HOLDER_ROOT] <= now &&
+				holds->overflow_ns[GPE_HOLDER_USER] <= now;
 }
 
 void gpe_holds_drop(struct gpe_node *node)
@@ -449,18 +458,28 @@ u32 gpe_holds_absent(const struct gpe_node *node)
 	return n;
 }
 
-/* Return until when @grp may have holders of which this node has no record. */
-static u64 gpe_unknown_until(const struct gpe_node *node,
-			     const struct gpe_group *grp)
+/* Return until when @grp may have holders that have found the records full. */
+static u64 gpe_overflow_until(const struct gpe_holds *holds,
+			      const struct gpe_group *grp)
 {
-	const struct gpe_holds *holds = &node->dir.holds;
 	const struct gpe_perm *perm = &grp->props.perm;
 	u64 until = holds->overflow_ns[GPE_HOLDER_ROOT];
+
+	if (grp->holders_recorded)
+		return 0;
 
 	/* No user can make a group wait that only root can use. */
 	if (perm->uid || perm->assigned || perm->managed ||
 	    perm->mode & GPE_MODES_SHARED)
 		until = max(until, holds->overflow_ns[GPE_HOLDER_USER]);
+	return until;
+}
+
+/* Return until when @grp may have holders of which this node has no record. */
+static u64 gpe_unknown_until(const struct gpe_node *node,
+			     const struct gpe_group *grp)
+{
+	u64 until = gpe_overflow_until(&node->dir.holds, grp);
 
 	if (!node->ctx.cfg.clustered)
 		return until;

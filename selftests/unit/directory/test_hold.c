@@ -160,6 +160,38 @@ static void gpe_holds_add__users_do_not_delay_root(void **state)
 	u_free(net);
 }
 
+/* A user of the lost node has more holders than there are records. */
+static void gpe_holds_open_group__overflow_spares_other_groups(void **state)
+{
+	struct u_net *net = settled(5);
+	struct u_sock *stand_by, *victim;
+	u32 i;
+
+	(void)state;
+	net->quiet = true;
+	net->hold = (struct gpe_hold){ .count = GPE_MEMBERS_MAX,
+				       .guard = GUARD_MS / GPE_HOLD_UNIT_MS };
+	for (i = 0; i < GPE_ABSENT_HOLDERS_MAX; i++)
+		u_join(net, 4, "crowd");
+	u_run(net, 2000 * U_MS);
+
+	holder(net, 4, "unrecorded");
+	victim = contender(net, 1, "unrecorded", 1);
+	net->cred = (struct gpe_cred){ .grant = GPE_ROLE_OWNER, .reserved = true };
+	stand_by = contender(net, 0, "failover", 1);
+
+	exclude(net, 4, 15);
+	assert_true(rivals(victim).unknown);
+	assert_false(rivals(stand_by).unknown);
+
+	/* A later group may have had a holder, and a further view changes nothing. */
+	assert_true(rivals(contender(net, 0, "later", 1)).unknown);
+	exclude(net, 3, 7);
+	assert_true(rivals(victim).unknown);
+	assert_false(rivals(stand_by).unknown);
+	u_free(net);
+}
+
 /* No request of any member follows the node view, or the change of the setting. */
 static void gpe_maxima_output__in_an_idle_cluster(void **state)
 {
@@ -215,6 +247,7 @@ int main(void)
 		cmocka_unit_test(gpe_holds_resume__holder_keeps_its_turn),
 		cmocka_unit_test(gpe_hold_state__recorded_when_stable),
 		cmocka_unit_test(gpe_holds_add__users_do_not_delay_root),
+		cmocka_unit_test(gpe_holds_open_group__overflow_spares_other_groups),
 		cmocka_unit_test(gpe_maxima_output__in_an_idle_cluster),
 		cmocka_unit_test(
 			gpe_maxima_request__new_cluster_waits_for_the_highest),
