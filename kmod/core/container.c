@@ -93,8 +93,10 @@ static bool gsk_container_claim_guest(struct gsk_container *container)
 	spin_lock_bh(&guest->lock);
 	unused = guest->standalone_auto && !guest->n_members &&
 		 !guest->n_containers;
-	if (unused)
+	if (unused) {
 		WRITE_ONCE(guest->attachment, container);
+		WRITE_ONCE(guest->was_attached, true);
+	}
 	spin_unlock_bh(&guest->lock);
 	return unused;
 }

@@ -146,6 +146,7 @@ struct gsk_net_changed {
  *	its host is; see node/host.c. Written under both @cfg_lock and @lock
  * @creator_clustered: a container that belonged to a cluster has created the
  *	namespace, directly or not; constant
+ * @was_attached: the namespace is or has been an attached container; written under @lock
  * @bearers: bearers, peers and transmit queues; allocated with @node and freed
  *	after it. See gsk_bearers()
  * @reserves: memory reserved for the engine; allocated and freed with @node
@@ -200,6 +201,7 @@ struct gsk_net {
 	u8 bulk_dscp;
 	bool standalone_auto;
 	bool creator_clustered;
+	bool was_attached;
 	struct gsk_bearers *bearers;
 	struct gsk_reserves *reserves;
 	struct gsk_quota *quota;

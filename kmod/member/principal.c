@@ -211,6 +211,22 @@ int gsk_principal_cred(const struct gsk_net *gn,
 	return gsk_principal_cred_in(gn, who, name, perm, cred);
 }
 
+/* Return true if @who has the role of a member for the group @name. Under gn->lock. */
+bool gsk_principal_may_join(const struct gsk_net *gn,
+			    const struct gsk_principal *who, const char *name)
+{
+	struct gpe_group_info info;
+	struct gpe_cred cred;
+
+	if (gsk_principal_cred(gn, who, name, &cred))
+		return false;
+	if (gpe_group_find(gn->node, name, &info))
+		return !cred.grant || cred.grant >= GPE_ROLE_MEMBER;
+
+	return gpe_role(&info.props.perm, gsk_principal_uid(who),
+			gsk_principal_gid(who), &cred) >= GPE_ROLE_MEMBER;
+}
+
 /* Return the role of @who in a group with @perm if it may inspect that, else none. */
 static enum gpe_role gsk_inspector_role(const struct gsk_net *gn,
 					const struct gsk_principal *who,

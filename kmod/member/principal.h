@@ -26,6 +26,8 @@ u32 gsk_principal_gid(const struct gsk_principal *who);
 int gsk_principal_cred(const struct gsk_net *gn,
 		       const struct gsk_principal *who, const char *name,
 		       struct gpe_cred *cred);
+bool gsk_principal_may_join(const struct gsk_net *gn,
+			    const struct gsk_principal *who, const char *name);
 bool gsk_principal_may_inspect(const struct gsk_net *gn,
 			       const struct gsk_principal *who,
 			       const char *name, const struct gpe_perm *perm);

@@ -43,7 +43,7 @@ static bool gsk_container_clustered(struct gsk_net *gn)
 	if (net_eq(gn->net, &init_net))
 		return false;
 	if (READ_ONCE(gn->standalone_auto))
-		return gn->creator_clustered;
+		return gn->creator_clustered || READ_ONCE(gn->was_attached);
 
 	spin_lock_bh(&gn->lock);
 	clustered = gn->node && gpe_settings(gn->node)->clustered;
@@ -69,6 +69,10 @@ void gsk_host_net_init(struct gsk_net *gn)
 /* Return true if the node of @gn must not be standalone by default. */
 bool gsk_host_clustered(const struct gsk_net *gn)
 {
+	/* A detached container would grant itself the locks that it has just lost. */
+	if (READ_ONCE(gn->was_attached))
+		return true;
+
 	return !READ_ONCE(gsk_host_standalone) || gn->creator_clustered;
 }
 

@@ -369,7 +369,7 @@ static bool gsk_node_configured(struct gsk_net *gn)
  * suffices, because the settings are read and written in one critical section.
  * It also orders this against the publication in gsk_node_new().
  */
-static void gsk_node_follow_host(struct gsk_net *gn)
+void gsk_node_follow_host(struct gsk_net *gn)
 {
 	bool outdated;
 

@@ -11,6 +11,7 @@ int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg,
 		     bool follow_host);
 void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg);
 void gsk_node_update_hostname(struct gsk_net *gn);
+void gsk_node_follow_host(struct gsk_net *gn);
 void gsk_node_config_changed(struct gsk_net *gn);
 void gsk_node_counters(struct gsk_net *gn, u64 *val);
 u64 gsk_cluster_hash(const char *name);

@@ -12,6 +12,7 @@
 #include <linux/module.h>
 #include <linux/security.h>
 #include "core/sysctl.h"
+#include "member/principal.h"
 #include "member/sockaddr.h"
 #include "member/trace.h"
 #include "node/run.h"
@@ -231,6 +232,23 @@ static void gsk_xfer_put_chunk(struct gsk_xfer_sock *xsk)
 	xsk->off = 0;
 }
 
+/*
+ * Return true if the member has lost its access. A transfer survives the leave of its
+ * donor, which no eviction reaches any more, so the role of that is checked each time.
+ */
+static bool gsk_xfer_revoked(struct gsk_xfer_sock *xsk)
+{
+	struct gsk_sock *gsk = xsk->gsk;
+
+	if (READ_ONCE(gsk->gone)) {
+		spin_lock_bh(&gsk->gn->lock);
+		if (!gsk_principal_may_join(gsk->gn, &gsk->who, xsk->name))
+			WRITE_ONCE(gsk->revoked, true);
+		spin_unlock_bh(&gsk->gn->lock);
+	}
+	return READ_ONCE(gsk->revoked);
+}
+
 /* End the transfer, once. Return 0 if it is confirmed, else -ECONNRESET. */
 static int gsk_xfer_close(struct gsk_xfer_sock *xsk, bool confirm)
 {
@@ -243,6 +261,8 @@ static int gsk_xfer_close(struct gsk_xfer_sock *xsk, bool confirm)
 	xsk->closed = true;
 	gsk_xfer_timer_stop(xsk);
 
+	if (gsk_xfer_revoked(xsk))
+		confirm = false;
 	confirmed = gsk_xfer_end(gsk, &xsk->id, confirm);
 	WRITE_ONCE(xsk->confirmed, confirmed);
 
@@ -268,6 +288,8 @@ static int gsk_xfer_write_chunk(struct gsk_xfer_sock *xsk, struct msghdr *msg)
 
 	if (xsk->confirmed)
 		return -EPIPE;
+	if (gsk_xfer_revoked(xsk))
+		return gsk_xfer_close(xsk, false);
 
 	space = gsk_xfer_avail(xsk);
 	if (space < 0)

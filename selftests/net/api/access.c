@@ -310,6 +310,54 @@ TEST(withdrawn_access_ends_at_once)
 	EXPECT_EQ(0, polled(root, POLLRDHUP));
 }
 
+static int replica(const char *name)
+{
+	struct group_xfer xfer = { .flags = GROUP_XFER_DONATE | GROUP_XFER_FORCE };
+	int fd = make(0, 0);
+
+	return gsock_set_xfer(fd, &xfer, sizeof(xfer)) ?: join_by(fd, name);
+}
+
+/* Read the events of @fd until it can accept a transfer. Return that, or -1. */
+static int accept_transfer(int fd)
+{
+	uint64_t end = now_ms() + DEADLINE_MS;
+	char event[512];
+
+	while (!(polled(fd, POLLPRI) & POLLPRI) && now_ms() < end)
+		if (recv(fd, event, sizeof(event), MSG_DONTWAIT) < 0)
+			poll(NULL, 0, 10);
+	return accept(fd, NULL, NULL);
+}
+
+/* A transfer survives the leave of its donor, which then cannot be evicted. */
+TEST(a_donor_that_has_left_loses_its_access_too)
+{
+	int donor, recipient, to, from;
+	char buf[512];
+
+	ASSERT_EQ(0, reserve(2, "donated", GSOCK_ROLE_OWNER, APP));
+	become(2, APP);
+	ASSERT_LE(0, donor = replica("donated"));
+	ASSERT_LT(0, recv(donor, buf, sizeof(buf), 0));
+	become(1, 0);
+	ASSERT_LE(0, recipient = replica("donated"));
+	ASSERT_LE(0, to = accept_transfer(donor));
+	ASSERT_LE(0, from = accept_transfer(recipient));
+	set_timeo(from, SO_RCVTIMEO, DEADLINE_MS);
+
+	ASSERT_EQ(0, shutdown(donor, SHUT_WR));
+	ASSERT_TRUE(wait_for(donor, POLLHUP) & POLLHUP);
+	close(donor);
+	ASSERT_EQ(4, write(to, "good", 4));
+	ASSERT_EQ(4, read(from, buf, sizeof(buf)));
+
+	ASSERT_EQ(0, reserve(2, "donated", 0, 0));
+	EXPECT_EQ(ECONNRESET, ERRNO(write(to, "evil", 4)));
+	EXPECT_EQ(ECONNRESET, ERRNO(shutdown(to, SHUT_WR)));
+	EXPECT_EQ(ECONNRESET, ERRNO(read(from, buf, sizeof(buf))));
+}
+
 TEST(a_deleted_rule_leaves_only_root)
 {
 	int root, user;
@@ -469,6 +517,27 @@ TEST(a_container_ends_with_a_detach_or_with_its_namespace)
 	while (is_attached("ended") && now_ms() < end)
 		poll(NULL, 0, 20);
 	EXPECT_FALSE(is_attached("ended"));
+}
+
+/* Its programs would get locks of their own, beside the holders in the cluster. */
+TEST(a_detached_container_is_not_standalone)
+{
+	struct gsock_ctx *host;
+	struct gsock_rec *node;
+	int fd;
+
+	/* The namespace is created outside of any cluster, and has a node already. */
+	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	fd = open("/proc/self/ns/net", O_RDONLY);
+	ASSERT_EQ(0, gsock_node_get(context(), &node));
+	become(1, 0);
+	host = context();
+	ASSERT_EQ(0, gsock_container_attach(host, "former", fd, NULL));
+	ASSERT_EQ(0, gsock_container_detach(host, "former"));
+
+	ASSERT_EQ(0, setns(fd, CLONE_NEWNET));
+	ASSERT_EQ(0, gsock_node_get(context(), &node));
+	EXPECT_EQ(0, gsock_rec_num(node, GSOCK_A_NODE_STANDALONE));
 }
 
 TEST(only_an_unused_namespace_is_attached_by_its_administrator)
