@@ -42,5 +42,15 @@ check 'a replica does not write through a link in place of its stamp' \
 check 'a mirror refuses a directory that its group may write' group_may_write mirror
 check "and another user's marker" foreign_file mirror .gsock-mirror
 
+# The mirror has no store, so it renames its directory.
+private_marker() {
+	new_directory 755 || return
+	(umask 022 && exec nsenter -n/run/netns/n1 gsock kv conf mirror / "$T/dir" &>/dev/null) &
+	pid[mirror]=$!
+	wait_for 10 eval 'stat -c %a "$T"/dir*/.gsock-mirror | grep -x 600'
+}
+check 'no other user can lock the marker of a mirror' private_marker
+kill_bg mirror
+
 rm -r "$T"
 finish

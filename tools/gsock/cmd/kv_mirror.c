@@ -236,9 +236,12 @@ static int claim(struct files *f, const char *path)
 				 "owner, and run 'chmod go-w' on it",
 				 path);
 
-	/* Create the marker only in an empty directory. */
+	/*
+	 * Create the marker only in an empty directory. Any user who could open it
+	 * could take its lock, and so keep the next mirror from starting.
+	 */
 	fd = openat(dirfd(f->dir), MARKER,
-		    O_RDONLY | O_NOFOLLOW | (next_file(f) ? 0 : O_CREAT), 0666);
+		    O_RDONLY | O_NOFOLLOW | (next_file(f) ? 0 : O_CREAT), 0600);
 	if (fd < 0 && errno == ENOENT)
 		return cmd_error(
 			f->cmd, EXIT_REFUSED,
