@@ -15,7 +15,10 @@ setting() {
 	[[ $1 != *@* ]] || file=${1%@*}@
 	while read -r line; do
 		line=${line//%i/${1#*@}}
-		[[ $line != "$2="* ]] || echo "${line#*=}"
+		[[ $line == "$2="* ]] || continue
+		line=${line#*=}
+		line=${line#+}
+		echo "${line#-}"
 	done <"/root/packaging/$file.service"
 }
 
@@ -24,8 +27,6 @@ run() {
 	local commands command
 	commands=$(setting "$1" "$2")
 	commands=${commands//%S//var/lib}
-	commands=${commands#+}
-	commands=${commands#-}
 	eval "$(setting "$1" Environment)"
 	while [[ $commands == *$'\n'* ]]; do
 		command=${commands%%$'\n'*}

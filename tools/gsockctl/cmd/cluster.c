@@ -20,9 +20,10 @@
 #define FIRST_HOST_LINE 2
 
 /* The names that the shipped units use. */
-#define UNIT_RULES                                    \
-	"access add 'store:*' member user gsock\n"    \
-	"access add 'register:*' member user gsock\n" \
+#define UNIT_RULES                                           \
+	"access add 'store:*' member user gsock\n"           \
+	"access add 'register:*' member user gsock\n"        \
+	"access add 'register-config:*' member user gsock\n" \
 	"access add 'lock:failover.*' member user root\n"
 
 /* Refuse to replace a configuration. A file that has only comments is none. */

@@ -12,6 +12,7 @@
  */
 #include <errno.h>
 #include <linux/rtnetlink.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 #include "cmd/retry.h"
@@ -28,6 +29,8 @@
 #define BEACON_MAGIC 0x6773626e
 /* Datagrams that one round reads from a socket. */
 #define BATCH_MAX 256
+/* Beacons that one round follows. The kernel needs its other 16 candidates for itself. */
+#define BEACONS_MAX 16
 
 /* A beacon is sent from the IP address of a bearer. Both fields are big-endian. */
 struct beacon {
@@ -37,7 +40,9 @@ struct beacon {
 
 /* ---- beacons ---- */
 
-static void beacon_send(const struct endpoint *bearer)
+/* Set @sa to the destination of beacons on the link of @bearer. No router forwards those. */
+static void beacon_destination(const struct inaddr *bearer,
+			       struct sockaddr_in6 *sa)
 {
 	static const struct inaddr all_hosts_v4 = {
 		.family = AF_INET,
@@ -49,6 +54,17 @@ static void beacon_send(const struct endpoint *bearer)
 		.port = BEACON_PORT,
 		.bytes = { 0xff, 2, [15] = 1 },
 	};
+
+	if (bearer->family == AF_INET) {
+		to_sockaddr(&all_hosts_v4, sa);
+	} else {
+		to_sockaddr(&all_hosts_v6, sa);
+		sa->sin6_scope_id = local_ifindex(bearer);
+	}
+}
+
+static void beacon_send(const struct endpoint *bearer)
+{
 	const struct beacon beacon = { htonl(BEACON_MAGIC),
 				       htonl(bearer->addr.port) };
 	struct inaddr source = bearer->addr;
@@ -60,12 +76,7 @@ static void beacon_send(const struct endpoint *bearer)
 
 	source.port = 0;
 	to_sockaddr(&source, &from);
-	if (source.family == AF_INET) {
-		to_sockaddr(&all_hosts_v4, &to);
-	} else {
-		to_sockaddr(&all_hosts_v6, &to);
-		to.sin6_scope_id = local_ifindex(&source);
-	}
+	beacon_destination(&source, &to);
 
 	/* With IPv4, the source address selects the device. */
 	if (!bind(fd, (struct sockaddr *)&from, sizeof(from)))
@@ -74,26 +85,30 @@ static void beacon_send(const struct endpoint *bearer)
 	close(fd);
 }
 
-/* Return a socket that receives the beacons of @family, or -1. */
-static int beacon_listen(int family)
+/*
+ * Return a socket that receives the beacons for @bearer, or -1. It receives no unicasts,
+ * with which any host of the Internet could direct the node's challenges at a victim.
+ */
+static int beacon_listen(const struct inaddr *bearer)
 {
-	int fd = socket(family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	struct sockaddr_in6 any;
+	int fd = socket(bearer->family,
+			SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	struct sockaddr_in6 sa;
 
-	to_sockaddr(&(struct inaddr){ .family = family, .port = BEACON_PORT },
-		    &any);
-	if (fd >= 0 && bind(fd, (struct sockaddr *)&any, sizeof(any))) {
+	beacon_destination(bearer, &sa);
+	if (fd >= 0 && bind(fd, (struct sockaddr *)&sa, sizeof(sa))) {
 		close(fd);
 		return -1;
 	}
 	return fd;
 }
 
-static void beacon_receive(struct gsock_ctx *ctx, int fd)
+/* Put the bearers that beacons name into @addrs, which has BATCH_MAX entries. Count them. */
+static size_t beacon_read(int fd, struct inaddr *addrs)
 {
 	struct sockaddr_in6 from;
 	struct beacon beacon;
-	struct inaddr addr;
+	size_t n = 0;
 	int i;
 
 	for (i = 0; i < BATCH_MAX; i++) {
@@ -102,14 +117,29 @@ static void beacon_receive(struct gsock_ctx *ctx, int fd)
 				       &(socklen_t){ sizeof(from) });
 
 		if (len < 0)
-			return;
+			break;
 		if (len != sizeof(beacon) ||
 		    ntohl(beacon.magic) != BEACON_MAGIC)
 			continue;
-		if (take_ip(&addr, (struct sockaddr *)&from) &&
-		    local_lacks(&addr))
-			gsock_peer_try(ctx, addr.family, addr.bytes,
-				       ntohl(beacon.port));
+		if (take_ip(&addrs[n], (struct sockaddr *)&from) &&
+		    local_lacks(&addrs[n]))
+			addrs[n++].port = ntohl(beacon.port);
+	}
+	return n;
+}
+
+/* Try a random sample of the beacons, so that forged ones cannot always come first. */
+static void beacon_receive(struct gsock_ctx *ctx, int fd)
+{
+	struct inaddr addrs[BATCH_MAX];
+	size_t n = beacon_read(fd, addrs);
+	int tried;
+
+	for (tried = 0; tried < BEACONS_MAX && n; tried++) {
+		struct inaddr *addr = &addrs[arc4random_uniform(n)];
+
+		gsock_peer_try(ctx, addr->family, addr->bytes, addr->port);
+		*addr = addrs[--n];
 	}
 }
 
@@ -162,7 +192,7 @@ static void search_peers(struct conf *conf, int *listener)
 	if (!searches)
 		return;
 
-	*listener = beacon_listen(conf->bearers.at[0].addr.family);
+	*listener = beacon_listen(&conf->bearers.at[0].addr);
 	if (any_peer_is_up(conf))
 		return;
 	for_each_endpoint(p, &conf->bearers)
