@@ -232,6 +232,16 @@ static size_t poll_cost(const struct request *rq)
 	return POLL_COST + rq->data.len;
 }
 
+/* Return up to which total the sender of @rq may add polls. No role crowds out a higher. */
+static size_t poll_bytes_max(const struct request *rq)
+{
+	if (rq->owner)
+		return POLL_BYTES_MAX;
+	if (rq->reader)
+		return POLL_BYTES_MAX / 8 * 6;
+	return POLL_BYTES_MAX / 8 * 7;
+}
+
 static void drop_poll(struct rsm *r, struct poll *poll)
 {
 	r->poll_bytes -= poll_cost(&poll->request);
@@ -318,7 +328,7 @@ static bool make_room_for_poll(struct rsm *r, const struct request *rq)
 			drop_poll(r, poll);
 		}
 	}
-	return r->poll_bytes + poll_cost(rq) <= POLL_BYTES_MAX;
+	return r->poll_bytes + poll_cost(rq) <= poll_bytes_max(rq);
 }
 
 static int hold_poll(struct rsm *r, const struct request *rq)
@@ -672,6 +682,9 @@ static const char *denial(const struct rsm *r, const struct request *rq,
 static int admit(struct rsm *r, struct request *rq, const struct kit_msg *msg)
 {
 	const char *denied;
+
+	rq->reader = msg->reader;
+	rq->owner = msg->owner;
 
 	/* Followers execute only what the sequencer has let pass here. */
 	denied = denial(r, rq, msg);

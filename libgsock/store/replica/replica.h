@@ -583,6 +583,7 @@ struct peer {
  * @attempt: identifies the attempt, and grows with each of this client
  * @term: the term whose sequencer the client has addressed
  * @data: the command
+ * @reader, @owner: as in struct kit_msg; not set if the sequencer has forwarded the request
  */
 struct request {
 	struct kit_addr from;
@@ -598,6 +599,8 @@ struct request {
 	uint64_t attempt;
 	uint64_t term;
 	struct rbuf data;
+	bool reader;
+	bool owner;
 };
 
 /* Why a request is not executed; @reason is 0 or an enum store_rejection. */
