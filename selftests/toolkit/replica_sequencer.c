@@ -322,6 +322,26 @@ SIM_SCENARIO(sequencer, follower_is_ahead)
 	SIM_CHECK(term_counter(2) == 1 && !rsm_received(host_rsm(2)));
 }
 
+/* Writes go on during a full transfer, which takes longer than the log is to be kept. */
+SIM_SCENARIO(sequencer, transfer_ends_under_load)
+{
+	int i;
+
+	start_fast(3, 0, 8);
+	SIM_CHECK(!await(start_write(LARGE, RECOVERY_MS)));
+	host_wipe(2);
+	sim_set_link(sim_node(2), (struct sim_link){ .kbit = 2000 });
+	host_start(2);
+	for (i = 0; !H(2)->serves; i++) {
+		SIM_CHECK(i < 200);
+		expect_write_within(0, 100);
+		sim_run(30);
+	}
+
+	/* A second transfer would lack the large entry. */
+	SIM_CHECK(term_counter(2) == 1 && rsm_received(host_rsm(2)) > LARGE);
+}
+
 /* Stop the follower that is about to tell a joiner the open term. */
 static void stop_at_transfer(void)
 {
