@@ -110,7 +110,7 @@ burst() {
 	status=$?
 	echo "status $status: $out"
 
-	[ $status = 0 ] || { [ $status = 3 ] && [ "$(count_failovers)" -gt "$before" ]; } || return
+	[ "$status" = 0 ] || { [ "$status" = 3 ] && [ "$(count_failovers)" -gt "$before" ]; } || return
 	[[ $out =~ [1-9]\ written,\ [0-9]+\ rejected ]] &&
 		! grep 'keeps trying' "$T/a.log" && kv del --prefix /junk/
 }
