@@ -51,7 +51,7 @@ $(B)/bench/bench_kit: $(call objects,$(B)/obj/simnet,$(wildcard selftests/bench/
 
 # The figures of a system that is left out are those of its last run.
 kit_parts := flow channel gossip register
-all_parts := socket rate disk overwrite size memory lock pause restart faults $(kit_parts)
+all_parts := socket rate watch disk overwrite size memory lock pause restart faults $(kit_parts)
 PARTS := $(if $(ROWS),socket,$(all_parts))
 SYSTEMS := gsock etcd
 OVERWRITES := 1000000

@@ -8,9 +8,12 @@
 static struct gsock_loop *loop;
 static struct gsock_kv *connections[CLIENTS_MAX];
 static int nconnections;
+static bool watching;
 
 static void put_done(void *arg, const struct gsock_kv_result *result)
 {
+	if (watching && !result->error)
+		load_written(result->revision);
 	load_done((intptr_t)arg, result->error ? gsock_loop_error(loop) : NULL);
 }
 
@@ -69,4 +72,31 @@ static void kv_open(const char *target, int clients)
 			errx(1, "%s", gsock_loop_error(loop));
 }
 
-const struct driver gsock_driver = { kv_open, kv_put, kv_get, kv_step };
+static void take_events(void *arg, const struct gsock_kv_result *result)
+{
+	size_t i;
+
+	if (result->error)
+		errx(1, "the watch failed: %s", gsock_loop_error(loop));
+
+	watching = true;
+	for (i = 0; i < result->count; i++)
+		load_event(result->items[i].mod_revision);
+}
+
+static void kv_watch(const char *target)
+{
+	struct gsock_kv_op keys = { GSOCK_KV_GET, GSOCK_KV_PREFIX, KEY_PREFIX };
+	struct gsock_kv_watch *watch;
+	struct gsock_kv *watcher;
+
+	if (gsock_kv_new(loop, target, &watcher) ||
+	    gsock_kv_watch_new(watcher, &keys, take_events, NULL, &watch))
+		errx(1, "%s", gsock_loop_error(loop));
+
+	/* The first result says that the watch has started. */
+	while (!watching)
+		gsock_loop_step(loop, -1);
+}
+
+const struct driver gsock_driver = { kv_open, kv_put, kv_get, kv_step, kv_watch };

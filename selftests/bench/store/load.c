@@ -26,6 +26,11 @@
  *	have ended. Print "ready" after the warm-up. On each SIGUSR1, print three figures
  *	for the time since the last: the successes per second, their median latency in
  *	milliseconds, and the longest time in milliseconds without a success.
+ * watch RATE SECONDS
+ *	Write as "offer" does, or with a RATE of 0 as "put 32" does, while a further client
+ *	watches the keys. Print the writes per second, and the median and the 99th percentile
+ *	of the milliseconds from the return of a write to its event. An event that comes
+ *	first counts as 0.
  */
 #include <err.h>
 #include <signal.h>
@@ -46,6 +51,8 @@
 #define LATENCIES_MAX (1 << 20)
 /* A writer that was not scheduled for longer does not make up for it. */
 #define OFFER_LATE_MAX 0.1 /* seconds */
+/* The revisions that "watch" can time. */
+#define REVISIONS_MAX (1 << 20)
 
 static const struct driver *driver;
 static char value[1 << 16];
@@ -57,6 +64,8 @@ static double last_success, longest_pause;
 static volatile sig_atomic_t terminated, report_wanted;
 /* For "offer": when each outstanding write began, and the latency of each success. */
 static double offered_at[OFFERS_MAX], latencies[LATENCIES_MAX];
+/* For "watch": when the write of each revision returned, and when its event came. */
+static double written_at[REVISIONS_MAX], event_at[REVISIONS_MAX];
 
 static double now(void)
 {
@@ -68,7 +77,7 @@ static double now(void)
 
 void load_key(char name[KEY_LEN + 1], unsigned int key)
 {
-	snprintf(name, KEY_LEN + 1, "/bench/%08u", key % 100000000);
+	snprintf(name, KEY_LEN + 1, KEY_PREFIX "%08u", key % 100000000);
 }
 
 void load_done(int client, const char *error)
@@ -89,6 +98,16 @@ void load_done(int client, const char *error)
 	last_success = t;
 	if (next)
 		next(client);
+}
+
+void load_written(int64_t revision)
+{
+	written_at[revision % REVISIONS_MAX] = now();
+}
+
+void load_event(int64_t revision)
+{
+	event_at[revision % REVISIONS_MAX] = now();
 }
 
 /* Every write changes its keys, because SQLite does not write an unchanged page. */
@@ -279,20 +298,26 @@ static void offer_write(size_t len)
 	driver->put(client, serial % BATCH_MAX, 1, value, len);
 }
 
+/* Each client connects and finds its way with its first write. */
+static void connect_writers(size_t len)
+{
+	int i;
+
+	for (i = 0; i < CLIENTS_MAX; i++) {
+		offer_write(len);
+		await_write();
+	}
+}
+
 static void offer(double per_second, size_t len)
 {
 	double start, due;
-	int i;
 
 	if (per_second <= 0 || len > sizeof(value))
 		errx(2, "invalid rate or size");
 	signal(SIGUSR1, on_sigusr1);
 
-	/* Each client connects and finds its way with its first write. */
-	for (i = 0; i < CLIENTS_MAX; i++) {
-		offer_write(len);
-		await_write();
-	}
+	connect_writers(len);
 	puts("ready");
 	fflush(stdout);
 
@@ -309,6 +334,56 @@ static void offer(double per_second, size_t len)
 			start = begin_interval();
 		}
 	}
+}
+
+/* Report on the writes that have returned in the @seconds from @start on. */
+static void report_events(double start, double seconds)
+{
+	size_t count = 0, i;
+
+	for (i = 0; i < REVISIONS_MAX; i++) {
+		if (written_at[i] < start || written_at[i] > start + seconds)
+			continue;
+		if (!event_at[i])
+			errx(1, "an event is missing, or later than %g s", WARM_UP);
+		latencies[count++] = MAX(event_at[i] - written_at[i], 0);
+	}
+	if (!count)
+		errx(1, "no write has succeeded");
+
+	qsort(latencies, count, sizeof(*latencies), compare_latencies);
+	printf("%.0f %.2f %.2f\n", count / seconds, latencies[count / 2] * 1000,
+	       latencies[count * 99 / 100] * 1000);
+}
+
+static void watch(const char *target, double per_second, double seconds)
+{
+	double start, end, due;
+	int i;
+
+	if (!driver->watch)
+		errx(2, "this client cannot watch");
+	if (per_second < 0 || seconds <= 0)
+		errx(2, "invalid rate or time");
+
+	connect_writers(VALUE_LEN);
+	driver->watch(target);
+
+	/* The load goes on while the last events arrive. */
+	start = now() + WARM_UP;
+	end = start + seconds + WARM_UP;
+	if (per_second) {
+		for (due = now(); due < end; due += 1 / per_second) {
+			run_until(due);
+			offer_write(VALUE_LEN);
+		}
+	} else {
+		next = next_put;
+		for (i = 0; i < CLIENTS_MAX; i++)
+			next(i);
+		run_until(end);
+	}
+	report_events(start, seconds);
 }
 
 static bool is_mode(int argc, char **argv, const char *mode, int arguments)
@@ -330,7 +405,7 @@ int main(int argc, char **argv)
 		next = next_get;
 	if (next)
 		clients = atoi(argv[4]);
-	if (is_mode(argc, argv, "offer", 2))
+	if (is_mode(argc, argv, "offer", 2) || is_mode(argc, argv, "watch", 2))
 		clients = CLIENTS_MAX;
 	if (clients < 1 || clients > CLIENTS_MAX)
 		errx(2, "use 1 to %d clients", CLIENTS_MAX);
@@ -354,6 +429,8 @@ int main(int argc, char **argv)
 		steady();
 	else if (is_mode(argc, argv, "offer", 2))
 		offer(atof(argv[4]), atoi(argv[5]));
+	else if (is_mode(argc, argv, "watch", 2))
+		watch(argv[2], atof(argv[4]), atof(argv[5]));
 	else
 		errx(2, "%s", usage);
 	return 0;

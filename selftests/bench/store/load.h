@@ -5,10 +5,12 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #define CLIENTS_MAX 32
 /* Keys in one transaction; etcd's default limit is 128. */
 #define BATCH_MAX 100
+#define KEY_PREFIX "/bench/"
 #define KEY_LEN 15
 
 /**
@@ -17,6 +19,8 @@
  * @put: start to write @value to @count consecutive keys, in one request
  * @get: start a linearizable read of one key
  * @step: wait up to @timeout_ms, and call load_done() for requests that have ended
+ * @watch: watch all keys from a further client, and from then on call load_written() and
+ *	load_event(); NULL if the driver cannot
  *
  * A client can have several requests in progress. To tell them apart, @client may exceed
  * the number of clients: the remainder selects the socket, and load_done() gets the whole
@@ -28,6 +32,7 @@ struct driver {
 		    const void *value, size_t len);
 	void (*get)(int client, unsigned int key);
 	void (*step)(int timeout_ms);
+	void (*watch)(const char *target);
 };
 
 extern const struct driver gsock_driver;
@@ -38,5 +43,9 @@ extern const struct driver etcd_driver __attribute__((weak));
 void load_key(char name[KEY_LEN + 1], unsigned int key);
 /* A request has ended. @error is NULL on success; a missing key is an error. */
 void load_done(int client, const char *error);
+/* The write of @revision has returned. */
+void load_written(int64_t revision);
+/* The watch has delivered the event of @revision. */
+void load_event(int64_t revision);
 
 #endif /* BENCH_LOAD_H */

@@ -185,6 +185,25 @@ part_rate() {
 	rates remote 4 'put 1' 'put 32' 'get 32'
 }
 
+# watch_delay NAME RATE. The watcher and the writers are on the fourth node.
+watch_delay() {
+	local rate median p99
+	read -r rate median p99 < <(in_node 4 chrt -f 1 bench_store "$system" "$target" \
+		watch "$2" "$seconds")
+	figure "watch_$1_rate" "$rate"
+	figure "watch_$1_median" "$median"
+	figure "watch_$1_p99" "$p99"
+}
+
+# The client for etcd cannot watch.
+part_watch() {
+	[ "$system" = gsock ] || return 0
+	start_store 1 2 3
+	fill 1000 64 100
+	watch_delay steady 1000
+	watch_delay saturated 0
+}
+
 # The mean of the three replicas. etcd gets time to finish its garbage collection.
 part_memory() {
 	start_store 1 2 3

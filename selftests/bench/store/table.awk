@@ -31,6 +31,12 @@ function rates(place, where) {
 	row("rate", "get32_" place, "linear. reads/s, 32 clients " where, ">=", 3.5, "x")
 }
 
+function watch_delay(name, load) {
+	row("watch", name "_rate", "writes/s beside a watch, " load)
+	row("watch", name "_median", "  ms from a write's return to its event, median", "<=", 5, "ms")
+	row("watch", name "_p99", "  the same, 99th percentile", "<=", 5, "ms")
+}
+
 # The history is complete after a tenth, and its compaction is under way in the fifth.
 function levels_off(name, text) {
 	row("overwrite", name "_1", "  " text ", first tenth")
@@ -45,6 +51,8 @@ END {
 	printf format, "", "gsock", "etcd", "ratio", "target", "result"
 	rates("local", "on a replica's node")
 	rates("remote", "on a fourth node")
+	watch_delay("watch_steady", "1,000 offered")
+	watch_delay("watch_saturated", "32 clients")
 	row("disk", "put1_disk", "writes/s, 1 client, a sync takes 2 ms")
 	row("disk", "put32_disk", "writes/s, 32 clients, a sync takes 2 ms")
 	row("disk", "syncs", "syncs of a replica for a put, 1 client", "<=", 1.05)
