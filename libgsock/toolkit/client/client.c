@@ -153,6 +153,10 @@ static void unlink_call(struct call *call)
 	c->ncalls--;
 	if (call->type == STORE_POLL)
 		c->npolls--;
+
+	/* Otherwise each busy client would wake its loop only to find a recent call. */
+	if (!c->ncalls)
+		kit_timer_stop(c->loop, &c->locator.timer);
 }
 
 static void forget_tallies(struct call *call)
