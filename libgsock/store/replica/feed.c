@@ -20,8 +20,11 @@
 
 /* A message takes no further record beyond this size. */
 #define MESSAGE_BYTES (64 << 10)
-/* The records for a follower outside the fastest majority wait at most so long. */
-#define DEFERRAL_MS 5
+/*
+ * The records for a follower outside the fastest majority wait at most so long. Each batch
+ * costs a commit and several packets, and a busy follower must have time for its receipt.
+ */
+#define DEFERRAL_MS 15
 
 /* ---- messages ---- */
 
