@@ -431,7 +431,7 @@ static int propose_compaction(struct rsm *r)
 	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
 }
 
-int ack_settle(struct rsm *r)
+int ack_committed(struct rsm *r)
 {
 	int err;
 
@@ -441,9 +441,16 @@ int ack_settle(struct rsm *r)
 	err = volume_settle(r);
 	if (err)
 		return err;
-	err = acknowledge(r);
-	if (err)
-		return err;
+	return acknowledge(r);
+}
+
+int ack_settle(struct rsm *r)
+{
+	int err;
+
+	if (r->phase != SERVING)
+		return 0;
+
 	err = check_claims(r);
 	if (err)
 		return err;

@@ -183,9 +183,18 @@ static size_t send_reply(struct rsm *r, size_t at)
 	return next;
 }
 
-int calls_flush(struct rsm *r)
+int calls_commit(struct rsm *r)
 {
 	uint64_t began_at = r->batch_bytes ? kit_now(r->loop) : 0;
+	int err = log_commit(r);
+
+	if (began_at)
+		failover_note_commit(r, kit_now(r->loop) - began_at);
+	return err;
+}
+
+int calls_flush(struct rsm *r)
+{
 	size_t at = 0;
 	int err;
 
@@ -193,9 +202,7 @@ int calls_flush(struct rsm *r)
 	 * Commit, then reply. A reply tells the client that its call is on this
 	 * disk, and will survive a power failure (R1).
 	 */
-	err = log_commit(r);
-	if (began_at)
-		failover_note_commit(r, kit_now(r->loop) - began_at);
+	err = calls_commit(r);
 	if (!err && (r->replies.failed || r->result.failed))
 		err = rsm_nomem(r);
 
@@ -334,6 +341,7 @@ static bool make_room_for_poll(struct rsm *r, const struct request *rq)
 static int hold_poll(struct rsm *r, const struct request *rq)
 {
 	struct poll *poll = NULL;
+	int err;
 
 	if (r->ops->poll && make_room_for_poll(r, rq))
 		poll = malloc(sizeof(*poll) + rq->data.len);
@@ -358,7 +366,11 @@ static int hold_poll(struct rsm *r, const struct request *rq)
 		r->must_ack = true;
 	r->poll_ticks = SILENT_TICKS;
 
-	return try_poll(r, poll);
+	/* A result need not wait for the commit of the calls that follow. */
+	err = try_poll(r, poll);
+	if (err || r->batch)
+		return err;
+	return calls_flush(r);
 }
 
 /* ---- calls ---- */

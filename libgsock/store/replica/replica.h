@@ -1220,7 +1220,9 @@ void ack_serve(struct rsm *r);
 int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg);
 /* Another replica knows that a majority has the state with @hash at @index. */
 int ack_learn_durable(struct rsm *r, uint64_t index, uint64_t hash);
-/* After a commit, acknowledge, advance the durable index, replace disks and compact. */
+/* After a commit, send the ACKs that are due. */
+int ack_committed(struct rsm *r);
+/* After ack_committed(), advance the durable index, replace disks and compact. */
 int ack_settle(struct rsm *r);
 /* Ask for a heartbeat, evict silent replicas, and save the durable index. */
 int ack_tick(struct rsm *r);
@@ -1244,6 +1246,8 @@ void calls_reply(struct rsm *r, const struct request *rq,
 void calls_explain(struct rsm *r, const struct request *rq,
 		   enum store_status status, const char *fmt, ...)
 	__attribute__((format(printf, 4, 5)));
+/* Commit the batch. Its replies stay queued. */
+int calls_commit(struct rsm *r);
 /* Commit the batch, and then send the queued replies. */
 int calls_flush(struct rsm *r);
 /* Likewise, if the batch has become large. */

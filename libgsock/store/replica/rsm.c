@@ -157,15 +157,20 @@ void rsm_check(struct rsm *r, int err)
 		stop(r, err);
 }
 
-static int end_batch(struct rsm *r)
+/* Commit, send what has waited for that, and act on the ACKs of the others. */
+static int commit_and_settle(struct rsm *r)
 {
 	int err;
 
-	err = sequencer_run(r);
+	/* An ACK says that entries are on the disk, so commit first. */
+	err = calls_commit(r);
 	if (err)
 		return err;
 
-	/* An ACK says that entries are on the disk, so commit first. */
+	/* ACKs precede the replies, or a watch would wait behind the clients' next calls. */
+	err = ack_committed(r);
+	if (err)
+		return err;
 	err = calls_flush(r);
 	if (err)
 		return err;
@@ -180,7 +185,9 @@ static int end_batch(struct rsm *r)
 void rsm_settle(struct rsm *r, int err)
 {
 	if (!err)
-		err = end_batch(r);
+		err = sequencer_run(r);
+	if (!err)
+		err = commit_and_settle(r);
 
 	if (err)
 		rsm_check(r, err);
@@ -292,6 +299,21 @@ static int take_multicast(struct rsm *r, struct peer *p, unsigned int type,
 	}
 }
 
+static int take_ack(struct rsm *r, struct peer *p, struct rbuf b)
+{
+	int err;
+
+	r->dirty = true;
+	if (r->phase == DAMAGED)
+		damage_hear_ack(r);
+	err = ack_receive(r, p, b);
+
+	/* Unless that costs a commit, serve the polls before the calls that follow. */
+	if (err || r->batch || LIST_EMPTY(&r->polls))
+		return err;
+	return commit_and_settle(r);
+}
+
 /* Handle a unicast of @len bytes. @b is what follows its head. */
 static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 			struct rbuf b, size_t len)
@@ -311,10 +333,7 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 	case STORE_ECHO:
 		return failover_take_timing(r, p, type, b);
 	case STORE_ACK:
-		r->dirty = true;
-		if (r->phase == DAMAGED)
-			damage_hear_ack(r);
-		return ack_receive(r, p, b);
+		return take_ack(r, p, b);
 	default:
 		return 0;
 	}
