@@ -39,6 +39,14 @@ static void trace_message(const struct kit_sock *s, const char *what,
 
 /* ---- sending ---- */
 
+static bool refuses_at_random(const struct kit_sock *s)
+{
+	/* A scenario that stops a process after a message relies on its having left. */
+	bool is_about_to_stop = sim->on_send && s->proc->break_in;
+
+	return sim_one_in(SEND_AGAIN) && !is_about_to_stop;
+}
+
 int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 	     size_t len)
 {
@@ -59,8 +67,8 @@ int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 		      dest->to, dest->reply.id ?: dest->query.id, data, len);
 	if (s->config.dgram)
 		err = datagram_send(s, dest, data, len);
-	else if (lossy || (!backlog_bytes(&s->backlog, dest->to) &&
-			   !sim_one_in(SEND_AGAIN)))
+	else if (lossy ||
+		 (!backlog_bytes(&s->backlog, dest->to) && !refuses_at_random(s)))
 		err = send_message(s, dest, data, len);
 	if (lossy && err == -EAGAIN)
 		return 0;
