@@ -2,6 +2,7 @@
 #ifndef GSK_CORE_CONTAINER_H
 #define GSK_CORE_CONTAINER_H
 
+#include <linux/netlink.h>
 #include <linux/refcount.h>
 #include "core/net.h"
 
