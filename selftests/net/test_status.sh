@@ -353,7 +353,7 @@ check 'healthy after the port is changed back' \
 
 in_node 3 gsockctl node set id 2
 check 'a node with a duplicate ID reports the holder of that ID' \
-	await_status 3 2 '10.0.0.2 has id 2, like this node: .* node set id'
+	await_status 3 2 '10.0.0.2 has id 2, like this node at 10.0.0.3: .* node set id'
 check 'that node does not blame a firewall' no_peer_blamed
 check 'the holder of the ID reports the duplicate' \
 	await_status 2 1 '10.0.0.3 has id 2, like this node'
