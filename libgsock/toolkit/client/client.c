@@ -837,11 +837,19 @@ static void give_up_all(struct gsock_client *c, int err)
 		give_up(TAILQ_FIRST(&c->calls), err, c->wait_reason);
 }
 
+/* Say why the store's group is missing. A node that awaits its configuration cannot tell. */
+static const char *absence_reason(struct gsock_client *c)
+{
+	if (kit_check_directory(c->loop) == -ENOLINK)
+		return gsock_loop_error(c->loop);
+	return NO_REPLICA;
+}
+
 static void client_closed(void *arg, int err)
 {
 	struct gsock_client *c = arg;
 
-	set_wait_reason(c, transient(err) ? NO_REPLICA :
+	set_wait_reason(c, transient(err) ? absence_reason(c) :
 					    gsock_loop_error(c->loop));
 	reschedule_attempts(c, err);
 
@@ -1049,7 +1057,7 @@ static void call_timer(struct kit_timer *timer)
 	if (!err) {
 		attempt(call);
 	} else if (transient(err)) {
-		set_wait_reason(c, NO_REPLICA);
+		set_wait_reason(c, absence_reason(c));
 		call_retry_later(call);
 	} else {
 		give_up(call, err, gsock_loop_error(c->loop));
