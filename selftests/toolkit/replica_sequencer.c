@@ -252,6 +252,19 @@ SIM_SCENARIO(sequencer, fastest_follower_fails)
 	SIM_CHECK(sim_ms() - began < 50 * 4);
 }
 
+/* A write outside a burst reaches the surplus follower without the deferral. */
+SIM_SCENARIO(sequencer, lone_write_reaches_all)
+{
+	start_fast(3, 0, 0);
+	writes(5);
+	SIM_AWAIT(peer_at(0, 1)->feed.deferred || peer_at(0, 2)->feed.deferred,
+		  100);
+	sim_run(100);
+
+	writes(1);
+	SIM_AWAIT(rsm_index(host_rsm(1)) == rsm_index(host_rsm(2)), 5);
+}
+
 /* ---- R25 ---- */
 
 /* A follower stops for longer than the log is to be kept, and stays in the view. */

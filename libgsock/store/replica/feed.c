@@ -25,6 +25,9 @@
  * costs a commit and several packets, and a busy follower must have time for its receipt.
  */
 #define DEFERRAL_MS 15
+/* They wait only in a burst: from so many records on that are at most BURST_GAP_MS apart. */
+#define BURST_RECORDS 16
+#define BURST_GAP_MS 2
 
 /* ---- messages ---- */
 
@@ -180,7 +183,13 @@ static int send_queue(struct rsm *r, struct peer *p)
 
 void feed_append(struct rsm *r, struct stream_record *record)
 {
+	struct sequencer *s = &r->sequencer;
+	uint64_t now = kit_now(r->loop);
 	struct peer *p;
+
+	if (now - s->appended_at > BURST_GAP_MS)
+		s->burst_from = record->position;
+	s->appended_at = now;
 
 	for_each_peer(p, r)
 		if (p->feed.state == FEED_LIVE && !p->feed.next)
@@ -299,10 +308,14 @@ static int send_or_defer(struct rsm *r, struct peer *p)
 {
 	const struct wbuf *b = message_for(r, p);
 	struct sequencer *s = &r->sequencer;
+	bool in_burst = s->last - s->burst_from >= BURST_RECORDS;
+
+	/* A lone record would get no company, and should reach all disks at once. */
+	if (!p->feed.deferred || !in_burst)
+		return end_message(r, p);
 
 	/* The watches at a follower must not lag. */
-	if (!p->feed.deferred || p->polled || b->failed ||
-	    b->len >= MESSAGE_BYTES)
+	if (p->polled || b->failed || b->len >= MESSAGE_BYTES)
 		return end_message(r, p);
 
 	if (b->len && !s->deferral.pending) {

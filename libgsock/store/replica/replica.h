@@ -351,6 +351,8 @@ struct feed {
  * @messages: for each rank, the STORE_FEED under construction
  * @deferral: sends those that were deferred
  * @deferred_at: the value of @last when that timer was started
+ * @appended_at: when the last record was queued, on the clock of kit_now()
+ * @burst_from: the position of the first record since the last pause
  */
 struct sequencer {
 	bool active;
@@ -363,6 +365,8 @@ struct sequencer {
 	struct wbuf messages[PEERS_MAX];
 	struct kit_timer deferral;
 	uint64_t deferred_at;
+	uint64_t appended_at;
+	uint64_t burst_from;
 };
 
 /**
