@@ -671,8 +671,11 @@ static void await_followers(struct call *call)
 {
 	uint64_t elapsed = kit_now(call->client->loop) - call->began_at;
 
-	/* The reply of a follower is lost if it has failed, or has just fallen behind. */
-	if (call->attempts)
+	/*
+	 * The reply of a follower is lost if it has failed, or has just fallen
+	 * behind. Wait longer only if an earlier attempt has had no majority.
+	 */
+	if (call->flags & STORE_RETRY)
 		call_wake_in(call, STORE_ATTEMPT_MS << call->backoff);
 	else
 		call_wake_in(call, MAX(FOLLOWERS_MS, 2 * elapsed));
