@@ -89,8 +89,11 @@ new_store() {
 	rm -rf "$T"/[abc]
 	start a b c && store create conf a,b,c && all_vote
 }
-write() { printf '%s' "$1" >"$T/value" && kv put /k "$1"; }
-# Stale reads go to each replica in turn.
+# A write returns when a majority has it, which need not include the replica to be damaged.
+write() {
+	printf '%s' "$1" >"$T/value" && kv put /k "$1" &&
+		wait_for 10 grep -qF "${1:0:20}" "$T/a/replica.db" "$T/a/replica.db-wal"
+}
 reads_are_right() {
 	local option
 	for option in '' '' '' --stale --stale --stale; do

@@ -434,12 +434,20 @@ void depot_check_equal(void)
 {
 	struct depot_call *state = depot_read();
 	const struct machine *m;
+	uint64_t index = 0;
 	int i;
+
+	for (i = 0; i < DEPOT_HOSTS; i++)
+		if (depot->host[i].rsm && rsm_index(depot->host[i].rsm) > index)
+			index = rsm_index(depot->host[i].rsm);
 
 	for (i = 0; i < DEPOT_HOSTS; i++) {
 		if (!depot->host[i].rsm)
 			continue;
 		depot_await(i);
+
+		/* The read has needed only a majority, so a follower may lag. */
+		SIM_AWAIT(rsm_index(depot->host[i].rsm) >= index, DEPOT_WAIT_MS);
 
 		m = depot->host[i].machine;
 		SIM_CHECK(m->state.version == state->version);
