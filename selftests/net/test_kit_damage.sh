@@ -89,11 +89,8 @@ new_store() {
 	rm -rf "$T"/[abc]
 	start a b c && store create conf a,b,c && all_vote
 }
-# A write returns when a majority has it, which need not include the replica to be damaged.
-write() {
-	printf '%s' "$1" >"$T/value" && kv put /k "$1" &&
-		wait_for 10 grep -qF "${1:0:20}" "$T/a/replica.db" "$T/a/replica.db-wal"
-}
+write() { printf '%s' "$1" >"$T/value" && kv put /k "$1"; }
+# Stale reads go to each replica in turn.
 reads_are_right() {
 	local option
 	for option in '' '' '' --stale --stale --stale; do
@@ -108,23 +105,25 @@ repaired() {
 
 # Each of these damages the value of /k on replica a, and leaves that replica stopped.
 db=$T/a/replica.db
+# A write returns when a majority has it, and that need not include a.
+write_100() { write "${1:-balance=100}" && wait_for 10 offset "$db-wal" balance=100; }
 last_sector() {
 	local at
-	write "$(printf '%05000d balance=100 %09000d' 0 0)" && stop a &&
+	write_100 "$(printf '%05000d balance=100 %09000d' 0 0)" && stop a &&
 		at=$(offset "$db" balance=100) &&
 		head -c 512 /dev/zero | tr '\0' "$1" | poke "$db" $((at / 4096 * 4096 + 3584))
 }
 junk_in_a_sector() { last_sector x; }
 zeros_in_a_sector() { last_sector '\0'; }
-bit_in_the_log() { write balance=100 && flip "$db-wal" balance=100 && stop a; }
+bit_in_the_log() { write_100 && flip "$db-wal" balance=100 && stop a; }
 lost_write() {
 	local at
 	write balance=900 && stop a && cp "$db" "$T/former" && start a && all_vote &&
-		write balance=100 && stop a && at=$(offset "$db" balance=100) &&
+		write_100 && stop a && at=$(offset "$db" balance=100) &&
 		dd if="$T/former" of="$db" bs=4096 skip=$((at / 4096)) seek=$((at / 4096)) \
 			count=1 conv=notrunc
 }
-junk_for_a_database() { write balance=100 && stop a && seq 1000 >"$db"; }
+junk_for_a_database() { write_100 && stop a && seq 1000 >"$db"; }
 
 # The disks of the other replicas are replaced afterwards, so a is a donor.
 does_not_spread() {
