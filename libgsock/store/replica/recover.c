@@ -24,7 +24,7 @@
 #define ABSENT_MS 1000
 /* How long a failover waits for a voter that is neither gone nor known to be slow. */
 #define FAILOVER_MS 30
-/* After so many restarts, a recovery goes on without the slow members. */
+/* After so many restarts, a recovery evicts the slow members. */
 #define RESTARTS_MAX 3
 /* In place of a promised term, this stands for a hello. */
 #define HELLO 0
