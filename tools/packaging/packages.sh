@@ -38,6 +38,18 @@ requirements() {
 			bison			program bison
 		END
 		;;
+	corosync)
+		requirements build
+		cat <<-END
+			libcfg-dev		library libcfg
+			libcmap-dev		library libcmap
+			libcpg-dev		library libcpg
+			libqb-dev		library libqb
+			libquorum-dev		library libquorum
+			libsodium-dev		library libsodium
+			libvotequorum-dev	library libvotequorum
+		END
+		;;
 	guest)
 		requirements build
 		cat <<-END
@@ -72,6 +84,7 @@ requirements() {
 	test)
 		requirements play
 		requirements html
+		requirements corosync
 		cat <<-END
 			abigail-tools		program abidiff
 			bc			program bc
@@ -94,7 +107,6 @@ requirements() {
 			libb2-dev		library libb2
 			libbpf-dev		library libbpf
 			libcmocka-dev		library cmocka
-			libsodium-dev		library libsodium
 			zlib1g-dev		library zlib
 			python3			python ctypes
 			python3-docutils	python docutils
@@ -117,7 +129,6 @@ requirements() {
 		requirements test
 		cat <<-END
 			gnuplot-nox		program gnuplot
-			libcpg-dev		library libcpg
 			libnghttp2-dev		library libnghttp2
 			libknet1		shared-object libknet.so
 			libnozzle1		shared-object libnozzle.so
@@ -143,7 +154,7 @@ requirements() {
 		END
 		;;
 	deb)
-		requirements build
+		requirements corosync
 		cat <<-END
 			build-essential		file /usr/share/build-essential
 			debhelper		program dh
