@@ -26,6 +26,7 @@ static struct world {
 	struct gsock_service *search;
 	unsigned int listed;
 	int lists;
+	int empty_lists;
 } * w;
 
 static bool failed(struct gsock_service *service)
@@ -63,6 +64,8 @@ static void changed(void *arg)
 	int id, zone;
 
 	w->lists++;
+	if (!n && !gsock_service_state(w->search))
+		w->empty_lists++;
 	for (w->listed = 0; n; n--, e++) {
 		SIM_CHECK(sscanf(e->attrs, "id=%d zone=%d", &id, &zone) == 2);
 		SIM_CHECK(!zone && id >= 0 && id < INSTANCES);
@@ -141,6 +144,41 @@ SIM_SCENARIO(service, late_reply)
 	sim_run(2 * TTL_MS);
 	sim_resume(p);
 	SIM_AWAIT(w->listed == 0x14, LATE_MS);
+}
+
+/* Leave the search with one instance, which has a time to live. */
+static void begin_with_one_instance(void)
+{
+	begin(1);
+	SIM_AWAIT(w->listed == 0x15, 1000);
+	sim_kill(w->instance[2].proc);
+	sim_kill(w->instance[4].proc);
+	SIM_AWAIT(w->listed == 0x01, 1000);
+}
+
+/* The link of the search fails again and again, too briefly for a suspension. */
+SIM_SCENARIO(service, short_outages)
+{
+	int i;
+
+	begin_with_one_instance();
+	for (i = 0; i < 10; i++) {
+		struct sim_link link = { .down_ms = TTL_MS / 2 + sim_random(TTL_MS),
+					 .up_ms = 3 * TTL_MS };
+
+		sim_set_link(sim_node(1), link);
+		sim_run(2 * (link.down_ms + link.up_ms));
+		sim_set_link(sim_node(1), (struct sim_link){});
+		SIM_AWAIT(w->listed == 0x01, 3 * TTL_MS);
+	}
+	SIM_CHECK(!w->empty_lists);
+}
+
+SIM_SCENARIO(service, last_instance_hangs)
+{
+	begin_with_one_instance();
+	sim_pause(w->instance->proc);
+	SIM_AWAIT(w->empty_lists, 3 * TTL_MS);
 }
 
 SIM_RANDOM(service, chaos)

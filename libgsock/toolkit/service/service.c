@@ -38,7 +38,8 @@
  * @known: a query has ended
  * @replied: a query has succeeded, so @listed is a fact
  * @silent: the last query has not succeeded, or not yet
- * @token: of the multicast that is to confirm its expiry, or 0
+ * @token: of the multicast that is to show that its node is reachable, or 0
+ * @reachable: that multicast has returned, and the outstanding query was sent afterwards
  * @listed: the instance matches, and has not expired
  * @poll: sends the next query
  * @expiry: ends the time to live
@@ -54,6 +55,7 @@ struct peer {
 	bool replied;
 	bool silent;
 	uint64_t token;
+	bool reachable;
 	bool listed;
 	struct kit_timer poll;
 	struct kit_timer expiry;
@@ -370,11 +372,16 @@ static void peer_expired(struct kit_timer *timer)
 	if (!p->silent)
 		return;
 
+	p->reachable = false;
 	p->token = kit_random(s->loop) | 1;
 	if (!kit_send(s->sock, &dest, &p->token, sizeof(p->token)))
 		p->replied = false;
 }
 
+/*
+ * A token has returned. The network may have failed until just now, and a reply may still
+ * await its retransmission. So only the failure of a new query counts against the instance.
+ */
 static void search_message(void *arg, const struct kit_msg *msg)
 {
 	struct gsock_service *s = arg;
@@ -385,8 +392,10 @@ static void search_message(void *arg, const struct kit_msg *msg)
 
 	TAILQ_FOREACH(p, &s->peers, link) {
 		if (p->token && !memcmp(msg->data, &p->token, msg->len)) {
-			p->replied = true;
-			set_listed(p, p->listed);
+			p->token = 0;
+			p->reachable = true;
+			p->query = 0;
+			kit_timer_start(s->loop, &p->poll, 0);
 		}
 	}
 }
@@ -434,12 +443,39 @@ static void renew_listing(struct peer *p, const struct service_reply *reply)
 {
 	struct gsock_service *s = p->search;
 	uint64_t waited = kit_now(s->loop) - p->asked;
+	uint32_t interval = reply->ttl_ms / QUERIES_PER_TTL;
 	bool alive = reply->left_ms > waited;
 
+	/* The next query counts from the last one too, so that it precedes the expiry. */
 	set_listed(p, alive);
-	kit_timer_start(s->loop, &p->poll, reply->ttl_ms / QUERIES_PER_TTL);
+	kit_timer_start(s->loop, &p->poll,
+			waited < interval ? interval - waited : 0);
 	if (alive)
 		kit_timer_start(s->loop, &p->expiry, reply->left_ms - waited);
+}
+
+/*
+ * Return whether @reply states a time to live that has passed since the query. The
+ * instance may have been renewed meanwhile, so such a reply says nothing about it.
+ */
+static bool reply_is_stale(const struct peer *p,
+			   const struct service_reply *reply)
+{
+	uint64_t age_ms = kit_now(p->search->loop) - p->asked;
+
+	return reply->left_ms && reply->left_ms <= age_ms;
+}
+
+/* A failed query changes no listing, but the first list need not wait for it. */
+static void query_failed(struct peer *p, uint32_t retry_ms)
+{
+	if (p->reachable && !p->replied) {
+		p->replied = true;
+		kit_timer_start(p->search->loop, &p->search->publish, 0);
+	}
+
+	kit_timer_start(p->search->loop, &p->poll, retry_ms);
+	set_listed(p, p->listed);
 }
 
 static void search_reply(void *arg, const struct kit_msg *msg)
@@ -454,15 +490,19 @@ static void search_reply(void *arg, const struct kit_msg *msg)
 	p->query = 0;
 	p->known = true;
 
-	/* A failed query changes no listing, but the first list need not wait for it. */
 	if (msg->reply.reason || !service_decode(msg->data, msg->len, &reply)) {
-		kit_timer_start(s->loop, &p->poll, QUERY_MS);
-		set_listed(p, p->listed);
+		query_failed(p, QUERY_MS);
+		return;
+	}
+	if (reply_is_stale(p, &reply)) {
+		query_failed(p, 0);
 		return;
 	}
 
 	p->replied = true;
 	p->silent = false;
+	p->token = 0;
+	p->reachable = false;
 
 	/* Attributes never change, so such an instance is not queried again. */
 	if (!service_matches(reply.attrs, s->attrs)) {
@@ -550,6 +590,7 @@ static void search_event(void *arg, const struct group_event *ev,
 		p->known = false;
 		p->replied = false;
 		p->token = 0;
+		p->reachable = false;
 		kit_timer_start(s->loop, &p->poll, 0);
 	}
 
