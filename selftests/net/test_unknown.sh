@@ -7,6 +7,7 @@ set -u
 
 dir=$(mktemp -d)
 cd "$dir" || exit
+explain() { cat watch.out watch.err; }
 
 # Each command would list something on a node with a quorum. Once it ends, it must have
 # failed with a message; one that waits must have printed and written nothing.
@@ -67,8 +68,7 @@ lists() { [ "$(grep -c instances watch.out)" = "$1" ]; }
 set_up() {
 	nodes_up 3 && start instance 1 gsock service add --ttl 0.3 --check true web -- sleep 1000 &&
 		start holder 1 gsock lock job -- sleep 1000 &&
-		wait_for 10 on 3 gsock service find web && wait_for 10 shows hold on 3 gsock lock show job &&
-		start watch 3 gsock service find --watch -j web && wait_for 10 lists 1
+		wait_for 10 on 3 gsock service find web && wait_for 10 shows hold on 3 gsock lock show job
 }
 check 'a service and a lock exist' set_up
 without_rights() {
@@ -77,6 +77,12 @@ without_rights() {
 }
 check 'a user without rights is not told that they do not' \
 	without_rights
+
+# The watcher starts only now, since the load of those commands may delay the instance's
+# check beyond its time to live.
+wait_for 10 on 3 gsock service find web
+start watch 3 gsock service find --watch -j web
+check 'a watcher lists the instance' wait_for 10 lists 1
 
 link_cut 3
 check 'a node loses its quorum' wait_for 10 prints 'groups unknown' 3 status
