@@ -32,6 +32,8 @@
 
 /* Ballot timeouts after which a silent proposer counts as stalled. */
 #define GPE_CONTACT_TIMEOUTS 2
+/* A node whose lag exceeds this share of the detection time leaves ballots to others. */
+#define GPE_LEADER_LAG_SHARE 4
 /* Detection times that a formation waits for nodes that are still in a view. */
 #define GPE_FORMATION_DETECT_TIMES 3
 
@@ -334,8 +336,27 @@ static struct gpe_set gpe_ranks_linked_to(const struct gpe_node *node,
 }
 
 /*
- * Return true if this node is the preferred leader: the quorate node whose
- * links have the greatest gpe_clique_weight(), then the lowest rank. A proposer
+ * Return the precedence of a node as the leader; a higher number is better. Each phase
+ * of a ballot waits for a pause of its proposer, and after the vote no lease is renewed.
+ * So a node that pauses ranks behind all others, whatever its @links; it may only be late
+ * to suspect a node. @lag_ns counts in whole milliseconds, as in the node's heartbeats,
+ * so that all nodes get the same result.
+ */
+static u32 gpe_leader_precedence(const struct gpe_node *node,
+				 struct gpe_set links, u64 lag_ns)
+{
+	bool pauses = div_u64(lag_ns, GPE_MS) * GPE_MS * GPE_LEADER_LAG_SHARE >
+		      node->ctx.cfg.detect_ns;
+	u32 weight = gpe_clique_weight(node, links);
+
+	if (pauses)
+		return weight;
+	return weight + gpe_clique_weight(node, gpe_all(&node->ctx.ep));
+}
+
+/*
+ * Return true if this node is the preferred leader: the quorate node with the
+ * greatest gpe_leader_precedence(), then the lowest rank. A proposer
  * must reach every node of the best clique. So a node that still reaches a peer
  * which we suspect leads, and finds out whether the peer or only a link has
  * failed. Across a broken link the lower rank leads, and the other is excluded.
@@ -347,7 +368,8 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 	struct gpe_set reachable = gpe_ranks_reachable(node);
 	struct gpe_set timely = gpe_set_minus(reachable, node->detect->delayed);
 	const struct gpe_path *p;
-	u32 own_weight = gpe_clique_weight(node, reachable), i;
+	u32 own = gpe_leader_precedence(node, reachable, gpe_lag_max(node));
+	u32 i;
 
 	for (i = 0; i < node->ctx.ep.self; i++)
 		if (!gpe_set_has(reachable, i) &&
@@ -356,7 +378,7 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 
 	/* Compare with each reachable node that is quorate in this epoch. */
 	gpe_for_each_path(p, node) {
-		u32 weight;
+		u32 other;
 
 		if (p->view_rank >= node->ctx.ep.n ||
 		    !gpe_set_has(timely, p->view_rank) ||
@@ -364,9 +386,10 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 		    !(p->hb.flags & GPE_HBF_QUORATE))
 			continue;
 
-		weight = gpe_clique_weight(node, gpe_ranks_linked_to(node, p));
-		if (weight > own_weight ||
-		    (weight == own_weight && p->view_rank < node->ctx.ep.self))
+		other = gpe_leader_precedence(node, gpe_ranks_linked_to(node, p),
+					      p->hb.lag_ns);
+		if (other > own ||
+		    (other == own && p->view_rank < node->ctx.ep.self))
 			return false;
 	}
 	return true;
