@@ -135,6 +135,7 @@ credit.idle i2 Idle less busy members
 
 paxos.closing u8 Closing epoch; paxos.flags x1 Flags; ballot u8 Ballot; proposer u4 Proposer
 blob.kind u1 Kind of blob; blob.len u2 Length of the part; blob.parts x1 Requested parts
+paxos.holder u2 Awaited holder, as rank + 1
 blob.total u4 Length of the blob; blob.offset u4 Offset; blob.part b Part of the blob
 promise.epoch u8 Acceptor's epoch; promise.ballot u8 Accepted ballot
 promise.epoch_limit u8 Epoch limit
@@ -487,7 +488,7 @@ local BLOBS = { promise = promise, value = value, decision = value, snapshot = s
 
 local function paxos()
 	local v = read [[paxos.closing ballot proposer blob.kind paxos.flags blob.len blob.parts
-		zero zero zero blob.total blob.offset nonce]]
+		zero paxos.holder blob.total blob.offset nonce]]
 	local size, kind = v['blob.len'], NAMES['blob.kind'][v['blob.kind']]
 
 	say('ballot=%s.%d', tostring(v.ballot), v.proposer)

@@ -27,6 +27,7 @@
 #include "base/ctx.h"
 #include "wire/control.h"
 #include "wire/packet.h"
+#include "stream/cut.h"
 #include "detect/lease.h"
 #include "detect/negotiate.h"
 #include "detect/path.h"
@@ -548,10 +549,12 @@ static bool gpe_send_ready(struct gpe_node *node, u32 path)
 		return true;
 
 	/* Until it is done, report progress, so that the ballot goes on. */
-	if (prop->ready)
+	if (prop->ready) {
 		v.flags = GPE_VF_DONE;
-	else
+	} else {
 		v.nonce = gpe_acceptor_progress(node);
+		v.holder = gpe_cut_sole_holder(&node->ctx);
+	}
 	if (prop->ready && gpe_lease_binds(node))
 		v.flags |= GPE_VF_BOUND;
 	return gpe_paxos_send(node, path, GPE_PK_READY, &v);

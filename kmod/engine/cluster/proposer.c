@@ -40,6 +40,7 @@
 #include "base/ctx.h"
 #include "wire/packet.h"
 #include "wire/value.h"
+#include "stream/cut.h"
 #include "detect/lease.h"
 #include "detect/multihome.h"
 #include "detect/path.h"
@@ -514,6 +515,7 @@ void gpe_proposer_rx_ready(struct gpe_node *node, u16 path,
 	if (!voter->ready && (done || progress != voter->progress))
 		proposer->progress_ns = node->ctx.now;
 	voter->progress = progress;
+	voter->holder = v->holder;
 	if (done)
 		voter->ready = true;
 
@@ -732,6 +734,16 @@ void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
 
 /* ---- timeouts ---- */
 
+/* Return for how long one node may delay a flush, or U64_MAX if there is no limit. */
+static u64 gpe_flush_allowance(const struct gpe_node *node)
+{
+	u64 tolerance = node->detect->tolerance_ns;
+
+	if (tolerance == GPE_TOLERANCE_NONE)
+		return U64_MAX;
+	return max(GPE_READY_WAIT_NS, 2 * tolerance);
+}
+
 /*
  * Return true if a quorum has long been READY, and another survivor is not. Its
  * progress is no excuse: a slow link would wedge all nodes for as long as the cut
@@ -740,15 +752,14 @@ void gpe_proposer_rx_nack(struct gpe_node *node, u64 closing,
 static bool gpe_flush_overdue(const struct gpe_node *node)
 {
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
-	u64 tolerance = node->detect->tolerance_ns, allowance;
+	u64 allowance = gpe_flush_allowance(node);
 	const struct gpe_voter *voter;
 
-	if (!proposer->flushed_ns || tolerance == GPE_TOLERANCE_NONE)
+	if (!proposer->flushed_ns || allowance == U64_MAX)
 		return false;
 
 	/* On busy hosts, allow the others as much again as the quorum has needed. */
-	allowance = max(GPE_READY_WAIT_NS, 2 * tolerance) +
-		    (proposer->flushed_ns - proposer->proposed_ns);
+	allowance += proposer->flushed_ns - proposer->proposed_ns;
 	if (node->ctx.now - proposer->flushed_ns <= allowance)
 		return false;
 
@@ -756,6 +767,64 @@ static bool gpe_flush_overdue(const struct gpe_node *node)
 		if (voter->included && voter->incumbent && !voter->ready)
 			return true;
 	return false;
+}
+
+/* Return true if a quorum without the node @rank waits for nothing but its items. */
+static bool gpe_flush_held_up_by(const struct gpe_node *node, u32 rank)
+{
+	struct gpe_set others = GPE_SET_NONE;
+	const struct gpe_voter *voter;
+
+	gpe_for_each_voter(voter, &node->cluster->proposer) {
+		if (!voter->included || !voter->incumbent || voter->rank == rank)
+			continue;
+		if (voter->ready || voter->holder == rank + 1)
+			gpe_set_add(&others, voter->rank);
+	}
+	return gpe_can_continue(&node->ctx.ep, others);
+}
+
+/*
+ * Return the rank of a holder whose items have long kept a quorum from being READY, or
+ * GPE_NO_RANK. A slow link from that node would wedge all others for as long as its
+ * send window takes to cross it. A cut without the node has none of those items.
+ */
+static u32 gpe_flush_slow_holder(struct gpe_node *node)
+{
+	struct gpe_proposer *proposer = &node->cluster->proposer;
+	struct gpe_set holders = GPE_SET_NONE;
+	struct gpe_voter *voter;
+	u32 rank;
+
+	if (proposer->flushed_ns ||
+	    node->ctx.now - proposer->proposed_ns <= gpe_flush_allowance(node))
+		return GPE_NO_RANK;
+
+	gpe_for_each_voter(voter, proposer) {
+		if (voter->self)
+			voter->holder = gpe_cut_sole_holder(&node->ctx);
+		if (voter->holder && voter->incumbent && !voter->ready)
+			gpe_set_add(&holders, voter->holder - 1);
+	}
+
+	/* A node that has failed before is in the proposal only if the quorum needs it. */
+	gpe_set_for_each(rank, gpe_set_minus(holders, node->cluster->flush_failed))
+		if (rank < node->ctx.ep.n && gpe_flush_held_up_by(node, rank))
+			return rank;
+	return GPE_NO_RANK;
+}
+
+/* Restart the ballot without the slow holder @rank. */
+static void gpe_flush_omit_holder(struct gpe_node *node, u32 rank)
+{
+	/* A proposer is always in its own proposal, so another node has to lead. */
+	if (rank == node->ctx.ep.self) {
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_EXCLUDED);
+		return;
+	}
+
+	gpe_set_add(&node->cluster->flush_failed, rank);
+	gpe_proposer_start(node, node->cluster->proposer.closing);
 }
 
 /* Restart the ballot without the nodes that did not finish the flush in time. */
@@ -824,6 +893,19 @@ static void gpe_flush_check_gone(struct gpe_node *node)
 		gpe_proposer_start(node, proposer->closing);
 }
 
+/* The flush has made no progress for @idle ns. Restart the ballot if it should not go on. */
+static void gpe_flush_check_timeout(struct gpe_node *node, u64 idle)
+{
+	u32 slow_holder = gpe_flush_slow_holder(node);
+
+	if (slow_holder != GPE_NO_RANK)
+		gpe_flush_omit_holder(node, slow_holder);
+	else if (idle > gpe_ballot_timeout(node) || gpe_flush_overdue(node))
+		gpe_flush_expired(node);
+	else
+		gpe_flush_check_gone(node);
+}
+
 static void gpe_proposer_retransmit(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
@@ -871,12 +953,8 @@ void gpe_proposer_tick(struct gpe_node *node)
 		break;
 	case GPE_PH_FLUSH:
 		gpe_flush_check(node);
-		if (proposer->phase != GPE_PH_FLUSH)
-			break;
-		if (idle > gpe_ballot_timeout(node) || gpe_flush_overdue(node))
-			gpe_flush_expired(node);
-		else
-			gpe_flush_check_gone(node);
+		if (proposer->phase == GPE_PH_FLUSH)
+			gpe_flush_check_timeout(node, idle);
 		break;
 	default: /* GPE_PH_ACCEPT */
 		if (proposer->awaits_grants)

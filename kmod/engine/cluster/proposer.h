@@ -19,6 +19,7 @@ struct gpe_voter {
 	u32 id;
 	u32 votes;
 	u32 expected;
+	u16 holder; /* from its last READY: rank + 1 of the only node that it waits for */
 	u64 inc;
 	u64 epoch; /* new cluster only: the node's last epoch */
 	u64 epoch_limit; /* from its promise */

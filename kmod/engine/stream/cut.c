@@ -322,6 +322,26 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 	return true;
 }
 
+u16 gpe_cut_sole_holder(const struct gpe_ctx *ctx)
+{
+	struct gpe_set holders = GPE_SET_NONE;
+	const struct gpe_region *rgn;
+	u32 i;
+
+	list_for_each_entry(rgn, &ctx->regions.list, all) {
+		for (i = 0; i < rgn->n; i++) {
+			const struct gpe_stream *s = rgn->stream[i];
+
+			if (gpe_stream_incomplete(s) && s->holder < ctx->ep.n)
+				gpe_set_add(&holders, s->holder);
+		}
+	}
+
+	if (gpe_set_count(holders) != 1)
+		return 0;
+	return gpe_set_first(holders) + 1;
+}
+
 /* ---- fetching missing items ---- */
 
 /*

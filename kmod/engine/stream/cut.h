@@ -27,6 +27,8 @@ u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max);
 int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n);
 /* Return true if this node has every item of the closing epoch's cut. */
 bool gpe_cut_complete(struct gpe_ctx *ctx);
+/* If all streams that this node has yet to fetch have one holder, return its rank + 1; else 0. */
+u16 gpe_cut_sole_holder(const struct gpe_ctx *ctx);
 /* Discard the proposed cut, after promising another Paxos ballot. */
 void gpe_cut_clear(struct gpe_ctx *ctx);
 /* Return the cut's gpe_cut.early entry that covers item @seq, or NULL. */

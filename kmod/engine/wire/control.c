@@ -434,7 +434,7 @@ u32 gpe_control_ballot(u8 *p, const struct gpe_pkt_ballot *v)
 	w->len = cpu_to_be16(v->len);
 	w->parts = v->parts;
 	w->zero = 0;
-	w->zero2 = 0;
+	w->holder = cpu_to_be16(v->holder);
 	w->total = cpu_to_be32(v->total);
 	w->off = cpu_to_be32(v->off);
 	w->nonce = cpu_to_be64(v->nonce);
@@ -500,6 +500,7 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 	v->flags = w->flags;
 	v->len = be16_to_cpu(w->len);
 	v->parts = w->parts;
+	v->holder = be16_to_cpu(w->holder);
 	v->total = be32_to_cpu(w->total);
 	v->off = be32_to_cpu(w->off);
 	v->nonce = be64_to_cpu(w->nonce);
@@ -511,9 +512,11 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		return GPE_BAD(MALFORMED);
 
 	if (v->closing >= GPE_EPOCH_LIMIT || v->ballot.nr >= GPE_EPOCH_LIMIT ||
-	    w->zero || w->zero2 || !gpe_ballot_ok(pkt->type, v))
+	    w->zero || !gpe_ballot_ok(pkt->type, v))
 		return GPE_BAD(MALFORMED);
 	if (v->parts && pkt->type != GPE_PK_GET)
+		return GPE_BAD(MALFORMED);
+	if (v->holder > GPE_NODES_MAX || (v->holder && pkt->type != GPE_PK_READY))
 		return GPE_BAD(MALFORMED);
 
 	/* Only a Paxos decision can be requested without its ballot number. */

@@ -158,7 +158,7 @@ struct gpe_w_ballot {
 	__be16 len;
 	u8 parts;
 	u8 zero;
-	__be16 zero2;
+	__be16 holder; /* rank + 1, or 0 */
 	__be32 total;
 	__be32 off;
 	__be64 nonce;

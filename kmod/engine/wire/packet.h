@@ -336,6 +336,7 @@ struct gpe_pkt_ballot {
 	u8 kind; /* enum gpe_blob_kind */
 	u8 flags;
 	u8 parts; /* GET: parts requested; bit 0 is that at @off */
+	u16 holder; /* READY: gpe_cut_sole_holder() of the sender */
 	u32 total; /* bytes of the whole Paxos payload */
 	u32 off;
 	u32 len;

@@ -387,8 +387,7 @@ static void gpe_control_decode__paxos_ranges(void **state)
 		{ BODY + 22, 2, 11, 0 },		/* len */
 		{ BODY + 22, 2, 0xffff, 0 },
 		{ BODY + 25, 1, 1, 0 },
-		{ BODY + 26, 1, 1, 0 },
-		{ BODY + 27, 1, 1, 0 },
+		{ BODY + 26, 2, GPE_NODES_MAX + 1, 0 },	/* holder */
 		{ BODY + 28, 4, 9, 0 },			/* total */
 		{ BODY + 28, 4, 11, 0 },
 		{ BODY + 28, 4, GPE_BLOB_MAX + 1, 0 },
@@ -415,6 +414,9 @@ static void gpe_control_decode__paxos_ranges(void **state)
 				continue;
 			w_cases(&w, &cases[i], 1);
 		}
+
+		/* Only READY names a holder. */
+		w_cases(&w, &(struct w_case){ BODY + 26, 2, 1, type == GPE_PK_READY }, 1);
 	}
 }
 
