@@ -12,6 +12,9 @@
 #include "group/table.h"
 #include "directory/batch.h"
 
+/* Response times by which a request lasts longer than GPE_BULK_KEEP_NS. */
+#define GPE_CLASS_KEEP_RESPONSES 4
+
 static bool gpe_class_log(struct gpe_node *node, const struct gpe_group *grp,
 			  enum gpe_dir_op op)
 {
@@ -28,8 +31,12 @@ bool gpe_class_request(struct gpe_node *node, struct gpe_group *grp)
 	    !gpe_class_log(node, grp, GPE_OP_BULK))
 		return false;
 
-	/* This keeps the list in the order of expiry. */
-	grp->class.expires = ctx->now + GPE_BULK_KEEP_NS;
+	/*
+	 * Each change begins a flush, so on a slow network they must be further apart than
+	 * two of those take. The list is in the order of expiry, but for changes of the RTO.
+	 */
+	grp->class.expires = ctx->now + GPE_BULK_KEEP_NS +
+			     GPE_CLASS_KEEP_RESPONSES * node->response_max_ns;
 	list_move_tail(&grp->class.link, &ctx->groups.bulk);
 	gpe_timer_reduce(ctx, &node->dir.timer, grp->class.expires);
 	return true;
