@@ -342,15 +342,33 @@ static void gpe_refer(struct gpe_node *node, const struct gpe_path *subject)
 	}
 }
 
+/* Return true if the candidate @p has had its time to respond. */
+static bool gpe_candidate_expired(const struct gpe_node *node,
+				  const struct gpe_path *p)
+{
+	u64 age = node->ctx.now - p->mig.since;
+	const struct gpe_path *own;
+
+	if (age <= node->ctx.cfg.detect_ns + 2 * node->response_max_ns)
+		return false;
+	if (node->response_max_ns || age > GPE_RTT_MAX_NS)
+		return true;
+
+	/* No round trip is known, so a configured address gets the longest one. */
+	gpe_for_each_path(own, node)
+		if (own->used && !own->discovered &&
+		    gpe_endpoint_equal(&own->mig.home, &p->mig.addr))
+			return false;
+	return true;
+}
+
 void gpe_migrate_tick(struct gpe_node *node)
 {
-	const struct gpe_cfg *cfg = &node->ctx.cfg;
-	u64 lifetime = cfg->detect_ns + 2 * node->response_max_ns;
 	struct gpe_path *p, *subject = NULL;
 	u32 subjects = 0;
 
 	gpe_for_each_path(p, node) {
-		if (p->mig.candidate && node->ctx.now - p->mig.since > lifetime)
+		if (p->mig.candidate && gpe_candidate_expired(node, p))
 			gpe_path_notify(node, p, GPE_PATH_ACT_EXPIRED);
 		else if (!gpe_endpoint_equal(&p->mig.addr, &p->mig.home) ||
 			 p->mig.migrated)
