@@ -188,10 +188,17 @@ void address_try(struct sim_node *n, u32 addr)
 /* An attacker who forwards challenges and responses is a NAT, which nodes must follow. */
 static void check_exchange(const struct sim_node *n, u32 addr, u32 own)
 {
+	u32 owner = n->host.engine->path[own].mh.owner;
+	u32 nodes = BIT(sim_path_node(own));
+
+	/* A node that has no path of its own may have replaced the configured one. */
+	if (owner)
+		nodes |= BIT(sim_index(owner));
+
 	if (S.mix.relay || S.mix.redirect || S.mix.reflect ||
 	    S.clone || S.anonymous)
 		return;
-	if (!(net.holders[addr] & BIT(sim_path_node(own))))
+	if (!(net.holders[addr] & nodes))
 		sim_violation("migration",
 			      "node %u moves path %u to the address %u, where "
 			      "its node never was",

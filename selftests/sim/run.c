@@ -648,6 +648,15 @@ static void run_random_faults(const struct sim_case *c)
 	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * SIM_MS);
 }
 
+/* The return of a group to the normal class ends regions long after its last message. */
+static bool is_draining(const struct sim_node *n)
+{
+	const struct gpe_node *engine = n->host.engine;
+
+	return n->payload ||
+	       (engine && engine->ctx.regions.n_ended >= GPE_FLOOR_REGIONS);
+}
+
 /*
  * Let the packets in flight arrive. A large message needs one round trip per
  * window, so allow up to the 40 round trips of V11.
@@ -668,7 +677,7 @@ static void drain(void)
 		if (S.node[i].chans && S.now < S.late_at + SIM_S)
 			sim_run(S.late_at + SIM_S);
 	for (i = 0; i < S.n_nodes; i++)
-		for (; S.node[i].payload && trips < 40; trips++)
+		for (; is_draining(&S.node[i]) && trips < 40; trips++)
 			sim_run(S.now + S.rtt_ns);
 }
 

@@ -138,7 +138,8 @@ static bool any_bulk_group(void)
 void bulk_check_ended(void)
 {
 	u64 change_ns = 500 * SIM_MS + 10 * S.rtt_ns;
-	u64 end = S.now + GPE_BULK_KEEP_NS + change_ns;
+	/* A request also lasts four retransmission timeouts, which faults have inflated. */
+	u64 end = S.now + GPE_BULK_KEEP_NS + 4 * GPE_RTT_MAX_NS + change_ns;
 
 	if (!S.bulk_multicasts && !any_bulk_group())
 		return;

@@ -342,9 +342,12 @@ static bool addresses_hidden(void)
 /* Return true if @n takes @path for an address of a node that does not have it. */
 static bool is_stray(const struct sim_node *n, u32 path)
 {
-	u32 id = n->host.engine->path[path].id;
+	const struct gpe_path *p = &n->host.engine->path[path];
 
-	return id && sim_index(id) != sim_path_node(path);
+	/* A node that has moved on did have the address that it confirmed. */
+	if (S.migration && !p->up && p->id == p->mh.owner)
+		return false;
+	return p->id && sim_index(p->id) != sim_path_node(path);
 }
 
 u32 validation_stray_path(const struct sim_node *n)
@@ -366,20 +369,51 @@ static bool stays_stray(const struct gpe_path *p)
 	       (!stray || stray->ctx.cfg.id != p->id);
 }
 
+/*
+ * Return true if @p is owned by an earlier id of its node, whose new id is known only at
+ * other addresses than its aliases. That looks like one node taking the address of another.
+ */
+static bool kept_for_earlier_id(const struct gpe_node *engine,
+				const struct gpe_path *p)
+{
+	const struct gpe_node *peer = S.node[sim_path_node(p->nr)].host.engine;
+	struct gpe_paths aliases = {};
+	const struct gpe_path *q;
+
+	if (!peer || !p->used || p->discovered || !p->mh.owner ||
+	    p->mh.owner == peer->ctx.cfg.id ||
+	    sim_index(p->mh.owner) != sim_path_node(p->nr))
+		return false;
+
+	gpe_multihome_aliases(engine, p->nr, &aliases);
+	gpe_for_each_path(q, engine)
+		if (q->mh.owner == peer->ctx.cfg.id && !gpe_paths_has(&aliases, q))
+			return true;
+	return false;
+}
+
+/* Return true if only the administrator can correct @path of @n. */
+static bool needs_repair(const struct sim_node *n, u32 path)
+{
+	const struct gpe_path *p = &n->host.engine->path[path];
+
+	if (path < S.n_nodes * S.n_networks &&
+	    kept_for_earlier_id(n->host.engine, p))
+		return true;
+	return addresses_hidden() && is_stray(n, path) && stays_stray(p);
+}
+
 bool validation_repair(void)
 {
 	bool acted = false;
 	struct sim_node *n;
 	u32 path;
 
-	if (!addresses_hidden())
-		return false;
 	for (n = S.node; n < S.node + S.n_nodes; n++) {
 		const struct gpe_node *engine = n->host.engine;
 
 		for (path = 0; engine && path < engine->paths_end; path++) {
-			if (!is_stray(n, path) ||
-			    !stays_stray(&engine->path[path]))
+			if (!needs_repair(n, path))
 				continue;
 			sim_trace("node %u: path %u is deleted and added again",
 				  n->index, path);
@@ -393,11 +427,31 @@ bool validation_repair(void)
 
 /* ---- votes ---- */
 
+/* Return true if the node @id has moved to an address for which @n has no path. */
+static bool has_unknown_address(const struct sim_node *n, u32 id)
+{
+	u32 network;
+
+	for (network = 0; S.migration && network < S.n_networks; network++) {
+		u32 addr = address_own(sim_path(sim_index(id), network));
+
+		if (address_find_path(n, addr) == GPE_PATHS_MAX)
+			return true;
+	}
+	return false;
+}
+
 static void check_redirected_vote(const struct sim_node *n,
 				  const struct gpe_ev_packet *packet)
 {
-	if (!addresses_hidden() && is_stray(n, packet->path) &&
-	    n->host.engine->n_configured > before.n_configured)
+	const struct gpe_node *engine = n->host.engine;
+
+	if (addresses_hidden() || !is_stray(n, packet->path))
+		return;
+
+	/* A response that names an unknown address looks like one through NAT. */
+	if (engine->n_configured > before.n_configured &&
+	    !has_unknown_address(n, engine->path[packet->path].id))
 		sim_violation("votes",
 			      "node %u counts a relayed node on path %u",
 			      n->index, packet->path);

@@ -533,6 +533,14 @@
 	  "the tolerance does not follow the quorum")                          \
 	X(DELAYED_LEADS, "Delayed nodes", "progress",                          \
 	  "the ballot of a delayed node is awaited")                           \
+	X(SLOW_HOLDER_AWAITED, "Slow holder", "progress",                      \
+	  "a flush waits for items behind a slow link")                        \
+	X(PAUSING_NODE_LEADS, "Pausing leaders", "progress",                   \
+	  "the senior node leads although it pauses")                          \
+	X(BULK_KEEP_FIXED, "Class of a group", "class",                        \
+	  "a request lasts no longer on a slow network")                       \
+	X(CANDIDATE_TIME_FIXED, "Candidates", "V11",                           \
+	  "a candidate expires within an unknown round trip")                  \
 	X(DELAYED_STILL_GRANTED, "Delayed nodes", "progress",                  \
 	  "a delayed node gets grants")                                        \
 	X(SLOW_NOT_EXCLUDED, "Slow nodes", "progress",                         \

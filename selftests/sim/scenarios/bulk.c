@@ -424,6 +424,24 @@ static void crash_in_bulk(void)
 	start(bit(victim));
 }
 
+/* A round trip takes longer than a request for the bulk class would last by itself. */
+static void distant(void)
+{
+	enum { RUN_MS = 10000, RTTS_PER_CHANGE = 2 };
+	struct flood flood = { .len = 300000 };
+
+	form_groups();
+	sim_delays(150 * SIM_MS);
+	run_ms(5000);
+
+	gpe_shim_bulk_keep_ns = 30 * SIM_MS;
+	flood.from = receiver();
+	run_flood(&flood, RUN_MS);
+	expect(class_changes(flood.from) * RTTS_PER_CHANGE * S.rtt_ns <=
+		       RUN_MS * SIM_MS,
+	       "the class should not change faster than it is flushed");
+}
+
 const struct sim_scenario sim_scenarios_bulk[] = {
 	{ "bulk-beside", "a group sends small messages beside a bulk group", 2, 4,
 	  beside_multicasts },
@@ -444,6 +462,7 @@ const struct sim_scenario sim_scenarios_bulk[] = {
 	  lost_request },
 	{ "bulk-silent-receiver", "small messages pile up without ACKs", 2, 3,
 	  silent_receiver },
+	{ "bulk-distant", "a bulk sender is far from the coordinator", 2, 3, distant },
 	{ "bulk-crash", "a node crashes while a bulk queue stands", 3, 4,
 	  crash_in_bulk },
 	{ 0 }

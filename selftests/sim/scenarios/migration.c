@@ -91,6 +91,22 @@ static void move_all_but_one(void)
 	heal(RETURN_MS);
 }
 
+/* All nodes move and their names follow, where a round trip outlasts the detection time. */
+static void move_all_far_apart(void)
+{
+	u32 i;
+
+	address_enable();
+	sim_delays(2 * SIM_S);
+	start(all());
+	for (i = 0; i < S.n_nodes; i++)
+		address_rebind(i);
+	run_ms(BOUND_MS);
+
+	address_follow_names();
+	expect_view(all(), 120000, "the nodes should find each other");
+}
+
 /* A node gets the address of a second, which gets the first one's or a new one. */
 static void move_to_used_address(void)
 {
@@ -300,6 +316,8 @@ const struct sim_scenario sim_scenarios_migration[] = {
 	  swap_during_detours },
 	{ "move-all-but-one", "nodes restart at new addresses", 3, 7,
 	  move_all_but_one },
+	{ "move-all-far-apart", "all nodes move on a very slow network", 2, 3,
+	  move_all_far_apart },
 	{ "move-to-used-address", "a node gets the address of another", 3, 5,
 	  move_to_used_address },
 	{ "move-before-seen", "a node gets the address of one that never ran", 3,

@@ -331,6 +331,53 @@ static void slow_flush(void)
 	await_view(all() & ~bit(victim), 40000, "the node should return");
 }
 
+/* A survivor behind a slow uplink is the only one that has a megabyte of the cut. */
+static void slow_holder(void)
+{
+	u32 slow, victim, i;
+
+	form_quiet_cluster();
+	slow = draw_slow();
+	victim = draw_except(bit(slow));
+	join_group(all() & ~bit(victim), EVERYONE, false);
+	watch_healthy(all() & ~bit(slow) & ~bit(victim));
+
+	for (i = 0; i < S.n_nodes; i++) {
+		S.link[slow][i].rate = 400 * KBIT;
+		S.link[slow][i].burst = 10000;
+	}
+	if (!S.failed)
+		sim_multicast(sock_of(slow, EVERYONE), GPE_FIFO, 1000000);
+	run_healthy(200);
+	crash(bit(victim));
+	run_healthy(10000);
+
+	for (i = 0; i < S.n_nodes; i++)
+		S.link[slow][i].rate = 0;
+	await_view(all() & ~bit(victim), 40000, "the node should return");
+}
+
+/*
+ * The senior node pauses for most of a lease, which does not yet make it delayed.
+ * It runs for less than a round trip at a time.
+ */
+static void pausing_leader(void)
+{
+	u32 slow, victim;
+
+	sim_delays(6 * SIM_MS);
+	form_quiet_cluster();
+	slow = at_rank(0, 0);
+	victim = draw_except(bit(slow));
+	watch_healthy(all() & ~bit(slow) & ~bit(victim));
+
+	S.node[slow].slow.period_ns = between(650, 780) * SIM_MS;
+	run_healthy(between(2000, 3000));
+	crash(bit(victim));
+	run_healthy(10000);
+	expect_return(slow, all() & ~bit(victim));
+}
+
 /*
  * A node crashes while a sender's heartbeats wait behind its data. That excuses the
  * silence of the sender, but not that of the crashed node.
@@ -483,6 +530,10 @@ const struct sim_scenario sim_scenarios_slow[] = {
 	  5, 5, slow_link_crash },
 	{ "slow-flush", "a node behind a slow link lacks much of the cut", 5, 5,
 	  slow_flush },
+	{ "slow-holder", "only a node behind a slow link has much of the cut", 5, 5,
+	  slow_holder },
+	{ "pausing-leader", "the senior node is throttled, and another crashes", 5,
+	  5, pausing_leader },
 	{ "queue-and-crash", "a node crashes while the heartbeats of another wait",
 	  5, 5, queue_and_crash },
 	{ "slow-proposer", "a node becomes slow during its ballot", 5, 5,
