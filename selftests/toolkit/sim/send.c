@@ -186,6 +186,20 @@ static int check_message(const struct kit_sock *s, const struct kit_dest *dest,
 	return len > (lossy ? GROUP_LOSSY_MAX : props->msg_max) ? -EMSGSIZE : 0;
 }
 
+/* These go directly to the members' nodes, and so wait for no flush and no slow member. */
+static void submit_lossy_of_client(struct kit_sock *s, const void *data,
+				   size_t len)
+{
+	for (int i = 0; i < s->view->n; i++) {
+		struct peer *member = s->view->members[i];
+		bool lacks_state = member->sock->config.state.flags &&
+				   member->holding == LACKING;
+
+		if (!lacks_state && node_reaches(s->node, member->sock->node))
+			submit(s, member, GROUP_ORDER_LOSSY, data, len);
+	}
+}
+
 int send_message(struct kit_sock *s, const struct kit_dest *dest,
 		 const void *data, size_t len)
 {
@@ -207,6 +221,10 @@ int send_message(struct kit_sock *s, const struct kit_dest *dest,
 				choose_any(s);
 		if (!to)
 			return -EHOSTUNREACH;
+	}
+	if (!to && s->config.client && dest->order == GROUP_ORDER_LOSSY) {
+		submit_lossy_of_client(s, data, len);
+		return 0;
 	}
 	if (dest->query.id && to && to->sock->config.client)
 		return -EOPNOTSUPP;
