@@ -78,6 +78,37 @@ static void await_room(void)
 	}
 }
 
+/* The store is empty, and so not full, but its last snapshot still takes the room. */
+SIM_SCENARIO(space, snapshot_is_outdated)
+{
+	depot_start(DISK, 1);
+	fill_store();
+	SIM_CHECK(!depot_call(DEPOT_TOUCH, 0));
+	sim_run(3 * TICK_MS);
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+	sim_run(3 * TICK_MS);
+
+	depot_call(DEPOT_ADD, 10 * ITEM);
+	sim_run(3 * TICK_MS);
+	SIM_CHECK(!depot_call(DEPOT_ADD, 10 * ITEM));
+}
+
+/* The entries that replica 2 lacks fit only into its reserve file. */
+SIM_SCENARIO(space, laggard_has_full_disk)
+{
+	int i;
+
+	depot_start(DISK, 1);
+	sim_kill(H(2)->proc);
+	fill_disk(2);
+	for (i = 0; i < 6; i++)
+		SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+
+	depot_run(2, 1);
+	depot_await(2);
+}
+
 /* Stop all replicas, cleanly or not. With @greedy, what that frees is taken. */
 static void restart_all(bool greedy)
 {

@@ -132,11 +132,13 @@ static bool admits_growth(struct rsm *r, uint64_t growth)
 
 bool rsm_admit(struct rsm *r, uint64_t growth)
 {
-	if (!growth)
+	/*
+	 * What is in a log already, or comes from a replica, cannot be rejected. It may use
+	 * the reserve file, since a replica that lags can reach no deletion without it.
+	 */
+	if (!growth || !r->admitting)
 		return true;
-
-	/* What is in a log already, or comes from a replica, cannot be rejected. */
-	if (r->admitting && !admits_growth(r, growth))
+	if (!admits_growth(r, growth))
 		return false;
 
 	volume_protect_reserve(r);
@@ -308,9 +310,11 @@ static void reclaim(struct rsm *r)
 	/* Begin early and keep a part, so that writes seldom wait, and watches go on. */
 	if (!r->space.history_blocks && !space_is_full(r)) {
 		left = state_limit(r) - usage.live;
-		if (usage.history <= left / 2)
+		if (usage.history <= left / 2 && !r->space.refused)
 			return;
-		keep = left / 4;
+
+		/* An outdated snapshot is no history, but may have left too little for a write. */
+		keep = usage.history > left / 2 ? left / 4 : left / 2;
 	}
 
 	r->space.history_blocks = false;
