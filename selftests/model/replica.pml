@@ -2,9 +2,10 @@
 /*
  * Rules R3 to R6, R11, R22 and R25 of libgsock/docs/toolkit.rst, for three replicas.
  *
- * The group is reduced to its guarantees. All members see one sequence of views, hellos
- * and promises, so these are variables of the group. The calls of a term are a sequence
- * too, of which each replica has committed a prefix. Writes and changes of the roster are
+ * The group is reduced to its guarantees. All members see one sequence of views. Hellos and
+ * promises are variables of the group too, and the decision is one step; election.pml has
+ * their messages. The calls of a term are a sequence,
+ * of which each replica has committed a prefix. Writes and changes of the roster are
  * numbered in the order in which they are sent, so a log is a set of bits. So is a roster,
  * with a bit for each disk. A replica that is cut off is modelled as one that crashes: it
  * returns with a new socket, and has only its disk.

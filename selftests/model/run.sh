@@ -166,6 +166,15 @@ not | replica | LAG FOUNDED WIPES=0 WRITES=1 TERMS=2 NO_ONE_SEQUENCER | NO_LOSS
 not | replica | LAG FOUNDED WIPES=0 NO_TERM_OF_ENTRY | NO_LOSS
 not | replica | WIPES=2 WRITES=1 TERMS=2 NO_ALL_FOUND | NO_LOSS
 not | replica | WIPES=2 WRITES=1 TERMS=2 NO_ALL_BEGIN | NO_LOSS
+all | election | WRITES=2 |
+see | election | WRITES=2 SEE_PASSED_OVER |
+not | election | NO_NAMED_CANDIDATE | ONE_SEQUENCER
+not | election | NO_OWN_PROMISE | ONE_SEQUENCER
+not | election | NO_COMPARISON | NO_LOSS
+not | election | NO_STOP_AT_HELLO | NO_LOSS
+not | election | NO_REFUSAL | NO_LOSS
+all | election | FOUNDING |
+not | election | FOUNDING NO_ALL_SUPPORT | ONE_STORE
 all | register | |
 all | register | RIVAL |
 see | register | SEE_FAST_READ |
