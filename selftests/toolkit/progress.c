@@ -25,6 +25,8 @@
 #define MEDIAN_MAX_MS 20
 #define PAUSE_MAX_MS 100
 #define FAILOVER_MS (SIM_DETECT_MS + 300)
+/* The replicas replace a sequencer whose process or link is at fault without the cluster. */
+#define REPLACEMENT_MS 700
 #define CATCH_UP_MS 20000
 #define LEASE_MS 500
 /* gsock-kv(1) allows a lease to last a second longer, and a few write latencies. */
@@ -689,6 +691,64 @@ static void hurt_minority(void)
 	sim_trace("FAULTS: %s", w->faults);
 }
 
+/* ---- a fault of the sequencer, and one of a follower ---- */
+
+/* Choose the victims among five replicas, and allow the time for one failover. */
+static void choose_pair(struct server **sequencer, struct server **follower)
+{
+	int i = 0;
+
+	while (!rsm_sequencer(w->servers[0][i].rsm))
+		i++;
+	*sequencer = &w->servers[0][i];
+	*follower = &w->servers[0][(i + 1 + sim_random(4)) % w->replicas];
+	w->exempt_until = sim_ms() + REPLACEMENT_MS;
+}
+
+static void slow_down_link(struct server *s, struct sim_link link)
+{
+	sim_set_link(s->proc->node, link);
+	w->unreachable |= 1U << s->proc->node->index;
+}
+
+/* After a kill, the view without the sequencer waits for the slow link. */
+static void fail_beside_slow_link(void)
+{
+	struct server *sequencer, *follower;
+
+	choose_pair(&sequencer, &follower);
+	if (sim_one_in(2))
+		slow_down_link(follower, (struct sim_link){ .kbit = 100 });
+	else
+		slow_down_link(follower, (struct sim_link){ .delay_ms = 500 });
+	hurt_process(sequencer->proc, sim_one_in(2) ? FAULT_STOP : FAULT_KILL);
+}
+
+static void delay_beside_stopped(void)
+{
+	struct server *sequencer, *follower;
+
+	choose_pair(&sequencer, &follower);
+	slow_down_link(sequencer, (struct sim_link){ .delay_ms = 150 });
+	sim_pause(follower->proc);
+}
+
+/* Each restart begins several views, which all wait for the slow link. */
+static void delay_beside_restarts(void)
+{
+	struct server *sequencer, *follower;
+
+	choose_pair(&sequencer, &follower);
+	slow_down_link(sequencer, (struct sim_link){ .delay_ms = 150 });
+	for (int i = 0; i < 4; i++) {
+		sim_kill(follower->proc);
+		sim_start(follower->proc);
+		sim_run(650);
+	}
+}
+
+/* ---- runs ---- */
+
 static void repair(void)
 {
 	sim_recover();
@@ -729,13 +789,13 @@ static bool caught_up(void)
 	return true;
 }
 
-static void run(enum subject subject)
+static void run(enum subject subject, int replicas, void (*inject)(void))
 {
 	uint64_t repaired;
 
 	w = sim_alloc(sizeof(*w));
 	w->subject = subject;
-	w->replicas = sim_one_in(3) ? 5 : 3;
+	w->replicas = replicas;
 	w->shards = subject == SUBJECT_SHARDS ? SPLIT_SHARDS : 1;
 	w->retain = sim_one_in(3) ? 100 : 0;
 	w->value_len = sim_one_in(2) ? LARGE_VALUE : 64;
@@ -755,7 +815,7 @@ static void run(enum subject subject)
 	SIM_CHECK(caught_up());
 	check_progress("without faults", sim_ms() - WARM_UP_MS / 2);
 
-	hurt_minority();
+	inject();
 	sim_run(w->exempt_until - sim_ms() + 2000 + sim_random(2000));
 	check_progress("during the faults", w->exempt_until);
 
@@ -767,17 +827,37 @@ static void run(enum subject subject)
 	check_progress("after the repair", repaired - PAUSE_MAX_MS);
 }
 
+static void run_random(enum subject subject)
+{
+	run(subject, sim_one_in(3) ? 5 : 3, hurt_minority);
+}
+
 SIM_RANDOM(progress, store)
 {
-	run(SUBJECT_STORE);
+	run_random(SUBJECT_STORE);
 }
 
 SIM_RANDOM(progress, shards)
 {
-	run(SUBJECT_SHARDS);
+	run_random(SUBJECT_SHARDS);
 }
 
 SIM_RANDOM(progress, program)
 {
-	run(SUBJECT_PROGRAM);
+	run_random(SUBJECT_PROGRAM);
+}
+
+SIM_SCENARIO(progress, sequencer_fails_beside_slow_link)
+{
+	run(SUBJECT_STORE, 5, fail_beside_slow_link);
+}
+
+SIM_SCENARIO(progress, sequencer_is_distant_beside_stopped)
+{
+	run(SUBJECT_STORE, 5, delay_beside_stopped);
+}
+
+SIM_SCENARIO(progress, sequencer_is_distant_beside_restarts)
+{
+	run(SUBJECT_STORE, 5, delay_beside_restarts);
 }

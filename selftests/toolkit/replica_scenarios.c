@@ -72,16 +72,15 @@ static void send_forgeries(struct sim_proc *p)
 	/* A hello from a forced store would fence the disks. */
 	b.len = 0;
 	rsm_message(host_rsm(0), &b, STORE_VOTE);
-	for (i = 0; i < 4; i++)
+	for (i = 0; i < 6; i++)
 		put_num(&b, 0, 8);
-	put_num(&b, 0, 4);
 	disk_put(&b, &(struct disk){ .disk_id = 1,
 				     .id = 1,
 				     .room = host_rsm(0)->disk.room,
 				     .parent = *(uint64_t *)p->arg });
 	damage_record_put(&b, host_rsm(0));
-	put_num(&b, 0, 3);
-	dest = (struct kit_dest){ .order = GROUP_ORDER_SAFE };
+	put_num(&b, 0, 4);
+	dest = (struct kit_dest){ .order = GROUP_ORDER_FIFO };
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
 	sim_run(1000);
 	kit_close(sock);
@@ -174,6 +173,12 @@ SIM_SCENARIO(replica, old_disk_first)
 	bed_finish();
 }
 
+/* While any such hook is set, the messages of a process that is about to stop leave at once. */
+static void send_at_once(struct sim_proc *p, const struct kit_dest *dest,
+			 const void *data, size_t len)
+{
+}
+
 /* Replica 0 has the longest log, but of an older term. */
 SIM_SCENARIO(replica, longer_log_loses)
 {
@@ -183,7 +188,8 @@ SIM_SCENARIO(replica, longer_log_loses)
 	SIM_CHECK(!await(start_read(5000)));
 	others_hang_at_next_entry(0);
 
-	/* The followers read these writes in one batch. */
+	/* The followers read these writes in one batch, and confirm them all. */
+	sim->on_send = send_at_once;
 	sim_pause(P(1));
 	sim_pause(P(2));
 	for (i = 0; i < 4; i++)
@@ -293,7 +299,7 @@ SIM_SCENARIO(replica, concurrent_creations)
 	bed_finish();
 }
 
-/* Replica 1 has accepted one list of founders, so it must not complete another. */
+/* No list of founders is complete while replica 0 may create a store of its own. */
 SIM_SCENARIO(replica, founders_have_different_lists)
 {
 	int i;
@@ -312,7 +318,6 @@ SIM_SCENARIO(replica, founders_have_different_lists)
 
 	sim_resume(P(0));
 	bed_finish();
-	SIM_CHECK(!strcmp(host_rsm(2)->disk.roster.text, "n0,n1"));
 }
 
 /* All hosts start without their file systems, and then with them. */

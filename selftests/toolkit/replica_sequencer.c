@@ -73,6 +73,64 @@ static void finish_without_transfers(void)
 			  !host_rsm(i)->stamp.record.count);
 }
 
+/* ---- R4 ---- */
+
+/* Replica 1 is the favourite, and stops at one of its messages: any from its hello to BEGIN. */
+SIM_SCENARIO(sequencer, candidate_hangs)
+{
+	start_fast(5, 0, 0);
+	sim_break(P(1), SIM_AT_SEND, 1 + sim_random(16));
+	sim_kill(P(0));
+	expect_write_within(0, FAILOVER_MS);
+	bed_finish();
+}
+
+/* The others pass replica 1 over while it writes its promise. */
+SIM_SCENARIO(sequencer, candidate_has_slow_disk)
+{
+	start_fast(5, 0, 0);
+	sim_run(2 * TICK_MS);
+	sim_node(1)->sync_min_ms = 1000;
+	sim_kill(P(0));
+	expect_write_within(0, 400);
+	sim_run(3000);
+	finish_without_transfers();
+}
+
+static void delay_at_hello(struct sim_proc *p, const struct kit_dest *dest,
+			   const void *data, size_t len)
+{
+	if (dest->reply.id || *(const uint8_t *)data != STORE_VOTE)
+		return;
+	sim_set_link(sim_node(1), (struct sim_link){ .delay_ms = 300 });
+	sim->on_send = NULL;
+}
+
+/* Replica 1 says hello, and stands, when the others have long begun their term. */
+SIM_SCENARIO(sequencer, candidate_is_late)
+{
+	start_fast(5, 0, 0);
+	sim->on_send = delay_at_hello;
+	sim_kill(P(0));
+	expect_write_within(0, 150);
+	write_for(2000);
+	SIM_CHECK(term_counter(2) == 2 && rsm_serving(host_rsm(1)));
+	finish_without_transfers();
+}
+
+/* Each step of the election takes several times as long as the others wait for it at first. */
+SIM_SCENARIO(sequencer, all_are_distant)
+{
+	int i;
+
+	start_fast(5, 0, 0);
+	for (i = 0; i < 5; i++)
+		sim_set_link(sim_node(i), (struct sim_link){ .delay_ms = 200 });
+	sim_kill(P(0));
+	expect_write_within(0, 20000);
+	bed_finish();
+}
+
 /* ---- R22 ---- */
 
 SIM_SCENARIO(sequencer, is_killed)
@@ -620,36 +678,6 @@ SIM_SCENARIO(sequencer, is_stopped_while_follower_restarts)
 	/* Unlike the kernel, the simulator may choose the stopped donor again. */
 	SIM_AWAIT(host_rsm(1) && host_rsm(1)->phase != JOINING, 9000);
 	SIM_AWAIT(!job->error, FAILOVER_MS);
-	bed_finish();
-}
-
-/* Each restart begins a view, and a slow link makes a recovery take longer than that. */
-SIM_SCENARIO(sequencer, is_distant_while_follower_flaps)
-{
-	uint64_t term, deadline;
-	int slow, flapping;
-
-	/* Every view would wait for a slow coordinator, so another node gets the role. */
-	start_fast(5, 0, 0);
-	if (sim_coordinator() == sim_node(0)) {
-		sim_kill(P(0));
-		writes(1);
-		host_start(0);
-		SIM_AWAIT(H(0)->serves, 1000);
-	}
-	slow = await_sequencer();
-	flapping = (slow + 2) % 5;
-	term = term_counter(slow);
-
-	sim_set_link(sim_node(slow), (struct sim_link){ .delay_ms = 150 });
-	deadline = sim_ms() + 5000;
-	while (term_counter((slow + 1) % 5) == term) {
-		SIM_CHECK(sim_ms() < deadline);
-		start_write(0, RECOVERY_MS);
-		sim_kill(P(flapping));
-		host_start(flapping);
-		sim_run(650);
-	}
 	bed_finish();
 }
 

@@ -9,7 +9,7 @@
  * copy. The founders are the voters of the first roster. A position is vacant
  * if it has a name but no disk.
  *
- * A replica without an open term is closed, and multicasts a hello with the
+ * A replica without an open term is closed, and sends a hello with the
  * summary of its disk (recover.c). To force a store that has lost its majority
  * is to continue from one disk under a new store id, whose parent is the old
  * id.
@@ -531,7 +531,7 @@ static const char *force_refusal(const struct rsm *r)
 
 	if (damage_disputed(r))
 		return NULL;
-	if (rsm_term_is_open(r) || recover_possible(r))
+	if (rsm_term_is_open(r) || election_possible(r))
 		return "the store has a majority, and needs no force";
 	if (!r->disk.term)
 		return "its disk is empty";

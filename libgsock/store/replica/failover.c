@@ -163,23 +163,6 @@ unsigned int failover_slow_ranks(const struct rsm *r)
 	return ranks;
 }
 
-void failover_evict_slow(struct rsm *r)
-{
-	unsigned int slow = failover_slow_ranks(r);
-	const struct peer *p;
-	int others = 0;
-
-	for_each_peer(p, r)
-		if (is_voter(r, p) && !(slow & 1 << (p - r->peers)))
-			others++;
-	if (others < roster_quorum(&r->disk.roster))
-		return;
-
-	for_each_peer(p, r)
-		if (slow & 1 << (p - r->peers))
-			kit_evict(r->sock, p->addr);
-}
-
 /* ---- the pre-vote ---- */
 
 /* Return the open term if this replica suspects its sequencer, or else 0. */

@@ -6,7 +6,7 @@
  * The donor (donate.c) first sends the open term, its sequencer, and the summary
  * of its disk. Then come all tables, if this replica has asked for them. In either
  * case, it then catches up from the sequencer's log (follow.c). A replica
- * that refuses the state says hello: it multicasts its own summary, which makes
+ * that refuses the term says hello: it sends its own summary, which makes
  * all replicas compare their disks (recover.c).
  *
  * An entry is durable if it is known to be on the disks of a majority. A store
@@ -191,16 +191,20 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 		return err;
 
 	/* A term below the promise of this disk may lack calls (R5). */
-	if (own->promised > term)
+	if (own->promised > term) {
+		recover_note_end(r, term);
 		return 0;
+	}
 	if (!r->needs_state) {
 		in->term = term;
 		return 0;
 	}
 
 	/* No donor may ever reach the end of a trimmed log, which must then be compared. */
-	if (disk_newer(own, donor) && rsm_is_trimmed(r))
+	if (disk_newer(own, donor) && rsm_is_trimmed(r)) {
+		recover_note_end(r, term);
 		return 0;
+	}
 	if (disk_newer(own, donor))
 		state = DONOR_BEHIND;
 

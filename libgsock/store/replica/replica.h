@@ -61,6 +61,20 @@
 /* A term is a counter, shifted by this many bits, plus a random number. */
 #define TERM_COUNTER_SHIFT 32
 
+/*
+ * Return a term above @term. Its random half keeps two logs from sharing a term, even
+ * if a disk has forgotten its promise (R4).
+ */
+static inline uint64_t term_after(uint64_t term, uint64_t random)
+{
+	uint64_t counter = (term >> TERM_COUNTER_SHIFT) + 1;
+
+	return counter << TERM_COUNTER_SHIFT | (uint32_t)random;
+}
+
+/* How long a majority waits for the other replicas, and a new term for a majority. */
+#define ABSENT_MS 1000
+
 /* The bounds of struct room. A store that has logged none has the upper ones. */
 #define CAPACITY_MAX (UINT64_C(1) << 50)
 #define LOG_LIMIT_MAX (512 << 20)
@@ -502,6 +516,28 @@ struct failover {
 	uint64_t committed_at;
 };
 
+/* A bid of the replica at @candidate to be the sequencer of @term; none if that is 0. */
+struct ballot {
+	uint64_t term;
+	struct kit_addr candidate;
+};
+
+/**
+ * struct election - this replica's part in choosing the next sequencer
+ * @ballot: the one that it supports, which may be its own
+ * @patience: runs while it waits for the replica at @awaited to stand or to begin its term
+ * @awaited: that replica
+ * @backoff: how often that time has been doubled
+ * @commit_ms: how long the last promise has taken to write
+ */
+struct election {
+	struct ballot ballot;
+	struct kit_timer patience;
+	struct kit_addr awaited;
+	unsigned int backoff;
+	uint64_t commit_ms;
+};
+
 /**
  * struct claim - what an ACK says about its sender's log
  * @index: its last index, or 0 if there is no claim
@@ -535,11 +571,12 @@ struct claim {
  * @record: its history of damage
  * @silent_ticks: ticks since its last ACK
  * @trimmed: its last VOTE says that rsm_is_trimmed()
- * @hello: it has sent a VOTE in this round
- * @vote: the term that it has promised in this round, or 0
+ * @hello: its last VOTE is of this view, and follows the last term that has ended
+ * @ballot: the one that its last VOTE supports
+ * @ready: its last VOTE says that it no longer waits for absent voters
+ * @overdue: it has not taken its step of the election in time, and is passed over
  * @slow_ranks: has a bit for the rank of each member that its last VOTE names as slow
  * @disk: the disk in its last VOTE
- * @voted_room: the room in its last VOTE, which unlike @room all replicas know alike
  * @newest: the newest version that it supports, or 0 until it has sent a message
  * @room: what its disk can take, as of its last message
  * @feed: what the sequencer has sent to it
@@ -562,10 +599,11 @@ struct peer {
 	unsigned int silent_ticks;
 	bool trimmed;
 	bool hello;
-	uint64_t vote;
+	struct ballot ballot;
+	bool ready;
+	bool overdue;
 	unsigned int slow_ranks;
 	struct disk disk;
-	struct room voted_room;
 	struct store_version newest;
 	struct room room;
 	struct feed feed;
@@ -770,12 +808,11 @@ struct rsm {
 	enum role role; /* as last reported to ops->changed */
 	char wait_reason[REASON_MAX]; /* likewise */
 
-	/* recover.c */
+	/* recover.c and election.c */
 	struct kit_timer absence; /* ends the wait for absent replicas */
 	bool absence_expired; /* that wait has ended */
-	uint64_t nonce; /* from the first VOTE in this round, or 0 */
-	uint32_t round; /* so many terms have begun in this view */
-	unsigned int restarts; /* of the recovery, because of new views */
+	uint64_t ended; /* this socket opens no term up to this one */
+	struct election election;
 	bool was_current; /* it has had all calls, and a majority has been present since */
 
 	/* sequencer.c, feed.c, follow.c, failover.c and locate.c */
@@ -858,6 +895,8 @@ static inline bool rsm_is_trimmed(const struct rsm *r)
 void rsm_check(struct rsm *r, int err);
 /* Unless @err is set, commit, reply and acknowledge. This ends every event. */
 void rsm_settle(struct rsm *r, int err);
+/* Return the member of the view at @addr, or NULL. */
+struct peer *rsm_find_peer(const struct rsm *r, struct kit_addr addr);
 /* Begin a message of @type for the other replicas. */
 void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type);
 /* Multicast @msg in safe order, and free it. */
@@ -1075,17 +1114,28 @@ void repair_explain(const struct rsm *r, char *text, size_t size);
 
 /* Close the term if it is open, and say hello. */
 int recover_close(struct rsm *r);
-/* Take part in @term, whose sequencer is @sequencer, with a log that may lack entries. */
+/* Follow @sequencer with a log that may lack entries, or say hello if @term has ended. */
 int recover_follow(struct rsm *r, uint64_t term, struct kit_addr sequencer);
 /* Close an open term if the view lacks a majority of the listed disks. */
 int recover_check_quorum(struct rsm *r);
 /* React to a new view, or to having received the state. */
 int recover_view(struct rsm *r);
-/* Handle the VOTE of @p, which is a hello or a promise. */
-int recover_vote(struct rsm *r, struct peer *p, struct rbuf msg);
+/* The terms up to @term are over. Unless it is joining, the replica must then say hello. */
+void recover_note_end(struct rsm *r, uint64_t term);
+/* Send this replica's VOTE to the member @to, or if that is NULL, to all. */
+int recover_send_vote(struct rsm *r, const struct peer *to);
+/* Handle STORE_VOTE, STORE_BEGIN and STORE_TERM. @msg follows the head. */
+int recover_take_vote(struct rsm *r, struct peer *p, struct rbuf msg);
+int recover_take_begin(struct rsm *r, const struct peer *p, struct rbuf msg);
+int recover_take_term(struct rsm *r, struct rbuf msg);
+/* At the end of a batch, act on the VOTEs that it has brought. */
+int recover_step(struct rsm *r);
+/* Announce and begin the term of this replica's ballot, which has won. */
+int recover_begin(struct rsm *r);
+/* Have @r->absence_expired set after @ms, unless such a wait has begun already. */
+void recover_wait_for_absent(struct rsm *r, uint64_t ms);
 void recover_timer(struct kit_timer *timer);
-/* Return whether the disks that have said hello suffice for a term. */
-bool recover_possible(const struct rsm *r);
+int recover_tick(struct rsm *r);
 /*
  * Offer this empty disk, until the next view, to found a store. The replicas that
  * @founders names must have said hello; their disks become the voters.
@@ -1093,6 +1143,15 @@ bool recover_possible(const struct rsm *r);
 int recover_found(struct rsm *r, const struct roster *founders);
 /* Begin a new store from this disk, whose numbers continue from @number. */
 int recover_force(struct rsm *r, uint64_t number);
+
+/* ---- election.c ---- */
+
+/* Return whether the disks that have said hello suffice for a term. */
+bool election_possible(const struct rsm *r);
+/* As a closed replica, stand, promise or begin a term, if the VOTEs call for that. */
+int election_step(struct rsm *r);
+/* Forget the hellos and this replica's ballot. */
+void election_reset(struct rsm *r);
 
 /* ---- sequencer.c ---- */
 
@@ -1172,8 +1231,6 @@ void lag_put_clients(struct rsm *r);
 uint64_t peer_response_ms(const struct rsm *r, const struct peer *p);
 /* Return a bit for the rank of each member that is slow, or that flaps. */
 unsigned int failover_slow_ranks(const struct rsm *r);
-/* Evict those members, if the other voters are a majority. */
-void failover_evict_slow(struct rsm *r);
 /* A commit of log entries has taken @ms. */
 void failover_note_commit(struct rsm *r, uint64_t ms);
 /* A client depends on the sequencer now, so watch that closely. The term must be open. */
@@ -1288,8 +1345,10 @@ int version_count_tables(struct rsm *r);
 int version_convert(struct rsm *r, struct store_version target);
 /* Apply an ENTRY_VERSION. */
 int version_apply(struct rsm *r, struct rbuf data);
-/* In the open transaction, give a new store the newest version that all members support. */
-int version_found(struct rsm *r);
+/* Return the highest version that all members of the view have announced. */
+struct store_version version_common(const struct rsm *r);
+/* In the open transaction, give a new store its first @version. */
+int version_found(struct rsm *r, struct store_version version);
 /* Propose a higher version, if the time has come. */
 int version_propose(struct rsm *r);
 
@@ -1309,8 +1368,10 @@ bool space_suffices_for_copy(const struct rsm *r);
 bool space_admits_entry(struct rsm *r, size_t len);
 int space_apply_room(struct rsm *r, struct rbuf data);
 int space_apply_quota(struct rsm *r, struct rbuf data);
-/* After the first entry of a term, log the room that the hellos have reported. */
-int space_begin_term(struct rsm *r);
+/* Return the room that a majority has reported in its hellos. */
+struct room space_room_of_hellos(const struct rsm *r);
+/* After the first entry of a term, log that @room if it has changed. */
+int space_begin_term(struct rsm *r, const struct room *room);
 /* After ACKs, propose new limits, and have the history compacted if it is in the way. */
 int space_settle(struct rsm *r);
 /*

@@ -8,8 +8,8 @@
  * roster lists the disks that count for a majority. The rules R1 to R28 are in
  * toolkit.rst.
  *
- * Hellos, promises and reports of damage are multicasts in safe order. All else
- * between replicas is unicast, so that no call waits for a minority. All that
+ * Only the messages about damage are multicasts. All else between replicas is
+ * unicast, so that neither a call nor a recovery waits for a minority. All that
  * is read in one batch shares a commit. A function returns REJOIN, which is no
  * error, to have the socket replaced by a new one.
  */
@@ -21,8 +21,6 @@
 #define RETAIN_DEFAULT 100000
 /* The pause between closing a socket and joining with the next. */
 #define REJOIN_MS 20
-/* That pause, after an eviction during a recovery. */
-#define EVICTED_MS 3000
 /* The former socket of this replica may still be in the view; try so many times. */
 #define CONFLICTS_MAX 100
 /* How long a replica that does not read may block a sender. */
@@ -45,6 +43,8 @@ static void disconnect(struct rsm *r)
 	r->suspended = false;
 	r->was_current = false;
 	r->npeers = 0;
+	r->ended = 0;
+	election_reset(r);
 
 	/* There is no socket for the replies, so clients repeat their requests. */
 	calls_expire(r, true);
@@ -185,6 +185,8 @@ static int commit_and_settle(struct rsm *r)
 void rsm_settle(struct rsm *r, int err)
 {
 	if (!err)
+		err = recover_step(r);
+	if (!err)
 		err = sequencer_run(r);
 	if (!err)
 		err = commit_and_settle(r);
@@ -270,13 +272,13 @@ int rsm_propose_roster(struct rsm *r, const struct roster *roster)
 
 /* ---- the socket ---- */
 
-static struct peer *find_peer(struct rsm *r, struct kit_addr addr)
+struct peer *rsm_find_peer(const struct rsm *r, struct kit_addr addr)
 {
-	struct peer *p;
+	const struct peer *p;
 
 	for_each_peer(p, r)
 		if (kit_addr_equal(p->addr, addr))
-			return p;
+			return (struct peer *)p;
 	return NULL;
 }
 
@@ -284,16 +286,12 @@ static struct peer *find_peer(struct rsm *r, struct kit_addr addr)
 static int take_multicast(struct rsm *r, struct peer *p, unsigned int type,
 			  struct rbuf b)
 {
-	bool has_state = r->phase != JOINING && r->phase != DAMAGED;
-
 	r->dirty = true;
 	switch (type) {
 	case STORE_DAMAGED:
 		return damage_take_report(r, p, b);
 	case STORE_RELEASE:
 		return damage_take_release(r, b);
-	case STORE_VOTE:
-		return has_state ? recover_vote(r, p, b) : 0;
 	default:
 		return 0;
 	}
@@ -334,6 +332,12 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 		return failover_take_timing(r, p, type, b);
 	case STORE_ACK:
 		return take_ack(r, p, b);
+	case STORE_VOTE:
+		return recover_take_vote(r, p, b);
+	case STORE_BEGIN:
+		return recover_take_begin(r, p, b);
+	case STORE_TERM:
+		return recover_take_term(r, b);
 	default:
 		return 0;
 	}
@@ -405,7 +409,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	}
 
 	/* Anything else must come from a replica. */
-	p = find_peer(r, msg->from);
+	p = rsm_find_peer(r, msg->from);
 	if (!p)
 		return;
 
@@ -431,7 +435,7 @@ static int update_peers(struct rsm *r, const struct group_event *ev,
 
 	for (i = 0; i < n; i++) {
 		struct kit_addr addr = kit_addr_of(&members[i]);
-		struct peer *old = find_peer(r, addr);
+		struct peer *old = rsm_find_peer(r, addr);
 		struct peer *p = &r->peers[i];
 
 		if (old) {
@@ -443,9 +447,8 @@ static int update_peers(struct rsm *r, const struct group_event *ev,
 			memcpy(p->name, id.label, REPLICA_NAME_MAX);
 		}
 
-		/* A recovery lies within one view (R4). */
+		/* Each closed replica says hello again in this view (R4). */
 		p->hello = false;
-		p->vote = 0;
 	}
 
 	r->npeers = n;
@@ -513,11 +516,7 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 	if (err)
 		return err;
 
-	/* Any recovery starts again in this view (R4). */
 	r->view = ev->view;
-	r->nonce = 0;
-	r->round = 0;
-
 	repair_view(r);
 	if (r->phase == DAMAGED)
 		return damage_report(r);
@@ -601,14 +600,7 @@ static void on_flush(void *arg, bool empty)
 
 static void on_closed(void *arg, int err)
 {
-	bool evicted = err == -ECONNRESET;
-	struct rsm *r = arg;
-
-	/* The recovery needs views that do not wait for this replica (R26). */
-	if (evicted && r->phase == CLOSED)
-		rsm_check(r, start_rejoin(r, EVICTED_MS));
-	else
-		rsm_check(r, evicted ? REJOIN : err);
+	rsm_check(arg, err == -ECONNRESET ? REJOIN : err);
 }
 
 static const struct kit_sock_ops sock_ops = {
@@ -691,6 +683,8 @@ static void tick_timer(struct kit_timer *timer)
 		err = db_check_files(&r->db);
 	if (!err)
 		err = volume_tick(r);
+	if (!err)
+		err = recover_tick(r);
 	if (!err)
 		err = ack_tick(r);
 	rsm_settle(r, err);

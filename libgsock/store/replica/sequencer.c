@@ -31,15 +31,9 @@ bool rsm_sequencer(const struct rsm *r)
 
 const struct peer *rsm_sequencer_peer(const struct rsm *r)
 {
-	const struct peer *p;
-
 	if (!rsm_term_is_open(r))
 		return NULL;
-
-	for_each_peer(p, r)
-		if (kit_addr_equal(p->addr, r->stream.sequencer))
-			return p;
-	return NULL;
+	return rsm_find_peer(r, r->stream.sequencer);
 }
 
 /* ---- the queue ---- */

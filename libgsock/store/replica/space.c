@@ -214,16 +214,14 @@ static bool majority_room(const struct rsm *r, bool hellos, struct room *room)
 	uint64_t capacity[GSOCK_REPLICAS_MAX], log[GSOCK_REPLICAS_MAX];
 	const struct roster *roster = &r->disk.roster;
 	int i, n = 0, quorum = roster_quorum(roster);
-	const struct room *report;
 	const struct peer *p;
 
 	for (i = 0; i < roster->size; i++) {
 		p = roster_voter(r, roster, i);
 		if (!p || !(hellos ? p->hello : has_reported(p)))
 			continue;
-		report = hellos ? &p->voted_room : &p->room;
-		capacity[n] = report->capacity;
-		log[n] = report->log;
+		capacity[n] = p->room.capacity;
+		log[n] = p->room.log;
 		n++;
 	}
 	if (n < quorum)
@@ -257,21 +255,27 @@ static bool room_has_changed(const struct rsm *r, const struct room *room)
 	       room->capacity > old->capacity + step;
 }
 
-int space_begin_term(struct rsm *r)
+struct room space_room_of_hellos(const struct rsm *r)
+{
+	struct room room;
+
+	return majority_room(r, true, &room) ? room : r->disk.room;
+}
+
+int space_begin_term(struct rsm *r, const struct room *room)
 {
 	struct entry entry = { .term = r->disk.term, .kind = ENTRY_ROOM };
 	struct wbuf b = {};
-	struct room room;
 	int err;
 
 	/*
 	 * The last term may have ended because the disks were full. The calls that
 	 * clients repeat would fill them again before the first ACK arrives (SP2).
 	 */
-	if (!majority_room(r, true, &room) || !room_has_changed(r, &room))
+	if (!room_has_changed(r, room))
 		return 0;
 
-	room_put(&b, &room);
+	room_put(&b, room);
 	entry.data = rbuf_of(b.data, b.len);
 	err = b.failed ? rsm_nomem(r) : log_append(r, &entry);
 	free(b.data);

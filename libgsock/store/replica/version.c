@@ -240,8 +240,7 @@ int version_apply(struct rsm *r, struct rbuf data)
 
 /* ---- choosing the version ---- */
 
-/* Return the highest version that all members of the view have announced. */
-static struct store_version common_version(const struct rsm *r)
+struct store_version version_common(const struct rsm *r)
 {
 	struct store_version common = version_newest(r);
 	const struct peer *p;
@@ -251,10 +250,9 @@ static struct store_version common_version(const struct rsm *r)
 	return common;
 }
 
-int version_found(struct rsm *r)
+int version_found(struct rsm *r, struct store_version version)
 {
-	/* All members have said hello, so all founders choose the same version. */
-	return raise_version(r, common_version(r));
+	return raise_version(r, version);
 }
 
 /* Return whether each replica of the roster runs, and each member serves. */
@@ -278,7 +276,7 @@ static bool all_replicas_serve(const struct rsm *r)
 
 int version_propose(struct rsm *r)
 {
-	struct store_version target = common_version(r);
+	struct store_version target = version_common(r);
 	uint32_t number = htobe32(store_version_number(target));
 
 	if (store_version_within(target, r->disk.version) || r->upgrading)

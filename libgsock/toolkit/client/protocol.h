@@ -73,6 +73,8 @@ enum store_message {
 	STORE_RECEIPT,
 	STORE_PROBE,
 	STORE_ECHO,
+	STORE_BEGIN,
+	STORE_TERM,
 };
 
 /* Append the address of a socket: "node:4 port:4 incarnation:8". */
