@@ -25,6 +25,18 @@ unplug_and_get() {
 	"${system}_get" reader 4 /none
 }
 
+# restart_often NODE: kill and start its replica twice a second, for four seconds.
+restart_often() {
+	local i
+	for i in {1..8}; do kill_replica "$1" && "${system}_replica" "$1" && pause 0.5; done
+}
+
+# Each of these strikes the leader NODE and $follower.
+stop_beside_slow_link() { slow_link "$follower" rate 100kbit && stop_replica "$1"; }
+kill_beside_slow_link() { slow_link "$follower" rate 100kbit && kill_replica "$1"; }
+delay_beside_stopped() { stop_replica "$follower" && slow_link "$1" delay 100ms; }
+delay_beside_restarts() { slow_link "$1" delay 100ms && restart_often "$follower"; }
+
 # ---- rows ----
 
 # Undo the faults, and wait until all replicas serve again.
@@ -39,7 +51,7 @@ restore_store() {
 }
 
 # choose_victims ROLE: set the array $victims to nodes, and start a client on node 5 if the
-# role calls for one.
+# role calls for one. With a leader, $follower is a further victim for the fault to use.
 choose_victims() {
 	local i leader followers=()
 	leader=$(leader)
@@ -51,6 +63,7 @@ choose_victims() {
 	followers) victims=("${followers[@]::2}") ;;
 	leader)
 		victims=("$leader")
+		follower=${followers[-1]}
 		[ "$system" != etcd ] || target=10.0.0.${followers[0]}
 		;;
 	watcher) "${system}_watch" beside 5 ;;
@@ -112,6 +125,10 @@ five_replicas() {
 	row five_disks_1s 200 4000 3 followers slow_disk 1000
 	row five_links_100ms 50 64 3 followers slow_link delay 100ms
 	row five_hosts_dead 50 64 3 followers unplug
+	row five_stopped_and_100kbit 50 64 5 leader stop_beside_slow_link
+	row five_killed_and_100kbit 50 64 5 leader kill_beside_slow_link
+	row five_100ms_and_stopped 50 64 5 leader delay_beside_stopped
+	row five_100ms_and_restarts 50 64 1 leader delay_beside_restarts
 }
 
 part_faults() {
