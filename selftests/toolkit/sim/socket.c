@@ -114,12 +114,14 @@ bool kit_cancel(struct kit_sock *s, uint32_t id)
 /* Return a copy that the process owns, so that any access beyond its life is caught. */
 static void *lend(const void *data, size_t len)
 {
-	uint32_t fail_alloc = current->pub.fail_alloc;
+	/* The compiler assumes that malloc() reads no variable of the program. */
+	volatile uint32_t *fail_alloc = &current->pub.fail_alloc;
+	uint32_t saved = *fail_alloc;
 	void *copy;
 
-	current->pub.fail_alloc = 0;
+	*fail_alloc = 0;
 	copy = malloc(len);
-	current->pub.fail_alloc = fail_alloc;
+	*fail_alloc = saved;
 	return len ? memcpy(copy, data, len) : copy;
 }
 
