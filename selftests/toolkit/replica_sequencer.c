@@ -197,40 +197,83 @@ SIM_SCENARIO(sequencer, record_is_missing)
 
 /* ---- R23 ---- */
 
-static void send_attempt(struct kit_sock *sock, uint32_t id,
-			 unsigned int attempt)
+#define OVERTAKING_CLIENT 77
+/* So many clients with a retry fill the sequencer's table. */
+#define RETRIES_MAX (2 * GROUP_CLIENTS_MAX)
+
+/* An attempt at the first call of @client, which is the write @id. */
+struct attempt {
+	uint64_t client;
+	uint32_t id;
+	unsigned int number;
+	uint64_t since;
+	struct store_position seen;
+};
+
+/* Return the first attempt at a new write, by a client that is up to date. */
+static struct attempt new_attempt(uint64_t client)
 {
 	const struct rsm *r = host_rsm(0);
-	const struct kit_dest dest = { .to = &r->stream.sequencer,
-				       .query.id = attempt };
+
+	return (struct attempt){
+		.client = client,
+		.id = new_write(),
+		.number = 1,
+		.since = r->disk.index,
+		.seen = { .store = rsm_store(r),
+			  .term = r->disk.term,
+			  .index = r->disk.index },
+	};
+}
+
+static struct attempt retry_of(struct attempt attempt)
+{
+	attempt.number++;
+	return attempt;
+}
+
+static void send_attempt(struct kit_sock *sock, struct attempt attempt)
+{
+	const struct rsm *r = host_rsm(0);
+	const struct kit_dest dest = {
+		.to = &r->stream.sequencer,
+		.query.id = 2 * attempt.client + attempt.number,
+	};
 	struct wbuf b = {};
 
 	put_num(&b, STORE_WRITE, 1);
 	put_num(&b, store_version_number(r->disk.version), 4);
-	put_num(&b, attempt > 1 ? STORE_RETRY : 0, 1);
-	put_num(&b, 77, 8); /* the client */
+	put_num(&b, attempt.number > 1 ? STORE_RETRY : 0, 1);
+	put_num(&b, attempt.client, 8);
 	put_num(&b, 1, 8); /* the call */
-	put_num(&b, 1, 8); /* no attempt precedes the first entry */
-	put_num(&b, rsm_store(r), 8);
-	put_num(&b, 0, 8);
-	put_num(&b, 0, 8);
-	put_num(&b, attempt, 8);
+	put_num(&b, attempt.since, 8);
+	put_num(&b, attempt.seen.store, 8);
+	put_num(&b, attempt.seen.term, 8);
+	put_num(&b, attempt.seen.index, 8);
+	put_num(&b, attempt.number, 8);
 	put_num(&b, r->stream.term, 8);
-	put_command(&b, id, 1, 0);
+	put_command(&b, attempt.id, 1, 0);
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
 	free(b.data);
 }
 
-static void overtake_main(struct sim_proc *p)
+static struct kit_sock *connect_raw(struct sim_proc *p)
 {
 	static const struct kit_sock_ops ops = {};
 	const struct kit_sock_config config = { "store:s", .client = true };
-	uint32_t id = new_write();
 	struct kit_sock *sock;
 
 	SIM_CHECK(!kit_open(p->loop, &config, &ops, NULL, &sock));
-	send_attempt(sock, id, 2);
-	send_attempt(sock, id, 1);
+	return sock;
+}
+
+static void overtake_main(struct sim_proc *p)
+{
+	struct attempt first = new_attempt(OVERTAKING_CLIENT);
+	struct kit_sock *sock = connect_raw(p);
+
+	send_attempt(sock, retry_of(first));
+	send_attempt(sock, first);
 	sim_run(500);
 	kit_close(sock);
 }
@@ -246,6 +289,51 @@ SIM_SCENARIO(sequencer, attempt_is_overtaken)
 	client = sim_spawn(sim_node(3), "client", overtake_main, NULL);
 	SIM_AWAIT(!client->alive, 5000);
 	SIM_CHECK(rsm_index(host_rsm(0)) == index + 1);
+}
+
+/* Fill the table with retries that have expired, and so leave the log as it is. */
+static void send_expired_retries(struct kit_sock *sock)
+{
+	struct attempt retry = retry_of(new_attempt(OVERTAKING_CLIENT));
+
+	retry.since = INT64_MAX;
+	while (retry.client++ < OVERTAKING_CLIENT + RETRIES_MAX)
+		send_attempt(sock, retry);
+}
+
+static void overtake_across_fence_main(struct sim_proc *p)
+{
+	struct attempt first = new_attempt(OVERTAKING_CLIENT);
+	struct kit_sock *sock = connect_raw(p);
+	const struct rsm *r = host_rsm(0);
+
+	send_attempt(sock, retry_of(first));
+	sim_run(100);
+
+	/* The client may have seen any entry that precedes the fence. */
+	first.seen.index = r->disk.index;
+	send_expired_retries(sock);
+	send_attempt(sock, first);
+	while (kit_backlog(sock, &r->stream.sequencer))
+		sim_run(10);
+	sim_run(100);
+	kit_close(sock);
+}
+
+/* The retries of many clients lie between the two attempts. They cause no failover. */
+SIM_SCENARIO(sequencer, retries_are_forgotten)
+{
+	struct sim_proc *client;
+
+	start_fast(3, 0, 0);
+	client = sim_spawn(sim_node(3), "client", overtake_across_fence_main,
+			   NULL);
+	SIM_AWAIT(!client->alive, 20000);
+	SIM_CHECK(host_rsm(0)->sequencer.fence_index);
+
+	expect_write_within(0, 25);
+	SIM_CHECK(term_counter(0) == 1);
+	bed_finish();
 }
 
 /* The client may only read when it repeats a write that has been executed. */

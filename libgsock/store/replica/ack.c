@@ -195,15 +195,13 @@ int ack_learn_durable(struct rsm *r, uint64_t index, uint64_t hash)
  */
 static int challenge_longer_log(struct rsm *r, struct peer *p, uint64_t durable)
 {
-	uint64_t first = htobe64(r->first);
-
 	if (durable > r->disk.index)
 		return damage_outvoted(r, durable);
 	if (p->differs)
 		return 0;
 
 	p->differs = true;
-	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
+	return rsm_propose_no_op(r);
 }
 
 /* Compare @claim of @p with this log, once that has come as far, and then clear it. */

@@ -362,6 +362,9 @@ struct feed {
  * @run: sends a proposal that was made outside a batch
  * @retries: a hash table of the clients that have repeated a write, or NULL
  * @nretries: their number
+ * @fence_position: the value of @last when a full table of @retries was last emptied
+ * @fence_index: the first index after that position, or 0; the client of a write must have
+ *	seen it (R23)
  * @messages: for each rank, the STORE_FEED under construction
  * @deferral: sends those that were deferred
  * @deferred_at: the value of @last when that timer was started
@@ -376,6 +379,8 @@ struct sequencer {
 	struct kit_timer run;
 	struct retry *retries;
 	size_t nretries;
+	uint64_t fence_position;
+	uint64_t fence_index;
 	struct wbuf messages[PEERS_MAX];
 	struct kit_timer deferral;
 	uint64_t deferred_at;
@@ -907,6 +912,8 @@ int rsm_unicast(struct rsm *r, const struct peer *p, const struct wbuf *msg);
 int rsm_propose(struct rsm *r, enum entry_kind kind, const void *data,
 		size_t len);
 int rsm_propose_roster(struct rsm *r, const struct roster *roster);
+/* Propose an entry that has no effect but to take an index. */
+int rsm_propose_no_op(struct rsm *r);
 
 /* ---- roster.c; these functions describe no errors ---- */
 

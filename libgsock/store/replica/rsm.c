@@ -270,6 +270,13 @@ int rsm_propose_roster(struct rsm *r, const struct roster *roster)
 	return err;
 }
 
+int rsm_propose_no_op(struct rsm *r)
+{
+	uint64_t first = htobe64(r->first);
+
+	return rsm_propose(r, ENTRY_COMPACT, &first, sizeof(first));
+}
+
 /* ---- the socket ---- */
 
 struct peer *rsm_find_peer(const struct rsm *r, struct kit_addr addr)

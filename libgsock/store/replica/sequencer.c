@@ -17,6 +17,8 @@
 #define MARK_BYTES 16
 /* The slots of the table of retries, of which half may be used. */
 #define RETRY_SLOTS (4 * GROUP_CLIENTS_MAX)
+/* The value of sequencer.fence_index until it is known. No client has seen that index. */
+#define FENCE_PENDING UINT64_MAX
 
 /* The last attempt in this term by which @client has repeated a write; 0 in a free slot. */
 struct retry {
@@ -70,6 +72,16 @@ static void unlink_record(struct sequencer *s, struct stream_record *record)
 	s->bytes -= sizeof(*record) + record->len;
 }
 
+/* Once the records before the fence are executed, the index of their last entry is known. */
+static void settle_fence(struct rsm *r)
+{
+	struct sequencer *s = &r->sequencer;
+
+	if (s->fence_index == FENCE_PENDING &&
+	    r->stream.position >= s->fence_position)
+		s->fence_index = r->disk.index + 1;
+}
+
 int sequencer_execute_next(struct rsm *r)
 {
 	struct stream_record *record = TAILQ_FIRST(&r->sequencer.queue);
@@ -82,6 +94,8 @@ int sequencer_execute_next(struct rsm *r)
 	err = follow_execute(r, record->kind,
 			     rbuf_of(record->body, record->len), record->query);
 	free(record);
+
+	settle_fence(r);
 	return err;
 }
 
@@ -167,6 +181,34 @@ static int remember_retry(struct rsm *r, const struct request *rq)
 	return 0;
 }
 
+/*
+ * Empty the table of retries. Each attempt that one of them has overtaken was sent before
+ * now, so its client had seen no entry beyond the present end of the stream. That point
+ * becomes the fence, and a write is accepted only from a client that has seen beyond it.
+ */
+static void forget_retries(struct rsm *r)
+{
+	struct sequencer *s = &r->sequencer;
+
+	free(s->retries);
+	s->retries = NULL;
+	s->nretries = 0;
+
+	s->fence_position = s->last;
+	s->fence_index = FENCE_PENDING;
+	settle_fence(r);
+}
+
+/* Have the client of @rq catch up by a ping, which must find an entry beyond the fence. */
+static int decline_behind_fence(struct rsm *r, const struct request *rq)
+{
+	calls_reply(r, rq, STORE_CHANGED, 0);
+
+	if (r->disk.index >= r->sequencer.fence_index)
+		return 0;
+	return rsm_propose_no_op(r);
+}
+
 int sequencer_take_call(struct rsm *r, const struct request *rq,
 			struct rbuf message)
 {
@@ -188,11 +230,10 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 		return 0;
 	}
 
-	/* No retry may be forgotten within a term, so a full table ends the term. */
-	if (s->nretries == RETRY_SLOTS / 2) {
-		calls_decline(r, rq);
-		return recover_close(r);
-	}
+	if (s->nretries == RETRY_SLOTS / 2)
+		forget_retries(r);
+	if (is_write && rq->seen.index < s->fence_index)
+		return decline_behind_fence(r, rq);
 	if (is_write && rq->flags & STORE_RETRY) {
 		err = remember_retry(r, rq);
 		if (err)

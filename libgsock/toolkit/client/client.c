@@ -389,9 +389,9 @@ static void end_probe(struct call *call)
 }
 
 /*
- * A replica has declined the attempt, because its log lacks the client's position, or
- * because of a hold. All replicas have the same log when they read a write, so none has
- * executed it.
+ * A replica has declined the attempt, because its log lacks the client's position, because
+ * that is behind the sequencer's fence (R23), or because of a hold. All replicas have the
+ * same log when they read a write, so none has executed it.
  */
 static void begin_probe(struct call *call)
 {
