@@ -99,20 +99,11 @@ resumes() {
 }
 check 'writes resume after a deletion' resumes
 
-count_failovers() { cat "$T"/?.log | grep -c 'is replaced as the sequencer'; }
-
-# Each of these writes is larger than the log's limit, and is deleted from it at once. So if
-# the load causes a failover, the client cannot learn the outcome of those under way (R7).
+# The sequencer has more work than the others, which is no reason for a failover.
 burst() {
-	local before out status
-	before=$(count_failovers)
-	out=$(load /junk/ 30 30 1000000 30)
-	status=$?
-	echo "status $status: $out"
-
-	[ "$status" = 0 ] || { [ "$status" = 3 ] && [ "$(count_failovers)" -gt "$before" ]; } || return
-	[[ $out =~ [1-9]\ written,\ [0-9]+\ rejected ]] &&
-		! grep 'keeps trying' "$T/a.log" && kv del --prefix /junk/
+	gives 0 '[1-9] written, [0-9]+ rejected' load /junk/ 30 30 1000000 30 &&
+		! grep 'keeps trying' "$T/a.log" && ! grep 'is replaced as the sequencer' "$T"/?.log &&
+		kv del --prefix /junk/
 }
 check 'a burst of twice the volume overruns no disk' burst
 

@@ -219,6 +219,11 @@ uint64_t db_processor_wait_ms(void)
 	return sim_self()->starved_us / 1000;
 }
 
+uint64_t db_processor_time_ms(void)
+{
+	return sim_self()->worked_us / 1000;
+}
+
 void db_host_name(char name[DB_HOST_MAX + 1])
 {
 	strcpy(name, sim_self()->node->name);

@@ -677,6 +677,54 @@ SIM_SCENARIO(sequencer, all_are_slow)
 	SIM_CHECK(term_counter(1) == 1);
 }
 
+static uint64_t call_work_us;
+
+static void work_on_call(struct sim_proc *p, const struct kit_dest *dest,
+			 const void *data, size_t len)
+{
+	if (dest->reply.id && p == P(0))
+		sim_work(call_work_us);
+}
+
+/* Probes wait behind the calls, and would at any other sequencer. */
+SIM_SCENARIO(sequencer, is_busy)
+{
+	int i;
+
+	start_fast(3, 0, 0);
+	call_work_us = sim->seed % 2 ? 40000 : 150000;
+	sim->on_send = work_on_call;
+	for (i = 0; i < 40; i++) {
+		writes(1);
+		sim_run(10);
+	}
+	SIM_CHECK(term_counter(1) == 1);
+}
+
+/* Other programs take the processor of each host for a third of the time. */
+static void preempt_main(struct sim_proc *p)
+{
+	struct sim_proc *victim = p->arg;
+
+	for (;;) {
+		sim_run(sim_random(240));
+		sim_pause(victim);
+		sim_run(sim_random(120));
+		sim_resume(victim);
+	}
+}
+
+SIM_SCENARIO(sequencer, hosts_are_loaded)
+{
+	int i;
+
+	start_fast(3, 0, 0);
+	for (i = 0; i < 3; i++)
+		sim_spawn(sim_node(i), "load", preempt_main, P(i));
+	write_for(60000);
+	SIM_CHECK(term_counter(1) == 1);
+}
+
 /* Whichever replica is the sequencer is slow, so no failover helps. */
 SIM_SCENARIO(sequencer, role_is_slow)
 {

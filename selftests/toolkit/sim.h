@@ -169,6 +169,8 @@ bool sim_step(uint64_t deadline);
 void sim_run(uint64_t ms);
 /* Block the calling process for @ms without stepping, as a slow callback does. */
 void sim_sleep(uint64_t ms);
+/* Likewise for @us, in which the process runs on a processor. */
+void sim_work(uint64_t us);
 
 /* ---- nodes and disks ---- */
 
@@ -381,6 +383,7 @@ enum sim_point {
  * @stopping: sim_stop() has asked the main function to free its objects and return
  * @starts: counts the processes, from 1
  * @starved_us: the time that it has lost to sim_node.cpu_us
+ * @worked_us: the time that it has spent in sim_work()
  * @arg: for the workload
  * @restart: after each death, start again within two seconds of having power
  * @immune: the nemesis does not pick this process, though it may pick its node
@@ -402,6 +405,7 @@ struct sim_proc {
 	bool stopping;
 	int starts;
 	uint64_t starved_us;
+	uint64_t worked_us;
 	void *arg;
 	bool restart;
 	bool immune;

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <time.h>
 #include <unistd.h>
 #include "db/db.h"
 
@@ -405,6 +406,15 @@ uint64_t db_processor_wait_ms(void)
 		waited_ns = 0;
 	fclose(file);
 	return waited_ns / 1000000;
+}
+
+uint64_t db_processor_time_ms(void)
+{
+	struct timespec t;
+
+	if (clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t))
+		return 0;
+	return (uint64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
 }
 
 void db_host_name(char name[DB_HOST_MAX + 1])

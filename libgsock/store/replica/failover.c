@@ -7,6 +7,10 @@
  * A peer is slow only in comparison with the majority that remains without it. So a
  * replica that is slow itself, or whose peers are equally slow, suspects nobody.
  *
+ * A failover helps only if another voter would do better. So the time that a probe spends
+ * behind the work of either process does not count, since the next sequencer would have the
+ * same work. And a delay that the others have recently had too must persist for longer.
+ *
  * Probes and their echoes say whether the sender suspects the sequencer. Like the pre-vote
  * of Raft, that lets only a majority close the term. No safety rule depends on this file.
  */
@@ -18,7 +22,7 @@
 /* A response time is slow above SLOW_MS, and above SLOW_FACTOR times the alternative. */
 #define SLOW_MS 4
 #define SLOW_FACTOR 4
-/* A slow response adds a point to the score of a peer, and one above SEVERE_MS adds more. */
+/* A slow response adds a point to the score, and more if it stands out above SEVERE_MS. */
 #define SEVERE_MS 15
 #define SEVERE_POINTS 4
 /* Any other response takes so many points off. */
@@ -74,6 +78,60 @@ uint64_t peer_response_ms(const struct rsm *r, const struct peer *p)
 	       p->timing.commit_ms;
 }
 
+/* Return the part of that time which a load does not explain. */
+static uint64_t delay_ms(const struct rsm *r, const struct peer *p)
+{
+	const struct timing *t = &p->timing;
+
+	return MAX(t->round_trip_ms - t->work_ms, silence_ms(r, p)) +
+	       t->commit_ms;
+}
+
+/* Return the longest response time of @p in the last one or two ticks. */
+static uint64_t worst_response_ms(const struct rsm *r, const struct peer *p)
+{
+	const uint64_t *worst = p->timing.worst_ms;
+
+	if (p == rsm_self(r))
+		worst = r->lag.late_ms;
+	return MAX(peer_response_ms(r, p), MAX(worst[0], worst[1]));
+}
+
+void failover_tick(struct rsm *r)
+{
+	struct peer *p;
+
+	for_each_peer(p, r) {
+		p->timing.worst_ms[1] = p->timing.worst_ms[0];
+		p->timing.worst_ms[0] = 0;
+	}
+}
+
+void failover_note_idle(struct rsm *r)
+{
+	struct failover *f = &r->failover;
+	uint64_t now = kit_now(r->loop);
+
+	/* Unlike the time of day, the processor time costs a system call. */
+	if (now == f->idle_at)
+		return;
+	f->idle_at = now;
+	f->idle_work_ms = db_processor_time_ms();
+}
+
+/*
+ * Return the most work that can have delayed the message that is being read, and advance
+ * *@since_ms. The message has arrived after the socket was last empty, and after the
+ * processor time *@since_ms.
+ */
+static uint64_t work_ahead_ms(const struct rsm *r, uint64_t *since_ms)
+{
+	uint64_t from_ms = MAX(*since_ms, r->failover.idle_work_ms);
+
+	*since_ms = db_processor_time_ms();
+	return *since_ms - MIN(from_ms, *since_ms);
+}
+
 static bool is_voter(const struct rsm *r, const struct peer *p)
 {
 	return !p->damaged &&
@@ -83,7 +141,7 @@ static bool is_voter(const struct rsm *r, const struct peer *p)
 /* Return whether @suspect is much slower than this replica and a majority without it. */
 static bool responds_slowly(const struct rsm *r, const struct peer *suspect)
 {
-	uint64_t ms = peer_response_ms(r, suspect);
+	uint64_t ms = delay_ms(r, suspect);
 	const struct peer *p;
 	int faster = 0;
 
@@ -96,13 +154,33 @@ static bool responds_slowly(const struct rsm *r, const struct peer *suspect)
 	return faster >= roster_quorum(&r->disk.roster);
 }
 
+/* Return whether @ms is far beyond any recent response of a majority, and so is no jitter. */
+static bool stands_out(const struct rsm *r, uint64_t ms)
+{
+	const struct peer *p;
+	int steadier = 0;
+
+	for_each_peer(p, r)
+		if (is_voter(r, p) &&
+		    SLOW_FACTOR * worst_response_ms(r, p) < ms)
+			steadier++;
+	return steadier >= roster_quorum(&r->disk.roster);
+}
+
+static bool is_severe(const struct rsm *r, const struct peer *p)
+{
+	uint64_t ms = delay_ms(r, p);
+
+	return ms > SEVERE_MS && stands_out(r, ms);
+}
+
 static void update_score(struct rsm *r, struct peer *p, unsigned int limit)
 {
 	struct timing *t = &p->timing;
 
 	if (!responds_slowly(r, p))
 		t->score -= MIN(t->score, FAST_POINTS);
-	else if (peer_response_ms(r, p) > SEVERE_MS)
+	else if (is_severe(r, p))
 		t->score += SEVERE_POINTS;
 	else
 		t->score++;
@@ -121,15 +199,28 @@ static unsigned int recent_stalls(const struct rsm *r, const struct peer *p)
 	return p->timing.stalls;
 }
 
-static void note_round_trip(struct rsm *r, struct peer *p, uint64_t ms)
+/* The echo of @p has arrived. It says that the probe has waited behind @peer_work_ms. */
+static void note_echo(struct rsm *r, struct peer *p, uint64_t peer_work_ms)
 {
 	struct timing *t = &p->timing;
+	uint64_t stall_ms = STALL_MS + SLOW_FACTOR * t->round_trip_ms;
+	uint64_t work_ms = peer_work_ms + work_ahead_ms(r, &t->probe_work_ms);
+	uint64_t idle_ms;
 
-	if (ms > STALL_MS + SLOW_FACTOR * t->round_trip_ms) {
+	t->round_trip_ms = silence_ms(r, p);
+	t->work_ms = MIN(work_ms, t->round_trip_ms);
+	t->worst_ms[0] = MAX(t->worst_ms[0], t->round_trip_ms);
+	t->probing = false;
+
+	idle_ms = t->round_trip_ms - t->work_ms;
+	if (idle_ms > stall_ms && stands_out(r, idle_ms)) {
 		t->stalls = recent_stalls(r, p) + 1;
 		t->stalled_at = kit_now(r->loop);
 	}
-	t->round_trip_ms = ms;
+
+	/* Take back the points for a silence that has turned out to be work. */
+	if (!responds_slowly(r, p))
+		t->score = MIN(t->score, t->probe_score);
 }
 
 /*
@@ -220,12 +311,12 @@ void failover_end_term(struct rsm *r)
 {
 	const struct peer *sequencer = rsm_sequencer_peer(r);
 	struct failover *f = &r->failover;
-	uint64_t needed_ms = f->backoff * SLOW_SCORE / SEVERE_POINTS * PROBE_MS;
+	uint64_t needed_ms = f->backoff * SLOW_SCORE * PROBE_MS;
 	bool slow_at_once;
 
-	/* A sequencer that is only a little slow takes longer to be found. */
-	if (sequencer && peer_response_ms(r, sequencer) <= SEVERE_MS)
-		needed_ms *= SEVERE_POINTS;
+	/* A sequencer whose slowness stands out is found sooner. */
+	if (sequencer && is_severe(r, sequencer))
+		needed_ms /= SEVERE_POINTS;
 	slow_at_once = kit_now(r->loop) - f->began_at <
 		       needed_ms + PROBATION_MS;
 
@@ -253,9 +344,9 @@ static void end_probation(struct rsm *r)
 
 /* ---- probes ---- */
 
-/* Send STORE_PROBE or STORE_ECHO. */
+/* Send STORE_PROBE, or the STORE_ECHO of a probe that has waited behind @work_ms. */
 static int send_timing(struct rsm *r, const struct peer *p,
-		       enum store_message type)
+		       enum store_message type, uint64_t work_ms)
 {
 	struct wbuf b = {};
 	int err;
@@ -264,6 +355,7 @@ static int send_timing(struct rsm *r, const struct peer *p,
 	put_num(&b, r->disk.disk_id, 8);
 	put_num(&b, suspected_term(r), 8);
 	put_num(&b, MIN(own_commit_ms(r), UINT32_MAX), 4);
+	put_num(&b, MIN(work_ms, UINT32_MAX), 4);
 	lag_put_report(&b, r, p);
 	err = rsm_unicast(r, p, &b);
 	free(b.data);
@@ -276,6 +368,7 @@ int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
 	uint64_t disk_id = get_num(&msg, 8);
 	uint64_t suspected = get_num(&msg, 8);
 	uint64_t commit_ms = get_num(&msg, 4);
+	uint64_t work_ms = get_num(&msg, 4);
 	struct lag_report report = lag_get_report(&msg);
 	struct timing *t = &p->timing;
 	int err;
@@ -293,12 +386,12 @@ int failover_take_timing(struct rsm *r, struct peer *p, unsigned int type,
 	/* Only a replica with an open term probes, and so has the disk that it will keep. */
 	if (type == STORE_PROBE) {
 		p->disk_id = disk_id;
-		err = send_timing(r, p, STORE_ECHO);
+		err = send_timing(r, p, STORE_ECHO,
+				  work_ahead_ms(r, &t->echo_work_ms));
 		if (err)
 			return err;
 	} else if (t->probing) {
-		note_round_trip(r, p, silence_ms(r, p));
-		t->probing = false;
+		note_echo(r, p, work_ms);
 	}
 	return count_suspicions(r);
 }
@@ -324,7 +417,9 @@ static int probe_peers(struct rsm *r)
 
 		p->timing.probing = true;
 		p->timing.probed_at = kit_now(r->loop);
-		err = send_timing(r, p, STORE_PROBE);
+		p->timing.probe_score = p->timing.score;
+		p->timing.probe_work_ms = db_processor_time_ms();
+		err = send_timing(r, p, STORE_PROBE, 0);
 		if (err)
 			return err;
 	}

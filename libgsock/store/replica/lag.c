@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Naming the slow parts of a store for its status. Nothing else depends on this file.
+ * Naming the slow parts of a store for its status. Apart from that, only failover.c uses
+ * the delay of this replica's timer.
  *
  * failover.c finds the slow replicas. To tell why one is slow, each replica observes its own
  * process, and adds a report to its probes and echoes. What the report does not explain

@@ -477,7 +477,12 @@ struct lag {
  * struct timing - how fast a peer responds; times are those of kit_now()
  * @probing: it owes the echo of a probe
  * @probed_at: when that was sent
+ * @probe_score: the value of @score then
+ * @probe_work_ms: this replica's db_processor_time_ms() then
+ * @echo_work_ms: likewise, when it last returned a probe of the peer
  * @round_trip_ms: of the last probe that has returned
+ * @work_ms: the part of that for which either process was working on other messages
+ * @worst_ms: the longest round trip in this tick, and in the one before
  * @commit_ms: how long its commits take, by its own report
  * @suspected_term: the term whose sequencer it finds too slow, or 0
  * @score: rises with each slow response, and falls with each other
@@ -489,7 +494,12 @@ struct lag {
 struct timing {
 	bool probing;
 	uint64_t probed_at;
+	unsigned int probe_score;
+	uint64_t probe_work_ms;
+	uint64_t echo_work_ms;
 	uint64_t round_trip_ms;
+	uint64_t work_ms;
+	uint64_t worst_ms[2];
 	uint64_t commit_ms;
 	uint64_t suspected_term;
 	unsigned int score;
@@ -509,6 +519,8 @@ struct timing {
  * @commit_ms: the shorter of the last two commits
  * @last_commit_ms: the last one
  * @committed_at: when it ended
+ * @idle_at: when the socket was last found empty
+ * @idle_work_ms: db_processor_time_ms() then
  */
 struct failover {
 	struct kit_timer timer;
@@ -519,6 +531,8 @@ struct failover {
 	uint64_t commit_ms;
 	uint64_t last_commit_ms;
 	uint64_t committed_at;
+	uint64_t idle_at;
+	uint64_t idle_work_ms;
 };
 
 /* A bid of the replica at @candidate to be the sequencer of @term; none if that is 0. */
@@ -1240,6 +1254,10 @@ uint64_t peer_response_ms(const struct rsm *r, const struct peer *p);
 unsigned int failover_slow_ranks(const struct rsm *r);
 /* A commit of log entries has taken @ms. */
 void failover_note_commit(struct rsm *r, uint64_t ms);
+/* The socket is empty, so the next message waits only behind the work from now on. */
+void failover_note_idle(struct rsm *r);
+/* Forget the response times from before the previous tick. */
+void failover_tick(struct rsm *r);
 /* A client depends on the sequencer now, so watch that closely. The term must be open. */
 void failover_note_activity(struct rsm *r);
 /* Handle STORE_PROBE or STORE_ECHO. */

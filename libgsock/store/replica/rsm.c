@@ -602,6 +602,8 @@ static void on_event(void *arg, const struct group_event *ev,
 
 static void on_flush(void *arg, bool empty)
 {
+	if (empty)
+		failover_note_idle(arg);
 	rsm_settle(arg, 0);
 }
 
@@ -671,6 +673,7 @@ static void tick_timer(struct kit_timer *timer)
 	calls_expire(r, false);
 	locate_tick(r);
 	lag_tick(r);
+	failover_tick(r);
 	install_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 

@@ -153,6 +153,13 @@ void sim_sleep(uint64_t ms)
 	proc_block(sim->now_us + ms * MS);
 }
 
+void sim_work(uint64_t us)
+{
+	SIM_CHECK(current);
+	current->pub.worked_us += us;
+	proc_block(sim->now_us + us);
+}
+
 /* ---- birth and death ---- */
 
 void sim_start(struct sim_proc *pub)
