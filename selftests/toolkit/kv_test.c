@@ -55,6 +55,10 @@ void kvt_attach(const char *store)
 
 void kvt_start_replicas(int nodes, int replicas, uint64_t retain)
 {
+	static const char *const founders[] = {
+		[1] = "n0", [3] = "n0,n1,n2", [5] = "n0,n1,n2,n3,n4"
+	};
+
 	sim_cluster(nodes);
 	kvt_attach("s");
 	kvt_store.replicas = replicas;
@@ -66,8 +70,7 @@ void kvt_start_replicas(int nodes, int replicas, uint64_t retain)
 		kvt_store.proc[i]->restart = true;
 		kvt_store.proc[i]->on_death = replica_died;
 	}
-	create_store(sim_node(0), "s",
-		     replicas == 5 ? "n0,n1,n2,n3,n4" : "n0,n1,n2");
+	create_store(sim_node(0), "s", founders[replicas]);
 }
 
 void kvt_start(int nodes, uint64_t retain)

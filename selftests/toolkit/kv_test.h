@@ -75,7 +75,7 @@ struct kvt_watch {
 
 /* Create a cluster of @nodes with a store that keeps @retain changes, 0 for many. */
 void kvt_start(int nodes, uint64_t retain);
-/* Likewise with 3 or 5 @replicas. */
+/* Likewise with 1, 3 or 5 @replicas. */
 void kvt_start_replicas(int nodes, int replicas, uint64_t retain);
 /*
  * Begin a random test. With @victims the store has three or five replicas, and

@@ -98,6 +98,8 @@ static int query(void *arg, const void *data, size_t len, const void **result,
 	struct rbuf b = rbuf_of(data, len);
 	struct machine *m = arg;
 
+	if (bed->query_us)
+		sim_work(bed->query_us);
 	return reply(m, m->state.value[get_num(&b, 1) % KEYS], rbuf_of(NULL, 0),
 		     result, result_len);
 }

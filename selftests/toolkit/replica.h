@@ -67,6 +67,7 @@ struct job {
  * @recoveries: counts the script's requests to force, renumber or create the store
  * @clock_lag: is subtracted from the number of such a request
  * @stale_errors: counts the jobs that await() has repeated after -ESTALE
+ * @query_us: the processor time that a read takes
  * @closes: a replica that is stopped takes a snapshot
  * @may_forget: the script makes the store lose calls, so the checkers are off
  * @may_fail: a replica may stop with an error that is not one of its disk
@@ -80,6 +81,7 @@ struct bed {
 	int recoveries;
 	int clock_lag;
 	int stale_errors;
+	uint64_t query_us;
 	bool closes;
 	bool may_forget;
 	bool may_fail;

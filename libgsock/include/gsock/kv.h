@@ -247,7 +247,8 @@ struct gsock_kv_response {
  * * -ENOENT: a key whose value or lease is to be kept is absent.
  * * -EDOM: ADD has found no number, or the sum overflows.
  * * -E2BIG: the transaction compares or repeatedly deletes more than a million keys, or
- *   compares and keeps more than 64 MiB of values.
+ *   compares and keeps more than 64 MiB of values. For a user who may only read, the limits
+ *   are 2,048 keys and 2 MiB.
  */
 struct gsock_kv_result {
 	int32_t error;

@@ -31,7 +31,8 @@ struct gsock_replica;
  * @apply: executes the command with the log index @index. It must be deterministic,
  *	and must have no effect outside the state: it runs again after @load, and also
  *	for commands that are never acknowledged. Indexes increase, with gaps.
- * @query: executes a read, without changing the state; optional
+ * @query: executes a read, without changing the state; optional. It may run more than once
+ *	for a call. Users who may only read can call it, and writes wait while it runs.
  * @save: writes the whole state to @out
  * @load: replaces the whole state with what @save has written
  * @durable: all commands up to @index are on the disks of a majority, and will not be

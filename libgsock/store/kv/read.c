@@ -11,6 +11,11 @@
 /* The size of the text of a refusal. */
 #define REFUSAL_MAX 256
 
+size_t kv_scan_max(const struct kv *kv)
+{
+	return rsm_serves_reader(kv->rsm) ? KV_READER_SCAN_MAX : KV_SCAN_MAX;
+}
+
 void kv_refuse(struct wbuf *reply, int err, const char *fmt, ...)
 {
 	char text[REFUSAL_MAX];
@@ -142,7 +147,7 @@ void kv_put_page(struct kv *kv, const struct kv_read *read,
 
 void kv_page_request(struct kv *kv, struct rbuf request, struct wbuf *reply)
 {
-	struct kv_budget budget = { KV_PAGE_BYTES, KV_SCAN_MAX };
+	struct kv_budget budget = { KV_PAGE_BYTES, kv_scan_max(kv) };
 	bool durable_only = get_num(&request, 1) & KV_DURABLE_ONLY;
 	uint64_t store = get_num(&request, 8);
 	struct kv_read read;

@@ -33,6 +33,8 @@ struct rebuild;
 #define KV_TICK_MS 500
 /* Rows that one page, or one reply to a watch, examines at most. */
 #define KV_SCAN_MAX 16384
+/* That limit for a client that may only read; it also applies to comparisons. */
+#define KV_READER_SCAN_MAX 2048
 /* Bytes of items in a later page, or in a reply to a watch; one item may exceed this. */
 #define KV_PAGE_BYTES (256 << 10)
 /* For how many seconds compacted changes remain for running watches and reads. */
@@ -322,6 +324,8 @@ struct kv_budget {
 	size_t rows;
 };
 
+/* Return how many rows the reply to the current request may examine. */
+size_t kv_scan_max(const struct kv *kv);
 /* Replace @reply by the error @err, a positive errno below 35, and a text. */
 void kv_refuse(struct wbuf *reply, int err, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
@@ -345,6 +349,7 @@ void kv_page_request(struct kv *kv, struct rbuf request, struct wbuf *reply);
  * @position: the state that the comparisons see
  * @revision: the revision of that state
  * @dry_run: the operations are to return their results, but to change nothing
+ * @for_reader: the client may only read, and so has lower limits
  * @outcomes: what the comparisons have found
  * @path: the branches that follow from that
  * @keys_examined: keys that the comparisons and the repeated deletions examine
@@ -356,6 +361,7 @@ struct kv_plan {
 	uint64_t position;
 	int64_t revision;
 	bool dry_run;
+	bool for_reader;
 	struct kv_outcomes outcomes;
 	struct kv_path path;
 	uint64_t keys_examined;

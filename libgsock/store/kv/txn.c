@@ -11,6 +11,8 @@
 /* What the first pass may examine. All replicas do so at once, and serve nobody else. */
 #define KEYS_EXAMINED_MAX 1000000
 #define BYTES_EXAMINED_MAX (64 << 20)
+/* For a client that may only read, the limits are KV_READER_SCAN_MAX keys and this. */
+#define READER_BYTES_EXAMINED_MAX (2 << 20)
 /* The bytes of items in the reply to a transaction. It is logged, and all replicas send it. */
 #define FIRST_PAGES_BYTES (64 << 10)
 /* The size of a 64-bit integer in decimal, with its sign and a null byte. */
@@ -25,6 +27,9 @@ static bool runs(const struct kv_plan *plan, const struct kv_op *op)
 
 static bool examined_too_much(const struct kv_plan *plan)
 {
+	if (plan->for_reader)
+		return plan->keys_examined > KV_READER_SCAN_MAX ||
+		       plan->bytes_examined > READER_BYTES_EXAMINED_MAX;
 	return plan->keys_examined > KEYS_EXAMINED_MAX ||
 	       plan->bytes_examined > BYTES_EXAMINED_MAX;
 }
@@ -237,6 +242,14 @@ static bool check_effort(const struct kv_plan *plan, struct wbuf *reply)
 	if (!examined_too_much(plan))
 		return true;
 
+	if (plan->for_reader) {
+		kv_refuse(reply, E2BIG,
+			  "a user who may only read can compare at most %d "
+			  "keys and 2 MiB of values: split the transaction",
+			  KV_READER_SCAN_MAX);
+		return false;
+	}
+
 	kv_refuse(reply, E2BIG,
 		  "a transaction compares or repeatedly deletes more than a "
 		  "million keys, or compares and keeps more than 64 MiB of "
@@ -420,12 +433,12 @@ static void list_leases(struct run *run, const struct kv_op *op,
 {
 	struct gsock_kv_response res = { .op = position }, next = res;
 	bool found = kv_lease_next(run->kv, op->lease, &next);
-	unsigned int count;
+	size_t count, limit = MIN(GSOCK_KV_LEASES_MAX, kv_scan_max(run->kv));
 
 	for (count = 1; found && !res.more; count++) {
 		res = next;
 		found = kv_lease_next(run->kv, res.lease, &next);
-		res.more = found && count == GSOCK_KV_LEASES_MAX;
+		res.more = found && count == limit;
 		respond(run, &res, NULL);
 	}
 }
@@ -453,7 +466,8 @@ static void run_and_respond(struct run *run, const struct kv_op *op)
 
 void kv_run(struct kv *kv, const struct kv_plan *plan, struct wbuf *reply)
 {
-	struct run run = { kv, plan, { FIRST_PAGES_BYTES, KV_SCAN_MAX }, reply };
+	struct kv_budget budget = { FIRST_PAGES_BYTES, kv_scan_max(kv) };
+	struct run run = { kv, plan, budget, reply };
 	unsigned int flags = plan->path.failed[0] ? KV_FAILED : 0;
 	const struct kv_op *op;
 	size_t len;
@@ -490,6 +504,7 @@ void kv_plan_init(struct kv *kv, struct kv_plan *plan, const struct kv_txn *txn)
 		.txn = txn,
 		.position = kv->last,
 		.revision = kv->revision,
+		.for_reader = rsm_serves_reader(kv->rsm),
 	};
 }
 

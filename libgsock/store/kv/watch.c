@@ -223,7 +223,7 @@ static bool fill_batch(const struct watch *w, struct batch *batch)
 			batch->complete_len = batch->items.len;
 		}
 
-		if (rows == KV_SCAN_MAX)
+		if (rows == kv_scan_max(w->kv))
 			return false;
 		if (selects(w, &c) && !add_event(w, batch, &c))
 			return false;

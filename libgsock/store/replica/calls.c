@@ -239,18 +239,30 @@ static size_t poll_cost(const struct request *rq)
 	return POLL_COST + rq->data.len;
 }
 
-/* Return up to which total the sender of @rq may add polls. No role crowds out a higher. */
-static size_t poll_bytes_max(const struct request *rq)
+static struct poll_list *polls_of(struct rsm *r, const struct request *rq)
 {
-	if (rq->owner)
-		return POLL_BYTES_MAX;
-	if (rq->reader)
-		return POLL_BYTES_MAX / 8 * 6;
-	return POLL_BYTES_MAX / 8 * 7;
+	return rq->reader ? &r->readers.polls : &r->polls;
+}
+
+/* Make @list->next skip its poll, and at the end, begin the next pass if one is due. */
+static void advance_pass(struct poll_list *list)
+{
+	list->next = LIST_NEXT(list->next, link);
+	if (list->next || !list->again)
+		return;
+
+	list->next = LIST_FIRST(&list->head);
+	list->again = false;
 }
 
 static void drop_poll(struct rsm *r, struct poll *poll)
 {
+	struct poll_list *list = polls_of(r, &poll->request);
+
+	/* The next pass may begin with the same poll. */
+	while (list->next == poll)
+		advance_pass(list);
+
 	r->poll_bytes -= poll_cost(&poll->request);
 	LIST_REMOVE(poll, link);
 	free(poll);
@@ -262,8 +274,10 @@ static int try_poll(struct rsm *r, struct poll *poll)
 	int ready, err;
 
 	r->result.len = 0;
+	r->readers.executing = poll->request.reader;
 	ready = r->ops->poll(r->arg, poll->request.data, poll->memo,
 			     &r->result);
+	r->readers.executing = false;
 	err = log_callback(r, ready);
 	if (err)
 		return err;
@@ -275,25 +289,44 @@ static int try_poll(struct rsm *r, struct poll *poll)
 	return calls_flush_if_full(r);
 }
 
-int calls_poll(struct rsm *r)
+int calls_try_next_poll(struct rsm *r, struct poll_list *list)
 {
-	struct poll *poll, *next;
-	int err;
+	struct poll *poll = list->next;
 
-	for (poll = LIST_FIRST(&r->polls); poll; poll = next) {
-		next = LIST_NEXT(poll, link);
-		err = try_poll(r, poll);
-		if (err)
-			return err;
-	}
-	return 0;
+	if (!poll)
+		return 0;
+
+	advance_pass(list);
+	return try_poll(r, poll);
 }
 
-void calls_expire(struct rsm *r, bool all)
+/* Have each poll of @list tried once more. A pass that is under way goes on first. */
+static void request_pass(struct poll_list *list)
+{
+	if (list->next)
+		list->again = true;
+	else
+		list->next = LIST_FIRST(&list->head);
+}
+
+int calls_poll(struct rsm *r)
+{
+	int err = 0;
+
+	request_pass(&r->readers.polls);
+	readers_schedule(r);
+
+	request_pass(&r->polls);
+	while (!err && r->polls.next)
+		err = calls_try_next_poll(r, &r->polls);
+	return err;
+}
+
+static void expire_polls(struct rsm *r, struct poll_list *list, bool all)
 {
 	struct poll *poll, *next;
 
-	for (poll = LIST_FIRST(&r->polls); poll; poll = next) {
+	for (poll = LIST_FIRST(&list->head); poll; poll = next) {
 		next = LIST_NEXT(poll, link);
 
 		/* Hold a poll until its client is due to repeat it. */
@@ -307,16 +340,23 @@ void calls_expire(struct rsm *r, bool all)
 	}
 }
 
+void calls_expire(struct rsm *r, bool all)
+{
+	expire_polls(r, &r->polls, all);
+	expire_polls(r, &r->readers.polls, all);
+}
+
 /*
  * Return whether the limits admit the poll @rq. A client cannot withdraw a poll, and sends
- * another whenever its watches change. So beyond a number of polls, or its share of the memory, its oldest ones go.
+ * another whenever its watches change. So beyond a number of polls, or its share of the
+ * memory, its oldest ones go.
  */
 static bool make_room_for_poll(struct rsm *r, const struct request *rq)
 {
 	size_t client_bytes = poll_cost(rq), count = 1;
 	struct poll *poll, *next;
 
-	for (poll = LIST_FIRST(&r->polls); poll; poll = next) {
+	for (poll = LIST_FIRST(&polls_of(r, rq)->head); poll; poll = next) {
 		next = LIST_NEXT(poll, link);
 		if (!kit_addr_equal(poll->request.from, rq->from))
 			continue;
@@ -335,7 +375,8 @@ static bool make_room_for_poll(struct rsm *r, const struct request *rq)
 			drop_poll(r, poll);
 		}
 	}
-	return r->poll_bytes + poll_cost(rq) <= poll_bytes_max(rq);
+	return r->poll_bytes + poll_cost(rq) <=
+	       share_of_role(POLL_BYTES_MAX, rq->reader, rq->owner);
 }
 
 static int hold_poll(struct rsm *r, const struct request *rq)
@@ -355,7 +396,7 @@ static int hold_poll(struct rsm *r, const struct request *rq)
 	*poll = (struct poll){ .request = *rq };
 	memcpy(poll->data, rq->data.data, rq->data.len);
 	poll->request.data.data = poll->data;
-	LIST_INSERT_HEAD(&r->polls, poll, link);
+	LIST_INSERT_HEAD(&polls_of(r, rq)->head, poll, link);
 	r->poll_bytes += poll_cost(rq);
 
 	/*
@@ -486,22 +527,28 @@ static int write_call(struct rsm *r, const struct request *rq)
 	return 0;
 }
 
-/* Execute a STORE_READ, a STORE_STALE, or a STORE_PING, which reads nothing. */
-static int read_call(struct rsm *r, const struct request *rq)
+/* Set @r->result to that of a STORE_READ, a STORE_STALE, or a STORE_PING, which has none. */
+static int run_query(struct rsm *r, const struct request *rq)
 {
 	int err;
 
 	/* One transaction for the batch is cheaper than one for each statement. */
 	err = log_begin(r);
-	if (err)
+	if (err || rq->type == STORE_PING)
 		return err;
 
-	if (rq->type != STORE_PING) {
-		err = r->ops->query(r->arg, rq->data, &r->result);
-		err = log_callback(r, err);
-		if (err)
-			return err;
-	}
+	r->readers.executing = rq->reader;
+	err = r->ops->query(r->arg, rq->data, &r->result);
+	r->readers.executing = false;
+	return log_callback(r, err);
+}
+
+static int read_call(struct rsm *r, const struct request *rq)
+{
+	int err = run_query(r, rq);
+
+	if (err)
+		return err;
 
 	/* Any one replica can serve a stale read, even a spare. */
 	if (rq->type == STORE_STALE)
@@ -656,18 +703,49 @@ static bool is_unknown(const struct rsm *r, const struct request *rq)
 	       rq->flags & ~STORE_FLAGS;
 }
 
-int calls_execute(struct rsm *r, struct kit_addr from, uint32_t query,
-		  struct rbuf message)
+int calls_execute(struct rsm *r, uint32_t query, struct rbuf body)
 {
-	struct request rq = { .from = from, .query = query };
+	struct request rq = { .query = query };
+	uint64_t began_us;
+	int err;
+
+	rq.from = store_get_addr(&body);
+	rq.reader = get_num(&body, 1);
 
 	/* The sequencer has checked that, but the version may have risen since. */
-	if (!parse_request(&rq, message) || !needs_majority(&rq) ||
+	if (!parse_request(&rq, body) || !needs_majority(&rq) ||
 	    is_unknown(r, &rq)) {
 		calls_explain(r, &rq, STORE_REFUSED, MALFORMED);
 		return 0;
 	}
-	return execute(r, &rq);
+
+	if (!rq.reader) {
+		readers_note_contention(r);
+		return execute(r, &rq);
+	}
+
+	began_us = kit_now_us(r->loop);
+	err = execute(r, &rq);
+	readers_charge_time(r, began_us);
+	return err;
+}
+
+/*
+ * Once a read is in the stream, all replicas execute it ahead of the next write. So the
+ * sequencer first executes that of a reader on trial, which uses up the readers' turn (D6).
+ */
+static int try_out_read(struct rsm *r, const struct request *rq)
+{
+	if (rq->type != STORE_READ || !r->sequencer.active)
+		return 0;
+
+	if (!version_admits(r, rq->type, rq->version)) {
+		r->rejection.reason = 0;
+		return 0;
+	}
+
+	r->result.len = 0;
+	return run_query(r, rq);
 }
 
 /* Return why the sender of @msg may not make the request @rq, or NULL if it may. */
@@ -694,6 +772,7 @@ static const char *denial(const struct rsm *r, const struct request *rq,
 static int admit(struct rsm *r, struct request *rq, const struct kit_msg *msg)
 {
 	const char *denied;
+	int err = 0;
 
 	rq->reader = msg->reader;
 	rq->owner = msg->owner;
@@ -705,6 +784,13 @@ static int admit(struct rsm *r, struct request *rq, const struct kit_msg *msg)
 		return calls_flush_if_full(r);
 	}
 
+	if (rq->reader)
+		err = try_out_read(r, rq);
+	else if (rq->type != STORE_POLL)
+		readers_note_contention(r);
+	if (err)
+		return err;
+
 	if (needs_majority(rq))
 		return sequencer_take_call(r, rq, rbuf_of(msg->data, msg->len));
 	if (can_execute(r, rq))
@@ -714,7 +800,7 @@ static int admit(struct rsm *r, struct request *rq, const struct kit_msg *msg)
 	return calls_flush_if_full(r);
 }
 
-int calls_receive(struct rsm *r, const struct kit_msg *msg)
+static int receive_query(struct rsm *r, const struct kit_msg *msg)
 {
 	struct request rq = { .from = msg->from, .query = msg->query };
 	struct rbuf message = rbuf_of(msg->data, msg->len);
@@ -744,8 +830,9 @@ static int reply_to_survey(struct rsm *r, struct request *rq)
 	return calls_flush_if_full(r);
 }
 
-int calls_receive_single(struct rsm *r, const struct kit_msg *msg,
-			 struct rbuf b)
+/* Execute or decline a STORE_SINGLE. @b is what follows its first byte. */
+static int receive_single(struct rsm *r, const struct kit_msg *msg,
+			  struct rbuf b)
 {
 	struct request rq = { .from = msg->from };
 
@@ -763,4 +850,18 @@ int calls_receive_single(struct rsm *r, const struct kit_msg *msg,
 	}
 
 	return admit(r, &rq, msg);
+}
+
+int calls_receive(struct rsm *r, const struct kit_msg *msg)
+{
+	struct rbuf b = rbuf_of(msg->data, msg->len);
+	unsigned int type = get_num(&b, 1);
+
+	if (msg->query)
+		return receive_query(r, msg);
+	if (type == STORE_SINGLE)
+		return receive_single(r, msg, b);
+
+	locate_take_request(r, msg, b);
+	return 0;
 }

@@ -96,13 +96,9 @@ static int take_proposal(struct rsm *r, struct rbuf b)
 int follow_execute(struct rsm *r, enum record_kind kind, struct rbuf body,
 		   uint32_t query)
 {
-	struct kit_addr from;
-
 	if (kind == RECORD_PROPOSAL)
 		return take_proposal(r, body);
-
-	from = store_get_addr(&body);
-	return calls_execute(r, from, query, body);
+	return calls_execute(r, query, body);
 }
 
 /* Log and apply an entry of the sequencer's log. */
@@ -183,7 +179,9 @@ static int take_record(struct rsm *r, enum record_kind kind, uint64_t position,
 
 static bool is_read(enum record_kind kind, struct rbuf body)
 {
+	/* The address and the role of the client precede the request. */
 	store_get_addr(&body);
+	get_num(&body, 1);
 	return kind == RECORD_CALL && get_num(&body, 1) != STORE_WRITE;
 }
 

@@ -51,12 +51,14 @@ static void send_location(struct rsm *r, const struct waiter *q)
 	free(b.data);
 }
 
-void locate_take_request(struct rsm *r, struct kit_addr client, struct rbuf msg)
+void locate_take_request(struct rsm *r, const struct kit_msg *msg,
+			 struct rbuf b)
 {
-	struct waiter q = { .client = client, .token = get_num(&msg, 8) };
-	uint64_t known_term = get_num(&msg, 8);
+	size_t limit = share_of_role(WAITERS_MAX, msg->reader, msg->owner);
+	struct waiter q = { .client = msg->from, .token = get_num(&b, 8) };
+	uint64_t known_term = get_num(&b, 8);
 
-	if (!rbuf_done(&msg))
+	if (!rbuf_done(&b))
 		return;
 
 	/* A client that knows the sequencer asks because that does not reply. */
@@ -65,7 +67,7 @@ void locate_take_request(struct rsm *r, struct kit_addr client, struct rbuf msg)
 	else
 		send_location(r, &q);
 
-	if (count_waiters(r) < WAITERS_MAX)
+	if (count_waiters(r) < limit)
 		put_bytes(&r->waiters, &q, sizeof(q));
 	r->waiters.failed = false;
 }

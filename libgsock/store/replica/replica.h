@@ -287,7 +287,7 @@ struct entry {
 
 /* The kinds of records in STORE_FEED. Those up to RECORD_PROPOSAL form the stream. */
 enum record_kind {
-	RECORD_CALL, /* the address of a client, and its request */
+	RECORD_CALL, /* the address and the role of a client, and its request */
 	RECORD_PROPOSAL, /* an entry that a replica wants to have logged */
 	RECORD_ENTRY, /* an entry of the sequencer's log, for a follower that lags */
 	RECORD_START, /* the stream continues after the position of this record */
@@ -300,6 +300,7 @@ enum record_kind {
  * @kind: RECORD_CALL or RECORD_PROPOSAL
  * @position: its number in the stream of the term, from 1
  * @is_read: it cannot change the log
+ * @from_reader: its client may only read
  * @from: the client of a call
  * @query: the id with which the sequencer replies to that client, or 0
  * @len: the bytes in @body
@@ -310,6 +311,7 @@ struct stream_record {
 	enum record_kind kind;
 	uint64_t position;
 	bool is_read;
+	bool from_reader;
 	struct kit_addr from;
 	uint32_t query;
 	size_t len;
@@ -358,6 +360,7 @@ struct feed {
  * @active: this replica is that sequencer
  * @queue: the records that it has yet to execute
  * @bytes: their size
+ * @reader_bytes: the part of that which is from readers
  * @last: the position of the last record that was queued
  * @run: sends a proposal that was made outside a batch
  * @retries: a hash table of the clients that have repeated a write, or NULL
@@ -375,6 +378,7 @@ struct sequencer {
 	bool active;
 	TAILQ_HEAD(, stream_record) queue;
 	size_t bytes;
+	size_t reader_bytes;
 	uint64_t last;
 	struct kit_timer run;
 	struct retry *retries;
@@ -644,7 +648,8 @@ struct peer {
  * @attempt: identifies the attempt, and grows with each of this client
  * @term: the term whose sequencer the client has addressed
  * @data: the command
- * @reader, @owner: as in struct kit_msg; not set if the sequencer has forwarded the request
+ * @reader: as in struct kit_msg
+ * @owner: likewise, but not set if the sequencer has forwarded the request
  */
 struct request {
 	struct kit_addr from;
@@ -663,6 +668,52 @@ struct request {
 	bool reader;
 	bool owner;
 };
+
+/**
+ * struct poll_list - polls that wait for a result
+ * @head: the polls, newest first
+ * @next: the next to be tried in the current pass, or NULL between passes
+ * @again: more has become durable during this pass, so another must follow
+ */
+struct poll_list {
+	LIST_HEAD(, poll) head;
+	struct poll *next;
+	bool again;
+};
+
+/**
+ * struct readers - the work for the clients that may only read
+ * @queue: their requests that have yet to be served, oldest first
+ * @bytes: the size of these
+ * @polls: their polls
+ * @poll_is_next: alternates between @queue and @polls
+ * @turn: starts their next turn
+ * @in_turn: a turn is running, and will be charged as a whole
+ * @executing: the state machine is running for a reader
+ * @paid_at_us: from then on their past work is within their share; see kit_now_us()
+ * @contended_until: until then that share applies; see kit_now()
+ */
+struct readers {
+	STAILQ_HEAD(, queued_request) queue;
+	size_t bytes;
+	struct poll_list polls;
+	bool poll_is_next;
+	struct kit_timer turn;
+	bool in_turn;
+	bool executing;
+	uint64_t paid_at_us;
+	uint64_t contended_until;
+};
+
+/* Return how much of a table of @size the sender may fill. No role crowds out a higher. */
+static inline size_t share_of_role(size_t size, bool reader, bool owner)
+{
+	if (owner)
+		return size;
+	if (reader)
+		return size / 8 * 6;
+	return size / 8 * 7;
+}
 
 /* Why a request is not executed; @reason is 0 or an enum store_rejection. */
 struct rejection {
@@ -853,8 +904,11 @@ struct rsm {
 
 	/* calls.c */
 	struct wbuf replies; /* wait for the commit of the batch */
-	LIST_HEAD(, poll) polls; /* wait for a result */
-	size_t poll_bytes; /* the cost of @polls */
+	struct poll_list polls; /* of the clients that are not readers */
+	size_t poll_bytes; /* the cost of all polls */
+
+	/* readers.c */
+	struct readers readers;
 
 	/* version.c, space.c and volume.c */
 	unsigned int ntables; /* of ops->tables, so many exist in this version */
@@ -1270,9 +1324,9 @@ void failover_end_term(struct rsm *r);
 
 /* ---- locate.c ---- */
 
-/* Handle STORE_LOCATE, after the first byte. */
-void locate_take_request(struct rsm *r, struct kit_addr client,
-			 struct rbuf msg);
+/* Handle @msg, a STORE_LOCATE. @b is what follows its first byte. */
+void locate_take_request(struct rsm *r, const struct kit_msg *msg,
+			 struct rbuf b);
 /* A term has begun: tell the clients that have asked recently. */
 void locate_announce(struct rsm *r);
 /* Forget the clients that have asked before the previous tick. */
@@ -1316,14 +1370,10 @@ void ack_timer(struct kit_timer *timer);
 
 /* ---- calls.c ---- */
 
-/* Execute, decline or sequence a client's query. */
+/* Execute, decline or sequence a client's query, STORE_SINGLE or STORE_LOCATE. */
 int calls_receive(struct rsm *r, const struct kit_msg *msg);
-/* Execute or decline a STORE_SINGLE. @b is what follows its first byte. */
-int calls_receive_single(struct rsm *r, const struct kit_msg *msg,
-			 struct rbuf b);
-/* Execute the request in @message, at its place in the stream. */
-int calls_execute(struct rsm *r, struct kit_addr from, uint32_t query,
-		  struct rbuf message);
+/* Execute the @body of a RECORD_CALL, at its place in the stream. */
+int calls_execute(struct rsm *r, uint32_t query, struct rbuf body);
 /* Reply that @rq was not executed, and what the replica waits for. */
 void calls_decline(struct rsm *r, const struct request *rq);
 /* Queue a reply with @r->result, or with a text. */
@@ -1338,10 +1388,28 @@ int calls_commit(struct rsm *r);
 int calls_flush(struct rsm *r);
 /* Likewise, if the batch has become large. */
 int calls_flush_if_full(struct rsm *r);
-/* Try the held polls again. */
+/* Try the held polls again; those of readers in their next turns. */
 int calls_poll(struct rsm *r);
+/* Try the next poll of the current pass over @list, if there is one. */
+int calls_try_next_poll(struct rsm *r, struct poll_list *list);
 /* Age the held polls by a tick, or with @all, end them. */
 void calls_expire(struct rsm *r, bool all);
+
+/* ---- readers.c ---- */
+
+void readers_init(struct rsm *r);
+/* Drop the queued requests, whose socket is closed. */
+void readers_stop(struct rsm *r);
+/* Pass @msg to calls_receive() in a later turn, or drop it if the queue is full. */
+void readers_enqueue(struct rsm *r, const struct kit_msg *msg);
+/* Arrange for the next turn, if a request or a poll is due. */
+void readers_schedule(struct rsm *r);
+/* A client that is no reader has made a request, so limit the readers for a while. */
+void readers_note_contention(struct rsm *r);
+/* Count the time since @began_us, on the clock of kit_now_us(), against their share. */
+void readers_charge_time(struct rsm *r, uint64_t began_us);
+/* Likewise the time for which @bytes take up the link. */
+void readers_charge_bytes(struct rsm *r, size_t bytes);
 
 /* ---- version.c ---- */
 

@@ -36,6 +36,7 @@ static void disconnect(struct rsm *r)
 	donate_stop(r);
 	repair_stop(r);
 	sequencer_stop(r);
+	readers_stop(r);
 
 	kit_close(r->sock);
 	r->sock = NULL;
@@ -314,7 +315,7 @@ static int take_ack(struct rsm *r, struct peer *p, struct rbuf b)
 	err = ack_receive(r, p, b);
 
 	/* Unless that costs a commit, serve the polls before the calls that follow. */
-	if (err || r->batch || LIST_EMPTY(&r->polls))
+	if (err || r->batch || LIST_EMPTY(&r->polls.head))
 		return err;
 	return commit_and_settle(r);
 }
@@ -398,16 +399,11 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	struct rsm *r = arg;
 	struct peer *p;
 
-	if (msg->query) {
-		rsm_check(r, calls_receive(r, msg));
-		return;
-	}
-	if (type == STORE_SINGLE) {
-		rsm_check(r, calls_receive_single(r, msg, b));
-		return;
-	}
-	if (type == STORE_LOCATE) {
-		locate_take_request(r, msg->from, b);
+	if (msg->query || type == STORE_SINGLE || type == STORE_LOCATE) {
+		if (msg->reader)
+			readers_enqueue(r, msg);
+		else
+			rsm_check(r, calls_receive(r, msg));
 		return;
 	}
 	if (type == STORE_CLIENT_ECHO) {
@@ -756,6 +752,7 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	r->ack_delay.fn = ack_timer;
 	r->volume.vacuum.fn = volume_timer;
 	r->volume.room.log = LOG_LIMIT_MIN; /* a damaged disk is not measured */
+	readers_init(r);
 
 	err = configure(r, config);
 	if (err)

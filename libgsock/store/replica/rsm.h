@@ -164,6 +164,11 @@ bool rsm_admit(struct rsm *rsm, uint64_t growth);
 int rsm_write_row(struct rsm *rsm, unsigned int table, sqlite3_stmt *stmt,
 		  const struct db_value *old, const struct db_value *row,
 		  int columns);
+/*
+ * During @ops->query or @ops->poll: return whether the client may only read. The replica
+ * serves nobody else meanwhile, so such a request should take a few milliseconds at most.
+ */
+bool rsm_serves_reader(const struct rsm *rsm);
 /* Return whether the store is on hold, so that a client's write is part of a restore. */
 bool rsm_on_hold(const struct rsm *rsm);
 /* Return how many pages of the database a submitted command should change at most. */

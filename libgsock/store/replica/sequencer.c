@@ -13,6 +13,8 @@
 
 /* Further calls are declined while so many bytes wait for a majority. */
 #define QUEUE_BYTES_MAX (32 << 20)
+/* Those of readers are while so many of theirs do, since a write would wait behind them. */
+#define READER_BYTES_MAX (256 << 10)
 /* A proposal in the stream follows a durable index and its hash. */
 #define MARK_BYTES 16
 /* The slots of the table of retries, of which half may be used. */
@@ -70,6 +72,8 @@ static void unlink_record(struct sequencer *s, struct stream_record *record)
 {
 	TAILQ_REMOVE(&s->queue, record, link);
 	s->bytes -= sizeof(*record) + record->len;
+	if (record->from_reader)
+		s->reader_bytes -= record->len;
 }
 
 /* Once the records before the fence are executed, the index of their last entry is known. */
@@ -224,7 +228,8 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 		calls_decline(r, rq);
 		return 0;
 	}
-	if (s->bytes > QUEUE_BYTES_MAX) {
+	if (s->bytes > QUEUE_BYTES_MAX ||
+	    (rq->reader && s->reader_bytes > READER_BYTES_MAX)) {
 		calls_explain(r, rq, STORE_WAIT,
 			      "no majority keeps up with the calls");
 		return 0;
@@ -241,6 +246,7 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 	}
 
 	store_put_addr(&sender, rq->from);
+	put_num(&sender, rq->reader, 1);
 	record = append(r, RECORD_CALL, &sender, message);
 	free(sender.data);
 	if (!record)
@@ -249,6 +255,12 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 	record->is_read = !is_write;
 	record->from = rq->from;
 	record->query = rq->query;
+	record->from_reader = rq->reader;
+	if (rq->reader) {
+		s->reader_bytes += record->len;
+		readers_charge_bytes(r, record->len * r->npeers);
+	}
+
 	failover_note_activity(r);
 	return 0;
 }

@@ -84,7 +84,7 @@ static bool is_wanted(struct kv *kv, const struct changes_request *rq,
 static uint64_t put_changes(struct kv *kv, const struct changes_request *rq,
 			    struct wbuf *items)
 {
-	uint64_t end = MIN(rq->until, rq->after + KV_SCAN_MAX);
+	uint64_t end = MIN(rq->until, rq->after + kv_scan_max(kv));
 	uint64_t position;
 	struct kv_change c;
 	size_t size;

@@ -33,6 +33,8 @@ int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 /* Return milliseconds on a monotonic clock that includes the time in suspend. */
 uint64_t kit_now(struct gsock_loop *loop);
+/* Return microseconds on the same clock. */
+uint64_t kit_now_us(struct gsock_loop *loop);
 /* Return microseconds since 1970 on the wall clock, which may be wrong, and may jump. */
 uint64_t kit_wall_us(void);
 /* Return 64 unpredictable bits. */

@@ -37,6 +37,11 @@ uint64_t kit_now(struct gsock_loop *loop)
 	return clock_us(loop) / MS;
 }
 
+uint64_t kit_now_us(struct gsock_loop *loop)
+{
+	return clock_us(loop);
+}
+
 /* The wall clocks of the nodes differ by up to 150 ms. */
 uint64_t kit_wall_us(void)
 {
