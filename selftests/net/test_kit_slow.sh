@@ -111,6 +111,11 @@ check_timing 'a slow processor goes unnoticed' unnoticed slow_processor "${pid[r
 check_timing '... and is named' wait_for 20 named "$follower" processor '.* [0-9]+ % of the time'
 check '... until it is fast again' recovers
 
+check_timing 'a process that is often blocked goes unnoticed' \
+	unnoticed slow_reader "${pid[replica$follower]}"
+check_timing '... and is named' wait_for 20 named "$follower" process 'its process is often blocked'
+check '... until it is fast again' recovers
+
 check_timing 'a stopped replica goes unnoticed' unnoticed stop_process "${pid[replica$follower]}"
 check_timing '... and is named' wait_for 20 named "$follower" silent 'it has not responded'
 check '... until it continues' recovers
