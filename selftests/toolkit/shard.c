@@ -304,7 +304,7 @@ SIM_SCENARIO(shard, snapshot_of_many_pages)
 static void count_send(struct sim_proc *p, const struct kit_dest *dest,
 		       const void *data, size_t len)
 {
-	if (p == mover && ++sends == stop_before)
+	if (p == mover && dest->query.id && ++sends == stop_before)
 		sim_pause(p);
 }
 
