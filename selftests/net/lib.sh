@@ -98,6 +98,14 @@ wait_for() {
 # pause SECONDS: set the pace of an operator or a fault. No check may depend on it.
 pause() { read -rt "$1" _ <>/tmp/sleep.fifo || true; }
 
+# replicated COMMAND...: in this output of "gsock store status", each replica that serves has
+# the last entry. A write returns when a majority has it, so the others may lack it.
+replicated() {
+	"$@" | awk 'NR == 1 { sub(/.* index /, ""); last = $1 + 0; next }
+		$3 == "serving" && $5 != last { behind = 1 }
+		END { exit behind || !last }'
+}
+
 kernel_log_clean() { ! dmesg | grep -E 'WARNING:|BUG:|Oops|UBSAN:|refcount_t:'; }
 
 # ---- nodes ----

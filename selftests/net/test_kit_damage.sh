@@ -89,8 +89,8 @@ new_store() {
 	rm -rf "$T"/[abc]
 	start a b c && store create conf a,b,c && all_vote
 }
-write() { printf '%s' "$1" >"$T/value" && kv put /k "$1"; }
-# Stale reads go to each replica in turn.
+write() { printf '%s' "$1" >"$T/value" && kv put /k "$1" && wait_for 10 replicated store status conf; }
+# Each stale read goes to a replica that the client chooses.
 reads_are_right() {
 	local option
 	for option in '' '' '' --stale --stale --stale; do
@@ -105,7 +105,7 @@ repaired() {
 
 # Each of these damages the value of /k on replica a, and leaves that replica stopped.
 db=$T/a/replica.db
-# A write returns when a majority has it, and that need not include a.
+# The status may come from a replica that does not know of the write yet.
 write_100() { write "${1:-balance=100}" && wait_for 10 offset "$db-wal" balance=100; }
 last_sector() {
 	local at

@@ -35,7 +35,7 @@ first_disk=$(disk_of 2)
 second_disk='' last_token=''
 new_disk_votes() {
 	swap_disks && : >"$dir/replica2" && start_replica 2 &&
-		wait_for 30 grep 'serves at' "$dir/replica2" || return
+		wait_for 30 grep 'serves at' "$dir/replica2" && wait_for 10 replicated status || return
 	second_disk=$(disk_of 2)
 	kill_bg replica3
 	kv put /k new && last_token=$(token)

@@ -336,8 +336,17 @@ unknown_outcome() {
 		has $T/slow.log 'outcome is unknown' && kv del big
 }
 
+# Replica a may learn some time after a write that a majority has it.
+a_reads() {
+	local status
+	kill -STOP "${pid[b]}" "${pid[c]}"
+	kv_gives 0 "$2" get --stale "$1"
+	status=$?
+	kill -CONT "${pid[b]}" "${pid[c]}" && return $status
+}
+
 outage() {
-	kit_lone_put conf m/x 6 "${pid[b]}" "${pid[c]}" || return
+	wait_for 20 a_reads m/x '^5$' && kit_lone_put conf m/x 6 "${pid[b]}" "${pid[c]}" || return
 	kill_bg b c
 	wait_for 10 test ! -e $T/m && kv_gives 1 'b is absent' put -t 1 m/x 7 &&
 		kv_gives 0 '^5$' get --stale m/x || return

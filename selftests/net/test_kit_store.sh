@@ -68,10 +68,7 @@ check 'a second replica cannot use the name' \
 	gives 1 'another process is running as replica b2' store serve conf $T/x -n b2 --mode 0666
 
 missed_writes() {
-	local index
-	index=$(store status conf | sed -n '1s/.*index \([0-9]*\).*/\1/p')
-	head -c 900000 /dev/zero | kv put /big &&
-		wait_for 5 gives 0 "c3 +voter +serving +1 +$((index + 1)) " store status conf &&
+	head -c 900000 /dev/zero | kv put /big && wait_for 10 replicated store status conf &&
 		kill_bg c3 && kv put /k two && serve c3 && serving c3 &&
 		logs c3 'last transfer: 0 bytes' &&
 		[ "$(kv get /big | wc -c)" -ge 900000 ]
@@ -119,7 +116,7 @@ check 'other users cannot change the replicas' gives 1 'only root' \
 replace() {
 	serve d3 && wait_for 10 logs d3 'd3 is a spare' &&
 		gives 0 a1,b2,c3,d3 store add conf d3 && gives 0 a1,b2,d3 store remove conf c3 &&
-		kill_bg c3 a1 && gives 0 four kv get /k
+		wait_for 10 replicated store status conf && kill_bg c3 a1 && gives 0 four kv get /k
 }
 check 'a replica is replaced by adding and removing' replace
 umount $T/c3
