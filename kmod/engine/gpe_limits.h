@@ -108,15 +108,16 @@ enum {
 	GPE_QUOTA_FACTOR = 8,
 	GPE_CLUSTER_GROUPS_MAX = 9216,
 	/* Enough for 8,192 groups on 64 nodes. */
-	GPE_CLUSTER_MEMBERS_MAX = 560000,
+	GPE_CLUSTER_MEMBERS_MAX = 550000,
 	/* Members per group, on all nodes together. */
 	GPE_MEMBERS_MAX = 4096,
 	/* Clients per group, on all nodes together. */
 	GPE_CLIENTS_MAX = 4096,
-	/* Records of absent donors; with more, those of one owner are merged. */
+	/* Records of absent donors, and of absent holders. */
 	GPE_ABSENT_MAX = 512,
-	/* Records of absent holders of one class; with more, all its groups wait. */
-	GPE_ABSENT_HOLDERS_MAX = 2048,
+	GPE_ABSENT_HOLDERS_MAX = 4096,
+	/* Names of the groups whose absent donors, or holders, have got no record. */
+	GPE_OVERFLOW_MAX = 18432,
 	/* Length of a label that shares its field with a hold. */
 	GPE_HOLD_LABEL_MAX = 27,
 	/* Earlier timelines that a group's state remembers. */

@@ -119,7 +119,7 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 
 	info->groups = node->ctx.groups.n;
 	info->members = node->dir.quotas.members;
-	info->awaits_donors = node->dir.absent.n;
+	info->awaits_donors = gpe_absent_any(&node->dir.absent);
 	info->ballots = node->ctx.counters[GPE_CNT_BALLOTS];
 	info->view_changes = node->ctx.counters[GPE_CNT_VIEW_CHANGES];
 }

@@ -147,9 +147,9 @@ cut.count u4 Cut entries; cut.last u8 Last item; cut.holder u1 Holder; cut.flags
 snapshot.next_group u8 Next group number; snapshot.groups u4 Groups
 snapshot.entries u4 Log entries; snapshot.absent u2 Absent donors; snapshot.nodes u2 Nodes
 holds.formed u4 Time since the formation (ms); holds.absent u2 Absent holders
-holds.root u4 Unrecorded holders of root (ms); holds.others u4 Those of other users (ms)
+overflow.all u4 Wait of all groups (ms); overflow.names u2 Names; overflow.wait u4 Wait (ms)
 holds.incomplete u1 Never had all votes; holder.remaining u4 Remaining time (ms)
-holder.count u2 Count of the hold; holder.class u1 Class of the holder
+holder.count u2 Count of the hold; holder.waiver u1 The group was forced
 snapshot.name_hash x8 Hash of the name; snapshot.members u2 Members
 snapshot.clients u4 Clients; snapshot.replicas u2 Replicas; replica.index u2 Index in the view
 replica.flags x1 Flags; replica.standalone u1 Standalone
@@ -471,15 +471,21 @@ local function snapshot_group()
 	end
 end
 
+local function overflow()
+	local names = read('overflow.all overflow.names')['overflow.names']
+	times(names, 'Group without records', 'snapshot.name_hash overflow.wait')
+end
+
 local function snapshot()
 	local v = read [[snapshot.next_group log.index snapshot.groups snapshot.entries
 		snapshot.absent snapshot.nodes]]
 	times(v['snapshot.nodes'], 'Node', 'node.id node.inc')
-	times(v['snapshot.absent'], 'Absent donor', 'node.id uid snapshot.name_hash')
-	local holders = read([[holds.formed holds.root holds.others holds.absent
-		holds.incomplete]])['holds.absent']
+	times(v['snapshot.absent'], 'Absent donor', 'node.id snapshot.name_hash')
+	overflow()
+	local holders = read('holds.formed holds.absent holds.incomplete')['holds.absent']
 	times(holders, 'Absent holder', [[snapshot.name_hash holder.remaining node.id node.inc
-		port ident.pid holder.count holder.class]])
+		port ident.pid holder.count holder.waiver]])
+	overflow()
 	times(v['snapshot.groups'], 'Group', snapshot_group)
 	times(v['snapshot.entries'], 'Log entry', function() within(take('item.len'), log_entry) end)
 end

@@ -31,24 +31,54 @@ struct gpe_quotas {
 	} node[GPE_NODES_MAX];
 };
 
-/* A donor that a node view has removed from its group, which @uid owned. */
+/* A group that has to wait until @until_ns. */
+struct gpe_overflow_name {
+	struct rb_node rb;
+	u64 name_hash;
+	u64 until_ns;
+};
+
+/**
+ * struct gpe_overflow - groups that may have absent members of which there is no record
+ * @names: their struct gpe_overflow_name, by hash
+ * @n: entries in @names, at most GPE_OVERFLOW_MAX
+ * @all_until_ns: until when all groups have to wait
+ * @last_until_ns: no wait ends later; 0 in an empty set
+ *
+ * A zeroed set is empty. See directory/overflow.h for its operations.
+ */
+struct gpe_overflow {
+	struct rb_root names;
+	u32 n;
+	u64 all_until_ns;
+	u64 last_until_ns;
+};
+
+/* A donor that a node view has removed from its group. */
 struct gpe_absent_donor {
 	u32 node;
-	u32 uid;
-	u64 name_hash; /* 0: all groups of @uid, or of all users if GPE_NOBODY */
+	u64 name_hash;
 };
 
 /**
  * struct gpe_absent - donors for which a bootstrap must wait
  * @expected: highest expected votes since no donor was absent. Only to report
  *	forcing; unlike the other fields, it is not replicated
- * @n: entries in @donor; always below GPE_ABSENT_MAX
+ * @n: entries in @donor
+ * @overflow: the groups that may have donors on any absent node
  */
 struct gpe_absent {
 	u32 expected;
 	u32 n;
 	struct gpe_absent_donor donor[GPE_ABSENT_MAX];
+	struct gpe_overflow overflow;
 };
+
+/* Return true if any group may have an absent donor. */
+static inline bool gpe_absent_any(const struct gpe_absent *absent)
+{
+	return absent->n || absent->overflow.last_until_ns;
+}
 
 /**
  * struct gpe_barrier - the wait of an epoch for its nodes' donors to join
@@ -75,14 +105,6 @@ struct gpe_floor {
 	bool report_due;
 };
 
-/* The records of root and of other users have separate limits. */
-enum gpe_holder_class {
-	GPE_HOLDER_ROOT,
-	GPE_HOLDER_USER,
-	GPE_HOLDER_WAIVER, /* no holder: the group does not wait for unknown ones */
-	GPE_HOLDER_CLASSES,
-};
-
 /* A holder that a node view has removed from its group, and that may act until @until_ns. */
 struct gpe_absent_holder {
 	struct gpe_absent_holder *next;
@@ -91,25 +113,23 @@ struct gpe_absent_holder {
 	struct gpe_addr addr;
 	u32 pid;
 	u16 count;
-	u8 class; /* enum gpe_holder_class */
+	bool waiver; /* no holder: the group was forced, and awaits no unknown ones */
 };
 
 /**
  * struct gpe_holds - holders that are in no view; see directory/hold.c
  * @first: the records, latest first
- * @n: their number in each class
- * @overflow_ns: until when root and other users may have holders without a record
+ * @n: their number
+ * @overflow: the groups that may have holders without a record
  * @formed_ns: when the cluster formed; negative if that was before this machine started
  * @incomplete: since then, there has been no barrier with all expected votes
- * @began_complete: when this epoch began, every absent holder had a record
  */
 struct gpe_holds {
 	struct gpe_absent_holder *first;
-	u32 n[GPE_HOLDER_CLASSES];
-	u64 overflow_ns[GPE_HOLDER_WAIVER];
+	u32 n;
+	struct gpe_overflow overflow;
 	s64 formed_ns;
 	bool incomplete;
-	bool began_complete;
 };
 
 /**

@@ -9,9 +9,8 @@
  * A donor is a member that offers its state to others, and is synced if it has
  * the group's current state. Its version tells how recent its state is
  * (group/timeline.c). A donor is absent once a node view has removed its node;
- * the directory keeps a record of that. A wildcard is a record without a name
- * hash. It stands for donors on any absent node, of all groups of one user, or
- * of all users if its uid is GPE_NOBODY.
+ * the directory keeps a record of that. If there is no room, it keeps only the name of
+ * the group, which then waits for all absent nodes (directory/overflow.c).
  *
  * The barrier is a log entry which states that the members of all nodes of this
  * epoch have rejoined their groups. Only then are the records of these nodes
@@ -20,6 +19,7 @@
  */
 #include "directory/bootstrap.h"
 #include "base/epoch.h"
+#include "base/msg.h"
 #include "base/node.h"
 #include "wire/item.h"
 #include "detect/fault.h"
@@ -29,6 +29,7 @@
 #include "group/xfer.h"
 #include "directory/batch.h"
 #include "directory/donor.h"
+#include "directory/overflow.h"
 #include "directory/request.h"
 
 /* ---- absent donors ---- */
@@ -38,54 +39,6 @@ u64 gpe_name_hash(const char *name)
 	return siphash(name, strlen(name), &(const siphash_key_t){});
 }
 
-/* Return the uid with the most records in @absent, and their number in *@count. */
-static u32 gpe_absent_top_owner(const struct gpe_absent *absent, u32 *count)
-{
-	const struct gpe_absent_donor *rec = absent->donor;
-	u32 i, j, most = 1, uid = GPE_NOBODY;
-
-	/*
-	 * Stop when the remaining records are too few to exceed the most so
-	 * far.
-	 */
-	for (i = 0; i + most < absent->n; i++) {
-		u32 n = 0;
-
-		for (j = i; j < absent->n; j++)
-			if (rec[j].uid == rec[i].uid)
-				n++;
-		if (n > most) {
-			most = n;
-			uid = rec[i].uid;
-		}
-	}
-
-	*count = most;
-	return uid;
-}
-
-/*
- * Make room: replace the records of the owner with the most by one wildcard, so
- * that one user cannot make the groups of others wait. If no owner has two
- * records, a wildcard for all users replaces them all.
- */
-static void gpe_absent_merge(struct gpe_absent *absent)
-{
-	struct gpe_absent_donor *rec = absent->donor;
-	u32 i, count, kept = 0;
-	u32 uid = gpe_absent_top_owner(absent, &count);
-
-	if (count > 1) {
-		for (i = 0; i < absent->n; i++)
-			if (rec[i].uid != uid)
-				rec[kept++] = rec[i];
-	}
-
-	rec[kept] =
-		(struct gpe_absent_donor){ .node = GPE_ANY_NODE, .uid = uid };
-	absent->n = kept + 1;
-}
-
 static bool gpe_absent_has(const struct gpe_absent *absent,
 			   const struct gpe_absent_donor *rec)
 {
@@ -93,15 +46,29 @@ static bool gpe_absent_has(const struct gpe_absent *absent,
 
 	/* Search backwards: a duplicate is usually the latest record. */
 	for (i = absent->n; i; i--)
-		if (!memcmp(&absent->donor[i - 1], rec, sizeof(*rec)))
+		if (absent->donor[i - 1].node == rec->node &&
+		    absent->donor[i - 1].name_hash == rec->name_hash)
 			return true;
 	return false;
 }
 
+/* Return true if the table has room for a record of the donor @replica of @grp. */
+static bool gpe_absent_has_room(const struct gpe_absent *absent,
+				const struct gpe_group *grp,
+				const struct gpe_replica *replica)
+{
+	const struct gpe_view *view = grp->latest;
+	u32 at = gpe_participant_find(view, &replica->addr);
+	enum gpe_share share = GPE_SHARE_LOW;
+
+	if (at < view->n)
+		share = gpe_record_share(grp, &view->m[at]);
+	return absent->n < gpe_share_of(GPE_ABSENT_MAX, share);
+}
+
 void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
 {
-	struct gpe_absent_donor new = { .uid = grp->props.perm.uid,
-					.name_hash = gpe_name_hash(grp->name) };
+	struct gpe_absent_donor new = { .name_hash = gpe_name_hash(grp->name) };
 	struct gpe_absent *absent = &node->dir.absent;
 	const struct gpe_replica *replica;
 
@@ -111,34 +78,42 @@ void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp)
 			continue;
 
 		new.node = replica->addr.node;
-		if (!gpe_absent_has(absent, &new))
-			absent->donor[absent->n++] = new;
-		if (absent->n == GPE_ABSENT_MAX)
-			gpe_absent_merge(absent);
+		if (gpe_absent_has(absent, &new))
+			continue;
+
+		/* The name stands for the group's other donors too. */
+		if (!gpe_absent_has_room(absent, grp, replica)) {
+			gpe_overflow_add(&absent->overflow, new.name_hash,
+					 GPE_FOREVER);
+			return;
+		}
+		absent->donor[absent->n++] = new;
 	}
 }
 
 u32 gpe_absent_find(const struct gpe_node *node, const struct gpe_group *grp)
 {
 	const struct gpe_absent *absent = &node->dir.absent;
-	const struct gpe_perm *perm = &grp->props.perm;
-	const struct gpe_absent_donor *rec = absent->donor;
 	u64 hash = gpe_name_hash(grp->name);
+	u32 i;
 
-	for (; rec < absent->donor + absent->n; rec++) {
-		/* The record is for this group, or for the groups of all users. */
-		if (rec->name_hash == hash || rec->uid == GPE_NOBODY)
-			return rec->node;
+	if (absent->overflow.all_until_ns ||
+	    gpe_overflow_find(&absent->overflow, hash))
+		return GPE_ANY_NODE;
 
-		/*
-		 * The wildcard of one user also covers each group whose owner
-		 * was changed, since it may have been that user's.
-		 */
-		if (!rec->name_hash &&
-		    (rec->uid == perm->uid || perm->assigned))
-			return rec->node;
-	}
+	for (i = 0; i < absent->n; i++)
+		if (absent->donor[i].name_hash == hash)
+			return absent->donor[i].node;
 	return 0;
+}
+
+void gpe_absent_clear(struct gpe_node *node)
+{
+	struct gpe_absent *absent = &node->dir.absent;
+
+	gpe_work_add(&node->ctx, absent->overflow.n / GPE_WORK_ENTRIES);
+	gpe_overflow_prune(&absent->overflow, GPE_FOREVER);
+	absent->n = 0;
 }
 
 static bool gpe_epoch_has_id(const struct gpe_epoch *ep, u32 id)
@@ -159,7 +134,7 @@ void gpe_barrier_start(struct gpe_node *node)
 	struct gpe_absent *absent = &node->dir.absent;
 	const struct gpe_epoch *ep = &node->ctx.ep;
 
-	barrier->active = absent->n;
+	barrier->active = gpe_absent_any(absent);
 	barrier->report_due = barrier->active;
 	barrier->missing = gpe_all(ep);
 	if (!barrier->active)
@@ -176,7 +151,7 @@ int gpe_barrier_forget(struct gpe_node *node)
 	if (!gpe_data_enabled(&node->ctx))
 		return -ENOLINK;
 
-	node->dir.barrier.forget_due = node->dir.absent.n;
+	node->dir.barrier.forget_due = gpe_absent_any(&node->dir.absent);
 	return 0;
 }
 
@@ -248,7 +223,8 @@ bool gpe_barrier_request(struct gpe_node *node, u32 rank, bool forget)
 	 * Log the barrier when all nodes have reported, unless no donor is
 	 * absent.
 	 */
-	if (!gpe_set_empty(barrier->missing) || !node->dir.absent.n)
+	if (!gpe_set_empty(barrier->missing) ||
+	    !gpe_absent_any(&node->dir.absent))
 		return true;
 
 	/* The entry names no group, so that field carries the result. */
@@ -264,9 +240,8 @@ static void gpe_absent_drop_present(struct gpe_node *node)
 
 	for (i = 0; i < absent->n; i++) {
 		const struct gpe_absent_donor *rec = &absent->donor[i];
-		bool wildcard = !rec->name_hash;
 
-		if (wildcard || !gpe_epoch_has_id(&node->ctx.ep, rec->node))
+		if (!gpe_epoch_has_id(&node->ctx.ep, rec->node))
 			absent->donor[kept++] = *rec;
 	}
 
@@ -286,8 +261,8 @@ void gpe_barrier_apply(struct gpe_node *node, u64 result)
 	if (result == GPE_BARRIER_PARTIAL)
 		gpe_absent_drop_present(node);
 	else
-		absent->n = 0;
-	if (!absent->n)
+		gpe_absent_clear(node);
+	if (!gpe_absent_any(absent))
 		absent->expected = node->ctx.ep.expected;
 
 	if (result == GPE_BARRIER_FORCED)

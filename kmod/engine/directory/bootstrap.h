@@ -15,6 +15,8 @@ u64 gpe_name_hash(const char *name);
 void gpe_absent_add(struct gpe_node *node, const struct gpe_group *grp);
 /* Return a node that may have a donor of @grp, GPE_ANY_NODE, or 0 if none. */
 u32 gpe_absent_find(const struct gpe_node *node, const struct gpe_group *grp);
+/* Forget all absent donors. */
+void gpe_absent_clear(struct gpe_node *node);
 /* Start the barrier of the epoch just opened, if any donor may be absent. */
 void gpe_barrier_start(struct gpe_node *node);
 /* Handle GPE_EV_FORGET. Return 0 or -ENOLINK. */

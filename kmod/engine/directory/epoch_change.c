@@ -38,6 +38,7 @@
 #include "directory/hold.h"
 #include "directory/log.h"
 #include "directory/request.h"
+#include "directory/overflow.h"
 #include "directory/quota.h"
 
 /* ---- closing an epoch ---- */
@@ -232,15 +233,12 @@ void gpe_epoch_drop(struct gpe_node *node)
 
 	/*
 	 * Without a directory, any absent node may have donors, and so the
-	 * latest state, of any group. This wildcard record makes the groups
-	 * wait for such nodes. A snapshot replaces it; if this node helps to
-	 * form a new cluster instead, it stays.
+	 * latest state, of any group. So all groups wait for such nodes. A
+	 * snapshot replaces that wait; if this node helps to form a new cluster
+	 * instead, it stays.
 	 */
-	node->dir.absent.donor[0] = (struct gpe_absent_donor){
-		.node = GPE_ANY_NODE,
-		.uid = GPE_NOBODY,
-	};
-	node->dir.absent.n = 1;
+	gpe_absent_clear(node);
+	gpe_overflow_add_all(&node->dir.absent.overflow, GPE_FOREVER);
 	node->dir.incomplete = true;
 
 	gpe_holds_drop(node);

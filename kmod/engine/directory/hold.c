@@ -22,12 +22,11 @@
 #include "group/table.h"
 #include "directory/batch.h"
 #include "directory/bootstrap.h"
+#include "directory/overflow.h"
 #include "directory/request.h"
 
 /* A successor waits longer by this fraction, since clocks run at different rates. */
 #define GPE_HOLD_DRIFT 128
-/* Permissions that let a user other than the owner use a group. */
-#define GPE_MODES_SHARED 0066
 
 static u32 gpe_hold_units(u32 ms)
 {
@@ -106,51 +105,50 @@ static void gpe_holds_del(struct gpe_holds *holds,
 	struct gpe_absent_holder *rec = *link;
 
 	*link = rec->next;
-	holds->n[rec->class]--;
+	holds->n--;
 	gpe_free(rec);
 }
 
-/* Free the records that expire by @time, and all those of @class. */
-static void gpe_holds_prune(struct gpe_holds *holds, u64 time, u32 class)
+/* Free the records that expire by @time, and with @waivers all waivers. */
+static void gpe_holds_prune(struct gpe_holds *holds, u64 time, bool waivers)
 {
 	struct gpe_absent_holder **link = &holds->first;
 
 	while (*link) {
-		if ((*link)->until_ns <= time || (*link)->class == class)
+		if ((*link)->until_ns <= time || (waivers && (*link)->waiver))
 			gpe_holds_del(holds, link);
 		else
 			link = &(*link)->next;
 	}
 }
 
-bool gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec)
+void gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec,
+		   enum gpe_share share)
 {
 	struct gpe_holds *holds = &node->dir.holds;
 	struct gpe_absent_holder *copy = NULL;
 
-	if (holds->n[rec->class] < GPE_ABSENT_HOLDERS_MAX)
+	if (holds->n < gpe_share_of(GPE_ABSENT_HOLDERS_MAX, share))
 		copy = gpe_alloc(sizeof(*copy));
 	if (copy) {
 		*copy = *rec;
 		copy->next = holds->first;
 		holds->first = copy;
-		holds->n[rec->class]++;
-		return true;
+		holds->n++;
+		return;
 	}
 
 	/* Without its waiver, a group merely goes on waiting. */
-	if (rec->class == GPE_HOLDER_WAIVER)
-		return false;
+	if (rec->waiver)
+		return;
 
-	/* A waiver does not cover a holder that is lost later. */
-	holds->overflow_ns[rec->class] =
-		max(holds->overflow_ns[rec->class], rec->until_ns);
-	if (holds->n[GPE_HOLDER_WAIVER])
-		gpe_holds_prune(holds, 0, GPE_HOLDER_WAIVER);
-	return false;
+	/* If all groups have to wait, no earlier waiver may exempt one. */
+	if (!gpe_overflow_add(&holds->overflow, rec->name_hash, rec->until_ns))
+		gpe_holds_prune(holds, 0, true);
 }
 
-static void gpe_holds_add_member(struct gpe_node *node, struct gpe_group *grp,
+static void gpe_holds_add_member(struct gpe_node *node,
+				 const struct gpe_group *grp,
 				 const struct gpe_member *m)
 {
 	const struct gpe_ident *ident = m->ident;
@@ -160,25 +158,20 @@ static void gpe_holds_add_member(struct gpe_node *node, struct gpe_group *grp,
 		.addr = m->addr,
 		.pid = ident->pid,
 		.count = ident->hold.count,
-		.class = ident->uid ? GPE_HOLDER_USER : GPE_HOLDER_ROOT,
 	};
 
-	if (!gpe_holds_add(node, &rec))
-		grp->holders_recorded = false;
+	gpe_holds_add(node, &rec, gpe_record_share(grp, m));
 }
 
 /*
  * The lost nodes may have agreed on leaves that no survivor has heard of. So any of their
  * contenders may be a holder, unless those of the surviving nodes exclude it.
  */
-void gpe_holds_open_group(struct gpe_node *node, struct gpe_group *grp)
+void gpe_holds_open_group(struct gpe_node *node, const struct gpe_group *grp)
 {
 	const struct gpe_view *view = grp->latest;
 	struct gpe_rivals survivors = {};
 	const struct gpe_member *m;
-
-	if (node->dir.holds.began_complete)
-		grp->holders_recorded = true;
 
 	for (m = view->m; m < view->m + view->n; m++) {
 		struct gpe_hold hold = gpe_hold_of(m);
@@ -229,7 +222,7 @@ static void gpe_holds_force(struct gpe_node *node, struct gpe_group *grp)
 	struct gpe_absent_holder waiver = {
 		.name_hash = gpe_name_hash(grp->name),
 		.until_ns = node->ctx.now + gpe_guard_ns(U16_MAX),
-		.class = GPE_HOLDER_WAIVER,
+		.waiver = true,
 	};
 	struct gpe_local *loc;
 
@@ -239,7 +232,8 @@ static void gpe_holds_force(struct gpe_node *node, struct gpe_group *grp)
 		else
 			link = &(*link)->next;
 	}
-	gpe_holds_add(node, &waiver);
+	gpe_overflow_del(&holds->overflow, waiver.name_hash);
+	gpe_holds_add(node, &waiver, GPE_SHARE_ALL);
 
 	list_for_each_entry(loc, &grp->locals, group_link)
 		if (loc->hold.held)
@@ -320,9 +314,8 @@ void gpe_holds_new_epoch(struct gpe_node *node)
 	u64 now = node->ctx.now;
 
 	memset(&node->dir.maxima, 0, sizeof(node->dir.maxima));
-	gpe_holds_prune(holds, now, GPE_HOLDER_CLASSES);
-	holds->began_complete = holds->overflow_ns[GPE_HOLDER_ROOT] <= now &&
-				holds->overflow_ns[GPE_HOLDER_USER] <= now;
+	gpe_holds_prune(holds, now, false);
+	gpe_overflow_prune(&holds->overflow, now);
 }
 
 void gpe_holds_drop(struct gpe_node *node)
@@ -335,7 +328,8 @@ void gpe_holds_drop(struct gpe_node *node)
 			loc->hold.recorded =
 				gpe_join_is_recorded(&node->ctx, loc);
 
-	gpe_holds_prune(holds, U64_MAX, GPE_HOLDER_CLASSES);
+	gpe_holds_prune(holds, GPE_FOREVER, true);
+	gpe_overflow_prune(&holds->overflow, GPE_FOREVER);
 	memset(holds, 0, sizeof(*holds));
 }
 
@@ -452,34 +446,15 @@ u32 gpe_holds_absent(const struct gpe_node *node)
 		n++;
 
 	for (rec = node->dir.holds.first; rec; rec = rec->next)
-		if (rec->class != GPE_HOLDER_WAIVER &&
-		    rec->until_ns > node->ctx.now)
+		if (!rec->waiver && rec->until_ns > node->ctx.now)
 			n++;
 	return n;
 }
 
-/* Return until when @grp may have holders that have found the records full. */
-static u64 gpe_overflow_until(const struct gpe_holds *holds,
-			      const struct gpe_group *grp)
+/* Return until when any group may have holders of which this node has no record. */
+static u64 gpe_unknown_until(const struct gpe_node *node)
 {
-	const struct gpe_perm *perm = &grp->props.perm;
-	u64 until = holds->overflow_ns[GPE_HOLDER_ROOT];
-
-	if (grp->holders_recorded)
-		return 0;
-
-	/* No user can make a group wait that only root can use. */
-	if (perm->uid || perm->assigned || perm->managed ||
-	    perm->mode & GPE_MODES_SHARED)
-		until = max(until, holds->overflow_ns[GPE_HOLDER_USER]);
-	return until;
-}
-
-/* Return until when @grp may have holders of which this node has no record. */
-static u64 gpe_unknown_until(const struct gpe_node *node,
-			     const struct gpe_group *grp)
-{
-	u64 until = gpe_overflow_until(&node->dir.holds, grp);
+	u64 until = node->dir.holds.overflow.all_until_ns;
 
 	if (!node->ctx.cfg.clustered)
 		return until;
@@ -518,15 +493,16 @@ static void gpe_rivals_absent(struct gpe_rivals *rivals,
 			      const struct gpe_node *node,
 			      const struct gpe_group *grp, u64 now)
 {
-	u64 unknown_until = gpe_unknown_until(node, grp);
+	const struct gpe_holds *holds = &node->dir.holds;
+	u64 unknown_until = gpe_unknown_until(node);
 	u64 name_hash = gpe_name_hash(grp->name);
 	const struct gpe_absent_holder *rec;
 	u64 until = now;
 
-	for (rec = node->dir.holds.first; rec; rec = rec->next) {
+	for (rec = holds->first; rec; rec = rec->next) {
 		if (rec->name_hash != name_hash || rec->until_ns <= now)
 			continue;
-		if (rec->class == GPE_HOLDER_WAIVER) {
+		if (rec->waiver) {
 			unknown_until = 0;
 			continue;
 		}
@@ -540,6 +516,9 @@ static void gpe_rivals_absent(struct gpe_rivals *rivals,
 		}
 	}
 
+	/* A name in the overflow is newer than any waiver of its group. */
+	unknown_until = max(unknown_until,
+			    gpe_overflow_find(&holds->overflow, name_hash));
 	rivals->unknown = unknown_until > now;
 	until = max(until, unknown_until);
 	rivals->wait_ms = div_u64(until - now + GPE_MS - 1, GPE_MS);

@@ -9,7 +9,7 @@ struct gpe_absent_holder;
 struct gpe_group;
 
 /* Record the holders of @grp whose nodes are not in the epoch being opened. */
-void gpe_holds_open_group(struct gpe_node *node, struct gpe_group *grp);
+void gpe_holds_open_group(struct gpe_node *node, const struct gpe_group *grp);
 /* Take note of the members that have joined in the latest view of @grp. */
 void gpe_holds_joined(struct gpe_node *node, struct gpe_group *grp);
 /* Begin the exchange of the maxima again, and free the records that have expired. */
@@ -18,8 +18,9 @@ void gpe_holds_new_epoch(struct gpe_node *node);
 void gpe_holds_drop(struct gpe_node *node);
 /* This node is entering a cluster that has just formed. */
 void gpe_holds_formed(struct gpe_node *node);
-/* Add a copy of @rec, or else wait for all holders of its class. Return false if there is no room. */
-bool gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec);
+/* Add a copy of @rec if @share has room for it, or else make its group wait. */
+void gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec,
+		   enum gpe_share share);
 /* Return the number of absent holders that may still be acting. */
 u32 gpe_holds_absent(const struct gpe_node *node);
 /* The settings have changed, and perhaps the maxima. */

@@ -49,6 +49,7 @@
 #include "directory/class.h"
 #include "directory/hold.h"
 #include "directory/log.h"
+#include "directory/overflow.h"
 #include "directory/perm.h"
 #include "directory/quota.h"
 #include "directory/donor.h"
@@ -350,6 +351,26 @@ static enum gpe_role gpe_role_needed(const struct gpe_request *req,
 	return grp->props.readers ? GPE_ROLE_READER : GPE_ROLE_CLIENT;
 }
 
+static bool gpe_request_rejoins(const struct gpe_request *req)
+{
+	return (req->reason & ~GPE_JOIN_DONOR) == GPE_REASON_MERGED;
+}
+
+/* Return true if the name of the group that @req creates would fit into the overflow. */
+static bool gpe_overflow_has_room(const struct gpe_node *node,
+				  const struct gpe_request *req)
+{
+	const struct gpe_dir_state *dir = &node->dir;
+	enum gpe_share share = gpe_request_share(req);
+	u64 now = node->ctx.now;
+
+	/* The absent members themselves must be able to return. */
+	if (gpe_request_rejoins(req))
+		return true;
+	return gpe_overflow_allows(&dir->absent.overflow, share, now) &&
+	       gpe_overflow_allows(&dir->holds.overflow, share, now);
+}
+
 /* Like gpe_join_check(), if the group does not exist. */
 static int gpe_create_check(const struct gpe_node *node, u32 rank,
 			    const struct gpe_request *req)
@@ -362,6 +383,8 @@ static int gpe_create_check(const struct gpe_node *node, u32 rank,
 		return -EACCES;
 	if (share == GPE_SHARE_LOW && gpe_name_is_claimed(node, req->name))
 		return -EACCES;
+	if (!gpe_overflow_has_room(node, req))
+		return -ENOSPC;
 	return gpe_quota_allows(node, rank, true, share) ? 0 : -ENOSPC;
 }
 
@@ -373,7 +396,7 @@ static int gpe_join_check(const struct gpe_node *node,
 			  const struct gpe_group *grp, u32 rank,
 			  const struct gpe_request *req)
 {
-	bool rejoins = (req->reason & ~GPE_JOIN_DONOR) == GPE_REASON_MERGED;
+	bool rejoins = gpe_request_rejoins(req);
 	const struct gpe_perm *perm = &grp->props.perm;
 	bool trusted = gpe_owner_trusted(&req->props.perm, perm, &req->cred);
 	enum gpe_share share = gpe_request_share(req);

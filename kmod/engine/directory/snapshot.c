@@ -9,14 +9,17 @@
 #include "stream/store.h"
 #include "group/xfer.h"
 #include "group/table.h"
+#include "directory/bootstrap.h"
 #include "directory/hold.h"
 #include "directory/log.h"
+#include "directory/overflow.h"
 
 /*
  * Snapshot header. The nodes of the closing epoch, the absent donors and the groups
  * follow, then the unapplied log entries of that epoch, each with a length byte. The
  * sender cannot apply them itself until the node view change is decided. Between the
- * absent donors and the groups are struct gpe_w_holds and the absent holders.
+ * absent donors and the groups are their overflow, struct gpe_w_holds, the absent
+ * holders, and the overflow of those.
  */
 struct gpe_w_dir {
 	__be64 next_grp_id;
@@ -29,14 +32,26 @@ struct gpe_w_dir {
 
 struct gpe_w_absent {
 	__be32 node;
-	__be32 uid;
 	__be64 name_hash;
 } __packed;
+
+/* See struct gpe_overflow. @n names follow. */
+struct gpe_w_overflow {
+	__be32 all_ms;
+	__be16 n;
+} __packed;
+
+struct gpe_w_overflow_name {
+	__be64 name_hash;
+	__be32 remaining_ms;
+} __packed;
+
+/* A remaining time that stands for GPE_FOREVER. */
+#define GPE_SNAP_FOREVER U32_MAX
 
 /* See struct gpe_holds. The times are relative to the moment of the snapshot. */
 struct gpe_w_holds {
 	__be32 formed_ms;
-	__be32 overflow_ms[GPE_HOLDER_WAIVER];
 	__be16 n;
 	u8 incomplete;
 } __packed;
@@ -48,7 +63,7 @@ struct gpe_w_holder {
 	__be32 port;
 	__be32 pid;
 	__be16 count;
-	u8 class;
+	u8 waiver;
 } __packed;
 
 /*
@@ -105,16 +120,18 @@ static_assert(GPE_MEMBERS_MAX <= U16_MAX);
 #define GPE_SNAP_TIMELINE (GPE_LEN(branch) + 1)
 
 /* A full directory must fit in a snapshot, or no node could join the cluster. */
-static_assert(
-	GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
-		GPE_ABSENT_MAX * GPE_LEN(absent) + GPE_LEN(holds) +
-		GPE_HOLDER_CLASSES * GPE_ABSENT_HOLDERS_MAX * GPE_LEN(holder) +
-		GPE_CLUSTER_GROUPS_MAX * (GPE_LEN(group) + GPE_NAME_MAX + 2 +
-					  GPE_SNAP_TIMELINE) +
-		GPE_CLUSTER_MEMBERS_MAX *
-			(GPE_LEN(member) + GPE_IDENT_LEN + GPE_LEN(replica)) +
-		GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
-	GPE_BLOB_MAX);
+static_assert(GPE_LEN(dir) + GPE_NODES_MAX * GPE_LEN(node) +
+		      GPE_ABSENT_MAX * GPE_LEN(absent) + GPE_LEN(holds) +
+		      GPE_ABSENT_HOLDERS_MAX * GPE_LEN(holder) +
+		      2 * (GPE_LEN(overflow) +
+			   GPE_OVERFLOW_MAX * GPE_LEN(overflow_name)) +
+		      GPE_CLUSTER_GROUPS_MAX * (GPE_LEN(group) + GPE_NAME_MAX +
+						2 + GPE_SNAP_TIMELINE) +
+		      GPE_CLUSTER_MEMBERS_MAX *
+			      (GPE_LEN(member) + GPE_IDENT_LEN +
+			       GPE_LEN(replica)) +
+		      GPE_WINDOW_CTL * (1 + GPE_INLINE_MAX) <=
+	      GPE_BLOB_MAX);
 
 /* ---- serializing ---- */
 
@@ -261,9 +278,31 @@ static u32 gpe_snap_put_entries(struct gpe_snap_out *out, struct gpe_ctx *ctx)
 /* Return the ms from @now to @time, rounded up; 0 if that has passed. */
 static __be32 gpe_snap_ms_until(u64 time, u64 now)
 {
+	if (time == GPE_FOREVER)
+		return cpu_to_be32(GPE_SNAP_FOREVER);
 	if (time <= now)
 		return 0;
 	return cpu_to_be32(div_u64(time - now, GPE_MS) + 1);
+}
+
+static void gpe_snap_put_overflow(struct gpe_snap_out *out,
+				  const struct gpe_overflow *set, u64 now)
+{
+	const struct gpe_overflow_name *name = gpe_overflow_next(set, NULL);
+	struct gpe_w_overflow head = {
+		.all_ms = gpe_snap_ms_until(set->all_until_ns, now),
+		.n = cpu_to_be16(set->n),
+	};
+
+	gpe_snap_put(out, &head, sizeof(head));
+	for (; name; name = gpe_overflow_next(set, name)) {
+		struct gpe_w_overflow_name w = {
+			.name_hash = cpu_to_be64(name->name_hash),
+			.remaining_ms = gpe_snap_ms_until(name->until_ns, now),
+		};
+
+		gpe_snap_put(out, &w, sizeof(w));
+	}
 }
 
 static void gpe_snap_put_holds(struct gpe_snap_out *out,
@@ -272,15 +311,9 @@ static void gpe_snap_put_holds(struct gpe_snap_out *out,
 	struct gpe_w_holds head = { .incomplete = holds->incomplete };
 	const struct gpe_absent_holder *rec;
 	u64 age_ms = div_u64(now - holds->formed_ns, GPE_MS);
-	u32 class, n = 0;
 
 	head.formed_ms = cpu_to_be32(min_t(u64, age_ms, U32_MAX));
-	for (class = 0; class < GPE_HOLDER_WAIVER; class ++)
-		head.overflow_ms[class] =
-			gpe_snap_ms_until(holds->overflow_ns[class], now);
-	for (class = 0; class < GPE_HOLDER_CLASSES; class ++)
-		n += holds->n[class];
-	head.n = cpu_to_be16(n);
+	head.n = cpu_to_be16(holds->n);
 	gpe_snap_put(out, &head, sizeof(head));
 
 	for (rec = holds->first; rec; rec = rec->next) {
@@ -292,11 +325,13 @@ static void gpe_snap_put_holds(struct gpe_snap_out *out,
 			.port = cpu_to_be32(rec->addr.port),
 			.pid = cpu_to_be32(rec->pid),
 			.count = cpu_to_be16(rec->count),
-			.class = rec->class,
+			.waiver = rec->waiver,
 		};
 
 		gpe_snap_put(out, &w, sizeof(w));
 	}
+
+	gpe_snap_put_overflow(out, &holds->overflow, now);
 }
 
 u32 gpe_snapshot_put(struct gpe_node *node, u8 *p)
@@ -325,13 +360,13 @@ u32 gpe_snapshot_put(struct gpe_node *node, u8 *p)
 		const struct gpe_absent_donor *rec = &absent->donor[i];
 		struct gpe_w_absent w = {
 			.node = cpu_to_be32(rec->node),
-			.uid = cpu_to_be32(rec->uid),
 			.name_hash = cpu_to_be64(rec->name_hash),
 		};
 
 		gpe_snap_put(&out, &w, sizeof(w));
 	}
 
+	gpe_snap_put_overflow(&out, &absent->overflow, ctx->now);
 	gpe_snap_put_holds(&out, &node->dir.holds, ctx->now);
 
 	/* The header is written last, when the counts are known. */
@@ -532,65 +567,96 @@ static int gpe_snap_get_nodes(struct gpe_snap_in *in, struct gpe_ctx *ctx,
 	return 0;
 }
 
-static int gpe_snap_get_absent(struct gpe_snap_in *in,
-			       struct gpe_absent *absent, u32 n)
+/*
+ * Return the end of a wait with @remaining_ms, or 0 if it is over. The snapshot is older
+ * than this step, so the wait becomes a little longer.
+ */
+static u64 gpe_snap_time_after(__be32 remaining_ms, u64 now)
 {
-	const struct gpe_w_absent *w = gpe_snap_pull(in, n * sizeof(*w));
-	u32 i;
+	u32 ms = be32_to_cpu(remaining_ms);
 
-	if (!w || n >= GPE_ABSENT_MAX)
+	if (ms == GPE_SNAP_FOREVER)
+		return GPE_FOREVER;
+	return ms ? now + (u64)ms * GPE_MS : 0;
+}
+
+static int gpe_snap_get_overflow(struct gpe_snap_in *in,
+				 struct gpe_overflow *set, u64 now)
+{
+	const struct gpe_w_overflow *head = gpe_snap_pull(in, sizeof(*head));
+	const struct gpe_w_overflow_name *w;
+	u32 n;
+
+	if (!head)
+		return -EINVAL;
+	n = be16_to_cpu(head->n);
+	w = gpe_snap_pull(in, n * sizeof(*w));
+	if (!w || n > GPE_OVERFLOW_MAX)
 		return -EINVAL;
 
-	for (i = 0; i < n; i++) {
-		absent->donor[i].node = be32_to_cpu(w[i].node);
-		absent->donor[i].uid = be32_to_cpu(w[i].uid);
-		absent->donor[i].name_hash = be64_to_cpu(w[i].name_hash);
+	gpe_overflow_add_all(set, gpe_snap_time_after(head->all_ms, now));
+	for (; n; n--, w++) {
+		u64 until_ns = gpe_snap_time_after(w->remaining_ms, now);
+
+		if (!gpe_overflow_add(set, be64_to_cpu(w->name_hash), until_ns))
+			return -ENOMEM;
 	}
-	absent->n = n;
 	return 0;
 }
 
-/* The snapshot is older than this step, so the holders are awaited a little longer. */
+static int gpe_snap_get_absent(struct gpe_snap_in *in, struct gpe_node *node,
+			       u32 n)
+{
+	const struct gpe_w_absent *w = gpe_snap_pull(in, n * sizeof(*w));
+	struct gpe_absent *absent = &node->dir.absent;
+	u32 i;
+
+	if (!w || n > GPE_ABSENT_MAX)
+		return -EINVAL;
+
+	gpe_absent_clear(node);
+	for (i = 0; i < n; i++) {
+		absent->donor[i].node = be32_to_cpu(w[i].node);
+		absent->donor[i].name_hash = be64_to_cpu(w[i].name_hash);
+	}
+	absent->n = n;
+
+	return gpe_snap_get_overflow(in, &absent->overflow, node->ctx.now);
+}
+
 static int gpe_snap_get_holds(struct gpe_snap_in *in, struct gpe_node *node)
 {
 	const struct gpe_w_holds *head = gpe_snap_pull(in, sizeof(*head));
 	struct gpe_holds *holds = &node->dir.holds;
 	const struct gpe_w_holder *w;
 	u64 now = node->ctx.now;
-	u32 class, n;
+	u32 n;
 
 	if (!head)
 		return -EINVAL;
 	n = be16_to_cpu(head->n);
 	w = gpe_snap_pull(in, n * sizeof(*w));
-	if (!w || n > GPE_HOLDER_CLASSES * GPE_ABSENT_HOLDERS_MAX)
+	if (!w || n > GPE_ABSENT_HOLDERS_MAX)
 		return -EINVAL;
 
 	holds->incomplete = head->incomplete;
 	holds->formed_ns = now - be32_to_cpu(head->formed_ms) * (s64)GPE_MS;
-	for (class = 0; class < GPE_HOLDER_WAIVER; class ++)
-		holds->overflow_ns[class] =
-			now +
-			be32_to_cpu(head->overflow_ms[class]) * (u64)GPE_MS;
 
 	for (; n; n--, w++) {
 		struct gpe_absent_holder rec = {
 			.name_hash = be64_to_cpu(w->name_hash),
-			.until_ns = now +
-				    be32_to_cpu(w->remaining_ms) * (u64)GPE_MS,
+			.until_ns = gpe_snap_time_after(w->remaining_ms, now),
 			.addr.node = be32_to_cpu(w->node.id),
 			.addr.inc = be64_to_cpu(w->node.inc),
 			.addr.port = be32_to_cpu(w->port),
 			.pid = be32_to_cpu(w->pid),
 			.count = be16_to_cpu(w->count),
-			.class = w->class,
+			.waiver = w->waiver,
 		};
 
-		if (rec.class >= GPE_HOLDER_CLASSES)
-			return -EINVAL;
-		gpe_holds_add(node, &rec);
+		gpe_holds_add(node, &rec, GPE_SHARE_ALL);
 	}
-	return 0;
+	return gpe_snap_get_overflow(in, &holds->overflow, now);
 }
 
 /* Apply the next log entry to the directory, which is as of log index *@index. */
@@ -625,8 +691,7 @@ int gpe_snapshot_load(struct gpe_node *node, const u8 *p, u32 len, u64 closing)
 	ret = gpe_snap_get_nodes(&in, ctx, be16_to_cpu(w->n_nodes));
 	if (ret)
 		return ret;
-	ret = gpe_snap_get_absent(&in, &node->dir.absent,
-				  be16_to_cpu(w->n_absent));
+	ret = gpe_snap_get_absent(&in, node, be16_to_cpu(w->n_absent));
 	if (ret)
 		return ret;
 

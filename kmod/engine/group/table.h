@@ -86,7 +86,6 @@ struct gpe_group {
 	bool dead; /* has no members; freed after its last stage */
 	bool view_delivered; /* a view was delivered to local members */
 	bool suspended; /* local members were notified of the suspension */
-	bool holders_recorded; /* each absent holder of its name has a record */
 	/* Preallocated GPE_REC_SUSPENDED and GPE_REC_RESUMED records. */
 	struct gpe_quorum_rec *suspended_rec;
 	struct gpe_quorum_rec *resumed_rec;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The bootstrap of a group's state: when it waits, whom it chooses, and conflicts. */
 #include "lib/replica.h"
+#include "directory/overflow.h"
 
 static struct gpe_group_info group_at(const struct u_net *net, u32 i)
 {
@@ -142,63 +143,98 @@ static void gpe_name_hash__no_easy_collision(void **state)
 	u_free(net);
 }
 
-/*
- * Create @n groups, with their donors on node 2, and cut that off. Group i belongs to
- * user @uid + i * @step. The user of node 1 has the number 1.
- */
-static void lose_groups(struct u_net *net, u32 n, u32 uid, u32 step)
+/* Found more groups on node @i than there are records, as under an access rule. */
+static void found_many(struct u_net *net, u32 i)
 {
 	char name[16];
-	u32 i, k;
+	u32 k;
 
-	for (i = 0; i < n; i++) {
-		snprintf(name, sizeof(name), "other%u", i);
-		first_event(net, 2, name);
-		for (k = 0; k < 2; k++) {
-			struct gpe_ctx *ctx = &net->node[k].host.engine->ctx;
-
-			u_wait(net, gpe_group_by_name(ctx, name), 100);
-			gpe_group_by_name(ctx, name)->props.perm.uid =
-				uid + i * step;
-		}
+	net->cred = (struct gpe_cred){ .grant = GPE_ROLE_OWNER, .reserved = true };
+	for (k = 0; k <= GPE_ABSENT_MAX; k++) {
+		snprintf(name, sizeof(name), "other%u", k);
+		first_event(net, i, name);
 	}
-	cut_off(net, 2, 3);
 }
 
-static void gpe_absent_merge__only_the_largest_owner_waits(void **state)
+/* The user of node i has the number i. */
+static void gpe_absent_add__overflow_spares_other_groups(void **state)
 {
-	struct u_net *net = u_cluster(3);
-	struct gpe_event ev = { .type = GPE_EV_PERM };
-	struct u_sock *s;
+	struct u_net *net = u_cluster(5);
+	struct u_sock *root = founder(net, 0);
 
 	(void)state;
-	first_event(net, 2, "small");
-	lose_groups(net, GPE_ABSENT_MAX + 1, 1, 0);
-	assert_int_equal(first_event(net, 1, "other0"), GPE_XFER_WAIT);
-	assert_int_equal(first_event(net, 0, "small"), GPE_XFER_WAIT);
+	found_many(net, 4);
+	cut_off(net, 4, 15);
+	assert_int_equal(first_event(net, 0, "other0"), GPE_XFER_WAIT);
+	assert_int_equal(first_event(net, 0, "other512"), GPE_XFER_WAIT);
 	assert_int_equal(first_event(net, 0, "new"), GPE_XFER_INITIAL);
-	/* A change of owner does not escape the wildcard. */
-	s = join_replica(net, 1, GPE_XFER_DONATE);
-	ev.perm = (struct gpe_ev_perm){ .handle = &s->base.local,
-					.mask = GPE_PERM_UID,
-					.to.uid = 50,
-					.cred.privileged = true };
-	u_event(net, 1, &ev);
-	u_wait(net, group_at(net, 0).props.perm.uid == 50, 100);
-	assert_int_equal(group_at(net, 0).awaited, GPE_ANY_NODE);
-	u_isolate(net, 2, false);
-	await(net, s, GPE_XFER_INITIAL);
+	assert_int_equal(first_event(net, 1, "newer"), GPE_XFER_INITIAL);
+
+	/* Root's donor still gets a record, so its group waits only for that node. */
+	cut_off(net, 0, 14);
+	await(net, join_replica(net, 1, GPE_XFER_DONATE), GPE_XFER_WAIT);
+	assert_int_equal(group_at(net, 1).awaited, root->node->cfg.id);
 	u_free(net);
 }
 
-static void gpe_absent_merge__too_many_owners(void **state)
+static void gpe_snapshot_load__overflow_of_donors(void **state)
 {
-	struct u_net *net = u_cluster(3);
+	struct u_net *net = u_cluster(5);
+	struct u_sock *last;
 
 	(void)state;
-	lose_groups(net, GPE_ABSENT_MAX + 1, 100, 1);
-	assert_int_equal(first_event(net, 1, "g"), GPE_XFER_WAIT);
-	assert_int_equal(group_at(net, 0).awaited, GPE_ANY_NODE);
+	found_many(net, 4);
+	last = founder(net, 4);
+	update(net, last);
+	cut_off(net, 4, 15);
+	u_kill(net, 3);
+	u_wait(net, u_one_view(net, 7), 5000);
+	u_start(net, 3);
+	u_wait(net, u_one_view(net, 15), 10000);
+
+	await(net, join_replica(net, 3, GPE_XFER_DONATE), GPE_XFER_WAIT);
+	assert_int_equal(group_at(net, 3).awaited, GPE_ANY_NODE);
+	assert_int_equal(first_event(net, 3, "new"), GPE_XFER_INITIAL);
+
+	u_isolate(net, 4, false);
+	await(net, last, GPE_XFER_KEEP);
+	u_wait(net, !gpe_absent_any(&net->node[3].host.engine->dir.absent), 1000);
+	u_free(net);
+}
+
+/* Return 0 if the user of node @i can create the group @name, or else the error. */
+static int create(struct u_net *net, u32 i, const char *name)
+{
+	struct u_sock *s = u_join(net, i, name);
+
+	u_wait(net, s->base.attached || !s->base.bound, 2000);
+	return s->base.bound ? 0 : s->error;
+}
+
+static void gpe_overflow_allows__users_cannot_fill_the_set(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_node *coordinator = net->node[u_at_rank(net, 0)].host.engine;
+	struct gpe_overflow *set = &coordinator->dir.absent.overflow;
+	u64 hash = 1;
+
+	(void)state;
+	u_run(net, 20 * U_MS);
+	while (set->n < GPE_CLUSTER_GROUPS_MAX / 8 * 6)
+		assert_true(gpe_overflow_add(set, hash++, GPE_FOREVER));
+	assert_int_equal(create(net, 1, "a"), -ENOSPC);
+
+	net->cred = (struct gpe_cred){ .grant = GPE_ROLE_OWNER, .reserved = true };
+	assert_int_equal(create(net, 1, "b"), 0);
+	while (set->n < GPE_CLUSTER_GROUPS_MAX / 8 * 7)
+		assert_true(gpe_overflow_add(set, hash++, GPE_FOREVER));
+	assert_int_equal(create(net, 1, "c"), -ENOSPC);
+
+	while (set->n < GPE_OVERFLOW_MAX)
+		assert_true(gpe_overflow_add(set, hash++, GPE_FOREVER));
+	assert_int_equal(first_event(net, 0, "d"), GPE_XFER_INITIAL);
+	assert_false(gpe_overflow_add(set, hash, GPE_FOREVER));
+	assert_int_equal(first_event(net, 0, "e"), GPE_XFER_WAIT);
 	u_free(net);
 }
 
@@ -514,9 +550,9 @@ int main(void)
 		cmocka_unit_test(gpe_absent_add__group_waits_for_the_node),
 		cmocka_unit_test(siphash__known_value),
 		cmocka_unit_test(gpe_name_hash__no_easy_collision),
-		cmocka_unit_test(
-			gpe_absent_merge__only_the_largest_owner_waits),
-		cmocka_unit_test(gpe_absent_merge__too_many_owners),
+		cmocka_unit_test(gpe_absent_add__overflow_spares_other_groups),
+		cmocka_unit_test(gpe_snapshot_load__overflow_of_donors),
+		cmocka_unit_test(gpe_overflow_allows__users_cannot_fill_the_set),
 		cmocka_unit_test(gpe_barrier_forget__returning_state_conflicts),
 		cmocka_unit_test(gpe_bootstrap_choose__force_and_existing),
 		cmocka_unit_test(

@@ -135,60 +135,70 @@ static void gpe_hold_state__recorded_when_stable(void **state)
 	u_free(net);
 }
 
-static void gpe_holds_add__users_do_not_delay_root(void **state)
+/* Give the user of node @i, under an access rule, more holders than it has records. */
+static void crowd(struct u_net *net, u32 i)
 {
-	struct u_net *net = settled(3);
-	struct gpe_node *node = net->node[0].host.engine;
-	struct gpe_absent_holder rec = {
-		.until_ns = node->ctx.now + GUARD_MS * U_MS,
-		.count = 1,
-		.class = GPE_HOLDER_USER,
-	};
-	struct u_sock *open = contender(net, 0, "open", 1), *private;
-	u32 i;
+	u32 k;
+
+	net->quiet = true;
+	net->cred = (struct gpe_cred){ .grant = GPE_ROLE_OWNER, .reserved = true };
+	net->hold = (struct gpe_hold){ .count = GPE_MEMBERS_MAX,
+				       .guard = GUARD_MS / GPE_HOLD_UNIT_MS };
+	for (k = 0; k < GPE_ABSENT_HOLDERS_MAX; k++)
+		u_join(net, i, "crowd");
+	u_run(net, 2000 * U_MS);
+}
+
+static void gpe_holds_add__overflow_spares_other_groups(void **state)
+{
+	struct u_net *net = settled(5);
+	struct u_sock *stand_by, *next;
 
 	(void)state;
-	net->umask = 0077;
-	private = contender(net, 0, "private", 1);
-	for (i = 0; i < GPE_ABSENT_HOLDERS_MAX; i++)
-		gpe_holds_add(node, &rec);
-	assert_false(rivals(open).unknown);
+	crowd(net, 4);
+	holder(net, 4, "unrecorded");
+	holder(net, 0, "failover");
+	stand_by = contender(net, 1, "failover", 1);
+	exclude(net, 4, 15);
 
-	gpe_holds_add(node, &rec);
-	assert_true(rivals(open).unknown);
-	assert_false(rivals(private).unknown);
+	/* The group of the unrecorded holder has ended, and is created again. */
+	next = contender(net, 1, "unrecorded", 1);
+	assert_true(rivals(next).unknown);
+	assert_false(rivals(stand_by).unknown);
+	assert_int_equal(rivals(contender(net, 0, "later", 1)).wait_ms, 0);
+
+	/* Root's holder still gets a record, which it needs to resume. */
+	exclude(net, 0, 14);
+	assert_int_equal(rivals(stand_by).absent, 1);
+	assert_false(rivals(stand_by).unknown);
+
+	assert_true(rivals(next).unknown);
+	u_wait(net, !rivals(next).unknown, GUARD_MS + 300);
 	u_free(net);
 }
 
-/* A user of the lost node has more holders than there are records. */
-static void gpe_holds_open_group__overflow_spares_other_groups(void **state)
+static void gpe_holds_force__ends_the_wait_for_unrecorded_holders(void **state)
 {
 	struct u_net *net = settled(5);
-	struct u_sock *stand_by, *victim;
-	u32 i;
+	struct u_sock *next;
 
 	(void)state;
-	net->quiet = true;
-	net->hold = (struct gpe_hold){ .count = GPE_MEMBERS_MAX,
-				       .guard = GUARD_MS / GPE_HOLD_UNIT_MS };
-	for (i = 0; i < GPE_ABSENT_HOLDERS_MAX; i++)
-		u_join(net, 4, "crowd");
-	u_run(net, 2000 * U_MS);
-
+	crowd(net, 4);
 	holder(net, 4, "unrecorded");
-	victim = contender(net, 1, "unrecorded", 1);
-	net->cred = (struct gpe_cred){ .grant = GPE_ROLE_OWNER, .reserved = true };
-	stand_by = contender(net, 0, "failover", 1);
-
 	exclude(net, 4, 15);
-	assert_true(rivals(victim).unknown);
-	assert_false(rivals(stand_by).unknown);
 
-	/* A later group may have had a holder, and a further view changes nothing. */
-	assert_true(rivals(contender(net, 0, "later", 1)).unknown);
-	exclude(net, 3, 7);
-	assert_true(rivals(victim).unknown);
-	assert_false(rivals(stand_by).unknown);
+	/* This node learns the name from a snapshot. */
+	u_kill(net, 3);
+	u_wait(net, u_one_view(net, 7), 5000);
+	u_start(net, 3);
+	u_wait(net, u_one_view(net, 15), 10000);
+	next = contender(net, 3, "unrecorded", 1);
+	assert_true(rivals(next).unknown);
+	assert_in_range(rivals(next).wait_ms, GUARD_MS / 2, GUARD_MS + 300);
+
+	net->hold.forces = true;
+	u_member(net, 0, "unrecorded");
+	u_wait(net, !rivals(next).unknown, 100);
 	u_free(net);
 }
 
@@ -246,8 +256,9 @@ int main(void)
 		cmocka_unit_test(gpe_holds_open_group__only_possible_holders),
 		cmocka_unit_test(gpe_holds_resume__holder_keeps_its_turn),
 		cmocka_unit_test(gpe_hold_state__recorded_when_stable),
-		cmocka_unit_test(gpe_holds_add__users_do_not_delay_root),
-		cmocka_unit_test(gpe_holds_open_group__overflow_spares_other_groups),
+		cmocka_unit_test(gpe_holds_add__overflow_spares_other_groups),
+		cmocka_unit_test(
+			gpe_holds_force__ends_the_wait_for_unrecorded_holders),
 		cmocka_unit_test(gpe_maxima_output__in_an_idle_cluster),
 		cmocka_unit_test(
 			gpe_maxima_request__new_cluster_waits_for_the_highest),

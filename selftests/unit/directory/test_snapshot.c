@@ -2,7 +2,8 @@
 /* Directory snapshots: round trip, malformed input, and transfer to a joining node. */
 #include "lib/packets.h"
 
-#define HEAD (28 + 12 + 15) /* header with one node and no holders */
+#define OVERFLOW 6 /* without names */
+#define HEAD (28 + 12 + OVERFLOW + 7 + OVERFLOW) /* with one node and no absent members */
 #define GROUP HEAD /* offset of the first group */
 #define MEMBER (6 + 13 + 1)	/* with a label of one byte */
 
@@ -99,8 +100,7 @@ static void gpe_snapshot_load__empty(void **state)
 
 	(void)state;
 	net = filled(0, &p, &len);
-	/* Until its first barrier, the node has a wildcard for all absent donors. */
-	assert_int_equal(len, HEAD + 16);
+	assert_int_equal(len, HEAD);
 	assert_int_equal(load(p, len), 0);
 	assert_int_equal(load(p, len - 1), -EINVAL);
 	done(net, p);
@@ -122,8 +122,11 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ 26, 2, 0, 0 }, /* nodes */
 		{ 26, 2, 65, 0 },
 		{ 26, 2, U16_MAX, 0 },
-		{ HEAD - 3, 2, 1, 0 }, /* absent holders */
-		{ HEAD - 3, 2, U16_MAX, 0 },
+		{ 44, 2, U16_MAX, 0 }, /* names in the overflow of the donors */
+		{ HEAD - OVERFLOW - 3, 2, 1, 0 }, /* absent holders */
+		{ HEAD - OVERFLOW - 3, 2, U16_MAX, 0 },
+		{ HEAD - 2, 2, 1, 0 }, /* names in their overflow */
+		{ HEAD - 2, 2, U16_MAX, 0 },
 		{ GROUP, 8, 0, 0 }, /* group id */
 		{ GROUP, 8, U64_MAX, 0 },
 		{ GROUP + 24, 1, 0, 0 }, /* name length */
