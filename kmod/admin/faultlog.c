@@ -146,13 +146,20 @@ static void gsk_fault_add(struct gsk_net *gn, struct gsk_fault *new)
 	gsk_fault_print(gn, new);
 }
 
-/* Log a report of the engine. Two kinds are no faults, and only get printed. */
+/* Log a report of the engine. Some kinds are no faults, and only get printed. */
 static void gsk_fault_report(struct gsk_net *gn, const struct gpe_fault *report)
 {
 	struct gsk_fault fault = { .f = *report };
 
 	if (report->type == GPE_FAULT_RESUMED) {
 		pr_info_ratelimited("gsock: node %u: resumed\n", report->node);
+		return;
+	}
+	if (report->type == GPE_FAULT_NO_RULE) {
+		pr_info_ratelimited(
+			"gsock: node %u: a member of group %s stays suspended "
+			"until this node has the group's access rule\n",
+			report->node, report->group);
 		return;
 	}
 	if (report->type == GPE_FAULT_FORGOTTEN) {

@@ -54,6 +54,7 @@ enum gpe_fault_type {
 	GPE_FAULT_TYPE_EVICTED, /* a member was evicted; not from the engine */
 	GPE_FAULT_TYPE_SUSPENDED,
 	GPE_FAULT_RESUMED, /* ends a suspension; not in the uapi */
+	GPE_FAULT_NO_RULE, /* a donor awaits an access rule; not in the uapi */
 	GPE_FAULT_FORGOTTEN, /* absent nodes are given up; not in the uapi */
 };
 
@@ -87,7 +88,10 @@ struct gpe_fault {
 	u32 silent_ms; /* TIMEOUT: time since the node's last packet */
 	u32 timeout_ms; /* TIMEOUT: the suspicion timeout */
 	u32 pause_ms; /* SUSPENDED: largest recent scheduling lag, or 0 */
-	char host[GPE_HOST_MAX + 1];
+	union {
+		char host[GPE_HOST_MAX + 1];
+		char group[GPE_NAME_MAX + 1]; /* NO_RULE */
+	};
 };
 
 #endif /* GPE_FAULT_H */

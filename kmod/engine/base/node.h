@@ -174,6 +174,8 @@ struct gpe_dir_state {
 	struct gpe_timer timer;
 	struct gpe_absent absent;
 	struct gpe_holds holds;
+	/* Until when a local holder whose rejoin was refused may be acting. */
+	u64 refused_holder_ns;
 	struct gpe_maxima maxima;
 	struct gpe_name_claim name_claims[GPE_NAME_CLAIMS_MAX]; /* coordinator */
 };

@@ -219,6 +219,15 @@ void gpe_fault_forgotten(struct gpe_node *node)
 		gpe_fault_queue(node, &f, "");
 }
 
+void gpe_fault_no_rule(struct gpe_node *node, const char *group)
+{
+	struct gpe_fault f = { .type = GPE_FAULT_NO_RULE,
+			       .node = node->ctx.cfg.id };
+
+	static_assert(sizeof(f.host) == sizeof(f.group));
+	gpe_fault_queue(node, &f, group);
+}
+
 void gpe_fault_output(struct gpe_node *node)
 {
 	struct gpe_detect *det = node->detect;

@@ -12,6 +12,8 @@ void gpe_fault_suspended(struct gpe_node *node, enum gpe_node_reason reason);
 void gpe_fault_resumed(struct gpe_node *node);
 /* Report that bootstraps no longer wait for the nodes that are absent now. */
 void gpe_fault_forgotten(struct gpe_node *node);
+/* Report that a donor cannot rejoin @group until this node has an access rule for it. */
+void gpe_fault_no_rule(struct gpe_node *node, const char *group);
 /* Report pending suspicions, and emit the queued reports as GPE_ACT_FAULT. */
 void gpe_fault_output(struct gpe_node *node);
 

@@ -29,6 +29,7 @@
 #include "group/xfer.h"
 #include "directory/batch.h"
 #include "directory/donor.h"
+#include "directory/hold.h"
 #include "directory/overflow.h"
 #include "directory/request.h"
 
@@ -162,7 +163,7 @@ static bool gpe_donors_joined(struct gpe_node *node)
 	struct gpe_local *loc = gpe_local_after(&node->ctx, barrier->port);
 
 	for (; loc; loc = gpe_local_next(loc)) {
-		if (loc->rejoining && !loc->client &&
+		if (loc->rejoining && !loc->client && !loc->awaits_rule &&
 		    loc->state < GPE_LS_JOINED)
 			return false;
 
@@ -185,7 +186,8 @@ void gpe_barrier_output(struct gpe_node *node)
 		barrier->forget_due = !gpe_request_send(node, &req);
 	} else if (barrier->report_due && gpe_donors_joined(node)) {
 		req.reason = GPE_BARRIER_REQ_REPORT;
-		barrier->report_due = !gpe_request_send(node, &req);
+		if (gpe_holds_accounted_for(node))
+			barrier->report_due = !gpe_request_send(node, &req);
 	} else {
 		return;
 	}

@@ -217,6 +217,7 @@ static void gpe_locals_reset(struct gpe_node *node)
 		loc->xfer_state = GPE_LX_NONE;
 		loc->req_flags = 0;
 		loc->awaits_view = true;
+		loc->awaits_rule = false;
 
 		if (loc->state >= GPE_LS_LEAVE_DUE) {
 			gpe_local_gone(&node->ctx, loc);

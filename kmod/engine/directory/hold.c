@@ -435,6 +435,27 @@ static u64 gpe_formation_wait_end(const struct gpe_node *node)
 	return max_t(s64, 0, holds->formed_ns + gpe_guard_ns(guard));
 }
 
+void gpe_holds_refused(struct gpe_node *node, const struct gpe_local *loc)
+{
+	u64 until;
+
+	if (!loc->hold.held || !loc->ident)
+		return;
+
+	until = node->ctx.now + gpe_guard_ns(loc->ident->hold.guard);
+	node->dir.refused_holder_ns = max(node->dir.refused_holder_ns, until);
+}
+
+bool gpe_holds_accounted_for(const struct gpe_node *node)
+{
+	u64 now = node->ctx.now;
+
+	/* Only a new cluster has no record of a holder that is in no view. */
+	if (!node->ctx.cfg.clustered || gpe_formation_wait_end(node) <= now)
+		return true;
+	return node->dir.refused_holder_ns <= now;
+}
+
 u32 gpe_holds_absent(const struct gpe_node *node)
 {
 	const struct gpe_absent_holder *rec;

@@ -64,6 +64,7 @@ void gpe_perm_set_cred(struct gpe_node *node, const struct gpe_ev_grant *ev)
 		return;
 
 	loc->cred = ev->cred;
+	loc->awaits_rule = false;
 	if (loc->grp)
 		gpe_local_check_role(&node->ctx, loc);
 }

@@ -37,6 +37,7 @@
 #include "wire/item.h"
 #include "stream/region.h"
 #include "stream/send.h"
+#include "detect/fault.h"
 #include "detect/keys.h"
 #include "group/local.h"
 #include "group/stage.h"
@@ -407,9 +408,10 @@ static int gpe_join_check(const struct gpe_node *node,
 	if (perm->closing && share != GPE_SHARE_LOW)
 		return -EAGAIN;
 	if (!trusted && !client && req->cred.reserved) {
-		bool overrules = share == GPE_SHARE_ALL || rejoins;
+		/* Only a donor that returns has a state to set against the group's. */
+		bool has_state = rejoins && req->reason & GPE_JOIN_DONOR;
 
-		if (overrules || gpe_takeover_is_harmless(grp))
+		if (has_state || gpe_takeover_is_harmless(grp))
 			return -EAGAIN;
 		return -EADDRINUSE;
 	}
@@ -586,6 +588,31 @@ static int gpe_reject_error(u8 op, u32 err)
 	}
 }
 
+/*
+ * Return true if the donor @loc, whose rejoin was denied, may only lack the access rule
+ * of its group. It must keep its state until the rule reaches this node and decides.
+ */
+static bool gpe_donor_lacks_rule(const struct gpe_ctx *ctx,
+				 const struct gpe_local *loc)
+{
+	const struct gpe_group *grp = gpe_group_by_name(ctx, loc->name);
+	const struct gpe_perm *perm = grp ? &grp->props.perm : &loc->props.perm;
+
+	if (!loc->rejoining || !(loc->xfer_flags & GPE_XFER_DONATE))
+		return false;
+	if (loc->state != GPE_LS_JOIN_SENT || loc->cred.grant || loc->evicted)
+		return false;
+	return perm->managed && !perm->closing;
+}
+
+static void gpe_local_await_rule(struct gpe_node *node, struct gpe_local *loc)
+{
+	if (!loc->awaits_rule)
+		gpe_fault_no_rule(node, loc->name);
+	loc->awaits_rule = true;
+	gpe_local_retry_join(node, loc);
+}
+
 static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
 {
 	const struct gpe_w_reject *w = (const void *)msg->inl;
@@ -617,6 +644,12 @@ static void gpe_dir_reject_rx(struct gpe_node *node, const struct gpe_msg *msg)
 			gpe_local_retry_join(node, loc);
 		else
 			gpe_local_gone(&node->ctx, loc);
+		return;
+	}
+
+	gpe_holds_refused(node, loc);
+	if (err == EACCES && gpe_donor_lacks_rule(&node->ctx, loc)) {
+		gpe_local_await_rule(node, loc);
 		return;
 	}
 
@@ -799,6 +832,7 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 		err = gpe_keys_check_view(node);
 	}
 	if (err == -ENOKEY) {
+		gpe_holds_refused(node, loc);
 		loc->error = err;
 		gpe_local_gone(&node->ctx, loc);
 		return true;

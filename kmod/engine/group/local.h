@@ -92,6 +92,7 @@ struct gpe_local {
 	bool evicted; /* see gpe_is_evicted() */
 	bool revoked; /* see gpe_is_revoked() */
 	bool adoption_sent; /* in this epoch; see gpe_local_adopts() */
+	bool awaits_rule; /* its rejoin is denied until this node has a rule */
 	bool bulk_due; /* a request for the bulk class is to be sent */
 	struct gpe_local_hold hold;
 	struct gpe_unicast_class unicast;

@@ -202,6 +202,39 @@ static void gpe_holds_force__ends_the_wait_for_unrecorded_holders(void **state)
 	u_free(net);
 }
 
+/* A rule has reached the waiter's node, but not the holder's, when a new cluster forms. */
+static void gpe_holds_refused__new_cluster_waits(void **state)
+{
+	struct gpe_event ev = { .type = GPE_EV_GRANT };
+	struct u_net *net = settled(5);
+	struct u_sock *first = holder(net, 2, "a");
+	struct u_sock *next = contender(net, 1, "a", 1);
+	struct gpe_ev_admin chown = { .name = "a", .mask = GPE_PERM_UID, .to.uid = 1 };
+
+	(void)state;
+	u_event(net, 0, &(struct gpe_event){ GPE_EV_ADMIN, .admin = chown });
+	ev.grant.handle = &next->base.local;
+	ev.grant.cred = (struct gpe_cred){ .grant = GPE_ROLE_OWNER, .reserved = true };
+	u_event(net, 1, &ev);
+	u_wait(net, first->base.local->props.perm.managed, 1000);
+
+	u_kill(net, 0);
+	u_kill(net, 3);
+	u_kill(net, 4);
+	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 5000);
+	u_start(net, 0);
+	u_start(net, 3);
+	u_start(net, 4);
+	u_wait(net, !first->base.bound, 10000);
+	assert_int_equal(first->error, -EACCES);
+
+	u_run(net, GUARD_MS * U_MS);
+	assert_true(u_one_view(net, 31));
+	assert_true(rivals(next).unknown);
+	u_wait(net, !rivals(next).unknown, 1000);
+	u_free(net);
+}
+
 /* No request of any member follows the node view, or the change of the setting. */
 static void gpe_maxima_output__in_an_idle_cluster(void **state)
 {
@@ -259,6 +292,7 @@ int main(void)
 		cmocka_unit_test(gpe_holds_add__overflow_spares_other_groups),
 		cmocka_unit_test(
 			gpe_holds_force__ends_the_wait_for_unrecorded_holders),
+		cmocka_unit_test(gpe_holds_refused__new_cluster_waits),
 		cmocka_unit_test(gpe_maxima_output__in_an_idle_cluster),
 		cmocka_unit_test(
 			gpe_maxima_request__new_cluster_waits_for_the_highest),

@@ -180,6 +180,58 @@ static void gpe_takeover_begin__waits_for_the_last_member(void **state)
 	u_free(net);
 }
 
+/* Found the state of "g" on node @i, and change it once. */
+static struct u_sock *donor_with_state(struct u_net *net, u32 i)
+{
+	struct u_sock *s = join_replica(net, i, GPE_XFER_DONATE);
+
+	u_wait(net, last_xfer_is(s, GPE_XFER_INITIAL), 2000);
+	u_push(net, s, GPE_SAFE, 8, 0);
+	u_wait(net, u_msgs(s), 1000);
+	return s;
+}
+
+static void gpe_takeover_is_harmless__no_join_ends_a_state(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *donor = donor_with_state(net, 1);
+
+	(void)state;
+	assert_int_equal(outcome(net, join_as(net, 2, under_rule)), -EADDRINUSE);
+	assert_int_equal(outcome(net, join_as(net, 0, under_rule)), -EADDRINUSE);
+	assert_false(gpe_is_evicted(donor->base.local));
+
+	set_grant(net, donor, under_rule);
+	u_wait(net, perm_at(net, 0).managed, 1000);
+	assert_int_equal(outcome(net, join_as(net, 0, under_rule)), 0);
+	u_free(net);
+}
+
+/* The rule reaches the other nodes while that of the only donor is cut off. */
+static void gpe_donor_lacks_rule__state_is_kept(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct u_sock *donor = donor_with_state(net, 2), *heir;
+
+	(void)state;
+	u_isolate(net, 2, true);
+	u_wait(net, u_one_view(net, 3), 5000);
+	heir = join_as(net, 1, under_rule);
+	u_wait(net, perm_at(net, 0).managed, 1000);
+
+	/* It may be a squatter, so the group does not wait for it. */
+	u_isolate(net, 2, false);
+	u_wait(net, last_xfer_is(heir, GPE_XFER_INITIAL), 20000);
+	u_run(net, 2000 * U_MS);
+	assert_true(donor->base.bound);
+	assert_int_equal(u_members(heir), 1);
+	assert_int_equal(net->node[2].n_faults[GPE_FAULT_NO_RULE], 1);
+
+	set_grant(net, donor, under_rule);
+	u_wait(net, last_xfer_is(donor, GPE_XFER_CONFLICT), 2000);
+	u_free(net);
+}
+
 static void gpe_name_is_claimed__after_the_group_has_ended(void **state)
 {
 	struct u_net *net = u_cluster(2);
@@ -242,6 +294,8 @@ int main(void)
 		cmocka_unit_test(gpe_local_adopts__nobody_is_evicted),
 		cmocka_unit_test(gpe_owner_trusted__member_by_the_rule),
 		cmocka_unit_test(gpe_takeover_begin__waits_for_the_last_member),
+		cmocka_unit_test(gpe_takeover_is_harmless__no_join_ends_a_state),
+		cmocka_unit_test(gpe_donor_lacks_rule__state_is_kept),
 		cmocka_unit_test(gpe_name_is_claimed__after_the_group_has_ended),
 		cmocka_unit_test(gpe_quota_allows__room_remains_for_root),
 	};
