@@ -258,6 +258,7 @@ def host_tests():
         make('sim/self', 'sim-self', sims),
         make('sim/common-mutants', 'sim-common-mutants', 'build/sim-mutants'),
         make('sim/mutants', 'sim-mutants', sims),
+        make('mutants/unit', 'unit-mutants', 'build/unit/engine.a'),
         make('guards', 'guards GUARDS=2', 'build/guards/sim build/guards/kit-sim', limit=3600),
         make('checker', 'checker', f'build/checker {sims}'),
         Test('fuzz/coverage', f'{fuzz} fuzz-coverage', 'fuzz-programs'),

@@ -19,8 +19,9 @@ token by token, so white space, line breaks and comments do not matter, and they
 and end in the middle of a line.
 
 A mutant of the toolkit is built alone, and TESTS selects the tests of which one must fail.
+So is a mutant of unit/mutants.txt, whose TESTS is a unit test.
 
-The mutants of the engine are all built into one program, so each of them acts only if
+The other mutants of the engine are all built into one program, so each of them acts only if
 GPE_BROKEN(GPE_MUTANT_NAME) is true. They have no TESTS, because sim/mutants/mutants.h says
 what they violate. Such a mutant may have several entries, and mutants that change the same
 text share an entry, whose NAME is a list with commas. All texts are looked up in the
@@ -38,7 +39,8 @@ from typing import NamedTuple
 
 ENGINE = Path('kmod/engine')
 ENGINE_MUTANTS = Path('selftests/sim/mutants')
-SEPARATE_MUTANTS = ('selftests/toolkit/mutants/*.txt', 'selftests/net/lock_mutants.txt')
+SEPARATE_MUTANTS = ('selftests/toolkit/mutants/*.txt', 'selftests/net/lock_mutants.txt',
+                    'selftests/unit/mutants.txt')
 
 # A literal is matched too, because it may contain what looks like a comment.
 LITERAL_OR_COMMENT = re.compile(r'''("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|/\*.*?\*/|//[^\n]*''',
