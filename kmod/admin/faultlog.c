@@ -86,8 +86,7 @@ static void gsk_fault_print(struct gsk_net *gn, const struct gsk_fault *fault)
 	case GPE_FAULT_TYPE_EVICTED:
 		pr_info_ratelimited("gsock: node %u: evicted: member %u of "
 				    "group %s is a slow consumer\n",
-				    f->node, fault->member_port,
-				    *fault->group ? fault->group : "(private)");
+				    f->node, fault->member_port, fault->group);
 		break;
 	default:
 		break;
@@ -234,15 +233,14 @@ void gsk_faultlog_left(struct gsk_net *gn, const struct gsk_left *left)
 		.f.node = left->addr.node,
 		.f.inc = left->addr.inc,
 		.member_port = left->addr.port,
+		.perm = left->perm,
 	};
 
 	if (left->reason != GPE_REASON_OVERRUN)
 		return;
 
 	strscpy(fault.f.host, left->host, sizeof(fault.f.host));
-	/* All users can read the fault log, so omit a private group's name. */
-	if (left->perm.mode & GPE_MAY_READ)
-		strscpy(fault.group, left->group, sizeof(fault.group));
+	strscpy(fault.group, left->group, sizeof(fault.group));
 
 	mutex_lock(&gn->cfg_lock);
 	gsk_fault_add(gn, &fault);

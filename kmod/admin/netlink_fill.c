@@ -407,9 +407,15 @@ int gsk_nl_fill_rejected(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 int gsk_nl_fill_fault(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 {
 	const struct gsk_fault *fault = &gn->bearers->faultlog[i];
+	const char *group = "";
 
 	if (!fault->f.node || fault->renamed)
 		return -ENOENT;
+
+	/* All users can read the fault log. */
+	if (*fault->group &&
+	    gsk_may_inspect(gn, NULL, fault->group, &fault->perm))
+		group = fault->group;
 
 	if (nla_put_u32(skb, GSOCK_A_FAULT_NODE, fault->f.node) ||
 	    gsk_put_u64(skb, GSOCK_A_FAULT_INC, fault->f.inc) ||
@@ -424,7 +430,7 @@ int gsk_nl_fill_fault(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	    nla_put_u32(skb, GSOCK_A_FAULT_TIMEOUT_MS, fault->f.timeout_ms) ||
 	    nla_put_u32(skb, GSOCK_A_FAULT_PAUSE_MS, fault->f.pause_ms) ||
 	    nla_put_u32(skb, GSOCK_A_FAULT_MEMBER_PORT, fault->member_port) ||
-	    nla_put_string(skb, GSOCK_A_FAULT_GROUP_NAME, fault->group))
+	    nla_put_string(skb, GSOCK_A_FAULT_GROUP_NAME, group))
 		return -EMSGSIZE;
 	return 0;
 }

@@ -317,11 +317,10 @@ static void gsk_group_raise_limit(struct gsk_net *gn, struct gsk_group *grp)
  * may have to know: it conflicts with the group's, the group continues from it,
  * or a new one was forced although absent nodes may have a later one.
  */
-static void gsk_group_log_xfer(struct gsk_net *gn, const struct gsk_group *grp,
+static void gsk_group_log_xfer(const struct gsk_group *grp,
 			       const struct gpe_xfer_rec *xfer)
 {
-	struct gpe_group_info info;
-	const char *what, *name;
+	const char *what;
 
 	if (xfer->kind == GPE_XFER_CONFLICT)
 		what = "has a state that conflicts with the group's";
@@ -332,14 +331,12 @@ static void gsk_group_log_xfer(struct gsk_net *gn, const struct gsk_group *grp,
 	else
 		return;
 
-	if (!xfer->recipient.port || gpe_group_find(gn->node, grp->name, &info))
+	if (!xfer->recipient.port)
 		return;
 
-	/* Name the group only if all users may read it. */
-	name = info.props.perm.mode & GPE_MAY_READ ? grp->name : "(private)";
 	pr_info_ratelimited(
 		"gsock: node %u: member %u of group %s %s%s\n",
-		xfer->recipient.node, xfer->recipient.port, name, what,
+		xfer->recipient.node, xfer->recipient.port, grp->name, what,
 		xfer->forced ? ", not waiting for absent nodes" : "");
 }
 
@@ -405,7 +402,7 @@ void gsk_group_deliver(struct gsk_net *gn, struct gsk_group *grp,
 		gsk_group_coalesce_view(gn, grp, rec);
 	} else if (rec->type == GPE_REC_XFER) {
 		gsk_group_raise_limit(gn, grp);
-		gsk_group_log_xfer(gn, grp, gsk_rec_xfer(rec));
+		gsk_group_log_xfer(grp, gsk_rec_xfer(rec));
 	}
 
 	list_for_each_entry(gsk, &grp->live, live_node)

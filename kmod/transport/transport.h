@@ -313,8 +313,9 @@ struct gsk_fault {
 	u64 at; /* boot time, ns */
 	struct gsk_addr addr; /* address at which the node was suspected */
 	bool renamed; /* the node is running under another id */
-	u32 member_port; /* evicted member; @group only if public */
+	u32 member_port; /* evicted member */
 	char group[GROUP_NAME_MAX + 1];
+	struct gpe_perm perm; /* of @group; decides who may see that name */
 };
 
 #define GSK_FAULTLOG_SIZE 16

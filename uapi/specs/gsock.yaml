@@ -1032,7 +1032,7 @@ attribute-sets:
         doc: With type evicted, the port of the member.
       - name: group-name
         type: string
-        doc: With type evicted, the group; empty unless all users may read it.
+        doc: With type evicted, the group; empty unless the requester may inspect it.
   -
     name: key
     doc: A key, or the keys of one node. No reply contains a secret.

@@ -394,8 +394,7 @@ static struct gsock_rec *find_eviction(struct gsock_ctx *ctx)
 
 TEST(fault_log_names_an_evicted_member)
 {
-	/* The log names only groups that all users may read. */
-	const struct group_props props = { .slow_ms = 100, .mode = 0644 };
+	const struct group_props props = { .slow_ms = 100 };
 	struct gsock_rec *fault = NULL;
 	int slow, sender, reason, i;
 	struct sockaddr_group self;
@@ -426,6 +425,16 @@ TEST(fault_log_names_an_evicted_member)
 	EXPECT_EQ(gsock_rec_num(fault, GSOCK_A_FAULT_MEMBER_PORT), self.sgr_port);
 	EXPECT_STREQ(gsock_rec_str(fault, GSOCK_A_FAULT_GROUP_NAME), "evicts");
 	EXPECT_STREQ(gsock_fault_reason_name(-1), "unknown");
+	gsock_rec_free(fault);
+	gsock_ctx_free(ctx);
+
+	/* Another user does not learn the name of the private group. */
+	ASSERT_EQ(seteuid(1001), 0);
+	ASSERT_EQ(gsock_ctx_new(&ctx), 0);
+	fault = find_eviction(ctx);
+	ASSERT_EQ(seteuid(0), 0);
+	ASSERT_NE(fault, NULL);
+	EXPECT_STREQ(gsock_rec_str(fault, GSOCK_A_FAULT_GROUP_NAME), "");
 	gsock_rec_free(fault);
 	gsock_ctx_free(ctx);
 	close(sender);
