@@ -30,6 +30,13 @@ done
 
 # ---- beacons ----
 
+occupy_port() {
+	/bin/nsenter -n/run/netns/n1 -S 1002 -G 1002 hold_port 7016 >"$dir/port" &
+	pid[port]=$!
+	wait_for 10 grep bound "$dir/port"
+}
+check 'a user occupies the port of the beacons, which must not keep them out' occupy_port
+
 link_up 4
 check 'a unicast beacon, which could come from anywhere, draws no challenge' \
 	gives 0 '^0$' in_node 4 forge_beacons 10.0.0.4 10.0.0.1
@@ -39,6 +46,7 @@ on 2 systemctl stop gsock-retry
 check 'beacons on the link take at most half of the candidates' \
 	gives 0 '^([1-9]|1[0-6])$' in_node 4 forge_beacons 10.0.0.4 224.0.0.1
 
+kill_bg port
 power_off 1 2
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"

@@ -12,6 +12,8 @@
  */
 #include <errno.h>
 #include <linux/rtnetlink.h>
+#include <netinet/ip.h>
+#include <netinet/udp.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -37,6 +39,22 @@ struct beacon {
 	uint32_t magic;
 	uint32_t port;
 };
+
+/* The length of a beacon with the longest IPv4 header. */
+#define BEACON_PACKET_MAX                                              \
+	(sizeof(struct iphdr) + MAX_IPOPTLEN + sizeof(struct udphdr) + \
+	 sizeof(struct beacon))
+
+/* Discard up to BATCH_MAX datagrams of the nonblocking @fd. Return true if none is left. */
+static bool discard_queue(int fd)
+{
+	int i;
+
+	for (i = 0; i < BATCH_MAX; i++)
+		if (recv(fd, NULL, 0, MSG_TRUNC) < 0 && errno == EAGAIN)
+			return true;
+	return false;
+}
 
 /* ---- beacons ---- */
 
@@ -86,40 +104,68 @@ static void beacon_send(const struct endpoint *bearer)
 }
 
 /*
- * Return a socket that receives the beacons for @bearer, or -1. It receives no unicasts,
- * with which any host of the Internet could direct the node's challenges at a victim.
+ * Return a socket that receives the beacons for @bearer, or -1. It is a raw socket, because
+ * any user could occupy the port. It receives no unicasts, with which any host of the
+ * Internet could direct the node's challenges at a victim.
  */
 static int beacon_listen(const struct inaddr *bearer)
 {
-	int fd = socket(bearer->family,
-			SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int fd = socket(bearer->family, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK,
+			IPPROTO_UDP);
 	struct sockaddr_in6 sa;
 
+	if (fd < 0)
+		return -1;
+
+	/* Until it is bound, the socket receives all UDP datagrams. */
 	beacon_destination(bearer, &sa);
-	if (fd >= 0 && bind(fd, (struct sockaddr *)&sa, sizeof(sa))) {
+	if (bind(fd, (struct sockaddr *)&sa, sizeof(sa)) ||
+	    !discard_queue(fd)) {
 		close(fd);
 		return -1;
 	}
 	return fd;
 }
 
+/* Return true and fill in @beacon if the @len bytes from a raw socket of @family are one. */
+static bool beacon_parse(const uint8_t *packet, size_t len, int family,
+			 struct beacon *beacon)
+{
+	struct udphdr udp;
+	size_t offset = 0;
+	struct iphdr ip;
+
+	/* Only with IPv4 does the packet begin with the IP header. */
+	if (family == AF_INET) {
+		memcpy(&ip, packet, sizeof(ip));
+		offset = ip.ihl * sizeof(uint32_t);
+	}
+	if (len != offset + sizeof(udp) + sizeof(*beacon))
+		return false;
+
+	memcpy(&udp, packet + offset, sizeof(udp));
+	memcpy(beacon, packet + offset + sizeof(udp), sizeof(*beacon));
+	return ntohs(udp.dest) == BEACON_PORT &&
+	       ntohl(beacon->magic) == BEACON_MAGIC;
+}
+
 /* Put the bearers that beacons name into @addrs, which has BATCH_MAX entries. Count them. */
 static size_t beacon_read(int fd, struct inaddr *addrs)
 {
+	uint8_t packet[BEACON_PACKET_MAX];
 	struct sockaddr_in6 from;
 	struct beacon beacon;
 	size_t n = 0;
 	int i;
 
 	for (i = 0; i < BATCH_MAX; i++) {
-		ssize_t len = recvfrom(fd, &beacon, sizeof(beacon), MSG_TRUNC,
+		ssize_t len = recvfrom(fd, packet, sizeof(packet), MSG_TRUNC,
 				       (struct sockaddr *)&from,
 				       &(socklen_t){ sizeof(from) });
 
 		if (len < 0)
 			break;
-		if (len != sizeof(beacon) ||
-		    ntohl(beacon.magic) != BEACON_MAGIC)
+		if (!beacon_parse(packet, len, from.sin6_family, &beacon))
 			continue;
 		if (take_ip(&addrs[n], (struct sockaddr *)&from) &&
 		    local_lacks(&addrs[n]))
@@ -220,14 +266,11 @@ static int watch_addrs(void)
 static bool await_round(int addrs)
 {
 	bool changed = wait_ms(addrs, ROUND_MS);
-	int i;
 
 	/* The deletion of an address is often followed by the addition of another. */
 	if (changed)
 		wait_ms(-1, PAUSE_MS);
-	for (i = 0; i < BATCH_MAX; i++)
-		if (recv(addrs, NULL, 0, MSG_TRUNC) < 0 && errno == EAGAIN)
-			break;
+	discard_queue(addrs);
 	return changed;
 }
 
