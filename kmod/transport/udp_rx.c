@@ -696,7 +696,9 @@ static void gsk_udp_explain(int err, struct netlink_ext_ack *extack)
 {
 	if (err == -EADDRINUSE)
 		NL_SET_ERR_MSG(extack,
-			       "UDP port is in use; choose another port");
+			       "UDP port is in use; stop the process that "
+			       "'ss -uapn' shows there, or choose a port below "
+			       "1024, which only root can take");
 	else if (err == -EADDRNOTAVAIL)
 		NL_SET_ERR_MSG(extack, "not an address of this node, or in "
 				       "another VRF than the bearer's device");

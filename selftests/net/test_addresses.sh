@@ -107,6 +107,34 @@ check 'the name follows late' \
 
 # ---- addresses ----
 
+# edit OLD NEW: replace the address of a peer in the files of all hosts.
+edit() { sed -i "s/^peer add $1\\b/peer add $2/" "$dir"/[123]/etc/gsock.conf; }
+
+lost_quorum() { wait_for 20 gives 2 '1 of 3 votes' on 1 gsockctl status; }
+reload_keyless() {
+	assign 2 10.0.0.82 && assign 3 10.0.0.83 && edit 10.0.0.2 10.0.0.82 && edit 10.0.0.3 10.0.0.83 &&
+		lost_quorum && reload_all && recovers
+}
+restart_keyless() {
+	local i
+	renumber 10.0.0.9 && edit 10.0.0.1 10.0.0.91 && edit 10.0.0.82 10.0.0.92 &&
+		edit 10.0.0.83 10.0.0.93 && lost_quorum &&
+		gives 1 'lost its quorum' on 1 gsockctl restore || return
+	for i in 1 2 3; do on $i systemctl restart gsock || return; done
+	recovers
+}
+check 'a cluster without a key starts with addresses' cluster plain 10.0.0.{1,2,3}
+check 'two hosts move, and a reload needs no quorum' reload_keyless
+check 'all move, and the new file needs a restart' restart_keyless
+
+one_to_ipv6() {
+	ip -n n1 addr add fd03::1/64 dev eth0 nodad && ip -n n2 addr add fd03::2/64 dev eth0 nodad &&
+		assign 3 fd03::3 && wait_for 20 gives 1 '2 of 3 votes' on 1 gsockctl status &&
+		edit 10.0.0.3 '[fd03::3]' && reload_all && recovers
+}
+check 'a cluster starts on a privileged port' cluster keyed 10.0.0.{1,2,3}:718
+check 'one host moves to IPv6, and the file follows' one_to_ipv6
+
 check 'a cluster with a key starts with addresses' cluster keyed 10.0.0.{1,2,3}
 running() {
 	local incarnation

@@ -73,4 +73,16 @@ TEST_F(port, is_released_with_its_last_bearer)
 	EXPECT_EQ(0, take_port("127.0.0.1", ""));
 }
 
+TEST_F(port, that_is_occupied_gives_an_error_with_a_remedy)
+{
+	struct sockaddr_in any = { .sin_family = AF_INET, .sin_port = htons(7018) };
+	int fd = socket(AF_INET, SOCK_DGRAM, 0);
+
+	ASSERT_EQ(0, bind(fd, (struct sockaddr *)&any, sizeof(any)));
+	EXPECT_EQ(0, system("gsockctl bearer add 10.0.0.1 2>&1 | "
+			    "grep -q 'ss -uapn.*port below 1024'"));
+	EXPECT_EQ(0, system("gsockctl bearer add 10.0.0.1 port 718"));
+	close(fd);
+}
+
 TEST_HARNESS_MAIN
