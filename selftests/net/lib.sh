@@ -43,6 +43,10 @@ check_in_guest() {
 	fi
 }
 
+# host_pid PID: print a regular expression for the id by which the cluster knows the process.
+# That id is of the initial PID namespace, which the sandbox cannot see.
+host_pid() { if in_guest; then echo "$1"; else echo '[1-9][0-9]*'; fi; }
+
 # ---- checks and waiting ----
 
 # TIMESCALE is the slowdown of the guest relative to a stock kernel, e.g. 5 for a debug

@@ -93,8 +93,8 @@ check 'a holder that is cut off withdraws its outputs first, and later queues ag
 hangs() {
 	local remedy
 	kill -STOP "${pid[tree2]}" && set_inputs tree7 mine=71 &&
-		wait_for 10 said tree1 "process ${pid[tree2]} on node n3" &&
-		wait_for 5 said tree7 "process ${pid[tree2]} on node n3" && has tree7 peak=70 || return
+		wait_for 10 said tree1 "process $(host_pid "${pid[tree2]}") on node n3" &&
+		wait_for 5 said tree7 "process $(host_pid "${pid[tree2]}") on node n3" && has tree7 peak=70 || return
 	remedy=$(grep -o 'gsockctl member evict [^'\'']*' tree7.out)
 	# shellcheck disable=SC2086
 	in_node 1 $remedy && wait_for 10 has tree1 peak=71 && kill -CONT "${pid[tree2]}" || return

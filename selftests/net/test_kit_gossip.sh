@@ -40,7 +40,7 @@ load  average 3  min 1  max 6  sum 9  count 3$' gossip 4 get fleet &&
 check 'a host without a member reads the load of the fleet, at 5 % loss' fleet
 
 lookup() {
-	gives 0 "^n2  pid ${pid[2]}  rack 2$" gossip 4 find fleet disk2 &&
+	gives 0 "^n2  pid $(host_pid "${pid[2]}")  rack 2$" gossip 4 find fleet disk2 &&
 		gossip 1 find -j fleet disk3 | json_check &&
 		gives 3 "no member that offers 'disk4'" gossip 4 find -t 0.5 fleet disk4
 }

@@ -85,8 +85,8 @@ conflicts() {
 	start a 1 --value 10.0.0.1:80 a -- sleep 1000 && wait_for 5 queue 2 a holds &&
 		[ -z "$(lock 2 -n a -- echo ran 2>&1)" ] && exits 1 lock 2 -sn a -- true &&
 		exits 9 lock 2 -w 0.2 -E 9 a -- true &&
-		lock 2 -n --verbose a -- true 2>&1 | grep "held by process ${pid[a]} on node n1" &&
-		lock 3 show a | grep -x "holds  n1  pid ${pid[a]}  exclusive  10.0.0.1:80" &&
+		lock 2 -n --verbose a -- true 2>&1 | grep "held by process $(host_pid "${pid[a]}") on node n1" &&
+		lock 3 show a | grep -x "holds  n1  pid $(host_pid "${pid[a]}")  exclusive  10.0.0.1:80" &&
 		lock 3 show -j a | json_check && kill "${pid[a]}" && ends a 143 &&
 		lock 2 -n a -- true && lock 3 -n a -- true && queue 1 a free
 }
@@ -294,7 +294,7 @@ void_grant() {
 	clear && start a 2 k -- sleep 1000 && wait_for 5 queue 2 k holds &&
 		start b 1 k -- "${escaped[@]}" && wait_for 5 queue 2 k 'holds waits' &&
 		waiter=${pid[b]} && kill -STOP "$waiter" && kill_bg a &&
-		wait_for 5 queue 2 k holds && lock 2 show k | grep "n1  pid $waiter" &&
+		wait_for 5 queue 2 k holds && lock 2 show k | grep "n1  pid $(host_pid "$waiter")" &&
 		link_cut 1 && start c 3 k -- "${escaped[@]}" && wait_for 10 holders 1 &&
 		kill -CONT "$waiter" && heal 1 && wait_for 5 queue 2 k 'holds waits' &&
 		! holders 2 && kill_bg c && passed 2
@@ -315,7 +315,7 @@ try 'break ends the holder before the next one starts' broken
 evicted() {
 	local port begin
 	clear && start a 1 k -- "${escaped[@]}" && wait_for 5 holders 1 &&
-		port=$(in_node 1 gsockctl member show lock:k | awk -v pid="${pid[a]}" '$5 == pid { print $4 }') &&
+		port=$(in_node 1 gsockctl member show lock:k | awk '$3 == "n1" { print $4 }') &&
 		now_us && begin=$now && in_node 3 gsockctl member evict lock:k "1/$port" &&
 		start b 2 k -- "${escaped[@]}" && ends a 75 && now_us && passed 2 &&
 		[ $((now - begin)) -lt $((900000 * scale)) ]

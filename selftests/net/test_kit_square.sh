@@ -88,7 +88,7 @@ check 'operations fail while a column is cut off, and its servers bring it back'
 
 column_dies() {
 	wait_for 20 zones 2 1 2 3 4 && owners && kill -STOP "${pid[server${own[1]}]}" &&
-		gives 0 "pid ${pid[server${own[1]}]}  does not reply" register 5 status flags &&
+		gives 0 "pid $(host_pid "${pid[server${own[1]}]}")  does not reply" register 5 status flags &&
 		kill_bg "server${own[0]}" "server${own[1]}" &&
 		gives 1 'no quorum' register 5 get -t 0.5 flags checkout &&
 		gives 1 'is initialized' register 5 init flags && register 5 init --force flags &&

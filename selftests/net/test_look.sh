@@ -80,7 +80,7 @@ accounted() {
 		echo "${BASH_REMATCH[0]}" && ((BASH_REMATCH[1] + BASH_REMATCH[2] == 6000 + 5))
 }
 check 'each message and view was shown or counted' accounted
-killed="group room: view [0-9.]+: n2/[0-9]+, process $victim, left: killed by signal 9"
+killed="group room: view [0-9.]+: n2/[0-9]+, process $(host_pid "$victim"), left: killed by signal 9"
 check 'monitor names a killed member' wait_for 10 has monitor "$killed"
 check 'so does why' gives 0 "$killed" ctl 1 why n2
 check 'why of an unknown node fails' gives 2 'no node is known' ctl 1 why 77

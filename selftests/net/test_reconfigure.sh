@@ -62,7 +62,7 @@ check 'the recipe resumes the newest state' recover
 stopped_members() {
 	kill -STOP "${pid[map1]}"
 	set_value 2 newer &&
-		wait_for 10 prints "note: group atlas: process ${pid[map1]} .map. here has unread" 1
+		wait_for 10 prints "note: group atlas: process $(host_pid "${pid[map1]}") .map. here has unread" 1
 }
 check 'status notes a member that does not read' stopped_members
 kill -CONT "${pid[map1]}"

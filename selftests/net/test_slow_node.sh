@@ -78,9 +78,9 @@ throttle() {
 }
 
 reader_named() {
-	prints "group feed .* for [0-9]+ m?s: .* [0-9]+ % .* process ${pid[reader]} of node n3" \
+	prints "group feed .* for [0-9]+ m?s: .* [0-9]+ % .* process $(host_pid "${pid[reader]}") of node n3" \
 		1 status &&
-		prints "group feed .* process ${pid[reader]} \(member\) here" 3 status &&
+		prints "group feed .* process $(host_pid "${pid[reader]}") \(member\) here" 3 status &&
 		prints '^gsock_group_blocked_seconds_total\{group="feed"\} [1-9]' 1 metrics
 }
 

@@ -179,15 +179,15 @@ ip netns exec n1 sh -c 'yes 0123456789 | gsockctl cat chat' >"$dir/sender" &
 pid[sender]=$!
 check 'a slow consumer is reported on the node of the sender' \
 	await_status 1 1 \
-	"group chat is blocked by a slow consumer: process ${pid[reader]} of node n2"
+	"group chat is blocked by a slow consumer: process $(host_pid "${pid[reader]}") of node n2"
 check 'a slow consumer is reported on a node without senders' \
 	await_status 3 1 \
-	"group chat is blocked by a slow consumer: process ${pid[reader]} of node n2"
+	"group chat is blocked by a slow consumer: process $(host_pid "${pid[reader]}") of node n2"
 check 'group show on that node also reports the blocked group' \
 	prints ' slow consumer on node n2$' 3 group show chat
 check 'a slow consumer is reported on its own node, with a sanitized process name' \
 	await_status 2 1 \
-	"chat .* process ${pid[reader]} \(clear\?c\) here has not read .* terminate it"
+	"chat .* process $(host_pid "${pid[reader]}") \(clear\?c\) here has not read .* terminate it"
 kill -CONT "${pid[reader]}"
 check 'healthy after the slow consumer resumes reading' await_status 2 0 '^healthy: '
 check 'the node without senders is healthy, too' await_status 3 0 '^healthy: '
@@ -222,7 +222,7 @@ kill -STOP "${pid[map1]}"
 start_map 2
 check 'a stopped donor is reported immediately' \
 	await_status 3 0 \
-	"note: .* node n2 waits for the state from process ${pid[map1]} of node n1"
+	"note: .* node n2 waits for the state from process $(host_pid "${pid[map1]}") of node n1"
 kill -CONT "${pid[map1]}"
 kill_bg map1
 kill_bg map2

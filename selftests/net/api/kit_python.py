@@ -14,7 +14,7 @@ import threading
 import time
 
 import gsock
-from python import arefused, in_asyncio, main, refused
+from python import arefused, in_asyncio, is_this_process, main, refused
 
 DIR = "/tmp/kit_python"
 SCALE = int(os.environ.get("TIMESCALE", 1))
@@ -126,7 +126,7 @@ async def test_election_in_asyncio():
             async for queue in watch:
                 if [(c.value, c.holds) for c in queue] == [("one", True), ("two", False)]:
                     break
-            assert (queue[0].host, queue[0].pid) == ("n2", os.getpid())
+            assert queue[0].host == "n2" and is_this_process(queue[0].pid)
         await second
 
 
@@ -177,7 +177,7 @@ def test_services_are_found():
         assert web.recv(timeout=DEADLINE) == []
         with gsock.Service("web", {"zone": "b"}), gsock.Service("web", {"zone": "a", "q": "x=1"}):
             (found,) = web.recv(timeout=DEADLINE)
-            assert (found.attrs, found.pid) == ({"zone": "a", "q": "x=1"}, os.getpid())
+            assert found.attrs == {"zone": "a", "q": "x=1"} and is_this_process(found.pid)
             raises(TimeoutError, web.recv, timeout=0.1)
         assert web.recv(timeout=DEADLINE) == []
         with gsock.Service("web", {"zone": "a"}, ttl=0.5 * SCALE) as service:

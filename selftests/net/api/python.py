@@ -24,6 +24,14 @@ if not any(map(os.path.exists, ("/gsock-test-guest", "/gsock-test-sandbox"))):
     sys.exit(4)
 
 
+def is_this_process(pid):
+    """Return True if the cluster may know this process as `pid`.
+
+    That id is of the initial PID namespace, which the sandbox cannot see.
+    """
+    return pid == os.getpid() if os.path.exists("/gsock-test-guest") else pid > 0
+
+
 def view_of(group, n):
     """Read up to a view with n members, and return that view."""
     for record in group:
@@ -131,7 +139,8 @@ def test_member_has_an_identity():
     with gsock.join("py", label="py-1") as a, gsock.join("py") as b:
         view_of(a, 2)
         ident = a.identity(a.me)
-        assert ident[:4] == ("py-1", os.getpid(), os.geteuid(), os.getegid())
+        assert ident[:4] == ("py-1", ident.pid, os.geteuid(), os.getegid())
+        assert is_this_process(ident.pid)
         assert a.identity(b.me) == ident._replace(label="")
         refused(errno.EHOSTUNREACH, a.identity, a.me._replace(port=999999))
         assert len(a.nodes.nodes) == 1 and a.nodes.majority
