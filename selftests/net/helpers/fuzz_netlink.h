@@ -144,6 +144,52 @@ static void put_grants(struct request *r, int n)
 	}
 }
 
+static void put_container_grants(struct request *r, int n)
+{
+	while (n--) {
+		struct nlattr *nest = put(r, GSOCK_A_CONTAINER_GRANT | NLA_F_NESTED, "", 0);
+
+		put_u32(r, GSOCK_A_GRANT_ROLE,
+			ONE_OF(GSOCK_ROLE_READER, GSOCK_ROLE_CLIENT, GSOCK_ROLE_OWNER,
+			       GSOCK_ROLE_OWNER));
+		put_string(r, GSOCK_A_GRANT_NAME, n ? any_group() : "*");
+		nest->nla_len = (char *)r + r->head.nlmsg_len - (char *)nest;
+	}
+}
+
+/* Usually name a container, but sometimes the namespace of a node, or no namespace. */
+static void put_container(struct request *r, int cmd, int which)
+{
+	put_string(r, GSOCK_A_CONTAINER_NAME, which ? "one" : "zero");
+	if (cmd == GSOCK_CMD_CONTAINER_DETACH)
+		return;
+
+	put_u32(r, GSOCK_A_CONTAINER_NETNS_FD,
+		one_in(8) ? FD_NETNS - 1 + below(NODES + CONTAINERS + 1) : FD_CONTAINER + which);
+	put_container_grants(r, ONE_OF(0, 1, 1, 2, 3));
+}
+
+static bool request_container(int cmd, int which)
+{
+	struct request r;
+
+	request_begin(&r, cmd);
+	put_container(&r, cmd, which);
+	return !request_run(&r);
+}
+
+/* Name the member or client of one of the sockets. */
+static void put_any_member(struct request *r)
+{
+	struct sockaddr_group addr = {};
+
+	getsockname(FD_SOCKET + below(SOCKETS), (void *)&addr, &(socklen_t){ sizeof(addr) });
+	put_string(r, GSOCK_A_MEMBER_GROUP_NAME, addr.sgr_name);
+	put_u32(r, GSOCK_A_MEMBER_NODE, addr.sgr_node);
+	put(r, GSOCK_A_MEMBER_INC, &addr.sgr_inc, sizeof(addr.sgr_inc));
+	put_u32(r, GSOCK_A_MEMBER_PORT, addr.sgr_port);
+}
+
 /* Keys are numbered. Key 0 is the key none, and there are more than a node can hold. */
 #define KEYS 7
 
@@ -220,6 +266,19 @@ static void request_any(struct request *r, int cmd)
 		if (cmd == GSOCK_CMD_RULE_SET)
 			put_grants(r, below(4));
 		break;
+	case GSOCK_CMD_CONTAINER_ATTACH:
+	case GSOCK_CMD_CONTAINER_DETACH:
+		put_container(r, cmd, below(CONTAINERS));
+		break;
+	case GSOCK_CMD_MEMBER_EVICT:
+		put_any_member(r);
+		break;
+	case GSOCK_CMD_GROUP_SET:
+		put_string(r, GSOCK_A_GROUP_NAME, any_group());
+		put_u32(r, GSOCK_A_GROUP_MODE, ONE_OF(0600, 0644, 0666));
+		if (one_in(4))
+			put_u32(r, ONE_OF(GSOCK_A_GROUP_UID, GSOCK_A_GROUP_GID), below(3));
+		break;
 	case GSOCK_CMD_GROUP_TAKE:
 		put_string(r, GSOCK_A_GROUP_NAME, any_group());
 		break;
@@ -244,9 +303,27 @@ static bool call_configure(void)
 		    ONE_OF(GSOCK_CMD_NODE_SET, GSOCK_CMD_BEARER_ADD,
 			   GSOCK_CMD_BEARER_DEL, GSOCK_CMD_PEER_ADD,
 			   GSOCK_CMD_PEER_DEL, GSOCK_CMD_PEER_SET,
-			   GSOCK_CMD_PEER_TRY, GSOCK_CMD_KEY_ADD + below(3),
-			   GSOCK_CMD_RULE_SET, GSOCK_CMD_RULE_DEL,
-			   GSOCK_CMD_GROUP_TAKE));
+			   GSOCK_CMD_PEER_TRY, GSOCK_CMD_KEY_ADD + below(3)));
+	return !request_run(&r);
+}
+
+/* Change who may use a group. */
+static bool call_access(void)
+{
+	struct request r;
+
+	request_any(&r,
+		    ONE_OF(GSOCK_CMD_RULE_SET, GSOCK_CMD_RULE_SET, GSOCK_CMD_RULE_DEL,
+			   GSOCK_CMD_RULE_DEL, GSOCK_CMD_GROUP_SET, GSOCK_CMD_MEMBER_EVICT,
+			   one_in(4) ? GSOCK_CMD_GROUP_TAKE : GSOCK_CMD_GROUP_SET));
+	return !request_run(&r);
+}
+
+static bool call_attach(void)
+{
+	struct request r;
+
+	request_any(&r, one_in(6) ? GSOCK_CMD_CONTAINER_DETACH : GSOCK_CMD_CONTAINER_ATTACH);
 	return !request_run(&r);
 }
 
@@ -257,6 +334,7 @@ static void request_query(struct request *r)
 			      GSOCK_CMD_MEMBER_GET, GSOCK_CMD_COUNTERS_GET,
 			      GSOCK_CMD_REJECTED_GET, GSOCK_CMD_FAULT_GET,
 			      GSOCK_CMD_KEY_GET, GSOCK_CMD_RULE_GET,
+			      GSOCK_CMD_CONTAINER_GET, GSOCK_CMD_LEFT_GET,
 			      below(GSOCK_CMD_MAX + 2)));
 	if (!one_in(3))
 		r->head.nlmsg_flags |= NLM_F_DUMP;

@@ -36,15 +36,47 @@ static int set_number(int fd, int level, int opt, int val)
 	return set_option(fd, level, opt, &val, sizeof(val));
 }
 
-/* The request is never corrupted, since GROUP_HOLD_KILL would end the round. */
-static int set_hold(int fd, unsigned int flags)
+/* No request is corrupted, since GROUP_HOLD_KILL would end the round. */
+static int set_hold(int fd, struct group_hold *hold)
 {
-	struct group_hold hold = { .count = ONE_OF(0, 1, 1, 2),
-				   .tolerance_ms = ONE_OF(0, 50),
-				   .stop_ms = ONE_OF(0, 20),
-				   .flags = flags | ONE_OF(0, GROUP_HOLD_ON_CLOSE) };
+	return setsockopt(fd, SOL_GROUP, GROUP_HOLD, hold, fuzz_len(sizeof(*hold)));
+}
 
-	return setsockopt(fd, SOL_GROUP, GROUP_HOLD, &hold, fuzz_len(sizeof(hold)));
+/* The few values let call_hold() guess those of a contender. */
+static struct group_hold any_hold(void)
+{
+	bool slow = one_in(2);
+
+	return (struct group_hold){ .count = ONE_OF(1, SOCKETS, SOCKETS),
+				    .tolerance_ms = slow ? 50 : 0,
+				    .stop_ms = slow ? 20 : 0 };
+}
+
+static int request_hold(int fd)
+{
+	struct group_hold hold = any_hold();
+
+	if (one_in(10))
+		hold = (struct group_hold){ .flags = GROUP_HOLD_FORCE };
+	return set_hold(fd, &hold);
+}
+
+/* Become a holder, or release the hold. Return true if a socket has become one. */
+static bool call_hold(void)
+{
+	struct group_hold hold = any_hold();
+	int fd;
+
+	if (one_in(8)) {
+		set_hold(any_socket(), &hold);
+		return false;
+	}
+
+	hold.flags = GROUP_HOLD_HELD | ONE_OF(0, GROUP_HOLD_ON_CLOSE);
+	for (fd = any_socket(); fd < FD_SOCKET + SOCKETS; fd++)
+		if (!set_hold(fd, &hold))
+			return true;
+	return false;
 }
 
 /*
@@ -59,7 +91,8 @@ static void prepare(int fd, const char *name)
 				      .mode = 0666,
 				      .slow_ms = 50,
 				      .slow_policy = GROUP_SLOW_RESYNC,
-				      .state_bytes = 1 << 20 };
+				      .state_bytes = 1 << 20,
+				      .flags = GROUP_READERS };
 	struct group_props small = {
 		.msg_max = 2000, .mode = 0664, .slow_ms = 20, .type = "small"
 	};
@@ -78,7 +111,7 @@ static void prepare(int fd, const char *name)
 	if (one_in(2))
 		set_option(fd, SOL_GROUP, GROUP_OWNER, &trusted, sizeof(trusted));
 	if (one_in(*name == 'a' ? 3 : 30))
-		set_hold(fd, one_in(10) ? GROUP_HOLD_FORCE : 0);
+		request_hold(fd);
 	if (one_in(4))
 		set_option(fd, SOL_GROUP, GROUP_LABEL, label, 5);
 	if (*name == 'c' || one_in(4))
@@ -271,7 +304,7 @@ static bool call_set(void)
 				     ONE_OF(-1, 0600, 0644, 0666) };
 	int fd = any_socket();
 
-	switch (below(8)) {
+	switch (below(7)) {
 	case 0:
 		return !set_filter(fd);
 	case 1:
@@ -284,8 +317,6 @@ static bool call_set(void)
 		return !set_option(fd, SOL_GROUP, GROUP_EVICT,
 				   &last_received[fd - FD_SOCKET].from,
 				   sizeof(struct sockaddr_group));
-	case 5:
-		return !set_hold(fd, ONE_OF(0, GROUP_HOLD_HELD, GROUP_HOLD_HELD));
 	default:
 		return !set_number(fd, SOL_GROUP, below(20), any_number());
 	}

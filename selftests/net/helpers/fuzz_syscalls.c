@@ -5,9 +5,9 @@
  * Each round is a process that forms a cluster of three nodes, as root or, for
  * odd seeds, as an unprivileged user in a user namespace. For MS milliseconds
  * its threads make random calls: on group sockets, to netlink and sysfs, with
- * splice(), and in nested user namespaces. Then the module is unloaded under
- * traffic and reloaded from the file MODULE, while the calls continue. Every third
- * round starts with a key.
+ * splice(), in containers, and in nested user namespaces. Then the module is
+ * unloaded under traffic and reloaded from the file MODULE, while the calls continue.
+ * Every third round starts with a key.
  *
  * The oracle is the kernel log, which must stay clean (vmrun.sh checks it). The
  * program itself fails if a cluster does not form, a process does not exit, or
@@ -39,6 +39,8 @@ NEEDS_GUEST("it fuzzes the kernel")
 static bool call_sysfs(void);
 static bool call_sysctl(void);
 static bool call_child(void);
+static bool call_contained(void);
+static bool call_container(void);
 
 static const struct action actions[] = {
 	{ "send", 3000, call_send },
@@ -49,11 +51,16 @@ static const struct action actions[] = {
 	{ "poll", 200, call_poll },
 	{ "accept", 400, call_accept },
 	{ "join", 400, call_join },
+	{ "contained", 100, call_contained },
+	{ "hold", 150, call_hold },
 	{ "bind", 30, call_bind },
 	{ "leave", 30, call_leave },
 	{ "query", 200, call_query, UNLOADED },
 	{ "monitor", 300, call_monitor },
 	{ "configure", 60, call_configure, UNLOADED | DISRUPTS },
+	{ "access", 60, call_access, UNLOADED },
+	{ "attach", 60, call_attach, UNLOADED },
+	{ "container", 2, call_container, UNLOADED },
 	{ "rekey", 100, call_rekey, UNLOADED },
 	{ "sysfs", 20, call_sysfs, UNLOADED },
 	{ "sysctl", 10, call_sysctl, UNLOADED | DISRUPTS },
@@ -114,6 +121,40 @@ static bool call_sysctl(void)
 	snprintf(path, sizeof(path), "/proc/sys/net/group/max_%s", names[below(4)]);
 	snprintf(value, sizeof(value), "%ld", ONE_OF(2, 500, 4000, 60000));
 	return !put_file(path, value);
+}
+
+/*
+ * Replace the namespace of a container, and try to attach it to some node. The old one
+ * ends with its last socket.
+ */
+static bool create_container(int which)
+{
+	if (unshare(CLONE_NEWNET) ||
+	    !move_fd(open("/proc/thread-self/ns/net", O_RDONLY), FD_CONTAINER + which) ||
+	    !call_move())
+		return false;
+
+	request_container(GSOCK_CMD_CONTAINER_DETACH, which);
+	request_container(GSOCK_CMD_CONTAINER_ATTACH, which);
+	return true;
+}
+
+static bool call_container(void)
+{
+	return create_container(below(CONTAINERS));
+}
+
+/* Join or connect from a container. Unless it is attached, it then has a node of its own. */
+static bool call_contained(void)
+{
+	bool ok;
+
+	if (setns(FD_CONTAINER + below(CONTAINERS), CLONE_NEWNET))
+		return false;
+
+	ok = call_join();
+	call_query();
+	return call_move() && ok;
 }
 
 static bool enter_user_namespace(void)
@@ -290,6 +331,9 @@ static void create_cluster(void)
 	for (node = 0; node < NODES; node++)
 		if (!create_node(node))
 			errx(1, "seed %u: cannot configure node %d", seed, node);
+	for (node = 0; node < CONTAINERS; node++)
+		if (!create_container(node))
+			err(1, "seed %u: container", seed);
 	if (!create_veth() || !enter_node(0) || unshare(CLONE_NEWNS) ||
 	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
 	    mount("sysfs", "/sys", "sysfs", 0, NULL))

@@ -15,6 +15,7 @@
 #define NODES		3
 #define SOCKETS		16
 #define NETLINKS	4
+#define CONTAINERS	2
 
 /*
  * Descriptors have fixed numbers and are replaced with dup2(). A thread can
@@ -25,7 +26,8 @@ enum {
 	FD_SOCKET = 100,			/* group sockets, state transfers */
 	FD_NETLINK = FD_SOCKET + SOCKETS,
 	FD_NETNS = FD_NETLINK + NETLINKS,
-	FD_WIRE = FD_NETNS + NODES,		/* see fuzz_network.h */
+	FD_CONTAINER = FD_NETNS + NODES,	/* namespaces to attach */
+	FD_WIRE = FD_CONTAINER + CONTAINERS,	/* see fuzz_network.h */
 };
 
 #define UNLOADED	1	/* leaves no socket open, so it also runs during unloading */
