@@ -160,19 +160,34 @@ daemons() {
 }
 try 'a daemon keeps the lock, unless the command has failed' daemons
 
-# at_terminal ARGUMENT...: like "start a 1", but on a terminal that reads descriptor $keys.
-at_terminal() {
+# open_terminal COMMAND...: run COMMAND as "a" on node 1, on a terminal that reads descriptor $keys.
+open_terminal() {
 	mkdir -p /dev/pts && rm -f keys && mkfifo keys && exec {keys}<>keys || return
 	[ -e /dev/pts/ptmx ] || mount -t devpts none /dev/pts
-	on_terminal /bin/nsenter -n/run/netns/n1 gsock lock "$@" <keys >a.out &
+	on_terminal /bin/nsenter -n/run/netns/n1 "$@" <keys >a.out &
 	pid[a]=$!
 }
+at_terminal() { open_terminal gsock lock "$@"; }
 terminal() {
 	clear && at_terminal t -- sh -c 'read line; echo "got $line"; exec sleep 1000' || return
 	echo hello >&"$keys" && wait_for 5 grep -q 'got hello' a.out && printf '\3' >&"$keys" &&
 		ends a 130 && queue 1 t free
 }
 try 'the command reads from the terminal, and Ctrl-C ends it' terminal
+
+# enter LINE PATTERN: type a line, and wait until the screen shows the pattern.
+enter() { echo "$1" >&"$keys" && wait_for 10 grep -q "$2" a.out; }
+# shellcheck disable=SC2016 # The shell on the terminal expands these.
+job_control() {
+	clear && open_terminal bash --norc --noediting -i &&
+		enter 'gsock lock t -- sh -c "echo ready-\$((1)); read x; echo got-\$x"' ready-1 &&
+		printf '\32' >&"$keys" && wait_for 5 grep -q Stopped a.out && queue 2 t holds &&
+		echo fg >&"$keys" && enter word got-word && wait_for 5 queue 2 t free || return
+
+	echo 'gsock lock t -- sleep 1000' >&"$keys" && wait_for 5 queue 2 t holds &&
+		kill_bg a && wait_for 5 queue 2 t free
+}
+try 'Ctrl-Z keeps the lock, fg continues the command, and a hangup releases the lock' job_control
 
 # ---- kills ----
 

@@ -168,6 +168,34 @@ TEST(readers_connect_only_where_members_expect_them)
 	EXPECT_LE(0, client("served"));
 }
 
+TEST(root_evicts_a_user_who_has_taken_all_places_for_clients)
+{
+	struct sockaddr_group addr;
+	struct group_member victim;
+	int squatter, fd, n;
+
+	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 8192, 8192 }));
+	become(2, MALLORY);
+	ASSERT_LE(0, squatter = member("crowded"));
+	ASSERT_EQ(0, gsock_self(squatter, &addr));
+	for (n = 0; n <= GROUP_CLIENTS_MAX; n++) {
+		/* Neither node lets one user have that many sockets. */
+		if (n == GROUP_CLIENTS_MAX / 2)
+			become(1, MALLORY);
+		fd = make(0, 0);
+		fcntl(fd, F_SETFL, O_NONBLOCK);
+		gsock_connect(fd, "crowded");
+	}
+	gsock_join_wait(fd, 4 * DEADLINE_MS);
+	ASSERT_EQ(-EUSERS, client("crowded"));
+
+	become(1, 0);
+	victim = (struct group_member){ .node = addr.sgr_node, .port = addr.sgr_port,
+					.inc = addr.sgr_inc };
+	EXPECT_EQ(0, gsock_member_evict(context(), "crowded", &victim));
+	EXPECT_TRUE(ended(squatter));
+}
+
 TEST(root_enters_the_group_of_a_user_only_on_request)
 {
 	struct group_owner trusted = { MALLORY, -1, -1 };
