@@ -90,6 +90,11 @@ static int get_node(struct gsock_loop *loop, struct gsock_rec **node)
 	struct gsock_ctx *ctx = NULL;
 	int err;
 
+	if (loop->local) {
+		kit_fail(loop, 0, "a local loop has no node");
+		return -EOPNOTSUPP;
+	}
+
 	err = gsock_ctx_new(&ctx);
 	if (!err)
 		err = gsock_node_get(ctx, node);

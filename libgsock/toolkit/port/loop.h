@@ -36,6 +36,9 @@ struct kit_watch {
  * @serial: counts the starts of timers
  * @stepping: gsock_loop_step() is running
  * @host_checked: kit_check_host() has nothing more to check
+ * @local: the groups exist only within this loop; see port/local.h
+ * @local_socks: the sockets of such a loop
+ * @local_ports: the number of the last of them
  * @rx: the receive buffer of all sockets
  * @error: the text of gsock_loop_error()
  */
@@ -51,6 +54,9 @@ struct gsock_loop {
 	uint64_t serial;
 	bool stepping;
 	bool host_checked;
+	bool local;
+	LIST_HEAD(, local_sock) local_socks;
+	uint32_t local_ports;
 	struct gsock_rx *rx;
 	char error[KIT_ERROR_MAX];
 };

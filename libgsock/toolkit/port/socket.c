@@ -21,6 +21,7 @@
 #include <gsock.h>
 #include "port/backlog.h"
 #include "port/inspect.h"
+#include "port/local.h"
 #include "port/loop.h"
 
 /* Records that one step reads from a socket. */
@@ -56,6 +57,7 @@ struct control {
 /**
  * struct kit_sock - a group socket
  * @loop: the loop
+ * @local: on a local loop, what takes the place of the descriptor; otherwise NULL
  * @watch: the descriptor; -1 after kit_close()
  * @retry: repeats check_owner(), or continues after a full batch
  * @poll_timer: runs while @polling
@@ -82,6 +84,7 @@ struct control {
  */
 struct kit_sock {
 	struct gsock_loop *loop;
+	struct local_sock *local;
 	struct kit_watch watch;
 	struct kit_timer retry;
 	struct kit_timer poll_timer;
@@ -330,6 +333,8 @@ int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 	bool lossy = s->dgram || dest->order == GROUP_ORDER_LOSSY;
 	int err;
 
+	if (s->local)
+		return local_send(s->local, dest, data, len);
 	if (s->ended)
 		return -EPIPE;
 
@@ -866,7 +871,11 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	snprintf(s->group.sgr_name, sizeof(s->group.sgr_name), "%s",
 		 config->group);
 
-	err = start(s, config);
+	s->watch.fd = -1;
+	if (loop->local)
+		err = local_open(loop, config, ops, arg, &s->local);
+	else
+		err = start(s, config);
 	if (err) {
 		err = describe(s, err);
 		kit_close(s);
@@ -882,6 +891,7 @@ void kit_close(struct kit_sock *s)
 	if (!s)
 		return;
 
+	local_close(s->local);
 	backlog_clear(&s->backlog);
 	kit_timer_stop(s->loop, &s->resend);
 	kit_timer_stop(s->loop, &s->retry);
@@ -904,6 +914,8 @@ int kit_sock_fd(const struct kit_sock *s)
 
 bool kit_pending(struct kit_sock *s)
 {
+	if (s->local)
+		return local_pending(s->local);
 	if (s->polling)
 		return false;
 	return gsock_poll(s->watch.fd, POLLIN | POLLRDHUP, 0) != -ETIMEDOUT;
@@ -920,6 +932,8 @@ int kit_members(struct kit_sock *s, struct kit_addr *members, int max)
 	struct group_view view;
 	int n, i;
 
+	if (s->local)
+		return local_members(s->local, members, max);
 	if (!s->trusted)
 		return 0;
 	list = calloc(max, sizeof(*list));
@@ -938,6 +952,8 @@ int kit_identity(struct kit_sock *s, struct kit_addr addr,
 {
 	struct sockaddr_group sa = address(s, addr);
 
+	if (s->local)
+		return local_identity(s->local, addr, identity);
 	if (s->polling)
 		return member_poll_identity(&s->poll, addr, identity);
 	return gsock_get_identity(s->watch.fd, &sa, identity,
