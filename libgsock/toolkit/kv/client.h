@@ -16,6 +16,9 @@
  * @result: during the callback of a transaction, its result. The callback may take it
  *	over by setting this to NULL.
  * @watches: the watches, or NULL before the first
+ * @results_max: if not 0, the bytes of items that the results of all outstanding
+ *	transactions may have together. Beyond that, the largest fails with -EMSGSIZE, or
+ *	with -EOVERFLOW if it has written.
  */
 struct gsock_kv {
 	struct gsock_loop *loop;
@@ -23,6 +26,7 @@ struct gsock_kv {
 	LIST_HEAD(, kv_call) calls;
 	struct gsock_kv_result *result;
 	struct kv_watches *watches;
+	size_t results_max;
 };
 
 static inline int kv_no_memory(struct gsock_loop *loop)
@@ -119,6 +123,12 @@ void kv_poll_stop(struct kv_poller *poller);
 
 /* ---- watch.c ---- */
 
+/*
+ * Have each watch of @kv report its progress as soon as it has reached @revision, which the
+ * store must have returned. Otherwise a watch without events takes seconds to do so. The
+ * store must not be split.
+ */
+void kv_request_progress(struct gsock_kv *kv, int64_t revision);
 /* Free @watches, which may be NULL, after its last watch. */
 void kv_watches_free(struct kv_watches *watches);
 

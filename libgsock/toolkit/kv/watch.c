@@ -66,6 +66,7 @@ struct interval {
  * @watches: the watches
  * @poller: the poll
  * @after: the watches have their events up to this revision
+ * @prompt: the poll asks for a reply even if there are no events
  * @indexed: the next three fields describe @watches
  * @index: an array of struct interval, sorted by their first keys
  * @ranges: the encoded ranges that cover the watches
@@ -76,6 +77,7 @@ struct stream {
 	struct watch_list watches;
 	struct kv_poller poller;
 	int64_t after;
+	bool prompt;
 	bool indexed;
 	struct wbuf index;
 	struct wbuf ranges;
@@ -89,6 +91,7 @@ struct stream {
  * @status: reads the revisions of the shard
  * @head: the ID and the revisions of the shard, as last heard
  * @goal: the revision with which the recent stream has caught up
+ * @requested: the highest revision that was passed to kv_request_progress()
  * @restarted: the recent stream has had no reply since watches last joined it
  * @recent: the stream that new watches join
  * @established: the stream of the other watches
@@ -100,6 +103,7 @@ struct feed {
 	struct kv_poller status;
 	struct gsock_kv_result head;
 	int64_t goal;
+	int64_t requested;
 	bool restarted;
 	struct stream recent;
 	struct stream established;
@@ -410,6 +414,9 @@ static void poll_stream(struct stream *s)
 	/* The recent stream needs a reply even without events, to know it has caught up. */
 	if (s == &feed->recent && s->after < feed->goal)
 		poll.until = feed->goal;
+	if (s->after < feed->requested)
+		poll.until = MAX(poll.until, feed->requested);
+	s->prompt = poll.until != 0;
 
 	err = update_index(s);
 	if (!err) {
@@ -482,6 +489,7 @@ static void note_revisions(struct feed *feed,
 static int take_events(struct stream *s, const struct gsock_kv_result *result)
 {
 	struct feed *feed = s->feed;
+	bool progress_requested = s->after < feed->requested;
 	size_t i;
 	int err;
 
@@ -494,6 +502,8 @@ static int take_events(struct stream *s, const struct gsock_kv_result *result)
 	s->after = MAX(s->after, result->revision);
 	note_revisions(feed, result);
 
+	if (progress_requested)
+		report_progress(s);
 	if (!feed->progress.pending)
 		kit_timer_start(loop_of(feed), &feed->progress, PROGRESS_MS);
 	call_due(feed->all, feed->head);
@@ -567,6 +577,7 @@ static void check_store(struct feed *feed, uint64_t store)
 	fail_list(feed->all, &feed->recent.watches,
 		  kv_fail_replaced(loop_of(feed)));
 	feed->head = (struct gsock_kv_result){ .store = store };
+	feed->requested = 0;
 }
 
 /* Add the starting watch @w to the recent stream, and give it its first result. */
@@ -770,6 +781,30 @@ void gsock_kv_watch_free(struct gsock_kv_watch *w)
 	free(w->events.data);
 	free(w->keys.raw.data);
 	free(w);
+}
+
+/* Replace the poll of @s if a replica may hold it although progress is requested. */
+static void hasten_stream(struct stream *s)
+{
+	bool within_revision = s->poller.events.items.len != 0;
+
+	if (s->after < s->feed->requested && !s->prompt && !within_revision)
+		poll_stream(s);
+}
+
+void kv_request_progress(struct gsock_kv *kv, int64_t revision)
+{
+	struct feed *feed = kv->watches ? kv->watches->feeds[0] : NULL;
+
+	if (!feed || revision <= feed->requested)
+		return;
+
+	feed->requested = revision;
+	hasten_stream(&feed->established);
+	hasten_stream(&feed->recent);
+
+	/* A stream may have reached the revision without having told all its watches. */
+	kit_timer_start(kv->loop, &feed->progress, 0);
 }
 
 static void free_feed(struct feed *feed)
