@@ -56,16 +56,17 @@ install_man = for f in $(1); do \
 
 all: module lib tools ## build the module, the libraries, gsockctl and gsock
 
-install: install-lib install-tools install-docs ## install all but the module; PREFIX= LIBDIR= DESTDIR=
+install: install-lib install-tools install-docs ## install all but the module and gsock-etcd; PREFIX= LIBDIR= DESTDIR=
 ifeq ($(DESTDIR)$(private_install),)
 	ldconfig
 endif
 
 # A scratch installation yields the list of files. Modified files in /etc are kept.
 uninstall: scratch := $(abspath $(B))/uninstall
-uninstall: ## undo install and dkms-install
+uninstall: ## undo install, install-etcd and dkms-install
 	@rm -rf $(scratch)
-	+@$(MAKE) -s install DESTDIR=$(scratch) private_install='$(private_install)'
+	+@$(MAKE) -s install $(if $(wildcard $(dest)/bin/gsock-etcd),install-etcd) \
+		DESTDIR=$(scratch) private_install='$(private_install)'
 	@[ -n '$(DESTDIR)$(private_install)' ] || { tools/packaging/dkms.sh remove && \
 		{ ! command -v systemctl >/dev/null || systemctl -q disable gsock; }; }
 	@[ -e $(dest)/bin/gsockctl ] || echo 'gsockctl is not installed in $(dest); is PREFIX right?' >&2
@@ -85,6 +86,7 @@ uninstall: ## undo install and dkms-install
 # fails and names the missing ones.
 packages-deps-build := build headers
 packages-dkms-install := dkms
+packages-etcd := etcd
 packages-demo := guest
 packages-play := play
 packages-deps := test
@@ -135,8 +137,8 @@ $(1)/%.o: %.c | $(3)
 -include $(shell find $(1) -name '*.d' 2>/dev/null)
 endef
 
-include kmod/build.mk libgsock/build.mk tools/build.mk tools/packaging/build.mk selftests/build.mk \
-	tools/docs/build.mk
+include kmod/build.mk libgsock/build.mk tools/build.mk tools/etcd/build.mk tools/packaging/build.mk \
+	selftests/build.mk tools/docs/build.mk
 
 clean: ## remove build/, including the downloaded kernels
 	rm -rf $(B)

@@ -47,6 +47,15 @@ all_installed() {
 	return $status
 }
 ok 'programs, libraries, headers, manual pages and units are installed' all_installed
+ok 'gsock-etcd is left out' test -z "$(find "$to" -name '*etcd*')"
+ok 'make install-etcd succeeds' make -s install-etcd DESTDIR="$to" PREFIX=/usr
+installed=(bin/gsock-etcd share/man/man8/gsock-etcd.8 lib/systemd/system/gsock-etcd@.service
+	lib/sysusers.d/gsock-etcd.conf)
+ok 'it installs the gateway, its page, its unit and its user' all_installed
+etcd_options() { grep -oE -- '--[a-z-]+' | grep -vxE -- '--(help|version|now)' | sort -u; }
+ok 'its help text and its page have the same options' diff \
+	<("$to/usr/bin/gsock-etcd" --help | etcd_options) \
+	<(sed 's/\\-/-/g' "$to/usr/share/man/man8/gsock-etcd.8" | etcd_options)
 ok 'the Python package is marked as typed' test -f "$to/usr/lib/python3/dist-packages/gsock/py.typed"
 ok 'the dissector is where Wireshark looks for it' \
 	test -s "$to$(tshark -G folders 2>/dev/null | sed -n 's/^Global Lua Plugins:\s*//p')/gsock.lua"
@@ -73,6 +82,7 @@ ok 'the configuration is installed only as a template' \
 releases() {
 	"$to/usr/bin/gsockctl" --version | cut -d ' ' -f 2
 	"$to/usr/bin/gsock" --version | cut -d ' ' -f 2
+	"$to/usr/bin/gsock-etcd" --version | cut -d ' ' -f 2
 	sed -n 's/^Version: //p' "$to/usr/$lib"/pkgconfig/*.pc
 	PYTHONPATH=$to/usr/lib/python3/dist-packages python3 -c \
 		'import importlib.metadata as m; print(m.version("gsock"))' 2>&1
@@ -90,10 +100,11 @@ unit() {
 	printf '[Unit]\nDescription=x\n' | tee "$sys"/{sysinit,basic}.target \
 		"$sys"/{shutdown,network-online}.target >/dev/null
 	cp "$to"/usr/lib/systemd/system/gsock* "$sys"
-	cp "$to"/usr/bin/gsock{,ctl,-failover} "$to.systemd/usr/bin"
+	cp "$to"/usr/bin/gsock{,ctl,-failover,-etcd} "$to.systemd/usr/bin"
 	cp "$(type -P true)" "$to.systemd/usr/bin/modprobe"
+	cp "$(type -P true)" "$to.systemd/usr/bin/kill"
 	! systemd-analyze verify --man=no --root="$to.systemd" \
-		gsock{,-epoch,-retry,-store@conf,-register@routes,-failover@web}.service \
+		gsock{,-epoch,-retry,-store@conf,-register@routes,-failover@web,-etcd@conf}.service \
 		gsock-{metrics,store-metrics@conf}.{service,timer} 2>&1 |
 		grep -E 'gsock.*[.](service|timer)'
 }

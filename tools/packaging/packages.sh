@@ -50,6 +50,16 @@ requirements() {
 			libvotequorum-dev	library libvotequorum
 		END
 		;;
+	etcd)
+		requirements build
+		cat <<-END
+			libhttp-parser-dev	header http_parser.h
+			libnghttp2-dev		library libnghttp2
+			libprotobuf-c-dev	library libprotobuf-c
+			libssl-dev		library openssl
+			protobuf-c-compiler	program protoc-c
+		END
+		;;
 	guest)
 		requirements build
 		cat <<-END
@@ -85,6 +95,7 @@ requirements() {
 		requirements play
 		requirements html
 		requirements corosync
+		requirements etcd
 		cat <<-END
 			abigail-tools		program abidiff
 			bc			program bc
@@ -93,6 +104,7 @@ requirements() {
 			git			program git
 			groff-base		program groff
 			mypy			python mypy.stubtest
+			openssl			program openssl
 			patch			program patch
 			pyflakes3		program pyflakes3
 			shellcheck		program shellcheck
@@ -110,9 +122,11 @@ requirements() {
 			zlib1g-dev		library zlib
 			python3			python ctypes
 			python3-docutils	python docutils
+			python3-grpcio		python grpc
 			python3-jsonschema	python jsonschema
 			python3-nacl		python nacl
 			python3-pip		python pip
+			python3-protobuf	python google.protobuf
 			python3-setuptools	python setuptools
 			python3-wheel		python wheel
 			python3-yaml		python yaml
@@ -129,7 +143,6 @@ requirements() {
 		requirements test
 		cat <<-END
 			gnuplot-nox		program gnuplot
-			libnghttp2-dev		library libnghttp2
 			libknet1		shared-object libknet.so
 			libnozzle1		shared-object libnozzle.so
 			libstatgrab10		shared-object libstatgrab.so
@@ -155,6 +168,7 @@ requirements() {
 		;;
 	deb)
 		requirements corosync
+		requirements etcd
 		cat <<-END
 			build-essential		file /usr/share/build-essential
 			debhelper		program dh

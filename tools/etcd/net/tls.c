@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+#include <string.h>
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+#include "base/memory.h"
+#include "base/options.h"
+#include "net/tls.h"
+
+/* For TLS 1.2, only what RFC 9113, section 9.2.2, recommends for HTTP/2. */
+#define CIPHERS "ECDHE+AESGCM:ECDHE+CHACHA20"
+
+static SSL_CTX *context;
+
+static const char *last_error(void)
+{
+	unsigned long error = ERR_peek_error();
+	const char *text = ERR_reason_error_string(error);
+
+	if (ERR_SYSTEM_ERROR(error))
+		return strerror(ERR_GET_REASON(error));
+	return text ? text : "the connection was closed";
+}
+
+static bool is_allowed(X509 *cert)
+{
+	const unsigned int flags = X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT |
+				   X509_CHECK_FLAG_NO_WILDCARDS;
+	size_t i;
+
+	for (i = 0; i < options.allow.count; i++)
+		if (X509_check_host(cert, options.allow.values[i], 0, flags,
+				    NULL) == 1)
+			return true;
+	return options.allow.count == 0;
+}
+
+/* OpenSSL calls this for each certificate of a chain; that of the client has the depth 0. */
+static int verify(int valid, X509_STORE_CTX *chain)
+{
+	if (!valid || X509_STORE_CTX_get_error_depth(chain) > 0)
+		return valid;
+	if (is_allowed(X509_STORE_CTX_get_current_cert(chain)))
+		return 1;
+
+	X509_STORE_CTX_set_error(chain, X509_V_ERR_APPLICATION_VERIFICATION);
+	return 0;
+}
+
+/* Clients for gRPC offer only h2. Those that offer both speak JSON, which needs HTTP/1.1. */
+static int select_protocol(SSL *ssl, const unsigned char **selected,
+			   unsigned char *selected_len,
+			   const unsigned char *offered,
+			   unsigned int offered_len, void *arg)
+{
+	static const unsigned char preferred[] = "\x08http/1.1\x02h2";
+
+	if (SSL_select_next_proto((unsigned char **)selected, selected_len,
+				  preferred, sizeof(preferred) - 1, offered,
+				  offered_len) == OPENSSL_NPN_NEGOTIATED)
+		return SSL_TLSEXT_ERR_OK;
+	return SSL_TLSEXT_ERR_NOACK;
+}
+
+/* Without this, OpenSSL would ask the terminal for the pass phrase of an encrypted key. */
+static int no_password(char *password, int size, int writing, void *arg)
+{
+	return -1;
+}
+
+static void configure(SSL_CTX *ctx)
+{
+	SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
+	SSL_CTX_set_cipher_list(ctx, CIPHERS);
+	SSL_CTX_set_alpn_select_cb(ctx, select_protocol, NULL);
+	SSL_CTX_set_default_passwd_cb(ctx, no_password);
+	SSL_CTX_set_mode(ctx, SSL_MODE_ENABLE_PARTIAL_WRITE |
+				      SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
+				      SSL_MODE_RELEASE_BUFFERS);
+
+	/* HTTP delimits its messages, so a truncation is noticed without TLS. */
+	SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF |
+					 SSL_OP_NO_RENEGOTIATION);
+
+	/* A resumed session would skip the check of a certificate that has since expired. */
+	SSL_CTX_set_options(ctx, SSL_OP_NO_TICKET);
+	SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
+	SSL_CTX_set_num_tickets(ctx, 0);
+
+	if (options.client_ca)
+		SSL_CTX_set_verify(
+			ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
+			verify);
+}
+
+/* Return the name of the file that cannot be used, or NULL. */
+static const char *read_files(SSL_CTX *ctx)
+{
+	if (SSL_CTX_use_certificate_chain_file(ctx, options.cert) != 1)
+		return options.cert;
+	if (SSL_CTX_use_PrivateKey_file(ctx, options.key, SSL_FILETYPE_PEM) !=
+	    1)
+		return options.key;
+	if (SSL_CTX_check_private_key(ctx) != 1)
+		return options.key;
+	if (options.client_ca &&
+	    SSL_CTX_load_verify_file(ctx, options.client_ca) != 1)
+		return options.client_ca;
+	return NULL;
+}
+
+bool tls_load(void)
+{
+	SSL_CTX *ctx = check_alloc(SSL_CTX_new(TLS_server_method()));
+	const char *bad_file;
+
+	ERR_clear_error();
+	configure(ctx);
+	bad_file = read_files(ctx);
+	if (bad_file) {
+		log_line("cannot use %s: %s", bad_file, last_error());
+		SSL_CTX_free(ctx);
+		return false;
+	}
+
+	/* Each connection has a reference to the context with which it began. */
+	SSL_CTX_free(context);
+	context = ctx;
+	return true;
+}
+
+void tls_unload(void)
+{
+	SSL_CTX_free(context);
+	context = NULL;
+}
+
+SSL *tls_accept(int fd)
+{
+	SSL *ssl = check_alloc(SSL_new(context));
+
+	if (!SSL_set_fd(ssl, fd))
+		check_alloc(NULL);
+	SSL_set_accept_state(ssl);
+	return ssl;
+}
+
+const char *tls_failure(const SSL *ssl)
+{
+	long result = SSL_get_verify_result(ssl);
+
+	if (result == X509_V_ERR_APPLICATION_VERIFICATION)
+		return "--allow names none of the names in its certificate";
+	if (result != X509_V_OK)
+		return X509_verify_cert_error_string(result);
+	return last_error();
+}
