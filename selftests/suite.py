@@ -227,7 +227,7 @@ def host_tests():
         Test('bench-usage', 'selftests/bench/test_usage.sh', 'build/scale/scale'),
         Test('fuzz', f'{fuzz} fuzz', 'fuzz-programs'),
         make('layers', 'layers', 'build/unit/engine.a build/6.12/gsock.ko lib tools'),
-        Test('install', 'selftests/packaging/install.sh', 'lib tools'),
+        Test('install', 'selftests/packaging/install.sh', 'lib tools build/bin/gsock-etcd'),
         Test('gsock-usage', 'selftests/lib/gsock_usage.sh', 'lib tools', quick=True),
         Test('gsock-flow', 'selftests/lib/gsock_flow.sh', 'lib tools'),
         Test('abi/diff', 'selftests/abi/abidiff.sh', 'lib', quick=True),
@@ -291,6 +291,22 @@ def toolkit_tests():
         make('kit/more-fuzz', 'kit-fuzz FUZZ_SECONDS=5', 'build/kit-fuzz'),
         make('kit/more-seeds', 'kit-sim KIT_SEEDS=100 FIRST=1001', 'build/kit-sim', limit=7200),
     ])
+
+
+def etcd_tests():
+    """gsock-etcd: natively with --dev, and on three nodes."""
+    etcd, gateway = 'build/etcd/usr/bin/etcd', 'build/bin/gsock-etcd'
+    return [
+        guest(MAIN, 'etcd/gateways', 'POLL_MS=400 bash /root/gateways.sh',
+              {**COUNTED, 'VMFILES': 'selftests/etcd/gateways.sh selftests/etcd/isolate.sh '
+                                     f'{gateway} {etcd}ctl'},
+              needs=f'{gateway} {etcd}'),
+        Test('etcd/fuzz', 'selftests/etcd/fuzz.py', f'build/etcd-test/fuzz {etcd}'),
+    ] + [
+        Test(f'etcd/{path.stem.removeprefix("test_")}', str(path),
+             f'build/etcd-test/gsock-etcd {etcd}')
+        for path in sorted(Path('selftests/etcd').glob('test_*.py'))
+    ]
 
 
 def driver_tests():
@@ -384,7 +400,7 @@ def debug_tests():
 def tests():
     table = kernel_tests(MAIN) + driver_tests()
     table += [replace(smoke_tests(k, SMOKE), extended=k != SHIPPED) for k in OTHERS]
-    table += host_tests() + toolkit_tests()
+    table += etcd_tests() + host_tests() + toolkit_tests()
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_congestion.sh '
                        'test_fuzz.sh test_outsider.sh test_tree.sh',

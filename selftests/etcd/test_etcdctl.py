@@ -1,0 +1,94 @@
+#!/usr/bin/python3 -B
+# SPDX-License-Identifier: GPL-2.0
+"""etcd's own command prints the same for the gateway as for etcd."""
+import shlex
+import subprocess
+
+from lib import ETCDCTL, TIMEOUT_S, Etcd, Gateway, Grpc, etcdctl, expect, run_tests, wait_for
+
+TXN = 'value("a") = "3"\n\nput d yes\nget a\n\nput d no\n\n'
+# The lease 0x10 exists. The command txn reads TXN.
+COMMANDS = '''
+    put a 1
+    put b 2 --lease 10
+    put a 3 --prev-kv
+    put c 0
+    put b --ignore-value --ignore-lease
+    put x --ignore-value
+    put x y --lease 11
+    get a
+    get a --rev 2
+    get a --rev 99
+    get a --consistency s
+    get a c --keys-only
+    get "" --prefix --limit 2 --order DESCEND
+    get "" --from-key --sort-by VALUE --print-value-only
+    txn
+    lease list
+    lease keep-alive --once 10
+    lease revoke 10
+    lease revoke 10
+    lease timetolive 10
+    del c --prev-kv
+    del "" --prefix
+    compaction 3
+    compaction 3
+    get a --rev 2
+    watch a --rev 2
+    lock name /bin/echo locked
+    --user nobody:secret put a 4
+    alarm list
+    alarm disarm
+    auth status
+'''
+
+
+def test_commands():
+    """etcdctl prints the same as with etcd"""
+    with Etcd() as etcd, Gateway() as gateway:
+        for server in etcd, gateway:
+            Grpc(server).call('LeaseGrant', ID=0x10, TTL=100_000)
+        for line in COMMANDS.strip().splitlines():
+            expected, got = (etcdctl(server.endpoint, *shlex.split(line), stdin=TXN)
+                             for server in (etcd, gateway))
+            expect((line, got), (line, expected))
+
+
+def test_cluster():
+    """etcdctl shows the gateway as a healthy cluster, and passes on what is unsupported"""
+    with Gateway('--name', 'gw1', '--advertise', 'http://one:1', '--advertise', 'http://two:2') as g:
+        for command, status, text in [
+                ('member list', 0, 'gw1, , http://one:1,http://two:2, false'),
+                ('endpoint status', 0, '3.5.16, 0 B, true, false'),
+                ('endpoint health -w json', 0, '"health":true'),
+                ('defrag', 0, 'Finished'),
+                (f'snapshot save {g.dir}/file', 5, 'gsock backup'),
+                ('member remove 1', 1, 'gsock store remove'),
+                ('user list', 1, '--allow')]:
+            result = etcdctl(g.endpoint, *command.split())
+            assert result[0] == status and text in result[1] + result[2], (command, result)
+
+
+def test_election():
+    """the second candidate of etcdctl elect leads once the first has resigned"""
+    with Gateway() as gateway:
+        client, candidates = Grpc(gateway), []
+        try:
+            for name in 'first', 'second':
+                candidates.append(subprocess.Popen(
+                    [ETCDCTL, '--endpoints', gateway.endpoint, f'--dial-timeout={TIMEOUT_S}s',
+                     'elect', 'e', name], stdout=subprocess.PIPE, text=True, env={}))
+                wait_for(lambda: client.call('Range', key=b'e/', range_end=b'e0').get('count') ==
+                         len(candidates), 'the candidate')
+
+            for candidate, name in zip(candidates, ('first\n', 'second\n')):
+                candidate.stdout.readline()
+                expect(candidate.stdout.readline(), name)
+                candidate.terminate()
+        finally:
+            for candidate in candidates:
+                candidate.kill()
+                candidate.wait()
+
+
+run_tests(globals())

@@ -1,0 +1,176 @@
+#!/usr/bin/python3 -B
+# SPDX-License-Identifier: GPL-2.0
+"""Slow, greedy and hostile clients: each limit has its effect, and the others are served."""
+import contextlib
+import socket
+
+import lib
+from lib import ALL_KEYS, Gateway, Grpc, Json, expect, revision_of, run_tests
+
+TOO_LARGE = 'etcdserver: request is too large'
+TOO_MANY = 'etcdserver: too many operations in txn request'
+SMALL = '--memory', '16'
+
+
+def field(number, content):
+    """Encode a length-prefixed field of Protocol Buffers."""
+    head, length = bytearray([number << 3 | 2]), len(content)
+    while length > 127:
+        head.append(length & 127 | 128)
+        length >>= 7
+    return bytes(head) + bytes([length]) + content
+
+
+def send_until_closed(connection, data):
+    with contextlib.suppress(ConnectionError):
+        connection.sendall(data)
+    return lib.read_to_end(connection)
+
+
+def test_sizes():
+    """the largest key and value are taken, and larger ones are refused"""
+    with Gateway() as gateway:
+        for client in Grpc(gateway), Json(gateway):
+            assert revision_of(client.call('Put', key=b'k' * 1024, value=bytes(1_000_000)))
+            expect(client.call('Put', key=b'k' * 1025)['code'], 3)
+            for size in 1_000_001, 2_200_000, 4_000_000:
+                expect(client.call('Put', key=b'k', value=bytes(size))['message'], TOO_LARGE)
+            puts = [{'request_put': {'key': key, 'value': bytes(600_000)}} for key in (b'a', b'b')]
+            expect(client.call('Txn', success=puts)['message'], TOO_LARGE)
+
+
+def test_complexity():
+    """requests that are nested deeply or have very many fields are refused"""
+    def nested(depth):
+        request = b''
+        for _ in range(depth):
+            request = field(2, field(4, request))
+        return request
+
+    with Gateway() as gateway:
+        client = Grpc(gateway)
+        expect(client.start('Txn', nested(30_000))()['message'], TOO_MANY)
+        expect(client.start('Txn', nested(129))()['message'], TOO_MANY)
+        client.channel.unary_unary(lib.grpc_path('Txn'))(nested(128), timeout=lib.TIMEOUT_S)
+        expect(client.start('Range', field(1, b'a') + 100_000 * field(15, b''))()['message'],
+               TOO_MANY)
+
+        for body in (5000 * '{"success":[{"request_txn":', '{"x":[' + 100_000 * '{},' + '{}]}'):
+            expect(Json(gateway).request('POST', '/v3/kv/txn', body)['message'], TOO_MANY)
+
+
+def test_many_calls():
+    """more calls than the store takes at a time wait, and do not fail"""
+    with Gateway() as gateway, contextlib.ExitStack() as stack:
+        request = lib.serialize('Range', {'key': b'a'})
+        connections = [stack.enter_context(gateway.connect()) for _ in range(2)]
+        for connection in connections:
+            connection.sendall(lib.H2_START + b''.join(
+                lib.h2_call(stream, 'Range', [request]) for stream in range(1, 1200, 2)))
+
+        # A call that fails has no data.
+        for connection in connections:
+            kinds = (kind for kind, flags, _, _ in lib.read_frames(connection)
+                     if kind == lib.DATA or (kind == lib.HEADERS and flags & lib.END_STREAM))
+            first = [next(kinds) for _ in range(1200)]
+            expect(first.count(lib.DATA), 600)
+
+
+def test_stalled_watcher():
+    """a stalled watcher holds no backlog, delays nobody, and later gets each event once"""
+    watches, writes = 12, 40
+    requests = watches * [{'create_request': {'key': b'a'}}]
+    with Gateway(*SMALL) as gateway:
+        client = Grpc(gateway)
+        stalled = Json(gateway).stream('Watch', *requests)
+        healthy = client.stream('Watch', requests[0])
+        assert all(stalled.receive()['created'] for _ in requests) and healthy.receive()['created']
+
+        # The stalled client is due four times the gateway's memory.
+        for _ in range(writes):
+            written = revision_of(client.call('Put', key=b'a', value=bytes(100_000)))
+            expect(healthy.receive()['events'][0]['kv']['mod_revision'], written)
+
+        revisions = [[] for _ in requests]
+        while sum(map(len, revisions)) < watches * writes:
+            response = stalled.receive()
+            revisions[response.get('watch_id', 0)] += [event['kv']['mod_revision']
+                                                       for event in response['events']]
+        expect(revisions, watches * [list(range(2, writes + 2))])
+
+
+def test_unread_responses():
+    """the client that holds the most memory is disconnected, and no other"""
+    with Gateway(*SMALL) as gateway, gateway.connect() as greedy:
+        client = Json(gateway)
+        client.call('Put', key=b'a', value=bytes(500_000))
+        request = lib.serialize('Range', {'key': b'a'})
+
+        # It never opens the window of HTTP/2.
+        send_until_closed(greedy, lib.H2_START + b''.join(
+            lib.h2_call(stream, 'Range', [request]) for stream in range(1, 100, 2)))
+        gateway.wait_for_log('memory is short')
+        expect(client.call('Range', key=b'a', count_only=True)['count'], 1)
+
+
+def test_unfinished_requests():
+    """requests that never end cannot exhaust the memory"""
+    head = b'POST /v3/kv/put HTTP/1.1\r\nContent-Length: 3000000\r\n\r\n'
+    with Gateway(*SMALL) as gateway, contextlib.ExitStack() as stack:
+        for _ in range(10):
+            with contextlib.suppress(ConnectionError):
+                stack.enter_context(gateway.connect()).sendall(head + bytes(2_500_000))
+        gateway.wait_for_log('memory is short')
+        assert revision_of(Json(gateway).call('Put', key=b'a'))
+
+
+def test_large_result():
+    """a result that would not fit is refused, and can be read in parts"""
+    with Gateway(*SMALL) as gateway:
+        client = Grpc(gateway)
+        for number in range(10):
+            client.call('Put', key=b'%d' % number, value=bytes(1_000_000))
+        expect(client.call('Range', **ALL_KEYS)['code'], 8)
+        expect(len(client.call('Range', **ALL_KEYS, limit=2)['kvs']), 2)
+
+
+def test_headers():
+    """endless headers end the connection"""
+    block = lib.header_block({'x' * 100: 'y' * 100})
+    with Gateway() as gateway:
+        with gateway.connect() as connection:
+            send_until_closed(connection, lib.H2_START + lib.frame(lib.HEADERS, 0, 1, block * 50) +
+                              lib.frame(lib.CONTINUATION, 0, 1, block * 50))
+        with gateway.connect() as connection:
+            send_until_closed(connection, b'GET /version HTTP/1.1\r\n' + 20_000 * b'x: yyyy\r\n')
+
+
+def test_streams():
+    """a connection cannot have more than 1,024 streams"""
+    with Gateway() as gateway, gateway.connect() as connection:
+        connection.sendall(lib.H2_START + b''.join(
+            lib.h2_call(stream, 'Watch', [], end=False) for stream in range(1, 2 * 1025, 2)))
+        expect(next(stream for kind, _, stream, _ in lib.read_frames(connection)
+                    if kind == lib.RST_STREAM), 2 * 1025 - 1)
+
+
+def test_connections():
+    """silent connections time out and give way, and clients beyond the limit are refused"""
+    with Gateway('--connections', '3') as gateway:
+        silent = [gateway.connect() for _ in range(3)]
+        clients = [Json(gateway) for _ in range(3)]
+        for client in clients:
+            assert client.request('GET', '/version')
+        for connection in silent:
+            expect(lib.read_to_end(connection), b'')
+        with gateway.connect() as connection:
+            expect(send_until_closed(connection, b'GET /version HTTP/1.1\r\n\r\n'), b'')
+
+        clients[0].connection.sock.shutdown(socket.SHUT_WR)
+        lib.read_to_end(clients[0].connection.sock)
+        with gateway.connect() as connection:
+            expect(lib.read_to_end(connection), b'')
+        assert clients[1].request('GET', '/version')
+
+
+run_tests(globals())

@@ -1,0 +1,212 @@
+#!/usr/bin/python3 -B
+# SPDX-License-Identifier: GPL-2.0
+"""Give the same random requests to a new etcd and a new gateway, by gRPC and by JSON.
+
+All fields, codes and texts must be equal, apart from the IDs of the cluster and the member,
+the term, and the differences that gsock-etcd(8) lists. Those are counted. The environment
+may set REQUESTS, SEEDS and FIRST.
+"""
+import collections
+import os
+import sys
+from pathlib import Path
+
+from lib import Etcd, Gateway, Grpc, Json, expect, run_tests
+
+sys.path.append(str(Path(__file__).resolve().parents[1] / 'toolkit/etcd'))
+import differential
+
+# etcd keeps equal keys in order only if it sorts at most 12.
+differential.KEYS[:] = [b'\0', b'a', b'a\0', b'a/', b'a/1', b'a0', b'a\xff', b'b', b'b' * 1024,
+                        b'b\x80', b'\xff', b'\xff\xff']
+METHODS = {'request_range': 'Range', 'request_put': 'Put', 'request_delete_range': 'DeleteRange'}
+DUPLICATE = 'etcdserver: duplicate key given in txn request'
+WATCHES = 4
+
+
+class Generator(differential.Generator):
+    """Adds what the gateway does by itself: sorting and filtering."""
+
+    def get(self):
+        return {**super().get(),
+                **self.some(0.08, min_mod_revision=self.recent(), max_mod_revision=self.recent(),
+                            min_create_revision=self.recent(), max_create_revision=self.recent(),
+                            serializable=True),
+                **self.some(0.02, limit=-1),
+                **self.some(0.4, sort_order=self.random.choice(['NONE', 'ASCEND', 'DESCEND']),
+                            sort_target=self.random.choice(['KEY', 'VERSION', 'CREATE', 'MOD',
+                                                            'VALUE']))}
+
+    def compare(self):
+        """The operand may belong to another target."""
+        return {**super().compare(),
+                **self.some(0.05, target=self.random.choice(['VERSION', 'MOD', 'VALUE']))}
+
+    def watch(self):
+        return {**super().watch(),
+                **self.some(0.3, filters=[self.random.choice(['NOPUT', 'NODELETE'])])}
+
+
+def comparable(value):
+    if isinstance(value, list):
+        return [comparable(inner) for inner in value]
+    if not isinstance(value, dict):
+        return value
+    fields = {name: comparable(inner) for name, inner in value.items()
+              if name not in ('cluster_id', 'member_id', 'raft_term')}
+    if 'leases' in fields:
+        fields['leases'].sort(key=lambda lease: lease['ID'])
+    # The time that is left depends on the moment.
+    if 'grantedTTL' in fields:
+        assert 0 < fields['grantedTTL'] - fields.pop('TTL') < 10_000
+    return fields
+
+
+class Run:
+    def __init__(self, etcd, gateway, seed, counts):
+        self.pairs = [(kind(etcd), kind(gateway)) for kind in (Grpc, Json)]
+        self.make, self.counts = Generator(seed), counts
+        self.compacted = 0
+        self.watches = []
+
+    def clients(self):
+        return self.make.random.choice(self.pairs)
+
+    def agree(self, name, request, expected, got):
+        expect((name, comparable(got), request), (name, comparable(expected), request))
+        self.counts[f'{name}: {got.get("message", "ok")}'] += 1
+        self.make.revision = max(self.make.revision, got.get('header', {}).get('revision', 0))
+        return got
+
+    def both(self, name, **request):
+        return self.agree(name, request, *(c.call(name, **request) for c in self.clients()))
+
+    def etcd_errors(self, kind, request):
+        """Return the errors that etcd has for a part of a transaction, without running it."""
+        etcd = self.pairs[0][0]
+        if kind == 'request_range':
+            return {etcd.call('Range', **request).get('message')}
+        if kind != 'request_put':
+            return set()
+
+        # etcd checks the put before the read, whose error prevents any effect.
+        refused = {'request_range': {'key': b'a', 'revision': 2**62}}
+        only_lease = {'key': request['key'], 'lease': request.get('lease', 0)}
+        errors = {etcd.call('Txn', success=[{kind: put}, refused])['message']
+                  for put in (request, only_lease)}
+        return {error for error in errors if 'future' not in error}
+
+    def agree_on_keys(self, name, request, parts, expected, got):
+        both_fail = 'message' in expected and 'message' in got
+        if both_fail and expected['message'] != got['message']:
+            if any(got['message'] in self.etcd_errors(*part[:2]) for part in parts):
+                self.counts['known difference: another of several errors'] += 1
+                return
+        self.agree(name, request, expected, got)
+
+    def single(self):
+        kind, request = self.make.single()
+        responses = [client.call(METHODS[kind], **request) for client in self.clients()]
+        self.agree_on_keys(METHODS[kind], request, [(kind, request)], *responses)
+
+    def txn(self):
+        txn = self.make.txn()
+        etcd, ours = self.clients()
+        got = ours.call('Txn', **txn)
+        if got.get('message') == DUPLICATE and differential.etcd_overlooks_duplicate(txn):
+            self.counts['known difference: a duplicate key that etcd may overlook'] += 1
+            return
+        self.agree_on_keys('Txn', txn, differential.requests_of(txn), etcd.call('Txn', **txn), got)
+
+    def first_responses(self, name, request):
+        """Start a stream with both servers. Return the streams and their common response."""
+        streams = [client.stream(name, request) for client in self.clients()]
+        return streams, self.agree(name, request, *(stream.receive() for stream in streams))
+
+    def renew(self):
+        for stream in self.first_responses('LeaseKeepAlive', {'ID': self.make.lease()})[0]:
+            stream.close()
+
+    def lease(self):
+        make = self.make
+        name, request = make.random.choices([
+            ('LeaseGrant', {'ID': make.lease(), 'TTL': make.random.randint(100_000, 200_000)}),
+            ('LeaseTimeToLive', {'ID': make.lease(), 'keys': make.chance(0.7)}),
+            ('LeaseLeases', {}), ('LeaseRevoke', {'ID': make.lease()})], [6, 3, 1, 1])[0]
+        self.both(name, **request)
+
+    def watch(self):
+        """Start a live watch, or one that replays the history, or one that is too late."""
+        request = {**self.make.watch(), **self.make.some(0.5, start_revision=self.make.recent())}
+        start = request.get('start_revision')
+        # Whether the previous values of that revision are still there depends on the moment.
+        if start == self.compacted:
+            request.pop('prev_kv', None)
+
+        streams, response = self.first_responses('Watch', {'create_request': request})
+        if not response.get('canceled'):
+            if not start or start >= self.compacted:
+                self.watches.append((request, streams))
+                return
+            self.agree('Watch compacted', request, *(stream.receive() for stream in streams))
+        for stream in streams:
+            stream.close()
+
+    def end_watches(self):
+        """Give each watch a last event of both types, and compare all that they have got."""
+        keys = sorted({request['key'] for request, _ in self.watches})
+        self.both('Txn', success=[{'request_put': {'key': key}} for key in keys])
+        self.both('Txn', success=[{'request_delete_range': {'key': key}} for key in keys])
+
+        for request, streams in self.watches:
+            last = self.make.revision
+            if request.get('filters') == ['NODELETE']:
+                last -= 1
+            expected, got = (events_until(stream, last) for stream in streams)
+            expect((got, request), (expected, request))
+            self.counts['events'] += len(got)
+        self.watches = []
+
+    def compact(self):
+        """etcd looks up previous values when it sends an event, so the events come first."""
+        self.end_watches()
+        revision = self.make.random.choice([self.make.recent(), self.make.recent(),
+                                            self.make.revision + 1, max(1, self.compacted)])
+        if 'message' not in self.both('Compact', revision=revision, physical=True):
+            self.compacted = revision
+
+        self.make.large_values = 6 if self.make.chance(0.15) else 0
+        for _ in range(WATCHES):
+            self.watch()
+
+    def run(self, requests):
+        for _ in range(requests):
+            self.make.random.choices([self.single, self.txn, self.lease, self.renew, self.compact],
+                                     [70, 60, 14, 3, 1])[0]()
+        self.end_watches()
+
+
+def events_until(stream, revision):
+    events = []
+    while not events or events[-1]['kv']['mod_revision'] < revision:
+        batch = stream.receive()['events']
+        assert not events or events[-1]['kv']['mod_revision'] < batch[0]['kv']['mod_revision'], \
+            'a revision was split or repeated'
+        events += batch
+    stream.close()
+    return events
+
+
+def test_random():
+    """random requests get the same responses as from etcd"""
+    first, seeds = int(os.environ.get('FIRST', 1)), int(os.environ.get('SEEDS', 1))
+    counts = collections.Counter()
+    for seed in range(first, first + seeds):
+        print(f'# seed {seed}', flush=True)
+        with Etcd() as etcd, Gateway() as gateway:
+            Run(etcd, gateway, seed, counts).run(int(os.environ.get('REQUESTS', 2000)))
+    for what, count in sorted(counts.items()):
+        print(f'# {count:8} {what}')
+
+
+run_tests(globals())

@@ -1,0 +1,172 @@
+#!/usr/bin/python3 -B
+# SPDX-License-Identifier: GPL-2.0
+"""Who is served, and with which rights."""
+import shutil
+import signal
+import ssl
+import subprocess
+import tempfile
+from pathlib import Path
+
+import grpc
+
+import lib
+from lib import Gateway, Grpc, Json, etcdctl, expect, revision_of, run_tests
+
+DENIED = {'code': 7, 'message': 'etcdserver: permission denied'}
+
+
+def certify(name, authority=None, subject=None, alternative=None):
+    """Create NAME.crt and NAME.key: an authority, or a certificate that one has signed."""
+    command = ['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256',
+               '-noenc', '-days', '2', '-subj', f'/CN={subject or name}', '-config', '/dev/null',
+               '-out', FILES / f'{name}.crt', '-keyout', FILES / f'{name}.key']
+    if authority:
+        command += ['-CA', FILES / f'{authority}.crt', '-CAkey', FILES / f'{authority}.key']
+    else:
+        command += ['-addext', 'basicConstraints=critical,CA:TRUE']
+    if alternative:
+        command += ['-addext', f'subjectAltName={alternative}']
+    subprocess.run(command, check=True, capture_output=True)
+
+
+def tls_options(*more):
+    return '--cert', FILES / 'server.crt', '--key', FILES / 'server.key', *more
+
+
+def json_client(gateway, name=None):
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(FILES / 'ca.crt')
+    context.set_alpn_protocols(['h2', 'http/1.1'])
+    if name:
+        context.load_cert_chain(FILES / f'{name}.crt', FILES / f'{name}.key')
+    return Json(gateway, context)
+
+
+def is_served(client):
+    try:
+        return 'header' in client.call('Put', key=b'a')
+    except TimeoutError:
+        raise
+    except OSError:
+        return False
+
+
+def test_options():
+    """the gateway does not start unless the options say whom to accept"""
+    for options, text in [
+            (['conf'], '--insecure'),
+            (['conf', *tls_options()], '--no-client-auth'),
+            (['conf', *tls_options('--insecure')], 'excludes'),
+            (['conf', *tls_options('--no-client-auth', '--allow', 'app')], 'excludes'),
+            (['conf', *tls_options('--client-ca', '/dev/null')], 'cannot use /dev/null'),
+            (['conf', *tls_options('--no-client-auth', '--key', FILES / 'app.key')], 'app.key'),
+            (['--dev', FILES / 'data', '--client-ca', FILES / 'ca.crt'], '--cert'),
+            (['--dev', FILES / 'data', '--listen', '0.0.0.0:0'], 'other hosts'),
+            (['conf', '--insecure', '--listen', '2379'], 'HOST:PORT'),
+            (['conf/1', '--insecure'], 'shard')]:
+        result = subprocess.run([lib.GATEWAY, *options], capture_output=True, text=True,
+                                timeout=lib.TIMEOUT_S)
+        assert result.returncode == 2 and text in result.stderr, (options, result)
+
+
+def test_mutual_tls():
+    """only clients with a certificate of the authority are served, by gRPC and by JSON"""
+    with Gateway(*tls_options('--client-ca', FILES / 'ca.crt')) as gateway:
+        expect([is_served(json_client(gateway, name)) for name in ('app', 'forged', None)],
+               [True, False, False])
+        assert not is_served(Json(gateway))
+
+        expect(etcdctl(f'https://{gateway.endpoint}', '--cacert', FILES / 'ca.crt', '--cert',
+                       FILES / 'app.crt', '--key', FILES / 'app.key', 'put', 'a', 'b'),
+               (0, 'OK\n', ''))
+        anonymous = grpc.ssl_channel_credentials((FILES / 'ca.crt').read_bytes())
+        assert not is_served(Grpc(gateway, anonymous))
+
+        # This takes many records, and more than the socket holds.
+        client, value = json_client(gateway, 'app'), bytes(range(250)) * 4000
+        client.call('Put', key=b'a', value=value)
+        responses = client.call('Txn', success=8 * [{'request_range': {'key': b'a'}}])['responses']
+        assert [r['response_range']['kvs'][0]['value'] for r in responses] == 8 * [value]
+
+
+def test_allow():
+    """--allow needs the exact common name or DNS name"""
+    with Gateway(*tls_options('--client-ca', FILES / 'ca.crt', '--allow', 'app',
+                              '--allow', 'db.example.org')) as gateway:
+        names = 'app', 'db', 'application', 'wildcard', 'forged'
+        expect([is_served(json_client(gateway, name)) for name in names],
+               [True, True, False, False, False])
+        gateway.wait_for_log('--allow names none')
+
+
+def test_no_client_auth():
+    """--no-client-auth serves a client without a certificate"""
+    with Gateway(*tls_options('--no-client-auth')) as gateway:
+        assert is_served(json_client(gateway))
+
+
+def test_reload():
+    """SIGHUP reloads the files, and keeps the former ones if they are broken"""
+    authority = shutil.copy(FILES / 'ca.crt', FILES / 'current.crt')
+    with Gateway(*tls_options('--client-ca', authority)) as gateway:
+        connected = json_client(gateway, 'app')
+        assert is_served(connected)
+
+        Path(authority).write_text('broken')
+        gateway.process.send_signal(signal.SIGHUP)
+        gateway.wait_for_log('cannot use')
+        assert is_served(json_client(gateway, 'app'))
+
+        shutil.copy(FILES / 'other.crt', authority)
+        gateway.process.send_signal(signal.SIGHUP)
+        gateway.wait_for_log('reloaded')
+        expect([is_served(json_client(gateway, name)) for name in ('app', 'forged')], [False, True])
+        assert is_served(connected)
+
+
+def test_read_only():
+    """--read-only refuses all that can write, in any branch"""
+    with Gateway('--read-only') as gateway:
+        client = Grpc(gateway)
+        hidden = {'request_txn': {'failure': [{'request_delete_range': {'key': b'a'}}]}}
+        for name, request in [('Put', {'key': b'a'}), ('DeleteRange', {'key': b'a'}),
+                              ('Txn', {'failure': [hidden]}), ('Compact', {'revision': 1}),
+                              ('LeaseGrant', {'TTL': 5}), ('LeaseRevoke', {'ID': 1})]:
+            expect(client.call(name, **request), DENIED)
+        expect(client.stream('LeaseKeepAlive', {'ID': 1}).receive(), DENIED)
+
+        reads = [{'request_txn': {'success': [{'request_range': {'key': b'a'}}]}}]
+        expect(revision_of(client.call('Txn', success=reads)), 1)
+        expect(revision_of(client.call('LeaseLeases')), 1)
+
+
+def test_web_page():
+    """a request from a web page is refused"""
+    with Gateway() as gateway:
+        client = Json(gateway)
+        expect(client.request('POST', '/v3/kv/put', '{"key": "YQ=="}',
+                              Origin='https://example.org')['status'], 403)
+        with gateway.connect() as connection:
+            connection.sendall(lib.H2_START + lib.h2_call(
+                1, 'Put', [lib.serialize('Put', {'key': b'a'})], origin='https://example.org'))
+            next(flags for kind, flags, _, _ in lib.read_frames(connection)
+                 if kind == lib.HEADERS and flags & lib.END_STREAM)
+        expect(revision_of(client.call('Range', key=b'a')), 1)
+
+
+def main():
+    certify('ca')
+    certify('other')
+    certify('server', 'ca', alternative='IP:127.0.0.1')
+    certify('app', 'ca')
+    certify('application', 'ca')
+    certify('db', 'ca', alternative='DNS:db.example.org')
+    certify('wildcard', 'ca', alternative='DNS:*.example.org')
+    certify('forged', 'other', subject='app')
+    run_tests(globals())
+
+
+with tempfile.TemporaryDirectory() as scratch:
+    FILES = Path(scratch)
+    main()
