@@ -20,7 +20,7 @@ step 'each compiler and linker command has the hardening flags' blhc --bindnow b
 
 # The packages move the units, and compress the manual pages.
 complete() {
-	make -s install DESTDIR="$tmp/install" || return
+	make -s install install-etcd DESTDIR="$tmp/install" || return
 	for deb in "${debs[@]}"; do dpkg-deb -x "$deb" "$tmp/all" || return; done
 	! (cd "$tmp/install" && find . ! -type d) |
 		sed 's,^./usr/lib/systemd,./lib/systemd,' |
