@@ -140,6 +140,15 @@ class Etcd(Server):
         self.wait_for_log('serving client traffic')
 
 
+@contextlib.contextmanager
+def running(*command):
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, env={}) as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
 def etcdctl(endpoint, *arguments, stdin=''):
     """Return the exit status, the output, and the last line of the errors."""
     result = subprocess.run(

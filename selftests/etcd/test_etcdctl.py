@@ -4,7 +4,8 @@
 import shlex
 import subprocess
 
-from lib import ETCDCTL, TIMEOUT_S, Etcd, Gateway, Grpc, etcdctl, expect, run_tests, wait_for
+from lib import (ALL_KEYS, ETCDCTL, TIMEOUT_S, Etcd, Gateway, Grpc, etcdctl, expect, run_tests,
+                 running, wait_for)
 
 TXN = 'value("a") = "3"\n\nput d yes\nget a\n\nput d no\n\n'
 # The lease 0x10 exists. The command txn reads TXN.
@@ -89,6 +90,28 @@ def test_election():
             for candidate in candidates:
                 candidate.kill()
                 candidate.wait()
+
+
+def test_migration():
+    """the migration of the administrator's guide copies all keys, and follows the changes"""
+    def contents(client):
+        return {kv['key']: kv.get('value') for kv in client.call('Range', **ALL_KEYS).get('kvs', [])}
+
+    with Etcd() as etcd, Gateway() as gateway:
+        old, new = Grpc(etcd), Grpc(gateway)
+        for number in range(50):
+            old.call('Put', key=b'/app/%d' % number, value=bytes([number]) * number)
+        old.call('LeaseGrant', ID=1, TTL=1000)
+        old.call('Put', key=b'/app/leader', value=b'db1', lease=1)
+
+        with running(ETCDCTL, '--endpoints', etcd.endpoint, f'--dial-timeout={TIMEOUT_S}s',
+                     f'--command-timeout={TIMEOUT_S}s', 'make-mirror', gateway.endpoint):
+            wait_for(lambda: contents(new) == contents(old), 'the copy')
+            assert 'lease' not in new.call('Range', key=b'/app/leader')['kvs'][0]
+
+            old.call('LeaseRevoke', ID=1)
+            old.call('Put', key=b'/app/last', value=b'change')
+            wait_for(lambda: contents(new) == contents(old), 'the changes')
 
 
 run_tests(globals())
