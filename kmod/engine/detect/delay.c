@@ -6,7 +6,7 @@
  *
  * The tolerance is the longest round trip for which this node waits. A reply that
  * takes longer is late. A path is delayed while its replies are late, and the
- * others then go on without its node. It is slow once that has lasted, and its
+ * others then do not wait for its node. It is slow once that has lasted, and its
  * node is then excluded. As in CoDel (RFC 8289), a standing delay counts, and a
  * queue that drains does not.
  *
