@@ -386,8 +386,8 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 		    !(p->hb.flags & GPE_HBF_QUORATE))
 			continue;
 
-		other = gpe_leader_precedence(node, gpe_ranks_linked_to(node, p),
-					      p->hb.lag_ns);
+		other = gpe_leader_precedence(
+			node, gpe_ranks_linked_to(node, p), p->hb.lag_ns);
 		if (other > own ||
 		    (other == own && p->view_rank < node->ctx.ep.self))
 			return false;

@@ -776,7 +776,8 @@ static bool gpe_flush_held_up_by(const struct gpe_node *node, u32 rank)
 	const struct gpe_voter *voter;
 
 	gpe_for_each_voter(voter, &node->cluster->proposer) {
-		if (!voter->included || !voter->incumbent || voter->rank == rank)
+		if (!voter->included || !voter->incumbent ||
+		    voter->rank == rank)
 			continue;
 		if (voter->ready || voter->holder == rank + 1)
 			gpe_set_add(&others, voter->rank);
@@ -808,7 +809,8 @@ static u32 gpe_flush_slow_holder(struct gpe_node *node)
 	}
 
 	/* A node that has failed before is in the proposal only if the quorum needs it. */
-	gpe_set_for_each(rank, gpe_set_minus(holders, node->cluster->flush_failed))
+	gpe_set_for_each(rank,
+			 gpe_set_minus(holders, node->cluster->flush_failed))
 		if (rank < node->ctx.ep.n && gpe_flush_held_up_by(node, rank))
 			return rank;
 	return GPE_NO_RANK;

@@ -516,7 +516,8 @@ static int gpe_ballot_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		return GPE_BAD(MALFORMED);
 	if (v->parts && pkt->type != GPE_PK_GET)
 		return GPE_BAD(MALFORMED);
-	if (v->holder > GPE_NODES_MAX || (v->holder && pkt->type != GPE_PK_READY))
+	if (v->holder > GPE_NODES_MAX ||
+	    (v->holder && pkt->type != GPE_PK_READY))
 		return GPE_BAD(MALFORMED);
 
 	/* Only a Paxos decision can be requested without its ballot number. */
