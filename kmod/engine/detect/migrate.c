@@ -161,6 +161,11 @@ static bool gpe_may_migrate(const struct gpe_node *node,
 	if (gpe_clone_precedes(own, at, pkt))
 		return true;
 
+	/* The configured node takes its path back from one that got its old address. */
+	if (confirms_home && pkt->src == own->mig.expected_id &&
+	    own->id != pkt->src)
+		return true;
+
 	/* The challenge must be younger than all that the path has heard. */
 	if (at->proof.nonce_ns <= own->heard_ns)
 		return false;

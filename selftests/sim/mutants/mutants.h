@@ -541,6 +541,8 @@
 	  "a request lasts no longer on a slow network")                       \
 	X(CANDIDATE_TIME_FIXED, "Candidates", "V11",                           \
 	  "a candidate expires within an unknown round trip")                  \
+	X(REPLACED_FOR_GOOD, "Replaced node", "disruption",                    \
+	  "a path never returns to its configured node")                       \
 	X(DELAYED_STILL_GRANTED, "Delayed nodes", "progress",                  \
 	  "a delayed node gets grants")                                        \
 	X(SLOW_NOT_EXCLUDED, "Slow nodes", "progress",                         \

@@ -107,6 +107,23 @@ static void move_all_far_apart(void)
 	expect_view(all(), 120000, "the nodes should find each other");
 }
 
+/* Two multihomed nodes exchange an address while a third has deleted one of them. */
+static void swap_while_deleted(void)
+{
+	S.n_networks = 2;
+	form_movable_cluster();
+	sim_node_peer(&S.node[0], 1, false);
+	run_ms(BOUND_MS);
+
+	address_set(sim_path(1, 1), sim_path(2, 1));
+	address_set(sim_path(2, 1), sim_path(1, 1));
+	run_ms(BOUND_MS);
+
+	sim_node_peer(&S.node[0], 1, true);
+	address_follow_names();
+	heal(RETURN_MS);
+}
+
 /* A node gets the address of a second, which gets the first one's or a new one. */
 static void move_to_used_address(void)
 {
@@ -318,6 +335,8 @@ const struct sim_scenario sim_scenarios_migration[] = {
 	  move_all_but_one },
 	{ "move-all-far-apart", "all nodes move on a very slow network", 2, 3,
 	  move_all_far_apart },
+	{ "swap-while-deleted", "a deleted peer exchanges its address with another", 3,
+	  4, swap_while_deleted },
 	{ "move-to-used-address", "a node gets the address of another", 3, 5,
 	  move_to_used_address },
 	{ "move-before-seen", "a node gets the address of one that never ran", 3,

@@ -36,6 +36,7 @@ static const struct {
 	{ "BULK_NOT_RENEWED", "bulk-beside" },
 	{ "BULK_KEEP_FIXED", "bulk-distant" },
 	{ "CANDIDATE_TIME_FIXED", "move-all-far-apart" },
+	{ "REPLACED_FOR_GOOD", "swap-while-deleted" },
 	{ "BULK_FOREVER", "bulk-beside" },
 	{ "BULK_NOT_HELD", "bulk-beside" },
 	{ "BULK_HELD_FOREVER", "bulk-lost-request" },
