@@ -108,7 +108,7 @@ full_disk() {
 check 'a full disk holds up only its replica, which returns by itself' full_disk
 
 check 'a replica that does not run cannot be added' \
-	gives 1 'add: d3 is not running' store add conf d3 -t 0.3
+	gives 1 'add: d3 is not running' store add conf d3 -t 2
 check 'a mistyped name cannot be removed' gives 1 'it is no replica' store remove conf c4
 check 'a serving store cannot be forced' gives 1 'needs no force' store force conf a1
 check 'other users cannot change the replicas' gives 1 'only root' \

@@ -684,17 +684,33 @@ SIM_SCENARIO(replica, concurrent_changes)
 	bed_finish();
 }
 
-/* A voter leaves after a change was proposed, and the new roster has no majority. */
-SIM_SCENARIO(replica, voter_leaves_before_change)
+static bool is_operators_request(struct sim_proc *p, const void *data,
+				 size_t len)
+{
+	return p == bed->client && len && *(const uint8_t *)data == STORE_ADMIN;
+}
+
+static void pause_all_at_request(struct sim_proc *p,
+				 const struct kit_dest *dest, const void *data,
+				 size_t len)
 {
 	int i;
 
+	if (!is_operators_request(p, data, len))
+		return;
+	for (i = 0; i < bed->hosts; i++)
+		sim_pause(P(i));
+	sim->on_send = NULL;
+}
+
+/* A voter leaves after a change was proposed, and the new roster has no majority. */
+SIM_SCENARIO(replica, voter_leaves_before_change)
+{
 	bed_start(3, 3);
 	sim_run(200);
-	for (i = 0; i < 3; i++)
-		sim_pause(P(i));
-	start_admin(STORE_REMOVE, "n1", 300);
-	sim_run(400);
+	sim->on_send = pause_all_at_request;
+	start_admin(STORE_REMOVE, "n1", 1000);
+	sim_run(1100);
 	sim_kill(P(2));
 	sim_run(200);
 	sim_resume(P(0));
@@ -704,13 +720,29 @@ SIM_SCENARIO(replica, voter_leaves_before_change)
 	bed_finish();
 }
 
+static int requests_sent;
+
+/* Both requests have passed their probes. Hold the second back until the first is logged. */
+static void delay_second_request(struct sim_proc *p,
+				 const struct kit_dest *dest, const void *data,
+				 size_t len)
+{
+	if (is_operators_request(p, data, len) && ++requests_sent == 2)
+		sim_sleep(100);
+}
+
 /* A change that only one disk has must not be followed by another. */
 SIM_SCENARIO(replica, change_waits_for_last)
 {
+	struct job *a, *b;
+
 	bed_start(5, 3);
 	others_hang_at_next_entry(0);
-	SIM_CHECK(await(start_admin(STORE_REMOVE, "n2", 300)) == -ETIMEDOUT);
-	SIM_CHECK(await(start_admin(STORE_REMOVE, "n1", 300)) == -ETIMEDOUT);
+	requests_sent = 0;
+	sim->on_send = delay_second_request;
+	a = start_admin(STORE_REMOVE, "n2", 1000);
+	b = start_admin(STORE_REMOVE, "n1", 1000);
+	SIM_CHECK(await(a) && await(b));
 	SIM_CHECK(host_rsm(0)->disk.roster.size == 2);
 	bed_finish();
 }

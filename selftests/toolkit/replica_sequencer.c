@@ -195,6 +195,28 @@ SIM_SCENARIO(sequencer, record_is_missing)
 	finish_without_transfers();
 }
 
+/* The replica that the operator wants to remove may be the slow one. */
+SIM_SCENARIO(sequencer, operator_waits_for_no_follower)
+{
+	uint64_t began;
+
+	start_fast(3, 0, 0);
+	sim_set_link(sim_node(2), (struct sim_link){ .delay_ms = 500 });
+	began = sim_ms();
+	SIM_CHECK(!await(start_admin(STORE_REMOVE, "n2", 5000)));
+	SIM_CHECK(sim_ms() - began < 200);
+}
+
+/* The sequencer cannot tell whether it has been replaced, so its roster may be out of date. */
+SIM_SCENARIO(sequencer, operator_needs_majority)
+{
+	start_fast(3, 0, 0);
+	SIM_CHECK(await(start_admin(STORE_ADD, "n1", 500)) == -EINVAL);
+	sim_pause(P(1));
+	sim_pause(P(2));
+	SIM_CHECK(await(start_admin(STORE_ADD, "n1", 500)) == -ECONNREFUSED);
+}
+
 /* ---- R23 ---- */
 
 #define OVERTAKING_CLIENT 77

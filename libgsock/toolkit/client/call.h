@@ -62,6 +62,8 @@ struct tally {
  * @caller_generation: the caller knew of this generation when it started the call
  * @generation: the client's generation at the last attempt
  * @probing: the current or next attempt is a probe
+ * @about_log: it is an operator's request that only the sequencer decides
+ * @term_confirmed: a probe has just shown that the term of the locator is current
  * @since: no attempt was logged at or before this index
  * @attempts: counts the attempts that have failed
  * @backoff: the time for an attempt has been doubled so many times
@@ -96,6 +98,8 @@ struct call {
 	unsigned int caller_generation;
 	unsigned int generation;
 	bool probing;
+	bool about_log;
+	bool term_confirmed;
 	uint64_t since;
 	unsigned int attempts;
 	unsigned int backoff;

@@ -13,7 +13,9 @@
  *
  * A stale read needs the reply of only one replica. So does a poll, which that
  * replica holds until it has a result. With STORE_BRIEF, only the
- * sequencer sends a large result. An operator's request is a multicast.
+ * sequencer sends a large result. An operator's request goes to the sequencer alone,
+ * after a probe. Only those to create or force a store, which concern every member,
+ * are multicasts.
  *
  * A request names the position in the store's history that the client has seen,
  * and a replica whose log lacks it declines. The call then probes: its next
@@ -382,6 +384,7 @@ static void end_probe(struct call *call)
 
 	abandon_attempt(call);
 	call->probing = false;
+	call->term_confirmed = true;
 	if (is_outdated(call))
 		fail_outdated(call);
 	else
@@ -627,7 +630,9 @@ bool call_handle_reply(struct call *call, const struct kit_msg *msg)
 	if (ret > 0 && call->accepted->status == STORE_REJECTED) {
 		end_rejected(call);
 	} else if (ret > 0) {
-		*c->wait_reason = 0;
+		/* After its probe, a request may still wait for the same reason. */
+		if (!call->probing || !call->about_log)
+			*c->wait_reason = 0;
 		if (call->ntallies > 1)
 			name_dissenters(
 				call, "a majority has outvoted the result of");
@@ -662,6 +667,8 @@ static bool sequencer_is_gone(const struct kit_msg *msg)
 
 static bool all_have_replied(const struct call *call)
 {
+	if (attempt_type(call) == STORE_ADMIN)
+		return true;
 	return !call->query &&
 	       __builtin_popcount(call->replied) >= (int)call->voters;
 }
@@ -698,7 +705,7 @@ static void take_sequencer_reply(struct call *call, const struct kit_msg *msg)
 	}
 }
 
-static void take_admin_reply(struct call *call, const struct kit_msg *msg)
+static void take_multicast_reply(struct call *call, const struct kit_msg *msg)
 {
 	if (call_handle_reply(call, msg))
 		return;
@@ -724,7 +731,7 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 	if (call->term)
 		take_sequencer_reply(call, msg);
 	else
-		take_admin_reply(call, msg);
+		take_multicast_reply(call, msg);
 }
 
 /* Handle STORE_RESULT, after the first byte. */
@@ -922,7 +929,7 @@ uint32_t client_next_query(struct gsock_client *c)
 	return c->query;
 }
 
-/* Send @len bytes of the request to the sequencer, or an operator's to all replicas. */
+/* Send @len bytes of the request to the sequencer, or to all replicas. */
 static void send_attempt(struct call *call, size_t len)
 {
 	struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
@@ -930,7 +937,7 @@ static void send_attempt(struct call *call, size_t len)
 	int err;
 
 	call->began_at = kit_now(c->loop);
-	if (needs_majority(call)) {
+	if (needs_majority(call) || call->about_log) {
 		locate_watch(c);
 		if (!c->locator.known) {
 			call->unrouted = true;
@@ -973,6 +980,11 @@ static void attempt(struct call *call)
 	/* Only the store that a write names executes it, so that no other repeats it (N2). */
 	if (call->type == STORE_WRITE && !c->seen.store)
 		call->probing = true;
+
+	/* A sequencer that has been replaced may not know that yet, and lacks entries (R22). */
+	if (call->about_log && !call->term_confirmed)
+		call->probing = true;
+	call->term_confirmed = false;
 	call->generation = c->generation;
 
 	/* No attempt has been executed, so none is among the durable entries (R7). */
@@ -1128,6 +1140,11 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 		call->caller_generation = c->generation;
 	} else if (type != STORE_ADMIN) {
 		call->has_numbers = (flags | c->call_flags) & KIT_CALL_NUMBERS;
+	} else if (store_is_about_log(rbuf_of(data, len))) {
+		call->about_log = true;
+
+		/* Its probes must pass while the store is on hold. */
+		call->flags |= STORE_OPERATOR;
 	}
 	if (timeout_ms >= 0)
 		call->deadline = kit_now(c->loop) + timeout_ms;

@@ -172,6 +172,14 @@ static inline bool store_is_single(unsigned int type, struct rbuf command)
 	return type == STORE_STALE || type == STORE_POLL;
 }
 
+/* Return whether an operator's request with this @command is one for the sequencer. */
+static inline bool store_is_about_log(struct rbuf command)
+{
+	unsigned int op = get_num(&command, 1);
+
+	return op != STORE_STATUS && op != STORE_CREATE && op != STORE_FORCE;
+}
+
 /**
  * struct store_group - how to address a store
  * @name: the name of its group
