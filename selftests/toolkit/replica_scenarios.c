@@ -173,6 +173,22 @@ SIM_SCENARIO(replica, old_disk_first)
 	bed_finish();
 }
 
+/* The first disk to return cannot know what the others have logged in its last term. */
+SIM_SCENARIO(replica, term_is_not_resumed)
+{
+	uint64_t term;
+	int i;
+
+	bed_start(3, 3);
+	term = host_rsm(0)->disk.term;
+	kill_all();
+	sim_run(100);
+	for (i = 0; i < 3; i++)
+		host_start(i);
+	writes(1);
+	SIM_CHECK(host_rsm(await_sequencer())->disk.term > term);
+}
+
 /* While any such hook is set, the messages of a process that is about to stop leave at once. */
 static void send_at_once(struct sim_proc *p, const struct kit_dest *dest,
 			 const void *data, size_t len)
@@ -532,6 +548,15 @@ SIM_SCENARIO(replica, foreign_disk_is_listed)
 
 	leave_old_disk();
 	bed->may_forget = true;
+
+	/* The first store gets the higher term, so that its disk is not the older one. */
+	for (i = 0; i < 4; i++) {
+		host_start(0);
+		host_start(1);
+		writes(1);
+		kill_all();
+	}
+
 	host_start(2);
 	for (i = 0; i < 2; i++) {
 		expect_wait("force s n2");
@@ -727,7 +752,13 @@ static void delay_second_request(struct sim_proc *p,
 				 const struct kit_dest *dest, const void *data,
 				 size_t len)
 {
-	if (is_operators_request(p, data, len) && ++requests_sent == 2)
+	if (!is_operators_request(p, data, len))
+		return;
+
+	requests_sent++;
+	if (requests_sent == 1)
+		sim_pause(P(1));
+	else if (requests_sent == 2)
 		sim_sleep(100);
 }
 
@@ -742,6 +773,10 @@ SIM_SCENARIO(replica, change_waits_for_last)
 	sim->on_send = delay_second_request;
 	a = start_admin(STORE_REMOVE, "n2", 1000);
 	b = start_admin(STORE_REMOVE, "n1", 1000);
+
+	/* Replica 1 confirms all that was proposed meanwhile, and commits none of it. */
+	sim_run(300);
+	sim_resume(P(1));
 	SIM_CHECK(await(a) && await(b));
 	SIM_CHECK(host_rsm(0)->disk.roster.size == 2);
 	bed_finish();

@@ -643,24 +643,29 @@ SIM_SCENARIO(sequencer, is_a_little_slow)
 	SIM_CHECK(term_counter(1) == 2 && await_sequencer() != 0);
 }
 
+static int remaining_follower;
+
 static void recover_at_hello(struct sim_proc *p, const struct kit_dest *dest,
 			     const void *data, size_t len)
 {
 	if (dest->reply.id || *(const uint8_t *)data != STORE_VOTE)
 		return;
+
+	remaining_follower = p->node->index;
+	sim_pause(P(3 - remaining_follower));
 	sim_node(0)->sync_min_ms = 0;
-	sim_node(2)->sync_min_ms = 100;
-	sim_node(1)->sync_min_ms = 100;
+	sim->on_send = NULL;
 }
 
-/* The slow disk is the fastest just when the promises are written. */
+/* The slow disk is fast just during the election, which also needs its hello. */
 SIM_SCENARIO(sequencer, is_not_chosen_again)
 {
 	start_fast(3, 0, 0);
 	make_slow(0, 0);
 	sim->on_send = recover_at_hello;
 	write_for(FAILOVER_MS);
-	SIM_CHECK(term_counter(1) == 2 && await_sequencer() != 0);
+	SIM_CHECK(term_counter(0) == 2 &&
+		  await_sequencer() == remaining_follower);
 }
 
 /* Between two commits, the sequencer returns each probe at once. */
