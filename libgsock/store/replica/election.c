@@ -24,7 +24,7 @@
 /* How long a failover waits for a voter that is neither gone nor known to be slow. */
 #define FAILOVER_MS 30
 /* The time for the next step of the replica that is due, besides that of its commit. */
-#define PATIENCE_MS 200
+#define STEP_TIMEOUT_MS 200
 /* That time doubles with each replica that is passed over, at most so often. */
 #define BACKOFF_MAX 7
 
@@ -316,14 +316,14 @@ static int support_candidate(struct rsm *r)
 	}
 
 	/* The candidate's time for its next step begins now. */
-	kit_timer_stop(r->loop, &r->election.patience);
+	kit_timer_stop(r->loop, &r->election.timer);
 	r->election.ballot = chosen->ballot;
 	return recover_send_vote(r, NULL);
 }
 
-static void patience_timer(struct kit_timer *timer)
+static void election_timer(struct kit_timer *timer)
 {
-	struct rsm *r = container_of(timer, struct rsm, election.patience);
+	struct rsm *r = container_of(timer, struct rsm, election.timer);
 	struct peer *p = rsm_find_peer(r, r->election.awaited);
 
 	if (p)
@@ -339,14 +339,14 @@ static void patience_timer(struct kit_timer *timer)
 static int await_step(struct rsm *r, const struct peer *due)
 {
 	struct election *e = &r->election;
-	uint64_t ms = PATIENCE_MS + 2 * e->commit_ms;
+	uint64_t ms = STEP_TIMEOUT_MS + 2 * e->commit_ms;
 
-	if (e->patience.pending && kit_addr_equal(e->awaited, due->addr))
+	if (e->timer.pending && kit_addr_equal(e->awaited, due->addr))
 		return 0;
 
 	e->awaited = due->addr;
-	e->patience.fn = patience_timer;
-	kit_timer_start(r->loop, &e->patience, ms << e->backoff);
+	e->timer.fn = election_timer;
+	kit_timer_start(r->loop, &e->timer, ms << e->backoff);
 
 	/* It may still be waiting for absent voters, which this VOTE ends. */
 	return due->ballot.term ? 0 : recover_send_vote(r, due);
@@ -441,7 +441,7 @@ int election_step(struct rsm *r)
 	if (due && due != rsm_self(r))
 		return await_step(r, due);
 
-	kit_timer_stop(r->loop, &r->election.patience);
+	kit_timer_stop(r->loop, &r->election.timer);
 	return due ? stand(r) : 0;
 }
 
@@ -449,7 +449,7 @@ void election_reset(struct rsm *r)
 {
 	struct peer *p;
 
-	kit_timer_stop(r->loop, &r->election.patience);
+	kit_timer_stop(r->loop, &r->election.timer);
 	r->election.ballot = (struct ballot){};
 
 	for_each_peer(p, r) {

@@ -51,7 +51,7 @@ int recover_send_vote(struct rsm *r, const struct peer *to)
 	damage_record_put(&b, r);
 	put_num(&b, rsm_is_trimmed(r), 1);
 	put_num(&b, failover_slow_ranks(r), 2);
-	put_num(&b, e->patience.pending, 1);
+	put_num(&b, e->timer.pending, 1);
 	return send_and_free(r, to, &b);
 }
 
@@ -524,7 +524,7 @@ int recover_take_term(struct rsm *r, struct rbuf msg)
 		return 0;
 
 	/* This has overtaken the BEGIN, without which a founder would need a transfer. */
-	if (term == e->ballot.term && e->patience.pending)
+	if (term == e->ballot.term && e->timer.pending)
 		return 0;
 	return enter_term(r, term, store, sequencer);
 }

@@ -548,14 +548,14 @@ struct ballot {
 /**
  * struct election - this replica's part in choosing the next sequencer
  * @ballot: the one that it supports, which may be its own
- * @patience: runs while it waits for the replica at @awaited to stand or to begin its term
+ * @timer: runs while it waits for the replica at @awaited to stand or to begin its term
  * @awaited: that replica
  * @backoff: how often that time has been doubled
  * @commit_ms: how long the last promise has taken to write
  */
 struct election {
 	struct ballot ballot;
-	struct kit_timer patience;
+	struct kit_timer timer;
 	struct kit_addr awaited;
 	unsigned int backoff;
 	uint64_t commit_ms;
