@@ -719,7 +719,7 @@ SIM_SCENARIO(sequencer, is_busy)
 	int i;
 
 	start_fast(3, 0, 0);
-	call_work_us = sim->seed % 2 ? 40000 : 150000;
+	call_work_us = sim->seed % 2 ? 40000 : 200000;
 	sim->on_send = work_on_call;
 	for (i = 0; i < 40; i++) {
 		writes(1);
@@ -728,28 +728,54 @@ SIM_SCENARIO(sequencer, is_busy)
 	SIM_CHECK(term_counter(1) == 1);
 }
 
-/* Other programs take the processor of each host for a third of the time. */
+#define PREEMPTION_MAX_MS 120
+
+static uint64_t preemption_gap_max_ms;
+
 static void preempt_main(struct sim_proc *p)
 {
 	struct sim_proc *victim = p->arg;
 
 	for (;;) {
-		sim_run(sim_random(240));
+		sim_run(sim_random(preemption_gap_max_ms));
 		sim_pause(victim);
-		sim_run(sim_random(120));
+		sim_run(sim_random(PREEMPTION_MAX_MS));
 		sim_resume(victim);
 	}
 }
 
+/* Have other programs take the processor of each host, at intervals of up to @gap_max_ms. */
+static void load_hosts(uint64_t gap_max_ms)
+{
+	preemption_gap_max_ms = gap_max_ms;
+	for (int i = 0; i < bed->hosts; i++)
+		sim_spawn(sim_node(i), "load", preempt_main, P(i));
+}
+
 SIM_SCENARIO(sequencer, hosts_are_loaded)
 {
-	int i;
-
 	start_fast(3, 0, 0);
-	for (i = 0; i < 3; i++)
-		sim_spawn(sim_node(i), "load", preempt_main, P(i));
+	load_hosts(2 * PREEMPTION_MAX_MS);
 	write_for(60000);
 	SIM_CHECK(term_counter(1) == 1);
+}
+
+/* By chance, one host often has a series of stalls while the others have none. */
+SIM_SCENARIO(sequencer, hosts_stall_now_and_then)
+{
+	uint64_t term;
+
+	start_fast(3, 0, 0);
+	load_hosts(4000);
+
+	/* Without a history, the first series looks like a fault. */
+	write_for(20000);
+	term = term_counter(1);
+	for (int i = 0; i < 600; i++) {
+		writes(1);
+		sim_run(500);
+	}
+	SIM_CHECK(term_counter(1) == term);
 }
 
 /* Whichever replica is the sequencer is slow, so no failover helps. */
@@ -807,6 +833,15 @@ SIM_SCENARIO(sequencer, flaps)
 		sim_run(30);
 	}
 	SIM_CHECK(term_counter(2) == 2);
+}
+
+/* Most probes are fast, but a client that waits for each call loses most of its rate. */
+SIM_SCENARIO(sequencer, has_lossy_link)
+{
+	start_fast(3, 0, 0);
+	sim_set_link(sim_node(0), (struct sim_link){ .loss = 10 });
+	write_for(9000);
+	SIM_CHECK(term_counter(1) == 2 && await_sequencer() != 0);
 }
 
 /* Stalls that the others share, or that lie far apart, are no reason for a failover. */

@@ -36,11 +36,18 @@
 #define BACKOFF_MAX 1024
 /* No backoff protects a sequencer that has been silent for so long. */
 #define SILENCE_MS 2000
-/* A round trip is a stall if it takes this much more than SLOW_FACTOR times the last one. */
-#define STALL_MS 50
+/*
+ * A round trip is a stall if it exceeds SLOW_FACTOR times the last one by SEVERE_MS, as after
+ * a lost packet. One that does so by LONG_STALL_MS counts as several.
+ */
+#define LONG_STALL_MS 50
+#define LONG_STALL_WEIGHT 3
 /* A peer flaps after so many stalls, each within STALL_MEMORY_MS of the one before. */
-#define FLAP_STALLS 3
+#define FLAP_STALLS 9
 #define STALL_MEMORY_MS 5000
+/* The history of stalls has this unit, and each tick takes one part in HISTORY_TICKS off. */
+#define HISTORY_UNIT 256
+#define HISTORY_TICKS 64
 
 /* ---- response times ---- */
 
@@ -102,8 +109,11 @@ void failover_tick(struct rsm *r)
 	struct peer *p;
 
 	for_each_peer(p, r) {
-		p->timing.worst_ms[1] = p->timing.worst_ms[0];
-		p->timing.worst_ms[0] = 0;
+		struct timing *t = &p->timing;
+
+		t->worst_ms[1] = t->worst_ms[0];
+		t->worst_ms[0] = 0;
+		t->stall_history -= howmany(t->stall_history, HISTORY_TICKS);
 	}
 }
 
@@ -199,24 +209,36 @@ static unsigned int recent_stalls(const struct rsm *r, const struct peer *p)
 	return p->timing.stalls;
 }
 
+/* Count a stall if the delay @ms of @p is one, after a round trip of @previous_ms. */
+static void note_stall(struct rsm *r, struct peer *p, uint64_t ms,
+		       uint64_t previous_ms)
+{
+	uint64_t excess_ms = ms - MIN(ms, SLOW_FACTOR * previous_ms);
+	unsigned int weight = excess_ms > LONG_STALL_MS ? LONG_STALL_WEIGHT : 1;
+	struct timing *t = &p->timing;
+
+	if (excess_ms <= SEVERE_MS)
+		return;
+
+	t->stall_history += weight * HISTORY_UNIT;
+	if (stands_out(r, ms)) {
+		t->stalls = recent_stalls(r, p) + weight;
+		t->stalled_at = kit_now(r->loop);
+	}
+}
+
 /* The echo of @p has arrived. It says that the probe has waited behind @peer_work_ms. */
 static void note_echo(struct rsm *r, struct peer *p, uint64_t peer_work_ms)
 {
 	struct timing *t = &p->timing;
-	uint64_t stall_ms = STALL_MS + SLOW_FACTOR * t->round_trip_ms;
+	uint64_t previous_ms = t->round_trip_ms;
 	uint64_t work_ms = peer_work_ms + work_ahead_ms(r, &t->probe_work_ms);
-	uint64_t idle_ms;
 
 	t->round_trip_ms = silence_ms(r, p);
 	t->work_ms = MIN(work_ms, t->round_trip_ms);
 	t->worst_ms[0] = MAX(t->worst_ms[0], t->round_trip_ms);
 	t->probing = false;
-
-	idle_ms = t->round_trip_ms - t->work_ms;
-	if (idle_ms > stall_ms && stands_out(r, idle_ms)) {
-		t->stalls = recent_stalls(r, p) + 1;
-		t->stalled_at = kit_now(r->loop);
-	}
+	note_stall(r, p, t->round_trip_ms - t->work_ms, previous_ms);
 
 	/* Take back the points for a silence that has turned out to be work. */
 	if (!responds_slowly(r, p))
@@ -229,16 +251,16 @@ static void note_echo(struct rsm *r, struct peer *p, uint64_t peer_work_ms)
  */
 static bool flaps(const struct rsm *r, const struct peer *suspect)
 {
-	unsigned int stalls = recent_stalls(r, suspect);
+	unsigned int history = suspect->timing.stall_history;
 	const struct peer *p;
 	int steadier = 0;
 
-	if (stalls < FLAP_STALLS)
+	if (recent_stalls(r, suspect) < FLAP_STALLS)
 		return false;
 
 	for_each_peer(p, r)
 		if (is_voter(r, p) &&
-		    SLOW_FACTOR * recent_stalls(r, p) < stalls)
+		    SLOW_FACTOR * p->timing.stall_history < history)
 			steadier++;
 	return steadier >= roster_quorum(&r->disk.roster);
 }
@@ -277,8 +299,8 @@ static void warn_of_failover(const struct rsm *r)
 
 	if (flaps(r, p))
 		db_warn("replica %s of store %s is replaced as the sequencer, "
-			"because it has stalled %u times",
-			p->name, r->store, p->timing.stalls);
+			"because it stalls often",
+			p->name, r->store);
 	else
 		db_warn("replica %s of store %s is replaced as the sequencer, "
 			"because it is slow: %llu ms",

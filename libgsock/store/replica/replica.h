@@ -493,6 +493,7 @@ struct lag {
  * @slow_since: when it was found to be slow, or 0 if it is not
  * @stalls: how many round trips have taken far longer than the one before, in a series
  * @stalled_at: when the last of them has ended
+ * @stall_history: an exponentially decaying sum of all such round trips
  * @report: its last report, for the status
  */
 struct timing {
@@ -510,6 +511,7 @@ struct timing {
 	uint64_t slow_since;
 	unsigned int stalls;
 	uint64_t stalled_at;
+	unsigned int stall_history;
 	struct lag_report report;
 };
 
@@ -1310,7 +1312,7 @@ unsigned int failover_slow_ranks(const struct rsm *r);
 void failover_note_commit(struct rsm *r, uint64_t ms);
 /* The socket is empty, so the next message waits only behind the work from now on. */
 void failover_note_idle(struct rsm *r);
-/* Forget the response times from before the previous tick. */
+/* Age what is remembered of the response times. */
 void failover_tick(struct rsm *r);
 /* A client depends on the sequencer now, so watch that closely. The term must be open. */
 void failover_note_activity(struct rsm *r);
