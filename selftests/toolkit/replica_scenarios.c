@@ -189,28 +189,24 @@ SIM_SCENARIO(replica, term_is_not_resumed)
 	SIM_CHECK(host_rsm(await_sequencer())->disk.term > term);
 }
 
-/* While any such hook is set, the messages of a process that is about to stop leave at once. */
-static void send_at_once(struct sim_proc *p, const struct kit_dest *dest,
-			 const void *data, size_t len)
-{
-}
-
 /* Replica 0 has the longest log, but of an older term. */
 SIM_SCENARIO(replica, longer_log_loses)
 {
+	struct peer *follower;
 	int i;
 
 	bed_start(3, 3);
 	SIM_CHECK(!await(start_read(5000)));
-	others_hang_at_next_entry(0);
+	SIM_CHECK(await_sequencer() == 0);
 
-	/* The followers read these writes in one batch, and confirm them all. */
-	sim->on_send = send_at_once;
 	sim_pause(P(1));
 	sim_pause(P(2));
 	for (i = 0; i < 4; i++)
 		SIM_CHECK(await(start_write(0, 50)) == -ETIMEDOUT);
-	sim_resume(P(1));
+
+	/* A follower has confirmed the writes, and dies before its commit. */
+	follower = (struct peer *)roster_peer(host_rsm(0), "n1");
+	follower->feed.received = follower->feed.sent;
 	SIM_AWAIT(rsm_index(host_rsm(0)) > rsm_index(host_rsm(2)) + 2, 1000);
 	sim_run(100);
 	kill_all();
