@@ -383,7 +383,7 @@ enum sim_point {
  * @stopping: sim_stop() has asked the main function to free its objects and return
  * @starts: counts the processes, from 1
  * @starved_us: the time that it has lost to sim_node.cpu_us
- * @worked_us: the time that it has spent in sim_work()
+ * @worked_us: the sum of its calls of sim_work()
  * @arg: for the workload
  * @restart: after each death, start again within two seconds of having power
  * @immune: the nemesis does not pick this process, though it may pick its node
