@@ -719,11 +719,12 @@ SIM_SCENARIO(sequencer, is_busy)
 	int i;
 
 	start_fast(3, 0, 0);
-	call_work_us = sim->seed % 2 ? 40000 : 200000;
+	call_work_us = sim->seed % 2 ? 40000 : 240000;
 	sim->on_send = work_on_call;
 	for (i = 0; i < 40; i++) {
+		/* The followers complete the call while the sequencer is still working. */
 		writes(1);
-		sim_run(10);
+		sim_run(call_work_us / 1000 + 10);
 	}
 	SIM_CHECK(term_counter(1) == 1);
 }
