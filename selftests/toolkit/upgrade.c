@@ -400,6 +400,12 @@ SIM_SCENARIO(upgrade, unknown_requests)
 
 /* ---- U5 ---- */
 
+/* While any such hook is set, the messages of a process that is about to stop leave at once. */
+static void send_at_once(struct sim_proc *p, const struct kit_dest *dest,
+			 const void *data, size_t len)
+{
+}
+
 /* Stop the other replicas when one proposes a version, so that it logs that alone. */
 static void pause_the_others(struct sim_proc *p, const struct kit_dest *dest,
 			     const void *data, size_t len)
@@ -410,7 +416,7 @@ static void pause_the_others(struct sim_proc *p, const struct kit_dest *dest,
 	if (strcmp(p->name, "replica") || !sender->rsm->upgrading)
 		return;
 
-	sim->on_send = NULL;
+	sim->on_send = send_at_once;
 	for (i = 0; i < 3; i++)
 		if (H(i) != sender)
 			sim_break(H(i)->proc, SIM_AT_WRITE, 1);
@@ -425,7 +431,7 @@ SIM_SCENARIO(upgrade, version_is_undone)
 	install(1, 2);
 	sim->on_send = pause_the_others;
 	depot_run(2, 2);
-	SIM_AWAIT(!sim->on_send, DEPOT_WAIT_MS);
+	SIM_AWAIT(sim->on_send == send_at_once, DEPOT_WAIT_MS);
 	sim_run(1000);
 
 	while (H(alone)->proc->paused)
