@@ -180,7 +180,12 @@ static bool lost_ownership(const struct sim_sock *s)
 {
 	const struct gpe_local *loc = s->base.local;
 
-	return s->base.client && loc && loc->revoked && loc->role == GPE_ROLE_OWNER;
+	if (!s->base.client || !loc || !loc->revoked)
+		return false;
+
+	/* If it has rejoined before it could leave, it has its new role already. */
+	return loc->role == GPE_ROLE_OWNER ||
+	       (loc->rejoining && loc->props.perm.assigned);
 }
 
 /* Make the evicted sockets leave, as the module's worker does. */
