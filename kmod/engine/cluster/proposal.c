@@ -34,8 +34,8 @@
 
 /*
  * Return the best clique of @cand. A node that has just paused has lost links for
- * that reason, before it counts as delayed. So of two equal cliques take the one
- * without it, or a healthy junior node would be excluded in its place.
+ * that reason, before it counts as delayed. So take a quorate clique without it if
+ * that keeps more of the healthy nodes, which would be excluded in its place.
  */
 static struct gpe_set gpe_healthiest_clique(const struct gpe_node *node,
 					    struct gpe_set cand)
@@ -47,7 +47,8 @@ static struct gpe_set gpe_healthiest_clique(const struct gpe_node *node,
 		return best;
 
 	healthy = gpe_clique_select(node, gpe_set_minus(cand, slow));
-	if (gpe_clique_weight(node, healthy) >= gpe_clique_weight(node, best))
+	if (gpe_clique_weight(node, healthy) >
+	    gpe_clique_weight(node, gpe_set_minus(best, slow)))
 		return healthy;
 	return best;
 }

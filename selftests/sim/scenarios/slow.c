@@ -491,6 +491,12 @@ static void pause_loses_link(void)
 {
 	u32 slow, junior;
 
+	/* It may also outweigh that node. */
+	if (sim_chance(500)) {
+		S.node[1].votes++;
+		S.n_votes++;
+	}
+
 	form_quiet_cluster();
 	slow = at_rank(1, 0);
 	junior = at_rank(S.n_nodes - 1, 0);
