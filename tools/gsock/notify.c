@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Report to the service manager; see notify.h. */
 #include <limits.h>
-#include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 #include "notify.h"
+#include "manager.h"
 
 #define REPORTS_PER_TIMEOUT 4
 
@@ -18,35 +16,9 @@ static struct {
 	int interval_ms;
 } keepalive;
 
-/* Return whether @text was sent. A manager that hangs must not block the holder of a lock. */
-static bool send_report(const char *text)
-{
-	struct sockaddr_un addr = { .sun_family = AF_UNIX };
-	const char *path = getenv("NOTIFY_SOCKET");
-	ssize_t sent;
-	int fd;
-
-	if (!path || strlen(path) >= sizeof(addr.sun_path))
-		return false;
-
-	/* "@" stands for the null byte that begins an abstract address. */
-	strcpy(addr.sun_path, path);
-	if (*path == '@')
-		addr.sun_path[0] = 0;
-
-	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	if (fd < 0)
-		return false;
-	sent = sendto(fd, text, strlen(text), MSG_DONTWAIT | MSG_NOSIGNAL,
-		      (struct sockaddr *)&addr,
-		      offsetof(struct sockaddr_un, sun_path) + strlen(path));
-	close(fd);
-	return sent >= 0;
-}
-
 static void report_alive(struct kit_timer *timer)
 {
-	send_report("WATCHDOG=1");
+	manager_report("WATCHDOG=1");
 	kit_timer_start(keepalive.loop, timer, keepalive.interval_ms);
 }
 
@@ -76,6 +48,6 @@ void notify_status(const char *status, const char *detail)
 
 	snprintf(text, sizeof(text), "READY=1\nSTATUS=%s%s%s", status,
 		 detail ? ": " : "", detail ?: "");
-	if (strcmp(text, reported) && send_report(text))
+	if (strcmp(text, reported) && manager_report(text))
 		strcpy(reported, text);
 }
