@@ -63,9 +63,10 @@ endif
 
 # A scratch installation yields the list of files. Modified files in /etc are kept.
 uninstall: scratch := $(abspath $(B))/uninstall
-uninstall: ## undo install, install-etcd and dkms-install
+uninstall: ## undo install, install-corosync, install-etcd and dkms-install
 	@rm -rf $(scratch)
 	+@$(MAKE) -s install $(if $(wildcard $(dest)/bin/gsock-etcd),install-etcd) \
+		$(if $(wildcard $(dest)/sbin/gsock-corosync),install-corosync) \
 		DESTDIR=$(scratch) private_install='$(private_install)'
 	@[ -n '$(DESTDIR)$(private_install)' ] || { tools/packaging/dkms.sh remove && \
 		{ ! command -v systemctl >/dev/null || systemctl -q disable gsock; }; }
@@ -92,6 +93,7 @@ packages-play := play
 packages-deps := test
 packages-check := test
 packages-check-long := test
+packages-check-corosync := test
 packages-check-random := test
 packages-check-debug := test
 packages-check-all := test-all
@@ -137,8 +139,8 @@ $(1)/%.o: %.c | $(3)
 -include $(shell find $(1) -name '*.d' 2>/dev/null)
 endef
 
-include kmod/build.mk libgsock/build.mk tools/build.mk tools/etcd/build.mk tools/packaging/build.mk \
-	selftests/build.mk tools/docs/build.mk
+include kmod/build.mk libgsock/build.mk tools/build.mk tools/etcd/build.mk tools/corosync/build.mk \
+	tools/packaging/build.mk selftests/build.mk tools/docs/build.mk
 
 clean: ## remove build/, including the downloaded kernels
 	rm -rf $(B)

@@ -46,7 +46,8 @@ install-tools: tools
 	install -D -t $(dest)/bin $(B)/bin/gsockctl $(B)/bin/gsock
 	install -D tools/decode/gsock_decode.py $(dest)/bin/gsock-decode
 	install -D -m 644 -t $(DESTDIR)$(WIRESHARKDIR) tools/decode/gsock.lua
-	$(call install_man,tools/gsock/man/*.1 $(filter-out tools/etcd/%,$(wildcard tools/*/*.8)))
+	$(call install_man,tools/gsock/man/*.1 \
+		$(filter-out tools/corosync/% tools/etcd/%,$(wildcard tools/*/*.8)))
 	for c in gsockctl gsock; do install -D -m 644 tools/$$c/completion.bash \
 		$(dest)/share/bash-completion/completions/$$c || exit; done
 	install -D -m 644 -t $(dest)/share/gsock tools/packaging/alerts.yml tools/packaging/gsock.conf
