@@ -33,7 +33,7 @@ quick: $(test_deps) ## run the short tests that need no guest
 etcd_bin := $(B)/etcd/usr/bin
 
 include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit etcd guards net abi \
-	bench vm debug))
+	bench vm debug corosync))
 
 check-long: export KERNELS := $(KERNELS)
 check-long: $(test_deps) $(B)/checker ### chaos and load tests; SEED= CHAOS_SECONDS= LOAD_SECONDS=

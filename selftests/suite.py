@@ -309,6 +309,40 @@ def etcd_tests():
     ]
 
 
+def corosync_guest(name, run, debian=True, **more):
+    """A script of corosync/guest. With `debian`, the guest has Corosync and Pacemaker."""
+    clients = [f'cs_{p.stem}' for p in sorted(Path('selftests/corosync/clients').glob('*.c'))]
+    tools = [f'corosync-{t}' for t in ('cfgtool', 'cmapctl', 'cpgtool', 'quorumtool')]
+    files = ['selftests/corosync/guest', *(f'build/corosync/guest/{f}' for f in clients + tools)]
+    needs = 'build/corosync/guest/stamp'
+    if debian:
+        files.append('build/corosync/debian')
+        needs += ' build/corosync/debian/usr'
+
+    settings = {**COUNTED, 'VMICOUNT': '1', 'VMMEM': '3G'} if debian else COUNTED
+    test = guest(MAIN, f'corosync-{name}', f'bash /root/guest/{run}',
+                 {**settings, 'VMFILES': ' '.join(files)}, needs=needs, **more)
+    return replace(test, env={**test.env, 'VMPROGRAMS': 'gsock-corosync gsockctl'})
+
+
+def corosync_tests():
+    """The tests of gsock-corosync. `make check-corosync` runs all of them."""
+    daemon = 'build/bin/gsock-corosync'
+    sim = 'build/corosync/sim'
+    return [
+        corosync_guest('basic', 'basic.sh', debian=False),
+        Test('corosync-config', f'selftests/corosync/conf_file.sh {daemon}', daemon),
+        make('corosync-sim', 'corosync-sim SEEDS=200 FIRST=1', sim),
+        make('corosync-fuzz', 'corosync-fuzz', 'build/corosync/fuzz_daemon build/corosync/fuzz_config'),
+    ] + extended([
+        corosync_guest('oracle', 'oracle.sh'),
+        corosync_guest('pacemaker', 'pacemaker.sh'),
+        corosync_guest('qdevice', 'qdevice.sh'),
+        make('corosync-more-seeds', 'corosync-sim SEEDS=10000 FIRST=201', sim),
+        make('corosync-mutants', 'corosync-mutants', sim),
+    ])
+
+
 def driver_tests():
     """Tests of the commands that start guests themselves."""
     single = {**PARALLEL, 'VMSMP': '1'}
@@ -400,7 +434,7 @@ def debug_tests():
 def tests():
     table = kernel_tests(MAIN) + driver_tests()
     table += [replace(smoke_tests(k, SMOKE), extended=k != SHIPPED) for k in OTHERS]
-    table += etcd_tests() + host_tests() + toolkit_tests()
+    table += etcd_tests() + corosync_tests() + host_tests() + toolkit_tests()
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_congestion.sh '
                        'test_fuzz.sh test_outsider.sh test_tree.sh',

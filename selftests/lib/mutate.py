@@ -40,7 +40,7 @@ from typing import NamedTuple
 ENGINE = Path('kmod/engine')
 ENGINE_MUTANTS = Path('selftests/sim/mutants')
 SEPARATE_MUTANTS = ('selftests/toolkit/mutants/*.txt', 'selftests/net/lock_mutants.txt',
-                    'selftests/unit/mutants.txt')
+                    'selftests/unit/mutants.txt', 'selftests/corosync/mutants/*.txt')
 
 # A literal is matched too, because it may contain what looks like a comment.
 LITERAL_OR_COMMENT = re.compile(r'''("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|/\*.*?\*/|//[^\n]*''',

@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * cs_probe GROUP [MS]
+ *
+ * Prints the callbacks of cpg, quorum and votequorum as "TIME SERVICE TEXT". The text has
+ * nothing that differs from run to run. It sends a numbered message every MS milliseconds.
+ * At SIGTERM it leaves the group, and says whether all messages have come back in order.
+ */
+#include <signal.h>
+#include "client.h"
+
+static uint32_t own_node, sent, received, disorders;
+static volatile sig_atomic_t must_leave;
+
+static void begin_line(const char *service, const char *text)
+{
+	printf("%.3f %s %s", seconds(), service, text);
+}
+
+static void print_nodes(const char *mark, const uint32_t *nodes, uint32_t n)
+{
+	for (uint32_t i = 0; i < n; i++)
+		printf(" %s%u", mark, nodes[i]);
+}
+
+/* Compare structures that begin with a small node id. */
+static int by_node(const void *a, const void *b)
+{
+	return *(const int *)a - *(const int *)b;
+}
+
+/* Corosync's order of the changes depends on timing. */
+static void print_changes(char mark, const struct cpg_address *list, size_t n)
+{
+	struct cpg_address sorted[CPG_MEMBERS_MAX];
+
+	memcpy(sorted, list, n * sizeof(*list));
+	qsort(sorted, n, sizeof(*sorted), by_node);
+	for (size_t i = 0; i < n; i++)
+		printf(" %c%u:%s", mark, sorted[i].nodeid,
+		       reason_name(sorted[i].reason));
+}
+
+static bool is_self(uint32_t node, uint32_t pid)
+{
+	return node == own_node && pid == (uint32_t)getpid();
+}
+
+static void on_message(cpg_handle_t handle, const struct cpg_name *group,
+		       uint32_t node, uint32_t pid, void *data, size_t len)
+{
+	if (is_self(node, pid) && *(uint32_t *)data != ++received)
+		disorders++;
+}
+
+static void on_members(cpg_handle_t handle, const struct cpg_name *group,
+		       const struct cpg_address *members, size_t n_members,
+		       const struct cpg_address *left, size_t n_left,
+		       const struct cpg_address *joined, size_t n_joined)
+{
+	begin_line("cpg", "members");
+	for (size_t i = 0; i < n_members; i++)
+		printf(" %u", members[i].nodeid);
+	print_changes('-', left, n_left);
+	print_changes('+', joined, n_joined);
+	puts("");
+
+	if (n_left && is_self(left->nodeid, left->pid)) {
+		begin_line("cpg", "end:");
+		printf(" %u lost, %u out of order\n", sent - received, disorders);
+		exit(0);
+	}
+}
+
+static void on_ring(cpg_handle_t handle, struct cpg_ring_id ring, uint32_t n,
+		    const uint32_t *nodes)
+{
+	begin_line("cpg", "ring");
+	print_nodes("", nodes, n);
+	printf(" led by %u\n", ring.nodeid);
+}
+
+static void on_quorum(quorum_handle_t handle, uint32_t quorate,
+		      struct quorum_ring_id ring, uint32_t n,
+		      const uint32_t *nodes)
+{
+	begin_line("quorum", quorate ? "yes" : "no");
+	print_nodes("", nodes, n);
+	puts("");
+}
+
+static void on_nodes(quorum_handle_t handle, struct quorum_ring_id ring,
+		     uint32_t n, const uint32_t *nodes, uint32_t n_joined,
+		     const uint32_t *joined, uint32_t n_left,
+		     const uint32_t *left)
+{
+	begin_line("quorum", "nodes");
+	print_nodes("", nodes, n);
+	print_nodes("-", left, n_left);
+	print_nodes("+", joined, n_joined);
+	puts("");
+}
+
+static void on_votes(votequorum_handle_t handle, uint64_t context,
+		     uint32_t quorate, uint32_t n, votequorum_node_t *nodes)
+{
+	/* Corosync has the own node last, and no order is documented. */
+	qsort(nodes, n, sizeof(*nodes), by_node);
+	begin_line("votes", quorate ? "yes" : "no");
+	for (uint32_t i = 0; i < n; i++)
+		printf(" %u:%u", nodes[i].nodeid, nodes[i].state);
+	puts("");
+}
+
+static void on_expected(votequorum_handle_t handle, uint64_t context,
+			uint32_t expected)
+{
+	begin_line("votes", "expected");
+	printf(" %u\n", expected);
+}
+
+static void on_voters(votequorum_handle_t handle, uint64_t context,
+		      votequorum_ring_id_t ring, uint32_t n, uint32_t *nodes)
+{
+	begin_line("votes", "nodes");
+	print_nodes("", nodes, n);
+	puts("");
+}
+
+static void on_signal(int signal)
+{
+	must_leave = true;
+}
+
+int main(int argc, char **argv)
+{
+	cpg_model_v1_data_t cpg_model = {
+		CPG_MODEL_V1, on_message, on_members, on_ring,
+		CPG_MODEL_V1_DELIVER_INITIAL_TOTEM_CONF
+	};
+	quorum_model_v1_data_t quorum_model = { QUORUM_MODEL_V1, on_quorum,
+						on_nodes };
+	votequorum_callbacks_t callbacks = { on_votes, on_expected, on_voters };
+	struct pollfd fds[3] = { { .events = POLLIN },
+				 { .events = POLLIN },
+				 { .events = POLLIN } };
+	int interval_ms = argc > 2 ? atoi(argv[2]) : 0;
+	struct cpg_name group = group_name(argv[1]);
+	votequorum_handle_t votes;
+	quorum_handle_t quorum;
+	double send_at = 0;
+	cpg_handle_t cpg;
+
+	setlinebuf(stdout);
+	signal(SIGTERM, on_signal);
+	must(quorum_model_initialize(&quorum, QUORUM_MODEL_V1,
+				     (void *)&quorum_model, NULL, NULL));
+	must(quorum_trackstart(quorum, CS_TRACK_CHANGES));
+	must(votequorum_initialize(&votes, &callbacks));
+	must(votequorum_trackstart(votes, 0, CS_TRACK_CHANGES));
+	must(cpg_model_initialize(&cpg, CPG_MODEL_V1, (void *)&cpg_model, NULL));
+	must(cpg_local_get(cpg, &own_node));
+	must(cpg_join(cpg, &group));
+	cpg_fd_get(cpg, &fds[0].fd);
+	quorum_fd_get(quorum, &fds[1].fd);
+	votequorum_fd_get(votes, &fds[2].fd);
+
+	while (quorum_dispatch(quorum, CS_DISPATCH_ALL) == CS_OK &&
+	       votequorum_dispatch(votes, CS_DISPATCH_ALL) == CS_OK &&
+	       cpg_dispatch(cpg, CS_DISPATCH_ALL) == CS_OK) {
+		uint32_t number = sent + 1;
+
+		if (must_leave) {
+			must(cpg_leave(cpg, &group));
+			must_leave = false;
+			interval_ms = 0;
+		}
+		if (interval_ms && seconds() >= send_at &&
+		    multicast(cpg, &number, sizeof(number)) == CS_OK) {
+			sent = number;
+			send_at = seconds() + interval_ms / 1e3;
+		}
+		poll(fds, 3, interval_ms ?: 1000);
+	}
+	begin_line("cpg", "disconnected\n");
+	return 1;
+}

@@ -1,0 +1,81 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# conf_file.sh PROGRAM: what `gsock-corosync --test` says about files. Prints TAP.
+set -u
+# shellcheck source=selftests/lib/tap.sh
+. "$(dirname "$0")/../lib/tap.sh"
+program=$1
+top=$(dirname "$0")/../..
+
+cat >"$tmp/good" <<'END'
+totem {
+	version: 2
+	cluster_name: test
+}
+nodelist {
+	node {
+		nodeid: 1
+		ring0_addr: 127.0.0.1
+	}
+	node {
+		nodeid: 2
+		ring0_addr: 198.51.100.2
+	}
+	node {
+		nodeid: 3
+		ring0_addr: 198.51.100.3
+	}
+}
+quorum {
+	provider: corosync_votequorum
+}
+END
+
+# verdict STATUS PATTERN SCRIPT: test the good file after the sed SCRIPT.
+verdict() {
+	sed "$3" "$tmp/good" >"$tmp/conf" && gives "$1" "$2" "$program" --test --config "$tmp/conf"
+}
+# refuses NAME LINE PATTERN SCRIPT
+refuses() { check "$1" verdict 2 "/conf:$2: .*$3" "$4"; }
+
+check 'a good file is accepted silently' verdict 0 '^$' ''
+check "Totem's tuning is accepted, with a note" \
+	verdict 0 'conf:3: totem.window_size has no effect' '2a window_size: 300'
+check 'so is that of a link' verdict 0 'conf:5: totem.interface.1.knet_pong_count has no' \
+	'2a interface {\nlinknumber: 1\nknet_pong_count: 1\n}'
+check 'an unsupported feature may be switched off' verdict 0 '^$' '20a last_man_standing: 0'
+
+refuses 'an unknown option' 3 'totem.tokn is not supported' '2a tokn: 1'
+for option in last_man_standing allow_downscale auto_tie_breaker expected_votes_tracking; do
+	refuses "$option" 21 "$option: '1' is not supported" "20a $option: 1"
+done
+refuses 'compression' 3 "'zlib' is not supported" '2a knet_compression_model: zlib'
+refuses 'link priorities' 4 'knet_link_priority is not' '2a interface {\nknet_link_priority: 5\n}'
+refuses 'IP multicast' 3 "'udp' is not supported" '2a transport: udp'
+refuses 'a watchdog' 23 'watchdog_device is not' '21a resources {\nwatchdog_device: /dev/w\n}'
+refuses 'another provider' 20 'corosync_ykd' 's/_votequorum/_ykd/'
+refuses 'two_node with three nodes' 21 'there are 3 nodes' '20a two_node: 1'
+refuses 'a device with three nodes' 22 'only for two nodes' '20a device {\nmodel: net\n}'
+refuses 'too few expected votes' 21 'below the 3 votes' '20a expected_votes: 2'
+refuses 'too many votes' 8 'at most 16 votes' '7a quorum_votes: 17'
+refuses 'a duplicate id' 15 'two nodes have the nodeid 2' 's/nodeid: 3/nodeid: 2/'
+refuses 'a duplicate address' 16 'another node has the address' 's/100.3/100.2/'
+refuses 'a link that some nodes lack' 12 'ring1_addr must be given for all' '8a ring1_addr: ::1'
+refuses 'a number out of range' 7 'number of 32 bits' 's/nodeid: 1/nodeid: 4294967297/'
+refuses 'a section that is not closed' 19 'not closed' '21d'
+refuses 'a line without a colon' 2 'expected' 's/version:/version/'
+check 'no provider' verdict 2 'provider: corosync_votequorum' '20d'
+check 'a file for other hosts' verdict 2 'no node .* of this host' 's/127.0.0.1/198.51.100.1/'
+
+mkdir "$tmp/uidgid.d"
+printf 'uidgid {\nuid: root\ngid: 99999999999\n}\n' >"$tmp/uidgid.d/app"
+check 'uidgid.d is read' verdict 2 "uidgid.d/app:3: there is no group" ''
+
+undocumented() {
+	sed -nE 's/^\t\{ "([a-z_.]*\.)?([a-z_]+)".*/\2/p' "$top/tools/corosync/config/options.c" |
+		while read -r name; do
+			grep -qw "$name" "$top/tools/corosync/gsock-corosync.8" || echo "$name"
+		done | grep .
+}
+check 'the manual page names every option' no undocumented
+finish

@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The scenarios. The checker runs throughout each. */
+#include <string.h>
+#include <sys/param.h>
+#include "sim.h"
+
+/* Time for the rings to follow a change, even if the socket fails a few times. */
+#define SETTLE_MS 8000
+#define DEVICE "quorum device"
+
+static uint32_t all_nodes(void)
+{
+	return (1 << (sim.n + 1)) - 2;
+}
+
+static struct host *random_host(void)
+{
+	return &sim.hosts[random_below(sim.n)];
+}
+
+static void cut(struct host *host, int64_t ms)
+{
+	host->cut_until = MAX(host->cut_until, sim.now + ms);
+}
+
+static void stall(struct host *host, int64_t ms)
+{
+	if (host->daemon)
+		host->stalled_until = MAX(host->stalled_until, sim.now + ms);
+}
+
+/* End all faults, and check that all nodes have one ring and the quorum. */
+static void recover(void)
+{
+	for_each_host(host) {
+		host->cut_until = host->stalled_until = 0;
+		if (!host->daemon)
+			start_daemon(host);
+	}
+	run_idle(SETTLE_MS);
+
+	check_settled(all_nodes());
+	for_each_host(host)
+		expect(host->tracker->quorate, "node %u ends without the quorum",
+		       host->id);
+}
+
+static void expect_quorum(struct host *host, bool quorate, const char *when)
+{
+	expect(host->tracker->quorate == quorate, "node %u has %s quorum %s",
+	       host->id, quorate ? "no" : "the", when);
+}
+
+/* ---- the ring ---- */
+
+/* Most outages end near the lease, the grace period or the detection time. */
+static int64_t random_outage(void)
+{
+	if (chance(70))
+		return sim.detect_ms * (55 + random_below(60)) / 100;
+	return random_below(2 * sim.detect_ms);
+}
+
+static void inject_fault(void)
+{
+	struct host *host = random_host();
+	int64_t outage = random_outage();
+
+	switch (random_below(10)) {
+	case 0:
+		for_each_host(each)
+			cut(each, outage);
+		break;
+	case 1:
+		stall(host, random_outage());
+		cut(host, outage);
+		break;
+	case 2:
+		stall(host, chance(10) ? RING_STALL_MS + outage : outage);
+		break;
+	case 3:
+	case 4:
+		if (host->daemon)
+			kill_daemon(host);
+		if (chance(60))
+			start_daemon(host);
+		break;
+	default:
+		cut(host, outage);
+	}
+}
+
+static void chaos(void)
+{
+	unsigned int n = 2 + random_below(HOSTS_MAX - 1);
+
+	cluster_init(n, chance(70) ? 1200 : 3000, n == 2 ? "two_node: 1" : "");
+	for (int round = 0; round < 12; round++) {
+		for_each_host(host)
+			if (!host->daemon && chance(60))
+				start_daemon(host);
+		run_busy(random_below(chance(40) ? 300 : 2 * sim.detect_ms));
+		inject_fault();
+	}
+	run_busy(2 * sim.detect_ms);
+	recover();
+}
+
+/* Outages below the limits must be invisible to the clients. */
+static void tolerance(void)
+{
+	uint64_t seq;
+
+	cluster_init(3, chance(50) ? 6000 : 30000, "");
+	recover();
+	seq = sim.hosts[0].observer->seq;
+
+	cut(random_host(), sim.detect_ms * 78 / 100);
+	run_busy(sim.detect_ms);
+	stall(random_host(), RING_STALL_MS - 2000);
+	run_busy(RING_STALL_MS);
+	recover();
+	expect(sim.hosts[0].observer->seq == seq,
+	       "a short outage has changed the ring");
+}
+
+static void hang(void)
+{
+	struct host *host;
+
+	cluster_init(2 + random_below(3), 3000, "");
+	recover();
+
+	host = random_host();
+	stall(host, 10 * RING_STALL_MS);
+	run_busy(RING_STALL_MS);
+	run_idle(SETTLE_MS);
+	check_settled(all_nodes() & ~(1 << host->id));
+	recover();
+}
+
+static void expect_rejection(uint32_t id, const char *totem, const char *what)
+{
+	uint64_t seq = sim.hosts[0].observer->seq;
+
+	start_daemon_as(&sim.hosts[2], id, totem);
+	run_busy(SETTLE_MS);
+	run_idle(SETTLE_MS);
+	expect(!sim.hosts[2].daemon, "a node with %s is admitted", what);
+	expect(sim.hosts[0].observer->seq == seq,
+	       "a node with %s has changed the ring", what);
+	check_settled(1 << 1 | 1 << 2);
+}
+
+static void admission(void)
+{
+	cluster_init(3, 1200, "");
+	start_daemon_as(&sim.hosts[0], 1, "config_version: 5");
+	start_daemon_as(&sim.hosts[1], 2, "config_version: 5");
+	run_idle(SETTLE_MS);
+
+	expect_rejection(2, "config_version: 5", "a duplicate id");
+	expect_rejection(3, "cluster_name: other", "another cluster_name");
+	expect_rejection(3, "config_version: 4", "an older file");
+
+	/* The running nodes stay, although they have not reloaded the newer file yet. */
+	start_daemon_as(&sim.hosts[2], 3, "config_version: 6");
+	recover();
+}
+
+/* ---- cpg ---- */
+
+static unsigned int count_members(struct host *host)
+{
+	unsigned int n = 0;
+	struct app *app;
+
+	LIST_FOREACH(app, &host->apps, link)
+		if (app->client.membership == JOINED && !app->was_disconnected)
+			n++;
+	return n;
+}
+
+static void add_members(struct host *host, unsigned int n)
+{
+	while (n--)
+		app_join(app_connect(host, SERVICE_CPG), "all");
+}
+
+static void expect_full_group(const char *when)
+{
+	unsigned int n = 0;
+
+	run_idle(SETTLE_MS);
+	check_settled(all_nodes());
+	for_each_host(host)
+		n += count_members(host);
+	expect(n == CPG_MEMBERS_MAX &&
+		       sim.hosts[0].observer->n_members == CPG_MEMBERS_MAX,
+	       "%u clients are members %s", n, when);
+}
+
+static void member_limit(void)
+{
+	struct host *senior = &sim.hosts[0], *junior = &sim.hosts[1];
+
+	cluster_init(2, 1200, "");
+	recover();
+	add_members(senior, 70);
+	add_members(junior, 70);
+	expect_full_group("after concurrent joins");
+	expect(app_join(app_connect(senior, SERVICE_CPG), "all") ==
+		       CS_ERR_TOO_MANY_GROUPS,
+	       "a full group accepts a join");
+
+	cut(junior, 2 * SETTLE_MS);
+	run_idle(SETTLE_MS);
+	add_members(senior, 30);
+	add_members(junior, 30);
+	run_idle(SETTLE_MS);
+	expect_full_group("after a merge");
+}
+
+/* ---- votes ---- */
+
+static void two_node(void)
+{
+	struct host *senior = &sim.hosts[0], *junior = &sim.hosts[1];
+
+	cluster_init(2, 6000, "two_node: 1");
+	start_daemon(senior);
+	run_idle(SETTLE_MS);
+	expect_quorum(senior, false, "before it has met the other");
+	recover();
+
+	cut(junior, 100 * SETTLE_MS);
+	run_idle(sim.detect_ms + 400);
+	expect(senior->tracker->nodes != all_nodes() &&
+		       junior->tracker->nodes == all_nodes(),
+	       "the senior is not the first to go on alone");
+	run_idle(SETTLE_MS);
+	expect_quorum(senior, true, "after a cut");
+	expect_quorum(junior, true, "after a cut");
+
+	kill_daemon(junior);
+	start_daemon(junior);
+	run_idle(SETTLE_MS);
+	expect_quorum(junior, false, "after a restart behind the cut");
+	recover();
+}
+
+static cs_error_t set_expected(struct host *host, uint32_t expected)
+{
+	struct app *app = app_connect(host, SERVICE_VOTEQUORUM);
+	struct ipc_number request = { expected };
+
+	app_call(app, VOTES_REQUEST_SETEXPECTED, &request, sizeof(request));
+	run_idle(2 * SETTLE_MS);
+	return app->error;
+}
+
+static void expected_votes(void)
+{
+	struct host *last = &sim.hosts[0];
+
+	cluster_init(5, 1200, "");
+	recover();
+	expect(set_expected(last, 4) == CS_ERR_INVALID_PARAM,
+	       "fewer votes are expected than are present");
+
+	/* This request is overtaken by the partition, in which it means something else. */
+	for (int i = 2; i < 5; i++)
+		kill_daemon(&sim.hosts[i]);
+	run_idle(SETTLE_MS);
+	cut(last, 100 * SETTLE_MS);
+	run_idle(TICK_MS);
+	expect(set_expected(last, 2) == CS_ERR_TRY_AGAIN,
+	       "a change applies in another ring than that of its request");
+
+	expect(set_expected(last, 2) == CS_ERR_NOT_SUPPORTED,
+	       "a quorum is accepted that no ring can have");
+	recover();
+
+	/* The nodes that return learn the lower number from those with the quorum. */
+	kill_daemon(&sim.hosts[3]);
+	kill_daemon(&sim.hosts[4]);
+	run_idle(SETTLE_MS);
+	expect(set_expected(last, 3) == CS_OK, "three votes cannot be expected");
+	kill_daemon(&sim.hosts[2]);
+	run_idle(SETTLE_MS);
+	start_daemon(&sim.hosts[2]);
+	run_idle(SETTLE_MS);
+	kill_daemon(&sim.hosts[1]);
+	run_idle(SETTLE_MS);
+	expect_quorum(&sim.hosts[2], true, "with two of three votes");
+
+	/* More nodes raise it again. */
+	recover();
+	for (int i = 2; i < 5; i++)
+		kill_daemon(&sim.hosts[i]);
+	run_idle(SETTLE_MS);
+	expect_quorum(last, false, "with two of five votes");
+}
+
+static cs_error_t poll_device(struct app *device, const struct ring *ring,
+			      bool casts_vote)
+{
+	struct ipc_device_poll request = {
+		.name = DEVICE,
+		.cast_vote = casts_vote,
+		.ring = { ring->members.ids[0], ring->seq },
+	};
+
+	return app_call(device, VOTES_REQUEST_DEVICE_POLL, &request,
+			sizeof(request));
+}
+
+static struct app *start_device(struct host *host)
+{
+	struct app *device = app_connect(host, SERVICE_VOTEQUORUM);
+	struct ipc_device_name name = { DEVICE };
+
+	app_call(device, VOTES_REQUEST_DEVICE_REGISTER, &name, sizeof(name));
+	expect(poll_device(device, &host->daemon->ring, true) == CS_OK,
+	       "the device cannot vote");
+	return device;
+}
+
+static void device(void)
+{
+	struct host *winner = &sim.hosts[1], *loser = &sim.hosts[0];
+	struct app *winner_device, *loser_device;
+	static struct ring old_ring;
+
+	cluster_init(2, 1200, "device {\nmodel: net\n}");
+	recover();
+	winner_device = start_device(winner);
+	loser_device = start_device(loser);
+	old_ring = loser->daemon->ring;
+
+	cut(winner, 100 * SETTLE_MS);
+	run_idle(3000);
+	for_each_host(host) {
+		expect(host->tracker->nodes == all_nodes(),
+		       "node %u reports a quorum before the device has voted",
+		       host->id);
+		expect(client_is_throttled(&host->observer->client),
+		       "node %u accepts messages before the device has voted",
+		       host->id);
+	}
+	expect(poll_device(loser_device, &old_ring, true) ==
+		       CS_ERR_MESSAGE_ERROR,
+	       "a vote for the old ring is accepted");
+
+	poll_device(winner_device, &winner->daemon->ring, true);
+	expect(winner->tracker->nodes == 1 << winner->id, "a vote is ignored");
+	expect_quorum(winner, true, "with the device's vote");
+
+	run_idle(VOTEQUORUM_QDEVICE_DEFAULT_SYNC_TIMEOUT);
+	expect_quorum(loser, false, "although its device is silent");
+	expect_quorum(winner, false, "although its device has stopped polling");
+	recover();
+}
+
+const struct scenario scenarios[] = {
+	{ "ring/chaos", chaos, .is_random = true },
+	{ "ring/tolerance", tolerance },
+	{ "ring/hang", hang },
+	{ "ring/admission", admission },
+	{ "cpg/member_limit", member_limit },
+	{ "votes/two_node", two_node },
+	{ "votes/expected", expected_votes },
+	{ "votes/device", device },
+	{},
+};
