@@ -14,7 +14,7 @@ trap 'rm -rf "$root" "$next" "$tmp"' EXIT
 debs=(build/deb/*.deb)
 mapfile -t packages < <(basename -a "${debs[@]}" | cut -d _ -f 1)
 
-lint() { lintian --allow-root --fail-on error,warning "${debs[@]}"; }
+lint() { lintian --allow-root --fail-on error,warning "${debs[@]}" build/deb/corosync/*.deb; }
 step 'lintian has no error or warning' lint
 step 'each compiler and linker command has the hardening flags' blhc --bindnow build/deb/build.log
 

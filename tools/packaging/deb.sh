@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.."
 version=$1 time=$2 dir=$3
 
 rm -rf "$dir"
-mkdir -p "$dir"/{source,debug}
+mkdir -p "$dir"/{source,debug,corosync}
 tar -c --exclude=__pycache__ Makefile Kbuild COPYING ./*.md kmod libgsock selftests tools uapi |
 	tar -x -C "$dir/source"
 cd "$dir/source"
@@ -26,7 +26,8 @@ dpkg-buildpackage --build=binary --no-sign --no-pre-clean >../failed.log 2>&1 ||
 }
 cd ..
 rm -rf source ./*.changes ./*.buildinfo
-# So that `apt install ./*.deb` omits the debug symbols.
+# So that `apt install ./*.deb` omits the debug symbols, and does not start Corosync.
 find . -maxdepth 1 -name '*-dbgsym_*' -exec mv -t debug {} +
+mv gsock-corosync_*.deb corosync
 mv failed.log build.log
-printf '%s\n' ./*.deb | sed "s,^[.],$dir,"
+printf '%s\n' ./*.deb ./corosync/*.deb | sed "s,^[.],$dir,"
