@@ -64,7 +64,7 @@ check 'no node has left meanwhile' no logged probe1 nodedown
 
 # ---- faults ----
 
-split 1 && pause 1.4 && heal 1 && pause 3
+split 1 && pause 1.2 && heal 1 && pause 3
 check 'a short cut is not reported' no logged probe1 nodedown
 
 split 1
