@@ -59,7 +59,7 @@ def test_cluster():
     """etcdctl shows the gateway as a healthy cluster, and passes on what is unsupported"""
     with Gateway('--name', 'gw1', '--advertise', 'http://one:1', '--advertise', 'http://two:2') as g:
         for command, status, text in [
-                ('member list', 0, 'gw1, , http://one:1,http://two:2, false'),
+                ('member list', 0, 'gw1, ' + 2 * 'http://one:1,http://two:2, ' + 'false'),
                 ('endpoint status', 0, '3.5.16, 0 B, true, false'),
                 ('endpoint health -w json', 0, '"health":true'),
                 ('defrag', 0, 'Finished'),

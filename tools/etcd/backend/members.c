@@ -112,6 +112,10 @@ static void set_urls(struct arena *arena, Etcd__Member *member, char *urls)
 	member->clienturls = arena_alloc(arena, count * sizeof(char *));
 	while (urls)
 		member->clienturls[member->n_clienturls++] = strsep(&urls, ",");
+
+	/* A gateway has no address for peers, but clients expect one. */
+	member->peerurls = member->clienturls;
+	member->n_peerurls = member->n_clienturls;
 }
 
 static Etcd__Member *new_member(struct arena *arena, const char *attrs)
