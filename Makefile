@@ -96,6 +96,7 @@ packages-check-long := test
 packages-check-corosync := test
 packages-check-random := test
 packages-check-debug := test
+packages-check-etcd := test
 packages-check-all := test-all
 packages-check-arm64 := arm64
 packages-check-distros := chroot

@@ -302,6 +302,7 @@ def etcd_tests():
                                      f'{gateway} {etcd}ctl'},
               needs=f'{gateway} {etcd}'),
         Test('etcd/fuzz', 'selftests/etcd/fuzz.py', f'build/etcd-test/fuzz {etcd}'),
+        Test('etcd/suites', 'selftests/etcd/suites.py', 'etcd-suites', extended=True, realtime=True),
     ] + [
         Test(f'etcd/{path.stem.removeprefix("test_")}', str(path),
              f'build/etcd-test/gsock-etcd {etcd}')

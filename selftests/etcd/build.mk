@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
-# gsock-etcd with sanitizers, and its fuzzer.
-.PHONY: etcd-fuzz
+# gsock-etcd with sanitizers, its fuzzer, and the clients that test it.
+.PHONY: etcd-fuzz etcd-suites check-etcd
 
 etcd_test := $(B)/etcd-test
 etcd_test_obj := $(call objects,$(etcd_test)/obj,$(etcd_src))
@@ -17,3 +17,18 @@ $(etcd_test)/fuzz: $(filter-out %/main.o,$(etcd_test_obj)) $(etcd_test)/obj/self
 
 etcd-fuzz: $(etcd_test)/fuzz $(etcd_bin)/etcd ### fuzz both protocols of gsock-etcd; FUZZ_SECONDS=n
 	@FUZZ_SECONDS='$(FUZZ_SECONDS)' selftests/etcd/fuzz.py
+
+# ---- the clients of other projects ----
+
+etcd_clients := $(B)/etcd-clients
+
+$(etcd_clients)/root: | $(test_deps)
+	@selftests/etcd/unpack.sh $@ $(addprefix python3-,etcd3 etcd3gw hypothesis mock oslotest \
+		pytest testtools)
+# Only the sources have the tests.
+$(etcd_clients)/etcd3 $(etcd_clients)/etcd3gw: | $(test_deps)
+	@$(archive) trixie source $@ python-$(@F)
+
+etcd-suites: $(B)/bin/gsock-etcd $(etcd_bin)/etcd $(addprefix $(etcd_clients)/,root etcd3 etcd3gw)
+check-etcd: $(test_deps) ### the tests of gsock-etcd, and those of etcd's clients against it
+	@selftests/check.py --all 'etcd/'

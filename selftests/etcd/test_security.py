@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0
 """Who is served, and with which rights."""
+import http.client
 import shutil
 import signal
 import ssl
@@ -48,7 +49,7 @@ def is_served(client):
         return 'header' in client.call('Put', key=b'a')
     except TimeoutError:
         raise
-    except OSError:
+    except (OSError, http.client.HTTPException):
         return False
 
 

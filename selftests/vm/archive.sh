@@ -3,6 +3,7 @@
 # Takes packages from Debian's archive without installing them, and without root.
 #
 #	archive.sh SUITE unpack DIR PACKAGE...	download the packages, and unpack them into DIR
+#	archive.sh SUITE source DIR PACKAGE	unpack the upstream sources of a package as DIR
 #	archive.sh SUITE closure PACKAGE...	print their names and those of their dependencies
 #	archive.sh SUITE apt-cache ARGUMENT...	query the package lists
 #
@@ -19,7 +20,8 @@ readonly LISTS_MAX_MINUTES=60
 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
 usage() {
-	echo 'usage: archive.sh SUITE unpack DIR PACKAGE... | closure PACKAGE... | apt-cache ARGUMENT...' >&2
+	echo 'usage: archive.sh SUITE unpack DIR PACKAGE... | source DIR PACKAGE |' \
+		'closure PACKAGE... | apt-cache ARGUMENT...' >&2
 	exit 2
 }
 
@@ -27,6 +29,7 @@ usage() {
 suite=$1 verb=$2
 shift 2
 state=$(cd "$(dirname "$0")/../.." && pwd -P)/build/apt/$suite${FOREIGN:+-$FOREIGN}
+[ "$verb" != source ] || state+=-source
 architectures=amd64${FOREIGN:+,$FOREIGN}
 
 # mirror LABEL PATH: print the URL of the archive with this label.
@@ -42,6 +45,7 @@ mirror() {
 print_sources() {
 	local deb="deb [signed-by=$keyring]" main
 	main=$(mirror Debian debian)
+	[ "$verb" != source ] || deb="deb-src [signed-by=$keyring]"
 
 	echo "$deb $main $suite main"
 	case $suite in
@@ -111,12 +115,24 @@ unpack() {
 		xargs -0 -P "$(nproc)" -I {} dpkg-deb -x {} "$into"
 }
 
+unpack_source() {
+	downloads=$(mktemp -d "$state/download.XXXXXX")
+	trap 'rm -rf "$downloads"' EXIT
+
+	(cd "$downloads" && apt_get source --tar-only "$2" >&2) || unreachable "download $2"
+	mkdir "$downloads/tree"
+	tar -xf "$downloads"/*.orig.tar.?z -C "$downloads/tree" --strip-components=1 --no-same-owner
+	mkdir -p "$(dirname "$1")"
+	mv -T "$downloads/tree" "$1"
+}
+
 # Parallel jobs of make share the lists.
 mkdir -p "$state"
 { flock 9 && update_lists; } 9>"$state/update.lock"
 
 case $verb in
 unpack) unpack "$@" ;;
+source) unpack_source "$@" ;;
 closure) apt_get -q install --print-uris "$@" | awk '{ sub(/_.*/, "", $2); print $2 }' ;;
 apt-cache) apt-cache -c "$state/conf" "$@" ;;
 *) usage ;;
