@@ -94,6 +94,7 @@ packages-deps := test
 packages-check := test
 packages-check-long := test
 packages-check-corosync := test
+packages-demo-pacemaker := test
 packages-check-random := test
 packages-check-debug := test
 packages-check-etcd := test

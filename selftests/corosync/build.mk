@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests of gsock-corosync.
-.PHONY: corosync-sim corosync-mutants corosync-fuzz check-corosync
+.PHONY: corosync-sim corosync-mutants corosync-fuzz check-corosync demo-pacemaker
 
 CS := $(B)/corosync
 
@@ -54,3 +54,9 @@ $(CS)/debian/usr: selftests/corosync/debian.sh | $(test_deps)
 
 check-corosync: $(test_deps) ## test gsock-corosync with Pacemaker, and against Corosync
 	@selftests/check.py --all -- corosync-
+
+demo-pacemaker: | $(test_deps) ## watch Pacemaker move a resource, on gsock-corosync
+	+@$(MAKE) -s vm VMKERNEL=6.12 VMSMP=1 VMICOUNT=1 VMTIMEOUT=2400 VMNAME=demo-pacemaker \
+		VMPROGRAMS='gsockctl gsock-corosync' VMTESTS='$(CS)/guest/stamp $(CS)/debian/usr' \
+		VMFILES='selftests/corosync/guest $(CS)/debian $(corosync_tools)' \
+		RUN='bash /root/guest/demo.sh'
