@@ -82,8 +82,8 @@ static bool call_hold(void)
 /*
  * Set the options that must precede bind(). A group rejects sockets with
  * different properties, so the properties mostly depend on the name: "b" uses
- * state transfer, and "c" has small queues and evicts slow consumers. Unlike the
- * private groups with other names, these two appear in sysfs and admit other users.
+ * state transfer, "c" has small queues and evicts slow consumers, and "h" has holds.
+ * Unlike the private groups with other names, these appear in sysfs and admit other users.
  */
 static void prepare(int fd, const char *name)
 {
@@ -96,6 +96,7 @@ static void prepare(int fd, const char *name)
 	struct group_props small = {
 		.msg_max = 2000, .mode = 0664, .slow_ms = 20, .type = "small"
 	};
+	struct group_props lock = { .msg_max = 1, .mode = 0666 };
 	struct group_xfer state = { ONE_OF(GROUP_XFER_RECEIVE,
 					    GROUP_XFER_DONATE) };
 	struct group_owner trusted = { .uid = below(3), .gid = -1, .mode = -1 };
@@ -110,7 +111,9 @@ static void prepare(int fd, const char *name)
 		set_option(fd, SOL_GROUP, GROUP_XFER, &state, sizeof(state));
 	if (one_in(2))
 		set_option(fd, SOL_GROUP, GROUP_OWNER, &trusted, sizeof(trusted));
-	if (one_in(*name == 'a' ? 3 : 30))
+	if (*name == 'h')
+		set_option(fd, SOL_GROUP, GROUP_PROPS, &lock, sizeof(lock));
+	if (*name == 'h' || one_in(30))
 		request_hold(fd);
 	if (one_in(4))
 		set_option(fd, SOL_GROUP, GROUP_LABEL, label, 5);

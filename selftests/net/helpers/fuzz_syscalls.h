@@ -126,7 +126,7 @@ static inline size_t any_length(void)
 
 static inline const char *any_group(void)
 {
-	static const char *const names[] = { "a", "a", "a", "b", "b", "c", "c", "d" };
+	static const char *const names[] = { "a", "a", "a", "b", "b", "c", "c", "d", "h", "h" };
 
 	return names[below(ARRAY_SIZE(names))];
 }
