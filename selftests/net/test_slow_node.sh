@@ -127,6 +127,26 @@ pid[throttle]=$!
 touch "$dir/begin"
 check_timing 'status and metrics name a reader that holds it up' wait_for 30 reader_named
 
-kill_bg throttle sender reader holder
+kill_bg throttle sender reader
+
+# The sender's credit is in transit, and the readers have nothing to read.
+link_blamed() {
+	ctl 1 status >"$dir/status"
+	grep -q 'group far: senders here wait for node' "$dir/status" &&
+		! grep -q 'blocked by a slow consumer' "$dir/status"
+}
+ip netns exec n3 member -g far -l "$dir/far3" -s &
+pid[reader]=$!
+ip netns exec n2 member -g far -l "$dir/far2" -s &
+pid[second]=$!
+ip netns exec n1 member -g far -l "$dir/far1" -s -z 65536 -r 100 -b "$dir/far" &
+pid[sender]=$!
+check 'a sender and two readers join a group' wait_for 20 last_view "$dir/far1" 3
+tc -n n1 qdisc add dev eth0 root tbf rate 400kbit burst 4k latency 400ms
+touch "$dir/far"
+check_timing 'status does not blame the reader for a slow uplink' wait_for 30 link_blamed
+tc -n n1 qdisc del dev eth0 root
+
+kill_bg sender reader second holder
 rm -rf "$dir"
 finish

@@ -252,6 +252,20 @@ static void report_remote_consumer(struct report *r,
 			group, text);
 }
 
+/* Note that senders wait for credit from @node, which has reported no slow consumer. */
+static void note_awaited_credit(struct report *r, const struct gsock_rec *rec,
+				unsigned int node)
+{
+	char text[NODE_TEXT_MAX];
+
+	add_msg(r->notes,
+		"group %s: senders here wait for node %s, which reports no "
+		"slow "
+		"consumer: if this lasts, check the link to that node",
+		gsock_rec_str(rec, GSOCK_A_GROUP_NAME),
+		view_node_text(r->now->node, node, text));
+}
+
 static bool has_idle_reader(const struct gsock_rec *group)
 {
 	return group && gsock_rec_num(group, GSOCK_A_GROUP_QUEUED) &&
@@ -326,7 +340,8 @@ static void note_remote_holdup(struct report *r, const struct gsock_rec *group,
 		snprintf(process, sizeof(process), "process %u", pid);
 	add_msg(r->notes,
 		"group %s has been held up for %s: senders here wait %" PRIu64
-		" %% of the time for %s of node %s: make it read faster",
+		" %% of the time for %s of node %s: make it read faster, or "
+		"check the link to that node",
 		name, ago, percent, process,
 		view_node_text(r->now->node, node, text));
 }
@@ -369,11 +384,12 @@ static void check_consumers(struct report *r, const struct gsock_rec *group)
 {
 	unsigned int self = node_num(r, GSOCK_A_NODE_ID);
 	unsigned int slow_node = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKED_BY);
+	unsigned int reported = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
 	bool blocks_others = gsock_rec_num(group, GSOCK_A_GROUP_BLOCKING);
 
 	/* The blocked senders may all be on other nodes. */
 	if (!slow_node)
-		slow_node = gsock_rec_num(group, GSOCK_A_GROUP_SLOW_NODE);
+		slow_node = reported;
 	if (!slow_node && !blocks_others) {
 		check_idle_reader(r, group);
 		return;
@@ -385,8 +401,11 @@ static void check_consumers(struct report *r, const struct gsock_rec *group)
 		return;
 	}
 
-	if (slow_node && slow_node != self)
-		report_remote_consumer(r, group, slow_node);
+	/* Credit also runs out while data is in transit. Only its receiver can tell. */
+	if (reported && reported != self)
+		report_remote_consumer(r, group, reported);
+	else if (slow_node && slow_node != self)
+		note_awaited_credit(r, group, slow_node);
 	if (blocks_others || slow_node == self)
 		report_local_consumer(r, group);
 }
