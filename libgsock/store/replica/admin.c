@@ -485,10 +485,10 @@ static int reconfigure(struct rsm *r, const struct request *rq,
 
 	/* The new roster takes effect at once, so it must be able to serve. */
 	if (add && !member) {
-		calls_explain(
-			r, rq, STORE_WAIT,
-			"%s is not running: start it, with an empty directory",
-			name);
+		calls_explain(r, rq, STORE_WAIT,
+			      "%s is not running, or does not reply: start or "
+			      "resume it",
+			      name);
 		return 0;
 	}
 	if (!roster_quorum_live(r, &roster) || (add && !peer_live(member))) {
