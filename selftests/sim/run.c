@@ -648,6 +648,17 @@ static void run_random_faults(const struct sim_case *c)
 	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * SIM_MS);
 }
 
+/* Return true if a program of @n has a transfer to finish, or has to leave its group. */
+static bool programs_have_work(const struct sim_node *n)
+{
+	const struct sim_sock *s;
+
+	for (s = n->sock; s < n->sock + S.n_socks; s++)
+		if (s->base.local && gpe_is_evicted(s->base.local))
+			return true;
+	return n->chans;
+}
+
 /* The return of a group to the normal class ends regions long after its last message. */
 static bool is_draining(const struct sim_node *n)
 {
@@ -674,7 +685,7 @@ static void drain(void)
 				    SIM_S));
 	/* The programs of a paused node wait for the planned end of the pause. */
 	for (i = 0; i < S.n_nodes; i++)
-		if (S.node[i].chans && S.now < S.late_at + SIM_S)
+		if (programs_have_work(&S.node[i]) && S.now < S.late_at + SIM_S)
 			sim_run(S.late_at + SIM_S);
 	for (i = 0; i < S.n_nodes; i++)
 		for (; is_draining(&S.node[i]) && trips < 40; trips++)
