@@ -325,15 +325,34 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return true;
 }
 
+/*
+ * Return true unless @msg is a client's multicast that some node with members may lack.
+ * If only nodes that are then excluded had delivered it, its origin would send it again,
+ * and their members could receive that copy too when they have rejoined.
+ */
+static inline bool gpe_forwarded_met(struct gpe_ctx *ctx, struct gpe_stage *st,
+				     const struct gpe_msg *msg)
+{
+	struct gpe_region *rgn;
+
+	if (likely(!gpe_msg_is_forwarded(msg)) || st->epoch_ended)
+		return true;
+
+	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
+	if (!rgn)
+		return false;
+	return gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg));
+}
+
 /* Return true if @msg, the head of a sender's queue, is deliverable as fifo or causal. */
 static bool gpe_fifo_causal_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 				const struct gpe_msg *msg)
 {
-	if (msg->level <= GPE_FIFO)
-		return true;
+	if (msg->level > GPE_CAUSAL || !gpe_forwarded_met(ctx, st, msg))
+		return false;
 	if (msg->level == GPE_CAUSAL)
 		return gpe_deps_met(ctx, st, msg);
-	return false;
+	return true;
 }
 
 /* ---- draining the hold-back queues ---- */
@@ -382,7 +401,9 @@ static bool gpe_total_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 		return false;
 	if (msg->vec && !gpe_vclock_met(st, msg->vec))
 		return false;
-	return msg->level != GPE_SAFE || gpe_safe_met(ctx, st, msg);
+	if (msg->level == GPE_SAFE)
+		return gpe_safe_met(ctx, st, msg);
+	return gpe_forwarded_met(ctx, st, msg);
 }
 
 /*

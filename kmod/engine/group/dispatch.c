@@ -28,9 +28,8 @@
 #include "group/stage.h"
 #include "group/table.h"
 
-/* Prepare @st and its region for the delivery of the safe message @msg. */
-static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			      struct gpe_stage *st, struct gpe_msg *msg)
+/* Prepare @st for the delivery of a safe message. */
+static void gpe_dispatch_safe(struct gpe_stage *st)
 {
 	/*
 	 * Deliveries are tracked only from the first safe message on, so assume
@@ -39,8 +38,12 @@ static void gpe_dispatch_safe(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (!st->has_safe)
 		st->unstable = st->mask;
 	st->has_safe = true;
+}
 
-	/* Delivery waits for the ACKs of all nodes, so do not delay ours. */
+/* The delivery of @msg waits for the ACKs of all nodes, so do not delay ours. */
+static void gpe_dispatch_urgent(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				struct gpe_msg *msg)
+{
 	msg->urgent = true;
 	gpe_region_quickack(ctx, rgn, gpe_stream(rgn, msg->rank));
 }
@@ -123,7 +126,9 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 
 		gpe_stage_add(st, msg);
 		if (msg->level == GPE_SAFE)
-			gpe_dispatch_safe(ctx, rgn, st, msg);
+			gpe_dispatch_safe(st);
+		if (msg->level == GPE_SAFE || forwarded)
+			gpe_dispatch_urgent(ctx, rgn, msg);
 	}
 
 	/* Order records count total messages even if nobody here reads them. */

@@ -707,6 +707,8 @@
 	  "unconfirmed multicasts are not sent again")                         \
 	X(RECEIPT_BEFORE_STABLE, "Receipt", "V13",                             \
 	  "a multicast is confirmed when it is sent")                          \
+	X(FORWARDED_UNSTABLE, "Stable before delivery", "V3",                  \
+	  "a client's multicast is delivered on arrival")                      \
 	X(FORWARD_DUPLICATES, "In doubt", "V3",                                \
 	  "a delivered multicast is forwarded again")                          \
 	X(FORWARD_IN_DOUBT, "In doubt", "V3",                                  \

@@ -242,6 +242,38 @@ static void ingress_crash(void)
 		fail("V13", "a survivor should read each message once");
 }
 
+/* The ingress node is cut off with a message, whose repetition awaits its return. */
+static void ingress_returns(void)
+{
+	u32 ingress, other, client;
+
+	form();
+	ingress = place(0, false);
+	other = place(1, false);
+	client = place(2, true);
+
+	tap(ingress, other, GPE_PK_DATA, SIM_DROP);
+	tap(client, other, GPE_PK_DATA, SIM_DROP);
+	send_from(client, draw_level(), 1);
+	run_ms(10);
+
+	split(bit(ingress), true);
+	expect_view(all() & ~bit(ingress), BOUND_MS, "the others should continue");
+	split(bit(ingress), false);
+
+	/* The flush must get the request. The next one waits for the member's rejoin. */
+	await_proposer();
+	tap_end();
+	await_epoch(other, info_of(other).epoch, BOUND_MS);
+	tap(client, other, GPE_PK_DATA, SIM_DROP);
+	run_ms(4 * SETTLE_MS);
+
+	tap_end();
+	run_ms(BOUND_MS);
+	if (!S.failed && n_read(other) != 1)
+		fail("V13", "the survivor should read the message");
+}
+
 /* A survivor gets only the second of two multicasts of order none before the crash. */
 static void ingress_reorders(void)
 {
@@ -475,6 +507,8 @@ const struct sim_scenario sim_scenarios_client[] = {
 	  5, unicast_in_flush },
 	{ "ingress-crash", "the node that forwards for a client crashes", 4, 5,
 	  ingress_crash },
+	{ "ingress-returns", "the ingress rejoins before a message is repeated", 3, 4,
+	  ingress_returns },
 	{ "ingress-reorders", "the ingress crashes behind a gap in its stream", 3,
 	  4, ingress_reorders },
 	{ "ingress-leaves", "all members change while requests are delayed", 3, 4,

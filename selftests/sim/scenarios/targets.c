@@ -199,6 +199,7 @@ static const struct {
 	{ "REQUEST_WAITS_FOR_FLUSH", "unicast-in-flush" },
 	{ "FORWARD_NOT_RESENT", "ingress-crash" },
 	{ "RECEIPT_BEFORE_STABLE", "ingress-crash" },
+	{ "FORWARDED_UNSTABLE", "ingress-returns" },
 	{ "FORWARD_DUPLICATES", "ingress-crash" },
 	{ "FORWARD_IN_DOUBT", "ingress-only-new" },
 	{ "INGRESS_NOT_OLDEST", "ingress-oldest" },
