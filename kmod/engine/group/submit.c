@@ -727,6 +727,7 @@ static noinline void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 static int gpe_submit_dsts(struct gpe_ctx *ctx, struct gpe_group *grp,
 			   struct gpe_ev_submit *ev)
 {
+	struct gpe_vid earliest = grp->latest->id;
 	struct gpe_dsts set = { .clients = 0 };
 	bool reliable = ev->level != GPE_LOSSY;
 	int err;
@@ -748,6 +749,9 @@ static int gpe_submit_dsts(struct gpe_ctx *ctx, struct gpe_group *grp,
 		ev->dst = ev->dsts[i];
 		if (reliable) {
 			gpe_dsts_send(ctx, grp, ev, &set, i);
+			if (gpe_vid_cmp(&ev->vid, &earliest) < 0)
+				earliest = ev->vid;
+			ev->vid = earliest;
 			continue;
 		}
 
