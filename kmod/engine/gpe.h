@@ -429,8 +429,8 @@ enum gpe_block {
  * @vid: in: see @check_view; out: the view in which the message was sent.
  *	During a view change, the copies of a message for @dsts can be sent in
  *	different views; @vid is then the earliest, or for GPE_LOSSY that of the last
- *	copy. The current view of a datagram group is the last one that was delivered. A message of a
- *	client may be delivered in another view
+ *	copy. The current view of a datagram group is the last one that was
+ *	delivered. A message of a client may be delivered in another view
  * @view: out: for a multicast GPE_RPC_QUERY, a reference to the sending view
  */
 struct gpe_ev_submit {

@@ -653,6 +653,9 @@ static bool programs_have_work(const struct sim_node *n)
 {
 	const struct sim_sock *s;
 
+	if (!n->host.engine)
+		return false;
+
 	for (s = n->sock; s < n->sock + S.n_socks; s++)
 		if (s->base.local && gpe_is_evicted(s->base.local))
 			return true;
