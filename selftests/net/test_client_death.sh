@@ -75,17 +75,18 @@ no_pause() {
 	[ "$(result sender delivered)" -ge 590 ] && { [ "$1" != link_cut ] || view_is "$sender" 3; }
 }
 
-# run_case DESCRIPTION COMMAND...
+# run_case CHECK DESCRIPTION COMMAND...: CHECK is check, or check_timing for a latency.
 run_case() {
-	check "$@"
+	"$@"
 	grep -h 'max_ms\|^items' "$logs"/* | sed 's/^/# /'
 	nodes_down
 }
 
-run_case "a client's node receives nothing of 2 MB of multicasts" hears_nothing
-run_case "it dies: no safe message and no other client takes over 50 ms" no_pause link_cut 3 1 2 0
-run_case "it is slow: likewise" no_pause slow_down 1 0 2 3
-run_case "it is the senior node, and dies: no safe message takes over 50 ms" \
+run_case check "a client's node receives nothing of 2 MB of multicasts" hears_nothing
+run_case check_timing "it dies: no safe message and no other client takes over 50 ms" \
+	no_pause link_cut 3 1 2 0
+run_case check_timing "it is slow: likewise" no_pause slow_down 1 0 2 3
+run_case check_timing "it is the senior node, and dies: no safe message takes over 50 ms" \
 	no_pause link_cut 0 2 1 3
 
 check 'all nodes can be removed' nodes_down
