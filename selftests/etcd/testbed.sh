@@ -25,8 +25,13 @@ fi
 server=$!
 trap 'kill $server; wait $server || true; rm -rf "$scratch"' EXIT
 
+deadline=$((SECONDS + 60))
 until grep -q 'serving client traffic\|is available' "$log"; do
-	kill -0 $server 2>/dev/null || { tail -n 20 "$log" >&2 && exit 1; }
+	if ! kill -0 $server 2>/dev/null || [ $SECONDS -ge $deadline ]; then
+		echo "$1 has not started; the end of its log is:" >&2
+		tail -n 20 "$log" >&2
+		exit 1
+	fi
 	sleep 0.2
 done
 
