@@ -22,7 +22,8 @@
  * items on which the survivors of an epoch have agreed. An order record is an
  * item in which the sequencer extends the total order; its sequence number
  * names it. A safe message is a total message that also waits until all nodes
- * with members have it. The glue is the module around the engine.
+ * with members have it, as does a multicast that is forwarded for a client. The
+ * glue is the module around the engine.
  *
  * A vector clock lists, by rank, the stream positions that the sender had
  * delivered. It has only the entries that changed since that node's previous
