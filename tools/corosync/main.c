@@ -54,7 +54,7 @@ static bool configure_log(const struct config *config)
 	return !err;
 }
 
-/* Like Corosync, go on without real-time priority where that is not permitted. */
+/* Like Corosync, keep the normal priority if real-time priority is not permitted. */
 static void set_priority(const struct config *config)
 {
 	struct sched_param param = {};
@@ -223,7 +223,7 @@ static int serve(struct config *config)
 	manager_report("READY=1");
 	run();
 
-	/* The clients learn of the end before the other nodes can go on without them. */
+	/* The clients learn of the end before the other nodes can exclude this one. */
 	server_disconnect_all(&process.server);
 	group_socket_free(&process.socket);
 	node_stop(&process.node);

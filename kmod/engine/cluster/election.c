@@ -32,7 +32,7 @@
 
 /* Ballot timeouts after which a silent proposer counts as stalled. */
 #define GPE_CONTACT_TIMEOUTS 2
-/* A node whose lag exceeds this share of the detection time leaves ballots to others. */
+/* A node whose lag exceeds the detection time divided by this leaves ballots to others. */
 #define GPE_LEADER_LAG_SHARE 4
 /* Detection times that a formation waits for nodes that are still in a view. */
 #define GPE_FORMATION_DETECT_TIMES 3

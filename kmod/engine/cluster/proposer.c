@@ -895,7 +895,7 @@ static void gpe_flush_check_gone(struct gpe_node *node)
 		gpe_proposer_start(node, proposer->closing);
 }
 
-/* The flush has made no progress for @idle ns. Restart the ballot if it should not go on. */
+/* The flush has made no progress for @idle ns. Restart the ballot if that is due. */
 static void gpe_flush_check_timeout(struct gpe_node *node, u64 idle)
 {
 	u32 slow_holder = gpe_flush_slow_holder(node);

@@ -175,7 +175,7 @@ static uint64_t take_offer(struct call *call, uint64_t now)
 
 /* ---- the steps of an attempt ---- */
 
-/* Read the members, and have the attempts that wait for a departed one go on without it. */
+/* Read the members, and stop the attempts from waiting for those that have left. */
 static void read_members(struct gsock_client *c)
 {
 	unsigned int left = survey_read_members(c);

@@ -9,7 +9,7 @@
 #define REFUSAL(name, code, text) \
 	static const struct status name = { CODE_##code, text }
 
-/* A client that has a password goes on without it after this error. */
+/* After this error, a client that has a password continues unauthenticated. */
 REFUSAL(no_passwords, FAILED_PRECONDITION,
 	"etcdserver: authentication is not enabled");
 REFUSAL(no_users, UNIMPLEMENTED,

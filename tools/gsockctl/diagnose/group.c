@@ -260,8 +260,7 @@ static void note_awaited_credit(struct report *r, const struct gsock_rec *rec,
 
 	add_msg(r->notes,
 		"group %s: senders here wait for node %s, which reports no "
-		"slow "
-		"consumer: if this lasts, check the link to that node",
+		"slow consumer: if this lasts, check the link to that node",
 		gsock_rec_str(rec, GSOCK_A_GROUP_NAME),
 		view_node_text(r->now->node, node, text));
 }
