@@ -15,10 +15,9 @@ explain() { tail -n 12 "$dir"/gateway? "$dir"/*.out; }
 
 # start_gateway NODE
 start_gateway() {
-	/bin/nsenter "-n/run/netns/n$1" /usr/bin/setpriv --reuid 65534 --regid 65534 --clear-groups \
-		gsock-etcd conf --insecure --listen "10.0.0.$1:2379" --name "g$1" \
-		>"$dir/gateway$1" 2>&1 &
-	pid[gateway$1]=$!
+	launch "gateway$1" "$dir/gateway$1" /bin/nsenter "-n/run/netns/n$1" \
+		/usr/bin/setpriv --reuid 65534 --regid 65534 --clear-groups \
+		gsock-etcd conf --insecure --listen "10.0.0.$1:2379" --name "g$1"
 }
 
 # http NODE PATH [BODY]: print the whole response of a gateway.

@@ -293,6 +293,14 @@ cgroup_up() {
 # PIDs of the script's background processes, by name.
 declare -A pid=()
 
+# launch NAME FILE COMMAND...: run COMMAND in the background, with all its output in FILE.
+# This shell empties FILE before it forks. A redirection by the child can come so late that
+# the script finds the line that it waits for in the output of an earlier process.
+launch() {
+	{ "${@:3}" & } >"$2" 2>&1
+	pid[$1]=$!
+}
+
 # gone PID, exited NAME: succeed if the process has ended.
 gone() { ! kill -0 "$1"; }
 exited() { ! kill -0 "${pid[$1]}"; }

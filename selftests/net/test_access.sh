@@ -10,10 +10,7 @@ chmod 777 "$tmp"
 
 # as NODE UID COMMAND..., and "job NAME NODE UID COMMAND..." for the background.
 as() { /bin/nsenter "-n/run/netns/n$1" -S "$2" -G "$2" "${@:3}"; }
-job() {
-	/bin/nsenter "-n/run/netns/n$2" -S "$3" -G "$3" "${@:4}" </dev/null >"$tmp/$1.log" 2>&1 &
-	pid[$1]=$!
-}
+job() { launch "$1" "$tmp/$1.log" /bin/nsenter "-n/run/netns/n$2" -S "$3" -G "$3" "${@:4}"; }
 everywhere() { ctl 1 "$@" && ctl 2 "$@"; }
 
 KEYED=1 check 'two nodes form a cluster' nodes_up 2

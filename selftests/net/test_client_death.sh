@@ -19,10 +19,7 @@ node_at() {
 }
 
 # start NAME NODE ARGUMENTS...: run paced_member in the background.
-start() {
-	ip netns exec "n$2" paced_member "${@:3}" >"$logs/$1" 2>&1 &
-	pid[$1]=$!
-}
+start() { launch "$1" "$logs/$1" ip netns exec "n$2" paced_member "${@:3}"; }
 ready() { wait_for 10 grep -q ready "$logs/$1"; }
 
 # form CLIENT SENDER READER OTHER: the arguments are places in the node view.

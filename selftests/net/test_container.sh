@@ -23,10 +23,7 @@ container() {
 }
 inside() { /bin/nsenter -t "${pid[$1]}" -n "${@:2}"; }
 # spawn NAME CONTAINER COMMAND...: run COMMAND in the background, with its output in $dir/NAME.
-spawn() {
-	/bin/nsenter -t "${pid[$2]}" -n "${@:3}" >"$dir/$1" 2>&1 &
-	pid[$1]=$!
-}
+spawn() { launch "$1" "$dir/$1" /bin/nsenter -t "${pid[$2]}" -n "${@:3}"; }
 
 # grants|refuses PREFIX...: request a lock by way of the command PREFIX.
 grants() { gives 0 granted "$@" gsock lock -n probe -- echo granted; }

@@ -15,10 +15,7 @@ try() { ! [[ $2 =~ ${ONLY-} ]] || check "$@"; }
 
 lock() { on "$1" gsock lock "${@:2}"; }
 # start NAME NODE ARGUMENT...: run gsock lock in the background, in a session of its own.
-start() {
-	NAME=$1 setsid /bin/nsenter "-n/run/netns/n$2" gsock lock "${@:3}" >"$1.out" 2>&1 &
-	pid[$1]=$!
-}
+start() { NAME=$1 launch "$1" "$1.out" setsid /bin/nsenter "-n/run/netns/n$2" gsock lock "${@:3}"; }
 supervisor() { awk '{ print $1 }' "/proc/${pid[$1]}/task/${pid[$1]}/children"; }
 ends() { wait_for 15 gone "${pid[$1]}" && exits "$2" wait "${pid[$1]}"; }
 queue() { [ "$(lock 3 show "$current" | awk '{ printf "%s ", $1 }')" = "$1 " ]; }

@@ -19,8 +19,8 @@ note() { echo "# $*" >>notes; }
 lock() { /bin/nsenter "-n/run/netns/n$1" gsock lock "${@:2}"; }
 # start NAME NODE TOLERANCE_MS STOP_MS [LOCK]: contend for the lock k in the background.
 start() {
-	/bin/nsenter "-n/run/netns/n$2" kit_lock_user hold "${5-k}" "$3" "$4" "spans${5-}" >"$1.out" &
-	pid[$1]=$!
+	launch "$1" "$1.out" /bin/nsenter "-n/run/netns/n$2" \
+		kit_lock_user hold "${5-k}" "$3" "$4" "spans${5-}"
 }
 holds() { grep -q held "$1.out"; }
 lost() { grep -q lost "$1.out"; }

@@ -16,8 +16,7 @@ kv() { gs kv conf "$@"; }
 # serve STORE REPLICA...
 serve() {
 	for r in "${@:2}"; do
-		"${in_n1[@]}" gsock store serve "$1" "$T/$r" -n "$r" >"$T/$r.log" 2>&1 &
-		pid[$r]=$!
+		launch "$r" "$T/$r.log" "${in_n1[@]}" gsock store serve "$1" "$T/$r" -n "$r"
 	done
 }
 # A replica that is stopped in this way moves its write-ahead log into the database.

@@ -14,15 +14,14 @@ explain() { tail -n 8 $T/log; }
 gs() { nsenter -n/run/netns/n1 gsock "$@"; }
 kv() { gs kv conf "$@"; }
 # background NAME ARGUMENT...: run gsock on node 1, with its output in $T/NAME.
-background() {
-	nsenter -n/run/netns/n1 gsock "${@:2}" &>"$T/$1" &
-	pid[$1]=$!
-}
+background() { launch "$1" "$T/$1" nsenter -n/run/netns/n1 gsock "${@:2}"; }
 # ends NAME STATUS PATTERN: the client ends with that status, and has printed PATTERN.
 ends() {
 	wait_for 30 test ! -e "/proc/${pid[$1]}/cwd" || return
 	wait "${pid[$1]}"
-	[ $? = "$2" ] && grep -E "$3" "$T/$1"
+	local status=$?
+	cat "$T/$1"
+	[ $status = "$2" ] && grep -qE "$3" "$T/$1"
 }
 
 serve() {

@@ -16,10 +16,7 @@ PAGE=262144
 explain() { tail -n 5 "$T"/*.log "$T/figures"; }
 
 # start NAME NODE COMMAND...: run it in the background, with its output in $T/NAME.log.
-start() {
-	/bin/nsenter "-n/run/netns/n$2" "${@:3}" >"$T/$1.log" 2>&1 &
-	pid[$1]=$!
-}
+start() { launch "$1" "$T/$1.log" /bin/nsenter "-n/run/netns/n$2" "${@:3}"; }
 
 store() {
 	local i

@@ -60,7 +60,7 @@ none_denies() {
 }
 
 start() {
-	/bin/nsenter "-n/run/netns/n$2" "${@:3}" >"$1.out" 2>"$1.err" &
+	{ /bin/nsenter "-n/run/netns/n$2" "${@:3}" & } >"$1.out" 2>"$1.err"
 	pid[$1]=$!
 }
 lists() { [ "$(grep -c instances watch.out)" = "$1" ]; }
