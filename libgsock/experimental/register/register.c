@@ -265,7 +265,7 @@ static int open_dgram(struct gsock_register *r, const char *name)
 						 .view = on_view,
 						 .message = on_datagram,
 						 .closed = register_closed };
-	char group[GROUP_NAME_MAX + 1];
+	char group[GROUP_NAME_MAX + 1] = "";
 	struct kit_sock_config config = sock_config(r, group);
 	int err = kit_group_name(r->loop, "register", name, group);
 

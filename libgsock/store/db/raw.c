@@ -183,10 +183,10 @@ static bool header_is_outdated(sqlite3_file *wal, uint64_t header_salt)
 static void start_chain(struct chain *chain, sqlite3_file *wal)
 {
 	uint8_t header[WAL_HEADER_BYTES];
-	struct rbuf fields =
-		rbuf_of(header + WAL_SALT, WAL_HEADER_BYTES - WAL_SALT);
+	struct rbuf fields;
 
 	read_file(wal, header, sizeof(header), 0);
+	fields = rbuf_of(header + WAL_SALT, WAL_HEADER_BYTES - WAL_SALT);
 	chain->big_endian = header[WAL_BYTE_ORDER] & 1;
 	chain->salt = get_num(&fields, 8);
 	chain->stored = get_num(&fields, 8);

@@ -110,11 +110,12 @@ bool shard_clear(struct kv *kv, struct rbuf request, struct wbuf *reply)
 static void load_key(struct kv *kv, const struct backup_key *key)
 {
 	uint8_t end[KV_BOUND_MAX];
-	struct kv_range only = { key->key, rbuf_of(end, key->key.len + 1) };
 	struct kv_change old, c;
+	struct kv_range only;
 
 	memcpy(end, key->key.data, key->key.len);
 	end[key->key.len] = 0;
+	only = (struct kv_range){ key->key, rbuf_of(end, key->key.len + 1) };
 
 	/* Nothing would purge a change that this one supersedes. */
 	kv_read_newest(kv, &only, &old);
