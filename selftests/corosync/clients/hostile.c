@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /* cs_hostile CASE: misbehave, and exit with 0 if the daemon copes. */
 #include <errno.h>
+#include <fcntl.h>
+#include <glob.h>
+#include <limits.h>
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/un.h>
+#include <sys/wait.h>
 #include <qb/qbipcc.h>
 #include "client.h"
 
@@ -91,6 +96,151 @@ static void never_read(void)
 	must(cmap_delete(writer, "hostile.key"));
 }
 
+/* Open connections until one is refused, say how many, and wait for a signal. */
+static void many_connections(void)
+{
+	unsigned int n = 0;
+
+	while (qb_ipcc_connect("cfg", BUFFER_SIZE))
+		n++;
+	printf("%u connections\n", n);
+	fflush(stdout);
+	pause();
+}
+
+/* ---- shared memory ---- */
+
+/* The offsets in the header file of one of libqb's ring buffers. */
+enum {
+	WRITE_POSITION = 0,
+	READ_POSITION = 4,
+	SIZE = 8,
+	HEADER_PATH = 12,
+	DATA_PATH = HEADER_PATH + PATH_MAX,
+	SEMAPHORE = DATA_PATH + PATH_MAX + 4,
+};
+
+/* A file that only root can remove. */
+#define VICTIM "/run/victim"
+/* glibc would turn FUTEX_WAKE into FUTEX_WAIT for this value of a semaphore's third word. */
+#define FUTEX_WAITS "\x81\0\0\0"
+#define BYTES(text) text, sizeof(text) - 1
+
+/* Bytes to write to a file of a buffer. Without any, the file is truncated. */
+static const struct damage {
+	const char *file;
+	off_t offset;
+	const char *bytes;
+	size_t len;
+} damages[][2] = {
+	{ { "header", HEADER_PATH, BYTES(VICTIM "\0") },
+	  { "header", DATA_PATH, BYTES(VICTIM "\0") } },
+	{ { "header" } },
+	{ { "data" }, { "header", SEMAPHORE, BYTES("\1") } },
+	{ { "header", WRITE_POSITION, BYTES("\xf0\xff\xff\x7f") } },
+	{ { "header", READ_POSITION, BYTES("\xf0\xff\xff\x7f") },
+	  { "header", SEMAPHORE, BYTES("\1") } },
+	{ { "header", SIZE, BYTES("\0\0\0\0") } },
+	{ { "header", SIZE, BYTES("\xff\xff\xff\xff") } },
+	{ { "header", SEMAPHORE, BYTES("\0\0\0\0\1\0\0\0" FUTEX_WAITS) } },
+	{ { "header", SEMAPHORE, BYTES("\xff\xff\xff\x7f") } },
+};
+
+static bool find_file(pid_t client, const char *buffer, const char *file,
+		      char path[PATH_MAX])
+{
+	glob_t found;
+
+	snprintf(path, PATH_MAX, "/dev/shm/qb-*-%d-*", client);
+	if (glob(path, 0, NULL, &found))
+		return false;
+
+	snprintf(path, PATH_MAX, "%s/qb-%s-%s", found.gl_pathv[0], buffer, file);
+	globfree(&found);
+	return true;
+}
+
+static void apply_damage(const char *buffer, const struct damage *damage)
+{
+	char path[PATH_MAX];
+	int fd;
+
+	require(find_file(getpid(), buffer, damage->file, path),
+		"the buffers are in /dev/shm");
+	fd = open(path, damage->len ? O_WRONLY : O_WRONLY | O_TRUNC);
+	require(fd >= 0 && pwrite(fd, damage->bytes, damage->len,
+				  damage->offset) >= 0,
+		"a client can write its buffers");
+	close(fd);
+}
+
+static void give_up(int number)
+{
+	_exit(0);
+}
+
+/* Damage a new connection, and make the daemon use all its buffers. */
+static void damage_connection(cmap_handle_t intact, const char *buffer,
+			      const struct damage damage[2])
+{
+	cmap_track_handle_t tracker;
+	cmap_handle_t damaged;
+
+	must(cmap_initialize(&damaged));
+	must(cmap_track_add(damaged, "hostile.count", CMAP_TRACK_MODIFY,
+			    ignore_change, NULL, &tracker));
+	for (int i = 0; i < 2 && damage[i].file; i++)
+		apply_damage(buffer, &damage[i]);
+	must(cmap_inc(intact, "hostile.count"));
+
+	/* The library of this process does not cope. */
+	signal(SIGSEGV, give_up);
+	signal(SIGBUS, give_up);
+	signal(SIGFPE, give_up);
+	signal(SIGABRT, give_up);
+	signal(SIGALRM, give_up);
+	alarm(1);
+	cmap_inc(damaged, "hostile.count");
+	_exit(0);
+}
+
+static void corrupt_buffer(cmap_handle_t intact, const char *buffer)
+{
+	char path[PATH_MAX];
+	int status;
+
+	for (size_t i = 0; i < sizeof(damages) / sizeof(*damages); i++) {
+		pid_t child;
+
+		warnx("damage %zu to the %s buffer", i, buffer);
+		child = fork();
+		if (!child)
+			damage_connection(intact, buffer, damages[i]);
+		require(wait(&status) == child && !status, "the damage is done");
+
+		do {
+			must(cmap_inc(intact, "hostile.count"));
+		} while (find_file(child, buffer, "header", path));
+		require(!access(VICTIM, F_OK), "the daemon leaves " VICTIM);
+	}
+}
+
+static void corrupt_memory(void)
+{
+	cmap_handle_t intact;
+
+	/* The daemon must not hang either. */
+	alarm(120);
+	must(cmap_initialize(&intact));
+	must(cmap_set_uint32(intact, "hostile.count", 0));
+	corrupt_buffer(intact, "request");
+	corrupt_buffer(intact, "response");
+	corrupt_buffer(intact, "event");
+	must(cmap_delete(intact, "hostile.count"));
+}
+
+/* ---- flow control ---- */
+
 static unsigned int received;
 
 static void count_message(cpg_handle_t handle, const struct cpg_name *group,
@@ -144,6 +294,10 @@ int main(int argc, char **argv)
 		idle_connections();
 	else if (!strcmp(argv[1], "never-read"))
 		never_read();
+	else if (!strcmp(argv[1], "connections"))
+		many_connections();
+	else if (!strcmp(argv[1], "memory"))
+		corrupt_memory();
 	else if (!strcmp(argv[1], "flood"))
 		flood();
 	else

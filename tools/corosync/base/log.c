@@ -4,8 +4,11 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
+#include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 #include "base/log.h"
@@ -16,6 +19,21 @@
 static struct log_settings current = { .to_stderr = true };
 static char path[PATH_MAX];
 static int file = -1;
+
+/* systemd names the stream in this variable; see systemd.exec(5). */
+static bool stderr_is_journal(void)
+{
+	const char *stream = getenv("JOURNAL_STREAM");
+	struct stat status;
+	char name[64];
+
+	if (!stream || fstat(STDERR_FILENO, &status))
+		return false;
+
+	snprintf(name, sizeof(name), "%ju:%ju", (uintmax_t)status.st_dev,
+		 (uintmax_t)status.st_ino);
+	return !strcmp(stream, name);
+}
 
 int log_configure(const struct log_settings *settings)
 {
@@ -37,6 +55,10 @@ int log_configure(const struct log_settings *settings)
 			memmove(path, current.file, strlen(current.file) + 1);
 	if (current.to_syslog)
 		openlog(PROGRAM, LOG_PID, current.facility);
+
+	/* The journal would have each message twice. */
+	if (current.to_syslog && stderr_is_journal())
+		current.to_stderr = false;
 	return 0;
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The server's end of a libqb connection; see channel.h. The ring buffers are libqb's, but
- * its server, qb_ipcs, is not used. That can only throttle all clients of a service at
+ * The server's end of a libqb connection; see channel.h. libqb's server, qb_ipcs, is not
+ * used. It trusts the memory that it shares, can only throttle all clients of a service at
  * once, and waits without a limit for the byte of a client that is stopped in mid-request.
  */
 #include <errno.h>
@@ -32,22 +32,6 @@ struct greeting_response {
 	intptr_t unused;
 	char paths[N_BUFFERS][PATH_MAX];
 };
-
-size_t iovec_len(const struct iovec *iov, int n)
-{
-	size_t len = 0;
-
-	for (int i = 0; i < n; i++)
-		len += iov[i].iov_len;
-	return len;
-}
-
-void iovec_copy(void *to, const struct iovec *iov, int n)
-{
-	for (int i = 0; i < n; i++)
-		if (iov[i].iov_len)
-			to = mempcpy(to, iov[i].iov_base, iov[i].iov_len);
-}
 
 /* ---- the handshake ---- */
 
@@ -97,25 +81,23 @@ void channel_refuse(struct channel *channel, int err)
 	send_response(channel, &response, err);
 }
 
-static int create_buffer(struct channel *channel, int index, const char *path)
-{
-	uint32_t flags = QB_RB_FLAG_CREATE | QB_RB_FLAG_SHARED_PROCESS;
-
-	/* The word that is shared besides the data has the level of flow control. */
-	channel->buffers[index] =
-		qb_rb_open(path, IPC_MESSAGE_MAX, flags, sizeof(int32_t));
-	if (!channel->buffers[index])
-		return -errno;
-
-	return qb_rb_chown(channel->buffers[index], channel->peer.uid,
-			   channel->peer.gid);
-}
-
-static int create_buffers(struct channel *channel, const char *service,
-			  char paths[N_BUFFERS][PATH_MAX])
+static const char *buffer_path(const struct channel *channel, int buffer,
+			       char path[PATH_MAX])
 {
 	static const char *const names[N_BUFFERS] = { "request", "response",
 						      "event" };
+
+	snprintf(path, PATH_MAX, "%s/qb-%s", channel->directory, names[buffer]);
+	return path;
+}
+
+/*
+ * The client gets the files, but not their directory, in which it could plant links for
+ * the daemon to follow. If the daemon dies, libqb truncates the files that it cannot remove.
+ */
+static int create_buffers(struct channel *channel,
+			  char paths[N_BUFFERS][PATH_MAX])
+{
 	int err;
 
 	snprintf(channel->directory, sizeof(channel->directory),
@@ -127,29 +109,25 @@ static int create_buffers(struct channel *channel, const char *service,
 	}
 
 	for (int i = 0; i < N_BUFFERS; i++) {
-		snprintf(paths[i], PATH_MAX, "%s/qb-%s-%s", channel->directory,
-			 names[i], service);
-		err = create_buffer(channel, i, paths[i]);
+		err = queue_open(&channel->buffers[i],
+				 buffer_path(channel, i, paths[i]),
+				 &channel->peer);
 		if (err)
 			return err;
 	}
-
-	/* Only now may the client change the directory. It cleans up if the daemon dies. */
-	if (chown(channel->directory, channel->peer.uid, channel->peer.gid))
-		return -errno;
-	return 0;
+	return chmod(channel->directory, 0711) ? -errno : 0;
 }
 
-int channel_establish(struct channel *channel, const char *service)
+int channel_establish(struct channel *channel)
 {
 	struct greeting_response response;
 	int err;
 
 	memset(&response, 0, sizeof(response));
 	response.transport = QB_IPC_SHM;
-	response.buffer_size = IPC_MESSAGE_MAX;
+	response.buffer_size = QUEUE_ANNOUNCED_BYTES;
 
-	err = create_buffers(channel, service, response.paths);
+	err = create_buffers(channel, response.paths);
 	if (err) {
 		channel_refuse(channel, err);
 		return err;
@@ -159,13 +137,17 @@ int channel_establish(struct channel *channel, const char *service)
 
 void channel_close(struct channel *channel)
 {
+	char path[PATH_MAX];
+
 	shutdown(channel->fd, SHUT_RDWR);
 	close(channel->fd);
+	if (!*channel->directory)
+		return;
 
 	for (int i = 0; i < N_BUFFERS; i++)
-		qb_rb_close(channel->buffers[i]);
-	if (*channel->directory)
-		rmdir(channel->directory);
+		queue_close(&channel->buffers[i],
+			    buffer_path(channel, i, path));
+	rmdir(channel->directory);
 }
 
 /* ---- requests ---- */
@@ -180,21 +162,18 @@ int channel_read_announcements(struct channel *channel)
 
 bool channel_has_request(struct channel *channel)
 {
-	return qb_rb_chunks_used(channel->buffers[BUFFER_REQUESTS]) > 0;
+	return queue_is_readable(&channel->buffers[BUFFER_REQUESTS]);
 }
 
 ssize_t channel_read_request(struct channel *channel, void *to, size_t size)
 {
-	return qb_rb_chunk_read(channel->buffers[BUFFER_REQUESTS], to, size, 0);
+	return queue_read(&channel->buffers[BUFFER_REQUESTS], to, size);
 }
 
 void channel_set_congested(struct channel *channel, bool is_congested)
 {
-	int32_t *level =
-		qb_rb_shared_user_data_get(channel->buffers[BUFFER_REQUESTS]);
-
-	__atomic_store_n(level, is_congested ? FLOW_CONTROL_MULTICASTS : 0,
-			 __ATOMIC_RELEASE);
+	queue_set_flow_control(&channel->buffers[BUFFER_REQUESTS],
+			       is_congested ? FLOW_CONTROL_MULTICASTS : 0);
 }
 
 /* ---- responses and events ---- */
@@ -202,22 +181,24 @@ void channel_set_congested(struct channel *channel, bool is_congested)
 int channel_write(struct channel *channel, int buffer, const struct iovec *iov,
 		  int n)
 {
-	size_t len = iovec_len(iov, n);
-	void *chunk = qb_rb_chunk_alloc(channel->buffers[buffer], len);
+	int err = queue_write(&channel->buffers[buffer], iov, n);
 
-	if (!chunk)
-		return -EAGAIN;
+	if (err)
+		return err;
 
-	iovec_copy(chunk, iov, n);
-	qb_rb_chunk_commit(channel->buffers[buffer], len);
 	if (buffer == BUFFER_EVENTS)
 		channel->unannounced++;
+	else
+		queue_wake_readers(&channel->buffers[buffer]);
 	return 0;
 }
 
 int channel_announce_events(struct channel *channel)
 {
 	static const char bytes[4096];
+
+	if (channel->unannounced)
+		queue_wake_readers(&channel->buffers[BUFFER_EVENTS]);
 
 	while (channel->unannounced) {
 		ssize_t len = send(channel->fd, bytes,

@@ -13,7 +13,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
-#include <qb/qbrb.h>
+#include "host/queue.h"
 
 enum { BUFFER_REQUESTS, BUFFER_RESPONSES, BUFFER_EVENTS, N_BUFFERS };
 
@@ -31,7 +31,7 @@ struct channel {
 	struct ucred peer;
 	size_t greeting_len;
 	char directory[64];
-	qb_ringbuffer_t *buffers[N_BUFFERS];
+	struct queue buffers[N_BUFFERS];
 	size_t unannounced;
 };
 
@@ -39,8 +39,8 @@ struct channel {
 
 /* Read the client's first message. -EAGAIN: it is incomplete. */
 int channel_read_greeting(struct channel *channel);
-/* Respond to that message: with the buffers for @service, or with the error @err. */
-int channel_establish(struct channel *channel, const char *service);
+/* Respond to that message: with the buffers, or with the error @err. */
+int channel_establish(struct channel *channel);
 void channel_refuse(struct channel *channel, int err);
 void channel_close(struct channel *channel);
 
@@ -52,13 +52,10 @@ ssize_t channel_read_request(struct channel *channel, void *to, size_t size);
 /* Make the client's multicasts fail with CS_ERR_TRY_AGAIN, or permit them again. */
 void channel_set_congested(struct channel *channel, bool is_congested);
 
-/* Write a response or an event. -EAGAIN: its buffer is full. */
+/* Write a response or an event. -EAGAIN: its buffer is full. -EBADMSG: it is corrupt. */
 int channel_write(struct channel *channel, int buffer, const struct iovec *iov,
 		  int n);
 /* Send the bytes for the events written so far. Those that do not fit remain to be sent. */
 int channel_announce_events(struct channel *channel);
-
-size_t iovec_len(const struct iovec *iov, int n);
-void iovec_copy(void *to, const struct iovec *iov, int n);
 
 #endif /* HOST_CHANNEL_H */

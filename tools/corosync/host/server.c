@@ -18,6 +18,8 @@
 
 /* If more bytes of events are queued, the client that has the most is disconnected. */
 #define QUEUED_MAX (256 << 20)
+/* For a user other than root. Each connection takes over 3 MiB of locked memory. */
+#define CLIENTS_PER_USER_MAX 64
 #define REQUESTS_PER_TURN 128
 #define ACCEPTS_PER_TURN 4
 
@@ -151,12 +153,22 @@ static bool is_listening(const struct connection *conn)
 	return conn->is_established && !conn->has_ended && !conn->has_hung_up;
 }
 
+/* Return false if the buffer has no room, or is corrupt, which ends the connection. */
+static bool try_write(struct connection *conn, int buffer,
+		      const struct iovec *iov, int n)
+{
+	int err = channel_write(&conn->channel, buffer, iov, n);
+
+	if (err == -EBADMSG)
+		end_connection(conn, "it has corrupted the shared memory");
+	return !err;
+}
+
 void server_respond(struct client *client, const struct iovec *iov, int n)
 {
 	struct connection *conn = connection_of(client);
 
-	if (is_listening(conn) &&
-	    channel_write(&conn->channel, BUFFER_RESPONSES, iov, n))
+	if (is_listening(conn) && !try_write(conn, BUFFER_RESPONSES, iov, n))
 		end_connection(conn, "it does not read its responses");
 }
 
@@ -179,9 +191,13 @@ static void queue_event(struct connection *conn, const struct iovec *iov, int n)
 	size_t size = sizeof(struct event) + len;
 	struct event *event = resize(NULL, size);
 	struct server *server = conn->server;
+	char *end = event->data;
 
 	event->len = len;
-	iovec_copy(event->data, iov, n);
+	for (int i = 0; i < n; i++)
+		if (iov[i].iov_len)
+			end = mempcpy(end, iov[i].iov_base, iov[i].iov_len);
+
 	STAILQ_INSERT_TAIL(&conn->events, event, link);
 	conn->queued += size;
 	server->queued += size;
@@ -197,8 +213,10 @@ void server_notify(struct client *client, const struct iovec *iov, int n)
 	if (!is_listening(conn))
 		return;
 
-	if (!STAILQ_EMPTY(&conn->events) ||
-	    channel_write(&conn->channel, BUFFER_EVENTS, iov, n))
+	if (STAILQ_EMPTY(&conn->events) &&
+	    try_write(conn, BUFFER_EVENTS, iov, n))
+		return;
+	if (!conn->has_ended)
 		queue_event(conn, iov, n);
 }
 
@@ -210,7 +228,7 @@ static void flush_events(struct connection *conn)
 	while ((event = STAILQ_FIRST(&conn->events))) {
 		struct iovec iov = { event->data, event->len };
 
-		if (channel_write(&conn->channel, BUFFER_EVENTS, &iov, 1))
+		if (!try_write(conn, BUFFER_EVENTS, &iov, 1))
 			break;
 		free_first_event(conn);
 		conn->retry_ms = RETRY_MIN_MS;
@@ -288,8 +306,7 @@ static void shake_hands(struct connection *conn)
 		err = conn->refusal;
 		channel_refuse(&conn->channel, err);
 	} else if (!err) {
-		err = channel_establish(&conn->channel,
-					service_name(conn->service));
+		err = channel_establish(&conn->channel);
 	}
 
 	if (err) {
@@ -328,6 +345,19 @@ static void free_oldest_refused(struct server *server)
 	free_connection(conn);
 }
 
+static bool has_room_for(const struct server *server, uid_t uid)
+{
+	const struct connection *conn;
+	unsigned int n = 0;
+
+	TAILQ_FOREACH(conn, &server->connections, link)
+		if (!conn->refusal && conn->channel.peer.uid == uid)
+			n++;
+
+	return server->n_clients < CLIENTS_MAX &&
+	       (uid == 0 || n < CLIENTS_PER_USER_MAX);
+}
+
 static void add_connection(struct server *server, enum service_id service,
 			   int fd)
 {
@@ -344,7 +374,7 @@ static void add_connection(struct server *server, enum service_id service,
 	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, peer, &len) ||
 	    !daemon_admits(server->daemon, peer->uid, peer->gid))
 		conn->refusal = -EACCES;
-	else if (server->n_clients == CLIENTS_MAX)
+	else if (!has_room_for(server, peer->uid))
 		conn->refusal = -EMFILE;
 
 	if (conn->refusal && server->n_refused == REFUSED_MAX)
@@ -479,6 +509,7 @@ bool server_start(struct server *server, struct daemon *daemon)
 		server->listeners[service] = fd;
 	}
 
+	queue_setup();
 	server->request = zalloc(IPC_MESSAGE_MAX);
 	return true;
 }
