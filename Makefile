@@ -108,7 +108,7 @@ packages-check-failover := machines
 packages-machines := machines
 packages-deb := deb
 packages-html := html
-$(foreach goal,bench bench-socket bench-kit bench-store,$(eval packages-$(goal) := bench))
+$(foreach goal,bench bench-compare bench-socket bench-kit bench-store,$(eval packages-$(goal) := bench))
 goal_packages := $(strip $(foreach goal,$(MAKECMDGOALS),$(packages-$(goal))))
 
 # One step installs all that the goals need, so the user sees one command. It runs even on

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # Benchmarks: the socket and the store in a guest, instruction counts on the host.
-.PHONY: bench bench-socket bench-store bench-kit cost scale
+.PHONY: bench bench-compare bench-socket bench-store bench-kit cost scale
 
 bench_bin := $(B)/bin/bench_throughput $(B)/bin/bench_latency
 selftests: $(bench_bin)
@@ -30,10 +30,10 @@ $(B)/bench/bench_sniff: $(B)/obj/net/selftests/bench/sniff.o $(bench_payload)
 $(B)/bench/bench_fan: $(call objects,$(B)/obj/bench,$(wildcard selftests/bench/fan/*.c)) \
 		$(bench_payload)
 	@mkdir -p $(@D)
-	@$(CC) $^ -o $@ -lcpg -lcorosync_common
+	@$(CC) $^ -o $@ -pthread -lzmq -lcpg -lcorosync_common
 
-# So is Corosync, which must match this machine's libraries. It loads two of them at run
-# time. Their copies are executable, so that the guest also gets what they need.
+# Corosync is unpacked, not installed, and must match this machine's libraries. It loads two
+# of them at run time. Their copies are executable, so that the guest also gets what they need.
 corosync_libs := crypto_openssl.so libgcc_s.so.1
 corosync_files := $(addprefix $(B)/bench/corosync/,usr/sbin/corosync $(corosync_libs))
 $(corosync_files) &: | $(B)/deps-bench.stamp
@@ -59,10 +59,12 @@ STORE_MB := 1000
 store_parts = $(filter-out socket $(kit_parts),$(PARTS))
 with_etcd = $(if $(filter etcd,$(SYSTEMS)),$(1))
 
-bench: ## compare with TCP, TIPC, Corosync, etcd; see kmod/docs/performance.rst
-	@PARTS='$(PARTS)' SYSTEMS='$(SYSTEMS)' ROWS='$(ROWS)' NODES='$(NODES)' \
-		OVERWRITES='$(OVERWRITES)' STORE_MB='$(STORE_MB)' \
-		SECONDS_EACH='$(SECONDS_EACH)' selftests/bench/check_args.sh $(all_parts)
+check_bench_args = PARTS='$(PARTS)' SYSTEMS='$(SYSTEMS)' ROWS='$(ROWS)' NODES='$(NODES)' \
+	OVERWRITES='$(OVERWRITES)' STORE_MB='$(STORE_MB)' SECONDS_EACH='$(SECONDS_EACH)' \
+	selftests/bench/check_args.sh $(all_parts)
+
+bench: ## compare with TCP, ZeroMQ, Corosync, etcd; see kmod/docs/performance.rst
+	@$(check_bench_args)
 	+@$(if $(filter socket,$(PARTS)),$(MAKE) -s bench-socket)
 	+@$(if $(store_parts),$(MAKE) -s bench-store)
 	+@$(if $(filter $(kit_parts),$(PARTS)),$(MAKE) -s bench-kit)
@@ -75,21 +77,52 @@ bench-kit: $(B)/bench/bench_kit | $(B)/deps-bench.stamp
 		echo '# The plots are in $(B)/bench/plots.'; exit $$status
 
 # In virtual time by default; VMICOUNT= VMSMP=2 measures in real time.
-bench-socket bench-store: VMSMP := 1
-bench-socket: VMTIMEOUT := 3000
-bench-socket: VMICOUNT := 0
-bench-socket: VMKERNEL := 6.12
-# Haswell has AVX2 and AES-NI. With ERMS, copies use REP MOVSB, for which QEMU counts an
-# instruction per byte.
-bench-socket: selftests/bench/fan/measure.sh $(B)/bench/bench_fan $(B)/bench/bench_sniff \
-		$(corosync_files)
-	+@$(MAKE) -s vm VMNAME=bench VMMEM=3G VMFILES='$^ $(VMFILES)' \
-		VMKERNEL=$(VMKERNEL) VMCPU=Haswell-noTSX,-erms,check=off VMMODULES=aesni-intel \
-		VMPROGRAMS='gsockctl member bench_latency' \
-		VMTESTS='$(addprefix $(B)/,guest/gsockctl bin/member bin/bench_latency)' \
-		RUN='ROWS="$(ROWS)" NODES="$(NODES)" SECONDS_EACH=$(SECONDS_EACH) WRAP="$(WRAP)" \
-			COUNTED=$(VMICOUNT) POLL_MS=500 bash /root/measure.sh'
-	@selftests/bench/fan/report.py $(B)/vm/bench.out $(B) $(if $(ROWS),--merge)
+bench-socket bench-compare bench-store: VMSMP := 1
+bench-socket bench-compare: VMTIMEOUT := 3000
+bench-socket bench-compare: VMICOUNT := 0
+bench-socket bench-compare: VMKERNEL := 6.12
+
+fan_files := $(addprefix selftests/bench/fan/,measure.sh corosync.sh) \
+	$(addprefix $(B)/bench/,bench_fan bench_sniff) $(corosync_files)
+fan_programs := guest/gsockctl bin/member bin/bench_latency bin/gsock-corosync
+# $(call fan_guest,NAME,ROWS[,FILES,COMMAND]): measure ROWS into $(B)/vm/NAME.out, in a guest
+# that also has FILES, and runs COMMAND first. Haswell has AVX2 and AES-NI. With ERMS, copies
+# use REP MOVSB, for which QEMU counts an instruction per byte.
+fan_guest = $(MAKE) -s vm VMNAME=$(1) VMMEM=3G VMFILES='$(fan_files) $(3) $(VMFILES)' \
+	VMKERNEL=$(VMKERNEL) VMCPU=Haswell-noTSX,-erms,check=off VMMODULES='aesni-intel tls' \
+	VMPROGRAMS='$(notdir $(fan_programs))' VMTESTS='$(fan_programs:%=$(B)/%)' \
+	RUN='$(4) ROWS="$(2)" NODES="$(NODES)" SECONDS_EACH=$(SECONDS_EACH) WRAP="$(WRAP)" \
+		COUNTED=$(VMICOUNT) POLL_MS=500 bash /root/measure.sh'
+
+bench-socket: $(fan_files)
+	+@$(call fan_guest,bench,$(ROWS))
+	@selftests/bench/fan/report.py $(B)/vm/bench.out --build $(B) $(if $(ROWS),--merge)
+
+# The module of a commit, and the gsockctl for it.
+$(B)/bench/base/%/gsock.ko: | $(B)/kernels/6.12/release
+	@echo 'bench: building the module of $*'
+	@rm -rf $(@D) && mkdir -p $(@D)/tree/build
+	@git archive $* | tar -x -C $(@D)/tree
+	@ln -s $(abspath $(B))/kernels $(@D)/tree/build/
+	+@$(MAKE) -s -C $(@D)/tree build/6.12/gsock.ko build/guest/gsockctl >$(@D)/log 2>&1 || \
+		{ cat $(@D)/log; exit 1; }
+	@cp $(addprefix $(@D)/tree/build/,guest/gsockctl 6.12/gsock.ko) $(@D)
+	@rm -r $(@D)/tree
+
+# All else is the same in both guests.
+base_commit = $(shell git rev-parse -q --verify '$(BASE)^{commit}')
+base_files = $(addprefix $(B)/bench/base/$(base_commit)/,gsock.ko gsockctl)
+use_base := rmmod gsock && insmod /root/gsock.ko && cp /root/gsockctl /usr/bin &&
+usual_rows := size/(total|safe|fifo)/.*|key/total/.*|(key)?state/state/0|latency/(total|safe)/300
+compared_rows = $(or $(ROWS),$(usual_rows))
+bench-compare: $(fan_files) ### fails if a rate or idle latency is 5 % worse than at BASE=commit
+	@[ -n '$(base_commit)' ] || \
+		{ echo "bench: BASE is '$(BASE)'; name a commit, as in BASE=HEAD~1" >&2; exit 2; }
+	@$(check_bench_args)
+	+@$(MAKE) -s $(firstword $(base_files))
+	+@$(call fan_guest,bench-base,$(compared_rows),$(base_files),$(use_base))
+	+@$(call fan_guest,bench,$(compared_rows))
+	@selftests/bench/fan/report.py $(B)/vm/bench.out --against $(B)/vm/bench-base.out
 
 # In the part "size", two members of etcd have the values in their memory and their files.
 store_memory = $(if $(filter size,$(PARTS)),$$((3000 + 9 * $(STORE_MB)))M,6G)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Corosync's closed process groups, in agreed order, which is total. */
+/* libcpg in agreed order, which is total. Its daemon is Corosync or gsock-corosync. */
 #include <err.h>
 #include <poll.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@ static size_t members;
 static void check(cs_error_t error, const char *what)
 {
 	if (error != CS_OK)
-		errx(2, "Corosync: %s: %s", what, cs_strerror(error));
+		errx(2, "libcpg: %s: %s", what, cs_strerror(error));
 }
 
 static void on_message(cpg_handle_t h, const struct cpg_name *group,
@@ -57,9 +57,9 @@ static void cpg_connect(void)
 }
 
 /* The library cannot block under flow control, so retry after each delivery. */
-static void cpg_send(const void *msg)
+static void cpg_send(const void *msg, size_t len)
 {
-	struct iovec iov = { (void *)msg, run.size };
+	struct iovec iov = { (void *)msg, len };
 	cs_error_t error;
 
 	while ((error = cpg_mcast_joined(handle, CPG_TYPE_AGREED, &iov, 1)) ==
@@ -73,7 +73,22 @@ static void cpg_recv(bool wait)
 	dispatch(wait ? -1 : 0);
 }
 
+static void cpg_await_departure(void)
+{
+	while (members == run.nodes)
+		dispatch(-1);
+}
+
 const struct system cpg_systems[] = {
-	{ "corosync", cpg_open, cpg_connect, cpg_send, cpg_recv, true, 0 },
+	{
+		.name = "cpg",
+		.open = cpg_open,
+		.connect = cpg_connect,
+		.send = cpg_send,
+		.recv = cpg_recv,
+		.await_departure = cpg_await_departure,
+		.loopback = true,
+		.one_sender = true,
+	},
 	{},
 };

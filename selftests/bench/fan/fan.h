@@ -3,16 +3,30 @@
 #ifndef BENCH_FAN_H
 #define BENCH_FAN_H
 
+#include <netinet/in.h>
 #include <stdbool.h>
 #include "../payload.h"
 
-/* The parameters of a run. Node 1 sends, and the nodes 2 to @nodes receive. */
+#define NODES_MAX 256
+
+/**
+ * struct run - the parameters of a run
+ * @node: the node of this process, from 1 to @nodes
+ * @nodes: the number of nodes, each of which receives the messages of all others
+ * @first_sender: the lowest node that sends
+ * @senders: the number of consecutive nodes that send
+ * @groups: the number of groups over which the messages are spread
+ * @id: differs between runs, for names and ports
+ * @size_max: no message is longer, in bytes
+ */
 struct run {
-	unsigned int node; /* of this process */
+	unsigned int node;
 	unsigned int nodes;
+	unsigned int first_sender;
+	unsigned int senders;
 	unsigned int groups;
-	unsigned int id; /* differs between runs, for names and ports */
-	size_t size;
+	unsigned int id;
+	size_t size_max;
 };
 
 /**
@@ -20,25 +34,56 @@ struct run {
  * @name: selects it
  * @open: join or listen, with @arg. All processes then wait for each other
  * @connect: if not NULL, wait until messages can be sent or received
- * @send: send a message of run.size bytes
- * @recv: pass messages to received(): at least one if @wait, else all that are ready
- * @loopback: the sender receives its own messages too
+ * @send: send a message, which is valid only during the call
+ * @flush: if not NULL, send what @send has held back; the sender is about to pause
+ * @recv: pass messages to received(). With @wait, block until there is input; without it,
+ *	take all that are ready, which only a system with @loopback must support. If there
+ *	are several senders, @recv runs in another thread than @send
+ * @await_departure: if not NULL, wait until the group has fewer members than nodes
+ * @loopback: a sender receives its own messages too
+ * @one_sender: it does not support several senders
+ * @arg: for @open
+ *
+ * The functions end the process if they fail.
  */
 struct system {
 	const char *name;
 	void (*open)(int arg);
 	void (*connect)(void);
-	void (*send)(const void *msg);
+	void (*send)(const void *msg, size_t len);
+	void (*flush)(void);
 	void (*recv)(bool wait);
+	void (*await_departure)(void);
 	bool loopback;
+	bool one_sender;
 	int arg;
 };
 
-extern struct run run;
 /* Each table ends with an entry without a name. */
-extern const struct system socket_systems[], cpg_systems[];
+extern const struct system group_systems[], tcp_systems[], datagram_systems[],
+	zmq_systems[], cpg_systems[];
 
-/* Check and count the next message. */
+/* ---- fan.c ---- */
+
+extern struct run run;
+
+bool is_sender(unsigned int node);
+/* Return the length of the next message from @sender. */
+size_t expected_len(unsigned int sender);
+/* Check and count a message. */
 void received(const void *msg, size_t len);
+
+/* ---- sockets.c ---- */
+
+void set_int(int fd, int level, int name, int value);
+/* Return the address of @node, or the wildcard for 0, with the port of this run. */
+struct sockaddr_in node_address(unsigned int node);
+
+/* Add @fd to the byte streams to which stream_send() writes each message. */
+void stream_add_output(int fd);
+/* Add @fd, which carries the messages of @sender, to those that stream_recv() reads. */
+void stream_add_input(int fd, unsigned int sender);
+void stream_send(const void *msg, size_t len);
+void stream_recv(bool wait);
 
 #endif /* BENCH_FAN_H */

@@ -9,13 +9,16 @@ if [ -z "${LIST-}" ]; then
 	. /selftests/net/lib.sh || exit 4
 	mkdir -p $dir
 fi
+# shellcheck source=selftests/bench/fan/corosync.sh
+. "$(dirname "$0")/corosync.sh"
+
 seconds=${SECONDS_EACH:-0.1}
-sizes='64 1000 8000 65000 1048576'
+sizes='64 1000 8000 65000'
 rows="^(${ROWS:-.*})\$"
-orders='none fifo causal total safe'
-# What the next row needs, and what has been set up.
-n=3 keyed=0 segs=65535 loss=''
-have_nodes='' have_links='' have_system=''
+# What the next row needs: nodes, a key, the round trip in ms, and the loss in per cent.
+n=3 keyed=0 rtt=0 loss=''
+# What has been set up.
+have_nodes='' have_loss='' have_system=''
 
 fail() {
 	echo "bench: $*" >&2
@@ -61,63 +64,10 @@ tipc_config() {
 }
 tipc_ready() { [ "$(in_node "$1" tipc link list | grep -c 'eth0.*: up')" = $((n - 1)) ]; }
 
-# performance.rst compares these settings with others.
-corosync_conf() {
-	local cipher=none hash=none
-	[ "$keyed" = 0 ] || cipher=aes128 hash=md5
-	cat <<-END
-		totem {
-			version: 2
-			cluster_name: bench
-			transport: knet
-			crypto_model: openssl
-			crypto_cipher: $cipher
-			crypto_hash: $hash
-			keyfile: $dir/authkey
-			window_size: 300
-			max_messages: 170
-		}
-		system {
-			sched_rr: no
-			priority: 0
-		}
-		logging {
-			to_stderr: yes
-			to_syslog: no
-		}
-		nodelist {
-	END
-	each_node corosync_node
-	echo '}'
-}
-corosync_node() { printf 'node {\nnodeid: %s\nring0_addr: 10.0.0.%s\n}\n' "$1" "$1"; }
-
-# Each daemon needs its own state and its own lock file.
-corosync_start() {
-	LD_LIBRARY_PATH=/root ip netns exec "n$1" unshare -m sh -c "
-		for d in /var/lib/corosync /var/run; do mount -t tmpfs none \$d; done
-		exec corosync -f -c $dir/corosync.conf" >"$dir/corosync.$1" 2>&1 &
-}
-
-# Until its path MTU discovery ends, kronosnet sends small packets.
-corosync_ready() {
-	grep -q "members\[$n\]" "$dir/corosync.$1" &&
-		grep -q 'Global data MTU changed to: 1[0-9][0-9][0-9]' "$dir/corosync.$1"
-}
-
-corosync_up() {
-	head -c 256 /dev/urandom >$dir/authkey
-	corosync_conf >$dir/corosync.conf
-	mkdir -p /var/lib/corosync /usr/lib/x86_64-linux-gnu
-	ln -sfn /root /usr/lib/x86_64-linux-gnu/kronosnet
-	each_node corosync_start
-	wait_for 40 each_node corosync_ready
-}
-
 # in_clear SYSTEM: prints how many frames of the sender show a payload in a short run
 in_clear() {
 	local bytes frames
-	read -r bytes frames < <(bench_fan -t 0.01 "$1" 999 | bench_sniff v1)
+	read -r bytes frames < <(bench_fan -t 0.01 "$(client "$1")" 999 | bench_sniff v1)
 	[ "$bytes" -gt 30000 ] || fail "$1: only $bytes bytes were captured"
 	echo "$frames"
 }
@@ -132,7 +82,10 @@ check_cipher() {
 	[ "$(in_clear "$1")" = 0 ] || fail "$1: payloads are not encrypted"
 }
 
-# ---- rows ----
+# client SYSTEM: prints its name for bench_fan
+client() { if [[ $1 == *corosync* ]]; then echo cpg; else echo "$1"; fi; }
+
+# ---- the network ----
 
 # All namespaces share one table of 1,024 neighbors, in which permanent ones do not count.
 neighbor() { printf 'neigh add 10.0.0.%d lladdr 2:0:0:0:0:%x dev eth0 nud permanent\n' "$1" "$1"; }
@@ -143,61 +96,108 @@ node_up() {
 	{
 		printf 'link set eth0 address 2:0:0:0:0:%x\n' "$1"
 		each_node neighbor
-	} | ip -n "n$1" -batch -
+	} | ip -n "n$1" -batch - || return
+	[ "$rtt" = 0 ] || shape "$1"
 }
 
-link_set() {
-	ip -n "n$1" link set eth0 gso_max_segs "$segs" || return
-	[ -z "$loss" ] || tc qdisc replace dev "v$1" root netem limit 10000 loss "$loss%"
+# shape N: delay and drop packets on the way to node N. Loss must hit single datagrams, so
+# it turns GSO off.
+shape() {
+	local delay
+	delay=$(awk "BEGIN { print $rtt / 2 }")
+	[ -z "$loss" ] || ip -n "n$1" link set eth0 gso_max_segs 1 || return
+	tc qdisc replace dev "v$1" root netem limit 100000 delay "${delay}ms" loss "${loss:-0}%"
 }
 
-# prepare SYSTEM: no other system runs meanwhile. TCP and UDP use the nodes of AF_GROUP.
+# prepare SYSTEM: no other system runs meanwhile, except that those without a cluster of
+# their own use the nodes of AF_GROUP. Each round trip gets new nodes, so that no estimate
+# of an earlier row remains.
 prepare() {
-	local system=group
-	[[ $1 != tipc && $1 != corosync ]] || system=$1
-	if [ "$have_nodes" != "$n $keyed $system ${loss:+netem}" ]; then
+	local start=group_up cluster=group nodes
+	case $1 in
+	tipc) start=tipc_up cluster=$1 ;;
+	*corosync*) start=cpg_up cluster=$1 ;;
+	tcp* | nodelay | ktls* | udp | zmq) start='' ;;
+	esac
+
+	nodes="$n $keyed $cluster $rtt ${loss:+lossy}"
+	if [ "$have_nodes" != "$nodes" ]; then
 		{ nodes_down && bridge_up && each_node node_up; } || fail "no $n nodes"
-		have_nodes="$n $keyed $system ${loss:+netem}" have_links='65535 ' have_system=''
+		have_nodes=$nodes have_loss='' have_system=''
 	fi
-	if [[ -z $have_system && $1 != tcp && $1 != udp ]]; then
-		"${system}_up" || fail "$system does not start on $n nodes"
+
+	if [[ -z $have_system && -n $start ]]; then
+		$start "$1" || fail "$1 does not start on $n nodes"
 		[ "$keyed" = 0 ] || check_cipher "$1"
 		have_system=1
 	fi
-	[ "$have_links" = "$segs $loss" ] || each_node link_set || fail "cannot set the links"
-	have_links="$segs $loss"
+	[[ $1 != ktls* ]] || check_cipher "$1"
+
+	[ "$have_loss" = "$loss" ] || each_node shape || fail "cannot set the loss"
+	have_loss=$loss
+}
+
+# ---- rows ----
+
+# selected NAME: succeed if this row is to be measured
+selected() {
+	[[ $1 =~ $rows ]] || return
+	[ -z "${LIST-}" ] && return
+	echo "$1"
+	return 1
+}
+
+record() { echo "$*" >/dev/ttyS3; }
+
+# measure NAME ARGUMENT...: record what bench_fan prints
+measure() {
+	local figures
+	# shellcheck disable=SC2086 # WRAP is a command with its arguments.
+	figures=$(${WRAP-} bench_fan -n "$n" -t "$seconds" "${@:2}") || fail "$1 has failed"
+	record "$1" "$figures"
 }
 
 # row SERIES SYSTEM X SIZE [OPTION...]
 row() {
-	local figures
-	[[ $1/$2/$3 =~ $rows ]] || return 0
-	[[ $4 -lt 65536 || ($2 != tipc && $2 != udp) ]] || return 0
-	[ -z "${LIST-}" ] || { echo "$1/$2/$3" && return; }
+	selected "$1/$2/$3" || return 0
 	prepare "$2"
-	# shellcheck disable=SC2086 # WRAP is a command with its arguments.
-	figures=$(${WRAP-} bench_fan -n "$n" -t "$seconds" "${@:5}" "$2" "$4") ||
-		fail "$1/$2/$3 has failed"
-	echo "$1/$2/$3 $figures" >/dev/ttyS3
+	measure "$1/$2/$3" "${@:5}" "$(client "$2")" "$4"
 }
 
-# by_size SERIES SYSTEM...
+# by_size SERIES 'SYSTEM...' 'SIZE...' [OPTION...]
 by_size() {
 	local system size
-	for system in "${@:2}"; do
-		for size in $sizes; do row "$1" "$system" "$size" "$size"; done
+	for system in $2; do
+		for size in $3; do row "$1" "$system" "$size" "$size" "${@:4}"; done
 	done
 }
 
-# by_load SYSTEM...: at least 200 samples each
+# by_load SYSTEM...: at least 500 samples each
 by_load() {
 	local system rate
 	for system; do
-		row latency "$system" 300 64 -r 300 -t 0.7
-		for rate in 2000 5000 10000 15000 30000 50000; do
-			row latency "$system" $rate 64 -r $rate
+		row latency "$system" 300 64 -r 300 -t 1.7
+		row latency "$system" 2000 64 -r 2000 -t 0.25
+		for rate in 10000 20000 40000; do
+			row latency "$system" $rate 64 -r $rate -t 0.1
 		done
 	done
+}
+
+# by_distance RTT OPTION...
+by_distance() {
+	local rtt=$1 system
+	for system in total tcp; do row rtt $system "$rtt" 8000 "${@:2}"; done
+	[ "$rtt" = 20 ] || return 0
+
+	row rtt64 total "$rtt" 64 "${@:2}"
+	state_rows "${@:2}"
+}
+
+# state_rows [OPTION...]
+state_rows() {
+	local system
+	for system in state tcp; do row state $system "$rtt" 65536 -n 2 "$@"; done
 }
 
 # view_row NAME PATTERN COMMAND...: the time from COMMAND to a view at node 2, in ms
@@ -212,8 +212,7 @@ view_row() {
 
 view_rows() {
 	local i
-	[[ view/total/kill =~ $rows || view/total/cut =~ $rows ]] || return 0
-	[ -z "${LIST-}" ] || { printf 'view/total/%s\n' kill cut && return; }
+	selected view/total/kill || selected view/total/cut || return 0
 	prepare total
 	for i in 1 2 3 4; do
 		ip netns exec "n$i" member -g fail -l "$dir/m$i" -t "$dir/t$i" -s &
@@ -230,36 +229,37 @@ time='real time'
 [ -z "${COUNTED:-}" ] || time="$((1 << COUNTED)) ns per instruction"
 [ -n "${LIST-}" ] || echo "# Linux $(uname -r), $(nproc) CPU, $time" >/dev/ttyS3
 
-# shellcheck disable=SC2086
-by_size size $orders tcp udp
-by_load total safe tcp
-for system in state tcp; do row state $system 65536 65536 -n 2; done
-for groups in 1 4 16 64 256; do row groups total $groups 1000 -g $groups; done
-segs=1
-by_size nogso total safe tcp
-for loss in 0 0.1 1 5; do
-	for system in total safe tcp; do row loss $system $loss 1000 -t 0.3; done
-done
-segs=65535 loss=''
-for system in tipc corosync; do
-	by_size size $system
-	by_load $system
-done
+by_size size 'total tcp zmq' "$sizes 1048576"
+by_size size 'safe fifo tcp-64k' "$sizes"
+by_size size 'nodelay udp' '64 1000'
+by_size mixed 'total tcp' '1000 8000' -v
+by_size senders 'total safe tcp zmq' 64 -s 3
+by_load total safe nodelay zmq
+state_rows
+for groups in 16 256; do row groups total $groups 1000 -g $groups; done
+
+by_distance 0.2
+by_distance 2 -w 0.05
+# A window that starts small needs many round trips to open.
+by_distance 20 -w 0.5 -t 0.3
+
+for loss in 0 1; do row loss total $loss 1000 -t 0.2; done
+loss=''
+
+by_size size tipc '64 1000'
+cpg_rows
 
 keyed=1
-by_size key total safe
-row keystate state 65536 65536 -n 2
-segs=1
-by_size keynogso total
-segs=65535
-by_size key tipc corosync
-
+by_size key 'total ktls ktls-64k' '64 1000 8000'
+row keystate state 0 65536 -n 2
+by_size key 'tipc corosync' 1000
 keyed=0
-for n in ${NODES:-3 4 8 16}; do
+
+for n in ${NODES:-8 16}; do
 	row join total "$n" 1000 -j
 	# A run has about as many messages at any size.
 	each=$(awk "BEGIN { print $seconds * ($n > 8 ? $n / 8 : 1) }")
-	for system in total safe tcp udp tipc; do row nodes $system "$n" 1000 -t "$each"; done
+	for system in total tcp; do row nodes $system "$n" 1000 -t "$each"; done
 done
 n=4
 view_rows

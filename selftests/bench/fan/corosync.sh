@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck shell=bash disable=SC2034,SC2154
+# For measure.sh: a daemon for libcpg on each node. The system is gsock-corosync, corosync,
+# which uses kronosnet, or corosync-udp, which uses IP multicast and cannot encrypt.
+
+# cpg_conf SYSTEM: both daemons read the same file. performance.rst compares these settings
+# with others.
+cpg_conf() {
+	local cipher=none hash=none transport=knet
+	[ "$keyed" = 0 ] || cipher=aes128 hash=md5
+	[ "$1" != corosync-udp ] || transport=udp
+	cat <<-END
+		totem {
+			version: 2
+			cluster_name: bench
+			transport: $transport
+			crypto_model: openssl
+			crypto_cipher: $cipher
+			crypto_hash: $hash
+			keyfile: $dir/authkey
+			window_size: 300
+			max_messages: 170
+		}
+		system {
+			sched_rr: no
+			priority: 0
+		}
+		logging {
+			to_stderr: yes
+			to_syslog: no
+		}
+		quorum {
+			provider: corosync_votequorum
+		}
+		nodelist {
+	END
+	each_node cpg_node
+	echo '}'
+}
+cpg_node() { printf 'node {\nnodeid: %s\nring0_addr: 10.0.0.%s\n}\n' "$1" "$1"; }
+
+# cpg_start COMMAND N: each daemon needs its own state and its own lock file.
+cpg_start() {
+	LD_LIBRARY_PATH=/root ip netns exec "n$2" unshare -m sh -c "
+		for d in /var/lib/corosync /var/run; do mount -t tmpfs none \$d; done
+		exec $1 -c $dir/corosync.conf" >"$dir/daemon$2" 2>&1 &
+	pid[daemon$2]=$!
+}
+
+# cpg_ready SYSTEM N: until its path MTU discovery ends, kronosnet sends small packets.
+cpg_ready() {
+	grep -qE "Members\[$n\]|ring [0-9a-f.]+ has $n " "$dir/daemon$2" || return
+	[ "$1" != corosync ] ||
+		grep -q 'Global data MTU changed to: 1[0-9][0-9][0-9]' "$dir/daemon$2"
+}
+
+# cpg_up SYSTEM
+cpg_up() {
+	local command='corosync -f'
+	[ "$1" != gsock-corosync ] || command=$1
+
+	head -c 256 /dev/urandom >"$dir/authkey"
+	cpg_conf "$1" >"$dir/corosync.conf"
+	mkdir -p /var/lib/corosync /usr/lib/x86_64-linux-gnu
+	ln -sfn /root /usr/lib/x86_64-linux-gnu/kronosnet
+
+	each_node cpg_start "$command"
+	wait_for 60 each_node cpg_ready "$1" && return
+	tail "$dir/daemon1" >&2
+	return 1
+}
+
+# memory_row SYSTEM idle|peak: the resident set of the first node's daemon, in MB. The peak
+# is that of a new daemon, which then carries messages of 100 kB.
+memory_row() {
+	local field=VmRSS
+	selected "memory/$1/$2" || return 0
+
+	[ "$2" = peak ] || have_nodes=''
+	prepare "$1"
+	if [ "$2" = peak ]; then
+		field=VmHWM
+		bench_fan -t "$seconds" cpg 100000 >/dev/null || fail "memory/$1/$2 has failed"
+	fi
+	record "memory/$1/$2" "$(awk -v field=$field: '$1 == field { print $2 * 1024 / 1e6 }' \
+		"/proc/${pid[daemon1]}/status")"
+}
+
+# kill_row SYSTEM
+kill_row() {
+	selected "kill/$1/daemon" || return 0
+	prepare "$1"
+	# Otherwise the shell prints that it was killed.
+	disown "${pid[daemon$n]}"
+	measure "kill/$1/daemon" -k "${pid[daemon$n]}" cpg 64
+	have_nodes=''
+}
+
+# The sender is on the second node, which is not the sequencer of gsock-corosync.
+cpg_rows() {
+	local system size
+	for system in gsock-corosync corosync corosync-udp; do
+		memory_row $system idle
+		memory_row $system peak
+		for size in 64 1000 100000; do row cpg $system $size $size -f 2; done
+		row roundtrip $system 64 64 -f 2 -o
+		kill_row $system
+	done
+	n=32 row ring gsock-corosync 32 64
+}

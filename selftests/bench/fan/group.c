@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: GPL-2.0
+/* AF_GROUP: messages in each order, and state transfers. No buffer size is set. */
+#include <err.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include "fan.h"
+
+/* A socket for each group. The messages use them in turn. */
+static int *fds;
+
+static int group_socket(int events)
+{
+	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
+
+	if (fd < 0)
+		err(2, "socket");
+	set_int(fd, SOL_GROUP, GROUP_EVENTS, events);
+	return fd;
+}
+
+static void group_bind(int fd, unsigned int nr)
+{
+	struct sockaddr_group a = { .sgr_family = AF_GROUP };
+
+	snprintf(a.sgr_name, sizeof(a.sgr_name), "fan%u.%u", run.id, nr);
+	if (bind(fd, (struct sockaddr *)&a, sizeof(a)))
+		err(2, "%s", a.sgr_name);
+}
+
+static const struct group_event *group_event(int fd)
+{
+	if (recv(fd, buf, sizeof(buf), 0) < (ssize_t)sizeof(struct group_event))
+		err(2, "waiting for an event");
+	return (struct group_event *)buf;
+}
+
+/* ---- messages ---- */
+
+static void group_open(int order)
+{
+	fds = calloc(run.groups, sizeof(*fds));
+	if (!fds)
+		err(2, "calloc");
+
+	for (unsigned int i = 0; i < run.groups; i++) {
+		fds[i] = group_socket(GROUP_EV_VIEW);
+		set_int(fds[i], SOL_GROUP, GROUP_ORDER, order);
+		group_bind(fds[i], i);
+	}
+}
+
+static void group_connect(void)
+{
+	for (unsigned int i = 0; i < run.groups; i++) {
+		while (group_event(fds[i])->members < run.nodes)
+			;
+		set_int(fds[i], SOL_GROUP, GROUP_EVENTS, 0);
+	}
+}
+
+static void group_send(const void *msg, size_t len)
+{
+	static unsigned int turn;
+
+	if (send(fds[turn++ % run.groups], msg, len, 0) < 0)
+		err(1, "send");
+}
+
+static void group_recv(bool wait)
+{
+	static unsigned int turn;
+
+	do {
+		ssize_t len = recv(fds[turn % run.groups], buf, sizeof(buf),
+				   wait ? 0 : MSG_DONTWAIT);
+
+		if (len < 0 && errno == EAGAIN)
+			return;
+		if (len < 0)
+			err(1, "recv");
+		received(buf, len);
+		turn++;
+	} while (!wait);
+}
+
+/* ---- a state transfer, in which the messages are the writes of the donor ---- */
+
+static int state_fd;
+
+static void state_join(int flags, unsigned int state)
+{
+	struct group_xfer xfer = { .flags = flags };
+
+	state_fd = group_socket(0);
+	if (setsockopt(state_fd, SOL_GROUP, GROUP_XFER, &xfer, sizeof(xfer)))
+		err(2, "GROUP_XFER");
+	group_bind(state_fd, 0);
+	while (group_event(state_fd)->state != state)
+		;
+}
+
+static int state_accept(void)
+{
+	int fd = accept(state_fd, NULL, NULL);
+
+	if (fd < 0)
+		err(2, "accept");
+	return fd;
+}
+
+static void state_open(int arg)
+{
+	if (is_sender(run.node))
+		state_join(GROUP_XFER_DONATE, GROUP_STATE_NONE);
+}
+
+static void state_connect(void)
+{
+	if (!is_sender(run.node)) {
+		state_join(GROUP_XFER_RECEIVE, GROUP_STATE_RECIPIENT);
+		stream_add_input(state_accept(), run.first_sender);
+		return;
+	}
+
+	for (unsigned int i = 1; i < run.nodes; i++) {
+		while (group_event(state_fd)->state != GROUP_STATE_DONOR)
+			;
+		stream_add_output(state_accept());
+	}
+}
+
+#define ORDER(order_name, order)          \
+	{                                 \
+		.name = order_name,       \
+		.open = group_open,       \
+		.connect = group_connect, \
+		.send = group_send,       \
+		.recv = group_recv,       \
+		.loopback = true,         \
+		.arg = order,             \
+	}
+
+const struct system group_systems[] = {
+	ORDER("none", GROUP_ORDER_NONE),
+	ORDER("fifo", GROUP_ORDER_FIFO),
+	ORDER("causal", GROUP_ORDER_CAUSAL),
+	ORDER("total", GROUP_ORDER_TOTAL),
+	ORDER("safe", GROUP_ORDER_SAFE),
+	{
+		.name = "state",
+		.open = state_open,
+		.connect = state_connect,
+		.send = stream_send,
+		.recv = stream_recv,
+		.one_sender = true,
+	},
+	{},
+};
