@@ -59,8 +59,6 @@ static const struct nla_policy gsk_node_policy[] = {
 				   .len = GROUP_NAME_MAX },
 	[GSOCK_A_NODE_VOTES] = NLA_POLICY_MAX(NLA_U32, 16),
 	[GSOCK_A_NODE_EXPECTED_VOTES] = NLA_POLICY_MAX(NLA_U32, 4096),
-	[GSOCK_A_NODE_PARTITION] =
-		NLA_POLICY_MAX(NLA_U32, GSOCK_PARTITION_NONE),
 	[GSOCK_A_NODE_HEARTBEAT_MS] = NLA_POLICY_RANGE(NLA_U32, 10, 10000),
 	[GSOCK_A_NODE_DETECT_MS] = { .type = NLA_U32 },
 	[GSOCK_A_NODE_STANDALONE] =
@@ -332,8 +330,6 @@ static void gsk_node_parse(struct nlattr **a, struct gpe_cfg *cfg)
 		cfg->forced = cfg->expected_votes &&
 			      gsk_attr_bool(a[GSOCK_A_NODE_FORCE]);
 	}
-	if (a[GSOCK_A_NODE_PARTITION])
-		cfg->partition = nla_get_u32(a[GSOCK_A_NODE_PARTITION]);
 
 	if (a[GSOCK_A_NODE_EPOCH_FLOOR])
 		cfg->epoch_floor = nla_get_u64(a[GSOCK_A_NODE_EPOCH_FLOOR]);

@@ -106,8 +106,7 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 		return -EMSGSIZE;
 
 	/* Settings, and the limits of epochs and protocol versions. */
-	if (nla_put_u32(skb, GSOCK_A_NODE_PARTITION, info->cfg.partition) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_HEARTBEAT_MS,
+	if (nla_put_u32(skb, GSOCK_A_NODE_HEARTBEAT_MS,
 			div_u64(info->cfg.heartbeat_ns, NSEC_PER_MSEC)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
 			div_u64(info->cfg.detect_ns, NSEC_PER_MSEC)) ||

@@ -214,7 +214,6 @@ static u64 gpe_hash_nodes(u64 h, const struct gpe_nodes_rec *rec)
 	const struct gpe_nodes *nodes = rec->nodes;
 
 	h = gpe_hash(h, nodes->epoch);
-	h = gpe_hash(h, nodes->minority_of);
 	return gpe_hash_bytes(h, nodes->node,
 			      nodes->n * sizeof(nodes->node[0]));
 }

@@ -637,13 +637,6 @@ struct gpe_ev_admin {
 	int ret;
 };
 
-/* Policy for a partition without quorum; same values as GSOCK_PARTITION_*. */
-enum gpe_partition {
-	GPE_PARTITION_PRIMARY, /* suspend: only the primary component runs */
-	GPE_PARTITION_NONE, /* form a separate cluster immediately */
-	GPE_PARTITION_N
-};
-
 /**
  * struct gpe_proto - the protocol versions of a node
  * @min: the lowest version that it speaks
@@ -667,8 +660,8 @@ static inline bool gpe_speaks(const struct gpe_proto *proto, u32 version)
  * @cluster: hash of the cluster name
  * @votes: votes of this node, 0 to 16
  * @expected_votes: votes of the whole cluster. 0: one for this node and one for
- *	each configured peer node; none if there are no configured peers and a
- *	bearer uses discovery. A number below that count is raised to it
+ *	each configured peer node; with discovery and no configured peers, those
+ *	of the node's view. A number below that count is raised to it
  * @forced: @expected_votes applies even if it is below that count
  * @clustered: without a bearer the node is in no view. If false, the node is
  *	standalone: a cluster of its own. The engine sets this whenever the node
@@ -676,7 +669,6 @@ static inline bool gpe_speaks(const struct gpe_proto *proto, u32 version)
  * @epoch_floor: later epochs exceed this number; at most GPE_EPOCH_FLOOR_MAX
  * @epoch_limit: the host guarantees that @epoch_floor will be far above this number
  *	after a restart. 0: it stores no epochs. See "Stored epochs" in protocol.rst
- * @partition: enum gpe_partition; with GPE_PARTITION_NONE no votes are expected
  * @heartbeat_ns: heartbeat interval, 10 ms to 10 s
  * @detect_ns: silence after which a node is suspected, at least 3 heartbeats
  * @hold_max: the longest times of a hold, up to GPE_HOLD_LIMIT_MS; 0: the default
@@ -693,7 +685,6 @@ struct gpe_cfg {
 	bool clustered;
 	u64 epoch_floor;
 	u64 epoch_limit;
-	u32 partition;
 	u64 heartbeat_ns;
 	u64 detect_ns;
 	struct gpe_hold_times hold_max;

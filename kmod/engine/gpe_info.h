@@ -15,8 +15,7 @@
  * @no_lease: members are suspended, although @state is normal or wedged
  * @total_votes: votes of the node view; without quorum, the votes of this node
  *	and of all nodes with a two-way link to it
- * @quorum_base: votes of which @total_votes must be a majority, 0: none
- *	expected
+ * @quorum_base: votes of which @total_votes must be a majority
  * @awaits_donors: some bootstrap would wait for a node that is absent
  * @members: members of all groups; counted on the coordinator only, else 0
  * @max_rtt_node, @max_rtt_ns: with GPE_NODE_REASON_HIGH_RTT, the slowest node
@@ -32,10 +31,10 @@ struct gpe_node_info {
 	bool no_lease;
 	bool quorate;
 	bool awaits_donors;
-	u32 expected_votes; /* cluster size in votes, as agreed; 0: none */
+	u32 expected_votes; /* cluster size in votes, as agreed; 0: no view */
 	u32 total_votes;
 	u32 quorum_base;
-	u32 expected_local; /* expected votes by local settings; 0: none */
+	u32 expected_local; /* expected votes by local settings */
 	u32 n_nodes;
 	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
 	u32 groups;

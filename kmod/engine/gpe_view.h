@@ -165,8 +165,6 @@ struct gpe_node_entry {
  * struct gpe_nodes - a node view as reported to members
  * @refs: see gpe_nodes_get() and gpe_nodes_put()
  * @epoch: number of the node view
- * @minority_of: 0 in the majority partition; else the votes of the whole
- *	cluster
  * @n: number of nodes
  * @node: the nodes, most senior first
  */
@@ -174,7 +172,6 @@ struct gpe_nodes {
 	refcount_t refs;
 	u32 n;
 	u64 epoch;
-	u32 minority_of;
 	struct gpe_node_entry node[];
 };
 

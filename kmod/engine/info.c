@@ -187,7 +187,7 @@ static bool gpe_risks_second_quorum(const struct gpe_node *node,
 	/* It may adopt the number of its last view, but set no other. */
 	if (!cfg->expected_votes || cfg->expected_votes == old->expected_votes)
 		return false;
-	return expected && expected != ep->expected;
+	return expected != ep->expected;
 }
 
 /*
@@ -235,8 +235,7 @@ int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg)
 		return -EBUSY;
 
 	/* By default, the expected votes count one for each node. */
-	if (cfg->votes > 1 && !cfg->expected_votes &&
-	    cfg->partition != GPE_PARTITION_NONE)
+	if (cfg->votes > 1 && !cfg->expected_votes)
 		return -EINVAL;
 
 	if (gpe_expects_too_few(node, cfg))

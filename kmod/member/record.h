@@ -90,12 +90,6 @@ static inline struct gpe_nodes *gsk_rec_nodes(const struct gpe_rec *rec)
 	return container_of(rec, struct gpe_nodes_rec, rec)->nodes;
 }
 
-static inline u32 gsk_nodes_partition(const struct gpe_nodes *nodes)
-{
-	return nodes->minority_of ? GROUP_PARTITION_MINORITY :
-				    GROUP_PARTITION_MAJORITY;
-}
-
 /* Return the memory of a message sent from this node: record and payload. */
 static inline u32 gsk_rec_own_truesize(const struct gpe_rec *rec)
 {

@@ -260,7 +260,6 @@ static struct gpe_vid gsk_event_queued(struct gsk_sock *gsk,
 		ev->type = GROUP_EV_NODES;
 		ev->members = gsk_rec_nodes(rec)->n;
 		ev->len += ev->members * sizeof(struct group_node);
-		ev->reason = gsk_nodes_partition(gsk_rec_nodes(rec));
 		return (struct gpe_vid){ .epoch = gsk_rec_nodes(rec)->epoch };
 	case GPE_REC_RESUMED:
 		ev->type = GROUP_EV_RESUMED;

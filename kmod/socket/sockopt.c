@@ -546,7 +546,6 @@ static int gsk_get_nodes(struct gsk_sock *gsk, struct iov_iter *to)
 
 	head = (struct group_nodes){ .epoch = nodes->epoch,
 				     .nodes = nodes->n,
-				     .partition = gsk_nodes_partition(nodes),
 				     .header_len = sizeof(head),
 				     .entry_len = sizeof(struct group_node) };
 	err = gsk_put_struct(to, &head, sizeof(head));

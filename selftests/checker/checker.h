@@ -135,7 +135,7 @@ struct checker_view_line {
  * @prev: the preceding epoch, or 0
  * @node: the @n nodes, in order of rank
  * @timed: all epoch lines are in chronological order
- * @no_quorum: partition policy none: each partition has its own lineage, and
+ * @no_quorum: too few votes are expected: there are several lineages, and
  *	epoch numbers need only be distinct
  */
 struct checker_epoch_line {

@@ -23,7 +23,7 @@
  *   crash      m                               last event of m
  *   end        m                               m is present at the end
  *   epoch      n inc epoch before nodes at?    nodes: "id:inc"; at: ns
- *              quorum?                         false: policy none
+ *              quorum?                         false: too few votes are expected
  */
 #ifndef CHECKER_HISTORY_H
 #define CHECKER_HISTORY_H
@@ -67,7 +67,7 @@ struct hist_view {
 /**
  * struct hist_epoch - contents of an epoch line
  * @at: time, ns; 0: unknown
- * @no_quorum: partition policy none
+ * @no_quorum: too few votes are expected
  */
 struct hist_epoch {
 	u64 epoch;

@@ -12,7 +12,7 @@
  *   a~ a^    a is suspended, resumed
  *   a# a/    a crashes, leaves
  *   a.       a is still present at the end
- *   E7-6:ab  epoch 7 with nodes a and b follows 6 (or 0); "*": policy none
+ *   E7-6:ab  epoch 7 with nodes a and b follows 6 (or 0); "*": too few votes
  *
  * A member joins when it is first named. A is a second member on the node of a.
  * Two-character tokens can be concatenated.

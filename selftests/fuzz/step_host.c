@@ -616,7 +616,6 @@ void fuzz_start(struct fuzz_host *h)
 		.cfg = { .id = h - world.host + 1,
 			 .cluster = FUZZ_CLUSTER,
 			 .votes = 1,
-			 .partition = !!(world.setup & FUZZ_NO_QUORUM),
 			 .heartbeat_ns = 300 * GPE_MS,
 			 .detect_ns = 900 * GPE_MS,
 			 .host = "fuzz" },
@@ -625,6 +624,13 @@ void fuzz_start(struct fuzz_host *h)
 	long before = gpe_shim_bytes;
 	u8 head[GPE_CAPTURE_HEAD];
 	u32 path;
+
+	if (world.setup & FUZZ_NO_QUORUM) {
+		args.cfg.expected_votes = 1;
+		args.cfg.forced = true;
+	} else if (world.setup & FUZZ_DISCOVER) {
+		args.cfg.expected_votes = world.n;
+	}
 
 	gpe_capture_head(head, &args);
 	*h = (struct fuzz_host){ .index = h - world.host };

@@ -31,7 +31,7 @@ SOCKET_STRUCTS = {"Address": "sockaddr_group", "Info": "group_msg_info",
                   "Request": "gsock_request"}
 SOCKET_CONSTANTS = {
     "MESSAGE": "GSOCK_MESSAGE", "EVENT": "GSOCK_EVENT", "GAP": "GROUP_MSG_GAP",
-    "MAJORITY": "GROUP_PARTITION_MAJORITY", "DEADLOCK_SECONDS": "GROUP_DEADLOCK_MS / 1000",
+    "DEADLOCK_SECONDS": "GROUP_DEADLOCK_MS / 1000",
     # The headers do not state this limit.
     "MEMBERS_MAX": None,
 }

@@ -168,11 +168,6 @@ peer_deleted() {
 	wait_for 20 synced 1 2 && logged 'node 1: forced: groups no longer wait'
 }
 check 'deleting the absent peer counts as forcing' peer_deleted
-no_votes() {
-	for i in 1 2; do in_node "$i" gsockctl node set partition none || return; done
-	wait_for 20 status_says 1 "note: no votes are expected, so group $group may continue"
-}
-check 'without expected votes, the status says that groups do not wait' no_votes
 
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"

@@ -138,10 +138,10 @@ service_stop 3
 check 'too few votes in a file get a warning' \
 	says 0 'expected-votes is 1, but 3 nodes' service_start 3 'node set expected-votes 1'
 check 'that node forms no cluster of its own' no confirms 3
-ctl 3 node set partition none
-check 'with the policy none it does' wait_for 10 confirms 3
+ctl 3 node set expected-votes 1 --force
+check 'with force it does' wait_for 10 confirms 3
 service_start 3
-check 'restore resets a setting that the file omits' field_is 3 partition primary
+check 'restore resets a setting that the file omits' field_is 3 forced false
 check 'the node then confirms nothing' no confirms 3
 link_heal 3
 check 'the node joins when its link is up' wait_for 40 all_in_view 3 1 2 3

@@ -5,13 +5,14 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
-# start_discovering N...: start these nodes with only a cluster name and a bearer that
-# has discovery enabled.
+# start_discovering N...: start these nodes with only a cluster name, the expected votes
+# and a bearer that has discovery enabled.
 start_discovering() {
 	local i
 	for i in "$@"; do
 		link_up "$i" && set_detect_time "$i" &&
-			in_node "$i" gsockctl node set cluster "${CLUSTER:-find}" &&
+			in_node "$i" gsockctl node set cluster "${CLUSTER:-find}" \
+				expected-votes "${VOTES:-3}" &&
 			in_node "$i" gsockctl bearer add "$(addr "$i")" \
 				discover on || return
 	done
@@ -34,9 +35,8 @@ for IPV in 4 6; do
 		wait_for 20 all_in_view 3 1 2 3
 	check "IPv$IPV: a discovered node is listed as a peer" \
 		prints "^$(addr 2) .* up .* discovered\$" 1 peer show
-	check "IPv$IPV: no quorum is required without expected-votes" \
-		prints '^quorum +none' 1 node show
-	CLUSTER=other check "IPv$IPV: a node of another cluster is started" \
+	check "IPv$IPV: the nodes have a quorum" prints '^quorum +yes' 1 node show
+	CLUSTER=other VOTES=1 check "IPv$IPV: a node of another cluster is started" \
 		start_discovering 4
 	check "IPv$IPV: the node of the other cluster stays alone" wait_for 10 all_in_view 1 4
 	check "IPv$IPV: the cluster does not admit it" all_in_view 3 1 2 3
@@ -51,16 +51,6 @@ for IPV in 4 6; do
 	[ $IPV = 6 ] || for i in 1 2 3 4; do ip netns del n$i; done
 done
 
-link_cut 3
-check 'without expected-votes, a disconnected node continues alone' wait_for 20 all_in_view 1 3
-check 'the other two nodes continue as well' wait_for 20 all_in_view 2 1 2
-link_heal 3
-check 'the partitions merge when the link is restored' wait_for 40 all_in_view 3 1 2 3
-
-for i in 1 2 3; do in_node $i gsockctl node set expected-votes 3; done
-quorum() { prints '^quorum +yes' 1 node show; }
-check 'with expected-votes, the nodes have a quorum' wait_for 20 quorum
-
 # The switch stops passing multicast to node 3, but for neighbor discovery.
 tc qdisc add dev v3 clsact
 tc filter add dev v3 egress protocol ipv6 flower dst_ip ff12::4753:1b6a action drop
@@ -71,14 +61,13 @@ no_multicast_report() { ! prints multicast 3 status; }
 check 'the report ends when multicast arrives again' wait_for 20 no_multicast_report
 
 link_cut 3
-check 'with expected-votes, a disconnected node is suspended' wait_for 20 suspended 3
+check 'a disconnected node is suspended' wait_for 20 suspended 3
 check 'the other two nodes continue with a quorum' wait_for 20 all_in_view 2 1 2
 link_heal 3
 check 'the suspended node rejoins' wait_for 40 all_in_view 3 1 2 3
 
 ip netns del n4
 check 'a fourth node is started' start_discovering 4
-in_node 4 gsockctl node set expected-votes 3
 check 'the fourth node is admitted although only three votes are expected' \
 	wait_for 20 all_in_view 4 1 2 3 4
 link_cut 3 4
@@ -104,7 +93,7 @@ check 'bearer show reports whether discovery is on' \
 # Give node 5 a bearer without discovery, and one with discovery in a reused slot.
 reuse_slot() {
 	link_up 5 && set_detect_time 5 && ip -n n5 addr add fd00::105/64 dev eth0 nodad &&
-		in_node 5 gsockctl node set cluster reuse &&
+		in_node 5 gsockctl node set cluster reuse expected-votes 3 &&
 		in_node 5 gsockctl bearer add fd00::105 &&
 		in_node 5 gsockctl bearer add fd00::5 &&
 		in_node 5 gsockctl bearer del fd00::5 &&
@@ -112,6 +101,7 @@ reuse_slot() {
 }
 one_address() { prints '^fd00::5 ' 6 peer show && ! prints '^fd00::105 ' 6 peer show; }
 CLUSTER=reuse check 'a node of a new cluster is started' start_discovering 6
+in_node 6 gsockctl node set votes 2
 check 'a second node reuses a bearer slot for discovery' reuse_slot
 check 'the two nodes form one view' wait_for 20 all_in_view 2 5 6
 check 'only the bearer with discovery sends announcements' one_address

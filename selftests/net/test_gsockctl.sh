@@ -237,12 +237,6 @@ expect 2 'cluster: .* is empty' node set cluster ''
 expect 2 'longer than 63' node set cluster "$(printf 'x%063d' 0)"
 expect 1 'detect: .*3 heartbeats' node set heartbeat 100 detect 200
 json heartbeat_ms 50 node show
-expect 2 "partition: 'some' is not primary or none" node set partition some
-expect 0 '^partition +primary' node show
-expect 0 '' node set partition none
-expect 0 '^partition +none' node show
-json partition none node show
-expect 0 '' node set partition primary
 expect 1 'standalone: .*expected votes; remove them first$' node set standalone on
 expect 2 "standalone: 'yes' is not on, off or auto" node set standalone yes
 expect 2 'epoch-floor: .* out of range' node set epoch-floor 99999999999999999999

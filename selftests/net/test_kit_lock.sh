@@ -346,17 +346,6 @@ hung() {
 }
 try 'break also removes a holder that does not react' hung
 
-set_partition() {
-	local i
-	for i in 1 2 3; do in_node $i gsockctl node set partition "$1" || return; done
-}
-no_quorum_rule() {
-	two_in_line plain && set_partition none && exits 71 lock 3 other -- true &&
-		lock 3 --unsafe other -- true && kill_bg a && ends b 71 && ! holders 2 &&
-		grep 'partition primary' b.out && set_partition primary
-}
-try 'without a quorum rule nothing is granted, not even to an earlier request' no_quorum_rule
-
 # ---- the textbook algorithms ----
 
 # run_mutex ALGORITHM: three processes enter five times each. Set "messages" to their sum.

@@ -323,49 +323,6 @@ all_isolated() {
 	all_recovered && message_arrives 3 1 2 3 4 5
 }
 scenario 'all-isolated: five isolated nodes are suspended, and merge again' all_isolated
-
-# ---- five nodes: partition policy "none" ----
-
-set_policy() {
-	local i
-	for i in 1 2 3 4 5; do
-		in_node "$i" gsockctl node set partition "$1" || return
-	done
-	for i in 1 2 3 4 5; do wait_for 10 quorum "$i" "$2" || return; done
-	all_recovered
-}
-check 'policy none: no quorum is needed' set_policy none none
-
-none_split() {
-	restart_members split && both_directions block '1 2 3' '4 5' || return
-	wait_for 10 all_in_view 3 1 2 3 && wait_for 10 all_in_view 2 4 5 &&
-		wait_for 10 in_view 3 1 2 3 && wait_for 10 in_view 2 4 5 &&
-		[ "$(epoch 1)" != "$(epoch 4)" ] && message_arrives 1 1 2 3 &&
-		message_arrives 4 4 5 && log_has 4 ' left .*1/[0-9]* (node down)' &&
-		log_has 5 ' left .*1/[0-9]* (node down)' &&
-		log_has 1 ' left .*5/[0-9]* (node down)'
-}
-scenario 'none-split: both partitions continue independently' none_split
-
-# Only nodes 1 and 4, one in each partition, can communicate. Neither partition may
-# admit the node of the other.
-none_bridge() {
-	local a b
-	both_directions unblock 1 4 || return
-	a=$(epoch 1)
-	b=$(epoch 4)
-	holds_for 3 states normal 1 2 3 4 5 &&
-		[ "$(epoch 1)" = "$a" ] && [ "$(epoch 4)" = "$b" ]
-}
-scenario 'none-bridge: a single link between partitions causes no merge' none_bridge
-none_merge() {
-	local out
-	out=$(suspensions 1 2 3)
-	both_directions unblock 1 5 '2 3' '4 5' && all_recovered &&
-		[ "$(suspensions 1 2 3)" = "$out" ] && message_arrives 4 1 2 3 4 5
-}
-scenario 'none-split: the smaller partition joins the larger one' none_merge
-check 'policy primary: a quorum is needed again' set_policy primary yes
 for i in 1 2 3 4 5; do kill_bg "m$i"; done
 
 # ---- five nodes: crashes ----

@@ -71,7 +71,7 @@ save_output() {
 	local line
 	ctl 1 save >/tmp/before
 	for line in 'node set id 1' 'node set cluster office' \
-		'node set votes 2 expected-votes 4 partition primary' \
+		'node set votes 2 expected-votes 4' \
 		'node set heartbeat 100 detect 600' 'bearer add 10.0.0.1' \
 		'peer add 10.0.0.1 alias fd00::1' 'peer add 10.0.0.2 alias fd00::2'; do
 		grep -qxF "$line" /tmp/before || { echo "no line: $line"; return 1; }

@@ -71,12 +71,7 @@ check 'a node that expects fewer votes is reported on the node that expects more
 	await_status 3 1 '^  node n1 expects 3 votes, this one 5: set the same '
 none_missing() { ! grep -q 'is missing' "$dir"/[13]; }
 check 'no node is reported as missing' none_missing
-in_node 3 gsockctl node set expected-votes 3 partition none
-check 'a node with policy none is reported on another node' \
-	await_status 1 1 '^  node n3 expects no votes, this one 3: .* partition '
-check 'a node with policy primary is reported on the node with policy none' \
-	await_status 3 1 '^  node n1 expects 3 votes, this one none: .* partition '
-in_node 3 gsockctl node set partition primary
+in_node 3 gsockctl node set expected-votes 3
 check 'healthy with consistent settings' await_status 3 0 '^healthy: 3 of 3'
 
 set_expected_votes() { for i in 1 2 3; do in_node $i gsockctl node set expected-votes "$1"; done; }
@@ -278,27 +273,28 @@ reset_nodes() { nodes_down && rm -f "$dir"/[0-9]* && bridge_up; }
 reset_nodes
 start_node 1 discover on
 start_node 2 discover on
-check 'without expected votes, status counts the nodes' \
-	await_status 1 0 '^healthy: 2 nodes present, no votes are expected$'
-in_node 1 gsockctl peer add 10.0.0.2
-check 'a node without peers reports a node that expects votes' \
-	await_status 2 1 '^  node 1 .*expects 2 votes, this one none: .* peers or expected-votes'
-in_node 1 gsockctl peer del 10.0.0.2
-check 'healthy when neither node has a peer' await_status 2 0 '^healthy: 2 nodes present'
+check 'discovery without expected votes forms no cluster, and status says why' \
+	await_status 1 2 '^  discovery cannot tell the size of the cluster.* expected-votes N'
+in_node 1 gsockctl node set expected-votes 2
+check 'one node with expected votes suffices for a cluster' await_status 1 0 '^healthy: 2 of 2'
+check 'the other node still asks for them' await_status 2 1 '^  discovery cannot tell'
+in_node 2 gsockctl node set expected-votes 2
+check 'healthy when both nodes have them' await_status 2 0 '^healthy: 2 of 2'
 link_cut 2
 check 'a silent discovered node is reported by the only other node' \
 	await_status 1 1 'node 2 .*at 10.0.0.2 has been silent for .* port 7018 is open'
 reset_nodes
 start_node 1 discover on
+in_node 1 gsockctl node set expected-votes 2
 start_node 2
 check 'a node without peers or discovery reports that it is alone' \
 	await_status 2 2 'alone: no other node is a peer and discovery is off'
 check 'the discovering node suggests checking discovery and the port' \
-	await_status 1 1 'alone: no other node of cluster find .* UDP port 7018'
+	await_status 1 2 'alone: no other node of cluster find .* UDP port 7018'
 in_node 2 gsockctl bearer del 10.0.0.2
 in_node 2 gsockctl bearer add 10.0.0.2 port 7019 discover on
 check 'a node that discovers on another port reports that port' \
-	await_status 2 1 'alone: no other node of cluster find .* UDP port 7019'
+	await_status 2 2 'alone: no other node of cluster find .* UDP port 7019'
 
 # ---- a node that announces itself, but cannot receive ----
 
@@ -310,6 +306,7 @@ block_port 3 udp
 set_detect_time 3
 in_node 3 gsockctl node set id 3 cluster find
 in_node 3 gsockctl bearer add 10.0.0.3 discover on
+set_expected_votes 3
 check 'a blocked port is reported for a discovered node that never replied' \
 	await_status 1 1 \
 	'10.0.0.3 was discovered, but does not reply: check that UDP port 7018 is open'
@@ -322,16 +319,16 @@ reported_once() {
 check 'the report is stable, and --watch prints it once' reported_once
 tc -n n3 qdisc del dev eth0 clsact
 check 'healthy after the port of the discovered node is unblocked' \
-	await_status 3 0 '^healthy: 3 nodes present'
+	await_status 3 0 '^healthy: 3 of 3'
 restart_blocked discover on
 check 'a discovered node that restarts behind a blocked port is reported' \
 	await_status 1 1 "$no_reply"
 tc -n n3 qdisc del dev eth0 clsact
 check 'healthy after the port of the restarted node is unblocked' \
-	await_status 3 0 '^healthy: 3 nodes present'
+	await_status 3 0 '^healthy: 3 of 3'
 link_cut 3
 check 'a lost node is still reported after its discovered address expires' \
-	wait_for 60 await_status 1 0 'note: node 3 .*is missing'
+	wait_for 60 await_status 1 1 '^  node 3 .*is missing'
 link_heal 3
 wait_for 60 all_in_view 3 1 2 3
 # move_port FROM TO: change the port of node 3 without leaving it without a bearer.
@@ -339,15 +336,13 @@ move_port() {
 	in_node 3 gsockctl bearer add 10.0.0.3 port "$2" discover on
 	in_node 3 gsockctl bearer del 10.0.0.3 port "$1"
 }
-set_expected_votes 3
 await_status 3 0 '^healthy: 3 of 3'
 move_port 7018 7019
 check 'a node whose port was changed at run time reports that port' \
 	await_status 3 2 'alone: no other node of cluster find .* UDP port 7019'
 move_port 7019 7018
-set_expected_votes 0
 check 'healthy after the port is changed back' \
-	wait_for 60 status_is 1 0 '^healthy: 3 nodes present'
+	wait_for 60 status_is 1 0 '^healthy: 3 of 3'
 
 # ---- duplicate node ID ----
 
@@ -360,7 +355,7 @@ check 'the holder of the ID reports the duplicate' \
 check 'a third node reports the duplicate ID' \
 	await_status 1 1 '10.0.0.3 has the id of node 2'
 in_node 3 gsockctl node set id 3
-check 'healthy after the ID is changed' await_status 1 0 '^healthy: 3 nodes present'
+check 'healthy after the ID is changed' await_status 1 0 '^healthy: 3 of 3'
 
 reset_nodes
 start_node 1 discover on

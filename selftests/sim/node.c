@@ -667,17 +667,18 @@ static bool engine_new(struct sim_node *n)
 			       .cluster = 7,
 			       .votes = n->votes,
 			       .clustered = S.never_standalone,
-			       .partition = S.policy_none && !S.discovery ?
-						    GPE_PARTITION_NONE :
-						    GPE_PARTITION_PRIMARY,
 			       .heartbeat_ns = S.heartbeat_ns,
 			       .detect_ns = S.detect_ns,
 			       .proto = n->proto,
-			       .expected_votes = configured && !S.policy_none ?
-							 S.n_votes :
-							 0 };
+			       .expected_votes = configured ? S.n_votes : 0 };
 	struct sim_node *copy = snapshot_begin(n);
 
+	if (n->unsized)
+		cfg.expected_votes = 0;
+	if (S.too_few_votes) {
+		cfg.expected_votes = max(n->votes, 1U);
+		cfg.forced = true;
+	}
 	snprintf(cfg.host, sizeof(cfg.host), "host%u", n->index);
 	disk_restore(n, &cfg);
 	engine_create(n, &cfg, n->starts);
@@ -695,7 +696,7 @@ void sim_node_configure(struct sim_node *n)
 	sim_node_bearer(n, true);
 	for (i = 0; i < S.n_nodes; i++)
 		sim_node_peer(n, i, true);
-	/* Last, since a node with discovery and no peers expects no votes. */
+	/* Last, since a node with discovery and no peers counts no votes. */
 	if (S.multicast && !S.discovery)
 		set_bearers(n, true, true);
 }

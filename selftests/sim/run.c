@@ -151,10 +151,8 @@ static void draw_features(bool plain)
 	u64 was = sim_rng_select(SIM_SETUP, 2, 0, 0);
 
 	S.discovery = !plain && sim_chance(100);
-	if (S.discovery) {
-		S.policy_none = sim_chance(500);
+	if (S.discovery)
 		S.mix.peer = 0;
-	}
 	S.mix.black_hole = rare(200);
 	/* A few networks have satellite latencies, up to 3 s one way. */
 	if (!plain && sim_chance(30))
@@ -394,7 +392,6 @@ static void setup(const struct sim_case *c)
 	}
 	S.faults = true;
 	S.working = true;
-	S.policy_none = sim_chance(100);
 	draw_features(scenario);
 	draw_multihoming(scenario);
 	draw_classes(scenario);
@@ -431,9 +428,10 @@ static bool votes_right(const struct gpe_node_info *info)
 
 	for (i = 0; i < info->n_nodes; i++)
 		votes += info->nodes[i].votes;
-	votes = S.policy_none ? 0 : max(votes, S.n_votes);
+	if (!S.too_few_votes)
+		votes = max(votes, S.n_votes);
 	return info->expected_votes == votes ||
-	       (info->expected_votes > votes && votes && !S.aliases &&
+	       (info->expected_votes > votes && !S.aliases &&
 		S.n_networks > 1 && sim_alive() < sim_present());
 }
 

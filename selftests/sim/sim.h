@@ -182,6 +182,7 @@ struct sim_node {
 	bool backlog;		/* the last step used up its work budget */
 	u32 starts;
 	u32 votes;
+	bool unsized;		/* it has no expected votes set */
 	struct gpe_proto proto; /* its module's range, and its setting */
 	u32 work_rounds;
 	u32 flaps;		/* remaining changes of its link state */
@@ -364,7 +365,7 @@ struct sim {
 	u32 focus;		/* index + 1 of the group to trace; 0: all */
 	u32 at_group; /* index + 1 of the group being processed, or 0 */
 	u32 focus_found;
-	bool policy_none;	/* nodes run with GPE_PARTITION_NONE */
+	bool too_few_votes;	/* each node is forced to expect only its own */
 	bool xfers;		/* some groups use state transfer */
 	bool secure; /* all groups are secure */
 	bool dgrams; /* every other group is a datagram group */

@@ -93,12 +93,11 @@ void sim_fault_set_version(struct sim_node *n)
 
 /*
  * Return true if the nodes wait for the administrator before they use @version. They
- * must not if all are running, know their number, and have set no lower version.
+ * must not if all are running, and have set no lower version.
  */
 static bool needs_setting(u8 version)
 {
-	bool needed = sim_alive() < sim_present() ||
-		      (S.policy_none && S.discovery);
+	bool needed = sim_alive() < sim_present();
 	const struct sim_node *n;
 
 	for (n = S.node; n < S.node + S.n_nodes; n++)

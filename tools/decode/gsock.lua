@@ -141,7 +141,7 @@ promise.epoch u8 Acceptor's epoch; promise.ballot u8 Accepted ballot
 promise.epoch_limit u8 Epoch limit
 promise.proposer u4 Accepted proposer; promise.value_len u4 Length of the accepted value
 value.closing u8 Closing epoch; value.epoch u8 Next epoch; value.expected u4 Expected votes
-value.version u1 Version of the next epoch; value.minority_of u2 Votes of the whole cluster
+value.version u1 Version of the next epoch
 value.survivors u2 Survivors; value.goodbye_len u1 Length of the set; value.goodbye set Ranks that sent GOODBYE
 cut.count u4 Cut entries; cut.last u8 Last item; cut.holder u1 Holder; cut.flags x1 Flags
 snapshot.next_group u8 Next group number; snapshot.groups u4 Groups
@@ -441,7 +441,7 @@ CONTROL.FLUSHED = cut_entry
 local function cut(count) times(count, 'Cut entry', cut_entry) end
 
 local function value()
-	local v = read [[value.closing value.epoch value.expected node.count value.minority_of
+	local v = read [[value.closing value.epoch value.expected node.count
 		value.survivors value.version value.goodbye_len cut.count]]
 	times(v['node.count'], 'Node', 'node.id node.inc node.votes zero rank')
 	take('value.goodbye', v['value.goodbye_len'])

@@ -27,7 +27,7 @@ static const struct opt common_opts[] = {
 	{ "mode", 0, "MODE", "permissions of a new group (0600)" },
 	{ "owner", 0, "USER", "also trust the groups of this user" },
 	{ "secure", 0, NULL, "run only while all packets are encrypted" },
-	{ "unsafe", 0, NULL, "run even if the cluster has no quorum rule" },
+	{ "unsafe", 0, NULL, "run even if gsock.conf has not been applied" },
 	{ "help", 'h', NULL, "print help" },
 	{ "version", 'V', NULL, "print the version", .alone = true },
 	{}

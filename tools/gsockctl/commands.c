@@ -110,7 +110,7 @@ static const struct verb node_verbs[] = {
 	{ .name = "set", .run = change_run, .max = STATEMENT_ARGS,
 	  .opts = node_set_opts,
 	  .syntax = "[id N] [cluster NAME] [votes N] [expected-votes N]\n"
-		    "[partition primary|none] [heartbeat MS] [detect MS]\n"
+		    "[heartbeat MS] [detect MS]\n"
 		    "[standalone on|off|auto] [epoch-floor N]\n"
 		    "[epoch-limit N] [version N|auto] [dscp N]\n"
 		    "[bulk-dscp N] [max-tolerance MS] [max-stop-time MS]\n"
@@ -124,11 +124,7 @@ static const struct verb node_verbs[] = {
 	  "                  than 1 needs expected-votes\n"
 	  "  expected-votes  0 to 4096: votes of the whole cluster. 0: one\n"
 	  "                  for this node and one for each other node that\n"
-	  "                  is a peer; none if there is no such peer and\n"
-	  "                  discovery is on\n"
-	  "  partition       what nodes without a quorum do. primary: suspend\n"
-	  "                  their groups. none: continue as a separate\n"
-	  "                  cluster, which permits split brain\n"
+	  "                  is a peer. Discovery without peers needs it\n"
 	  "  heartbeat       10 to 10000: heartbeat interval in milliseconds\n"
 	  "  detect          30 to 60000: detection time in milliseconds,\n"
 	  "                  at least 3 heartbeats. The default of 1200\n"
@@ -237,9 +233,7 @@ static const struct verb bearer_verbs[] = {
 	  "  dev          send and receive only through this device, or in\n"
 	  "               this VRF. An address in a VRF needs it\n"
 	  "  discover on  discover nodes of the same cluster, link and port\n"
-	  "               by multicast. Unless expected-votes is set or peers\n"
-	  "               are configured, quorums do not apply, and a network\n"
-	  "               partition causes a split brain",
+	  "               by multicast. Without peers, also set expected-votes",
 	  .example = "gsockctl bearer add 10.0.0.1" },
 	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
 	  .syntax = "ADDRESS [port N]",

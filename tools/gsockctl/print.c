@@ -14,11 +14,6 @@
 #include "args.h"
 #include "parse.h"
 
-const char *partition_name(uint64_t partition)
-{
-	return partition == GSOCK_PARTITION_NONE ? "none" : "primary";
-}
-
 const char *replica_state_name(uint64_t state)
 {
 	static const char *const names[] = {
@@ -133,8 +128,6 @@ const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
 	if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
 	    GSOCK_NODE_REASON_NO_BEARER)
 		return strcpy(buf, "no bearer");
-	if (!of)
-		return strcpy(buf, "no votes are expected");
 	if (of == 1 && counted && !in_view)
 		return strcpy(buf, "no other node is configured");
 
@@ -282,8 +275,6 @@ static struct json_object *field_json(const struct gsock_rec *rec,
 		return json_object_new_string(gsock_order_name(num));
 	case FIELD_STATE:
 		return json_object_new_string(gsock_node_state_name(num));
-	case FIELD_PARTITION:
-		return json_object_new_string(partition_name(num));
 	case FIELD_REPLICA:
 		return json_object_new_string(replica_state_name(num));
 	case FIELD_BEARER:

@@ -22,7 +22,6 @@ enum field_kind {
 	FIELD_MODE, /* as in ls(1): "rw-r--r--" */
 	FIELD_ORDER, /* GROUP_ORDER_*, by name */
 	FIELD_STATE, /* enum gsock_node_state, by name */
-	FIELD_PARTITION, /* enum gsock_partition, by name */
 	FIELD_BEARER, /* enum gsock_bearer_state, by name */
 	FIELD_REPLICA, /* enum gsock_replica_state, by name */
 	FIELD_NODE_REASON, /* enum gsock_node_reason, by name */
@@ -112,8 +111,6 @@ const char *votes_text(const struct gsock_rec *node, unsigned int of,
 const char *node_reason_text(const struct gsock_rec *node, char *buf);
 /* Describe the type, reason and details of a fault record. Return @buf. */
 const char *fault_text(const struct gsock_rec *fault, char *buf);
-/* Return the name of an enum gsock_partition value. */
-const char *partition_name(uint64_t partition);
 /* Return the name of an enum gsock_bearer_state value. */
 const char *bearer_state_name(uint64_t state);
 /* Return the name of an enum gsock_replica_state value. */

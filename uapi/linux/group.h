@@ -260,10 +260,6 @@ struct group_hold_status {
 	char	host[GROUP_HOST_MAX + 1];	/* its host name; "" if unknown */
 };
 
-/* Whether a node view has a majority of the cluster's votes */
-#define GROUP_PARTITION_MAJORITY	1
-#define GROUP_PARTITION_MINORITY	2
-
 /* An entry of a node view */
 struct group_node {
 	__u32	node;		/* node id */
@@ -274,10 +270,8 @@ struct group_node {
 struct group_nodes {
 	__aligned_u64 epoch;	/* number of the node view */
 	__u32	nodes;		/* number of nodes */
-	__u32	partition;	/* GROUP_PARTITION_* */
 	__u16	header_len;	/* bytes before the first entry */
 	__u16	entry_len;	/* bytes in an entry */
-	__u32	pad;
 };
 
 /* group_event.type. Each is one bit, so that they combine into a mask for GROUP_EVENTS. */
@@ -324,9 +318,7 @@ struct group_event {
 	__u32	left;			/* VIEW, CLIENT_LEFT: number of entries that left */
 	__u32	joined;			/* VIEW: number of members that joined */
 	__u32	rank;			/* VIEW: rank of this member; 0 if it left */
-	__u32	reason;			/* EVICTED, CLIENT_LEFT: GROUP_REASON_*;
-					 * NODES: GROUP_PARTITION_*
-					 */
+	__u32	reason;			/* EVICTED, CLIENT_LEFT: GROUP_REASON_* */
 	__u32	resumed;		/* RESUMED: GROUP_RESUMED_* */
 	__u32	state;			/* STATE: GROUP_STATE_* */
 	__u16	header_len;		/* bytes before the list */

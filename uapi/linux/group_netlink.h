@@ -92,18 +92,6 @@ enum gsock_node_reason {
 };
 
 /**
- * enum gsock_partition - what a node does when it has no quorum
- * @GSOCK_PARTITION_PRIMARY: suspend its groups, so that only the primary
- *   component continues (default)
- * @GSOCK_PARTITION_NONE: continue as a separate cluster, which permits split
- *   brain
- */
-enum gsock_partition {
-	GSOCK_PARTITION_PRIMARY,
-	GSOCK_PARTITION_NONE,
-};
-
-/**
  * enum gsock_standalone - whether a node without a bearer is a cluster of its
  *   own
  * @GSOCK_STANDALONE_OFF: no, it is suspended
@@ -289,7 +277,6 @@ enum {
 	GSOCK_A_NODE_CLUSTER,
 	GSOCK_A_NODE_VOTES,
 	GSOCK_A_NODE_EXPECTED_VOTES,
-	GSOCK_A_NODE_PARTITION,
 	GSOCK_A_NODE_HEARTBEAT_MS,
 	GSOCK_A_NODE_DETECT_MS,
 	GSOCK_A_NODE_STATE,

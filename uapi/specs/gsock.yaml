@@ -118,16 +118,6 @@ definitions:
       - name: expelled
         doc: the administrator has expelled the node
   -
-    name: partition
-    type: enum
-    doc: what a node does when it has no quorum
-    entries:
-      - name: primary
-        doc: suspend its groups, so that only the primary component continues
-          (default)
-      - name: none
-        doc: continue as a separate cluster, which permits split brain
-  -
     name: standalone
     type: enum
     doc: whether a node without a bearer is a cluster of its own
@@ -313,17 +303,9 @@ attribute-sets:
           Configured votes of the whole cluster. If 0, the node expects one
           vote for itself and one for each other node that is a configured
           peer. If there is no such peer and a bearer has discovery enabled,
-          it expects no votes. Unless it is forced, a number below that count
-          is raised to it.
+          it takes the number from other nodes. Unless it is forced, a number
+          below that count is raised to it.
         checks: { max: 4096 }
-      - name: partition
-        type: u32
-        enum: partition
-        doc: |
-          Partition policy. "none" takes effect when all nodes of a view have
-          it; no votes are expected then. When two components meet again, the
-          one with fewer votes yields: its members are suspended, and rejoin
-          in the other component. Setting "none" resumes a suspended node.
       - name: heartbeat-ms
         type: u32
         doc: Heartbeat interval. The default is 100.
@@ -370,18 +352,16 @@ attribute-sets:
       - name: quorum-base
         type: u32
         doc: |
-          Unstable. Votes of which total-votes must be a majority; 0 if none are
-          expected.
+          Unstable. Votes of which total-votes must be a majority.
       - name: expected-local
         type: u32
         doc: |
           Unstable. Votes that this node expects, as configured or as counted
-          from its peers; 0 if none. The highest value among all nodes applies.
+          from its peers. The highest value among all nodes applies.
       - name: expected-decided
         type: u32
         doc: |
-          Unstable. Expected votes agreed with the view; 0 if none, or without a
-          view.
+          Unstable. Expected votes agreed with the view; 0 without a view.
       - name: addr-family
         type: u32
         doc: Number of the address family AF_GROUP.
@@ -1148,7 +1128,7 @@ operations:
       do:
         reply:
           attributes: [ id, inc, host, cluster, votes, expected-votes,
-                        partition, heartbeat-ms, detect-ms, state, reason,
+                        heartbeat-ms, detect-ms, state, reason,
                         max-rtt-node, max-rtt-us, epoch, prev-epoch, quorate,
                         total-votes, quorum-base, expected-local,
                         expected-decided, addr-family, groups, ballots,
@@ -1164,8 +1144,8 @@ operations:
         Change settings of the node atomically. After a change of the id or the
         cluster name, the node leaves its cluster and joins as a new node.
         Fails with EBUSY if a node with bearers, peers or expected votes is made
-        standalone, and with EINVAL if it would have several votes, the partition
-        policy primary and no expected-votes. Without force, fails with ERANGE if
+        standalone, and with EINVAL if it would have several votes
+        and no expected-votes. Without force, fails with ERANGE if
         fewer votes are expected than those of the node plus one for each peer;
         with EDEADLK if a view of several nodes would lose its quorum; with
         EOVERFLOW if more votes are expected than the view has, although it
@@ -1180,7 +1160,7 @@ operations:
       flags: [ uns-admin-perm ]
       do:
         request:
-          attributes: [ id, cluster, votes, expected-votes, partition,
+          attributes: [ id, cluster, votes, expected-votes,
                         heartbeat-ms, detect-ms, standalone, force,
                         epoch-floor, version, epoch-limit, dscp, bulk-dscp,
                         max-tolerance-ms, max-stop-ms ]

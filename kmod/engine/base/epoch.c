@@ -4,7 +4,7 @@
  *
  * An epoch is one agreed set of nodes. A rank is an index in it, and the lowest
  * is the most senior. The expected votes are those of the whole cluster,
- * including absent nodes; 0 means that a split brain is accepted. The survivors
+ * including absent nodes. The survivors
  * of a view change need both a quorum of the epoch and a majority of the
  * expected votes. Otherwise restarted nodes could form a second cluster beside
  * them.
@@ -84,16 +84,8 @@ bool gpe_can_continue(const struct gpe_epoch *ep, struct gpe_set mask)
 	return gpe_quorum(ep, mask) && gpe_survivors_quorate(ep, mask);
 }
 
-/* Return the votes of which founding the cluster @next needs a majority. */
-u32 gpe_form_votes(const struct gpe_epoch *next)
-{
-	return next->expected ? next->expected : gpe_votes(next, gpe_all(next));
-}
-
 u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected)
 {
-	if (!expected)
-		return 0;
 	return max(expected, gpe_votes(ep, gpe_all(ep)));
 }
 

@@ -43,8 +43,7 @@ struct gpe_epoch_node {
  * @epoch: its number, 0: none
  * @n: number of nodes
  * @self: this node's rank
- * @expected: expected votes of the cluster, agreed with the view
- * @minority_of: see struct gpe_nodes
+ * @expected: expected votes of the cluster, agreed with the view; at least 1
  * @version: protocol version of its streams, log and cut
  * @uniform: all nodes are known to have equal votes
  */
@@ -53,7 +52,6 @@ struct gpe_epoch {
 	u32 n;
 	u32 self;
 	u32 expected;
-	u32 minority_of;
 	u8 version;
 	bool uniform;
 	struct gpe_epoch_node nodes[GPE_NODES_MAX];
@@ -164,10 +162,8 @@ static inline struct gpe_vid gpe_vid_max(struct gpe_vid a, struct gpe_vid b)
 
 /* Return true if @votes exceeds half of @total; with @half, a tie suffices. */
 bool gpe_majority(u32 votes, u32 total, bool half);
-/* Return the total votes; founding the cluster @next needs their majority. */
-u32 gpe_form_votes(const struct gpe_epoch *next);
 /*
- * Return @expected, raised to the total votes of @ep unless it is 0. With a
+ * Return @expected, raised to the total votes of @ep. With a
  * lower value, one half of the nodes could keep quorum while the other half
  * forms a second cluster (split brain).
  */

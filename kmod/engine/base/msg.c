@@ -174,7 +174,6 @@ struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep)
 
 	refcount_set(&nodes->refs, 1);
 	nodes->epoch = ep->epoch;
-	nodes->minority_of = ep->minority_of;
 
 	nodes->n = ep->n;
 	for (i = 0; i < ep->n; i++) {

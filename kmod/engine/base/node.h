@@ -218,7 +218,6 @@ struct gpe_node {
 	 * successor. Other nodes may have used it, so a formation must exceed it.
 	 */
 	u64 formation_floor;
-	u32 primary_votes; /* votes of the last majority node view */
 };
 
 /* Return the wall clock, clamped so that epoch numbers cannot reach their limit. */

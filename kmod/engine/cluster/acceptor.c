@@ -69,7 +69,7 @@ static bool gpe_instance_open(const struct gpe_node *node, u64 closing)
 		 * Do not help to form a second cluster beside one that has a
 		 * quorum. The proposer may not hear the first.
 		 */
-		if (gpe_expected_votes(node) && gpe_primary_reachable(node))
+		if (gpe_primary_reachable(node))
 			return false;
 		return state == GPE_ST_JOINING || state == GPE_ST_SUSPENDED;
 	}
@@ -327,8 +327,7 @@ static void gpe_proposal_note_epoch(struct gpe_node *node,
 	 * so that a power failure cannot make a majority forget it.
 	 */
 	gpe_learn_epoch(node, epoch);
-	if (val->next.expected)
-		node->cluster->prop.needs_limit = epoch;
+	node->cluster->prop.needs_limit = epoch;
 }
 
 bool gpe_acceptor_rx_proposal(struct gpe_node *node, u16 path, u64 closing,

@@ -8,8 +8,7 @@
  *
  * The plan includes the version; see "Rules of protocol versions" in protocol.rst.
  *
- * The expected votes are those of the whole cluster, present or not; 0 means
- * that none are expected, and a split brain is accepted. Survivors stay from
+ * The expected votes are those of the whole cluster, present or not. Survivors stay from
  * the closing epoch, newcomers are new in the next, and a formation creates the
  * first epoch of a cluster. All nodes of a view must be a clique, with two-way
  * links in each pair. A path is one address of a peer, and p->hb is its last
@@ -89,9 +88,6 @@ static void gpe_newcomers(const struct gpe_node *node,
 	const struct gpe_path *p;
 
 	*newcomers = (struct gpe_paths){};
-	if (gpe_component_must_yield(node))
-		return;
-
 	gpe_for_each_path(p, node) {
 		if (n == GPE_NODES_MAX ||
 		    !gpe_newcomer_admissible(node, p->nr) ||
@@ -113,7 +109,7 @@ static void gpe_newcomers(const struct gpe_node *node,
 static void gpe_admission_expect(struct gpe_admission *plan, u32 expected,
 				 u32 agreed, u32 votes)
 {
-	if (agreed && !gpe_majority(votes, expected, false))
+	if (!gpe_majority(votes, expected, false))
 		expected = min(expected, agreed);
 	plan->expected = max(plan->expected, expected);
 }
@@ -156,10 +152,6 @@ static bool gpe_admission_complete(const struct gpe_node *node,
 				   const struct gpe_paths *paths, u32 votes,
 				   u32 expected)
 {
-	/* Without expected votes or peers, the size of the cluster is unknown. */
-	if (!expected && !node->n_configured)
-		return false;
-
 	return votes >= expected &&
 	       gpe_paths_count(node, paths) >= node->n_configured;
 }
@@ -192,7 +184,6 @@ u8 gpe_admission_first_version(const struct gpe_node *node,
 			       const struct gpe_paths *paths,
 			       const struct gpe_epoch *next)
 {
-	bool never_complete = !next->expected && !node->n_configured;
 	u32 votes = gpe_votes(next, gpe_all(next));
 	u8 limit = node->ctx.ep.version;
 	const struct gpe_path *p;
@@ -204,9 +195,7 @@ u8 gpe_admission_first_version(const struct gpe_node *node,
 	gpe_for_each_path_in(p, node, paths)
 		limit = max(limit, p->hb.version);
 
-	/* Where no view is ever complete, only the first one can choose. */
-	if (gpe_admission_complete(node, paths, votes, next->expected) ||
-	    (never_complete && !limit))
+	if (gpe_admission_complete(node, paths, votes, next->expected))
 		limit = GPE_ANY_VERSION;
 
 	return gpe_admission_version(node, paths, limit);

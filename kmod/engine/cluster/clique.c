@@ -15,10 +15,9 @@
  * p->reaches the paths that it reports to receive from, and p->view_rank its
  * rank in our epoch, if it has one.
  *
- * The expected votes are those of the whole cluster. If they are 0, each
- * partition may continue as a component of its own. When two components meet,
- * one yields: its nodes leave their view, and join the other as new
- * incarnations.
+ * The expected votes are those of the whole cluster. Only if they are set too
+ * low can two components have a quorum. When those meet, one yields: its nodes
+ * leave their view, and join the other as new incarnations.
  */
 #include "cluster/clique.h"
 #include "base/epoch.h"
@@ -32,24 +31,11 @@
 
 /* ---- links ---- */
 
-/*
- * Return true if the node at @p is operating in another epoch. Without expected
- * votes, two new clusters that both list a node can be decided, and that node
- * enters only one. A node about to enter our epoch is not GPE_ST_NORMAL.
- */
-static bool gpe_path_in_other_epoch(const struct gpe_node *node,
-				    const struct gpe_path *p)
-{
-	return !node->ctx.ep.expected && p->hb.state == GPE_ST_NORMAL &&
-	       p->hb.epoch != node->ctx.ep.epoch;
-}
-
 bool gpe_path_in_epoch(const struct gpe_node *node, const struct gpe_path *p)
 {
 	return p->up && p->view_rank < node->ctx.ep.n &&
 	       p->hb.epoch <= node->ctx.ep.epoch &&
-	       !(p->hb.flags & GPE_HBF_LEFT_CLUSTER) &&
-	       !gpe_path_in_other_epoch(node, p);
+	       !(p->hb.flags & GPE_HBF_LEFT_CLUSTER);
 }
 
 struct gpe_set gpe_ranks_reachable(const struct gpe_node *node)
@@ -285,33 +271,15 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 static bool gpe_component_reformed(const struct gpe_node *node,
 				   const struct gpe_path *p)
 {
-	return node->ctx.state == GPE_ST_SUSPENDED && node->ctx.ep.expected &&
+	return node->ctx.state == GPE_ST_SUSPENDED &&
 	       p->hb.epoch < node->ctx.ep.epoch &&
 	       2 * p->hb.view_votes > node->ctx.ep.expected;
 }
 
-/*
- * Return true if a node in @state takes part in the merging of components. Without
- * expected votes, it also does during a view change: those of components that
- * compete for a newcomer may follow each other without a gap.
- */
-static bool gpe_state_merges(const struct gpe_node *node, enum gpe_state state)
-{
-	return state == GPE_ST_NORMAL ||
-	       (state == GPE_ST_WEDGED && !node->ctx.ep.expected);
-}
-
-/*
- * Return true if this node's side of a partition may have to yield to a rival
- * side. That is so if the node is quorate and has a lease; or if it is
- * suspended in a cluster without expected votes, since the nodes that could
- * grant the lease may be dead.
- */
+/* Return true if this node operates in a view that has a quorum. */
 static bool gpe_in_component(const struct gpe_node *node)
 {
-	if (node->ctx.state == GPE_ST_SUSPENDED)
-		return !node->ctx.ep.expected;
-	return gpe_state_merges(node, node->ctx.state) && node->quorate &&
+	return node->ctx.state == GPE_ST_NORMAL && node->quorate &&
 	       gpe_has_lease(&node->ctx);
 }
 
@@ -324,8 +292,7 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 	/* The other node must be outside our view, and in a quorate one. */
 	if (p->view_rank < node->ctx.ep.n)
 		return false;
-	if (!gpe_state_merges(node, p->hb.state) ||
-	    !(p->hb.flags & GPE_HBF_QUORATE))
+	if (p->hb.state != GPE_ST_NORMAL || !(p->hb.flags & GPE_HBF_QUORATE))
 		return false;
 	if (!p->hb.epoch || p->hb.epoch == node->ctx.ep.epoch)
 		return false;
@@ -334,50 +301,14 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 	return !gpe_decision(node, p->hb.epoch);
 }
 
-/*
- * Return true if this node is linked to all voting nodes of the component at
- * @p, and speaks its version. Otherwise that component would not admit it.
- */
-static bool gpe_reaches_component(const struct gpe_node *node,
-				  const struct gpe_path *p)
-{
-	const struct gpe_path *q;
-	u32 votes = 0;
-
-	gpe_for_each_path(q, node)
-		if (q->two_way && q->hb.epoch == p->hb.epoch &&
-		    gpe_path_lookup(node, q->id, q->inc) == q->nr)
-			votes += q->hb.votes;
-
-	return p->two_way && votes >= p->hb.view_votes &&
-	       gpe_speaks(&node->ctx.cfg.proto, p->hb.version);
-}
-
 bool gpe_component_yields_to(const struct gpe_node *node,
 			     const struct gpe_path *p)
 {
 	u32 votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
-
-	if (!node->ctx.ep.expected && !gpe_reaches_component(node, p))
-		return false;
 
 	if (node->ctx.state == GPE_ST_SUSPENDED)
 		return true;
 	if (p->hb.view_votes != votes)
 		return p->hb.view_votes > votes;
 	return p->hb.epoch > node->ctx.ep.epoch;
-}
-
-bool gpe_component_must_yield(const struct gpe_node *node)
-{
-	const struct gpe_path *p;
-
-	if (node->ctx.ep.expected)
-		return false;
-
-	gpe_for_each_path(p, node)
-		if (p->up && gpe_component_is_foreign(node, p) &&
-		    gpe_component_yields_to(node, p))
-			return true;
-	return false;
 }

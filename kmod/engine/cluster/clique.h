@@ -39,11 +39,6 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 struct gpe_set gpe_ranks_reachable(const struct gpe_node *node);
 /* Return true if the node at @path can form a new cluster with this node. */
 bool gpe_formation_candidate(const struct gpe_node *node, u32 path);
-/*
- * Return true if expected votes are not configured and this side of a split
- * brain must dissolve and join the other. It then admits no new nodes.
- */
-bool gpe_component_must_yield(const struct gpe_node *node);
 /* Return true if the node at @p is up and still in the current epoch. */
 bool gpe_path_in_epoch(const struct gpe_node *node, const struct gpe_path *p);
 /* Set @paths to the paths to the ranks in @mask, other than this node. */

@@ -10,8 +10,7 @@
  * from its promise until the next epoch, and suspended after it has lost the
  * quorum. A senior node has a lower rank. A formation is Paxos instance 0,
  * which creates the first epoch of a cluster, and needs a majority of the
- * expected votes, those of the whole cluster. If none are expected, each
- * partition may form a cluster of its own.
+ * expected votes, those of the whole cluster.
  *
  * Timeouts include response_max_ns, the largest RTO between any two nodes, so
  * that they also hold on a slow network.
@@ -126,8 +125,7 @@ static bool gpe_admission_due(const struct gpe_node *node)
 	 * another node lead.
 	 */
 	if (gpe_paths_count(node, &plan.newcomers))
-		return !ep->expected ||
-		       gpe_limit_permits_next(node->ctx.cfg.epoch_limit,
+		return gpe_limit_permits_next(node->ctx.cfg.epoch_limit,
 					      node->max_epoch);
 
 	for (i = 0; i < ep->n; i++) {
@@ -409,13 +407,9 @@ static bool gpe_quorum_gone(const struct gpe_node *node)
 	return !gpe_can_continue(ep, rest);
 }
 
-/*
- * Suspend the node if the loss of quorum is final or persists. Without expected
- * votes the wait is short, because the remaining nodes form a new component.
- */
+/* Suspend the node if the loss of quorum is final or persists. */
 static void gpe_quorum_lost(struct gpe_node *node)
 {
-	bool may_split = !node->ctx.ep.expected && !gpe_expected_votes(node);
 	struct gpe_election *elect = &node->cluster->elect;
 	const struct gpe_cfg *cfg = &node->ctx.cfg;
 	u64 now = node->ctx.now;
@@ -427,17 +421,11 @@ static void gpe_quorum_lost(struct gpe_node *node)
 	if (node->ctx.state == GPE_ST_SUSPENDED)
 		return;
 
-	wait = may_split ? cfg->heartbeat_ns : 2 * cfg->detect_ns;
-	wait += node->response_max_ns;
+	wait = 2 * cfg->detect_ns + node->response_max_ns;
 	if (now - elect->quorum_lost_ns < wait && !gpe_quorum_gone(node))
 		return;
 
 	gpe_cluster_suspend(node, GPE_NODE_REASON_NO_QUORUM);
-
-	/* Let the rest of this partition notice the lost quorum too. */
-	if (may_split)
-		elect->form_after =
-			now + cfg->heartbeat_ns + node->response_max_ns;
 }
 
 void gpe_election_check_epoch(struct gpe_node *node)
@@ -535,14 +523,17 @@ static bool gpe_formation_quorate(const struct gpe_node *node,
 	u32 votes = node->ctx.cfg.votes, expected = gpe_expected_votes(node);
 	const struct gpe_path *p;
 
-	/* Without peers, only a setting shows that one vote is the whole cluster. */
-	if (expected == 1 && !node->ctx.cfg.expected_votes)
-		return false;
-
 	gpe_for_each_path_in(p, node, paths) {
 		votes += p->hb.votes;
 		expected = max(expected, p->hb.expected);
 	}
+
+	/*
+	 * Without peers, only a setting shows that one vote is the whole cluster.
+	 * Discovery does not, since it cannot count the nodes that are cut off.
+	 */
+	if (expected == 1 && !node->ctx.cfg.expected_votes)
+		return false;
 	return gpe_majority(votes, expected, false);
 }
 

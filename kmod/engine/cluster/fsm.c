@@ -16,7 +16,7 @@
  *
  * A bearer is a local UDP address. A node that was never configured for a
  * cluster (!cfg.clustered) is standalone: it forms a view alone. The expected
- * votes are those of the whole cluster; with 0, each partition may continue.
+ * votes are those of the whole cluster.
  */
 #include "cluster/fsm.h"
 #include "base/epoch.h"
@@ -111,12 +111,6 @@ static void gpe_cluster_reset(struct gpe_node *node)
 static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye)
 {
 	node->max_epoch = max(node->max_epoch, node->ctx.ep.epoch);
-
-	/* Remember the votes of the last view that was no minority. */
-	node->primary_votes = node->ctx.ep.minority_of;
-	if (!node->primary_votes)
-		node->primary_votes =
-			gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
 
 	node->ctx.state = GPE_ST_NORMAL;
 	node->quorate = true;
@@ -447,8 +441,8 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u16 path, u64 closing)
 		return;
 
 	/* Both sides have a quorum: gpe_resolve_split_brain() decides. */
-	if ((node->ctx.state == GPE_ST_NORMAL || !node->ctx.ep.expected) &&
-	    node->quorate && gpe_has_lease(&node->ctx))
+	if (node->ctx.state == GPE_ST_NORMAL && node->quorate &&
+	    gpe_has_lease(&node->ctx))
 		return;
 
 	gpe_cluster_rejoin(node, GPE_NODE_REASON_STALE_EPOCH);
@@ -853,8 +847,7 @@ static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 	if (cfg->votes > GPE_VOTES_MAX ||
 	    cfg->expected_votes > GPE_EXPECTED_MAX)
 		return false;
-	if (cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX ||
-	    cfg->partition >= GPE_PARTITION_N)
+	if (cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX)
 		return false;
 	if (cfg->heartbeat_ns < GPE_HEARTBEAT_MIN_NS ||
 	    cfg->heartbeat_ns > GPE_HEARTBEAT_MAX_NS)

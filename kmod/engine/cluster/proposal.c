@@ -15,9 +15,8 @@
  * early messages, which some survivor has delivered ahead of a gap in their
  * stream.
  *
- * The expected votes are those of the whole cluster; with 0, each partition may
- * continue. A node's epoch limit is the highest epoch that it is certain to
- * exceed after a restart.
+ * The expected votes are those of the whole cluster. A node's epoch limit is the
+ * highest epoch that it is certain to exceed after a restart.
  */
 #include "cluster/proposal.h"
 #include "base/epoch.h"
@@ -108,9 +107,6 @@ static bool gpe_may_skip_epochs(const struct gpe_node *node,
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_set permitting = GPE_SET_NONE;
 	u32 rank;
-
-	if (!node->ctx.ep.expected)
-		return true;
 
 	gpe_set_for_each(rank, survivors)
 		if (gpe_limit_permits_next(proposer->voter[rank].epoch_limit,
@@ -278,16 +274,15 @@ static int gpe_cut_make(struct gpe_node *node, struct gpe_set survivors)
 /* ---- the value ---- */
 
 /*
- * Set the next epoch number. Add a random offset where another partition could
- * choose the same number: without expected votes, or if a later epoch than ours
- * is known, whose nodes may have used the following numbers and then crashed.
+ * Set the next epoch number. Add a random offset if a later epoch than ours is
+ * known, since its nodes may have used the following numbers and then crashed.
  */
 static void gpe_next_epoch_number(struct gpe_node *node)
 {
 	struct gpe_epoch *next = &node->cluster->val.next;
 
 	next->epoch = node->max_epoch + 1;
-	if (!next->expected || node->max_epoch > node->ctx.ep.epoch)
+	if (node->max_epoch > node->ctx.ep.epoch)
 		next->epoch += gpe_random(&node->ctx, GPE_EPOCH_SPREAD);
 }
 
@@ -397,30 +392,6 @@ static int gpe_propose_regular(struct gpe_node *node)
 	return gpe_cut_make(node, set);
 }
 
-/*
- * Return the votes of the last view that had a majority if @val is a minority
- * of it, else 0. Programs learn from this which side of a partition they are
- * on.
- */
-static u32 gpe_minority_of(const struct gpe_node *node,
-			   const struct gpe_value *val)
-{
-	u32 votes;
-
-	/* Minorities exist only without expected votes. */
-	if (val->next.expected)
-		return 0;
-
-	/* The successor of a primary component is primary: a quorum decides it. */
-	if (val->closing && !node->ctx.ep.minority_of)
-		return 0;
-
-	votes = gpe_votes(&val->next, gpe_all(&val->next));
-	if (gpe_majority(votes, node->primary_votes, false))
-		return 0;
-	return node->primary_votes;
-}
-
 int gpe_proposal_build(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
@@ -436,8 +407,7 @@ int gpe_proposal_build(struct gpe_node *node)
 		goto out;
 
 	val->next.expected = gpe_expected_min(&val->next, val->next.expected);
-	val->next.minority_of = gpe_minority_of(node, val);
-	proposer->expected = gpe_form_votes(&val->next);
+	proposer->expected = val->next.expected;
 
 	proposer->value = gpe_blob_new(gpe_value_len(val));
 	if (!proposer->value) {

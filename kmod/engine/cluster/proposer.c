@@ -594,7 +594,7 @@ static bool gpe_formation_binds(const struct gpe_proposer *proposer,
 		votes += voter->votes;
 	}
 	return next->epoch > proposer->epoch && listed &&
-	       gpe_majority(votes, gpe_form_votes(next), false);
+	       gpe_majority(votes, next->expected, false);
 }
 
 /*
@@ -613,7 +613,7 @@ static int gpe_adopt_value(struct gpe_node *node)
 
 	if (gpe_value_get(top->value, top->value_len, &cl->val))
 		return -EINVAL;
-	proposer->expected = gpe_form_votes(&cl->val.next);
+	proposer->expected = cl->val.next.expected;
 	binds = cl->val.closing == proposer->closing;
 	if (binds && !proposer->closing)
 		binds = gpe_formation_binds(proposer, &cl->val.next);

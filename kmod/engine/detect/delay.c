@@ -229,8 +229,7 @@ static u64 gpe_tolerance(const struct gpe_node *node)
 {
 	u64 tolerance = div_u64(2 * node->ctx.cfg.detect_ns, 3);
 
-	/* Without expected votes, an excluded node would form a second cluster. */
-	if (!node->ctx.ep.n || !node->ctx.ep.expected)
+	if (!node->ctx.ep.n)
 		return GPE_TOLERANCE_NONE;
 
 	if (gpe_tolerates_quorum(node, tolerance))

@@ -499,8 +499,7 @@ void gpe_lease_proposed(struct gpe_node *node, const struct gpe_epoch *next,
 	if (formation) {
 		/* It continues without all members, even of its own nodes. */
 		lease->omitted = gpe_all(&node->ctx.ep);
-		lease->forming = next->expected &&
-				 !gpe_formation_complete(node, next);
+		lease->forming = !gpe_formation_complete(node, next);
 	} else {
 		lease->omitted = gpe_epoch_omits(next, &node->ctx.ep);
 		lease->forming = false;

@@ -339,12 +339,13 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 
 u32 gpe_expected_by(const struct gpe_node *node, const struct gpe_cfg *cfg)
 {
-	if (cfg->partition == GPE_PARTITION_NONE)
-		return 0;
-
-	/* With discovery alone, the number of nodes is unknown. */
-	if (node->ctx.n_discovering && !node->n_configured)
-		return cfg->expected_votes;
+	/*
+	 * With discovery alone, the size of the cluster is unknown. The node keeps
+	 * the number of its view, which must not shrink as other nodes are lost.
+	 */
+	if (node->ctx.n_discovering && !node->n_configured &&
+	    !cfg->expected_votes)
+		return max(node->ctx.ep.expected, 1U);
 
 	/* Fewer votes than nodes permit a split brain, so that must be forced. */
 	if (cfg->expected_votes && cfg->forced)
@@ -357,11 +358,8 @@ u32 gpe_expected_votes(const struct gpe_node *node)
 	const struct gpe_ctx *ctx = &node->ctx;
 	u32 expected = gpe_expected_by(node, &ctx->cfg);
 
-	if (ctx->cfg.partition == GPE_PARTITION_NONE)
-		return 0;
-
 	/* The rest of a suspended node's view may still be running. */
-	if (ctx->state == GPE_ST_SUSPENDED && ctx->ep.expected)
+	if (ctx->state == GPE_ST_SUSPENDED)
 		return max(expected, gpe_votes(&ctx->ep, gpe_all(&ctx->ep)));
 	return expected;
 }

@@ -81,7 +81,7 @@ void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
 enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 					  const struct gpe_pkt *pkt);
 
-/* Return the votes that @cfg and the peers make up; 0 disables quorum. */
+/* Return the votes that @cfg and the peers make up, at least 1. */
 u32 gpe_expected_by(const struct gpe_node *node, const struct gpe_cfg *cfg);
 /* The same for the node's settings; if suspended, at least its view's votes. */
 u32 gpe_expected_votes(const struct gpe_node *node);

@@ -498,7 +498,6 @@ struct gpe_w_value {
 	__be64 epoch;
 	__be32 expected;
 	__be16 n;
-	__be16 minority_of;
 	__be16 survivors; /* the first so many of @nodes */
 	u8 version;
 	u8 bye_len;

@@ -169,7 +169,6 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 	w->expected = cpu_to_be32(val->next.expected);
 	w->n = cpu_to_be16(val->next.n);
 	w->version = val->next.version;
-	w->minority_of = cpu_to_be16(val->next.minority_of);
 	w->survivors = cpu_to_be16(gpe_set_count(val->survivors));
 	w->bye_len = gpe_set_wire_len(val->bye);
 	w->n_cut = cpu_to_be32(val->n_cut);
@@ -273,7 +272,6 @@ static u32 gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 	next->expected = be32_to_cpu(w->expected);
 	next->n = be16_to_cpu(w->n);
 	next->version = w->version;
-	next->minority_of = be16_to_cpu(w->minority_of);
 	val->n_cut = be32_to_cpu(w->n_cut);
 	survivors = be16_to_cpu(w->survivors);
 
@@ -281,8 +279,7 @@ static u32 gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 		return 0;
 	if (next->epoch <= val->closing || next->epoch >= GPE_EPOCH_LIMIT)
 		return 0;
-	if (next->expected > GPE_EXPECTED_MAX ||
-	    next->minority_of > GPE_VOTES_MAX * GPE_NODES_MAX)
+	if (!next->expected || next->expected > GPE_EXPECTED_MAX)
 		return 0;
 	val->survivors = gpe_set_below(survivors);
 

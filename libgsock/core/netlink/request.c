@@ -271,7 +271,6 @@ const char *gsock_error_attr_name(const struct gsock_ctx *ctx)
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_VOTES, "votes" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_EXPECTED_VOTES,
 		  "expected-votes" },
-		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_PARTITION, "partition" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_HEARTBEAT_MS, "heartbeat" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_DETECT_MS, "detect" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_STANDALONE, "standalone" },

@@ -87,7 +87,7 @@ struct gsock_channel_event {
  * @channel: receives the member, which the caller frees
  *
  * Return: 0; -EINVAL, also if @type lacks the ports of a type; -ENOLINK if the type has
- * votes, and each side of a partition would continue; -ENOMEM; an error of bind(2).
+ * votes, and the node is not configured; -ENOMEM; an error of bind(2).
  */
 int gsock_channel_open(struct gsock_loop *loop, const char *name,
 		       const struct gsock_flow_program *type,

@@ -17,7 +17,8 @@
  * give a meaning to the reserved fields of array elements.
  *
  * In a network namespace that is not configured, on a host that belongs to a cluster,
- * every object fails with -ENOLINK, and gsock_loop_error() gives the remedy.
+ * every object fails with -ENOLINK, and gsock_loop_error() gives the remedy. An object that
+ * relies on a quorum also does so on a standalone node that has not applied /etc/gsock.conf.
  */
 #ifndef GSOCK_LOOP_H
 #define GSOCK_LOOP_H
@@ -31,7 +32,7 @@ extern "C" {
 
 struct gsock_loop;
 
-/* gsock_loop_options.flags: run even if each side of a partition would continue. */
+/* gsock_loop_options.flags: run on a standalone node that has not applied gsock.conf. */
 #define GSOCK_LOOP_UNSAFE 1
 /* Create and require groups with GROUP_SECURE, which exist only under encryption. */
 #define GSOCK_LOOP_SECURE 2

@@ -245,7 +245,7 @@ class Group:
         view, entries = c.Nodes(), (c.Node * 256)()
         n = self._call(c.get_nodes, view, sizeof(view), entries, len(entries))
         ids = tuple(entry.node for entry in entries[:n])
-        return Nodes(view.epoch, ids, view.partition == c.MAJORITY)
+        return Nodes(view.epoch, ids)
 
     def set_suspend_signal(self, signum: int) -> None:
         """Have this process signalled when the socket is suspended or evicted; 0: never.
@@ -711,7 +711,7 @@ class Group:
             return Resumed(view, ResumeKind(event.resumed))
         if event.type == c.EV_NODES:
             ids = tuple(entry.node for entry in self._list(c.rx_nodes))
-            return Nodes(view.epoch, ids, event.reason == c.MAJORITY)
+            return Nodes(view.epoch, ids)
         if event.type == c.EV_STATE:
             return self._state_event(StateKind(event.state))
         if event.type == c.EV_CLIENT_LEFT:

@@ -15,7 +15,6 @@ Data = Union[bytes, bytearray, memoryview]
 MESSAGE, EVENT = 1, 2  # return values of gsock_recv()
 EV_VIEW, EV_SUSPENDED, EV_RESUMED, EV_EVICTED = 0x01, 0x02, 0x04, 0x08
 EV_NODES, EV_STATE, EV_CLIENT_LEFT = 0x10, 0x20, 0x80
-MAJORITY = 1
 JOINED = 1
 STATUS_EVICTED = 6
 ADDR_ANY = 2
@@ -95,10 +94,8 @@ class Nodes(ctypes.Structure):
     _fields_ = [
         ("epoch", c_uint64),
         ("nodes", c_uint32),
-        ("partition", c_uint32),
         ("header_len", c_uint16),
         ("entry_len", c_uint16),
-        ("pad", c_uint32),
     ]
 
 

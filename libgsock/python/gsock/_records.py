@@ -235,15 +235,10 @@ class Resumed(NamedTuple):
 
 
 class Nodes(NamedTuple):
-    """A node view.
-
-    nodes: the node ids. majority: the nodes have more than half of the votes. That
-    can be False only in a cluster whose partitions all continue to operate.
-    """
+    """A node view: its epoch, and the ids of its nodes."""
 
     epoch: int
     nodes: Tuple[int, ...]
-    majority: bool
 
 
 class Evicted(NamedTuple):

@@ -1033,7 +1033,7 @@ static int start(struct gsock_commit *c)
 	if (err)
 		return err;
 
-	/* If each side of a partition went on, each could decide differently. */
+	/* A node that runs apart from its cluster could decide differently. */
 	err = kit_check_quorum(c->loop);
 	if (err)
 		return err;

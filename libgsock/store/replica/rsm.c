@@ -461,9 +461,9 @@ static int update_peers(struct rsm *r, const struct group_event *ev,
 	return r->rank < n ? 0 : REJOIN;
 }
 
-/* A lost node may be in another partition, so check that only one side goes on. */
-static int check_quorum_rule(struct rsm *r, const struct group_event *ev,
-			     const struct group_member *members)
+/* Other nodes also seem lost when this one is made standalone, so check for that. */
+static int check_lost_nodes(struct rsm *r, const struct group_event *ev,
+			    const struct group_member *members)
 {
 	const struct group_member *left = members + ev->members;
 	unsigned int i;
@@ -512,7 +512,7 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 	err = update_peers(r, ev, members);
 	if (err)
 		return err;
-	err = check_quorum_rule(r, ev, members);
+	err = check_lost_nodes(r, ev, members);
 	if (err)
 		return err;
 	err = check_name_is_free(r);

@@ -229,7 +229,7 @@ static int try_grant(struct gsock_lock *lock)
 	unsigned int i;
 	int err;
 
-	/* The quorum rule may have been removed since the request was made. */
+	/* The node may have been made standalone since the request. */
 	err = kit_check_quorum(lock->loop);
 	if (err)
 		return err;
@@ -552,7 +552,7 @@ int gsock_lock_request(struct gsock_loop *loop,
 	if (err)
 		goto free_lock;
 
-	/* If each side of a partition went on, each could have a holder. */
+	/* A node that runs apart from its cluster could have a second holder. */
 	err = kit_check_quorum(loop);
 	if (err)
 		goto free_lock;

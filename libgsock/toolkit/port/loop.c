@@ -299,48 +299,6 @@ int kit_check_directory(struct gsock_loop *loop)
 	return known ? 0 : -EINPROGRESS;
 }
 
-/* Return the setting without which each side of a partition continues, or NULL. */
-static const char *missing_quorum_setting(const struct gsock_rec *node)
-{
-	if (gsock_rec_num(node, GSOCK_A_NODE_PARTITION) == GSOCK_PARTITION_NONE)
-		return "partition primary";
-
-	/* A standalone node has no other side. */
-	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
-		return NULL;
-
-	if (!gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL) &&
-	    !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED))
-		return "expected-votes N";
-	return NULL;
-}
-
-static int check_quorum(struct gsock_loop *loop, const struct gsock_rec *node)
-{
-	bool standalone = gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
-	const char *setting = missing_quorum_setting(node);
-	int err;
-
-	err = check_host(loop, node);
-	if (err)
-		return err;
-
-	if (standalone) {
-		err = check_configuration(loop);
-		if (err)
-			return err;
-	}
-
-	if (setting)
-		return kit_fail(
-			loop, -ENOLINK,
-			"each side of a partition of this cluster would "
-			"continue: run 'gsockctl node set %s' on all nodes, or "
-			"accept that with --unsafe",
-			setting);
-	return 0;
-}
-
 int kit_check_quorum(struct gsock_loop *loop)
 {
 	struct gsock_rec *node;
@@ -353,7 +311,9 @@ int kit_check_quorum(struct gsock_loop *loop)
 	if (err)
 		return err;
 
-	err = check_quorum(loop, node);
+	err = check_host(loop, node);
+	if (!err && gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
+		err = check_configuration(loop);
 	gsock_rec_free(node);
 	return err;
 }

@@ -40,8 +40,8 @@ uint64_t kit_wall_us(void);
 /* Return 64 unpredictable bits. */
 uint64_t kit_random(struct gsock_loop *loop);
 /*
- * Return 0 if at most one side of a partition continues, or if the loop has
- * GSOCK_LOOP_UNSAFE. Otherwise fail with -ENOLINK. This costs a netlink request.
+ * Fail with -ENOLINK if this node may be running apart from the cluster for which its host
+ * is configured, unless the loop has GSOCK_LOOP_UNSAFE. This costs a netlink request.
  */
 int kit_check_quorum(struct gsock_loop *loop);
 /* Return true if a netlink request shows that this node has no quorum, or no lease. */

@@ -143,7 +143,7 @@ def test_member_has_an_identity():
         assert is_this_process(ident.pid)
         assert a.identity(b.me) == ident._replace(label="")
         refused(errno.EHOSTUNREACH, a.identity, a.me._replace(port=999999))
-        assert len(a.nodes.nodes) == 1 and a.nodes.majority
+        assert len(a.nodes.nodes) == 1
     refused(errno.EINVAL, gsock.join, "py", label="two words")
 
 

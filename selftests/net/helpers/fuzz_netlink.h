@@ -111,8 +111,7 @@ static void put_any_setting(struct request *r)
 		return put_u32(r, GSOCK_A_NODE_DETECT_MS, 30 + below(500));
 	case 4 ... 5:
 		return put_u32(r,
-			       ONE_OF(GSOCK_A_NODE_PARTITION,
-				      GSOCK_A_NODE_STANDALONE,
+			       ONE_OF(GSOCK_A_NODE_STANDALONE,
 				      GSOCK_A_NODE_FORCE),
 			       one_in(8) ? GSOCK_STANDALONE_AUTO : below(2));
 	default:

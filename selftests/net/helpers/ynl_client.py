@@ -92,7 +92,7 @@ def shell(command):
 
 def node_is_configured():
     do('node-set', {'id': 1, 'cluster': 'ynl', 'votes': 2, 'expected-votes': 3,
-                    'partition': 'primary', 'heartbeat-ms': 200, 'detect-ms': 3000})
+                    'heartbeat-ms': 200, 'detect-ms': 3000})
     do('bearer-add', {'addr': address('10.0.0.1'), 'port': 7018, 'discover': 0})
     do('peer-add', {'addr': address('10.0.0.2'), 'port': 7018,
                     'alt-addr': [{'addr': address('fd00::2'), 'port': 7019}]})
@@ -104,7 +104,7 @@ END''')
     until(lambda: len(do('node-get').get('view', [])) == 2)
     node = do('node-get')
     has(node, 'node-get', 'do', ['max-rtt-node', 'max-rtt-us', 'container'], id=1, cluster='ynl',
-        state='normal', reason='none', partition='primary', total_votes=3, detect_ms=3000)
+        state='normal', reason='none', total_votes=3, detect_ms=3000)
     assert {(n['id'], n['votes']) for n in node['view']} == {(1, 2), (2, 1)}, node
 
 

@@ -12,7 +12,7 @@
 /**
  * struct lease_epoch - an epoch, in the order of first installation
  * @lineage: index of the formation from which it descends
- * @primary: it expects several votes, so no other lineage may run beside it
+ * @primary: it expects several votes, and not too few, so no other lineage may run beside it
  * @in_use: a node has delivered or accepted something in it
  * @inc: by node index: the incarnation that it includes, or 0
  */
@@ -46,7 +46,8 @@ static void learn(const struct gpe_node_info *info)
 	e = &S.epochs[S.n_epochs];
 	*e = (struct lease_epoch){ .number = info->epoch,
 				   .lineage = S.n_epochs,
-				   .primary = info->expected_votes > 1 };
+				   .primary = info->expected_votes > 1 &&
+					      !S.too_few_votes };
 	if (before < S.n_epochs)
 		e->lineage = S.epochs[before].lineage;
 	for (i = 0; i < info->n_nodes; i++)

@@ -558,11 +558,11 @@ static void note_epoch(const struct gpe_node_info *info)
 	sim_hist("{\"e\":\"epoch\",\"n\":%u,\"inc\":\"%llx\",\"epoch\":%llu,"
 		 "\"before\":%llu,\"nodes\":[%s]%s%s}",
 		 info->cfg.id, info->inc, info->epoch, info->prev_epoch, list,
-		 time, S.policy_none ? ",\"quorum\":false" : "");
+		 time, S.too_few_votes ? ",\"quorum\":false" : "");
 }
 
 /*
- * Report a node view. With the policy none, each partition has its own lineage,
+ * Report a node view. With too few expected votes, there are several lineages,
  * and epoch numbers need only be distinct.
  */
 void check_epoch(const struct gpe_node_info *info)
@@ -578,7 +578,7 @@ void check_epoch(const struct gpe_node_info *info)
 		 * a later epoch may have a lower number.
 		 */
 		.timed = !S.mix.wall && !S.mix.jump && !S.rolled_back,
-		.no_quorum = S.policy_none,
+		.no_quorum = S.too_few_votes,
 	};
 	u32 i;
 

@@ -188,14 +188,15 @@ static void check(void)
 
 /*
  * Check a node after each of its steps. Epochs that expect at most one vote are
- * ignored: those of a node without a bearer, and all with the policy none.
+ * ignored: those of a node without a bearer, and all if too few votes are expected.
  */
 void primary_observe(struct sim_node *n, const struct gpe_node_info *info)
 {
 	u64 epoch = n->host.engine->left_cluster ||
 				    info->state == GPE_ST_JOINING ||
 				    info->state == GPE_ST_STOPPED ||
-				    info->expected_votes <= 1 ?
+				    info->expected_votes <= 1 ||
+				    S.too_few_votes ?
 			    0 :
 			    info->epoch;
 

@@ -97,7 +97,7 @@ static void check_choice(const struct sim_sock *s)
 	const struct sim_sock *t = NULL;
 	int id;
 
-	if (all.forced[s->group] || all.forgotten || S.policy_none ||
+	if (all.forced[s->group] || all.forgotten || S.too_few_votes ||
 	    s->closing)
 		return;
 	while ((t = next_donor(t, s->group))) {

@@ -463,8 +463,7 @@ static void check_votes(const struct sim_node *n,
 	struct gpe_set nodes = gpe_set_of(n->index);
 	u32 path;
 
-	if (S.discovery || info->cfg.forced ||
-	    info->cfg.partition == GPE_PARTITION_NONE)
+	if (S.discovery || info->cfg.forced)
 		return;
 	for (path = 0; path < S.n_nodes * S.n_networks; path++)
 		if (test_bit(path, n->paths.map))

@@ -41,11 +41,6 @@ void version_start(const struct sim_node *n)
 	highest_min[n->index] = max(highest_min[n->index], n->proto.min);
 }
 
-static bool size_unknown(void)
-{
-	return S.policy_none && S.discovery;
-}
-
 void version_check_packet(const struct sim_node *from, u32 path,
 			  const struct gpe_shim_buf *buf)
 {
@@ -105,11 +100,6 @@ static bool absent_matters(struct gpe_set in, u8 version)
 {
 	u32 i;
 
-	if (size_unknown())
-		return true;
-	/* Without expected votes, a node cannot miss a peer that was deleted. */
-	if (S.policy_none && S.mix.peer)
-		return false;
 	for (i = 0; i < S.n_nodes; i++)
 		if (!gpe_set_has(in, i) && !S.node[i].absent &&
 		    highest_min[i] <= version)
@@ -147,7 +137,7 @@ static void check_choice(const struct gpe_node_info *info, u8 before)
 	if (info->version > permitted)
 		sim_violation("version", "version %u is chosen, but %u is set",
 			      info->version, permitted);
-	if (all_set || (!before && (info->version <= used || size_unknown())))
+	if (all_set || (!before && info->version <= used))
 		return;
 	if (absent_matters(in, before ?: U8_MAX))
 		sim_violation("version",
@@ -203,5 +193,5 @@ bool version_settled(const struct gpe_node_info *info)
 		all_set &= proto->set != 0;
 	}
 	return info->version >= due ||
-	       (!all_set && (size_unknown() || sim_alive() < sim_present()));
+	       (!all_set && sim_alive() < sim_present());
 }

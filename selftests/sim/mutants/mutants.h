@@ -124,18 +124,14 @@
 	  "a silent node is never suspected")                                  \
 	X(NO_CLIQUE, "Asymmetric links", "disruption",                         \
 	  "a view includes nodes without two-way links")                       \
-	X(NO_EPOCH_OFFSET, "Policy none", "V10",                               \
-	  "two partitions use the same epoch numbers")                         \
+	X(UNSIZED_SHRINKS, "Unknown cluster size", "V10",                      \
+	  "a node without expected votes lets the number fall")                \
 	X(HELLO_ONCE, "Hello", "V11",                                          \
 	  "a node sends HELLO only once")                                      \
-	X(NEVER_YIELD, "Policy none", "V11",                                   \
+	X(NEVER_YIELD, "Split brain", "V11",                                   \
 	  "neither of two components yields when they meet")                   \
-	X(YIELD_BEFORE_RTT, "Policy none", "V11",                              \
+	X(YIELD_BEFORE_RTT, "Split brain", "V11",                              \
 	  "a node yields before it knows the round trip")                      \
-	X(WEDGED_NO_RIVAL, "Policy none", "disruption",                        \
-	  "a component does not count during a view change")                   \
-	X(YIELD_UNREACHABLE, "Policy none", "disruption",                      \
-	  "a node yields to a component that it reaches only in part")         \
 	X(NO_QUORUM, "Quorum", "V10",                                          \
 	  "a ballot is decided without a quorum")                              \
 	X(SURVIVORS_MINORITY, "Survivors", "V10",                              \
@@ -467,8 +463,6 @@
 	  "each node uses its highest version in an epoch")                    \
 	X(ADMIT_ANY_VERSION, "Version of a newcomer", "disruption",            \
 	  "an old node is proposed as a newcomer")                             \
-	X(YIELD_TO_ANY_VERSION, "Version of a newcomer", "disruption",         \
-	  "a node yields to a component that cannot admit it")                 \
 	X(VERSION_FALLS, "No downgrade", "version",                            \
 	  "a setting lowers the version")                                      \
 	X(NO_UPGRADE, "Upgrade", "version",                                    \
@@ -841,8 +835,6 @@
 	  "a readmission replaces a later expulsion")                          \
 	X(EXPULSION_UNCHECKED, "Remaining quorum", "expelled",                 \
 	  "an expulsion ends the quorum without force")                        \
-	X(YIELD_NEEDS_LEASE, "Policy none", "V11",                             \
-	  "a suspended node does not yield without a lease")                   \
 	X(FORMATION_KEEPS_QUORUM, "Formation", "V11",                          \
 	  "a node that accepts a formation keeps its old quorum")              \
 	X(FORMATION_UNDECIDABLE, "Formation", "V11",                           \

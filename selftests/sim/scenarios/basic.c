@@ -728,27 +728,19 @@ static const struct sim_scenario scenarios[] = {
 	{ "growing-lag", "a node pauses repeatedly, and advertises its lag", 3,
 	  7, growing_lag },
 	{ "pause-all", "all nodes pause", 2, 7, pause_all },
-	{ "none-split", "policy none: all partitions continue, and merge", 2, 7,
-	  none_split },
-	{ "none-clocks", "policy none: wall clocks are behind", 2, 5,
-	  none_clocks },
-	{ "none-bridge", "policy none: one link between two partitions", 4, 7,
-	  none_bridge },
-	{ "none-formation", "policy none: links are down during formations", 3,
-	  7, none_formation },
-	{ "none-merge", "policy none: singleton clusters merge", 2, 7,
-	  none_merge },
-	{ "none-slow-pair", "policy none: two nodes meet on a slow network", 2,
-	  2, none_slow_pair },
-	{ "none-rival-admits", "policy none: a component meets a wedged one", 5,
-	  5, none_rival_admits },
+	{ "split-brain", "too few votes: singleton clusters merge", 2, 7,
+	  split_brain },
+	{ "split-brain-slow", "too few votes: two nodes meet on a slow network",
+	  2, 2, split_brain_slow },
+	{ "discovery-unsized", "only one node knows the size of the cluster", 3,
+	  3, discovery_unsized },
 	{ "discovery-quorum", "discovery with configured expected votes", 3, 7,
 	  discovery_quorum },
 	{ "discovery-surplus", "more nodes are discovered than expected", 4, 4,
 	  discovery_surplus },
 	{ "discovery-merge", "singleton clusters discover each other", 2, 7,
 	  discovery_merge },
-	{ "discovery-expiry", "the path of a discovered node expires", 2, 4,
+	{ "discovery-expiry", "the path of a discovered node expires", 3, 4,
 	  discovery_expiry },
 	{ "multihome-votes", "a multihomed node crashes", 3, 7,
 	  multihome_votes },
@@ -814,7 +806,6 @@ void sim_scenario_run(const struct sim_scenario *scenario)
 	S.mix.big = sim_rand(10);
 	S.mix.send = 20 + sim_rand(60);
 	S.faults = false;
-	S.policy_none = false;
 	S.discovery = false;
 	sim_default_classes();
 	/* The first group spans all nodes, so that any survivors have traffic. */

@@ -490,7 +490,7 @@ static void unread_rejoin(void)
 {
 	u32 i = sim_rand(S.n_nodes), round;
 
-	S.policy_none = true;
+	S.too_few_votes = true;
 	busy_group(2);
 	form_cluster();
 	S.mix.slow_consumer = 1000;

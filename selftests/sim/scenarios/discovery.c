@@ -54,11 +54,42 @@ void discovery_surplus(void)
 	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* Without expected votes, each node runs alone until it discovers the others. */
+/*
+ * Only the first node has expected votes. The others must not form a cluster without it,
+ * and must keep its number when it is gone.
+ */
+void discovery_unsized(void)
+{
+	const u32 others = all() & ~bit(0);
+	u32 i;
+
+	S.discovery = true;
+	for (i = 0; i < S.n_nodes; i++) {
+		S.node[i].votes = 1;
+		S.node[i].unsized = i > 0;
+	}
+	S.n_votes = S.n_nodes;
+	start(others);
+	run_ms(FORM_MS + BOUND_MS);
+	if (state_is(1, GPE_ST_NORMAL) || state_is(2, GPE_ST_NORMAL))
+		fail("V10", "a cluster of unknown size has formed");
+
+	start(bit(0));
+	expect_view(all(), FORM_MS + 2 * BOUND_MS, "the cluster should form");
+	run_ms(500);
+	split(bit(0), true);
+	expect_view(others, BOUND_MS, "the majority should continue");
+	run_ms(BOUND_MS);
+	if (info_of(1).expected_votes != S.n_votes)
+		fail("V10", "the expected votes have fallen");
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
+}
+
+/* With too few expected votes, each node runs alone until it discovers the others. */
 void discovery_merge(void)
 {
 	S.discovery = true;
-	none_merge();
+	split_brain();
 }
 
 static bool known(u32 i, u32 to)
@@ -79,7 +110,6 @@ void discovery_expiry(void)
 	u32 gone = sim_rand(S.n_nodes), i;
 
 	S.discovery = true;
-	S.policy_none = true;
 	S.mix.send = 5;
 	form_cluster();
 	crash(bit(gone));

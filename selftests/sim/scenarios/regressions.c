@@ -17,7 +17,7 @@ static void pause_after_vote(void)
 {
 	const u32 proposer = 0, votes = 1, joins = 2;
 
-	S.policy_none = true;
+	S.too_few_votes = true;
 	S.node[proposer].votes = 1;
 	S.node[votes].votes = 2;
 	S.node[joins].votes = 3;
@@ -137,34 +137,6 @@ static void two_formations(void)
 	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * Policy none. The junior of two nodes pauses and the senior crashes, so the
- * junior can never renew its lease. Then it meets an older cluster.
- */
-static void yield_without_lease(void)
-{
-	const u32 older = bit(0), senior = bit(1), junior = bit(2);
-
-	S.policy_none = true;
-	split(older, true);
-	start(older);
-	expect_view(older, FORM_MS + BOUND_MS,
-		    "the first node should form a cluster");
-	start(senior);
-	expect_view(senior, FORM_MS + BOUND_MS,
-		    "the second node should form another");
-	start(junior);
-	expect_view(senior | junior, FORM_MS + BOUND_MS,
-		    "the third should be admitted");
-	pause_nodes(junior, between(500, 1000));
-	crash(senior);
-	split(older, false);
-	expect_view(older | junior, 1000 + BOUND_MS,
-		    "the two should be one cluster");
-	start(senior);
-	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
-}
-
 static u32 lagging_node, lagging_packets;
 
 /* Drop every other DATA packet to @lagging_node, and all its ACKs. */
@@ -219,12 +191,14 @@ static void clock_ahead(void)
 {
 	u32 a = sim_rand(S.n_nodes);
 
-	S.policy_none = true;
+	S.too_few_votes = true;
 	form_cluster();
 	wall_set(a, 30 * 365 * 86400000LL);
 	split(bit(a), true);
 	expect_view(all() & ~bit(a), BOUND_MS, "the others should continue");
-	expect_view(bit(a), BOUND_MS, "the node should continue alone");
+	sim_node_bearer(&S.node[a], false);
+	sim_node_bearer(&S.node[a], true);
+	expect_view(bit(a), FORM_MS + BOUND_MS, "the node should form a cluster");
 	run_ms(between(300, 600));
 	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
@@ -305,8 +279,6 @@ const struct sim_scenario sim_scenarios_regressions[] = {
 	  formation_oversized },
 	{ "two-formations", "a node is in one formation, and accepts another",
 	  5, 5, two_formations },
-	{ "yield-without-lease", "policy none: the lease cannot return", 3, 3,
-	  yield_without_lease },
 	{ "large-repair", "a survivor lacks many items of the cut", 10, 10,
 	  large_repair },
 	{ "clock-ahead", "a newcomer's wall clock is decades ahead", 3, 5,

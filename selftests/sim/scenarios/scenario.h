@@ -55,19 +55,15 @@ extern const struct sim_scenario sim_scenarios_attack[];
 extern const struct sim_scenario sim_scenarios_rollback[];
 extern const struct sim_scenario sim_scenarios_migration[];
 
-/* ---- scenarios/no_quorum.c ---- */
+/* ---- scenarios/split_brain.c ---- */
 
-void none_split(void);
-void none_clocks(void);
-void none_bridge(void);
-void none_merge(void);
-void none_slow_pair(void);
-void none_rival_admits(void);
-void none_formation(void);
+void split_brain(void);
+void split_brain_slow(void);
 
 /* ---- scenarios/discovery.c ---- */
 
 void discovery_quorum(void);
+void discovery_unsized(void);
 void discovery_surplus(void);
 void discovery_merge(void);
 void discovery_expiry(void);

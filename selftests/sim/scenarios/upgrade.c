@@ -169,25 +169,6 @@ static void upgrade_disjoint(void)
 	heal(0);
 }
 
-/* Without expected votes, the larger component has a version that the other lacks. */
-static void upgrade_merge(void)
-{
-	u32 pair = bit(0) | bit(1);
-
-	S.policy_none = true;
-	form_mixed(pair);
-	split(pair, true);
-	expect_view(bit(2), 2 * BOUND_MS, "the old node should continue");
-	expect_version(pair, OLD);
-	set_version(pair, NEW);
-	expect_version(pair, NEW);
-	split(pair, false);
-	expect_same_view(bit(2), 3000, "the old node should keep its view");
-	expect_version(pair, NEW);
-	replace(2, OLD, NEW);
-	heal(0);
-}
-
 /*
  * A node that speaks no old version has promised a formation. Before the other
  * promises arrive, an attacker relays a node that does to its address.
@@ -234,8 +215,6 @@ const struct sim_scenario sim_scenarios_upgrade[] = {
 	  upgrade_skipped },
 	{ "upgrade-disjoint", "two nodes have no version in common", 3, 3,
 	  upgrade_disjoint },
-	{ "upgrade-merge", "components with different versions meet", 3, 3,
-	  upgrade_merge },
 	{ "upgrade-relayed", "a path changes its node during a formation", 5, 5,
 	  upgrade_relayed },
 	{ 0 }

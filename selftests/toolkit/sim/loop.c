@@ -55,7 +55,7 @@ uint64_t kit_random(struct gsock_loop *loop)
 
 int kit_check_quorum(struct gsock_loop *loop)
 {
-	return sim->unsafe ? kit_fail(loop, -ENOLINK, "no expected votes") : 0;
+	return sim->unsafe ? kit_fail(loop, -ENOLINK, "not configured") : 0;
 }
 
 enum kit_cluster kit_cluster(struct gsock_loop *loop)

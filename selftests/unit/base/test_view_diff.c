@@ -67,7 +67,7 @@ static void gpe_diff_next__any_two_views(void **state)
 		/* After a rejoin, the member's own old address has left, too. */
 		{ "abc", "abC", true, "ab+C-c2" },
 		{ "abc", "aC-b", true, "a+C-b4-c2" },
-		/* Partition policy none: the other nodes are gone. */
+		/* After a split brain, the other nodes are gone. */
 		{ "abc", "c", true, "c-a2-b2" },
 		/* All nodes have rejoined, and the ranks have changed. */
 		{ "abc", "cba", true, "cba" },

@@ -110,8 +110,6 @@ static void gpe_settings_check__votes(void **state)
 	assert_int_equal(gpe_settings_check(e, &cfg), 0);
 	cfg.expected_votes = 0;
 	assert_int_equal(gpe_settings_check(e, &cfg), -EINVAL);
-	cfg.partition = GPE_PARTITION_NONE;
-	assert_int_equal(gpe_settings_check(e, &cfg), 0);
 	u_free(net);
 }
 

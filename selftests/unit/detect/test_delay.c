@@ -142,20 +142,6 @@ static void gpe_failover_prefer__timely_path(void **state)
 	teardown(&f);
 }
 
-/* Without expected votes, an excluded node would form a second cluster. */
-static void gpe_delay_check__no_expected_votes(void **state)
-{
-	struct fixture f = setup();
-
-	(void)state;
-	f.node->ctx.ep.expected = 0;
-	gpe_delay_check(f.node);
-	replies(&f, 5 * U_DETECT_NS, 20 * U_DETECT_NS);
-	assert_false(f.p->delay.delayed);
-	assert_false(f.p->delay.slow);
-	teardown(&f);
-}
-
 int main(void)
 {
 	static const struct CMUnitTest tests[] = {
@@ -165,7 +151,6 @@ int main(void)
 		cmocka_unit_test(gpe_delay_check__quorum_needs_the_node),
 		cmocka_unit_test(gpe_delay_check__quorum_pauses_too),
 		cmocka_unit_test(gpe_failover_prefer__timely_path),
-		cmocka_unit_test(gpe_delay_check__no_expected_votes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -225,14 +225,14 @@ static void gpe_discovery_refresh__only_while_table_is_half_free(void **state)
 	u_free(net);
 }
 
-static void gpe_expected_votes__none_with_discovery(void **state)
+static void gpe_expected_votes__with_discovery(void **state)
 {
 	struct u_net *net = singleton(1);
 	struct gpe_node *node = net->node[0].host.engine;
 
 	(void)state;
 	add(net, 3, true);
-	assert_int_equal(gpe_expected_votes(node), 0);
+	assert_int_equal(gpe_expected_votes(node), 1);
 	node->ctx.cfg.expected_votes = 3;
 	assert_int_equal(gpe_expected_votes(node), 3);
 	node->ctx.cfg.expected_votes = 0;
@@ -245,8 +245,6 @@ static void gpe_expected_votes__none_with_discovery(void **state)
 	node->ctx.ep.expected = 7;
 	node->ctx.ep.nodes[0].votes = 5;
 	assert_int_equal(gpe_expected_votes(node), 5);
-	node->ctx.ep.expected = 0;
-	assert_int_equal(gpe_expected_votes(node), 2);
 	node->ctx.ep.n = 0;
 	node->ctx.state = GPE_ST_NORMAL;
 	node->ctx.n_discovering = 0;
@@ -268,7 +266,7 @@ int main(void)
 			gpe_discovery_expire__silent_paths_are_dropped),
 		cmocka_unit_test(
 			gpe_discovery_refresh__only_while_table_is_half_free),
-		cmocka_unit_test(gpe_expected_votes__none_with_discovery),
+		cmocka_unit_test(gpe_expected_votes__with_discovery),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

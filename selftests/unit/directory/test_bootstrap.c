@@ -525,8 +525,8 @@ static void gpe_version_follow__state_of_a_former_singleton(void **state)
 	struct u_sock *a, *b;
 
 	(void)state;
-	net->node[0].cfg.partition = GPE_PARTITION_NONE;
-	net->node[1].cfg.partition = GPE_PARTITION_NONE;
+	net->node[0].cfg.expected_votes = 1;
+	net->node[0].cfg.forced = true;
 	u_start(net, 0);
 	u_wait(net, u_one_view(net, 1), 5000);
 	a = founder(net, 0);

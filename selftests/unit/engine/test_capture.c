@@ -9,7 +9,6 @@ static const struct gpe_capture_args args = {
 		.id = 0x01020304, .cluster = 0x1112131415161718ULL,
 		.votes = 3, .expected_votes = 7,
 		.forced = true, .clustered = true, .epoch_floor = 1ULL << 40,
-		.partition = GPE_PARTITION_NONE,
 		.heartbeat_ns = 100 * U_MS, .detect_ns = 300 * U_MS,
 		.host = "db3",
 	},

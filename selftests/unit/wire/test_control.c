@@ -8,7 +8,7 @@
 #define BODY GPE_WIRE_HDR
 #define HEARD (BODY + GPE_LEN(hb))
 #define KEYS(field) (BODY + offsetof(struct gpe_w_hb, keys.field))
-#define NODES 32 /* offset of the nodes in a value */
+#define NODES 30 /* offset of the nodes in a value */
 
 static void hb_fill(struct w_pkt *w, u32 n)
 {
@@ -658,24 +658,22 @@ static void gpe_value_get__malformed_head(void **state)
 		{ 8, 8, 50, 0 }, /* epoch */
 		{ 8, 8, (1ULL << 62) - 1, 1 },
 		{ 8, 8, 1ULL << 62, 0 },
-		{ 16, 4, 0, 1 }, /* expected */
+		{ 16, 4, 0, 0 }, /* expected */
 		{ 16, 4, GPE_EXPECTED_MAX, 1 },
 		{ 16, 4, GPE_EXPECTED_MAX + 1, 0 },
 		{ 20, 2, 0, 0 }, /* n */
 		{ 20, 2, 2, 0 },
 		{ 20, 2, GPE_NODES_MAX + 1, 0 },
-		{ 22, 2, 16 * GPE_NODES_MAX, 1 }, /* minority_of */
-		{ 22, 2, 16 * GPE_NODES_MAX + 1, 0 },
-		{ 24, 2, 0, 0 }, /* survivors: none */
-		{ 24, 2, 1, 0 }, /* a newcomer with an old rank */
-		{ 24, 2, 4, 0 }, /* more survivors than nodes */
-		{ 26, 1, 255, 1 }, /* version */
-		{ 27, 1, 0, 0 }, /* length of bye */
-		{ 27, 1, 7, 0 },
-		{ 27, 1, 16, 0 },
-		{ 28, 4, 3, 0 }, /* cuts */
-		{ 28, 4, 5, 0 },
-		{ 28, 4, U32_MAX, 0 },
+		{ 22, 2, 0, 0 }, /* survivors: none */
+		{ 22, 2, 1, 0 }, /* a newcomer with an old rank */
+		{ 22, 2, 4, 0 }, /* more survivors than nodes */
+		{ 24, 1, 255, 1 }, /* version */
+		{ 25, 1, 0, 0 }, /* length of bye */
+		{ 25, 1, 7, 0 },
+		{ 25, 1, 16, 0 },
+		{ 26, 4, 3, 0 }, /* cuts */
+		{ 26, 4, 5, 0 },
+		{ 26, 4, U32_MAX, 0 },
 		{ NODES + 3 * 16, 8, 1, 0 }, /* bye: a survivor */
 		{ NODES + 3 * 16, 8, 4, 0 },
 		{ NODES + 3 * 16, 8, 0, 1 },

@@ -25,7 +25,6 @@ static const struct field node_fields[] = {
 	{ "total_votes", GSOCK_A_NODE_TOTAL_VOTES, FIELD_NUM },
 	{ "quorum_base", GSOCK_A_NODE_QUORUM_BASE, FIELD_NUM },
 	{ "expected_local", GSOCK_A_NODE_EXPECTED_LOCAL, FIELD_NUM },
-	{ "partition", GSOCK_A_NODE_PARTITION, FIELD_PARTITION },
 	{ "standalone", GSOCK_A_NODE_STANDALONE, FIELD_BOOL },
 	{ "standalone_auto", GSOCK_A_NODE_STANDALONE_AUTO, FIELD_BOOL },
 	{ "forced", GSOCK_A_NODE_FORCE, FIELD_BOOL },
@@ -58,13 +57,10 @@ static const struct field view_node_fields[] = {
 	{}
 };
 
-/* Return "yes" or "no", or "none" if no votes are expected and quorums do not apply. */
 static const char *quorum_word(const struct gsock_rec *node)
 {
 	if (!gsock_rec_num(node, GSOCK_A_NODE_EPOCH))
 		return "no";
-	if (!gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED))
-		return "none";
 	return gsock_rec_num(node, GSOCK_A_NODE_QUORATE) ? "yes" : "no";
 }
 
@@ -248,8 +244,6 @@ static void show_node(const struct gsock_rec *node,
 	       *reason ? ": " : "", reason);
 
 	show_quorum(node);
-	printf("partition     %s\n",
-	       partition_name(gsock_rec_num(node, GSOCK_A_NODE_PARTITION)));
 	printf("heartbeat     %" PRIu64 " ms, detection after %" PRIu64 " ms\n",
 	       gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),
 	       gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));

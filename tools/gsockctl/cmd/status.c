@@ -126,13 +126,9 @@ static void print_view(const struct gsock_rec *node)
 static void print_report(const struct report *r)
 {
 	const struct gsock_rec *node = r->now->node;
-	unsigned int nodes = count_recs(gsock_rec_nested(node));
 	char votes[VOTES_TEXT_MAX], name[NODE_TEXT_MAX];
 
 	printf("%s: ", status_name(r));
-	/* Without expected votes, only the node count reveals a missing node. */
-	if (!r->quorum_base)
-		printf("%u node%s present, ", nodes, nodes == 1 ? "" : "s");
 	puts(votes_text(node, r->quorum_base, votes));
 
 	print_list(r->problems, "");

@@ -10,7 +10,7 @@
  * local UDP address.
  *
  * The setting force makes the kernel accept votes that it would otherwise
- * refuse. With "partition none", a node needs no quorum.
+ * refuse.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -45,8 +45,6 @@ static int check_settings(struct cmd *cmd, const struct setting *attr)
 	const struct setting *votes = &attr[GSOCK_A_NODE_VOTES];
 	const struct setting *expected = &attr[GSOCK_A_NODE_EXPECTED_VOTES];
 	const struct setting *standalone = &attr[GSOCK_A_NODE_STANDALONE];
-	bool needs_quorum = attr[GSOCK_A_NODE_PARTITION].value !=
-			    GSOCK_PARTITION_NONE;
 	uint64_t detect_min = DETECT_HEARTBEATS_MIN * heartbeat->value;
 
 	if (detect->value < detect_min)
@@ -57,7 +55,7 @@ static int check_settings(struct cmd *cmd, const struct setting *attr)
 				   " or more, or lower heartbeat",
 				   detect->value, heartbeat->value, detect_min);
 
-	if (!expected->value && votes->value > 1 && needs_quorum)
+	if (!expected->value && votes->value > 1)
 		return usage_error(blame_later(cmd, votes, expected),
 				   "votes: more than one vote needs "
 				   "expected-votes, the total of all nodes");
@@ -123,8 +121,7 @@ static unsigned int unmet_total(const struct gsock_rec *node,
 	unsigned int votes = gsock_rec_num(node, GSOCK_A_NODE_VOTES);
 	unsigned int total;
 
-	if (votes <= 1 || gsock_rec_num(node, GSOCK_A_NODE_FORCE) ||
-	    gsock_rec_num(node, GSOCK_A_NODE_PARTITION) == GSOCK_PARTITION_NONE)
+	if (votes <= 1 || gsock_rec_num(node, GSOCK_A_NODE_FORCE))
 		return 0;
 
 	total = votes + conf_count_others(conf);

@@ -140,12 +140,9 @@ static void print_settings(const struct conf *conf,
 	fprintf(f, "node set cluster %s\n",
 		gsock_rec_str(node, GSOCK_A_NODE_CLUSTER));
 
-	fprintf(f,
-		"node set votes %" PRIu64 " expected-votes %" PRIu64
-		" partition %s%s\n",
+	fprintf(f, "node set votes %" PRIu64 " expected-votes %" PRIu64 "%s\n",
 		gsock_rec_num(node, GSOCK_A_NODE_VOTES),
 		gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES),
-		partition_name(gsock_rec_num(node, GSOCK_A_NODE_PARTITION)),
 		gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " --force" : "");
 	fprintf(f, "node set heartbeat %" PRIu64 " detect %" PRIu64 "\n",
 		gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),

@@ -20,7 +20,6 @@ static const struct setting_syntax {
 	{ "cluster", GSOCK_A_NODE_CLUSTER, 0, 0 },
 	{ "votes", GSOCK_A_NODE_VOTES, 0, 16 },
 	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 4096 },
-	{ "partition", GSOCK_A_NODE_PARTITION, 0, 0 },
 	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000 },
 	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000 },
 	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0 },
@@ -46,8 +45,6 @@ void settings_set_defaults(struct settings *settings)
 	settings_put(settings, GSOCK_A_NODE_CLUSTER, 0, 0);
 	settings_put(settings, GSOCK_A_NODE_VOTES, 1, 0);
 	settings_put(settings, GSOCK_A_NODE_EXPECTED_VOTES, 0, 0);
-	settings_put(settings, GSOCK_A_NODE_PARTITION, GSOCK_PARTITION_PRIMARY,
-		     0);
 	settings_put(settings, GSOCK_A_NODE_HEARTBEAT_MS, 100, 0);
 	settings_put(settings, GSOCK_A_NODE_DETECT_MS, 1200, 0);
 	settings_put(settings, GSOCK_A_NODE_VERSION, VERSION_AUTO, 0);
@@ -72,14 +69,6 @@ void settings_merge(struct settings *to, const struct settings *from)
 
 /* ---- parsing; errors are phrases, as in parse.h ---- */
 
-static const char *parse_partition(const char *text, uint64_t *value)
-{
-	for (*value = 0; *value <= GSOCK_PARTITION_NONE; ++*value)
-		if (!strcmp(text, partition_name(*value)))
-			return NULL;
-	return "is not primary or none";
-}
-
 static const char *parse_standalone(const char *text, uint64_t *value)
 {
 	if (!strcmp(text, "on"))
@@ -103,8 +92,6 @@ static int parse_setting(const struct cmd *cmd,
 
 	if (setting->attr == GSOCK_A_NODE_CLUSTER)
 		bad = parse_cluster(text);
-	else if (setting->attr == GSOCK_A_NODE_PARTITION)
-		bad = parse_partition(text, &value);
 	else if (setting->attr == GSOCK_A_NODE_STANDALONE)
 		bad = parse_standalone(text, &value);
 	else if (setting->attr == GSOCK_A_NODE_VERSION && !strcmp(text, "auto"))

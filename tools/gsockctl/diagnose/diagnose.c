@@ -77,11 +77,8 @@ bool group_is_used(const struct gsock_rec *group)
 	       gsock_rec_num(group, GSOCK_A_GROUP_SENT);
 }
 
-/*
- * Report the nodes that were lost. In the notes, omit those that left in an
- * orderly way.
- */
-static void report_lost(const struct report *r, struct json_object *list)
+/* Report the nodes that were lost. */
+static void report_lost(const struct report *r)
 {
 	char name[NODE_TEXT_MAX], ago[AGO_TEXT_MAX], reason[REASON_TEXT_MAX];
 	const struct gsock_rec *fault;
@@ -91,12 +88,10 @@ static void report_lost(const struct report *r, struct json_object *list)
 
 		if (find_in_view(r->now->node, id))
 			continue;
-		if (list == r->notes && has_left(r, id))
-			continue;
 
 		node_text(id, gsock_rec_str(fault, GSOCK_A_FAULT_HOST), name);
 		ago_text(gsock_rec_num(fault, GSOCK_A_FAULT_AGE_MS), ago);
-		add_msg(list,
+		add_msg(r->problems,
 			"node %s is missing; %s ago: %s. If it is running, see "
 			"gsockctl status there",
 			name, ago, fault_text(fault, reason));
@@ -111,18 +106,10 @@ static bool has_problems(const struct report *r)
 /* Explain absent nodes if no other check has found a problem that accounts for them. */
 static void check_missing_votes(struct report *r)
 {
-	if (has_problems(r))
+	if (has_problems(r) || !votes_are_missing(r))
 		return;
 
-	/* Where no votes are expected, a lost node may continue as a separate cluster. */
-	if (!node_num(r, GSOCK_A_NODE_QUORUM_BASE)) {
-		report_lost(r, r->notes);
-		return;
-	}
-	if (!votes_are_missing(r))
-		return;
-
-	report_lost(r, r->problems);
+	report_lost(r);
 	check_expected_votes(r, VOTES_BELOW_COUNTED);
 	if (!has_problems(r))
 		add_msg(r->problems,
@@ -207,7 +194,7 @@ void diagnose_run(struct report *r, const struct snapshot *now,
 
 	for (group = now->groups; group; group = gsock_rec_next(group))
 		check_group(r, group);
-	check_state_protection(r);
+	check_cluster_size(r);
 
 	/* The last three explain no missing vote, so they must not suppress the first. */
 	check_missing_votes(r);

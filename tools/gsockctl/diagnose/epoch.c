@@ -22,7 +22,7 @@ bool admission_may_await_disks(const struct report *r)
 {
 	if (!node_num(r, GSOCK_A_NODE_EPOCH_LIMIT))
 		return false;
-	if (!node_num(r, GSOCK_A_NODE_QUORATE) || !r->quorum_base)
+	if (!node_num(r, GSOCK_A_NODE_QUORATE))
 		return false;
 
 	/* This node has heard of an epoch above that of its view. */
@@ -45,7 +45,7 @@ static void check_epoch_file(struct report *r)
 /* Report the @fault that keeps this node from storing epochs, and its consequence. */
 static void report_not_storing(struct report *r, const char *fault)
 {
-	bool waits = r->quorum_base && !node_num(r, GSOCK_A_NODE_STANDALONE);
+	bool waits = !node_num(r, GSOCK_A_NODE_STANDALONE);
 	const char *consequence =
 		"Fencing tokens could fall after a reboot. To accept that";
 

@@ -205,26 +205,6 @@ static void check_replicas(struct report *r, const struct gsock_rec *group)
 			name);
 }
 
-void check_state_protection(struct report *r)
-{
-	const struct gsock_rec *group = r->now->groups;
-
-	if (!node_num(r, GSOCK_A_NODE_EPOCH) ||
-	    node_num(r, GSOCK_A_NODE_EXPECTED_DECIDED))
-		return;
-
-	/* One group that has a state serves as the example. */
-	while (group && !gsock_rec_num(group, GSOCK_A_GROUP_DONORS))
-		group = gsock_rec_next(group);
-	if (group)
-		add_msg(r->notes,
-			"no votes are expected, so group %s may continue from "
-			"an older state, and a member with a newer one then "
-			"reports a conflict: to prevent that, set "
-			"expected-votes and partition primary",
-			gsock_rec_str(group, GSOCK_A_GROUP_NAME));
-}
-
 /* Report a slow consumer on another node. */
 static void report_remote_consumer(struct report *r,
 				   const struct gsock_rec *rec,

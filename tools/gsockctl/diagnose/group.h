@@ -6,7 +6,5 @@
 #include "diagnose/diagnose.h"
 
 void check_group(struct report *r, const struct gsock_rec *group);
-/* Note that groups with a state do not wait for absent nodes, if that is so. */
-void check_state_protection(struct report *r);
 
 #endif /* GSOCKCTL_DIAGNOSE_GROUP_H */

@@ -538,37 +538,20 @@ static bool already_reported(const struct report *r,
 	return false;
 }
 
-/* Name the settings that must agree for a node that expects @theirs to expect @own. */
-static const char *settings_to_match(const struct report *r, unsigned int own,
-				     unsigned int theirs)
-{
-	bool configured = node_num(r, GSOCK_A_NODE_EXPECTED_VOTES) ||
-			  node_num(r, GSOCK_A_NODE_PARTITION);
-
-	if (own && theirs)
-		return configured ? "the same expected-votes" :
-				    "the same peers, or expected-votes,";
-	if (configured)
-		return "the same partition and expected-votes";
-	return "the same partition, and peers or expected-votes,";
-}
-
 static void report_expected_votes(struct report *r,
 				  const struct gsock_rec *peer)
 {
 	unsigned int theirs = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
 	unsigned int own = node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
-	char name[NODE_TEXT_MAX], their_text[16] = "no", own_text[16] = "none";
+	const char *settings = "the same peers, or expected-votes,";
+	char name[NODE_TEXT_MAX];
 
-	if (theirs)
-		snprintf(their_text, sizeof(their_text), "%u", theirs);
-	if (own)
-		snprintf(own_text, sizeof(own_text), "%u", own);
-
+	if (node_num(r, GSOCK_A_NODE_EXPECTED_VOTES))
+		settings = "the same expected-votes";
 	add_msg(r->problems,
-		"node %s expects %s vote%s, this one %s: set %s on all nodes",
-		peer_node_text(peer, name), their_text, theirs == 1 ? "" : "s",
-		own_text, settings_to_match(r, own, theirs));
+		"node %s expects %u vote%s, this one %u: set %s on all nodes",
+		peer_node_text(peer, name), theirs, theirs == 1 ? "" : "s", own,
+		settings);
 }
 
 static enum votes_difference votes_difference(const struct report *r,
@@ -576,7 +559,7 @@ static enum votes_difference votes_difference(const struct report *r,
 {
 	uint64_t theirs = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
 
-	if (theirs && theirs < counted_votes(r))
+	if (theirs < counted_votes(r))
 		return VOTES_BELOW_COUNTED;
 	return VOTES_CONFLICTING;
 }
@@ -591,6 +574,24 @@ void check_expected_votes(struct report *r, enum votes_difference kind)
 		if (votes_difference(r, p) == kind)
 			report_expected_votes(r, p);
 	}
+}
+
+/* Report a node that relies on discovery alone, which cannot count absent nodes. */
+void check_cluster_size(struct report *r)
+{
+	const struct gsock_rec *p;
+
+	if (!discovers(r) || node_num(r, GSOCK_A_NODE_EXPECTED_VOTES))
+		return;
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (!gsock_rec_num(p, GSOCK_A_PEER_DISCOVERED) &&
+		    !gsock_rec_num(p, GSOCK_A_PEER_SELF))
+			return;
+
+	add_msg(r->problems,
+		"discovery cannot tell the size of the cluster, so this node "
+		"forms none by itself: run gsockctl node set expected-votes N "
+		"on all nodes, with one vote for each");
 }
 
 /* ---- joining ---- */

@@ -32,6 +32,7 @@ void check_heartbeats(struct report *r);
 void check_alone(struct report *r);
 /* Report the nodes whose expected votes differ from ours by @kind, once per value. */
 void check_expected_votes(struct report *r, enum votes_difference kind);
+void check_cluster_size(struct report *r);
 void check_joining(struct report *r);
 /* Report a line of the configuration file on which restore would fail. */
 void check_file(struct report *r);
