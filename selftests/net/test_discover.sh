@@ -51,6 +51,11 @@ for IPV in 4 6; do
 	[ $IPV = 6 ] || for i in 1 2 3 4; do ip netns del n$i; done
 done
 
+# Node 3 may have been found by unicast, and can only miss multicast that it has received.
+has_received_multicast() { ! prints '"last_multicast_ms": *0[,}]' 3 -j peer show; }
+check 'the replacement receives the announcements of its peers' \
+	wait_for 20 has_received_multicast
+
 # The switch stops passing multicast to node 3, but for neighbor discovery.
 tc qdisc add dev v3 clsact
 tc filter add dev v3 egress protocol ipv6 flower dst_ip ff12::4753:1b6a action drop

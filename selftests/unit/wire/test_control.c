@@ -605,7 +605,7 @@ static void gpe_value_get__round_trip(void **state)
 	u32 len = value_fill(p), i;
 
 	(void)state;
-	assert_int_equal(len, 32 + 3 * 16 + 8 + 4 * 28);
+	assert_int_equal(len, NODES + 3 * 16 + 8 + 4 * 28);
 	assert_int_equal(value_try(p, len, &val), 0);
 	assert_int_equal(val.closing, 50);
 	assert_int_equal(val.next.epoch, 51);
@@ -754,7 +754,7 @@ static void gpe_value_get__formation(void **state)
 {
 	struct gpe_value val = { .next = { .epoch = 5, .n = 64,
 					   .expected = 64 } }, out;
-	u8 p[32 + 64 * 16 + 8];
+	u8 p[NODES + 64 * 16 + 8];
 	u32 i;
 
 	(void)state;
