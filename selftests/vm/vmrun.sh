@@ -242,7 +242,7 @@ kasan) icount=1 smp=1 ;;
 kcsan) accel=tcg,thread=single ;;
 esac
 [ -z "$icount" ] ||
-	accel=tcg,thread=single clock=(-icount "shift=$icount,sleep=off")
+	accel=tcg,thread=single clock=(-icount "shift=$icount,sleep=${VMSLEEP:-off}")
 # With a thread for each processor, QEMU may miss the kernel's changes to its own code
 # ("Oops: int3"). So the kernel boots on one processor, and init starts the others when
 # it has loaded int3/stale_int3.c.
