@@ -373,7 +373,9 @@ SIM_SCENARIO(space, another_program_fills_the_disks)
 	sim_run(200);
 	fill_disks();
 	sim_run(2000);
-	SIM_CHECK(depot_call(DEPOT_ADD, ITEM) == -ENOSPC);
+
+	/* The replica's own files may still have room for a few items. */
+	fill_store();
 
 	/* The other program takes each byte that becomes free. */
 	for (i = 0; i < 300; i++) {
