@@ -113,6 +113,19 @@ def test_http():
         assert b'"version":"51"' in responses and b'etcdserver' not in responses
 
 
+def test_malformed_http():
+    """HTTP/1.1 that a proxy could read in another way is refused"""
+    with Gateway() as gateway:
+        for headers in (b'Content-Length: 2\r\nTransfer-Encoding: chunked',
+                        b'Content-Length: 2\r\nContent-Length: 3', b'Content-Length : 2',
+                        b'X: y\rContent-Length: 2', b'X: y\nContent-Length: 2',
+                        b'X: ' + 17_000 * b'y'):
+            with gateway.connect() as connection:
+                connection.sendall(b'POST /v3/kv/range HTTP/1.1\r\n' + headers + b'\r\n\r\n{}')
+                connection.shutdown(1)
+                assert b'is not HTTP' in lib.read_to_end(connection), headers[:60]
+
+
 def test_invalid_authority():
     """a request with the invalid :authority of CoreDNS is served"""
     with Gateway() as gateway, gateway.connect() as connection:

@@ -92,8 +92,9 @@ check 'a plan with a boot loader is refused' plan_has grub-pc grub-pc
 # harmless SUITE: all sets can be installed, and bring no kernel, boot loader or daemon.
 harmless() {
 	local sets=(test-all bench arm64 dkms lint machines)
-	# shellcheck disable=SC2046 # One word for each package.
-	$archive "$1" closure $(tools/packaging/packages.sh list "${sets[@]}") >"$tmp/closure" &&
+	echo "VERSION_CODENAME=$1" >"$tmp/release"
+	OS_RELEASE=$tmp/release tools/packaging/packages.sh list "${sets[@]}" >"$tmp/packages" &&
+		xargs "$archive" "$1" closure <"$tmp/packages" >"$tmp/closure" &&
 		grep -x qemu-system-x86 "$tmp/closure" &&
 		no grep -E '^(linux-image|grub|initramfs|busybox|corosync|etcd|prometheus)' "$tmp/closure"
 }

@@ -6,10 +6,14 @@ etcd_deps := $(B)/deps-etcd.stamp
 etcd_gen := $(B)/gen/etcd
 etcd_src := $(wildcard tools/etcd/*.c tools/etcd/*/*.c) $(etcd_gen)/etcd.pb-c.c
 etcd_obj := $(call objects,$(B)/obj/etcd,$(etcd_src))
-etcd_libraries := libnghttp2 libprotobuf-c openssl json-c
+# Debian 12 has llhttp only as sources. Later releases are always strict.
+llhttp_library = $(shell pkg-config --exists libllhttp && echo libllhttp)
+llhttp_cflags = $(if $(llhttp_library),,-isystem /usr/share/include/llhttp -DLLHTTP_STRICT_MODE=1)
+llhttp_archive := $(B)/obj/llhttp.a
+etcd_libraries = libnghttp2 libprotobuf-c openssl json-c $(llhttp_library)
 ETCD_CFLAGS = -Itools/etcd -I$(etcd_gen) $(KIT_CFLAGS) -DVERSION='"$(VERSION)"' \
-	$(shell pkg-config --cflags $(etcd_libraries))
-ETCD_LIBS = $(shell pkg-config --libs $(etcd_libraries)) -lhttp_parser $(NL_LIBS) $(SQLITE_LIBS)
+	$(shell pkg-config --cflags $(etcd_libraries)) $(llhttp_cflags)
+ETCD_LIBS = $(shell pkg-config --libs $(etcd_libraries)) $(NL_LIBS) $(SQLITE_LIBS)
 
 etcd: $(B)/bin/gsock-etcd ## build gsock-etcd, which serves etcd's clients; see gsock-etcd(8)
 
@@ -23,7 +27,14 @@ $(eval $(call compile_rule,$(B)/obj/etcd,$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) 
 # This prints the release.
 $(B)/obj/etcd/tools/etcd/base/options.o: kmod/main.c
 
-$(B)/bin/gsock-etcd: $(etcd_obj) $(archives)
+# The archive is empty if the system has the library.
+$(llhttp_archive): $(wildcard /usr/share/llhttp/*.c) | $(etcd_deps)
+	@rm -rf $@ $(basename $@) && mkdir -p $(basename $@)
+	$(if $(llhttp_library),,cd $(basename $@) && \
+		$(CC) $(CPPFLAGS) $(CFLAGS) $(llhttp_cflags) -w -c /usr/share/llhttp/*.c)
+	$(AR) rcs $@ $(if $(llhttp_library),,$(basename $@)/*.o)
+
+$(B)/bin/gsock-etcd: $(etcd_obj) $(llhttp_archive) $(archives)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(ETCD_LIBS)
 

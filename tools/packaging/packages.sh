@@ -52,8 +52,13 @@ requirements() {
 		;;
 	etcd)
 		requirements build
+		# Debian 12 has this library only as sources.
+		if grep -qsx VERSION_CODENAME=bookworm "${OS_RELEASE:-/etc/os-release}"; then
+			echo node-llhttp library-or-sources llhttp
+		else
+			echo libllhttp-dev library-or-sources llhttp
+		fi
 		cat <<-END
-			libhttp-parser-dev	header http_parser.h
 			libnghttp2-dev		library libnghttp2
 			libprotobuf-c-dev	library libprotobuf-c
 			libssl-dev		library openssl
@@ -217,6 +222,7 @@ present() {
 	program) command -v "${2%% *}" ;;
 	file) [ -e "$2" ] ;;
 	library) pkg-config --exists "$2" ;;
+	library-or-sources) pkg-config --exists "lib$2" || [ -e "/usr/share/$2/$2.c" ] ;;
 	header) ${CC:-cc} -E - <<<"#include <$2>" ;;
 	shared-object) ldconfig -p | grep -F "$2" ;;
 	libc) links cc "$2" ;;
@@ -231,7 +237,7 @@ describe() {
 	case $1 in
 	libc) echo "the C library for \`cc $2\`" ;;
 	sanitizer) echo "the runtime of \`clang -fsanitize=$2\`" ;;
-	library) echo "the library $2, with its headers" ;;
+	library | library-or-sources) echo "the library $2, with its headers" ;;
 	shared-object) echo "the library $2" ;;
 	perl | python) echo "the ${1^} module $2" ;;
 	*) echo "the $1 $2" ;;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* http-parser passes each part of a request in pieces. It limits the headers to 80 KiB. */
-#include <http_parser.h>
+/* llhttp passes each part of a request in pieces. It keeps nothing, and limits nothing. */
+#include <llhttp.h>
 #include <sys/param.h>
 #include "net/http_request.h"
 #include "port/port.h"
@@ -12,17 +12,21 @@
  * struct parser - a request, and the state of its parser
  * @request: the request
  * @http: the state of the library
- * @name: the beginning of the name of the current header, or "" within its value
+ * @name: the beginning of the name of the current header
  * @has_expect: there is a header Expect, which can only be "100-continue"
+ * @has_head: the request line and the headers are complete
+ * @head_bytes: until then, their size
  */
 struct parser {
 	struct http_request request;
-	http_parser http;
+	llhttp_t http;
 	char name[NAME_MAX_BYTES];
 	bool has_expect;
+	bool has_head;
+	size_t head_bytes;
 };
 
-static struct parser *parser_of(http_parser *http)
+static struct parser *parser_of(llhttp_t *http)
 {
 	return container_of(http, struct parser, http);
 }
@@ -37,7 +41,7 @@ static void append(char *text, size_t size, const char *piece, size_t len)
 	text[used + len] = 0;
 }
 
-static int on_url(http_parser *http, const char *piece, size_t len)
+static int on_url(llhttp_t *http, const char *piece, size_t len)
 {
 	struct http_request *request = &parser_of(http)->request;
 
@@ -45,7 +49,7 @@ static int on_url(http_parser *http, const char *piece, size_t len)
 	return 0;
 }
 
-static int on_header_name(http_parser *http, const char *piece, size_t len)
+static int on_header_name(llhttp_t *http, const char *piece, size_t len)
 {
 	struct parser *p = parser_of(http);
 
@@ -53,7 +57,7 @@ static int on_header_name(http_parser *http, const char *piece, size_t len)
 	return 0;
 }
 
-static int on_header_value(http_parser *http, const char *piece, size_t len)
+static int on_header_name_complete(llhttp_t *http)
 {
 	struct parser *p = parser_of(http);
 
@@ -65,11 +69,12 @@ static int on_header_value(http_parser *http, const char *piece, size_t len)
 	return 0;
 }
 
-static int on_headers_complete(http_parser *http)
+static int on_headers_complete(llhttp_t *http)
 {
 	struct parser *p = parser_of(http);
 	struct http_request *request = &p->request;
 
+	p->has_head = true;
 	request->path[strcspn(request->path, "?")] = 0;
 	request->is_head = http->method == HTTP_HEAD;
 	request->is_get = http->method == HTTP_GET || request->is_head;
@@ -77,11 +82,11 @@ static int on_headers_complete(http_parser *http)
 	request->is_1_0 = http->http_major < 1 || http->http_minor < 1;
 	request->wants_continue = p->has_expect && !request->is_1_0;
 	request->keep_alive = !request->is_1_0 && !http->upgrade &&
-			      http_should_keep_alive(http);
+			      llhttp_should_keep_alive(http);
 	return 0;
 }
 
-static int on_body(http_parser *http, const char *piece, size_t len)
+static int on_body(llhttp_t *http, const char *piece, size_t len)
 {
 	struct http_request *request = &parser_of(http)->request;
 
@@ -96,41 +101,54 @@ static int on_body(http_parser *http, const char *piece, size_t len)
 	return 0;
 }
 
-static int on_message_complete(http_parser *http)
+static int on_message_complete(llhttp_t *http)
 {
 	parser_of(http)->request.complete = true;
-	http_parser_pause(http, 1);
-	return 0;
+	return HPE_PAUSED;
 }
 
-static const http_parser_settings callbacks = {
+static const llhttp_settings_t callbacks = {
 	.on_url = on_url,
 	.on_header_field = on_header_name,
-	.on_header_value = on_header_value,
+	.on_header_field_complete = on_header_name_complete,
 	.on_headers_complete = on_headers_complete,
 	.on_body = on_body,
 	.on_message_complete = on_message_complete,
 };
 
+/* Take up to @len bytes from @input. Return NULL, or what is malformed. */
+static const char *parse(struct parser *p, struct buffer *input, size_t len)
+{
+	const char *text = (const char *)input->data;
+	llhttp_errno_t error = llhttp_execute(&p->http, text, len);
+
+	if (error == HPE_PAUSED)
+		len = llhttp_get_error_pos(&p->http) - text;
+	else if (error != HPE_OK)
+		return llhttp_get_error_reason(&p->http);
+
+	buffer_consume(input, len);
+	return NULL;
+}
+
 const char *http_request_parse(struct http_request *request,
 			       struct buffer *input)
 {
 	struct parser *p = container_of(request, struct parser, request);
-	enum http_errno error;
+	const char *problem = NULL;
 	size_t len;
 
-	if (!input->len || request->complete)
-		return NULL;
+	while (input->len && !request->complete && !problem) {
+		request->begun = true;
+		len = input->len;
+		if (!p->has_head) {
+			len = MIN(len, HTTP_HEAD_MAX - p->head_bytes);
+			p->head_bytes += len;
+		}
 
-	request->begun = true;
-	len = http_parser_execute(&p->http, &callbacks,
-				  (const char *)input->data, input->len);
-	buffer_consume(input, len);
-
-	error = HTTP_PARSER_ERRNO(&p->http);
-	if (error == HPE_OK || error == HPE_PAUSED)
-		return NULL;
-	return http_errno_description(error);
+		problem = len ? parse(p, input, len) : "Headers too long";
+	}
+	return problem;
 }
 
 struct http_request *http_request_new(struct account *account)
@@ -138,7 +156,7 @@ struct http_request *http_request_new(struct account *account)
 	struct parser *p = account_alloc(account, sizeof(*p));
 
 	p->request.body.account = account;
-	http_parser_init(&p->http, HTTP_REQUEST);
+	llhttp_init(&p->http, HTTP_REQUEST, &callbacks);
 	return &p->request;
 }
 

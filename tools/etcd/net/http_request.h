@@ -7,6 +7,8 @@
 
 /* No path that the gateway knows is as long. */
 #define HTTP_PATH_MAX 64
+/* The bytes in the request line and the headers. */
+#define HTTP_HEAD_MAX (16 << 10)
 /* This has room for the largest request of the store in base64. */
 #define HTTP_BODY_MAX (3 << 20)
 
