@@ -74,6 +74,8 @@ same_keys() {
 			"{\"key\": \"$(printf /from-gsock | base64)\"}"
 }
 check_or_finish 'gsock kv and the gateway see the same keys' same_keys
+check_or_finish 'the role of a client suffices to learn the size of the store' \
+	shows '"dbSize"' http 1 /v3/maintenance/status {}
 
 # Only one gateway runs so far, so the watch begins there.
 start_watch() {

@@ -126,6 +126,16 @@ def test_malformed_http():
                 assert b'is not HTTP' in lib.read_to_end(connection), headers[:60]
 
 
+def test_status():
+    """Status has the size of the keys and their history"""
+    with Gateway() as gateway:
+        client = Grpc(gateway)
+        for size in 100_000, 200_000:
+            client.call('Put', key=b'a', value=bytes(100_000))
+            status = client.call('Status')
+            assert size < status['dbSize'] == status['dbSizeInUse'] < size + 1000, status
+
+
 def test_invalid_authority():
     """a request with the invalid :authority of CoreDNS is served"""
     with Gateway() as gateway, gateway.connect() as connection:

@@ -14,27 +14,45 @@ static void handle_members(struct rpc *rpc, const void *request)
 	rpc_reply(rpc, &response);
 }
 
-static void respond_status(struct rpc *rpc,
-			   const struct gsock_kv_result *result)
+static void respond_status(void *arg, const struct gsock_result *status)
 {
 	Etcd__StatusResponse response = ETCD__STATUS_RESPONSE__INIT;
+	int64_t revision = store_revision();
 	Etcd__Member **members;
+	struct rpc *rpc = arg;
 
 	/* The gateways are equals, but clients look the leader up in the member list. */
 	members_list(&rpc->arena, &members);
 	response.leader = members[0]->id;
 
-	response.header = new_header(&rpc->arena, result->revision);
+	/* Tools take a difference between the sizes for a reason to defragment. */
+	response.dbsize = store_size_of(status);
+	response.dbsizeinuse = response.dbsize;
+
+	response.header = new_header(&rpc->arena, revision);
 	response.version = ETCD_VERSION;
 	response.raftterm = RAFT_TERM;
-	response.raftindex = result->revision;
-	response.raftappliedindex = result->revision;
+	response.raftindex = revision;
+	response.raftappliedindex = revision;
 	rpc_reply(rpc, &response);
+}
+
+static void revision_was_read(struct rpc *rpc,
+			      const struct gsock_kv_result *result)
+{
+	if (store_read_status(respond_status, rpc))
+		rpc_finish(rpc, &status_too_many_requests);
 }
 
 static void handle_status(struct rpc *rpc, const void *request)
 {
-	unary_submit(rpc, NULL, 0, respond_status);
+	unary_submit(rpc, NULL, 0, revision_was_read);
+}
+
+static void release_status(struct rpc *rpc)
+{
+	store_cancel_status(rpc);
+	unary_release(rpc);
 }
 
 /* A full store resumes by itself, so no alarm is ever active. */
@@ -74,7 +92,12 @@ static void handle_auth_status(struct rpc *rpc, const void *request)
 
 const struct method members_method =
 	UNARY_METHOD(member_list_request, handle_members);
-const struct method status_method = UNARY_METHOD(status_request, handle_status);
+const struct method status_method = {
+	.request = &etcd__status_request__descriptor,
+	.state_size = sizeof(struct unary),
+	.handle = handle_status,
+	.release = release_status,
+};
 const struct method alarm_method = UNARY_METHOD(alarm_request, handle_alarm);
 const struct method defragment_method =
 	UNARY_METHOD(defragment_request, handle_defragment);

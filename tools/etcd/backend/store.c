@@ -7,12 +7,16 @@
 #include <errno.h>
 #include "backend/store.h"
 #include "base/options.h"
+#include "client/client.h"
+#include "client/summary.h"
 #include "kv/client.h"
 
 /* The time for a request, as in etcd with its default settings. */
 #define TIMEOUT_MS 7000
 /* With --dev there is no other gateway to turn to, and a slow machine is no fault. */
 #define DEV_TIMEOUT_MS (10 * 60 * 1000)
+/* A call of Status does without the size, instead of waiting longer for one replica. */
+#define STATUS_TIMEOUT_MS 1000
 /* Transactions at the store. A socket sends 64 at a time, and the rest keep it busy. */
 #define STARTED_MAX 128
 /* The bytes of their requests, beyond which no other starts. */
@@ -22,6 +26,7 @@
 
 static struct gsock_loop *loop;
 static struct gsock_kv *client, *lagging_client;
+static struct gsock_client *status_client;
 static TAILQ_HEAD(, store_call) queue = TAILQ_HEAD_INITIALIZER(queue);
 static size_t started, started_bytes;
 static uint64_t id, successes;
@@ -34,7 +39,8 @@ void store_open(struct gsock_loop *event_loop)
 		die(EXIT_USAGE,
 		    "name a whole store, and not a shard or a path");
 	if (gsock_kv_new(loop, options.store, &client) ||
-	    gsock_kv_new(loop, options.store, &lagging_client))
+	    gsock_kv_new(loop, options.store, &lagging_client) ||
+	    kit_client_new(loop, options.store, NULL, &status_client))
 		die(EXIT_USAGE, "%s", gsock_loop_error(loop));
 
 	/* The response grows by a third or more if it is sent as JSON. */
@@ -43,6 +49,7 @@ void store_open(struct gsock_loop *event_loop)
 
 void store_close(void)
 {
+	gsock_client_free(status_client);
 	gsock_kv_free(lagging_client);
 	gsock_kv_free(client);
 }
@@ -136,6 +143,40 @@ const struct status *store_error(const struct gsock_kv_result *result)
 	default:
 		return status_of(CODE_INTERNAL, "%s", text);
 	}
+}
+
+/* ---- the status ---- */
+
+int store_read_status(gsock_result_fn *done, void *arg)
+{
+	struct wbuf b = {};
+	int err;
+
+	put_num(&b, STORE_STATUS, 1);
+	put_text(&b, "");
+	err = gsock_call_start(status_client, check_alloc(b.data), b.len,
+			       KIT_CALL_ADMIN,
+			       options.dev_dir ? -1 : STATUS_TIMEOUT_MS, done,
+			       arg);
+	free(b.data);
+	return err;
+}
+
+void store_cancel_status(void *arg)
+{
+	gsock_call_cancel(status_client, arg);
+}
+
+uint64_t store_size_of(const struct gsock_result *status)
+{
+	struct rbuf reply = rbuf_of(status->data, status->len);
+	struct store_summary summary;
+
+	if (status->error)
+		return 0;
+
+	summary = store_get_summary(&reply);
+	return summary.data_bytes + summary.history_bytes;
 }
 
 /* ---- transactions ---- */

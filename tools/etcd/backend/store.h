@@ -3,6 +3,7 @@
 #ifndef ETCD_STORE_H
 #define ETCD_STORE_H
 
+#include <gsock/client.h>
 #include <gsock/kv.h>
 #include "rpc/rpc.h"
 
@@ -54,6 +55,12 @@ bool store_outcome_unknown(const struct store_call *call);
 void store_dispatch(void);
 /* Return whether no transaction is queued or started. */
 bool store_idle(void);
+
+/* Ask one replica for the status of the store, and pass it to @done. Return 0 or an error. */
+int store_read_status(gsock_result_fn *done, void *arg);
+void store_cancel_status(void *arg);
+/* Return the bytes of keys, values and history that @status reports, or 0 after an error. */
+uint64_t store_size_of(const struct gsock_result *status);
 
 /* Return the status for the error of @result, from within its callback; or NULL. */
 const struct status *store_error(const struct gsock_kv_result *result);

@@ -19,6 +19,7 @@
 #include "backup/recovery.h"
 #include "client/client.h"
 #include "client/protocol.h"
+#include "client/summary.h"
 #include "cmd.h"
 #include "numbers.h"
 #include "salvage.h"
@@ -222,18 +223,17 @@ static int request(struct cmd *cmd, struct gsock_client *client,
 }
 
 /* Return the id of a store or a disk as a string, since it may exceed 2^53. */
-static struct json_object *decode_id(struct rbuf *b)
+static struct json_object *id_to_json(uint64_t id)
 {
-	char id[17];
+	char text[17];
 
-	snprintf(id, sizeof(id), "%016" PRIx64, get_num(b, 8));
-	return json_object_new_string(id);
+	snprintf(text, sizeof(text), "%016" PRIx64, id);
+	return json_object_new_string(text);
 }
 
 /* Return a version as a string such as "1.2", or as "" if it is unknown. */
-static struct json_object *decode_version(struct rbuf *b)
+static struct json_object *version_to_json(struct store_version version)
 {
-	struct store_version version = store_version_of(get_num(b, 4));
 	char text[16] = "";
 
 	if (version.format)
@@ -251,8 +251,10 @@ static struct json_object *decode_replica(struct rbuf *b)
 	json_add_text(replica, "state", get_text(b, TEXT_MAX));
 	json_add_num(replica, "term", get_num(b, 4));
 	json_add_num(replica, "index", get_num(b, 8));
-	json_object_object_add(replica, "disk", decode_id(b));
-	json_object_object_add(replica, "version", decode_version(b));
+	json_object_object_add(replica, "disk", id_to_json(get_num(b, 8)));
+	json_object_object_add(
+		replica, "version",
+		version_to_json(store_version_of(get_num(b, 4))));
 	json_add_num(replica, "capacity_bytes", get_num(b, 8));
 	json_add_num(replica, "damage_count", get_num(b, 8));
 	json_add_num(replica, "damage_time", get_num(b, 8));
@@ -319,18 +321,20 @@ static struct json_object *decode_status(struct rbuf b)
 {
 	struct json_object *status = json_object_new_object();
 	struct json_object *replicas = json_object_new_array();
+	struct store_summary summary = store_get_summary(&b);
 
-	json_add_text(status, "why", get_text(&b, TEXT_MAX));
-	json_object_object_add(status, "id", decode_id(&b));
-	json_add_num(status, "term", get_num(&b, 4));
-	json_add_num(status, "index", get_num(&b, 8));
-	json_object_object_add(status, "version", decode_version(&b));
-	json_add_text(status, "full", get_text(&b, TEXT_MAX));
-	json_add_num(status, "data_bytes", get_num(&b, 8));
-	json_add_num(status, "history_bytes", get_num(&b, 8));
-	json_add_num(status, "log_bytes", get_num(&b, 8));
-	json_add_num(status, "quota_bytes", get_num(&b, 8));
-	json_add_num(status, "capacity_bytes", get_num(&b, 8));
+	json_add_text(status, "why", summary.why);
+	json_object_object_add(status, "id", id_to_json(summary.id));
+	json_add_num(status, "term", summary.term);
+	json_add_num(status, "index", summary.index);
+	json_object_object_add(status, "version",
+			       version_to_json(summary.version));
+	json_add_text(status, "full", summary.full);
+	json_add_num(status, "data_bytes", summary.data_bytes);
+	json_add_num(status, "history_bytes", summary.history_bytes);
+	json_add_num(status, "log_bytes", summary.log_bytes);
+	json_add_num(status, "quota_bytes", summary.quota_bytes);
+	json_add_num(status, "capacity_bytes", summary.capacity_bytes);
 	json_add_text(status, "sequencer", get_text(&b, TEXT_MAX));
 	json_object_object_add(status, "slow_clients", decode_slow_clients(&b));
 
