@@ -62,7 +62,8 @@ static void break_at_request(struct sim_proc *p, const struct kit_dest *dest,
 			     const void *data, size_t len)
 {
 	const uint8_t *bytes = data;
-	bool to_source = len > 5 && bytes[0] == STORE_SINGLE && bytes[5] == STORE_SOURCE;
+	bool to_source = len > 5 && bytes[0] == STORE_SINGLE &&
+			 bytes[5] == STORE_SOURCE;
 
 	if (p == paging && (to_source || dest->query.id))
 		sim_break(p, SIM_AT_SEND, 1);
@@ -655,6 +656,47 @@ SIM_SCENARIO(kv, watch_behind_new_ones)
 	replacements = 0;
 	SIM_AWAIT(w->check.events == 4, 5000);
 	SIM_CHECK(replacements <= 3);
+}
+
+static bool departed;
+
+static void depart_after_event(struct kvt_watch *w)
+{
+	if (!w->check.events)
+		return;
+	departed = true;
+	kvt_unwatch(w);
+}
+
+static void start_old_and_new(struct sim_proc *p)
+{
+	struct kvt_client *c = p->arg;
+
+	WATCH(c, LIST("k", .revision = 1))->then = depart_after_event;
+	c->arg = WATCH(c, LIST("k"));
+}
+
+/* A new watch does not wait for the history that one has wanted which has since ended. */
+SIM_SCENARIO(kv, watch_after_departed)
+{
+	struct kvt_client *c;
+	struct kvt_watch *w;
+
+	if (skip_seed())
+		return;
+
+	kvt_start(3, 0);
+	c = connected_client(0);
+	for (int i = 0; i < 12; i++)
+		VERIFY(c, PUT("k", kvt_text('v', 140000)));
+
+	sim->latency_us = 5000;
+	departed = false;
+	sim_call(c->proc, start_old_and_new);
+	w = c->arg;
+	SIM_AWAIT(departed, 5000);
+	VERIFY(c, PUT("k", "new"));
+	SIM_AWAIT(w->check.events == 1, 25);
 }
 
 /* Compaction overtakes a watcher at any of its requests, also within a revision. */

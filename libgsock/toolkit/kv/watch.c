@@ -16,6 +16,7 @@
  * of those that are due, from which freeing removes them, and then called one by one.
  */
 #include "kv/client.h"
+#include "kv/intervals.h"
 
 /* How soon a watch without events learns that the revision has grown. */
 #define PROGRESS_MS 1000
@@ -30,6 +31,7 @@ TAILQ_HEAD(watch_list, gsock_kv_watch);
  * @fn: the callback
  * @arg: its argument
  * @keys: selects the keys, and has the first revision
+ * @interval: their range, in the index of @stream
  * @list: the list that has @link; NULL once the watch has ended
  * @link: in @list
  * @stream: the stream to which @list belongs, or NULL
@@ -37,13 +39,16 @@ TAILQ_HEAD(watch_list, gsock_kv_watch);
  * @reported: the revision of the last result
  * @due: the watch is in the list of those that get a result
  * @due_link: in that list
- * @events: the struct gsock_kv_item of that result
+ * @first_event: the first event for that result in the reply to a poll, or NULL
+ * @last_event: the last one. The events are copied for one watch at a time, since many
+ *	watches may want the same ones.
  */
 struct gsock_kv_watch {
 	struct kv_watches *all;
 	gsock_kv_fn *fn;
 	void *arg;
 	struct kv_selection keys;
+	struct kv_interval interval;
 	struct watch_list *list;
 	TAILQ_ENTRY(gsock_kv_watch) link;
 	struct stream *stream;
@@ -51,13 +56,8 @@ struct gsock_kv_watch {
 	int64_t reported;
 	bool due;
 	TAILQ_ENTRY(gsock_kv_watch) due_link;
-	struct wbuf events;
-};
-
-/* An entry of an index. @reach is the highest end of this and all earlier entries. */
-struct interval {
-	struct gsock_kv_watch *watch;
-	struct rbuf reach;
+	const struct gsock_kv_item *first_event;
+	const struct gsock_kv_item *last_event;
 };
 
 /**
@@ -66,22 +66,26 @@ struct interval {
  * @watches: the watches
  * @poller: the poll
  * @after: the watches have their events up to this revision
+ * @advanced: @after may be higher than the field of that name in a watch
+ * @shrunk: a watch has left, so @after may be lower than any other needs
  * @prompt: the poll asks for a reply even if there are no events
- * @indexed: the next three fields describe @watches
- * @index: an array of struct interval, sorted by their first keys
- * @ranges: the encoded ranges that cover the watches
- * @flags: the flags of the poll
+ * @index: the ranges of the watches
+ * @with_prev: the number of watches that want previous values
+ * @ranges: the encoded ranges for the poll
+ * @covered: they are those for the present watches
  */
 struct stream {
 	struct feed *feed;
 	struct watch_list watches;
 	struct kv_poller poller;
 	int64_t after;
+	bool advanced;
+	bool shrunk;
 	bool prompt;
-	bool indexed;
-	struct wbuf index;
+	struct kv_intervals index;
+	size_t with_prev;
 	struct wbuf ranges;
-	unsigned int flags;
+	bool covered;
 };
 
 /**
@@ -140,10 +144,35 @@ static struct gsock_loop *loop_of(const struct feed *feed)
 
 /* ---- lists and results ---- */
 
+static bool wants_prev(const struct gsock_kv_watch *w)
+{
+	return w->keys.op.flags & GSOCK_KV_PREV;
+}
+
+/* Return the revision up to which @w has all its events. */
+static int64_t revision_of(const struct gsock_kv_watch *w)
+{
+	return w->stream ? MAX(w->after, w->stream->after) : w->after;
+}
+
+/* Record the progress of @s in its watches, so that the stream may go back. */
+static void save_progress(struct stream *s)
+{
+	struct gsock_kv_watch *w;
+
+	if (!s->advanced)
+		return;
+
+	for_each_watch(w, &s->watches)
+		w->after = revision_of(w);
+	s->advanced = false;
+}
+
 static void unlink_watch(struct gsock_kv_watch *w)
 {
 	struct stream *s = w->stream;
 
+	w->after = revision_of(w);
 	if (w->list)
 		TAILQ_REMOVE(w->list, w, link);
 	w->list = NULL;
@@ -151,7 +180,11 @@ static void unlink_watch(struct gsock_kv_watch *w)
 	if (!s)
 		return;
 
-	s->indexed = false;
+	kv_intervals_remove(&s->index, &w->interval);
+	if (wants_prev(w))
+		s->with_prev--;
+	s->covered = false;
+	s->shrunk = true;
 	if (!TAILQ_EMPTY(&s->watches))
 		return;
 
@@ -168,11 +201,22 @@ static void move_to_list(struct gsock_kv_watch *w, struct watch_list *list)
 	TAILQ_INSERT_TAIL(list, w, link);
 }
 
+/* Add @w to @s, which has no poll. The stream goes back if the watch is behind it. */
 static void move_to_stream(struct gsock_kv_watch *w, struct stream *s)
 {
+	int64_t after = revision_of(w);
+
+	if (TAILQ_EMPTY(&s->watches) || after < s->after) {
+		save_progress(s);
+		s->after = after;
+	}
+
 	move_to_list(w, &s->watches);
 	w->stream = s;
-	s->indexed = false;
+	kv_intervals_add(&s->index, &w->interval);
+	if (wants_prev(w))
+		s->with_prev++;
+	s->covered = false;
 }
 
 static void make_due(struct gsock_kv_watch *w)
@@ -187,12 +231,33 @@ static void clear_due(struct gsock_kv_watch *w)
 	if (w->due)
 		TAILQ_REMOVE(&w->all->due, w, due_link);
 	w->due = false;
+	w->first_event = NULL;
 }
 
-/* Return the revision up to which @w has all its events. */
-static int64_t revision_of(const struct gsock_kv_watch *w)
+static bool wants_event(const struct gsock_kv_watch *w,
+			const struct gsock_kv_item *event)
 {
-	return w->stream ? MAX(w->after, w->stream->after) : w->after;
+	return event->mod_revision > w->after &&
+	       kv_range_has(keys_of(w), kv_item_key(event));
+}
+
+/* Return an array of struct gsock_kv_item with the events that are due for @w. */
+static struct wbuf collect_events(const struct gsock_kv_watch *w)
+{
+	const struct gsock_kv_item *event;
+	struct gsock_kv_item copy;
+	struct wbuf events = {};
+
+	for (event = w->first_event; event && event <= w->last_event; event++) {
+		if (!wants_event(w, event))
+			continue;
+
+		copy = *event;
+		if (!wants_prev(w))
+			copy.prev = NULL;
+		put_bytes(&events, &copy, sizeof(copy));
+	}
+	return events;
 }
 
 /* Give each due watch a result with its events, and the other fields of @head. */
@@ -208,10 +273,9 @@ static void call_due(struct kv_watches *all, struct gsock_kv_result head)
 	while (!TAILQ_EMPTY(&all->due)) {
 		struct gsock_kv_watch *w = TAILQ_FIRST(&all->due);
 		struct gsock_kv_result result = head;
-		struct wbuf events = w->events;
+		struct wbuf events = collect_events(w);
 
 		clear_due(w);
-		w->events = (struct wbuf){};
 		result.revision = revision_of(w);
 		w->reported = result.revision;
 
@@ -248,157 +312,48 @@ static void fail_list(struct kv_watches *all, struct watch_list *list, int err)
 	fail_due(all, (struct gsock_kv_result){}, err);
 }
 
-/* ---- the index of a stream ---- */
-
-static int compare_intervals(const void *a, const void *b)
-{
-	const struct interval *x = a, *y = b;
-
-	return kv_compare_bytes(keys_of(x->watch)->key, keys_of(y->watch)->key);
-}
-
-static struct interval *index_of(const struct stream *s, size_t *count)
-{
-	*count = s->index.len / sizeof(struct interval);
-	return (struct interval *)s->index.data;
-}
-
-/* Return whether no range of @index up to @i reaches into a later one. */
-static bool gap_follows(const struct interval *index, size_t count, size_t i)
-{
-	return i + 1 == count ||
-	       kv_before(index[i].reach, keys_of(index[i + 1].watch)->key);
-}
-
-/* Cover the watches with few ranges. The keys between those that are joined are surplus. */
-static void cover_index(struct stream *s)
-{
-	size_t count, gaps = 0, passed = 0, stride, first = 0, i;
-	const struct interval *index = index_of(s, &count);
-
-	for (i = 0; i < count; i++)
-		if (gap_follows(index, count, i))
-			gaps++;
-	stride = howmany(gaps, KV_WATCH_RANGES_MAX);
-
-	for (i = 0; i < count; i++) {
-		struct kv_range range = { keys_of(index[first].watch)->key,
-					  index[i].reach };
-
-		if (!gap_follows(index, count, i))
-			continue;
-		passed++;
-		if (passed % stride && passed < gaps)
-			continue;
-
-		kit_kv_put_range(&s->ranges, &range);
-		first = i + 1;
-	}
-}
-
-static void free_index(struct stream *s)
-{
-	free(s->index.data);
-	free(s->ranges.data);
-	s->index = (struct wbuf){};
-	s->ranges = (struct wbuf){};
-	s->flags = 0;
-}
-
-static int update_index(struct stream *s)
-{
-	struct rbuf reach = rbuf_of(NULL, 0);
-	struct gsock_kv_watch *w;
-	struct interval *index;
-	size_t count, i;
-
-	if (s->indexed)
-		return 0;
-
-	free_index(s);
-	for_each_watch(w, &s->watches) {
-		struct interval entry = { .watch = w };
-
-		put_bytes(&s->index, &entry, sizeof(entry));
-		if (w->keys.op.flags & GSOCK_KV_PREV)
-			s->flags = KV_WITH_PREV;
-	}
-
-	index = index_of(s, &count);
-	if (count)
-		qsort(index, count, sizeof(*index), compare_intervals);
-	for (i = 0; i < count; i++) {
-		if (kv_before(reach, keys_of(index[i].watch)->end))
-			reach = keys_of(index[i].watch)->end;
-		index[i].reach = reach;
-	}
-
-	cover_index(s);
-	if (s->index.failed || s->ranges.failed)
-		return kv_no_memory(loop_of(s->feed));
-	s->indexed = true;
-	return 0;
-}
-
-/* Return the number of entries of @index whose ranges begin at @key or before it. */
-static size_t count_begun(const struct interval *index, size_t count,
-			  struct rbuf key)
-{
-	size_t low = 0, high = count;
-
-	while (low < high) {
-		size_t middle = low + (high - low) / 2;
-
-		if (kv_before(key, keys_of(index[middle].watch)->key))
-			high = middle;
-		else
-			low = middle + 1;
-	}
-	return low;
-}
-
-/* Add @event to the result of each watch of @s that wants it. */
-static void dispatch(struct stream *s, const struct gsock_kv_item *event)
-{
-	struct rbuf key = kv_item_key(event);
-	size_t count, i;
-	const struct interval *index = index_of(s, &count);
-
-	i = count_begun(index, count, key);
-	for (; i && kv_before(key, index[i - 1].reach); i--) {
-		struct gsock_kv_watch *w = index[i - 1].watch;
-		struct gsock_kv_item copy = *event;
-
-		if (!kv_range_has(keys_of(w), key) ||
-		    event->mod_revision <= w->after)
-			continue;
-
-		if (!(w->keys.op.flags & GSOCK_KV_PREV))
-			copy.prev = NULL;
-		put_bytes(&w->events, &copy, sizeof(copy));
-		make_due(w);
-	}
-}
-
 /* ---- streams ---- */
 
-/* Make @s continue after the lowest revision that one of its watches has reached. */
-static void rewind_stream(struct stream *s)
+/* @event is in the range of the watch that has @interval. */
+static void offer_event(struct kv_interval *interval, void *event)
+{
+	struct gsock_kv_watch *w =
+		container_of(interval, struct gsock_kv_watch, interval);
+
+	if (!wants_event(w, event))
+		return;
+
+	if (!w->first_event)
+		w->first_event = event;
+	w->last_event = event;
+	make_due(w);
+}
+
+/* Make @s, which has no poll, continue after the lowest revision of its watches. */
+static void seek_stream(struct stream *s)
 {
 	struct gsock_kv_watch *w;
 
+	save_progress(s);
+	s->shrunk = false;
 	s->after = INT64_MAX;
 	for_each_watch(w, &s->watches)
 		s->after = MIN(s->after, w->after);
 }
 
-/* Record the progress of @s in its watches, so that the stream may go back. */
-static void save_progress(struct stream *s)
+static int update_cover(struct stream *s)
 {
-	struct gsock_kv_watch *w;
+	if (s->covered)
+		return 0;
 
-	for_each_watch(w, &s->watches)
-		w->after = revision_of(w);
+	free(s->ranges.data);
+	s->ranges = (struct wbuf){};
+	kv_intervals_cover(&s->index, &s->ranges);
+	if (s->ranges.failed)
+		return kv_no_memory(loop_of(s->feed));
+
+	s->covered = true;
+	return 0;
 }
 
 /* Send the next poll of @s, in place of any other. */
@@ -418,9 +373,11 @@ static void poll_stream(struct stream *s)
 		poll.until = MAX(poll.until, feed->requested);
 	s->prompt = poll.until != 0;
 
-	err = update_index(s);
+	if (s->with_prev)
+		poll.flags = KV_WITH_PREV;
+
+	err = update_cover(s);
 	if (!err) {
-		poll.flags = s->flags;
 		poll.ranges = kv_bytes(&s->ranges);
 		err = kv_poll_events(&s->poller, &poll);
 	}
@@ -441,21 +398,25 @@ static void establish(struct feed *feed)
 		return;
 
 	kv_poll_stop(&to->poller);
-	save_progress(from);
-	save_progress(to);
 	while (!TAILQ_EMPTY(&from->watches))
 		move_to_stream(TAILQ_FIRST(&from->watches), to);
-	rewind_stream(to);
 }
 
 /* Have both streams poll, if they have watches. This ends each event of a feed. */
 static void run_feed(struct feed *feed)
 {
+	struct stream *recent = &feed->recent;
+
+	/* The others must not wait for history that only a departed watch has wanted. */
+	if (recent->shrunk && !recent->poller.busy &&
+	    recent->after < feed->goal)
+		seek_stream(recent);
+
 	establish(feed);
 	if (!feed->established.poller.busy)
 		poll_stream(&feed->established);
-	if (!feed->recent.poller.busy)
-		poll_stream(&feed->recent);
+	if (!recent->poller.busy)
+		poll_stream(recent);
 
 	if (!TAILQ_EMPTY(&feed->all->waiting))
 		kit_timer_start(loop_of(feed), &feed->all->start, 0);
@@ -486,20 +447,18 @@ static void note_revisions(struct feed *feed,
 	feed->head.newest = MAX(feed->head.newest, result->newest);
 }
 
-static int take_events(struct stream *s, const struct gsock_kv_result *result)
+static void take_events(struct stream *s, const struct gsock_kv_result *result)
 {
 	struct feed *feed = s->feed;
 	bool progress_requested = s->after < feed->requested;
 	size_t i;
-	int err;
-
-	err = update_index(s);
-	if (err)
-		return err;
 
 	for (i = 0; i < result->count; i++)
-		dispatch(s, &result->items[i]);
+		kv_intervals_find(&s->index, kv_item_key(&result->items[i]),
+				  offer_event, (void *)&result->items[i]);
+
 	s->after = MAX(s->after, result->revision);
+	s->advanced = true;
 	note_revisions(feed, result);
 
 	if (progress_requested)
@@ -507,7 +466,6 @@ static int take_events(struct stream *s, const struct gsock_kv_result *result)
 	if (!feed->progress.pending)
 		kit_timer_start(loop_of(feed), &feed->progress, PROGRESS_MS);
 	call_due(feed->all, feed->head);
-	return 0;
 }
 
 /* Return 0 if the keys of @w are still in the shard of @feed, which may have been split. */
@@ -542,25 +500,21 @@ static void end_watches(struct stream *s, const struct gsock_kv_result *failure)
 		fail_list(all, &s->watches, failure->error);
 	else
 		call_due(all, *failure);
-	rewind_stream(s);
+	seek_stream(s);
 }
 
 static void stream_replied(struct kv_poller *poller,
 			   const struct gsock_kv_result *result)
 {
 	struct stream *s = container_of(poller, struct stream, poller);
-	int err;
 
 	if (s == &s->feed->recent)
 		s->feed->restarted = false;
 
-	if (result->error) {
+	if (result->error)
 		end_watches(s, result);
-	} else {
-		err = take_events(s, result);
-		if (err)
-			fail_list(s->feed->all, &s->watches, err);
-	}
+	else
+		take_events(s, result);
 	run_feed(s->feed);
 }
 
@@ -585,7 +539,6 @@ static void start_watch(struct feed *feed, struct gsock_kv_watch *w,
 			const struct gsock_kv_result *status)
 {
 	int64_t first = w->keys.op.revision;
-	struct stream *s = &feed->recent;
 
 	/* The status may have been the first to tell that the store is split. */
 	if (check_location(feed, w)) {
@@ -601,8 +554,7 @@ static void start_watch(struct feed *feed, struct gsock_kv_watch *w,
 	}
 
 	w->after = first ? first - 1 : status->revision;
-	move_to_stream(w, s);
-	s->after = MIN(s->after, w->after);
+	move_to_stream(w, &feed->recent);
 	call_due(feed->all, feed->head);
 }
 
@@ -625,8 +577,6 @@ static void status_replied(struct kv_poller *poller,
 	feed->restarted = true;
 
 	kv_poll_stop(&feed->recent.poller);
-	save_progress(&feed->recent);
-	rewind_stream(&feed->recent);
 	while (!TAILQ_EMPTY(&feed->starting))
 		start_watch(feed, TAILQ_FIRST(&feed->starting), status);
 	run_feed(feed);
@@ -764,6 +714,7 @@ int gsock_kv_watch_new(struct gsock_kv *kv, const struct gsock_kv_op *keys,
 		return err;
 	}
 
+	w->interval.keys = *keys_of(w);
 	move_to_list(w, &w->all->waiting);
 	if (!w->all->start.pending)
 		kit_timer_start(kv->loop, &w->all->start, 0);
@@ -778,7 +729,6 @@ void gsock_kv_watch_free(struct gsock_kv_watch *w)
 
 	unlink_watch(w);
 	clear_due(w);
-	free(w->events.data);
 	free(w->keys.raw.data);
 	free(w);
 }
@@ -814,8 +764,8 @@ static void free_feed(struct feed *feed)
 
 	kit_timer_stop(loop_of(feed), &feed->progress);
 	kv_poll_stop(&feed->status);
-	free_index(&feed->recent);
-	free_index(&feed->established);
+	free(feed->recent.ranges.data);
+	free(feed->established.ranges.data);
 	free(feed);
 }
 

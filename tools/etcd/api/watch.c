@@ -15,7 +15,7 @@
 #include "api/api.h"
 #include "kv/client.h"
 
-/* The watches of a gateway. Starting or ending one takes time in proportion to their number. */
+/* The watches of a gateway. Each takes a little time once a second, to note its progress. */
 #define WATCHES_MAX 100000
 /* What the store's client and the tree of IDs allocate for a watch, besides its range. */
 #define WATCH_OVERHEAD_BYTES 512
