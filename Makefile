@@ -89,6 +89,7 @@ packages-deps-build := build headers
 packages-dkms-install := dkms
 packages-etcd := etcd
 packages-demo := guest
+packages-demo-patroni := guest etcd
 packages-play := play
 packages-deps := test
 packages-check := test

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # gsock-etcd with sanitizers, its fuzzer, and the clients that test it.
-.PHONY: etcd-fuzz etcd-suites check-etcd
+.PHONY: etcd-fuzz etcd-suites check-etcd demo-patroni
 
 etcd_test := $(B)/etcd-test
 etcd_test_obj := $(call objects,$(etcd_test)/obj,$(etcd_src))
@@ -29,6 +29,12 @@ $(etcd_clients)/root: | $(test_deps)
 $(etcd_clients)/etcd3 $(etcd_clients)/etcd3gw: | $(test_deps)
 	@$(archive) trixie source $@ python-$(@F)
 
+$(etcd_clients)/patroni-root/bin: selftests/etcd/patroni/debian.sh | $(guest_deps)
+	@$< $(@D)
+
 etcd-suites: $(B)/bin/gsock-etcd $(etcd_bin)/etcd $(addprefix $(etcd_clients)/,root etcd3 etcd3gw)
 check-etcd: $(test_deps) ### the tests of gsock-etcd, and those of etcd's clients against it
 	@selftests/check.py --all 'etcd/'
+
+demo-patroni: | $(guest_deps) $(etcd_deps) ## watch Patroni fail PostgreSQL over, on gsock-etcd
+	+@selftests/etcd/patroni/demo.sh

@@ -1,12 +1,19 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0
 """etcd's own command prints the same for the gateway as for etcd."""
+import re
 import shlex
 import subprocess
+import tempfile
+from pathlib import Path
+
+import grpc
 
 from lib import (ALL_KEYS, ETCDCTL, TIMEOUT_S, Etcd, Gateway, Grpc, etcdctl, expect, run_tests,
                  running, wait_for)
 
+HERE = Path(__file__).resolve().parent
+GUIDE = HERE.parents[1] / 'tools/docs/admin-guide.rst'
 TXN = 'value("a") = "3"\n\nput d yes\nget a\n\nput d no\n\n'
 # The lease 0x10 exists. The command txn reads TXN.
 COMMANDS = '''
@@ -92,26 +99,43 @@ def test_election():
                 candidate.wait()
 
 
-def test_migration():
-    """the migration of the administrator's guide copies all keys, and follows the changes"""
+def migration_command(etcd, gateway, tls):
+    """Return the arguments of the guide's command, for these servers and certificates."""
+    line = re.search(r'etcdctl (.* make-mirror .*)', GUIDE.read_text().replace('\\\n', ''))[1]
+    line = line.replace('old1:2379', etcd.endpoint).replace('db1:2379', gateway.endpoint)
+    return [tls / word if word.endswith(('.crt', '.key')) else word for word in line.split()]
+
+
+def migrate(etcd, gateway, tls):
     def contents(client):
         return {kv['key']: kv.get('value') for kv in client.call('Range', **ALL_KEYS).get('kvs', [])}
 
-    with Etcd() as etcd, Gateway() as gateway:
-        old, new = Grpc(etcd), Grpc(gateway)
-        for number in range(50):
-            old.call('Put', key=b'/app/%d' % number, value=bytes([number]) * number)
-        old.call('LeaseGrant', ID=1, TTL=1000)
-        old.call('Put', key=b'/app/leader', value=b'db1', lease=1)
+    files = (tls / name for name in ('ca.crt', 'patroni.key', 'patroni.crt'))
+    old = Grpc(etcd)
+    new = Grpc(gateway, grpc.ssl_channel_credentials(*map(Path.read_bytes, files)))
+    for number in range(50):
+        old.call('Put', key=b'/app/%d' % number, value=bytes([number]) * number)
+    old.call('LeaseGrant', ID=1, TTL=1000)
+    old.call('Put', key=b'/app/leader', value=b'db1', lease=1)
 
-        with running(ETCDCTL, '--endpoints', etcd.endpoint, f'--dial-timeout={TIMEOUT_S}s',
-                     f'--command-timeout={TIMEOUT_S}s', 'make-mirror', gateway.endpoint):
-            wait_for(lambda: contents(new) == contents(old), 'the copy')
-            assert 'lease' not in new.call('Range', key=b'/app/leader')['kvs'][0]
+    with running(ETCDCTL, f'--dial-timeout={TIMEOUT_S}s', f'--command-timeout={TIMEOUT_S}s',
+                 *migration_command(etcd, gateway, tls)):
+        wait_for(lambda: contents(new) == contents(old), 'the copy')
+        assert 'lease' not in new.call('Range', key=b'/app/leader')['kvs'][0]
 
-            old.call('LeaseRevoke', ID=1)
-            old.call('Put', key=b'/app/last', value=b'change')
-            wait_for(lambda: contents(new) == contents(old), 'the changes')
+        old.call('LeaseRevoke', ID=1)
+        old.call('Put', key=b'/app/last', value=b'change')
+        wait_for(lambda: contents(new) == contents(old), 'the changes')
+
+
+def test_migration():
+    """the migration of the administrator's guide copies all keys, and follows the changes"""
+    with tempfile.TemporaryDirectory() as scratch:
+        tls = Path(scratch)
+        subprocess.run([HERE / 'certify.sh', tls, 'patroni', 'IP:127.0.0.1'], check=True)
+        with Etcd() as etcd, Gateway('--cert', tls / 'host.crt', '--key', tls / 'host.key',
+                                     '--client-ca', tls / 'ca.crt', '--allow', 'patroni') as gateway:
+            migrate(etcd, gateway, tls)
 
 
 run_tests(globals())

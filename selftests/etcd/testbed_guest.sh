@@ -18,7 +18,7 @@ start_gateways() {
 	local i
 	for i in 1 2 3; do
 		link_up $i && start_service $i &&
-			on $i gsockctl node set detect $DETECT_MS heartbeat $HEARTBEAT_MS || return
+			on $i gsockctl node set detect "$DETECT_MS" heartbeat "$HEARTBEAT_MS" || return
 	done
 	wait_for 120 all_in_view 3 1 2 3 || return
 
@@ -30,8 +30,8 @@ start_gateways() {
 
 	for i in 1 2 3; do
 		on $i /root/gsock-etcd conf --listen "10.0.0.$i:2379" --name "n$i" \
-			--advertise "https://127.0.0.$i:2379" --cert $tls/host.crt --key $tls/host.key \
-			--client-ca $tls/ca.crt >"$dir/server$i" 2>&1 &
+			--advertise "https://127.0.0.$i:2379" --cert "$tls/host.crt" --key "$tls/host.key" \
+			--client-ca "$tls/ca.crt" >"$dir/server$i" 2>&1 &
 	done
 	for i in 1 2 3; do wait_for 120 grep 'is available' "$dir/server$i" || return; done
 }
@@ -45,9 +45,9 @@ start_members() {
 			--initial-advertise-peer-urls "http://10.0.0.$i:2380" \
 			--listen-client-urls "https://10.0.0.$i:2379" \
 			--advertise-client-urls "https://127.0.0.$i:2379" \
-			--cert-file $tls/host.crt --key-file $tls/host.key \
-			--client-cert-auth --trusted-ca-file $tls/ca.crt \
-			--heartbeat-interval $HEARTBEAT_MS --election-timeout $DETECT_MS \
+			--cert-file "$tls/host.crt" --key-file "$tls/host.key" \
+			--client-cert-auth --trusted-ca-file "$tls/ca.crt" \
+			--heartbeat-interval "$HEARTBEAT_MS" --election-timeout "$DETECT_MS" \
 			>"$dir/server$i" 2>&1 &
 	done
 	for i in 1 2 3; do wait_for 300 grep 'serving client traffic' "$dir/server$i" || return; done
