@@ -52,6 +52,16 @@ short_outage() {
 }
 try 'by default, a holder rides through an outage that suspends its node' short_outage
 
+reboot_node() {
+	link_cut "$1" && ip netns del "n$1" && link_up "$1" && node_config "$1" 3 &&
+		wait_for 40 all_in_view 3 1 2 3
+}
+others_reboot() {
+	clear && start a 3 0 0 && wait_for 10 holds a && reboot_node 1 && reboot_node 2 &&
+		wait_for 10 queue 1 holds && ! lost a
+}
+try 'it also outlasts a crash and a reboot of each other host' others_reboot
+
 ride_through() {
 	two_in_line 8000 2000 && excluded && queue 2 'holds waits' &&
 		lock 3 -n --verbose k -- true 2>&1 | grep 'held by' && heal 1 &&
@@ -187,8 +197,12 @@ many_waiters() {
 }
 try 'passing the lock on costs at most twice as much with 300 waiters as with 30' many_waiters
 
+many_locks() { clear && (ulimit -n 8192 && on 1 kit_lock_user many 2000); }
+try 'a process holds 2,000 locks at once' many_locks
+
+no_locks() { local list && list=$(lock 1 list) && [ -z "$list" ]; }
 services() {
-	clear && [ -z "$(lock 1 list)" ] || return
+	clear && wait_for 20 no_locks || return
 	/bin/nsenter -n/run/netns/n1 gsock service add web -- sleep 1000 &
 	pid[web]=$!
 	wait_for 5 eval 'in_node 2 gsock service list | grep -x "web  instances 1"' &&

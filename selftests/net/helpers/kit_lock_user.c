@@ -5,6 +5,8 @@
  * last deadline if this process is killed. SIGTERM releases the lock.
  *
  * kit_lock_user queue NAME N DIR: N processes take the lock once each; the holder creates DIR.
+ *
+ * kit_lock_user many N: hold N different locks at once, and check that none has been lost.
  */
 #include <errno.h>
 #include <signal.h>
@@ -43,7 +45,7 @@ static struct gsock_lock *take(const char *name, int tolerance_ms, int stop_ms)
 			   .tolerance_ms = tolerance_ms, .stop_ms = stop_ms);
 	struct gsock_lock *lock;
 
-	if (gsock_loop_new(&loop, NULL))
+	if (!loop && gsock_loop_new(&loop, NULL))
 		exit(2);
 	if (gsock_lock_request(loop, &spec, 1, -1, NULL, NULL, &lock) ||
 	    gsock_lock_wait(lock, -1)) {
@@ -111,6 +113,23 @@ static int queue(char **argv)
 	return failed ? 1 : 0;
 }
 
+static int many(int count)
+{
+	struct gsock_lock *locks[count];
+	char name[32];
+
+	for (int i = 0; i < count; i++) {
+		snprintf(name, sizeof(name), "row-%d", i);
+		locks[i] = take(name, 0, 0);
+	}
+
+	for (int i = 0; i < count; i++) {
+		if (gsock_lock_state(locks[i]))
+			return 1;
+	}
+	return 0;
+}
+
 int main(int argc, char **argv)
 {
 	setlinebuf(stdout);
@@ -118,5 +137,7 @@ int main(int argc, char **argv)
 		return hold(argv + 2);
 	if (argc == 5 && !strcmp(argv[1], "queue"))
 		return queue(argv + 2);
+	if (argc == 3 && !strcmp(argv[1], "many"))
+		return many(atoi(argv[2]));
 	return 2;
 }
