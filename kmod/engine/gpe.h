@@ -417,6 +417,8 @@ enum gpe_block {
  * @slept: the sender has slept since the previous message, so it keeps up without
  *	batching
  * @preempted: it has been preempted since then, so the pause was not its own
+ * @streaming: it has neither slept nor read since its previous message on this socket,
+ *	so this one is no response
  * @rpc: enum gpe_rpc_kind
  * @query_id: nonzero id of the query; used only if @rpc is set
  * @local_space: bytes free in the receive queue of every other local member, or
@@ -426,6 +428,7 @@ enum gpe_block {
  * @ret: out: 0, -EAGAIN, -ESTALE, -EHOSTUNREACH, -EMSGSIZE, -EINVAL, -EACCES,
  *	-EOPNOTSUPP, -EPIPE, -ENOMEM
  * @block: out: the reason for -EAGAIN
+ * @corked: out: the message waits for others to join it
  * @vid: in: see @check_view; out: the view in which the message was sent.
  *	During a view change, the copies of a message for @dsts can be sent in
  *	different views; @vid is then the earliest, or for GPE_LOSSY that of the last
@@ -446,6 +449,8 @@ struct gpe_ev_submit {
 	bool more;
 	bool slept;
 	bool preempted;
+	bool streaming;
+	bool corked;
 	u8 rpc;
 	u32 query_id;
 	u32 local_space;

@@ -406,6 +406,11 @@ enum {
  */
 #define GPE_BURST_NS (4 * GPE_CORK_NS)
 
+/* Packing ends with so many messages in a row that have their predecessor's size. */
+#define GPE_PACK_KEEP 4
+/* Most bytes of padding that bring a packed datagram to the full size. */
+#define GPE_PACK_PAD_MAX 128
+
 /* ---- traffic classes ---- */
 
 /* A sender returns to the normal class this long after it was last seen to be bulk. */

@@ -84,6 +84,9 @@ struct gsk_sock_request {
  * @needed: size of the last send that had to wait, else 0; poll reports POLLOUT
  *	only when the send buffer has that much space
  * @needed_node: selects that send buffer; see gsk_acct_charge()
+ * @streamer: the thread that sent last, or 0 if it has read since; a hint, without
+ *	any lock
+ * @streamer_sleeps: its voluntary context switches by then; likewise
  * @n_blocked: senders that are blocked only by local members' full queues. This
  *	field and the following ones are under gn->lock
  * @refused: a send was refused, and wake.gen has not changed since
@@ -94,6 +97,8 @@ struct gsk_sock_snd {
 	atomic64_t sent;
 	u32 needed;
 	u32 needed_node;
+	pid_t streamer;
+	u32 streamer_sleeps;
 	u32 n_blocked;
 	bool refused;
 	bool own_full;

@@ -351,12 +351,14 @@ void gsk_run_flush(struct gsk_net *gn)
 
 /*
  * Return true if the wake-ups after @ev can wait for the next event. A local reader
- * that preempts the sender for each message of a batch would see no batch.
+ * that preempts the sender for each message of a burst would break the burst up.
  */
 static bool gsk_run_defers_wake(struct gsk_net *gn, const struct gpe_event *ev)
 {
-	return ev->type == GPE_EV_SUBMIT && ev->submit.more &&
-	       !ev->submit.ret && !llist_empty(&gn->wake_list);
+	if (ev->type != GPE_EV_SUBMIT || ev->submit.ret ||
+	    llist_empty(&gn->wake_list))
+		return false;
+	return ev->submit.more || (ev->submit.streaming && ev->submit.corked);
 }
 
 /*
@@ -373,7 +375,7 @@ static bool __gsk_run(struct gsk_net *gn, struct gpe_event *ev,
 		gsk_cells_add(gn, cells);
 		gsk_run_event(gn, ktime_get_boottime_ns(), ev);
 
-		/* The timer wakes the readers if the sender's batch never ends. */
+		/* The timer wakes the readers if the sender's burst just stops. */
 		defer_wake = gsk_run_defers_wake(gn, ev);
 		gsk_run_end(gn, defer_wake ? gn->now + GPE_CORK_NS : U64_MAX);
 		more = gn->run.busy;

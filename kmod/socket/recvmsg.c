@@ -822,6 +822,10 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter.ranges.range))
 		gsk_filter_alloc_ranges(gsk);
 
+	/* This thread's next message may be a response, which should not be delayed. */
+	if (READ_ONCE(gsk->snd.streamer) == current->pid)
+		WRITE_ONCE(gsk->snd.streamer, 0);
+
 	ret = gsk_recv_wait(gsk, msg, len, flags);
 	if (ret < 0 || (flags & MSG_PEEK))
 		return ret;

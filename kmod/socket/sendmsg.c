@@ -614,6 +614,13 @@ static void gsk_send_switches(struct gsk_net_run *run, struct gpe_ev_submit *ev)
 	WRITE_ONCE(run->sender_preemptions, preemptions);
 }
 
+/* Return true if the caller has neither slept nor read since it last sent on @gsk. */
+static bool gsk_send_is_streaming(const struct gsk_sock *gsk)
+{
+	return READ_ONCE(gsk->snd.streamer) == current->pid &&
+	       READ_ONCE(gsk->snd.streamer_sleeps) == (u32)current->nvcsw;
+}
+
 int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 {
 	struct gpe_event ev = { .type = GPE_EV_SUBMIT };
@@ -637,6 +644,7 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 	ev.submit.other_user = gsk_cred_changed(gsk);
 	ev.submit.more = msg->msg_flags & MSG_MORE;
 	gsk_send_switches(run, &ev.submit);
+	ev.submit.streaming = gsk_send_is_streaming(gsk);
 	ev.submit.len = len;
 	/* setsockopt() may change the order concurrently. */
 	ev.submit.level = gsk_order_to_level(READ_ONCE(gsk->opt.order));
@@ -654,7 +662,9 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 
 	err = gsk_send_data(gsk, msg, &ev, &send);
 out:
-	/* For gsk_send_switches(), which ignores sleeps within this call. */
+	/* For the hints of the next call, which ignore sleeps within this one. */
+	WRITE_ONCE(gsk->snd.streamer, current->pid);
+	WRITE_ONCE(gsk->snd.streamer_sleeps, current->nvcsw);
 	WRITE_ONCE(run->sender, current->pid);
 	WRITE_ONCE(run->sender_sleeps, current->nvcsw);
 

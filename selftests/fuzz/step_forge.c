@@ -497,6 +497,7 @@ static void forge_data(struct forger *f, u8 what)
 					       grp->region.mask;
 	u64 tag = dir ? GPE_TAG_DIR : grp->region.tag;
 	u32 origin = repair ? some_rank(f) : f->rank, payload = 0, n;
+	u32 pad = one_in(f, 8) ? draw(f, 256) : 0;
 	u64 seq, stable;
 
 	if (dir)
@@ -510,13 +511,13 @@ static void forge_data(struct forger *f, u8 what)
 	n = forge_items(f, what, grp, seq, n, &payload);
 	gpe_wire_body(f->hdr + GPE_WIRE_HDR, &(struct gpe_stream_body){
 		.mask = &region, .tag = tag, .seq = seq, .upto = stable,
-		.nr = origin, .items = n, .repair = repair });
+		.nr = origin, .items = n, .pad = pad, .repair = repair });
 	if (one_in(f, 8)) {
 		gpe_wire_by_tree(f->hdr + GPE_WIRE_HDR, 0);
 		((struct gpe_w_clear *)f->hdr)->flags =
 			draw(f, 2) * GPE_CLEAR_MCAST;
 	}
-	forge_send(f, payload, one_in(f, 4));
+	forge_send(f, payload + pad, one_in(f, 4));
 }
 
 /* ---- other packets ---- */

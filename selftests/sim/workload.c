@@ -403,6 +403,7 @@ static void send_random(struct sim_sock *s)
 	s->submit.more = sim_chance(S.mix.more);
 	s->submit.slept = id % 4 == 0;
 	s->submit.preempted = id % 8 < 2;
+	s->submit.streaming = id % 4 > 1;
 	s->submit.buf = content(id, len);
 	s->submit_id = id;
 	sim_retry(s);

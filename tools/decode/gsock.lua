@@ -91,6 +91,7 @@ referral.prefix x8 Address, first half; referral.suffix x8 Address, second half
 challenge.version_min u1 Lowest version; challenge.version_max u1 Highest version
 
 region set Region; sender u1 Rank of the sender; stream.flags x1 Flags; seq u8 Sequence number
+stream.pad u1 Length of the padding
 stable u8 Stable mark; items u1 Items; ranges u1 NACK ranges
 nack.first u8 First missing item; nack.last u8 Last missing item
 wide.words u1 Further words of the region; wide.region set Further ranks of the region
@@ -508,7 +509,7 @@ end
 ---- Bodies ----
 
 local function stream(list, count)
-	local v = read(list .. ' stream.flags ' .. (count or 'items') .. ' zero')
+	local v = read(list .. ' stream.flags ' .. (count or 'items') .. ' stream.pad')
 	wide(v['stream.flags'], v.region)
 	say('region={%s} seq=%s', table.concat(v.region, ','), tostring(v.seq or v['nack.first']))
 	return v

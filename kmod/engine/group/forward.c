@@ -87,8 +87,9 @@ void gpe_forward_new_epoch(struct gpe_ctx *ctx, struct gpe_group *grp)
 	gpe_msgs_drop(ctx, &fwd->requests);
 }
 
-u32 gpe_forward_frags(const struct gpe_ctx *ctx, const struct gpe_region *rgn,
-		      u32 len)
+/* Return the number of fragments of a client multicast of @len bytes in @rgn. */
+static u32 gpe_forward_frags(const struct gpe_ctx *ctx,
+			     const struct gpe_region *rgn, u32 len)
 {
 	/* gpe_ctx.frag_len leaves room for an extension, and for none of the rest. */
 	return gpe_region_frags(ctx, rgn,

@@ -66,9 +66,6 @@ int gpe_forward_route(struct gpe_ctx *ctx, struct gpe_group *grp,
  */
 void gpe_forward_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 		      struct gpe_region *rgn, struct gpe_msg *msg);
-/* Return the number of fragments of a client multicast of @len bytes in @rgn. */
-u32 gpe_forward_frags(const struct gpe_ctx *ctx, const struct gpe_region *rgn,
-		      u32 len);
 /* Return true if this node's client multicasts up to timestamp @lamport are confirmed. */
 bool gpe_forward_confirmed(struct gpe_group *grp, u64 lamport);
 

@@ -388,15 +388,19 @@ static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 /*
  * Pass on what the glue knows about the sender, for batching. It may have
  * announced more messages. If it has slept, its message should not wait for
- * others. A pause in which it was preempted does not end a burst.
+ * others. A pause in which it was preempted does not end a burst, and neither
+ * does a message from another node that the sender cannot have seen.
  */
 static void gpe_submit_batch_hint(struct gpe_ctx *ctx, struct gpe_region *rgn,
-				  const struct gpe_ev_submit *ev, u32 n_frags)
+				  const struct gpe_ev_submit *ev)
 {
+	if (rgn->cork.received && !ev->streaming)
+		gpe_tx_response(rgn);
+
 	if (ev->more)
-		gpe_tx_more(ctx, rgn, n_frags);
+		rgn->cork.hint = GPE_TX_MORE;
 	else if (ev->slept)
-		gpe_tx_single(rgn, n_frags);
+		rgn->cork.hint = GPE_TX_SINGLE;
 	else if (ev->preempted)
 		rgn->cork.last_ns = ctx->now;
 }
@@ -515,9 +519,10 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	if (ev->unicast)
 		gpe_bulk_unicast_sent(loc, rgn, dst, ev->len);
-	gpe_submit_batch_hint(ctx, rgn, ev, n_frags);
+	gpe_submit_batch_hint(ctx, rgn, ev);
 	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
 	gpe_submit_append(ctx, grp, rgn, credit_nodes, msg);
+	ev->corked = rgn->cork.expires != U64_MAX;
 	return 0;
 }
 
@@ -574,8 +579,7 @@ static int gpe_submit_forwarded(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (ev->rpc == GPE_RPC_QUERY)
 		ev->view = gpe_view_get(grp->latest);
 
-	gpe_submit_batch_hint(ctx, rgn, ev,
-			      gpe_forward_frags(ctx, rgn, ev->len));
+	gpe_submit_batch_hint(ctx, rgn, ev);
 	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
 	gpe_submit_charge(ctx, grp, &grp->member_nodes, msg);
 	gpe_forward_send(ctx, grp, rgn, msg);

@@ -243,7 +243,7 @@ static u32 gpe_msg_full_frags(const struct gpe_msg *msg)
 
 /*
  * The fast path for large messages. Take the datagrams after @ev in its GRO packet
- * that continue the message of its only item, and return their number.
+ * that continue the message of its last item, and return their number.
  *
  * A header that equals the predicted one needs no decoding and no further checks
  * (compare TCP's header prediction). It is only compared, so it does not matter if
@@ -254,11 +254,12 @@ static u32 gpe_rx_run(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		      const struct gpe_ev_packet *ev)
 {
 	struct gpe_seg head = { ev->buf, ev->off, 0 }, payload = head;
+	u64 last = pkt->data.base + pkt->data.n - 1;
 	struct gpe_msg *msg = gpe_msg_last(s);
 	u8 predicted[GPE_RUN_HDR_MAX];
 	u32 n, max, idx, at, body_len;
 
-	if (s->cum != pkt->data.base || !gpe_msg_in_progress(s, msg))
+	if (s->cum != last || !gpe_msg_in_progress(s, msg))
 		return 0;
 
 	/* All datagrams of a GRO packet have one length, which must be right. */
@@ -400,20 +401,24 @@ static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_region_rearm(ctx, rgn);
 }
 
+/* Return true if @it, or the last of the @n fragments after it, ends a large message. */
+static bool gpe_ends_large_msg(const struct gpe_item *it, u32 n)
+{
+	return it->total > GPE_ACK_LARGE && it->idx + n + 1 == it->n_frags;
+}
+
 /* Decide when to acknowledge the DATA packet @d, whose items are stored in @s. */
 static void gpe_rx_update_ack(struct gpe_ctx *ctx, struct gpe_stream *s,
 			      const struct gpe_pkt_data *d,
 			      const struct gpe_ev_packet *ev)
 {
-	const struct gpe_item *first = &d->item[0];
-
 	if (d->ack_now)
 		s->ack_due = true;
 	s->ack_held = gpe_ack_held(s, d, ev);
 
 	/* The end of a large message, which may have filled the sender's buffer. */
-	if (first->total > GPE_ACK_LARGE &&
-	    first->idx + ev->taken + 1 == first->n_frags)
+	if (gpe_ends_large_msg(&d->item[0], 0) ||
+	    gpe_ends_large_msg(&d->item[d->n - 1], ev->taken))
 		s->ack_due = true;
 
 	/* A new item ends the backoff of NACKs. */
@@ -458,7 +463,7 @@ static bool gpe_run_possible(const struct gpe_stream *s,
 			     const struct gpe_pkt *pkt,
 			     const struct gpe_ev_packet *ev)
 {
-	if (!ev->following || pkt->data.n != 1)
+	if (!ev->following)
 		return false;
 
 	/* In a closing epoch, each item must be checked against the cut. */
@@ -492,8 +497,8 @@ static void gpe_rx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	u32 i;
 
 	/* A run of whole messages is appended to the items of this datagram. */
-	if (run && d->item[0].n_frags == 1 && d->base == s->cum + 1 &&
-	    gpe_msg_last(s))
+	if (run && d->n == 1 && d->item[0].n_frags == 1 &&
+	    d->base == s->cum + 1 && gpe_msg_last(s))
 		ev->taken = gpe_wire_decode_run(d, ev, gpe_msg_last(s));
 
 	for (i = 0; i < d->n; i++) {
@@ -507,7 +512,7 @@ static void gpe_rx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	}
 
 	/* A run of fragments is copied straight into their message. */
-	if (run && d->item[0].n_frags > 1)
+	if (run && d->item[d->n - 1].n_frags > 1)
 		ev->taken = gpe_rx_run(ctx, rgn, s, pkt, ev);
 
 	/* The items may have closed a gap. */
@@ -550,9 +555,9 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 		ctx->pace[rank].rx_bytes += (1 + ev->taken) * pkt->len;
 	gpe_rx_update_ack(ctx, s, d, ev);
 
-	/* Our next message may be the response to this one: do not cork it. */
+	/* Our next message may be the response to this one. */
 	if (!gpe_item_is_ctl(d->item[d->n - 1].type))
-		rgn->cork.burst = 0;
+		rgn->cork.received = true;
 
 	if (s->top > s->cum && !rgn->dir)
 		gpe_rx_early(rgn, s, d);

@@ -128,15 +128,39 @@ enum gpe_region_pending {
 	GPE_PENDING_WINDOW = 4,
 };
 
+/* What is known about the sender of the message that is appended next. */
+enum gpe_tx_hint {
+	GPE_TX_NO_HINT,
+	GPE_TX_MORE, /* another message follows, so this one should wait */
+	GPE_TX_SINGLE, /* the sender keeps up without batching */
+};
+
 /* Batching of new messages; owned by send.c. */
 struct gpe_cork {
 	u64 push_seq; /* items up to this one are sent without delay */
-	u64 more_seq; /* last item of gpe_tx_more(); U64_MAX: none */
+	u64 more_seq; /* last item with GPE_TX_MORE; U64_MAX: none */
 	u64 expires; /* when delayed items are sent; U64_MAX: none */
 	u64 last_ns; /* when the last message was queued */
-	u32 burst; /* recent sends; reset by a received message */
+	u32 burst; /* recent sends; see gpe_tx_update_burst() */
+	u32 turn; /* messages since the last response; see gpe_tx_response() */
 	u32 holdoff; /* spaced messages that do not count in @burst yet */
 	bool futile; /* the last message that was corked has stayed alone */
+	bool received; /* a message has arrived since the last response */
+	u8 hint; /* enum gpe_tx_hint */
+};
+
+/**
+ * struct gpe_packing - how new messages will fill datagrams; owned by pack.c
+ * @last_len: payload bytes of the last message
+ * @mixed: further messages that are packed even if they have that length
+ * @bytes: item headers and payload in the last datagram, if that is not sent yet
+ * @items: items in that datagram
+ */
+struct gpe_packing {
+	u32 last_len;
+	u32 mixed;
+	u32 bytes;
+	u32 items;
 };
 
 /* State for fetching missing items during a view change; owned by cut.c. */
@@ -291,6 +315,7 @@ struct gpe_region {
 	/* transmit state of this node's stream */
 	u64 tx_next; /* first item not yet sent */
 	struct gpe_cork cork;
+	struct gpe_packing packing;
 	u32 inflight_data; /* message fragments not yet ACKed by all */
 	u32 inflight_ctl;
 	u32 inflight_chunk; /* fragments of state transfers */

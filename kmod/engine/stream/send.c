@@ -24,6 +24,7 @@
 #include "wire/packet.h"
 #include "stream/cut.h"
 #include "stream/pace.h"
+#include "stream/pack.h"
 #include "stream/port.h"
 #include "stream/retransmit.h"
 #include "stream/region.h"
@@ -104,6 +105,8 @@ static void gpe_tx_update_burst(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 	pause = ctx->now - cork->last_ns;
 	cork->last_ns = ctx->now;
+	if (cork->turn <= GPE_BURST)
+		cork->turn++;
 
 	if (msg->type == GPE_IT_CHUNK) {
 		/* More chunks will follow, or else the END that uncorks. */
@@ -162,8 +165,24 @@ static inline bool gpe_tx_cork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
+/*
+ * In an exchange of requests and responses, no further message would join one that
+ * waits. But a sender whose last turn was a burst by itself is likely to send
+ * another, and only reads in between.
+ */
+void gpe_tx_response(struct gpe_region *rgn)
+{
+	struct gpe_cork *cork = &rgn->cork;
+
+	if (cork->turn <= GPE_BURST)
+		cork->burst = 0;
+	cork->turn = 0;
+	cork->received = false;
+}
+
 /* The sender announces that more will follow the next message (MSG_MORE). */
-void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags)
+static void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			u32 n_frags)
 {
 	u64 top = rgn->own->top;
 
@@ -182,7 +201,8 @@ void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags)
 	gpe_region_rearm(ctx, rgn);
 }
 
-void gpe_tx_single(struct gpe_region *rgn, u32 n_frags)
+/* Do not delay the next message, which has @n_frags items. */
+static void gpe_tx_single(struct gpe_region *rgn, u32 n_frags)
 {
 	rgn->cork.push_seq = rgn->own->top + n_frags;
 
@@ -223,13 +243,22 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	struct gpe_stream *s = rgn->own;
 
+	if (gpe_pack_wanted(rgn, msg))
+		gpe_pack(ctx, rgn, msg);
+	else if (msg->n_frags > 1)
+		gpe_wire_fragment(msg);
+
+	if (rgn->cork.hint == GPE_TX_MORE)
+		gpe_tx_more(ctx, rgn, msg->n_frags);
+	else if (rgn->cork.hint == GPE_TX_SINGLE)
+		gpe_tx_single(rgn, msg->n_frags);
+	rgn->cork.hint = GPE_TX_NO_HINT;
+
 	/* The first message without an announcement ends the batch. */
 	if (rgn->cork.more_seq == s->top)
 		rgn->cork.push_seq = s->top + msg->n_frags;
 
 	/* Number all fragments at once, so that no cut can split the message. */
-	if (msg->n_frags > 1)
-		gpe_wire_fragment(msg);
 	msg->rank = ctx->ep.self;
 	msg->epoch = ctx->ep.epoch;
 	msg->first_seq = s->top + 1;
@@ -335,7 +364,7 @@ static inline void gpe_datagram_fill(struct gpe_ctx *ctx,
 				     struct gpe_datagram *dgram,
 				     struct gpe_stream *s, u64 last)
 {
-	u32 max_len = ctx->frag_len + GPE_FRAG_HDR;
+	u32 max_len = gpe_datagram_max(ctx);
 	u64 seq;
 
 	for (seq = dgram->base; seq <= last && dgram->n < GPE_ITEMS_MAX;
@@ -361,7 +390,11 @@ static inline void gpe_datagram_fill(struct gpe_ctx *ctx,
 		if (!first && len > max_len)
 			break;
 
+		/* Packing relies on a later fragment to begin its datagram. */
 		idx = seq - msg->first_seq;
+		if (!first && idx)
+			break;
+
 		shorten = !first && gpe_wire_can_shorten(msg, prev);
 		item_len = shorten ? GPE_LEN(short) :
 				     gpe_wire_item_len(msg, idx);
@@ -399,7 +432,7 @@ static void gpe_datagram_set_mcast(struct gpe_ctx *ctx, u8 *hdr)
 
 /*
  * Send the next datagram of @req. Return its length, 0 if this node has none of
- * the items, or -ENOSPC if the output is full. If the datagram has only one
+ * the items, or -ENOSPC if the output is full. If the datagram ends with a
  * fragment, and several more follow, set *@run to their message.
  */
 static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
@@ -411,6 +444,7 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	bool repair = req->kind == GPE_SEND_REPAIR;
 	struct gpe_msg *msg;
 	struct gpe_stream_body fields;
+	u32 len, fill = 0;
 	u64 next;
 	u8 *body;
 
@@ -425,11 +459,17 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	dgram.hdr_len += gpe_wire_body_len(rgn->mask, rgn->tag);
 
 	gpe_datagram_fill(ctx, &dgram, s, req->last);
-	if (dgram.pad)
-		gpe_send_pad(ctx, dgram.pad);
 	msg = dgram.msg;
 	next = dgram.base + dgram.n;
 	*req->cursor = next;
+
+	/* A short datagram would end the GSO packet that the next one could share. */
+	len = dgram.hdr_len + dgram.payload_len + dgram.pad;
+	if (rgn->packing.mixed && s == rgn->own && next <= req->last &&
+	    dgram.payload_len)
+		fill = gpe_pack_pad(ctx, len);
+	if (dgram.pad + fill)
+		gpe_send_pad(ctx, dgram.pad + fill);
 
 	fields = (struct gpe_stream_body){
 		.mask = &rgn->mask,
@@ -438,6 +478,7 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		.upto = s->stable,
 		.nr = req->origin,
 		.items = dgram.n,
+		.pad = fill,
 		.repair = repair,
 	};
 	gpe_wire_body(body, &fields);
@@ -463,14 +504,13 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_send_end(ctx, dgram.hdr_len);
 	gpe_tx_count(ctx, req->kind, dgram.n);
 
-	if (dgram.n == 1 && msg && msg->first_seq < next &&
-	    next < gpe_msg_last_seq(msg))
+	if (msg && msg->first_seq < next && next < gpe_msg_last_seq(msg))
 		*run = msg;
-	return dgram.hdr_len + dgram.payload_len + dgram.pad;
+	return len + fill;
 }
 
 /*
- * The fast path for large messages. The last datagram had only a fragment of
+ * The fast path for large messages. The last datagram ended with a fragment of
  * @msg. Send the next fragments of @req with headers that are derived from that
  * datagram's, and return the bytes sent.
  */

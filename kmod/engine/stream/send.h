@@ -11,8 +11,8 @@ struct gpe_ctx;
 /*
  * Append @msg to this node's stream, consuming the caller's reference. The
  * caller has set n_frags, len, and buf or inl, and has checked
- * gpe_region_has_window(). Local groups get the message through
- * GPE_PENDING_ITEMS.
+ * gpe_region_has_window(). Packing may change n_frags. Local groups get the message
+ * through GPE_PENDING_ITEMS.
  */
 void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_msg *msg);
@@ -23,10 +23,8 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 bool gpe_region_write(struct gpe_ctx *ctx, struct gpe_region *rgn, u8 type,
 		      const void *content, u32 len);
 void gpe_region_output(struct gpe_ctx *ctx);
-/* Delay the message of @n_frags items that is appended next: more will follow. */
-void gpe_tx_more(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 n_frags);
-/* Do not delay the message of @n_frags items that is appended next. */
-void gpe_tx_single(struct gpe_region *rgn, u32 n_frags);
+/* The next message may respond to one that has arrived, so end a short burst. */
+void gpe_tx_response(struct gpe_region *rgn);
 /* The time for batching is over: uncork @rgn, and check whether it was of use. */
 void gpe_tx_cork_expired(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Uncork @rgn: transmit the messages that were delayed for batching. */

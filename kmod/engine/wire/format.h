@@ -194,7 +194,7 @@ struct gpe_w_stream {
 	u8 nr;
 	u8 flags;
 	u8 items; /* DATA; ACK along the tree: NACK ranges; else 0 */
-	u8 zero;
+	u8 pad; /* DATA: bytes of padding that end the payload; else 0 */
 } __packed;
 
 struct gpe_w_credit {

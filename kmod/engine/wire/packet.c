@@ -150,7 +150,7 @@ u32 gpe_wire_body(u8 *p, const struct gpe_stream_body *body)
 	w->nr = body->nr;
 	w->flags = flags;
 	w->items = body->items;
-	w->zero = 0;
+	w->pad = body->pad;
 	if (!gpe_wide_len(*body->mask, tag))
 		return sizeof(*w);
 
@@ -294,16 +294,20 @@ void gpe_wire_advance(u8 *p, u32 len)
 u32 gpe_wire_continue(u8 *p, const u8 *prev, u32 body_len,
 		      const struct gpe_msg *msg, u32 idx)
 {
+	struct gpe_w_stream *body = (void *)(p + GPE_WIRE_HDR);
 	u32 len = GPE_WIRE_HDR + body_len;
 
 	if (GPE_ASSERT(len + GPE_LEN(cont) <= GPE_RUN_HDR_MAX))
 		return 0;
 
 	/*
-	 * Rebuild the header of the previous fragment in its short form, and
-	 * advance that.
+	 * Build the header that the previous fragment would have alone, in its
+	 * short form, and advance that.
 	 */
 	memcpy(p, prev, len);
+	body->seq = cpu_to_be64(msg->first_seq + idx - 1);
+	body->items = 1;
+	body->pad = 0;
 	len += gpe_cont_put(p + len, msg, idx - 1);
 	((struct gpe_w_head *)p)->hdr_len = cpu_to_be16(len);
 	gpe_wire_advance(p, len);
@@ -688,7 +692,7 @@ static int gpe_decode_data_probe(const u8 *p, u32 len)
 	const struct gpe_w_stream *w = (const void *)p;
 
 	if (w->region || !w->seq || w->upto || w->nr != GPE_DATA_PROBE ||
-	    w->flags || w->items || w->zero)
+	    w->flags || w->items || w->pad)
 		return GPE_BAD(MALFORMED);
 	return len == GPE_LEN(stream) ? 0 : GPE_BAD(SHORT);
 }
@@ -724,8 +728,8 @@ gpe_decode_region(const u8 *p, u32 len, struct gpe_region_id *id)
 		body.len = 0;
 	}
 
-	if (w->zero || !gpe_tag_from_wire(id, w->flags & GPE_FLAG_DIR,
-					  w->flags & GPE_FLAG_BULK))
+	if (!gpe_tag_from_wire(id, w->flags & GPE_FLAG_DIR,
+			       w->flags & GPE_FLAG_BULK))
 		body.len = 0;
 	return body;
 }
@@ -799,11 +803,11 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 		sum += it->len;
 	}
 
-	/* The items must account for every byte of the packet. */
+	/* The items and the padding must account for every byte of the packet. */
 	if (data->n == 1)
 		sum += gpe_wire_pad(first->idx, first->n_frags, first->frag_len,
 				    first->total + first->shift);
-	if (used != len || sum != payload)
+	if (used != len || sum + w->pad != payload)
 		return GPE_BAD(SHORT);
 	return 0;
 }
@@ -813,7 +817,7 @@ u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
 			const struct gpe_msg *prev)
 {
 	struct gpe_item *it = data->item;
-	struct gpe_seg head = { ev->buf, ev->off, ev->len - it->len };
+	struct gpe_seg head = { ev->buf, ev->off, it->off - ev->off };
 	bool ordered = gpe_ordered_level(it->type, it->level);
 	u64 step = ordered ? it->rec - prev->dep_rec : 0;
 	u8 hdr[GPE_RUN_HDR_MAX];
@@ -878,7 +882,7 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
 	u8 allowed = GPE_FLAG_DIR | GPE_FLAG_TREE;
 	const void *tail = p + body.len;
 
-	if (!body.len)
+	if (!body.len || w->pad)
 		return GPE_BAD(MALFORMED);
 
 	ack->cum = be64_to_cpu(w->seq);
@@ -926,7 +930,7 @@ static int gpe_decode_repair(const u8 *p, u32 len, struct gpe_pkt_repair *r)
 	r->to = be64_to_cpu(w->upto);
 	r->origin = body.nr;
 
-	if (!body.len)
+	if (!body.len || w->pad)
 		return GPE_BAD(MALFORMED);
 	if (len != body.len)
 		return GPE_BAD(SHORT);

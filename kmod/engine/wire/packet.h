@@ -452,6 +452,7 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
  * @upto: last item that all nodes have. REPAIR: last item requested
  * @nr: rank of the stream's sender. Direct ACK, STATUS: number of NACK ranges
  * @items: DATA: number of items
+ * @pad: DATA: bytes of padding, besides those of gpe_wire_pad()
  * @repair: DATA: is a reply to REPAIR
  */
 struct gpe_stream_body {
@@ -461,6 +462,7 @@ struct gpe_stream_body {
 	u64 upto;
 	u32 nr;
 	u8 items;
+	u8 pad;
 	bool repair;
 };
 
@@ -481,8 +483,8 @@ u32 gpe_wire_short(u8 *p, const struct gpe_msg *msg,
 u32 gpe_wire_lossy(u8 *p, const struct gpe_lossy *l);
 u32 gpe_wire_report(u8 *p, const struct gpe_report *r);
 /*
- * @prev is the header of a DATA packet with @body_len and one fragment of @msg. Write to
- * @p the header of the packet that follows it with fragment @idx, and return its length.
+ * @prev is the header of a DATA packet with @body_len that ends with a fragment of @msg.
+ * Write to @p the header of the next packet, with fragment @idx, and return its length.
  */
 u32 gpe_wire_continue(u8 *p, const u8 *prev, u32 body_len,
 		      const struct gpe_msg *msg, u32 idx);

@@ -248,7 +248,7 @@ static inline bool hostile_range(struct hostile_corpus *c,
 		if (hostile_rand(c, 2))
 			body[24] = 64 + hostile_rand(c, 192); /* origin */
 		else
-			body[27] = 64; /* sequencer */
+			body[27] ^= 64; /* length of the padding */
 		return true;
 	case HOSTILE_ACK:
 	case HOSTILE_STATUS:

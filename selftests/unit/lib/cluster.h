@@ -267,6 +267,9 @@ int u_send_slept(struct u_net *net, struct u_sock *s, u8 level, u32 len,
 /* Like u_send(), from a sender that was preempted since its last message. */
 int u_send_preempted(struct u_net *net, struct u_sock *s, u8 level, u32 len,
 		     u64 tag);
+/* Like u_send(), from a sender that has not read since its last message. */
+int u_send_streaming(struct u_net *net, struct u_sock *s, u8 level, u32 len,
+		     u64 tag);
 /* Like u_send(), but announce another message. */
 int u_send_more(struct u_net *net, struct u_sock *s, u8 level, u32 len,
 		u64 tag);

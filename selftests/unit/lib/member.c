@@ -131,6 +131,15 @@ int u_send_slept(struct u_net *net, struct u_sock *s, u8 level, u32 len,
 	return submit(net, s, &ev, tag);
 }
 
+int u_send_streaming(struct u_net *net, struct u_sock *s, u8 level, u32 len,
+		     u64 tag)
+{
+	struct gpe_event ev = { .submit = { .len = len, .level = level } };
+
+	ev.submit.streaming = true;
+	return submit(net, s, &ev, tag);
+}
+
 int u_send_preempted(struct u_net *net, struct u_sock *s, u8 level, u32 len,
 		     u64 tag)
 {

@@ -23,6 +23,16 @@ static void collect(struct u_net *net, u32 from, u32 to,
 	memcpy(packet->data + n++ * seg, buf->data, seg);
 }
 
+/* Like collect(), but drop a shorter datagram at the end. */
+static void collect_full(struct u_net *net, u32 from, u32 to,
+			 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	if (buf->len < seg)
+		fate->copies = 0;
+	else
+		collect(net, from, to, buf, fate);
+}
+
 /* Return a cluster whose first node sends its DATA into @packet. */
 static struct u_net *begin_collecting(void)
 {
@@ -158,6 +168,31 @@ static void gpe_rx_run__skips_repairs(void **state)
 	net->node[1].host.engine->ctx.state = GPE_ST_NORMAL;
 	assert_int_equal(u_count(net, 1, GPE_CNT_DROP_WEDGED), n);
 	assert_int_equal(u_count(net, 1, GPE_CNT_RX_ITEMS), items);
+	end(net);
+}
+
+/* A datagram has the end of one message and the start of the next, and a run follows. */
+static void gpe_rx_run__follows_a_packed_datagram(void **state)
+{
+	struct u_net *net = begin_collecting();
+	u32 tag;
+
+	(void)state;
+	net->filter = NULL;
+	u_push(net, s[0], GPE_FIFO, 8, 1);
+	u_run(net, 100 * U_MS);
+
+	net->filter = collect_full;
+	for (tag = 2; tag <= 4; tag++)
+		assert_int_equal(u_send_more(net, s[0], GPE_FIFO, LEN + tag, tag), 0);
+	u_run(net, GPE_CORK_NS);
+	collected(net);
+
+	/* Only the first datagram of each message is decoded. */
+	u_gro(net, 1, 0, packet, seg);
+	assert_int_equal(net->taken, n - 3);
+	assert_int_equal(u_msgs(s[1]), 3);
+	u_wait(net, u_got(s[1], 4), 1000);
 	end(net);
 }
 
@@ -372,6 +407,7 @@ int main(void)
 		cmocka_unit_test(gpe_rx_run__needs_the_newest_number),
 		cmocka_unit_test(gpe_rx_run__ends_at_any_other_header),
 		cmocka_unit_test(gpe_rx_run__skips_repairs),
+		cmocka_unit_test(gpe_rx_run__follows_a_packed_datagram),
 		cmocka_unit_test(gpe_wire_decode_run__takes_equal_messages),
 		cmocka_unit_test(gpe_wire_decode_run__equals_decoding),
 		cmocka_unit_test(gpe_ack_held__until_the_next_packet),

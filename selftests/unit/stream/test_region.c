@@ -4,6 +4,7 @@
  * window, corking, and invalid packets.
  */
 #include "lib/packets.h"
+#include "stream/pack.h"
 
 static struct u_sock *s[3];
 
@@ -555,6 +556,64 @@ static void gpe_wire_pad__large_messages_share_a_packet(void **state)
 	u_free(net);
 }
 
+/* Count node 0's DATA packets to node 1: all, those that are short, and their bytes. */
+static u32 n_datagrams, n_short, n_bytes;
+
+static void count_short(struct u_net *net, u32 from, u32 to,
+			const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)fate;
+	if (from || to != 1 || type_of(buf) != GPE_PK_DATA)
+		return;
+
+	n_datagrams++;
+	n_bytes += buf->len;
+	if (buf->len != gpe_datagram_max(&net->node[0].host.engine->ctx))
+		n_short++;
+}
+
+static void gpe_pack__only_the_last_datagram_is_short(void **state)
+{
+	static const struct {
+		u32 len, count;
+	} cases[] = { { 80, 60 }, { 300, 40 }, { 1000, 25 }, { 8000, 7 } };
+	struct u_net *net = three();
+	u32 round, i, tag = 0;
+
+	(void)state;
+	u_open_windows(net);
+	net->filter = count_short;
+
+	/* Many more rounds would make the sender bulk, which interrupts it. */
+	for (round = 0; round < 4 * ARRAY_SIZE(cases); round++) {
+		u32 len = cases[round % ARRAY_SIZE(cases)].len;
+		u32 count = cases[round % ARRAY_SIZE(cases)].count;
+		u32 payload = 0;
+
+		/* The first message of a stream is not packed. */
+		u_push(net, s[0], GPE_FIFO, 8, ++tag);
+		u_run(net, 100 * U_MS);
+		n_datagrams = 0;
+		n_short = 0;
+		n_bytes = 0;
+
+		for (i = 0; i < count; i++) {
+			u32 size = len - len / 4 + u_random(net, len / 2);
+
+			assert_int_equal(
+				u_send_more(net, s[0], GPE_FIFO, size, ++tag), 0);
+			payload += size;
+		}
+		u_wait(net, u_got(s[1], tag) && u_got(s[2], tag), 1);
+
+		assert_true(n_datagrams > 3);
+		assert_true(n_short <= 1);
+		assert_true(n_bytes < payload + payload / 3);
+	}
+	u_check(net);
+	u_free(net);
+}
+
 /* Send a message after @pause, and return true if it was corked. */
 static bool is_corked(struct u_net *net, u64 pause, u32 len)
 {
@@ -605,6 +664,68 @@ static void gpe_tx_cork_expired__steady_rate(void **state)
 		is_corked(net, 0, 64);
 	assert_true(is_corked(net, U_MS / 2, 64));
 	assert_true(is_corked(net, U_MS / 2, 64));
+	u_free(net);
+}
+
+/* Have node 0 receive a message. */
+static void interrupt(struct u_net *net)
+{
+	u64 was = u_count(net, 0, GPE_CNT_RX_ITEMS);
+
+	assert_int_equal(u_send_slept(net, s[1], GPE_FIFO, 1, 1), 0);
+	while (u_count(net, 0, GPE_CNT_RX_ITEMS) == was)
+		u_run(net, GPE_CORK_NS / 20);
+}
+
+static void gpe_tx_response__short_turns_never_wait(void **state)
+{
+	struct u_net *net = three();
+	u32 turn, i;
+
+	(void)state;
+	u_open_windows(net);
+	for (turn = 0; turn < 3; turn++) {
+		for (i = 1; i < GPE_BURST; i++)
+			assert_false(is_corked(net, 0, 64));
+		interrupt(net);
+	}
+	u_free(net);
+}
+
+static void gpe_tx_response__long_turn_keeps_the_burst(void **state)
+{
+	struct u_net *net = three();
+	u32 i;
+
+	(void)state;
+	u_open_windows(net);
+	for (i = 0; i < 2 * GPE_BURST; i++)
+		is_corked(net, 0, 64);
+	interrupt(net);
+	assert_true(is_corked(net, 0, 64));
+
+	/* That turn was short, so the next one begins without delay. */
+	interrupt(net);
+	assert_false(is_corked(net, 0, 64));
+	u_free(net);
+}
+
+static void gpe_tx_response__not_from_a_streaming_sender(void **state)
+{
+	struct u_net *net = three();
+	u64 sent = 0;
+	u32 i;
+
+	(void)state;
+	u_open_windows(net);
+	for (i = 0; i < 2 * GPE_BURST; i++) {
+		interrupt(net);
+		sent = u_count(net, 0, GPE_CNT_TX_ITEMS);
+		assert_int_equal(u_send_streaming(net, s[0], GPE_TOTAL, 64, 1), 0);
+		if (u_count(net, 0, GPE_CNT_TX_ITEMS) == sent)
+			break;
+	}
+	assert_true(i <= GPE_BURST);
 	u_free(net);
 }
 
@@ -711,6 +832,10 @@ int main(void)
 		cmocka_unit_test(gpe_tree_timeout__fallback_waits_for_memory),
 		cmocka_unit_test(gpe_blocker__root_of_the_lagging_subtree),
 		cmocka_unit_test(gpe_wire_pad__large_messages_share_a_packet),
+		cmocka_unit_test(gpe_pack__only_the_last_datagram_is_short),
+		cmocka_unit_test(gpe_tx_response__short_turns_never_wait),
+		cmocka_unit_test(gpe_tx_response__long_turn_keeps_the_burst),
+		cmocka_unit_test(gpe_tx_response__not_from_a_streaming_sender),
 		cmocka_unit_test(gpe_tx_cork__bursts_and_pauses),
 		cmocka_unit_test(gpe_tx_cork_expired__steady_rate),
 		cmocka_unit_test(gpe_tx_single__never_waits),

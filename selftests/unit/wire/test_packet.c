@@ -682,6 +682,21 @@ static void gpe_wire_decode__fragments(void **state)
 	}
 }
 
+static void gpe_wire_decode__padding(void **state)
+{
+	struct w_pkt w;
+
+	(void)state;
+	one_item(&w, 1, 0, 10, 0, 10 + 200);
+	w.p[BODY + 27] = 199;
+	assert_int_equal(w_decode(&w), BAD(SHORT));
+	w.p[BODY + 27] = 201;
+	assert_int_equal(w_decode(&w), BAD(SHORT));
+	w.p[BODY + 27] = 200;
+	assert_int_equal(w_decode(&w), 0);
+	assert_int_equal(w_out.data.item[0].len, 10);
+}
+
 /* At all lengths, the datagrams are equal but for the last, and cover the message. */
 static void gpe_wire_fragment__equal_datagrams(void **state)
 {
@@ -1056,6 +1071,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_decode__data_ranges),
 		cmocka_unit_test(gpe_wire_decode__item_ranges),
 		cmocka_unit_test(gpe_wire_decode__fragments),
+		cmocka_unit_test(gpe_wire_decode__padding),
 		cmocka_unit_test(gpe_wire_fragment__equal_datagrams),
 		cmocka_unit_test(gpe_wire_decode__control_items),
 		cmocka_unit_test(gpe_wire_decode__ack_ranges),
