@@ -386,8 +386,9 @@ static __always_inline u8 *gsk_buf_at_alloc(struct gsk_buf *buf, u32 at,
 	return gsk_buf_at(buf, at, end, n);
 }
 
-/* Copy @len bytes of user memory into a new buffer, or return an ERR_PTR. May sleep. */
-struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len, gfp_t account)
+/* Like gsk_buf_from_iter(), but leave the first @skip bytes of the buffer to the caller. */
+static __always_inline struct gsk_buf *
+gsk_buf_fill(struct iov_iter *from, u32 skip, u32 len, gfp_t account)
 {
 	gfp_t gfp = GSK_GFP_USER | account;
 	struct gsk_buf *buf = gsk_buf_new(len, gfp);
@@ -396,7 +397,7 @@ struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len, gfp_t account)
 	if (!buf)
 		return ERR_PTR(-ENOMEM);
 
-	for (at = 0; at < len; at += n) {
+	for (at = skip; at < len; at += n) {
 		u8 *to = gsk_buf_at_alloc(buf, at, len, &n, gfp);
 
 		if (!to) {
@@ -413,19 +414,34 @@ struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len, gfp_t account)
 	return buf;
 }
 
+/* Copy @len bytes of user memory into a new buffer, or return an ERR_PTR. May sleep. */
+struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len, gfp_t account)
+{
+	return gsk_buf_fill(from, 0, len, account);
+}
+
 /*
- * Like gsk_buf_from_iter(), for a message. The caller has charged @len bytes to
- * @sndbuf; they are uncharged on failure, or when the message is stable.
+ * Like gsk_buf_from_iter(), for a message that begins with the kernel memory @head.
+ * That is part of the @len bytes, and at most half a page. The caller has charged @len
+ * bytes to @sndbuf; they are uncharged on failure, or when the message is stable.
  */
-struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
+struct gsk_buf *gsk_buf_from_user(const struct kvec *head,
+				  struct iov_iter *from, u32 len,
 				  struct gsk_sndbuf *sndbuf)
 {
-	struct gsk_buf *buf = gsk_buf_from_iter(from, len, sndbuf->acct->gfp);
+	struct gsk_buf *buf =
+		gsk_buf_fill(from, head->iov_len, len, sndbuf->acct->gfp);
+	u32 n;
 
 	if (IS_ERR(buf)) {
 		gsk_sndbuf_uncharge(sndbuf, len);
 		return buf;
 	}
+
+	/* The first page, if the buffer has pages, exists for the bytes that follow. */
+	if (head->iov_len)
+		memcpy(gsk_buf_at(buf, 0, len, &n), head->iov_base,
+		       head->iov_len);
 
 	refcount_inc(&sndbuf->acct->refs);
 	buf->sndbuf = sndbuf;

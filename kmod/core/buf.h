@@ -9,6 +9,7 @@
 #include <linux/types.h>
 
 struct iov_iter;
+struct kvec;
 struct sock;
 struct gsk_buf;
 
@@ -107,7 +108,8 @@ static inline u32 gsk_acct_bytes(const struct gsk_acct *acct)
 
 struct gsk_buf *gsk_buf_from_iter(struct iov_iter *from, u32 len,
 				  gfp_t account);
-struct gsk_buf *gsk_buf_from_user(struct iov_iter *from, u32 len,
+struct gsk_buf *gsk_buf_from_user(const struct kvec *head,
+				  struct iov_iter *from, u32 len,
 				  struct gsk_sndbuf *sndbuf);
 void gsk_buf_set_copies(struct gsk_buf *buf, u32 n);
 void gsk_buf_copy(void *buf, u32 off, void *dst, u32 len);

@@ -92,6 +92,7 @@ struct gsk_net_charge {
 struct gsk_net_filter {
 	struct sk_buff *skb; /* allocated and freed with the engine */
 	struct gpe_rec *rec; /* the message that was last copied into @skb */
+	u32 index; /* its number, if @rec is a batch */
 };
 
 #define GSK_LEFT_MAX 32

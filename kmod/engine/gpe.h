@@ -152,6 +152,8 @@ enum gpe_rec_type {
  * @own_copy: sent by a local member; see gpe_ev_submit.own_copy
  * @rpc: enum gpe_rpc_kind of a message
  * @lossy: best-effort message (GPE_LOSSY), which the caller may drop
+ * @extra: further messages in a batch, which the engine handles like one; see
+ *	gpe_ev_submit.batch
  * @lost: best-effort messages from the sender's node lost just before this one
  * @host_u64: private to the caller, e.g. for the position in the log
  *
@@ -168,6 +170,7 @@ struct gpe_rec {
 	bool own_copy;
 	u8 rpc;
 	bool lossy;
+	u8 extra;
 	u16 lost;
 	u64 host_u64[5];
 };
@@ -262,7 +265,7 @@ static inline struct gpe_chan_id gpe_chan_id_of(const struct gpe_xfer_rec *rec,
 	};
 }
 
-/* Metadata of a delivered message. */
+/* Metadata of a delivered message. A batch has the numbers of its last message. */
 struct gpe_msg_info {
 	u64 grp_id;
 	struct gpe_addr sender;
@@ -272,6 +275,7 @@ struct gpe_msg_info {
 	u32 len;
 	u32 dst_port; /* destination of a unicast; 0: multicast */
 	u8 level;
+	u8 extra; /* see gpe_rec.extra */
 	bool other_user; /* see gpe_ev_submit.other_user */
 	u32 query_id; /* see gpe_ev_submit.query_id */
 	bool client; /* sent by a client */
@@ -401,6 +405,9 @@ enum gpe_block {
  * @buf: payload; the engine takes a reference on success only
  * @len: bytes, 0 to the group's msg_max
  * @level: enum gpe_level; out: the effective level
+ * @batch: 0, or the number of reliable multicasts in @buf, up to GPE_BATCH_MAX. If
+ *	there are several, @len includes GPE_BATCH_ENTRY bytes for each, with
+ *	which the caller delimits them
  * @unicast: send to @dst only
  * @anycast: let the engine choose one other member, round robin or, if flow
  *	control credit is scarce, the member with the most credit. The choice is
@@ -441,6 +448,7 @@ struct gpe_ev_submit {
 	void *buf;
 	u32 len;
 	u8 level;
+	u8 batch;
 	bool unicast;
 	bool anycast;
 	bool check_view;

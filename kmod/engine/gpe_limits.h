@@ -149,6 +149,9 @@ enum {
 	GPE_VEC_MAX = 32,
 	/* Payload of a best-effort message, which is never fragmented, bytes. */
 	GPE_LOSSY_MAX = 1024,
+	/* Messages in a batch, and the bytes of its payload that delimit each. */
+	GPE_BATCH_MAX = 64,
+	GPE_BATCH_ENTRY = 4,
 	/* Members considered for one anycast. */
 	GPE_ANYCAST_CANDIDATES = 32,
 	/* Anycast rotates among members with credit for this many messages. */

@@ -48,9 +48,15 @@ static bool gsk_deferred_filter_log(struct gsk_sock *gsk)
 			return false;
 
 		if (rec->type == GPE_REC_MSG && gsk_rec_queued(gsk, rec)) {
+			enum gsk_filter_verdict verdict;
+
 			if (!gsk_filter_can_record(gsk, rec))
 				return true;
-			if (gsk_filter_try_drop(gsk, rec)) {
+
+			verdict = gsk_filter_try_drop(gsk, rec);
+			if (verdict == GSK_FILTER_PENDING)
+				return false;
+			if (verdict == GSK_FILTER_DROP) {
 				gsk_queue_decline(gsk, rec);
 				gsk_queue_put(gsk, rec,
 					      gsk_rec_holds_credit(gsk, rec));

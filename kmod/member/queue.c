@@ -14,6 +14,9 @@
  * its state from a donor, or by a bootstrap, in which one replica founds the group's
  * state or resumes its own. While it has none (xfer.needs_state), it skips multicasts.
  *
+ * A batch is one record with several messages (batch.c). The cursor stays at it,
+ * and it holds its credit, until the last of them has been read.
+ *
  * A reader copies a record without gn->lock and holds a reference meanwhile,
  * since a socket option or a rejoin may move the cursor.
  *
@@ -31,6 +34,7 @@
  *
  * Callers hold gn->lock, and call gsk_wake_flush() after they have dropped it.
  */
+#include "member/batch.h"
 #include "member/consumed.h"
 #include "member/dgram.h"
 #include "member/filter.h"
@@ -106,6 +110,10 @@ static __always_inline void gsk_cursor_advance(struct gsk_sock *gsk)
 	if (gsk->rxq.parked)
 		gsk_rec_cb(rec)->refs++;
 	gsk->rxq.cursor = rec;
+
+	gsk->rxq.batch.done = 0;
+	if (unlikely(gsk->filter.n_partial))
+		gsk->rxq.batch.done = gsk_filter_cursor_drops(gsk);
 
 	gsk_mark_follow(gsk, &gsk->rxq.release_mark);
 	gsk_mark_follow(gsk, &gsk->filter.unfiltered);
@@ -318,18 +326,25 @@ void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk_queue_put(gsk, rec, gsk_rec_cb(rec)->unicast_credit);
 }
 
-/* Run the postponed socket filter at the cursor. Return true to accept. */
-static bool gsk_cursor_filter(struct gsk_sock *gsk)
+/* Run the postponed socket filter at the cursor. */
+static enum gsk_filter_verdict gsk_cursor_filter(struct gsk_sock *gsk)
 {
+	enum gsk_filter_verdict verdict = GSK_FILTER_ACCEPT;
 	struct gpe_rec *rec = gsk->rxq.cursor;
 	struct gpe_rec *next = NULL;
+
+	if (rec->type == GPE_REC_MSG) {
+		verdict = gsk_filter_rec(gsk, rec);
+		if (verdict == GSK_FILTER_PENDING)
+			return verdict;
+		gsk->rxq.batch.done = gsk->filter.batch.set;
+	}
 
 	/* If the filter was detached, accept all unfiltered messages. */
 	if (gsk_filter_attached(gsk))
 		next = gsk_log_next(gsk, rec);
 	gsk_mark_set(gsk, &gsk->filter.unfiltered, next);
-
-	return rec->type != GPE_REC_MSG || gsk_filter_run(gsk, rec);
+	return verdict;
 }
 
 /*
@@ -372,8 +387,13 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 		if (!first_skip && gsk_lock_budget_exhausted(gsk->gn))
 			return false;
 
-		if (!skip && gsk_cursor_filter(gsk))
-			return true;
+		if (!skip) {
+			enum gsk_filter_verdict verdict =
+				gsk_cursor_filter(gsk);
+
+			if (verdict != GSK_FILTER_DROP)
+				return verdict == GSK_FILTER_ACCEPT;
+		}
 
 		/* The socket will not read this record. */
 		if (!gsk->rxq.parked)
@@ -553,6 +573,7 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk->rxq.reading = rec;
 	gsk->rxq.reading_unicast = rec != gsk->rxq.cursor;
+	gsk->rxq.batch.skip = gsk->rxq.batch.done;
 	gsk->rxq.after_gap =
 		rec->type == GPE_REC_MSG &&
 		gsk_ranges_search(&gsk->rxq.gaps, gsk_rec_pos(rec));
@@ -607,6 +628,13 @@ static __always_inline void gsk_queue_consume(struct gsk_sock *gsk,
 	/* The cursor may have moved on while the record was being copied. */
 	if (rec != gsk->rxq.cursor)
 		return;
+
+	if (rec->extra) {
+		gsk->rxq.batch.done |= gsk->rxq.batch.taken;
+		if (gsk->rxq.batch.done != gsk_batch_all(rec))
+			return;
+	}
+
 	gsk_queue_step(gsk);
 	if (rec->type == GPE_REC_VIEW)
 		gsk_queue_view_read(gsk);
@@ -984,15 +1012,19 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 		return;
 	}
 
-	/* The filter runs in log order, and needs budget and a free range. */
+	/*
+	 * The filter runs in log order, and needs budget and a free range. A batch
+	 * may take more than one budget, so it is queued first.
+	 */
 	if (filter)
-		defer = gsk->filter.unfiltered ||
+		defer = gsk->filter.unfiltered || rec->extra ||
 			gsk_lock_budget_exhausted(gsk->gn) ||
 			!gsk_filter_can_record(gsk, rec);
 
 	if (rec->type == GPE_REC_MSG && gsk_queue_awaits_xfer(gsk))
 		goto decline;
-	if (filter && !defer && gsk_filter_try_drop(gsk, rec))
+	if (filter && !defer &&
+	    gsk_filter_try_drop(gsk, rec) == GSK_FILTER_DROP)
 		goto decline;
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, false))
 		return;

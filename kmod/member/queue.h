@@ -18,6 +18,19 @@
 #define GSK_OWN_OVERHEAD 256
 
 /**
+ * struct gsk_rxq_batch - progress within a batch, as sets of its messages
+ * @done: those of the record at the cursor that were read, or dropped by the filter
+ * @skip: @done at the start of the current read
+ * @taken: those that the read has copied. The holder of rd_lock uses this field and
+ *	@skip without gn->lock
+ */
+struct gsk_rxq_batch {
+	u64 done;
+	u64 skip;
+	u64 taken;
+};
+
+/**
  * struct gsk_rxq - the receive queue of a socket, under gn->lock
  * @cursor: next record of the delivery log to be read, or NULL
  * @unicast: messages addressed to this socket alone, by gpe_rec.link
@@ -32,6 +45,7 @@
  * @evicted_pending: the final record, GROUP_EV_EVICTED, has yet to be read
  * @rejoined: @cursor has passed a rejoin since the event of @view_read
  * @after_gap: @reading is the first message after one of @gaps
+ * @batch: which messages of a batch are yet to be read
  * @end_pos: if detached, the first log position that is not in the queue
  * @len: number of queued records
  * @n_credited: queued messages that withhold their senders' credit
@@ -77,6 +91,7 @@ struct gsk_rxq {
 	bool evicted_pending;
 	bool rejoined;
 	bool after_gap;
+	struct gsk_rxq_batch batch;
 	u64 end_pos;
 	u32 len;
 	u32 n_credited;

@@ -32,6 +32,7 @@
  * @events: mask of the GROUP_EV_* to be read
  * @loopback: the socket reads its own messages
  * @info: add GROUP_CMSG_INFO to received messages
+ * @batch: a read may return several messages, with GROUP_CMSG_BATCH
  * @passcred: add SCM_CREDENTIALS to received messages
  * @xfer_flags: see gpe_ev_join.xfer_flags. This field and the following ones
  *	are constant after bind
@@ -49,6 +50,7 @@ struct gsk_sock_opt {
 	u32 events;
 	bool loopback;
 	bool info;
+	bool batch;
 	bool passcred;
 	u8 xfer_flags;
 	u8 hint[GROUP_HINT_LEN];

@@ -10,6 +10,7 @@
  */
 #include <linux/module.h>
 #include <linux/sizes.h>
+#include "member/batch.h"
 #include "member/memcg.h"
 #include "member/order.h"
 #include "member/principal.h"
@@ -92,7 +93,6 @@ static bool gsk_tap_header(const struct gsk_tap *tap, const struct gpe_rec *rec,
 		readable = msg.grp_id == tap->grp_id && !msg.dst_port;
 		vid = msg.vid;
 		hdr->type = GROUP_TAP_MESSAGE + rec->rpc;
-		hdr->len = msg.len;
 		hdr->from = gsk_tap_member(&msg.sender);
 		hdr->to_port = msg.dst_port;
 		hdr->query_id = msg.query_id;
@@ -145,27 +145,10 @@ static void gsk_tap_copy_view(struct sk_buff *skb, const struct gpe_view *view,
 	}
 }
 
-/* Append the first @len bytes of the data of @rec, which has at least as many. */
-static void gsk_tap_copy(struct sk_buff *skb, const struct gpe_rec *rec,
-			 u32 len)
-{
-	u32 off, n;
-	void *buf;
-
-	if (rec->type == GPE_REC_VIEW) {
-		gsk_tap_copy_view(skb, gsk_rec_view(rec), len);
-		return;
-	}
-
-	if (len && gpe_msg_payload(rec, &buf, &off, &n)) {
-		n = min(n, len);
-		gsk_buf_copy(buf, off, skb_put(skb, n), n);
-	}
-}
-
-/* Queue a copy of @rec for the reader of @tap, or count a drop. */
+/* Queue a copy of the event @rec, or of its message @seg, for @tap, or count a drop. */
 static void gsk_tap_queue(struct gsk_net *gn, struct gsk_tap *tap,
-			  const struct gpe_rec *rec, struct group_tap *hdr)
+			  const struct gpe_rec *rec, const struct gpe_seg *seg,
+			  struct group_tap *hdr)
 {
 	u32 len = min_t(u32, hdr->len, GROUP_TAP_SNAPLEN);
 	struct sock *sk = &tap->sk;
@@ -181,12 +164,36 @@ static void gsk_tap_queue(struct gsk_net *gn, struct gsk_tap *tap,
 	hdr->dropped = sk_drops_read(sk);
 	hdr->time_ns = ktime_get_real_ns();
 	skb_put_data(skb, hdr, sizeof(*hdr));
-	gsk_tap_copy(skb, rec, len);
+	if (seg)
+		gsk_buf_copy(seg->buf, seg->off, skb_put(skb, len), len);
+	else if (rec->type == GPE_REC_VIEW)
+		gsk_tap_copy_view(skb, gsk_rec_view(rec), len);
 	gn->cost += skb->truesize;
 
 	skb_set_owner_r(skb, sk);
 	skb_queue_tail(&sk->sk_receive_queue, skb);
 	queue_work(gsk_wq, &tap->wake);
+}
+
+/* Queue each message of the record @rec by itself. */
+static void gsk_tap_queue_messages(struct gsk_net *gn, struct gsk_tap *tap,
+				   const struct gpe_rec *rec,
+				   struct group_tap *hdr)
+{
+	struct gpe_seg seg;
+	u32 i;
+
+	for (i = 0; i < gsk_rec_count(rec); i++) {
+		/* Many taps could otherwise multiply the work of one delivery. */
+		if (i && gsk_lock_budget_exhausted(gn)) {
+			sk_drops_inc(&tap->sk);
+			continue;
+		}
+
+		gsk_rec_message(rec, i, &seg);
+		hdr->len = seg.len;
+		gsk_tap_queue(gn, tap, rec, &seg, hdr);
+	}
 }
 
 /*
@@ -230,9 +237,14 @@ void gsk_tap_deliver(struct gsk_net *gn, const struct gsk_group *grp,
 
 		if (strcmp(tap->name, grp->name))
 			continue;
-		if (gsk_tap_recheck(gn, tap, grp, rec) &&
-		    gsk_tap_header(tap, rec, &hdr))
-			gsk_tap_queue(gn, tap, rec, &hdr);
+		if (!gsk_tap_recheck(gn, tap, grp, rec) ||
+		    !gsk_tap_header(tap, rec, &hdr))
+			continue;
+
+		if (rec->type == GPE_REC_MSG)
+			gsk_tap_queue_messages(gn, tap, rec, &hdr);
+		else
+			gsk_tap_queue(gn, tap, rec, NULL, &hdr);
 	}
 }
 

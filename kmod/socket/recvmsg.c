@@ -16,6 +16,7 @@
 #include <linux/sched/signal.h>
 #include <linux/timekeeping.h>
 #include <linux/uio.h>
+#include "member/batch.h"
 #include "member/cred.h"
 #include "member/deferred.h"
 #include "member/filter.h"
@@ -550,10 +551,12 @@ static void gsk_recv_missed(struct gsk_sock *gsk, struct msghdr *msg)
 		put_cmsg(msg, SOL_SOCKET, SO_RXQ_OVFL, sizeof(missed), &missed);
 }
 
-/* Add the sender's address and the control messages that describe @rec. */
+/* Add the sender's address and the control messages that describe message @index of @rec. */
 static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
-				   int flags, const struct gpe_rec *rec)
+				   int flags, const struct gpe_rec *rec,
+				   u32 index)
 {
+	u32 following = rec->extra - index;
 	struct gpe_msg_info info;
 
 	gpe_msg_info(rec, &info);
@@ -565,8 +568,8 @@ static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
 	if (READ_ONCE(gsk->opt.info)) {
 		struct group_msg_info out = {
 			.view = { info.vid.epoch, info.vid.seq },
-			.position = info.position,
-			.lamport = info.lamport,
+			.position = info.position - following,
+			.lamport = info.lamport - following,
 			.order = gsk_level_to_order(info.level),
 			.flags = gsk_cred_msg_flags(gsk, &info),
 		};
@@ -584,35 +587,106 @@ static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
 		gsk_cred_put_cmsg(gsk, msg, &info);
 }
 
-/* Copy out the message @rec, up to @len bytes. Return as recvmsg(). */
-static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
-			int flags, const struct gpe_rec *rec)
+/* Add the sender's address and all control messages of message @index of @rec. */
+static __always_inline void gsk_recv_ancillary(struct gsk_sock *gsk,
+					       struct msghdr *msg, int flags,
+					       const struct gpe_rec *rec,
+					       u32 index)
 {
-	u32 off, size;
-	void *buf;
-
-	if (gpe_msg_payload(rec, &buf, &off, &size)) {
-		size_t n = min_t(size_t, size, msg_data_left(msg));
-
-		if (gsk_buf_to_user(buf, off, n, &msg->msg_iter))
-			return -EFAULT;
-	}
-
-	msg->msg_flags |= MSG_EOR;
-	if (size > len)
-		msg->msg_flags |= MSG_TRUNC;
-
 	/* A plain recv() needs none of these. */
 	if (msg->msg_name || rec->rpc || READ_ONCE(gsk->opt.info) ||
 	    READ_ONCE(gsk->opt.passcred))
-		gsk_recv_info(gsk, msg, flags, rec);
+		gsk_recv_info(gsk, msg, flags, rec, index);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RCVTSTAMP) ||
 		     READ_ONCE(gsk->sk.sk_tsflags)))
 		gsk_recv_timestamp(gsk, msg, rec);
 	if (unlikely(sock_flag(&gsk->sk, SOCK_RXQ_OVFL)))
 		gsk_recv_missed(gsk, msg);
+}
 
-	return flags & MSG_TRUNC ? size : min_t(size_t, size, len);
+/* Copy out the payload @seg, up to @len bytes. Return as recvmsg(). */
+static __always_inline int gsk_recv_payload(struct msghdr *msg, size_t len,
+					    int flags,
+					    const struct gpe_seg *seg)
+{
+	size_t n = min_t(size_t, seg->len, msg_data_left(msg));
+
+	if (n && gsk_buf_to_user(seg->buf, seg->off, n, &msg->msg_iter))
+		return -EFAULT;
+
+	msg->msg_flags |= MSG_EOR;
+	if (seg->len > len)
+		msg->msg_flags |= MSG_TRUNC;
+	return flags & MSG_TRUNC ? seg->len : min_t(size_t, seg->len, len);
+}
+
+/* Return the number of the next message to read from the pinned record @rec. */
+static u32 gsk_recv_index(const struct gsk_sock *gsk, const struct gpe_rec *rec)
+{
+	return rec->extra ? __ffs64(~gsk->rxq.batch.skip) : 0;
+}
+
+/*
+ * Return how many messages of the batch @rec, from @first on, this call may return.
+ * They must be adjacent, and the program must be able to learn their lengths.
+ */
+static u32 gsk_recv_batch_max(const struct gsk_sock *gsk,
+			      const struct msghdr *msg,
+			      const struct gpe_rec *rec, u32 first)
+{
+	u64 dropped = gsk->rxq.batch.skip >> first;
+	size_t max = gsk_rec_count(rec) - first;
+
+	if (!READ_ONCE(gsk->opt.batch) || !msg->msg_control ||
+	    msg->msg_controllen < CMSG_LEN(sizeof(u32)))
+		return 1;
+
+	if (dropped)
+		max = __ffs64(dropped);
+	return min(max, (msg->msg_controllen - CMSG_LEN(0)) / sizeof(u32));
+}
+
+/* Copy out the next messages of the batch @rec, up to @len bytes. Return as recvmsg(). */
+static noinline int gsk_recv_batch(struct gsk_sock *gsk, struct msghdr *msg,
+				   size_t len, int flags,
+				   const struct gpe_rec *rec)
+{
+	u32 first = gsk_recv_index(gsk, rec);
+	u32 lens[GROUP_BATCH_MAX];
+	struct gpe_seg seg;
+	u32 n;
+
+	/* The lengths get the space that the other control messages leave. */
+	gsk_recv_ancillary(gsk, msg, flags, rec, first);
+	n = gsk_recv_batch_max(gsk, msg, rec, first);
+
+	gsk_rec_message(rec, first, &seg);
+	if (n > 1)
+		n = gsk_batch_extend(rec, first, n, len, &seg, lens);
+	if (n > 1 && put_cmsg(msg, gsk_sol_group, GROUP_CMSG_BATCH,
+			      n * sizeof(*lens), lens))
+		return -EFAULT;
+
+	gsk->rxq.batch.taken = GENMASK_ULL(first + n - 1, first);
+	return gsk_recv_payload(msg, len, flags, &seg);
+}
+
+/* Copy out the message @rec, up to @len bytes. Return as recvmsg(). */
+static int gsk_recv_msg(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
+			int flags, const struct gpe_rec *rec)
+{
+	struct gpe_seg seg;
+	int ret;
+
+	if (rec->extra)
+		return gsk_recv_batch(gsk, msg, len, flags, rec);
+
+	/* The control message of a reply ends its query, so it comes last. */
+	gpe_msg_payload(rec, &seg.buf, &seg.off, &seg.len);
+	ret = gsk_recv_payload(msg, len, flags, &seg);
+	if (ret >= 0)
+		gsk_recv_ancillary(gsk, msg, flags, rec, 0);
+	return ret;
 }
 
 /* ---- system calls ---- */
@@ -638,7 +712,9 @@ static __always_inline void gsk_recv_mark_read(struct gsk_sock *gsk,
 					       enum gsk_recv_kind kind,
 					       const struct gpe_rec *rec)
 {
-	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
+	if (kind == GSK_RECV_RECORD && rec->extra)
+		gsk->rxq.received += hweight64(gsk->rxq.batch.taken);
+	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
 		gsk->rxq.received++;
 	else if (kind == GSK_RECV_RESUMED)
 		gsk_queue_resumed_read(gsk, rec);
@@ -747,11 +823,14 @@ static u32 gsk_recv_len(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 {
 	struct group_event ev;
 	struct gpe_diff diff;
+	struct gpe_seg seg;
 
 	if (kind == GSK_RECV_FAILURE || kind == GSK_RECV_EOF)
 		return 0;
-	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
-		return gsk_rec_len(rec);
+	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG) {
+		gsk_rec_message(rec, gsk_recv_index(gsk, rec), &seg);
+		return seg.len;
+	}
 
 	gsk_event_init(gsk, kind, rec, &ev, &diff);
 	return ev.len;

@@ -15,6 +15,7 @@
 #include <linux/sched/signal.h>
 #include <linux/slab.h>
 #include <linux/uio.h>
+#include "member/batch.h"
 #include "member/cred.h"
 #include "member/extensible.h"
 #include "member/memcg.h"
@@ -33,6 +34,7 @@
  * struct gsk_send - the state of one sendmsg() call
  * @ev: the event for the engine, with its result
  * @query: the GROUP_CMSG_QUERY control message; its id is 0 if there is none
+ * @lens: the ev->batch lengths of GROUP_CMSG_BATCH, in the control buffer
  * @node: the destination node of a unicast, or else GSK_NO_NODE
  * @sndbuf: the send buffer to which the payload is charged, or NULL
  * @gen: the socket's wake.gen before the last attempt, to detect wake-ups
@@ -45,6 +47,7 @@
 struct gsk_send {
 	struct gpe_ev_submit *ev;
 	struct group_query query;
+	const u32 *lens;
 	u32 node;
 	struct gsk_sndbuf *sndbuf;
 	u32 gen;
@@ -179,6 +182,20 @@ static int gsk_cmsg_to(const struct cmsghdr *cmsg, struct gpe_ev_submit *ev)
 	return 0;
 }
 
+static int gsk_cmsg_batch(const struct cmsghdr *cmsg, struct gsk_send *send)
+{
+	size_t n = gsk_cmsg_size(cmsg) / sizeof(*send->lens);
+
+	if (!n || n > GROUP_BATCH_MAX ||
+	    gsk_cmsg_size(cmsg) % sizeof(*send->lens) || send->lens)
+		return -EINVAL;
+
+	send->lens = CMSG_DATA(cmsg);
+	send->ev->batch = n;
+	send->ev->len += gsk_batch_table_len(n);
+	return send->ev->len > GROUP_MSG_MAX ? -EMSGSIZE : 0;
+}
+
 static int gsk_cmsg_parse(const struct cmsghdr *cmsg, struct gsk_send *send)
 {
 	struct gpe_ev_submit *ev = send->ev;
@@ -194,6 +211,8 @@ static int gsk_cmsg_parse(const struct cmsghdr *cmsg, struct gsk_send *send)
 		return gsk_cmsg_reply(cmsg, ev);
 	case GROUP_CMSG_TO:
 		return gsk_cmsg_to(cmsg, ev);
+	case GROUP_CMSG_BATCH:
+		return gsk_cmsg_batch(cmsg, send);
 	}
 	return -EINVAL;
 }
@@ -546,9 +565,13 @@ static int gsk_send_memory(struct gsk_sock *gsk, struct gsk_send *send)
 	return err;
 }
 
-/* Charge for the payload, copy it in, and submit it. Return 0 or an errno. */
+/*
+ * Charge for the payload, copy it in, and submit it. Its first bytes are @head, and
+ * the others those of @msg. Return 0 or an errno.
+ */
 static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
-			 struct gpe_event *ev, struct gsk_send *send)
+			 const struct kvec *head, struct gpe_event *ev,
+			 struct gsk_send *send)
 {
 	u32 len = ev->submit.len;
 	struct gsk_buf *buf = NULL;
@@ -569,7 +592,8 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 
 	/* The buffer takes over the send buffer charge, even if this fails. */
 	if (len) {
-		buf = gsk_buf_from_user(&msg->msg_iter, len, send->sndbuf);
+		buf = gsk_buf_from_user(head, &msg->msg_iter, len,
+					send->sndbuf);
 		if (IS_ERR(buf))
 			return PTR_ERR(buf);
 		if (ev->submit.dsts)
@@ -582,18 +606,34 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 		gpe_buf_put(buf);
 	if (err) {
 		/* io_uring retries with the same iterator. */
-		iov_iter_revert(&msg->msg_iter, len);
+		iov_iter_revert(&msg->msg_iter, len - head->iov_len);
 		return err;
 	}
 
 	WRITE_ONCE(gsk->snd.needed, 0);
 	WRITE_ONCE(gsk->snd.needed_node, send->node);
-	atomic64_inc(&gsk->snd.sent);
+	atomic64_add(ev->submit.batch ?: 1, &gsk->snd.sent);
 
 	/* Wake for GROUP_EV_STABLE, which may be due already. */
 	if (unlikely(gsk_wants(gsk, GROUP_EV_STABLE)))
 		gsk->sk.sk_write_space(&gsk->sk);
 	return 0;
+}
+
+/* Like gsk_send_data(), for a batch, which begins with a table of its messages. */
+static noinline int gsk_send_batch(struct gsk_sock *gsk, struct msghdr *msg,
+				   struct gpe_event *ev, struct gsk_send *send)
+{
+	__be32 table[GROUP_BATCH_MAX];
+	struct kvec head = { table, gsk_batch_table_len(ev->submit.batch) };
+	int err;
+
+	err = gsk_batch_table(table, send->lens, ev->submit.batch,
+			      ev->submit.len - head.iov_len);
+	if (err)
+		return err;
+
+	return gsk_send_data(gsk, msg, &head, ev, send);
 }
 
 /*
@@ -660,7 +700,10 @@ int gsk_sendmsg(struct socket *sock, struct msghdr *msg, size_t len)
 			goto out;
 	}
 
-	err = gsk_send_data(gsk, msg, &ev, &send);
+	if (send.lens)
+		err = gsk_send_batch(gsk, msg, &ev, &send);
+	else
+		err = gsk_send_data(gsk, msg, &(struct kvec){}, &ev, &send);
 out:
 	/* For the hints of the next call, which ignore sleeps within this one. */
 	WRITE_ONCE(gsk->snd.streamer, current->pid);

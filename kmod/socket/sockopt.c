@@ -239,6 +239,8 @@ static int gsk_set_value(struct gsk_sock *gsk, int opt,
 		return gsk_set_order(gsk, v->num);
 	case GROUP_INFO:
 		return gsk_set_bool(&gsk->opt.info, v->num);
+	case GROUP_BATCH:
+		return gsk_set_bool(&gsk->opt.batch, v->num);
 	case GROUP_PASSCRED:
 		return gsk_set_bool(&gsk->opt.passcred, v->num);
 	case GROUP_CANCEL:
@@ -297,6 +299,7 @@ static int gsk_read_optval(int opt, sockptr_t val, unsigned int len,
 	case GROUP_ORDER:
 	case GROUP_LOOPBACK:
 	case GROUP_INFO:
+	case GROUP_BATCH:
 	case GROUP_FLUSH:
 	case GROUP_PASSCRED:
 	case GROUP_SUSPEND_SIGNAL:
@@ -457,6 +460,9 @@ static int gsk_get_value(const struct gsk_sock *gsk, int opt,
 		return sizeof(v->num);
 	case GROUP_INFO:
 		v->num = gsk->opt.info;
+		return sizeof(v->num);
+	case GROUP_BATCH:
+		v->num = gsk->opt.batch;
 		return sizeof(v->num);
 	case GROUP_PASSCRED:
 		v->num = gsk->opt.passcred;

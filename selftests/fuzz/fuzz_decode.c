@@ -52,6 +52,9 @@ static void check_data(const struct gpe_pkt_data *data,
 		      it->total);
 		if (gpe_item_is_ctl(it->type))
 			check_control_item(it);
+		else if (!it->idx && it->extra)
+			CHECK(it->extra < GPE_BATCH_MAX && !it->dst_port &&
+			      it->total >= (1u + it->extra) * GPE_BATCH_ENTRY);
 	}
 }
 

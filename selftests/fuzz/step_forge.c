@@ -419,6 +419,8 @@ static void forge_message(struct forger *f, const struct gpe_group *grp,
 		msg->shift = draw(f, 2) * 44;
 		msg->len = msg->n_frags * msg->frag_len - msg->shift;
 	}
+	if (one_in(f, 4) && !msg->dst_port)
+		msg->rec.extra = draw(f, one_in(f, 4) ? GPE_BATCH_MAX : 3);
 	if (one_in(f, 4)) {
 		u32 rank = some_rank(f);
 

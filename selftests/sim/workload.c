@@ -404,6 +404,10 @@ static void send_random(struct sim_sock *s)
 	s->submit.slept = id % 4 == 0;
 	s->submit.preempted = id % 8 < 2;
 	s->submit.streaming = id % 4 > 1;
+	if (!s->submit.unicast && !s->submit.dsts &&
+	    s->submit.level != GPE_LOSSY && id % 5 == 0)
+		s->submit.batch =
+			min_t(u32, len / GPE_BATCH_ENTRY, GPE_BATCH_MAX);
 	s->submit.buf = content(id, len);
 	s->submit_id = id;
 	sim_retry(s);

@@ -100,7 +100,8 @@ wide.holder u1 High byte of the holder; wide.generation u4 Generation of the reg
 
 item.type u1 Item type; item.len u1 Length of the content
 msg.flags x1 Level and flags; msg.ext_len u2 Length of the ordering extension
-msg.len u4 Length of the message; msg.record u8 Order record
+msg.extra u1 Further messages of a batch; msg.len u3 Length of the message
+msg.record u8 Order record
 msg.clock b6 Vector clock entry
 origin.inc u8 Incarnation of the origin; origin.id u4 Origin; origin.in_doubt u1 In doubt
 origin.epoch u8 Epoch of the credit; origin.index u8 Log index of the credit
@@ -376,7 +377,7 @@ local CONTROL = {
 }
 
 local function message(kind)
-	local v = read('msg.flags msg.ext_len msg.len group' .. STAMP .. 'port')
+	local v = read('msg.flags msg.ext_len msg.extra msg.len group' .. STAMP .. 'port')
 	local flags, words = v['msg.flags'], { kind }
 
 	local dst_port = kind ~= 'multicast' and take('dst_port') or 0
@@ -387,6 +388,9 @@ local function message(kind)
 	if band(flags, 0x08) ~= 0 then
 		local query = read('query.kind query.id')['query.kind']
 		words[#words + 1] = expect(NAMES['query.kind'][query], 'unknown query kind')
+	end
+	if v['msg.extra'] > 0 then
+		words[#words + 1] = 'batch'
 	end
 	if band(flags, 0x80) ~= 0 then
 		read(FRAGMENT)
@@ -412,7 +416,7 @@ local function item()
 		read('short.lamport short.len short.record')
 		return 'multicast/short'
 	elseif number == CONTINUATION then
-		local whole = read('frag.type msg.len' .. FRAGMENT)['frag.type']
+		local whole = read('frag.type zero msg.len' .. FRAGMENT)['frag.type']
 		return expect(NAMES['item.type'][whole], 'unknown item type') .. '/continued'
 	elseif not CONTROL[kind] then
 		return message(kind)

@@ -194,12 +194,15 @@ def parse_items(body):
         elif kind > 3:
             at += 4 + body[at + 2]
         else:
+            is_batch = body[at + 4] > 0
             at += 36 if kind == 1 else 40
             if kind != 3:
                 words.append(LEVELS[flags & 7])
             if flags & 0x08:
                 words.append(QUERY_KINDS[body[at]])
                 at += 5
+            if is_batch:
+                words.append('batch')
             if flags & 0x80:
                 words.append('fragment')
                 at += 8

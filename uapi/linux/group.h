@@ -47,6 +47,7 @@
 #define GROUP_FILTER_MAX	4096	 /* payload bytes visible to a socket filter */
 #define GROUP_CLIENTS_MAX	4096	 /* clients of a group */
 #define GROUP_TO_MAX		64	 /* entries in GROUP_CMSG_TO */
+#define GROUP_BATCH_MAX		64	 /* messages in GROUP_CMSG_BATCH */
 #define GROUP_QUERIES_MAX	64	 /* outstanding queries of a socket */
 #define GROUP_RECIPIENTS_MAX	64	 /* concurrent state transfers of a donor */
 #define GROUP_HINT_LEN		24	 /* bytes in group_xfer.hint */
@@ -104,6 +105,7 @@ struct sockaddr_group {
 #define GROUP_CANCEL	16	/* set: end a query now; __u32: its id */
 #define GROUP_EVICT	17	/* set: struct sockaddr_group of a member or client */
 #define GROUP_HOLD	18	/* set: struct group_hold; get: struct group_hold_status */
+#define GROUP_BATCH	19	/* int: receive several messages, with GROUP_CMSG_BATCH */
 
 /* Control messages, level SOL_GROUP */
 #define GROUP_CMSG_INFO		1	/* recv: struct group_msg_info */
@@ -112,6 +114,7 @@ struct sockaddr_group {
 #define GROUP_CMSG_QUERY	4	/* send, recv: struct group_query */
 #define GROUP_CMSG_REPLY	5	/* send, recv: struct group_reply */
 #define GROUP_CMSG_TO		6	/* send: struct group_member[], the destinations */
+#define GROUP_CMSG_BATCH	7	/* send, recv: __u32[], the lengths of the messages */
 
 /* Delivery orders. Use GROUP_ORDER_SAFE for effects visible outside the group. */
 #define GROUP_ORDER_DEFAULT	0	/* of a message: its socket's; of a socket: its group's */

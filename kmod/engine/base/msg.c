@@ -72,6 +72,7 @@ void gpe_msg_info(const struct gpe_rec *rec, struct gpe_msg_info *info)
 	info->len = msg->len;
 	info->dst_port = msg->dst_port;
 	info->level = msg->level;
+	info->extra = rec->extra;
 	info->other_user = msg->flags & GPE_MSG_OTHER_USER;
 	info->query_id = msg->flags & GPE_MSG_RPC ? msg->query_id : 0;
 	info->client = msg->flags & GPE_MSG_CLIENT;

@@ -205,6 +205,12 @@ static inline bool gpe_msg_is_unordered(const struct gpe_msg *msg)
 	return msg->level == GPE_NONE && !gpe_msg_is_forwarded(msg);
 }
 
+/* Return the number of messages that programs see in @msg, which may be a batch. */
+static inline u32 gpe_msg_count(const struct gpe_msg *msg)
+{
+	return 1 + msg->rec.extra;
+}
+
 static inline bool gpe_item_is_ctl(u8 type)
 {
 	return type >= GPE_IT_ORDER;

@@ -131,7 +131,8 @@ static void gpe_deliver_annotate(struct gpe_stage *st, struct gpe_msg *msg)
 
 	/* Only the multicasts that members see have a position in the view. */
 	if (msg->type == GPE_IT_DATA && !gpe_msg_only_deps(msg)) {
-		msg->position = ++st->position;
+		st->position += gpe_msg_count(msg);
+		msg->position = st->position;
 		if (msg->level == GPE_SAFE)
 			st->n_safe++;
 	}
@@ -186,9 +187,9 @@ static bool gpe_deliver(struct gpe_ctx *ctx, struct gpe_stage *st,
 		return true;
 	}
 
-	grp->delivered++;
+	grp->delivered += gpe_msg_count(msg);
 	grp->delivered_bytes += msg->len;
-	gpe_count(ctx, GPE_CNT_MSG_DELIVERED);
+	ctx->counters[GPE_CNT_MSG_DELIVERED] += gpe_msg_count(msg);
 	return true;
 }
 

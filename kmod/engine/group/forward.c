@@ -111,6 +111,7 @@ static struct gpe_msg *gpe_forward_copy(struct gpe_ctx *ctx,
 	msg->flags = from->flags;
 	msg->query_id = from->query_id;
 	msg->rec.rpc = from->rec.rpc;
+	msg->rec.extra = from->rec.extra;
 	msg->len = from->len;
 	msg->grp_id = from->grp_id;
 	msg->sent = from->sent;

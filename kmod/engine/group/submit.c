@@ -56,6 +56,13 @@ static enum gpe_block gpe_submit_state(const struct gpe_ctx *ctx,
 	return GPE_BLOCK_NONE;
 }
 
+/* Return true if @ev, whose order is resolved, is a reliable multicast and no query. */
+static bool gpe_may_be_batch(const struct gpe_ev_submit *ev)
+{
+	return !ev->unicast && !ev->anycast && !ev->dsts && !ev->rpc &&
+	       ev->level != GPE_LOSSY;
+}
+
 /*
  * Check @ev against its group's @props and current @view, which may be NULL,
  * and resolve the default order. Return 0 or a negative errno.
@@ -77,6 +84,9 @@ static int gpe_submit_check(const struct gpe_props *props,
 	/* A group may permit only some orders; 0 permits all. */
 	if (props->orders && !(props->orders & BIT(ev->level)))
 		return -EINVAL;
+
+	if (ev->batch && !gpe_may_be_batch(ev))
+		return -EOPNOTSUPP;
 
 	if (ev->check_view && (!view || gpe_vid_cmp(&ev->vid, &view->id)))
 		return -ESTALE;
@@ -254,9 +264,14 @@ static struct gpe_msg *gpe_submit_msg(struct gpe_ctx *ctx,
 	msg->len = ev->len;
 	msg->n_frags = n_frags;
 	msg->grp_id = grp->grp_id;
-	msg->lamport = ++ctx->lamport;
 	msg->sender = gpe_addr_at(ctx, ctx->ep.self, (*ev->handle)->port);
 	msg->dst_port = ev->unicast ? ev->dst.port : 0;
+
+	/* Each message of a batch has a timestamp; the last one stands for all. */
+	if (ev->batch)
+		msg->rec.extra = ev->batch - 1;
+	ctx->lamport += gpe_msg_count(msg);
+	msg->lamport = ctx->lamport;
 
 	if (ev->len) {
 		msg->buf = ev->buf;
@@ -410,9 +425,9 @@ static void gpe_submit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 			      const struct gpe_set *mask, struct gpe_msg *msg)
 {
 	gpe_credit_charge(ctx, grp, mask, msg);
-	grp->sent++;
+	grp->sent += gpe_msg_count(msg);
 	grp->sent_bytes += msg->len;
-	gpe_count(ctx, GPE_CNT_MSG_SENT);
+	ctx->counters[GPE_CNT_MSG_SENT] += gpe_msg_count(msg);
 	gpe_msg_charge(ctx, msg);
 }
 

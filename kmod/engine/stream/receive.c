@@ -55,6 +55,7 @@ static bool gpe_rx_first(struct gpe_ctx *ctx, struct gpe_msg *msg,
 {
 	msg->level = it->level;
 	msg->flags = it->flags;
+	msg->rec.extra = it->extra;
 	if (it->flags & GPE_MSG_RPC) {
 		msg->rec.rpc = it->rpc;
 		msg->query_id = it->query_id;

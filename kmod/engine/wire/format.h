@@ -242,6 +242,8 @@ struct gpe_w_port {
 
 /* ---- items of DATA ---- */
 
+#define GPE_W_EXTRA_SHIFT 24
+
 /*
  * Message header. Followed, where applicable, by the destination port of a
  * unicast or chunk, struct gpe_w_rpc and struct gpe_w_frag, and always by
@@ -251,7 +253,7 @@ struct gpe_w_msg {
 	u8 type;
 	u8 level; /* enum gpe_level | GPE_MSG_* | GPE_LEVEL_FRAG */
 	__be16 ext_len;
-	__be32 len;
+	__be32 len; /* the highest byte is gpe_rec.extra */
 	__be64 grp_id;
 	struct gpe_w_vid vid;
 	__be32 port;

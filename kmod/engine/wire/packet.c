@@ -361,7 +361,7 @@ u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx)
 	w->type = msg->type;
 	w->level = msg->level | msg->flags;
 	w->ext_len = cpu_to_be16(ext);
-	w->len = cpu_to_be32(msg->len);
+	w->len = cpu_to_be32(msg->len | msg->rec.extra << GPE_W_EXTRA_SHIFT);
 	w->grp_id = cpu_to_be64(msg->grp_id);
 	w->vid = gpe_vid_to_wire(msg->vid);
 	w->port = cpu_to_be32(msg->sender.port);
@@ -398,7 +398,7 @@ bool gpe_wire_can_shorten(const struct gpe_msg *msg, const struct gpe_msg *prev)
 		return false;
 	if (msg->n_frags != 1 || prev->n_frags != 1)
 		return false;
-	if (msg->vec || (msg->flags & GPE_MSG_LONG))
+	if (msg->vec || msg->rec.extra || (msg->flags & GPE_MSG_LONG))
 		return false;
 
 	/* The fields that a short header omits must be equal. */
@@ -519,12 +519,26 @@ static bool gpe_decode_rpc(const u8 *p, struct gpe_item *it)
 	return it->dst_port && it->rpc && it->rpc <= GPE_RPC_DECLINE;
 }
 
+/* Return true if the batch @it is a multicast, or a request to forward one, and no query. */
+static bool gpe_batch_ok(const struct gpe_item *it)
+{
+	u32 count = 1 + it->extra;
+
+	if (it->type == GPE_IT_CHUNK || it->dst_port ||
+	    (it->flags & GPE_MSG_RPC))
+		return false;
+	return count <= GPE_BATCH_MAX && it->total >= count * GPE_BATCH_ENTRY;
+}
+
 /* Return true if the fields that @it has from the header @w are valid. */
 static __always_inline bool gpe_msg_fields_ok(const struct gpe_w_msg *w,
 					      const struct gpe_item *it)
 {
 	if (!it->vid.epoch || !it->port || it->level > GPE_SAFE ||
 	    it->len > GPE_FRAG_MAX)
+		return false;
+
+	if (it->extra && !gpe_batch_ok(it))
 		return false;
 
 	/* A chunk belongs to a channel. It has no group, order or flags. */
@@ -555,7 +569,8 @@ static int gpe_decode_msg(const u8 *p, u32 len, struct gpe_item *it)
 	ext = be16_to_cpu(w->ext_len);
 	it->level = w->level & GPE_LEVEL;
 	it->flags = w->level & GPE_MSG_FLAGS;
-	it->total = be32_to_cpu(w->len);
+	it->total = be32_to_cpu(w->len) & (BIT(GPE_W_EXTRA_SHIFT) - 1);
+	it->extra = be32_to_cpu(w->len) >> GPE_W_EXTRA_SHIFT;
 	it->grp_id = be64_to_cpu(w->grp_id);
 	it->vid = gpe_vid_from_wire(w->vid);
 	it->port = be32_to_cpu(w->port);
@@ -616,6 +631,7 @@ static int gpe_decode_short(const u8 *p, u32 len, const struct gpe_item *prev,
 	it->lamport += w->lamport;
 	it->rec += be16_to_cpu(w->rec);
 	it->n_vec = 0;
+	it->extra = 0;
 
 	if (it->len > GPE_FRAG_MAX || it->lamport >= GPE_LAMPORT_LIMIT ||
 	    (w->rec && !gpe_ordered_level(it->type, it->level)))

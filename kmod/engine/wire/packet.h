@@ -66,6 +66,7 @@ struct gpe_item {
 	u8 level;
 	u8 flags; /* gpe_msg.flags */
 	u8 rpc; /* enum gpe_rpc_kind, if GPE_MSG_RPC is set */
+	u8 extra; /* gpe_rec.extra */
 	u8 inl_len;
 	u16 idx;
 	u16 n_frags;

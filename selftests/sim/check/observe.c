@@ -24,6 +24,7 @@ struct sim_member {
 	bool suspended;
 	struct gpe_vid first;	/* the first view that it has read */
 	u64 position;		/* of its last message in this view, or 0 */
+	u64 extra;		/* sum of gpe_msg_info.extra in this view */
 	struct sim_tracker each; /* reads every view */
 	struct sim_tracker some; /* skips some views */
 	char name[24];
@@ -364,6 +365,7 @@ void check_view(struct sim_member *m, const struct gpe_view *v)
 	if (!m->first.epoch)
 		m->first = v->id;
 	m->position = 0;
+	m->extra = 0;
 	track(m, v);
 	n_changes = m->each.n_joined + m->each.n_left;
 	gpe_self(m->node->host.engine, &self);
@@ -451,6 +453,13 @@ void check_sender(const struct sim_member *m, const struct gpe_msg_info *info)
 			      m->name, addr_text(&info->sender));
 }
 
+/* The checker takes a batch for one message. Return its position as counted there. */
+static u64 checker_position(const struct sim_member *m,
+			    const struct gpe_msg_info *info)
+{
+	return info->position ? info->position - m->extra - info->extra : 0;
+}
+
 static void note_deliver(const struct sim_member *m,
 			 const struct gpe_msg_info *info, u64 id)
 {
@@ -461,7 +470,8 @@ static void note_deliver(const struct sim_member *m,
 	note(m, "deliver",
 	     ",\"g\":\"group%u\",\"id\":\"%s\",\"from\":\"%s\",\"view\":\"%llu.%llu\",\"order\":\"%s\",\"pos\":%llu,\"len\":%u,\"ok\":%s%s,\"lamport\":%llu",
 	     m->group, name, addr_text(&info->sender), info->vid.epoch,
-	     info->vid.seq, levels[info->level], info->position, info->len,
+	     info->vid.seq, levels[info->level], checker_position(m, info),
+	     info->len,
 	     id == U64_MAX ? "false" : "true",
 	     info->dst_port ? ",\"to_one\":true" : "", info->lamport);
 }
@@ -473,7 +483,7 @@ void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
 	struct checker_deliver d = {
 		.from = addr_of(&info->sender),
 		.vid = vid_of(&info->vid),
-		.pos = info->position,
+		.pos = checker_position(m, info),
 		.lamport = info->lamport,
 		.len = info->len,
 		.ok = true,
@@ -490,6 +500,7 @@ void check_deliver(struct sim_member *m, const struct gpe_msg_info *info,
 	note_deliver(m, info, id);
 	if (info->position)
 		m->position = info->position;
+	m->extra += info->extra;
 	checker_deliver(S.check->checker, m->m, id < U32_MAX ? id : U32_MAX,
 			&d);
 }

@@ -689,6 +689,8 @@
 	  "a pausing node displaces a healthy junior one")                     \
 	X(CLASS_RESETS_POSITION, "Class of a group", "V4",                     \
 	  "message positions restart at a change of class")                    \
+	X(BATCH_ONE_POSITION, "Batches", "V4",                                 \
+	  "a batch takes one position in its view")                            \
 	X(CLIENT_IN_REGION, "Outside", "latency",                              \
 	  "nodes without members are in the region")                           \
 	X(LOG_WAITS_FOR_ALL, "Window of the log", "latency",                   \

@@ -592,6 +592,8 @@ static void gpe_wire_decode__item_ranges(void **state)
 		{ ITEM + 4, 4, 6001, 0 },
 		{ ITEM + 4, 4, GPE_MSG_MAX + 1, 0 },
 		{ ITEM + 4, 4, U32_MAX, 0 },
+		{ ITEM + 4, 1, GPE_BATCH_MAX - 1, 1 }, /* further messages */
+		{ ITEM + 4, 1, GPE_BATCH_MAX, 0 },
 		{ ITEM + 8, 8, 0, 0 }, /* group id */
 		{ ITEM + 8, 8, U64_MAX, 1 },
 		{ ITEM + 16, 8, 0, 0 }, /* view */
@@ -695,6 +697,43 @@ static void gpe_wire_decode__padding(void **state)
 	w.p[BODY + 27] = 200;
 	assert_int_equal(w_decode(&w), 0);
 	assert_int_equal(w_out.data.item[0].len, 10);
+}
+
+/* Return the result of decoding a batch of three messages in @len bytes. */
+static int decode_batch(u8 type, u8 flags, u32 len)
+{
+	struct gpe_msg msg;
+	struct w_pkt w;
+	u32 n;
+
+	msg_fill(&msg, type);
+	msg.n_frags = 1;
+	msg.len = len;
+	msg.flags = flags;
+	msg.rec.rpc = GPE_RPC_QUERY;
+	msg.query_id = 1;
+	msg.rec.extra = 2;
+
+	w_open(&w, GPE_PK_DATA, 0);
+	n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
+		.mask = &U_SET(1), .seq = 1, .items = 1 });
+	n += gpe_wire_item(w.p + BODY + n, &msg, 0);
+	w_close(&w, n, len);
+	return w_decode(&w);
+}
+
+static void gpe_wire_decode__batches(void **state)
+{
+	u32 table = 3 * GPE_BATCH_ENTRY;
+
+	(void)state;
+	assert_int_equal(decode_batch(GPE_IT_DATA, 0, table), 0);
+	assert_int_equal(w_out.data.item[0].extra, 2);
+	assert_int_equal(w_out.data.item[0].total, table);
+
+	assert_int_equal(decode_batch(GPE_IT_DATA, 0, table - 1), BAD(MALFORMED));
+	assert_int_equal(decode_batch(GPE_IT_DATA, GPE_MSG_RPC, table), BAD(MALFORMED));
+	assert_int_equal(decode_batch(GPE_IT_UNICAST, 0, table), BAD(MALFORMED));
 }
 
 /* At all lengths, the datagrams are equal but for the last, and cover the message. */
@@ -1072,6 +1111,7 @@ int main(void)
 		cmocka_unit_test(gpe_wire_decode__item_ranges),
 		cmocka_unit_test(gpe_wire_decode__fragments),
 		cmocka_unit_test(gpe_wire_decode__padding),
+		cmocka_unit_test(gpe_wire_decode__batches),
 		cmocka_unit_test(gpe_wire_fragment__equal_datagrams),
 		cmocka_unit_test(gpe_wire_decode__control_items),
 		cmocka_unit_test(gpe_wire_decode__ack_ranges),
