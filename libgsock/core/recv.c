@@ -21,7 +21,10 @@
 /**
  * struct gsock_rx - a receive buffer, and the record that it holds
  * @size: bytes in @buf
- * @len: bytes that were received
+ * @off: where the current message begins in @buf
+ * @len: bytes of the event, or of the current message, that were received
+ * @lens: GROUP_CMSG_BATCH, the lengths of @n_lens messages
+ * @index: the current one among those
  * @kind: what was received
  * @truncated: the record was longer than @size
  * @has_info: @info is valid
@@ -36,7 +39,11 @@
  */
 struct gsock_rx {
 	size_t size;
+	size_t off;
 	size_t len;
+	uint32_t lens[GROUP_BATCH_MAX];
+	size_t n_lens;
+	size_t index;
 	enum gsock_kind kind;
 	bool truncated;
 	bool has_info;
@@ -112,6 +119,12 @@ static void parse_cmsgs(struct gsock_rx *rx, struct msghdr *msg)
 		case GROUP_CMSG_REPLY:
 			copy_cmsg(cmsg, &rx->reply, sizeof(rx->reply));
 			break;
+		case GROUP_CMSG_BATCH:
+			copy_cmsg(cmsg, rx->lens, sizeof(rx->lens));
+			rx->n_lens = (cmsg->cmsg_len - CMSG_LEN(0)) /
+				     sizeof(*rx->lens);
+			rx->len = rx->lens[0];
+			break;
 		}
 	}
 
@@ -170,7 +183,10 @@ static void rx_clear(struct gsock_rx *rx)
 	memset(&rx->reply, 0, sizeof(rx->reply));
 	rx->request.id = 0;
 	rx->has_info = false;
+	rx->off = 0;
 	rx->len = 0;
+	rx->n_lens = 0;
+	rx->index = 0;
 	rx->truncated = false;
 	rx->kind = GSOCK_END;
 }
@@ -217,6 +233,21 @@ int gsock_recv(int fd, struct gsock_rx *rx, int flags)
 	return rx->kind;
 }
 
+int gsock_rx_next(struct gsock_rx *rx)
+{
+	if (rx->index + 1 >= rx->n_lens)
+		return 0;
+
+	rx->off += rx->len;
+	rx->len = rx->lens[++rx->index];
+
+	/* The kernel has described the first message. */
+	rx->info.position++;
+	rx->info.lamport++;
+	rx->info.flags &= ~GROUP_MSG_GAP;
+	return 1;
+}
+
 int gsock_rx_truncated(const struct gsock_rx *rx)
 {
 	return rx->truncated;
@@ -229,7 +260,7 @@ const void *gsock_rx_data(const struct gsock_rx *rx, size_t *len)
 		return NULL;
 
 	*len = rx->len;
-	return rx->buf;
+	return rx->buf + rx->off;
 }
 
 const struct sockaddr_group *gsock_rx_sender(const struct gsock_rx *rx)

@@ -265,6 +265,11 @@ int gsock_set_info(int fd, int on)
 	return set_opt(fd, GROUP_INFO, &on, sizeof(on));
 }
 
+int gsock_set_batch(int fd, int on)
+{
+	return set_opt(fd, GROUP_BATCH, &on, sizeof(on));
+}
+
 int gsock_set_props(int fd, const struct group_props *props, size_t size)
 {
 	return set_opt(fd, GROUP_PROPS, props, size);
@@ -483,6 +488,7 @@ static void add_cmsg(struct msghdr *msg, int type, const void *val, size_t len)
  * @to: the destination, or NULL for the socket's group
  * @data: the payload
  * @len: bytes in @data
+ * @parts: if not NULL, the payload in place of @data, in @n_parts pieces
  * @order: GROUP_ORDER_*
  * @cmsg_type: the type of a control message besides the order, or 0 for none
  * @cmsg_data: its contents
@@ -492,6 +498,8 @@ struct message {
 	const struct sockaddr_group *to;
 	const void *data;
 	size_t len;
+	const struct iovec *parts;
+	size_t n_parts;
 	int order;
 	int cmsg_type;
 	const void *cmsg_data;
@@ -513,6 +521,11 @@ static int send_message(int fd, const struct message *m, int flags)
 		.msg_control = &control,
 	};
 	int saved_errno = errno;
+
+	if (m->parts) {
+		msg.msg_iov = (struct iovec *)m->parts;
+		msg.msg_iovlen = m->n_parts;
+	}
 
 	if (m->order != GROUP_ORDER_DEFAULT)
 		add_cmsg(&msg, GROUP_CMSG_ORDER, &m->order, sizeof(m->order));
@@ -575,6 +588,31 @@ int gsock_send_in_view(int fd, const struct group_view_id *view,
 		.cmsg_len = sizeof(*view),
 	};
 
+	return send_message(fd, &m, flags);
+}
+
+int gsock_send_batch(int fd, const struct iovec *messages, unsigned int n,
+		     int order, int flags)
+{
+	uint32_t lens[GROUP_BATCH_MAX];
+	struct message m = {
+		.parts = messages,
+		.n_parts = n,
+		.order = order,
+		.cmsg_type = GROUP_CMSG_BATCH,
+		.cmsg_data = lens,
+		.cmsg_len = n * sizeof(*lens),
+	};
+	unsigned int i;
+
+	if (!n || n > GROUP_BATCH_MAX)
+		return -EINVAL;
+
+	for (i = 0; i < n; i++) {
+		if (messages[i].iov_len > GROUP_MSG_MAX)
+			return -EMSGSIZE;
+		lens[i] = messages[i].iov_len;
+	}
 	return send_message(fd, &m, flags);
 }
 

@@ -32,6 +32,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>
+#include <sys/uio.h>
 #include <linux/group.h>
 #include <linux/group_diag.h>
 #include <linux/group_netlink.h>
@@ -126,6 +127,11 @@ int gsock_set_order(int fd, int order);
 int gsock_set_loopback(int fd, int on);
 /* Enable (1) or disable (0, the default) the metadata for gsock_rx_info(). */
 int gsock_set_info(int fd, int on);
+/*
+ * Let gsock_recv() receive several messages at once (1), or only one (0, the default).
+ * A program that enables this must call gsock_rx_next(), or it misses messages.
+ */
+int gsock_set_batch(int fd, int on);
 /*
  * Request group properties, before gsock_join() or gsock_connect(). A field of 0
  * requests nothing. The first member determines the properties, and a later member or
@@ -234,6 +240,15 @@ int gsock_send_subset(int fd, const struct group_member *to, unsigned int n,
  */
 int gsock_send_in_view(int fd, const struct group_view_id *view,
 		       const void *data, size_t len, int order, int flags);
+/*
+ * Multicast n messages in one system call, all or none. Each is one entry of messages.
+ * Members receive them as separate messages, with no other between them. Otherwise
+ * like gsock_send(). -EINVAL: n is 0 or greater than GROUP_BATCH_MAX. -EMSGSIZE: their
+ * lengths, plus 4 bytes for each, exceed the group's maximum message size.
+ * -EOPNOTSUPP: the order is GROUP_ORDER_LOSSY.
+ */
+int gsock_send_batch(int fd, const struct iovec *messages, unsigned int n,
+		     int order, int flags);
 
 /*
  * Wait until all messages that the socket has sent are stable: every node of the
@@ -327,6 +342,12 @@ void gsock_rx_free(struct gsock_rx *rx);
  * same error as gsock_join_wait().
  */
 int gsock_recv(int fd, struct gsock_rx *rx, int flags);
+/*
+ * Go on to the next message that the last gsock_recv() has received, and return 1.
+ * The other gsock_rx_*() functions then describe that one. Return 0 if there is none,
+ * as always without gsock_set_batch(). poll() does not report these messages.
+ */
+int gsock_rx_next(struct gsock_rx *rx);
 /*
  * Return 1 if the record was longer than the buffer, so that the rest of its
  * payload or list is lost, and 0 otherwise.

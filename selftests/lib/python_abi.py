@@ -28,7 +28,7 @@ COMPOUND = (ctypes.Structure, ctypes.Union)
 # The names of this module mirror the kernel's, so their prefix is "group", not "gsock".
 SOCKET_MODULE = "gsock._native"
 SOCKET_STRUCTS = {"Address": "sockaddr_group", "Info": "group_msg_info",
-                  "Request": "gsock_request"}
+                  "Request": "gsock_request", "Iovec": "iovec"}
 SOCKET_CONSTANTS = {
     "MESSAGE": "GSOCK_MESSAGE", "EVENT": "GSOCK_EVENT", "GAP": "GROUP_MSG_GAP",
     "DEADLOCK_SECONDS": "GROUP_DEADLOCK_MS / 1000",

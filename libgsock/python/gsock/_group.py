@@ -11,7 +11,8 @@ from collections import deque
 from ctypes import byref, c_size_t, c_uint, c_void_p, sizeof
 from dataclasses import dataclass, field
 from select import POLLIN, POLLOUT
-from typing import Any, Callable, Collection, Deque, Dict, List, Optional, Tuple, Union
+from typing import Any, Callable, Collection, Deque, Dict, List, Optional, Sequence, Tuple
+from typing import Union
 
 from . import _native as c
 from ._native import Data
@@ -101,12 +102,27 @@ def _entry(member: Member) -> c.Member:
     return c.Member(node=member.node, port=member.port, inc=member.inc)
 
 
+def _order(order: Optional[Order]) -> int:
+    if order is not None and not isinstance(order, int):
+        raise TypeError(f"order must be an Order, such as Order.SAFE: {order!r}")
+    return int(Order.DEFAULT if order is None else order)
+
+
 def _payload(data: Data, order: Optional[Order]) -> Tuple[bytes, int, int]:
     """Return the arguments data, len and order of a function that sends."""
     data = c.to_bytes(data)
-    if order is not None and not isinstance(order, int):
-        raise TypeError(f"order must be an Order, such as Order.SAFE: {order!r}")
-    return data, len(data), int(Order.DEFAULT if order is None else order)
+    return data, len(data), _order(order)
+
+
+def _batch_call(messages: Sequence[Data], order: Optional[Order]) -> Tuple[Any, ...]:
+    """Return the function and the arguments, but for the flags, for send_batch()."""
+    parts = [c.to_bytes(data) for data in messages]
+    if not 0 < len(parts) <= c.BATCH_MAX:
+        raise ValueError(f"{len(parts)} messages: not 1 to {c.BATCH_MAX}")
+
+    # The array keeps references to the parts.
+    vector = (c.Iovec * len(parts))(*((data, len(data)) for data in parts))
+    return c.send_batch, vector, len(parts), _order(order)
 
 
 def _cost(record: Record) -> int:
@@ -182,7 +198,8 @@ class Group:
     def fileno(self) -> int:
         """Return the descriptor for poll and select, or -1 once closed.
 
-        The descriptor does not report records that a query has read ahead.
+        The descriptor does not report records that a query has read ahead, or that
+        were read together with an earlier message; see set_batch().
         """
         return self._io.fd
 
@@ -256,6 +273,14 @@ class Group:
         """
         self._call(c.set_suspend_signal, signum)
 
+    def set_batch(self, on: bool = True) -> None:
+        """Let recv() fetch several messages from the kernel at once.
+
+        It still returns one at a time. A program that polls fileno() must then call
+        recv(wait=False) until that raises BlockingIOError.
+        """
+        self._call(c.set_batch, on)
+
     def identity(self, member: Member) -> Identity:
         """Return the identity of a member of the last view, even if it has left."""
         ident = c.Identity()
@@ -316,7 +341,9 @@ class Group:
                 raise
             limit = self.props.msg_max or c.MSG_MAX
             text = f"the message is too long: send at most {limit} bytes"
-            if limit > c.LOSSY_MAX:
+            if function is c.send_batch:
+                text = f"the batch is too long: send at most {limit} bytes, less 4 for each message"
+            elif limit > c.LOSSY_MAX:
                 text += f" ({c.LOSSY_MAX} with Order.LOSSY)"
             if function is c.send_subset:
                 text += f", and {c.MSG_MAX} in total to the receivers on one node"
@@ -389,6 +416,37 @@ class Group:
         """Like send(), but let other tasks run. If cancelled, nothing has been sent."""
         call = self._send_call(data, to, view, order)
         await self._io.arun(self._transmit(*call), deadline_of(timeout))
+
+    def send_batch(
+        self,
+        messages: Sequence[Data],
+        *,
+        order: Optional[Order] = None,
+        wait: bool = True,
+        timeout: Optional[float] = None,
+    ) -> None:
+        """Multicast 1 to 64 messages at once, which is much faster than one by one.
+
+        Members receive them as separate messages, with no other between them. After an
+        error or a timeout, none has been sent. Together, and with 4 bytes for each, they
+        must not exceed the group's maximum message size. order, wait and timeout are as
+        for send(), except that Order.LOSSY is not possible.
+        """
+        call = _batch_call(messages, order)
+        if wait:
+            self._io.run(self._transmit(*call), deadline_of(timeout))
+        else:
+            self._send_once(*call, c.MSG_DONTWAIT)
+
+    async def asend_batch(
+        self,
+        messages: Sequence[Data],
+        *,
+        order: Optional[Order] = None,
+        timeout: Optional[float] = None,
+    ) -> None:
+        """Like send_batch(), but let other tasks run. If cancelled, nothing has been sent."""
+        await self._io.arun(self._transmit(*_batch_call(messages, order)), deadline_of(timeout))
 
     def _flush(self) -> Steps:
         pause = 0.001
@@ -660,7 +718,7 @@ class Group:
         return record
 
     def _read(self) -> bool:
-        """Pass one record to its query or to the backlog. Return False at the end."""
+        """Pass what one read returns to its query or the backlog. Return False at the end."""
         kind = self._call(c.recv, self._rx, c.MSG_DONTWAIT)
         if kind not in (c.MESSAGE, c.EVENT):
             return False
@@ -669,11 +727,11 @@ class Group:
             self._reply(reply.contents)
             return True
         record = self._message() if kind == c.MESSAGE else self._event()
-        if record is None:
-            return True
-        self._backlog.append(record)
-        self._backlog_bytes += _cost(record)
-        self._io.notify(_RECORD)
+        while record is not None:
+            self._backlog.append(record)
+            self._backlog_bytes += _cost(record)
+            self._io.notify(_RECORD)
+            record = self._message() if c.rx_next(self._rx) else None
         return True
 
     def _data_and_sender(self) -> Tuple[bytes, Member]:

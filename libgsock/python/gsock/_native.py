@@ -20,6 +20,7 @@ STATUS_EVICTED = 6
 ADDR_ANY = 2
 GAP = 1
 TO_MAX = 64
+BATCH_MAX = 64
 HINT_LEN = 24
 TYPE_LEN = 16
 SECURE = 0x100
@@ -84,6 +85,10 @@ class Event(ctypes.Structure):
         ("header_len", c_uint16),
         ("entry_len", c_uint16),
     ]
+
+
+class Iovec(ctypes.Structure):
+    _fields_ = [("iov_base", c_char_p), ("iov_len", c_size_t)]
 
 
 class Node(ctypes.Structure):
@@ -302,6 +307,7 @@ own_addr = _function("self", c_int, c_int, POINTER(Address))
 member_addr = _function("member_addr", c_int, c_int, POINTER(Member), POINTER(Address))
 set_events = _function("set_events", c_int, c_int, c_uint)
 set_info = _function("set_info", c_int, c_int, c_int)
+set_batch = _function("set_batch", c_int, c_int, c_int)
 set_label = _function("set_label", c_int, c_int, c_char_p)
 set_loopback = _function("set_loopback", c_int, c_int, c_int)
 set_suspend_signal = _function("set_suspend_signal", c_int, c_int, c_int)
@@ -320,6 +326,7 @@ send = _function("send", c_int, c_int, *_ORDERED)
 send_to = _function("send_to", c_int, c_int, POINTER(Address), *_ORDERED)
 send_subset = _function("send_subset", c_int, c_int, POINTER(Member), c_uint, *_ORDERED)
 send_in_view = _function("send_in_view", c_int, c_int, POINTER(ViewId), *_ORDERED)
+send_batch = _function("send_batch", c_int, c_int, POINTER(Iovec), c_uint, c_int, c_int)
 flush = _function("flush", c_int, c_int, c_int)
 query = _function("query", c_int, c_int, POINTER(Address), POINTER(Query), c_size_t, *_ORDERED)
 cancel = _function("cancel", c_int, c_int, c_uint32)
@@ -327,6 +334,7 @@ reply = _function("reply", c_int, c_int, POINTER(Request), *_PAYLOAD)
 recv = _function("recv", c_int, c_int, c_void_p, c_int)
 rx_new = _function("rx_new", c_int, POINTER(c_void_p), c_size_t)
 rx_free = _function("rx_free", None, c_void_p)
+rx_next = _function("rx_next", c_int, c_void_p)
 rx_data = _function("rx_data", c_void_p, c_void_p, POINTER(c_size_t))
 rx_sender = _function("rx_sender", POINTER(Address), c_void_p)
 rx_info = _function("rx_info", POINTER(Info), c_void_p)

@@ -77,6 +77,21 @@ def test_message_has_sender_view_and_position():
         assert two.data == b"" and two.order == gsock.Order.TOTAL
 
 
+def test_batch_is_received_as_separate_messages():
+    with gsock.join("py-batch", events=False) as group:
+        messages = [b"one", b"", bytearray(b"a\0b"), memoryview(b"x" * 5000)]
+        for several in (False, True):
+            group.set_batch(several)
+            group.send_batch(messages, order=gsock.Order.SAFE)
+            asyncio.run(group.asend_batch(messages))
+            got = [group.recv(timeout=10) for _ in 2 * messages]
+            assert [m.data for m in got] == 2 * messages
+            assert [m.position - got[0].position for m in got] == list(range(8))
+            assert got[3].order == gsock.Order.SAFE and got[4].order == gsock.Order.TOTAL
+        raises(ValueError, group.send_batch, [b""] * 65)
+        refused(errno.EMSGSIZE, group.send_batch, [bytes(1 << 19)] * 2)
+
+
 def test_secure_property():
     secure = gsock.Props(secure=True)
     with gsock.join("py-secure", props=secure), gsock.join("py-secure") as second:

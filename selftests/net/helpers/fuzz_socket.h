@@ -121,6 +121,7 @@ static void prepare(int fd, const char *name)
 		set_number(fd, SOL_SOCKET, SO_RCVBUF, 1);
 	set_number(fd, SOL_GROUP, GROUP_EVENTS, below(256));
 	set_number(fd, SOL_GROUP, GROUP_INFO, below(2));
+	set_number(fd, SOL_GROUP, GROUP_BATCH, below(2));
 }
 
 static bool bind_or_connect(int fd, const char *name)
@@ -197,6 +198,19 @@ static void add_receivers(struct msghdr *msg, int fd)
 		 (1 + below(1 + view.head.members % SOCKETS)) * sizeof(*view.member));
 }
 
+/* Divide the @len bytes of the message into a batch. */
+static void add_lengths(struct msghdr *msg, size_t len)
+{
+	unsigned int i, n = ONE_OF(1, 2, 5, GROUP_BATCH_MAX, below(GROUP_BATCH_MAX + 2));
+	uint32_t lens[GROUP_BATCH_MAX + 1];
+
+	for (i = 0; i < n; i++) {
+		lens[i] = i + 1 < n ? below(2 * len / (n - i) + 1) : len;
+		len -= lens[i];
+	}
+	add_cmsg(msg, GROUP_CMSG_BATCH, lens, n * sizeof(*lens));
+}
+
 static bool call_send(void)
 {
 	int fd = any_socket(), order = below(GROUP_ORDER_LOSSY + 1);
@@ -223,6 +237,8 @@ static bool call_send(void)
 		add_cmsg(&msg, GROUP_CMSG_QUERY, &query, sizeof(query));
 	else if (one_in(10))
 		add_receivers(&msg, fd);
+	if (one_in(msg.msg_name ? 20 : 3))
+		add_lengths(&msg, len);
 	maybe_corrupt(&last.from, sizeof(last.from));
 	maybe_corrupt(control, msg.msg_controllen);
 	return sendmsg(fd, &msg, one_in(50) ? any_number() : 0) >= 0;
@@ -253,7 +269,7 @@ static bool call_receive(void)
 		size_t len = one_in(4) ? any_length() : GROUP_MSG_MAX;
 		struct iovec iov = { any_buffer(len), len };
 		struct sockaddr_group from = {};
-		uint64_t control[32];
+		uint64_t control[64];
 		struct msghdr msg = { &from, fuzz_len(sizeof(from) - 8) + 8, &iov, 1, control,
 				      one_in(8) ? below(sizeof(control)) : sizeof(control) };
 

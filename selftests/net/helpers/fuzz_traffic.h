@@ -75,7 +75,7 @@ static void traffic_join(struct traffic_member *t)
 			   GROUP_EV_RESUMED | GROUP_EV_EVICTED;
 
 	if (gsock_set_events(t->fd, all) || gsock_set_info(t->fd, 1) ||
-	    gsock_join(t->fd, TRAFFIC_GROUP))
+	    gsock_set_batch(t->fd, t == traffic.t) || gsock_join(t->fd, TRAFFIC_GROUP))
 		die("join");
 }
 
@@ -119,16 +119,46 @@ static uint32_t traffic_len(void)
 	}
 }
 
+/* Write message @n of member @from, which has @len bytes, to @p. */
+static void traffic_fill(uint8_t *p, int from, uint64_t n, uint32_t len)
+{
+	uint32_t k;
+
+	p[0] = from;
+	memcpy(p + 1, &n, 8);
+	for (k = TRAFFIC_HDR; k < len; k++)
+		p[k] = traffic_byte(from, n, k);
+}
+
+/* Send a batch of short messages. Its table is then much of what can be mutated. */
+static void traffic_send_batch(int i, int order)
+{
+	uint32_t n = 2 + traffic_rand(traffic_rand(8) ? 4 : GROUP_BATCH_MAX - 1), k;
+	struct traffic_member *t = &traffic.t[i];
+	struct iovec messages[GROUP_BATCH_MAX];
+	uint8_t *p = traffic.buf;
+
+	for (k = 0; k < n; k++) {
+		messages[k] = (struct iovec){ p, TRAFFIC_HDR + traffic_rand(8) };
+		traffic_fill(p, i, t->sent + k, messages[k].iov_len);
+		p += messages[k].iov_len;
+	}
+	if (!gsock_send_batch(t->fd, messages, n, order, MSG_DONTWAIT))
+		t->sent += n;
+}
+
 static void traffic_send(int i)
 {
 	struct traffic_member *t = &traffic.t[i];
-	uint32_t len = traffic_len(), k;
+	uint32_t len = traffic_len();
 	int order = traffic_rand(2) ? GROUP_ORDER_FIFO : GROUP_ORDER_TOTAL;
 
-	traffic.buf[0] = i;
-	memcpy(traffic.buf + 1, &t->sent, 8);
-	for (k = TRAFFIC_HDR; k < len; k++)
-		traffic.buf[k] = traffic_byte(i, t->sent, k);
+	if (!traffic_rand(4)) {
+		traffic_send_batch(i, order);
+		return;
+	}
+
+	traffic_fill(traffic.buf, i, t->sent, len);
 	if (gsock_send(t->fd, traffic.buf, len, order, MSG_DONTWAIT) >= 0)
 		t->sent++;
 }
@@ -200,7 +230,9 @@ static bool traffic_read(struct traffic_member *t)
 
 	switch (kind) {
 	case GSOCK_MESSAGE:
-		traffic_message(t);
+		do {
+			traffic_message(t);
+		} while (gsock_rx_next(t->rx));
 		return true;
 	case GSOCK_EVENT:
 		traffic_event(t);
