@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
-/* AF_GROUP: messages in each order, and state transfers. No buffer size is set. */
+/* AF_GROUP: messages in each order, batches, and state transfers. No buffer size is set. */
 #include <err.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include "fan.h"
 
@@ -85,6 +86,117 @@ static void group_recv(bool wait)
 	} while (!wait);
 }
 
+/* ---- batches, in total order ---- */
+
+/* A batch is sent when it has this many bytes, or GROUP_BATCH_MAX messages. */
+#define BATCH_BYTES 65536
+
+/* Room for GROUP_CMSG_BATCH. */
+union batch_control {
+	struct cmsghdr cmsg;
+	char space[CMSG_SPACE(GROUP_BATCH_MAX * sizeof(uint32_t))];
+};
+
+/* The messages that have yet to be sent. */
+static struct {
+	union batch_control control;
+	unsigned int count;
+	size_t len;
+	char data[BATCH_BYTES + GROUP_MSG_MAX];
+} batch;
+
+static uint32_t *batch_lens(union batch_control *control)
+{
+	return (uint32_t *)CMSG_DATA(&control->cmsg);
+}
+
+static void batch_open(int order)
+{
+	if (run.groups > 1)
+		errx(2, "-g: batches use only one group");
+
+	group_open(order);
+	set_int(fds[0], SOL_GROUP, GROUP_BATCH, 1);
+}
+
+static void batch_flush(void)
+{
+	size_t lens_size = batch.count * sizeof(uint32_t);
+	struct iovec iov = { batch.data, batch.len };
+	struct msghdr msg = {
+		.msg_iov = &iov,
+		.msg_iovlen = 1,
+		.msg_control = &batch.control,
+		.msg_controllen = CMSG_SPACE(lens_size),
+	};
+
+	if (!batch.count)
+		return;
+
+	batch.control.cmsg.cmsg_len = CMSG_LEN(lens_size);
+	batch.control.cmsg.cmsg_level = SOL_GROUP;
+	batch.control.cmsg.cmsg_type = GROUP_CMSG_BATCH;
+	if (sendmsg(fds[0], &msg, 0) < 0)
+		err(1, "sendmsg");
+
+	batch.count = 0;
+	batch.len = 0;
+}
+
+static void batch_send(const void *msg, size_t len)
+{
+	memcpy(batch.data + batch.len, msg, len);
+	batch_lens(&batch.control)[batch.count++] = len;
+	batch.len += len;
+
+	if (batch.count == GROUP_BATCH_MAX || batch.len >= BATCH_BYTES)
+		batch_flush();
+}
+
+/* Pass on the messages of one recvmsg(). Return false if none was ready. */
+static bool batch_recv_once(int flags)
+{
+	struct iovec iov = { buf, sizeof(buf) };
+	union batch_control control;
+	struct msghdr msg = {
+		.msg_iov = &iov,
+		.msg_iovlen = 1,
+		.msg_control = &control,
+		.msg_controllen = sizeof(control),
+	};
+	ssize_t len = recvmsg(fds[0], &msg, flags);
+	const uint32_t *lens = batch_lens(&control);
+	size_t count, offset = 0;
+
+	if (len < 0 && errno == EAGAIN)
+		return false;
+	if (len < 0)
+		err(1, "recvmsg");
+
+	if (!msg.msg_controllen) {
+		received(buf, len);
+		return true;
+	}
+
+	count = (control.cmsg.cmsg_len - CMSG_LEN(0)) / sizeof(*lens);
+	for (size_t i = 0; i < count; i++) {
+		received(buf + offset, lens[i]);
+		offset += lens[i];
+	}
+	return true;
+}
+
+static void batch_recv(bool wait)
+{
+	if (wait) {
+		batch_recv_once(0);
+		return;
+	}
+
+	while (batch_recv_once(MSG_DONTWAIT))
+		;
+}
+
 /* ---- a state transfer, in which the messages are the writes of the donor ---- */
 
 static int state_fd;
@@ -148,6 +260,16 @@ const struct system group_systems[] = {
 	ORDER("causal", GROUP_ORDER_CAUSAL),
 	ORDER("total", GROUP_ORDER_TOTAL),
 	ORDER("safe", GROUP_ORDER_SAFE),
+	{
+		.name = "batch",
+		.open = batch_open,
+		.connect = group_connect,
+		.send = batch_send,
+		.flush = batch_flush,
+		.recv = batch_recv,
+		.loopback = true,
+		.arg = GROUP_ORDER_TOTAL,
+	},
 	{
 		.name = "state",
 		.open = state_open,

@@ -231,9 +231,9 @@ time='real time'
 
 by_size size 'total tcp zmq' "$sizes 1048576"
 by_size size 'safe fifo tcp-64k' "$sizes"
-by_size size 'nodelay udp' '64 1000'
+by_size size 'batch nodelay udp' '64 1000'
 by_size mixed 'total tcp' '1000 8000' -v
-by_size senders 'total safe tcp zmq' 64 -s 3
+by_size senders 'total safe batch tcp zmq' 64 -s 3
 by_load total safe nodelay zmq
 state_rows
 for groups in 16 256; do row groups total $groups 1000 -g $groups; done

@@ -7,10 +7,11 @@ set grid
 set format y "%.0s%c"
 set style line 1 linecolor "#d55e00" linewidth 3 pointtype 7 pointsize 0.7
 set style line 2 linecolor "#e69f00" linewidth 3 pointtype 5 pointsize 0.7
-set style line 3 linecolor "#0072b2" linewidth 1.5 pointtype 6
-set style line 4 linecolor "#56b4e9" linewidth 1.5 pointtype 4
-set style line 5 linecolor "#0072b2" linewidth 1.5 pointtype 8 dashtype 2
-set style line 6 linecolor "#000000" linewidth 1.5 pointtype 6
-set style line 7 linecolor "#000000" linewidth 1.5 pointtype 8 dashtype 2
-set style line 8 linecolor "#009e73" linewidth 1.5 pointtype 12
-set style line 9 linecolor "#888888" linewidth 1.5 pointtype 2
+set style line 3 linecolor "#d55e00" linewidth 3 pointtype 9 pointsize 0.7 dashtype 2
+set style line 4 linecolor "#0072b2" linewidth 1.5 pointtype 6
+set style line 5 linecolor "#56b4e9" linewidth 1.5 pointtype 4
+set style line 6 linecolor "#0072b2" linewidth 1.5 pointtype 8 dashtype 2
+set style line 7 linecolor "#000000" linewidth 1.5 pointtype 6
+set style line 8 linecolor "#000000" linewidth 1.5 pointtype 8 dashtype 2
+set style line 9 linecolor "#009e73" linewidth 1.5 pointtype 12
+set style line 10 linecolor "#888888" linewidth 1.5 pointtype 2
