@@ -34,7 +34,8 @@ corosync-fuzz: $(corosync_fuzzers) ### fuzz its requests, messages and file; FUZ
 $(eval $(call compile_rule,$(CS)/client-obj,@$$(CC) -O1 $(WARN) $(COROSYNC_CFLAGS),$(test_deps)))
 corosync_clients := $(patsubst selftests/corosync/clients/%.c,$(CS)/guest/cs_%, \
 	$(wildcard selftests/corosync/clients/*.c))
-$(corosync_clients): $(CS)/guest/cs_%: $(CS)/client-obj/selftests/corosync/clients/%.o
+$(corosync_clients): $(CS)/guest/cs_%: $(CS)/client-obj/selftests/corosync/clients/%.o \
+		$(B)/lib/libgsock.a
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@ -Wl,--as-needed -pthread -lcfg -lcmap -lcpg -lquorum -lvotequorum \
 		-lcorosync_common -lqb

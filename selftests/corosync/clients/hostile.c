@@ -4,12 +4,15 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
+#include <netinet/in.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <sys/wait.h>
+#include <gsock.h>
 #include <qb/qbipcc.h>
 #include "client.h"
+#include "service/protocol.h"
 
 #define BUFFER_SIZE (1 << 20)
 
@@ -22,13 +25,15 @@ static void require(bool condition, const char *what)
 /* Send a bare header. Return the error of the response, or 0 if the connection ends. */
 static int raw_call(const char *service, int id, int size)
 {
-	qb_ipcc_connection_t *connection = qb_ipcc_connect(service, BUFFER_SIZE);
+	qb_ipcc_connection_t *connection =
+		qb_ipcc_connect(service, BUFFER_SIZE);
 	struct qb_ipc_request_header request = { id, size };
 	struct iovec iov = { &request, sizeof(request) };
 	struct qb_ipc_response_header response = {};
 
 	require(connection, "a connection is accepted");
-	qb_ipcc_sendv_recv(connection, &iov, 1, &response, sizeof(response), -1);
+	qb_ipcc_sendv_recv(connection, &iov, 1, &response, sizeof(response),
+			   -1);
 	qb_ipcc_disconnect(connection);
 	return response.error;
 }
@@ -87,7 +92,8 @@ static void never_read(void)
 		;
 
 	while (cmap_set_uint8(reader, "hostile.alive", 1) == CS_OK) {
-		require(++changes < 40, "the reader is disconnected at 256 MiB");
+		require(++changes < 40,
+			"the reader is disconnected at 256 MiB");
 		value[0] = changes;
 		must(cmap_set(writer, "hostile.key", value, sizeof(value),
 			      CMAP_VALUETYPE_BINARY));
@@ -106,6 +112,236 @@ static void many_connections(void)
 	printf("%u connections\n", n);
 	fflush(stdout);
 	pause();
+}
+
+/* ---- requests that take long ---- */
+
+static qb_ipcc_connection_t *open_service(const char *service)
+{
+	qb_ipcc_connection_t *connection =
+		qb_ipcc_connect(service, BUFFER_SIZE);
+
+	require(connection, "a connection is accepted");
+	return connection;
+}
+
+/* The daemon is stopped while a test prepares what it is to find all at once. */
+static void signal_daemon(qb_ipcc_connection_t *connection, int number)
+{
+	struct ucred daemon;
+	socklen_t len = sizeof(daemon);
+	int fd;
+
+	qb_ipcc_fd_get(connection, &fd);
+	require(!getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &daemon, &len) &&
+			!kill(daemon.pid, number),
+		"the daemon can be signalled");
+}
+
+/* Send a request, and do not wait for its response. */
+static void send_request(qb_ipcc_connection_t *connection, int id, void *body,
+			 size_t len)
+{
+	struct qb_ipc_request_header header = { id, sizeof(header) + len };
+	struct iovec iov[] = { { &header, sizeof(header) }, { body, len } };
+
+	require(qb_ipcc_sendv(connection, iov, 2) > 0, "a request is sent");
+}
+
+/* Each reload stops every daemon of the ring while it runs gsockctl. */
+static void many_reloads(void)
+{
+	qb_ipcc_connection_t *cfg = open_service("cfg");
+	struct qb_ipc_response_header response;
+	int reloads = 0;
+
+	signal_daemon(cfg, SIGSTOP);
+	for (int i = 0; i < 20; i++)
+		send_request(cfg, CFG_REQUEST_RELOAD, NULL, 0);
+	signal_daemon(cfg, SIGCONT);
+
+	for (int i = 0; i < 20; i++) {
+		require(qb_ipcc_recv(cfg, &response, sizeof(response), -1) > 0,
+			"each request has a response");
+		if (response.error == CS_OK)
+			reloads++;
+		else
+			require(response.error == CS_ERR_TRY_AGAIN,
+				"the other requests can be repeated");
+	}
+	require(reloads == 1, "a node requests one reload at a time");
+}
+
+/* Have 4,096 trackers compare their prefixes with each key that changes. */
+static void add_trackers(const char *prefix)
+{
+	cmap_track_handle_t tracker;
+	cmap_handle_t handle;
+
+	for (int i = 0; i < 16; i++) {
+		must(cmap_initialize(&handle));
+		while (cmap_track_add(handle, prefix,
+				      CMAP_TRACK_MODIFY | CMAP_TRACK_PREFIX,
+				      ignore_change, NULL, &tracker) == CS_OK)
+			;
+	}
+}
+
+/* A counter shows how many slow requests of one client precede that of another. */
+static void slow_requests(void)
+{
+	qb_ipcc_connection_t *greedy = open_service("cmap");
+	qb_ipcc_connection_t *other = open_service("cmap");
+	struct ipc_cmap_adjust adjust = { .step = 1 };
+	struct ipc_cmap_get get = { .capacity = 1 };
+	char *key = adjust.key.text;
+	cmap_handle_t handle;
+	uint8_t response[256];
+	ssize_t len;
+
+	adjust.key.len = CMAP_KEYNAME_MAXLEN - 1;
+	memset(key, 'x', adjust.key.len - 1);
+	key[adjust.key.len - 1] = '1';
+	add_trackers(key);
+	key[adjust.key.len - 1] = '2';
+	get.key = adjust.key;
+	must(cmap_initialize(&handle));
+	must(cmap_set_uint8(handle, key, 0));
+
+	signal_daemon(other, SIGSTOP);
+	for (int i = 0; i < 30; i++)
+		send_request(greedy, CMAP_REQUEST_ADJUST, &adjust,
+			     sizeof(adjust));
+	send_request(other, CMAP_REQUEST_GET, &get, sizeof(get));
+	signal_daemon(other, SIGCONT);
+
+	len = qb_ipcc_recv(other, response, sizeof(response), -1);
+	require(len > 0 && response[len - 1] < 10,
+		"a client with slow requests gets few in a turn");
+}
+
+/* ---- descriptors ---- */
+
+#define NOBODY 65534
+
+/* Return a socket whose last close blocks for an hour. Its peer stays open, and never reads. */
+static int lingering_socket(void)
+{
+	struct sockaddr_in address = { AF_INET, 0, { htonl(INADDR_LOOPBACK) } };
+	const struct linger hour = { .l_onoff = 1, .l_linger = 3600 };
+	int listener = socket(AF_INET, SOCK_STREAM, 0);
+	int fd = socket(AF_INET, SOCK_STREAM, 0);
+	socklen_t len = sizeof(address);
+	static const char data[65536];
+
+	require(!bind(listener, (void *)&address, len) &&
+			!listen(listener, 1) &&
+			!getsockname(listener, (void *)&address, &len) &&
+			!connect(fd, (void *)&address, len),
+		"the loopback interface works");
+	while (send(fd, data, sizeof(data), MSG_DONTWAIT) > 0)
+		;
+	setsockopt(fd, SOL_SOCKET, SO_LINGER, &hour, sizeof(hour));
+	return fd;
+}
+
+/* Send a byte, together with the only reference to such a socket. */
+static void pass_lingering_socket(int to, int flags)
+{
+	union {
+		struct cmsghdr header;
+		char bytes[CMSG_SPACE(sizeof(int))];
+	} control = { { CMSG_LEN(sizeof(int)), SOL_SOCKET, SCM_RIGHTS } };
+	struct msghdr message = {
+		.msg_iov = &(struct iovec){ "", 1 },
+		.msg_iovlen = 1,
+		.msg_control = &control,
+		.msg_controllen = sizeof(control),
+	};
+	int fd = lingering_socket();
+
+	memcpy(CMSG_DATA(&control.header), &fd, sizeof(fd));
+	require(sendmsg(to, &message, flags) == 1, "a descriptor is sent");
+	close(fd);
+}
+
+/* Connect as a user who is not admitted, and send the first @len bytes of a greeting. */
+static int connect_as_nobody(size_t len)
+{
+	struct sockaddr_un address = { AF_UNIX, "\0cfg" };
+	int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+	static const char greeting[64];
+
+	require(!setegid(NOBODY) && !seteuid(NOBODY) &&
+			!connect(fd, (void *)&address, sizeof(address)) &&
+			!seteuid(0) && !setegid(0),
+		"the socket can be reached");
+	send(fd, greeting, len, 0);
+	return fd;
+}
+
+static void wait_for_end(int fd)
+{
+	struct pollfd end = { fd, POLLRDHUP };
+
+	poll(&end, 1, -1);
+}
+
+/* The daemon drops a descriptor when it reads its byte, or closes the connection unread. */
+static void pass_descriptors(void)
+{
+	qb_ipcc_connection_t *admitted = open_service("cfg");
+	int fds[4];
+
+	alarm(10);
+	signal_daemon(admitted, SIGSTOP);
+	fds[0] = connect_as_nobody(0);
+	fds[1] = connect_as_nobody(64);
+	qb_ipcc_fd_get(admitted, &fds[2]);
+	for (int i = 0; i < 3; i++)
+		pass_lingering_socket(fds[i], 0);
+	fds[3] = connect_as_nobody(0);
+	pass_lingering_socket(fds[3], MSG_OOB);
+	send(fds[3], "", 1, 0);
+	signal_daemon(admitted, SIGCONT);
+
+	for (int i = 0; i < 4; i++)
+		wait_for_end(fds[i]);
+	open_service("cfg");
+}
+
+/* ---- names ---- */
+
+static void take_socket_name(void)
+{
+	struct sockaddr_un address = { AF_UNIX, "\0cmap" };
+	int fd = socket(AF_UNIX, SOCK_STREAM, 0);
+
+	require(!bind(fd, (void *)&address, sizeof(address)) && !listen(fd, 1),
+		"the name is free");
+	puts("listening");
+	fflush(stdout);
+	pause();
+}
+
+/* A group with state transfer does not yield to the access rule of another node. */
+static void take_group_name(void)
+{
+	struct group_xfer xfer = { .flags = GROUP_XFER_DONATE };
+	char record[4096];
+
+	/* Come back at once after an eviction. */
+	for (;;) {
+		int fd = gsock_open(0);
+
+		require(fd >= 0 && !gsock_set_xfer(fd, &xfer, sizeof(xfer)),
+			"a socket can be opened");
+		if (gsock_join(fd, "corosync"))
+			usleep(100000);
+		while (recv(fd, record, sizeof(record), 0) > 0)
+			;
+		close(fd);
+	}
 }
 
 /* ---- shared memory ---- */
@@ -155,7 +391,8 @@ static bool find_file(pid_t client, const char *buffer, const char *file,
 	if (glob(path, 0, NULL, &found))
 		return false;
 
-	snprintf(path, PATH_MAX, "%s/qb-%s-%s", found.gl_pathv[0], buffer, file);
+	snprintf(path, PATH_MAX, "%s/qb-%s-%s", found.gl_pathv[0], buffer,
+		 file);
 	globfree(&found);
 	return true;
 }
@@ -216,7 +453,8 @@ static void corrupt_buffer(cmap_handle_t intact, const char *buffer)
 		child = fork();
 		if (!child)
 			damage_connection(intact, buffer, damages[i]);
-		require(wait(&status) == child && !status, "the damage is done");
+		require(wait(&status) == child && !status,
+			"the damage is done");
 
 		do {
 			must(cmap_inc(intact, "hostile.count"));
@@ -298,6 +536,16 @@ int main(int argc, char **argv)
 		many_connections();
 	else if (!strcmp(argv[1], "memory"))
 		corrupt_memory();
+	else if (!strcmp(argv[1], "reloads"))
+		many_reloads();
+	else if (!strcmp(argv[1], "slow"))
+		slow_requests();
+	else if (!strcmp(argv[1], "descriptors"))
+		pass_descriptors();
+	else if (!strcmp(argv[1], "socket-name"))
+		take_socket_name();
+	else if (!strcmp(argv[1], "group-name"))
+		take_group_name();
 	else if (!strcmp(argv[1], "flood"))
 		flood();
 	else

@@ -12,6 +12,10 @@ make_key
 totem=$'crypto_cipher: aes256\ncrypto_hash: sha256\nconfig_version: 1'
 configure 3
 for i in 1 2 3; do power_on $i; done
+spawn impostor 1 "${nobody[@]}" cs_hostile socket-name
+wait_for 20 logged impostor listening
+check 'the daemon names a user who has taken its socket' gives 1 'user 65534' on 1 gsock-corosync
+kill_bg impostor
 spawn squatter 1 "${nobody[@]}" gsockctl cat corosync -k
 check 'a user takes the name of the group' wait_for 20 group_has 1 corosync 1
 for i in 1 2 3; do start_daemon $i; done
@@ -52,6 +56,9 @@ kill_bg idle
 on 1 corosync-cmapctl -s uidgid.gid.65534 u8 1
 check 'uidgid admits the user' as_user
 check 'bad requests get an error, or end the connection' on 1 cs_hostile requests
+check 'a passed descriptor cannot block the daemon' on 1 cs_hostile descriptors
+check 'slow requests do not keep another client waiting' on 1 cs_hostile slow
+check 'a flood of reloads causes one' on 1 cs_hostile reloads
 check 'a client that never reads is disconnected' on 1 cs_hostile never-read
 
 kill -STOP "${pid[daemon2]}"
@@ -139,7 +146,13 @@ power_on 1 && power_on 2 && on 1 gsockctl restore
 check 'the two files must have the same nodes' gives 1 'node 2 .* is not a peer' on 1 gsock-corosync
 on 1 gsockctl restore /dev/null
 sed -i 's/0.9$/0.2/' /etc/gsock.conf
-for i in 1 2; do on $i gsockctl restore && start_daemon $i; done
+for i in 1 2; do on $i gsockctl restore; done
+spawn squatter 2 "${nobody[@]}" cs_hostile group-name
+check 'a user keeps a state in the group, on a host without the rule' wait_for 20 group_has 1 corosync 1
+start_daemon 1
+check 'the daemon of another host takes the name' wait_for 20 prints corosync/1 1 -j group show corosync
+kill_bg squatter
+start_daemon 2
 check 'then the daemons use the node as it is' wait_for 60 ring_is 2 1 2
 on 1 gsockctl restore
 check 'a reload of gsock.conf keeps their rule' prints '^corosync +gsock-corosync' 1 access show

@@ -6,11 +6,13 @@
  */
 #include <errno.h>
 #include <limits.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/time.h>
 #include <unistd.h>
 #include <qb/qbipcs.h>
 #include "host/channel.h"
@@ -18,6 +20,10 @@
 
 /* The libraries set their threshold so that this level of flow control stops multicasts. */
 #define FLOW_CONTROL_MULTICASTS 2
+
+/* How soon a close is interrupted, and how often again if that was too soon. */
+#define CLOSE_TIMEOUT_US 100
+#define CLOSE_RETRY_US 2000
 
 /* The first messages of the client and the server, as in libqb 1 and 2. */
 struct greeting {
@@ -33,17 +39,77 @@ struct greeting_response {
 	char paths[N_BUFFERS][PATH_MAX];
 };
 
-/* ---- the handshake ---- */
+/* ---- the socket ---- */
+
+/*
+ * Any user can attach descriptors to the bytes on a socket. The kernel releases them in the
+ * process that reads these bytes or closes the socket, and the release of a TCP socket with
+ * SO_LINGER blocks for as long as its owner likes, unless a signal is pending. So such bytes
+ * are never read, and a timer interrupts each close.
+ */
+static void on_alarm(int number)
+{
+}
+
+void channel_setup(void)
+{
+	const struct sigaction action = {
+		.sa_handler = on_alarm,
+		.sa_flags = SA_RESTART,
+	};
+	sigset_t alarm;
+
+	sigaction(SIGALRM, &action, NULL);
+	sigemptyset(&alarm);
+	sigaddset(&alarm, SIGALRM);
+	sigprocmask(SIG_UNBLOCK, &alarm, NULL);
+	queue_setup();
+}
+
+void channel_close_socket(int fd)
+{
+	static const struct itimerval stopped, running = {
+		.it_value.tv_usec = CLOSE_TIMEOUT_US,
+		.it_interval.tv_usec = CLOSE_RETRY_US,
+	};
+
+	setitimer(ITIMER_REAL, &running, NULL);
+	close(fd);
+	setitimer(ITIMER_REAL, &stopped, NULL);
+}
+
+int channel_open(struct channel *channel, int fd)
+{
+	socklen_t len = sizeof(channel->peer);
+	const int on = 1;
+
+	/* A read would discard an urgent byte with its descriptors, which no peek has shown. */
+	channel->fd = fd;
+	if (setsockopt(fd, SOL_SOCKET, SO_OOBINLINE, &on, sizeof(on)) ||
+	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &channel->peer, &len))
+		return -errno;
+	return 0;
+}
 
 /* Return the number of bytes read, or -errno. */
 static ssize_t read_socket(struct channel *channel, void *to, size_t size)
 {
-	ssize_t len = recv(channel->fd, to, size, 0);
+	struct iovec iov = { to, size };
+	struct msghdr message = { .msg_iov = &iov, .msg_iovlen = 1 };
+	ssize_t len = recvmsg(channel->fd, &message, MSG_PEEK);
+	bool has_descriptors = message.msg_flags & MSG_CTRUNC;
 
+	if (has_descriptors)
+		return -EPIPE;
+
+	if (len > 0)
+		len = recv(channel->fd, to, len, 0);
 	if (len > 0)
 		return len;
 	return len < 0 && errno == EAGAIN ? -EAGAIN : -EPIPE;
 }
+
+/* ---- the handshake ---- */
 
 /* Its content does not matter: the size of the buffers is not the client's choice. */
 int channel_read_greeting(struct channel *channel)
@@ -140,7 +206,7 @@ void channel_close(struct channel *channel)
 	char path[PATH_MAX];
 
 	shutdown(channel->fd, SHUT_RDWR);
-	close(channel->fd);
+	channel_close_socket(channel->fd);
 	if (!*channel->directory)
 		return;
 

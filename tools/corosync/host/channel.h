@@ -18,7 +18,7 @@
 enum { BUFFER_REQUESTS, BUFFER_RESPONSES, BUFFER_EVENTS, N_BUFFERS };
 
 /**
- * struct channel - a connection; zeroed except for its first two fields
+ * struct channel - a connection
  * @fd: the socket, which is nonblocking
  * @peer: the process that has connected
  * @greeting_len: bytes of the client's first message that have arrived
@@ -35,7 +35,18 @@ struct channel {
 	size_t unannounced;
 };
 
-/* The functions of type int return 0 or -errno. -EPIPE: the client has gone. */
+/* Prepare the process, which must have one thread. This takes over SIGALRM and SIGBUS. */
+void channel_setup(void);
+/* Close a UNIX socket that clients can reach, which a plain close(2) could not do promptly. */
+void channel_close_socket(int fd);
+
+/*
+ * The functions of type int return 0 or -errno. -EPIPE: the client has gone, or has sent a
+ * descriptor.
+ */
+
+/* Give the accepted socket @fd to the zeroed @channel. It needs channel_close() in any case. */
+int channel_open(struct channel *channel, int fd);
 
 /* Read the client's first message. -EAGAIN: it is incomplete. */
 int channel_read_greeting(struct channel *channel);

@@ -52,6 +52,25 @@ uint32_t node_detect_ms(struct node *node)
 	return node->detect_ms;
 }
 
+/*
+ * A host on which no daemon has run yet lacks the access rule, so any user there can create
+ * the group. A join ends such a group by itself only if it has no state.
+ */
+void node_take_group(struct node *node)
+{
+	struct gsock_rec *group;
+	uint32_t owner;
+
+	if (gsock_group_get(node->ctx, NODE_GROUP, &group))
+		return;
+	owner = gsock_rec_num(group, GSOCK_A_GROUP_UID);
+	gsock_rec_free(group);
+
+	if (owner && !gsock_group_take(node->ctx, NODE_GROUP))
+		log_warning("taking the group " NODE_GROUP " from user %u",
+			    owner);
+}
+
 /* Return the record of the list @recs that has @address, or NULL. */
 static const struct gsock_rec *find_address(const struct gsock_rec *recs,
 					    const struct ip_address *address)

@@ -32,6 +32,9 @@ bool node_reload(struct node *node, const struct config *config);
 /* Undo node_start(), except for the access rule, which guards the next start. */
 void node_stop(struct node *node);
 
+/* End NODE_GROUP if it belongs to a user other than root. The request may be lost. */
+void node_take_group(struct node *node);
+
 uint32_t node_detect_ms(struct node *node);
 /* Fill in the status of each link from this node to @peer. */
 void node_get_links(struct node *node, const struct config_node *peer,

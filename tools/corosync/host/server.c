@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * The connections of clients; see server.h. No client can delay another: each gets a
- * limited number of requests in a turn, and events wait in a queue if it does not read.
+ * limited number of requests and a limited time in a turn, and events wait in a queue if
+ * it does not read.
  *
  * A connection is freed only by server_flush() and when one is accepted, so the services
  * can end any of them at any time.
@@ -21,6 +22,8 @@
 /* For a user other than root. Each connection takes over 3 MiB of locked memory. */
 #define CLIENTS_PER_USER_MAX 64
 #define REQUESTS_PER_TURN 128
+/* The cost of a request depends on the trackers and members that it concerns. */
+#define TURN_MS 1
 #define ACCEPTS_PER_TURN 4
 
 /* Nothing tells that a client has read events, so a queue is retried at these intervals. */
@@ -270,9 +273,16 @@ static void serve_requests(struct connection *conn)
 	void *request = conn->server->request;
 	struct client *client = &conn->client;
 	bool is_congested = false;
+	int64_t now, end = 0;
 	ssize_t len;
 
 	for (int i = 0; i < REQUESTS_PER_TURN && has_request(conn); i++) {
+		now = now_ms();
+		if (!i)
+			end = now + TURN_MS;
+		if (now > end)
+			break;
+
 		is_congested = client_is_throttled(client);
 		if (is_congested)
 			break;
@@ -284,7 +294,7 @@ static void serve_requests(struct connection *conn)
 		if (len < 0)
 			end_connection(conn, "its request is unreadable");
 		else
-			daemon_request(client, request, len, now_ms());
+			daemon_request(client, request, len, now);
 	}
 
 	/*
@@ -362,16 +372,14 @@ static void add_connection(struct server *server, enum service_id service,
 			   int fd)
 {
 	struct connection *conn = zalloc(sizeof(*conn));
-	struct ucred *peer = &conn->channel.peer;
-	socklen_t len = sizeof(*peer);
+	const struct ucred *peer = &conn->channel.peer;
 
 	conn->server = server;
 	conn->service = service;
-	conn->channel.fd = fd;
 	conn->retry_ms = RETRY_MIN_MS;
 	STAILQ_INIT(&conn->events);
 
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, peer, &len) ||
+	if (channel_open(&conn->channel, fd) ||
 	    !daemon_admits(server->daemon, peer->uid, peer->gid))
 		conn->refusal = -EACCES;
 	else if (!has_room_for(server, peer->uid))
@@ -464,16 +472,23 @@ void server_run(struct server *server, const struct pollfd *fds, int64_t now)
 }
 
 /* libqb uses an abstract address, and pads it with zeros to the full size. */
-static int listen_on(const char *name)
+static struct sockaddr_un address_of(const char *name)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
+
+	strcpy(address.sun_path + 1, name);
+	return address;
+}
+
+static int listen_on(const char *name)
+{
+	struct sockaddr_un address = address_of(name);
 	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	int err;
 
 	if (fd < 0)
 		return -errno;
 
-	strcpy(address.sun_path + 1, name);
 	if (bind(fd, (struct sockaddr *)&address, sizeof(address)) ||
 	    listen(fd, SOMAXCONN)) {
 		err = -errno;
@@ -481,6 +496,30 @@ static int listen_on(const char *name)
 		return err;
 	}
 	return fd;
+}
+
+/* Any user can bind an abstract address, and so keep the daemon from starting. */
+static void log_listen_error(const char *name, int err)
+{
+	int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	struct sockaddr_un address = address_of(name);
+	struct ucred holder = {};
+	socklen_t len = sizeof(holder);
+
+	if (!connect(fd, (struct sockaddr *)&address, sizeof(address)))
+		getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &holder, &len);
+	channel_close_socket(fd);
+
+	if (err != -EADDRINUSE)
+		log_error("cannot serve %s: %s", name, strerror(-err));
+	else if (holder.uid)
+		log_error("cannot serve %s: process %d of user %u has taken "
+			  "the socket; end it",
+			  name, holder.pid, holder.uid);
+	else
+		log_error("cannot serve %s: the socket is in use; is Corosync "
+			  "running? See ss -xap",
+			  name);
 }
 
 bool server_start(struct server *server, struct daemon *daemon)
@@ -494,22 +533,20 @@ bool server_start(struct server *server, struct daemon *daemon)
 		return false;
 	}
 
+	channel_setup();
 	for (int service = 0; service < N_SERVICES; service++) {
 		int fd = listen_on(service_name(service));
 
 		if (fd < 0) {
-			log_error("cannot serve %s: %s%s",
-				  service_name(service), strerror(-fd),
-				  fd == -EADDRINUSE ? "; is Corosync running?" :
-						      "");
+			log_listen_error(service_name(service), fd);
 			while (service--)
-				close(server->listeners[service]);
+				channel_close_socket(
+					server->listeners[service]);
 			return false;
 		}
 		server->listeners[service] = fd;
 	}
 
-	queue_setup();
 	server->request = zalloc(IPC_MESSAGE_MAX);
 	return true;
 }
@@ -523,6 +560,6 @@ void server_disconnect_all(struct server *server)
 void server_stop(struct server *server)
 {
 	for (int service = 0; service < N_SERVICES; service++)
-		close(server->listeners[service]);
+		channel_close_socket(server->listeners[service]);
 	free(server->request);
 }

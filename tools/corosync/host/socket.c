@@ -44,6 +44,8 @@ static void fail(struct group_socket *socket, int err)
 	if (err != socket->last_error)
 		log_error("cannot use the group " NODE_GROUP ": %s",
 			  describe(err));
+	if (err == -EADDRINUSE)
+		node_take_group(socket->node);
 	socket->last_error = err;
 	close_socket(socket);
 }

@@ -222,6 +222,9 @@ void cfg_on_reload(struct daemon *daemon, uint32_t sender,
 	if (message->failed)
 		return;
 
+	if (sender == own_id(daemon))
+		daemon->reload_requested = false;
+
 	log_notice("node %u has requested a reload", sender);
 	set_reloading(daemon, true);
 	error = reload(daemon);
@@ -241,8 +244,13 @@ void cfg_on_config_version(struct daemon *daemon, uint32_t sender,
 		cmap_set_config_version(daemon, sender, version);
 }
 
+/* A reload occupies every daemon, so a batch of many would stall the whole ring. */
 static cs_error_t handle_reload(const struct call *call)
 {
+	if (call->daemon->reload_requested)
+		return CS_ERR_TRY_AGAIN;
+
+	call->daemon->reload_requested = true;
 	put_u32(message_begin(call->daemon, MESSAGE_RELOAD), call->client->id);
 	message_send(call->daemon, NULL, 0);
 	return NO_RESPONSE;

@@ -150,6 +150,7 @@ enum daemon_state { DAEMON_RUNNING, DAEMON_STOPPED, DAEMON_FAILED };
  * @votes: quorum and votequorum
  * @map: cmap: the configuration, the runtime keys, and the keys of clients
  * @shutdown: cfg: a request on which the trackers are voting
+ * @reload_requested: cfg: this node's request for a reload has yet to be delivered
  */
 struct daemon {
 	const struct daemon_host *host;
@@ -166,6 +167,7 @@ struct daemon {
 	struct votes votes;
 	struct map map;
 	struct shutdown shutdown;
+	bool reload_requested;
 };
 
 /* Start as a ring of one. The daemon takes over @config. */
