@@ -134,6 +134,40 @@ def test_large_result():
         expect(len(client.call('Range', **ALL_KEYS, limit=2)['kvs']), 2)
 
 
+def test_batches():
+    """reads that arrive together get their own results, also if some fail or are cancelled"""
+    values = {b'small%d' % n: b'value%d' % n for n in range(20)}
+    values.update({b'large%d' % n: bytes([n]) * 20_000 for n in range(2)})
+    too_long = 2000 * b'k'
+
+    def read_together(gateway, keys):
+        """Cancel the first call. Return the responses to the others; None is an error."""
+        streams = dict(zip(range(1, 2 * len(keys), 2), keys))
+        calls = [lib.h2_call(stream, 'Range', [lib.serialize('Range', {'key': key})])
+                 for stream, key in streams.items()]
+        data, waiting = dict.fromkeys(streams, b''), set(streams) - {1}
+        with gateway.connect() as connection:
+            connection.sendall(lib.H2_START + b''.join(calls))
+            connection.sendall(lib.frame(lib.RST_STREAM, 0, 1, bytes(4)))
+            frames = lib.read_frames(connection)
+            while waiting:
+                kind, flags, stream, payload = next(frames)
+                if kind == lib.DATA:
+                    data[stream] += payload
+                if kind == lib.HEADERS and flags & lib.END_STREAM:
+                    waiting.discard(stream)
+        return [lib.deserialize('Range', body[5:]) if body else None for body in data.values()][1:]
+
+    with Gateway() as gateway:
+        client = Grpc(gateway)
+        for key, value in values.items():
+            client.call('Put', key=key, value=value)
+        alone = {key: client.call('Range', key=key) for key in [*values, b'absent']}
+
+        for keys in list(alone), [*alone, too_long]:
+            expect(read_together(gateway, keys), [alone.get(key) for key in keys[1:]])
+
+
 def test_headers():
     """endless headers end the connection"""
     block = lib.header_block({'x' * 100: 'y' * 100})

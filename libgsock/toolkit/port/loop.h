@@ -71,6 +71,13 @@ int kit_fail_hold_range(struct gsock_loop *loop);
 /* Poll @watch for the EPOLL* @events. Pass 0 before closing the descriptor. */
 int kit_watch(struct gsock_loop *loop, struct kit_watch *watch,
 	      uint32_t events);
+
+/* Return whether the last poll has found events that later steps have yet to handle. */
+static inline bool kit_has_ready_events(const struct gsock_loop *loop)
+{
+	return loop->next < loop->nready;
+}
+
 /* Step @loop until @done or the timeout, which may be -1. Return as gsock_loop_step(). */
 int kit_wait(struct gsock_loop *loop, bool (*done)(void *arg), void *arg,
 	     int timeout_ms);

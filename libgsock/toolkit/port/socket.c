@@ -244,7 +244,7 @@ static bool more_follows(const struct kit_sock *s, const struct kit_dest *dest)
 		return true;
 
 	/* A client's call can wait for those of the clients that are about to run. */
-	return s->client && loop->stepping && loop->next < loop->nready;
+	return s->client && loop->stepping && kit_has_ready_events(loop);
 }
 
 /* Fill in @ctl for @dest, and have @msg, with @len bytes of data, point into it. */

@@ -5,11 +5,13 @@
  * never do, and clients such as Patroni rely on that.
  */
 #include <errno.h>
+#include "backend/batch.h"
 #include "backend/store.h"
 #include "base/options.h"
 #include "client/client.h"
 #include "client/summary.h"
 #include "kv/client.h"
+#include "port/loop.h"
 
 /* The time for a request, as in etcd with its default settings. */
 #define TIMEOUT_MS 7000
@@ -17,9 +19,7 @@
 #define DEV_TIMEOUT_MS (10 * 60 * 1000)
 /* A call of Status does without the size, instead of waiting longer for one replica. */
 #define STATUS_TIMEOUT_MS 1000
-/* Transactions at the store. A socket sends 64 at a time, and the rest keep it busy. */
-#define STARTED_MAX 128
-/* The bytes of their requests, beyond which no other starts. */
+/* The bytes in the requests of the started transactions, beyond which no other starts. */
 #define STARTED_BYTES_MAX (8 << 20)
 /* The encoding of an operation, besides its key, end and value. */
 #define OP_BYTES 40
@@ -239,9 +239,14 @@ static gsock_kv_fn replied;
 static void start(struct store_call *call)
 {
 	uint64_t now = kit_now(loop);
-	int err = -ENOBUFS;
+	int err = 0;
 
-	if (now < call->deadline)
+	call->batched = !call->repeated && batch_accepts(call);
+	if (now >= call->deadline)
+		err = -ENOBUFS;
+	else if (call->batched)
+		batch_add(call);
+	else
 		err = gsock_kv_start(client, call->ops, call->count, 0,
 				     call->deadline - now, replied, call);
 	if (err) {
@@ -254,17 +259,28 @@ static void start(struct store_call *call)
 	started_bytes += call->bytes;
 }
 
-static void replied(void *arg, const struct gsock_kv_result *result)
+static bool must_repeat(const struct store_call *call, int err)
 {
-	struct store_call *call = arg;
+	if (!err || call->repeated)
+		return false;
 
-	set_idle(call);
+	/* The error may be that of another read, or of the size of all results together. */
+	if (call->batched)
+		return kit_now(loop) < call->deadline;
 
 	/*
 	 * This error tells the gateway of a recovery, and has no counterpart in etcd.
 	 * Repeating is safe, since a recovered store never reuses a revision or a lease.
 	 */
-	if (result->error == -ESTALE && !call->repeated) {
+	return err == -ESTALE;
+}
+
+static void replied(void *arg, const struct gsock_kv_result *result)
+{
+	struct store_call *call = arg;
+
+	set_idle(call);
+	if (must_repeat(call, result->error)) {
 		call->repeated = true;
 		start(call);
 		return;
@@ -278,7 +294,7 @@ static void replied(void *arg, const struct gsock_kv_result *result)
 
 static bool has_room(void)
 {
-	return started < STARTED_MAX && started_bytes < STARTED_BYTES_MAX;
+	return started < STORE_STARTED_MAX && started_bytes < STARTED_BYTES_MAX;
 }
 
 void store_submit(struct store_call *call)
@@ -311,11 +327,17 @@ void store_dispatch(void)
 		set_idle(call);
 		start(call);
 	}
+
+	/* A batch waits only for the connections that the last poll has found ready. */
+	if (!kit_has_ready_events(loop))
+		batch_start(client, kit_now(loop), replied);
 }
 
 void store_cancel(struct store_call *call)
 {
-	if (call->state == CALL_STARTED)
+	if (call->batch)
+		batch_cancel(call);
+	else if (call->state == CALL_STARTED)
 		gsock_kv_cancel(client, call);
 	set_idle(call);
 }

@@ -7,6 +7,9 @@
 #include <gsock/kv.h>
 #include "rpc/rpc.h"
 
+/* Transactions at the store. A socket sends 64 at a time, and the rest keep it busy. */
+#define STORE_STARTED_MAX 128
+
 enum store_call_state { CALL_IDLE, CALL_QUEUED, CALL_STARTED };
 
 /**
@@ -16,10 +19,13 @@ enum store_call_state { CALL_IDLE, CALL_QUEUED, CALL_STARTED };
  * @ops: the operations, which must stay valid until then; set by the owner
  * @count: their number; with 0, the result has only the revision. Set by the owner.
  * @state: where the transaction is
- * @link: in the queue, while it is CALL_QUEUED
+ * @link: in the queue, while it is CALL_QUEUED; or in @batch
+ * @batch: the batch that has it, while it is CALL_STARTED; or NULL
+ * @position: that of its operation in the transaction of @batch
  * @deadline: when it fails, on the clock of kit_now()
  * @bytes: the size of its request
- * @repeated: it has been repeated because the store was recovered
+ * @batched: its last attempt was part of a batch
+ * @repeated: it has been repeated, because its batch has failed or the store was recovered
  */
 struct store_call {
 	struct rpc *rpc;
@@ -29,8 +35,11 @@ struct store_call {
 	size_t count;
 	enum store_call_state state;
 	TAILQ_ENTRY(store_call) link;
+	struct batch *batch;
+	size_t position;
 	uint64_t deadline;
 	size_t bytes;
+	bool batched;
 	bool repeated;
 };
 

@@ -27,6 +27,7 @@ struct rpc;
  * @runnable: those of them that client_run() is to run
  * @queued_calls: how many wait for their turn at the store. Meanwhile the server reads no
  *	further requests from the connection.
+ * @reads_large_values: it has done so, and its reads no longer join those of others
  * @awake: the client is in the queue of client_next_awake()
  * @link: in that queue
  */
@@ -35,6 +36,7 @@ struct client {
 	LIST_HEAD(, rpc) rpcs;
 	TAILQ_HEAD(, rpc) runnable;
 	unsigned int queued_calls;
+	bool reads_large_values;
 	bool awake;
 	TAILQ_ENTRY(client) link;
 };
