@@ -687,7 +687,7 @@ SIM_SCENARIO(kv, watch_after_departed)
 
 	kvt_start(3, 0);
 	c = connected_client(0);
-	for (int i = 0; i < 12; i++)
+	for (int i = 0; i < 48; i++)
 		VERIFY(c, PUT("k", kvt_text('v', 140000)));
 
 	sim->latency_us = 5000;
@@ -696,7 +696,9 @@ SIM_SCENARIO(kv, watch_after_departed)
 	w = c->arg;
 	SIM_AWAIT(departed, 5000);
 	VERIFY(c, PUT("k", "new"));
-	SIM_AWAIT(w->check.events == 1, 25);
+
+	/* The history has at least 24 pages, and each would take a round trip of 10 ms. */
+	SIM_AWAIT(w->check.events == 1, 120);
 }
 
 /* Compaction overtakes a watcher at any of its requests, also within a revision. */
