@@ -12,7 +12,9 @@ $(bench_bin): $(bench_payload)
 
 $(eval $(call compile_rule,$(B)/obj/bench,@$$(CC) $$(CFLAGS) $(WARN) $(KIT_CFLAGS), \
 	$(B)/deps-bench.stamp))
-$(B)/bench/bench_store: $(call objects,$(B)/obj/bench,$(wildcard selftests/bench/store/*.c)) \
+# The tests of gsock-etcd use this too.
+$(eval $(call compile_rule,$(B)/obj/load,@$$(CC) $$(CFLAGS) $(WARN) $(KIT_CFLAGS),$(test_deps)))
+$(B)/bench/bench_store: $(call objects,$(B)/obj/load,$(wildcard selftests/bench/store/*.c)) \
 		$(archives)
 	@mkdir -p $(@D)
 	@$(CC) $^ -o $@ -lnghttp2 $(NL_LIBS) $(SQLITE_LIBS)
@@ -51,13 +53,15 @@ $(B)/bench/bench_kit: $(call objects,$(B)/obj/simnet,$(wildcard selftests/bench/
 
 # The figures of a system that is left out are those of its last run.
 kit_parts := flow channel gossip register
-all_parts := socket rate watch disk overwrite size memory lock pause restart faults $(kit_parts)
+all_parts := socket rate watch fanout disk overwrite size memory lock pause restart faults $(kit_parts)
 PARTS := $(if $(ROWS),socket,$(all_parts))
-SYSTEMS := gsock etcd
+SYSTEMS := gsock gateway etcd
 OVERWRITES := 1000000
 STORE_MB := 1000
 store_parts = $(filter-out socket $(kit_parts),$(PARTS))
-with_etcd = $(if $(filter etcd,$(SYSTEMS)),$(1))
+with_gateway = $(if $(filter gateway,$(SYSTEMS)),$(1))
+with_etcd = $(if $(filter etcd gateway,$(SYSTEMS)),$(1))
+etcd_files = $(call with_etcd,$(etcd_bin)/etcd $(etcd_bin)/etcdctl)
 
 check_bench_args = PARTS='$(PARTS)' SYSTEMS='$(SYSTEMS)' ROWS='$(ROWS)' NODES='$(NODES)' \
 	OVERWRITES='$(OVERWRITES)' STORE_MB='$(STORE_MB)' SECONDS_EACH='$(SECONDS_EACH)' \
@@ -128,19 +132,19 @@ bench-compare: $(fan_files) ### fails if a rate or idle latency is 5 % worse tha
 store_memory = $(if $(filter size,$(PARTS)),$$((3000 + 9 * $(STORE_MB)))M,6G)
 bench-store: VMICOUNT := 1
 bench-store: VMTIMEOUT := 7200
-bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd)
+bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd) \
+		$(call with_gateway,$(B)/bin/gsock-etcd)
 	+@$(MAKE) -s vm VMNAME=bench-store VMMEM=$(store_memory) VMMODULES=null_blk \
-		VMPROGRAMS='gsockctl gsock bench_latency slow_sync' \
+		VMPROGRAMS='gsockctl gsock bench_latency slow_sync $(call with_gateway,gsock-etcd)' \
 		VMTESTS='$(B)/guest/gsockctl $(B)/guest/gsock $(B)/bin/bench_latency $(B)/bin/slow_sync' \
-		VMFILES='$(wildcard selftests/bench/store/*.sh) $< $(call with_etcd,$(etcd_bin)/etcd \
-			$(etcd_bin)/etcdctl) /sbin/mke2fs' \
+		VMFILES='$(wildcard selftests/bench/store/*.sh) $< $(etcd_files) /sbin/mke2fs' \
 		RUN='PARTS="$(store_parts)" SYSTEMS="$(SYSTEMS)" SECONDS_EACH=$(SECONDS_EACH) \
 			OVERWRITES=$(OVERWRITES) STORE_MB=$(STORE_MB) ROWS="$(ROWS)" \
 			POLL_MS=500 bash /root/measure.sh'
 	@cat $(B)/vm/bench-store.out >>$(B)/bench/figures
 	@echo 'unless noted: three replicas on tmpfs, 64 B, 200 writes/s during a failure;' \
 		'$(if $(VMICOUNT),'$$((1 << $(VMICOUNT)))' ns per instruction,real time)'
-	@$(if $(word 2,$(SYSTEMS)),,echo 'only $(SYSTEMS) was measured; other figures are from earlier runs')
+	@$(if $(word 3,$(SYSTEMS)),,echo 'this run has measured only $(SYSTEMS); other figures are from earlier runs')
 	@$(if $(filter-out faults,$(store_parts)), \
 		awk -v parts='$(store_parts)' -f selftests/bench/store/table.awk $(B)/bench/figures)
 	@$(if $(filter faults,$(store_parts)), \

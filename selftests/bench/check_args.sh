@@ -31,7 +31,7 @@ summary() {
 }
 
 among PARTS "$@"
-among SYSTEMS gsock etcd
+among SYSTEMS gsock gateway etcd
 # The nodes are the hosts of one /24 network.
 for n in $NODES; do
 	[[ $n =~ ^[1-9][0-9]{0,2}$ && $n -ge 2 && $n -le 254 ]] ||

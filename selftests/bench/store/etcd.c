@@ -11,21 +11,26 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <nghttp2/nghttp2.h>
 #include "load.h"
+#include "port/wire.h"
 
 #define ETCD_PORT 2379
 /* A gRPC message follows a flag byte and its length in four bytes. */
 #define GRPC_PREFIX 5
 /* The most bytes that the tags and lengths add to one key and value. */
 #define OP_OVERHEAD 32
+/* The wire type of a field that begins with its length. */
+#define LENGTH_DELIMITED 2
 
-#define HEADER(name, value)                                              \
-	{                                                                \
-		(uint8_t *)(name), (uint8_t *)(value), sizeof(name) - 1, \
-			strlen(value)                                    \
-	}
+/* Fields of WatchResponse. */
+enum { WATCH_CREATED = 3, WATCH_CANCELED = 4, WATCH_EVENTS = 11 };
+
+#define HEADER(name, value)                                        \
+	{ (uint8_t *)(name), (uint8_t *)(value), sizeof(name) - 1, \
+	  strlen(value) }
 
 /**
  * struct request - a request in progress
@@ -71,7 +76,7 @@ static void add_field(struct request *r, int number, const void *data,
 {
 	size_t rest;
 
-	r->body[r->len++] = number << 3 | 2;
+	r->body[r->len++] = number << 3 | LENGTH_DELIMITED;
 	for (rest = len; rest > 127; rest >>= 7)
 		r->body[r->len++] = rest | 128;
 	r->body[r->len++] = rest;
@@ -173,11 +178,20 @@ static struct request *request_new(size_t room)
 	return r;
 }
 
-static void submit(int client, const char *path, struct request *r)
+static void set_prefix(struct request *r)
 {
-	nghttp2_data_provider body = { { .ptr = r }, read_body };
 	uint32_t len = htonl(r->len - GRPC_PREFIX);
-	struct connection *c = &connections[client % nconnections];
+
+	r->body[0] = 0;
+	memcpy(r->body + 1, &len, sizeof(len));
+}
+
+/* Return the ID of the new stream. */
+static int32_t start_call(struct connection *c, const char *path,
+			  nghttp2_data_source_read_callback read,
+			  struct request *r)
+{
+	nghttp2_data_provider body = { { .ptr = r }, read };
 	const nghttp2_nv headers[] = {
 		HEADER(":method", "POST"),
 		HEADER(":scheme", "http"),
@@ -186,14 +200,23 @@ static void submit(int client, const char *path, struct request *r)
 		HEADER("content-type", "application/grpc"),
 		HEADER("te", "trailers"),
 	};
+	int32_t stream;
+
+	stream = nghttp2_submit_request(c->session, NULL, headers,
+					sizeof(headers) / sizeof(headers[0]),
+					&body, r);
+	if (stream < 0)
+		errx(1, "nghttp2 refused a request");
+	return stream;
+}
+
+static void submit(int client, const char *path, struct request *r)
+{
+	struct connection *c = &connections[client % nconnections];
 
 	r->client = client;
-	r->body[0] = 0;
-	memcpy(r->body + 1, &len, sizeof(len));
-	if (nghttp2_submit_request(c->session, NULL, headers,
-				   sizeof(headers) / sizeof(headers[0]), &body,
-				   r) < 0)
-		errx(1, "nghttp2 refused a request");
+	set_prefix(r);
+	start_call(c, path, read_body, r);
 	if (!receiving)
 		flush(c);
 }
@@ -249,35 +272,186 @@ static void etcd_step(int timeout_ms)
 	}
 }
 
-static void etcd_open(const char *target, int clients)
+/* Connect @c to @target, which is ADDRESS or ADDRESS:PORT. Free @callbacks. */
+static void connect_to(struct connection *c, const char *target,
+		       nghttp2_session_callbacks *callbacks)
 {
-	struct sockaddr_in to = { AF_INET,
-				  htons(ETCD_PORT),
-				  { inet_addr(target) } };
-	struct epoll_event event = { .events = EPOLLIN };
-	nghttp2_session_callbacks *cbs;
-	struct connection *c;
+	struct epoll_event event = { .events = EPOLLIN, .data.ptr = c };
+	struct sockaddr_in to = { .sin_family = AF_INET };
+	char address[INET_ADDRSTRLEN] = "";
+	unsigned short port = ETCD_PORT;
 	int on = 1;
 
-	nconnections = clients;
-	epoll = epoll_create1(0);
+	sscanf(target, "%15[^:]:%hu", address, &port);
+	to.sin_addr.s_addr = inet_addr(address);
+	to.sin_port = htons(port);
+
+	c->fd = socket(AF_INET, SOCK_STREAM, 0);
+	if (connect(c->fd, (struct sockaddr *)&to, sizeof(to)) ||
+	    setsockopt(c->fd, SOL_TCP, TCP_NODELAY, &on, sizeof(on)) ||
+	    epoll_ctl(epoll, EPOLL_CTL_ADD, c->fd, &event))
+		err(1, "%s", target);
+
+	if (nghttp2_session_client_new(&c->session, callbacks, c) ||
+	    nghttp2_submit_settings(c->session, 0, NULL, 0))
+		errx(1, "out of memory");
+	nghttp2_session_callbacks_del(callbacks);
+}
+
+static nghttp2_session_callbacks *
+new_callbacks(nghttp2_on_data_chunk_recv_callback take_data,
+	      nghttp2_on_stream_close_callback take_close)
+{
+	nghttp2_session_callbacks *cbs;
+
 	if (nghttp2_session_callbacks_new(&cbs))
 		errx(1, "out of memory");
 	nghttp2_session_callbacks_set_on_header_callback(cbs, on_header);
-	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(cbs, on_data);
-	nghttp2_session_callbacks_set_on_stream_close_callback(cbs, on_close);
-	for (c = connections; c < connections + clients; c++) {
-		event.data.ptr = c;
-		c->fd = socket(AF_INET, SOCK_STREAM, 0);
-		if (connect(c->fd, (struct sockaddr *)&to, sizeof(to)) ||
-		    setsockopt(c->fd, SOL_TCP, TCP_NODELAY, &on, sizeof(on)) ||
-		    epoll_ctl(epoll, EPOLL_CTL_ADD, c->fd, &event))
-			err(1, "%s", target);
-		if (nghttp2_session_client_new(&c->session, cbs, c) ||
-		    nghttp2_submit_settings(c->session, 0, NULL, 0))
-			errx(1, "out of memory");
-	}
-	nghttp2_session_callbacks_del(cbs);
+	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(cbs,
+								  take_data);
+	nghttp2_session_callbacks_set_on_stream_close_callback(cbs, take_close);
+	return cbs;
 }
 
-const struct driver etcd_driver = { etcd_open, etcd_put, etcd_get, etcd_step };
+static void etcd_open(const char *target, int clients)
+{
+	epoll = epoll_create1(0);
+	for (nconnections = 0; nconnections < clients; nconnections++)
+		connect_to(&connections[nconnections], target,
+			   new_callbacks(on_data, on_close));
+}
+
+/* ---- watches ---- */
+
+/**
+ * struct watcher - a connection with one stream of the service Watch
+ * @connection: the connection
+ * @stream: the ID of the stream, or 0 before the first watch
+ * @requests: the bytes that nghttp2 has yet to take
+ * @responses: the beginning of a response
+ */
+struct watcher {
+	struct connection connection;
+	int32_t stream;
+	struct wbuf requests;
+	struct wbuf responses;
+};
+
+/* Remove the first @len bytes of @b. */
+static void consume(struct wbuf *b, size_t len)
+{
+	b->len -= len;
+	memmove(b->data, b->data + len, b->len);
+}
+
+static uint64_t get_varint(struct rbuf *b)
+{
+	uint64_t value = 0, byte = 128;
+	int shift;
+
+	for (shift = 0; byte & 128 && shift < 64; shift += 7) {
+		byte = get_num(b, 1);
+		value |= (byte & 127) << shift;
+	}
+	return value;
+}
+
+/* Each field of a WatchResponse is a number, or begins with its length. */
+static void take_watch_response(struct rbuf b)
+{
+	uint64_t tag, number;
+
+	while (b.len && !b.failed) {
+		tag = get_varint(&b);
+		number = get_varint(&b);
+		if ((tag & 7) == LENGTH_DELIMITED)
+			get_bytes(&b, number);
+
+		if (tag >> 3 == WATCH_CREATED)
+			load_watching();
+		if (tag >> 3 == WATCH_EVENTS)
+			load_key_event();
+		if (tag >> 3 == WATCH_CANCELED)
+			errx(1, "a watch was cancelled");
+	}
+}
+
+static int on_watch_data(nghttp2_session *session, uint8_t flags,
+			 int32_t stream, const uint8_t *data, size_t len,
+			 void *connection)
+{
+	struct watcher *w = connection;
+	struct rbuf rest, message;
+	size_t taken = 0;
+
+	put_bytes(&w->responses, data, len);
+	if (w->responses.failed)
+		errx(1, "out of memory");
+
+	rest = rbuf_of(w->responses.data, w->responses.len);
+	for (;;) {
+		get_num(&rest, 1);
+		message = get_bytes(&rest, get_num(&rest, 4));
+		if (rest.failed)
+			break;
+		take_watch_response(message);
+		taken += GRPC_PREFIX + message.len;
+	}
+	consume(&w->responses, taken);
+	return 0;
+}
+
+static int on_watch_close(nghttp2_session *session, int32_t stream,
+			  uint32_t code, void *arg)
+{
+	errx(1, "a stream of watches has ended");
+}
+
+static ssize_t read_watch_requests(nghttp2_session *session, int32_t stream,
+				   uint8_t *buf, size_t len, uint32_t *flags,
+				   nghttp2_data_source *source,
+				   void *connection)
+{
+	struct watcher *w = connection;
+
+	if (!w->requests.len)
+		return NGHTTP2_ERR_DEFERRED;
+
+	len = MIN(len, w->requests.len);
+	memcpy(buf, w->requests.data, len);
+	consume(&w->requests, len);
+	return len;
+}
+
+static void etcd_watch_key(const char *target, int watcher, unsigned int key)
+{
+	static struct watcher watchers[WATCHERS];
+	struct request *r = request_new(KEY_LEN + OP_OVERHEAD);
+	struct watcher *w = &watchers[watcher];
+	struct connection *c = &w->connection;
+
+	load_key(r->key, key);
+	add_field(r, 1, NULL,
+		  field_size(KEY_LEN)); /* WatchRequest.create_request */
+	add_field(r, 1, r->key, KEY_LEN); /* WatchCreateRequest.key */
+	set_prefix(r);
+	put_bytes(&w->requests, r->body, r->len);
+	free(r);
+
+	if (!w->stream) {
+		connect_to(c, target,
+			   new_callbacks(on_watch_data, on_watch_close));
+		w->stream = start_call(c, "/etcdserverpb.Watch/Watch",
+				       read_watch_requests, request_new(0));
+	}
+	nghttp2_session_resume_data(c->session, w->stream);
+	flush(c);
+}
+
+const struct driver etcd_driver = {
+	.open = etcd_open,
+	.put = etcd_put,
+	.get = etcd_get,
+	.step = etcd_step,
+	.watch_key = etcd_watch_key,
+};

@@ -23,26 +23,27 @@ function figures(store, name) {
 }
 
 # A fault of the sequencer may cost the detection time and one recovery.
-function result(name,    limit) {
-	if (!(("gsock", name) in rate))
+function result(store, name,    limit) {
+	if (!((store, name) in rate))
 		return "-"
 	limit = role[name] == "leader" ? detect + 300 : 100
-	if (rate["gsock", name] < 0.9 * offered[name] || median["gsock", name] >= 20)
+	if (rate[store, name] < 0.9 * offered[name] || median[store, name] >= 20)
 		return "missed"
-	return pause["gsock", name] <= limit ? "met" : "missed"
+	return pause[store, name] <= limit ? "met" : "missed"
 }
 
 END {
 	columns = "%6s %7s %6s"
-	format = "%-24s %14s  %21s  %21s  %s\n"
+	format = "%-24s %14s  %21s  %-6s  %21s  %-6s  %21s\n"
 	titles = sprintf(columns, "rate", "median", "pause")
-	print "writes/s, and ms; the target for gsock is 90 % of the rate, a median below 20 ms,"
+	print "writes/s, and ms; the target is 90 % of the rate, a median below 20 ms,"
 	print "and no pause above 100 ms, or " detect + 300 " ms if the sequencer fails"
-	printf format, "", "", "gsock", "etcd", ""
-	printf format, "fault", "offered", titles, titles, "target"
+	printf format, "", "", "gsock", "", "gateway", "", "etcd"
+	printf format, "fault", "offered", titles, "target", titles, "target", titles
 	for (i = 0; i < count; i++) {
 		name = names[i]
 		printf format, name, offered[name] " of " bytes[name] " B", figures("gsock", name),
-			figures("etcd", name), result(name)
+			result("gsock", name), figures("gateway", name), result("gateway", name),
+			figures("etcd", name)
 	}
 }

@@ -4,7 +4,8 @@
 # the writers on node 4. $ROWS, if it is set, is a pattern for the names of the rows.
 #
 # A row is measured from the start of its fault. The leader is etcd's leader, or the
-# sequencer of gsock. etcd's writers use the leader, unless that is to fail.
+# sequencer of gsock. etcd's writers use the leader, unless that is to fail. The gateway is on
+# the writers' node, and all clients use it.
 # Functions that are only called through row look unreachable.
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib/slow.sh
@@ -132,8 +133,8 @@ five_replicas() {
 }
 
 part_faults() {
-	# shellcheck disable=SC2034 # start_replica uses it.
-	local wrap_disk=1
+	# shellcheck disable=SC2034 # measure.sh uses them.
+	local wrap_disk=1 gateway_node=4
 	members='1 2 3'
 	three_replicas
 	remove_store

@@ -2,6 +2,7 @@
 /* The client for `gsock store`, which uses the public library. */
 #include <err.h>
 #include <stdint.h>
+#include <stdlib.h>
 #include <gsock/kv.h>
 #include "load.h"
 
@@ -42,8 +43,10 @@ static void kv_put(int client, unsigned int key, unsigned int count,
 
 	for (i = 0; i < count; i++) {
 		load_key(names[i], key + i);
-		ops[i] = (struct gsock_kv_op){ .type = GSOCK_KV_PUT, .key = names[i],
-					       .value = value, .len = len };
+		ops[i] = (struct gsock_kv_op){ .type = GSOCK_KV_PUT,
+					       .key = names[i],
+					       .value = value,
+					       .len = len };
 	}
 	submit(client, ops, count, put_done);
 }
@@ -99,4 +102,45 @@ static void kv_watch(const char *target)
 		gsock_loop_step(loop, -1);
 }
 
-const struct driver gsock_driver = { kv_open, kv_put, kv_get, kv_step, kv_watch };
+/* The first result of a watch says that it has started. */
+static void take_key_events(void *arg, const struct gsock_kv_result *result)
+{
+	bool *started = arg;
+	size_t i;
+
+	if (result->error)
+		errx(1, "a watch failed: %s", gsock_loop_error(loop));
+
+	if (!*started)
+		load_watching();
+	*started = true;
+	for (i = 0; i < result->count; i++)
+		load_key_event();
+}
+
+static void kv_watch_key(const char *target, int watcher, unsigned int key)
+{
+	static struct gsock_kv *watchers[WATCHERS];
+	bool *started = calloc(1, sizeof(*started));
+	char name[KEY_LEN + 1];
+	struct gsock_kv_op op = { GSOCK_KV_GET, 0, name };
+	struct gsock_kv **kv = &watchers[watcher];
+	struct gsock_kv_watch *watch;
+
+	if (!started)
+		err(1, "calloc");
+
+	load_key(name, key);
+	if ((!*kv && gsock_kv_new(loop, target, kv)) ||
+	    gsock_kv_watch_new(*kv, &op, take_key_events, started, &watch))
+		errx(1, "%s", gsock_loop_error(loop));
+}
+
+const struct driver gsock_driver = {
+	.open = kv_open,
+	.put = kv_put,
+	.get = kv_get,
+	.step = kv_step,
+	.watch = kv_watch,
+	.watch_key = kv_watch_key,
+};

@@ -2,9 +2,10 @@
 /*
  * The load generator for both stores, so that both get the same requests.
  *
- * bench_store gsock|etcd TARGET MODE...
+ * bench_store gsock|gateway|etcd TARGET MODE...
  *
- * TARGET is the name of the store, or the IPv4 address of an etcd member. MODE is:
+ * TARGET is the name of the store, or the IPv4 address of a gateway or an etcd member, with
+ * an optional :PORT. These two get the same client. MODE is:
  *
  * fill KEYS BYTES BATCH
  *	Write KEYS keys with values of BYTES bytes, BATCH in each transaction.
@@ -31,6 +32,11 @@
  *	watches the keys. Print the writes per second, and the median and the 99th percentile
  *	of the milliseconds from the return of a write to its event. An event that comes
  *	first counts as 0.
+ * fanout WATCHES KEYS SECONDS
+ *	Spread WATCHES watches evenly over KEYS keys and over ten further clients. Then write
+ *	one of the keys at a time. Print three times in milliseconds: to create the watches
+ *	all at once; to create one more; and the median from the start of a write to its
+ *	return and its last event.
  */
 #include <err.h>
 #include <signal.h>
@@ -53,6 +59,8 @@
 #define OFFER_LATE_MAX 0.1 /* seconds */
 /* The revisions that "watch" can time. */
 #define REVISIONS_MAX (1 << 20)
+/* The last watches of "fanout", which are created one at a time as by etcd's client for Go. */
+#define SINGLE_WATCHES 50
 
 static const struct driver *driver;
 static char value[1 << 16];
@@ -66,6 +74,8 @@ static volatile sig_atomic_t terminated, report_wanted;
 static double offered_at[OFFERS_MAX], latencies[LATENCIES_MAX];
 /* For "watch": when the write of each revision returned, and when its event came. */
 static double written_at[REVISIONS_MAX], event_at[REVISIONS_MAX];
+/* For "fanout". */
+static unsigned long watches_started, key_events;
 
 static double now(void)
 {
@@ -110,6 +120,16 @@ void load_event(int64_t revision)
 	event_at[revision % REVISIONS_MAX] = now();
 }
 
+void load_watching(void)
+{
+	watches_started++;
+}
+
+void load_key_event(void)
+{
+	key_events++;
+}
+
 /* Every write changes its keys, because SQLite does not write an unchanged page. */
 static void start_overwrite(int client, unsigned int batch)
 {
@@ -139,17 +159,23 @@ static void run_until(double end)
 		driver->step(left * 1000 + 1);
 }
 
+/* Wait until *@counter has reached @goal. */
+static void await_count(const unsigned long *counter, unsigned long goal,
+			const char *what)
+{
+	double end = now() + WRITE_TIMEOUT;
+
+	while (*counter < goal) {
+		if (now() > end)
+			errx(1, "timed out waiting for %s", what);
+		driver->step(1000);
+	}
+}
+
 /* Wait for the only write that is in progress. */
 static void await_write(void)
 {
-	double end = now() + WRITE_TIMEOUT;
-	unsigned long before = successes;
-
-	while (successes == before) {
-		if (now() > end)
-			errx(1, "a write timed out");
-		driver->step(1000);
-	}
+	await_count(&successes, successes + 1, "a write");
 }
 
 static void fill(unsigned int keys, size_t len, unsigned int batch)
@@ -345,7 +371,8 @@ static void report_events(double start, double seconds)
 		if (written_at[i] < start || written_at[i] > start + seconds)
 			continue;
 		if (!event_at[i])
-			errx(1, "an event is missing, or later than %g s", WARM_UP);
+			errx(1, "an event is missing, or later than %g s",
+			     WARM_UP);
 		latencies[count++] = MAX(event_at[i] - written_at[i], 0);
 	}
 	if (!count)
@@ -386,6 +413,47 @@ static void watch(const char *target, double per_second, double seconds)
 	report_events(start, seconds);
 }
 
+static void fanout(const char *target, unsigned int watches, unsigned int keys,
+		   double seconds)
+{
+	double start = now(), at_once, singly, end;
+	unsigned long events = 0;
+	size_t rounds = 0;
+	unsigned int i;
+
+	if (watches < SINGLE_WATCHES || !keys || watches % keys || seconds <= 0)
+		errx(2, "invalid number of watches or keys, or invalid time");
+
+	for (i = 0; i < watches - SINGLE_WATCHES; i++)
+		driver->watch_key(target, i % WATCHERS, i % keys);
+	await_count(&watches_started, i, "the watches");
+	at_once = now() - start;
+
+	start = now();
+	for (; i < watches; i++) {
+		driver->watch_key(target, i % WATCHERS, i % keys);
+		await_count(&watches_started, i + 1, "a watch");
+	}
+	singly = (now() - start) / SINGLE_WATCHES;
+
+	for (end = now() + seconds; now() < end && rounds < LATENCIES_MAX;) {
+		start = now();
+		memcpy(value, &rounds, sizeof(rounds));
+		driver->put(0, random() % keys, 1, value, VALUE_LEN);
+		await_write();
+
+		events += watches / keys;
+		await_count(&key_events, events, "an event");
+		latencies[rounds++] = now() - start;
+	}
+	if (key_events != events)
+		errx(1, "there were too many events");
+
+	qsort(latencies, rounds, sizeof(*latencies), compare_latencies);
+	printf("%.0f %.2f %.2f\n", at_once * 1000, singly * 1000,
+	       latencies[rounds / 2] * 1000);
+}
+
 static bool is_mode(int argc, char **argv, const char *mode, int arguments)
 {
 	return argc == 4 + arguments && !strcmp(argv[3], mode);
@@ -412,7 +480,7 @@ int main(int argc, char **argv)
 
 	for (i = 0; i < sizeof(value); i++)
 		value[i] = random();
-	driver = !strcmp(argv[1], "etcd") ? &etcd_driver : &gsock_driver;
+	driver = !strcmp(argv[1], "gsock") ? &gsock_driver : &etcd_driver;
 	if (!driver)
 		errx(2, "this build has no client for etcd");
 	driver->open(argv[2], clients);
@@ -431,6 +499,8 @@ int main(int argc, char **argv)
 		offer(atof(argv[4]), atoi(argv[5]));
 	else if (is_mode(argc, argv, "watch", 2))
 		watch(argv[2], atof(argv[4]), atof(argv[5]));
+	else if (is_mode(argc, argv, "fanout", 3))
+		fanout(argv[2], atoi(argv[4]), atoi(argv[5]), atof(argv[6]));
 	else
 		errx(2, "%s", usage);
 	return 0;

@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #define CLIENTS_MAX 32
+#define WATCHERS 10
 /* Keys in one transaction; etcd's default limit is 128. */
 #define BATCH_MAX 100
 #define KEY_PREFIX "/bench/"
@@ -21,6 +22,8 @@
  * @step: wait up to @timeout_ms, and call load_done() for requests that have ended
  * @watch: watch all keys from a further client, and from then on call load_written() and
  *	load_event(); NULL if the driver cannot
+ * @watch_key: start to watch one key from @watcher, one of WATCHERS further clients. Call
+ *	load_watching() when the watch has started, and load_key_event() for each event.
  *
  * A client can have several requests in progress. To tell them apart, @client may exceed
  * the number of clients: the remainder selects the socket, and load_done() gets the whole
@@ -33,6 +36,7 @@ struct driver {
 	void (*get)(int client, unsigned int key);
 	void (*step)(int timeout_ms);
 	void (*watch)(const char *target);
+	void (*watch_key)(const char *target, int watcher, unsigned int key);
 };
 
 extern const struct driver gsock_driver;
@@ -47,5 +51,8 @@ void load_done(int client, const char *error);
 void load_written(int64_t revision);
 /* The watch has delivered the event of @revision. */
 void load_event(int64_t revision);
+/* A watch of one key has started, or has delivered an event. */
+void load_watching(void);
+void load_key_event(void);
 
 #endif /* BENCH_LOAD_H */

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The guest side of `make bench` for gsock store, gsock lock and etcd. Measures each of
-# $PARTS for each of $SYSTEMS, and writes lines "SYSTEM FIGURE VALUE" to /dev/ttyS3.
+# The guest side of `make bench` for gsock store, its gateway, gsock lock and etcd. Measures
+# each of $PARTS for each of $SYSTEMS, and writes lines "SYSTEM FIGURE VALUE" to /dev/ttyS3.
 #
 # The replicas are on nodes 1 to 3, the active clients on node 4, and the idle clients
 # and lock holders on node 5. Each part begins with an empty store in /tmp. All settings
@@ -48,7 +48,7 @@ start_replica() { start "replica$1" "$1" ${wrap_disk:+slow_sync "$dir/sync$1"} "
 # logged NAME PATTERN
 logged() { wait_for 30 grep -q "$2" "$dir/$1.log" || fail "$1 has not printed '$2'"; }
 
-# ---- the two systems ----
+# ---- the systems ----
 #
 # SYSTEM_replica N	start the replica of node N
 # SYSTEM_ready N...	wait until these replicas serve, and set $target for bench_store
@@ -133,6 +133,23 @@ etcd_watch() { start "$1" "$2" etcdctl --endpoints "$target:2379" watch --prefix
 etcd_get() { start "$1" "$2" etcdctl --endpoints "$target:2379" get "$3"; }
 etcd_put() { in_node 4 etcdctl --endpoints "$target:2379" put "$@"; }
 
+# The system "gateway" is a store of gsock with the clients of etcd. As with etcd, they connect
+# to the node of the sequencer, and each other replica has a gateway too. If $gateway_node is
+# set, that node has the only one.
+gateway_replica() { gsock_replica "$1"; }
+gateway_ready() {
+	local i
+	gsock_ready "$@"
+	for i in ${gateway_node:-$*}; do
+		[ -n "${pid[gateway$i]-}" ] ||
+			start "gateway$i" "$i" gsock-etcd bench --insecure --listen "10.0.0.$i:2379"
+		wait_for $start_timeout etcd_healthy "$i" || fail "gateway $i does not serve"
+	done
+	target=10.0.0.${gateway_node:-$(leader)}
+}
+gateway_watch() { etcd_watch "$@"; }
+gateway_get() { etcd_get "$@"; }
+
 # ---- the parts ----
 
 # start_store NODE...
@@ -202,6 +219,22 @@ part_watch() {
 	fill 1000 64 100
 	watch_delay steady 1000
 	watch_delay saturated 0
+}
+
+# fanout NAME WATCHES KEYS. The watchers and the writer are on the fourth node.
+fanout() {
+	local all one event
+	read -r all one event < <(load fanout "$2" "$3" "$seconds")
+	figure "$1_create_all" "$all"
+	figure "$1_create_one" "$one"
+	figure "$1_event" "$event"
+}
+
+part_fanout() {
+	start_store 1 2 3
+	fill 1000 64 100
+	fanout same 1000 1
+	fanout different 10000 10000
 }
 
 # The mean of the three replicas. etcd gets time to finish its garbage collection.
@@ -354,8 +387,13 @@ part_overwrite() {
 	done
 }
 
-# peak_mb NODE: print the highest resident memory of the replica of NODE so far.
-peak_mb() { awk '/^VmHWM/ { print $2 * 1024 / 1e6 }' "/proc/${pid[replica$1]}/status"; }
+# peak_mb NODE: print the highest resident memory of the replica of NODE so far, plus that of
+# its gateway.
+peak_mb() {
+	local i
+	for i in ${pid[replica$1]} ${pid[gateway$1]-}; do cat "/proc/$i/status"; done |
+		awk '/^VmHWM/ { kb += $2 } END { print kb * 1024 / 1e6 }'
+}
 
 # timed FIGURE COMMAND...
 timed() {
@@ -380,6 +418,7 @@ part_size() {
 	timed fill_time fill $((store_mb * 100)) 10000 50
 	figure fill_memory "$(peak_mb 1)"
 	figure fill_files "$(files_mb 1)"
+	[ "$system" != gateway ] || return 0
 
 	start writer 4 bench_store "$system" "$target" steady
 	logged writer ready
@@ -406,6 +445,8 @@ for i in 1 2 3 4 5; do set_detect_time $i $detect_ms; done
 figure detect $detect_ms
 for part in $PARTS; do
 	for system in $SYSTEMS; do
+		# The other parts measure what a gateway has no share in.
+		[[ $system != gateway || $part =~ ^(rate|fanout|disk|size|faults)$ ]] || continue
 		etcd_flags=()
 		"part_$part"
 		remove_store

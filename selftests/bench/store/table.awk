@@ -8,12 +8,15 @@ function show(number) {
 	return number == "" ? "-" : sprintf(number < 100 ? "%.3g" : "%.0f", number)
 }
 
-# The target is a bound on gsock's value, or with the unit "x" on the ratio. A row without
-# a relation has no target.
+# The target is a bound on the value of the system "store", or with the unit "x" on its ratio
+# to etcd's. A row without a relation has no target.
 function row(part, name, text, relation, bound, unit,    ours, etcd, ratio, x, result) {
 	if (!index(" " parts " ", " " part " "))
 		return
-	ours = value["gsock", name]
+	if (!titled[store]++)
+		printf "\n" format, "", store, "etcd", "ratio", "target", "result"
+
+	ours = value[store, name]
 	etcd = value["etcd", name]
 	ratio = ours != "" && etcd > 0 ? ours / etcd : ""
 	x = unit == "x" ? ratio : ours
@@ -25,10 +28,10 @@ function row(part, name, text, relation, bound, unit,    ours, etcd, ratio, x, r
 		relation " " bound " " unit, result
 }
 
-function rates(place, where) {
-	row("rate", "put1_" place, "writes/s, 1 client " where, ">=", 2, "x")
-	row("rate", "put32_" place, "writes/s, 32 clients " where, ">=", 3.5, "x")
-	row("rate", "get32_" place, "linear. reads/s, 32 clients " where, ">=", 3.5, "x")
+function rates(place, where, put1, put32, get32) {
+	row("rate", "put1_" place, "writes/s, 1 client " where, ">=", put1, "x")
+	row("rate", "put32_" place, "writes/s, 32 clients " where, ">=", put32, "x")
+	row("rate", "get32_" place, "linear. reads/s, 32 clients " where, ">=", get32, "x")
 }
 
 function watch_delay(name, load) {
@@ -45,16 +48,37 @@ function levels_off(name, text) {
 	    show(1.2 * value["gsock", name "_5"]))
 }
 
-END {
-	format = "%-50s %7s %7s %8s  %-11s %s\n"
-	detect = value["cluster", "detect"]
-	printf format, "", "gsock", "etcd", "ratio", "target", "result"
-	rates("local", "on a replica's node")
-	rates("remote", "on a fourth node")
-	watch_delay("watch_steady", "1,000 offered")
-	watch_delay("watch_saturated", "32 clients")
+function fanout(name, watches, relation, bound, unit) {
+	row("fanout", name "_event", watches ": ms to the last event", relation, bound, unit)
+	row("fanout", name "_create_all", "  ms to create them all at once")
+	row("fanout", name "_create_one", "  ms to create one more")
+}
+
+function slow_sync() {
 	row("disk", "put1_disk", "writes/s, 1 client, a sync takes 2 ms")
 	row("disk", "put32_disk", "writes/s, 32 clients, a sync takes 2 ms")
+}
+
+function gateway_rows() {
+	rates("local", "on a replica's node", 1.5, 1.5, 2)
+	rates("remote", "on a fourth node", 1.5, 1.5, 2)
+	slow_sync()
+	fanout("same", "1,000 watches, 1 key", "<=", 1, "x")
+	fanout("different", "10,000 watches and keys", "<=", 2, "x")
+	row("size", "store_mb", "MB in values of 10 kB, one replica")
+	row("size", "fill_time", "  seconds to write them")
+	row("size", "fill_memory", "  peak resident MB of replica and gateway", "<=", 0.1, "x")
+}
+
+function gsock_rows(    detect) {
+	detect = value["cluster", "detect"]
+	rates("local", "on a replica's node", 2, 3.5, 3.5)
+	rates("remote", "on a fourth node", 2, 3.5, 3.5)
+	watch_delay("watch_steady", "1,000 offered")
+	watch_delay("watch_saturated", "32 clients")
+	fanout("same", "1,000 watches, 1 key")
+	fanout("different", "10,000 watches and keys")
+	slow_sync()
 	row("disk", "syncs", "syncs of a replica for a put, 1 client", "<=", 1.05)
 	row("disk", "written", "KiB to its disk for a put, 1 client")
 
@@ -84,4 +108,12 @@ END {
 	row("pause", "pause_leader", "longest pause, ms: the leader's node dies",
 	    "<=", detect + 200, "ms")
 	row("restart", "restart", "kB to restart after 100 missed writes, 100 MB", "<=", 1000, "kB")
+}
+
+END {
+	format = "%-50s %7s %7s %8s  %-11s %s\n"
+	store = "gsock"
+	gsock_rows()
+	store = "gateway"
+	gateway_rows()
 }
