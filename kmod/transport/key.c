@@ -5,7 +5,7 @@
  * sending, by the id in each datagram. kmod/docs/packets.rst specifies the
  * derivation.
  *
- * A secret yields the cipher key, the key for the salt in each nonce (seal.c),
+ * A secret yields the cipher key, two keys for the salt in each nonce (seal.c),
  * and the id. The id 0 stands for plain datagrams, which are not sealed, that
  * is, neither encrypted nor authenticated.
  */
@@ -34,6 +34,9 @@ void gsk_key_derive(struct gsk_key *key, const u8 *secret)
 
 	static_assert(sizeof(key->cipher) == BLAKE2S_HASH_SIZE);
 	gsk_key_hash(secret, "gsock 1 datagram", key->cipher);
+
+	static_assert(sizeof(key->hash) == BLAKE2S_HASH_SIZE);
+	gsk_key_hash(secret, "gsock 1 hash", key->hash);
 
 	gsk_key_hash(secret, "gsock 1 salt", &hash);
 	key->salt.key[0] = le64_to_cpu(hash.salt[0]);

@@ -3,6 +3,7 @@
 #define GSK_TRANSPORT_KEY_H
 
 #include <crypto/chacha20poly1305.h>
+#include <crypto/poly1305.h>
 #include <linux/rcupdate.h>
 #include <linux/siphash.h>
 
@@ -17,12 +18,14 @@ struct netlink_ext_ack;
 /**
  * struct gsk_key - the values derived from a secret; constant once published
  * @salt: SipHash key for the salt in the nonce
+ * @hash: Poly1305 key for the digest from which the salt is computed
  * @cipher: XChaCha20-Poly1305 key
  * @id: public name of the key, not 0; big-endian on the wire
  * @rcu: wipes and frees the key
  */
 struct gsk_key {
 	siphash_key_t salt;
+	u8 hash[POLY1305_KEY_SIZE];
 	u8 cipher[CHACHA20POLY1305_KEY_SIZE];
 	u32 id;
 	struct rcu_head rcu;

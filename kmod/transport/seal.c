@@ -6,7 +6,7 @@
  * The nonce is the sender's incarnation, the packet number and a salt. A cloned
  * or restored machine repeats the first two, and its random numbers too, with
  * other data. The salt is therefore a keyed hash of the datagram, like the
- * synthetic IV of RFC 5297.
+ * synthetic IV of RFC 5297; see "Nonces after a snapshot" in kmod/docs/security.rst.
  *
  * The incarnation is a random number that identifies one run of a node. The
  * start of the header (struct gpe_w_clear) is authenticated but not encrypted,
@@ -21,6 +21,37 @@ static_assert(GSK_CLEAR_LEN - GSK_NONCE_OFF == XCHACHA20POLY1305_NONCE_SIZE);
 static_assert((int)GPE_AUTH_TAG_LEN == (int)CHACHA20POLY1305_AUTHTAG_SIZE);
 
 /**
+ * struct gsk_salt_input - what SipHash turns into the salt
+ * @position: the incarnation and the packet number, as in the header. They confine the
+ *	effect of a collision of @digest to datagrams that have both in common
+ * @digest: Poly1305 of the datagram. It must stay secret: its key is used for every
+ *	datagram, and two digests would disclose that key
+ */
+struct gsk_salt_input {
+	u8 position[offsetof(struct gpe_w_clear, salt) - GSK_NONCE_OFF];
+	u8 digest[POLY1305_DIGEST_SIZE];
+} __aligned(SIPHASH_ALIGNMENT);
+
+/* Return the salt for the plain datagram of @len bytes at @dgram. */
+static u64 gsk_salt(const struct gsk_key *key, const u8 *dgram, u32 len)
+{
+	struct poly1305_desc_ctx poly;
+	struct gsk_salt_input input;
+	u64 salt;
+
+	memcpy(input.position, dgram + GSK_NONCE_OFF, sizeof(input.position));
+
+	/* poly1305_final() wipes the state. */
+	poly1305_init(&poly, key->hash);
+	poly1305_update(&poly, dgram, len);
+	poly1305_final(&poly, input.digest);
+
+	salt = siphash(&input, sizeof(input), &key->salt);
+	memzero_explicit(&input, sizeof(input));
+	return salt;
+}
+
+/**
  * gsk_seal() - encrypt and authenticate a datagram in place
  * @key: the key that the datagram's header names
  * @dgram: the datagram with a salt of 0, followed by room for the tag
@@ -32,7 +63,7 @@ void gsk_seal(const struct gsk_key *key, u8 *dgram, u32 len)
 	u8 *body = dgram + GSK_CLEAR_LEN;
 
 	len -= GPE_AUTH_TAG_LEN;
-	clear->salt = cpu_to_le64(siphash(dgram, len, &key->salt));
+	clear->salt = cpu_to_le64(gsk_salt(key, dgram, len));
 	xchacha20poly1305_encrypt(body, body, len - GSK_CLEAR_LEN, dgram,
 				  GSK_CLEAR_LEN, dgram + GSK_NONCE_OFF,
 				  key->cipher);
@@ -56,13 +87,13 @@ bool gsk_open(const struct gsk_key *key, u8 *dgram, u32 len)
 					 key->cipher);
 }
 
-/* The test vector of packets.rst, which libsodium computed. */
+/* The test vector of packets.rst, computed with gsock-decode and libsodium. */
 static const u8 gsk_vector[] __initconst = {
 	0x47, 0x53, 0x11, 0x00, 0x52, 0xeb, 0x32, 0xea, 0x11, 0x22, 0x33,
 	0x44, 0x55, 0x66, 0x77, 0x88, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00,
-	0x00, 0x01, 0xee, 0xa3, 0x3f, 0xe0, 0xea, 0xcb, 0x71, 0x07, 0xa6,
-	0xf3, 0x32, 0x9f, 0x58, 0xf5, 0xe8, 0x8d, 0x40, 0xb2, 0x37, 0xc5,
-	0x8b, 0xa0, 0x1d, 0x25, 0x6f, 0x2a, 0x25, 0xca,
+	0x00, 0x01, 0xe3, 0x5c, 0xa2, 0x7b, 0x02, 0x29, 0x00, 0xb5, 0x30,
+	0x5a, 0xed, 0xed, 0xd3, 0x58, 0x91, 0x66, 0x9f, 0x50, 0xdc, 0x3a,
+	0x5d, 0xef, 0xae, 0xf2, 0x35, 0xa7, 0x10, 0xc6,
 };
 
 /* Check key derivation, sealing and opening. Return 0 or -ENOTRECOVERABLE. */

@@ -90,7 +90,7 @@ def check_secrecy(directory, seen, keys, secrets):
           not any(pieces(d.body + d.payload) & pieces(data[32:]) for data, d in seen))
     check('both keys were used, and no datagram is plain',
           {d.key_id for _, d in seen} == {key.id for key in keys})
-    secrets += [part for key in keys for part in (key.cipher_key, key.salt_key)]
+    secrets += [part for key in keys for part in (key.cipher_key, key.hash_key, key.salt_key)]
     text = sealed + b''.join(d.body + d.payload for _, d in seen)
     check('no key is sent, not even encrypted', not any(s[:8] in text for s in secrets))
     distinct = {data for data, _ in seen}

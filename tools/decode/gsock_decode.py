@@ -48,6 +48,17 @@ class Invalid(Exception):
     """A datagram or a file cannot be decoded."""
 
 
+def poly1305(key, data):
+    """RFC 8439, section 2.5. PyNaCl does not export this function of libsodium."""
+    r = int.from_bytes(key[:16], 'little') & 0x0ffffffc0ffffffc0ffffffc0fffffff
+    s = int.from_bytes(key[16:], 'little')
+    total = 0
+    for at in range(0, len(data), 16):
+        block = int.from_bytes(data[at:at + 16] + b'\x01', 'little')
+        total = (total + block) * r % (2**130 - 5)
+    return ((total + s) % 2**128).to_bytes(16, 'little')
+
+
 class Key:
     """A cluster key."""
 
@@ -56,6 +67,7 @@ class Key:
             return hashlib.blake2s(label, key=secret).digest()
         self.id = derive(b'gsock 1 id')[:4]
         self.cipher_key = derive(b'gsock 1 datagram')
+        self.hash_key = derive(b'gsock 1 hash')
         self.salt_key = derive(b'gsock 1 salt')[:16]
 
     @classmethod
@@ -66,6 +78,11 @@ class Key:
             raise Invalid(f'{path} is not a key file')
         return cls(bytes.fromhex(match[1].decode()))
 
+    def salt(self, plain):
+        """Returns the salt for a plain datagram, whose own salt is 0."""
+        digest = poly1305(self.hash_key, plain)
+        return sodium.crypto_shorthash_siphash24(plain[8:24] + digest, self.salt_key)
+
     def open(self, sealed):
         """Returns the plain datagram. Unlike a node, this also verifies the salt."""
         clear = sealed[:CLEAR_LEN]
@@ -75,7 +92,7 @@ class Key:
         except (CryptoError, OverflowError, ValueError):
             raise Invalid('wrong authentication tag') from None
         plain = clear[:24] + bytes(8) + text
-        if sodium.crypto_shorthash_siphash24(plain, self.salt_key) != clear[24:]:
+        if self.salt(plain) != clear[24:]:
             raise Invalid('wrong salt')
         return plain
 
