@@ -362,6 +362,7 @@ def driver_tests():
         driver('bench', 'make -s bench PARTS=socket SECONDS_EACH=0.02 NODES=4',
                Path('selftests/bench/fan/measure.sh').read_text(), COUNTED, (MAIN,),
                limit=3000),
+        driver(f'{MAIN}/clone', 'selftests/vm/clone.py', 'clone_guest.sh', COUNTED, (MAIN,)),
         driver('kit/power', 'selftests/vm/power.sh', 'power_guest.sh', COUNTED, (MAIN,)),
         driver('vm/watchdog', 'selftests/vm/test_watchdog.sh', '', PARALLEL),
         guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',

@@ -274,6 +274,9 @@ for disk in ${VMDISKS:-}; do
 	qemu+=(-drive "file=$disk,format=raw,if=virtio,cache=writeback")
 done
 
+read -ra more_options <<<"${VMQEMU:-}"
+qemu+=("${more_options[@]}")
+
 # If VMIN is a terminal, the guest receives all keys, including Ctrl-C.
 boot() {
 	timeout --foreground -k 5 "${VMTIMEOUT:-300}" "${qemu[@]}" \
