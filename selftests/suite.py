@@ -302,12 +302,43 @@ def etcd_tests():
                                      f'{gateway} {etcd}ctl'},
               needs=f'{gateway} {etcd}'),
         Test('etcd/fuzz', 'selftests/etcd/fuzz.py', f'build/etcd-test/fuzz {etcd}'),
-        Test('etcd/suites', 'selftests/etcd/suites.py', 'etcd-suites', extended=True, realtime=True),
     ] + [
         Test(f'etcd/{path.stem.removeprefix("test_")}', str(path),
              f'build/etcd-test/gsock-etcd {etcd}')
         for path in sorted(Path('selftests/etcd').glob('test_*.py'))
     ]
+
+
+def etcd_client_tests():
+    """Unchanged programs of other projects on gsock-etcd, and the examples in other languages."""
+    etcd, gateway = 'build/etcd/usr/bin/etcd', 'build/bin/gsock-etcd'
+    clients = 'build/etcd-clients'
+    conda, patroni = f'{clients}/conda/release', f'{clients}/patroni-root'
+    examples = ' '.join(f'build/examples/{name}' for name in ('group-go', 'group-rs', 'counter-go'))
+
+    failover = guest(MAIN, 'etcd/patroni', 'bash /root/patroni/test.sh',
+                     {**COUNTED, 'VMICOUNT': '0',
+                      'VMFILES': 'selftests/etcd/patroni selftests/etcd/certify.sh '
+                                 f'selftests/etcd/isolate.sh tools/docs/admin-guide.rst {patroni}'},
+                     needs=f'{gateway} build/guest/gsock {patroni}/bin')
+    return extended([
+        Test('etcd/patroni-suite', 'selftests/etcd/suites.py test_patroni',
+             f'{gateway} {etcd} {clients}/patroni {patroni}/bin', limit=7200, realtime=True),
+        replace(failover, env={**failover.env, 'VMPROGRAMS': 'gsock gsock-etcd gsockctl'}),
+        guest(MAIN, 'etcd/languages', 'POLL_MS=400 bash /root/languages.sh',
+              {**COUNTED, 'VMFILES': f'selftests/etcd/languages.sh {gateway} {examples}'},
+              needs=f'{gateway} etcd-examples'),
+        Test('etcd/suites', 'selftests/etcd/suites.py test_etcd3gw test_etcd3', 'etcd-suites',
+             realtime=True),
+        Test('etcd/coredns', 'selftests/etcd/coredns.py', f'{conda} {gateway} {etcd} {clients}/root',
+             {'GATEWAY': gateway}),
+    ] + [
+        driver(f'etcd/kubernetes-{servers}',
+               f'selftests/etcd/testbed.sh {servers} selftests/etcd/kubernetes.py',
+               'testbed_guest.sh', {'VMICOUNT': '', 'VMSMP': '1'}, (MAIN,),
+               f'{conda} {gateway} {etcd}', limit=2400)
+        for servers in ('gateways', 'members')
+    ])
 
 
 def corosync_guest(name, run, debian=True, **more):
@@ -436,7 +467,8 @@ def debug_tests():
 def tests():
     table = kernel_tests(MAIN) + driver_tests()
     table += [replace(smoke_tests(k, SMOKE), extended=k != SHIPPED) for k in OTHERS]
-    table += etcd_tests() + corosync_tests() + host_tests() + toolkit_tests()
+    table += etcd_tests() + etcd_client_tests() + corosync_tests()
+    table += host_tests() + toolkit_tests()
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_congestion.sh '
                        'test_fuzz.sh test_outsider.sh test_tree.sh',

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # gsock-etcd with sanitizers, its fuzzer, and the clients that test it.
-.PHONY: etcd-fuzz etcd-suites check-etcd demo-patroni
+.PHONY: etcd-fuzz etcd-suites etcd-examples check-etcd demo-patroni
 
 etcd_test := $(B)/etcd-test
 etcd_test_obj := $(call objects,$(etcd_test)/obj,$(etcd_src))
@@ -23,17 +23,44 @@ etcd-fuzz: $(etcd_test)/fuzz $(etcd_bin)/etcd ### fuzz both protocols of gsock-e
 etcd_clients := $(B)/etcd-clients
 
 $(etcd_clients)/root: | $(test_deps)
-	@selftests/etcd/unpack.sh $@ $(addprefix python3-,etcd3 etcd3gw hypothesis mock oslotest \
-		pytest testtools)
+	@selftests/etcd/unpack.sh $@ $(addprefix python3-,dnspython etcd3 etcd3gw hypothesis mock \
+		oslotest pytest testtools)
 # Only the sources have the tests.
 $(etcd_clients)/etcd3 $(etcd_clients)/etcd3gw: | $(test_deps)
 	@$(archive) trixie source $@ python-$(@F)
+$(etcd_clients)/patroni: | $(test_deps)
+	@$(archive) trixie source $@ patroni
 
 $(etcd_clients)/patroni-root/bin: selftests/etcd/patroni/debian.sh | $(guest_deps)
 	@$< $(@D)
+$(etcd_clients)/conda/release: selftests/etcd/conda.sh
+	@$< $(@D)
 
 etcd-suites: $(B)/bin/gsock-etcd $(etcd_bin)/etcd $(addprefix $(etcd_clients)/,root etcd3 etcd3gw)
-check-etcd: $(test_deps) ### the tests of gsock-etcd, and those of etcd's clients against it
+
+# ---- the examples in Go and Rust ----
+
+# Only Debian 13 has the client of etcd 3.5, and a compiler for it. Both run on Debian 12 too.
+$(B)/go/stamp: | $(guest_deps)
+	@rm -rf $(@D)
+	@set -o pipefail; $(archive) trixie closure golang-go golang-etcd-server-dev | grep ^golang- | \
+		xargs $(archive) trixie unpack $(@D)
+	@touch $@
+
+# Debian's sources are not modules, and nothing is fetched from the network.
+go_build = GO111MODULE=off GOENV=off GOFLAGS= CGO_ENABLED=0 GOROOT=$(abspath $(B))/go/usr/lib/go \
+	GOPATH=$(abspath $(B))/go/usr/share/gocode GOCACHE=$(abspath $(B))/go/cache \
+	XDG_CONFIG_HOME=$(abspath $(B))/go/config $(B)/go/usr/lib/go/bin/go build -ldflags=-w
+
+$(B)/examples/%-go: tools/examples/%.go $(B)/go/stamp
+	$(go_build) -o $@ $<
+$(B)/examples/%-rs: tools/examples/%.rs | $(B)/deps-rust.stamp
+	@mkdir -p $(@D)
+	rustc --edition 2021 $(if $(WERROR),-D warnings) -C strip=symbols -o $@ $<
+
+etcd-examples: $(addprefix $(B)/examples/,group-go group-rs counter-go)
+
+check-etcd: $(test_deps) $(B)/deps-rust.stamp ### the tests of gsock-etcd, etcd's clients, and the examples in Go and Rust
 	@selftests/check.py --all 'etcd/'
 
 demo-patroni: | $(guest_deps) $(etcd_deps) ## watch Patroni fail PostgreSQL over, on gsock-etcd

@@ -137,8 +137,10 @@ requirements() {
 			python3-yaml		python yaml
 		END
 		;;
+	rust) echo rustc program rustc ;;
 	test-all)
 		requirements test
+		requirements rust
 		cat <<-END
 			bpftrace		program bpftrace
 			e2fsprogs		program mke2fs
