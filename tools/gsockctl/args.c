@@ -191,6 +191,39 @@ int args_bool(const struct cmd *cmd, const char *word, const char *text,
 	return usage_error(cmd, "%s: '%s' is not on or off", word, text);
 }
 
+int args_seconds(const struct cmd *cmd, const char *name, int *ms)
+{
+	const char *text = cmd_opt(cmd, name);
+	double seconds;
+	char *end;
+
+	if (!text)
+		return 0;
+
+	/* The negation also rejects "nan". */
+	seconds = strtod(text, &end);
+	if (*end || !(seconds >= 0.002 && seconds <= 3600))
+		return usage_error(cmd,
+				   "--%s: '%s' is not 0.002 to 3600 seconds",
+				   name, text);
+	*ms = seconds * 1000 + 0.5;
+	return 0;
+}
+
+int args_order(const struct cmd *cmd, int *order)
+{
+	const char *text = cmd_opt(cmd, "order");
+
+	if (!text)
+		return 0;
+
+	/* The verbs wait for all their messages, and a best-effort one may be lost. */
+	*order = gsock_order_from_name(text);
+	if (*order <= GROUP_ORDER_DEFAULT || *order == GROUP_ORDER_LOSSY)
+		return usage_error(cmd, "--order: '%s' " NOT_AN_ORDER, text);
+	return 0;
+}
+
 int args_count(const struct cmd *cmd, int min, int max, const char *what)
 {
 	if (cmd->argc < min)

@@ -2,6 +2,7 @@
 /* The tables of nouns, verbs and options, with their help texts. */
 #include <limits.h>
 #include "commands.h"
+#include "args.h"
 #include "cmd/access.h"
 #include "cmd/bearer.h"
 #include "cmd/cat.h"

@@ -711,7 +711,6 @@ static int start(struct cat *cat, struct pollfd *fds)
 
 static int parse_options(const struct cmd *cmd, struct cat *cat)
 {
-	const char *order = cmd_opt(cmd, "order");
 	const char *owner = cmd_opt(cmd, "owner");
 	const char *mode = cmd_opt(cmd, "mode");
 
@@ -723,15 +722,7 @@ static int parse_options(const struct cmd *cmd, struct cat *cat)
 	cat->keep = cmd_opt(cmd, "keep");
 	cat->secure = cmd_opt(cmd, "secure");
 	cat->order = GROUP_ORDER_DEFAULT;
-	if (!order)
-		return 0;
-
-	/* cat waits for its own lines, and a best-effort message may be lost. */
-	cat->order = gsock_order_from_name(order);
-	if (cat->order <= GROUP_ORDER_DEFAULT ||
-	    cat->order == GROUP_ORDER_LOSSY)
-		return usage_error(cmd, "--order: '%s' " NOT_AN_ORDER, order);
-	return 0;
+	return args_order(cmd, &cat->order);
 }
 
 /* Report @err, which is 0 or the error that ended the loop. Return the exit status. */

@@ -5,8 +5,6 @@
 
 #include "gsockctl.h"
 
-#define NOT_AN_ORDER "is not an order: none, fifo, causal, total or safe"
-
 int cat_run(struct cmd *cmd);
 
 #endif /* GSOCKCTL_CMD_CAT_H */

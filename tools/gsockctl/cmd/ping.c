@@ -20,7 +20,7 @@
 #include "wait.h"
 #include "diagnose/util.h"
 
-#define SECONDS_DEFAULT 1
+#define DEFAULT_MS 1000
 /* The kernel is polled for replies at an interval that doubles up to this. */
 #define POLL_MAX_MS 50
 
@@ -71,26 +71,6 @@ static int64_t now_ms(void)
 }
 
 /* ---- arguments ---- */
-
-static int parse_seconds(const struct cmd *cmd, const char *option,
-			 const char *text, int *ms)
-{
-	double seconds;
-	char *end;
-
-	if (!text) {
-		*ms = SECONDS_DEFAULT * 1000;
-		return 0;
-	}
-
-	/* The negation also rejects "nan". */
-	seconds = strtod(text, &end);
-	if (*end || !(seconds >= 0.002 && seconds <= 3600))
-		return usage_error(cmd, "%s: '%s' is not 0.002 to 3600 seconds",
-				   option, text);
-	*ms = seconds * 1000 + 0.5;
-	return 0;
-}
 
 static bool has_address(const struct gsock_rec *peer, const struct addrinfo *ai)
 {
@@ -430,17 +410,17 @@ static int parse_options(const struct cmd *cmd, struct ping *ping)
 			return ret;
 	}
 
-	ret = parse_seconds(cmd, "--interval", cmd_opt(cmd, "interval"),
-			    &ping->interval_ms);
+	ret = args_seconds(cmd, "interval", &ping->interval_ms);
 	if (ret)
 		return ret;
-	return parse_seconds(cmd, "--timeout", cmd_opt(cmd, "timeout"),
-			     &ping->timeout_ms);
+	return args_seconds(cmd, "timeout", &ping->timeout_ms);
 }
 
 int ping_run(struct cmd *cmd)
 {
-	struct ping ping = { .cmd = cmd };
+	struct ping ping = { .cmd = cmd,
+			     .interval_ms = DEFAULT_MS,
+			     .timeout_ms = DEFAULT_MS };
 	int ret;
 
 	ret = parse_options(cmd, &ping);
