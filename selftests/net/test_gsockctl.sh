@@ -183,7 +183,7 @@ expect 0 'gsockctl node set' node help
 expect 0 'Example' node set help
 expect 0 'Example' bearer add --help
 expect 0 'Example' help peer del
-for noun in status why node bearer peer key group member counters monitor cat tap ping socket save restore; do
+for noun in status why node bearer peer key group member counters monitor cat tap ping perf socket save restore; do
 	expect 0 "gsockctl $noun" "$noun" help
 done
 expect 2 "did you mean 'bearer'" baerer show

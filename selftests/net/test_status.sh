@@ -405,6 +405,7 @@ check 'status -w prints changes, and exits with the last status' watch
 check 'completion offers nouns' complete_line 'gsockctl stat' status
 check 'completion offers verbs' complete_line 'gsockctl peer ' 'add del show'
 check 'completion offers settings' complete_line 'gsockctl node set id 1 cl' cluster
+check 'completion offers the options of perf' complete_line 'gsockctl perf client --s' '--servers --size'
 check 'completion offers existing peers' complete_line 'gsockctl peer del 10' 10.0.0.2
 check 'completion offers existing nodes' complete_line 'gsockctl why ' '1 2'
 check 'completion offers only the options of the noun' \

@@ -51,7 +51,7 @@ tools/common
 tools/gsock tools/gsockctl
 tools/gsockctl/key
 tools/gsockctl/config
-tools/gsockctl/diagnose
+tools/gsockctl/diagnose tools/gsockctl/perf
 tools/gsock/cmd tools/gsockctl/cmd
 tools/gsockctl/commands.h
 tools/gsockctl/commands.c

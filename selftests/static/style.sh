@@ -61,7 +61,7 @@ unit_test_names() {
 	for f in selftests/unit/**/test_*.c; do
 		name=${f#selftests/unit/}
 		name=${name/test_/}
-		sources=({kmod,kmod/engine,tools}/"${name%.c}".[ch])
+		sources=({kmod,kmod/engine,tools,tools/gsockctl}/"${name%.c}".[ch])
 		[[ $name = engine/* || ${#sources[@]} -gt 0 ]] || {
 			echo "$f: there is no source file $name"
 			bad=1

@@ -16,6 +16,7 @@
 #include "cmd/monitor.h"
 #include "cmd/node.h"
 #include "cmd/peer.h"
+#include "cmd/perf.h"
 #include "cmd/ping.h"
 #include "cmd/retry.h"
 #include "cmd/socket.h"
@@ -84,6 +85,57 @@ static const struct verb ping_verbs[] = {
 	  "host name or an address. Needs CAP_NET_ADMIN.\n"
 	  "Exit status: 0 if there was any reply, else 1",
 	  .example = "gsockctl ping -c 3 db3" },
+	{}
+};
+
+static const struct opt perf_server_opts[] = {
+	{ .name = "rate", .letter = 'r', .value = "N",
+	  .what = "read at most N messages a second, as a slow\n"
+		  "application would" },
+	{ .name = "once", .letter = '1',
+	  .what = "exit after one measurement" },
+	{}
+};
+
+static const struct opt perf_client_opts[] = {
+	{ .name = "size", .letter = 's', .value = "BYTES",
+	  .what = "of a message: 16 to 1048576; the default is 1000" },
+	{ .name = "order", .letter = 'o', .value = "ORDER",
+	  .what = "none, fifo, causal, total (the default) or safe",
+	  .missing = "--order: nothing " NOT_AN_ORDER },
+	{ .name = "rate", .letter = 'r', .value = "N",
+	  .what = "offer N messages a second; the default is as many\n"
+		  "as possible" },
+	{ .name = "time", .letter = 't', .value = "SECONDS",
+	  .what = "to send for; the default is 10" },
+	{ .name = "interval", .letter = 'i', .value = "SECONDS",
+	  .what = "between lines; the default is 1" },
+	{ .name = "servers", .letter = 'n', .value = "N",
+	  .what = "first wait until N servers have joined" },
+	{ .name = "timeout", .letter = 'W', .value = "SECONDS",
+	  .what = "to wait without progress; the default is 10" },
+	{}
+};
+
+static const struct verb perf_verbs[] = {
+	{ .name = "server", .run = perf_server_run, .max = 1,
+	  .opts = perf_server_opts,
+	  .syntax = "[GROUP] [-r N] [-1]",
+	  .what =
+	  "Receive the messages of gsockctl perf client, until SIGINT or SIGTERM.\n"
+	  "Run it on each node that is to receive. The default GROUP is perf.",
+	  .example = "gsockctl perf server" },
+	{ .name = "client", .run = perf_client_run, .max = 1,
+	  .opts = perf_client_opts,
+	  .syntax = "[GROUP] [-s BYTES] [-o ORDER] [-r N] [-t SECONDS]\n"
+		    "[-i SECONDS] [-n N] [-W SECONDS]",
+	  .what =
+	  "Multicast to all servers of the group. Print the rate, the round\n"
+	  "trips, and what has limited them: the processor, a receiver, loss or\n"
+	  "the window. Without --rate, this loads the cluster fully, and the\n"
+	  "round trips are those of full queues.",
+	  .example = "gsockctl perf client\n"
+		     "gsockctl perf client -s 64 -o safe -r 1000" },
 	{}
 };
 
@@ -662,6 +714,7 @@ static const struct noun nouns[] = {
 	{ "cat", NULL, "a group as a pipe", cat_verbs },
 	{ "tap", NULL, "the messages of a group, unnoticed", tap_verbs },
 	{ "ping", NULL, "the round trip to a node", ping_verbs },
+	{ "perf", NULL, "the rate and latency of a group", perf_verbs },
 	{ "save", NULL, "the configuration as text", save_verbs },
 	{ "restore", NULL, "the configuration from a file", restore_verbs },
 	{ "cluster", NULL, "one configuration for all nodes", cluster_verbs },

@@ -5,6 +5,7 @@
  *	main.c, commands.c	the command line; tables of nouns, verbs and options
  *	cmd/			one file per noun
  *	diagnose/		the checks behind "gsockctl status"
+ *	perf/			the two sides of "gsockctl perf"
  *	config/			the configuration: parse, model, apply
  *	key/			key files, the keys of the nodes, and their changes
  *	the other files here	arguments and errors (args.c), output (print.c),
