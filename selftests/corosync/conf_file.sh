@@ -43,10 +43,13 @@ check "Totem's tuning is accepted, with a note" \
 	verdict 0 'conf:3: totem.window_size has no effect' '2a window_size: 300'
 check 'so is that of a link' verdict 0 'conf:5: totem.interface.1.knet_pong_count has no' \
 	'2a interface {\nlinknumber: 1\nknet_pong_count: 1\n}'
+check "so is pcs's UUID" verdict 0 '^$' '2a cluster_uuid: 5bd1c8a0e2f64d0f9a3b7c6e1d2f4a58'
+check "and crmsh's interface" verdict 0 'ttl has no effect' \
+	'2a interface {\nringnumber: 0\nbindnetaddr: 127.0.0.0\nmcastport: 5405\nttl: 1\n}'
 check 'an unsupported feature may be switched off' verdict 0 '^$' '20a last_man_standing: 0'
 
 refuses 'an unknown option' 3 'totem.tokn is not supported' '2a tokn: 1'
-for option in last_man_standing allow_downscale auto_tie_breaker expected_votes_tracking; do
+for option in last_man_standing allow_downscale expected_votes_tracking; do
 	refuses "$option" 21 "$option: '1' is not supported" "20a $option: 1"
 done
 refuses 'compression' 3 "'zlib' is not supported" '2a knet_compression_model: zlib'
@@ -55,6 +58,7 @@ refuses 'IP multicast' 3 "'udp' is not supported" '2a transport: udp'
 refuses 'a watchdog' 23 'watchdog_device is not' '21a resources {\nwatchdog_device: /dev/w\n}'
 refuses 'another provider' 20 'corosync_ykd' 's/_votequorum/_ykd/'
 refuses 'two_node with three nodes' 21 'there are 3 nodes' '20a two_node: 1'
+refuses 'a tie breaker with three nodes' 21 'only for two nodes' '20a auto_tie_breaker: 1'
 refuses 'a device with three nodes' 22 'only for two nodes' '20a device {\nmodel: net\n}'
 refuses 'too few expected votes' 21 'below the 3 votes' '20a expected_votes: 2'
 refuses 'too many votes' 8 'at most 16 votes' '7a quorum_votes: 17'

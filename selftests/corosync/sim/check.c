@@ -291,7 +291,7 @@ static bool is_quorate(const struct host *host)
 
 /*
  * A node that is cut off must have lost its quorum before the others have one without it.
- * Other rules apply with two_node and with a quorum device; their scenarios check those.
+ * Other rules apply to two nodes; their scenarios check those.
  */
 void check_quorum(void)
 {

@@ -249,6 +249,38 @@ static void two_node(void)
 	recover();
 }
 
+static void break_tie(const char *quorum, unsigned int winner_index)
+{
+	struct host *winner = &sim.hosts[winner_index];
+	struct host *loser = &sim.hosts[1 - winner_index];
+
+	cluster_init(2, 6000, quorum);
+	start_daemon(winner);
+	run_idle(SETTLE_MS);
+	expect_quorum(winner, false, "before it has met the other");
+	recover();
+
+	cut(random_host(), 100 * SETTLE_MS);
+	for (uint32_t ms = 0; ms < 2 * sim.detect_ms; ms += TICK_MS) {
+		run_idle(TICK_MS);
+		expect(winner->tracker->nodes == all_nodes() ||
+			       !loser->tracker->quorate,
+		       "the tie breaker is alone while the other has a quorum");
+	}
+	expect(winner->tracker->nodes != all_nodes(), "a cut goes unnoticed");
+	expect_quorum(winner, true, "after a cut");
+	recover();
+}
+
+static void tie_breaker(void)
+{
+	if (chance(50))
+		break_tie("auto_tie_breaker: 1", 0);
+	else
+		break_tie("auto_tie_breaker: 1\nauto_tie_breaker_node: highest",
+			  1);
+}
+
 static cs_error_t set_expected(struct host *host, uint32_t expected)
 {
 	struct app *app = app_connect(host, SERVICE_VOTEQUORUM);
@@ -369,6 +401,7 @@ const struct scenario scenarios[] = {
 	{ "ring/admission", admission },
 	{ "cpg/member_limit", member_limit },
 	{ "votes/two_node", two_node },
+	{ "votes/tie_breaker", tie_breaker },
 	{ "votes/expected", expected_votes },
 	{ "votes/device", device },
 	{},

@@ -314,6 +314,13 @@ static bool finish_totem(struct config *config)
 
 /* ---- quorum ---- */
 
+/* In any other cluster, a tie may involve several nodes that the kernel keeps apart. */
+static bool is_equal_pair(const struct config *config)
+{
+	return config->n_nodes == 2 && config->nodes[0].votes == 1 &&
+	       config->nodes[1].votes == 1;
+}
+
 static bool finish_device(struct config *config)
 {
 	struct config_device *device = &config->device;
@@ -322,9 +329,7 @@ static bool finish_device(struct config *config)
 	if (!*map_string(map, "quorum.device.model", ""))
 		return true;
 
-	/* The device could give the quorum to several nodes that the kernel keeps apart. */
-	if (config->n_nodes != 2 || config->nodes[0].votes != 1 ||
-	    config->nodes[1].votes != 1)
+	if (!is_equal_pair(config))
 		return config_fail(config, "quorum.device.model",
 				   "a quorum device is supported only for two "
 				   "nodes with one vote each");
@@ -341,6 +346,30 @@ static bool finish_device(struct config *config)
 					DEFAULT_DEVICE_TIMEOUT_MS);
 	device->sync_timeout_ms = map_number(map, "quorum.device.sync_timeout",
 					     DEFAULT_DEVICE_SYNC_TIMEOUT_MS);
+	return true;
+}
+
+static bool finish_tie_breaker(struct config *config)
+{
+	const char *key = "quorum.auto_tie_breaker";
+	const struct config_node *nodes = config->nodes;
+
+	if (!map_number(&config->map, key, 0))
+		return true;
+
+	if (!is_equal_pair(config))
+		return config_fail(config, key,
+				   "auto_tie_breaker is supported only for two "
+				   "nodes with one vote each");
+	if (config->two_node || config->device.votes)
+		return config_fail(config, key,
+				   "auto_tie_breaker excludes two_node and a "
+				   "quorum device");
+
+	if (option_is(config, "quorum.auto_tie_breaker_node", "", "highest"))
+		config->tie_breaker = MAX(nodes[0].id, nodes[1].id);
+	else
+		config->tie_breaker = MIN(nodes[0].id, nodes[1].id);
 	return true;
 }
 
@@ -365,7 +394,7 @@ static bool finish_quorum(struct config *config)
 	config->wait_for_all =
 		map_number(map, "quorum.wait_for_all", config->two_node);
 
-	if (!finish_device(config))
+	if (!finish_device(config) || !finish_tie_breaker(config))
 		return false;
 
 	all_votes = config->node_votes + config->device.votes;

@@ -74,6 +74,7 @@ struct config_device {
  * @expected_votes: at least @node_votes and the votes of @device
  * @two_node: see votequorum(5)
  * @wait_for_all: likewise
+ * @tie_breaker: the id of the node that auto_tie_breaker favours, or 0
  * @device: the quorum device
  * @realtime: run under SCHED_RR
  * @nice: the nice value otherwise
@@ -101,6 +102,7 @@ struct config {
 	uint32_t expected_votes;
 	bool two_node;
 	bool wait_for_all;
+	uint32_t tie_breaker;
 	struct config_device device;
 
 	bool realtime;

@@ -21,6 +21,8 @@
 static const struct option_type options[] = {
 	{ "totem.version", U32, "2" },
 	{ "totem.cluster_name", TEXT },
+	/* pcs writes this, for its own use. */
+	{ "totem.cluster_uuid", TEXT },
 	{ "totem.config_version", U64 },
 	{ "totem.ip_version", TEXT, "ipv4 ipv6 ipv4-6 ipv6-4" },
 	{ "totem.transport", TEXT, "knet udpu" },
@@ -51,7 +53,8 @@ static const struct option_type options[] = {
 	{ "quorum.two_node", U8, "0 1" },
 	{ "quorum.wait_for_all", U8, "0 1" },
 	{ "quorum.last_man_standing", U8, "0" },
-	{ "quorum.auto_tie_breaker", U8, "0" },
+	{ "quorum.auto_tie_breaker", U8, "0 1" },
+	{ "quorum.auto_tie_breaker_node", TEXT, "lowest highest" },
 	{ "quorum.allow_downscale", U8, "0" },
 	{ "quorum.expected_votes_tracking", U8, "0" },
 	{ "quorum.device.model", TEXT },
@@ -96,6 +99,10 @@ static const struct option_type options[] = {
 	{ "totem.cancel_token_hold_on_retransmit", TEXT, .ignored = true },
 	{ "totem.clear_node_high_bit", TEXT, .ignored = true },
 	{ "totem.crypto_model", TEXT, .ignored = true },
+	/* Corosync too takes its addresses from the nodelist. */
+	{ "totem.interface.bindnetaddr", TEXT, .ignored = true },
+	{ "totem.interface.mcastaddr", TEXT, .ignored = true },
+	{ "totem.interface.ttl", U8, .ignored = true },
 	{ "totem.interface.knet_ping_interval", U32, .ignored = true },
 	{ "totem.interface.knet_ping_timeout", U32, .ignored = true },
 	{ "totem.interface.knet_ping_precision", U32, .ignored = true },

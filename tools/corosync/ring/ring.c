@@ -375,12 +375,12 @@ static void reopen(struct ring *ring)
 /*
  * Return how long a suspension may last before the clients learn of it (R5). It begins
  * a third of the detection time before the others continue, and a node must have lost
- * its quorum by then. With two_node it keeps the quorum, and waits for longer instead,
- * so that the node on which the kernel's groups continue is the first to fence.
+ * its quorum by then. A node that keeps its quorum waits for longer instead, so that the
+ * other one has by then begun to fence (two_node) or lost its quorum (auto_tie_breaker).
  */
 static uint32_t grace_ms(const struct ring *ring)
 {
-	if (ring->settings.two_node)
+	if (ring->settings.keeps_quorum)
 		return ring->detect_ms / 2;
 	return ring->detect_ms / 6;
 }

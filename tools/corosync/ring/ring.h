@@ -148,14 +148,14 @@ struct ring_listener {
  * @cluster: the name of its cluster
  * @secure: its messages must be encrypted
  * @config_version: that of its corosync.conf, or 0
- * @two_node: both sides of a partition keep their quorum, and race to fence
+ * @keeps_quorum: it is one of two nodes, and still has the quorum when it is alone
  */
 struct ring_settings {
 	uint32_t id;
 	char cluster[RING_NAME_SIZE];
 	bool secure;
 	uint64_t config_version;
-	bool two_node;
+	bool keeps_quorum;
 };
 
 /**

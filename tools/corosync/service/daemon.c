@@ -352,8 +352,12 @@ static const struct ring_listener listener = {
 
 void daemon_update_ring(struct daemon *daemon)
 {
-	daemon->ring.settings.config_version = daemon->config->version;
-	daemon->ring.settings.two_node = daemon->config->two_node;
+	struct ring_settings *settings = &daemon->ring.settings;
+	const struct config *config = daemon->config;
+
+	settings->config_version = config->version;
+	settings->keeps_quorum = config->two_node ||
+				 config->tie_breaker == settings->id;
 }
 
 void daemon_init(struct daemon *daemon, const struct daemon_host *host,

@@ -140,6 +140,8 @@ static cs_error_t handle_getinfo(const struct call *call)
 		info->flags |= VOTEQUORUM_INFO_TWONODE;
 	if (daemon->config->wait_for_all)
 		info->flags |= VOTEQUORUM_INFO_WAIT_FOR_ALL;
+	if (daemon->config->tie_breaker)
+		info->flags |= VOTEQUORUM_INFO_AUTO_TIE_BREAKER;
 	return CS_OK;
 }
 

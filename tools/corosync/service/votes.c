@@ -89,13 +89,23 @@ uint32_t votes_needed(const struct daemon *daemon, uint32_t expected)
 	return expected / 2 + 1;
 }
 
+/* As in Corosync, the tie breaker keeps a quorum, but does not gain one alone. */
+static bool wins_tie(const struct daemon *daemon, uint32_t present)
+{
+	const struct votes *votes = &daemon->votes;
+
+	return votes->quorate && 2 * present == votes->expected &&
+	       node_set_has(&daemon->ring.members, daemon->config->tie_breaker);
+}
+
 static bool is_enough(const struct daemon *daemon, uint32_t present)
 {
 	const struct votes *votes = &daemon->votes;
 
 	if (votes->waits_for_all)
 		return present >= votes->expected;
-	return present >= votes_needed(daemon, votes->expected);
+	return present >= votes_needed(daemon, votes->expected) ||
+	       wins_tie(daemon, present);
 }
 
 /* More votes than expected would permit two majorities. */
