@@ -7,6 +7,8 @@
 KERNELS := 6.1 6.12
 # Other configurations; see kernel.sh. Only 6.1-rt is booted.
 BUILD_KERNELS := 6.1-rt 6.12-rt 6.1-i386 6.1-noipv6
+# The cloud kernels lack DLM and GFS2.
+GENERIC_KERNEL := 6.12-generic
 # The newest kernel of Debian's backports; see newest.sh.
 NEWEST_KERNELS := newest newest-rt arm64
 # Built from source; see ../debug/kernel.sh.
@@ -14,7 +16,7 @@ DEBUG_KERNELS := kasan kcsan
 VMKERNEL ?= 6.1
 
 # Kernels are unpacked below $(B), once, and are not installed.
-$(patsubst %,$(B)/kernels/%/release,$(KERNELS) $(BUILD_KERNELS)): | $(guest_deps)
+$(patsubst %,$(B)/kernels/%/release,$(KERNELS) $(BUILD_KERNELS) $(GENERIC_KERNEL)): | $(guest_deps)
 	@selftests/vm/kernel.sh $(notdir $(@D)) $(@D)
 # If the download fails, the file `unavailable` beside the target has the reason.
 $(NEWEST_KERNELS:%=$(B)/kernels/%/release): | $(guest_deps)
@@ -38,8 +40,8 @@ $(B)/guest/runc: | $(guest_deps)
 	@mv $$(find $@.package/usr/*bin -type f -name runc) $@
 	@rm -r $@.package
 # No guest boots without them.
-$(patsubst %,$(B)/kernels/%/release,$(KERNELS) 6.1-rt $(NEWEST_KERNELS) $(DEBUG_KERNELS)): \
-	| $(B)/guest/busybox $(B)/guest/bash
+$(patsubst %,$(B)/kernels/%/release,$(KERNELS) 6.1-rt $(GENERIC_KERNEL) $(NEWEST_KERNELS) \
+	$(DEBUG_KERNELS)): | $(B)/guest/busybox $(B)/guest/bash
 
 # Debug information takes 40 % of the build time. KDEBUG=-g includes it.
 KDEBUG ?= -g0
@@ -48,11 +50,11 @@ cflags-6.1-noipv6 := -include $(CURDIR)/selftests/vm/noipv6.h
 cflags-kasan := -fno-optimize-sibling-calls
 # These are built like the shipped module, without captures and test hooks.
 NODEBUG_KERNELS := 6.1 6.1-rt 6.1-noipv6
-# Three kernels use precompiled headers; the others use Kbuild as it is shipped.
-$(foreach k,$(KERNELS) $(BUILD_KERNELS) $(NEWEST_KERNELS) $(DEBUG_KERNELS), \
+# Four kernels use precompiled headers; the others use Kbuild as it is shipped.
+$(foreach k,$(KERNELS) $(BUILD_KERNELS) $(GENERIC_KERNEL) $(NEWEST_KERNELS) $(DEBUG_KERNELS), \
 	$(eval $(call module_rule,$(k),W=1 GSOCK_CFLAGS='$(strip $(werror) $(KDEBUG) $(cflags-$(k)))' \
 		CONFIG_GSOCK_DEBUG=$(if $(filter $(NODEBUG_KERNELS),$(k)),n,y), \
-		$(if $(filter $(KERNELS) newest,$(k)),selftests/vm/pch.mk))))
+		$(if $(filter $(KERNELS) $(GENERIC_KERNEL) newest,$(k)),selftests/vm/pch.mk))))
 
 module-tests: $(KERNELS:%=$(B)/%/gsock.ko) ### build the module for 6.1 and 6.12; KDEBUG=-g
 module-others: $(BUILD_KERNELS:%=$(B)/%/gsock.ko) ### for PREEMPT_RT, i386 and without IPv6

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash disable=SC2154
 # Library for tests that drive two guests, a and b, on one link, and print TAP.
-# The caller sets $script, and may limit the guests to another $lifetime in seconds.
+# The caller sets $script. It may set the $script_dir of the guests' side, and limit them to
+# another $lifetime in seconds.
 tmp=$(mktemp -d)
 declare -A in=() out=()
 began=$SECONDS tests=0 fails=0
@@ -25,7 +26,7 @@ boot() {
 	out[$g]=$fd
 	{
 		RUN="bash /root/${script}_guest.sh $*" \
-			VMFILES="selftests/vm/${script}_guest.sh ${VMFILES-}" \
+			VMFILES="${script_dir-selftests/vm}/${script}_guest.sh ${VMFILES-}" \
 			VMKERNEL=$kernel VMNAME="$script-$g" VMMEM=1G VMSMP=1 VMTIMEOUT=${lifetime-480} \
 			VMIN="$tmp/$g.in" VMPID="$tmp/$g.pid" \
 			VMNET="socket,localaddr=$net:$from,udp=$net:$to,model=virtio-net-pci,mac=52:54:00:00:${from::2}:${from:2}" \
@@ -33,6 +34,14 @@ boot() {
 		echo "= $?" >"$tmp/$g.end"
 		cat "$tmp/$g.end"
 	} >"$tmp/$g.out" &
+}
+
+# power_off a|b: kill a guest, which can then boot again.
+power_off() {
+	local line
+	kill -9 "$(cat "$tmp/$1.pid")" || return
+	while read -rt 60 -u "${out[$1]}" line && [[ $line != '= '* ]]; do :; done
+	rm "$tmp/$1".{in,out,pid,end}
 }
 
 # request a|b COMMAND...: make the guest run a command.
