@@ -106,6 +106,7 @@ packages-check-dkms := chroot
 packages-check-deb := lint
 packages-check-machines := machines
 packages-check-failover := machines
+packages-check-switch := machines
 packages-machines := machines
 packages-deb := deb
 packages-html := html

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests. suite.py lists them; kmod/docs/testing.rst explains them.
 .PHONY: quick check check-all check-list check-long check-debug check-dkms check-deb \
-	check-distros check-machines check-failover machines static layers model
+	check-distros check-machines check-failover check-switch machines static layers model
 
 test_deps := $(B)/deps-test.stamp
 guest_deps := $(B)/deps-guest.stamp
@@ -52,6 +52,9 @@ check-machines: machines ### run a cluster under systemd on three machines, and 
 	@selftests/packaging/reboot.sh
 check-failover: machines ### fail nginx over between three machines, and measure the outages
 	@selftests/packaging/failover.sh
+check-switch: deb $(B)/deps-machines.stamp ### switch two machines from Corosync to gsock-corosync, and back
+	@selftests/packaging/machines.sh update corosync pacemaker pacemaker-cli-utils
+	@selftests/packaging/switch.sh
 
 static: $(B)/linux/stamp ### checkpatch, shellcheck and the other source checks
 	@selftests/static/style.sh

@@ -63,7 +63,9 @@ configure_system() {
 		ssh-keygen -q -t ed25519 -N '' -C machines -f "$root/root/.ssh/id_ed25519"
 	cp "$root/root/.ssh/id_ed25519.pub" "$root/root/.ssh/authorized_keys"
 	in_root systemctl -q enable network.service
-	in_root systemctl -q disable prometheus-node-exporter.service nginx.service
+	for n in prometheus-node-exporter nginx corosync pacemaker; do
+		[ ! -e "$root/lib/systemd/system/$n.service" ] || in_root systemctl -q disable $n.service
+	done
 	in_root systemctl -q mask getty.target {apt-daily{,-upgrade},dpkg-db-backup}.timer \
 		{e2scrub_all,fstrim,man-db,systemd-tmpfiles-clean}.timer \
 		{e2scrub_reap,ldconfig,systemd-{pstore,update-utmp{,-runlevel}}}.service \
