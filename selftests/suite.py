@@ -269,6 +269,7 @@ def host_tests():
         make('deb', 'check-deb', 'deb', limit=3600),
         make('machines', 'check-machines', 'deb', limit=3600, realtime=True),
         make('failover', 'check-failover', 'deb', limit=3600, realtime=True),
+        make('switch', 'check-switch', 'deb', limit=3600, realtime=True),
     ])
 
 
@@ -341,35 +342,51 @@ def etcd_client_tests():
     ])
 
 
-def corosync_guest(name, run, debian=True, **more):
-    """A script of corosync/guest. With `debian`, the guest has Corosync and Pacemaker."""
+def corosync_guest(name, run, debian=False):
+    """A script of corosync/guest. With `debian`, the guest has Corosync and its clients."""
     clients = [f'cs_{p.stem}' for p in sorted(Path('selftests/corosync/clients').glob('*.c'))]
     tools = [f'corosync-{t}' for t in ('cfgtool', 'cmapctl', 'cpgtool', 'quorumtool')]
     files = ['selftests/corosync/guest', *(f'build/corosync/guest/{f}' for f in clients + tools)]
     needs = 'build/corosync/guest/stamp'
+    programs = 'gsock-corosync gsockctl'
+    settings = COUNTED
     if debian:
         files.append('build/corosync/debian')
-        needs += ' build/corosync/debian/usr'
+        needs += ' build/corosync/debian/usr build/bin/gsock build/guest/gsock'
+        programs += ' gsock'
+        settings = {**COUNTED, 'VMICOUNT': '1', 'VMMEM': '3G', 'VMMODULES': 'softdog'}
 
-    settings = {**COUNTED, 'VMICOUNT': '1', 'VMMEM': '3G'} if debian else COUNTED
     test = guest(MAIN, f'corosync-{name}', f'bash /root/guest/{run}',
-                 {**settings, 'VMFILES': ' '.join(files)}, needs=needs, **more)
-    return replace(test, env={**test.env, 'VMPROGRAMS': 'gsock-corosync gsockctl'})
+                 {**settings, 'VMFILES': ' '.join(files)}, needs=needs)
+    return replace(test, env={**test.env, 'VMPROGRAMS': programs})
 
 
 def corosync_tests():
     """The tests of gsock-corosync. `make check-corosync` runs all of them."""
     daemon = 'build/bin/gsock-corosync'
     sim = 'build/corosync/sim'
+    gfs2_needs = ('build/6.12-generic/gsock.ko lib tools build/corosync/guest/stamp '
+                  'build/corosync/debian/usr')
+    # The stories that need only Corosync's libraries and tools, and the others.
+    short, further = 'calls three two', 'tools weights tie five halves'
+    with_clients = ('pacemaker_three', 'pacemaker_two', 'pacemaker_five', 'sbd', 'qdevice')
+
+    long_tests = [
+        corosync_guest('further', f'oracle.sh gsock-corosync {further}'),
+        corosync_guest('oracle-callbacks', f'oracle.sh corosync {short} {further}', debian=True),
+    ]
+    for prefix, stack in (('', 'gsock-corosync'), ('oracle-', 'corosync')):
+        long_tests += [corosync_guest(prefix + story, f'oracle.sh {stack} {story}', debian=True)
+                       for story in with_clients]
+        long_tests.append(Test(f'corosync-{prefix}gfs2', f'selftests/corosync/gfs2.sh {stack}',
+                               gfs2_needs, limit=2500, realtime=True))
     return [
-        corosync_guest('basic', 'basic.sh', debian=False),
+        corosync_guest('basic', 'basic.sh'),
+        corosync_guest('callbacks', f'oracle.sh gsock-corosync {short}'),
         Test('corosync-config', f'selftests/corosync/conf_file.sh {daemon}', daemon),
         make('corosync-sim', 'corosync-sim SEEDS=200 FIRST=1', sim),
         make('corosync-fuzz', 'corosync-fuzz', 'build/corosync/fuzz_daemon build/corosync/fuzz_config'),
-    ] + extended([
-        corosync_guest('oracle', 'oracle.sh'),
-        corosync_guest('pacemaker', 'pacemaker.sh'),
-        corosync_guest('qdevice', 'qdevice.sh'),
+    ] + extended(long_tests + [
         make('corosync-more-seeds', 'corosync-sim SEEDS=10000 FIRST=201', sim),
         make('corosync-mutants', 'corosync-mutants', sim),
     ])

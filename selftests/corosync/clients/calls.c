@@ -181,10 +181,17 @@ static void show_info(votequorum_handle_t handle, unsigned int node)
 		  info.qdevice_name);
 }
 
-/* Corosync responds to a change of the votes before it is ordered, and has no callback. */
+/*
+ * Corosync responds to a change of the votes before it is ordered, and has no callback for
+ * it. But a later join is ordered after it.
+ */
 static void await_votes(void)
 {
-	usleep(500000);
+	cpg_callbacks_t callbacks = {};
+	cpg_handle_t handle = join_group("barrier", &callbacks, NULL);
+
+	must(cpg_dispatch(handle, CS_DISPATCH_ONE));
+	must(cpg_finalize(handle));
 }
 
 static void call_votequorum(void)

@@ -26,9 +26,6 @@ check 'a second daemon does not start' gives 1 'is Corosync running' on 1 gsock-
 
 # ---- libraries and tools ----
 
-calls() { on 1 cs_calls | tee /dev/ttyS3 | diff "${0%/*}/calls.txt" -; }
-check 'the functions of the five libraries give the known results' calls
-
 replicate() {
 	local i
 	for i in 1 2 3; do spawn replica$i $i cs_replicate 3; done
@@ -59,6 +56,12 @@ check 'bad requests get an error, or end the connection' on 1 cs_hostile request
 check 'a passed descriptor cannot block the daemon' on 1 cs_hostile descriptors
 check 'slow requests do not keep another client waiting' on 1 cs_hostile slow
 check 'a flood of reloads causes one' on 1 cs_hostile reloads
+on 1 touch /run/victim
+check 'corrupt shared memory harms only its client' on 1 "${nobody[@]}" cs_hostile memory
+spawn greedy 1 "${nobody[@]}" cs_hostile connections
+check 'a user gets a limited number of connections' wait_for 60 logged greedy '^64 connections'
+check 'and root gets more' is_serving 1
+kill_bg greedy
 check 'a client that never reads is disconnected' on 1 cs_hostile never-read
 
 kill -STOP "${pid[daemon2]}"

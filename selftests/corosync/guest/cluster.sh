@@ -87,7 +87,7 @@ is_on() { [ -n "${pid[host$1]-}" ]; }
 is_serving() { on "$1" corosync-cmapctl -g totem.version; }
 
 start_daemon() {
-	if [ $stack = corosync ]; then
+	if [ "$stack" = corosync ]; then
 		spawn "daemon$1" "$1" corosync -f
 	else
 		spawn "daemon$1" "$1" gsock-corosync

@@ -1,6 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # make demo-pacemaker: a resource fails over, with Debian's Pacemaker on gsock-corosync.
+# shellcheck source=selftests/corosync/guest/cluster.sh
+. "${0%/*}/cluster.sh"
 # shellcheck source=selftests/corosync/guest/pacemaker_lib.sh
 . "${0%/*}/pacemaker_lib.sh"
 
@@ -23,7 +25,7 @@ printf '\n... n1 loses its power ...\n'
 began=$SECONDS
 power_off 1
 or_stop moves_to 2
-echo "After $((SECONDS - began)) s, Pacemaker has fenced n$fenced and has moved the resource."
+echo "After $((SECONDS - began)) s, Pacemaker has fenced ${fenced[*]} and has moved the resource."
 or_stop wait_for 120 monitor_shows 2 'service.*Started n2'
 show 2 crm_mon -1
 cluster_down
