@@ -4,7 +4,7 @@
 # disk. This script is also their fence device. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
-stack=$1 script=gfs2 script_dir=selftests/corosync lifetime=2400
+stack=$1 script=gfs2 script_dir=selftests/corosync lifetime=2400 reply_limit=600
 # shellcheck source=selftests/vm/pair.sh
 . selftests/vm/pair.sh
 

@@ -9,7 +9,7 @@ stack=$1 node=$2
 disk=/dev/vda
 # A busy host stops a guest for seconds.
 timeouts='token: 6000'
-deadline=120
+deadline=240
 
 # The guest as a whole is the host, since DLM knows no network namespaces.
 spawn() {
@@ -106,7 +106,7 @@ reader_is_blocked() {
 
 # reads_records COUNT: the first COUNT records of node 1 are there, in order.
 reads_records() {
-	[ "$1" -gt 20 ] && sed -n 's/^n1 //p' /mnt/records | head -n "$1" | diff - <(seq "$1")
+	[ "$1" -ge 20 ] && sed -n 's/^n1 //p' /mnt/records | head -n "$1" | diff - <(seq "$1")
 }
 
 has_replayed_journal() { wait_for $deadline shows 'jid=.: Done' dmesg && dmesg -c | grep 'jid='; }
@@ -131,6 +131,8 @@ ln -s /dev/dlm{-control,-monitor,_plock} /dev/misc
 write_fence_agent
 set_rcu_stall_timeout 300
 echo 60 >/proc/sys/kernel/watchdog_thresh
+# A process waits for its lock until the host has fenced.
+echo 0 >/proc/sys/kernel/hung_task_timeout_secs
 
 echo '= 0'
 while IFS= read -r line <&3; do

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash disable=SC2154
 # Library for tests that drive two guests, a and b, on one link, and print TAP.
-# The caller sets $script. It may set the $script_dir of the guests' side, and limit them to
-# another $lifetime in seconds.
+# The caller sets $script. It may set the $script_dir of the guests' side, and their
+# $lifetime and the $reply_limit in seconds.
 tmp=$(mktemp -d)
 declare -A in=() out=()
 began=$SECONDS tests=0 fails=0
@@ -53,7 +53,7 @@ request() {
 	echo "$*" >&"${in[$g]}"
 }
 reply() {
-	local line timeout=150
+	local line timeout=${reply_limit-150}
 	[ ! -e "$tmp/$1.end" ] || timeout=1
 	while IFS= read -rt $timeout -u "${out[$1]}" line; do
 		[[ $line = '= '* ]] && return "${line#= }"

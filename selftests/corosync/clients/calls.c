@@ -18,13 +18,13 @@ static const char *result_name(cs_error_t error)
 /* Print @call and its result. */
 #define show(call) printf("%s: %s\n", #call, result_name(retry(call)))
 /* Likewise, with more on success. */
-#define show_with(call, format, ...)                               \
-	do {                                                       \
-		cs_error_t error = retry(call);                    \
-		printf("%s: %s", #call, result_name(error));       \
-		if (error == CS_OK)                                \
-			printf(", " format, __VA_ARGS__);          \
-		puts("");                                          \
+#define show_with(call, format, ...)                         \
+	do {                                                 \
+		cs_error_t error = retry(call);              \
+		printf("%s: %s", #call, result_name(error)); \
+		if (error == CS_OK)                          \
+			printf(", " format, __VA_ARGS__);    \
+		puts("");                                    \
 	} while (0)
 
 /* ---- cpg ---- */
@@ -69,15 +69,16 @@ static void iterate(cpg_handle_t handle, cpg_iteration_type_t type,
 		nodes += entry.nodeid;
 		n++;
 	}
-	printf("iteration %d: %u entries, sum of nodes %u, %s\n", type, n, nodes,
-	       result_name(error));
+	printf("iteration %d: %u entries, sum of nodes %u, %s\n", type, n,
+	       nodes, result_name(error));
 	show(cpg_iteration_finalize(iterator));
 }
 
 static void call_mcast(cpg_handle_t handle)
 {
-	static const size_t lengths[] = { 0,	   1,	    65536,	 1047552,
-					  1047553, 1 << 20, sizeof(data) };
+	static const size_t lengths[] = { 0,	       1,	65536,
+					  1047552,     1047553, 1 << 20,
+					  sizeof(data) };
 
 	for (size_t i = 0; i < sizeof(data); i += 509)
 		data[i] = i / 509;
@@ -115,8 +116,8 @@ static void call_cpg(void)
 	show(cpg_join(second, &name));
 	show(cpg_join(second, &other));
 	await_callback(second);
-	show_with(cpg_membership_get(second, &name, members, &n), "%d on node %u",
-		  n, members[0].nodeid);
+	show_with(cpg_membership_get(second, &name, members, &n),
+		  "%d on node %u", n, members[0].nodeid);
 
 	iterate(first, CPG_ITERATION_NAME_ONLY, NULL);
 	iterate(first, CPG_ITERATION_ONE_GROUP, &other);
@@ -238,8 +239,8 @@ static void call_votequorum(void)
 
 static void on_change(cmap_handle_t handle, cmap_track_handle_t tracker,
 		      int32_t event, const char *key,
-		      struct cmap_notify_value new, struct cmap_notify_value old,
-		      void *context)
+		      struct cmap_notify_value new,
+		      struct cmap_notify_value old, void *context)
 {
 	printf("  event %d for %s: %zu bytes of type %d after %zu of type %d\n",
 	       event, key, new.len, new.len ? (int)new.type : 0, old.len,
@@ -270,12 +271,14 @@ static void call_values(cmap_handle_t handle)
 
 	show(cmap_set_string(handle, "test.text", "words"));
 	show_with(cmap_get_string(handle, "test.text", &text), "%s", text);
-	show_with(cmap_get(handle, "test.text", NULL, &len, &type), "%zu %d", len,
-		  type);
+	show_with(cmap_get(handle, "test.text", NULL, &len, &type), "%zu %d",
+		  len, type);
 	len = 2;
 	show(cmap_get(handle, "test.text", data, &len, &type));
-	show(cmap_set(handle, "test.large", data, 16384, CMAP_VALUETYPE_BINARY));
-	show(cmap_set(handle, "test.large", data, 16385, CMAP_VALUETYPE_BINARY));
+	show(cmap_set(handle, "test.large", data, 16384,
+		      CMAP_VALUETYPE_BINARY));
+	show(cmap_set(handle, "test.large", data, 16385,
+		      CMAP_VALUETYPE_BINARY));
 	show(cmap_set(handle, "test.bad", data, 3, CMAP_VALUETYPE_UINT32));
 	show(cmap_set(handle, "test.bad", data, 4, 99));
 	show(cmap_set_uint8(handle, "ab", 1));
@@ -303,10 +306,10 @@ static void call_cmap(void)
 	call_values(handle);
 
 	show(cmap_track_add(handle, "test.", 64, on_change, NULL, &by_key));
-	show(cmap_track_add(handle, "test.t", all | CMAP_TRACK_PREFIX, on_change,
-			    NULL, &by_prefix));
-	show(cmap_track_add(handle, "test.u8", CMAP_TRACK_DELETE, on_change, NULL,
-			    &by_key));
+	show(cmap_track_add(handle, "test.t", all | CMAP_TRACK_PREFIX,
+			    on_change, NULL, &by_prefix));
+	show(cmap_track_add(handle, "test.u8", CMAP_TRACK_DELETE, on_change,
+			    NULL, &by_key));
 	must(cmap_set_uint16(handle, "test.two", 1));
 	must(cmap_set_uint16(handle, "test.two", 1));
 	must(cmap_set_string(handle, "test.two", "two"));
@@ -342,7 +345,8 @@ static void on_shutdown(corosync_cfg_handle_t handle,
 
 static void *object_once(void *handle)
 {
-	corosync_cfg_dispatch(*(corosync_cfg_handle_t *)handle, CS_DISPATCH_ONE);
+	corosync_cfg_dispatch(*(corosync_cfg_handle_t *)handle,
+			      CS_DISPATCH_ONE);
 	return NULL;
 }
 
@@ -381,7 +385,8 @@ static void call_cfg(void)
 	show_with(corosync_cfg_get_node_addrs(handle, 2, 2, &n, addresses),
 		  "%d, %s", n, inet_ntoa(in->sin_addr));
 	show(corosync_cfg_get_node_addrs(handle, 9, 2, &n, addresses));
-	show_with(corosync_cfg_ring_status_get(handle, &names, &states, &n_links),
+	show_with(corosync_cfg_ring_status_get(handle, &names, &states,
+					       &n_links),
 		  "%u, '%s' '%s'", n_links, names[0], states[0]);
 	show_with(corosync_cfg_node_status_get(handle, 2, 1, &status),
 		  "reachable %u, link %u %u from %s to %s", status.reachable,

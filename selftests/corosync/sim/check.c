@@ -83,8 +83,8 @@ static struct ring_history *find_history(const struct app *app, uint64_t seq,
 	struct ring_history *ring;
 
 	SLIST_FOREACH(ring, &histories, link)
-		if (ring->seq == seq && ring->representative == representative)
-			return ring;
+	if (ring->seq == seq && ring->representative == representative)
+		return ring;
 
 	ring = zalloc(sizeof(*ring));
 	ring->seq = seq;
@@ -216,7 +216,8 @@ static struct known_member *find_sender(struct app *app, uint32_t pid)
 {
 	struct known_member *sender = find_member(app, pid);
 
-	expect(sender, "node %u delivers a message of a process outside the group",
+	expect(sender,
+	       "node %u delivers a message of a process outside the group",
 	       own_node(app));
 	return sender;
 }
@@ -298,7 +299,8 @@ void check_quorum(void)
 	if (sim.n == 2)
 		return;
 
-	for_each_host(cut) {
+	for_each_host(cut)
+	{
 		bool is_excluded = sim.now - cut->last_contact >= sim.detect_ms;
 
 		expect(!is_excluded || !is_quorate(cut),
@@ -311,7 +313,8 @@ void check_settled(uint32_t nodes)
 {
 	const struct app *first = NULL, *app;
 
-	for_each_host(host) {
+	for_each_host(host)
+	{
 		if (!(nodes & 1 << host->id))
 			continue;
 

@@ -32,7 +32,8 @@ static void stall(struct host *host, int64_t ms)
 /* End all faults, and check that all nodes have one ring and the quorum. */
 static void recover(void)
 {
-	for_each_host(host) {
+	for_each_host(host)
+	{
 		host->cut_until = host->stalled_until = 0;
 		if (!host->daemon)
 			start_daemon(host);
@@ -40,9 +41,8 @@ static void recover(void)
 	run_idle(SETTLE_MS);
 
 	check_settled(all_nodes());
-	for_each_host(host)
-		expect(host->tracker->quorate, "node %u ends without the quorum",
-		       host->id);
+	for_each_host(host) expect(host->tracker->quorate,
+				   "node %u ends without the quorum", host->id);
 }
 
 static void expect_quorum(struct host *host, bool quorate, const char *when)
@@ -68,8 +68,7 @@ static void inject_fault(void)
 
 	switch (random_below(10)) {
 	case 0:
-		for_each_host(each)
-			cut(each, outage);
+		for_each_host(each) cut(each, outage);
 		break;
 	case 1:
 		stall(host, random_outage());
@@ -96,9 +95,8 @@ static void chaos(void)
 
 	cluster_init(n, chance(70) ? 1200 : 3000, n == 2 ? "two_node: 1" : "");
 	for (int round = 0; round < 12; round++) {
-		for_each_host(host)
-			if (!host->daemon && chance(60))
-				start_daemon(host);
+		for_each_host(host) if (!host->daemon && chance(60))
+			start_daemon(host);
 		run_busy(random_below(chance(40) ? 300 : 2 * sim.detect_ms));
 		inject_fault();
 	}
@@ -193,8 +191,7 @@ static void expect_full_group(const char *when)
 
 	run_idle(SETTLE_MS);
 	check_settled(all_nodes());
-	for_each_host(host)
-		n += count_members(host);
+	for_each_host(host) n += count_members(host);
 	expect(n == CPG_MEMBERS_MAX &&
 		       sim.hosts[0].observer->n_members == CPG_MEMBERS_MAX,
 	       "%u clients are members %s", n, when);
@@ -317,7 +314,8 @@ static void expected_votes(void)
 	kill_daemon(&sim.hosts[3]);
 	kill_daemon(&sim.hosts[4]);
 	run_idle(SETTLE_MS);
-	expect(set_expected(last, 3) == CS_OK, "three votes cannot be expected");
+	expect(set_expected(last, 3) == CS_OK,
+	       "three votes cannot be expected");
 	kill_daemon(&sim.hosts[2]);
 	run_idle(SETTLE_MS);
 	start_daemon(&sim.hosts[2]);
@@ -372,7 +370,8 @@ static void device(void)
 
 	cut(winner, 100 * SETTLE_MS);
 	run_idle(3000);
-	for_each_host(host) {
+	for_each_host(host)
+	{
 		expect(host->tracker->nodes == all_nodes(),
 		       "node %u reports a quorum before the device has voted",
 		       host->id);
