@@ -3,12 +3,12 @@
 # For measure.sh: a daemon for libcpg on each node. The system is gsock-corosync, corosync,
 # which uses kronosnet, or corosync-udp, which uses IP multicast and cannot encrypt.
 
-# cpg_conf SYSTEM: both daemons read the same file. performance.rst compares these settings
-# with others.
+# cpg_conf SYSTEM: both daemons read the same file. A large window makes kronosnet slightly
+# faster, but IP multicast slower.
 cpg_conf() {
-	local cipher=none hash=none transport=knet
+	local cipher=none hash=none transport=knet window=300 burst=170
 	[ "$keyed" = 0 ] || cipher=aes128 hash=md5
-	[ "$1" != corosync-udp ] || transport=udp
+	[ "$1" != corosync-udp ] || transport=udp window=50 burst=17
 	cat <<-END
 		totem {
 			version: 2
@@ -18,8 +18,8 @@ cpg_conf() {
 			crypto_cipher: $cipher
 			crypto_hash: $hash
 			keyfile: $dir/authkey
-			window_size: 300
-			max_messages: 170
+			window_size: $window
+			max_messages: $burst
 		}
 		system {
 			sched_rr: no

@@ -251,6 +251,7 @@ cpg_rows
 
 keyed=1
 by_size key 'total ktls ktls-64k' '64 1000 8000'
+row key ktls-nagle 64 64
 row keystate state 0 65536 -n 2
 by_size key 'tipc corosync' 1000
 keyed=0

@@ -64,12 +64,13 @@ SYSTEMS = {
     'nodelay': 'TCP_NODELAY',
     'tcp-64k': 'TCP, writes of 64 KiB',
     'ktls': 'kTLS',
+    'ktls-nagle': None,
     'ktls-64k': 'kTLS, writes of 64 KiB',
     'zmq': 'ZeroMQ',
     'udp': None,
     'tipc': None,
     'gsock-corosync': None,
-    'corosync': 'Corosync',
+    'corosync': None,
     'corosync-udp': None,
 }
 

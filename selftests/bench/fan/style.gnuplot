@@ -14,4 +14,3 @@ set style line 6 linecolor "#0072b2" linewidth 1.5 pointtype 8 dashtype 2
 set style line 7 linecolor "#000000" linewidth 1.5 pointtype 6
 set style line 8 linecolor "#000000" linewidth 1.5 pointtype 8 dashtype 2
 set style line 9 linecolor "#009e73" linewidth 1.5 pointtype 12
-set style line 10 linecolor "#888888" linewidth 1.5 pointtype 2

@@ -136,6 +136,7 @@ const struct system tcp_systems[] = {
 	TCP("nodelay", stream_send, NULL, TCP_MODE_NODELAY),
 	TCP("tcp-64k", send_buffered, flush_pending, TCP_MODE_NODELAY),
 	TCP("ktls", stream_send, NULL, TCP_MODE_NODELAY | TCP_MODE_TLS),
+	TCP("ktls-nagle", stream_send, flush_nagle, TCP_MODE_TLS),
 	TCP("ktls-64k", send_buffered, flush_pending,
 	    TCP_MODE_NODELAY | TCP_MODE_TLS),
 	{},
