@@ -495,6 +495,7 @@ static void gpe_rx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	struct gpe_pkt_data *d = &pkt->data;
 	bool run = gpe_run_possible(s, pkt, ev);
+	u64 cum = s->cum;
 	u32 i;
 
 	/* A run of whole messages is appended to the items of this datagram. */
@@ -519,6 +520,10 @@ static void gpe_rx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	/* The items may have closed a gap. */
 	if (s->top > s->cum)
 		gpe_stream_advance(s);
+
+	/* The sender's window has stood still at the gap (RFC 5681, 4.2). */
+	if (unlikely(s->nack_high > cum) && s->cum > cum && !d->repair)
+		s->ack_due = true;
 }
 
 void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,

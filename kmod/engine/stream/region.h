@@ -73,6 +73,8 @@ struct gpe_peerack {
  * @ack_held: even a due ACK waits for the next DATA or STATUS, or for the timer
  * @unacked: items received since the last ACK
  * @nack_high, @nack_at: NACK the gaps up to @nack_high at time @nack_at
+ * @nack_covered: the highest item that the last NACK has covered, or that the first
+ *	NACK of a new gap will cover
  * @nacks: NACKs sent since the last new item arrived
  * @mcast_score: not 0 while this node is a listener; see tree.c
  * @mcast_first, @mcast_holddown: the item that made it one; when it may be one again
@@ -107,6 +109,7 @@ struct gpe_stream {
 	u32 nacks;
 	u64 nack_high;
 	u64 nack_at;
+	u64 nack_covered;
 	u64 mcast_first;
 	u64 mcast_repaired;
 	u64 mcast_holddown;

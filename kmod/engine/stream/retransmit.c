@@ -24,10 +24,11 @@ bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (s->top <= s->cum)
 		return false;
 
-	/* All earlier gaps are closed, so this one is new. */
-	if (s->nack_high <= s->cum) {
+	/* The gaps of the last NACK are closed, so this one need not wait for it. */
+	if (s->nack_covered <= s->cum) {
 		s->nack_high = s->top;
-		s->nack_at = max(s->nack_at, ctx->now + GPE_REORDER_NS);
+		s->nack_covered = s->top;
+		s->nack_at = ctx->now + GPE_REORDER_NS;
 	}
 
 	if (ctx->now >= s->nack_at)
@@ -49,6 +50,7 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 
 	/* Newer gaps may be due to reordering, and wait for the next NACK. */
 	n = gpe_stream_gaps(s, s->cum + 1, s->nack_high, r, GPE_NACKS_MAX);
+	s->nack_covered = s->nack_high;
 	s->nack_high = s->top;
 
 	/*

@@ -85,7 +85,52 @@ static void gpe_nack_list__one_nack_per_gap(void **state)
 	u_push(net, s[0], GPE_FIFO, 100, 1);
 	u_push(net, s[0], GPE_FIFO, 100, 2);
 	u_run(net, GPE_REORDER_NS + 350000);
-	assert_int_equal(net->filter_arg - 1, 1);
+
+	/* One NACK, and the ACK for the retransmission. */
+	assert_int_equal(net->filter_arg - 1, 2);
+	u_free(net);
+}
+
+/* Send a message whose datagram to node 1 is lost, and one that shows the gap. */
+static void open_gap(struct u_net *net, u64 tag)
+{
+	net->filter = count_acks;
+	net->filter_arg = 0;
+	u_send_slept(net, s[0], GPE_FIFO, 100, tag);
+	u_send_slept(net, s[0], GPE_FIFO, 100, tag + 1);
+}
+
+/* The second gap is too young for the first NACK. */
+static void gpe_nack_due__next_gap_follows_the_repair(void **state)
+{
+	struct u_net *net = cluster(2);
+	u64 repaired;
+
+	(void)state;
+	open_gap(net, 1);
+	u_run(net, GPE_REORDER_NS / 2);
+	open_gap(net, 3);
+
+	u_wait(net, u_got(s[1], 2), 100);
+	assert_false(u_got(s[1], 4));
+	repaired = net->now;
+	u_wait(net, u_got(s[1], 4), 100);
+	assert_in_range(net->now - repaired, GPE_REORDER_NS,
+			2 * GPE_REORDER_NS);
+	u_free(net);
+}
+
+static void gpe_rx_items__closed_gap_is_acked_at_once(void **state)
+{
+	struct u_net *net = cluster(2);
+	const struct gpe_region *rgn =
+		gpe_region_get(&net->node[0].host.engine->ctx, U_SET(3), false);
+
+	(void)state;
+	open_gap(net, 1);
+	u_wait(net, u_got(s[1], 2), 100);
+	u_run(net, GPE_REORDER_NS);
+	assert_int_equal(rgn->own->stable, rgn->own->top);
 	u_free(net);
 }
 
@@ -157,6 +202,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_nack_due__reordering_is_not_loss),
 		cmocka_unit_test(gpe_nack_list__one_nack_per_gap),
+		cmocka_unit_test(gpe_nack_due__next_gap_follows_the_repair),
+		cmocka_unit_test(gpe_rx_items__closed_gap_is_acked_at_once),
 		cmocka_unit_test(gpe_rx_nacks__backoff_on_black_hole),
 		cmocka_unit_test(gpe_rtx_quota__follows_the_items_recovered),
 		cmocka_unit_test(
