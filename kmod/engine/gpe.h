@@ -441,6 +441,9 @@ enum gpe_block {
  *	different views; @vid is then the earliest, or for GPE_LOSSY that of the last
  *	copy. The current view of a datagram group is the last one that was
  *	delivered. A message of a client may be delivered in another view
+ * @capacity: out: payload bytes that must be unstable to fill the path of the
+ *	message, for the size of the send buffer. Set only for a reliable message that
+ *	needed credit, and had one stream
  * @view: out: for a multicast GPE_RPC_QUERY, a reference to the sending view
  */
 struct gpe_ev_submit {
@@ -465,6 +468,7 @@ struct gpe_ev_submit {
 	struct gpe_addr dst;
 	const struct gpe_addr *dsts;
 	u32 n_dsts;
+	u32 capacity;
 	struct gpe_vid vid;
 	struct gpe_view *view;
 	int ret;
@@ -580,6 +584,7 @@ enum gpe_chan_op {
 	GPE_CHAN_END, /* donor: the state is complete; no CLOSE follows */
 	GPE_CHAN_CLOSE, /* aborts the peer's end, unless END has arrived */
 	GPE_CHAN_DECLINE, /* abort all unaccepted ends of id.port up to id.vid */
+	GPE_CHAN_WINDOW, /* the caller has memory for @len blocks; never shrinks */
 };
 
 /**
@@ -589,7 +594,8 @@ enum gpe_chan_op {
  * @len: see @op; at most what gpe_chan_poll() returns
  * @ptr: see @op
  * @ret: out: bytes written or read, or else 0; for GPE_CHAN_READ, 0 is the end
- *	of the state. -ECONNRESET: aborted or closed; -EAGAIN, -EINVAL, -ENOMEM
+ *	of the state. For GPE_CHAN_WINDOW, the blocks that the path needs.
+ *	-ECONNRESET: aborted or closed; -EAGAIN, -EINVAL, -ENOMEM
  */
 struct gpe_ev_chan {
 	struct gpe_chan_id id;

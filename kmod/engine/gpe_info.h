@@ -75,6 +75,11 @@ u64 gpe_response_time_max(const struct gpe_node *node);
 bool gpe_is_self(const struct gpe_node *node, const struct gpe_addr *addr);
 /* Return the properties of the group that @loc has joined, even if that has ended. */
 const struct gpe_props *gpe_local_props(const struct gpe_local *loc);
+/*
+ * Return the receive limit in bytes that the members of @loc's group need at the rate
+ * at which they read, or 0. GPE_EV_CONSUMED and GPE_EV_READ change it.
+ */
+u32 gpe_limit_wanted(const struct gpe_local *loc);
 /* Return true if @loc is a replica, or is in a group without any. */
 bool gpe_idle_counts(const struct gpe_local *loc);
 /* Return the sum of gpe_ev_idle.balance over the other nodes of @loc's group. */

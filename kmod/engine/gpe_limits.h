@@ -158,10 +158,13 @@ enum {
 	GPE_ANYCAST_HEADROOM = 8,
 	/* Entries in a destination list. */
 	GPE_DSTS_MAX = 64,
-	/* State transfer: bytes of a chunk and of a block; blocks in a channel. */
+	/* The largest buffer that autotuning asks for, bytes; a power of two. */
+	GPE_BUFFER_MAX = 16 * 1048576,
+	/* State transfer: bytes of a chunk and of a block; blocks in a new channel. */
 	GPE_CHUNK_MAX = 65536,
 	GPE_CHAN_BLOCK = 4096,
 	GPE_CHAN_BLOCKS = 256,
+	GPE_CHAN_BLOCKS_MAX = GPE_BUFFER_MAX / GPE_CHAN_BLOCK,
 	/* Aborted ends of channels, yet to notify their peers, that delay new ones. */
 	GPE_CHANS_DEAD_MAX = 1024,
 
@@ -174,8 +177,10 @@ enum {
 	GPE_WINDOW_DATA = 1024,
 	GPE_WINDOW_CTL = 512,
 	GPE_WINDOW_CHUNK = 256,
+	/* On a long path, the windows of fragments and of chunks grow up to this. */
+	GPE_WINDOW_MAX = 8192,
 	/* Receive window: items beyond the cumulative acknowledgement. */
-	GPE_WINDOW_RX = 3072,
+	GPE_WINDOW_RX = 18432,
 	/*
 	 * Unordered (GPE_NONE) messages per stream that may be delivered ahead
 	 * of a gap. Bounded because a view change must list each in its Paxos
@@ -439,6 +444,11 @@ enum {
 #define GPE_UNSOLICITED_MAX_DEFAULT 9
 /* A sender gets a loan if it uses half its share in this time and a round trip. */
 #define GPE_CREDIT_BUSY_NS (100 * GPE_MS)
+/*
+ * A receive buffer lasts for a round trip, and for this time for each other node of
+ * the group: a sender has to process the credit updates of all of them.
+ */
+#define GPE_CREDIT_NODE_NS (20 * 1000ULL)
 /* An unused grant is returned after this time, and an unused loan may end. */
 #define GPE_CREDIT_IDLE_NS (1000 * GPE_MS)
 /*

@@ -72,6 +72,7 @@
 	X(LIMIT_DIR, "limit_directory", "joins refused: directory quota")      \
 	X(LIMIT_MEMBERS, "limit_members", "joins refused: max_members")        \
 	X(LIMIT_USER, "limit_user", "joins refused: per-user limit")           \
+	X(LIMIT_AUTOTUNE, "limit_autotune", "buffers that could not grow")     \
 	X(LIMIT_QUERIES, "limit_queries", "queries that had to wait for room") \
 	X(STATE_SENT, "state_sent", "transfers completed as donor")            \
 	X(STATE_RECEIVED, "state_received", "and as recipient")                \

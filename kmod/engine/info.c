@@ -263,6 +263,11 @@ const struct gpe_props *gpe_local_props(const struct gpe_local *loc)
 	return &loc->props;
 }
 
+u32 gpe_limit_wanted(const struct gpe_local *loc)
+{
+	return loc->grp ? loc->grp->credit.limit_wanted : 0;
+}
+
 bool gpe_idle_counts(const struct gpe_local *loc)
 {
 	const struct gpe_group *grp = loc->grp;

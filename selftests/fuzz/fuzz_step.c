@@ -152,7 +152,7 @@ static void chan_ops(struct fuzz_host *h, struct sock *s, const u8 *arg)
 	if (arg[3] % 8 != 1)
 		chan_op(h, s, GPE_CHAN_ACCEPT, 0);
 	if (sock_of(h, arg[0]) == s)
-		chan_op(h, s, arg[1] % (GPE_CHAN_DECLINE + 1),
+		chan_op(h, s, arg[1] % (GPE_CHAN_WINDOW + 1),
 			BIT(arg[2] % 18) - arg[4] % 2);
 }
 

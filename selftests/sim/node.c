@@ -164,9 +164,9 @@ static void check_record(const struct gpe_act *a)
 	msg.id = payload(rec, msg.info.len);
 	if (rec->holds_credit)
 		g->unread += msg.info.len + GPE_RECORD_COST;
-	if (g->unread > 2 * SIM_LIMIT)
+	if (g->unread > 2 * sim_limit())
 		sim_violation("V13", "%llu bytes unread at a limit of %u",
-			      g->unread, SIM_LIMIT);
+			      g->unread, sim_limit());
 }
 
 void sim_sock_free(struct sim_sock *s)

@@ -88,6 +88,7 @@ struct sim_sock {
 	u32 n_dsts;
 	struct gpe_ev_submit submit;
 	u64 submit_id;
+	u32 capacity; /* gpe_ev_submit.capacity of the last message sent */
 	struct sim_xfer xfer;
 	struct sim_state state;
 	u32 n_read; /* messages delivered to the socket */
@@ -371,6 +372,8 @@ struct sim {
 	bool dgrams; /* every other group is a datagram group */
 	bool xfers_everywhere;	/* with @xfers: all groups do */
 	u64 state_len; /* if not 0, the length of every state */
+	bool autotune; /* the windows of channels grow */
+	u32 grown_bytes; /* the largest such window, or raised receive limit */
 	u32 chans_completed; /* states that were read to their end */
 	u32 failed_installs; /* further complete states that are not confirmed */
 	u32 chans_aborted; /* ends that the engine has aborted */
@@ -450,6 +453,12 @@ static inline u32 sim_index(u32 id)
 static inline u64 sim_bit(u32 i)
 {
 	return BIT_ULL(S.n_nodes > 64 ? i * 64 / S.n_nodes : i);
+}
+
+/* Return the largest receive limit, or window of a channel, that the run has had. */
+static inline u32 sim_limit(void)
+{
+	return max_t(u32, S.grown_bytes, SIM_LIMIT);
 }
 
 /* main.c */

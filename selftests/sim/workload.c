@@ -337,6 +337,8 @@ void sim_retry(struct sim_sock *s)
 	else
 		report_send(m, id, &ev.submit, true);
 	S.at_group = 0;
+	if (!ev.submit.ret)
+		s->capacity = ev.submit.capacity;
 	trace_sent(&was, id, &ev.submit);
 	dgram_sent(&was, s, &ev.submit);
 	if (!ev.submit.ret && !dgram_enabled(group))

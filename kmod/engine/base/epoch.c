@@ -114,6 +114,16 @@ u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)
 	return rtt;
 }
 
+u64 gpe_ranks_min_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)
+{
+	u64 rtt = 0;
+	u32 rank;
+
+	gpe_set_for_each(rank, ranks)
+		rtt = max(rtt, ep->nodes[rank].min_rtt_ns);
+	return rtt;
+}
+
 void gpe_rtt_smooth(u64 *srtt, u64 *rttvar, u64 rtt)
 {
 	u64 deviation;

@@ -193,6 +193,8 @@ bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask);
 bool gpe_can_continue(const struct gpe_epoch *ep, struct gpe_set mask);
 /* Return the longest RTT to any of @ranks in ns, or 0 if unknown. */
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks);
+/* Likewise, without queueing delay. */
+u64 gpe_ranks_min_rtt(const struct gpe_epoch *ep, struct gpe_set ranks);
 /* Feed the sample @rtt into *@srtt, 0 at first, and *@rttvar (RFC 6298). */
 void gpe_rtt_smooth(u64 *srtt, u64 *rttvar, u64 rtt);
 

@@ -17,6 +17,10 @@
  * A block is GPE_CHAN_BLOCK bytes. The group's credit cannot serve, since the
  * messages that queue behind the transfer use it up.
  *
+ * The window of an end is the number of blocks for which its caller has memory. It
+ * grows on a long path. The recipient turns its window into credit. The donor keeps
+ * GPE_CHAN_BLOCKS for unsent chunks, and has the rest for chunks in flight.
+ *
  * The caller, or holder, of an end is the code outside the engine that has
  * accepted it for a program. The backlog is the node's bounded memory whose
  * release depends on other nodes.
@@ -31,6 +35,12 @@
 #include "group/table.h"
 
 /*
+ * A recipient's window is to be this many times what it reads in a round trip. Half of
+ * a new window can wait for the next CREDIT, and the rate must be able to grow.
+ */
+#define GPE_CHAN_ROUNDS 4
+
+/*
  * One end of a channel. It counts towards the backlog. So do the unsent chunks of
  * a donor that has ended; until then the caller accounts for them.
  */
@@ -43,6 +53,10 @@ struct gpe_chan {
 	void *cookie; /* see gpe_ev_chan.ptr; NULL unless the caller holds the end */
 	u32 credit; /* blocks that the donor may still add */
 	u32 freed; /* recipient: blocks for the next CREDIT */
+	u32 window; /* blocks; see GPE_CHAN_WINDOW */
+	u32 unsent; /* donor: blocks in @chunks */
+	struct gpe_read_rate read_rate; /* recipient: in whole blocks */
+	bool full; /* donor: @unsent has reached its limit, and is not yet half that */
 	bool accepted; /* the program has taken the end */
 	bool ended; /* no chunk follows those in @chunks */
 	bool dead; /* freed once it is on no list */
@@ -104,7 +118,7 @@ static bool gpe_chan_item_due(const struct gpe_chan *chan)
 	if (chan->id.donor)
 		return chan->ended || gpe_chan_first(chan);
 
-	/* The recipient returns credit whenever half of it has been read. */
+	/* The recipient returns credit in steps of half the initial window. */
 	return !chan->ended && chan->freed >= GPE_CHAN_BLOCKS / 2;
 }
 
@@ -204,6 +218,7 @@ static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
 		return false;
 
 	chan->id = id;
+	chan->window = GPE_CHAN_BLOCKS;
 	chan->secure = secure;
 	gpe_secure_get(ctx, secure);
 	INIT_LIST_HEAD(&chan->send_link);
@@ -324,6 +339,14 @@ void gpe_chans_drop(struct gpe_ctx *ctx, bool free)
 
 /* ---- the caller's operations ---- */
 
+/* Return the blocks that the donor's program may write to @chan now. */
+static u32 gpe_chan_space(const struct gpe_chan *chan)
+{
+	if (chan->full)
+		return 0;
+	return min_t(u32, chan->credit, GPE_CHAN_BLOCKS - chan->unsent);
+}
+
 int gpe_chan_avail(const struct gpe_ctx *ctx, const struct gpe_chan_id *id)
 {
 	const struct gpe_chan *chan = gpe_chan_find(ctx, id);
@@ -333,7 +356,8 @@ int gpe_chan_avail(const struct gpe_ctx *ctx, const struct gpe_chan_id *id)
 
 	/* A donor learns how much it may write. */
 	if (id->donor)
-		return min_t(u32, chan->credit * GPE_CHAN_BLOCK, GPE_CHUNK_MAX);
+		return min_t(u32, gpe_chan_space(chan) * GPE_CHAN_BLOCK,
+			     GPE_CHUNK_MAX);
 
 	/* A recipient learns only whether a read would succeed. */
 	return chan->ended || gpe_chan_first(chan);
@@ -361,7 +385,7 @@ static int gpe_chan_write(struct gpe_ctx *ctx, struct gpe_chan *chan,
 
 	if (chan->ended || !ev->len || ev->len > GPE_CHUNK_MAX)
 		return -EINVAL;
-	if (gpe_blocks(ev->len) > chan->credit)
+	if (gpe_blocks(ev->len) > gpe_chan_space(chan))
 		return -EAGAIN;
 
 	msg = gpe_chunk_new(ctx, ev->ptr, 0, ev->len);
@@ -369,6 +393,8 @@ static int gpe_chan_write(struct gpe_ctx *ctx, struct gpe_chan *chan,
 		return -ENOMEM;
 
 	chan->credit -= gpe_blocks(ev->len);
+	chan->unsent += gpe_blocks(ev->len);
+	chan->full = chan->unsent == GPE_CHAN_BLOCKS;
 	list_add_tail(&msg->rec.link, &chan->chunks);
 	return ev->len;
 }
@@ -396,8 +422,53 @@ static int gpe_chan_read(struct gpe_chan *chan, struct gpe_ev_chan *ev)
 
 	list_del(&msg->rec.link);
 	chan->freed += gpe_blocks(msg->len);
+	chan->read_rate.bytes += gpe_blocks(msg->len) * GPE_CHAN_BLOCK;
 	ev->ptr = &msg->rec;
 	return msg->len;
+}
+
+/* Return the window in blocks that @chan needs to fill the path to node @rank. */
+static u32 gpe_chan_window_wanted(struct gpe_ctx *ctx, struct gpe_chan *chan,
+				  u32 rank)
+{
+	u64 rtt = ctx->ep.nodes[rank].min_rtt_ns;
+	const struct gpe_region *rgn;
+	u32 bytes;
+
+	if (!chan->id.donor) {
+		if (ctx->now < chan->read_rate.end_ns)
+			return 0;
+		bytes = gpe_read_rate_sample(ctx, &chan->read_rate, rtt);
+		return GPE_CHAN_ROUNDS * gpe_blocks(bytes);
+	}
+
+	rgn = gpe_region_pair_in(ctx, rank, true);
+	if (!rgn || rgn->capacity.items <= GPE_WINDOW_CHUNK)
+		return 0;
+	return GPE_CHAN_BLOCKS +
+	       gpe_blocks(rgn->capacity.items * ctx->frag_len);
+}
+
+/* Handle GPE_CHAN_WINDOW for a window of @blocks. */
+static int gpe_chan_set_window(struct gpe_ctx *ctx, struct gpe_chan *chan,
+			       u32 blocks)
+{
+	int rank = gpe_addr_rank(ctx, &chan->id.peer);
+	u32 wanted;
+
+	if (!chan->accepted || blocks < chan->window ||
+	    blocks > GPE_CHAN_BLOCKS_MAX)
+		return -EINVAL;
+
+	if (!chan->id.donor)
+		chan->freed += blocks - chan->window;
+	chan->window = blocks;
+
+	if (rank < 0 || (u32)rank == ctx->ep.self || !gpe_data_enabled(ctx))
+		return blocks;
+
+	wanted = gpe_chan_window_wanted(ctx, chan, rank);
+	return clamp_t(u32, wanted, blocks, GPE_CHAN_BLOCKS_MAX);
 }
 
 /* Perform @ev on the live end @chan. Return the value for gpe_ev_chan.ret. */
@@ -424,6 +495,8 @@ static int gpe_chan_op(struct gpe_ctx *ctx, struct gpe_chan *chan,
 			return -EINVAL;
 		gpe_chan_end(ctx, chan);
 		return 0;
+	case GPE_CHAN_WINDOW:
+		return gpe_chan_set_window(ctx, chan, ev->len);
 	case GPE_CHAN_CLOSE:
 		gpe_chan_kill(ctx, chan, gpe_chan_needs_peer(chan));
 		return 0;
@@ -490,7 +563,7 @@ static void gpe_chan_rx_ctl(struct gpe_ctx *ctx, struct gpe_chan *chan,
 	switch (w->op) {
 	case GPE_W_CHAN_CREDIT:
 		chan->credit = min_t(u32, chan->credit + be16_to_cpu(w->blocks),
-				     GPE_CHAN_BLOCKS);
+				     GPE_CHAN_BLOCKS_MAX);
 		break;
 	case GPE_W_CHAN_END:
 		chan->ended = true;
@@ -559,6 +632,29 @@ static u32 gpe_chunk_limit(const struct gpe_ctx *ctx,
 	return max(blocks, 1U) * GPE_CHAN_BLOCK;
 }
 
+/* Return the fragments of chunks in flight at which the donor @chan must wait. */
+static u32 gpe_chunk_window(const struct gpe_ctx *ctx,
+			    const struct gpe_region *rgn,
+			    const struct gpe_chan *chan)
+{
+	u32 bytes = (chan->window - GPE_CHAN_BLOCKS) * GPE_CHAN_BLOCK;
+	u32 window = min(rgn->capacity.items, bytes / ctx->frag_len);
+
+	return min(rgn->cc.cwnd, max_t(u32, window, GPE_WINDOW_CHUNK));
+}
+
+/* The donor @chan has sent @blocks. Wake a writer once half its space is free. */
+static void gpe_chan_sent(struct gpe_ctx *ctx, struct gpe_chan *chan,
+			  u32 blocks)
+{
+	chan->unsent -= blocks;
+	if (!chan->full || chan->unsent > GPE_CHAN_BLOCKS / 2)
+		return;
+
+	chan->full = false;
+	gpe_chan_wake(ctx, chan);
+}
+
 /* Take the next chunk of a donor. Return NULL if it cannot be sent now. */
 static struct gpe_msg *gpe_chan_next_chunk(struct gpe_ctx *ctx,
 					   struct gpe_region *rgn,
@@ -569,7 +665,7 @@ static struct gpe_msg *gpe_chan_next_chunk(struct gpe_ctx *ctx,
 	u32 len = first->len;
 
 	/* Chunks have their own window, so that messages cannot starve them. */
-	if (rgn->inflight_chunk >= min_t(u32, rgn->cc.cwnd, GPE_WINDOW_CHUNK))
+	if (rgn->inflight_chunk >= gpe_chunk_window(ctx, rgn, chan))
 		return NULL;
 
 	if (remote)
@@ -584,6 +680,7 @@ static struct gpe_msg *gpe_chan_next_chunk(struct gpe_ctx *ctx,
 	msg->dst_port = chan->id.peer.port;
 
 	/* Remove these bytes from the chunk that the program has written. */
+	gpe_chan_sent(ctx, chan, gpe_blocks(len));
 	first->off += len;
 	first->len -= len;
 	if (first->charged)

@@ -5,6 +5,7 @@
 
 #include "gpe.h"
 #include "base/ctx.h"
+#include "stream/autotune.h"
 
 struct gpe_credit;
 struct gpe_group;
@@ -18,6 +19,8 @@ struct gpe_pkt;
  * @own: this node's entry for itself, or NULL
  * @limits: local members, sorted by receive limit
  * @limit: smallest receive limit of a local member
+ * @limit_wanted: the limit that @read_rate calls for; see gpe_limit_wanted()
+ * @read_rate: of the messages that all local members have read
  * @share: credit window of a sending node without a loan
  * @loan_window: credit window of each node in @borrowers
  * @borrowers, @n_borrowers: the entries with a loan, least recently busy first
@@ -41,6 +44,8 @@ struct gpe_group_credit {
 	struct gpe_credit *own;
 	struct rb_root limits;
 	u32 limit;
+	u32 limit_wanted;
+	struct gpe_read_rate read_rate;
 	u32 share;
 	u32 loan_window;
 	u32 n_borrowers;

@@ -40,6 +40,15 @@
 #define GPE_UPDATE_DIVISOR_SHARE 4
 #define GPE_UPDATE_DIVISOR_LOAN 2
 
+/*
+ * The receive limit is to be this many times what is read in a round trip. A sender
+ * gets half of the limit, half of that can wait for an update, and the credit of a
+ * safe message takes two round trips.
+ */
+#define GPE_LIMIT_ROUNDS 8
+/* The least cost of the messages in a sample of the read rate. */
+#define GPE_LIMIT_SAMPLE_BYTES 65536
+
 void gpe_grant_set_window(struct gpe_group *grp)
 {
 	struct gpe_group_credit *gc = &grp->credit;
@@ -489,9 +498,31 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 		grp->unread->attributed += cost;
 }
 
+/* Work out the receive limit that would not slow the senders down ("Receive buffer"). */
+static void gpe_grant_autotune(const struct gpe_ctx *ctx, struct gpe_group *grp)
+{
+	struct gpe_group_credit *gc = &grp->credit;
+	struct gpe_set others;
+	u64 period;
+	u32 bytes;
+
+	others = gpe_set_minus(grp->mask, gpe_set_of(ctx->ep.self));
+	period = gpe_ranks_min_rtt(&ctx->ep, others) +
+		 gpe_set_count(others) * GPE_CREDIT_NODE_NS;
+
+	bytes = gpe_read_rate_sample(ctx, &gc->read_rate, period);
+	gc->limit_wanted = min_t(u32, GPE_LIMIT_ROUNDS * bytes, GPE_BUFFER_MAX);
+}
+
 /* Like gpe_grant_credit_freed(), for messages that a member had to read. */
 static void gpe_grant_batch_read(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
+	const struct gpe_read_rate *rate = &cr->grp->credit.read_rate;
+
+	/* A group with little traffic need not look at all its nodes. */
+	if (ctx->now >= rate->end_ns && rate->bytes >= GPE_LIMIT_SAMPLE_BYTES)
+		gpe_grant_autotune(ctx, cr->grp);
+
 	gpe_grant_lend(ctx, cr);
 	gpe_grant_credit_freed(ctx, cr);
 }
@@ -530,6 +561,7 @@ static struct gpe_credit *gpe_grant_msg_read(struct gpe_ctx *ctx,
 
 	cr->unread -= cost;
 	grp->unread->attributed -= cost;
+	grp->credit.read_rate.bytes += cost;
 	return cr;
 }
 

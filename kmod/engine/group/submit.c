@@ -532,6 +532,10 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (ev->rpc == GPE_RPC_QUERY && !ev->unicast)
 		ev->view = gpe_view_get(grp->latest);
 
+	/* Without flow control, only the send buffer protects the receiver. */
+	if (!no_credit)
+		ev->capacity = rgn->capacity.bytes;
+
 	if (ev->unicast)
 		gpe_bulk_unicast_sent(loc, rgn, dst, ev->len);
 	gpe_submit_batch_hint(ctx, rgn, ev);
@@ -589,6 +593,7 @@ static int gpe_submit_forwarded(struct gpe_ctx *ctx, struct gpe_group *grp,
 	}
 	msg = gpe_submit_msg(ctx, grp, ev, 1, gpe_submit_flags(ev, false));
 	loc->last_multicast = msg->lamport;
+	ev->capacity = rgn->capacity.bytes;
 
 	/* Members that join before it is delivered are not waited for. */
 	if (ev->rpc == GPE_RPC_QUERY)

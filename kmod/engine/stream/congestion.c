@@ -25,6 +25,8 @@
 #define GPE_CC_STALE_FACTOR 4
 /* The window grows slowly for this time after a queue was seen. */
 #define GPE_CC_SLOW_NS (2000 * GPE_MS)
+/* A listener's count of loss events trails the highest by at most this. */
+#define GPE_CC_LOSS_LAG 2
 
 u64 gpe_rto_base(const struct gpe_region *rgn)
 {
@@ -101,8 +103,6 @@ static void gpe_cc_grow(const struct gpe_ctx *ctx, struct gpe_cc *cc, u32 acked,
 		/* Slow start. */
 		cc->cwnd += acked;
 	}
-
-	cc->cwnd = min_t(u32, cc->cwnd, GPE_WINDOW_DATA + GPE_WINDOW_CTL);
 }
 
 void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from, u64 to)
@@ -116,8 +116,10 @@ void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from, u64 to)
 	bool round_over = t->rtt_seq && to >= t->rtt_seq;
 
 	cc->timeouts = 0;
-	if (round_over)
+	if (round_over) {
 		gpe_cc_rtt_sample(ctx, rgn, rtt, queued);
+		gpe_capacity_sample(ctx, rgn, in_flight, rtt);
+	}
 
 	/*
 	 * Halving would take several such round trips, each without a lease. This
@@ -140,19 +142,51 @@ void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from, u64 to)
 	/* An unused window has not been tested, and must not grow (RFC 7661). */
 	if (2 * in_flight >= cc->cwnd)
 		gpe_cc_grow(ctx, cc, to - from, round_over);
+	cc->cwnd = min(cc->cwnd, gpe_region_window(rgn) + GPE_WINDOW_CTL);
 }
 
-void gpe_cc_lost(struct gpe_region *rgn, u64 seq)
+/*
+ * Count the loss of item @seq at @rank, a listener to IP multicast. Return true if no
+ * other listener has had as many loss events. Independent losses would add up, so the
+ * window follows only the worst receiver (compare RFC 4654). A loss at a shared
+ * bottleneck reaches all listeners, and so that receiver too.
+ */
+static bool gpe_cc_is_worst(struct gpe_region *rgn, u32 rank, u64 seq)
+{
+	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
+	struct gpe_cc *cc = &rgn->cc;
+
+	if (seq < pa->recover)
+		return false;
+	pa->recover = rgn->tx_next;
+
+	/* A good past must not excuse a receiver whose link is congested now. */
+	if (cc->loss_events - pa->loss_events > GPE_CC_LOSS_LAG)
+		pa->loss_events = cc->loss_events - GPE_CC_LOSS_LAG;
+
+	if (pa->loss_events++ != cc->loss_events)
+		return false;
+	cc->loss_events++;
+	return true;
+}
+
+void gpe_cc_lost(const struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
+		 u64 seq)
 {
 	struct gpe_cc *cc = &rgn->cc;
 
 	/* Karn's algorithm: take no RTT sample from an ambiguous ACK. */
 	rgn->rtx.rtt_seq = 0;
 
+	if (gpe_set_has(rgn->tree.listeners.nodes, rank) &&
+	    !gpe_cc_is_worst(rgn, rank, seq))
+		return;
+
 	/* React only once per window of data. */
 	if (seq < cc->recover)
 		return;
 	cc->recover = rgn->tx_next;
+	gpe_capacity_lost(ctx, rgn);
 
 	/* Without the minimum, random loss would throttle a fast network. */
 	if (cc->cwnd > GPE_CWND_LOSS_MIN)

@@ -13,8 +13,9 @@ u64 gpe_rto_base(const struct gpe_region *rgn);
 /* All receivers have acknowledged the items after @from, up to @to. */
 void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from,
 		  u64 to);
-/* A receiver has reported item @seq as lost. */
-void gpe_cc_lost(struct gpe_region *rgn, u64 seq);
+/* The receiver @rank has reported item @seq as lost. */
+void gpe_cc_lost(const struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
+		 u64 seq);
 /* The retransmission timer has expired while items were unacknowledged. */
 void gpe_cc_timeout(struct gpe_region *rgn);
 

@@ -27,8 +27,8 @@
 
 static_assert(GPE_FRAG_MIN * GPE_WINDOW_DATA >= GPE_MSG_MAX);
 /* The last message, in all its copies, and the last chunk may exceed their windows. */
-static_assert(GPE_WINDOW_RX >= 2 * GPE_WINDOW_DATA + GPE_DSTS_MAX +
-				       GPE_WINDOW_CTL + GPE_WINDOW_CHUNK +
+static_assert(GPE_WINDOW_RX >= 2 * GPE_WINDOW_MAX + GPE_WINDOW_DATA +
+				       GPE_DSTS_MAX + GPE_WINDOW_CTL +
 				       GPE_CHUNK_MAX / GPE_FRAG_MIN);
 
 static int gpe_region_cmp(const void *id, const struct rb_node *at)
@@ -334,7 +334,7 @@ bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl)
 
 	if (ctl)
 		return rgn->inflight_ctl < GPE_WINDOW_CTL;
-	return rgn->inflight_data < GPE_WINDOW_DATA;
+	return rgn->inflight_data < gpe_region_window(rgn);
 }
 
 /*

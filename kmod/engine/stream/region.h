@@ -8,6 +8,7 @@
 
 #include "base/epoch.h"
 #include "base/ctx.h"
+#include "stream/autotune.h"
 
 /*
  * The items @from to @to, inclusive, of the stream of node @origin. That is not
@@ -29,6 +30,9 @@ struct gpe_rtx_range {
  *	retransmission
  * @backoff: consecutive retransmissions that have neither advanced @cum nor
  *	reduced the missing items
+ * @loss_events: windows in which the receiver has lost an IP multicast; see
+ *	gpe_cc_is_worst()
+ * @recover: losses of earlier items belong to the last of those events
  * @rtx_at: earliest time for retransmitting an item again
  * @rtx: retransmission queue, @n_rtx ranges
  */
@@ -40,6 +44,8 @@ struct gpe_peerack {
 	u64 rtx_cum;
 	u64 rtx_missing;
 	u32 backoff;
+	u32 loss_events;
+	u64 recover;
 	u64 rtx_at;
 	u32 n_rtx;
 	struct gpe_rtx_range rtx[GPE_NACKS_MAX];
@@ -186,6 +192,7 @@ struct gpe_flush {
 struct gpe_cc {
 	u32 cwnd; /* items */
 	u32 timeouts; /* consecutive timeouts without progress */
+	u32 loss_events; /* the highest gpe_peerack.loss_events */
 	u64 recover; /* earlier items' losses are ignored; 0: slow start */
 	u64 slow_until; /* the window grows slowly until then */
 };
@@ -320,11 +327,13 @@ struct gpe_region {
 	struct gpe_cork cork;
 	struct gpe_packing packing;
 	u32 inflight_data; /* message fragments not yet ACKed by all */
+	u32 inflight_bytes; /* their payload */
 	u32 inflight_ctl;
 	u32 inflight_chunk; /* fragments of state transfers */
 	u32 last_uid; /* the last user that was admitted to the send window */
 	bool other_waits; /* another user has been refused since */
 	struct gpe_cc cc;
+	struct gpe_capacity capacity;
 	u64 pace_at; /* see gpe_pace_due() */
 	u64 resume_at; /* @pace_at if items wait for it, else U64_MAX */
 	struct gpe_rtx_timer rtx;
@@ -412,6 +421,13 @@ __gpe_region_get(struct gpe_ctx *ctx, struct gpe_set mask, u64 tag, bool create)
 struct gpe_region *gpe_region_pair_in(struct gpe_ctx *ctx, u32 rank, bool bulk);
 /* Likewise, in the normal traffic class. */
 #define gpe_region_pair(ctx, rank) gpe_region_pair_in(ctx, rank, false)
+
+/* Return the size of the send window for message fragments. */
+static inline u32 gpe_region_window(const struct gpe_region *rgn)
+{
+	return max_t(u32, rgn->capacity.items, GPE_WINDOW_DATA);
+}
+
 /*
  * Return true if the send window admits a message, or with @ctl a control item. The
  * size does not matter, or small messages could starve a large one.

@@ -193,7 +193,7 @@ void gpe_rx_nacks(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	}
 
 	if (first_lost) {
-		gpe_cc_lost(rgn, first_lost);
+		gpe_cc_lost(ctx, rgn, rank, first_lost);
 		gpe_region_schedule(ctx, rgn);
 	}
 }

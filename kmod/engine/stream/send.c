@@ -267,12 +267,14 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	s->cum = s->top;
 
 	/* Charge it to its send window, until it is stable. */
-	if (gpe_item_is_ctl(msg->type))
+	if (gpe_item_is_ctl(msg->type)) {
 		rgn->inflight_ctl++;
-	else if (msg->type == GPE_IT_CHUNK)
+	} else if (msg->type == GPE_IT_CHUNK) {
 		rgn->inflight_chunk += msg->n_frags;
-	else
+	} else {
 		rgn->inflight_data += msg->n_frags;
+		rgn->inflight_bytes += msg->len;
+	}
 	gpe_tx_update_burst(ctx, rgn, msg);
 
 	/* Local members get it from the stream, like a received message. */
@@ -699,6 +701,9 @@ static void gpe_tx_start_timers(struct gpe_ctx *ctx, struct gpe_region *rgn,
 {
 	struct gpe_rtx_timer *timer = &rgn->rtx;
 	bool idle = timer->rto_at == U64_MAX;
+
+	if (rgn->own->stable == first - 1)
+		gpe_capacity_restart(ctx, rgn);
 
 	/* Time an item until its slowest receiver has ACKed it. */
 	if (!timer->rtt_seq) {

@@ -92,12 +92,14 @@ void gpe_msg_unlink(struct gpe_ctx *ctx, struct gpe_stream *s,
 static void gpe_window_release(struct gpe_region *rgn,
 			       const struct gpe_msg *msg)
 {
-	if (gpe_item_is_ctl(msg->type))
+	if (gpe_item_is_ctl(msg->type)) {
 		rgn->inflight_ctl--;
-	else if (msg->type == GPE_IT_CHUNK)
+	} else if (msg->type == GPE_IT_CHUNK) {
 		rgn->inflight_chunk -= msg->n_frags;
-	else
+	} else {
 		rgn->inflight_data -= msg->n_frags;
+		rgn->inflight_bytes -= msg->len;
+	}
 }
 
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,

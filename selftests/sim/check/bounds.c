@@ -112,7 +112,7 @@ static void check_bytes(const struct sim_node *n,
  */
 static void check_payload(const struct sim_node *n)
 {
-	const u64 each = 3ULL * SIM_LIMIT;
+	const u64 each = 3ULL * sim_limit();
 	u64 groups[DIV_ROUND_UP(SIM_GROUPS, 64)] = { 0 };
 	u64 limit = each;
 	u32 i;

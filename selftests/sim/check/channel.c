@@ -23,6 +23,7 @@ enum {
  * @sock: the member's socket; reused for another port once the member is gone
  * @header: checksum and length of the state
  * @done: bytes written or read
+ * @window: blocks; see GPE_CHAN_WINDOW
  * @declines: the donor has no state, and closes its end at once
  * @accepted: GPE_CHAN_ACCEPT has succeeded
  * @blocked: waits for GPE_ACT_CHAN
@@ -33,6 +34,7 @@ struct sim_chan {
 	struct sim_sock *sock;
 	u8 header[HEADER];
 	u64 done;
+	u32 window;
 	bool declines;
 	bool accepted;
 	bool blocked;
@@ -77,6 +79,7 @@ static struct sim_chan *chan_new(struct sim_sock *s,
 		abort();
 	c->id = gpe_chan_id_of(rec, donor);
 	c->sock = s;
+	c->window = GPE_CHAN_BLOCKS;
 	c->next = s->node->chans;
 	s->node->chans = c;
 	return c;
@@ -179,11 +182,27 @@ static int read_chunk(struct sim_node *n, struct sim_chan *c)
 	return ret;
 }
 
+/* Like the module, double the window of @c if the path needs more. */
+static void autotune(struct sim_node *n, struct sim_chan *c)
+{
+	void *ptr = NULL;
+
+	if (chan_op(n, c, GPE_CHAN_WINDOW, &ptr, c->window) <= (int)c->window)
+		return;
+
+	c->window *= 2;
+	S.grown_bytes = max(S.grown_bytes, c->window * GPE_CHAN_BLOCK);
+	chan_op(n, c, GPE_CHAN_WINDOW, &ptr, c->window);
+}
+
 /* Move bytes for one round. Return 0 at the end, -EAGAIN to go on, or an errno. */
 static int move_bytes(struct sim_node *n, struct sim_chan *c)
 {
 	u64 until = c->done + ROUND_BYTES;
 	int ret = 1;
+
+	if (S.autotune && !c->blocked)
+		autotune(n, c);
 
 	while (ret > 0 && c->done < until && !c->blocked && !S.failed) {
 		ret = gpe_chan_poll(n->host.engine, &c->id);

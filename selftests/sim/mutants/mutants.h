@@ -591,6 +591,18 @@
 	  "a window that is not used keeps growing")                           \
 	X(CWND_NO_LOSS_FLOOR, "Congestion window", "congestion",               \
 	  "random loss reduces the window to its minimum")                     \
+	X(CWND_SUMS_LOSSES, "Worst listener", "congestion",                    \
+	  "the losses of all listeners reduce the window")                     \
+	X(CAPACITY_UNUSED, "Capacity", "congestion",                           \
+	  "the send window does not grow")                                     \
+	X(CAPACITY_COUNTS_QUEUE, "Capacity", "congestion",                     \
+	  "data in a queue counts as capacity")                                \
+	X(CAPACITY_IGNORES_LOSS, "Capacity after a loss", "congestion",        \
+	  "a loss does not reduce the capacity")                               \
+	X(LIMIT_IGNORES_RTT, "Receive buffer", "congestion",                   \
+	  "the receive limit does not follow the round trip")                  \
+	X(CHAN_WINDOW_FIXED, "Window of a channel", "congestion",              \
+	  "a larger window gives the donor no credit")                         \
 	X(NO_PACING, "Pacing", "congestion",                                   \
 	  "heavy loss does not limit the rate")                                \
 	X(PACING_NEEDS_REPORTS, "No feedback", "congestion",                   \

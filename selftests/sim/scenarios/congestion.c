@@ -426,7 +426,7 @@ static void policer_then_loss(void)
 }
 
 /* Let node 0 send in a group on @members, with a tree and IP multicast. */
-static void form_multicast(u32 members)
+static void form_multicast(u32 members, u32 fanout)
 {
 	struct load load = {
 		.senders = bit(0), .level = GPE_FIFO, .gap_us = 500, .ms = 100
@@ -434,7 +434,7 @@ static void form_multicast(u32 members)
 
 	S.multicast = true;
 	gpe_shim_sets_max = GPE_SETS_DEFAULT;
-	gpe_shim_fanout = 2;
+	gpe_shim_fanout = fanout;
 	form_quiet_cluster();
 	join_group(members, BULK, false);
 	run_ms(2 * GPE_DETECT_NS / SIM_MS);
@@ -448,7 +448,7 @@ static void multicast_short_queue(void)
 		.senders = bit(0), .level = GPE_FIFO, .gap_us = 500, .ms = 2000
 	};
 
-	form_multicast(all());
+	form_multicast(all(), 2);
 	at_least(counter_sum(bit(slow_node()), GPE_CNT_RX_IP_MULTICAST), 100,
 		 "multicasts received");
 	*slow_port() = (struct sim_port){ .rate = 2 * MBIT,
@@ -462,6 +462,20 @@ static void multicast_short_queue(void)
 	expect_utilisation(&load, 15);
 }
 
+/* Each listener loses a few multicasts of its own, which is no congestion. */
+static void multicast_random_loss(void)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_FIFO, .gap_us = 2, .ms = 60
+	};
+
+	sim_delays(SIM_MS / 10);
+	form_multicast(all(), GPE_FANOUT_DEFAULT);
+	S.mcast_loss = 3;
+	offer(&load);
+	at_least(load.bytes_per_s, 1, "bytes delivered per second");
+}
+
 /* No ACK of a node outside the group could slow the stream down. */
 static void multicast_bystander(void)
 {
@@ -469,7 +483,7 @@ static void multicast_bystander(void)
 		.senders = bit(0), .level = GPE_FIFO, .gap_us = 200, .ms = 1000
 	};
 
-	form_multicast(all() & ~bit(slow_node()));
+	form_multicast(all() & ~bit(slow_node()), 2);
 	*slow_port() = (struct sim_port){ .rate = 2 * MBIT, .queue = 15000 };
 	offer(&load);
 	at_most(slow_port()->dropped, 0, "packets dropped at the slow port");
@@ -525,8 +539,9 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  4, downlink_slows },
 	{ "uplink-slows", "a sender's link drops to 1 Mbit/s under load", 2, 4,
 	  uplink_slows },
-	{ "heartbeat-amid-queue", "one heartbeat is in the middle of a long queue",
-	  3, 4, heartbeat_amid_queue },
+	{ "heartbeat-amid-queue",
+	  "one heartbeat is in the middle of a long queue", 3, 4,
+	  heartbeat_amid_queue },
 	{ "short-queue", "senders saturate 2 Mbit/s with a short queue", 2, 4,
 	  short_queue },
 	{ "slow-policer", "a sender saturates a policer of 200 kbit/s", 2, 3,
@@ -547,6 +562,8 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  window_hog },
 	{ "multicast-short-queue", "IP multicast overflows a listener's port",
 	  4, 6, multicast_short_queue },
+	{ "multicast-random-loss", "each listener loses 0.3 % of IP multicasts",
+	  12, 12, multicast_random_loss },
 	{ "multicast-bystander", "a node with a slow port is outside the group",
 	  5, 6, multicast_bystander },
 	{ 0 }

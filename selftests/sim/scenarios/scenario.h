@@ -41,6 +41,7 @@ extern const struct sim_scenario sim_scenarios_watch[];
 extern const struct sim_scenario sim_scenarios_detour[];
 extern const struct sim_scenario sim_scenarios_dgram[];
 extern const struct sim_scenario sim_scenarios_congestion[];
+extern const struct sim_scenario sim_scenarios_autotune[];
 extern const struct sim_scenario sim_scenarios_bulk[];
 extern const struct sim_scenario sim_scenarios_high_latency[];
 extern const struct sim_scenario sim_scenarios_slow[];

@@ -77,6 +77,45 @@ static void gpe_chan_event__credit_counts_blocks(void **state)
 	u_free(net);
 }
 
+/* Write blocks until that fails, and return their number. */
+static u32 write_blocks(struct u_net *net)
+{
+	u32 n = 0;
+
+	while (chan_op(net, DONOR, GPE_CHAN_WRITE, GPE_CHAN_BLOCK) > 0)
+		n++;
+	return n;
+}
+
+/* The recipient's window is no reason for the donor to hold more memory. */
+static void gpe_chan_event__window_gives_credit(void **state)
+{
+	struct u_net *net = transfer_begin();
+	u32 window = 4 * GPE_CHAN_BLOCKS, written, i;
+
+	(void)state;
+	grant_credit(net);
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_WINDOW, window),
+			 window);
+	u_run(net, 10 * U_MS);
+	written = write_blocks(net);
+	assert_in_range(written, GPE_CHAN_BLOCKS,
+			GPE_CHAN_BLOCKS + GPE_CWND_INIT);
+
+	for (i = 0; i < 10; i++) {
+		u_run(net, 100 * U_MS);
+		written += write_blocks(net);
+	}
+	assert_int_equal(written, window);
+
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_WINDOW, window - 1),
+			 -EINVAL);
+	assert_int_equal(chan_op(net, RECIPIENT, GPE_CHAN_WINDOW,
+				 GPE_CHAN_BLOCKS_MAX + 1),
+			 -EINVAL);
+	u_free(net);
+}
+
 /* Otherwise a peer that acknowledges slowly could collect any number of them. */
 static void gpe_chan_event__unsent_chunks_join_the_backlog(void **state)
 {
@@ -201,6 +240,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_chan_event__credit_counts_blocks),
+		cmocka_unit_test(gpe_chan_event__window_gives_credit),
 		cmocka_unit_test(
 			gpe_chan_event__unsent_chunks_join_the_backlog),
 		cmocka_unit_test(gpe_chan_event__invalid_operations),

@@ -100,6 +100,45 @@ static void gpe_rto_base__follows_the_variation(void **state)
 	u_free(net);
 }
 
+/* Report a loss at @rank in a new window of data. Return true if the window shrinks. */
+static bool loss_counts(const struct gpe_ctx *ctx, u32 rank)
+{
+	rgn->cc.cwnd = GPE_WINDOW_DATA;
+	rgn->tx_next += GPE_WINDOW_DATA;
+	gpe_cc_lost(ctx, rgn, rank, rgn->tx_next - 1);
+	return rgn->cc.cwnd < GPE_WINDOW_DATA;
+}
+
+static void gpe_cc_lost__follows_the_worst_listener(void **state)
+{
+	struct u_sock *members[3];
+	struct u_net *net = u_group(3, members);
+	struct gpe_ctx *ctx = &net->node[u_at_rank(net, 0)].host.engine->ctx;
+	u64 tx_next;
+	u32 i;
+
+	(void)state;
+	rgn = gpe_region_get(ctx, U_SET(7), false);
+	tx_next = rgn->tx_next;
+	assert_true(loss_counts(ctx, 1));
+	assert_true(loss_counts(ctx, 2));
+
+	/* Two listeners that lose equally count as one. */
+	rgn->tree.listeners.nodes = U_SET(6);
+	assert_true(loss_counts(ctx, 1));
+	assert_false(loss_counts(ctx, 2));
+
+	/* A listener counts from its third loss on, however good it has been. */
+	for (i = 0; i < 100; i++)
+		assert_true(loss_counts(ctx, 1));
+	assert_false(loss_counts(ctx, 2));
+	assert_false(loss_counts(ctx, 2));
+	assert_true(loss_counts(ctx, 2));
+
+	rgn->tx_next = tx_next;
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -107,6 +146,7 @@ int main(void)
 		cmocka_unit_test(gpe_tx_datagram__small_window_requests_an_ack),
 		cmocka_unit_test(gpe_cc_timeout__persistent_congestion),
 		cmocka_unit_test(gpe_rto_base__follows_the_variation),
+		cmocka_unit_test(gpe_cc_lost__follows_the_worst_listener),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
