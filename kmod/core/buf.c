@@ -98,9 +98,15 @@ void gsk_acct_request_wake(struct gsk_acct *acct)
 	smp_mb();
 }
 
-static bool gsk_acct_fits(u32 charged, u32 len, u32 limit)
+/* Return true if @sndbuf, which holds @charged bytes, has space for @len more. */
+static bool gsk_sndbuf_fits(const struct gsk_sndbuf *sndbuf, u32 charged,
+			    u32 len, u32 limit)
 {
-	return !charged || charged + len <= limit;
+	if (!charged || charged + len <= limit)
+		return true;
+
+	/* Whatever its size, or large messages could never fill a long path. */
+	return charged < READ_ONCE(sndbuf->capacity);
 }
 
 /*
@@ -133,6 +139,7 @@ static struct gsk_sndbuf *gsk_acct_sndbuf(struct gsk_acct *acct, u32 node)
 		return &acct->common;
 
 	empty->node = node;
+	WRITE_ONCE(empty->capacity, 0);
 	return empty;
 }
 
@@ -142,16 +149,14 @@ static struct gsk_sndbuf *gsk_acct_sndbuf(struct gsk_acct *acct, u32 node)
  */
 bool gsk_acct_has_space(struct gsk_acct *acct, u32 node, u32 len, u32 limit)
 {
-	u32 charged;
+	struct gsk_sndbuf *sndbuf = &acct->common;
 
-	if (node == GSK_NO_NODE)
-		return gsk_acct_fits(atomic_read(&acct->common.bytes), len,
-				     limit);
-
-	spin_lock_bh(&acct->lock);
-	charged = atomic_read(&gsk_acct_sndbuf(acct, node)->bytes);
-	spin_unlock_bh(&acct->lock);
-	return gsk_acct_fits(charged, len, limit);
+	if (node != GSK_NO_NODE) {
+		spin_lock_bh(&acct->lock);
+		sndbuf = gsk_acct_sndbuf(acct, node);
+		spin_unlock_bh(&acct->lock);
+	}
+	return gsk_sndbuf_fits(sndbuf, atomic_read(&sndbuf->bytes), len, limit);
 }
 
 /* Atomically check for space and charge @len bytes. Return @sndbuf, or NULL if it is full. */
@@ -161,7 +166,7 @@ static struct gsk_sndbuf *gsk_sndbuf_charge(struct gsk_sndbuf *sndbuf, u32 len,
 	int charged = atomic_read(&sndbuf->bytes);
 
 	do {
-		if (!gsk_acct_fits(charged, len, limit))
+		if (!gsk_sndbuf_fits(sndbuf, charged, len, limit))
 			return NULL;
 	} while (!atomic_try_cmpxchg(&sndbuf->bytes, &charged, charged + len));
 

@@ -17,6 +17,8 @@ struct gsk_buf;
  * struct gsk_sndbuf - one send buffer of a socket, to which SO_SNDBUF applies
  * @acct: the socket's account, which owns this
  * @bytes: payload bytes charged
+ * @capacity: while fewer bytes are charged, a message may exceed SO_SNDBUF; see
+ *	member/autotune.c. Needs no lock
  * @node: the destination of the unicasts that are charged; under acct->lock
  * @link: in acct->nodes
  *
@@ -27,6 +29,7 @@ struct gsk_buf;
 struct gsk_sndbuf {
 	struct gsk_acct *acct;
 	atomic_t bytes;
+	u32 capacity;
 	u32 node;
 	struct list_head link;
 };

@@ -48,6 +48,7 @@ enum gsk_limit {
 	GSK_MAX_USER_KBYTES, /* gsk_quota.kbytes */
 	GSK_MAX_STATE_KBYTES, /* gsk_group.xfer_limit */
 	GSK_MAX_STATE_IDLE_MS, /* time for which a state transfer may stall */
+	GSK_MAX_AUTOTUNE_KBYTES, /* see member/autotune.c */
 	GSK_USERNS_BEARERS, /* allow bearers in user namespaces: 0 or 1 */
 	GSK_USERNS_SOCKETS, /* allow sockets and nodes there: 0 or 1 */
 	GSK_LIMITS

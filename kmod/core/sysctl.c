@@ -2,8 +2,8 @@
 /*
  * The sysctls in /proc/sys/net/group: limits per namespace, per user and for
  * state transfer. A namespace can lower its limits, but not raise them above
- * those of the initial namespace. The state transfer limits and the switches
- * for user namespaces exist only in the initial namespace.
+ * those of the initial namespace. The limits for state transfer and autotuning,
+ * and the switches for user namespaces, exist only in the initial namespace.
  */
 #include <linux/mm.h>
 #include <linux/sizes.h>
@@ -39,6 +39,9 @@ static struct {
 				   SZ_64M / SZ_1K },
 	[GSK_MAX_STATE_IDLE_MS] = { "max_state_idle_ms", INT_MAX,
 				    3 * GROUP_ACCEPT_MS },
+	[GSK_MAX_AUTOTUNE_KBYTES] = { "max_autotune_kbytes",
+				      GPE_BUFFER_MAX / SZ_1K,
+				      GPE_BUFFER_MAX / SZ_1K },
 	[GSK_USERNS_BEARERS] = { "userns_bearers", 1, 0 },
 	[GSK_USERNS_SOCKETS] = { "userns_sockets", 1, 1 },
 };

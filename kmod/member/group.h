@@ -26,6 +26,7 @@
  * @slow_timeout: jiffies for which a member may block senders; 0: no limit
  * @idle: sum of slow.idle over the local members
  * @idle_sent: jiffies when @idle was last announced to the other nodes
+ * @limit_wanted: gpe_limit_wanted() after the last read; also read without the lock
  * @xfer_limit: minimum queue limit of the local members while a state transfer
  *	involves this node, else 0. Also read without the lock
  * @xfer_limit_max: maximum of @xfer_limit so far. Senders may still hold credit
@@ -58,6 +59,7 @@ struct gsk_group {
 	unsigned long slow_timeout;
 	int idle;
 	unsigned long idle_sent;
+	u32 limit_wanted;
 	u32 xfer_limit;
 	u32 xfer_limit_max;
 	unsigned long xfer_checked;

@@ -2,7 +2,7 @@
 /*
  * Socket memory accounting. The full limit of a receive queue is precharged to
  * the socket's memory cgroup before any sender gets flow-control credit for it:
- * in bind() and, after SO_RCVBUF has grown, in recvmsg(). Delivery, in softirq
+ * in bind() and, after the limit has grown, in recvmsg(). Delivery, in softirq
  * context, therefore never charges. sendmsg() charges the messages and queries
  * that the socket itself sends, and a worker (view_charge.c) charges whatever a
  * queue pins beyond the precharge. Every charge also counts towards the
@@ -73,14 +73,34 @@ int gsk_memcg_add(struct sock *sk, int delta)
 }
 
 /*
- * Return the queue limit that the socket should have, in bytes: SO_RCVBUF, but
- * at least the largest message, and the group's limit during a state transfer.
+ * Return true if the socket's cgroup could be charged @bytes more. The socket core
+ * tells that only by an attempt, which may sleep in reclaim.
+ */
+bool gsk_memcg_has_room(struct gsk_sock *gsk, u32 bytes)
+{
+	int delta = PAGE_ALIGN(bytes);
+	int err;
+
+	mutex_lock(&gsk->charge.lock);
+	err = gsk_memcg_add(gsk->charge.sk, delta);
+	if (!err)
+		gsk_memcg_add(gsk->charge.sk, -delta);
+	mutex_unlock(&gsk->charge.lock);
+	return !err;
+}
+
+/*
+ * Return the queue limit that the socket should have, in bytes: SO_RCVBUF or the
+ * result of autotuning, but at least the largest message, and the group's limit
+ * during a state transfer.
  */
 u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk)
 {
 	u32 msg_max = gsk->opt.props.msg_max ?: GPE_MSG_MAX;
 	u32 rcvbuf = min_t(u32, READ_ONCE(gsk->sk.sk_rcvbuf), SZ_1G);
 
+	if (!gsk_buffer_is_fixed(gsk, SOCK_RCVBUF_LOCK))
+		rcvbuf = max(rcvbuf, READ_ONCE(gsk->autotune.rcvbuf));
 	if (gsk->grp && !gsk->client)
 		rcvbuf = max(rcvbuf, READ_ONCE(gsk->grp->xfer_limit));
 	return max_t(u32, rcvbuf, msg_max + GPE_LIMIT_SLACK);

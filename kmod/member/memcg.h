@@ -30,6 +30,7 @@ struct gsk_sock_charge {
 void gsk_memcg_proto_init(struct proto *proto);
 struct sock *gsk_memcg_sock_alloc(struct net *net, int family);
 int gsk_memcg_add(struct sock *sk, int delta);
+bool gsk_memcg_has_room(struct gsk_sock *gsk, u32 bytes);
 u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk);
 int gsk_memcg_charge_rcvbuf(struct gsk_sock *gsk, u32 limit);
 void gsk_memcg_uncharge_xfer(struct gsk_sock *gsk);

@@ -5,6 +5,7 @@
 
 #include <linux/sched/signal.h>
 #include <net/sock.h>
+#include "member/autotune.h"
 #include "member/departure.h"
 #include "member/dgram.h"
 #include "member/filter.h"
@@ -199,6 +200,7 @@ struct gsk_sock_xfer {
  * @xfer: state transfer
  * @request: the last change of the owner, or eviction
  * @usage: per-user accounting
+ * @autotune: the growth of the buffers
  * @charge: memory charges
  * @view_charge: input for @charge.excess
  *
@@ -251,6 +253,7 @@ struct gsk_sock {
 	struct gsk_sock_xfer xfer;
 	struct gsk_sock_request request;
 	struct gsk_sock_usage usage;
+	struct gsk_sock_autotune autotune;
 	struct gsk_sock_charge charge;
 	struct gsk_view_charge view_charge;
 };
@@ -270,6 +273,13 @@ static inline bool gsk_is_bound(const struct gsk_sock *gsk)
 static inline bool gsk_is_dgram(const struct gsk_sock *gsk)
 {
 	return gsk->sk.sk_type == SOCK_DGRAM;
+}
+
+/* Return true if the program has fixed a buffer; @lock is SOCK_*BUF_LOCK. */
+static inline bool gsk_buffer_is_fixed(const struct gsk_sock *gsk, u8 lock)
+{
+	/* In Linux 6.1 this is a bit field, which READ_ONCE() cannot read. */
+	return data_race(gsk->sk.sk_userlocks & lock);
 }
 
 static inline bool gsk_wants(const struct gsk_sock *gsk, u32 event)

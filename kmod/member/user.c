@@ -262,6 +262,28 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 	return err;
 }
 
+static bool gsk_quota_has_spare(const struct gsk_quota *quota, u32 bytes,
+				const struct gsk_net *gn)
+{
+	return (u64)atomic_long_read(&quota->kbytes) + bytes / SZ_1K <=
+	       gsk_limit(gn, GSK_MAX_USER_KBYTES) / 2;
+}
+
+/*
+ * Return true if the user of the bound socket @gsk would still be within half of its
+ * limits with @bytes more. The other half is for what its programs ask for.
+ */
+bool gsk_user_has_spare(const struct gsk_sock *gsk, u32 bytes)
+{
+	const struct gsk_sock_usage *usage = &gsk->usage;
+
+	if (!gsk->who.privileged &&
+	    !gsk_quota_has_spare(usage->user, bytes, gsk->gn))
+		return false;
+	return !usage->quota ||
+	       gsk_quota_has_spare(usage->quota, bytes, gsk_net(&init_net));
+}
+
 /*
  * Keep the socket accounted until gsk_user_release(), even if it leaves. Return
  * false if it has left already. Under gn->lock.

@@ -752,6 +752,9 @@ static __always_inline void gsk_recv_done(struct gsk_sock *gsk,
 		seek_done = gsk_queue_seek(gsk);
 	}
 
+	if (gsk->local && !gsk->client)
+		WRITE_ONCE(gsk->grp->limit_wanted,
+			   gpe_limit_wanted(gsk->local));
 	if (unlikely(gsk->grp->xfer_limit))
 		gsk_recv_check_xfer_limit(gsk);
 	if (unlikely(gsk->gone) && consume)
@@ -858,7 +861,7 @@ int gsk_recv_next_len(struct gsk_sock *gsk)
 }
 
 /*
- * Apply a receive queue limit that SO_RCVBUF or a state transfer has changed.
+ * Apply a receive queue limit that SO_RCVBUF, autotuning or a transfer has changed.
  * It affects only the credit that senders get from now on. If the memory for a
  * higher limit cannot be charged, keep the old limit.
  */
@@ -909,6 +912,8 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 	if (ret < 0 || (flags & MSG_PEEK))
 		return ret;
 
+	if (READ_ONCE(gsk->grp->limit_wanted) > READ_ONCE(gsk->rxq.limit))
+		gsk_autotune_rcvbuf(gsk);
 	if (gsk_sock_rcvbuf_limit(gsk) != READ_ONCE(gsk->rxq.limit))
 		gsk_recv_update_limit(gsk);
 	gsk_consume_after_read(gsk);

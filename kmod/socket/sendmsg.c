@@ -565,6 +565,26 @@ static int gsk_send_memory(struct gsk_sock *gsk, struct gsk_send *send)
 	return err;
 }
 
+/* Charge the payload to its send buffer, cgroup and user. Return 0 or an errno. */
+static int gsk_send_reserve(struct gsk_sock *gsk, struct gsk_send *send)
+{
+	int err;
+
+	do {
+		err = gsk_send_memory(gsk, send);
+		if (err)
+			return err;
+
+		/* Charge the cgroup after the wait, as other threads may have sent. */
+		err = gsk_memcg_charge_own(gsk);
+		if (!err || !send->sndbuf)
+			return err;
+
+		gsk_sndbuf_uncharge(send->sndbuf, send->ev->len);
+	} while (gsk_autotune_sndbuf_undo(gsk, send->sndbuf));
+	return err;
+}
+
 /*
  * Charge for the payload, copy it in, and submit it. Its first bytes are @head, and
  * the others those of @msg. Return 0 or an errno.
@@ -578,17 +598,9 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	int err;
 
 	send->node = ev->submit.unicast ? ev->submit.dst.node : GSK_NO_NODE;
-	err = gsk_send_memory(gsk, send);
+	err = gsk_send_reserve(gsk, send);
 	if (err)
 		return err;
-
-	/* Charge the cgroup after the wait, as other threads may have sent. */
-	err = gsk_memcg_charge_own(gsk);
-	if (err) {
-		if (len)
-			gsk_sndbuf_uncharge(send->sndbuf, len);
-		return err;
-	}
 
 	/* The buffer takes over the send buffer charge, even if this fails. */
 	if (len) {
@@ -609,6 +621,9 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 		iov_iter_revert(&msg->msg_iter, len - head->iov_len);
 		return err;
 	}
+
+	if (send->sndbuf)
+		gsk_autotune_sndbuf(gsk, send->sndbuf, ev->submit.capacity);
 
 	WRITE_ONCE(gsk->snd.needed, 0);
 	WRITE_ONCE(gsk->snd.needed_node, send->node);

@@ -20,10 +20,8 @@
 
 /* The idle timer runs this many times in max_state_idle_ms. */
 #define GSK_XFER_TICKS 4
-/* Memory of a full channel and of one more chunk, if each block is a chunk. */
-#define GSK_XFER_CHARGE                                                 \
-	PAGE_ALIGN((GPE_CHAN_BLOCKS + GPE_CHUNK_MAX / GPE_CHAN_BLOCK) * \
-		   (gsk_buf_truesize(GPE_CHAN_BLOCK) + 4 * GPE_RECORD_COST))
+/* The window is reconsidered whenever so many bytes have been read or written. */
+#define GSK_XFER_AUTOTUNE_BYTES (GPE_CHAN_BLOCKS / 4 * GPE_CHAN_BLOCK)
 
 /**
  * struct gsk_xfer_sock - the socket of a transfer
@@ -37,6 +35,8 @@
  * @len: length of @chunk
  * @off: bytes of @chunk that were read
  * @bytes: bytes of the state that were read or written
+ * @autotune_at: value of @bytes at which @window is next reconsidered
+ * @window: blocks for which the channel has memory
  * @charge: bytes charged to the cgroup and user of @gsk
  * @idle: ms of consecutive ticks at which the program could have read or written
  * @active: the timer runs, and gsk_sock.xfer.n_active counts this socket. The
@@ -57,6 +57,8 @@ struct gsk_xfer_sock {
 	u32 len;
 	u32 off;
 	u64 bytes;
+	u64 autotune_at;
+	u32 window;
 	u32 charge;
 	u32 idle;
 	bool active;
@@ -156,6 +158,58 @@ static int gsk_xfer_avail(struct gsk_xfer_sock *xsk)
 	ret = gpe_chan_poll(gn->node, &xsk->id);
 	spin_unlock_bh(&gn->lock);
 	return ret;
+}
+
+/* ---- memory ---- */
+
+/* Return the memory of @window blocks and one more chunk, if each block is a chunk. */
+static u32 gsk_xfer_truesize(u32 window)
+{
+	u32 blocks = window + GPE_CHUNK_MAX / GPE_CHAN_BLOCK;
+	u32 each = gsk_buf_truesize(GPE_CHAN_BLOCK) + 4 * GPE_RECORD_COST;
+
+	return PAGE_ALIGN(blocks * each);
+}
+
+/* Charge for a window of @window blocks. Return 0, -ENOMEM or -EDQUOT. */
+static int gsk_xfer_charge(struct gsk_xfer_sock *xsk, u32 window)
+{
+	u32 bytes = gsk_xfer_truesize(window);
+	int err;
+
+	err = gsk_memcg_charge(xsk->gsk, &xsk->charge, bytes);
+	if (err)
+		return err;
+
+	/* The member's socket has been closed, and can no longer be charged. */
+	if (xsk->charge < bytes)
+		return -ENOMEM;
+
+	xsk->window = window;
+	return 0;
+}
+
+/* Double the window if the path needs more, and memory is spare. May sleep. */
+static void gsk_xfer_autotune(struct gsk_xfer_sock *xsk)
+{
+	struct gsk_sock *gsk = xsk->gsk;
+	u32 window;
+	int wanted;
+
+	lockdep_assert_held(&xsk->lock);
+	xsk->autotune_at = xsk->bytes + GSK_XFER_AUTOTUNE_BYTES;
+
+	wanted = gsk_xfer_op(gsk, &xsk->id, GPE_CHAN_WINDOW, NULL, xsk->window);
+	if (wanted <= (int)xsk->window)
+		return;
+
+	window = min(2 * xsk->window, gsk_autotune_max(gsk) / GPE_CHAN_BLOCK);
+	if (window <= xsk->window)
+		return;
+
+	if (gsk_autotune_may_grow(gsk, gsk_xfer_truesize(window)) &&
+	    !gsk_xfer_charge(xsk, window))
+		gsk_xfer_op(gsk, &xsk->id, GPE_CHAN_WINDOW, NULL, window);
 }
 
 /* ---- the idle timer ---- */
@@ -381,6 +435,8 @@ static int gsk_xfer_io(struct gsk_xfer_sock *xsk, struct msghdr *msg,
 			ret = gsk_xfer_read_chunk(xsk, msg);
 		if (ret > 0)
 			xsk->bytes += ret;
+		if (xsk->bytes > xsk->autotune_at)
+			gsk_xfer_autotune(xsk);
 		mutex_unlock(&xsk->lock);
 
 		if (ret > 0) {
@@ -570,7 +626,8 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	if (!xsk->held)
 		return -ECONNABORTED;
 
-	err = gsk_memcg_charge(gsk, &xsk->charge, GSK_XFER_CHARGE);
+	xsk->autotune_at = GSK_XFER_AUTOTUNE_BYTES;
+	err = gsk_xfer_charge(xsk, GPE_CHAN_BLOCKS);
 	if (err)
 		return err;
 
