@@ -302,6 +302,16 @@ def etcd_tests():
               {**COUNTED, 'VMFILES': 'selftests/etcd/gateways.sh selftests/etcd/isolate.sh '
                                      f'{gateway} {etcd}ctl'},
               needs=f'{gateway} {etcd}'),
+        guest(MAIN, 'etcd/chaos', 'POLL_MS=400 bash /root/gateway_chaos.sh',
+              {**COUNTED, 'VMFILES': 'selftests/etcd/gateway_chaos.sh selftests/etcd/history.py '
+                                     f'selftests/etcd/isolate.sh {gateway}'},
+              needs=gateway, extended=True),
+        replace(driver('etcd/random-gateways',
+                       'selftests/etcd/testbed.sh gateways selftests/etcd/test_random.py',
+                       'testbed_guest.sh', {'VMICOUNT': '', 'VMSMP': '1'}, (MAIN,),
+                       f'{gateway} {etcd}', limit=2400), extended=True),
+        Test('etcd/soak', 'selftests/etcd/soak.py', f'{gateway} {etcd} build/bench/bench_store',
+             limit=3600, extended=True),
         Test('etcd/fuzz', 'selftests/etcd/fuzz.py', f'build/etcd-test/fuzz {etcd}'),
     ] + [
         Test(f'etcd/{path.stem.removeprefix("test_")}', str(path),

@@ -125,7 +125,7 @@ class Gateway(Server):
 class Etcd(Server):
     """A new etcd with one member."""
 
-    def __init__(self):
+    def __init__(self, *options):
         super().__init__()
         # etcd cannot choose its ports. On an address of our own, nobody else takes them.
         host = f'127.57.{os.getpid() >> 8 & 255}.{os.getpid() & 255}'
@@ -136,7 +136,7 @@ class Etcd(Server):
         self.spawn([ETCD, '--data-dir', self.dir / 'data', '--unsafe-no-fsync',
                     '--listen-client-urls', url, '--advertise-client-urls', url,
                     '--listen-peer-urls', peer, '--initial-advertise-peer-urls', peer,
-                    '--initial-cluster', f'default={peer}'])
+                    '--initial-cluster', f'default={peer}', *options])
         self.wait_for_log('serving client traffic')
 
 

@@ -5,11 +5,18 @@
 All fields, codes and texts must be equal, apart from the IDs of the cluster and the member,
 the term, and the differences that gsock-etcd(8) lists. Those are counted. The environment
 may set REQUESTS, SEEDS and FIRST.
+
+In `testbed.sh gateways`, each request goes to any of its three gateways, and there is one seed.
 """
 import collections
+import contextlib
 import os
+import ssl
 import sys
+import types
 from pathlib import Path
+
+import grpc
 
 from lib import Etcd, Gateway, Grpc, Json, expect, run_tests
 
@@ -62,9 +69,20 @@ def comparable(value):
     return fields
 
 
+def may_lag(name, response):
+    """Such a response has the last revision that its gateway has learned."""
+    if name == 'Watch':
+        return response.get('canceled', False)
+    if name == 'LeaseKeepAlive':
+        return 'header' in response and 'TTL' not in response
+    return name == 'LeaseTimeToLive' and response.get('TTL') == -1
+
+
 class Run:
-    def __init__(self, etcd, gateway, seed, counts):
-        self.pairs = [(kind(etcd), kind(gateway)) for kind in (Grpc, Json)]
+    def __init__(self, etcd, clients, seed, counts):
+        """`clients` are those of the gateways. The first one is for gRPC."""
+        self.pairs = [(type(client)(etcd), client) for client in clients]
+        self.several_gateways = len(clients) > 2
         self.make, self.counts = Generator(seed), counts
         self.compacted = 0
         self.watches = []
@@ -73,6 +91,12 @@ class Run:
         return self.make.random.choice(self.pairs)
 
     def agree(self, name, request, expected, got):
+        if self.several_gateways and may_lag(name, got):
+            ours, theirs = got['header']['revision'], expected['header']['revision']
+            if 0 < ours < theirs:
+                self.counts['known difference: an older revision in a header'] += 1
+                got['header']['revision'] = theirs
+
         expect((name, comparable(got), request), (name, comparable(expected), request))
         self.counts[f'{name}: {got.get("message", "ok")}'] += 1
         self.make.revision = max(self.make.revision, got.get('header', {}).get('revision', 0))
@@ -197,14 +221,35 @@ def events_until(stream, revision):
     return events
 
 
+def testbed_clients():
+    ca, cert, key = (Path(os.environ['TLS'], name) for name in ('ca.crt', 'client.crt', 'client.key'))
+    credentials = grpc.ssl_channel_credentials(ca.read_bytes(), key.read_bytes(), cert.read_bytes())
+    context = ssl.create_default_context(cafile=ca)
+    context.load_cert_chain(cert, key)
+
+    for node in 1, 2, 3:
+        gateway = types.SimpleNamespace(endpoint=f'127.0.0.{node}:2379')
+        yield Grpc(gateway, credentials)
+        yield Json(gateway, context)
+
+
+@contextlib.contextmanager
+def gateway_clients():
+    if 'GUEST' in os.environ:
+        yield list(testbed_clients())
+        return
+    with Gateway() as gateway:
+        yield [Grpc(gateway), Json(gateway)]
+
+
 def test_random():
     """random requests get the same responses as from etcd"""
     first, seeds = int(os.environ.get('FIRST', 1)), int(os.environ.get('SEEDS', 1))
     counts = collections.Counter()
     for seed in range(first, first + seeds):
         print(f'# seed {seed}', flush=True)
-        with Etcd() as etcd, Gateway() as gateway:
-            Run(etcd, gateway, seed, counts).run(int(os.environ.get('REQUESTS', 2000)))
+        with Etcd() as etcd, gateway_clients() as clients:
+            Run(etcd, clients, seed, counts).run(int(os.environ.get('REQUESTS', 2000)))
     for what, count in sorted(counts.items()):
         print(f'# {count:8} {what}')
 
