@@ -658,6 +658,41 @@ SIM_SCENARIO(kv, watch_behind_new_ones)
 	SIM_CHECK(replacements <= 3);
 }
 
+static void watch_history_again(struct kvt_watch *w)
+{
+	if (!w->check.events)
+		return;
+	WATCH(w->client, LIST("k", .revision = 1))->then = watch_history_again;
+	w->then = NULL;
+}
+
+static void start_rewinding_and_new(struct sim_proc *p)
+{
+	struct kvt_client *c = p->arg;
+
+	WATCH(c, LIST("k", .revision = 1))->then = watch_history_again;
+	c->arg = WATCH(c, GET("other"));
+}
+
+/* Watches of the whole history that start all the time do not keep a new one from its events. */
+SIM_SCENARIO(kv, watch_beside_rewinding_ones)
+{
+	struct kvt_client *c;
+	struct kvt_watch *w;
+
+	kvt_start(3, 0);
+	sim->latency_us = 1000;
+	c = connected_client(0);
+	for (int i = 0; i < 8; i++)
+		VERIFY(c, PUT("k", kvt_text('v', 140000)));
+
+	sim_call(c->proc, start_rewinding_and_new);
+	w = c->arg;
+	SIM_AWAIT(w->check.started, 5000);
+	VERIFY(c, PUT("other", "v"));
+	SIM_AWAIT(w->check.events == 1, 5000);
+}
+
 static bool departed;
 
 static void depart_after_event(struct kvt_watch *w)

@@ -18,7 +18,8 @@
  * @watches: the watches, or NULL before the first
  * @results_max: if not 0, the bytes of items that the results of all outstanding
  *	transactions may have together. Beyond that, the largest fails with -EMSGSIZE, or
- *	with -EOVERFLOW if it has written.
+ *	with -EOVERFLOW if it has written. It also limits the events of one revision, for
+ *	which watches then end as if that revision had been compacted.
  */
 struct gsock_kv {
 	struct gsock_loop *loop;
@@ -113,7 +114,8 @@ int kv_select(struct gsock_loop *loop, const struct gsock_kv_op *keys,
 	      struct kv_selection *selection);
 /*
  * Replace the request of @poller by @poll. The result has the events of whole revisions.
- * Its field "more" says that events up to @poll->until are withheld.
+ * Its field "more" says that events up to @poll->until are withheld. -EMSGSIZE: the events
+ * of the revision after that of the result exceed gsock_kv.results_max.
  */
 int kv_poll_events(struct kv_poller *poller, const struct kv_poll *poll);
 /* Replace the request by a linearizable read of the revisions and the map of the store. */

@@ -107,6 +107,9 @@ static int take_events(struct kv_poller *poller, struct route_part *part)
 	put_bytes(&poller->events.items, part->reply.data, part->reply.len);
 	if (!resume)
 		return 0;
+	if (poller->kv->results_max &&
+	    poller->events.items.len > poller->kv->results_max)
+		return -EMSGSIZE;
 
 	poller->request.len -= RESUME_BYTES;
 	put_num(&poller->request, resume, RESUME_BYTES);

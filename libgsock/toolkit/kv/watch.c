@@ -22,6 +22,13 @@
 #define PROGRESS_MS 1000
 /* The size of the text of an error. */
 #define ERROR_MAX 512
+/*
+ * Sorting events out takes a step for each event and each watch that covers it. After so many
+ * steps, the remaining revisions of a reply are left to the next poll.
+ */
+#define STEPS_PER_REPLY 100000
+/* A revision cannot be divided. With gsock_kv.results_max, each step counts as so many bytes. */
+#define STEP_BYTES 16
 
 TAILQ_HEAD(watch_list, gsock_kv_watch);
 
@@ -314,18 +321,29 @@ static void fail_list(struct kv_watches *all, struct watch_list *list, int err)
 
 /* ---- streams ---- */
 
-/* @event is in the range of the watch that has @interval. */
-static void offer_event(struct kv_interval *interval, void *event)
+/* An event that is being offered to the watches, and the steps for its reply so far. */
+struct offer {
+	const struct gsock_kv_item *event;
+	size_t steps;
+};
+
+/* The event of @arg is in the range of the watch that has @interval. */
+static void offer_event(struct kv_interval *interval, void *arg)
 {
 	struct gsock_kv_watch *w =
 		container_of(interval, struct gsock_kv_watch, interval);
+	struct offer *offer = arg;
 
-	if (!wants_event(w, event))
+	offer->steps++;
+	if (!wants_event(w, offer->event))
 		return;
 
-	if (!w->first_event)
-		w->first_event = event;
-	w->last_event = event;
+	/* collect_events() will also examine the events in between. */
+	if (w->first_event)
+		offer->steps += offer->event - w->last_event - 1;
+	else
+		w->first_event = offer->event;
+	w->last_event = offer->event;
 	make_due(w);
 }
 
@@ -447,17 +465,88 @@ static void note_revisions(struct feed *feed,
 	feed->head.newest = MAX(feed->head.newest, result->newest);
 }
 
+/* End the due watches, or else all that need @revision, which is too large. */
+static void give_up_revision(struct stream *s, int64_t revision)
+{
+	struct gsock_kv_result failure = s->feed->head;
+	struct kv_watches *all = s->feed->all;
+	bool any_is_due = !TAILQ_EMPTY(&all->due);
+	struct gsock_kv_watch *w;
+
+	for_each_watch(w, &s->watches)
+		if (!any_is_due && revision_of(w) < revision)
+			make_due(w);
+
+	failure.oldest = revision + 1;
+	fail_due(all, failure,
+		 kit_fail(loop_of(s->feed), -ERANGE,
+			  "revision %lld has too many events: list the keys "
+			  "again, and watch from there",
+			  (long long)revision));
+	seek_stream(s);
+}
+
+/* The events of @revision do not fit. They may do so without the previous values. */
+static void give_up_events(struct stream *s, int64_t revision)
+{
+	struct gsock_kv_watch *w;
+
+	for_each_watch(w, &s->watches)
+		if (wants_prev(w) && revision_of(w) < revision)
+			make_due(w);
+	give_up_revision(s, revision);
+}
+
+/*
+ * Offer the first @count events of @result to the watches, as far as the limits on the steps
+ * allow. Return how many that were, in whole revisions, or 0 if the first has too many.
+ */
+static size_t offer_events(struct stream *s,
+			   const struct gsock_kv_result *result, size_t count)
+{
+	size_t steps_max = s->feed->all->kv->results_max / STEP_BYTES;
+	const struct gsock_kv_item *events = result->items;
+	struct offer offer = {};
+	size_t first = 0, i;
+
+	for (i = 0; i < count; i++) {
+		if (events[i].mod_revision != events[first].mod_revision) {
+			if (offer.steps > STEPS_PER_REPLY)
+				break;
+			first = i;
+		}
+
+		offer.event = &events[i];
+		kv_intervals_find(&s->index, kv_item_key(offer.event),
+				  offer_event, &offer);
+		if (!steps_max || offer.steps <= steps_max)
+			continue;
+		if (!first)
+			return 0;
+
+		/* Alone in a reply, this revision may take fewer steps. */
+		while (!TAILQ_EMPTY(&s->feed->all->due))
+			clear_due(TAILQ_FIRST(&s->feed->all->due));
+		return offer_events(s, result, first);
+	}
+	return i;
+}
+
 static void take_events(struct stream *s, const struct gsock_kv_result *result)
 {
 	struct feed *feed = s->feed;
 	bool progress_requested = s->after < feed->requested;
-	size_t i;
+	size_t taken = offer_events(s, result, result->count);
+	int64_t reached = result->revision;
 
-	for (i = 0; i < result->count; i++)
-		kv_intervals_find(&s->index, kv_item_key(&result->items[i]),
-				  offer_event, (void *)&result->items[i]);
+	if (result->count && !taken) {
+		give_up_revision(s, result->items->mod_revision);
+		return;
+	}
+	if (taken < result->count)
+		reached = result->items[taken].mod_revision - 1;
 
-	s->after = MAX(s->after, result->revision);
+	s->after = MAX(s->after, reached);
 	s->advanced = true;
 	note_revisions(feed, result);
 
@@ -511,7 +600,9 @@ static void stream_replied(struct kv_poller *poller,
 	if (s == &s->feed->recent)
 		s->feed->restarted = false;
 
-	if (result->error)
+	if (result->error == -EMSGSIZE && result->store)
+		give_up_events(s, result->revision + 1);
+	else if (result->error)
 		end_watches(s, result);
 	else
 		take_events(s, result);
@@ -630,11 +721,23 @@ static bool must_wait(const struct feed *feed)
 	return feed->restarted && s->poller.busy && s->after < feed->goal;
 }
 
+/* Return whether @w would make the recent stream of @feed go back before it has caught up. */
+static bool interrupts_catching_up(const struct feed *feed,
+				   const struct gsock_kv_watch *w)
+{
+	const struct stream *s = &feed->recent;
+	int64_t first = w->keys.op.revision;
+
+	return s->poller.busy && s->after < feed->goal && first &&
+	       first <= s->after;
+}
+
 /* Pass the waiting watches to their feeds, and end those that have none. */
 static void assign_feeds(struct kv_watches *all)
 {
 	struct watch_list batch = TAILQ_HEAD_INITIALIZER(batch);
 	struct gsock_kv_watch *w;
+	bool held_back[SHARDS_MAX] = {};
 	struct feed *feed;
 	int err;
 
@@ -647,11 +750,17 @@ static void assign_feeds(struct kv_watches *all)
 		if (err) {
 			make_due(w);
 			fail_due(all, (struct gsock_kv_result){}, err);
-		} else if (must_wait(feed)) {
-			move_to_list(w, &all->waiting);
-		} else {
-			move_to_list(w, &feed->starting);
+			continue;
 		}
+
+		/* Watches start in the order of their creation, so later ones wait too. */
+		if (interrupts_catching_up(feed, w))
+			held_back[feed->status.shard] = true;
+
+		if (held_back[feed->status.shard] || must_wait(feed))
+			move_to_list(w, &all->waiting);
+		else
+			move_to_list(w, &feed->starting);
 	}
 }
 
