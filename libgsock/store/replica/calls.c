@@ -852,6 +852,22 @@ static int receive_single(struct rsm *r, const struct kit_msg *msg,
 	return admit(r, &rq, msg);
 }
 
+bool calls_is_as_reader(const struct kit_msg *msg)
+{
+	/* A STORE_SINGLE has its type, an id and a mode before the request. */
+	const size_t single_head = 1 + 4 + 1;
+	struct rbuf b = rbuf_of(msg->data, msg->len);
+	struct request rq;
+
+	if (!msg->query) {
+		struct rbuf head = get_bytes(&b, single_head);
+
+		if (get_num(&head, 1) != STORE_SINGLE)
+			return false;
+	}
+	return parse_request(&rq, b) && rq.flags & STORE_AS_READER;
+}
+
 int calls_receive(struct rsm *r, const struct kit_msg *msg)
 {
 	struct rbuf b = rbuf_of(msg->data, msg->len);

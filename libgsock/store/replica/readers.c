@@ -171,6 +171,8 @@ void readers_enqueue(struct rsm *r, const struct kit_msg *msg)
 	}
 
 	request->msg = *msg;
+	request->msg.reader = true;
+	request->msg.owner = false;
 	request->msg.data = memcpy(request->data, msg->data, msg->len);
 	STAILQ_INSERT_TAIL(&readers->queue, request, link);
 	readers->bytes += size;

@@ -1374,6 +1374,8 @@ void ack_timer(struct kit_timer *timer);
 
 /* Execute, decline or sequence a client's query, STORE_SINGLE or STORE_LOCATE. */
 int calls_receive(struct rsm *r, const struct kit_msg *msg);
+/* Return whether such a message has a request with STORE_AS_READER. */
+bool calls_is_as_reader(const struct kit_msg *msg);
 /* Execute the @body of a RECORD_CALL, at its place in the stream. */
 int calls_execute(struct rsm *r, uint32_t query, struct rbuf body);
 /* Reply that @rq was not executed, and what the replica waits for. */

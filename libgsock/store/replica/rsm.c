@@ -400,7 +400,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	struct peer *p;
 
 	if (msg->query || type == STORE_SINGLE || type == STORE_LOCATE) {
-		if (msg->reader)
+		if (msg->reader || calls_is_as_reader(msg))
 			readers_enqueue(r, msg);
 		else
 			rsm_check(r, calls_receive(r, msg));

@@ -149,7 +149,7 @@ struct locator {
  *	forge a STORE_RESULT.
  * @locator: where the attempts for a majority go
  * @call_flags: flags of gsock_call_start() that all calls get
- * @request_flags: STORE_OPERATOR or 0
+ * @request_flags: STORE_OPERATOR, STORE_AS_READER or 0
  * @seen: how much of the store's history the results so far have shown
  * @generation: counts the recoveries of the store that the client has noticed
  * @reported_generation: the value of @generation at the last -ESTALE

@@ -1225,6 +1225,11 @@ int gsock_client_new(struct gsock_loop *loop, const char *name,
 	return err;
 }
 
+void kit_client_act_as_reader(struct gsock_client *c)
+{
+	c->request_flags = STORE_AS_READER;
+}
+
 uint64_t kit_client_bypass_hold(struct gsock_client *c)
 {
 	c->request_flags = STORE_OPERATOR;

@@ -36,6 +36,8 @@ int kit_client_new(struct gsock_loop *loop, const char *name, const char *type,
  * that lets it write, too.
  */
 uint64_t kit_client_bypass_hold(struct gsock_client *client);
+/* Have the replicas treat @client like a user who may only read, whatever its role. */
+void kit_client_act_as_reader(struct gsock_client *client);
 /* Return the loop of @client. */
 struct gsock_loop *kit_client_loop(const struct gsock_client *client);
 

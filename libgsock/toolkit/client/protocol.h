@@ -117,7 +117,10 @@ enum {
 	STORE_RETRY = 1, /* an earlier attempt may have been executed */
 	STORE_BRIEF = 2, /* only the sequencer is to send a large result */
 	STORE_OPERATOR = 4, /* an owner reads even if the store is on hold */
-	STORE_FLAGS = STORE_RETRY | STORE_BRIEF | STORE_OPERATOR,
+	STORE_AS_READER =
+		8, /* the sender is to have only the role of a reader (D6) */
+	STORE_FLAGS = STORE_RETRY | STORE_BRIEF | STORE_OPERATOR |
+		      STORE_AS_READER,
 };
 
 /* The first byte of a reply. Those from STORE_WAIT on come as declines. */

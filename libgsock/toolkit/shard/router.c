@@ -6,6 +6,7 @@
  */
 #include <errno.h>
 #include <stdio.h>
+#include "client/client.h"
 #include "kv/client.h"
 #include "shard/router.h"
 
@@ -770,6 +771,15 @@ int router_locate(struct router *r, const struct kv_range *keys)
 				"a watch or mirror must stay within one shard: "
 				"use a longer prefix");
 	return __builtin_ctz(shards);
+}
+
+void router_act_as_reader(struct router *r)
+{
+	unsigned int i;
+
+	for (i = 0; i < SHARDS_MAX; i++)
+		if (r->clients[i])
+			kit_client_act_as_reader(r->clients[i]);
 }
 
 int router_learn(struct router *r, const struct shard_map *map)

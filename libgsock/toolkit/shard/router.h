@@ -67,5 +67,7 @@ int router_start(struct router *router, const struct route *route,
 		 route_fn *done, void *arg);
 void router_cancel(struct router *router, void *arg);
 const char *router_errmsg(struct router *router);
+/* Apply kit_client_act_as_reader() to the shards that the router knows so far. */
+void router_act_as_reader(struct router *router);
 
 #endif /* KIT_SHARD_ROUTER_H */
