@@ -83,8 +83,19 @@ class Server(contextlib.AbstractContextManager):
         self.process.kill()
         self.process.wait()
 
-    def connect(self):
-        return socket.create_connection(self.address, timeout=TIMEOUT_S)
+    def connect(self, host='127.0.0.1'):
+        """Connect from the loopback address `host`."""
+        return socket.create_connection(self.address, TIMEOUT_S, (host, 0))
+
+    @contextlib.contextmanager
+    def stopped(self):
+        """Have the server find all that is sent meanwhile at once."""
+        self.process.send_signal(signal.SIGSTOP)
+        os.waitpid(self.process.pid, os.WUNTRACED)
+        try:
+            yield
+        finally:
+            self.process.send_signal(signal.SIGCONT)
 
     @property
     def endpoint(self):

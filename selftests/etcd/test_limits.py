@@ -27,6 +27,27 @@ def send_until_closed(connection, data):
     return lib.read_to_end(connection)
 
 
+def open_h2(gateway, host='127.0.0.1'):
+    """Return a connection that the gateway has accepted, and its further frames."""
+    connection = gateway.connect(host)
+    connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    connection.sendall(lib.H2_START)
+    frames = lib.read_frames(connection)
+    next(frames)
+    return connection, frames
+
+
+def first_response(name, frames):
+    data = next(payload for kind, _, _, payload in frames if kind == lib.DATA)
+    return lib.deserialize(name, data[5:])
+
+
+def put_keys(client, count):
+    """Put so many keys in one revision, and return that."""
+    return revision_of(client.call(
+        'Txn', success=[{'request_put': {'key': b'k%d' % number}} for number in range(count)]))
+
+
 def test_sizes():
     """the largest key and value are taken, and larger ones are refused"""
     with Gateway() as gateway:
@@ -124,6 +145,86 @@ def test_unfinished_requests():
         assert revision_of(Json(gateway).call('Put', key=b'a'))
 
 
+def test_memory_of_parties():
+    """many small connections of one host do not displace a larger one of another"""
+    def put(size):
+        return lib.h2_call(1, 'Put', [field(1, b'a') + field(2, bytes(size))])
+
+    with Gateway(*SMALL) as gateway, contextlib.ExitStack() as stack:
+        victim, frames = open_h2(gateway, '127.0.0.2')
+        victim.sendall(put(1_000_000)[:-100])
+        for _ in range(40):
+            with contextlib.suppress(ConnectionError):
+                stack.enter_context(gateway.connect()).sendall(lib.H2_START + put(500_000)[:-100])
+        gateway.wait_for_log('memory is short')
+        victim.sendall(put(1_000_000)[-100:])
+        expect(revision_of(first_response('Put', frames)), 2)
+
+
+def test_turns_at_the_store():
+    """a call does not wait behind all those of another host"""
+    request = [field(1, b'a')]
+    with Gateway() as gateway:
+        (greedy, _), (other, frames) = open_h2(gateway), open_h2(gateway, '127.0.0.2')
+        with gateway.stopped():
+            greedy.sendall(b''.join(lib.h2_call(stream, 'Put', request)
+                                    for stream in range(1, 800, 2)))
+            other.sendall(lib.h2_call(1, 'Put', request))
+        assert revision_of(first_response('Put', frames)) < 350
+
+
+def test_backlog_of_requests():
+    """other clients are served while a stream takes its backlog of requests"""
+    create = lib.serialize('Watch', {'create_request': {'key': b'b'}})
+    with Gateway() as gateway:
+        (greedy, frames), (other, _) = open_h2(gateway), open_h2(gateway)
+        with gateway.stopped():
+            greedy.sendall(lib.h2_call(1, 'Watch', 10_000 * [b''] + [create], end=False))
+            other.sendall(lib.h2_call(1, 'Put', [field(1, b'a')]))
+        expect(revision_of(first_response('Watch', frames)), 2)
+
+
+def test_many_watches_of_many_events():
+    """events for many watches are sorted out in parts, and a revision has a limit"""
+    create = {'create_request': {**ALL_KEYS, 'start_revision': 2}}
+    quiet = {'create_request': {**create['create_request'], 'filters': ['NOPUT', 'NODELETE']}}
+    with Gateway(*SMALL) as gateway:
+        client = Json(gateway)
+        revisions = [put_keys(client, 100) for _ in range(8)]
+        stream = Json(gateway).stream('Watch', *1000 * [quiet], create)
+        assert all(stream.receive()['created'] for _ in range(1001))
+
+        events = []
+        while len(events) < 800:
+            part = stream.receive()['events']
+            assert len(part) < 800
+            events += [event['kv']['mod_revision'] for event in part]
+        expect(events, sorted(100 * revisions))
+
+        for prefix in b'abcde':
+            client.call('Txn', success=[{'request_put': {'key': b'%c%d' % (prefix, number)}}
+                                        for number in range(100)])
+            expect(len(stream.receive()['events']), 100)
+        deleted = revision_of(client.call('DeleteRange', **ALL_KEYS))
+        expect(stream.receive()['compact_revision'], deleted + 1)
+
+
+def test_large_revision():
+    """previous values that would not fit cancel the watches that want them, and no others"""
+    with Gateway(*SMALL) as gateway:
+        client = Grpc(gateway)
+        for number in range(10):
+            client.call('Put', key=b'%d' % number, value=bytes(1_000_000))
+        deleted = revision_of(client.call('DeleteRange', **ALL_KEYS))
+
+        stream = Json(gateway).stream('Watch', *(
+            {'create_request': {**ALL_KEYS, 'start_revision': deleted, 'prev_kv': wanted}}
+            for wanted in (True, False)))
+        assert stream.receive()['created'] and stream.receive()['created']
+        expect(stream.receive()['compact_revision'], deleted + 1)
+        expect(len(stream.receive()['events']), 10)
+
+
 def test_large_result():
     """a result that would not fit is refused, and can be read in parts"""
     with Gateway(*SMALL) as gateway:
@@ -189,9 +290,9 @@ def test_streams():
 
 
 def test_connections():
-    """silent connections time out and give way, and clients beyond the limit are refused"""
+    """silent connections give way and time out, and so does a host with more than its share"""
     with Gateway('--connections', '3') as gateway:
-        silent = [gateway.connect() for _ in range(3)]
+        silent = [gateway.connect() for _ in range(30)]
         clients = [Json(gateway) for _ in range(3)]
         for client in clients:
             assert client.request('GET', '/version')
@@ -200,10 +301,8 @@ def test_connections():
         with gateway.connect() as connection:
             expect(send_until_closed(connection, b'GET /version HTTP/1.1\r\n\r\n'), b'')
 
-        clients[0].connection.sock.shutdown(socket.SHUT_WR)
-        lib.read_to_end(clients[0].connection.sock)
-        with gateway.connect() as connection:
-            expect(lib.read_to_end(connection), b'')
+        other, _ = open_h2(gateway, '127.0.0.2')
+        expect(lib.read_to_end(clients[2].connection.sock), b'')
         assert clients[1].request('GET', '/version')
 
 

@@ -1,9 +1,12 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0
 """Who is served, and with which rights."""
+import contextlib
+import ctypes
 import http.client
 import shutil
 import signal
+import socket
 import ssl
 import subprocess
 import tempfile
@@ -17,15 +20,17 @@ from lib import Gateway, Grpc, Json, etcdctl, expect, revision_of, run_tests
 DENIED = {'code': 7, 'message': 'etcdserver: permission denied'}
 
 
-def certify(name, authority=None, subject=None, alternative=None):
+def certify(name, authority=None, subject=None, alternative=None, permitted=None):
     """Create NAME.crt and NAME.key: an authority, or a certificate that one has signed."""
     command = ['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256',
                '-noenc', '-days', '2', '-subj', f'/CN={subject or name}', '-config', '/dev/null',
                '-out', FILES / f'{name}.crt', '-keyout', FILES / f'{name}.key']
     if authority:
         command += ['-CA', FILES / f'{authority}.crt', '-CAkey', FILES / f'{authority}.key']
-    else:
+    if permitted or not authority:
         command += ['-addext', 'basicConstraints=critical,CA:TRUE']
+    if permitted:
+        command += ['-addext', f'nameConstraints=critical,permitted;{permitted}']
     if alternative:
         command += ['-addext', f'subjectAltName={alternative}']
     subprocess.run(command, check=True, capture_output=True)
@@ -101,6 +106,74 @@ def test_allow():
         gateway.wait_for_log('--allow names none')
 
 
+def test_name_constraints():
+    """an authority that is confined to a domain cannot issue an allowed name outside it"""
+    certify('team', 'ca', permitted='DNS:team.example.org')
+    for name, subject in ('member', 'x'), ('dotted', 'db.example.org'), ('plain', 'app'):
+        certify(name, 'team', subject, f'DNS:{name}.team.example.org')
+        with open(FILES / f'{name}.crt', 'a') as chain:
+            chain.write((FILES / 'team.crt').read_text())
+
+    with Gateway(*tls_options('--client-ca', FILES / 'ca.crt', '--allow', 'app', '--allow',
+                              'db.example.org', '--allow', 'member.team.example.org')) as gateway:
+        expect([is_served(json_client(gateway, name)) for name in ('member', 'dotted', 'plain')],
+               [True, False, False])
+
+
+def test_party():
+    """on one host, a certificate with many connections gives way to another"""
+    with Gateway(*tls_options('--client-ca', FILES / 'ca.crt', '--connections', '3')) as gateway:
+        clients = [json_client(gateway, name) for name in ('app', 'app', 'app', 'app', 'db')]
+        expect([is_served(client) for client in clients], [True, True, True, False, True])
+
+
+def test_handshakes():
+    """unfinished handshakes are limited, at the expense of the host that has the most"""
+    long_hello = b'\x16\3\1\0\4' + b'\1\2\0\0'
+    with Gateway(*tls_options('--no-client-auth', '--memory', '16')) as gateway:
+        other = gateway.connect('127.0.0.2')
+        flood = [gateway.connect() for _ in range(70)]
+        for connection in flood[10:]:
+            connection.sendall(long_hello)
+        expect(lib.read_to_end(flood[0]), b'')
+
+        context = ssl.create_default_context(cafile=FILES / 'ca.crt')
+        context.wrap_socket(other, server_hostname='127.0.0.1')
+
+
+@contextlib.contextmanager
+def openssl_connection(gateway):
+    """Yield OpenSSL and a connection of it, for what the module ssl cannot send."""
+    openssl = ctypes.CDLL('libssl.so.3')
+    for function in openssl.TLS_client_method, openssl.SSL_CTX_new, openssl.SSL_new:
+        function.restype = ctypes.c_void_p
+    context = openssl.SSL_CTX_new(ctypes.c_void_p(openssl.TLS_client_method()))
+    session = ctypes.c_void_p(openssl.SSL_new(ctypes.c_void_p(context)))
+
+    with gateway.connect() as connection:
+        connection.setblocking(True)
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
+        openssl.SSL_set_fd(session, connection.fileno())
+        expect(openssl.SSL_connect(session), 1)
+        yield openssl, session, connection
+
+
+def test_key_updates():
+    """a flood of key updates keeps no other client waiting"""
+    put = b'POST /v3/kv/put HTTP/1.1\r\nContent-Length: 14\r\n\r\n{"key":"YQ=="}'
+    with Gateway(*tls_options('--no-client-auth')) as gateway, \
+            openssl_connection(gateway) as (openssl, session, connection):
+        other = json_client(gateway)
+        other.request('GET', '/version')
+        with gateway.stopped():
+            for _ in range(200):
+                assert openssl.SSL_key_update(session, 0) and openssl.SSL_do_handshake(session)
+            openssl.SSL_write(session, put, len(put))
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 0)
+            other.connection.request('POST', '/v3/kv/put', b'{"key": "YQ=="}')
+        expect(revision_of(lib.from_json(other.connection.getresponse().read())), 2)
+
+
 def test_no_client_auth():
     """--no-client-auth serves a client without a certificate"""
     with Gateway(*tls_options('--no-client-auth')) as gateway:
@@ -140,6 +213,27 @@ def test_read_only():
         reads = [{'request_txn': {'success': [{'request_range': {'key': b'a'}}]}}]
         expect(revision_of(client.call('Txn', success=reads)), 1)
         expect(revision_of(client.call('LeaseLeases')), 1)
+
+
+def test_read_only_effort():
+    """--read-only has the limits of a reader, and still reads and watches all"""
+    comparisons = 30 * [{**lib.ALL_KEYS, 'target': 'VERSION', 'result': 'GREATER'}]
+    with Gateway() as gateway:
+        client = Json(gateway)
+        client.call('Txn', success=[{'request_put': {'key': b'%d' % key}} for key in range(100)])
+        assert client.call('Txn', compare=comparisons)['succeeded']
+
+        gateway.stop()
+        gateway.options = ['--read-only']
+        gateway.start()
+        client = Json(gateway)
+        assert '2048 keys' in client.call('Txn', compare=comparisons)['message']
+
+        reads = client.call('Txn', success=30 * [{'request_range': lib.ALL_KEYS}])['responses']
+        expect([len(read['response_range']['kvs']) for read in reads], 30 * [100])
+        watch = client.stream('Watch', {'create_request': {**lib.ALL_KEYS, 'start_revision': 1}})
+        assert watch.receive()['created']
+        expect(len(watch.receive()['events']), 100)
 
 
 def test_web_page():

@@ -8,7 +8,7 @@
  *	api/		etcd's methods, in terms of the store's transactions and watches
  *	backend/	the store, whether it is available, and the other gateways
  *	rpc/		calls, statuses, and the two encodings of messages
- *	base/		options, the log, and the accounting of memory
+ *	base/		options, the log, parties, and the accounting of memory
  *
  * OpenSSL 3 is under Apache-2.0, so this program links nothing that is GPL-2.0-only.
  */
@@ -28,8 +28,8 @@
 #include "net/tls.h"
 #include "port/loop.h"
 
-/* Descriptors for all but the connections: the listeners, the store and its files. */
-#define OTHER_DESCRIPTORS (OPTION_VALUES_MAX + 32)
+/* Descriptors besides --connections: listeners, spare handshakes, the store and its files. */
+#define OTHER_DESCRIPTORS (OPTION_VALUES_MAX + SPARE_HANDSHAKES + 32)
 /* How long the requests that are under way may delay the exit. */
 #define DRAIN_MS 2000
 
@@ -116,7 +116,7 @@ static void run(void)
 	enum health before, now = HEALTH_UNKNOWN;
 
 	while (!stopping) {
-		gsock_loop_step(loop, -1);
+		gsock_loop_step(loop, rpc_any_yielded() ? 0 : -1);
 		before = now;
 		now = health_state();
 

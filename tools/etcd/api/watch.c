@@ -15,8 +15,8 @@
 #include "api/api.h"
 #include "kv/client.h"
 
-/* The watches of a gateway. Each takes a little time once a second, to note its progress. */
-#define WATCHES_MAX 100000
+/* The requests that a stream takes before other clients get their turn. */
+#define REQUESTS_PER_TURN 256
 /* What the store's client and the tree of IDs allocate for a watch, besides its range. */
 #define WATCH_OVERHEAD_BYTES 512
 /* The ID of a response that concerns no watch, or all of a stream. */
@@ -82,8 +82,6 @@ struct stream {
 	struct store_call progress_read;
 	int64_t progress_goal;
 };
-
-static size_t all_watches;
 
 static struct account *account_of(const struct stream *s)
 {
@@ -219,7 +217,6 @@ static void free_watch(struct watch *w)
 		s->creating--;
 	if (!w->source)
 		s->suspended--;
-	all_watches--;
 
 	gsock_kv_watch_free(w->source);
 	tdelete(w, &s->by_id, compare_ids);
@@ -347,8 +344,6 @@ static const char *check_create(const struct stream *s,
 		return "mvcc: duplicate watch ID provided on the WatchStream";
 	if (keys.key_len > GSOCK_KV_KEY_MAX || keys.end_len > KV_BOUND_MAX)
 		return "gsock-etcd: a key is longer than 1,024 bytes";
-	if (all_watches == WATCHES_MAX)
-		return "gsock-etcd: too many watches: use another gateway";
 	return NULL;
 }
 
@@ -397,7 +392,6 @@ static void create_watch(struct stream *s,
 
 	check_alloc(tsearch(w, &s->by_id, compare_ids));
 	TAILQ_INSERT_TAIL(&s->watches, w, link);
-	all_watches++;
 	s->creating++;
 	s->suspended++;
 
@@ -502,11 +496,26 @@ static bool take_request(struct stream *s, const Etcd__WatchRequest *request)
 	}
 }
 
+/* Requests pile up while a stream is congested, so there may be millions. */
+static void take_requests(struct stream *s)
+{
+	const Etcd__WatchRequest *request;
+	struct rpc *rpc = s->rpc;
+	int i;
+
+	for (i = 0; i < REQUESTS_PER_TURN; i++) {
+		request = rpc_congested(rpc) ? NULL : rpc_request(rpc);
+		if (!request || !take_request(s, request))
+			return;
+		rpc_request_done(rpc);
+	}
+	rpc_yield(rpc);
+}
+
 /* The call goes on after the client has ended its requests. */
 static void watch_run(struct rpc *rpc)
 {
 	struct stream *s = rpc->state;
-	const Etcd__WatchRequest *request;
 
 	if (!s->rpc) {
 		s->rpc = rpc;
@@ -515,9 +524,7 @@ static void watch_run(struct rpc *rpc)
 			(struct store_call){ rpc, progress_was_read };
 	}
 
-	while (!rpc_congested(rpc) && (request = rpc_request(rpc)) &&
-	       take_request(s, request))
-		rpc_request_done(rpc);
+	take_requests(s);
 	if (rpc_congested(rpc) || rpc->finished)
 		return;
 

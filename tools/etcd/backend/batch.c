@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include "backend/batch.h"
 
 /* The largest value with which a client does not delay the others in a batch. */
@@ -103,6 +104,7 @@ void batch_start(struct gsock_kv *client, uint64_t now, gsock_kv_fn *replied)
 {
 	struct gsock_kv_op ops[STORE_STARTED_MAX];
 	struct batch *batch = collecting;
+	uint64_t deadline = UINT64_MAX;
 	struct store_call *call;
 	size_t count = 0;
 	int err;
@@ -116,14 +118,14 @@ void batch_start(struct gsock_kv *client, uint64_t now, gsock_kv_fn *replied)
 	TAILQ_FOREACH(call, &batch->calls, link) {
 		call->position = count;
 		ops[count++] = *call->ops;
+		deadline = MIN(deadline, call->deadline);
 	}
 
 	batch->client = client;
 	batch->replied = replied;
-	call = TAILQ_FIRST(&batch->calls);
 	err = gsock_kv_start(client, ops, count, 0,
-			     call->deadline > now ? call->deadline - now : 0,
-			     batch_replied, batch);
+			     deadline > now ? deadline - now : 0, batch_replied,
+			     batch);
 	if (err)
 		batch_replied(batch, &(struct gsock_kv_result){ .error = err });
 }

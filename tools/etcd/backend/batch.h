@@ -11,7 +11,7 @@
 
 /* Return whether @call may be added to a batch. */
 bool batch_accepts(const struct store_call *call);
-/* Add @call to the batch that is being collected. It must expire no sooner than the others. */
+/* Add @call to the batch that is being collected. That expires with its first call. */
 void batch_add(struct store_call *call);
 /* Take @call out of its batch, without a callback. */
 void batch_cancel(struct store_call *call);

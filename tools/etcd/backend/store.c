@@ -27,7 +27,8 @@
 static struct gsock_loop *loop;
 static struct gsock_kv *client, *lagging_client;
 static struct gsock_client *status_client;
-static TAILQ_HEAD(, store_call) queue = TAILQ_HEAD_INITIALIZER(queue);
+/* The parties whose transactions wait for room. They take turns. */
+static TAILQ_HEAD(, party) waiting = TAILQ_HEAD_INITIALIZER(waiting);
 static size_t started, started_bytes;
 static uint64_t id, successes;
 static int64_t revision;
@@ -45,6 +46,13 @@ void store_open(struct gsock_loop *event_loop)
 
 	/* The response grows by a third or more if it is sent as JSON. */
 	client->results_max = options.memory / 2;
+	lagging_client->results_max = client->results_max;
+
+	/* Otherwise a client that cannot write could still keep the replicas from writing. */
+	if (options.read_only) {
+		router_act_as_reader(client->router);
+		router_act_as_reader(lagging_client->router);
+	}
 }
 
 void store_close(void)
@@ -211,20 +219,40 @@ bool store_outcome_unknown(const struct store_call *call)
 	return call->state == CALL_STARTED && writes(call);
 }
 
+static void enqueue(struct store_call *call)
+{
+	struct client *owner = call->rpc->client;
+	struct party *party = owner->party;
+
+	if (TAILQ_EMPTY(&party->queue))
+		TAILQ_INSERT_TAIL(&waiting, party, turn);
+	TAILQ_INSERT_TAIL(&party->queue, call, link);
+	owner->queued_calls++;
+	call->state = CALL_QUEUED;
+}
+
+static void dequeue(struct store_call *call)
+{
+	struct client *owner = call->rpc->client;
+	struct party *party = owner->party;
+
+	TAILQ_REMOVE(&party->queue, call, link);
+	TAILQ_REMOVE(&waiting, party, turn);
+	if (!TAILQ_EMPTY(&party->queue))
+		TAILQ_INSERT_TAIL(&waiting, party, turn);
+
+	/* The server may now read from the connection again. */
+	if (!--owner->queued_calls)
+		client_wake(owner);
+}
+
 static void set_idle(struct store_call *call)
 {
-	struct client *owner;
-
 	if (call->state == CALL_STARTED) {
 		started--;
 		started_bytes -= call->bytes;
 	} else if (call->state == CALL_QUEUED) {
-		TAILQ_REMOVE(&queue, call, link);
-
-		/* The server may now read from the connection again. */
-		owner = call->rpc->client;
-		if (!--owner->queued_calls)
-			client_wake(owner);
+		dequeue(call);
 	}
 	call->state = CALL_IDLE;
 }
@@ -286,7 +314,8 @@ static void replied(void *arg, const struct gsock_kv_result *result)
 		return;
 	}
 
-	if (!result->error)
+	/* A flood of requests that examine too much must not make the store seem silent. */
+	if (!result->error || result->error == -E2BIG)
 		successes++;
 	store_note(result);
 	call->done(call, result);
@@ -308,22 +337,18 @@ void store_submit(struct store_call *call)
 	call->deadline += options.dev_dir ? DEV_TIMEOUT_MS : TIMEOUT_MS;
 	call->bytes = store_request_bytes(call->ops, call->count);
 	call->repeated = false;
-	if (TAILQ_EMPTY(&queue) && has_room()) {
+	if (TAILQ_EMPTY(&waiting) && has_room())
 		start(call);
-		return;
-	}
-
-	call->state = CALL_QUEUED;
-	call->rpc->client->queued_calls++;
-	TAILQ_INSERT_TAIL(&queue, call, link);
+	else
+		enqueue(call);
 }
 
 void store_dispatch(void)
 {
 	struct store_call *call;
 
-	while (!TAILQ_EMPTY(&queue) && has_room()) {
-		call = TAILQ_FIRST(&queue);
+	while (!TAILQ_EMPTY(&waiting) && has_room()) {
+		call = TAILQ_FIRST(&TAILQ_FIRST(&waiting)->queue);
 		set_idle(call);
 		start(call);
 	}
@@ -344,5 +369,5 @@ void store_cancel(struct store_call *call)
 
 bool store_idle(void)
 {
-	return !started && TAILQ_EMPTY(&queue);
+	return !started && TAILQ_EMPTY(&waiting);
 }

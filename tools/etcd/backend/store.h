@@ -19,7 +19,7 @@ enum store_call_state { CALL_IDLE, CALL_QUEUED, CALL_STARTED };
  * @ops: the operations, which must stay valid until then; set by the owner
  * @count: their number; with 0, the result has only the revision. Set by the owner.
  * @state: where the transaction is
- * @link: in the queue, while it is CALL_QUEUED; or in @batch
+ * @link: in the queue of its party, while it is CALL_QUEUED; or in @batch
  * @batch: the batch that has it, while it is CALL_STARTED; or NULL
  * @position: that of its operation in the transaction of @batch
  * @deadline: when it fails, on the clock of kit_now()
@@ -78,7 +78,7 @@ void store_note(const struct gsock_kv_result *result);
 /* Return the ID and the highest revision that have been learned so far. */
 uint64_t store_id(void);
 int64_t store_revision(void);
-/* Return how many transactions have succeeded. */
+/* Return how many transactions the store has run, or given up as too expensive. */
 uint64_t store_successes(void);
 
 #endif /* ETCD_STORE_H */

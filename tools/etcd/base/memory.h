@@ -2,7 +2,7 @@
 /*
  * Memory that is held on behalf of clients. Each allocation is charged to the account of
  * a connection. While the sum of all accounts is above the limit, watches are suspended,
- * and net/server.c closes the connection with the largest account. This one mechanism
+ * and net/server.c closes a connection of the party that holds the most. This one mechanism
  * bounds requests, responses, streams and watches.
  *
  * Allocations do not fail. If the system has no memory, the gateway exits: it has no state,

@@ -15,16 +15,23 @@
 #define CLOSE_TIMEOUT_S 30
 /* No more is read while the protocol leaves this much, as with pipelined requests. */
 #define INPUT_BYTES_MAX (64 << 10)
+/* What OpenSSL allocates at most for a handshake, in which anybody can announce long messages. */
+#define HANDSHAKE_BYTES (256 << 10)
 
 static struct gsock_loop *loop;
 static struct kit_timer timer;
 static TAILQ_HEAD(, conn) conns = TAILQ_HEAD_INITIALIZER(conns);
 static size_t nconns;
+/* Those of them that have no protocol yet. */
+static size_t nhandshakes;
 
 static void close_conn(struct conn *conn)
 {
 	if (conn->protocol)
 		conn->protocol->close(conn);
+	else
+		nhandshakes--;
+	party_leave(conn->client.party);
 	account_free(&conn->client.account, conn->state);
 	buffer_clear(&conn->input);
 	buffer_clear(&conn->output);
@@ -41,15 +48,108 @@ static void close_conn(struct conn *conn)
 	free(conn);
 }
 
+/* ---- limits ---- */
+
+/* The handshakes of a host are a party of their own, since anybody can begin one. */
+static struct party *join_party(const struct conn *conn, bool is_handshake)
+{
+	const char *port = strrchr(conn->peer, ':');
+	int host_len = port ? port - conn->peer : ADDRESS_TEXT_MAX;
+	char name[PARTY_NAME_MAX];
+
+	if (is_handshake)
+		snprintf(name, sizeof(name), "new %.*s", host_len, conn->peer);
+	else if (!conn->ssl || !tls_fingerprint(conn->ssl, name, sizeof(name)))
+		snprintf(name, sizeof(name), "%.*s", host_len, conn->peer);
+	return party_join(name);
+}
+
+static size_t party_size(const struct conn *conn)
+{
+	return conn ? conn->client.party->connections : 0;
+}
+
+static bool handshakes_are_full(void)
+{
+	if (options.cert && nhandshakes >= options.memory / HANDSHAKE_BYTES)
+		return true;
+	return nconns >= options.connections + SPARE_HANDSHAKES;
+}
+
+/* Close the oldest handshake of the host that has the most. */
+static void close_handshake(void)
+{
+	struct conn *conn, *victim = NULL;
+
+	TAILQ_FOREACH(conn, &conns, link)
+		if (!conn->protocol && party_size(conn) > party_size(victim))
+			victim = conn;
+	close_conn(victim);
+}
+
+/* Make room for @new at the expense of a party that has more connections, or refuse it. */
+static void enforce_connection_limit(struct conn *new)
+{
+	struct conn *conn, *victim = NULL;
+
+	if (nconns - nhandshakes <= options.connections)
+		return;
+
+	TAILQ_FOREACH(conn, &conns, link)
+		if (conn->protocol && party_size(conn) >= party_size(victim))
+			victim = conn;
+	if (party_size(victim) == party_size(new))
+		victim = new;
+
+	log_limited("%s: disconnected, because its client has %zu of %zu "
+		    "connections; see --connections",
+		    victim->peer, party_size(victim), options.connections);
+	if (victim == new)
+		new->broken = true;
+	else
+		close_conn(victim);
+}
+
+static bool holds_more(const struct client *a, const struct client *b)
+{
+	if (a->party->bytes != b->party->bytes)
+		return a->party->bytes > b->party->bytes;
+	return a->account.bytes > b->account.bytes;
+}
+
+/* Close the largest connection of the party that holds the most memory. */
+static void close_largest(void)
+{
+	struct conn *conn, *largest = TAILQ_FIRST(&conns);
+
+	TAILQ_FOREACH(conn, &conns, link)
+		conn->client.party->bytes = 0;
+	TAILQ_FOREACH(conn, &conns, link)
+		conn->client.party->bytes += conn->client.account.bytes;
+	TAILQ_FOREACH(conn, &conns, link)
+		if (holds_more(&conn->client, &largest->client))
+			largest = conn;
+
+	log_limited("%s: disconnected, because memory is short and its client "
+		    "holds %zu KiB; see --memory",
+		    largest->peer, largest->client.party->bytes >> 10);
+	close_conn(largest);
+}
+
 /* ---- serving a connection ---- */
 
 static void set_protocol(struct conn *conn, const struct protocol *protocol)
 {
+	party_leave(conn->client.party);
+	conn->client.party = join_party(conn, false);
+	nhandshakes--;
+
 	conn->timeout_s = 0;
 	conn->protocol = protocol;
 	conn->state =
 		account_alloc(&conn->client.account, protocol->state_size);
 	protocol->open(conn);
+	enforce_connection_limit(conn);
 }
 
 /* HTTP/2 begins with a fixed preface (RFC 9113, section 3.4), also after ALPN. */
@@ -118,36 +218,6 @@ static void conn_ready(struct kit_watch *watch, uint32_t events)
 	serve(conn);
 }
 
-/* ---- limits ---- */
-
-static void close_largest(void)
-{
-	struct conn *conn, *largest = TAILQ_FIRST(&conns);
-
-	TAILQ_FOREACH(conn, &conns, link)
-		if (conn->client.account.bytes > largest->client.account.bytes)
-			largest = conn;
-
-	log_limited("%s: disconnected, because memory is short and it holds "
-		    "%zu KiB; see --memory",
-		    largest->peer, largest->client.account.bytes >> 10);
-	close_conn(largest);
-}
-
-/* Those who cannot complete a handshake must not keep clients out. Return whether one left. */
-static bool close_oldest_handshake(void)
-{
-	struct conn *conn;
-
-	TAILQ_FOREACH(conn, &conns, link) {
-		if (!conn->protocol) {
-			close_conn(conn);
-			return true;
-		}
-	}
-	return false;
-}
-
 /* One timer serves all connections, since starting a timer costs time for each other one. */
 static void tick(struct kit_timer *unused)
 {
@@ -169,13 +239,8 @@ void server_add(int fd, const char *peer)
 {
 	struct conn *conn;
 
-	if (nconns >= options.connections && !close_oldest_handshake()) {
-		log_limited("%s: refused, because there are %zu connections; "
-			    "see --connections",
-			    peer, nconns);
-		close(fd);
-		return;
-	}
+	if (handshakes_are_full())
+		close_handshake();
 
 	conn = check_alloc(calloc(1, sizeof(*conn)));
 	client_init(&conn->client);
@@ -187,8 +252,10 @@ void server_add(int fd, const char *peer)
 	if (options.cert)
 		conn->ssl = tls_accept(fd);
 
+	conn->client.party = join_party(conn, true);
 	TAILQ_INSERT_TAIL(&conns, conn, link);
 	nconns++;
+	nhandshakes++;
 	client_wake(&conn->client);
 }
 
@@ -196,6 +263,7 @@ void server_run(void)
 {
 	struct client *client;
 
+	rpc_wake_yielded();
 	for (;;) {
 		store_dispatch();
 		client = client_next_awake();

@@ -5,10 +5,13 @@
 
 #include <gsock/loop.h>
 
+/* Connections beyond --connections, which may yet show that they are due a place. */
+#define SPARE_HANDSHAKES 16
+
 void server_start(struct gsock_loop *loop);
 /* Disconnect all clients, and stop. */
 void server_stop(void);
-/* Take over @fd, a nonblocking connection from @peer. It may be closed at once. */
+/* Take over @fd, a nonblocking connection from @peer. */
 void server_add(int fd, const char *peer);
 /* Do the work that the last step of the loop has left. Call this after each step. */
 void server_run(void);

@@ -21,11 +21,29 @@ static const char *last_error(void)
 	return text ? text : "the connection was closed";
 }
 
-static bool is_allowed(X509 *cert)
+static bool has_name_constraints(X509_STORE_CTX *chain)
 {
-	const unsigned int flags = X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT |
-				   X509_CHECK_FLAG_NO_WILDCARDS;
+	STACK_OF(X509) *certs = X509_STORE_CTX_get0_chain(chain);
+	int i;
+
+	for (i = 0; i < sk_X509_num(certs); i++)
+		if (X509_get_ext_by_NID(sk_X509_value(certs, i),
+					NID_name_constraints, -1) >= 0)
+			return true;
+	return false;
+}
+
+static bool is_allowed(X509_STORE_CTX *chain)
+{
+	X509 *cert = X509_STORE_CTX_get_current_cert(chain);
+	unsigned int flags = X509_CHECK_FLAG_NO_WILDCARDS;
 	size_t i;
+
+	/* An authority that is confined to some DNS names can still issue any common name. */
+	if (has_name_constraints(chain))
+		flags |= X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
+	else
+		flags |= X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT;
 
 	for (i = 0; i < options.allow.count; i++)
 		if (X509_check_host(cert, options.allow.values[i], 0, flags,
@@ -39,7 +57,7 @@ static int verify(int valid, X509_STORE_CTX *chain)
 {
 	if (!valid || X509_STORE_CTX_get_error_depth(chain) > 0)
 		return valid;
-	if (is_allowed(X509_STORE_CTX_get_current_cert(chain)))
+	if (is_allowed(chain))
 		return 1;
 
 	X509_STORE_CTX_set_error(chain, X509_V_ERR_APPLICATION_VERIFICATION);
@@ -76,6 +94,9 @@ static void configure(SSL_CTX *ctx)
 	SSL_CTX_set_mode(ctx, SSL_MODE_ENABLE_PARTIAL_WRITE |
 				      SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
 				      SSL_MODE_RELEASE_BUFFERS);
+
+	/* A read would not return for as long as the client sends key updates. */
+	SSL_CTX_clear_mode(ctx, SSL_MODE_AUTO_RETRY);
 
 	/* HTTP delimits its messages, so a truncation is noticed without TLS. */
 	SSL_CTX_set_options(ctx, SSL_OP_IGNORE_UNEXPECTED_EOF |
@@ -142,6 +163,16 @@ SSL *tls_accept(int fd)
 		check_alloc(NULL);
 	SSL_set_accept_state(ssl);
 	return ssl;
+}
+
+bool tls_fingerprint(const SSL *ssl, char *text, size_t size)
+{
+	const X509 *cert = SSL_get0_peer_certificate(ssl);
+	uint8_t digest[SHA256_DIGEST_LENGTH];
+
+	return cert && X509_digest(cert, EVP_sha256(), digest, NULL) &&
+	       OPENSSL_buf2hexstr_ex(text, size, NULL, digest, sizeof(digest),
+				     '\0');
 }
 
 const char *tls_failure(const SSL *ssl)

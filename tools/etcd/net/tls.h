@@ -16,5 +16,7 @@ void tls_unload(void);
 SSL *tls_accept(int fd);
 /* Describe why the last operation on @ssl has failed. */
 const char *tls_failure(const SSL *ssl);
+/* Write the SHA-256 of the client's certificate as @text. Return false if it has none. */
+bool tls_fingerprint(const SSL *ssl, char *text, size_t size);
 
 #endif /* ETCD_TLS_H */

@@ -6,6 +6,7 @@
 #define OUTPUT_HIGH_BYTES (1 << 20)
 
 static TAILQ_HEAD(, client) awake = TAILQ_HEAD_INITIALIZER(awake);
+static TAILQ_HEAD(, rpc) yielded = TAILQ_HEAD_INITIALIZER(yielded);
 
 /* ---- requests ---- */
 
@@ -184,6 +185,8 @@ void rpc_free(struct rpc *rpc)
 	release(rpc);
 	if (rpc->runnable)
 		TAILQ_REMOVE(&rpc->client->runnable, rpc, run_link);
+	if (rpc->yielded)
+		TAILQ_REMOVE(&yielded, rpc, yield_link);
 	LIST_REMOVE(rpc, link);
 
 	buffer_clear(&rpc->output);
@@ -197,6 +200,30 @@ void rpc_wake(struct rpc *rpc)
 		TAILQ_INSERT_TAIL(&rpc->client->runnable, rpc, run_link);
 	rpc->runnable = true;
 	client_wake(rpc->client);
+}
+
+void rpc_yield(struct rpc *rpc)
+{
+	if (!rpc->yielded)
+		TAILQ_INSERT_TAIL(&yielded, rpc, yield_link);
+	rpc->yielded = true;
+}
+
+bool rpc_any_yielded(void)
+{
+	return !TAILQ_EMPTY(&yielded);
+}
+
+void rpc_wake_yielded(void)
+{
+	struct rpc *rpc = TAILQ_FIRST(&yielded);
+
+	if (!rpc)
+		return;
+
+	TAILQ_REMOVE(&yielded, rpc, yield_link);
+	rpc->yielded = false;
+	rpc_wake(rpc);
 }
 
 static void run_unary(struct rpc *rpc)

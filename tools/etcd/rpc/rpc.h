@@ -11,6 +11,7 @@
 #define ETCD_RPC_H
 
 #include <sys/queue.h>
+#include "base/party.h"
 #include "rpc/protobuf.h"
 
 /* gRPC precedes a message by a byte for its compression and four for its length. */
@@ -23,6 +24,7 @@ struct rpc;
 /**
  * struct client - what the calls of one connection share
  * @account: pays for the connection and its calls
+ * @party: its party; set by the server, and constant from the first call on
  * @rpcs: the calls
  * @runnable: those of them that client_run() is to run
  * @queued_calls: how many wait for their turn at the store. Meanwhile the server reads no
@@ -33,6 +35,7 @@ struct rpc;
  */
 struct client {
 	struct account account;
+	struct party *party;
 	LIST_HEAD(, rpc) rpcs;
 	TAILQ_HEAD(, rpc) runnable;
 	unsigned int queued_calls;
@@ -83,6 +86,8 @@ struct rpc_protocol {
  * @link: in client.rpcs
  * @runnable: the call is in client.runnable
  * @run_link: in that queue
+ * @yielded: the call is in the queue of rpc_wake_yielded()
+ * @yield_link: in that queue
  * @input: the requests that have yet to be decoded, with gRPC's prefixes
  * @input_ended: no further request follows
  * @request: the current request, or NULL
@@ -101,6 +106,8 @@ struct rpc {
 	LIST_ENTRY(rpc) link;
 	bool runnable;
 	TAILQ_ENTRY(rpc) run_link;
+	bool yielded;
+	TAILQ_ENTRY(rpc) yield_link;
 	struct buffer input;
 	bool input_ended;
 	void *request;
@@ -124,6 +131,10 @@ struct client *client_next_awake(void);
 void client_run(struct client *client);
 /* Run the method.tick of all calls. */
 void client_tick(struct client *client);
+/* Return whether a call has yielded, so that the next step of the loop must not wait. */
+bool rpc_any_yielded(void);
+/* Wake the call that has yielded first, if there is one. */
+void rpc_wake_yielded(void);
 /* Finish all calls because the gateway cannot serve, and tell which may have an effect. */
 void client_abort(struct client *client);
 
@@ -156,6 +167,8 @@ bool rpc_requests_ended(const struct rpc *rpc);
 bool rpc_congested(const struct rpc *rpc);
 /* Have method.run called after this step of the loop. */
 void rpc_wake(struct rpc *rpc);
+/* Likewise after a later step, so that other clients are served meanwhile. */
+void rpc_yield(struct rpc *rpc);
 /* Send @response, a message that is encoded at once. A finished call ignores this. */
 void rpc_send(struct rpc *rpc, const void *response);
 /* Finish the call with @error, which is copied, or with NULL for success. Likewise. */
