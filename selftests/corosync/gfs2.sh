@@ -13,8 +13,10 @@ export VMDISKS=$tmp/disk,file.locking=off VMMODULES='configfs crc32c_generic dlm
 	VMPROGRAMS='gsock-corosync gsockctl'
 VMFILES=$(echo selftests/corosync/guest build/corosync/debian build/corosync/guest/corosync-*)
 
-boot_a() { boot a 6.12-generic 7001 7002 "$stack" 1; }
-boot_b() { boot b 6.12-generic 7002 7001 "$stack" 2; }
+# Guest b is to survive. When as many nodes merge on each side, dlm_controld lets the lowest
+# node id kill the other side, whatever their votes are.
+boot_a() { boot a 6.12-generic 7001 7002 "$stack" 2; }
+boot_b() { boot b 6.12-generic 7002 7001 "$stack" 1; }
 
 # must NAME COMMAND...: a check on which the following ones depend.
 must() {
@@ -33,7 +35,7 @@ synced() { tail -n 2 build/vm/gfs2-a.out | head -n 1; }
 write() { both start_writer && both has_written 20; }
 
 # Until it knows that a is off, b must not touch what a had locked.
-waits_for_fencing() { at b wants_to_fence 1 && at b reader_is_blocked; }
+waits_for_fencing() { at b wants_to_fence 2 && at b reader_is_blocked; }
 recovers() {
 	echo "guest a had synced $(synced) records"
 	at b confirm_fencing && at b reads_records "$(synced)" && at b has_replayed_journal &&
@@ -58,7 +60,7 @@ must 'fsck finds no fault' at b unmount_and_check
 restart() { at b stop_stack && boot_a && reply a && start_cluster weighted && write; }
 must 'both mount it again, with more votes for b' restart
 
-cut() { at a link down && at a has_lost_quorum && at b wants_to_fence 1; }
+cut() { at a link down && at a has_lost_quorum && at b wants_to_fence 2; }
 must 'a is cut off, and b asks to fence it' cut
 merge() { at a link up && at b sees_stateful_merge && at a daemon_is_killed; }
 must 'a returns before that: dlm_controld on b kills its daemon' merge

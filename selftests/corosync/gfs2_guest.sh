@@ -31,7 +31,7 @@ start_stack() {
 	if [ "$1" = two_node ]; then
 		quorum='two_node: 1' configure 2
 	else
-		node_2='quorum_votes: 2' configure 2
+		node_1='quorum_votes: 2' configure 2
 	fi
 	rm -f "$tmp"/{daemon$node,dlm,request,confirmed}
 	start_daemon "$node"
@@ -50,9 +50,9 @@ stop_stack() {
 }
 
 has_lost_quorum() { wait_for $deadline shows 'Quorate: +No' corosync-quorumtool -s; }
-sees_stateful_merge() { wait_for $deadline logged dlm 'tell corosync to remove nodeid 1'; }
+sees_stateful_merge() { wait_for $deadline logged dlm 'tell corosync to remove nodeid 2'; }
 daemon_is_killed() {
-	wait_for $deadline exited "daemon$node" && grep -i 'killed by node 2' "$tmp/daemon$node"
+	wait_for $deadline exited "daemon$node" && grep -i 'killed by node 1' "$tmp/daemon$node"
 }
 
 # ---- fencing ----
@@ -97,19 +97,21 @@ has_more_than() { [ "$(wc -l <"$tmp/writer")" -gt "$1" ]; }
 # has_written COUNT: wait for so many further records.
 has_written() { wait_for $deadline has_more_than $(($(wc -l <"$tmp/writer") + $1)); }
 
-# Node 1 has created this file, and still has its lock.
+# Node 2 has created this file, and still has its lock.
 reader_is_blocked() {
-	spawn reader "$node" cat /mnt/own1
+	spawn reader "$node" cat /mnt/own2
 	pause 5
 	no exited reader
 }
 
-# reads_records COUNT: the first COUNT records of node 1 are there, in order.
+# reads_records COUNT: the first COUNT records of node 2 are there, in order.
 reads_records() {
-	[ "$1" -ge 20 ] && sed -n 's/^n1 //p' /mnt/records | head -n "$1" | diff - <(seq "$1")
+	[ "$1" -ge 20 ] && sed -n 's/^n2 //p' /mnt/records | head -n "$1" | diff - <(seq "$1")
 }
 
-has_replayed_journal() { wait_for $deadline shows 'jid=.: Done' dmesg && dmesg -c | grep 'jid='; }
+has_replayed_journal() {
+	wait_for $deadline shows 'Journal replayed' dmesg && dmesg -c | grep replayed
+}
 
 unmount_and_check() {
 	touch "$tmp/stop"

@@ -6,10 +6,7 @@
 
 # reload NODES
 reload() { configure "$1" && on 2 corosync-cfgtool -R; }
-show_nodes() {
-	on 2 corosync-quorumtool -s | grep -E '^(Expected|Total) votes'
-	on 2 crm_mon -1 | grep -E 'nodes configured|Online:|OFFLINE:'
-}
+show_votes() { on 2 corosync-quorumtool -s | grep -E '^(Expected|Total) votes' | tr -s ' '; }
 
 expect cluster_up 4
 expect pacemaker_up 1 2 3 4
@@ -20,14 +17,15 @@ expect boot 5
 expect start_pacemaker 5
 expect all_online 1 2 3 4 5
 report 'n5 is added'
-show_nodes
+show_votes
 
 split 1 5
+expect wait_for 120 has_fenced 5
 event 2 'n1 and n5 are cut off'
-show_nodes
+show_votes
 
 expect reload 4
 expect on 2 crm_node --force --remove n5
 poll=3 expect wait_for 120 monitor_shows 2 '4 nodes configured'
 report 'n5 is removed'
-show_nodes
+show_votes
