@@ -99,6 +99,7 @@ packages-demo-pacemaker := test
 packages-check-random := test
 packages-check-debug := test
 packages-check-etcd := test rust
+packages-check-etcd-unit := machines
 packages-check-all := test-all
 packages-check-arm64 := arm64
 packages-check-distros := chroot

@@ -343,6 +343,8 @@ def etcd_client_tests():
              realtime=True),
         Test('etcd/coredns', 'selftests/etcd/coredns.py', f'{conda} {gateway} {etcd} {clients}/root',
              {'GATEWAY': gateway}),
+        # This one needs root, so its name keeps it out of `make check-etcd`.
+        make('etcd-unit', 'check-etcd-unit', 'deb', limit=3600, realtime=True),
     ] + [
         driver(f'etcd/kubernetes-{servers}',
                f'selftests/etcd/testbed.sh {servers} selftests/etcd/kubernetes.py',

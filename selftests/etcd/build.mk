@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # gsock-etcd with sanitizers, its fuzzer, and the clients that test it.
-.PHONY: etcd-fuzz etcd-suites etcd-examples check-etcd demo-patroni
+.PHONY: etcd-fuzz etcd-suites etcd-examples check-etcd check-etcd-unit demo-patroni
 
 etcd_test := $(B)/etcd-test
 etcd_test_obj := $(call objects,$(etcd_test)/obj,$(etcd_src))
@@ -62,6 +62,9 @@ etcd-examples: $(addprefix $(B)/examples/,group-go group-rs counter-go)
 
 check-etcd: $(test_deps) $(B)/deps-rust.stamp ### the tests of gsock-etcd, etcd's clients, and the examples in Go and Rust
 	@selftests/check.py --all 'etcd/'
+
+check-etcd-unit: machines ### run gsock-etcd under systemd, as the administrator's guide says
+	@selftests/packaging/etcd_unit.sh
 
 demo-patroni: | $(guest_deps) $(etcd_deps) ## watch Patroni fail PostgreSQL over, on gsock-etcd
 	+@selftests/etcd/patroni/demo.sh

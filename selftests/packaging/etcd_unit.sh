@@ -1,0 +1,107 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# A machine with systemd follows "Serving the clients of etcd" in the administrator's guide.
+# The image comes from `make machines`. With KEEP=1, the machine stays up afterwards. Prints TAP.
+# shellcheck disable=SC2016 # The machine expands its own variables.
+set -u
+cd "$(dirname "$0")/../.." || exit
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
+export CLUSTER=etcd
+machines=selftests/packaging/machines.sh
+trap '[ -n "${KEEP-}" ] || "$machines" down; rm -rf "$tmp"' EXIT
+unit=gsock-etcd@conf
+guide=tools/docs/admin-guide.rst
+
+on() { $machines run 1 "$@" </dev/null; }
+
+# eventually COMMAND...: only the output of the last attempt is printed.
+eventually() {
+	local end=$((SECONDS + 300))
+	until "$@" >"$tmp/attempt" 2>&1; do
+		[ "$SECONDS" -lt "$end" ] || { cat "$tmp/attempt" && return 1; }
+		sleep 3
+	done
+}
+
+# must NAME COMMAND...: a step on which the following ones depend.
+must() {
+	step "$@" && return
+	on 'journalctl -q -n 30 -u "gsock*"; gsockctl access show; true' 2>&1 | sed 's/^/# /'
+	finish
+}
+
+# request CERTIFICATE PATH [BODY]
+request() {
+	on "curl -sS -m 60 --cacert ca.crt --cert $1.crt --key $1.key https://n1:2379$2 ${3:+-d '$3'}"
+}
+healthy() { shows '"health":"true"' request patroni /health; }
+main_pid() { on systemctl show -P MainPID "$unit"; }
+logged() { on journalctl -q -b -u "$unit" | grep "$1"; }
+
+boot() {
+	selftests/etcd/certify.sh "$tmp/tls" patroni DNS:n1 && $machines down && $machines up 1 &&
+		$machines put 1 "$tmp"/tls/{ca.crt,host.*,patroni.*} /root &&
+		on 'gsockctl cluster init n1 && systemctl enable --now gsock' &&
+		eventually on gsockctl status
+}
+must 'a machine boots, and forms a cluster' boot
+
+# Print the commands of the guide for one host, which has the package already.
+recipe() {
+	sed -n '/# apt install .*gsock-etcd/,/enable --now gsock-etcd/s/^    //p' "$guide" |
+		sed -E '/apt install/d; s/^(all|db1)# //; s/db1,db2,db3/n1 -t 120/
+			s/^cat (.*)/cat >\1 <<"END"/; /--key /a END'
+}
+follow_guide() { recipe | $machines run 1 'bash -ex' && eventually healthy; }
+must 'the gateway serves after the commands of the guide' follow_guide
+
+unprivileged() {
+	on "ps -o user:20= -p $(main_pid)" | grep -x gsock-etcd &&
+		on "grep -x 'CapEff:.0*' /proc/$(main_pid)/status"
+}
+step 'it runs as the user gsock-etcd, without capabilities' unprivileged
+
+same_keys() {
+	shows revision request patroni /v3/kv/put \
+		"{\"key\": \"$(printf /key | base64)\", \"value\": \"$(printf value | base64)\"}" &&
+		on gsock kv conf get /key | grep -x value
+}
+step 'a write through it reaches the store' same_keys
+
+# The server's own certificate is from the same authority.
+other_name() { no shows health request host /health; }
+step 'a certificate with another name is refused' other_name
+
+member_list() {
+	shows '"https://n1:2379"' request patroni /v3/cluster/member/list {} &&
+		no logged incomplete && on gsockctl access show service:etcd:conf | grep gsock-etcd
+}
+step 'it is in the member list, whose name the unit has reserved' member_list
+
+reload() {
+	local before
+	before=$(main_pid) && on systemctl reload "$unit" && eventually logged reloaded &&
+		[ "$(main_pid)" = "$before" ] && healthy
+}
+step 'a reload reads the certificates again' reload
+
+killed() { on systemctl kill --signal KILL "$unit" && eventually healthy; }
+step 'it restarts after kill -9' killed
+
+rebooted() { $machines reboot 1 && eventually healthy && on gsock kv conf get /key; }
+must 'it serves after a reboot' rebooted
+
+unavailable() { shows '"health":"false"' request patroni /health; }
+without_rule() {
+	on 'sed -i /gsock-etcd/d /etc/gsock.conf && systemctl reload gsock' && eventually unavailable
+}
+step 'it loses the store when the access rule is removed' without_rule
+
+wrong_option() {
+	on "echo OPTIONS= >/etc/gsock/etcd/conf.conf; systemctl restart $unit"
+	eventually on systemctl is-failed "$unit" && logged client-ca &&
+		no shows gsock-etcd on gsockctl access show service:etcd:conf
+}
+step 'without certificates the unit fails, and releases the name' wrong_option
+finish
