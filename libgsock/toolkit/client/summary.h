@@ -7,7 +7,7 @@
 
 /**
  * struct store_summary - the beginning of the result of STORE_STATUS
- * @why: why the store does not serve, or ""
+ * @reason: why the store does not serve, or ""
  * @id: its ID
  * @term: its term
  * @index: that of its last log entry
@@ -20,7 +20,7 @@
  * @capacity_bytes: the size for which its disks have room
  */
 struct store_summary {
-	const char *why;
+	const char *reason;
 	uint64_t id;
 	uint32_t term;
 	uint64_t index;
@@ -38,7 +38,7 @@ static inline struct store_summary store_get_summary(struct rbuf *b)
 {
 	struct store_summary summary;
 
-	summary.why = get_text(b, STORE_ERRMSG_MAX);
+	summary.reason = get_text(b, STORE_ERRMSG_MAX);
 	summary.id = get_num(b, 8);
 	summary.term = get_num(b, 4);
 	summary.index = get_num(b, 8);

@@ -323,7 +323,7 @@ static struct json_object *decode_status(struct rbuf b)
 	struct json_object *replicas = json_object_new_array();
 	struct store_summary summary = store_get_summary(&b);
 
-	json_add_text(status, "why", summary.why);
+	json_add_text(status, "why", summary.reason);
 	json_object_object_add(status, "id", id_to_json(summary.id));
 	json_add_num(status, "term", summary.term);
 	json_add_num(status, "index", summary.index);
