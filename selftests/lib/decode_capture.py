@@ -23,7 +23,7 @@ MARKERS = [f'Secret{name}'.encode() for name in
            'Cl Host Group Message Large Query Reply Map State Last'.split()]
 ITEMS = {f'multicast/{level}' for level in decode.LEVELS.values()} | {
     'multicast/total/fragment', 'multicast/continued', 'multicast/short',
-    'unicast/total/query', 'unicast/total/reply', 'chunk',
+    'multicast/total/batch', 'unicast/total/query', 'unicast/total/reply', 'chunk',
     'ORDER', 'MARK', 'OPEN', 'LOG', 'REQ', 'CHAN'}
 results = []
 
@@ -70,7 +70,8 @@ def check_capture(name, path, keys):
     missing = set(re.findall(r'(?m)^\d+ +([A-Z]+) ', table)) - set(types)
     check(f'{name}: they have every packet type of packets.rst', not missing, missing)
     missing = ITEMS - {item for _, d in seen for item in d.items}
-    check(f'{name}: they have all orders, fragments, a query and a state', not missing, missing)
+    check(f'{name}: they have all orders, fragments, a batch, a query and a state',
+          not missing, missing)
     text = b' '.join(d.cluster + d.body + d.payload for _, d in seen)
     missing = [m for m in MARKERS if m not in text]
     check(f'{name}: the decoded datagrams have all names and contents', not missing, missing)

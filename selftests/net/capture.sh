@@ -44,6 +44,7 @@ messages() {
 			wait_for 10 has 3.log "SecretMessage $order" || return
 	done
 	printf 'SecretMessage %s\n' {1..100} | on 2 gsockctl cat SecretGroup >/dev/null || return
+	on 2 send_batch SecretGroup SecretMessage '' SecretMessage || return
 	printf 'SecretLarge%.0s' {1..2000} | on 2 gsockctl cat SecretGroup >/dev/null &&
 		wait_for 10 has 3.log SecretLarge &&
 		on 2 paced_member send SecretGroup 4 lossy 512 100 200
