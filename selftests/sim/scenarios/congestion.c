@@ -473,7 +473,7 @@ static void multicast_random_loss(void)
 	form_multicast(all(), GPE_FANOUT_DEFAULT);
 	S.mcast_loss = 3;
 	offer(&load);
-	at_least(load.bytes_per_s, 1, "bytes delivered per second");
+	at_least(load.bytes_per_s, 80000000, "bytes delivered per second");
 }
 
 /* No ACK of a node outside the group could slow the stream down. */
