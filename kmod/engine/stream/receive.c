@@ -521,7 +521,7 @@ static void gpe_rx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (s->top > s->cum)
 		gpe_stream_advance(s);
 
-	/* The sender's window has stood still at the gap (RFC 5681, 4.2). */
+	/* The sender's window has stalled at the gap (RFC 5681, 4.2). */
 	if (unlikely(s->nack_high > cum) && s->cum > cum && !d->repair)
 		s->ack_due = true;
 }
