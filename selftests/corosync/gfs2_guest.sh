@@ -9,7 +9,7 @@ stack=$1 node=$2
 disk=/dev/vda
 # A busy host stops a guest for seconds.
 timeouts='token: 6000'
-deadline=240
+limit=240
 
 # The guest as a whole is the host, since DLM knows no network namespaces.
 spawn() {
@@ -33,26 +33,26 @@ start_stack() {
 	else
 		node_1='quorum_votes: 2' configure 2
 	fi
-	rm -f "$tmp"/{daemon$node,dlm,request,confirmed}
+	rm -f "$tmp"/{"daemon$node",dlm,request,confirmed}
 	start_daemon "$node"
-	wait_for $deadline ring_is 2 "$node"
+	wait_for "$limit" ring_is 2 "$node"
 }
 
 start_dlm() {
 	spawn dlm "$node" dlm_controld --daemon_debug --foreground
-	wait_for $deadline dlm_has_both
+	wait_for "$limit" dlm_has_both
 }
 dlm_has_both() { [ "$(dlm_tool status | grep -c '^node . M')" = 2 ]; }
 
 stop_stack() {
-	kill "${pid[dlm]}" && wait_for $deadline exited dlm &&
-		kill "${pid[daemon$node]}" && wait_for $deadline exited "daemon$node"
+	kill "${pid[dlm]}" && wait_for "$limit" exited dlm &&
+		kill "${pid[daemon$node]}" && wait_for "$limit" exited "daemon$node"
 }
 
-has_lost_quorum() { wait_for $deadline shows 'Quorate: +No' corosync-quorumtool -s; }
-sees_stateful_merge() { wait_for $deadline logged dlm 'tell corosync to remove nodeid 2'; }
+has_lost_quorum() { wait_for "$limit" shows 'Quorate: +No' corosync-quorumtool -s; }
+sees_stateful_merge() { wait_for "$limit" logged dlm 'tell corosync to remove nodeid 2'; }
 daemon_is_killed() {
-	wait_for $deadline exited "daemon$node" && grep -i 'killed by node 1' "$tmp/daemon$node"
+	wait_for "$limit" exited "daemon$node" && grep -i 'killed by node 1' "$tmp/daemon$node"
 }
 
 # ---- fencing ----
@@ -68,7 +68,7 @@ write_fence_agent() {
 	printf '%s\n' 'device host /usr/sbin/fence_host' 'connect host node='{1,2} >/etc/dlm/dlm.conf
 }
 
-wants_to_fence() { wait_for $deadline grep -x "node=$1" "$tmp/request"; }
+wants_to_fence() { wait_for "$limit" grep -x "node=$1" "$tmp/request"; }
 confirm_fencing() { touch "$tmp/confirmed"; }
 
 # ---- the file system ----
@@ -95,7 +95,7 @@ start_writer() {
 
 has_more_than() { [ "$(wc -l <"$tmp/writer")" -gt "$1" ]; }
 # has_written COUNT: wait for so many further records.
-has_written() { wait_for $deadline has_more_than $(($(wc -l <"$tmp/writer") + $1)); }
+has_written() { wait_for "$limit" has_more_than $(($(wc -l <"$tmp/writer") + $1)); }
 
 # Node 2 has created this file, and still has its lock.
 reader_is_blocked() {
@@ -110,12 +110,12 @@ reads_records() {
 }
 
 has_replayed_journal() {
-	wait_for $deadline shows 'Journal replayed' dmesg && dmesg -c | grep replayed
+	wait_for "$limit" shows 'Journal replayed' dmesg && dmesg -c | grep replayed
 }
 
 unmount_and_check() {
 	touch "$tmp/stop"
-	wait_for $deadline exited writer && rm /mnt/{records,own?} && umount /mnt &&
+	wait_for "$limit" exited writer && rm /mnt/{records,own?} && umount /mnt &&
 		fsck.gfs2 -n $disk
 }
 

@@ -6,14 +6,14 @@ make_key
 totem=$'crypto_cipher: aes256\ncrypto_hash: sha256' node_1='quorum_votes: 3'
 expect cluster_up 3
 for i in 1 2 3; do expect client $i; done
-expect client 3 twin
+expect client 3 second
 expect client 1 other 'another group'
 expect client 3 other 'another group'
 
 step '2 1 2' split 3
 step '1 1 3' power_off 2
 step '2 1 3' heal 3
-step '2 1' signal KILL probetwin3
+step '2 1' signal KILL probesecond3
 step '1 1 3' split 1
 step '2 1 3' heal 1
-callbacks 1 3 twin3 other1 other3
+callbacks 1 3 second3 other1 other3
