@@ -42,7 +42,8 @@ logged() { on journalctl -q -b -u "$unit" | grep "$1"; }
 boot() {
 	selftests/etcd/certify.sh "$tmp/tls" patroni DNS:n1 && $machines down && $machines up 1 &&
 		$machines put 1 "$tmp"/tls/{ca.crt,host.*,patroni.*} /root &&
-		on 'gsockctl cluster init n1 && systemctl enable --now gsock' &&
+		on 'printf "%s\n" "node set id 1 cluster test expected-votes 1" "bearer add 192.0.2.1" \
+			>/etc/gsock.conf && systemctl enable --now gsock' &&
 		eventually on gsockctl status
 }
 must 'a machine boots, and forms a cluster' boot
