@@ -149,7 +149,7 @@ bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd) \
 	@cat $(B)/vm/bench-store.out >>$(B)/bench/figures
 	@echo 'unless noted: three replicas on tmpfs, 64 B, 200 writes/s during a failure;' \
 		'$(if $(VMICOUNT),'$$((1 << $(VMICOUNT)))' ns per instruction,real time)'
-	@$(if $(word 3,$(SYSTEMS)),,echo 'this run has measured only $(SYSTEMS); other figures are from earlier runs')
+	@$(if $(word 3,$(SYSTEMS)),,echo 'measured: $(SYSTEMS); other figures are from earlier runs')
 	@$(if $(filter-out faults,$(store_parts)), \
 		awk -v parts='$(store_parts)' -f selftests/bench/store/table.awk $(B)/bench/figures)
 	@$(if $(filter faults,$(store_parts)), \

@@ -66,10 +66,10 @@ chaos() {
 	for ((round = 0; round < ${CHAOS_ROUNDS:-1}; round++)); do
 		for fault in kill_gateway pause_gateway kill_one kill_two isolate_one isolate_two \
 			cut_one crash_one blackout; do
-			inject $fault $((RANDOM % 3 + 1)) || return
+			inject "$fault" $((RANDOM % 3 + 1)) || return
 		done
 		for fault in kill_one isolate_one crash_one; do
-			inject $fault "$(sequencer_host 1)" || return
+			inject "$fault" "$(sequencer_host 1)" || return
 		done
 	done
 }

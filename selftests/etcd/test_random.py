@@ -222,7 +222,8 @@ def events_until(stream, revision):
 
 
 def testbed_clients():
-    ca, cert, key = (Path(os.environ['TLS'], name) for name in ('ca.crt', 'client.crt', 'client.key'))
+    tls = Path(os.environ['TLS'])
+    ca, cert, key = tls / 'ca.crt', tls / 'client.crt', tls / 'client.key'
     credentials = grpc.ssl_channel_credentials(ca.read_bytes(), key.read_bytes(), cert.read_bytes())
     context = ssl.create_default_context(cafile=ca)
     context.load_cert_chain(cert, key)
