@@ -73,8 +73,8 @@ confirm_fencing() { touch "$tmp/confirmed"; }
 
 # ---- the file system ----
 
-make_file_system() { mkfs.gfs2 -q -O -p lock_dlm -t test:shared -j 2 -J 8 -r 32 $disk; }
-mount_disk() { mount -t gfs2 -o noatime $disk /mnt; }
+make_file_system() { mkfs.gfs2 -q -O -p lock_dlm -t test:shared -j 2 -J 8 -r 32 "$disk"; }
+mount_disk() { mount -t gfs2 -o noatime "$disk" /mnt; }
 
 # Both nodes append to one file, so that its lock moves between them all the time.
 append_records() {
@@ -116,7 +116,7 @@ has_replayed_journal() {
 unmount_and_check() {
 	touch "$tmp/stop"
 	wait_for "$limit" exited writer && rm /mnt/{records,own?} && umount /mnt &&
-		fsck.gfs2 -n $disk
+		fsck.gfs2 -n "$disk"
 }
 
 explain() { tail -n 25 "$tmp"/{daemon?,dlm,writer} && dmesg | tail -n 15; }

@@ -96,8 +96,8 @@ END
 boot() {
 	$machines down && $machines up 2 || return
 	for n in 1 2; do
-		$machines put $n "$tmp"/{corosync.conf,authkey} /etc/corosync &&
-			$machines put $n "$tmp/fence_note" /usr/sbin || return
+		$machines put "$n" "$tmp"/{corosync.conf,authkey} /etc/corosync &&
+			$machines put "$n" "$tmp/fence_note" /usr/sbin || return
 	done
 	$machines put 1 "$tmp/resources.xml" /root
 }
@@ -134,7 +134,7 @@ undisturbed() {
 # ---- the switch ----
 
 install_package() {
-	for n in 1 2; do $machines put $n build/deb/corosync/*.deb /root || return; done
+	for n in 1 2; do $machines put "$n" build/deb/corosync/*.deb /root || return; done
 	all 'dpkg -i gsock-corosync_*.deb && gsock-corosync --test' && daemon_is corosync
 }
 must 'gsock-corosync is installed, and changes nothing' install_package
