@@ -53,7 +53,7 @@ check-machines: machines ### run a cluster under systemd on three machines, and 
 check-failover: machines ### fail nginx over between three machines, and measure the outages
 	@selftests/packaging/failover.sh
 check-switch: deb $(B)/deps-machines.stamp ### switch two machines from Corosync to gsock-corosync, and back
-	@selftests/packaging/machines.sh update corosync pacemaker pacemaker-cli-utils
+	@selftests/packaging/machines.sh update corosync pacemaker pacemaker-cli-utils libsodium23
 	@selftests/packaging/switch.sh
 
 static: $(B)/linux/stamp ### checkpatch, shellcheck and the other source checks

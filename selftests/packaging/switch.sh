@@ -18,7 +18,7 @@ all() {
 	on 1 "$@" &
 	on 2 "$@"
 	local status=$?
-	wait $! && return $status
+	wait $! && return "$status"
 }
 
 # eventually COMMAND...: only the output of the last attempt is printed.
