@@ -76,11 +76,16 @@ confirm_fencing() { touch "$tmp/confirmed"; }
 make_file_system() { mkfs.gfs2 -q -O -p lock_dlm -t test:shared -j 2 -J 8 -r 32 "$disk"; }
 mount_disk() { mount -t gfs2 -o noatime "$disk" /mnt; }
 
-# Both nodes append to one file, so that its lock moves between them all the time.
+# Each record has its own place, because O_APPEND is not atomic between the nodes of GFS2.
+write_record() {
+	printf '%-15s\n' "n$node $1" |
+		dd of=/mnt/records bs=16 seek=$((2 * $1 + node)) conv=notrunc,fsync status=none
+}
+
+# Both nodes extend one file, so that its lock moves between them all the time.
 append_records() {
 	local i=1
-	while [ ! -e "$tmp/stop" ] &&
-		echo "n$node $i" | dd of=/mnt/records oflag=append conv=notrunc,fsync status=none; do
+	while [ ! -e "$tmp/stop" ] && write_record $i; do
 		echo $i | tee /dev/ttyS3
 		i=$((i + 1))
 		pause 0.1
@@ -106,7 +111,8 @@ reader_is_blocked() {
 
 # reads_records COUNT: the first COUNT records of node 2 are there, in order.
 reads_records() {
-	[ "$1" -ge 20 ] && sed -n 's/^n2 //p' /mnt/records | head -n "$1" | diff - <(seq "$1")
+	[ "$1" -ge 20 ] && tr -d '\0' </mnt/records | awk '$1 == "n2" { print $2 }' |
+		head -n "$1" | diff - <(seq "$1")
 }
 
 has_replayed_journal() {

@@ -18,7 +18,7 @@ all() {
 	on 1 "$@" &
 	on 2 "$@"
 	local status=$?
-	wait $! && return "$status"
+	wait "$!" && return "$status"
 }
 
 # eventually COMMAND...: only the output of the last attempt is printed.
@@ -159,6 +159,7 @@ step 'the group of the daemons is encrypted' on 2 'gsockctl group show | grep "c
 
 must 'the cluster switches back' switch 'Switching back' corosync
 must 'nginx has not stopped, and no node was to be fenced' undisturbed
+step 'the kernel has released the port' all '! gsockctl bearer show | grep 5405'
 step 'the package can be purged' all dpkg --purge gsock-corosync
 
 # The check can fail.
