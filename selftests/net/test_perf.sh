@@ -160,7 +160,7 @@ kill_bg cat
 # ---- hostile members ----
 
 rogue() { start rogue 3 perf_rogue "$@" && wait_for 10 has rogue joined; }
-check 'a bystander sends forgeries' rogue stranger
+check 'a bystander sends forgeries' rogue bystander
 check 'they are ignored' gives 0 'delivered.*ignored messages.*: [1-9]' client -t 0.2 -r 100
 kill_bg rogue
 check 'a server sends forgeries' rogue perf-server

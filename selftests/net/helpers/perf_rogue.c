@@ -18,7 +18,7 @@
 #include <gsock.h>
 #include "../../../tools/gsockctl/perf/protocol.h"
 
-#define PROBES_ANSWERED 3
+#define PROBES_ATTACKED 3
 
 static void volley(int fd)
 {
@@ -101,7 +101,7 @@ int main(int argc, char **argv)
 	for (;;) {
 		uint64_t type = await_message(fd, rx).type;
 
-		if (type == PERF_PROBE && probes++ < PROBES_ANSWERED)
+		if (type == PERF_PROBE && probes++ < PROBES_ATTACKED)
 			volley(fd);
 		if (is_server && (type == PERF_BEGIN || type == PERF_END))
 			volley(fd);
