@@ -121,7 +121,7 @@ def _batch_call(messages: Sequence[Data], order: Optional[Order]) -> Tuple[Any, 
         raise ValueError(f"{len(parts)} messages: not 1 to {c.BATCH_MAX}")
 
     # The array keeps references to the parts.
-    vector = (c.Iovec * len(parts))(*((data, len(data)) for data in parts))
+    vector = (c.Iovec * len(parts))(*(c.Iovec(data, len(data)) for data in parts))
     return c.send_batch, vector, len(parts), _order(order)
 
 
