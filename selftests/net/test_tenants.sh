@@ -48,7 +48,8 @@ configure() {
 	in_node 1 gsockctl bearer del 127.0.0.4 &&
 		in_node 1 gsockctl bearer add 127.0.0.4 discover on || return
 	for i in 4 1 2 3; do in_node 1 gsockctl bearer del 127.0.0.$i || return; done
-	in_node 1 gsockctl bearer add 127.0.0.1 discover on
+	in_node 1 gsockctl node set expected-votes 1 &&
+		in_node 1 gsockctl bearer add 127.0.0.1 discover on
 }
 
 # Send one message, then delete the namespace while it still has a bearer.
