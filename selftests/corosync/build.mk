@@ -42,7 +42,7 @@ $(corosync_clients): $(CS)/guest/cs_%: $(CS)/client-obj/selftests/corosync/clien
 
 # Installing Corosync would start it on this machine.
 corosync_tools := $(patsubst %,$(CS)/guest/corosync-%,cfgtool cmapctl cpgtool quorumtool)
-$(corosync_tools) &: | $(test_deps)
+$(corosync_tools) &: | $(guest_deps)
 	@$(unpack_packages) $(CS)/package corosync
 	@install -D -t $(CS)/guest $(addprefix $(CS)/package/usr/sbin/,$(notdir $(corosync_tools)))
 	@rm -r $(CS)/package
@@ -50,14 +50,11 @@ $(corosync_tools) &: | $(test_deps)
 $(CS)/guest/stamp: $(B)/bin/gsock-corosync $(corosync_clients) $(corosync_tools)
 	@touch $@
 
-$(CS)/debian/usr: selftests/corosync/debian.sh | $(test_deps)
+$(CS)/debian/usr: selftests/corosync/debian.sh | $(guest_deps)
 	@$< $(@D)
 
 check-corosync: $(test_deps) ## test gsock-corosync with Pacemaker, and against Corosync
 	@selftests/check.py --all -- corosync-
 
-demo-pacemaker: | $(test_deps) ## watch Pacemaker move a resource, on gsock-corosync
-	+@$(MAKE) -s vm VMKERNEL=6.12 VMSMP=1 VMICOUNT=1 VMTIMEOUT=2400 VMNAME=demo-pacemaker \
-		VMPROGRAMS='gsockctl gsock-corosync' VMTESTS='$(CS)/guest/stamp $(CS)/debian/usr' \
-		VMFILES='selftests/corosync/guest $(CS)/debian $(corosync_tools)' \
-		RUN='bash /root/guest/demo.sh'
+demo-pacemaker: | $(guest_deps) ## watch Pacemaker move a resource, on gsock-corosync
+	+@selftests/corosync/demo.sh

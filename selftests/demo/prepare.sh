@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
-# The set-up of `make demo` and `make play`, with a report of its progress.
+# The set-up of the demos and of `make play`, with a report of its progress.
 kernel=${VMKERNEL:-6.1}
 log=build/demo/prepare.log
 
