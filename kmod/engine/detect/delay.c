@@ -264,6 +264,21 @@ static bool gpe_path_is_late(const struct gpe_node *node,
 		node, p, delay->slow ? delay->late_rtt_ns : delay->last_ns);
 }
 
+/*
+ * Return true if only its hold-down keeps @p delayed. The hold-down prevents flapping,
+ * so it must not remove a node that has stayed in the view until it was well again.
+ */
+static bool gpe_path_has_recovered(const struct gpe_node *node,
+				   const struct gpe_path *p)
+{
+	const struct gpe_path_delay *delay = &p->delay;
+
+	if (!delay->timely_ns ||
+	    node->ctx.now - delay->timely_ns < node->ctx.cfg.detect_ns)
+		return false;
+	return gpe_probe_pending(node, p) <= gpe_probe_timeout(node);
+}
+
 /* Note since when the delay of @p is high enough to be reported. */
 static void gpe_delay_note_high(const struct gpe_node *node, struct gpe_path *p)
 {
@@ -306,7 +321,7 @@ void gpe_delay_check(struct gpe_node *node)
 		if (!p->two_way || p->view_rank == GPE_NO_RANK)
 			continue;
 
-		if (p->delay.delayed) {
+		if (p->delay.delayed && !gpe_path_has_recovered(node, p)) {
 			gpe_set_add(&late, p->view_rank);
 			continue;
 		}

@@ -545,6 +545,8 @@
 	  "one slow link excludes a node")                                     \
 	X(DRAINING_IS_SLOW, "Slow nodes", "congestion",                        \
 	  "a queue that drains excludes a node")                               \
+	X(HOLDDOWN_EXCLUDES, "Recovery", "progress",                           \
+	  "a node that is well again is excluded during its hold-down")        \
 	X(SLOW_READMITTED, "Recovery", "disruption",                           \
 	  "a node is admitted while it is slow")                               \
 	X(RELAPSE_IGNORED, "Recovery", "disruption",                           \

@@ -307,6 +307,29 @@ static void slow_link_crash(void)
 	expect_return(far, all() & ~bit(victim));
 }
 
+/* That link is well again, but within its hold-down, when the other node crashes. */
+static void recovered_link_crash(void)
+{
+	u32 proposer, far, victim, ms;
+
+	form_quiet_cluster();
+	proposer = at_rank(0, 0);
+	far = draw_except(bit(proposer));
+	victim = draw_except(bit(proposer) | bit(far));
+
+	for (ms = 250; ms <= 1500; ms += 250) {
+		S.link[proposer][far].slow_ns = ms * SIM_MS;
+		run_ms(300);
+	}
+	run_ms(8000);
+	S.link[proposer][far].slow_ns = 0;
+	expect_same_view(all(), 2200, "both nodes should stay");
+
+	crash(bit(victim));
+	progress_watch(all() & ~bit(victim));
+	progress_run(8 * SIM_S);
+}
+
 /* A survivor behind a slow link lacks a megabyte of the cut. */
 static void slow_flush(void)
 {
@@ -534,6 +557,8 @@ const struct sim_scenario sim_scenarios_slow[] = {
 	{ "slow-link", "the link between two nodes is slow", 3, 5, slow_link },
 	{ "slow-link-crash", "a link of the proposer is slow, and a node crashes",
 	  5, 5, slow_link_crash },
+	{ "recovered-link-crash", "such a link has recovered, and a node crashes",
+	  5, 5, recovered_link_crash },
 	{ "slow-flush", "a node behind a slow link lacks much of the cut", 5, 5,
 	  slow_flush },
 	{ "slow-holder", "only a node behind a slow link has much of the cut", 5, 5,

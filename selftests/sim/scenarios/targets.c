@@ -151,6 +151,7 @@ static const struct {
 	{ "DELAYED_STILL_GRANTED", "slow-excluded" },
 	{ "SLOW_NOT_EXCLUDED", "slow-excluded" },
 	{ "SLOW_LINK_EXCLUDES", "slow-link" },
+	{ "HOLDDOWN_EXCLUDES", "recovered-link-crash" },
 	{ "DRAINING_IS_SLOW", "downlink-slows" },
 	{ "SLOW_READMITTED", "slow-excluded" },
 	{ "RELAPSE_IGNORED", "slow-relapses" },
