@@ -405,21 +405,36 @@ TEST_F(batch, filter_is_correct_beyond_its_limit)
 	EXPECT_EQ(0, status(self->to).queued);
 }
 
-/* The filter takes so long that a batch needs several lock budgets. */
-TEST_F(batch, slow_filter_runs_once_for_each_message)
+/* Attach a filter of up to 1,000 slow instructions, which drops messages of one byte. */
+static int attach_slow_filter(int fd)
 {
 	static struct sock_filter code[1000];
 	struct sock_fprog prog = { ARRAY_SIZE(code), code };
-	char text[4 * GROUP_BATCH_MAX];
-	int i, len = 0;
+	int i;
 
 	for (i = 0; i < prog.len; i++)
 		code[i] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
 						       SKF_AD_OFF + SKF_AD_PAY_OFFSET);
-	/* Loading the second byte drops a message that has only one. */
 	code[prog.len - 2] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 1);
 	code[prog.len - 1] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 1);
-	ASSERT_EQ(0, setsockopt(self->to, SOL_SOCKET, SO_ATTACH_FILTER, &prog, sizeof(prog)));
+
+	/* net.core.optmem_max limits the size, to 20 KiB in Linux 6.1. */
+	while (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog, sizeof(prog))) {
+		if (errno != ENOMEM || prog.len < 100)
+			return -1;
+		prog.filter += prog.len / 2;
+		prog.len -= prog.len / 2;
+	}
+	return 0;
+}
+
+/* The filter takes so long that a batch needs several lock budgets. */
+TEST_F(batch, slow_filter_runs_once_for_each_message)
+{
+	char text[4 * GROUP_BATCH_MAX];
+	int i, len = 0;
+
+	ASSERT_EQ(0, attach_slow_filter(self->to));
 	ASSERT_TRUE(start_reading(self->to));
 
 	for (i = 0; i < GROUP_BATCH_MAX / 2; i++)
