@@ -46,10 +46,17 @@ typedef u64 __le64;
 #define container_of(ptr, type, member) \
 	((type *)((char *)(ptr) - offsetof(type, member)))
 
-#define min(a, b) ((a) < (b) ? (a) : (b))
-#define max(a, b) ((a) > (b) ? (a) : (b))
-#define min_t(t, a, b) ((t)(a) < (t)(b) ? (t)(a) : (t)(b))
-#define max_t(t, a, b) ((t)(a) > (t)(b) ? (t)(a) : (t)(b))
+/* As in the kernel, each argument is evaluated once. */
+#define shim_select(t, a, op, b)                                               \
+	({                                                                     \
+		t left_ = (t)(a);                                              \
+		t right_ = (t)(b);                                             \
+		left_ op right_ ? left_ : right_;                              \
+	})
+#define min_t(t, a, b) shim_select(t, a, <, b)
+#define max_t(t, a, b) shim_select(t, a, >, b)
+#define min(a, b) min_t(typeof((a) + (b)), a, b)
+#define max(a, b) max_t(typeof((a) + (b)), a, b)
 #define cmp_int(l, r) (((l) > (r)) - ((l) < (r)))
 #define max3(a, b, c) max(max(a, b), c)
 #define min3(a, b, c) min(min(a, b), c)
