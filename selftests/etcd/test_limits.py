@@ -173,6 +173,49 @@ def test_turns_at_the_store():
         assert revision_of(first_response('Put', frames)) < 350
 
 
+def test_room_for_other_parties():
+    """the long reads of one host leave room at the store for another"""
+    count = {'request_range': {**ALL_KEYS, 'count_only': True}}
+    long_read = [lib.serialize('Txn', {'success': 24 * [count]})]
+    with Gateway() as gateway:
+        put_keys(Json(gateway), 100)
+        (greedy, greedy_frames), (other, _) = open_h2(gateway), open_h2(gateway, '127.0.0.2')
+        with gateway.stopped():
+            greedy.sendall(b''.join(lib.h2_call(stream, 'Txn', long_read)
+                                    for stream in range(1, 256, 2)))
+            other.sendall(lib.h2_call(1, 'Put', [field(1, b'a')]))
+
+        # The write has overtaken the reads that had to wait.
+        responses = (first_response('Txn', greedy_frames) for _ in range(128))
+        expect(max(map(revision_of, responses)), 3)
+
+
+def test_expensive_transactions():
+    """expensive transactions wait for cheap ones, and the hosts take turns with them"""
+    comparisons = 30 * [{'key': b'k', 'range_end': b'l', 'target': 'VERSION', 'result': 'GREATER'}]
+    expensive = [lib.serialize('Txn', {'compare': comparisons,
+                                       'success': [{'request_put': {'key': b'a'}}]})]
+    flood = b''.join(lib.h2_call(stream, 'Txn', expensive) for stream in range(1, 40, 2))
+    with Gateway() as gateway:
+        before = put_keys(Json(gateway), 100)
+        (greedy, greedy_frames), (cheap, cheap_frames) = open_h2(gateway), open_h2(gateway)
+        other, other_frames = open_h2(gateway, '127.0.0.2')
+        with gateway.stopped():
+            greedy.sendall(flood)
+            cheap.sendall(lib.h2_call(1, 'Put', [field(1, b'a')]))
+            other.sendall(lib.h2_call(1, 'Txn', expensive))
+        assert revision_of(first_response('Put', cheap_frames)) <= before + 2
+        assert revision_of(first_response('Txn', other_frames)) <= before + 5
+        assert all(first_response('Txn', greedy_frames)['succeeded'] for _ in range(20))
+
+        # Transactions whose client has left do not block later ones.
+        leaving, leaving_frames = open_h2(gateway)
+        leaving.sendall(flood)
+        first_response('Txn', leaving_frames)
+        leaving.shutdown(socket.SHUT_RDWR)
+        assert Grpc(gateway).start('Txn', *expensive)()['succeeded']
+
+
 def test_backlog_of_requests():
     """other clients are served while a stream takes its backlog of requests"""
     create = lib.serialize('Watch', {'create_request': {'key': b'b'}})

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Users who may only read cannot hold up the others (D6 in toolkit.rst). */
+#include "kv/client.h"
 #include "kv/state.h"
 #include "kv_ops.h"
 #include "kv_test.h"
@@ -377,4 +378,34 @@ SIM_SCENARIO(readers, examine_few_rows)
 	VERIFY(reader,
 	       GET("k", .flags = GSOCK_KV_PREFIX | GSOCK_KV_COUNT, .num = 1));
 	SIM_CHECK(pages > 0);
+}
+
+/* Run one operation with KIT_KV_LOW_EFFORT, and return the error. */
+static int run_with_low_effort(struct kvt_client *c, struct gsock_kv_op op)
+{
+	return kvt_run(c, &op, 1, KIT_KV_LOW_EFFORT, 30000).error;
+}
+
+SIM_SCENARIO(readers, low_effort_on_request)
+{
+	const struct gsock_kv_op compare =
+		OP(IF_VERSION, .key = "k", .flags = GSOCK_KV_PREFIX, .num = 1);
+	const struct gsock_kv_op delete_all =
+		OP(DEL, .key = "k", .flags = GSOCK_KV_PREFIX);
+	const struct gsock_kv_op delete_ten =
+		OP(DEL, .key = "k0000", .flags = GSOCK_KV_PREFIX);
+	struct kvt_client *writer;
+
+	kvt_start(CLIENT_NODE + 1, 0);
+	writer = kvt_client(CLIENT_NODE, NULL, NULL);
+	put_keys(writer, KV_READER_SCAN_MAX + 1);
+
+	/* A refusal has no effect, and the limits end with their request. */
+	SIM_CHECK(run_with_low_effort(writer, compare) == -E2BIG);
+	SIM_CHECK(run_with_low_effort(writer, delete_all) == -E2BIG);
+	SIM_CHECK(!VERIFY(writer, compare, GET("k00000")).error);
+
+	SIM_CHECK(!run_with_low_effort(writer, delete_ten));
+	SIM_CHECK(KVT(writer, delete_all).response[0].keys ==
+		  KV_READER_SCAN_MAX + 1 - 10);
 }

@@ -68,6 +68,8 @@ static void execute(struct kv *kv, struct rbuf request, struct wbuf *reply)
 		shard_request(kv, kv->entry, type, request, reply);
 	else
 		kv_refuse(reply, EINVAL, "the request has an unknown type");
+
+	kv->request_flags = 0;
 }
 
 /* Execute a command that a replica has submitted. */

@@ -11,9 +11,14 @@
 /* The size of the text of a refusal. */
 #define REFUSAL_MAX 256
 
+bool kv_low_effort(const struct kv *kv)
+{
+	return kv->request_flags & KV_LOW_EFFORT || rsm_serves_reader(kv->rsm);
+}
+
 size_t kv_scan_max(const struct kv *kv)
 {
-	return rsm_serves_reader(kv->rsm) ? KV_READER_SCAN_MAX : KV_SCAN_MAX;
+	return kv_low_effort(kv) ? KV_READER_SCAN_MAX : KV_SCAN_MAX;
 }
 
 void kv_refuse(struct wbuf *reply, int err, const char *fmt, ...)
@@ -147,9 +152,10 @@ void kv_put_page(struct kv *kv, const struct kv_read *read,
 
 void kv_page_request(struct kv *kv, struct rbuf request, struct wbuf *reply)
 {
-	struct kv_budget budget = { KV_PAGE_BYTES, kv_scan_max(kv) };
-	bool durable_only = get_num(&request, 1) & KV_DURABLE_ONLY;
+	unsigned int flags = get_num(&request, 1);
+	bool durable_only = flags & KV_DURABLE_ONLY;
 	uint64_t store = get_num(&request, 8);
+	struct kv_budget budget;
 	struct kv_read read;
 
 	kit_kv_get_read(&request, &read);
@@ -174,6 +180,8 @@ void kv_page_request(struct kv *kv, struct rbuf request, struct wbuf *reply)
 		return;
 	}
 
+	kv->request_flags = flags;
+	budget = (struct kv_budget){ KV_PAGE_BYTES, kv_scan_max(kv) };
 	put_num(reply, 0, 1);
 	kv_put_page(kv, &read, &budget, reply);
 }

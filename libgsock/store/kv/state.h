@@ -33,7 +33,7 @@ struct rebuild;
 #define KV_TICK_MS 500
 /* Rows that one page, or one reply to a watch, examines at most. */
 #define KV_SCAN_MAX 16384
-/* That limit for a client that may only read; it also applies to comparisons. */
+/* That limit if kv_low_effort() holds; it then also applies to comparisons. */
 #define KV_READER_SCAN_MAX 2048
 /* Bytes of items in a later page, or in a reply to a watch; one item may exceed this. */
 #define KV_PAGE_BYTES (256 << 10)
@@ -161,6 +161,7 @@ struct kv_compactor {
  * @sql: the prepared statements
  * @error: the first failure of the database or of an allocation; it ends the replica
  * @entry: the index of the log entry that is being applied; 0 during a read
+ * @request_flags: the flags of the KV_TXN or KV_PAGE that is being executed; otherwise 0
  * @revising: the next change belongs to @revision, instead of beginning a new one
  * @revision: the revision of the store
  * @last: the position of the last change
@@ -191,6 +192,7 @@ struct kv {
 	int error;
 
 	uint64_t entry;
+	unsigned int request_flags;
 	bool revising;
 	int64_t revision;
 	uint64_t last;
@@ -324,6 +326,8 @@ struct kv_budget {
 	size_t rows;
 };
 
+/* Return whether the current request has the lower limits: it is a reader's, or asks for them. */
+bool kv_low_effort(const struct kv *kv);
 /* Return how many rows the reply to the current request may examine. */
 size_t kv_scan_max(const struct kv *kv);
 /* Replace @reply by the error @err, a positive errno below 35, and a text. */
@@ -349,10 +353,10 @@ void kv_page_request(struct kv *kv, struct rbuf request, struct wbuf *reply);
  * @position: the state that the comparisons see
  * @revision: the revision of that state
  * @dry_run: the operations are to return their results, but to change nothing
- * @for_reader: the client may only read, and so has lower limits
+ * @low_effort: the lower limits apply; see kv_low_effort()
  * @outcomes: what the comparisons have found
  * @path: the branches that follow from that
- * @keys_examined: keys that the comparisons and the repeated deletions examine
+ * @keys_examined: keys that the comparisons and the deletions examine; see charge_deletion()
  * @bytes_examined: bytes of values that are compared, or kept by a put
  * @growth: the bytes that the puts and the new leases will occupy
  */
@@ -361,7 +365,7 @@ struct kv_plan {
 	uint64_t position;
 	int64_t revision;
 	bool dry_run;
-	bool for_reader;
+	bool low_effort;
 	struct kv_outcomes outcomes;
 	struct kv_path path;
 	uint64_t keys_examined;

@@ -11,7 +11,7 @@
 /* What the first pass may examine. All replicas do so at once, and serve nobody else. */
 #define KEYS_EXAMINED_MAX 1000000
 #define BYTES_EXAMINED_MAX (64 << 20)
-/* For a client that may only read, the limits are KV_READER_SCAN_MAX keys and this. */
+/* If kv_low_effort() holds, the limits are KV_READER_SCAN_MAX keys and this. */
 #define READER_BYTES_EXAMINED_MAX (2 << 20)
 /* The bytes of items in the reply to a transaction. It is logged, and all replicas send it. */
 #define FIRST_PAGES_BYTES (64 << 10)
@@ -27,7 +27,7 @@ static bool runs(const struct kv_plan *plan, const struct kv_op *op)
 
 static bool examined_too_much(const struct kv_plan *plan)
 {
-	if (plan->for_reader)
+	if (plan->low_effort)
 		return plan->keys_examined > KV_READER_SCAN_MAX ||
 		       plan->bytes_examined > READER_BYTES_EXAMINED_MAX;
 	return plan->keys_examined > KEYS_EXAMINED_MAX ||
@@ -174,14 +174,19 @@ static bool repeats_deletion(const struct kv_plan *plan, const struct kv_op *op)
 	return false;
 }
 
-/* Disjoint deletions pass each key once. Others could pass all keys a thousand times. */
+/*
+ * Disjoint deletions pass each key once, so they count only against the lower limits. Others
+ * could pass all keys a thousand times.
+ */
 static void charge_deletion(struct kv *kv, struct kv_plan *plan,
 			    const struct kv_op *op)
 {
+	bool always_counts = plan->low_effort &&
+			     !kv_range_is_one_key(&op->keys);
 	struct kv_scan scan;
 	struct kv_change c;
 
-	if (!repeats_deletion(plan, op))
+	if (!always_counts && !repeats_deletion(plan, op))
 		return;
 
 	scan = kv_scan(kv, &op->keys, plan->position, 0);
@@ -242,7 +247,7 @@ static bool check_effort(const struct kv_plan *plan, struct wbuf *reply)
 	if (!examined_too_much(plan))
 		return true;
 
-	if (plan->for_reader) {
+	if (plan->low_effort) {
 		kv_refuse(reply, E2BIG,
 			  "a user who may only read can compare at most %d "
 			  "keys and 2 MiB of values: split the transaction",
@@ -504,7 +509,7 @@ void kv_plan_init(struct kv *kv, struct kv_plan *plan, const struct kv_txn *txn)
 		.txn = txn,
 		.position = kv->last,
 		.revision = kv->revision,
-		.for_reader = rsm_serves_reader(kv->rsm),
+		.low_effort = kv_low_effort(kv),
 	};
 }
 
@@ -540,10 +545,11 @@ static void execute(struct kv *kv, const struct kv_txn *txn, bool stale,
 
 void kv_txn_request(struct kv *kv, struct rbuf request, struct wbuf *reply)
 {
-	bool stale = get_num(&request, 1) & KV_DURABLE_ONLY;
+	unsigned int flags = get_num(&request, 1);
 	struct kv_txn txn;
 
+	kv->request_flags = flags;
 	if (kv_decode(kv, request, &txn, reply))
-		execute(kv, &txn, stale, reply);
+		execute(kv, &txn, flags & KV_DURABLE_ONLY, reply);
 	free(txn.ops);
 }

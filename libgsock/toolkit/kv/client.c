@@ -27,6 +27,7 @@ struct part {
  * @done: the callback
  * @arg: its argument
  * @stale: the transaction has GSOCK_KV_STALE
+ * @low_effort: it has KIT_KV_LOW_EFFORT
  * @timeout_ms: the time for each page, or -1
  * @request: the request
  * @txn: the operations in @request
@@ -48,6 +49,7 @@ struct kv_call {
 	gsock_kv_fn *done;
 	void *arg;
 	bool stale;
+	bool low_effort;
 	int timeout_ms;
 	struct wbuf request;
 	struct kv_txn txn;
@@ -109,6 +111,14 @@ static void finish(struct kv_call *call, int err)
 	kv->result = NULL;
 }
 
+/* Return the flags for a request of @call. */
+static unsigned int request_flags(const struct kv_call *call, bool durable_only)
+{
+	unsigned int flags = durable_only ? KV_DURABLE_ONLY : 0;
+
+	return call->low_effort ? flags | KV_LOW_EFFORT : flags;
+}
+
 /* ---- pages ---- */
 
 static int request_page(struct kv_call *call)
@@ -124,7 +134,7 @@ static int request_page(struct kv_call *call)
 
 	b->len = 0;
 	put_num(b, KV_PAGE, 1);
-	put_num(b, call->one_replica ? KV_DURABLE_ONLY : 0, 1);
+	put_num(b, request_flags(call, call->one_replica), 1);
 	put_num(b, part->store, 8);
 	kit_kv_put_read(b, &call->read);
 	if (b->failed)
@@ -403,7 +413,7 @@ static int encode(struct kv_call *call, const struct gsock_kv_op *ops,
 	int err;
 
 	put_num(b, KV_TXN, 1);
-	put_num(b, call->stale ? KV_DURABLE_ONLY : 0, 1);
+	put_num(b, request_flags(call, call->stale), 1);
 	head = b->len;
 	for (i = 0; i < count && b->len - head <= KV_OPS_BYTES_MAX; i++) {
 		problem = kit_kv_put_op(b, &ops[i]);
@@ -466,7 +476,7 @@ int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 	struct kv_call *call;
 	int err;
 
-	if (flags & ~GSOCK_KV_STALE || !done)
+	if (flags & ~(GSOCK_KV_STALE | KIT_KV_LOW_EFFORT) || !done)
 		return kit_fail(kv->loop, -EINVAL, "invalid flags or callback");
 
 	call = malloc(sizeof(*call));
@@ -477,6 +487,7 @@ int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 		.done = done,
 		.arg = arg,
 		.stale = flags & GSOCK_KV_STALE,
+		.low_effort = flags & KIT_KV_LOW_EFFORT,
 		.timeout_ms = timeout_ms,
 		.retry.fn = retry_due,
 	};

@@ -8,6 +8,13 @@
 #include "port/port.h"
 #include "shard/router.h"
 
+/*
+ * A flag of gsock_kv_start(): the transaction has the limits of a user who may only read, against
+ * which its deletions count too (D6). Beyond them it fails with -E2BIG, and has no effect. Its
+ * pages are as short as that user's. A store that is split may ignore the flag.
+ */
+#define KIT_KV_LOW_EFFORT 0x100
+
 /**
  * struct gsock_kv - a client of a key-value store
  * @loop: the event loop

@@ -29,6 +29,7 @@ enum {
 	KV_WITH_PREV = 2, /* KV_WATCH: send the previous state of each key */
 	KV_ANY_BOUND =
 		4, /* KV_WATCH: withhold changes while either bound holds */
+	KV_LOW_EFFORT = 8, /* KV_TXN, KV_PAGE: apply the limits of a reader */
 };
 
 /* The flags of a reply, of a response and of a page. */
@@ -215,6 +216,15 @@ static inline bool kv_before(struct rbuf a, struct rbuf b)
 static inline bool kv_range_is_empty(const struct kv_range *range)
 {
 	return !kv_before(range->key, range->end);
+}
+
+/* Return whether @range is one key, and so ends with that key and a null byte. */
+static inline bool kv_range_is_one_key(const struct kv_range *range)
+{
+	size_t len = range->key.len;
+
+	return range->end.len == len + 1 && !range->end.data[len] &&
+	       !kv_compare_bytes(range->key, rbuf_of(range->end.data, len));
 }
 
 static inline bool kv_range_has(const struct kv_range *range, struct rbuf key)

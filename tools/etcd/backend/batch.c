@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 #include "backend/batch.h"
+#include "kv/client.h"
 
 /* The largest value with which a client does not delay the others in a batch. */
 #define SMALL_VALUE_MAX (16 << 10)
@@ -123,7 +124,7 @@ void batch_start(struct gsock_kv *client, uint64_t now, gsock_kv_fn *replied)
 
 	batch->client = client;
 	batch->replied = replied;
-	err = gsock_kv_start(client, ops, count, 0,
+	err = gsock_kv_start(client, ops, count, KIT_KV_LOW_EFFORT,
 			     deadline > now ? deadline - now : 0, batch_replied,
 			     batch);
 	if (err)

@@ -3,6 +3,10 @@
  * All reads are linearizable, also those that a client marks as serializable. A stale read
  * of the store asks any replica, so its revisions can go back. Those of an etcd member
  * never do, and clients such as Patroni rely on that.
+ *
+ * The replicas serve nobody else during a transaction, and only they can tell what one costs.
+ * So each is first sent with KIT_KV_LOW_EFFORT. Those that the store refuses as too expensive
+ * are then repeated without the flag, one at a time, and in at most half of the time.
  */
 #include <errno.h>
 #include "backend/batch.h"
@@ -21,17 +25,33 @@
 #define STATUS_TIMEOUT_MS 1000
 /* The bytes in the requests of the started transactions, beyond which no other starts. */
 #define STARTED_BYTES_MAX (8 << 20)
+/* The transactions of one party at the store. A large read may stay there for long. */
+#define PARTY_STARTED_MAX (STORE_STARTED_MAX * 3 / 4)
 /* The encoding of an operation, besides its key, end and value. */
 #define OP_BYTES 40
 
 static struct gsock_loop *loop;
 static struct gsock_kv *client, *lagging_client;
 static struct gsock_client *status_client;
-/* The parties whose transactions wait for room. They take turns. */
-static TAILQ_HEAD(, party) waiting = TAILQ_HEAD_INITIALIZER(waiting);
 static size_t started, started_bytes;
 static uint64_t id, successes;
 static int64_t revision;
+
+/* The queues that have transactions. They take turns. */
+TAILQ_HEAD(turns, call_queue);
+static struct turns ordinary_turns = TAILQ_HEAD_INITIALIZER(ordinary_turns);
+static struct turns expensive_turns = TAILQ_HEAD_INITIALIZER(expensive_turns);
+
+/*
+ * The expensive transaction. The replicas run it even if its call is cancelled, so it stays
+ * outstanding then, and @call is NULL. It is followed by a @pause as long as it has taken.
+ */
+static struct {
+	bool outstanding;
+	struct store_call *call;
+	uint64_t began_at;
+	struct kit_timer pause;
+} expensive;
 
 void store_open(struct gsock_loop *event_loop)
 {
@@ -57,6 +77,7 @@ void store_open(struct gsock_loop *event_loop)
 
 void store_close(void)
 {
+	kit_timer_stop(loop, &expensive.pause);
 	gsock_client_free(status_client);
 	gsock_kv_free(lagging_client);
 	gsock_kv_free(client);
@@ -219,31 +240,55 @@ bool store_outcome_unknown(const struct store_call *call)
 	return call->state == CALL_STARTED && writes(call);
 }
 
+static struct party *party_of(const struct store_call *call)
+{
+	return call->rpc->client->party;
+}
+
+static struct call_queue *queue_of(const struct store_call *call)
+{
+	struct party *party = party_of(call);
+
+	return call->expensive ? &party->expensive : &party->ordinary;
+}
+
+static struct turns *turns_of(const struct store_call *call)
+{
+	return call->expensive ? &expensive_turns : &ordinary_turns;
+}
+
 static void enqueue(struct store_call *call)
 {
-	struct client *owner = call->rpc->client;
-	struct party *party = owner->party;
+	struct call_queue *queue = queue_of(call);
 
-	if (TAILQ_EMPTY(&party->queue))
-		TAILQ_INSERT_TAIL(&waiting, party, turn);
-	TAILQ_INSERT_TAIL(&party->queue, call, link);
-	owner->queued_calls++;
+	if (TAILQ_EMPTY(&queue->calls))
+		TAILQ_INSERT_TAIL(turns_of(call), queue, turn);
+	TAILQ_INSERT_TAIL(&queue->calls, call, link);
+	call->rpc->client->queued_calls++;
 	call->state = CALL_QUEUED;
 }
 
 static void dequeue(struct store_call *call)
 {
+	struct call_queue *queue = queue_of(call);
 	struct client *owner = call->rpc->client;
-	struct party *party = owner->party;
 
-	TAILQ_REMOVE(&party->queue, call, link);
-	TAILQ_REMOVE(&waiting, party, turn);
-	if (!TAILQ_EMPTY(&party->queue))
-		TAILQ_INSERT_TAIL(&waiting, party, turn);
+	TAILQ_REMOVE(&queue->calls, call, link);
+	TAILQ_REMOVE(turns_of(call), queue, turn);
+	if (!TAILQ_EMPTY(&queue->calls))
+		TAILQ_INSERT_TAIL(turns_of(call), queue, turn);
 
 	/* The server may now read from the connection again. */
 	if (!--owner->queued_calls)
 		client_wake(owner);
+}
+
+static void set_started(struct store_call *call)
+{
+	call->state = CALL_STARTED;
+	started++;
+	started_bytes += call->bytes;
+	party_of(call)->started++;
 }
 
 static void set_idle(struct store_call *call)
@@ -251,16 +296,39 @@ static void set_idle(struct store_call *call)
 	if (call->state == CALL_STARTED) {
 		started--;
 		started_bytes -= call->bytes;
+		party_of(call)->started--;
 	} else if (call->state == CALL_QUEUED) {
 		dequeue(call);
 	}
 	call->state = CALL_IDLE;
 }
 
+static int timeout_ms(void)
+{
+	return options.dev_dir ? DEV_TIMEOUT_MS : TIMEOUT_MS;
+}
+
 static void fail(struct store_call *call, int err)
 {
 	call->done(call, &(struct gsock_kv_result){ .error = err });
 }
+
+/* Pass the @result of the store to the owner of the idle @call. */
+static void complete(struct store_call *call,
+		     const struct gsock_kv_result *result)
+{
+	store_note(result);
+	call->done(call, result);
+}
+
+/* A flood of requests that examine too much must not make the store seem silent. */
+static void count_success(const struct gsock_kv_result *result)
+{
+	if (!result->error || result->error == -E2BIG)
+		successes++;
+}
+
+/* ---- ordinary transactions ---- */
 
 static gsock_kv_fn replied;
 
@@ -275,16 +343,13 @@ static void start(struct store_call *call)
 	else if (call->batched)
 		batch_add(call);
 	else
-		err = gsock_kv_start(client, call->ops, call->count, 0,
-				     call->deadline - now, replied, call);
-	if (err) {
+		err = gsock_kv_start(client, call->ops, call->count,
+				     KIT_KV_LOW_EFFORT, call->deadline - now,
+				     replied, call);
+	if (err)
 		fail(call, err);
-		return;
-	}
-
-	call->state = CALL_STARTED;
-	started++;
-	started_bytes += call->bytes;
+	else
+		set_started(call);
 }
 
 static bool must_repeat(const struct store_call *call, int err)
@@ -308,23 +373,96 @@ static void replied(void *arg, const struct gsock_kv_result *result)
 	struct store_call *call = arg;
 
 	set_idle(call);
-	if (must_repeat(call, result->error)) {
+	count_success(result);
+
+	/* A read-only gateway would be refused again. */
+	if (result->error == -E2BIG && !options.read_only) {
+		call->expensive = true;
+		enqueue(call);
+	} else if (must_repeat(call, result->error)) {
 		call->repeated = true;
 		start(call);
+	} else {
+		complete(call, result);
+	}
+}
+
+static bool has_room(const struct store_call *call)
+{
+	return started < STORE_STARTED_MAX &&
+	       started_bytes < STARTED_BYTES_MAX &&
+	       party_of(call)->started < PARTY_STARTED_MAX;
+}
+
+/* Return the queued transaction that can start next, or NULL. */
+static struct store_call *next_ordinary(void)
+{
+	struct call_queue *queue;
+
+	/* At most one party can have its maximum. So if two cannot go on, none can. */
+	queue = TAILQ_FIRST(&ordinary_turns);
+	if (queue && !has_room(TAILQ_FIRST(&queue->calls)))
+		queue = TAILQ_NEXT(queue, turn);
+	if (queue && has_room(TAILQ_FIRST(&queue->calls)))
+		return TAILQ_FIRST(&queue->calls);
+	return NULL;
+}
+
+/* ---- expensive transactions ---- */
+
+/* This ends the step of the loop, after which store_dispatch() runs. */
+static void pause_ended(struct kit_timer *timer)
+{
+}
+
+static void expensive_replied(void *arg, const struct gsock_kv_result *result)
+{
+	struct store_call *call = expensive.call;
+	uint64_t took_ms = kit_now(loop) - expensive.began_at;
+
+	expensive.outstanding = false;
+	expensive.call = NULL;
+	expensive.pause.fn = pause_ended;
+	kit_timer_start(loop, &expensive.pause, MIN(took_ms, TIMEOUT_MS));
+
+	count_success(result);
+	if (call) {
+		set_idle(call);
+		complete(call, result);
+	}
+}
+
+static void start_expensive(struct store_call *call)
+{
+	uint64_t now = kit_now(loop);
+	int err = -ENOBUFS;
+
+	/* With only the rest of its time, it could be given up while the replicas run it. */
+	if (now < call->deadline)
+		err = gsock_kv_start(client, call->ops, call->count, 0,
+				     timeout_ms(), expensive_replied,
+				     &expensive);
+	if (err) {
+		fail(call, err);
 		return;
 	}
 
-	/* A flood of requests that examine too much must not make the store seem silent. */
-	if (!result->error || result->error == -E2BIG)
-		successes++;
-	store_note(result);
-	call->done(call, result);
+	set_started(call);
+	expensive.outstanding = true;
+	expensive.call = call;
+	expensive.began_at = now;
 }
 
-static bool has_room(void)
+static struct store_call *next_expensive(void)
 {
-	return started < STORE_STARTED_MAX && started_bytes < STARTED_BYTES_MAX;
+	const struct call_queue *queue = TAILQ_FIRST(&expensive_turns);
+
+	if (!queue || expensive.outstanding || expensive.pause.pending)
+		return NULL;
+	return TAILQ_FIRST(&queue->calls);
 }
+
+/* ---- admission ---- */
 
 void store_submit(struct store_call *call)
 {
@@ -333,11 +471,11 @@ void store_submit(struct store_call *call)
 		return;
 	}
 
-	call->deadline = kit_now(loop);
-	call->deadline += options.dev_dir ? DEV_TIMEOUT_MS : TIMEOUT_MS;
+	call->deadline = kit_now(loop) + timeout_ms();
 	call->bytes = store_request_bytes(call->ops, call->count);
 	call->repeated = false;
-	if (TAILQ_EMPTY(&waiting) && has_room())
+	call->expensive = false;
+	if (TAILQ_EMPTY(&ordinary_turns) && has_room(call))
 		start(call);
 	else
 		enqueue(call);
@@ -347,8 +485,7 @@ void store_dispatch(void)
 {
 	struct store_call *call;
 
-	while (!TAILQ_EMPTY(&waiting) && has_room()) {
-		call = TAILQ_FIRST(&TAILQ_FIRST(&waiting)->queue);
+	while ((call = next_ordinary())) {
 		set_idle(call);
 		start(call);
 	}
@@ -356,12 +493,19 @@ void store_dispatch(void)
 	/* A batch waits only for the connections that the last poll has found ready. */
 	if (!kit_has_ready_events(loop))
 		batch_start(client, kit_now(loop), replied);
+
+	while ((call = next_expensive())) {
+		set_idle(call);
+		start_expensive(call);
+	}
 }
 
 void store_cancel(struct store_call *call)
 {
 	if (call->batch)
 		batch_cancel(call);
+	else if (call == expensive.call)
+		expensive.call = NULL;
 	else if (call->state == CALL_STARTED)
 		gsock_kv_cancel(client, call);
 	set_idle(call);
@@ -369,5 +513,6 @@ void store_cancel(struct store_call *call)
 
 bool store_idle(void)
 {
-	return !started && TAILQ_EMPTY(&waiting);
+	return !started && TAILQ_EMPTY(&ordinary_turns) &&
+	       TAILQ_EMPTY(&expensive_turns);
 }

@@ -19,13 +19,14 @@ enum store_call_state { CALL_IDLE, CALL_QUEUED, CALL_STARTED };
  * @ops: the operations, which must stay valid until then; set by the owner
  * @count: their number; with 0, the result has only the revision. Set by the owner.
  * @state: where the transaction is
- * @link: in the queue of its party, while it is CALL_QUEUED; or in @batch
+ * @link: in a queue of its party, while it is CALL_QUEUED; or in @batch
  * @batch: the batch that has it, while it is CALL_STARTED; or NULL
  * @position: that of its operation in the transaction of @batch
  * @deadline: when it fails, on the clock of kit_now()
  * @bytes: the size of its request
  * @batched: its last attempt was part of a batch
  * @repeated: it has been repeated, because its batch has failed or the store was recovered
+ * @expensive: the store has refused it with KIT_KV_LOW_EFFORT, so it runs without that flag
  */
 struct store_call {
 	struct rpc *rpc;
@@ -41,6 +42,7 @@ struct store_call {
 	size_t bytes;
 	bool batched;
 	bool repeated;
+	bool expensive;
 };
 
 /* Create the clients of the store that the options name. Exit on failure. */

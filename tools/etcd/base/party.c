@@ -22,7 +22,8 @@ struct party *party_join(const char *name)
 	struct party **found;
 
 	snprintf(new->name, sizeof(new->name), "%s", name);
-	TAILQ_INIT(&new->queue);
+	TAILQ_INIT(&new->ordinary.calls);
+	TAILQ_INIT(&new->expensive.calls);
 	found = check_alloc(tsearch(new, &parties, compare_names));
 	if (*found != new)
 		free(new);

@@ -14,19 +14,31 @@
 #define PARTY_NAME_MAX 96
 
 /**
+ * struct call_queue - for backend/store.c, transactions of one party that wait for the store
+ * @calls: the transactions
+ * @turn: while there are any, in a list of queues that take turns
+ */
+struct call_queue {
+	TAILQ_HEAD(, store_call) calls;
+	TAILQ_ENTRY(call_queue) turn;
+};
+
+/**
  * struct party - a party; it exists while it has connections
  * @name: identifies it
  * @connections: their number
  * @bytes: for net/server.c, the sum of their accounts when memory was last short
- * @queue: for backend/store.c, their transactions that wait for room at the store
- * @turn: likewise, in the list of the parties that have such transactions
+ * @started: for backend/store.c, the number of their transactions at the store
+ * @ordinary: their transactions that wait for room at the store
+ * @expensive: those that have proved to be expensive, and wait to run one at a time
  */
 struct party {
 	char name[PARTY_NAME_MAX];
 	size_t connections;
 	size_t bytes;
-	TAILQ_HEAD(, store_call) queue;
-	TAILQ_ENTRY(party) turn;
+	size_t started;
+	struct call_queue ordinary;
+	struct call_queue expensive;
 };
 
 /* Add a connection to the party @name, and return that party. */
