@@ -4,6 +4,7 @@
 
 The environment may set OVERWRITES and STORE_MB.
 """
+import contextlib
 import os
 import re
 import subprocess
@@ -73,6 +74,32 @@ def test_overwrites():
             expect(len(response['events']), BATCH * len(revisions))
             revision = revisions[-1]
         assert response['canceled'] and response['compact_revision'] > revision + 1, response
+
+
+def read_all_at_once(gateway, clients, ranges):
+    """Have so many clients read all keys so many times in a transaction, and ignore the results."""
+    body = lib.to_json({'success': ranges * [{'request_range': lib.ALL_KEYS}]})
+    request = b'POST /v3/kv/txn HTTP/1.1\r\nContent-Length: %d\r\n\r\n%s' % (len(body), body)
+    with contextlib.ExitStack() as stack:
+        connections = [stack.enter_context(gateway.connect()) for _ in range(clients)]
+        for connection in connections:
+            connection.sendall(request)
+        for connection in connections:
+            with contextlib.suppress(ConnectionError):
+                connection.recv(1)
+
+
+def test_large_results():
+    """results of many keys, or of large values, take at most twice --memory"""
+    limit_mib = 64
+    for keys, size in (5000, 1), (100, 50_000):
+        with Gateway('--memory', str(limit_mib)) as gateway:
+            load(gateway, 'fill', keys, size, 10)
+            for clients, ranges in (1, 6), (1, 24), (1, 90), (1, 120), (50, 2):
+                read_all_at_once(gateway, clients, ranges)
+            peak = memory_mb(gateway, 'VmHWM')
+        print(f'# {keys} values of {size} B: a peak of {peak:.0f} MB')
+        assert peak * 1e6 <= 2 * limit_mib * 2**20
 
 
 def peak_mb(server):

@@ -58,9 +58,12 @@ def test_all_methods():
         for name, method in lib.etcd_methods().items():
             if name not in ('Watch', 'LeaseKeepAlive'):
                 message = client.call(name).get('message', 'etcdserver: ')
-                assert message.startswith('etcdserver: ') or "'gsock " in message or \
-                    '--allow' in message, (name, message)
+                remedies = "'gsock ", '--allow', 'copy the directory'
+                assert message.startswith('etcdserver: ') or \
+                    any(remedy in message for remedy in remedies), (name, message)
         expect(Json(gateway).request('GET', '/v2/keys/a')['status'], 501)
+        assert 'gsock store metrics' in Json(gateway).request('GET', '/metrics')['message']
+        assert 'base64' in Json(gateway).request('POST', '/v3/kv/range', '{"key":"a.b"}')['message']
         expect(Json(gateway).request('POST', '/v3/lock/lock', '{}')['code'], 12)
 
 

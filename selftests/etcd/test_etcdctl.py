@@ -70,7 +70,7 @@ def test_cluster():
                 ('endpoint status', 0, '3.5.16, 0 B, true, false'),
                 ('endpoint health -w json', 0, '"health":true'),
                 ('defrag', 0, 'Finished'),
-                (f'snapshot save {g.dir}/file', 5, 'gsock backup'),
+                (f'snapshot save {g.dir}/file', 5, 'copy the directory'),
                 ('member remove 1', 1, 'gsock store remove'),
                 ('user list', 1, '--allow')]:
             result = etcdctl(g.endpoint, *command.split())

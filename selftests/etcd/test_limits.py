@@ -278,6 +278,17 @@ def test_large_result():
         expect(len(client.call('Range', **ALL_KEYS, limit=2)['kvs']), 2)
 
 
+def test_many_small_keys():
+    """the keys of a result count by the memory that they take, also if they are tiny"""
+    with Gateway(*SMALL) as gateway:
+        client = Grpc(gateway)
+        for prefix in b'abcde':
+            client.call('Txn', success=[{'request_put': {'key': b'%c%d' % (prefix, number)}}
+                                        for number in range(100)])
+        expect(client.call('Txn', success=120 * [{'request_range': ALL_KEYS}]).get('code'), 8)
+        assert client.call('Txn', success=4 * [{'request_range': ALL_KEYS}])['succeeded']
+
+
 def test_batches():
     """reads that arrive together get their own results, also if some fail or are cancelled"""
     values = {b'small%d' % n: b'value%d' % n for n in range(20)}

@@ -109,6 +109,7 @@ static void start(void)
 	urls = listeners_urls();
 	members_start(loop, urls);
 	free(urls);
+	listeners_log();
 }
 
 static void run(void)

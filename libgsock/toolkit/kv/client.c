@@ -167,24 +167,6 @@ static bool take_items(struct kv_call *call, const struct kv_page *page)
 	return !rest.failed;
 }
 
-/* Return whether the results exceed their limit, and that of @call is the largest. */
-static bool exceeds_limit(const struct kv_call *call)
-{
-	const struct gsock_kv *kv = call->kv;
-	const struct kv_call *other;
-	size_t total = 0;
-
-	if (!kv->results_max)
-		return false;
-
-	LIST_FOREACH(other, &kv->calls, link) {
-		if (other->result.items.len > call->result.items.len)
-			return false;
-		total += other->result.items.len;
-	}
-	return total > kv->results_max;
-}
-
 /* Take a page from @b, and ask for the next if one is needed. */
 static int take_page(struct kv_call *call, struct rbuf *b)
 {
@@ -201,7 +183,7 @@ static int take_page(struct kv_call *call, struct rbuf *b)
 		return 0;
 	if (call->response.more && !counting)
 		return 0;
-	if (exceeds_limit(call))
+	if (kv_exceeds_limit(&call->result, call->kv->limit))
 		return kit_fail(call->kv->loop, -EMSGSIZE,
 				"the result is too large: read fewer keys at "
 				"a time");

@@ -16,6 +16,23 @@
 #define KIT_KV_LOW_EFFORT 0x100
 
 /**
+ * struct kv_result_limit - bounds the results that have several pages, of one or more clients
+ * @max: the size that those under construction may have together; set by the owner
+ * @item_bytes: what an item counts besides its encoding; set by the owner, who knows the
+ *	memory that it will take for one
+ * @builders: the results under construction
+ *
+ * Beyond @max, the largest result fails. For a transaction the error is -EMSGSIZE, or
+ * -EOVERFLOW if it has written. For the events of a revision, the watches end as if that
+ * revision had been compacted.
+ */
+struct kv_result_limit {
+	size_t max;
+	size_t item_bytes;
+	LIST_HEAD(, kv_builder) builders;
+};
+
+/**
  * struct gsock_kv - a client of a key-value store
  * @loop: the event loop
  * @router: sends the requests to the store, or to its shards
@@ -23,10 +40,7 @@
  * @result: during the callback of a transaction, its result. The callback may take it
  *	over by setting this to NULL.
  * @watches: the watches, or NULL before the first
- * @results_max: if not 0, the bytes of items that the results of all outstanding
- *	transactions may have together. Beyond that, the largest fails with -EMSGSIZE, or
- *	with -EOVERFLOW if it has written. It also limits the events of one revision, for
- *	which watches then end as if that revision had been compacted.
+ * @limit: the limit for the results, or NULL; set by the owner before any call
  */
 struct gsock_kv {
 	struct gsock_loop *loop;
@@ -34,7 +48,7 @@ struct gsock_kv {
 	LIST_HEAD(, kv_call) calls;
 	struct gsock_kv_result *result;
 	struct kv_watches *watches;
-	size_t results_max;
+	struct kv_result_limit *limit;
 };
 
 static inline int kv_no_memory(struct gsock_loop *loop)
@@ -69,16 +83,24 @@ static inline int kv_fail_replaced(struct gsock_loop *loop)
  * @head: the result without its arrays
  * @responses: an array of struct gsock_kv_response, without the pointers to their items
  * @items: the encoded items
+ * @measured: the bytes of @items that kv_exceeds_limit() has seen
+ * @size: what they count against the limit
+ * @link: in kv_result_limit.builders, unless @size is 0
  */
 struct kv_builder {
 	struct gsock_kv_result head;
 	struct wbuf responses;
 	struct wbuf items;
+	size_t measured;
+	size_t size;
+	LIST_ENTRY(kv_builder) link;
 };
 
 /* Take the head of a reply from @part into @head. Return its flags. */
 unsigned int kv_take_head(struct route_part *part,
 			  struct gsock_kv_result *head);
+/* @b needs a further page. Return whether it has to fail because of @limit, which may be NULL. */
+bool kv_exceeds_limit(struct kv_builder *b, struct kv_result_limit *limit);
 /* Make the result, in one allocation, and empty @b. */
 int kv_build(struct gsock_loop *loop, struct kv_builder *b,
 	     struct gsock_kv_result **result);
@@ -122,7 +144,7 @@ int kv_select(struct gsock_loop *loop, const struct gsock_kv_op *keys,
 /*
  * Replace the request of @poller by @poll. The result has the events of whole revisions.
  * Its field "more" says that events up to @poll->until are withheld. -EMSGSIZE: the events
- * of the revision after that of the result exceed gsock_kv.results_max.
+ * of the revision after that of the result exceed gsock_kv.limit.
  */
 int kv_poll_events(struct kv_poller *poller, const struct kv_poll *poll);
 /* Replace the request by a linearizable read of the revisions and the map of the store. */

@@ -107,8 +107,7 @@ static int take_events(struct kv_poller *poller, struct route_part *part)
 	put_bytes(&poller->events.items, part->reply.data, part->reply.len);
 	if (!resume)
 		return 0;
-	if (poller->kv->results_max &&
-	    poller->events.items.len > poller->kv->results_max)
+	if (kv_exceeds_limit(&poller->events, poller->kv->limit))
 		return -EMSGSIZE;
 
 	poller->request.len -= RESUME_BYTES;

@@ -19,9 +19,46 @@ unsigned int kv_take_head(struct route_part *part, struct gsock_kv_result *head)
 
 void kv_builder_reset(struct kv_builder *b)
 {
+	if (b->size)
+		LIST_REMOVE(b, link);
 	free(b->responses.data);
 	free(b->items.data);
 	*b = (struct kv_builder){};
+}
+
+/* Have the new items of @b count against @limit. */
+static void measure(struct kv_builder *b, struct kv_result_limit *limit)
+{
+	struct rbuf rest = kv_bytes(&b->items);
+	struct gsock_kv_item item;
+
+	get_bytes(&rest, b->measured);
+	if (!rest.len)
+		return;
+	if (!b->size)
+		LIST_INSERT_HEAD(&limit->builders, b, link);
+
+	b->measured = b->items.len;
+	b->size += rest.len;
+	while (kit_kv_get_item(&rest, &item))
+		b->size += limit->item_bytes;
+}
+
+bool kv_exceeds_limit(struct kv_builder *b, struct kv_result_limit *limit)
+{
+	const struct kv_builder *other;
+	size_t total = 0;
+
+	if (!limit)
+		return false;
+
+	measure(b, limit);
+	LIST_FOREACH(other, &limit->builders, link) {
+		if (other->size > b->size)
+			return false;
+		total += other->size;
+	}
+	return total > limit->max;
 }
 
 /* Count the items in @encoded, and those that are previous states. Return its validity. */

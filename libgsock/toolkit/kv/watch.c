@@ -27,7 +27,7 @@
  * steps, the remaining revisions of a reply are left to the next poll.
  */
 #define STEPS_PER_REPLY 100000
-/* A revision cannot be divided. With gsock_kv.results_max, each step counts as so many bytes. */
+/* A revision cannot be divided. Against gsock_kv.limit, each step counts as so many bytes. */
 #define STEP_BYTES 16
 
 TAILQ_HEAD(watch_list, gsock_kv_watch);
@@ -504,7 +504,8 @@ static void give_up_events(struct stream *s, int64_t revision)
 static size_t offer_events(struct stream *s,
 			   const struct gsock_kv_result *result, size_t count)
 {
-	size_t steps_max = s->feed->all->kv->results_max / STEP_BYTES;
+	const struct kv_result_limit *limit = s->feed->all->kv->limit;
+	size_t steps_max = limit ? limit->max / STEP_BYTES : SIZE_MAX;
 	const struct gsock_kv_item *events = result->items;
 	struct offer offer = {};
 	size_t first = 0, i;
@@ -519,7 +520,7 @@ static size_t offer_events(struct stream *s,
 		offer.event = &events[i];
 		kv_intervals_find(&s->index, kv_item_key(offer.event),
 				  offer_event, &offer);
-		if (!steps_max || offer.steps <= steps_max)
+		if (offer.steps <= steps_max)
 			continue;
 		if (!first)
 			return 0;

@@ -2,6 +2,7 @@
 #include <string.h>
 #include "api/api.h"
 #include "api/methods.h"
+#include "base/options.h"
 #include "port/port.h"
 
 #define GRPC_PACKAGE "/etcdserverpb."
@@ -20,6 +21,9 @@ REFUSAL(no_member_changes, UNIMPLEMENTED,
 	"replicas with 'gsock store add' and 'gsock store remove'");
 REFUSAL(no_snapshot, UNIMPLEMENTED,
 	"gsock-etcd: snapshots are not supported: use 'gsock backup'");
+REFUSAL(no_dev_snapshot, UNIMPLEMENTED,
+	"gsock-etcd: snapshots are not supported: stop the gateway, and copy "
+	"the directory of --dev");
 REFUSAL(no_hash, UNIMPLEMENTED,
 	"gsock-etcd: hashes are not supported: the replicas compare their "
 	"data by themselves; see 'gsock store status'");
@@ -34,6 +38,9 @@ REFUSAL(no_lock_service, UNIMPLEMENTED,
 	"the locks of your client library, or 'gsock lock'");
 REFUSAL(no_v2, UNIMPLEMENTED,
 	"gsock-etcd: the v2 API is not supported: use v3, or 'gsock kv'");
+REFUSAL(no_metrics, NOT_FOUND,
+	"gsock-etcd: the gateway has no metrics: use /health, or 'gsock store "
+	"metrics' for a store of a cluster");
 REFUSAL(unknown_method, UNIMPLEMENTED, "gsock-etcd: unknown method");
 REFUSAL(unknown_path, NOT_FOUND, "Not Found");
 
@@ -106,17 +113,27 @@ static bool matches(const char *path, const char *pattern)
 	return rest && (!*rest || rest[-1] == '/');
 }
 
+/* Return the method of @route, or NULL and its refusal in *@error. */
+static const struct method *follow(const struct route *route,
+				   const struct status **error)
+{
+	/* No command can reach the store of --dev. */
+	if (route->refusal == &no_snapshot && options.dev_dir)
+		*error = &no_dev_snapshot;
+	else
+		*error = route->refusal;
+	return route->method;
+}
+
 const struct method *method_for_grpc(const char *path,
 				     const struct status **error)
 {
 	size_t i;
 
-	for (i = 0; i < ARRAY_SIZE(routes); i++) {
-		if (matches(path, routes[i].grpc)) {
-			*error = routes[i].refusal;
-			return routes[i].method;
-		}
-	}
+	for (i = 0; i < ARRAY_SIZE(routes); i++)
+		if (matches(path, routes[i].grpc))
+			return follow(&routes[i], error);
+
 	*error = &unknown_method;
 	return NULL;
 }
@@ -130,12 +147,15 @@ const struct method *method_for_json(const char *path,
 	if (!rest)
 		rest = after_prefix(path, "/v3beta/");
 
-	for (i = 0; rest && i < ARRAY_SIZE(routes); i++) {
-		if (matches(rest, routes[i].json)) {
-			*error = routes[i].refusal;
-			return routes[i].method;
-		}
-	}
-	*error = after_prefix(path, "/v2/") ? &no_v2 : &unknown_path;
+	for (i = 0; rest && i < ARRAY_SIZE(routes); i++)
+		if (matches(rest, routes[i].json))
+			return follow(&routes[i], error);
+
+	if (after_prefix(path, "/v2/"))
+		*error = &no_v2;
+	else if (!strcmp(path, "/metrics"))
+		*error = &no_metrics;
+	else
+		*error = &unknown_path;
 	return NULL;
 }

@@ -29,10 +29,13 @@
 #define PARTY_STARTED_MAX (STORE_STARTED_MAX * 3 / 4)
 /* The encoding of an operation, besides its key, end and value. */
 #define OP_BYTES 40
+/* About half of what a key takes as an item of a result, as a message, and in JSON. */
+#define RESULT_ITEM_BYTES 200
 
 static struct gsock_loop *loop;
 static struct gsock_kv *client, *lagging_client;
 static struct gsock_client *status_client;
+static struct kv_result_limit result_limit;
 static size_t started, started_bytes;
 static uint64_t id, successes;
 static int64_t revision;
@@ -64,9 +67,11 @@ void store_open(struct gsock_loop *event_loop)
 	    kit_client_new(loop, options.store, NULL, &status_client))
 		die(EXIT_USAGE, "%s", gsock_loop_error(loop));
 
-	/* The response grows by a third or more if it is sent as JSON. */
-	client->results_max = options.memory / 2;
-	lagging_client->results_max = client->results_max;
+	/* A result exists together with its response, which is a third larger as JSON. */
+	result_limit.max = options.memory / 2;
+	result_limit.item_bytes = RESULT_ITEM_BYTES;
+	client->limit = &result_limit;
+	lagging_client->limit = &result_limit;
 
 	/* Otherwise a client that cannot write could still keep the replicas from writing. */
 	if (options.read_only) {

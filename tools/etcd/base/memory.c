@@ -9,6 +9,9 @@
 #define BUFFER_SLACK 256
 /* Blocks of this size come from the per-thread cache of glibc. */
 #define ARENA_CHUNK_BYTES 1000
+/* Blocks from this size on return to the system when they are freed. A page is smaller. */
+#define MAPPED_BLOCK_BYTES (512 << 10)
+#define UNUSED_HEAP_BYTES (4 << 20)
 
 struct arena_chunk {
 	struct arena_chunk *older;
@@ -30,6 +33,10 @@ void *check_alloc(void *pointer)
 void memory_set_limit(size_t bytes)
 {
 	limit = bytes;
+
+	/* glibc would raise these thresholds, and then keep much of what has been freed. */
+	mallopt(M_MMAP_THRESHOLD, MAPPED_BLOCK_BYTES);
+	mallopt(M_TRIM_THRESHOLD, UNUSED_HEAP_BYTES);
 }
 
 bool memory_over_limit(void)

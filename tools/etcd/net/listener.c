@@ -92,7 +92,7 @@ static struct address resolve(const char *text)
 
 	if (!colon || colon == text || !is_port(colon + 1) || strchr(text, '/'))
 		die(EXIT_USAGE, "--listen needs HOST:PORT, such as "
-				"0.0.0.0:2379 or [::1]:2379");
+				"127.0.0.1:2379 or [::1]:2379");
 
 	if (*text == '[' && colon[-1] == ']')
 		host = strndup(text + 1, colon - text - strlen("[]"));
@@ -195,7 +195,6 @@ static void set_option(int fd, int level, int name, int value)
 static void open_listener(struct listener *l, const char *given)
 {
 	struct address *a = &l->address;
-	char text[ADDRESS_TEXT_MAX];
 	int fd;
 
 	*a = resolve(given);
@@ -223,8 +222,6 @@ static void open_listener(struct listener *l, const char *given)
 		die(EXIT_FAILURE, "cannot listen on %s: %m", given);
 
 	l->watch = (struct kit_watch){ .fd = fd, .fn = listener_ready };
-	log_line("listening on %s://%s%s", scheme(), format(a, text),
-		 options.client_ca ? "" : ", for any client");
 }
 
 void listeners_open(struct gsock_loop *event_loop)
@@ -234,6 +231,17 @@ void listeners_open(struct gsock_loop *event_loop)
 	for (nlisteners = 0; nlisteners < options.listen.count; nlisteners++)
 		open_listener(&listeners[nlisteners],
 			      options.listen.values[nlisteners]);
+}
+
+void listeners_log(void)
+{
+	char text[ADDRESS_TEXT_MAX];
+	size_t i;
+
+	for (i = 0; i < nlisteners; i++)
+		log_line("listening on %s://%s%s", scheme(),
+			 format(&listeners[i].address, text),
+			 options.client_ca ? "" : ", for any client");
 }
 
 void listeners_close(void)

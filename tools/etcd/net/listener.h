@@ -9,6 +9,8 @@
 void listeners_open(struct gsock_loop *loop);
 /* Pass all connections to the server, from now on. */
 void listeners_accept(void);
+/* Log the addresses. This comes last in the start, so that no error follows it. */
+void listeners_log(void);
 void listeners_close(void);
 /* Return the URLs to advertise, separated by commas. The caller frees the string. */
 char *listeners_urls(void);

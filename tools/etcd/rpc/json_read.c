@@ -184,6 +184,10 @@ convert_message(struct buffer *out, const ProtobufCMessageDescriptor *type,
 
 static const struct status *invalid_field(const ProtobufCFieldDescriptor *field)
 {
+	if (field->type == PROTOBUF_C_TYPE_BYTES)
+		return status_of(CODE_INVALID_ARGUMENT,
+				 "the field \"%s\" must be a string in base64",
+				 field->name);
 	return status_of(CODE_INVALID_ARGUMENT,
 			 "the field \"%s\" has an invalid value", field->name);
 }
