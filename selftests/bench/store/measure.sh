@@ -237,13 +237,25 @@ part_fanout() {
 	fanout different 10000 10000
 }
 
-# The mean of the three replicas. etcd gets time to finish its garbage collection.
+# resident_mb: print the mean of the three replicas.
+resident_mb() {
+	awk '/^VmRSS/ { kb += $2 } END { print kb * 1024 / 3e6 }' \
+		/proc/{"${pid[replica1]}","${pid[replica2]}","${pid[replica3]}"}/status
+}
+
+# Succeed if the memory changes by less than 1 % in a second.
+memory_settled() {
+	local before
+	before=$(resident_mb) && pause 1 &&
+		awk "BEGIN { exit ($(resident_mb) / $before - 1) ^ 2 >= 0.01 ^ 2 }"
+}
+
+# etcd goes on collecting garbage after the last write.
 part_memory() {
 	start_store 1 2 3
 	fill 100000 64 100
-	sleep 5
-	figure memory "$(awk '/^VmRSS/ { kb += $2 } END { print kb * 1024 / 3e6 }' \
-		/proc/{"${pid[replica1]}","${pid[replica2]}","${pid[replica3]}"}/status)"
+	wait_for 60 memory_settled || fail "the memory does not settle"
+	figure memory "$(resident_mb)"
 }
 
 # handover LOCK COMMAND...: COMMAND ends the holder, whose PID replaces the word HOLDER.
