@@ -58,9 +58,13 @@ void account_refund(struct account *account, size_t bytes)
 
 void *account_realloc(struct account *account, void *block, size_t size)
 {
-	account_refund(account, malloc_usable_size(block));
-	block = check_alloc(realloc(block, MAX(size, 1)));
-	account_charge(account, malloc_usable_size(block));
+	if (block) {
+		account_refund(account, malloc_usable_size(block));
+		block = realloc(block, MAX(size, 1));
+	} else {
+		block = malloc(MAX(size, 1));
+	}
+	account_charge(account, malloc_usable_size(check_alloc(block)));
 	return block;
 }
 
@@ -71,6 +75,9 @@ void *account_alloc(struct account *account, size_t size)
 
 void account_free(struct account *account, void *block)
 {
+	if (!block)
+		return;
+
 	account_refund(account, malloc_usable_size(block));
 	free(block);
 }

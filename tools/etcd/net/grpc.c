@@ -66,6 +66,15 @@ static nghttp2_nv header(const char *name, const char *value)
 			     strlen(value), NGHTTP2_NV_FLAG_NONE };
 }
 
+/* Likewise for two string literals, which libnghttp2 need not copy. */
+static nghttp2_nv constant_header(const char *name, const char *value)
+{
+	nghttp2_nv nv = header(name, value);
+
+	nv.flags = NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE;
+	return nv;
+}
+
 /* Percent-encode @text for the header grpc-message. @out has three times its size. */
 static void encode_status_text(char *out, const char *text)
 {
@@ -94,10 +103,12 @@ static void submit_status(struct stream *stream, bool as_trailers)
 		headers[count++] = header("content-type", CONTENT_TYPE);
 	}
 
-	snprintf(code, sizeof(code), "%d", rpc->code);
-	headers[count++] = header("grpc-status", code);
-	if (rpc->text) {
+	if (rpc->code == CODE_OK) {
+		headers[count++] = constant_header("grpc-status", "0");
+	} else {
+		snprintf(code, sizeof(code), "%d", rpc->code);
 		encode_status_text(text, rpc->text);
+		headers[count++] = header("grpc-status", code);
 		headers[count++] = header("grpc-message", text);
 	}
 
@@ -134,8 +145,10 @@ static void output_ready(struct rpc *rpc)
 	struct stream *stream = rpc->owner;
 	nghttp2_session *h2 = h2_of(stream->conn);
 	const nghttp2_data_provider body = { { .ptr = stream }, read_output };
-	const nghttp2_nv headers[] = { header(":status", "200"),
-				       header("content-type", CONTENT_TYPE) };
+	const nghttp2_nv headers[] = {
+		constant_header(":status", "200"),
+		constant_header("content-type", CONTENT_TYPE),
+	};
 
 	if (stream->responding)
 		nghttp2_session_resume_data(h2, stream->id);
@@ -189,14 +202,19 @@ static int on_begin_headers(nghttp2_session *h2, const nghttp2_frame *frame,
 	return 0;
 }
 
+/* For a literal @expected, the compiler turns this into a few comparisons of numbers. */
+static bool is_name(const uint8_t *name, size_t len, const char *expected)
+{
+	return len == strlen(expected) && !memcmp(name, expected, len);
+}
+
 /* libnghttp2 ends names and values with a null byte. */
 static int on_header(nghttp2_session *h2, const nghttp2_frame *frame,
-		     const uint8_t *name_bytes, size_t name_len,
+		     const uint8_t *name, size_t name_len,
 		     const uint8_t *value_bytes, size_t value_len,
 		     uint8_t flags, void *arg)
 {
 	struct stream *stream = find_stream(h2, frame->hd.stream_id);
-	const char *name = (const char *)name_bytes;
 	const char *value = (const char *)value_bytes;
 
 	if (!stream)
@@ -206,14 +224,15 @@ static int on_header(nghttp2_session *h2, const nghttp2_frame *frame,
 	if (stream->header_bytes > HEADER_BYTES_MAX)
 		return NGHTTP2_ERR_CALLBACK_FAILURE;
 
-	if (!strcmp(name, ":path") && value_len < sizeof(stream->path))
+	if (is_name(name, name_len, ":path") &&
+	    value_len < sizeof(stream->path))
 		strcpy(stream->path, value);
-	else if (!strcmp(name, ":method"))
+	else if (is_name(name, name_len, ":method"))
 		stream->is_post = !strcmp(value, "POST");
-	else if (!strcmp(name, "content-type"))
+	else if (is_name(name, name_len, "content-type"))
 		stream->is_grpc = !strcmp(value, CONTENT_TYPE) ||
 				  !strcmp(value, CONTENT_TYPE "+proto");
-	else if (!strcmp(name, "origin"))
+	else if (is_name(name, name_len, "origin"))
 		stream->has_origin = true;
 	return 0;
 }
