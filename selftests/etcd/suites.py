@@ -41,8 +41,11 @@ def run_suite(server, name, command, starts_server):
     return [(case.get('classname'), case.get('name')) for case in passed], ran
 
 
-def compare(name, command, at_least, unsupported=(), starts_server=False):
-    """Run a suite against both servers. With etcd, at_least tests must pass."""
+def compare(name, command, at_least, unsupported=(), racy=(), starts_server=False):
+    """Run a suite against both servers. With etcd, at_least tests must pass.
+
+    The tests that are racy may fail with either server.
+    """
     # The suites mostly wait.
     with ThreadPoolExecutor() as pool:
         runs = {server: pool.submit(run_suite, server, name, command, starts_server)
@@ -55,7 +58,7 @@ def compare(name, command, at_least, unsupported=(), starts_server=False):
 
     assert len(passed['etcd']) >= at_least, 'the suite fails with etcd itself'
     only_with_etcd = {test for _, test in set(passed['etcd']) - set(passed['dev'])}
-    expect(only_with_etcd, set(unsupported))
+    expect(only_with_etcd - set(racy), set(unsupported))
 
 
 def test_etcd3gw():
@@ -79,9 +82,12 @@ def test_patroni():
     """the scenarios of Patroni"""
     features = os.environ.get('FEATURES', '').split()
     paths = ' '.join(f'features/{feature}.feature' for feature in features)
+    # This scenario uses a new primary without waiting for its promotion. It fails with etcd
+    # too if `pg_ctl promote` is slow.
+    racy = ['check leader and replica are functioning while DCS is down']
     compare('patroni',
             f'{HERE}/patroni/behave.sh "$SERVER" --junit --junit-directory "$REPORTS" {paths}',
-            len(features) or 55, starts_server=True)
+            len(features) or 55, racy=racy, starts_server=True)
 
 
 run_tests(globals())
