@@ -41,6 +41,9 @@ check 'three nodes form a cluster' nodes_up 3
 
 check 'a size below the header is refused' gives 2 '--size' client -s 15
 check 'best-effort order is refused' gives 2 'not an order' client -o lossy
+# gsockctl takes a word such as -1 for an argument, here the name of a group.
+no_digit_option() { shows --once gsockctl perf server --help && ! shows '^ +-[0-9]' gsockctl perf server --help; }
+check 'no option of the server looks like a negative number' no_digit_option
 check 'a missing server is named as the cause' gives 1 'no server: run gsockctl perf server' client
 check 'a server starts' serve 2
 check 'the client gives up on a second one' gives 1 'only 1 of 2 servers' client -n 2 -W "$scale"

@@ -92,7 +92,7 @@ static const struct opt perf_server_opts[] = {
 	{ .name = "rate", .letter = 'r', .value = "N",
 	  .what = "read at most N messages a second, as a slow\n"
 		  "application would" },
-	{ .name = "once", .letter = '1',
+	{ .name = "once",
 	  .what = "exit after one measurement" },
 	{}
 };
