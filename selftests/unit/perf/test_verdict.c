@@ -77,6 +77,18 @@ static void test_rare_loss_is_no_limit(void **state)
 	assert_limit("window", CLIENT);
 }
 
+/* The same losses do not matter with 10 items in flight, but they do with 200. */
+static void test_rare_loss_limits_a_long_path(void **state)
+{
+	(void)state;
+	sides[CLIENT].load.retransmits = 10;
+	histogram_add(&sides[NEAR].rtt, NS_PER_MS / 10);
+	assert_limit("window", CLIENT);
+
+	histogram_add(&sides[FAR].rtt, 2 * NS_PER_MS);
+	assert_limit("loss", CLIENT);
+}
+
 /* The last report comes late. That is a backlog, unless the path explains it. */
 static void test_offered_rate_allows_for_distance(void **state)
 {
@@ -95,6 +107,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(test_precedence, setup),
 		cmocka_unit_test_setup(test_rare_loss_is_no_limit, setup),
+		cmocka_unit_test_setup(test_rare_loss_limits_a_long_path,
+				       setup),
 		cmocka_unit_test_setup(test_offered_rate_allows_for_distance,
 				       setup),
 	};

@@ -14,7 +14,7 @@
 #define SATURATED_PERCENT 90
 /* The offered rate was reached if the servers got this share of it. */
 #define REACHED_PERCENT 95
-/* Loss matters from one retransmission in this many items. */
+/* On any path, loss matters from one retransmission in this many items. */
 #define ITEMS_PER_LOSS 1000
 /* Fewer retransmissions than this may be an accident, however few items were sent. */
 #define RETRANSMITS_MIN 5
@@ -123,6 +123,19 @@ static bool by_kernel(struct verdict *verdict, const struct result *result)
 }
 
 /*
+ * Return the number of items among which one loss limits the rate. A loss halves the
+ * window, which then grows by an item in each round trip. So a window of W items
+ * takes about W^2 items to recover (Mathis et al., 1997).
+ */
+static uint64_t items_per_loss(const struct result *result)
+{
+	double in_flight = (double)result->side->load.items *
+			   path_rtt_ns(result) / result->duration_ns;
+
+	return MAX(ITEMS_PER_LOSS, MIN(in_flight * in_flight, UINT32_MAX));
+}
+
+/*
  * The node of a server retransmits too, if it forwards the stream or is the sequencer. All
  * are compared with the items of the client, since those are what they delay.
  */
@@ -136,7 +149,7 @@ static bool by_loss(struct verdict *verdict, const struct result *result)
 			worst = &result->side[i];
 
 	if (worst->load.retransmits < RETRANSMITS_MIN ||
-	    worst->load.retransmits < items / ITEMS_PER_LOSS)
+	    worst->load.retransmits < items / items_per_loss(result))
 		return false;
 	return conclude(verdict, "loss", worst,
 			"its node retransmitted %" PRIu64
