@@ -45,6 +45,11 @@ A member of a group receives each message and event as an object::
             elif isinstance(record, gsock.View):
                 print("members:", *record.members)
 
+Small messages are much cheaper in batches of up to 64. Members receive them as
+separate messages, and fetch them with fewer system calls after set_batch()::
+
+    group.send_batch([b"one", b"two", b"three"])
+
 A query is a message that expects a reply. The reply belongs to the Query object,
 so a member can send it at any later time::
 
