@@ -18,8 +18,6 @@
 #define GSK_AUTOTUNE_HEADROOM 2
 /* An attempt to grow may reclaim memory, so it is not repeated for this time. */
 #define GSK_AUTOTUNE_RETRY HZ
-/* The granularity of a send buffer, which spares checks for small changes. */
-#define GSK_AUTOTUNE_STEP SZ_64K
 
 /* Return the size in bytes up to which a buffer of @gsk may grow. */
 u32 gsk_autotune_max(const struct gsk_sock *gsk)
@@ -91,16 +89,14 @@ void gsk_autotune_sndbuf(struct gsk_sock *gsk, struct gsk_sndbuf *sndbuf,
 {
 	u32 old = READ_ONCE(sndbuf->capacity);
 
-	capacity = round_down(capacity, GSK_AUTOTUNE_STEP);
-	if (gsk_buffer_is_fixed(gsk, SOCK_SNDBUF_LOCK))
+	capacity = min(capacity, gsk_autotune_max(gsk));
+	if (capacity < READ_ONCE(gsk->sk.sk_sndbuf) ||
+	    gsk_buffer_is_fixed(gsk, SOCK_SNDBUF_LOCK))
 		capacity = 0;
 	if (likely(capacity == old))
 		return;
 
-	capacity = min(capacity, gsk_autotune_max(gsk));
-	if (capacity < READ_ONCE(gsk->sk.sk_sndbuf))
-		capacity = 0;
-	if (capacity <= old || gsk_autotune_may_grow(gsk, capacity))
+	if (capacity < old || gsk_autotune_may_grow(gsk, capacity))
 		WRITE_ONCE(sndbuf->capacity, capacity);
 }
 

@@ -12,14 +12,20 @@ POLL_MS=200
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it compares rates'
 
-WARM_UP_MS=2000 MEASURE_MS=6000
+WARM_UP_MS=5000 MEASURE_MS=5000
 logs=$(mktemp -d)
 explain() { tail -n 2 "$logs"/*; tc -s qdisc show dev v3; }
 
-# cluster MBIT DELAY_MS QUEUE_BYTES: node 2 is only a host for TCP.
+# cluster MBIT DELAY_MS QUEUE_BYTES: node 2 is only a host for TCP. Its netem makes the packets
+# leave their socket, as they would on a wire. TCP Small Queues would otherwise count the
+# queue of the bottleneck as one of its own host.
 cluster() {
 	local i
+	# A TCP connection that has lost its FIN keeps an old namespace, and its link, alive.
+	for i in 2 3; do ip link del "v$i" 2>/dev/null; done
+
 	nodes_down && bridge_up && link_up 1 && link_up 2 && link_up 3 &&
+		tc -n n2 qdisc add dev eth0 root netem limit 20000 delay 10us &&
 		tc -n n3 qdisc add dev eth0 root netem limit 20000 delay "$2ms" &&
 		tc qdisc add dev v3 root tbf rate "$1mbit" burst 16k limit "$3" || return
 	for i in 1 3; do
@@ -57,6 +63,6 @@ tcp_keeps_share() {
 }
 
 check_timing '50 Mbit/s, a local network with a queue of 1 MB' tcp_keeps_share 50 0 1000000
-check_timing '100 Mbit/s, 40 ms, a queue of one round trip' tcp_keeps_share 100 40 500000
-check_timing '100 Mbit/s, 40 ms, a queue of a quarter of that' tcp_keeps_share 100 40 125000
+check_timing '50 Mbit/s, 80 ms, a queue of one round trip' tcp_keeps_share 50 80 500000
+check_timing '100 Mbit/s, 40 ms, a queue of a quarter round trip' tcp_keeps_share 100 40 125000
 finish

@@ -638,8 +638,10 @@ static u32 gpe_chunk_window(const struct gpe_ctx *ctx,
 			    const struct gpe_chan *chan)
 {
 	u32 bytes = (chan->window - GPE_CHAN_BLOCKS) * GPE_CHAN_BLOCK;
-	u32 window = min(rgn->capacity.items, bytes / ctx->frag_len);
+	u32 window = 0;
 
+	if (rgn->inflight_bytes < rgn->capacity.bytes)
+		window = min(rgn->capacity.items, bytes / ctx->frag_len);
 	return min(rgn->cc.cwnd, max_t(u32, window, GPE_WINDOW_CHUNK));
 }
 

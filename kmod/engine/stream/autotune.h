@@ -11,11 +11,12 @@ struct gpe_region;
 /**
  * struct gpe_capacity - what this node's stream needs in flight to fill its path
  * @items: that amount, at most GPE_WINDOW_MAX; 0: unknown
- * @bytes: the payload of so many message fragments, at their present size
+ * @bytes: that amount in payload bytes; the window ends at whichever is reached first
  * @ceiling: after a loss, the bound of @items that grows with each round trip
  * @after_loss: the value of @ceiling at the last loss
  * @loss_ns: the time of that loss; 0: it no longer limits @items
- * @base_rtt_ns: the stream's RTT without a queue of its own data
+ * @base_rtt_ns: the stream's RTT without a queue; 0: unknown
+ * @near_base_ns: when an RTT last exceeded that by at most twice the target delay
  */
 struct gpe_capacity {
 	u32 items;
@@ -24,6 +25,7 @@ struct gpe_capacity {
 	u32 after_loss;
 	u64 loss_ns;
 	u64 base_rtt_ns;
+	u64 near_base_ns;
 };
 
 /**
@@ -45,6 +47,15 @@ void gpe_capacity_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 u32 in_flight, u64 rtt);
 /* The stream has lost data. Call at most once for each window of data. */
 void gpe_capacity_lost(const struct gpe_ctx *ctx, struct gpe_region *rgn);
+
+/*
+ * The items from gpe_region.tx_next to @last could be sent. Return the last one that may
+ * be sent now, or the one before them. The region's timer is set for the rest.
+ */
+u64 gpe_window_pace_limit(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			  u64 last);
+/* That many new items have been sent after gpe_window_pace_limit(). */
+void gpe_window_pace_sent(struct gpe_region *rgn, u32 items);
 
 /**
  * gpe_read_rate_sample() - end a sample of the read rate, and begin the next

@@ -170,13 +170,37 @@ static bool gpe_cc_is_worst(struct gpe_region *rgn, u32 rank, u64 seq)
 	return true;
 }
 
+/* The item @seq is about to be retransmitted. Decide which item is timed from now on. */
+static void gpe_cc_retime(const struct gpe_ctx *ctx, struct gpe_region *rgn,
+			  u64 seq)
+{
+	struct gpe_rtx_timer *t = &rgn->rtx;
+	u64 window_end = rgn->own->stable + rgn->cc.cwnd;
+
+	/* Karn's algorithm: take no RTT sample from an ambiguous ACK. */
+	if (rgn->tx_next <= window_end + rgn->cc.cwnd) {
+		t->rtt_seq = 0;
+		return;
+	}
+
+	/*
+	 * The window has shrunk to less than half of the outstanding items, so no new
+	 * item will be timed for long. Each ACK would seem to show a queue, and keep
+	 * the window at its minimum. Time the retransmission instead.
+	 */
+	if (t->rtt_seq && t->rtt_seq <= window_end)
+		return;
+	t->rtt_seq = seq;
+	t->rtt_sent = ctx->now;
+	t->rtt_polled = true;
+}
+
 void gpe_cc_lost(const struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		 u64 seq)
 {
 	struct gpe_cc *cc = &rgn->cc;
 
-	/* Karn's algorithm: take no RTT sample from an ambiguous ACK. */
-	rgn->rtx.rtt_seq = 0;
+	gpe_cc_retime(ctx, rgn, seq);
 
 	if (gpe_set_has(rgn->tree.listeners.nodes, rank) &&
 	    !gpe_cc_is_worst(rgn, rank, seq))

@@ -334,7 +334,10 @@ bool gpe_region_has_window(const struct gpe_region *rgn, bool ctl)
 
 	if (ctl)
 		return rgn->inflight_ctl < GPE_WINDOW_CTL;
-	return rgn->inflight_data < gpe_region_window(rgn);
+	if (rgn->inflight_data < GPE_WINDOW_DATA)
+		return true;
+	return rgn->inflight_data < rgn->capacity.items &&
+	       rgn->inflight_bytes < rgn->capacity.bytes;
 }
 
 /*

@@ -204,7 +204,7 @@ struct gpe_rtx_timer {
 	u64 rto_ns;
 	u64 rtt_seq; /* item being timed, 0: none */
 	u64 rtt_sent; /* when it was sent; without one, no item in flight is newer */
-	bool rtt_polled; /* the timer has expired since @rtt_sent */
+	bool rtt_polled; /* ambiguous: after a timeout, or of a retransmission */
 	u64 rto_at; /* expiry; U64_MAX: nothing outstanding */
 	u64 busy_ns; /* since when items are outstanding */
 	u64 stall_check_at; /* next check for stalled receivers */
@@ -327,7 +327,7 @@ struct gpe_region {
 	struct gpe_cork cork;
 	struct gpe_packing packing;
 	u32 inflight_data; /* message fragments not yet ACKed by all */
-	u32 inflight_bytes; /* their payload */
+	u32 inflight_bytes; /* their payload, and that of @inflight_chunk */
 	u32 inflight_ctl;
 	u32 inflight_chunk; /* fragments of state transfers */
 	u32 last_uid; /* the last user that was admitted to the send window */
@@ -335,7 +335,8 @@ struct gpe_region {
 	struct gpe_cc cc;
 	struct gpe_capacity capacity;
 	u64 pace_at; /* see gpe_pace_due() */
-	u64 resume_at; /* @pace_at if items wait for it, else U64_MAX */
+	u64 window_pace_at; /* when the bucket of gpe_window_pace_limit() is full again */
+	u64 resume_at; /* when items that wait for either are due, else U64_MAX */
 	struct gpe_rtx_timer rtx;
 	struct gpe_set status_to; /* nodes that need a STATUS packet */
 	u64 ack_at; /* delayed ACK timeout, U64_MAX: none */
@@ -422,7 +423,7 @@ struct gpe_region *gpe_region_pair_in(struct gpe_ctx *ctx, u32 rank, bool bulk);
 /* Likewise, in the normal traffic class. */
 #define gpe_region_pair(ctx, rank) gpe_region_pair_in(ctx, rank, false)
 
-/* Return the size of the send window for message fragments. */
+/* Return the most message fragments that the send window can have. */
 static inline u32 gpe_region_window(const struct gpe_region *rgn)
 {
 	return max_t(u32, rgn->capacity.items, GPE_WINDOW_DATA);

@@ -271,6 +271,7 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		rgn->inflight_ctl++;
 	} else if (msg->type == GPE_IT_CHUNK) {
 		rgn->inflight_chunk += msg->n_frags;
+		rgn->inflight_bytes += msg->len;
 	} else {
 		rgn->inflight_data += msg->n_frags;
 		rgn->inflight_bytes += msg->len;
@@ -585,7 +586,7 @@ static bool gpe_tx_paced(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		int len;
 
 		if (!gpe_pace_due(ctx, rgn->pace_at)) {
-			rgn->resume_at = rgn->pace_at;
+			rgn->resume_at = min(rgn->resume_at, rgn->pace_at);
 			gpe_region_rearm(ctx, rgn);
 			break;
 		}
@@ -754,6 +755,8 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		return true;
 
 	last = gpe_tx_limit(rgn);
+	if (first <= last)
+		last = gpe_window_pace_limit(ctx, rgn, last);
 	if (first > last)
 		return true;
 
@@ -776,8 +779,10 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	if (rgn->bulk)
 		ctx->counters[GPE_CNT_TX_BULK_ITEMS] += rgn->tx_next - first;
-	if (rgn->tx_next != first)
+	if (rgn->tx_next != first) {
+		gpe_window_pace_sent(rgn, rgn->tx_next - first);
 		gpe_tx_start_timers(ctx, rgn, first);
+	}
 	return done;
 }
 

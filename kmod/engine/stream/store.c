@@ -96,6 +96,7 @@ static void gpe_window_release(struct gpe_region *rgn,
 		rgn->inflight_ctl--;
 	} else if (msg->type == GPE_IT_CHUNK) {
 		rgn->inflight_chunk -= msg->n_frags;
+		rgn->inflight_bytes -= msg->len;
 	} else {
 		rgn->inflight_data -= msg->n_frags;
 		rgn->inflight_bytes -= msg->len;

@@ -599,6 +599,14 @@
 	  "the send window does not grow")                                     \
 	X(CAPACITY_COUNTS_QUEUE, "Capacity", "congestion",                     \
 	  "data in a queue counts as capacity")                                \
+	X(CAPACITY_IGNORES_SIZE, "Capacity", "congestion",                     \
+	  "small items in flight admit as many large ones")                    \
+	X(RECOVERY_NOT_TIMED, "Congestion window", "congestion",               \
+	  "the window stays at its minimum during a long recovery")            \
+	X(TARGET_DELAY_HIGH, "Capacity", "congestion",                         \
+	  "the capacity does not yield to the queue of another flow")          \
+	X(WINDOW_NOT_PACED, "Window pacing", "congestion",                     \
+	  "a whole window leaves at once")                                     \
 	X(CAPACITY_IGNORES_LOSS, "Capacity after a loss", "congestion",        \
 	  "a loss does not reduce the capacity")                               \
 	X(LIMIT_IGNORES_RTT, "Receive buffer", "congestion",                   \

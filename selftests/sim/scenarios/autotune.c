@@ -17,6 +17,9 @@ enum {
 	/* Time in which slow start and the buffers must have reached that rate. */
 	RAMP_MS = 22 * RTT_MS,
 	STATE_LEN = 26 * PATH_BYTES,
+	/* A rate at which small messages still fill the largest window. */
+	SLOW_RATE = RATE / 8,
+	SMALL_LEN = 16,
 };
 
 static struct sim_port *bottleneck(void)
@@ -57,20 +60,28 @@ static void read_messages(u32 i)
 	sim_node_step(&S.node[i], &ev);
 }
 
+/* Send messages of @len bytes as fast as possible for 1 ms, and read what arrives. */
+static void send_for_1ms(u32 len)
+{
+	struct sim_sock *sender = sock_of(SENDER, 0);
+	u32 i;
+
+	while (!sender->pending && !S.failed && S.n_msgs < SIM_MSGS * 3 / 4)
+		sim_multicast(sender, GPE_TOTAL, len);
+	run_ms(1);
+	for (i = 0; i < S.n_nodes; i++)
+		read_messages(i);
+}
+
 /* Send as much as possible for @ms. Return the percentage of RATE that is read. */
 static u32 saturate(u32 ms)
 {
 	struct sim_sock *sender = sock_of(SENDER, 0);
 	u64 n_read = sock_of(RECEIVER, 0)->n_read;
-	u32 elapsed, i, percent;
+	u32 elapsed, percent;
 
-	for (elapsed = 0; elapsed < ms && !S.failed; elapsed++) {
-		while (!sender->pending && !S.failed && S.n_msgs < SIM_MSGS / 2)
-			sim_multicast(sender, GPE_TOTAL, MSG_LEN);
-		run_ms(1);
-		for (i = 0; i < S.n_nodes; i++)
-			read_messages(i);
-	}
+	for (elapsed = 0; elapsed < ms && !S.failed; elapsed++)
+		send_for_1ms(MSG_LEN);
 
 	n_read = sock_of(RECEIVER, 0)->n_read - n_read;
 	percent = n_read * MSG_LEN * 1000 / ms * 100 / RATE;
@@ -93,7 +104,7 @@ static void long_path(void)
 {
 	fill_path();
 	saturate(6 * RTT_MS);
-	if (sock_of(SENDER, 0)->capacity > PATH_BYTES * 7 / 4)
+	if (sock_of(SENDER, 0)->capacity > PATH_BYTES * 5 / 4)
 		fail("congestion", "the capacity should not include the queue");
 }
 
@@ -105,9 +116,56 @@ static void long_path_loss(void)
 	saturate(2);
 	tap_end();
 
+	saturate(RTT_MS / 2);
+	bottleneck()->max_wait = 0;
 	saturate(10 * RTT_MS);
-	if (sock_of(SENDER, 0)->capacity > PATH_BYTES)
+	if (sock_of(SENDER, 0)->capacity > PATH_BYTES * 3 / 4)
 		fail("congestion", "a loss should halve the capacity for long");
+	if (bottleneck()->max_wait > RTT_MS / 4 * SIM_MS)
+		fail("congestion", "the repair should not release a burst");
+}
+
+/* Another flow takes all room that is left in a queue of a third of the round trip. */
+static void long_path_shared(void)
+{
+	u32 ms;
+
+	fill_path();
+	for (ms = 0; ms < 10 * RTT_MS && !S.failed; ms++) {
+		bottleneck()->full_at =
+			max(bottleneck()->full_at, S.now + RTT_MS / 3 * SIM_MS);
+		send_for_1ms(MSG_LEN);
+	}
+	if (sock_of(SENDER, 0)->capacity > PATH_BYTES / 2)
+		fail("congestion", "the capacity should yield to another flow");
+}
+
+/* Thousands of small messages in flight show nothing about as many large ones. */
+static void long_path_sizes(void)
+{
+	form_long_path();
+	bottleneck()->rate = SLOW_RATE;
+	join_group(all(), 0, false);
+	while (S.n_msgs < SIM_MSGS / 2 && !S.failed)
+		send_for_1ms(SMALL_LEN);
+
+	/* The default window alone takes 300 ms on this link. */
+	saturate(RAMP_MS);
+	if (bottleneck()->max_wait > 500 * SIM_MS)
+		fail("congestion", "small messages should not admit a burst");
+}
+
+/* The link becomes slow, and drops most of a large window. */
+static void long_path_slowdown(void)
+{
+	fill_path();
+	bottleneck()->rate = SLOW_RATE / 4;
+	bottleneck()->queue = SLOW_RATE / 4;
+	saturate(100 * RTT_MS);
+
+	/* The link now has 3 % of RATE. */
+	if (saturate(25 * RTT_MS) < 2)
+		fail("congestion", "retransmissions should fill the slow link");
 }
 
 /* A node crashes, while the receivers are most of a large window apart. */
@@ -165,6 +223,12 @@ const struct sim_scenario sim_scenarios_autotune[] = {
 	  2, long_path },
 	{ "long-path-loss", "that path loses a few datagrams", 2, 2,
 	  long_path_loss },
+	{ "long-path-shared", "another flow keeps a queue on that path", 2, 2,
+	  long_path_shared },
+	{ "long-path-sizes", "large messages follow small ones on a slower link",
+	  2, 2, long_path_sizes },
+	{ "long-path-slowdown", "that path slows down with a large window in flight",
+	  2, 2, long_path_slowdown },
 	{ "long-path-crash", "a node crashes with a large window in flight", 3,
 	  3, long_path_crash },
 	{ "long-path-transfer", "a state transfer fills that path", 2, 2,

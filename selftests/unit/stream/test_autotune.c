@@ -34,12 +34,12 @@ static u32 round_trip(u32 items, u64 rtt)
 static void gpe_capacity_sample__grows_without_a_queue(void **state)
 {
 	(void)state;
-	assert_int_equal(round_trip(100, RTT), 150);
-	assert_int_equal(rgn.capacity.bytes, 150000);
+	assert_int_equal(round_trip(100, RTT), 125);
+	assert_int_equal(rgn.capacity.bytes, 125000);
 	assert_int_equal(gpe_region_window(&rgn), GPE_WINDOW_DATA);
 
-	assert_int_equal(round_trip(2000, RTT), 3000);
-	assert_int_equal(gpe_region_window(&rgn), 3000);
+	assert_int_equal(round_trip(2000, RTT), 2500);
+	assert_int_equal(gpe_region_window(&rgn), 2500);
 	assert_int_equal(round_trip(GPE_WINDOW_MAX, RTT), GPE_WINDOW_MAX);
 }
 
@@ -48,10 +48,26 @@ static void gpe_capacity_sample__yields_to_a_queue(void **state)
 	u32 items = round_trip(2000, RTT), i;
 
 	(void)state;
-	assert_int_equal(round_trip(items, RTT * 3 / 2), items);
+	assert_int_equal(round_trip(items, RTT + 5 * U_MS), items);
 	for (i = 0; i < 30; i++)
-		items = round_trip(items, 2 * RTT);
+		items = round_trip(items, RTT + 10 * U_MS);
 	assert_in_range(items, 1, 100);
+}
+
+static void gpe_capacity_sample__learns_a_longer_route(void **state)
+{
+	u64 changed_at;
+
+	(void)state;
+	round_trip(2000, RTT);
+	changed_at = ctx.now;
+	while (ctx.now < changed_at + 29 * SECOND)
+		round_trip(100, 2 * RTT);
+	assert_true(rgn.capacity.items < 100);
+
+	while (ctx.now < changed_at + 31 * SECOND)
+		round_trip(100, 2 * RTT);
+	assert_true(rgn.capacity.items > 100);
 }
 
 static void gpe_capacity_lost__halves_and_recovers_slowly(void **state)
@@ -67,9 +83,9 @@ static void gpe_capacity_lost__halves_and_recovers_slowly(void **state)
 	assert_int_equal(round_trip(1001, RTT), 1002);
 
 	ctx.now = lost_at + 10 * SECOND;
-	assert_int_equal(round_trip(1002, RTT), 1400);
+	assert_int_equal(round_trip(1200, RTT), 1400);
 	ctx.now = lost_at + 10000 * SECOND;
-	assert_int_equal(round_trip(1400, RTT), 2100);
+	assert_int_equal(round_trip(1400, RTT), 1750);
 }
 
 static void gpe_capacity_restart__forgets_after_a_pause(void **state)
@@ -77,15 +93,15 @@ static void gpe_capacity_restart__forgets_after_a_pause(void **state)
 	(void)state;
 	round_trip(2000, RTT);
 	gpe_capacity_restart(&ctx, &rgn);
-	assert_int_equal(rgn.capacity.items, 3000);
-
-	/* The route has become longer, which is no queue. */
-	assert_int_equal(round_trip(3000, 3 * RTT), 4500);
+	assert_int_equal(rgn.capacity.items, 2500);
 
 	ctx.now += SECOND;
 	gpe_capacity_restart(&ctx, &rgn);
 	assert_int_equal(rgn.capacity.items, 0);
 	assert_int_equal(rgn.capacity.bytes, 0);
+
+	/* The route has become longer, which is no queue. */
+	assert_int_equal(round_trip(2000, 4 * RTT), 2250);
 }
 
 static void gpe_read_rate_sample__scales_to_the_period(void **state)
@@ -109,6 +125,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(gpe_capacity_sample__grows_without_a_queue),
 		TEST(gpe_capacity_sample__yields_to_a_queue),
+		TEST(gpe_capacity_sample__learns_a_longer_route),
 		TEST(gpe_capacity_lost__halves_and_recovers_slowly),
 		TEST(gpe_capacity_restart__forgets_after_a_pause),
 		TEST(gpe_read_rate_sample__scales_to_the_period),
