@@ -16,6 +16,8 @@
 
 /* Queued messages occupy up to about this many times what they count. */
 #define GSK_AUTOTUNE_HEADROOM 2
+/* The most that is kept free for the user's other sockets; see gsk_autotune_room(). */
+#define GSK_AUTOTUNE_RESERVE_MAX SZ_256M
 /* An attempt to grow may reclaim memory, so it is not repeated for this time. */
 #define GSK_AUTOTUNE_RETRY HZ
 
@@ -33,6 +35,18 @@ static void gsk_autotune_refuse(struct gsk_sock *gsk)
 }
 
 /*
+ * Return the room that the cgroup of @gsk must have for a buffer of @bytes. As much must
+ * remain as the user's sockets hold, or many of them would together fill the cgroup, and
+ * the program's next allocation would invoke the OOM killer.
+ */
+static u32 gsk_autotune_room(const struct gsk_sock *gsk, u32 bytes)
+{
+	u32 held = min_t(u64, gsk_user_bytes(gsk), GSK_AUTOTUNE_RESERVE_MAX);
+
+	return max(GSK_AUTOTUNE_HEADROOM * bytes, bytes + held);
+}
+
+/*
  * Return true if the user and the cgroup of @gsk have ample memory for a buffer of
  * @bytes, at most twice GPE_BUFFER_MAX. Nothing stays charged. May sleep.
  */
@@ -45,7 +59,7 @@ bool gsk_autotune_may_grow(struct gsk_sock *gsk, u32 bytes)
 		return false;
 
 	if (gsk_user_has_spare(gsk, bytes) &&
-	    gsk_memcg_has_room(gsk, GSK_AUTOTUNE_HEADROOM * bytes))
+	    gsk_memcg_has_room(gsk, gsk_autotune_room(gsk, bytes)))
 		return true;
 
 	gsk_autotune_refuse(gsk);

@@ -28,6 +28,8 @@
  * invokes the OOM killer.
  */
 #define GSK_CHARGE_STEP SZ_64K
+/* A send lowers the charge for sent messages if that is this many times too high. */
+#define GSK_CHARGE_SURPLUS 4
 
 static atomic_long_t gsk_memory_allocated;
 static DEFINE_PER_CPU(int, gsk_memory_per_cpu_fw_alloc);
@@ -209,7 +211,11 @@ static int gsk_own_recharge(struct gsk_sock *gsk)
 /* Charge for sent messages and queries. Return 0, -ENOMEM or -EDQUOT. */
 int gsk_memcg_charge_own(struct gsk_sock *gsk)
 {
-	if (likely(gsk_own_charge_needed(gsk) <= READ_ONCE(gsk->charge.own)))
+	u32 needed = gsk_own_charge_needed(gsk);
+	u32 charged = READ_ONCE(gsk->charge.own);
+
+	/* A socket that never reads must also return what a burst has left behind. */
+	if (likely(needed <= charged && needed >= charged / GSK_CHARGE_SURPLUS))
 		return 0;
 	return gsk_own_recharge(gsk);
 }

@@ -262,6 +262,12 @@ int gsk_user_charge(struct gsk_sock *gsk, int bytes)
 	return err;
 }
 
+/* Return the bytes that are charged to the user of the bound socket @gsk on its node. */
+u64 gsk_user_bytes(const struct gsk_sock *gsk)
+{
+	return (u64)atomic_long_read(&gsk->usage.user->kbytes) * SZ_1K;
+}
+
 static bool gsk_quota_has_spare(const struct gsk_quota *quota, u32 bytes,
 				const struct gsk_net *gn)
 {

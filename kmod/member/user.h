@@ -28,6 +28,7 @@ int gsk_quota_charge(struct gsk_quota *quota, long kbytes);
 int gsk_user_set(struct gsk_sock *gsk);
 int gsk_user_join(struct gsk_sock *gsk, bool first);
 int gsk_user_charge(struct gsk_sock *gsk, int bytes);
+u64 gsk_user_bytes(const struct gsk_sock *gsk);
 bool gsk_user_has_spare(const struct gsk_sock *gsk, u32 bytes);
 bool gsk_user_hold(struct gsk_sock *gsk);
 void gsk_user_release(struct gsk_sock *gsk);

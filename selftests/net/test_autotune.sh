@@ -31,7 +31,7 @@ member() {
 }
 
 # flow WRITER READER [OPTION...]: run a pair of roles in a new group. The writer must
-# still be running in the end, so it has met no error.
+# still be running in the end, so it has met no error. $afterwards is a check at that time.
 groups=0
 flow() {
 	groups=$((groups + 1))
@@ -40,6 +40,7 @@ flow() {
 	(member 2 "${@:3}" "$2" "g$groups" 150 450) >"$logs/reader" 2>&1 || return
 	echo "# $(tail -qn 1 "$logs/writer" "$logs/reader" | tr '\n' ' ')"
 	[ "$1" = donate ] || ! exited writer || return
+	"${afterwards:-true}" || return
 	kill_bg writer 2>/dev/null
 }
 
@@ -80,6 +81,11 @@ in_cgroup() {
 		wait_for 10 grep -qx 'sock 0' $CGROUP/memory.stat && rmdir $CGROUP
 }
 grows_to() { flow send read && at_least "$1" $(($2 / 4)) && at_most "$1" "$2"; }
+# The writer is alone in the end, so it needs little more than its receive buffer.
+is_charged_little() { [ "$(sed -n 's/^sock //p' $CGROUP/memory.stat)" -le $((3 * MiB / 2)) ]; }
+charge_falls() { wait_for 1 is_charged_little; }
+returns_charge() { afterwards=charge_falls flow send read && at_least unstable $MiB; }
+stays_small() { flow send read "$@" && at_most limit $RCVBUF; }
 stays_slow() { flow donate fetch && at_most rate $((60 * MB)); }
 
 check 'two nodes are 20 ms apart' cluster 20ms
@@ -94,6 +100,9 @@ check_timing "a receive buffer stays within the reader's cgroup" \
 	in_cgroup 2 14M grows_to limit $((4 * MiB))
 check_timing "a send buffer stays within the sender's cgroup" \
 	in_cgroup 1 5M grows_to unstable $((2 * MiB))
+check_timing 'a sender that never reads returns its charge' in_cgroup 1 10M returns_charge
+check_timing 'many sockets leave half of a cgroup to the program' \
+	in_cgroup 2 24M stays_small -i 12
 check_timing "a transfer stays within the donor's cgroup" in_cgroup 1 7M stays_slow
 check_timing "a transfer stays within the recipient's cgroup" in_cgroup 2 7M stays_slow
 

@@ -2,13 +2,14 @@
 /*
  * The two ends of a flow that fills a path, for test_autotune.sh and test_tcp_share.sh.
  *
- *	path_member [-b BUFFER] [-s SIZE] [-u UID] ROLE NAME MS [WARM_UP_MS]
+ *	path_member [-b BUFFER] [-s SIZE] [-u UID] [-i IDLE] ROLE NAME MS [WARM_UP_MS]
  *
  * The roles are pairs: "send" and "read" use the messages of the group NAME, "donate"
  * and "fetch" a state transfer in it, and "tcp-send" and "tcp-read" a connection to the
  * IPv4 address NAME. The first of a pair writes for MS. The second discards what arrives
  * in WARM_UP_MS, and then measures for MS. Each prints a line of named figures, in bytes
- * and bytes per second. -b fixes the socket buffers, and -u changes the user.
+ * and bytes per second. -b fixes the socket buffers, and -u changes the user. -i first
+ * joins that many other groups, without traffic.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -163,6 +164,17 @@ static int open_tcp(bool passive)
 	return accept(fd, NULL, NULL);
 }
 
+static void join_idle_groups(int count)
+{
+	char idle[GROUP_NAME_MAX];
+
+	while (count--) {
+		snprintf(idle, sizeof(idle), "idle%d.%d", getpid(), count);
+		if (try_join(group_socket(), idle))
+			err(1, "joining %s", idle);
+	}
+}
+
 static void run(const char *role)
 {
 	int fd;
@@ -191,9 +203,11 @@ int main(int argc, char **argv)
 {
 	int option;
 
-	while ((option = getopt(argc, argv, "b:s:u:")) != -1) {
+	while ((option = getopt(argc, argv, "b:i:s:u:")) != -1) {
 		if (option == 'b')
 			buffer = atoi(optarg);
+		else if (option == 'i')
+			join_idle_groups(atoi(optarg));
 		else if (option == 's')
 			size = atoi(optarg);
 		else if (option != 'u' || setuid(atoi(optarg)))
