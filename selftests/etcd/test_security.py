@@ -10,6 +10,7 @@ import socket
 import ssl
 import subprocess
 import tempfile
+import time
 from pathlib import Path
 
 import grpc
@@ -180,6 +181,26 @@ def test_no_client_auth():
         assert is_served(json_client(gateway))
 
 
+def test_expired():
+    """the log names an expired certificate, of the gateway or of a client"""
+    def openssl(line):
+        subprocess.run(['openssl', *line.split()], cwd=FILES, check=True, capture_output=True)
+
+    openssl('req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -config /dev/null '
+            '-subj /CN=old -keyout old.key -out old.csr')
+    openssl('x509 -req -in old.csr -CA ca.crt -CAkey ca.key -days 0 -out old.crt')
+    issued = int(time.time())
+    lib.wait_for(lambda: time.time() > issued + 1, 'the expiry')
+
+    with Gateway('--cert', FILES / 'old.crt', '--key', FILES / 'old.key',
+                 '--no-client-auth') as gateway:
+        assert 'old.crt has expired' in gateway.log()
+    with Gateway(*tls_options('--client-ca', FILES / 'ca.crt')) as gateway:
+        assert 'expired' not in gateway.log()
+        assert not is_served(json_client(gateway, 'old'))
+        gateway.wait_for_log('TLS has failed: certificate has expired')
+
+
 def test_reload():
     """SIGHUP reloads the files, and keeps the former ones if they are broken"""
     authority = shutil.copy(FILES / 'ca.crt', FILES / 'current.crt')
@@ -189,7 +210,7 @@ def test_reload():
 
         Path(authority).write_text('broken')
         gateway.process.send_signal(signal.SIGHUP)
-        gateway.wait_for_log('cannot use')
+        gateway.wait_for_log('cannot use .*\n.*stay in use')
         assert is_served(json_client(gateway, 'app'))
 
         shutil.copy(FILES / 'other.crt', authority)

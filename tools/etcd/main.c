@@ -48,6 +48,8 @@ static void signal_arrived(struct kit_watch *watch, uint32_t events)
 		stopping = true;
 	else if (options.cert && tls_load())
 		log_line("the certificates were reloaded");
+	else if (options.cert)
+		log_line("the former certificates stay in use");
 }
 
 static void catch_signals(void)

@@ -129,6 +129,18 @@ static const char *read_files(SSL_CTX *ctx)
 	return NULL;
 }
 
+/* Only the clients would notice. This is no error, since the clock may yet be set. */
+static void warn_if_out_of_date(const X509 *cert)
+{
+	if (X509_cmp_current_time(X509_get0_notAfter(cert)) < 0)
+		log_line("%s has expired, so clients will refuse it: renew it",
+			 options.cert);
+	else if (X509_cmp_current_time(X509_get0_notBefore(cert)) > 0)
+		log_line("%s is not valid yet, so clients will refuse it: "
+			 "check the clock",
+			 options.cert);
+}
+
 bool tls_load(void)
 {
 	SSL_CTX *ctx = check_alloc(SSL_CTX_new(TLS_server_method()));
@@ -142,6 +154,8 @@ bool tls_load(void)
 		SSL_CTX_free(ctx);
 		return false;
 	}
+
+	warn_if_out_of_date(SSL_CTX_get0_certificate(ctx));
 
 	/* Each connection has a reference to the context with which it began. */
 	SSL_CTX_free(context);
