@@ -51,7 +51,8 @@ compete() {
 	kill_bg sender source 2>/dev/null
 
 	share=$((100 * $(rate tcp) / link))
-	echo "# $2: TCP has $share % of the link, the group $((100 * $(rate reader) / link)) %"
+	echo "# $2: TCP has $share % of the link, the group $((100 * $(rate reader) / link)) %" \
+		>>"$logs/shares"
 }
 
 # tcp_keeps_share MBIT DELAY_MS QUEUE_BYTES: up to 5 % of the link, the noise of such runs.
@@ -62,7 +63,14 @@ tcp_keeps_share() {
 	compete "$1" autotuned && [ $share -ge $((fixed - 5)) ]
 }
 
-check_timing '50 Mbit/s, a local network with a queue of 1 MB' tcp_keeps_share 50 0 1000000
-check_timing '50 Mbit/s, 80 ms, a queue of one round trip' tcp_keeps_share 50 80 500000
-check_timing '100 Mbit/s, 40 ms, a queue of a quarter round trip' tcp_keeps_share 100 40 125000
+# check_path NAME MBIT DELAY_MS QUEUE_BYTES
+check_path() {
+	: >"$logs/shares"
+	check_timing "$1" tcp_keeps_share "${@:2}"
+	cat "$logs/shares"
+}
+
+check_path '50 Mbit/s, a local network with a queue of 1 MB' 50 0 1000000
+check_path '50 Mbit/s, 80 ms, a queue of one round trip' 50 80 500000
+check_path '100 Mbit/s, 40 ms, a queue of a quarter round trip' 100 40 125000
 finish
