@@ -23,6 +23,7 @@ PORT = 6443
 MAPS = '/api/v1/namespaces/default/configmaps'
 EVENTS = '/api/v1/namespaces/default/events'
 UPDATES = 40
+REQUEST_TIMEOUT_S = 3
 # A busy host needs minutes to start the server.
 START_TIMEOUT_S = 600
 # What a test leaves for later ones.
@@ -112,17 +113,33 @@ def watch_after(config_map):
     return send('GET', f'{MAPS}?watch=1&resourceVersion={config_map["metadata"]["resourceVersion"]}')
 
 
+def attempt(method, path, body=None):
+    """Like call(), with a short timeout, after which the server may just close the connection."""
+    try:
+        return call(method, f'{path}?timeout={REQUEST_TIMEOUT_S}s', body)
+    except (ConnectionError, http.client.IncompleteRead):
+        return None, None
+
+
 def count_to(target):
-    """Raise the counter by conditional updates, any of which may fail."""
-    deadline = time.monotonic() + 2 * TIMEOUT_S
-    while time.monotonic() < deadline:
-        status, counter = call('GET', f'{MAPS}/counter')
-        if status != 200:
-            continue
-        if int(counter['data']['v']) == target:
-            return
-        counter['data']['v'] = str(int(counter['data']['v']) + 1)
-        call('PUT', f'{MAPS}/counter', counter)
+    """Raise the counter by conditional updates, any of which may fail. Return how many have.
+
+    kube-apiserver goes on sending every third request to a member of etcd that is isolated. So
+    each request has a short timeout, and only a lack of progress is a failure.
+    """
+    failures, progress_at = 0, time.monotonic()
+    while time.monotonic() < progress_at + TIMEOUT_S:
+        status, counter = attempt('GET', f'{MAPS}/counter')
+        if status == 200:
+            if int(counter['data']['v']) == target:
+                return failures
+            counter['data']['v'] = str(int(counter['data']['v']) + 1)
+            status, _ = attempt('PUT', f'{MAPS}/counter', counter)
+
+        if status == 200:
+            progress_at = time.monotonic()
+        else:
+            failures += 1
     raise AssertionError(f'the counter has not reached {target}')
 
 
@@ -176,10 +193,11 @@ def test_isolation():
 
     began = time.monotonic()
     in_guest('isolate "$(leading_node)"')
-    count_to(UPDATES - 1)
+    failures = count_to(UPDATES - 1)
     eventually(lambda: len(healthy_nodes()) == 2, 'the isolation')
-    count_to(UPDATES)
-    print(f'# {UPDATES // 2} updates through the isolation took {time.monotonic() - began:.1f} s')
+    failures += count_to(UPDATES)
+    print(f'# {UPDATES // 2} updates through the isolation took {time.monotonic() - began:.1f} s, '
+          f'and {failures} requests failed')
 
 
 def test_watch():
@@ -195,6 +213,14 @@ def test_watch():
             # The server may end a watch at any time, and its clients then resume it.
             stream = watch_after(last)
     expect(seen, list(range(1, UPDATES + 1)))
+
+
+def test_return():
+    """the node returns, and updates go on"""
+    in_guest('for i in 1 2 3; do rejoin $i 2>/dev/null; done; true')
+    eventually(lambda: len(healthy_nodes()) == len(NODES), 'the node', START_TIMEOUT_S)
+    count_to(UPDATES + 10)
+    eventually(lambda: send('GET', '/readyz').status == 200, 'readiness')
 
 
 def test_conflict():
@@ -232,14 +258,7 @@ def test_compaction():
     eventually(lambda: send('GET', saved['next page']).status == 410, 'the compaction')
 
 
-def test_return():
-    """the node returns, and updates go on"""
-    in_guest('for i in 1 2 3; do rejoin $i 2>/dev/null; done; true')
-    eventually(lambda: len(healthy_nodes()) == len(NODES), 'the node')
-    count_to(UPDATES + 10)
-    eventually(lambda: send('GET', '/readyz').status == 200, 'readiness')
-
-
 # It ends with the test bed.
 apiserver = start_server()
-run_tests(globals())
+# An isolated member of etcd keeps its connections, so the updates may stall until it returns.
+run_tests(globals(), (test_isolation, test_watch) if os.environ['SERVERS'] == 'members' else ())

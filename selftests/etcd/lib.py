@@ -402,18 +402,24 @@ def read_to_end(connection):
 
 # ---- TAP ----
 
-def run_tests(names):
-    """Run the functions test_* of a module, or those that the arguments name, and exit."""
+def run_tests(names, may_fail=()):
+    """Run the functions test_* of a module, or those that the arguments name, and exit.
+
+    Those in may_fail are known to fail with etcd itself, and then count as skipped.
+    """
     tests = [test for name, test in names.items()
              if name.startswith('test_') and (name in sys.argv or len(sys.argv) == 1)]
     failed = False
     print(f'1..{len(tests)}', flush=True)
     for number, test in enumerate(tests, 1):
-        result = 'ok'
+        result, note = 'ok', ''
         try:
             test()
         except Exception:
             print('\n'.join('# ' + line for line in traceback.format_exc().splitlines()))
-            result, failed = 'not ok', True
-        print(f'{result} {number} - {test.__doc__.splitlines()[0]}', flush=True)
+            if test in may_fail:
+                note = ' # SKIP etcd fails this'
+            else:
+                result, failed = 'not ok', True
+        print(f'{result} {number} - {test.__doc__.splitlines()[0]}{note}', flush=True)
     sys.exit(1 if failed else 0)

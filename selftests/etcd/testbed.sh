@@ -14,7 +14,8 @@
 # Node N of a guest is https://127.0.0.N:2379, and $TLS has ca.crt, client.crt and client.key.
 # The guest runs each line that is written to $GUEST; see testbed_guest.sh.
 #
-# COMMAND finds etcdctl, and the packages in build/etcd-clients/root. The exit status is its own.
+# COMMAND finds etcdctl, $SERVERS, and the packages in build/etcd-clients/root. The exit status is
+# its own.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 PATH+=:/usr/sbin:/sbin
@@ -88,7 +89,7 @@ status=0
 env -i HOME="$scratch" TMPDIR="$scratch" LANG=C.UTF-8 PYTHONDONTWRITEBYTECODE=1 \
 	PATH="$PWD/build/etcd/usr/bin:$root/usr/bin:/usr/bin:/bin" \
 	PYTHONPATH="$root/usr/lib/python3/dist-packages" \
-	TLS="$scratch/tls" GUEST="$scratch/guest" "${@:2}" &
+	SERVERS="$1" TLS="$scratch/tls" GUEST="$scratch/guest" "${@:2}" &
 wait $! || status=$?
 
 if [ -n "$guest" ]; then
