@@ -17,7 +17,7 @@ $(B)/obj/corosync/tools/corosync/main.o: kmod/main.c
 corosync: $(B)/bin/gsock-corosync ## build gsock-corosync, on which Pacemaker runs
 $(B)/bin/gsock-corosync: $(corosync_obj) $(B)/lib/libgsock.a
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(NL_LIBS) -lsodium
+	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(NL_LIBS) -lsodium -pthread
 
 # The drop-in is installed as a template, since it replaces Corosync once it is in place.
 install-corosync: corosync ### install gsock-corosync; it needs `make install` too

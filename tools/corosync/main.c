@@ -54,6 +54,16 @@ static bool configure_log(const struct config *config)
 	return !err;
 }
 
+/* This comes before set_priority(), since the log needs no real-time priority. */
+static bool start_log(const struct config *config)
+{
+	int err = log_start_thread();
+
+	if (err)
+		log_error("cannot start the log: %s", strerror(-err));
+	return !err && configure_log(config);
+}
+
 /* Like Corosync, keep the normal priority if real-time priority is not permitted. */
 static void set_priority(const struct config *config)
 {
@@ -273,7 +283,7 @@ int main(int argc, char **argv)
 	}
 
 	config = load_config(file);
-	if (!config || (!only_test && !configure_log(config)))
+	if (!config || (!only_test && !start_log(config)))
 		return EXIT_USAGE;
 	config_log_ignored(config);
 	if (!only_test)

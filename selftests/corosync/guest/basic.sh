@@ -140,6 +140,19 @@ links configure 1
 check 'a reload removes it again' on 1 corosync-cfgtool -R
 check 'and the first has the quorum alone' wait_for 20 has_quorum
 
+# ---- a log that is blocked ----
+
+kill "${pid[daemon1]}"
+wait_for 20 exited daemon1
+mkfifo "$tmp/unread1"
+exec {unread}<>"$tmp/unread1"
+head -c 65536 /dev/zero >&$unread
+spawn unread1 1 gsock-corosync
+serves() { wait_for 3 on 1 timeout 5 corosync-cmapctl -g totem.version; }
+check 'a daemon whose log is blocked serves its clients' serves
+kill "${pid[unread1]}"
+check 'and can exit' wait_for 20 exited unread1
+
 # ---- a node that /etc/gsock.conf configures ----
 
 cluster_down

@@ -28,6 +28,12 @@ struct log_settings {
 int log_configure(const struct log_settings *settings);
 /* Open the file again, as after its rotation. Return 0 or -errno. */
 int log_reopen(void);
+/*
+ * From now on, a thread writes the messages, so that a disk or a journal that hangs does not
+ * stop the caller. If too many wait, further ones are dropped. The thread blocks all signals,
+ * and only the caller may use this interface. Return 0 or -errno.
+ */
+int log_start_thread(void);
 
 __attribute__((format(printf, 2, 3))) void log_at(int priority,
 						  const char *format, ...);

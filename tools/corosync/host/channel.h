@@ -35,7 +35,7 @@ struct channel {
 	size_t unannounced;
 };
 
-/* Prepare the process, which must have one thread. This takes over SIGALRM and SIGBUS. */
+/* Prepare the process. This takes over SIGALRM and SIGBUS, which other threads must block. */
 void channel_setup(void);
 /* Close a UNIX socket that clients can reach, which a plain close(2) could not do promptly. */
 void channel_close_socket(int fd);
