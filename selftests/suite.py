@@ -380,11 +380,12 @@ def corosync_tests():
     gfs2_needs = ('build/6.12-generic/gsock.ko lib tools build/corosync/guest/stamp '
                   'build/corosync/debian/usr')
     # The stories that need only Corosync's libraries and tools, and the others.
-    short, further = 'calls three two', 'tools weights tie five halves'
+    short, further = 'calls three two', 'tools weights tie five halves slow reboots'
     with_clients = ('pacemaker_three', 'pacemaker_two', 'pacemaker_five', 'sbd', 'qdevice')
 
     long_tests = [
         corosync_guest('further', f'oracle.sh gsock-corosync {further}'),
+        corosync_guest('chaos', 'chaos.sh'),
         corosync_guest('oracle-callbacks', f'oracle.sh corosync {short} {further}', debian=True),
     ]
     for prefix, stack in (('', 'gsock-corosync'), ('oracle-', 'corosync')):

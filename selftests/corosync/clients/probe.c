@@ -1,15 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * cs_probe GROUP [MS]
+ * cs_probe GROUP [MS [BYTES]]
  *
  * Prints the callbacks of cpg, quorum and votequorum as "TIME SERVICE TEXT". The text has
  * nothing that differs from run to run. It sends a numbered message every MS milliseconds.
  * At SIGTERM it leaves the group, and says whether all messages have come back in order.
+ *
+ * The exception is the line "TIME history RING DIGEST LAST..." at each new ring. DIGEST stands
+ * for the messages since the previous ring or join, and LAST is the number of the last message
+ * from each of the nodes 1 to 5.
  */
 #include <signal.h>
 #include "client.h"
 
+#define HISTORY_NODES 5
+#define FNV_PRIME 16777619
+#define MESSAGE_MAX 100000
+
 static uint32_t own_node, sent, received, disorders;
+static uint32_t digest, last_from[HISTORY_NODES + 1];
+static uint32_t message[MESSAGE_MAX / sizeof(uint32_t)];
 static volatile sig_atomic_t must_leave;
 
 static void begin_line(const char *service, const char *text)
@@ -49,8 +59,14 @@ static bool is_self(uint32_t node, uint32_t pid)
 static void on_message(cpg_handle_t handle, const struct cpg_name *group,
 		       uint32_t node, uint32_t pid, void *data, size_t len)
 {
-	if (is_self(node, pid) && *(uint32_t *)data != ++received)
+	uint32_t number = *(uint32_t *)data;
+
+	if (is_self(node, pid) && number != ++received)
 		disorders++;
+
+	digest = ((digest ^ node) * FNV_PRIME ^ number) * FNV_PRIME;
+	if (node <= HISTORY_NODES)
+		last_from[node] = number;
 }
 
 static void on_members(cpg_handle_t handle, const struct cpg_name *group,
@@ -65,6 +81,8 @@ static void on_members(cpg_handle_t handle, const struct cpg_name *group,
 	print_changes('+', joined, n_joined);
 	puts("");
 
+	if (n_joined && joined->reason == CPG_REASON_JOIN)
+		digest = 0;
 	if (n_left && is_self(left->nodeid, left->pid)) {
 		begin_line("cpg", "end:");
 		printf(" %u lost, %u out of order\n", sent - received, disorders);
@@ -78,6 +96,12 @@ static void on_ring(cpg_handle_t handle, struct cpg_ring_id ring, uint32_t n,
 	begin_line("cpg", "ring");
 	print_nodes("", nodes, n);
 	printf(" led by %u\n", ring.nodeid);
+
+	begin_line("history", "");
+	printf("%u.%llu %08x", ring.nodeid, (unsigned long long)ring.seq, digest);
+	print_nodes("", last_from + 1, HISTORY_NODES);
+	puts("");
+	digest = 0;
 }
 
 static void on_quorum(quorum_handle_t handle, uint32_t quorate,
@@ -145,11 +169,15 @@ int main(int argc, char **argv)
 				 { .events = POLLIN },
 				 { .events = POLLIN } };
 	int interval_ms = argc > 2 ? atoi(argv[2]) : 0;
+	size_t size = argc > 3 ? (size_t)atoi(argv[3]) : sizeof(*message);
 	struct cpg_name group = group_name(argv[1]);
 	votequorum_handle_t votes;
 	quorum_handle_t quorum;
 	double send_at = 0;
 	cpg_handle_t cpg;
+
+	if (size < sizeof(*message) || size > MESSAGE_MAX)
+		errx(2, "a message has 4 to %d bytes", MESSAGE_MAX);
 
 	setlinebuf(stdout);
 	signal(SIGTERM, on_signal);
@@ -168,16 +196,15 @@ int main(int argc, char **argv)
 	while (quorum_dispatch(quorum, CS_DISPATCH_ALL) == CS_OK &&
 	       votequorum_dispatch(votes, CS_DISPATCH_ALL) == CS_OK &&
 	       cpg_dispatch(cpg, CS_DISPATCH_ALL) == CS_OK) {
-		uint32_t number = sent + 1;
-
+		*message = sent + 1;
 		if (must_leave) {
 			must(cpg_leave(cpg, &group));
 			must_leave = false;
 			interval_ms = 0;
 		}
 		if (interval_ms && seconds() >= send_at &&
-		    multicast(cpg, &number, sizeof(number)) == CS_OK) {
-			sent = number;
+		    multicast(cpg, message, size) == CS_OK) {
+			sent++;
 			send_at = seconds() + interval_ms / 1e3;
 		}
 		poll(fds, 3, interval_ms ?: 1000);
