@@ -76,7 +76,9 @@ confirm_fencing() { touch "$tmp/confirmed"; }
 make_file_system() { mkfs.gfs2 -q -O -p lock_dlm -t test:shared -j 2 -J 8 -r 32 "$disk"; }
 mount_disk() { mount -t gfs2 -o noatime "$disk" /mnt; }
 
-# Each record has its own place, because O_APPEND is not atomic between the nodes of GFS2.
+# Each record has its own place, because O_APPEND is not atomic between the nodes of GFS2: it
+# releases the file's lock between reading the size and writing. On Corosync too, and without
+# any fault, concurrent appends overwrite each other.
 write_record() {
 	printf '%-15s\n' "n$node $1" |
 		dd of=/mnt/records bs=16 seek=$((2 * $1 + node)) conv=notrunc,fsync status=none
