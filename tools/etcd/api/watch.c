@@ -243,7 +243,8 @@ static void confirm_watch(struct watch *w, const struct gsock_kv_result *result)
 {
 	Etcd__WatchResponse response = ETCD__WATCH_RESPONSE__INIT;
 	struct stream *s = w->stream;
-	int64_t revision = store_revision();
+	/* An error, such as that for a compacted revision, does not reach store_revision(). */
+	int64_t revision = MAX(store_revision(), result->newest);
 
 	/* Only a client that has named no revision would resume after this one. */
 	if (!w->first && !result->error) {
