@@ -172,6 +172,7 @@ struct gpe_report {
  * @congested: the last sample has lost too much
  * @no_feedback: requests sent with retransmissions since the last reply
  * @rate: if the node is in gpe_ctx.paced: its rate limit, bytes/s
+ * @datagram_max: bytes of the largest datagram that was sent under a limit
  * @reduced_ns: when @rate was last reduced
  * @reduced_rx: gpe_report.rx_bytes at that time
  * @busy_until: when all bytes so far will have been sent at @rate
@@ -193,6 +194,7 @@ struct gpe_pace {
 	bool congested;
 	u8 no_feedback;
 	u32 rate;
+	u32 datagram_max;
 	u64 reduced_ns;
 	u64 reduced_rx;
 	u64 busy_until;

@@ -90,6 +90,8 @@ u64 gpe_pace_sent(struct gpe_ctx *ctx, struct gpe_set ranks, u32 bytes)
 		if (!gpe_pace_limited(ctx, rank))
 			continue;
 
+		p->datagram_max = max(p->datagram_max, bytes);
+
 		/* Each flow waits for all that was sent before: round robin. */
 		p->busy_until = max(p->busy_until, ctx->now) +
 				div_u64(bytes * 1000 * GPE_MS, p->rate);
@@ -479,6 +481,8 @@ static void gpe_pace_begin_sample(const struct gpe_ctx *ctx, struct gpe_pace *p,
 {
 	u64 sent = r->tx_bytes - p->sample.tx_bytes;
 	u64 arrived = r->rx_bytes - p->sample.rx_bytes;
+	/* Fragments keep their size when the path MTU falls. */
+	u32 datagram = max(ctx->frag_len, p->datagram_max);
 
 	p->backlog = false;
 	p->sample = *r;
@@ -487,7 +491,7 @@ static void gpe_pace_begin_sample(const struct gpe_ctx *ctx, struct gpe_pace *p,
 	/* A datagram that has overtaken the request belongs to the new sample. */
 	if (arrived > sent)
 		p->sample.rx_bytes -= min_t(u64, arrived - sent,
-					    GPE_PACE_REORDERED * ctx->frag_len);
+					    GPE_PACE_REORDERED * datagram);
 }
 
 static void gpe_report_reply(struct gpe_ctx *ctx, u32 rank,

@@ -19,10 +19,46 @@ static void gpe_pace_rx_report__sender_outside_the_view(void **state)
 	u_free(net);
 }
 
+/* Send @bytes to rank 1, and get a reply to which @early further bytes have arrived. */
+static void report_after(struct gpe_ctx *ctx, u32 bytes, u32 early)
+{
+	struct gpe_pkt pkt = { .type = GPE_PK_REPORT, .rank = 1 };
+
+	gpe_pace_sent(ctx, gpe_set_of(1), bytes);
+	ctx->now += 1000 * U_MS;
+	pkt.report.sent_ns = ctx->now;
+	pkt.report.tx_bytes = ctx->pace[1].tx_bytes;
+	pkt.report.rx_bytes = pkt.report.tx_bytes + early;
+	gpe_pace_rx_report(ctx, &pkt);
+}
+
+/* After the path MTU has fallen, the queued fragments still have their old size. */
+static void gpe_pace_rx_report__reordered_large_datagram_is_no_loss(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct gpe_ctx *ctx = &net->node[0].host.engine->ctx;
+	u32 large = 9 * ctx->frag_len, i;
+
+	(void)state;
+	gpe_set_add(&ctx->paced, 1);
+	ctx->pace[1].rate = large;
+	ctx->pace[1].sample_ns = ctx->now;
+
+	for (i = 0; i < 3; i++) {
+		report_after(ctx, large, large);
+		report_after(ctx, large, 0);
+	}
+	assert_int_equal(u_count(net, 0, GPE_CNT_RATE_CUTS), 0);
+	assert_true(ctx->pace[1].rate > large);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_pace_rx_report__sender_outside_the_view),
+		cmocka_unit_test(
+			gpe_pace_rx_report__reordered_large_datagram_is_no_loss),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
