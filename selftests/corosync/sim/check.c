@@ -2,6 +2,7 @@
 /*
  * The checker. It sees only the events that clients receive. Every client checks its own
  * view of its group, and the observers of all nodes compare their histories ring by ring.
+ * Only to tell apart rings with one id does it ask the daemon.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,8 @@
  * @seq: the number of the ring
  * @representative: the pid of the observer on its lowest node, which tells apart the
  *	rings of a daemon that has restarted
+ * @view: the kernel's view in which it began. A daemon can install a ring that its
+ *	representative never learns of, and the latter may then use that number again
  * @nodes: its nodes, as a mask
  * @members_hash: the members of the observers' group when it began
  * @events: a hash of each event, in the order of the observer that is furthest ahead
@@ -24,6 +27,7 @@ struct ring_history {
 	SLIST_ENTRY(ring_history) link;
 	uint64_t seq;
 	uint32_t representative;
+	uint64_t view;
 	uint32_t nodes;
 	uint64_t members_hash;
 	struct buffer events;
@@ -80,15 +84,18 @@ static struct ring_history *find_history(const struct app *app, uint64_t seq,
 {
 	/* A node's observer has its lowest pid, and the members are sorted. */
 	uint32_t representative = app->members[0].pid;
+	uint64_t view = app->host->daemon->ring.view.seq;
 	struct ring_history *ring;
 
 	SLIST_FOREACH(ring, &histories, link)
-	if (ring->seq == seq && ring->representative == representative)
+	if (ring->seq == seq && ring->representative == representative &&
+	    ring->view == view)
 		return ring;
 
 	ring = zalloc(sizeof(*ring));
 	ring->seq = seq;
 	ring->representative = representative;
+	ring->view = view;
 	ring->nodes = nodes;
 	ring->members_hash = hash_members(app);
 	SLIST_INSERT_HEAD(&histories, ring, link);
