@@ -9,8 +9,8 @@ set -u
 
 size=11
 logs=$(mktemp -d)
-# A burst has 150 messages in at least 200 datagrams.
-messages=150 datagrams=200
+# A burst has 150 messages in at least 200 items. Packing can fill each datagram with them.
+messages=150 items=200 datagrams=$((200000 / 1500))
 # On a debug kernel, the heartbeats of eleven nodes after a crash would take all of its time.
 slow=$((scale > 1 ? 4 * scale : 1))
 explain() { wc -l "$logs"/*.log; cat "$logs/errors"; }
@@ -95,7 +95,7 @@ burst() {
 find_parent() {
 	local i found=()
 	for i in "${nodes[@]:1}"; do
-		[ "$(grown "$i" tx_items)" -lt $datagrams ] || found+=("$i")
+		[ "$(grown "$i" tx_items)" -lt $items ] || found+=("$i")
 	done
 	echo "parents: ${found[*]}"
 	parent=${found[0]-2}
@@ -138,7 +138,7 @@ for setup in 'IPv6,key 6 1' 'IPv4 4 0'; do
 	check "$name: a burst arrives while node 3 gets each packet twice" \
 		burst tc qdisc add dev v3 root netem duplicate 100%
 	check "$name: node 3 drops the copies" each drop_replay -ge $datagrams 3
-	check "$name: no node forwards items" each tx_items -lt $datagrams "${nodes[@]:1}"
+	check "$name: no node forwards items" each tx_items -lt $items "${nodes[@]:1}"
 	tc qdisc del dev v3 root
 	check "$name: a burst arrives while no multicast reaches node 11" \
 		burst filter v11 egress drop
@@ -150,7 +150,7 @@ for setup in 'IPv6,key 6 1' 'IPv4 4 0'; do
 	check "$name: no view has changed" undisturbed
 	check "$name: the next burst arrives" burst
 	check_timing "$name: it does not depend on repairs" \
-		each tx_retransmits -lt $datagrams "${nodes[@]}"
+		each tx_retransmits -lt $items "${nodes[@]}"
 	check_timing "$name: one parent has forwarded it" find_parent
 	check "$name: the parent crashes, and the others get a burst" burst crash_parent
 	check "$name: status notes a heartbeat that is too slow for the tree" slow_heartbeat
