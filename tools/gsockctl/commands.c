@@ -120,7 +120,7 @@ static const struct opt perf_client_opts[] = {
 static const struct verb perf_verbs[] = {
 	{ .name = "server", .run = perf_server_run, .max = 1,
 	  .opts = perf_server_opts,
-	  .syntax = "[GROUP] [-r N] [-1]",
+	  .syntax = "[GROUP] [-r N] [--once]",
 	  .what =
 	  "Receive the messages of gsockctl perf client, until SIGINT or SIGTERM.\n"
 	  "Run it on each node that is to receive. The default GROUP is perf.",
