@@ -2,6 +2,7 @@
 """Test the Python binding through its public interface. Prints TAP."""
 import asyncio
 import errno
+import faulthandler
 import fcntl
 import functools
 import inspect
@@ -22,6 +23,10 @@ import gsock
 if not any(map(os.path.exists, ("/gsock-test-guest", "/gsock-test-sandbox"))):
     print("1..0 # SKIP this is neither a test guest nor the sandbox")
     sys.exit(4)
+
+# Seconds, after which a test ends the program with the stack of each thread. Many
+# calls here block without a timeout, and a hang would also cost the guest's other tests.
+TEST_LIMIT = 120 * int(os.environ.get("TIMESCALE", 1))
 
 
 def is_this_process(pid):
@@ -373,8 +378,17 @@ def test_queries_and_replies_convert_data_like_send():
                 assert reply.result(10) == bytes(data)
 
 
+def docstring_example(call):
+    """The one example in the package's docstring that contains this call."""
+    paragraphs = gsock.__doc__.split("\n\n")
+    (example,) = (p for p in paragraphs if p.startswith("    ") and call in p)
+    return example
+
+
 def test_docstring_example_queries_and_replies():
-    server, client, tasks = gsock.__doc__.split("is built.")[1].split("\n\n")[5:10:2]
+    server = docstring_example("record.reply(")
+    client = docstring_example("client.query(")
+    tasks = docstring_example("client.acall(")
     with ThreadPoolExecutor() as pool, gsock.join("chat") as group:
         names = dict(gsock=gsock, asyncio=asyncio, group=group)
         serving = pool.submit(exec, textwrap.dedent(server), names)
@@ -720,6 +734,7 @@ def main(names):
     tests = [(k[5:], f) for k, f in names.items() if k.startswith("test_")]
     failed = 0
     for i, (name, function) in enumerate(tests, 1):
+        faulthandler.dump_traceback_later(TEST_LIMIT, exit=True)
         try:
             function()
             print(f"ok {i} - {name.replace('_', ' ')}")
@@ -729,6 +744,7 @@ def main(names):
                 print("#", line)
             print(f"not ok {i} - {name.replace('_', ' ')}")
         sys.stdout.flush()
+    faulthandler.cancel_dump_traceback_later()
     print(f"1..{len(tests)}")
     return failed
 
