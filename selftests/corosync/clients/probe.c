@@ -1,24 +1,21 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * cs_probe GROUP [MS [BYTES]]
+ * cs_probe [--history] GROUP [MS [BYTES]]
  *
  * Prints the callbacks of cpg, quorum and votequorum as "TIME SERVICE TEXT". The text has
  * nothing that differs from run to run. It sends a numbered message every MS milliseconds.
  * At SIGTERM it leaves the group, and says whether all messages have come back in order.
  *
- * The exception is the line "TIME history RING DIGEST LAST..." at each new ring. DIGEST stands
- * for the messages since the previous ring or join, and LAST is the number of the last message
- * from each of the nodes 1 to 5.
+ * With --history it also prints "TIME history EVENT", where EVENT is "ring ID NODE...",
+ * "message NODE NUMBER", or "join NODE" or "leave NODE" for the process on that node.
  */
 #include <signal.h>
 #include "client.h"
 
-#define HISTORY_NODES 5
-#define FNV_PRIME 16777619
 #define MESSAGE_MAX 100000
 
 static uint32_t own_node, sent, received, disorders;
-static uint32_t digest, last_from[HISTORY_NODES + 1];
+static bool prints_history;
 static uint32_t message[MESSAGE_MAX / sizeof(uint32_t)];
 static volatile sig_atomic_t must_leave;
 
@@ -64,9 +61,22 @@ static void on_message(cpg_handle_t handle, const struct cpg_name *group,
 	if (is_self(node, pid) && number != ++received)
 		disorders++;
 
-	digest = ((digest ^ node) * FNV_PRIME ^ number) * FNV_PRIME;
-	if (node <= HISTORY_NODES)
-		last_from[node] = number;
+	if (prints_history) {
+		begin_line("history", "message");
+		printf(" %u %u\n", node, number);
+	}
+}
+
+/* A change that comes with a new ring is no event of the old one, and is omitted. */
+static void print_history(const char *event, const struct cpg_address *list,
+			  size_t n)
+{
+	if (!prints_history || !n || list->reason == CPG_REASON_NODEUP ||
+	    list->reason == CPG_REASON_NODEDOWN)
+		return;
+
+	begin_line("history", event);
+	printf(" %u\n", list->nodeid);
 }
 
 static void on_members(cpg_handle_t handle, const struct cpg_name *group,
@@ -81,8 +91,8 @@ static void on_members(cpg_handle_t handle, const struct cpg_name *group,
 	print_changes('+', joined, n_joined);
 	puts("");
 
-	if (n_joined && joined->reason == CPG_REASON_JOIN)
-		digest = 0;
+	print_history("leave", left, n_left);
+	print_history("join", joined, n_joined);
 	if (n_left && is_self(left->nodeid, left->pid)) {
 		begin_line("cpg", "end:");
 		printf(" %u lost, %u out of order\n", sent - received, disorders);
@@ -97,11 +107,12 @@ static void on_ring(cpg_handle_t handle, struct cpg_ring_id ring, uint32_t n,
 	print_nodes("", nodes, n);
 	printf(" led by %u\n", ring.nodeid);
 
-	begin_line("history", "");
-	printf("%u.%llu %08x", ring.nodeid, (unsigned long long)ring.seq, digest);
-	print_nodes("", last_from + 1, HISTORY_NODES);
-	puts("");
-	digest = 0;
+	if (prints_history) {
+		begin_line("history", "ring");
+		printf(" %u.%llu", ring.nodeid, (unsigned long long)ring.seq);
+		print_nodes("", nodes, n);
+		puts("");
+	}
 }
 
 static void on_quorum(quorum_handle_t handle, uint32_t quorate,
@@ -156,7 +167,7 @@ static void on_signal(int signal)
 	must_leave = true;
 }
 
-int main(int argc, char **argv)
+static int probe(int argc, char **argv)
 {
 	cpg_model_v1_data_t cpg_model = {
 		CPG_MODEL_V1, on_message, on_members, on_ring,
@@ -211,4 +222,12 @@ int main(int argc, char **argv)
 	}
 	begin_line("cpg", "disconnected\n");
 	return 1;
+}
+
+int main(int argc, char **argv)
+{
+	prints_history = argc > 1 && !strcmp(argv[1], "--history");
+	if (prints_history)
+		return probe(argc - 1, argv + 1);
+	return probe(argc, argv);
 }

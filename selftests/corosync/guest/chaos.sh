@@ -26,8 +26,6 @@ faults=(cut_two cut_two cut_two cut_all cut_during_stall)
 cause_faults() {
 	local round
 	tc qdisc add dev v2 root netem loss 3% delay 2ms || return
-	# The comparison needs a message of each sender that all have received after their joins.
-	pause 1
 	# The first node is the sequencer, which needs no other node to order its own messages.
 	cut_two 1 1 4 && pause 4 || return
 
@@ -38,66 +36,23 @@ cause_faults() {
 	done
 }
 
-# ---- the histories ----
+# ---- the test ----
 
-# A ring is known by its id and its nodes. Clients that go from one ring to the same next one
-# must have received the same messages. What a client has received before it was isolated must
-# have reached the nodes that went on with a majority.
-compare_histories() {
-	awk 'function violation(text) { print "ring " ring ": " text; bad++ }
-	FNR == 1 { self++; ring = ""; number = 0 }
-	$2 == "cpg" && $3 == "ring" {
-		size = NF - 6
-		members = ""
-		for (i = 1; i <= size; i++)
-			members = members " " $(3 + i)
-	}
-	$2 != "history" { next }
-	{ next_ring = $3 members; split($3, id, ".") }
-	id[2] + 0 <= number { violation("the number of the next is not higher") }
-	ring != "" {
-		if ((ring, next_ring) in digest) {
-			transitions++
-			if (digest[ring, next_ring] != $4 "")
-				violation("node " self " got other messages")
-		}
-		digest[ring, next_ring] = $4 ""
-
-		if (size == 1)
-			confirmed[ring, self] = $(4 + self)
-		for (i = 1; size >= 3 && i <= 5; i++)
-			survived[ring, i] = $(4 + i)
-	}
-	{ ring = next_ring; number = id[2] + 0 }
-	END {
-		for (key in confirmed) {
-			if (!(key in survived))
-				continue
-			isolations++
-			split(key, parts, SUBSEP)
-			ring = parts[1]
-			if (confirmed[key] + 0 > survived[key] + 0)
-				violation("node " parts[2] " got its message " confirmed[key] \
-					", and the majority only " survived[key])
-		}
-		print "# " transitions + 0 " transitions and " isolations + 0 " isolations compared"
-		exit bad || !transitions || !isolations
-	}' "$tmp"/probe? >"$tmp/comparison"
-}
+compare_histories() { awk -f "${0%/*}/histories.awk" "$tmp"/probe? >"$tmp/comparison"; }
 
 got_own_messages() {
 	kill "${pid[probe$1]}" && wait_for 60 logged "probe$1" 'end: 0 lost, 0 out of order'
 }
 
 check 'five nodes form a ring' cluster_up 5 || finish
-for i in "${nodes[@]}"; do spawn "probe$i" "$i" cs_probe app 100; done
+for i in "${nodes[@]}"; do spawn "probe$i" "$i" cs_probe --history app 100; done
 check 'each has a sender' wait_for 60 logged probe1 'members 1 2 3 4 5' || finish
 check "$rounds faults" cause_faults
 check 'the nodes form one ring again' wait_for 90 ring_is 5 "${nodes[@]}"
 for i in "${nodes[@]}"; do
 	check "the sender on n$i gets its messages once and in order" got_own_messages "$i"
 done
-check 'virtual synchrony and uniform delivery' compare_histories
+check 'total order, virtual synchrony, uniform delivery and unique ring ids' compare_histories
 cat "$tmp/comparison"
 
 cluster_down
