@@ -296,12 +296,13 @@ static void step_message(struct reader *input)
 	struct buffer message = {}, content = {};
 	uint8_t choice = get_u8(input);
 	uint32_t port = 1 + choice % N_PEERS;
+	uint64_t seq = choice & 32 ? choice : fuzz.daemon.ring.proposed_seq;
 	bool is_raw = choice >= 240;
 
 	copy_input(&content, input);
 	if (!is_raw && fuzz.daemon.ring.hellos_missing) {
 		put_u32(&message, HELLO_MAGIC);
-		put_u64(&message, choice);
+		put_u64(&message, seq);
 		put_u8(&message, true);
 		put_counted(&message, "corosync", strlen("corosync"));
 		put_u32(&message, port + choice / 64);

@@ -2,20 +2,17 @@
 /*
  * The checker. It sees only the events that clients receive. Every client checks its own
  * view of its group, and the observers of all nodes compare their histories ring by ring.
- * Only to tell apart rings with one id does it ask the daemon.
  */
 #include <stdlib.h>
 #include <string.h>
 #include "sim.h"
 
 /**
- * struct ring_history - what has happened in a ring of several nodes
+ * struct ring_history - what has happened in a ring
  * @link: in the list of all
  * @seq: the number of the ring
  * @representative: the pid of the observer on its lowest node, which tells apart the
  *	rings of a daemon that has restarted
- * @view: the kernel's view in which it began. A daemon can install a ring that its
- *	representative never learns of, and the latter may then use that number again
  * @nodes: its nodes, as a mask
  * @members_hash: the members of the observers' group when it began
  * @events: a hash of each event, in the order of the observer that is furthest ahead
@@ -27,7 +24,6 @@ struct ring_history {
 	SLIST_ENTRY(ring_history) link;
 	uint64_t seq;
 	uint32_t representative;
-	uint64_t view;
 	uint32_t nodes;
 	uint64_t members_hash;
 	struct buffer events;
@@ -84,18 +80,20 @@ static struct ring_history *find_history(const struct app *app, uint64_t seq,
 {
 	/* A node's observer has its lowest pid, and the members are sorted. */
 	uint32_t representative = app->members[0].pid;
-	uint64_t view = app->host->daemon->ring.view.seq;
 	struct ring_history *ring;
 
-	SLIST_FOREACH(ring, &histories, link)
-	if (ring->seq == seq && ring->representative == representative &&
-	    ring->view == view)
+	SLIST_FOREACH(ring, &histories, link) {
+		if (ring->seq != seq || ring->representative != representative)
+			continue;
+		expect(ring->nodes == nodes,
+		       "node %u has a ring with the id of another",
+		       own_node(app));
 		return ring;
+	}
 
 	ring = zalloc(sizeof(*ring));
 	ring->seq = seq;
 	ring->representative = representative;
-	ring->view = view;
 	ring->nodes = nodes;
 	ring->members_hash = hash_members(app);
 	SLIST_INSERT_HEAD(&histories, ring, link);
@@ -128,6 +126,12 @@ static void enter_ring(struct app *app, uint64_t seq, uint32_t nodes)
 	struct ring_history *ring = find_history(app, seq, nodes);
 	uint32_t nodes_of_members = 0;
 
+	/* A ring of one needs its own id, but has nobody to agree with. */
+	if (nodes == 1U << own_node(app)) {
+		app->ring = NULL;
+		return;
+	}
+
 	/* Virtual synchrony: those that go on together have all events of their ring. */
 	if (app->ring) {
 		expect(app->position == app->ring->events.len,
@@ -140,7 +144,7 @@ static void enter_ring(struct app *app, uint64_t seq, uint32_t nodes)
 		nodes_of_members |= 1 << app->members[i].node;
 	expect(nodes_of_members == nodes,
 	       "node %u has members that do not match its ring", own_node(app));
-	expect(ring->nodes == nodes && ring->members_hash == hash_members(app),
+	expect(ring->members_hash == hash_members(app),
 	       "node %u disagrees on who is in a ring", own_node(app));
 	check_predecessor(ring, app);
 
@@ -159,10 +163,8 @@ static void check_ring(struct app *app, const struct ipc_cpg_ring *event)
 	expect(nodes & 1 << own_node(app), "node %u is not in its own ring",
 	       own_node(app));
 
-	if (app == app->host->observer && event->n > 1)
+	if (app == app->host->observer)
 		enter_ring(app, event->ring.seq, nodes);
-	else
-		app->ring = NULL;
 	app->seq = event->ring.seq;
 	app->nodes = nodes;
 }

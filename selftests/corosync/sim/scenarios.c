@@ -137,6 +137,56 @@ static void hang(void)
 	recover();
 }
 
+/* Start the daemon of @host, and stop the time when @peer has a ring with it. */
+static void start_until_seen(struct host *host, const struct host *peer)
+{
+	int64_t deadline = sim.now + SETTLE_MS;
+
+	start_daemon(host);
+	while (!(peer->observer->nodes & 1 << host->id)) {
+		expect(sim.now < deadline, "node %u does not join", host->id);
+		run_idle(TICK_MS);
+	}
+}
+
+static void visit(struct host *host, const struct host *peer)
+{
+	start_until_seen(host, peer);
+	kill_daemon(host);
+	run_idle(SETTLE_MS);
+}
+
+/* A node that has missed a ring of which it is the lowest must not use its id again. */
+static void missed_ring(void)
+{
+	struct host *lowest = &sim.hosts[0], *peer = &sim.hosts[1];
+	struct host *visitor = &sim.hosts[2];
+	uint64_t missed_seq;
+
+	/* The peer gets a higher number than a new daemon has. */
+	cluster_init(3, 1200, "");
+	start_daemon(peer);
+	visit(visitor, peer);
+
+	/* Try until the last hello reaches the peer first. */
+	start_until_seen(lowest, peer);
+	while (lowest->observer->nodes & 1 << peer->id) {
+		kill_daemon(lowest);
+		run_idle(SETTLE_MS);
+		start_until_seen(lowest, peer);
+	}
+	missed_seq = peer->observer->seq;
+
+	/* Afterwards, no daemon knows of that ring. */
+	cut(lowest, 2 * sim.detect_ms);
+	kill_daemon(peer);
+	run_idle(SETTLE_MS);
+
+	while (lowest->observer->seq <= missed_seq)
+		visit(visitor, lowest);
+	recover();
+}
+
 static void expect_rejection(uint32_t id, const char *totem, const char *what)
 {
 	uint64_t seq = sim.hosts[0].observer->seq;
@@ -397,6 +447,7 @@ const struct scenario scenarios[] = {
 	{ "ring/chaos", chaos, .is_random = true },
 	{ "ring/tolerance", tolerance },
 	{ "ring/hang", hang },
+	{ "ring/missed", missed_ring },
 	{ "ring/admission", admission },
 	{ "cpg/member_limit", member_limit },
 	{ "votes/two_node", two_node },

@@ -3,8 +3,13 @@
  * Corosync's rings on one group socket; see ring.h.
  *
  * A multicast is either a hello or a batch, and its position tells which. If a view has
- * members outside the ring, the first multicast of each member is its hello, and nobody
- * sends a batch before the last hello has arrived.
+ * members outside the ring, each member multicasts a hello in each of one or two rounds,
+ * and nobody sends a batch before the last hello has arrived.
+ *
+ * A ring id is the lowest node and a number. A merge of n nodes reserves n numbers on each
+ * of them before any can install it. The merged ring has the first, and each node that
+ * departs adds one. So no daemon can give a ring a number that one of its nodes might use
+ * for another ring, even if that node never learns of the first.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -27,7 +32,10 @@
 #define REOPEN_INTERVAL_MS 1000
 #define RETRY_INTERVAL_MS 50
 
-/* A hello, in the order of its encoding. @node has the services' state. */
+/*
+ * A hello, in the order of its encoding. @seq is the number that the sender proposes for
+ * the merged ring, and @node has the services' state.
+ */
 struct hello {
 	uint64_t seq;
 	bool established;
@@ -170,12 +178,22 @@ static void remove_departed(struct ring *ring)
 	if (!change.left.n)
 		return;
 
+	/* An isolated node thus skips the numbers of the rings that it may have missed. */
 	ring->members = remaining;
-	ring->seq++;
+	ring->seq += change.left.n;
 	ring->listener->changed(ring->context, &change);
 }
 
 /* ---- merges ---- */
+
+/* Propose @seq, and reserve the numbers of the rings that can follow by departures. */
+static void begin_round(struct ring *ring, uint64_t seq)
+{
+	ring->proposed_seq = seq;
+	ring->unreserved_seq = seq + ring->n_peers;
+	ring->hellos_missing = ring->n_peers;
+	ring->hello_unsent = true;
+}
 
 static void end_merge(struct ring *ring)
 {
@@ -195,7 +213,7 @@ static int send_hello(struct ring *ring)
 	int err;
 
 	put_u32(&hello, HELLO_MAGIC);
-	put_u64(&hello, ring->seq);
+	put_u64(&hello, ring->proposed_seq);
 	put_u8(&hello, ring->established);
 	put_counted(&hello, self->cluster, strlen(self->cluster));
 	put_u32(&hello, self->id);
@@ -261,8 +279,7 @@ static const char *objection(const struct hello *hellos, unsigned int n,
 }
 
 /* Install the ring of the admitted members, whose states are in @change (R4). */
-static void add_arrivals(struct ring *ring, struct ring_change *change,
-			 uint64_t highest_seq)
+static void add_arrivals(struct ring *ring, struct ring_change *change)
 {
 	for (unsigned int i = 0; i < change->n_states; i++) {
 		uint32_t id = change->states[i].id;
@@ -275,17 +292,40 @@ static void add_arrivals(struct ring *ring, struct ring_change *change,
 	if (!change->joined.n)
 		return;
 
-	ring->seq = MAX(highest_seq, ring->seq) + 1;
+	ring->seq = ring->proposed_seq;
 	ring->established = true;
 	ring->listener->changed(ring->context, change);
 }
 
-static void complete_merge(struct ring *ring)
+/* Install the ring of the members against whose @hellos there are no @objections. */
+static void complete_merge(struct ring *ring, const struct hello *hellos,
+			   const char *const *objections)
 {
+	struct ring_change change = {};
+	unsigned int i;
+
+	/* Only a faulty daemon loses its place in the ring here. */
+	for (i = 0; i < ring->n_peers; i++)
+		if (objections[i] || ring->peers[i].id != hellos[i].node.id)
+			ring->peers[i].in_ring = false;
+	remove_departed(ring);
+
+	for (i = 0; i < ring->n_peers; i++) {
+		if (objections[i])
+			continue;
+		ring->peers[i].id = hellos[i].node.id;
+		ring->peers[i].in_ring = true;
+		change.states[change.n_states++] = hellos[i].node;
+	}
+	add_arrivals(ring, &change);
+}
+
+/* Merge if all admitted members propose one number, or else repeat with the highest (R4). */
+static void complete_round(struct ring *ring)
+{
+	uint64_t lowest = ring->proposed_seq, highest = ring->proposed_seq;
 	const char *objections[RING_NODES_MAX] = {};
 	struct hello hellos[RING_NODES_MAX];
-	struct ring_change change = {};
-	uint64_t highest_seq = 0;
 	unsigned int i;
 
 	for (i = 0; i < ring->n_peers; i++)
@@ -297,24 +337,23 @@ static void complete_merge(struct ring *ring)
 		return;
 	}
 
-	/* Only a faulty daemon loses its place in the ring here. */
-	for (i = 0; i < ring->n_peers; i++)
-		if (objections[i] || ring->peers[i].id != hellos[i].node.id)
-			ring->peers[i].in_ring = false;
-	remove_departed(ring);
-
 	for (i = 0; i < ring->n_peers; i++) {
 		if (objections[i]) {
 			log_warning("node %u is not admitted: %s",
 				    hellos[i].node.id, objections[i]);
 			continue;
 		}
-		ring->peers[i].id = hellos[i].node.id;
-		ring->peers[i].in_ring = true;
-		change.states[change.n_states++] = hellos[i].node;
-		highest_seq = MAX(highest_seq, hellos[i].seq);
+		lowest = MIN(lowest, hellos[i].seq);
+		highest = MAX(highest, hellos[i].seq);
 	}
-	add_arrivals(ring, &change, highest_seq);
+
+	if (lowest == highest) {
+		complete_merge(ring, hellos, objections);
+		end_merge(ring);
+	} else {
+		end_merge(ring);
+		begin_round(ring, highest);
+	}
 }
 
 static void receive_hello(struct ring *ring, struct ring_peer *peer,
@@ -325,11 +364,8 @@ static void receive_hello(struct ring *ring, struct ring_peer *peer,
 
 	put_bytes(&peer->hello, record->data, record->len);
 	peer->has_hello = true;
-	if (--ring->hellos_missing)
-		return;
-
-	complete_merge(ring);
-	end_merge(ring);
+	if (!--ring->hellos_missing)
+		complete_round(ring);
 }
 
 /* ---- isolation ---- */
@@ -417,10 +453,8 @@ static void receive_view(struct ring *ring, const struct ring_record *record)
 	ring->detect_ms = ring->socket->detect_ms(ring->socket);
 	remove_departed(ring);
 
-	if (ring->n_peers > ring->members.n) {
-		ring->hellos_missing = ring->n_peers;
-		ring->hello_unsent = true;
-	}
+	if (ring->n_peers > ring->members.n)
+		begin_round(ring, ring->unreserved_seq);
 }
 
 static void receive_message(struct ring *ring, const struct ring_record *record)
@@ -640,6 +674,7 @@ void ring_init(struct ring *ring, const struct ring_settings *settings,
 	*ring = (struct ring){
 		.settings = *settings,
 		.seq = 1,
+		.unreserved_seq = 2,
 		.members = { .n = 1, .ids = { settings->id } },
 		.socket = socket,
 		.listener = listener,

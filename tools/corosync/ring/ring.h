@@ -163,7 +163,7 @@ struct ring_settings {
  * @address: its socket
  * @id: its node id, if @in_ring
  * @in_ring: it is in the current ring with this socket
- * @has_hello: its first message of the current merge has arrived
+ * @has_hello: its message of the current round of a merge has arrived
  * @hello: that message
  * @query_id: its query that awaits this daemon's reply, or 0
  */
@@ -220,6 +220,9 @@ struct ring {
 	struct group_view_id view;
 	struct ring_peer peers[RING_NODES_MAX];
 	unsigned int rank;
+	/* The numbers that the last round of a merge has reserved for its rings (R4). */
+	uint64_t proposed_seq;
+	uint64_t unreserved_seq;
 	/* A merge is in progress while hellos are missing. */
 	unsigned int hellos_missing;
 	bool hello_unsent;
