@@ -22,6 +22,8 @@ for i in 1 2 3; do start_daemon $i; done
 check 'the daemons form a ring nevertheless' wait_for 60 ring_is 3 1 2 3 || finish
 check 'a user cannot join their group' gives 1 'ermission' on 2 "${nobody[@]}" gsockctl cat corosync
 check 'the group is encrypted' prints ' corosync .*secure' 2 group show
+status_has_no_advice() { prints '^healthy' 2 status && no prints 'save|boot' 2 status; }
+check 'gsockctl status does not advise saving their key' wait_for 20 status_has_no_advice
 check 'a second daemon does not start' gives 1 'is Corosync running' on 1 gsock-corosync
 
 # ---- libraries and tools ----
@@ -134,6 +136,8 @@ boot 2
 check 'which joins' wait_for 60 ring_is 2 1 2
 check 'on both links' wait_for 20 \
 	gives 0 'LINK: 0 .* connected.*LINK: 1 .*fd00::2. enabled connected' on 1 corosync-cfgtool -n
+check 'gsockctl status names the file that turns on encryption' \
+	wait_for 20 prints 'not encrypted: .* corosync.conf' 1 status
 kill "${pid[daemon2]}"
 wait_for 20 exited daemon2
 links configure 1

@@ -20,6 +20,7 @@
 #include "host/node.h"
 
 #define NODE_FILE "/etc/gsock.conf"
+/* gsockctl status recognizes the daemon by this name. */
 #define RULE_SOURCE "gsock-corosync"
 
 /* The shortest key that Corosync accepts, in bytes. */

@@ -36,7 +36,7 @@
 #define FNV_PRIME UINT64_C(0x100000001b3)
 
 /* A dangling link counts as a file: its target may not be mounted yet. */
-static bool conf_file_is_absent(void)
+bool conf_file_is_absent(void)
 {
 	struct stat st;
 

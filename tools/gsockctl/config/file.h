@@ -5,6 +5,9 @@
 
 #include "config/model.h"
 
+/* Return true if this host has no CONF_FILE. */
+bool conf_file_is_absent(void);
+
 /*
  * Read @file, or standard input for "-", into *@text, which the caller frees even
  * after an error. Return 0, or print an error and return the exit status.

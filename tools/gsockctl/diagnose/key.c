@@ -10,9 +10,13 @@
  * restore. A node without a bearer, a local UDP address, sends nothing.
  */
 #include <stdlib.h>
+#include <string.h>
 #include "diagnose/key.h"
 #include "config/file.h"
 #include "diagnose/util.h"
+
+/* The source of the access rule with which gsock-corosync(8) reserves its group. */
+#define COROSYNC_SOURCE "gsock-corosync"
 
 /* A quorum proves nothing about the right key: its nodes may have outdated files. */
 static void report_unknown_key(const struct report *r,
@@ -199,7 +203,40 @@ static void check_key_line_missing(struct report *r, const struct conf *saved)
 			"plain packets \"key use none\"");
 }
 
-void check_keys(struct report *r)
+/*
+ * Return true if gsock-corosync derives the node's key from corosync.conf at each start,
+ * as it does without CONF_FILE. Its rule outlasts the daemon, but it stores no key, so a
+ * key file shows that the node has since been configured by hand.
+ */
+static bool keys_come_from_corosync(const struct report *r)
+{
+	struct gsock_rec *rules, *rule;
+	bool has_rule = false;
+
+	if (!r->now->bearers || !conf_file_is_absent() || keyfile_any())
+		return false;
+	if (gsock_rule_list(r->now->ctx, &rules))
+		return false;
+
+	for (rule = rules; rule && !has_rule; rule = gsock_rec_next(rule))
+		has_rule = !strcmp(gsock_rec_str(rule, GSOCK_A_RULE_SOURCE),
+				   COROSYNC_SOURCE);
+	gsock_rec_free(rules);
+	return has_rule;
+}
+
+static void check_corosync_keys(struct report *r)
+{
+	if (keyset_is_plain(&r->now->keys.node[0].keys))
+		add_msg(r->notes,
+			"packets are not encrypted: set crypto_cipher and "
+			"crypto_hash in corosync.conf; see gsock-corosync(8)");
+	else
+		check_plain(r);
+	check_unfinished(r);
+}
+
+static void check_own_keys(struct report *r)
 {
 	struct conf *saved = conf_new(CONF_RESTORE);
 	bool have_file = conf_read_saved(r->now->ctx, saved);
@@ -218,4 +255,12 @@ void check_keys(struct report *r)
 				    &saved->keys.from);
 	}
 	conf_free(saved);
+}
+
+void check_keys(struct report *r)
+{
+	if (keys_come_from_corosync(r))
+		check_corosync_keys(r);
+	else
+		check_own_keys(r);
 }
