@@ -63,6 +63,9 @@ void gsk_batch_narrow(const struct gpe_rec *rec, u32 i, struct gpe_seg *seg)
  * @seg: from gsk_rec_message(); is extended over the further messages
  * @lens: an array of @max entries; receives the length of each message taken
  *
+ * In a forged table, a message may not begin where its predecessor ends. It is then
+ * left for the next call.
+ *
  * Return: the number of messages taken.
  */
 u32 gsk_batch_extend(const struct gpe_rec *rec, u32 first, u32 max,
@@ -83,6 +86,9 @@ u32 gsk_batch_extend(const struct gpe_rec *rec, u32 first, u32 max,
 	for (n = 1; n < max; n++) {
 		u32 len = clamp(be32_to_cpu(ends[n]), at, data_len) - at;
 
+		/* Every reader must get the messages that gsk_batch_narrow() yields. */
+		if (be32_to_cpu(ends[n - 1]) != at)
+			break;
 		if (seg->len + len > space)
 			break;
 

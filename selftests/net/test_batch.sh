@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Batches of messages, with a local and with a remote sender.
+# check: VMMODULES=act_pedit
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -10,5 +11,29 @@ local_sender() { in_node 1 api_batch; }
 check 'batches of a local sender arrive as separate messages' local_sender
 remote_sender() { SENDER=n2 in_node 1 api_batch; }
 check 'batches of a remote sender arrive as separate messages' remote_sender
+
+# The batch "QQQQ RRRR SSSS TTTT" has the table 4, 8, 12, 16. Change the 8 into a 2, so
+# that the offsets decrease. Other frames may precede it, so try every place.
+forge_tables() {
+	local at
+	{
+		echo 'qdisc add dev eth0 clsact'
+		for at in {48..200}; do
+			echo "filter add dev eth0 egress protocol ip prio 1 u32" \
+				"match u8 8 0xff at $at match u8 12 0xff at $((at + 4))" \
+				"match u8 0x51 0xff at $((at + 9))" \
+				"action pedit munge offset $at u8 set 2"
+		done
+	} | tc -n n2 -batch -
+}
+forged_table() {
+	remote_sender && tc -n n2 -s filter show dev eth0 egress | grep -q 'Sent [1-9]'
+}
+if forge_tables 2>/dev/null; then
+	check 'all readers split a forged batch alike' forged_table
+else
+	skip 'all readers split a forged batch alike' 'the kernel lacks act_pedit'
+fi
+
 check 'all nodes can be removed' nodes_down
 finish

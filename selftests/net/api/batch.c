@@ -191,6 +191,30 @@ TEST_F(batch, failed_read_loses_nothing)
 	EXPECT_STREQ("c d", recv_words(self->to));
 }
 
+/* test_batch.sh also runs this with the table of the batch altered on the wire. */
+TEST_F(batch, all_readers_split_it_alike)
+{
+	char singly[128] = "", together[128] = "";
+	int other = join(self->name);
+
+	ASSERT_EQ(0, set_int(other, GROUP_BATCH, 1));
+	ASSERT_EQ(0, send_words(self->from, "before"));
+	ASSERT_STREQ("before", recv_words(other));
+	ASSERT_STREQ("before", recv_words(self->to));
+	ASSERT_EQ(0, send_words(self->from, "QQQQ RRRR SSSS TTTT"));
+
+	for (int i = 0; i < 4; i++) {
+		strcat(singly, recv_words(self->to));
+		strcat(singly, " ");
+	}
+	while (strlen(together) < strlen(singly)) {
+		strcat(together, recv_words(other));
+		strcat(together, " ");
+	}
+	EXPECT_STREQ(singly, together);
+	close(other);
+}
+
 /* Message @nr has this length, and all its bytes are the low byte of @nr. */
 static size_t len_of(unsigned int nr)
 {
