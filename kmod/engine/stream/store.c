@@ -24,13 +24,20 @@ static struct gpe_msg *gpe_msg_near(struct gpe_stream *s, u64 seq)
 	struct gpe_msg *first, *last, *hint = s->hint;
 
 	last = list_last_entry(&s->msgs, struct gpe_msg, seq);
-	if (!hint || last->first_seq <= seq)
+	if (last->first_seq <= seq)
+		return last;
+
+	/* Each datagram behind a gap looks for an item before all stored ones. */
+	first = list_first_entry(&s->msgs, struct gpe_msg, seq);
+	if (seq < first->first_seq)
+		return first;
+
+	if (!hint)
 		return last;
 	if (seq >= hint->first_seq)
 		return hint;
 
 	/* It is before the hint: start at whichever end is closer. */
-	first = list_first_entry(&s->msgs, struct gpe_msg, seq);
 	if (seq - first->first_seq < hint->first_seq - seq)
 		return first;
 	return hint;

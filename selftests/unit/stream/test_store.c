@@ -80,6 +80,28 @@ static void gpe_msg_at__between_and_beyond(void **state)
 	end();
 }
 
+/*
+ * Each datagram behind a gap looks for the missing item, so that search must not pass
+ * the stored messages. If it does, it stops at the decoy among them.
+ */
+static void gpe_msg_floor__gap_at_the_head_needs_no_walk(void **state)
+{
+	struct gpe_msg *decoy, *last;
+
+	(void)state;
+	begin();
+	add(10, 1, 1);
+	decoy = add(11, 1, 1);
+	last = add(12, 1, 1);
+	decoy->first_seq = 1;
+
+	stream.hint = last;
+	assert_null(gpe_msg_floor(&stream, 9));
+	stream.hint = NULL;
+	assert_null(gpe_msg_floor(&stream, 9));
+	end();
+}
+
 static void gpe_stream_gaps__ranges(void **state)
 {
 	struct gpe_range r[8];
@@ -182,6 +204,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_msg_at__between_and_beyond),
+		cmocka_unit_test(gpe_msg_floor__gap_at_the_head_needs_no_walk),
 		cmocka_unit_test(gpe_stream_gaps__ranges),
 		cmocka_unit_test(gpe_stream_gaps__against_a_table),
 		cmocka_unit_test(gpe_stream_trim__stable_and_dispatched),
