@@ -17,6 +17,7 @@
  * for a state transfer; own, for the socket's sent messages and its queries;
  * excess, from view_charge.c; and departures, for the ring of departure.c.
  */
+#include <linux/memcontrol.h>
 #include <linux/sizes.h>
 #include "member/memcg.h"
 #include "member/sock.h"
@@ -74,6 +75,21 @@ int gsk_memcg_add(struct sock *sk, int delta)
 	return 0;
 }
 
+/* Return true if @bytes more would take the cgroup of @sk, or an ancestor, above memory.high. */
+static bool gsk_memcg_exceeds_high(const struct sock *sk, u32 bytes)
+{
+#ifdef CONFIG_MEMCG
+	struct mem_cgroup *memcg = mem_cgroup_from_sk(sk);
+	unsigned long pages = DIV_ROUND_UP(bytes, PAGE_SIZE);
+
+	for (; memcg; memcg = parent_mem_cgroup(memcg))
+		if (page_counter_read(&memcg->memory) + pages >
+		    READ_ONCE(memcg->memory.high))
+			return true;
+#endif
+	return false;
+}
+
 /*
  * Return true if the socket's cgroup could be charged @bytes more. The socket core
  * tells that only by an attempt, which may sleep in reclaim.
@@ -82,6 +98,10 @@ bool gsk_memcg_has_room(struct gsk_sock *gsk, u32 bytes)
 {
 	int delta = PAGE_ALIGN(bytes);
 	int err;
+
+	/* Above memory.high the attempt would succeed, after a penalty of seconds. */
+	if (gsk_memcg_exceeds_high(gsk->charge.sk, bytes))
+		return false;
 
 	mutex_lock(&gsk->charge.lock);
 	err = gsk_memcg_add(gsk->charge.sk, delta);

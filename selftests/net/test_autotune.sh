@@ -80,6 +80,18 @@ in_cgroup() {
 		grep -qx 'oom 0' $CGROUP/memory.events &&
 		wait_for 10 grep -qx 'sock 0' $CGROUP/memory.stat && rmdir $CGROUP
 }
+
+# below_high NODE SIZE COMMAND...: the member is never throttled by the memory.high of its
+# cgroup's parent.
+below_high() {
+	local confined=$1 parent=$CGROUP
+	local CGROUP=$parent/child
+	cgroup_up "$parent" && echo "$2" >"$parent/memory.high" &&
+		echo +memory >"$parent/cgroup.subtree_control" && mkdir "$CGROUP" &&
+		refuses "$1" "${@:3}" && grep -qx 'high 0' "$parent/memory.events" &&
+		wait_for 10 rmdir "$CGROUP" "$parent"
+}
+
 grows_to() { flow send read && at_least "$1" $(($2 / 4)) && at_most "$1" "$2"; }
 # The writer is alone in the end, so it needs little more than its receive buffer.
 is_charged_little() { [ "$(sed -n 's/^sock //p' $CGROUP/memory.stat)" -le $((3 * MiB / 2)) ]; }
@@ -100,6 +112,8 @@ check_timing "a receive buffer stays within the reader's cgroup" \
 	in_cgroup 2 14M grows_to limit $((4 * MiB))
 check_timing "a send buffer stays within the sender's cgroup" \
 	in_cgroup 1 5M grows_to unstable $((2 * MiB))
+check_timing 'a receive buffer stays below memory.high' below_high 2 14M grows_to limit $((4 * MiB))
+check_timing 'a send buffer stays below memory.high' below_high 1 5M grows_to unstable $((2 * MiB))
 check_timing 'a sender that never reads returns its charge' in_cgroup 1 10M returns_charge
 check_timing 'many sockets leave half of a cgroup to the program' \
 	in_cgroup 2 24M stays_small -i 12
