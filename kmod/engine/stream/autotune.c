@@ -15,6 +15,7 @@
  * if it can charge the memory to the buffer's owner.
  */
 #include "stream/autotune.h"
+#include "base/epoch.h"
 #include "base/ctx.h"
 #include "stream/region.h"
 
@@ -118,6 +119,13 @@ void gpe_capacity_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 	struct gpe_capacity *cap = &rgn->capacity;
 	u32 items, bytes, ceiling;
 	u64 target_rtt;
+
+	/*
+	 * A timed retransmission may go to a near receiver only, or its ACK may be
+	 * that of the original. Neither shows that the path has become shorter.
+	 */
+	if (rgn->rtx.rtt_polled)
+		rtt = max(rtt, gpe_ranks_min_rtt(&ctx->ep, gpe_others(rgn)));
 
 	rtt = max(rtt, 1ULL);
 	gpe_base_rtt_sample(ctx, cap, rtt);

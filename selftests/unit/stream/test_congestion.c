@@ -100,6 +100,49 @@ static void gpe_rto_base__follows_the_variation(void **state)
 	u_free(net);
 }
 
+#define FAR_RTT (20 * U_MS)
+
+/* Node 2 is far from node 0. Node 1 is near, and loses the next @filter_arg DATA. */
+static void near_and_far(struct u_net *net, u32 from, u32 to,
+			 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	if (to == 2)
+		fate->delay_ns = FAR_RTT;
+
+	if (!from && to == 1 && host_packet_type(buf) == GPE_PK_DATA &&
+	    net->filter_arg) {
+		net->filter_arg--;
+		fate->copies = 0;
+	}
+}
+
+/* The ACK of a retransmission shows only the distance to the node that had the loss. */
+static void gpe_cc_acked__retransmission_keeps_the_base_rtt(void **state)
+{
+	struct u_sock *members[3];
+	struct u_net *net = u_group(3, members);
+	u32 i;
+
+	(void)state;
+	net->filter = near_and_far;
+	u_run(net, 10000 * U_MS);
+	rgn = gpe_region_get(&net->node[0].host.engine->ctx, U_SET(7), false);
+
+	/* The near node gets nothing of a window, but the far one all. */
+	u_open_windows(net);
+	net->filter_arg = U64_MAX;
+	for (i = 0; i < 40; i++)
+		u_push(net, members[0], GPE_FIFO, 1000, i);
+	u_run(net, 2 * FAR_RTT);
+
+	/* A queue has reset the window, so that retransmissions are timed. */
+	rgn->cc.cwnd = GPE_CWND_MIN;
+	net->filter_arg = 0;
+	u_wait(net, rgn->own->stable == rgn->own->top, 5000);
+	assert_in_range(rgn->capacity.base_rtt_ns, FAR_RTT, 2 * FAR_RTT);
+	u_free(net);
+}
+
 /* Report a loss at @rank in a new window of data. Return true if the window shrinks. */
 static bool loss_counts(const struct gpe_ctx *ctx, u32 rank)
 {
@@ -146,6 +189,8 @@ int main(void)
 		cmocka_unit_test(gpe_tx_datagram__small_window_requests_an_ack),
 		cmocka_unit_test(gpe_cc_timeout__persistent_congestion),
 		cmocka_unit_test(gpe_rto_base__follows_the_variation),
+		cmocka_unit_test(
+			gpe_cc_acked__retransmission_keeps_the_base_rtt),
 		cmocka_unit_test(gpe_cc_lost__follows_the_worst_listener),
 	};
 
