@@ -391,6 +391,53 @@ SIM_SCENARIO(space, another_program_fills_the_disks)
 	depot_check_equal();
 }
 
+/* Make a call that adds nothing, while another program takes each byte that becomes free. */
+static void touch_beside_greedy_program(void)
+{
+	struct depot_call *call;
+
+	call = depot_begin(DEPOT_TOUCH, 4 * KB, DEPOT_WAIT_MS);
+	while (call->error > 0) {
+		fill_disks();
+		sim_run(1);
+	}
+	SIM_CHECK(!depot_end(call));
+}
+
+static uint64_t reserve_and_wal(int i)
+{
+	return sim_file_size(sim_node(i), "/data/replica.db-reserve") +
+	       sim_file_size(sim_node(i), "/data/replica.db-wal");
+}
+
+/* Each restart moves the write-ahead log into the reserve file, which then gives it up again. */
+SIM_SCENARIO(space, reserve_does_not_erode)
+{
+	uint64_t at_first[3];
+	int round, i;
+
+	depot_start(DISK, 1);
+	for (i = 0; i < 10; i++)
+		SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	for (i = 0; i < 3; i++)
+		sim_node(i)->sync_min_ms = 2;
+	sim_run(2000);
+	fill_disks();
+	sim_run(2000);
+	for (i = 0; i < 3; i++)
+		at_first[i] = H(i)->rsm->volume.reserved;
+
+	for (round = 0; round < 5; round++) {
+		restart_all(true);
+		for (i = 0; i < 30; i++)
+			touch_beside_greedy_program();
+	}
+
+	/* The database may have grown by the entries of its log. */
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(reserve_and_wal(i) + 100 * KB > at_first[i]);
+}
+
 /* The store has admitted writes for which there is no space any more. */
 SIM_SCENARIO(space, burst_meets_full_disks)
 {

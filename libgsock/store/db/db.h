@@ -23,6 +23,7 @@
  * @pages: verifies the files; NULL for a file of another program
  * @full: a write has found no space; the owner may clear this
  * @reserve_used: the bytes that writes have taken from the reserve file; likewise
+ * @released: the reserve file has given up blocks since the last sync
  * @committed: the size of the database after the next checkpoint, or more
  * @reserve: the size that the reserve file should have; the owner sets this
  * @reserve_floor: writes leave the reserve file so many bytes; likewise
@@ -35,6 +36,7 @@ struct db {
 	struct db_pages *pages;
 	bool full;
 	uint64_t reserve_used;
+	bool released;
 	uint64_t committed;
 	uint64_t reserve;
 	uint64_t reserve_floor;
@@ -214,6 +216,8 @@ int db_checkpoint(struct db *db, bool *done);
 uint64_t db_reserve(const char *path, uint64_t bytes);
 /* Likewise with the size @db->reserve, or more if the next checkpoint needs that. */
 uint64_t db_refill_reserve(const struct db *db);
+/* Before a sync, return to the reserve file what it has given up and no write has used. */
+void db_take_back_surplus(struct db *db);
 /* Write to @file. If its disk is full, shrink the reserve file of @db, unless that is NULL. */
 int db_write_or_make_room(struct db *db, const sqlite3_io_methods *methods,
 			  sqlite3_file *file, bool is_wal, struct rbuf data,

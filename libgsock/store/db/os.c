@@ -17,7 +17,7 @@
 #include <unistd.h>
 #include "db/db.h"
 
-/* If a file cannot have its whole size, it grows in steps of so many bytes. */
+/* If a file cannot have its whole size, it grows in steps of so many bytes, then by pages. */
 #define ALLOCATE_STEP (32 << 10)
 
 /* SQLite synchronizes the directory, but not its entry in the parent. */
@@ -355,6 +355,15 @@ uint64_t db_file_size(const char *path)
 	return stat(path, &st) ? 0 : st.st_size;
 }
 
+/* Extend the file @fd from @size towards @bytes while a @step fits. Return its new size. */
+static uint64_t grow_in_steps(int fd, uint64_t size, uint64_t bytes,
+			      uint64_t step)
+{
+	while (size + step <= bytes && !posix_fallocate(fd, size, step))
+		size += step;
+	return size;
+}
+
 uint64_t db_file_allocate(const char *path, uint64_t bytes)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -371,9 +380,8 @@ uint64_t db_file_allocate(const char *path, uint64_t bytes)
 	} else if (!posix_fallocate(fd, size, bytes - size)) {
 		size = bytes;
 	} else {
-		while (size + ALLOCATE_STEP <= bytes &&
-		       !posix_fallocate(fd, size, ALLOCATE_STEP))
-			size += ALLOCATE_STEP;
+		size = grow_in_steps(fd, size, bytes, ALLOCATE_STEP);
+		size = grow_in_steps(fd, size, bytes, DB_PAGE_BYTES);
 	}
 
 	close(fd);

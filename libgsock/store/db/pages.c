@@ -347,6 +347,9 @@ static int checked_sync(sqlite3_file *file, int flags)
 {
 	const struct checked *c = checked_of(file);
 
+	if (c->pages->reserve_owner)
+		db_take_back_surplus(c->pages->reserve_owner);
+
 	errno = 0;
 	return note_failure(c, c->base->xSync(file, flags));
 }

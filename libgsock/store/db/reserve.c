@@ -82,13 +82,26 @@ static bool release(struct db *db, uint64_t floor)
 		return false;
 
 	/*
-	 * Another program may take what this write leaves over, so begin with one
-	 * page. But a release can cost a sync, so a large transaction gets more.
+	 * Until db_take_back_surplus(), another program may take what this write leaves
+	 * over, so begin with one page. But a release can cost a sync, so a large
+	 * transaction gets more.
 	 */
 	bytes = MIN(db->reserve_used / 4, RELEASE_MAX);
 	bytes = MIN(roundup(bytes + 1, DB_PAGE_BYTES), size - floor);
 	db->reserve_used += bytes;
+	db->released = true;
 	return db_reserve(db->path, size - bytes) < size;
+}
+
+void db_take_back_surplus(struct db *db)
+{
+	/*
+	 * A sync takes long, and what another program takes meanwhile never returns.
+	 * Such losses would add up until no commit fits.
+	 */
+	if (db->released && db->reserve)
+		db_refill_reserve(db);
+	db->released = false;
 }
 
 static int write_once(const sqlite3_io_methods *methods, sqlite3_file *file,
