@@ -53,11 +53,14 @@ bool kv_exceeds_limit(struct kv_builder *b, struct kv_result_limit *limit)
 		return false;
 
 	measure(b, limit);
-	LIST_FOREACH(other, &limit->builders, link) {
-		if (other->size > b->size)
-			return false;
-		total += other->size;
-	}
+
+	/*
+	 * Larger results fail first, but only with their next pages. Were @b to wait
+	 * for that, results of graded sizes would let it grow far beyond the limit.
+	 */
+	LIST_FOREACH(other, &limit->builders, link)
+		if (other->size <= b->size)
+			total += other->size;
 	return total > limit->max;
 }
 
