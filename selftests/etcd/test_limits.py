@@ -216,6 +216,119 @@ def test_expensive_transactions():
         assert Grpc(gateway).start('Txn', *expensive)()['succeeded']
 
 
+# Over the keys of put_many_keys(), this comparison is expensive.
+ALL_EXIST = {'key': b'k', 'range_end': b'l', 'target': 'VERSION', 'result': 'GREATER'}
+
+
+def put_many_keys(client, count=10_000, **fields):
+    for first in range(0, count, 125):
+        client.call('Txn', success=[{'request_put': {'key': b'k%d' % number, **fields}}
+                                    for number in range(first, first + 125)])
+
+
+def long_read(*comparisons):
+    """Return a transaction that counts all keys 900 times, in thousands of pages."""
+    counts = 60 * [{'request_range': {**ALL_KEYS, 'count_only': True}}]
+    return lib.serialize('Txn', {'compare': list(comparisons),
+                                 'success': 15 * [{'request_txn': {'success': counts}}]})
+
+
+def start_calls(gateway, host, name, requests):
+    """Return a new connection with these calls, and its frames."""
+    connection, frames = open_h2(gateway, host)
+    connection.sendall(b''.join(lib.h2_call(2 * number + 1, name, [request])
+                                for number, request in enumerate(requests)))
+    return connection, frames
+
+
+def first_stream_to_respond(frames):
+    return next(stream for kind, _, stream, _ in frames if kind == lib.HEADERS)
+
+
+def check_writes_proceed(gateway):
+    """Write for long enough that the gateway reads all that other clients have sent."""
+    for _ in range(10):
+        _, frames = start_calls(gateway, '127.0.0.9', 'Put', [field(1, b'a')])
+        assert revision_of(first_response('Put', frames))
+
+
+def close_waiting(clients):
+    """Check that no call on these connections has ended, and close them."""
+    for connection, frames in clients:
+        connection.setblocking(False)
+        assert all(kind != lib.HEADERS for kind, _, _, _ in frames)
+        connection.close()
+
+
+def test_large_long_reads():
+    """the long reads of one host do not take all room by the size of their requests"""
+    padded = long_read({'key': b'k0', 'target': 'VALUE', 'result': 'NOT_EQUAL',
+                        'value': bytes(900_000)})
+    with Gateway() as gateway:
+        put_many_keys(Json(gateway))
+        greedy = [start_calls(gateway, '127.0.0.1', 'Txn', [padded]) for _ in range(12)]
+        check_writes_proceed(gateway)
+
+        # A large request finds room too.
+        _, frames = start_calls(gateway, '127.0.0.9', 'Put',
+                                [field(1, b'a') + field(2, bytes(900_000))])
+        assert revision_of(first_response('Put', frames))
+        close_waiting(greedy)
+
+
+def test_long_reads_of_two_hosts():
+    """the long reads of two hosts leave room at the store for a third"""
+    with Gateway() as gateway:
+        put_many_keys(Json(gateway))
+        greedy = [start_calls(gateway, host, 'Txn', 16 * [long_read()])
+                  for host in 4 * ('127.0.0.1', '127.0.0.2')]
+        check_writes_proceed(gateway)
+        close_waiting(greedy)
+
+
+def test_pages_of_expensive_transaction():
+    """an expensive transaction does not keep the turn while its result is being read"""
+    short = lib.serialize('Txn', {'compare': [ALL_EXIST]})
+    with Gateway() as gateway:
+        put_many_keys(Json(gateway))
+        connection, frames = start_calls(gateway, '127.0.0.1', 'Txn', [long_read(ALL_EXIST), short])
+        expect(first_stream_to_respond(frames), 3)
+        connection.shutdown(socket.SHUT_RDWR)
+
+
+def test_calls_beside_expensive_ones():
+    """a connection is still read while its expensive transactions wait"""
+    expensive = lib.serialize('Txn', {'compare': 60 * [ALL_EXIST],
+                                      'success': [{'request_put': {'key': b'a'}}]})
+    with Gateway() as gateway:
+        put_many_keys(Json(gateway))
+        connection, frames = start_calls(gateway, '127.0.0.1', 'Txn', 90 * [expensive])
+        first = revision_of(first_response('Txn', frames))
+        connection.sendall(lib.h2_call(1001, 'Put', [field(1, b'b')]))
+        own_frames = (frame for frame in frames if frame[2] == 1001)
+        assert revision_of(first_response('Put', own_frames)) < first + 80
+        connection.shutdown(socket.SHUT_RDWR)
+
+
+def test_hidden_expense():
+    """revoking many keys and keeping large values count as expensive"""
+    requests = {'Put': {'key': b'large', 'ignore_value': True}, 'LeaseRevoke': {'ID': 1}}
+    with Gateway() as gateway:
+        client = Json(gateway)
+        client.call('Put', key=b'large', value=bytes(500_000))
+        client.call('LeaseGrant', ID=1, TTL=3600)
+        put_many_keys(client, 2125, lease=1)
+
+        # A cheap write overtakes an expensive one.
+        for name, request in requests.items():
+            connection, frames = open_h2(gateway)
+            with gateway.stopped():
+                connection.sendall(lib.h2_call(1, name, [lib.serialize(name, request)]) +
+                                   lib.h2_call(3, 'Put', [field(1, b'a')]))
+            expect(first_stream_to_respond(frames), 3)
+        expect(client.call('Range', **ALL_KEYS, count_only=True)['count'], 2)
+
+
 def test_backlog_of_requests():
     """other clients are served while a stream takes its backlog of requests"""
     create = lib.serialize('Watch', {'create_request': {'key': b'b'}})

@@ -340,7 +340,7 @@ static void count_pages(struct sim_proc *p, const struct kit_dest *dest,
 		pages++;
 }
 
-static void put_keys(struct kvt_client *c, int count)
+static void put_keys(struct kvt_client *c, int count, int64_t lease)
 {
 	struct gsock_kv_op *ops = sim_alloc(GSOCK_KV_OPS_MAX * sizeof(*ops));
 	int filled = 0;
@@ -349,7 +349,8 @@ static void put_keys(struct kvt_client *c, int count)
 		char *key = sim_alloc(16);
 
 		sprintf(key, "k%05d", i);
-		ops[filled++] = (struct gsock_kv_op)PUT(key, "");
+		ops[filled++] =
+			(struct gsock_kv_op)PUT(key, "", .lease = lease);
 		if (filled == GSOCK_KV_OPS_MAX || i == count - 1) {
 			SIM_CHECK(!kvt_verify(c, ops, filled).error);
 			filled = 0;
@@ -368,7 +369,7 @@ SIM_SCENARIO(readers, examine_few_rows)
 	reader = kvt_client(CLIENT_NODE, NULL, NULL);
 	reader->proc->uid = SIM_READER_UID;
 
-	put_keys(writer, KV_READER_SCAN_MAX + 1);
+	put_keys(writer, KV_READER_SCAN_MAX + 1, 0);
 	SIM_CHECK(!KVT(writer, compare).error);
 	SIM_CHECK(KVT(reader, compare).error == -E2BIG);
 
@@ -398,7 +399,7 @@ SIM_SCENARIO(readers, low_effort_on_request)
 
 	kvt_start(CLIENT_NODE + 1, 0);
 	writer = kvt_client(CLIENT_NODE, NULL, NULL);
-	put_keys(writer, KV_READER_SCAN_MAX + 1);
+	put_keys(writer, KV_READER_SCAN_MAX + 1, 0);
 
 	/* A refusal has no effect, and the limits end with their request. */
 	SIM_CHECK(run_with_low_effort(writer, compare) == -E2BIG);
@@ -408,4 +409,61 @@ SIM_SCENARIO(readers, low_effort_on_request)
 	SIM_CHECK(!run_with_low_effort(writer, delete_ten));
 	SIM_CHECK(KVT(writer, delete_all).response[0].keys ==
 		  KV_READER_SCAN_MAX + 1 - 10);
+}
+
+SIM_SCENARIO(readers, low_effort_counts_hidden_work)
+{
+	const struct gsock_kv_op keep =
+		OP(PUT, .key = "value", .flags = GSOCK_KV_IGNORE_VALUE);
+	const struct gsock_kv_op revoke = OP(REVOKE, .lease = 1);
+	const size_t large = 100 << 10;
+	struct kvt_client *writer;
+
+	kvt_start(CLIENT_NODE + 1, 0);
+	writer = kvt_client(CLIENT_NODE, NULL, NULL);
+
+	VERIFY(writer, OP(GRANT, .lease = revoke.lease, .num = 3600 * 1000));
+	put_keys(writer, KV_READER_SCAN_MAX + 1, revoke.lease);
+	SIM_CHECK(run_with_low_effort(writer, revoke) == -E2BIG);
+
+	/* Only the keys of the lease count. */
+	KVT(writer, PUT("k00000", ""));
+	SIM_CHECK(!run_with_low_effort(writer, revoke));
+
+	KVT(writer, PUT("value", "small"));
+	SIM_CHECK(!run_with_low_effort(writer, keep));
+	KVT(writer,
+	    OP(PUT, .key = "value", .value = sim_alloc(large), .len = large));
+	SIM_CHECK(run_with_low_effort(writer, keep) == -E2BIG);
+}
+
+/* Add an item of about @bytes to @b. Return whether the result must then fail. */
+static bool grows_too_large(struct kv_builder *b, size_t bytes,
+			    struct kv_result_limit *limit)
+{
+	const struct gsock_kv_item item = {
+		.key = "k",
+		.key_len = 1,
+		.value = sim_alloc(bytes),
+		.len = bytes,
+	};
+
+	kit_kv_put_item(&b->items, &item);
+	return kv_exceeds_limit(b, limit);
+}
+
+/* A result fails if the limit would still be exceeded without all larger ones. */
+SIM_SCENARIO(readers, results_over_the_limit)
+{
+	struct kv_result_limit limit = { .max = 10000 };
+	struct kv_builder results[4] = {};
+
+	SIM_CHECK(!grows_too_large(&results[0], 9000, &limit));
+	SIM_CHECK(!grows_too_large(&results[1], 4000, &limit));
+	SIM_CHECK(!grows_too_large(&results[2], 4000, &limit));
+	SIM_CHECK(grows_too_large(&results[3], 4000, &limit));
+	SIM_CHECK(grows_too_large(&results[0], 1, &limit));
+
+	for (int i = 0; i < 4; i++)
+		kv_builder_reset(&results[i]);
 }

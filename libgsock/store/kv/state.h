@@ -358,6 +358,7 @@ void kv_page_request(struct kv *kv, struct rbuf request, struct wbuf *reply);
  * @path: the branches that follow from that
  * @keys_examined: keys that the comparisons and the deletions examine; see charge_deletion()
  * @bytes_examined: bytes of values that are compared, or kept by a put
+ * @bytes_kept: those of them that are kept
  * @growth: the bytes that the puts and the new leases will occupy
  */
 struct kv_plan {
@@ -370,6 +371,7 @@ struct kv_plan {
 	struct kv_path path;
 	uint64_t keys_examined;
 	uint64_t bytes_examined;
+	uint64_t bytes_kept;
 	uint64_t growth;
 };
 

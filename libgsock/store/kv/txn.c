@@ -13,6 +13,8 @@
 #define BYTES_EXAMINED_MAX (64 << 20)
 /* If kv_low_effort() holds, the limits are KV_READER_SCAN_MAX keys and this. */
 #define READER_BYTES_EXAMINED_MAX (2 << 20)
+/* The values that it may then keep. They are written again, but take no room in the request. */
+#define LOW_EFFORT_BYTES_KEPT_MAX (64 << 10)
 /* The bytes of items in the reply to a transaction. It is logged, and all replicas send it. */
 #define FIRST_PAGES_BYTES (64 << 10)
 /* The size of a 64-bit integer in decimal, with its sign and a null byte. */
@@ -29,7 +31,8 @@ static bool examined_too_much(const struct kv_plan *plan)
 {
 	if (plan->low_effort)
 		return plan->keys_examined > KV_READER_SCAN_MAX ||
-		       plan->bytes_examined > READER_BYTES_EXAMINED_MAX;
+		       plan->bytes_examined > READER_BYTES_EXAMINED_MAX ||
+		       plan->bytes_kept > LOW_EFFORT_BYTES_KEPT_MAX;
 	return plan->keys_examined > KEYS_EXAMINED_MAX ||
 	       plan->bytes_examined > BYTES_EXAMINED_MAX;
 }
@@ -142,6 +145,7 @@ static bool check_put(struct kv *kv, struct kv_plan *plan,
 		}
 		if (op->flags & GSOCK_KV_IGNORE_VALUE) {
 			plan->bytes_examined += old.size;
+			plan->bytes_kept += old.size;
 			plan->growth += old.size;
 		}
 	}
@@ -174,6 +178,18 @@ static bool repeats_deletion(const struct kv_plan *plan, const struct kv_op *op)
 	return false;
 }
 
+/* Count the keys in @keys as examined; with a @lease, only those that have it. */
+static void charge_keys(struct kv *kv, struct kv_plan *plan,
+			const struct kv_range *keys, int64_t lease)
+{
+	struct kv_scan scan = kv_scan(kv, keys, plan->position, lease);
+	struct kv_change c;
+
+	while (!examined_too_much(plan) && kv_scan_next(kv, &scan, &c))
+		plan->keys_examined++;
+	kv_reset(scan.rows);
+}
+
 /*
  * Disjoint deletions pass each key once, so they count only against the lower limits. Others
  * could pass all keys a thousand times.
@@ -183,16 +199,22 @@ static void charge_deletion(struct kv *kv, struct kv_plan *plan,
 {
 	bool always_counts = plan->low_effort &&
 			     !kv_range_is_one_key(&op->keys);
-	struct kv_scan scan;
-	struct kv_change c;
 
-	if (!always_counts && !repeats_deletion(plan, op))
-		return;
+	if (always_counts || repeats_deletion(plan, op))
+		charge_keys(kv, plan, &op->keys, 0);
+}
 
-	scan = kv_scan(kv, &op->keys, plan->position, 0);
-	while (!examined_too_much(plan) && kv_scan_next(kv, &scan, &c))
-		plan->keys_examined++;
-	kv_reset(scan.rows);
+static bool check_revocation(struct kv *kv, struct kv_plan *plan,
+			     const struct kv_op *op, struct wbuf *reply)
+{
+	struct kv_range all_keys = { rbuf_of(NULL, 0), kit_kv_no_end() };
+
+	if (!kv_lease_check(kv, op, reply))
+		return false;
+
+	if (plan->low_effort)
+		charge_keys(kv, plan, &all_keys, op->lease);
+	return true;
 }
 
 static bool check_compaction(struct kv *kv, int64_t revision,
@@ -231,8 +253,9 @@ static bool check_op(struct kv *kv, struct kv_plan *plan,
 	case GSOCK_KV_GRANT:
 		plan->growth += KV_CHANGE_OVERHEAD;
 		return !op->lease || kv_lease_check(kv, op, reply);
-	case GSOCK_KV_RENEW:
 	case GSOCK_KV_REVOKE:
+		return check_revocation(kv, plan, op, reply);
+	case GSOCK_KV_RENEW:
 	case GSOCK_KV_TIME_TO_LIVE:
 		return kv_lease_check(kv, op, reply);
 	case GSOCK_KV_COMPACT:

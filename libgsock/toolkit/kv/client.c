@@ -28,6 +28,7 @@ struct part {
  * @arg: its argument
  * @stale: the transaction has GSOCK_KV_STALE
  * @low_effort: it has KIT_KV_LOW_EFFORT
+ * @short_pages: it has that or KIT_KV_SHORT_PAGES
  * @timeout_ms: the time for each page, or -1
  * @request: the request
  * @txn: the operations in @request
@@ -50,6 +51,7 @@ struct kv_call {
 	void *arg;
 	bool stale;
 	bool low_effort;
+	bool short_pages;
 	int timeout_ms;
 	struct wbuf request;
 	struct kv_txn txn;
@@ -111,12 +113,11 @@ static void finish(struct kv_call *call, int err)
 	kv->result = NULL;
 }
 
-/* Return the flags for a request of @call. */
-static unsigned int request_flags(const struct kv_call *call, bool durable_only)
+static unsigned int request_flags(bool durable_only, bool low_effort)
 {
 	unsigned int flags = durable_only ? KV_DURABLE_ONLY : 0;
 
-	return call->low_effort ? flags | KV_LOW_EFFORT : flags;
+	return low_effort ? flags | KV_LOW_EFFORT : flags;
 }
 
 /* ---- pages ---- */
@@ -134,7 +135,7 @@ static int request_page(struct kv_call *call)
 
 	b->len = 0;
 	put_num(b, KV_PAGE, 1);
-	put_num(b, request_flags(call, call->one_replica), 1);
+	put_num(b, request_flags(call->one_replica, call->short_pages), 1);
 	put_num(b, part->store, 8);
 	kit_kv_put_read(b, &call->read);
 	if (b->failed)
@@ -395,7 +396,7 @@ static int encode(struct kv_call *call, const struct gsock_kv_op *ops,
 	int err;
 
 	put_num(b, KV_TXN, 1);
-	put_num(b, request_flags(call, call->stale), 1);
+	put_num(b, request_flags(call->stale, call->low_effort), 1);
 	head = b->len;
 	for (i = 0; i < count && b->len - head <= KV_OPS_BYTES_MAX; i++) {
 		problem = kit_kv_put_op(b, &ops[i]);
@@ -455,10 +456,12 @@ int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 		   size_t count, unsigned int flags, int timeout_ms,
 		   gsock_kv_fn *done, void *arg)
 {
+	const unsigned int effort_flags = KIT_KV_LOW_EFFORT |
+					  KIT_KV_SHORT_PAGES;
 	struct kv_call *call;
 	int err;
 
-	if (flags & ~(GSOCK_KV_STALE | KIT_KV_LOW_EFFORT) || !done)
+	if (flags & ~(GSOCK_KV_STALE | effort_flags) || !done)
 		return kit_fail(kv->loop, -EINVAL, "invalid flags or callback");
 
 	call = malloc(sizeof(*call));
@@ -470,6 +473,7 @@ int gsock_kv_start(struct gsock_kv *kv, const struct gsock_kv_op *ops,
 		.arg = arg,
 		.stale = flags & GSOCK_KV_STALE,
 		.low_effort = flags & KIT_KV_LOW_EFFORT,
+		.short_pages = flags & effort_flags,
 		.timeout_ms = timeout_ms,
 		.retry.fn = retry_due,
 	};
@@ -494,6 +498,25 @@ void gsock_kv_cancel(struct gsock_kv *kv, void *arg)
 			call_free(call);
 		}
 	}
+}
+
+bool kit_kv_is_paging(const struct gsock_kv *kv, const void *arg)
+{
+	const struct kv_call *call;
+
+	LIST_FOREACH(call, &kv->calls, link)
+		if (call->arg == arg && call->parts)
+			return true;
+	return false;
+}
+
+void kit_kv_change_arg(struct gsock_kv *kv, const void *arg, void *new_arg)
+{
+	struct kv_call *call;
+
+	LIST_FOREACH(call, &kv->calls, link)
+		if (call->arg == arg)
+			call->arg = new_arg;
 }
 
 int gsock_kv_new(struct gsock_loop *loop, const char *store,

@@ -10,10 +10,12 @@
 
 /*
  * A flag of gsock_kv_start(): the transaction has the limits of a user who may only read, against
- * which its deletions count too (D6). Beyond them it fails with -E2BIG, and has no effect. Its
- * pages are as short as that user's. A store that is split may ignore the flag.
+ * which the keys that it deletes or revokes count too, and it may keep only small values (D6).
+ * Beyond them it fails with -E2BIG, and has no effect. A store that is split may ignore the flag.
  */
 #define KIT_KV_LOW_EFFORT 0x100
+/* Another one: the further pages of the result are as short as that user's. */
+#define KIT_KV_SHORT_PAGES 0x200
 
 /**
  * struct kv_result_limit - bounds the results that have several pages, of one or more clients
@@ -22,9 +24,9 @@
  *	memory that it will take for one
  * @builders: the results under construction
  *
- * Beyond @max, the largest result fails. For a transaction the error is -EMSGSIZE, or
- * -EOVERFLOW if it has written. For the events of a revision, the watches end as if that
- * revision had been compacted.
+ * Beyond @max, the largest results fail until the others fit. For a transaction the error is
+ * -EMSGSIZE, or -EOVERFLOW if it has written. For the events of a revision, the watches end as
+ * if that revision had been compacted.
  */
 struct kv_result_limit {
 	size_t max;
@@ -50,6 +52,11 @@ struct gsock_kv {
 	struct kv_watches *watches;
 	struct kv_result_limit *limit;
 };
+
+/* Return whether the transaction with @arg has run, and waits for further pages of its result. */
+bool kit_kv_is_paging(const struct gsock_kv *kv, const void *arg);
+/* Have the callback of the transaction with @arg get @new_arg instead. */
+void kit_kv_change_arg(struct gsock_kv *kv, const void *arg, void *new_arg);
 
 static inline int kv_no_memory(struct gsock_loop *loop)
 {

@@ -7,6 +7,9 @@
  * The replicas serve nobody else during a transaction, and only they can tell what one costs.
  * So each is first sent with KIT_KV_LOW_EFFORT. Those that the store refuses as too expensive
  * are then repeated without the flag, one at a time, and in at most half of the time.
+ *
+ * A result is read in pages, between which the replicas serve others. That can take minutes,
+ * so no party may wait for the end of another's transaction.
  */
 #include <errno.h>
 #include "backend/batch.h"
@@ -23,10 +26,15 @@
 #define DEV_TIMEOUT_MS (10 * 60 * 1000)
 /* A call of Status does without the size, instead of waiting longer for one replica. */
 #define STATUS_TIMEOUT_MS 1000
-/* The bytes in the requests of the started transactions, beyond which no other starts. */
-#define STARTED_BYTES_MAX (8 << 20)
-/* The transactions of one party at the store. A large read may stay there for long. */
-#define PARTY_STARTED_MAX (STORE_STARTED_MAX * 3 / 4)
+/* Places for transactions at the store. A socket sends 64 at a time, and the rest keep it busy. */
+#define SHARED_PLACES 128
+/* The bytes in the requests of the started transactions, beyond which no other gets a place. */
+#define SHARED_BYTES (8 << 20)
+/* The same limits for one party. */
+#define PARTY_PLACES (SHARED_PLACES * 3 / 4)
+#define PARTY_BYTES (SHARED_BYTES / 2)
+/* Up to this size, the only transaction of a party needs none of the shared places. */
+#define SMALL_REQUEST_BYTES (64 << 10)
 /* The encoding of an operation, besides its key, end and value. */
 #define OP_BYTES 40
 /* About half of what a key takes as an item of a result, as a message, and in JSON. */
@@ -46,8 +54,9 @@ static struct turns ordinary_turns = TAILQ_HEAD_INITIALIZER(ordinary_turns);
 static struct turns expensive_turns = TAILQ_HEAD_INITIALIZER(expensive_turns);
 
 /*
- * The expensive transaction. The replicas run it even if its call is cancelled, so it stays
- * outstanding then, and @call is NULL. It is followed by a @pause as long as it has taken.
+ * The turn of an expensive transaction, which has this structure as its argument meanwhile.
+ * The replicas run it even if its call is cancelled, so it stays @outstanding then, and @call
+ * is NULL. The turn is followed by a @pause as long as it has taken.
  */
 static struct {
 	bool outstanding;
@@ -269,8 +278,11 @@ static void enqueue(struct store_call *call)
 	if (TAILQ_EMPTY(&queue->calls))
 		TAILQ_INSERT_TAIL(turns_of(call), queue, turn);
 	TAILQ_INSERT_TAIL(&queue->calls, call, link);
-	call->rpc->client->queued_calls++;
 	call->state = CALL_QUEUED;
+
+	/* The renewals on a connection must not wait for the expensive calls of others. */
+	if (!call->expensive)
+		call->rpc->client->queued_calls++;
 }
 
 static void dequeue(struct store_call *call)
@@ -284,7 +296,7 @@ static void dequeue(struct store_call *call)
 		TAILQ_INSERT_TAIL(turns_of(call), queue, turn);
 
 	/* The server may now read from the connection again. */
-	if (!--owner->queued_calls)
+	if (!call->expensive && !--owner->queued_calls)
 		client_wake(owner);
 }
 
@@ -294,6 +306,7 @@ static void set_started(struct store_call *call)
 	started++;
 	started_bytes += call->bytes;
 	party_of(call)->started++;
+	party_of(call)->started_bytes += call->bytes;
 }
 
 static void set_idle(struct store_call *call)
@@ -302,6 +315,7 @@ static void set_idle(struct store_call *call)
 		started--;
 		started_bytes -= call->bytes;
 		party_of(call)->started--;
+		party_of(call)->started_bytes -= call->bytes;
 	} else if (call->state == CALL_QUEUED) {
 		dequeue(call);
 	}
@@ -394,22 +408,28 @@ static void replied(void *arg, const struct gsock_kv_result *result)
 
 static bool has_room(const struct store_call *call)
 {
-	return started < STORE_STARTED_MAX &&
-	       started_bytes < STARTED_BYTES_MAX &&
-	       party_of(call)->started < PARTY_STARTED_MAX;
+	const struct party *party = party_of(call);
+
+	/* A few parties can hold all shared places for as long as their reads take. */
+	if (!party->started && call->bytes <= SMALL_REQUEST_BYTES)
+		return started < STORE_STARTED_MAX;
+
+	return started < SHARED_PLACES && started_bytes < SHARED_BYTES &&
+	       party->started < PARTY_PLACES &&
+	       party->started_bytes < PARTY_BYTES;
 }
 
-/* Return the queued transaction that can start next, or NULL. */
-static struct store_call *next_ordinary(void)
+/* Return the first transaction in @turns that has room, or NULL. */
+static struct store_call *next_in(const struct turns *turns)
 {
-	struct call_queue *queue;
+	const struct call_queue *queue;
 
-	/* At most one party can have its maximum. So if two cannot go on, none can. */
-	queue = TAILQ_FIRST(&ordinary_turns);
-	if (queue && !has_room(TAILQ_FIRST(&queue->calls)))
-		queue = TAILQ_NEXT(queue, turn);
-	if (queue && has_room(TAILQ_FIRST(&queue->calls)))
-		return TAILQ_FIRST(&queue->calls);
+	if (started == STORE_STARTED_MAX)
+		return NULL;
+
+	TAILQ_FOREACH(queue, turns, turn)
+		if (has_room(TAILQ_FIRST(&queue->calls)))
+			return TAILQ_FIRST(&queue->calls);
 	return NULL;
 }
 
@@ -420,7 +440,8 @@ static void pause_ended(struct kit_timer *timer)
 {
 }
 
-static void expensive_replied(void *arg, const struct gsock_kv_result *result)
+/* Return the call that has had the turn, or NULL if it was cancelled. */
+static struct store_call *end_turn(void)
 {
 	struct store_call *call = expensive.call;
 	uint64_t took_ms = kit_now(loop) - expensive.began_at;
@@ -429,6 +450,27 @@ static void expensive_replied(void *arg, const struct gsock_kv_result *result)
 	expensive.call = NULL;
 	expensive.pause.fn = pause_ended;
 	kit_timer_start(loop, &expensive.pause, MIN(took_ms, TIMEOUT_MS));
+	return call;
+}
+
+/* The further pages of a result cost no more than those of any read, and need no turn. */
+static void end_turn_before_pages(void)
+{
+	struct store_call *call;
+
+	if (!expensive.outstanding || !kit_kv_is_paging(client, &expensive))
+		return;
+
+	call = end_turn();
+	if (call)
+		kit_kv_change_arg(client, &expensive, call);
+	else
+		gsock_kv_cancel(client, &expensive);
+}
+
+static void expensive_replied(void *arg, const struct gsock_kv_result *result)
+{
+	struct store_call *call = arg == &expensive ? end_turn() : arg;
 
 	count_success(result);
 	if (call) {
@@ -444,9 +486,9 @@ static void start_expensive(struct store_call *call)
 
 	/* With only the rest of its time, it could be given up while the replicas run it. */
 	if (now < call->deadline)
-		err = gsock_kv_start(client, call->ops, call->count, 0,
-				     timeout_ms(), expensive_replied,
-				     &expensive);
+		err = gsock_kv_start(client, call->ops, call->count,
+				     KIT_KV_SHORT_PAGES, timeout_ms(),
+				     expensive_replied, &expensive);
 	if (err) {
 		fail(call, err);
 		return;
@@ -460,11 +502,9 @@ static void start_expensive(struct store_call *call)
 
 static struct store_call *next_expensive(void)
 {
-	const struct call_queue *queue = TAILQ_FIRST(&expensive_turns);
-
-	if (!queue || expensive.outstanding || expensive.pause.pending)
+	if (expensive.outstanding || expensive.pause.pending)
 		return NULL;
-	return TAILQ_FIRST(&queue->calls);
+	return next_in(&expensive_turns);
 }
 
 /* ---- admission ---- */
@@ -490,7 +530,15 @@ void store_dispatch(void)
 {
 	struct store_call *call;
 
-	while ((call = next_ordinary())) {
+	end_turn_before_pages();
+
+	/* These come first, since a queue of ordinary ones would take each free place. */
+	while ((call = next_expensive())) {
+		set_idle(call);
+		start_expensive(call);
+	}
+
+	while ((call = next_in(&ordinary_turns))) {
 		set_idle(call);
 		start(call);
 	}
@@ -498,11 +546,6 @@ void store_dispatch(void)
 	/* A batch waits only for the connections that the last poll has found ready. */
 	if (!kit_has_ready_events(loop))
 		batch_start(client, kit_now(loop), replied);
-
-	while ((call = next_expensive())) {
-		set_idle(call);
-		start_expensive(call);
-	}
 }
 
 void store_cancel(struct store_call *call)

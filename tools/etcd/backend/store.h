@@ -7,8 +7,8 @@
 #include <gsock/kv.h>
 #include "rpc/rpc.h"
 
-/* Transactions at the store. A socket sends 64 at a time, and the rest keep it busy. */
-#define STORE_STARTED_MAX 128
+/* The most transactions that can be at the store; see has_room(). */
+#define STORE_STARTED_MAX 160
 
 enum store_call_state { CALL_IDLE, CALL_QUEUED, CALL_STARTED };
 

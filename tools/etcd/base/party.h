@@ -29,6 +29,7 @@ struct call_queue {
  * @connections: their number
  * @bytes: for net/server.c, the sum of their accounts when memory was last short
  * @started: for backend/store.c, the number of their transactions at the store
+ * @started_bytes: the size of their requests
  * @ordinary: their transactions that wait for room at the store
  * @expensive: those that have proved to be expensive, and wait to run one at a time
  */
@@ -37,6 +38,7 @@ struct party {
 	size_t connections;
 	size_t bytes;
 	size_t started;
+	size_t started_bytes;
 	struct call_queue ordinary;
 	struct call_queue expensive;
 };

@@ -27,8 +27,8 @@ struct rpc;
  * @party: its party; set by the server, and constant from the first call on
  * @rpcs: the calls
  * @runnable: those of them that client_run() is to run
- * @queued_calls: how many wait for their turn at the store. Meanwhile the server reads no
- *	further requests from the connection.
+ * @queued_calls: how many wait for room at the store, not counting expensive ones. Meanwhile
+ *	the server reads no further requests from the connection.
  * @reads_large_values: it has done so, and its reads no longer join those of others
  * @awake: the client is in the queue of client_next_awake()
  * @link: in that queue
