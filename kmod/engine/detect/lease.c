@@ -295,6 +295,15 @@ static bool gpe_lease_renew_by_proxy(const struct gpe_node *node)
 	return ctx->lease_ns > ctx->now + gpe_lease_len(node) / 2;
 }
 
+/*
+ * Return the time that a lease or grant must outlast to need no renewal. Periodic
+ * heartbeats suffice until a third of the lease has run out.
+ */
+static u64 gpe_lease_threshold(const struct gpe_node *node)
+{
+	return node->ctx.now + div_u64(2 * gpe_lease_len(node), 3);
+}
+
 bool gpe_lease_renew(struct gpe_node *node)
 {
 	struct gpe_lease *lease = &node->detect->lease;
@@ -305,8 +314,7 @@ bool gpe_lease_renew(struct gpe_node *node)
 
 	gpe_lease_update_rtt(node);
 
-	/* Periodic heartbeats suffice until a third of the lease has run out. */
-	threshold = ctx->now + div_u64(2 * gpe_lease_len(node), 3);
+	threshold = gpe_lease_threshold(node);
 	if (ctx->lease_ns > threshold)
 		return false;
 	if (lease->voted || gpe_lease_unwanted(node))
@@ -414,8 +422,11 @@ static void gpe_lease_rx_request(struct gpe_node *node,
 	u64 requested = hb->lease_ms * GPE_MS;
 	u64 len, end;
 
-	/* If the node has entered the epoch later, it has missed our request. */
-	if (!peer->number && !gpe_has_lease(&node->ctx))
+	/*
+	 * If the node has entered the epoch later, it has missed our request. After
+	 * a slow view change, the lease may not last until the next renewal.
+	 */
+	if (!peer->number && node->ctx.lease_ns <= gpe_lease_threshold(node))
 		lease->urgent = true;
 	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
 		gpe_detect_queue(node, p, GPE_TX_HB);

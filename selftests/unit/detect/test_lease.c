@@ -183,6 +183,36 @@ static void gpe_lease_rx_grant__time_wraps(void **state)
 	u_free(net);
 }
 
+/* Let the next view reach its other node just before the lease of the proposer ends. */
+static void install_late(struct u_net *net, u32 from, u32 to,
+			 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	const struct gpe_ctx *proposer = &net->node[from].host.engine->ctx;
+
+	(void)to;
+	if (host_packet_type(buf) == GPE_PK_INSTALL)
+		fate->delay_ns = proposer->lease_ns - proposer->now - 2 * U_MS;
+}
+
+static void gpe_lease_rx_request__grantor_enters_late(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	u32 proposer = group_on_all(net)->node->index;
+	u32 leaver = (proposer + 1) % 3;
+	u64 lost;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	lost = u_count(net, proposer, GPE_CNT_LEASES_LOST);
+
+	net->filter = install_late;
+	u_goodbye(net, leaver);
+	u_wait(net, u_one_view(net, 7 & ~(1U << leaver)), 1000);
+	u_run(net, 100 * U_MS);
+	assert_int_equal(u_count(net, proposer, GPE_CNT_LEASES_LOST), lost);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -195,6 +225,7 @@ int main(void)
 		cmocka_unit_test(gpe_lease_extend__senior_of_two),
 		cmocka_unit_test(gpe_lease_len__long_round_trip),
 		cmocka_unit_test(gpe_lease_rx_grant__time_wraps),
+		cmocka_unit_test(gpe_lease_rx_request__grantor_enters_late),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
