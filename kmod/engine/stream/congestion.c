@@ -58,6 +58,11 @@ static bool gpe_cc_queued(const struct gpe_ctx *ctx,
 	return true;
 }
 
+bool gpe_rtt_obsolete(const struct gpe_ctx *ctx, u64 estimate, u64 rtt)
+{
+	return estimate > GPE_CC_STALE_FACTOR * rtt + ctx->cfg.heartbeat_ns;
+}
+
 /* The timed item has been acknowledged after @rtt. Update the RTT estimate. */
 static void gpe_cc_rtt_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      u64 rtt, bool queued)
@@ -82,7 +87,7 @@ static void gpe_cc_rtt_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 	 * The delay that the estimate stems from is over. An idle stream gets few
 	 * samples, and would wait for seconds after each tail loss.
 	 */
-	if (t->srtt_ns > GPE_CC_STALE_FACTOR * rtt + ctx->cfg.heartbeat_ns)
+	if (gpe_rtt_obsolete(ctx, t->srtt_ns, rtt))
 		t->srtt_ns = 0;
 
 	gpe_rtt_smooth(&t->srtt_ns, &t->rttvar_ns, rtt);

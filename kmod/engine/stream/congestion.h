@@ -10,6 +10,8 @@ struct gpe_ctx;
 
 /* Return the retransmission timeout without backoff, in ns. */
 u64 gpe_rto_base(const struct gpe_region *rgn);
+/* Return true if the measured @rtt is so far below @estimate that it refutes it. */
+bool gpe_rtt_obsolete(const struct gpe_ctx *ctx, u64 estimate, u64 rtt);
 /* All receivers have acknowledged the items after @from, up to @to. */
 void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from,
 		  u64 to);

@@ -38,11 +38,26 @@ bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return false;
 }
 
+/*
+ * Return the round trip of a NACK to @rank and its retransmission. The estimate of our
+ * own stream sees a queue sooner than probes do. But it is that of the slowest node in
+ * the region, and does not fall while that stream is idle.
+ */
+static u64 gpe_nack_rtt(const struct gpe_ctx *ctx, const struct gpe_region *rgn,
+			u32 rank)
+{
+	u64 path_rtt = ctx->ep.nodes[rank].rtt_ns;
+
+	if (path_rtt && gpe_rtt_obsolete(ctx, rgn->rtx.srtt_ns, path_rtt))
+		return path_rtt;
+	return max(rgn->rtx.srtt_ns, path_rtt);
+}
+
 u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		  struct gpe_range *r)
 {
 	struct gpe_stream *s = gpe_stream(rgn, rank);
-	u64 interval = GPE_NACK_GAP_NS, rtt;
+	u64 interval = GPE_NACK_GAP_NS;
 	u32 n;
 
 	if (!gpe_nack_due(ctx, rgn, s))
@@ -63,8 +78,7 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		interval <<= s->nacks - GPE_NACKS_PROMPT;
 
 	/* The retransmission cannot arrive in less than a round trip. */
-	rtt = max(rgn->rtx.srtt_ns, ctx->ep.nodes[rank].rtt_ns);
-	s->nack_at = ctx->now + max(interval, rtt);
+	s->nack_at = ctx->now + max(interval, gpe_nack_rtt(ctx, rgn, rank));
 	rgn->ack_at = min(rgn->ack_at, s->nack_at);
 	return n;
 }

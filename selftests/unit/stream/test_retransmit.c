@@ -120,6 +120,27 @@ static void gpe_nack_due__next_gap_follows_the_repair(void **state)
 	u_free(net);
 }
 
+/* Node 1 has an estimate from a time when some node was slow, and sends nothing. */
+static void gpe_nack_list__obsolete_estimate_is_ignored(void **state)
+{
+	struct u_net *net = cluster(3);
+	struct gpe_region *rgn =
+		gpe_region_get(&net->node[1].host.engine->ctx, U_SET(7), false);
+
+	(void)state;
+	rgn->rtx.srtt_ns = 500 * U_MS;
+
+	/* The first retransmission is lost too. */
+	open_gap(net, 1);
+	net->filter = black_hole;
+	u_run(net, 2 * U_MS);
+	net->filter = NULL;
+
+	assert_false(u_got(s[1], 1));
+	u_wait(net, u_got(s[1], 2), 20);
+	u_free(net);
+}
+
 static void gpe_rx_items__closed_gap_is_acked_at_once(void **state)
 {
 	struct u_net *net = cluster(2);
@@ -203,6 +224,7 @@ int main(void)
 		cmocka_unit_test(gpe_nack_due__reordering_is_not_loss),
 		cmocka_unit_test(gpe_nack_list__one_nack_per_gap),
 		cmocka_unit_test(gpe_nack_due__next_gap_follows_the_repair),
+		cmocka_unit_test(gpe_nack_list__obsolete_estimate_is_ignored),
 		cmocka_unit_test(gpe_rx_items__closed_gap_is_acked_at_once),
 		cmocka_unit_test(gpe_rx_nacks__backoff_on_black_hole),
 		cmocka_unit_test(gpe_rtx_quota__follows_the_items_recovered),
