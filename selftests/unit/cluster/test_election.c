@@ -889,9 +889,48 @@ static void gpe_flush_check_gone__restart_retries_ballot(void **state)
 	u_free(net);
 }
 
+enum { SLOW = 3, LISTENER = 0 };
+
+/* Of the packets of SLOW, only heartbeats arrive: at LISTENER, one in 200 ms. */
+static void slow_uplink(struct u_net *net, u32 from, u32 to,
+			const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	if (from != SLOW)
+		return;
+	if (to != LISTENER || host_packet_type(buf) != GPE_PK_HB) {
+		fate->copies = 0;
+		return;
+	}
+
+	net->filter_arg = max(net->filter_arg + 200 * U_MS, net->now);
+	fate->delay_ns = net->filter_arg - net->now;
+}
+
+static void gpe_primary_reachable__old_heartbeats_of_excluded_node(void **state)
+{
+	struct u_net *net = u_cluster(4);
+	u32 i;
+
+	(void)state;
+	u_run(net, 500 * U_MS);
+	net->filter = slow_uplink;
+	u_wait(net, u_one_view(net, 7), 3000);
+	u_kill(net, SLOW);
+
+	/* The restarted nodes need the vote of LISTENER. */
+	for (i = 1; i < SLOW; i++) {
+		u_kill(net, i);
+		u_start(net, i);
+	}
+	u_wait(net, u_one_view(net, 7), 2500);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			gpe_primary_reachable__old_heartbeats_of_excluded_node),
 		cmocka_unit_test(gpe_majority__table),
 		cmocka_unit_test(gpe_votes__of_all_64),
 		cmocka_unit_test(gpe_quorum__one_vote_each),
