@@ -418,9 +418,7 @@ static void setup(const struct sim_case *c)
 
 /*
  * Return true if the node view expects the right number of votes. A multihomed
- * node counts once. The exception is a node that is down and whose addresses
- * are not configured as aliases: a node that has restarted since then counts
- * each address.
+ * node counts once, unless it is down; see sim_max_expected_votes().
  */
 static bool votes_right(const struct gpe_node_info *info)
 {
@@ -431,8 +429,8 @@ static bool votes_right(const struct gpe_node_info *info)
 	if (!S.too_few_votes)
 		votes = max(votes, S.n_votes);
 	return info->expected_votes == votes ||
-	       (info->expected_votes > votes && !S.aliases &&
-		S.n_networks > 1 && sim_alive() < sim_present());
+	       (info->expected_votes > votes &&
+		info->expected_votes <= sim_max_expected_votes());
 }
 
 /* Return true if @n has not converged yet. @up is the number of running nodes. */
