@@ -38,6 +38,9 @@
  */
 #define GPE_GRANT_SIXTEENTHS 21
 
+/* This share of a lease lasts for two attempts to renew it. */
+#define GPE_LEASE_RESERVE_SHARE 5
+
 /*
  * Return the round trip that the lease should allow for: the longest one in the
  * epoch, but so that the lease is at most 5/2 of the tolerance. The others wait
@@ -295,15 +298,6 @@ static bool gpe_lease_renew_by_proxy(const struct gpe_node *node)
 	return ctx->lease_ns > ctx->now + gpe_lease_len(node) / 2;
 }
 
-/*
- * Return the time that a lease or grant must outlast to need no renewal. Periodic
- * heartbeats suffice until a third of the lease has run out.
- */
-static u64 gpe_lease_threshold(const struct gpe_node *node)
-{
-	return node->ctx.now + div_u64(2 * gpe_lease_len(node), 3);
-}
-
 bool gpe_lease_renew(struct gpe_node *node)
 {
 	struct gpe_lease *lease = &node->detect->lease;
@@ -314,7 +308,8 @@ bool gpe_lease_renew(struct gpe_node *node)
 
 	gpe_lease_update_rtt(node);
 
-	threshold = gpe_lease_threshold(node);
+	/* Periodic heartbeats suffice until a third of the lease has run out. */
+	threshold = ctx->now + div_u64(2 * gpe_lease_len(node), 3);
 	if (ctx->lease_ns > threshold)
 		return false;
 	if (lease->voted || gpe_lease_unwanted(node))
@@ -411,6 +406,14 @@ static void gpe_lease_grant_by_proxy(struct gpe_node *node,
 	}
 }
 
+/* Return true if the lease has ended, or may end before the next renewal succeeds. */
+static bool gpe_lease_is_ending(const struct gpe_node *node)
+{
+	u64 reserve = div_u64(gpe_lease_len(node), GPE_LEASE_RESERVE_SHARE);
+
+	return node->ctx.lease_ns <= node->ctx.now + reserve;
+}
+
 /* Grant the request in the heartbeat @pkt, which is from a node of the epoch. */
 static void gpe_lease_rx_request(struct gpe_node *node,
 				 const struct gpe_pkt *pkt)
@@ -422,11 +425,8 @@ static void gpe_lease_rx_request(struct gpe_node *node,
 	u64 requested = hb->lease_ms * GPE_MS;
 	u64 len, end;
 
-	/*
-	 * If the node has entered the epoch later, it has missed our request. After
-	 * a slow view change, the lease may not last until the next renewal.
-	 */
-	if (!peer->number && node->ctx.lease_ns <= gpe_lease_threshold(node))
+	/* If the node has entered the epoch later, it has missed our request. */
+	if (!peer->number && gpe_lease_is_ending(node))
 		lease->urgent = true;
 	if (lease->urgent || (hb->flags & GPE_HBF_URGENT))
 		gpe_detect_queue(node, p, GPE_TX_HB);
