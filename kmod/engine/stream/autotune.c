@@ -166,9 +166,11 @@ static u32 gpe_window_pace_item_ns(const struct gpe_region *rgn)
 	return max(rtt / 5 * 4 / outstanding, 1U);
 }
 
+/* In the normal class, pacing would delay the small messages of other groups. */
 static bool gpe_window_pace_applies(const struct gpe_region *rgn)
 {
-	return rgn->capacity.base_rtt_ns >= GPE_WINDOW_PACE_MIN_RTT_NS &&
+	return rgn->bulk &&
+	       rgn->capacity.base_rtt_ns >= GPE_WINDOW_PACE_MIN_RTT_NS &&
 	       rgn->inflight_bytes > GPE_WINDOW_PACE_BURST_BYTES;
 }
 

@@ -143,6 +143,31 @@ static void gpe_cc_acked__retransmission_keeps_the_base_rtt(void **state)
 	u_free(net);
 }
 
+static void gpe_window_pace_limit__normal_class_is_not_delayed(void **state)
+{
+	struct u_sock *members[3];
+	struct u_net *net = u_group(3, members);
+	u64 sent;
+
+	(void)state;
+	net->filter = near_and_far;
+	u_run(net, 10000 * U_MS);
+	rgn = gpe_region_get(&net->node[0].host.engine->ctx, U_SET(7), false);
+
+	/* Let the stream measure the path. */
+	u_push(net, members[0], GPE_FIFO, 16, 1);
+	u_run(net, 3 * FAR_RTT);
+	assert_in_range(rgn->capacity.base_rtt_ns, FAR_RTT, 2 * FAR_RTT);
+	rgn->cc.cwnd = GPE_WINDOW_DATA;
+
+	sent = net->now;
+	u_push(net, members[0], GPE_FIFO, 120000, 2);
+	u_push(net, members[0], GPE_FIFO, 16, 3);
+	u_wait(net, u_got(members[2], 3), 1000);
+	assert_in_range(net->now - sent, FAR_RTT, FAR_RTT + U_MS);
+	u_free(net);
+}
+
 /* Report a loss at @rank in a new window of data. Return true if the window shrinks. */
 static bool loss_counts(const struct gpe_ctx *ctx, u32 rank)
 {
@@ -191,6 +216,8 @@ int main(void)
 		cmocka_unit_test(gpe_rto_base__follows_the_variation),
 		cmocka_unit_test(
 			gpe_cc_acked__retransmission_keeps_the_base_rtt),
+		cmocka_unit_test(
+			gpe_window_pace_limit__normal_class_is_not_delayed),
 		cmocka_unit_test(gpe_cc_lost__follows_the_worst_listener),
 	};
 
