@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include "fixture.h"
+#include "service/service.h"
 
 #define N_CLIENTS (2 * N_SERVICES)
 #define N_PEERS 4
@@ -235,13 +236,32 @@ static void close_client(struct fuzz_client *client)
 	*client = (struct fuzz_client){};
 }
 
+/* The client @index uses the service @index % N_SERVICES, and connects when needed. */
+static void send_request(unsigned int index, int id, const void *body,
+			 size_t len)
+{
+	struct fuzz_client *client = &fuzz.clients[index];
+	enum service_id service = index % N_SERVICES;
+
+	if (client->was_dropped)
+		close_client(client);
+	if (!client->is_connected)
+		daemon_connect(&fuzz.daemon, &client->client, service);
+	client->is_connected = true;
+	if (client_is_throttled(&client->client))
+		return;
+
+	if (service != SERVICE_CPG || id != CPG_REQUEST_MCAST)
+		client->unresponded++;
+	fixture_request(&client->client, fuzz.now, id, body, len, NULL, 0);
+}
+
 /* A body is mostly zeros, so the input has its length, and the places of some bytes. */
 static void step_request(struct reader *input)
 {
 	static const size_t sizes[] = { 0,   8,	  16,  24,  40,	 136, 144, 152,
 					256, 264, 272, 280, 281, 288, 512, 9 };
 	unsigned int index = get_u8(input) % N_CLIENTS;
-	struct fuzz_client *client = &fuzz.clients[index];
 	uint8_t choice = get_u8(input), shape = get_u8(input);
 	size_t len = sizes[shape % ARRAY_SIZE(sizes)] + choice / 16;
 	int id = choice % 16 - 1;
@@ -255,20 +275,65 @@ static void step_request(struct reader *input)
 			get_u8(input);
 	}
 
-	if (client->was_dropped)
-		close_client(client);
-	if (!client->is_connected)
-		daemon_connect(&fuzz.daemon, &client->client,
-			       index % N_SERVICES);
-	client->is_connected = true;
-
-	if (!client_is_throttled(&client->client)) {
-		if (index % N_SERVICES != SERVICE_CPG || id != CPG_REQUEST_MCAST)
-			client->unresponded++;
-		fixture_request(&client->client, fuzz.now, id, body, len, NULL,
-				0);
-	}
+	send_request(index, id, body, len);
 	free(body);
+}
+
+/* A join, a multicast or a fragment whose lengths agree, which chance rarely yields. */
+static void step_cpg_request(struct reader *input)
+{
+	uint8_t choice = get_u8(input), shape = get_u8(input);
+	unsigned int index = SERVICE_CPG + choice % 2 * N_SERVICES;
+	size_t data_len = shape % 4;
+	union {
+		struct ipc_cpg_join join;
+		struct ipc_cpg_mcast mcast;
+		struct ipc_cpg_fragment fragment;
+	} body;
+
+	memset(&body, 0, sizeof(body));
+	switch (choice / 2 % 3) {
+	case 0:
+		body.join.group.len = shape % 2;
+		body.join.pid = shape / 2 % 2;
+		body.join.flags = shape / 4 % 2;
+		send_request(index, CPG_REQUEST_JOIN, &body, sizeof(body.join));
+		break;
+	case 1:
+		body.mcast.len = data_len;
+		send_request(index, CPG_REQUEST_MCAST, &body,
+			     sizeof(body.mcast) + data_len);
+		break;
+	default:
+		body.fragment.len = data_len;
+		body.fragment.type = shape / 4 % 4;
+		body.fragment.total = shape / 16;
+		send_request(index, CPG_REQUEST_FRAGMENT, &body,
+			     sizeof(body.fragment) + data_len);
+	}
+}
+
+/* A request with a valid key. The other requests read their fields from an item's. */
+static void step_cmap_request(struct reader *input)
+{
+	static const char *const keys[] = { "app.a", "app.b", "app.",
+					    "totem.token",
+					    "quorum.cancel_wait_for_all" };
+	uint8_t choice = get_u8(input), shape = get_u8(input);
+	unsigned int index = SERVICE_CMAP + choice % 2 * N_SERVICES;
+	const char *key = keys[get_u8(input) % ARRAY_SIZE(keys)];
+	size_t value_len = shape % 16;
+	struct ipc_cmap_item *item = zalloc(sizeof(*item) + value_len);
+
+	item->key.len = strlen(key);
+	strcpy(item->key.text, key);
+	item->len = value_len;
+	item->type = shape / 16;
+	memset(item->value, get_u8(input), value_len);
+
+	send_request(index, choice / 2 % (CMAP_REQUEST_TRACK_ADD + 1), item,
+		     sizeof(*item) + value_len);
+	free(item);
 }
 
 static void step_view(struct reader *input)
@@ -316,6 +381,28 @@ static void step_message(struct reader *input)
 	free(content.data);
 }
 
+/* A message of a known type. Its fields are small numbers, as most valid ones are. */
+static void step_service_message(struct reader *input)
+{
+	struct buffer batch = {}, message = {};
+	uint8_t choice = get_u8(input), shape = get_u8(input);
+	uint8_t type = choice / N_PEERS % N_MESSAGE_TYPES;
+
+	put_u8(&message, type);
+	if (type <= MESSAGE_CPG_FRAGMENT) {
+		put_counted(&message, "", shape % 2);
+		put_u32(&message, shape / 2 % 2);
+	}
+	for (int i = 0; i < shape / 4 % 8; i++)
+		put_u32(&message, get_u8(input) % 16);
+
+	put_u32(&batch, message.len);
+	put_bytes(&batch, message.data, message.len);
+	pass_message(1 + choice % N_PEERS, &batch);
+	free(batch.data);
+	free(message.data);
+}
+
 static void step_event(struct reader *input)
 {
 	uint8_t choice = get_u8(input);
@@ -331,7 +418,7 @@ static void step_event(struct reader *input)
 
 static void step(struct reader *input)
 {
-	switch (get_u8(input) % 12) {
+	switch (get_u8(input) % 16) {
 	case 0:
 		step_view(input);
 		break;
@@ -350,6 +437,17 @@ static void step(struct reader *input)
 		break;
 	case 6:
 		close_client(&fuzz.clients[get_u8(input) % N_CLIENTS]);
+		break;
+	case 7:
+	case 8:
+		step_service_message(input);
+		break;
+	case 9:
+	case 10:
+		step_cpg_request(input);
+		break;
+	case 11:
+		step_cmap_request(input);
 		break;
 	default:
 		step_request(input);
