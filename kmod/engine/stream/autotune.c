@@ -166,12 +166,17 @@ static u32 gpe_window_pace_item_ns(const struct gpe_region *rgn)
 	return max(rtt / 5 * 4 / outstanding, 1U);
 }
 
-/* In the normal class, pacing would delay the small messages of other groups. */
 static bool gpe_window_pace_applies(const struct gpe_region *rgn)
 {
-	return rgn->bulk &&
-	       rgn->capacity.base_rtt_ns >= GPE_WINDOW_PACE_MIN_RTT_NS &&
-	       rgn->inflight_bytes > GPE_WINDOW_PACE_BURST_BYTES;
+	if (rgn->capacity.base_rtt_ns < GPE_WINDOW_PACE_MIN_RTT_NS ||
+	    rgn->inflight_bytes <= GPE_WINDOW_PACE_BURST_BYTES)
+		return false;
+
+	/*
+	 * In the normal class, pacing must not delay the small messages of other
+	 * groups. Beyond the congestion window, they wait for an ACK in any case.
+	 */
+	return rgn->bulk || rgn->own->top - rgn->own->stable > rgn->cc.cwnd;
 }
 
 u64 gpe_window_pace_limit(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 last)
