@@ -326,6 +326,7 @@ def test_hidden_expense():
                 connection.sendall(lib.h2_call(1, name, [lib.serialize(name, request)]) +
                                    lib.h2_call(3, 'Put', [field(1, b'a')]))
             expect(first_stream_to_respond(frames), 3)
+            assert revision_of(first_response(name, (frame for frame in frames if frame[2] == 1)))
         expect(client.call('Range', **ALL_KEYS, count_only=True)['count'], 2)
 
 
