@@ -12,7 +12,9 @@ POLL_MS=200
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it compares rates'
 
-WARM_UP_MS=5000 MEASURE_MS=5000
+# TCP leaves slow start before the group begins. Otherwise its share during the measurement
+# would depend on when a first burst happens to delay it, even beside fixed buffers.
+HEAD_START_S=1 WARM_UP_MS=6000 MEASURE_MS=5000
 logs=$(mktemp -d)
 explain() { tail -n 2 "$logs"/*; tc -s qdisc show dev v3; }
 
@@ -43,10 +45,12 @@ rate() { awk '$1 == "rate" { print $2 }' "$logs/$1"; }
 compete() {
 	local link=$(($1 * 1000000 / 8))
 	launch tcp "$logs/tcp" member 3 tcp-read "$(addr 3)" $MEASURE_MS $WARM_UP_MS
-	launch reader "$logs/reader" member 3 "${@:3}" read "$2" $MEASURE_MS $WARM_UP_MS
+	launch reader "$logs/reader" member 3 "${@:3}" read "$2" $MEASURE_MS \
+		$((WARM_UP_MS - 1000 * HEAD_START_S))
 	wait_for 10 grep -q listening "$logs/tcp" || return
-	launch sender "$logs/sender" member 1 "${@:3}" send "$2" 60000
 	launch source "$logs/source" member 2 tcp-send "$(addr 3)" 60000
+	sleep $HEAD_START_S
+	launch sender "$logs/sender" member 1 "${@:3}" send "$2" 60000
 	wait "${pid[tcp]}" && wait "${pid[reader]}" || return
 	kill_bg sender source 2>/dev/null
 
