@@ -273,15 +273,20 @@ try 'a cut ends the command although gsock is stopped' stopped_and_cut
 
 # The storage accepts a write unless it has seen a higher token.
 fence() { awk '$0 "" >= highest { highest = $0 ""; print }' spans; }
+overlap() { ! no_overlap spans; }
+# The writer thaws first. Otherwise it would race with the supervisor, which kills it.
+thaw_writer() {
+	child "$(child "$(supervisor a)")" >/tmp/cg2/cgroup.procs && wait_for 5 overlap
+}
 frozen() {
 	local p
 	two_in_line plain && cgroup_up /tmp/cg2/frozen || return
 	for p in $(ip netns pids n1); do echo "$p" >/tmp/cg2/frozen/cgroup.procs; done
-	echo 1 >/tmp/cg2/frozen/cgroup.freeze && link_cut 1 && passed 2
+	echo 1 >/tmp/cg2/frozen/cgroup.freeze && link_cut 1 && passed 2 && thaw_writer
 	p=$?
 	echo 0 >/tmp/cg2/frozen/cgroup.freeze && ends a 75 && heal 1 &&
 		wait_for 5 rmdir /tmp/cg2/frozen && [ $p = 0 ] &&
-		! no_overlap spans && fence >accepted && no_overlap accepted &&
+		fence >accepted && no_overlap accepted &&
 		[ "$(uniq accepted | wc -l)" = 2 ]
 }
 name='a frozen holder writes after its successor, and the token keeps it out'
