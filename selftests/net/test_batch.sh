@@ -27,9 +27,11 @@ forge_tables() {
 	} | tc -n n2 -batch -
 }
 forged_table() {
-	remote_sender && tc -n n2 -s filter show dev eth0 egress | grep -q 'Sent [1-9]'
+	forge_tables && remote_sender &&
+		tc -n n2 -s filter show dev eth0 egress | grep -q 'Sent [1-9]'
 }
-if forge_tables 2>/dev/null; then
+has_pedit() { tc -n n2 actions add action pedit munge offset 0 u8 set 0 2>/dev/null; }
+if has_pedit; then
 	check 'all readers split a forged batch alike' forged_table
 else
 	skip 'all readers split a forged batch alike' 'the kernel lacks act_pedit'
