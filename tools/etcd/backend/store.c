@@ -26,14 +26,14 @@
 #define DEV_TIMEOUT_MS (10 * 60 * 1000)
 /* A call of Status does without the size, instead of waiting longer for one replica. */
 #define STATUS_TIMEOUT_MS 1000
-/* Places for transactions at the store. A socket sends 64 at a time, and the rest keep it busy. */
-#define SHARED_PLACES 128
-/* The bytes in the requests of the started transactions, beyond which no other gets a place. */
+/* Slots for transactions at the store. A socket sends 64 at a time, and the rest keep it busy. */
+#define SHARED_SLOTS 128
+/* The bytes in the requests of the started transactions, beyond which no other gets a slot. */
 #define SHARED_BYTES (8 << 20)
 /* The same limits for one party. */
-#define PARTY_PLACES (SHARED_PLACES * 3 / 4)
+#define PARTY_SLOTS (SHARED_SLOTS * 3 / 4)
 #define PARTY_BYTES (SHARED_BYTES / 2)
-/* Up to this size, the only transaction of a party needs none of the shared places. */
+/* Up to this size, the only transaction of a party needs none of the shared slots. */
 #define SMALL_REQUEST_BYTES (64 << 10)
 /* The encoding of an operation, besides its key, end and value. */
 #define OP_BYTES 40
@@ -410,12 +410,12 @@ static bool has_room(const struct store_call *call)
 {
 	const struct party *party = party_of(call);
 
-	/* A few parties can hold all shared places for as long as their reads take. */
+	/* A few parties can hold all shared slots for as long as their reads take. */
 	if (!party->started && call->bytes <= SMALL_REQUEST_BYTES)
 		return started < STORE_STARTED_MAX;
 
-	return started < SHARED_PLACES && started_bytes < SHARED_BYTES &&
-	       party->started < PARTY_PLACES &&
+	return started < SHARED_SLOTS && started_bytes < SHARED_BYTES &&
+	       party->started < PARTY_SLOTS &&
 	       party->started_bytes < PARTY_BYTES;
 }
 
@@ -532,7 +532,7 @@ void store_dispatch(void)
 
 	end_turn_before_pages();
 
-	/* These come first, since a queue of ordinary ones would take each free place. */
+	/* These come first, since a queue of ordinary ones would take each free slot. */
 	while ((call = next_expensive())) {
 		set_idle(call);
 		start_expensive(call);
