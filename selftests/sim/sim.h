@@ -693,7 +693,7 @@ void sim_fault(void);
 bool sim_delay_config(struct sim_node *n);
 void sim_undo(struct sim_node *n, u32 what);
 void sim_heal(void);
-/* Return the most votes that a view may expect while the present nodes are down. */
+/* Return the most votes that a view may expect with the nodes that are down now. */
 u32 sim_max_expected_votes(void);
 
 /* slow.c */
