@@ -88,11 +88,13 @@ rotate() {
 }
 
 # Node 3 misses the last message of node 2, and gets it from node 1 in the flush. Only
-# packets of 1 to 2 KiB are dropped, since a link that fails would get a detour.
+# packets of 1 to 2 KiB are dropped, since a link that fails would get a detour. The
+# filter would see the length of a whole GSO packet, so node 2 segments its packets.
 repair() {
 	local match=(ip u32 match ip dst "$(addr 3)" match u16 0x400 0xfc00 at 2)
 	[ "$IPV" = 4 ] || match=(ipv6 u32 match ip6 dst "$(addr 3)" match u16 0x400 0xfc00 at 4)
 	member 1 && member 2 && member 3 && wait_for 10 has 2.log ' 3 members' &&
+		ip -n n2 link set eth0 gso_max_segs 1 &&
 		tc filter add dev v2 ingress protocol "${match[@]}" action drop &&
 		say 2 "$(printf 'SecretLast%01000d' 0)" && wait_for 10 has 1.log SecretLast &&
 		stop 2 &&

@@ -322,19 +322,33 @@ kill_bg() {
 link_cut() { printf 'link set v%s down\n' "$@" | ip -batch -; }
 link_heal() { printf 'link set v%s up\n' "$@" | ip -batch -; }
 
-# relays on|off NODE...: pass or drop the plain IPv4 datagrams that these nodes send to a
-# relay. Without relays, a failed link has no detour. The hop is byte 33 of the datagram.
+# filter_arrivals N: add a tc filter to the IPv4 input of node N for each line of standard
+# input, which has the selectors and the action of u32. Offset 28 is the start of the
+# datagram. A filter sees only the first datagram of a GSO packet, and any type of datagram
+# can follow a heartbeat there. So the bridge segments all packets for this node.
+filter_arrivals() {
+	ip link set "v$1" gso_max_segs 1 || return
+	{
+		echo 'qdisc add dev eth0 ingress'
+		sed 's/^/filter add dev eth0 ingress protocol ip prio 1 u32 /'
+	} | tc -n "n$1" -batch -
+}
+
+# unfilter_arrivals N: remove the filters of filter_arrivals.
+unfilter_arrivals() { tc -n "n$1" qdisc del dev eth0 ingress; }
+
+# relays on|off NODE...: pass or drop the plain IPv4 datagrams that these nodes receive from
+# a relay. Without relays, a failed link has no detour. The hop is byte 33 of the datagram.
 relays() {
-	local i
+	local plain='match u16 0x4753 0xffff at 28 match u32 0 0xffffffff at 32'
+	local second_hop='match u8 2 0xff at 61' i
+
 	for i in "${@:2}"; do
 		if [ "$1" = on ]; then
-			echo 'qdisc del dev eth0 clsact'
+			unfilter_arrivals "$i" || return
 		else
-			echo 'qdisc add dev eth0 clsact'
-			echo 'filter add dev eth0 egress protocol ip u32 match u16 0x4753 0xffff' \
-				'at 28 match u32 0 0xffffffff at 32' \
-				'match u8 1 0xff at 61 action drop'
-		fi | tc -n "n$i" -batch - || return
+			filter_arrivals "$i" <<<"$plain $second_hop action drop" || return
+		fi
 	done
 }
 

@@ -16,19 +16,15 @@ check 'batches of a remote sender arrive as separate messages' remote_sender
 # that the offsets decrease. Other frames may precede it, so try every place.
 forge_tables() {
 	local at
-	{
-		echo 'qdisc add dev eth0 clsact'
-		for at in {48..200}; do
-			echo "filter add dev eth0 egress protocol ip prio 1 u32" \
-				"match u8 8 0xff at $at match u8 12 0xff at $((at + 4))" \
-				"match u8 0x51 0xff at $((at + 9))" \
-				"action pedit munge offset $at u8 set 2"
-		done
-	} | tc -n n2 -batch -
+	for at in {48..200}; do
+		echo "match u8 8 0xff at $at match u8 12 0xff at $((at + 4))" \
+			"match u8 0x51 0xff at $((at + 9))" \
+			"action pedit munge offset $at u8 set 2"
+	done | filter_arrivals 1
 }
 forged_table() {
 	forge_tables && remote_sender &&
-		tc -n n2 -s filter show dev eth0 egress | grep -q 'Sent [1-9]'
+		tc -n n1 -s filter show dev eth0 ingress | grep -q 'Sent [1-9]'
 }
 has_pedit() { tc -n n2 actions add action pedit munge offset 0 u8 set 0 2>/dev/null; }
 if has_pedit; then

@@ -176,9 +176,7 @@ test_source_address() {
 # drop_packet_type TYPE: drop packets of TYPE (enum gpe_pkt_type) from node 2 to node 3.
 # The type is at offset 32 of the UDP payload.
 drop_packet_type() {
-	tc qdisc add dev v2 ingress &&
-		tc filter add dev v2 ingress protocol ip u32 \
-			match ip dst 10.0.0.3 match u8 "$1" 0xff at 60 action drop
+	filter_arrivals 3 <<<"match ip src 10.0.0.2 match u8 $1 0xff at 60 action drop"
 }
 
 black_hole_reported() {
@@ -200,7 +198,7 @@ test_black_hole() {
 	check "$what lost: one of the two affected nodes is excluded" wait_for 30 one_excluded
 	check "$what lost: the remaining nodes exchange messages" \
 		message_arrives "$(survivor)" 1 lost
-	tc qdisc del dev v2 ingress
+	unfilter_arrivals 3
 	check "$what lost: the excluded node rejoins when the loss stops" \
 		wait_for 60 all_in_view 3 1 2 3
 	kill_bg 1 2 3
