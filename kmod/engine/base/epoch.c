@@ -104,24 +104,29 @@ struct gpe_set gpe_members_mask(const struct gpe_ctx *ctx,
 	return mask;
 }
 
-u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)
+/* Return the longest RTT to any of @ranks, with or without queueing delay. */
+static __always_inline u64 gpe_longest_rtt(const struct gpe_epoch *ep,
+					   struct gpe_set ranks, bool queueing)
 {
 	u64 rtt = 0;
 	u32 rank;
 
-	gpe_set_for_each(rank, ranks)
-		rtt = max(rtt, ep->nodes[rank].rtt_ns);
+	gpe_set_for_each(rank, ranks) {
+		const struct gpe_epoch_node *enode = &ep->nodes[rank];
+
+		rtt = max(rtt, queueing ? enode->rtt_ns : enode->min_rtt_ns);
+	}
 	return rtt;
+}
+
+u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)
+{
+	return gpe_longest_rtt(ep, ranks, true);
 }
 
 u64 gpe_ranks_min_rtt(const struct gpe_epoch *ep, struct gpe_set ranks)
 {
-	u64 rtt = 0;
-	u32 rank;
-
-	gpe_set_for_each(rank, ranks)
-		rtt = max(rtt, ep->nodes[rank].min_rtt_ns);
-	return rtt;
+	return gpe_longest_rtt(ep, ranks, false);
 }
 
 void gpe_rtt_smooth(u64 *srtt, u64 *rttvar, u64 rtt)
