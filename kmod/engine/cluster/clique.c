@@ -283,22 +283,30 @@ static bool gpe_in_component(const struct gpe_node *node)
 	       gpe_has_lease(&node->ctx);
 }
 
+enum gpe_standing gpe_standing_of(const struct gpe_node *node,
+				  const struct gpe_path *p)
+{
+	if (!p->hb.epoch || p->view_rank < node->ctx.ep.n)
+		return GPE_STANDING_NO_OTHER;
+	if (gpe_decision(node, p->hb.epoch))
+		return GPE_STANDING_EXCLUDED;
+	if (p->hb.epoch == node->ctx.ep.epoch)
+		return GPE_STANDING_NO_OTHER;
+	return GPE_STANDING_UNKNOWN;
+}
+
 bool gpe_component_is_foreign(const struct gpe_node *node,
 			      const struct gpe_path *p)
 {
 	if (!gpe_in_component(node) && !gpe_component_reformed(node, p))
 		return false;
 
-	/* The other node must be outside our view, and in a quorate one. */
-	if (p->view_rank < node->ctx.ep.n)
-		return false;
+	/* The other node must be in a quorate view. */
 	if (p->hb.state != GPE_ST_NORMAL || !(p->hb.flags & GPE_HBF_QUORATE))
-		return false;
-	if (!p->hb.epoch || p->hb.epoch == node->ctx.ep.epoch)
 		return false;
 
 	/* If we know how its epoch ended, it only lags behind in our lineage. */
-	return !gpe_decision(node, p->hb.epoch);
+	return gpe_standing_of(node, p) == GPE_STANDING_UNKNOWN;
 }
 
 bool gpe_component_yields_to(const struct gpe_node *node,

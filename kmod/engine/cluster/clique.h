@@ -47,6 +47,16 @@ void gpe_ranks_paths(const struct gpe_node *node, struct gpe_set mask,
 /* Return true if the nodes at @paths are pairwise linked. */
 bool gpe_paths_are_clique(const struct gpe_node *node,
 			  const struct gpe_paths *paths);
+
+/* Where the heartbeats of a node place it, relative to this node's lineage. */
+enum gpe_standing {
+	GPE_STANDING_NO_OTHER, /* in our view or epoch, or in none */
+	GPE_STANDING_EXCLUDED, /* outside our view, in an epoch whose end we know */
+	GPE_STANDING_UNKNOWN, /* outside our view, in any other epoch */
+};
+
+enum gpe_standing gpe_standing_of(const struct gpe_node *node,
+				  const struct gpe_path *p);
 /*
  * Detect a split brain: return true if the node at @p is in another quorate
  * component to which this node's component might have to yield.

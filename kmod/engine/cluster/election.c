@@ -462,26 +462,16 @@ void gpe_election_check_epoch(struct gpe_node *node)
 
 /* ---- forming a new cluster (formation, Paxos instance 0) ---- */
 
-/*
- * Return true if the node at @p reports an epoch whose end is known, and is not in the
- * present one. Its heartbeats may have waited in a queue since before its exclusion.
- */
-static bool gpe_reports_closed_epoch(const struct gpe_node *node,
-				     const struct gpe_path *p)
-{
-	return p->hb.epoch && p->view_rank >= node->ctx.ep.n &&
-	       gpe_decision(node, p->hb.epoch);
-}
-
 bool gpe_primary_reachable(const struct gpe_node *node)
 {
 	const struct gpe_path *p;
 
+	/* The heartbeats of an excluded node may have waited in a queue. */
 	gpe_for_each_path(p, node)
 		if (p->two_way && (p->hb.flags & GPE_HBF_QUORATE) &&
 		    (p->hb.state == GPE_ST_NORMAL ||
 		     p->hb.state == GPE_ST_WEDGED) &&
-		    !gpe_reports_closed_epoch(node, p))
+		    gpe_standing_of(node, p) != GPE_STANDING_EXCLUDED)
 			return true;
 	return false;
 }
