@@ -70,7 +70,7 @@ static u64 path_table_bytes(void)
  * Return the memory that a quiescent node may hold: its fixed tables, a full cell
  * pool, the table of paths, three times the measured rest, and four decisions. A
  * decision has 24 bytes per stream of the closed epoch, and there are streams for
- * pairs of nodes and for groups.
+ * pairs of nodes and for groups. A region has a fixed part, and a stream per node.
  */
 static u64 quiescent_bytes(const struct sim_node *n,
 			   const struct gpe_node_info *info)
@@ -79,11 +79,11 @@ static u64 quiescent_bytes(const struct sim_node *n,
 	u64 streams = (u64)info->n_nodes * (info->n_nodes + info->groups);
 	u64 fixed = 112 * 1024 + 512 * GPE_NODES_MAX;
 	u64 pool = GPE_POOL_MAX * GPE_CELL_SIZE;
+	u64 region = sizeof(struct gpe_region) + info->n_nodes * 1024ULL;
 
 	return fixed + pool + path_table_bytes() + 4 * 24 * streams +
 	       info->groups * (4096 + info->n_nodes * 512ULL) +
-	       n->host.engine->ctx.regions.n * info->n_nodes * 1024ULL +
-	       members * 1024;
+	       n->host.engine->ctx.regions.n * region + members * 1024;
 }
 
 /*

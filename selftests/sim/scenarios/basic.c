@@ -748,6 +748,8 @@ static const struct sim_scenario scenarios[] = {
 	  multihome_unseen },
 	{ "multihome-restart", "a multihomed node restarts quickly", 3, 5,
 	  multihome_restart },
+	{ "pair-memory", "two nodes with many regions and full pools", 2, 2,
+	  pair_memory },
 	{ "multihome-memory", "many paths, full pools and repeated failures", 7,
 	  7, multihome_memory },
 	{ "wall-clock", "wall clocks jump by years", 2, 7, wall_clock },

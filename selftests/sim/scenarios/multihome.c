@@ -116,6 +116,33 @@ static u64 bytes_beside_pools(void)
 	return bytes;
 }
 
+/* In the smallest cluster, the regions of one group weigh most against the bound. */
+void pair_memory(void)
+{
+	enum { LARGE = 900000, REGIONS = 5 };
+
+	gpe_shim_floor_regions = GPE_FLOOR_REGIONS_DEFAULT;
+	form_quiet_cluster();
+	join_group(all(), 0, false);
+	sim_join(&S.node[0], sock_of(0, 1), 0, false);
+	run_ms(100);
+
+	/* The group has one node and two, in either class. The log has a region too. */
+	sim_multicast(sock_of(0, 0), GPE_TOTAL, LARGE);
+	sim_multicast(sock_of(1, 0), GPE_TOTAL, LARGE);
+	run_ms(500);
+	sim_leave(sock_of(1, 0));
+	run_ms(BOUND_MS);
+	join_group(bit(1), 0, false);
+	sim_join(&S.node[1], sock_of(1, 1), 0, false);
+	run_ms(100);
+	if (!S.failed && S.node[0].host.engine->ctx.regions.n < REGIONS)
+		fail("memory", "the group should have used both classes");
+
+	fill_cell_pools();
+	bytes_beside_pools();
+}
+
 /*
  * The table of paths is large, the cell pools are full, and the nodes have few
  * groups. Their memory must not grow with repeated failures.

@@ -74,6 +74,7 @@ void discovery_expiry(void);
 void multihome_votes(void);
 void multihome_unseen(void);
 void multihome_restart(void);
+void pair_memory(void);
 void multihome_memory(void);
 
 #endif /* SIM_SCENARIO_H */
