@@ -229,10 +229,9 @@ static void gpe_candidate_response(struct gpe_node *node, struct gpe_path *at,
 	own = gpe_candidate_target(node, at, pkt);
 	if (own) {
 		gpe_migrate_exchange(node, at, own);
-	} else if (gpe_multihome_check_id(node, pkt) == GPE_ID_IN_USE) {
+	} else if (!gpe_path_claim(node, pkt)) {
 		/* The candidate stays while the clone responds, and so names it. */
 		at->mig.since = node->ctx.now;
-		gpe_path_refuse(node, pkt);
 	}
 }
 
@@ -276,8 +275,9 @@ static bool gpe_address_taken(struct gpe_node *node, struct gpe_path *at,
 		}
 	}
 
-	if (foreign && gpe_multihome_check_id(node, pkt) == GPE_ID_IN_USE)
-		gpe_path_refuse(node, pkt);
+	/* The sender does not get this path, but a clone must be refused. */
+	if (foreign)
+		gpe_path_claim(node, pkt);
 	return foreign;
 }
 

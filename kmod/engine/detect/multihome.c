@@ -329,10 +329,16 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 		    now - gpe_path_heard(p) > gpe_suspect_timeout(node, p))
 			continue;
 
-		if (!gpe_paths_has(&aliases, p))
+		if (gpe_paths_has(&aliases, p)) {
+			if (!gpe_incarnation_ended(node, p, pkt))
+				status = GPE_ID_UNDECIDED;
+			continue;
+		}
+
+		/* Its other packets may have waited in a queue since before it ended. */
+		if (p->proof.alive_ns >= here->claim_ns)
 			return GPE_ID_IN_USE;
-		if (!gpe_incarnation_ended(node, p, pkt))
-			status = GPE_ID_UNDECIDED;
+		status = GPE_ID_UNDECIDED;
 	}
 	return status;
 }

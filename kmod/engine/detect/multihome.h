@@ -73,7 +73,8 @@ void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
  *
  * A multihomed node that restarts reappears on one path first, while its old
  * incarnation still seems alive on the others. The id is a duplicate only if
- * the old incarnation keeps sending.
+ * the old incarnation keeps sending, and has responded to a challenge that is
+ * younger than the claim. Only GPE_ID_FREE is meaningful before gpe_path_claim().
  *
  * Return: GPE_ID_FREE, GPE_ID_IN_USE if another live node has the id, or
  * GPE_ID_UNDECIDED if it is too early to know.

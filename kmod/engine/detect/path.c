@@ -279,10 +279,20 @@ static void gpe_path_save_former(struct gpe_path *p)
 	memcpy(p->former.host, p->hb.host, sizeof(p->former.host));
 }
 
-/* Return true if @pkt's sender may take over @p; refuse a duplicate id. */
-static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
-			   struct gpe_pkt *pkt)
+/* Ask the other incarnations with the id of the sender of @pkt whether they still run. */
+static void gpe_challenge_rivals(struct gpe_node *node,
+				 const struct gpe_pkt *pkt)
 {
+	struct gpe_path *p;
+
+	gpe_for_each_path_by_id(p, node, pkt->src, pkt->src)
+		if (p->inc != pkt->src_inc)
+			gpe_challenge_prompt(node, p);
+}
+
+bool gpe_path_claim(struct gpe_node *node, struct gpe_pkt *pkt)
+{
+	struct gpe_path *p = &node->path[pkt->path];
 	enum gpe_id_status status;
 
 	if (p->claim_id != pkt->src || p->claim_inc != pkt->src_inc) {
@@ -290,9 +300,12 @@ static bool gpe_path_claim(struct gpe_node *node, struct gpe_path *p,
 		p->claim_inc = pkt->src_inc;
 		p->claim_ns = node->ctx.now;
 	}
+
 	status = gpe_multihome_check_id(node, pkt);
 	if (status == GPE_ID_IN_USE)
 		gpe_path_refuse(node, pkt);
+	else if (status == GPE_ID_UNDECIDED)
+		gpe_challenge_rivals(node, pkt);
 	return status == GPE_ID_FREE;
 }
 
@@ -350,7 +363,7 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (p->id == pkt->src && p->inc == pkt->src_inc)
 		return !p->departed;
 
-	if (!gpe_path_claim(node, p, pkt))
+	if (!gpe_path_claim(node, pkt))
 		return false;
 
 	gpe_path_displace(node, p, pkt);

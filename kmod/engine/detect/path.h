@@ -320,6 +320,11 @@ bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p);
  * the caller must go on to gpe_multihome_locate().
  */
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt);
+/*
+ * Record the claim of the sender of the RESPONSE @pkt to its node id. Return true
+ * if the id is free. Otherwise refuse the sender, or seek the proof for that.
+ */
+bool gpe_path_claim(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Queue a REFUSE for the sender of the RESPONSE @pkt, whose node id is in use. */
 void gpe_path_refuse(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Make @p the unused entry @nr of the path table. */

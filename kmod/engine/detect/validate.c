@@ -68,6 +68,7 @@ static void gpe_proof_accept(struct gpe_node *node, struct gpe_path *p,
 	}
 
 	proof->key_id = pkt->key_id;
+	proof->alive_ns = proof->nonce_ns;
 	/* Allow for a renewal that is as slow as this response. */
 	proof->slack_ns = 2 * (now - proof->nonce_ns);
 	proof->expires_ns = now + proof->slack_ns +

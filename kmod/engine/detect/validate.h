@@ -12,6 +12,8 @@ struct gpe_pkt;
  * struct gpe_path_proof - the proof that the incarnation at a path is alive
  * @expires_ns: end of the proof; 0 before the first
  * @slack_ns: the part of its lifetime that allows for a slow round trip
+ * @alive_ns: the incarnation has run after this time, since it has responded to
+ *	a challenge from then
  * @nonce: of the outstanding challenge; 0: none
  * @nonce_ns: when @nonce was first sent
  * @in_view_until: until then, an unverified sender claims to be in a view
@@ -27,6 +29,7 @@ struct gpe_pkt;
 struct gpe_path_proof {
 	u64 expires_ns;
 	u64 slack_ns;
+	u64 alive_ns;
 	u64 nonce;
 	u64 nonce_ns;
 	u64 in_view_until;

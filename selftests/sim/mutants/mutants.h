@@ -161,6 +161,8 @@
 	  "nodes that move at once are not told of each other")                \
 	X(NO_EARLIER_ADDRESS, "Earlier addresses", "V11",                      \
 	  "a silent path stays where it has migrated")                         \
+	X(REFUSED_WITHOUT_PROOF, "Proof of a duplicate", "V11",                \
+	  "the queued packets of a node get its successor refused")            \
 	X(CLONE_DISPLACES, "Clones", "disruption",                             \
 	  "a clone takes a path that has missed a heartbeat")                  \
 	X(CLONES_UNORDERED, "Precedence of clones", "V11",                     \

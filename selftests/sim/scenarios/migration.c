@@ -213,6 +213,38 @@ static void move_by_replay(void)
 }
 
 /*
+ * All nodes but one restart, and the first at a new address. The last packets of its old
+ * incarnation leave a queue slowly, so to the remaining node it seems to be running.
+ */
+static void move_ahead_of_queue(void)
+{
+	enum { QUEUED_MS = 800, GAP_MS = 300 };
+	u32 restarted = all() & ~bit(1);
+	struct sim_route r;
+	u64 queued;
+
+	S.captures = true;
+	S.no_relay = true;
+	form_movable_cluster();
+	r = copy_from(0, 1, address_of(0));
+
+	queued = S.now;
+	cut(bit(0), bit(1), true);
+	run_ms(QUEUED_MS);
+	crash(restarted);
+	cut(bit(0), bit(1), false);
+	attack_replay(&r, queued, S.now, GAP_MS * SIM_MS);
+
+	address_set(0, address_fresh());
+	address_follow_names();
+	start(restarted);
+	expect_view(restarted, 2 * FORM_MS, "the others should form a cluster");
+	if (!S.failed && counter_sum(bit(1), GPE_CNT_DROP_DUP_ID))
+		fail("V11", "a node that has ended should cause no refusal");
+	heal(RETURN_MS);
+}
+
+/*
  * An attacker forwards in both directions, like NAT. A path that works does not move.
  * Paths that have failed do, and must return when the attacker has gone.
  */
@@ -345,6 +377,8 @@ const struct sim_scenario sim_scenarios_migration[] = {
 	  move_without_key },
 	{ "move-by-replay", "packets are replayed from another address", 3, 5,
 	  move_by_replay },
+	{ "move-ahead-of-queue", "a node restarts elsewhere while its packets are queued",
+	  5, 6, move_ahead_of_queue },
 	{ "move-by-relay", "an attacker forwards packets like NAT", 3, 5,
 	  move_by_relay },
 	{ "move-and-return", "two nodes return to their addresses at once", 2, 2,

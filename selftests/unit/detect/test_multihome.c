@@ -200,7 +200,9 @@ static void gpe_multihome_check_id__multihomed_node_restarts(void **state)
 	add(net, 3, 0);
 	learn(net, 1, 7, 70);
 	learn(net, 2, 7, 70);
-	/* On a path that is not an alias, the id is a duplicate. */
+	/* On a path that is not an alias, a later response shows a duplicate. */
+	assert_int_equal(claim(net, 3, 7, 71), GPE_ID_UNDECIDED);
+	node->path[2].proof.alive_ns = node->ctx.now;
 	assert_int_equal(claim(net, 3, 7, 71), GPE_ID_IN_USE);
 	assert_int_equal(claim(net, 1, 7, 71), GPE_ID_UNDECIDED);
 	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_FREE);
