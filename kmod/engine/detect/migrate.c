@@ -245,6 +245,11 @@ static bool gpe_path_is_foreign(const struct gpe_path *at,
 	/* A multihomed node may have restarted with another id. */
 	if (at->mh.config_id && at->mh.config_id == own->mh.config_id)
 		return false;
+
+	/* Two nodes share a tag once one has held a path of the other. */
+	if (at->mig.expected_id && own->mig.expected_id &&
+	    at->mig.expected_id != own->mig.expected_id)
+		return true;
 	return !at->mh.alias_tag || at->mh.alias_tag != own->mh.alias_tag;
 }
 

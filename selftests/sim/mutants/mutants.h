@@ -161,6 +161,8 @@
 	  "nodes that move at once are not told of each other")                \
 	X(NO_EARLIER_ADDRESS, "Earlier addresses", "V11",                      \
 	  "a silent path stays where it has migrated")                         \
+	X(ALIASES_OVERRIDE_IDS, "Configured ids", "residue",                   \
+	  "former aliases let a node take a path with another id")             \
 	X(REFUSED_WITHOUT_PROOF, "Proof of a duplicate", "V11",                \
 	  "the queued packets of a node get its successor refused")            \
 	X(CLONE_DISPLACES, "Clones", "disruption",                             \

@@ -124,6 +124,41 @@ static void swap_while_deleted(void)
 	heal(RETURN_MS);
 }
 
+/*
+ * A node has held a path of another, which the observer has thus seen as its alias.
+ * When the two exchange further addresses, their paths must still follow them.
+ */
+static void swap_after_replacement(void)
+{
+	const struct gpe_path *paths;
+
+	S.n_networks = 2;
+	form_movable_cluster();
+	sim_node_peer(&S.node[0], 2, false);
+	run_ms(BOUND_MS);
+
+	/* Node 1 is silent in the second network, so node 2 takes its path there. */
+	S.nic_down[1] = bit(1);
+	address_set(sim_path(1, 1), sim_path(2, 1));
+	address_set(sim_path(2, 1), sim_path(1, 1));
+	run_ms(BOUND_MS);
+	sim_node_peer(&S.node[0], 2, true);
+	run_ms(BOUND_MS);
+	S.nic_down[1] = 0;
+	run_ms(BOUND_MS);
+
+	address_set(sim_path(1, 0), sim_path(2, 0));
+	address_set(sim_path(2, 0), sim_path(1, 0));
+	run_ms(BOUND_MS);
+	paths = S.node[0].host.engine->path;
+	if (!S.failed &&
+	    (paths[sim_path(1, 0)].id != 2 || paths[sim_path(2, 0)].id != 3))
+		fail("residue", "a path should keep its node");
+
+	address_follow_names();
+	heal(RETURN_MS);
+}
+
 /* A node gets the address of a second, which gets the first one's or a new one. */
 static void move_to_used_address(void)
 {
@@ -369,6 +404,8 @@ const struct sim_scenario sim_scenarios_migration[] = {
 	  move_all_far_apart },
 	{ "swap-while-deleted", "a deleted peer exchanges its address with another", 3,
 	  4, swap_while_deleted },
+	{ "swap-after-replacement", "nodes swap addresses after one had the other's path",
+	  3, 4, swap_after_replacement },
 	{ "move-to-used-address", "a node gets the address of another", 3, 5,
 	  move_to_used_address },
 	{ "move-before-seen", "a node gets the address of one that never ran", 3,

@@ -18,6 +18,7 @@ static const struct {
 	{ "NO_REFERRAL_BY_RELAY", "swap-during-detours" },
 	{ "NO_REFERRAL", "move-all-but-one" },
 	{ "NO_EARLIER_ADDRESS", "move-and-return" },
+	{ "ALIASES_OVERRIDE_IDS", "swap-after-replacement" },
 	{ "REFUSED_WITHOUT_PROOF", "move-ahead-of-queue" },
 	{ "CLONE_DISPLACES", "clone-beside" },
 	{ "CLONES_UNORDERED", "clone-race" },
