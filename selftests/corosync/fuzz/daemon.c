@@ -279,6 +279,17 @@ static void step_request(struct reader *input)
 	free(body);
 }
 
+/* A request that begins with two small numbers, such as a handle, or votes and a node. */
+static void step_numeric_request(struct reader *input)
+{
+	unsigned int index = get_u8(input) % N_CLIENTS;
+	int id = get_u8(input) % 16;
+	uint8_t numbers = get_u8(input);
+	uint32_t body[128] = { numbers % 8, numbers / 64 };
+
+	send_request(index, id, body, sizeof(body));
+}
+
 /* A join, a multicast or a fragment whose lengths agree, which chance rarely yields. */
 static void step_cpg_request(struct reader *input)
 {
@@ -336,6 +347,63 @@ static void step_cmap_request(struct reader *input)
 	free(item);
 }
 
+/* Write a name that is mostly the same, and sometimes different, empty or unterminated. */
+static void choose_device_name(char name[DEVICE_NAME_SIZE], uint8_t choice)
+{
+	switch (choice % 8) {
+	case 0:
+		memset(name, 'x', DEVICE_NAME_SIZE);
+		break;
+	case 1:
+		strcpy(name, "");
+		break;
+	case 2:
+		strcpy(name, "other");
+		break;
+	default:
+		strcpy(name, "Qdevice");
+	}
+}
+
+/* A request of the quorum device. Each begins with the name that it has registered. */
+static void step_device_request(struct reader *input)
+{
+	const int n_requests = VOTES_REQUEST_DEVICE_MASTER_WINS -
+			       VOTES_REQUEST_DEVICE_REGISTER + 1;
+	int id = VOTES_REQUEST_DEVICE_REGISTER + get_u8(input) % n_requests;
+	struct ipc_ring_id ring = ring_id(&fuzz.daemon);
+	uint8_t shape = get_u8(input);
+	union {
+		struct ipc_device_name device;
+		struct ipc_device_update update;
+		struct ipc_device_poll poll;
+		struct ipc_device_master_wins master_wins;
+	} body;
+	size_t len = sizeof(body.device);
+
+	memset(&body, 0, sizeof(body));
+	choose_device_name(body.device.name, get_u8(input));
+
+	switch (id) {
+	case VOTES_REQUEST_DEVICE_UPDATE:
+		choose_device_name(body.update.new_name, shape);
+		len = sizeof(body.update);
+		break;
+	case VOTES_REQUEST_DEVICE_POLL:
+		body.poll.cast_vote = shape % 2;
+		body.poll.ring.nodeid = ring.node;
+		body.poll.ring.seq = ring.seq - shape / 128;
+		len = sizeof(body.poll);
+		break;
+	case VOTES_REQUEST_DEVICE_MASTER_WINS:
+		body.master_wins.allow = shape % 2;
+		len = sizeof(body.master_wins);
+		break;
+	}
+
+	send_request(SERVICE_VOTEQUORUM, id, &body, len);
+}
+
 static void step_view(struct reader *input)
 {
 	struct group_member members[N_PEERS + 1] = {};
@@ -355,6 +423,49 @@ static void step_view(struct reader *input)
 	return_own_messages();
 }
 
+/* Append the part of a hello that precedes the state of the services. */
+static void put_hello_header(struct buffer *hello, uint64_t seq, uint32_t node)
+{
+	put_u32(hello, HELLO_MAGIC);
+	put_u64(hello, seq);
+	put_u8(hello, true);
+	put_counted(hello, "corosync", strlen("corosync"));
+	put_u32(hello, node);
+	put_u64(hello, 0);
+}
+
+/* The peer at @port has the state of this daemon, but for one byte if @flip is not 0. */
+static void pass_valid_hello(uint32_t port, uint8_t place, uint8_t flip)
+{
+	const struct ring *ring = &fuzz.daemon.ring;
+	struct buffer hello = {};
+	size_t header_len;
+
+	put_hello_header(&hello, ring->proposed_seq, port + 1);
+	header_len = hello.len;
+	ring->listener->write_state(ring->context, &hello);
+	hello.data[header_len + place % (hello.len - header_len)] ^= flip;
+
+	pass_message(port, &hello);
+	free(hello.data);
+}
+
+/*
+ * A view whose members all join the ring. Only then are their messages delivered, and
+ * chance rarely yields a hello from each of them.
+ */
+static void step_merge(struct reader *input)
+{
+	uint8_t place = get_u8(input), choice = get_u8(input);
+	uint8_t flip = choice < 128 ? 0 : choice - 127;
+
+	step_view(input);
+	for (uint32_t port = 1; port <= N_PEERS; port++)
+		if (fuzz.daemon.ring.hellos_missing)
+			pass_valid_hello(port, place, flip);
+	return_own_messages();
+}
+
 /* The frames of a hello and of a batch would take the fuzzer long to find. */
 static void step_message(struct reader *input)
 {
@@ -365,16 +476,10 @@ static void step_message(struct reader *input)
 	bool is_raw = choice >= 240;
 
 	copy_input(&content, input);
-	if (!is_raw && fuzz.daemon.ring.hellos_missing) {
-		put_u32(&message, HELLO_MAGIC);
-		put_u64(&message, seq);
-		put_u8(&message, true);
-		put_counted(&message, "corosync", strlen("corosync"));
-		put_u32(&message, port + choice / 64);
-		put_u64(&message, 0);
-	} else if (!is_raw) {
+	if (!is_raw && fuzz.daemon.ring.hellos_missing)
+		put_hello_header(&message, seq, port + choice / 64);
+	else if (!is_raw)
 		put_u32(&message, content.len);
-	}
 	put_bytes(&message, content.data, content.len);
 	pass_message(port, &message);
 	free(message.data);
@@ -418,7 +523,7 @@ static void step_event(struct reader *input)
 
 static void step(struct reader *input)
 {
-	switch (get_u8(input) % 16) {
+	switch (get_u8(input) % 22) {
 	case 0:
 		step_view(input);
 		break;
@@ -448,6 +553,18 @@ static void step(struct reader *input)
 		break;
 	case 11:
 		step_cmap_request(input);
+		break;
+	case 12:
+	case 13:
+		step_device_request(input);
+		break;
+	case 14:
+	case 15:
+		step_merge(input);
+		break;
+	case 16:
+	case 17:
+		step_numeric_request(input);
 		break;
 	default:
 		step_request(input);
