@@ -46,11 +46,17 @@ excluded() { link_cut 1 && wait_for 10 all_in_view 2 2 3; }
 
 check 'three nodes form a cluster' nodes_up 3
 
-# The detection time of these nodes is half the default, and so is this outage.
+# With the default detection time, the lease ends after 0.8 s at most. The silence, which is
+# up to a heartbeat longer than the outage, has to stay below 1.2 s: flap damping would keep
+# an excluded node out for longer than the tolerance. The link keeps its carrier, so that the
+# outage does not last until an ARP request is repeated.
 short_outage() {
-	two_in_line 0 0 && link_cut 1 && sleep 0.5 && heal 1 && sleep 1.5 && ! lost a && ! holds b
+	two_in_line 0 0 && ip link set v1 nomaster && sleep 0.9 && ip link set v1 master br0 &&
+		wait_for 40 all_in_view 3 1 2 3 && sleep 1.5 && ! lost a && ! holds b
 }
+for i in 1 2 3; do set_detect_time $i 1200; done
 try 'by default, a holder rides through an outage that suspends its node' short_outage
+for i in 1 2 3; do set_detect_time $i; done
 
 reboot_node() {
 	link_cut "$1" && ip netns del "n$1" && link_up "$1" && node_config "$1" 3 &&
