@@ -30,5 +30,10 @@ cat_interrupted() {
 	! wait $! && grep 'line 1 and later ones are not sent' /tmp/stopped
 }
 check 'cat fails if it is terminated before it has sent its input' cat_interrupted
+
+# Large groups get views at a limited rate, so the number of views grows with the time that
+# the joins take. In virtual time, that does not depend on the load of the host.
+check '2,000 members of a killed program leave in few views' mass_exit 2000
+
 check 'all nodes can be removed' nodes_down
 finish

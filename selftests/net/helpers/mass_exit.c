@@ -3,9 +3,8 @@
  * mass_exit N [MS]: check that joins and leaves are batched. A child joins one
  * group with N sockets, and is killed. An observer in the group must see all
  * joins and all leaves, each in fewer than N / 2 views, because the cost of a
- * view grows with its size. The test counts views because times depend on the
- * machine. In virtual time, MS also limits how long the killed child may take
- * to exit.
+ * view grows with its size. A slower machine has more views, so this needs
+ * virtual time. MS also limits how long the killed child may take to exit.
  */
 #include <signal.h>
 #include <stdio.h>
