@@ -47,12 +47,14 @@ out_of_range() {
 	[ "$(cat $dir/capture_bytes)" = 0 ]
 }
 
-# Change one byte of the actions in the capture of node 2. The replay must detect it.
+# Invert the last byte of the capture of node 2, which belongs to a hash of actions and so
+# can have any value. The replay must detect it.
 corruption_detected() {
-	local size
+	local size inverted
 	size=$(stat -c %s "$tmp/rec.2")
+	printf -v inverted '\\x%02x' $((0x$(tail -c 1 "$tmp/rec.2" | xxd -p) ^ 0xff))
 	cp "$tmp/rec.2" "$tmp/bad"
-	printf '\377' | dd of="$tmp/bad" bs=1 seek=$((size - 1)) conv=notrunc \
+	printf %b "$inverted" | dd of="$tmp/bad" bs=1 seek=$((size - 1)) conv=notrunc \
 		2>/dev/null
 	! sim --replay "$tmp/bad" >"$tmp/out" && grep -q 'not equal' "$tmp/out"
 }
