@@ -382,6 +382,8 @@ out=$(cat "$tmp/a")
 report 'cat: shows the view with a second member' $?
 
 printf 'one\n\ntw\too\n\033[31m\n' >&3
+# The checks below expect these lines before those of the second member.
+wait_for 10 file_has "$tmp/b" '\[31m'
 printf 'caf\303\251 "\\\\"\n\377\n' >&4
 wait_for 10 file_has "$tmp/a" '^7/[0-9]+: \\xff$'
 out=$(cat "$tmp/a")
