@@ -27,6 +27,8 @@
  * @committed: the size of the database after the next checkpoint, or more
  * @reserve: the size that the reserve file should have; the owner sets this
  * @reserve_floor: writes leave the reserve file so many bytes; likewise
+ * @available_floor: the open transaction fails unless it leaves so many bytes in the reserve
+ *	file and the write-ahead log, beyond what its checkpoint needs; likewise
  */
 struct db {
 	struct gsock_loop *loop;
@@ -40,6 +42,7 @@ struct db {
 	uint64_t committed;
 	uint64_t reserve;
 	uint64_t reserve_floor;
+	uint64_t available_floor;
 };
 
 /*
@@ -201,6 +204,13 @@ void db_use_reserve(struct db *db, bool use);
 
 /* Return the size of the database's file and of its write-ahead log. */
 uint64_t db_size(const struct db *db);
+/* Return the size of the write-ahead log alone. */
+uint64_t db_wal_size(const struct db *db);
+/*
+ * Return the space that writes can get while the write-ahead log is not emptied: what is free
+ * and the reserve file, less what the next checkpoint needs.
+ */
+uint64_t db_writable(const struct db *db);
 /* Get the size of the pages that are in use, and of those that are free. */
 int db_count_pages(struct db *db, uint64_t *used, uint64_t *unused);
 /* Give up free pages of at most @bytes. The file shrinks at the next checkpoint. */

@@ -6,6 +6,10 @@
  * database grow. If that growth did not fit, the WAL could never be emptied, and nothing
  * could be written again. So the reserve file always holds the pending growth, and a commit
  * for which it cannot do that fails.
+ *
+ * Blocks that move from the reserve file to the WAL return when the WAL is emptied, whereas
+ * those that the database takes do not. So db.available_floor applies to the sum of the first
+ * two, and is checked at the commit, even if no write has needed the reserve file.
  */
 #include <errno.h>
 #include <limits.h>
@@ -27,9 +31,14 @@ static uint64_t size_with_suffix(const char *path, const char *suffix)
 	return db_file_size(name);
 }
 
+uint64_t db_wal_size(const struct db *db)
+{
+	return size_with_suffix(db->path, "-wal");
+}
+
 uint64_t db_size(const struct db *db)
 {
-	return db_file_size(db->path) + size_with_suffix(db->path, "-wal");
+	return db_file_size(db->path) + db_wal_size(db);
 }
 
 uint64_t db_reserve(const char *path, uint64_t bytes)
@@ -55,21 +64,45 @@ uint64_t db_refill_reserve(const struct db *db)
 	return db_reserve(db->path, MAX(db->reserve, pending_growth(db)));
 }
 
-/* Before the frame with @header is written, see to the growth that it commits. */
-static bool reserve_growth(struct db *db, struct rbuf header)
+uint64_t db_writable(const struct db *db)
 {
-	uint64_t size, growth;
+	uint64_t space = db_file_system(db->path).free +
+			 size_with_suffix(db->path, RESERVE_SUFFIX);
+
+	return space - MIN(space, pending_growth(db));
+}
+
+/* Return the least size of the reserve file that the next checkpoint and the floors allow. */
+static uint64_t least_reserve(const struct db *db)
+{
+	uint64_t growth = pending_growth(db);
+	uint64_t least = MAX(growth, db->reserve_floor);
+	uint64_t both_files = db->available_floor + growth;
+
+	if (!db->available_floor)
+		return least;
+	return MAX(least, both_files - MIN(both_files, db_wal_size(db)));
+}
+
+/* If the frame with @header commits, first secure the space that must remain after it. */
+static bool reserve_for_commit(struct db *db, struct rbuf header)
+{
+	uint64_t size, least;
 
 	get_num(&header, 4);
 	size = get_num(&header, 4) * DB_PAGE_BYTES;
-	if (size <= db->committed)
+	if (!size || (size <= db->committed && !db->available_floor))
 		return true;
 
-	db->committed = size;
-	growth = pending_growth(db);
-	if (growth <= size_with_suffix(db->path, RESERVE_SUFFIX))
+	db->committed = MAX(db->committed, size);
+	least = db->available_floor ? least_reserve(db) : pending_growth(db);
+
+	/* SQLite may write this header again, when the commit must no longer fail. */
+	db->available_floor = 0;
+
+	if (least <= size_with_suffix(db->path, RESERVE_SUFFIX))
 		return true;
-	return db_reserve(db->path, growth) >= growth;
+	return db_reserve(db->path, least) >= least;
 }
 
 /* Free some blocks of the reserve file, down to @floor. Return false if it has none. */
@@ -125,7 +158,7 @@ static int write_with_reserve(struct db *db, const sqlite3_io_methods *methods,
 	uint64_t floor = 0;
 	int ret;
 
-	if (is_frame_header && !reserve_growth(db, data))
+	if (is_frame_header && !reserve_for_commit(db, data))
 		return SQLITE_FULL;
 
 	ret = write_once(methods, file, data.data, data.len, offset);
@@ -133,7 +166,7 @@ static int write_with_reserve(struct db *db, const sqlite3_io_methods *methods,
 		return ret;
 
 	if (is_wal)
-		floor = MAX(db->reserve_floor, pending_growth(db));
+		floor = least_reserve(db);
 	while (ret == SQLITE_FULL && release(db, floor))
 		ret = write_once(methods, file, data.data, data.len, offset);
 	return ret;

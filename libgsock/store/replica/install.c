@@ -140,7 +140,7 @@ static int accept_state(struct rsm *r, struct install *in)
 		return err;
 	in->accepted = true;
 
-	volume_protect_reserve(r);
+	volume_limit_transfer(r);
 	err = empty_tables(r);
 	if (err)
 		return err;

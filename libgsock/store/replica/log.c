@@ -206,10 +206,15 @@ int log_commit(struct rsm *r)
 			return err;
 	}
 
+	/* The state has grown since its calls were admitted, and needs a larger reserve. */
+	if (r->db.available_floor)
+		volume_protect_reserve(r);
+
 	r->batch = false;
 	r->batch_bytes = 0;
 	err = db_step(&r->db, r->sql[SQL_COMMIT], "");
 	r->db.reserve_floor = 0;
+	r->db.available_floor = 0;
 	if (err)
 		return err;
 	return log_committed(r);
@@ -825,6 +830,7 @@ int log_roll_back(struct rsm *r)
 	r->result.len = 0;
 	r->rejection.reason = 0;
 	r->db.reserve_floor = 0;
+	r->db.available_floor = 0;
 
 	err = log_begin(r);
 	if (err)

@@ -109,7 +109,6 @@ static ssize_t read_snapshot(void *cookie, char *data, size_t len)
 
 	len = MIN(len, g->piece.len);
 	memcpy(data, get_bytes(&g->piece, len).data, len);
-	g->saved_bytes += len;
 	return len;
 }
 
@@ -118,7 +117,6 @@ static int prepare_stream(struct gsock_replica *g, const char *sql)
 {
 	g->piece = rbuf_of(NULL, 0);
 	g->at_end = false;
-	g->saved_bytes = 0;
 	g->error = 0;
 	return db_prepare(&g->rsm->db, sql, &g->rows);
 }
@@ -153,6 +151,7 @@ static int save_snapshot(struct gsock_replica *g)
 	int err;
 
 	g->saved = rsm_index(g->rsm);
+	g->saved_bytes = 0;
 	g->may_have_shrunk = false;
 	err = db_exec(&g->rsm->db, "DELETE FROM snapshot", "");
 	if (err)
@@ -171,6 +170,12 @@ static int save_snapshot(struct gsock_replica *g)
 static int load_snapshot(struct gsock_replica *g)
 {
 	int err;
+
+	/* The program need not read its snapshot to the end. */
+	err = db_num(&g->rsm->db, &g->saved_bytes,
+		     "SELECT sum(length(data)) FROM snapshot", "");
+	if (err)
+		return err;
 
 	err = prepare_stream(g, "SELECT data FROM snapshot ORDER BY seq");
 	if (err)

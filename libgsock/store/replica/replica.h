@@ -1491,7 +1491,12 @@ bool volume_is_tight(const struct rsm *r);
 bool volume_can_spare_copy(const struct rsm *r);
 /* Give the blocks of the reserve file to other files, or take back what those have left. */
 void volume_lend_reserve(struct rsm *r, bool lend);
-/* Until the next commit, writes make the state grow, and get little of the reserve file. */
+/* Until the next commit, writes are those of a full transfer, and leave some of the reserve. */
+void volume_limit_transfer(struct rsm *r);
+/*
+ * The open transaction makes the state grow. Have it fail unless it leaves the space to delete
+ * the state as it is now, or to take a snapshot of it.
+ */
 void volume_protect_reserve(struct rsm *r);
 /* After a commit, report if it has needed the reserve file. */
 int volume_settle(struct rsm *r);

@@ -28,6 +28,8 @@
  * needs a second one in the reserve, and pages are not full.
  */
 #define SPARE_DIVISOR 3
+/* Each failure halves that promise, up to so many times. */
+#define HALVINGS_MAX 32
 /* One step of the vacuum returns at most so many bytes. A pause follows it. */
 #define VACUUM_STEP (1 << 20)
 #define VACUUM_PAUSE_MS 10
@@ -60,11 +62,22 @@ static uint64_t wal_limit(const struct rsm *r)
 	return base_reserve(r, RESERVE_MAX) / 3;
 }
 
+/* Return the size that the reserve file should have for a state with @usage. */
+static uint64_t wanted_reserve(const struct rsm *r,
+			       const struct rsm_usage *usage)
+{
+	uint64_t used = r->volume.used;
+
+	/* A state in the memory of a program may be larger than its database. */
+	uint64_t share = MIN(usage->cleanup, 2 * MAX(used, usage->live));
+
+	return roundup(base_reserve(r, used) + share, RESERVE_UNIT);
+}
+
 /* Read the sizes of the file system and of the files, and refill the reserve file. */
 static int read_sizes(struct rsm *r, const struct rsm_usage *usage)
 {
 	struct volume *v = &r->volume;
-	uint64_t wanted;
 	int err;
 
 	err = db_count_pages(&r->db, &v->used, &v->unused);
@@ -72,8 +85,7 @@ static int read_sizes(struct rsm *r, const struct rsm_usage *usage)
 		return err;
 
 	v->fs = db_file_system(r->db.path);
-	wanted = base_reserve(r, v->used) + MIN(usage->cleanup, 2 * v->used);
-	v->reserve = roundup(wanted, RESERVE_UNIT);
+	v->reserve = wanted_reserve(r, usage);
 	r->db.reserve = v->reserve;
 	v->reserved = db_refill_reserve(&r->db);
 	r->db.reserve_used = 0;
@@ -83,6 +95,16 @@ static int read_sizes(struct rsm *r, const struct rsm_usage *usage)
 	if (v->reserved < v->reserve)
 		v->fs.free = 0;
 	return 0;
+}
+
+/* Return by how much the state may grow if the disk has @spare bytes above its reserve. */
+static uint64_t promised_growth(const struct volume *v, uint64_t spare)
+{
+	/*
+	 * A command may take more than SPARE_DIVISOR allows for. Its client repeats it in
+	 * each term, so promise less after each failure, until the command is rejected.
+	 */
+	return (spare / SPARE_DIVISOR) >> MIN(v->failures, HALVINGS_MAX);
 }
 
 /* Compute the room of this disk from the last sizes, and from the @size of the state. */
@@ -108,7 +130,7 @@ static void compute_room(struct rsm *r, uint64_t size)
 	if (v->shortage)
 		size -= MIN(size, v->shortage / SPARE_DIVISOR);
 	else
-		size += (total - needed) / SPARE_DIVISOR;
+		size += promised_growth(v, total - needed);
 	v->room.capacity = MIN(size, CAPACITY_MAX);
 }
 
@@ -156,16 +178,19 @@ uint64_t rsm_step_pages(const struct rsm *r)
 	return MAX(r->volume.wal_limit / DB_PAGE_BYTES / 2, 1);
 }
 
+void volume_limit_transfer(struct rsm *r)
+{
+	/* The state machine's share is a part of the room for a second copy. */
+	r->db.reserve_floor = base_reserve(r, r->volume.used) / 3;
+}
+
 void volume_protect_reserve(struct rsm *r)
 {
-	const struct volume *v = &r->volume;
-	uint64_t base = base_reserve(r, v->used);
+	struct rsm_usage usage = space_usage(r);
+	uint64_t wanted = wanted_reserve(r, &usage);
 
-	/* The state machine's share is a part of the room for a second copy. */
-	if (r->install)
-		r->db.reserve_floor = base / 3;
-	else
-		r->db.reserve_floor = v->reserve - base / 3;
+	r->db.reserve = MAX(r->db.reserve, wanted);
+	r->db.available_floor = wanted - base_reserve(r, r->volume.used) / 3;
 }
 
 void volume_close(struct rsm *r)
