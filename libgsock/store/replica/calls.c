@@ -459,6 +459,9 @@ static int append_call(struct rsm *r, const struct request *rq,
 	    !space_admits_entry(r, entry->data.len))
 		return 0;
 
+	err = volume_make_room(r, entry);
+	if (err)
+		return err;
 	err = log_begin(r);
 	if (err)
 		return err;

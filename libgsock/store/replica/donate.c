@@ -252,6 +252,16 @@ int donate_start(struct rsm *r, const uint8_t *hint)
 	return select_table(d);
 }
 
+bool donate_holds_snapshot(const struct rsm *r)
+{
+	const struct donation *d;
+
+	LIST_FOREACH(d, &r->donations, link)
+		if (d->db.sql)
+			return true;
+	return false;
+}
+
 void donate_stop(struct rsm *r)
 {
 	while (!LIST_EMPTY(&r->donations))

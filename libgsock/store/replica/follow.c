@@ -48,6 +48,10 @@ static int log_decided(struct rsm *r, const struct entry *entry)
 	bool own_commit = entry->kind != ENTRY_CALL && volume_is_tight(r);
 	int err;
 
+	err = volume_make_room(r, entry);
+	if (err)
+		return err;
+
 	if (own_commit) {
 		err = calls_flush(r);
 		if (err)

@@ -77,6 +77,7 @@ static ssize_t write_snapshot(void *cookie, const char *data, size_t len)
 	} while (rest.len && !g->error);
 
 	g->saved_bytes += len;
+	g->rsm->batch_bytes += len;
 	return len;
 }
 

@@ -841,7 +841,7 @@ struct rsm {
 	uint64_t first; /* the index of the oldest entry */
 	uint64_t trim_index; /* the entry in which a rebuild has cut the log off, or 0 */
 	uint64_t log_bytes; /* in the commands and results of the log */
-	uint64_t batch_bytes; /* likewise, in the open transaction */
+	uint64_t batch_bytes; /* likewise in the open transaction, with snapshots */
 	bool batch; /* a transaction is open, and replies wait for it */
 	struct wbuf result; /* of the last command or request */
 
@@ -1498,6 +1498,11 @@ void volume_limit_transfer(struct rsm *r);
  * the state as it is now, or to take a snapshot of it.
  */
 void volume_protect_reserve(struct rsm *r);
+/*
+ * Call this before @entry is logged. The write-ahead log cannot be emptied while this replica
+ * sends its state. If @entry might not fit for that reason, end the transfers, and commit.
+ */
+int volume_make_room(struct rsm *r, const struct entry *entry);
 /* After a commit, report if it has needed the reserve file. */
 int volume_settle(struct rsm *r);
 /* Measure, and start the vacuum if that pays. */
@@ -1531,6 +1536,8 @@ static inline const char *rsm_table(const struct rsm *r, unsigned int n)
 /* Send the summary to a joiner, and all tables if the first byte of its @hint asks. */
 int donate_start(struct rsm *r, const uint8_t *hint);
 void donate_stop(struct rsm *r);
+/* Return whether a transfer from this replica reads a snapshot of the database. */
+bool donate_holds_snapshot(const struct rsm *r);
 int install_start(struct rsm *r, const struct group_member *donor);
 /* End the transfer, if there is one, and with @undo, restore the former state. */
 int install_stop(struct rsm *r, bool undo);

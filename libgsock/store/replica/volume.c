@@ -30,6 +30,8 @@
 #define SPARE_DIVISOR 3
 /* Each failure halves that promise, up to so many times. */
 #define HALVINGS_MAX 32
+/* The log and the state each have a call, both in the WAL and then in the database. */
+#define COPIES_OF_A_CALL 4
 /* One step of the vacuum returns at most so many bytes. A pause follows it. */
 #define VACUUM_STEP (1 << 20)
 #define VACUUM_PAUSE_MS 10
@@ -191,6 +193,44 @@ void volume_protect_reserve(struct rsm *r)
 
 	r->db.reserve = MAX(r->db.reserve, wanted);
 	r->db.available_floor = wanted - base_reserve(r, r->volume.used) / 3;
+}
+
+/* Return how much space the open transaction may need once it has @entry too. */
+static uint64_t space_for_entry(const struct rsm *r, const struct entry *entry)
+{
+	uint64_t bytes = COPIES_OF_A_CALL * (r->batch_bytes + entry->data.len);
+	bool may_take_snapshot = entry->kind == ENTRY_COMPACT ||
+				 entry->kind == ENTRY_SUBMITTED;
+
+	if (may_take_snapshot && r->ops->compact)
+		bytes += space_usage(r).cleanup;
+	return bytes;
+}
+
+int volume_make_room(struct rsm *r, const struct entry *entry)
+{
+	uint64_t margin = r->volume.wal_limit;
+	uint64_t needed;
+	bool done;
+	int err;
+
+	if (!donate_holds_snapshot(r))
+		return 0;
+
+	/* The margin of the first entry of a batch covers the small ones that follow. */
+	needed = space_for_entry(r, entry);
+	if (r->batch_bytes && needed < margin)
+		return 0;
+	if (db_wal_size(&r->db) <= r->volume.wal_limit ||
+	    db_writable(&r->db) >= needed + margin)
+		return 0;
+
+	/* A failed commit would end the transfers too, and the store would lack two replicas. */
+	donate_stop(r);
+	err = calls_flush(r);
+	if (err)
+		return err;
+	return db_checkpoint(&r->db, &done);
 }
 
 void volume_close(struct rsm *r)
