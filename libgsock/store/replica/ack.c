@@ -412,7 +412,7 @@ static int propose_compaction(struct rsm *r)
 	uint64_t first, needed;
 	int err;
 
-	if (r->compacting || !rsm_sequencer(r))
+	if (r->compacting || !rsm_sequencer(r) || space_defers_snapshot(r))
 		return 0;
 
 	/* Only a lack of space takes its entries from a replica that catches up (R25). */

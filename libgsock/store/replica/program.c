@@ -429,17 +429,22 @@ static unsigned int oldest_request(void *arg, unsigned int version)
 static void usage(void *arg, struct rsm_usage *usage)
 {
 	struct gsock_replica *g = arg;
+	uint64_t unsaved;
 
 	if (g->ops.state_size)
 		usage->live = g->ops.state_size(g->arg);
+	unsaved = usage->live - MIN(usage->live, g->saved_bytes);
 
 	/* The log can be compacted only if a new snapshot fits into the WAL. */
 	usage->cleanup = MAX(usage->live, g->saved_bytes);
 	usage->cleanup += usage->cleanup / 8;
 
 	/* Its checkpoint then adds what the last snapshot lacks. */
-	if (usage->live > g->saved_bytes)
-		usage->cleanup += usage->live - g->saved_bytes;
+	usage->cleanup += unsaved;
+
+	/* The rows of a snapshot take about a sixteenth more than their data. */
+	usage->snapshot = usage->live + unsaved;
+	usage->snapshot += usage->snapshot / 16;
 }
 
 /* What the program has deleted stays on the disk until the next snapshot. */

@@ -86,7 +86,8 @@ static inline uint64_t term_after(uint64_t term, uint64_t random)
 
 /**
  * struct room - what a disk can take besides its reserve, or what a majority can, in bytes
- * @capacity: the greatest size of the state, as in struct rsm_usage
+ * @capacity: the greatest size of the state, as in struct rsm_usage. For a state that has
+ *	snapshots, it is 0 only if the next one does not fit.
  * @log: the greatest size of the log
  */
 struct room {
@@ -1469,6 +1470,8 @@ int space_apply_quota(struct rsm *r, struct rbuf data);
 struct room space_room_of_hellos(const struct rsm *r);
 /* After the first entry of a term, log that @room if it has changed. */
 int space_begin_term(struct rsm *r, const struct room *room);
+/* Return whether the sequencer must propose no entry that causes a snapshot (SP5). */
+bool space_defers_snapshot(const struct rsm *r);
 /* After ACKs, propose new limits, and have the history compacted if it is in the way. */
 int space_settle(struct rsm *r);
 /*

@@ -23,11 +23,14 @@ struct rsm;
  * @live: what only a client can delete. It must be the same on all replicas.
  * @history: what @reclaim of struct rsm_ops frees. Likewise.
  * @cleanup: what the disk must have free so that all of the state can be deleted
+ * @snapshot: what it must have free for @compact or @reclaim of struct rsm_ops, if these write
+ *	the state. This has no margin, and is 0 either on all replicas or on none.
  */
 struct rsm_usage {
 	uint64_t live;
 	uint64_t history;
 	uint64_t cleanup;
+	uint64_t snapshot;
 };
 
 /**

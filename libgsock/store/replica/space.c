@@ -75,6 +75,13 @@ bool space_suffices_for_copy(const struct rsm *r)
 	return r->disk.room.capacity > usage.live + usage.history;
 }
 
+/* Return whether disks with @room lack the space for the snapshot that a compaction takes. */
+static bool lacks_room_for_snapshot(const struct rsm *r,
+				    const struct room *room)
+{
+	return !room->capacity && space_usage(r).snapshot;
+}
+
 /* ---- admitting calls ---- */
 
 static bool reject(struct rsm *r, enum store_rejection reason, uint64_t number)
@@ -99,6 +106,10 @@ bool space_admits_entry(struct rsm *r, size_t len)
 	/* One entry may exceed the limit of the log, but not what the disks can take. */
 	if (len > 4 * r->disk.room.log)
 		return reject(r, STORE_DISK_FULL, 0);
+
+	/* The log cannot be compacted before a call has deleted data (SP5). */
+	if (len <= SMALL_CALL_MAX && lacks_room_for_snapshot(r, &r->disk.room))
+		return true;
 
 	/* Large calls must not starve the small ones, which keep leases alive. */
 	if (len > SMALL_CALL_MAX)
@@ -248,6 +259,9 @@ static bool room_has_changed(const struct rsm *r, const struct room *room)
 	if (room->log < old->log - old->log / 4 || room->log > 2 * old->log)
 		return true;
 
+	if (lacks_room_for_snapshot(r, room) != lacks_room_for_snapshot(r, old))
+		return true;
+
 	/* However little was left, a disk that is full now leaves nothing. */
 	if (left && room->capacity <= size)
 		return true;
@@ -302,6 +316,24 @@ static int propose_room(struct rsm *r)
 
 /* ---- making room ---- */
 
+bool space_defers_snapshot(const struct rsm *r)
+{
+	const struct roster *roster = &r->disk.roster;
+	const struct peer *p;
+	int i, able = 0;
+
+	if (!space_usage(r).snapshot)
+		return false;
+
+	/* Only an ACK accounts for the entries with which its sender has caught up. */
+	for (i = 0; i < roster->size; i++) {
+		p = roster_voter(r, roster, i);
+		if (p && p->serving && !lacks_room_for_snapshot(r, &p->room))
+			able++;
+	}
+	return able < roster_quorum(roster);
+}
+
 /* Have the state machine give up what it can do without, if the store needs that. */
 static void reclaim(struct rsm *r)
 {
@@ -331,7 +363,7 @@ int space_settle(struct rsm *r)
 	if (!rsm_sequencer(r))
 		return 0;
 
-	if (r->ops->reclaim)
+	if (r->ops->reclaim && !space_defers_snapshot(r))
 		reclaim(r);
 	return propose_room(r);
 }

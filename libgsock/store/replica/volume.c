@@ -32,6 +32,8 @@
 #define HALVINGS_MAX 32
 /* The log and the state each have a call, both in the WAL and then in the database. */
 #define COPIES_OF_A_CALL 4
+/* What a commit writes besides its data: the summary, the log, and the inner pages of trees. */
+#define COMMIT_OVERHEAD (8 * DB_PAGE_BYTES)
 /* One step of the vacuum returns at most so many bytes. A pause follows it. */
 #define VACUUM_STEP (1 << 20)
 #define VACUUM_PAUSE_MS 10
@@ -136,6 +138,16 @@ static void compute_room(struct rsm *r, uint64_t size)
 	v->room.capacity = MIN(size, CAPACITY_MAX);
 }
 
+/* Return whether a snapshot of @bytes fits, if it gets the whole reserve file. */
+static bool snapshot_fits(const struct rsm *r, uint64_t bytes)
+{
+	uint64_t space = db_writable(&r->db) + db_wal_size(&r->db);
+
+	/* Free pages spare the checkpoint its growth, which is at most half of @bytes. */
+	space += MIN(r->volume.unused, bytes / 2);
+	return space >= bytes + COMMIT_OVERHEAD;
+}
+
 int volume_measure(struct rsm *r)
 {
 	struct rsm_usage usage = space_usage(r);
@@ -147,6 +159,12 @@ int volume_measure(struct rsm *r)
 		return err;
 	compute_room(r, usage.live + usage.history);
 	v->measured = r->disk.index;
+
+	/* A capacity of 0 asks the sequencer to defer the snapshot (SP5). */
+	if (usage.snapshot && snapshot_fits(r, usage.snapshot))
+		v->room.capacity = MAX(v->room.capacity, 1);
+	else if (usage.snapshot)
+		v->room.capacity = 0;
 
 	if (v->wal_limit == wal_limit(r))
 		return 0;
