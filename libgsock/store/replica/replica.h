@@ -732,6 +732,8 @@ struct rejection {
  * @was_full: the last line in the log has said that the store is full
  * @refused: the growth of the last call that did not fit, if that was recently
  * @refused_at: the value of @ticks at that call
+ * @stalled: the voters that have lacked the space to catch up, as bits by roster position
+ * @stalled_at: the durable index, which has not changed since the first of them said so
  * @quota_index: the last ENTRY_QUOTA is at or before this index
  * @ticks: counts the ticks of service
  * @past: the last index at each of the recent ones
@@ -743,6 +745,8 @@ struct space {
 	bool was_full;
 	uint64_t refused;
 	unsigned int refused_at;
+	unsigned int stalled;
+	uint64_t stalled_at;
 	uint64_t quota_index;
 	unsigned int ticks;
 	uint64_t past[PAST_TICKS];
@@ -1480,6 +1484,13 @@ int space_settle(struct rsm *r);
  */
 int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 		    uint64_t *first);
+/* A commit has found no space. If this replica was catching up, tell the sequencer. */
+void space_report_failure(struct rsm *r);
+/*
+ * Handle STORE_NO_SPACE from @p. Return true if this replica must leave for a while, because
+ * a majority cannot store its log.
+ */
+bool space_take_failure(struct rsm *r, const struct peer *p);
 /* Write why the store is full and the remedy, or "", to @text. */
 void space_explain(const struct rsm *r, char text[REASON_MAX]);
 void space_tick(struct rsm *r);

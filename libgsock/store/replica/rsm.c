@@ -21,6 +21,8 @@
 #define RETAIN_DEFAULT 100000
 /* The pause between closing a socket and joining with the next. */
 #define REJOIN_MS 20
+/* Long enough for full replicas to return from their pause, and to hold an election (SP7). */
+#define STAND_ASIDE_MS 15000
 /* The former socket of this replica may still be in the view; try so many times. */
 #define CONFLICTS_MAX 100
 /* How long a replica that does not read may block a sender. */
@@ -120,6 +122,7 @@ static int wait_for_space(struct rsm *r)
 	unsigned int pause_ms;
 	int err;
 
+	space_report_failure(r);
 	disconnect(r);
 	damage_free_space(r);
 	err = volume_recover(r, &pause_ms);
@@ -346,6 +349,11 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 		return recover_take_begin(r, p, b);
 	case STORE_TERM:
 		return recover_take_term(r, b);
+	case STORE_NO_SPACE:
+		/* The longest log would win each election, and stop each term (SP7). */
+		if (space_take_failure(r, p))
+			return start_rejoin(r, STAND_ASIDE_MS);
+		return 0;
 	default:
 		return 0;
 	}
@@ -357,8 +365,8 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
  */
 static bool is_unversioned(unsigned int type)
 {
-	return type == STORE_FOLLOW || type == STORE_PROBE ||
-	       type == STORE_ECHO;
+	return type == STORE_FOLLOW || type == STORE_NO_SPACE ||
+	       type == STORE_PROBE || type == STORE_ECHO;
 }
 
 /* Handle @msg of the replica @p. @b is what follows its first byte, @type. */

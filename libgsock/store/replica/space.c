@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Which writes fit into the store: rules SP1 to SP4 of toolkit.rst.
+ * Which writes fit into the store: rules SP1 to SP4 and SP7 of toolkit.rst.
  *
  * All replicas must admit the same calls, but their disks differ. So each replica reports
  * how large a state and a log its disk can take (volume.c), and the sequencer
@@ -417,6 +417,47 @@ int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 	/* Delete an eighth more than is needed, so that compactions are rare. */
 	return skip_bytes(r, MIN(size - target + target / 8, LOG_STEP_BYTES),
 			  limit, first);
+}
+
+/* ---- a log that the majority cannot store ---- */
+
+void space_report_failure(struct rsm *r)
+{
+	const struct peer *sequencer = rsm_sequencer_peer(r);
+	struct wbuf b = {};
+
+	if (r->phase != CATCHING_UP || !sequencer)
+		return;
+
+	/* If this message is lost, the next attempt to catch up sends another. */
+	rsm_message(r, &b, STORE_NO_SPACE);
+	rsm_unicast(r, sequencer, &b);
+	free(b.data);
+}
+
+bool space_take_failure(struct rsm *r, const struct peer *p)
+{
+	const struct roster *roster = &r->disk.roster;
+	struct space *space = &r->space;
+
+	if (!roster_lists(roster, p->name, p->disk_id))
+		return false;
+
+	/* While the durable index grows, a majority does keep up. */
+	if (space->stalled_at != r->disk.durable)
+		space->stalled = 0;
+	space->stalled_at = r->disk.durable;
+	space->stalled |= 1 << roster_find(roster, p->name);
+	if (__builtin_popcount(space->stalled) < roster_quorum(roster))
+		return false;
+
+	space->stalled = 0;
+	db_warn("replica %s of store %s has entries for which most disks have "
+		"no "
+		"space, and leaves for a while so that the others can go on: "
+		"free some space",
+		r->name, r->store);
+	return true;
 }
 
 /* ---- telling the operator ---- */

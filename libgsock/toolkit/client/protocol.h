@@ -75,6 +75,7 @@ enum store_message {
 	STORE_ECHO,
 	STORE_BEGIN,
 	STORE_TERM,
+	STORE_NO_SPACE,
 };
 
 /* Append the address of a socket: "node:4 port:4 incarnation:8". */
