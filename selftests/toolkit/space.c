@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Stores that are full: rules SP1 to SP6 of toolkit.rst. */
+/* Stores that are full: rules SP1 to SP7 of toolkit.rst. */
 #include "depot.h"
 
 #define H(i) (&depot->host[i])
@@ -458,6 +458,121 @@ SIM_SCENARIO(space, burst_meets_full_disks)
 	depot_check_equal();
 }
 
+/* Return whether replica @i has lost no more of its reserve than growth may take. */
+static bool keeps_its_reserve(int i)
+{
+	const struct volume *v = &H(i)->rsm->volume;
+
+	/* The entries after the last call may have taken a few pages. */
+	return reserve_and_wal(i) + v->wal_limit + 16 * KB >= v->reserve;
+}
+
+/* All or most of a write fits into the blocks of the write-ahead log, but not its snapshot. */
+SIM_SCENARIO(space, growth_leaves_room_for_a_snapshot)
+{
+	int i, err;
+
+	depot_start(DISK, 1);
+	for (i = 0; i < 3; i++)
+		while (sim_file_size(sim_node(i), DEPOT_DB "-wal") < H(i)->rsm->volume.wal_limit)
+			SIM_CHECK(!depot_call(DEPOT_TOUCH, 0));
+
+	fill_disks();
+	err = depot_call(DEPOT_ADD, sim->seed & 2 ? 260 * KB : 140 * KB);
+	SIM_CHECK(!err || err == -ENOSPC);
+	sim_run(2 * TICK_MS);
+
+	/* Only a replica that has had to catch up may have lost more. */
+	SIM_CHECK(keeps_its_reserve(0) || keeps_its_reserve(1) ||
+		  keeps_its_reserve(2));
+
+	/* These calls need compactions of the log. */
+	for (i = 0; i < 20; i++)
+		SIM_CHECK(!depot_call(DEPOT_TOUCH, 4 * KB));
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+}
+
+/* Fill all disks but that of one follower, before the store can learn of it. */
+static void fill_most_disks(void)
+{
+	int i, spared = rsm_sequencer(H(0)->rsm) ? 1 : 0;
+
+	for (i = 0; i < 3; i++)
+		if (i != spared)
+			fill_disk(i);
+}
+
+/* Only one replica commits a write, and the others use up their reserve files to get it. */
+SIM_SCENARIO(space, deletion_precedes_the_snapshot)
+{
+	int i;
+
+	depot_start(DISK, 1);
+	SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	sim_run(200);
+
+	/* Tables have the item a second time, beside the log. */
+	fill_most_disks();
+	depot_call(DEPOT_ADD, depot->tables ? 100 * KB : 230 * KB);
+
+	/* No further commit fails, so the replicas forget the first failure. */
+	sim_run(10 * TICK_MS);
+	for (i = 0; i < 3; i++)
+		SIM_CHECK(rsm_serving(H(i)->rsm) && !H(i)->rsm->volume.failures);
+
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+	for (i = 0; i < 20; i++)
+		SIM_CHECK(!depot_call(DEPOT_TOUCH, 4 * KB));
+	depot_check_equal();
+}
+
+/* A restart must not take a state that its snapshot has for one that is yet to be saved. */
+SIM_SCENARIO(space, restart_keeps_the_reserve)
+{
+	uint64_t reserve;
+
+	depot_start(DISK, 1);
+	SIM_CHECK(burst(DEPOT_ADD, 10 * KB) == BURST);
+	sim_run(2000);
+	reserve = H(0)->rsm->volume.reserve;
+
+	depot_run(0, 1);
+	depot_await(0);
+	SIM_CHECK(H(0)->rsm->volume.reserve <= reserve);
+}
+
+static bool somebody_donates(void)
+{
+	int i;
+
+	for (i = 0; i < 3; i++)
+		if (!LIST_EMPTY(&H(i)->rsm->donations))
+			return true;
+	return false;
+}
+
+/* A donor cannot empty its write-ahead log, through which more than its disk holds passes. */
+SIM_SCENARIO(space, donor_outlasts_a_slow_transfer)
+{
+	uint64_t term;
+	int i;
+
+	depot_start(DISK, 1);
+	for (i = 0; i < 6; i++)
+		SIM_CHECK(!depot_call(DEPOT_ADD, 100 * KB));
+	term = H(0)->rsm->disk.term;
+
+	depot_run(3, 1);
+	SIM_AWAIT(somebody_donates(), DEPOT_WAIT_MS);
+	sim_pause(H(3)->proc);
+	for (i = 0; i < 40; i++)
+		SIM_CHECK(!depot_call(DEPOT_TOUCH, 100 * KB));
+	expect_term(term);
+
+	sim_resume(H(3)->proc);
+	depot_check_equal();
+}
+
 /* The state fits into the write-ahead log of a new disk, but not a second time. */
 SIM_SCENARIO(space, transfer_exceeds_the_disk)
 {
@@ -497,6 +612,22 @@ SIM_SCENARIO(space, files_shrink)
 	depot_check_equal();
 }
 
+/* ---- SP7 ---- */
+
+/* Only one replica commits a write, and the reserve files of the others are too small for it. */
+SIM_SCENARIO(space, longest_log_does_not_fit)
+{
+	depot_start(DISK, 1);
+	SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	sim_run(200);
+
+	fill_most_disks();
+	SIM_CHECK(depot_call(DEPOT_ADD, 500 * KB) == -ENOSPC);
+	SIM_CHECK(depot_read()->bytes == ITEM);
+	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+	depot_check_equal();
+}
+
 /* ---- random loads on small disks ---- */
 
 static void write_for_ever(struct sim_proc *p)
@@ -519,6 +650,45 @@ static void write_for_ever(struct sim_proc *p)
 	}
 	gsock_client_free(client);
 	free(data);
+}
+
+static bool somebody_needs_a_transfer(void)
+{
+	int i;
+
+	for (i = 0; i < 3; i++)
+		if (H(i)->rsm->needs_state)
+			return true;
+	return false;
+}
+
+/* The disks fill at any moment of a burst, and stay full. */
+SIM_RANDOM(space, deletion_after_any_burst)
+{
+	size_t largest = (size_t)(25 * KB) << sim_random(5);
+	struct depot_call *calls[12];
+	size_t i;
+
+	depot_start(DISK, 1);
+	for (i = sim_random(8); i; i--)
+		depot_call(DEPOT_ADD, 1 + sim_random(100 * KB));
+
+	for (i = 0; i < ARRAY_SIZE(calls); i++)
+		calls[i] = depot_begin(sim_one_in(4) ? DEPOT_TOUCH : DEPOT_ADD,
+				       1 + sim_random(largest), 10000);
+	sim_run(sim_random(1 << sim_random(8)));
+	fill_disks();
+	for (i = 0; i < ARRAY_SIZE(calls); i++)
+		depot_end(calls[i]);
+
+	/* The store may wait for space only if its majority needs a full transfer (SP7). */
+	if (depot_call(DEPOT_CLEAR, 0)) {
+		SIM_AWAIT(somebody_needs_a_transfer(), DEPOT_WAIT_MS);
+		sim_count("stores that wait for space");
+		free_disks();
+		SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
+	}
+	SIM_CHECK(!depot_call(DEPOT_TOUCH, 4 * KB));
 }
 
 static void fill_or_free_a_disk(void)

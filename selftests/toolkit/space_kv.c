@@ -88,6 +88,24 @@ SIM_SCENARIO(space, kv_history_gives_way)
 		SIM_CHECK(!KVT(c, PUT("a", value)).error);
 }
 
+/* Keys take more space than the capacity allows for, so this write is admitted at first. */
+SIM_SCENARIO(space, kv_write_that_never_fits)
+{
+	struct kvt_client *c = start_on_small_disks();
+	static struct gsock_kv_op ops[850];
+	size_t i;
+
+	for (i = 0; i < ARRAY_SIZE(ops); i++) {
+		char *key = sim_alloc(GSOCK_KV_KEY_MAX);
+
+		snprintf(key, GSOCK_KV_KEY_MAX, "%01000zu", i);
+		ops[i] = (struct gsock_kv_op)PUT(key, "");
+	}
+
+	SIM_CHECK(kvt_run(c, ops, i, 0, 30000).error == -ENOSPC);
+	SIM_CHECK(!KVT(c, PUT("a", "1")).error);
+}
+
 /* Nobody asks for a compaction, and no write waits for one. */
 SIM_SCENARIO(space, kv_shrinks_on_full_disks)
 {
