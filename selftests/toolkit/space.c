@@ -132,14 +132,16 @@ static void restart_all(bool greedy)
 		depot_await(i);
 }
 
-/* No commit may have failed since the term was @term, which would have ended it. */
-static void expect_term(uint64_t term)
+static void fail_on_full_disk(struct sim_node *node, const char *warning)
 {
-	int i;
+	if (strstr(warning, "keeps trying"))
+		sim_fail("a commit has failed: %s", warning);
+}
 
-	for (i = 0; i < 3; i++)
-		SIM_CHECK(H(i)->rsm->disk.term == term &&
-			  !H(i)->rsm->volume.failures);
+/* From now on, each commit must fit. A term may still end, if its sequencer is slow (R27). */
+static void forbid_failed_commits(void)
+{
+	sim->on_warning = fail_on_full_disk;
 }
 
 /* ---- SP1 ---- */
@@ -173,13 +175,11 @@ SIM_SCENARIO(space, quota)
 
 SIM_SCENARIO(space, clients_fill_the_disks)
 {
-	uint64_t term;
-
 	depot_start(DISK, 1);
-	term = H(0)->rsm->disk.term;
+	forbid_failed_commits();
 	SIM_CHECK(strstr(fill_store()->text, "free some space"));
 	SIM_CHECK(depot_read()->bytes > DISK / 5);
-	expect_term(term);
+	sim->on_warning = NULL;
 
 	restart_all(false);
 	SIM_CHECK(!depot_call(DEPOT_CLEAR, 0));
@@ -189,15 +189,13 @@ SIM_SCENARIO(space, clients_fill_the_disks)
 
 SIM_SCENARIO(space, burst)
 {
-	uint64_t term;
 	int added;
 
 	depot_start(DISK, 1);
-	term = H(0)->rsm->disk.term;
+	forbid_failed_commits();
 	added = burst(DEPOT_ADD, 100 * KB);
 	SIM_CHECK(added > 0 && added < BURST);
 	SIM_CHECK(depot_read()->bytes == (uint64_t)added * 100 * KB);
-	expect_term(term);
 }
 
 /* A replica that has missed much of a full store receives all of it, beside its own. */
@@ -341,24 +339,18 @@ SIM_SCENARIO(space, rejection_needs_a_majority)
 /* Calls that add nothing to the state still take space in the log. */
 SIM_SCENARIO(space, log_is_bounded)
 {
-	uint64_t term;
-
 	depot_start(DISK, 1);
-	term = H(0)->rsm->disk.term;
+	forbid_failed_commits();
 	SIM_CHECK(burst(DEPOT_TOUCH, 100 * KB) == BURST);
-	expect_term(term);
 }
 
 SIM_SCENARIO(space, call_exceeds_the_disk)
 {
-	uint64_t term;
-
 	depot_start(DISK, 1);
-	term = H(0)->rsm->disk.term;
+	forbid_failed_commits();
 	fill_disks();
 	sim_run(2000);
 	SIM_CHECK(depot_call(DEPOT_TOUCH, 1000 * KB) == -ENOSPC);
-	expect_term(term);
 }
 
 /* ---- SP5 ---- */
@@ -554,20 +546,19 @@ static bool somebody_donates(void)
 /* A donor cannot empty its write-ahead log, through which more than its disk holds passes. */
 SIM_SCENARIO(space, donor_outlasts_a_slow_transfer)
 {
-	uint64_t term;
 	int i;
 
 	depot_start(DISK, 1);
 	for (i = 0; i < 6; i++)
 		SIM_CHECK(!depot_call(DEPOT_ADD, 100 * KB));
-	term = H(0)->rsm->disk.term;
+	forbid_failed_commits();
 
 	depot_run(3, 1);
 	SIM_AWAIT(somebody_donates(), DEPOT_WAIT_MS);
 	sim_pause(H(3)->proc);
 	for (i = 0; i < 40; i++)
 		SIM_CHECK(!depot_call(DEPOT_TOUCH, 100 * KB));
-	expect_term(term);
+	sim->on_warning = NULL;
 
 	sim_resume(H(3)->proc);
 	depot_check_equal();
