@@ -23,6 +23,12 @@ report() {
 	ok "gsockctl: $1" "$2"
 }
 
+# report_file FILE NAME STATUS: likewise, for output that is in FILE.
+report_file() {
+	out=$(cat "$1")
+	report "$2" "$3"
+}
+
 # expect STATUS PATTERN ARGS...: check that gsockctl ARGS exits with STATUS, and prints
 # a line that matches PATTERN.
 expect() {
@@ -111,15 +117,13 @@ partition_test() {
 	c3=$!
 	exec 4>"$tmp/in3"
 	wait_for 10 file_has "$tmp/c1" '2 members: n1/[0-9]+\* n3/[0-9]+ joined n3/'
-	out=$(cat "$tmp/c1")
-	report 'cat: shows a member of another node' $?
+	report_file "$tmp/c1" 'cat: shows a member of another node' $?
 	out=$(in_cut_node 2 gsockctl member show chat)
 	grep -qE '^1 +3 +n3 +[0-9]+ +[0-9]+ +0$' <<<"$out"
 	report 'member show: works on a node without members' $?
 	echo before >&4
 	wait_for 10 file_has "$tmp/c1" '^n3/[0-9]+: before$'
-	out=$(cat "$tmp/c1")
-	report 'cat: shows a line from another node' $?
+	report_file "$tmp/c1" 'cat: shows a line from another node' $?
 	out=$(in_cut_node 2 gsockctl -j cat chat </dev/null | head -n 1 | tee "$tmp/c2" |
 		json_check members.1.host)
 	[ "$out" = n3 ] && [ "$(json_check members.1.label <"$tmp/c2")" = '' ]
@@ -129,14 +133,11 @@ partition_test() {
 	# This line is sent before node 3 detects the partition.
 	echo lost >&4
 	wait_for 10 file_has "$tmp/c1" '1 member: n1/[0-9]+\* left n3/[0-9]+ \(node down\)'
-	out=$(cat "$tmp/c1")
-	report 'cat: shows the view without the node that is down' $?
+	report_file "$tmp/c1" 'cat: shows the view without the node that is down' $?
 	wait_for 10 file_has "$tmp/c3" '^suspended: no quorum$'
-	out=$(cat "$tmp/c3")
-	report 'cat: reports the suspension' $?
+	report_file "$tmp/c3" 'cat: reports the suspension' $?
 	wait_for 10 file_has "$tmp/mon" 'peer 10.7.0.3 port 7018: down, node n3'
-	out=$(cat "$tmp/mon")
-	report 'monitor: reports that a peer is down' $?
+	report_file "$tmp/mon" 'monitor: reports that a peer is down' $?
 	file_has "$tmp/mon" ' node n1: normal, quorum yes, nodes n1, n2$' ||
 		file_has "$tmp/mon" ' nodes n2, n1$'
 	report 'monitor: shows the new node view' $?
@@ -145,15 +146,13 @@ partition_test() {
 
 	ip link set cutv3 up
 	wait_for 20 file_has "$tmp/c3" '^gsockctl: cat: 1 line was lost'
-	out=$(cat "$tmp/c3")
-	report 'cat: reports how many lines were lost' $?
+	report_file "$tmp/c3" 'cat: reports how many lines were lost' $?
 	tr '\n' ' ' <"$tmp/c3" | grep -qE 'suspended: no quorum resumed: rejoined view [0-9.]+: 2 members: .* left .*n3/[0-9]+ \(node down\)'
 	report 'cat: reports the resumption, then shows the view' $?
 	echo after >&4
 	exec 4>&-
 	wait_for 10 file_has "$tmp/c1" '^n3/[0-9]+: after$'
-	out=$(cat "$tmp/c1")
-	report 'cat: sends lines again after its node rejoins' $?
+	report_file "$tmp/c1" 'cat: sends lines again after its node rejoins' $?
 	wait $c3
 	rc=$?
 	out=$(cat "$tmp/c3")
@@ -372,35 +371,29 @@ gsockctl cat room <"$tmp/in.a" >"$tmp/a" 2>&1 &
 a=$!
 exec 3>"$tmp/in.a"
 wait_for 10 file_has "$tmp/a" '^view [0-9]+[.][0-9]+: 1 member: 7/[0-9]+\* joined 7/[0-9]+$'
-out=$(cat "$tmp/a")
-report 'cat: shows the first view' $?
+report_file "$tmp/a" 'cat: shows the first view' $?
 gsockctl -j cat -o fifo room <"$tmp/in.b" >"$tmp/b" 2>&1 &
 b=$!
 exec 4>"$tmp/in.b"
 wait_for 10 file_has "$tmp/a" '^view .*: 2 members: .* joined 7/[0-9]+$'
-out=$(cat "$tmp/a")
-report 'cat: shows the view with a second member' $?
+report_file "$tmp/a" 'cat: shows the view with a second member' $?
 
 printf 'one\n\ntw\too\n\033[31m\n' >&3
 # The checks below expect these lines before those of the second member.
 wait_for 10 file_has "$tmp/b" '\[31m'
 printf 'caf\303\251 "\\\\"\n\377\n' >&4
 wait_for 10 file_has "$tmp/a" '^7/[0-9]+: \\xff$'
-out=$(cat "$tmp/a")
-report 'cat: escapes bytes that are not UTF-8' $?
+report_file "$tmp/a" 'cat: escapes bytes that are not UTF-8' $?
 wait_for 10 file_has "$tmp/b" '"hex":"ff"'
-out=$(cat "$tmp/b")
-report 'cat -j: prints bytes that are not UTF-8 in hexadecimal' $?
+report_file "$tmp/b" 'cat -j: prints bytes that are not UTF-8 in hexadecimal' $?
 file_has "$tmp/a" '^7/[0-9]+: one$' && file_has "$tmp/a" '^7/[0-9]+: $' &&
 	file_has "$tmp/a" "^7/[0-9]+: tw	oo\$" &&
 	file_has "$tmp/a" '^7/[0-9]+: \\x1b\[31m$'
-out=$(cat "$tmp/a")
-report 'cat: preserves tabs and empty lines, and escapes control sequences' $?
+report_file "$tmp/a" 'cat: preserves tabs and empty lines, and escapes control sequences' $?
 out=$(json_check text <"$tmp/b" | grep -c .) && [ "$out" = 4 ]
 report 'cat -j: prints one JSON value per line' $?
 [ "$(json_check order <"$tmp/b" | tr '\n' ' ')" = 'total total total total fifo fifo ' ]
-out=$(cat "$tmp/b")
-report 'cat -o fifo: sends its lines with this order level' $?
+report_file "$tmp/b" 'cat -o fifo: sends its lines with this order level' $?
 
 expect 0 '^rw------- +0 +0 +room +[0-9]+[.][0-9]+ +2 +2 +total +[0-9]+$' group show
 json 0.mode rw------- group show
@@ -415,8 +408,7 @@ json 1.label '' member show room
 expect 0 '^1 +7 +[^ ]+ +[0-9]+ +[1-9][0-9]* +0 +\* this node$' member show room
 
 wait_for 10 file_has "$tmp/mon" '^[0-9-]+ [0-9:.]+ group room: view [0-9]+[.][0-9]+, 2 members'
-out=$(cat "$tmp/mon")
-report 'monitor: shows each new view of a group' $?
+report_file "$tmp/mon" 'monitor: shows each new view of a group' $?
 wait_for 10 file_has "$tmp/mon.json" '"event":"group".*"name":"room"'
 out=$(json_check event <"$tmp/mon.json" 2>&1)
 report 'monitor -j: prints one JSON value per line' $?
@@ -446,8 +438,7 @@ k=$!
 wait_for 10 file_has "$tmp/k" '2 members'
 printf 'kept\n' >&3
 wait_for 10 file_has "$tmp/k" 'kept'
-out=$(cat "$tmp/k")
-report 'cat -k: remains a member after the end of its input' $?
+report_file "$tmp/k" 'cat -k: remains a member after the end of its input' $?
 kill -TERM $k
 wait $k
 rc=$?
