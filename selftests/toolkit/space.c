@@ -619,6 +619,52 @@ SIM_SCENARIO(space, longest_log_does_not_fit)
 	depot_check_equal();
 }
 
+static bool somebody_waits_with(const char *text)
+{
+	int i;
+
+	for (i = 0; i < 3; i++)
+		if (H(i)->proc->alive && strstr(H(i)->rsm->wait_reason, text))
+			return true;
+	return false;
+}
+
+/* The replica that leaves must not send the operator to look for a fault of the cluster. */
+SIM_SCENARIO(space, leaving_replica_names_the_cause)
+{
+	struct depot_call *call;
+
+	depot_start(DISK, 1);
+	SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	sim_run(200);
+
+	fill_most_disks();
+	call = depot_begin(DEPOT_ADD, 500 * KB, DEPOT_WAIT_MS);
+	SIM_AWAIT(somebody_waits_with("most disks"), DEPOT_WAIT_MS);
+	depot_end(call);
+
+	depot_check_equal();
+	SIM_CHECK(!somebody_waits_with("most disks"));
+}
+
+/* A full replica is absent between its attempts, which is no reason to force the store. */
+SIM_SCENARIO(space, absent_majority_may_be_full)
+{
+	depot_start(DISK, 1);
+	sim_kill(H(2)->proc);
+	fill_disk(2);
+	SIM_CHECK(!depot_call(DEPOT_ADD, 500 * KB));
+	sim_kill(H(0)->proc);
+	depot_run(2, 1);
+
+	SIM_AWAIT(H(2)->rsm && H(2)->rsm->volume.failures > 1, DEPOT_WAIT_MS);
+	SIM_AWAIT(strstr(H(1)->rsm->wait_reason, "disks may be full"),
+		  DEPOT_WAIT_MS);
+
+	free_disks();
+	SIM_CHECK(depot_read()->bytes == 500 * KB);
+}
+
 /* ---- random loads on small disks ---- */
 
 static void write_for_ever(struct sim_proc *p)

@@ -241,7 +241,8 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		       ready, voters, quorum);
 		name_missing_disks(r, roster, reason);
 		append(reason,
-		       " (if they run, see 'gsockctl status'). Only if those "
+		       " (if they run, their disks may be full: see their "
+		       "logs, and 'gsockctl status'). Only if those "
 		       "disks are gone, and at the risk of losing acknowledged "
 		       "writes, run 'gsock store force %s %s'",
 		       r->store, best->name);
@@ -262,6 +263,11 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 	*reason = 0;
 	if (r->suspended)
 		append(reason, "the node has no quorum; see 'gsockctl status'");
+	else if (r->space.stands_aside)
+		append(reason,
+		       "%s has left for a while, because most disks lack the "
+		       "space for its entries: free some space",
+		       r->name);
 	else if (r->volume.failures && r->phase == JOINING)
 		append(reason, "%s: the disk is full: free some space",
 		       r->db.path);

@@ -734,6 +734,7 @@ struct rejection {
  * @refused_at: the value of @ticks at that call
  * @stalled: the voters that have lacked the space to catch up, as bits by roster position
  * @stalled_at: the durable index, which has not changed since the first of them said so
+ * @stands_aside: this replica has left because of them, and has not joined again (SP7)
  * @quota_index: the last ENTRY_QUOTA is at or before this index
  * @ticks: counts the ticks of service
  * @past: the last index at each of the recent ones
@@ -747,6 +748,7 @@ struct space {
 	unsigned int refused_at;
 	unsigned int stalled;
 	uint64_t stalled_at;
+	bool stands_aside;
 	uint64_t quota_index;
 	unsigned int ticks;
 	uint64_t past[PAST_TICKS];

@@ -649,6 +649,7 @@ static int join(struct rsm *r)
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 	r->view = (struct group_view_id){};
 	r->dirty = true;
+	r->space.stands_aside = false;
 
 	/* The entries of others do not continue a state that was trimmed (R20). */
 	if (r->phase != DAMAGED && (!r->disk.term || rsm_is_trimmed(r)))

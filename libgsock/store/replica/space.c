@@ -452,6 +452,7 @@ bool space_take_failure(struct rsm *r, const struct peer *p)
 		return false;
 
 	space->stalled = 0;
+	space->stands_aside = true;
 	db_warn("replica %s of store %s has entries for which most disks "
 		"have no space, and leaves for a while so that the others can "
 		"go on: free some space",
