@@ -9,7 +9,15 @@ reload() { configure "$1" && on 2 corosync-cfgtool -R; }
 show_votes() { on 2 corosync-quorumtool -s | grep -E '^(Expected|Total) votes' | tr -s ' '; }
 
 expect cluster_up 4
-expect pacemaker_up 1 2 3 4
+
+# A new coordinator does not fence a lost node that ran no resource, such as n5. So the
+# coordinator must survive the cut: n2 elects itself before the others start.
+expect start_pacemaker 2
+pause 25
+expect all_online 2
+for i in 1 3 4; do expect start_pacemaker $i; done
+expect all_online 1 2 3 4
+expect add_resources
 event 1 'the start'
 
 expect reload 5
