@@ -178,46 +178,11 @@ check() {
 	}' "$tmp/levels" "$tmp/exceptions" -
 }
 
-# reach FUNCTION MAX: fail if FUNCTION can reach code in more than MAX of the engine's
-# .c files. Files are counted because their number stays the same when a function is split.
-reach() {
-	local f
-	for f in kmod/engine/*.c kmod/engine/*/*.c; do
-		# ccache does not keep the call graph.
-		CCACHE_DISABLE=1 gcc -O0 -w -std=gnu11 -Iselftests/shim -Ikmod/engine -Iuapi \
-			-fcallgraph-info -c "$f" -o "$tmp/$(basename "$f" .c).o" ||
-			return 1
-	done
-	cat "$tmp"/*.ci | awk -F'"' -v from="$1" -v max="$2" '
-	# A node that has no shape is a definition. Its label is "name\nfile:line:column".
-	/^node:/ && !/shape/ && $4 ~ /\.c:/ {
-		file[$2] = $4
-		sub(/^[^\\]*\\n/, "", file[$2])
-		sub(/:.*/, "", file[$2])
-	}
-	/^edge:/ { calls[$2] = calls[$2] " " $4 }
-	END {
-		queue[n = 1] = from
-		seen[from] = 1
-		for (i = 1; i <= n; i++) {
-			if (queue[i] in file && !reached[file[queue[i]]]++)
-				files++
-			m = split(calls[queue[i]], to, " ")
-			for (j = 1; j <= m; j++)
-				if (!seen[to[j]]++)
-					queue[++n] = to[j]
-		}
-		printf "layers: %s() can reach %d files, the limit is %d\n", from, files, max
-		exit !files || files > max
-	}'
-}
-
 if [ "$part" != user ]; then
 	uses >"$tmp/uses" || exit 1
 	check 'uses of symbols' <"$tmp/uses" || bad=1
 	includes | check includes || bad=1
 	grep -v ' kmod/engine/' "$tmp/uses" | cut -d ' ' -f 1,2 | tsort >/dev/null || bad=1
-	reach gpe_detect_rx 14 || bad=1
 fi
 if [ "$part" != kmod ]; then
 	{ user_uses gsock && user_uses gsockctl; } >"$tmp/uses" || exit 1

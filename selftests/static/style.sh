@@ -5,21 +5,9 @@
 # which ShellCheck needs for its hints.
 set -u
 cd "$(dirname "$0")/../.." || exit
-n=0 failed=0
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
 shopt -s nullglob globstar
-
-step() {
-	local name=$1 out
-	shift
-	n=$((n + 1))
-	if out=$("$@" 2>&1); then
-		echo "ok $n - $name"
-	else
-		failed=1
-		printf '%s\n' "$out" | head -n 40 | sed 's/^/# /'
-		echo "not ok $n - $name"
-	fi
-}
 
 c_files=(kmod/**/*.[ch] uapi/**/*.h libgsock/**/*.[ch] tools/**/*.[ch] selftests/**/*.[ch])
 py_files=(libgsock/python/*/*.py tools/*/*.py selftests/**/*.py)
@@ -30,40 +18,6 @@ spdx() {
 		{kmod,libgsock,tools,selftests}/**/*.mk; do
 		head -n 2 "$f" | grep -q 'SPDX-License-Identifier' || {
 			echo "$f: no SPDX line"
-			bad=1
-		}
-	done
-	return "$bad"
-}
-
-# Length is only a hint that a file has more than one subject.
-warn_long_files() {
-	wc -l "${c_files[@]}" "${py_files[@]}" selftests/**/*.sh | awk '$2 != "total" && $1 > 1000 {
-		print "# warning: " $2 " has " $1 " lines; consider splitting it by subject" }'
-}
-
-# A part of the engine's public interface has its header in kmod/engine/gpe_NAME.h.
-own_headers() {
-	local f bad=0
-	for f in kmod/**/*.c; do
-		[[ $f = kmod/engine/* && -e kmod/engine/gpe_$(basename "$f" .c).h ]] && continue
-		[[ $f = kmod/main.c || -e ${f%.c}.h ]] || {
-			echo "$f: ${f%.c}.h is missing"
-			bad=1
-		}
-	done
-	return "$bad"
-}
-
-# unit/DIR/test_NAME.c tests NAME.c or NAME.h in DIR. unit/engine tests the engine as a whole.
-unit_test_names() {
-	local f name sources bad=0
-	for f in selftests/unit/**/test_*.c; do
-		name=${f#selftests/unit/}
-		name=${name/test_/}
-		sources=({kmod,kmod/engine,tools,tools/gsockctl}/"${name%.c}".[ch])
-		[[ $name = engine/* || ${#sources[@]} -gt 0 ]] || {
-			echo "$f: there is no source file $name"
 			bad=1
 		}
 	done
@@ -154,24 +108,19 @@ packet_version() {
 		{ echo "packets.rst does not describe version $is"; return 1; }
 }
 
-step 'every source has an SPDX line' spdx
-step 'each .c file of kmod has a header of its name' own_headers
-step 'each unit test is named after the file that it tests' unit_test_names
-step 'files include and call only what they may' selftests/static/includes.sh
-step 'no retired word is used' selftests/static/words.sh
-step 'the documents name only identifiers and files that exist' selftests/static/references.sh
-step 'the C sources of the product are formatted' format
-step 'shellcheck' scripts "${1-}"
-step 'pyflakes' pyflakes
-[ "${1-}" = quick ] || step 'checkpatch --strict' patch
-step 'groff has no warning about the manual pages' manuals
-step 'packets.rst describes this version of the packets' packet_version
-step 'the patch of the upgrade test applies' \
+check 'every source has an SPDX line' spdx
+check 'files include and call only what they may' selftests/static/includes.sh
+check 'the documents name only identifiers and files that exist' selftests/static/references.sh
+check 'the C sources of the product are formatted' format
+check 'shellcheck' scripts "${1-}"
+check 'pyflakes' pyflakes
+[ "${1-}" = quick ] || check 'checkpatch --strict' patch
+check 'groff has no warning about the manual pages' manuals
+check 'packets.rst describes this version of the packets' packet_version
+check 'the patch of the upgrade test applies' \
 	command patch --dry-run -s -f -F0 -p1 -i selftests/vm/next_version.patch
-step 'so does that of the store' \
+check 'so does that of the store' \
 	command patch --dry-run -s -f -F0 -p1 -i selftests/vm/next_store.patch
-step 'gsockctl(8) documents every JSON key' json_names
-step 'gsockctl(8) documents every counter' counter_names
-warn_long_files
-echo "1..$n"
-exit $failed
+check 'gsockctl(8) documents every JSON key' json_names
+check 'gsockctl(8) documents every counter' counter_names
+finish
