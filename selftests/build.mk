@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests. suite.py lists them; kmod/docs/testing.rst explains them.
-.PHONY: quick check check-all check-list check-long check-debug check-dkms check-deb \
+.PHONY: check check-full check-all check-list check-long check-debug check-dkms check-deb \
 	check-distros check-machines check-failover check-switch machines static layers model
 
+# The packages of `make check`, and those of `make check-full`.
+check_deps := $(B)/deps-check.stamp
 test_deps := $(B)/deps-test.stamp
 guest_deps := $(B)/deps-guest.stamp
 
@@ -18,17 +20,20 @@ SAN := -O1 $(TEST_DEBUG) -fsanitize=address,undefined -fno-sanitize-recover=all
 # Use the population count instruction for node sets, as the kernel does.
 POPCNT := $(if $(filter x86_64,$(shell uname -m)),-mpopcnt)
 
-# T counts only on the command line: a T in the environment is unrelated.
-quick check check-all check-list check-distros: export CHECK_PATTERN := \
-	$(if $(filter command,$(origin T)),$(value T))
-check: $(test_deps) ## run the tests, under QEMU where needed; T=REGEX selects some
-	@selftests/check.py -- "$$CHECK_PATTERN"
-check-all: $(B)/deps-test-all.stamp ## add all kernels and long tests; takes hours, or MINUTES=n
-	@selftests/check.py --all $(if $(MINUTES),--minutes='$(MINUTES)') -- "$$CHECK_PATTERN"
-check-list: ## list the names of the tests, and when each last passed
-	@selftests/check.py --list -- "$$CHECK_PATTERN"
-quick: $(test_deps) ## run the short tests that need no guest
-	@selftests/check.py --quick -- "$$CHECK_PATTERN"
+# These variables count only on the command line: a T in the environment is unrelated.
+argument = $(if $(filter command,$(origin $(1))),$(value $(1)))
+check check-full check-all check-list check-distros: export CHECK_PATTERN := $(call argument,T)
+check_options = $(if $(call argument,REST),--rest) $(if $(call argument,SEED),--seed='$(SEED)') \
+	$(if $(call argument,MINUTES),--minutes='$(MINUTES)') -- "$$CHECK_PATTERN"
+
+check: $(check_deps) ## run the basic tests, in about 12 minutes; T=REGEX selects some
+	@selftests/check.py $(check_options)
+check-full: $(test_deps) ## add each kind of fault, the gateways, fuzzers and lint; T=REGEX
+	@selftests/check.py --full $(check_options)
+check-all: $(B)/deps-test-all.stamp ## add all kernels and long tests, for hours; T=REGEX MINUTES=n
+	@selftests/check.py --all $(check_options)
+check-list: ## list the names of the tests, each with the goal that runs it
+	@selftests/check.py --list $(check_options)
 
 etcd_bin := $(B)/etcd/usr/bin
 
@@ -87,7 +92,7 @@ extract = mkdir -p $(@D) && tar -I 'xz -T0' -xf $(B)/source/linux-source-$(1).ta
 	--strip-components=1 $(addprefix linux-source-$(1)/,$(2)) && touch $@
 
 # checkpatch and the kselftest harness.
-$(B)/linux/stamp: | $(B)/source/linux-source-6.1.tar.xz $(test_deps)
+$(B)/linux/stamp: | $(B)/source/linux-source-6.1.tar.xz
 	@$(call extract,6.1, \
 		$(addprefix scripts/,checkpatch.pl const_structs.checkpatch spelling.txt) \
 		$(addprefix tools/testing/selftests/,kselftest.h kselftest_harness.h))

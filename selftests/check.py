@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0
-"""Builds and runs the tests of suite.py, for `make quick`, `check` and `check-all`.
+"""Builds and runs the tests of suite.py, for `make check`, `check-full` and `check-all`.
 
 One make at a time builds the prerequisites, in the order of the table, and a test
 starts as soon as its own are there. The last line is "N passed, N failed". It counts
@@ -9,13 +9,12 @@ one case. A skipped case is neither passed nor failed.
 """
 import argparse
 import contextlib
-import json
 import math
 import os
+import random
 import re
 import shutil
 import signal
-import subprocess
 import sys
 import time
 from collections import Counter
@@ -26,6 +25,10 @@ PROCESSORS = len(os.sched_getaffinity(0))
 # A boot takes some seconds, so this many tests share a guest.
 TESTS_PER_GUEST = 15
 BUILD_LIMIT = 7200
+# After this many seconds without a result, the runner says what it is waiting for.
+PROGRESS_SECONDS = 30
+# The goals of make. Each runs the tests of its own level and of the earlier ones.
+LEVELS = ('check', 'check-full', 'check-all')
 # Lists of what a guest contains. A shared guest gets what any of its tests asks for.
 CONTENTS = ('VMPROGRAMS', 'VMFILES', 'VMMODULES', 'VMPYTHON')
 
@@ -52,7 +55,7 @@ class Test:
     env: dict = None
     # Only `make check-all` runs the test.
     extended: bool = False
-    # Seconds, after which the test has failed.
+    # Seconds, after which the test is taken to hang, and has failed; 0 for no limit.
     limit: int = 1200
     # The test has deadlines on the host's clock. Only one such test runs at a time,
     # and all other work has a lower priority.
@@ -60,8 +63,17 @@ class Test:
     # Tests with the same `shared` name and the same `env`, but for CONTENTS, can run in
     # one guest.
     shared: str = ''
-    # `make quick` runs the test too. It needs no guest, and takes a few seconds.
-    quick: bool = False
+    # `make check` runs the test. One that is neither basic nor extended is in `check-full`.
+    basic: bool = False
+    # The test needs a kernel that is compiled from source, so MINUTES leaves it out.
+    compiles_kernel: bool = False
+
+    @property
+    def level(self):
+        """The first of LEVELS that runs the test."""
+        if self.extended:
+            return 'check-all'
+        return 'check' if self.basic else 'check-full'
 
 
 class Job:
@@ -88,7 +100,8 @@ def make_jobs(tests):
     groups = {}
     for t in tests:
         settings = sorted(item for item in (t.env or {}).items() if item[0] not in CONTENTS)
-        key = (t.shared, *settings) if t.shared else t.name
+        # A test has the same neighbours whichever goal runs it.
+        key = (t.shared, t.level, *settings) if t.shared else t.name
         groups.setdefault(key, []).append(t)
     jobs, guests = [], Counter()
     for group in groups.values():
@@ -165,59 +178,6 @@ def shared_output(lines, test):
     return [], 1
 
 
-def current_commit():
-    """The abbreviated commit of the tree, with "-dirty" if a tracked file is modified."""
-    command = 'git describe --always --dirty --exclude="*"'
-    status, output = subprocess.getstatusoutput(command)
-    return 'an unknown commit' if status else output
-
-
-class Journal:
-    """When and on which commit each test last passed. No edit of the tree removes an entry.
-
-    The file is a JSON object: {NAME: {"passed": RUN, "skipped": RUN}}. Either RUN may be
-    absent, and is {"time": seconds since 1970, "commit": text}.
-    """
-
-    def __init__(self, path):
-        self.path, self.commit = path, current_commit()
-        self.entries = self.read()
-
-    def read(self):
-        try:
-            return json.loads(self.path.read_text())
-        except (FileNotFoundError, ValueError):
-            return {}
-
-    def add(self, name, outcome):
-        """Records that the test has now 'passed' or 'skipped'."""
-        # Another run in this tree may have added entries meanwhile.
-        self.entries = self.read()
-        self.entries.setdefault(name, {})[outcome] = {'time': time.time(), 'commit': self.commit}
-        new = self.path.with_suffix(f'.{os.getpid()}')
-        new.write_text(json.dumps(self.entries, indent=1))
-        new.replace(self.path)
-
-    def waiting_since(self, job):
-        """The oldest of the times at which the job's tests last passed; 0 for never.
-
-        A skip counts as a turn too. Otherwise a test that always skips itself would put
-        its whole guest first in every run.
-        """
-        def last_turn(test):
-            return max((run['time'] for run in self.entries.get(test.name, {}).values()),
-                       default=0)
-
-        return min(map(last_turn, job.tests))
-
-    def last_pass(self, name):
-        run = self.entries.get(name, {}).get('passed')
-        if not run:
-            return 'last pass: never'
-        date = time.strftime('%Y-%m-%d %H:%M', time.localtime(run['time']))
-        return f'last pass: {date} on {run["commit"]}'
-
-
 def summary(cases):
     return ', '.join(f'{cases[k]} {k}' for k in ('passed', 'failed', 'skipped') if cases[k])
 
@@ -237,9 +197,10 @@ def explain(lines, log):
 class Runner:
     """Schedules the builds and the jobs, and adds up the results."""
 
-    def __init__(self, jobs, logs, journal, minutes):
+    def __init__(self, jobs, logs, minutes):
         self.jobs, self.unbuilt, self.ready = jobs, list(jobs), []
-        self.logs, self.journal = logs, journal
+        self.logs = logs
+        self.tests_ended, self.tests_planned = 0, sum(len(job.tests) for job in jobs)
         self.built = set()
         # Process ID: (lane, job, log, start time). A lane is build, realtime or batch.
         self.running = {}
@@ -249,6 +210,11 @@ class Runner:
         # No job starts after the deadline, except the first. Running jobs may finish.
         self.deadline = time.monotonic() + 60 * minutes
         self.any_started = False
+
+    def report(self, tests, text):
+        """Prints the result of these tests, after the number of all that have ended."""
+        self.tests_ended += len(tests)
+        print(f'[{self.tests_ended:3}/{self.tests_planned}] {text}')
 
     def spawn(self, lane, job, command, limit, env):
         suffix = '.build.log' if lane == 'build' else '.log'
@@ -306,7 +272,7 @@ class Runner:
                 return
         self.total['failed'] += len(job.tests)
         self.failed += [t.name for t in job.tests]
-        print(f'not ok - {job.name}: the build of its prerequisites failed')
+        self.report(job.tests, f'not ok - {job.name}: the build of its prerequisites failed')
         explain(lines, log)
 
     def skip(self, job, target, reason):
@@ -317,7 +283,7 @@ class Runner:
         self.total['skipped'] += len(tests)
         self.skipped.append(f'# skipped {" ".join(tests)}: {reason}')
         for name in tests:
-            print(f'ok - {name} # SKIP {reason}')
+            self.report([name], f'ok - {name} # SKIP {reason}')
 
     def test_ended(self, name, lines, status):
         """Counts the cases of one test, and notes what it skipped."""
@@ -341,23 +307,42 @@ class Runner:
         self.failed += bad
 
         if bad:
-            print(f'not ok - {job.name}: {summary(cases)} ({times})')
+            self.report(job.tests, f'not ok - {job.name}: {summary(cases)} ({times})')
             for name in bad:
                 if problem := missed_plan(outputs[name][0]):
                     print(f'    {name}: {problem}')
-                print(f'    {name}: {self.journal.last_pass(name)}')
             explain(lines, log)
             return
 
         if cases['passed']:
-            print(f'ok - {job.name}: {summary(cases)} ({times})')
+            self.report(job.tests, f'ok - {job.name}: {summary(cases)} ({times})')
         else:
-            print(f'ok - {job.name} # SKIP ({times})')
-        for name, cases in results.items():
-            self.journal.add(name, 'passed' if cases['passed'] else 'skipped')
+            self.report(job.tests, f'ok - {job.name} # SKIP ({times})')
+
+    def activities(self):
+        """Describes each running process. For a shared guest, that includes its current test."""
+        for lane, job, log, _ in self.running.values():
+            if lane == 'build':
+                yield f'building for {job.name}'
+            elif begun := re.findall(r'(?m)^# begin (\S+)', log.read_text(errors='replace')):
+                yield f'running {begun[-1]} in {job.name}'
+            else:
+                yield f'running {job.name}'
+
+    def wait(self):
+        """Waits for a process to end, and shows the progress meanwhile. Returns as wait4()."""
+        silent_since = time.monotonic()
+        while True:
+            pid, status, usage = os.wait4(-1, os.WNOHANG)
+            if pid:
+                return pid, status, usage
+            if time.monotonic() - silent_since > PROGRESS_SECONDS:
+                print('#', ', '.join(self.activities()), '...')
+                silent_since = time.monotonic()
+            time.sleep(0.02)
 
     def reap(self):
-        pid, status, usage = os.wait4(-1, 0)
+        pid, status, usage = self.wait()
         lane, job, log, began = self.running.pop(pid)
         status = os.waitstatus_to_exitcode(status)
         cpu = usage.ru_utime + usage.ru_stime
@@ -402,22 +387,31 @@ def select(tests, args):
         sys.exit(f'T={args.pattern} is not a regular expression: {error}')
     if not matching:
         sys.exit(f'No test matches T={args.pattern}. `make check-list` prints the names.')
-    if args.quick:
-        matching = [t for t in matching if t.quick]
-        if not matching:
-            sys.exit(f'No test of `make quick` matches T={args.pattern}. Use `make check T=...`.')
-    chosen = [t for t in matching if args.all or args.list or not t.extended]
+    if args.list:
+        return matching
+
+    chosen = [t for t in matching if LEVELS.index(t.level) <= LEVELS.index(args.goal)]
     if not chosen:
-        sys.exit(f'Only tests of check-all match T={args.pattern}. Run them with '
-                 '`make check-all T=...`; `make check-list` prints the names.')
+        goal = min((t.level for t in matching), key=LEVELS.index)
+        sys.exit(f'No test of `make {args.goal}` matches T={args.pattern}. '
+                 f'Use `make {goal} T=...`.')
+
+    if args.minutes:
+        chosen = [t for t in chosen if t.level == args.goal and not t.compiles_kernel]
+    if args.rest:
+        chosen = [t for t in chosen if t.level == args.goal]
+    if not chosen:
+        variable = 'MINUTES' if args.minutes else 'REST'
+        sys.exit(f'{variable} leaves out all tests that match T={args.pattern}. Omit {variable}.')
     return chosen
 
 
-def first_goal(test):
-    """The smallest goal of make that runs the test."""
-    if test.extended:
-        return 'check-all'
-    return 'quick' if test.quick else 'check'
+def shuffle(jobs, seed):
+    """Puts the jobs into the order that the seed determines, and seeds their guests."""
+    print(f'# The order is random; SEED={seed} repeats it.')
+    random.Random(seed).shuffle(jobs)
+    for job in jobs:
+        job.env.setdefault('VMSEED', str(seed))
 
 
 def duration(text):
@@ -428,34 +422,48 @@ def duration(text):
     sys.exit(f'MINUTES={text} is not a positive number.')
 
 
-def main(tests, logs, argv=None):
-    """Runs the tests that the arguments select; returns the exit status."""
+def parse_arguments(argv):
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument('--quick', action='store_true', help='only the tests of `make quick`')
-    parser.add_argument('--all', action='store_true',
-                        help='add the extended tests; begin with the longest without a pass')
-    parser.add_argument('--minutes', type=duration, default=math.inf,
-                        help='start no test after this time')
-    parser.add_argument('--list', action='store_true', help='only print the names')
+    parser.set_defaults(goal='check')
+    parser.add_argument('--full', dest='goal', action='store_const', const='check-full',
+                        help='run the tests of `make check-full`')
+    parser.add_argument('--all', dest='goal', action='store_const', const='check-all',
+                        help='run the tests of `make check-all`')
+    parser.add_argument('--rest', action='store_true',
+                        help='leave out the tests of the lower levels')
+    parser.add_argument('--minutes', type=duration,
+                        help='like --rest, in a random order; start no test after this time')
+    parser.add_argument('--seed', type=int, default=random.randrange(1, 10**6),
+                        help='the seed of that order')
+    parser.add_argument('--list', action='store_true', help='only print the names and levels')
     parser.add_argument('pattern', nargs='?', default='', help='regular expression for names')
-    args = parser.parse_args(argv)
+    return parser.parse_args(argv)
+
+
+def main(tests, build, argv=None):
+    """Runs the tests that the arguments select, and returns the exit status.
+
+    The logs go into a folder of the directory `build` that is named after the goal.
+    """
+    args = parse_arguments(argv)
     tests = select(tests, args)
-    journal = Journal(Path(logs).with_name('journal.json'))
     if args.list:
         for t in tests:
-            print(f'{t.name:40} {first_goal(t):10} {journal.last_pass(t.name)}')
+            print(f'{t.name:40} {t.level}')
         return 0
 
-    jobs = make_jobs(tests)
-    if args.all:
-        jobs.sort(key=journal.waiting_since)
-        logs += '-all'
-    elif not args.pattern and not args.quick:
+    logs = Path(build, args.goal)
+    if not args.pattern:
         shutil.rmtree(logs, ignore_errors=True)
-    Path(logs).mkdir(parents=True, exist_ok=True)
+    logs.mkdir(parents=True, exist_ok=True)
+    print(f'# The output of each test is in {logs}.')
 
-    runner = Runner(jobs, Path(logs), journal, args.minutes)
+    jobs = make_jobs(tests)
+    if args.minutes:
+        shuffle(jobs, args.seed)
+    runner = Runner(jobs, logs, args.minutes or math.inf)
     runner.run()
+
     total = runner.total
     if total['skipped']:
         print(f'# {total["skipped"]} skipped')
@@ -468,9 +476,9 @@ if __name__ == '__main__':
     sys.dont_write_bytecode = True
     sys.stdout.reconfigure(line_buffering=True)
     # The makes of the tests inherit neither the caller's options nor its variables.
-    for variable in ('MAKEFLAGS', 'MAKELEVEL', 'MFLAGS', 'MAKEOVERRIDES', 'T', 'MINUTES'):
+    for variable in ('MAKEFLAGS', 'MAKELEVEL', 'MFLAGS', 'MAKEOVERRIDES', 'T', 'MINUTES', 'REST'):
         os.environ.pop(variable, None)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda number, _: sys.exit(128 + number))
     import suite
-    sys.exit(main(suite.tests(), 'build/check'))
+    sys.exit(main(suite.tests(), 'build'))

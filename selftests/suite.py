@@ -10,8 +10,10 @@ A guest has one CPU and runs in virtual time. To change that, put a line such as
 "check: extended" leaves the test to `make check-all`, and "check: debug" says that it
 needs a module with CONFIG_GSOCK_DEBUG.
 
-`make check` has each kind of fault at least once. Further seeds, larger volumes, and the
-same faults on other kernels or against other programs are extended.
+There are three levels. `make check` runs the basic tests, which must pass on any user's
+machine. So they use only the demo's kernel, no linter and no peer, and nothing in real time.
+`make check-full` has each kind of fault at least once. Further seeds, larger volumes, and
+the same faults on other kernels or against other programs are extended.
 
 The order of the table is the order of building and starting: long tests come first,
 so that short ones fill the processors at the end.
@@ -24,9 +26,11 @@ from pathlib import Path
 
 from check import Test
 
-# `make check` runs the guest's tests on MAIN, and SMOKE on SHIPPED. `make check-all` runs
-# them all on the OTHERS too.
+# `make check` runs BASIC on MAIN. `make check-full` runs the other tests of a guest there, and
+# SMOKE on SHIPPED. `make check-all` runs them all on the OTHERS too.
 MAIN = '6.12'
+BASIC = ('test_cluster', 'test_lease', 'test_xfer', 'test_query', 'test_gsockctl', 'test_sysfs',
+         'test_readme', 'test_rmmod', 'test_kit_lock', 'test_kit_store')
 OTHERS = ('6.1', 'newest')
 SMOKE = ('api_socket', 'test_rmmod')
 # The module for this kernel is built as it is shipped; see NODEBUG_KERNELS in vm/build.mk.
@@ -118,11 +122,11 @@ def check_options(path):
     return shlex.split(line[1]) if line else []
 
 
-def net_test(kernel, path):
+def net_test(kernel, path, **overrides):
     """A file of selftests/net, which shares a guest with others."""
     options = check_options(path)
     variables = [o.split('=', 1) for o in options if o not in ('extended', 'debug')]
-    settings = {**COUNTED, **dict(variables)}
+    settings = {**COUNTED, **dict(variables), **overrides}
     realtime = not settings['VMICOUNT']
     command = path.name if path.suffix == '.sh' else test_name(path)
     needs, env = guest_needs(kernel, command, settings)
@@ -131,7 +135,7 @@ def net_test(kernel, path):
     if kernel == MAIN:
         env['RUN'] = 'VOLUME_DIV=4 ' + env['RUN']
     return Test(f'{kernel}/{test_name(path)}', command, needs, env, 'extended' in options,
-                limit=2500, realtime=realtime,
+                limit=2500, realtime=realtime, basic=test_name(path) in BASIC,
                 shared=f'{kernel}/{"smp" if realtime else "guest"}')
 
 
@@ -196,6 +200,12 @@ def kernel_tests(kernel):
     return sorted(shared + own_guests(kernel), key=lambda t: not t.realtime)
 
 
+def basic_socket_test():
+    """The test of the socket API in virtual time. Its usual entry looks for races in real time."""
+    test = net_test(MAIN, NET / 'api/socket.c', **COUNTED)
+    return replace(test, name=f'{test.name}-counted', basic=True)
+
+
 def smoke_tests(kernel, names):
     """Tests in virtual time, whatever their files specify."""
     files = [f'{n}.sh' if n.startswith('test_') else n for n in names]
@@ -215,32 +225,32 @@ def host_tests():
     # Runs of the fuzzers share their directories.
     fuzz = 'flock build/fuzz.lock make -s'
     return [
-        Test('static', 'selftests/static/style.sh quick', quick=True),
-        Test('mutants/apply', 'selftests/lib/mutate.py', quick=True),
-        Test('mutants/format', 'selftests/lib/test_mutate.sh', quick=True),
+        Test('static', 'selftests/static/style.sh quick'),
+        Test('mutants/apply', 'selftests/lib/mutate.py'),
+        Test('mutants/format', 'selftests/lib/test_mutate.sh'),
         make('mutants/syntax', 'mutants-syntax', 'build/mutants/stamp'),
         Test('ynl', 'selftests/static/ynl.sh', 'build/ynl/stamp'),
         make(f'{MAIN}/sparse', f'sparse KERNELS={MAIN}', f'build/{MAIN}/gsock.ko'),
-        make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=1', 'build/sim', quick=True),
-        make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim', quick=True),
+        make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=1', 'build/sim', basic=True),
+        make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim', basic=True),
         make('scale/small', 'scale ONLY=small', 'build/scale/scale'),
         Test('bench-usage', 'selftests/bench/test_usage.sh', 'build/scale/scale'),
         Test('fuzz', f'{fuzz} fuzz', 'fuzz-programs'),
         make('layers', 'layers', 'build/unit/engine.a build/6.12/gsock.ko lib tools'),
         Test('install', 'selftests/packaging/install.sh', 'lib tools build/bin/gsock-etcd'),
-        Test('gsock-usage', 'selftests/lib/gsock_usage.sh', 'lib tools', quick=True),
+        Test('gsock-usage', 'selftests/lib/gsock_usage.sh', 'lib tools'),
         Test('gsock-flow', 'selftests/lib/gsock_flow.sh', 'lib tools'),
-        Test('abi/diff', 'selftests/abi/abidiff.sh', 'lib', quick=True),
+        Test('abi/diff', 'selftests/abi/abidiff.sh', 'lib'),
         Test('abi/static-symbols', 'selftests/abi/static_symbols.sh',
-             'lib build/obj/libgsock-internal.a', quick=True),
-        Test('python-abi', 'selftests/lib/python_abi.py', 'lib', quick=True),
+             'lib build/obj/libgsock-internal.a'),
+        Test('python-abi', 'selftests/lib/python_abi.py', 'lib'),
         Test('python-package', 'selftests/packaging/python.sh'),
         make('html', 'html', 'build/manual/kernel-doc'),
         Test('apt', 'selftests/packaging/apt.sh'),
         Test('install-private', 'selftests/packaging/private.sh', 'lib tools'),
-        Test('runner', 'selftests/test_check.py', quick=True),
+        Test('runner', 'selftests/test_check.py'),
     ] + [
-        Test(name, f'build/{name}', f'build/{name}', quick=True)
+        Test(name, f'build/{name}', f'build/{name}', basic=True)
         for name in sorted(f'unit/{p.parent.name}/{p.stem}'
                            for pattern in ('unit/*/test_*.c', 'checker/test_*.c')
                            for p in Path('selftests').glob(pattern))
@@ -280,8 +290,8 @@ def toolkit_tests():
     # A run with disk faults or a steady load costs several times as much as any other.
     options = {'faults': '--seeds 4 ', 'progress': '--seeds 6 '}
     return [Test(f'kit/sim/{part}', f'build/kit-sim {options.get(part, "")}^{part}/',
-                 'build/kit-sim', quick=True) for part in parts] + [
-        Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear', quick=True),
+                 'build/kit-sim', basic=True) for part in parts] + [
+        Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear', basic=True),
         make('kit/fuzz', 'kit-fuzz', 'build/kit-fuzz'),
     ] + extended([
         Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
@@ -495,7 +505,7 @@ def debug_tests():
 
 
 def tests():
-    table = kernel_tests(MAIN) + driver_tests()
+    table = kernel_tests(MAIN) + [basic_socket_test()] + driver_tests()
     table += [replace(smoke_tests(k, SMOKE), extended=k != SHIPPED) for k in OTHERS]
     table += etcd_tests() + etcd_client_tests() + corosync_tests()
     table += host_tests() + toolkit_tests()
@@ -536,4 +546,4 @@ def tests():
     long = Test('long', 'make -s check-long', 'module-tests lib tools selftests build/checker ' +
                 ' '.join(f'build/{k}/int3/stale_int3.ko' for k in ('6.1', '6.12')),
                 limit=15000, realtime=True)
-    return table + extended([long] + debug_tests())
+    return table + extended([long] + [replace(t, compiles_kernel=True) for t in debug_tests()])

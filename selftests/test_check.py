@@ -4,14 +4,20 @@
 import contextlib
 import io
 import os
+import re
+import shutil
 import subprocess
 import sys
 import tempfile
 import traceback
 from pathlib import Path
+from unittest import mock
 
 sys.dont_write_bytecode = True
+import check
 from check import Test, main
+
+TOP = Path(__file__).resolve().parent.parent
 
 MAKEFILE = '''
 build/a build/b:
@@ -28,11 +34,11 @@ exit $END
 '''
 
 
-def run(tests, *argv):
+def run(tests, *argv, goal=('--full',)):
     """Returns the exit status, or the message of an exit, and the lines printed."""
     with contextlib.redirect_stdout(io.StringIO()) as out:
         try:
-            status = main(tests, 'build/check', argv)
+            status = main(tests, 'build', goal + argv)
         except SystemExit as stop:
             status = stop.code
     return status, out.getvalue().splitlines()
@@ -65,14 +71,6 @@ def take_runs():
     return names
 
 
-def commit():
-    """Commits the tree, and returns the abbreviated name of the commit."""
-    subprocess.run('git init -q && git add Makefile && '
-                   'git -c user.name=a -c user.email=a@example.org -c commit.gpgsign=false '
-                   'commit -q --allow-empty -m a', shell=True, check=True)
-    return subprocess.check_output(['git', 'rev-parse', '--short', 'HEAD'], text=True).strip()
-
-
 def test_cases_are_counted():
     tests = [Test('tap', r'printf "ok 1\r\nnot ok 2\nok 3 # SKIP\n1..3\n"'),
              Test('silent', 'true'),
@@ -95,7 +93,7 @@ def test_skip_is_not_a_pass():
 
 def test_skip_is_reported_with_its_reason():
     lines = run(printing('1..0 # SKIP no VRF', status=4))[1]
-    assert lines[0].startswith('ok - one # SKIP')
+    assert lines[1].startswith('[  1/1] ok - one # SKIP')
     assert '# skipped in one: no VRF' in lines
 
 
@@ -130,9 +128,19 @@ def test_subtests_count_as_their_parent():
     assert result(printing(*subtests[:2], 'ok 1', '1..1')) == (1, '1 passed, 1 failed')
 
 
-def test_quick_runs_only_its_tests():
-    run(sequential('a', quick=True) + sequential('b'), '--quick')
-    assert take_runs() == 'a'
+def test_each_level_includes_the_lower_ones():
+    tests = sequential('a', basic=True) + sequential('b') + sequential('c', extended=True)
+    for goal, names in [((), 'a'), (('--full',), 'ab'), (('--all',), 'abc'),
+                        (('--full', '--rest'), 'b')]:
+        run(tests, goal=goal)
+        assert take_runs() == names
+
+
+def test_silent_test_shows_progress():
+    with open('out', 'w', buffering=1) as out, contextlib.redirect_stdout(out), \
+            mock.patch.object(check, 'PROGRESS_SECONDS', 0):
+        waits = Test('waits', 'until grep "running waits" out; do sleep 0.1; done', limit=120)
+        assert main([waits], 'build', ['--full']) == 0
 
 
 def test_pattern_selects_tests_and_prerequisites():
@@ -154,7 +162,7 @@ def test_failed_build_fails_only_the_tests_that_need_it():
 
 def test_unavailable_kernel_is_skipped_with_the_reason():
     status, lines = run([Test('far', 'false', 'build/far/release'), Test('near', 'true')])
-    assert 'ok - far # SKIP no mirror' in lines
+    assert any(line.endswith('] ok - far # SKIP no mirror') for line in lines)
     assert (status, lines[-1]) == (0, '1 passed, 0 failed')
 
 
@@ -164,45 +172,47 @@ def test_shared_guest_names_the_failed_test():
 
 def test_guest_that_ends_early_or_badly_fails():
     assert result(in_guest(['true', 'exit'], 0)) == (1, '1 passed, 1 failed')
-    for _ in range(2):
-        assert result(in_guest(['true'], 92), '--all') == (1, '1 passed, 1 failed')
+    assert result(in_guest(['true'], 92)) == (1, '1 passed, 1 failed')
 
 
-def test_check_all_begins_with_the_longest_without_a_pass():
-    tests = sequential('abc') + sequential('d', 'false')
-    for name in 'cad':
-        run(tests, name)
-    take_runs()
-    assert result(tests, '--all') == (1, '3 passed, 1 failed')
-    assert take_runs() == 'bdca'
-
-
-def test_minutes_rotate_through_the_tests_in_spite_of_edits():
-    tests = sequential('abc', extended=True)
-    for name in 'abca':
-        Path('README').write_text(name)
-        status, lines = run(tests, '--all', '--minutes=1e-9')
-        assert (status, lines[-1], take_runs()) == (0, '1 passed, 0 failed', name)
+def test_minutes_reach_each_test_although_all_fail():
+    tests = sequential('abc', 'false', extended=True)
+    for seed in range(10):
+        status, lines = run(tests, '--all', '--minutes=1e-9', f'--seed={seed}')
+        assert (status, lines[-1]) == (1, '0 passed, 1 failed')
         assert any('2 tests were not started' in line for line in lines)
-    assert result(tests, '--all', '--minutes=60') == (0, '3 passed, 0 failed')
+    assert set(take_runs()) == set('abc')
 
 
-def test_journal_has_the_commit_of_the_last_pass():
-    tests = [Test('a', 'test ! -e build/broken'), Test('skips', 'exit 4')]
-    good = commit()
-    run(tests)
-    assert commit() != good
-    Path('build/broken').touch()
-    assert any('last pass' in line and good in line for line in run(tests)[1])
-    passed, skipped = run(tests, '--list')[1]
-    assert passed.endswith(good) and skipped.endswith('never')
+def test_printed_seed_repeats_the_order():
+    tests = sequential('abcdefgh', 'echo $VMSEED >build/seed', extended=True)
+    seed = re.search(r'SEED=(\d+)', ''.join(run(tests, '--all', '--minutes=60')[1]))[1]
+    order = take_runs()
+    assert Path('build/seed').read_text().strip() == seed
+    run(tests, '--all', '--minutes=60', f'--seed={seed}')
+    assert take_runs() == order
 
 
-def test_damaged_journal_is_replaced():
-    Path('build').mkdir()
-    Path('build/journal.json').write_text('{"a')
-    run([Test('a', 'true')])
-    assert 'never' not in run([Test('a', 'true')], '--list')[1][0]
+def test_minutes_leave_out_lower_levels_and_compiled_kernels():
+    tests = sequential('a') + sequential('b', extended=True)
+    tests += sequential('c', extended=True, compiles_kernel=True)
+    run(tests, '--all', '--minutes=60')
+    assert take_runs() == 'b'
+    assert 'Omit MINUTES' in run(tests, '--all', '--minutes=60', 'c')[0]
+
+
+def test_ci_adds_up_its_three_commands():
+    def ci(demo, basic, full):
+        Path('Makefile').write_text(f'demo:;@{demo}\ncheck:;@{basic}\ncheck-full:;@{full}\n')
+        done = subprocess.run('.ci/run', stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        return done.returncode, done.stdout.splitlines()[-1]
+
+    shutil.copytree(TOP / '.ci', '.ci')
+    good, bad = 'echo 10 passed, 0 failed', 'echo 5 passed, 2 failed; false'
+    assert ci('true', good, good) == (0, '21 passed, 0 failed')
+    assert ci('false', good, good) == (1, '20 passed, 1 failed')
+    assert ci('true', bad, good) == (1, '16 passed, 2 failed')
+    assert ci('true', good, 'false') == (1, '11 passed, 1 failed')
 
 
 cases = [value for name, value in globals().items() if name.startswith('test_')]

@@ -1,6 +1,5 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# check: extended
 # Quorum and partition handling: partitions, asymmetric links, and nodes that flap or
 # restart. Checks which nodes remain in the primary component, which are suspended, and
 # that all merge again promptly. The name of a check begins with the name of the

@@ -18,7 +18,7 @@ $(B)/kit/obj/libgsock/%.o $(B)/kit/obj/$(flow_gen)/%.o: KIT_GUIDE := $(kit_cover
 # These tests include files of the command.
 $(call kit_objects,selftests/toolkit/kv_text.c selftests/toolkit/flow_proofs.c): \
 	KIT_GUIDE = $(kit_coverage) -Itools/common -Itools/gsock $(JSON_CFLAGS)
-$(eval $(call compile_rule,$(B)/kit/obj,@$(KIT_SIM_CC) $$(KIT_GUIDE),$(test_deps)))
+$(eval $(call compile_rule,$(B)/kit/obj,@$(KIT_SIM_CC) $$(KIT_GUIDE),$(check_deps)))
 
 # sim/heap.c wraps these. Clang 14's AddressSanitizer may fail to start in a PIE.
 kit_wrapped := malloc calloc realloc reallocarray free strdup strndup asprintf

@@ -12,7 +12,7 @@ unit_obj := $(call objects,$(B)/unit/obj,$(engine_src) $(shim_src) $(checker_src
 unit_standalone := $(patsubst selftests/unit/%.c,$(B)/unit/%, \
 	$(shell grep -l 'unit: standalone' $(unit_src)))
 
-$(eval $(call compile_rule,$(B)/unit/obj,@$$(CC) $(SAN) $(WARN) $(UNIT_INC),$(test_deps)))
+$(eval $(call compile_rule,$(B)/unit/obj,@$$(CC) $(SAN) $(WARN) $(UNIT_INC),$(check_deps)))
 $(B)/unit/engine.a: $(unit_obj)
 	@rm -f $@
 	@$(AR) rcs $@ $^

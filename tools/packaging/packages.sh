@@ -96,7 +96,17 @@ requirements() {
 			debian-archive-keyring	file /usr/share/keyrings/debian-archive-keyring.gpg
 		END
 		;;
+	check)
+		requirements guest
+		cat <<-END
+			clang			program clang
+			libclang-rt-dev		sanitizer address
+			libcmocka-dev		library cmocka
+			python3			python ctypes
+		END
+		;;
 	test)
+		requirements check
 		requirements play
 		requirements html
 		requirements corosync
@@ -104,7 +114,6 @@ requirements() {
 		cat <<-END
 			abigail-tools		program abidiff
 			bc			program bc
-			clang			program clang
 			clang-format-19		program clang-format-19
 			git			program git
 			groff-base		program groff
@@ -120,12 +129,9 @@ requirements() {
 			valgrind		program valgrind
 			bsdutils		program script
 			gcc-multilib		libc -m32
-			libclang-rt-dev		sanitizer address
 			libb2-dev		library libb2
 			libbpf-dev		library libbpf
-			libcmocka-dev		library cmocka
 			zlib1g-dev		library zlib
-			python3			python ctypes
 			python3-docutils	python docutils
 			python3-grpcio		python grpc
 			python3-jsonschema	python jsonschema
