@@ -52,9 +52,9 @@ install_man = for f in $(1); do \
 	sed -E 's/^\.TH [^ ]+ [0-9]/& $(shell date -u -d @$(SOURCE_DATE_EPOCH) +%F) "gsock $(VERSION)"/' $$f | \
 	install -D -m 644 /dev/stdin $(dest)/share/man/man$${f\#\#*.}/$${f\#\#*/} || exit; done
 
-.PHONY: all install uninstall deps deps-build clean help help-all FORCE
+.PHONY: all install uninstall deps clean help FORCE
 
-all: module lib tools ## build the module, the libraries, gsockctl and gsock
+all: module lib tools ## build the module, the libraries and the commands (parts: module lib tools)
 
 install: install-lib install-tools install-docs ## install all but the module and gsock-etcd; PREFIX= LIBDIR= DESTDIR=
 ifeq ($(DESTDIR)$(private_install),)
@@ -85,34 +85,23 @@ uninstall: ## undo install, install-corosync, install-etcd and dkms-install
 
 # Only these goals install packages, each those of one set of packages.sh. Any other goal
 # fails and names the missing ones.
-packages-deps-build := build headers
 packages-dkms-install := dkms
 packages-etcd := etcd
+packages-deb := deb
+packages-html := html
 packages-demo := guest
+packages-demo-pacemaker := guest corosync
 packages-demo-patroni := guest etcd
 packages-play := play
 packages-deps := test
 packages-check := check
 packages-check-full := test
-packages-check-long := test
-packages-check-corosync := test
-packages-demo-pacemaker := guest corosync
-packages-check-random := test
-packages-check-debug := test
-packages-check-etcd := test rust
-packages-check-etcd-unit := machines
 packages-check-all := test-all
-packages-check-arm64 := arm64
 packages-check-distros := chroot
-packages-check-dkms := chroot
-packages-check-deb := lint
-packages-check-machines := machines
-packages-check-failover := machines
-packages-check-switch := machines
-packages-machines := machines
-packages-deb := deb
-packages-html := html
 $(foreach goal,bench bench-compare bench-socket bench-kit bench-store,$(eval packages-$(goal) := bench))
+# A test of check-all that needs a further set has the goal deps-SET among its prerequisites.
+further_sets := arm64 chroot lint machines
+$(foreach set,$(further_sets),$(eval packages-deps-$(set) := $(set)))
 goal_packages := $(strip $(foreach goal,$(MAKECMDGOALS),$(packages-$(goal))))
 
 # One step installs all that the goals need, so the user sees one command. It runs even on
@@ -128,8 +117,8 @@ $(B)/deps-%.stamp: tools/packaging/packages.sh | $(if $(goal_packages),goal-pack
 	@touch $@
 .PRECIOUS: $(B)/deps-%.stamp
 
-deps-build: goal-packages ## install the Debian packages that `make` needs
-deps: goal-packages ### also those that the tests need
+deps: goal-packages ## install the Debian packages for building and for check-full
+$(further_sets:%=deps-%): goal-packages
 
 # ---- user-space objects ----
 
@@ -151,11 +140,7 @@ include kmod/build.mk libgsock/build.mk tools/build.mk tools/etcd/build.mk tools
 clean: ## remove build/, including the downloaded kernels
 	rm -rf $(B)
 
-# A target is described by a comment on its line: two hash signs for `make help`, three
-# for `make help-all`.
-describe = awk -F ' \043\043$(1) ' 'NF == 2 && sub(/:.*/, "", $$1) \
-	{ printf "make %-15s %s\n", $$1, $$2 }' $(filter-out %.d,$(MAKEFILE_LIST))
+# A target is described by a comment with two hash signs on its line.
 help:
-	@$(call describe,)
-help-all: ## list the targets for developers, too; see kmod/docs/testing.rst
-	@$(call describe,\043?)
+	@awk -F ' ## ' '/^[a-z]/ && NF == 2 && sub(/:.*/, "", $$1) { printf "make %-17s %s\n", $$1, $$2 }' \
+		$(filter-out %.d,$(MAKEFILE_LIST))

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # The module. Each kernel has its own copy of the sources in $(B)/KERNEL, and
 # $(B)/kernels/KERNEL describes that kernel. selftests/vm/build.mk adds the test kernels.
-.PHONY: module dkms-install export check-in-tree install-docs
+.PHONY: module dkms-install export install-docs
 
 HOST := $(shell uname -r)
 MODULES_DIR := /lib/modules
@@ -38,7 +38,7 @@ $(INSTALLED:%=$(B)/kernels/%/release): | $(B)/deps-build.stamp
 	@echo $(notdir $(@D)) >$@
 
 # A container often has no headers for the running kernel. Use the newest installed ones.
-module: | $(B)/deps-build.stamp ### build the module for the running kernel; CONFIG_GSOCK_DEBUG=y
+module: | $(B)/deps-build.stamp
 	+@release=$(HOST); \
 	if [ ! -e $(MODULES_DIR)/$$release/build/Makefile ]; then \
 		echo 'The headers of the running kernel are missing (on Debian: linux-headers-$(HOST)).' >&2; \
@@ -55,11 +55,8 @@ module: | $(B)/deps-build.stamp ### build the module for the running kernel; CON
 dkms-install: | $(B)/deps-dkms.stamp ## install the module with DKMS, also for future kernels
 	@MAKEFLAGS= tools/packaging/dkms.sh install $(VERSION) $(kmod_files)
 
-export: ### copy the module into a kernel source tree as net/group; KERNEL_TREE=DIR
+export: ## copy the module into a kernel source tree as net/group; KERNEL_TREE=DIR
 	@tools/packaging/export.sh '$(KERNEL_TREE)'
-
-check-in-tree: $(B)/source/linux-source-6.12.tar.xz | $(B)/deps-test.stamp ### compile that export, as a module and built in
-	+@selftests/packaging/in_tree.sh $< $(B)/in-tree
 
 install-docs:
 	$(call install_man,kmod/docs/*.7)

@@ -29,7 +29,7 @@ static_libs := $(libraries:%=$(B)/lib/lib%.a)
 # All objects under their own names, for the command and the tests that use internal functions.
 archives := $(B)/obj/libgsock-internal.a
 
-lib: $(libraries:%=$(B)/lib/lib%.so) $(static_libs) ### build the libraries
+lib: $(libraries:%=$(B)/lib/lib%.so) $(static_libs)
 
 $(eval $(call compile_rule,$(B)/obj/lib, \
 	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(LIB_CODE) $(LIB_INC) -Ilibgsock $$(NL_CFLAGS), \

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests. suite.py lists them; kmod/docs/testing.rst explains them.
-.PHONY: check check-full check-all check-list check-long check-debug check-dkms check-deb \
-	check-distros check-machines check-failover check-switch machines static layers model
+.PHONY: check check-full check-all check-list check-distros
 
 # The packages of `make check`, and those of `make check-full`.
 check_deps := $(B)/deps-check.stamp
@@ -40,33 +39,8 @@ etcd_bin := $(B)/etcd/usr/bin
 include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit etcd guards net abi \
 	bench vm debug corosync))
 
-check-long: export KERNELS := $(KERNELS)
-check-long: $(test_deps) $(B)/checker ### chaos and load tests; SEED= CHAOS_SECONDS= LOAD_SECONDS=
-	@selftests/run_long.sh
-check-debug: $(test_deps) ### the guest tests under KASAN and KCSAN; builds two kernels
-	@selftests/check.py --all '^(kasan|kcsan)/'
-check-distros: $(B)/deps-chroot.stamp ### README's commands in a fresh Debian 12 and 13; SUITES= T=
+check-distros: $(B)/deps-chroot.stamp ## run demo and check in a fresh Debian 12 and 13; needs root
 	@SUITES='$(SUITES)' selftests/packaging/distros.sh "$$CHECK_PATTERN"
-check-dkms: $(B)/deps-chroot.stamp ### install and uninstall in a fresh Debian chroot
-	@selftests/packaging/dkms.sh
-check-deb: deb $(B)/deps-lint.stamp ### lint the packages; install, upgrade and purge them
-	@selftests/packaging/deb.sh
-machines: deb $(B)/deps-machines.stamp ### a disk image with the packages, for QEMU machines
-	@selftests/packaging/machines.sh update
-check-machines: machines ### run a cluster under systemd on three machines, and reboot them
-	@selftests/packaging/reboot.sh
-check-failover: machines ### fail nginx over between three machines, and measure the outages
-	@selftests/packaging/failover.sh
-check-switch: deb $(B)/deps-machines.stamp ### switch two machines from Corosync to gsock-corosync, and back
-	@selftests/packaging/machines.sh update corosync pacemaker pacemaker-cli-utils libsodium23
-	@selftests/packaging/switch.sh
-
-static: $(B)/linux/stamp ### checkpatch, shellcheck and the other source checks
-	@selftests/static/style.sh
-layers: $(unit_obj) $(B)/6.12/gsock.ko lib tools ### check that no layer uses a higher one
-	@selftests/static/layers.sh $(B)
-model: $(test_deps) ### verify the Promela models; MODEL_ONLY=word
-	@MODEL_ONLY='$(MODEL_ONLY)' selftests/model/run.sh $(B)/model
 
 # Packages that are unpacked, and not installed; see archive.sh. They come from Debian 12,
 # whose programs also run on later systems.

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# `make check-long`: half an hour of random faults, ten minutes of full load, and large
+# `make check-all T=^long`: half an hour of random faults, ten minutes of full load, and large
 # state transfers, on all KERNELS concurrently. The load test runs in virtual time on a
 # slow CPU, so host load does not affect it. The last line has the totals.
 #
@@ -47,7 +47,6 @@ count() {
 }
 
 kernels=${KERNELS:-6.1 6.12}
-make -s module-tests lib tools selftests >/dev/null || exit
 start=$SECONDS
 if [ "$chaos" != 0 ]; then
 	for kernel in $kernels; do

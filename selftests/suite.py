@@ -15,16 +15,20 @@ machine. So they use only the demo's kernel, no linter and no peer, and nothing 
 `make check-full` has each kind of fault at least once. Further seeds, larger volumes, and
 the same faults on other kernels or against other programs are extended.
 
+Some commands read variables, as in `make check-full T=^fuzz FUZZ_SECONDS=600`; testing.rst
+names them.
+
 The order of the table is the order of building and starting: long tests come first,
 so that short ones fill the processors at the end.
 """
+import os
 import re
 import shlex
 from dataclasses import replace
 from functools import cache
 from pathlib import Path
 
-from check import Test
+from check import PROCESSORS, Test
 
 # `make check` runs BASIC on MAIN. `make check-full` runs the other tests of a guest there, and
 # SMOKE on SHIPPED. `make check-all` runs them all on the OTHERS too.
@@ -51,6 +55,10 @@ REAL_HOST = {**COUNTED, 'VMPARAM': 'standalone=0', 'VMUNLOAD': '0',
              'VMFILES': '/usr/bin/make /usr/bin/timeout selftests/Makefile '
                         'selftests/settings selftests/run_kselftest.sh '
                         'libgsock/python tools/examples'}
+
+# With one of these variables, the user asks for a longer run, so the time limits do not apply.
+LENGTHS = {'FUZZ_SECONDS', 'GUARDS', 'SEEDS', 'KIT_SEEDS', 'ROUNDS', 'CHAOS_SECONDS',
+           'LOAD_SECONDS'}
 
 NET = Path('selftests/net')
 PROGRAMS = {p.stem for d in (NET / 'helpers', 'tools/examples') for p in Path(d).glob('*.c')}
@@ -217,13 +225,21 @@ def smoke_tests(kernel, names):
 
 
 def make(name, arguments, needs, **more):
+    """A test whose command is a recipe, because it needs the flags or the files of the build."""
     return Test(name, f'make -s {arguments}', needs, **more)
+
+
+def on_machines(name, script, packages=''):
+    """A script of packaging/ for QEMU machines with systemd, our packages and these. Needs root."""
+    command = f'selftests/packaging/machines.sh update {packages} && selftests/packaging/{script}'
+    return Test(name, command, 'deb deps-machines', limit=3600, realtime=True)
 
 
 def host_tests():
     sims = 'build/sim build/sim-mutants'
+    source = 'build/source/linux-source-6.12.tar.xz'
     # Runs of the fuzzers share their directories.
-    fuzz = 'flock build/fuzz.lock make -s'
+    fuzz = 'exec 9>build/fuzz.lock && flock 9 && selftests/fuzz/run.sh build/fuzz "$FUZZ_SECONDS"'
     return [
         Test('static', 'selftests/static/style.sh quick'),
         Test('mutants/apply', 'selftests/lib/mutate.py'),
@@ -231,12 +247,13 @@ def host_tests():
         make('mutants/syntax', 'mutants-syntax', 'build/mutants/stamp'),
         Test('ynl', 'selftests/static/ynl.sh', 'build/ynl/stamp'),
         make(f'{MAIN}/sparse', f'sparse KERNELS={MAIN}', f'build/{MAIN}/gsock.ko'),
-        make('sim/scenarios', 'sim-scenarios SCENARIO_SEEDS=1', 'build/sim', basic=True),
-        make('sim/seeds', 'sim SEEDS=500 FIRST=1', 'build/sim', basic=True),
+        Test('sim/scenarios', 'build/sim --scenario all --seeds 1', 'build/sim', basic=True),
+        Test('sim/seeds', 'build/sim --seeds 500 --first 1', 'build/sim', basic=True),
         make('scale/small', 'scale ONLY=small', 'build/scale/scale'),
         Test('bench-usage', 'selftests/bench/test_usage.sh', 'build/scale/scale'),
-        Test('fuzz', f'{fuzz} fuzz', 'fuzz-programs'),
-        make('layers', 'layers', 'build/unit/engine.a build/6.12/gsock.ko lib tools'),
+        Test('fuzz', f'{fuzz} $FUZZERS', 'fuzz-programs'),
+        Test('layers', 'selftests/static/layers.sh',
+             'build/unit/engine.a build/6.12/gsock.ko lib tools'),
         Test('install', 'selftests/packaging/install.sh', 'lib tools build/bin/gsock-etcd'),
         Test('gsock-usage', 'selftests/lib/gsock_usage.sh', 'lib tools'),
         Test('gsock-flow', 'selftests/lib/gsock_flow.sh', 'lib tools'),
@@ -255,31 +272,36 @@ def host_tests():
                            for pattern in ('unit/*/test_*.c', 'checker/test_*.c')
                            for p in Path('selftests').glob(pattern))
     ] + extended([
-        make('checkpatch', 'static', 'build/linux/stamp'),
-        make('cost', 'cost', 'build/cost/cost'),
+        Test('checkpatch', 'selftests/static/style.sh', 'build/linux/stamp'),
+        Test('cost', 'selftests/bench/cost.sh build/cost/cost', 'build/cost/cost'),
         make('scale/all', 'scale', 'build/scale/scale'),
-        make('coverage', 'coverage', ''),
+        Test('coverage', 'selftests/unit/coverage.sh build/coverage ${SEEDS:-300} 95'),
         make('6.1/sparse', 'sparse KERNELS=6.1', 'build/6.1/gsock.ko'),
-        make('sim/more-scenarios', 'sim-scenarios SCENARIO_SEEDS=9 FIRST=2', 'build/sim'),
-        make('sim/asan', 'sim-asan', 'build/sim-asan'),
-        make('sim/slices', 'sim-slices SEEDS=300 FIRST=20001', 'build/sim-slices'),
-        make('sim/big', 'sim-big', 'build/sim'),
+        Test('sim/more-scenarios', 'build/sim --scenario all --seeds 9 --first 2', 'build/sim'),
+        Test('sim/asan', 'build/sim-asan --seeds ${SEEDS:-60} --first ${FIRST:-10001}',
+             'build/sim-asan'),
+        Test('sim/slices', 'build/sim-slices --seeds ${SEEDS:-300} --first ${FIRST:-20001}',
+             'build/sim-slices'),
+        Test('sim/big', 'selftests/sim/big.sh', 'build/sim'),
         # These test the checkers, with deliberate faults in the engine or in histories.
-        make('sim/self', 'sim-self', sims),
-        make('sim/common-mutants', 'sim-common-mutants', 'build/sim-mutants'),
-        make('sim/mutants', 'sim-mutants', sims),
+        Test('sim/self', f'selftests/sim/test_sim.sh {sims}', sims),
+        Test('sim/common-mutants', 'build/sim-mutants --mutants --seeds 1500', 'build/sim-mutants'),
+        Test('sim/mutants', f'selftests/sim/mutants/run.sh {sims} $MUTANTS', sims),
         make('mutants/unit', 'unit-mutants', 'build/unit/engine.a'),
-        make('guards', 'guards GUARDS=2', 'build/guards/sim build/guards/kit-sim', limit=3600),
-        make('checker', 'checker', f'build/checker {sims}'),
-        Test('fuzz/coverage', f'{fuzz} fuzz-coverage', 'fuzz-programs'),
-        make('model', 'model', '', limit=7200),
-        make('in-tree', 'check-in-tree', '', limit=3600),
-        make('dkms', 'check-dkms', '', limit=3600),
-        make('distros', 'check-distros', '', limit=14400),
-        make('deb', 'check-deb', 'deb', limit=3600),
-        make('machines', 'check-machines', 'deb', limit=3600, realtime=True),
-        make('failover', 'check-failover', 'deb', limit=3600, realtime=True),
-        make('switch', 'check-switch', 'deb', limit=3600, realtime=True),
+        make('guards', 'guards', 'build/guards/sim build/guards/kit-sim', limit=3600),
+        Test('checker', f'selftests/checker/test_checker.sh build/checker {sims}',
+             f'build/checker {sims}'),
+        Test('fuzz/coverage', f'{fuzz} && selftests/fuzz/coverage.sh build/fuzz 80',
+             'fuzz-programs build/fuzz/replay_step'),
+        Test('model', 'selftests/model/run.sh build/model', limit=7200),
+        Test('in-tree', f'selftests/packaging/in_tree.sh {source} build/in-tree', source,
+             {'MAKEFLAGS': f'-j{PROCESSORS}'}, limit=3600),
+        Test('dkms', 'selftests/packaging/dkms.sh', 'deps-chroot', limit=3600),
+        Test('distros', 'selftests/packaging/distros.sh', 'deps-chroot', limit=14400),
+        Test('deb', 'selftests/packaging/deb.sh', 'deb deps-lint', limit=3600),
+        on_machines('machines', 'reboot.sh'),
+        on_machines('failover', 'failover.sh'),
+        on_machines('switch', 'switch.sh', 'corosync pacemaker pacemaker-cli-utils libsodium23'),
     ])
 
 
@@ -289,18 +311,22 @@ def toolkit_tests():
     parts = sorted(set(re.findall(r'(?m)^SIM_(?:SCENARIO|RANDOM)\((\w+),', sources)))
     # A run with disk faults or a steady load costs several times as much as any other.
     options = {'faults': '--seeds 4 ', 'progress': '--seeds 6 '}
+    fuzz = 'selftests/toolkit/fuzz.sh build/kit-fuzz build/kit/fuzz "$KIT"'
+    etcd_and_store = 'build/etcd/usr/bin/etcd build/kit/kv-driver'
     return [Test(f'kit/sim/{part}', f'build/kit-sim {options.get(part, "")}^{part}/',
                  'build/kit-sim', basic=True) for part in parts] + [
         Test('kit/linear', 'build/kit/test_linear', 'build/kit/test_linear', basic=True),
-        make('kit/fuzz', 'kit-fuzz', 'build/kit-fuzz'),
+        Test('kit/fuzz', f'{fuzz} "$FUZZ_SECONDS"', 'build/kit-fuzz'),
     ] + extended([
         Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
         Test('kit/figures', 'build/bench/bench_kit -q', 'build/bench/bench_kit'),
         make('kit/mutants', 'kit-mutants', 'build/kit-sim', limit=3600),
-        make('kit/etcd', 'kit-etcd', 'build/kit/kv-driver', limit=3600),
+        Test('kit/etcd', f'selftests/toolkit/etcd/differential.py {etcd_and_store} '
+             '${KIT_SEEDS:+--seeds $KIT_SEEDS} --first ${FIRST:-1}', etcd_and_store, limit=3600),
         Test('kit/figures-full', 'build/bench/bench_kit', 'build/bench/bench_kit', limit=3600),
-        make('kit/more-fuzz', 'kit-fuzz FUZZ_SECONDS=5', 'build/kit-fuzz'),
-        make('kit/more-seeds', 'kit-sim KIT_SEEDS=100 FIRST=1001', 'build/kit-sim', limit=7200),
+        Test('kit/more-fuzz', f'{fuzz} 5', 'build/kit-fuzz'),
+        Test('kit/more-seeds', 'build/kit-sim --seeds 100 --first 1001', 'build/kit-sim',
+             limit=7200),
     ])
 
 
@@ -353,8 +379,8 @@ def etcd_client_tests():
              realtime=True),
         Test('etcd/coredns', 'selftests/etcd/coredns.py', f'{conda} {gateway} {etcd} {clients}/root',
              {'GATEWAY': gateway}),
-        # This one needs root, so its name keeps it out of `make check-etcd`.
-        make('etcd-unit', 'check-etcd-unit', 'deb', limit=3600, realtime=True),
+        # This one needs root, so its name keeps it out of T=etcd/.
+        on_machines('etcd-unit', 'etcd_unit.sh'),
     ] + [
         driver(f'etcd/kubernetes-{servers}',
                f'selftests/etcd/testbed.sh {servers} selftests/etcd/kubernetes.py',
@@ -384,7 +410,7 @@ def corosync_guest(name, run, debian=False):
 
 
 def corosync_tests():
-    """The tests of gsock-corosync. `make check-corosync` runs all of them."""
+    """The tests of gsock-corosync. T=corosync- selects all of them."""
     daemon = 'build/bin/gsock-corosync'
     sim = 'build/corosync/sim'
     gfs2_needs = ('build/6.12-generic/gsock.ko lib tools build/corosync/guest/stamp '
@@ -407,10 +433,11 @@ def corosync_tests():
         corosync_guest('basic', 'basic.sh'),
         corosync_guest('callbacks', f'oracle.sh gsock-corosync {short}'),
         Test('corosync-config', f'selftests/corosync/conf_file.sh {daemon}', daemon),
-        make('corosync-sim', 'corosync-sim SEEDS=200 FIRST=1', sim),
-        make('corosync-fuzz', 'corosync-fuzz', 'build/corosync/fuzz_daemon build/corosync/fuzz_config'),
+        Test('corosync-sim', sim + ' --seeds=${SEEDS:-200} --first=${FIRST:-1}', sim),
+        Test('corosync-fuzz', 'selftests/corosync/fuzz/run.sh build/corosync "$FUZZ_SECONDS"',
+             'build/corosync/fuzz_daemon build/corosync/fuzz_config'),
     ] + extended(long_tests + [
-        make('corosync-more-seeds', 'corosync-sim SEEDS=10000 FIRST=201', sim),
+        Test('corosync-more-seeds', f'{sim} --seeds=10000 --first=201', sim),
         make('corosync-mutants', 'corosync-mutants', sim),
     ])
 
@@ -440,8 +467,8 @@ def driver_tests():
               {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
         guest(MAIN, 'unseeded', 'bash /root/unseeded.sh',
               {**COUNTED, 'VMCPU': 'Nehalem', 'VMFILES': 'selftests/vm/unseeded.sh'}),
-        make('arm64/tests', 'check-arm64',
-             'build/kernels/arm64/release build/arm64/gsock.ko build/linux/stamp lib tools'),
+        make('arm64/tests', 'arm64-guest', 'deps-arm64 build/kernels/arm64/release '
+             'build/arm64/gsock.ko build/linux/stamp lib tools'),
     ])
 
 
@@ -478,6 +505,18 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
                 realtime=kernel == 'kcsan')
 
 
+def random_syscalls():
+    """Random system calls under KASAN, for ROUNDS rounds from the seed FIRST."""
+    command = (': ${ROUNDS:=40} ${FIRST:=1}; VMTIMEOUT=$((600 + 300 * ROUNDS)) '
+               'RUN="$RUN $FIRST $ROUNDS 700" selftests/vm/vmrun.sh')
+    env = {'VMKERNEL': 'kasan', 'VMUNLOAD': '0', 'VMSCARCE': '1',
+           'VMAPPEND': 'oops=panic panic_on_warn=1', 'VMPROGRAMS': 'fuzz_syscalls gsockctl',
+           'VMFILES': 'selftests/debug/guest.sh',
+           'RUN': 'TIMESCALE=15 bash guest.sh bash /selftests/net/test_random.sh'}
+    return Test('kasan/random', command, 'build/kasan/gsock.ko build/bin/fuzz_syscalls lib tools',
+                env, limit=13000)
+
+
 def debug_tests():
     run = '/selftests/net/run.sh'
     scripts = [p.name for p in sorted(NET.glob('test_*.sh')) if p.name != 'test_bearer.sh']
@@ -494,8 +533,7 @@ def debug_tests():
                     'build/kasan/failsite/failsite.ko build/kasan/sites', VMSCARCE='1'),
         # This guest has lockdep. The KCSAN kernel cannot run test_mem_fragmented.sh.
         debug_guest('kasan', 'bearer', f'{run} api_socket test_bearer.sh test_mem_fragmented.sh', 3600),
-        make('kasan/random', 'check-random', 'build/kasan/gsock.ko build/bin/fuzz_syscalls lib tools',
-             limit=13000),
+        random_syscalls(),
         debug_guest('kcsan', 'bearer', f'{run} api_socket test_bearer.sh', 3600),
     ] + [
         debug_guest('kcsan', f'scripts-{i}', ' '.join([run] + part), 5400,
@@ -543,7 +581,12 @@ def tests():
         table += extended(kernel_tests(kernel))
     table += extended(smoke_tests(k, ('api_socket', 'test_cluster')) for k in REALTIME_KERNELS)
     table += extended(Test(f'{k}/build', 'true', f'build/{k}/gsock.ko') for k in CONFIGURATIONS)
-    long = Test('long', 'make -s check-long', 'module-tests lib tools selftests build/checker ' +
-                ' '.join(f'build/{k}/int3/stale_int3.ko' for k in ('6.1', '6.12')),
+    long = Test('long', 'selftests/run_long.sh', 'lib tools selftests build/checker ' +
+                ' '.join(f'build/{k}/gsock.ko build/{k}/int3/stale_int3.ko'
+                         for k in ('6.1', '6.12')),
                 limit=15000, realtime=True)
-    return table + extended([long] + [replace(t, compiles_kernel=True) for t in debug_tests()])
+    table += extended([long] + [replace(t, compiles_kernel=True) for t in debug_tests()])
+
+    if LENGTHS & os.environ.keys():
+        return [replace(t, limit=0) for t in table]
+    return table

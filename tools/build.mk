@@ -14,8 +14,8 @@ gsock_obj := $(common_obj) $(call objects,$(B)/obj/gsock, \
 	$(wildcard tools/gsock/*.c tools/gsock/cmd/*.c))
 example_bin := $(patsubst tools/examples/%.c,$(B)/bin/%,$(wildcard tools/examples/*.c))
 
-tools: $(B)/bin/gsockctl $(B)/bin/gsock ### build gsockctl and gsock
-examples: $(example_bin) ### build tools/examples into build/bin
+tools: $(B)/bin/gsockctl $(B)/bin/gsock
+examples: $(example_bin)
 
 $(foreach dir,tools examples,$(eval $(call compile_rule,$(B)/obj/$(dir), \
 	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(LIB_INC) -Itools/common -Itools/gsockctl \

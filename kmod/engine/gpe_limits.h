@@ -266,7 +266,7 @@ enum {
 #define GPE_HEARTBEAT_NS (100 * GPE_MS)
 /*
  * The shortest detection time at which pauses of up to a second caused no false
- * suspicion (make sim-pauses).
+ * suspicion (sim --pauses).
  */
 #define GPE_DETECT_NS (1200 * GPE_MS)
 

@@ -73,7 +73,7 @@ unchanged() {
 		describe "$1" || return
 		abidiff --harmless "libgsock/${folder[$1]}/$1.abi" "$tmp/$1.abi" && return
 	fi
-	echo "If this change is intended, run 'make abi-update'; see kmod/docs/stability.rst."
+	echo "If this change is intended, run '$0 update'; see kmod/docs/stability.rst."
 	return 1
 }
 

@@ -1,9 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-# The recorded ABI, and a program that runs on libraries whose structures have grown.
-.PHONY: abi-update
-
-abi-update: lib $(test_deps) ### record the ABI of the stable libraries after a deliberate change
-	@selftests/abi/abidiff.sh update
+# A program that runs on libraries whose structures have grown.
 
 # The headers of an imagined later release, and the stable libraries as built with them.
 $(B)/abi/include/stamp: selftests/abi/grow.awk \

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # Benchmarks: the socket and the store in a guest, instruction counts on the host.
-.PHONY: bench bench-compare bench-socket bench-store bench-kit bench-scale cost scale
+.PHONY: bench bench-compare bench-socket bench-store bench-kit bench-scale scale
 
 bench_bin := $(B)/bin/bench_throughput $(B)/bin/bench_latency
 selftests: $(bench_bin)
@@ -69,11 +69,15 @@ check_bench_args = PARTS='$(PARTS)' SYSTEMS='$(SYSTEMS)' ROWS='$(ROWS)' NODES='$
 	selftests/bench/check_args.sh $(all_parts)
 
 bench: ## compare with TCP, ZeroMQ, Corosync, etcd; see kmod/docs/performance.rst
+ifeq ($(origin BASE),command line)
+	+@$(MAKE) -s bench-compare
+else
 	@$(check_bench_args)
 	+@$(if $(filter socket,$(PARTS)),$(MAKE) -s bench-socket)
 	+@$(if $(filter scale,$(PARTS)),$(MAKE) -s bench-scale)
 	+@$(if $(store_parts),$(MAKE) -s bench-store)
 	+@$(if $(filter $(kit_parts),$(PARTS)),$(MAKE) -s bench-kit)
+endif
 
 bench-scale: $(B)/scale/scale
 	@selftests/bench/scale/bench.sh $<
@@ -124,7 +128,7 @@ base_files = $(addprefix $(B)/bench/base/$(base_commit)/,gsock.ko gsockctl)
 use_base := rmmod gsock && insmod /root/gsock.ko && cp /root/gsockctl /usr/bin &&
 usual_rows := size/(total|safe|fifo)/.*|key/total/.*|(key)?state/state/0|latency/(total|safe)/300
 compared_rows = $(or $(ROWS),$(usual_rows))
-bench-compare: $(fan_files) ### fails if a rate or idle latency is 5 % worse than at BASE=commit
+bench-compare: $(fan_files)
 	@[ -n '$(base_commit)' ] || \
 		{ echo "bench: BASE is '$(BASE)'; name a commit, as in BASE=HEAD~1" >&2; exit 2; }
 	@$(check_bench_args)
@@ -161,8 +165,6 @@ $(B)/cost/cost: $(call objects,$(B)/obj/cost,selftests/bench/cost.c $(unit_lib_s
 		$(optimized_engine)
 	@mkdir -p $(@D)
 	@$(CC) -Wl,--wrap=gpe_step $^ -o $@ -lcmocka
-cost: $(B)/cost/cost ### instructions per message; fails 5 % above the baseline; COST_KEEP=1
-	@COST_KEEP=$(COST_KEEP) selftests/bench/cost.sh $<
 
 scale_src := $(wildcard selftests/bench/scale/*.c) $(host_src)
 $(B)/scale/scale: $(call objects,$(B)/obj/cost,$(scale_src)) $(optimized_engine)
@@ -177,5 +179,5 @@ $(B)/scale/scale-1024: $(call objects,$(B)/obj/scale-1024,$(scale_src) $(engine_
 ifneq ($(filter scale,$(MAKECMDGOALS)),)
 scale: $(if $(filter 1,$(shell expr 0$(firstword $(RUN)) \> 256)),$(B)/scale/scale-1024)
 endif
-scale: $(B)/scale/scale ### large simulated clusters; fails 5 % off the baseline; ONLY= KEEP=1 RUN=
+scale: $(B)/scale/scale ## simulate large clusters, and compare with the baseline; ONLY= KEEP=1 RUN=
 	@ONLY='$(ONLY)' KEEP=$(KEEP) selftests/bench/scale/run.sh $(<D) $(RUN)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The workload of `make cost`: four nodes (unit/lib/cluster.h) and one group
+ * The workload of `make check-all T=^cost`: four nodes (unit/lib/cluster.h) and one group
  * with a member on each. The member on the first node sends, as in `make
  * bench`. That node is also the sequencer, so no order records are sent.
  *

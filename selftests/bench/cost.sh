@@ -100,6 +100,6 @@ awk '
 			print "cost: more instructions: " worse[i]
 		if (better)
 			print "cost: " better " counts are more than 5 % lower;" \
-				" make cost COST_KEEP=1 updates the baseline"
+				" make check-all T=^cost COST_KEEP=1 updates the baseline"
 		exit n > 0
 	}' $kept "$dir/table"

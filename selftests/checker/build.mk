@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
 # The history checker. The simulator and the unit tests link checker_src, too.
-.PHONY: checker
 
 checker_cli_src := selftests/checker/main.c $(wildcard selftests/checker/history_*.c)
 checker_src := $(filter-out $(checker_cli_src) selftests/checker/test_%, \
@@ -10,6 +9,3 @@ $(eval $(call compile_rule,$(B)/obj/checker, \
 	@$$(CC) -O2 -g $(WARN) $$(JSON_CFLAGS),$(B)/deps-build.stamp))
 $(B)/checker: $(call objects,$(B)/obj/checker,$(checker_src) $(checker_cli_src))
 	@$(CC) $^ -o $@ $(JSON_LIBS)
-
-checker: $(B)/checker $(B)/sim $(B)/sim-mutants ### build and test the history checker
-	@selftests/checker/test_checker.sh $^

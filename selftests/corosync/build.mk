@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The tests of gsock-corosync.
-.PHONY: corosync-sim corosync-mutants corosync-fuzz check-corosync demo-pacemaker
+.PHONY: corosync-mutants demo-pacemaker
 
 CS := $(B)/corosync
 
@@ -16,9 +16,7 @@ corosync_sim_obj := $(corosync_fixture) \
 
 $(CS)/sim: $(corosync_sim_obj)
 	@clang $(SAN) $^ -o $@
-corosync-sim: $(CS)/sim ### simulate gsock-corosync; SEEDS= FIRST=
-	@$< --seeds=$(SEEDS) --first=$(FIRST)
-corosync-mutants: $(CS)/sim ### check that this simulator catches its mutants; MUTANTS=
+corosync-mutants: $(CS)/sim
 	@selftests/toolkit/mutants.py --dir selftests/corosync/mutants --sim $< \
 		--compile '$(corosync_test_cc)' --link 'clang $(SAN)' \
 		--objects '$(corosync_sim_obj)' $(MUTANTS)
@@ -26,8 +24,6 @@ corosync-mutants: $(CS)/sim ### check that this simulator catches its mutants; M
 corosync_fuzzers := $(CS)/fuzz_daemon $(CS)/fuzz_config
 $(corosync_fuzzers): $(CS)/fuzz_%: $(CS)/obj/selftests/corosync/fuzz/%.o $(corosync_fixture)
 	@clang $(SAN) -fsanitize=fuzzer $^ -o $@
-corosync-fuzz: $(corosync_fuzzers) ### fuzz its requests, messages and file; FUZZ_SECONDS=n
-	@selftests/corosync/fuzz/run.sh $(CS) '$(FUZZ_SECONDS)'
 
 # ---- in a guest ----
 
@@ -52,9 +48,6 @@ $(CS)/guest/stamp: $(B)/bin/gsock-corosync $(corosync_clients) $(corosync_tools)
 
 $(CS)/debian/usr: selftests/corosync/debian.sh | $(guest_deps)
 	@$< $(@D)
-
-check-corosync: $(test_deps) ## test gsock-corosync with Pacemaker, and against Corosync
-	@selftests/check.py --all -- corosync-
 
 demo-pacemaker: | $(guest_deps) ## watch Pacemaker move a resource, on gsock-corosync
 	+@selftests/corosync/demo.sh

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# guest.sh COMMAND...: runs COMMAND in a guest of `make check-debug`, unloads the
+# guest.sh COMMAND...: runs COMMAND in a guest of `make check-all T=k[ac]san/`, unloads the
 # module, and runs kmemleak if the kernel has it. Prints TAP. A scan takes a minute,
 # and one at the end suffices, because leaked memory stays leaked.
 set -u

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # gsock-etcd with sanitizers, its fuzzer, and the clients that test it.
-.PHONY: etcd-fuzz etcd-suites etcd-examples check-etcd check-etcd-unit demo-patroni
+.PHONY: etcd-suites etcd-examples demo-patroni
 
 etcd_test := $(B)/etcd-test
 etcd_test_obj := $(call objects,$(etcd_test)/obj,$(etcd_src))
@@ -14,9 +14,6 @@ $(etcd_test)/gsock-etcd: $(etcd_test_obj) $(llhttp_archive) $(archives)
 $(etcd_test)/fuzz: $(filter-out %/main.o,$(etcd_test_obj)) $(etcd_test)/obj/selftests/etcd/fuzz.o \
 		$(llhttp_archive) $(archives)
 	@clang $(SAN) -no-pie -fsanitize=fuzzer -Wl,--wrap=kit_watch $^ -o $@ $(ETCD_LIBS)
-
-etcd-fuzz: $(etcd_test)/fuzz $(etcd_bin)/etcd ### fuzz both protocols of gsock-etcd; FUZZ_SECONDS=n
-	@FUZZ_SECONDS='$(FUZZ_SECONDS)' selftests/etcd/fuzz.py
 
 # ---- the clients of other projects ----
 
@@ -59,12 +56,6 @@ $(B)/examples/%-rs: tools/examples/%.rs | $(B)/deps-rust.stamp
 	rustc --edition 2021 $(if $(WERROR),-D warnings) -C strip=symbols -o $@ $<
 
 etcd-examples: $(addprefix $(B)/examples/,group-go group-rs counter-go)
-
-check-etcd: $(test_deps) $(B)/deps-rust.stamp ### the tests of gsock-etcd, etcd's clients, and the examples in Go and Rust
-	@selftests/check.py --all 'etcd/'
-
-check-etcd-unit: machines ### run gsock-etcd under systemd, as the administrator's guide says
-	@selftests/packaging/etcd_unit.sh
 
 demo-patroni: | $(guest_deps) $(etcd_deps) ## watch Patroni fail PostgreSQL over, on gsock-etcd
 	+@selftests/etcd/patroni/demo.sh

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The libFuzzer targets.
-.PHONY: fuzz fuzz-programs fuzz-coverage
+.PHONY: fuzz-programs
 F := $(B)/fuzz
 fuzz_step_src := selftests/fuzz/fuzz_step.c $(wildcard selftests/fuzz/step_*.c) $(host_src)
 FUZZ_WRAP := -Wl,--wrap=gpe_cell_put
@@ -24,12 +24,8 @@ $(F)/seeds/stamp: $(B)/sim
 	@touch $@
 
 fuzz-programs: $(F)/fuzz_decode $(F)/fuzz_step $(F)/seeds/stamp
-fuzz: fuzz-programs ### fuzz the decoder and the engine; FUZZ_SECONDS=n FUZZERS=decode|step
-	@selftests/fuzz/run.sh $(F) '$(FUZZ_SECONDS)' $(FUZZERS)
 
 $(eval $(call compile_rule,$(F)/gcov,@$$(CC) -O0 --coverage $(WARN) $(ENGINE_INC)))
 $(F)/replay_step: $(patsubst %.c,$(F)/gcov/%.o,$(engine_src) $(shim_src) \
 		$(fuzz_step_src) selftests/fuzz/replay.c)
 	@$(CC) --coverage $(FUZZ_WRAP) $^ -o $@
-fuzz-coverage: fuzz $(F)/replay_step ### the same; fails below 80 % of the engine's lines
-	@selftests/fuzz/coverage.sh $(F) 80

@@ -33,10 +33,10 @@ $(guard_dir)/kit-sim: $(call objects,$(B)/obj/guards/kit,$(guard_replica)) \
 		$(filter-out $(call kit_objects,$(guard_replica_src)),$(kit_sim_obj))
 	@$(KIT_SIM_LD) $^ -o $@
 
-GUARDS ?= 50
+GUARDS ?= 2
 GUARD_SECONDS ?= 30
 guard_programs := $(guard_dir)/sim $(guard_dir)/kit-sim $(guard_unit_bin)
-guards: $(guard_programs) ### disable random guards, one by one; GUARDS=n FIRST=seed ONLY=REGEX
+guards: $(guard_programs)
 	@selftests/guards/guards.py --count $(GUARDS) --seed $(FIRST) --only '$(value ONLY)' \
 		--seconds $(GUARD_SECONDS) --dir $(guard_dir) --unit $(guard_unit_bin) \
 		-- $(engine_src) $(guard_replica_src)

@@ -11,7 +11,7 @@ All tests are deterministic, so a disabled guard can change only those in which 
 condition is true. Each test therefore runs once with all guards, to record these and its
 own CPU time. Then each guard gets only the tests that it can change, the cheapest first.
 
-`make guards` builds the programs, and passes the options.
+`make check-all T=guards` builds the programs, and passes the options.
 """
 import argparse
 import json

@@ -53,7 +53,7 @@ host_pid() { if in_guest; then echo "$1"; else echo '[1-9][0-9]*'; fi; }
 # kernel. Deadlines, the detection time and the heartbeat interval are multiplied by it,
 # so that results do not depend on the guest's speed.
 scale=${TIMESCALE:-1}
-# VOLUME_DIV=N reduces the traffic of the heaviest tests to 1/N, for `make check`.
+# VOLUME_DIV=N reduces the traffic of the heaviest tests to 1/N.
 # shellcheck disable=SC2034
 volume_div=${VOLUME_DIV:-1}
 

@@ -38,7 +38,7 @@ installations() { grep -c -- '^-q install .* libnl-genl-3-dev' "$tmp/calls"; }
 # ---- which goals install ----
 
 only_names() { says 2 'apt install .*libnl-genl-3-dev' run "$@" && apt_was_idle; }
-for goal in all install module vm unit; do
+for goal in all install module vm kit-sim; do
 	check "make $goal names the missing packages, and does not call apt" only_names $goal
 done
 
@@ -46,7 +46,7 @@ installs_once() {
 	run "$1" >"$tmp/out" 2>&1
 	[ "$(grep -c 'apt install' "$tmp/out")" = 1 ] && [ "$(installations)" = 1 ]
 }
-for goal in deps demo play check dkms-install; do
+for goal in deps demo play check check-full dkms-install; do
 	check "make $goal shows one command, and runs it" installs_once $goal
 done
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # A machine with systemd follows "Serving the clients of etcd" in the administrator's guide.
-# The image comes from `make machines`. With KEEP=1, the machine stays up afterwards. Prints TAP.
+# The image comes from machines.sh. With KEEP=1, the machine stays up afterwards. Prints TAP.
 # shellcheck disable=SC2016 # The machine expands its own variables.
 set -u
 cd "$(dirname "$0")/../.." || exit

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # Three machines with systemd follow "Failover of a service" in the administrator's guide.
 # A fourth polls nginx through each kind of fault, reports the outage, and checks that two
-# hosts never serve or have the address at once. The image comes from `make machines`.
+# hosts never serve or have the address at once. The image comes from machines.sh.
 # With KEEP=1, the machines stay up afterwards. Prints TAP.
 # shellcheck disable=SC2016 # The machines expand their own variables.
 set -u

@@ -143,7 +143,7 @@ await() {
 
 # A machine keeps a link to its image, which `update` may replace.
 create() {
-	[ -d $top/image ] || die "there is no image; run \`make machines\`"
+	[ -d $top/image ] || die "there is no image; run \`make deb\`, and then \`$0 update\`"
 	mkdir -p "$dir"
 	[ -e "$dir/port" ] || echo $((10000 + RANDOM % 1000 * 20)) >"$dir/port"
 	cp -alT $top/image "$dir/$1.image"

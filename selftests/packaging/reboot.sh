@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # An encrypted cluster with a store, set up from the packages by the commands of the
 # administrator's guide, on three machines with systemd. It must survive reboots, a power
-# failure and an upgrade. The image comes from `make machines`. Prints TAP.
+# failure and an upgrade. The image comes from machines.sh. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
 # shellcheck source=selftests/lib/tap.sh

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # Two machines with systemd run nginx under Debian's Pacemaker and Corosync. They install
 # gsock-corosync, and switch to it and back with the commands of corosync.rst. nginx must
-# never stop or move, and no node be fenced. `make check-switch` provides the image.
+# never stop or move, and no node be fenced. `make check-all T=switch` provides the image.
 # With KEEP=1, the machines stay up afterwards. Prints TAP.
 # shellcheck disable=SC2016 # The machines expand their own variables.
 set -u

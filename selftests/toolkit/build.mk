@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The toolkit's simulator, its mutants and fuzzer, and the linearizability checker.
-.PHONY: kit-sim kit-mutants kit-fuzz kit-etcd
+.PHONY: kit-sim kit-mutants
 
 kit_machine_src := $(filter-out libgsock/toolkit/port/% %/os.c %/sync.c, \
 	$(toolkit_src) $(store_src) $(experimental_src)) libgsock/toolkit/client/sync.c \
@@ -31,15 +31,11 @@ $(B)/kit-fuzz: $(call kit_objects,$(kit_sim_src) selftests/toolkit/sim/fuzz.c)
 $(B)/kit/kv-driver: $(call kit_objects,$(kit_sim_src) selftests/toolkit/etcd/driver.c)
 	@$(KIT_SIM_LD) $^ -o $@
 
-kit-sim: $(B)/kit-sim ### the toolkit in its simulator; KIT=REGEX KIT_SEEDS=n FIRST=seed
+kit-sim: $(B)/kit-sim ## run the toolkit in its simulator; KIT=REGEX KIT_SEEDS=n FIRST=seed
 	@$< $(KIT_SEEDS:%=--seeds %) --first $(FIRST) '$(value KIT)'
-kit-mutants: $(B)/kit-sim ### check that the toolkit's mutants are caught; MUTANTS="NAME ..."
+kit-mutants: $(B)/kit-sim
 	@selftests/toolkit/mutants.py --compile '$(KIT_SIM_CC)' --link '$(KIT_SIM_LD)' \
 		--objects '$(kit_sim_obj)' --sim $< $(MUTANTS)
-kit-fuzz: $(B)/kit-fuzz ### fuzz the toolkit; KIT=REGEX FUZZ_SECONDS=n
-	@selftests/toolkit/fuzz.sh $< $(B)/kit/fuzz '$(value KIT)' '$(FUZZ_SECONDS)'
-kit-etcd: $(etcd_bin)/etcd $(B)/kit/kv-driver ### compare the store with etcd 3.5; KIT_SEEDS=n FIRST=seed
-	@selftests/toolkit/etcd/differential.py $^ $(KIT_SEEDS:%=--seeds %) --first $(FIRST)
 
 $(B)/kit/test_linear: $(call kit_objects,$(kit_linear_src) selftests/toolkit/linear/test_linear.c)
 	@clang $(SAN) -no-pie $^ -o $@ -lcmocka

@@ -3,7 +3,7 @@
 """Check that the toolkit's simulator catches each mutant of mutants/PART.txt. Prints TAP.
 
 lib/mutate.py describes the format. A mutant changes one .c file, and its TESTS is a regular
-expression for the simulator. `make kit-mutants` passes the commands that build it.
+expression for the simulator. `make check-all T=kit/mutants` passes the commands that build it.
 """
 import argparse
 import re

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # Unit tests: selftests/unit/DIR/test_FILE.c becomes $(B)/unit/DIR/test_FILE.
-.PHONY: unit unit-mutants coverage
+.PHONY: unit-mutants
 
 UNIT_INC := $(ENGINE_INC) $(addprefix -Iselftests/,unit sim checker) $(LIB_INC) \
 	-Itools/common -Itools/gsockctl
@@ -26,14 +26,7 @@ $(unit_bin) $(B)/unit/checker/test_checker:
 	@mkdir -p $(@D)
 	@$(CC) $(SAN) $^ -o $@ -lcmocka
 
-unit: $(unit_bin) $(B)/unit/checker/test_checker ### run the unit tests
-	@set -e; for t in $^; do $$t; done
-
 unit_mutant_bin := $(addprefix $(B)/unit/, \
 	$(sort $(shell awk '$$1 == "mutant" { print $$4 }' selftests/unit/mutants.txt)))
-unit-mutants: $(unit_mutant_bin) ### check that the unit tests catch their mutants; MUTANTS="NAME ..."
+unit-mutants: $(unit_mutant_bin)
 	@selftests/unit/mutants.py --compile '$(CC) $(SAN) $(WARN) $(UNIT_INC)' --build $(B)/unit $(MUTANTS)
-
-COVSIM ?= 300
-coverage: $(test_deps) ### line coverage of the engine; fails below 95 %; COVSIM=seeds
-	@selftests/unit/coverage.sh $(B)/coverage $(COVSIM) 95

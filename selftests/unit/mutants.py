@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 """Check that a unit test catches each mutant of mutants.txt. Prints TAP.
 
-`make unit-mutants` passes the compiler, and the folder in which it has built the tests.
+`make check-all T=mutants/unit` passes the compiler, and the folder in which it has built the tests.
 """
 import argparse
 import re

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The test kernels, the module for each of them, and the targets that boot guests.
-.PHONY: module-tests module-others sparse vm demo play check-arm64 two-guests upgrade-test
-.PHONY: upgrade-test-module upgrade-test-store
+.PHONY: sparse vm demo play arm64-guest
 
 # Debian's kernels; see kernel.sh.
 KERNELS := 6.1 6.12
@@ -56,10 +55,7 @@ $(foreach k,$(KERNELS) $(BUILD_KERNELS) $(GENERIC_KERNEL) $(NEWEST_KERNELS) $(DE
 		CONFIG_GSOCK_DEBUG=$(if $(filter $(NODEBUG_KERNELS),$(k)),n,y), \
 		$(if $(filter $(KERNELS) $(GENERIC_KERNEL) newest,$(k)),selftests/vm/pch.mk))))
 
-module-tests: $(KERNELS:%=$(B)/%/gsock.ko) ### build the module for 6.1 and 6.12; KDEBUG=-g
-module-others: $(BUILD_KERNELS:%=$(B)/%/gsock.ko) ### for PREEMPT_RT, i386 and without IPv6
-
-sparse: module-tests ### run sparse on the module
+sparse: $(KERNELS:%=$(B)/%/gsock.ko)
 	@for k in $(KERNELS); do \
 		case ' $(NODEBUG_KERNELS) ' in *" $$k "*) debug=n ;; *) debug=y ;; esac; \
 		$(MAKE) --no-print-directory -C $(call kdir,$$k) M=$(abspath $(B))/$$k W=1 \
@@ -101,9 +97,6 @@ vm: | $(guest_deps) ## run RUN='command' in a QEMU guest that has the module loa
 		{ cat $(B)/vm-build.log; exit 1; }
 	@selftests/vm/vmrun.sh
 
-two-guests: module-tests lib selftests ### a cluster of two guests, one of which is paused
-	@selftests/vm/two.sh
-
 # The module of a fictitious next release, for 6.12. Unchanged files keep their times.
 $(B)/next/gsock.ko: $(kmod_files) selftests/vm/next_version.patch selftests/vm/pch.mk \
 		$(B)/kernels/6.12/release
@@ -117,10 +110,6 @@ $(B)/next/gsock.ko: $(kmod_files) selftests/vm/next_version.patch selftests/vm/p
 		>$(@D).log 2>&1 || { cat $(@D).log; exit 1; }
 	@touch $@
 
-upgrade_needs := $(addprefix $(B)/,6.12/gsock.ko next/gsock.ko bin/map bin/kit_history) lib tools
-upgrade-test-module: $(upgrade_needs)
-	@selftests/vm/upgrade.sh
-
 # The command of a fictitious next release. The patched files take the place of the archive's.
 next_store_src := $(shell sed -n 's,^+++ b/,,p' selftests/vm/next_store.patch)
 $(B)/next-store/gsock-next: selftests/vm/next_store.patch $(gsock_obj) $(archives)
@@ -130,15 +119,6 @@ $(B)/next-store/gsock-next: selftests/vm/next_store.patch $(gsock_obj) $(archive
 		$(LDFLAGS) $(next_store_src:%=$(@D)/%) $(gsock_obj) $(archives) -o $@ \
 		$(NL_LIBS) $(JSON_LIBS) $(SQLITE_LIBS)
 
-upgrade-test-store: $(B)/next-store/gsock-next
-	+@$(MAKE) -s vm VMKERNEL=6.12 VMICOUNT=2 VMSMP=1 VMTIMEOUT=900 \
-		VMTESTS='$(addprefix $(B)/bin/,kit_history kit_load linearizable)' \
-		VMFILES='$< selftests/vm/upgrade_store.sh' RUN='POLL_MS=400 bash /root/upgrade_store.sh'
-
-upgrade-test: ### upgrade a running store, and then a cluster, to builds with new versions
-	+@$(MAKE) --no-print-directory upgrade-test-store
-	+@$(MAKE) --no-print-directory upgrade-test-module
-
 # The arm64 guest runs the API tests that need one node and no library.
 arm64_tests := $(addprefix api_,socket syscalls memcg dgram leave nomem filter identity \
 	abi_layout flow_control permissions netlink sockopt slow_consumer)
@@ -146,7 +126,7 @@ $(B)/arm64/bin/api_%: selftests/net/api/%.c $(wildcard uapi/linux/*.h selftests/
 		$(B)/linux/stamp $(B)/kernels/arm64/release
 	@mkdir -p $(@D)
 	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s $(NET_CFLAGS) $< -o $@
-check-arm64: $(B)/deps-arm64.stamp ### the single-node tests on arm64
+arm64-guest: $(B)/deps-arm64.stamp
 	+@$(MAKE) -s vm VMKERNEL=arm64 VMICOUNT=2 VMSMP=1 VMTIMEOUT=600 \
 		VMTESTS='$(arm64_tests:%=$(B)/arm64/bin/%)' \
 		RUN='uname -mr; /selftests/net/run.sh $(arm64_tests)'

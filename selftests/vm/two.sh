@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# `make two-guests`: a cluster of two guests with different kernels. Guest a has nodes
+# `make check-all T=two-guests`: a cluster of two guests with different kernels. Guest a has nodes
 # 1 and 2, guest b has node 3. Guest b is paused for 10 s, first by SIGSTOP to QEMU,
 # then by suspend to RAM. Nodes 1 and 2 must continue. Node 3 must deliver nothing from
 # the epoch that has ended, and must rejoin. Finally the checker reads the histories of

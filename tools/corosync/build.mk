@@ -20,7 +20,7 @@ $(B)/bin/gsock-corosync: $(corosync_obj) $(B)/lib/libgsock.a
 	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ $(NL_LIBS) -lsodium -pthread
 
 # The drop-in is installed as a template, since it replaces Corosync once it is in place.
-install-corosync: corosync ### install gsock-corosync; it needs `make install` too
+install-corosync: corosync ## install gsock-corosync; it needs `make install` too
 	install -D -t $(dest)/sbin $(B)/bin/gsock-corosync
 	$(call install_man,tools/corosync/gsock-corosync.8)
 	sed 's,/usr/sbin/gsock-,$(PREFIX)/sbin/gsock-,' tools/corosync/gsock-corosync.conf | \

@@ -21,7 +21,7 @@
 
 #define FIGURE_COLUMNS 10
 
-/* "make check" sets this: use small sizes, so that an experiment takes about a second. */
+/* The option -q sets this: use small sizes, so that an experiment takes about a second. */
 extern bool quick;
 
 void experiment_register(const char *name, void (*run)(void));

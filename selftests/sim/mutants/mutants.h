@@ -14,7 +14,7 @@
 
 /* clang-format off */
 
-/* These are caught within some hundred runs; see make sim-common-mutants. */
+/* These are caught within some hundred runs; see make check-all T=sim/common-mutants. */
 #define GPE_MUTANT_COMMON(X)                                                   \
 	X(FRAGS_SWAPPED, "Whole messages", "V3",                               \
 	  "the first two fragments of a message are swapped")                  \
@@ -139,7 +139,7 @@
 	X(VOTE_PER_ADDRESS, "One vote per node", "V11",                        \
 	  "each address of a multihomed node counts as a node")
 
-/* These need a scenario or many seeds. Only make sim-mutants tries them. */
+/* These need a scenario or many seeds. Only make check-all T=sim/mutants tries them. */
 #define GPE_MUTANT_RARE(X)                                                     \
 	X(MOVE_WITHOUT_PROOF, "Proof of the move", "migration",                \
 	  "any response from a candidate moves a path")                        \
