@@ -772,7 +772,7 @@ class Watch(Receiver[List[Item]]):
 
         # A copy keeps the traceback, and with it this Watch, out of the feed.
         if feed.error and not test():
-            raise c.error(self._kv.name, feed.error.errno, feed.error.strerror)
+            raise OSError(feed.error.errno, feed.error.strerror, self._kv.name)
 
     @operation
     def recv(self, *, timeout: Optional[float] = None) -> Steps[List[Item]]:
