@@ -18,11 +18,11 @@ check_or_finish() {
 
 # only_address_at HOST
 only_address_at() {
-	local i hosts=
+	local i hosts=()
 	for i in 1 2 3; do
-		[[ $(ip -n "n$i" -4 address show eth0) != *" $ADDRESS/"* ]] || hosts+=$i
+		[[ $(ip -n "n$i" -4 address show eth0) != *" $ADDRESS/"* ]] || hosts+=("$i")
 	done
-	[ "$hosts" = "$1" ]
+	[ "${hosts[*]}" = "$1" ]
 }
 
 vip_managers_up() {
