@@ -29,7 +29,9 @@ def certify(name, authority=None, subject=None, alternative=None, permitted=None
     if authority:
         command += ['-CA', FILES / f'{authority}.crt', '-CAkey', FILES / f'{authority}.key']
     if permitted or not authority:
-        command += ['-addext', 'basicConstraints=critical,CA:TRUE']
+        # RFC 5280 requires the key usage of an authority, and Python 3.13 enforces that.
+        command += ['-addext', 'basicConstraints=critical,CA:TRUE',
+                    '-addext', 'keyUsage=critical,keyCertSign']
     if permitted:
         command += ['-addext', f'nameConstraints=critical,permitted;{permitted}']
     if alternative:
