@@ -14,6 +14,7 @@ root=$top/root
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 
+# The limit for each of the two commands.
 readonly DOWNLOAD_MAX_MB=400
 
 # A machine that can boot and has a compiler, with a user who has a copy of the sources.
@@ -28,12 +29,13 @@ fresh_machine() {
 
 # as_user LOG COMMAND...: run a command in the sources, with the PATH of an ordinary user.
 as_user() {
-	local log=$top/$suite-$1.log status=0
+	local log=$top/$suite-$1.log began=$SECONDS status=0
 	shift
 	in_root setpriv --reuid reader --regid reader --init-groups \
 		env -i -C /home/reader/gsock HOME=/home/reader PATH=/usr/local/bin:/usr/bin:/bin \
 		LANG=C.UTF-8 ${MIRROR:+"MIRROR=$MIRROR"} "$@" </dev/null >"$log" 2>&1 || status=$?
-	cat "$log"
+	echo "# $*: $((SECONDS - began)) s" >>"$log"
+	tail -n 40 "$log"
 	return "$status"
 }
 
@@ -60,9 +62,9 @@ allow_apt() {
 	echo 'reader ALL = NOPASSWD: SETENV: /usr/bin/apt-get' >"$root/etc/sudoers.d/reader"
 }
 
-# Print the megabytes that the apt commands of the demo have reported.
-demo_download() {
-	cat "$top/$suite-demo.log" "$root/home/reader/gsock/build/demo/prepare.log" | awk '
+# downloaded LOG...: print the megabytes that the apt commands in these logs have reported.
+downloaded() {
+	cat "$@" | awk '
 		BEGIN { unit["B"] = 1e-6; unit["kB"] = 1e-3; unit["MB"] = 1; unit["GB"] = 1e3 }
 		$1 == "Fetched" { gsub(/,/, "", $2); sum += $2 * unit[$3] }
 		END { printf "%d\n", sum }'
@@ -77,22 +79,34 @@ install_privately() {
 		! ldd ~/tickets | grep "not found"'
 }
 
+# check_cost GOAL LOG...: print the last line and the time of `make GOAL`, and check how much
+# it has downloaded. Each LOG has output that the goal does not show.
+check_cost() {
+	local log=$top/$suite-$1.log megabytes
+
+	tail -n 2 "$log" | sed 's/^[# ]*/# /'
+	megabytes=$(downloaded "$log" "${@:2}")
+	check "$suite: make $1 has downloaded $megabytes MB" \
+		test "$megabytes" -gt 0 -a "$megabytes" -le $DOWNLOAD_MAX_MB
+}
+
 check_release() {
-	local megabytes
-	step "$suite: there is a fresh machine" fresh_machine || return
+	local build=$root/home/reader/gsock/build
+
+	check "$suite: there is a fresh machine" fresh_machine || return
 	boot_state >"$tmp/boot"
 
-	step "$suite: without sudo, make demo shows one apt command and stops" stops_without_sudo
+	check "$suite: without sudo, make demo shows one apt command and stops" stops_without_sudo
 	allow_apt
-	step "$suite: make demo" as_user demo make demo || return
-	megabytes=$(demo_download)
-	step "$suite: the demo has downloaded $megabytes MB" \
-		test "$megabytes" -gt 0 -a "$megabytes" -le $DOWNLOAD_MAX_MB
-	step "$suite: make install PREFIX=~/.local" install_privately
+	check "$suite: make demo" as_user demo make demo || return
+	check_cost demo "$build/demo/prepare.log"
 
-	step "$suite: make check${pattern:+ T=$pattern}" as_user check make check "T=$pattern"
-	grep -E '^(# [0-9]+ s;|# [0-9]+ skipped|[0-9]+ passed)' "$top/$suite-check.log" | sed 's/^[# ]*/# /'
-	step "$suite: /boot and the enabled services are as before" diff "$tmp/boot" <(boot_state)
+	check "$suite: make check${pattern:+ T=$pattern}" as_user check make check ${pattern:+"T=$pattern"}
+	check_cost check "$build"/check/*.build.log
+	check "$suite: both commands have used the same kernel" gives 0 '^6\.12$' ls "$build/kernels"
+
+	check "$suite: make install PREFIX=~/.local" install_privately
+	check "$suite: /boot and the enabled services are as before" diff "$tmp/boot" <(boot_state)
 }
 
 mkdir -p "$top"
