@@ -436,7 +436,6 @@ static void handle_event(struct slot *s)
 	case GROUP_EV_RESUMED:
 		s->suspended = false;
 		s->blocked = false;
-		s->fences_due = me.orders;
 		log_view_event(s, "resumed");
 		break;
 	case GROUP_EV_EVICTED:
