@@ -19,10 +19,14 @@ for test; do
 	status=${PIPESTATUS[0]}
 
 	case $status in
-	0) ok "$name" 0 ;;
-	"$KSFT_SKIP") skip "$name" "$(sed -n 's/^1\.\.0 # SKIP //p' "$tmp/out")" ;;
-	137) ok "$name # TIMEOUT $limit seconds" 1 ;;
-	*) ok "$name # exit=$status" 1 ;;
+	0) ;;
+	"$KSFT_SKIP")
+		skip "$name" "$(sed -n 's/^1\.\.0 # SKIP //p' "$tmp/out")"
+		continue
+		;;
+	137) name+=" # TIMEOUT $limit seconds" ;;
+	*) name+=" # exit=$status" ;;
 	esac
+	check "$name" test "$status" = 0
 done
 finish

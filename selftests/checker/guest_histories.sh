@@ -18,18 +18,14 @@ split_histories() {
 		{ print >file }'
 }
 
-check_file() {
+no_violation() {
 	split_histories "$1" && compgen -G "$tmp/h/*" >/dev/null || return
-	count=$(find "$tmp/h" -type f | wc -l)
-	"$checker" --each "$tmp"/h/*.jsonl
+	echo "$(find "$tmp/h" -type f | wc -l) histories"
+	"$checker" --each "$tmp"/h/*.jsonl 2>&1 | sed "/ 0 violations$/d; s,$tmp/h/,,g"
+	return "${PIPESTATUS[0]}"
 }
 
 for file in "$@"; do
-	count=no
-	check_file "$file" >"$tmp/log" 2>&1
-	rc=$?
-	grep -v ' 0 violations$' "$tmp/log" | sed "s,$tmp/h/,,g" >"$tmp/out"
-	result $rc \
-		"$(basename "$file"): $count histories, no violation"
+	check "${file##*/}: no history has a violation" verbosely no_violation "$file"
 done
 finish

@@ -9,19 +9,11 @@ checker=$1 sim=$2 mutants=$3
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 
-# expect NAME STATUS PATTERN ARGUMENT...: expect this exit status from the checker, and
-# output that matches PATTERN.
-expect() {
-	local name=$1 status=$2 pattern=$3 rc
-	shift 3
-	"$checker" "$@" >"$tmp/out" 2>&1
-	rc=$?
-	[ $rc = "$status" ] && grep -qE -- "$pattern" "$tmp/out"
-	result $? "$name"
-}
+# checker_says STATUS PATTERN ARGUMENT...
+checker_says() { says "$1" "$2" "$checker" "${@:3}"; }
 
 # good: print a correct history with two members and one message.
-# malformed NAME LINE PATTERN: expect that history to be rejected if LINE is appended.
+# malformed LINE PATTERN: expect that history to be rejected if LINE is appended.
 good() {
 	cat <<-'END'
 	{"e":"join","m":"a","g":"x"}
@@ -38,80 +30,80 @@ good() {
 
 malformed() {
 	good >"$tmp/bad"
-	printf '%s\n' "$2" >>"$tmp/bad"
-	expect "refused: $1" 2 "^checker: $tmp/bad:10: .*$3" "$tmp/bad"
+	printf '%s\n' "$1" >>"$tmp/bad"
+	checker_says 2 "^checker: $tmp/bad:10: .*$2" "$tmp/bad"
 }
 
 good >"$tmp/good"
-expect 'a correct history has no violation' 0 \
+check 'a correct history has no violation' checker_says 0 \
 	'^checker: 9 lines, 2 members, 1 messages, 1 views, 0 violations$' \
 	"$tmp/good"
-expect 'refused: a file that does not exist' 2 \
+check 'refused: a file that does not exist' checker_says 2 \
 	'no-such-file: No such file' "$tmp/no-such-file"
-expect 'without an argument the usage is shown' 2 '^usage: '
-expect 'refused: a limit that is not a number' 2 \
+check 'without an argument the usage is shown' checker_says 2 '^usage: '
+check 'refused: a limit that is not a number' checker_says 2 \
 	'limit needs a number, not "-1"' --limit -1 x
-expect 'refused: an unknown option' 2 '^usage: ' --lots x
+check 'refused: an unknown option' checker_says 2 '^usage: ' --lots x
 
-malformed 'an empty line' '' 'invalid JSON'
-malformed 'half a line' '{"e":"end","m":"a"' 'invalid JSON'
-malformed 'two objects in a line' '{"e":"end","m":"a"} {}' 'invalid JSON'
-malformed 'a trailing comma' '{"e":"end","m":"a",}' 'invalid JSON'
-malformed 'a list' '["e"]' 'not a JSON object'
-malformed 'no event' '{"m":"a"}' '"e" is missing'
-malformed 'an unknown event' '{"e":"jump","m":"a"}' '"jump" is not an event'
-malformed 'a number instead of a string' '{"e":"end","m":4}' '"m" is missing or not'
-malformed 'an unknown member' '{"e":"end","m":"c"}' '"c" has not joined'
-malformed 'a second join' '{"e":"join","m":"a","g":"x"}' 'joins twice'
-malformed 'another group' \
+check 'refused: an empty line' malformed '' 'invalid JSON'
+check 'refused: half a line' malformed '{"e":"end","m":"a"' 'invalid JSON'
+check 'refused: two objects in a line' malformed '{"e":"end","m":"a"} {}' 'invalid JSON'
+check 'refused: a trailing comma' malformed '{"e":"end","m":"a",}' 'invalid JSON'
+check 'refused: a list' malformed '["e"]' 'not a JSON object'
+check 'refused: no event' malformed '{"m":"a"}' '"e" is missing'
+check 'refused: an unknown event' malformed '{"e":"jump","m":"a"}' '"jump" is not an event'
+check 'refused: a number instead of a string' malformed '{"e":"end","m":4}' '"m" is missing or not'
+check 'refused: an unknown member' malformed '{"e":"end","m":"c"}' '"c" has not joined'
+check 'refused: a second join' malformed '{"e":"join","m":"a","g":"x"}' 'joins twice'
+check 'refused: another group' malformed \
 	'{"e":"send","m":"a","g":"y","id":"two","order":"none","len":1}' \
 	'not in group "y"'
-malformed 'an unknown order' \
+check 'refused: an unknown order' malformed \
 	'{"e":"send","m":"a","g":"x","id":"two","order":"all","len":1}' \
 	'"all" is not an order'
-malformed 'a negative length' \
+check 'refused: a negative length' malformed \
 	'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":-1}' \
 	'"len" is missing'
-malformed 'a message that is sent twice' \
+check 'refused: a message that is sent twice' malformed \
 	'{"e":"send","m":"a","g":"x","id":"one","order":"none","len":1}' \
 	'"one" is sent twice'
-malformed 'a second result of a send' '{"e":"sent","m":"a","id":"one"}' \
+check 'refused: a second result of a send' malformed '{"e":"sent","m":"a","id":"one"}' \
 	'has not sent message "one"'
-malformed 'a wrong address' \
+check 'refused: a wrong address' malformed \
 	'{"e":"send","m":"a","g":"x","id":"two","order":"none","len":1,"to":"1:0xab:5"}' \
 	'"1:0xab:5" is not node:inc:port'
-malformed 'a wrong view number' \
+check 'refused: a wrong view number' malformed \
 	'{"e":"left","m":"a","view":"7"}' 'not epoch.seq'
-malformed 'a wrong member of a view' \
+check 'refused: a wrong member of a view' malformed \
 	'{"e":"view","m":"a","g":"x","view":"7.2","self":"1:ab:5","members":["1:ab:5","b"]}' \
 	'entry 2 is not'
-malformed 'members that left without those that joined' \
+check 'refused: members that left without those that joined' malformed \
 	'{"e":"view","m":"a","g":"x","view":"7.2","self":"1:ab:5","members":[],"left":[]}' \
 	'"joined" is missing or not a list'
-malformed 'a wrong member that left' \
+check 'refused: a wrong member that left' malformed \
 	'{"e":"view","m":"a","g":"x","view":"7.2","self":"1:ab:5","members":[],"joined":[],"left":["b"]}' \
 	'"left": entry 1 is not'
-malformed 'a wrong node' \
+check 'refused: a wrong node' malformed \
 	'{"e":"epoch","n":1,"inc":"ab","epoch":8,"before":7,"nodes":["0:ab"]}' \
 	'entry 1 is not id:inc'
-malformed 'a quorum that is not true or false' \
+check 'refused: a quorum that is not true or false' malformed \
 	'{"e":"epoch","n":1,"inc":"ab","epoch":8,"before":7,"nodes":[],"quorum":0}' \
 	'"quorum" is missing or not'
-malformed 'an epoch too large' \
+check 'refused: an epoch too large' malformed \
 	'{"e":"epoch","n":1,"inc":"ab","epoch":99999999999999999999,"before":7,"nodes":[]}' \
 	'"epoch" is missing'
 { good; printf '{"e":"end","m":"a"}\n{"e":"crash","m":"a"}\n'; } >"$tmp/two"
-expect 'refused: two ends of one member' 2 \
+check 'refused: two ends of one member' checker_says 2 \
 	'two:11: member "a" has both exited' "$tmp/two"
 
 # Three files: the sender's lines, the receiver's, and their final events.
 good | grep -v '"m":"b"' >"$tmp/a"
 good | grep '"m":"b"' >"$tmp/b"
 printf '{"e":"end","m":"a"}\n{"e":"crash","m":"b"}\n' >"$tmp/c"
-expect 'a history can have a file for each member, in any order' 0 \
+check 'a history can have a file for each member, in any order' checker_says 0 \
 	'^checker: 11 lines, .* 0 viol' \
 	"$tmp/b" "$tmp/a" "$tmp/c"
-expect 'with --each every file is a separate history' 1 \
+check 'with --each every file is a separate history' checker_says 1 \
 	"^checker: $tmp/b: 3 lines, 1 members" --each \
 	"$tmp/good" "$tmp/b"
 
@@ -127,20 +119,20 @@ cat >"$tmp/cycle" <<'END'
 {"e":"deliver","m":"b","g":"x","id":"one","from":"1:ab:5","view":"7.1","order":"none","pos":1,"len":3,"ok":true}
 {"e":"send","m":"b","g":"x","id":"two","order":"none","len":3}
 END
-expect 'a message that was read before it was sent is found' 1 \
+check 'a message that was read before it was sent is found' checker_says 1 \
 	"^V3: message two at a before it was sent \[$tmp/cycle:5\]" \
 	"$tmp/cycle"
 
-# violates NAME SED_SCRIPT PATTERN LINES: expect a violation after this edit of the
+# violates SED_SCRIPT PATTERN LINES: expect a violation after this edit of the
 # history, reported with these line numbers.
 violates() {
-	sed "$2" "$tmp/good" >"$tmp/other"
-	expect "$1" 1 "^$3 .*$tmp/other:$4\]" "$tmp/other"
+	sed "$1" "$tmp/good" >"$tmp/other"
+	checker_says 1 "^$2 .*$tmp/other:$3\]" "$tmp/other"
 }
-violates 'the report names the lines of a message with a corrupt payload' \
+check 'the report names the lines of a message with a corrupt payload' violates \
 	'8s/true/false/' 'V3: message one at b has' \
 	'8, .*5'
-violates 'the report names the lines of two versions of one view' \
+check 'the report names the lines of two versions of one view' violates \
 	'4s/cd:6","m/ce:6","m/;4s/2:cd:6"\]/2:ce:6"]/' \
 	'V1: view 7.1 differs at rank 1' '4, .*3'
 
@@ -153,16 +145,16 @@ with_diff() {
 	} >"$tmp/diff"
 }
 with_diff '' '"2:cd:6"'
-expect 'joins and leaves lead to the members of the view' 0 \
+check 'joins and leaves lead to the members of the view' checker_says 0 \
 	' 0 viol' "$tmp/diff"
 ghost="^V1: a has 2 members .* not the 1 of view 7.2 .*$tmp/diff:10"
 with_diff '' ''
-expect 'an unreported leave is found' 1 \
+check 'an unreported leave is found' checker_says 1 \
 	"$ghost" "$tmp/diff"
 with_diff '' '"2:ce:6"'
-expect 'a leave of a member that was not there is found' 1 "$ghost" "$tmp/diff"
+check 'a leave of a member that was not there is found' checker_says 1 "$ghost" "$tmp/diff"
 with_diff '"1:ab:5"' '"2:cd:6"'
-expect 'a join of a member that was there is found' 1 "$ghost" "$tmp/diff"
+check 'a join of a member that was there is found' checker_says 1 "$ghost" "$tmp/diff"
 
 # with_suspension KEYS: b is suspended, resumes with these keys, and installs the next view
 # without having delivered the message.
@@ -174,9 +166,9 @@ with_suspension() {
 	} >"$tmp/resumed"
 }
 with_suspension ''
-expect 'a suspended member may miss a message' 0 ' 0 viol' "$tmp/resumed"
+check 'a suspended member may miss a message' checker_says 0 ' 0 viol' "$tmp/resumed"
 with_suspension ',"missed":false'
-expect 'a member that resumes without a loss must not miss a message' 1 \
+check 'a member that resumes without a loss must not miss a message' checker_says 1 \
 	'^V2: .*message one' "$tmp/resumed"
 
 # send_while_suspended [LINE...]: a sends during a suspension that ends without a loss, and
@@ -189,20 +181,23 @@ send_while_suspended() {
 		'{"e":"sent","m":"a","id":"two","view":"7.1"}' "$@" '{"e":"end","m":"a"}'
 } >"$tmp/resumed"
 send_while_suspended
-expect 'a message that was sent as a suspension ended must arrive' 1 \
+check 'a message that was sent as a suspension ended must arrive' checker_says 1 \
 	'^V9: .*message two' "$tmp/resumed"
 send_while_suspended '{"e":"suspended","m":"a"}' '{"e":"resumed","m":"a"}'
-expect 'a later suspension may lose it' 0 ' 0 viol' "$tmp/resumed"
+check 'a later suspension may lose it' checker_says 0 ' 0 viol' "$tmp/resumed"
 
 # The simulator checks a run as it goes, and build/checker checks its history
 # afterwards. Both must reach the same verdict.
-"$sim" --seeds 20 --first 501 --history "$tmp/h" >"$tmp/out" 2>&1 &&
-	"$checker" --each "$tmp"/h/*.jsonl >"$tmp/out" 2>&1 &&
-	[ "$(grep -c ' 0 violations$' "$tmp/out")" = 20 ]
-result $? '20 correct histories of the simulator have no violation'
+accepts_correct_runs() {
+	"$sim" --seeds 20 --first 501 --history "$tmp/h" || return
+	"$checker" --each "$tmp"/h/*.jsonl 2>&1 | tee "$tmp/out"
+	[ "${PIPESTATUS[0]}" = 0 ] && [ "$(grep -c ' 0 violations$' "$tmp/out")" = 20 ]
+}
+check '20 correct histories of the simulator have no violation' accepts_correct_runs
 
-for mutant in VIEW_RANKS_DIFFER MARKERS_IGNORED FRAGS_SWAPPED WRONG_VIEW_STAMP FIFO_OVERTAKE \
-	VCLOCK_IGNORED TOTAL_UNSEQUENCED NO_QUORUM; do
+finds_same_violations() {
+	local mutant=$1 seeds seed property
+
 	rm -rf "$tmp/h"
 	# A run ends at its first violation. Without a quorum, that is mostly V15.
 	seeds=10
@@ -212,17 +207,17 @@ for mutant in VIEW_RANKS_DIFFER MARKERS_IGNORED FRAGS_SWAPPED WRONG_VIEW_STAMP F
 	# the order in time of events at different members (V15).
 	sed -nE 's/^seed ([0-9]+): (V[0-9]+) violated.*/\1 \2/p' "$tmp/seeds" |
 		grep -v ' V1[125]$' >"$tmp/bad"
-	rc=0
-	[ -s "$tmp/bad" ] || rc=1
-	cp "$tmp/seeds" "$tmp/out"
+	cat "$tmp/seeds"
+	[ -s "$tmp/bad" ] || return
+
 	while read -r seed property; do
-		"$checker" "$tmp/h/seed-$seed.jsonl" >"$tmp/out" 2>&1
-		if [ $? != 1 ] || ! grep -q "^$property: " "$tmp/out"; then
-			echo "seed $seed: not $property" >>"$tmp/out"
-			rc=1
-			break
-		fi
+		checker_says 1 "^$property: " "$tmp/h/seed-$seed.jsonl" || return
 	done <"$tmp/bad"
-	result $rc "mutant $mutant: the checker finds what the simulator finds"
+}
+
+for mutant in VIEW_RANKS_DIFFER MARKERS_IGNORED FRAGS_SWAPPED WRONG_VIEW_STAMP FIFO_OVERTAKE \
+	VCLOCK_IGNORED TOTAL_UNSEQUENCED NO_QUORUM; do
+	check "mutant $mutant: the checker finds what the simulator finds" \
+		finds_same_violations "$mutant"
 done
 finish

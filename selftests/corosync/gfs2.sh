@@ -18,13 +18,8 @@ VMFILES=$(echo selftests/corosync/guest build/corosync/debian build/corosync/gue
 boot_a() { boot a 6.12-generic 7001 7002 "$stack" 2; }
 boot_b() { boot b 6.12-generic 7002 7001 "$stack" 1; }
 
-# must NAME COMMAND...: a check on which the following ones depend.
-must() {
-	check "$@"
-	[ $fails != 0 ] || return 0
-	for g in a b; do [ ! -e "$tmp/$g.pid" ] || at $g explain | sed "s/^/# $g: /"; done
-	echo "1..$tests"
-	exit 1
+explain() {
+	for g in a b; do [ ! -e "$tmp/$g.pid" ] || at $g explain | sed "s/^/$g: /"; done
 }
 
 # start_cluster two_node|weighted
@@ -46,28 +41,28 @@ recovers() {
 
 boot_a && boot_b
 booted() { reply a && reply b && at a make_file_system; }
-must 'two guests boot, and share a disk' booted
-must 'both mount GFS2, with two_node' start_cluster two_node
-must 'both append records, and sync each' write
-must 'guest a loses its power' power_off a
-must 'b asks to fence it, and waits for that' waits_for_fencing
-must 'then b recovers, and has all that a had synced' recovers
-must 'fsck finds no fault' at b unmount_and_check
+check 'two guests boot, and share a disk' booted || finish
+check 'both mount GFS2, with two_node' start_cluster two_node || finish
+check 'both append records, and sync each' write || finish
+check 'guest a loses its power' power_off a || finish
+check 'b asks to fence it, and waits for that' waits_for_fencing || finish
+check 'then b recovers, and has all that a had synced' verbosely recovers || finish
+check 'fsck finds no fault' at b unmount_and_check || finish
 
 # ---- a merge of two nodes that have state ----
 
 # With two_node, dlm_controld would leave such a merge to the race of the fence agents.
 restart() { at b stop_stack && boot_a && reply a && start_cluster weighted && write; }
-must 'both mount it again, with more votes for b' restart
+check 'both mount it again, with more votes for b' restart || finish
 
 cut() { at a link down && at a has_lost_quorum && at b wants_to_fence 2; }
-must 'a is cut off, and b asks to fence it' cut
+check 'a is cut off, and b asks to fence it' cut || finish
 merge() { at a link up && at b sees_stateful_merge && at a daemon_is_killed; }
-must 'a returns before that: dlm_controld on b kills its daemon' merge
-must 'guest a is fenced' power_off a
-must 'b recovers, and has all that a had synced' recovers
-must 'fsck finds no fault' at b unmount_and_check
+check 'a returns before that: dlm_controld on b kills its daemon' merge || finish
+check 'guest a is fenced' power_off a || finish
+check 'b recovers, and has all that a had synced' verbosely recovers || finish
+check 'fsck finds no fault' at b unmount_and_check || finish
 
 shut_down() { at b stop_stack && at b exit 0; }
-must 'b exits, and its kernel log has no errors' shut_down
-echo "1..$tests"
+check 'b exits, and its kernel log has no errors' shut_down || finish
+finish

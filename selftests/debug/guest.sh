@@ -27,5 +27,5 @@ echo 300 >/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
 "$@" || status=1
 ! grep -q '^gsock ' /proc/modules || check 'the module can be unloaded' unload
 [ ! -e $leaks ] || check 'kmemleak finds no leak' no_leak
-[ $status = 0 ] || ok "$*" 1
+[ $status = 0 ] || check "$*" false
 finish

@@ -32,12 +32,6 @@ healthy() { shows '"health":"true"' http "$1" /health; }
 put() { http "$1" /v3/kv/put "{\"key\": \"$(printf %s "$2" | base64)\"}"; }
 members() { [ "$(http "$1" /v3/cluster/member/list {} | grep -o '"g[0-9]"' | sort | xargs)" = "$2" ]; }
 
-# Each step builds on the last, and waiting in the guest is expensive.
-check_or_finish() {
-	check "$@"
-	[ $fails = 0 ] || finish
-}
-
 # write NODE: put the next three of the keys /n/1, /n/2, ... through a gateway.
 written=0
 write() {
@@ -55,7 +49,7 @@ no_rule() {
 		ip addr add 10.0.0.100/24 dev br0 && start_gateway 1 &&
 		wait_for 20 shows 503 http 1 /health && shows 'no leader' put 1 /refused
 }
-check_or_finish 'without an access rule, the gateway does not serve' no_rule
+check 'without an access rule, the gateway does not serve' no_rule || finish
 
 add_rules() {
 	local i
@@ -65,7 +59,7 @@ add_rules() {
 	done
 	wait_for 20 healthy 1
 }
-check_or_finish 'with the rules of the manual, it does' add_rules
+check 'with the rules of the manual, it does' add_rules || finish
 
 same_keys() {
 	shows '200 OK' put 1 /from-etcd && on 2 gsock kv conf get /from-etcd &&
@@ -73,9 +67,9 @@ same_keys() {
 		shows "$(printf value | base64)" http 1 /v3/kv/range \
 			"{\"key\": \"$(printf /from-gsock | base64)\"}"
 }
-check_or_finish 'gsock kv and the gateway see the same keys' same_keys
-check_or_finish 'the role of a client suffices to learn the size of the store' \
-	shows '"dbSize"' http 1 /v3/maintenance/status {}
+check 'gsock kv and the gateway see the same keys' same_keys || finish
+check 'the role of a client suffices to learn the size of the store' \
+	shows '"dbSize"' http 1 /v3/maintenance/status {} || finish
 
 # Only one gateway runs so far, so the watch begins there.
 start_watch() {
@@ -86,26 +80,26 @@ start_watch() {
 		start_gateway 2 && start_gateway 3 && wait_for 20 healthy 2 && wait_for 20 healthy 3 &&
 		wait_for 20 members 1 'g1 g2 g3' && wait_for 20 members 3 'g1 g2 g3'
 }
-check_or_finish 'etcdctl watches, and each gateway lists all three' start_watch
+check 'etcdctl watches, and each gateway lists all three' start_watch || finish
 
 no_quorum() {
 	isolate 1 && wait_for 20 shows 'no quorum' http 1 /health &&
 		shows 'no leader' put 1 /n/refused && wait_for 20 serving 2 2 3 && write 2
 }
-check_or_finish 'a gateway without a quorum refuses requests, and the others serve' no_quorum
-check_or_finish 'the watch goes on at another gateway' wait_for 60 watched_all
-check_or_finish 'the other gateways have kept their clients' no grep unavailable "$dir"/gateway[23]
-check_or_finish 'and list only each other' wait_for 20 members 2 'g2 g3'
+check 'a gateway without a quorum refuses requests, and the others serve' no_quorum || finish
+check 'the watch goes on at another gateway' wait_for 60 watched_all || finish
+check 'the other gateways have kept their clients' no grep unavailable "$dir"/gateway[23] || finish
+check 'and list only each other' wait_for 20 members 2 'g2 g3' || finish
 
 returns() {
 	rejoin 1 && wait_for 60 healthy 1 && write 1 && wait_for 60 members 2 'g1 g2 g3'
 }
-check_or_finish 'the gateway serves again when its node is back' returns
+check 'the gateway serves again when its node is back' returns || finish
 
 killed() {
 	write 3 && kill_bg gateway2 gateway3 && write 1 && wait_for 120 watched_all
 }
-check_or_finish 'the watch survives kill -9 of its gateway, without a gap or a duplicate' killed
+check 'the watch survives kill -9 of its gateway, without a gap or a duplicate' killed || finish
 
 unknown_outcome() {
 	wait_for 60 serving 1 1 2 3 && write 1 && kill -STOP "${pid[replica1]}" \
@@ -116,10 +110,10 @@ unknown_outcome() {
 	kill -CONT "${pid[replica1]}" "${pid[replica2]}" "${pid[replica3]}"
 	[ $status = 0 ] && grep 'request timed out' "$dir/put.out"
 }
-check_or_finish 'if the replicas hang, a write ends with an unknown outcome' unknown_outcome
+check 'if the replicas hang, a write ends with an unknown outcome' unknown_outcome || finish
 
 resumes() { wait_for 60 healthy 1 && write 1 && wait_for 120 watched_all; }
-check_or_finish 'the watch goes on when they continue' resumes
+check 'the watch goes on when they continue' resumes || finish
 
 # The transaction names a revision, for which a native client would get ESTALE.
 recovered() {
@@ -128,7 +122,7 @@ recovered() {
 		shows '200 OK' http 1 /v3/kv/txn \
 			'{"compare": [{"key": "YQ==", "target": "MOD", "mod_revision": 2}]}'
 }
-check_or_finish 'after a recovery, the watch is cancelled as compacted, and requests go on' recovered
+check 'after a recovery, the watch is cancelled as compacted, and requests go on' recovered || finish
 
 split_store() {
 	local store
@@ -139,5 +133,5 @@ split_store() {
 	on 2 gsock store split big m &&
 		says 2 'split into shards' on 2 timeout 60 gsock-etcd big --insecure
 }
-check_or_finish 'a store that is split is refused' split_store
+check 'a store that is split is refused' split_store || finish
 finish

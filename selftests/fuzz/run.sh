@@ -40,17 +40,16 @@ fuzz_for_seconds() {
 	done
 }
 
+explain() { grep -v '^INFO\|^#[0-9]\|NEW_FUNC' "$dir/$name.log" | head -n 40; }
+
 for name in ${fuzzers:-decode step}; do
 	rm -rf "$dir/$name.log" "$dir/fixed/$name"
 	mkdir -p "$dir/corpus/$name" "$dir/fixed/$name"
 	if [ -n "$seconds" ]; then
-		fuzz_for_seconds "$name"
+		check "fuzz_$name" fuzz_for_seconds "$name"
 	else
-		fuzz "$name" "$dir/fixed/$name" -seed=1 -runs="${runs[$name]}"
+		check "fuzz_$name" fuzz "$name" "$dir/fixed/$name" -seed=1 -runs="${runs[$name]}"
 	fi
-	status=$?
-	grep -v '^INFO\|^#[0-9]\|NEW_FUNC' "$dir/$name.log" >"$tmp/out"
 	grep 'DONE\|^artifact_prefix' "$dir/$name.log" | sed 's/^/# /'
-	result $status "fuzz_$name"
 done
 finish

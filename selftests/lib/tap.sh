@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
 # TAP output and assertions for all test scripts, on the host and in guests. A script
-# reports its results with the functions below, and ends with finish or skip_all.
+# reports each result with "check NAME COMMAND...", and ends with finish or skip_all.
 
 # The exit status by which a kselftest says that it could not run.
 KSFT_SKIP=4
@@ -20,9 +20,10 @@ trap 'rm -rf "$tap_dir"' EXIT
 
 # ---- results ----
 
-# ok NAME STATUS: print one result; STATUS 0 is a pass. The result is also a failure if
-# the file $tap_dir/errors exists, in which a subshell can leave diagnostics.
-ok() {
+# tap_result NAME STATUS: print one result, and succeed if it is a pass. Only this file calls
+# it. A pass needs STATUS 0, and the absence of the file $tap_dir/errors, in which a subshell
+# can leave diagnostics.
+tap_result() {
 	local status=$2
 
 	if [ -e "$tap_dir/errors" ]; then
@@ -36,18 +37,19 @@ ok() {
 	else
 		fails=$((fails + 1))
 		echo "not ok $tests - $1"
+		return 1
 	fi
 }
 
 # skip NAME REASON: report that one check cannot run.
-skip() { ok "$1 # SKIP $2" 0; }
+skip() { tap_result "$1 # SKIP $2" 0; }
 
 # After an error in an expansion such as $((...)), Bash abandons the whole command of the
 # script, and goes on with the next. A check that has ended like that is a failure.
 report_abandoned() {
 	[ -n "$tap_pending" ] && [ -z "${tap_in_check-}" ] || return 0
 	echo '# the shell has abandoned this check'
-	ok "$tap_pending" 1
+	tap_result "$tap_pending" 1
 	tap_pending=''
 }
 
@@ -73,24 +75,41 @@ skip_all() {
 # Print diagnostics after a failed check. Scripts override this hook.
 explain() { :; }
 
-# check NAME COMMAND...: report a pass if COMMAND succeeds, else print its output.
-# COMMAND runs in the current shell, so the script can wait for its background jobs.
+# tap_has_usage_error FILE: succeed if this output shows an option that BusyBox lacks, or an
+# error of grep. Either looks like success in a negated command. Forks are slow in a guest, so
+# the shell reads the file itself.
+tap_has_usage_error() {
+	local text pattern=$'\n(BusyBox v|grep: )'
+
+	read -r -N $((1 << 30)) text <"$1"
+	[[ $'\n'$text =~ $pattern ]]
+}
+
+# check NAME COMMAND...: report a pass if COMMAND succeeds, else print its output and fail.
+# Write "check ... || finish" if the remaining checks depend on this one.
+#
+# COMMAND runs in the current shell, so it can set the script's variables, and the script can
+# wait for its background jobs. A pipeline or a list of commands needs a function of its own,
+# because the shell would end COMMAND at the first "|" or "&&".
 check() {
 	report_abandoned
 
-	local name=$1 rc out=$tap_dir/check.$tests tap_in_check=1
-	shift
-	tap_pending=$name
-	"$@" >"$out" 2>&1
-	rc=$?
+	local tap_status tap_output=$tap_dir/check.$tests tap_in_check=1 tap_verbose=false
+	tap_pending=$1
+	"${@:2}" >"$tap_output" 2>&1
+	tap_status=$?
 	tap_pending=''
 
-	# An option that BusyBox lacks, or an error of a negated grep, looks like success.
-	if [ -s "$out" ] && grep -q '^BusyBox v\|^grep: ' "$out"; then
-		rc=1
+	if [ -s "$tap_output" ] && tap_has_usage_error "$tap_output"; then
+		tap_status=1
 	fi
-	[ $rc = 0 ] || { cat "$out"; explain; } | sed 's/^/# /'
-	ok "$name" $rc
+
+	if [ $tap_status != 0 ]; then
+		{ cat "$tap_output"; explain; } | sed 's/^/# /'
+	elif $tap_verbose; then
+		sed 's/^/# /' "$tap_output"
+	fi
+	tap_result "$1" $tap_status
 }
 
 # subtest NAME COMMAND...: run a program that prints TAP itself. Its output is indented,
@@ -103,32 +122,8 @@ subtest() {
 	if [ "$status" = $KSFT_SKIP ]; then
 		skip "$1" 'the program has skipped itself'
 	else
-		ok "$1" "$status"
+		tap_result "$1" "$status"
 	fi
-}
-
-# result STATUS NAME: print a result, preceded on failure by the head of $tmp/out.
-result() {
-	[ "$1" = 0 ] || head -n 40 "$tmp/out" | sed 's/^/# /'
-	ok "$2" "$1"
-}
-
-# matches NAME PATTERN TEXT: pass if TEXT matches the glob PATTERN.
-matches() {
-	echo "$3" >"$tmp/out"
-	# shellcheck disable=SC2053
-	[[ $3 == $2 ]]
-	result $? "$1"
-}
-
-# step NAME COMMAND...: a test that takes long. Its output is in $tmp/out meanwhile, and
-# the end of that is printed on failure. Returns the status of COMMAND.
-step() {
-	local began=$SECONDS status=0
-	"${@:2}" >"$tmp/out" 2>&1 || status=$?
-	tail -n 40 "$tmp/out" >"$tmp/tail" && mv "$tmp/tail" "$tmp/out"
-	result $status "$1 ($((SECONDS - began)) s)"
-	return $status
 }
 
 # ---- assertions ----
@@ -138,6 +133,12 @@ step() {
 
 # no COMMAND...: succeed if COMMAND fails.
 no() { ! "$@"; }
+
+# verbosely COMMAND...: let check print the output of COMMAND even if it succeeds.
+verbosely() {
+	tap_verbose=true
+	"$@"
+}
 
 # exits STATUS COMMAND...: succeed if COMMAND, run in the current shell, has this status.
 exits() {
@@ -155,6 +156,16 @@ gives() {
 	rc=$?
 	echo "status $rc: ${out::1000}"
 	[ $rc = "$1" ] && [[ $out =~ $2 ]]
+}
+
+# gives_glob STATUS GLOB COMMAND...: like gives, but the whole output has to match GLOB.
+gives_glob() {
+	local out rc
+	out=$("${@:3}" 2>&1)
+	rc=$?
+	echo "status $rc: $out"
+	# shellcheck disable=SC2053
+	[ $rc = "$1" ] && [[ $out == $2 ]]
 }
 
 # says STATUS PATTERN COMMAND...: like gives, but PATTERN has to match within a line.

@@ -6,6 +6,8 @@
 # MODEL_ONLY=word runs only the cases whose line contains the word.
 set -u
 here=$(realpath "$(dirname "$0")")
+# shellcheck source=selftests/lib/tap.sh
+. "$here/../lib/tap.sh"
 work=$(realpath -m "${1:-build/model}")
 only=${MODEL_ONLY:-}
 memory=3800	# MB for a case; two run at a time
@@ -233,9 +235,9 @@ verdict() {
 	esac
 }
 
-# one NUMBER KIND MODEL OPTIONS WANTED: run a case; its result goes to NUMBER/line.
+# one NUMBER KIND MODEL OPTIONS WANTED: run a case; NUMBER/line appears when it has ended.
 one() {
-	local kind=$2 wanted=$5 dir=$work/$1 start=$SECONDS states ok=ok
+	local kind=$2 wanted=$5 dir=$work/$1 start=$SECONDS states
 	local options=() compile=(-O1) run=(-m20000)
 	read -ra options <<<"$4"
 	options=("${options[@]/#/-D}")
@@ -261,15 +263,11 @@ one() {
 	else
 		cp "$dir/build" "$dir/log"
 	fi
-	verdict "$kind" "$wanted" "$dir/log" || ok='not ok'
 	states=$(awk '/states, stored/ { print $1; exit }' "$dir/log")
-	printf '%s %d - %s: %s: %s%s (%s states, %d s)\n' "$ok" "$1" "$kind" \
+	printf '%s|%s|%s: %s%s (%s states, %d s)\n' "$kind" "$wanted" \
 		"$3" "$4" "${wanted:+ -> $wanted}" "${states:-no}" \
 		$((SECONDS - start)) >"$dir/result"
-	if [ "$ok" != ok ]; then
-		grep -hE 'violated|cycle|rror|too small|memory|unreached|state [0-9]+,' \
-			"$dir/log" | cut -c1-200 | head -n 10 | sed 's/^/# /' \
-			>>"$dir/result"
+	if ! verdict "$kind" "$wanted" "$dir/log"; then
 		(cd "$dir" && [ -e "$3.pml.trail" ] &&
 			spin -t -T "${options[@]}" -k "$3.pml.trail" \
 				"$here/$3.pml" >trail 2>&1)
@@ -278,17 +276,22 @@ one() {
 	mv "$dir/result" "$dir/line"
 }
 
+explain() {
+	grep -hE 'violated|cycle|rror|too small|memory|unreached|state [0-9]+,' \
+		"$work/$shown/log" | cut -c1-200 | head -n 10
+}
+
 # Print and count the finished results, in order.
 show() {
-	local line
+	local kind wanted title
 	while [ -s "$work/$shown/line" ]; do
-		cat "$work/$shown/line"
-		line=$(head -n 1 "$work/$shown/line")
-		case $line in
-		not\ ok*) failed=$((failed + 1)) ;;
-		*\ -\ not:*) refuted=$((refuted + 1)) ;;
-		*) checked=$((checked + 1)) ;;
-		esac
+		IFS='|' read -r kind wanted title <"$work/$shown/line"
+		if check "$kind: $title" verdict "$kind" "$wanted" "$work/$shown/log"; then
+			case $kind in
+			not) refuted=$((refuted + 1)) ;;
+			*) checked=$((checked + 1)) ;;
+			esac
+		fi
 		shown=$((shown + 1))
 	done
 }
@@ -296,8 +299,8 @@ show() {
 rm -rf "$work"
 mkdir -p "$work"
 # shellcheck disable=SC2046
-trap 'kill $(jobs -p) 2>/dev/null' EXIT
-n=0 shown=1 running=0 checked=0 refuted=0 failed=0
+trap 'kill $(jobs -p) 2>/dev/null; rm -rf "$tmp"' EXIT
+n=0 shown=1 running=0 checked=0 refuted=0
 while IFS='|' read -r kind model options wanted; do
 	[ -n "$only" ] && [[ "$kind $model $options" != *"$only"* ]] && continue
 	n=$((n + 1))
@@ -317,6 +320,6 @@ if [ "$n" = 0 ]; then
 	echo "model: no case has '$only' in it" >&2
 	exit 2
 fi
-echo "1..$n"
-echo "model: $checked checked, $refuted mutants refuted, $failed failed"
-[ "$failed" = 0 ] && [ $((checked + refuted)) = "$n" ]
+[ $shown -gt "$n" ] || check "case $shown has ended" false
+echo "model: $checked checked, $refuted mutants refuted, $fails failed"
+finish

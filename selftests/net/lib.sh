@@ -63,11 +63,14 @@ userns_bearers() { echo "$1" >/proc/sys/net/group/userns_bearers; }
 [ ! -w /proc/sys/net/group/userns_bearers ] || userns_bearers 1
 
 # A missing command leaves results empty, which can look like success. Bash calls this
-# function in a subshell, whose output may be discarded, so leave a record for ok().
+# function in a subshell, whose output may be discarded, so leave a record for check.
 command_not_found_handle() {
 	echo "# $1: command not found" >>"$tap_dir/errors"
 	return 127
 }
+
+# ok NAME STATUS: for reproducers outside this tree. Tests pass the command itself to check.
+ok() { check "$1" test "$2" = 0; }
 
 # check_timing NAME COMMAND...: like check, for a rate or for a choice that the protocol makes
 # by timing. A debug kernel is too slow for these, and a real host may be busy. There, COMMAND

@@ -33,8 +33,8 @@ lag=$!
 views=$(counter 1 view_changes)
 link_cut 3
 for i in 1 2; do
-	wait "${members[i]}"
-	ok "node $i: every group installs the new view and delivers a message" $?
+	check "node $i: every group installs the new view and delivers a message" \
+		wait "${members[i]}"
 	sed 's/^c/# c/' /tmp/members$i
 done
 kill -TERM $lag

@@ -31,9 +31,9 @@ has() {
 			END { exit !found }' $dir/now || { echo "not: $condition"; return 1; }
 	done
 }
-# shows node|store N CONDITION...: wait until the metrics of node N meet the conditions.
+# meets node|store N CONDITION...: wait until the metrics of node N meet the conditions.
 holds() { "$1" "$2" && has "${@:3}"; }
-shows() { wait_for 30 holds "$@" || has "${@:3}"; }
+meets() { wait_for 30 holds "$@" || has "${@:3}"; }
 # keep NAME: export the last metrics.
 keep() { cp $dir/now "$dir/export/$1.prom"; }
 lost() { echo "gsock_nodes_lost_total{cause=\"$1\"}"; }
@@ -41,7 +41,7 @@ peer() { echo "gsock_peer_$1{peer=\"n$2\",address=\"10.0.0.$2:7018\"}"; }
 chat() { echo "gsock_group_$1{group=\"chat\"}"; }
 
 healthy() {
-	shows node 1 'gsock_up == 1' 'gsock_quorate == 1' 'gsock_votes_present == 3' \
+	meets node 1 'gsock_up == 1' 'gsock_quorate == 1' 'gsock_votes_present == 3' \
 		'gsock_votes_expected == 3' 'gsock_nodes_joined_total >= 2' 'gsock_problems == 0' \
 		'gsock_node_info{cluster="test",host="n1",id="1"} == 1' "$(peer up 2) == 1" \
 		"$(peer round_trip_seconds 3) > 0" 'gsock_heartbeat_delay_seconds_count > 0'
@@ -51,22 +51,22 @@ traffic() {
 	start reader 2 gsockctl cat -k chat
 	start hostile 1 gsockctl cat -k "$hostile"
 	start local 1 gsockctl cat -k chat
-	shows node 1 "$(chat members) == 2" && printf '%s\n' 1234 123456 | on 1 gsockctl cat chat &&
-		shows node 1 "$(chat sent_messages_total) == 2" "$(chat sent_bytes_total) == 10" \
+	meets node 1 "$(chat members) == 2" && printf '%s\n' 1234 123456 | on 1 gsockctl cat chat &&
+		meets node 1 "$(chat sent_messages_total) == 2" "$(chat sent_bytes_total) == 10" \
 			'gsock_group_members{group="a\"}{,x=\"#\\"} == 1' &&
-		shows node 2 "$(chat delivered_bytes_total) == 10" "$(chat sent_bytes_total) == 0" &&
+		meets node 2 "$(chat delivered_bytes_total) == 10" "$(chat sent_bytes_total) == 0" &&
 		node 3 && ! grep 'group="' $dir/now
 }
 
 transfer() {
 	start donor 1 state_member state 50000 0
-	shows node 1 'gsock_group_synced_donors{group="state"} == 1' || return
+	meets node 1 'gsock_group_synced_donors{group="state"} == 1' || return
 	start recipient 2 state_member state 50000 0
-	shows node 2 'gsock_transfers_total{outcome="received"} == 1' &&
-		shows node 1 'gsock_transfers_total{outcome="sent"} == 1' 'gsock_problems == 0' &&
+	meets node 2 'gsock_transfers_total{outcome="received"} == 1' &&
+		meets node 1 'gsock_transfers_total{outcome="sent"} == 1' 'gsock_problems == 0' &&
 		keep healthy || return
 	start rejecter 3 state_member state 50000 0 reject
-	shows node 3 'gsock_transfers_total{outcome="failed"} >= 1' \
+	meets node 3 'gsock_transfers_total{outcome="failed"} >= 1' \
 		'gsock_transfers_total{outcome="received"} == 0' && kill_bg rejecter donor recipient
 }
 
@@ -111,7 +111,7 @@ top_terminal() {
 bad_link() {
 	tc qdisc add dev v2 root netem delay 20ms loss 5% &&
 		on 1 paced_member send chat 3 total 100 200 2000 &&
-		shows node 1 'gsock_retransmitted_items_total > 0' \
+		meets node 1 'gsock_retransmitted_items_total > 0' \
 			"$(peer round_trip_seconds 2) > 0.01" "$(peer round_trip_seconds 3) < 0.01" &&
 		tc qdisc del dev v2 root
 }
@@ -120,7 +120,7 @@ bad_link() {
 lossy_path() {
 	tc qdisc add dev v2 root netem loss 30% &&
 		wait_for 120 gives 0 'path to 10.0.0.2 loses packets' on 1 gsockctl status &&
-		shows node 1 "$(peer probes_lost 2) > 2" "$(peer probes_lost 3) < 3" \
+		meets node 1 "$(peer probes_lost 2) > 2" "$(peer probes_lost 3) < 3" \
 			"$(peer probes 3) > 3" &&
 		wait_for 60 gives 0 '10.0.0.2 .* probes were lost' on 1 gsockctl peer show &&
 		tc qdisc del dev v2 root
@@ -129,26 +129,26 @@ lossy_path() {
 # With one series allowed, the stalled group displaces an older one.
 stall() {
 	start slow 2 paced_member read slow
-	shows node 2 'gsock_group_members{group="slow"} == 1' && kill -STOP "${pid[slow]}" || return
+	meets node 2 'gsock_group_members{group="slow"} == 1' && kill -STOP "${pid[slow]}" || return
 	start sender 1 paced_member send slow 2 total 60000 100 60000
-	shows node 1 'gsock_group_stalled{group="slow"} == 1' \
+	meets node 1 'gsock_group_stalled{group="slow"} == 1' \
 		'gsock_group_stalls_total{group="slow"} > 0' 'gsock_stalls_total{cause="credit"} > 0' \
 		'gsock_problems > 0' && keep stalled && node 1 -g 1 &&
 		has 'gsock_group_stalled{group="slow"} == 1' 'gsock_groups_omitted == 2' &&
-		shows node 2 'gsock_group_consumer_idle_seconds{group="slow"} > 1' \
+		meets node 2 'gsock_group_consumer_idle_seconds{group="slow"} > 1' \
 			'gsock_group_unread_bytes{group="slow"} > 60000' &&
 		gives 0 "GROUP[^"$'\n'"]*.[^"$'\n'"]*s +${pid[slow]} slow .waits for node [^)]*n2" \
 			on 2 gsockctl top -b -n 1 -d 0.1 || return
 	kill -CONT "${pid[slow]}"
-	shows node 1 'gsock_group_stalled{group="slow"} == 0' && kill_bg sender slow
+	meets node 1 'gsock_group_stalled{group="slow"} == 0' && kill_bg sender slow
 }
 
 # idle GROUP [COMMAND...]: give a member on node 1 a message that it does not read.
 idle() {
 	start "$1" 1 "${@:2}" gsockctl cat -k "$1"
-	shows node 1 "gsock_group_members{group=\"$1\"} == 1" && kill -STOP "${pid[$1]}" &&
+	meets node 1 "gsock_group_members{group=\"$1\"} == 1" && kill -STOP "${pid[$1]}" &&
 		echo unread | on 1 gsockctl cat --owner 1000 "$1" &&
-		shows node 1 "gsock_group_consumer_idle_seconds{group=\"$1\"} > 1"
+		meets node 1 "gsock_group_consumer_idle_seconds{group=\"$1\"} > 1"
 }
 decoy() {
 	idle decoy /usr/bin/setpriv --reuid 1000 --regid 1000 --clear-groups &&
@@ -160,7 +160,7 @@ store_serves() {
 	for i in 1 2 3; do start "r$i" "$i" gsock store serve conf "$dir/store/$i" --name "r$i"; done
 	on 1 gsock store create conf r1,r2,r3 && on 1 gsock kv conf put /k v &&
 		on 1 gsock store quota conf 10M &&
-		shows store 1 'gsock_store_serving{store="conf"} == 1' \
+		meets store 1 'gsock_store_serving{store="conf"} == 1' \
 			'gsock_store_quota_bytes{store="conf"} > 0' \
 			'gsock_store_voters_serving{store="conf"} == 3' \
 			'gsock_store_index{store="conf"} > 0' 'gsock_store_size_bytes{store="conf"} > 0' &&
@@ -171,36 +171,36 @@ stopped_watcher() {
 	start watcher 2 gsock kv conf watch /k
 	wait_for 30 eval "on 1 gsock kv conf put /k seen && grep -q seen $dir/watcher.log" &&
 		kill -STOP "${pid[watcher]}" &&
-		shows store 1 \
+		meets store 1 \
 			"gsock_store_client_response_seconds{store=\"conf\",node=\"n2\",pid=\"${pid[watcher]}\"} > 1" &&
 		keep store-slow-client
 }
 
 node_lost() {
 	link_cut 3
-	shows node 1 "$(lost timeout) == 1" "$(lost goodbye) == 0" 'gsock_votes_present == 2' \
+	meets node 1 "$(lost timeout) == 1" "$(lost goodbye) == 0" 'gsock_votes_present == 2' \
 		"$(peer up 3) == 0" 'gsock_node_state{state="normal"} == 1' && keep degraded &&
-		shows store 1 'gsock_store_serving{store="conf"} == 1' \
+		meets store 1 'gsock_store_serving{store="conf"} == 1' \
 			'gsock_store_replica_serving{store="conf",replica="r3",role="voter"} == 0' &&
 		keep store-degraded
 }
 
 minority() {
-	shows node 3 'gsock_quorate == 0' 'gsock_suspensions_total >= 1' "$(peer up 1) == 0" &&
+	meets node 3 'gsock_quorate == 0' 'gsock_suspensions_total >= 1' "$(peer up 1) == 0" &&
 		keep minority &&
-		shows store 3 'gsock_store_serving{store="conf"} == 0' && keep store-down || return
+		meets store 3 'gsock_store_serving{store="conf"} == 0' && keep store-down || return
 	kill_bg r1 r2 r3
 	link_heal 3
-	shows node 1 'gsock_votes_present == 3' 'gsock_nodes_joined_total >= 3'
+	meets node 1 'gsock_votes_present == 3' 'gsock_nodes_joined_total >= 3'
 }
 
 stopped() {
-	on 3 gsockctl restore /dev/null && shows node 3 'gsock_bearers == 0' && keep stopped &&
-		shows node 1 "$(lost goodbye) == 1"
+	on 3 gsockctl restore /dev/null && meets node 3 'gsock_bearers == 0' && keep stopped &&
+		meets node 1 "$(lost goodbye) == 1"
 }
 
 wrong_key() {
-	KEYED=1 node_config 3 3 && shows node 1 'gsock_rejected_packets_total{reason="key"} > 0'
+	KEYED=1 node_config 3 3 && meets node 1 'gsock_rejected_packets_total{reason="key"} > 0'
 }
 
 unloaded() {

@@ -102,7 +102,7 @@ check 'real-time priority is refused' no renice -n -1 -p $$
 finish
 END
 add_script unfit.sh <<<'skip_all "a program is missing"'
-add_script failing.sh <<<'ok failure 1; finish'
+add_script failing.sh <<<'check failure false; finish'
 add_script endless.sh <<<'nodes_up 1 && echo ready && sleep 1000'
 check 'the host is in a cluster' populate_host
 host_state >"$tmp/before"
@@ -116,10 +116,14 @@ check 'it removes nothing that it has not created' unchanged
 
 # ---- as a real host ----
 
+as_comments() {
+	"$@" | sed 's/^/# /'
+	return "${PIPESTATUS[0]}"
+}
+
 rm /gsock-test-guest /vm.conf
 if [ "${1-}" = all ]; then
-	run_tests "${@:2}" | sed 's/^/# /'
-	ok 'run_tests passes' "${PIPESTATUS[0]}"
+	subtest 'run_tests passes' as_comments run_tests "${@:2}"
 	check 'the host is unchanged' unchanged
 	finish
 fi

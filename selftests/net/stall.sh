@@ -28,8 +28,7 @@ esac
 workload() {
 	local node=1 SENDER=n2
 	[ -z "$3" ] || node=3 SENDER=n3
-	in_node $node stall_workload "$1" "$2" 2>&1 | sed 's/^/# /'
-	ok "$1 with $2${3:+, $3}" "${PIPESTATUS[0]}"
+	in_node $node stall_workload "$1" "$2"
 }
 
 # node_view_change SIZE: disconnect and reconnect node 2 while each node has SIZE
@@ -47,7 +46,7 @@ node_view_change() {
 	i=$?
 	touch /tmp/done
 	wait
-	sed -n 's/^groups/# changes of the node view, members:/p' /tmp/nodes1
+	sed -n 's/^groups/changes of the node view, members:/p' /tmp/nodes1
 	return $i
 }
 
@@ -61,10 +60,9 @@ ip netns add n3
 for w in "$@"; do
 	IFS=: read -r name size alone <<<"$w"
 	if [ "$name" = nodes ]; then
-		node_view_change "$size"
-		ok 'the node view changes' $?
+		check 'the node view changes' verbosely node_view_change "$size"
 	else
-		workload "$name" "$size" "$alone"
+		check "$name with $size${alone:+, $alone}" verbosely workload "$name" "$size" "$alone"
 	fi
 done
 finish

@@ -23,8 +23,7 @@ for _ in 1 2; do
 done
 
 for i in 1 3; do
-	wait "${pid[$i]}"
-	ok "the calls on n$i have had their effects" $?
+	check "the calls on n$i have had their effects" wait "${pid[$i]}"
 done
 check 'the cluster is whole' wait_for 60 all_in_view 3 1 2 3
 no_containers() { [ -z "$(ctl 1 container show; ctl 3 container show)" ]; }

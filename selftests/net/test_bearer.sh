@@ -26,9 +26,6 @@ explain() {
 	done
 }
 
-# result STATUS NAME: print one result, with the state of all nodes on failure.
-result() { check "$2" test "$1" = 0; }
-
 addr() {
 	if [ "$1" = 4 ]; then echo "10.0.0.$2"; else echo "fd00::$2"; fi
 }
@@ -85,7 +82,7 @@ configure_nodes() {
 }
 
 # start_traffic SIZE [COUNT]: send messages from node 1 to all other nodes in the
-# background. Without COUNT, send until stop_traffic.
+# background. Without COUNT, send until the process $sender is killed.
 start_traffic() {
 	local i limit=$((80 * scale))
 	name=g$RANDOM members=0
@@ -118,22 +115,32 @@ wait_progress() {
 	wait_for 20 sent $(($(peer_stat 1 tx_bytes) + 300000))
 }
 
-# stop_traffic STATUS: stop the sender. Fail if a message was lost, or if STATUS is not
-# 0.
-stop_traffic() {
+# under_traffic SIZE COMMAND...: run COMMAND while messages of SIZE bytes flow. Fail if a
+# message is lost, or if COMMAND fails.
+under_traffic() {
+	local status
+
+	start_traffic "$1"
+	wait_progress && "${@:2}" && wait_progress
+	status=$?
+
 	kill "$sender"
 	wait "$sender"
 	wait_received "$(sed -n 's/^bench_throughput: sent \([0-9]*\) .*/\1/p' "$tmp/send")" &&
-		[ "$1" = 0 ]
+		[ $status = 0 ]
 }
 
-# exchange SIZE COUNT: send COUNT messages (fewer in a slow guest), and check that all
-# arrive.
+# exchange SIZE COUNT [SIZE COUNT]...: send COUNT messages (fewer in a slow guest) of each
+# SIZE, and succeed if all arrive.
 exchange() {
-	local div=$((scale > volume_div ? scale : volume_div))
-	local n=$((($2 + div - 1) / div))
-	start_traffic "$1" $n
-	wait_received $n
+	local n div=$((scale > volume_div ? scale : volume_div))
+
+	while [ $# -gt 0 ]; do
+		n=$((($2 + div - 1) / div))
+		start_traffic "$1" $n
+		wait_received $n || return
+		shift 2
+	done
 }
 
 # peer_stat N KEY: print the maximum of a JSON field over the peers of node N.
@@ -171,24 +178,26 @@ host_routes() {
 		ip -n n1 route "$2" "$(addr "$1" 3)" dev eth0 mtu 4000
 }
 
+starts_with_all_sizes() { configure_nodes "$1" && exchange_all_sizes; }
+
+datagrams_grow_to() { exchange 1048576 4 && wait_for 5 mtu_is "$1"; }
+
+follows_host_routes() {
+	local family=$1 full_size=$2
+	host_routes "$family" add && wait_for 5 mtu_is $((full_size - 5000)) &&
+		host_routes "$family" del && wait_for 5 mtu_is "$full_size"
+}
+
 test_family() {
 	net_up
-	configure_nodes "$1" && exchange_all_sizes
-	result $? "IPv$1: messages of 1 B to 1 MiB arrive"
-	start_traffic 8000
-	wait_progress && link_mtu 1280 && wait_progress
-	stop_traffic $?
-	result $? "IPv$1: all messages arrive while the MTU falls to 1280"
-	wait_for 5 mtu_is "$2"
-	result $? "IPv$1: datagrams have $2 bytes on a link of MTU 1280"
-	exchange_all_sizes
-	result $? "IPv$1: messages of all sizes arrive on a link of MTU 1280"
+	check "IPv$1: messages of 1 B to 1 MiB arrive" starts_with_all_sizes "$1"
+	check "IPv$1: all messages arrive while the MTU falls to 1280" \
+		under_traffic 8000 link_mtu 1280
+	check "IPv$1: datagrams have $2 bytes on a link of MTU 1280" wait_for 5 mtu_is "$2"
+	check "IPv$1: messages of all sizes arrive on a link of MTU 1280" exchange_all_sizes
 	link_mtu 9000
-	exchange 1048576 4 && wait_for 5 mtu_is "$3"
-	result $? "IPv$1: datagrams grow when the MTU rises to 9000"
-	host_routes "$1" add && wait_for 5 mtu_is $(($3 - 5000)) &&
-		host_routes "$1" del && wait_for 5 mtu_is "$3"
-	result $? "IPv$1: a more specific route replaces the cached route"
+	check "IPv$1: datagrams grow when the MTU rises to 9000" datagrams_grow_to "$3"
+	check "IPv$1: a more specific route replaces the cached route" follows_host_routes "$1" "$3"
 	net_down
 }
 
@@ -231,35 +240,34 @@ detects_corruption() {
 	return 1
 }
 
+checksums_are_valid() {
+	local before
+	before=$(udp_stat 2 InCsumErrors)
+	exchange_all_sizes && [ "$(udp_stat 2 InCsumErrors)" = "$before" ]
+}
+
 test_link() {
 	local n
 	net_up
 	pin_neighbours
 	configure_nodes 4
 	set_gso_max_segs 1
-	exchange_all_sizes
-	result $? 'messages arrive when all GSO packets are segmented in software'
+	check 'messages arrive when all GSO packets are segmented in software' exchange_all_sizes
 	netem loss 10%
-	exchange 8000 200 && exchange 1048576 3
-	result $? 'messages arrive with 10 % loss of single datagrams'
+	check 'messages arrive with 10 % loss of single datagrams' exchange 8000 200  1048576 3
 	set_gso_max_segs 64
-	exchange 8000 200 && exchange 1048576 3
-	result $? 'messages arrive with 10 % loss of GSO packets'
+	check 'messages arrive with 10 % loss of GSO packets' exchange 8000 200  1048576 3
 	netem corrupt 5%
-	exchange 64 1000 && exchange 8000 100 && exchange 100000 20
-	result $? 'messages arrive intact with 5 % packet corruption'
-	detects_corruption
-	result $? 'corrupt datagrams are counted in InCsumErrors'
+	check 'messages arrive intact with 5 % packet corruption' \
+		exchange 64 1000  8000 100  100000 20
+	check 'corrupt datagrams are counted in InCsumErrors' detects_corruption
 	netem limit 100000
 	for n in $nodes; do
 		in_node "$n" offload eth0 off
 	done
-	n=$(udp_stat 2 InCsumErrors)
-	exchange_all_sizes && [ "$(udp_stat 2 InCsumErrors)" = "$n" ]
-	result $? 'without checksum offload, all checksums are valid'
+	check 'without checksum offload, all checksums are valid' checksums_are_valid
 	netem corrupt 5%
-	detects_corruption
-	result $? 'without checksum offload, corrupt datagrams are detected'
+	check 'without checksum offload, corrupt datagrams are detected' detects_corruption
 	net_down
 }
 
@@ -270,14 +278,14 @@ test_busy_poll() {
 	sysctl -qw net.core.busy_read=50 net.core.busy_poll=50
 	net_up
 	configure_nodes 4
-	exchange 64 1000 && exchange 8000 200
-	result $? 'messages arrive with busy_read set before the bearer is added'
+	check 'messages arrive with busy_read set before the bearer is added' \
+		exchange 64 1000  8000 200
 	sysctl -qw net.core.busy_read=0
 	in_node 2 gsockctl bearer del 10.0.0.2
 	in_node 2 gsockctl bearer add 10.0.0.2
 	sysctl -qw net.core.busy_read=50
-	exchange 64 1000 && exchange 8000 200
-	result $? 'messages arrive with busy_read set after the bearer is added'
+	check 'messages arrive with busy_read set after the bearer is added' \
+		exchange 64 1000  8000 200
 	sysctl -qw net.core.busy_read="$old" net.core.busy_poll=0
 	net_down
 }
@@ -285,6 +293,8 @@ test_busy_poll() {
 pmtu_learned() {
 	mtu_is "$1" || { exchange 8000 20 && mtu_is "$1"; }
 }
+
+lower_mtu_behind_router() { ip -n nr link set v2 mtu 1300 && ip -n n2 link set eth0 mtu 1300; }
 
 # The link with the small MTU is behind a router, so the sender learns the path MTU only
 # from ICMP errors.
@@ -319,19 +329,14 @@ test_router() {
 			in_node "$i" gsockctl peer add "fd00:$j::1"
 		fi
 	done
-	exchange 8000 100
-	result $? "IPv$family: messages arrive through a router"
-	start_traffic 8000
-	wait_progress && ip -n nr link set v2 mtu 1300 &&
-		ip -n n2 link set eth0 mtu 1300 && wait_progress
-	stop_traffic $?
-	result $? "IPv$family: all messages arrive while the MTU behind the router falls"
+	check "IPv$family: messages arrive through a router" exchange 8000 100
+	check "IPv$family: all messages arrive while the MTU behind the router falls" \
+		under_traffic 8000 lower_mtu_behind_router
 	# ICMP errors are rate-limited, so keep sending large messages until one
 	# arrives.
-	wait_for 30 pmtu_learned "$2"
-	result $? "IPv$family: the sender learns the path MTU from ICMP"
-	exchange 64 1000 && exchange 1048576 4
-	result $? "IPv$family: messages of all sizes arrive with the reduced path MTU"
+	check "IPv$family: the sender learns the path MTU from ICMP" wait_for 30 pmtu_learned "$2"
+	check "IPv$family: messages of all sizes arrive with the reduced path MTU" \
+		exchange 64 1000  1048576 4
 	ip netns del nr
 	net_down
 }
@@ -347,13 +352,16 @@ routes_untouched() {
 	done
 }
 
+repair_lifts_clamp() {
+	ip link set v2 mtu 1500 && wait_for 70 no pmtu_clamped && exchange 8000 100
+}
+
 # The node tries its former MTU once a minute, with a probe that must not be fragmented.
 test_raise() {
 	local poll=5
-	no wait_for 70 no pmtu_clamped
-	result $? "the clamp stays while the switch port drops large datagrams"
-	ip link set v2 mtu 1500 && wait_for 70 no pmtu_clamped && exchange 8000 100
-	result $? "the clamp is lifted when the port is repaired"
+	check "the clamp stays while the switch port drops large datagrams" \
+		no wait_for 70 no pmtu_clamped
+	check "the clamp is lifted when the port is repaired" repair_lifts_clamp
 }
 
 # PMTU black hole: a switch port drops datagrams that exceed its MTU, without an ICMP
@@ -362,20 +370,14 @@ test_black_hole() {
 	net_up
 	configure_nodes "$1"
 	set_gso_max_segs 1
-	exchange 8000 100
-	result $? "IPv$1: messages arrive before the PMTU black hole appears"
-	start_traffic 8000
-	wait_progress && ip link set v2 mtu 1300 && wait_progress
-	stop_traffic $?
-	result $? "IPv$1: all messages arrive when a switch port drops large datagrams"
-	wait_for 10 pmtu_clamped
-	result $? "IPv$1: the node behind that port clamps its path MTU"
-	in_node 2 gsockctl status | grep 'path MTU clamped: .* same MTU' >/dev/null
-	result $? "IPv$1: its status names the remedy"
-	exchange 64 1000 && exchange 1048576 4
-	result $? "IPv$1: messages of all sizes arrive with the clamped path MTU"
-	routes_untouched "$1"
-	result $? "IPv$1: the host's routes have not changed"
+	check "IPv$1: messages arrive before the PMTU black hole appears" exchange 8000 100
+	check "IPv$1: all messages arrive when a switch port drops large datagrams" \
+		under_traffic 8000 ip link set v2 mtu 1300
+	check "IPv$1: the node behind that port clamps its path MTU" wait_for 10 pmtu_clamped
+	check "IPv$1: its status names the remedy" prints 'path MTU clamped: .* same MTU' 2 status
+	check "IPv$1: messages of all sizes arrive with the clamped path MTU" \
+		exchange 64 1000  1048576 4
+	check "IPv$1: the host's routes have not changed" routes_untouched "$1"
 	[ "$1" = 6 ] || test_raise
 	net_down
 }
@@ -388,7 +390,6 @@ cycle_bearers() {
 			in_node 3 gsockctl bearer add fd00::3 &&
 			in_node 3 gsockctl bearer del fd00::3 || return
 	done
-	wait_progress
 }
 
 # Each bearer is absent for less than the detection time, so no node is suspected and no
@@ -402,10 +403,8 @@ test_cycle_bearers() {
 		in_node "$i" gsockctl node set detect 20000
 	done
 	in_node 2 gsockctl bearer add fd00::2
-	start_traffic 1000
-	cycle_bearers
-	stop_traffic $?
-	result $? 'all messages arrive while bearers are removed and added'
+	check 'all messages arrive while bearers are removed and added' \
+		under_traffic 1000 cycle_bearers
 	net_down
 }
 
@@ -417,24 +416,24 @@ module_unused() {
 	grep -q '^gsock [0-9]* 0 ' /proc/modules
 }
 
+starts_again() { configure_nodes 4 && exchange 1000 500; }
+
 test_unload() {
 	needs_guest 'it unloads the module'
 	net_up
 	configure_nodes 4
 	ip netns exec n2 bench_throughput recv idle >"$tmp/err" 2>&1 &
 	wait_for 10 module_in_use
-	no rmmod gsock 2>"$tmp/err"
-	result $? 'the module cannot be unloaded while a socket is open'
+	check 'the module cannot be unloaded while a socket is open' no rmmod gsock
 	kill $!
-	wait_for 10 module_unused
-	result $? 'the module reference is dropped when the socket owner is killed'
+	check 'the module reference is dropped when the socket owner is killed' \
+		wait_for 10 module_unused
 	ip netns exec n1 bench_throughput udpsend 7018 100 3 10.0.0.2 10.0.0.3 >"$tmp/send" &
-	wait_for 5 rmmod gsock 2>"$tmp/err"
-	result $? 'the module can be unloaded while its bearers receive datagrams'
+	check 'the module can be unloaded while its bearers receive datagrams' \
+		wait_for 5 rmmod gsock
 	wait
 	insmod /lib/gsock.ko
-	configure_nodes 4 && exchange 1000 500
-	result $? 'messages arrive after the module is reloaded'
+	check 'messages arrive after the module is reloaded' starts_again
 	net_down
 }
 

@@ -155,7 +155,7 @@ if command -v python3 >/dev/null; then
 		check "$type: a view after standalone on" gives 0 '^joined$' join_result chosen $type
 	done
 else
-	ok 'Python, and sockets of both types # SKIP this guest has no Python' 0
+	skip 'Python, and sockets of both types' 'this guest has no Python'
 fi
 
 is_joining() { inside idle gsockctl socket show | grep -w web; }

@@ -68,13 +68,14 @@ works_without_udp_mem() {
 	epoch_is "$epoch_before"
 }
 
+udp_mem_setup() { nodes_up 3 && start_receivers udpmem 1 2 3; }
+
 # Another program exhausts net.ipv4.udp_mem, which all UDP sockets share.
 test_udp_mem() {
 	local old
 	needs_guest 'it exhausts the memory of all UDP sockets'
 	old=$(sysctl -n net.ipv4.udp_mem)
-	nodes_up 3 && start_receivers udpmem 1 2 3
-	ok 'three nodes form a cluster, with a member on each' $?
+	check 'three nodes form a cluster, with a member on each' udp_mem_setup
 	sysctl -qw net.ipv4.udp_mem='1000 1500 2000'
 	udp_mem_hog >"$dir/udpmem" &
 	pid[udpmem]=$!
@@ -138,11 +139,12 @@ fails_over() {
 		epoch_is "$epoch_before"
 }
 
+multihomed_setup() { multihomed_up "$1" && start_receivers two 1 2; }
+
 # One of two networks fails, at the switch or at a node's interface.
 test_multihomed() {
 	local second=$1
-	multihomed_up "$second" && start_receivers two 1 2
-	ok "${second}N: two nodes with two networks form a cluster" $?
+	check "${second}N: two nodes with two networks form a cluster" multihomed_setup "$second"
 	check "${second}N: messages arrive when the second network fails" \
 		fails_over ip link set w2 down
 	ip link set w2 up
@@ -156,9 +158,7 @@ test_multihomed() {
 	ip link del br1
 }
 
-# Source address selection: node 1 adds a second bearer in the same subnet, which node 2
-# has not configured as a peer. The new bearer takes the first slot of the bearer table.
-test_source_address() {
+source_address_setup() {
 	bridge_up && link_up 1 && link_up 2 &&
 		in_node 1 gsockctl bearer add fd00::1 &&
 		node_config 1 2 && node_config 2 2 &&
@@ -166,7 +166,12 @@ test_source_address() {
 		ip -n n1 addr add 10.0.0.101/24 dev eth0 &&
 		in_node 1 gsockctl bearer del fd00::1 &&
 		in_node 1 gsockctl bearer add 10.0.0.101
-	ok 'a node adds a second address in the same subnet' $?
+}
+
+# Source address selection: node 1 adds a second bearer in the same subnet, which node 2
+# has not configured as a peer. The new bearer takes the first slot of the bearer table.
+test_source_address() {
+	check 'a node adds a second address in the same subnet' source_address_setup
 	check 'the node sends from the address that its peer has configured' \
 		message_arrives 1 2 unknown
 	kill_bg 1 2
@@ -185,11 +190,12 @@ black_hole_reported() {
 one_excluded() { last_view "$dir/1" 2 && last_view "$dir/$(survivor)" 2; }
 survivor() { if last_view "$dir/2" 2; then echo 2; else echo 3; fi; }
 
+black_hole_setup() { nodes_up 3 && start_receivers lost 1 2 3 && drop_packet_type "$1"; }
+
 # Heartbeats arrive, but one type of stream packet is dropped.
 test_black_hole() {
 	local what=$1 type=$2 from=$3
-	nodes_up 3 && start_receivers lost 1 2 3 && drop_packet_type "$type"
-	ok "$what lost: three nodes form a cluster" $?
+	check "$what lost: three nodes form a cluster" black_hole_setup "$type"
 	echo 1 >"$dir/line"
 	in_node "$from" timeout $((60 * scale)) gsockctl cat lost \
 		<"$dir/line" >"$dir/cat" 2>&1 &
@@ -207,12 +213,15 @@ test_black_hole() {
 
 dropped() { tc -s qdisc show dev v3 | grep 'dropped [1-9]'; }
 
+rate_limit_setup() {
+	nodes_up 3 && start_receivers rate 1 3 &&
+		tc qdisc add dev v3 root tbf rate 5mbit burst 3k limit 3k
+}
+
 # The link to node 3 queues only two datagrams, and drops traffic above its rate.
 test_rate_limit() {
 	local epoch_before
-	nodes_up 3 && start_receivers rate 1 3 &&
-		tc qdisc add dev v3 root tbf rate 5mbit burst 3k limit 3k
-	ok 'rate limit: three nodes form a cluster' $?
+	check 'rate limit: three nodes form a cluster' rate_limit_setup
 	epoch_before=$(epoch 1)
 	printf '%50000d\n' $(seq 20) >"$dir/line"
 	in_node 2 timeout $((60 * scale)) gsockctl cat rate <"$dir/line" >"$dir/cat" 2>&1 &

@@ -10,8 +10,7 @@ needs_guest 'it fuzzes the kernel'
 check 'three nodes form a cluster' nodes_up 3
 while read -r word rest; do
 	case $word in
-	pass) ok "$rest" 0 ;;
-	fail) ok "$rest" 1 ;;
+	pass | fail) check "$rest" test "$word" = pass ;;
 	*) echo "$word $rest" ;;
 	esac
 done < <(fuzz_packets "${1:-1}" "$volume_div"; echo "$([ $? -lt 2 ] && echo pass || echo fail) fuzz_packets ran to completion")

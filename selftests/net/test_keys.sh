@@ -14,25 +14,25 @@ on() {
 	local i
 	for i in $1; do ctl "$i" "${@:2}" || return; done
 }
-# says STATUS PATTERN COMMAND...: like gives, but PATTERN has to match a line.
-# The output is kept for the search for secrets.
-says() {
+# audited STATUS PATTERN COMMAND...: like says, and keep the output for the search for secrets.
+audited() {
 	local out status
-	out=$("${@:3}" 2>&1)
+	says "$@" >"$dir/said"
 	status=$?
-	echo "status $status: $out"
+	out=$(<"$dir/said")
+	echo "$out"
 	echo "$out" >>"$dir/output"
-	[ $status = "$1" ] && grep -qE -- "$2" <<<"$out"
+	return $status
 }
 # reports N STATUS PATTERN: wait until gsockctl status on node N says so.
-reports() { wait_for 15 says "$2" "$3" ctl "$1" status || says "$2" "$3" ctl "$1" status; }
+reports() { wait_for 15 audited "$2" "$3" ctl "$1" status || audited "$2" "$3" ctl "$1" status; }
 # keys_are N TEXT: succeed if the key lines of node N, without the word "key", are TEXT.
-keys_are() { says 0 "^$2\$" eval "ctl $1 save 2>/dev/null | sed -n 's/^key //p' | xargs echo"; }
-# refuses N STATUS PATTERN COMMAND...: like says, and node N must be unchanged.
+keys_are() { audited 0 "^$2\$" eval "ctl $1 save 2>/dev/null | sed -n 's/^key //p' | xargs echo"; }
+# refuses N STATUS PATTERN COMMAND...: like audited, and node N must be unchanged.
 refuses() {
 	local before
 	before=$(ctl "$1" save 2>&1)
-	says "${@:2}" && [ "$(ctl "$1" save 2>&1)" = "$before" ]
+	audited "${@:2}" && [ "$(ctl "$1" save 2>&1)" = "$before" ]
 }
 # start N [LINE...]: restore node N of three from a file that ends with these lines.
 start() {
@@ -45,7 +45,7 @@ reboot() { stop "$1" && ip netns del "n$1" && link_up "$1"; } 2>/dev/null
 formed() { wait_for 20 all_in_view 3 1 2 3; }
 completes() {
 	# shellcheck disable=SC2016
-	says 0 "$2" in_node 1 bash -c '. gsockctl.bash; COMP_LINE=$1 COMP_POINT=${#1}
+	audited 0 "$2" in_node 1 bash -c '. gsockctl.bash; COMP_LINE=$1 COMP_POINT=${#1}
 		_gsockctl; echo "${COMPREPLY[*]}"' - "$1"
 }
 
@@ -66,20 +66,20 @@ c=$(gsockctl key generate "$dir/c")
 no_overwrite() {
 	local before
 	before=$(cat "$dir"/c*)
-	says 1 'exists, and is not overwritten' gsockctl key generate "$dir/c" &&
+	audited 1 'exists, and is not overwritten' gsockctl key generate "$dir/c" &&
 		[ "$(cat "$dir"/c*)" = "$before" ]
 }
 check 'generate: overwrites nothing, and leaves nothing behind' no_overwrite
-check 'generate: prints no secret' says 2 'never printed' gsockctl key generate -
+check 'generate: prints no secret' audited 2 'never printed' gsockctl key generate -
 
 # The test vector of packets.rst.
 vector() { printf 'gsock-key-1:%s\n' "$(printf %02X {0..31})" | ctl 1 -j key add -; }
-check 'add: reads standard input, and derives the documented id' says 0 '"52eb32ea"' vector
+check 'add: reads standard input, and derives the documented id' audited 0 '"52eb32ea"' vector
 check 'add: warns that such a key is lost at a reboot' \
-	says 0 "warning: key $c cannot be restored after a reboot: $keys/$c.key" \
+	audited 0 "warning: key $c cannot be restored after a reboot: $keys/$c.key" \
 	ctl 1 key add "$dir/c"
-check 'save: warns, too' says 0 'warning: key 52eb32ea cannot be restored' ctl 1 save
-check 'add: a stored key is added silently, also twice' says 0 '^$' on '1 1' key add "$a"
+check 'save: warns, too' audited 0 'warning: key 52eb32ea cannot be restored' ctl 1 save
+check 'add: a stored key is added silently, also twice' audited 0 '^$' on '1 1' key add "$a"
 no_dump() {
 	local bytes
 	bytes=$(cut -c13-20 "$keys/$b.key" | sed 's/../& /g')
@@ -104,7 +104,7 @@ bad_file() {
 }
 check 'a file that others can read is refused' bad_file 'other users have access' chmod 640
 check 'so is that file as standard input' \
-	says 1 'standard input: other users' eval "ctl 1 key add - <$dir/bad"
+	audited 1 'standard input: other users' eval "ctl 1 key add - <$dir/bad"
 check 'a file of another user is refused' bad_file 'another user owns' chown 65534
 mkfifo -m 600 "$dir/fifo" && chown 65534 "$dir/fifo"
 cat "$dir/c" >"$dir/fifo" &
@@ -118,7 +118,7 @@ for word in "$secret" "${secret#*:}"; do
 		refuses 1 2 'only in a key file' ctl 1 key add "$word"
 done
 check 'so is a part of it' refuses 1 2 'by its id' ctl 1 key use "${secret:12:40}"
-check 'a key file is not echoed as a batch file' says 2 'only in a key file' ctl 1 -b "$dir/c"
+check 'a key file is not echoed as a batch file' audited 2 'only in a key file' ctl 1 -b "$dir/c"
 
 # ---- booting ----
 
@@ -126,7 +126,7 @@ ip_packets() { in_node "$1" cat /proc/net/snmp | awk '/^Ip: [0-9]/ { print $11 }
 # stays_off STATUS PATTERN LINE...: succeed if a new node 3 refuses a file that ends with
 # these lines, applies none of it, sends nothing, and is suspended.
 stays_off() {
-	ctl 3 node set standalone on && says "$1" "$2" start 3 "${@:3}" &&
+	ctl 3 node set standalone on && audited "$1" "$2" start 3 "${@:3}" &&
 		! ctl 3 save | grep -E '^(key|bearer|peer|node set id 3$)' &&
 		[ "$(ctl 3 -j node show | json_check state)" = suspended ] &&
 		[ "$(ip_packets 3)" = 0 ]
@@ -170,7 +170,7 @@ keyed_start() {
 check 'boot: one line, even the last, encrypts from the first packet' keyed_start
 check 'boot: plain packets are then refused' keys_are 3 "use $a"
 check 'save: prints the key before the bearer' \
-	says 0 "key use $a bearer add" eval 'ctl 1 save | xargs echo'
+	audited 0 "key use $a bearer add" eval 'ctl 1 save | xargs echo'
 
 # ---- saving ----
 
@@ -179,9 +179,9 @@ check 'status: a note if the file describes another node' \
 ctl 1 save | grep -v '^key' >$conf
 check 'status: degraded if the file lacks the key' reports 1 1 "^  key $a is in use but not saved"
 check 'restore: such a file keeps the key, with a warning' \
-	eval "says 0 'no key line' on_host 1 gsockctl restore && keys_are 1 'use $a'"
+	eval "audited 0 'no key line' on_host 1 gsockctl restore && keys_are 1 'use $a'"
 restart() {
-	stop 1 && says 0 'no key line' on_host 1 gsockctl restore && keys_are 1 "use $a" && formed
+	stop 1 && audited 0 'no key line' on_host 1 gsockctl restore && keys_are 1 "use $a" && formed
 }
 check 'restore: also if the service is restarted' restart
 ctl 1 save >$conf
@@ -200,7 +200,7 @@ check 'use: is refused while a node lacks the key' \
 	refuses 1 1 "key $b is not accepted by node n3, which" ctl 1 key use "$b"
 check 'use: none is refused as well' \
 	refuses 1 1 'not accepted by node n[23], node n[23],' ctl 1 key use none
-check 'show: lists the nodes' says 0 "^$b +accepted +- +n1 n2\$" ctl 1 key show
+check 'show: lists the nodes' audited 0 "^$b +accepted +- +n1 n2\$" ctl 1 key show
 check 'show: also for a key that this node lacks' \
 	test "$(ctl 3 -j key show | json_check 1.state)" = absent
 check 'completion offers the stored keys' completes 'gsockctl key add ' "$d"
@@ -234,8 +234,8 @@ check 'status: the cluster names the wrong key' \
 	reports 1 1 "10.0.0.3 claims key $a, which this node lacks: .*replaced, .*key use $b there"
 check 'status: the node names the missing key' \
 	reports 3 2 "10.0.0.1 claims key $b, which this node lacks: .*copy it to $keys"
-check 'peer show: names it, too' says 0 "claims key $b" ctl 3 peer show
-check 'why: names it, too' says 0 "^10.0.0.3 claims key $a" ctl 1 why n3
+check 'peer show: names it, too' audited 0 "claims key $b" ctl 3 peer show
+check 'why: names it, too' audited 0 "^10.0.0.3 claims key $a" ctl 1 why n3
 check 'the node joins when its file is corrected' eval "start 3 'key use $b' && formed"
 
 # This time the node has gone down after the first step.

@@ -28,8 +28,8 @@ serve() {
 }
 
 commit() { nsenter -n/run/netns/n2 gsock commit "$@"; }
-shows() { [[ $(commit show conf) =~ $1 ]]; }
-all_are() { shows "n1 .* $1.*n2 .* $1.*n3 .* $1"; }
+lists() { [[ $(commit show conf) =~ $1 ]]; }
+all_are() { lists "n1 .* $1.*n2 .* $1.*n3 .* $1"; }
 installed() { [ "$(cat $T/{1,2,3}/installed)" = "$1"$'\n'"$1"$'\n'"$1" ]; }
 last_id() { [[ $(commit -j show conf) =~ \"([0-9a-f]{16})\" ]] && echo "${BASH_REMATCH[1]}"; }
 
@@ -40,7 +40,7 @@ begin() {
 	: >$T/out
 	commit run conf "${@:2}" <<<"$1" >$T/out 2>&1 &
 	pid[run]=$!
-	wait_for 5 shows 'n1 .* preparing.*n2 .* prepared.*n3 .* prepared'
+	wait_for 5 lists 'n1 .* preparing.*n2 .* prepared.*n3 .* prepared'
 }
 release() { echo >$T/1/hold && rm $T/1/hold; }
 ends_with() {
@@ -93,7 +93,7 @@ gone() { ! kill -0 "$(<$T/3/child)" || grep -q zombie "/proc/$(<$T/3/child)/stat
 hangs() {
 	mkfifo $T/3/hold
 	serve 3 --timeout 1
-	wait_for 5 shows n3 &&
+	wait_for 5 lists n3 &&
 		gives 3 'no vote in time from n3' commit run conf <<<three && wait_for 5 gone
 }
 
@@ -101,7 +101,7 @@ killed_in_hook() {
 	kill_bg s3
 	rm $T/3/child
 	serve 3
-	wait_for 5 shows n3 || return
+	wait_for 5 lists n3 || return
 	commit run conf <<<three >$T/out 2>&1 &
 	pid[run]=$!
 	wait_for 5 test -s $T/3/child && gives 1 'is in progress' commit run conf -t 0.5 <<<other &&
@@ -154,7 +154,7 @@ has_precommit() { [[ $(commit show conf -t 0.3) =~ n2\ .*\ precommitted ]]; }
 
 blocked='n2 .* prepared +blocked: waits for n1.*n3 .* prepared +blocked: waits for n1'
 blocks() {
-	begin seven --two-phase -t 3 && cut_coordinator && ends_with 4 && shows "$blocked" &&
+	begin seven --two-phase -t 3 && cut_coordinator && ends_with 4 && lists "$blocked" &&
 		[ ! -e $T/2/decided ] && release && link_heal 1 &&
 		wait_for 10 all_are aborted && installed six
 }
@@ -163,7 +163,7 @@ resolves() {
 	local id
 	begin eight --two-phase && id=$(last_id) &&
 		gives 1 'not blocked' commit resolve conf "$id" commit && kill_bg s1 &&
-		rm -r $T/1 && serve 1 && wait_for 5 shows "n1 +- +idle.*$blocked" &&
+		rm -r $T/1 && serve 1 && wait_for 5 lists "n1 +- +idle.*$blocked" &&
 		gives 1 'only root' nsenter -n/run/netns/n3 setpriv --reuid 65534 \
 			--regid 65534 --clear-groups gsock commit resolve conf "$id" commit &&
 		commit resolve conf "$id" abort && ends_with 3 &&
@@ -177,9 +177,9 @@ resolves_wrongly() {
 	begin ten --two-phase && kill_bg s1 && rm $T/1/hold &&
 		gives 0 "blocked: start the missing" commit show conf &&
 		commit resolve conf "$(last_id)" commit && serve 1 &&
-		wait_for 5 shows 'n1 .* aborted.*conflict: n[23] has committed' &&
+		wait_for 5 lists 'n1 .* aborted.*conflict: n[23] has committed' &&
 		gives 3 'conflict' commit run conf <<<eleven && kill_bg s1 && rm -r $T/1 &&
-		serve 1 && wait_for 5 shows 'n1 +- +idle' && commit run conf <<<eleven &&
+		serve 1 && wait_for 5 lists 'n1 +- +idle' && commit run conf <<<eleven &&
 		installed eleven
 }
 
@@ -188,16 +188,16 @@ junk() { head -c 8192 /dev/urandom >"$1"; }
 # n3 loses its database while it is in doubt, and then its stamp too.
 damaged() {
 	begin twelve && kill_bg s3 && junk $T/3/db/commit.db && junk $T/3/db/commit.db-wal &&
-		release && wait_for 5 shows 'n1 .* aborted.*n2 .* aborted' && serve 3 &&
+		release && wait_for 5 lists 'n1 .* aborted.*n2 .* aborted' && serve 3 &&
 		wait_for 5 all_are aborted && [ ! -e "$T/3/$(last_id)" ] &&
 		grep -q 'participant n3 is damaged' $T/3/log || return
 	wait "${pid[run]}"
 
 	commit run conf <<<twelve && kill_bg s3 && rm $T/3/db/commit.db-wal &&
 		junk $T/3/db/commit.db && junk $T/3/db/commit.stamp && serve 3 &&
-		wait_for 5 shows 'n3 .* damaged: restart it with an empty directory' &&
+		wait_for 5 lists 'n3 .* damaged: restart it with an empty directory' &&
 		gives 3 'aborted by n3: damaged' commit run conf <<<thirteen &&
-		kill_bg s3 && mv $T/3/db $T/3/old && serve 3 && wait_for 5 shows 'n3 +- +idle' &&
+		kill_bg s3 && mv $T/3/db $T/3/old && serve 3 && wait_for 5 lists 'n3 +- +idle' &&
 		commit run conf <<<thirteen && installed thirteen
 }
 

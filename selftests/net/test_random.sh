@@ -10,7 +10,7 @@ needs_guest 'it fuzzes the kernel, and unloads the module'
 # By default inject no allocation failures, because a shared guest treats every call
 # trace as a failure.
 [ $# -gt 0 ] || export RANDOM_NO_FAULTS=1
-fuzz_syscalls "${1:-2}" "${2:-2}" $((${3:-300} * scale)) /lib/gsock.ko
-ok 'random system calls, as root and in a user namespace, with rmmod under traffic' $?
+subtest 'random system calls, as root and in a user namespace, with rmmod under traffic' \
+	fuzz_syscalls "${1:-2}" "${2:-2}" $((${3:-300} * scale)) /lib/gsock.ko
 check 'the kernel log is clean' kernel_log_clean
 finish

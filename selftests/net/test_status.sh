@@ -383,9 +383,7 @@ in_node 1 gsockctl bearer add 10.0.0.1 discover on
 
 check 'a node without a bearer is a healthy single-node cluster' \
 	sh -c 'unshare -n gsockctl | tee /dev/stderr | grep -q "note: single-node cluster"'
-in_node 1 gsockctl status x 2>/dev/null
-[ $? = 3 ]
-ok 'status exits with 3 on a usage error' $?
+check 'status exits with 3 on a usage error' exits 3 in_node 1 gsockctl status x
 json() { in_node 1 gsockctl -j | json_check problems.0; }
 check 'status -j prints JSON' json
 watch() {

@@ -15,8 +15,8 @@ debs=(build/deb/*.deb)
 mapfile -t packages < <(basename -a "${debs[@]}" | cut -d _ -f 1)
 
 lint() { lintian --allow-root --fail-on error,warning "${debs[@]}" build/deb/corosync/*.deb; }
-step 'lintian has no error or warning' lint
-step 'each compiler and linker command has the hardening flags' blhc --bindnow build/deb/build.log
+check 'lintian has no error or warning' lint
+check 'each compiler and linker command has the hardening flags' blhc --bindnow build/deb/build.log
 
 # The packages move the units, and compress the manual pages.
 complete() {
@@ -26,21 +26,21 @@ complete() {
 		sed 's,^./usr/lib/systemd,./lib/systemd,' |
 		while read -r f; do [[ -e $tmp/all/$f || -e $tmp/all/$f.gz ]] || echo "$f"; done | grep .
 }
-step 'the packages have each file that make install installs' complete
+check 'the packages have each file that make install installs' complete
 
 fresh() { fresh_root && add_kernel systemd; }
-step 'there is a fresh Debian with a kernel' fresh || finish
-step 'the packages can be installed' add_debs "${debs[@]}" || finish
+check 'there is a fresh Debian with a kernel' fresh || finish
+check 'the packages can be installed' add_debs "${debs[@]}" || finish
 
 module() { in_root sh -c 'modinfo -F description /lib/modules/*/updates/dkms/gsock.ko*'; }
-step 'DKMS has built the module' module
+check 'DKMS has built the module' module
 enabled() { (cd "$root/etc/systemd/system" && find . -name 'gsock*' | sort); }
 inert() {
 	[ -z "$(enabled)" ] && [ ! -e "$root/etc/gsock.conf" ]
 }
-step 'no unit is enabled, and there is no configuration' inert
-step 'only root can read the keys' test "$(stat -c %a "$root/etc/gsock/keys")" = 700
-step 'Python finds its three libraries' \
+check 'no unit is enabled, and there is no configuration' inert
+check 'only root can read the keys' test "$(stat -c %a "$root/etc/gsock/keys")" = 700
+check 'Python finds its three libraries' \
 	in_root python3 -c 'import gsock; gsock._replica.store.load()'
 example() {
 	# shellcheck disable=SC2016
@@ -48,7 +48,7 @@ example() {
 		cc /usr/share/doc/gsock/examples/tickets.c $(pkg-config --cflags --libs gsock-store)
 		ldd -r a.out; rm a.out'
 }
-step 'an example can be built' example
+check 'an example can be built' example
 
 # `gsockctl key generate` needs a loaded module.
 configure() {
@@ -59,7 +59,7 @@ configure() {
 }
 state() { in_root sh -c 'cksum /etc/gsock.conf /etc/gsock/keys/* /var/lib/gsock/*/*' && enabled; }
 kept() { state | diff "$tmp/state" -; }
-step 'the node can be configured' configure
+check 'the node can be configured' configure
 
 # The next release has another module, and another template of the configuration.
 next_release() {
@@ -70,18 +70,18 @@ next_release() {
 		DEB_BUILD_OPTIONS='noopt nostrip' make -s -C "$next" deb \
 			DEB_VERSION="$(dpkg-deb -f "${debs[0]}" Version)+1"
 }
-step 'a later version can be built' next_release
-step 'the upgrade needs no input' add_debs "$next"/build/deb/*.deb </dev/null
-step 'it has replaced the module' eval 'module | grep ^next:'
-step 'configuration, keys, data and enabled units survive it' kept
+check 'a later version can be built' next_release
+check 'the upgrade needs no input' add_debs "$next"/build/deb/*.deb </dev/null
+check 'it has replaced the module' eval 'module | grep ^next:'
+check 'configuration, keys, data and enabled units survive it' kept
 
-step 'the packages can be removed' in_root apt-get remove -y -q "${packages[@]}"
-step 'that removes the module' eval '! module'
-step 'configuration, keys, data and enabled units survive it' kept
+check 'the packages can be removed' in_root apt-get remove -y -q "${packages[@]}"
+check 'that removes the module' no module
+check 'configuration, keys, data and enabled units survive it' kept
 
 left() { in_root find / -xdev -path /root/deb -prune -o -name '*gsock*' -print; }
 # apt no longer knows the packages that have left nothing behind, and would fail.
-step 'the packages can be purged' in_root dpkg --purge "${packages[@]}"
-step 'that leaves only the data' diff <(left) - <<</var/lib/gsock
-step 'which is intact' grep -x data "$root/var/lib/gsock/conf/data"
+check 'the packages can be purged' in_root dpkg --purge "${packages[@]}"
+check 'that leaves only the data' diff <(left) - <<</var/lib/gsock
+check 'which is intact' grep -x data "$root/var/lib/gsock/conf/data"
 finish

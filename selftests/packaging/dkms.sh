@@ -30,28 +30,31 @@ module() {
 install_all() { in_root make -s -C /gsock install dkms-install; }
 version() { in_root dkms status gsock | cut -d , -f 1 | sort -u; }
 
-step 'there is a fresh Debian with the headers of 6.1' fresh
+check 'there is a fresh Debian with the headers of 6.1' fresh
 # A new user must not be greeted by a warning from make.
-quietly() { install_all && ! grep -q 'make.*: warning:' "$tmp/out"; }
-step 'make install dkms-install succeeds, without a warning' quietly
-step 'it needs no package of the tests' \
+quietly() {
+	install_all 2>&1 | tee "$tmp/out"
+	[ "${PIPESTATUS[0]}" = 0 ] && ! grep -q 'make.*: warning:' "$tmp/out"
+}
+check 'make install dkms-install succeeds, without a warning' quietly
+check 'it needs no package of the tests' \
 	eval '! in_root dpkg -s qemu-system-x86 busybox-static'
-step '6.1 has its module' module 6.1
+check '6.1 has its module' module 6.1
 old=$(version)
 
 echo 'no C' >>"$root/gsock/kmod/main.c"
 kept() { ! install_all && [ "$(version)" = "$old" ] && module 6.1; }
-step 'sources that cannot be built leave the old module' kept
+check 'sources that cannot be built leave the old module' kept
 sed -i '$d' "$root/gsock/kmod/main.c"
 echo '/* new */' >>"$root/gsock/kmod/main.c"
 newer() {
 	install_all && [ "$(version | wc -l)" = 1 ] &&
 		[ "$(version)" != "$old" ] && module 6.1
 }
-step 'new sources replace the old module' newer
+check 'new sources replace the old module' newer
 
-step 'the headers of 6.12 can be installed' add linux-headers-6.12-cloud-amd64
-step '6.12 gets its module automatically' module 6.12
+check 'the headers of 6.12 can be installed' add linux-headers-6.12-cloud-amd64
+check '6.12 gets its module automatically' module 6.12
 gone() {
 	in_root make -s -C /gsock uninstall || return
 	in_root find / -xdev -path /gsock -prune -o -path /proc -prune -o \
@@ -60,5 +63,5 @@ gone() {
 	grep -v /usr/src/linux "$top/left"
 	! grep -qv /usr/src/linux "$top/left"
 }
-step 'make uninstall leaves nothing' gone
+check 'make uninstall leaves nothing' gone
 finish

@@ -24,12 +24,7 @@ eventually() {
 	done
 }
 
-# must NAME COMMAND...: a step on which the following ones depend.
-must() {
-	step "$@" && return
-	on 'journalctl -q -n 30 -u "gsock*"; gsockctl access show; true' 2>&1 | sed 's/^/# /'
-	finish
-}
+explain() { on 'journalctl -q -n 30 -u "gsock*"; gsockctl access show; true' 2>&1; }
 
 # request CERTIFICATE PATH [BODY]
 request() {
@@ -46,7 +41,7 @@ boot() {
 			>/etc/gsock.conf && systemctl enable --now gsock' &&
 		eventually on gsockctl status
 }
-must 'a machine boots, and forms a cluster' boot
+check 'a machine boots, and forms a cluster' boot || finish
 
 # Print the commands of the guide for one host, which has the package already.
 recipe() {
@@ -55,54 +50,54 @@ recipe() {
 			s/^cat (.*)/cat >\1 <<"END"/; /--key /a END'
 }
 follow_guide() { recipe | $machines run 1 'bash -ex' && eventually healthy; }
-must 'the gateway serves after the commands of the guide' follow_guide
+check 'the gateway serves after the commands of the guide' follow_guide || finish
 
 unprivileged() {
 	on "ps -o user:20= -p $(main_pid)" | grep -x gsock-etcd &&
 		on "grep -x 'CapEff:.0*' /proc/$(main_pid)/status"
 }
-step 'it runs as the user gsock-etcd, without capabilities' unprivileged
+check 'it runs as the user gsock-etcd, without capabilities' unprivileged
 
 same_keys() {
 	shows revision request patroni /v3/kv/put \
 		"{\"key\": \"$(printf /key | base64)\", \"value\": \"$(printf value | base64)\"}" &&
 		on gsock kv conf get /key | grep -x value
 }
-step 'a write through it reaches the store' same_keys
+check 'a write through it reaches the store' same_keys
 
 # The server's own certificate is from the same authority.
 other_name() { no shows health request host /health; }
-step 'a certificate with another name is refused' other_name
+check 'a certificate with another name is refused' other_name
 
 member_list() {
 	shows '"https://n1:2379"' request patroni /v3/cluster/member/list {} &&
 		no logged incomplete && on gsockctl access show service:etcd:conf | grep gsock-etcd
 }
-step 'it is in the member list, whose name the unit has reserved' member_list
+check 'it is in the member list, whose name the unit has reserved' member_list
 
 reload() {
 	local before
 	before=$(main_pid) && on systemctl reload "$unit" && eventually logged reloaded &&
 		[ "$(main_pid)" = "$before" ] && healthy
 }
-step 'a reload reads the certificates again' reload
+check 'a reload reads the certificates again' reload
 
 killed() { on systemctl kill --signal KILL "$unit" && eventually healthy; }
-step 'it restarts after kill -9' killed
+check 'it restarts after kill -9' killed
 
 rebooted() { $machines reboot 1 && eventually healthy && on gsock kv conf get /key; }
-must 'it serves after a reboot' rebooted
+check 'it serves after a reboot' rebooted || finish
 
 unavailable() { shows '"health":"false"' request patroni /health; }
 without_rule() {
 	on 'sed -i /gsock-etcd/d /etc/gsock.conf && systemctl reload gsock' && eventually unavailable
 }
-step 'it loses the store when the access rule is removed' without_rule
+check 'it loses the store when the access rule is removed' without_rule
 
 wrong_option() {
 	on "echo OPTIONS= >/etc/gsock/etcd/conf.conf; systemctl restart $unit"
 	eventually on systemctl is-failed "$unit" && logged client-ca &&
 		no shows gsock-etcd on gsockctl access show service:etcd:conf
 }
-step 'without certificates the unit fails, and releases the name' wrong_option
+check 'without certificates the unit fails, and releases the name' wrong_option
 finish

@@ -26,19 +26,14 @@ eventually() {
 	done
 }
 
-# must NAME COMMAND...: a step on which the following ones depend.
-must() {
-	step "$@" && return
-	all 'journalctl -q -n 25 -u "gsock*" -u nginx; gsockctl status; true' 2>&1 | sed 's/^/# /'
-	finish
-}
+explain() { all 'journalctl -q -n 25 -u "gsock*" -u nginx; gsockctl status; true' 2>&1; }
 
 # As after "apt install nginx", it is enabled and runs on all hosts.
 boot() {
 	$machines down && $machines up 4 &&
 		all 'hostname >/var/www/html/index.html && systemctl enable --now nginx'
 }
-must 'four machines boot' boot
+check 'four machines boot' boot || finish
 
 serving() { on 1 gsock store status conf | grep -c 'voter.*serving' | grep -x 3; }
 cluster() {
@@ -48,7 +43,7 @@ cluster() {
 		eventually on 1 gsock store create conf n1,n2,n3 && eventually serving &&
 		eventually on 1 gsock kv conf put /key value
 }
-must 'three of them form a cluster with a store' cluster
+check 'three of them form a cluster with a store' cluster || finish
 
 # settled: all hosts are in the queue, and the client reaches the first. Set "primary".
 settled() {
@@ -68,14 +63,14 @@ recipe() {
 		all systemctl enable --now "$unit" && eventually settled &&
 		status_is 1 primary && status_is 2 stand-by && status_is 3 stand-by
 }
-must 'one is the primary of nginx, and two are stand-bys' recipe
+check 'one is the primary of nginx, and two are stand-bys' recipe || finish
 
 client() {
 	$machines put 4 selftests/packaging/failover_client.py /root &&
 		on 4 'systemd-run python3 /root/failover_client.py poll' &&
 		eventually on 4 'grep -q ^client /run/replies'
 }
-must 'a client polls it' client
+check 'a client polls it' client || finish
 
 # observed COMMAND...: run COMMAND, and let the client check that time. The client has to
 # see each primary for a while.
@@ -84,7 +79,10 @@ observed() {
 		on 4 python3 failover_client.py report | tee "$tmp/report" && [ -s "$tmp/report" ]
 }
 # fault NAME COMMAND...
-fault() { must "$1" observed "${@:2}" && echo "# $1: $(<"$tmp/report")"; }
+fault() {
+	check "$1" observed "${@:2}" || finish
+	echo "# $1: $(<"$tmp/report")"
+}
 # A new invocation ID would mean that nginx has restarted.
 invocation() { on "$primary" systemctl show -P InvocationID nginx | grep .; }
 
@@ -116,9 +114,9 @@ reboot() { $machines reboot "$primary" && moved; }
 for round in 1 2 3; do fault "reboot $round of a rolling reboot" reboot; done
 
 store_intact() { eventually serving && on 2 gsock kv conf get /key | grep -x value; }
-step 'the store has survived' store_intact
+check 'the store has survived' store_intact
 no_warning() { all journalctl -q >"$tmp/journal" && ! grep -E 'ordering cycle|kernel: (WARNING|BUG)' "$tmp/journal"; }
-step 'no kernel has warned' no_warning
+check 'no kernel has warned' no_warning
 
 # The check can fail: with the condition forged, nginx runs on a second host.
 two_servers() {
@@ -126,5 +124,5 @@ two_servers() {
 		sleep 3 &&
 		on 4 python3 failover_client.py report 2>&1 | grep 'have both served'
 }
-step 'the client notices two hosts that serve at once' two_servers
+check 'the client notices two hosts that serve at once' two_servers
 finish

@@ -3,24 +3,12 @@
 # Checks that `make install` puts every file into its place. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
-to=$(mktemp -d)
-trap 'rm -rf "$to" "$to.systemd"' EXIT
-n=0 failed=0
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
+to=$tmp/root
 lib=lib/$(cc -print-multiarch)
 
-ok() { # ok NAME COMMAND...
-	local name=$1
-	shift
-	n=$((n + 1))
-	if "$@"; then
-		echo "ok $n - $name"
-	else
-		failed=1
-		echo "not ok $n - $name"
-	fi
-}
-
-ok 'make install succeeds' make -s install DESTDIR="$to" PREFIX=/usr
+check 'make install succeeds' make -s install DESTDIR="$to" PREFIX=/usr
 installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	include/gsock.h include/linux/group{,_netlink}.h share/ynl/specs/gsock.yaml \
 	lib/python3/dist-packages/gsock/__init__.py \
@@ -42,24 +30,24 @@ installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 all_installed() {
 	local f status=0
 	for f in "${installed[@]}"; do
-		[ -s "$to/usr/$f" ] || { echo "# $f is missing"; status=1; }
+		[ -s "$to/usr/$f" ] || { echo "$f is missing"; status=1; }
 	done
 	return $status
 }
-ok 'programs, libraries, headers, manual pages and units are installed' all_installed
-ok 'gsock-etcd is left out' test -z "$(find "$to" -name '*etcd*')"
-ok 'make install-etcd succeeds' make -s install-etcd DESTDIR="$to" PREFIX=/usr
+check 'programs, libraries, headers, manual pages and units are installed' all_installed
+check 'gsock-etcd is left out' test -z "$(find "$to" -name '*etcd*')"
+check 'make install-etcd succeeds' make -s install-etcd DESTDIR="$to" PREFIX=/usr
 installed=(bin/gsock-etcd share/man/man8/gsock-etcd.8 lib/systemd/system/gsock-etcd@.service
 	lib/sysusers.d/gsock-etcd.conf)
-ok 'it installs the gateway, its page, its unit and its user' all_installed
+check 'it installs the gateway, its page, its unit and its user' all_installed
 etcd_options() { grep -oE -- '--[a-z-]+' | grep -vxE -- '--(help|version|now)' | sort -u; }
-ok 'its help text and its page have the same options' diff \
+check 'its help text and its page have the same options' diff \
 	<("$to/usr/bin/gsock-etcd" --help | etcd_options) \
 	<(sed 's/\\-/-/g' "$to/usr/share/man/man8/gsock-etcd.8" | etcd_options)
-ok 'the Python package is marked as typed' test -f "$to/usr/lib/python3/dist-packages/gsock/py.typed"
-ok 'the dissector is where Wireshark looks for it' \
+check 'the Python package is marked as typed' test -f "$to/usr/lib/python3/dist-packages/gsock/py.typed"
+check 'the dissector is where Wireshark looks for it' \
 	test -s "$to$(tshark -G folders 2>/dev/null | sed -n 's/^Global Lua Plugins:\s*//p')/gsock.lua"
-ok 'etc/modprobe.d/gsock.conf is installed' \
+check 'etc/modprobe.d/gsock.conf is installed' \
 	test -s "$to/etc/modprobe.d/gsock.conf"
 # example NAME PACKAGE: build an example with the command that its header comment gives.
 example() {
@@ -67,15 +55,15 @@ example() {
 	# shellcheck disable=SC2046
 	cc "tools/examples/$1.c" -o "$to/$1" $(pkg-config --cflags --libs "$2")
 }
-ok 'an example can be built with what is installed' example chat gsock
-ok 'so can an example of the toolkit' example tickets gsock-store
-LD_LIBRARY_PATH=$to/usr/$lib ok 'the help texts agree with the pages of gsock' \
+check 'an example can be built with what is installed' example chat gsock
+check 'so can an example of the toolkit' example tickets gsock-store
+LD_LIBRARY_PATH=$to/usr/$lib check 'the help texts agree with the pages of gsock' \
 	selftests/static/help_gsock.sh "$to/usr/bin/gsock"
-ok 'the help texts agree with man gsockctl' \
+check 'the help texts agree with man gsockctl' \
 	selftests/static/help.sh "$to/usr/bin/gsockctl"
-ok 'libraries, headers and man gsock list the same functions' \
+check 'libraries, headers and man gsock list the same functions' \
 	selftests/static/symbols.sh "$to/usr/$lib"
-ok 'the configuration is installed only as a template' \
+check 'the configuration is installed only as a template' \
 	test -s "$to/usr/share/gsock/gsock.conf" -a ! -e "$to/etc/gsock.conf"
 
 # Print the release as each part states it.
@@ -90,7 +78,7 @@ releases() {
 	sed -n '/^\.TH/{s/.*"gsock \(.*\)"$/\1/;p}' "$to"/usr/share/man/*/*
 	awk '$1 == "##" { print $2; exit }' CHANGELOG.md
 }
-ok 'all parts state the release of the module' \
+check 'all parts state the release of the module' \
 	grep -qxF "MODULE_VERSION(\"$(releases | sort -u | xargs)\");" kmod/main.c
 
 # Verify the unit in a minimal root that has the programs and targets it refers to.
@@ -109,7 +97,7 @@ unit() {
 		grep -E 'gsock.*[.](service|timer)'
 }
 if command -v systemd-analyze >/dev/null; then
-	ok 'systemd accepts the units' unit
+	check 'systemd accepts the units' unit
 fi
 
 # Print the parameters with which the installed rule would load the module.
@@ -118,26 +106,25 @@ parameters() {
 		"$to/etc/modprobe.d/gsock.conf" >"$to/rule.conf"
 	/sbin/modprobe -C "$to/rule.conf" gsock family=19
 }
-ok 'an unconfigured machine starts standalone' test "$(parameters)" = family=19
+check 'an unconfigured machine starts standalone' test "$(parameters)" = family=19
 ln -s not-mounted/gsock.conf "$to/etc/gsock.conf"
-ok 'a machine whose file is a dangling link does not' test "$(parameters)" = 'standalone=0 family=19'
+check 'a machine whose file is a dangling link does not' test "$(parameters)" = 'standalone=0 family=19'
 rm "$to/etc/gsock.conf"
 : >"$to/etc/gsock.conf"
-ok 'nor does one whose file was truncated' test "$(parameters)" = 'standalone=0 family=19'
+check 'nor does one whose file was truncated' test "$(parameters)" = 'standalone=0 family=19'
 echo 'node set cluster mine' >>"$to/etc/gsock.conf"
-ok 'nor does a configured machine, whoever loads the module' \
+check 'nor does a configured machine, whoever loads the module' \
 	test "$(parameters)" = 'standalone=0 family=19'
 
 reinstall() {
 	make -s install DESTDIR="$to" PREFIX=/usr &&
 		grep -qx 'node set cluster mine' "$to/etc/gsock.conf"
 }
-ok 'make install keeps a modified configuration' reinstall
+check 'make install keeps a modified configuration' reinstall
 uninstall() {
 	python3 -m py_compile "$to/usr/lib/python3/dist-packages/gsock/__init__.py" &&
 		make -s uninstall DESTDIR="$to" PREFIX=/usr &&
 		[ "$(cd "$to" && find etc usr ! -type d)" = etc/gsock.conf ]
 }
-ok 'make uninstall removes everything else' uninstall
-echo "1..$n"
-exit $failed
+check 'make uninstall removes everything else' uninstall
+finish

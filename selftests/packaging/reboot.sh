@@ -24,32 +24,27 @@ eventually() {
 	done
 }
 
-# must NAME COMMAND...: a step on which the following ones depend.
-must() {
-	step "$@" && return
-	all 'journalctl -q -n 20 -u "gsock*"; gsockctl status; true' 2>&1 | sed 's/^/# /'
-	finish
-}
+explain() { all 'journalctl -q -n 20 -u "gsock*"; gsockctl status; true' 2>&1; }
 
 boot() { $machines down && $machines up; }
-must 'three machines boot' boot
-must 'the packages have started nothing' all '[ ! -d /sys/module/gsock ]'
+check 'three machines boot' boot || finish
+check 'the packages have started nothing' all '[ ! -d /sys/module/gsock ]' || finish
 
 # `cluster init` prints the commands that copy its files.
 cluster() {
 	on 1 'gsockctl cluster init n1 n2 n3 >init && grep "| ssh" init | sh -ex' &&
 		all systemctl enable --now gsock && eventually all gsockctl status
 }
-must 'they form a cluster' cluster
+check 'they form a cluster' cluster || finish
 encrypted() { on 1 gsockctl key show | tee "$tmp/keys" && ! grep -qw none "$tmp/keys"; }
-step 'it is encrypted' encrypted
+check 'it is encrypted' encrypted
 
 serving() { on 1 gsock store status conf | tee /dev/stderr | grep -c 'voter.*serving' | grep -x 3; }
 store() {
 	all systemctl enable --now gsock-store@conf &&
 		eventually on 1 gsock store create conf n1,n2,n3 && eventually serving
 }
-must 'they run a store' store
+check 'they run a store' store || finish
 
 # write N: add a key through machine N.
 write() {
@@ -67,17 +62,17 @@ read_back() {
 }
 
 one() { write "$1" && $machines reboot "$1" && intact "$1"; }
-for machine in 1 2 3; do must "n$machine returns after a reboot" one $machine; done
+for machine in 1 2 3; do check "n$machine returns after a reboot" one $machine || finish; done
 together() { write 1 && $machines reboot 1 2 3 && intact 2; }
-must 'all return after a reboot at once' together
+check 'all return after a reboot at once' together || finish
 blackout() { write 2 && $machines poweroff 1 2 3 && $machines start 1 2 3 && intact 3; }
-must 'all return after a power failure' blackout
+check 'all return after a power failure' blackout || finish
 
 no_failure() {
 	all journalctl -q >"$tmp/journal" && grep -q 'Stopped gsock.service' "$tmp/journal" &&
 		! grep -E 'gsock.*(Failed|timed out|ordering cycle)|kernel: (WARNING|BUG)' "$tmp/journal"
 }
-step 'no unit has ever failed, and no kernel has warned' no_failure
+check 'no unit has ever failed, and no kernel has warned' no_failure
 
 # A unit that restarts gets a new invocation ID.
 invocations() { on 3 systemctl show -P InvocationID gsock gsock-store@conf | grep .; }
@@ -85,19 +80,19 @@ upgrade() {
 	invocations >"$tmp/before" && on 3 'dpkg -i deb/gsock-tools_*.deb' &&
 		invocations | diff "$tmp/before" - && intact 3
 }
-step 'an upgrade restarts neither the node nor its replica' upgrade
+check 'an upgrade restarts neither the node nor its replica' upgrade
 stays_out() {
 	on 3 'systemctl stop gsock && systemctl restart gsock-store@conf &&
 		! systemctl is-active gsock && systemctl start gsock' && intact 3
 }
-step 'a replica does not start a node that was stopped' stays_out
+check 'a replica does not start a node that was stopped' stays_out
 remove() {
 	on 3 'dpkg -r gsock-tools && ! pgrep -a "^gsock(ctl)?$" && [ -d /sys/module/gsock ]' &&
 		eventually on 1 'gsock store status conf | grep "n3.*absent"' && write 1
 }
-step 'a removal stops both, and the other nodes go on' remove
+check 'a removal stops both, and the other nodes go on' remove
 reinstall() {
 	on 3 'dpkg -i deb/gsock-tools_*.deb && systemctl start gsock gsock-store@conf' && intact 3
 }
-step 'the node returns when the package does' reinstall
+check 'the node returns when the package does' reinstall
 finish

@@ -30,12 +30,7 @@ eventually() {
 	done
 }
 
-# must NAME COMMAND...: a step on which the following ones depend.
-must() {
-	step "$@" && return
-	for n in 1 2; do on $n 'journalctl -q -n 40 -u corosync -u pacemaker'; done 2>&1 | sed 's/^/# /'
-	finish
-}
+explain() { for n in 1 2; do on $n 'journalctl -q -n 40 -u corosync -u pacemaker'; done 2>&1; }
 
 # ---- a cluster on Corosync ----
 
@@ -101,7 +96,7 @@ boot() {
 	done
 	$machines put 1 "$tmp/resources.xml" /root
 }
-must 'two machines boot' boot
+check 'two machines boot' boot || finish
 
 # status_shows PATTERN...: crm_mon has a line for each.
 status_shows() {
@@ -121,7 +116,7 @@ start_cluster() {
 		on 1 cibadmin --modify --scope configuration --xml-file resources.xml &&
 		eventually settled && invocation >"$tmp/invocation"
 }
-must 'Pacemaker starts nginx, on Corosync' start_cluster
+check 'Pacemaker starts nginx, on Corosync' start_cluster || finish
 
 daemon_is() {
 	all "readlink /proc/\$(systemctl show -P MainPID corosync)/exe | grep -x /usr/sbin/$1"
@@ -137,7 +132,7 @@ install_package() {
 	for n in 1 2; do $machines put "$n" build/deb/corosync/*.deb /root || return; done
 	all 'dpkg -i gsock-corosync_*.deb && gsock-corosync --test' && daemon_is corosync
 }
-must 'gsock-corosync is installed, and changes nothing' install_package
+check 'gsock-corosync is installed, and changes nothing' install_package || finish
 
 # follow SECTION: run the commands of a section of the guide. An administrator would wait
 # as it says before ending the maintenance mode.
@@ -153,16 +148,16 @@ follow() {
 is_managed() { eventually settled && ! grep -E 'maintenance|unmanaged|DISABLED' "$tmp/status"; }
 
 switch() { follow "$1" && is_managed && daemon_is "$2"; }
-must 'the cluster switches to gsock-corosync' switch Switching gsock-corosync
-must 'nginx has not stopped, and no node was to be fenced' undisturbed
-step 'the group of the daemons is encrypted' on 2 'gsockctl group show | grep "corosync .*secure"'
+check 'the cluster switches to gsock-corosync' switch Switching gsock-corosync || finish
+check 'nginx has not stopped, and no node was to be fenced' undisturbed || finish
+check 'the group of the daemons is encrypted' on 2 'gsockctl group show | grep "corosync .*secure"'
 
-must 'the cluster switches back' switch 'Switching back' corosync
-must 'nginx has not stopped, and no node was to be fenced' undisturbed
-step 'the kernel has released the port' all '! gsockctl bearer show | grep 5405'
-step 'the package can be purged' all dpkg --purge gsock-corosync
+check 'the cluster switches back' switch 'Switching back' corosync || finish
+check 'nginx has not stopped, and no node was to be fenced' undisturbed || finish
+check 'the kernel has released the port' all '! gsockctl bearer show | grep 5405'
+check 'the package can be purged' all dpkg --purge gsock-corosync
 
 # The check can fail.
 restarted() { on 1 systemctl restart nginx && ! undisturbed; }
-step 'a restart of nginx would have been noticed' restarted
+check 'a restart of nginx would have been noticed' restarted
 finish

@@ -16,47 +16,48 @@ refused() {
 	timeout 10 "$sim" "$@" >"$tmp/run" 2>"$tmp/out"
 	rc=$?
 	[ $rc = 2 ] && [ ! -s "$tmp/run" ] && grep -qE -- "$pattern" "$tmp/out"
-	result $? "refused: $*"
 }
+check_refusal() { check "refused: ${*:2}" refused "$@"; }
 
-refused '--nodes needs a number from 2 to 256, not "0"' --nodes 0
-refused '--nodes needs a number from 2 to 256, not "1"' --nodes 1
-refused '--nodes needs a number from 2 to 256, not "257"' --nodes 257
-refused '--groups needs a number from 1 to 200, not "0"' --groups 0
-refused '--groups needs a number from 1 to 200, not "201"' --groups 201
-refused '--procs needs a number from 1 to 64, not "65"' --procs 65
-refused '--seconds cannot be combined with --scenario, which allows' --seconds 1 --scenario no-receive
-refused '--seeds needs a number from 1 to 10*, not "0"' --seeds 0
-refused '--seeds needs a number .* not "-1"' --seeds -1
-refused '--seeds needs a number .* not "5x"' --seeds 5x
-refused '--seeds needs a number .* not ""' --seeds ''
-refused '--first needs a number from 1 to 10*, not "0"' --first 0
-refused '--first needs a number .* not "99999999999999999999"' \
+explain() { head -n 40 "$tmp/out"; }
+
+check_refusal '--nodes needs a number from 2 to 256, not "0"' --nodes 0
+check_refusal '--nodes needs a number from 2 to 256, not "1"' --nodes 1
+check_refusal '--nodes needs a number from 2 to 256, not "257"' --nodes 257
+check_refusal '--groups needs a number from 1 to 200, not "0"' --groups 0
+check_refusal '--groups needs a number from 1 to 200, not "201"' --groups 201
+check_refusal '--procs needs a number from 1 to 64, not "65"' --procs 65
+check_refusal '--seconds cannot be combined with --scenario, which allows' --seconds 1 --scenario no-receive
+check_refusal '--seeds needs a number from 1 to 10*, not "0"' --seeds 0
+check_refusal '--seeds needs a number .* not "-1"' --seeds -1
+check_refusal '--seeds needs a number .* not "5x"' --seeds 5x
+check_refusal '--seeds needs a number .* not ""' --seeds ''
+check_refusal '--first needs a number from 1 to 10*, not "0"' --first 0
+check_refusal '--first needs a number .* not "99999999999999999999"' \
 	--first 99999999999999999999
-refused '--scenario: unknown scenario moon; use all, or' --scenario moon
-refused 'the options are --seeds .* --hash --corpus$' --moon
-refused 'the options are --seeds .* --hash --corpus$' --seeds
-refused '"moon" is not an option; the options are --seeds' moon
-refused '--nodes cannot be combined with --replay, which allows: nothing$' \
+check_refusal '--scenario: unknown scenario moon; use all, or' --scenario moon
+check_refusal 'the options are --seeds .* --hash --corpus$' --moon
+check_refusal 'the options are --seeds .* --hash --corpus$' --seeds
+check_refusal '"moon" is not an option; the options are --seeds' moon
+check_refusal '--nodes cannot be combined with --replay, which allows: nothing$' \
 	--replay /dev/null --nodes 3
-refused '--no-shrink cannot be combined with --replay' --no-shrink --replay /dev/null
-refused '--nodes cannot be combined with --scenario, which allows: --seeds --first --trace' \
+check_refusal '--no-shrink cannot be combined with --replay' --no-shrink --replay /dev/null
+check_refusal '--nodes cannot be combined with --scenario, which allows: --seeds --first --trace' \
 	--scenario no-receive --nodes 3
-refused '--groups cannot be combined with --scenario' --groups 3 --scenario all
-refused '--scenario cannot be combined with --mutants, which allows: --seeds --first$' \
+check_refusal '--groups cannot be combined with --scenario' --groups 3 --scenario all
+check_refusal '--scenario cannot be combined with --mutants, which allows: --seeds --first$' \
 	--mutants --scenario all
-refused '--no-shrink cannot be combined with --mutants' --mutants --no-shrink
-refused '--history cannot be combined with --catch' --catch X --history "$tmp/h"
-refused '--trace needs a single run: use --seeds 1' --trace
-refused '--trace needs a single run' --trace --seeds 1 --scenario all
-refused '--history writes one file per seed' --scenario all --history "$tmp/h"
-refused '--mutant: this build has no mutants' --mutant DUP_DELIVER
-refused '--mutants: this build has no mutants' --mutants
-refused '--catch: this build has no mutants' --catch DUP_DELIVER
-[ ! -e "$tmp/h" ]
-result $? 'a refused command leaves no history'
+check_refusal '--no-shrink cannot be combined with --mutants' --mutants --no-shrink
+check_refusal '--history cannot be combined with --catch' --catch X --history "$tmp/h"
+check_refusal '--trace needs a single run: use --seeds 1' --trace
+check_refusal '--trace needs a single run' --trace --seeds 1 --scenario all
+check_refusal '--history writes one file per seed' --scenario all --history "$tmp/h"
+check_refusal '--mutant: this build has no mutants' --mutant DUP_DELIVER
+check_refusal '--mutants: this build has no mutants' --mutants
+check_refusal '--catch: this build has no mutants' --catch DUP_DELIVER
+check 'a refused command leaves no history' test ! -e "$tmp/h"
 sim=$mutants
-refused '--mutant: unknown mutant MOON; choose' --mutant MOON
+check_refusal '--mutant: unknown mutant MOON; choose' --mutant MOON
 
 # ---- the table of mutants ----
 
@@ -69,8 +70,7 @@ unknown_rules() {
 	done
 }
 unknown_rules >"$tmp/out"
-[ ! -s "$tmp/out" ]
-result $? 'each mutant names a rule of protocol.rst'
+check 'each mutant names a rule of protocol.rst' test ! -s "$tmp/out"
 
 # ---- the hash of a run ----
 
@@ -79,31 +79,30 @@ hash() {
 	"$sim" --seeds 5 --hash --no-shrink "$@" | sed -n 's/^sim: hash //p'
 }
 same=$(hash)
-[ -n "$same" ] && [ "$same" = "$(hash --procs 5)" ]
-result $? 'the same seeds have the same hash'
-[ "$same" != "$(hash --mutant WRONG_VIEW_STAMP)" ]
-result $? 'a mutant changes the hash'
+hash_repeats() { [ -n "$same" ] && [ "$same" = "$(hash --procs 5)" ]; }
+check 'the same seeds have the same hash' hash_repeats
+check 'a mutant changes the hash' test "$same" != "$(hash --mutant WRONG_VIEW_STAMP)"
 
-"$sim" --seeds 100 --no-shrink |
-	grep -qE '^sim: [0-9]{4,} datagrams were received in runs, [0-9]{2,} with a whole message'
-result $? 'random seeds reach the runs of fragments and of messages'
+reaches_runs() {
+	"$sim" --seeds 100 --no-shrink |
+		grep -qE '^sim: [0-9]{4,} datagrams were received in runs, [0-9]{2,} with a whole message'
+}
+check 'random seeds reach the runs of fragments and of messages' reaches_runs
 
 "$sim" --seeds 40 --nodes 4 --no-shrink >"$tmp/out"
 relayed=$(sed -n 's/^sim: in \([0-9]*\) seeds a third node has relayed.*/\1/p' "$tmp/out")
-[ "${relayed:-0}" -ge 3 ]
-result $? "a third node relays data in ${relayed:-0} of 40 seeds"
+check "a third node relays data in ${relayed:-0} of 40 seeds" test "${relayed:-0}" -ge 3
 
 # ---- large epochs ----
 
 "$sim" --seeds 24 --nodes 6 --no-shrink >"$tmp/out"
 proxied=$(sed -n 's/^sim: \([0-9]*\) seeds had leases by proxy/\1/p' "$tmp/out")
-[ "${proxied:-0}" -ge 2 ]
-result $? "leases are extended by proxy in ${proxied:-0} of 24 seeds"
+check "leases are extended by proxy in ${proxied:-0} of 24 seeds" test "${proxied:-0}" -ge 2
 
 # ---- the floor ----
 
-"$sim" --seeds 20 --no-shrink | grep -qE '^sim: up to [1-9][0-9]* floors'
-result $? 'random runs raise the floor'
+raises_floor() { "$sim" --seeds 20 --no-shrink | grep -qE '^sim: up to [1-9][0-9]* floors'; }
+check 'random runs raise the floor' raises_floor
 
 # ---- a failing seed ----
 
@@ -112,30 +111,36 @@ sum() {
 	sed -n "s/^$1: //p" "$tmp/out" | grep -o '[0-9]*' | paste -sd+ | bc
 }
 
-"$mutants" --mutant DUP_DELIVER --seeds 3 --first 3 >"$tmp/out"
-[ $? = 1 ] && grep -q '^seed 5: V3 violated' "$tmp/out" &&
-	grep -q '^shrinking seed 3:$' "$tmp/out" &&
-	[ "$(grep -c '^shrinking' "$tmp/out")" = 1 ]
-result $? 'the first failing seed is shrunk'
+shrinks_first_failure() {
+	"$mutants" --mutant DUP_DELIVER --seeds 3 --first 3 >"$tmp/out"
+	[ $? = 1 ] && grep -q '^seed 5: V3 violated' "$tmp/out" &&
+		grep -q '^shrinking seed 3:$' "$tmp/out" &&
+		[ "$(grep -c '^shrinking' "$tmp/out")" = 1 ]
+}
+check 'the first failing seed is shrunk' shrinks_first_failure
 was=$(sum original) is=$(sum shrunk)
-[ -n "$was" ] && [ -n "$is" ] && [ "$is" -lt $((was / 2)) ]
-result $? "less than half of the run is left: ${is:-?} of ${was:-?}"
-grep -q '^after [0-9]* runs: V3 violated: message .* twice' "$tmp/out"
-result $? 'the shrunk run fails in the same way'
+is_halved() { [ -n "$was" ] && [ -n "$is" ] && [ "$is" -lt $((was / 2)) ]; }
+check "less than half of the run is left: ${is:-?} of ${was:-?}" is_halved
+check 'the shrunk run fails in the same way' \
+	grep -q '^after [0-9]* runs: V3 violated: message .* twice' "$tmp/out"
 # The times in the trace increase, and its last line reports the violation.
-grep -E '^ +[0-9]+\.[0-9]{3} ' "$tmp/out" >"$tmp/trace"
-sort -nsc "$tmp/trace" 2>>"$tmp/out" && [ "$(wc -l <"$tmp/trace")" -ge 3 ] &&
-	tail -n 1 "$tmp/trace" | grep -q ' V3: message .* twice'
-result $? 'its trace is printed, up to the failure'
-"$mutants" --mutant DUP_DELIVER --seeds 3 --first 3 --no-shrink >"$tmp/out"
-[ $? = 1 ] && ! grep -q '^shrinking' "$tmp/out"
-result $? 'with --no-shrink no seed is shrunk'
+prints_trace() {
+	grep -E '^ +[0-9]+\.[0-9]{3} ' "$tmp/out" >"$tmp/trace"
+	sort -nsc "$tmp/trace" && [ "$(wc -l <"$tmp/trace")" -ge 3 ] &&
+		tail -n 1 "$tmp/trace" | grep -q ' V3: message .* twice'
+}
+check 'its trace is printed, up to the failure' prints_trace
+shrinks_nothing() {
+	"$mutants" --mutant DUP_DELIVER --seeds 3 --first 3 --no-shrink >"$tmp/out"
+	[ $? = 1 ] && ! grep -q '^shrinking' "$tmp/out"
+}
+check 'with --no-shrink no seed is shrunk' shrinks_nothing
 
 # A scenario that loses a node violates V11 too, because its cluster never forms.
 "$mutants" --mutant FORMATION_NO_SUSPENDED --scenario senior-restart --seeds 1 >"$tmp/out"
 began=$(sed -n 's/^seed 1: \(V11 violated: [^(]*\)(.*/\1/p' "$tmp/out")
-[ -n "$began" ] && grep '^after [0-9]* runs: ' "$tmp/out" | grep -qF "$began"
-result $? 'shrinking keeps the failure, and not only the property'
+keeps_failure() { [ -n "$began" ] && grep '^after [0-9]* runs: ' "$tmp/out" | grep -qF "$began"; }
+check 'shrinking keeps the failure, and not only the property' keeps_failure
 
 # ---- long.sh ----
 
@@ -149,11 +154,15 @@ long() {
 		"$tmp/state" >"$tmp/out"
 }
 
-long 4 --no-shrink --mutant DUP_DELIVER
-[ $? = 1 ] && grep -q '^seed 3: V3 violated' "$tmp/out" &&
-	tail -n 1 "$tmp/out" | grep -q '^sim-long: 1 of 4 seeds passed, starting at 2'
-result $? 'long.sh stops at the first failing seed'
-long 4 && tail -n 1 "$tmp/out" |
-	grep -q '^sim-long: 4 of 4 seeds .*, 3 of them with this build'
-result $? 'long.sh resumes at that seed'
+long_stops() {
+	long 4 --no-shrink --mutant DUP_DELIVER
+	[ $? = 1 ] && grep -q '^seed 3: V3 violated' "$tmp/out" &&
+		tail -n 1 "$tmp/out" | grep -q '^sim-long: 1 of 4 seeds passed, starting at 2'
+}
+check 'long.sh stops at the first failing seed' long_stops
+long_resumes() {
+	long 4 && tail -n 1 "$tmp/out" |
+		grep -q '^sim-long: 4 of 4 seeds .*, 3 of them with this build'
+}
+check 'long.sh resumes at that seed' long_resumes
 finish

@@ -15,6 +15,12 @@ program=$1 dir=$2 seconds=${4:-}
 # A run of a decoder is a thousand times faster than a run of a cluster.
 declare -A runs=([decoder]=5000 [cluster]=30)
 
+fuzz_target() {
+	KIT_FUZZ=$target "$program" "$corpus" "${limit[@]}" -max_len=1024 -len_control=0 \
+		-reload=0 -detect_leaks=0 -timeout=30 -artifact_prefix="$name-" >"$name.log" 2>&1
+}
+explain() { grep -v '^INFO\|^#[0-9]\|NEW_FUNC' "$name.log" | head -n 40; }
+
 while read -r -u 3 target kind; do
 	# The tests of the model run no code of the product.
 	[[ $target != model/* && $target =~ ${3:-.} ]] || continue
@@ -32,11 +38,7 @@ while read -r -u 3 target kind; do
 			sha512sum <<<"$seed $round" | sed 's/ .*//; s/../\\x&/g'
 		done | tr -d '\n' | { printf '%b' "$(cat)"; } >"$corpus/start-$seed"
 	done
-	KIT_FUZZ=$target "$program" "$corpus" "${limit[@]}" -max_len=1024 -len_control=0 \
-		-reload=0 -detect_leaks=0 -timeout=30 -artifact_prefix="$name-" >"$name.log" 2>&1
-	status=$?
-	grep -v '^INFO\|^#[0-9]\|NEW_FUNC' "$name.log" >"$tmp/out"
+	check "$target" fuzz_target
 	grep 'DONE\|^artifact_prefix' "$name.log" | sed 's/^/# /'
-	result $status "$target"
 done 3< <("$program")
 finish

@@ -9,14 +9,17 @@ cd "$(dirname "$0")/../.." || exit
 # traces TEST SEED...: print the traces of consecutive seeds, from one process.
 traces() { build/kit-sim --trace --first "$2" --seeds $(($# - 1)) "^$1\$" | grep -E '^# +[0-9]+\.'; }
 
+is_reproducible() {
+	traces "$1" 1 >"$tmp/1" && traces "$1" 2 >"$tmp/2" &&
+		! cmp -s "$tmp/1" "$tmp/2" &&
+		traces "$1" 1 2 | diff - <(cat "$tmp/1" "$tmp/2")
+}
+
 # A workload that keeps a variable from the run before could not be replayed.
 while read -r test; do
-	traces "$test" 1 >"$tmp/1" && traces "$test" 2 >"$tmp/2" &&
-		! cmp -s "$tmp/1" "$tmp/2" &&
-		traces "$test" 1 2 | diff - <(cat "$tmp/1" "$tmp/2") >"$tmp/out"
-	result $? "$test: the seed alone determines the run"
+	check "$test: the seed alone determines the run" is_reproducible "$test"
 done < <(grep -hoP '^SIM_RANDOM\(\K\w+, \w+' selftests/toolkit/*.c | sed 's|, |/|')
 
-! build/kit-sim no-such-test 2>"$tmp/out" && ! build/kit-sim --seeds x 2>"$tmp/out"
-result $? 'a wrong name or number is an error'
+refuses_mistakes() { ! build/kit-sim no-such-test && ! build/kit-sim --seeds x; }
+check 'a wrong name or number is an error' refuses_mistakes
 finish

@@ -3,9 +3,9 @@
 # Library for tests that drive two guests, a and b, on one link, and print TAP.
 # The caller sets $script. It may set the $script_dir of the guests' side, and their
 # $lifetime and the $reply_limit in seconds.
-tmp=$(mktemp -d)
+# shellcheck source=selftests/lib/tap.sh
+. selftests/lib/tap.sh
 declare -A in=() out=()
-began=$SECONDS tests=0 fails=0
 
 # The network is a pair of UDP sockets on a loopback address that is unique to this
 # run. Datagrams to a paused guest are dropped when its buffer is full, as on a real
@@ -72,18 +72,6 @@ both() {
 	reply a
 	local status=$?
 	reply b && return $status
-}
-
-check() {
-	local name=$1 status=ok
-	shift
-	"$@" >"$tmp/output" 2>&1 || {
-		fails=$((fails + 1))
-		status='not ok'
-	}
-	sed 's/^/# /' "$tmp/output"
-	tests=$((tests + 1))
-	echo "$status $tests - $name ($((SECONDS - began)) s)"
 }
 
 end() {

@@ -29,7 +29,11 @@ guest() {
 	grep -v '^acknowledged' "$tmp/log" >"$tmp/out"
 }
 
+explain() { head -n 40 "$tmp/out"; }
+
 acknowledged=0 dropped=0
+has_every_write() { [ "${boots:-0}" = $((round + 1)) ] && [ "$found" -ge "$acknowledged" ]; }
+
 for ((round = 0; round <= rounds; round++)); do
 	# The first kill comes soon after the databases were created.
 	writes=$((round ? 300 + RANDOM % 1500 : 10))
@@ -37,14 +41,14 @@ for ((round = 0; round <= rounds; round++)); do
 	read -r _ boots found unsynchronized < <(grep '^found' "$tmp/out")
 	echo "# $acknowledged acknowledged, ${found:-none} in the store," \
 		"${unsynchronized:-none} in a file without fsync"
-	[ "${boots:-0}" = $((round + 1)) ] && [ "$found" -ge "$acknowledged" ]
-	result $? "boot $((round + 1)): the store serves, and has every acknowledged write"
+	check "boot $((round + 1)): the store serves, and has every acknowledged write" \
+		has_every_write
 	[ "${unsynchronized:-0}" -ge "$acknowledged" ] || dropped=1
 	[ $round -lt "$rounds" ] || break
 	# The kill can cut the last line short, which only lowers its number.
 	acknowledged=$(awk '/^acknowledged/ && $2 > max { max = $2 } END { print max + 0 }' "$tmp/log")
-	[ "$acknowledged" -ge $((${found:-0} + writes)) ]
-	result $? "boot $((round + 1)): QEMU is killed under load"
+	check "boot $((round + 1)): QEMU is killed under load" \
+		test "$acknowledged" -ge $((${found:-0} + writes))
 done
-result $((!dropped)) 'the kills did lose writes that were not synchronized'
+check 'the kills did lose writes that were not synchronized' test $dropped = 1
 finish

@@ -16,8 +16,8 @@ for ((n = 1; SECONDS < ${1:-120}; n++)); do
 	echo $((n % 2)) >events/kmem/enable || exit
 	dmesg | grep 'stale translation' || continue
 	# The other processor has to get past that instruction, and end the loop.
-	kill $! && wait
-	ok "$name" 0
+	kill $!
+	check "$name" wait
 	finish
 done
 kill $!

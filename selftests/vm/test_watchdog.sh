@@ -52,10 +52,12 @@ echo >&3
 wait $guest
 status=$?
 
-grep -q 'BUG: soft lockup' $kmsg
-result $? 'the kernel reports a stopped emulator as a lockup'
-grep -q 'was paused' "$tmp/out" && ! grep -q 'soft lockup\|Call Trace' "$tmp/out"
-result $? 'vmrun.sh reports a pause of the emulator, and no error'
-[ $status = 92 ] && grep -q 'a stall of our own' "$tmp/out"
-result $? 'a stall of a running CPU is an error'
+explain() { head -n 40 "$tmp/out"; }
+check 'the kernel reports a stopped emulator as a lockup' grep -q 'BUG: soft lockup' $kmsg
+reports_only_pause() {
+	grep -q 'was paused' "$tmp/out" && ! grep -q 'soft lockup\|Call Trace' "$tmp/out"
+}
+check 'vmrun.sh reports a pause of the emulator, and no error' reports_only_pause
+reports_stall() { [ $status = 92 ] && grep -q 'a stall of our own' "$tmp/out"; }
+check 'a stall of a running CPU is an error' reports_stall
 finish

@@ -88,11 +88,10 @@ check 'three nodes on two kernels form a cluster' cluster
 check 'members on all three nodes receive from the other nodes' traffic
 for how in signal suspend; do
 	check "$how: the other nodes continue without node 3" pause_node $how
-	check "$how: node 3 detects its pause and rejoins" resume_node $how
+	check "$how: node 3 detects its pause and rejoins" verbosely resume_node $how
 done
 check 'the last message of each member reaches all others' rest
-check 'node 3 delivered nothing from an epoch that had ended' late
-check 'the checker finds no violation' build/checker "$tmp/history"
+check 'node 3 delivered nothing from an epoch that had ended' verbosely late
+check 'the checker finds no violation' verbosely build/checker "$tmp/history"
 check 'both guests exit, and their kernel logs have no errors' shut_down
-echo "1..$tests"
-[ $fails = 0 ]
+finish

@@ -27,7 +27,7 @@ each() {
 # state, and their clients get further writes confirmed.
 settled() { each has_view "$(wc -w <<<"$nodes")" "$1" && each has_state && each writes; }
 
-says() { at "${where[$1]}" says "$1" "'$2'"; }
+status_reports() { at "${where[$1]}" status_reports "$1" "'$2'"; }
 
 cluster() {
 	reply a && reply b && at b load_module && both guest_up && at a create &&
@@ -54,8 +54,8 @@ rise() {
 refused() {
 	local nodes='1 2'
 	move 3 a && settled $new &&
-		says 1 "node 3.* speaks version $old, but the cluster uses $new: upgrade gsock there" &&
-		says 3 "this node speaks version $old, but the cluster uses $new.*upgrade gsock here" &&
+		status_reports 1 "node 3.* speaks version $old, but the cluster uses $new: upgrade gsock there" &&
+		status_reports 3 "this node speaks version $old, but the cluster uses $new.*upgrade gsock here" &&
 		each remember && each writes && each undisturbed 0
 }
 
@@ -89,34 +89,26 @@ map_kept() {
 	[ -s "$tmp/keys" ]
 }
 
-# step NAME COMMAND...: like check, but later steps depend on this one.
-step() {
-	check "$@"
-	[ $fails != 0 ] || return 0
-	both explain | sed 's/^/# /'
-	echo "1..$tests"
-	exit 1
-}
+explain() { both explain; }
 
 VMFILES=build/next/gsock.ko
 boot a 6.12 7001 7002 101 102
 boot b 6.12 7002 7001 102 101
-step "three old nodes with a key serve at version $old" cluster
-step 'the version is set and saved' each set_version "$old"
-step 'node 1 is upgraded' install 1 b "$old"
-check 'status names a node that is still old' says 1 "version $old, because node [23].* speaks no later"
-step 'node 2 is upgraded' install 2 b "$old"
-step 'node 3 is upgraded, and the version stays' install 3 b "$old"
-check 'status names the setting' says 1 "version $old, because of the setting of node"
-step 'node 2 is rolled back' install 2 a "$old"
-step 'node 2 is upgraded again' install 2 b "$old"
-step "the version rises to $new, and no group changes its view" rise
-step 'an old module is refused, and status says why on both sides' refused
-step "node 3 returns with the new module, at version $new" install 3 b $new
-step "the nodes form a new cluster at version $old" new_cluster
-step 'node 1 is rolled back in that cluster' install 1 a "$old"
-check 'the store has every confirmed write' store_kept
-check 'the map has every confirmed write' map_kept
+check "three old nodes with a key serve at version $old" cluster || finish
+check 'the version is set and saved' each set_version "$old" || finish
+check 'node 1 is upgraded' install 1 b "$old" || finish
+check 'status names a node that is still old' status_reports 1 "version $old, because node [23].* speaks no later"
+check 'node 2 is upgraded' install 2 b "$old" || finish
+check 'node 3 is upgraded, and the version stays' install 3 b "$old" || finish
+check 'status names the setting' status_reports 1 "version $old, because of the setting of node"
+check 'node 2 is rolled back' install 2 a "$old" || finish
+check 'node 2 is upgraded again' install 2 b "$old" || finish
+check "the version rises to $new, and no group changes its view" rise || finish
+check 'an old module is refused, and status says why on both sides' refused || finish
+check "node 3 returns with the new module, at version $new" install 3 b $new || finish
+check "the nodes form a new cluster at version $old" new_cluster || finish
+check 'node 1 is rolled back in that cluster' install 1 a "$old" || finish
+check 'the store has every confirmed write' verbosely store_kept
+check 'the map has every confirmed write' verbosely map_kept
 check 'both guests exit, and their kernel logs have no errors' both exit 0
-echo "1..$tests"
-[ $fails = 0 ]
+finish

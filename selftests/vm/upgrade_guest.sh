@@ -122,7 +122,7 @@ writes() {
 }
 
 status_has() { on "$1" gsockctl status | grep -- "$2"; }
-says() { wait_for 20 status_has "$@" && status_has "$@"; }
+status_reports() { wait_for 20 status_has "$@" && status_has "$@"; }
 
 # The view id of the map. Clients do not change it.
 map_view() { on "$1" gsockctl -j group show map | grep -E '"(epoch|seq)"'; }

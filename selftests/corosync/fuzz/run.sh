@@ -8,6 +8,12 @@ here=$(dirname "$0") dir=$1 seconds=${2-}
 # shellcheck source=selftests/lib/tap.sh
 . "$here/../../lib/tap.sh"
 
+fuzz_target() {
+	"$dir/fuzz_$target" "$corpus" "${limit[@]}" -max_len=2048 -len_control=0 -reload=0 \
+		-artifact_prefix="$dir/$target-" >"$dir/$target.log" 2>&1
+}
+explain() { grep -v '^INFO\|^#[0-9]\|NEW_FUNC' "$dir/$target.log" | head -n 40; }
+
 for target in daemon config; do
 	corpus=$dir/$target.corpus
 	limit=(-max_total_time="$seconds")
@@ -18,11 +24,7 @@ for target in daemon config; do
 
 	mkdir -p "$corpus"
 	[ $target != config ] || cp "$here/corosync.conf" "$corpus"
-	"$dir/fuzz_$target" "$corpus" "${limit[@]}" -max_len=2048 -len_control=0 -reload=0 \
-		-artifact_prefix="$dir/$target-" >"$dir/$target.log" 2>&1
-	status=$?
-	grep -v '^INFO\|^#[0-9]\|NEW_FUNC' "$dir/$target.log" >"$tmp/out"
+	check "$target" fuzz_target
 	grep 'DONE' "$dir/$target.log" | sed 's/^/# /'
-	result $status "$target"
 done
 finish

@@ -10,12 +10,6 @@ readonly ADDRESS=10.0.0.100
 # This is longer than the lease of the primary.
 readonly OUTAGE_SECONDS=35
 
-# Each step builds on the last, and waiting in the guest is expensive.
-check_or_finish() {
-	check "$@"
-	[ $fails = 0 ] || finish
-}
-
 # only_address_at HOST
 only_address_at() {
 	local i hosts=()
@@ -38,11 +32,11 @@ vip_managers_up() {
 }
 explain() { tail -n 25 "$dir"/{gateway,patroni,vip}?; }
 
-check_or_finish "three gateways start with the settings of the guide" gateways_up
-check_or_finish 'Patroni sets up a primary' primary_up
-check_or_finish 'Patroni sets up two standbys' standbys_up
-check_or_finish 'writes reach the standbys' probe_up
-check_or_finish 'vip-manager gives the primary its address' vip_managers_up
+check "three gateways start with the settings of the guide" gateways_up || finish
+check 'Patroni sets up a primary' primary_up || finish
+check 'Patroni sets up two standbys' standbys_up || finish
+check 'writes reach the standbys' probe_up || finish
+check 'vip-manager gives the primary its address' vip_managers_up || finish
 
 undisturbed() { no grep '^db1 .* refused' "$writes" && accepts 1 && only_address_at 1; }
 
@@ -52,18 +46,18 @@ outage() {
 		rejoin "$1" && wait_for 60 gateway_serves "$1" && wait_for 60 serving 1 1 2 3
 }
 for i in 1 2 3; do
-	check_or_finish "the primary stays while node $i has no quorum" outage $i
+	check "the primary stays while node $i has no quorum" outage $i || finish
 done
 
 takeover() {
 	cut=$EPOCHREALTIME
 	link_cut 1 && wait_for 120 standby_took_over
 }
-check_or_finish "a standby takes over when the primary's host is cut off" takeover
+check "a standby takes over when the primary's host is cut off" takeover || finish
 
 returns() { link_heal 1 && old_primary_streams; }
-check_or_finish 'the old primary returns as a standby' returns
-check_or_finish 'the address has moved' wait_for 60 only_address_at "$primary"
+check 'the old primary returns as a standby' returns || finish
+check 'the address has moved' wait_for 60 only_address_at "$primary" || finish
 
 # Replication is asynchronous, so the last second before the cut is left out.
 earlier_writes_kept() {
