@@ -5,43 +5,32 @@
 # shellcheck disable=SC2016 # The machine expands its own variables.
 set -u
 cd "$(dirname "$0")/../.." || exit
-# shellcheck source=selftests/lib/tap.sh
-. selftests/lib/tap.sh
+# shellcheck source=selftests/packaging/machines_lib.sh
+. selftests/packaging/machines_lib.sh
 export CLUSTER=etcd
-machines=selftests/packaging/machines.sh
+interval=3
 trap '[ -n "${KEEP-}" ] || "$machines" down; rm -rf "$tmp"' EXIT
 unit=gsock-etcd@conf
 guide=tools/docs/admin-guide.rst
 
-on() { $machines run 1 "$@" </dev/null; }
-
-# eventually COMMAND...: only the output of the last attempt is printed.
-eventually() {
-	local end=$((SECONDS + 300))
-	until "$@" >"$tmp/attempt" 2>&1; do
-		[ "$SECONDS" -lt "$end" ] || { cat "$tmp/attempt" && return 1; }
-		sleep 3
-	done
-}
-
-explain() { on 'journalctl -q -n 30 -u "gsock*"; gsockctl access show; true' 2>&1; }
+explain() { on 1 'journalctl -q -n 30 -u "gsock*"; gsockctl access show; true' 2>&1; }
 
 # request CERTIFICATE PATH [BODY]
 request() {
-	on "curl -sS -m 60 --cacert ca.crt --cert $1.crt --key $1.key https://n1:2379$2 ${3:+-d '$3'}"
+	on 1 "curl -sS -m 60 --cacert ca.crt --cert $1.crt --key $1.key https://n1:2379$2 ${3:+-d '$3'}"
 }
 healthy() { shows '"health":"true"' request patroni /health; }
-main_pid() { on systemctl show -P MainPID "$unit"; }
-logged() { on journalctl -q -b -u "$unit" | grep "$1"; }
+main_pid() { on 1 systemctl show -P MainPID "$unit"; }
+logged() { on 1 journalctl -q -b -u "$unit" | grep "$1"; }
 
-boot() {
+one_node_cluster() {
 	selftests/etcd/certify.sh "$tmp/tls" patroni DNS:n1 && $machines down && $machines up 1 &&
 		$machines put 1 "$tmp"/tls/{ca.crt,host.*,patroni.*} /root &&
-		on 'printf "%s\n" "node set id 1 cluster test expected-votes 1" "bearer add 192.0.2.1" \
+		on 1 'printf "%s\n" "node set id 1 cluster test expected-votes 1" "bearer add 192.0.2.1" \
 			>/etc/gsock.conf && systemctl enable --now gsock' &&
-		eventually on gsockctl status
+		eventually on 1 gsockctl status
 }
-check 'a machine boots, and forms a cluster' boot || finish
+check 'a machine boots, and forms a cluster' one_node_cluster || finish
 
 # Print the commands of the guide for one host, which has the package already.
 recipe() {
@@ -53,15 +42,15 @@ follow_guide() { recipe | $machines run 1 'bash -ex' && eventually healthy; }
 check 'the gateway serves after the commands of the guide' follow_guide || finish
 
 unprivileged() {
-	on "ps -o user:20= -p $(main_pid)" | grep -x gsock-etcd &&
-		on "grep -x 'CapEff:.0*' /proc/$(main_pid)/status"
+	on 1 "ps -o user:20= -p $(main_pid)" | grep -x gsock-etcd &&
+		on 1 "grep -x 'CapEff:.0*' /proc/$(main_pid)/status"
 }
 check 'it runs as the user gsock-etcd, without capabilities' unprivileged
 
 same_keys() {
 	shows revision request patroni /v3/kv/put \
 		"{\"key\": \"$(printf /key | base64)\", \"value\": \"$(printf value | base64)\"}" &&
-		on gsock kv conf get /key | grep -x value
+		on 1 gsock kv conf get /key | grep -x value
 }
 check 'a write through it reaches the store' same_keys
 
@@ -71,33 +60,33 @@ check 'a certificate with another name is refused' other_name
 
 member_list() {
 	shows '"https://n1:2379"' request patroni /v3/cluster/member/list {} &&
-		no logged incomplete && on gsockctl access show service:etcd:conf | grep gsock-etcd
+		no logged incomplete && on 1 gsockctl access show service:etcd:conf | grep gsock-etcd
 }
 check 'it is in the member list, whose name the unit has reserved' member_list
 
 reload() {
 	local before
-	before=$(main_pid) && on systemctl reload "$unit" && eventually logged reloaded &&
+	before=$(main_pid) && on 1 systemctl reload "$unit" && eventually logged reloaded &&
 		[ "$(main_pid)" = "$before" ] && healthy
 }
 check 'a reload reads the certificates again' reload
 
-killed() { on systemctl kill --signal KILL "$unit" && eventually healthy; }
+killed() { on 1 systemctl kill --signal KILL "$unit" && eventually healthy; }
 check 'it restarts after kill -9' killed
 
-rebooted() { $machines reboot 1 && eventually healthy && on gsock kv conf get /key; }
+rebooted() { $machines reboot 1 && eventually healthy && on 1 gsock kv conf get /key; }
 check 'it serves after a reboot' rebooted || finish
 
 unavailable() { shows '"health":"false"' request patroni /health; }
 without_rule() {
-	on 'sed -i /gsock-etcd/d /etc/gsock.conf && systemctl reload gsock' && eventually unavailable
+	on 1 'sed -i /gsock-etcd/d /etc/gsock.conf && systemctl reload gsock' && eventually unavailable
 }
 check 'it loses the store when the access rule is removed' without_rule
 
 wrong_option() {
-	on "echo OPTIONS= >/etc/gsock/etcd/conf.conf; systemctl restart $unit"
-	eventually on systemctl is-failed "$unit" && logged client-ca &&
-		no shows gsock-etcd on gsockctl access show service:etcd:conf
+	on 1 "echo OPTIONS= >/etc/gsock/etcd/conf.conf; systemctl restart $unit"
+	eventually on 1 systemctl is-failed "$unit" && logged client-ca &&
+		no shows gsock-etcd on 1 gsockctl access show service:etcd:conf
 }
 check 'without certificates the unit fails, and releases the name' wrong_option
 finish

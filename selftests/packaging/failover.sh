@@ -7,33 +7,23 @@
 # shellcheck disable=SC2016 # The machines expand their own variables.
 set -u
 cd "$(dirname "$0")/../.." || exit
-# shellcheck source=selftests/lib/tap.sh
-. selftests/lib/tap.sh
+# shellcheck source=selftests/packaging/machines_lib.sh
+. selftests/packaging/machines_lib.sh
 export CLUSTER=failover
-machines=selftests/packaging/machines.sh
+deadline=180
 trap '"$machines" status | sed "s/^/# /"; [ -n "${KEEP-}" ] || "$machines" down; rm -rf "$tmp"' EXIT
 unit=gsock-failover@nginx
 
-on() { $machines run "$@" </dev/null; }
 all() { on 1 "$@" && on 2 "$@" && on 3 "$@"; }
-
-# eventually COMMAND...: only the output of the last attempt is printed.
-eventually() {
-	local end=$((SECONDS + 180))
-	until "$@" >"$tmp/attempt" 2>&1; do
-		[ "$SECONDS" -lt "$end" ] || { cat "$tmp/attempt" && return 1; }
-		sleep 2
-	done
-}
 
 explain() { all 'journalctl -q -n 25 -u "gsock*" -u nginx; gsockctl status; true' 2>&1; }
 
 # As after "apt install nginx", it is enabled and runs on all hosts.
-boot() {
+machines_with_nginx() {
 	$machines down && $machines up 4 &&
 		all 'hostname >/var/www/html/index.html && systemctl enable --now nginx'
 }
-check 'four machines boot' boot || finish
+check 'four machines boot' machines_with_nginx || finish
 
 serving() { on 1 gsock store status conf | grep -c 'voter.*serving' | grep -x 3; }
 cluster() {

@@ -152,7 +152,7 @@ create() {
 
 # The kernel has NVMe and ext4 built in, so it needs no initial RAM disk. vm/vmrun.sh
 # explains the other parameters.
-power_on() {
+start_qemu() {
 	local n=$1 links=() i
 	[ -e "$dir/$n.disk" ] || create "$n"
 	for i in 0 1; do
@@ -177,7 +177,7 @@ cryptomgr.notests no_timer_check" -daemonize 8>&-
 
 start() {
 	local n
-	for n; do pid "$n" >/dev/null || power_on "$n"; done
+	for n; do pid "$n" >/dev/null || start_qemu "$n"; done
 	for n; do await "$n" 0; done
 }
 

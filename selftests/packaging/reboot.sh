@@ -5,29 +5,18 @@
 # failure and an upgrade. The image comes from machines.sh. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
-# shellcheck source=selftests/lib/tap.sh
-. selftests/lib/tap.sh
+# shellcheck source=selftests/packaging/machines_lib.sh
+. selftests/packaging/machines_lib.sh
 export CLUSTER=reboot
-machines=selftests/packaging/machines.sh
 trap '"$machines" status | sed "s/^/# /"; "$machines" down; rm -rf "$tmp"' EXIT
 written=0
 
-on() { $machines run "$@" </dev/null; }
 all() { on 1 "$@" && on 2 "$@" && on 3 "$@"; }
-
-# eventually COMMAND...: only the output of the last attempt is printed.
-eventually() {
-	local end=$((SECONDS + 300))
-	until "$@" >"$tmp/attempt" 2>&1; do
-		[ "$SECONDS" -lt "$end" ] || { cat "$tmp/attempt" && return 1; }
-		sleep 2
-	done
-}
 
 explain() { all 'journalctl -q -n 20 -u "gsock*"; gsockctl status; true' 2>&1; }
 
-boot() { $machines down && $machines up; }
-check 'three machines boot' boot || finish
+fresh_machines() { $machines down && $machines up; }
+check 'three machines boot' fresh_machines || finish
 check 'the packages have started nothing' all '[ ! -d /sys/module/gsock ]' || finish
 
 # `cluster init` prints the commands that copy its files.

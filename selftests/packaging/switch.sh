@@ -7,27 +7,17 @@
 # shellcheck disable=SC2016 # The machines expand their own variables.
 set -u
 cd "$(dirname "$0")/../.." || exit
-# shellcheck source=selftests/lib/tap.sh
-. selftests/lib/tap.sh
+# shellcheck source=selftests/packaging/machines_lib.sh
+. selftests/packaging/machines_lib.sh
 export CLUSTER=switch
-machines=selftests/packaging/machines.sh
+deadline=600 interval=15
 trap '"$machines" status | sed "s/^/# /"; [ -n "${KEEP-}" ] || "$machines" down; rm -rf "$tmp"' EXIT
 
-on() { $machines run "$@" </dev/null; }
 all() {
 	on 1 "$@" &
 	on 2 "$@"
 	local status=$?
 	wait "$!" && return "$status"
-}
-
-# eventually COMMAND...: only the output of the last attempt is printed.
-eventually() {
-	local end=$((SECONDS + 600))
-	until "$@" >"$tmp/attempt" 2>&1; do
-		[ "$SECONDS" -lt "$end" ] || { cat "$tmp/attempt" && return 1; }
-		sleep 15
-	done
 }
 
 explain() { for n in 1 2; do on $n 'journalctl -q -n 40 -u corosync -u pacemaker'; done 2>&1; }
@@ -88,7 +78,7 @@ cat >"$tmp/resources.xml" <<'END'
 </configuration>
 END
 
-boot() {
+machines_with_corosync() {
 	$machines down && $machines up 2 || return
 	for n in 1 2; do
 		$machines put "$n" "$tmp"/{corosync.conf,authkey} /etc/corosync &&
@@ -96,7 +86,7 @@ boot() {
 	done
 	$machines put 1 "$tmp/resources.xml" /root
 }
-check 'two machines boot' boot || finish
+check 'two machines boot' machines_with_corosync || finish
 
 # status_shows PATTERN...: crm_mon has a line for each.
 status_shows() {
