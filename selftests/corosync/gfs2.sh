@@ -15,8 +15,8 @@ VMFILES=$(echo selftests/corosync/guest build/corosync/debian build/corosync/gue
 
 # Guest b is to survive. When as many nodes merge on each side, dlm_controld lets the lowest
 # node id kill the other side, whatever their votes are.
-boot_a() { boot a 6.12-generic 7001 7002 "$stack" 2; }
-boot_b() { boot b 6.12-generic 7002 7001 "$stack" 1; }
+boot_a() { start_guest a 6.12-generic 7001 7002 "$stack" 2; }
+boot_b() { start_guest b 6.12-generic 7002 7001 "$stack" 1; }
 
 explain() {
 	for g in a b; do [ ! -e "$tmp/$g.pid" ] || at $g explain | sed "s/^/$g: /"; done
@@ -44,7 +44,7 @@ booted() { reply a && reply b && at a make_file_system; }
 check 'two guests boot, and share a disk' booted || finish
 check 'both mount GFS2, with two_node' start_cluster two_node || finish
 check 'both append records, and sync each' write || finish
-check 'guest a loses its power' power_off a || finish
+check 'guest a loses its power' kill_guest a || finish
 check 'b asks to fence it, and waits for that' waits_for_fencing || finish
 check 'then b recovers, and has all that a had synced' verbosely recovers || finish
 check 'fsck finds no fault' at b unmount_and_check || finish
@@ -59,7 +59,7 @@ cut() { at a link down && at a has_lost_quorum && at b wants_to_fence 2; }
 check 'a is cut off, and b asks to fence it' cut || finish
 merge() { at a link up && at b sees_stateful_merge && at a daemon_is_killed; }
 check 'a returns before that: dlm_controld on b kills its daemon' merge || finish
-check 'guest a is fenced' power_off a || finish
+check 'guest a is fenced' kill_guest a || finish
 check 'b recovers, and has all that a had synced' verbosely recovers || finish
 check 'fsck finds no fault' at b unmount_and_check || finish
 

@@ -21,7 +21,6 @@ RANDOM=${CHAOS_SEED:-1}
 paces=(0.01 0.3 0.7 1 1.5 2.5)
 any_pause() { pause "${paces[RANDOM % ${#paces[@]}]}"; }
 
-# A gateway is the client of its host, which power_off ends.
 start_gateway() {
 	/bin/nsenter "-n/run/netns/n$1" /root/gsock-etcd conf --insecure \
 		--listen "10.0.0.$1:2379" \
@@ -30,9 +29,9 @@ start_gateway() {
 }
 
 # A host that returns has a new link address.
-power_on() { boot "$1" && start_gateway "$1" && ip neigh flush dev br0; }
-healthy() { shows true timeout 5 wget -qO- "http://10.0.0.$1:2379/health"; }
-recovered() { serving 1 2 3 && healthy 1 && healthy 2 && healthy 3; }
+gateway_up() { replicas_up "$1" && start_gateway "$1" && ip neigh flush dev br0; }
+is_ready() { shows true timeout 5 wget -qO- "http://10.0.0.$1:2379/health"; }
+recovered() { serving 1 2 3 && is_ready 1 && is_ready 2 && is_ready 3; }
 
 # ---- faults; each gets the three hosts ----
 
@@ -49,10 +48,10 @@ isolate_two() {
 	isolate "$1" && any_pause && isolate "$2" && rejoin "$1" && any_pause && rejoin "$2"
 }
 cut_one() { link_cut "$1" && any_pause && any_pause && link_heal "$1"; }
-crash_one() { power_off "$1" && any_pause && power_on "$1"; }
+crash_one() { power_off "$1" && any_pause && gateway_up "$1"; }
 blackout() {
-	power_off "$1" && any_pause && power_off "$2" "$3" && power_on "$1" && any_pause &&
-		power_on "$2" && any_pause && power_on "$3"
+	power_off "$1" && any_pause && power_off "$2" "$3" && gateway_up "$1" && any_pause &&
+		gateway_up "$2" && any_pause && gateway_up "$3"
 }
 
 # inject FAULT HOST: the other hosts follow in their order.
@@ -77,7 +76,7 @@ chaos() {
 # ---- checks ----
 
 setup() {
-	power_on 1 && power_on 2 && power_on 3 && ip addr add 10.0.0.100/24 dev br0 &&
+	gateway_up 1 && gateway_up 2 && gateway_up 3 && ip addr add 10.0.0.100/24 dev br0 &&
 		create_store && wait_for 60 recovered || return
 	: >"$dir/clients"
 	python3 /root/history.py record "$dir" 10.0.0.{1,2,3} >>"$dir/clients" 2>&1 &

@@ -28,7 +28,7 @@ http() (
 	printf '%s %s HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s' $method "$2" ${#body} "$body" >&3
 	exec cat <&3
 )
-healthy() { shows '"health":"true"' http "$1" /health; }
+is_ready() { shows '"health":"true"' http "$1" /health; }
 put() { http "$1" /v3/kv/put "{\"key\": \"$(printf %s "$2" | base64)\"}"; }
 members() { [ "$(http "$1" /v3/cluster/member/list {} | grep -o '"g[0-9]"' | sort | xargs)" = "$2" ]; }
 
@@ -45,7 +45,7 @@ write() {
 watched_all() { [ "$(grep ^/n/ "$dir/watch.out")" = "$(seq $written | sed 's,^,/n/,')" ]; }
 
 no_rule() {
-	boot 1 2 3 && wait_for 20 all_in_view 3 1 2 3 && create_store &&
+	replicas_up 1 2 3 && wait_for 20 all_in_view 3 1 2 3 && create_store &&
 		ip addr add 10.0.0.100/24 dev br0 && start_gateway 1 &&
 		wait_for 20 shows 503 http 1 /health && shows 'no leader' put 1 /refused
 }
@@ -57,7 +57,7 @@ add_rules() {
 		on $i gsockctl access add store:conf client user nobody &&
 			on $i gsockctl access add service:etcd:conf member user nobody || return
 	done
-	wait_for 20 healthy 1
+	wait_for 20 is_ready 1
 }
 check 'with the rules of the manual, it does' add_rules || finish
 
@@ -77,7 +77,7 @@ start_watch() {
 		watch --prefix /n/ --rev 1 >"$dir/watch.out" 2>&1 &
 	pid[watch]=$!
 	write 1 && wait_for 60 watched_all &&
-		start_gateway 2 && start_gateway 3 && wait_for 20 healthy 2 && wait_for 20 healthy 3 &&
+		start_gateway 2 && start_gateway 3 && wait_for 20 is_ready 2 && wait_for 20 is_ready 3 &&
 		wait_for 20 members 1 'g1 g2 g3' && wait_for 20 members 3 'g1 g2 g3'
 }
 check 'etcdctl watches, and each gateway lists all three' start_watch || finish
@@ -92,7 +92,7 @@ check 'the other gateways have kept their clients' no grep unavailable "$dir"/ga
 check 'and list only each other' wait_for 20 members 2 'g2 g3' || finish
 
 returns() {
-	rejoin 1 && wait_for 60 healthy 1 && write 1 && wait_for 60 members 2 'g1 g2 g3'
+	rejoin 1 && wait_for 60 is_ready 1 && write 1 && wait_for 60 members 2 'g1 g2 g3'
 }
 check 'the gateway serves again when its node is back' returns || finish
 
@@ -112,7 +112,7 @@ unknown_outcome() {
 }
 check 'if the replicas hang, a write ends with an unknown outcome' unknown_outcome || finish
 
-resumes() { wait_for 60 healthy 1 && write 1 && wait_for 120 watched_all; }
+resumes() { wait_for 60 is_ready 1 && write 1 && wait_for 120 watched_all; }
 check 'the watch goes on when they continue' resumes || finish
 
 # The transaction names a revision, for which a native client would get ESTALE.

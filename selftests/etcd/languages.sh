@@ -33,7 +33,7 @@ printed() {
 }
 
 join_all() {
-	boot 1 2 3 && wait_for 20 all_in_view 3 1 2 3 && start 1 go group-go &&
+	replicas_up 1 2 3 && wait_for 20 all_in_view 3 1 2 3 && start 1 go group-go &&
 		start 2 rust group-rs && start 3 victim group-go &&
 		wait_for 20 printed 'view: 3 members, 1 joined, 0 left' go rust victim
 }

@@ -129,8 +129,13 @@ in_node() {
 	fi
 }
 
-# on N COMMAND...: like in_node, but faster, because /sys does not show the node.
-on() { /bin/nsenter "-n/run/netns/n$1" "${@:2}"; }
+# The options of nsenter(1) for each host that power_on of lib/hosts.sh has started.
+declare -A host_namespaces=()
+
+# on N COMMAND...: run COMMAND on host N, or in the network namespace of node N if that is all
+# it has. This is faster than in_node, because /sys does not show the node.
+# shellcheck disable=SC2086
+on() { /bin/nsenter ${host_namespaces[$1]:--n/run/netns/n$1} "${@:2}"; }
 
 # ctl N ARGUMENT...: run gsockctl on node N.
 ctl() { in_node "$1" gsockctl "${@:2}"; }

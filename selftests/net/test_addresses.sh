@@ -33,8 +33,8 @@ assign() {
 	true
 }
 
-# boot N ADDRESS
-boot() { power_on "$1" && assign "$1" "$2" && on "$1" systemctl boot; }
+# boot_at N ADDRESS
+boot_at() { power_on "$1" && assign "$1" "$2" && on "$1" systemctl boot; }
 field() { on "$1" gsockctl -d node show | awk -v name="$2" '$1 == name { print $2 }'; }
 
 # Succeed if all hosts are in one view, expect three votes, and find nothing wrong.
@@ -70,7 +70,7 @@ reload_all() {
 
 # ---- names ----
 
-reboot_moved() { power_off "$1" && at[$1]=$2 && publish && boot "$1" "$2" && recovers; }
+reboot_moved() { power_off "$1" && at[$1]=$2 && publish && boot_at "$1" "$2" && recovers; }
 swap() {
 	local first=${at[$1]}
 	assign "$1" "${at[$2]}" && assign "$2" "$first"
@@ -83,7 +83,7 @@ reload_without_quorum() {
 		wait_for 20 gives 2 '1 of 3 votes' on 1 gsockctl status || return
 	at[2]=10.0.0.52 at[3]=10.0.0.53
 	publish && on 1 systemctl reload gsock && gives 2 '1 of 3 votes' on 1 gsockctl status &&
-		boot 2 10.0.0.52 && boot 3 10.0.0.53 && on 1 systemctl start gsock-retry && recovers
+		boot_at 2 10.0.0.52 && boot_at 3 10.0.0.53 && on 1 systemctl start gsock-retry && recovers
 }
 
 check 'a cluster without a key starts with names' cluster plain db1 db2 db3
@@ -100,7 +100,7 @@ check 'all move to IPv6' eval 'renumber fd01:: && publish && recovers'
 
 check 'a cluster with a key starts with names' cluster keyed db1 db2 db3
 check 'a host reboots with a new address, and its name stays' \
-	eval 'power_off 3 && boot 3 10.0.0.103 && recovers'
+	eval 'power_off 3 && boot_at 3 10.0.0.103 && recovers'
 check 'status notes the move' gives 0 'db3 at 10.0.0.3 has moved to 10.0.0.103' on 1 gsockctl status
 check 'the name follows late' \
 	eval 'publish && wait_for 20 eval "on 1 gsockctl peer show | grep ^10.0.0.103" && whole'
@@ -147,16 +147,16 @@ check 'save prints the configuration as it was' \
 	eval '! on 3 gsockctl save | grep 10.0.0.103 && ! on 1 gsockctl save | grep 10.0.0.103'
 check 'a reload changes nothing' eval 'reload_all && whole'
 check 'two hosts reboot with new addresses' \
-	eval 'power_off 2 3 && boot 2 10.0.0.72 && boot 3 10.0.0.73 && recovers'
+	eval 'power_off 2 3 && boot_at 2 10.0.0.72 && boot_at 3 10.0.0.73 && recovers'
 check 'a host gets the configured address of another' eval 'assign 2 10.0.0.3 && recovers'
 check 'two running hosts swap addresses' eval 'swap 1 2 && recovers'
 check 'all reboot in another network' \
-	eval 'power_off 1 2 3 && boot 1 10.9.0.7 && boot 2 10.9.0.8 && boot 3 10.9.0.9 && recovers'
+	eval 'power_off 1 2 3 && boot_at 1 10.9.0.7 && boot_at 2 10.9.0.8 && boot_at 3 10.9.0.9 && recovers'
 check 'all move to IPv6' eval 'renumber fd02:: && recovers'
 edited() {
 	sed -i 's/^peer add 10.0.0./peer add fd02::/' "$dir"/[123]/etc/gsock.conf &&
 		reload_all && recovers && ! on 1 gsockctl peer show | grep moved &&
-		power_off 3 && boot 3 fd02::3 && recovers
+		power_off 3 && boot_at 3 fd02::3 && recovers
 }
 check 'the file follows' edited
 
@@ -171,7 +171,7 @@ both_named() {
 clone() {
 	local epoch
 	epoch=$(field 1 epoch)
-	cp -a "$dir/3" "$dir/4" && boot 4 fd02::4 && wait_for 30 both_named &&
+	cp -a "$dir/3" "$dir/4" && boot_at 4 fd02::4 && wait_for 30 both_named &&
 		[ "$(field 1 epoch)" = "$epoch" ]
 }
 check 'a clone changes no view, and status names both machines' clone

@@ -15,14 +15,14 @@ grants() { gsock lock -w 10 a -- true; }
 refuses() { gives 71 'cluster of its own' gsock lock -n a -- true; }
 
 reload() { wait_for 10 rmmod gsock && insmod /lib/gsock.ko; }
-# boot TEXT: as after a reboot with this file, and before the service starts.
-boot() { rm -rf "$conf" /run/gsock && echo "$1" >"$conf" && reload; }
+# reload_with TEXT: as after a reboot with this file, and before the service starts.
+reload_with() { rm -rf "$conf" /run/gsock && echo "$1" >"$conf" && reload; }
 
 mkdir -p /etc /run /var/lib
 
 # ---- versions of the file ----
 
-boot "$alone"
+reload_with "$alone"
 check 'a file that was not applied prevents locks' refuses
 check 'restore permits them' eval 'gsockctl restore && grants'
 check 'also to other users' "${nobody[@]}" gsock lock -w 10 a -- true
@@ -32,25 +32,25 @@ check 'a copy of the same text needs no restore' same_text
 
 # Archives and reproducible images set the time of a file.
 same_size_and_time() {
-	boot "$alone" && touch -d @1 "$conf" && gsockctl restore || return
+	reload_with "$alone" && touch -d @1 "$conf" && gsockctl restore || return
 	printf '%-*s\n' ${#alone} 'peer add 10.0.0.1' >"$conf" && touch -d @1 "$conf" && refuses
 }
 check 'another text with the same size and time prevents locks' same_size_and_time
 
 earlier_version() {
-	boot "$alone" && gsockctl restore && mv "$conf" "$conf.old" || return
+	reload_with "$alone" && gsockctl restore && mv "$conf" "$conf.old" || return
 	echo "$alone cluster other" >"$conf" && gsockctl restore || return
 	mv "$conf.old" "$conf" && refuses
 }
 check 'so does a version that was applied before the last one' earlier_version
 
-new_module() { boot "$alone" && gsockctl restore && reload && refuses; }
+new_module() { reload_with "$alone" && gsockctl restore && reload && refuses; }
 check 'a module that is loaded again has forgotten the file' new_module
 check 'status says so' gives 1 'has not been applied' gsockctl status
 
 # ---- files that cannot be read ----
 
-boot '' && ln -sf /tmp/late.conf "$conf"
+reload_with '' && ln -sf /tmp/late.conf "$conf"
 check 'a link to a file system that is not mounted yet prevents locks' refuses
 check 'status reports that link' gives 1 'gsock.conf' gsockctl status
 echo "$alone" >/tmp/late.conf
@@ -63,26 +63,26 @@ rm /tmp/late.conf
 # ---- commands that fail ----
 
 # This is the beginning of a cluster's file.
-boot 'node set expected-votes 3'
+reload_with 'node set expected-votes 3'
 check 'the kernel refuses a setting' no gsockctl node set standalone on heartbeat 5000
 check 'that command has not permitted locks' refuses
 
-boot 'node set expected-votes 3'
+reload_with 'node set expected-votes 3'
 check 'a batch fails at its last request' \
 	no gsockctl -b - <<<$'node set cluster other\nbearer add 192.0.2.77'
 check 'its rollback has not permitted locks' refuses
 
-boot "$alone" && gsockctl restore
+reload_with "$alone" && gsockctl restore
 check 'a failed command does not withdraw the permission either' \
 	eval 'no gsockctl node set standalone on heartbeat 5000 && grants'
 
 # ---- /run/gsock ----
 
 # Without the lock, concurrent commands would roll back each other's changes.
-first_command() { boot '' && gsockctl peer add 192.0.2.1 && ls /run/gsock/*.lock; }
+first_command() { reload_with '' && gsockctl peer add 192.0.2.1 && ls /run/gsock/*.lock; }
 check 'the first command after a boot takes the lock' first_command
 
-boot "$alone" && mkdir /run/gsock && mount -t tmpfs -o nr_inodes=1 full /run/gsock
+reload_with "$alone" && mkdir /run/gsock && mount -t tmpfs -o nr_inodes=1 full /run/gsock
 check 'restore warns if /run is full' gives 0 'No space left' gsockctl restore
 check 'and no lock is granted' refuses
 umount /run/gsock

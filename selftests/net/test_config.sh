@@ -5,7 +5,8 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
-dir=$(mktemp -d)
+# shellcheck source=selftests/net/lib/hosts.sh
+. "$(dirname "$0")/lib/hosts.sh"
 
 # service_start N [LINE...]: configure node N of three, with these further lines.
 service_start() {
@@ -14,12 +15,6 @@ service_start() {
 		'peer add 10.0.0.'{1,2,3} "${@:2}" | ctl "$1" restore -
 }
 service_stop() { ctl "$1" restore /dev/null; }
-# power_off N...: these nodes vanish without a goodbye.
-power_off() {
-	local i
-	link_cut "$@"
-	for i in "$@"; do kill_bg "m$i" && ip link del "v$i" && ip netns del "n$i"; done
-}
 # watch N: keep a member on node N that logs its events to $dir/N.
 watch() {
 	: >"$dir/$1"

@@ -9,8 +9,8 @@ dir=$(mktemp -d)
 keys=/etc/gsock/keys
 conf=/etc/gsock.conf
 
-# on NODES ARGS...: run gsockctl on each node of the list NODES.
-on() {
+# ctl_each NODES ARGS...: run gsockctl on each node of the list NODES.
+ctl_each() {
 	local i
 	for i in $1; do ctl "$i" "${@:2}" || return; done
 }
@@ -79,7 +79,7 @@ check 'add: warns that such a key is lost at a reboot' \
 	audited 0 "warning: key $c cannot be restored after a reboot: $keys/$c.key" \
 	ctl 1 key add "$dir/c"
 check 'save: warns, too' audited 0 'warning: key 52eb32ea cannot be restored' ctl 1 save
-check 'add: a stored key is added silently, also twice' audited 0 '^$' on '1 1' key add "$a"
+check 'add: a stored key is added silently, also twice' audited 0 '^$' ctl_each '1 1' key add "$a"
 no_dump() {
 	local bytes
 	bytes=$(cut -c13-20 "$keys/$b.key" | sed 's/../& /g')
@@ -193,7 +193,7 @@ mv "$dir/a" "$keys/$a.key"
 
 # ---- steps that would lock a node out ----
 
-on '1 2' key add "$b"
+ctl_each '1 2' key add "$b"
 check 'status: reports keys that differ from the saved ones' reports 1 1 'keys differ from those'
 rm $conf
 check 'use: is refused while a node lacks the key' \
@@ -205,7 +205,7 @@ check 'show: also for a key that this node lacks' \
 	test "$(ctl 3 -j key show | json_check 1.state)" = absent
 check 'completion offers the stored keys' completes 'gsockctl key add ' "$d"
 check 'completion offers the loaded keys' completes "gsockctl key del ${b:0:7}" "^$b\$"
-check 'use: directly follows the last add' eval "ctl 3 key add $b && on '1 2' key use $b"
+check 'use: directly follows the last add' eval "ctl 3 key add $b && ctl_each '1 2' key use $b"
 check 'del: is refused for the key in use' refuses 1 1 'this node sends with' ctl 1 key del "$b" -f
 check 'del: is refused while a node sends with the key' \
 	refuses 1 1 "key $a is still used by node n3, which" ctl 1 key del "$a"
@@ -228,7 +228,7 @@ wait_for 10 all_in_view 2 1 2
 check 'del: is refused while a node is down' \
 	refuses 1 1 'node n3 at 10.0.0.3 is not in the view' ctl 1 key del "$a"
 check 'use: too' refuses 1 1 'node n3 at 10.0.0.3 is not in' ctl 1 key use "$a"
-check 'del: can be forced' on '1 2' key del "$a" --force
+check 'del: can be forced' ctl_each '1 2' key del "$a" --force
 start 3 "key use $a"
 check 'status: the cluster names the wrong key' \
 	reports 1 1 "10.0.0.3 claims key $a, which this node lacks: .*replaced, .*key use $b there"
@@ -280,7 +280,7 @@ check 'status: names forged packets' reports 1 1 '10.0.0.3 sends packets that fa
 start 3 "key use $b" && formed
 link_cut 3
 wait_for 10 all_in_view 2 1 2
-on '1 2' key add "$d" && on '1 2' key use "$d" -f && on '1 2' key del "$b" -f
+ctl_each '1 2' key add "$d" && ctl_each '1 2' key use "$d" -f && ctl_each '1 2' key del "$b" -f
 link_heal 3
 check 'a suspended node can take the new key' eval "ctl 3 key use $d && formed && ctl 3 key del $b"
 

@@ -30,7 +30,7 @@ start_client() {
 		>>"$dir/history" 2>>"$dir/errors" &
 	pid[client$1]=$!
 }
-power_on() { boot "$1" && start_client "$1"; }
+client_up() { replicas_up "$1" && start_client "$1"; }
 recovered() { wait_for 60 serving 1 2 3; }
 
 # step_clock SECONDS: all hosts have the same clock.
@@ -52,21 +52,21 @@ kill_two() {
 pause_one() { kill -STOP "${pid[replica$1]}" && any_pause && any_pause && kill -CONT "${pid[replica$1]}"; }
 cut_one() { link_cut "$1" && any_pause && any_pause && link_heal "$1"; }
 cut_two() { link_cut "$1" && any_pause && link_cut "$2" && link_heal "$1" && any_pause && link_heal "$2"; }
-crash_one() { power_off "$1" && any_pause && power_on "$1"; }
+crash_one() { power_off "$1" && any_pause && client_up "$1"; }
 jump() { step_clock $((RANDOM * 10 - 163840)); }
 
 # The host with the oldest disk boots first, and the clock has been set back.
 blackout() {
 	power_off "$1" && pause 2 && power_off "$2" "$3" && step_clock -86400 &&
-		power_on "$1" && any_pause && power_on "$2" && any_pause && power_on "$3"
+		client_up "$1" && any_pause && client_up "$2" && any_pause && client_up "$3"
 }
-sudden_blackout() { power_off 1 2 3 && power_on "$1" && power_on "$2" && any_pause && power_on "$3"; }
+sudden_blackout() { power_off 1 2 3 && client_up "$1" && client_up "$2" && any_pause && client_up "$3"; }
 
 # The store tolerates one empty disk. Here it meets the disk that has missed writes,
 # while the only disk that has them is away.
 wipe() {
 	recovered && kill_bg "replica$2" && pause 1 && kill_bg "replica$3" && power_off "$1" &&
-		rm -r "$dir/disk$1" && power_on "$1" && start_replica "$2" && pause 2 &&
+		rm -r "$dir/disk$1" && client_up "$1" && start_replica "$2" && pause 2 &&
 		any_pause && start_replica "$3"
 }
 
@@ -141,7 +141,7 @@ chaos() {
 
 # ---- checks ----
 
-setup() { power_on 1 && power_on 2 && power_on 3 && create_store && recovered; }
+setup() { client_up 1 && client_up 2 && client_up 3 && create_store && recovered; }
 
 nobody_gave_up() {
 	cat "$dir/errors" && [ ! -s "$dir/errors" ] && kill -0 "${pid[@]}"

@@ -24,7 +24,7 @@ swap_disks() {
 }
 
 setup() {
-	mkdir "$dir/aside" && boot 1 2 3 && create_store && wait_for 30 serving 1 2 3 &&
+	mkdir "$dir/aside" && replicas_up 1 2 3 && create_store && wait_for 30 serving 1 2 3 &&
 		kv put /k old
 }
 check 'three hosts found a store' setup

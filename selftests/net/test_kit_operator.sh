@@ -3,38 +3,27 @@
 # check: extended
 # The cluster of README.md, with a key, a store and a lock with stand-bys, in the hands of
 # an operator: power failures during a change of keys, wrong clocks, and missing files.
-# Each host has its own /etc, /var/lib and processes.
+# Each host has its own /etc and /var/lib.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it sets the clock'
-dir=$(mktemp -d)
-declare -A init=()
+# shellcheck source=selftests/net/lib/hosts.sh
+. "$(dirname "$0")/lib/hosts.sh"
+names=()
 boots=0
 
-on() { /bin/nsenter -t "${init[$1]}" -m -u -n -p "${@:2}"; }
 # spawn HOST LOG SCRIPT: run SCRIPT in the background, with its output in $dir/LOG.
-spawn() { on "$1" sh -c "$3" >>"$dir/$2" 2>&1 & }
+spawn() { exec_on "$1" sh -c "$3" >>"$dir/$2" 2>&1 & }
 explain() { tail -n 4 "$dir"/replica? "$dir"/lock? "$dir/holders"; }
 
-power_on() {
-	rm -f "$dir/up" && link_up "$1" || return
-	/bin/nsenter "-n/run/netns/n$1" /bin/unshare -m -u -p -f --mount-proc sh -c "
-		hostname n$1 && mount --bind $dir/$1/etc /etc &&
-		mount --bind $dir/$1/lib /var/lib && : >$dir/up && exec sleep 99999" &
-	pid[host$1]=$!
-	wait_for 5 test -e "$dir/up" && init[$1]=$(xargs echo </proc/$!/task/$!/children)
-}
-# power_off HOST...: kill all processes, and record the plain packets that these hosts have received.
-power_off() {
+# outage HOST...: like power_off, and record the plain packets that these hosts have received.
+outage() {
 	local i
-	printf 'link del v%s\n' "$@" | ip -batch - || return
-	for i; do kill -9 "${init[$i]}"; done
-	for i; do
-		wait "${pid[host$i]}"
-		counter "$i" drop_plain >>"$dir/plain" && ip netns del "n$i" || return
-	done
-} 2>/dev/null
+	crash_hosts "$@" || return
+	for i; do counter "$i" drop_plain >>"$dir/plain" || return; done
+	delete_nodes "$@"
+}
 
 # What gsock.service and gsock-epoch.service run.
 start_service() {
@@ -51,14 +40,11 @@ start_clients() {
 	spawn "$1" "lock$1" "exec gsock lock --stand-by primary -- sh -c 'exec 9>$dir/guard
 		flock -n 9 || : >$dir/overlap; echo \$GSOCK_TOKEN >>$dir/holders; exec sleep 99999'"
 }
-boot() {
-	local i rc=0
-	for i; do
-		power_on "$i" || return
-		start_service "$i" || rc=1
-		start_replica "$i"
-		start_clients "$i"
-	done
+start_programs() {
+	local rc=0
+	start_service "$1" || rc=1
+	start_replica "$1"
+	start_clients "$1"
 	return $rc
 }
 key() { on "$1" gsockctl key "${@:2}" && on "$1" gsockctl save >"$dir/$1/etc/gsock.conf"; }
@@ -83,8 +69,7 @@ intact() {
 
 # ---- the first start ----
 
-bridge_up
-mkdir -p /etc /var/lib "$dir"/{1,2,3}/{etc/gsock/keys,lib/gsock}
+mkdir -p /etc "$dir"/{1,2,3}/{etc/gsock/keys,lib/gsock}
 for i in 1 2 3; do power_on $i; done
 old=$(new_key)
 for i in 1 2 3; do
@@ -97,7 +82,7 @@ check 'its status is degraded' gives 1 'cluster of its own' on 3 gsockctl status
 start_service 1
 spawn 1 waiter 'exec gsock lock primary -- true'
 check 'a request says that it waits for a quorum' wait_for 15 grep 'for a quorum' "$dir/waiter"
-power_off 1 2 3
+outage 1 2 3
 
 : >"$dir/acknowledged"
 check 'the store is created' eval 'boot 1 2 3 && on 1 gsock store create conf n1,n2,n3'
@@ -106,17 +91,17 @@ check 'the store and the lock work' intact
 # ---- a change of keys ----
 
 new=$(new_key)
-during_add() { key 1 add "$new" && power_off 2 && boot 2 && intact; }
+during_add() { key 1 add "$new" && outage 2 && boot 2 && intact; }
 check 'a host reboots during the first step' during_add
 during_use() {
-	key 2 add "$new" && key 3 add "$new" && key 1 use "$new" && power_off 1 2 3 &&
+	key 2 add "$new" && key 3 add "$new" && key 1 use "$new" && outage 1 2 3 &&
 		date -s "@$((EPOCHSECONDS - 86400))" && boot 3 1 2 && intact
 }
 check 'all hosts reboot during the second step, with their clocks set back' during_use
 date -s "@$((EPOCHSECONDS + 86400))" >/dev/null
 unsaved() {
 	key 2 use "$new" && on 3 gsockctl key use "$new" && key 1 del "$old" &&
-		key 2 del "$old" && power_off 3 && boot 3 &&
+		key 2 del "$old" && outage 3 && boot 3 &&
 		wait_for 20 gives 1 "gsockctl key use $new there" on 1 gsockctl status &&
 		key 3 use "$new" && key 3 del "$old" && intact
 }
@@ -125,21 +110,21 @@ check 'a host reboots with a step that it has not saved' unsaved
 # ---- missing files ----
 
 no_key_line() {
-	power_off 1 && sed -i 's/^key/#key/' "$dir/1/etc/gsock.conf" && ! boot 1 &&
+	outage 1 && sed -i 's/^key/#key/' "$dir/1/etc/gsock.conf" && ! boot 1 &&
 		! on 1 gsockctl bearer add 10.0.0.1 &&
 		sed -i 's/^#key/key/' "$dir/1/etc/gsock.conf" && on 1 gsockctl restore && intact
 }
 check 'a host without its key line waits for it' no_key_line
 # Host 3 misses writes, host 2 loses its disk, and host 1 boots last.
 empty_disk() {
-	power_off 3 && wait_for 20 more_writes $(($(wc -l <"$dir/acknowledged") + 1)) &&
-		power_off 1 2 && rm -r "$dir/2/lib/gsock/conf" && boot 2 3 &&
+	outage 3 && wait_for 20 more_writes $(($(wc -l <"$dir/acknowledged") + 1)) &&
+		outage 1 2 && rm -r "$dir/2/lib/gsock/conf" && boot 2 3 &&
 		wait_for 20 gives 1 'n1 is absent; n2 is empty' on 2 gsock store status conf &&
 		gives 1 'exists already' on 2 gsock store create conf n2 && boot 1 && intact
 }
 check 'an old and an empty disk wait for the current one' empty_disk
 
-power_off 1 2 3
+outage 1 2 3
 check 'no host has received a plain packet' test "$(sort -u "$dir/plain")" = 0
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"

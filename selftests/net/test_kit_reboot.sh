@@ -29,7 +29,7 @@ all_have_the_writes() {
 	wait_for 30 serving 1 2 3
 }
 
-setup() { boot 1 2 3 && create_store && wait_for 30 serving 1 2 3 && write 1; }
+setup() { replicas_up 1 2 3 && create_store && wait_for 30 serving 1 2 3 && write 1; }
 check 'three hosts found a store' setup
 
 # Host 3 returns from a power failure with a new disk. Its replica starts while its node
@@ -37,7 +37,7 @@ check 'three hosts found a store' setup
 empty_host_is_first() {
 	power_off 1 2 3 && rm -r "$dir/disk3" && mkdir "$dir/disk3" && link_up 3 &&
 		start_replica 3 && refuses 3 || return
-	link_cut 3 && start_service 3 && boot 1 2 && link_heal 3 && all_have_the_writes
+	link_cut 3 && start_service 3 && replicas_up 1 2 && link_heal 3 && all_have_the_writes
 }
 check 'an empty replica that starts before its node founds nothing' empty_host_is_first
 
@@ -45,9 +45,9 @@ check 'an empty replica that starts before its node founds nothing' empty_host_i
 # old disk is running long before the replica with the current disk.
 old_disk_is_first() {
 	power_off 3 && write 1 && write 2 && power_off 1 2 || return
-	link_up 2 && start_service 2 && boot 3 && wait_for 20 all_in_view 2 2 3 && refuses 3 ||
+	link_up 2 && start_service 2 && replicas_up 3 && wait_for 20 all_in_view 2 2 3 && refuses 3 ||
 		return
-	start_replica 2 && write 3 && boot 1 && all_have_the_writes
+	start_replica 2 && write 3 && replicas_up 1 && all_have_the_writes
 }
 check 'an old replica waits for a current one, and two suffice' old_disk_is_first
 

@@ -7,19 +7,13 @@ set -u
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
-dir=$(mktemp -d)
-mkdir -p /var/lib "$dir"/lib{1,2,3}
+# shellcheck source=selftests/net/lib/hosts.sh
+. "$(dirname "$0")/lib/hosts.sh"
+names=()
 
 explain() { tail -n 3 "$dir"/*.log | cut -c -120; }
 has() { grep -qE -- "$2" "$dir/$1.log"; }
-# exec_on N COMMAND...: replace the shell by COMMAND on host nN.
-exec_on() {
-	# shellcheck disable=SC2016 # The inner shell has the arguments.
-	exec /bin/nsenter "-n/run/netns/n$1" /bin/unshare -um sh -c \
-		'echo "n$1" >/proc/sys/kernel/hostname; mount --bind "$0/lib$1" /var/lib
-		shift; exec "$@"' "$dir" "$@"
-}
-ctl() { (exec_on "$1" gsockctl "${@:2}"); }
+ctl() { on "$1" gsockctl "${@:2}"; }
 # start NAME N COMMAND...: run COMMAND on node N in the background.
 start() {
 	: >"$dir/$1.log"
@@ -30,15 +24,9 @@ configure() {
 	printf '%s\n' "node set cluster ${2:-look} heartbeat $((100 * scale)) detect $((1200 * scale))" \
 		"bearer add 10.0.0.$1" 'peer add 10.0.0.'{1,2,3} | ctl "$1" restore -
 }
-boot() { link_up "$1" && configure "$1" && start "track$1" "$1" gsockctl node track; }
-power_off() {
-	local i
-	link_cut "$@"
-	for i in "$@"; do kill_bg "track$i" "lock$i" && ip link del "v$i" && ip netns del "n$i"; done
-}
+start_programs() { configure "$1" && start "track$1" "$1" gsockctl node track; }
 
-bridge_up
-for i in 1 2 3; do boot $i; done
+boot 1 2 3
 check 'three nodes form a cluster' wait_for 30 all_in_view 3 1 2 3
 
 # ---- tap, monitor and why ----
@@ -65,7 +53,7 @@ check 'a view has one number everywhere' wait_for 10 same_view
 
 flood() {
 	kill -STOP "${pid[tap]}" && yes "$(printf %0500d 0)" | head -n 6000 |
-		(exec_on 2 timeout $((60 * scale)) gsockctl cat room) >/dev/null
+		on 2 timeout $((60 * scale)) gsockctl cat room >/dev/null
 }
 check 'a stopped tap does not block a flood' flood
 wait_for 20 has a 'left n2'
@@ -141,21 +129,21 @@ stays_out() {
 		all_in_view 2 1 2
 }
 for i in 3 1 2; do
-	power_off $i && rm -r "$dir/lib$i/gsock" && boot $i
+	power_off $i && rm -r "$dir/$i/lib/gsock" && boot $i
 	check "it stays out when node $i reboots without its files" stays_out
-	wait_for 10 grep -q '^expelled n3' "$dir/lib$i/gsock/expelled"
+	wait_for 10 grep -q '^expelled n3' "$dir/$i/lib/gsock/expelled"
 done
-power_off 1 2 3 && rm -r "$dir"/lib[23]/gsock && boot 1 && boot 3 && boot 2
+power_off 1 2 3 && rm -r "$dir"/[23]/lib/gsock && boot 1 && boot 3 && boot 2
 check 'and when all reboot, and one has the file' stays_out
-cp "$dir/lib1/gsock/expelled" "$dir/old"
+cp "$dir/1/lib/gsock/expelled" "$dir/old"
 check 'it is readmitted' gives 0 '^$' ctl 1 node readmit n3
 check 'and joins' wait_for 60 all_in_view 3 1 2 3
-power_off 2 && cp "$dir/old" "$dir/lib2/gsock/expelled" && boot 2
+power_off 2 && cp "$dir/old" "$dir/2/lib/gsock/expelled" && boot 2
 check 'an old file does not expel it again' wait_for 60 all_in_view 3 1 2 3
 check 'readmit needs an expelled node' gives 1 'not expelled' ctl 1 node readmit n3
 kill_bg track1
 check 'an expulsion that is not stored is reported' gives 0 'was not updated' ctl 1 node expel n1
-echo 'expelled n3' >"$dir/lib1/gsock/expelled"
+echo 'expelled n3' >"$dir/1/lib/gsock/expelled"
 check 'restore refuses a damaged file' gives 1 'is damaged' configure 1
 
 finish

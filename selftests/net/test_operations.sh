@@ -13,8 +13,9 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it uses real-time priority'
+# shellcheck source=selftests/net/lib/hosts.sh
+. "$(dirname "$0")/lib/hosts.sh"
 
-dir=$(mktemp -d)
 RANDOM=${DAY_SEED:-1}
 # For each node: whether it is cut off or its service is stopped, and whether its map is
 # known to have every confirmed write.
@@ -53,15 +54,15 @@ start_leader() {
 		>>"$dir/leaders" 2>&1 &
 	pid[leader$1]=$!
 }
-kill_leader() {
+stop_leader() {
 	kill -STOP "${pid[leader$1]}"
 	echo "n$1 follows" >>"$dir/leaders"
-	kill_bg "leader$1"
 }
+kill_leader() { stop_leader "$1" && kill_bg "leader$1"; }
 
 # Start the programs before or after the service. "standalone off" stands for the module
 # parameter, which would apply to all nodes at once; a map may even precede that.
-boot() {
+start_in_any_order() {
 	local when=$((RANDOM % 3))
 	link_up "$1" || return
 	[ $when != 0 ] || start_map "$1"
@@ -75,9 +76,9 @@ boot() {
 	fi
 }
 
-power_off() {
+take_down() {
 	rm "$dir/up$1"
-	ip link del "v$1" && kill_leader "$1" && kill_bg "map$1" && ip netns del "n$1"
+	stop_leader "$1" && power_off "$1"
 }
 
 # ---- the operator ----
@@ -107,11 +108,11 @@ fault() {
 	current[$1]=0
 }
 
-crash() { dispensable "$1" || return 0; fault "$1" crash; power_off "$1" && any_pause && boot "$1"; }
+crash() { dispensable "$1" || return 0; fault "$1" crash; take_down "$1" && any_pause && start_in_any_order "$1"; }
 restart() {
 	dispensable "$1" || return 0
 	fault "$1" restart
-	kill_bg "map$1" && stop_service "$1" && power_off "$1" && boot "$1"
+	kill_bg "map$1" && stop_service "$1" && take_down "$1" && start_in_any_order "$1"
 }
 restart_programs() {
 	dispensable "$1" || return 0
@@ -207,7 +208,7 @@ setup() {
 		printf '%s\n' "node set id $i cluster test" \
 			"node set heartbeat $((200 * scale)) detect $((1200 * scale))" \
 			'peer add 10.0.0.'{1,2,3} "bearer add 10.0.0.$i" >"$dir/conf$i"
-		boot $i || return
+		start_in_any_order $i || return
 	done
 	recover || return
 	for i in 1 2 3; do

@@ -327,14 +327,14 @@ for i in 1 2 3 4 5; do kill_bg "m$i"; done
 # ---- five nodes: crashes ----
 
 # crash NODE...: delete these nodes without letting them send a GOODBYE.
-# boot NODE SIZE: start a new incarnation of NODE, in a cluster of SIZE nodes.
-# reboot NODE SIZE: crash, then boot.
+# start_node NODE SIZE: start a new incarnation of NODE, in a cluster of SIZE nodes.
+# reboot NODE SIZE: crash, then start_node.
 crash() {
 	local i
 	link_cut "$@" && for i in "$@"; do ip netns del "n$i" || return; done
 }
-boot() { link_up "$1" && node_config "$1" "$2"; }
-reboot() { crash "$1" && boot "$1" "$2"; }
+start_node() { link_up "$1" && node_config "$1" "$2"; }
+reboot() { crash "$1" && start_node "$1" "$2"; }
 
 lossy_crashes() {
 	local i
@@ -346,7 +346,7 @@ lossy_crashes() {
 	crash 4 5 && wait_for 6 all_in_view 3 1 2 3 &&
 		! log_has 1 '^suspended' && message_arrives 1 1 2 3 || return
 	for i in 1 2 3; do tc -n "n$i" qdisc del dev eth0 root || return; done
-	boot 4 5 && boot 5 5 && wait_for 60 all_in_view 5 1 2 3 4 5
+	start_node 4 5 && start_node 5 5 && wait_for 60 all_in_view 5 1 2 3 4 5
 }
 scenario 'lossy-crashes: three nodes survive two simultaneous crashes, with packet loss' \
 	lossy_crashes
@@ -368,14 +368,14 @@ crash_in_join() {
 		wait_for 6 all_in_view 4 $rest && n=$(ballots $rest) || return
 		echo "node $i joins"
 		# shellcheck disable=SC2086
-		boot "$i" 5 && wait_for 40 more_ballots "$n" $rest && crash "$i" ||
+		start_node "$i" 5 && wait_for 40 more_ballots "$n" $rest && crash "$i" ||
 			return
 		echo "node $i has crashed"
 		# shellcheck disable=SC2086
 		wait_for 6 all_in_view 4 $rest && ! log_has 1 '^suspended' ||
 			return
 		echo "node $i rejoins"
-		boot "$i" 5 && wait_for 60 all_in_view 5 1 2 3 4 5 || return
+		start_node "$i" 5 && wait_for 60 all_in_view 5 1 2 3 4 5 || return
 	done
 	message_arrives 1 1 2 3
 }
@@ -385,9 +385,9 @@ total_failure() {
 	local i
 	for i in 1 2 3; do kill_bg "m$i"; done
 	crash 1 2 3 4 5 || return
-	for i in 1 2; do boot "$i" 5 || return; done
+	for i in 1 2; do start_node "$i" 5 || return; done
 	wait_for 10 states joining 1 2 && holds_for 3 states joining 1 2 || return
-	for i in 3 4 5; do boot "$i" 5 || return; done
+	for i in 3 4 5; do start_node "$i" 5 || return; done
 	wait_for 20 all_in_view 5 1 2 3 4 5
 }
 check 'total-failure: after all nodes crash, two of five form no cluster; five do' \

@@ -5,6 +5,8 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=selftests/net/lib/hosts.sh
+. "$(dirname "$0")/lib/hosts.sh"
 
 explain() { in_node 1 gsockctl; in_node 2 gsockctl; }
 # start N PEERS [LINE...]: configure node N as gsock.service does. PEERS lists nodes.
@@ -17,12 +19,7 @@ start() {
 	} | on "$1" gsockctl restore -
 }
 stop() { on "$1" gsockctl restore /dev/null; }
-boot() { link_up "$1" && start "$@"; }
-power_off() {
-	local i
-	link_cut "$@"
-	for i; do kill_bg "map$i" && ip link del "v$i" && ip netns del "n$i"; done
-}
+new_node() { link_up "$1" && start "$@"; }
 serve() {
 	/bin/nsenter "-n/run/netns/n$1" map atlas >/dev/null 2>&1 &
 	pid[map$1]=$!
@@ -37,7 +34,7 @@ refused() { "$@" 2>&1 | grep 'split brain.*force'; }
 majority_lost() {
 	local i
 	bridge_up
-	for i in 1 2 3 4 5; do boot $i '1 2 3 4 5' || return; done
+	for i in 1 2 3 4 5; do new_node $i '1 2 3 4 5' || return; done
 	wait_for 20 all_in_view 5 1 2 3 4 5 && serve 1 && serve 2 && wait_for 10 synced 2 &&
 		set_value 1 old && link_cut 1 && wait_for 10 view_is 2 4 && set_value 2 new &&
 		power_off 3 4 5 && link_heal 1
@@ -70,9 +67,9 @@ kill -CONT "${pid[map1]}"
 # ---- node 4 has replaced node 3, but the files of nodes 2 and 3 are outdated ----
 
 outdated_files() {
-	start 1 '1 2 4' && start 2 '1 2 4' && boot 4 '1 2 4' &&
-		wait_for 20 all_in_view 3 1 2 4 && boot 3 '1 2 3' && power_off 2 &&
-		wait_for 10 view_is 1 2 && boot 2 '1 2 3'
+	start 1 '1 2 4' && start 2 '1 2 4' && new_node 4 '1 2 4' &&
+		wait_for 20 all_in_view 3 1 2 4 && new_node 3 '1 2 3' && power_off 2 &&
+		wait_for 10 view_is 1 2 && new_node 2 '1 2 3'
 }
 check 'two nodes boot with outdated files' outdated_files
 check 'the node that hears the cluster says why it waits' \
@@ -98,16 +95,16 @@ five='1 2 4 5 6'
 new_id() {
 	local i
 	for i in 1 2 4; do start $i "$five" || return; done
-	boot 5 "$five" && boot 6 "$five" && wait_for 40 all_in_view 5 1 2 4 5 6 &&
+	new_node 5 "$five" && new_node 6 "$five" && wait_for 40 all_in_view 5 1 2 4 5 6 &&
 		wait_for 20 synced 1 && power_off 6 && wait_for 10 view_is 2 4 &&
-		power_off 1 && wait_for 10 view_is 2 3 && boot 1 "$five" 'node set id 11' &&
+		power_off 1 && wait_for 10 view_is 2 3 && new_node 1 "$five" 'node set id 11' &&
 		serve 2 && wait_for 20 prints 'node 1, .* no peer has that id now.* all 5 expected' 2 &&
 		wait_for 10 view_is 2 4
 }
 check 'status says what a group waits for if a machine returns with a new id' new_id
 # Node 2 has seen both machines, and exchanges their paths. Node 1 has seen only node 5.
 cloned_id() {
-	power_off 5 && wait_for 10 prints 'node 5 .*silent' 2 && boot 6 "$five" 'node set id 5' &&
+	power_off 5 && wait_for 10 prints 'node 5 .*silent' 2 && new_node 6 "$five" 'node set id 5' &&
 		wait_for 20 prints '10.0.0.5 has moved to 10.0.0.6, .* give it an id of its own' 2 &&
 		! prints '10.0.0.6 has moved' 2 &&
 		wait_for 20 prints '10.0.0.5 is down, and its node id 5 is now used at 10.0.0.6' 1

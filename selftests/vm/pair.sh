@@ -12,11 +12,11 @@ declare -A in=() out=()
 # network.
 net=127.$(($$ >> 16)).$(($$ >> 8 & 255)).$(($$ & 255))
 
-# boot a|b KERNEL FROM TO ARGUMENT...: start a guest that runs ${script}_guest.sh with
+# start_guest a|b KERNEL FROM TO ARGUMENT...: start a guest that runs ${script}_guest.sh with
 # these arguments, and sends from UDP port FROM to port TO. The script reads commands
 # from /dev/ttyS1, and ends the output of each with a line "= STATUS". The guest also
 # replies once when it is ready and once when it exits.
-boot() {
+start_guest() {
 	local g=$1 kernel=$2 from=$3 to=$4 fd
 	shift 4
 	mkfifo "$tmp/$g.in" "$tmp/$g.out"
@@ -36,8 +36,8 @@ boot() {
 	} >"$tmp/$g.out" &
 }
 
-# power_off a|b: kill a guest, which can then boot again.
-power_off() {
+# kill_guest a|b: kill a guest, which can then boot again.
+kill_guest() {
 	local line
 	kill -9 "$(cat "$tmp/$1.pid")" || return
 	while read -rt 60 -u "${out[$1]}" line && [[ $line != '= '* ]]; do :; done

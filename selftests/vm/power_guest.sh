@@ -15,7 +15,7 @@ done
 # Only the first boot finds an empty disk.
 first=true
 [ ! -e "$dir/disk1/conf" ] || first=false
-if ! boot 1 2 3 || { $first && ! create_store; } || ! wait_for 60 serving 1 2 3; then
+if ! replicas_up 1 2 3 || { $first && ! create_store; } || ! wait_for 60 serving 1 2 3; then
 	explain
 	exit 1
 fi

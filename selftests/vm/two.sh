@@ -82,8 +82,8 @@ shut_down() {
 	both exit 0
 }
 
-boot a 6.1 7001 7002 1 2
-boot b 6.12 7002 7001 3
+start_guest a 6.1 7001 7002 1 2
+start_guest b 6.12 7002 7001 3
 check 'three nodes on two kernels form a cluster' cluster
 check 'members on all three nodes receive from the other nodes' traffic
 for how in signal suspend; do

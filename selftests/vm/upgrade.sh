@@ -92,8 +92,8 @@ map_kept() {
 explain() { both explain; }
 
 VMFILES=build/next/gsock.ko
-boot a 6.12 7001 7002 101 102
-boot b 6.12 7002 7001 102 101
+start_guest a 6.12 7001 7002 101 102
+start_guest b 6.12 7002 7001 102 101
 check "three old nodes with a key serve at version $old" cluster || finish
 check 'the version is set and saved' each set_version "$old" || finish
 check 'node 1 is upgraded' install 1 b "$old" || finish

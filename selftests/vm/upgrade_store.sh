@@ -41,7 +41,7 @@ start_clients() {
 }
 
 setup() {
-	boot 1 2 3 && create_store && version_is 1.1 && lease=$(on 1 gsock kv conf lease grant 1h) &&
+	replicas_up 1 2 3 && create_store && version_is 1.1 && lease=$(on 1 gsock kv conf lease grant 1h) &&
 		on 1 gsock kv conf put --lease "$lease" /leased x &&
 		start_clients && writes_go_on
 }

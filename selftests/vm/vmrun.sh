@@ -278,7 +278,7 @@ read -ra more_options <<<"${VMQEMU:-}"
 qemu+=("${more_options[@]}")
 
 # If VMIN is a terminal, the guest receives all keys, including Ctrl-C.
-boot() {
+run_qemu() {
 	timeout --foreground -k 5 "${VMTIMEOUT:-300}" "${qemu[@]}" \
 		-accel $accel "${clock[@]}" -smp "${VMSMP:-$smp}" \
 		-m "${VMMEM:-2G}" -display none -no-reboot -vga none \
@@ -292,7 +292,7 @@ boot() {
 }
 
 rc=0
-boot || rc=$?
+run_qemu || rc=$?
 [ -z "${VMVERBOSE:-}" ] || cat "$kmsg" >&2
 grep -o 'vm: CPU .* was paused.* s' "$kmsg" |
 	sed 's/$/: the host did not run the emulator/' >&2 || true

@@ -6,6 +6,8 @@ POLL_MS=${POLL_MS:-250}
 # shellcheck source=selftests/net/lib.sh
 . /selftests/net/lib.sh
 needs_guest 'it runs daemons at real-time priority'
+# shellcheck source=selftests/net/lib/hosts.sh
+. /selftests/net/lib/hosts.sh
 
 stack=gsock-corosync
 conf=/etc/corosync/corosync.conf
@@ -40,47 +42,25 @@ make_key() { head -c 256 /dev/urandom >/etc/corosync/authkey && chmod 400 /etc/c
 
 # ---- hosts ----
 
-on() { /bin/nsenter -t "${pid[host$1]}" -m -n -u "${@:2}"; }
+# shellcheck disable=SC2034
+names=()
+# shellcheck disable=SC2016,SC2034 # The host's shell expands the variables.
+host_mounts='
+	umount /run/netns/*
+	mkdir -p $disk/lib/corosync $disk/log $disk/run
+	mount --bind $disk /var
+	for d in /run /var/run /dev/shm; do mount -t tmpfs none $d; done'
 
 # spawn NAME N COMMAND...: run COMMAND on host N, with its output appended to $tmp/NAME.
 spawn() {
-	/bin/nsenter -t "${pid[host$2]}" -m -n -u "${@:3}" >>"$tmp/$1" 2>&1 &
+	exec_on "${@:2}" >>"$tmp/$1" 2>&1 &
 	pid[$1]=$!
 }
 
+[ -e /sys/class/net/br1 ] || ip link add br1 up type bridge
 # split N..., heal N...: move these hosts to a network of their own, or back.
 split() { printf 'link set v%s master br1\n' "$@" | ip -batch -; }
 heal() { printf 'link set v%s master br0\n' "$@" | ip -batch -; }
-
-power_on() {
-	local disk=$tmp/disk$1
-	bridge_up && link_up "$1" || return
-	[ -e /sys/class/net/br1 ] || ip link add br1 up type bridge
-	mkdir -p "$disk"/{lib/corosync,log,run}
-	rm -f "$disk/up"
-	/bin/nsenter "-n/run/netns/n$1" /bin/unshare -m -u sh -c "
-		hostname n$1 && umount /run/netns/* && mount --bind $disk /var &&
-		for d in /run /var/run /dev/shm; do mount -t tmpfs none \$d; done &&
-		: >$disk/up && exec sleep 99999" &
-	pid[host$1]=$!
-	poll=0.02 wait_for 10 test -e "$disk/up"
-}
-
-power_off() {
-	local name pids
-	pids=$(ip netns pids "n$1")
-	# shellcheck disable=SC2086
-	kill -STOP $pids
-	ip link del "v$1"
-	# shellcheck disable=SC2046
-	while kill -9 $(ip netns pids "n$1"); do pause 0.05; done
-	for name in "${!pid[@]}"; do
-		[[ $name != *[a-z]$1 ]] || kill_bg "$name"
-	done
-	ip netns del "n$1"
-} 2>/dev/null
-
-is_on() { [ -n "${pid[host$1]-}" ]; }
 
 # ---- daemons ----
 
@@ -94,7 +74,7 @@ start_daemon() {
 	fi
 }
 
-boot() { power_on "$1" && start_daemon "$1"; }
+start_programs() { start_daemon "$1"; }
 
 # ring_is COUNT N...: succeed if the last ring in the log of each host N has COUNT nodes.
 ring_is() {
@@ -122,7 +102,7 @@ cluster_down() {
 	for name in "${!pid[@]}"; do
 		[[ $name != host* ]] || power_off "${name#host}"
 	done
-	rm -rf "$tmp"/{disk,daemon,probe}*
+	rm -rf "${dir:?}"/* "$tmp"/{daemon,probe}*
 }
 
 # logged NAME PATTERN: succeed if the output of the process NAME has a matching line.

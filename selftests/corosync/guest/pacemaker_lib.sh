@@ -53,7 +53,7 @@ fence_device() {
 # ---- Pacemaker ----
 
 start_pacemaker() {
-	local disk=$tmp/disk$1
+	local disk=$dir/$1
 	rm -f "$tmp/fenced$1"
 	mkdir -p "$disk"/lib/pacemaker/{cib,pengine,cores,blackbox} "$disk/log/pacemaker"
 	chown -R 110:120 "$disk"/{lib,log}/pacemaker

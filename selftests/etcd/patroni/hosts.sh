@@ -62,7 +62,7 @@ gateway_serves() { grep 'store conf is' "$dir/gateway$1" | tail -n 1 | grep 'is 
 
 gateways_up() {
 	local i
-	install_certificates && boot 1 2 3 && wait_for 20 all_in_view 3 1 2 3 && create_store || return
+	install_certificates && replicas_up 1 2 3 && wait_for 20 all_in_view 3 1 2 3 && create_store || return
 	for i in 1 2 3; do start_gateway $i || return; done
 	for i in 1 2 3; do wait_for 30 gateway_serves $i || return; done
 }

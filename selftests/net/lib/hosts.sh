@@ -1,31 +1,31 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash disable=SC2154
-# Hosts as an operator sees them, for scripts that have sourced lib.sh and have
-# VMFILES=tools/packaging. Host N has the name ${names[N]}, the network of node N, and its
-# own /etc, /var/lib and /run/gsock. It has systemctl, ssh and modprobe.
+# Hosts, for scripts that have sourced lib.sh. A script takes as much of a host as it needs:
+#
+#   link_up N        only the network of node N
+#   power_on N       also a name, its own /run/gsock, and its own /var/lib in $dir/N/lib
+#   install_host N   before power_on: also its own /etc in $dir/N/etc, ssh, modprobe, and
+#                    systemctl, which needs VMFILES=tools/packaging
+#
+# "on N COMMAND..." and power_off work with each of these.
 
 dir=$(mktemp -d)
-names=('' db1 db2 db3 db4)
-mkdir -p "$dir/bin" /etc /var/lib /run/gsock
-cp "${BASH_SOURCE[0]%/*}/systemctl.sh" "$dir/bin/systemctl"
-cat >"$dir/bin/ssh" <<-END
-	#!/bin/sh
-	read -r pid <$dir/\$1.pid && shift && exec /bin/nsenter -t \$pid -m -u -n sh -c "\$*"
-END
-# All hosts share the module. Its parameter would apply to all of them at once.
-cat >"$dir/bin/modprobe" <<-'END'
-	#!/bin/sh
-	[ "$*" = 'gsock standalone=0' ] || exit
-	[ -e /run/gsock/loaded ] || gsockctl node set standalone off && : >/run/gsock/loaded
-END
-chmod +x "$dir"/bin/*
 PATH=$dir/bin:$PATH
+# The names of the hosts. A host N without an entry is called nN.
+names=('' db1 db2 db3 db4)
+# Commands of sh for further mounts of a host that is starting. $disk is its directory.
+host_mounts=:
 
-on() { /bin/nsenter -t "${pid[host$1]}" -m -u -n "${@:2}"; }
+is_on() { [ -n "${pid[host$1]-}" ]; }
+
+# exec_on N COMMAND...: like on, for a background job, whose process then is that of COMMAND.
+# shellcheck disable=SC2086
+exec_on() { exec /bin/nsenter ${host_namespaces[$1]:--n/run/netns/n$1} "${@:2}"; }
+
 explain() {
 	local i
 	for i in "${!names[@]}"; do
-		[ -z "${pid[host$i]-}" ] || { on "$i" gsockctl; tail -n 5 "$dir/$i/lib/journal"; }
+		! is_on "$i" || { on "$i" gsockctl; tail -n 5 "$dir/$i/lib/journal"; }
 	done
 }
 
@@ -38,8 +38,27 @@ dns() {
 	} >"$dir/$1/etc/hosts"
 }
 
+# All hosts share these substitutes for the commands of a distribution.
+install_commands() {
+	mkdir -p "$dir/bin" /etc
+	cp "${BASH_SOURCE[0]%/*}/systemctl.sh" "$dir/bin/systemctl"
+	cat >"$dir/bin/ssh" <<-END
+		#!/bin/sh
+		read -r pid <$dir/\$1.pid && shift && exec /bin/nsenter -t \$pid -m -u -n sh -c "\$*"
+	END
+	# All hosts share the module. Its parameter would apply to all of them at once.
+	cat >"$dir/bin/modprobe" <<-'END'
+		#!/bin/sh
+		[ "$*" = 'gsock standalone=0' ] || exit
+		[ -e /run/gsock/loaded ] || gsockctl node set standalone off && : >/run/gsock/loaded
+	END
+	chmod +x "$dir"/bin/*
+	hash -r
+}
+
 # install_host N: a new disk with the packages.
 install_host() {
+	[ -d "$dir/bin" ] || install_commands
 	rm -rf "${dir:?}/$1"
 	mkdir -p "$dir/$1"/{etc,lib}
 	echo 'hosts: files' >"$dir/$1/etc/nsswitch.conf"
@@ -49,28 +68,76 @@ install_host() {
 
 # power_on N: start host N, but none of its units.
 power_on() {
-	local file=$dir/${names[$1]}.pid
-	rm -f "$file"
+	local name=${names[$1]:-n$1} disk=$dir/$1
+	local pid_file=$dir/$name.pid
+
+	: >"$pid_file"
+	mkdir -p "$disk/lib" /var/lib /run/gsock
 	bridge_up && link_up "$1" || return
-	/bin/nsenter "-n/run/netns/n$1" /bin/unshare -m -u sh -c "
-		hostname ${names[$1]} && mount --bind $dir/$1/etc /etc &&
-		mount --bind $dir/$1/lib /var/lib && mount -t tmpfs run /run/gsock &&
-		echo \$\$ >$file && exec sleep 99999" &
+
+	/bin/nsenter "-n/run/netns/n$1" /bin/unshare -m -u sh -ec "
+		hostname $name
+		[ ! -d $disk/etc ] || mount --bind $disk/etc /etc
+		mount --bind $disk/lib /var/lib
+		mount -t tmpfs run /run/gsock
+		disk=$disk
+		$host_mounts
+		echo \$\$ >$pid_file
+		exec sleep 99999" &
 	pid[host$1]=$!
-	poll=0.02 wait_for 10 test -s "$file"
+	host_namespaces[$1]="-t $! -m -u -n"
+	poll=0.02 wait_for 10 test -s "$pid_file"
 }
 
-# power_off N...: no node can say goodbye.
-power_off() {
-	local i
-	printf 'link del v%s\n' "$@" | ip -batch - || return
+# start_programs N: start what host N runs after a boot. Scripts override this hook.
+start_programs() { on "$1" systemctl boot; }
+
+# boot N...: start these hosts and their programs.
+boot() {
+	local host
+	for host; do power_on "$host" && start_programs "$host" || return; done
+}
+
+# find_processes N...: set $processes to the ids of all processes of these hosts, and fail if
+# there are none.
+find_processes() {
+	local commands
+	printf -v commands 'netns pids n%s\n' "$@"
+	processes=$(ip -batch - <<<"$commands")
+	[ -n "$processes" ]
+}
+
+# kill_processes N...: kill the $processes, and succeed if these hosts then have none. A process
+# may have forked since it was found.
+kill_processes() {
+	# shellcheck disable=SC2086
+	kill -9 $processes
+	! find_processes "$@"
+}
+
+# crash_hosts N...: like power_off, but the nodes remain, so that their counters can be read.
+crash_hosts() {
+	local i processes
+
+	# No process may act on the loss of its link, and no node may report a process's death.
+	# shellcheck disable=SC2086
+	! find_processes "$@" || kill -STOP $processes
+	{
+		printf 'link set v%s down\n' "$@"
+		printf 'link del v%s\n' "$@"
+	} | ip -batch - || return
+
+	[ -z "$processes" ] || poll=0.02 wait_for 10 kill_processes "$@" || return
 	for i; do
-		# shellcheck disable=SC2046
-		kill -9 $(ip netns pids "n$i")
 		kill_bg "host$i"
-		ip netns del "n$i" || return
+		unset "host_namespaces[$i]"
 	done
 } 2>/dev/null
+
+delete_nodes() { printf 'netns del n%s\n' "$@" | ip -batch -; }
+
+# power_off N...: these hosts stop at the same moment, and no node can say goodbye.
+power_off() { crash_hosts "$@" && delete_nodes "$@"; } 2>/dev/null
 
 healthy() {
 	local i

@@ -3,7 +3,8 @@
 # Three hosts that run the store "conf", for scripts that have sourced lib.sh. The disk of
 # host N is the directory $dir/diskN.
 
-dir=$(mktemp -d)
+# shellcheck source=selftests/net/lib/hosts.sh
+. "${BASH_SOURCE[0]%/*}/hosts.sh"
 
 explain() {
 	tail -n 15 "$dir"/diary "$dir"/replica?
@@ -32,25 +33,14 @@ start_replica() {
 
 create_store() { on 1 gsock store create conf r1,r2,r3 -t $((30 * scale)); }
 
-# boot HOST...: start the node and the replica of each host.
-boot() {
+# replicas_up HOST...: start the node and the replica of each host.
+replicas_up() {
 	local i
 	bridge_up
 	for i; do
 		mkdir -p "$dir/disk$i"
 		link_up "$i" && start_service "$i" && start_replica "$i" || return
 	done
-}
-
-# power_off HOST...: all hosts go at the same moment, and no node can say goodbye.
-power_off() {
-	local i names=() pids=()
-	for i; do names+=("replica$i" "client$i"); done
-	for i in "${names[@]}"; do pids+=(${pid[$i]:+"${pid[$i]}"}); done
-	kill -STOP "${pids[@]}" 2>/dev/null
-	printf 'link del v%s\n' "$@" | ip -batch - || return
-	kill_bg "${names[@]}"
-	printf 'netns del n%s\n' "$@" | ip -batch -
 }
 
 # serving HOST...: the store serves, with the replicas of these hosts.

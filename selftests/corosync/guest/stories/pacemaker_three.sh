@@ -8,8 +8,8 @@
 printf '%s\n' 'node set detect 6600' 'bearer add self' 'peer add 10.0.0.'{1,2,3} >/etc/gsock.conf
 trap 'cluster_down; rm /etc/gsock.conf' EXIT
 
-boot() {
-	power_on "$1" && on "$1" gsockctl restore || return
+start_programs() {
+	on "$1" gsockctl restore || return
 	spawn "store$1" "$1" gsock store serve conf /var/lib/conf
 	start_daemon "$1"
 }

@@ -38,11 +38,11 @@ fencing_options() {
 		</cluster_property_set>"
 }
 
-boot() {
+start_programs() {
 	local watchdog=/dev/null
 	[ "$1" != 1 ] || watchdog=/dev/watchdog
 
-	power_on "$1" && on "$1" mount --bind /dev/null /proc/sysrq-trigger &&
+	on "$1" mount --bind /dev/null /proc/sysrq-trigger &&
 		start_daemon "$1" && wait_for 20 is_serving "$1" || return
 	spawn "sbd$1" "$1" "${launcher[@]}" sbd -w $watchdog -p /run/sbd.pid watch
 }
