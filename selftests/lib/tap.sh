@@ -15,6 +15,7 @@ tap_pending=''
 # $tmp is the script's scratch directory, which is removed on exit. This library uses
 # the name $tap_dir, so that a script may assign to $tmp.
 tap_dir=$(mktemp -d) || exit
+# shellcheck disable=SC2034
 tmp=$tap_dir
 trap 'rm -rf "$tap_dir"' EXIT
 
@@ -75,6 +76,9 @@ skip_all() {
 # Print diagnostics after a failed check. Scripts override this hook.
 explain() { :; }
 
+# Print the input as comments. awk ends the last line, which would otherwise hide a result.
+tap_comment() { awk '{ print "# " $0 }'; }
+
 # tap_has_usage_error FILE: succeed if this output shows an option that BusyBox lacks, or an
 # error of grep. Either looks like success in a negated command. Forks are slow in a guest, so
 # the shell reads the file itself.
@@ -105,9 +109,9 @@ check() {
 	fi
 
 	if [ $tap_status != 0 ]; then
-		{ cat "$tap_output"; explain; } | sed 's/^/# /'
+		{ cat "$tap_output"; explain; } | tap_comment
 	elif $tap_verbose; then
-		sed 's/^/# /' "$tap_output"
+		tap_comment <"$tap_output"
 	fi
 	tap_result "$1" $tap_status
 }
