@@ -202,7 +202,7 @@ finds_same_violations() {
 	# A run ends at its first violation. Without a quorum, that is mostly V15.
 	seeds=10
 	[ "$mutant" != NO_QUORUM ] || seeds=60
-	"$mutants" --mutant "$mutant" --seeds $seeds --history "$tmp/h" >"$tmp/seeds"
+	"$mutants" --mutant "$mutant" --seeds "$seeds" --history "$tmp/h" >"$tmp/seeds"
 	# A history does not show missed deadlines (V11), application state (V12), or
 	# the order in time of events at different members (V15).
 	sed -nE 's/^seed ([0-9]+): (V[0-9]+) violated.*/\1 \2/p' "$tmp/seeds" |

@@ -16,7 +16,7 @@ explain() { $tmux capture-pane -p; }
 screen_has() {
 	local end=$((SECONDS + 120))
 	until [ "$($tmux capture-pane -p | grep -cE -- "$2")" = "$1" ]; do
-		[ $SECONDS -le $end ] || return
+		[ "$SECONDS" -le "$end" ] || return
 		sleep 0.2
 	done
 }

@@ -19,7 +19,7 @@ fails_after() {
 	local seed
 	echo "$2" >p.flow
 	for seed in 1 2 3; do
-		gsock flow simulate --seed $seed p.flow | tee out
+		gsock flow simulate --seed "$seed" p.flow | tee out
 		[ "${PIPESTATUS[0]}" = 1 ] || return
 		[ "$(grep -cE ' (joins|crashes|sets an input)' out)" = "$1" ] || return
 	done

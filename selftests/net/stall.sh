@@ -28,7 +28,7 @@ esac
 workload() {
 	local node=1 SENDER=n2
 	[ -z "$3" ] || node=3 SENDER=n3
-	in_node $node stall_workload "$1" "$2"
+	in_node "$node" stall_workload "$1" "$2"
 }
 
 # node_view_change SIZE: disconnect and reconnect node 2 while each node has SIZE
@@ -36,8 +36,8 @@ workload() {
 node_view_change() {
 	local i THEN='echo ready; until [ -e /tmp/done ]; do sleep 1; done'
 	for i in 1 2; do
-		in_node $i stall_workload groups "$1" >/tmp/nodes$i &
-		wait_for 60 grep -q ready /tmp/nodes$i
+		in_node "$i" stall_workload groups "$1" >/tmp/nodes"$i" &
+		wait_for 60 grep -q ready /tmp/nodes"$i"
 	done
 	grep -q ready /tmp/nodes1 && grep -q ready /tmp/nodes2 &&
 		link_cut 2 && wait_for 60 view_is 1 1 && link_heal 2 &&
@@ -47,7 +47,7 @@ node_view_change() {
 	touch /tmp/done
 	wait
 	sed -n 's/^groups/changes of the node view, members:/p' /tmp/nodes1
-	return $i
+	return "$i"
 }
 
 preemptible() { dmesg | grep -q 'Dynamic Preempt: full'; }

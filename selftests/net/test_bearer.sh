@@ -93,7 +93,7 @@ start_traffic() {
 			ip netns exec "n$i" bench_throughput recv "$name" >"$tmp/recv$i" 2>&1 &
 	done
 	ip netns exec n1 timeout $((limit + 10)) bench_throughput send "$name" "$1" \
-		$limit $members "${2:-0}" >"$tmp/send" 2>&1 &
+		"$limit" "$members" "${2:-0}" >"$tmp/send" 2>&1 &
 	sender=$!
 }
 
@@ -106,7 +106,7 @@ wait_received() {
 		[ "$i" = 1 ] ||
 			grep -q "received $1, wrong 0" "$tmp/recv$i" || bad=1
 	done
-	return $bad
+	return "$bad"
 }
 
 # Wait until node 1 has sent another 300 kB, so that the next step of the test happens
@@ -127,7 +127,7 @@ under_traffic() {
 	kill "$sender"
 	wait "$sender"
 	wait_received "$(sed -n 's/^bench_throughput: sent \([0-9]*\) .*/\1/p' "$tmp/send")" &&
-		[ $status = 0 ]
+		[ "$status" = 0 ]
 }
 
 # exchange SIZE COUNT [SIZE COUNT]...: send COUNT messages (fewer in a slow guest) of each
@@ -137,8 +137,8 @@ exchange() {
 
 	while [ $# -gt 0 ]; do
 		n=$((($2 + div - 1) / div))
-		start_traffic "$1" $n
-		wait_received $n || return
+		start_traffic "$1" "$n"
+		wait_received "$n" || return
 		shift 2
 	done
 }
@@ -348,7 +348,7 @@ pmtu_clamped() { [ "$(peer_stat 2 mtu)" = 1232 ]; }
 routes_untouched() {
 	local i
 	for i in 1 3; do
-		no grep -q mtu < <(ip -n n2 route get "$(addr "$1" $i)") || return
+		no grep -q mtu < <(ip -n n2 route get "$(addr "$1" "$i")") || return
 	done
 }
 

@@ -394,7 +394,7 @@ seq 1 2000 >&4
 printf 'last' >&4
 exec 4>&-
 leaves_after_delivery() {
-	wait $b && [ "$(json_check text <"$tmp/b" | tail -n 2001 | md5sum)" = \
+	wait "$b" && [ "$(json_check text <"$tmp/b" | tail -n 2001 | md5sum)" = \
 		"$( (seq 1 2000; echo last) | md5sum)" ]
 }
 check 'cat: leaves after all its lines were delivered' leaves_after_delivery
@@ -430,7 +430,7 @@ check 'cat: exits with status 0 as the last member' wait $a
 
 kill -INT $mon
 kill -TERM $monj
-monitors_end() { wait_for 10 gone $mon && wait_for 10 gone $monj; }
+monitors_end() { wait_for 10 gone "$mon" && wait_for 10 gone "$monj"; }
 check 'monitor: exits on SIGINT and on SIGTERM' monitors_end
 check 'monitor: exits with status 0' wait $mon
 

@@ -32,7 +32,7 @@ all_installed() {
 	for f in "${installed[@]}"; do
 		[ -s "$to/usr/$f" ] || { echo "$f is missing"; status=1; }
 	done
-	return $status
+	return "$status"
 }
 check 'programs, libraries, headers, manual pages and units are installed' all_installed
 check 'gsock-etcd is left out' test -z "$(find "$to" -name '*etcd*')"

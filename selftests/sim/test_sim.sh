@@ -15,7 +15,7 @@ refused() {
 	shift
 	timeout 10 "$sim" "$@" >"$tmp/run" 2>"$tmp/out"
 	rc=$?
-	[ $rc = 2 ] && [ ! -s "$tmp/run" ] && grep -qE -- "$pattern" "$tmp/out"
+	[ "$rc" = 2 ] && [ ! -s "$tmp/run" ] && grep -qE -- "$pattern" "$tmp/out"
 }
 check_refusal() { check "refused: ${*:2}" refused "$@"; }
 

@@ -58,6 +58,6 @@ reports_only_pause() {
 	grep -q 'was paused' "$tmp/out" && ! grep -q 'soft lockup\|Call Trace' "$tmp/out"
 }
 check 'vmrun.sh reports a pause of the emulator, and no error' reports_only_pause
-reports_stall() { [ $status = 92 ] && grep -q 'a stall of our own' "$tmp/out"; }
+reports_stall() { [ "$status" = 92 ] && grep -q 'a stall of our own' "$tmp/out"; }
 check 'a stall of a running CPU is an error' reports_stall
 finish
