@@ -208,23 +208,30 @@ set_detect_time() {
 		detect $((${2:-600} * scale))
 }
 
-# test_key: print the id of the key that KEYED=1 uses. The first call generates it.
+# test_key: print the id of the script's key. The first call generates it.
 test_key() {
 	[ -s /tmp/test_key ] || gsockctl key generate >/tmp/test_key || return
 	cat /tmp/test_key
 }
 
-# node_config N SIZE: configure node N of a cluster of SIZE nodes: its settings, the
-# other nodes as peers, and its bearer. With KEYED=1 the node encrypts its packets.
+# cluster_key: print the argument of "key use" for a node of a cluster. Clusters have a key,
+# as installations do. A test that needs plain datagrams sets KEYED=0, and says why.
+cluster_key() { if [ "${KEYED:-1}" = 0 ]; then echo none; else test_key; fi; }
+
+# use_key N: give node N the cluster's key. Call this before the node has a bearer.
+use_key() { [ "${KEYED:-1}" = 0 ] || in_node "$1" gsockctl key use "$(test_key)"; }
+
+# node_config N SIZE: configure node N of a cluster of SIZE nodes: its key, its settings,
+# the other nodes as peers, and its bearer.
 node_config() {
 	local i=$1 n=$2 j
-	[ "${KEYED:-0}" = 0 ] || in_node "$i" gsockctl key use "$(test_key)" || return
+	use_key "$i" || return
 	in_node "$i" gsockctl node set id "$i" cluster "${CLUSTER:-test}" \
 		expected-votes "$n" && set_detect_time "$i" || return
 	for ((j = 1; j <= n; j++)); do
 		[ "$i" = "$j" ] || { printf 'peer add ' && addr "$j"; }
 	done | in_node "$i" gsockctl -b - || return
-	# A script may have stored a key for a later step.
+	# A plain node needs --force if the script has stored a key for another step.
 	on_host "$i" gsockctl bearer add "$(addr "$i")" --force
 }
 
@@ -346,7 +353,8 @@ filter_arrivals() {
 unfilter_arrivals() { tc -n "n$1" qdisc del dev eth0 ingress; }
 
 # relays on|off NODE...: pass or drop the plain IPv4 datagrams that these nodes receive from
-# a relay. Without relays, a failed link has no detour. The hop is byte 33 of the datagram.
+# a relay. Without relays, a failed link has no detour. The hop is byte 33 of the datagram,
+# which a key would encrypt, so the cluster needs KEYED=0.
 relays() {
 	local plain='match u16 0x4753 0xffff at 28 match u32 0 0xffffffff at 32'
 	local second_hop='match u8 2 0xff at 61' i

@@ -200,7 +200,9 @@ stopped() {
 }
 
 wrong_key() {
-	KEYED=1 node_config 3 3 && meets node 1 'gsock_rejected_packets_total{reason="key"} > 0'
+	on 3 gsockctl key use "$(gsockctl key generate)" && on 3 gsockctl peer add 10.0.0.1 &&
+		on 3 gsockctl bearer add 10.0.0.3 &&
+		meets node 1 'gsock_rejected_packets_total{reason="key"} > 0'
 }
 
 unloaded() {

@@ -48,7 +48,7 @@ explain() { cat "$tmp/holder"; }
 
 mount -t cgroup2 none /sys/fs/cgroup
 : >"$tmp/holder"
-KEYED=1 check 'two nodes form a cluster' nodes_up 2
+check 'two nodes form a cluster' nodes_up 2
 on 2 gsock store serve conf "$tmp/conf" --name a &>/dev/null &
 on 2 gsock lock host -- sleep 1000 &
 check 'the host has a store' wait_for 20 on 1 gsock store create conf a

@@ -13,7 +13,7 @@ as() { /bin/nsenter "-n/run/netns/n$1" -S "$2" -G "$2" "${@:3}"; }
 job() { launch "$1" "$tmp/$1.log" /bin/nsenter "-n/run/netns/n$2" -S "$3" -G "$3" "${@:4}"; }
 everywhere() { ctl 1 "$@" && ctl 2 "$@"; }
 
-KEYED=1 check 'two nodes form a cluster' nodes_up 2
+check 'two nodes form a cluster' nodes_up 2
 subtest 'the kernel enforces roles, rules and attachments' api_access
 
 # ---- taking a name ----

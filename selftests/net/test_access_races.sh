@@ -9,7 +9,7 @@ set -u
 needs_guest 'it makes random calls'
 seconds=${RACES_SECONDS:-$((30 * scale))}
 
-KEYED=1 check 'three nodes form a cluster' nodes_up 3
+check 'three nodes form a cluster' nodes_up 3
 for i in 1 3; do
 	on $i access_races "$seconds" &
 	pid[$i]=$!

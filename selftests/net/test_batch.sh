@@ -23,6 +23,8 @@ forge_tables() {
 	done | filter_arrivals 1
 }
 forged_table() {
+	# The filter reads and changes the payload, which a key would prevent.
+	nodes_down && KEYED=0 nodes_up 2 || return
 	forge_tables && remote_sender &&
 		tc -n n1 -s filter show dev eth0 ingress | grep -q 'Sent [1-9]'
 }

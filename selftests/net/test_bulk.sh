@@ -98,7 +98,8 @@ saved() {
 		! ctl 1 node set bulk-dscp 64
 }
 
-check 'three nodes form a cluster' cluster
+# The bound on latency holds without a key, and below with one.
+KEYED=0 check 'three nodes form a cluster' cluster
 before="$(counter 1 suspicions) $(counter 2 drop_replay) $(counter 2 drop_path)"
 beside '65 kB' 65000 0
 beside '1 MB' 1000000 0
@@ -110,7 +111,7 @@ check_timing 'no node was suspected, and no packet was replayed or from an unkno
 check 'the idle group returns to the normal class' returns_to_normal
 check 'the DSCPs are saved and restored' saved
 
-IPV=6 KEYED=1
+IPV=6
 check 'three nodes with a key form a cluster over IPv6' cluster
 beside 'IPv6, with a key' 65000 0
 check 'IPv6: the classes have their DSCPs, and bulk data has another source port' marked

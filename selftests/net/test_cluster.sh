@@ -375,7 +375,7 @@ check 'the replacement node is admitted' wait_for 60 all_in_view 3 1 2 3
 kill_bg a b
 
 duplicate_node_id() {
-	link_up 4
+	link_up 4 && use_key 4 || return
 	in_node 4 gsockctl node set id 2 cluster test expected-votes 3 || return
 	in_node 4 gsockctl peer add "$(addr 1)" || return
 	in_node 1 gsockctl peer add "$(addr 4)" || return

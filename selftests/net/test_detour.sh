@@ -90,6 +90,7 @@ drop_one_way() {
 	tc filter add dev v1 ingress protocol ip flower dst_ip 10.0.0.2 action drop
 }
 pass_again() { tc qdisc del dev v1 ingress; }
+# A relay forwards a plain datagram without sealing it again, which is another code path.
 KEYED=0 run 'plain, one way' drop_one_way pass_again
 
 # The second hop also has a smaller MTU than the first.
@@ -98,5 +99,5 @@ routes() {
 	ip -n n2 route "$1" blackhole 10.0.0.1
 	ip -n n3 route "$1" 10.0.0.2 dev eth0 mtu 1300
 }
-KEYED=1 run 'with a key, both ways' 'routes add' 'routes del'
+run 'with a key, both ways' 'routes add' 'routes del'
 finish

@@ -106,7 +106,7 @@ second_network_up() {
 multihomed_up() {
 	local i
 	bridge_up
-	for i in 1 2; do link_up $i || return; done
+	for i in 1 2; do link_up $i && use_key $i || return; done
 	second_network_up
 	for i in 1 2; do
 		in_node $i gsockctl node set id $i cluster two expected-votes 2 &&
@@ -159,7 +159,7 @@ test_multihomed() {
 }
 
 source_address_setup() {
-	bridge_up && link_up 1 && link_up 2 &&
+	bridge_up && link_up 1 && link_up 2 && use_key 1 &&
 		in_node 1 gsockctl bearer add fd00::1 &&
 		node_config 1 2 && node_config 2 2 &&
 		wait_for 20 all_in_view 2 1 2 && start_receivers unknown 1 2 &&
@@ -195,7 +195,8 @@ black_hole_setup() { nodes_up 3 && start_receivers lost 1 2 3 && drop_packet_typ
 # Heartbeats arrive, but one type of stream packet is dropped.
 test_black_hole() {
 	local what=$1 type=$2 from=$3
-	check "$what lost: three nodes form a cluster" black_hole_setup "$type"
+	# A key would hide the type from the filter.
+	KEYED=0 check "$what lost: three nodes form a cluster" black_hole_setup "$type"
 	echo 1 >"$dir/line"
 	in_node "$from" timeout $((60 * scale)) gsockctl cat lost \
 		<"$dir/line" >"$dir/cat" 2>&1 &

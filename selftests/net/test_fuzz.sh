@@ -7,7 +7,8 @@ set -u
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it fuzzes the kernel'
 
-check 'three nodes form a cluster' nodes_up 3
+# With a key, authentication would drop the datagrams before they reach the decoder.
+KEYED=0 check 'three nodes form a cluster' nodes_up 3
 while read -r word rest; do
 	case $word in
 	pass | fail) check "$rest" test "$word" = pass ;;

@@ -108,6 +108,7 @@ nothing_dropped() {
 	done
 }
 
+# The first rotation turns encryption on.
 check 'three nodes form a cluster' eval 'KEYED=0 nodes_up 3'
 check 'messages and a state transfer are under way' start_load
 before=$(epochs)

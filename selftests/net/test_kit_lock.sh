@@ -292,12 +292,26 @@ frozen() {
 name='a frozen holder writes after its successor, and the token keeps it out'
 if in_guest; then try "$name" frozen; else skip "$name" 'needs a machine of its own'; fi
 
+# drop_relayed N: node N drops what node 2 relays. Such a datagram has another node's
+# incarnation at offset 8, where it is not encrypted.
+drop_relayed() {
+	local pattern='"incarnation": *"([0-9]+)"' own
+
+	[[ $(ctl 2 -j node show) =~ $pattern ]] || return
+	printf -v own %016x "${BASH_REMATCH[1]}"
+	filter_arrivals "$1" <<-END
+		match u32 0x${own::8} 0xffffffff at 36 match u32 0x${own:8} 0xffffffff at 40 action pass
+		match ip src $(addr 2) action drop
+	END
+}
+
 # Node 1 has rejoined last, so it is the one to be excluded. It learns that only a round
 # trip before the others go on.
 one_link() {
-	two_in_line escaped --stand-by && relays off 1 3 &&
+	two_in_line escaped --stand-by && drop_relayed 1 && drop_relayed 3 &&
 		ip -n n1 route add blackhole "$(addr 3)" && passed 2 &&
-		ip -n n1 route del blackhole "$(addr 3)" && relays on 1 3 && heal 1 &&
+		ip -n n1 route del blackhole "$(addr 3)" &&
+		unfilter_arrivals 1 && unfilter_arrivals 3 && heal 1 &&
 		wait_for 5 queue 2 k 'holds waits' && kill_bg b && passed 3
 }
 try 'one link fails: the stand-by takes over, and the old primary queues again' one_link

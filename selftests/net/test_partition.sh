@@ -161,7 +161,8 @@ scenario() {
 # ---- five nodes: link failures ----
 
 group=five
-check 'five nodes form a cluster' nodes_up 5
+# With a key, the filter could not tell which datagrams come from a relay.
+KEYED=0 check 'five nodes form a cluster' nodes_up 5
 check 'their members are in one view' members five 1 2 3 4 5
 check 'no failed link will have a detour' relays off 1 2 3 4 5
 
@@ -268,6 +269,10 @@ scenario 'flapping: a flapping node is held off, and the others are not suspende
 	flapping
 
 # ---- five nodes: partitions ----
+
+kill_bg m1 m2 m3 m4 m5
+check 'the plain nodes can be removed' nodes_down
+check 'five nodes form a cluster with a key' nodes_up 5
 
 restart_members() {
 	local i

@@ -6,8 +6,6 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it floods the kernel'
-# shellcheck disable=SC2034 # For nodes_up.
-KEYED=1
 dir=$(mktemp -d)
 
 explain() { in_node 1 gsockctl counters show | grep -v ^hb_; }

@@ -10,7 +10,7 @@ set -u
 log=$(mktemp)
 explain() { cat "$log"; }
 
-KEYED=1 check 'three nodes with a key form a cluster' nodes_up 3
+check 'three nodes with a key form a cluster' nodes_up 3
 check 'GROUP_SECURE' api_secure
 
 ip netns exec n1 gsockctl cat -k --secure vault </dev/null >"$log" 2>&1 &

@@ -265,7 +265,7 @@ check 'status suggests deleting the old port if only the new one was added' \
 start_node() {
 	local i=$1
 	shift
-	link_up "$i" && set_detect_time "$i" &&
+	link_up "$i" && use_key "$i" && set_detect_time "$i" &&
 		in_node "$i" gsockctl node set id "$i" cluster find &&
 		in_node "$i" gsockctl bearer add "$(addr "$i")" "$@"
 }
@@ -302,6 +302,7 @@ reset_nodes
 start_node 1 discover on
 start_node 2 discover on
 link_up 3
+use_key 3
 block_port 3 udp
 set_detect_time 3
 in_node 3 gsockctl node set id 3 cluster find
@@ -458,7 +459,7 @@ prepare_peer_lists() {
 	local i
 	reset_nodes
 	for i in "$@"; do
-		link_up "$i" && set_detect_time "$i" || return
+		link_up "$i" && use_key "$i" && set_detect_time "$i" || return
 		printf '%s\n' "node set id $i cluster list" "peer add 10.0.0."{1,2,3} |
 			in_node "$i" gsockctl -b - || return
 	done

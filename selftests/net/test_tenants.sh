@@ -42,6 +42,7 @@ untrace_rcu_waits() {
 # last bearer.
 configure() {
 	local i
+	use_key 1 || return
 	for i in 1 2 3 4; do in_node 1 gsockctl bearer add 127.0.0.$i || return; done
 	for i in 5 6 7; do in_node 1 gsockctl peer add 127.0.0.$i || return; done
 	for i in 5 6 7; do in_node 1 gsockctl peer del 127.0.0.$i || return; done

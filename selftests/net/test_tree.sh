@@ -129,6 +129,7 @@ slow_heartbeat() {
 
 undisturbed() { each view_changes = 0 "${nodes[@]}" && each suspicions = 0 "${nodes[@]}"; }
 
+# Plain datagrams are forwarded without being opened, so one cluster has no key.
 for setup in 'IPv6,key 6 1' 'IPv4 4 0'; do
 	read -r name IPV KEYED <<<"$setup"
 	check "$name: eleven nodes discover each other and join a group" cluster on

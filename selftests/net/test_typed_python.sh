@@ -24,7 +24,7 @@ check 'the example refuses to run without encryption' \
 	says 1 'needs encryption' in_node 1 values.py Harry 20.75
 nodes_down
 
-KEYED=1 check 'three nodes form a cluster with a key' nodes_up 3
+check 'three nodes form a cluster with a key' nodes_up 3
 check 'the first member replies to its own query' member 1 '1 replies: 20.75' Harry 20.75
 check 'the group is secure' prints 'myGroup.*secure' 2 group show
 check 'a later member gets the value by state transfer' member 2 '2 replies: 20.75 20.75' Harry

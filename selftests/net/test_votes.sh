@@ -20,7 +20,7 @@ expects_votes() {
 common_peer_list() {
 	local i j
 	for i in 1 2 3; do
-		link_up $i && set_detect_time $i &&
+		link_up $i && use_key $i && set_detect_time $i &&
 			in_node $i gsockctl node set id $i cluster votes || return
 		for j in 1 2 3; do
 			in_node $i gsockctl peer add 10.0.0.$j &&
@@ -69,7 +69,7 @@ for i in 1 2; do ip netns del n$i; done
 second_network_down() {
 	local i j
 	for i in 1 2; do
-		link_up $i && set_detect_time $i &&
+		link_up $i && use_key $i && set_detect_time $i &&
 			in_node $i gsockctl node set id $i cluster multihomed || return
 		for j in 1 2 3; do
 			in_node $i gsockctl peer add 10.0.0.$j alias 10.9.0.$j || return
@@ -102,7 +102,8 @@ discovery_races_removal() {
 	link_up 1 && link_up 2 || return
 	ip netns exec n2 discovery_race hello &
 	pid[hello]=$!
-	in_node 1 gsockctl bearer add 10.0.0.1 discover on &&
+	# The node has no key, because the helper forges plain announcements.
+	in_node 1 gsockctl bearer add 10.0.0.1 discover on --force &&
 		in_node 1 discovery_race swap 10.0.0.1 fd00::1 10
 }
 check 'peers that are discovered while their bearer is deleted are removed' \

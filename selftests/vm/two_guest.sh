@@ -14,6 +14,11 @@ groups='red green blue'
 # send to node 3 between its pause and its suspicion.
 detect_ms=2000
 
+# Both guests need the same key. This one is the test vector of packets.rst.
+test_key() { echo 52eb32ea; }
+mkdir -p /etc/gsock/keys
+(umask 077 && echo "gsock-key-1:$(printf %02x {0..31})" >"/etc/gsock/keys/$(test_key).key")
+
 # Create this guest's share of the three nodes, bridged to its network interface.
 nodes_here() {
 	local i
