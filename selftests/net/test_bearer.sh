@@ -71,7 +71,7 @@ net_down() {
 configure_nodes() {
 	local i j
 	for i in $nodes; do
-		in_node "$i" gsockctl node set id "$i" && set_detect_time "$i" &&
+		use_key "$i" && in_node "$i" gsockctl node set id "$i" && set_detect_time "$i" &&
 			in_node "$i" gsockctl bearer add "$(addr "$1" "$i")" || return
 		for j in $nodes; do
 			[ "$i" = "$j" ] ||
@@ -319,7 +319,7 @@ test_router() {
 	done
 	for i in $nodes; do
 		j=$((3 - i))
-		in_node "$i" gsockctl node set id "$i"
+		use_key "$i" && in_node "$i" gsockctl node set id "$i"
 		set_detect_time "$i"
 		if [ "$family" = 4 ]; then
 			in_node "$i" gsockctl bearer add "10.0.$i.1"

@@ -12,7 +12,7 @@ set -u
 service_start() {
 	printf '%s\n' "node set id $1 cluster office" "bearer add 10.0.0.$1" \
 		"node set heartbeat $((100 * scale)) detect $((1200 * scale))" \
-		'peer add 10.0.0.'{1,2,3} "${@:2}" | ctl "$1" restore -
+		"key use $(cluster_key)" 'peer add 10.0.0.'{1,2,3} "${@:2}" | ctl "$1" restore -
 }
 service_stop() { ctl "$1" restore /dev/null; }
 # watch N: keep a member on node N that logs its events to $dir/N.
@@ -43,7 +43,7 @@ check 'a file with a typo is rejected' \
 check 'the node then confirms nothing' no confirms 3
 check 'status says why' says 2 '^no quorum: no bearer' ctl 3 status
 check 'a standalone node cannot have peers' \
-	says 2 ':7: a standalone node has no' service_start 3 'node set standalone on'
+	says 2 ':8: a standalone node has no' service_start 3 'node set standalone on'
 check 'the node can be made standalone again' eval 'ctl 3 node set standalone on && confirms 3'
 # boots_with TEXT: restore the standalone node 3 from an /etc/gsock.conf that has TEXT.
 boots_with() {

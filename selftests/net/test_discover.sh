@@ -10,11 +10,11 @@ set -u
 start_discovering() {
 	local i
 	for i in "$@"; do
-		link_up "$i" && set_detect_time "$i" &&
+		link_up "$i" && use_key "$i" && set_detect_time "$i" &&
 			in_node "$i" gsockctl node set cluster "${CLUSTER:-find}" \
 				expected-votes "${VOTES:-3}" &&
 			in_node "$i" gsockctl bearer add "$(addr "$i")" \
-				discover on || return
+				discover on --force || return
 	done
 }
 
@@ -97,7 +97,8 @@ check 'bearer show reports whether discovery is on' \
 
 # Give node 5 a bearer without discovery, and one with discovery in a reused slot.
 reuse_slot() {
-	link_up 5 && set_detect_time 5 && ip -n n5 addr add fd00::105/64 dev eth0 nodad &&
+	link_up 5 && use_key 5 && set_detect_time 5 &&
+		ip -n n5 addr add fd00::105/64 dev eth0 nodad &&
 		in_node 5 gsockctl node set cluster reuse expected-votes 3 &&
 		in_node 5 gsockctl bearer add fd00::105 &&
 		in_node 5 gsockctl bearer add fd00::5 &&
@@ -131,7 +132,8 @@ check 'all nodes can be removed' nodes_down
 
 # GSO and GRO append a short datagram to the longer ones before it.
 hello_behind_stream() {
-	bridge_up && IPV=4 start_discovering 1 && link_up 2 || return
+	# The helper forges plain datagrams.
+	bridge_up && KEYED=0 IPV=4 start_discovering 1 && link_up 2 || return
 	ip netns exec n2 discovery_race behind &
 	pid[hello]=$!
 	wait_for 20 prints '^10.0.0.2 .* discovered$' 1 peer show

@@ -15,6 +15,7 @@ cluster_up() {
 		in_node "$i" gsockctl restore - <<-END || return
 			node set id $i cluster test expected-votes 11
 			node set heartbeat $((100 * scale)) detect $((1200 * scale))
+			key use $(cluster_key)
 			bearer add $(addr "$i") discover on
 		END
 	done

@@ -20,9 +20,11 @@ start() {
 	exec_on "${@:2}" </dev/null >"$dir/$1.log" 2>&1 &
 	pid[$1]=$!
 }
+# configure N [CLUSTER [KEY]]
 configure() {
 	printf '%s\n' "node set cluster ${2:-look} heartbeat $((100 * scale)) detect $((1200 * scale))" \
-		"bearer add 10.0.0.$1" 'peer add 10.0.0.'{1,2,3} | ctl "$1" restore -
+		"key use ${3:-$(cluster_key)}" "bearer add 10.0.0.$1" 'peer add 10.0.0.'{1,2,3} |
+		ctl "$1" restore -
 }
 start_programs() { configure "$1" && start "track$1" "$1" gsockctl node track; }
 
@@ -100,8 +102,9 @@ configure 3 other
 link_heal 3
 check 'ping names another cluster' wait_for 20 gives 1 'another cluster, other' ctl 1 ping -c 1 -W 0.2 n3
 wrong_key() {
-	ctl 3 key generate "$dir/key" && ctl 3 key use -f "$dir/key" && configure 3 &&
-		wait_for 20 gives 1 'no reply.* key [0-9a-f]{8}' ctl 1 ping -c 1 -W 0.2 10.0.0.3
+	local key
+	key=$(gsockctl key generate) && ctl 3 restore /dev/null && configure 3 look "$key" &&
+		wait_for 20 gives 1 "no reply.* key $key" ctl 1 ping -c 1 -W 0.2 10.0.0.3
 }
 check 'ping names a wrong key' wrong_key
 kill_bg a far monitor

@@ -110,6 +110,7 @@ done
 configure_node() { # configure_node NETNS ID VOTES ADDRESS PEER
 	ip netns exec "$1" gsockctl node set id "$2" cluster orphan \
 		votes "$3" expected-votes 3 &&
+		ip netns exec "$1" gsockctl key use "$(cluster_key)" &&
 		ip netns exec "$1" gsockctl bearer add "$4" &&
 		ip netns exec "$1" gsockctl peer add "$5"
 }

@@ -15,6 +15,7 @@ start() {
 	{
 		printf '%s\n' "node set id $1 cluster test heartbeat $((100 * scale))" \
 			"node set detect $((600 * scale))" "bearer add 10.0.0.$1" "${@:3}"
+		echo "key use $(cluster_key)"
 		printf 'peer add 10.0.0.%s\n' $2
 	} | on "$1" gsockctl restore -
 }

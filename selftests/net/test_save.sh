@@ -52,7 +52,7 @@ start() {
 		write_conf '# a comment' '' "node set id $i" 'node set detect 600' \
 			"  node set  cluster office	votes 2 expected-votes 4" \
 			"bearer add 10.0.0.$i" 'peer add 10.0.0.1 alias fd00::1' \
-			'peer add 10.0.0.2 port 7018 alias fd00::2'
+			'peer add 10.0.0.2 port 7018 alias fd00::2' "key use $(cluster_key)"
 		ctl $i restore $conf || return
 	done
 	wait_for 20 all_in_view 2 1 2
@@ -70,13 +70,13 @@ check 'restore: the output of save changes nothing' restore_is_idempotent
 save_output() {
 	local line
 	ctl 1 save >/tmp/before
-	for line in 'node set id 1' 'node set cluster office' \
+	for line in 'node set id 1' 'node set cluster office' "key use $(cluster_key)" \
 		'node set votes 2 expected-votes 4' \
 		'node set heartbeat 100 detect 600' 'bearer add 10.0.0.1' \
 		'peer add 10.0.0.1 alias fd00::1' 'peer add 10.0.0.2 alias fd00::2'; do
 		grep -qxF "$line" /tmp/before || { echo "no line: $line"; return 1; }
 	done
-	[ "$(grep -vc '^#' /tmp/before)" = 7 ]
+	[ "$(grep -vc '^#' /tmp/before)" = 8 ]
 }
 check 'save: prints the commands that recreate the configuration' save_output
 
@@ -122,7 +122,7 @@ check '-b accepts no further arguments' \
 # ---- lines that the kernel rejects ----
 
 write_conf 'peer add 10.0.0.9' 'node set cluster other id 9' \
-	'bearer add 10.0.0.1 port 7020' 'bearer add 10.0.0.99'
+	'bearer add 10.0.0.1 port 7020' 'bearer add 10.0.0.99' "key use $(cluster_key)"
 check '-b: earlier lines are rolled back when the kernel rejects a line' \
 	refuses 1 "gsockctl: $conf:4: bearer add: 10.0.0.99: not an address of this node" \
 	gsockctl -b $conf
@@ -165,7 +165,7 @@ restore_regroups() {
 		'peer add 10.0.0.8' 'peer add 10.0.0.7 port 9' \
 		'peer add 10.0.0.4 alias 10.0.0.2 alias fd00::2'
 	mapfile -t expected <$conf
-	ctl 1 save | grep '^node' >>$conf
+	ctl 1 save | grep -E '^(node|key)' >>$conf
 	ctl 1 restore $conf || return
 	has_lines 1 "${expected[@]}"
 }

@@ -9,8 +9,8 @@ dir=$(mktemp -d)
 # configure N OPTIONS: give node N of two its peers, and a bearer with OPTIONS.
 configure() {
 	printf '%s\n' "node set id $1 heartbeat $((100 * scale)) detect $((600 * scale))" \
-		"peer add $(addr 1)" "peer add $(addr 2)" "bearer add $(addr "$1") $2" |
-		ctl "$1" restore -
+		"peer add $(addr 1)" "peer add $(addr 2)" "bearer add $(addr "$1") $2" \
+		"key use $(cluster_key)" | ctl "$1" restore -
 }
 # Send a safe message of several fragments from each node, with a member on the other.
 exchange() {

@@ -8,8 +8,7 @@ cp /root/cs_* /root/corosync-* /usr/bin
 
 # ---- the start ----
 
-make_key
-totem=$'crypto_cipher: aes256\ncrypto_hash: sha256\nconfig_version: 1'
+totem='config_version: 1'
 configure 3
 for i in 1 2 3; do power_on $i; done
 spawn impostor 1 "${nobody[@]}" cs_hostile socket-name
@@ -126,6 +125,8 @@ check 'two of four nodes have no quorum' wait_for 60 last_is probe2 quorum 'no 2
 
 cluster_down
 totem=
+# This cluster is plain, for the advice to turn on encryption.
+KEYED=0
 links() { node_1='ring1_addr: fd00::1' node_2='ring1_addr: fd00::2' "$@"; }
 has_quorum() { shows 'Quorate: +Yes' on 1 corosync-quorumtool -s; }
 links cluster_up 1
@@ -160,12 +161,14 @@ check 'and can exit' wait_for 20 exited unread1
 # ---- a node that /etc/gsock.conf configures ----
 
 cluster_down
+KEYED=1
 configure 2
-printf '%s\n' 'bearer add self' 'peer add 10.0.0.1' 'peer add 10.0.0.9' >/etc/gsock.conf
+printf '%s\n' 'bearer add self' 'peer add 10.0.0.1' 'peer add 10.0.0.9' \
+	"key use $(cluster_key)" >/etc/gsock.conf
 power_on 1 && power_on 2 && on 1 gsockctl restore
 check 'the two files must have the same nodes' gives 1 'node 2 .* is not a peer' on 1 gsock-corosync
 on 1 gsockctl restore /dev/null
-sed -i 's/0.9$/0.2/' /etc/gsock.conf
+sed -i 's/10.0.0.9$/10.0.0.2/' /etc/gsock.conf
 for i in 1 2; do on $i gsockctl restore; done
 spawn squatter 2 "${nobody[@]}" cs_hostile group-name
 check 'a user keeps a state in the group, on a host without the rule' wait_for 20 group_has 1 corosync 1

@@ -20,11 +20,14 @@ mkdir -p /etc/corosync /var/{lib,log}
 # ---- corosync.conf ----
 
 # configure NODES: write the file. $totem, $quorum and $node_1 etc. are further lines of
-# these sections. The default detection time is 2.2 seconds.
+# these sections. The default detection time is 2.2 seconds. The cluster has a key unless
+# KEYED is 0.
 configure() {
-	local i extra
+	local i extra crypto=$'crypto_cipher: aes256\ncrypto_hash: sha256'
+
+	[ "${KEYED:-1}" != 0 ] || crypto=
 	{
-		printf '%s\n' 'totem {' 'version: 2' 'cluster_name: test' \
+		printf '%s\n' 'totem {' 'version: 2' 'cluster_name: test' "$crypto" \
 			"${timeouts-token: 1000$'\n'token_coefficient: 0}" "${totem-}" '}' \
 			'system {' 'sched_rr: yes' '}' \
 			'logging {' 'to_stderr: yes' 'to_syslog: no' '}' \
@@ -38,7 +41,8 @@ configure() {
 	} >$conf
 }
 
-make_key() { head -c 256 /dev/urandom >/etc/corosync/authkey && chmod 400 /etc/corosync/authkey; }
+# The key is constant, because a cluster may span two guests.
+printf %02x {0..127} >/etc/corosync/authkey && chmod 400 /etc/corosync/authkey
 
 # ---- hosts ----
 

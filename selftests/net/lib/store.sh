@@ -15,7 +15,7 @@ note() { echo "$*" >>"$dir/diary"; }
 
 # These two run the commands of gsock.service.
 start_service() {
-	printf '%s\n' "node set id $1 cluster test" \
+	printf '%s\n' "node set id $1 cluster test" "key use $(cluster_key)" \
 		"node set heartbeat $((100 * scale)) detect $((600 * scale))" \
 		'peer add 10.0.0.'{1,2,3} "bearer add 10.0.0.$1" >"$dir/conf$1"
 	on "$1" gsockctl restore "$dir/conf$1"

@@ -5,7 +5,8 @@
 . "$here/pacemaker_lib.sh"
 
 # The store needs the kernel's node under Corosync too.
-printf '%s\n' 'node set detect 6600' 'bearer add self' 'peer add 10.0.0.'{1,2,3} >/etc/gsock.conf
+printf '%s\n' 'node set detect 6600' 'bearer add self' 'peer add 10.0.0.'{1,2,3} \
+	"key use $(cluster_key)" >/etc/gsock.conf
 trap 'cluster_down; rm /etc/gsock.conf' EXIT
 
 start_programs() {

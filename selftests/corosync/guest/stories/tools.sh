@@ -8,6 +8,8 @@ tool() {
 	on 1 "$@" 2>&1 | sed -E '/^Date:/d; s/(Ring ID: *[0-9]+)\..*/\1/; s/^\t\t +[0-9]+\t/PID /'
 }
 
+# The transcript lists the settings of a plain cluster.
+KEYED=0
 totem='config_version: 3' expect cluster_up 3
 for i in 1 2 3; do expect client $i; done
 tool corosync-quorumtool -s

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash disable=SC2034,SC2154
-# The callbacks with a key, with a node that outvotes the two others, and with several groups
+# The callbacks with a node that outvotes the two others, and with several groups
 # and processes on a node.
-make_key
-totem=$'crypto_cipher: aes256\ncrypto_hash: sha256' node_1='quorum_votes: 3'
+node_1='quorum_votes: 3'
 expect cluster_up 3
 for i in 1 2 3; do expect client $i; done
 expect client 3 second
