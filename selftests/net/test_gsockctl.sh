@@ -60,6 +60,7 @@ three_nodes() {
 		in_cut_node $i ip addr add 10.7.0.$i/24 dev e0
 		in_cut_node $i ip link set e0 up
 		in_cut_node $i ip link set lo up
+		in_cut_node $i gsockctl key use "$(cluster_key)"
 		in_cut_node $i gsockctl node set id $i cluster cut expected-votes 3
 		in_cut_node $i unshare -u sh -c "
 			echo n$i >/proc/sys/kernel/hostname
