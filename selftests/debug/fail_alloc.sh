@@ -317,7 +317,7 @@ all_allocators_listed() {
 }
 
 seconds=${FAULT_SECONDS:-30}
-seed=0
+seed=$((VMSEED - 1))
 test_key >/dev/null || exit 1
 insmod "$failsite" || exit 1
 rmmod gsock 2>/dev/null

@@ -17,7 +17,7 @@ explain() { tail -n 20 "$dir"/diary "$dir"/clients "$dir"/gateway?; }
 
 # The check needs the whole history.
 retain=100000
-RANDOM=${CHAOS_SEED:-1}
+RANDOM=${CHAOS_SEED:-$VMSEED}
 paces=(0.01 0.3 0.7 1 1.5 2.5)
 any_pause() { pause "${paces[RANDOM % ${#paces[@]}]}"; }
 

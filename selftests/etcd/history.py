@@ -33,6 +33,7 @@ ALL_KEYS = SINGLE_KEYS + TXN_KEYS + [RARE_KEY]
 WATCHED_RANGES = [('a', 'z'), ('a', 'z'), ('t1', 't3'), (RARE_KEY, 's')]
 
 gateways = []
+random.seed(os.environ.get('VMSEED', '1'))
 values = itertools.count(1)
 stopping = threading.Event()
 

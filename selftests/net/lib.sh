@@ -57,6 +57,11 @@ scale=${TIMESCALE:-1}
 # shellcheck disable=SC2034
 volume_div=${VOLUME_DIV:-1}
 
+# The random choices of scripts and helpers derive from VMSEED. Bash reseeds RANDOM in each
+# subshell, so a subshell that uses it has to assign to it again.
+export VMSEED=${VMSEED:-1}
+RANDOM=$VMSEED
+
 # Allow bearers in user namespaces. This is repeated for every script, because an
 # earlier test may have reloaded the module. The sandbox has no such file.
 userns_bearers() { echo "$1" >/proc/sys/net/group/userns_bearers; }

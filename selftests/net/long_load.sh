@@ -44,7 +44,7 @@ full_load() {
 	local -a pids=()
 	for i in $(seq $nodes); do
 		ip netns exec "n$i" chaos_member -n "n$i" -d "$dir" -g load \
-			-o 'fifo total' -s "$i" 2>>"$dir/errors" &
+			-o 'fifo total' -s $((VMSEED + i)) 2>>"$dir/errors" &
 		for _ in $(seq $senders); do
 			in_node "$i" chaos_hog udp \
 				"$(addr $((i % nodes + 1)))" "$seconds" &

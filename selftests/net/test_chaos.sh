@@ -5,7 +5,7 @@
 #
 #   CHAOS_SECONDS    total duration (60)
 #   CHAOS_ROUND      maximum duration of a round, in seconds (60)
-#   CHAOS_SEED       seed of the first round (1); incremented for each round
+#   CHAOS_SEED       seed of the first round (VMSEED); incremented for each round
 #   CHAOS_ORDERS     order levels of the messages (all)
 #   CHAOS_KEEP=1     export the histories of all rounds, not only of failed rounds
 #   CHAOS_VERBOSE=1  print each fault
@@ -17,7 +17,7 @@ needs_guest 'it exhausts the memory'
 . "$(dirname "$0")/lib/chaos.sh"
 total=${CHAOS_SECONDS:-60}
 round=${CHAOS_ROUND:-60}
-seed=${CHAOS_SEED:-1}
+seed=${CHAOS_SEED:-$VMSEED}
 
 explain() {
 	local name phase i

@@ -14,7 +14,7 @@ while read -r word rest; do
 	pass | fail) check "$rest" test "$word" = pass ;;
 	*) echo "$word $rest" ;;
 	esac
-done < <(fuzz_packets "${1:-1}" "$volume_div"; echo "$([ $? -lt 2 ] && echo pass || echo fail) fuzz_packets ran to completion")
+done < <(fuzz_packets "${1:-$VMSEED}" "$volume_div"; echo "$([ $? -lt 2 ] && echo pass || echo fail) fuzz_packets ran to completion")
 check 'the kernel log is clean' kernel_log_clean
 check 'the kernel log reports no stall' no shows stall dmesg
 check 'all nodes can be removed' nodes_down

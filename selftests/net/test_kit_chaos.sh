@@ -19,7 +19,7 @@ needs_guest 'it sets the clock'
 . "$(dirname "$0")/lib/slow.sh"
 
 wrap_disk=1
-RANDOM=${CHAOS_SEED:-1}
+RANDOM=${CHAOS_SEED:-$VMSEED}
 clients=0 clock_offset=0
 paces=(0.01 0.1 0.3 0.7 1 1.5 2.5 4)
 any_pause() { pause "${paces[RANDOM % ${#paces[@]}]}"; }

@@ -16,7 +16,7 @@ needs_guest 'it uses real-time priority'
 # shellcheck source=selftests/net/lib/hosts.sh
 . "$(dirname "$0")/lib/hosts.sh"
 
-RANDOM=${DAY_SEED:-1}
+RANDOM=${DAY_SEED:-$VMSEED}
 # For each node: whether it is cut off or its service is stopped, and whether its map is
 # known to have every confirmed write.
 declare -a isolated=(0 0 0 0) current=(0 0 0 0)
@@ -173,7 +173,7 @@ request() {
 # Reads outnumber writes, so that a lost write is seldom overwritten before it is read.
 client() {
 	local n=$(($1 * 1000000)) kinds=(r r w)
-	RANDOM=$n
+	RANDOM=$((VMSEED + n))
 	until [ -e "$dir/stop" ]; do
 		n=$((n + 1))
 		[ ! -e "$dir/up$1" ] || request "$1" "${kinds[RANDOM % 3]}" $((RANDOM % 4)) $n

@@ -10,7 +10,10 @@ needs_guest 'it fuzzes the kernel, and unloads the module'
 # By default inject no allocation failures, because a shared guest treats every call
 # trace as a failure.
 [ $# -gt 0 ] || export RANDOM_NO_FAULTS=1
+# A round's seed modulo 12 selects its setup. The remainders 2 and 3 cover root and a user
+# namespace, without and with a key.
+first=$((12 * ((VMSEED - 1) & 0xffffff) + 2))
 subtest 'random system calls, as root and in a user namespace, with rmmod under traffic' \
-	fuzz_syscalls "${1:-2}" "${2:-2}" $((${3:-300} * scale)) /lib/gsock.ko
+	fuzz_syscalls "${1:-$first}" "${2:-2}" $((${3:-300} * scale)) /lib/gsock.ko
 check 'the kernel log is clean' kernel_log_clean
 finish

@@ -91,7 +91,7 @@ VMDEPS += $(B)/$(VMKERNEL)/int3/stale_int3.ko
 endif
 export RUN VMKERNEL VMFILES VMTIMEOUT VMMEM VMSMP VMNAME VMVERBOSE VMLOAD VMCPU VMMODULES \
 	VMUNLOAD VMPYTHON VMPARAM VMAPPEND VMSCARCE VMICOUNT VMSLEEP VMNET VMIN VMPID VMPROGRAMS \
-	VMDISKS VMQEMU
+	VMDISKS VMQEMU VMSEED VMINSTANCE
 vm: | $(guest_deps) ## run RUN='command' in a QEMU guest that has the module loaded
 	+@$(MAKE) --no-print-directory -s $(VMDEPS) >$(B)/vm-build.log 2>&1 || \
 		{ cat $(B)/vm-build.log; exit 1; }

@@ -6,6 +6,7 @@
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 declare -A in=() out=()
+boots=0
 
 # The network is a pair of UDP sockets on a loopback address that is unique to this
 # run. Datagrams to a paused guest are dropped when its buffer is full, as on a real
@@ -19,6 +20,7 @@ net=127.$(($$ >> 16)).$(($$ >> 8 & 255)).$(($$ & 255))
 start_guest() {
 	local g=$1 kernel=$2 from=$3 to=$4 fd
 	shift 4
+	boots=$((boots + 1))
 	mkfifo "$tmp/$g.in" "$tmp/$g.out"
 	exec {fd}<>"$tmp/$g.in"
 	in[$g]=$fd
@@ -28,7 +30,7 @@ start_guest() {
 		RUN="bash /root/${script}_guest.sh $*" \
 			VMFILES="${script_dir-selftests/vm}/${script}_guest.sh ${VMFILES-}" \
 			VMKERNEL=$kernel VMNAME="$script-$g" VMMEM=1G VMSMP=1 VMTIMEOUT=${lifetime-480} \
-			VMIN="$tmp/$g.in" VMPID="$tmp/$g.pid" \
+			VMIN="$tmp/$g.in" VMPID="$tmp/$g.pid" VMINSTANCE=$boots \
 			VMNET="socket,localaddr=$net:$from,udp=$net:$to,model=virtio-net-pci,mac=52:54:00:00:${from::2}:${from:2}" \
 			selftests/vm/vmrun.sh 2>&1
 		echo "= $?" >"$tmp/$g.end"

@@ -12,6 +12,8 @@ cd "$(dirname "$0")/../.." || exit
 . selftests/lib/tap.sh
 
 rounds=${POWER_ROUNDS:-3}
+RANDOM=${VMSEED:-1}
+echo "# VMSEED=${VMSEED:-1}"
 export VMDISKS="$tmp/1.img $tmp/2.img $tmp/3.img" VMFILES=selftests/vm/power_guest.sh \
 	VMKERNEL=6.12 VMNAME=power VMSMP=1 VMICOUNT=2 VMMEM=1G VMTIMEOUT=200 VMPID=$tmp/pid
 for disk in $VMDISKS; do
@@ -21,7 +23,8 @@ done
 # guest WRITES [last]: boot, and kill QEMU when it has acknowledged so many writes.
 guest() {
 	local line left=$1
-	RUN="POLL_MS=400 bash /root/power_guest.sh ${2-}" selftests/vm/vmrun.sh 2>&1 |
+	RUN="POLL_MS=400 bash /root/power_guest.sh ${2-}" VMINSTANCE=$round \
+		selftests/vm/vmrun.sh 2>&1 |
 		while read -r line; do
 			echo "$line"
 			[[ $line = acknowledged* ]] && [ $((--left)) = 0 ] && kill -9 "$(<"$VMPID")"

@@ -35,7 +35,7 @@ together() { wait_for 60 all_in_view 3 "${here[@]}"; }
 # Start two processes with up to four members each. After a pause they immediately send
 # the messages that became due, which a node that missed the pause would deliver.
 members_here() {
-	seed=${here[0]}
+	seed=$((VMSEED + here[0]))
 	member_start "${here[0]}"
 	member_start "${here[-1]}"
 }

@@ -25,6 +25,13 @@ modules="veth bridge dummy vrf sch_netem sch_tbf sch_ingress cls_flower cls_u32
 bin=$build/bin
 [ "$ver" != arm64 ] || bin=$build/arm64/bin
 
+boot_date=2026-01-01T00:00:00
+seed=${VMSEED:-1}
+if [[ ! $seed =~ ^(0|[1-9][0-9]{0,9})$ ]]; then
+	echo "vm: VMSEED=$seed is invalid: use a decimal number of at most ten digits" >&2
+	exit 2
+fi
+
 # put FILE ROOT [DIR]: copies a program and the libraries it needs.
 put() {
 	local f=$1 root=$2 to=${3:-usr/bin}
@@ -46,8 +53,11 @@ put_libraries() {
 }
 
 # Do not compress: decompression takes seconds under emulation.
+# Times, inode numbers and the order of files would change the timing of the boot, which the
+# kernel mixes into its random numbers. Python checks its bytecode against the sources' times.
 pack() {
-	(cd "$1" && find . -print0 | cpio -0 -o -H newc --quiet)
+	find "$1" ! -path '*/lib/python3*.py' -exec touch -h -d "$boot_date UTC" {} +
+	(cd "$1" && find . -print0 | LC_ALL=C sort -z | cpio -0 -o -H newc --reproducible --quiet)
 }
 
 put_tools() {
@@ -142,6 +152,7 @@ make_overlay() {
 	if [ "${VMPYTHON:-0}" = 1 ]; then put_python "$root"; fi
 	printf 'VMLOAD=%s\nVMUNLOAD=%s\nVMPARAM="%s"\n' "${VMLOAD:-1}" \
 		"${VMUNLOAD:-1}" "${VMPARAM:-}" >"$root/vm.conf"
+	echo "VMSEED=$seed" >>"$root/vm.conf"
 	printf '%s\n' "${RUN:?RUN is the command to run}" >"$root/run.sh"
 }
 
@@ -158,7 +169,7 @@ put_python() {
 		"$lib"/{collections,encodings,json,re,importlib,ctypes} \
 		"$top/libgsock/python/gsock" "$root$lib/"
 	[ ! -d "$lib/__pycache__" ] || cp -r "$lib/__pycache__" "$root$lib/"
-	/usr/bin/python3 -m compileall -q "$root$lib/gsock"
+	/usr/bin/python3 -m compileall -q -s "$root" -p / "$root$lib/gsock"
 	cp "$top"/tools/examples/*.py "$root/usr/bin/"
 	mkdir -p "$root$lib/lib-dynload"
 	for f in "$lib"/lib-dynload/{_ctypes,_contextvars,_json,_struct,_socket,select,array,math}*; do
@@ -274,6 +285,16 @@ for disk in ${VMDISKS:-}; do
 	qemu+=(-drive "file=$disk,format=raw,if=virtio,cache=writeback")
 done
 
+# The kernel initializes its random number generator from RDRAND, which follows this seed.
+# The guests of one test differ in VMINSTANCE, or their nodes could draw equal incarnations.
+qemu+=(-seed $((seed << 16 | ${VMINSTANCE:-0})))
+
+# The kernel also mixes in the date. A guest with a disk or a network keeps the host's date,
+# because it meets the times of earlier boots, of other guests, or of the host's certificates.
+if [[ -n $icount && -z ${VMDISKS:-} && -z ${VMNET:-} ]]; then
+	qemu+=(-rtc "base=$boot_date,clock=vm")
+fi
+
 read -ra more_options <<<"${VMQEMU:-}"
 qemu+=("${more_options[@]}")
 
@@ -291,6 +312,7 @@ run_qemu() {
 		<"${VMIN:-/dev/null}"
 }
 
+[ -z "${VMSEED:-}" ] || echo "# VMSEED=$seed" >&2
 rc=0
 run_qemu || rc=$?
 [ -z "${VMVERBOSE:-}" ] || cat "$kmsg" >&2

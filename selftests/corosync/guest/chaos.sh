@@ -4,7 +4,7 @@
 # timeouts. This checks on the real kernel what the simulator checks on its model.
 # shellcheck source=selftests/corosync/guest/cluster.sh
 . "${0%/*}/cluster.sh"
-RANDOM=${1-1}
+RANDOM=${1-$VMSEED}
 rounds=${2-16}
 nodes=(1 2 3 4 5)
 # With a detection time of 2.2 s, a node is suspended after 1.5 s, and is alone after 1.8 s.

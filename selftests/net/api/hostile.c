@@ -15,6 +15,7 @@
 #include <sys/syscall.h>
 #include <linux/filter.h>
 #include "nodes.h"
+#include "seed.h"
 #include "sockets.h"
 #include "harness.h"
 
@@ -100,6 +101,7 @@ FIXTURE(hostile)
 
 FIXTURE_SETUP(hostile)
 {
+	srandom(test_seed());
 	ASSERT_EQ(0,
 		  setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 65536, 65536 }));
 	self->victim_to = join_as(VICTIM, 2, "victim", 0644);

@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <sys/syscall.h>
 #include <gsock.h>
+#include "seed.h"
 #include "sockets.h"
 
 #define USER 65534
@@ -147,7 +148,7 @@ static void call(int fd, int xfer, int tap)
 
 static void *work(void *arg)
 {
-	seed = (long)arg + WORKERS * getpid();
+	seed = test_seed() + (long)arg + WORKERS * getpid();
 	thread_euid(USER);
 	for (; now_ms() < end; calls++)
 		call(SOCKETS + below(SLOTS), TRANSFERS + below(SLOTS), TAPS + below(3));
@@ -171,7 +172,7 @@ static void *hold(void *arg)
 {
 	struct sockaddr_group addr;
 
-	seed = getpid();
+	seed = test_seed() + getpid();
 	thread_euid(USER);
 	while (now_ms() < end) {
 		struct group_hold hold = { .count = 4096, .stop_ms = below(200) };
@@ -247,7 +248,7 @@ int main(int argc, char **argv)
 	if (argc != 2 || gsock_ctx_new(&ctx))
 		return 2;
 	signal(SIGPIPE, SIG_IGN);
-	seed = getpid();
+	seed = test_seed() + getpid();
 	end = now_ms() + 1000 * atoi(argv[1]);
 	host = open("/proc/self/ns/net", O_RDONLY);
 	new_container(CONTAINERS);

@@ -19,6 +19,7 @@
 #include <gsock/kv.h>
 #include <time.h>
 #include "port/port.h"
+#include "seed.h"
 
 #define WORKERS 3
 #define TIMEOUT_MS 2500
@@ -207,7 +208,7 @@ int main(int argc, char **argv)
 		errx(1, "cannot create the client");
 	setlinebuf(stdout);
 	serial = argc > 3 ? atol(argv[3]) * 10000000 : 0;
-	srandom(serial);
+	srandom(test_seed() + serial);
 	unread = ARRAY_SIZE(keys);
 	for (int i = 0; i < (int)ARRAY_SIZE(keys); i++) {
 		struct worker *w = &workers[i];

@@ -17,6 +17,8 @@
 #include <unistd.h>
 #include <gsock/register.h>
 
+#include "seed.h"
+
 #define TIMEOUT_MS 2000
 
 static struct gsock_loop *loop;
@@ -96,7 +98,7 @@ int main(int argc, char **argv)
 	setlinebuf(stdout);
 	serial = atol(argv[2]) * 10000000;
 	think.tv_nsec = atol(argv[3]) * 1000000;
-	srandom(serial);
+	srandom(test_seed() + serial);
 	while (sig != SIGTERM) {
 		operate(random() % 2 ? "a" : "b", random() % 2 ? ++serial : 0);
 		sig = sigtimedwait(&signals, NULL, &think);

@@ -17,6 +17,8 @@
 #include <unistd.h>
 #include <linux/group.h>
 
+#include "seed.h"
+
 enum { KEYS = 3 };
 
 struct op {
@@ -79,7 +81,7 @@ static int run_client(int fd, int seconds)
 	long long start = now_us(), from = start;
 	struct op op = { 0 }, reply;
 
-	srand(getpid());
+	srand(test_seed() + getpid());
 	setlinebuf(stdout);
 	for (; from < start + seconds * 1000000LL; from = now_us()) {
 		op.nr++;

@@ -33,7 +33,7 @@ declare -A pid=() node_of=() fault_deadline=() count=()
 killed=()
 n_started=0
 dir=
-seed=1
+seed=$VMSEED
 # A pipe without data, on which pause() blocks.
 exec {sleep_fd}<> <(:)
 
