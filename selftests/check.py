@@ -478,6 +478,8 @@ if __name__ == '__main__':
     # The makes of the tests inherit neither the caller's options nor its variables.
     for variable in ('MAKEFLAGS', 'MAKELEVEL', 'MFLAGS', 'MAKEOVERRIDES', 'T', 'MINUTES', 'REST'):
         os.environ.pop(variable, None)
+    # A guest prints its seed only if the variable is set.
+    os.environ['VMSEED'] = os.environ.get('VMSEED') or '1'
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, lambda number, _: sys.exit(128 + number))
     import suite

@@ -569,13 +569,15 @@ def tests():
                        'WIDE_NODES=256 WIDE_HEARTBEAT=7500 POLL_MS=2000 bash /selftests/net/long_wide.sh',
                        {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '4G'}, extended=True))
     table.append(guest(MAIN, 'operations-day',
-                       'DAY_SECONDS=600 DAY_SEED=2 POLL_MS=400 bash /selftests/net/test_operations.sh',
+                       'DAY_SECONDS=600 DAY_SEED=$((VMSEED + 1)) POLL_MS=400 '
+                       'bash /selftests/net/test_operations.sh',
                        COUNTED, extended=True))
     table.append(guest(MAIN, 'key-rotation-long',
                        'ROTATIONS=100 POLL_MS=400 bash /selftests/net/test_key_rotation.sh',
                        COUNTED, extended=True))
     table.append(guest(MAIN, 'kit-chaos-long',
-                       'CHAOS_ROUNDS=10 CHAOS_SEED=2 POLL_MS=400 bash /selftests/net/test_kit_chaos.sh',
+                       'CHAOS_ROUNDS=10 CHAOS_SEED=$((VMSEED + 1)) POLL_MS=400 '
+                       'bash /selftests/net/test_kit_chaos.sh',
                        COUNTED, extended=True))
     for kernel in OTHERS:
         table += extended(kernel_tests(kernel))
