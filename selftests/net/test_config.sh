@@ -209,7 +209,8 @@ check 'the service can be stopped nevertheless' service_stop 1
 rm -r /var/lib/gsock
 
 defaults() {
-	ctl 1 node set standalone auto &&
+	# A file without key lines keeps the keys.
+	ctl 1 restore - <<<'key use none' && ctl 1 node set standalone auto &&
 		diff <(ctl 1 save | grep -v ' id ') <(unshare -n gsockctl save | grep -v ' id ')
 }
 check 'an empty file gives the settings of a new node' defaults
