@@ -243,6 +243,9 @@ check 'healthy after the output is unblocked' wait_for 60 status_is 3 0 '^health
 
 # ---- discovery off, or mismatched ports ----
 
+# With a key, the other nodes would follow node 3 to its new port, and need no advice.
+nodes_down
+KEYED=0 check 'three plain nodes are healthy' healthy
 start_map 3
 wait_for 20 map_exists
 check 'deleting the last bearer says that the node is suspended' \
@@ -250,7 +253,7 @@ check 'deleting the last bearer says that the node is suspended' \
 kill_bg map3
 check 'a node with peers but no bearer reports the missing bearer' \
 	await_status 3 2 '^  no bearer: '
-in_node 3 gsockctl bearer add 10.0.0.3 port 7019
+in_node 3 gsockctl bearer add 10.0.0.3 port 7019 --force
 in_node 3 gsockctl peer add 10.0.0.3
 check 'a node reports that its peer list has it at another port' \
 	await_status 3 2 'peer 10.0.0.3 is this host at another port .* add a bearer at port 7018'
@@ -464,7 +467,7 @@ prepare_peer_lists() {
 			in_node "$i" gsockctl -b - || return
 	done
 }
-add_bearers() { for i in "$@"; do on_host "$i" gsockctl bearer add "10.0.0.$i"; done; }
+add_bearers() { for i in "$@"; do on_host "$i" gsockctl bearer add "10.0.0.$i" --force; done; }
 # omits N PATTERN: succeed if no line of the last status of node N matches PATTERN.
 omits() { ! grep -E -- "$2" "$dir/$1"; }
 
@@ -502,7 +505,9 @@ readmit_moved_node() {
 	link_heal 3
 	wait_for 20 all_in_view 3 1 2 3
 }
-prepare_peer_lists 1 2 3
+
+# Only plain nodes need this advice. With a key, they follow a node that has moved.
+KEYED=0 prepare_peer_lists 1 2 3
 add_bearers 1 2 3
 wait_for 20 all_in_view 3 1 2 3
 ip -n n3 addr del 10.0.0.3/24 dev eth0
@@ -512,11 +517,11 @@ wait_for 20 all_in_view 2 1 2
 check 'the advice for a node at a new address adds no expected vote' \
 	readmit_moved_node 'peer add [0-9.]* alias [0-9.]*[0-9]'
 
-prepare_peer_lists 1 2 3
+KEYED=0 prepare_peer_lists 1 2 3
 add_bearers 1 2 3
 wait_for 20 all_in_view 3 1 2 3
 in_node 3 gsockctl bearer del 10.0.0.3
-on_host 3 gsockctl bearer add 10.0.0.3 port 7019
+on_host 3 gsockctl bearer add 10.0.0.3 port 7019 --force
 check 'the advice for a node at a new port adds no expected vote' \
 	readmit_moved_node 'peer add [0-9.]* alias [0-9. port]*[0-9]'
 
