@@ -89,13 +89,13 @@ static void gsk_net_stop(struct gsk_net *gn)
 static void gsk_net_notify_groups(struct gsk_net *gn)
 {
 	char name[GROUP_NAME_MAX + 1];
-	bool shown;
+	bool has_sockets;
 	u32 n;
 
 	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
-		if (!gsk_group_next_changed(gn, name, &shown))
+		if (!gsk_group_next_changed(gn, name, &has_sockets))
 			return;
-		gsk_sysfs_update(gn, name, shown);
+		gsk_sysfs_update_group(gn, name, has_sockets);
 		gsk_netlink_notify_group(gn, name);
 		cond_resched();
 	}
@@ -130,7 +130,7 @@ static void gsk_net_notify_left(struct gsk_net *gn)
 	}
 }
 
-/* Log and announce the changes of the node and of its peers. */
+/* Show, log and announce the changes of the node and of its peers. */
 static void gsk_net_notify_node(struct gsk_net *gn)
 {
 	DECLARE_BITMAP(peers, GPE_PATHS_MAX);
@@ -144,6 +144,7 @@ static void gsk_net_notify_node(struct gsk_net *gn)
 	bitmap_zero(gn->bearers->changed, GPE_PATHS_MAX);
 	spin_unlock_bh(&gn->lock);
 
+	gsk_sysfs_update_node(gn, node_changed);
 	gsk_faultlog_update(gn, peers);
 	if (node_changed)
 		gsk_netlink_notify_node(gn);
@@ -163,8 +164,6 @@ static void gsk_net_work(struct work_struct *work)
 	gsk_declines_send(gn);
 	gsk_consume_work(gn);
 
-	/* The empty name stands for the node's own directory. */
-	gsk_sysfs_update(gn, "", true);
 	gsk_net_notify_groups(gn);
 	gsk_net_notify_left(gn);
 
@@ -182,7 +181,8 @@ static int __net_init gsk_net_init(struct net *net)
 	gn->net = net;
 	spin_lock_init(&gn->lock);
 	mutex_init(&gn->cfg_lock);
-	INIT_LIST_HEAD(&gn->sysfs.devs);
+	INIT_LIST_HEAD(&gn->sysfs.node_files);
+	INIT_LIST_HEAD(&gn->sysfs.groups);
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));
 	gn->groups = RB_ROOT;
 	gn->peers_gen = GSK_GEN_INITIAL;

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * /sys/class/group: one directory for each group with local members, and
- * "%node" for the node, tagged with the network namespace. Sysfs is for people
+ * /sys/class/group: the device "node", and a device "group<N>" for each group
+ * with local sockets, tagged with the network namespace. Sysfs is for people
  * and scripts; the stable interface for applications is netlink.
+ *
+ * Every user can list a directory of sysfs, so no path contains the name of a
+ * group. The name is in a file, and only root can open the files of a private
+ * group.
  *
  * A device that outlived its namespace would crash the kernel, so all devices
  * are removed at namespace exit, before the engine whose statistics they show.
@@ -17,21 +21,40 @@
 
 /* Maximum number of directories of groups in one namespace. */
 #define GSK_SYSFS_MAX 1024
-/* No group has this directory, since a "%" in its name is escaped. */
-#define GSK_NODE_NAME "%node"
 
 /**
  * struct gsk_dev - the sysfs directory of a group or of the node
  * @dev: the device; its release function frees this structure
- * @list: entry in the namespace's list of devices
  * @gn: the namespace, which outlives the device
- * @name: name of the group; empty for the node
+ * @list: entry in gsk_net_sysfs.groups
+ * @number: the N of "group<N>"
+ * @is_public: all users may read the group's files
+ * @name: name of the group
+ *
+ * The node uses only @dev and @gn. Readers need no lock, because only @list
+ * changes after the registration, and that belongs to the worker.
  */
 struct gsk_dev {
 	struct device dev;
-	struct list_head list;
 	struct gsk_net *gn;
+	struct list_head list;
+	u64 number;
+	bool is_public;
 	char name[GROUP_NAME_MAX + 1];
+};
+
+/**
+ * struct gsk_node_file - the file node/nodes/<id>, for one node of the view
+ * @attr: the file; its removal waits for its readers, and precedes kfree()
+ * @list: entry in gsk_net_sysfs.node_files
+ * @id: the node id
+ * @name: @id in decimal
+ */
+struct gsk_node_file {
+	struct device_attribute attr;
+	struct list_head list;
+	u32 id;
+	char name[sizeof("4294967295")];
 };
 
 static struct gsk_dev *to_gsk_dev(const struct device *dev)
@@ -39,7 +62,7 @@ static struct gsk_dev *to_gsk_dev(const struct device *dev)
 	return container_of(dev, struct gsk_dev, dev);
 }
 
-/* ---- attributes ---- */
+/* ---- the files of a group ---- */
 
 static const char *const gsk_orders[] = {
 	[GROUP_ORDER_NONE] = "none",	 [GROUP_ORDER_FIFO] = "fifo",
@@ -55,6 +78,17 @@ struct gsk_group_snapshot {
 	int directory_err; /* see gpe_directory_check() */
 };
 
+/* Return true if netlink shows the group to all users. */
+static bool gsk_group_is_public(struct gsk_net *gn, const char *name,
+				const struct gpe_perm *perm)
+{
+	lockdep_assert_held(&gn->lock);
+	/* An access rule overrides the mode. */
+	if (gsk_rules_match(&gn->rules, name))
+		return false;
+	return perm->mode & GPE_MAY_READ;
+}
+
 static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
 {
 	struct gsk_net *gn = gd->gn;
@@ -62,11 +96,20 @@ static int gsk_group_snapshot(struct gsk_dev *gd, struct gsk_group_snapshot *s)
 
 	spin_lock_bh(&gn->lock);
 	err = gpe_group_find(gn->node, gd->name, &s->info);
-	if (!err) {
-		gsk_group_stats(gn, s->info.host, &s->stats);
-		s->members = s->info.view->n;
-		s->directory_err = gpe_directory_check(gn->node);
+	if (err)
+		goto unlock;
+
+	/* The group has become private, and the worker will replace @gd. */
+	if (gd->is_public &&
+	    !gsk_group_is_public(gn, gd->name, &s->info.props.perm)) {
+		err = -ENOENT;
+		goto unlock;
 	}
+
+	gsk_group_stats(gn, s->info.host, &s->stats);
+	s->members = s->info.view->n;
+	s->directory_err = gpe_directory_check(gn->node);
+unlock:
 	spin_unlock_bh(&gn->lock);
 	return err;
 }
@@ -97,6 +140,14 @@ GSK_GROUP_ATTR(queue_bytes, "%llu", s.stats.queued_bytes);
 GSK_GROUP_ATTR(delivered, "%llu", s.info.delivered);
 GSK_GROUP_ATTR(sent, "%llu", s.info.sent);
 
+/* The name is known even while the node is in no cluster, and knows no group. */
+static ssize_t name_show(struct device *dev, struct device_attribute *attr,
+			 char *buf)
+{
+	return sysfs_emit(buf, "%s\n", to_gsk_dev(dev)->name);
+}
+static DEVICE_ATTR_RO(name);
+
 /* Unlike the other files, this one makes a statement about other nodes. */
 static ssize_t members_show(struct device *dev, struct device_attribute *attr,
 			    char *buf)
@@ -113,19 +164,27 @@ static ssize_t members_show(struct device *dev, struct device_attribute *attr,
 static DEVICE_ATTR_RO(members);
 
 static struct attribute *gsk_group_attrs[] = {
-	&dev_attr_view_id.attr,
-	&dev_attr_members.attr,
-	&dev_attr_order.attr,
-	&dev_attr_msg_max.attr,
-	&dev_attr_local_members.attr,
-	&dev_attr_backlog.attr,
-	&dev_attr_queue_len.attr,
-	&dev_attr_queue_bytes.attr,
-	&dev_attr_delivered.attr,
-	&dev_attr_sent.attr,
-	NULL,
+	&dev_attr_name.attr,	    &dev_attr_view_id.attr,
+	&dev_attr_members.attr,	    &dev_attr_order.attr,
+	&dev_attr_msg_max.attr,	    &dev_attr_local_members.attr,
+	&dev_attr_backlog.attr,	    &dev_attr_queue_len.attr,
+	&dev_attr_queue_bytes.attr, &dev_attr_delivered.attr,
+	&dev_attr_sent.attr,	    NULL,
 };
-ATTRIBUTE_GROUPS(gsk_group);
+
+static umode_t gsk_group_file_mode(struct kobject *kobj, struct attribute *attr,
+				   int index)
+{
+	return to_gsk_dev(kobj_to_dev(kobj))->is_public ? 0444 : 0400;
+}
+
+static const struct attribute_group gsk_group_group = {
+	.attrs = gsk_group_attrs,
+	.is_visible = gsk_group_file_mode,
+};
+__ATTRIBUTE_GROUPS(gsk_group);
+
+/* ---- the files of the node ---- */
 
 /* The files of the counters, indexed by enum gpe_counter. */
 static struct device_attribute gsk_counters[GPE_CNT_N];
@@ -145,30 +204,139 @@ static const struct attribute_group gsk_counter_group = {
 	.attrs = gsk_counter_attrs,
 };
 
-static ssize_t node_id_show(struct device *dev, struct device_attribute *attr,
-			    char *buf)
+static ssize_t id_show(struct device *dev, struct device_attribute *attr,
+		       char *buf)
 {
 	struct gpe_cfg cfg;
 
 	gsk_node_get_cfg(to_gsk_dev(dev)->gn, &cfg);
 	return sysfs_emit(buf, "%u\n", cfg.id);
 }
-static DEVICE_ATTR_RO(node_id);
+static DEVICE_ATTR_RO(id);
 
-static struct attribute *gsk_node_attrs[] = { &dev_attr_node_id.attr, NULL };
+/* Return the state and the view of the node, which the caller frees, or NULL. */
+static struct gpe_node_info *gsk_node_snapshot(struct gsk_net *gn)
+{
+	struct gpe_node_info *info = kzalloc(sizeof(*info), GFP_KERNEL);
+
+	if (!info)
+		return NULL;
+
+	spin_lock_bh(&gn->lock);
+	gpe_node_info(gn->node, info);
+	spin_unlock_bh(&gn->lock);
+	return info;
+}
+
+static const struct gpe_node_entry *
+gsk_node_in_view(const struct gpe_node_info *info, u32 id)
+{
+	u32 i;
+
+	for (i = 0; i < info->n_nodes; i++)
+		if (info->nodes[i].id == id)
+			return &info->nodes[i];
+	return NULL;
+}
+
+static const char *const gsk_node_states[] = {
+	[GPE_ST_JOINING] = "joining", [GPE_ST_NORMAL] = "normal",
+	[GPE_ST_WEDGED] = "changing", [GPE_ST_SUSPENDED] = "suspended",
+	[GPE_ST_STOPPED] = "stopped",
+};
+
+static ssize_t state_show(struct device *dev, struct device_attribute *attr,
+			  char *buf)
+{
+	struct gpe_node_info *info = gsk_node_snapshot(to_gsk_dev(dev)->gn);
+	enum gpe_state state;
+
+	if (!info)
+		return -ENOMEM;
+
+	/* To its users, a node without a lease is suspended, though it has a view. */
+	state = info->no_lease ? GPE_ST_SUSPENDED : info->state;
+	kfree(info);
+	return sysfs_emit(buf, "%s\n", gsk_node_states[state]);
+}
+static DEVICE_ATTR_RO(state);
+
+static ssize_t quorate_show(struct device *dev, struct device_attribute *attr,
+			    char *buf)
+{
+	struct gpe_node_info *info = gsk_node_snapshot(to_gsk_dev(dev)->gn);
+	bool quorate;
+
+	if (!info)
+		return -ENOMEM;
+
+	quorate = info->quorate;
+	kfree(info);
+	return sysfs_emit(buf, "%d\n", quorate);
+}
+static DEVICE_ATTR_RO(quorate);
+
+static struct attribute *gsk_node_attrs[] = {
+	&dev_attr_id.attr,
+	&dev_attr_state.attr,
+	&dev_attr_quorate.attr,
+	NULL,
+};
+
 static const struct attribute_group gsk_node_attr_group = {
 	.attrs = gsk_node_attrs,
 };
 
-static const struct attribute_group *gsk_node_groups[] = { &gsk_node_attr_group,
-							   &gsk_counter_group,
-							   NULL };
+static ssize_t gsk_node_file_show(struct device *dev,
+				  struct device_attribute *attr, char *buf)
+{
+	u32 id = container_of(attr, struct gsk_node_file, attr)->id;
+	struct gsk_net *gn = to_gsk_dev(dev)->gn;
+	const struct gpe_node_entry *entry;
+	struct gpe_node_info *info;
+	ssize_t ret = -ENOENT;
+
+	info = gsk_node_snapshot(gn);
+	if (!info)
+		return -ENOMEM;
+
+	entry = gsk_node_in_view(info, id);
+	if (entry) {
+		spin_lock_bh(&gn->lock);
+		ret = sysfs_emit(buf, "%s\n",
+				 gpe_host_of(gn->node, id, entry->inc));
+		spin_unlock_bh(&gn->lock);
+	}
+
+	kfree(info);
+	return ret;
+}
+
+/* This directory begins empty, and gsk_node_files_update() fills it. */
+static struct attribute *gsk_nodes_attrs[] = { NULL };
+static const struct attribute_group gsk_nodes_group = {
+	.name = "nodes",
+	.attrs = gsk_nodes_attrs,
+};
+
+static const struct attribute_group *gsk_node_groups[] = {
+	&gsk_node_attr_group,
+	&gsk_nodes_group,
+	&gsk_counter_group,
+	NULL,
+};
 
 /* ---- the class ---- */
 
 static gsk_ns_tag *gsk_class_namespace(gsk_const_device *dev)
 {
 	return gsk_net_tag(to_gsk_dev(dev)->gn->net);
+}
+
+/* The files belong to the root of the user namespace that administers the node. */
+static void gsk_class_ownership(gsk_const_device *dev, kuid_t *uid, kgid_t *gid)
+{
+	net_ns_get_ownership(to_gsk_dev(dev)->gn->net, uid, gid);
 }
 
 static void gsk_dev_release(struct device *dev)
@@ -181,91 +349,206 @@ static struct class gsk_class = {
 	.dev_release = gsk_dev_release,
 	.ns_type = &net_ns_type_operations,
 	.namespace = gsk_class_namespace,
+	.get_ownership = gsk_class_ownership,
 };
 
-/* Escape as %XX the bytes that are special in a path or in a device name. */
-static void gsk_sysfs_name(const char *name, char *out)
+/* Return an unregistered device with @files, or NULL. put_device() frees it. */
+static struct gsk_dev *gsk_dev_alloc(struct gsk_net *gn,
+				     const struct attribute_group **files)
 {
-	bool only_dots = !strcmp(name, ".") || !strcmp(name, "..");
+	struct gsk_dev *gd = kzalloc(sizeof(*gd), GFP_KERNEL);
 
-	for (; *name; name++) {
-		/* The driver core uses "!" for "/". */
-		if (only_dots || *name == '!' || *name == '%')
-			out += sprintf(out, "%%%02X", (u8)*name);
-		else
-			*out++ = *name;
-	}
-	*out = '\0';
+	if (!gd)
+		return NULL;
+
+	gd->gn = gn;
+	device_initialize(&gd->dev);
+	gd->dev.class = &gsk_class;
+	gd->dev.groups = files;
+	device_set_pm_not_required(&gd->dev);
+	/* Groups can be short-lived, and udev has nothing to do for them. */
+	dev_set_uevent_suppress(&gd->dev, true);
+	return gd;
 }
 
-static struct gsk_dev *gsk_dev_find(struct gsk_net *gn, const char *name)
+/* ---- following the groups ---- */
+
+static struct gsk_dev *gsk_group_dev_find(struct gsk_net *gn, const char *name)
 {
 	struct gsk_dev *gd;
 
-	list_for_each_entry(gd, &gn->sysfs.devs, list)
+	list_for_each_entry(gd, &gn->sysfs.groups, list)
 		if (!strcmp(gd->name, name))
 			return gd;
 	return NULL;
 }
 
-/* Add the directory of the group @name, or of the node if that is "". */
-static void gsk_dev_add(struct gsk_net *gn, const char *name)
+/* After a failure, the next change of the group tries again. */
+static void gsk_group_dev_add(struct gsk_net *gn, const char *name, u64 number,
+			      bool is_public)
 {
-	/* An escaped byte takes three. */
-	char dir[3 * GROUP_NAME_MAX + 1] = GSK_NODE_NAME;
-	bool is_group = *name;
-	struct gsk_dev *gd;
+	struct gsk_dev *gd = gsk_dev_alloc(gn, gsk_group_groups);
 
-	gd = kzalloc(sizeof(*gd), GFP_KERNEL);
 	if (!gd)
 		return;
+
 	strscpy(gd->name, name, sizeof(gd->name));
-	gd->gn = gn;
-
-	device_initialize(&gd->dev);
-	gd->dev.class = &gsk_class;
-	gd->dev.groups = is_group ? gsk_group_groups : gsk_node_groups;
-	dev_set_uevent_suppress(&gd->dev, true);
-
-	if (is_group)
-		gsk_sysfs_name(name, dir);
-	if (dev_set_name(&gd->dev, "%s", dir) || device_add(&gd->dev)) {
-		/* This frees @gd. The next change of the group tries again. */
+	gd->number = number;
+	gd->is_public = is_public;
+	if (dev_set_name(&gd->dev, "group%llu", number) ||
+	    device_add(&gd->dev)) {
 		put_device(&gd->dev);
 		return;
 	}
 
-	list_add_tail(&gd->list, &gn->sysfs.devs);
-	if (is_group)
-		gn->sysfs.n++;
+	list_add_tail(&gd->list, &gn->sysfs.groups);
+	gn->sysfs.n_groups++;
 }
 
-static void gsk_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
+static void gsk_group_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
 {
-	bool is_group = *gd->name;
-
 	list_del(&gd->list);
-	if (is_group)
-		gn->sysfs.n--;
+	gn->sysfs.n_groups--;
 	device_unregister(&gd->dev);
 }
 
-void gsk_sysfs_update(struct gsk_net *gn, const char *name, bool shown)
+void gsk_sysfs_update_group(struct gsk_net *gn, const char *name,
+			    bool has_sockets)
 {
-	struct gsk_dev *gd = gsk_dev_find(gn, name);
+	struct gsk_dev *gd = gsk_group_dev_find(gn, name);
+	struct gpe_group_info info;
+	bool is_public = false;
+	u64 number;
 
-	if (gd && !shown)
-		gsk_dev_del(gn, gd);
-	else if (!gd && shown && gn->sysfs.n < GSK_SYSFS_MAX)
-		gsk_dev_add(gn, name);
+	if (!has_sockets) {
+		if (gd)
+			gsk_group_dev_del(gn, gd);
+		return;
+	}
+
+	spin_lock_bh(&gn->lock);
+	if (!gpe_group_find(gn->node, name, &info))
+		is_public = gsk_group_is_public(gn, name, &info.props.perm);
+	spin_unlock_bh(&gn->lock);
+
+	if (!gd) {
+		if (gn->sysfs.n_groups < GSK_SYSFS_MAX)
+			gsk_group_dev_add(gn, name, gn->sysfs.next_number++,
+					  is_public);
+		return;
+	}
+
+	/* Unlike a chmod, replacing the files also revokes their open descriptors. */
+	if (gd->is_public != is_public) {
+		number = gd->number;
+		gsk_group_dev_del(gn, gd);
+		gsk_group_dev_add(gn, name, number, is_public);
+	}
 }
+
+/* ---- following the node ---- */
+
+/* Add the file of node @id, unless it exists. Return 0 or -errno. */
+static int gsk_node_file_add(struct gsk_net *gn, u32 id)
+{
+	struct gsk_node_file *file;
+	int err;
+
+	list_for_each_entry(file, &gn->sysfs.node_files, list)
+		if (file->id == id)
+			return 0;
+
+	file = kzalloc(sizeof(*file), GFP_KERNEL);
+	if (!file)
+		return -ENOMEM;
+
+	file->id = id;
+	snprintf(file->name, sizeof(file->name), "%u", id);
+	sysfs_attr_init(&file->attr.attr);
+	file->attr.attr.name = file->name;
+	file->attr.attr.mode = 0444;
+	file->attr.show = gsk_node_file_show;
+
+	err = sysfs_add_file_to_group(&gn->sysfs.node->kobj, &file->attr.attr,
+				      gsk_nodes_group.name);
+	if (err) {
+		kfree(file);
+		return err;
+	}
+
+	list_add_tail(&file->list, &gn->sysfs.node_files);
+	return 0;
+}
+
+static void gsk_node_file_del(struct gsk_net *gn, struct gsk_node_file *file)
+{
+	sysfs_remove_file_from_group(&gn->sysfs.node->kobj, &file->attr.attr,
+				     gsk_nodes_group.name);
+	list_del(&file->list);
+	kfree(file);
+}
+
+/* Make node/nodes/ match the node view. Return 0 or -errno. */
+static int gsk_node_files_update(struct gsk_net *gn)
+{
+	struct gpe_node_info *info = gsk_node_snapshot(gn);
+	struct gsk_node_file *file, *next;
+	int err = 0;
+	u32 i;
+
+	if (!info)
+		return -ENOMEM;
+
+	list_for_each_entry_safe(file, next, &gn->sysfs.node_files, list)
+		if (!gsk_node_in_view(info, file->id))
+			gsk_node_file_del(gn, file);
+
+	for (i = 0; i < info->n_nodes && !err; i++)
+		err = gsk_node_file_add(gn, info->nodes[i].id);
+
+	kfree(info);
+	return err;
+}
+
+static struct device *gsk_node_dev_add(struct gsk_net *gn)
+{
+	struct gsk_dev *gd = gsk_dev_alloc(gn, gsk_node_groups);
+
+	if (!gd)
+		return NULL;
+
+	if (dev_set_name(&gd->dev, "node") || device_add(&gd->dev)) {
+		put_device(&gd->dev);
+		return NULL;
+	}
+	return &gd->dev;
+}
+
+void gsk_sysfs_update_node(struct gsk_net *gn, bool changed)
+{
+	if (!gn->sysfs.node)
+		gn->sysfs.node = gsk_node_dev_add(gn);
+	if (!gn->sysfs.node)
+		return;
+
+	if (changed || !gn->sysfs.node_files_valid)
+		gn->sysfs.node_files_valid = gsk_node_files_update(gn) == 0;
+}
+
+/* ---- setup and teardown ---- */
 
 void gsk_sysfs_net_exit(struct gsk_net *gn)
 {
+	struct gsk_node_file *file, *next_file;
 	struct gsk_dev *gd, *next;
 
-	list_for_each_entry_safe(gd, next, &gn->sysfs.devs, list)
-		gsk_dev_del(gn, gd);
+	list_for_each_entry_safe(gd, next, &gn->sysfs.groups, list)
+		gsk_group_dev_del(gn, gd);
+
+	list_for_each_entry_safe(file, next_file, &gn->sysfs.node_files, list)
+		gsk_node_file_del(gn, file);
+	if (gn->sysfs.node)
+		device_unregister(gn->sysfs.node);
 }
 
 int gsk_sysfs_init(void)

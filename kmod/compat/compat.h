@@ -63,7 +63,7 @@
 #define gsk_net_tag(net) (net)
 #endif
 
-/* Parameter type of struct class's namespace() callback. */
+/* Parameter type of struct class's namespace() and get_ownership() callbacks. */
 #ifdef GSK_HAVE_CONST_CLASS
 #define gsk_const_device const struct device
 #else

@@ -120,8 +120,12 @@ struct gsk_net_left {
 
 /* admin/sysfs.c: the directories in sysfs. Only the worker uses this; no lock. */
 struct gsk_net_sysfs {
-	struct list_head devs; /* struct gsk_dev */
-	u32 n;
+	struct device *node; /* NULL until the worker has added it */
+	struct list_head node_files; /* struct gsk_node_file */
+	bool node_files_valid; /* their last update has succeeded */
+	struct list_head groups; /* struct gsk_dev */
+	u32 n_groups;
+	u64 next_number; /* of a group's directory */
 };
 
 /* pernet.c: changes that gsk_net.work has yet to process or announce. */

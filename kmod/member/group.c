@@ -28,7 +28,7 @@
 #include "member/wake.h"
 
 /* Have the worker update sysfs and send a notification for @grp. */
-static void gsk_group_changed(struct gsk_net *gn, struct gsk_group *grp)
+void gsk_group_changed(struct gsk_net *gn, struct gsk_group *grp)
 {
 	lockdep_assert_held(&gn->lock);
 	if (list_empty(&grp->changed_node))
@@ -77,7 +77,7 @@ void gsk_group_perm_changed(struct gsk_net *gn, struct gsk_group *grp)
 		gsk_hold_schedule(gsk);
 	}
 
-	/* The mode decides whether the group is visible in sysfs. */
+	/* The mode decides who may read the group's files in sysfs. */
 	gsk_group_changed(gn, grp);
 }
 
@@ -577,14 +577,12 @@ void gsk_group_destroy_all(struct gsk_net *gn)
  * gsk_group_next_changed() - dequeue the next changed group, for the worker
  * @gn: the node; its lock is not held
  * @name: receives the group's name, GROUP_NAME_MAX + 1 bytes
- * @shown: set if the group belongs in sysfs: it has sockets, and all users may
- *	read it. A group without sockets is freed
+ * @has_sockets: set if the group has sockets. A group without sockets is freed
  *
  * Return: false if no group has changed.
  */
-bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *shown)
+bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *has_sockets)
 {
-	struct gpe_group_info info;
 	struct gsk_group *grp;
 
 	spin_lock_bh(&gn->lock);
@@ -599,12 +597,10 @@ bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *shown)
 	list_del_init(&grp->changed_node);
 	strscpy(name, grp->name, sizeof(grp->name));
 
-	*shown = false;
-	grp->in_sysfs = !list_empty(&grp->members);
-	if (!grp->in_sysfs)
+	*has_sockets = !list_empty(&grp->members);
+	grp->in_sysfs = *has_sockets;
+	if (!*has_sockets)
 		gsk_group_free(gn, grp);
-	else if (!gpe_group_find(gn->node, name, &info))
-		*shown = info.props.perm.mode & GPE_MAY_READ;
 	spin_unlock_bh(&gn->lock);
 	return true;
 }

@@ -100,6 +100,7 @@ void gsk_group_deliver(struct gsk_net *gn, struct gsk_group *grp,
 void gsk_group_deliver_unicast(struct gsk_net *gn, struct gsk_group *grp,
 			       struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_group_evict(struct gsk_sock *gsk, bool revoke);
+void gsk_group_changed(struct gsk_net *gn, struct gsk_group *grp);
 void gsk_group_perm_changed(struct gsk_net *gn, struct gsk_group *grp);
 void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 			   u16 reason, int perm_result);
@@ -107,7 +108,7 @@ void gsk_group_stats(struct gsk_net *gn, struct gsk_group *grp,
 		     struct gsk_group_stats *stats);
 void gsk_sock_put_views(struct gsk_sock *gsk);
 void gsk_sock_unlink(struct gsk_sock *gsk);
-bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *shown);
+bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *has_sockets);
 void gsk_group_destroy_all(struct gsk_net *gn);
 
 #endif /* GSK_MEMBER_GROUP_H */

@@ -14,12 +14,18 @@ static void gsk_access_update(struct gsk_sock *gsk)
 	struct gpe_event ev = { .type = GPE_EV_GRANT,
 				.grant.handle = &gsk->local };
 	struct gpe_cred *cred = &ev.grant.cred;
+	int err;
 
 	if (!gsk->local || gsk->revoked)
 		return;
 
+	/* A rule that reserves the name makes the group private in sysfs. */
+	err = gsk_cred_of(gsk, gsk->grp->name, cred);
+	if (cred->reserved != gsk->reserved)
+		gsk_group_changed(gsk->gn, gsk->grp);
+
 	/* This needs no agreement, so it also works without a quorum. */
-	if (gsk_cred_of(gsk, gsk->grp->name, cred)) {
+	if (err) {
 		gsk_group_evict(gsk, true);
 		return;
 	}

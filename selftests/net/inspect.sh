@@ -11,20 +11,21 @@ class=/sys/class/group
 
 check 'two nodes form a cluster' nodes_up 2
 check 'sysfs has the node before it has a group' \
-	wait_for 5 in_node 1 grep -qx 1 $class/%node/node_id
+	wait_for 5 in_node 1 grep -qx 1 $class/node/id
 
 ip netns exec n1 idle_member jobs >/tmp/idle &
 pid[idle]=$!
-wait_for 10 in_node 1 test -e $class/jobs/sent
+wait_for 10 in_node 1 test -e $class/group0/sent
 
 documented() {
-	sed -n 's/^What:\t*//p' /root/ABI/testing/* | grep -v '/$\|<counter>' | sed 's/<group>/jobs/'
-	in_node 1 gsockctl -j -a counters show | sed -n "s,^ *\"\(.*\)\":.*,$class/%node/counters/\1,p"
+	sed -n 's/^What:\t*//p' /root/ABI/testing/* | grep -v '/$\|<counter>' |
+		sed 's/<N>/0/; /<id>/ { s/<id>/1/p; s/1$/2/; }'
+	in_node 1 gsockctl -j -a counters show | sed -n "s,^ *\"\(.*\)\":.*,$class/node/counters/\1,p"
 }
-# The driver core adds uevent, power/ and the link to the subsystem.
+# The driver core adds uevent and the link to the subsystem.
 present() {
-	in_node 1 find $class/%node/ $class/jobs/ /sys/module/gsock/parameters/ -type f |
-		grep -v '/uevent$\|/power/'
+	in_node 1 find "$class"/node/ "$class"/group0/ /sys/module/gsock/parameters/ -type f |
+		grep -v '/uevent$'
 }
 same_files() {
 	documented | sort >/tmp/documented
@@ -53,7 +54,7 @@ unacknowledged() {
 	ip netns exec n2 gsockctl cat -k -m 644 jobs <>/tmp/lines >/dev/null 2>&1 &
 	pid[cat]=$!
 	set_detect_time 1 20000 && set_detect_time 2 20000 &&
-		wait_for 10 in_node 1 grep -qx 2 $class/jobs/members || return
+		wait_for 10 in_node 1 grep -qx 2 "$class"/group0/members || return
 	link_cut 1
 	printf '%099d\n' 0 >/tmp/lines
 	wait_for 5 shows "^${pid[cat]} .* (99|100)\$" gsockctl socket show && link_heal 1 &&

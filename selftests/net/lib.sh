@@ -151,6 +151,14 @@ prints() { shows "$1" in_node "$2" gsockctl "${@:3}"; }
 # group_has N GROUP COUNT: succeed if node N knows COUNT members of GROUP.
 group_has() { [[ $(ctl "$1" -j group show "$2") =~ \"members\":\ *$3, ]]; }
 
+# sysfs_group N GROUP: print the sysfs directory of GROUP on node N, or fail if it has none.
+sysfs_group() {
+	local file
+	# shellcheck disable=SC2016 # The inner shell has the node's sysfs.
+	file=$(in_node "$1" sh -c 'grep -slxF -e "$0" /sys/class/group/*/name' "$2")
+	[ -n "$file" ] && echo "${file%/name}"
+}
+
 # epoch N: print the number of the current epoch of node N.
 epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
 

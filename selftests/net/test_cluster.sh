@@ -56,7 +56,7 @@ explain() {
 	local f i
 	for i in 1 2 3; do
 		[ -e "/run/netns/n$i" ] && in_node "$i" grep -H -v '^0$' -r \
-			"/sys/class/group/%node/counters" |
+			"/sys/class/group/node/counters" |
 			sed 's,.*/,,' | grep -E 'sus|leases_lost|ballots|nomem|limit' |
 			tr '\n' ' ' | sed "s/^/node $i: /;s/\$/\n/"
 	done

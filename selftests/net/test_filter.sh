@@ -14,7 +14,7 @@ check 'filters drop messages of a local sender' local_sender
 remote_sender() { SENDER=n2 in_node 1 api_filter; }
 check 'filters drop messages of a remote sender' remote_sender
 counted() {
-	[ "$(in_node 1 cat /sys/class/group/%node/counters/msg_filtered)" -gt 0 ]
+	[ "$(in_node 1 cat /sys/class/group/node/counters/msg_filtered)" -gt 0 ]
 }
 check 'filtered messages are counted in msg_filtered' counted
 

@@ -46,7 +46,7 @@ check 'it says that a node has no member' wait_for 10 has far 'no member of room
 
 same_view() {
 	local id
-	id=$(in_node 1 cat /sys/class/group/room/view_id)
+	id=$(in_node 1 cat "$(sysfs_group 1 room)/view_id")
 	echo "sysfs: $id"
 	[ -n "$id" ] && has a "^view $id: 2" && has b "^view $id: 2" && has tap " view $id: 2" &&
 		has monitor " view $id, 2" && ctl 3 group show | grep -F " $id "

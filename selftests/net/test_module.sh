@@ -59,49 +59,48 @@ stop_member() {
 	kill "$member_pid" && wait "$member_pid" 2>/dev/null
 }
 
+in_sysfs() { grep -sqxF -e "$1" "$class"/*/name; }
+
 ip netns add one
 ip netns add two
 start_member alpha one
 # A worker creates the directory, possibly after the member has its view.
 check 'sysfs shows a group in its own namespace' \
-	wait_for 10 ip netns exec one test -d $class/alpha
+	wait_for 10 ip netns exec one grep -qx alpha $class/group0/name
 check 'sysfs hides the group in another namespace' \
-	no ip netns exec two test -e $class/alpha
-check 'sysfs hides the group in the initial namespace' no test -e $class/alpha
-check 'file members: 1' ip netns exec one grep -qx 1 $class/alpha/members
+	no ip netns exec two test -e $class/group0
+check 'sysfs hides the group in the initial namespace' no in_sysfs alpha
+check 'file members: 1' ip netns exec one grep -qx 1 $class/group0/members
 check 'file local_members: 1' \
-	ip netns exec one grep -qx 1 $class/alpha/local_members
-check 'file order: total' ip netns exec one grep -qx total $class/alpha/order
-check 'file msg_max: 1 MiB' ip netns exec one grep -qx 1048576 $class/alpha/msg_max
+	ip netns exec one grep -qx 1 $class/group0/local_members
+check 'file order: total' ip netns exec one grep -qx total $class/group0/order
+check 'file msg_max: 1 MiB' ip netns exec one grep -qx 1048576 $class/group0/msg_max
 check 'file view_id: two numbers' \
-	ip netns exec one grep -qxE '[0-9]+\.[0-9]+' $class/alpha/view_id
+	ip netns exec one grep -qxE '[0-9]+\.[0-9]+' $class/group0/view_id
 check 'file counters/drop_short: 0' \
-	ip netns exec one grep -qx 0 "$class/%node/counters/drop_short"
+	ip netns exec one grep -qx 0 "$class/node/counters/drop_short"
 check 'the sysfs files are read-only' \
-	no ip netns exec one sh -c "echo 1 >$class/alpha/members"
+	no ip netns exec one sh -c "echo 1 >$class/group0/members"
 ip netns del one
 check 'a member survives the deletion of its namespace' kill -0 "$member_pid"
 ip netns add three
 first_member_pid=$member_pid
 start_member beta three
 check 'a new namespace can be used meanwhile' \
-	wait_for 10 ip netns exec three test -d $class/beta
+	wait_for 10 ip netns exec three grep -qx beta $class/group0/name
 stop_member
 member_pid=$first_member_pid
 stop_member
 ip netns del two
 ip netns del three
 
-# Group names that are special in a path or in sysfs must be escaped.
+# Group names that are special in a path or in a device name appear unchanged.
 for name in '.' '..' 'a!b' '%41' "$(printf 'x%.0s' {1..63})"; do
-	esc=${name//%/%25}
-	esc=${esc//!/%21}
-	case $name in .) esc=%2E ;; ..) esc=%2E%2E ;; esac
 	set_mark
 	start_member "$name"
-	check "group '$name' has a directory" wait_for 10 test -d "$class/$esc"
+	check "group '$name' has a directory" wait_for 10 in_sysfs "$name"
 	stop_member
-	check 'the directory is removed with the group' wait_for 10 no test -d "$class/$esc"
+	check 'the directory is removed with the group' wait_for 10 no in_sysfs "$name"
 	check 'sysfs logs no error' no logged sysfs
 done
 
@@ -164,7 +163,7 @@ many_groups_s=300
 # causes.
 set_rcu_stall_timeout 3
 check 'a program can be in 8,192 groups' many_groups 8192
-count_dirs() { find "$class" -mindepth 1 -maxdepth 1 ! -name %node | wc -l; }
+count_dirs() { find "$class" -mindepth 1 -maxdepth 1 ! -name node | wc -l; }
 no_dirs() { [ "$(count_dirs)" = 0 ]; }
 check 'their sysfs directories are removed' wait_for $many_groups_s no_dirs
 last_refused() { [ "$(many_groups 8193)" = '# group 8192: No space left on device' ]; }

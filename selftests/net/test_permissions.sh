@@ -43,10 +43,12 @@ check 'a user with a matching GID sees the group' sees as 1002 60 50 --
 check 'another user does not see the group' cannot_see as 1002 60 --
 cannot_list_members() { ! as 1002 -- gsockctl member show secret; }
 check 'another user cannot list its members' cannot_list_members
-hidden_in_sysfs() {
-	in_node 1 sh -c 'cd /sys/class/group && [ -e %node ] && [ ! -e secret ]'
+readable_in_sysfs() { # readable_in_sysfs NODE
+	in_node "$1" setpriv --reuid 1003 --regid 1003 --clear-groups \
+		cat "$(sysfs_group "$1" secret)/name"
 }
-check 'sysfs does not show the group' hidden_in_sysfs
+hidden_in_sysfs() { shows 'Permission denied' readable_in_sysfs "$1"; }
+check 'sysfs hides its name from another user' wait_for 10 hidden_in_sysfs 1
 check 'another user cannot join from the other node' refused as 1002 60 --
 check 'a user with a matching GID can join' joins as 1002 60 50 --
 check 'root can join' joins in_node 2
@@ -65,7 +67,7 @@ check 'a user with a matching GID no longer sees the group' cannot_see as 1002 6
 check 'a user with a matching GID can no longer join' refused as 1002 60 50 --
 # Write permission also allows other users to connect.
 check 'root sets mode 0666 and another GID' group_set 'mode 666 group 60' in_node 2
-check 'sysfs shows the world-readable group' wait_for 10 in_node 1 ls /sys/class/group/secret
+check 'sysfs shows the world-readable group' wait_for 10 readable_in_sysfs 1
 not_owner() { group_set 'mode 600' as 1002 -- | grep -q 'belongs to another user'; }
 check 'another user cannot change the mode' not_owner
 as 1002 -- gsockctl cat -k --owner 1001 secret </dev/null >/dev/null &
@@ -73,7 +75,8 @@ check 'that user joins' wait_for 10 group_has 1 secret 2
 check 'root changes the owner, and sets mode 0660' group_set 'user 1002 mode 660' in_node 2
 new_owner_shown() { in_node 1 gsockctl group show secret | grep -q 'rw-rw---- *1002 *60 '; }
 check 'the other node shows the new owner and mode' wait_for 10 new_owner_shown
-check 'sysfs hides the group again' wait_for 10 hidden_in_sysfs
+# The former owner has lost its access, so only node 2 still has a member.
+check 'sysfs hides the name again' wait_for 10 hidden_in_sysfs 2
 missing_group() { in_node 2 gsockctl group set none mode 600 2>&1 | grep -q 'no group'; }
 check 'group set reports a nonexistent group' missing_group
 check 'the owner can set mode 0' group_set 'mode 0' as 1002 --

@@ -4,6 +4,7 @@
  * what poll() reports for a full queue.
  */
 #define _GNU_SOURCE
+#include <glob.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <pthread.h>
@@ -225,8 +226,27 @@ TEST(sender_resumes_when_the_receiver_drains)
 	close(other);
 }
 
-/* Only a group that all users may read appears in sysfs. */
-static const struct group_props public = { .mode = 0644 };
+static bool in_sysfs(const char *name)
+{
+	char text[GROUP_NAME_MAX + 1];
+	bool found = false;
+	glob_t files;
+	size_t i;
+
+	if (glob("/sys/class/group/*/name", GLOB_NOSORT, NULL, &files))
+		return false;
+
+	for (i = 0; i < files.gl_pathc && !found; i++) {
+		FILE *file = fopen(files.gl_pathv[i], "r");
+
+		if (!file)
+			continue;
+		found = fscanf(file, "%63s", text) == 1 && !strcmp(text, name);
+		fclose(file);
+	}
+	globfree(&files);
+	return found;
+}
 
 /*
  * Wait until the group's sysfs directory exists. Creating the directory is the
@@ -235,10 +255,8 @@ static const struct group_props public = { .mode = 0644 };
 static int wait_sysfs(const char *name)
 {
 	uint64_t end = now_ms() + DEADLINE_MS;
-	char path[128];
 
-	snprintf(path, sizeof(path), "/sys/class/group/%s/sent", name);
-	while (access(path, R_OK)) {
+	while (!in_sysfs(name)) {
 		if (now_ms() > end)
 			return -ETIMEDOUT;
 		sched_yield();
@@ -250,7 +268,7 @@ static int wait_sysfs(const char *name)
 TEST(loopback_off_returns_credit_without_a_read)
 {
 	static char big[GROUP_MSG_MAX];
-	int fd = join_with("mute", &public, 0), n;
+	int fd = join_with("mute", NULL, 0), n;
 
 	ASSERT_EQ(0, set_int(fd, GROUP_LOOPBACK, 0));
 	ASSERT_EQ(0, wait_sysfs("mute"));
@@ -260,7 +278,7 @@ TEST(loopback_off_returns_credit_without_a_read)
 	EXPECT_EQ(GROUP_MSG_MAX, send(fd, big, sizeof(big), 0));
 	close(fd);
 
-	fd = join_with("unread", &public, 0);
+	fd = join_with("unread", NULL, 0);
 	n = fill(fd, 1000000);
 	ASSERT_LT(10, n);
 	ASSERT_EQ(0, polled(fd, POLLOUT));

@@ -83,7 +83,7 @@ static bool call_hold(void)
  * Set the options that must precede bind(). A group rejects sockets with
  * different properties, so the properties mostly depend on the name: "b" uses
  * state transfer, "c" has small queues and evicts slow consumers, and "h" has holds.
- * Unlike the private groups with other names, these appear in sysfs and admit other users.
+ * Unlike the private groups with other names, these admit other users.
  */
 static void prepare(int fd, const char *name)
 {

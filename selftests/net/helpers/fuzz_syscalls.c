@@ -95,12 +95,13 @@ static bool unprivileged(void)
 /* Read a sysfs file of the first node, which may be removed concurrently. */
 static bool call_sysfs(void)
 {
+	static const char *const dirs[] = { "node", "node/nodes", "group*" };
 	char pattern[64];
 	bool ok = false;
 	glob_t files;
 
 	snprintf(pattern, sizeof(pattern), "/sys/class/group/%s/*",
-		 one_in(4) ? "%node" : any_group());
+		 dirs[below(ARRAY_SIZE(dirs))]);
 	if (!glob(pattern, GLOB_NOSORT, NULL, &files)) {
 		int fd = open(files.gl_pathv[below(files.gl_pathc)], O_RDONLY);
 

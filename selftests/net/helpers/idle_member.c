@@ -5,7 +5,7 @@
 
 int main(int argc, char **argv)
 {
-	/* Only a group that all users may read appears in sysfs. */
+	/* Tests also inspect this member as another user. */
 	struct group_props public = { .mode = 0644 };
 	int fd = argc == 2 ? join_with(argv[1], &public, 0) : -1;
 

@@ -10,16 +10,6 @@
 #include <sys/resource.h>
 #include "sockets.h"
 
-/* Join a group that all users may read, since only those appear in sysfs. Return 0 or -errno. */
-static int join_public(int fd, const char *name)
-{
-	struct group_props props = { .mode = 0644 };
-
-	if (setsockopt(fd, SOL_GROUP, GROUP_PROPS, &props, sizeof(props)))
-		return -errno;
-	return try_join(fd, name);
-}
-
 /* Wait until every socket has joined. Return 0, or print the error and return -1. */
 static int wait_joined(const int *fd, int n)
 {
@@ -52,7 +42,7 @@ int main(int argc, char **argv)
 
 		snprintf(name, sizeof(name), "many%d", i);
 		fd[i] = group_socket();
-		err = fd[i] < 0 ? -errno : join_public(fd[i], name);
+		err = fd[i] < 0 ? -errno : try_join(fd[i], name);
 		if (err) {
 			printf("# group %d: %s\n", i, strerror(-err));
 			return 1;

@@ -15,12 +15,14 @@
  * namespace SENDER.
  */
 #define _GNU_SOURCE
+#include <dirent.h>
 #include <error.h>
 #include <linux/bpf.h>
 #include <linux/filter.h>
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -531,6 +533,18 @@ static uint64_t instructions(void)
 	return (t.tv_sec * 1000000000ULL + t.tv_nsec) >> shift;
 }
 
+/* This reads only the start of the directory, since the probe must not delay itself. */
+static bool sysfs_has_groups(void)
+{
+	int fd = open("/sys/class/group", O_RDONLY | O_DIRECTORY);
+	char entries[128] = "";
+
+	MUST(fd >= 0);
+	MUST(getdents64(fd, entries, sizeof(entries)) > 0);
+	close(fd);
+	return memmem(entries, sizeof(entries), "group", strlen("group"));
+}
+
 /*
  * Return the longest interval between wakeups, in instructions, until @child
  * has exited and its groups are gone. Store the workload's source line at that
@@ -555,8 +569,8 @@ static uint64_t longest_pause(pid_t child, int *status, int *at)
 		if (!child && ++after == 50000)
 			error(2, 0,
 			      "the groups of the workload do not go away");
-		idle += !child && access("/sys/class/group/stall", F_OK) &&
-			access("/sys/class/group/stall0", F_OK);
+		if (!child && !sysfs_has_groups())
+			idle++;
 	}
 	return longest;
 }
