@@ -57,13 +57,16 @@ struct gsock_lock_spec {
 
 /**
  * struct gsock_lock_entry - a holder or a waiter
- * @holds: 1 if no earlier request conflicts, even if the process has not noticed that
+ * @holds: 1 if neither an earlier request nor the cluster keeps the request from this
+ *	lock, even if the process has not noticed that, or still waits for its other locks
  * @count: the count of the request
  * @node: node id
  * @pid: process ID on that node
  * @uid: user ID; -1 for a holder whose node is out of touch
  * @host: host name; "" if unknown
  * @value: the value of the request, or ""
+ * @next: 1 if the request is first in line, but is not granted yet, because a new cluster
+ *	waits for holders from before its formation; @holds is then 0
  * @reserved: 0; room for later fields
  */
 struct gsock_lock_entry {
@@ -74,7 +77,8 @@ struct gsock_lock_entry {
 	uint32_t uid;
 	char host[68];
 	char value[32];
-	uint64_t reserved[4];
+	uint64_t next;
+	uint64_t reserved[3];
 };
 
 /**
@@ -109,7 +113,8 @@ int gsock_lock_request(struct gsock_loop *loop,
  *
  * The state is 0 while the queue is known, and -EINPROGRESS while there is no quorum, or
  * while a new cluster cannot know whether a missing host holds the lock. While the lock is
- * free, the watch looks for a request only four times a second.
+ * free, the watch looks for a request only four times a second. After a change of the
+ * node view, a queue is reported up to 300 ms late, when locks are granted again.
  *
  * Return: 0; -EINVAL; -ENOMEM.
  */

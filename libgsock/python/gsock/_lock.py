@@ -34,7 +34,7 @@ _PROCESS: List[Any] = [("node", c_uint32), ("pid", c_uint32), ("uid", c_uint32),
 
 class LockEntry(ctypes.Structure):
     _fields_ = [("holds", c_uint32), ("count", c_uint32), *_PROCESS, ("value", c_char * 32),
-                ("reserved", c_uint64 * 4)]
+                ("next", c_uint64), ("reserved", c_uint64 * 3)]
 
 
 class ServiceEntry(ctypes.Structure):
@@ -233,7 +233,11 @@ def lock(names: Union[str, Iterable[str], Mapping[str, int]], *, shared: bool = 
 
 
 class Contender(NamedTuple):
-    """A process that holds a lock or waits for it, with the arguments of its lock()."""
+    """A process that holds a lock or waits for it, with the arguments of its lock().
+
+    next is true, and holds is false, while the request is first in line in a new cluster
+    that grants no lock yet.
+    """
 
     holds: bool
     count: int  # type: ignore[assignment]  # hides tuple.count()
@@ -242,6 +246,7 @@ class Contender(NamedTuple):
     node: int
     pid: int
     uid: int
+    next: bool
 
 
 class Instance(NamedTuple):
@@ -293,7 +298,7 @@ class LockWatch(_Watch[Contender]):
     def _list(self) -> List[Contender]:
         entries = POINTER(LockEntry)()
         n = _lock_queue(self._handle, entries)
-        return [Contender(bool(e.holds), e.count, decode(e.value), *_process(e))
+        return [Contender(bool(e.holds), e.count, decode(e.value), *_process(e), bool(e.next))
                 for e in entries[:n]]
 
 

@@ -14,6 +14,11 @@
 
 /* A fencing token is a view id in hexadecimal. */
 #define LOCK_TOKEN_LEN 32
+/*
+ * No lock is granted for this long after a node view. It is the default stop time, plus a
+ * margin for scheduling and for killing the holder.
+ */
+#define LOCK_GUARD_MS (GSOCK_LOCK_STOP_MS + 100)
 
 /**
  * struct lock_slot - a place in the queue of one lock
@@ -55,6 +60,7 @@ struct lock_slot {
  * @no_wait: the request fails instead of waiting for a holder
  * @granted: the request has been granted, and may have been lost since
  * @unknown: the lock of a watch or break may be held on a host that a new cluster lacks
+ * @deferred: a watch has skipped the last view, and reads the queue when @guard expires
  * @deadline: the request's timeout
  * @guard: of a request whose turn has come, until it looks at its rivals again; of a
  *	watch, while a holder may be absent; of a break, until the next attempt to evict
@@ -75,6 +81,7 @@ struct gsock_lock {
 	bool no_wait;
 	bool granted;
 	bool unknown;
+	bool deferred;
 	struct kit_timer deadline;
 	struct kit_timer guard;
 	struct observer observer;
@@ -115,8 +122,8 @@ void lock_enter(struct gsock_lock *lock, int state);
 /* Enter @state and run the caller's callback, which may free @lock. */
 void lock_report(struct gsock_lock *lock, int state);
 /*
- * Fill in @entry for @member, except for @entry->holds. Return the member's kind; a watcher
- * has no entry.
+ * Fill in @entry for @member, except for @entry->holds and @entry->next. Return the
+ * member's kind; a watcher has no entry.
  */
 enum lock_member lock_read_member(struct lock_slot *slot,
 				  const struct group_member *member,

@@ -20,8 +20,6 @@
 
 /* How long a request that does not wait for holders waits for the cluster. */
 #define NO_WAIT_MS 3000
-/* The default stop time, plus a margin for scheduling and for killing the holder. */
-#define LOCK_GUARD_MS (GSOCK_LOCK_STOP_MS + 100)
 /* How often a request looks at its rivals, and so keeps the turns that it has. */
 #define KEEP_TURN_MS (GROUP_TURN_MS / 8)
 /* How often it looks while it waits only for a round trip between the nodes. */

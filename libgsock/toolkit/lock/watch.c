@@ -15,7 +15,7 @@
 
 /* An eviction can be lost, so a break repeats it until its victims have left. */
 #define EVICT_RETRY_MS 50
-/* How often a watch looks whether a new cluster still waits for a missing host. */
+/* How often a watch looks whether a new cluster still waits for unknown holders. */
 #define UNKNOWN_RETRY_MS 500
 
 static void append(struct gsock_lock *lock, struct lock_ahead *ahead,
@@ -58,6 +58,32 @@ static void append_members(struct lock_slot *slot, struct lock_ahead *ahead,
 			       kit_addr_of(&members[i]));
 }
 
+/* Mark the requests from index @first on whose turn has come as not granted yet. */
+static void mark_next(struct gsock_lock *lock, unsigned int first)
+{
+	unsigned int i;
+
+	for (i = first; i < lock->queued && lock->queue[i].holds; i++) {
+		lock->queue[i].holds = 0;
+		lock->queue[i].next = 1;
+	}
+}
+
+static bool has_turn(const struct gsock_lock_entry *entry)
+{
+	return entry->holds || entry->next;
+}
+
+static bool has_next(const struct gsock_lock *lock)
+{
+	unsigned int i;
+
+	for (i = 0; i < lock->queued; i++)
+		if (lock->queue[i].next)
+			return true;
+	return false;
+}
+
 /*
  * Replace the queue by the requests among the first @n of @members. Return 1 if it
  * has changed or is the first, 0 if not, or -ENOMEM.
@@ -69,6 +95,7 @@ static int read_queue(struct lock_slot *slot,
 	struct gsock_lock_entry *old = lock->queue;
 	unsigned int old_len = lock->queued;
 	struct lock_ahead ahead = {};
+	unsigned int first_request;
 	bool changed;
 
 	/* The further entry is for absent holders. */
@@ -89,7 +116,12 @@ static int read_queue(struct lock_slot *slot,
 			slot->status.flags & GROUP_HOLD_IS_UNKNOWN &&
 			kit_has_absent_holders(lock->loop);
 
+	/* No request is granted while there may be a holder that nobody knows of (L6). */
+	first_request = lock->queued;
 	append_members(slot, &ahead, members, n, LOCK_REQUEST);
+	if (slot->status.flags & GROUP_HOLD_IS_UNKNOWN)
+		mark_next(lock, first_request);
+
 	changed = !old || lock->queued != old_len ||
 		  memcmp(old, lock->queue, old_len * sizeof(*old));
 	free(old);
@@ -152,7 +184,7 @@ static void watch_publish(struct lock_slot *slot, bool news)
 
 	lock_enter(lock, lock->unknown ? fail_unknown(slot, -EINPROGRESS) : 0);
 
-	if (slot->sock && lock->unknown)
+	if (slot->sock && (lock->unknown || has_next(lock)))
 		kit_timer_start(lock->loop, &lock->guard, UNKNOWN_RETRY_MS);
 	else if (slot->sock && slot->status.absent)
 		kit_timer_start(lock->loop, &lock->guard, slot->status.wait_ms);
@@ -162,13 +194,48 @@ static void watch_publish(struct lock_slot *slot, bool news)
 		lock->changed(lock->arg);
 }
 
+static bool has_request(struct lock_slot *slot,
+			const struct group_member *members, unsigned int n)
+{
+	struct gsock_lock_entry entry;
+	unsigned int i;
+
+	for (i = 0; i < n; i++)
+		if (lock_read_member(slot, &members[i], &entry) == LOCK_REQUEST)
+			return true;
+	return false;
+}
+
+/* Return for how many more ms the last node view keeps requests from being granted (L6). */
+static uint64_t guard_remaining(struct gsock_loop *loop)
+{
+	uint64_t view_age;
+
+	if (kit_view_age(loop, &view_age) || view_age >= LOCK_GUARD_MS)
+		return 0;
+	return LOCK_GUARD_MS - view_age;
+}
+
 static void watch_view(void *arg, const struct group_event *ev,
 		       const struct group_member *members)
 {
 	struct lock_slot *slot = arg;
 	struct gsock_lock *lock = slot->lock;
 	bool was_unknown = lock->unknown;
-	int changed = read_queue(slot, members, ev->members);
+	uint64_t guard_ms = guard_remaining(lock->loop);
+	int changed;
+
+	/*
+	 * A request that was granted before the node view looks like one that waits for
+	 * the end of the guard time. Afterwards either of them holds, so read the queue then.
+	 */
+	lock->deferred = guard_ms && has_request(slot, members, ev->members);
+	if (lock->deferred) {
+		kit_timer_start(lock->loop, &lock->guard, guard_ms);
+		return;
+	}
+
+	changed = read_queue(slot, members, ev->members);
 
 	/*
 	 * Leave a group without requests, and wait outside for the next one.
@@ -206,7 +273,15 @@ static void watch_event(void *arg, const struct group_event *ev,
 	}
 
 	/* After any other kind of resumption, a view follows and is reported. */
-	if (ev->resumed != GROUP_RESUMED_SAME || !lock->queued)
+	if (ev->resumed != GROUP_RESUMED_SAME)
+		return;
+
+	/* The suspension has stopped the timer. */
+	if (lock->deferred) {
+		kit_timer_start(lock->loop, &lock->guard, 0);
+		return;
+	}
+	if (!lock->queued)
 		return;
 
 	/* The wait for a holder that is in no view may have ended meanwhile. */
@@ -284,7 +359,7 @@ static int choose_victims(struct lock_slot *slot,
 		return -ENOMEM;
 
 	/* Drop the waiters, which follow the holders. */
-	while (lock->queued && !lock->queue[lock->queued - 1].holds)
+	while (lock->queued && !has_turn(&lock->queue[lock->queued - 1]))
 		lock->queued--;
 	lock->victims = lock->queued;
 

@@ -12,14 +12,23 @@
 /* How long show and break wait for a quorum. */
 #define CLUSTER_MS 10000
 
-/* In the following functions, @holder_state is the word that describes a holder. */
+/* In the following functions, @is_break says that the entries are the victims of a break. */
+
+static const char *entry_state(const struct gsock_lock_entry *e, bool is_break)
+{
+	if (is_break)
+		return "evicted";
+	if (e->holds)
+		return "holds";
+	return e->next ? "next" : "waits";
+}
 
 static struct json_object *entry_json(const struct gsock_lock_entry *e,
-				      const char *holder_state)
+				      bool is_break)
 {
 	struct json_object *obj = json_object_new_object();
 
-	json_add_text(obj, "state", e->holds ? holder_state : "waits");
+	json_add_text(obj, "state", entry_state(e, is_break));
 	json_add_text(obj, "host", e->host);
 	json_add_num(obj, "node", e->node);
 	json_add_num(obj, "pid", e->pid);
@@ -29,10 +38,9 @@ static struct json_object *entry_json(const struct gsock_lock_entry *e,
 	return obj;
 }
 
-static void print_entry(const struct gsock_lock_entry *e,
-			const char *holder_state)
+static void print_entry(const struct gsock_lock_entry *e, bool is_break)
 {
-	printf("%s  ", e->holds ? holder_state : "waits");
+	printf("%-5s  ", entry_state(e, is_break));
 	print_host(e->host, e->node);
 	printf("  pid %u  ", e->pid);
 
@@ -49,7 +57,7 @@ static void print_entry(const struct gsock_lock_entry *e,
 }
 
 static void print_queue(const struct cmd *cmd, const struct gsock_lock *lock,
-			const char *holder_state)
+			bool is_break)
 {
 	const struct gsock_lock_entry *entries;
 	unsigned int n = gsock_lock_queue(lock, &entries);
@@ -60,7 +68,7 @@ static void print_queue(const struct cmd *cmd, const struct gsock_lock *lock,
 		if (!n)
 			puts("free");
 		for (i = 0; i < n; i++)
-			print_entry(&entries[i], holder_state);
+			print_entry(&entries[i], is_break);
 		return;
 	}
 
@@ -68,8 +76,7 @@ static void print_queue(const struct cmd *cmd, const struct gsock_lock *lock,
 	queue = json_object_new_array();
 	json_object_object_add(obj, "queue", queue);
 	for (i = 0; i < n; i++)
-		json_object_array_add(queue,
-				      entry_json(&entries[i], holder_state));
+		json_object_array_add(queue, entry_json(&entries[i], is_break));
 	json_line(obj);
 }
 
@@ -81,7 +88,7 @@ static bool awaits_host(struct gsock_lock *lock)
 
 /* Wait for the first result of a watch or break, and print it. */
 static int print_first_result(struct cmd *cmd, struct gsock_lock *lock,
-			      const char *holder_state)
+			      bool is_break)
 {
 	int err;
 
@@ -98,7 +105,7 @@ static int print_first_result(struct cmd *cmd, struct gsock_lock *lock,
 	if (err)
 		return cmd_failed(cmd);
 
-	print_queue(cmd, lock, holder_state);
+	print_queue(cmd, lock, is_break);
 	return EXIT_OK;
 }
 
@@ -117,7 +124,7 @@ static int lock_show(struct cmd *cmd)
 			     &lock))
 		return cmd_failed(cmd);
 	if (!cmd_opt(cmd, "watch"))
-		return print_first_result(cmd, lock, "holds");
+		return print_first_result(cmd, lock, false);
 
 	/* Print the queue at each change, until the output fails. */
 	while (fflush(stdout) == 0) {
@@ -133,7 +140,7 @@ static int lock_show(struct cmd *cmd)
 		else if (err)
 			return cmd_failed(cmd);
 		else
-			print_queue(cmd, lock, "holds");
+			print_queue(cmd, lock, false);
 
 		if (!cmd->json)
 			putchar('\n');
@@ -168,7 +175,7 @@ static int lock_break(struct cmd *cmd)
 	}
 	if (force && !gsock_lock_state(lock))
 		return EXIT_OK;
-	return print_first_result(cmd, lock, "evicted");
+	return print_first_result(cmd, lock, true);
 }
 
 static const struct opt show_opts[] = {
