@@ -61,6 +61,7 @@ static struct world {
 	int orphans;
 	int users;
 	int grants;
+	bool holder_shown;
 	bool crashes;
 	char token[LOCKS][3][33];
 } * w;
@@ -249,7 +250,7 @@ static void watcher(struct sim_proc *p)
 	SIM_CHECK(!gsock_lock_watch(p->loop, names[0], NULL, NULL, &lock));
 	while (!p->stopping && sim_step(SIM_FOREVER)) {
 		n = gsock_lock_queue(lock, &e);
-		SIM_CHECK(!n || e->holds);
+		SIM_CHECK(!n || e->holds != e->next);
 		for (i = 1; i < n; i++)
 			SIM_CHECK(!e[i].holds ||
 				  (e[i - 1].holds && e[i].count == e->count &&
@@ -503,6 +504,42 @@ SIM_SCENARIO(lock, new_cluster)
 		SIM_AWAIT(next->grants, TOLERANCE_MS + STOP_MS);
 	}
 	SIM_AWAIT(next->grants, 45000);
+}
+
+/* Return when a watch names a holder. */
+static void await_holder(struct sim_proc *p)
+{
+	const struct gsock_lock_entry *e;
+	struct gsock_lock *lock;
+
+	SIM_CHECK(!gsock_lock_watch(p->loop, names[0], NULL, NULL, &lock));
+	SIM_UNTIL(gsock_lock_queue(lock, &e) && e->holds, SIM_FOREVER);
+	w->holder_shown = true;
+	gsock_lock_free(lock);
+}
+
+/* A watch names no holder while a new cluster, or a new node view, delays the grant. */
+SIM_SCENARIO(lock, shown_when_granted)
+{
+	int rebooted = sim->seed & 1 ? 3 : 1;
+	struct user *u;
+	int i;
+
+	begin(3);
+	for (i = 0; i < rebooted; i++)
+		sim_crash(sim_node(i));
+	sim_run(CHANGE_MS);
+	for (i = 0; i < rebooted; i++)
+		sim_boot(sim_node(i));
+	SIM_AWAIT(sim_node(0)->in_view, CHANGE_MS);
+
+	u = spawn(1, holder, 1);
+	sim_run(50);
+	sim_spawn(sim_node(2), "watcher", await_holder, NULL);
+	SIM_AWAIT(w->holder_shown, CHANGE_MS);
+
+	/* The nodes install a view at slightly different times. */
+	SIM_AWAIT(u->grants, 50);
 }
 
 SIM_SCENARIO(lock, maxima)
