@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
 # The set-up of the demos and of `make play`, with a report of its progress.
-kernel=${VMKERNEL:-6.1}
+export VMKERNEL=${VMKERNEL:-6.12}
 log=build/demo/prepare.log
 
 # stage TITLE TARGET...: make the targets, and print a dot every few seconds meanwhile.
@@ -32,9 +32,9 @@ dots() {
 prepare() {
 	mkdir -p build/demo
 	: >"$log"
-	stage "Downloading Debian's Linux $kernel for the guest into build/" \
-		"build/kernels/$kernel/release"
-	stage 'Building the module' "build/$kernel/gsock.ko"
+	stage "Downloading Debian's Linux $VMKERNEL for the guest into build/" \
+		"build/kernels/$VMKERNEL/release"
+	stage 'Building the module' "build/$VMKERNEL/gsock.ko"
 	stage 'Building the libraries and the commands' lib "${@/#/build/bin/}"
 
 	export VMTESTS='' VMPROGRAMS=$*

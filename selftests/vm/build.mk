@@ -12,7 +12,7 @@ GENERIC_KERNEL := 6.12-generic
 NEWEST_KERNELS := newest newest-rt arm64
 # Built from source; see ../debug/kernel.sh.
 DEBUG_KERNELS := kasan kcsan
-VMKERNEL ?= 6.1
+VMKERNEL ?= 6.12
 
 # Kernels are unpacked below $(B), once, and are not installed.
 $(patsubst %,$(B)/kernels/%/release,$(KERNELS) $(BUILD_KERNELS) $(GENERIC_KERNEL)): | $(guest_deps)

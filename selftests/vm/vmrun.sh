@@ -10,7 +10,7 @@ set -euo pipefail
 PATH+=:/usr/sbin:/sbin
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
-ver=${VMKERNEL:-6.1}
+ver=${VMKERNEL:-6.12}
 name=${VMNAME:-vm-$ver}
 build=$top/build
 kdir=$build/kernels/$ver
