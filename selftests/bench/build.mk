@@ -59,6 +59,8 @@ PARTS := $(if $(ROWS),socket,$(all_parts))
 SYSTEMS := gsock gateway etcd
 OVERWRITES := 1000000
 STORE_MB := 1000
+# With 1, the nodes of the store's parts have a key.
+KEYED := 0
 store_parts = $(filter-out socket scale $(kit_parts),$(PARTS))
 with_gateway = $(if $(filter gateway,$(SYSTEMS)),$(1))
 with_etcd = $(if $(filter etcd gateway,$(SYSTEMS)),$(1))
@@ -149,10 +151,11 @@ bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd) \
 		VMFILES='$(wildcard selftests/bench/store/*.sh) $< $(etcd_files) /sbin/mke2fs' \
 		RUN='PARTS="$(store_parts)" SYSTEMS="$(SYSTEMS)" SECONDS_EACH=$(SECONDS_EACH) \
 			OVERWRITES=$(OVERWRITES) STORE_MB=$(STORE_MB) ROWS="$(ROWS)" \
-			POLL_MS=500 bash /root/measure.sh'
+			KEYED=$(KEYED) POLL_MS=500 bash /root/measure.sh'
 	@cat $(B)/vm/bench-store.out >>$(B)/bench/figures
 	@echo 'unless noted: three replicas on tmpfs, 64 B, 200 writes/s during a failure;' \
 		'$(if $(VMICOUNT),'$$((1 << $(VMICOUNT)))' ns per instruction,real time)'
+	@$(if $(filter 1,$(KEYED)),echo 'the nodes of gsock have a key; etcd has no TLS')
 	@$(if $(word 3,$(SYSTEMS)),,echo 'measured: $(SYSTEMS); other figures are from earlier runs')
 	@$(if $(filter-out faults,$(store_parts)), \
 		awk -v parts='$(store_parts)' -f selftests/bench/store/table.awk $(B)/bench/figures)

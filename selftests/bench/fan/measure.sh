@@ -200,6 +200,15 @@ state_rows() {
 	for system in state tcp; do row state $system "$rtt" 65536 -n 2 "$@"; done
 }
 
+# peer_rows SYSTEM: the sender is on the second node, which is not the sequencer.
+peer_rows() {
+	local rtt=0
+	by_size peers "$1" '64 1000' -f 2
+	row peertrip "$1" $rtt 64 -f 2 -o
+	rtt=2
+	row peertrip "$1" $rtt 64 -f 2 -o -t 0.5
+}
+
 # view_row NAME PATTERN COMMAND...: the time from COMMAND to a view at node 2, in ms
 view_row() {
 	local at
@@ -254,6 +263,7 @@ by_size key 'total ktls ktls-64k' '64 1000 8000'
 row key ktls-nagle 64 64
 row keystate state 0 65536 -n 2
 by_size key 'tipc corosync' 1000
+for system in total safe corosync; do peer_rows $system; done
 keyed=0
 
 for n in ${NODES:-8 16}; do

@@ -33,6 +33,8 @@ SERIES = {
     'mixed': Series('sizes that vary by a quarter', 'mean bytes', RATE),
     'senders': Series('three senders, in sum', 'bytes', RATE),
     'key': Series('encrypted', 'bytes', RATE, log_axes='xy'),
+    'peers': Series('encrypted, from a node that is not the sequencer', 'bytes', RATE),
+    'peertrip': Series('encrypted, one message at a time, by round trip', 'ms', RATE),
     'latency': Series('median latency at 64 B', 'offered/s', 'microseconds', log_axes='xy'),
     'p99': Series('99th percentile of the latency', 'offered/s', 'microseconds', log_axes='xy'),
     'rtt': Series('8,000 B by round trip', 'ms', 'MB/s', 8000 / 1e6, 'x'),

@@ -452,8 +452,8 @@ part_size() {
 
 system=cluster
 mkdir -p $dir
-# The members of etcd do not encrypt their traffic either.
-KEYED=0 nodes_up 5 || fail "no cluster of five"
+# The nodes have a key only on request, because the members of etcd do not encrypt.
+KEYED=${KEYED:-0} nodes_up 5 || fail "no cluster of five"
 for i in 1 2 3 4 5; do set_detect_time $i $detect_ms; done
 figure detect $detect_ms
 for part in $PARTS; do
