@@ -447,7 +447,7 @@ def driver_tests():
     single = {**PARALLEL, 'VMSMP': '1'}
     return extended([
         driver('play', 'selftests/demo/test_play.sh', 'play_guest.sh', PARALLEL),
-        driver('demo', 'make -s demo', 'toolkit_guest.sh state_guest.sh demo_guest.sh', COUNTED),
+        driver('demo', 'make -s demo', 'demo_guest.sh', COUNTED, (MAIN,)),
         driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
                'build/checker'),
         driver('upgrade', 'selftests/vm/upgrade.sh', 'upgrade_guest.sh', single, (MAIN,),
@@ -455,8 +455,7 @@ def driver_tests():
         guest(MAIN, 'upgrade-store', 'POLL_MS=400 bash /root/upgrade_store.sh',
               {**COUNTED, 'VMFILES': 'build/next-store/gsock-next selftests/vm/upgrade_store.sh'},
               needs='build/next-store/gsock-next'),
-        driver('newest/demo', 'make -s demo', 'toolkit_guest.sh state_guest.sh demo_guest.sh', COUNTED,
-               ('newest',)),
+        driver('newest/demo', 'make -s demo', 'demo_guest.sh', COUNTED, ('newest',)),
         driver('bench', 'make -s bench PARTS=socket SECONDS_EACH=0.02 NODES=4',
                Path('selftests/bench/fan/measure.sh').read_text(), COUNTED, (MAIN,),
                limit=3000),

@@ -1,132 +1,223 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The last part of `make demo`. Five members of one group on three nodes log all that
-# they read. bert on node 2 sends a file in total order while dora joins on node 1 and
-# emil on node 2. Then anna on node 1 and cleo on node 3 send their files too. emil is
-# killed, and node 3 is disconnected. The logs of the survivors (anna, bert and dora)
-# must be identical.
+# The guest side of `make demo`. Each scene prints real output of the tools, and checks all that
+# it says about that output.
 . /selftests/net/lib.sh || exit 4
-cd /tmp || exit
-log=/tmp/logs
-mkdir -p $log
+# shellcheck source=selftests/demo/chat.sh
+. "$(dirname "$0")/chat.sh"
+mkdir /tmp/demo && cd /tmp/demo || exit
+
+# The nodes keep the default detection time, which the tests shorten.
+set_detect_time() { :; }
+
+# ---- showing and checking ----
 
 fail() {
+	tail -n 12 chat.? busy.? log.? 2>/dev/null
 	echo "demo: FAILED: $*"
-	for f in "$log"/*.err; do [ -s "$f" ] && cat "$f"; done
-	nodes_down
 	exit 1
 }
 
-now() { awk '{printf "%.3f", $1}' /proc/uptime; }
-note() { echo "$(now) -- $*" >>$log/scenario.time; }
+# await WHAT COMMAND...: wait until COMMAND succeeds.
+await() { wait_for 30 "${@:2}" || fail "timed out waiting for $1"; }
 
-# member NODE NAME OPTIONS...: starts a member (selftests/net/helpers/member.c)
-member() {
-	local node=$1 name=$2
-	shift 2
-	ip netns exec "n$node" member -g story -n "$name" \
-		-l "$log/$name.log" -t "$log/$name.time" -e 'the end' "$@" \
-		2>"$log/$name.err" &
-	eval "pid_$name=$!"
+title() { printf '\n== %s ==\n\n' "$1"; }
+narrate() { printf '%s\n' '' "$@"; }
+aside() { echo "        ... $1 ..."; }
+
+# show NODE COMMAND...: print a command as if it were typed, and run it.
+show() {
+	echo "n$1\$ ${*:2}"
+	on_host "$@" >output 2>&1 || fail "$(<output)"
+	[ ! -s output ] || echo "$(<output)"
 }
 
-# received NAME NODE N: succeed if NAME has logged at least N messages from NODE.
-received() {
-	[ "$(grep -c "^message [^ ]* [0-9]* total $2/" $log/"$1".log)" -ge "$3" ]
+# printed PATTERN: check the output of the last command that was shown.
+printed() { grep -qE "$1" output || fail "the output lacks '$1'"; }
+
+# background NODE COMMAND...: the subshell keeps bash from reporting a killed job.
+background() { (on_host "$@" >>"log.$1" 2>&1 &); }
+
+# The link goes first, so that the other nodes get no notice.
+crash_node() {
+	link_cut "$1"
+	# shellcheck disable=SC2046 # One word for each process.
+	kill -9 $(ip netns pids "n$1") 2>/dev/null
 }
-progress() { echo "  $(grep -c '^message' $log/anna.log) messages so far"; }
-saw_view() { grep -q "^view .*$2" $log/"$1".log; }
 
-echo 'Five members send three files at once; one is killed, and a node is cut off.'
-start=$(now)
-KEYED=1 nodes_up 3 || fail "three nodes do not form a cluster"
-note 'three nodes are one cluster'
-member 1 anna -f /root/manual.txt -m /tmp/all-sent -b /tmp/all-joined
-wait_for 20 saw_view anna members || fail "anna has no view"
-member 2 bert -f /root/engine.txt
-member 3 cleo -f /root/library.txt -b /tmp/all-joined
-wait_for 20 received anna 2 200 || fail "no messages arrive"
-member 1 dora
-wait_for 20 received anna 2 500 || fail "no messages arrive while dora joins"
-member 2 emil
-wait_for 20 saw_view emil members || fail "emil has no view"
-touch /tmp/all-joined
-wait_for 20 received emil '[123]' 100 || fail "emil receives nothing"
-note 'emil is killed (SIGKILL)'
-# shellcheck disable=SC2154
-kill -9 "$pid_emil"
-wait "$pid_emil" 2>/dev/null
-for lines in 1000 2000 3000 4000; do
-	wait_for 20 received anna 3 $lines || fail "node 3 is too slow"
-	progress
-done
-note 'node 3 is cut off: its link is down'
-link_cut 3
-wait_for 20 saw_view anna 'left 3/' || fail "no view without node 3"
-wait_for 20 grep -q '^suspended' $log/cleo.log || fail "node 3 is not suspended"
-n1=$(wc -l </root/manual.txt) n2=$(wc -l </root/engine.txt)
-progress
-wait_for 60 received anna 1 "$n1" || fail "the file of node 1 has not arrived"
-wait_for 60 received anna 2 "$n2" || fail "the file of node 2 has not arrived"
-progress
-touch /tmp/all-sent
-for name in anna bert dora; do
-	p=pid_$name
-	wait_for 20 grep -q 'the end$' $log/$name.log || fail "$name misses the last message"
-	wait "${!p}" || fail "$name: exit status $?"
-done
-note 'anna, bert and dora have read the last message'
+# ---- the scenes ----
 
-# ---- the logs ----
+scene_crash() {
+	local crashed noticed
 
-echo 'Timeline (seconds; who; what)'
-cat $log/*.time | sort -n |
-	awk -v s="$start" '{ t = $1 - s; $1 = ""; printf "%7.3f %s\n", t, $0 }'
-echo
+	title 'A group of three, and a crash'
+	{ start_members 1 apple && start_members 2 banana && start_members 3 cherry; } ||
+		fail 'a member cannot join'
+	touch sending
+	await 'messages before the crash' exchanged 0 now 1 2 3
 
-# text NAME NODE: the lines that NODE has sent, from the log of NAME, without
-# the last message.
-text() {
-	grep "^message [^ ]* [0-9]* total $2/" $log/"$1".log |
-		sed 's/^message [^ ]* [^ ]* [^ ]* [^ ]* //' | grep -v '^the end$'
+	crash_node 3
+	event 3 crash
+	aside 'n3 crashes' >>chat.1
+	xargs kill -9 <senders.3 2>/dev/null
+	await 'a view without n3' has_lines 1 'left n3/.*node down' {chat,busy}.{1,2}
+
+	crashed=$(time_of 3 crash) noticed=$(time_of 1 view)
+	await 'messages during the crash' exchanged "$crashed" "$noticed" 1 2
+	await 'messages after the crash' exchanged "$noticed" now 1 2
+
+	echo 'n1$ gsockctl cat --keep chat'
+	cat chat.1
+	narrate 'This command runs on each node, and sends the lines of its input to the group.' \
+		'A view lists the members; each member reads it at the same place among the messages.'
 }
-# from_view_of NAME: anna's log from the first view of NAME on.
-from_view_of() {
-	tail -n +"$(grep -nxF "$(head -n 1 $log/"$1".log)" $log/anna.log |
-		cut -d: -f1)" $log/anna.log
-}
-echo "anna, the first to join: $(wc -l <$log/anna.log) lines"
-for name in bert dora; do
-	n=$(wc -l <$log/$name.log)
-	tail -n "$n" $log/anna.log | cmp - $log/$name.log ||
-		fail "anna and $name differ"
-	echo "$name: $n lines from its first view to the end, identical"
-done
-# emil's log is the same from its first view to where it was killed.
-n=$(wc -l <$log/emil.log)
-[ "$n" -gt 100 ] || fail "emil wrote too little"
-cmp <(from_view_of emil | head -n "$n") $log/emil.log ||
-	fail "emil differs before its end"
-echo "emil, who was killed: $n lines, identical up to its end"
-# cleo's log matches up to a message in her last view. Messages sent after node 3 was
-# disconnected were delivered on one side of the partition only.
-sed '/^suspended$/,$d' $log/cleo.log >$log/cleo.before
-last=$(grep -n '^view' $log/cleo.before | tail -n 1 | cut -d: -f1)
-cmp <(head -n "$last" $log/cleo.before) <(from_view_of cleo | head -n "$last") ||
-	fail "cleo differs before its last view"
-same=$(cmp $log/cleo.before <(from_view_of cleo) 2>&1 |
-	sed -n 's/.*line \([0-9]*\)$/\1/p')
-same=$((${same:-$(($(wc -l <$log/cleo.before) + 1))} - 1))
-[ "$same" -gt 4000 ] || fail "cleo differs at line $same"
-echo "cleo, who was cut off: $same of $(wc -l <$log/cleo.before) lines identical; the others never saw the rest"
-cmp <(text anna 1) /root/manual.txt || fail "the file of node 1 is corrupt"
-cmp <(text anna 2) /root/engine.txt || fail "the file of node 2 is corrupt"
-n3=$(text anna 3 | wc -l)
-cmp <(text anna 3) <(head -n "$n3" /root/library.txt) ||
-	fail "the file of node 3 is corrupt"
-echo "files: all $n1 and $n2 lines of nodes 1 and 2, $n3 lines of node 3 before it was cut off"
 
-messages=$(grep -c '^message' $log/anna.log)
-views=$(grep -c '^view' $log/anna.log)
-nodes_down || fail "a namespace is left over"
-echo "demo: 3 nodes, $messages messages, $views views, logs identical"
+scene_partition() {
+	local cut noticed
+
+	title 'n3 reboots and joins again; then a partition'
+	{ ip netns del n3 && link_up 3 && node_config 3 3 && start_members 3 date; } ||
+		fail 'n3 cannot join again'
+	await 'messages before the partition' exchanged "$(time_of 3 view)" now 1 2 3
+
+	link_cut 2
+	event 2 cut
+	aside 'n2 is cut off' | tee -a chat.2 >>chat.3
+	await 'a view without n2' has_lines 1 'left n2/' {chat,busy}.{1,3}
+	cut=$(time_of 2 cut) noticed=$(time_of 1 view)
+	grep -q '^suspended' chat.2 || fail 'n2 is not suspended'
+	[[ $(time_of 2 suspend) < $noticed ]] || fail 'n2 was suspended too late'
+	await 'messages while n2 is silent' exchanged "$cut" "$noticed" 1 3
+	await 'messages without n2' exchanged "$noticed" now 1 3
+
+	aside 'the network heals' | tee -a chat.2 >>chat.3
+	event 2 heal
+	link_heal 2
+	await 'the return of n2' has_lines 3 ' 3 members' {chat,busy}.{1,2}
+	grep -q '^resumed: rejoined' chat.2 || fail 'n2 is not told that it has rejoined'
+	await 'messages after the partition' exchanged "$(time_of 2 view)" now 1 2 3
+
+	rm sending
+	await 'the last messages' has_lines 3 ': bye$' {chat,busy}.{1,2,3}
+	cat events >/dev/ttyS3
+
+	echo 'n3$ gsockctl cat --keep chat'
+	sed '/joined n2/q' chat.3
+	narrate 'n2 was suspended before the majority went on without it, and is told of the gap:' ''
+	sed -n '/cut off/,$p' chat.2 | grep -v '^n[123]/'
+}
+
+# identical TEXT: check that the files "ours" and "theirs" are equal, and print their length.
+identical() {
+	{ [ -s ours ] && cmp ours theirs; } || fail "the logs differ: $1"
+	printf '%-34s %4d lines, identical\n' "$1:" "$(wc -l <ours)"
+}
+
+# The views of three members were those of the start, of n3's reboot, and of n2's return.
+scene_logs() {
+	title 'The same views and messages, in the same order'
+	printf '%s\n\n' 'A second, busy group went through the same faults. The logs of both groups:'
+
+	span 1 1 2 >ours
+	span 2 1 2 >theirs
+	identical 'n1 and n2, through the crash'
+
+	span 1 2 >ours
+	span 3 1 >theirs
+	identical 'n1 and n3, through the partition'
+
+	span 1 3 >ours
+	span 2 3 >theirs
+	identical 'n1 and n2, after the healing'
+}
+
+members_with_state() { [ "$(ctl 3 member show colours | grep -cw synced)" = "$1" ]; }
+
+# start_map NODE COUNT: start a member, and wait until COUNT members have the state.
+start_map() {
+	echo "n$1\$ map colours &"
+	background "$1" map colours
+	await "the state on n$1" members_with_state "$2"
+}
+
+scene_state() {
+	local first
+
+	title 'A late joiner receives the state'
+	start_map 1 1
+	first=$(pidof map)
+	show 3 map colours set sky blue
+	start_map 2 2
+
+	show 1 kill -9 "$first"
+	await 'a view without the first member' members_with_state 1
+	show 3 map colours get sky
+	printed '^blue$'
+	narrate 'tools/examples/map.c keeps its keys in memory. n2 got them from n1 when it joined.'
+}
+
+scene_inspect() {
+	title 'gsockctl and sysfs'
+	# Otherwise the status reminds us that the key would not survive a reboot.
+	ctl 1 save >/etc/gsock.conf
+	await 'a healthy cluster' ctl 1 status
+	show 1 gsockctl status
+	printed '^healthy: 3 of 3'
+	show 1 gsockctl member show chat
+	has_lines 3 ' n[123] ' output || fail 'gsockctl does not list three members'
+
+	show 1 grep . /sys/class/group/node/{state,quorate}
+	printed 'state:normal$'
+	printed 'quorate:1$'
+	show 1 grep . /sys/class/group/group0/{name,members}
+	printed 'name:chat$'
+	printed 'members:3$'
+}
+
+queued() { [ "$(in_node 1 gsock lock show primary | grep -c ' pid ')" = "$1" ]; }
+
+scene_toolkit() {
+	local node
+
+	title 'Built on the socket: a lock and a durable store'
+	printf '%s\n' '#!/bin/sh' 'hostname >>primaries' 'exec sleep 1000' >serve
+	chmod +x serve
+	# The nodes share one file system, so each replica needs a directory of its own.
+	# shellcheck disable=SC2016
+	echo 'all$ gsock store serve conf /tmp/$HOSTNAME &'
+	echo 'all$ gsock lock --stand-by primary -- ./serve &'
+	for node in 1 2 3; do
+		background $node gsock store serve conf /tmp/n$node
+		background $node gsock lock --stand-by primary -- ./serve
+		await "the request of n$node for the lock" queued $node
+	done
+
+	show 1 gsock store create conf n1,n2,n3
+	show 1 gsock kv conf put /app/mode fast
+	await './serve on n1' grep n1 primaries
+	show 1 gsock lock show primary
+	printed '^holds +n1 '
+	[ "$(<primaries)" = n1 ] || fail 'n1 is not the only primary'
+
+	aside 'n1 crashes'
+	crash_node 1
+	await './serve on n2' grep n2 primaries
+	show 2 gsock lock show primary
+	printed '^holds +n2 '
+	show 2 gsock kv conf get /app/mode
+	printed '^fast$'
+	[ "$(<primaries)" = $'n1\nn2' ] || fail 'n2 is not the only successor'
+	narrate './serve now runs on n2, and the store has kept the write.'
+}
+
+CLUSTER=demo
+nodes_up 3 || fail 'three nodes do not form a cluster'
+await 'all nodes to use the key' prints "^$(test_key) *used *n. n. n. " 1 key show
+echo 'They have formed an encrypted cluster, with the default settings.'
+scene_crash
+scene_partition
+scene_logs
+scene_state
+scene_inspect
+scene_toolkit
+narrate 'demo: all checks passed. "make play" gives you a prompt on each node.'

@@ -15,7 +15,7 @@ selftests: tools examples $(api_bin) $(helper_bin) $(copied_bin) $(B)/guest/gsoc
 
 $(eval $(call compile_rule,$(B)/obj/net, \
 	@$$(CC) $$(CFLAGS) $(NET_CFLAGS) $$(NET_EXTRA) $$(NL_CFLAGS),$(B)/deps-build.stamp))
-# The demo runs `member`, and is to need neither the kernel's source nor the tests' packages.
+# `member` needs neither the kernel's source nor the tests' packages.
 net_src := $(wildcard $(addprefix selftests/,net/api/*.c net/helpers/*.c bench/*.c))
 $(call objects,$(B)/obj/net,$(filter-out %/member.c,$(net_src))): | $(B)/linux/stamp
 $(api_bin): $(B)/bin/api_%: $(B)/obj/net/selftests/net/api/%.o
