@@ -98,7 +98,6 @@ def guest_needs(kernel, command, settings):
         env['VMPYTHON'] = '1'
     if any(w == 'readme' or w.startswith('man_') for w in used):
         programs |= {'readme', 'man_*'}
-        env['VMFILES'] = ('build/readme.py ' + env.get('VMFILES', '')).strip()
     env['VMPROGRAMS'] = ' '.join(sorted(programs | {'gsockctl'}))
     needs = [f'build/kernels/{kernel}/release', f'build/{kernel}/gsock.ko', 'lib', 'tools',
              'build/guest/gsockctl', *(f'build/bin/{p}' for p in sorted(programs - {'man_*'}))]
@@ -479,7 +478,7 @@ def script_files():
 
 def all_kselftests():
     """All of `make -C selftests run_tests`, in a guest that has every program."""
-    files = ' '.join([REAL_HOST['VMFILES'], 'build/readme.py', *sorted(script_files())])
+    files = ' '.join([REAL_HOST['VMFILES'], *sorted(script_files())])
     env = {**REAL_HOST, 'VMKERNEL': MAIN, 'VMTIMEOUT': '7200', 'VMPYTHON': '1', 'VMFILES': files,
            'RUN': 'VOLUME_DIV=4 POLL_MS=400 bash /selftests/net/real_host.sh all'}
     return Test(f'{MAIN}/real-host-all', 'selftests/vm/vmrun.sh',
@@ -492,7 +491,7 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
     command = 'selftests/vm/vmrun.sh'
     if check_history:
         command += f' && selftests/checker/guest_histories.sh build/checker build/vm/{kernel}-{name}.out'
-    files = ' '.join(sorted(script_files() | {'build/readme.py', *files.split()}))
+    files = ' '.join(sorted(script_files() | set(files.split())))
     env = {'VMKERNEL': kernel, 'VMUNLOAD': '0', 'VMTIMEOUT': str(limit), 'VMPYTHON': '1',
            'VMFILES': f'selftests/debug {files}', **settings,
            'RUN': f'export TIMESCALE=5 POLL_MS={poll} CHAOS_KEEP=1; '

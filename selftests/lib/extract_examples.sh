@@ -1,20 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Extracts and builds the example programs of README.md and the manual pages, for
-# guests to run. The README's become build/bin/readme and build/readme.py. In a manual
-# page, a comment "program: NAME" precedes each program.
+# guests to run. That of README becomes build/bin/readme. In a manual page, a comment
+# "program: NAME" precedes each program.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 mkdir -p build/bin
-
-# block FIRST: prints the indented block whose first line is FIRST, without its
-# indent.
-block() {
-	awk -v first="$1" '
-		!on && $0 == "    " first { on = 1 }
-		on && /^[^ ]/ { exit }
-		on { sub(/^    /, ""); print }' README.md
-}
 
 # compile NAME: builds build/bin/NAME from build/NAME.c.
 compile() {
@@ -30,7 +21,5 @@ for page in kmod/docs/group-tutorial.7 libgsock/man/*.3; do
 		compile "$name"
 	done
 done
-block '#include <stdio.h>' >build/readme.c
-block 'import gsock' >build/readme.py
-[ "$(wc -l <build/readme.c)" -ge 15 ] && [ "$(wc -l <build/readme.py)" -ge 5 ]
+awk '/^```/ { in_program = /c$/; next } in_program' README.md >build/readme.c
 compile readme

@@ -84,7 +84,6 @@ add_files() {
 		files=${BASH_REMATCH[2]}${BASH_REMATCH[3]}
 	fi
 	for file in $files; do cp -rL "$top/$file" $root/root; done
-	[ ! -e "$top/build/readme.py" ] || cp "$top/build/readme.py" $root/root
 }
 
 # Of the kernel's settings, only those of the sandbox's own namespaces are writable.

@@ -158,8 +158,8 @@ else
 	skip 'Python, and sockets of both types' 'this guest has no Python'
 fi
 
-is_joining() { inside idle gsockctl socket show | grep -w web; }
-spawn leader idle readme
+is_joining() { inside idle gsockctl socket show | grep -w chat; }
+spawn readme idle readme
 check "README's program waits in bind" wait_for 10 is_joining
 
 # ---- the host is reconfigured, and stopped ----
@@ -169,13 +169,13 @@ check 'a change of the host resumes no container' refuses inside idle
 gsockctl restore /dev/null
 check 'nor does stopping its service' refuses inside idle
 check 'a new container is still suspended' refuses unshare -n
-check "README's program has not become the leader" no test -s "$dir/leader"
+check "README's program has read no view" no test -s "$dir/readme"
 
 # ---- ways out ----
 
 inside idle gsockctl node set standalone on
 check 'standalone on lets a container grant locks' grants inside idle
-check 'and elect a leader' wait_for 10 grep -x 'leader of 1' "$dir/leader"
+check "and README's program joins" wait_for 10 grep -x 'members: 1' "$dir/readme"
 inside idle gsockctl node set standalone auto
 check 'standalone auto takes that back' refuses inside idle
 check 'the owner of a user namespace may choose too' \

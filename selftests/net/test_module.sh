@@ -203,7 +203,7 @@ check 'loading fails with the level of SOL_SOCKET' no insmod $ko level=1
 check 'loading succeeds with an unused address family' insmod $ko family=27 level=400
 launch readme "$tmp/readme" readme
 check "README's program asks for the family and the level" \
-	wait_for 30 grep 'leader of 1' "$tmp/readme"
+	wait_for 30 grep 'members: 1' "$tmp/readme"
 kill_bg readme
 check 'so does libgsock' shows hello eval 'echo hello | timeout 10 gsockctl cat x'
 check 'the default address family is then unavailable' no timeout 10 idle_member x

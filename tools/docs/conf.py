@@ -13,7 +13,7 @@ extensions = ['sphinx.ext.autodoc', 'sphinx.ext.autosectionlabel', 'myst_parser'
 highlight_language = 'none'
 # Smart quotes would turn the "--" of an option into a dash.
 smartquotes = False
-myst_heading_anchors = 2
+myst_heading_anchors = 3
 autosectionlabel_prefix_document = True
 autodoc_member_order = 'bysource'
 
