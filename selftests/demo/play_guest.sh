@@ -33,7 +33,7 @@ set -g status-right-length 100
 set -g status-right 'another node: click it, or Ctrl-B and an arrow   end: Ctrl-B d '
 EOF
 
-if ! KEYED=1 nodes_up 3; then
+if ! nodes_up 3; then
 	echo "the nodes did not form a cluster"
 	in_node 1 gsockctl status
 	exit 1

@@ -13,7 +13,7 @@ separate_nodes() {
 	local n
 	bridge_up || return
 	for n in 1 2; do
-		link_up "$n" && ip link set v"$n" nomaster && KEYED=1 node_config "$n" 2 || return
+		link_up "$n" && ip link set v"$n" nomaster && node_config "$n" 2 || return
 	done
 }
 check 'two nodes cannot reach each other' separate_nodes

@@ -18,7 +18,7 @@ reads() {
 }
 
 default_cluster() {
-	KEYED=1 nodes_up 3 && set_detect_time 1 1200 && set_detect_time 2 1200 &&
+	nodes_up 3 && set_detect_time 1 1200 && set_detect_time 2 1200 &&
 		set_detect_time 3 1200
 }
 check 'three nodes form a cluster' default_cluster

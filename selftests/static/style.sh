@@ -26,8 +26,7 @@ spdx() {
 
 # scripts [quick]
 scripts() {
-	# SC2319: `[ CONDITION ]; result $? NAME` does mean the status of the condition.
-	local ignored=SC2317,SC2001,SC2319
+	local ignored=SC2317,SC2001
 	local files=(selftests/**/*.sh tools/*/*.sh .ci/run tools/failover/gsock-failover{,-generator}
 		tools/packaging/debian/*.{postinst,prerm,postrm})
 
