@@ -228,10 +228,17 @@ def make(name, arguments, needs, **more):
     return Test(name, f'make -s {arguments}', needs, **more)
 
 
+def as_root(name, command, needs, **more):
+    """A test that builds a Debian root, and so is skipped for an ordinary user."""
+    if os.geteuid() != 0:
+        return Test(name, "echo '1..0 # SKIP it needs root'")
+    return Test(name, command, needs, **more)
+
+
 def on_machines(name, script, packages=''):
-    """A script of packaging/ for QEMU machines with systemd, our packages and these. Needs root."""
+    """A script of packaging/ for QEMU machines with systemd, our packages and these."""
     command = f'selftests/packaging/machines.sh update {packages} && selftests/packaging/{script}'
-    return Test(name, command, 'deb deps-machines', limit=3600, realtime=True)
+    return as_root(name, command, 'deb deps-machines', limit=3600, realtime=True)
 
 
 def host_tests():
@@ -295,9 +302,9 @@ def host_tests():
         Test('model', 'selftests/model/run.sh build/model', limit=7200),
         Test('in-tree', f'selftests/packaging/in_tree.sh {source} build/in-tree', source,
              {'MAKEFLAGS': f'-j{PROCESSORS}'}, limit=3600),
-        Test('dkms', 'selftests/packaging/dkms.sh', 'deps-chroot', limit=3600),
-        Test('distros', 'selftests/packaging/distros.sh', 'deps-chroot', limit=14400),
-        Test('deb', 'selftests/packaging/deb.sh', 'deb deps-lint', limit=3600),
+        as_root('dkms', 'selftests/packaging/dkms.sh', 'deps-chroot', limit=3600),
+        as_root('distros', 'selftests/packaging/distros.sh', 'deps-chroot', limit=14400),
+        as_root('deb', 'selftests/packaging/deb.sh', 'deb deps-lint', limit=3600),
         on_machines('machines', 'reboot.sh'),
         on_machines('failover', 'failover.sh'),
         on_machines('switch', 'switch.sh', 'corosync pacemaker pacemaker-cli-utils libsodium23'),
