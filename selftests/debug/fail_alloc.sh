@@ -126,8 +126,8 @@ load() {
 	retry enable_capture
 }
 
-# Run every show command of gsockctl while a monitor listens. The monitor may miss
-# notifications whose allocation fails.
+# Run every show command of gsockctl while a monitor listens, and read the node in sysfs.
+# The monitor may miss notifications whose allocation fails.
 show_all() {
 	local what
 	ip netns exec n1 gsockctl monitor >/dev/null 2>&1 &
@@ -138,6 +138,7 @@ show_all() {
 		# shellcheck disable=SC2086
 		in_node 1 gsockctl $what || return
 	done
+	retry ip netns exec n1 sh -c 'cd /sys/class/group/node && cat state quorate nodes/*'
 }
 
 # Transfer state to a recipient on the donor's node and to one on another node. The
