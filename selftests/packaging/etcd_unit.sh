@@ -23,6 +23,7 @@ healthy() { shows '"health":"true"' request patroni /health; }
 main_pid() { on 1 systemctl show -P MainPID "$unit"; }
 logged() { on 1 journalctl -q -b -u "$unit" | grep "$1"; }
 
+# The node has no peer, so it needs no key.
 one_node_cluster() {
 	selftests/etcd/certify.sh "$tmp/tls" patroni DNS:n1 && $machines down && $machines up 1 &&
 		$machines put 1 "$tmp"/tls/{ca.crt,host.*,patroni.*} /root &&
