@@ -538,6 +538,10 @@ void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 	gsk_wake_declines(gsk);
 	gsk_wake_sock(gsk, GSK_WAKE_READ | GSK_WAKE_STATE);
 
+	/* The engine reports no further change of the group, so sysfs would go stale. */
+	if (gsk->grp->in_sysfs && list_empty(&gsk->grp->live))
+		gsk_group_changed(gn, gsk->grp);
+
 	gsk_sock_unlink(gsk);
 	sock_put(&gsk->sk);
 }
@@ -577,7 +581,8 @@ void gsk_group_destroy_all(struct gsk_net *gn)
  * gsk_group_next_changed() - dequeue the next changed group, for the worker
  * @gn: the node; its lock is not held
  * @name: receives the group's name, GROUP_NAME_MAX + 1 bytes
- * @has_sockets: set if the group has sockets. A group without sockets is freed
+ * @has_sockets: set if the group has sockets that are not gone. A group without
+ *	any socket is freed
  *
  * Return: false if no group has changed.
  */
@@ -597,9 +602,9 @@ bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *has_sockets)
 	list_del_init(&grp->changed_node);
 	strscpy(name, grp->name, sizeof(grp->name));
 
-	*has_sockets = !list_empty(&grp->members);
+	*has_sockets = !list_empty(&grp->live);
 	grp->in_sysfs = *has_sockets;
-	if (!*has_sockets)
+	if (list_empty(&grp->members))
 		gsk_group_free(gn, grp);
 	spin_unlock_bh(&gn->lock);
 	return true;

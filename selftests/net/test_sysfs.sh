@@ -107,5 +107,12 @@ kill_bg member1
 check 'the directory ends with the last local socket' wait_for 10 in_node 1 test ! -e $class/group0
 launch member1 "$tmp/member1" on 1 gsockctl cat -k other
 check 'the next group gets a new number' wait_for 10 reads 1 group1/name other
+
+# The node learns of no later change of mode for a socket that is evicted but still open.
+launch evicted "$tmp/evicted" ip netns exec n1 "${user[@]}" gsockctl cat -k theirs
+check "root sees another user's group" wait_for 10 reads 1 group2/name theirs
+kill -STOP "${pid[evicted]}"
+ctl 1 access add theirs
+check 'an evicted socket keeps no directory' wait_for 10 in_node 1 test ! -e $class/group2
 check 'the kernel log is clean' kernel_log_clean
 finish
