@@ -62,6 +62,7 @@ static struct world {
 	int users;
 	int grants;
 	bool holder_shown;
+	int watch_state;
 	bool crashes;
 	char token[LOCKS][3][33];
 } * w;
@@ -540,6 +541,33 @@ SIM_SCENARIO(lock, shown_when_granted)
 
 	/* The nodes install a view at slightly different times. */
 	SIM_AWAIT(u->grants, 50);
+}
+
+static void follow_state(struct sim_proc *p)
+{
+	struct gsock_lock *lock;
+
+	SIM_CHECK(!gsock_lock_watch(p->loop, names[0], NULL, NULL, &lock));
+	do
+		w->watch_state = gsock_lock_state(lock);
+	while (!p->stopping && sim_step(SIM_FOREVER));
+	gsock_lock_free(lock);
+}
+
+/* A watch is cut off just before it joins again, at the end of an absent holder's time. */
+SIM_SCENARIO(lock, watch_cut_off)
+{
+	begin(3);
+	slow_holder(0);
+	sim_spawn(sim_node(1), "watcher", follow_state, NULL);
+	sim_run(500);
+	sim_cut(sim_node(0));
+	SIM_AWAIT(!sim_node(0)->in_view, CHANGE_MS);
+	sim_run(TOLERANCE_MS + STOP_MS - 50);
+	SIM_CHECK(!w->watch_state);
+
+	sim_cut(sim_node(1));
+	SIM_AWAIT(w->watch_state == -EINPROGRESS, CHANGE_MS);
 }
 
 SIM_SCENARIO(lock, maxima)

@@ -61,7 +61,7 @@ struct lock_slot {
  * @granted: the request has been granted, and may have been lost since
  * @unknown: the lock of a watch or break may be held on a host that a new cluster lacks
  * @deferred: a watch has skipped the last view, and reads the queue when @guard expires
- * @deadline: the request's timeout
+ * @deadline: the request's timeout; of a watch, the timeout of a join
  * @guard: of a request whose turn has come, until it looks at its rivals again; of a
  *	watch, while a holder may be absent; of a break, until the next attempt to evict
  * @observer: of a watch

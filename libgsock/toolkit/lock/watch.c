@@ -17,6 +17,8 @@
 #define EVICT_RETRY_MS 50
 /* How often a watch looks whether a new cluster still waits for unknown holders. */
 #define UNKNOWN_RETRY_MS 500
+/* If the join of a watch takes this long, its last queue no longer counts as known. */
+#define JOIN_OVERDUE_MS 2000
 
 static void append(struct gsock_lock *lock, struct lock_ahead *ahead,
 		   const struct gsock_lock_entry *entry, struct kit_addr addr)
@@ -145,7 +147,7 @@ static void watch_report(void *arg, int state)
 	lock_report(slot->lock, state);
 }
 
-static void watch_join(void *slot);
+static void watch_join(void *arg);
 
 /* No view marks the end of an absent holder's time, so get the queue by a new join. */
 static void watch_timer(struct kit_timer *timer)
@@ -228,8 +230,10 @@ static void watch_view(void *arg, const struct group_event *ev,
 	/*
 	 * A request that was granted before the node view looks like one that waits for
 	 * the end of the guard time. Afterwards either of them holds, so read the queue then.
+	 * A watch that has reported a queue must not wait, since that queue is now wrong.
 	 */
-	lock->deferred = guard_ms && has_request(slot, members, ev->members);
+	lock->deferred = lock->state == -EINPROGRESS && guard_ms &&
+			 has_request(slot, members, ev->members);
 	if (lock->deferred) {
 		kit_timer_start(lock->loop, &lock->guard, guard_ms);
 		return;
@@ -291,15 +295,28 @@ static void watch_event(void *arg, const struct group_event *ev,
 		watch_report(slot, 0);
 }
 
-static void watch_join(void *slot)
+/* A socket that is still joining is not told of a suspension. */
+static void watch_overdue(struct kit_timer *timer)
+{
+	struct gsock_lock *lock =
+		container_of(timer, struct gsock_lock, deadline);
+
+	watch_report(lock->slots, -EINPROGRESS);
+}
+
+static void watch_join(void *arg)
 {
 	static const struct kit_sock_ops ops = { .view = watch_view,
 						 .event = watch_event,
 						 .closed = watch_report };
+	struct lock_slot *slot = arg;
+	struct gsock_lock *lock = slot->lock;
 	int err = lock_open(slot, &ops);
 
 	if (err)
 		watch_report(slot, err);
+	else if (!lock->state)
+		kit_timer_start(lock->loop, &lock->deadline, JOIN_OVERDUE_MS);
 }
 
 /*
@@ -455,6 +472,7 @@ int gsock_lock_watch(struct gsock_loop *loop, const char *name,
 		.arg = &lock->slots[0],
 	};
 	lock->guard.fn = watch_timer;
+	lock->deadline.fn = watch_overdue;
 	observer_start(&lock->observer, false);
 
 	*out = lock;
