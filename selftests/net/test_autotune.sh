@@ -11,6 +11,9 @@ POLL_MS=100
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it changes global limits, and creates cgroups'
 
+# With a key, the cipher would limit the rates, and not the buffers.
+# shellcheck disable=SC2034 # For node_config.
+KEYED=0
 MB=1000000 MiB=$((1 << 20))
 SNDBUF=$(</proc/sys/net/core/wmem_default) RCVBUF=$((MiB + 4096))
 CGROUP=/tmp/cg2/autotune

@@ -100,8 +100,9 @@ no_delay 3
 
 check_timing 'verdict: the processor, which the nodes share' limit_is processor n1 -t 0.3
 
-serve 3 --rate 500
-check_timing 'verdict: a slow receiver' limit_is receiver n3 -t 0.5 -s 8000
+# The processor encrypts and decrypts about 400 of these messages a second.
+serve 3 --rate 150
+check_timing 'verdict: a slow receiver' limit_is receiver n3 -t 1 -s 8000
 check_timing 'also if its buffer absorbs the offered rate' limit_is receiver n3 -t 0.1 -r 1000 -s 16
 serve 3
 
