@@ -10,7 +10,7 @@ import threading
 import time
 from ctypes import POINTER, c_char, c_char_p, c_int, c_uint, c_uint32, c_uint64, c_void_p
 from signal import SIGTERM
-from typing import Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Union
+from typing import Any, Dict, Iterable, List, Mapping, NamedTuple, Optional, Tuple, Union
 
 from . import _native as c
 from ._loop import HANDLE, Object, Receiver, asynchronous, decode, encode, operation
@@ -259,7 +259,7 @@ class Instance(NamedTuple):
     uid: int
 
 
-def _process(entry: Union[LockEntry, ServiceEntry]) -> tuple:
+def _process(entry: Union[LockEntry, ServiceEntry]) -> Tuple[str, int, int, int]:
     return decode(entry.host), entry.node, entry.pid, entry.uid
 
 
