@@ -54,8 +54,9 @@ ends() {
 # queue NODE LOCK STATES: succeed if "lock show" lists exactly these states.
 queue() { [ "$(lock "$1" show "$2" | awk '{ printf "%s ", $1 }')" = "$3 " ]; }
 
-# The checker: the lines of each holder are contiguous.
-no_overlap() { awk '$0 != last && seen[$0]++ { exit 1 } { last = $0 }' "$1"; }
+# The checker: the lines of each holder are contiguous. Tokens are compared as strings, because
+# awk takes one such as 12e500 for a number that is out of range.
+no_overlap() { awk '$0 "" != last && seen[$0]++ { exit 1 } { last = $0 }' "$1"; }
 holders() { [ "$(uniq spans | wc -l)" -ge "$1" ]; }
 settled() { [ "$(tail -n 20 spans | uniq | wc -l)" = 1 ]; }
 # passed N: the Nth holder has written for a while, alone, and the tokens have increased.
