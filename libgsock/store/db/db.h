@@ -290,7 +290,8 @@ int db_create(struct gsock_loop *loop, const char *dir, const char *path);
 /*
  * Open @dir/@file, which is for a few bytes that must not share the fate of a database,
  * and create it durably if it is missing. Read up to @len bytes. Set *@identity to a
- * number that differs for a copy of the file. Return a descriptor, or an error.
+ * number that differs for a copy of the file. Return a descriptor; -EBUSY if this process
+ * has the file open already; or another error.
  */
 int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 		  void *data, size_t len, uint64_t *identity);

@@ -137,6 +137,17 @@ int db_create(struct gsock_loop *loop, const char *dir, const char *path)
 	return 0;
 }
 
+/*
+ * SQLite's lock keeps other processes out, but not other threads. This lock does the reverse:
+ * each process locks a byte of its own, so a child that inherits @fd obstructs no successor.
+ */
+static int lock_stamp(int fd, short type)
+{
+	struct flock lock = { .l_type = type, .l_start = getpid(), .l_len = 1 };
+
+	return fcntl(fd, F_OFD_SETLK, &lock);
+}
+
 int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 		  void *data, size_t len, uint64_t *identity)
 {
@@ -150,6 +161,12 @@ int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 		    0600);
 	if (fd < 0 || fsync(parent))
 		goto fail;
+
+	/* A database that another thread is writing would look damaged. */
+	if (lock_stamp(fd, F_WRLCK) && errno == EAGAIN) {
+		errno = EBUSY;
+		goto fail;
+	}
 
 	/* An unreadable stamp counts as a missing one, and the next write repairs it. */
 	if (read(fd, data, len) < 0 && errno != EIO)
@@ -182,6 +199,8 @@ int db_stamp_write(int fd, const void *data, size_t len, bool sync)
 
 void db_stamp_close(int fd)
 {
+	/* Closing would leave the lock to a child that has the descriptor too. */
+	lock_stamp(fd, F_UNLCK);
 	close(fd);
 }
 

@@ -439,6 +439,27 @@ def log_replica(name):
     return gsock.Replica("log", f"{DIR}/{name}", Log(), replica_name=name, retain=2)
 
 
+def test_directory_of_a_busy_replica_is_refused():
+    def replica():
+        return gsock.Replica("busy", f"{DIR}/busy", Log(), replica_name="a")
+
+    def write():
+        while not done.is_set():
+            log.call("add", "x")
+
+    done, writer = threading.Event(), threading.Thread(target=write)
+    with gsock.Client("busy", timeout=DEADLINE) as log, replica():
+        create_store("busy", "a")
+        writer.start()
+        try:
+            for _ in range(10):
+                refused(errno.EBUSY, replica().serve)
+        finally:
+            done.set()
+            writer.join()
+        assert log.call("add", "x")
+
+
 def test_replicated_object():
     with gsock.Client("log", timeout=DEADLINE) as log:
         with log_replica("a"), log_replica("b"), log_replica("c") as third:
