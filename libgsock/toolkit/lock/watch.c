@@ -118,10 +118,13 @@ static int read_queue(struct lock_slot *slot,
 			slot->status.flags & GROUP_HOLD_IS_UNKNOWN &&
 			kit_has_absent_holders(lock->loop);
 
-	/* No request is granted while there may be a holder that nobody knows of (L6). */
+	/*
+	 * No request is granted while there may be a holder that nobody knows of (L6).
+	 * Without a time to wait, the flag only says that this watcher is not a member.
+	 */
 	first_request = lock->queued;
 	append_members(slot, &ahead, members, n, LOCK_REQUEST);
-	if (slot->status.flags & GROUP_HOLD_IS_UNKNOWN)
+	if (slot->status.flags & GROUP_HOLD_IS_UNKNOWN && slot->status.wait_ms)
 		mark_next(lock, first_request);
 
 	changed = !old || lock->queued != old_len ||
