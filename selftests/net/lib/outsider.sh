@@ -145,12 +145,22 @@ refused() {
 
 # ---- attacks that read or forge ----
 
+# captured BYTES: succeed if the outsider has logged at least that much payload.
+captured() {
+	awk -v least="$1" '/^payload/ { all += $2 } END { exit all < least }' "$dir/outsider.log"
+}
+
 # visible BYTES: return 0 if the outsider has read nine tenths of at least that much
-# payload, and 1 if it has read nothing.
+# payload, and 1 if it has read nothing. The outsider may run later than the receiver.
 visible() {
-	awk -v least="$1" '/^payload/ { all += $2; seen += $4 }
-		END { exit all < least ? 2 : seen > 0.9 * all ? 0 : seen ? 2 : 1 }' \
-		"$dir/outsider.log"
+	wait_for 10 captured "$1" || { cat "$dir/outsider.log"; return 2; }
+	awk '/^payload/ { all += $2; seen += $4 }
+		END {
+			print seen " of " all " bytes are visible"
+			if (seen > 0.9 * all)
+				exit 0
+			exit seen ? 2 : 1
+		}' "$dir/outsider.log"
 }
 
 attack_read() {
