@@ -2,6 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0
 # gsock register with majority quorums: no pause when a node is cut off, a linearizable
 # history under kills, joins and cuts, and no empty memory in place of a lost one.
+#
+# At the usual 4 ns for an instruction, encrypting a full memory would exceed the longest pause.
+# check: VMICOUNT=0
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"

@@ -19,7 +19,7 @@ member() {
 # members_are NODE PATTERN: succeed if the last view that a member has printed matches.
 members_are() { grep members: "$tmp/member$1" | tail -n 1 | grep -qx "myGroup members: $2"; }
 
-check 'a node without a key has a bearer' nodes_up 1
+KEYED=0 check 'a node without a key has a bearer' nodes_up 1
 check 'the example refuses to run without encryption' \
 	says 1 'needs encryption' in_node 1 values.py Harry 20.75
 nodes_down
