@@ -25,7 +25,7 @@ check check-full check-all check-list check-distros: export CHECK_PATTERN := $(c
 check_options = $(if $(call argument,REST),--rest) $(if $(call argument,SEED),--seed='$(SEED)') \
 	$(if $(call argument,MINUTES),--minutes='$(MINUTES)') -- "$$CHECK_PATTERN"
 
-check: $(check_deps) ## run the basic tests, in about 12 minutes; T=REGEX selects some
+check: $(check_deps) ## run the basic tests, in about 10 minutes; T=REGEX selects some
 	@selftests/check.py $(check_options)
 check-full: $(test_deps) ## add each kind of fault, the gateways, fuzzers and lint; T=REGEX
 	@selftests/check.py --full $(check_options)
