@@ -10,14 +10,14 @@ helper_bin := $(patsubst selftests/net/helpers/%.c,$(B)/bin/%, \
 	$(wildcard selftests/net/helpers/*.c))
 copied_bin := $(addprefix $(B)/bin/,sim checker gsockctl.bash)
 
-selftests: tools examples $(api_bin) $(helper_bin) $(copied_bin) $(B)/guest/gsockctl \
+selftests: $(test_deps) tools examples $(api_bin) $(helper_bin) $(copied_bin) $(B)/guest/gsockctl \
 	$(B)/guest/gsock $(B)/bin/api_abi_layout32 $(B)/bin/readme
 
 $(eval $(call compile_rule,$(B)/obj/net, \
 	@$$(CC) $$(CFLAGS) $(NET_CFLAGS) $$(NET_EXTRA) $$(NL_CFLAGS),$(B)/deps-build.stamp))
 # `member` needs neither the kernel's source nor the tests' packages.
 net_src := $(wildcard $(addprefix selftests/,net/api/*.c net/helpers/*.c bench/*.c))
-$(call objects,$(B)/obj/net,$(filter-out %/member.c,$(net_src))): | $(B)/linux/stamp
+$(call objects,$(B)/obj/net,$(net_src)): | $(B)/linux/stamp
 $(api_bin): $(B)/bin/api_%: $(B)/obj/net/selftests/net/api/%.o
 $(helper_bin): $(B)/bin/%: $(B)/obj/net/selftests/net/helpers/%.o
 $(B)/bin/api_lsm: NET_LIBS := -lbpf

@@ -92,7 +92,8 @@ endif
 export RUN VMKERNEL VMFILES VMTIMEOUT VMMEM VMSMP VMNAME VMVERBOSE VMLOAD VMCPU VMMODULES \
 	VMUNLOAD VMPYTHON VMPARAM VMAPPEND VMSCARCE VMICOUNT VMSLEEP VMNET VMIN VMPID VMPROGRAMS \
 	VMDISKS VMQEMU VMSEED VMINSTANCE
-vm: | $(guest_deps) ## run RUN='command' in a QEMU guest that has the module loaded
+vm_deps := $(if $(filter selftests,$(VMTESTS)),$(test_deps),$(guest_deps))
+vm: | $(vm_deps) ## run RUN='command' in a QEMU guest that has the module loaded
 	+@$(MAKE) --no-print-directory -s $(VMDEPS) >$(B)/vm-build.log 2>&1 || \
 		{ cat $(B)/vm-build.log; exit 1; }
 	@selftests/vm/vmrun.sh
