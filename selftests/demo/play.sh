@@ -25,4 +25,4 @@ echo "The guest boots. This takes some 10 s."
 exec make -s vm VMIN=/dev/stdin VMTIMEOUT=86400 VMNAME=play \
 	RUN="SIZE='$size' PLAYTERM=$term bash /root/play_guest.sh" \
 	VMFILES="selftests/demo/play_guest.sh $(command -v tmux) $terminfo
-		/usr/lib/locale/C.utf8 tools/gsock/completion.bash"
+		/usr/lib/locale/C.utf8 tools/gsock/completion.bash ${VMFILES-}"

@@ -38,6 +38,8 @@ if ! nodes_up 3; then
 	in_node 1 gsockctl status
 	exit 1
 fi
+# Otherwise the status reminds the user that the key would not survive a reboot.
+ctl 1 save >/etc/gsock.conf
 
 tmux="env TERM=$PLAYTERM TERMINFO=/root/terminfo LOCPATH=/root LC_ALL=C.utf8
 	SHELL=/bin/bash tmux -f /root/tmux.conf"

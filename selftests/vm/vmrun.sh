@@ -308,13 +308,17 @@ run_qemu() {
 		-chardev "file,id=status,path=$tmp/status" \
 		-chardev "file,id=out,path=$vmdir/$name.out" \
 		-monitor none -kernel "$kdir/vmlinuz" -initrd "$tmp/initrd" \
-		-append "$console quiet loglevel=7 panic=-1 $quick no_timer_check $late_smp ${VMAPPEND:-}" \
-		<"${VMIN:-/dev/null}"
+		-append "$console quiet loglevel=7 panic=-1 $quick no_timer_check $late_smp ${VMAPPEND:-}"
 }
 
 [ -z "${VMSEED:-}" ] || echo "# VMSEED=$seed" >&2
 rc=0
-run_qemu || rc=$?
+# A terminal that belongs to another user, as after su, cannot be opened again.
+if [ "${VMIN:-}" = /dev/stdin ]; then
+	run_qemu || rc=$?
+else
+	run_qemu <"${VMIN:-/dev/null}" || rc=$?
+fi
 [ -z "${VMVERBOSE:-}" ] || cat "$kmsg" >&2
 grep -o 'vm: CPU .* was paused.* s' "$kmsg" |
 	sed 's/$/: the host did not run the emulator/' >&2 || true
