@@ -15,7 +15,6 @@ selftests: $(test_deps) tools examples $(api_bin) $(helper_bin) $(copied_bin) $(
 
 $(eval $(call compile_rule,$(B)/obj/net, \
 	@$$(CC) $$(CFLAGS) $(NET_CFLAGS) $$(NET_EXTRA) $$(NL_CFLAGS),$(B)/deps-build.stamp))
-# `member` needs neither the kernel's source nor the tests' packages.
 net_src := $(wildcard $(addprefix selftests/,net/api/*.c net/helpers/*.c bench/*.c))
 $(call objects,$(B)/obj/net,$(net_src)): | $(B)/linux/stamp
 $(api_bin): $(B)/bin/api_%: $(B)/obj/net/selftests/net/api/%.o
