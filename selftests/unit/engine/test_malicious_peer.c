@@ -323,7 +323,7 @@ static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 	struct gpe_opening op = { .survivors = U_SET(1),
 				  .n_cut = GPE_BLOB_MAX / GPE_LEN(cut) };
 	struct gpe_stage st = { .mask = U_SET(3), .marker_deps.n = 1 };
-	clock_t start = clock();
+	clock_t start = clock(), limit;
 	u32 i;
 
 	(void)state;
@@ -332,13 +332,19 @@ static void gpe_marker_void_senders__many_stages_and_a_long_cut(void **state)
 		op.cut[i] = (struct gpe_cut){ .region.mask = U_SET(4 * i + 3),
 					      .rank = 0,
 					      .marked_index = i % 2 };
+
+	/*
+	 * The limit is relative to that linear pass, so that it holds on any host. Binary
+	 * searches cost tens of such passes, and linear searches hundreds of thousands.
+	 */
+	limit = 1000 * (clock() - start);
 	for (i = 0; i < op.n_cut; i++) {
 		st.marker_deps.dep[0] =
 			(struct gpe_marker_dep){ 1, op.cut[i].region, st.mask };
 		assert_int_equal(
 			gpe_set_empty(gpe_marker_void_senders(&st, &op)),
 			i % 2);
-		assert_true(i % 1024 || clock() - start < 3 * CLOCKS_PER_SEC);
+		assert_true(i % 1024 || clock() - start < limit);
 	}
 	free(op.cut);
 }
