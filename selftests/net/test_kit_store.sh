@@ -107,8 +107,13 @@ full_disk() {
 }
 check 'a full disk holds up only its replica, which returns by itself' full_disk
 
-check 'a replica that does not run cannot be added' \
-	gives 1 'add: d3 is not running' store add conf d3 -t 2
+# The large write may have made the sequencer look slow. If it is replaced during the call, the
+# error rightly adds that the outcome is open, so look at the replicas too.
+not_added() {
+	gives 1 'add: .*d3 is not running' store add conf d3 -t 2 &&
+		wait_for 20 store status conf && no shows '^d3 ' store status conf
+}
+check 'a replica that does not run cannot be added' not_added
 check 'a mistyped name cannot be removed' gives 1 'it is no replica' store remove conf c4
 check 'a serving store cannot be forced' gives 1 'needs no force' store force conf a1
 check 'other users cannot change the replicas' gives 1 'only root' \
