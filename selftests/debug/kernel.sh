@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# kernel.sh kasan|kcsan DIR TARBALL: builds a debug kernel from Debian's linux-source-6.1.
+# kernel.sh kasan|kcsan DIR TARBALL: builds a debug kernel from Debian's linux-source-6.12.
 # Creates DIR/vmlinuz, DIR/release and DIR/build, against which modules are built. The
 # kernel is rebuilt when the configuration, the source or the compiler changes. An
 # interrupted build resumes.
@@ -49,14 +49,14 @@ unpack() {
 		drivers/net/wireless drivers/media drivers/staging \
 		drivers/infiniband drivers/scsi drivers/usb drivers/iio \
 		tools/perf tools/testing; do
-		skip+=("--exclude=linux-source-6.1/$p/*.[chS]"
-			"--exclude=linux-source-6.1/$p/*.rst"
-			"--exclude=linux-source-6.1/$p/*.json")
+		skip+=("--exclude=linux-source-6.12/$p/*.[chS]"
+			"--exclude=linux-source-6.12/$p/*.rst"
+			"--exclude=linux-source-6.12/$p/*.json")
 	done
-	for p in alpha arc arm arm64 csky hexagon ia64 loongarch m68k microblaze \
+	for p in alpha arc arm arm64 csky hexagon loongarch m68k microblaze \
 		mips nios2 openrisc parisc powerpc riscv s390 sh sparc xtensa; do
-		skip+=("--exclude=linux-source-6.1/arch/$p/*.[chS]"
-			"--exclude=linux-source-6.1/arch/$p/*.dts*")
+		skip+=("--exclude=linux-source-6.12/arch/$p/*.[chS]"
+			"--exclude=linux-source-6.12/arch/$p/*.dts*")
 	done
 	rm -rf "$source" "$source.new"
 	mkdir -p "$source.new"
@@ -89,7 +89,7 @@ kbuild() {
 	}
 }
 : >"$dir/build.log"
-echo "building a kernel ($variant): about ten minutes on two CPUs" >&2
+echo "building a kernel ($variant): about twenty minutes on two CPUs" >&2
 kbuild KCONFIG_ALLCONFIG="$dir/options" allnoconfig
 verify_config
 kbuild -j"$(nproc)" "${flags[@]}" bzImage modules
