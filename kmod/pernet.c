@@ -27,8 +27,8 @@
 #include "core/container.h"
 #include "core/sysctl.h"
 #include "member/consumed.h"
-#include "member/deferred.h"
 #include "member/group.h"
+#include "member/queue.h"
 #include "member/view_charge.h"
 #include "member/wake.h"
 #include "node/alloc.h"
@@ -81,7 +81,6 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_capture_end(gn->capture);
 	gsk_reserve_free(gn->reserves);
 	gsk_node_uncharge(gn->quota, gn->extra_peers);
-	kfree_skb(gn->filter.skb);
 	kvfree(gn->run.out);
 }
 
@@ -159,7 +158,7 @@ static void gsk_net_work(struct work_struct *work)
 
 	/* First the duties for which messages may be waiting. */
 	gsk_run_pending(gn);
-	gsk_deferred_run(gn);
+	gsk_queue_seek_work(gn);
 	gsk_members_evict(gn);
 	gsk_declines_send(gn);
 	gsk_consume_work(gn);
@@ -191,7 +190,7 @@ static int __net_init gsk_net_init(struct net *net)
 	INIT_LIST_HEAD(&gn->containers);
 	INIT_LIST_HEAD(&gn->taps);
 	INIT_LIST_HEAD(&gn->evict_list);
-	INIT_LIST_HEAD(&gn->deferred);
+	INIT_LIST_HEAD(&gn->seeks);
 	INIT_LIST_HEAD(&gn->declines);
 	gsk_view_charge_init(gn);
 	init_llist_head(&gn->wake_list);

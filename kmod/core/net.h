@@ -13,6 +13,7 @@
 #include <linux/xarray.h>
 #include <net/net_namespace.h>
 #include <net/netns/generic.h>
+#include <net/sock.h>
 #include <linux/group.h>
 #include "compat/bh_work.h"
 #include "core/rules.h"
@@ -87,13 +88,6 @@ struct gsk_net_charge {
 	struct list_head groups;
 	struct delayed_work work;
 	u64 gen; /* marks the views already counted for a payer; @work only */
-};
-
-/* member/filter.c: the skb on which all socket filters of the node run. */
-struct gsk_net_filter {
-	struct sk_buff *skb; /* allocated and freed with the engine */
-	struct gpe_rec *rec; /* the message that was last copied into @skb */
-	u32 index; /* its number, if @rec is a batch */
 };
 
 #define GSK_LEFT_MAX 32
@@ -178,7 +172,7 @@ struct gsk_net_changed {
  * @work: does what cannot be done in softirq context, or exceeds its budget
  * @evict_list: sockets that @work has to evict, or whose unread messages it has
  *	to discard or to stop counting in flow control
- * @deferred: sockets with deferred work, see member/deferred.c; holds no
+ * @seeks: sockets whose gsk_queue_seek() @work has to finish; holds no
  *	reference, since close removes the socket
  * @declines: sockets for which @work has negative RPC replies to send
  * @dead: the namespace is exiting: the engine takes no step, no work is queued
@@ -188,7 +182,6 @@ struct gsk_net_changed {
  * @run: execution of the engine
  * @consumed: flow-control credit to be returned to senders
  * @charge: pending recomputation of memory charges
- * @filter: socket filters
  * @sysfs: sysfs directories
  * @changed: input for @work
  *
@@ -228,7 +221,7 @@ struct gsk_net {
 	struct llist_head wake_list;
 	struct work_struct work;
 	struct list_head evict_list;
-	struct list_head deferred;
+	struct list_head seeks;
 	struct list_head declines;
 	bool dead;
 	struct gsk_capture *capture;
@@ -237,7 +230,6 @@ struct gsk_net {
 	struct gsk_net_run run;
 	struct gsk_net_consumed consumed;
 	struct gsk_net_charge charge;
-	struct gsk_net_filter filter;
 	struct gsk_net_sysfs sysfs;
 	struct gsk_net_changed changed;
 };
@@ -317,6 +309,17 @@ void gsk_net_schedule_flag(struct gsk_net *gn, int *flag);
 static inline void gsk_inc_stat(struct gsk_net *gn, enum gpe_counter nr)
 {
 	atomic64_inc(&gn->stats[nr]);
+}
+
+/*
+ * Initialise a socket of any type. The family runs no socket filters, so the
+ * absent filter is locked, and attaching one fails with EPERM. Unlike a check in
+ * setsockopt(), that also works where the core does not consult the family.
+ */
+static inline void gsk_sock_init_data(struct socket *sock, struct sock *sk)
+{
+	sock_init_data(sock, sk);
+	sock_set_flag(sk, SOCK_FILTER_LOCKED);
 }
 
 #endif /* GSK_CORE_NET_H */

@@ -33,7 +33,6 @@
 	X(MSG_SENT, "msg_sent", "messages sent by local members")              \
 	X(MSG_DELIVERED, "msg_delivered", "messages delivered")                \
 	X(MSG_LOST, "msg_lost", "best-effort messages lost")                   \
-	X(MSG_FILTERED, "msg_filtered", "messages dropped by a filter")        \
 	X(MSG_VOID, "msg_void", "messages discarded at a cut")                 \
 	X(VIEW_CHANGES, "view_changes", "node views installed")                \
 	X(NODES_JOINED, "nodes_joined", "other nodes new in a view")           \

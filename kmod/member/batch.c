@@ -2,8 +2,8 @@
 /*
  * Batches. The messages of one sendmsg() with GROUP_CMSG_BATCH are one message to
  * the engine, and one record in the delivery log, much as a GSO packet is one skb.
- * So they share the cost of sequencing, flow control and queueing. Only readers,
- * filters and taps take the record apart.
+ * So they share the cost of sequencing, flow control and queueing. Only readers
+ * and taps take the record apart.
  *
  * The payload of a batch begins with a table. For each message it has a __be32, the
  * offset at which that ends, counted from the end of the table. The engine has

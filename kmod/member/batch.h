@@ -5,19 +5,12 @@
 
 #include "member/record.h"
 
-/* A set of the messages of a batch is a u64, in which bit i is message i. */
-static_assert(GROUP_BATCH_MAX == GPE_BATCH_MAX && GPE_BATCH_MAX <= 64);
+static_assert(GROUP_BATCH_MAX == GPE_BATCH_MAX);
 
 /* Return the number of messages in the message record @rec. */
 static inline u32 gsk_rec_count(const struct gpe_rec *rec)
 {
 	return 1 + rec->extra;
-}
-
-/* Return the set of all messages of @rec. */
-static inline u64 gsk_batch_all(const struct gpe_rec *rec)
-{
-	return GENMASK_ULL(rec->extra, 0);
 }
 
 /* Return the bytes that a record of @count messages has before the first one. */

@@ -95,8 +95,7 @@ static inline bool gsk_rec_queued(const struct gsk_sock *gsk,
 		return false;
 
 	/* The log is shared, so a socket skips the records that it has dropped. */
-	if (gsk_ranges_contain(&gsk->rxq.rejoins, pos) ||
-	    gsk_ranges_contain(&gsk->filter.ranges, pos))
+	if (gsk_ranges_contain(&gsk->rxq.rejoins, pos))
 		return false;
 	if (rec->lossy && gsk_ranges_contain(&gsk->dgram.ranges, pos))
 		return false;
@@ -155,32 +154,6 @@ static inline void gsk_rec_put(struct gsk_net *gn, struct gsk_group *grp,
 	/* If its credit is still due, gn->consumed has @rec and frees it. */
 	if (!rec->holds_credit)
 		gpe_rec_free(gn->node, rec);
-}
-
-/*
- * Point *@mark at @rec, or clear it. A mark is a bookmark in the delivery log,
- * at or after the socket's cursor, where a batched walk resumes. Its record
- * need not be in the socket's queue, so the mark holds a reference.
- */
-static inline void gsk_mark_set(struct gsk_sock *gsk, struct gpe_rec **mark,
-				struct gpe_rec *rec)
-{
-	if (rec)
-		gsk_rec_cb(rec)->refs++;
-	if (*mark)
-		gsk_rec_put(gsk->gn, gsk->grp, *mark, false);
-	*mark = rec;
-}
-
-/* Advance the bookmark *@mark to the cursor if the cursor has overtaken it. */
-static inline void gsk_mark_follow(struct gsk_sock *gsk, struct gpe_rec **mark)
-{
-	struct gpe_rec *cursor = gsk->rxq.cursor;
-
-	if (!*mark)
-		return;
-	if (!cursor || gsk_rec_pos(*mark) < gsk_rec_pos(cursor))
-		gsk_mark_set(gsk, mark, cursor);
 }
 
 #endif /* GSK_MEMBER_LOG_H */

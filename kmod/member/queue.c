@@ -21,9 +21,7 @@
  * since a socket option or a rejoin may move the cursor.
  *
  * Every walk over the log stops when the lock budget is exhausted, keeps a
- * reference to the record that it has reached, and resumes later. Messages for
- * whose filter there is no budget are queued unfiltered, and cannot be read
- * until the worker or a reader has run the filter.
+ * reference to the record that it has reached, and resumes later.
  *
  * A socket is attached while delivered records are added to its queue, and gone
  * once the engine has released it. It rejoins after its node was out of the
@@ -37,7 +35,6 @@
 #include "member/batch.h"
 #include "member/consumed.h"
 #include "member/dgram.h"
-#include "member/filter.h"
 #include "member/log.h"
 #include "member/query.h"
 #include "member/queue.h"
@@ -49,7 +46,7 @@
 void gsk_queue_init(struct gsk_sock *gsk)
 {
 	INIT_LIST_HEAD(&gsk->rxq.unicast);
-	INIT_LIST_HEAD(&gsk->rxq.deferred_node);
+	INIT_LIST_HEAD(&gsk->rxq.seek_node);
 	gsk->rxq.rejoins.range = gsk->rxq.rejoin_buf;
 	gsk->rxq.gaps.range = gsk->rxq.gap_buf;
 	gsk->rxq.coalesced.range = &gsk->rxq.coalesced_buf;
@@ -94,6 +91,19 @@ bool gsk_queue_rejoined(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 /* ---- dequeueing ---- */
 
 /*
+ * Point rxq.release_mark at @rec, or clear it. The record need not be in the
+ * socket's queue, so the mark holds a reference.
+ */
+static void gsk_release_mark_set(struct gsk_sock *gsk, struct gpe_rec *rec)
+{
+	if (rec)
+		gsk_rec_cb(rec)->refs++;
+	if (gsk->rxq.release_mark)
+		gsk_rec_put(gsk->gn, gsk->grp, gsk->rxq.release_mark, false);
+	gsk->rxq.release_mark = rec;
+}
+
+/*
  * Move the cursor to the socket's next record in the delivery log. If the lock
  * budget runs out first, stop at a record to skip, and set rxq.parked.
  */
@@ -110,13 +120,13 @@ static __always_inline void gsk_cursor_advance(struct gsk_sock *gsk)
 	if (gsk->rxq.parked)
 		gsk_rec_cb(rec)->refs++;
 	gsk->rxq.cursor = rec;
-
 	gsk->rxq.batch.done = 0;
-	if (unlikely(gsk->filter.n_partial))
-		gsk->rxq.batch.done = gsk_filter_cursor_drops(gsk);
 
-	gsk_mark_follow(gsk, &gsk->rxq.release_mark);
-	gsk_mark_follow(gsk, &gsk->filter.unfiltered);
+	/* The release mark never falls behind the cursor. */
+	if (!gsk->rxq.release_mark)
+		return;
+	if (!rec || gsk_rec_pos(gsk->rxq.release_mark) < gsk_rec_pos(rec))
+		gsk_release_mark_set(gsk, rec);
 }
 
 static void gsk_queue_set_nodes(struct gsk_sock *gsk, const struct gpe_rec *rec)
@@ -166,8 +176,8 @@ static __always_inline void gsk_queue_count(struct gsk_sock *gsk,
 }
 
 /* Drop the queue's reference to @rec, and its credit reference if @credit. */
-__always_inline void gsk_queue_put(struct gsk_sock *gsk, struct gpe_rec *rec,
-				   bool credit)
+static __always_inline void gsk_queue_put(struct gsk_sock *gsk,
+					  struct gpe_rec *rec, bool credit)
 {
 	gsk_queue_count(gsk, rec, -1);
 	gsk_rec_put(gsk->gn, gsk->grp, rec, credit);
@@ -317,34 +327,67 @@ static void gsk_gap_add(struct gsk_sock *gsk, u64 pos)
 }
 
 /* Dequeue the unicast message @rec, which may free it. */
-void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
+static void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	if (gsk->rxq.release_unicast == rec)
 		gsk->rxq.release_unicast = gsk_unicast_next(gsk, rec);
-	if (gsk->filter.unfiltered_unicast == rec)
-		gsk->filter.unfiltered_unicast = gsk_unicast_next(gsk, rec);
 	gsk_queue_put(gsk, rec, gsk_rec_cb(rec)->unicast_credit);
 }
 
-/* Run the postponed socket filter at the cursor. */
-static enum gsk_filter_verdict gsk_cursor_filter(struct gsk_sock *gsk)
+/*
+ * Return the highest queue limit for which senders may still hold flow-control
+ * credit. A state transfer does not raise the queue limit of a client.
+ */
+static u32 gsk_queue_limit_max(const struct gsk_sock *gsk)
 {
-	enum gsk_filter_verdict verdict = GSK_FILTER_ACCEPT;
-	struct gpe_rec *rec = gsk->rxq.cursor;
-	struct gpe_rec *next = NULL;
+	if (gsk->client)
+		return gsk->rxq.limit_max;
+	return max(gsk->rxq.limit_max, gsk->grp->xfer_limit_max);
+}
 
-	if (rec->type == GPE_REC_MSG) {
-		verdict = gsk_filter_rec(gsk, rec);
-		if (verdict == GSK_FILTER_PENDING)
-			return verdict;
-		gsk->rxq.batch.done = gsk->filter.batch.set;
+/*
+ * If @rec is a query, have the worker decline it on behalf of the socket. @rec
+ * is being delivered, or is in the socket's queue. If that is impossible, evict
+ * the member, which ends the query, too.
+ */
+static void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
+{
+	struct gsk_sock_query *query = &gsk->query;
+	struct gsk_decline *decline;
+	struct gpe_msg_info info;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (rec->rpc != GPE_RPC_QUERY || gsk->gone || gsk->evicting)
+		return;
+
+	/* A socket is a target of its own query only if that is a unicast. */
+	if (gsk_rec_is_own(gsk, rec)) {
+		gpe_msg_info(rec, &info);
+		if (info.dst_port)
+			gsk_query_declined(gsk, &info);
+		return;
 	}
 
-	/* If the filter was detached, accept all unfiltered messages. */
-	if (gsk_filter_attached(gsk))
-		next = gsk_log_next(gsk, rec);
-	gsk_mark_set(gsk, &gsk->filter.unfiltered, next);
-	return verdict;
+	/* Only a faulty node sends a query without credit, or exceeds it. */
+	if (!rec->holds_credit ||
+	    query->declines_cost > 4ULL * gsk_queue_limit_max(gsk))
+		return;
+
+	gsk->gn->cost += GSK_COST_VISIT;
+	decline = kmalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
+	if (!decline && !query->spare.rec)
+		decline = &query->spare;
+	if (!decline) {
+		gsk_queue_overrun(gsk);
+		return;
+	}
+
+	/* The query withholds its sender's credit until the decline is sent. */
+	decline->rec = rec;
+	gsk_rec_cb(rec)->credit_refs++;
+	query->declines_cost += gsk_rec_cb(rec)->cost;
+	list_add_tail(&decline->list, &query->declines);
+	gsk_wake_declines(gsk);
 }
 
 /*
@@ -369,31 +412,18 @@ static bool gsk_cursor_seek(struct gsk_sock *gsk)
 
 	for (n = 0;; n++) {
 		struct gpe_rec *rec = gsk->rxq.cursor;
-		bool skip, first_skip;
 
 		if (!rec || rec == gsk->rxq.reading)
 			return true;
 
-		skip = gsk->rxq.parked || gsk_rec_excluded(gsk, rec);
 		if (!gsk_cursor_check_queries(gsk))
 			return false;
-		if (!skip && rec != gsk->filter.unfiltered)
+		if (!gsk->rxq.parked && !gsk_rec_excluded(gsk, rec))
 			return true;
 
 		/* Skip one record (the usual case) even without lock budget. */
-		first_skip = skip && n == 0;
-		if (n == GSK_BATCH)
+		if (n == GSK_BATCH || (n && gsk_lock_budget_exhausted(gsk->gn)))
 			return false;
-		if (!first_skip && gsk_lock_budget_exhausted(gsk->gn))
-			return false;
-
-		if (!skip) {
-			enum gsk_filter_verdict verdict =
-				gsk_cursor_filter(gsk);
-
-			if (verdict != GSK_FILTER_DROP)
-				return verdict == GSK_FILTER_ACCEPT;
-		}
 
 		/* The socket will not read this record. */
 		if (!gsk->rxq.parked)
@@ -408,8 +438,7 @@ static bool gsk_cursor_at_msg(const struct gsk_sock *gsk)
 	const struct gpe_rec *rec = gsk->rxq.cursor;
 
 	return rec && rec->type == GPE_REC_MSG && !gsk->rxq.parked &&
-	       !gsk->rxq.skipping && rec != gsk->filter.unfiltered &&
-	       !gsk_rec_excluded(gsk, rec);
+	       !gsk->rxq.skipping && !gsk_rec_excluded(gsk, rec);
 }
 
 /*
@@ -439,12 +468,11 @@ static bool gsk_queue_may_be_readable(const struct gsk_sock *gsk)
 }
 
 /**
- * gsk_queue_seek() - skip the records that options or the filter exclude
+ * gsk_queue_seek() - skip the records that the socket's options or state exclude
  * @gsk: the socket; gn->lock is held, and the remaining lock budget applies
  *
- * Runs after each move of the cursor and each change of options, so a readable
- * record at the cursor has always passed the filter. Stops at a record that a
- * reader is copying.
+ * Runs after each move of the cursor and each change of options. Stops at a
+ * record that a reader is copying.
  *
  * Return: true if the cursor is at a readable record or at the end. Otherwise
  * nothing can be read yet: the caller yields the lock and calls again.
@@ -512,7 +540,7 @@ bool gsk_queue_release(struct gsk_sock *gsk)
 
 		if (gsk_rec_holds_credit(gsk, rec) && gsk_rec_queued(gsk, rec))
 			gsk_rec_put_credit(gn, rec);
-		gsk_mark_set(gsk, &rxq->release_mark, gsk_log_next(gsk, rec));
+		gsk_release_mark_set(gsk, gsk_log_next(gsk, rec));
 	}
 
 	while (rxq->release_unicast && !gsk_lock_budget_exhausted(gn)) {
@@ -538,7 +566,7 @@ bool gsk_queue_release(struct gsk_sock *gsk)
 bool gsk_queue_release_begin(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	gsk_mark_set(gsk, &gsk->rxq.release_mark, gsk->rxq.cursor);
+	gsk_release_mark_set(gsk, gsk->rxq.cursor);
 	gsk->rxq.release_unicast = list_first_entry_or_null(
 		&gsk->rxq.unicast, struct gpe_rec, link);
 	return gsk_queue_release(gsk);
@@ -560,8 +588,7 @@ struct gpe_rec *gsk_queue_peek(const struct gsk_sock *gsk)
 		msg = list_first_entry(&rxq->unicast, struct gpe_rec, link);
 		if (!rxq->cursor ||
 		    gsk_rec_pos(msg) <= gsk_rec_pos(rxq->cursor))
-			return msg == gsk->filter.unfiltered_unicast ? NULL :
-								       msg;
+			return msg;
 	}
 
 	return rxq->skipping ? NULL : rxq->cursor;
@@ -573,7 +600,7 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 	lockdep_assert_held(&gsk->gn->lock);
 	gsk->rxq.reading = rec;
 	gsk->rxq.reading_unicast = rec != gsk->rxq.cursor;
-	gsk->rxq.batch.skip = gsk->rxq.batch.done;
+	gsk->rxq.batch.first = gsk->rxq.batch.done;
 	gsk->rxq.after_gap =
 		rec->type == GPE_REC_MSG &&
 		gsk_ranges_search(&gsk->rxq.gaps, gsk_rec_pos(rec));
@@ -581,7 +608,7 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 }
 
 /* Wake the senders that were waiting for this queue to shrink. */
-__always_inline void gsk_queue_space_freed(struct gsk_sock *gsk)
+static __always_inline void gsk_queue_space_freed(struct gsk_sock *gsk)
 {
 	if (unlikely(gsk->grp->has_excess))
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
@@ -630,8 +657,8 @@ static __always_inline void gsk_queue_consume(struct gsk_sock *gsk,
 		return;
 
 	if (rec->extra) {
-		gsk->rxq.batch.done |= gsk->rxq.batch.taken;
-		if (gsk->rxq.batch.done != gsk_batch_all(rec))
+		gsk->rxq.batch.done += gsk->rxq.batch.taken;
+		if (gsk->rxq.batch.done < gsk_rec_count(rec))
 			return;
 	}
 
@@ -791,62 +818,6 @@ static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
 	gsk->xfer.rx_state = GSK_XFER_RX_OFFERED;
 }
 
-/*
- * Return the highest queue limit for which senders may still hold flow-control
- * credit. A state transfer does not raise the queue limit of a client.
- */
-static u32 gsk_queue_limit_max(const struct gsk_sock *gsk)
-{
-	if (gsk->client)
-		return gsk->rxq.limit_max;
-	return max(gsk->rxq.limit_max, gsk->grp->xfer_limit_max);
-}
-
-/*
- * If @rec is a query, have the worker decline it on behalf of the socket. @rec
- * is being delivered, or is in the socket's queue. If that is impossible, evict
- * the member, which ends the query, too.
- */
-void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
-{
-	struct gsk_sock_query *query = &gsk->query;
-	struct gsk_decline *decline;
-	struct gpe_msg_info info;
-
-	lockdep_assert_held(&gsk->gn->lock);
-	if (rec->rpc != GPE_RPC_QUERY || gsk->gone || gsk->evicting)
-		return;
-
-	/* A socket is a target of its own query only if that is a unicast. */
-	if (gsk_rec_is_own(gsk, rec)) {
-		gpe_msg_info(rec, &info);
-		if (info.dst_port)
-			gsk_query_declined(gsk, &info);
-		return;
-	}
-
-	/* Only a faulty node sends a query without credit, or exceeds it. */
-	if (!rec->holds_credit ||
-	    query->declines_cost > 4ULL * gsk_queue_limit_max(gsk))
-		return;
-
-	gsk->gn->cost += GSK_COST_VISIT;
-	decline = kmalloc(sizeof(*decline), GFP_ATOMIC | __GFP_NOWARN);
-	if (!decline && !query->spare.rec)
-		decline = &query->spare;
-	if (!decline) {
-		gsk_queue_overrun(gsk);
-		return;
-	}
-
-	/* The query withholds its sender's credit until the decline is sent. */
-	decline->rec = rec;
-	gsk_rec_cb(rec)->credit_refs++;
-	query->declines_cost += gsk_rec_cb(rec)->cost;
-	list_add_tail(&decline->list, &query->declines);
-	gsk_wake_declines(gsk);
-}
-
 /* Add @rec to the queue's counters; evict the member if they are too high. */
 static __always_inline void gsk_queue_account_add(struct gsk_sock *gsk,
 						  const struct gpe_rec *rec)
@@ -928,20 +899,48 @@ void gsk_queue_coalesce_view(struct gsk_sock *gsk, struct gpe_rec *old)
 	gsk_queue_put(gsk, old, false);
 }
 
-/* Schedule deferred work for the socket, see deferred.c. */
-static void gsk_queue_defer(struct gsk_sock *gsk)
+/*
+ * Have the worker finish a gsk_queue_seek() for which a delivery, which cannot
+ * yield the lock, had no budget. That takes many queries to check or to decline.
+ */
+static void gsk_queue_schedule_seek(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
 
-	if (list_empty(&gn->deferred))
+	if (list_empty(&gn->seeks))
 		gsk_net_schedule_locked(gn);
-	if (list_empty(&gsk->rxq.deferred_node))
-		list_add_tail(&gsk->rxq.deferred_node, &gn->deferred);
+	if (list_empty(&gsk->rxq.seek_node))
+		list_add_tail(&gsk->rxq.seek_node, &gn->seeks);
 }
 
-/* Enqueue the log record @rec. If @unfiltered, the filter has yet to run. */
-static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
-			  bool unfiltered)
+/* Spend one lock budget on gn->seeks, round-robin. Worker only; takes gn->lock. */
+void gsk_queue_seek_work(struct gsk_net *gn)
+{
+	spin_lock_bh(&gn->lock);
+	gsk_lock_budget_reset(gn);
+	while (!list_empty(&gn->seeks) && !gsk_lock_budget_exhausted(gn)) {
+		struct gsk_sock *gsk = list_first_entry(
+			&gn->seeks, struct gsk_sock, rxq.seek_node);
+
+		gn->cost += GSK_COST_VISIT;
+		if (gsk_queue_seek(gsk))
+			list_del_init(&gsk->rxq.seek_node);
+		else
+			list_move_tail(&gsk->rxq.seek_node, &gn->seeks);
+
+		gsk_queue_space_freed(gsk);
+		if (gsk->gone)
+			gsk_queue_set_error(gsk);
+	}
+
+	if (!list_empty(&gn->seeks))
+		gsk_net_schedule_locked(gn);
+	spin_unlock_bh(&gn->lock);
+	gsk_wake_flush(gn);
+}
+
+/* Enqueue the log record @rec. */
+static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	bool holds_credit = gsk_rec_holds_credit(gsk, rec);
 
@@ -952,15 +951,10 @@ static void gsk_queue_add(struct gsk_sock *gsk, struct gpe_rec *rec,
 	}
 	gsk_queue_account_add(gsk, rec);
 
-	if (unlikely(unfiltered) && !gsk->filter.unfiltered) {
-		gsk_mark_set(gsk, &gsk->filter.unfiltered, rec);
-		gsk_queue_defer(gsk);
-	}
-
 	if (!gsk->rxq.cursor) {
 		gsk->rxq.cursor = rec;
 		if (!gsk_queue_seek(gsk))
-			gsk_queue_defer(gsk);
+			gsk_queue_schedule_seek(gsk);
 	}
 
 	/* A pending wake-up will do: the reader then waits for gn->lock. */
@@ -990,9 +984,6 @@ static bool gsk_queue_awaits_xfer(const struct gsk_sock *gsk)
 /* Deliver @rec, which was just appended to the log, to an attached socket. */
 void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
-	bool filter = gsk_filter_attached(gsk) && rec->type == GPE_REC_MSG;
-	bool defer = false;
-
 	lockdep_assert_held(&gsk->gn->lock);
 	if (!gsk_rec_is_for(gsk, rec))
 		return;
@@ -1012,30 +1003,16 @@ void gsk_queue_deliver(struct gsk_sock *gsk, struct gpe_rec *rec)
 		return;
 	}
 
-	/*
-	 * The filter runs in log order, and needs budget and a free range. A batch
-	 * may take more than one budget, so it is queued first.
-	 */
-	if (filter)
-		defer = gsk->filter.unfiltered || rec->extra ||
-			gsk_lock_budget_exhausted(gsk->gn) ||
-			!gsk_filter_can_record(gsk, rec);
-
-	if (rec->type == GPE_REC_MSG && gsk_queue_awaits_xfer(gsk))
-		goto decline;
-	if (filter && !defer &&
-	    gsk_filter_try_drop(gsk, rec) == GSK_FILTER_DROP)
-		goto decline;
+	if (rec->type == GPE_REC_MSG && gsk_queue_awaits_xfer(gsk)) {
+		gsk_queue_decline(gsk, rec);
+		return;
+	}
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, false))
 		return;
 
 	if (rec->type == GPE_REC_XFER)
 		gsk_queue_xfer_offered(gsk, gsk_rec_xfer(rec));
-	gsk_queue_add(gsk, rec, defer);
-	return;
-
-decline:
-	gsk_queue_decline(gsk, rec);
+	gsk_queue_add(gsk, rec);
 }
 
 /* End the delivery of @rec, and free it if no socket has queued it. */
@@ -1050,9 +1027,8 @@ void gsk_queue_rec_done(struct gsk_net *gn, struct gsk_group *grp,
 	gsk_rec_put(gn, grp, rec, false);
 }
 
-/* Enqueue the unicast @rec. If @unfiltered, the filter has yet to run. */
-static void gsk_queue_add_unicast(struct gsk_sock *gsk, struct gpe_rec *rec,
-				  bool unfiltered)
+/* Enqueue the unicast @rec. */
+static void gsk_queue_add_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	struct gsk_rec_cb *cb = gsk_rec_cb(rec);
 
@@ -1062,24 +1038,12 @@ static void gsk_queue_add_unicast(struct gsk_sock *gsk, struct gpe_rec *rec,
 		cb->credit_refs++;
 	list_add_tail(&rec->link, &gsk->rxq.unicast);
 	gsk_queue_account_add(gsk, rec);
-
-	if (unlikely(unfiltered) && !gsk->filter.unfiltered_unicast) {
-		gsk->filter.unfiltered_unicast = rec;
-		gsk_queue_defer(gsk);
-	}
-
-	/* Otherwise the deferred work wakes the readers. */
-	if (!gsk->filter.unfiltered_unicast)
-		gsk_wake_sock(gsk, GSK_WAKE_READ);
+	gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
 /* Deliver @rec, which is addressed to this attached socket alone. */
 void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
-	bool filter = gsk_filter_attached(gsk) && !gsk_rec_is_reply(rec);
-	bool defer = filter && (gsk->filter.unfiltered_unicast ||
-				gsk_lock_budget_exhausted(gsk->gn));
-
 	lockdep_assert_held(&gsk->gn->lock);
 	/*
 	 * Messages to a client are not flow-controlled, so its queue would grow
@@ -1097,13 +1061,11 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 			goto decline;
 		if (rec->rpc == GPE_RPC_QUERY && gsk_queue_awaits_xfer(gsk))
 			goto decline;
-		if (filter && !defer && !gsk_filter_run(gsk, rec))
-			goto decline;
 	}
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, true))
 		return;
 
-	gsk_queue_add_unicast(gsk, rec, defer);
+	gsk_queue_add_unicast(gsk, rec);
 	return;
 
 decline:

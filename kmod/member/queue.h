@@ -18,16 +18,16 @@
 #define GSK_OWN_OVERHEAD 256
 
 /**
- * struct gsk_rxq_batch - progress within a batch, as sets of its messages
- * @done: those of the record at the cursor that were read, or dropped by the filter
- * @skip: @done at the start of the current read
- * @taken: those that the read has copied. The holder of rd_lock uses this field and
- *	@skip without gn->lock
+ * struct gsk_rxq_batch - progress within a batch
+ * @done: number of messages of the record at the cursor that were read
+ * @first: @done at the start of the current read
+ * @taken: number of messages that the read has copied. The holder of rd_lock uses
+ *	this field and @first without gn->lock
  */
 struct gsk_rxq_batch {
-	u64 done;
-	u64 skip;
-	u64 taken;
+	u32 done;
+	u32 first;
+	u32 taken;
 };
 
 /**
@@ -65,9 +65,9 @@ struct gsk_rxq_batch {
  *	views came in between; else NULL, as @view_read lists all who left
  * @nodes: the node view at @cursor; NULL before the first view
  * @release_mark: once the member is gone, the first log record whose
- *	flow-control credit it has yet to release; see gsk_mark_set()
+ *	flow-control credit it has yet to release; referenced
  * @release_unicast: the first such message in @unicast; holds no reference
- * @deferred_node: in gn->deferred; close removes it
+ * @seek_node: in gn->seeks; close removes it
  * @rejoins: log ranges from which the member was absent, since its node was out
  *	of the cluster. Each ends at the view of the rejoin
  * @resumed: bit i: GROUP_EV_RESUMED is to be read at the end of rejoin i
@@ -109,7 +109,7 @@ struct gsk_rxq {
 	struct gpe_nodes *nodes;
 	struct gpe_rec *release_mark;
 	struct gpe_rec *release_unicast;
-	struct list_head deferred_node;
+	struct list_head seek_node;
 	struct gsk_ranges rejoins;
 	u32 resumed;
 	struct gsk_ranges gaps;
@@ -141,7 +141,6 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_queue_read_end(struct gsk_sock *gsk, bool consume);
 void gsk_queue_progress(struct gsk_sock *gsk);
 u32 gsk_queue_min_space(const struct gsk_sock *gsk);
-void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec);
 void gsk_queue_overrun(struct gsk_sock *gsk);
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk);
 void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid);
@@ -150,9 +149,7 @@ void gsk_queue_state_lost_read(struct gsk_sock *gsk);
 void gsk_queue_schedule_evict(struct gsk_sock *gsk);
 bool gsk_queue_apply_options(struct gsk_sock *gsk);
 void gsk_queue_set_error(struct gsk_sock *gsk);
-void gsk_queue_put(struct gsk_sock *gsk, struct gpe_rec *rec, bool credit);
-void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec);
 bool gsk_queue_seek(struct gsk_sock *gsk);
-void gsk_queue_space_freed(struct gsk_sock *gsk);
+void gsk_queue_seek_work(struct gsk_net *gn);
 
 #endif /* GSK_MEMBER_QUEUE_H */

@@ -12,7 +12,7 @@
  * struct gsk_rec_cb - the glue's control block of a record, like sk_buff.cb
  * @pos: position in the delivery log. A unicast message has the position of the
  *	log record that it precedes
- * @refs: sockets that have the record queued, bookmarks (gsk_mark_set()), and
+ * @refs: sockets that have the record queued, gsk_rxq.release_mark, and
  *	readers copying it
  * @credit_refs: sockets among @refs that withhold the sender's credit: members
  *	that are not gone, except for the sender itself; unsent
@@ -21,7 +21,6 @@
  * @cost: bytes in flow control: the payload plus GPE_RECORD_COST
  * @unicast_credit: the destination of a unicast is among @credit_refs
  * @no_loopback: the local sender had GROUP_LOOPBACK off at delivery
- * @in_filter_skb: the start of the payload was copied to gn->filter.skb
  * @superseded: a view that the next view follows directly, so that sockets may
  *	coalesce the two
  * @next: link in gn->consumed, once @credit_refs is 0
@@ -35,7 +34,6 @@ struct gsk_rec_cb {
 	u32 cost : 28;
 	u32 unicast_credit : 1;
 	u32 no_loopback : 1;
-	u32 in_filter_skb : 1;
 	u32 superseded : 1;
 	struct gpe_rec *next;
 	u64 tstamp;

@@ -8,7 +8,6 @@
 #include "member/autotune.h"
 #include "member/departure.h"
 #include "member/dgram.h"
-#include "member/filter.h"
 #include "member/hold.h"
 #include "member/memcg.h"
 #include "member/principal.h"
@@ -190,7 +189,6 @@ struct gsk_sock_xfer {
  * @snd: send state
  * @rxq: receive queue
  * @wake: pending wake-ups
- * @filter: socket filter
  * @dgram: best-effort messages
  * @query: group RPC
  * @stable: stability notification
@@ -243,7 +241,6 @@ struct gsk_sock {
 	struct gsk_sock_snd snd;
 	struct gsk_rxq rxq;
 	struct gsk_sock_wake wake;
-	struct gsk_sock_filter filter;
 	struct gsk_sock_dgram dgram;
 	struct gsk_sock_query query;
 	struct gsk_sock_stable stable;
@@ -305,11 +302,6 @@ static inline bool gsk_has_departure(const struct gsk_sock *gsk)
 static inline bool gsk_has_evicted_event(const struct gsk_sock *gsk)
 {
 	return gsk->rxq.evicted_pending && gsk_wants(gsk, GROUP_EV_EVICTED);
-}
-
-static inline bool gsk_filter_attached(const struct gsk_sock *gsk)
-{
-	return unlikely(rcu_access_pointer(gsk->sk.sk_filter));
 }
 
 static inline bool gsk_has_queries(const struct gsk_sock *gsk)

@@ -55,7 +55,6 @@ static u64 gsk_view_charge_snapshot(struct gsk_sock *gsk)
 	if (rxq->rejoins.n)
 		vc->class.port = gsk->port;
 	vc->unshared = !list_empty(&rxq->unicast) ||
-		       gsk_skips_ahead(rxq, &gsk->filter.ranges) ||
 		       gsk_skips_ahead(rxq, &gsk->dgram.ranges);
 
 	/* Do not charge for the current view, which the engine holds anyway. */

@@ -21,7 +21,6 @@
 #include <linux/user_namespace.h>
 #include <linux/utsname.h>
 #include "core/sysctl.h"
-#include "member/filter.h"
 #include "member/user.h"
 #include "node/alloc.h"
 #include "node/debugfs.h"
@@ -164,7 +163,6 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 {
 	struct gsk_reserves *reserves = gsk_reserve_new(gn);
-	struct sk_buff *filter_skb = gsk_filter_alloc_skb();
 	struct gsk_bearers *b = gsk_bearers_new(gn);
 	struct gsk_capture *cap = NULL;
 	struct gpe_node *node;
@@ -172,7 +170,7 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	int err = -ENOMEM;
 
 	out = kvmalloc(sizeof(*out), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
-	if (!out || !b || !reserves || !filter_skb)
+	if (!out || !b || !reserves)
 		goto err_free;
 
 	node = gsk_node_create(gn, reserves, &cap);
@@ -194,7 +192,6 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	gn->run.out = out;
 	gn->capture = cap;
 	gn->reserves = reserves;
-	gn->filter.skb = filter_skb;
 	gn->stats = b->stats;
 	gn->left = &b->left;
 	gn->quota = quota;
@@ -217,7 +214,6 @@ err_free:
 	gsk_capture_end(cap);
 	kvfree(out);
 	gsk_bearers_free(b);
-	kfree_skb(filter_skb);
 	gsk_reserve_free(reserves);
 	return err;
 }

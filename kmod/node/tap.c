@@ -434,7 +434,7 @@ int gsk_tap_create(struct net *net, struct socket *sock,
 		      kern);
 	if (!sk)
 		goto err_free;
-	sock_init_data(sock, sk);
+	gsk_sock_init_data(sock, sk);
 	sock->ops = &gsk_tap_ops;
 
 	tap = gsk_tap_sk(sk);

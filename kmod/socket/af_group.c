@@ -310,7 +310,6 @@ static void gsk_destruct(struct sock *sk)
 	put_cred(gsk->who.cred);
 	gsk_container_put(gsk->who.container);
 	put_pid(gsk->task);
-	kfree(gsk->filter.ranges.range);
 	gsk_obj_destroyed(GSK_OBJ_SOCK);
 }
 
@@ -425,7 +424,7 @@ static int gsk_sock_create(struct net *net, struct socket *sock,
 	if (!sk)
 		goto err_charge_sk;
 
-	sock_init_data(sock, sk);
+	gsk_sock_init_data(sock, sk);
 	sock->ops = &gsk_ops;
 	gsk_set_custom_sockopt(sock);
 	sk->sk_destruct = gsk_destruct;

@@ -18,7 +18,6 @@
 #include "core/sysctl.h"
 #include "member/consumed.h"
 #include "member/cred.h"
-#include "member/filter.h"
 #include "member/group.h"
 #include "member/memcg.h"
 #include "member/queue.h"
@@ -212,8 +211,6 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 		return err;
 
 	gsk_task_update(gsk);
-	if (gsk_filter_attached(gsk) && !gsk->filter.ranges.range)
-		gsk_filter_alloc_ranges(gsk);
 
 	/* Charge for the queue before any sender gets credit for it. */
 	err = gsk_memcg_charge_rcvbuf(gsk, limit);
@@ -306,7 +303,7 @@ static void gsk_member_close(struct gsk_sock *gsk)
 	gsk->closed = true;
 	gsk_queue_detach(gsk, gsk->grp->next_pos);
 
-	list_del_init(&gsk->rxq.deferred_node);
+	list_del_init(&gsk->rxq.seek_node);
 	if (!list_empty(&gsk->evict_node)) {
 		list_del_init(&gsk->evict_node);
 		__sock_put(&gsk->sk);

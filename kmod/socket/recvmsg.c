@@ -18,8 +18,6 @@
 #include <linux/uio.h>
 #include "member/batch.h"
 #include "member/cred.h"
-#include "member/deferred.h"
-#include "member/filter.h"
 #include "member/memcg.h"
 #include "member/order.h"
 #include "member/query.h"
@@ -83,8 +81,8 @@ gsk_recv_classify(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (rec)
 		return GSK_RECV_RECORD;
 
-	/* The end comes once the member is gone and no deferred work is left. */
-	if (!gsk->gone || gsk->rxq.skipping || gsk->filter.unfiltered_unicast)
+	/* The end comes once the member is gone and no record is left to skip. */
+	if (!gsk->gone || gsk->rxq.skipping)
 		return GSK_RECV_NONE;
 	if (gsk_has_evicted_event(gsk))
 		return GSK_RECV_EVICTED;
@@ -620,29 +618,20 @@ static __always_inline int gsk_recv_payload(struct msghdr *msg, size_t len,
 	return flags & MSG_TRUNC ? seg->len : min_t(size_t, seg->len, len);
 }
 
-/* Return the number of the next message to read from the pinned record @rec. */
-static u32 gsk_recv_index(const struct gsk_sock *gsk, const struct gpe_rec *rec)
-{
-	return rec->extra ? __ffs64(~gsk->rxq.batch.skip) : 0;
-}
-
 /*
  * Return how many messages of the batch @rec, from @first on, this call may return.
- * They must be adjacent, and the program must be able to learn their lengths.
+ * The program must be able to learn their lengths.
  */
 static u32 gsk_recv_batch_max(const struct gsk_sock *gsk,
 			      const struct msghdr *msg,
 			      const struct gpe_rec *rec, u32 first)
 {
-	u64 dropped = gsk->rxq.batch.skip >> first;
 	size_t max = gsk_rec_count(rec) - first;
 
 	if (!READ_ONCE(gsk->opt.batch) || !msg->msg_control ||
 	    msg->msg_controllen < CMSG_LEN(sizeof(u32)))
 		return 1;
 
-	if (dropped)
-		max = __ffs64(dropped);
 	return min(max, (msg->msg_controllen - CMSG_LEN(0)) / sizeof(u32));
 }
 
@@ -651,7 +640,7 @@ static noinline int gsk_recv_batch(struct gsk_sock *gsk, struct msghdr *msg,
 				   size_t len, int flags,
 				   const struct gpe_rec *rec)
 {
-	u32 first = gsk_recv_index(gsk, rec);
+	u32 first = gsk->rxq.batch.first;
 	u32 lens[GROUP_BATCH_MAX];
 	struct gpe_seg seg;
 	u32 n;
@@ -667,7 +656,7 @@ static noinline int gsk_recv_batch(struct gsk_sock *gsk, struct msghdr *msg,
 			      n * sizeof(*lens), lens))
 		return -EFAULT;
 
-	gsk->rxq.batch.taken = GENMASK_ULL(first + n - 1, first);
+	gsk->rxq.batch.taken = n;
 	return gsk_recv_payload(msg, len, flags, &seg);
 }
 
@@ -713,7 +702,7 @@ static __always_inline void gsk_recv_mark_read(struct gsk_sock *gsk,
 					       const struct gpe_rec *rec)
 {
 	if (kind == GSK_RECV_RECORD && rec->extra)
-		gsk->rxq.received += hweight64(gsk->rxq.batch.taken);
+		gsk->rxq.received += gsk->rxq.batch.taken;
 	else if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
 		gsk->rxq.received++;
 	else if (kind == GSK_RECV_RESUMED)
@@ -778,9 +767,6 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	int ret;
 
 	for (;;) {
-		if (unlikely(!list_empty(&gsk->rxq.deferred_node)))
-			gsk_deferred_run_sock(gsk);
-
 		/* rd_lock serialises readers while one record is copied. */
 		if (mutex_lock_interruptible(&gsk->rd_lock))
 			return sock_intr_errno(timeo);
@@ -831,7 +817,7 @@ static u32 gsk_recv_len(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 	if (kind == GSK_RECV_FAILURE || kind == GSK_RECV_EOF)
 		return 0;
 	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG) {
-		gsk_rec_message(rec, gsk_recv_index(gsk, rec), &seg);
+		gsk_rec_message(rec, gsk->rxq.batch.first, &seg);
 		return seg.len;
 	}
 
@@ -901,8 +887,6 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 		return -ENOTCONN;
 
 	gsk_task_update(gsk);
-	if (gsk_filter_attached(gsk) && !READ_ONCE(gsk->filter.ranges.range))
-		gsk_filter_alloc_ranges(gsk);
 
 	/* This thread's next message may be a response, which should not be delayed. */
 	if (READ_ONCE(gsk->snd.streamer) == current->pid)

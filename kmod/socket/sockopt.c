@@ -386,7 +386,6 @@ struct group_status gsk_get_status(const struct gsk_sock *gsk)
 		.limit_bytes = gsk->rxq.limit,
 		.sent = atomic64_read(&gsk->snd.sent),
 		.received = gsk->rxq.received,
-		.filtered = gsk->filter.dropped,
 		.missed = gsk->dgram.missed,
 		.request_error = -gsk_request_result(gsk),
 	};

@@ -12,7 +12,7 @@
 /* SO_TIMESTAMPING: only software receive timestamps, taken at delivery. */
 #define GSK_TSFLAGS (SOF_TIMESTAMPING_RX_SOFTWARE | SOF_TIMESTAMPING_SOFTWARE)
 
-/* Return true if every value of @opt is supported. */
+/* Return true if every value of @opt can be left to the core. */
 static bool gsk_option_supported(int opt)
 {
 	switch (opt) {
@@ -31,12 +31,13 @@ static bool gsk_option_supported(int opt)
 	/* Members can always multicast, and heartbeats always run. */
 	case SO_BROADCAST:
 	case SO_KEEPALIVE:
-	/* Implemented in recvmsg.c and member/filter.c. */
+	/* Implemented in recvmsg.c. */
 	case SO_TIMESTAMP_OLD:
 	case SO_TIMESTAMP_NEW:
 	case SO_TIMESTAMPNS_OLD:
 	case SO_TIMESTAMPNS_NEW:
 	case SO_RXQ_OVFL:
+	/* The core refuses any filter; see gsk_sock_init_data(). */
 	case SO_ATTACH_FILTER:
 	case SO_ATTACH_BPF:
 	case SO_DETACH_FILTER:

@@ -605,7 +605,7 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	sock->ops = &gsk_xfer_ops;
 	sock->type = SOCK_STREAM;
 	sock->state = SS_CONNECTED;
-	sock_init_data(sock, sk);
+	gsk_sock_init_data(sock, sk);
 	security_sk_clone(&gsk->sk, sk);
 	timer_setup(&sk->sk_timer, gsk_xfer_timer, 0);
 

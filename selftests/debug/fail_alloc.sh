@@ -267,7 +267,7 @@ round() {
 	check "$1: the module is loaded" load
 	check "$1: three nodes form a cluster" nodes_up $nodes
 	check "$1: the show commands of gsockctl work" show_all
-	check "$1: queries, filters and other options work" api_tour
+	check "$1: queries and other options work" api_tour
 	check "$1: new members receive the state" transfer_state
 	inject_faults
 	check "$1: after the faults all nodes are in one view" \

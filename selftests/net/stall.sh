@@ -12,11 +12,11 @@ needs_guest 'it uses real-time priority'
 export ICOUNT=$1 SENDER=n2 THEN='gsockctl group show >/dev/null'
 shift
 
-quick=(ebpf:64 gaps:50000 bursts:768 lossy:512 query_all:512)
+quick=(backlog:50000 bursts:768 lossy:512 query_all:512)
 # The sender counts towards the limit of 4,096 members per group. Every node applies
 # each membership change, and here all nodes share one CPU and its softirqs, so the
 # largest changes are measured on a standalone node.
-full=(classic:256 ebpf:4095 gaps:130000 bursts:4095 lossy:4095 readers:4095
+full=(backlog:130000 bursts:4095 lossy:4095 readers:4095
 	left:4095 clients:4096 large:60 churn:2047 churn:4095:alone state:2047:alone
 	query_all:4095 query_one:4094:alone groups:4096 nodes:4096)
 case ${1-} in

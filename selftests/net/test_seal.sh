@@ -93,7 +93,7 @@ check 'a sealed datagram does not pass behind a plain one' after_plain
 
 overflows() { in_node 1 cat /proc/net/snmp | awk '/^Udp: [0-9]/ { print $6 }'; }
 rx_exceeds() { [ "$(counter 1 rx_packets)" -gt "$1" ]; }
-# flood LETTER: slow filters exhaust the lock budget, which passes the
+# flood LETTER: deliveries to many members exhaust the lock budget, which passes the
 # socket to the receive worker. The flood continues after that.
 flood() {
 	local views lost rc
@@ -113,8 +113,8 @@ flood() {
 	[ "$(nproc)" = 1 ] || return 0
 	[ $lost = 0 ] && [ "$(counter 1 view_changes)" = "$views" ]
 }
-ip netns exec n1 slow_filters crowd >/tmp/crowd &
-check 'a group has members with slow filters' wait_for 20 grep ready /tmp/crowd
+ip netns exec n1 large_group crowd >/tmp/crowd &
+check 'a group has thousands of members' wait_for 60 grep ready /tmp/crowd
 check 'a flood of forgeries does not fill the receive queue' flood t
 check 'nor does a flood of copies' flood a
 

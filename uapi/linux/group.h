@@ -44,7 +44,6 @@
 #define GROUP_MSG_MAX		1048576	 /* bytes in a message */
 #define GROUP_LOSSY_MAX		1024	 /* bytes in a best-effort message */
 #define GROUP_OWN_MAX		67108864 /* bytes of a socket's unread own messages */
-#define GROUP_FILTER_MAX	4096	 /* payload bytes visible to a socket filter */
 #define GROUP_CLIENTS_MAX	4096	 /* clients of a group */
 #define GROUP_TO_MAX		64	 /* entries in GROUP_CMSG_TO */
 #define GROUP_BATCH_MAX		64	 /* messages in GROUP_CMSG_BATCH */
@@ -400,7 +399,6 @@ struct group_status {
 	__aligned_u64 limit_bytes;	/* limit of queued_bytes; see SO_RCVBUF */
 	__aligned_u64 sent;		/* messages sent */
 	__aligned_u64 received;		/* messages read */
-	__aligned_u64 filtered;		/* messages dropped by the socket filter */
 	__aligned_u64 missed;		/* best-effort messages lost or dropped */
 	__s32	request_error;		/* of the last GROUP_OWNER or GROUP_EVICT that was
 					 * submitted: 0, EINPROGRESS or another errno

@@ -184,7 +184,6 @@ class Status(ctypes.Structure):
         ("limit_bytes", c_uint64),
         ("sent", c_uint64),
         ("received", c_uint64),
-        ("filtered", c_uint64),
         ("missed", c_uint64),
         ("request_error", c_int),
         ("pad", c_uint32),

@@ -64,12 +64,12 @@ SIZE(group_owner, 12);
 SIZE(group_xfer, 32);
 SIZE(group_query, 16);
 SIZE(group_reply, 16);
-SIZE(group_status, 72);
+SIZE(group_status, 64);
 AT(group_status, own_bytes, 12);
 AT(group_status, queued_bytes, 16);
 AT(group_status, received, 40);
-AT(group_status, filtered, 48);
-AT(group_status, request_error, 64);
+AT(group_status, missed, 48);
+AT(group_status, request_error, 56);
 
 union control {
 	char buf[CMSG_SPACE(sizeof(struct group_msg_info))];

@@ -6,11 +6,12 @@
  * A batch is written as a text, in which spaces separate the messages.
  */
 #define _GNU_SOURCE
+#include <sched.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <gsock.h>
 #include "harness.h"
-#include "sender.h"
+#include "sockets.h"
 
 static char buf[GROUP_MSG_MAX + 1];
 
@@ -104,6 +105,28 @@ static struct group_status status(int fd)
 
 	status_of(fd, &st);
 	return st;
+}
+
+/* Join on the sender's node, with loopback off. */
+static int sender(const char *group)
+{
+	const char *name = getenv("SENDER");
+	int fd, here = -1, there = -1;
+	char path[64];
+
+	if (name) {
+		snprintf(path, sizeof(path), "/run/netns/%s", name);
+		here = open("/proc/self/ns/net", O_RDONLY);
+		there = open(path, O_RDONLY);
+		if (setns(there, CLONE_NEWNET))
+			return -1;
+	}
+	fd = join(group);
+	if (name && setns(here, CLONE_NEWNET))
+		return -1;
+	close(here);
+	close(there);
+	return fd < 0 || set_int(fd, GROUP_LOOPBACK, 0) ? -1 : fd;
 }
 
 FIXTURE(batch) {
@@ -373,104 +396,6 @@ TEST_F(batch, bad_requests_are_refused)
 	EXPECT_EQ(GROUP_MSG_MAX - 8, send_raw(self->from, NULL, GROUP_MSG_MAX - 8, largest, 8));
 	EXPECT_EQ(GROUP_MSG_MAX - 8, next(self->to, buf, sizeof(buf), NULL));
 	EXPECT_EQ(0, next(self->to, buf, sizeof(buf), NULL));
-}
-
-/* A filter that is attached after bind() runs ahead of the reader from its next read on. */
-static bool start_reading(int fd)
-{
-	return recv(fd, buf, 1, MSG_DONTWAIT) < 0 && errno == EAGAIN;
-}
-
-TEST_F(batch, filter_sees_each_message)
-{
-	ASSERT_EQ(0, attach_filter(self->to, 'y', 0));
-	ASSERT_TRUE(start_reading(self->to));
-	ASSERT_EQ(0, set_int(self->to, GROUP_BATCH, 1));
-
-	ASSERT_EQ(0, send_words(self->from, "n  n"));
-	ASSERT_TRUE(dropped(self->to, 3));
-	EXPECT_EQ(0, polled(self->to, POLLIN));
-
-	/* The second and third batch are filtered behind an unread one. */
-	ASSERT_EQ(0, send_words(self->from, "n y1 y2 n y3 n"));
-	ASSERT_EQ(0, send_words(self->from, "n n"));
-	ASSERT_EQ(0, send_words(self->from, "y4 n y5"));
-	ASSERT_TRUE(dropped(self->to, 9));
-	EXPECT_EQ(2, status(self->to).queued);
-
-	EXPECT_STREQ("y1 y2", recv_words(self->to));
-	EXPECT_STREQ("y3", recv_words(self->to));
-	EXPECT_STREQ("y4", recv_words(self->to));
-	EXPECT_STREQ("y5", recv_words(self->to));
-	EXPECT_EQ(0, polled(self->to, POLLIN));
-	EXPECT_EQ(9, filtered(self->to));
-}
-
-/* There are more partly dropped batches in the queue than the kernel tracks (256). */
-TEST_F(batch, filter_is_correct_beyond_its_limit)
-{
-	enum { N = 600 };
-	static const char *const formats[] = { "y%d n n", "n y%d n", "n n y%d" };
-	char text[32];
-	int i;
-
-	ASSERT_EQ(0, attach_filter(self->to, 'y', 0));
-	ASSERT_TRUE(start_reading(self->to));
-	for (i = 0; i < N; i++) {
-		snprintf(text, sizeof(text), formats[i % 3], i);
-		ASSERT_EQ(0, send_words(self->from, text));
-	}
-
-	for (i = 0; i < N; i++) {
-		snprintf(text, sizeof(text), "y%d", i);
-		ASSERT_STREQ(text, recv_words(self->to));
-	}
-	EXPECT_EQ(2 * N, filtered(self->to));
-	EXPECT_EQ(0, status(self->to).queued);
-}
-
-/* Attach a filter of up to 1,000 slow instructions, which drops messages of one byte. */
-static int attach_slow_filter(int fd)
-{
-	static struct sock_filter code[1000];
-	struct sock_fprog prog = { ARRAY_SIZE(code), code };
-	int i;
-
-	for (i = 0; i < prog.len; i++)
-		code[i] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
-						       SKF_AD_OFF + SKF_AD_PAY_OFFSET);
-	code[prog.len - 2] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 1);
-	code[prog.len - 1] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 1);
-
-	/* net.core.optmem_max limits the size, to 20 KiB in Linux 6.1. */
-	while (setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog, sizeof(prog))) {
-		if (errno != ENOMEM || prog.len < 100)
-			return -1;
-		prog.filter += prog.len / 2;
-		prog.len -= prog.len / 2;
-	}
-	return 0;
-}
-
-/* The filter takes so long that a batch needs several lock budgets. */
-TEST_F(batch, slow_filter_runs_once_for_each_message)
-{
-	char text[4 * GROUP_BATCH_MAX];
-	int i, len = 0;
-
-	ASSERT_EQ(0, attach_slow_filter(self->to));
-	ASSERT_TRUE(start_reading(self->to));
-
-	for (i = 0; i < GROUP_BATCH_MAX / 2; i++)
-		len += sprintf(text + len, "%sn %02d", i ? " " : "", i);
-	ASSERT_EQ(0, send_words(self->from, text));
-	ASSERT_EQ(0, send_words(self->from, text));
-	ASSERT_TRUE(dropped(self->to, GROUP_BATCH_MAX));
-
-	for (i = 0; i < GROUP_BATCH_MAX; i++)
-		ASSERT_EQ(i % (GROUP_BATCH_MAX / 2), atoi(recv_words(self->to)));
-	EXPECT_EQ(GROUP_BATCH_MAX, filtered(self->to));
-	EXPECT_EQ(0, polled(self->to, POLLIN));
 }
 
 TEST_F(batch, tap_sees_each_message)

@@ -7,7 +7,6 @@
 #define _GNU_SOURCE
 #include <signal.h>
 #include <sys/resource.h>
-#include <linux/filter.h>
 #include <linux/netlink.h>
 #include "nodes.h"
 #include "sockets.h"
@@ -98,29 +97,26 @@ static long udp_overflows(void)
 
 static int lossy_member(void)
 {
+	struct group_props props = { .msg_max = 1000 };
 	int fd = socket(AF_GROUP, SOCK_DGRAM, 0);
 
+	/* Keep the buffer small, so that many sockets fit into the limit of one user. */
+	setsockopt(fd, SOL_GROUP, GROUP_PROPS, &props, sizeof(props));
+	setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &(int){ 1 }, sizeof(int));
 	return try_join(fd, "flood") ?: fd;
 }
 
-/* Each filter instruction runs the flow dissector, which makes delivery slow. */
+/* A thousand members make delivery slower than sending. */
 TEST_F(starve, best_effort_flood_does_not_starve_heartbeats)
 {
-	struct sock_filter code[200];
-	struct sock_fprog prog = { 200, code };
 	static const char text[1000];
 	int i, fd;
 
-	for (i = 0; i < 199; i++)
-		code[i] = (struct sock_filter)BPF_STMT(BPF_LD | BPF_W | BPF_ABS,
-						       SKF_AD_OFF + SKF_AD_PAY_OFFSET);
-	code[i] = (struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0);
 	ASSERT_EQ(0, seteuid(NOBODY));
-	for (i = 0; i < 4; i++) {
+	for (i = 0; i < 1000; i++) {
 		ASSERT_LE(0, fd = lossy_member());
-		ASSERT_EQ(0, setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog,
-					sizeof(prog)));
 	}
+	ASSERT_TRUE(wait_for(fd, POLLOUT));
 	ASSERT_EQ(0, seteuid(0));
 	enter(2);
 	ASSERT_EQ(0, seteuid(NOBODY));

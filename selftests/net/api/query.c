@@ -4,7 +4,6 @@
  * test_query.sh creates the nodes n1 and n2. Requesters are on n1.
  */
 #define _GNU_SOURCE
-#include <linux/filter.h>
 #include <pthread.h>
 #include <signal.h>
 #include <gsock.h>
@@ -32,13 +31,22 @@ static int client(const char *name)
 	return gsock_set_props(fd, &small, sizeof(small)) || gsock_connect(fd, name) ? -1 : fd;
 }
 
-static int drop_all(int fd)
+/* Join as a member that waits for a state, so that the kernel declines its queries. */
+static int decliner(int node, const char *name)
 {
-	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-	struct sock_fprog filter = { 1, &drop };
+	struct group_xfer xfer = { .flags = GROUP_XFER_RECEIVE };
+	struct group_event ev;
+	int fd;
 
-	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &filter,
-			  sizeof(filter));
+	enter(node);
+	fd = group_socket();
+	if (gsock_set_props(fd, &small, sizeof(small)) ||
+	    setsockopt(fd, SOL_GROUP, GROUP_XFER, &xfer, sizeof(xfer)) || try_join(fd, name))
+		return -1;
+
+	if (next(fd, &ev, sizeof(ev), NULL) < 0 || ev.state != GROUP_STATE_WAIT)
+		return -1;
+	return fd;
 }
 
 static int query(int fd, const struct sockaddr_group *to, uint32_t id,
@@ -94,8 +102,8 @@ TEST(thousands_of_declines_arrive)
 	int i, fd;
 
 	for (i = 0; i < MEMBERS; i++)
-		ASSERT_EQ(0, drop_all(member(2, "filters")));
-	ASSERT_LE(0, fd = client("filters"));
+		ASSERT_LE(0, decliner(2, "declines"));
+	ASSERT_LE(0, fd = client("declines"));
 	for (i = 1; i <= QUERIES; i++)
 		ASSERT_EQ(0, query(fd, NULL, i, 0));
 	EXPECT_EQ(MEMBERS * QUERIES,
@@ -106,15 +114,15 @@ TEST(thousands_of_declines_arrive)
 TEST(decline_does_not_wait_for_credit)
 {
 	int stalled = member(1, "credit"), fd = member(1, "credit");
-	int filtered = member(2, "credit"), other = member(2, "credit");
+	int declines = decliner(2, "credit"), other = member(2, "credit");
 	struct sockaddr_group to;
 	struct gsock_request request;
 
-	ASSERT_EQ(0, drop_all(filtered) || gsock_self(stalled, &to));
+	ASSERT_EQ(0, gsock_self(stalled, &to));
 	set_timeo(other, SO_SNDTIMEO, 500);
 	while (!gsock_send_to(other, &to, "", 0, GROUP_ORDER_DEFAULT, 0))
 		;
-	ASSERT_EQ(0, gsock_self(filtered, &to) || query(fd, &to, 1, 0));
+	ASSERT_EQ(0, gsock_self(declines, &to) || query(fd, &to, 1, 0));
 	EXPECT_EQ(1, count_replies(fd, 1, GROUP_REASON_DECLINED));
 	ASSERT_EQ(0, gsock_self(other, &to) || query(fd, &to, 1, 0));
 	request = next_query(other);
@@ -145,13 +153,12 @@ TEST(hundreds_of_clients_get_their_own_replies)
 	}
 }
 
-TEST(filtered_query_to_oneself_is_declined)
+TEST(query_to_oneself_without_the_state_is_declined)
 {
-	int fd = member(1, "self");
+	int fd = decliner(1, "self");
 	struct sockaddr_group to;
 
-	ASSERT_EQ(0,
-		  drop_all(fd) || gsock_self(fd, &to) || query(fd, &to, 1, 0));
+	ASSERT_EQ(0, gsock_self(fd, &to) || query(fd, &to, 1, 0));
 	EXPECT_EQ(1, count_replies(fd, 1, GROUP_REASON_DECLINED));
 }
 

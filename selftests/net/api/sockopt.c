@@ -6,6 +6,8 @@
 #define _GNU_SOURCE
 #include <fcntl.h>
 #include <linux/aio_abi.h>
+#include <linux/bpf.h>
+#include <linux/filter.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,6 +63,61 @@ TEST(options_without_effect_are_refused)
 	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_PASSSEC, &one, sizeof(one)));
 	EXPECT_EQ(-EOPNOTSUPP, set_sol(fd, SO_PASSSEC, &zero, sizeof(zero)));
 	close(fd);
+}
+
+/* Load an eBPF socket filter that drops everything. */
+static int program_new(void)
+{
+	struct bpf_insn code[] = {
+		{ .code = BPF_ALU64 | BPF_MOV | BPF_K },
+		{ .code = BPF_JMP | BPF_EXIT },
+	};
+	union bpf_attr attr = {
+		.prog_type = BPF_PROG_TYPE_SOCKET_FILTER,
+		.insns = (uintptr_t)code,
+		.insn_cnt = ARRAY_SIZE(code),
+		.license = (uintptr_t)"GPL",
+	};
+
+	return syscall(SYS_bpf, BPF_PROG_LOAD, &attr, sizeof(attr));
+}
+
+/* Join with two replicas, and return the descriptor of the second one's state transfer. */
+static int transfer_new(void)
+{
+	struct group_xfer xfer = { .flags = GROUP_XFER_DONATE };
+	struct group_event ev;
+	int fd, i;
+
+	for (i = 0; i < 2; i++) {
+		fd = group_socket();
+		if (setsockopt(fd, SOL_GROUP, GROUP_XFER, &xfer, sizeof(xfer)) ||
+		    try_join(fd, "transfer") || next(fd, &ev, sizeof(ev), NULL) < 0)
+			return -1;
+	}
+	return accept(fd, NULL, NULL);
+}
+
+TEST(no_kind_of_socket_takes_a_filter)
+{
+	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
+	struct sock_fprog classic = { 1, &drop };
+	int program = program_new(), zero = 0;
+	int fds[] = {
+		group_socket(),
+		join("filter"),
+		socket(AF_GROUP, SOCK_DGRAM, 0),
+		socket(AF_GROUP, SOCK_RAW, 0),
+		transfer_new(),
+	};
+	size_t i;
+
+	ASSERT_LE(0, program);
+	for (i = 0; i < ARRAY_SIZE(fds); i++) {
+		EXPECT_EQ(-EPERM, set_sol(fds[i], SO_LOCK_FILTER, &zero, sizeof(zero)));
+		EXPECT_EQ(-EPERM, set_sol(fds[i], SO_ATTACH_FILTER, &classic, sizeof(classic)));
+		EXPECT_EQ(-EPERM, set_sol(fds[i], SO_ATTACH_BPF, &program, sizeof(program)));
+	}
 }
 
 /* Send and receive one message. Return the type of its control message, or 0. */

@@ -7,7 +7,6 @@
  */
 #define _GNU_SOURCE
 #include <fcntl.h>
-#include <linux/filter.h>
 #include <linux/userfaultfd.h>
 #include <net/if.h>
 #include <netinet/in.h>
@@ -666,19 +665,19 @@ TEST_F(remote, tcp_listener_is_not_contacted)
 	EXPECT_EQ(0, polled(squatter, POLLIN));
 }
 
-/* A page whose faults are never resolved. */
-static struct sock_fprog stuck = { .len = 1 };
+/* A page whose faults are never resolved. An ordinary page precedes it. */
+static char *stuck;
 
+/* The core reads the first int of an option before it locks the socket, and the rest after. */
 static void *hold_socket_lock(void *fd)
 {
-	setsockopt(*(int *)fd, SOL_SOCKET, SO_ATTACH_FILTER, &stuck,
-		   sizeof(stuck));
+	setsockopt(*(int *)fd, SOL_SOCKET, SO_LINGER, stuck - sizeof(int), sizeof(struct linger));
 	return NULL;
 }
 
 static void *hold_read_lock(void *fd)
 {
-	return (void *)read(*(int *)fd, stuck.filter, 1);
+	return (void *)read(*(int *)fd, stuck, 1);
 }
 
 /* No timer or worker waits for a lock that a program can hold in a page fault. */
@@ -692,9 +691,10 @@ TEST_F(remote, locked_descriptor_times_out)
 
 	if (faults < 0)
 		SKIP(return, "this kernel has no userfaultfd");
-	stuck.filter = mmap(NULL, getpagesize(), PROT_READ | PROT_WRITE,
-			    MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-	area.range = (struct uffdio_range){ (long)stuck.filter, getpagesize() };
+	stuck = mmap(NULL, 2 * getpagesize(), PROT_READ | PROT_WRITE,
+		     MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	stuck += getpagesize();
+	area.range = (struct uffdio_range){ (long)stuck, getpagesize() };
 	ASSERT_EQ(0, ioctl(faults, UFFDIO_API, &api) ||
 			     ioctl(faults, UFFDIO_REGISTER, &area));
 	put_file(SYSCTL "max_state_idle_ms", "2000");

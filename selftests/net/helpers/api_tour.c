@@ -8,7 +8,6 @@
  */
 #define _GNU_SOURCE
 #include <err.h>
-#include <linux/filter.h>
 #include <signal.h>
 #include "nodes.h"
 #include "sockets.h"
@@ -66,7 +65,7 @@ static void replica_without_donor(void)
 
 	MUST(fd = group_socket());
 	MUST(setsockopt(fd, SOL_GROUP, GROUP_XFER, &state, sizeof(state)));
-	MUST(try_join(fd, "replica"));
+	MUST(try_join(fd, "tour"));
 	set_timeo(fd, SO_RCVTIMEO, 3 * DEADLINE_MS);
 	MUST(recv(fd, &ev, sizeof(ev), 0));
 	if (ev.state != GROUP_STATE_WAIT)
@@ -87,9 +86,7 @@ static void unprivileged_large_message(void)
 
 static int tour(void)
 {
-	struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-	struct sock_fprog filter = { 1, &drop };
-	struct group_query query = { .timeout_ms = 2000 };
+	struct group_query query = { .replies = 1, .timeout_ms = 500 };
 	struct group_owner owner = { -1, -1, 0600 };
 	int a = member(1), b = member(2), on = 1, lossy = GROUP_ORDER_LOSSY, i;
 	struct sockaddr_group self;
@@ -108,8 +105,8 @@ static int tour(void)
 	MUST(send_with(b, 0, GROUP_CMSG_TO, &dest, sizeof(dest)));
 	MUST(recv(a, &byte, 1, 0));
 
-	/* The filter drops the queries, so the kernel declines them. */
-	MUST(setsockopt(b, SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof(filter)));
+	/* The kernel declines for the replica. An anycast goes to b, and times out. */
+	replica_without_donor();
 	MUST(set_int(a, GROUP_LOOPBACK, 0));
 	for (i = 0; i < 6; i++) {
 		drain(b);
@@ -120,7 +117,6 @@ static int tour(void)
 		MUST(send_with(a, 0, GROUP_CMSG_ORDER, &lossy, sizeof(lossy)));
 	}
 	MUST(set_int(a, GROUP_EVENTS, GROUP_EV_CLIENT_LEFT));
-	replica_without_donor();
 	unprivileged_large_message();
 	return 0;
 }

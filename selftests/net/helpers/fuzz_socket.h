@@ -3,7 +3,6 @@
 #ifndef FUZZ_SOCKET_H
 #define FUZZ_SOCKET_H
 
-#include <linux/filter.h>
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 #include <sys/uio.h>
@@ -302,37 +301,20 @@ static bool call_accept(void)
 	return move_fd(fd, FD_SOCKET + SOCKETS - 1 - below(3));
 }
 
-/* Attach a filter that drops messages by their length or by one of their bytes. */
-static int set_filter(int fd)
-{
-	struct sock_filter code[] = {
-		BPF_STMT(ONE_OF(BPF_LD | BPF_LEN, BPF_LD | BPF_B | BPF_ABS),
-			 one_in(4) ? SKF_AD_OFF + 4 * below(16) : any_length()),
-		BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, 1, 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, 0),
-		BPF_STMT(BPF_RET | BPF_K, any_number()),
-	};
-	struct sock_fprog prog = { ARRAY_SIZE(code), code };
-
-	return setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog, sizeof(prog));
-}
-
 static bool call_set(void)
 {
 	struct group_owner owner = { ONE_OF(-1, 0, 1), ONE_OF(-1, 0, 1),
 				     ONE_OF(-1, 0600, 0644, 0666) };
 	int fd = any_socket();
 
-	switch (below(7)) {
+	switch (below(6)) {
 	case 0:
-		return !set_filter(fd);
-	case 1:
 		return !set_option(fd, SOL_GROUP, GROUP_OWNER, &owner, sizeof(owner));
-	case 2:
+	case 1:
 		return !set_number(fd, SOL_SOCKET, ONE_OF(SO_RCVBUF, SO_SNDBUF), any_length());
-	case 3:
+	case 2:
 		return !set_number(fd, SOL_SOCKET, below(90), any_number());
-	case 4:
+	case 3:
 		return !set_option(fd, SOL_GROUP, GROUP_EVICT,
 				   &last_received[fd - FD_SOCKET].from,
 				   sizeof(struct sockaddr_group));

@@ -17,8 +17,6 @@
 #define _GNU_SOURCE
 #include <dirent.h>
 #include <error.h>
-#include <linux/bpf.h>
-#include <linux/filter.h>
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
@@ -26,7 +24,6 @@
 #include <stdio.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include "sockets.h"
 
@@ -37,7 +34,7 @@
 			error(2, errno, "line %d: %s failed", __LINE__, #ok); \
 		*line = __LINE__;                                             \
 	} while (0)
-/* Wait for @cond. The worker may need minutes to run the filters on one burst. */
+/* Wait for @cond. The largest workloads may need minutes. */
 #define AWAIT(cond)                                                   \
 	for (uint64_t end = now_ms() + (120000ULL << shift); !(cond); \
 	     usleep(2000))                                            \
@@ -45,7 +42,7 @@
 
 enum { LIMIT = 5000000, PERIOD = 200000, MEMBERS_MAX = 4096, BURST = 64 };
 
-static int shift, member[MEMBERS_MAX], remote, program;
+static int shift, member[MEMBERS_MAX], remote;
 /* Last source line that the workload has passed; shared with the measuring process. */
 static volatile int *line;
 static char buf[GROUP_MSG_MAX];
@@ -141,127 +138,20 @@ static uint32_t view_size(int fd)
 	return view.members;
 }
 
-/* ---- filters ---- */
+/* ---- walks over the delivery log ---- */
 
-/* Attach the longest classic filter that fits. Each load runs the flow dissector. */
-static void attach_classic(int fd)
+/* Walk over @n unread own messages twice: to release their credit, and to skip them. */
+static void backlog(int n)
 {
-	static struct sock_filter code[BPF_MAXINSNS];
-	static struct sock_fprog prog = { BPF_MAXINSNS, code };
+	int fd = join("stall");
 
-	for (int i = 0; i < prog.len; i++)
-		code[i] = (struct sock_filter)BPF_STMT(
-			BPF_LD | BPF_W | BPF_ABS,
-			SKF_AD_OFF + SKF_AD_PAY_OFFSET);
-	for (;; prog.len -= 64) {
-		code[prog.len - 1] =
-			(struct sock_filter)BPF_STMT(BPF_RET | BPF_K, 0);
-		if (!setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog,
-				sizeof(prog)))
-			return;
-		MUST(errno == ENOMEM && prog.len > 64);
-	}
-}
+	send_letter(fd, "n", n);
+	MUST(!shutdown(fd, SHUT_WR));
+	MUST(wait_for(fd, POLLHUP));
+	MUST(status(fd).queued >= n);
 
-/* Load an eBPF program that just fits into Linux 6.1's net.core.optmem_max, 20 KiB. */
-static int program_new(void)
-{
-	enum { LEN = 2400 };
-	static struct bpf_insn code[LEN];
-	union bpf_attr attr = {
-		.prog_type = BPF_PROG_TYPE_SOCKET_FILTER,
-		.insns = (uintptr_t)code,
-		.insn_cnt = LEN,
-		.license = (uintptr_t) "GPL",
-	};
-
-	for (int i = 0; i < LEN - 2; i++)
-		code[i] = (struct bpf_insn){ .code = BPF_JMP | BPF_CALL,
-					     .imm = BPF_FUNC_ktime_get_ns };
-	code[LEN - 2].code = BPF_ALU64 | BPF_MOV | BPF_K;
-	code[LEN - 1].code = BPF_JMP | BPF_EXIT;
-	return syscall(SYS_bpf, BPF_PROG_LOAD, &attr, sizeof(attr));
-}
-
-static void attach_ebpf(int fd)
-{
-	set_sol_socket(fd, SO_ATTACH_BPF, program);
-}
-
-/* Attach a filter that accepts only messages that begin with "y". */
-static void attach_letter(int fd)
-{
-	struct sock_filter code[] = {
-		BPF_STMT(BPF_LD | BPF_B | BPF_ABS, 0),
-		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 'y', 0, 1),
-		BPF_STMT(BPF_RET | BPF_K, 1),
-		BPF_STMT(BPF_RET | BPF_K, 0),
-	};
-	struct sock_fprog prog = { ARRAY_SIZE(code), code };
-
-	MUST(!setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &prog,
-			 sizeof(prog)));
-}
-
-/* Filter a message to GROUP_TO_MAX members, and a burst to all members. */
-static void filters(int n, void (*attach)(int fd))
-{
-	struct group_member to[GROUP_TO_MAX] = {};
-	int burst = 1 + 1024 / n;
-
-	join_members(n, attach);
-	for (int i = 0; i < GROUP_TO_MAX; i++) {
-		struct sockaddr_group a = name_of(member[i]);
-
-		to[i].node = a.sgr_node;
-		to[i].port = a.sgr_port;
-		to[i].inc = a.sgr_inc;
-	}
-	send_with(remote, NULL, GROUP_CMSG_TO, to, sizeof(to));
-	send_letter(remote, "n", burst);
-	for (int i = 0; i < n; i++) {
-		AWAIT(status(member[i]).filtered == burst + (i < GROUP_TO_MAX));
-		MUST(!polled(member[i], POLLIN));
-	}
-}
-
-static void classic(int n)
-{
-	filters(n, attach_classic);
-}
-
-static void ebpf(int n)
-{
-	filters(n, attach_ebpf);
-}
-
-/*
- * Make three members filter out @n consecutive records of the delivery log.
- * Then each crosses that gap: the first by reading, the second by leaving, the
- * third by closing.
- */
-static void gaps(int n)
-{
-	int from;
-
-	join_members(3, attach_letter);
-	close(remote);
-	from = join("stall");
-	/* Many short gaps slow down the search in the long gap. */
-	for (int i = 0; i < 100; i++) {
-		send_letter(from, "y", 1);
-		send_letter(from, "n", 1);
-	}
-	/* The sender's unread own messages stay in the log, up to GROUP_OWN_MAX. */
-	send_letter(from, "n", n);
-	send_letter(from, "y", 1);
-	AWAIT(status(member[2]).filtered == n + 100);
-	MUST(drain(member[0]) == 101);
-	MUST(!shutdown(member[1], SHUT_WR));
-	MUST(wait_for(member[1], POLLHUP));
-	close(member[2]);
-	MUST(!set_int(from, GROUP_LOOPBACK, 0));
-	MUST(!status(from).own_bytes);
+	MUST(!set_int(fd, GROUP_LOOPBACK, 0));
+	MUST(!status(fd).own_bytes);
 }
 
 /* ---- fan-out ---- */
@@ -495,8 +385,7 @@ static const struct {
 	const char *name;
 	void (*run)(int size);
 } workloads[] = {
-	{ "classic", classic },	    { "ebpf", ebpf },
-	{ "gaps", gaps },	    { "bursts", bursts },
+	{ "backlog", backlog },	    { "bursts", bursts },
 	{ "lossy", lossy },	    { "readers", readers },
 	{ "left", left },	    { "clients", clients },
 	{ "large", large },	    { "churn", churn },
@@ -516,8 +405,6 @@ static void run_as_user(void (*run)(int size), int size)
 	MUST(!setns(open(buf, O_RDONLY), CLONE_NEWNET));
 	remote = group_socket();
 	MUST(!setns(here, CLONE_NEWNET));
-	if (run == ebpf)
-		MUST((program = program_new()) >= 0);
 	MUST(!setrlimit(RLIMIT_NOFILE, &files));
 	MUST(!setresgid(65534, 65534, 65534));
 	MUST(!setresuid(65534, 65534, 65534));
