@@ -28,7 +28,7 @@ struct gpe_local;
 
 /* Delivery order levels; member/order.h translates them to GROUP_ORDER_*. */
 enum gpe_level {
-	GPE_NONE,
+	GPE_NONE, /* promises no order, and is delivered like GPE_FIFO */
 	GPE_FIFO,
 	GPE_CAUSAL,
 	GPE_TOTAL,

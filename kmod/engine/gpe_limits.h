@@ -181,12 +181,6 @@ enum {
 	GPE_WINDOW_MAX = 8192,
 	/* Receive window: items beyond the cumulative acknowledgement. */
 	GPE_WINDOW_RX = 18432,
-	/*
-	 * Unordered (GPE_NONE) messages per stream that may be delivered ahead
-	 * of a gap. Bounded because a view change must list each in its Paxos
-	 * messages.
-	 */
-	GPE_EARLY_MAX = 64,
 
 	/*
 	 * Bytes that the engine's caller appends when it seals a datagram. The

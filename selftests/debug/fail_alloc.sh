@@ -24,9 +24,7 @@ here=$(dirname "$0")
 work=$(mktemp -d)
 rounds_max=8
 nodes=3
-# Half of the messages are unordered: they wait for no other message, so they exercise
-# the most delivery paths.
-orders='none none none none fifo causal total safe'
+orders='none fifo causal total safe'
 # The faults of chaos.sh, except those that starve the guest of CPU or memory.
 kinds=(noise noise noise drop_tx drop_rx cut cut cut pair split kill kill stop
 	recreate bearer)
@@ -183,26 +181,6 @@ tap_flood() {
 	kill $!
 }
 
-# Let an unordered message overtake one that exceeds the link MTU, then disconnect the
-# sender. The cut of the view change must list such a message individually, which
-# allocates memory only if the sender has left.
-out_of_order_cut() {
-	{
-		echo first
-		wait_for 5 grep first "$dir/read2"
-		ip link set v1 mtu 500
-		printf '%1000s\n' lost
-		pause 0.5
-		echo overtakes
-		wait_for 2 grep overtakes "$dir/read2"
-		link_cut 1
-		wait_for 5 view_is 2 $((nodes - 1))
-		ip link set v1 mtu 1500 up
-	} | quietly ip netns exec n1 timeout 200 gsockctl cat -o none flood
-	ip link set v1 mtu 1500 up
-	wait_for 20 one_view
-}
-
 mtu_clamped() { in_node 1 gsockctl counters show | grep -q '^pmtu_clamped '; }
 
 # Drop large datagrams without an ICMP error, so that the node must detect the black
@@ -228,10 +206,9 @@ scenarios() {
 	restore_links
 	wait_for 60 one_view
 	for i in $(seq $nodes); do
-		ip netns exec "n$i" gsockctl cat -k flood </dev/null >"$dir/read$i" 2>&1 &
+		ip netns exec "n$i" gsockctl cat -k flood </dev/null >/dev/null 2>&1 &
 		disown
 	done
-	! never_failed gpe_cut_set || out_of_order_cut
 	! never_failed gsk_udp_send || { vary_mtu; pmtu_black_hole; }
 	! never_failed 'gsk_tap_.*' || tap_flood
 	! never_failed gsk_reserve_work || api_tour large

@@ -170,16 +170,14 @@ static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 	for (; n < CUTS_MAX && one_in(f, 2); n++) {
 		cut[n] = (struct gpe_cut){ .region.mask = forge_region(f),
 					   .rank = f->rank };
-		cut[n].early = one_in(f, 2);
-		cut[n].first = 1 + draw(f, 8);
-		cut[n].seq = cut[n].first + draw(f, 3);
+		cut[n].marked_index = draw(f, 8);
+		cut[n].seq = 1 + draw(f, 10);
 	}
 	qsort(cut, n, sizeof(*cut), gpe_cut_cmp);
 	for (i = 0; i < n; i++) {
 		cut[kept] = cut[i];
 		cut[kept].holder = one_in(f, 2) ? f->rank : f->ctx->ep.self;
-		if (!cut[i].early)
-			cut[kept].seq = about(f, cut[i].seq);
+		cut[kept].seq = about(f, cut[i].seq);
 		if (gpe_set_has(gpe_set_and(holders, cut[kept].region.mask),
 				cut[kept].holder) &&
 		    (!kept || gpe_cut_cmp(&cut[kept - 1], &cut[kept]) < 0))

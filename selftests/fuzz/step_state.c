@@ -22,7 +22,6 @@ static void check_region(const struct gpe_region *rgn)
 {
 	u32 i;
 
-	CHECK(list_empty(&rgn->early));
 	CHECK(!rgn->unused.top && !rgn->unused.ack_due &&
 	      !rgn->unused.ack.progress_ns && !rgn->unused.ack.n_rtx);
 	CHECK(rgn->tx_next - 1 <= rgn->own->top);

@@ -23,7 +23,6 @@ seconds=200	# CPU time limit for a case
 cases() {
 	cat <<'END'
 all | viewchange | K=2 |
-all | viewchange | K=2 NONE |
 all | viewchange | K=1 S=2 CAUSAL |
 all | viewchange | K=1 S=2 CAUSAL VOTES_2=3 |
 all | viewchange | K=1 SAFE |
@@ -41,7 +40,6 @@ see | viewchange | K=1 SEE_ADOPTED |
 see | viewchange | K=1 SEE_LAST |
 see | viewchange | K=1 SEE_ALONE |
 see | viewchange | K=1 SEE_OUT |
-see | viewchange | K=2 NONE SEE_SINGLE |
 see | viewchange | K=1 S=2 CAUSAL VOTES_2=3 SEE_VOID |
 see | viewchange | K=1 SAFE SEE_SAFE |
 see | viewchange | K=1 STABLE SEE_STABLE |
@@ -59,10 +57,8 @@ unfair | viewchange | LIVE K=1 CRASHES=1 B=2 | eventually_decided
 not | viewchange | K=1 NO_WEDGE | NOT_BEYOND
 not | viewchange | K=1 NO_EPOCH_CLOSED | V2
 not | viewchange | K=1 NO_REPORT_ALL | NOT_BEYOND
-not | viewchange | K=2 NONE NO_REPORT_SINGLES | NOT_BEYOND
 not | viewchange | K=1 NO_REPORT_ACCEPTED | AGREEMENT
 not | viewchange | K=1 NO_CUT_LONGEST_PREFIX | NOT_BEYOND
-not | viewchange | K=2 NONE NO_CUT_SINGLES | NOT_BEYOND
 not | viewchange | K=1 S=2 CAUSAL VOTES_2=3 NO_VOID_WITHOUT_CAUSE | V6
 not | viewchange | K=1 STABLE NO_STABLE_IS_ALL | V2
 not | viewchange | K=1 SAFE NO_SAFE_WHEN_STABLE | V8

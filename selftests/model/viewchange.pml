@@ -17,12 +17,9 @@
  * EPOCH_CLOSED		after INSTALL nothing of the old epoch is received
  * REPORT_ALL		a promise lists all messages that the node holds,
  *			except those known to be stable,
- * REPORT_SINGLES	including unordered messages delivered out of sequence,
  * REPORT_ACCEPTED	and the last accepted value
  * CUT_LONGEST_PREFIX	the cut has the longest prefix of each stream that a
- *			survivor holds,
- * CUT_SINGLES		and beyond it each unordered message that a survivor
- *			has delivered
+ *			survivor holds
  * VOID_WITHOUT_CAUSE	all nodes drop a message of the cut whose causal
  *			predecessor is outside the cut
  * STABLE_IS_ALL	a message is stable when every node of the region has
@@ -72,11 +69,6 @@
 #ifndef VOTES_2
 #define VOTES_2 1		/* votes of node 2; all others have one */
 #endif
-#ifdef NONE
-#define SINGLES 2		/* the second message is of order none */
-#else
-#define SINGLES 0
-#endif
 
 #define BIT(i) (1 << (i))
 #define COUNT(m) (((m) & 1) + (((m) >> 1) & 1) + (((m) >> 2) & 1) + \
@@ -92,7 +84,6 @@
 
 /* Messages are bits. PREFIX() is the contiguous prefix of a mask. */
 #define PREFIX(m) (((m) & 1) * (m))
-#define IN_ORDER(m) (PREFIX(m) | ((m) & SINGLES))
 
 #define AT(n, s) ((n) * S + (s))
 #define BN(b, n) ((b) * N + (n))
@@ -130,7 +121,7 @@ byte stab[N * S];		/* known to be held by all */
 byte lead[B + 1] = NOBODY;
 byte pm[B + 1];			/* PROMISE: nodes that gave it, */
 byte pacc[(B + 1) * N];		/* the ballot that each has accepted, */
-byte phas[(B + 1) * N * S];	/* its prefixes and singles */
+byte phas[(B + 1) * N * S];	/* its prefixes */
 byte vold[B + 1];		/* PROPOSE: survivors, */
 byte vcut[(B + 1) * S];		/* and the cut */
 byte rdy[B + 1];		/* READY: its senders */
@@ -175,11 +166,6 @@ hidden byte SEEN;
 #define SAW_REPAIRED SAW(COUNT(vold[chose]) == 2 && (x & ~del[AT(n, s)]))
 #else
 #define SAW_REPAIRED
-#endif
-#ifdef SEE_SINGLE		/* a message is delivered, the one before is lost */
-#define SAW_SINGLE SAW(x == 2 && !(del[AT(n, s)] & 2))
-#else
-#define SAW_SINGLE
 #endif
 #ifdef SEE_VOID			/* a message in the cut is dropped */
 #define SAW_VOID SAW(best && !x)
@@ -310,7 +296,7 @@ inline deliver(n)
 	s = 0;
 	do
 	:: s < S ->
-		x = IN_ORDER(held[AT(n, s)]);
+		x = PREFIX(held[AT(n, s)]);
 #ifdef CAUSAL
 		if
 		:: s == 1 && VOID_1(del[AT(n, 0)], x) -> x = 0
@@ -371,10 +357,7 @@ inline report(n, b)
 	s = 0;
 	do
 	:: s < S ->
-		x = IN_ORDER(held[AT(n, s)]);
-#ifdef NO_REPORT_SINGLES
 		x = PREFIX(held[AT(n, s)]);
-#endif
 #ifdef NO_REPORT_ALL
 		if	/* for example without the node's own stream */
 		:: s == n -> x = 0
@@ -428,27 +411,24 @@ inline make_cut(b, p)
 			:: ((p) & BIT(i)) ->
 #ifdef NO_CUT_LONGEST_PREFIX
 				if
-				:: x == 0 || PREFIX(phas[BNS(b, i, s)]) < best ->
-					best = PREFIX(phas[BNS(b, i, s)]);
+				:: x == 0 || phas[BNS(b, i, s)] < best ->
+					best = phas[BNS(b, i, s)];
 				:: else
 				fi;
-				x = 4;
+				x = 1;
 #else
 				if
-				:: PREFIX(phas[BNS(b, i, s)]) > best ->
-					best = PREFIX(phas[BNS(b, i, s)])
+				:: phas[BNS(b, i, s)] > best ->
+					best = phas[BNS(b, i, s)]
 				:: else
 				fi;
-#ifndef NO_CUT_SINGLES
-				x = x | (phas[BNS(b, i, s)] & SINGLES);
-#endif
 #endif
 			:: else
 			fi;
 			i++
 		:: else -> break
 		od;
-		vcut[BS(b, s)] = best | (x & SINGLES);
+		vcut[BS(b, s)] = best;
 		printf("cut of ballot %d: stream %d: %d\n", b, s, vcut[BS(b, s)]);
 		s++
 	:: else -> break
@@ -643,7 +623,6 @@ inline install(n)
 			best = CUT_AT(n, chose, s);
 			final(n, best);
 			SAW_REPAIRED
-			SAW_SINGLE
 			SAW_VOID
 #ifndef NO_FLUSH_BEFORE_VOTE
 			assert(MAY_COMPLETE || !(best & ~held[AT(n, s)]));

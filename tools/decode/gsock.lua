@@ -50,7 +50,7 @@ local BITS = {
 	['paxos.flags'] = enum 'nack flushed 4=unknown_epoch',
 	['props.flags'] = enum 'resync assigned 4=secure',
 	['credit.flags'] = enum 'slow wait',
-	['cut.flags'] = enum 'directory early 64=bulk 128=wide',
+	['cut.flags'] = enum 'directory 64=bulk 128=wide',
 }
 
 -- The name of each field after "gsock.", its type and its label. A type is a letter and

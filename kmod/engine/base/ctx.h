@@ -281,9 +281,6 @@ struct gpe_ctx {
 	/* Regions that repeat FLUSHED when @mark_timer expires. */
 	struct list_head mark_waiting;
 	struct gpe_timer mark_timer;
-	u32 n_early;
-	/* The cut's entries for messages delivered ahead of a gap. */
-	struct gpe_cut *early;
 
 	/* groups and local members */
 	u64 lamport; /* Lamport clock, shared by all groups */

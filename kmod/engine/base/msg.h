@@ -53,7 +53,6 @@ enum gpe_item_type {
  * @level: enum gpe_level
  * @rank: rank of the sending node in @epoch
  * @dispatched: handed from the stream to its group or to the directory
- * @early: unordered (GPE_NONE), and dispatched ahead of a gap in the stream
  * @ordered: has a position in the stage's total order queue
  * @urgent: other nodes wait for it to become stable, so the sender announces
  *	its stability immediately
@@ -100,7 +99,6 @@ struct gpe_msg {
 	u8 level;
 	u16 rank;
 	bool dispatched;
-	bool early;
 	bool ordered;
 	bool urgent;
 	bool tentative;
@@ -194,15 +192,6 @@ static inline bool gpe_msg_is_client_multicast(const struct gpe_msg *msg)
 static inline bool gpe_msg_is_forwarded(const struct gpe_msg *msg)
 {
 	return (msg->flags & GPE_MSG_CLIENT) && msg->type == GPE_IT_DATA;
-}
-
-/*
- * Return true if the multicast @msg waits for no other. A forwarded one always waits
- * for its predecessors, so that one number tells which of them a node has delivered.
- */
-static inline bool gpe_msg_is_unordered(const struct gpe_msg *msg)
-{
-	return msg->level == GPE_NONE && !gpe_msg_is_forwarded(msg);
 }
 
 /* Return the number of messages that programs see in @msg, which may be a batch. */

@@ -11,9 +11,7 @@
  *
  * Survivors are in the closing epoch and in the next, and newcomers only in the
  * next. A formation has no closing epoch, and starts a new cluster. A region is
- * a set of nodes, each with a stream to the others. The cut also lists the
- * early messages, which some survivor has delivered ahead of a gap in their
- * stream.
+ * a set of nodes, each with a stream to the others.
  *
  * The expected votes are those of the whole cluster. A node's epoch limit is the
  * highest epoch that it is certain to exceed after a restart.
@@ -228,21 +226,11 @@ int gpe_proposal_merge(struct gpe_node *node, const struct gpe_voter *voter)
 	return 0;
 }
 
-/* Return true if @c is an early message that the entry @prefix includes anyway. */
-static bool gpe_cut_covers(const struct gpe_cut *prefix,
-			   const struct gpe_cut *c)
-{
-	return c->early && c->rank == prefix->rank &&
-	       !gpe_region_id_cmp(c->region, prefix->region) &&
-	       c->seq <= prefix->seq;
-}
-
 /* Compute the cut, where each stream ends, from the promises of @survivors. */
 static int gpe_cut_make(struct gpe_node *node, struct gpe_set survivors)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_value *val = &node->cluster->val;
-	const struct gpe_cut *prefix = NULL;
 	u32 i;
 
 	/* Start over in the rare case that a node has promised, but is excluded. */
@@ -252,21 +240,9 @@ static int gpe_cut_make(struct gpe_node *node, struct gpe_set survivors)
 		if (gpe_proposal_merge(node, &proposer->voter[i]))
 			return -ENOMEM;
 
-	/*
-	 * Move the entries to the value, and compact them in place. Keep each
-	 * stream's prefix, and the unordered messages beyond it.
-	 */
+	/* Move the entries to the value. */
 	swap(val->cut, proposer->cut);
-	for (i = 0; i < proposer->n_cut; i++) {
-		const struct gpe_cut *c = &val->cut[i];
-
-		if (prefix && gpe_cut_covers(prefix, c))
-			continue;
-		if (!c->early)
-			prefix = &val->cut[val->n_cut];
-		val->cut[val->n_cut++] = *c;
-	}
-
+	val->n_cut = proposer->n_cut;
 	gpe_proposer_drop_cut(proposer);
 	return 0;
 }

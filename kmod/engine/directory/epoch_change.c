@@ -102,23 +102,12 @@ static void gpe_stream_drain(struct gpe_node *node, struct gpe_region *rgn,
 	else
 		gpe_dispatch_stream(ctx, rgn, s);
 
-	/*
-	 * Beyond the prefix, the cut has the unordered messages that a survivor
-	 * has delivered early, ahead of a gap. All others are void: no survivor
-	 * delivers them.
-	 */
+	/* The messages beyond the cut are void: no survivor delivers them. */
 	for (msg = gpe_msg_first(s); msg; msg = next) {
 		next = gpe_msg_next(s, msg);
 
-		if (!msg->dispatched) {
-			bool complete = msg->n_received == msg->n_frags;
-
-			if (complete && gpe_cut_find_early(ctx, rgn, msg->rank,
-							   msg->first_seq))
-				gpe_dispatch_item(ctx, rgn, msg);
-			else
-				gpe_count(ctx, GPE_CNT_MSG_VOID);
-		}
+		if (!msg->dispatched)
+			gpe_count(ctx, GPE_CNT_MSG_VOID);
 		gpe_msg_unlink(ctx, s, msg);
 	}
 }
@@ -154,9 +143,6 @@ static int gpe_region_drain(struct gpe_node *node)
 int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 {
 	struct gpe_opening *op = &node->ctx.opening;
-
-	/* Empty the gpe_region.early lists, which hold no message references. */
-	gpe_dispatch_poll(&node->ctx);
 
 	op->recs = gpe_alloc((node->ctx.regions.n + 1) * sizeof(op->recs[0]));
 	if (!op->recs)

@@ -55,7 +55,7 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 
 	ctx->lamport = max(ctx->lamport, msg->lamport);
 
-	/* Unicasts and unordered messages are in no sender's queue. */
+	/* Unicasts are in no sender's queue. */
 	if (!sender)
 		return;
 	sender->delivered = gpe_msg_last_seq(msg);
@@ -378,13 +378,12 @@ static bool gpe_drain_sender(struct gpe_ctx *ctx, struct gpe_stage *st,
 	return true;
 }
 
-/* Deliver all of @list, which has no order. False if the output is full. */
-static bool gpe_drain_list(struct gpe_ctx *ctx, struct gpe_stage *st,
-			   struct list_head *list)
+/* Deliver the unicasts of @st, which wait for nothing. False if the output is full. */
+static bool gpe_drain_unicasts(struct gpe_ctx *ctx, struct gpe_stage *st)
 {
 	struct gpe_msg *msg, *next;
 
-	list_for_each_entry_safe(msg, next, list, q)
+	list_for_each_entry_safe(msg, next, &st->unicast_q, q)
 		if (!gpe_deliver(ctx, st, msg))
 			return false;
 	return true;
@@ -463,8 +462,7 @@ void gpe_deliver_discard(struct gpe_ctx *ctx, struct gpe_stage *st,
 	u32 rank, n_before = st->n_msgs;
 
 	gpe_set_for_each(rank, gpe_set_and(ranks, st->mask))
-		gpe_stage_purge(ctx, st, &gpe_sender_of(st, rank)->q, &ranks);
-	gpe_stage_purge(ctx, st, &st->unordered_q, &ranks);
+		gpe_stage_purge(ctx, st, &gpe_sender_of(st, rank)->q);
 
 	ctx->counters[GPE_CNT_MSG_VOID] += n_before - st->n_msgs;
 }
@@ -541,9 +539,7 @@ bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st)
 	/* A message that is still blocked will register its wait again. */
 	gpe_stage_wait_cancel(st);
 
-	if (!gpe_drain_list(ctx, st, &st->unicast_q))
-		return false;
-	if (!gpe_drain_list(ctx, st, &st->unordered_q))
+	if (!gpe_drain_unicasts(ctx, st))
 		return false;
 	if (!gpe_drain_all(ctx, st))
 		return false;

@@ -10,8 +10,7 @@
  * survivors of the epoch discard it.
  *
  * A flush marker from the sequencer ends the views that the log has ended up to
- * its index. A message of order none is early if it is dispatched ahead of a
- * gap in its stream.
+ * its index.
  */
 #include "group/dispatch.h"
 #include "base/epoch.h"
@@ -85,14 +84,6 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	struct gpe_stage *st = NULL;
 
 	/*
-	 * Several datagrams are received before dispatch runs, so the message
-	 * may be on gpe_region.early although the gap before it has since been
-	 * filled.
-	 */
-	if (msg->level == GPE_NONE)
-		list_del_init(&msg->q);
-
-	/*
 	 * Members must know a client before they get its messages. If the epoch has
 	 * ended without its log entry, a failed member may have delivered the message
 	 * as safe, so it stays.
@@ -137,35 +128,6 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 	else if (st)
 		gpe_group_schedule(ctx, st->grp);
 	return GPE_DISPATCHED;
-}
-
-/* Dispatch an unordered message ahead of a gap in its stream, if possible. */
-static void gpe_dispatch_early(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			       struct gpe_msg *msg)
-{
-	struct gpe_group *grp = gpe_group_by_id(ctx, msg->grp_id);
-	struct gpe_stream *s = gpe_stream(rgn, msg->rank);
-	struct gpe_stage *st;
-
-	if (!gpe_data_enabled(ctx) || !grp)
-		return;
-
-	/* A Paxos promise must list each early message. */
-	if (s->n_early >= GPE_EARLY_MAX)
-		return;
-
-	/* For a later view, the gap could hide a flush marker that it needs. */
-	st = gpe_stage_current(ctx, grp);
-	if (!st || gpe_vid_cmp(&st->vid, &msg->vid))
-		return;
-	if (!gpe_stage_matches(st, rgn, msg))
-		return;
-
-	msg->dispatched = true;
-	msg->early = true;
-	s->n_early++;
-	gpe_stage_add(st, msg);
-	gpe_group_schedule(ctx, grp);
 }
 
 static void gpe_dispatch_to(struct gpe_msg *msg, struct list_head *list)
@@ -336,8 +298,13 @@ static void gpe_dispatch_reject(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_dispatch_to(msg, &ctx->rejected);
 }
 
-enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
-				   struct gpe_msg *msg)
+/*
+ * Dispatch the complete item @msg, taking a reference if it is queued. Return
+ * GPE_DEFERRED if the item depends on a log entry that is not applied yet.
+ */
+static enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx,
+					  struct gpe_region *rgn,
+					  struct gpe_msg *msg)
 {
 	switch (msg->type) {
 	case GPE_IT_DATA:
@@ -439,10 +406,9 @@ void gpe_dispatch_deferred(struct gpe_ctx *ctx)
 	}
 }
 
-/* Dispatch the new items of @rgn: first those in order, then the early ones. */
+/* Dispatch the new items of @rgn. */
 static void gpe_dispatch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_msg *msg, *next;
 	struct gpe_set ready = rgn->ready;
 	u32 rank;
 
@@ -452,11 +418,6 @@ static void gpe_dispatch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 		gpe_dispatch_stream(ctx, rgn, s);
 		gpe_stream_trim(ctx, rgn, s);
-	}
-
-	list_for_each_entry_safe(msg, next, &rgn->early, q) {
-		list_del_init(&msg->q);
-		gpe_dispatch_early(ctx, rgn, msg);
 	}
 }
 

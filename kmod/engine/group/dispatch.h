@@ -28,11 +28,5 @@ bool gpe_may_dispatch(const struct gpe_ctx *ctx);
 /* Dispatch the items of @s in order, up to the first missing or deferred item. */
 void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s);
-/*
- * Dispatch the complete item @msg, taking a reference if it is queued. Return
- * GPE_DEFERRED if the item depends on a log entry that is not applied yet.
- */
-enum gpe_verdict gpe_dispatch_item(struct gpe_ctx *ctx, struct gpe_region *rgn,
-				   struct gpe_msg *msg);
 
 #endif /* GPE_GROUP_DISPATCH_H */

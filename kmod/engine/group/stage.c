@@ -74,7 +74,6 @@ static void gpe_stage_init_lists(struct gpe_stage *st, u32 n_senders)
 	INIT_LIST_HEAD(&st->open_link);
 	INIT_LIST_HEAD(&st->total_q);
 	INIT_LIST_HEAD(&st->unicast_q);
-	INIT_LIST_HEAD(&st->unordered_q);
 	INIT_LIST_HEAD(&st->wait);
 	INIT_LIST_HEAD(&st->xfer_recs);
 
@@ -157,13 +156,11 @@ void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg)
 }
 
 void gpe_stage_purge(struct gpe_ctx *ctx, struct gpe_stage *st,
-		     struct list_head *list, const struct gpe_set *ranks)
+		     struct list_head *list)
 {
 	struct gpe_msg *msg, *next;
 
 	list_for_each_entry_safe(msg, next, list, q) {
-		if (ranks && !gpe_set_has(*ranks, msg->rank))
-			continue;
 		gpe_stage_del(st, msg);
 		gpe_msg_put(ctx, msg);
 	}
@@ -174,9 +171,8 @@ void gpe_stage_free(struct gpe_ctx *ctx, struct gpe_stage *st)
 	u32 i;
 
 	for (i = 0; i < gpe_set_count(st->mask); i++)
-		gpe_stage_purge(ctx, st, &st->sender[i].q, NULL);
-	gpe_stage_purge(ctx, st, &st->unicast_q, NULL);
-	gpe_stage_purge(ctx, st, &st->unordered_q, NULL);
+		gpe_stage_purge(ctx, st, &st->sender[i].q);
+	gpe_stage_purge(ctx, st, &st->unicast_q);
 
 	list_del(&st->list);
 	list_del(&st->closing);
@@ -247,8 +243,6 @@ void gpe_stage_add(struct gpe_stage *st, struct gpe_msg *msg)
 
 	if (msg->type == GPE_IT_UNICAST) {
 		list_add_tail(&msg->q, &st->unicast_q);
-	} else if (gpe_msg_is_unordered(msg)) {
-		list_add_tail(&msg->q, &st->unordered_q);
 	} else {
 		msg->from = gpe_sender_of(st, msg->rank);
 		list_add_tail(&msg->q, &msg->from->q);

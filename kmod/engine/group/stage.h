@@ -84,7 +84,6 @@ struct gpe_stage {
 	const struct gpe_msg *next_safe; /* safe message at the head of total_q */
 	struct list_head total_q; /* sequenced messages, in total order */
 	struct list_head unicast_q; /* unicasts waiting for the view */
-	struct list_head unordered_q; /* multicasts of level GPE_NONE */
 	u64 lossy_sent; /* number of best-effort multicasts sent */
 	/* Earlier view changes whose flush markers this view depends on. */
 	struct gpe_marker_deps marker_deps;
@@ -106,9 +105,9 @@ void gpe_stage_del(struct gpe_stage *st, struct gpe_msg *msg);
 /* Allocate the record that reports @view to local sockets. NULL if out of memory. */
 struct gpe_view_rec *gpe_view_rec_new(struct gpe_ctx *ctx,
 				      struct gpe_view *view);
-/* Drop the messages from @ranks, or all if NULL, in the queue @list of @st. */
+/* Drop the messages in @list, a queue of @st, without delivering them. */
 void gpe_stage_purge(struct gpe_ctx *ctx, struct gpe_stage *st,
-		     struct list_head *list, const struct gpe_set *ranks);
+		     struct list_head *list);
 /* Return the oldest, or the newest, stage of @grp; NULL if it has none. */
 struct gpe_stage *gpe_stage_first(const struct gpe_group *grp);
 struct gpe_stage *gpe_stage_last(struct gpe_group *grp);

@@ -9,9 +9,6 @@
  * each node has a stream of numbered items to the others. A holder is a
  * surviving node that has all items of an entry of the cut.
  *
- * An early message is an unordered one that some node has delivered ahead of a
- * gap. All survivors must deliver it too, so it has an entry of its own.
- *
  * A flush marker is an item that ends a group's view, and names an index in the
  * log of the directory, the replicated table of groups. The cut shows all nodes
  * which markers exist. All nodes have finished the views that had ended by the
@@ -26,25 +23,10 @@
 #include "stream/region.h"
 #include "stream/store.h"
 
-/* The gaps that one round requests of a stream or message. */
+/* The gaps that one round requests of a stream. */
 #define GPE_FETCH_RANGES 8
 
 /* ---- the report in a promise ---- */
-
-/* The @max entries at @entry, and the number @n needed, which may be higher. */
-struct gpe_cut_buffer {
-	struct gpe_cut *entry;
-	u32 n;
-	u32 max;
-};
-
-static void gpe_cut_append(struct gpe_cut_buffer *buf,
-			   const struct gpe_cut *entry)
-{
-	if (buf->n < buf->max)
-		buf->entry[buf->n] = *entry;
-	buf->n++;
-}
 
 /* Return the highest log index in a flush marker received in order on @s. */
 static u64 gpe_highest_marker(struct gpe_stream *s)
@@ -61,139 +43,50 @@ static u64 gpe_highest_marker(struct gpe_stream *s)
 	return index;
 }
 
-/* Add a copy of @entry for each message of @s that was delivered ahead of a gap. */
-static void gpe_report_early(struct gpe_cut_buffer *buf,
-			     const struct gpe_stream *s, struct gpe_cut entry)
-{
-	struct gpe_msg *msg;
-
-	entry.early = true;
-	for (msg = gpe_msg_first(s); msg; msg = gpe_msg_next(s, msg)) {
-		if (!msg->early)
-			continue;
-
-		entry.first = msg->first_seq;
-		entry.seq = gpe_msg_last_seq(msg);
-		gpe_cut_append(buf, &entry);
-	}
-}
-
-/* Add the entries for the stream of @rank. Markers up to @floor are obsolete. */
-static void gpe_report_stream(struct gpe_cut_buffer *buf,
-			      struct gpe_region *rgn, u32 rank, u64 floor)
+/*
+ * Describe the stream of @rank in @entry, and return true if a promise must
+ * report it. Markers up to @floor are obsolete.
+ */
+static bool gpe_report_stream(struct gpe_cut *entry, struct gpe_region *rgn,
+			      u32 rank, u64 floor)
 {
 	struct gpe_stream *s = gpe_stream(rgn, rank);
-	struct gpe_cut entry = {
+
+	*entry = (struct gpe_cut){
 		.region = gpe_region_id(rgn),
+		.seq = s->cum,
+		.marked_index = gpe_highest_marker(s),
 		.rank = rank,
 		.holder = rgn->self,
 	};
-
-	if (s->n_early)
-		gpe_report_early(buf, s, entry);
 
 	/*
 	 * Markers are reported even if no local view waits for them, because
 	 * this node may be behind in the directory log.
 	 */
-	entry.marked_index = gpe_highest_marker(s);
-	entry.seq = s->cum;
-	if (s->cum > s->stable || entry.marked_index > floor)
-		gpe_cut_append(buf, &entry);
+	return s->cum > s->stable || entry->marked_index > floor;
 }
 
 u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max)
 {
-	struct gpe_cut_buffer buf = { .entry = cut, .max = max };
+	u64 floor = ctx->regions.floor;
 	struct gpe_region *rgn;
-	u32 rank;
+	struct gpe_cut entry;
+	u32 rank, n = 0;
 
-	list_for_each_entry(rgn, &ctx->regions.list, all)
-		gpe_set_for_each(rank, rgn->mask)
-			gpe_report_stream(&buf, rgn, rank, ctx->regions.floor);
-	return buf.n;
+	list_for_each_entry(rgn, &ctx->regions.list, all) {
+		gpe_set_for_each(rank, rgn->mask) {
+			if (!gpe_report_stream(&entry, rgn, rank, floor))
+				continue;
+			if (n < max)
+				cut[n] = entry;
+			n++;
+		}
+	}
+	return n;
 }
 
 /* ---- the proposed cut ---- */
-
-static void gpe_early_free(struct gpe_ctx *ctx)
-{
-	gpe_free(ctx->early);
-	ctx->early = NULL;
-	ctx->n_early = 0;
-}
-
-/*
- * Store the cut's entries for messages delivered ahead of a gap (early
- * messages), as far as this node is in their regions. They stay sorted, for the
- * binary search in gpe_cut_find_early().
- */
-static int gpe_early_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
-{
-	u32 i, n_early = 0;
-
-	gpe_early_free(ctx);
-
-	for (i = 0; i < n; i++)
-		if (cut[i].early)
-			n_early++;
-	if (!n_early)
-		return 0;
-
-	ctx->early = gpe_alloc(n_early * sizeof(*cut));
-	if (!ctx->early)
-		return -ENOMEM;
-
-	for (i = 0; i < n; i++)
-		if (cut[i].early &&
-		    gpe_set_has(cut[i].region.mask, ctx->ep.self))
-			ctx->early[ctx->n_early++] = cut[i];
-	return 0;
-}
-
-/* Compare the item @a with the entry @b. They are equal if the entry covers it. */
-static int gpe_early_cmp(const void *a, const void *b)
-{
-	const struct gpe_cut *key = a, *entry = b;
-	int order = gpe_region_id_cmp(key->region, entry->region);
-
-	if (order)
-		return order;
-	if (key->rank != entry->rank)
-		return key->rank - entry->rank;
-
-	if (key->seq < entry->first)
-		return -1;
-	if (key->seq > entry->seq)
-		return 1;
-	return 0;
-}
-
-const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
-					 const struct gpe_region *rgn, u32 rank,
-					 u64 seq)
-{
-	struct gpe_cut key = { .region = gpe_region_id(rgn),
-			       .rank = rank,
-			       .seq = seq };
-
-	if (rgn->dir)
-		return NULL;
-	return bsearch(&key, ctx->early, ctx->n_early, sizeof(key),
-		       gpe_early_cmp);
-}
-
-/* Return true if all fragments of the message that @entry names are here. */
-static bool gpe_early_received(struct gpe_stream *s,
-			       const struct gpe_cut *entry)
-{
-	struct gpe_msg *msg;
-
-	if (s->cum >= entry->seq)
-		return true;
-	msg = gpe_msg_at(s, entry->seq);
-	return msg && msg->n_received == msg->n_frags;
-}
 
 /* Return true if @s has a cut, and lacks items up to it. */
 static bool gpe_stream_incomplete(const struct gpe_stream *s)
@@ -205,7 +98,6 @@ static bool gpe_stream_incomplete(const struct gpe_stream *s)
 static void gpe_round_begin(struct gpe_region *rgn)
 {
 	rgn->fetch.done = GPE_SET_NONE;
-	rgn->fetch.n_early = 0;
 	rgn->fetch.wait_ns = 0;
 }
 
@@ -230,7 +122,6 @@ static int gpe_cut_apply(struct gpe_ctx *ctx, const struct gpe_cut *entry)
 {
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
-	bool complete;
 
 	if (!gpe_set_has(entry->region.mask, ctx->ep.self) ||
 	    !gpe_set_has(entry->region.mask, entry->rank))
@@ -251,15 +142,9 @@ static int gpe_cut_apply(struct gpe_ctx *ctx, const struct gpe_cut *entry)
 	if (rgn->own->cut == U64_MAX)
 		gpe_cut_at_stable(rgn);
 
-	if (entry->early) {
-		complete = gpe_early_received(s, entry);
-	} else {
-		s->cut = entry->seq;
-		s->holder = entry->holder;
-		complete = s->cum >= s->cut;
-	}
-
-	if (!complete) {
+	s->cut = entry->seq;
+	s->holder = entry->holder;
+	if (gpe_stream_incomplete(s)) {
 		rgn->fetch.next_at = ctx->now;
 		gpe_region_schedule(ctx, rgn);
 	}
@@ -271,10 +156,6 @@ int gpe_cut_set(struct gpe_ctx *ctx, const struct gpe_cut *cut, u32 n)
 	struct gpe_region *rgn;
 	int err;
 	u32 i;
-
-	err = gpe_early_set(ctx, cut, n);
-	if (err)
-		return err;
 
 	list_for_each_entry(rgn, &ctx->regions.list, all)
 		gpe_cut_at_stable(rgn);
@@ -292,7 +173,6 @@ void gpe_cut_clear(struct gpe_ctx *ctx)
 	struct gpe_region *rgn;
 	u32 i;
 
-	gpe_early_free(ctx);
 	list_for_each_entry(rgn, &ctx->regions.list, all) {
 		rgn->fetch.next_at = U64_MAX;
 		for (i = 0; i < rgn->n; i++)
@@ -309,16 +189,6 @@ bool gpe_cut_complete(struct gpe_ctx *ctx)
 		for (i = 0; i < rgn->n; i++)
 			if (gpe_stream_incomplete(rgn->stream[i]))
 				return false;
-
-	/* Messages that some node has delivered early may lie beyond the cut. */
-	for (i = 0; i < ctx->n_early; i++) {
-		const struct gpe_cut *entry = &ctx->early[i];
-
-		rgn = gpe_region_lookup(ctx, entry->region, false);
-		if (!rgn ||
-		    !gpe_early_received(gpe_stream(rgn, entry->rank), entry))
-			return false;
-	}
 	return true;
 }
 
@@ -345,24 +215,23 @@ u16 gpe_cut_sole_holder(const struct gpe_ctx *ctx)
 /* ---- fetching missing items ---- */
 
 /*
- * Request the items from @from to @to that are missing in the stream of @rank from
- * node @holder. Return false if the output is full.
+ * Request the items that @s lacks up to its cut from their holder. Return false
+ * if the output is full.
  */
-static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			    u32 rank, u32 holder, u64 from, u64 to)
+static bool gpe_fetch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			     struct gpe_stream *s)
 {
 	struct gpe_range gaps[GPE_FETCH_RANGES];
 	struct gpe_stream_body fields;
 	u32 i, n;
 
-	/* The next round waits until @holder has had time to reply. */
+	/* The next round waits until the holder has had time to reply. */
 	rgn->fetch.wait_ns =
-		max(rgn->fetch.wait_ns, ctx->ep.nodes[holder].wait_ns);
+		max(rgn->fetch.wait_ns, ctx->ep.nodes[s->holder].wait_ns);
 
-	n = gpe_stream_gaps(gpe_stream(rgn, rank), from, to, gaps,
-			    ARRAY_SIZE(gaps));
+	n = gpe_stream_gaps(s, s->cum + 1, s->cut, gaps, ARRAY_SIZE(gaps));
 	for (i = 0; i < n; i++) {
-		u8 *body = gpe_rank_begin(ctx, holder, GPE_PK_REPAIR);
+		u8 *body = gpe_rank_begin(ctx, s->holder, GPE_PK_REPAIR);
 		u32 len;
 
 		if (!body)
@@ -373,7 +242,7 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			.tag = rgn->tag,
 			.seq = gaps[i].from,
 			.upto = gaps[i].to,
-			.nr = rank,
+			.nr = s->rank,
 		};
 		len = gpe_wire_body(body, &fields);
 		gpe_control_end(ctx, body, len);
@@ -381,30 +250,7 @@ static bool gpe_fetch_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return true;
 }
 
-/* Continue the round with the early messages; false if the output is full. */
-static bool gpe_fetch_early(struct gpe_ctx *ctx, struct gpe_region *rgn)
-{
-	/* The directory log is dispatched strictly in sequence. */
-	if (rgn->dir)
-		return true;
-
-	for (; rgn->fetch.n_early < ctx->n_early; rgn->fetch.n_early++) {
-		const struct gpe_cut *entry = &ctx->early[rgn->fetch.n_early];
-
-		if (!gpe_region_is(rgn, entry->region) ||
-		    entry->holder >= ctx->ep.n)
-			continue;
-		if (gpe_early_received(gpe_stream(rgn, entry->rank), entry))
-			continue;
-
-		if (!gpe_fetch_range(ctx, rgn, entry->rank, entry->holder,
-				     entry->first, entry->seq))
-			return false;
-	}
-	return true;
-}
-
-/* Continue the round with the streams; false if the output is full. */
+/* Continue the round; false if the output is full. */
 static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 rank;
@@ -413,8 +259,7 @@ static bool gpe_fetch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
 		if (gpe_stream_incomplete(s) && s->holder < ctx->ep.n) {
-			if (!gpe_fetch_range(ctx, rgn, rank, s->holder,
-					     s->cum + 1, s->cut))
+			if (!gpe_fetch_stream(ctx, rgn, s))
 				return false;
 		}
 
@@ -429,7 +274,7 @@ bool gpe_cut_fetch(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	if (ctx->now < rgn->fetch.next_at)
 		return true;
 
-	if (!gpe_fetch_streams(ctx, rgn) || !gpe_fetch_early(ctx, rgn))
+	if (!gpe_fetch_streams(ctx, rgn))
 		return false;
 
 	/* The round is over. Plan another one if it has requested anything. */

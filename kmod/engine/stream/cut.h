@@ -15,8 +15,7 @@ struct gpe_ctx;
 /*
  * Describe this node's streams for a Paxos promise: one entry for each stream
  * that has items which other nodes may lack or has had a flush marker in this
- * epoch, and one for each message delivered ahead of a gap. Write up to @max
- * entries and return the number needed.
+ * epoch. Write up to @max entries and return the number needed.
  */
 u32 gpe_cut_report(struct gpe_ctx *ctx, struct gpe_cut *cut, u32 max);
 /*
@@ -31,10 +30,6 @@ bool gpe_cut_complete(struct gpe_ctx *ctx);
 u16 gpe_cut_sole_holder(const struct gpe_ctx *ctx);
 /* Discard the proposed cut, after promising another Paxos ballot. */
 void gpe_cut_clear(struct gpe_ctx *ctx);
-/* Return the cut's gpe_cut.early entry that covers item @seq, or NULL. */
-const struct gpe_cut *gpe_cut_find_early(const struct gpe_ctx *ctx,
-					 const struct gpe_region *rgn, u32 rank,
-					 u64 seq);
 /*
  * Send REPAIR requests to the nodes that hold missing items of the cut, a few
  * ranges per stream and round. Return false if the output is full; the next

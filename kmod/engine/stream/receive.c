@@ -11,7 +11,6 @@
 #include "base/msg.h"
 #include "base/ctx.h"
 #include "wire/packet.h"
-#include "stream/cut.h"
 #include "stream/retransmit.h"
 #include "stream/region.h"
 #include "stream/store.h"
@@ -430,35 +429,6 @@ static void gpe_rx_update_ack(struct gpe_ctx *ctx, struct gpe_stream *s,
 	}
 }
 
-/*
- * Queue complete unordered (GPE_NONE) messages for dispatch even though earlier
- * items are missing. They have no ordering constraint, so this avoids
- * head-of-line blocking.
- */
-static void gpe_rx_early(struct gpe_region *rgn, struct gpe_stream *s,
-			 const struct gpe_pkt_data *d)
-{
-	u32 i;
-
-	for (i = 0; i < d->n; i++) {
-		struct gpe_msg *msg;
-
-		if (d->base + i <= s->cum)
-			continue;
-
-		/* Trust the stored message: the item may contradict it. */
-		msg = gpe_msg_at(s, d->base + i);
-		if (!msg || msg->type != GPE_IT_DATA ||
-		    !gpe_msg_is_unordered(msg))
-			continue;
-		if (msg->n_received != msg->n_frags)
-			continue;
-
-		if (!msg->dispatched && list_empty(&msg->q))
-			list_add_tail(&msg->q, &rgn->early);
-	}
-}
-
 /* Return true if the datagrams after @ev in its GRO packet may form a run. */
 static bool gpe_run_possible(const struct gpe_stream *s,
 			     const struct gpe_pkt *pkt,
@@ -476,13 +446,11 @@ static bool gpe_run_possible(const struct gpe_stream *s,
 }
 
 /* Return true if item @seq of the DATA packet @d for @s belongs to the epoch. */
-static bool gpe_cut_admits(const struct gpe_ctx *ctx,
-			   const struct gpe_region *rgn,
-			   const struct gpe_stream *s,
+static bool gpe_cut_admits(const struct gpe_stream *s,
 			   const struct gpe_pkt_data *d, u64 seq)
 {
 	if (seq > s->cut)
-		return gpe_cut_find_early(ctx, rgn, d->origin, seq);
+		return false;
 
 	/* A repair without a cut was requested for an abandoned proposal. */
 	return !d->repair || s->cut != U64_MAX;
@@ -506,7 +474,7 @@ static void gpe_rx_items(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	for (i = 0; i < d->n; i++) {
 		u64 seq = d->base + i;
 
-		if (!gpe_cut_admits(ctx, rgn, s, d, seq)) {
+		if (!gpe_cut_admits(s, d, seq)) {
 			gpe_count(ctx, GPE_CNT_DROP_WEDGED);
 			break;
 		}
@@ -564,9 +532,6 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 	/* Our next message may be the response to this one. */
 	if (!gpe_item_is_ctl(d->item[d->n - 1].type))
 		rgn->cork.received = true;
-
-	if (s->top > s->cum && !rgn->dir)
-		gpe_rx_early(rgn, s, d);
 
 	gpe_rx_stable(ctx, rgn, s, d->stable);
 	if (rgn->tree.depth > 1)

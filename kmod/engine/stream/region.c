@@ -21,7 +21,6 @@
 #include "base/ctx.h"
 #include "wire/packet.h"
 #include "stream/congestion.h"
-#include "stream/cut.h"
 #include "stream/store.h"
 #include "stream/tree.h"
 
@@ -98,7 +97,6 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 
 	INIT_LIST_HEAD(&rgn->work);
 	INIT_LIST_HEAD(&rgn->pending_link);
-	INIT_LIST_HEAD(&rgn->early);
 	INIT_LIST_HEAD(&rgn->recs);
 	INIT_LIST_HEAD(&rgn->seq_work);
 	INIT_LIST_HEAD(&rgn->mark_work);
@@ -414,8 +412,6 @@ void gpe_regions_set_floor(struct gpe_ctx *ctx, u64 floor)
 
 void gpe_region_free_all(struct gpe_ctx *ctx)
 {
-	gpe_cut_clear(ctx);
-
 	ctx->regions.n_uses = 0;
 	ctx->regions.n_ended = 0;
 	ctx->regions.floor = 0;

@@ -68,7 +68,6 @@ struct gpe_peerack {
  *	ordered yet, in sequence
  * @n_to_order: sequencer: how many of those still need an order record
  * @to_order_safe: one of the @n_to_order messages has level GPE_SAFE
- * @n_early: messages dispatched out of sequence that are still beyond @next
  * @cut: last item that belongs to the closing epoch; U64_MAX while it is open
  * @rank: of the sender
  * @by_tree: the stream is forwarded along the tree. A receiver follows the last
@@ -101,7 +100,6 @@ struct gpe_stream {
 	struct list_head unordered;
 	u32 n_to_order;
 	bool to_order_safe;
-	u32 n_early;
 	u64 cut;
 	u16 rank;
 	bool by_tree;
@@ -176,7 +174,6 @@ struct gpe_packing {
 struct gpe_fetch {
 	u64 next_at; /* start of the next round, U64_MAX: none */
 	struct gpe_set done; /* streams already handled in this round */
-	u32 n_early; /* entries of gpe_ctx.early done in this round */
 	u64 wait_ns; /* longest reply timeout, 0: nothing missing */
 };
 
@@ -266,8 +263,6 @@ struct gpe_tree {
  * @pending: enum gpe_region_pending
  * @ready: ranks whose streams have in-order items to dispatch
  * @deferred: ranks whose streams may have gpe_stream.deferred set
- * @early: complete unordered (GPE_NONE) messages behind a gap, linked by
- *	gpe_msg.q
  * @recs: unapplied items of the total order, in sequence: the sequencer's order
  *	records, and its own totally ordered messages, which need no record
  * @rec_pos: offset of the next entry in the first record of @recs
@@ -288,7 +283,6 @@ struct gpe_region {
 	struct list_head all; /* in gpe_region_table.list */
 	struct list_head work; /* in gpe_region_table.work */
 	struct list_head pending_link; /* in gpe_region_table.pending */
-	struct list_head early;
 	u8 pending;
 	struct gpe_timer timer;
 	struct gpe_set mask;

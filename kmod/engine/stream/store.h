@@ -76,24 +76,19 @@ static inline struct gpe_msg *gpe_stream_next(struct gpe_stream *s,
 					      struct gpe_msg *done)
 {
 	u64 end = min(s->cum, s->cut);
-	struct gpe_msg *msg = done;
+	struct gpe_msg *msg;
 
-	for (;;) {
-		if (msg) {
-			msg->dispatched = true;
-			s->next = gpe_msg_last_seq(msg) + 1;
-			msg = gpe_msg_next(s, msg);
-		} else {
-			msg = gpe_msg_at(s, s->next);
-		}
-		if (!msg || gpe_msg_last_seq(msg) > end)
-			return NULL;
-		if (!msg->early)
-			return msg;
-		/* Skip a message that was already dispatched out of sequence. */
-		msg->early = false;
-		s->n_early--;
+	if (done) {
+		done->dispatched = true;
+		s->next = gpe_msg_last_seq(done) + 1;
+		msg = gpe_msg_next(s, done);
+	} else {
+		msg = gpe_msg_at(s, s->next);
 	}
+
+	if (!msg || gpe_msg_last_seq(msg) > end)
+		return NULL;
+	return msg;
 }
 
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,

@@ -12,8 +12,7 @@
  *
  * The cut gives the last item that belongs to the closing epoch, for each
  * stream: the multicast of one node in a region, which is a set of nodes with a
- * tag. An entry names a holder, which has those items. An early entry is
- * instead for one message that was delivered ahead of a gap.
+ * tag. An entry names a holder, which has those items.
  */
 #include "wire/value.h"
 #include "base/epoch.h"
@@ -21,7 +20,6 @@
 
 /* gpe_w_cut.flags */
 #define GPE_CUT_DIR 1
-#define GPE_CUT_EARLY 2
 #define GPE_CUT_BULK 0x40
 #define GPE_CUT_WIDE 0x80 /* struct gpe_w_wide follows */
 
@@ -31,9 +29,6 @@ static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 
 	w->region = gpe_set_low_to_wire(cut->region.mask);
 	w->seq = cpu_to_be64(cut->seq);
-	/*
-	 * In an early entry, this is @cut->first, with which it shares a union.
-	 */
 	w->marked_index = cpu_to_be64(cut->marked_index);
 	w->rank = cut->rank;
 	w->holder = cut->holder;
@@ -44,8 +39,6 @@ static u32 gpe_cut_put(u8 *p, const struct gpe_cut *cut)
 		w->flags |= GPE_CUT_DIR;
 	if (cut->region.tag & GPE_TAG_BULK)
 		w->flags |= GPE_CUT_BULK;
-	if (cut->early)
-		w->flags |= GPE_CUT_EARLY;
 	if (!gpe_wide_len(cut->region.mask, cut->region.tag))
 		return sizeof(*w);
 	w->flags |= GPE_CUT_WIDE;
@@ -75,14 +68,6 @@ static bool gpe_cut_ok(const struct gpe_cut *cut)
 	if (cut->seq >= GPE_EPOCH_LIMIT || cut->marked_index >= GPE_EPOCH_LIMIT)
 		return false;
 
-	/* An early message has at least one item, and is never a log entry. */
-	if (cut->early) {
-		if (!cut->first || cut->first > cut->seq)
-			return false;
-		if (cut->region.tag == GPE_TAG_DIR)
-			return false;
-	}
-
 	/* The sender and the holder are nodes of the region. */
 	if (cut->rank >= GPE_NODES_MAX || cut->holder >= GPE_NODES_MAX)
 		return false;
@@ -105,7 +90,6 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 	cut->marked_index = be64_to_cpu(w->marked_index);
 	cut->rank = w->rank;
 	cut->holder = w->holder;
-	cut->early = w->flags & GPE_CUT_EARLY;
 
 	/*
 	 * The extension has what the fixed fields lack room for: more nodes,
@@ -119,8 +103,7 @@ u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut)
 		cut->holder |= wide->holder << 8;
 	}
 
-	if (w->flags &
-	    ~(GPE_CUT_DIR | GPE_CUT_EARLY | GPE_CUT_BULK | GPE_CUT_WIDE))
+	if (w->flags & ~(GPE_CUT_DIR | GPE_CUT_BULK | GPE_CUT_WIDE))
 		return 0;
 	if (w->zero || !gpe_tag_from_wire(&cut->region, w->flags & GPE_CUT_DIR,
 					  w->flags & GPE_CUT_BULK))
@@ -141,16 +124,7 @@ int gpe_cut_cmp(const void *left, const void *right)
 	cmp = gpe_region_id_cmp(a->region, b->region);
 	if (cmp)
 		return cmp;
-	if (a->rank != b->rank)
-		return cmp_int(a->rank, b->rank);
-
-	/*
-	 * A stream has one prefix, whatever its length, and then early
-	 * messages.
-	 */
-	if (a->early != b->early)
-		return a->early ? 1 : -1;
-	return a->early ? cmp_int(a->seq, b->seq) : 0;
+	return cmp_int(a->rank, b->rank);
 }
 
 u32 gpe_value_len(const struct gpe_value *val)

@@ -17,8 +17,6 @@
  * @holder: rank of a surviving node that has all the items
  * @seq: last item
  * @marked_index: highest directory log index of a flush marker up to @seq
- * @early: the entry is for one unordered message that was delivered beyond the
- *	stream's contiguous prefix, with items @first to @seq
  *
  * In a promise, an entry describes what the acceptor holds of the stream. A
  * stream without an entry ends at its stable mark, the last item that all nodes
@@ -27,13 +25,9 @@
 struct gpe_cut {
 	struct gpe_region_id region;
 	u64 seq;
-	union {
-		u64 marked_index;
-		u64 first;
-	};
+	u64 marked_index;
 	u16 rank;
 	u16 holder;
-	bool early;
 };
 
 /**
@@ -76,8 +70,7 @@ void gpe_cuts_put(u8 *p, const struct gpe_cut *cut, u32 n);
 u32 gpe_cut_get(const u8 *p, u32 len, struct gpe_cut *cut);
 /*
  * Compare cut entries: the directory's region sorts first, then by region and
- * sender. Within a stream, the contiguous prefix precedes the messages that
- * were delivered ahead of a gap.
+ * sender.
  */
 int gpe_cut_cmp(const void *left, const void *right);
 /* Return the encoded size of @val. Above GPE_BLOB_MAX it cannot be sent. */

@@ -209,8 +209,8 @@
 	  "vector clocks omit total messages that are not stable")             \
 	X(VCLOCK_TRUNCATED, "Short vectors", "V6",                             \
 	  "entries that do not fit into a message are not sent ahead")         \
-	X(PROMISE_OMITS_EARLY, "Promise contents", "node-view",                \
-	  "promises omit messages that were delivered early")                  \
+	X(PROMISE_OMITS_OTHERS, "Promise contents", "node-view",               \
+	  "promises omit the messages of other nodes")                         \
 	X(NO_VOID, "Void", "V6",                                               \
 	  "messages that depend on lost messages are delivered")               \
 	X(STALE_EPOCH_DATA, "One epoch", "V3",                                 \
@@ -745,8 +745,6 @@
 	  "a node forwards before it has installed the view")                  \
 	X(FORWARDED_DISCARDED, "No causes", "V13",                             \
 	  "a client's multicast is discarded with its ingress")                \
-	X(FORWARDED_UNORDERED, "In doubt", "V13",                              \
-	  "a forwarded multicast overtakes earlier ones")                      \
 	X(CLIENT_NOT_AWAITED, "Known client", "identity",                      \
 	  "a multicast precedes its client's log entry")                       \
 	X(UNKNOWN_CLIENT_VOID, "Known client", "V8",                           \

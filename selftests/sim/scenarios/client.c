@@ -274,31 +274,6 @@ static void ingress_returns(void)
 		fail("V13", "the survivor should read the message");
 }
 
-/* A survivor gets only the second of two multicasts of order none before the crash. */
-static void ingress_reorders(void)
-{
-	u32 ingress, other, client;
-
-	form();
-	ingress = place(0, false);
-	other = place(1, false);
-	client = place(2, true);
-
-	tap(other, ingress, GPE_PK_ACK, SIM_DROP);
-	tap(ingress, other, GPE_PK_DATA, SIM_DROP);
-	send_from(client, GPE_NONE, 1);
-	run_ms(10);
-	tap(ingress, other, GPE_PK_DATA, SIM_PASS);
-	send_from(client, GPE_NONE, 1);
-	run_ms(10);
-
-	crash(bit(ingress));
-	expect_view(all() & ~bit(ingress), BOUND_MS, "the others should continue");
-	run_ms(SETTLE_MS);
-	if (n_read(other) != 2)
-		fail("V13", "the survivor should read both messages");
-}
-
 /* The only member hands over to a new one while the requests of a client are delayed. */
 static void ingress_leaves(void)
 {
@@ -509,8 +484,6 @@ const struct sim_scenario sim_scenarios_client[] = {
 	  ingress_crash },
 	{ "ingress-returns", "the ingress rejoins before a message is repeated", 3, 4,
 	  ingress_returns },
-	{ "ingress-reorders", "the ingress crashes behind a gap in its stream", 3,
-	  4, ingress_reorders },
 	{ "ingress-leaves", "all members change while requests are delayed", 3, 4,
 	  ingress_leaves },
 	{ "ingress-oldest", "an old and a new member survive the ingress", 4, 5,

@@ -197,26 +197,6 @@ static void never_ready(void)
 }
 
 /*
- * A node crashes after one survivor has delivered its last message, of order
- * none, ahead of earlier items that are lost.
- */
-static void early_delivery(void)
-{
-	u32 a, b;
-
-	busy_group(2);
-	set_levels(1, 0, 0, 0, 0);
-	form_cluster();
-	draw_two(false, &a, &b);
-	tap_data(a, all(), SIM_DROP);
-	await_sent(a, b, GPE_PK_DATA, 500);
-	tap_data(a, bit(b), SIM_PASS);
-	await_sent(a, b, GPE_PK_DATA, 500);
-	crash_and_recover(bit(a), "the others should continue, and deliver "
-				  "what any has delivered");
-}
-
-/*
  * A node receives messages before the log entries of their views. The
  * coordinator crashes, and the node fetches the entries from another survivor.
  */
@@ -517,8 +497,6 @@ const struct sim_scenario sim_scenarios_crash[] = {
 	{ "uneven-prefixes", "a survivor lacks messages of a crashed node", 3,
 	  5, uneven_prefixes },
 	{ "never-ready", "a survivor cannot fetch the cut", 5, 7, never_ready },
-	{ "early-delivery", "a crashed node's message was delivered early", 3,
-	  5, early_delivery },
 	{ "log-behind", "messages arrive before their log entry", 4, 5,
 	  log_behind },
 	{ "cause-lost", "a message is lost, but its effect survives", 5, 7,

@@ -141,83 +141,22 @@ static void send_decision(const struct gpe_value *val)
 	inject(&w, gpe_control_ballot(w.p + GPE_WIRE_HDR, &v), 0);
 }
 
-/* ---- early messages ---- */
+/* ---- the cut ---- */
 
-/* The log region's early list is never drained, so entries would dangle. */
-static void gpe_rx_early__not_in_the_directory(void **state)
+static void gpe_stream_drain__cut_names_half_a_message(void **state)
 {
-	struct gpe_msg msg;
-
-	(void)state;
-	begin(2, 1);
-	msg = message(GPE_NONE);
-	send_item(&msg, true, 1, 0);
-	assert_true(list_empty(&region(true)->early));
-	end();
-}
-
-static void gpe_rx_early__item_contradicts_its_message(void **state)
-{
+	struct gpe_cut cut = { .region.mask = U_SET(7), .rank = 2 };
+	struct gpe_value val;
 	struct gpe_msg msg;
 
 	(void)state;
 	begin(2, 1);
 	msg = message(GPE_FIFO);
-	send_item(&msg, false, 1, 0);
-	msg.level = GPE_NONE;
-	send_item(&msg, false, 1, 0);
-	assert_int_equal(u_msgs(member[victim]), 0);
-	end();
-}
-
-/* A timer can close the epoch between two segments of a GRO packet. */
-static void gpe_epoch_close__empties_the_early_list(void **state)
-{
-	struct gpe_event ev = { .type = GPE_EV_PACKET };
-	struct gpe_node *node;
-	struct gpe_value val;
-	struct gpe_msg msg, *got;
-	struct w_pkt w;
-
-	(void)state;
-	begin(2, 1);
-	node = net->node[victim].host.engine;
-	msg = message(GPE_NONE);
-	item_packet(&w, &msg, false, 1, 0);
-	ev.packet = (struct gpe_ev_packet){ .path = evil,
-					    .hdr = w.p,
-					    .len = w.len,
-					    .hdr_len = w.len,
-					    .more = true };
-	gpe_step(node, node->ctx.now, &ev, net->node[victim].host.out);
-	got = gpe_msg_last(stream(false));
-	assert_false(list_empty(&got->q));
-	gpe_msg_get(got);
-	node->ctx.state = GPE_ST_WEDGED;
-	val = next_view(NULL);
-	assert_int_equal(gpe_epoch_close(node, &val), 0);
-	assert_true(list_empty(&got->q));
-	gpe_msg_put(&node->ctx, got);
-	end();
-}
-
-static void gpe_stream_drain__cut_names_half_a_message(void **state)
-{
-	struct gpe_cut cut = { .region.mask = U_SET(7),
-			       .rank = 2,
-			       .early = true };
-	struct gpe_value val;
-	struct gpe_msg msg;
-
-	(void)state;
-	begin(2, 1);
-	msg = message(GPE_NONE);
 	msg.n_frags = 2;
 	msg.frag_len = 700;
 	msg.len = 1400;
 	send_item(&msg, false, 0, 0);
-	cut.first = stream(false)->cum;
-	cut.seq = cut.first;
+	cut.seq = stream(false)->cum;
 	val = next_view(&cut);
 	send_decision(&val);
 	assert_int_equal(ctx_of(victim)->ep.epoch, val.next.epoch);
@@ -508,9 +447,6 @@ static void gpe_backlog_full__own_messages_are_never_ordered(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_rx_early__not_in_the_directory),
-		cmocka_unit_test(gpe_rx_early__item_contradicts_its_message),
-		cmocka_unit_test(gpe_epoch_close__empties_the_early_list),
 		cmocka_unit_test(gpe_stream_drain__cut_names_half_a_message),
 		cmocka_unit_test(gpe_dir_reject_rx__internal_error_number),
 		cmocka_unit_test(gpe_log_locals__member_is_admitted_as_client),

@@ -45,7 +45,7 @@ static void drop_stream(struct u_net *net, u32 from, u32 to)
 	net->filter = lose;
 }
 
-static void gpe_dispatch_early__order_none_does_not_wait(void **state)
+static void gpe_dispatch_stream__waits_for_a_lost_item(void **state)
 {
 	struct u_net *net = members(3);
 
@@ -57,103 +57,9 @@ static void gpe_dispatch_early__order_none_does_not_wait(void **state)
 	u_push(net, s[1], GPE_NONE, 10, 2);
 	u_push(net, s[1], GPE_FIFO, 10, 3);
 	u_wait(net, u_msgs(s[2]) == 3, 1000);
-	assert_int_equal(u_msg(s[2], 0)->tag, 2);
-	assert_int_equal(u_msg(s[2], 1)->tag, 1);
+	assert_int_equal(u_msg(s[2], 0)->tag, 1);
+	assert_int_equal(u_msg(s[2], 1)->tag, 2);
 	assert_int_equal(u_msg(s[2], 2)->tag, 3);
-	u_free(net);
-}
-
-static struct gpe_shim_buf *kept[2];
-
-/* Drop DATA packets from node 1 to node 2, and save the first two. */
-static void keep(struct u_net *net, u32 from, u32 to,
-		 const struct gpe_shim_buf *buf, struct u_fate *fate)
-{
-	u32 i = !!kept[0];
-
-	(void)net;
-	if (from != 1 || to != 2 || host_packet_type(buf) != GPE_PK_DATA)
-		return;
-	fate->copies = 0;
-	if (!kept[i]) {
-		kept[i] = (struct gpe_shim_buf *)buf;
-		gpe_buf_get(kept[i]);
-	}
-}
-
-/* Two messages arrive in reverse order in one receive batch, before dispatch runs. */
-static void gpe_dispatch_item__gap_filled_in_same_batch(void **state)
-{
-	struct u_net *net = members(3);
-	u32 i;
-
-	(void)state;
-	net->filter = keep;
-	u_push(net, s[1], GPE_NONE, 10, 1);
-	u_run(net, U_MS / 4);
-	u_push(net, s[1], GPE_NONE, 10, 2);
-	u_run(net, U_MS / 4);
-	for (i = 2; i--;) {
-		struct gpe_event ev = { .type = GPE_EV_PACKET };
-
-		assert_non_null(kept[i]);
-		ev.packet.path = 1;
-		ev.packet.hdr = kept[i]->data;
-		ev.packet.hdr_len = min(kept[i]->len, GPE_HDR_MAX);
-		ev.packet.len = kept[i]->len;
-		ev.packet.buf = kept[i];
-		ev.packet.more = i;
-		u_event(net, 2, &ev);
-		gpe_buf_put(kept[i]);
-		kept[i] = NULL;
-	}
-	assert_int_equal(u_msgs(s[2]), 2);
-	net->filter = NULL;
-	u_free(net);
-}
-
-/* A large unordered message waits for all its fragments, and for nothing else. */
-static void gpe_dispatch_early__whole_messages_only(void **state)
-{
-	struct u_net *net = members(3);
-
-	(void)state;
-	drop_stream(net, 1, 1 << 2);
-	u_push(net, s[1], GPE_TOTAL, 10, 1);
-	u_run(net, U_MS / 4);
-	net->filter = NULL;
-	u_push(net, s[1], GPE_NONE, 50000, 2);
-	u_wait(net, u_msgs(s[2]) == 2, 1000);
-	assert_int_equal(u_msg(s[2], 0)->len, 50000);
-	assert_true(u_msg(s[2], 0)->hash == u_hash(2, 50000));
-	u_free(net);
-}
-
-/* Only node 2 has an unordered message, but not its predecessor; the sender crashes. */
-static void gpe_cut_find_early__in_cut_without_predecessor(void **state)
-{
-	struct u_net *net = members(5);
-	u32 i;
-
-	(void)state;
-	drop_stream(net, 1, 0x1d);
-	u_push(net, s[1], GPE_FIFO, 10, 1);
-	u_run(net, U_MS / 4);
-	drop_stream(net, 1, 0x19);
-	u_push(net, s[1], GPE_NONE, 20000, 2);
-	u_wait(net, u_got(s[2], 2), 20);
-	assert_false(u_got(s[2], 1));
-	u_kill(net, 1);
-	u_wait(net, u_one_view(net, 0x1d), 5000);
-	for (i = 0; i < 5; i++)
-		u_wait(net, i == 1 || u_members(s[i]) == 4, 2000);
-	for (i = 0; i < 5; i++) {
-		if (i == 1)
-			continue;
-		assert_true(u_got(s[i], 2));
-		assert_false(u_got(s[i], 1));
-	}
-	u_check(net);
 	u_free(net);
 }
 
@@ -336,8 +242,7 @@ static void lost_cause(u8 cause, u8 effect)
 		u_wait(net, u_members(s[i]) == 3, 2000);
 		u_wait(net, u_got(s[i], 5), 100);
 		assert_false(u_got(s[i], 1) || u_got(s[i], 2) ||
-			     u_got(s[i], 3));
-		assert_true(u_got(s[i], 4));
+			     u_got(s[i], 3) || u_got(s[i], 4));
 		assert_true(u_count(net, i, GPE_CNT_MSG_VOID) >= 2);
 	}
 	u_push(net, s[0], GPE_SAFE, 10, 6);
@@ -408,11 +313,7 @@ static void gpe_props_level__default_of_the_group(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(gpe_dispatch_early__order_none_does_not_wait),
-		cmocka_unit_test(gpe_dispatch_early__whole_messages_only),
-		cmocka_unit_test(gpe_dispatch_item__gap_filled_in_same_batch),
-		cmocka_unit_test(
-			gpe_cut_find_early__in_cut_without_predecessor),
+		cmocka_unit_test(gpe_dispatch_stream__waits_for_a_lost_item),
 		cmocka_unit_test(gpe_vclock_met__effect_waits_for_its_cause),
 		cmocka_unit_test(gpe_order_met__causal_waits_for_records),
 		cmocka_unit_test(gpe_stages_wake__record_of_another_group),

@@ -352,19 +352,16 @@ static void check_one(const struct u_sock *s)
 			continue;
 		/*
 		 * V4: a multicast is delivered in its sending view. V3, V5: the
-		 * tags of one sender increase, except with order none.
+		 * tags of one sender increase.
 		 */
 		if (r->position)
 			assert_int_equal(gpe_vid_cmp(&vid, &r->vid), 0);
-		if (r->position && r->level == GPE_NONE)
-			continue;
 		for (k = i; k && r->tag != U64_MAX; k--) {
 			const struct u_rec *q = &s->rec[k - 1];
 
 			if (q->type != GPE_REC_MSG || q->tag == U64_MAX ||
 			    !same_addr(&q->sender, &r->sender) ||
-			    !q->position != !r->position ||
-			    (q->position && q->level == GPE_NONE))
+			    !q->position != !r->position)
 				continue;
 			assert_true(q->tag < r->tag);
 			break;
