@@ -530,7 +530,6 @@ int gsk_nl_fill_group(struct sk_buff *skb, struct gsk_net *gn,
 	if (nla_put_u32(skb, GSOCK_A_GROUP_XFER_TRIES, grp->xfer_tries) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_RECIPIENT,
 			grp->xfer_recipient) ||
-	    nla_put_u32(skb, GSOCK_A_GROUP_STATE_DISCARDED, grp->state_lost) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_XFER_DONOR, grp->xfer_donor) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_DONORS, grp->donors) ||
 	    nla_put_u32(skb, GSOCK_A_GROUP_SYNCED_DONORS, grp->synced) ||

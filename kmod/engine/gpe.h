@@ -82,7 +82,6 @@ static inline bool gpe_is_eviction(u16 reason)
  * @state_bytes: used by the caller: buffer space for messages during state
  *	transfer
  * @max_recipients: concurrent state transfers per donor
- * @resync: used by the caller: drop a slow consumer's queue instead of evicting
  *	it
  * @secure: the group exists only among nodes that refuse plain packets
  * @readers: processes with GPE_ROLE_READER may connect
@@ -97,7 +96,6 @@ struct gpe_props {
 	u32 slow_ms;
 	u32 state_bytes;
 	u8 max_recipients;
-	bool resync;
 	bool secure;
 	bool readers;
 	struct gpe_perm perm;
@@ -216,7 +214,7 @@ enum gpe_xfer_kind {
 	GPE_XFER_INITIAL = 1, /* bootstrap: this member founds a new state */
 	GPE_XFER_FROM_DONOR, /* a donor member sends the state */
 	GPE_XFER_WAIT, /* for absent nodes, or for a donor */
-	GPE_XFER_KEEP = 6, /* bootstrap: this member resumes its state */
+	GPE_XFER_KEEP = 5, /* bootstrap: this member resumes its state */
 	GPE_XFER_CONFLICT, /* the group's state does not supersede its own */
 };
 
@@ -551,10 +549,7 @@ struct gpe_ev_hold {
 enum gpe_xfer_result {
 	GPE_XFER_RETRY, /* failed: request another transfer */
 	GPE_XFER_COMPLETE, /* the member has read the whole state */
-	GPE_XFER_LOST, /* the member has no state; GPE_XFER_RETRY will follow */
-	/* The member offers to drop its state, see GPE_XFER_IS_DISCARDED. */
-	GPE_XFER_DISCARD,
-	GPE_XFER_TRUNCATED, /* the member's unread records were dropped */
+	GPE_XFER_LOST, /* failed; GPE_XFER_RETRY follows when the program knows */
 	GPE_XFER_OPTIONS, /* the member changes its options or its hint */
 };
 
@@ -562,8 +557,7 @@ enum gpe_xfer_result {
  * struct gpe_ev_xfer - outcome of a state transfer at its recipient
  * @vid: see gpe_xfer_rec.vid. The event is ignored if a later transfer has
  *	begun
- * @result: enum gpe_xfer_result. The coordinator accepts GPE_XFER_DISCARD only
- *	if another donor exists, and does not report a refusal
+ * @result: enum gpe_xfer_result
  * @flags, @hint: GPE_XFER_OPTIONS: as in struct gpe_ev_join; the roles are ignored
  * @ret: out: 0; -ECONNRESET if GPE_XFER_COMPLETE is too late, and the member must
  *	not read further multicasts; -EBUSY for GPE_XFER_RESET on a synced member

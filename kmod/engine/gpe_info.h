@@ -101,16 +101,14 @@ bool gpe_is_evicted(const struct gpe_local *loc);
 bool gpe_is_revoked(const struct gpe_local *loc);
 
 enum gpe_xfer_status_flag {
-	GPE_XFER_HAS_STATE = 1, /* the member has the group's state */
-	GPE_XFER_IS_DISCARDED = 2, /* it must drop its state (GPE_ACT_WAKE) */
-	GPE_XFER_IS_DONATING = 4, /* it is the donor of a transfer */
-	GPE_XFER_HAS_OTHER_DONOR = 8, /* another member can donate */
-	GPE_XFER_NODE_ACTIVE = 16, /* a local member is donor or recipient */
+	GPE_XFER_IS_DONATING = 1, /* it is the donor of a transfer */
+	GPE_XFER_HAS_OTHER_DONOR = 2, /* another member can donate */
+	GPE_XFER_NODE_ACTIVE = 4, /* a local member is donor or recipient */
 };
 
 /*
  * Return those GPE_XFER_* status flags in @mask that are true of member @loc.
- * Flags from GPE_XFER_IS_DONATING on cost a scan of the group's replicas.
+ * This costs a scan of the group's replicas.
  */
 u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
 		    u32 mask);
@@ -195,7 +193,6 @@ int gpe_peer_keys(const struct gpe_node *node, u32 path,
  * @blocking: a node whose senders wait for credit from this node
  * @slow: a node with a slow consumer that has blocked any sender for a second
  *	or more; known only on the group's nodes
- * @state_lost: a node with a member that has discarded its state
  * @xfer_tries: transfer attempts for a recipient that still lacks the state,
  *	unless its transfer has been running for long. If there are several such
  *	recipients, the highest count is shown
@@ -224,7 +221,6 @@ struct gpe_group_info {
 	u32 blocked_by;
 	u32 blocking;
 	u32 slow;
-	u32 state_lost;
 	u32 xfer_tries;
 	u32 xfer_recipient;
 	u32 xfer_donor;

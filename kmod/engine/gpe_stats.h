@@ -78,7 +78,6 @@
 	X(STATE_FAILED, "state_failed", "transfers closed incomplete")         \
 	X(STATE_STALLED, "state_stalled", "stalled transfers aborted")         \
 	X(SLOW_EVICTED, "slow_evicted", "slow consumers evicted")              \
-	X(SLOW_RESYNCED, "slow_resynced", "slow consumers resynchronised")     \
 	X(DROP_SHORT, "drop_short", "truncated packet")                        \
 	X(DROP_VERSION, "drop_version", "wrong magic or wire version")         \
 	X(DROP_CLUSTER, "drop_cluster", "wrong cluster name")                  \

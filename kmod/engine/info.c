@@ -443,7 +443,7 @@ static void gpe_group_fill_credit(const struct gpe_node *node,
 	}
 }
 
-/* Report the donors, blocked replicas, discarded states and failing transfers. */
+/* Report the donors, blocked replicas and failing transfers. */
 static void gpe_group_fill_xfer(const struct gpe_node *node,
 				const struct gpe_group *grp,
 				struct gpe_group_info *info)
@@ -466,8 +466,6 @@ static void gpe_group_fill_xfer(const struct gpe_node *node,
 			info->waiting = rep->addr.node;
 		if (rep->blocked == GPE_XFER_CONFLICT)
 			info->conflict = rep->addr.node;
-		if (rep->discarded)
-			info->state_lost = rep->addr.node;
 
 		/*
 		 * Report the recipient with the most attempts. A transfer that
@@ -651,9 +649,8 @@ int gpe_chan_poll(const struct gpe_node *node, const struct gpe_chan_id *id)
 	return gpe_chan_avail(&node->ctx, id);
 }
 
-/* Return the status flags of @loc that need a scan of its group's replicas. */
-static u32 gpe_xfer_status_scan(const struct gpe_node *node,
-				const struct gpe_local *loc)
+u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
+		    u32 mask)
 {
 	const struct gpe_replica *rep;
 	u32 status = 0;
@@ -676,21 +673,5 @@ static u32 gpe_xfer_status_scan(const struct gpe_node *node,
 		if (donor_is_local || is_local)
 			status |= GPE_XFER_NODE_ACTIVE;
 	}
-	return status;
-}
-
-u32 gpe_xfer_status(const struct gpe_node *node, const struct gpe_local *loc,
-		    u32 mask)
-{
-	u32 cheap_flags = GPE_XFER_HAS_STATE | GPE_XFER_IS_DISCARDED;
-	u32 status = 0;
-
-	if (loc->xfer_state > GPE_LX_RECEIVING)
-		status |= GPE_XFER_HAS_STATE;
-	if (loc->xfer_state == GPE_LX_DISCARDED)
-		status |= GPE_XFER_IS_DISCARDED;
-	if (mask & ~cheap_flags)
-		status |= gpe_xfer_status_scan(node, loc);
-
 	return status & mask;
 }

@@ -43,8 +43,6 @@ static inline bool gsk_sock_reads_views(const struct gsk_sock *gsk)
 static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
 				    const struct gpe_rec *rec)
 {
-	if (unlikely(gsk->xfer.discarding))
-		return true;
 	switch ((enum gpe_rec_type)rec->type) {
 	case GPE_REC_MSG:
 		return gsk->xfer.needs_state ||

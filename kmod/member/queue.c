@@ -225,10 +225,6 @@ static void gsk_queue_xfer_passed(struct gsk_sock *gsk,
 		 gsk_xfer_rx_state_at(gsk, &xfer->vid) == GSK_XFER_RX_NONE;
 	gsk->xfer.vid = xfer->vid;
 	gsk->xfer.needs_state = failed;
-
-	/* The messages that follow this state are being discarded, too. */
-	if (gsk->xfer.discarding)
-		gsk_queue_lose_state(gsk, &xfer->vid);
 }
 
 /* Make the view @rec, which the cursor has passed, the socket's current view. */
@@ -463,8 +459,8 @@ static void gsk_queue_skip_queries(struct gsk_sock *gsk)
 /* Return false if a read is certain to find no record, event or end of file. */
 static bool gsk_queue_may_be_readable(const struct gsk_sock *gsk)
 {
-	return gsk->rxq.len || gsk->gone || gsk->xfer.discarding ||
-	       gsk_has_queries(gsk) || gsk_has_departure(gsk);
+	return gsk->rxq.len || gsk->gone || gsk_has_queries(gsk) ||
+	       gsk_has_departure(gsk);
 }
 
 /**
@@ -711,7 +707,7 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk)
 
 /*
  * Have the worker evict the member, release the credit of its queue, or tell
- * the engine that its state is lost or may be discarded. The socket's fields
+ * the engine that its state transfer has failed. The socket's fields
  * say which; see gsk_members_evict().
  */
 void gsk_queue_schedule_evict(struct gsk_sock *gsk)
@@ -741,9 +737,8 @@ void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 }
 
 /*
- * Mark the application state that the member got, or is getting, by the state
- * transfer at view @vid as invalid. The worker then discards the member's
- * messages and informs the engine.
+ * Mark the incoming state transfer at view @vid as failed. The worker then
+ * discards the multicasts that follow it, and informs the engine.
  */
 void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid)
 {
@@ -760,40 +755,6 @@ void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid)
 	gsk->xfer.lost_vid = *vid;
 	gsk->xfer.lost_pending = true;
 	gsk_queue_schedule_evict(gsk);
-}
-
-/*
- * Discard the queue of a member that must wait for a new state transfer. RPC
- * replies stay, since a query ends only when they are read. Return false if
- * more records are left: the caller then yields the lock and calls again.
- */
-bool gsk_queue_discard(struct gsk_sock *gsk)
-{
-	struct gpe_rec *rec, *next;
-	u32 budget = GSK_BATCH;
-
-	list_for_each_entry_safe(rec, next, &gsk->rxq.unicast, link) {
-		if (!gsk->xfer.discarding || !budget)
-			break;
-		if (gsk_rec_is_reply(rec) || rec == gsk->rxq.reading)
-			continue;
-
-		budget--;
-		gsk_queue_decline(gsk, rec);
-		gsk_queue_del_unicast(gsk, rec);
-	}
-
-	/* In the log, the cursor skips everything while xfer.discarding is set. */
-	if (!gsk_queue_apply_options(gsk))
-		return false;
-	return budget > 0;
-}
-
-/* Stop discarding: the application has read GROUP_STATE_LOST. */
-void gsk_queue_state_lost_read(struct gsk_sock *gsk)
-{
-	gsk->xfer.discarding = false;
-	gsk_gap_add(gsk, gsk->grp->next_pos - 1);
 }
 
 /* If this member takes part in the state transfer, time its accept(). */
@@ -1053,23 +1014,17 @@ void gsk_queue_deliver_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 		return;
 
 	/* An awaited reply is always queued, since reading it ends the query. */
-	if (gsk_rec_is_reply(rec)) {
-		if (!gsk_query_match_reply(gsk, rec))
-			return;
-	} else {
-		if (gsk->xfer.discarding)
-			goto decline;
-		if (rec->rpc == GPE_RPC_QUERY && gsk_queue_awaits_xfer(gsk))
-			goto decline;
+	if (gsk_rec_is_reply(rec) && !gsk_query_match_reply(gsk, rec))
+		return;
+
+	if (rec->rpc == GPE_RPC_QUERY && gsk_queue_awaits_xfer(gsk)) {
+		gsk_queue_decline(gsk, rec);
+		return;
 	}
 	if (unlikely(rec->lossy) && gsk_dgram_try_drop(gsk, rec, true))
 		return;
 
 	gsk_queue_add_unicast(gsk, rec);
-	return;
-
-decline:
-	gsk_queue_decline(gsk, rec);
 }
 
 /*

@@ -144,8 +144,6 @@ u32 gsk_queue_min_space(const struct gsk_sock *gsk);
 void gsk_queue_overrun(struct gsk_sock *gsk);
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk);
 void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid);
-bool gsk_queue_discard(struct gsk_sock *gsk);
-void gsk_queue_state_lost_read(struct gsk_sock *gsk);
 void gsk_queue_schedule_evict(struct gsk_sock *gsk);
 bool gsk_queue_apply_options(struct gsk_sock *gsk);
 void gsk_queue_set_error(struct gsk_sock *gsk);

@@ -1,22 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Slow consumers and stalled state transfers. A member whose unread messages
- * block senders for longer than its group's slow_timeout is evicted. With
- * GROUP_SLOW_RESYNC its queue is discarded instead, and it gets a new copy of
- * the application state from another member, the donor. A transfer that is not
- * accepted or makes no progress is aborted, to free its donor for others.
+ * Slow consumers. A member whose unread messages block senders for longer than
+ * its group's slow_timeout is evicted.
  *
  * The same applies to a member that reads, but falls behind while most others
  * wait for messages. Being behind is no proof alone: in a saturated group of
  * equal members, all are behind, and evicting the slowest would gain nothing.
  *
- * A member whose queue was discarded requests the transfer only once its
- * application reads again. Otherwise donors would keep waiting for a stopped
- * process.
- *
  * A member is idle if it mostly waits for records. It adds 1 to gsk_group.idle
  * if so, and -1 if not; each node announces that sum to the others.
- * The coordinator is the node that orders all changes of groups.
  * rxq.n_credited counts the unread messages that withhold
  * flow-control credit from their senders.
  */
@@ -58,73 +50,6 @@ static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
 	/* A donor may have read the event without having accepted it yet. */
 	return gsk->xfer.n_pending &&
 	       gpe_xfer_status(gsk->gn->node, gsk->local, GPE_XFER_IS_DONATING);
-}
-
-/* Discard the member's queue, so that it needs a new state transfer. */
-static void gsk_slow_discard(struct gsk_sock *gsk)
-{
-	gsk_inc_stat(gsk->gn, GPE_CNT_SLOW_RESYNCED);
-	gsk->xfer.discarding = true;
-	gsk_queue_lose_state(gsk, &gsk->xfer.vid);
-}
-
-/*
- * Discard the queues of the slow members for which the cluster's coordinator
- * has confirmed that another member still holds the application state. Called
- * for GPE_ACT_WAKE, which follows all GPE_ACT_GONE of the same engine step, so
- * gsk->local is not stale.
- */
-void gsk_slow_discard_agreed(struct gsk_net *gn, struct gsk_group *grp)
-{
-	struct gsk_sock *gsk;
-
-	lockdep_assert_held(&gn->lock);
-	if (!grp->props.resync)
-		return;
-
-	list_for_each_entry(gsk, &grp->live, live_node) {
-		if (!gsk->local || gsk->closed || gsk->xfer.discarding)
-			continue;
-		if (gpe_xfer_status(gn->node, gsk->local,
-				    GPE_XFER_IS_DISCARDED))
-			gsk_slow_discard(gsk);
-	}
-}
-
-/* Evict or resynchronise a member that has blocked senders for too long. */
-static void gsk_slow_apply_policy(struct gsk_sock *gsk)
-{
-	u32 status =
-		gpe_xfer_status(gsk->gn->node, gsk->local,
-				GPE_XFER_HAS_STATE | GPE_XFER_HAS_OTHER_DONOR);
-
-	if (!gsk->grp->props.resync || !gsk->opt.xfer_flags) {
-		gsk_queue_overrun(gsk);
-		return;
-	}
-
-	/* RPC replies survive the discard, and may block a sender. */
-	if (gsk->xfer.discarding) {
-		bool discard_done = list_empty(&gsk->evict_node);
-
-		if (discard_done &&
-		    gsk->rxq.bytes > gsk->rxq.limit / (4 * GPE_NODES_MAX))
-			gsk_queue_overrun(gsk);
-		return;
-	}
-
-	/* Without another donor, the member could not get the state back. */
-	if (!(status & GPE_XFER_HAS_OTHER_DONOR))
-		return;
-
-	/*
-	 * Dropping a copy of the state needs the coordinator's consent, which
-	 * the worker requests; see gsk_slow_discard_agreed().
-	 */
-	if (status & GPE_XFER_HAS_STATE)
-		gsk_queue_schedule_evict(gsk);
-	else
-		gsk_slow_discard(gsk);
 }
 
 /* Record that the application has found nothing to read. Under gn->lock. */
@@ -227,7 +152,7 @@ static bool gsk_slow_detect(struct gsk_sock *gsk, u64 now, u64 since_read)
 }
 
 /*
- * Apply the policy if the member has blocked senders for too long. Called by
+ * Evict the member if it has blocked senders for too long. Called by
  * slow.timer under gn->lock. Return true if gsk_group.idle is to be announced.
  */
 bool gsk_slow_check(struct gsk_sock *gsk)
@@ -249,7 +174,7 @@ bool gsk_slow_check(struct gsk_sock *gsk)
 	since_read = get_jiffies_64() - gsk->rxq.last_read;
 	gsk_slow_measure(gsk, now);
 	if (gsk_slow_detect(gsk, now, since_read))
-		gsk_slow_apply_policy(gsk);
+		gsk_queue_overrun(gsk);
 
 	/*
 	 * Keep the timer running for a while after the last read, to measure

@@ -34,7 +34,6 @@ struct gsk_sock_slow {
 	u64 waited;
 };
 
-void gsk_slow_discard_agreed(struct gsk_net *gn, struct gsk_group *grp);
 void gsk_slow_wait_begin(struct gsk_sock *gsk);
 bool gsk_slow_check(struct gsk_sock *gsk);
 

@@ -118,12 +118,11 @@ enum gsk_xfer_rx_state {
 /**
  * struct gsk_sock_xfer - state transfer of a member, under gn->lock
  * @needs_state: the member awaits the state, and skips multicasts until then
- * @discarding: all records are dropped until GROUP_STATE_LOST has been read
  * @lost_pending: the worker has yet to report @lost_vid to the engine
  * @rx_state: enum gsk_xfer_rx_state of the transfer @rx_vid
  * @vid: view of the last incoming transfer that the cursor has passed
  * @rx_vid: view of the last incoming transfer that was delivered
- * @lost_vid: view of the state, or of the transfer, that the member has lost
+ * @lost_vid: view of the incoming transfer that has failed
  * @offer_vid: view of the last transfer that was delivered, in either role
  * @offer_pos: log position of its record
  * @accept_timer: deadline to accept the transfers so far; holds the socket
@@ -133,7 +132,6 @@ enum gsk_xfer_rx_state {
  */
 struct gsk_sock_xfer {
 	bool needs_state;
-	bool discarding;
 	bool lost_pending;
 	u8 rx_state;
 	struct gpe_vid vid;

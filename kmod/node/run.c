@@ -87,7 +87,6 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 		break;
 	case GPE_ACT_WAKE:
 		gsk_wake_group(gn, act->wake.host);
-		gsk_slow_discard_agreed(gn, act->wake.host);
 		if (act->wake.perm)
 			gsk_group_perm_changed(gn, act->wake.host);
 		break;

@@ -355,23 +355,25 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 
 /* ---- from the worker ---- */
 
-/* Build the engine event for a member on gn->evict_list. */
-static void gsk_member_evict_event(struct gsk_sock *gsk, struct gpe_event *ev)
+/* Build the engine event for a member on gn->evict_list; false if none is due. */
+static bool gsk_member_evict_event(struct gsk_sock *gsk, struct gpe_event *ev)
 {
 	if (gsk->evicting) {
 		ev->type = GPE_EV_LEAVE;
 		ev->leave.handle = &gsk->local;
 		ev->leave.reason = gsk->evicting;
-		return;
+		return true;
 	}
 
-	/* Report that the state is lost, or ask for consent to discard it. */
+	if (!gsk->xfer.lost_pending)
+		return false;
+
 	ev->type = GPE_EV_XFER;
 	ev->xfer.handle = &gsk->local;
 	ev->xfer.vid = gsk->xfer.lost_vid;
-	ev->xfer.result = gsk->xfer.lost_pending ? GPE_XFER_LOST :
-						   GPE_XFER_DISCARD;
+	ev->xfer.result = GPE_XFER_LOST;
 	gsk->xfer.lost_pending = false;
+	return true;
 }
 
 /* The linger time of a member that is being evicted has ended. */
@@ -417,7 +419,7 @@ static bool gsk_member_lingers(struct gsk_sock *gsk)
  */
 static bool gsk_member_release_queue(struct gsk_sock *gsk)
 {
-	if (gsk->xfer.needs_state && !gsk_queue_discard(gsk))
+	if (gsk->xfer.needs_state && !gsk_queue_apply_options(gsk))
 		return false;
 	if (!gsk->gone)
 		return true;
@@ -450,9 +452,8 @@ static bool gsk_members_evict_step(struct gsk_net *gn)
 
 	/* Take over the list's reference to the socket. */
 	list_del_init(&gsk->evict_node);
-	gsk_member_evict_event(gsk, &ev);
 
-	submit = !gsk->gone;
+	submit = gsk_member_evict_event(gsk, &ev) && !gsk->gone;
 	if (gsk->evicting && gsk_is_holder(&gsk->hold)) {
 		/* A holder is notified at once, and leaves after its stop time. */
 		gsk_hold_update(gsk);

@@ -30,7 +30,6 @@
 #include "socket/consume.h"
 #include "socket/recvmsg.h"
 #include "xfer/accept.h"
-#include "xfer/fd.h"
 
 /* What the next read returns. */
 enum gsk_recv_kind {
@@ -39,7 +38,6 @@ enum gsk_recv_kind {
 	GSK_RECV_RESUMED, /* GROUP_EV_RESUMED, before a rejoin's view */
 	GSK_RECV_FAILURE, /* a target of a query will not reply */
 	GSK_RECV_STABLE, /* GROUP_EV_STABLE: all sent messages arrived */
-	GSK_RECV_LOST, /* GROUP_STATE_LOST: the queue was discarded */
 	GSK_RECV_CLIENT_LEFT, /* GROUP_EV_CLIENT_LEFT */
 	GSK_RECV_EVICTED, /* GROUP_EV_EVICTED, the last event of an evicted member */
 	GSK_RECV_EOF, /* the member has left: end of file, or its error */
@@ -71,8 +69,6 @@ gsk_recv_classify(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		return GSK_RECV_STABLE;
 	if (gsk_has_queries(gsk) && gsk_recv_failure_is_next(gsk, rec))
 		return GSK_RECV_FAILURE;
-	if (unlikely(gsk->xfer.discarding) && !gsk->rxq.skipping)
-		return GSK_RECV_LOST;
 	if (gsk_has_departure(gsk) && gsk_departure_readable(gsk))
 		return GSK_RECV_CLIENT_LEFT;
 
@@ -315,10 +311,6 @@ static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 	case GSK_RECV_STABLE:
 		ev->type = GROUP_EV_STABLE;
 		break;
-	case GSK_RECV_LOST:
-		ev->type = GROUP_EV_STATE;
-		ev->state = GROUP_STATE_LOST;
-		break;
 	case GSK_RECV_EVICTED:
 		ev->type = GROUP_EV_EVICTED;
 		ev->reason = READ_ONCE(gsk->reason);
@@ -402,30 +394,6 @@ static int gsk_put_event_list(const struct gsk_sock *gsk, struct iov_iter *to,
 	}
 }
 
-/* GROUP_STATE_LOST was read, so the application runs again: request the state. */
-static void gsk_recv_lost(struct gsk_sock *gsk)
-{
-	struct gpe_event truncated = {
-		.type = GPE_EV_XFER,
-		.xfer = { .handle = &gsk->local, .result = GPE_XFER_TRUNCATED },
-	};
-	struct gpe_vid xfer_vid;
-
-	/*
-	 * The member's state lacks the discarded messages. Mark its version,
-	 * which says how much of the group's history it has, as partial before
-	 * the member can read GROUP_STATE_KEEP and resume from that state.
-	 */
-	gsk_run_task(gsk->gn, &truncated);
-
-	spin_lock_bh(&gsk->gn->lock);
-	gsk_queue_state_lost_read(gsk);
-	xfer_vid = gsk->xfer.vid;
-	spin_unlock_bh(&gsk->gn->lock);
-
-	gsk_xfer_finish(gsk, &xfer_vid, false);
-}
-
 /*
  * Copy out an event. The first version of the header must fit. Later fields are
  * truncated anywhere, and a list is truncated between entries.
@@ -462,9 +430,7 @@ static noinline int gsk_recv_event(struct gsk_sock *gsk, struct msghdr *msg,
 		return len;
 
 	/* Reading a GROUP_EV_STATE takes the state transfer to its next step. */
-	if (kind == GSK_RECV_LOST) {
-		gsk_recv_lost(gsk);
-	} else if (ev.type == GROUP_EV_STATE) {
+	if (ev.type == GROUP_EV_STATE) {
 		err = gsk_xfer_read(gsk, gsk_rec_xfer(rec));
 		if (err)
 			return err;

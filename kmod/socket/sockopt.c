@@ -77,7 +77,7 @@ static bool gsk_props_in_range(const struct group_props *p)
 	return p->order <= GROUP_ORDER_LOSSY &&
 	       !(p->orders & ~gsk_levels_to_orders(GPE_LEVELS)) &&
 	       p->msg_max <= GROUP_MSG_MAX && !(p->mode & ~GPE_MODES) &&
-	       p->slow_ms <= S32_MAX && p->slow_policy <= GROUP_SLOW_RESYNC &&
+	       p->slow_ms <= S32_MAX &&
 	       p->max_recipients <= GROUP_RECIPIENTS_MAX &&
 	       !(p->flags & ~(GROUP_SECURE | GROUP_READERS));
 }
@@ -129,7 +129,6 @@ static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
 	struct gpe_props props = {
 		.msg_max = p->msg_max,
 		.slow_ms = p->slow_ms,
-		.resync = p->slow_policy == GROUP_SLOW_RESYNC,
 		.secure = p->flags & GROUP_SECURE,
 		.readers = p->flags & GROUP_READERS,
 		.state_bytes = p->state_bytes,
@@ -138,7 +137,7 @@ static int gsk_set_props(struct gsk_sock *gsk, const struct group_props *p)
 	};
 	int err;
 
-	if (!gsk_props_in_range(p) || (props.resync && !p->slow_ms))
+	if (!gsk_props_in_range(p))
 		return -EINVAL;
 	if (gsk_is_dgram(gsk))
 		err = gsk_props_dgram_orders(p, &props);
@@ -419,8 +418,6 @@ static struct group_props gsk_get_props(const struct gpe_props *props)
 		.msg_max = props->msg_max,
 		.mode = props->perm.mode,
 		.slow_ms = props->slow_ms,
-		.slow_policy = props->resync ? GROUP_SLOW_RESYNC :
-					       GROUP_SLOW_EVICT,
 		.state_bytes = props->state_bytes,
 		.max_recipients = props->max_recipients,
 	};

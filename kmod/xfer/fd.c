@@ -76,8 +76,8 @@ struct gsk_xfer_sock {
  * another transfer. Return whether it has the state: not if the transfer was
  * aborted or replaced. May sleep.
  */
-bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid,
-		     bool installed)
+static bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid,
+			    bool installed)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 	struct gsk_net *gn = gsk->gn;

@@ -4,8 +4,6 @@
 
 #include "member/sock.h"
 
-bool gsk_xfer_finish(struct gsk_sock *gsk, const struct gpe_vid *vid,
-		     bool installed);
 int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 		     struct socket *sock);
 

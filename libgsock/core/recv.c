@@ -384,7 +384,6 @@ static const char *const states[] = {
 	[GROUP_STATE_RECIPIENT] = "recipient",
 	[GROUP_STATE_WAIT] = "wait",
 	[GROUP_STATE_DONOR] = "donor",
-	[GROUP_STATE_LOST] = "lost",
 	[GROUP_STATE_KEEP] = "keep",
 	[GROUP_STATE_CONFLICT] = "conflict",
 };

@@ -171,7 +171,7 @@ static u16 some_reason(struct forger *f, u8 op, u32 i)
 	case GPE_OP_XFER:
 		return i % 2 ? 0 : kinds[draw(f, ARRAY_SIZE(kinds))];
 	case GPE_OP_XFER_END:
-		return draw(f, GPE_XFER_END_DISCARD + 1);
+		return draw(f, GPE_XFER_END_FAILED + 1);
 	case GPE_OP_PERM:
 		return GPE_PERM_REASON(1 + draw(f, GPE_PERM_MANAGE), draw(f, 3));
 	default:
@@ -192,8 +192,7 @@ static void some_name(struct forger *f, char *name, u64 number)
 static struct gpe_version some_version(struct forger *f,
 				       const struct gpe_group *grp)
 {
-	struct gpe_version ver = { .standalone = one_in(f, 4),
-				   .partial = one_in(f, 4) };
+	struct gpe_version ver = { .standalone = one_in(f, 4) };
 
 	ver.history[0].id = draw(f, 2);
 	if (grp->xfer && one_in(f, 2))

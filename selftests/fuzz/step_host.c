@@ -278,7 +278,7 @@ static bool documented_error(int error)
 	       error == -EPROTOTYPE || error == -EUSERS || error == -EADDRINUSE;
 }
 
-/* Use the handles of all members of the group, as gsk_slow_discard_agreed() does. */
+/* Use the handles of all members of the group, as gsk_group_perm_changed() does. */
 static void wake(const struct fuzz_host *h, const struct group *g)
 {
 	u32 i;

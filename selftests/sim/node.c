@@ -207,7 +207,6 @@ static void wake(struct sim_node *n, const struct host_group *g, bool perm)
 		if (!s->base.bound || s->base.group != g)
 			continue;
 		s->woken = true;
-		xfer_wake(s);
 		s->evicted |= perm && s->base.local &&
 			      gpe_is_evicted(s->base.local);
 		any |= s->pending;

@@ -50,9 +50,8 @@ struct sim_xfer {
 	bool waiting;		/* for absent nodes, or for a donor */
 	bool conflict;
 	bool creator;		/* created the group, which has no state yet */
-	bool lost;		/* dropped its state, no new request yet */
-	bool discarding;	/* the host has seen the permission to drop its queue */
-	/* Has dropped its state, but may still be chosen as donor. */
+	bool lost;		/* abandoned a transfer, no new request yet */
+	/* Its state is obsolete, but it may still be chosen as donor. */
 	bool stale;
 	u32 queued;		/* safe messages read while @receiving, as a list */
 	u64 sum;		/* the state: a checksum of the messages read */
@@ -66,7 +65,6 @@ struct sim_state {
 	u32 safe;		/* list of its safe messages */
 	bool exists;
 	bool standalone;	/* founded without a cluster, and not resumed in one */
-	bool partial;		/* its queue was discarded */
 };
 
 /* A socket. The entry is free while it is not bound. */
@@ -826,12 +824,9 @@ void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec);
 /* The transfer to @s has ended: with the donor's checksum @sum, if @complete. */
 void xfer_received(struct sim_sock *s, bool complete, u64 sum);
 void xfer_work(struct sim_node *n);
-/* Like the module, act on a permission to discard the queue at GPE_ACT_WAKE. */
-void xfer_wake(struct sim_sock *s);
-/* Make the replicas of @n abandon their transfers, or drop their queues. */
+/* Make the replicas of @n abandon their transfers. */
 void xfer_lose(struct sim_node *n);
 bool xfer_pending(const struct sim_sock *s);
-bool xfer_discarded(const struct sim_sock *s);
 /* Grow an array of @n entries for one more, in steps of 64. */
 void *sim_grow(void *list, u32 n, size_t size);
 
@@ -847,7 +842,6 @@ void state_bootstrap(struct sim_sock *s, const struct gpe_xfer_rec *rec,
 		     bool chosen);
 void state_donate(const struct sim_sock *s, const struct gpe_xfer_rec *rec);
 void state_install(struct sim_sock *s);
-void state_truncate(struct sim_sock *s);
 void state_check_waiting(void);
 void state_forget(struct sim_node *n);
 /* Let the replica @s change its options, and its administrator intervene. */

@@ -48,7 +48,7 @@ local BITS = {
 	['clear.flags'] = enum 'ip_multicast bulk',
 	['msg.flags'] = enum '7=level query 16=uncontrolled 32=client 64=other_user 128=fragment',
 	['paxos.flags'] = enum 'nack flushed 4=unknown_epoch',
-	['props.flags'] = enum 'resync assigned 4=secure',
+	['props.flags'] = enum 'assigned secure',
 	['credit.flags'] = enum 'slow wait',
 	['cut.flags'] = enum 'directory 64=bulk 128=wide',
 }

@@ -296,9 +296,8 @@ struct group_nodes {
 #define GROUP_STATE_RECIPIENT	2	/* accept(), read, shutdown(SHUT_RD) */
 #define GROUP_STATE_WAIT	3	/* waiting for absent nodes or for a donor */
 #define GROUP_STATE_DONOR	4	/* accept() and write the snapshot */
-#define GROUP_STATE_LOST	5	/* the queue was discarded (GROUP_SLOW_RESYNC) */
-#define GROUP_STATE_KEEP	6	/* the group resumes from this member's state */
-#define GROUP_STATE_CONFLICT	7	/* this member's state has diverged from the group's */
+#define GROUP_STATE_KEEP	5	/* the group resumes from this member's state */
+#define GROUP_STATE_CONFLICT	6	/* this member's state has diverged from the group's */
 
 /*
  * Header of an event record. Fields that do not apply to the type are 0.
@@ -347,10 +346,6 @@ struct group_xfer {
 	__u8 hint[GROUP_HINT_LEN]; /* opaque; passed on to this member's donor */
 };
 
-/* group_props.slow_policy */
-#define GROUP_SLOW_EVICT	0	/* evict the slow consumer */
-#define GROUP_SLOW_RESYNC	1	/* discard its queue and transfer the state again */
-
 /* group_props.flags. No socket option has this number. */
 #define GROUP_SECURE		0x100	/* only on nodes that refuse plain packets */
 #define GROUP_READERS		0x200	/* readers may connect; see GROUP_MSG_READER */
@@ -363,7 +358,6 @@ struct group_props {
 	__u32	msg_max;	/* maximum message size in bytes (GROUP_MSG_MAX) */
 	__u32	mode;		/* permissions of a new group (0600) */
 	__u32	slow_ms;	/* time that a slow consumer may block senders (no limit) */
-	__u32	slow_policy;	/* GROUP_SLOW_*, applied after slow_ms */
 	__u32	state_bytes;	/* receive buffer during a state transfer (SO_RCVBUF) */
 	__u32	max_recipients;	/* concurrent state transfers of one donor (10) */
 	__u32	flags;		/* GROUP_SECURE, GROUP_READERS (none) */

@@ -789,11 +789,6 @@ attribute-sets:
         doc: |
           Unstable. Node of its most recent donor; 0 if that transfer has
           failed, and none has started for 20 seconds.
-      - name: state-discarded
-        type: u32
-        doc: |
-          Unstable. Node of a slow consumer whose queue and state were
-          discarded, and which has not read since; 0 if none.
       - name: donors
         type: u32
         doc: Unstable. Members that can donate the state once they have it.
@@ -1250,7 +1245,7 @@ operations:
                         backlog, queued, queued-bytes, slowest-pid,
                         slowest-idle-ms, blocked-by, blocking, slow-node,
                         xfer-tries, xfer-recipient, xfer-donor,
-                        state-discarded, donors, synced-donors, awaited-node,
+                        donors, synced-donors, awaited-node,
                         waiting-node, conflict-node, type, secure, sent-bytes,
                         delivered-bytes, stalls, holdup-ms, blocked-ms, managed,
                         closing ]

@@ -338,13 +338,9 @@ const struct gpe_xfer_req *gpe_bootstrap_choose(struct gpe_node *node,
 	*flags = absent ? GPE_BOOTSTRAP_FORCED : 0;
 	if (alone && (ver->standalone || !ver->history[0].id))
 		*flags |= GPE_BOOTSTRAP_STANDALONE;
-	/*
-	 * Begin a timeline, a new history of the state. A partial version,
-	 * whose member has dropped unread messages, is not known to supersede
-	 * any other. So its timeline gets no ancestors.
-	 */
-	entry->ident_len =
-		gpe_branch_encode(entry->ident, gpe_random64(&node->ctx),
-				  ver->partial ? NULL : ver->history);
+
+	/* Begin a timeline, a new history of the state. */
+	entry->ident_len = gpe_branch_encode(
+		entry->ident, gpe_random64(&node->ctx), ver->history);
 	return best;
 }

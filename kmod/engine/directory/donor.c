@@ -138,37 +138,12 @@ bool gpe_donor_request(struct gpe_node *node, u32 rank,
 	return true;
 }
 
-/*
- * Return true if a replica other than @addr can donate the state, so that the
- * slow consumer @addr may discard its own. The coordinator must decide this, or
- * two stalled replicas could each rely on the other and both discard.
- */
-static bool gpe_may_discard(const struct gpe_xfer_group *xfer,
-			    const struct gpe_addr *addr)
-{
-	const struct gpe_replica *replica;
-
-	if (!xfer)
-		return false;
-
-	list_for_each_entry(replica, &xfer->replicas, list)
-		if (replica->synced && replica->can_donate &&
-		    !gpe_addr_equal(&replica->addr, addr))
-			return true;
-	return false;
-}
-
 bool gpe_donor_xfer_end(struct gpe_node *node, struct gpe_group *grp, u32 rank,
 			u32 port, u16 reason)
 {
 	struct gpe_log_entry entry = { .op = GPE_OP_XFER_END,
 				       .n = 1,
 				       .grp_id = grp->grp_id };
-	struct gpe_addr addr = gpe_addr_at(&node->ctx, rank, port);
-
-	if (reason == GPE_XFER_END_DISCARD &&
-	    !gpe_may_discard(grp->xfer, &addr))
-		return true;
 
 	entry.range[0].port = port;
 	entry.range[0].rank = rank;

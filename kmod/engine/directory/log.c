@@ -420,7 +420,7 @@ static void gpe_log_local(struct gpe_ctx *ctx, struct gpe_group *grp,
 			gpe_local_xfer_begin(loc, grp, reason);
 		break;
 	case GPE_OP_XFER_END:
-		gpe_local_xfer_end(ctx, loc, grp, reason);
+		gpe_local_xfer_end(loc, grp, reason);
 		break;
 	}
 }

@@ -10,11 +10,8 @@
  *	   +-----new epoch------+                  |                      v
  *	   +-----------------failed----------------+   SYNCED <--log-- DONE_SENT
  *
- * From GPE_LX_RECEIVING on, the glue can report that the member has lost its
- * state. Its request is then passive until the application is ready: it only
- * reports the member's version. A slow consumer asks before it discards its
- * state: GPE_LX_DISCARD_DUE, back to GPE_LX_SYNCED once the request is sent, and
- * GPE_LX_DISCARDED if the coordinator logs its consent.
+ * If a transfer fails before the application knows, the next request is passive
+ * until the application is ready: it only reports the member's version.
  *
  * Requests travel in the two-node stream to the coordinator, so they arrive
  * exactly once and in order. A request that is not logged when its epoch ends
@@ -165,14 +162,13 @@ static int gpe_local_set_options(struct gpe_node *node, struct gpe_local *loc,
 	return 0;
 }
 
-/* Request the state again, after a failed transfer or the loss of messages. */
-static void gpe_local_state_lost(struct gpe_node *node, struct gpe_local *loc,
-				 bool passive)
+/* Request the state again, after a failed transfer. */
+static void gpe_local_xfer_failed(struct gpe_node *node, struct gpe_local *loc,
+				  bool passive)
 {
-	/* It is unknown how many of the delivered messages the member has read. */
+	/* The report is out of date if the member has obtained the state since. */
 	if (loc->following)
-		loc->version->partial = true;
-	gpe_version_freeze(loc);
+		return;
 
 	if (passive)
 		loc->req_flags |= GPE_REQ_PASSIVE;
@@ -196,27 +192,20 @@ int gpe_dir_xfer_result(struct gpe_node *node, const struct gpe_ev_xfer *ev)
 	switch ((enum gpe_xfer_result)ev->result) {
 	case GPE_XFER_OPTIONS:
 		return gpe_local_set_options(node, loc, ev);
-	case GPE_XFER_TRUNCATED:
-		loc->version->partial = true;
-		return 0;
 	case GPE_XFER_RETRY:
 		if (current_xfer || loc->xfer_state == GPE_LX_REQ_DUE ||
 		    loc->xfer_state == GPE_LX_REQ_SENT)
-			gpe_local_state_lost(node, loc, false);
+			gpe_local_xfer_failed(node, loc, false);
 		return 0;
 	case GPE_XFER_LOST:
 		if (current_xfer)
-			gpe_local_state_lost(node, loc, true);
+			gpe_local_xfer_failed(node, loc, true);
 		return 0;
 	case GPE_XFER_COMPLETE:
 		if (!current_xfer || loc->xfer_state != GPE_LX_RECEIVING)
 			return -ECONNRESET;
 		gpe_version_follow(loc, true);
 		loc->xfer_state = GPE_LX_DONE_DUE;
-		break;
-	case GPE_XFER_DISCARD:
-		if (loc->following && loc->xfer_state == GPE_LX_SYNCED)
-			loc->xfer_state = GPE_LX_DISCARD_DUE;
 		break;
 	}
 
@@ -288,8 +277,6 @@ static bool gpe_props_match(const struct gpe_props *requested,
 	if (requested->orders && requested->orders != orders)
 		return false;
 	if (requested->slow_ms && requested->slow_ms != have->slow_ms)
-		return false;
-	if (requested->resync && !have->resync)
 		return false;
 	if (requested->secure && !have->secure)
 		return false;
@@ -678,8 +665,7 @@ void gpe_dir_process_rejects(struct gpe_node *node)
 static bool gpe_local_has_request(const struct gpe_local *loc)
 {
 	return (loc->xfer_state == GPE_LX_REQ_DUE && !loc->following) ||
-	       loc->xfer_state == GPE_LX_DONE_DUE ||
-	       loc->xfer_state == GPE_LX_DISCARD_DUE || gpe_perm_due(loc) ||
+	       loc->xfer_state == GPE_LX_DONE_DUE || gpe_perm_due(loc) ||
 	       loc->bulk_due || gpe_local_adopts(loc);
 }
 
@@ -740,14 +726,10 @@ static void gpe_local_next_request(struct gpe_local *loc,
 	} else if (loc->xfer_state == GPE_LX_REQ_DUE) {
 		gpe_state_request_fill(loc, req);
 		loc->xfer_state = GPE_LX_REQ_SENT;
-	} else if (loc->xfer_state == GPE_LX_DONE_DUE) {
+	} else {
 		req->op = GPE_OP_XFER_END;
 		req->reason = GPE_XFER_END_OK;
 		loc->xfer_state = GPE_LX_DONE_SENT;
-	} else {
-		req->op = GPE_OP_XFER_END;
-		req->reason = GPE_XFER_END_DISCARD;
-		loc->xfer_state = GPE_LX_SYNCED;
 	}
 
 	/*

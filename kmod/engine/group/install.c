@@ -426,8 +426,6 @@ static void gpe_wake_output(struct gpe_ctx *ctx)
 		if (!act)
 			return;
 		gpe_work_add(ctx, grp->n_local / GPE_WORK_ENTRIES);
-		if (grp->discard_due)
-			gpe_locals_discard(grp);
 		act->wake.host = grp->host;
 		act->wake.perm = grp->perm_due;
 

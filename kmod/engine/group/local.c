@@ -310,42 +310,14 @@ void gpe_local_xfer_begin(struct gpe_local *loc, const struct gpe_group *grp,
 		loc->xfer_state = GPE_LX_RECEIVING;
 }
 
-void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
-			struct gpe_group *grp, u16 reason)
+void gpe_local_xfer_end(struct gpe_local *loc, const struct gpe_group *grp,
+			u16 reason)
 {
 	if (loc->grp != grp)
 		return;
 
 	if (reason == GPE_XFER_END_OK && loc->xfer_state == GPE_LX_DONE_SENT)
 		loc->xfer_state = GPE_LX_SYNCED;
-
-	/*
-	 * The coordinator permits a member that reads too slowly to drop its
-	 * queue, and to fetch the state again. The wake-up tells the glue.
-	 */
-	if (reason == GPE_XFER_END_DISCARD &&
-	    loc->xfer_state >= GPE_LX_SYNCED) {
-		loc->xfer_state = GPE_LX_DISCARDED;
-		grp->discard_due = true;
-		gpe_group_wake(ctx, grp);
-	}
-}
-
-/*
- * The glue is about to drop these members' queues. We do not know how much of
- * them they have read, so their versions are partial, and rank lower.
- */
-void gpe_locals_discard(struct gpe_group *grp)
-{
-	struct gpe_local *loc;
-
-	list_for_each_entry(loc, &grp->locals, group_link) {
-		if (loc->xfer_state != GPE_LX_DISCARDED)
-			continue;
-		gpe_version_freeze(loc);
-		loc->version->partial = true;
-	}
-	grp->discard_due = false;
 }
 
 static void gpe_locals_set_perm(struct gpe_ctx *ctx, struct list_head *locals,

@@ -27,12 +27,10 @@ enum gpe_local_xfer_state {
 	GPE_LX_NONE, /* does not use state transfer, or has not joined yet */
 	GPE_LX_REQ_DUE, /* a state request is to be sent */
 	GPE_LX_REQ_SENT, /* the state request was sent in this epoch */
-	GPE_LX_DISCARDED, /* the coordinator has allowed the member to discard its state */
 	GPE_LX_RECEIVING, /* a donor is assigned; transfer in progress */
 	GPE_LX_DONE_DUE, /* the completed transfer is to be reported */
 	GPE_LX_DONE_SENT, /* the completion was reported in this epoch */
 	GPE_LX_SYNCED, /* the directory lists it as having the state */
-	GPE_LX_DISCARD_DUE, /* synced, and a GPE_XFER_DISCARD request is to be sent */
 };
 
 /* A pending request to change the owner or mode of a group, or to evict. */
@@ -161,15 +159,8 @@ void gpe_local_request_state(struct gpe_ctx *ctx, struct gpe_local *loc);
 /* Apply a GPE_OP_XFER or GPE_OP_XFER_END log entry, with its @reason, to @loc. */
 void gpe_local_xfer_begin(struct gpe_local *loc, const struct gpe_group *grp,
 			  u16 reason);
-void gpe_local_xfer_end(struct gpe_ctx *ctx, struct gpe_local *loc,
-			struct gpe_group *grp, u16 reason);
-/*
- * The host is about to discard the queues of the members of @grp that have the
- * coordinator's permission: make their versions partial. This is not done when
- * the permission arrives, because the node may drop its epoch in the same step.
- * The host then never learns of it, and the member keeps a complete state.
- */
-void gpe_locals_discard(struct gpe_group *grp);
+void gpe_local_xfer_end(struct gpe_local *loc, const struct gpe_group *grp,
+			u16 reason);
 /*
  * Copy the new owner and mode of @grp to its local sockets, and notify the glue. With
  * @check, evict those that have lost their role.

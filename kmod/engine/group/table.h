@@ -80,7 +80,6 @@ struct gpe_group {
 	u64 woken_ns; /* time when its senders were last woken */
 	bool wake_due; /* GPE_ACT_WAKE is to be emitted */
 	bool perm_due; /* GPE_ACT_WAKE must report a new owner or mode */
-	bool discard_due; /* GPE_ACT_WAKE makes the host discard a member's queue */
 	/* Has donors, but none is synced or receiving: multicasts block. */
 	bool state_pending;
 	bool dead; /* has no members; freed after its last stage */

@@ -20,8 +20,7 @@
  * A version has the replica's timeline (history[0]) and its ancestors, each
  * with its last position, and the position at which the state last changed. It
  * is superseded if the group's state includes that change. It is standalone if
- * its state has never been in a cluster, and partial if the replica has dropped
- * messages that it may not have read.
+ * its state has never been in a cluster.
  */
 #include "group/timeline.h"
 #include "base/epoch.h"
@@ -34,9 +33,7 @@
 /* The classes of versions. A bootstrap prefers the highest ("Choice"). */
 enum gpe_version_class {
 	GPE_CLASS_NO_STATE,
-	GPE_CLASS_STANDALONE_PARTIAL,
 	GPE_CLASS_STANDALONE,
-	GPE_CLASS_CLUSTER_PARTIAL,
 	GPE_CLASS_CLUSTER,
 };
 
@@ -52,17 +49,15 @@ static int gpe_position_cmp(const struct gpe_position *a,
 
 /*
  * Positions are comparable only within a class: the view ids of a standalone
- * node come from its own clock, and the position of a partial version is too
- * high.
+ * node come from its own clock.
  */
 static enum gpe_version_class gpe_version_class(const struct gpe_version *ver)
 {
 	if (!ver->history[0].id)
 		return GPE_CLASS_NO_STATE;
 	if (ver->standalone)
-		return ver->partial ? GPE_CLASS_STANDALONE_PARTIAL :
-				      GPE_CLASS_STANDALONE;
-	return ver->partial ? GPE_CLASS_CLUSTER_PARTIAL : GPE_CLASS_CLUSTER;
+		return GPE_CLASS_STANDALONE;
+	return GPE_CLASS_CLUSTER;
 }
 
 int gpe_version_cmp(const struct gpe_version *a, const struct gpe_version *b)
@@ -135,7 +130,6 @@ void gpe_version_follow(struct gpe_local *loc, bool received)
 	memcpy(ver->history + 1, xfer->ancestors,
 	       sizeof(ver->history) - sizeof(ver->history[0]));
 	ver->standalone = xfer->standalone;
-	ver->partial = false;
 	ver->n_msgs = 0;
 	loc->following = true;
 

@@ -236,7 +236,6 @@ static void gpe_replica_xfer_begin(struct gpe_ctx *ctx,
 	else if (replica->receiving)
 		replica->tries++;
 
-	replica->discarded = false;
 	replica->assigned_ns = ctx->now;
 
 	/* A pair is valid or cancelled as a whole, so the rank is valid. */
@@ -252,8 +251,6 @@ static void gpe_replica_xfer_end(struct gpe_replica *replica, u16 reason)
 
 	if (replica->synced)
 		replica->tries = 0;
-	if (reason == GPE_XFER_END_DISCARD)
-		replica->discarded = true;
 }
 
 void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
@@ -319,13 +316,7 @@ static bool gpe_local_can_resume(const struct gpe_local *loc)
 	u64 parent_id = loc->grp->xfer->ancestors[0].id;
 	u64 own_id = loc->version->history[0].id;
 
-	if (!own_id)
-		return false;
-
-	/* A timeline that resumes from a partial version has no ancestors. */
-	if (loc->version->partial)
-		return !parent_id;
-	return parent_id == own_id;
+	return own_id && parent_id == own_id;
 }
 
 void gpe_bootstrap_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,

@@ -11,8 +11,7 @@ struct gpe_ctx;
 
 /*
  * A member that takes part in state transfer: a donor from its join on, any
- * other from its first state event. @discarded is only for diagnostics: it is
- * not in the snapshot, so nodes that joined later do not have it.
+ * other from its first state event.
  */
 struct gpe_replica {
 	struct list_head list; /* on gpe_xfer_group.replicas, by first request */
@@ -21,7 +20,6 @@ struct gpe_replica {
 	struct gpe_addr donor; /* most recently assigned donor */
 	u64 assigned_ns; /* when donor was assigned; 0 if before we joined */
 	bool synced; /* has the complete state */
-	bool discarded; /* gave up its state as a slow consumer; no new transfer yet */
 	bool receiving; /* a transfer from donor is in progress */
 	bool can_donate; /* may act as a donor once synced */
 	u8 blocked; /* 0, GPE_XFER_WAIT or GPE_XFER_CONFLICT, as last logged */

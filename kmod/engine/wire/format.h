@@ -351,13 +351,12 @@ struct gpe_w_chan {
 	__be32 dst_port;
 } __packed;
 
-#define GPE_W_PROPS_RESYNC 1
-#define GPE_W_PROPS_ASSIGNED 2 /* gpe_perm.assigned */
-#define GPE_W_PROPS_SECURE 4
-#define GPE_W_PROPS_READERS 8
-#define GPE_W_PROPS_MANAGED 0x10 /* gpe_perm.managed */
-#define GPE_W_PROPS_CLOSING 0x20 /* gpe_perm.closing */
-#define GPE_W_PROPS_FLAGS 0x3f
+#define GPE_W_PROPS_ASSIGNED 1 /* gpe_perm.assigned */
+#define GPE_W_PROPS_SECURE 2
+#define GPE_W_PROPS_READERS 4
+#define GPE_W_PROPS_MANAGED 8 /* gpe_perm.managed */
+#define GPE_W_PROPS_CLOSING 0x10 /* gpe_perm.closing */
+#define GPE_W_PROPS_FLAGS 0x1f
 
 struct gpe_w_props {
 	u8 order;

@@ -75,8 +75,6 @@ void gpe_props_encode(const struct gpe_props *props, struct gpe_w_props *w)
 {
 	u8 flags = 0;
 
-	if (props->resync)
-		flags |= GPE_W_PROPS_RESYNC;
 	if (props->perm.assigned)
 		flags |= GPE_W_PROPS_ASSIGNED;
 	if (props->secure)
@@ -106,7 +104,6 @@ void gpe_props_decode(struct gpe_props *props, const struct gpe_w_props *w)
 	memset(props, 0, sizeof(*props));
 	props->order = w->order;
 	props->orders = w->orders;
-	props->resync = w->flags & GPE_W_PROPS_RESYNC;
 	props->max_recipients = w->max_recipients;
 	props->state_bytes = be32_to_cpu(w->state_bytes);
 	props->msg_max = be32_to_cpu(w->msg_max);
@@ -158,11 +155,10 @@ static void gpe_history_decode(struct gpe_timeline *history,
 
 u8 gpe_branch_encode(u8 *p, u64 id, const struct gpe_timeline *ancestors)
 {
-	struct gpe_w_branch *w = memset(p, 0, sizeof(*w));
+	struct gpe_w_branch *w = (void *)p;
 
 	w->id = cpu_to_be64(id);
-	if (ancestors)
-		gpe_history_encode(w->ancestors, ancestors);
+	gpe_history_encode(w->ancestors, ancestors);
 	return sizeof(*w);
 }
 
@@ -181,8 +177,6 @@ static u8 gpe_xfer_request_encode(const struct gpe_request *req,
 	w->flags = req->reason;
 	if (req->version.standalone)
 		w->flags |= GPE_REQ_STANDALONE;
-	if (req->version.partial)
-		w->flags |= GPE_REQ_PARTIAL;
 	w->port = cpu_to_be32(req->port);
 	w->grp_id = cpu_to_be64(req->grp_id);
 	memcpy(w->hint, req->hint, sizeof(w->hint));
@@ -195,12 +189,11 @@ static u8 gpe_xfer_request_encode(const struct gpe_request *req,
 static void gpe_xfer_request_decode(struct gpe_request *req,
 				    const struct gpe_w_xfer_request *w)
 {
-	req->reason = w->flags & ~(GPE_REQ_STANDALONE | GPE_REQ_PARTIAL);
+	req->reason = w->flags & ~GPE_REQ_STANDALONE;
 	req->port = be32_to_cpu(w->port);
 	req->grp_id = be64_to_cpu(w->grp_id);
 	memcpy(req->hint, w->hint, sizeof(w->hint));
 	req->version.standalone = w->flags & GPE_REQ_STANDALONE;
-	req->version.partial = w->flags & GPE_REQ_PARTIAL;
 	req->version.n_msgs = be16_to_cpu(w->n_msgs);
 	req->version.changed = gpe_position_from_wire(w->changed);
 	gpe_history_decode(req->version.history, w->history);
@@ -467,7 +460,7 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 		return reason == GPE_REASON_LEAVE || gpe_is_eviction(reason) ||
 		       reason == GPE_REASON_EXIT;
 	case GPE_OP_XFER_END:
-		return reason <= GPE_XFER_END_DISCARD;
+		return reason <= GPE_XFER_END_FAILED;
 	case GPE_OP_PERM:
 		return GPE_PERM_MASK(reason);
 	case GPE_OP_BULK:

@@ -45,26 +45,22 @@ struct gpe_timeline {
  * @changed: position at which it last changed; 0 if not since it was founded
  * @n_msgs: multicasts of any order in its last view, modulo 2^16; breaks ties
  * @standalone: founded on a node without a cluster, and never resumed in one
- * @partial: delivered messages were dropped unread, so the positions are only
- *	upper bounds
  */
 struct gpe_version {
 	struct gpe_timeline history[GPE_ANCESTORS];
 	struct gpe_position changed;
 	u16 n_msgs;
 	bool standalone;
-	bool partial;
 };
 
-/* Flags of a state request. STANDALONE and PARTIAL exist only on the wire. */
+/* Flags of a state request. STANDALONE exists only on the wire. */
 enum {
 	GPE_REQ_PASSIVE = 1, /* the program is not ready for a state event */
 	GPE_REQ_RELEASE = 2, /* it may be listed as synced or receiving */
 	GPE_REQ_FORCE = GPE_XFER_FORCE,
 	GPE_REQ_EXISTING = GPE_XFER_EXISTING,
 	GPE_REQ_STANDALONE = 0x10,
-	GPE_REQ_PARTIAL = 0x20,
-	GPE_REQ_UPDATE = 0x40, /* only options or the hint have changed */
+	GPE_REQ_UPDATE = 0x20, /* only options or the hint have changed */
 };
 
 /**
@@ -141,8 +137,8 @@ enum {
 /* Flag in the reason of a join: the member donates the state. */
 #define GPE_JOIN_DONOR 0x80
 
-/* Reason codes of GPE_OP_XFER_END: the member has, lacks or discards the state. */
-enum { GPE_XFER_END_OK, GPE_XFER_END_FAILED, GPE_XFER_END_DISCARD };
+/* Reason codes of GPE_OP_XFER_END: the member has or lacks the state. */
+enum { GPE_XFER_END_OK, GPE_XFER_END_FAILED };
 
 /* The coordinator batches joins, connects and leaves: the first three ops. */
 #define GPE_OPS 3
@@ -263,7 +259,7 @@ u8 gpe_request_encode(const struct gpe_request *req, u8 *p);
 void gpe_request_decode(struct gpe_request *req, const u8 *p);
 u8 gpe_log_encode(const struct gpe_log_entry *log, u8 *p);
 void gpe_log_decode(struct gpe_log_entry *log, const u8 *p);
-/* Encode timeline @id and its GPE_ANCESTORS @ancestors, which may be NULL. */
+/* Encode timeline @id and its GPE_ANCESTORS @ancestors. */
 u8 gpe_branch_encode(u8 *p, u64 id, const struct gpe_timeline *ancestors);
 /* Decode struct gpe_w_branch, in which any value is valid. Return the id. */
 u64 gpe_branch_decode(struct gpe_timeline *ancestors, const u8 *p);

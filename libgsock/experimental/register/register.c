@@ -210,7 +210,6 @@ static void open_ordered(struct gsock_register *r)
 	int err;
 
 	config.props.slow_ms = SLOW_MS;
-	config.props.slow_policy = GROUP_SLOW_EVICT;
 	err = kit_open(r->loop, &config, r->quorums->ordered, r, &r->ordered);
 	if (err)
 		register_closed(r, err);

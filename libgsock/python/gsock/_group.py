@@ -238,7 +238,7 @@ class Group:
         self._call(c.get_props, props, sizeof(props))
         return Props(
             props.order, props.orders, props.msg_max, props.mode, props.slow_ms,
-            bool(props.slow_policy), props.state_bytes, props.max_recipients,
+            props.state_bytes, props.max_recipients,
             bytes(props.type).rstrip(b"\0"), bool(props.flags & c.SECURE),
         )
 

@@ -121,7 +121,6 @@ class Props(ctypes.Structure):
         ("msg_max", c_uint32),
         ("mode", c_uint32),
         ("slow_ms", c_uint32),
-        ("slow_policy", c_uint32),
         ("state_bytes", c_uint32),
         ("max_recipients", c_uint32),
         ("flags", c_uint32),
@@ -372,7 +371,7 @@ _TEXTS: Dict[Any, str] = {
     ("gsock_set_label", errno.EINVAL): f"invalid label: {_LABEL_RULE}",
     ("gsock_set_label", errno.ENAMETOOLONG): f"the label is too long: {_LABEL_RULE}",
     ("gsock_set_props", errno.EINVAL):
-        "invalid Props: set slow_ms with resync, include order in orders, exclude "
+        "invalid Props: include order in orders, exclude "
         "Order.TOTAL from them if order is Order.NONE, and keep "
         "each value in the range that group(7) gives",
 }

@@ -100,7 +100,6 @@ class StateKind(_Constant):
     * ``RECIPIENT``: read the snapshot from State.open()
     * ``WAIT``: waiting for absent nodes or for a donor; another event follows
     * ``DONOR``: write a snapshot of the current state to State.open()
-    * ``LOST``: this slow consumer has missed messages; another event follows
     * ``KEEP``: the group resumes from this member's state
     * ``CONFLICT``: this member's state has diverged from the group's, and is kept
     """
@@ -110,9 +109,8 @@ class StateKind(_Constant):
     RECIPIENT = 2
     WAIT = 3
     DONOR = 4
-    LOST = 5
-    KEEP = 6
-    CONFLICT = 7
+    KEEP = 5
+    CONFLICT = 6
 
 
 class Xfer(_Constant):
@@ -269,8 +267,7 @@ class Props(NamedTuple):
     message size in bytes. mode: permission bits, by default 0o600; a client needs
     write, and a member read and write. The mode applies only if the join creates the group, so check
     Group.owner after joining. slow_ms: a member that blocks senders, and for this
-    long reads nothing or far more slowly than the others, is evicted; with resync it
-    receives StateKind.LOST and a new snapshot instead.
+    long reads nothing or far more slowly than the others, is evicted.
     state_bytes: the receive buffer size during a state
     transfer. max_recipients: the number of concurrent transfers from one donor.
     type: a tag of up to 16 bytes that names the protocol of the group. secure: the
@@ -282,7 +279,6 @@ class Props(NamedTuple):
     msg_max: int = 0
     mode: int = 0
     slow_ms: int = 0
-    resync: bool = False
     state_bytes: int = 0
     max_recipients: int = 0
     type: bytes = b""

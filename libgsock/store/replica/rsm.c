@@ -632,8 +632,7 @@ static int join(struct rsm *r)
 		.label = r->name,
 		.owner_joins = true,
 		.readers = true,
-		.props = { .slow_ms = SLOW_MS,
-			   .slow_policy = GROUP_SLOW_EVICT },
+		.props = { .slow_ms = SLOW_MS },
 		/*
 		 * The disks decide which state is current, so the kernel need
 		 * not wait for absent nodes.

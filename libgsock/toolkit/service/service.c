@@ -206,8 +206,7 @@ static int join(struct gsock_service *s, const char *label,
 		.readers = true,
 		.observer = !strcmp(label, SEARCH_LABEL),
 		.props = { .msg_max = 2 * GSOCK_SERVICE_ATTRS_MAX,
-			   .slow_ms = SLOW_MS,
-			   .slow_policy = GROUP_SLOW_EVICT },
+			   .slow_ms = SLOW_MS },
 	};
 
 	return kit_open(s->loop, &config, ops, s, &s->sock);

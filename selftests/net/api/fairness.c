@@ -106,14 +106,14 @@ static int lossy_member(void)
 	return try_join(fd, "flood") ?: fd;
 }
 
-/* A thousand members make delivery slower than sending. */
+/* With so many members, each delivery exhausts the lock budget, and a backlog builds up. */
 TEST_F(starve, best_effort_flood_does_not_starve_heartbeats)
 {
 	static const char text[1000];
 	int i, fd;
 
 	ASSERT_EQ(0, seteuid(NOBODY));
-	for (i = 0; i < 1000; i++) {
+	for (i = 0; i < 4000; i++) {
 		ASSERT_LE(0, fd = lossy_member());
 	}
 	ASSERT_TRUE(wait_for(fd, POLLOUT));

@@ -632,7 +632,7 @@ def test_errors_name_the_cause():
     says("no members", errno.ECONNREFUSED, gsock.connect, "py-none")
     says("label", errno.EINVAL, gsock.join, "py", label="web 1")
     says("31", errno.ENAMETOOLONG, gsock.join, "py", label="a" * 32)
-    says("slow_ms", errno.EINVAL, gsock.join, "py", props=gsock.Props(resync=True))
+    says("orders", errno.EINVAL, gsock.join, "py", props=gsock.Props(orders=1 << gsock.Order.FIFO))
     with gsock.join("py-errors", props=gsock.Props(msg_max=2000)) as group:
         says("1024", errno.EMSGSIZE, group.send, bytes(1025), order=gsock.Order.LOSSY)
         assert "Order.SAFE" in raises(TypeError, group.send, b"", order="safe")

@@ -210,7 +210,7 @@ TEST(state_event_kinds_are_not_xfer_flags)
 {
 	static const unsigned int kinds[] = {
 		GROUP_STATE_NONE, GROUP_STATE_RECIPIENT, GROUP_STATE_WAIT,
-		GROUP_STATE_DONOR, GROUP_STATE_LOST,
+		GROUP_STATE_DONOR, GROUP_STATE_KEEP, GROUP_STATE_CONFLICT,
 	};
 	const unsigned int both = GROUP_XFER_RECEIVE | GROUP_XFER_DONATE;
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * State transfer: the transfer descriptor, donor selection, buffering, and
- * resynchronization of slow consumers. One process owns all members. The "xfer"
+ * eviction of slow consumers. One process owns all members. The "xfer"
  * tests run with donor and recipient on one node and on two nodes.
  * test_xfer_ipv6.sh creates the nodes n1 to n3.
  */
@@ -567,40 +567,26 @@ TEST_F(xfer, no_eviction_while_a_transfer_progresses)
 	EXPECT_EQ(GROUP_STATUS_EVICTED, status(self->b).state);
 }
 
-TEST_F(xfer, slow_consumer_is_resynchronized)
+TEST_F(xfer, evicted_slow_consumer_joins_again_and_gets_the_state)
 {
 	int c;
 
 	props.slow_ms = 300 * time_scale();
-	props.slow_policy = GROUP_SLOW_RESYNC;
 	BEGIN();
 	ASSERT_TRUE(finish(self->to, self->from));
-	set_int(self->b, GROUP_EVENTS, GROUP_EV_VIEW);
+
+	/* Only the donor reads, and the sender continues without the other member. */
 	c = sender(3);
 	EXPECT_EQ(3 * MIB, flood(c, self->a, 3 * MIB, 5000));
-	EXPECT_EQ(0, status(self->b).queued);
-	enter(3);
-	EXPECT_EQ(0, system("gsockctl status | grep -q 'has lost the state'"));
-	/* Senders keep waiting for the last replica, which must not be discarded. */
-	EXPECT_GT(3 * MIB, flood(c, -1, 3 * MIB, 1500));
 	drain(self->a);
-	EXPECT_EQ(GROUP_STATE_LOST, next_state(self->b));
-	/* The next view event includes the changes of the discarded view. */
-	ASSERT_EQ(0, next_view(self->b, &event));
-	EXPECT_EQ(3, event.members);
+	EXPECT_EQ(-ECONNRESET, next_state(self->b));
+	EXPECT_EQ(GROUP_STATUS_EVICTED, status(self->b).state);
+
+	close(self->b);
+	self->b = xfer_member(variant->node);
 	ASSERT_TRUE(transfer(self->a, self->b));
 	ASSERT_EQ(4, send(c, "next", 4, 0));
 	EXPECT_EQ(4, next(self->b, block, sizeof(block), NULL));
-}
-
-TEST_F(xfer, one_of_two_slow_consumers_keeps_the_state)
-{
-	props.slow_ms = 300;
-	props.slow_policy = GROUP_SLOW_RESYNC;
-	BEGIN();
-	ASSERT_TRUE(finish(self->to, self->from));
-	EXPECT_GT(3 * MIB, flood(sender(3), -1, 3 * MIB, 2000));
-	EXPECT_EQ(1, !status(self->a).queued + !status(self->b).queued);
 }
 
 /* ---- transfers between nodes only ---- */

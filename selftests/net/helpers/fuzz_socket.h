@@ -89,7 +89,6 @@ static void prepare(int fd, const char *name)
 	struct group_props shared = { .msg_max = 20000,
 				      .mode = 0666,
 				      .slow_ms = 50,
-				      .slow_policy = GROUP_SLOW_RESYNC,
 				      .state_bytes = 1 << 20,
 				      .flags = GROUP_READERS };
 	struct group_props small = {

@@ -5,6 +5,7 @@
  * messages in each replica's state, as a linked list that shares its tail with
  * the list of the donor.
  */
+#include "group/local.h"
 #include "sim.h"
 
 /* A safe message, and the index of the one before it. Index 0 ends a list. */
@@ -87,7 +88,7 @@ void state_message(struct sim_sock *s, u64 id)
 		return;
 	if (s->xfer.receiving)
 		s->xfer.queued = append(s->xfer.queued, id);
-	else if (s->xfer.synced && !xfer_discarded(s))
+	else if (s->xfer.synced && s->base.local)
 		s->state.safe = append(s->state.safe, id);
 }
 
@@ -101,8 +102,7 @@ static void check_choice(const struct sim_sock *s)
 	    s->closing)
 		return;
 	while ((t = next_donor(t, s->group))) {
-		if (t->state.standalone || t->state.partial ||
-		    xfer_discarded(t))
+		if (t->state.standalone || !t->base.local)
 			continue;
 		id = missing(t->state.safe, s->state.safe);
 		if (id >= 0)
@@ -142,7 +142,6 @@ void state_bootstrap(struct sim_sock *s, const struct gpe_xfer_rec *rec,
 	if (!alone)
 		check_choice(s);
 	s->state.exists = true;
-	s->state.partial = false;
 }
 
 void state_donate(const struct sim_sock *s, const struct gpe_xfer_rec *rec)
@@ -179,20 +178,6 @@ void state_install(struct sim_sock *s)
 	s->state = snap->state;
 	for (at = s->xfer.queued; at; at = all.link[at - 1].prev)
 		s->state.safe = append(s->state.safe, all.link[at - 1].id);
-}
-
-/* A slow consumer turns out not to have read its last messages. */
-void state_truncate(struct sim_sock *s)
-{
-	struct gpe_event ev = { .type = GPE_EV_XFER };
-	u32 n = sim_draw(&s->node->rng, 20);
-
-	for (; n && s->state.safe; n--)
-		s->state.safe = all.link[s->state.safe - 1].prev;
-	s->state.partial = true;
-	ev.xfer.handle = &s->base.local;
-	ev.xfer.result = GPE_XFER_TRUNCATED;
-	sim_node_step(s->node, &ev);
 }
 
 /* V14 (c): with all nodes in one view, no group has only donors that wait. */
@@ -245,9 +230,7 @@ static void set_options(struct sim_sock *s, u8 flags)
 		memset(&s->state, 0, sizeof(s->state));
 		s->xfer.conflict = false;
 	}
-	if (flags & GPE_XFER_RESET &&
-	    gpe_xfer_status(s->node->host.engine, s->base.local,
-			    GPE_XFER_HAS_STATE))
+	if (flags & GPE_XFER_RESET && s->base.local->xfer_state > GPE_LX_RECEIVING)
 		s->state = old;
 	sim_node_step(s->node, &ev);
 }

@@ -7,7 +7,6 @@
  * each view.
  *
  * Only some groups use state transfer. Transfers take time, and some fail.
- * Occasionally a member loses its state, as a slow consumer does.
  */
 #include "group/local.h"
 #include "group/table.h"
@@ -77,24 +76,6 @@ void xfer_message(struct sim_sock *s, u64 id)
 	s->xfer.sum += x ^ x >> 29;
 }
 
-/*
- * Return true if the coordinator has let the member discard its state, or if
- * the member is gone. The module drops the queue in that step, before the
- * application runs.
- */
-bool xfer_discarded(const struct sim_sock *s)
-{
-	return !s->base.local || s->xfer.discarding;
-}
-
-void xfer_wake(struct sim_sock *s)
-{
-	if (s->base.local &&
-	    gpe_xfer_status(s->node->host.engine, s->base.local,
-			    GPE_XFER_IS_DISCARDED))
-		s->xfer.discarding = true;
-}
-
 /* Report the state at a new view. @rejoined: the node has been suspended meanwhile. */
 void xfer_view(struct sim_sock *s, const struct gpe_view *view, bool rejoined)
 {
@@ -108,7 +89,7 @@ void xfer_view(struct sim_sock *s, const struct gpe_view *view, bool rejoined)
 		s->xfer.waiting = false;
 		s->xfer.conflict = false;
 	}
-	if (s->xfer.synced && s->base.attached && !xfer_discarded(s))
+	if (s->xfer.synced && s->base.attached && s->base.local)
 		check_state(s->member, &view->id, s->xfer.sum);
 }
 
@@ -162,7 +143,7 @@ void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 	if (s->xfer.flags && gpe_is_bootstrap(rec->kind))
 		bootstrap(s, rec);
 	if (rec->kind == GPE_XFER_FROM_DONOR && is_sock(s, &rec->donor)) {
-		bool has_state = !s->xfer.stale && !xfer_discarded(s);
+		bool has_state = !s->xfer.stale && s->base.local;
 
 		if (has_state)
 			donate(s, rec);
@@ -195,7 +176,6 @@ void xfer_record(struct sim_sock *s, const struct gpe_xfer_rec *rec)
 static void report_result(struct sim_sock *s, enum gpe_xfer_result result)
 {
 	struct gpe_event ev = { .type = GPE_EV_XFER };
-	bool truncated = s->xfer.synced && result == GPE_XFER_LOST;
 	struct sim_state old = s->state;
 
 	ev.xfer.handle = &s->base.local;
@@ -203,16 +183,9 @@ static void report_result(struct sim_sock *s, enum gpe_xfer_result result)
 	ev.xfer.result = result;
 	if (result == GPE_XFER_COMPLETE)
 		state_install(s);
-	if (result != GPE_XFER_DISCARD) {
-		s->xfer.stale |= s->xfer.synced;
-		s->xfer.receiving = false;
-		s->xfer.synced = result == GPE_XFER_COMPLETE;
-		s->xfer.lost = result == GPE_XFER_LOST;
-	}
-	if (truncated)
-		state_truncate(s);
-	if (result == GPE_XFER_LOST)
-		s->xfer.discarding = false;
+	s->xfer.receiving = false;
+	s->xfer.synced = result == GPE_XFER_COMPLETE;
+	s->xfer.lost = result == GPE_XFER_LOST;
 	sim_node_step(s->node, &ev);
 	/* The transfer was cancelled, so the application keeps its old state. */
 	if (ev.xfer.ret && s->base.bound && s->xfer.synced &&
@@ -240,11 +213,11 @@ void xfer_lose(struct sim_node *n)
 	struct sim_sock *s;
 
 	for (s = n->sock; s < n->sock + S.n_socks; s++)
-		if (s->base.bound && (s->xfer.synced || s->xfer.receiving))
+		if (s->base.bound && s->xfer.receiving)
 			report_result(s, GPE_XFER_LOST);
 }
 
-/* Let the members of @n lose their states at random, and request them again. */
+/* Let the members of @n abandon their transfers at random, and request them again. */
 void xfer_work(struct sim_node *n)
 {
 	u32 i;
@@ -254,14 +227,8 @@ void xfer_work(struct sim_node *n)
 
 		if (!s->base.bound || s->closing || !s->xfer.flags)
 			continue;
-		/* As in the module, even if a bootstrap has followed the consent. */
-		if (s->base.local ? xfer_discarded(s) : s->xfer.synced)
+		if (s->xfer.receiving && S.faults && sim_node_chance(n, 2))
 			report_result(s, GPE_XFER_LOST);
-		else if ((s->xfer.synced || s->xfer.receiving) && S.faults &&
-			 sim_node_chance(n, 2))
-			report_result(s, GPE_XFER_LOST);
-		else if (s->xfer.synced && S.faults && sim_node_chance(n, 5))
-			report_result(s, GPE_XFER_DISCARD);
 		else if (s->xfer.lost && sim_node_chance(n, 100))
 			report_result(s, GPE_XFER_RETRY);
 		else if (!s->xfer.receiving)

@@ -96,8 +96,6 @@
 	  "a donor serves any number of recipients at once")                   \
 	X(DONOR_NOT_RELEASED, "Donors", "V11",                                 \
 	  "a failed transfer still occupies its donor")                        \
-	X(STATE_LOSS_IGNORED, "Donors", "V11",                                 \
-	  "a replica that has lost its state stays synced")                    \
 	X(SEND_BEFORE_STATE, "No state yet", "initial-state",                  \
 	  "multicasts are sent before the initial state is chosen")            \
 	X(XFER_NOT_REPEATED, "One writer", "V11",                              \
@@ -301,8 +299,6 @@
 	  "any version on an ancestor counts as superseded")                   \
 	X(RECIPIENT_LOSES_VERSION, "Old version", "initial-state",             \
 	  "a recipient has no version during the transfer")                    \
-	X(PARTIAL_COMPETES, "Partial versions", "V14",                         \
-	  "a partial version ranks like a complete one")                       \
 	X(READER_BOOTSTRAPS, "Readers", "initial-state",                       \
 	  "a replica that is no donor can be chosen")                          \
 	X(READER_STAYS_SYNCED, "Readers", "V11",                               \

@@ -106,20 +106,6 @@ static void donor_unknown(void)
 	reunite();
 }
 
-/* A node leaves. The replicas on the others then drop messages that it has read. */
-static void queues_dropped(void)
-{
-	u32 away = sim_rand(S.n_nodes), i;
-
-	form_with_state(all());
-	S.working = false;
-	isolate(away);
-	for (i = 0; i < S.n_nodes; i++)
-		if (i != away)
-			xfer_lose(&S.node[i]);
-	reunite();
-}
-
 /*
  * The only old state is that of a stopped recipient. A node without members
  * crashes, and the recipient's request in the next epoch is delayed.
@@ -238,8 +224,6 @@ const struct sim_scenario sim_scenarios_bootstrap[] = {
 	  5, donor_unknown },
 	{ "recipient-absent", "the only state left is that of a recipient", 3,
 	  4, recipient_absent },
-	{ "queues-dropped", "the latest states are partial", 3, 4,
-	  queues_dropped },
 	{ "version-delayed", "the request with the only state is delayed", 4, 4,
 	  version_delayed },
 	{ "id-changes", "a node of a new cluster changes its id", 5, 5,

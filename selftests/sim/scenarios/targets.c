@@ -364,7 +364,6 @@ static const struct {
 	{ "VOTES_SUMMED", "id-changes" },
 	{ "ABSENT_FOREVER", "donor-absent" },
 	{ "VERSIONS_NOT_AWAITED", "version-delayed" },
-	{ "PARTIAL_COMPETES", "queues-dropped" },
 	{ "SECOND_INITIAL_STATE", "recipient-absent" },
 	{ "SENIOR_WINS", "stale-majority" },
 	{ "SAFE_NOT_COUNTED", "majority-reboots" },

@@ -379,8 +379,6 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	    (config->client && config->state.flags))
 		return kit_fail(loop, -EINVAL, "group %s: %s", config->group,
 				strerror(EINVAL));
-	if (config->props.slow_policy == GROUP_SLOW_RESYNC)
-		run_bug("GROUP_SLOW_RESYNC is not modelled");
 	s = NEW(struct kit_sock, current, node, group_get(config->group),
 		*config, ops, arg, ++node->ports, current->pid);
 	if (hold_open(s))

@@ -446,7 +446,7 @@ static void gpe_donor_request__updates_cause_no_view(void **state)
 
 	(void)state;
 	assert_int_equal(views_by_updates(net, b), 0);
-	/* A program whose events were discarded is notified again. */
+	/* A program that requests the state anew is notified again. */
 	xfer_result(net, b, GPE_XFER_RETRY);
 	u_wait(net, u_recs(b, GPE_REC_XFER) > events, 1000);
 	assert_int_equal(forget(net, 1), 0);
@@ -456,65 +456,6 @@ static void gpe_donor_request__updates_cause_no_view(void **state)
 	assert_int_equal(views_by_updates(net, a), 0);
 	assert_int_equal(set_options(net, a, GPE_XFER_RESET), 0);
 	sync_up(net, a);
-	u_free(net);
-}
-
-/* A bootstrap does not withdraw the consent to discard, which the host has yet to see. */
-static void gpe_bootstrap_apply__discard_stays_pending(void **state)
-{
-	struct u_net *net = u_cluster(2);
-	struct u_sock *a = founder(net, 0), *b;
-
-	(void)state;
-	b = join_replica(net, 1, GPE_XFER_RECEIVE);
-	sync_up(net, b);
-	xfer_result(net, b, GPE_XFER_DISCARD);
-	u_wait(net, b->base.local->xfer_state == GPE_LX_DISCARDED, 1000);
-	u_leave(net, a);
-	founder(net, 0);
-	u_run(net, 50 * U_MS);
-	assert_true(gpe_xfer_status(b->node->host.engine, b->base.local,
-				    GPE_XFER_IS_DISCARDED));
-	xfer_result(net, b, GPE_XFER_LOST);
-	xfer_result(net, b, GPE_XFER_RETRY);
-	u_run(net, 50 * U_MS);
-	assert_true(last_xfer_is(b, GPE_XFER_CONFLICT));
-	assert_int_equal(set_options(net, b, GPE_XFER_RESET), 0);
-	sync_up(net, b);
-	u_free(net);
-}
-
-/*
- * A node applies the permission to discard and drops its epoch in one step. The host
- * never sees the permission, so the state is complete, and wins over a truncated one.
- */
-static void gpe_locals_discard__epoch_is_dropped_first(void **state)
-{
-	struct gpe_event bearers = { .type = GPE_EV_BEARERS };
-	struct u_net *net = u_cluster(2);
-	struct u_sock *a = founder(net, 0), *b;
-	struct gpe_local *loc;
-
-	(void)state;
-	b = join_replica(net, 1, GPE_XFER_DONATE);
-	sync_up(net, b);
-	update(net, b);
-
-	loc = b->base.local;
-	gpe_local_xfer_end(&b->node->host.engine->ctx, loc, loc->grp,
-			   GPE_XFER_END_DISCARD);
-	u_event(net, 1, &bearers);
-	assert_null(loc->grp);
-
-	xfer_result(net, a, GPE_XFER_TRUNCATED);
-	xfer_result(net, a, GPE_XFER_LOST);
-	xfer_result(net, a, GPE_XFER_RETRY);
-
-	bearers.bearers.count = 1;
-	bearers.bearers.wall_ns = 1700000000000000000ULL + net->now;
-	u_event(net, 1, &bearers);
-	await(net, b, GPE_XFER_KEEP);
-	assert_int_equal(last_xfer(b)->recipient.node, b->node->cfg.id);
 	u_free(net);
 }
 
@@ -565,8 +506,6 @@ int main(void)
 			gpe_bootstrap_delivered__reset_crosses_the_choice),
 		cmocka_unit_test(gpe_snapshot_load__absent_donors),
 		cmocka_unit_test(gpe_donor_request__updates_cause_no_view),
-		cmocka_unit_test(gpe_bootstrap_apply__discard_stays_pending),
-		cmocka_unit_test(gpe_locals_discard__epoch_is_dropped_first),
 		cmocka_unit_test(
 			gpe_version_follow__state_of_a_former_singleton),
 	};

@@ -558,8 +558,8 @@ static void gpe_item_check__requests(void **state)
 		{ 8, 1, GPE_LOSSY + 1, 0 },
 		{ 9, 1, GPE_LEVELS, 1 }, /* orders */
 		{ 9, 1, GPE_LEVELS + 1, 0 },
-		{ 10, 1, 0x3f, 1 }, /* flags */
-		{ 10, 1, 0x40, 0 },
+		{ 10, 1, 0x1f, 1 }, /* flags */
+		{ 10, 1, 0x20, 0 },
 		{ 16, 4, GPE_MSG_MAX, 1 },
 		{ 16, 4, GPE_MSG_MAX + 1, 0 },
 		{ 28, 2, 0666, 1 }, /* mode */
@@ -670,7 +670,7 @@ static void gpe_item_check__state_requests(void **state)
 	in.version.history[GPE_ANCESTORS - 1].end.n_safe = 3;
 	in.version.changed.vid.seq = 4;
 	in.version.n_msgs = 5;
-	in.version.partial = true;
+	in.version.standalone = true;
 	check_cases(GPE_IT_REQ, p, gpe_request_encode(&in, p), cases,
 		    ARRAY_SIZE(cases));
 	gpe_request_decode(&out, p);
@@ -678,8 +678,8 @@ static void gpe_item_check__state_requests(void **state)
 	assert_memory_equal(out.hint, in.hint, GPE_HINT_LEN);
 	assert_memory_equal(out.version.history, in.version.history,
 			    sizeof(in.version.history));
-	assert_true(out.version.changed.vid.seq == 4 && out.version.partial &&
-		    !out.version.standalone && out.version.n_msgs == 5);
+	assert_true(out.version.changed.vid.seq == 4 && out.version.standalone &&
+		    out.version.n_msgs == 5);
 }
 
 /* All unused fields of a barrier entry and of its request must be zero. */

@@ -20,7 +20,6 @@ static void gpe_version_cmp__order(void **state)
 	struct gpe_version ver[] = {
 		{},
 		version(1, 900, 9),
-		version(2, 800, 9),
 		version(2, 5, 7),
 		version(2, 5, 7),
 		version(2, 5, 8),
@@ -30,10 +29,9 @@ static void gpe_version_cmp__order(void **state)
 
 	(void)state;
 	ver[1].standalone = true;
-	ver[2].partial = true;
 	/* The tie-breaker wraps, and counts for less than a safe message. */
-	ver[3].n_msgs = U16_MAX;
-	ver[4].n_msgs = 2;
+	ver[2].n_msgs = U16_MAX;
+	ver[3].n_msgs = 2;
 	for (i = 0; i < ARRAY_SIZE(ver); i++) {
 		assert_int_equal(gpe_version_cmp(&ver[i], &ver[i]), 0);
 		for (k = 0; k < i; k++) {

@@ -183,11 +183,10 @@ static void gpe_donor_available__recipient_limit(void **state)
 	u_free(net);
 }
 
-static void gpe_may_discard__one_of_two_keeps_the_state(void **state)
+static void gpe_local_xfer_failed__ignored_once_synced(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct u_sock *a = join_replica(net, 0, GPE_XFER_DONATE), *b;
-	struct gpe_group_info info;
 
 	(void)state;
 	u_wait(net, last_xfer_is(a, GPE_XFER_INITIAL), 1000);
@@ -197,24 +196,12 @@ static void gpe_may_discard__one_of_two_keeps_the_state(void **state)
 	assert_false(has_status(a, GPE_XFER_HAS_OTHER_DONOR));
 	xfer_result(net, b, GPE_XFER_COMPLETE);
 	u_wait(net, b->base.local->xfer_state == GPE_LX_SYNCED, 1000);
-	xfer_result(net, b, GPE_XFER_DISCARD);
-	xfer_result(net, a, GPE_XFER_DISCARD);
+
+	xfer_result(net, b, GPE_XFER_LOST);
+	xfer_result(net, b, GPE_XFER_RETRY);
 	u_run(net, 100 * U_MS);
-	assert_int_equal(has_status(a, GPE_XFER_IS_DISCARDED) +
-				 has_status(b, GPE_XFER_IS_DISCARDED),
-			 1);
-	if (has_status(b, GPE_XFER_IS_DISCARDED))
-		swap(a, b);
-	assert_int_equal(gpe_group_find(b->node->host.engine, "g", &info), 0);
-	assert_int_equal(info.state_lost, a->node->cfg.id);
-	/* A discarded state cannot be reported as complete again. */
-	xfer_result(net, a, GPE_XFER_COMPLETE);
-	assert_false(has_status(a, GPE_XFER_HAS_STATE));
-	xfer_result(net, a, GPE_XFER_RETRY);
-	u_wait(net,
-	       is_receiving(net, 0, a) && last_xfer_is(a, GPE_XFER_FROM_DONOR),
-	       1000);
-	assert_int_equal(last_xfer(a)->donor.node, b->node->cfg.id);
+	assert_int_equal(b->base.local->xfer_state, GPE_LX_SYNCED);
+	assert_true(has_status(a, GPE_XFER_HAS_OTHER_DONOR));
 	u_free(net);
 }
 
@@ -305,7 +292,7 @@ int main(void)
 		cmocka_unit_test(
 			gpe_donor_assign__initial_state_then_transfers),
 		cmocka_unit_test(gpe_donor_available__recipient_limit),
-		cmocka_unit_test(gpe_may_discard__one_of_two_keeps_the_state),
+		cmocka_unit_test(gpe_local_xfer_failed__ignored_once_synced),
 		cmocka_unit_test(gpe_xfer_apply_entry__idempotent),
 		cmocka_unit_test(gpe_snapshot_load__replicas),
 		cmocka_unit_test(gpe_view_for_xfer__non_members_are_ignored),

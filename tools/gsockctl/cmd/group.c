@@ -53,7 +53,6 @@ const struct field group_fields[] = {
 	{ "blocked_ms", GSOCK_A_GROUP_BLOCKED_MS, FIELD_NUM },
 	{ "xfer_tries", GSOCK_A_GROUP_XFER_TRIES, FIELD_NUM },
 	{ "xfer_recipient", GSOCK_A_GROUP_XFER_RECIPIENT, FIELD_NUM },
-	{ "state_discarded", GSOCK_A_GROUP_STATE_DISCARDED, FIELD_NUM },
 	{ "xfer_donor", GSOCK_A_GROUP_XFER_DONOR, FIELD_NUM },
 	{ "donors", GSOCK_A_GROUP_DONORS, FIELD_NUM },
 	{ "synced_donors", GSOCK_A_GROUP_SYNCED_DONORS, FIELD_NUM },

@@ -126,21 +126,6 @@ static void check_xfer(struct report *r, const struct gsock_rec *group)
 		report_xfer(r, group, recipient, from);
 }
 
-/* Report a slow consumer whose queue was discarded: the group has lost a replica. */
-static void check_discarded(struct report *r, const struct gsock_rec *group)
-{
-	unsigned int node = gsock_rec_num(group, GSOCK_A_GROUP_STATE_DISCARDED);
-	const struct gsock_rec *entry = find_in_view(r->now->node, node);
-	char text[NODE_TEXT_MAX];
-
-	if (entry)
-		add_msg(r->problems,
-			"group %s: a member of node %s is not reading, and has "
-			"lost the state: resume or terminate it",
-			gsock_rec_str(group, GSOCK_A_GROUP_NAME),
-			node_rec_text(entry, text));
-}
-
 /* Report a group that has no state because it waits for node @awaited. */
 static void report_awaited(struct report *r, const char *group,
 			   unsigned int awaited)
@@ -393,6 +378,5 @@ void check_group(struct report *r, const struct gsock_rec *group)
 {
 	check_replicas(r, group);
 	check_xfer(r, group);
-	check_discarded(r, group);
 	check_consumers(r, group);
 }
