@@ -87,6 +87,7 @@ static u8 *gpe_put_indirect(u8 *p, struct gpe_capture_step *step)
 	case GPE_EV_LIMIT:
 	case GPE_EV_IDLE:
 	case GPE_EV_HOLD:
+	case GPE_EV_REJOIN:
 		/* All of these begin with the handle. */
 		step->port = gpe_take_port(&ev->leave.handle);
 		break;

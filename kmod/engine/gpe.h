@@ -317,6 +317,7 @@ enum gpe_ev_type {
 	GPE_EV_PING, /* probe the path peer.path; see gpe_peer_info.ping_ns */
 	GPE_EV_GRANT, /* the grant of a member or client has changed */
 	GPE_EV_ADMIN, /* like GPE_EV_PERM, by the administrator without a socket */
+	GPE_EV_REJOIN, /* a socket changes gpe_ev_join.no_rejoin */
 };
 
 /* In place of a node id: every node that is missing from the expected votes. */
@@ -431,7 +432,7 @@ enum gpe_block {
  *	message that fits was blocked only by the sender's own unread messages,
  *	and is sent
  * @ret: out: 0, -EAGAIN, -ESTALE, -EHOSTUNREACH, -EMSGSIZE, -EINVAL, -EACCES,
- *	-EOPNOTSUPP, -EPIPE, -ENOMEM
+ *	-EOPNOTSUPP, -EPIPE, -ECONNRESET, -ENOMEM
  * @block: out: the reason for -EAGAIN
  * @corked: out: the message waits for others to join it
  * @vid: in: see @check_view; out: the view in which the message was sent.
@@ -490,6 +491,8 @@ struct gpe_ev_read {
  * @limit: receive queue limit: unread bytes at which senders are blocked
  * @client: connect as a client instead of a member. A client receives only
  *	unicasts and exerts no backpressure. @xfer_flags must be 0
+ * @no_rejoin: where other sockets rejoin, and so miss messages, this one is gone with
+ *	-ECONNRESET and GPE_REASON_NODE_DOWN
  * @xfer_flags: the roles and options of a replica; 0: no state transfer
  * @hint: opaque bytes for the member's donor
  * @ident: identity of the process, or NULL; the engine takes a reference
@@ -510,6 +513,7 @@ struct gpe_ev_join {
 	u32 port;
 	u32 limit;
 	bool client;
+	bool no_rejoin;
 	u8 xfer_flags;
 	u8 hint[GPE_HINT_LEN];
 	struct gpe_ident *ident;
@@ -544,6 +548,12 @@ struct gpe_ev_idle {
 struct gpe_ev_hold {
 	struct gpe_local *const *handle;
 	bool held;
+};
+
+/* The change does not stop a rejoin that has begun. */
+struct gpe_ev_rejoin {
+	struct gpe_local *const *handle;
+	bool no_rejoin;
 };
 
 enum gpe_xfer_result {
@@ -818,6 +828,7 @@ struct gpe_event {
 		struct gpe_ev_limit limit;
 		struct gpe_ev_idle idle;
 		struct gpe_ev_hold hold;
+		struct gpe_ev_rejoin rejoin;
 		struct gpe_ev_config config;
 		struct gpe_ev_bearers bearers;
 		struct gpe_ev_peer peer;

@@ -372,6 +372,10 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		if (*ev->hold.handle)
 			(*ev->hold.handle)->hold.held = ev->hold.held;
 		break;
+	case GPE_EV_REJOIN:
+		if (*ev->rejoin.handle)
+			(*ev->rejoin.handle)->no_rejoin = ev->rejoin.no_rejoin;
+		break;
 	case GPE_EV_CONFIG:
 		ev->config.ret = gpe_cluster_config(node, &ev->config);
 		gpe_maxima_changed(node);

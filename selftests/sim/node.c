@@ -139,6 +139,9 @@ static void receive(struct host_sock *base, const struct gpe_rec *rec)
 
 	S.at_group = s->group + 1;
 	s->had_view = true;
+	if (s->no_rejoin && rec->type == GPE_REC_VIEW && check_is_suspended(s->member))
+		sim_violation("gap", "n%u-%u rejoins without having asked to",
+			      s->node->index + 1, base->port);
 	if (rec->type == GPE_REC_SUSPENDED && dgram_enabled(s->group))
 		dgram_violation(s, "is suspended");
 	if (base->client && rec->type != GPE_REC_MSG)

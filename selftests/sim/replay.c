@@ -209,6 +209,7 @@ static void get_pointers(struct gpe_capture_step *step, struct list_head *list,
 	case GPE_EV_LIMIT:
 	case GPE_EV_IDLE:
 	case GPE_EV_HOLD:
+	case GPE_EV_REJOIN:
 		ev->leave.handle = &sock_of(step->port)->local;
 		break;
 	case GPE_EV_CHAN:

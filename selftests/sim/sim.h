@@ -75,6 +75,7 @@ struct sim_sock {
 	u32 group;
 	bool closing;
 	bool had_view;
+	bool no_rejoin;		/* see struct gpe_ev_join */
 	bool shutdown;		/* leaves by shutdown(), and reads its last view */
 	bool pending;		/* @submit would block; waits for a wake-up */
 	bool woken;

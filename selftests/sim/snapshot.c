@@ -127,6 +127,7 @@ static void translate(struct gpe_event *ev, struct list_head *list)
 	case GPE_EV_XFER:
 	case GPE_EV_PERM:
 	case GPE_EV_GRANT:
+	case GPE_EV_REJOIN:
 		/* Each of these begins with the handle. */
 		ev->leave.handle = &copy_sock(ev->leave.handle)->local;
 		break;

@@ -174,7 +174,18 @@ int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)
 
 /* ---- dropping an epoch ---- */
 
-/* All groups are about to be freed: local members rejoin, unless they are leaving. */
+/* End @loc, whose program does not expect to miss messages ("No silent gap"). */
+static void gpe_local_excluded(struct gpe_node *node, struct gpe_local *loc)
+{
+	gpe_holds_refused(node, loc);
+
+	if (!gpe_is_eviction(loc->reason))
+		loc->reason = GPE_REASON_NODE_DOWN;
+	loc->error = -ECONNRESET;
+	gpe_local_gone(&node->ctx, loc);
+}
+
+/* All groups are about to be freed: each local socket either rejoins or ends. */
 static void gpe_locals_reset(struct gpe_node *node)
 {
 	struct gpe_local *loc;
@@ -205,6 +216,10 @@ static void gpe_locals_reset(struct gpe_node *node)
 		loc->awaits_view = true;
 		loc->awaits_rule = false;
 
+		if (loc->rejoining && loc->no_rejoin) {
+			gpe_local_excluded(node, loc);
+			continue;
+		}
 		if (loc->state >= GPE_LS_LEAVE_DUE) {
 			gpe_local_gone(&node->ctx, loc);
 			continue;

@@ -21,7 +21,7 @@ void gpe_holds_formed(struct gpe_node *node);
 /* Add a copy of @rec if @share has room for it, or else make its group wait. */
 void gpe_holds_add(struct gpe_node *node, const struct gpe_absent_holder *rec,
 		   enum gpe_share share);
-/* The rejoin of @loc has been refused. If it is a holder, it still has to stop. */
+/* The rejoin of @loc is refused or unwanted. A holder still has to stop. */
 void gpe_holds_refused(struct gpe_node *node, const struct gpe_local *loc);
 /* Return false while a barrier must not end the wait of a new cluster for its holders. */
 bool gpe_holds_accounted_for(const struct gpe_node *node);

@@ -89,6 +89,7 @@ int gpe_dir_join(struct gpe_node *node, const struct gpe_ev_join *ev)
 	loc->port = ev->port;
 	loc->limit = ev->limit;
 	loc->client = ev->client;
+	loc->no_rejoin = ev->no_rejoin;
 	loc->xfer_flags = ev->xfer_flags;
 	loc->cred = ev->cred;
 	memcpy(loc->hint, ev->hint, sizeof(loc->hint));

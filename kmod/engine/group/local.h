@@ -102,6 +102,7 @@ struct gpe_local {
 	u64 rejected_ns; /* first rejection of a reconnecting client, or 0 */
 	bool awaits_view; /* no view delivered since it joined or rejoined */
 	bool rejoining; /* its node rejoined the cluster, so it must too */
+	bool no_rejoin; /* see struct gpe_ev_join */
 	struct gpe_vid first_vid; /* view that added it (gpe_view.stamp) */
 	struct gpe_vid last_vid; /* view that removes it (gpe_view.stamp) */
 	u8 xfer_flags; /* see gpe_ev_join.xfer_flags */

@@ -864,6 +864,10 @@ int gpe_submit(struct gpe_ctx *ctx, struct gpe_ev_submit *ev)
 	int err;
 
 	ev->block = GPE_BLOCK_NONE;
+
+	/* The glue may not have had GPE_ACT_GONE of an excluded socket yet. */
+	if (loc && loc->reason == GPE_REASON_NODE_DOWN)
+		return -ECONNRESET;
 	if (!loc || loc->state >= GPE_LS_LEAVE_DUE ||
 	    ctx->state == GPE_ST_STOPPED)
 		return -EPIPE;

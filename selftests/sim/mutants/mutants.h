@@ -859,6 +859,8 @@
 	  "an expulsion ends the quorum without force")                        \
 	X(FORMATION_KEEPS_QUORUM, "Formation", "V11",                          \
 	  "a node that accepts a formation keeps its old quorum")              \
+	X(SILENT_REJOIN, "No silent gap", "gap",                               \
+	  "a socket rejoins although it has not asked to")                     \
 	X(FORMATION_UNDECIDABLE, "Formation", "V11",                           \
 	  "a formation is adopted by too few nodes to decide it")              \
 	X(FORMATION_NOT_REFUSED, "Formation", "V11",                           \

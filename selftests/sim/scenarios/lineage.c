@@ -189,7 +189,51 @@ static void coordinator_disk(void)
 		    "one stalled disk should not keep a node out");
 }
 
+static void forbid_rejoin(struct sim_sock *s)
+{
+	struct gpe_event ev = { GPE_EV_REJOIN, .rejoin = { &s->base.local, true } };
+
+	s->no_rejoin = true;
+	sim_node_step(s->node, &ev);
+}
+
+/*
+ * A member and a client that must not rejoin outlast a suspension. They end when a new
+ * lineage begins or, in odd seeds, when their node is excluded.
+ */
+static void no_rejoin(void)
+{
+	u32 others = all() & ~bit(0);
+	struct sim_sock *member, *client;
+
+	form_quiet_cluster();
+	join_group(all(), 0, false);
+	join_group(others, 1, false);
+	join_group(bit(0), 1, true);
+	run_ms(FORM_MS);
+	member = sock_of(0, 0);
+	client = sock_of(0, 1);
+	forbid_rejoin(member);
+	forbid_rejoin(client);
+
+	split(bit(0), true);
+	expect_view(others, RETURN_MS, "the others should go on");
+	if (!member->base.bound || !client->base.bound)
+		fail("gap", "a suspension should end no socket");
+
+	if (S.seed % 2 == 0) {
+		crash(others);
+		start(others);
+	}
+	split(bit(0), false);
+	expect_view(all(), RETURN_MS, "all should share a view again");
+	run_ms(FORM_MS);
+	if (member->base.bound || client->base.bound)
+		fail("gap", "the sockets should have ended");
+}
+
 const struct sim_scenario sim_scenarios_lineage[] = {
+	{ "no-rejoin", "sockets end instead of missing messages", 3, 5, no_rejoin },
 	{ "frozen-proposer", "a frozen node misses a whole lineage", 3, 3,
 	  frozen_proposer },
 	{ "decision-missed", "a voter misses an epoch with a high number", 3, 3,

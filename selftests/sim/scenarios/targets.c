@@ -315,6 +315,7 @@ static const struct {
 	{ "READY_WITHOUT_SNAPSHOT", "crash-in-join" },
 	{ "SURVIVORS_MINORITY", "split-2-2" },
 	{ "FORMATION_KEEPS_QUORUM", "formation-crash" },
+	{ "SILENT_REJOIN", "no-rejoin" },
 	{ "FORMATION_UNDECIDABLE", "formation-oversized" },
 	{ "FORMATION_NOT_REFUSED", "two-formations" },
 	{ "OLD_SNAPSHOT_AWAITED", "latency-join-again" },

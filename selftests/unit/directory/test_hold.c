@@ -235,6 +235,35 @@ static void gpe_holds_refused__new_cluster_waits(void **state)
 	u_free(net);
 }
 
+/* A holder that ends instead of rejoining is in no view either while it stops. */
+static void gpe_local_excluded__new_cluster_waits(void **state)
+{
+	struct u_net *net = settled(5);
+	struct u_sock *first = holder(net, 2, "a");
+	struct u_sock *next = contender(net, 1, "a", 1);
+	struct gpe_event ev = { GPE_EV_REJOIN, .rejoin = { &first->base.local, true } };
+
+	(void)state;
+	u_event(net, 2, &ev);
+	u_kill(net, 0);
+	u_kill(net, 3);
+	u_kill(net, 4);
+	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 5000);
+	assert_true(first->base.bound);
+
+	u_start(net, 0);
+	u_start(net, 3);
+	u_start(net, 4);
+	u_wait(net, !first->base.bound, 10000);
+	assert_int_equal(first->error, -ECONNRESET);
+
+	u_run(net, GUARD_MS * U_MS);
+	assert_true(u_one_view(net, 31));
+	assert_true(rivals(next).unknown);
+	u_wait(net, !rivals(next).unknown, 1000);
+	u_free(net);
+}
+
 /* No request of any member follows the node view, or the change of the setting. */
 static void gpe_maxima_output__in_an_idle_cluster(void **state)
 {
@@ -293,6 +322,7 @@ int main(void)
 		cmocka_unit_test(
 			gpe_holds_force__ends_the_wait_for_unrecorded_holders),
 		cmocka_unit_test(gpe_holds_refused__new_cluster_waits),
+		cmocka_unit_test(gpe_local_excluded__new_cluster_waits),
 		cmocka_unit_test(gpe_maxima_output__in_an_idle_cluster),
 		cmocka_unit_test(
 			gpe_maxima_request__new_cluster_waits_for_the_highest),

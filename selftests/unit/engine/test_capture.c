@@ -122,6 +122,7 @@ static void gpe_capture_event__handle_becomes_port(void **state)
 		{ GPE_EV_PERM, .perm.handle = &at },
 		{ GPE_EV_LIMIT, .limit.handle = &at },
 		{ GPE_EV_IDLE, .idle.handle = &at },
+		{ GPE_EV_REJOIN, .rejoin.handle = &at },
 	};
 	u32 i;
 
