@@ -43,6 +43,7 @@ check 'bad input is refused, and the exit status is passed on' bad_input
 
 failures() {
 	link_cut 1 && wait_for 10 watched n2 && link_heal 1 && wait_for 40 watched 'n1 n2' &&
+		grep quorum a.out &&
 		kill_bg a b && wait_for 5 watched '' && ! ps -o args | grep '^sleep'
 }
 check 'the list follows a cut, the return of the node, and kill -9' failures
@@ -66,6 +67,18 @@ other_user() {
 	wait_for 5 watched n1
 }
 check "root's search keeps no user from adding the first instance" other_user
+
+# A user who may only read searches through a client socket, which has to rejoin too.
+reader_returns() {
+	kill_bg watch && start a 1 add --mode 644 public -- sleep 1000 &&
+		wait_for 5 service 3 find public || return
+	launch watch watch.out /bin/nsenter -n/run/netns/n3 -S 1000 -G 1000 \
+		gsock service find -w -j public
+	wait_for 5 watched n1 && link_cut 3 && wait_for 10 view_is 1 2 &&
+		start b 2 add --mode 644 public -- sleep 1000 && link_heal 3 &&
+		wait_for 40 watched 'n1 n2' && kill_bg a b
+}
+check "a reader's search outlasts the exclusion of its node" reader_returns
 
 daemon_ends() {
 	start b 2 add --ttl 0.3 --check 'sleep 999' other -- sh -c 'sleep 1 &'

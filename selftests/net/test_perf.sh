@@ -184,6 +184,13 @@ check 'the server survives a hostile client' rogue_client
 cut_off() { background_client -W $((2 * scale)) && link_cut 1 && ends client 1 'lost its quorum'; }
 check 'a client that is cut off says so' cut_off
 check 'so does one that starts then' gives 1 'cannot join' client -W 0.3
+server_returns() {
+	link_heal 1 && wait_for 20 all_in_view 3 1 2 3 &&
+		link_cut 2 && wait_for 20 view_is 1 2 && link_heal 2 &&
+		wait_for 20 has server2 'resumed: rejoined' && has server2 suspended &&
+		client -t 0.1 -r 100
+}
+check 'a server reports its exclusion, and serves again' server_returns
 kill -TERM "${pid[server2]}"
 check 'SIGTERM ends a server' ends server2 0 'ignored messages'
 

@@ -36,7 +36,7 @@
 /* EPOLLRDHUP announces an eviction before the other members go on. */
 #define READ_EVENTS (EPOLLIN | EPOLLRDHUP)
 
-/* The events that every socket subscribes to. */
+/* The events that every socket subscribes to. Without them, it would not rejoin. */
 #define NODE_EVENTS (GROUP_EV_SUSPENDED | GROUP_EV_RESUMED)
 /* The bits of a mode for one class of users. */
 #define CLASS_BITS 3
@@ -630,6 +630,10 @@ static int start_polling(struct kit_sock *s)
 	close(s->watch.fd);
 	s->watch.fd = fd;
 	s->client = true;
+
+	err = gsock_set_events(fd, NODE_EVENTS);
+	if (err)
+		return err;
 
 	/* check_owner() begins to poll, or reports a refusal by the cluster. */
 	err = gsock_connect(fd, s->group.sgr_name);

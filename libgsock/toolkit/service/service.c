@@ -228,6 +228,23 @@ static void report(void *arg, int state)
 		s->changed(s->arg);
 }
 
+/* Report that the list, or the listing of an instance, is in doubt. */
+static void report_unknown(struct gsock_service *s, const struct peer *mute)
+{
+	if (mute)
+		snprintf(s->error, sizeof(s->error),
+			 "the instance with pid %u on %s does not reply",
+			 mute->entry.pid, mute->entry.host);
+	else
+		strcpy(s->error, NO_QUORUM_TEXT);
+
+	if (s->state == -EINPROGRESS)
+		return;
+	s->state = -EINPROGRESS;
+	if (s->changed)
+		s->changed(s->arg);
+}
+
 /* ---- an instance ---- */
 
 static void instance_view(void *arg, const struct group_event *ev,
@@ -238,6 +255,16 @@ static void instance_view(void *arg, const struct group_event *ev,
 	/* The first view completes the announcement. An instance needs no other. */
 	kit_ignore_views(s->sock);
 	report(s, 0);
+}
+
+/* The other nodes may stop listing a suspended instance, until it has resumed. */
+static void instance_event(void *arg, const struct group_event *ev,
+			   const uint8_t *hint)
+{
+	if (ev->type == GROUP_EV_SUSPENDED)
+		report_unknown(arg, NULL);
+	else
+		report(arg, 0);
 }
 
 static void instance_message(void *arg, const struct kit_msg *msg)
@@ -263,23 +290,6 @@ void gsock_service_renew(struct gsock_service *s)
 }
 
 /* ---- a search ---- */
-
-/* Withdraw the list, which is not known to be true. The text gives the cause. */
-static void report_unknown(struct gsock_service *s, const struct peer *mute)
-{
-	if (mute)
-		snprintf(s->error, sizeof(s->error),
-			 "the instance with pid %u on %s does not reply",
-			 mute->entry.pid, mute->entry.host);
-	else
-		strcpy(s->error, NO_QUORUM_TEXT);
-
-	if (s->state == -EINPROGRESS)
-		return;
-	s->state = -EINPROGRESS;
-	if (s->changed)
-		s->changed(s->arg);
-}
 
 /*
  * Return whether the view of a search has all instances. After a cluster has formed,
@@ -694,6 +704,7 @@ int gsock_service_add(struct gsock_loop *loop, const char *name,
 		      struct gsock_service **service)
 {
 	static const struct kit_sock_ops ops = { .view = instance_view,
+						 .event = instance_event,
 						 .message = instance_message,
 						 .closed = report };
 	struct gsock_service *s = NULL;

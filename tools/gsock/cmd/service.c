@@ -37,10 +37,23 @@ static char *join_attrs(const struct cmd *cmd)
 	return check_alloc(text);
 }
 
+/* Return the final error of @service, or 0. The job outlasts a suspension, with a warning. */
+static int check_instance(const struct cmd *cmd, struct gsock_service *service,
+			  bool *suspended)
+{
+	int state = gsock_service_state(service);
+
+	if (state == -EINPROGRESS && !*suspended)
+		cmd_failed(cmd);
+	*suspended = state == -EINPROGRESS;
+	return *suspended ? 0 : state;
+}
+
 /* Run the job and its checks, and free @service. Return 0, or the error of the service. */
 static int run_job(struct job *job, struct gsock_service *service,
 		   struct health *health)
 {
+	bool suspended = false;
 	int timeout_ms, err;
 	bool running;
 
@@ -49,7 +62,7 @@ static int run_job(struct job *job, struct gsock_service *service,
 		if (health_step(health, job, &timeout_ms) == HEALTH_PASSED)
 			gsock_service_renew(service);
 		running = job_step(job, timeout_ms);
-		err = gsock_service_state(service);
+		err = check_instance(job->cmd, service, &suspended);
 	} while (running && !err && !job_reason(job));
 
 	if (err) {

@@ -68,7 +68,8 @@ static int join(struct session *s, const char *label)
 	err = gsock_rx_new(&s->rx, 0);
 	if (err)
 		return err;
-	err = gsock_set_events(s->fd, GROUP_EV_VIEW);
+	err = gsock_set_events(s->fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
+					      GROUP_EV_RESUMED);
 	if (err)
 		return err;
 	err = gsock_set_loopback(s->fd, 0);
@@ -155,6 +156,16 @@ static enum record screen_message(struct session *s)
 	return RECORD_OTHER;
 }
 
+/* An outage distorts a measurement, so tell the user of it. */
+static void report_outage(const struct session *s, const struct group_event *ev)
+{
+	if (ev->type == GROUP_EV_SUSPENDED)
+		cmd_error(s->cmd, 0, "suspended: no quorum");
+	else if (ev->type == GROUP_EV_RESUMED)
+		cmd_error(s->cmd, 0, "resumed: %s",
+			  gsock_resumed_name(ev->resumed));
+}
+
 int session_read(struct session *s, enum record *record)
 {
 	int kind = gsock_recv(s->fd, s->rx, 0);
@@ -173,6 +184,7 @@ int session_read(struct session *s, enum record *record)
 		names_update(&s->names, s->rx);
 		*record = RECORD_VIEW;
 	} else {
+		report_outage(s, gsock_rx_event(s->rx));
 		*record = RECORD_OTHER;
 	}
 	return 0;
