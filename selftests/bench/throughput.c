@@ -51,7 +51,9 @@ static int join(const char *name, int loopback)
 {
 	struct sockaddr_group a = { .sgr_family = AF_GROUP };
 	int fd = socket(AF_GROUP, SOCK_SEQPACKET, 0);
-	int events = GROUP_EV_VIEW | GROUP_EV_EVICTED;
+	/* The cluster may still be forming. A receiver detects a gap by the payloads. */
+	int events = GROUP_EV_VIEW | GROUP_EV_SUSPENDED | GROUP_EV_RESUMED |
+		     GROUP_EV_EVICTED;
 
 	strncpy(a.sgr_name, name, GROUP_NAME_MAX);
 	if (fd < 0 ||

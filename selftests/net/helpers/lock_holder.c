@@ -36,6 +36,8 @@ static void handle(const struct group_event *ev)
 	if (ev->type == GROUP_EV_VIEW) {
 		first = ev->rank == 0;
 		printf("rank %u of %u\n", ev->rank, ev->members);
+	} else if (ev->type == GROUP_EV_SUSPENDED) {
+		return;
 	} else {
 		first &= ev->resumed != GROUP_RESUMED_REJOINED;
 		printf("resumed: %s\n", gsock_resumed_name(ev->resumed));
@@ -63,7 +65,7 @@ int main(int argc, char **argv)
 	if (gsock_rx_new(&rx, 0) ||
 	    (argc == 4 && fcntl(fd, F_SETOWN, atoi(argv[2]))) ||
 	    gsock_set_suspend_signal(fd, argc == 4 ? SIGKILL : SIGUSR1) ||
-	    gsock_set_events(fd, GROUP_EV_VIEW | GROUP_EV_RESUMED) ||
+	    gsock_set_events(fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED | GROUP_EV_RESUMED) ||
 	    gsock_join(fd, argv[1])) {
 		perror("lock_holder");
 		return 1;

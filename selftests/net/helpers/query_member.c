@@ -88,12 +88,21 @@ static int recv_cmsg(struct sockaddr_group *from, char *text, size_t size,
 	return cmsg->cmsg_type;
 }
 
+/* Subscribe to @events, and ask to rejoin after a partition. */
+static void subscribe(int events)
+{
+	events |= GROUP_EV_RESUMED;
+	if (setsockopt(sock, SOL_GROUP, GROUP_EVENTS, &events, sizeof(events)))
+		die("events");
+}
+
 static void serve(const char *label, const char *mode)
 {
 	struct sockaddr_group from;
 	struct group_query query;
 	char text[64];
 
+	subscribe(0);
 	for (;;) {
 		struct group_reply reply = {};
 
@@ -145,19 +154,22 @@ static void report_event(void)
 	struct pollfd p = { .fd = sock, .events = POLLIN };
 	struct group_event ev = {};
 
-	if (poll(&p, 1, 10000) == 1 && recv(sock, &ev, sizeof(ev), 0) > 0)
+	while (poll(&p, 1, 10000) == 1 && recv(sock, &ev, sizeof(ev), 0) > 0) {
+		if (ev.type == GROUP_EV_RESUMED)
+			continue;
 		printf("event %s\n", ev.type == GROUP_EV_STABLE ? "stable" : "other");
-	else
-		printf("no event\n");
+		return;
+	}
+	printf("no event\n");
 }
 
 /* Execute one command per input character, and print the results. */
 static void run_flush_commands(void)
 {
-	int c, events = GROUP_EV_STABLE, off = 0;
+	int c, off = 0;
 
 	setsockopt(sock, SOL_GROUP, GROUP_LOOPBACK, &off, sizeof(off));
-	setsockopt(sock, SOL_GROUP, GROUP_EVENTS, &events, sizeof(events));
+	subscribe(GROUP_EV_STABLE);
 	printf("ready\n");
 	while ((c = getchar()) != EOF) {
 		if (c == 's' && send(sock, "x", 1, 0) != 1)
@@ -194,6 +206,7 @@ int main(int argc, char **argv)
 	}
 	if (argc < 7)
 		return 2;
+	subscribe(0);
 	query.replies = atoi(argv[4]);
 	query.timeout_ms = atoi(argv[5]);
 	to = group;

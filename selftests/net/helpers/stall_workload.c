@@ -375,6 +375,7 @@ static void groups(int n)
 		snprintf(name, sizeof(name), "stall%d", i / 4);
 		member[i] = make_small(group_socket());
 		set_sol_socket(member[i], SO_RCVBUF, 1);
+		MUST(!set_int(member[i], GROUP_EVENTS, GROUP_EV_RESUMED));
 		MUST(!try_join(member[i], name));
 	}
 	await_join(member[n - 1]);
