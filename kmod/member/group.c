@@ -11,7 +11,8 @@
  * A socket is attached while delivered records are added to its queue, and gone
  * once the engine has released it (gsk->local is then NULL). It is suspended
  * while its node lacks a quorum or a lease. If the cluster excludes the
- * node, the socket rejoins in a later view, and has missed messages.
+ * node, the socket misses messages. It then rejoins in a later view if its program
+ * is prepared for that (gsk_may_rejoin()), and is gone otherwise.
  */
 #include <linux/sched.h>
 #include <linux/sizes.h>

@@ -59,9 +59,15 @@ static inline bool gsk_rec_excluded(const struct gsk_sock *gsk,
 	case GPE_REC_NODES:
 		return !gsk_wants(gsk, GROUP_EV_NODES);
 	case GPE_REC_SUSPENDED:
-		return !gsk_wants(gsk, GROUP_EV_SUSPENDED);
+		/* A reader of views gets an error in place of the event. */
+		return !gsk_wants(gsk, GROUP_EV_SUSPENDED) &&
+		       !gsk_sock_reads_views(gsk);
 	case GPE_REC_RESUMED:
-		return !gsk_wants(gsk, GROUP_EV_RESUMED);
+		if (gsk_wants(gsk, GROUP_EV_RESUMED))
+			return false;
+		/* A reader of views gets its view again, unless a new one follows. */
+		return !gsk_sock_reads_views(gsk) ||
+		       gsk_rec_quorum(rec)->new_view;
 	}
 	return false;
 }

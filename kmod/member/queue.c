@@ -48,7 +48,6 @@ void gsk_queue_init(struct gsk_sock *gsk)
 	INIT_LIST_HEAD(&gsk->rxq.unicast);
 	INIT_LIST_HEAD(&gsk->rxq.seek_node);
 	gsk->rxq.rejoins.range = gsk->rxq.rejoin_buf;
-	gsk->rxq.gaps.range = gsk->rxq.gap_buf;
 	gsk->rxq.coalesced.range = &gsk->rxq.coalesced_buf;
 	gsk->dgram.ranges.range = gsk->dgram.range_buf;
 }
@@ -64,11 +63,16 @@ static u32 gsk_rejoin_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 	return BIT(i);
 }
 
-/* Return true if GROUP_EV_RESUMED is to be read before the queued record @rec. */
+/*
+ * Return true if a rejoin is to be reported before the queued record @rec: by
+ * GROUP_EV_RESUMED, or by an error if the program has withdrawn its consent since.
+ */
 bool gsk_queue_resumes_at(const struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
-	return rec->type == GPE_REC_VIEW && gsk_wants(gsk, GROUP_EV_RESUMED) &&
-	       (gsk->rxq.resumed & gsk_rejoin_at(gsk, rec));
+	if (rec->type != GPE_REC_VIEW ||
+	    !(gsk->rxq.resumed & gsk_rejoin_at(gsk, rec)))
+		return false;
+	return gsk_wants(gsk, GROUP_EV_RESUMED) || !gsk_may_rejoin(gsk);
 }
 
 /* Record that GROUP_EV_RESUMED has been read, so that the view @rec is next. */
@@ -303,23 +307,17 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 	}
 }
 
-/*
- * Record that the member has missed messages at log position @pos, to flag the
- * next message with GROUP_MSG_GAP.
- */
-static void gsk_gap_add(struct gsk_sock *gsk, u64 pos)
+/* Release rxq.view_repeated. If @consume, the application has read its event. */
+void gsk_queue_repeat_end(struct gsk_sock *gsk, bool consume)
 {
-	struct gsk_ranges *gaps = &gsk->rxq.gaps;
+	lockdep_assert_held(&gsk->gn->lock);
 
-	/*
-	 * If the queue is empty, the new gap stands for all earlier ones. If
-	 * the array is full, it replaces the last.
-	 */
-	if (!gsk->rxq.len)
-		gaps->n = 0;
-	else if (gaps->n == GSK_REJOINS_MAX)
-		gaps->n--;
-	gsk_ranges_add(gaps, pos, pos + 1, false);
+	/* The view is new to a program that has subscribed after its delivery. */
+	if (consume && gsk->rxq.view_read != gsk->rxq.view)
+		gsk_queue_view_read(gsk);
+
+	gpe_view_put(gsk->rxq.view_repeated);
+	gsk->rxq.view_repeated = NULL;
 }
 
 /* Dequeue the unicast message @rec, which may free it. */
@@ -597,9 +595,6 @@ void gsk_queue_read_begin(struct gsk_sock *gsk, struct gpe_rec *rec)
 	gsk->rxq.reading = rec;
 	gsk->rxq.reading_unicast = rec != gsk->rxq.cursor;
 	gsk->rxq.batch.first = gsk->rxq.batch.done;
-	gsk->rxq.after_gap =
-		rec->type == GPE_REC_MSG &&
-		gsk_ranges_search(&gsk->rxq.gaps, gsk_rec_pos(rec));
 	gsk_rec_cb(rec)->refs++;
 }
 
@@ -640,9 +635,6 @@ __always_inline void gsk_queue_progress(struct gsk_sock *gsk)
 static __always_inline void gsk_queue_consume(struct gsk_sock *gsk,
 					      struct gpe_rec *rec)
 {
-	if (gsk->rxq.after_gap)
-		gsk_ranges_trim(&gsk->rxq.gaps, gsk_rec_pos(rec));
-
 	if (gsk->rxq.reading_unicast) {
 		gsk_queue_del_unicast(gsk, rec);
 		return;
@@ -1049,7 +1041,6 @@ void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 			return;
 		}
 
-		gsk_gap_add(gsk, pos);
 		if (gsk->suspended)
 			rxq->resumed |= BIT(rxq->rejoins.n);
 		gsk_ranges_add(&rxq->rejoins, from, pos, false);

@@ -44,7 +44,6 @@ struct gsk_rxq_batch {
  * @purged: the member is gone, and its queue was dropped as a charge failed
  * @evicted_pending: the final record, GROUP_EV_EVICTED, has yet to be read
  * @rejoined: @cursor has passed a rejoin since the event of @view_read
- * @after_gap: @reading is the first message after one of @gaps
  * @batch: which messages of a batch are yet to be read
  * @end_pos: if detached, the first log position that is not in the queue
  * @len: number of queued records
@@ -63,6 +62,8 @@ struct gsk_rxq_batch {
  *	may use it without gn->lock
  * @view_read_prev: the view whose event was read before @view_read, if other
  *	views came in between; else NULL, as @view_read lists all who left
+ * @view_repeated: a reference to @view while a reader copies it in place of
+ *	GROUP_EV_RESUMED, else NULL; under rd_lock
  * @nodes: the node view at @cursor; NULL before the first view
  * @release_mark: once the member is gone, the first log record whose
  *	flow-control credit it has yet to release; referenced
@@ -71,12 +72,9 @@ struct gsk_rxq_batch {
  * @rejoins: log ranges from which the member was absent, since its node was out
  *	of the cluster. Each ends at the view of the rejoin
  * @resumed: bit i: GROUP_EV_RESUMED is to be read at the end of rejoin i
- * @gaps: log positions at which the member has missed messages; the next
- *	message that it reads carries GROUP_MSG_GAP
  * @coalesced: at most one log range, in which views are skipped because a newer
  *	view follows directly
  * @rejoin_buf: storage for @rejoins
- * @gap_buf: storage for @gaps
  * @coalesced_buf: storage for @coalesced
  */
 struct gsk_rxq {
@@ -90,7 +88,6 @@ struct gsk_rxq {
 	bool purged;
 	bool evicted_pending;
 	bool rejoined;
-	bool after_gap;
 	struct gsk_rxq_batch batch;
 	u64 end_pos;
 	u32 len;
@@ -106,16 +103,15 @@ struct gsk_rxq {
 	struct gpe_view *view;
 	struct gpe_view *view_read;
 	struct gpe_view *view_read_prev;
+	struct gpe_view *view_repeated;
 	struct gpe_nodes *nodes;
 	struct gpe_rec *release_mark;
 	struct gpe_rec *release_unicast;
 	struct list_head seek_node;
 	struct gsk_ranges rejoins;
 	u32 resumed;
-	struct gsk_ranges gaps;
 	struct gsk_ranges coalesced;
 	struct gsk_range rejoin_buf[GSK_REJOINS_MAX];
-	struct gsk_range gap_buf[GSK_REJOINS_MAX];
 	struct gsk_range coalesced_buf;
 };
 
@@ -134,6 +130,7 @@ void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_queue_resumes_at(const struct gsk_sock *gsk,
 			  const struct gpe_rec *rec);
 void gsk_queue_resumed_read(struct gsk_sock *gsk, const struct gpe_rec *rec);
+void gsk_queue_repeat_end(struct gsk_sock *gsk, bool consume);
 bool gsk_queue_rejoined(const struct gsk_sock *gsk, const struct gpe_rec *rec);
 void gsk_queue_detach(struct gsk_sock *gsk, u64 end_pos);
 bool gsk_queue_purge(struct gsk_sock *gsk, u32 budget);

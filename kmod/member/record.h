@@ -69,6 +69,12 @@ static inline const struct gpe_xfer_rec *gsk_rec_xfer(const struct gpe_rec *rec)
 	return container_of(rec, const struct gpe_xfer_rec, rec);
 }
 
+static inline const struct gpe_quorum_rec *
+gsk_rec_quorum(const struct gpe_rec *rec)
+{
+	return container_of(rec, const struct gpe_quorum_rec, rec);
+}
+
 static inline struct gpe_view *gsk_rec_view(const struct gpe_rec *rec)
 {
 	return container_of(rec, const struct gpe_view_rec, rec)->view;

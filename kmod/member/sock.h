@@ -282,6 +282,23 @@ static inline bool gsk_wants(const struct gsk_sock *gsk, u32 event)
 	return READ_ONCE(gsk->opt.events) & event;
 }
 
+/*
+ * Return true if the program is prepared to miss messages, so that the socket may rejoin
+ * after its node was excluded: it is told by an event, gets the state again, or was never
+ * promised all messages.
+ */
+static inline bool gsk_may_rejoin(const struct gsk_sock *gsk)
+{
+	return gsk_wants(gsk, GROUP_EV_RESUMED) || gsk->opt.xfer_flags ||
+	       gsk_is_dgram(gsk);
+}
+
+/* Return true if the socket has ended instead of rejoining. Under gn->lock. */
+static inline bool gsk_is_excluded(const struct gsk_sock *gsk)
+{
+	return gsk->reason == GPE_REASON_NODE_DOWN;
+}
+
 /* Return true if @addr names the socket, in any incarnation. Under gn->lock. */
 static inline bool gsk_sock_matches(const struct gsk_sock *gsk,
 				    const struct gpe_addr *addr)

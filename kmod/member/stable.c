@@ -74,7 +74,7 @@ static int gsk_stable_result(struct gsk_sock *gsk)
 	if (abandoned)
 		gsk_stable_lost(gsk);
 
-	if (gsk->stable.lost) {
+	if (gsk->stable.lost || gsk_is_excluded(gsk)) {
 		err = -ECONNRESET;
 		gsk->stable.lost = false;
 	} else if (abandoned || gsk_stable_await(gsk)) {

@@ -149,6 +149,7 @@ static int gsk_member_submit_join(struct gsk_sock *gsk, const char *name,
 	ev.join.props = gsk->opt.props;
 	ev.join.cred = *cred;
 	ev.join.client = gsk->client;
+	ev.join.no_rejoin = !gsk_may_rejoin(gsk);
 	ev.join.xfer_flags = gsk->opt.xfer_flags;
 	memcpy(ev.join.hint, gsk->opt.hint, sizeof(ev.join.hint));
 	ev.join.port = gsk->port;

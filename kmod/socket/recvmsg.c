@@ -36,6 +36,10 @@ enum gsk_recv_kind {
 	GSK_RECV_NONE,
 	GSK_RECV_RECORD, /* the next record of the receive queue */
 	GSK_RECV_RESUMED, /* GROUP_EV_RESUMED, before a rejoin's view */
+	GSK_RECV_GAP, /* ECONNRESET in place of that event; never consumed */
+	GSK_RECV_SUSPENSION, /* ENOLINK in place of GROUP_EV_SUSPENDED */
+	GSK_RECV_SAVED_ERROR, /* that error, which recvmmsg() has left in sk_err */
+	GSK_RECV_SAME_VIEW, /* the current view in place of GROUP_EV_RESUMED */
 	GSK_RECV_FAILURE, /* a target of a query will not reply */
 	GSK_RECV_STABLE, /* GROUP_EV_STABLE: all sent messages arrived */
 	GSK_RECV_CLIENT_LEFT, /* GROUP_EV_CLIENT_LEFT */
@@ -57,11 +61,44 @@ static bool gsk_recv_failure_is_next(const struct gsk_sock *gsk,
 	return gsk_query_failure_pos(gsk) < (rec ? gsk_rec_pos(rec) : U64_MAX);
 }
 
+/* Return true if a read of this @kind takes the next record from the queue. */
+static bool gsk_recv_dequeues(enum gsk_recv_kind kind)
+{
+	return kind == GSK_RECV_RECORD || kind == GSK_RECV_SUSPENSION ||
+	       kind == GSK_RECV_SAME_VIEW;
+}
+
+/*
+ * Classify the read of the queued event @rec. A program must not overlook a gap, or
+ * that its view is in doubt, so these events have substitutes if it has not subscribed.
+ */
+static enum gsk_recv_kind gsk_recv_classify_event(const struct gsk_sock *gsk,
+						  const struct gpe_rec *rec)
+{
+	bool wants_resumed = gsk_wants(gsk, GROUP_EV_RESUMED);
+
+	if (gsk_queue_resumes_at(gsk, rec))
+		return wants_resumed ? GSK_RECV_RESUMED : GSK_RECV_GAP;
+	if (rec->type == GPE_REC_RESUMED && !wants_resumed)
+		return GSK_RECV_SAME_VIEW;
+	if (rec->type == GPE_REC_SUSPENDED &&
+	    !gsk_wants(gsk, GROUP_EV_SUSPENDED))
+		return GSK_RECV_SUSPENSION;
+	return GSK_RECV_RECORD;
+}
+
 /* Classify the next read. @rec is the next readable record of the queue, or NULL. */
 static __always_inline enum gsk_recv_kind
 gsk_recv_classify(struct gsk_sock *gsk, const struct gpe_rec *rec)
 {
 	lockdep_assert_held(&gsk->gn->lock);
+
+	/*
+	 * If recvmmsg() meets an error after some records, the socket core saves the
+	 * error for the next recvmmsg(). poll() and the other calls must see it too.
+	 */
+	if (unlikely(READ_ONCE(gsk->sk.sk_err) == ENOLINK))
+		return GSK_RECV_SAVED_ERROR;
 
 	/* These have no record in the queue, but may be due before @rec. */
 	if (gsk_wants(gsk, GROUP_EV_STABLE) &&
@@ -72,8 +109,8 @@ gsk_recv_classify(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (gsk_has_departure(gsk) && gsk_departure_readable(gsk))
 		return GSK_RECV_CLIENT_LEFT;
 
-	if (rec && gsk_queue_resumes_at(gsk, rec))
-		return GSK_RECV_RESUMED;
+	if (rec && rec->type != GPE_REC_MSG)
+		return gsk_recv_classify_event(gsk, rec);
 	if (rec)
 		return GSK_RECV_RECORD;
 
@@ -103,7 +140,9 @@ gsk_recv_peek(struct gsk_sock *gsk, struct gpe_rec **rec, bool pin)
 	spin_lock_bh(&gsk->gn->lock);
 	*rec = gsk_queue_peek(gsk);
 	kind = gsk_recv_classify(gsk, *rec);
-	if (pin && (kind == GSK_RECV_RECORD || kind == GSK_RECV_RESUMED))
+	if (pin && kind == GSK_RECV_SAME_VIEW)
+		gsk->rxq.view_repeated = gpe_view_get(gsk->rxq.view);
+	if (pin && (gsk_recv_dequeues(kind) || kind == GSK_RECV_RESUMED))
 		gsk_queue_read_begin(gsk, *rec);
 	else if (kind == GSK_RECV_NONE)
 		gsk_slow_wait_begin(gsk);
@@ -175,13 +214,13 @@ u32 gsk_view_rank(const struct gpe_view *view, const struct gpe_addr *self)
 /* ---- events ---- */
 
 /*
- * Describe the view @rec in @ev, and set @diff to iterate over the changes since
- * the last view that the application read, which rd_lock protects.
+ * Describe @view, which is read at @rec, in @ev. Set @diff to iterate over the changes
+ * since the last view that the application read, which rd_lock protects.
  */
 static void gsk_event_view(struct gsk_sock *gsk, const struct gpe_rec *rec,
-			   struct group_event *ev, struct gpe_diff *diff)
+			   const struct gpe_view *view, struct group_event *ev,
+			   struct gpe_diff *diff)
 {
-	const struct gpe_view *view = gsk_rec_view(rec);
 	struct gpe_addr self;
 	struct gpe_member m;
 	bool rejoined;
@@ -239,13 +278,12 @@ static struct gpe_vid gsk_event_queued(struct gsk_sock *gsk,
 				       struct group_event *ev,
 				       struct gpe_diff *diff)
 {
-	const struct gpe_quorum_rec *quorum =
-		container_of(rec, const struct gpe_quorum_rec, rec);
+	const struct gpe_quorum_rec *quorum = gsk_rec_quorum(rec);
 
 	switch (rec->type) {
 	case GPE_REC_VIEW:
 		ev->type = GROUP_EV_VIEW;
-		gsk_event_view(gsk, rec, ev, diff);
+		gsk_event_view(gsk, rec, gsk_rec_view(rec), ev, diff);
 		return gsk_rec_view(rec)->id;
 	case GPE_REC_XFER:
 		ev->type = GROUP_EV_STATE;
@@ -307,6 +345,11 @@ static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		ev->type = GROUP_EV_RESUMED;
 		ev->resumed = GROUP_RESUMED_REJOINED;
 		vid = gsk_rec_view(rec)->id;
+		break;
+	case GSK_RECV_SAME_VIEW:
+		ev->type = GROUP_EV_VIEW;
+		gsk_event_view(gsk, rec, gsk->rxq.view_repeated, ev, diff);
+		vid = gsk->rxq.view_repeated->id;
 		break;
 	case GSK_RECV_STABLE:
 		ev->type = GROUP_EV_STABLE;
@@ -538,8 +581,6 @@ static noinline void gsk_recv_info(struct gsk_sock *gsk, struct msghdr *msg,
 			.flags = gsk_cred_msg_flags(gsk, &info),
 		};
 
-		if (gsk->rxq.after_gap)
-			out.flags |= GROUP_MSG_GAP;
 		put_cmsg(msg, gsk_sol_group, GROUP_CMSG_INFO, sizeof(out),
 			 &out);
 	}
@@ -673,6 +714,11 @@ static __always_inline void gsk_recv_mark_read(struct gsk_sock *gsk,
 		gsk->rxq.received++;
 	else if (kind == GSK_RECV_RESUMED)
 		gsk_queue_resumed_read(gsk, rec);
+	else if (kind == GSK_RECV_SUSPENSION)
+		/* Edge-triggered epoll needs this if recvmmsg() saves the error. */
+		gsk_wake_sock(gsk, GSK_WAKE_READ);
+	else if (kind == GSK_RECV_SAVED_ERROR)
+		cmpxchg(&gsk->sk.sk_err, ENOLINK, 0);
 	else if (kind == GSK_RECV_STABLE)
 		gsk_stable_event_pending(gsk, true);
 	else if (kind == GSK_RECV_CLIENT_LEFT)
@@ -688,13 +734,15 @@ static __always_inline void gsk_recv_done(struct gsk_sock *gsk,
 					  bool consume)
 {
 	/* After GROUP_EV_RESUMED, its view has yet to be read. */
-	bool dequeue = consume && kind == GSK_RECV_RECORD;
+	bool dequeue = consume && gsk_recv_dequeues(kind);
 	struct gsk_net *gn = gsk->gn;
 	bool seek_done = true;
 
 	spin_lock_bh(&gn->lock);
 	if (consume)
 		gsk_recv_mark_read(gsk, kind, rec);
+	if (unlikely(kind == GSK_RECV_SAME_VIEW))
+		gsk_queue_repeat_end(gsk, consume);
 	if (gsk->rxq.reading)
 		seek_done = gsk_queue_read_end(gsk, dequeue);
 
@@ -719,6 +767,20 @@ static __always_inline void gsk_recv_done(struct gsk_sock *gsk,
 	/* Wake the senders that were blocked by this queue. */
 	if (!llist_empty(&gn->wake_list))
 		gsk_wake_flush(gn);
+}
+
+/* Return the error that a read of this @kind reports in place of an event, or 0. */
+static int gsk_recv_error(enum gsk_recv_kind kind)
+{
+	switch (kind) {
+	case GSK_RECV_SUSPENSION:
+	case GSK_RECV_SAVED_ERROR:
+		return -ENOLINK;
+	case GSK_RECV_GAP:
+		return -ECONNRESET;
+	default:
+		return 0;
+	}
 }
 
 /* Wait until something can be read, and copy it out. Return as recvmsg(). */
@@ -763,11 +825,15 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 		ret = gsk_recv_failure(gsk, msg, consume);
 	else if (kind == GSK_RECV_EOF)
 		ret = READ_ONCE(gsk->error);
+	else if (gsk_recv_error(kind))
+		ret = gsk_recv_error(kind);
 	else
 		ret = gsk_recv_event(gsk, msg, flags, kind, rec);
 
-	/* After an error, the record stays in the queue. */
-	gsk_recv_done(gsk, kind, rec, ret >= 0 && consume);
+	/* After an error the record stays in the queue, unless the error stands for it. */
+	if (ret < 0 && ret != -ENOLINK)
+		consume = false;
+	gsk_recv_done(gsk, kind, rec, consume);
 	mutex_unlock(&gsk->rd_lock);
 	return ret;
 }
@@ -780,7 +846,8 @@ static u32 gsk_recv_len(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 	struct gpe_diff diff;
 	struct gpe_seg seg;
 
-	if (kind == GSK_RECV_FAILURE || kind == GSK_RECV_EOF)
+	if (kind == GSK_RECV_FAILURE || kind == GSK_RECV_EOF ||
+	    gsk_recv_error(kind))
 		return 0;
 	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG) {
 		gsk_rec_message(rec, gsk->rxq.batch.first, &seg);
@@ -859,7 +926,7 @@ int gsk_recvmsg(struct socket *sock, struct msghdr *msg, size_t len, int flags)
 		WRITE_ONCE(gsk->snd.streamer, 0);
 
 	ret = gsk_recv_wait(gsk, msg, len, flags);
-	if (ret < 0 || (flags & MSG_PEEK))
+	if ((ret < 0 && ret != -ENOLINK) || (flags & MSG_PEEK))
 		return ret;
 
 	if (READ_ONCE(gsk->grp->limit_wanted) > READ_ONCE(gsk->rxq.limit))

@@ -476,6 +476,10 @@ static int gsk_send_try(struct gsk_sock *gsk, struct gpe_event *ev,
 	ev->submit.ret = -EPIPE;
 	gsk_run_task(gsk->gn, ev);
 
+	/* The socket may have ended, with an error of its own, since the test above. */
+	if (ev->submit.ret == -EPIPE)
+		return gsk_send_error(gsk) ?: -EPIPE;
+
 	/* Drop a reply whose requester has left, like any other late reply. */
 	if (ev->submit.ret == -EHOSTUNREACH && ev->submit.rpc > GPE_RPC_QUERY)
 		return 0;

@@ -263,10 +263,21 @@ static int gsk_set_value(struct gsk_sock *gsk, int opt,
 	return 0;
 }
 
+/* Tell the engine whether the bound socket may rejoin now. */
+static void gsk_submit_rejoin(struct gsk_sock *gsk)
+{
+	struct gpe_event ev = { .type = GPE_EV_REJOIN };
+
+	ev.rejoin.handle = &gsk->local;
+	ev.rejoin.no_rejoin = !gsk_may_rejoin(gsk);
+	gsk_run_task(gsk->gn, &ev);
+}
+
 /* Set an option under the socket lock. */
 static int gsk_set_locked(struct gsk_sock *gsk, int opt,
 			  const union gsk_optval *v)
 {
+	bool could_rejoin = gsk_may_rejoin(gsk);
 	int err;
 
 	/* These steps may sleep, so they cannot hold gn->lock. */
@@ -286,6 +297,9 @@ static int gsk_set_locked(struct gsk_sock *gsk, int opt,
 	err = gsk_set_value(gsk, opt, v);
 	spin_unlock_bh(&gsk->gn->lock);
 	gsk_wake_flush(gsk->gn);
+
+	if (gsk->bound && gsk_may_rejoin(gsk) != could_rejoin)
+		gsk_submit_rejoin(gsk);
 	return err;
 }
 

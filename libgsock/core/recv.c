@@ -244,7 +244,6 @@ int gsock_rx_next(struct gsock_rx *rx)
 	/* The kernel has described the first message. */
 	rx->info.position++;
 	rx->info.lamport++;
-	rx->info.flags &= ~GROUP_MSG_GAP;
 	return 1;
 }
 

@@ -107,7 +107,9 @@ int gsock_member_addr(int fd, const struct group_member *member,
 
 /*
  * Subscribe to events. mask is a combination of GROUP_EV_* values.
- * By default a socket receives only messages. -EINVAL: unknown event type.
+ * By default a socket receives only messages. GROUP_EV_RESUMED also lets the
+ * socket rejoin after its node was excluded from the cluster; without it or state
+ * transfer, a reliable socket ends there. -EINVAL: unknown event type.
  * -ENOMEM, -EDQUOT: a member cannot be charged for GROUP_EV_CLIENT_LEFT.
  */
 int gsock_set_events(int fd, unsigned int mask);
@@ -337,7 +339,9 @@ void gsock_rx_free(struct gsock_rx *rx);
  * Receive the next message or event into rx. flags is a mask of MSG_DONTWAIT and
  * MSG_PEEK. Return GSOCK_MESSAGE, GSOCK_EVENT, or GSOCK_END (0) if the member has
  * left and its queue is empty. -EAGAIN: the call would block. -ECONNRESET: the
- * member was evicted and its queue is empty. -EADDRINUSE: during a partition,
+ * member was evicted, or excluded with its node, and its queue is empty.
+ * -ENOLINK: the member is suspended, and reads views but not GROUP_EV_SUSPENDED;
+ * the socket remains usable. -EADDRINUSE: during a partition,
  * another user has created a group of this name. After a refused join, return the
  * same error as gsock_join_wait().
  */

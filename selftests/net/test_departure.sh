@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Eviction by the owner of a group, and the event for clients that have left.
+# Eviction by the owner of a group, the event for clients that have left, and the errors that
+# report an outage.
 set -u
 # Functions that are only called through check look unreachable.
 # shellcheck disable=SC2317
@@ -35,6 +36,8 @@ check 'the detection time can be raised' set_detect_times 5000
 check 'the port of the toolkit does not block in a partition' in_node 3 api_kit_evict
 check 'a nonblocking socket does not block in a partition' api_nonblock
 check 'and lowered again' set_detect_times 600
+subtest 'no socket overlooks a gap or a suspension' api_outage
+check 'all nodes have returned' wait_for 20 all_in_view 3 1 2 3
 check 'GROUP_EVICT and GROUP_EV_CLIENT_LEFT' api_departure
 check 'all nodes can be removed' nodes_down
 rm "$log"

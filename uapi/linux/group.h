@@ -135,7 +135,6 @@ struct group_view_id {
 };
 
 /* group_msg_info.flags */
-#define GROUP_MSG_GAP		1	/* first message after a rejoin; some were missed */
 #define GROUP_MSG_READER	2	/* from a client with GROUP_ROLE_READER */
 #define GROUP_MSG_OWNER		4	/* from a client with GROUP_ROLE_OWNER */
 
@@ -279,7 +278,7 @@ struct group_nodes {
 /* group_event.type. Each is one bit, so that they combine into a mask for GROUP_EVENTS. */
 #define GROUP_EV_VIEW		0x01	/* new view */
 #define GROUP_EV_SUSPENDED	0x02	/* the node may be cut off from the quorum */
-#define GROUP_EV_RESUMED	0x04	/* the node has a quorum again */
+#define GROUP_EV_RESUMED	0x04	/* it has a quorum again; permits a rejoin */
 #define GROUP_EV_EVICTED	0x08	/* this member was evicted; last event */
 #define GROUP_EV_NODES		0x10	/* new node view */
 #define GROUP_EV_STATE		0x20	/* state transfer */

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * View differences and gap detection. A program that applies the joins and
- * leaves of view events has the correct member list, even after its node
- * rejoins. A program without events detects the gap by GROUP_MSG_GAP. To force
- * a rejoin, the tests add a bearer, which makes the node search for peers, and
- * then remove the bearer, which brings the node back with a new incarnation.
+ * View differences. A program that applies the joins and leaves of view events has the
+ * correct member list, even after its node rejoins. To force a rejoin, the test makes the
+ * node search for peers, and then makes it standalone again, with a new incarnation.
  */
 #define _GNU_SOURCE
 #include <arpa/inet.h>
@@ -102,16 +100,16 @@ TEST(view_events_reconstruct_the_member_list)
 	a.fd = join_events("follow");
 	b.fd = join_events("follow");
 	c.fd = join_events("follow");
-	d = join("follow");
+	d = join_events("follow");
 	ASSERT_LE(0, d);
 	ASSERT_STREQ("", read_up_to(&a, 4, 0));
 	ASSERT_STREQ("", read_up_to(&b, 4, 0));
 	ASSERT_STREQ("", read_up_to(&c, 4, 0));
 	/*
 	 * Member a reads each event promptly, b reads all events later, and c
-	 * unsubscribes for the duration.
+	 * reads no views for the duration.
 	 */
-	ASSERT_EQ(0, set_int(c.fd, GROUP_EVENTS, 0));
+	ASSERT_EQ(0, set_int(c.fd, GROUP_EVENTS, GROUP_EV_RESUMED));
 	for (i = 1; i <= 5; i++) {
 		ASSERT_EQ(0, force_rejoin());
 		ASSERT_STREQ("", read_up_to(&a, 4, i));
@@ -122,6 +120,7 @@ TEST(view_events_reconstruct_the_member_list)
 	ASSERT_STREQ("", read_up_to(&b, 4, 5));
 	EXPECT_EQ(20, b.down);
 	EXPECT_EQ(20, b.merged);
+	EXPECT_EQ(5, drain(c.fd));
 	ASSERT_EQ(0, set_int(c.fd, GROUP_EVENTS, 15));
 	close(d);
 	ASSERT_STREQ("", read_up_to(&c, 3, 0));
@@ -141,88 +140,6 @@ TEST(view_events_reconstruct_the_member_list)
 	close(a.fd);
 	close(c.fd);
 	close(d);
-}
-
-/*
- * Return the group_msg_info flags of the next message, or -1 if its payload is
- * not @text.
- */
-static int flags_of(int fd, const char *text, int peek)
-{
-	union {
-		char buf[CMSG_SPACE(sizeof(struct group_msg_info))];
-		struct cmsghdr align;
-	} c;
-	char buf[16] = "";
-	struct iovec iov = { buf, sizeof(buf) };
-	struct msghdr m = { .msg_iov = &iov, .msg_iovlen = 1,
-			    .msg_control = &c, .msg_controllen = sizeof(c) };
-	struct group_msg_info info;
-
-	if (!wait_for(fd, POLLIN) || recvmsg(fd, &m, peek) < 0 ||
-	    !CMSG_FIRSTHDR(&m) || strcmp(buf, text))
-		return -1;
-	memcpy(&info, CMSG_DATA(CMSG_FIRSTHDR(&m)), sizeof(info));
-	return info.flags;
-}
-
-static int send_text(int fd, const char *text)
-{
-	set_timeo(fd, SO_SNDTIMEO, DEADLINE_MS);
-	return send(fd, text, strlen(text), 0) < 0 ? -errno : 0;
-}
-
-static int send_text_to(int fd, int to, const char *text)
-{
-	struct sockaddr_group a;
-	socklen_t len = sizeof(a);
-
-	getsockname(to, (struct sockaddr *)&a, &len);
-	return sendto(fd, text, strlen(text), 0, (struct sockaddr *)&a, len) <
-			       0 ?
-		       -errno :
-		       0;
-}
-
-TEST(first_message_after_a_gap_has_a_flag)
-{
-	int a, b;
-
-	ASSERT_EQ(0, new_node());
-	a = join("gap");
-	b = join("gap");
-	ASSERT_LE(0, b);
-	ASSERT_EQ(0, set_int(b, GROUP_INFO, 1));
-	ASSERT_EQ(0, send_text(a, "1"));
-	EXPECT_EQ(0, flags_of(b, "1", 0));
-	/* Only the first message after the gap has the flag. */
-	ASSERT_EQ(0, send_text(a, "2"));
-	ASSERT_EQ(0, force_rejoin());
-	ASSERT_EQ(0, send_text(b, "3"));
-	ASSERT_EQ(0, send_text(b, "4"));
-	EXPECT_EQ(0, flags_of(b, "2", 0));
-	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "3", MSG_PEEK));
-	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "3", 0));
-	EXPECT_EQ(0, flags_of(b, "4", 0));
-	/* Two gaps with no message between them are reported as one. */
-	ASSERT_EQ(0, force_rejoin());
-	ASSERT_EQ(0, force_rejoin());
-	ASSERT_EQ(0, send_text(b, "5"));
-	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "5", 0));
-	/* Unicasts carry the flag at the same positions. */
-	ASSERT_EQ(0, send_text_to(b, b, "6"));
-	ASSERT_EQ(0, force_rejoin());
-	ASSERT_EQ(0, send_text(b, "7"));
-	ASSERT_EQ(0, force_rejoin());
-	ASSERT_TRUE(wait_for(b, POLLOUT) & POLLOUT);
-	ASSERT_EQ(0, send_text_to(b, b, "8"));
-	ASSERT_EQ(0, send_text(b, "9"));
-	EXPECT_EQ(0, flags_of(b, "6", 0));
-	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "7", 0));
-	EXPECT_EQ(GROUP_MSG_GAP, flags_of(b, "8", 0));
-	EXPECT_EQ(0, flags_of(b, "9", 0));
-	close(a);
-	close(b);
 }
 
 TEST_HARNESS_MAIN

@@ -427,8 +427,6 @@ static void json_message(struct cat *cat)
 		json_add_num(obj, "seq", info->view.seq);
 		json_add_num(obj, "position", info->position);
 		json_add_str(obj, "order", gsock_order_name(info->order));
-		if (info->flags & GROUP_MSG_GAP)
-			json_add_bool(obj, "gap", true);
 	}
 	json_bytes(obj, data, len);
 	json_line(obj);
