@@ -162,8 +162,9 @@ def own_guests(kernel):
         guest(kernel, 'capture', 'POLL_MS=200 bash /selftests/net/capture.sh', COUNTED,
               f'selftests/vm/vmrun.sh && selftests/lib/decode_capture.py build/vm/{kernel}-capture.out'
               f' && selftests/lib/dissect_capture.py build/vm/{kernel}-capture.out'),
-        guest(kernel, 'inspect', 'POLL_MS=200 bash /selftests/net/inspect.sh',
-              {**COUNTED, 'VMFILES': '/usr/bin/ss /usr/bin/strace kmod/docs/ABI'}),
+        guest(kernel, 'inspect', 'POLL_MS=200 /selftests/net/run.sh inspect.sh no_ipv6.sh',
+              {**COUNTED, 'VMAPPEND': 'ipv6.disable=1',
+               'VMFILES': '/usr/bin/ss /usr/bin/strace kmod/docs/ABI'}),
         guest(kernel, 'metrics', 'POLL_MS=400 bash /selftests/net/metrics.sh',
               {**COUNTED, 'VMFILES': '/usr/bin/script'},
               'selftests/vm/vmrun.sh && selftests/lib/alerts.py build/prometheus/promtool '

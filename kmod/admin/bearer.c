@@ -9,6 +9,7 @@
  * destination. A secure group may exist only on nodes that refuse plain, that
  * is, unauthenticated packets.
  */
+#include <linux/ipv6.h>
 #include <linux/netlink.h>
 #include <linux/random.h>
 #include "admin/bearer.h"
@@ -250,6 +251,11 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 			       "bearers in a user namespace are disabled: "
 			       "set net.group.userns_bearers=1 on the host");
 		return -EPERM;
+	}
+	if (addr->family == AF_INET6 && !ipv6_mod_enabled()) {
+		NL_SET_ERR_MSG(extack, "IPv6 is disabled in this kernel: "
+				       "use an IPv4 address");
+		return -EPFNOSUPPORT;
 	}
 	if (*dev && !bound) {
 		NL_SET_ERR_MSG(extack, "no such device");

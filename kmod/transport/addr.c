@@ -11,6 +11,7 @@
  */
 #include <linux/in6.h>
 #include <linux/inetdevice.h>
+#include <linux/ipv6.h>
 #include <linux/jhash.h>
 #include <linux/notifier.h>
 #include <net/addrconf.h>
@@ -80,11 +81,15 @@ u64 gsk_addr_hash(const struct gsk_addr *addr)
 	return get_unaligned_be64(out);
 }
 
-/* Return true if the VRF of @dev (NULL: none) has @addr without a @banned flag. */
+/*
+ * Return true if the VRF of @dev (NULL: none) has @addr without a @banned flag. A peer
+ * can have an IPv6 address even after a boot with ipv6.disable=1, when the kernel has no
+ * table of such addresses.
+ */
 static bool gsk_addr_v6(struct net *net, const struct in6_addr *addr,
 			const struct net_device *dev, u32 banned)
 {
-	return IS_ENABLED(CONFIG_IPV6) &&
+	return ipv6_mod_enabled() &&
 	       ipv6_chk_addr_and_flags(net, addr, dev, true, 1, banned);
 }
 
@@ -156,7 +161,7 @@ static bool gsk_dev_has_addr(struct net_device *dev,
 		return in_dev &&
 		       inet_confirm_addr(dev_net(dev), in_dev, 0,
 					 addr->v6.s6_addr32[0], RT_SCOPE_HOST);
-	return IS_ENABLED(CONFIG_IPV6) &&
+	return ipv6_mod_enabled() &&
 	       ipv6_chk_addr_and_flags(dev_net(dev), &addr->v6, dev, false, 1,
 				       0);
 }

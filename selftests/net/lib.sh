@@ -185,7 +185,8 @@ make_standalone() {
 # device of that name is gone. With OWNER=PID, use the network namespace of that
 # process.
 link_up() {
-	local i=$1 mtu=${2:-1500} netns_cmd="add n$1"
+	local i=$1 mtu=${2:-1500} netns_cmd="add n$1" ipv6_cmd=
+	[ ! -e /proc/net/if_inet6 ] || ipv6_cmd="addr add fd00::$i/64 dev eth0 nodad"
 	[ -z "${OWNER-}" ] || netns_cmd="attach n$i $OWNER"
 	wait_for 20 no_link "v$i" || return
 	ip -batch - <<-END || return
@@ -197,7 +198,7 @@ link_up() {
 	ip -n "n$i" -batch - <<-END
 		link set lo up
 		addr add 10.0.0.$i/24 dev eth0
-		addr add fd00::$i/64 dev eth0 nodad
+		$ipv6_cmd
 		link set eth0 up
 	END
 }
