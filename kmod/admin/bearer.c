@@ -56,6 +56,7 @@ void gsk_bearer_exit(struct gsk_net *gn)
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (gsk_bearer_used(&b->bearer[i]))
 			gsk_bearer_close(&b->bearer[i]);
+	b->n_bearers = 0;
 	gsk_udp_bulk_close(gn);
 
 	/* Retire the peers, so that the timer and worker queue no more packets. */

@@ -609,7 +609,7 @@ void gsk_peers_update(struct gsk_net *gn)
 	mutex_lock(&gn->cfg_lock);
 
 	gsk_for_each_peer(peer, b)
-		if (READ_ONCE(peer->exchange))
+		if (peer->used && READ_ONCE(peer->exchange))
 			gsk_peer_exchange(gn, peer);
 
 	gsk_for_each_peer(peer, b) {
