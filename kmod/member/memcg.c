@@ -24,11 +24,12 @@
 #include "member/user.h"
 
 /*
- * Minimum size of a cgroup charge, and granularity of the charge for sent
- * messages. A cgroup at its limit refuses this much, whereas a smaller charge
- * invokes the OOM killer.
+ * Minimum size of a cgroup charge. A cgroup at its limit refuses a charge above the
+ * costly order, whereas a smaller charge invokes the OOM killer.
  */
-#define GSK_CHARGE_STEP SZ_64K
+#define GSK_CHARGE_MIN ((int)PAGE_SIZE << (PAGE_ALLOC_COSTLY_ORDER + 1))
+/* Granularity of the charge for sent messages. */
+#define GSK_CHARGE_STEP PAGE_ALIGN(SZ_64K)
 /* A send lowers the charge for sent messages if that is this many times too high. */
 #define GSK_CHARGE_SURPLUS 4
 
@@ -66,11 +67,11 @@ struct sock *gsk_memcg_sock_alloc(struct net *net, int family)
 int gsk_memcg_add(struct sock *sk, int delta)
 {
 	if (delta > 0 &&
-	    !__sk_mem_schedule(sk, max(delta, GSK_CHARGE_STEP), SK_MEM_RECV))
+	    !__sk_mem_schedule(sk, max(delta, GSK_CHARGE_MIN), SK_MEM_RECV))
 		return -ENOMEM;
 	sk_mem_charge(sk, delta);
 
-	/* Return the surplus, such as the unused part of GSK_CHARGE_STEP. */
+	/* Return the surplus, such as the unused part of GSK_CHARGE_MIN. */
 	sk_mem_reclaim(sk);
 	return 0;
 }
