@@ -291,19 +291,9 @@ static struct net *gsk_parse_netns(struct genl_info *info)
 	struct net *net;
 
 	net = fd ? get_net_ns_by_fd(nla_get_u32(fd)) : ERR_PTR(-EINVAL);
-	if (IS_ERR(net)) {
+	if (IS_ERR(net))
 		NL_SET_ERR_MSG_ATTR(info->extack, fd,
 				    "expected a network namespace");
-		return net;
-	}
-
-	/* Any user can have a node, and must not lure others' programs into it. */
-	if (!ns_capable(net->user_ns, CAP_NET_ADMIN)) {
-		NL_SET_ERR_MSG_ATTR(info->extack, fd,
-				    "no CAP_NET_ADMIN over that namespace");
-		put_net(net);
-		return ERR_PTR(-EPERM);
-	}
 	return net;
 }
 

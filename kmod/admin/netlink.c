@@ -1390,7 +1390,9 @@ static const struct genl_ops gsk_genl_ops[] = {
 	GSK_CHANGE_OP(GSOCK_CMD_EXPULSION_SET, gsk_expulsion_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_RULE_SET, gsk_rule_set_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_RULE_DEL, gsk_rule_del_policy),
-	GSK_CHANGE_OP(GSOCK_CMD_CONTAINER_ATTACH, gsk_attach_policy),
+	/* Each attachment has a quota of its own, so no user namespace may create one. */
+	{ .cmd = GSOCK_CMD_CONTAINER_ATTACH, GSK_POLICY(gsk_attach_policy),
+	  .doit = gsk_nl_change, .flags = GENL_ADMIN_PERM },
 	GSK_CHANGE_OP(GSOCK_CMD_CONTAINER_DETACH, gsk_detach_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_GROUP_SET, gsk_group_set_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_GROUP_TAKE, gsk_group_policy),

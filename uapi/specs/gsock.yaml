@@ -1458,12 +1458,12 @@ operations:
       name: container-attach
       doc: |
         Let a network namespace use this node, or replace its grants. The caller
-        needs CAP_NET_ADMIN over both namespaces. Fails with EEXIST if the name
-        or the namespace belongs to another attachment, with EBUSY if the
-        namespace uses a node of its own, with ENOSPC if there are 4096
+        needs CAP_NET_ADMIN in the initial user namespace. Fails with EEXIST if
+        the name or the namespace belongs to another attachment, with EBUSY if
+        the namespace uses a node of its own, with ENOSPC if there are 4096
         containers, and with E2BIG for more than 32 grants.
       attribute-set: container
-      flags: [ uns-admin-perm ]
+      flags: [ admin-perm ]
       do:
         request:
           attributes: [ name, netns-fd, grant ]
