@@ -274,7 +274,11 @@ static int gsk_nl_start_node(struct gsk_net *gn, struct netlink_ext_ack *extack)
 	int err = gsk_node_start(gn);
 
 	if (err == -EPERM)
-		NL_SET_ERR_MSG(extack, "net.group.userns_sockets is 0");
+		NL_SET_ERR_MSG(
+			extack,
+			"nodes in user namespaces are disabled: on the host, "
+			"attach "
+			"the container or set net.group.userns_sockets=1");
 	else if (err && err != -EINTR)
 		NL_SET_ERR_MSG(extack, "cannot start the node: "
 				       "out of memory or quota");

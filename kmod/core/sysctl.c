@@ -43,7 +43,7 @@ static struct {
 				      GPE_BUFFER_MAX / SZ_1K,
 				      GPE_BUFFER_MAX / SZ_1K },
 	[GSK_USERNS_BEARERS] = { "userns_bearers", 1, 0 },
-	[GSK_USERNS_SOCKETS] = { "userns_sockets", 1, 1 },
+	[GSK_USERNS_SOCKETS] = { "userns_sockets", 1, 0 },
 };
 
 /* Return the lower of the namespace's limit and that of the initial namespace. */
@@ -53,7 +53,7 @@ unsigned int gsk_limit(const struct gsk_net *gn, enum gsk_limit which)
 		   READ_ONCE(gsk_net(&init_net)->limit[which]));
 }
 
-/* Return true if the sysctl userns_sockets keeps @ns out of the module. */
+/* Return true if the sysctl userns_sockets forbids the nodes that @ns would own. */
 bool gsk_userns_barred(const struct user_namespace *ns)
 {
 	return ns != &init_user_ns &&

@@ -480,7 +480,7 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 		return -ERESTARTSYS;
 
 	ref = gsk_node_get(net);
-	if (!ref.container && gsk_userns_barred(current_user_ns()))
+	if (!ref.container && gsk_userns_barred(net->user_ns))
 		err = -EPERM;
 	else if (sock->type == SOCK_RAW)
 		err = gsk_tap_create(net, sock, &ref, kern);

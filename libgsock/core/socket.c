@@ -94,6 +94,29 @@ int gsock_open(int flags)
 	return syscall_result(socket(family, flags, 0), saved_errno);
 }
 
+const char *gsock_denial(void)
+{
+	int saved_errno = errno;
+	bool is_loaded = access(PARAMETERS, F_OK) == 0;
+	int fd = gsock_open(SOCK_CLOEXEC);
+
+	if (fd >= 0)
+		close(fd);
+	errno = saved_errno;
+
+	if (fd == -EACCES)
+		return "a security module denies group sockets: allow them in "
+		       "the policy of SELinux or AppArmor";
+	if (fd == -EPERM)
+		return "group sockets are not permitted here: on the host, "
+		       "attach the container or set "
+		       "net.group.userns_sockets=1; else check seccomp";
+	if (fd == -EAFNOSUPPORT && is_loaded)
+		return "a system call filter denies group sockets: add AF_ASH "
+		       "and AF_NETLINK to RestrictAddressFamilies=";
+	return NULL;
+}
+
 /* Return the address family of @fd, or -errno. */
 static int sock_family(int fd)
 {

@@ -61,6 +61,12 @@ int gsock_level(void);
  */
 int gsock_open(int flags);
 /*
+ * Try to create a group socket. If the system forbids that, return a static text with
+ * the cause and the remedy, and otherwise NULL. This tells a denied address family from
+ * a denied group after -EACCES, -EPERM or -EAFNOSUPPORT.
+ */
+const char *gsock_denial(void);
+/*
  * Join the named group, and create it if it does not exist. A name has 1 to 63
  * printable ASCII characters, excluding space and '/'. The join is asynchronous;
  * gsock_join_wait() waits for its completion. Set events, properties and other

@@ -62,6 +62,9 @@ volume_div=${VOLUME_DIV:-1}
 export VMSEED=${VMSEED:-1}
 RANDOM=$VMSEED
 
+# userns_sockets 0|1: forbid or allow nodes in user namespaces. This needs a guest.
+userns_sockets() { echo "$1" >/proc/sys/net/group/userns_sockets; }
+
 # Allow bearers in user namespaces. This is repeated for every script, because an
 # earlier test may have reloaded the module. The sandbox has no such file.
 userns_bearers() { echo "$1" >/proc/sys/net/group/userns_bearers; }

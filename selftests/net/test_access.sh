@@ -137,14 +137,38 @@ check 'a command needs existing accounts' gives 2 'no user .ghost' ctl 1 access 
 check 'a rule of a unit yields to the file' ctl 1 access add r.kept --source unit --if-free
 check 'access show names the rule that applies' gives 0 'r.kept +- +member' ctl 1 access show r.kept
 
-no_userns() {
-	local rc=0
-	echo 0 >/proc/sys/net/group/userns_sockets
-	gives 1 'not permitted' unshare -Urn gsockctl cat x </dev/null || rc=1
-	gives 1 userns_sockets unshare -Urn gsockctl node set votes 1 || rc=1
-	echo 1 >/proc/sys/net/group/userns_sockets
-	unshare -Urn gsockctl cat x </dev/null && return $rc
+# ---- user namespaces ----
+
+as_tenant=(/usr/bin/setpriv --reuid 1002 --regid 1002 --clear-groups)
+tenant=("${as_tenant[@]}" /usr/bin/unshare -Ur)
+in_box() { "${as_tenant[@]}" /usr/bin/nsenter -t "${pid[box]}" -U --preserve-credentials "$@"; }
+
+has_no_node() {
+	userns_sockets 0 &&
+		gives 1 userns_sockets "${tenant[@]}" -n gsockctl cat x </dev/null &&
+		gives 71 userns_sockets "${tenant[@]}" -n gsock lock x -- true &&
+		gives 1 userns_sockets "${tenant[@]}" -n gsockctl node set votes 1
 }
-check_in_guest 'userns_sockets=0 keeps user namespaces out' no_userns
+check_in_guest 'with userns_sockets=0, a user namespace has no node' has_no_node
+check_in_guest "it can use its host's network namespace" \
+	on 2 "${tenant[@]}" gsockctl cat tenant </dev/null
+
+attached_container_works() {
+	launch box "$tmp/box" "${tenant[@]}" -n sleep 99999
+	wait_for 10 grep -qx sleep "/proc/${pid[box]}/comm" &&
+		ctl 2 container attach box pid "${pid[box]}" member lock:box &&
+		in_box -n gsock lock box -- true
+}
+check_in_guest 'and root can attach it' attached_container_works
+
+# Each attachment would give the user another quota.
+cannot_attach() {
+	ctl 2 container detach box && userns_sockets 1 &&
+		in_box unshare -n gsockctl cat x </dev/null &&
+		gives 1 CAP_NET_ADMIN in_box unshare -n \
+			gsockctl container attach own pid "${pid[box]}" member '*'
+}
+check_in_guest 'with userns_sockets=1, a user has a node but cannot attach to it' cannot_attach
+kill_bg box
 check 'all nodes can be removed' nodes_down
 finish

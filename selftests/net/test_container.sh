@@ -7,6 +7,7 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it configures the node of the host'
+userns_sockets 1
 
 dir=$(mktemp -d)
 cause='host belongs to a cluster.*node set standalone on'

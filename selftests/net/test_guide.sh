@@ -172,6 +172,7 @@ on_replicas 'cp -a /var/lib/gsock/conf /var/lib/snapshot' && intact 1 && note_nu
 on_replicas 'cp /var/lib/snapshot/* /var/lib/gsock/conf'
 check 'a rollback of all disks' recovers 'After a rollback of all disks'
 
+userns_sockets 0
 userns_bearers 0
 /usr/bin/unshare -r -n sleep 99999 &
 pid[owner]=$!

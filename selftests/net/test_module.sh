@@ -22,6 +22,7 @@ set_mark() {
 
 # ---- API test programs ----
 
+! in_guest || userns_sockets 1
 subtest 'flow control: limits are enforced, and blocked senders are woken' api_flow_control
 subtest 'views report why a member left' api_leave
 subtest 'generic socket options work or are rejected' api_sockopt

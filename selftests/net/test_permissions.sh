@@ -89,5 +89,5 @@ set_without_quorum() {
 }
 check 'without a quorum, group set fails with a hint instead of blocking' set_without_quorum
 check 'all nodes can be removed' nodes_down
-subtest 'a security module can deny each call' api_lsm
+subtest 'a security module can deny each call, and gsock names it' api_lsm
 finish

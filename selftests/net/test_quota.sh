@@ -11,6 +11,7 @@ old=$(cat $limit)
 
 check 'two nodes form a cluster' nodes_up 2
 echo 12288 >$limit
+userns_sockets 1
 subtest 'no user pins more memory than its limit' api_quota
 
 as_user() { in_node 1 setpriv --reuid 1000 --regid 1000 --clear-groups "$@" 2>&1; }

@@ -6,6 +6,7 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it fuzzes the kernel, and unloads the module'
+userns_sockets 1
 
 # By default inject no allocation failures, because a shared guest treats every call
 # trace as a failure.

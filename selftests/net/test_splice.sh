@@ -7,6 +7,7 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it needs bearers in user namespaces'
+userns_sockets 1
 
 subtest 'a local sender cannot change what the module has received' api_splice
 finish

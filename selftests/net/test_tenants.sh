@@ -9,6 +9,7 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it traces the kernel, and unloads the module'
+userns_sockets 1
 trace=/sys/kernel/tracing
 tmp=$(mktemp -d)
 nobody='setpriv --reuid 65534 --regid 65534 --clear-groups unshare -Urn'

@@ -45,4 +45,5 @@ for IPV in 4 6; do
 done
 check 'userns_bearers is 0 after the module is loaded' \
 	grep -qx 0 /proc/sys/net/group/userns_bearers
+check 'so is userns_sockets' grep -qx 0 /proc/sys/net/group/userns_sockets
 finish

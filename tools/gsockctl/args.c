@@ -107,8 +107,13 @@ int unknown_word(const struct cmd *cmd, const struct words *words,
 
 int errno_error(const struct cmd *cmd, int err)
 {
+	bool denied = err == -EACCES || err == -EPERM || err == -EAFNOSUPPORT;
+	const char *denial = denied ? gsock_denial() : NULL;
+
 	error_prefix(cmd);
-	if (err == -EAFNOSUPPORT)
+	if (denial)
+		fprintf(stderr, "%s\n", denial);
+	else if (err == -EAFNOSUPPORT)
 		fputs("the gsock module is not loaded: modprobe gsock\n",
 		      stderr);
 	else if (err == -EDQUOT)

@@ -84,6 +84,16 @@ uint64_t kit_random(struct gsock_loop *loop)
 
 /* ---- the node ---- */
 
+/* Whatever keeps a process from the node usually denies group sockets too. */
+static const char *netlink_error_text(int err)
+{
+	const char *denial = gsock_denial();
+
+	if (denial)
+		return denial;
+	return err == -EAFNOSUPPORT ? KIT_NO_MODULE : strerror(-err);
+}
+
 /* Get the record of this node by netlink. The caller frees it. */
 static int get_node(struct gsock_loop *loop, struct gsock_rec **node)
 {
@@ -102,7 +112,7 @@ static int get_node(struct gsock_loop *loop, struct gsock_rec **node)
 
 	if (err)
 		kit_fail(loop, err, "cannot inspect the node: %s",
-			 err == -EAFNOSUPPORT ? KIT_NO_MODULE : strerror(-err));
+			 netlink_error_text(err));
 	return err;
 }
 

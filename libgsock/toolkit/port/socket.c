@@ -126,8 +126,12 @@ static bool was_evicted(const struct kit_sock *s)
 /* Set the text of gsock_loop_error() for the error @err of a socket. Return @err. */
 static int describe(struct kit_sock *s, int err)
 {
+	bool open_failed = !s->loop->local && s->watch.fd < 0;
+	const char *denial = open_failed ? gsock_denial() : NULL;
 	const char *text = strerror(-err);
 
+	if (denial)
+		return kit_fail(s->loop, err, "%s", denial);
 	if (err == -EAFNOSUPPORT)
 		return kit_fail(s->loop, err, KIT_NO_MODULE);
 

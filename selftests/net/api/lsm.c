@@ -7,6 +7,7 @@
 #include <bpf/bpf.h>
 #include <bpf/btf.h>
 #include <stdio.h>
+#include <sys/wait.h>
 #include "harness.h"
 #include "sockets.h"
 
@@ -17,15 +18,15 @@ NEEDS_GUEST("it attaches to security hooks")
 
 static struct btf *btf;
 
-/* Deny calls at @hook until the returned descriptor is closed. */
-static int refuse(const char *hook)
+/* Fail this process's calls at @hook with @error, until the returned descriptor is closed. */
+static int refuse(const char *hook, int error)
 {
 	const struct bpf_insn code[] = {
 		{ BPF_JMP | BPF_CALL, .imm = BPF_FUNC_get_current_pid_tgid },
 		{ BPF_JMP32 | BPF_JEQ | BPF_K, .off = 2, .imm = getpid() },
 		{ BPF_ALU64 | BPF_MOV | BPF_K, .imm = 0 },
 		{ .code = BPF_JMP | BPF_EXIT },
-		{ BPF_ALU64 | BPF_MOV | BPF_K, .imm = -REFUSED },
+		{ BPF_ALU64 | BPF_MOV | BPF_K, .imm = -error },
 		{ .code = BPF_JMP | BPF_EXIT },
 	};
 	LIBBPF_OPTS(bpf_prog_load_opts, opts,
@@ -43,7 +44,7 @@ static int refuse(const char *hook)
 }
 
 #define IS_REFUSED(hook, call) do {			\
-	int link = refuse(hook);			\
+	int link = refuse(hook, REFUSED);		\
 							\
 	ASSERT_LE(0, link);				\
 	EXPECT_EQ(REFUSED, (call) < 0 ? errno : 0);	\
@@ -89,6 +90,41 @@ TEST(each_hook_can_deny)
 	HOOKED("accept", conn = accept(b, NULL, NULL));
 	IS_REFUSED("recvmsg", recv(conn, &ev, 1, MSG_DONTWAIT));
 	HOOKED("shutdown", shutdown(a, SHUT_WR));
+}
+
+/* Return what @command prints if socket() fails with EACCES, as SELinux makes it do. */
+static const char *output_when_denied(char *const command[])
+{
+	static char text[512];
+	FILE *output = tmpfile();
+
+	if (!fork()) {
+		/* The duplicate keeps the hook attached across the exec. */
+		if (dup(refuse("create", EACCES)) >= 0 && dup2(fileno(output), STDERR_FILENO) >= 0)
+			execvp(command[0], command);
+		_exit(127);
+	}
+	wait(NULL);
+
+	rewind(output);
+	text[fread(text, 1, sizeof(text) - 1, output)] = '\0';
+	fclose(output);
+	printf("# %s", text);
+	return text;
+}
+
+TEST(commands_name_the_security_module)
+{
+	char *const lock[] = { "gsock", "lock", "lsm", "--", "true", NULL };
+	char *const cat[] = { "gsockctl", "cat", "lsm", NULL };
+
+	if (access("/sys/kernel/btf/vmlinux", F_OK))
+		SKIP(return, "this kernel has no BTF");
+	btf = btf__load_vmlinux_btf();
+	ASSERT_NE(NULL, btf);
+
+	EXPECT_NE(NULL, strstr(output_when_denied(lock), "security module"));
+	EXPECT_NE(NULL, strstr(output_when_denied(cat), "security module"));
 }
 
 TEST_HARNESS_MAIN

@@ -528,6 +528,7 @@ TEST_F(nl, changes_need_a_privilege)
 	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
 	put_u32(&r, GSOCK_A_NODE_ID, 5);
 	EXPECT_EQ(-EPERM, transact(&r).err);
+	SKIP_UNLESS_GUEST("it needs a node in a user namespace");
 	ASSERT_EQ(0, unshare(CLONE_NEWNET));
 	EXPECT_EQ(0, transact(&r).err);
 	ASSERT_EQ(0, transact(&r).err);
@@ -577,6 +578,7 @@ TEST_F(nl, notification_has_the_user_ids_of_the_container)
 {
 	int fd, group;
 
+	SKIP_UNLESS_GUEST("it needs a node in a user namespace");
 	ASSERT_EQ(0, become_tenant(1234));
 	ASSERT_EQ(0, enter_new_netns());
 	ASSERT_LE(0, fd = nl_open());

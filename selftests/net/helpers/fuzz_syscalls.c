@@ -423,6 +423,7 @@ static void reload(pid_t pid, const char *module)
 	if (syscall(SYS_finit_module, fd, "", 0))
 		err(1, "seed %u: %s", seed, module);
 	close(fd);
+	put_file("/proc/sys/net/group/userns_sockets", "1");
 	put_file("/proc/sys/net/group/userns_bearers", "1");
 	shared->phase = RELOADED;
 }

@@ -129,7 +129,7 @@ static bool module_is_missing(void)
 
 	if (fd >= 0)
 		close(fd);
-	return fd == -EAFNOSUPPORT;
+	return fd == -EAFNOSUPPORT && !gsock_denial();
 }
 
 static int store_serve(struct cmd *cmd)
