@@ -471,6 +471,8 @@ def driver_tests():
         driver('vm/watchdog', 'selftests/vm/test_watchdog.sh', '', PARALLEL),
         guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',
               {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
+        guest(MAIN, 'fips', 'POLL_MS=400 bash /selftests/net/fips.sh',
+              {**COUNTED, 'VMAPPEND': 'fips=1'}),
         guest(MAIN, 'unseeded', 'bash /root/unseeded.sh',
               {**COUNTED, 'VMCPU': 'Nehalem', 'VMFILES': 'selftests/vm/unseeded.sh'}),
         make('arm64/tests', 'arm64-guest', 'deps-arm64 build/kernels/arm64/release '

@@ -14,6 +14,7 @@
 #include "diagnose/key.h"
 #include "config/file.h"
 #include "diagnose/util.h"
+#include "key/file.h"
 
 /* The source of the access rule with which gsock-corosync(8) reserves its group. */
 #define COROSYNC_SOURCE "gsock-corosync"
@@ -78,7 +79,11 @@ static void check_plain(struct report *r)
 	const struct keyset *own = &ring->node[0].keys;
 	char nodes[NODES_TEXT_MAX];
 
-	if (keyset_is_plain(own))
+	if (keyset_is_plain(own) && fips_is_enabled())
+		add_msg(r->notes, "packets are not encrypted, and FIPS mode "
+				  "allows no key: "
+				  "protect the links with IPsec");
+	else if (keyset_is_plain(own))
 		add_msg(r->notes, "packets are not encrypted: gsockctl key "
 				  "generate; see \"Keys\" in gsockctl(8)");
 	else if (own->used == GSOCK_KEY_NONE)

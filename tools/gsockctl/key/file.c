@@ -302,11 +302,29 @@ static int store(const char *path, const struct key *key, char *errbuf)
 	return 0;
 }
 
+bool fips_is_enabled(void)
+{
+	FILE *file = fopen("/proc/sys/crypto/fips_enabled", "re");
+	bool enabled;
+
+	if (!file)
+		return false;
+
+	enabled = fgetc(file) == '1';
+	fclose(file);
+	return enabled;
+}
+
 int keyfile_generate(struct gsock_ctx *ctx, const char *path, uint32_t *id,
 		     char *errbuf)
 {
 	struct key key = {};
 	int err;
+
+	if (fips_is_enabled())
+		return fail(errbuf, "FIPS mode allows no key", EOPNOTSUPP,
+			    "protect the links with IPsec, and write the "
+			    "configuration with 'key use none'");
 
 	prctl(PR_SET_DUMPABLE, 0);
 	if (getrandom(key.secret, GSOCK_KEY_LEN, 0) != GSOCK_KEY_LEN)

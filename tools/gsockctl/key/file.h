@@ -24,6 +24,9 @@ bool keyfile_is_secret(const char *word);
 #define KEY_PATH_MAX (sizeof(KEY_DIR) + 16)
 const char *keyfile_path(uint32_t id, char *buf);
 
+/* Return true if the kernel is in FIPS mode, in which the module accepts no key. */
+bool fips_is_enabled(void);
+
 /* Return true if a key is stored. A caller without permission cannot tell. */
 bool keyfile_any(void);
 
