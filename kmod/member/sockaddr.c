@@ -57,7 +57,9 @@ int gsk_sockaddr_check(const struct sockaddr_group *addr, int len)
 	if (addr->sgr_pad || addr->sgr_pad2 || addr->sgr_kind > GROUP_ADDR_ANY)
 		return -EINVAL;
 
-	err = gsk_name_check(addr->sgr_name, sizeof(addr->sgr_name));
+	/* As in the path of an AF_UNIX address, the bytes after the NUL are ignored. */
+	err = gsk_name_check(addr->sgr_name,
+			     strnlen(addr->sgr_name, GROUP_NAME_MAX) + 1);
 	if (err)
 		return err;
 	if (strchr(addr->sgr_name, '/'))

@@ -82,7 +82,7 @@ struct sockaddr_group {
 	__aligned_u64 sgr_inc;			/* incarnation of the node */
 	__u32	sgr_port;			/* socket number on the node */
 	__u32	sgr_pad2;
-	char	sgr_name[GROUP_NAME_MAX + 1];	/* 0x21..0x7e except '/', NUL-padded */
+	char	sgr_name[GROUP_NAME_MAX + 1];	/* 0x21..0x7e except '/', and a NUL */
 };
 
 /* Socket options, level SOL_GROUP */

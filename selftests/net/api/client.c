@@ -71,6 +71,26 @@ TEST(client_sends_and_receives_a_response)
 	close(member);
 }
 
+TEST(bytes_after_a_name_are_ignored)
+{
+	struct sockaddr_group used = addr_of("a much longer/name"), clean = addr_of("short"), peer;
+	int member = group_socket(), fd = group_socket();
+	socklen_t len = sizeof(peer);
+	char byte;
+
+	strcpy(used.sgr_name, "short");
+	ASSERT_EQ(0, bind(member, (struct sockaddr *)&used, sizeof(used)));
+	ASSERT_EQ(POLLOUT, wait_for(member, POLLOUT));
+
+	used.sgr_name[GROUP_NAME_MAX] = 'x';
+	ASSERT_EQ(0, connect(fd, (struct sockaddr *)&used, sizeof(used)));
+	EXPECT_EQ(1, sendto(fd, "x", 1, 0, (struct sockaddr *)&used, sizeof(used)));
+	EXPECT_EQ(1, next(member, &byte, 1, NULL));
+
+	EXPECT_EQ(0, getpeername(fd, (struct sockaddr *)&peer, &len));
+	EXPECT_EQ(0, memcmp(&clean, &peer, sizeof(peer)));
+}
+
 TEST(connect_to_an_empty_group_is_refused)
 {
 	int fd = group_socket();

@@ -125,9 +125,6 @@ TEST(bind_rejects_invalid_addresses)
 	EXPECT_EQ(-EINVAL, try_bind(fd, &a, sizeof(a)));
 	a = addr_of("a b");
 	EXPECT_EQ(-EINVAL, try_bind(fd, &a, sizeof(a)));
-	a = addr_of("ab");
-	a.sgr_name[5] = 'x';
-	EXPECT_EQ(-EINVAL, try_bind(fd, &a, sizeof(a)));
 	memset(a.sgr_name, 'x', sizeof(a.sgr_name));
 	EXPECT_EQ(-ENAMETOOLONG, try_bind(fd, &a, sizeof(a)));
 	a = addr_of("g");
