@@ -72,6 +72,23 @@ static int gsk_bind(struct socket *sock, struct sockaddr_unsized *uaddr,
 	return err;
 }
 
+/*
+ * Return the error with which the socket was refused or has ended, or 0. The caller
+ * reports that error, so SO_ERROR does not repeat it.
+ */
+static int gsk_connect_error(struct gsk_sock *gsk)
+{
+	int err;
+
+	spin_lock_bh(&gsk->gn->lock);
+	err = gsk->gone ? gsk->error : 0;
+	spin_unlock_bh(&gsk->gn->lock);
+
+	if (err)
+		sock_error(&gsk->sk);
+	return err;
+}
+
 static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
 {
 	struct sock *sk = &gsk->sk;
@@ -86,8 +103,7 @@ static int gsk_connect_wait(struct gsk_sock *gsk, int flags)
 	if (!left)
 		return -EINPROGRESS;
 
-	/* Report and clear the error, so that SO_ERROR does not repeat it. */
-	return sock_error(sk);
+	return gsk_connect_error(gsk);
 }
 
 /* Begin to connect. Return 0 if the caller is to wait for the result. */
@@ -99,6 +115,10 @@ static int gsk_connect_locked(struct gsk_sock *gsk, const char *name, int flags)
 	if (gsk->bound) {
 		bool connecting = gsk->client && !gsk->joined && !gsk->gone;
 
+		/* A loop that retries would take EISCONN for success. */
+		err = gsk_connect_error(gsk);
+		if (err)
+			return err;
 		if (!connecting || strcmp(name, gsk->grp->name))
 			return -EISCONN;
 		return flags & O_NONBLOCK ? -EALREADY : 0;

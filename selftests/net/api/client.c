@@ -97,6 +97,7 @@ TEST(connect_to_an_empty_group_is_refused)
 
 	EXPECT_EQ(-ECONNREFUSED, try_connect(fd, "nobody"));
 	EXPECT_EQ(POLLHUP | POLLERR, polled(fd, 0));
+	EXPECT_EQ(-ECONNREFUSED, try_connect(fd, "nobody"));
 	close(fd);
 }
 
@@ -133,6 +134,7 @@ TEST(nonblocking_connect)
 	EXPECT_TRUE(err == -ECONNREFUSED || err == -EINPROGRESS);
 	EXPECT_EQ(POLLHUP | POLLERR, wait_for(fd, 0));
 	EXPECT_EQ(err == -EINPROGRESS ? ECONNREFUSED : 0, error_of(fd));
+	EXPECT_EQ(-ECONNREFUSED, try_connect(fd, "nobody"));
 	close(fd);
 	close(member);
 }
