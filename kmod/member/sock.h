@@ -94,6 +94,7 @@ struct gsk_sock_request {
  * @refused: a send was refused, and wake.gen has not changed since
  * @own_full: a send was refused because of GROUP_OWN_MAX
  * @deadlocked: a send failed with EDEADLK, and nothing has been read since
+ * @shut_down: sends fail, after any shutdown() or the close. Also read without the lock
  */
 struct gsk_sock_snd {
 	atomic64_t sent;
@@ -105,6 +106,7 @@ struct gsk_sock_snd {
 	bool refused;
 	bool own_full;
 	bool deadlocked;
+	bool shut_down;
 };
 
 /* Progress of the last state transfer of which a member is the recipient. */
@@ -171,7 +173,7 @@ struct gsk_sock_xfer {
  * @seen_gen: gsk_group.view_gen of that view
  * @joined: a view that lists the socket has been delivered
  * @suspended: between GROUP_EV_SUSPENDED and GROUP_EV_RESUMED
- * @leaving: shut down or closed
+ * @leaving: the program has asked to leave, by shutdown() or close
  * @closed: the last descriptor has been closed
  * @evicting: the reason for which the member is being evicted, or 0
  * @revoked: it is evicted because it has lost its role, so it can neither send nor

@@ -220,7 +220,8 @@ static void gsk_write_space_deferred(struct sock *sk)
 static bool gsk_writable(const struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
-	if (!gsk->joined || gsk->suspended || gsk->leaving || gsk->snd.refused)
+	if (!gsk->joined || gsk->suspended || gsk->snd.shut_down ||
+	    gsk->snd.refused)
 		return false;
 
 	return gsk_acct_has_space(gsk->acct, READ_ONCE(gsk->snd.needed_node),
@@ -307,6 +308,16 @@ static int gsk_ioctl(struct socket *sock, unsigned int cmd, unsigned long arg)
 
 /* ---- shutdown, close and creation ---- */
 
+/* End the sending of a client, which stays connected to receive its replies. */
+static void gsk_half_close(struct gsk_sock *gsk)
+{
+	spin_lock_bh(&gsk->gn->lock);
+	WRITE_ONCE(gsk->snd.shut_down, true);
+	gsk_wake_senders(gsk);
+	spin_unlock_bh(&gsk->gn->lock);
+	gsk_wake_flush(gsk->gn);
+}
+
 static int gsk_shutdown(struct socket *sock, int how)
 {
 	struct gsk_sock *gsk = gsk_sk(sock->sk);
@@ -317,7 +328,11 @@ static int gsk_shutdown(struct socket *sock, int how)
 		return -EINVAL;
 	if (!gsk_is_bound(gsk))
 		return -ENOTCONN;
-	gsk_member_leave(gsk, false);
+
+	if (gsk->client && how == SHUT_WR)
+		gsk_half_close(gsk);
+	else
+		gsk_member_leave(gsk, false);
 	return 0;
 }
 

@@ -336,8 +336,8 @@ void gsk_member_leave(struct gsk_sock *gsk, bool close)
 	ev.leave.reason = close ? gsk_task_leave_reason(gsk) : GPE_REASON_LEAVE;
 
 	spin_lock_bh(&gn->lock);
-	/* gsk_send_error() reads @leaving without the lock. */
-	WRITE_ONCE(gsk->leaving, true);
+	gsk->leaving = true;
+	WRITE_ONCE(gsk->snd.shut_down, true);
 	gsk_wake_senders(gsk);
 	if (close)
 		gsk_member_close(gsk);

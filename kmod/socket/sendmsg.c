@@ -272,7 +272,7 @@ static int gsk_send_error(struct gsk_sock *gsk)
 
 	if (unlikely(READ_ONCE(gsk->revoked)))
 		return -EACCES;
-	if (likely(!READ_ONCE(gsk->gone) && !READ_ONCE(gsk->leaving)))
+	if (likely(!READ_ONCE(gsk->gone) && !READ_ONCE(gsk->snd.shut_down)))
 		return 0;
 
 	spin_lock_bh(&gsk->gn->lock);

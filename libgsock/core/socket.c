@@ -165,7 +165,7 @@ int gsock_leave(int fd)
 {
 	int saved_errno = errno;
 
-	return syscall_result(shutdown(fd, SHUT_WR), saved_errno);
+	return syscall_result(shutdown(fd, SHUT_RDWR), saved_errno);
 }
 
 int gsock_self(int fd, struct sockaddr_group *addr)

@@ -190,6 +190,27 @@ TEST(requester_that_leaves_ends_its_queries_and_replies_are_dropped)
 					       GROUP_ORDER_DEFAULT, 0));
 }
 
+TEST(half_closed_client_gets_replies_and_responses)
+{
+	int server = member(2, "half"), fd = client("half");
+	struct gsock_request request;
+
+	ASSERT_EQ(0, query(fd, NULL, 1, 0));
+	ASSERT_EQ(0, shutdown(fd, SHUT_WR));
+	EXPECT_EQ(-EPIPE, query(fd, NULL, 2, MSG_NOSIGNAL));
+
+	/* This join is agreed after any leave that the shutdown could have requested. */
+	ASSERT_LE(0, member(1, "later"));
+	request = next_query(server);
+	EXPECT_EQ(0, gsock_reply(server, &request, "!", 1, 0));
+	EXPECT_EQ(1, count_replies(fd, 1, GROUP_REASON_NONE));
+	EXPECT_EQ(0, gsock_send_to(server, &request.from, "!", 1, GROUP_ORDER_DEFAULT, 0));
+	EXPECT_EQ(GSOCK_MESSAGE, next_record(fd));
+
+	EXPECT_EQ(0, gsock_leave(fd));
+	EXPECT_EQ(GSOCK_END, next_record(fd));
+}
+
 /* The failure of a later query is due first, and must not drag this one along. */
 TEST(negative_reply_follows_the_view_that_caused_it)
 {
