@@ -18,7 +18,7 @@
 #include "node/run.h"
 #include "xfer/fd.h"
 
-/* The idle timer runs this many times in max_state_idle_ms. */
+/* The idle timer runs this many times within its limit. */
 #define GSK_XFER_TICKS 4
 /* The window is reconsidered whenever so many bytes have been read or written. */
 #define GSK_XFER_AUTOTUNE_BYTES (GPE_CHAN_BLOCKS / 4 * GPE_CHAN_BLOCK)
@@ -39,6 +39,7 @@
  * @window: blocks for which the channel has memory
  * @charge: bytes charged to the cgroup and user of @gsk
  * @idle: ms of consecutive ticks at which the program could have read or written
+ * @idle_limit: the value of @idle above which the transfer is aborted; constant
  * @active: the timer runs, and gsk_sock.xfer.n_active counts this socket. The
  *	timer clears it; others stop the timer first
  * @held: see gsk_user_hold()
@@ -61,6 +62,7 @@ struct gsk_xfer_sock {
 	u32 window;
 	u32 charge;
 	u32 idle;
+	u32 idle_limit;
 	bool active;
 	bool held;
 	bool eof;
@@ -214,11 +216,25 @@ static void gsk_xfer_autotune(struct gsk_xfer_sock *xsk)
 
 /* ---- the idle timer ---- */
 
+/*
+ * Return for how many ms the program may stall the end @id. A recipient that does not
+ * read holds up its donor and soon all senders, so it is timed like a slow consumer.
+ */
+static u32 gsk_xfer_idle_limit(const struct gsk_sock *gsk,
+			       const struct gpe_chan_id *id)
+{
+	u32 limit = gsk_limit(gsk->gn, GSK_MAX_STATE_IDLE_MS);
+
+	lockdep_assert_held(&gsk->gn->lock);
+	if (id->donor || READ_ONCE(gsk->opt.may_pause))
+		return limit;
+	return min_not_zero(limit, gsk->grp->props.slow_ms);
+}
+
 /* Start the next tick, and return its length in ms. */
 static u32 gsk_xfer_timer_arm(struct gsk_xfer_sock *xsk)
 {
-	u32 limit = gsk_limit(xsk->gsk->gn, GSK_MAX_STATE_IDLE_MS);
-	u32 ms = limit / GSK_XFER_TICKS + 1;
+	u32 ms = xsk->idle_limit / GSK_XFER_TICKS + 1;
 
 	sk_reset_timer(&xsk->sk, &xsk->sk.sk_timer,
 		       jiffies + msecs_to_jiffies(ms) + 1);
@@ -260,9 +276,8 @@ static void gsk_xfer_timer(struct timer_list *t)
 	struct gsk_xfer_sock *xsk = timer_container_of(xsk, t, sk.sk_timer);
 	bool ready = gsk_xfer_avail(xsk);
 	u32 idle = READ_ONCE(xsk->idle);
-	struct gsk_sock *gsk = xsk->gsk;
 
-	if (ready && idle > gsk_limit(gsk->gn, GSK_MAX_STATE_IDLE_MS)) {
+	if (ready && idle > xsk->idle_limit) {
 		gsk_xfer_abort_stalled(xsk);
 	} else {
 		/* Waiting for the peer does not count as idle time. */
@@ -622,6 +637,7 @@ int gsk_xfer_fd_open(struct gsk_sock *gsk, const struct gpe_chan_id *id,
 	/* Fail if the member has left. */
 	spin_lock_bh(&gsk->gn->lock);
 	xsk->held = gsk_user_hold(gsk);
+	xsk->idle_limit = gsk_xfer_idle_limit(gsk, id);
 	spin_unlock_bh(&gsk->gn->lock);
 	if (!xsk->held)
 		return -ECONNABORTED;

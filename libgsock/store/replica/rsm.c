@@ -635,9 +635,11 @@ static int join(struct rsm *r)
 		.props = { .slow_ms = SLOW_MS },
 		/*
 		 * The disks decide which state is current, so the kernel need
-		 * not wait for absent nodes.
+		 * not wait for absent nodes. A slow disk can interrupt the reading
+		 * of a state for longer than SLOW_MS, and would at every attempt.
 		 */
-		.state.flags = GROUP_XFER_DONATE | GROUP_XFER_FORCE,
+		.state.flags = GROUP_XFER_DONATE | GROUP_XFER_FORCE |
+			       GROUP_XFER_MAY_PAUSE,
 	};
 	int err;
 

@@ -546,6 +546,34 @@ TEST_F(xfer, state_bytes_bounds_queued_messages)
 	EXPECT_LT(status(self->b).limit_bytes, 2 * MIB);
 }
 
+TEST_F(xfer, slow_ms_bounds_a_recipient_that_stops_reading)
+{
+	uint64_t began;
+
+	props.slow_ms = 1000 * time_scale();
+	BEGIN();
+	began = now_ms();
+	ASSERT_EQ(ECONNRESET, write_all(self->to));
+	EXPECT_GE(now_ms() - began, props.slow_ms);
+	EXPECT_LT(now_ms() - began, 2 * props.slow_ms);
+	EXPECT_EQ(3 * MIB, flood(sender(3), self->a, 3 * MIB, 500));
+
+	/* The recipient continues. */
+	EXPECT_EQ(-ECONNRESET, read_snapshot(self->from));
+	EXPECT_TRUE(transfer(self->a, self->b));
+}
+
+TEST_F(xfer, recipient_may_ask_for_longer_pauses)
+{
+	props.slow_ms = 100;
+	state.flags |= GROUP_XFER_MAY_PAUSE;
+	BEGIN();
+	ASSERT_EQ(1, write(self->to, "x", 1));
+	poll(NULL, 0, 10 * props.slow_ms);
+	EXPECT_EQ(1, read(self->from, block, 1));
+	EXPECT_TRUE(finish(self->to, self->from));
+}
+
 TEST_F(xfer, no_eviction_while_a_transfer_progresses)
 {
 	int c, i;
