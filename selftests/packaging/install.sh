@@ -57,6 +57,29 @@ example() {
 }
 check 'an example can be built with what is installed' example chat gsock
 check 'so can an example of the toolkit' example tickets gsock-store
+
+macros_work_in_cxx() {
+	clang -x c++ -std=c++20 -pedantic -Wall -Werror -I"$to/usr/include" -o "$to/macros" - <<-END &&
+		#include <gsock.h>
+		#include <gsock/lock.h>
+		int main()
+		{
+			struct { group_view head; group_member member[2]; } view = {};
+			gsock_loop_options options = GSOCK_INIT(options, .mode = 0660);
+
+			view.head.header_len = sizeof(view.head);
+			view.head.entry_len = sizeof(group_member);
+			const group_member *member = GROUP_ENTRY(&view.head, 1);
+			const void *address = GROUP_ENTRY(&view.head, 1);
+
+			return member != &view.member[1] || address != member ||
+			       !GROUP_ENTRY_OK(&view.head, 1, sizeof(view)) ||
+			       options.size != sizeof(options);
+		}
+	END
+		"$to/macros"
+}
+check 'the macros work in C++' macros_work_in_cxx
 LD_LIBRARY_PATH=$to/usr/$lib check 'the help texts agree with the pages of gsock' \
 	selftests/static/help_gsock.sh "$to/usr/bin/gsock"
 check 'the help texts agree with man gsockctl' \

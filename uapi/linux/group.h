@@ -65,9 +65,26 @@
 #define GROUP_ENTRY_OFFSET(head, i) \
 	((head)->header_len + (unsigned long)(i) * (head)->entry_len)
 #define GROUP_ENTRY(head, i) \
-	((const void *)((const char *)(head) + GROUP_ENTRY_OFFSET(head, i)))
+	__GROUP_POINTER((const char *)(head) + GROUP_ENTRY_OFFSET(head, i))
 #define GROUP_ENTRY_OK(head, i, len) \
 	((head)->entry_len && GROUP_ENTRY_OFFSET(head, (i) + 1) <= (unsigned long)(len))
+
+/* An address that converts to any pointer to const, which in C++ "void *" does not. */
+#ifdef __cplusplus
+extern "C++" {
+struct __group_pointer {
+	const void *address;
+
+	template <typename T> operator const T *() const
+	{
+		return static_cast<const T *>(address);
+	}
+};
+}
+#define __GROUP_POINTER(address) (__group_pointer{ address })
+#else
+#define __GROUP_POINTER(address) ((const void *)(address))
+#endif
 
 /* sockaddr_group.sgr_kind */
 #define GROUP_ADDR_NAME		0	/* a group; only the name is set */
