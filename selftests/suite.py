@@ -26,6 +26,7 @@ import re
 import shlex
 from dataclasses import replace
 from functools import cache
+from itertools import chain
 from pathlib import Path
 
 from check import PROCESSORS, Test
@@ -509,8 +510,10 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
     needs = f'build/{kernel}/gsock.ko lib tools selftests build/checker'
     if kernel == 'kasan':
         needs += ' build/kasan/failsite/failsite.ko build/kasan/sites'
+    if 'VMSMP' in settings:
+        needs += f' build/{kernel}/int3/stale_int3.ko'
     return Test(f'{kernel}/{name}', command, needs, env, limit=limit + 900,
-                realtime=kernel == 'kcsan')
+                realtime=kernel == 'kcsan' or 'VMSMP' in settings)
 
 
 def random_syscalls():
@@ -525,16 +528,31 @@ def random_syscalls():
                 env, limit=13000)
 
 
+def numbered_parts(scripts):
+    """Divide scripts among guests, since together they take over two hours."""
+    return enumerate((scripts[i:i + 15] for i in range(0, len(scripts), 15)), 1)
+
+
 def debug_tests():
     run = '/selftests/net/run.sh'
     scripts = [p.name for p in sorted(NET.glob('test_*.sh')) if p.name != 'test_bearer.sh']
-    # Together they take over two hours.
-    parts = [scripts[i:i + 15] for i in range(0, len(scripts), 15)]
+    # Lockdep slows KASAN down further, so the other scripts have it only under KCSAN.
+    with_lockdep = {
+        'access': ['test_access.sh', 'test_container.sh', 'test_batch.sh'],
+        'locks': ['test_kit_lock.sh', 'test_kit_lock_times.sh', 'test_autotune.sh'],
+    }
+    races = ['api_socket', 'test_access_races.sh', 'test_splice.sh']
+    others = [s for s in scripts if s not in chain(races, *with_lockdep.values())]
+
     return [
+        debug_guest('kasan', name, ' '.join([run] + part), 5400)
+        for name, part in with_lockdep.items()
+    ] + [
         debug_guest('kasan', f'scripts-{i}', ' '.join([run] + part), 5400,
                     'build/kasan/failsite/nolockdep.ko', check_history='test_chaos.sh' in part)
-        for i, part in enumerate(parts, 1)
+        for i, part in numbered_parts(others)
     ] + [
+        debug_guest('kasan', 'races', ' '.join([run] + races), 5400, **PARALLEL),
         # Each allocation of the module fails once.
         debug_guest('kasan', 'fail-alloc',
                     'bash /root/debug/fail_alloc.sh /lib/gsock.ko /root/failsite.ko /root/sites', 3600,
@@ -546,7 +564,7 @@ def debug_tests():
     ] + [
         debug_guest('kcsan', f'scripts-{i}', ' '.join([run] + part), 5400,
                     check_history='test_chaos.sh' in part)
-        for i, part in enumerate(parts, 1)
+        for i, part in numbered_parts(scripts)
     ]
 
 

@@ -26,6 +26,7 @@ echo 300 >/sys/module/rcupdate/parameters/rcu_cpu_stall_timeout
 [ ! -e /root/nolockdep.ko ] || insmod /root/nolockdep.ko
 "$@" || status=1
 ! grep -q '^gsock ' /proc/modules || check 'the module can be unloaded' unload
+[ -e /root/nolockdep.ko ] || check 'lockdep is still on' grep 'debug_locks: *1' /proc/lockdep_stats
 [ ! -e $leaks ] || check 'kmemleak finds no leak' no_leak
 [ $status = 0 ] || check "$*" false
 finish

@@ -246,8 +246,8 @@ esac
 accel=tcg,thread=multi clock=()
 case $ver in
 # KASAN: virtual time, with 2 ns per instruction. There is one CPU, because a second
-# one would not run while the first is busy.
-kasan) icount=1 smp=1 ;;
+# one would not run while the first is busy. With VMSMP=2, two run in parallel in real time.
+kasan) [ "${VMSMP:-1}" != 1 ] || icount=1 smp=1 ;;
 # KCSAN: one thread emulates two CPUs in turn. While KCSAN stalls one CPU at a
 # watchpoint, the other runs.
 kcsan) accel=tcg,thread=single ;;

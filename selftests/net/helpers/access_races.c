@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
+#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
@@ -24,7 +25,7 @@ enum { SOCKETS = 100, TRANSFERS = 110, TAPS = 120, CONTAINERS = 130, HOLDER = 14
 
 static _Atomic long calls, received, transfers, revoked, contained, holds, changes;
 static __thread unsigned int seed;
-static uint64_t end;
+static _Atomic bool stop;
 static int host;
 
 static unsigned int below(unsigned int n)
@@ -150,7 +151,7 @@ static void *work(void *arg)
 {
 	seed = test_seed() + (long)arg + WORKERS * getpid();
 	thread_euid(USER);
-	for (; now_ms() < end; calls++)
+	for (; !stop; calls++)
 		call(SOCKETS + below(SLOTS), TRANSFERS + below(SLOTS), TAPS + below(3));
 	return NULL;
 }
@@ -174,7 +175,7 @@ static void *hold(void *arg)
 
 	seed = test_seed() + getpid();
 	thread_euid(USER);
-	while (now_ms() < end) {
+	while (!stop) {
 		struct group_hold hold = { .count = 4096, .stop_ms = below(200) };
 
 		move_to_some_namespace();
@@ -198,7 +199,7 @@ static void *ask_for_hold(void *arg)
 {
 	struct group_hold_status status;
 
-	while (now_ms() < end)
+	while (!stop)
 		for (int i = 0; i < 100; i++)
 			getsockopt(HOLDER, SOL_GROUP, GROUP_HOLD, &status,
 				   &(socklen_t){ sizeof(status) });
@@ -239,17 +240,30 @@ static int administer(struct gsock_ctx *ctx, struct gsock_grants *grants)
 	}
 }
 
+static bool had_all_effects(void)
+{
+	return received && transfers && revoked && contained && holds;
+}
+
+/* A slow machine goes on until the calls have had all effects, for up to ten times @ms. */
+static bool is_over(uint64_t began, uint64_t ms)
+{
+	uint64_t elapsed = now_ms() - began;
+
+	return elapsed >= 10 * ms || (elapsed >= ms && had_all_effects());
+}
+
 int main(int argc, char **argv)
 {
 	pthread_t threads[WORKERS + 2];
 	struct gsock_grants *grants;
+	uint64_t began = now_ms();
 	struct gsock_ctx *ctx;
 
 	if (argc != 2 || gsock_ctx_new(&ctx))
 		return 2;
 	signal(SIGPIPE, SIG_IGN);
 	seed = test_seed() + getpid();
-	end = now_ms() + 1000 * atoi(argv[1]);
 	host = open("/proc/self/ns/net", O_RDONLY);
 	new_container(CONTAINERS);
 	new_container(CONTAINERS + 1);
@@ -258,16 +272,17 @@ int main(int argc, char **argv)
 		pthread_create(&threads[i], NULL, work, (void *)i);
 	pthread_create(&threads[WORKERS], NULL, hold, NULL);
 	pthread_create(&threads[WORKERS + 1], NULL, ask_for_hold, NULL);
-	while (now_ms() < end && !gsock_grants_new(&grants)) {
+	while (!is_over(began, 1000 * atoi(argv[1])) && !gsock_grants_new(&grants)) {
 		changes += !administer(ctx, grants);
 		gsock_grants_free(grants);
 		poll(NULL, 0, below(40 * time_scale()));
 	}
+	stop = true;
 	for (int i = 0; i < WORKERS + 2; i++)
 		pthread_join(threads[i], NULL);
 
 	printf("# %ld calls and %ld changes: %ld records, %ld transfer ends, %ld revoked sends, "
 	       "%ld requests from containers, %ld holds\n",
 	       calls, changes, received, transfers, revoked, contained, holds);
-	return !(received && transfers && revoked && contained && holds);
+	return !had_all_effects();
 }
