@@ -29,6 +29,7 @@
 #include "member/consumed.h"
 #include "member/group.h"
 #include "member/queue.h"
+#include "member/signal.h"
 #include "member/view_charge.h"
 #include "member/wake.h"
 #include "node/alloc.h"
@@ -61,6 +62,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 	WRITE_ONCE(gn->dead, true);
 	spin_unlock_bh(&gn->lock);
 	gsk_run_timer_exit(gn);
+	gsk_bh_work_cancel_sync(&gn->signals.work);
 	cancel_work_sync(&gn->work);
 	cancel_delayed_work_sync(&gn->charge.work);
 	gsk_sysfs_net_exit(gn);
@@ -202,6 +204,7 @@ static int __net_init gsk_net_init(struct net *net)
 
 	INIT_WORK(&gn->work, gsk_net_work);
 	gsk_run_timer_init(gn);
+	gsk_signals_init(gn);
 	gsk_host_net_init(gn);
 	return gsk_sysctl_init(gn);
 }

@@ -83,6 +83,12 @@ struct gsk_net_consumed {
 	u32 bytes; /* total flow-control cost of the listed messages */
 };
 
+/* member/signal.c: sockets whose GROUP_SUSPEND_SIGNAL @work has to send. */
+struct gsk_net_signals {
+	struct list_head pending;
+	struct gsk_bh_work work;
+};
+
 /* member/view_charge.c: groups whose memory charges @work has to recompute. */
 struct gsk_net_charge {
 	struct list_head groups;
@@ -180,6 +186,7 @@ struct gsk_net_changed {
  * @stats: GPE_CNT_N counters that add to those of the engine; set with @node
  * @left: members that have left; set with @node
  * @run: execution of the engine
+ * @signals: signals to be sent
  * @consumed: flow-control credit to be returned to senders
  * @charge: pending recomputation of memory charges
  * @sysfs: sysfs directories
@@ -228,6 +235,7 @@ struct gsk_net {
 	atomic64_t *stats;
 	struct gsk_net_left *left;
 	struct gsk_net_run run;
+	struct gsk_net_signals signals;
 	struct gsk_net_consumed consumed;
 	struct gsk_net_charge charge;
 	struct gsk_net_sysfs sysfs;

@@ -371,7 +371,7 @@ static void gsk_group_deliver_to(struct gsk_sock *gsk, struct gpe_rec *rec)
 		gsk->suspended = true;
 		/* A holder is signalled only when its tolerance has ended. */
 		if (!gsk_is_holder(&gsk->hold))
-			gsk_wake_sock(gsk, GSK_WAKE_SIGNAL);
+			gsk_signal_queue(gsk);
 		gsk_hold_schedule(gsk);
 	} else if (rec->type == GPE_REC_RESUMED) {
 		gsk->suspended = false;

@@ -101,7 +101,8 @@ static void gsk_hold_lose(struct gsk_sock *gsk, u64 now)
 
 	if (!gsk->evicting)
 		gsk->evicting = GPE_REASON_EVICTED;
-	gsk_wake_sock(gsk, GSK_WAKE_SIGNAL | GSK_WAKE_STATE);
+	gsk_signal_queue(gsk);
+	gsk_wake_sock(gsk, GSK_WAKE_STATE);
 }
 
 /* Follow the outages of a holder, which may lose it the hold. Return the next check. */
@@ -149,7 +150,7 @@ static u64 gsk_hold_check_stop(struct gsk_sock *gsk, u64 now)
 		if (now < hold->stop_end)
 			return hold->stop_end;
 		hold->killed = true;
-		gsk_wake_sock(gsk, GSK_WAKE_KILL);
+		gsk_signal_kill(gsk);
 	}
 
 	/* The timer's callback submits the leave. */

@@ -14,6 +14,7 @@
 #include "member/query.h"
 #include "member/queue.h"
 #include "member/record.h"
+#include "member/signal.h"
 #include "member/slow_consumer.h"
 #include "member/stable.h"
 #include "member/user.h"
@@ -43,7 +44,7 @@
  * @label: the member's label, from GROUP_LABEL
  *
  * Written under the socket lock. The fields that getsockopt() returns are also
- * under gn->lock, except for @suspend_signal.
+ * under gn->lock.
  */
 struct gsk_sock_opt {
 	int order;
@@ -197,6 +198,7 @@ struct gsk_sock_xfer {
  * @departures: clients that have left
  * @slow: slow-consumer detection
  * @hold: GROUP_HOLD
+ * @signal: GROUP_SUSPEND_SIGNAL and GROUP_HOLD_KILL
  * @xfer: state transfer
  * @request: the last change of the owner, or eviction
  * @usage: per-user accounting
@@ -249,6 +251,7 @@ struct gsk_sock {
 	struct gsk_sock_departures departures;
 	struct gsk_sock_slow slow;
 	struct gsk_sock_hold hold;
+	struct gsk_sock_signal signal;
 	struct gsk_sock_xfer xfer;
 	struct gsk_sock_request request;
 	struct gsk_sock_usage usage;

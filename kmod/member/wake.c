@@ -57,10 +57,6 @@ static void gsk_wake_now(struct gsk_sock_wake *wake)
 	/* From here on, a new wake-up queues the socket again. */
 	what = atomic_xchg(&wake->flags, 0);
 
-	if (what & GSK_WAKE_SIGNAL)
-		kill_fasync(&wake->signal, SIGIO, POLL_MSG);
-	if (what & GSK_WAKE_KILL)
-		kill_fasync(&wake->kill, SIGIO, POLL_MSG);
 	if (what & GSK_WAKE_READ)
 		sk->sk_data_ready(sk);
 	if (what & GSK_WAKE_WRITE)

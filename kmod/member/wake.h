@@ -7,8 +7,6 @@
 #define GSK_WAKE_READ 1 /* sk_data_ready() */
 #define GSK_WAKE_WRITE 2 /* sk_write_space() */
 #define GSK_WAKE_STATE 4 /* sk_state_change() */
-#define GSK_WAKE_SIGNAL 8 /* GROUP_SUSPEND_SIGNAL */
-#define GSK_WAKE_KILL 16 /* GROUP_HOLD_KILL */
 
 /**
  * struct gsk_sock_wake - pending wake-ups of a socket
@@ -16,20 +14,12 @@
  * @node: in gn->wake_list while @flags is not 0; holds the socket
  * @flags: mask of GSK_WAKE_*
  * @gen: incremented under gn->lock whenever a refused send is worth retrying
- * @signal: for kill_fasync(); NULL without GROUP_SUSPEND_SIGNAL. Read under RCU
- * @signal_file: the file of @signal, see socket/signal.c; under the socket lock
- * @kill: like @signal, for GROUP_HOLD_KILL
- * @kill_file: the file of @kill
  */
 struct gsk_sock_wake {
 	struct sock *sk;
 	struct llist_node node;
 	atomic_t flags;
 	u32 gen;
-	struct fasync_struct *signal;
-	struct file *signal_file;
-	struct fasync_struct *kill;
-	struct file *kill_file;
 };
 
 void gsk_wake_group(struct gsk_net *gn, struct gsk_group *grp);

@@ -29,7 +29,6 @@
 #include "socket/join.h"
 #include "socket/recvmsg.h"
 #include "socket/sendmsg.h"
-#include "socket/signal.h"
 #include "socket/sockopt.h"
 #include "xfer/accept.h"
 
@@ -366,8 +365,7 @@ static int gsk_release(struct socket *sock)
 	gsk_acct_set_sock(gsk->acct, NULL);
 	sock_orphan(sk);
 	sock->sk = NULL;
-	gsk_signal_set(gsk, 0);
-	gsk_signal_set_kill(gsk, false);
+	gsk_signal_close(gsk);
 
 	gsk_query_purge(gsk);
 	if (gsk->bound) {
@@ -420,6 +418,7 @@ static void gsk_init_fields(struct gsk_sock *gsk)
 	INIT_LIST_HEAD(&gsk->group_node);
 	INIT_LIST_HEAD(&gsk->live_node);
 	INIT_LIST_HEAD(&gsk->evict_node);
+	INIT_LIST_HEAD(&gsk->signal.pending_node);
 	gsk_queue_init(gsk);
 	gsk_hold_init(gsk);
 	INIT_LIST_HEAD(&gsk->xfer.pending);

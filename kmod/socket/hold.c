@@ -6,7 +6,6 @@
 #include "member/queue.h"
 #include "node/run.h"
 #include "socket/hold.h"
-#include "socket/signal.h"
 
 #define GSK_HOLDER_FLAGS \
 	(GROUP_HOLD_HELD | GROUP_HOLD_ON_CLOSE | GROUP_HOLD_KILL)
@@ -36,6 +35,9 @@ static enum hrtimer_restart gsk_hold_timer(struct hrtimer *timer)
 		hold->left = true;
 		gsk_hold_update(gsk);
 	}
+
+	/* The signal must precede the leave, which a forced break submits at once. */
+	gsk_signal_flush(gsk);
 	spin_unlock_bh(&gn->lock);
 
 	gsk_wake_flush(gn);
@@ -152,7 +154,7 @@ int gsk_hold_set(struct gsk_sock *gsk, const struct group_hold *opt)
 		return -EISCONN;
 
 	if (opt->flags & GROUP_HOLD_KILL) {
-		err = gsk_signal_set_kill(gsk, true);
+		err = gsk_signal_set_kill(gsk);
 		if (err)
 			return err;
 	}

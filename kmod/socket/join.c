@@ -470,7 +470,7 @@ static bool gsk_members_evict_step(struct gsk_net *gn)
 	/* Notify the victim before any node can remove it from the view. */
 	if (notify) {
 		gsk->sk.sk_state_change(&gsk->sk);
-		kill_fasync(&gsk->wake.signal, SIGIO, POLL_MSG);
+		gsk_signal_send(gsk);
 	}
 
 	if (submit)

@@ -27,7 +27,6 @@
 #include "socket/chown.h"
 #include "socket/hold.h"
 #include "socket/recvmsg.h"
-#include "socket/signal.h"
 #include "socket/sockopt.h"
 #include "socket/sol_socket.h"
 

@@ -123,7 +123,8 @@ int gsock_set_events(int fd, unsigned int mask);
  * Request the signal sig when the socket is suspended or evicted, which is before
  * other members continue without it; 0 requests none. The signal goes to the socket's
  * owner (F_SETOWN). If there is none, the calling process becomes the owner. -EINVAL:
- * no such signal. -EPERM: another user has set the owner.
+ * no such signal, or the owner is a process group. -EPERM: another user has set the
+ * owner, or the caller cannot signal it.
  */
 int gsock_set_suspend_signal(int fd, int sig);
 /*

@@ -38,9 +38,8 @@ setup() {
 		pid[$i]=$!
 	done
 	start 1 root lock_holder by-root "${pid[root]}" 0 &&
-		start 1 user lock_holder by-user "${pid[user]}" 1000 &&
-		wait_for 10 logged root '^rank' && wait_for 10 logged user '^rank' &&
-		logged lock1 '^acquired'
+		says 1 'not permitted' on 1 lock_holder by-user "${pid[user]}" 1000 &&
+		wait_for 10 logged root '^rank' && logged lock1 '^acquired'
 }
 check 'the first member holds the lock' setup
 
