@@ -78,7 +78,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 	/* The engine is unreachable now and may be large, so free it unlocked. */
 	gpe_node_free(node);
 	gsk_obj_destroyed(GSK_OBJ_NODE);
-	gsk_wake_flush(gn);
+	gsk_wake_exit(gn);
 
 	gsk_capture_end(gn->capture);
 	gsk_reserve_free(gn->reserves);
@@ -195,7 +195,7 @@ static int __net_init gsk_net_init(struct net *net)
 	INIT_LIST_HEAD(&gn->seeks);
 	INIT_LIST_HEAD(&gn->declines);
 	gsk_view_charge_init(gn);
-	init_llist_head(&gn->wake_list);
+	gsk_wake_init(gn);
 
 	xa_init_flags(&gn->socks, XA_FLAGS_LOCK_BH | XA_FLAGS_ACCOUNT);
 	/* The two locks have one lockdep class, so both are taken with BHs off. */

@@ -175,6 +175,8 @@ struct gsk_net_changed {
  *	up earlier may then belong to another peer
  * @sysctl: the files in /proc/sys/net/group
  * @wake_list: sockets to be woken once @lock is dropped; lock-free
+ * @wake_backlog: those that a flush has left to @wake_work; lock-free
+ * @wake_work: wakes them
  * @work: does what cannot be done in softirq context, or exceeds its budget
  * @evict_list: sockets that @work has to evict, or whose unread messages it has
  *	to discard or to stop counting in flow control
@@ -226,6 +228,8 @@ struct gsk_net {
 	u32 peers_gen;
 	struct ctl_table_header *sysctl;
 	struct llist_head wake_list;
+	struct llist_head wake_backlog;
+	struct work_struct wake_work;
 	struct work_struct work;
 	struct list_head evict_list;
 	struct list_head seeks;

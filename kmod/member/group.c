@@ -549,7 +549,7 @@ void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 
 /*
  * Release all members and free all groups at namespace exit, after gn->dead was
- * set. Yields gn->lock repeatedly; gsk_wake_flush() must follow.
+ * set. Yields gn->lock repeatedly; gsk_wake_exit() must follow.
  */
 void gsk_group_destroy_all(struct gsk_net *gn)
 {

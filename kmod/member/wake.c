@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Deferred wake-ups. Under gn->lock a socket is only put on gn->wake_list.
- * gsk_wake_flush() wakes it once, after the lock has been dropped.
+ * gsk_wake_flush() wakes it once, after the lock has been dropped. The list has the
+ * sockets of all users, so a system call holds it only with softirqs off, where the
+ * caller is neither preempted nor throttled. A worker wakes what exceeds that budget.
  *
  * wake.gen changes whenever a refused send may succeed. A sender reads it
  * before its attempt, and sleeps only while it is unchanged, so no wake-up is
@@ -12,8 +14,8 @@
 #include "member/trace.h"
 #include "member/wake.h"
 
-/* Maximum wake-ups in one flush with softirqs off; the worker does the rest. */
-#define GSK_SOFTIRQ_WAKES_MAX 128
+/* Maximum wake-ups in one flush; gn->wake_work does the rest. */
+#define GSK_FLUSH_WAKES_MAX 128
 
 void gsk_wake(struct gsk_net *gn, struct gsk_sock_wake *wake, int what)
 {
@@ -28,24 +30,6 @@ void gsk_wake(struct gsk_net *gn, struct gsk_sock_wake *wake, int what)
 void gsk_wake_sock(struct gsk_sock *gsk, int what)
 {
 	gsk_wake(gsk->gn, &gsk->wake, what);
-}
-
-/* Hand the sockets in @list to the worker. Return false at namespace exit. */
-static bool gsk_wake_later(struct gsk_net *gn, struct llist_node *list)
-{
-	struct llist_node *last = list;
-	bool alive;
-
-	while (last->next)
-		last = last->next;
-
-	spin_lock_bh(&gn->lock);
-	alive = !gn->dead;
-	if (alive)
-		llist_add_batch(list, last, &gn->wake_list);
-	gsk_net_schedule_locked(gn);
-	spin_unlock_bh(&gn->lock);
-	return alive;
 }
 
 /* Carry out the pending wake-ups of a socket that was taken off the list. */
@@ -66,30 +50,82 @@ static void gsk_wake_now(struct gsk_sock_wake *wake)
 	sock_put(sk);
 }
 
+static void gsk_wake_all(struct llist_head *head)
+{
+	struct llist_node *list = llist_del_all(head);
+	struct gsk_sock_wake *wake, *next;
+
+	llist_for_each_entry_safe(wake, next, list, node)
+		gsk_wake_now(wake);
+}
+
+static void gsk_wake_work(struct work_struct *work)
+{
+	struct gsk_net *gn = container_of(work, struct gsk_net, wake_work);
+
+	gsk_wake_all(&gn->wake_backlog);
+}
+
+/* Hand the sockets on @rest, which ends with @last, to the worker. */
+static void gsk_wake_later(struct gsk_net *gn, struct llist_head *rest,
+			   struct llist_node *last)
+{
+	spin_lock_bh(&gn->lock);
+	if (!gn->dead) {
+		llist_add_batch(__llist_del_all(rest), last, &gn->wake_backlog);
+		queue_work(gsk_wq, &gn->wake_work);
+	}
+	spin_unlock_bh(&gn->lock);
+
+	/* At namespace exit there is no worker, and the sockets are still here. */
+	gsk_wake_all(rest);
+}
+
 /* Wake the sockets on gn->wake_list. The caller does not hold gn->lock. */
 void gsk_wake_flush(struct gsk_net *gn)
 {
-	struct llist_node *list = llist_del_all(&gn->wake_list);
-	bool bounded = softirq_count();
+	struct llist_node *list, *last = NULL;
 	struct gsk_sock_wake *wake, *next;
-	u32 n = 0;
+	LLIST_HEAD(rest);
+	u32 woken = 0;
 
+	if (llist_empty(&gn->wake_list))
+		return;
+
+	local_bh_disable();
+	list = llist_del_all(&gn->wake_list);
 	llist_for_each_entry_safe(wake, next, list, node) {
-		/*
-		 * With softirqs off, leave the rest of a long list to the worker.
-		 * Leave it the last reference to a socket, too: freeing many
-		 * sockets makes the page allocator drain its per-CPU lists.
-		 */
-		if (bounded && (n == GSK_SOFTIRQ_WAKES_MAX ||
-				refcount_read(&wake->sk->sk_refcnt) == 1)) {
-			if (gsk_wake_later(gn, &wake->node))
-				return;
-			bounded = false;
+		/* Freeing many sockets makes the page allocator drain its per-CPU lists. */
+		bool would_free = refcount_read(&wake->sk->sk_refcnt) == 1;
+
+		if (woken < GSK_FLUSH_WAKES_MAX && !would_free) {
+			gsk_wake_now(wake);
+			woken++;
+			continue;
 		}
 
-		gsk_wake_now(wake);
-		n++;
+		if (!last)
+			last = &wake->node;
+		__llist_add(&wake->node, &rest);
 	}
+
+	if (last)
+		gsk_wake_later(gn, &rest, last);
+	local_bh_enable();
+}
+
+void gsk_wake_init(struct gsk_net *gn)
+{
+	init_llist_head(&gn->wake_list);
+	init_llist_head(&gn->wake_backlog);
+	INIT_WORK(&gn->wake_work, gsk_wake_work);
+}
+
+/* Carry out the last wake-ups at namespace exit. gn->dead must be set. */
+void gsk_wake_exit(struct gsk_net *gn)
+{
+	flush_work(&gn->wake_work);
+	gsk_wake_all(&gn->wake_list);
 }
 
 /* Wake the socket's senders, so that they retry or fail. Under gn->lock. */

@@ -11,7 +11,7 @@
 /**
  * struct gsk_sock_wake - pending wake-ups of a socket
  * @sk: the socket
- * @node: in gn->wake_list while @flags is not 0; holds the socket
+ * @node: in gn->wake_list or gn->wake_backlog while @flags is not 0; holds the socket
  * @flags: mask of GSK_WAKE_*
  * @gen: incremented under gn->lock whenever a refused send is worth retrying
  */
@@ -22,6 +22,8 @@ struct gsk_sock_wake {
 	u32 gen;
 };
 
+void gsk_wake_init(struct gsk_net *gn);
+void gsk_wake_exit(struct gsk_net *gn);
 void gsk_wake_group(struct gsk_net *gn, struct gsk_group *grp);
 void gsk_wake_flush(struct gsk_net *gn);
 void gsk_wake(struct gsk_net *gn, struct gsk_sock_wake *wake, int what);

@@ -46,8 +46,7 @@ void gsk_access_check(struct gsk_sock *gsk)
 {
 	spin_lock_bh(&gsk->gn->lock);
 	gsk_access_update(gsk);
-	spin_unlock_bh(&gsk->gn->lock);
-	gsk_run_flush(gsk->gn);
+	gsk_run_unlock(gsk->gn);
 }
 
 /* Check all sockets of a node that has been started. May sleep. */
@@ -64,9 +63,8 @@ void gsk_access_check_all(struct gsk_net *gn)
 			sock_hold(&gsk->sk);
 			gsk_access_update(gsk);
 		}
-		spin_unlock_bh(&gn->lock);
+		gsk_run_unlock(gn);
 
-		gsk_run_flush(gn);
 		if (gsk)
 			sock_put(&gsk->sk);
 		cond_resched();

@@ -340,12 +340,28 @@ static void gsk_run_end(struct gsk_net *gn, u64 latest)
 	gsk_run_rearm(gn, latest);
 }
 
-/* Wake sockets and transmit, after gn->lock has been dropped. */
-void gsk_run_flush(struct gsk_net *gn)
+/*
+ * Drop gn->lock, wake sockets unless @defer_wake, and transmit. @in_bh tells whether
+ * softirqs were off before the lock was taken. They stay off throughout, because a
+ * step also yields the wake-ups and packets of other users, which must not wait for
+ * a caller that is preempted.
+ */
+static void __gsk_run_unlock(struct gsk_net *gn, bool in_bh, bool defer_wake)
+	__releases(&gn->lock)
 {
-	if (!llist_empty(&gn->wake_list))
+	local_bh_disable();
+	spin_unlock_bh(&gn->lock);
+
+	if (!defer_wake)
 		gsk_wake_flush(gn);
-	gsk_tx_flush(gn);
+	gsk_tx_flush(gn, in_bh);
+	local_bh_enable();
+}
+
+/* End the critical section of a task that has called gsk_run_locked(). */
+void gsk_run_unlock(struct gsk_net *gn) __releases(&gn->lock)
+{
+	__gsk_run_unlock(gn, false, false);
 }
 
 /*
@@ -368,6 +384,7 @@ static bool __gsk_run(struct gsk_net *gn, struct gpe_event *ev,
 		      struct list_head *cells, enum gsk_payer payer)
 {
 	bool more = false, defer_wake = false;
+	bool in_bh = softirq_count();
 
 	spin_lock_bh(&gn->lock);
 	if (gsk_run_begin(gn, payer)) {
@@ -379,12 +396,7 @@ static bool __gsk_run(struct gsk_net *gn, struct gpe_event *ev,
 		gsk_run_end(gn, defer_wake ? gn->now + GPE_CORK_NS : U64_MAX);
 		more = gn->run.busy;
 	}
-	spin_unlock_bh(&gn->lock);
-
-	if (defer_wake)
-		gsk_tx_flush(gn);
-	else
-		gsk_run_flush(gn);
+	__gsk_run_unlock(gn, in_bh, defer_wake);
 	return more;
 }
 
@@ -407,7 +419,7 @@ void gsk_run(struct gsk_net *gn, struct gpe_event *ev)
 
 /*
  * Like gsk_run(), for a system call that has built @ev in the same critical
- * section. It must call gsk_run_flush() after it has dropped gn->lock.
+ * section. It must drop gn->lock with gsk_run_unlock().
  */
 void gsk_run_locked(struct gsk_net *gn, struct gpe_event *ev)
 {
@@ -582,7 +594,8 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 
 	rx->fresh = ev.packet.fresh;
 	rx->newest = ev.packet.newest;
-	gsk_run_flush(gn);
+	gsk_wake_flush(gn);
+	gsk_tx_flush(gn, true);
 }
 
 static void gsk_run_tick(struct gsk_bh_work *tick)

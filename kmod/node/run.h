@@ -6,7 +6,7 @@
 
 void gsk_run(struct gsk_net *gn, struct gpe_event *ev);
 void gsk_run_locked(struct gsk_net *gn, struct gpe_event *ev);
-void gsk_run_flush(struct gsk_net *gn);
+void gsk_run_unlock(struct gsk_net *gn) __releases(&gn->lock);
 bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev);
 void gsk_run_pending(struct gsk_net *gn);
 void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,

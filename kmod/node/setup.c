@@ -289,7 +289,7 @@ void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
 	spin_unlock_bh(&gn->lock);
 }
 
-/* Like gsk_node_set_cfg(), under gn->lock. gsk_run_flush() must follow. */
+/* Like gsk_node_set_cfg(), under gn->lock. gsk_run_unlock() must follow. */
 static int gsk_node_apply_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg,
 			      bool follow_host)
 {
@@ -327,9 +327,7 @@ int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg,
 	err = gsk_node_apply_cfg(gn, cfg, follow_host);
 	if (!err)
 		WRITE_ONCE(gn->standalone_auto, follow_host);
-	spin_unlock_bh(&gn->lock);
-
-	gsk_run_flush(gn);
+	gsk_run_unlock(gn);
 	return err;
 }
 
@@ -372,12 +370,13 @@ void gsk_node_follow_host(struct gsk_net *gn)
 	spin_lock_bh(&gn->lock);
 	outdated = gn->node && gn->standalone_auto &&
 		   gpe_settings(gn->node)->clustered != gsk_host_clustered(gn);
-	if (outdated)
-		gsk_node_apply_cfg(gn, gpe_settings(gn->node), true);
-	spin_unlock_bh(&gn->lock);
+	if (!outdated) {
+		spin_unlock_bh(&gn->lock);
+		return;
+	}
 
-	if (outdated)
-		gsk_run_flush(gn);
+	gsk_node_apply_cfg(gn, gpe_settings(gn->node), true);
+	gsk_run_unlock(gn);
 }
 
 /* Apply the state of the host to all unconfigured nodes. */

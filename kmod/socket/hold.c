@@ -161,8 +161,7 @@ int gsk_hold_set(struct gsk_sock *gsk, const struct group_hold *opt)
 
 	spin_lock_bh(&gsk->gn->lock);
 	err = gsk_hold_set_flags(gsk, opt->flags);
-	spin_unlock_bh(&gsk->gn->lock);
-	gsk_run_flush(gsk->gn);
+	gsk_run_unlock(gsk->gn);
 	return err;
 }
 

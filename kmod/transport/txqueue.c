@@ -186,7 +186,7 @@ static void gsk_tx_work(struct work_struct *work)
 {
 	struct gsk_bearers *b = container_of(work, struct gsk_bearers, tx_work);
 
-	gsk_tx_flush(b->bearer[0].gn);
+	gsk_tx_flush(b->bearer[0].gn, false);
 }
 
 /* Allocate the bearer and peer tables. */
@@ -1087,11 +1087,12 @@ static noinline void __gsk_tx_flush(struct gsk_net *gn, bool in_bh)
 	local_bh_enable();
 }
 
-/* Send queued packets, within the budget. The caller must not hold gn->lock. */
-void gsk_tx_flush(struct gsk_net *gn)
+/*
+ * Send queued packets, within the budget of softirqs if @in_bh, or else that of a task.
+ * The caller must not hold gn->lock.
+ */
+void gsk_tx_flush(struct gsk_net *gn, bool in_bh)
 {
-	bool in_bh = softirq_count();
-
 	if (!in_bh)
 		gsk_tx_new_round();
 	if (!gsk_tx_idle(gn->bearers))
@@ -1109,13 +1110,13 @@ void gsk_tx_drain(struct gsk_net *gn)
 	u32 unsealed;
 	int bursts;
 
-	gsk_tx_flush(gn);
+	gsk_tx_flush(gn, false);
 	for (bursts = 0; bursts < GSK_DRAIN_BURSTS; bursts++) {
 		gsk_sealq_quiesce(&b->sealq);
 		unsealed = READ_ONCE(b->sealq.bytes);
 		if (!gsk_peers_quiesce(b) && !unsealed)
 			return;
-		gsk_tx_flush(gn);
+		gsk_tx_flush(gn, false);
 		cond_resched();
 	}
 }
