@@ -182,6 +182,7 @@ static int __net_init gsk_net_init(struct net *net)
 	gn->net = net;
 	spin_lock_init(&gn->lock);
 	mutex_init(&gn->cfg_lock);
+	init_waitqueue_head(&gn->cfg_wait);
 	INIT_LIST_HEAD(&gn->sysfs.node_files);
 	INIT_LIST_HEAD(&gn->sysfs.groups);
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));

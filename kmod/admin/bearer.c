@@ -50,7 +50,7 @@ void gsk_bearer_exit(struct gsk_net *gn)
 	struct gsk_bearers *b = gn->bearers;
 	int i;
 
-	mutex_lock(&gn->cfg_lock);
+	gsk_cfg_lock(gn);
 
 	gsk_tx_drain(gn);
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
@@ -63,7 +63,7 @@ void gsk_bearer_exit(struct gsk_net *gn)
 	for (i = 0; i < b->n_peers; i++)
 		gsk_peer_retire(gn, b->peer[i]);
 
-	mutex_unlock(&gn->cfg_lock);
+	gsk_cfg_unlock(gn);
 }
 
 /* Return true if @brr announces the node by multicast, and discovers others. */
@@ -158,7 +158,7 @@ void gsk_bearer_check_addrs(struct gsk_net *gn)
 	struct gsk_bearers *b = gn->bearers;
 	int i;
 
-	mutex_lock(&gn->cfg_lock);
+	gsk_cfg_lock(gn);
 	if (b->digest != gsk_bearers_digest(gn))
 		gsk_bearers_notify_engine(gn);
 
@@ -166,7 +166,7 @@ void gsk_bearer_check_addrs(struct gsk_net *gn)
 		if (gsk_bearer_used(&b->bearer[i]))
 			gsk_bearer_follow(&b->bearer[i]);
 	gsk_peers_sync(gn);
-	mutex_unlock(&gn->cfg_lock);
+	gsk_cfg_unlock(gn);
 }
 
 /* Return true if @old ran discovery where @brr will, until its address was removed. */

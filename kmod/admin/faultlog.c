@@ -214,7 +214,7 @@ void gsk_faultlog_update(struct gsk_net *gn, const unsigned long *paths)
 	if (bitmap_empty(paths, GPE_PATHS_MAX) && kfifo_is_empty(&b->faults))
 		return;
 
-	mutex_lock(&gn->cfg_lock);
+	gsk_cfg_lock(gn);
 	while (kfifo_get(&b->faults, &report))
 		gsk_fault_report(gn, &report);
 
@@ -222,7 +222,7 @@ void gsk_faultlog_update(struct gsk_net *gn, const unsigned long *paths)
 		gsk_fault_check_renamed(gn, path);
 		cond_resched();
 	}
-	mutex_unlock(&gn->cfg_lock);
+	gsk_cfg_unlock(gn);
 }
 
 void gsk_faultlog_left(struct gsk_net *gn, const struct gsk_left *left)
@@ -242,7 +242,7 @@ void gsk_faultlog_left(struct gsk_net *gn, const struct gsk_left *left)
 	strscpy(fault.f.host, left->host, sizeof(fault.f.host));
 	strscpy(fault.group, left->group, sizeof(fault.group));
 
-	mutex_lock(&gn->cfg_lock);
+	gsk_cfg_lock(gn);
 	gsk_fault_add(gn, &fault);
-	mutex_unlock(&gn->cfg_lock);
+	gsk_cfg_unlock(gn);
 }

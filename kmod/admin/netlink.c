@@ -863,12 +863,12 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 	if (err)
 		return err;
 
-	if (mutex_lock_killable(&gn->cfg_lock))
+	if (gsk_cfg_lock_killable(gn))
 		return -EINTR;
 	err = gsk_change_dispatch(gn, info);
 	/* A request that has failed may still have added a peer. */
 	gsk_node_config_changed(gn);
-	mutex_unlock(&gn->cfg_lock);
+	gsk_cfg_unlock(gn);
 	return err;
 }
 
@@ -947,6 +947,7 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	u8 cmd = genl_dumpit_info(cb)->op.cmd;
 	const struct gsk_nl_table *table = &gsk_nl_tables[cmd];
 	const struct cred *old;
+	int err = 0;
 
 	if (gsk_check_own_node(gn, cb->extack))
 		return -EPERM;
@@ -955,29 +956,28 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	if (!gsk_bearers(gn))
 		return 0;
 
-	if (mutex_lock_killable(&gn->cfg_lock))
-		return -EINTR;
 	old = gsk_user_as_opener(cb->skb);
-
 	for (; cb->args[0] < table->size; cb->args[0]++) {
 		void *hdr = gsk_dump_put(skb, cb, cmd);
-		int err;
 
 		if (!hdr)
 			break;
 
 		spin_lock_bh(&gn->lock);
-		err = table->fill(skb, gn, cb->args[0]);
+		err = gsk_cfg_wait_stable(gn);
+		if (!err)
+			err = table->fill(skb, gn, cb->args[0]);
 		spin_unlock_bh(&gn->lock);
 		gsk_dump_end(skb, hdr, err);
 
 		/* Skip an unused entry, but retry one that did not fit. */
-		if (err == -EMSGSIZE)
+		if (err == -EMSGSIZE || err == -EINTR)
 			break;
 	}
-
-	mutex_unlock(&gn->cfg_lock);
 	revert_creds(old);
+
+	if (err == -EINTR)
+		return err;
 	return skb->len;
 }
 
@@ -1051,7 +1051,7 @@ static int gsk_nl_container_dump(struct sk_buff *skb,
 	struct gsk_node_ref ref = gsk_node_get(sock_net(skb->sk));
 	struct gsk_container *container;
 
-	mutex_lock(&gsk_containers_lock);
+	spin_lock_bh(&gsk_containers_lock);
 	list_for_each_entry(container, &ref.gn->containers, link) {
 		if (container->serial <= (unsigned long)cb->args[0])
 			continue;
@@ -1061,7 +1061,7 @@ static int gsk_nl_container_dump(struct sk_buff *skb,
 			break;
 		cb->args[0] = container->serial;
 	}
-	mutex_unlock(&gsk_containers_lock);
+	spin_unlock_bh(&gsk_containers_lock);
 
 	gsk_node_put(&ref);
 	return skb->len;
@@ -1365,11 +1365,11 @@ void gsk_netlink_notify_peer(struct gsk_net *gn, u32 path)
 		return;
 	}
 
-	mutex_lock(&gn->cfg_lock);
+	gsk_cfg_lock(gn);
 	spin_lock_bh(&gn->lock);
 	err = gsk_nl_fill_peer(skb, gn, path);
 	spin_unlock_bh(&gn->lock);
-	mutex_unlock(&gn->cfg_lock);
+	gsk_cfg_unlock(gn);
 
 	gsk_notify(gn, GSK_MC_EVENTS, skb, err);
 }

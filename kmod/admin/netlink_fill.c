@@ -5,7 +5,8 @@
  * message, so a nested attribute that was begun need not be cancelled.
  *
  * Those for an entry of one of the node's tables, such as a peer, are called
- * under cfg_lock and gn->lock, and return -ENOENT if it is not to be listed.
+ * under gn->lock, with cfg_lock or after gsk_cfg_wait_stable(). They return -ENOENT
+ * if the entry is not to be listed.
  * gsk_nl_fill_node() can also return -ENOMEM or -EINTR.
  *
  * uapi/specs/gsock.yaml defines each attribute. A bearer is a local UDP address
@@ -161,16 +162,14 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn)
 	if (!info)
 		return -ENOMEM;
 
-	/* cfg_lock keeps gn->cluster consistent with the engine's settings. */
-	if (mutex_lock_killable(&gn->cfg_lock)) {
-		kfree(info);
-		return -EINTR;
-	}
+	/* During a change, gn->cluster may differ from the engine's settings. */
 	spin_lock_bh(&gn->lock);
-	gpe_node_info(gn->node, info);
-	err = gsk_put_node(skb, gn, info);
+	err = gsk_cfg_wait_stable(gn);
+	if (!err) {
+		gpe_node_info(gn->node, info);
+		err = gsk_put_node(skb, gn, info);
+	}
 	spin_unlock_bh(&gn->lock);
-	mutex_unlock(&gn->cfg_lock);
 
 	kfree(info);
 	return err;

@@ -15,7 +15,7 @@ enum gsk_audience {
 int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn);
 int gsk_nl_fill_counters(struct sk_buff *skb, struct gsk_net *gn);
 
-/* Describe an entry of a table, under cfg_lock and gn->lock. -ENOENT: it is unused. */
+/* Describe an entry of a table, which is stable, under gn->lock. -ENOENT: it is unused. */
 int gsk_nl_fill_bearer(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path);
 int gsk_nl_fill_rejected(struct sk_buff *skb, struct gsk_net *gn, u32 i);

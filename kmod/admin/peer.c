@@ -606,7 +606,7 @@ void gsk_peers_update(struct gsk_net *gn)
 	struct gsk_peer *peer;
 	int i;
 
-	mutex_lock(&gn->cfg_lock);
+	gsk_cfg_lock(gn);
 
 	gsk_for_each_peer(peer, b)
 		if (peer->used && READ_ONCE(peer->exchange))
@@ -629,5 +629,5 @@ void gsk_peers_update(struct gsk_net *gn)
 		gsk_peers_add_discovered(&b->bearer[i]);
 	gsk_peers_add_candidates(gn);
 
-	mutex_unlock(&gn->cfg_lock);
+	gsk_cfg_unlock(gn);
 }

@@ -13,7 +13,7 @@
 #include <linux/slab.h>
 #include "core/container.h"
 
-DEFINE_MUTEX(gsk_containers_lock);
+DEFINE_SPINLOCK(gsk_containers_lock);
 static unsigned long gsk_container_serial;
 
 /* Return the node that @net uses. The caller holds @net, and calls gsk_node_put(). */
@@ -23,14 +23,14 @@ struct gsk_node_ref gsk_node_get(struct net *net)
 	struct gsk_container *container;
 
 	if (READ_ONCE(ref.gn->attachment)) {
-		mutex_lock(&gsk_containers_lock);
+		spin_lock_bh(&gsk_containers_lock);
 		container = ref.gn->attachment;
 		if (container && maybe_get_net(container->host->net)) {
 			refcount_inc(&container->refs);
 			ref.gn = container->host;
 			ref.container = container;
 		}
-		mutex_unlock(&gsk_containers_lock);
+		spin_unlock_bh(&gsk_containers_lock);
 	}
 
 	if (!ref.container)
@@ -101,12 +101,11 @@ static bool gsk_container_claim_guest(struct gsk_container *container)
 	return unused;
 }
 
-/* Create an attachment without grants. Return 0, or as gsk_container_attach(). */
-static int gsk_container_add(struct gsk_net *host, struct gsk_net *guest,
+/* Attach the zeroed @container, without grants. Return as gsk_container_attach(). */
+static int gsk_container_add(struct gsk_container *container,
+			     struct gsk_net *host, struct gsk_net *guest,
 			     const char *name, struct netlink_ext_ack *extack)
 {
-	struct gsk_container *container;
-
 	if (guest == host || host->attachment) {
 		NL_SET_ERR_MSG(extack, "that is this namespace, whose "
 				       "processes already use the node");
@@ -117,9 +116,6 @@ static int gsk_container_add(struct gsk_net *host, struct gsk_net *guest,
 		return -ENOSPC;
 	}
 
-	container = kzalloc(sizeof(*container), GFP_KERNEL_ACCOUNT);
-	if (!container)
-		return -ENOMEM;
 	refcount_set(&container->refs, 1);
 	container->host = host;
 	container->guest = guest;
@@ -130,7 +126,6 @@ static int gsk_container_add(struct gsk_net *host, struct gsk_net *guest,
 	if (!gsk_container_claim_guest(container)) {
 		NL_SET_ERR_MSG(extack, "the namespace uses a node of its own; "
 				       "attach it before its programs start");
-		kfree(container);
 		return -EBUSY;
 	}
 
@@ -155,10 +150,15 @@ int gsk_container_attach(struct gsk_net *host, struct gsk_net *guest,
 			 const char *name, struct gsk_rules *rules,
 			 struct netlink_ext_ack *extack)
 {
-	struct gsk_container *named;
+	struct gsk_container *named, *spare;
 	int err = 0;
 
-	mutex_lock(&gsk_containers_lock);
+	/* Allocate outside the lock, in case the namespace is not attached yet. */
+	spare = kzalloc(sizeof(*spare), GFP_KERNEL_ACCOUNT);
+	if (!spare)
+		return -ENOMEM;
+
+	spin_lock_bh(&gsk_containers_lock);
 	named = gsk_container_find(host, name);
 	if (named != guest->attachment) {
 		if (named)
@@ -169,12 +169,16 @@ int gsk_container_attach(struct gsk_net *host, struct gsk_net *guest,
 					       "under another name; detach it");
 		err = -EEXIST;
 	} else if (!named) {
-		err = gsk_container_add(host, guest, name, extack);
+		err = gsk_container_add(spare, host, guest, name, extack);
+		if (!err)
+			spare = NULL;
 	}
 
 	if (!err)
 		gsk_container_set_rules(guest->attachment, rules);
-	mutex_unlock(&gsk_containers_lock);
+	spin_unlock_bh(&gsk_containers_lock);
+
+	kfree(spare);
 	return err;
 }
 
@@ -196,25 +200,29 @@ int gsk_container_detach(struct gsk_net *host, const char *name)
 	struct gsk_container *container;
 	int err = -ENOENT;
 
-	mutex_lock(&gsk_containers_lock);
+	spin_lock_bh(&gsk_containers_lock);
 	container = gsk_container_find(host, name);
 	if (container) {
 		gsk_container_del(container);
 		err = 0;
 	}
-	mutex_unlock(&gsk_containers_lock);
+	spin_unlock_bh(&gsk_containers_lock);
 	return err;
 }
 
 /* End the attachments of an exiting namespace, as a guest and as a host. */
 void gsk_containers_net_exit(struct gsk_net *gn)
 {
-	struct gsk_container *container, *next;
-
-	mutex_lock(&gsk_containers_lock);
+	spin_lock_bh(&gsk_containers_lock);
 	if (gn->attachment)
 		gsk_container_del(gn->attachment);
-	list_for_each_entry_safe(container, next, &gn->containers, link)
-		gsk_container_del(container);
-	mutex_unlock(&gsk_containers_lock);
+
+	while (!list_empty(&gn->containers)) {
+		gsk_container_del(list_first_entry(&gn->containers,
+						   struct gsk_container, link));
+		spin_unlock_bh(&gsk_containers_lock);
+		cond_resched();
+		spin_lock_bh(&gsk_containers_lock);
+	}
+	spin_unlock_bh(&gsk_containers_lock);
 }

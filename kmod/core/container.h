@@ -41,8 +41,11 @@ struct gsk_node_ref {
 	struct gsk_container *container;
 };
 
-/* Protects all attachments. Taken after a cfg_lock, and before a node lock. */
-extern struct mutex gsk_containers_lock;
+/*
+ * Protects all attachments. Taken after a cfg_lock, and before a node lock. Any user
+ * can take it, so its holder must not be preempted.
+ */
+extern spinlock_t gsk_containers_lock;
 
 struct gsk_node_ref gsk_node_get(struct net *net);
 void gsk_node_hold(const struct gsk_node_ref *ref);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Helpers for all layers: the workqueue, cyclic identifiers and leak counters. */
+/* Helpers for all layers: the workqueue, cfg_lock, cyclic identifiers and leak counters. */
 #include <linux/percpu.h>
 #include "core/net.h"
 
@@ -75,4 +75,60 @@ void gsk_net_schedule_flag(struct gsk_net *gn, int *flag)
 {
 	WRITE_ONCE(*flag, 1);
 	gsk_net_schedule(gn);
+}
+
+static void gsk_cfg_set_changing(struct gsk_net *gn, bool changing)
+{
+	lockdep_assert_held(&gn->cfg_lock);
+	spin_lock_bh(&gn->lock);
+	WRITE_ONCE(gn->cfg_changing, changing);
+	spin_unlock_bh(&gn->lock);
+}
+
+/* Take cfg_lock, and keep readers out. Only workers and administrators may do so. */
+void gsk_cfg_lock(struct gsk_net *gn)
+{
+	mutex_lock(&gn->cfg_lock);
+	gsk_cfg_set_changing(gn, true);
+}
+
+/* Like gsk_cfg_lock(). Return 0, or -EINTR after a fatal signal. */
+int gsk_cfg_lock_killable(struct gsk_net *gn)
+{
+	if (mutex_lock_killable(&gn->cfg_lock))
+		return -EINTR;
+	gsk_cfg_set_changing(gn, true);
+	return 0;
+}
+
+void gsk_cfg_unlock(struct gsk_net *gn)
+{
+	gsk_cfg_set_changing(gn, false);
+	mutex_unlock(&gn->cfg_lock);
+	wake_up_all(&gn->cfg_wait);
+}
+
+/**
+ * gsk_cfg_wait_stable() - wait until no change of the configuration is in progress
+ * @gn: the node; its lock is held, and is dropped while the caller sleeps
+ *
+ * The caller may then read what cfg_lock protects, until it drops gn->lock. Unlike
+ * a holder of the mutex, it delays nobody by being preempted or throttled.
+ *
+ * Return: 0, or -EINTR after a fatal signal.
+ */
+int gsk_cfg_wait_stable(struct gsk_net *gn)
+{
+	int err;
+
+	lockdep_assert_held(&gn->lock);
+	while (gn->cfg_changing) {
+		spin_unlock_bh(&gn->lock);
+		err = wait_event_killable(gn->cfg_wait,
+					  !READ_ONCE(gn->cfg_changing));
+		spin_lock_bh(&gn->lock);
+		if (err)
+			return -EINTR;
+	}
+	return 0;
 }

@@ -144,7 +144,10 @@ struct gsk_net_changed {
  * @node: the engine; NULL until the first member or bearer is added
  * @now: time of the current step of the engine, CLOCK_BOOTTIME in ns
  * @cost: work done in the current critical section, see GSK_LOCK_BUDGET
- * @cfg_lock: protects bearers, peers and node settings; taken before @lock
+ * @cfg_lock: protects bearers, peers and node settings; taken before @lock, by
+ *	gsk_cfg_lock(). Unprivileged readers use gsk_cfg_wait_stable() instead
+ * @cfg_changing: the holder of @cfg_lock may be changing what that lock protects
+ * @cfg_wait: readers that wait for the end of @cfg_changing
  * @cluster: name of the cluster; under @cfg_lock
  * @dscp: DSCP of the normal traffic class; written under @cfg_lock, read without it
  * @bulk_dscp: likewise, of the bulk class
@@ -204,9 +207,11 @@ struct gsk_net {
 	u64 now;
 	u64 cost;
 	struct mutex cfg_lock;
+	struct wait_queue_head cfg_wait;
 	char cluster[GROUP_NAME_MAX + 1];
 	u8 dscp;
 	u8 bulk_dscp;
+	bool cfg_changing;
 	bool standalone_auto;
 	bool creator_clustered;
 	bool was_attached;
@@ -309,6 +314,10 @@ void gsk_obj_log_counts(void);
 void gsk_net_schedule_locked(struct gsk_net *gn);
 void gsk_net_schedule(struct gsk_net *gn);
 void gsk_net_schedule_flag(struct gsk_net *gn, int *flag);
+void gsk_cfg_lock(struct gsk_net *gn);
+int gsk_cfg_lock_killable(struct gsk_net *gn);
+void gsk_cfg_unlock(struct gsk_net *gn);
+int gsk_cfg_wait_stable(struct gsk_net *gn);
 
 /*
  * Maximum number of items of one kind that the worker handles before it turns
