@@ -63,7 +63,11 @@ static void gsk_net_stop(struct gsk_net *gn)
 	spin_unlock_bh(&gn->lock);
 	gsk_run_timer_exit(gn);
 	gsk_bh_work_cancel_sync(&gn->signals.work);
+
+	/* Each of these three workers queues the next. */
 	cancel_work_sync(&gn->work);
+	cancel_work_sync(&gn->admin_work);
+	cancel_work_sync(&gn->sysfs.work);
 	cancel_delayed_work_sync(&gn->charge.work);
 	gsk_sysfs_net_exit(gn);
 
@@ -86,21 +90,38 @@ static void gsk_net_stop(struct gsk_net *gn)
 	kvfree(gn->run.out);
 }
 
-/* Update sysfs and send netlink notifications for changed groups. Worker only. */
-static void gsk_net_notify_groups(struct gsk_net *gn)
+/* The sysfs worker. Any user can delay it, by being preempted in a read of sysfs. */
+static void gsk_net_sysfs_work(struct work_struct *work)
 {
+	struct gsk_net *gn = container_of(work, struct gsk_net, sysfs.work);
 	char name[GROUP_NAME_MAX + 1];
 	bool has_sockets;
 	u32 n;
 
+	gsk_sysfs_update_node(gn, xchg(&gn->sysfs.node_changed, 0));
+
 	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
-		if (!gsk_group_next_changed(gn, name, &has_sockets))
+		if (!gsk_group_next_for_sysfs(gn, name, &has_sockets))
 			return;
 		gsk_sysfs_update_group(gn, name, has_sockets);
+		cond_resched();
+	}
+	queue_work(gsk_wq, work);
+}
+
+/* Send netlink notifications for changed groups. */
+static void gsk_net_notify_groups(struct gsk_net *gn)
+{
+	char name[GROUP_NAME_MAX + 1];
+	u32 n;
+
+	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
+		if (!gsk_group_next_changed(gn, name))
+			return;
 		gsk_netlink_notify_group(gn, name);
 		cond_resched();
 	}
-	gsk_net_schedule(gn);
+	queue_work(gsk_wq, &gn->admin_work);
 }
 
 /* Announce the members that have left. Further ones schedule the worker again. */
@@ -131,7 +152,7 @@ static void gsk_net_notify_left(struct gsk_net *gn)
 	}
 }
 
-/* Show, log and announce the changes of the node and of its peers. */
+/* Log and announce the changes of the node and of its peers. */
 static void gsk_net_notify_node(struct gsk_net *gn)
 {
 	DECLARE_BITMAP(peers, GPE_PATHS_MAX);
@@ -145,7 +166,8 @@ static void gsk_net_notify_node(struct gsk_net *gn)
 	bitmap_zero(gn->bearers->changed, GPE_PATHS_MAX);
 	spin_unlock_bh(&gn->lock);
 
-	gsk_sysfs_update_node(gn, node_changed);
+	if (node_changed)
+		WRITE_ONCE(gn->sysfs.node_changed, 1);
 	gsk_faultlog_update(gn, peers);
 	if (node_changed)
 		gsk_netlink_notify_node(gn);
@@ -153,17 +175,10 @@ static void gsk_net_notify_node(struct gsk_net *gn)
 		gsk_netlink_notify_peer(gn, path);
 }
 
-/* The worker. Each duty does a bounded amount, and reschedules it for the rest. */
-static void gsk_net_work(struct work_struct *work)
+/* The administration worker, for the duties that may have to wait for cfg_lock. */
+static void gsk_net_admin_work(struct work_struct *work)
 {
-	struct gsk_net *gn = container_of(work, struct gsk_net, work);
-
-	/* First the duties for which messages may be waiting. */
-	gsk_run_pending(gn);
-	gsk_queue_seek_work(gn);
-	gsk_members_evict(gn);
-	gsk_declines_send(gn);
-	gsk_consume_work(gn);
+	struct gsk_net *gn = container_of(work, struct gsk_net, admin_work);
 
 	gsk_net_notify_groups(gn);
 	gsk_net_notify_left(gn);
@@ -173,6 +188,45 @@ static void gsk_net_work(struct work_struct *work)
 	if (xchg(&gn->changed.addrs, 0))
 		gsk_bearer_check_addrs(gn);
 	gsk_net_notify_node(gn);
+
+	queue_work(gsk_wq, &gn->sysfs.work);
+}
+
+/* Return true if the administration worker or the sysfs worker has something to do. */
+static bool gsk_net_has_changes(struct gsk_net *gn)
+{
+	struct gsk_bearers *b = gn->bearers;
+	bool changed;
+
+	if (READ_ONCE(gn->changed.peers) || READ_ONCE(gn->changed.addrs) ||
+	    !READ_ONCE(gn->sysfs.node_files_valid))
+		return true;
+
+	spin_lock_bh(&gn->lock);
+	changed = gn->changed.node || !list_empty(&gn->changed.groups) ||
+		  gn->left->notified != gn->left->n ||
+		  !bitmap_empty(b->changed, GPE_PATHS_MAX) ||
+		  !data_race(kfifo_is_empty(&b->faults));
+	spin_unlock_bh(&gn->lock);
+	return changed;
+}
+
+/*
+ * The worker, for the duties for which messages may be waiting. It takes no sleeping
+ * lock. Each duty does a bounded amount, and reschedules the worker for the rest.
+ */
+static void gsk_net_work(struct work_struct *work)
+{
+	struct gsk_net *gn = container_of(work, struct gsk_net, work);
+
+	gsk_run_pending(gn);
+	gsk_queue_seek_work(gn);
+	gsk_members_evict(gn);
+	gsk_declines_send(gn);
+	gsk_consume_work(gn);
+
+	if (gsk_net_has_changes(gn))
+		queue_work(gsk_wq, &gn->admin_work);
 }
 
 static int __net_init gsk_net_init(struct net *net)
@@ -185,6 +239,7 @@ static int __net_init gsk_net_init(struct net *net)
 	init_waitqueue_head(&gn->cfg_wait);
 	INIT_LIST_HEAD(&gn->sysfs.node_files);
 	INIT_LIST_HEAD(&gn->sysfs.groups);
+	INIT_LIST_HEAD(&gn->sysfs.changed_groups);
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));
 	gn->groups = RB_ROOT;
 	gn->peers_gen = GSK_GEN_INITIAL;
@@ -204,6 +259,8 @@ static int __net_init gsk_net_init(struct net *net)
 		      XA_FLAGS_LOCK_BH | XA_FLAGS_ALLOC | XA_FLAGS_ACCOUNT);
 
 	INIT_WORK(&gn->work, gsk_net_work);
+	INIT_WORK(&gn->admin_work, gsk_net_admin_work);
+	INIT_WORK(&gn->sysfs.work, gsk_net_sysfs_work);
 	gsk_run_timer_init(gn);
 	gsk_signals_init(gn);
 	gsk_host_net_init(gn);
@@ -248,8 +305,8 @@ int gsk_pernet_init(void)
 
 	/*
 	 * A work item never runs concurrently with itself, so the notifications
-	 * of a namespace stay in order. Namespaces beyond max_active wait only
-	 * briefly, since no work item here sleeps on another task.
+	 * of a namespace stay in order. Only two work items of a namespace
+	 * can sleep on another task, and so keep one of the max_active places.
 	 */
 	gsk_wq = alloc_workqueue("gsock", WQ_UNBOUND, WQ_UNBOUND_MAX_ACTIVE);
 	if (!gsk_wq)

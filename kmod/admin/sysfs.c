@@ -532,7 +532,8 @@ void gsk_sysfs_update_node(struct gsk_net *gn, bool changed)
 		return;
 
 	if (changed || !gn->sysfs.node_files_valid)
-		gn->sysfs.node_files_valid = gsk_node_files_update(gn) == 0;
+		WRITE_ONCE(gn->sysfs.node_files_valid,
+			   gsk_node_files_update(gn) == 0);
 }
 
 /* ---- setup and teardown ---- */

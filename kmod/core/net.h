@@ -118,8 +118,11 @@ struct gsk_net_left {
 	struct gsk_left entry[GSK_LEFT_MAX];
 };
 
-/* admin/sysfs.c: the directories in sysfs. Only the worker uses this; no lock. */
+/* admin/sysfs.c: the directories in sysfs. From @node on, only @work writes; no lock. */
 struct gsk_net_sysfs {
+	struct work_struct work;
+	struct list_head changed_groups; /* by gsk_group.sysfs_node */
+	int node_changed; /* cleared by xchg() */
 	struct device *node; /* NULL until the worker has added it */
 	struct list_head node_files; /* struct gsk_node_file */
 	bool node_files_valid; /* their last update has succeeded */
@@ -128,7 +131,7 @@ struct gsk_net_sysfs {
 	u64 next_number; /* of a group's directory */
 };
 
-/* pernet.c: changes that gsk_net.work has yet to process or announce. */
+/* pernet.c: changes that gsk_net.admin_work has yet to process or announce. */
 struct gsk_net_changed {
 	struct list_head groups; /* groups with a new view, owner or mode */
 	int peers; /* see gsk_peers_update(); cleared by xchg() */
@@ -181,6 +184,7 @@ struct gsk_net_changed {
  * @wake_backlog: those that a flush has left to @wake_work; lock-free
  * @wake_work: wakes them
  * @work: does what cannot be done in softirq context, or exceeds its budget
+ * @admin_work: queued by @work for notifications, and for all that needs @cfg_lock
  * @evict_list: sockets that @work has to evict, or whose unread messages it has
  *	to discard or to stop counting in flow control
  * @seeks: sockets whose gsk_queue_seek() @work has to finish; holds no
@@ -195,7 +199,7 @@ struct gsk_net_changed {
  * @consumed: flow-control credit to be returned to senders
  * @charge: pending recomputation of memory charges
  * @sysfs: sysfs directories
- * @changed: input for @work
+ * @changed: input for @admin_work
  *
  * Fields that change are under @lock unless stated otherwise. Every namespace
  * has this structure, even if it never uses AF_GROUP: keep it within 1 KiB.
@@ -236,6 +240,7 @@ struct gsk_net {
 	struct llist_head wake_backlog;
 	struct work_struct wake_work;
 	struct work_struct work;
+	struct work_struct admin_work;
 	struct list_head evict_list;
 	struct list_head seeks;
 	struct list_head declines;

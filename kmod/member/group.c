@@ -442,6 +442,7 @@ static void gsk_group_free(struct gsk_net *gn, struct gsk_group *grp)
 	/* A socket is unlinked only when its queue is empty. */
 	WARN_ON_ONCE(!list_empty(&grp->log));
 	list_del(&grp->changed_node);
+	list_del(&grp->sysfs_node);
 	list_del(&grp->charge_node);
 	rb_erase(&grp->node, &gn->groups);
 	kfree(grp);
@@ -579,15 +580,16 @@ void gsk_group_destroy_all(struct gsk_net *gn)
 }
 
 /**
- * gsk_group_next_changed() - dequeue the next changed group, for the worker
+ * gsk_group_next_changed() - dequeue the next changed group, for its notification
  * @gn: the node; its lock is not held
  * @name: receives the group's name, GROUP_NAME_MAX + 1 bytes
- * @has_sockets: set if the group has sockets that are not gone. A group without
- *	any socket is freed
+ *
+ * The group is passed on to the sysfs worker, or freed if it has neither a socket nor
+ * a directory.
  *
  * Return: false if no group has changed.
  */
-bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *has_sockets)
+bool gsk_group_next_changed(struct gsk_net *gn, char *name)
 {
 	struct gsk_group *grp;
 
@@ -603,9 +605,36 @@ bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *has_sockets)
 	list_del_init(&grp->changed_node);
 	strscpy(name, grp->name, sizeof(grp->name));
 
+	if (list_empty(&grp->members) && !grp->in_sysfs)
+		gsk_group_free(gn, grp);
+	else if (list_empty(&grp->sysfs_node))
+		list_add_tail(&grp->sysfs_node, &gn->sysfs.changed_groups);
+	spin_unlock_bh(&gn->lock);
+	return true;
+}
+
+/*
+ * Like gsk_group_next_changed(), for the sysfs worker. Set *@has_sockets if the group
+ * has sockets that are not gone, and so needs a directory.
+ */
+bool gsk_group_next_for_sysfs(struct gsk_net *gn, char *name, bool *has_sockets)
+{
+	struct gsk_group *grp;
+
+	spin_lock_bh(&gn->lock);
+	if (gn->dead || list_empty(&gn->sysfs.changed_groups)) {
+		spin_unlock_bh(&gn->lock);
+		return false;
+	}
+
+	grp = list_first_entry(&gn->sysfs.changed_groups, struct gsk_group,
+			       sysfs_node);
+	list_del_init(&grp->sysfs_node);
+	strscpy(name, grp->name, sizeof(grp->name));
+
 	*has_sockets = !list_empty(&grp->live);
 	grp->in_sysfs = *has_sockets;
-	if (list_empty(&grp->members))
+	if (list_empty(&grp->members) && list_empty(&grp->changed_node))
 		gsk_group_free(gn, grp);
 	spin_unlock_bh(&gn->lock);
 	return true;

@@ -16,6 +16,7 @@
  * @n_blocked: senders that are blocked only by local members' full queues
  * @in_sysfs: the group is in sysfs, or its namespace is being destroyed
  * @changed_node: in gn->changed.groups
+ * @sysfs_node: in gn->sysfs.changed_groups
  * @view_bytes: memory of the views in @log
  * @has_excess: a socket pinned more than its precharged queue limit when the
  *	charges were last computed, so they change when any socket reads or
@@ -51,6 +52,7 @@ struct gsk_group {
 	u32 n_blocked;
 	bool in_sysfs;
 	struct list_head changed_node;
+	struct list_head sysfs_node;
 	u64 view_bytes;
 	bool has_excess;
 	struct list_head charge_node;
@@ -108,7 +110,9 @@ void gsk_group_stats(struct gsk_net *gn, struct gsk_group *grp,
 		     struct gsk_group_stats *stats);
 void gsk_sock_put_views(struct gsk_sock *gsk);
 void gsk_sock_unlink(struct gsk_sock *gsk);
-bool gsk_group_next_changed(struct gsk_net *gn, char *name, bool *has_sockets);
+bool gsk_group_next_changed(struct gsk_net *gn, char *name);
+bool gsk_group_next_for_sysfs(struct gsk_net *gn, char *name,
+			      bool *has_sockets);
 void gsk_group_destroy_all(struct gsk_net *gn);
 
 #endif /* GSK_MEMBER_GROUP_H */

@@ -169,6 +169,22 @@ int gsk_memcg_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 }
 
 /*
+ * Like gsk_memcg_charge() for charge.excess, but return -EBUSY instead of waiting for
+ * a task of the socket's user: the worker serves all users.
+ */
+int gsk_memcg_try_charge_excess(struct gsk_sock *gsk, u32 bytes)
+{
+	int err = 0;
+
+	if (!mutex_trylock(&gsk->charge.lock))
+		return -EBUSY;
+	if (!sock_flag(&gsk->sk, SOCK_DEAD))
+		err = gsk_charge(gsk, &gsk->charge.excess, bytes);
+	mutex_unlock(&gsk->charge.lock);
+	return err;
+}
+
+/*
  * Charge the memory for a receive queue of @limit bytes in advance; the socket
  * is locked. Lowering the limit uncharges nothing, since senders may still hold
  * flow-control credit for the higher limit. Return 0, -ENOMEM or -EDQUOT.

@@ -39,5 +39,6 @@ void gsk_memcg_destruct(struct gsk_sock *gsk);
 int gsk_memcg_charge_own(struct gsk_sock *gsk);
 void gsk_memcg_uncharge_own(struct gsk_sock *gsk);
 int gsk_memcg_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes);
+int gsk_memcg_try_charge_excess(struct gsk_sock *gsk, u32 bytes);
 
 #endif /* GSK_MEMBER_MEMCG_H */

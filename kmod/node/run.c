@@ -135,7 +135,7 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 		break;
 	case GPE_ACT_PEER_EXPIRED:
 		set_bit(act->peer.path, gn->bearers->expired);
-		/* Pairs with xchg() in gsk_net_work(), which then sees the bit. */
+		/* Pairs with xchg() in gsk_net_admin_work(), which sees the bit. */
 		smp_store_release(&gn->changed.peers, 1);
 		gsk_net_schedule_locked(gn);
 		break;

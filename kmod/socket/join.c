@@ -43,6 +43,7 @@ static struct gsk_group *gsk_group_new(const char *name)
 	INIT_LIST_HEAD(&grp->live);
 	INIT_LIST_HEAD(&grp->log);
 	INIT_LIST_HEAD(&grp->changed_node);
+	INIT_LIST_HEAD(&grp->sysfs_node);
 	INIT_LIST_HEAD(&grp->charge_node);
 	grp->next_pos = 1;
 	strscpy_pad(grp->name, name, sizeof(grp->name));
