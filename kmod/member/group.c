@@ -512,6 +512,13 @@ void gsk_group_member_gone(struct gsk_net *gn, struct gsk_sock *gsk, int error,
 			   u16 reason, int perm_result)
 {
 	lockdep_assert_held(&gn->lock);
+
+	/* A member that has missed records must learn of it, even if it left in time. */
+	if (gsk->rxq.overflowed && !error) {
+		error = -ECONNRESET;
+		reason = GPE_REASON_OVERRUN;
+	}
+
 	gsk->local = NULL;
 	list_del_init(&gsk->live_node);
 	gsk->error = error;

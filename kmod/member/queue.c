@@ -722,6 +722,17 @@ void gsk_queue_overrun(struct gsk_sock *gsk)
 	gsk_queue_schedule_evict(gsk);
 }
 
+/*
+ * Evict a member whose queue takes too much memory, and stop delivery to it at once.
+ * The eviction can take long: a holder stays in the view for its stop time.
+ */
+void gsk_queue_overflow(struct gsk_sock *gsk)
+{
+	gsk->rxq.overflowed = true;
+	gsk_queue_detach(gsk, gsk->grp->next_pos);
+	gsk_queue_overrun(gsk);
+}
+
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk)
 {
 	sk_reset_timer(&gsk->sk, &gsk->slow.timer,
@@ -789,7 +800,7 @@ static __always_inline void gsk_queue_account_add(struct gsk_sock *gsk,
 
 	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
 	    rxq->bytes > 2ULL * gsk_queue_limit_max(gsk))
-		gsk_queue_overrun(gsk);
+		gsk_queue_overflow(gsk);
 
 	/* Watch a member whose unread messages could block senders. */
 	if (gsk->grp->slow_timeout && rxq->n_credited && !gsk->closed &&
@@ -1031,6 +1042,8 @@ void gsk_queue_attach(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	struct gsk_rxq *rxq = &gsk->rxq;
 	u64 pos = gsk_rec_pos(rec), from;
 
+	if (rxq->overflowed)
+		return;
 	gsk_queue_detach(gsk, pos);
 
 	/* With an empty queue the cursor starts at @rec: nothing is skipped. */

@@ -41,7 +41,8 @@ struct gsk_rxq_batch {
  *	which is not in the queue but is referenced
  * @skipping: excluded records at @cursor are being skipped; the log cannot be
  *	read until that is done
- * @purged: the member is gone, and its queue was dropped as a charge failed
+ * @overflowed: delivery has stopped for good, see gsk_queue_overflow()
+ * @purged: delivery has stopped, and the queue was dropped as a charge failed
  * @evicted_pending: the final record, GROUP_EV_EVICTED, has yet to be read
  * @rejoined: @cursor has passed a rejoin since the event of @view_read
  * @batch: which messages of a batch are yet to be read
@@ -85,6 +86,7 @@ struct gsk_rxq {
 	bool attached;
 	bool parked;
 	bool skipping;
+	bool overflowed;
 	bool purged;
 	bool evicted_pending;
 	bool rejoined;
@@ -139,6 +141,7 @@ bool gsk_queue_read_end(struct gsk_sock *gsk, bool consume);
 void gsk_queue_progress(struct gsk_sock *gsk);
 u32 gsk_queue_min_space(const struct gsk_sock *gsk);
 void gsk_queue_overrun(struct gsk_sock *gsk);
+void gsk_queue_overflow(struct gsk_sock *gsk);
 void gsk_queue_arm_slow_timer(struct gsk_sock *gsk);
 void gsk_queue_lose_state(struct gsk_sock *gsk, const struct gpe_vid *vid);
 void gsk_queue_schedule_evict(struct gsk_sock *gsk);

@@ -13,8 +13,8 @@
  * members that join one by one would pay O(n^3) bytes for the O(n^2) that they
  * share. A payer never pays less than its own sockets pin.
  *
- * A member whose charge fails is evicted. If it has left already, it loses its
- * queue and its views.
+ * A member whose charge fails is evicted. If the next attempt fails too, it loses
+ * its queue, and its views once it has left.
  *
  * All local members of a group read one delivery log, each at its own cursor; a
  * view is passed once the cursor is beyond it. The cost of a record is what
@@ -214,28 +214,30 @@ static void gsk_view_charge_cap(struct gsk_net *gn, struct list_head *socks,
 }
 
 /*
- * Drop a batch from the queue of a departed member whose memory cannot be
- * charged, and finally its views. The socket reads no more records, so it never
- * sees a gap. Return true if done.
+ * Drop a batch from the queue of a detached socket whose memory cannot be
+ * charged, and finally its views if it has left. The socket reads no more records,
+ * so it never sees a gap. Return true if done.
  */
 static bool gsk_view_charge_purge(struct gsk_sock *gsk)
 {
 	struct gsk_net *gn = gsk->gn;
 	bool done;
 
-	if (gsk->rxq.len && !gsk->rxq.purged) {
-		gsk->rxq.purged = true;
+	/* GPE_ACT_GONE reports the loss to a member that has yet to leave. */
+	if (gsk->gone && gsk->rxq.len && !gsk->rxq.purged) {
 		gsk->rxq.evicted_pending = true;
 		/* recvmsg reads the reason and the error without the lock. */
 		WRITE_ONCE(gsk->reason, GPE_REASON_OVERRUN);
 		WRITE_ONCE(gsk->error, -ECONNRESET);
 	}
 
+	if (gsk->rxq.len)
+		gsk->rxq.purged = true;
 	done = gsk_queue_purge(gsk, GSK_BATCH);
 	if (gn->consumed.n)
 		gsk_net_schedule_locked(gn);
-	if (!done)
-		return false;
+	if (!done || !gsk->gone)
+		return done;
 
 	gsk_sock_put_views(gsk);
 	gsk_queue_set_error(gsk);
@@ -249,19 +251,17 @@ static bool gsk_view_charge_purge(struct gsk_sock *gsk)
  */
 static bool gsk_view_charge_reclaim(struct gsk_sock *gsk)
 {
-	bool done;
+	bool done = true;
 
 	lockdep_assert_held(&gsk->gn->lock);
 	if (gsk->closed)
 		return true;
 
-	/* Evict; GPE_ACT_GONE will then trigger another attempt. */
-	if (!gsk->gone) {
-		gsk_queue_overrun(gsk);
-		return true;
-	}
+	if (gsk->gone || gsk->rxq.overflowed)
+		done = gsk_view_charge_purge(gsk);
+	else
+		gsk_queue_overflow(gsk);
 
-	done = gsk_view_charge_purge(gsk);
 	gsk_view_charge_schedule(gsk->gn, gsk->grp);
 	return done;
 }
