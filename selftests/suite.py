@@ -154,7 +154,8 @@ def own_guests(kernel):
         # The script goes on until it has injected every kind of fault.
         guest(kernel, 'test_chaos',
               'CHAOS_KEEP=1 CHAOS_SECONDS=10 bash /selftests/net/test_chaos.sh',
-              PARALLEL, f'selftests/vm/vmrun.sh && selftests/checker/guest_histories.sh build/checker {out}',
+              {**PARALLEL, 'VMAPPEND': 'preempt=full'},
+              f'selftests/vm/vmrun.sh && selftests/checker/guest_histories.sh build/checker {out}',
               'build/checker'),
         guest(kernel, 'ynl', 'python3 /selftests/net/helpers/ynl_client.py',
               {**COUNTED, 'VMFILES': 'build/ynl/tools/net/ynl uapi/specs/gsock.yaml '

@@ -322,6 +322,17 @@ cgroup_up() {
 	echo +memory >/tmp/cg2/cgroup.subtree_control && mkdir "$1"
 }
 
+# preempt_fully: in a guest whose kernel can switch, act as with preempt=full until the script
+# ends. Unlike that boot option, this lets the script share its guest with others.
+preempt_file=/sys/kernel/debug/sched/preempt saved_preempt=
+preempt_fully() {
+	if in_guest && [[ -w $preempt_file && $(<$preempt_file) =~ \((.*)\) ]]; then
+		saved_preempt=${BASH_REMATCH[1]}
+		echo full >$preempt_file
+	fi
+}
+restore_preempt() { [ -z "$saved_preempt" ] || echo "$saved_preempt" >$preempt_file; }
+
 # PIDs of the script's background processes, by name.
 declare -A pid=()
 
@@ -421,4 +432,4 @@ nodes_down() {
 }
 
 # Clean up for the next script on every exit path.
-trap 'nodes_down >/dev/null 2>&1; rm -rf "$tap_dir"' EXIT
+trap 'nodes_down >/dev/null 2>&1; restore_preempt; rm -rf "$tap_dir"' EXIT

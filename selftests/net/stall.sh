@@ -52,6 +52,7 @@ node_view_change() {
 
 preemptible() { dmesg | grep -q 'Dynamic Preempt: full'; }
 check 'the kernel is fully preemptible' preemptible
+subtest 'a user who is preempted or throttled delays nobody' api_inversion
 check 'two nodes form a cluster' nodes_up 2
 # With a link delay, the messages of a burst arrive together, and the two nodes cannot
 # exchange packets back and forth within one softirq.

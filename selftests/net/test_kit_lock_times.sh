@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+preempt_fully
 dir=$(mktemp -d)
 cd "$dir" || exit
 explain() {
@@ -157,6 +158,58 @@ detached() {
 		start a box 2000 1500 && withdrawn ctl 1 container detach box
 }
 try '... or whose container is detached' detached
+
+# as_process_1 COMMAND...: COMMAND holds the lock as process 1 of a container, and writes to
+# "spans" until it is killed. In a guest, the container also has a CPU limit.
+limited=/tmp/cg2/limited
+as_process_1() {
+	local status
+	clear && ip netns add ninit &&
+		ctl 1 container attach init netns /run/netns/ninit member lock:k || return
+	launch a a.out /bin/nsenter -n/run/netns/ninit \
+		/usr/bin/unshare --pid --kill-child --mount-proc "$@"
+
+	wait_for 60 test -s spans && limit_cpu && start b 2 0 0 &&
+		wait_for 5 queue 2 'holds waits' && link_cut 1 && passed_to b && wait_for 5 exited a
+	status=$?
+
+	kill_bg a
+	[ ! -d $limited ] || wait_for 5 rmdir $limited
+	ctl 1 container detach init && ip netns del ninit && heal 1 && return $status
+}
+limit_cpu() {
+	local process
+	in_guest || return 0
+	cgroup_up $limited || return
+	grep -qw cpu /tmp/cg2/cgroup.controllers || return 0
+	echo +cpu >/tmp/cg2/cgroup.subtree_control || return
+	[ ! -e $limited/cpu.max ] || echo 5000 20000 >$limited/cpu.max || return
+	for process in $(ip netns pids ninit); do echo "$process" >$limited/cgroup.procs; done
+}
+
+# shellcheck disable=SC2016 # The command under the lock has the token.
+command_in_container() {
+	as_process_1 gsock lock k -- bash -c 'trap "" TERM
+		while :; do echo "$GSOCK_TOKEN" >>spans; read -rt 0.02 <>/tmp/sleep.fifo; done'
+}
+python_in_container() {
+	as_process_1 python3 -c 'if True:
+		import gsock, os, signal, sys, time
+		assert os.getpid() == 1
+		signal.signal(signal.SIGTERM, getattr(signal, sys.argv[1]))
+		with gsock.lock("k") as held:
+			spans = open("spans", "ab", buffering=0)
+			while True:
+				spans.write(f"{held.token}\n".encode())
+				time.sleep(0.02)' "$1"
+}
+try 'gsock lock stops its command in time as process 1 of a container' command_in_container
+if command -v python3 >/dev/null; then
+	try 'a Python program is stopped as process 1' python_in_container SIG_DFL
+	try '... even if it ignores SIGTERM' python_in_container SIG_IGN
+else
+	skip 'a Python program is stopped as process 1' 'needs Python'
+fi
 
 forced() {
 	two_in_line 6000 2000 && excluded && exits 1 lock 3 break k && lock 3 break --force k &&

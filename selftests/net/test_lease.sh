@@ -5,6 +5,7 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
+preempt_fully
 dir=$(mktemp -d)
 explain() { tail -n 8 "$dir"/*.log; }
 

@@ -11,7 +11,7 @@
 #include <sys/mount.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include "sockets.h"
+#include "holds.h"
 #include "harness.h"
 
 NEEDS_GUEST("it creates cgroups")
@@ -324,6 +324,39 @@ TEST_F(charge, member_in_a_full_cgroup_is_evicted_and_not_killed)
 	EXPECT_EQ(GROUP_STATUS_EVICTED, st.state);
 	EXPECT_EQ(0, read_stat("a", "memory.events",
 			       "low %*d high %*d max %*d oom %ld"));
+}
+
+/* An evicted holder stays in the view for its stop time, but must pin nothing meanwhile. */
+TEST_F(charge, holder_in_a_full_cgroup_loses_its_views_at_once)
+{
+	struct group_status st = {};
+	char max[32];
+	uint64_t end;
+	int i, fd;
+
+	for (i = 0; i < 100; i++)
+		ASSERT_LE(0, join_small("held", 1));
+	ASSERT_EQ(0, enter("a"));
+	ASSERT_LE(0, fd = join_as_holder("held", 30000));
+	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, GROUP_EV_VIEW));
+	ASSERT_EQ(0, enter(NULL));
+	snprintf(max, sizeof(max), "%ld", used("a"));
+	ASSERT_EQ(0, put_file(path_of("a", "memory.max"), max));
+
+	ASSERT_EQ(100, churn("held", 100));
+	ASSERT_EQ(POLLRDHUP, wait_for(fd, POLLRDHUP));
+	end = now_ms() + DEADLINE_MS;
+	while (polled(fd, POLLIN) && now_ms() < end)
+		poll(NULL, 0, 20);
+
+	ASSERT_EQ(5, churn("held", 5));
+	ASSERT_EQ(0, status_of(fd, &st));
+	EXPECT_EQ(0, st.queued_bytes);
+	EXPECT_EQ(0, polled(fd, POLLIN | POLLHUP));
+
+	/* A regular leave does not hide the loss. */
+	ASSERT_TRUE(leave(fd));
+	EXPECT_EQ(-ECONNRESET, next(fd, buf, sizeof(buf), NULL));
 }
 
 /* The sockets of cgroup a leave in turn, and each pins its last view of 32 kB. */

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Whom GROUP_HOLD_KILL and GROUP_SUSPEND_SIGNAL reach, and whom they must not reach.
+ * In each scenario, a child takes a hold, requests a signal, and evicts itself.
+ */
+#define _GNU_SOURCE
+#include <sched.h>
+#include <signal.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include "harness.h"
+#include "holds.h"
+
+#define ALICE 1001
+#define BOB 1002
+#define STOP_MS 50
+/* The descriptor of the holder's socket, which is the same after execve(). */
+#define HOLDER 100
+
+/* The results of run(). */
+#define SURVIVED 0
+#define KILLED W_EXITCODE(0, SIGKILL)
+
+/* Like ASSERT_TRUE(), for a scenario. */
+#define REQUIRE(condition)							\
+	do {									\
+		if (!(condition)) {						\
+			dprintf(2, "# line %d: %s\n", __LINE__, #condition);	\
+			_exit(1);						\
+		}								\
+	} while (0)
+
+/* Run @scenario in a child with @clone_flags, and return its wait status. */
+static int run(void (*scenario)(void), int clone_flags)
+{
+	pid_t child = syscall(SYS_clone, clone_flags | SIGCHLD, 0, 0, 0, 0);
+	int status;
+
+	if (!child) {
+		scenario();
+		_exit(0);
+	}
+	return waitpid(child, &status, 0) == child ? status : -1;
+}
+
+static void take_hold(pid_t owner)
+{
+	char name[32];
+
+	/* The group of an earlier scenario may belong to another user. */
+	snprintf(name, sizeof(name), "signal%llu.%u", (unsigned long long)now_ms(), geteuid());
+	REQUIRE(dup2(join_as_holder(name, STOP_MS), HOLDER) == HOLDER);
+	REQUIRE(!fcntl(HOLDER, F_SETOWN, owner));
+}
+
+static int request_kill(void)
+{
+	return set_hold(HOLDER, STOP_MS, GROUP_HOLD_HELD | GROUP_HOLD_KILL);
+}
+
+static int request_signal(int sig)
+{
+	return set_int(HOLDER, GROUP_SUSPEND_SIGNAL, sig);
+}
+
+/* Return when the member has left, which is after all signals. */
+static void await_leave(void)
+{
+	REQUIRE(wait_for(HOLDER, 0) & POLLHUP);
+}
+
+static void lose_hold(void)
+{
+	REQUIRE(!evict_self(HOLDER));
+	await_leave();
+}
+
+static void overstays(void)
+{
+	REQUIRE(!setuid(ALICE));
+	take_hold(getpid());
+	REQUIRE(!request_kill());
+	lose_hold();
+}
+
+TEST(holder_is_killed)
+{
+	EXPECT_EQ(KILLED, run(overstays, 0));
+	EXPECT_EQ(KILLED, run(overstays, CLONE_NEWPID));
+}
+
+static int suspend_signal;
+
+static void gets_signal(void)
+{
+	take_hold(getpid());
+	REQUIRE(!request_signal(suspend_signal));
+	lose_hold();
+}
+
+static void blocks_signal(void)
+{
+	sigset_t set;
+
+	sigfillset(&set);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	gets_signal();
+	REQUIRE(!sigpending(&set) && sigismember(&set, suspend_signal));
+}
+
+static void handles_signal(void)
+{
+	signal(suspend_signal, _exit);
+	gets_signal();
+}
+
+TEST(process_1_dies_only_of_a_fatal_suspend_signal)
+{
+	suspend_signal = SIGKILL;
+	EXPECT_EQ(KILLED, run(gets_signal, CLONE_NEWPID));
+
+	suspend_signal = SIGTERM;
+	EXPECT_EQ(W_EXITCODE(0, SIGTERM), run(gets_signal, 0));
+	EXPECT_EQ(KILLED, run(gets_signal, CLONE_NEWPID));
+	EXPECT_EQ(SURVIVED, run(blocks_signal, CLONE_NEWPID));
+	EXPECT_EQ(W_EXITCODE(SIGTERM, 0), run(handles_signal, CLONE_NEWPID));
+
+	suspend_signal = SIGCONT;
+	EXPECT_EQ(SURVIVED, run(gets_signal, CLONE_NEWPID));
+}
+
+static void names_process_1(void)
+{
+	take_hold(1);
+	REQUIRE(request_kill() == -EPERM);
+	REQUIRE(request_signal(SIGKILL) == -EPERM);
+	REQUIRE(request_signal(SIGSTOP) == -EPERM);
+	REQUIRE(!request_signal(SIGTERM));
+	lose_hold();
+}
+
+static void is_named_by_its_child(void)
+{
+	REQUIRE(run(names_process_1, 0) == SURVIVED);
+}
+
+TEST(container_cannot_kill_its_process_1)
+{
+	EXPECT_EQ(SURVIVED, run(is_named_by_its_child, CLONE_NEWPID));
+}
+
+static void names_root(void)
+{
+	REQUIRE(!setuid(ALICE));
+	take_hold(getppid());
+	REQUIRE(request_kill() == -EPERM);
+	REQUIRE(request_signal(SIGKILL) == -EPERM);
+	lose_hold();
+}
+
+static void names_process_group(void)
+{
+	REQUIRE(!setpgid(0, 0));
+	take_hold(-getpid());
+	REQUIRE(request_kill() == -EINVAL);
+	REQUIRE(request_signal(SIGKILL) == -EINVAL);
+	lose_hold();
+}
+
+static void names_parent(void)
+{
+	take_hold(getppid());
+	REQUIRE(request_kill() == -EPERM);
+	lose_hold();
+}
+
+TEST(signal_that_cannot_be_promised_is_refused)
+{
+	EXPECT_EQ(SURVIVED, run(names_root, 0));
+	EXPECT_EQ(SURVIVED, run(names_process_group, 0));
+	EXPECT_EQ(SURVIVED, run(names_parent, 0));
+}
+
+static void changes_owner(void)
+{
+	take_hold(getpid());
+	REQUIRE(!request_kill());
+	REQUIRE(!fcntl(HOLDER, F_SETOWN, getppid()));
+	lose_hold();
+}
+
+static void takes_over(void)
+{
+	REQUIRE(!fcntl(HOLDER, F_SETOWN, getpid()));
+	REQUIRE(!request_kill());
+	lose_hold();
+}
+
+static void passes_descriptor(void)
+{
+	take_hold(getpid());
+	REQUIRE(!request_kill());
+	REQUIRE(run(takes_over, 0) == KILLED);
+}
+
+TEST(last_process_to_request_the_kill_gets_it)
+{
+	EXPECT_EQ(KILLED, run(changes_owner, 0));
+	EXPECT_EQ(SURVIVED, run(passes_descriptor, 0));
+}
+
+/* The user before and after the change, and whether the change includes execve(). */
+static uid_t first_uid, second_uid;
+static bool executes;
+
+/* The saved user ID 0 stands in for a set-user-ID program such as su. */
+static void changes_user(void)
+{
+	int changed[2];
+	char byte;
+
+	REQUIRE(!setresuid(first_uid, first_uid, 0));
+	take_hold(getpid());
+	REQUIRE(!request_kill());
+
+	/* A child remains the group's owner, and evicts the member after the change. */
+	REQUIRE(!pipe2(changed, O_CLOEXEC));
+	if (!fork()) {
+		close(changed[1]);
+		_exit(read(changed[0], &byte, 1) || evict_self(HOLDER));
+	}
+
+	REQUIRE(!seteuid(0) && !setuid(second_uid));
+	if (executes)
+		REQUIRE(!execl("/proc/self/exe", "api_signal", "await-leave", NULL));
+	close(changed[1]);
+	await_leave();
+}
+
+static int run_as(uid_t first, uid_t second, int clone_flags)
+{
+	first_uid = first;
+	second_uid = second;
+	return run(changes_user, clone_flags);
+}
+
+TEST(same_program_is_killed_as_any_user)
+{
+	EXPECT_EQ(KILLED, run_as(ALICE, BOB, 0));
+}
+
+TEST(next_program_is_killed_only_with_permission)
+{
+	executes = true;
+	EXPECT_EQ(SURVIVED, run_as(ALICE, 0, 0));
+	EXPECT_EQ(SURVIVED, run_as(ALICE, 0, CLONE_NEWPID));
+	EXPECT_EQ(KILLED, run_as(ALICE, ALICE, CLONE_NEWPID));
+	EXPECT_EQ(KILLED, run_as(0, ALICE, CLONE_NEWPID));
+}
+
+static void __attribute__((constructor)) continue_after_exec(int argc, char **argv)
+{
+	if (argc == 2 && !strcmp(argv[1], "await-leave")) {
+		await_leave();
+		_exit(0);
+	}
+}
+
+TEST_HARNESS_MAIN
