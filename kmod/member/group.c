@@ -102,7 +102,7 @@ static void gsk_group_member_rejoined(struct gsk_sock *gsk)
 	 */
 	gsk_stable_lost(gsk);
 	gsk->query.rejoins++;
-	gsk->hold.turn = false;
+	gsk->hold.holder.turn = false;
 	gsk_hold_schedule(gsk);
 
 	/*

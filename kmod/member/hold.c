@@ -1,16 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * The times of a member with GROUP_HOLD; see "Holds" in group(7). They run in the kernel,
- * because the process may be stopped or dead. engine/directory/hold.c has the side of the
- * other nodes.
- *
- *	waiting --view--> turn --option--> held <--confirmed-- outage
- *	                   |                | '----no lease----> |
- *	       not taken   |                | evicted, or        | tolerance over,
- *	       in time     |                v closed             | or not confirmed
- *	                   |             stopping <--------------'
- *	                   v                | stop time over, or released
- *	                  gone <------------'
+ * because the process may be stopped or dead. engine/directory/holder.c makes the decisions,
+ * and this file runs the timer and carries them out.
  *
  * Callers hold gn->lock, and call gsk_wake_flush() after they have dropped it.
  */
@@ -19,8 +11,7 @@
 #include "member/sock.h"
 #include "member/wake.h"
 
-/* How often a holder checks whether its outage is over, which no action reports. */
-#define GSK_HOLD_RECHECK_NS (100 * NSEC_PER_MSEC)
+static_assert(GPE_TURN_MS == GROUP_TURN_MS);
 
 /* Dequeue the timer, unless its callback is running. The caller has a reference. */
 static void gsk_hold_try_to_disarm(struct gsk_sock *gsk)
@@ -78,64 +69,27 @@ void gsk_hold_timer_expired(struct gsk_sock *gsk)
 static u64 gsk_hold_check_turn(struct gsk_sock *gsk, u64 now)
 {
 	struct gsk_sock_hold *hold = &gsk->hold;
+	u64 next;
 
-	if (!hold->turn || gsk->evicting || gsk->leaving || gsk->gone)
+	if (gsk->evicting || gsk->leaving || gsk->gone)
 		return U64_MAX;
-	if (now < hold->turn_end)
-		return hold->turn_end;
 
-	hold->late = true;
+	next = gpe_holder_check_turn(&hold->holder, now);
+	if (!hold->holder.late)
+		return next;
+
 	gsk->evicting = GPE_REASON_OVERRUN;
 	gsk_queue_schedule_evict(gsk);
 	return U64_MAX;
 }
 
-/* The hold is lost. Begin the stop time, at @now unless the tolerance has ended before. */
-static void gsk_hold_lose(struct gsk_sock *gsk, u64 now)
+/* Tell the holder that its stop time has begun. */
+static void gsk_hold_lose(struct gsk_sock *gsk)
 {
-	struct gsk_sock_hold *hold = &gsk->hold;
-	u64 lost = hold->outage_end ? min(hold->outage_end, now) : now;
-
-	hold->stop_end = lost + (u64)hold->opt.stop_ms * NSEC_PER_MSEC;
-	hold->leave_at = hold->stop_end + GPE_HOLD_MARGIN_MS * NSEC_PER_MSEC;
-
 	if (!gsk->evicting)
 		gsk->evicting = GPE_REASON_EVICTED;
 	gsk_signal_queue(gsk);
 	gsk_wake_sock(gsk, GSK_WAKE_STATE);
-}
-
-/* Follow the outages of a holder, which may lose it the hold. Return the next check. */
-static u64 gsk_hold_check_outage(struct gsk_sock *gsk,
-				 const struct gpe_hold_state *state, u64 now)
-{
-	struct gsk_sock_hold *hold = &gsk->hold;
-
-	/* The others cannot wait out the tolerance of a holder that they may not know. */
-	if (state->interrupted && !hold->outage_end) {
-		hold->outage_end = max(state->lease_end_ns, 1ULL);
-		if (state->recorded)
-			hold->outage_end +=
-				(u64)hold->opt.tolerance_ms * NSEC_PER_MSEC;
-	}
-
-	/*
-	 * Unless the cluster was still waiting for this holder when it rejoined, with
-	 * the whole stop time to spare, another may have been granted the lock.
-	 */
-	if (state->slack_ms < hold->opt.stop_ms || state->forced) {
-		gsk_hold_lose(gsk, now);
-		return now;
-	}
-
-	if (!state->interrupted && state->recorded)
-		hold->outage_end = 0;
-	if (!hold->outage_end)
-		return U64_MAX;
-
-	if (now >= hold->outage_end)
-		gsk_hold_lose(gsk, now);
-	return min(hold->outage_end, now + GSK_HOLD_RECHECK_NS);
 }
 
 /* Carry out the end of the stop time. Return the time of the next step. */
@@ -147,35 +101,29 @@ static u64 gsk_hold_check_stop(struct gsk_sock *gsk, u64 now)
 		return U64_MAX;
 
 	if (hold->opt.flags & GROUP_HOLD_KILL && !hold->killed) {
-		if (now < hold->stop_end)
-			return hold->stop_end;
+		if (now < hold->holder.stop_end)
+			return hold->holder.stop_end;
 		hold->killed = true;
 		gsk_signal_kill(gsk);
 	}
 
 	/* The timer's callback submits the leave. */
-	return gsk->gone || hold->left ? U64_MAX : hold->leave_at;
+	return gsk->gone || hold->left ? U64_MAX : hold->holder.leave_at;
 }
 
 static u64 gsk_hold_check_holder(struct gsk_sock *gsk, u64 now)
 {
 	struct gsk_sock_hold *hold = &gsk->hold;
-	struct gpe_hold_state state = {};
-	u64 next = U64_MAX;
+	bool was_lost = hold->holder.stop_end;
+	u64 next;
 
-	if (!gsk->gone)
-		state = gpe_hold_state(gsk->gn->node, gsk->local, now);
-	if (!hold->stop_end && !gsk->gone)
-		next = gsk_hold_check_outage(gsk, &state, now);
-	if (!hold->stop_end && (gsk->evicting || gsk->closed || gsk->gone))
-		gsk_hold_lose(gsk, now);
-	if (!hold->stop_end)
+	next = gpe_holder_check(&hold->holder, gsk->gn->node, gsk->local,
+				gsk->evicting || gsk->closed, now);
+	if (!hold->holder.stop_end)
 		return next;
 
-	if (state.forced) {
-		hold->stop_end = min(hold->stop_end, now);
-		hold->leave_at = min(hold->leave_at, now);
-	}
+	if (!was_lost)
+		gsk_hold_lose(gsk);
 	return gsk_hold_check_stop(gsk, now);
 }
 
@@ -208,13 +156,6 @@ void gsk_hold_schedule(struct gsk_sock *gsk)
 		gsk_hold_set_timer(gsk, 0);
 }
 
-/* Give the member GROUP_TURN_MS from now to take its turn. */
-void gsk_hold_renew_turn(struct gsk_sock *gsk)
-{
-	gsk->hold.turn_end =
-		ktime_get_boottime_ns() + GROUP_TURN_MS * NSEC_PER_MSEC;
-}
-
 /*
  * Let the local members whose turn comes in @view read it. The other waiters sleep on,
  * so that the cost of a release does not grow with the queue.
@@ -233,12 +174,13 @@ void gsk_holds_view(struct gsk_net *gn, struct gsk_group *grp,
 
 		gsk = xa_load(&gn->socks, m->addr.port);
 		if (!gsk || gsk->grp != grp || !gsk->hold.opt.count ||
-		    gsk->hold.turn)
+		    gsk->hold.holder.turn)
 			continue;
 
-		gsk->hold.turn = true;
+		gsk->hold.holder.turn = true;
 		gsk->hold.behind = false;
-		gsk_hold_renew_turn(gsk);
+		gpe_holder_renew_turn(&gsk->hold.holder,
+				      ktime_get_boottime_ns());
 		if (!gsk_is_holder(&gsk->hold))
 			gsk_hold_update(gsk);
 	}

@@ -300,7 +300,7 @@ static void gsk_queue_view_read(struct gsk_sock *gsk)
 	}
 
 	/* A waiter skips the views until its turn. Each would otherwise pin one of its own. */
-	gsk->hold.behind = gsk->hold.opt.count && !gsk->hold.turn;
+	gsk->hold.behind = gsk->hold.opt.count && !gsk->hold.holder.turn;
 	if (gsk->hold.behind) {
 		gpe_view_put(gsk->rxq.view_read);
 		gsk->rxq.view_read = NULL;

@@ -27,8 +27,8 @@ static enum hrtimer_restart gsk_hold_timer(struct hrtimer *timer)
 	}
 
 	gsk_hold_update(gsk);
-	leaves = gsk_is_holder(hold) && hold->stop_end && !gsk->gone &&
-		 ktime_get_boottime_ns() >= hold->leave_at;
+	leaves = gsk_is_holder(hold) && !gsk->gone &&
+		 gpe_holder_must_leave(&hold->holder, ktime_get_boottime_ns());
 	if (leaves) {
 		ev.leave.handle = &gsk->local;
 		ev.leave.reason = hold->reason ?: gsk->evicting;
@@ -73,6 +73,8 @@ static int gsk_hold_set_unbound(struct gsk_sock *gsk,
 
 	spin_lock_bh(&gsk->gn->lock);
 	gsk->hold.opt = *opt;
+	gsk->hold.holder.times.tolerance_ms = opt->tolerance_ms;
+	gsk->hold.holder.times.stop_ms = opt->stop_ms;
 	spin_unlock_bh(&gsk->gn->lock);
 	return 0;
 }
@@ -105,9 +107,10 @@ static bool gsk_hold_may_take(struct gsk_sock *gsk)
 {
 	u64 now = ktime_get_boottime_ns();
 
-	if (!gsk->hold.turn || gsk->evicting || gsk->leaving || gsk->gone)
+	if (gsk->evicting || gsk->leaving || gsk->gone)
 		return false;
-	return !gpe_hold_state(gsk->gn->node, gsk->local, now).interrupted;
+	return gpe_holder_may_take(&gsk->hold.holder, gsk->gn->node, gsk->local,
+				   now);
 }
 
 /* Change the flags of a member, which may begin or end its hold. Return 0 or -EAGAIN. */
@@ -124,8 +127,7 @@ static int gsk_hold_set_flags(struct gsk_sock *gsk, u32 flags)
 
 	hold->opt.flags = flags;
 	if (changes) {
-		hold->outage_end = 0;
-		gsk_hold_renew_turn(gsk);
+		gpe_holder_changed(&hold->holder, ktime_get_boottime_ns());
 		ev.hold = (struct gpe_ev_hold){ &gsk->local, held };
 		gsk_run_locked(gsk->gn, &ev);
 	}
@@ -168,8 +170,7 @@ int gsk_hold_set(struct gsk_sock *gsk, const struct group_hold *opt)
 /* Return the ms from @now until the holder must have stopped, whatever happens next. */
 static s32 gsk_hold_remaining(const struct gsk_sock_hold *hold, u64 now)
 {
-	u64 stop_ns = (u64)hold->opt.stop_ms * NSEC_PER_MSEC;
-	u64 end = hold->stop_end ?: now + stop_ns;
+	u64 end = gpe_holder_deadline(&hold->holder, now);
 
 	if (end >= now)
 		return div_u64(end - now, NSEC_PER_MSEC);
@@ -213,12 +214,13 @@ int gsk_hold_get(struct gsk_sock *gsk, struct group_hold_status *status)
 
 	spin_lock_bh(&gsk->gn->lock);
 	now = ktime_get_boottime_ns();
-	gsk_hold_renew_turn(gsk);
+	gpe_holder_renew_turn(&hold->holder, now);
 	gsk_hold_update(gsk);
 
-	if (hold->late)
+	if (hold->holder.late)
 		status->flags |= GROUP_HOLD_IS_LATE;
-	if (hold->outage_end && hold->outage_end <= hold->stop_end)
+	if (hold->holder.outage_end &&
+	    hold->holder.outage_end <= hold->holder.stop_end)
 		status->flags |= GROUP_HOLD_IS_CUT_OFF;
 	if (gsk_is_holder(hold))
 		status->remaining_ms = gsk_hold_remaining(hold, now);
