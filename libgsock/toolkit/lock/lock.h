@@ -14,11 +14,6 @@
 
 /* A fencing token is a view id in hexadecimal. */
 #define LOCK_TOKEN_LEN 32
-/*
- * No lock is granted for this long after a node view. It is the default stop time, plus a
- * margin for scheduling and for killing the holder.
- */
-#define LOCK_GUARD_MS (GSOCK_LOCK_STOP_MS + 100)
 
 /**
  * struct lock_slot - a place in the queue of one lock
@@ -99,12 +94,6 @@ enum lock_member {
 	LOCK_RESUMED, /* a holder that has rejoined, and keeps its turn */
 };
 
-/* The @n requests before some place in a queue, and their common @count; 1 if they differ. */
-struct lock_ahead {
-	uint32_t n;
-	uint32_t count;
-};
-
 /* Store "@kind:@name" in @group; hash a name that a group cannot have. 0 or -EINVAL. */
 int kit_group_name(struct gsock_loop *loop, const char *kind, const char *name,
 		   char group[GROUP_NAME_MAX + 1]);
@@ -128,8 +117,6 @@ void lock_report(struct gsock_lock *lock, int state);
 enum lock_member lock_read_member(struct lock_slot *slot,
 				  const struct group_member *member,
 				  struct gsock_lock_entry *entry);
-/* Put a request with @count behind @ahead. Return whether it is its turn. */
-bool lock_queue_up(struct lock_ahead *ahead, uint32_t count);
 /* Return whether any socket of a request has an event that was not read yet. */
 bool lock_has_unread_events(const struct gsock_lock *lock);
 /* Return the slot for spec @index of a request that was granted, or NULL. */

@@ -12,8 +12,6 @@
 
 /* The pause between two probes of a group that does not exist. */
 #define PROBE_INTERVAL_MS 250
-/* After this time without a result, the user learns that the cluster is slow. */
-#define PROBE_OVERDUE_MS 2000
 
 static void probe_closed(void *arg, int err)
 {
@@ -64,7 +62,7 @@ static void probe_timer(struct kit_timer *timer)
 	}
 
 	/* Unlike a join, a client's connection does not create the group. */
-	kit_timer_start(o->loop, timer, PROBE_OVERDUE_MS);
+	kit_timer_start(o->loop, timer, OBSERVER_OVERDUE_MS);
 	err = kit_open(o->loop, &config, &ops, o, &o->probe);
 	if (err)
 		probe_closed(o, err);

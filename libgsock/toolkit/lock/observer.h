@@ -8,6 +8,9 @@
 
 #include "port/port.h"
 
+/* If a probe or a join takes this long, its node may be cut off, and the user is told. */
+#define OBSERVER_OVERDUE_MS 2000
+
 /**
  * struct observer - the user sets the fields up to @arg, and zeroes the others
  * @loop: the loop

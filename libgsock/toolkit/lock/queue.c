@@ -78,19 +78,6 @@ enum lock_member lock_read_member(struct lock_slot *slot,
 	return id.hold_flags & GROUP_HOLD_HELD ? LOCK_RESUMED : LOCK_REQUEST;
 }
 
-/*
- * It is a request's turn if all earlier requests have the same count as itself, and are
- * fewer than that count. So once one request has to wait, all later ones wait too (L1).
- */
-bool lock_queue_up(struct lock_ahead *ahead, uint32_t count)
-{
-	bool same_count = !ahead->n || ahead->count == count;
-
-	ahead->count = same_count ? count : 1;
-	ahead->n++;
-	return same_count && ahead->n <= count;
-}
-
 bool lock_has_unread_events(const struct gsock_lock *lock)
 {
 	unsigned int i;

@@ -5,7 +5,7 @@
  * what they read; advance() acts on it once a socket has nothing more to read.
  *
  * The view of a lock's group is its queue, and a request's turn has come when
- * no earlier member excludes it (queue.c). A slot is the request's socket in
+ * no earlier member excludes it (grant.c). A slot is the request's socket in
  * one such group. The kernel keeps the times of a holder, and evicts it when its
  * node has been out of touch for longer than the tolerance. It also remembers the
  * holders that are in no view any more. The rules L1 to L10 are in toolkit.rst.
@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include "lock/grant.h"
 #include "lock/lock.h"
 #include "port/sized.h"
 
@@ -24,16 +25,6 @@
 #define KEEP_TURN_MS (GROUP_TURN_MS / 8)
 /* How often it looks while it waits only for a round trip between the nodes. */
 #define ROUND_TRIP_MS 2
-
-/* What a request waits for in one queue. */
-enum obstacle {
-	NOTHING,
-	QUORUM, /* a view, or the end of a suspension */
-	HOLDER, /* a holder or an earlier request that is in the view */
-	ABSENT_HOLDER, /* one that was lost with its node */
-	UNKNOWN_HOLDER, /* any that a new cluster cannot know of */
-	AGREEMENT, /* all nodes have to learn the times, and to state their maxima */
-};
 
 static const struct kit_sock_ops request_ops;
 
@@ -49,18 +40,10 @@ static struct lock_slot *awaited_slot(struct gsock_lock *lock)
 	return NULL;
 }
 
-static bool has_default_times(const struct lock_slot *slot)
-{
-	return slot->hold.tolerance_ms <= GSOCK_LOCK_TOLERANCE_MS &&
-	       slot->hold.stop_ms <= GSOCK_LOCK_STOP_MS;
-}
-
 /* Ask the kernel about the rivals of @slot, and return what the request waits for. */
 static enum obstacle find_obstacle(struct lock_slot *slot)
 {
 	struct group_hold_status *status = &slot->status;
-	struct lock_ahead rivals;
-	bool agreed;
 
 	if (!slot->sock || !slot->has_view)
 		return QUORUM;
@@ -68,25 +51,7 @@ static enum obstacle find_obstacle(struct lock_slot *slot)
 	kit_get_hold(slot->sock, status);
 	if (slot->suspended)
 		return QUORUM;
-
-	/* A holder that is absent, or has rejoined, is not ahead in the view (L4, L6). */
-	rivals = (struct lock_ahead){ status->rivals, status->count };
-	if (!lock_queue_up(&rivals, slot->hold.count))
-		return status->absent == status->rivals ? ABSENT_HOLDER :
-							  HOLDER;
-	if (!slot->turn)
-		return QUORUM;
-
-	agreed = status->max_stop_ms;
-	if (status->flags & GROUP_HOLD_IS_UNKNOWN)
-		return agreed ? UNKNOWN_HOLDER : AGREEMENT;
-
-	/* The others would not wait for longer times unless they knew them (L9). */
-	if (has_default_times(slot))
-		return NOTHING;
-	if (!agreed || !(status->flags & GROUP_HOLD_IS_RECORDED))
-		return AGREEMENT;
-	return NOTHING;
+	return lock_obstacle(&slot->hold, status, slot->turn);
 }
 
 /* Return the first obstacle of the request, and its slot in *@at. Keep all its turns. */
@@ -177,15 +142,11 @@ static void deadline_expired(struct kit_timer *timer)
 	give_up(container_of(timer, struct gsock_lock, deadline));
 }
 
-/* A new cluster waits for the maxima of its own nodes, whichever those are (L9). */
 static int check_maxima(const struct lock_slot *slot)
 {
 	const struct group_hold_status *status = &slot->status;
 
-	if (!status->max_stop_ms)
-		return 0;
-	if (slot->hold.tolerance_ms <= status->max_tolerance_ms &&
-	    slot->hold.stop_ms <= status->max_stop_ms)
+	if (!lock_exceeds_maxima(&slot->hold, status))
 		return 0;
 
 	return kit_fail(slot->lock->loop, -ERANGE,
@@ -223,7 +184,7 @@ static int take_turns(struct gsock_lock *lock)
  */
 static int try_grant(struct gsock_lock *lock)
 {
-	uint64_t view_age;
+	uint64_t view_age, guard_ms;
 	unsigned int i;
 	int err;
 
@@ -232,16 +193,13 @@ static int try_grant(struct gsock_lock *lock)
 	if (err)
 		return err;
 
-	/*
-	 * A node that was just excluded may have had a holder whose join no other node
-	 * has seen. That one had no tolerance, and the default stop time (L6).
-	 */
 	err = kit_view_age(lock->loop, &view_age);
 	if (err)
 		return err;
-	if (view_age < LOCK_GUARD_MS) {
-		kit_timer_start(lock->loop, &lock->guard,
-				LOCK_GUARD_MS - view_age);
+
+	guard_ms = lock_guard_ms(view_age);
+	if (guard_ms) {
+		kit_timer_start(lock->loop, &lock->guard, guard_ms);
 		return -EINPROGRESS;
 	}
 

@@ -11,14 +11,13 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include "lock/grant.h"
 #include "lock/lock.h"
 
 /* An eviction can be lost, so a break repeats it until its victims have left. */
 #define EVICT_RETRY_MS 50
 /* How often a watch looks whether a new cluster still waits for unknown holders. */
 #define UNKNOWN_RETRY_MS 500
-/* If the join of a watch takes this long, its last queue no longer counts as known. */
-#define JOIN_OVERDUE_MS 2000
 
 static void append(struct gsock_lock *lock, struct lock_ahead *ahead,
 		   const struct gsock_lock_entry *entry, struct kit_addr addr)
@@ -216,9 +215,9 @@ static uint64_t guard_remaining(struct gsock_loop *loop)
 {
 	uint64_t view_age;
 
-	if (kit_view_age(loop, &view_age) || view_age >= LOCK_GUARD_MS)
+	if (kit_view_age(loop, &view_age))
 		return 0;
-	return LOCK_GUARD_MS - view_age;
+	return lock_guard_ms(view_age);
 }
 
 static void watch_view(void *arg, const struct group_event *ev,
@@ -319,7 +318,8 @@ static void watch_join(void *arg)
 	if (err)
 		watch_report(slot, err);
 	else if (!lock->state)
-		kit_timer_start(lock->loop, &lock->deadline, JOIN_OVERDUE_MS);
+		kit_timer_start(lock->loop, &lock->deadline,
+				OBSERVER_OVERDUE_MS);
 }
 
 /*
