@@ -38,6 +38,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 ENGINE = Path('kmod/engine')
+# The engine's simulator also runs this file of the toolkit.
+LOCK_RULES = Path('libgsock/toolkit/lock/grant.c')
 ENGINE_MUTANTS = Path('selftests/sim/mutants')
 SEPARATE_MUTANTS = ('selftests/toolkit/mutants/*.txt', 'selftests/net/lock_mutants.txt',
                     'selftests/unit/mutants.txt', 'selftests/corosync/mutants/*.txt')
@@ -244,14 +246,18 @@ def all_errors():
 
 
 def write_engine(folder):
-    """Replace `folder` by a copy of the engine with all its mutants."""
+    """Replace `folder` by a copy of the engine with all its mutants; put LOCK_RULES beside it."""
     engine = parse_engine()
     if errors := list(apply_errors(engine.values())):
         raise MutantError('\n'.join(errors))
     shutil.rmtree(folder, ignore_errors=True)
     shutil.copytree(ENGINE, folder, copy_function=shutil.copyfile)
     for file, mutants in engine.items():
-        (folder / file.relative_to(ENGINE)).write_text(apply(mutants))
+        if file == LOCK_RULES:
+            copy = folder.parent / file.name
+        else:
+            copy = folder / file.relative_to(ENGINE)
+        copy.write_text(apply(mutants))
 
 
 def main():

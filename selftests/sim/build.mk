@@ -2,9 +2,10 @@
 # The simulator and its variants.
 .PHONY: sim mutants-syntax
 
-SIM_INC := $(ENGINE_INC) -Iselftests/sim -Iselftests/checker
+SIM_INC := $(ENGINE_INC) -Iselftests/sim -Iselftests/checker -Ilibgsock/include -Ilibgsock/toolkit
 sim_src := $(wildcard selftests/sim/*.c selftests/sim/*/*.c)
-sim_lib_src := $(engine_src) $(shim_src) $(host_src) $(checker_src)
+grant_src := libgsock/toolkit/lock/grant.c
+sim_lib_src := $(engine_src) $(shim_src) $(host_src) $(checker_src) $(grant_src)
 
 # $(eval $(call sim_rule,NAME,FLAGS,SOURCES,OBJECTS)): build $(B)/NAME from SOURCES and
 # from OBJECTS that it shares with another program.
@@ -25,13 +26,14 @@ $(eval $(call sim_rule,sim-lto,$(SIM_CFLAGS) -flto=auto,$(sim_src) $(sim_lib_src
 slice_src := $(shell grep -l GPE_OPEN_SLICE $(sim_src) $(sim_lib_src))
 $(eval $(call sim_rule,sim-slices,$(SIM_CFLAGS) -DGPE_OPEN_SLICE=1,$(slice_src), \
 	$(call objects,$(B)/obj/sim,$(filter-out $(slice_src),$(sim_src) $(sim_lib_src)))))
-$(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1,$(sort $(slice_src) $(sim_src)), \
-	$(call objects,$(B)/unit/obj,$(filter-out $(slice_src),$(sim_lib_src)))))
+$(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1, \
+	$(sort $(slice_src) $(sim_src) $(grant_src)), \
+	$(call objects,$(B)/unit/obj,$(filter-out $(slice_src) $(grant_src),$(sim_lib_src)))))
 
-# sim-mutants is built from a copy of the engine to which the mutants are applied.
-mutant_src := $(engine_src:kmod/engine/%=$(B)/mutants/engine/%)
+# sim-mutants is built from a copy of the engine and of grant.c, with the mutants applied.
+mutant_src := $(engine_src:kmod/engine/%=$(B)/mutants/engine/%) $(B)/mutants/grant.c
 $(B)/mutants/stamp: $(wildcard kmod/engine/*.[ch] kmod/engine/*/*.[ch] \
-		selftests/sim/mutants/*.txt) selftests/lib/mutate.py
+		selftests/sim/mutants/*.txt) $(grant_src) selftests/lib/mutate.py
 	@selftests/lib/mutate.py --engine $(@D)
 	@touch $@
 $(mutant_src): $(B)/mutants/stamp ;

@@ -492,8 +492,8 @@ void sim_fault(void)
 	if (!S.faults)
 		return;
 	sim_rng_select(SIM_FAULT, nr, 0, 0);
-	sim_schedule(S.now + (50 + sim_rand(400)) * SIM_MS, SIM_EV_FAULT, 0, 0,
-		     NULL);
+	sim_schedule(S.now + (50 + sim_rand(400)) * SIM_MS * S.fault_spacing,
+		     SIM_EV_FAULT, 0, 0, NULL);
 	for (i = 0; i < ARRAY_SIZE(faults) && !S.failed; i++) {
 		sim_rng_select(SIM_FAULT, nr, i + 1, 0);
 		if (sim_chance(*faults[i].chance) &&

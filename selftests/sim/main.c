@@ -7,6 +7,9 @@
  *   --procs N		number of processes; 2 by default
  *   --nodes N --groups N	fix these numbers instead of drawing them; with
  *			more than 7 nodes, odd seeds reach them before any fault
+ *   --holders		give every random run holders of locks, instead of half
+ *   --no-holders	give none holders; implied by --nodes, --groups,
+ *			--history and --corpus
  *   --seconds S		start no seed after S seconds or after a failure,
  *			and print how many consecutive seeds passed
  *   --no-shrink		do not shrink the first failing seed (shrink.c)
@@ -57,6 +60,8 @@ static struct sim_case request;
  * @by_proxy: runs in which a lease was extended by proxy
  * @bulk_multicasts, @bulk_unicasts: runs with that field of struct sim set
  * @mcast_used, @mcast_lost: likewise
+ * @with_holders: runs with holders
+ * @lock_stats: sums of sim.lock_stats
  * @hash: sum of the seeds' hashes, which is independent of their order
  * @proc: per process: the current seed (0 when finished), and its first failed
  *	seed
@@ -82,6 +87,8 @@ struct tally {
 	u64 bulk_unicasts;
 	u64 mcast_used;
 	u64 mcast_lost;
+	u64 with_holders;
+	u64 lock_stats[LOCK_STATS];
 	bool hashed;
 	u64 hash;
 	struct sim_max max;
@@ -200,12 +207,20 @@ void sim_trace_group(u32 group, const char *fmt, ...)
 	va_end(ap);
 }
 
+static const char *holders_option(void)
+{
+	if (request.scenario || request.holders == SIM_HOLDERS_DRAWN)
+		return "";
+	return request.holders == SIM_HOLDERS_ALL ? " --holders" : " --no-holders";
+}
+
 /* Return the command line that repeats the current run. */
 static const char *replay(void)
 {
 	static char text[160];
 	u32 at = snprintf(text, sizeof(text),
-			  "replay: build/sim --seeds 1 --first %llu", S.seed);
+			  "replay: build/sim --seeds 1 --first %llu%s", S.seed,
+			  holders_option());
 
 	if (request.scenario)
 		at += snprintf(text + at, sizeof(text) - at, " --scenario %s",
@@ -239,7 +254,11 @@ static void atomic_max(u32 *max, u32 n)
 static void report(struct tally *t, u64 seed)
 {
 	bool first;
+	u32 i;
 
+	__atomic_add_fetch(&t->with_holders, S.holders, __ATOMIC_RELAXED);
+	for (i = 0; i < LOCK_STATS; i++)
+		__atomic_add_fetch(&t->lock_stats[i], S.lock_stats[i], __ATOMIC_RELAXED);
 	atomic_max(&t->max.nodes, S.max.nodes);
 	atomic_max(&t->max.groups, S.max.groups);
 	atomic_max(&t->max.regions, S.max.regions);
@@ -395,6 +414,16 @@ static const struct {
 #undef X
 };
 
+/* Only the mutants of locks need holders, which would slow the search for the others. */
+static enum sim_holders holders_for_mutant(void)
+{
+	const char *property = mutants[gpe_mutant].property;
+
+	if (!strcmp(property, "overlap") || !strcmp(property, "lock-progress"))
+		return SIM_HOLDERS_ALL;
+	return SIM_HOLDERS_NONE;
+}
+
 static void select_mutant(const char *opt, const char *name)
 {
 	u32 i;
@@ -402,6 +431,8 @@ static void select_mutant(const char *opt, const char *name)
 	for (i = 1; i < ARRAY_SIZE(mutants); i++)
 		if (!strcmp(mutants[i].name, name)) {
 			gpe_mutant = i;
+			if (request.holders == SIM_HOLDERS_DRAWN)
+				request.holders = holders_for_mutant();
 			return;
 		}
 	fprintf(stderr, "sim: %s: unknown mutant %s; choose one of:\n", opt,
@@ -453,6 +484,7 @@ static bool catch_mutant(struct tally *t, u32 nr, u64 seeds, u64 first)
 	tally_reset(t);
 	t->target = mutants[nr].property;
 	gpe_mutant = nr;
+	request.holders = holders_for_mutant();
 	catch_in_scenarios(t, true, 40, first, seeds);
 	catch_in_seeds(t, first, seeds / 10, seeds);
 	if (!t->caught)
@@ -567,6 +599,35 @@ static bool report_bulk(const struct tally *t)
 	return false;
 }
 
+/* Likewise for locks. */
+static bool report_locks(const struct tally *t)
+{
+	static const char *const names[LOCK_STATS] = {
+		[LOCK_GRANTS] = "grants",
+		[LOCK_OUTAGES_SURVIVED] = "outages that a holder survived",
+		[LOCK_LOSSES] = "locks lost in an outage",
+		[LOCK_DEATHS] = "holders closed without a release",
+		[LOCK_EVICTIONS] = "holders evicted by a break",
+		[LOCK_FORCED_BREAKS] = "forced breaks",
+		[LOCK_MISSED_TURNS] = "waiters evicted for missing their turn",
+	};
+	u64 rarest = U64_MAX;
+	u32 i;
+
+	if (request.scenario || request.holders == SIM_HOLDERS_NONE)
+		return true;
+
+	printf("sim: %llu seeds had holders, with\n", t->with_holders);
+	for (i = 0; i < LOCK_STATS; i++) {
+		printf("sim: %8llu %s\n", t->lock_stats[i], names[i]);
+		rarest = min(rarest, t->lock_stats[i]);
+	}
+	if (t->done < 400 || rarest >= t->done / 50)
+		return true;
+	printf("sim: those are too few\n");
+	return false;
+}
+
 static int run_range(struct tally *t, const struct sim_opts *o)
 {
 	double began = real_time();
@@ -604,6 +665,7 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 		printf("sim: %llu seeds had leases by proxy\n", t->by_proxy);
 	died += !report_multicast(t);
 	died += !report_bulk(t);
+	died += !report_locks(t);
 	printf("sim: up to %u nodes, %u groups, %u regions per node\n",
 	       t->max.nodes, t->max.groups, t->max.regions);
 	printf("sim: up to %u floors per epoch\n", t->max.floors);
@@ -622,13 +684,13 @@ int main(int argc, char **argv)
 		return sim_replay(o.replay);
 	if (o.pauses)
 		return sim_pauses();
+	request = o.first;
 	if (o.mutant)
 		select_mutant("--mutant", o.mutant);
 	if (o.history && !sim_hist_set_dir(o.history))
 		return 2;
 	if (o.corpus && !sim_corpus_set_dir(o.corpus))
 		return 2;
-	request = o.first;
 	t = mmap(NULL, sizeof(*t), PROT_READ | PROT_WRITE,
 		 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (t == MAP_FAILED)

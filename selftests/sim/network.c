@@ -101,6 +101,9 @@ static void dispatch(struct sim_node *n, const struct host_event *ev)
 	case SIM_EV_DISK:
 		disk_finish_write(n, ev->path);
 		break;
+	case SIM_EV_HOLD:
+		locks_wake(n);
+		break;
 	case SIM_EV_FAULT:
 		sim_fault();
 		break;

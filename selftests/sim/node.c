@@ -137,6 +137,9 @@ static void receive(struct host_sock *base, const struct gpe_rec *rec)
 {
 	struct sim_sock *s = container_of(base, struct sim_sock, base);
 
+	if (locks_receive(stepping, base, rec))
+		return;
+
 	S.at_group = s->group + 1;
 	s->had_view = true;
 	if (s->no_rejoin && rec->type == GPE_REC_VIEW && check_is_suspended(s->member))
@@ -243,10 +246,13 @@ static void act(struct host *h, const struct gpe_act *a)
 		    a->gone.error != -ECONNRESET)
 			sim_violation("eviction", "a victim gets the error %d",
 				      a->gone.error);
-		gone(container_of(a->gone.cookie, struct sim_sock, base));
+		if (!locks_gone(n, a->gone.cookie))
+			gone(container_of(a->gone.cookie, struct sim_sock, base));
 		break;
 	case GPE_ACT_WAKE:
 		wake(n, a->wake.host, a->wake.perm);
+		if (a->wake.perm)
+			locks_perm_changed(n, a->wake.host);
 		break;
 	case GPE_ACT_CLIENT_LEFT:
 		departure_report(n, a);
@@ -406,6 +412,7 @@ void sim_node_rearm(struct sim_node *n)
 {
 	n->tick_at = 0;
 	arm(n);
+	locks_rearm(n);
 }
 
 /* Supply random bits with the same events as the module. */
@@ -628,6 +635,8 @@ void sim_node_init(struct sim_node *n, const struct host_ops *ops)
 	}
 	for (i = 0; i < S.n_socks; i++)
 		host_add_sock(&n->host, &n->sock[i].base);
+	if (S.holders)
+		locks_init(n);
 }
 
 void sim_node_destroy(struct sim_node *n)
@@ -635,6 +644,7 @@ void sim_node_destroy(struct sim_node *n)
 	host_destroy(&n->host);
 	free(n->groups);
 	free(n->sock);
+	free(n->locks);
 	free(n->validation);
 }
 
@@ -672,6 +682,7 @@ static bool engine_new(struct sim_node *n)
 			       .heartbeat_ns = S.heartbeat_ns,
 			       .detect_ns = S.detect_ns,
 			       .proto = n->proto,
+			       .hold_max = n->hold_max,
 			       .expected_votes = configured ? S.n_votes : 0 };
 	struct sim_node *copy = snapshot_begin(n);
 
@@ -778,6 +789,7 @@ void sim_node_crash(struct sim_node *n)
 	for (i = 0; i < S.n_socks; i++)
 		if (n->sock[i].base.bound)
 			sim_sock_free(&n->sock[i]);
+	locks_crash(n);
 	gpe_shim_holder = holder(n);
 	host_stop(&n->host);
 	chan_crash(n);

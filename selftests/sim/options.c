@@ -24,6 +24,8 @@ enum opt {
 	CATCH,
 	PAUSES,
 	REPLAY,
+	HOLDERS,
+	NO_HOLDERS,
 	HASH,
 	CORPUS,
 	N_OPTS
@@ -37,7 +39,9 @@ static const struct option opts[N_OPTS + 1] = {
 	{ "no-shrink", 0, NULL, NO_SHRINK }, { "history", 1, NULL, HISTORY },
 	{ "mutant", 1, NULL, MUTANT },	     { "mutants", 0, NULL, MUTANTS },
 	{ "catch", 1, NULL, CATCH },	     { "pauses", 0, NULL, PAUSES },
-	{ "replay", 1, NULL, REPLAY },	     { "hash", 0, NULL, HASH },
+	{ "replay", 1, NULL, REPLAY },	     { "holders", 0, NULL, HOLDERS },
+	{ "no-holders", 0, NULL, NO_HOLDERS },
+	{ "hash", 0, NULL, HASH },
 	{ "corpus", 1, NULL, CORPUS },
 };
 
@@ -55,6 +59,7 @@ static const struct {
 	{ PAUSES, 0 },
 	{ MUTANTS, RUN },
 	{ CATCH, RUN },
+	{ HOLDERS, ~(1U << NO_HOLDERS | 1U << CORPUS) },
 	{ SCENARIO, RUN | 1 << TRACE | 1 << NO_SHRINK | 1 << HISTORY |
 			    1 << MUTANT | 1 << HASH },
 };
@@ -74,7 +79,7 @@ void sim_usage_error(const char *fmt, ...)
 /* Return the names of the options in @mask. */
 static const char *names(u32 mask)
 {
-	static char text[200];
+	static char text[256];
 	size_t at = 0;
 	u32 i;
 
@@ -166,6 +171,12 @@ static void parse_option(struct sim_opts *o, enum opt opt)
 	case REPLAY:
 		o->replay = optarg;
 		break;
+	case HOLDERS:
+		o->first.holders = SIM_HOLDERS_ALL;
+		break;
+	case NO_HOLDERS:
+		o->first.holders = SIM_HOLDERS_NONE;
+		break;
 	case HASH:
 		o->hash = true;
 		break;
@@ -217,4 +228,9 @@ void sim_opts(int argc, char **argv, struct sim_opts *o)
 		sim_usage_error("\"%s\" is not an option; the options are%s",
 				argv[optind], names((1 << N_OPTS) - 1));
 	check_combination(o, given);
+
+	/* Locks would add to a given size, and files have no format for them. */
+	if (o->first.holders == SIM_HOLDERS_DRAWN &&
+	    (o->first.nodes || o->first.groups || o->history || o->corpus))
+		o->first.holders = SIM_HOLDERS_NONE;
 }

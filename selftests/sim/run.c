@@ -337,6 +337,36 @@ static void draw_slowness(bool plain)
 	S.rng = was;
 }
 
+/*
+ * Draw whether programs use locks. No lock can be exclusive if a clock stops, jumps or is
+ * rolled back with a snapshot, so a run has either those faults or holders.
+ */
+static void draw_holders(const struct sim_case *c)
+{
+	bool clocks_fail = S.mix.freeze || S.mix.jump || S.copied;
+	u64 was;
+
+	S.fault_spacing = 1;
+	if (c->scenario || c->holders == SIM_HOLDERS_NONE ||
+	    (clocks_fail && c->holders != SIM_HOLDERS_ALL))
+		return;
+
+	was = sim_rng_select(SIM_SETUP, 56, 0, 0);
+	S.mix.freeze = 0;
+	S.mix.jump = 0;
+	S.copied = 0;
+	locks_setup();
+
+	/* A lock passes on only if a quorum lasts for longer than the holder's times. */
+	if (!big() && sim_chance(500)) {
+		S.fault_spacing = 4;
+		S.mix.send /= S.fault_spacing;
+		S.mix.leave = DIV_ROUND_UP(S.mix.leave, S.fault_spacing);
+		S.mix.mass_change /= S.fault_spacing;
+	}
+	S.rng = was;
+}
+
 /* Apply --groups, with enough sockets for two members per group if possible. */
 static void set_groups(u32 groups)
 {
@@ -401,6 +431,7 @@ static void setup(const struct sim_case *c)
 	draw_disks(scenario);
 	draw_migration(scenario);
 	draw_slowness(scenario);
+	draw_holders(c);
 	S.xfers = !scenario;
 	/* With relays, few failed links would lead to the search for a clique. */
 	S.no_relay = !scenario && S.seed % 5 == 0;
@@ -632,6 +663,7 @@ static void run_slow_node(void)
 /* Start all nodes, and inject random faults for some seconds. */
 static void run_random_faults(const struct sim_case *c)
 {
+	u64 unit = S.fault_spacing * SIM_MS;
 	u32 i;
 
 	for (i = 0; i < S.n_nodes; i++)
@@ -640,8 +672,8 @@ static void run_random_faults(const struct sim_case *c)
 	if (c->nodes && big() && S.seed % 2)
 		grow_to_size(c->groups);
 	run_slow_node();
-	sim_schedule(S.now + 500 * SIM_MS, SIM_EV_FAULT, 0, 0, NULL);
-	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * SIM_MS);
+	sim_schedule(S.now + 500 * unit, SIM_EV_FAULT, 0, 0, NULL);
+	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * unit);
 }
 
 /* Return true if a program of @n has a transfer to finish, or has to leave its group. */
@@ -705,6 +737,8 @@ static void await_convergence(void)
 	unheard = dgram_probe();
 	if (unheard && converged())
 		dgram_violation(unheard, "does not reach all members");
+	if (S.holders)
+		locks_check_progress();
 	drain();
 }
 

@@ -39,6 +39,7 @@ enum {
 
 struct sim_chan;
 struct sim_client;
+struct sim_locks;
 struct sim_member;
 struct sim_validation;
 
@@ -198,6 +199,9 @@ struct sim_node {
 	u8 n_left[SIM_NODES];	/* per peer: times it left or failed to join */
 	struct sim_group *groups;
 	struct sim_sock *sock;
+	struct sim_locks *locks; /* NULL in a run without holders */
+	struct gpe_hold_times hold_max;
+	u32 lock_uid; /* the user who requests locks */
 	struct sim_chan *chans; /* see check/channel.c */
 	struct sim_validation *validation; /* see check/validation.c */
 	/* For check/primary.c: the epoch in which the node can vote, or 0. */
@@ -328,6 +332,18 @@ struct sim_max {
 	u32 floors;
 };
 
+/* What has happened to the locks of a run; main.c describes each. */
+enum lock_stat {
+	LOCK_GRANTS,
+	LOCK_OUTAGES_SURVIVED,
+	LOCK_LOSSES,
+	LOCK_DEATHS,
+	LOCK_EVICTIONS,
+	LOCK_FORCED_BREAKS,
+	LOCK_MISSED_TURNS,
+	LOCK_STATS
+};
+
 /* What a scenario's packet filter does with a packet. */
 enum sim_tap {
 	SIM_PASS,
@@ -397,6 +413,9 @@ struct sim {
 	bool clone; /* with @migration: the last node has the id of the first */
 	u32 moves; /* paths that have migrated */
 	u64 nic_down[SIM_NETWORKS]; /* per network: nodes whose NIC is down */
+	bool holders; /* programs use locks; see holder/holder.h */
+	u64 lock_stats[LOCK_STATS];
+	u32 fault_spacing; /* factor for the times between random faults */
 	bool no_relay; /* the network drops the datagrams for relays */
 	bool relayed; /* a relay has forwarded DATA */
 	bool failed;
@@ -490,10 +509,14 @@ enum sim_decision {
 	SIM_UNUSED,
 	SIM_CHOWN,
 	SIM_EVICT,
+	SIM_LOCK,
 };
 u64 sim_rng_select(enum sim_decision kind, u32 a, u32 b, u32 c);
 
 struct sim_scenario;
+
+/* Which random runs have holders of locks; see draw_holders(). */
+enum sim_holders { SIM_HOLDERS_DRAWN, SIM_HOLDERS_ALL, SIM_HOLDERS_NONE };
 
 /*
  * Parameters of one run. If @nodes or @groups is 0, the seed determines the
@@ -504,6 +527,7 @@ struct sim_case {
 	u32 nodes;
 	u32 groups;
 	const struct sim_scenario *scenario;
+	enum sim_holders holders;
 };
 
 /* shrink.c */
@@ -525,6 +549,7 @@ enum sim_ev_type {
 	SIM_EV_WAKE,
 	SIM_EV_START,
 	SIM_EV_DISK,
+	SIM_EV_HOLD,
 	SIM_EV_FAULT,
 	SIM_EV_UNDO,
 	SIM_EV_INJECT, /* a packet from the attacker */
@@ -683,6 +708,25 @@ void sim_retry(struct sim_sock *s);
 /* Return the checker's id for the copy of message @id that is addressed to @s. */
 u64 sim_dst_msg_id(const struct sim_sock *s, u64 id);
 void sim_read(struct sim_node *n, bool all);
+
+/* holder/program.c */
+/* Give the run holders, and draw their habits. Call this before any node starts. */
+void locks_setup(void);
+void locks_work(struct sim_node *n);
+/* After the faults: check that all queues move on, and that each lock can be taken. */
+void locks_check_progress(void);
+
+/* holder/socket.c */
+void locks_init(struct sim_node *n);
+void locks_crash(struct sim_node *n);
+/* Run the timers of @n that have expired, and its programs. */
+void locks_wake(struct sim_node *n);
+void locks_rearm(struct sim_node *n);
+void locks_perm_changed(struct sim_node *n, const struct host_group *g);
+/* These two return false if @base is not the socket of a lock. */
+bool locks_receive(struct sim_node *n, struct host_sock *base,
+		   const struct gpe_rec *rec);
+bool locks_gone(struct sim_node *n, const struct host_sock *base);
 
 /* faults.c */
 u32 sim_alive(void);

@@ -76,7 +76,7 @@ check 'each mutant names a rule of protocol.rst' test ! -s "$tmp/out"
 
 # hash ARGUMENT...: print the hash of five seeds.
 hash() {
-	"$sim" --seeds 5 --hash --no-shrink "$@" | sed -n 's/^sim: hash //p'
+	"$sim" --seeds 5 --hash --no-holders --no-shrink "$@" | sed -n 's/^sim: hash //p'
 }
 same=$(hash)
 hash_repeats() { [ -n "$same" ] && [ "$same" = "$(hash --procs 5)" ]; }

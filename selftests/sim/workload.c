@@ -569,6 +569,8 @@ void sim_work(struct sim_node *n, u32 start)
 			sim_read(n, !S.faults);
 		xfer_work(n);
 		chan_work(n);
+		if (S.holders)
+			locks_work(n);
 	}
 	sim_rng_select(SIM_WORK, n->index, n->work_rounds, 0);
 	sim_schedule(S.now + (5 + sim_rand(20)) * SIM_MS, SIM_EV_WORK, n->index,

@@ -139,6 +139,78 @@
 
 /* These need a scenario or many seeds. Only make check-all T=sim/mutants tries them. */
 #define GPE_MUTANT_RARE(X)                                                     \
+	X(HOLDER_FORGOTTEN, "Absent holders", "overlap",                       \
+	  "a lost holder gets no record")                                      \
+	X(GUARD_WITHOUT_STOP, "Absent holders", "overlap",                     \
+	  "a record lasts only for the tolerance")                             \
+	X(GUARD_WITHOUT_DRIFT, "Absent holders", "overlap",                    \
+	  "a record does not allow for the rates of clocks")                   \
+	X(HOLDERS_NOT_LOADED, "Absent holders", "overlap",                     \
+	  "a newcomer ignores the records in its snapshot")                    \
+	X(WAITER_AWAITED, "Absent holders", "lock-progress",                   \
+	  "a lost waiter gets a record")                                       \
+	X(LOST_RIVALS_COUNT, "Absent holders", "overlap",                      \
+	  "a contender behind a lost one gets no record")                      \
+	X(RECORD_FOREVER, "Absent holders", "lock-progress",                   \
+	  "a record does not expire")                                          \
+	X(HOLDER_OVERFLOW_LOST, "Unrecorded holders", "overlap",               \
+	  "a holder without a record is not awaited")                          \
+	X(UNSTABLE_IS_RECORDED, "Recorded", "overlap",                         \
+	  "a join counts as recorded before it is stable")                     \
+	X(UNRECORDED_TOLERATES, "Recorded", "overlap",                         \
+	  "a holder has its tolerance before it is recorded")                  \
+	X(LONG_TIMES_AT_ONCE, "Recorded", "overlap",                           \
+	  "long times are granted before they are recorded")                   \
+	X(NO_VIEW_GUARD, "Recorded", "overlap",                                \
+	  "a lock is granted right after a node view")                         \
+	X(RESUMED_NO_RIVAL, "Resumption", "overlap",                           \
+	  "a holder that has rejoined is behind the waiters")                  \
+	X(RESUMED_FORGOTTEN, "Resumption", "overlap",                          \
+	  "a holder that is lost again gets no record")                        \
+	X(RESUMED_UNCONFIRMED, "Resumption", "overlap",                        \
+	  "a holder resumes without a record")                                 \
+	X(OUTAGE_NEVER_ENDS, "Resumption", "lock-progress",                    \
+	  "a holder that has resumed still loses its hold")                    \
+	X(FORMATION_BASE_WAIT, "New cluster", "overlap",                       \
+	  "an incomplete cluster waits only for the default times")            \
+	X(UNKNOWN_IGNORED, "New cluster", "overlap",                           \
+	  "a request does not wait for unknown holders")                       \
+	X(COMPLETE_NO_WAIT, "New cluster", "overlap",                          \
+	  "a cluster with all votes does not wait")                            \
+	X(VOTELESS_LONG_TIMES, "New cluster", "overlap",                       \
+	  "a node without votes permits long times")                           \
+	X(REFUSED_NOT_AWAITED, "Refused holders", "overlap",                   \
+	  "the barrier does not wait for a refused holder")                    \
+	X(MAXIMA_IGNORED, "Maxima", "overlap",                                 \
+	  "a request may exceed the maxima of other nodes")                    \
+	X(LOWEST_MAXIMA_AWAITED, "Maxima", "overlap",                          \
+	  "a new cluster waits for the lowest maxima")                         \
+	X(FORCE_REPEATED, "Force", "overlap",                                  \
+	  "a rejoin repeats a forced break")                                   \
+	X(FORCE_SPARES_HOLDER, "Force", "lock-progress",                       \
+	  "a forced break does not end the hold of a member")                  \
+	X(FORCE_KEEPS_RECORDS, "Force", "lock-progress",                       \
+	  "a forced break deletes no records")                                 \
+	X(FORCE_NO_WAIVER, "Force", "lock-progress",                           \
+	  "a forced break does not end the wait of a new cluster")             \
+	X(ONE_HOLDER_MORE, "Turn", "overlap",                                  \
+	  "a lock admits one holder more than its count")                      \
+	X(COUNTS_MIXED, "Turn", "overlap",                                     \
+	  "requests with different counts hold together")                      \
+	X(TURN_WITHOUT_LEASE, "Turn", "overlap",                               \
+	  "a turn can be taken without a lease")                               \
+	X(TURN_FOREVER, "Turn", "lock-progress",                               \
+	  "a stopped waiter keeps its turn")                                   \
+	X(TOLERANCE_FOREVER, "Loss of a hold", "overlap",                      \
+	  "a holder goes on after its tolerance")                              \
+	X(TOLERANCE_AFTER_PAUSE, "Loss of a hold", "overlap",                  \
+	  "the tolerance begins when the outage is noticed")                   \
+	X(STOP_AFTER_PAUSE, "Loss of a hold", "overlap",                       \
+	  "the stop time begins when the loss is noticed")                     \
+	X(LEASE_END_UNNOTICED, "Loss of a hold", "overlap",                    \
+	  "only a step notices that the lease has ended")                      \
+	X(LEAVE_WITHOUT_STOP, "Loss of a hold", "overlap",                     \
+	  "an evicted or closed holder leaves at once")                        \
 	X(MOVE_WITHOUT_PROOF, "Proof of the move", "migration",                \
 	  "any response from a candidate moves a path")                        \
 	X(MOVE_WORKING_PATH, "Silent paths only", "migration",                 \

@@ -19,10 +19,14 @@ fi
 # passes LINE: succeed if the run that LINE names passes without the mutant.
 passes() {
 	local args=(--seeds 1 --first "${1##* }" --no-shrink) scenario
-	[[ $1 != *", scenario "* ]] || {
+	case $1 in
+	*', scenario '*)
 		scenario=${1#*, scenario }
 		args+=(--scenario "${scenario%,*}")
-	}
+		;;
+	*': overlap, '* | *': lock-progress, '*) args+=(--holders) ;;
+	*) args+=(--no-holders) ;;
+	esac
 	"$sim" "${args[@]}" >/dev/null
 }
 

@@ -782,7 +782,8 @@ static const struct sim_scenario *const tables[] = { scenarios,
 						     sim_scenarios_attack,
 						     sim_scenarios_rollback,
 						     sim_scenarios_migration,
-						     sim_scenarios_failover };
+						     sim_scenarios_failover,
+						     sim_scenarios_lock };
 
 const struct sim_scenario *
 sim_scenario_next(const struct sim_scenario *scenario)

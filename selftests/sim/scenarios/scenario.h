@@ -55,6 +55,7 @@ extern const struct sim_scenario sim_scenarios_failover[];
 extern const struct sim_scenario sim_scenarios_attack[];
 extern const struct sim_scenario sim_scenarios_rollback[];
 extern const struct sim_scenario sim_scenarios_migration[];
+extern const struct sim_scenario sim_scenarios_lock[];
 
 /* ---- scenarios/split_brain.c ---- */
 

@@ -1,0 +1,440 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Scenarios for "Rules of holds" in protocol.rst. Each brings a waiter as close to a holder
+ * as one rule permits. check/overlap.c reports it if they meet.
+ */
+#include "directory/hold.h"
+#include "holder/holder.h"
+#include "scenarios/scenario.h"
+#include "scenarios/steps.h"
+
+/* The time for a grant that awaits no holder, and for one that awaits the longest times. */
+enum {
+	PROMPT_MS = 1000,
+	LONGEST_MS = SIM_MAX_TOLERANCE_MS + SIM_MAX_STOP_MS + BOUND_MS,
+};
+
+static const struct group_hold usual = { 1, GPE_HOLD_BASE_TOLERANCE_MS,
+					 GPE_HOLD_BASE_STOP_MS, 0 };
+static const struct group_hold longest = { 1, SIM_MAX_TOLERANCE_MS,
+					   SIM_MAX_STOP_MS, 0 };
+static const struct group_hold evict = {};
+static const struct group_hold force = { .flags = GROUP_HOLD_FORCE };
+
+/* Form a cluster without a random workload, and run until it grants locks. */
+static void form(void)
+{
+	struct sim_node *n;
+
+	locks_setup();
+	S.working = false;
+	S.mix.defer = 0;
+	for (n = S.node; n < S.node + S.n_nodes; n++) {
+		n->lock_uid = 1;
+		n->hold_max.tolerance_ms = SIM_MAX_TOLERANCE_MS;
+		n->hold_max.stop_ms = SIM_MAX_STOP_MS;
+	}
+	form_cluster();
+	run_ms(PROMPT_MS);
+}
+
+/* After a failure, return a socket that is closed. */
+static struct lock_sock *request(u32 node, struct group_hold opt)
+{
+	static struct lock_sock closed;
+	struct lock_sock *s;
+
+	if (S.failed)
+		return &closed;
+	s = lock_program_start(&S.node[node], 0, opt);
+	run_ms(30);
+	return s;
+}
+
+static void expect_grant(const struct lock_sock *s, u32 ms)
+{
+	u64 end = S.now + ms * SIM_MS;
+
+	while (!S.failed && !s->program.granted && S.now < end)
+		run_ms(5);
+	if (!s->program.granted)
+		fail("lock-progress", "the lock should be granted");
+}
+
+static void expect_kept(const struct lock_sock *s, u32 ms)
+{
+	run_ms(ms);
+	if (s->holder.stop_end)
+		fail("lock-progress", "the holder should keep the lock");
+}
+
+static struct lock_sock *acquire(u32 node, struct group_hold opt)
+{
+	struct lock_sock *s = request(node, opt);
+
+	expect_grant(s, PROMPT_MS);
+	run_ms(200);
+	return s;
+}
+
+static void exclude(u32 node)
+{
+	split(bit(node), true);
+	expect_view(all() & ~bit(node), BOUND_MS, "the others should go on");
+}
+
+static void readmit(u32 node)
+{
+	split(bit(node), false);
+	expect_view(all(), BOUND_MS, "the node should return");
+}
+
+/* Restart all nodes but @node, so that they form a cluster without any records. */
+static void form_without(u32 node)
+{
+	u32 others = all() & ~bit(node);
+
+	split(bit(node), true);
+	crash(others);
+	start(others);
+	expect_view(others, FORM_MS + BOUND_MS, "a new cluster should form");
+}
+
+static void set_maxima(u32 node, struct group_hold max)
+{
+	struct gpe_cfg cfg = info_of(node).cfg;
+
+	cfg.hold_max = (struct gpe_hold_times){ max.tolerance_ms, max.stop_ms };
+	S.node[node].hold_max = cfg.hold_max;
+	cfg_set(node, &cfg);
+}
+
+static void cut_off(void)
+{
+	form();
+	acquire(0, longest);
+	exclude(0);
+	expect_grant(request(1, usual), LONGEST_MS);
+}
+
+/* Other locks have used up the records of the waiter's node. */
+static void overflow(void)
+{
+	struct gpe_absent_holder other = { .count = 1 };
+	struct sim_node *n = &S.node[1];
+	long bytes;
+
+	form();
+	acquire(0, longest);
+
+	bytes = gpe_shim_bytes;
+	other.until_ns = sim_clock(n) + BOUND_MS * SIM_MS;
+	for (; other.name_hash < GPE_ABSENT_HOLDERS_MAX; other.name_hash++)
+		gpe_holds_add(n->host.engine, &other, GPE_SHARE_ALL);
+	n->bytes += gpe_shim_bytes - bytes;
+
+	exclude(0);
+	expect_grant(request(1, usual), LONGEST_MS);
+}
+
+static void counts(void)
+{
+	struct group_hold two = longest, three = usual;
+
+	two.count = 2;
+	three.count = 3;
+	form();
+	acquire(0, two);
+	acquire(0, two);
+	exclude(0);
+	expect_grant(request(1, S.seed % 2 ? two : three), LONGEST_MS);
+}
+
+/* With times of minutes, the rates of the clocks matter more than the margin. */
+static void drift(void)
+{
+	const struct group_hold minutes = { 1, 200000, 200, 0 };
+	u32 i;
+
+	form();
+	for (i = 0; i < S.n_nodes; i++) {
+		set_maxima(i, minutes);
+		sim_clock_resume(&S.node[i]);
+		S.node[i].clock.ppm = i ? 1000 : -1000;
+		sim_node_rearm(&S.node[i]);
+	}
+	acquire(0, minutes);
+	exclude(0);
+	expect_grant(request(1, usual), minutes.tolerance_ms + BOUND_MS);
+}
+
+static void newcomer(void)
+{
+	form();
+	crash(bit(1));
+	expect_view(all() & ~bit(1), BOUND_MS, "the others should go on");
+	acquire(0, longest);
+
+	split(bit(0), true);
+	expect_view(all() & ~bit(0) & ~bit(1), BOUND_MS, "three should go on");
+	start(bit(1));
+	expect_grant(request(1, usual), LONGEST_MS);
+}
+
+static void paused(void)
+{
+	form();
+	acquire(0, usual)->program.polls = S.seed % 2;
+	pause_nodes(bit(0), 3000);
+	expect_grant(request(1, usual), 3000);
+	run_ms(3000);
+}
+
+/* The waiter has found no obstacle when its node is paused. */
+static void stale_turn(void)
+{
+	struct lock_sock *s;
+
+	form();
+	s = lock_program_start(&S.node[0], 0, longest);
+	s->program.stopped = true;
+	run_ms(200);
+
+	/* It runs first after the pause, before the engine reports the suspension. */
+	pause_nodes(bit(0), LONGEST_MS);
+	expect_grant(request(1, usual), LONGEST_MS);
+	if (!S.failed && lock_sock_take(s))
+		fail("overlap", "a turn that has passed should be refused");
+}
+
+static void ride_through(void)
+{
+	struct lock_sock *holder, *waiter;
+
+	form();
+	holder = acquire(0, longest);
+	waiter = request(1, usual);
+	exclude(0);
+	readmit(0);
+	expect_kept(holder, LONGEST_MS);
+
+	/* The holder is now behind the waiter in the view. */
+	exclude(0);
+	expect_grant(waiter, LONGEST_MS);
+}
+
+/* The coordinator is cut off just before it logs the join of its own contender. */
+static void unrecorded(void)
+{
+	struct lock_sock *s;
+	u32 coordinator, other;
+
+	form();
+	coordinator = at_rank(0, 0);
+	other = at_rank(1, 0);
+	/* This makes the nodes agree on their maxima. */
+	lock_program_release(acquire(other, longest));
+	run_ms(200);
+
+	split(bit(coordinator), true);
+	s = request(coordinator, S.seed % 2 ? usual : longest);
+	if (S.seed % 2)
+		expect_grant(s, PROMPT_MS);
+	expect_grant(request(other, usual), BOUND_MS);
+}
+
+/* Only the coordinator, whose waiter is next, learns that the holder has left. */
+static void unseen_release(void)
+{
+	struct lock_sock *holder;
+	u32 coordinator, other;
+
+	form();
+	coordinator = at_rank(0, 0);
+	other = at_rank(1, 0);
+	holder = acquire(S.seed % 2 ? coordinator : other, usual);
+	request(coordinator, longest);
+	run_ms(200);
+
+	cut(bit(coordinator), all(), true);
+	lock_program_release(holder);
+	run_ms(50);
+	exclude(coordinator);
+	expect_grant(request(other, usual), LONGEST_MS);
+}
+
+static void new_cluster(void)
+{
+	form();
+	acquire(0, longest);
+	set_maxima(1, usual);
+	form_without(0);
+	expect_grant(request(1, usual), LONGEST_MS);
+}
+
+static void beyond_maxima(void)
+{
+	form();
+	set_maxima(1, usual);
+	set_maxima(2, usual);
+	request(0, longest);
+	run_ms(PROMPT_MS);
+	form_without(0);
+	expect_grant(request(1, usual), LONGEST_MS);
+}
+
+static void no_votes(void)
+{
+	struct gpe_hold_times max;
+
+	/* With configured peers, the cluster would expect a vote for each of them. */
+	S.discovery = true;
+	S.node[0].votes = 0;
+	S.n_votes--;
+	form();
+	max = gpe_hold_own_max(S.node[0].host.engine);
+	acquire(0, (struct group_hold){ 1, max.tolerance_ms, max.stop_ms, 0 });
+	form_without(0);
+	expect_grant(request(1, usual), BOUND_MS);
+}
+
+/* The holder's node completes a new cluster, in which another user may own the group. */
+static void forgotten(void)
+{
+	struct lock_sock *waiter;
+
+	form();
+	acquire(0, longest);
+	form_without(0);
+	S.node[1].lock_uid += S.seed % 2;
+	waiter = request(1, usual);
+	readmit(0);
+	expect_grant(waiter, LONGEST_MS);
+}
+
+static void stop_time(void)
+{
+	struct lock_sock *second;
+
+	form();
+	acquire(0, longest);
+	second = request(1, longest);
+	request(2, evict);
+	expect_grant(second, SIM_MAX_STOP_MS + PROMPT_MS);
+	if (S.failed)
+		return;
+
+	lock_sock_close(second, true);
+	expect_grant(request(2, usual), SIM_MAX_STOP_MS + PROMPT_MS);
+}
+
+static void forced(void)
+{
+	struct lock_sock *absent;
+
+	form();
+	acquire(1, longest);
+	request(2, force);
+	absent = acquire(0, longest);
+
+	exclude(0);
+	request(2, force);
+	acquire(1, longest);
+	readmit(0);
+	run_ms(200);
+	if (!absent->holder.stop_end)
+		fail("overlap", "a holder should learn of the break on its return");
+
+	form_without(1);
+	request(2, force);
+	acquire(0, usual);
+}
+
+static void force_rejoins(void)
+{
+	struct lock_sock *holder;
+
+	form();
+	lock_program_start(&S.node[0], 0, force)->program.stopped = true;
+	run_ms(200);
+	holder = acquire(1, longest);
+	request(2, usual);
+	exclude(0);
+	readmit(0);
+	expect_kept(holder, PROMPT_MS);
+	crash(bit(0));
+}
+
+static void lost_waiters(void)
+{
+	struct lock_sock *holder;
+
+	form();
+	holder = acquire(1, usual);
+	request(0, longest);
+	request(2, usual)->program.stopped = true;
+	exclude(0);
+	lock_program_release(holder);
+	expect_grant(request(1, usual), GPE_TURN_MS + PROMPT_MS);
+}
+
+/* Unlike most random faults, these leave a quorum that hands the locks on. */
+static void outages(void)
+{
+	u32 i, side;
+
+	locks_setup();
+	S.n_groups = 1;
+	S.n_socks = 1;
+	S.mix.send = 0;
+	form_cluster();
+	for (i = 0; i < 8 && !S.failed; i++) {
+		run_ms(between(300, 3000));
+		side = bit(sim_rand(S.n_nodes)) | bit(sim_rand(S.n_nodes));
+		split(side, true);
+		if (sim_chance(200)) {
+			crash(all() & ~side);
+			start(all());
+		}
+		run_ms(between(100, 3000));
+		split(side, false);
+	}
+}
+
+const struct sim_scenario sim_scenarios_lock[] = {
+	{ "lock-cut-off", "a holder is cut off", 3, 5, cut_off },
+	{ "lock-overflow", "there is no room for the record of a holder", 3, 5,
+	  overflow },
+	{ "lock-counts", "two holders of one lock are cut off", 3, 5, counts },
+	{ "lock-drift", "an absent holder has a slow clock", 3, 3, drift },
+	{ "lock-newcomer", "a node joins while a holder is absent", 5, 5,
+	  newcomer },
+	{ "lock-paused", "a pause outlasts a holder's times", 3, 5, paused },
+	{ "lock-stale-turn", "a pause outlasts a waiter's turn", 3, 5,
+	  stale_turn },
+	{ "lock-ride-through", "a holder rejoins within its tolerance", 3, 5,
+	  ride_through },
+	{ "lock-unrecorded", "no survivor knows of a holder", 3, 5,
+	  unrecorded },
+	{ "lock-unseen-release", "no survivor knows of a release", 3, 5,
+	  unseen_release },
+	{ "lock-new-cluster", "a cluster forms without the holder", 3, 5,
+	  new_cluster },
+	{ "lock-maxima", "a request exceeds the maxima of other nodes", 3, 3,
+	  beyond_maxima },
+	{ "lock-no-votes", "a cluster forms without a holder that has no vote",
+	  4, 5, no_votes },
+	{ "lock-forgotten", "a holder returns to a new cluster", 3, 5,
+	  forgotten },
+	{ "lock-stop-time", "a holder is evicted, and the next one dies", 3, 5,
+	  stop_time },
+	{ "lock-forced", "a present, an absent and an unknown holder are broken",
+	  3, 5, forced },
+	{ "lock-force-rejoins", "the socket of a forced break rejoins", 3, 5,
+	  force_rejoins },
+	{ "lock-lost-waiters", "one waiter is cut off, and one is stopped", 3,
+	  5, lost_waiters },
+	{ "lock-outages", "random contenders in a series of partitions", 3, 7,
+	  outages },
+	{ 0 }
+};
