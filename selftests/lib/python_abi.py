@@ -30,7 +30,7 @@ SOCKET_MODULE = "gsock._native"
 SOCKET_STRUCTS = {"Address": "sockaddr_group", "Info": "group_msg_info",
                   "Request": "gsock_request", "Iovec": "iovec"}
 SOCKET_CONSTANTS = {
-    "MESSAGE": "GSOCK_MESSAGE", "EVENT": "GSOCK_EVENT", "GAP": "GROUP_MSG_GAP",
+    "MESSAGE": "GSOCK_MESSAGE", "EVENT": "GSOCK_EVENT",
     "DEADLOCK_SECONDS": "GROUP_DEADLOCK_MS / 1000",
     # The headers do not state this limit.
     "MEMBERS_MAX": None,

@@ -45,6 +45,9 @@ A member of a group receives each message and event as an object::
             elif isinstance(record, gsock.View):
                 print("members:", *record.members)
 
+If the node is cut off from the others, this loop raises OSError. join() describes how a
+program can continue instead.
+
 Small messages are much cheaper in batches of up to 64. Members receive them as
 separate messages, and fetch them with fewer system calls after set_batch()::
 

@@ -37,6 +37,8 @@ _GRACE = 1.0
 # Keys of Wait: the backlog has a record; more may be read ahead; a query may be sent.
 _RECORD, _READ_AHEAD, _ROOM = "record", "read ahead", "room"
 
+_SUSPENDED_TEXT = "this node is cut off, and the group may go on without it: see gsockctl status"
+
 
 @dataclass(frozen=True)
 class Query(Message):
@@ -152,6 +154,8 @@ class Group:
         self._pending: Dict[int, _Pending] = {}  # by query id
         self._query_id = 0
         self._state = c.Xfer()  # the last value of GROUP_XFER
+        self._returns_suspended = False  # recv() returns Suspended instead of raising ENOLINK
+        self._is_client = False
 
     def __repr__(self) -> str:
         return f"<gsock.Group {self.name!r} fd={self._io.fd}>"
@@ -161,22 +165,30 @@ class Group:
             return c.call(self.name, function, self._io.fd, *args)
         except (ConnectionResetError, BrokenPipeError) as error:
             assert error.errno is not None
-            raise c.error(self.name, error.errno, self._cause(error)) from None
+            raise c.error(self.name, error.errno, self._cause(error.errno)) from None
 
-    def _cause(self, error: OSError) -> Optional[str]:
-        """Return the text for ECONNRESET or EPIPE, which each have several causes."""
+    def _status(self) -> c.Status:
+        """Return the present status, whatever has been read. It is zero after close()."""
         status = c.Status()
         c.get_status(self._io.fd, status, sizeof(status))
+        return status
+
+    def _cause(self, code: int) -> Optional[str]:
+        """Return the text for ECONNRESET or EPIPE, which each have several causes."""
+        status = self._status()
         if status.state == c.STATUS_EVICTED:
             return "this socket was evicted as too slow or too large, or by the owner: join again"
+        if status.error == errno.ECONNRESET and self._is_client:
+            return "the last member has left the group, or this node was cut off: connect again"
         if status.error == errno.ECONNRESET:
-            return "the last member has left the group: connect again"
-        if error.errno == errno.ECONNRESET:
+            return "this node was cut off, and messages may be lost: join again"
+        if code == errno.ECONNRESET:
             return "this node was partitioned: messages may be lost"
         return None
 
     def _enter(self, function: Any, wait: bool) -> Steps:
         """Join or connect, and return the Group. Close it on failure."""
+        self._is_client = function is c.connect
         try:
             try:
                 self._call(function, c.to_string("group name", self.name))
@@ -685,13 +697,18 @@ class Group:
         self._backlog_bytes -= _cost(record)
         self._taken_at = time.monotonic()
         self._io.notify(_READ_AHEAD)
+
+        # The kernel's own ENOLINK could go to a query that reads ahead, and so miss recv().
+        if isinstance(record, Suspended) and not self._returns_suspended:
+            raise c.error(self.name, errno.ENOLINK, _SUSPENDED_TEXT)
         return record
 
     def recv(self, wait: bool = True, *, timeout: Optional[float] = None) -> Optional[Record]:
         """Receive the next message or event. Replies go to their queries instead.
 
         Return None if this member has left and its queue is empty. If wait is False,
-        raise BlockingIOError instead of blocking.
+        raise BlockingIOError instead of blocking. join() describes the errors of a
+        partition, which iteration raises too.
         """
         return self._io.run(self._recv(wait), deadline_of(timeout))
 
@@ -750,8 +767,7 @@ class Group:
     def _message(self) -> Message:
         info, request = c.rx_info(self._rx).contents, c.rx_query(self._rx)
         fields = (
-            *self._data_and_sender(), _view_id(info.view), info.position,
-            Order(info.order), bool(info.flags & c.GAP),
+            *self._data_and_sender(), _view_id(info.view), info.position, Order(info.order),
         )
         if request:
             return Query(*fields, self, c.Request.from_buffer_copy(request.contents))
@@ -816,6 +832,7 @@ def _open(
     existing: bool = False,
     hint: Data = b"",
     departures: bool = False,
+    rejoin: bool = False,
 ) -> Group:
     """Return an unbound socket with these options; see join()."""
     if state not in (None, Xfer.RECEIVE, Xfer.DONATE):
@@ -825,8 +842,12 @@ def _open(
         raise ValueError(f"the type has {len(tag)} bytes: use up to {c.TYPE_LEN}")
     mask = c.EV_CLIENT_LEFT if departures else 0
     if events:
-        mask |= c.EV_VIEW | c.EV_SUSPENDED | c.EV_RESUMED | c.EV_EVICTED | c.EV_NODES
+        mask |= c.EV_VIEW | c.EV_SUSPENDED | c.EV_EVICTED | c.EV_NODES
+    if rejoin:
+        mask |= c.EV_SUSPENDED | c.EV_RESUMED
+
     group = Group(name)
+    group._returns_suspended = rejoin
     group._call(c.set_info, 1)
     group._call(c.set_events, mask)
     group._call(c.set_loopback, loopback)
@@ -851,18 +872,29 @@ def join(
     existing: bool = False,
     hint: Data = b"",
     departures: bool = False,
+    rejoin: bool = False,
     timeout: Optional[float] = None,
 ) -> Group:
     """Join a group, and return when the socket is a member.
 
     name: 1 to 63 printable ASCII characters, without spaces or "/".
 
-    events: receive views and other events as well as messages. loopback: receive
+    events: receive View, Nodes and Evicted as well as messages. loopback: receive
     this member's own messages. props: the properties that the group must have.
     label: a name for this member, up to 31 characters without spaces; see
     Group.identity(). timeout: seconds after which TimeoutError is raised; with 0,
     return immediately, and the first view signals that the join is complete.
     departures: receive a ClientLeft whenever a client has gone.
+
+    If the node is cut off from the quorum, a member that receives views gets OSError with
+    ENOLINK from one recv(), and must stop leading. It can read on, and gets a View if it is
+    still a member afterwards. If the group has continued without a member, that member has
+    missed messages, and its calls raise ConnectionResetError when the partition heals. Only
+    a member with state or rejoin returns to the group instead; Group.flush() then tells
+    whether its own messages may be lost.
+
+    rejoin: receive Suspended and Resumed instead of these two errors. The program must
+    handle both records, and ResumeKind.REJOINED in particular.
 
     state: Xfer.DONATE to receive the group's state and donate it to later members,
     or Xfer.RECEIVE only to receive it. A State event then precedes all multicasts.
@@ -873,7 +905,7 @@ def join(
     """
     deadline = deadline_of(timeout)
     group = _open(
-        name, events, loopback, props, label, state, force, existing, hint, departures
+        name, events, loopback, props, label, state, force, existing, hint, departures, rejoin
     )
     return group._io.run(group._enter(c.join, timeout != 0), deadline)
 
@@ -890,37 +922,40 @@ async def ajoin(
     existing: bool = False,
     hint: Data = b"",
     departures: bool = False,
+    rejoin: bool = False,
     timeout: Optional[float] = None,
 ) -> Group:
     """Like join(), with the same options, but let other tasks run while waiting."""
     deadline = deadline_of(timeout)
     group = _open(
-        name, events, loopback, props, label, state, force, existing, hint, departures
+        name, events, loopback, props, label, state, force, existing, hint, departures, rejoin
     )
     return await group._io.arun(group._enter(c.join, timeout != 0), deadline)
 
 
 def connect(
-    name: str, *, events: bool = False, props: Props = Props(), timeout: Optional[float] = None
+    name: str, *, rejoin: bool = False, props: Props = Props(), timeout: Optional[float] = None
 ) -> Group:
     """Connect to a group as a client, which can send messages and queries.
 
-    A client receives only unicasts. events: also receive Suspended and Resumed.
+    A client receives only unicasts.
     props: the properties that the group must have, such as its type.
     Without a timeout, the call waits for as long as the node has no quorum.
 
     Once the last member has left, the client raises ConnectionResetError for good,
-    even if new members join. Close it, and connect again.
+    even if new members join. Close it, and connect again. The same happens when its node
+    returns to a cluster that has continued without it, because messages may be lost. With
+    rejoin, the client is reconnected in that case, and receives Suspended and Resumed.
     """
     deadline = deadline_of(timeout)
-    group = _open(name, events, props=props)
+    group = _open(name, events=False, props=props, rejoin=rejoin)
     return group._io.run(group._enter(c.connect, True), deadline)
 
 
 async def aconnect(
-    name: str, *, events: bool = False, props: Props = Props(), timeout: Optional[float] = None
+    name: str, *, rejoin: bool = False, props: Props = Props(), timeout: Optional[float] = None
 ) -> Group:
     """Like connect(), but let other tasks run while waiting."""
     deadline = deadline_of(timeout)
-    group = _open(name, events, props=props)
+    group = _open(name, events=False, props=props, rejoin=rejoin)
     return await group._io.arun(group._enter(c.connect, True), deadline)

@@ -153,7 +153,6 @@ class Message:
     """A message.
 
     position: its number among the multicasts of the view, from 1; 0 for a unicast.
-    gap: earlier messages were missed.
     """
 
     data: bytes
@@ -161,7 +160,6 @@ class Message:
     view: ViewId
     position: int
     order: Order
-    gap: bool
 
 
 class Reply(NamedTuple):
@@ -220,7 +218,11 @@ class View(NamedTuple):
 
 
 class Suspended(NamedTuple):
-    """The node may be cut off from the quorum: nothing is sent or delivered."""
+    """The node may be cut off from the quorum: nothing is sent or delivered.
+
+    The others may continue without this member, so a leader must step down. Only a socket
+    with rejoin=True receives this record and Resumed; see join().
+    """
 
     view: ViewId
 

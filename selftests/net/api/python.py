@@ -78,7 +78,7 @@ def test_message_has_sender_view_and_position():
         one, two = next(group), next(group)
         assert one.data == b"one" and one.order == gsock.Order.SAFE
         assert one.sender == group.me and one.view == view.id
-        assert one.position == 1 and not one.gap
+        assert one.position == 1
         assert two.data == b"" and two.order == gsock.Order.TOTAL
 
 
