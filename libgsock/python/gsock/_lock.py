@@ -265,15 +265,38 @@ def _process(entry: Union[LockEntry, ServiceEntry]) -> Tuple[str, int, int, int]
 
 class _Watch(_Polled, Receiver[List[T]], abc.ABC):
     _last: Optional[List[T]] = None
+    _stale = False
 
     @abc.abstractmethod
     def _list(self) -> List[T]:
         """Return the current list."""
 
+    def _without_claims(self, last: List[T]) -> List[T]:
+        """Return what stands in for the last list while the current one is unknown."""
+        return last
+
+    def _has_changed(self) -> bool:
+        if self._ready():
+            return self._stale or self._list() != self._last
+        return self._last is not None and not self._stale
+
+    @property
+    def stale(self) -> bool:
+        """True if recv() has last returned an old list, because the current one is unknown."""
+        return self._stale
+
     @operation
     def recv(self, *, timeout: Optional[float] = None) -> Steps[List[T]]:
-        """Return the current list, once it differs from the last that was returned."""
-        yield from self._loop.until(lambda: self._ready() and self._list() != self._last, timeout)
+        """Return the current list, once it differs from the last that was returned.
+
+        When the list becomes unknown, as on a node that is cut off, this sets stale and
+        returns the last list once more.
+        """
+        yield from self._loop.until(self._has_changed, timeout)
+        self._stale = not self._ready()
+        if self._stale:
+            return self._without_claims(self._last or [])
+
         self._last = self._list()
         return self._list()
 
@@ -287,6 +310,8 @@ class LockWatch(_Watch[Contender]):
 
         for queue in gsock.LockWatch("primary"):
             print("leader:", *(c.value for c in queue if c.holds))
+
+    A stale list names no holder, because the lock may have passed to another process.
     """
 
     _state = _lock_state
@@ -294,6 +319,9 @@ class LockWatch(_Watch[Contender]):
     def __init__(self, name: str, **options: Any):
         super().__init__(name, **options)
         self._create(_lock_watch, _lock_free, encode(name))
+
+    def _without_claims(self, last: List[Contender]) -> List[Contender]:
+        return [contender._replace(holds=False, next=False) for contender in last]
 
     def _list(self) -> List[Contender]:
         entries = POINTER(LockEntry)()
