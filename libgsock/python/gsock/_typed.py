@@ -3,7 +3,7 @@
 
 A request is the JSON array [handler, id, [argument...]]. Its sender uses the id to
 recognize its own query. A reply is [null, value] or [exception class, message], and a
-snapshot is the JSON of the state.
+snapshot is the JSON of the state. _codec.py describes the values.
 """
 from __future__ import annotations
 
@@ -69,8 +69,11 @@ class TypedGroup:
     transfer, and tools/examples/values.py in the source tree for a complete program.
 
     The parameters and the result of a handler need annotations, which are made of None,
-    bool, int, float, str, ``list[T]``, ``dict[str, T]`` and unions. Values travel as JSON,
-    and both the sender and the receivers check them. Members whose handlers differ in
+    bool, int, float, str, bytes, ``list[T]``, ``dict[str, T]``, dataclasses and unions.
+    Values travel as JSON, and both the sender and the receivers check them. A receiver calls
+    the constructor of a dataclass with all its fields. No dataclass may contain itself.
+
+    Members whose handlers differ in
     names or types cannot share a group: join() raises OSError with EPROTOTYPE. A type in
     props replaces that test, so members then ignore the updates that they do not know.
 
@@ -256,7 +259,7 @@ class TypedGroup:
     def _send(self, handler: Callable[..., None], args: Tuple[Any, ...],
               kwargs: Dict[str, Any]) -> Steps[None]:
         signature = self._find(self._updates, handler)
-        request = _encode(signature.name, 0, signature.bind(args, kwargs))
+        request = _encode(signature.name, 0, signature.encode_arguments(args, kwargs))
         return self.socket._transmit(c.send, *_payload(request, None))
 
     def send(self, handler: Callable[P, None], /, *args: P.args, **kwargs: P.kwargs) -> None:
@@ -278,7 +281,7 @@ class TypedGroup:
         self._check_may_wait()
         signature = self._find(self._queries, handler)
         query_id = next(self._ids)
-        request = _encode(signature.name, query_id, signature.bind(args, kwargs))
+        request = _encode(signature.name, query_id, signature.encode_arguments(args, kwargs))
 
         # The kernel collects the replies of the other members. This member receives its
         # own query at the same position as they do, and its thread supplies the reply.
@@ -310,8 +313,8 @@ class TypedGroup:
         try:
             kind, value = _decode(reply.data)
             if kind is None:
-                return signature.check_result(value)
-        except (ValueError, TypeError) as cause:
+                return signature.decode_result(value)
+        except Exception as cause:
             text = f"member {reply.sender} has sent an invalid reply: {cause}"
             raise c.error(self.name, errno.EPROTO, text) from None
 
@@ -418,7 +421,7 @@ class TypedGroup:
             raise ValueError(f"there is no handler {name!r}")
         if not isinstance(request_id, int) or not isinstance(args, list):
             raise TypeError("the request is malformed")
-        return table[name], request_id, table[name].bind(args, {})
+        return table[name], request_id, table[name].decode_arguments(args)
 
     def _call_logged(self, handler: Callable[..., None], *args: Any) -> None:
         try:
@@ -431,7 +434,9 @@ class TypedGroup:
     def _handle_update(self, message: Message) -> None:
         try:
             signature, _, args = self._parse(self._updates, message)
-        except (ValueError, TypeError) as error:
+        except Exception as error:
+            if is_local_error(error):
+                raise
             _log.warning("%s: ignored an update from %s: %s", self.name, message.sender, error)
             return
         self._call_logged(signature.function, *args)
@@ -440,7 +445,7 @@ class TypedGroup:
         query_id = 0
         try:
             signature, query_id, args = self._parse(self._queries, query)
-            reply = _encode(None, signature.check_result(signature.function(*args)))
+            reply = _encode(None, signature.encode_result(signature.function(*args)))
         except Exception as error:
             reply = _encode(type(error).__name__, str(error))
 
@@ -467,7 +472,7 @@ class TypedGroup:
         assert self._save and self._load, "only members with a state get this event"
         if event.kind == StateKind.DONOR:
             # Take the snapshot now, but do not let a slow recipient hold up the handlers.
-            snapshot = json.dumps(self._save.check_result(self._save.function())).encode()
+            snapshot = json.dumps(self._save.encode_result(self._save.function())).encode()
             threading.Thread(target=self._donate, args=(event, snapshot), daemon=True).start()
         elif event.kind == StateKind.RECIPIENT:
             self._has_state = self._receive_state(event, self._load)
@@ -493,7 +498,7 @@ class TypedGroup:
             with event.open() as file:
                 snapshot = file.read()
                 try:
-                    load.function(*load.bind([_decode(snapshot)], {}))
+                    load.function(*load.decode_arguments([_decode(snapshot)]))
                 except Exception as error:
                     # The state may be half replaced, so this is no mere failure of the donor.
                     self._stop(error)
