@@ -46,6 +46,10 @@ def _decode(data: bytes) -> Any:
         raise ValueError("the JSON is nested too deeply") from None
 
 
+class _UnknownHandler(ValueError):
+    """A request names a handler that this member lacks."""
+
+
 class TypedGroup:
     """A member of a group whose messages are calls of Python functions::
 
@@ -73,9 +77,9 @@ class TypedGroup:
     Values travel as JSON, and both the sender and the receivers check them. A receiver calls
     the constructor of a dataclass with all its fields. No dataclass may contain itself.
 
-    Members whose handlers differ in
-    names or types cannot share a group: join() raises OSError with EPROTOTYPE. A type in
-    props replaces that test, so members then ignore the updates that they do not know.
+    Members must agree in the names and types of their updates, and in the type of the state,
+    or join() raises OSError with EPROTOTYPE. A type in props replaces that test, so members
+    then ignore the updates that they do not know. Queries can be added and removed freely.
 
     props is as for gsock.join(); ``Props(secure=True)`` requires encryption. The default
     order is Order.TOTAL. timeout is the limit in seconds for send(), query() and replies.
@@ -169,9 +173,8 @@ class TypedGroup:
         return handler
 
     def _type_tag(self) -> bytes:
-        """Return a Props.type that is the same for members with the same handlers."""
+        """Return a Props.type that is the same for members with the same updates and state."""
         lines = [f"update {signature}" for signature in self._updates.values()]
-        lines += [f"query {signature}" for signature in self._queries.values()]
         if self._save:
             lines.append(f"state {self._save.result_type}")
         return b"typed:%08x" % binascii.crc32("\n".join(sorted(lines)).encode())
@@ -326,7 +329,8 @@ class TypedGroup:
         """Have all members, including this one, call a handler of on_query().
 
         Return their results, sorted by Member. Members that leave before they reply, or
-        that lack the state, are omitted. RemoteError: a handler has raised an exception.
+        that lack the state or this handler, are omitted.
+        RemoteError: a handler has raised an exception, or expects other types.
         TimeoutError: a member is too slow, or this one lacks the quorum or the state.
         A handler must not call this.
         """
@@ -418,7 +422,7 @@ class TypedGroup:
 
         name, request_id, args = _decode(message.data)
         if name not in table:
-            raise ValueError(f"there is no handler {name!r}")
+            raise _UnknownHandler(f"there is no handler {name!r:.80}")
         if not isinstance(request_id, int) or not isinstance(args, list):
             raise TypeError("the request is malformed")
         return table[name], request_id, table[name].decode_arguments(args)
@@ -446,6 +450,9 @@ class TypedGroup:
         try:
             signature, query_id, args = self._parse(self._queries, query)
             reply = _encode(None, signature.encode_result(signature.function(*args)))
+        except _UnknownHandler:
+            self._reply(query, None)
+            return
         except Exception as error:
             reply = _encode(type(error).__name__, str(error))
 
@@ -456,14 +463,15 @@ class TypedGroup:
         else:
             self._reply(query, reply)
 
-    def _reply(self, query: Query, reply: bytes) -> None:
+    def _reply(self, query: Query, reply: Optional[bytes]) -> None:
+        """Send a reply, or decline the query if the reply is None."""
         limit = self.socket.props.msg_max or c.MSG_MAX
-        if len(reply) > limit:
+        if reply and len(reply) > limit:
             reply = _encode("ValueError", f"the reply exceeds {limit} bytes")
 
         # A requester that does not read holds up this member for one timeout at most.
         try:
-            query.reply(reply, timeout=self.timeout)
+            self._run(query._steps(reply), self.timeout)
         except OSError as error:
             if self.socket.fileno() >= 0:
                 _log.warning("%s: no reply was sent to %s: %s", self.name, query.sender, error)
