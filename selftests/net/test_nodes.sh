@@ -30,9 +30,9 @@ node_excluded() {
 	link_cut 3
 	wait_for 20 last_line_sorted_is 1 '1 2' &&
 		wait_for 10 last_line_sorted_is 2 '1 2' &&
-		last_line_sorted_is 3 '1 2 3'
+		wait_for 10 last_line_sorted_is 3 suspended
 }
-check 'a node failure is reported to the survivors, but not on the suspended node' node_excluded
+check 'a node failure is reported to the survivors, and as a suspension on that node' node_excluded
 
 node_rejoins() {
 	local i

@@ -123,7 +123,8 @@ async def request(client, command):
 
 
 async def run_commands(name, commands):
-    async with await gsock.aconnect(name, timeout=TIMEOUT) as client:
+    # The client can rejoin after a partition, because it repeats the commands that were lost.
+    async with await gsock.aconnect(name, rejoin=True, timeout=TIMEOUT) as client:
         results = await asyncio.gather(*(request(client, c) for c in commands))
     print(*results, sep="\n")
     return int(any(result.startswith("outcome unknown") for result in results))

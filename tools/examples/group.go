@@ -2,7 +2,7 @@
 
 // Group joins a group, and multicasts each line of its input. It prints the views and the
 // messages, which all members read in the same order. See group(7); group.rs is the same
-// program in Rust.
+// program in Rust. If the node is cut off, recvmsg(2) fails with ENOLINK, and the program exits.
 //
 //	go build group.go
 //	./group NAME

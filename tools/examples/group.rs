@@ -2,6 +2,7 @@
 
 //! Joins a group, and multicasts each line of the input. Prints the views and the messages,
 //! which all members read in the same order. See group(7); group.go is the same program in Go.
+//! If the node is cut off, recvmsg(2) fails with ENOLINK, and the program exits.
 //!
 //!     rustc --edition 2021 group.rs
 //!     ./group NAME

@@ -172,6 +172,7 @@ int main(int argc, char **argv)
 {
 	struct sockaddr_group queue = { .sgr_family = gsock_family() };
 	bool is_worker = argc == 3;
+	int events = GROUP_EV_RESUMED;
 
 	if (argc != 2 && argc != 3)
 		errx(2, "usage: ./jobs QUEUE COMMAND, or ./jobs QUEUE <FILE");
@@ -179,6 +180,14 @@ int main(int argc, char **argv)
 
 	fd = socket(gsock_family(), SOCK_SEQPACKET | SOCK_CLOEXEC, 0);
 	if (fd < 0)
+		err(1, "%s", argv[1]);
+
+	/*
+	 * Ask to rejoin after a partition. The gap does no harm: a worker has no state, and
+	 * the client gets a negative reply for each job that may be lost.
+	 */
+	if (setsockopt(fd, gsock_level(), GROUP_EVENTS, &events,
+		       sizeof(events)))
 		err(1, "%s", argv[1]);
 
 	/* The workers are the members of the group. The client only connects to it. */

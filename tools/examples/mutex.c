@@ -242,7 +242,7 @@ static void gather(struct gsock_rx *rx)
 		gsock_member_addr(fd, &members[i], &member[i]);
 }
 
-/* Return the next message, in host byte order. Exit at a view change. */
+/* Return the next message, in host byte order. Exit at a view change or a suspension. */
 static struct message receive(struct gsock_rx *rx)
 {
 	struct message m;

@@ -64,6 +64,8 @@ class Channel(Object, Receiver[ChannelEvent]):
                     channel.vote(event, event.data.isdigit())
                 elif event.kind == "deliver":
                     print("the limit is", int(event.data))
+                elif event.kind == "gap":
+                    raise SystemExit("limits were missed")
 
     type is "best_effort", "reliable" (the default), "atomic" or "transactional". With
     source, it is an object of that text, by default the last. aggregation is "tree",
