@@ -54,7 +54,24 @@ def handlers(group: gsock.TypedGroup) -> None:
     group.send(update, "a", value=1.5)
     assert_type(group.query(lookup, "a"), list[float])
     group.send(update, "a", "b")  # type: ignore[arg-type]
-    group.query(lookup)  # type: ignore[call-arg]
+    group.query(lookup)  # type: ignore
+
+
+async def coroutine_handlers(group: gsock.TypedGroup) -> None:
+    @group.on_update
+    async def update(data: bytes) -> None: ...
+
+    @group.on_query
+    async def lookup(name: str) -> bytes:
+        return b""
+
+    @group.on_suspend
+    async def step_down() -> None: ...
+
+    await group.asend(update, b"a")
+    assert_type(await group.aquery(lookup, "a"), list[bytes])
+    await group.asend(update, "a")  # type: ignore[arg-type]
+    group.on_suspend(update)  # type: ignore[type-var]
 
 
 class Bank:

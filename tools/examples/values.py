@@ -26,6 +26,12 @@ def show_members(view: gsock.View) -> None:
     print("myGroup members:", *view.members, flush=True)
 
 
+# Without this handler, a member that follows the views stops when its node is cut off.
+@group.on_suspend
+def show_suspension() -> None:
+    print("myGroup is suspended", flush=True)
+
+
 # Handlers[UPDATE]
 @group.on_update
 def update(name: str, value: float) -> None:

@@ -196,8 +196,8 @@ class View(NamedTuple):
     """A new view. members is in rank order, oldest first.
 
     joined, left: the changes since the previous View that was read. me: this
-    member, or None in the final view after it has left. merged: the members in
-    joined that return from another partition.
+    member, or None in the final view after it has left; see also
+    TypedGroup.on_view(). merged: the members in joined that return from another partition.
     """
 
     id: ViewId

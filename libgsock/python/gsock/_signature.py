@@ -9,9 +9,7 @@ from ._codec import codec_of
 
 
 def check_runs_when_called(function: Callable[..., Any]) -> None:
-    """Raise TypeError if a call of the function would not execute its body."""
-    if inspect.iscoroutinefunction(function):
-        raise TypeError("a handler cannot be a coroutine")
+    """Raise TypeError if neither a call nor an await would execute the body of the function."""
     if inspect.isgeneratorfunction(function) or inspect.isasyncgenfunction(function):
         raise TypeError("a handler cannot be a generator")
 

@@ -2,34 +2,48 @@
 """A group whose messages are calls of typed handlers, as in Ken Birman's Isis2.
 
 A request is the JSON array [handler, id, [argument...]]. Its sender uses the id to
-recognize its own query. A reply is [null, value] or [exception class, message], and a
+recognize its own request. A reply is [null, value] or [exception class, message], and a
 snapshot is the JSON of the state. _codec.py describes the values.
 """
 from __future__ import annotations
 
 import binascii
+import contextlib
 import errno
+import inspect
 import itertools
 import json
 import logging
-import threading
-from typing import Any, Callable, Dict, List, Optional, Tuple, TypeVar
+from typing import Any, Callable, Coroutine, Dict, List, Optional, Tuple, TypeVar, Union, overload
 
 from . import _native as c
 from ._client import RemoteError
-from ._group import Group, Query, Record, _open, _payload
+from ._group import _SUSPENDED_TEXT, Group, Query, Record, _open, _payload
 from ._loop import P
-from ._records import Message, Order, Props, Reason, Reply, StateKind, View, Xfer
+from ._records import Member, Message, Order, Props, Reason, Reply, Resumed, ResumeKind, StateKind
+from ._records import Suspended, View, Xfer
 from ._replica import is_local_error
+from ._runner import NEEDS_LOOP, Tasks, Threads
 from ._signature import Signature, check_runs_when_called
 from ._transfer import State
 from ._wait import Steps, T, Wait, deadline_of
 
-_Update = TypeVar("_Update", bound=Callable[..., None])
-_Query = TypeVar("_Query", bound=Callable[..., Any])
+# The result of a handler that returns nothing, and that may be a coroutine.
+_Nothing = Optional[Coroutine[Any, Any, None]]
 
-# The key of Wait that is notified when the thread of the handlers has made progress.
-_PROGRESS = "progress"
+_Update = TypeVar("_Update", bound=Callable[..., _Nothing])
+_Query = TypeVar("_Query", bound=Callable[..., Any])
+_OnView = TypeVar("_OnView", bound=Callable[[View], _Nothing])
+_OnSuspend = TypeVar("_OnSuspend", bound=Callable[[], _Nothing])
+_Save = TypeVar("_Save", bound=Callable[[], Any])
+_Load = TypeVar("_Load", bound=Callable[[Any], _Nothing])
+
+# Keys of Wait: the dispatcher has made progress; it has begun to handle a record.
+_PROGRESS, _BUSY = "progress", "busy"
+
+# Seconds between the monitor's tests for a suspension. With default settings, the other
+# nodes continue 0.25 seconds after a suspension at the earliest.
+_MONITOR_INTERVAL = 0.05
 
 _log = logging.getLogger("gsock")
 
@@ -44,6 +58,11 @@ def _decode(data: bytes) -> Any:
         return json.loads(data.decode())
     except RecursionError:
         raise ValueError("the JSON is nested too deeply") from None
+
+
+def _repeated(view: View) -> View:
+    """Return a view for handlers that have already seen its changes."""
+    return view._replace(joined=(), left=(), merged=())
 
 
 class _UnknownHandler(ValueError):
@@ -69,8 +88,13 @@ class TypedGroup:
             print(group.query(lookup, "tea"))
 
     Register the handlers, and then call join() or use ``with``. They run one at a time in
-    a background thread, and in the same order at all members. See on_save() for state
-    transfer, and tools/examples/values.py in the source tree for a complete program.
+    a background thread, and in the same order at all members. After ajoin() or ``async with``
+    they run in the caller's event loop instead, and can be coroutines; each ends before the
+    next begins. tools/examples/values.py in the source tree is a complete program.
+
+    A member whose node is cut off from the quorum is suspended; see on_suspend(). If the
+    group continues without it, it misses updates. When the partition heals, it therefore stops
+    with ConnectionResetError, unless it has state transfer; see on_save().
 
     The parameters and the result of a handler need annotations, which are made of None,
     bool, int, float, str, bytes, ``list[T]``, ``dict[str, T]``, dataclasses and unions.
@@ -82,7 +106,8 @@ class TypedGroup:
     then ignore the updates that they do not know. Queries can be added and removed freely.
 
     props is as for gsock.join(); ``Props(secure=True)`` requires encryption. The default
-    order is Order.TOTAL. timeout is the limit in seconds for send(), query() and replies.
+    order is Order.SAFE, so that no member applies an update that a partition can undo.
+    timeout is the limit in seconds for send(), query() and replies.
 
     An exception in the handler of a query goes to the requester. One in the handler of an
     update or a view goes to the logger "gsock"; but if it may strike one member alone (see
@@ -94,22 +119,37 @@ class TypedGroup:
     def __init__(self, name: str, *, props: Props = Props(), timeout: float = 10):
         self.name = name
         self.timeout = timeout
-        self._props = props._replace(order=props.order or Order.TOTAL)
+        self._props = props._replace(order=props.order or Order.SAFE)
 
         # The handlers, which do not change after join().
         self._updates: Dict[str, Signature] = {}
         self._queries: Dict[str, Signature] = {}
-        self._view_handlers: List[Callable[[View], None]] = []
+        self._view_handlers: List[Callable[[View], _Nothing]] = []
+        self._suspend_handlers: List[Callable[[], _Nothing]] = []
         self._save: Optional[Signature] = None
         self._load: Optional[Signature] = None
 
         self._socket: Optional[Group] = None
-        self._thread = threading.Thread(target=self._dispatch, name=f"gsock {name}", daemon=True)
         self._ids = itertools.count(1)
 
-        # The thread sets these, and then notifies _PROGRESS.
-        self._has_view = False
+        # The dispatcher reads the socket and calls the handlers. The monitor looks for a
+        # suspension while the dispatcher is busy. Both are threads, or both are tasks.
+        self._runner: Union[Threads, Tasks] = Threads(name)
+        self._dispatcher: Any = None
+        self._monitor: Any = None
+        self._stopper: Any = None  # the one of them that has called _stop()
+        self._busy = False  # the dispatcher is handling a record
+        self._monitor_reports = False  # the monitor is handling a suspension
+
+        # These change under the lock of the socket.
+        self._unconfirmed_id = 0  # the last update that was sent, until it is known to be safe
+        self._updates_lost = False  # an error that has yet to be raised
+
+        # The dispatcher and the monitor set these, and then notify _PROGRESS.
+        self._view: Optional[View] = None
+        self._has_view = False  # the handlers have returned from a view
         self._has_state = False
+        self._suspended = False
         self._failure: Optional[BaseException] = None
         self._own_replies: Dict[int, List[bytes]] = {}  # by the id of a query that waits
 
@@ -142,22 +182,49 @@ class TypedGroup:
         self._register(self._queries, handler)
         return handler
 
-    def on_view(self, handler: Callable[[View], None]) -> Callable[[View], None]:
+    def on_view(self, handler: _OnView) -> _OnView:
         """Register a function that gets each View, in order with updates and queries.
 
         A state transfer adds views in which the members are unchanged.
+
+        A member may act on its rank, as with ``view.members[0] == view.me``, until the next
+        call of this handler or of on_suspend(). The attribute me is None in a view that is
+        obsolete, because this member has been cut off or has stopped since.
         """
         self._check_not_joined()
         check_runs_when_called(handler)
         self._view_handlers.append(handler)
         return handler
 
-    def on_save(self, handler: Callable[[], T]) -> Callable[[], T]:
+    def on_suspend(self, handler: _OnSuspend) -> _OnSuspend:
+        """Register a function that is called when the others may go on without this member.
+
+        That is when the node is cut off from the quorum, or an error stops the member. The
+        program must stop leading, and its state may become stale. If the member resumes,
+        on_view() gets the current view. An exception in the function stops the member.
+
+        A member that has on_view() but not on_suspend() stops at a suspension, with ENOLINK.
+        Whenever it stops, on_view() gets the last view once more, with None as me.
+
+        Neither call waits for more than 50 ms for other handlers, so it can run while one of
+        them is busy, and may be repeated afterwards. Only a blocked event loop or a paused
+        process delays it; see Group.set_suspend_signal() for those.
+        """
+        self._check_not_joined()
+        check_runs_when_called(handler)
+        inspect.signature(handler).bind()
+        self._suspend_handlers.append(handler)
+        return handler
+
+    def on_save(self, handler: _Save) -> _Save:
         """Register a function that returns the state, for the on_load() of another member.
 
         A member that joins, or returns from a partition, then gets the state, and
         afterwards exactly the updates that the state lacks. Without these two handlers, a
-        member never learns of the updates that were sent in its absence.
+        member never learns of the updates that were sent before it joined.
+
+        A member that returns may have sent updates that the group has not received. Then one
+        call of send(), query() or serve() raises ConnectionResetError, and the member goes on.
 
         The state exists only in the members' memory. If all that have it end, even during
         a transfer, a joiner begins with its initial state. Replica keeps a state on disk.
@@ -166,11 +233,17 @@ class TypedGroup:
         self._save = Signature(handler, parameters=0)
         return handler
 
-    def on_load(self, handler: Callable[[T], None]) -> Callable[[T], None]:
+    def on_load(self, handler: _Load) -> _Load:
         """Register a function that replaces the whole state; see on_save()."""
         self._check_not_joined()
         self._load = Signature(handler, parameters=1)
         return handler
+
+    def _has_coroutines(self) -> bool:
+        typed = (*self._updates.values(), *self._queries.values(), self._save, self._load)
+        functions = [signature.function for signature in typed if signature]
+        return any(map(inspect.iscoroutinefunction,
+                       (*functions, *self._view_handlers, *self._suspend_handlers)))
 
     def _type_tag(self) -> bytes:
         """Return a Props.type that is the same for members with the same updates and state."""
@@ -188,19 +261,45 @@ class TypedGroup:
             raise RuntimeError("not a member yet: call join(), or use a with statement")
         return self._socket
 
+    def _in_handler(self) -> bool:
+        current = self._runner.current()
+        return current is not None and current in (self._dispatcher, self._monitor)
+
     def _check_may_wait(self) -> None:
-        if threading.current_thread() is self._thread:
-            raise RuntimeError("a handler cannot wait for other handlers: use another thread")
+        if self._in_handler():
+            raise RuntimeError("a handler cannot wait for other handlers: start a thread or task")
+
+    def _blocks_handlers(self) -> bool:
+        return isinstance(self._runner, Tasks) and self._runner.in_loop()
+
+    def _check_may_block(self, call: str) -> None:
+        if self._blocks_handlers():
+            raise RuntimeError(f"{call}() would block the handlers' event loop: use a{call}()")
+
+    def _check_no_loss(self) -> None:
+        """Report, once, that updates may have been lost in a partition."""
+        if self._updates_lost:
+            self._updates_lost = False
+            text = "this node was cut off, and its last updates may be lost: check the state"
+            raise c.error(self.name, errno.ECONNRESET, text)
+
+    def _is_running(self) -> bool:
+        return not self._failure and self.socket.fileno() >= 0
+
+    def _is_current(self) -> bool:
+        return self._has_state and not self._suspended
 
     def _until(self, done: Callable[[], Any]) -> Steps[None]:
-        """Wait for the thread of the handlers."""
+        """Wait for the dispatcher."""
         while not done():
-            if self.socket.fileno() < 0:
+            if not self._is_running():
                 raise c.error(self.name, errno.EBADF)
             yield Wait(keys=(_PROGRESS,))
 
     def _or_failure(self, steps: Steps[T]) -> Steps[T]:
         """Run steps. If the member has stopped, raise the cause instead of EBADF."""
+        if self._failure:
+            raise self._failure
         try:
             return (yield from steps)
         except OSError:
@@ -223,16 +322,22 @@ class TypedGroup:
 
         props = self._props._replace(type=self._props.type or self._type_tag())
         state = Xfer.DONATE if self._save else None
-        self._socket = _open(self.name, props=props, state=state, force=force)
+        self._socket = _open(self.name, props=props, state=state, force=force,
+                             rejoin=state is not None)
+        self._socket._returns_suspended = True
         self._has_state = state is None
 
     def _join(self) -> Steps[None]:
         try:
             yield from self.socket._enter(c.join, True)
-            self._thread.start()
+
+            # A new thread begins by waiting for the socket's lock, which this step holds.
+            self._dispatcher = self._runner.start(self._work(self._dispatch))
+            if self._view_handlers or self._suspend_handlers:
+                self._monitor = self._runner.start(self._work(self._monitor_status))
             yield from self._until(lambda: self._has_view and self._has_state)
         except BaseException as error:
-            self.socket.close()
+            self._leave()
             if isinstance(error, OSError) and error.errno == errno.EPROTOTYPE:
                 text = "the group has other handlers or properties: run the same program everywhere"
                 raise c.error(self.name, errno.EPROTOTYPE, text) from None
@@ -244,12 +349,15 @@ class TypedGroup:
         force is as for gsock.join(). After timeout seconds, TimeoutError is raised. After
         an OSError, the object is closed.
         """
+        if self._has_coroutines():
+            raise TypeError(NEEDS_LOOP)
         self._open_socket(force)
         self._run(self._join(), timeout)
 
     async def ajoin(self, *, force: bool = False, timeout: Optional[float] = None) -> None:
-        """Like join(), but let other tasks run while waiting."""
+        """Like join(), but run the handlers in the caller's event loop."""
         self._open_socket(force)
+        self._runner = Tasks()
         await self._arun(self._join(), timeout)
 
     def _find(self, table: Dict[str, Signature], handler: Callable[..., Any]) -> Signature:
@@ -259,25 +367,40 @@ class TypedGroup:
             raise ValueError(f"{handler!r} was not registered with {decorator}()")
         return signature
 
-    def _send(self, handler: Callable[..., None], args: Tuple[Any, ...],
-              kwargs: Dict[str, Any]) -> Steps[None]:
+    def _send(self, handler: Callable[..., Any], args: Tuple[Any, ...],
+              kwargs: Dict[str, Any], may_wait: bool) -> Steps[None]:
+        """Check an update, and return its steps. may_wait: the dispatcher runs meanwhile."""
         signature = self._find(self._updates, handler)
-        request = _encode(signature.name, 0, signature.encode_arguments(args, kwargs))
-        return self.socket._transmit(c.send, *_payload(request, None))
+        update_id = next(self._ids)
+        request = _encode(signature.name, update_id, signature.encode_arguments(args, kwargs))
 
-    def send(self, handler: Callable[P, None], /, *args: P.args, **kwargs: P.kwargs) -> None:
+        def steps() -> Steps[None]:
+            # Do not let this update follow a lost one before the program knows of the loss.
+            if not self._in_handler():
+                if may_wait:
+                    yield from self._until(self._is_current)
+                self._check_no_loss()
+
+            yield from self.socket._transmit(c.send, *_payload(request, None))
+            self._unconfirmed_id = update_id
+
+        return steps()
+
+    def send(self, handler: Callable[P, _Nothing], /, *args: P.args, **kwargs: P.kwargs) -> None:
         """Have all members, including this one, call a handler of on_update().
 
-        This waits only for flow control. A later query of this member sees the update.
+        This waits for flow control and for the end of a suspension, but not for the delivery.
+        A later query of this member sees the update.
         TypeError: the arguments do not match the annotations. After any error, the update
         has not been sent.
         """
-        self._run(self._send(handler, args, kwargs), self.timeout)
+        steps = self._send(handler, args, kwargs, may_wait=not self._blocks_handlers())
+        self._run(steps, self.timeout)
 
-    async def asend(self, handler: Callable[P, None], /, *args: P.args,
+    async def asend(self, handler: Callable[P, _Nothing], /, *args: P.args,
                     **kwargs: P.kwargs) -> None:
         """Like send(), but let other tasks run while waiting."""
-        await self._arun(self._send(handler, args, kwargs), self.timeout)
+        await self._arun(self._send(handler, args, kwargs, may_wait=True), self.timeout)
 
     def _query(self, handler: Callable[..., T], args: Tuple[Any, ...],
                kwargs: Dict[str, Any]) -> Steps[List[T]]:
@@ -286,12 +409,16 @@ class TypedGroup:
         query_id = next(self._ids)
         request = _encode(signature.name, query_id, signature.encode_arguments(args, kwargs))
 
+        deadline = deadline_of(self.timeout)
+        yield from self._until(self._is_current)
+        self._check_no_loss()
+
         # The kernel collects the replies of the other members. This member receives its
-        # own query at the same position as they do, and its thread supplies the reply.
+        # own query at the same position as they do, and its dispatcher supplies the reply.
         own = self._own_replies[query_id] = []
         try:
             replies = yield from self.socket._query(
-                _payload(request, None), None, False, 0, deadline_of(self.timeout))
+                _payload(request, None), None, False, 0, deadline)
             self._check_complete(replies)
             yield from self._until(lambda: own)
         finally:
@@ -325,7 +452,14 @@ class TypedGroup:
         error.kind = str(kind)
         raise error
 
-    def query(self, handler: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> List[T]:
+    @overload
+    def query(self, handler: Callable[P, Coroutine[Any, Any, T]], /, *args: P.args,
+              **kwargs: P.kwargs) -> List[T]: ...
+
+    @overload
+    def query(self, handler: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> List[T]: ...
+
+    def query(self, handler: Any, /, *args: Any, **kwargs: Any) -> List[Any]:
         """Have all members, including this one, call a handler of on_query().
 
         Return their results, sorted by Member. Members that leave before they reply, or
@@ -334,39 +468,71 @@ class TypedGroup:
         TimeoutError: a member is too slow, or this one lacks the quorum or the state.
         A handler must not call this.
         """
+        self._check_may_block("query")
         return self._run(self._query(handler, args, kwargs), self.timeout)
 
+    @overload
+    async def aquery(self, handler: Callable[P, Coroutine[Any, Any, T]], /, *args: P.args,
+                     **kwargs: P.kwargs) -> List[T]: ...
+
+    @overload
     async def aquery(self, handler: Callable[P, T], /, *args: P.args,
-                     **kwargs: P.kwargs) -> List[T]:
+                     **kwargs: P.kwargs) -> List[T]: ...
+
+    async def aquery(self, handler: Any, /, *args: Any, **kwargs: Any) -> List[Any]:
         """Like query(), but let other tasks run while waiting."""
         return await self._arun(self._query(handler, args, kwargs), self.timeout)
 
     def _until_closed(self) -> Steps[None]:
         self._check_may_wait()
-        yield from self._until(lambda: self.socket.fileno() < 0)
+        yield from self._until(
+            lambda: not self._is_running() or (self._updates_lost and self._is_current()))
         if self._failure:
             raise self._failure
+        self._check_no_loss()
 
     def serve(self) -> None:
-        """Wait until close() is called, or raise the error that has stopped the member."""
+        """Wait until close() is called, or raise the error that has stopped the member.
+
+        on_save() describes the only error after which the member is still running.
+        """
+        self._check_may_block("serve")
         self._run(self._until_closed(), None)
 
     async def aserve(self) -> None:
         """Like serve(), but let other tasks run while waiting."""
         await self._arun(self._until_closed(), None)
 
+    def _workers(self) -> List[Any]:
+        return [worker for worker in (self._dispatcher, self._monitor) if worker]
+
+    def _leave(self) -> None:
+        """Close the socket, and cancel the handlers, except one that reports a failure."""
+        if self._socket is None or self._socket.fileno() < 0:
+            return
+        self._socket.close()
+
+        if isinstance(self._runner, Tasks):
+            for task in self._workers():
+                if task not in (self._stopper, self._runner.current()):
+                    self._runner.cancel(task)
+
     def close(self) -> None:
-        """Leave the group, and wait until a handler that is running has returned."""
-        if self._socket is not None:
-            self._socket.close()
-        if self._thread.is_alive() and self._thread is not threading.current_thread():
-            self._thread.join()
+        """Leave the group. Wait for a handler that runs in a thread, and cancel a coroutine."""
+        self._leave()
+        if isinstance(self._runner, Threads) and not self._in_handler():
+            for thread in self._workers():
+                thread.join()
 
     async def aclose(self) -> None:
-        """Like close(), but let other tasks run while waiting."""
+        """Like close(), but let other tasks run, and also wait until a coroutine has ended."""
         import asyncio
 
-        await asyncio.shield(asyncio.to_thread(self.close))
+        self._leave()
+        if isinstance(self._runner, Threads):
+            await asyncio.shield(asyncio.to_thread(self.close))
+        elif self._workers() and not self._in_handler():
+            await asyncio.wait(self._workers())
 
     def __enter__(self) -> TypedGroup:
         self.join()
@@ -382,40 +548,166 @@ class TypedGroup:
     async def __aexit__(self, *error: object) -> None:
         await self.aclose()
 
-    # ---- the thread of the handlers ----
+    # ---- the dispatcher and the monitor ----
 
-    def _dispatch(self) -> None:
+    async def _work(self, loop: Callable[[], Coroutine[Any, Any, None]]) -> None:
+        """Run the loop of the dispatcher or the monitor. The member cannot outlive either."""
         try:
-            for record in self.socket:
-                self._handle(record)
+            await loop()
+        except GeneratorExit:
+            raise
         except BaseException as error:
-            self._stop(error)
-        self.socket.close()
+            ends_task = isinstance(self._runner, Tasks) and not isinstance(error, Exception)
+            if not ends_task:
+                await self._stop(error)
+                return
 
-    def _stop(self, error: BaseException) -> None:
-        """Leave the group because of an error, unless close() has caused that error."""
-        if self.socket.fileno() >= 0:
-            _log.error("%s: stopped: %r", self.name, error)
-            self._failure = error
-            self.socket.close()
+            # A CancelledError would end the callers' tasks without any report.
+            await self._stop(c.error(self.name, errno.ECANCELED, "the handlers were cancelled"))
+            raise
 
-    def _handle(self, record: Record) -> None:
+    async def _dispatch(self) -> None:
+        waiters = self.socket._io
+        while True:
+            record = await self._runner.run(waiters, self.socket._recv(True))
+            if self._failure:
+                return
+            if record is None:
+                self._leave()
+                return
+
+            self._busy = True
+            waiters.notify(_BUSY)
+            await self._handle(record)
+            self._busy = False
+
+    async def _handle(self, record: Record) -> None:
         if isinstance(record, Query):
-            self._handle_query(record)
-        elif isinstance(record, Message):
-            self._handle_update(record)
-        elif isinstance(record, View):
-            for handler in self._view_handlers:
-                self._call_logged(handler, record)
-            self._has_view = True
-            self.socket._io.notify(_PROGRESS)
+            return await self._handle_query(record)
+        if isinstance(record, Message):
+            return await self._handle_update(record)
+
+        if isinstance(record, View):
+            await self._handle_view(record)
+        elif isinstance(record, Suspended):
+            await self._suspend()
+        elif isinstance(record, Resumed):
+            await self._resume(record.kind)
         elif isinstance(record, State):
-            self._handle_state(record)
-            self.socket._io.notify(_PROGRESS)
+            await self._handle_state(record)
+        self.socket._io.notify(_PROGRESS)
+
+    async def _monitor_status(self) -> None:
+        """Report a suspension whose event waits behind a busy handler, or behind a backlog."""
+
+        def look() -> Steps[None]:
+            while self._is_running() and not self._busy:
+                yield Wait(keys=(_BUSY,))
+            if self._is_running():
+                yield Wait(seconds=_MONITOR_INTERVAL)
+            self._monitor_reports = self._is_cut_off()
+
+        while self._is_running():
+            await self._runner.run(self.socket._io, look())
+            if self._monitor_reports:
+                await self._suspend()
+                self._monitor_reports = False
+                self.socket._io.notify(_PROGRESS)
+
+    async def _stop(self, error: BaseException) -> None:
+        """Leave the group because of an error, unless close() has caused that error."""
+        with self.socket._io._lock:
+            if not self._is_running():
+                return
+            self._failure = error
+            self._stopper = self._runner.current()
+        self.socket._io.notify(_PROGRESS)
+        _log.error("%s: stopped: %r", self.name, error)
+
+        # A leader steps down first, because its successor begins as soon as it has left.
+        try:
+            if self._begin_suspension():
+                await self._step_down()
+        except Exception:
+            _log.exception("%s: a handler has failed", self.name)
+        finally:
+            self._leave()
+
+    # ---- views and suspensions ----
+
+    def _is_cut_off(self) -> bool:
+        """Tell whether the member is suspended or has been removed, whatever has been read."""
+        status = self.socket._status()
+        return status.state in (c.STATUS_SUSPENDED, c.STATUS_EVICTED) or bool(status.error)
+
+    def _begin_suspension(self) -> bool:
+        """Mark the member as suspended. Return False if it already was."""
+        with self.socket._io._lock:
+            was_suspended, self._suspended = self._suspended, True
+        return not was_suspended
+
+    async def _step_down(self) -> None:
+        """Tell the program that its last view is obsolete."""
+        if self._suspend_handlers:
+            for on_suspend in self._suspend_handlers:
+                await self._runner.call(on_suspend)
+        elif self._view:
+            for on_view in self._view_handlers:
+                await self._call_logged(on_view, _repeated(self._view)._replace(me=None))
+
+    async def _suspend(self) -> None:
+        is_unprepared = self._view_handlers and not self._suspend_handlers
+        if is_unprepared and self.socket._status().error:
+            raise c.error(self.name, errno.ECONNRESET, self.socket._cause(errno.ECONNRESET))
+        if is_unprepared:
+            raise c.error(self.name, errno.ENOLINK, _SUSPENDED_TEXT)
+
+        if self._begin_suspension():
+            await self._step_down()
+            _log.warning("%s: %s", self.name, _SUSPENDED_TEXT)
+
+    async def _resume(self, kind: ResumeKind) -> None:
+        """Handle Resumed. A member without state transfer gets just a view, or an error."""
+        if kind == ResumeKind.SAME and self._view:
+            await self._handle_view(_repeated(self._view))
+        elif kind == ResumeKind.REJOINED:
+            with self.socket._io._lock:
+                self._has_state = False
+                if self._unconfirmed_id:
+                    self._updates_lost = True
+                self._unconfirmed_id = 0
+
+    def _install(self, view: View) -> Steps[View]:
+        """Make a view the current one, and return it as the handlers are to get it."""
+        # The report of a suspension must end before that of the resumption begins.
+        yield from self._until(lambda: not self._monitor_reports)
+        self._view = view
+
+        # A view that has waited in the queue must not make a leader of a deposed member.
+        if self._is_cut_off() or view.me != self.socket.me:
+            return view._replace(me=None)
+        self._suspended = False
+        return view
+
+    async def _handle_view(self, view: View) -> None:
+        view = await self._runner.run(self.socket._io, self._install(view))
+        for handler in self._view_handlers:
+            await self._call_logged(handler, view)
+        self._has_view = True
+
+        # The monitor has overtaken these handlers, which may have undone its report.
+        if view.me and self._suspended:
+            await self._step_down()
+
+    # ---- updates and queries ----
+
+    def _address(self) -> Optional[Member]:
+        """Return this member's address at the dispatcher's position. A rejoin changes it."""
+        return self._view.me if self._view else None
 
     def _parse(self, table: Dict[str, Signature],
                message: Message) -> Tuple[Signature, int, List[Any]]:
-        """Return the handler, id and arguments of a request, or raise ValueError or TypeError."""
+        """Return the handler, id and arguments of a request. Raise an exception if invalid."""
         # Only some members get a unicast, and another order may differ between members.
         if not message.position or message.order != self._props.order:
             raise ValueError("the request is not a multicast in the order of the group")
@@ -427,43 +719,50 @@ class TypedGroup:
             raise TypeError("the request is malformed")
         return table[name], request_id, table[name].decode_arguments(args)
 
-    def _call_logged(self, handler: Callable[..., None], *args: Any) -> None:
+    async def _call_logged(self, handler: Callable[..., _Nothing], *args: Any) -> None:
         try:
-            handler(*args)
+            await self._runner.call(handler, *args)
         except Exception as error:
             if is_local_error(error):
                 raise
             _log.exception("%s: a handler has failed", self.name)
 
-    def _handle_update(self, message: Message) -> None:
+    async def _handle_update(self, message: Message) -> None:
         try:
-            signature, _, args = self._parse(self._updates, message)
+            signature, update_id, args = self._parse(self._updates, message)
         except Exception as error:
             if is_local_error(error):
                 raise
             _log.warning("%s: ignored an update from %s: %s", self.name, message.sender, error)
             return
-        self._call_logged(signature.function, *args)
 
-    def _handle_query(self, query: Query) -> None:
+        # Only the delivery of a safe update proves that the other nodes have it.
+        with self.socket._io._lock:
+            is_last_sent = update_id == self._unconfirmed_id and message.sender == self._address()
+            if is_last_sent and message.order == Order.SAFE:
+                self._unconfirmed_id = 0
+        await self._call_logged(signature.function, *args)
+
+    async def _handle_query(self, query: Query) -> None:
         query_id = 0
         try:
             signature, query_id, args = self._parse(self._queries, query)
-            reply = _encode(None, signature.encode_result(signature.function(*args)))
+            result = await self._runner.call(signature.function, *args)
+            reply = _encode(None, signature.encode_result(result))
         except _UnknownHandler:
-            self._reply(query, None)
+            await self._reply(query, None)
             return
         except Exception as error:
             reply = _encode(type(error).__name__, str(error))
 
-        if query.sender == self.socket.me:
+        if query.sender == self._address():
             # The query is no longer listed if its caller has given up.
             self._own_replies.get(query_id, []).append(reply)
             self.socket._io.notify(_PROGRESS)
         else:
-            self._reply(query, reply)
+            await self._reply(query, reply)
 
-    def _reply(self, query: Query, reply: Optional[bytes]) -> None:
+    async def _reply(self, query: Query, reply: Optional[bytes]) -> None:
         """Send a reply, or decline the query if the reply is None."""
         limit = self.socket.props.msg_max or c.MSG_MAX
         if reply and len(reply) > limit:
@@ -471,19 +770,21 @@ class TypedGroup:
 
         # A requester that does not read holds up this member for one timeout at most.
         try:
-            self._run(query._steps(reply), self.timeout)
+            await self._runner.run(self.socket._io, query._steps(reply), deadline_of(self.timeout))
         except OSError as error:
             if self.socket.fileno() >= 0:
                 _log.warning("%s: no reply was sent to %s: %s", self.name, query.sender, error)
 
-    def _handle_state(self, event: State) -> None:
+    # ---- state transfer ----
+
+    async def _handle_state(self, event: State) -> None:
         assert self._save and self._load, "only members with a state get this event"
         if event.kind == StateKind.DONOR:
             # Take the snapshot now, but do not let a slow recipient hold up the handlers.
-            snapshot = json.dumps(self._save.encode_result(self._save.function())).encode()
-            threading.Thread(target=self._donate, args=(event, snapshot), daemon=True).start()
+            state = self._save.encode_result(await self._runner.call(self._save.function))
+            self._runner.start(self._donate(event, json.dumps(state).encode()))
         elif event.kind == StateKind.RECIPIENT:
-            self._has_state = self._receive_state(event, self._load)
+            self._has_state = await self._receive_state(event, self._load)
         elif event.kind in (StateKind.NONE, StateKind.KEEP):
             self._has_state = True
         elif event.kind == StateKind.CONFLICT:
@@ -493,24 +794,29 @@ class TypedGroup:
             self._has_state = False
             _log.warning("%s: waiting for the state: see gsockctl status", self.name)
 
-    def _donate(self, event: State, snapshot: bytes) -> None:
+    async def _donate(self, event: State, snapshot: bytes) -> None:
         try:
-            with event.open() as file:
-                file.write(snapshot)
+            channel = event._take(None)
+            with contextlib.closing(channel.waiters) as waiters:
+                await self._runner.run(waiters, channel.write_steps(snapshot))
+                await self._runner.run(waiters, channel.finish_steps())
         except OSError as error:
             _log.warning("%s: the state was not donated: %s", self.name, error)
 
-    def _receive_state(self, event: State, load: Signature) -> bool:
+    async def _receive_state(self, event: State, load: Signature) -> bool:
         """Install a snapshot. Return False if the transfer has failed; another will follow."""
         try:
-            with event.open() as file:
-                snapshot = file.read()
+            channel = event._take(None)
+            with contextlib.closing(channel.waiters) as waiters:
+                snapshot = await self._runner.run(waiters, channel.read_steps(-1))
                 try:
-                    load.function(*load.decode_arguments([_decode(snapshot)]))
+                    args = load.decode_arguments([_decode(snapshot)])
+                    await self._runner.call(load.function, *args)
                 except Exception as error:
                     # The state may be half replaced, so this is no mere failure of the donor.
-                    self._stop(error)
+                    await self._stop(error)
                     raise
+                await self._runner.run(waiters, channel.finish_steps())
         except OSError as error:
             if self.socket.fileno() >= 0:
                 _log.warning("%s: the state was not received: %s", self.name, error)
