@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Test gsock.TypedGroup, and run tools/examples/values.py on three nodes with a key.
+# Test gsock.TypedGroup. On three nodes with a key, take the Python package and
+# tools/examples/values.py through partitions.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -25,6 +26,8 @@ check 'the example refuses to run without encryption' \
 nodes_down
 
 check 'three nodes form a cluster with a key' nodes_up 3
+subtest 'the package in a partition' python3 "$(dirname "$0")/api/partition_python.py"
+check 'the cluster is whole again' wait_for 40 all_in_view 3 1 2 3
 check 'the first member replies to its own query' member 1 '1 replies: 20.75' Harry 20.75
 check 'the group is secure' prints 'myGroup.*secure' 2 group show
 check 'a later member gets the value by state transfer' member 2 '2 replies: 20.75 20.75' Harry

@@ -8,11 +8,12 @@ import sys
 import textwrap
 import threading
 from contextlib import redirect_stdout
+from dataclasses import dataclass, field
 from functools import partial
 from io import StringIO
 
 import gsock
-from python import in_asyncio, main, raises, refused
+from python import arefused, in_asyncio, main, raises, refused
 
 DEADLINE = 20 * int(os.environ.get("TIMESCALE", 1))
 logging.getLogger("gsock").setLevel(logging.CRITICAL)
@@ -48,6 +49,30 @@ class Journal:
     def load(self, entries: list[int]) -> None:
         self.before_load()
         self.entries = entries
+
+
+@dataclass(frozen=True)
+class Part:
+    data: bytes
+
+    def __post_init__(self):
+        assert self.data != b"bad"
+
+
+@dataclass
+class Job:
+    name: str
+    parts: list[Part]
+
+
+@dataclass
+class Tree:
+    children: "list[Tree]"
+
+
+@dataclass
+class Derived:
+    size: int = field(init=False)
 
 
 def fail_with(error):
@@ -88,11 +113,13 @@ def test_handlers_need_types_that_json_carries():
     def tuples(a: list[tuple[int]]) -> None: ...
     def int_keys(a: dict[int, int]) -> None: ...
     def variadic(*a: int) -> None: ...
-    async def coroutine() -> None: ...
+    def recursive(a: Tree) -> None: ...
+    def derived(a: Derived) -> None: ...
     def generator() -> None: yield
 
     group = gsock.TypedGroup("types")
-    for handler in (untyped, tuples, int_keys, variadic, coroutine, generator, partial(tuples)):
+    for handler in (untyped, tuples, int_keys, variadic, recursive, derived, generator,
+                    partial(tuples)):
         raises(TypeError, group.on_update, handler)
     raises(TypeError, group.on_view, generator)
     group.on_save(Journal("types").save)
@@ -132,15 +159,63 @@ def test_member_with_other_handlers_cannot_join():
         assert "other handlers" in refused(errno.EPROTOTYPE, b.group.join).strerror
 
 
+def test_member_with_one_more_query_can_join():
+    def count() -> int:
+        return len(b.entries)
+
+    a, b = Journal("upgrade"), Journal("upgrade")
+    b.group.on_query(count)
+    with a.group, b.group:
+        b.group.send(b.append, 7)
+        assert b.group.query(count) == [1]
+        assert b.group.query(b.read) == [[7], [7]]
+
+
+def test_bytes_and_dataclasses_keep_their_types():
+    Value = Job | Part | bytes | str | dict[str, str] | None
+
+    def echo(value: Value) -> Value:
+        return value
+
+    group = gsock.TypedGroup("values", timeout=DEADLINE)
+    group.on_query(echo)
+    job = Job("a", [Part(bytes(range(256)))])
+    with group:
+        for value in (job, Part(b""), b"abc", "YWJj", {"bytes": "YWJj"}, None):
+            assert group.query(echo, value) == [value]
+        text = raises(TypeError, group.query, echo, Job("a", [Part("x")]))
+        assert "value.parts[0].data must be bytes" in text
+
+
+def test_invalid_dataclasses_are_ignored():
+    def add(part: Part) -> None:
+        a.entries.append(len(part.data))
+
+    a = Journal("forged")
+    a.group.on_update(add)
+    part = '{"class Part": {"data": {"bytes": %s}}}'
+    invalid = [part % '"!"', part % '"\\u00e9"', part % 1, part % '"YmFk"', '{"class Part": {}}',
+               '{"class Part": {"data": {"bytes": ""}, "__class__": 1}}', '{"class Part": []}',
+               '{"class Job": {"name": "", "parts": []}}']
+    with a.group, gsock.connect("forged") as raw:
+        for value in (*invalid, part % '"YQ=="'):
+            raw.send(f'["add", 0, [{value}]]'.encode())
+        assert raw.call(b'["read", 0, []]', timeout=DEADLINE) == b"[null, [1]]"
+
+
 def test_invalid_requests_change_nothing():
     a = Journal("hostile")
     valid = b'["append", 0, [1]]'
     invalid = [b"\xff", b"[" * 100000, b"1", b'[[], 0, []]', b'["append", 0, ["1"]]',
-               b'["append", 0, [1, 2]]', b'["append", 0, 1]', b'["load", 0, [[1]]]']
+               b'["append", 0, [1, 2]]', b'["append", 0, 1]', b'["load", 0, [[1]]]',
+               b'["read", 0, ["1"]]', b'["read", 0, 1]']
     with a.group, gsock.join("hostile", loopback=False) as raw:
         for request in invalid:
             raw.send(request)
-            assert b"Error" in raw.call(request, timeout=DEADLINE)
+            (reply,) = raw.query(request, timeout=DEADLINE)
+            names_no_query = request.startswith((b'["append"', b'["load"'))
+            assert reply.reason == gsock.Reason.DECLINED if names_no_query else \
+                b"Error" in reply.data
         raw.send(valid, to=a.group.socket.me)
         raw.send(valid, order=gsock.Order.FIFO)
         raw.send(b'["append", 0, [2]]')
@@ -159,6 +234,8 @@ def test_exception_of_a_query_goes_to_the_requester():
 
 def test_only_a_local_error_of_an_update_stops_the_member():
     a, b = Journal("stop"), Journal("stop")
+    views = []
+    b.group.on_view(views.append)
     with a.group, b.group:
         a.before_append = b.before_append = fail_with(ValueError())
         a.group.send(a.append, 1)
@@ -169,6 +246,7 @@ def test_only_a_local_error_of_an_update_stops_the_member():
         assert a.group.query(a.read) == [[2]]
         raises(MemoryError, b.group.serve)
         raises(MemoryError, b.group.send, b.append, 3)
+    assert views[0].me and not views[-1].me
 
 
 def test_state_that_cannot_be_loaded_fails_the_join():
@@ -210,6 +288,66 @@ async def test_tasks_get_the_replies_to_their_own_queries():
         results = await asyncio.gather(*(a.group.aquery(a.read, i) for i in range(5)))
         assert results == [[[i], [i]] for i in range(5)]
     await serving
+
+
+class AsyncJournal(Journal):
+    """A Journal of coroutines. A greater entry takes longer, so that others could overtake it."""
+
+    async def append(self, entry: int) -> None:
+        self.before_append()
+        await asyncio.sleep(entry / 100)
+        self.entries.append(entry)
+
+    async def read(self, nested: bool = False) -> list[int]:
+        if nested:
+            await self.group.aquery(self.read)
+        return self.entries
+
+    async def save(self) -> list[int]:
+        await asyncio.sleep(0.01)
+        return self.entries
+
+    async def load(self, entries: list[int]) -> None:
+        await asyncio.sleep(0.01)
+        self.entries = entries
+
+
+@in_asyncio
+async def test_coroutines_run_in_order_in_the_loop_of_the_caller():
+    a, b = AsyncJournal("loop"), AsyncJournal("loop")
+    loops = set()
+    a.before_append = lambda: loops.add(asyncio.get_running_loop())
+    async with a.group:
+        await a.group.asend(a.append, 9)
+        async with b.group:
+            for entry in (6, 3, 0):
+                await a.group.asend(a.append, entry)
+            assert await a.group.aquery(a.read) == [[9, 6, 3, 0]] * 2
+    assert loops == {asyncio.get_running_loop()}
+
+
+@in_asyncio
+async def test_calls_that_would_deadlock_the_loop_are_refused():
+    a = AsyncJournal("deadlock")
+    assert "ajoin()" in raises(TypeError, a.group.join)
+    async with a.group:
+        assert "aquery()" in raises(RuntimeError, a.group.query, a.read)
+        assert "aserve()" in raises(RuntimeError, a.group.serve)
+        error = await arefused(errno.EREMOTEIO, a.group.aquery(a.read, nested=True))
+        assert error.kind == "RuntimeError"
+        assert await asyncio.to_thread(a.group.query, a.read) == [[]]
+
+
+@in_asyncio
+async def test_closing_cancels_a_coroutine_and_leaves_no_task():
+    a, started, tasks = AsyncJournal("cancel"), asyncio.Event(), asyncio.all_tasks()
+    a.before_append = started.set
+    a.group.on_view(lambda view: None)
+    async with a.group:
+        await a.group.asend(a.append, 10**6)
+        await started.wait()
+    assert asyncio.all_tasks() == tasks
+    await a.group.aserve()
 
 
 sys.exit(main(globals()))

@@ -1,0 +1,318 @@
+# SPDX-License-Identifier: GPL-2.0
+"""Take the Python package through partitions of the nodes n1 to n3. Prints TAP.
+
+Each scenario is a generator, so that all can share one partition: it begins at the first
+yield, and heals at the second. In an exclusion, nodes 1 and 2 continue without node 3. In an
+outage, no node has a quorum, so that nothing is missed.
+"""
+import asyncio
+import ctypes
+import errno
+import faulthandler
+import logging
+import os
+import subprocess
+import sys
+import threading
+import time
+import traceback
+
+import gsock
+from python import TEST_LIMIT, refused, view_of
+
+DEADLINE = 20 * int(os.environ.get("TIMESCALE", 1))
+BRIDGE_NAMESPACE = os.open("/proc/self/ns/net", os.O_RDONLY)
+logging.getLogger("gsock").setLevel(logging.CRITICAL)
+
+# Calls to make as soon as the links are down, before the nodes can notice.
+at_cut = []
+
+
+def enter(namespace):
+    assert ctypes.CDLL(None).setns(namespace, 0) == 0
+
+
+def on(node, call, *args, **kwargs):
+    """Move this thread to a node, and make a call there. New threads inherit the node."""
+    with open(f"/run/netns/n{node}") as namespace:
+        enter(namespace.fileno())
+    return call(*args, **kwargs)
+
+
+def eventually(condition):
+    deadline = time.monotonic() + DEADLINE
+    while not condition():
+        assert time.monotonic() < deadline, "timed out"
+        time.sleep(0.05)
+
+
+def read_until(group, kind):
+    while not isinstance(record := group.recv(timeout=DEADLINE), kind):
+        pass
+    return record
+
+
+def fails_with(code, group):
+    """Read as a program does that looks only for messages, and expect an error."""
+    return refused(code, read_until, group, gsock.Message)
+
+
+class Candidate:
+    """A member of a TypedGroup that leads while it is the oldest."""
+
+    def __init__(self, name, views=True, suspend=False, state=False):
+        self.entries = []
+        self.leads = False
+        self.changed_at = None
+        self.group = gsock.TypedGroup(name, timeout=DEADLINE)
+        self.group.on_update(self.append)
+        self.group.on_query(self.read)
+        if views:
+            self.group.on_view(lambda view: self.lead(view.members[0] == view.me))
+        if suspend:
+            self.group.on_suspend(lambda: self.lead(False))
+        if state:
+            self.group.on_save(self.read)
+            self.group.on_load(self.load)
+
+    def lead(self, leads):
+        if leads != self.leads:
+            self.changed_at, self.leads = time.monotonic(), leads
+
+    def append(self, entry: int) -> None:
+        self.entries.append(entry)
+
+    def read(self) -> list[int]:
+        return self.entries
+
+    def load(self, entries: list[int]) -> None:
+        self.entries = entries
+
+    def join(self, node):
+        on(node, self.group.join, timeout=DEADLINE)
+        return self
+
+
+def pair(name, **options):
+    """Return the oldest member, on node 3, and its successor."""
+    return Candidate(name, **options).join(3), Candidate(name, **options).join(1)
+
+
+def check_takeover(old, new):
+    eventually(lambda: new.leads)
+    eventually(lambda: not old.leads)
+    # Only in a guest at full speed does the order not depend on the machine's load.
+    if os.path.exists("/gsock-test-guest") and os.environ.get("TIMESCALE", "1") == "1":
+        assert old.changed_at < new.changed_at
+
+
+def exclusion_stops_a_typed_leader_that_ignores_suspensions():
+    old, new = pair("ignores")
+    assert old.leads and not new.leads
+    yield
+    check_takeover(old, new)
+    refused(errno.ENOLINK, old.group.serve)
+    yield
+    refused(errno.ENOLINK, old.group.send, old.append, 1)
+
+
+def exclusion_stops_a_typed_member_without_state_transfer():
+    old, new = pair("stateless", views=False)
+    yield
+    new.group.send(new.append, 1)
+    yield
+    eventually(lambda: old.group.socket.fileno() < 0)
+    refused(errno.ECONNRESET, old.group.serve)
+    assert new.group.query(new.read) == [[1]]
+
+
+def exclusion_lets_a_typed_member_with_state_transfer_return():
+    old, new = pair("returns", suspend=True, state=True)
+    old.group.send(old.append, 1)
+    eventually(lambda: old.entries)
+    yield
+    check_takeover(old, new)
+    new.group.send(new.append, 2)
+    yield
+    assert old.group.query(old.read) == [[1, 2], [1, 2]]
+    assert new.leads and not old.leads
+
+
+def exclusion_reports_lost_updates_once():
+    old, new = pair("lost", views=False, state=True)
+    at_cut.append(lambda: old.group.send(old.append, 1))
+    yield
+    yield
+    assert "may be lost" in refused(errno.ECONNRESET, old.group.send, old.append, 2).strerror
+    old.group.send(old.append, 3)
+    assert old.group.query(old.read) == [[3], [3]]
+
+
+def exclusion_is_reported_while_a_handler_is_busy():
+    proceed = threading.Event()
+
+    class Busy(Candidate):
+        def append(self, entry: int) -> None:
+            proceed.wait()
+
+    old = Busy("busy", suspend=True).join(3)
+    old.group.send(old.append, 1)
+    # This queues a view in which the old leader is first.
+    new = Candidate("busy").join(1)
+    yield
+    check_takeover(old, new)
+    stepped_down_at = old.changed_at
+    proceed.set()
+    yield
+    refused(errno.ECONNRESET, old.group.serve)
+    assert old.changed_at == stepped_down_at
+
+
+def exclusion_is_reported_while_a_coroutine_waits():
+    class Waiting(Candidate):
+        async def append(self, entry: int) -> None:
+            self.entries.append(entry)
+            await asyncio.Event().wait()
+
+    async def serve():
+        try:
+            async with old.group:
+                await old.group.asend(old.append, 1)
+                await old.group.aserve()
+        except OSError as error:
+            errors.append(error.errno)
+
+    old, errors = Waiting("waits"), []
+    on(3, threading.Thread(target=asyncio.run, args=(serve(),), daemon=True).start)
+    eventually(lambda: old.entries)
+    new = Candidate("waits").join(1)
+    yield
+    check_takeover(old, new)
+    eventually(lambda: errors == [errno.ENOLINK])
+
+
+def exclusion_raises_errors_in_default_sockets():
+    with on(1, gsock.join, "plain"):
+        member = on(3, gsock.join, "plain")
+        without_views = on(3, gsock.join, "plain", events=False)
+        client = on(3, gsock.connect, "plain")
+        yield
+        fails_with(errno.ENOLINK, member)
+        yield
+        for group in (member, without_views, client):
+            assert "cut off" in fails_with(errno.ECONNRESET, group).strerror
+            refused(errno.ECONNRESET, list, group)
+            refused(errno.ECONNRESET, asyncio.run, group.arecv())
+            refused(errno.ECONNRESET, group.send, b"")
+
+
+def exclusion_reaches_recv_although_a_query_reads_ahead():
+    with on(1, gsock.join, "ahead") as silent, on(3, gsock.join, "ahead", loopback=False) as group:
+        replies = []
+        threading.Thread(target=lambda: replies.extend(group.query(b"")), daemon=True).start()
+        read_until(silent, gsock.Query)
+        yield
+        yield
+        eventually(lambda: replies)
+        assert replies[0].reason == gsock.Reason.MISSED
+        fails_with(errno.ENOLINK, group)
+        fails_with(errno.ECONNRESET, group)
+
+
+def exclusion_gives_events_to_sockets_that_rejoin():
+    with on(1, gsock.join, "rejoin") as other:
+        groups = [on(3, call, "rejoin", rejoin=True) for call in (gsock.join, gsock.connect)]
+        yield
+        for group in groups:
+            read_until(group, gsock.Suspended)
+        yield
+        for group in groups:
+            assert read_until(group, gsock.Resumed).kind == gsock.ResumeKind.REJOINED
+            group.send(b"back", timeout=DEADLINE)
+            assert read_until(other, gsock.Message).data == b"back"
+
+
+def exclusion_makes_watches_stale():
+    def has_holder():
+        return any(contender.holds for contender in queue.recv(timeout=DEADLINE))
+
+    with on(1, gsock.lock, "primary", signal=0), on(1, gsock.Service, "web"):
+        with on(3, gsock.LockWatch, "primary") as queue, on(3, gsock.ServiceWatch, "web") as web:
+            eventually(has_holder)
+            eventually(lambda: web.recv(timeout=DEADLINE))
+            yield
+            assert not has_holder() and queue.stale
+            assert web.recv(timeout=DEADLINE) and web.stale
+            yield
+            eventually(has_holder)
+            eventually(lambda: web.recv(timeout=DEADLINE) and not web.stale)
+            assert not queue.stale
+
+
+def outage_lets_a_typed_leader_resume():
+    pairs = [pair(f"resumes-{state}", suspend=True, state=state) for state in (False, True)]
+    yield
+    eventually(lambda: not any(old.leads for old, _ in pairs))
+    yield
+    for old, new in pairs:
+        old.group.send(old.append, 1)
+        assert old.group.query(old.read) == [[1], [1]]
+        assert old.leads and not new.leads
+
+
+def outage_leaves_a_default_socket_usable():
+    with on(3, gsock.join, "usable") as group:
+        view_of(group, 1)
+        yield
+        fails_with(errno.ENOLINK, group)
+        yield
+        assert read_until(group, gsock.View).me == group.me
+        group.send(b"on", timeout=DEADLINE)
+        assert read_until(group, gsock.Message).data == b"on"
+
+
+def set_links(nodes, state):
+    commands = "".join(f"link set v{node} {state}\n" for node in nodes)
+    enter(BRIDGE_NAMESPACE)
+    subprocess.run(["ip", "-batch", "-"], input=commands.encode(), check=True)
+
+
+def run(prefix, cut, healed):
+    """Take the scenarios with this prefix through one partition. Return if each has passed."""
+    scenarios = {name: start() for name, start in globals().items() if name.startswith(prefix)}
+    passed = dict.fromkeys(scenarios, True)
+
+    def advance():
+        for name, scenario in scenarios.items():
+            faulthandler.dump_traceback_later(TEST_LIMIT, exit=True)
+            try:
+                next(scenario, None)
+            except Exception:
+                passed[name] = False
+                for line in traceback.format_exc().splitlines():
+                    print("#", line, flush=True)
+
+    advance()
+    set_links(cut, "down")
+    while at_cut:
+        at_cut.pop()()
+    advance()
+    set_links(healed, "up")
+    advance()
+    return passed
+
+
+def main():
+    results = run("exclusion_", cut=[3], healed=[3])
+
+    # Node 2 returns last, or it could form a quorum that excludes one of the others.
+    results |= run("outage_", cut=[2, 3], healed=[3])
+    set_links([2], "up")
+
+    for i, (name, passed) in enumerate(results.items(), 1):
+        print("ok" if passed else "not ok", i, "-", name.replace("_", " "))
+    print(f"1..{len(results)}")
+    return 0 if all(results.values()) else 1
+
+
+sys.exit(main())
