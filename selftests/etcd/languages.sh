@@ -72,6 +72,28 @@ for program in group-go group-rs; do
 	check "$program reports a name that is too long" long_name $program
 done
 
+# ../static/published.sh reads this list.
+programs=(
+	group.go group.rs
+)
+
+partition() {
+	local name
+	for name in "${programs[@]}"; do start 3 "$name" "${name/./-}" || return; done
+	link_cut 3
+	for name in "${programs[@]}"; do
+		wait_for 20 printed 'group: recvmsg: [Ll]ink has been severed.*' "$name" &&
+			exits 1 wait "${pid[$name]}" || return
+	done
+	wait_for 20 printed 'view: 2 members, 0 joined, 2 left' go rust
+}
+check 'both exit on a node that is cut off, and go on in the majority' partition
+
+healing() {
+	link_heal 3 && wait_for 40 all_in_view 3 1 2 3 && leaves group-go && leaves group-rs
+}
+check 'both can join there again after the healing' healing
+
 count() {
 	local i counters=()
 	create_store || return
