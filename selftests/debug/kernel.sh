@@ -25,6 +25,12 @@ flags=()
 # shellcheck disable=SC2016
 [ "$variant" != kcsan ] || flags=(KCSAN_SANITIZE=n
 	'KCSAN_INSTRUMENT_BARRIERS=$(if $(filter kernel% mm% net% lib% fs%,$(obj)),y)')
+# KASAN and UBSAN skip code that never sees the module's memory, which shortens the build.
+unrelated='crypto% drivers/% fs/proc ipc net/bridge net/ethtool'
+unrelated="\$(filter-out drivers/base drivers/net,\$(filter $unrelated,\$(obj)))"
+unchecked=(--param=asan-{instrument-reads,instrument-writes,stack}"=0"
+	-fno-sanitize={undefined,bounds-strict})
+[ "$variant" != kasan ] || flags=("CFLAGS_KERNEL=\$(if $unrelated,${unchecked[*]})")
 options=$(grep -hE '^CONFIG_' "$here/base.config" "$here/$variant.config")
 version=$(cksum <"$tarball" | cut -d ' ' -f 1)
 key=$({
