@@ -11,6 +11,9 @@
 #include "member/sock.h"
 #include "member/wake.h"
 
+/* How often a leave that is due checks whether the signal has been sent. */
+#define GSK_SIGNAL_RECHECK_NS (10ULL * NSEC_PER_MSEC)
+
 static_assert(GPE_TURN_MS == GROUP_TURN_MS);
 
 /* Dequeue the timer, unless its callback is running. The caller has a reference. */
@@ -107,8 +110,13 @@ static u64 gsk_hold_check_stop(struct gsk_sock *gsk, u64 now)
 		gsk_signal_kill(gsk);
 	}
 
-	/* The timer's callback submits the leave. */
-	return gsk->gone || hold->left ? U64_MAX : hold->holder.leave_at;
+	if (gsk->gone || hold->left)
+		return U64_MAX;
+
+	/* The timer's callback submits the leave, but never before the holder's signal. */
+	if (gsk_signal_is_queued(gsk))
+		return max(hold->holder.leave_at, now + GSK_SIGNAL_RECHECK_NS);
+	return hold->holder.leave_at;
 }
 
 static u64 gsk_hold_check_holder(struct gsk_sock *gsk, u64 now)

@@ -138,35 +138,61 @@ void gsk_signal_queue(struct gsk_sock *gsk)
 	gsk_bh_work_queue(&gn->signals.work);
 }
 
-/* Send the socket's queued signal now, if it has one. Drops gn->lock meanwhile. */
-void gsk_signal_flush(struct gsk_sock *gsk)
+/* Return true if the socket's GROUP_SUSPEND_SIGNAL is still queued. */
+bool gsk_signal_is_queued(const struct gsk_sock *gsk)
 {
-	struct gsk_net *gn = gsk->gn;
-
-	lockdep_assert_held(&gn->lock);
-	if (list_empty(&gsk->signal.pending_node))
-		return;
-
-	list_del_init(&gsk->signal.pending_node);
-	sock_hold(&gsk->sk);
-	spin_unlock_bh(&gn->lock);
-
-	gsk_signal_send(gsk);
-	sock_put(&gsk->sk);
-	spin_lock_bh(&gn->lock);
+	lockdep_assert_held(&gsk->gn->lock);
+	return !list_empty(&gsk->signal.pending_node);
 }
 
-/* Send the signals that are queued so far, at most one for each member of the node. */
+/* Move the queued signals of @user behind those of all other users. */
+static void gsk_signals_postpone(struct gsk_net *gn,
+				 const struct gsk_quota *user)
+{
+	struct gsk_sock *gsk, *next;
+	LIST_HEAD(postponed);
+
+	lockdep_assert_held(&gn->lock);
+	list_for_each_entry_safe(gsk, next, &gn->signals.pending,
+				 signal.pending_node)
+		if (gsk->usage.user == user)
+			list_move_tail(&gsk->signal.pending_node, &postponed);
+	list_splice_tail(&postponed, &gn->signals.pending);
+}
+
+/*
+ * Send queued signals for one time slice. A recipient can make its signals expensive, with
+ * many signalfd waiters. So the timers of holds run between slices, and the user who has
+ * exhausted a slice waits for the other users.
+ */
 static void gsk_signals_work(struct gsk_bh_work *work)
 {
 	struct gsk_net *gn = container_of(work, struct gsk_net, signals.work);
-	LIST_HEAD(batch);
+	unsigned long slice_end = jiffies + GSK_SOFTIRQ_SLICE;
 
 	spin_lock_bh(&gn->lock);
-	list_splice_init(&gn->signals.pending, &batch);
-	while (!list_empty(&batch))
-		gsk_signal_flush(list_first_entry(&batch, struct gsk_sock,
-						  signal.pending_node));
+	while (!list_empty(&gn->signals.pending)) {
+		struct gsk_sock *gsk = list_first_entry(&gn->signals.pending,
+							struct gsk_sock,
+							signal.pending_node);
+		const struct gsk_quota *user = gsk->usage.user;
+
+		list_del_init(&gsk->signal.pending_node);
+		sock_hold(&gsk->sk);
+		spin_unlock_bh(&gn->lock);
+
+		gsk_signal_send(gsk);
+		sock_put(&gsk->sk);
+
+		spin_lock_bh(&gn->lock);
+		if (time_after(jiffies, slice_end)) {
+			gsk_signals_postpone(gn, user);
+			break;
+		}
+	}
+
+	if (!list_empty(&gn->signals.pending))
+		gsk_bh_work_queue(work);
 	spin_unlock_bh(&gn->lock);
 }
 

@@ -39,7 +39,7 @@ int gsk_signal_set(struct gsk_sock *gsk, int sig);
 int gsk_signal_set_kill(struct gsk_sock *gsk);
 void gsk_signal_close(struct gsk_sock *gsk);
 void gsk_signal_queue(struct gsk_sock *gsk);
-void gsk_signal_flush(struct gsk_sock *gsk);
+bool gsk_signal_is_queued(const struct gsk_sock *gsk);
 void gsk_signal_send(struct gsk_sock *gsk);
 void gsk_signal_kill(struct gsk_sock *gsk);
 void gsk_signals_init(struct gsk_net *gn);

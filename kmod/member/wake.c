@@ -86,6 +86,7 @@ void gsk_wake_flush(struct gsk_net *gn)
 {
 	struct llist_node *list, *last = NULL;
 	struct gsk_sock_wake *wake, *next;
+	unsigned long slice_end;
 	LLIST_HEAD(rest);
 	u32 woken = 0;
 
@@ -93,12 +94,15 @@ void gsk_wake_flush(struct gsk_net *gn)
 		return;
 
 	local_bh_disable();
+	slice_end = jiffies + GSK_SOFTIRQ_SLICE;
 	list = llist_del_all(&gn->wake_list);
 	llist_for_each_entry_safe(wake, next, list, node) {
 		/* Freeing many sockets makes the page allocator drain its per-CPU lists. */
 		bool would_free = refcount_read(&wake->sk->sk_refcnt) == 1;
+		bool has_budget = woken < GSK_FLUSH_WAKES_MAX &&
+				  !time_after(jiffies, slice_end);
 
-		if (woken < GSK_FLUSH_WAKES_MAX && !would_free) {
+		if (has_budget && !would_free) {
 			gsk_wake_now(wake);
 			woken++;
 			continue;

@@ -8,6 +8,9 @@
 #define GSK_WAKE_WRITE 2 /* sk_write_space() */
 #define GSK_WAKE_STATE 4 /* sk_state_change() */
 
+/* Whole jiffies for which signals or wake-ups, whose cost users choose, keep softirqs off. */
+#define GSK_SOFTIRQ_SLICE 1
+
 /**
  * struct gsk_sock_wake - pending wake-ups of a socket
  * @sk: the socket

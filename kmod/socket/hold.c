@@ -28,6 +28,7 @@ static enum hrtimer_restart gsk_hold_timer(struct hrtimer *timer)
 
 	gsk_hold_update(gsk);
 	leaves = gsk_is_holder(hold) && !gsk->gone &&
+		 !gsk_signal_is_queued(gsk) &&
 		 gpe_holder_must_leave(&hold->holder, ktime_get_boottime_ns());
 	if (leaves) {
 		ev.leave.handle = &gsk->local;
@@ -35,9 +36,6 @@ static enum hrtimer_restart gsk_hold_timer(struct hrtimer *timer)
 		hold->left = true;
 		gsk_hold_update(gsk);
 	}
-
-	/* The signal must precede the leave, which a forced break submits at once. */
-	gsk_signal_flush(gsk);
 	spin_unlock_bh(&gn->lock);
 
 	gsk_wake_flush(gn);

@@ -7,7 +7,6 @@ set -u
 # shellcheck disable=SC2317
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
-preempt_fully
 
 log=$(mktemp)
 explain() { cat "$log"; }

@@ -236,6 +236,9 @@ stopped_waiter() {
 }
 try 'a stopped waiter loses its turn, and queues again' stopped_waiter
 
+# The costs below are those of the default preemption.
+restore_preempt
+
 listed() { lock 1 list | grep -q "^k .* waiters $1\$"; }
 # pass_on N: set "cost" to the microseconds for which each of N waiters has the lock.
 pass_on() {

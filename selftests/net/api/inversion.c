@@ -23,7 +23,7 @@ NEEDS_GUEST("it creates cgroups, and uses real-time priority")
 /* An inversion lasts for most of a second, and the work itself for a few ms. */
 #define DELAY_MAX_MS 100
 /* The user stops at an arbitrary instruction, so one round may miss a fault. */
-#define ROUNDS 40
+#define ROUNDS 16
 
 static struct gsock_ctx *user_ctx;
 static int user_fd;

@@ -340,10 +340,14 @@ TEST_F(charge, holder_in_a_full_cgroup_loses_its_views_at_once)
 	ASSERT_LE(0, fd = join_as_holder("held", 30000));
 	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, GROUP_EV_VIEW));
 	ASSERT_EQ(0, enter(NULL));
+
+	/* Lowering memory.high returns the per-CPU reserves, which would leave room. */
+	ASSERT_EQ(0, put_file(path_of("a", "memory.high"), "0"));
+	ASSERT_EQ(0, put_file(path_of("a", "memory.high"), "max"));
 	snprintf(max, sizeof(max), "%ld", used("a"));
 	ASSERT_EQ(0, put_file(path_of("a", "memory.max"), max));
 
-	ASSERT_EQ(100, churn("held", 100));
+	ASSERT_EQ(50, churn("held", 50));
 	ASSERT_EQ(POLLRDHUP, wait_for(fd, POLLRDHUP));
 	end = now_ms() + DEADLINE_MS;
 	while (polled(fd, POLLIN) && now_ms() < end)

@@ -6,6 +6,8 @@
 #define _GNU_SOURCE
 #include <sched.h>
 #include <signal.h>
+#include <sys/epoll.h>
+#include <sys/signalfd.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include "harness.h"
@@ -87,6 +89,99 @@ TEST(holder_is_killed)
 {
 	EXPECT_EQ(KILLED, run(overstays, 0));
 	EXPECT_EQ(KILLED, run(overstays, CLONE_NEWPID));
+}
+
+#define EXPENSIVE_SIGNALS 200
+
+/* As Bob, request signals, each of which calls 20,000 waiters. */
+static void request_expensive_signals(void)
+{
+	enum { SIGNALFDS = 100, EPOLLS = 200 };
+	struct group_props small = { .msg_max = 1 };
+	int signalfds[SIGNALFDS], i;
+	char name[32];
+	sigset_t set;
+
+	REQUIRE(!setuid(BOB));
+	sigfillset(&set);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	for (i = 0; i < EXPENSIVE_SIGNALS; i++) {
+		int fd;
+
+		snprintf(name, sizeof(name), "expensive%d", i);
+		fd = join_with(name, &small, 1);
+		REQUIRE(!fcntl(fd, F_SETOWN, getpid()));
+		REQUIRE(!set_int(fd, GROUP_SUSPEND_SIGNAL, SIGRTMIN));
+	}
+
+	sigemptyset(&set);
+	for (i = 0; i < SIGNALFDS; i++)
+		signalfds[i] = signalfd(-1, &set, 0);
+	for (i = 0; i < EPOLLS; i++) {
+		struct epoll_event event = { .events = EPOLLIN };
+		int epoll = epoll_create1(0);
+
+		for (int j = 0; j < SIGNALFDS; j++)
+			REQUIRE(!epoll_ctl(epoll, EPOLL_CTL_ADD, signalfds[j], &event));
+	}
+}
+
+static void request_own_death(void)
+{
+	int fd = join("victim");
+
+	REQUIRE(!fcntl(fd, F_SETOWN, getpid()) && !set_int(fd, GROUP_SUSPEND_SIGNAL, SIGKILL));
+}
+
+/* Return a child that has run @prepare, and is stopped. */
+static pid_t prepared_child(void (*prepare)(void))
+{
+	pid_t child = fork();
+	int status;
+
+	if (!child) {
+		prepare();
+		raise(SIGSTOP);
+		_exit(0);
+	}
+	REQUIRE(waitpid(child, &status, WUNTRACED) == child && WIFSTOPPED(status));
+	return child;
+}
+
+/* Return the number of signals that are queued for the user of @pid. */
+static int queued_signals(pid_t pid)
+{
+	char line[256];
+	FILE *status;
+	int n = -1;
+
+	snprintf(line, sizeof(line), "/proc/%d/status", pid);
+	REQUIRE(status = fopen(line, "r"));
+	while (fgets(line, sizeof(line), status))
+		sscanf(line, "SigQ: %d", &n);
+	fclose(status);
+	return n;
+}
+
+TEST(expensive_signals_delay_no_other_user)
+{
+	pid_t bob, victim;
+	int sent;
+
+	SKIP_UNLESS_GUEST("it keeps softirqs busy");
+	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	bob = prepared_child(request_expensive_signals);
+	victim = prepared_child(request_own_death);
+
+	ASSERT_EQ(0, system("gsockctl node set standalone off"));
+	waitpid(victim, NULL, 0);
+	sent = queued_signals(bob);
+	TH_LOG("the victim has died after %d of Bob's signals", sent);
+	EXPECT_LT(0, sent);
+	EXPECT_GT(EXPENSIVE_SIGNALS, sent);
+
+	kill(bob, SIGKILL);
+	waitpid(bob, NULL, 0);
 }
 
 static int suspend_signal;

@@ -10,6 +10,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/signalfd.h>
 #include <poll.h>
 #include <time.h>
@@ -51,7 +52,7 @@ int main(int argc, char **argv)
 	struct signalfd_siginfo info;
 	struct gsock_rx *rx;
 	sigset_t set;
-	int fd;
+	int fd, err;
 
 	if ((argc != 2 && argc != 4) || (argc == 4 && setuid(atoi(argv[3]))))
 		return 2;
@@ -62,9 +63,16 @@ int main(int argc, char **argv)
 	fd = gsock_open(0);
 	p[0].fd = signalfd(-1, &set, 0);
 	p[1].fd = fd;
+
+	if (argc == 4 && fcntl(fd, F_SETOWN, atoi(argv[2])))
+		return 2;
+	err = gsock_set_suspend_signal(fd, argc == 4 ? SIGKILL : SIGUSR1);
+	if (err) {
+		fprintf(stderr, "lock_holder: %s\n", strerror(-err));
+		return 1;
+	}
+
 	if (gsock_rx_new(&rx, 0) ||
-	    (argc == 4 && fcntl(fd, F_SETOWN, atoi(argv[2]))) ||
-	    gsock_set_suspend_signal(fd, argc == 4 ? SIGKILL : SIGUSR1) ||
 	    gsock_set_events(fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED | GROUP_EV_RESUMED) ||
 	    gsock_join(fd, argv[1])) {
 		perror("lock_holder");
