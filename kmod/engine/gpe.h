@@ -82,7 +82,6 @@ static inline bool gpe_is_eviction(u16 reason)
  * @state_bytes: used by the caller: buffer space for messages during state
  *	transfer
  * @max_recipients: concurrent state transfers per donor
- *	it
  * @secure: the group exists only among nodes that refuse plain packets
  * @readers: processes with GPE_ROLE_READER may connect
  * @perm: owner and mode. Taken from the join that creates the group, and used

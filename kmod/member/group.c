@@ -364,15 +364,28 @@ static void gsk_group_check_queries(struct gsk_sock *gsk,
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 }
 
+static void gsk_group_suspend(struct gsk_sock *gsk)
+{
+	gsk->suspended = true;
+
+	/* A holder is signalled only when its tolerance has ended. */
+	if (!gsk_is_holder(&gsk->hold))
+		gsk_signal_queue(gsk);
+	gsk_hold_schedule(gsk);
+}
+
+/* Suspend a socket that gets no more records. Its reads fail instead. */
+static void gsk_group_suspend_ended(struct gsk_sock *gsk)
+{
+	gsk_group_suspend(gsk);
+	gsk_wake_sock(gsk, GSK_WAKE_READ);
+}
+
 /* Apply the log record @rec to an attached socket, and queue it. */
 static void gsk_group_deliver_to(struct gsk_sock *gsk, struct gpe_rec *rec)
 {
 	if (rec->type == GPE_REC_SUSPENDED) {
-		gsk->suspended = true;
-		/* A holder is signalled only when its tolerance has ended. */
-		if (!gsk_is_holder(&gsk->hold))
-			gsk_signal_queue(gsk);
-		gsk_hold_schedule(gsk);
+		gsk_group_suspend(gsk);
 	} else if (rec->type == GPE_REC_RESUMED) {
 		gsk->suspended = false;
 		gsk_hold_schedule(gsk);
@@ -406,9 +419,13 @@ void gsk_group_deliver(struct gsk_net *gn, struct gsk_group *grp,
 		gsk_group_log_xfer(grp, gsk_rec_xfer(rec));
 	}
 
-	list_for_each_entry(gsk, &grp->live, live_node)
+	list_for_each_entry(gsk, &grp->live, live_node) {
 		if (gsk->rxq.attached)
 			gsk_group_deliver_to(gsk, rec);
+		else if (rec->type == GPE_REC_SUSPENDED &&
+			 gsk_delivery_has_ended(gsk))
+			gsk_group_suspend_ended(gsk);
+	}
 
 	if (rec->type == GPE_REC_VIEW)
 		gsk_group_view_left(gn, grp, rec);

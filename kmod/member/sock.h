@@ -300,6 +300,12 @@ static inline bool gsk_may_rejoin(const struct gsk_sock *gsk)
 	       gsk_is_dgram(gsk);
 }
 
+/* Return true if the socket gets no more records, even before it is gone. Under gn->lock. */
+static inline bool gsk_delivery_has_ended(const struct gsk_sock *gsk)
+{
+	return gsk->rxq.overflowed || gsk->revoked;
+}
+
 /* Return true if the socket has ended instead of rejoining. Under gn->lock. */
 static inline bool gsk_is_excluded(const struct gsk_sock *gsk)
 {

@@ -114,8 +114,15 @@ gsk_recv_classify(struct gsk_sock *gsk, const struct gpe_rec *rec)
 	if (rec)
 		return GSK_RECV_RECORD;
 
-	/* The end comes once the member is gone and no record is left to skip. */
-	if (!gsk->gone || gsk->rxq.skipping)
+	if (gsk->rxq.skipping)
+		return GSK_RECV_NONE;
+
+	/* The eviction waits for a quorum, but the program must not rely on its last view. */
+	if (!gsk->gone && gsk->suspended && gsk_delivery_has_ended(gsk))
+		return GSK_RECV_GAP;
+
+	/* The end comes once the member is gone. */
+	if (!gsk->gone)
 		return GSK_RECV_NONE;
 	if (gsk_has_evicted_event(gsk))
 		return GSK_RECV_EVICTED;

@@ -10,6 +10,7 @@
 #include <sys/wait.h>
 #include <gsock.h>
 #include "harness.h"
+#include "holds.h"
 #include "nodes.h"
 #include "sockets.h"
 
@@ -271,6 +272,24 @@ TEST(suspension_fails_one_read_of_a_socket_that_reads_views)
 	EXPECT_EQ(GROUP_STAYED, in.m[1].change);
 	EXPECT_EQ(1, receive(viewer, 0));
 	EXPECT_EQ(1, await_view(told, 1));
+}
+
+/* A holder stays in the view for its stop time, but its queue takes no more records. */
+TEST(suspension_reaches_a_member_whose_queue_has_overflowed)
+{
+	int fd, i;
+
+	enter(2);
+	ASSERT_LE(0, fd = join_as_holder("overflow", 30000));
+	ASSERT_EQ(0, set_int(fd, GROUP_EVENTS, GROUP_EV_VIEW));
+	for (i = 0; i < 1000 && !polled(fd, POLLRDHUP); i++)
+		close(join("overflow"));
+	ASSERT_LT(0, drain(fd));
+	ASSERT_EQ(-EAGAIN, receive(fd, MSG_DONTWAIT));
+
+	ASSERT_EQ(0, set_link(2, false));
+	EXPECT_EQ(-ECONNRESET, next(fd, &in, sizeof(in), NULL));
+	ASSERT_EQ(0, set_link(2, true));
 }
 
 TEST_HARNESS_MAIN
