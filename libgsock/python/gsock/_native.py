@@ -296,6 +296,7 @@ fread = _libc("fread", c_size_t, c_void_p, c_size_t, c_size_t, c_void_p)
 fwrite = _libc("fwrite", c_size_t, c_void_p, c_size_t, c_size_t, c_void_p)
 
 open_socket = _function("open", c_int, c_int)
+denial = _function("denial", c_char_p)
 join = _function("join", c_int, c_int, c_char_p)
 connect = _function("connect", c_int, c_int, c_char_p)
 join_wait = _function("join_wait", c_int, c_int, c_int)
@@ -390,6 +391,8 @@ def call(name: str, function: Any, *args: Any) -> int:
     ret = -errno.EINTR
     while ret == -errno.EINTR:
         ret = function(*args)
+    if ret < 0 and function is open_socket:
+        raise error(name, -ret, (denial() or b"").decode())
     if ret < 0:
         raise error(name, -ret, _TEXTS.get((function.__name__, -ret)))
     return ret
