@@ -252,7 +252,7 @@ static bool chan_run(struct sim_node *n, struct sim_chan *c)
 		  strerror(-ret));
 	S.chans_aborted += ret == -ECONNRESET;
 	S.chans_completed += !ret && !c->id.donor;
-	if (!c->id.donor && is_awaited(c) && !c->sock->closing)
+	if (!c->id.donor && is_awaited(c) && !c->sock->closing && !S.failed)
 		xfer_received(c->sock, !ret, sum_of(c));
 	return true;
 }
