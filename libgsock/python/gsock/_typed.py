@@ -452,12 +452,13 @@ class TypedGroup:
         error.kind = str(kind)
         raise error
 
+    # In an overload, the stubtest of mypy 1.0 knows a positional parameter only by its name.
     @overload
-    def query(self, handler: Callable[P, Coroutine[Any, Any, T]], /, *args: P.args,
+    def query(self, __handler: Callable[P, Coroutine[Any, Any, T]], /, *args: P.args,
               **kwargs: P.kwargs) -> List[T]: ...
 
     @overload
-    def query(self, handler: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> List[T]: ...
+    def query(self, __handler: Callable[P, T], /, *args: P.args, **kwargs: P.kwargs) -> List[T]: ...
 
     def query(self, handler: Any, /, *args: Any, **kwargs: Any) -> List[Any]:
         """Have all members, including this one, call a handler of on_query().
@@ -472,11 +473,11 @@ class TypedGroup:
         return self._run(self._query(handler, args, kwargs), self.timeout)
 
     @overload
-    async def aquery(self, handler: Callable[P, Coroutine[Any, Any, T]], /, *args: P.args,
+    async def aquery(self, __handler: Callable[P, Coroutine[Any, Any, T]], /, *args: P.args,
                      **kwargs: P.kwargs) -> List[T]: ...
 
     @overload
-    async def aquery(self, handler: Callable[P, T], /, *args: P.args,
+    async def aquery(self, __handler: Callable[P, T], /, *args: P.args,
                      **kwargs: P.kwargs) -> List[T]: ...
 
     async def aquery(self, handler: Any, /, *args: Any, **kwargs: Any) -> List[Any]:
