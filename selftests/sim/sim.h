@@ -202,6 +202,7 @@ struct sim_node {
 	struct sim_locks *locks; /* NULL in a run without holders */
 	struct gpe_hold_times hold_max;
 	u32 lock_uid; /* the user who requests locks */
+	bool lock_no_rejoin; /* their sockets end at an exclusion */
 	struct sim_chan *chans; /* see check/channel.c */
 	struct sim_validation *validation; /* see check/validation.c */
 	/* For check/primary.c: the epoch in which the node can vote, or 0. */

@@ -89,6 +89,9 @@ static void run_holder(struct lock_sock *s)
 	u64 now = sim_clock(n);
 	bool kernel_runs_first = n->host.more || n->tick_at <= S.now;
 
+	if (s->program.stopped)
+		return;
+
 	/* After a pause, the signal of a loss precedes the program's next step. */
 	if (s->program.polls || kernel_runs_first)
 		lock_sock_status(s);
@@ -169,6 +172,7 @@ void locks_setup(void)
 
 	for (n = S.node; n < S.node + S.n_nodes; n++) {
 		n->lock_uid = two_users ? draw_between(1, 2) : 1;
+		n->lock_no_rejoin = S.faults && (S.seed + (n - S.node)) % 5 == 0;
 		n->hold_max.tolerance_ms = draw_between(
 			GPE_HOLD_BASE_TOLERANCE_MS, SIM_MAX_TOLERANCE_MS);
 		n->hold_max.stop_ms =

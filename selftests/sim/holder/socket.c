@@ -284,6 +284,7 @@ void lock_sock_bind(struct lock_sock *s, u32 lock, struct group_hold opt)
 
 	host_bind(&n->host, &s->base, &n->locks->group[lock], false, &ev);
 	ev.join.limit = SIM_LIMIT;
+	ev.join.no_rejoin = n->lock_no_rejoin;
 	ev.join.props.msg_max = 1;
 	ev.join.props.perm.uid = n->lock_uid;
 	ev.join.props.perm.gid = n->lock_uid;

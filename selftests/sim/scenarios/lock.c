@@ -190,6 +190,17 @@ static void paused(void)
 	run_ms(3000);
 }
 
+/* The holder's socket may end before its timer has noticed the outage. */
+static void no_rejoin(void)
+{
+	form();
+	S.node[0].lock_no_rejoin = true;
+	acquire(0, longest)->program.stopped = true;
+	pause_nodes(bit(0), LONGEST_MS);
+	expect_grant(request(1, usual), LONGEST_MS);
+	run_ms(LONGEST_MS);
+}
+
 /* The waiter has found no obstacle when its node is paused. */
 static void stale_turn(void)
 {
@@ -410,6 +421,7 @@ const struct sim_scenario sim_scenarios_lock[] = {
 	{ "lock-newcomer", "a node joins while a holder is absent", 5, 5,
 	  newcomer },
 	{ "lock-paused", "a pause outlasts a holder's times", 3, 5, paused },
+	{ "lock-no-rejoin", "a paused holder does not rejoin", 3, 5, no_rejoin },
 	{ "lock-stale-turn", "a pause outlasts a waiter's turn", 3, 5,
 	  stale_turn },
 	{ "lock-ride-through", "a holder rejoins within its tolerance", 3, 5,
