@@ -12,6 +12,9 @@
  * Process 1 of a PID namespace discards such a signal unless it has a handler. Only a
  * forced SIGKILL ends it, which bypasses all permission checks. That signal therefore
  * goes only to a process that has requested it for itself.
+ *
+ * The check of SIGIO also fails once root of a user namespace has dropped its privileges.
+ * A process that has requested the signal for itself then gets it directly.
  */
 #include <linux/anon_inodes.h>
 #include <linux/cred.h>
@@ -22,7 +25,7 @@
 #include "member/signal.h"
 #include "member/sock.h"
 
-/* ---- the forced SIGKILL ---- */
+/* ---- signals that a process has requested for itself ---- */
 
 static struct gsk_requester gsk_requester_get_current(void)
 {
@@ -52,25 +55,25 @@ static bool gsk_requester_is_unchanged(const struct gsk_requester *who)
 	return unchanged;
 }
 
-static void gsk_requester_kill(const struct gsk_requester *who)
+static void gsk_requester_signal(const struct gsk_requester *who, int sig)
 {
 	/*
-	 * A program may always end itself, but the next one in its process may have
-	 * gained privileges. So first send that one an ordinary SIGKILL with the old
+	 * A program may always signal itself, but the next one in its process may have
+	 * gained privileges. So first send that one an ordinary signal with the old
 	 * credentials, which checks the user IDs and the LSMs, but ignores CAP_KILL.
 	 * The capability is valid in every user namespace that the process can enter.
 	 */
 	if (!gsk_requester_is_unchanged(who)) {
 		bool may_kill_any_user =
 			cap_raised(who->cred->cap_effective, CAP_KILL);
-		int err = kill_pid_usb_asyncio(SIGKILL, 0, (sigval_t){},
-					       who->tgid, who->cred);
+		int err = kill_pid_usb_asyncio(sig, 0, (sigval_t){}, who->tgid,
+					       who->cred);
 
 		if (err && !(err == -EPERM && may_kill_any_user))
 			return;
 	}
 
-	kill_pid(who->tgid, SIGKILL, 1);
+	kill_pid(who->tgid, sig, 1);
 }
 
 /* Carry out GROUP_HOLD_KILL. The lock ensures that no kill follows a release. */
@@ -78,7 +81,7 @@ void gsk_signal_kill(struct gsk_sock *gsk)
 {
 	lockdep_assert_held(&gsk->gn->lock);
 	if (gsk->signal.holder.tgid)
-		gsk_requester_kill(&gsk->signal.holder);
+		gsk_requester_signal(&gsk->signal.holder, SIGKILL);
 }
 
 /* ---- sending GROUP_SUSPEND_SIGNAL ---- */
@@ -110,19 +113,54 @@ static bool gsk_signal_is_fatal(struct pid *tgid, int sig)
 	return fatal;
 }
 
+/* Return true if the user IDs permit SIGIO, which ignores CAP_KILL. Under RCU. */
+static bool gsk_may_send_sigio(const struct cred *from,
+			       const struct task_struct *task)
+{
+	const struct cred *to = __task_cred(task);
+
+	return uid_eq(from->euid, GLOBAL_ROOT_UID) ||
+	       uid_eq(from->euid, to->suid) || uid_eq(from->euid, to->uid) ||
+	       uid_eq(from->uid, to->suid) || uid_eq(from->uid, to->uid);
+}
+
+/* Return true if the process has become a user whom its own SIGIO does not reach. */
+static bool gsk_requester_misses_sigio(const struct gsk_requester *who)
+{
+	const struct task_struct *task;
+	bool misses;
+
+	rcu_read_lock();
+	task = pid_task(who->tgid, PIDTYPE_TGID);
+	misses = task && !gsk_may_send_sigio(who->cred, task);
+	rcu_read_unlock();
+	return misses;
+}
+
 /* Send GROUP_SUSPEND_SIGNAL, if it is set. The caller does not hold gn->lock. */
 void gsk_signal_send(struct gsk_sock *gsk)
 {
-	const struct gsk_requester *init = &gsk->signal.init;
+	struct gsk_requester self;
+	int sig;
+
+	spin_lock_bh(&gsk->gn->lock);
+	sig = gsk->opt.suspend_signal;
+	self = gsk->signal.self;
+	get_pid(self.tgid);
+	get_cred(self.cred);
 
 	/* This comes first, because a handler may reset itself when it runs. */
-	spin_lock_bh(&gsk->gn->lock);
-	if (init->tgid &&
-	    gsk_signal_is_fatal(init->tgid, gsk->opt.suspend_signal))
-		gsk_requester_kill(init);
+	if (self.tgid && is_child_reaper(self.tgid) &&
+	    gsk_signal_is_fatal(self.tgid, sig))
+		gsk_requester_signal(&self, SIGKILL);
 	spin_unlock_bh(&gsk->gn->lock);
 
 	kill_fasync(&gsk->signal.fasync, SIGIO, POLL_MSG);
+
+	/* This comes last, so that a concurrent setuid() cannot lose the signal. */
+	if (gsk_requester_misses_sigio(&self))
+		gsk_requester_signal(&self, sig);
+	gsk_requester_put(&self);
 }
 
 /* Have a softirq send GROUP_SUSPEND_SIGNAL, if it is set, once gn->lock is dropped. */
@@ -216,17 +254,6 @@ struct gsk_owner {
 	bool is_caller;
 };
 
-/* Return true if the user IDs permit SIGIO, which ignores CAP_KILL. Under RCU. */
-static bool gsk_may_send_sigio(const struct task_struct *task)
-{
-	const struct cred *from = current_cred();
-	const struct cred *to = __task_cred(task);
-
-	return uid_eq(from->euid, GLOBAL_ROOT_UID) ||
-	       uid_eq(from->euid, to->suid) || uid_eq(from->euid, to->uid) ||
-	       uid_eq(from->uid, to->suid) || uid_eq(from->uid, to->uid);
-}
-
 /* Set @owner->is_caller. Return 0 if @sig would reach @owner now. Under RCU. */
 static int gsk_owner_check(struct gsk_owner *owner, int sig)
 {
@@ -249,7 +276,8 @@ static int gsk_owner_check(struct gsk_owner *owner, int sig)
 
 	if (owner->is_caller)
 		return 0;
-	if (!gsk_may_send_sigio(task) || kill_pid(owner->pid, 0, 0))
+	if (!gsk_may_send_sigio(current_cred(), task) ||
+	    kill_pid(owner->pid, 0, 0))
 		return -EPERM;
 	return 0;
 }
@@ -319,7 +347,7 @@ err_put:
 int gsk_signal_set(struct gsk_sock *gsk, int sig)
 {
 	struct file *old = gsk->signal.file;
-	struct gsk_requester init = {};
+	struct gsk_requester self = {};
 	struct file *file = NULL;
 	struct gsk_owner owner;
 	int err;
@@ -337,18 +365,18 @@ int gsk_signal_set(struct gsk_sock *gsk, int sig)
 		if (IS_ERR(file))
 			return PTR_ERR(file);
 
-		if (owner.is_caller && is_child_reaper(task_tgid(current)))
-			init = gsk_requester_get_current();
+		if (owner.is_caller)
+			self = gsk_requester_get_current();
 	}
 	gsk->signal.file = file;
 
 	spin_lock_bh(&gsk->gn->lock);
 	WRITE_ONCE(gsk->opt.suspend_signal, sig);
-	swap(gsk->signal.init, init);
+	swap(gsk->signal.self, self);
 	if (!sig)
 		list_del_init(&gsk->signal.pending_node);
 	spin_unlock_bh(&gsk->gn->lock);
-	gsk_requester_put(&init);
+	gsk_requester_put(&self);
 
 	/* Remove the old file last, so that no signal is missed in between. */
 	if (old) {

@@ -23,15 +23,14 @@ struct gsk_requester {
  * @pending_node: in gn->signals.pending while that signal is due. The list holds no
  *	reference, since close removes the socket. This field and the following ones
  *	are under gn->lock
- * @init: the recipient of that signal, if it is process 1 of a PID namespace, and
- *	has set the option itself
+ * @self: the recipient of that signal, if it has set the option itself
  * @holder: the process that GROUP_HOLD_KILL ends
  */
 struct gsk_sock_signal {
 	struct fasync_struct *fasync;
 	struct file *file;
 	struct list_head pending_node;
-	struct gsk_requester init;
+	struct gsk_requester self;
 	struct gsk_requester holder;
 };
 

@@ -316,7 +316,7 @@ static void changes_user(void)
 
 	REQUIRE(!setresuid(first_uid, first_uid, 0));
 	take_hold(getpid());
-	REQUIRE(!request_kill());
+	REQUIRE(!(suspend_signal ? request_signal(suspend_signal) : request_kill()));
 
 	/* A child remains the group's owner, and evicts the member after the change. */
 	REQUIRE(!pipe2(changed, O_CLOEXEC));
@@ -351,6 +351,22 @@ TEST(next_program_is_killed_only_with_permission)
 	EXPECT_EQ(SURVIVED, run_as(ALICE, 0, CLONE_NEWPID));
 	EXPECT_EQ(KILLED, run_as(ALICE, ALICE, CLONE_NEWPID));
 	EXPECT_EQ(KILLED, run_as(0, ALICE, CLONE_NEWPID));
+}
+
+/* Like root in a user namespace, Alice fails the check of SIGIO once she has become Bob. */
+TEST(own_suspend_signal_survives_a_change_of_user)
+{
+	suspend_signal = SIGKILL;
+	EXPECT_EQ(KILLED, run_as(ALICE, BOB, 0));
+
+	suspend_signal = SIGTERM;
+	EXPECT_EQ(W_EXITCODE(0, SIGTERM), run_as(ALICE, BOB, 0));
+	signal(SIGTERM, _exit);
+	EXPECT_EQ(W_EXITCODE(SIGTERM, 0), run_as(ALICE, BOB, 0));
+	EXPECT_EQ(W_EXITCODE(SIGTERM, 0), run_as(ALICE, BOB, CLONE_NEWPID));
+
+	executes = true;
+	EXPECT_EQ(SURVIVED, run_as(ALICE, 0, 0));
 }
 
 static void __attribute__((constructor)) continue_after_exec(int argc, char **argv)
