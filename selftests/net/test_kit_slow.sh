@@ -89,6 +89,13 @@ replaced() {
 	[ "$(sequencer_host 4)" != "$sequencer" ] && ((pause_ms <= 1500))
 }
 
+# A new client begins with a probe, to which only the sequencer replies at once.
+distant_followers() {
+	local i
+	for i in 1 2 3; do ((i == sequencer)) || slow_link "$i" delay 160ms || return; done
+	on "$sequencer" gsock kv conf put /distant 1
+}
+
 check 'a store serves a writer' setup
 check 'without faults, status names nobody' recovers
 
@@ -125,6 +132,9 @@ pid[watcher]=$!
 check_timing 'a watcher on a slow link goes unnoticed' unnoticed slow_link 5 delay 200ms
 check_timing '... and is named' wait_for 20 client_named
 check_timing 'the death of its host goes unnoticed' unnoticed unplug 5
+
+sequencer=$(sequencer_host 4)
+check 'a new client can write although all followers are distant' distant_followers
 
 end_slowness
 check 'all nodes can be removed' nodes_down

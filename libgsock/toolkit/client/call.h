@@ -62,6 +62,7 @@ struct tally {
  * @caller_generation: the caller knew of this generation when it started the call
  * @generation: the client's generation at the last attempt
  * @probing: the current or next attempt is a probe
+ * @probe_timed_out: the followers have not replied to an earlier probe in time
  * @about_log: it is an operator's request that only the sequencer decides
  * @term_confirmed: a probe has just shown that the term of the locator is current
  * @since: no attempt was logged at or before this index
@@ -98,6 +99,7 @@ struct call {
 	unsigned int caller_generation;
 	unsigned int generation;
 	bool probing;
+	bool probe_timed_out;
 	bool about_log;
 	bool term_confirmed;
 	uint64_t since;

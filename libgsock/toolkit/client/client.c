@@ -682,7 +682,8 @@ static void await_followers(struct call *call)
 	 * The reply of a follower is lost if it has failed, or has just fallen
 	 * behind. Wait longer only if an earlier attempt has had no majority.
 	 */
-	if (call->flags & STORE_RETRY)
+	if (call->flags & STORE_RETRY ||
+	    (call->probing && call->probe_timed_out))
 		call_wake_in(call, STORE_ATTEMPT_MS << call->backoff);
 	else
 		call_wake_in(call, MAX(FOLLOWERS_MS, 2 * elapsed));
@@ -1058,6 +1059,8 @@ static void call_timer(struct kit_timer *timer)
 	if (timed_out) {
 		if (call->query)
 			locate_forget(c, call->term);
+		if (call->probing && call->attempt && !call->query)
+			call->probe_timed_out = true;
 		call->attempts++;
 		back_off(call);
 		abandon_attempt(call);
