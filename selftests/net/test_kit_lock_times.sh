@@ -192,6 +192,13 @@ command_in_container() {
 	as_process_1 gsock lock k -- bash -c 'trap "" TERM
 		while :; do echo "$GSOCK_TOKEN" >>spans; read -rt 0.02 <>/tmp/sleep.fifo; done'
 }
+# shellcheck disable=SC2016
+without_cap_kill() {
+	as_process_1 /usr/bin/setpriv --bounding-set=-kill gsock lock k -- \
+		bash -c 'exec /usr/bin/setpriv --reuid 1000 bash -c "$0" >>spans <>/tmp/sleep.fifo' \
+		'while :; do echo "$GSOCK_TOKEN"; read -rt 0.02; done' &&
+		grep 'ending the container' a.out
+}
 python_in_container() {
 	as_process_1 python3 -c 'if True:
 		import gsock, os, signal, sys, time
@@ -204,6 +211,7 @@ python_in_container() {
 				time.sleep(0.02)' "$1"
 }
 try 'gsock lock stops its command in time as process 1 of a container' command_in_container
+try '... even if it may not signal the command' without_cap_kill
 if command -v python3 >/dev/null; then
 	try 'a Python program is stopped as process 1' python_in_container SIG_DFL
 	try '... even if it ignores SIGTERM' python_in_container SIG_IGN

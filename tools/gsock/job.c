@@ -73,6 +73,7 @@ enum job_phase {
  * struct job_shared - what the front and the supervisor share
  * @reason: an enum job_reason; both set it
  * @deadline: when the job and its release command must have ended; both lower it
+ * @unkillable: gsock was not permitted to kill a process of the job; both set it
  * @phase: how far the end of the job has come
  * @phase_end: when the processes of that phase get SIGKILL at the latest
  * @release: the shell of the release command, or 0 if there is none at present
@@ -83,6 +84,7 @@ enum job_phase {
 struct job_shared {
 	atomic_int reason;
 	_Atomic uint64_t deadline;
+	atomic_bool unkillable;
 	enum job_phase phase;
 	uint64_t phase_end;
 	pid_t release;
@@ -147,12 +149,20 @@ static char *children_of(pid_t parent)
 	return check_alloc(text);
 }
 
+/* This process has been denied the permission to send a SIGKILL. */
+static bool kill_denied;
+
 /* Send @sig to @pid. Warn once if a process runs as a user whom gsock may not signal. */
 static void signal_process(pid_t pid, int sig)
 {
 	static bool warned;
 
-	if (kill(pid, sig) && errno == EPERM && !warned) {
+	if (!kill(pid, sig) || errno != EPERM)
+		return;
+
+	if (sig == SIGKILL)
+		kill_denied = true;
+	if (!warned) {
 		warned = true;
 		warnx("cannot signal process %d: run gsock as its user", pid);
 	}
@@ -387,6 +397,7 @@ static int kill_when_due(const struct job *job, uint64_t when, pid_t spared)
 		return earlier(when - now, INT_MAX);
 
 	signal_descendants(SIGKILL, spared);
+	job->shared->unkillable = kill_denied;
 	return KILL_AGAIN_MS;
 }
 
@@ -433,6 +444,12 @@ static void clean_up(struct job *job)
 {
 	if (job->locks->cleanup)
 		job->locks->cleanup(job->locks, job_released(job));
+}
+
+/* When process 1 exits, the kernel kills its whole PID namespace, whatever the users. */
+static bool must_end_container(const struct job *job)
+{
+	return job->front == 1 && job->shared->unkillable;
 }
 
 /* ---- the supervisor ---- */
@@ -585,6 +602,8 @@ static __attribute__((noreturn)) void supervise(struct job *job)
 	do {
 		supervise_step(job, timeout_ms);
 		timeout_ms = job_reason(job) ? end_step(job) : INT_MAX;
+		if (must_end_container(job))
+			wake_front(job);
 	} while (timeout_ms);
 
 	if (!front_is_alive(job))
@@ -785,6 +804,14 @@ static void finish(struct job *job)
 	close(job->trigger[1]);
 }
 
+static __attribute__((noreturn)) void end_container(struct job *job)
+{
+	clean_up(job);
+	warnx("cannot kill the command, so ending the container: give it "
+	      "CAP_KILL");
+	_exit(job_reason(job) == JOB_LOST ? EX_TEMPFAIL : EX_OSERR);
+}
+
 bool job_step(struct job *job, int timeout_ms)
 {
 	int sig;
@@ -800,6 +827,9 @@ bool job_step(struct job *job, int timeout_ms)
 	if (sig == SIGTERM || sig == SIGINT)
 		job->stopping = sig;
 	forward_signal(job, sig);
+
+	if (must_end_container(job))
+		end_container(job);
 
 	reap(job);
 	if (job->pid)
