@@ -33,6 +33,7 @@
 #include "admin/netlink.h"
 #include "admin/netlink_fill.h"
 #include "admin/peer.h"
+#include "core/sysctl.h"
 #include "member/cred.h"
 #include "member/sockaddr.h"
 #include "node/host.h"
@@ -269,16 +270,19 @@ static void gsk_notify(struct gsk_net *gn, enum gsk_mcgrp to,
 /* Message size for the largest view with long host names. */
 #define GSK_NODE_MSG_SIZE (125 * GPE_NODES_MAX)
 
+static void gsk_nl_explain_barred(struct netlink_ext_ack *extack)
+{
+	NL_SET_ERR_MSG(extack, "nodes in user namespaces are disabled: on the "
+			       "host, attach the container or set "
+			       "net.group.userns_sockets=1");
+}
+
 static int gsk_nl_start_node(struct gsk_net *gn, struct netlink_ext_ack *extack)
 {
 	int err = gsk_node_start(gn);
 
 	if (err == -EPERM)
-		NL_SET_ERR_MSG(
-			extack,
-			"nodes in user namespaces are disabled: on the host, "
-			"attach "
-			"the container or set net.group.userns_sockets=1");
+		gsk_nl_explain_barred(extack);
 	else if (err && err != -EINTR)
 		NL_SET_ERR_MSG(extack, "cannot start the node: "
 				       "out of memory or quota");
@@ -1076,6 +1080,11 @@ static int gsk_nl_check_directory(struct gsk_net *gn,
 	int err = 0;
 
 	lockdep_assert_held(&gn->lock);
+	if (!gn->node && gsk_userns_barred(gn->net->user_ns)) {
+		gsk_nl_explain_barred(extack);
+		return -EPERM;
+	}
+
 	if (gn->node)
 		err = gpe_directory_check(gn->node);
 	else if (gsk_host_clustered(gn))

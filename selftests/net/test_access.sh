@@ -147,6 +147,7 @@ has_no_node() {
 	userns_sockets 0 &&
 		gives 1 userns_sockets "${tenant[@]}" -n gsockctl cat x </dev/null &&
 		gives 71 userns_sockets "${tenant[@]}" -n gsock lock x -- true &&
+		gives 71 userns_sockets "${tenant[@]}" -n gsock lock list &&
 		gives 1 userns_sockets "${tenant[@]}" -n gsockctl node set votes 1
 }
 check_in_guest 'with userns_sockets=0, a user namespace has no node' has_no_node
@@ -165,7 +166,7 @@ check_in_guest 'and root can attach it' attached_container_works
 cannot_attach() {
 	ctl 2 container detach box && userns_sockets 1 &&
 		in_box unshare -n gsockctl cat x </dev/null &&
-		gives 1 CAP_NET_ADMIN in_box unshare -n \
+		gives 1 'CAP_NET_ADMIN on the host' in_box unshare -n \
 			gsockctl container attach own pid "${pid[box]}" member '*'
 }
 check_in_guest 'with userns_sockets=1, a user has a node but cannot attach to it' cannot_attach

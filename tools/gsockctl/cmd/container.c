@@ -69,7 +69,9 @@ static int send_attach(const struct cmd *cmd, const char *name,
 	ret = open_ctx(cmd, &ctx);
 	if (!ret) {
 		ret = gsock_container_attach(ctx, name, fd, grants);
-		if (ret)
+		if (ret == -EPERM && !*gsock_error_text(ctx))
+			ret = refusal(cmd, "needs CAP_NET_ADMIN on the host");
+		else if (ret)
 			ret = kernel_error(cmd, ctx, ret);
 		gsock_ctx_free(ctx);
 	}
