@@ -99,7 +99,7 @@ int gsock_connect(int fd, const char *name);
 int gsock_leave(int fd);
 /*
  * Store the socket's own member address in addr. The address changes when the
- * node rejoins its cluster after a partition, or is given another node id.
+ * socket rejoins after a partition, or its node is given another node id.
  */
 int gsock_self(int fd, struct sockaddr_group *addr);
 /*
@@ -225,7 +225,8 @@ int gsock_get_nodes(int fd, struct group_nodes *view, size_t view_size,
  * is suspended. It never raises SIGPIPE.
  * The data is copied. -EAGAIN: the call would block; poll for POLLOUT. -EDEADLK:
  * read from this socket first. -EMSGSIZE: the message exceeds the group's maximum
- * size. -EPIPE: the socket is no longer a member.
+ * size. -ECONNRESET: the socket was excluded with its node, and does not
+ * rejoin. -EPIPE: the member has left, or was evicted.
  */
 int gsock_send(int fd, const void *data, size_t len, int order, int flags);
 /*
