@@ -65,7 +65,10 @@ class Tasks:
         self._tasks: Set[Any] = set()
 
     def start(self, work: Work) -> Any:
-        task = self._loop.create_task(work)
+        import asyncio
+
+        # Bypass the loop's task factory: an eager one runs work before the caller has its task.
+        task = asyncio.Task(work, loop=self._loop)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
         return task

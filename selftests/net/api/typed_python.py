@@ -7,7 +7,9 @@ import os
 import sys
 import textwrap
 import threading
-from contextlib import redirect_stdout
+import time
+import types
+from contextlib import closing, redirect_stdout
 from dataclasses import dataclass, field
 from functools import partial
 from io import StringIO
@@ -348,6 +350,36 @@ async def test_closing_cancels_a_coroutine_and_leaves_no_task():
         await started.wait()
     assert asyncio.all_tasks() == tasks
     await a.group.aserve()
+
+
+def start_eagerly(loop, coroutine):
+    """Like asyncio.eager_task_factory of Python 3.12, for a coroutine that waits."""
+    awaited = coroutine.send(None)
+
+    @types.coroutine
+    def resume():
+        yield awaited
+        return (yield from coroutine.__await__())
+
+    return asyncio.Task(resume(), loop=loop)
+
+
+@in_asyncio
+async def test_first_handler_can_send_with_an_eager_task_factory():
+    a, b, loop = Journal("eager"), Journal("eager"), asyncio.get_running_loop()
+
+    @b.group.on_view
+    async def greet(view):
+        if view.me in view.joined:
+            await b.group.asend(b.append, 1)
+
+    with a.group, closing(b.group):
+        loop.set_task_factory(getattr(asyncio, "eager_task_factory", start_eagerly))
+        try:
+            await b.group.ajoin()
+        finally:
+            loop.set_task_factory(None)
+        assert await b.group.aquery(b.read) == [[1], [1]]
 
 
 sys.exit(main(globals()))
