@@ -45,6 +45,10 @@ _PROGRESS, _BUSY = "progress", "busy"
 # nodes continue 0.25 seconds after a suspension at the earliest.
 _MONITOR_INTERVAL = 0.05
 
+# Exceptions that depend on timing. They are given by name, because asyncio, subprocess,
+# concurrent.futures and multiprocessing have unrelated classes, and are slow to import.
+_TIMING_ERRORS = ("TimeoutError", "TimeoutExpired", "CancelledError")
+
 _log = logging.getLogger("gsock")
 
 
@@ -63,6 +67,14 @@ def _decode(data: bytes) -> Any:
 def _repeated(view: View) -> View:
     """Return a view for handlers that have already seen its changes."""
     return view._replace(joined=(), left=(), merged=())
+
+
+def _may_diverge(error: Exception) -> bool:
+    """Tell whether an exception of a handler may strike one member alone."""
+    names = {base.__name__ for base in type(error).__mro__}
+    if "ExceptionGroup" in names:
+        return any(map(_may_diverge, getattr(error, "exceptions", ())))
+    return is_local_error(error) or not names.isdisjoint(_TIMING_ERRORS)
 
 
 class _UnknownHandler(ValueError):
@@ -110,9 +122,10 @@ class TypedGroup:
     timeout is the limit in seconds for send(), query() and replies.
 
     An exception in the handler of a query goes to the requester. One in the handler of an
-    update or a view goes to the logger "gsock"; but if it may strike one member alone (see
-    Replica), it stops the member, whose state may have diverged. So do an eviction, an
-    exception in saving or loading the state, and a state that conflicts with the group's.
+    update or a view goes to the logger "gsock"; but if it may strike one member alone, it
+    stops the member, whose state may have diverged. That applies to a timeout, a cancellation
+    and the exceptions that Replica lists. An eviction, an exception in saving or loading the
+    state, and a state that conflicts with the group's also stop the member.
     The member then leaves the group, and serve() and all other calls raise the cause.
     """
 
@@ -724,7 +737,7 @@ class TypedGroup:
         try:
             await self._runner.call(handler, *args)
         except Exception as error:
-            if is_local_error(error):
+            if _may_diverge(error):
                 raise
             _log.exception("%s: a handler has failed", self.name)
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0
 """Test gsock.TypedGroup on one node. Prints TAP."""
 import asyncio
+import builtins
+import concurrent.futures
 import errno
 import logging
 import os
@@ -380,6 +382,20 @@ async def test_first_handler_can_send_with_an_eager_task_factory():
         finally:
             loop.set_task_factory(None)
         assert await b.group.aquery(b.read) == [[1], [1]]
+
+
+@in_asyncio
+async def test_timeout_or_cancellation_of_an_update_stops_the_member():
+    errors = [asyncio.TimeoutError(), asyncio.CancelledError(), concurrent.futures.CancelledError()]
+    if hasattr(builtins, "ExceptionGroup"):
+        errors.append(builtins.ExceptionGroup("tasks", [ValueError(), TimeoutError()]))
+
+    for i, error in enumerate(errors):
+        a, b = Journal(f"timing-{i}"), Journal(f"timing-{i}")
+        b.before_append = fail_with(error)
+        async with a.group, b.group:
+            await a.group.asend(a.append, 1)
+            assert await a.group.aquery(a.read) == [[1]], repr(error)
 
 
 sys.exit(main(globals()))
