@@ -14,7 +14,8 @@ import inspect
 import itertools
 import json
 import logging
-from typing import Any, Callable, Coroutine, Dict, List, Optional, Tuple, TypeVar, Union, overload
+from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Tuple, TypeVar, Union
+from typing import overload
 
 from . import _native as c
 from ._client import RemoteError
@@ -150,13 +151,14 @@ class TypedGroup:
         self._runner: Union[Threads, Tasks] = Threads(name)
         self._dispatcher: Any = None
         self._monitor: Any = None
-        self._stopper: Any = None  # the one of them that has called _stop()
         self._busy = False  # the dispatcher is handling a record
         self._monitor_reports = False  # the monitor is handling a suspension
 
         # These change under the lock of the socket.
         self._unconfirmed_id = 0  # the last update that was sent, until it is known to be safe
         self._updates_lost = False  # an error that has yet to be raised
+        self._leaving = False  # _leave() has been called
+        self._leave_delays = 0  # the number of workers inside _delay_leave()
 
         # The dispatcher and the monitor set these, and then notify _PROGRESS.
         self._view: Optional[View] = None
@@ -215,6 +217,7 @@ class TypedGroup:
         That is when the node is cut off from the quorum, or an error stops the member. The
         program must stop leading, and its state may become stale. If the member resumes,
         on_view() gets the current view. An exception in the function stops the member.
+        While the function runs, the member does not leave, and serve() does not end.
 
         A member that has on_view() but not on_suspend() stops at a suspension, with ENOLINK.
         Whenever it stops, on_view() gets the last view once more, with None as me.
@@ -297,7 +300,7 @@ class TypedGroup:
             raise c.error(self.name, errno.ECONNRESET, text)
 
     def _is_running(self) -> bool:
-        return not self._failure and self.socket.fileno() >= 0
+        return not self._failure and not self._leaving and self.socket.fileno() >= 0
 
     def _is_current(self) -> bool:
         return self._has_state and not self._suspended
@@ -307,6 +310,10 @@ class TypedGroup:
         while not done():
             if not self._is_running():
                 raise c.error(self.name, errno.EBADF)
+            yield Wait(keys=(_PROGRESS,))
+
+    def _until_left(self) -> Steps[None]:
+        while self.socket.fileno() >= 0:
             yield Wait(keys=(_PROGRESS,))
 
     def _or_failure(self, steps: Steps[T]) -> Steps[T]:
@@ -351,6 +358,8 @@ class TypedGroup:
             yield from self._until(lambda: self._has_view and self._has_state)
         except BaseException as error:
             self._leave()
+            if isinstance(error, OSError):
+                yield from self._until_left()
             if isinstance(error, OSError) and error.errno == errno.EPROTOTYPE:
                 text = "the group has other handlers or properties: run the same program everywhere"
                 raise c.error(self.name, errno.EPROTOTYPE, text) from None
@@ -501,6 +510,10 @@ class TypedGroup:
         self._check_may_wait()
         yield from self._until(
             lambda: not self._is_running() or (self._updates_lost and self._is_current()))
+
+        # The program may exit after this call, which would cut on_suspend() short.
+        if not self._is_running():
+            yield from self._until_left()
         if self._failure:
             raise self._failure
         self._check_no_loss()
@@ -511,28 +524,49 @@ class TypedGroup:
         on_save() describes the only error after which the member is still running.
         """
         self._check_may_block("serve")
-        self._run(self._until_closed(), None)
+        self.socket._io.run(self._until_closed(), None)
 
     async def aserve(self) -> None:
         """Like serve(), but let other tasks run while waiting."""
-        await self._arun(self._until_closed(), None)
+        await self.socket._io.arun(self._until_closed(), None)
 
     def _workers(self) -> List[Any]:
         return [worker for worker in (self._dispatcher, self._monitor) if worker]
 
     def _leave(self) -> None:
-        """Close the socket, and cancel the handlers, except one that reports a failure."""
-        if self._socket is None or self._socket.fileno() < 0:
+        """Close the socket and cancel the handlers, now or at the end of _delay_leave()."""
+        if self._socket is None:
             return
-        self._socket.close()
+        with self._socket._io._lock:
+            self._leaving = True
+            self._socket._io.notify(_PROGRESS)
+            if self._leave_delays or self._socket.fileno() < 0:
+                return
+            self._socket.close()
 
         if isinstance(self._runner, Tasks):
             for task in self._workers():
-                if task not in (self._stopper, self._runner.current()):
+                if task is not self._runner.current():
                     self._runner.cancel(task)
 
+    @contextlib.contextmanager
+    def _delay_leave(self) -> Iterator[None]:
+        """Stay a member while a leader steps down: its successor begins once it has left."""
+        with self.socket._io._lock:
+            self._leave_delays += 1
+        try:
+            yield
+        finally:
+            with self.socket._io._lock:
+                self._leave_delays -= 1
+            if self._leaving:
+                self._leave()
+
     def close(self) -> None:
-        """Leave the group. Wait for a handler that runs in a thread, and cancel a coroutine."""
+        """Leave the group. Wait for a handler that runs in a thread, and cancel a coroutine.
+
+        If on_suspend() is running, it is not cancelled, and the member leaves when it returns.
+        """
         self._leave()
         if isinstance(self._runner, Threads) and not self._in_handler():
             for thread in self._workers():
@@ -584,7 +618,7 @@ class TypedGroup:
         waiters = self.socket._io
         while True:
             record = await self._runner.run(waiters, self.socket._recv(True))
-            if self._failure:
+            if not self._is_running():
                 return
             if record is None:
                 self._leave()
@@ -630,22 +664,19 @@ class TypedGroup:
 
     async def _stop(self, error: BaseException) -> None:
         """Leave the group because of an error, unless close() has caused that error."""
-        with self.socket._io._lock:
-            if not self._is_running():
-                return
-            self._failure = error
-            self._stopper = self._runner.current()
-        self.socket._io.notify(_PROGRESS)
-        _log.error("%s: stopped: %r", self.name, error)
-
-        # A leader steps down first, because its successor begins as soon as it has left.
-        try:
-            if self._begin_suspension():
-                await self._step_down()
-        except Exception:
-            _log.exception("%s: a handler has failed", self.name)
-        finally:
+        with self._delay_leave():
+            with self.socket._io._lock:
+                if not self._is_running():
+                    return
+                self._failure = error
             self._leave()
+            _log.error("%s: stopped: %r", self.name, error)
+
+            try:
+                if self._begin_suspension():
+                    await self._step_down()
+            except Exception:
+                _log.exception("%s: a handler has failed", self.name)
 
     # ---- views and suspensions ----
 
@@ -676,9 +707,10 @@ class TypedGroup:
         if is_unprepared:
             raise c.error(self.name, errno.ENOLINK, _SUSPENDED_TEXT)
 
-        if self._begin_suspension():
-            await self._step_down()
-            _log.warning("%s: %s", self.name, _SUSPENDED_TEXT)
+        with self._delay_leave():
+            if self._begin_suspension():
+                await self._step_down()
+                _log.warning("%s: %s", self.name, _SUSPENDED_TEXT)
 
     async def _resume(self, kind: ResumeKind) -> None:
         """Handle Resumed. A member without state transfer gets just a view, or an error."""
@@ -711,7 +743,8 @@ class TypedGroup:
 
         # The monitor has overtaken these handlers, which may have undone its report.
         if view.me and self._suspended:
-            await self._step_down()
+            with self._delay_leave():
+                await self._step_down()
 
     # ---- updates and queries ----
 

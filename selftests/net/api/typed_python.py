@@ -398,4 +398,63 @@ async def test_timeout_or_cancellation_of_an_update_stops_the_member():
             assert await a.group.aquery(a.read) == [[1]], repr(error)
 
 
+def test_stopped_member_leaves_only_after_on_suspend():
+    a, descriptors = Journal("down"), []
+    a.before_append = fail_with(MemoryError())
+
+    @a.group.on_suspend
+    def step_down():
+        time.sleep(0.2)
+        descriptors.append(a.group.socket.fileno())
+
+    with a.group:
+        a.group.send(a.append, 1)
+        raises(MemoryError, a.group.query, a.read)
+    assert descriptors[0] >= 0
+
+
+class SlowLeader(Journal):
+    """A Journal whose on_suspend() takes time, and whose updates wait until it has begun."""
+
+    def __init__(self, name):
+        super().__init__(name)
+        self.busy, self.suspended = asyncio.Event(), asyncio.Event()
+        self.stepped_down_as_member = False
+        self.group.on_suspend(self.step_down)
+
+    async def append(self, entry: int) -> None:
+        self.before_append()
+        self.busy.set()
+        await self.suspended.wait()
+
+    async def step_down(self):
+        self.suspended.set()
+        await asyncio.sleep(0.2)
+        self.stepped_down_as_member = self.group.socket.fileno() >= 0
+
+
+@in_asyncio
+async def test_aserve_ends_only_after_on_suspend():
+    a = SlowLeader("serve")
+    a.before_append = fail_with(OSError(errno.ENOSPC, "full"))
+    async with a.group:
+        await a.group.asend(a.append, 1)
+        await arefused(errno.ENOSPC, a.group.aserve())
+        assert a.stepped_down_as_member
+
+
+@in_asyncio
+async def test_neither_a_reset_nor_closing_cancels_on_suspend():
+    for ending in ("reset", "close"):
+        a, b = Journal(ending), SlowLeader(ending)
+        async with a.group, b.group:
+            await b.group.asend(b.append, 1)
+            await b.busy.wait()
+            a.group.socket.evict(b.group.socket.me)
+            await b.suspended.wait()
+            if ending == "reset":
+                await arefused(errno.ECONNRESET, b.group.aserve())
+        assert b.stepped_down_as_member, ending
+
+
 sys.exit(main(globals()))
