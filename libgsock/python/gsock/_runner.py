@@ -52,6 +52,9 @@ class Threads:
             raise TypeError(NEEDS_LOOP)
         return result
 
+    async def let_others_run(self) -> None:
+        """Give other work a turn. Threads are preempted, and so need not do anything."""
+
 
 class Tasks:
     """Runs each piece of work in a task of the running event loop. See Threads for the methods."""
@@ -89,6 +92,11 @@ class Tasks:
         # A task that a handler starts and returns, as a lambda does, is not waited for.
         result = handler(*args)
         return await result if inspect.iscoroutine(result) else result
+
+    async def let_others_run(self) -> None:
+        import asyncio
+
+        await asyncio.sleep(0)
 
     def cancel(self, task: Any) -> None:
         """Cancel a task, from any thread."""

@@ -14,6 +14,7 @@ import inspect
 import itertools
 import json
 import logging
+import time
 from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Tuple, TypeVar, Union
 from typing import overload
 
@@ -42,7 +43,7 @@ _Load = TypeVar("_Load", bound=Callable[[Any], _Nothing])
 # Keys of Wait: the dispatcher has made progress; it has begun to handle a record.
 _PROGRESS, _BUSY = "progress", "busy"
 
-# Seconds between the monitor's tests for a suspension. With default settings, the other
+# Seconds between two tests for a suspension. With default settings, the other
 # nodes continue 0.25 seconds after a suspension at the earliest.
 _MONITOR_INTERVAL = 0.05
 
@@ -616,8 +617,17 @@ class TypedGroup:
 
     async def _dispatch(self) -> None:
         waiters = self.socket._io
+        next_check = 0.0
         while True:
             record = await self._runner.run(waiters, self.socket._recv(True))
+
+            # A backlog whose handlers never wait would starve the monitor and all other tasks.
+            if isinstance(record, Message) and time.monotonic() >= next_check:
+                next_check = time.monotonic() + _MONITOR_INTERVAL
+                if self._monitor and self._is_cut_off():
+                    await self._suspend()
+                await self._runner.let_others_run()
+
             if not self._is_running():
                 return
             if record is None:
@@ -646,7 +656,7 @@ class TypedGroup:
         self.socket._io.notify(_PROGRESS)
 
     async def _monitor_status(self) -> None:
-        """Report a suspension whose event waits behind a busy handler, or behind a backlog."""
+        """Report a suspension whose event waits behind a busy handler."""
 
         def look() -> Steps[None]:
             while self._is_running() and not self._busy:

@@ -457,4 +457,29 @@ async def test_neither_a_reset_nor_closing_cancels_on_suspend():
         assert b.stepped_down_as_member, ending
 
 
+@in_asyncio
+async def test_backlog_delays_neither_on_suspend_nor_other_tasks():
+    a, b, handled_before = Journal("backlog"), Journal("backlog"), {}
+
+    def note(event):
+        handled_before[event] = len(b.entries)
+
+    def work():
+        if not b.entries:
+            a.group.socket.evict(b.group.socket.me)
+            a.group.query(a.read)  # ends when b has been removed
+            asyncio.get_running_loop().call_soon(note, "task")
+        time.sleep(0.06)
+
+    b.before_append = work
+    b.group.on_suspend(partial(note, "suspension"))
+    with a.group:
+        async with b.group:
+            for entry in range(6):
+                a.group.send(a.append, entry)
+            await arefused(errno.ECONNRESET, b.group.aserve())
+    assert len(b.entries) == 6
+    assert handled_before == {"suspension": 1, "task": 1}, handled_before
+
+
 sys.exit(main(globals()))
