@@ -15,6 +15,7 @@ import itertools
 import json
 import logging
 import time
+from select import POLLOUT
 from typing import Any, Callable, Coroutine, Dict, Iterator, List, Optional, Tuple, TypeVar, Union
 from typing import overload
 
@@ -165,6 +166,8 @@ class TypedGroup:
         self._view: Optional[View] = None
         self._has_view = False  # the handlers have returned from a view
         self._has_state = False
+        self._state_address: Optional[Member] = None  # own address when it last had the state
+        self._state_error: Optional[Exception] = None  # fatal unless the state is replaced
         self._suspended = False
         self._failure: Optional[BaseException] = None
         self._own_replies: Dict[int, List[bytes]] = {}  # by the id of a query that waits
@@ -397,17 +400,49 @@ class TypedGroup:
         update_id = next(self._ids)
         request = _encode(signature.name, update_id, signature.encode_arguments(args, kwargs))
 
+        in_handler = self._in_handler()
+        origin = self._address() if in_handler else self._state_address
+
         def steps() -> Steps[None]:
             # Do not let this update follow a lost one before the program knows of the loss.
-            if not self._in_handler():
+            if not in_handler:
                 if may_wait:
-                    yield from self._until(self._is_current)
+                    yield from self._until(lambda: self._has_state)
                 self._check_no_loss()
 
-            yield from self.socket._transmit(c.send, *_payload(request, None))
-            self._unconfirmed_id = update_id
+            if (yield from self._transmit(request, origin, in_handler and may_wait)):
+                self._unconfirmed_id = update_id
+                return
+
+            # Fail when the new state is there, so that the caller can decide again at once.
+            if may_wait and not in_handler:
+                yield from self._until(lambda: self._state_address != origin)
+                self._check_no_loss()
+            text = "this node was cut off, and the update was not sent: check the state"
+            raise c.error(self.name, errno.ECONNRESET, text)
 
         return steps()
+
+    def _transmit(self, request: bytes, origin: Optional[Member],
+                  outlasts_suspension: bool) -> Steps[bool]:
+        """Send a request. Return False instead if a rejoin has replaced the address origin.
+
+        outlasts_suspension: the timeout begins anew at the end of a suspension.
+        """
+        started, grace = time.monotonic(), 0.0
+        while self._is_running():
+            # Make no attempt while suspended: the rejoin could come just after the test for it.
+            if self.socket._status().state == c.STATUS_SUSPENDED:
+                if outlasts_suspension:
+                    grace = time.monotonic() - started
+            elif self._has_rejoined(origin):
+                return False
+            else:
+                with contextlib.suppress(BlockingIOError):
+                    self.socket.send(request, wait=False)
+                    return True
+            yield Wait(POLLOUT, seconds=_MONITOR_INTERVAL, grace=grace)
+        raise c.error(self.name, errno.EBADF)
 
     def send(self, handler: Callable[P, _Nothing], /, *args: P.args, **kwargs: P.kwargs) -> None:
         """Have all members, including this one, call a handler of on_update().
@@ -416,6 +451,13 @@ class TypedGroup:
         A later query of this member sees the update.
         TypeError: the arguments do not match the annotations. After any error, the update
         has not been sent.
+
+        ConnectionResetError: the group has continued without this member, and the call began
+        before on_load() replaced the obsolete state. Only on_view() for the view of the return,
+        which precedes on_load(), can already send. A handler need not catch the error, unless
+        no other member has a state to replace this member's: then the error stops the member.
+
+        In a handler, a suspension causes no timeout, unless the call blocks the event loop.
         """
         steps = self._send(handler, args, kwargs, may_wait=not self._blocks_handlers())
         self._run(steps, self.timeout)
@@ -695,6 +737,10 @@ class TypedGroup:
         status = self.socket._status()
         return status.state in (c.STATUS_SUSPENDED, c.STATUS_EVICTED) or bool(status.error)
 
+    def _has_rejoined(self, address: Optional[Member]) -> bool:
+        """Tell whether the member has rejoined since it had address, whatever has been read."""
+        return address is not None and address != self.socket.me
+
     def _begin_suspension(self) -> bool:
         """Mark the member as suspended. Return False if it already was."""
         with self.socket._io._lock:
@@ -781,7 +827,10 @@ class TypedGroup:
             await self._runner.call(handler, *args)
         except Exception as error:
             if _may_diverge(error):
-                raise
+                if not self._has_rejoined(self._address()):
+                    raise
+                # The damage is to an obsolete state, which a transfer is about to replace.
+                self._state_error = error
             _log.exception("%s: a handler has failed", self.name)
 
     async def _handle_update(self, message: Message) -> None:
@@ -843,6 +892,9 @@ class TypedGroup:
         elif event.kind == StateKind.RECIPIENT:
             self._has_state = await self._receive_state(event, self._load)
         elif event.kind in (StateKind.NONE, StateKind.KEEP):
+            if self._state_error:
+                raise self._state_error
+            self._state_address = self._address()
             self._has_state = True
         elif event.kind == StateKind.CONFLICT:
             text = "this member has updates that the group lacks: save them, and join again"
@@ -869,6 +921,7 @@ class TypedGroup:
                 try:
                     args = load.decode_arguments([_decode(snapshot)])
                     await self._runner.call(load.function, *args)
+                    self._state_address, self._state_error = self._address(), None
                 except Exception as error:
                     # The state may be half replaced, so this is no mere failure of the donor.
                     await self._stop(error)

@@ -16,6 +16,7 @@ import sys
 import threading
 import time
 import traceback
+from concurrent.futures import ThreadPoolExecutor
 
 import gsock
 from python import TEST_LIMIT, refused, view_of
@@ -191,6 +192,72 @@ def exclusion_is_reported_while_a_coroutine_waits():
     eventually(lambda: errors == [errno.ENOLINK])
 
 
+class Worker(Candidate):
+    """A Candidate that answers the update 1 with the update 2, as soon as it is suspended."""
+
+    def __init__(self, name):
+        super().__init__(name, suspend=True, state=True)
+        self.suspended, self.sending = threading.Event(), threading.Event()
+        self.group.on_suspend(self.suspended.set)
+
+    def append(self, entry: int) -> None:
+        self.entries.append(entry)
+        if entry == 1:
+            self.suspended.wait()
+            self.sending.set()
+            self.group.send(self.append, 2)
+
+    def begin(self, timeout=DEADLINE):
+        self.group.send(self.append, 1)
+        eventually(lambda: self.entries)
+        self.group.timeout = timeout
+
+    def outlast_timeout(self):
+        assert self.sending.wait(DEADLINE)
+        time.sleep(2 * self.group.timeout)
+        self.group.timeout = DEADLINE
+
+
+def exclusion_refuses_the_send_of_a_handler():
+    old, new = Worker("refuses").join(3), Candidate("refuses", state=True).join(1)
+    old.begin()
+    yield
+    check_takeover(old, new)
+    yield
+    assert old.group.query(old.read) == [[1], [1]]
+
+
+def exclusion_does_not_time_out_the_send_of_a_handler():
+    old, new = Worker("long").join(3), Candidate("long", state=True).join(1)
+    old.begin(timeout=0.2)
+    yield
+    check_takeover(old, new)
+    old.outlast_timeout()
+    yield
+    assert old.group.query(old.read) == [[1], [1]]
+
+
+def exclusion_stops_a_member_that_would_keep_half_an_update():
+    only = Worker("half").join(3)
+    only.begin()
+    yield
+    yield
+    eventually(lambda: only.group.socket.fileno() < 0)
+    assert "not sent" in refused(errno.ECONNRESET, only.group.serve).strerror
+
+
+def exclusion_refuses_a_send_that_waits():
+    old, new = pair("waiting", suspend=True, state=True)
+    yield
+    check_takeover(old, new)
+    sending = ThreadPoolExecutor().submit(old.group.send, old.append, 1)
+    eventually(sending.running)
+    yield
+    refused(errno.ECONNRESET, sending.result)
+    old.group.send(old.append, 2)
+    assert old.group.query(old.read) == [[2], [2]]
+
+
 def exclusion_raises_errors_in_default_sockets():
     with on(1, gsock.join, "plain"):
         member = on(3, gsock.join, "plain")
@@ -258,6 +325,15 @@ def outage_lets_a_typed_leader_resume():
         old.group.send(old.append, 1)
         assert old.group.query(old.read) == [[1], [1]]
         assert old.leads and not new.leads
+
+
+def outage_only_delays_the_send_of_a_handler():
+    only = Worker("delays").join(3)
+    only.begin(timeout=DEADLINE / 20)
+    yield
+    only.outlast_timeout()
+    yield
+    assert only.group.query(only.read) == [[1, 2]]
 
 
 def outage_leaves_a_default_socket_usable():
