@@ -19,7 +19,7 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 
 import gsock
-from python import TEST_LIMIT, refused, view_of
+from python import TEST_LIMIT, arefused, refused, view_of
 
 DEADLINE = 20 * int(os.environ.get("TIMESCALE", 1))
 BRIDGE_NAMESPACE = os.open("/proc/self/ns/net", os.O_RDONLY)
@@ -190,6 +190,36 @@ def exclusion_is_reported_while_a_coroutine_waits():
     yield
     check_takeover(old, new)
     eventually(lambda: errors == [errno.ENOLINK])
+
+
+def exclusion_does_not_cancel_on_suspend():
+    suspended, stepped_down = asyncio.Event(), threading.Event()
+
+    class Waiting(Candidate):
+        async def append(self, entry: int) -> None:
+            self.entries.append(entry)
+            await suspended.wait()
+
+    async def step_down():
+        suspended.set()
+        while not old.group._failure:
+            await asyncio.sleep(0.1)
+        await asyncio.sleep(0.1)
+        stepped_down.set()
+
+    async def serve():
+        async with old.group:
+            await old.group.asend(old.append, 1)
+            await arefused(errno.ECONNRESET, old.group.aserve())
+
+    old = Waiting("reset")
+    old.group.on_suspend(step_down)
+    serving = on(3, ThreadPoolExecutor().submit, asyncio.run, serve())
+    eventually(lambda: old.entries)
+    yield
+    yield
+    serving.result(DEADLINE)
+    assert stepped_down.is_set()
 
 
 class Worker(Candidate):

@@ -444,17 +444,14 @@ async def test_aserve_ends_only_after_on_suspend():
 
 
 @in_asyncio
-async def test_neither_a_reset_nor_closing_cancels_on_suspend():
-    for ending in ("reset", "close"):
-        a, b = Journal(ending), SlowLeader(ending)
-        async with a.group, b.group:
-            await b.group.asend(b.append, 1)
-            await b.busy.wait()
-            a.group.socket.evict(b.group.socket.me)
-            await b.suspended.wait()
-            if ending == "reset":
-                await arefused(errno.ECONNRESET, b.group.aserve())
-        assert b.stepped_down_as_member, ending
+async def test_closing_does_not_cancel_on_suspend():
+    a, b = Journal("close"), SlowLeader("close")
+    async with a.group, b.group:
+        await b.group.asend(b.append, 1)
+        await b.busy.wait()
+        a.group.socket.evict(b.group.socket.me)
+        await b.suspended.wait()
+    assert b.stepped_down_as_member
 
 
 @in_asyncio
