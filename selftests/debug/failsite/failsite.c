@@ -82,7 +82,7 @@ static struct dentry *site_dir;
 /*
  * Allocations made under these functions never fail. Debugging tools disable
  * themselves when they run out of memory. Softirqs run unrelated work on the
- * module's stack. In Linux 6.1, the last two leak a name if the allocation of
+ * module's stack. The last two may leak a name if the allocation of
  * its directory fails.
  */
 static const char *const site_tools[] = {
@@ -100,12 +100,12 @@ static unsigned long site_offset(unsigned long addr)
 
 	if (!mod)
 		return 0;
-	core = addr - (unsigned long)mod->core_layout.base;
-	if (core < mod->core_layout.size)
+	core = addr - (unsigned long)mod->mem[MOD_TEXT].base;
+	if (core < mod->mem[MOD_TEXT].size)
 		return core + 1;
-	init = addr - (unsigned long)mod->init_layout.base;
-	if (init < mod->init_layout.size)
-		return mod->core_layout.size + init + 1;
+	init = addr - (unsigned long)mod->mem[MOD_INIT_TEXT].base;
+	if (init < mod->mem[MOD_INIT_TEXT].size)
+		return mod->mem[MOD_TEXT].size + init + 1;
 	return 0;
 }
 
@@ -278,7 +278,7 @@ static struct kprobe site_probes[] = {
 		.post_handler = site_after,
 	},
 	{
-		.symbol_name = "pcpu_alloc",
+		.symbol_name = "pcpu_alloc_noprof",
 		.pre_handler = site_percpu,
 		.post_handler = site_after,
 	},
