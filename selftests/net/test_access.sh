@@ -114,29 +114,6 @@ check '--secure works under a key' on 1 gsock --secure lock s -- true
 check 'and not without one' gives 71 'needs encryption' unshare -n sh -c \
 	'ip link set lo up && gsockctl bearer add 127.0.0.1 -f && gsock --unsafe --secure lock s -- true'
 
-# ---- the configuration ----
-
-rules() { ctl 1 access show | awk 'NR > 1 && $1 ~ /^r/ { $1 = $1; print }' | xargs; }
-reload() { { grep -v "^access add 'r" "$tmp/conf" && printf '%s\n' "$@"; } | ctl 1 restore -; }
-ctl 1 access add 'r.old' && ctl 1 access add r.daemon --source daemon
-ctl 1 save >"$tmp/conf"
-check "save prints the administrator's rules" \
-	test "$(grep "^access add 'r\." "$tmp/conf")" = "access add 'r.old'"
-check 'an account that this host lacks is a warning' gives 0 'omits .ghost' \
-	reload "access add 'r*' member user nobody client user ghost" 'access add r.sys'
-check "restore replaces the administrator's rules, and keeps the daemon's" \
-	test "$(rules)" = 'r* - member user nobody r.daemon daemon only root r.sys - only root'
-job kept 1 65534 gsockctl cat -k r.kept
-wait_for 10 group_has 2 r.kept 1
-check 'a faulty file changes nothing' gives 2 'not a role' reload 'access add r.a owner user 1'
-check 'a reload that moves a grant to another rule evicts nobody' \
-	reload 'access add r*' 'access add r.kept member user nobody'
-check 'nor does stopping the service' ctl 1 restore /dev/null
-check 'the member is still there' no exited kept
-check 'a command needs existing accounts' gives 2 'no user .ghost' ctl 1 access add r member user ghost
-check 'a rule of a unit yields to the file' ctl 1 access add r.kept --source unit --if-free
-check 'access show names the rule that applies' gives 0 'r.kept +- +member' ctl 1 access show r.kept
-
 # ---- user namespaces ----
 
 as_tenant=(/usr/bin/setpriv --reuid 1002 --regid 1002 --clear-groups)
@@ -171,5 +148,29 @@ cannot_attach() {
 }
 check_in_guest 'with userns_sockets=1, a user has a node but cannot attach to it' cannot_attach
 kill_bg box
+
+# ---- the configuration ----
+
+rules() { ctl 1 access show | awk 'NR > 1 && $1 ~ /^r/ { $1 = $1; print }' | xargs; }
+reload() { { grep -v "^access add 'r" "$tmp/conf" && printf '%s\n' "$@"; } | ctl 1 restore -; }
+ctl 1 access add 'r.old' && ctl 1 access add r.daemon --source daemon
+ctl 1 save >"$tmp/conf"
+check "save prints the administrator's rules" \
+	test "$(grep "^access add 'r\." "$tmp/conf")" = "access add 'r.old'"
+check 'an account that this host lacks is a warning' gives 0 'omits .ghost' \
+	reload "access add 'r*' member user nobody client user ghost" 'access add r.sys'
+check "restore replaces the administrator's rules, and keeps the daemon's" \
+	test "$(rules)" = 'r* - member user nobody r.daemon daemon only root r.sys - only root'
+job kept 1 65534 gsockctl cat -k r.kept
+wait_for 10 group_has 2 r.kept 1
+check 'a faulty file changes nothing' gives 2 'not a role' reload 'access add r.a owner user 1'
+check 'a reload that moves a grant to another rule evicts nobody' \
+	reload 'access add r*' 'access add r.kept member user nobody'
+check 'nor does stopping the service' ctl 1 restore /dev/null
+check 'the member is still there' no exited kept
+check 'a command needs existing accounts' gives 2 'no user .ghost' ctl 1 access add r member user ghost
+check 'a rule of a unit yields to the file' ctl 1 access add r.kept --source unit --if-free
+check 'access show names the rule that applies' gives 0 'r.kept +- +member' ctl 1 access show r.kept
+
 check 'all nodes can be removed' nodes_down
 finish
