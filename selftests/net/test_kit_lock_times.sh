@@ -244,7 +244,7 @@ stopped_waiter() {
 }
 try 'a stopped waiter loses its turn, and queues again' stopped_waiter
 
-# The costs below are those of the default preemption.
+# The costs below are those of the default preemption. A debug kernel gets smaller volumes.
 restore_preempt
 
 listed() { lock 1 list | grep -q "^k .* waiters $1\$"; }
@@ -263,11 +263,11 @@ pass_on() {
 }
 many_waiters() {
 	local few
-	pass_on 30 && few=$cost && pass_on 300 && [ "$cost" -le $((2 * few)) ]
+	pass_on 30 && few=$cost && pass_on $((300 / scale)) && [ "$cost" -le $((2 * few)) ]
 }
 try 'passing the lock on costs at most twice as much with 300 waiters as with 30' many_waiters
 
-many_locks() { clear && (ulimit -n 8192 && on 1 kit_lock_user many 2000); }
+many_locks() { clear && (ulimit -n 8192 && on 1 kit_lock_user many $((2000 / scale ** 2))); }
 try 'a process holds 2,000 locks at once' many_locks
 
 no_locks() { local list && list=$(lock 1 list) && [ -z "$list" ]; }
