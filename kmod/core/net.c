@@ -117,7 +117,7 @@ void gsk_cfg_unlock(struct gsk_net *gn)
  *
  * Return: 0, or -EINTR after a fatal signal.
  */
-int gsk_cfg_wait_stable(struct gsk_net *gn)
+int gsk_cfg_wait_stable(struct gsk_net *gn) __must_hold(&gn->lock)
 {
 	int err;
 
