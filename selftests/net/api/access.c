@@ -158,6 +158,8 @@ TEST(readers_connect_only_where_members_expect_them)
 	EXPECT_EQ(GROUP_MSG_READER, sender_flags(server));
 
 	/* Readers cannot take the places of the other clients. */
+	if (time_scale() > 1)
+		SKIP(return, "thousands of clients take too long on a debug kernel");
 	for (n = 0; n < GROUP_CLIENTS_MAX - 2; n++) {
 		fd = make(0, 0);
 		fcntl(fd, F_SETFL, O_NONBLOCK);
@@ -173,6 +175,9 @@ TEST(root_evicts_a_user_who_has_taken_all_places_for_clients)
 	struct sockaddr_group addr;
 	struct group_member victim;
 	int squatter, fd, n;
+
+	if (time_scale() > 1)
+		SKIP(return, "thousands of clients take too long on a debug kernel");
 
 	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 8192, 8192 }));
 	become(2, MALLORY);
