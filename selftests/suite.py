@@ -474,7 +474,7 @@ def driver_tests():
         guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',
               {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
         guest(MAIN, 'fips', 'POLL_MS=400 bash /selftests/net/fips.sh',
-              {**COUNTED, 'VMAPPEND': 'fips=1'}),
+              {**COUNTED, 'VMAPPEND': 'fips=1', 'VMMODULES': 'libchacha20poly1305'}),
         guest(MAIN, 'unseeded', 'bash /root/unseeded.sh',
               {**COUNTED, 'VMCPU': 'Nehalem', 'VMFILES': 'selftests/vm/unseeded.sh'}),
         make('arm64/tests', 'arm64-guest', 'deps-arm64 build/kernels/arm64/release '

@@ -90,7 +90,8 @@ put_modules() {
 		cp "$kdir$p" "$root$p"
 		[[ $p != *.xz ]] || xz -d "$root$p"
 		# Checking type information and signatures takes a third of a boot. objcopy
-		# drops both, if it knows the architecture.
+		# drops both, if it knows the architecture. FIPS mode demands the signatures.
+		[[ ${VMAPPEND:-} != *fips=1* ]] || continue
 		objcopy --remove-section=.BTF "$root${p%.xz}" 2>/dev/null || true
 	done <"$root/mods"
 	sed -i 's/\.xz$//' "$root/mods"
