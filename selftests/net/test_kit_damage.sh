@@ -153,12 +153,6 @@ damage_old_values() {
 scrubbed() { damage_old_values a && repaired a 60 && reads_are_right; }
 check 'the scrub finds damage that no read meets' scrubbed
 
-# No majority is intact, so the replicas get the missing rows from each other.
-all_damaged() {
-	damage_old_values a b c && stop a b c && start a b c && serving a b c && reads_are_right
-}
-check 'a store recovers when each replica has damage in another place' all_damaged
-
 deleted_files() { new_store && write kept && rm "$T"/c/replica.db* && repaired c 60 && reads_are_right; }
 check 'files that are deleted under a running replica are noticed' deleted_files
 kill_bg a b c 2>/dev/null

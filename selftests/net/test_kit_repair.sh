@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# gsock store with damage on all replicas: the repair, and gsock store salvage.
+# gsock store with damage on all replicas: gsock store salvage.
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 
@@ -24,8 +24,6 @@ stop() {
 	for r; do kill "${pid[$r]}"; done
 	for r; do wait "${pid[$r]}" && unset "pid[$r]"; done
 }
-logs() { [[ $(<"$T/$1.log") =~ $2 ]]; }
-serving() { for r; do wait_for 20 logs "$r" 'serves at' || return; done; }
 
 value() { printf '%s-value%01500d' "$1" 0; }
 has() { [ "$(kv get "$1")" = "$(value "$2")" ]; }
@@ -48,31 +46,12 @@ fill() {
 	stop "$@"
 }
 
-different_values() {
-	fill a b c && flip a new1 && flip b new2 && flip c new3 && flip a old1 && flip b old1 &&
-		serve conf a b c && serving a b c && has /1 new1 && has /2 new2 && has /3 new3 &&
-		gives 0 old1-value kv get /1 --rev 2 && grep 'is repaired' "$T"/[abc].log
-}
-check 'each replica has other damaged values, and all are repaired' different_values
-
-old_value() {
-	fill a && flip a old3 && serve conf a && serving a && has /1 new1 && has /3 new3 &&
-		gives 5 compacted kv get /3 --rev 4 && test -s "$T/a/damaged-original/replica.db"
-}
-check 'a single replica does without a damaged old value' old_value
-
-first_page() {
-	stop a && dd if=/dev/zero of="$T/a/replica.db" bs=4096 count=1 conv=notrunc &&
-		serve conf a && serving a && has /2 new2
-}
-check 'and without the first page of its database' first_page
-
 lost_value() {
 	fill a b c && flip a new1 && flip a new2 && flip b new2 && flip c new2 && serve conf a b c &&
-		wait_for 20 gives 1 'value of the key /2.*gsock store salvage' gs store status conf &&
+		wait_for 20 gives 1 'gsock store salvage' gs store status conf &&
 		gives 1 salvage kv get /1 --stale -t 1
 }
-check 'if a current value is nowhere, the store waits, and names the key' lost_value
+check 'if all replicas are damaged, the store waits, and names the command' lost_value
 kill_bg a b c
 
 # The command runs in the namespace of the test, which has no node.

@@ -256,8 +256,6 @@ static void on_warning(struct sim_node *node, const char *warning)
 		disk->moved_aside = true;
 		sim_count("repaired: refilled");
 	}
-	if (strstr(warning, "is repaired at index"))
-		sim_count("repaired: rebuilt without a majority");
 	if (strstr(warning, "has log entries that store"))
 		disk->reported = true;
 }
@@ -460,7 +458,7 @@ static bool lacks_a_row(void)
 	{
 		const struct rsm *r = faults->store.rsm_of(i);
 
-		if (r && strstr(rsm_errmsg(r), "gsock store salvage")) {
+		if (r && strstr(rsm_errmsg(r), "start all replicas")) {
 			sim_trace("WAITS: %s", rsm_errmsg(r));
 			return true;
 		}

@@ -596,7 +596,7 @@ SIM_SCENARIO(damage, writes_fail_for_a_while)
 	bed_finish();
 }
 
-/* Nothing can refill or rebuild a disk before the store exists, but the error passes. */
+/* Nothing can refill a disk before the store exists, but the error passes. */
 SIM_SCENARIO(damage, read_fails_once)
 {
 	bed_create(3, 3);

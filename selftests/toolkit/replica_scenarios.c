@@ -79,7 +79,7 @@ static void send_forgeries(struct sim_proc *p)
 				     .room = host_rsm(0)->disk.room,
 				     .parent = *(uint64_t *)p->arg });
 	damage_record_put(&b, host_rsm(0));
-	put_num(&b, 0, 4);
+	put_num(&b, 0, 3);
 	dest = (struct kit_dest){ .order = GROUP_ORDER_FIFO };
 	SIM_CHECK(!kit_send(sock, &dest, b.data, b.len));
 	sim_run(1000);

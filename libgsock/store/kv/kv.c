@@ -194,7 +194,6 @@ const struct rsm_ops kv_ops = {
 	.reclaim = reclaim,
 	.checked_table = "kv_history",
 	.check_row = kv_check_row,
-	.recover = kv_recover,
 };
 
 void kv_check_error(struct kv *kv)

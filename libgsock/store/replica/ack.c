@@ -182,9 +182,6 @@ int ack_learn_durable(struct rsm *r, uint64_t index, uint64_t hash)
 		return 0;
 	}
 
-	/* Only a majority of this term counts: the sender may have been rebuilt since. */
-	if (index < r->disk.roster_index)
-		return 0;
 	return damage_outvoted(r, index);
 }
 

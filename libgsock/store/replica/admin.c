@@ -188,6 +188,29 @@ static void name_missing_disks(const struct rsm *r, const struct roster *roster,
 	}
 }
 
+/* Name the remedies for too much damage. @best has the most recent intact disk. */
+static void explain_damaged_majority(const struct rsm *r,
+				     const struct peer *best, char *reason)
+{
+	const struct peer *p;
+
+	append(reason,
+	       "Only a majority refills a damaged replica: start all replicas. "
+	       "If no other intact disk is left, run 'gsock store force %s %s'",
+	       r->store, best->name);
+
+	for_each_peer(p, r) {
+		if (!p->damaged || !disk_newer(&p->disk, &best->disk))
+			continue;
+		append(reason,
+		       ". That loses the later writes of %s, which 'gsock "
+		       "store salvage' may recover",
+		       p->name);
+		return;
+	}
+	append(reason, ", at the risk of losing acknowledged writes");
+}
+
 /* Write why the store does not serve to @reason, or "" if it does. */
 static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 {
@@ -206,6 +229,10 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		return;
 	}
 
+	if (!roster->size && damage_is_reported(r)) {
+		damage_explain_salvage(r, reason, REASON_MAX);
+		return;
+	}
 	if (!roster->size) {
 		append(reason,
 		       "the replicas that run have no data: start the others, "
@@ -225,17 +252,9 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		       "'gsock store force %s REPLICA'",
 		       r->name, r->store);
 	} else if (best && ready < quorum && damage_is_reported(r)) {
-		append(reason,
-		       "%d of %d disks can vote, and %d must. A damaged "
-		       "replica "
-		       "is rebuilt if each row that it needs is intact "
-		       "somewhere: start all replicas. Only if its log says "
-		       "that "
-		       "rows are lost, use 'gsock store salvage', or at the "
-		       "risk "
-		       "of losing acknowledged writes, 'gsock store force %s "
-		       "%s'",
-		       ready, voters, quorum, r->store, best->name);
+		append(reason, "%d of %d disks can vote, and %d must. ", ready,
+		       voters, quorum);
+		explain_damaged_majority(r, best, reason);
 	} else if (best && ready < quorum) {
 		append(reason, "%d of %d disks can vote, and %d must: start ",
 		       ready, voters, quorum);

@@ -509,11 +509,10 @@ static int write_call(struct rsm *r, const struct request *rq)
 			return reply_from_log(r, rq, find);
 
 		/*
-		 * The entry may have been deleted or trimmed, so the outcome is unknown. After
+		 * The entry may have been deleted, so the outcome is unknown. After
 		 * a rollback, the next retry might not search far enough back.
 		 */
-		if (since < r->first - 1 || since < r->trim_index ||
-		    since > r->disk.index) {
+		if (since < r->first - 1 || since > r->disk.index) {
 			reply_as_voter(r, rq, STORE_EXPIRED, 0, 0);
 			return 0;
 		}
@@ -567,17 +566,14 @@ static int read_call(struct rsm *r, const struct request *rq)
  */
 static bool can_execute(const struct rsm *r, const struct request *rq)
 {
-	/* A trimmed state cannot go back to the last durable one (R20). */
-	bool has_durable_state = r->disk.durable >= r->trim_index;
-
 	switch (rq->type) {
 	case STORE_ADMIN:
 		return r->phase != JOINING;
 	case STORE_STALE:
 		return (r->phase == CLOSED || r->phase == SERVING) &&
-		       r->disk.term && has_durable_state;
+		       r->disk.term;
 	case STORE_POLL:
-		return r->phase == SERVING && has_durable_state;
+		return r->phase == SERVING;
 	default:
 		return true;
 	}

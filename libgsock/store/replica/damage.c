@@ -13,7 +13,8 @@
  *	   |  and join with an empty disk   |  fill it, and log its addition (R11)
  *
  * A disk whose writes fail has nothing to gain from being filled again. Its replica keeps
- * the files, and tries to open them from time to time.
+ * the files, and tries to open them from time to time. So does any damaged replica while no
+ * majority serves, since only a majority can vouch for all that the disk has acknowledged.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -137,9 +138,15 @@ static bool has_given_up(const struct damage *d)
 	return d->kind == DAMAGE_OUTVOTED && d->times_outvoted >= OUTVOTED_MAX;
 }
 
+static bool is_held_back(const struct damage *d)
+{
+	return d->delay_ticks && d->delayed_by_relapses;
+}
+
 static bool wants_refill(const struct damage *d)
 {
-	return d->kind != DAMAGE_FAILING && !d->delay_ticks && !has_given_up(d);
+	return d->kind != DAMAGE_FAILING && !is_held_back(d) &&
+	       !has_given_up(d);
 }
 
 int damage_report(struct rsm *r)
@@ -178,7 +185,8 @@ static int try_later(struct rsm *r, int err)
 	return 0;
 }
 
-int damage_reopen(struct rsm *r)
+/* Try to open the directory again. Return REJOIN if that has ended the damage. */
+static int damage_reopen(struct rsm *r)
 {
 	struct damage *d = &r->damage;
 	int err;
@@ -196,6 +204,17 @@ int damage_reopen(struct rsm *r)
 	return REJOIN;
 }
 
+static bool should_reopen(const struct damage *d)
+{
+	if (d->delay_ticks)
+		return false;
+
+	/* No majority offers a refill, and a read may have failed only for a while. */
+	if (d->kind == DAMAGE_CORRUPT)
+		return d->ticks > SILENT_TICKS;
+	return d->kind == DAMAGE_FAILING;
+}
+
 int damage_tick(struct rsm *r)
 {
 	struct damage *d = &r->damage;
@@ -208,7 +227,7 @@ int damage_tick(struct rsm *r)
 		d->delay_ticks--;
 
 	/* As after a restart, the checkpoint of the start writes all that is in doubt (R1). */
-	if (d->kind == DAMAGE_FAILING && !d->delay_ticks) {
+	if (should_reopen(d)) {
 		err = damage_reopen(r);
 		if (err)
 			return err;
@@ -315,7 +334,6 @@ int damage_take_release(struct rsm *r, struct rbuf msg)
 				"have the only copy of some writes",
 				r->dir, r->store);
 
-	repair_stop(r);
 	err = move_aside(r, unique);
 	if (err)
 		return try_later(r, err);
@@ -328,6 +346,26 @@ void damage_hear_ack(struct rsm *r)
 {
 	r->damage.ticks = 0;
 	r->damage.store_serves = true;
+}
+
+static bool all_members_are_damaged(const struct rsm *r)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		if (!p->damaged && p != rsm_self(r))
+			return false;
+	return true;
+}
+
+void damage_explain_salvage(const struct rsm *r, char *text, size_t size)
+{
+	snprintf(text, size,
+		 "No replica that runs has intact data: start all replicas. If "
+		 "they all run, stop them, and restore a backup, or the output "
+		 "of 'gsock store salvage %s OUTPUT'; see DAMAGE in "
+		 "gsock-store(1)",
+		 r->phase == DAMAGED ? r->dir : "DIR...");
 }
 
 void damage_explain(const struct rsm *r, char reason[REASON_MAX])
@@ -350,7 +388,7 @@ void damage_explain(const struct rsm *r, char reason[REASON_MAX])
 			 "It keeps trying: check the device with 'dmesg', or "
 			 "restart the replica with an empty directory on "
 			 "another one");
-	else if (d->delay_ticks && d->delayed_by_relapses)
+	else if (is_held_back(d))
 		snprintf(reason, len,
 			 "That has happened repeatedly, so its repair is "
 			 "delayed: replace the device");
@@ -358,8 +396,13 @@ void damage_explain(const struct rsm *r, char reason[REASON_MAX])
 		snprintf(reason, len,
 			 "It is refilled once a majority has verified its own "
 			 "disks, and no other disk is being replaced");
+	else if (all_members_are_damaged(r))
+		damage_explain_salvage(r, reason, len);
 	else
-		repair_explain(r, reason, len);
+		snprintf(reason, len,
+			 "It keeps its files, and waits for a majority of "
+			 "intact disks; see 'gsock store status %s'",
+			 r->store);
 }
 
 /* ---- the other replicas ---- */

@@ -146,10 +146,6 @@ static bool is_better_sequencer(const struct rsm *r, const struct peer *a,
 	int a_complaints = count_complaints(r, a);
 	int b_complaints = count_complaints(r, b);
 
-	/* A disk that a rebuild has trimmed differs from others of the same log (R20). */
-	if (a->trimmed != b->trimmed)
-		return b->trimmed;
-
 	if (a_votes != may_vote(&b->disk, b->name, &b->disk))
 		return a_votes;
 	if (a_complaints != b_complaints)

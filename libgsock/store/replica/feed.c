@@ -141,8 +141,7 @@ static int send_log(struct rsm *r, struct peer *p)
 	struct feed *feed = &p->feed;
 	int ret;
 
-	/* A trimmed entry stands for a state that lacks rows of the follower's (R20). */
-	if (feed->index < r->first || feed->index == r->trim_index)
+	if (feed->index < r->first)
 		return refuse(r, p);
 	if (!window_is_open(feed))
 		return 0;

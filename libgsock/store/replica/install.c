@@ -200,11 +200,6 @@ static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
 		return 0;
 	}
 
-	/* No donor may ever reach the end of a trimmed log, which must then be compared. */
-	if (disk_newer(own, donor) && rsm_is_trimmed(r)) {
-		recover_note_end(r, term);
-		return 0;
-	}
 	if (disk_newer(own, donor))
 		state = DONOR_BEHIND;
 

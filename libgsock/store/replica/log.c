@@ -220,7 +220,7 @@ int log_commit(struct rsm *r)
 	return log_committed(r);
 }
 
-/* With a checksum of its own, the summary outlasts damage elsewhere in its page (R19). */
+/* With a checksum of its own, the summary outlasts damage elsewhere in its page (R21). */
 static int seal_summary(struct rsm *r)
 {
 	sqlite3_stmt *row = NULL;
@@ -752,14 +752,6 @@ static int measure_log(struct rsm *r)
 	err = db_num(&r->db, &r->first, "SELECT min(idx) FROM log", "");
 	if (err)
 		return err;
-
-	/* No replica proposes to compact the log to index 0; see trim_log(). */
-	err = db_num(&r->db, &r->trim_index,
-		     "SELECT idx FROM log WHERE idx = ? AND kind = ?"
-		     " AND data = zeroblob(8)",
-		     "nn", r->first, (uint64_t)ENTRY_COMPACT);
-	if (err)
-		return err;
 	return count_bytes(r, INT64_MAX, &r->log_bytes);
 }
 
@@ -945,17 +937,8 @@ static int check_summary(struct rsm *r)
 	return check_limits(r);
 }
 
-int log_read_summary(struct rsm *r)
-{
-	int err = read_summary(r);
-
-	if (err)
-		return err;
-	return check_summary(r);
-}
-
 /* This finds what has happened to the files while no process had them open. */
-int log_verify(struct rsm *r)
+static int log_verify(struct rsm *r)
 {
 	int err;
 
@@ -996,10 +979,6 @@ static int examine(struct rsm *r, bool *empty)
 	int fault, err;
 
 	forget_disk(r);
-	err = db_rebuild_resume(r->loop, r->dir, DB_FILE);
-	if (err)
-		return err;
-
 	fault = db_examine(&r->db, r->loop, r->dir, DB_FILE, APPLICATION_ID,
 			   empty);
 	if (fault && fault != -EUCLEAN)
@@ -1019,7 +998,7 @@ static int examine(struct rsm *r, bool *empty)
 		return err;
 
 	/* No check of the files shows that a majority has another state (R16). */
-	if (r->stamp.damaged == DAMAGE_OUTVOTED && r->phase != DAMAGED)
+	if (r->stamp.damaged == DAMAGE_OUTVOTED && r->disk.index)
 		return damage_outvoted(r, r->disk.index);
 	return 0;
 }
@@ -1056,9 +1035,6 @@ static int activate(struct rsm *r, bool empty)
 
 	if (!sql)
 		return rsm_nomem(r);
-
-	/* A crash may have left an unfinished rebuild, which is as large as the database. */
-	db_rebuild_discard(r->dir);
 
 	db_use_reserve(&r->db, true);
 	err = db_activate(&r->db, APPLICATION_ID, empty ? sql : "");

@@ -8,7 +8,6 @@
  * new snapshot if it would otherwise leave a gap after the old one. rsm.h
  * specifies the callbacks of the state machine.
  */
-#include <inttypes.h>
 #include <sys/param.h>
 #include "port/sized.h"
 #include "replica/rebuild.h"
@@ -26,8 +25,6 @@
  * @saved_bytes: its size
  * @may_have_shrunk: a command without growth has followed it
  * @reclaiming: a new one has been asked for
- * @memory: the last entry that the program's memory is known to reflect; zeros while the
- *	memory is being changed
  * @rows: inserts or yields the rows of the snapshot, while a stream is open
  * @piece: the unread part of the current row
  * @at_end: @rows has no more rows
@@ -42,21 +39,11 @@ struct gsock_replica {
 	uint64_t saved_bytes;
 	bool may_have_shrunk;
 	bool reclaiming;
-	struct {
-		uint64_t term;
-		uint64_t index;
-	} memory;
 	sqlite3_stmt *rows;
 	struct rbuf piece;
 	bool at_end;
 	int error;
 };
-
-static void forget_memory(struct gsock_replica *g)
-{
-	g->memory.term = 0;
-	g->memory.index = 0;
-}
 
 /* ---- the snapshot, as a stream of fopencookie(3) ---- */
 
@@ -138,10 +125,6 @@ static int run_stream(struct gsock_replica *g, const char *mode,
 	}
 	sqlite3_finalize(g->rows);
 
-	/* The program may have found its memory damaged. */
-	if (err < 0 && !g->error)
-		forget_memory(g);
-
 	/* An error of the database is the cause of what the program has seen. */
 	return g->error ?: err;
 }
@@ -186,16 +169,6 @@ static int load_snapshot(struct gsock_replica *g)
 
 /* ---- the state machine ---- */
 
-/* Unless @err is an error, note that the memory has reached the end of the log. */
-static int note_memory(struct gsock_replica *g, int err)
-{
-	if (err >= 0) {
-		g->memory.term = g->rsm->disk.term;
-		g->memory.index = g->rsm->disk.index;
-	}
-	return err;
-}
-
 static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
 		 struct wbuf *result)
 {
@@ -218,12 +191,11 @@ static int apply(void *arg, uint64_t index, bool submitted, struct rbuf command,
 	if (!growth)
 		g->may_have_shrunk = true;
 
-	forget_memory(g);
 	err = g->ops.apply(g->arg, index, command.data, command.len, &data,
 			   &len);
 	if (err >= 0)
 		put_bytes(result, data, len);
-	return note_memory(g, err);
+	return err;
 }
 
 /* Apply the command in @row. Return 1 if the result differs from the logged one. */
@@ -340,13 +312,12 @@ static int load(void *arg, sqlite3 *sql)
 		return -EUCLEAN;
 
 	g->saved = next - 1;
-	forget_memory(g);
 	err = load_snapshot(g);
 	if (err < 0)
 		return err;
 
 	g->may_have_shrunk = g->saved < rsm_index(g->rsm);
-	return note_memory(g, replay(g));
+	return replay(g);
 }
 
 static int query(void *arg, struct rbuf request, struct wbuf *result)
@@ -361,8 +332,6 @@ static int query(void *arg, struct rbuf request, struct wbuf *result)
 				   &len);
 	if (err >= 0)
 		put_bytes(result, data, len);
-	else
-		forget_memory(g);
 	return err;
 }
 
@@ -408,7 +377,6 @@ static int migrate(void *arg, sqlite3 *sql, unsigned int version)
 	if (err || !has_state)
 		return err;
 
-	forget_memory(g);
 	if (g->ops.migrate) {
 		err = g->ops.migrate(g->arg, version);
 		if (err < 0)
@@ -456,100 +424,6 @@ static void reclaim(void *arg, uint64_t keep)
 		g->reclaiming = !rsm_submit(g->rsm, "", 0);
 }
 
-/* ---- rebuilding (R20) ---- */
-
-/* Find out whether the rebuilt log has all entries after @index, and so continues it. */
-static int log_continues(struct rsm *r, uint64_t index, bool *continues)
-{
-	uint64_t count;
-	int err;
-
-	/* The entry of a new version changes the memory by more than a command. */
-	err = db_num(&r->db, &count,
-		     "SELECT count(*) FROM log WHERE idx > ? AND kind != ?",
-		     "nn", index, (uint64_t)ENTRY_VERSION);
-	*continues = index <= r->disk.index && count == r->disk.index - index;
-	return err;
-}
-
-/* Find out whether the memory can stand in for a snapshot of the rebuilt state. */
-static int memory_is_usable(struct gsock_replica *g, bool *usable)
-{
-	uint64_t term;
-	int err;
-
-	*usable = false;
-	err = log_past_term(g->rsm, g->memory.index, &term);
-	if (err || !term || term != g->memory.term)
-		return err;
-	return log_continues(g->rsm, g->memory.index, usable);
-}
-
-/* Load the snapshot of @rb, if it is complete and the log continues it. */
-static int load_rebuilt_snapshot(struct gsock_replica *g, struct rebuild *rb)
-{
-	bool continues;
-	int err;
-
-	if (!rebuild_is_complete(rb, "snapshot"))
-		return rebuild_lacks(rb, "an intact snapshot");
-
-	err = db_num(&rb->r.db, &g->saved, "SELECT idx FROM snapshot", "");
-	if (err)
-		return err;
-	err = log_continues(&rb->r, g->saved, &continues);
-	if (err)
-		return err;
-	if (!continues)
-		return rebuild_lacks(rb,
-				     "all commands after the snapshot at "
-				     "index %" PRIu64,
-				     g->saved);
-
-	forget_memory(g);
-	return load_snapshot(g);
-}
-
-/* Bring the program to the end of the rebuilt log, and take a snapshot there. */
-static int snapshot_rebuilt_state(struct gsock_replica *g, struct rebuild *rb)
-{
-	bool usable;
-	int err;
-
-	err = memory_is_usable(g, &usable);
-	if (err)
-		return err;
-	if (usable)
-		g->saved = g->memory.index;
-	else
-		err = load_rebuilt_snapshot(g, rb);
-	if (err < 0)
-		return err;
-
-	forget_memory(g);
-	err = note_memory(g, replay(g));
-	return err < 0 ? err : save_snapshot(g);
-}
-
-static int recover(void *arg, struct rebuild *rb)
-{
-	struct gsock_replica *g = arg;
-	struct rsm *running = g->rsm;
-	int err;
-
-	/* The memory of a replica that was outvoted is what has gone wrong. */
-	if (running->damage.kind == DAMAGE_OUTVOTED)
-		forget_memory(g);
-
-	g->rsm = &rb->r;
-	err = snapshot_rebuilt_state(g, rb);
-	g->rsm = running;
-
-	if (err == -ENODATA)
-		return err;
-	return log_callback(&rb->r, err);
-}
-
 const struct rsm_ops program_ops = {
 	.type = "custom",
 	.schema = "CREATE TABLE snapshot (seq INTEGER PRIMARY KEY, idx, data)",
@@ -565,7 +439,6 @@ const struct rsm_ops program_ops = {
 	.oldest_request = oldest_request,
 	.usage = usage,
 	.reclaim = reclaim,
-	.recover = recover,
 };
 
 int gsock_replica_new(struct gsock_loop *loop,

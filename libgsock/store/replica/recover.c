@@ -49,7 +49,6 @@ int recover_send_vote(struct rsm *r, const struct peer *to)
 	store_put_addr(&b, e->ballot.candidate);
 	disk_put(&b, &r->disk);
 	damage_record_put(&b, r);
-	put_num(&b, rsm_is_trimmed(r), 1);
 	put_num(&b, failover_slow_ranks(r), 2);
 	put_num(&b, e->timer.pending, 1);
 	return send_and_free(r, to, &b);
@@ -191,7 +190,6 @@ struct vote {
 	struct ballot ballot;
 	struct disk disk;
 	struct damage_record record;
-	bool trimmed;
 	unsigned int slow_ranks;
 	bool ready;
 };
@@ -205,7 +203,6 @@ static bool parse_vote(struct vote *vote, struct rbuf msg)
 	vote->ballot.candidate = store_get_addr(&msg);
 	disk_get(&msg, &vote->disk);
 	vote->record = damage_record_get(&msg);
-	vote->trimmed = get_num(&msg, 1);
 	vote->slow_ranks = get_num(&msg, 2);
 	vote->ready = get_num(&msg, 1);
 	return rbuf_done(&msg);
@@ -226,7 +223,6 @@ static void record_vote(struct rsm *r, struct peer *p, const struct vote *vote)
 	p->disk = vote->disk;
 	p->disk_id = vote->disk.disk_id;
 	p->record = vote->record;
-	p->trimmed = vote->trimmed;
 	p->slow_ranks = vote->slow_ranks;
 	p->ready = vote->ready;
 }
@@ -472,7 +468,7 @@ static int enter_term(struct rsm *r, uint64_t term, uint64_t store,
 			return err;
 	}
 
-	if (!own->term || own->id != store || rsm_is_trimmed(r))
+	if (!own->term || own->id != store)
 		return REJOIN;
 
 	/* A term below the promise of this disk may lack calls, so it has to end. */
@@ -490,9 +486,6 @@ static bool can_begin(const struct rsm *r, const struct peer *p, uint64_t term)
 	    own->promised > term)
 		return false;
 
-	/* A disk that a rebuild has trimmed differs from others of the same log (R20). */
-	if (rsm_is_trimmed(r) && own->hash != best->hash)
-		return false;
 	return own->id == best->id && own->term == best->term &&
 	       own->index == best->index;
 }

@@ -596,7 +596,6 @@ struct claim {
  * @wants_refill: its last report asks to give up its disk, and awaits a release
  * @record: its history of damage
  * @silent_ticks: ticks since its last ACK
- * @trimmed: its last VOTE says that rsm_is_trimmed()
  * @hello: its last VOTE is of this view, and follows the last term that has ended
  * @ballot: the one that its last VOTE supports
  * @ready: its last VOTE says that it no longer waits for absent voters
@@ -623,7 +622,6 @@ struct peer {
 	bool wants_refill;
 	struct damage_record record;
 	unsigned int silent_ticks;
-	bool trimmed;
 	bool hello;
 	struct ballot ballot;
 	bool ready;
@@ -846,7 +844,6 @@ struct rsm {
 	struct disk disk; /* includes the open transaction */
 	uint64_t saved_durable; /* disk.durable, as last written */
 	uint64_t first; /* the index of the oldest entry */
-	uint64_t trim_index; /* the entry in which a rebuild has cut the log off, or 0 */
 	uint64_t log_bytes; /* in the commands and results of the log */
 	uint64_t batch_bytes; /* likewise in the open transaction, with snapshots */
 	bool batch; /* a transaction is open, and replies wait for it */
@@ -867,9 +864,6 @@ struct rsm {
 	/* scrub.c and damage.c */
 	struct scrub scrub;
 	struct damage damage;
-
-	/* repair.c */
-	struct repair *repair; /* NULL unless a member is being rebuilt */
 
 	/* rsm.c */
 	struct kit_sock *sock;
@@ -965,12 +959,6 @@ static inline bool disk_roster_is_durable(const struct disk *disk)
 	return disk->durable >= disk->roster_index;
 }
 
-/* Return whether the last entry stands for a state from which a rebuild has dropped rows. */
-static inline bool rsm_is_trimmed(const struct rsm *r)
-{
-	return r->trim_index && r->trim_index == r->disk.index;
-}
-
 /* ---- rsm.c ---- */
 
 /* Rejoin, become damaged or stop, if @err says so. */
@@ -1059,10 +1047,6 @@ void log_close(struct rsm *r, bool damaged);
 int log_create(struct rsm *r);
 /* Finalize the prepared statements. */
 void log_finalize(struct rsm *r);
-/* Read the table "replica" into @r->disk, and check it against the log. */
-int log_read_summary(struct rsm *r);
-/* Read @r->disk, and verify the database against its sums and @r->stamp. */
-int log_verify(struct rsm *r);
 /* Read @r->disk, and have the state machine load its tables, in a transaction. */
 int log_load(struct rsm *r);
 /* Undo the open transaction, if there is one, on the disk and in memory. */
@@ -1160,8 +1144,6 @@ int damage_outvoted(struct rsm *r, uint64_t index);
 bool damage_explains(const struct rsm *r, int err);
 /* Record such an @err, and close the database. The replica must have no socket. */
 void damage_enter(struct rsm *r, int err);
-/* Try to open the directory again. Return REJOIN if that has ended the damage. */
-int damage_reopen(struct rsm *r);
 /* Multicast STORE_DAMAGED. */
 int damage_report(struct rsm *r);
 int damage_tick(struct rsm *r);
@@ -1171,6 +1153,8 @@ void damage_free_space(struct rsm *r);
 void damage_hear_ack(struct rsm *r);
 /* Write what is wrong with this replica, and what it waits for. */
 void damage_explain(const struct rsm *r, char reason[REASON_MAX]);
+/* Write what the operator can do if no replica that runs has an intact disk. */
+void damage_explain_salvage(const struct rsm *r, char *text, size_t size);
 /* Return whether a member of the view has reported damage. */
 bool damage_is_reported(const struct rsm *r);
 /* React to a new view, from which a damaged member may have left. */
@@ -1181,18 +1165,6 @@ int damage_take_release(struct rsm *r, struct rbuf msg);
 int damage_supervise(struct rsm *r);
 /* Return whether a voter has another state, and no majority is known to have this one. */
 bool damage_disputed(const struct rsm *r);
-
-/* ---- repair.c ---- */
-
-/* Handle STORE_FETCH and STORE_FETCHED, after the first byte. */
-void repair_take_query(struct rsm *r, struct peer *p, struct rbuf msg);
-int repair_take_reply(struct rsm *r, struct peer *p, struct rbuf msg);
-/* Begin or continue to rebuild the database, if it is damaged and no majority serves. */
-int repair_tick(struct rsm *r);
-void repair_view(struct rsm *r);
-void repair_stop(struct rsm *r);
-/* Write how far the rebuild has come. */
-void repair_explain(const struct rsm *r, char *text, size_t size);
 
 /* ---- recover.c ---- */
 

@@ -36,7 +36,6 @@ static void disconnect(struct rsm *r)
 {
 	install_stop(r, false);
 	donate_stop(r);
-	repair_stop(r);
 	sequencer_stop(r);
 	readers_stop(r);
 
@@ -424,14 +423,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	if (!p)
 		return;
 
-	if (type == STORE_FETCH) {
-		repair_take_query(r, p, b);
-	} else if (type == STORE_FETCHED) {
-		r->dirty = true;
-		rsm_check(r, repair_take_reply(r, p, b));
-	} else {
-		rsm_check(r, take_message(r, p, msg, type, b));
-	}
+	rsm_check(r, take_message(r, p, msg, type, b));
 }
 
 /*
@@ -528,7 +520,6 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 		return err;
 
 	r->view = ev->view;
-	repair_view(r);
 	if (r->phase == DAMAGED)
 		return damage_report(r);
 	damage_view(r);
@@ -652,8 +643,7 @@ static int join(struct rsm *r)
 	r->dirty = true;
 	r->space.stands_aside = false;
 
-	/* The entries of others do not continue a state that was trimmed (R20). */
-	if (r->phase != DAMAGED && (!r->disk.term || rsm_is_trimmed(r)))
+	if (r->phase != DAMAGED && !r->disk.term)
 		r->needs_state = true;
 	config.state.hint[0] = r->needs_state;
 
@@ -673,7 +663,7 @@ static void rejoin_timer(struct kit_timer *timer)
 static void tick_timer(struct kit_timer *timer)
 {
 	struct rsm *r = container_of(timer, struct rsm, tick);
-	int err;
+	int err = 0;
 
 	r->dirty = true;
 	calls_expire(r, false);
@@ -682,12 +672,6 @@ static void tick_timer(struct kit_timer *timer)
 	failover_tick(r);
 	install_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
-
-	err = repair_tick(r);
-	if (err) {
-		rsm_check(r, err);
-		return;
-	}
 
 	if (r->phase == DAMAGED) {
 		rsm_settle(r, damage_tick(r));

@@ -13,7 +13,6 @@
 
 struct db_row;
 struct db_value;
-struct rebuild;
 struct rsm;
 
 #define RSM_MEMO_WORDS 4
@@ -77,9 +76,6 @@ struct rsm_usage {
  *	call, at least once a second while the shortage lasts.
  * @checked_table: a table whose rows have checksums of their own, or NULL
  * @check_row: returns whether a row of that table is intact
- * @recover: a rebuild has not found all rows; see rebuild.h. Make the tables of its
- *	database a valid state that needs no log, or fail with rebuild_lacks(). It runs in
- *	a transaction, between @unload and @load. Without it, only the log may lose rows.
  *
  * A result is initially empty, and may have GSOCK_CALL_MAX bytes. An invalid request
  * gets a result. -EUCLEAN says that the tables are damaged, and has the replica repaired.
@@ -114,7 +110,6 @@ struct rsm_ops {
 	void (*reclaim)(void *arg, uint64_t keep);
 	const char *checked_table;
 	bool (*check_row)(const struct db_row *row);
-	int (*recover)(void *arg, struct rebuild *rebuild);
 };
 
 /*
