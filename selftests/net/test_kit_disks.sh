@@ -103,14 +103,16 @@ saves_a_copy() {
 }
 check 'replica 1 reports that it is overwritten, and names a copy' saves_a_copy
 
-copy_has_the_write() {
-	kill_bg replica1 replica2 replica3
-	[ -d "$copy" ] && mv "$copy" "$dir/copy" && rm -r "$dir/disk1/conf" &&
-		mv "$dir/copy" "$dir/disk1/conf" && start_replica 1 &&
-		wait_for 30 gives 1 'r1 is copied' status &&
-		on 3 gsock store force conf r1 && gives 0 unconfirmed kv get /k
+copy_has_the_write() { grep -q unconfirmed "$copy/entries.db" && [ ! -e "$copy/replica.db" ]; }
+check 'the copy has the write, and not the whole database' copy_has_the_write
+
+lists_no_copy() { [[ $(status) =~ serves && ! $(status) =~ keeps ]]; }
+copy_is_listed() {
+	wait_for 10 gives 0 "r1 keeps ${copy##*/} .*writes that the store lacks" status &&
+		rm -r "$copy" && wait_for 10 lists_no_copy
 }
-check 'the copy can be forced, and has the write' copy_has_the_write
+check 'the status lists the copy until it is deleted' copy_is_listed
+kill_bg replica1 replica2 replica3
 
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"

@@ -67,7 +67,8 @@ static void expect_cause(int i, const char *cause)
 
 static bool knows_of_damage(int observer, int i)
 {
-	const struct peer *p = roster_peer(host_rsm(observer), sim_node(i)->name);
+	const struct peer *p =
+		roster_peer(host_rsm(observer), sim_node(i)->name);
 
 	return p && p->record.count;
 }
@@ -501,8 +502,6 @@ SIM_SCENARIO(damage, database_cannot_be_opened)
 	start_quiet(3);
 	stop(2);
 	SIM_CHECK(sim_damage(sim_node(2), DB_PATH, SIM_JUNK_SECTOR, 0));
-	if (sim->seed % 2)
-		sim_file_write(sim_node(2), STAMP_PATH, "junk", 4);
 	host_start(2);
 	expect_refill(2, 1000, "corrupt");
 }
@@ -738,17 +737,58 @@ SIM_SCENARIO(damage, lacking_entries_are_kept)
 	SIM_CHECK(count_files(0, "/data/saved-", DB_FILE) == 1);
 }
 
-SIM_SCENARIO(damage, saved_copies_are_bounded)
+/* Without the stamp, nothing tells whether the files have such a write. */
+SIM_SCENARIO(damage, files_without_stamp_are_kept)
 {
+	start_quiet(3);
+	log_alone();
+	sim_file_resize(sim_node(0), WAL_PATH, 0);
+	sim_file_write(sim_node(0), DB_PATH, "junk", 4);
+	sim_file_write(sim_node(0), STAMP_PATH, "junk", 4);
+	start(0);
+	expect_cause(0, "corrupt");
+	SIM_CHECK(count_files(0, "/data/saved-", DB_FILE) == 1);
+}
+
+/* Each write that the store lacks stays, without a copy of the database, and is listed. */
+SIM_SCENARIO(damage, surplus_writes_are_kept)
+{
+	const struct saved_list *list;
 	int i;
 
 	start_quiet(3);
-	for (i = 0; i < 4; i++) {
+	for (i = 0; i <= SAVED_LIST_MAX; i++) {
 		log_alone();
 		start(0);
 	}
-	SIM_CHECK(count_files(0, "/data/saved-", DB_FILE) == 2);
-	SIM_CHECK(count_files(0, "/data/saved-", "entries.db") == 2);
+	SIM_CHECK(!count_files(0, "/data/saved-", DB_FILE));
+	SIM_CHECK(count_files(0, "/data/saved-", "entries.db") == i);
+
+	list = &roster_peer(host_rsm(1), "n0")->saved;
+	SIM_AWAIT(list->truncated, PROMPT_MS);
+	SIM_CHECK(list->dir->bytes && !list->dir->expendable);
+}
+
+/* The client repeats its write in the next term, so the first entry is of no value. */
+SIM_SCENARIO(damage, obsolete_entries_are_removed)
+{
+	struct job *job;
+	int round, i;
+
+	start_quiet(3);
+	for (round = 0; round < 3; round++) {
+		others_hang_at_next_entry(0);
+		job = start_write(0, RECOVERY_MS);
+		sim_run(500);
+		for (i = 0; i < 3; i++)
+			sim_kill(P(i));
+		host_start(1);
+		host_start(2);
+		SIM_CHECK(!await(job));
+		start(0);
+	}
+	SIM_CHECK(!count_files(0, "/data/saved-", "entries.db"));
+	SIM_CHECK(count_files(0, "/data/obsolete-", "entries.db") == 1);
 }
 
 /* No majority can remove a disk of a store of one or two replicas. */

@@ -1023,7 +1023,8 @@ SIM_SCENARIO(replica, unlisted_disk_does_not_count)
 	while (!SIM_UNTIL(host_rsm(1) && rsm_serving(host_rsm(1)), 300));
 
 	/* As if replica 2 had received the next write just before it stopped. */
-	((struct peer *)roster_peer(host_rsm(0), "n2"))->feed.received = UINT64_MAX;
+	((struct peer *)roster_peer(host_rsm(0), "n2"))->feed.received =
+		UINT64_MAX;
 	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
 	SIM_CHECK(rsm_durable(host_rsm(0)) == durable);
 
@@ -1175,7 +1176,7 @@ static void start_with_short_logs(void)
 	SIM_AWAIT(H(0)->serves && H(1)->serves && H(2)->serves, 5000);
 }
 
-/* The last warning of replica @i must name a copy whose log ends at @index. */
+/* The last warning of replica @i must name a copy of only the entry at @index. */
 static void expect_copy(int i, uint64_t index)
 {
 	const char *dir = strstr(sim_node(i)->warning, "/data/saved-");
@@ -1184,10 +1185,10 @@ static void expect_copy(int i, uint64_t index)
 	sqlite3 *db;
 
 	SIM_CHECK(dir);
-	snprintf(path, sizeof(path), "%.*s/replica.db", (int)strcspn(dir, "."),
+	snprintf(path, sizeof(path), "%.*s/entries.db", (int)strcspn(dir, "."),
 		 dir);
 	db = sim_db_inspect(sim_node(i), path);
-	SIM_CHECK(db && !sqlite3_prepare_v2(db, "SELECT max(idx) FROM log", -1,
+	SIM_CHECK(db && !sqlite3_prepare_v2(db, "SELECT sum(idx) FROM log", -1,
 					    &row, NULL));
 	SIM_CHECK(sqlite3_step(row) == SQLITE_ROW);
 	SIM_CHECK((uint64_t)sqlite3_column_int64(row, 0) == index);

@@ -473,41 +473,6 @@ int db_snapshot(struct db *copy, const struct db *db)
 	return db_exec(copy, "PRAGMA cache_size = 32", "");
 }
 
-static int copy_pages(struct db *to, struct db *from)
-{
-	sqlite3_backup *backup;
-	int err;
-
-	/* A write-ahead log would need the space for the copy a second time. */
-	err = db_exec(to, "PRAGMA journal_mode = TRUNCATE", "");
-	if (err)
-		return err;
-
-	backup = sqlite3_backup_init(to->sql, "main", from->sql, "main");
-	if (!backup)
-		return db_fail(to);
-	sqlite3_backup_step(backup, -1);
-	return sqlite3_backup_finish(backup) ? db_fail(to) : 0;
-}
-
-int db_copy(const struct db *db, const char *dir, const char *file, int id)
-{
-	struct db from, to = {};
-	int err;
-
-	err = db_snapshot(&from, db);
-	if (err)
-		goto out;
-	err = db_open(&to, db->loop, dir, file, id, "");
-	if (err)
-		goto out;
-	err = copy_pages(&to, &from);
-out:
-	db_close(&to);
-	db_close(&from);
-	return err;
-}
-
 void db_close(struct db *db)
 {
 	sqlite3_close_v2(db->sql);

@@ -72,11 +72,6 @@ int db_open_shared(struct db *db, struct gsock_loop *loop, const char *dir,
 		   const char *file, int id, const char *schema);
 /* Open @copy as a view of what @db has committed until now. Call db_close() anyway. */
 int db_snapshot(struct db *copy, const struct db *db);
-/*
- * Copy what @db has committed to @dir/@file, durably and atomically. @db may have a
- * transaction open, and has the application id @id.
- */
-int db_copy(const struct db *db, const char *dir, const char *file, int id);
 /* Roll back and close. Statements may be finalized later. */
 void db_close(struct db *db);
 /* Likewise, but leave the files as they are: a checkpoint could add to their damage. */

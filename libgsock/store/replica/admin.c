@@ -352,6 +352,7 @@ static void put_row(struct rsm *r, const struct status_row *row)
 	put_num(&r->result, record.count, 8);
 	put_num(&r->result, record.time, 8);
 	lag_put_replica(r, p);
+	saved_put_list(&r->result, p ? &p->saved : &(struct saved_list){});
 }
 
 static void put_voter(struct rsm *r, const struct roster *roster, int position)

@@ -238,28 +238,6 @@ int damage_tick(struct rsm *r)
 	return damage_report(r);
 }
 
-/* Delete the earlier damaged copies, except for @keep. */
-static int remove_earlier_copies(struct rsm *r, const char *keep)
-{
-	char name[DB_NAME_MAX + 1];
-	int n = 0, err;
-
-	while (db_find_subdir(r->dir, DAMAGED_PREFIX, n, name)) {
-		if (!strcmp(name, keep)) {
-			n++;
-			continue;
-		}
-
-		/* What the operator has put there must not prevent the repair. */
-		err = db_remove_subdir(r->loop, r->dir, name);
-		if (err == -EIO)
-			return err;
-		if (err)
-			n++;
-	}
-	return 0;
-}
-
 void damage_free_space(struct rsm *r)
 {
 	char name[DB_NAME_MAX + 1];
@@ -288,14 +266,15 @@ static int move_aside(struct rsm *r, bool unique)
 
 	if (unique)
 		snprintf(name, sizeof(name),
-			 SAVED_PREFIX "%016" PRIx64 "-%" PRIu64 "-damaged",
-			 stamp->term, stamp->index);
+			 SAVED_PREFIX "%016" PRIx64 "-%" PRIu64
+				      "-damaged-%" PRIu64,
+			 stamp->term, stamp->index, stamp->record.time);
 	else
 		snprintf(name, sizeof(name),
 			 DAMAGED_PREFIX "%016" PRIx64 "-%" PRIu64,
 			 stamp->disk_id, stamp->record.count);
 
-	err = remove_earlier_copies(r, name);
+	err = saved_remove_earlier(r, DAMAGED_PREFIX, name);
 	for (i = 0; !err && i < sizeof(files) / sizeof(*files); i++)
 		err = db_move_aside(r->loop, r->dir, files[i], name);
 	if (err)
@@ -304,7 +283,7 @@ static int move_aside(struct rsm *r, bool unique)
 	db_warn("replica %s of store %s has moved its damaged files to %s/%s, "
 		"and is being refilled. %s",
 		r->name, r->store, r->dir, name,
-		unique ? "They have log entries that the store lacks. Unless a "
+		unique ? "They may have entries that the store lacks. Unless a "
 			 "disk was rolled back, these were never acknowledged, "
 			 "and the files can be deleted" :
 			 "They can be deleted once it votes again");
@@ -334,7 +313,8 @@ int damage_take_release(struct rsm *r, struct rbuf msg)
 				"have the only copy of some writes",
 				r->dir, r->store);
 
-	err = move_aside(r, unique);
+	/* Without a stamp, nothing shows that the store has all entries of these files. */
+	err = move_aside(r, unique || !r->stamp.disk_id);
 	if (err)
 		return try_later(r, err);
 

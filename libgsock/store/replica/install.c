@@ -371,7 +371,7 @@ static int protect_entries(struct rsm *r, const struct install *in)
 	if (err)
 		return err;
 	if (included)
-		return log_preserve(r);
+		return saved_write_surplus(r);
 
 	/* Only a disk that was rolled back can make a store forget a durable entry. */
 	return kit_fail(r->loop, -ESTALE,

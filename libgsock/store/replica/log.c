@@ -19,9 +19,6 @@
 
 /* "gsr3" */
 #define APPLICATION_ID 0x67737233
-/* Subdirectories with a whole database (R12); further ones have ENTRIES_FILE instead. */
-#define WHOLE_COPIES_MAX 2
-#define ENTRIES_FILE "entries.db"
 
 /* The table "terms" has the first index of each term, and is never compacted. */
 static const char schema[] =
@@ -324,117 +321,6 @@ int log_past_term(struct rsm *r, uint64_t index, uint64_t *term)
 	return db_num(&r->db, term,
 		      "SELECT term FROM terms WHERE idx <= ? ORDER BY idx DESC",
 		      "n", index);
-}
-
-/* Return whether the limit of whole copies is reached, apart from the one in @own_dir. */
-static bool has_enough_copies(const struct rsm *r, const char *own_dir)
-{
-	char name[DB_NAME_MAX + 1], file[sizeof(name) + sizeof(DB_FILE)];
-	int n, copies = 0;
-
-	if (db_exists(own_dir, DB_FILE))
-		return false;
-
-	for (n = 0; db_find_subdir(r->dir, SAVED_PREFIX, n, name); n++) {
-		snprintf(file, sizeof(file), "%s/%s", name, DB_FILE);
-		if (db_exists(r->dir, file))
-			copies++;
-	}
-	return copies >= WHOLE_COPIES_MAX;
-}
-
-/* Pass the columns of each of @rows to @insert. */
-static int copy_rows(struct db *from, sqlite3_stmt *rows, struct db *to,
-		     sqlite3_stmt *insert)
-{
-	int i, ret;
-
-	while ((ret = db_step(from, rows, "")) > 0) {
-		for (i = 0; i < sqlite3_column_count(rows); i++)
-			if (sqlite3_bind_value(insert, i + 1,
-					       sqlite3_column_value(rows, i)))
-				return db_fail(to);
-		ret = db_step(to, insert, "");
-		if (ret)
-			break;
-	}
-	return ret;
-}
-
-/* Copy the committed entries that are not known to be durable to a database in @dir. */
-static int copy_entries(struct rsm *r, const char *dir)
-{
-	sqlite3_stmt *rows = NULL, *insert = NULL;
-	struct db from, to = {};
-	int err;
-
-	err = db_snapshot(&from, &r->db);
-	if (err)
-		goto out;
-	err = db_prepare(
-		&from,
-		"SELECT idx, term, kind, result, data FROM log WHERE idx > ?",
-		&rows);
-	if (err)
-		goto out;
-	sqlite3_bind_int64(rows, 1, r->disk.durable);
-
-	err = db_open(&to, r->loop, dir, ENTRIES_FILE, APPLICATION_ID,
-		      "CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind,"
-		      " result, data)");
-	if (err)
-		goto out;
-	err = db_prepare(&to, "REPLACE INTO log VALUES (?, ?, ?, ?, ?)",
-			 &insert);
-	if (err)
-		goto out;
-
-	err = db_exec(&to, "BEGIN", "");
-	if (!err)
-		err = copy_rows(&from, rows, &to, insert);
-	if (!err)
-		err = db_exec(&to, "COMMIT", "");
-out:
-	sqlite3_finalize(insert);
-	sqlite3_finalize(rows);
-	db_close(&to);
-	db_close(&from);
-	return err;
-}
-
-int log_preserve(struct rsm *r)
-{
-	char *dir;
-	int err;
-
-	/* The name identifies the contents, so a repeated attempt reuses it. */
-	dir = sqlite3_mprintf("%s/" SAVED_PREFIX "%016llx-%llu", r->dir,
-			      (unsigned long long)r->disk.term,
-			      (unsigned long long)r->disk.index);
-	if (!dir)
-		return rsm_nomem(r);
-
-	/* No copy is ever deleted, so further ones have only what the store lacks. */
-	if (has_enough_copies(r, dir) || !volume_can_spare_copy(r)) {
-		volume_lend_reserve(r, true);
-		err = copy_entries(r, dir);
-		volume_lend_reserve(r, false);
-	} else {
-		err = db_copy(&r->db, dir, DB_FILE, APPLICATION_ID);
-	}
-
-	/* As if the transfer itself did not fit, the replica keeps trying (SP5). */
-	if (err == -ENOSPC)
-		r->db.full = true;
-
-	if (!err)
-		db_warn("%s has log entries that store %s lacks, up to index "
-			"%" PRIu64 ", and is being replaced. A copy is in %s. "
-			"Unless a disk was rolled back, these entries were "
-			"never acknowledged, and the copy can be deleted",
-			r->db.path, r->store, r->disk.index, dir);
-	sqlite3_free(dir);
-	return err;
 }
 
 /* Get the size of the entries below the index @before. */

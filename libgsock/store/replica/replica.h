@@ -30,16 +30,13 @@
 #include "client/protocol.h"
 #include "db/db.h"
 #include "replica/rsm.h"
+#include "replica/saved.h"
 
 /* A result that is no error: close the socket, and join again with a new one. */
 #define REJOIN 1
 
 #define DB_FILE "replica.db"
 #define STAMP_FILE "replica.stamp"
-/* The subdirectories with entries that the store lacks (R12). */
-#define SAVED_PREFIX "saved-"
-/* The subdirectories with damaged files. */
-#define DAMAGED_PREFIX "damaged-"
 
 #define REPLICA_NAME_MAX GROUP_LABEL_MAX
 #define ROSTER_TEXT_MAX (GSOCK_REPLICAS_MAX * (REPLICA_NAME_MAX + 1))
@@ -595,6 +592,8 @@ struct claim {
  * @damaged: it has reported damage, and @disk has only the term and index of its stamp
  * @wants_refill: its last report asks to give up its disk, and awaits a release
  * @record: its history of damage
+ * @saved: what it has saved aside
+ * @has_saved_list: the last STORE_SAVED that was sent to it has named a subdirectory
  * @silent_ticks: ticks since its last ACK
  * @hello: its last VOTE is of this view, and follows the last term that has ended
  * @ballot: the one that its last VOTE supports
@@ -621,6 +620,8 @@ struct peer {
 	bool damaged;
 	bool wants_refill;
 	struct damage_record record;
+	struct saved_list saved;
+	bool has_saved_list;
 	unsigned int silent_ticks;
 	bool hello;
 	struct ballot ballot;
@@ -1072,8 +1073,6 @@ int log_verify_entry(struct db *db, sqlite3_stmt *row);
 int log_term(struct rsm *r, uint64_t index, uint64_t *term);
 /* Likewise for an @index up to the last, even if that entry has been compacted. */
 int log_past_term(struct rsm *r, uint64_t index, uint64_t *term);
-/* Copy what this disk has committed to a new subdirectory, and tell the operator. */
-int log_preserve(struct rsm *r);
 /* Mark the disk as superseded by a forced store. This always returns an error. */
 int log_fence(struct rsm *r);
 
@@ -1475,8 +1474,6 @@ void space_tick(struct rsm *r);
 int volume_measure(struct rsm *r);
 /* Return whether a large commit may need the reserve file. */
 bool volume_is_tight(const struct rsm *r);
-/* Return whether a copy of the database can stay on the disk for good. */
-bool volume_can_spare_copy(const struct rsm *r);
 /* Give the blocks of the reserve file to other files, or take back what those have left. */
 void volume_lend_reserve(struct rsm *r, bool lend);
 /* Until the next commit, writes are those of a full transfer, and leave some of the reserve. */

@@ -335,6 +335,9 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 	case STORE_FOLLOW:
 		feed_take_follow(r, p, b);
 		return 0;
+	case STORE_SAVED:
+		saved_take_list(p, b);
+		return 0;
 	case STORE_PROPOSE:
 		return sequencer_take_proposal(r, b);
 	case STORE_PROBE:
@@ -672,6 +675,12 @@ static void tick_timer(struct kit_timer *timer)
 	failover_tick(r);
 	install_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
+
+	err = saved_tick(r);
+	if (err) {
+		rsm_check(r, err);
+		return;
+	}
 
 	if (r->phase == DAMAGED) {
 		rsm_settle(r, damage_tick(r));

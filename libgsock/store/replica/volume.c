@@ -177,14 +177,6 @@ bool volume_is_tight(const struct rsm *r)
 	return r->volume.fs.free < 2 * r->volume.reserve;
 }
 
-bool volume_can_spare_copy(const struct rsm *r)
-{
-	uint64_t free = db_file_system(r->db.path).free;
-
-	/* The replica still needs the room for a second copy of its own (SP2). */
-	return free >= 2 * db_size(&r->db) + r->volume.reserve;
-}
-
 void volume_lend_reserve(struct rsm *r, bool lend)
 {
 	r->db.reserve = lend ? 0 : r->volume.reserve;

@@ -242,6 +242,23 @@ static struct json_object *version_to_json(struct store_version version)
 	return json_object_new_string(text);
 }
 
+/* Add the subdirectories that @replica has saved aside. */
+static void decode_saved(struct rbuf *b, struct json_object *replica)
+{
+	struct json_object *list = json_object_new_array(), *dir;
+	unsigned int count;
+
+	json_add_bool(replica, "saved_truncated", get_num(b, 1));
+	for (count = get_num(b, 1); count; count--) {
+		dir = json_object_new_object();
+		json_add_text(dir, "name", get_text(b, TEXT_MAX));
+		json_add_num(dir, "bytes", get_num(b, 8));
+		json_add_bool(dir, "expendable", get_num(b, 1));
+		json_object_array_add(list, dir);
+	}
+	json_object_object_add(replica, "saved", list);
+}
+
 static struct json_object *decode_replica(struct rbuf *b)
 {
 	struct json_object *replica = json_object_new_object();
@@ -263,6 +280,7 @@ static struct json_object *decode_replica(struct rbuf *b)
 	json_add_num(replica, "response_ms", get_num(b, 8));
 	json_add_num(replica, "commit_ms", get_num(b, 8));
 	json_add_num(replica, "starved_percent", get_num(b, 1));
+	decode_saved(b, replica);
 	return replica;
 }
 
@@ -481,6 +499,40 @@ static void print_damage(const char *store, struct json_object *list)
 	}
 }
 
+static void print_saved_dir(const char *replica, struct json_object *dir)
+{
+	const char *name = field(dir, "name");
+	char size[SIZE_TEXT_MAX];
+
+	printf("%s keeps ", replica);
+	print_safe(name, strlen(name));
+	printf(" (%s)", size_text(number(dir, "bytes"), size));
+	if (number(dir, "expendable"))
+		printf(", which can be deleted\n");
+	else
+		printf(", which may have writes that the store lacks: delete "
+		       "it, unless a disk was rolled back\n");
+}
+
+/* List the subdirectories that the replicas have saved aside. */
+static void print_saved(struct json_object *list)
+{
+	struct json_object *replica, *dirs;
+	size_t i, k;
+
+	for (i = 0; i < json_object_array_length(list); i++) {
+		replica = json_object_array_get_idx(list, i);
+		dirs = json_object_object_get(replica, "saved");
+
+		for (k = 0; k < json_object_array_length(dirs); k++)
+			print_saved_dir(field(replica, "name"),
+					json_object_array_get_idx(dirs, k));
+		if (number(replica, "saved_truncated"))
+			printf("%s keeps more: see saved-* in its directory\n",
+			       field(replica, "name"));
+	}
+}
+
 /* Name the replicas that support a newer version than the store has. */
 static void print_upgraded(struct json_object *status, struct json_object *list)
 {
@@ -604,6 +656,7 @@ static void print_status(const char *store, struct json_object *status)
 	print_slow_replicas(status, list);
 	print_slow_clients(status);
 	print_damage(store, list);
+	print_saved(list);
 
 	json_object_put(status);
 }

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/*
+ * The subdirectories in which a replica saves what it gives up (R12 and R18 in toolkit.rst).
+ * Functions return 0, REJOIN, or an error that they have described with kit_fail().
+ */
+#ifndef STORE_SAVED_H
+#define STORE_SAVED_H
+
+#include "port/wire.h"
+
+/* These may have a client's write that the store lacks, so only the operator deletes them. */
+#define SAVED_PREFIX "saved-"
+/* These have log entries that the store lacks, but no such write. */
+#define OBSOLETE_PREFIX "obsolete-"
+/* These have damaged files, all of whose entries the store has. */
+#define DAMAGED_PREFIX "damaged-"
+
+#define SAVED_LIST_MAX 8
+#define SAVED_NAME_MAX 63
+
+struct peer;
+struct rsm;
+
+/**
+ * struct saved_list - the subdirectories of one replica, for the status
+ * @count: the entries of @dir
+ * @truncated: there are further subdirectories
+ * @dir: the subdirectories
+ * @dir.name: the name within the replica's directory
+ * @dir.bytes: the size of its databases
+ * @dir.expendable: the replica deletes it by itself
+ */
+struct saved_list {
+	unsigned int count;
+	bool truncated;
+	struct saved_dir {
+		char name[SAVED_NAME_MAX + 1];
+		uint64_t bytes;
+		bool expendable;
+	} dir[SAVED_LIST_MAX];
+};
+
+/*
+ * Durably save the committed entries that a received state lacks, and tell the operator. The
+ * open transaction has the tables of that state, while @r->disk still describes the old one.
+ */
+int saved_write_surplus(struct rsm *r);
+/* Delete the subdirectories with @prefix, which is not SAVED_PREFIX, except for @keep. */
+int saved_remove_earlier(struct rsm *r, const char *prefix, const char *keep);
+
+/* Look for the subdirectories, and name them to the other members in a STORE_SAVED. */
+int saved_tick(struct rsm *r);
+/* Handle STORE_SAVED. @msg follows the head. */
+void saved_take_list(struct peer *p, struct rbuf msg);
+/* Append "truncated:1 count:1", and for each entry "name:text bytes:8 expendable:1". */
+void saved_put_list(struct wbuf *b, const struct saved_list *list);
+
+#endif /* STORE_SAVED_H */
