@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# A put costs a replica one sync, and the memory of a replica does not grow with the store.
+# A put costs a replica two syncs, and the memory of a replica does not grow with the store.
 # `make bench` measures both at a larger size.
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -35,7 +35,7 @@ create() {
 }
 
 # The replica also saves its durable index each second, and makes a checkpoint at times.
-one_sync_for_each_put() {
+two_syncs_for_each_put() {
 	local began=$SECONDS syncs
 	echo "${pid[a]}" >"$trace/set_event_pid"
 	printf 'syscalls:sys_enter_%s\n' fsync fdatasync sync_file_range syncfs >"$trace/set_event"
@@ -45,7 +45,7 @@ one_sync_for_each_put() {
 
 	syncs=$(grep -c ' sys_' "$trace/trace")
 	echo "$syncs syncs in $((SECONDS - began)) s"
-	[ "$syncs" -ge $PUTS ] && [ "$syncs" -le $((PUTS + SECONDS - began + 5)) ]
+	[ "$syncs" -ge $((2 * PUTS)) ] && [ "$syncs" -le $((2 * PUTS + SECONDS - began + 5)) ]
 }
 
 # stays_small REPLICA...
@@ -62,7 +62,7 @@ transfer() { start b && wait_for 60 on 1 gsock store add conf b && stays_small a
 restart() { kill_bg b && start b && wait_for 60 serves b && stays_small b; }
 
 check 'a store is created' create
-check 'one put costs one sync' one_sync_for_each_put
+check 'one put costs a sync of the log, and one of the stamp' two_syncs_for_each_put
 check 'memory is bounded while the store is filled' fill
 check 'memory is bounded during a transfer' transfer
 check 'memory is bounded during a restart' restart

@@ -32,16 +32,24 @@ int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 
 	snprintf(path, sizeof(path), "%s%s/%s", dot(dir), dir, file);
 	fd = sim_open(path, identity);
-	err = fd < 0 ? fd : sim_read(fd, data, len);
+	err = MIN(fd, 0);
+	if (!err && len)
+		err = sim_read(fd, data, len, 0);
 	if (fd < 0 || (err && err != -EIO))
 		return kit_fail(loop, err, "cannot open %s: %s", path,
 				strerror(-err));
 	return fd;
 }
 
-int db_stamp_write(int fd, const void *data, size_t len, bool sync)
+int db_stamp_read(int fd, void *data, size_t len, uint64_t offset)
 {
-	return sim_write(fd, data, len, sync);
+	return sim_read(fd, data, len, offset);
+}
+
+int db_stamp_write(int fd, const void *data, size_t len, uint64_t offset,
+		   bool sync)
+{
+	return sim_write(fd, data, len, offset, sync);
 }
 
 void db_stamp_close(int fd)

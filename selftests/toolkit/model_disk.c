@@ -150,8 +150,8 @@ static void overwrite(struct sim_proc *p)
 	uint64_t inode;
 	int fd = sim_open("/file", &inode);
 
-	w->error = sim_read(fd, text, sizeof(text)) ?:
-			   sim_write(fd, NEW, sizeof(NEW), true);
+	w->error = sim_read(fd, text, sizeof(text), 0) ?:
+			   sim_write(fd, NEW, sizeof(NEW), 0, true);
 }
 
 SIM_SCENARIO(model, damage)

@@ -15,7 +15,12 @@
 
 static uint64_t damage_count(int i)
 {
-	return host_rsm(i) ? host_rsm(i)->stamp.record.count : 0;
+	const struct rsm *r = host_rsm(i);
+
+	/* The replica announces new damage only when its stamp has recorded that. */
+	if (!r || (r->damage.kind && r->phase != DAMAGED))
+		return 0;
+	return r->stamp.record.count;
 }
 
 static bool is_damaged(int i)
@@ -522,7 +527,7 @@ static void reset_write_ahead_log(struct sim_proc *p)
 					     NULL, NULL));
 }
 
-/* The stamp is as old as the damage, so only the later frames reveal the lost commits. */
+/* SQLite drops all commits behind a bad frame or header, and reports nothing. */
 SIM_SCENARIO(damage, hole_in_write_ahead_log)
 {
 	enum { FRAME, HEADER, NEW_HEADER, PLACES };
@@ -530,8 +535,7 @@ SIM_SCENARIO(damage, hole_in_write_ahead_log)
 	start_quiet(3);
 	for (int place = 0; place < PLACES; place++) {
 		struct sim_node *node = sim_node(place);
-		uint8_t old_stamp[2 * SIM_SECTOR];
-		size_t len, end;
+		size_t end;
 
 		sim_call(P(place), checkpoint);
 		if (place == NEW_HEADER) {
@@ -541,8 +545,6 @@ SIM_SCENARIO(damage, hole_in_write_ahead_log)
 			sim_call(P(place), reset_write_ahead_log);
 			sim_damage(node, WAL_PATH, SIM_LOST_WRITE, 0);
 		}
-		memcpy(old_stamp, sim_file(node, STAMP_PATH, &len),
-		       sizeof(old_stamp));
 		writes(1);
 		sim_run(2 * TICK_MS);
 		end = sim_file_size(node, WAL_PATH);
@@ -550,30 +552,16 @@ SIM_SCENARIO(damage, hole_in_write_ahead_log)
 		sim_run(2 * TICK_MS);
 
 		sim_crash(node);
-		sim_file_write(node, STAMP_PATH, old_stamp, sizeof(old_stamp));
 		if (place != NEW_HEADER)
 			sim_damage(node, WAL_PATH, SIM_FLIPPED_BIT,
 				   place == FRAME ? end - 100 : 20);
 		sim_boot(node);
 		host_start(place);
 		SIM_AWAIT(damage_count(place) == 1, PROMPT_MS);
-		expect_cause(place, "damaged before its end");
+		expect_cause(place, "has lost commits");
 		SIM_AWAIT(H(place)->serves, PROMPT_MS);
 	}
 	bed_finish();
-}
-
-SIM_SCENARIO(damage, stamp_has_two_records)
-{
-	uint64_t disk_id;
-
-	start_quiet(1);
-	disk_id = host_rsm(0)->disk.disk_id;
-	stop(0);
-	SIM_CHECK(sim_damage(sim_node(0), STAMP_PATH, SIM_FLIPPED_BIT,
-			     sim->seed % 2 * SIM_SECTOR));
-	start(0);
-	SIM_CHECK(host_rsm(0)->disk.disk_id == disk_id);
 }
 
 /* A disk whose writes fail keeps its files and its vote, and returns when they work. */

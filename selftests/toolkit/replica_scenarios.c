@@ -395,8 +395,8 @@ static void create_with_stuck_founder(void)
 	for (i = 0; i < 3; i++)
 		host_start(i);
 	SIM_AWAIT(host_rsm(0) && host_rsm(0)->disk.roster.size, 5000);
-	/* The first commit is the promise, and the second the term. */
-	sim_break(P(0), SIM_AT_SYNC, 2);
+	/* The first commit is the promise, and the second the term. Each has two syncs. */
+	sim_break(P(0), SIM_AT_SYNC, 3);
 	SIM_AWAIT(rsm_serving(host_rsm(1)) && rsm_serving(host_rsm(2)), 5000);
 }
 

@@ -347,9 +347,9 @@ bool sim_damage_randomly(struct sim_node *node, const char *path,
  * snapshot of a virtual machine, unless sim_node.files_copied is set.
  */
 int sim_open(const char *path, uint64_t *inode);
-/* Read or write at offset 0. A sync takes no time. Return 0 or -errno. */
-int sim_read(int fd, void *data, size_t len);
-int sim_write(int fd, const void *data, size_t len, bool sync);
+/* Read or write at the offset @at. Return 0 or -errno. */
+int sim_read(int fd, void *data, size_t len, size_t at);
+int sim_write(int fd, const void *data, size_t len, size_t at, bool sync);
 /* Rename or delete a file, atomically and durably. Return 0 or -errno. */
 int sim_rename(const char *from, const char *to);
 int sim_unlink(const char *path);

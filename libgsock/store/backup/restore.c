@@ -113,7 +113,7 @@ static void record_restore(struct restore *r)
 	if (r->restored_fd < 0)
 		return;
 
-	err = db_stamp_write(r->restored_fd, &number, sizeof(number), true);
+	err = db_stamp_write(r->restored_fd, &number, sizeof(number), 0, true);
 	if (err)
 		db_warn("cannot record this restore beside the backup: %s",
 			strerror(-err));

@@ -132,7 +132,7 @@ int commit_disk_stamp(struct commit_disk *d)
 	int err;
 
 	encode_stamp(&d->stamp, words);
-	err = db_stamp_write(d->stamp_fd, words, sizeof(words), true);
+	err = db_stamp_write(d->stamp_fd, words, sizeof(words), 0, true);
 	if (err)
 		return kit_fail(d->loop, err,
 				"cannot write %s/" COMMIT_STAMP_FILE ": %s",

@@ -290,8 +290,11 @@ int db_create(struct gsock_loop *loop, const char *dir, const char *path);
  */
 int db_stamp_open(struct gsock_loop *loop, const char *dir, const char *file,
 		  void *data, size_t len, uint64_t *identity);
-/* Overwrite the file, and with @sync, wait for the disk. Return 0 or -errno. */
-int db_stamp_write(int fd, const void *data, size_t len, bool sync);
+/* Read up to @len bytes at @offset, and no neighbouring block. Return 0 or -errno. */
+int db_stamp_read(int fd, void *data, size_t len, uint64_t offset);
+/* Write at @offset. With @sync, wait until the whole file is durable. Return 0 or -errno. */
+int db_stamp_write(int fd, const void *data, size_t len, uint64_t offset,
+		   bool sync);
 void db_stamp_close(int fd);
 /* Open @path for reads that bypass the page cache. Return a descriptor, or -1. */
 int db_direct_open(const char *path);

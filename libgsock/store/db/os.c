@@ -188,11 +188,20 @@ fail:
 	return err;
 }
 
-int db_stamp_write(int fd, const void *data, size_t len, bool sync)
+int db_stamp_read(int fd, void *data, size_t len, uint64_t offset)
 {
-	ssize_t n = pwrite(fd, data, len, 0);
+	/* With readahead, a bad sector in the next block could fail this read too. */
+	posix_fadvise(fd, 0, 0, POSIX_FADV_RANDOM);
+	return pread(fd, data, len, offset) < 0 ? -errno : 0;
+}
 
-	if (n < 0 || (sync && fsync(fd)))
+int db_stamp_write(int fd, const void *data, size_t len, uint64_t offset,
+		   bool sync)
+{
+	ssize_t n = pwrite(fd, data, len, offset);
+
+	/* Unlike fsync(2), this needs no commit of the journal for an overwrite. */
+	if (n < 0 || (sync && fdatasync(fd)))
 		return -errno;
 	return (size_t)n == len ? 0 : -ENOSPC;
 }

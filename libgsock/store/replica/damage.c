@@ -124,7 +124,7 @@ void damage_enter(struct rsm *r, int err)
 		r->stamp.record.count++;
 		r->stamp.record.time = kit_wall_us() / US_PER_S;
 		if (r->stamp_fd >= 0)
-			stamp_write(r, true);
+			stamp_write(r);
 	}
 
 	log_close(r, true);

@@ -14,7 +14,6 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
-#include "db/reader.h"
 #include "replica/replica.h"
 
 /* "gsr3" */
@@ -173,8 +172,11 @@ static int log_committed(struct rsm *r)
 {
 	int err;
 
-	/* The stamp follows the commit, so a healthy database is never behind it. */
-	err = log_stamp(r, false);
+	/*
+	 * The stamp follows the commit, so a healthy database is never behind it. If both
+	 * shared one sync, a power failure could make all disks look damaged.
+	 */
+	err = stamp_update(r);
 	if (err)
 		return err;
 
@@ -846,19 +848,6 @@ static int log_verify(struct rsm *r)
 	return sums_verify(r);
 }
 
-/* After a power failure, the stamp may be too old to reveal such a loss (R10). */
-static int check_write_ahead_log(struct rsm *r)
-{
-	int ret = db_wal_has_hole(r->db.path);
-
-	if (ret <= 0)
-		return ret ? rsm_nomem(r) : 0;
-	return kit_fail(r->loop, -EUCLEAN,
-			"%s has lost commits: its -wal file is damaged before "
-			"its end",
-			r->db.path);
-}
-
 /* Open the stamp and the database, and verify them without a change. */
 static int examine(struct rsm *r, bool *empty)
 {
@@ -876,10 +865,6 @@ static int examine(struct rsm *r, bool *empty)
 		return err ?: fault;
 
 	err = *empty ? check_stamp(r) : log_verify(r);
-	if (err)
-		return err;
-
-	err = check_write_ahead_log(r);
 	if (err || *empty)
 		return err;
 
@@ -999,10 +984,12 @@ int log_open(struct rsm *r)
 	r->stamp.identity = r->stamp_identity;
 	r->stamp.damaged = DAMAGE_NONE;
 
-	scrub_start(r, false);
-	err = log_stamp(r, true);
+	/* Write it even if it is unchanged: a record may be bad, old, or only in the cache. */
+	err = stamp_write(r);
 	if (err)
 		return err;
+
+	scrub_start(r, false);
 	return volume_measure(r);
 }
 

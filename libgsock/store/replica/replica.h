@@ -159,6 +159,7 @@ struct damage_record {
 
 /**
  * struct stamp - the file beside the database (R10); all its fields are words
+ * @serial: counts the writes of this file, and so tells which of its records is newer
  * @identity: of this file, from db_stamp_open()
  * @disk_id: as in struct disk, after a commit
  * @id: likewise
@@ -172,6 +173,7 @@ struct damage_record {
  * @record: the history
  */
 struct stamp {
+	uint64_t serial;
 	uint64_t identity;
 	uint64_t disk_id;
 	uint64_t id;
@@ -1082,10 +1084,10 @@ int log_fence(struct rsm *r);
 int stamp_open(struct rsm *r);
 /* Read the stamp in @dir, or get zeros, without a change. Return 0 or -ENOMEM. */
 int stamp_peek(const char *dir, struct stamp *stamp);
-/* Write @r->stamp; with @sync, durably. */
-int stamp_write(struct rsm *r, bool sync);
-/* After a commit, make the stamp follow @r->disk; with @sync, durably. */
-int log_stamp(struct rsm *r, bool sync);
+/* Write @r->stamp durably. Return 0 or -EIO, which makes the replica damaged. */
+int stamp_write(struct rsm *r);
+/* After a commit, and before any message reveals it, make the stamp follow @r->disk. */
+int stamp_update(struct rsm *r);
 void stamp_close(struct rsm *r);
 
 /* ---- sums.c ---- */

@@ -4,20 +4,28 @@
  * its promise and the end of its log after each commit. It reveals a database that has lost
  * commits or was copied, and it describes one that cannot be opened.
  *
- * The file has two equal records, in different sectors. Each is struct stamp as a sequence
- * of little-endian words, followed by their hash.
+ * The file has two equal records, each in a block of its own. A record is struct stamp as a
+ * sequence of little-endian words, followed by their hash. Each update overwrites both, so
+ * either one covers all that the replica has acknowledged. If the records took turns, damage
+ * to the newer one would turn the stamp back. A power failure during an update leaves each
+ * record old or new, and either will do, since no message has revealed that commit yet.
  */
 #include "db/reader.h"
 #include "replica/replica.h"
 
 #define STAMP_WORDS (sizeof(struct stamp) / sizeof(uint64_t))
 #define SECTOR_BYTES 512
+/* A write of less than a block would have to read the rest, which may be unreadable. */
+#define BLOCK_BYTES 4096
 #define RECORDS 2
 
 struct record {
 	uint64_t word[STAMP_WORDS];
 	uint64_t checksum;
-} __attribute__((aligned(SECTOR_BYTES)));
+};
+
+_Static_assert(sizeof(struct record) <= SECTOR_BYTES,
+	       "a power failure can tear a write between two sectors");
 
 static uint64_t checksum_of(const struct record *record)
 {
@@ -41,23 +49,30 @@ static bool decode(const struct record *record, struct stamp *stamp)
 /* Without a valid record the stamp is missing, as in an incomplete copy. */
 static void decode_file(const struct record file[RECORDS], struct stamp *stamp)
 {
+	struct stamp decoded;
 	int i;
 
 	*stamp = (struct stamp){};
 	for (i = 0; i < RECORDS; i++)
-		if (decode(&file[i], stamp))
-			break;
+		if (decode(&file[i], &decoded) &&
+		    decoded.serial > stamp->serial)
+			*stamp = decoded;
 }
 
 int stamp_peek(const char *dir, struct stamp *stamp)
 {
 	struct record file[RECORDS];
-	int err;
+	int i, err;
 
-	err = db_peek(dir, STAMP_FILE, 0, file, sizeof(file));
-	if (!err)
-		decode_file(file, stamp);
-	return err;
+	for (i = 0; i < RECORDS; i++) {
+		err = db_peek(dir, STAMP_FILE, i * BLOCK_BYTES, &file[i],
+			      sizeof(file[i]));
+		if (err)
+			return err;
+	}
+
+	decode_file(file, stamp);
+	return 0;
 }
 
 int stamp_open(struct rsm *r)
@@ -65,12 +80,23 @@ int stamp_open(struct rsm *r)
 	struct damage_record known = r->stamp.record;
 	uint64_t was_damaged = r->stamp.damaged;
 	struct record file[RECORDS] = {};
+	int i, err;
 
-	r->stamp_fd = db_stamp_open(r->loop, r->dir, STAMP_FILE, file,
-				    sizeof(file), &r->stamp_identity);
+	r->stamp_fd = db_stamp_open(r->loop, r->dir, STAMP_FILE, file, 0,
+				    &r->stamp_identity);
 	if (r->stamp_fd < 0)
 		return r->stamp_fd;
 
+	/* An unreadable record counts as a missing one, and the next write repairs it. */
+	for (i = 0; i < RECORDS; i++) {
+		err = db_stamp_read(r->stamp_fd, &file[i], sizeof(file[i]),
+				    i * BLOCK_BYTES);
+		if (err && err != -EIO) {
+			stamp_close(r);
+			return kit_fail(r->loop, err, "cannot read %s/%s: %s",
+					r->dir, STAMP_FILE, strerror(-err));
+		}
+	}
 	decode_file(file, &r->stamp);
 
 	/* The file may be that of a new disk, or this process could not write it. */
@@ -81,28 +107,43 @@ int stamp_open(struct rsm *r)
 	return 0;
 }
 
-int stamp_write(struct rsm *r, bool sync)
+static void encode(const struct stamp *stamp, uint8_t block[BLOCK_BYTES])
 {
-	struct record file[RECORDS];
+	struct record record;
 	size_t i;
-	int err;
 
-	memset(file, 0, sizeof(file));
-	memcpy(file[0].word, &r->stamp, sizeof(r->stamp));
+	memcpy(record.word, stamp, sizeof(*stamp));
 	for (i = 0; i < STAMP_WORDS; i++)
-		file[0].word[i] = htole64(file[0].word[i]);
-	file[0].checksum = checksum_of(&file[0]);
-	memcpy(&file[1], &file[0], sizeof(file[0]));
+		record.word[i] = htole64(record.word[i]);
+	record.checksum = checksum_of(&record);
 
-	err = db_stamp_write(r->stamp_fd, file, sizeof(file), sync);
+	memset(block, 0, BLOCK_BYTES);
+	memcpy(block, &record, sizeof(record));
+}
+
+int stamp_write(struct rsm *r)
+{
+	uint8_t block[BLOCK_BYTES];
+	int i, err = 0;
+
+	r->stamp.serial++;
+	encode(&r->stamp, block);
+	for (i = 0; i < RECORDS && !err; i++) {
+		bool is_last = i == RECORDS - 1;
+
+		err = db_stamp_write(r->stamp_fd, block, sizeof(block),
+				     i * BLOCK_BYTES, is_last);
+	}
+
+	/* Even for lack of space, the commit can be neither undone nor revealed. */
 	r->stamp_failed = err != 0;
 	if (err)
-		return kit_fail(r->loop, err, "cannot write %s/%s: %s", r->dir,
+		return kit_fail(r->loop, -EIO, "cannot write %s/%s: %s", r->dir,
 				STAMP_FILE, strerror(-err));
 	return 0;
 }
 
-int log_stamp(struct rsm *r, bool sync)
+int stamp_update(struct rsm *r)
 {
 	const struct disk *d = &r->disk;
 	struct stamp old = r->stamp, *stamp = &r->stamp;
@@ -116,12 +157,10 @@ int log_stamp(struct rsm *r, bool sync)
 	stamp->hash = d->hash;
 	memcpy(stamp->sums, r->sums.table, sizeof(stamp->sums));
 
-	/* A disk that is rebuilt must know its promise, even after a power failure. */
-	if (stamp->promised != old.promised)
-		sync = true;
-	if (!sync && !memcmp(stamp, &old, sizeof(old)))
+	/* A commit without an entry or a promise needs no second sync. */
+	if (!memcmp(stamp, &old, sizeof(old)))
 		return 0;
-	return stamp_write(r, sync);
+	return stamp_write(r);
 }
 
 void stamp_close(struct rsm *r)

@@ -79,7 +79,7 @@ function gsock_rows(    detect) {
 	fanout("same", "1,000 watches, 1 key")
 	fanout("different", "10,000 watches and keys")
 	slow_sync()
-	row("disk", "syncs", "syncs of a replica for a put, 1 client", "<=", 1.05)
+	row("disk", "syncs", "syncs of a replica for a put, 1 client", "<=", 2.05)
 	row("disk", "written", "KiB to its disk for a put, 1 client")
 
 	row("overwrite", "overwrites", "overwrites, 100 in a transaction, one replica")

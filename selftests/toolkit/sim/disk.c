@@ -504,6 +504,13 @@ static int write_file(struct file *f, const void *data, size_t len, size_t at)
 	return SQLITE_OK;
 }
 
+static void wait_for_sync(void)
+{
+	proc_block(sim->now_us + current->pub.node->sync_min_ms * MS +
+		   random_delay(current->pub.node->sync_us));
+	proc_point(SIM_AT_SYNC);
+}
+
 static bool sync_fails(struct file *f)
 {
 	if (strikes(f, SIM_FAILED_SYNC, 0, SIZE_MAX))
@@ -547,9 +554,7 @@ static int io_sync(sqlite3_file *file, int flags)
 
 	if (!current)
 		return SQLITE_OK;
-	proc_block(sim->now_us + current->pub.node->sync_min_ms * MS +
-		   random_delay(current->pub.node->sync_us));
-	proc_point(SIM_AT_SYNC);
+	wait_for_sync();
 	if (sync_fails(f))
 		return SQLITE_IOERR_FSYNC;
 	TRACE("syncs %s", f->path);
@@ -740,21 +745,27 @@ int sim_open(const char *path, uint64_t *inode)
 	return descriptor_count++;
 }
 
-int sim_read(int fd, void *data, size_t len)
+int sim_read(int fd, void *data, size_t len, size_t at)
 {
-	int code = read_file(descriptors[fd], data, len, 0);
+	int code = read_file(descriptors[fd], data, len, at);
 
 	return code == SQLITE_IOERR_READ ? -EIO : 0;
 }
 
-int sim_write(int fd, const void *data, size_t len, bool sync)
+int sim_write(int fd, const void *data, size_t len, size_t at, bool sync)
 {
 	struct file *f = descriptors[fd];
 
-	if (write_file(f, data, len, 0) || (sync && sync_fails(f)))
+	if (write_file(f, data, len, at))
 		return -last_errno;
-	if (sync)
-		sync_file(f);
+	if (!sync)
+		return 0;
+
+	wait_for_sync();
+	if (sync_fails(f))
+		return -last_errno;
+	TRACE("syncs %s", f->path);
+	sync_file(f);
 	return 0;
 }
 
