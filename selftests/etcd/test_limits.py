@@ -173,6 +173,39 @@ def test_turns_at_the_store():
         assert revision_of(first_response('Put', frames)) < 350
 
 
+def wal_commits(path):
+    """Yield the pages of each commit in a write-ahead log of SQLite, as one string of bytes."""
+    file_header_bytes, frame_header_bytes = 32, 24
+    wal, pages = path.read_bytes(), b''
+    frame_bytes = frame_header_bytes + int.from_bytes(wal[8:12], 'big')
+
+    for start in range(file_header_bytes, len(wal), frame_bytes):
+        frame = wal[start:start + frame_bytes]
+        pages += frame[frame_header_bytes:]
+        # Only the last frame of a commit has the size of the database.
+        if any(frame[4:8]):
+            yield pages
+            pages = b''
+
+
+def test_shared_commits():
+    """writes that arrive together share their syncs, even on different connections"""
+    keys = [b'shared-%02d' % number for number in range(32)]
+    with Gateway() as gateway:
+        Json(gateway).call('Put', key=b'a')
+        connections = [open_h2(gateway) for _ in keys]
+        with gateway.stopped():
+            for key, (connection, _) in zip(keys, connections):
+                connection.sendall(lib.h2_call(1, 'Put', [field(1, key)]))
+        for _, frames in connections:
+            first_response('Put', frames)
+
+        # Ignore the commits that timers cause, whose number depends on the host's speed.
+        commits = list(wal_commits(gateway.dir / 'data/replica.db-wal'))
+        used = {next(i for i, pages in enumerate(commits) if key in pages) for key in keys}
+        assert len(used) <= 4, f'{len(keys)} writes took {len(used)} commits'
+
+
 def test_room_for_other_parties():
     """the long reads of one host leave room at the store for another"""
     count = {'request_range': {**ALL_KEYS, 'count_only': True}}

@@ -169,6 +169,15 @@ static void deliver(struct kit_timer *timer)
 {
 	struct local_sock *s = container_of(timer, struct local_sock, timer);
 
+	/*
+	 * The events that the loop has yet to handle may send further messages. Wait
+	 * for them, so that a replica gets one batch, and commits only once.
+	 */
+	if (kit_has_ready_events(s->loop)) {
+		wake(s);
+		return;
+	}
+
 	/* Each callback may close the socket. */
 	s->busy = true;
 	if (!s->announced)
