@@ -554,6 +554,43 @@ SIM_SCENARIO(kv, watch_long_revision)
 	SIM_CHECK(rows_of("kv_history") == 1 && rows_of("kv") == 1);
 }
 
+/* A count passes keys that were since overwritten, deleted or created. */
+SIM_SCENARIO(kv, count_at_revision)
+{
+	const unsigned int flags = GSOCK_KV_PREFIX | GSOCK_KV_COUNT_ONLY;
+	struct kvt_client *c;
+
+	kvt_start(3, 0);
+	c = connected_client(0);
+	fill(c, "a", 10, "v");
+	VERIFY(c, PUT("a00003", "w"), DEL("a00004"), DEL("a00005"));
+	VERIFY(c, PUT("a00005", "w"), PUT("b", "v"));
+
+	/* This count is in the middle of a revision. */
+	VERIFY(c, PUT("c", "v"), GET("", .flags = flags), PUT("d", "v"));
+	for (int64_t revision = 1; revision <= kvm.revision; revision++)
+		VERIFY(c, GET("", .flags = flags, .revision = revision));
+}
+
+/* Writes wait for each step of a purge, so a large backlog must not make the steps large. */
+SIM_SCENARIO(kv, purge_in_small_steps)
+{
+	const int keys = 1000, step_rows_max = 200;
+	struct kvt_client *c;
+	int entries;
+
+	kvt_start(3, 0);
+	c = connected_client(0);
+	fill(c, "a", keys, "v");
+	fill(c, "a", keys, "w");
+	VERIFY(c, OP(COMPACT));
+
+	entries = rows_of("log");
+	sim_run(PURGE_MS);
+	SIM_CHECK(rows_of("kv_history") == keys);
+	SIM_CHECK(rows_of("log") - entries >= 2 * keys / step_rows_max);
+}
+
 #define CROWD_KEYS 200
 
 static struct {

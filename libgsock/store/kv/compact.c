@@ -21,9 +21,15 @@
 #define SHORT_GRACE_SECONDS 1
 /* Automatic compaction waits for an excess of this fraction, so that it is rare. */
 #define EXCESS_DIVISOR 8
-/* A step examines STEP_ROWS rows, or this fraction of a backlog, so that it keeps up. */
-#define STEP_ROWS 1024
-#define BACKLOG_DIVISOR 32
+/* But it waits for at most so many changes. */
+#define EXCESS_MAX 1024
+/*
+ * Writes wait for a step, and each row that it deletes may lie in a page of its own. So a step
+ * examines only STEP_ROWS rows. To keep up with any load, it examines ROWS_PER_CHANGE more for
+ * each change since the last step.
+ */
+#define STEP_ROWS 128
+#define ROWS_PER_CHANGE 2
 /* A step ends when it has deleted this many bytes. */
 #define STEP_BYTES (8 << 20)
 
@@ -174,7 +180,7 @@ static uint64_t excess_position(struct kv *kv)
 	uint64_t begin = kv_position_of(kv, kv->history.compacted);
 	uint64_t retain = rsm_retain(kv->rsm);
 	uint64_t changes = kv->last - begin;
-	uint64_t margin = MIN(retain / EXCESS_DIVISOR + 1, STEP_ROWS);
+	uint64_t margin = MIN(retain / EXCESS_DIVISOR + 1, EXCESS_MAX);
 	uint64_t limit = HISTORY_BYTES_MAX, target;
 	double share;
 
@@ -229,12 +235,13 @@ static void propose_step(struct kv *kv, int64_t revision)
 	const struct kv_history *h = &kv->history;
 	uint64_t ripe = ripe_position(&kv->compactor);
 	uint64_t goal = purge_goal(kv, ripe);
-	uint64_t backlog = goal > h->swept ? goal - h->swept : 0;
-	uint64_t rows = MAX(STEP_ROWS, backlog / BACKLOG_DIVISOR);
+	uint64_t changes = kv->last - MIN(kv->compactor.last, kv->last);
+	uint64_t rows = STEP_ROWS + ROWS_PER_CHANGE * changes;
 	bool has_work = goal > h->purged || h->swept < h->floor ||
 			floor_can_rise(kv);
 	struct wbuf step = {};
 
+	kv->compactor.last = kv->last;
 	if (kv->error || (!has_work && !revision))
 		return;
 
@@ -275,6 +282,9 @@ static void sample_due(struct kit_timer *timer)
 		sizeof(c->samples) - sizeof(*c->samples));
 	c->samples[0] = kv_durable_position(kv);
 	c->stepping = false;
+
+	/* A new series of steps begins with a small one. */
+	c->last = kv->last;
 
 	/* Each step leads to the next, so a series that is running needs no other. */
 	if (rsm_sequencer(kv->rsm)) {

@@ -16,6 +16,8 @@
 #define BLOCK 256
 /* The number of columns in the table kv. */
 #define KEY_COLUMNS 9
+/* The size of SQLite's page cache once a count has needed several pages. */
+#define LARGE_CACHE_KIB "16384"
 
 /* The columns of KV_SQL_CHANGE. The statements for the table kv end with the size. */
 enum {
@@ -31,6 +33,9 @@ enum {
 	COLUMN_PREV,
 	COLUMN_ENTRY,
 };
+
+/* The columns of KV_SQL_CREATED. */
+enum { CREATED_REVISION, CREATED_POSITION };
 
 /* ---- reading ---- */
 
@@ -175,6 +180,70 @@ bool kv_scan_next(struct kv *kv, struct kv_scan *scan, struct kv_change *c)
 	if (scan->lease && c->lease != scan->lease)
 		clear_change(c);
 	return true;
+}
+
+/*
+ * Return whether the key in the current row of KV_SQL_CREATED existed at the position of
+ * @scan, which belongs to @revision. @c is scratch space.
+ */
+static bool existed(struct kv *kv, struct kv_scan *scan, int64_t revision,
+		    struct kv_change *c)
+{
+	int64_t created = sqlite3_column_int64(scan->rows, CREATED_REVISION);
+
+	/* An older key has existed ever since, however often it was overwritten. */
+	if (created && created < revision)
+		return true;
+
+	c->position = sqlite3_column_int64(scan->rows, CREATED_POSITION);
+	if (c->position <= scan->position)
+		return created != 0;
+
+	go_back(kv, scan, c);
+	return kv_is_live(c);
+}
+
+/*
+ * Each page of a list by etcd's API counts all remaining keys again, so let SQLite's cache
+ * hold the table kv for more than 100,000 keys. Other requests gain little from that.
+ */
+static void enlarge_cache(struct kv *kv, sqlite3 *db)
+{
+	if (!kv->error &&
+	    sqlite3_exec(db, "PRAGMA cache_size = -" LARGE_CACHE_KIB, NULL,
+			 NULL, NULL))
+		kv_fail(kv, -EIO);
+}
+
+uint64_t kv_count_after(struct kv *kv, const struct kv_read *read,
+			struct kv_change *c, size_t *rows)
+{
+	int64_t revision = kv_revision_at(kv, read->position);
+	struct kv_scan scan = { .position = read->position };
+	const struct kv_change start = *c;
+	uint64_t count = 0, next;
+
+	/* Fetching columns is most of the cost of a scan, so this one omits even the key. */
+	scan.rows = kv_bind(kv, KV_SQL_CREATED, "bb", kv_key(&start),
+			    read->keys.end);
+	while (kv_row(kv, scan.rows)) {
+		if (!*rows) {
+			next = sqlite3_column_int64(scan.rows,
+						    CREATED_POSITION);
+			kv_reset(scan.rows);
+			kv_read_change(kv, next, c);
+			enlarge_cache(kv, sqlite3_db_handle(scan.rows));
+			return count;
+		}
+
+		scan.steps = 0;
+		if (existed(kv, &scan, revision, c))
+			count++;
+		*rows -= MIN(1 + scan.steps, *rows);
+	}
+
+	c->key_len = 0;
+	return count;
 }
 
 void kv_read_newest(struct kv *kv, const struct kv_range *keys,

@@ -73,6 +73,7 @@ void kv_put_change(struct kv *kv, struct wbuf *items, const struct kv_change *c,
 /* What becomes of a key that a page has reached. */
 enum verdict {
 	GO_ON,
+	COUNT_THE_REST,
 	LEAVE_TO_NEXT_PAGE,
 	END_OF_READ,
 };
@@ -96,7 +97,9 @@ static enum verdict take_key(struct kv *kv, struct kv_read *read,
 	if (!read->limit) {
 		page->flags |= KV_MORE;
 		page->keys++;
-		return read->flags & GSOCK_KV_COUNT ? GO_ON : END_OF_READ;
+		if (!(read->flags & GSOCK_KV_COUNT))
+			return END_OF_READ;
+		return read->lease ? GO_ON : COUNT_THE_REST;
 	}
 
 	/* A later page takes its first item whatever the size, so every read ends. */
@@ -134,6 +137,12 @@ void kv_put_page(struct kv *kv, const struct kv_read *read,
 		scan.steps = 0;
 	}
 	kv_reset(scan.rows);
+
+	if (verdict == COUNT_THE_REST) {
+		page.keys += kv_count_after(kv, read, &c, &budget->rows);
+		verdict = c.key_len ? LEAVE_TO_NEXT_PAGE : END_OF_READ;
+		examined++;
+	}
 
 	/* The later reads of the reply get nothing, so at most one names a key. */
 	if (verdict == LEAVE_TO_NEXT_PAGE) {

@@ -36,6 +36,8 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_KEY] = "SELECT " CHANGE ", size FROM kv WHERE key = ?",
 	[KV_SQL_RANGE] = "SELECT " CHANGE ", size FROM kv"
 			 " WHERE key >= ? AND key < ? ORDER BY key",
+	[KV_SQL_CREATED] = "SELECT created, id FROM kv"
+			   " WHERE key > ? AND key < ? ORDER BY key",
 	[KV_SQL_LEASED] = "SELECT " CHANGE ", size FROM kv"
 			  " INDEXED BY kv_by_lease WHERE key >= ? AND key < ?"
 			  " AND lease = ? AND lease != 0 ORDER BY key",

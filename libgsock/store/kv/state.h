@@ -47,6 +47,7 @@ enum { KV_TABLE_HISTORY, KV_TABLE_KEYS };
 enum kv_sql {
 	KV_SQL_KEY,
 	KV_SQL_RANGE,
+	KV_SQL_CREATED,
 	KV_SQL_LEASED,
 	KV_SQL_POINT,
 	KV_SQL_REPOINT,
@@ -140,6 +141,7 @@ struct kv_history {
  * @sample: takes the next sample
  * @step: proposes the next step
  * @stepping: a step was proposed since the last sample
+ * @last: the position of the last change when a step was last considered
  * @short_samples: for so many samples, the store is taken to be short of space
  * @keep: the bytes of history for which it has room meanwhile
  */
@@ -148,6 +150,7 @@ struct kv_compactor {
 	struct kit_timer sample;
 	struct kit_timer step;
 	bool stepping;
+	uint64_t last;
 	unsigned int short_samples;
 	uint64_t keep;
 };
@@ -299,6 +302,13 @@ struct kv_scan kv_scan(struct kv *kv, const struct kv_range *keys,
  */
 bool kv_scan_next(struct kv *kv, struct kv_scan *scan,
 		  struct kv_change *change);
+/*
+ * Return the number of keys of @read that follow the key of @change, whatever their lease.
+ * Subtract the rows that are examined from *@rows. If those run out, @change gets the first
+ * key that was not examined; otherwise its key becomes empty.
+ */
+uint64_t kv_count_after(struct kv *kv, const struct kv_read *read,
+			struct kv_change *change, size_t *rows);
 /*
  * Append @change, of which the key, the revisions, the version and the lease are set.
  * @old is the newest change of the key, as from kv_read_newest().
