@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # Benchmarks: the socket and the store in a guest, instruction counts on the host.
-.PHONY: bench bench-compare bench-socket bench-store bench-kit bench-scale scale
+.PHONY: bench bench-compare bench-socket bench-store bench-native bench-kit bench-scale scale
 
 bench_bin := $(B)/bin/bench_throughput $(B)/bin/bench_latency
 selftests: $(bench_bin)
@@ -54,14 +54,14 @@ $(B)/bench/bench_kit: $(call objects,$(B)/obj/simnet,$(wildcard selftests/bench/
 # The figures of a system that is left out are those of its last run.
 kit_parts := flow channel gossip register
 all_parts := socket scale rate watch fanout disk overwrite size memory lock pause restart faults \
-	$(kit_parts)
+	native $(kit_parts)
 PARTS := $(if $(ROWS),socket,$(all_parts))
 SYSTEMS := gsock gateway etcd
 OVERWRITES := 1000000
 STORE_MB := 1000
 # With 1, the nodes of the store's parts have a key.
 KEYED := 0
-store_parts = $(filter-out socket scale $(kit_parts),$(PARTS))
+store_parts = $(filter-out socket scale native $(kit_parts),$(PARTS))
 with_gateway = $(if $(filter gateway,$(SYSTEMS)),$(1))
 with_etcd = $(if $(filter etcd gateway,$(SYSTEMS)),$(1))
 etcd_files = $(call with_etcd,$(etcd_bin)/etcd $(etcd_bin)/etcdctl)
@@ -78,11 +78,15 @@ else
 	+@$(if $(filter socket,$(PARTS)),$(MAKE) -s bench-socket)
 	+@$(if $(filter scale,$(PARTS)),$(MAKE) -s bench-scale)
 	+@$(if $(store_parts),$(MAKE) -s bench-store)
+	+@$(if $(filter native,$(PARTS)),$(MAKE) -s bench-native)
 	+@$(if $(filter $(kit_parts),$(PARTS)),$(MAKE) -s bench-kit)
 endif
 
 bench-scale: $(B)/scale/scale
 	@selftests/bench/scale/bench.sh $<
+
+bench-native: $(B)/bench/bench_store $(B)/bin/gsock-etcd $(etcd_bin)/etcd
+	@selftests/bench/store/native.py
 
 # The plots are drawn even if a target is missed.
 bench-kit: $(B)/bench/bench_kit | $(B)/deps-bench.stamp

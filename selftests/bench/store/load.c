@@ -15,6 +15,10 @@
  * put|get CLIENTS SECONDS
  *	Each client starts a request when its last one has ended. Print the requests
  *	per second. The first 1,000 keys must exist.
+ * put-random CLIENTS REQUESTS KEYS BYTES
+ * get-random CLIENTS REQUESTS KEYS
+ *	Likewise, but make REQUESTS requests for random keys among the first KEYS, and
+ *	print nothing. More than 32 clients share 32 sockets.
  * pace SECONDS
  *	Start a write every 5 ms, whether or not earlier ones have ended. Print "ready"
  *	after the warm-up, and at the end the longest time in milliseconds in which no
@@ -76,6 +80,12 @@ static double offered_at[OFFERS_MAX], latencies[LATENCIES_MAX];
 static double written_at[REVISIONS_MAX], event_at[REVISIONS_MAX];
 /* For "fanout". */
 static unsigned long watches_started, key_events;
+/* For "put-random" and "get-random": the requests that have yet to start. Reads have no @len. */
+static struct {
+	unsigned int count;
+	unsigned int keys;
+	size_t len;
+} remaining;
 
 static double now(void)
 {
@@ -218,6 +228,40 @@ static void rate(int clients, double seconds)
 	start = now();
 	run_until(start + seconds);
 	printf("%.0f\n", successes / (now() - start));
+}
+
+static void next_random(int client)
+{
+	unsigned int key = random() % remaining.keys;
+
+	if (!remaining.count)
+		return;
+	remaining.count--;
+
+	if (remaining.len)
+		driver->put(client, key, 1, value, remaining.len);
+	else
+		driver->get(client, key);
+}
+
+static void request_random(int clients, unsigned int requests,
+			   unsigned int keys, size_t len)
+{
+	int i;
+
+	if (clients > OFFERS_MAX || !keys || len > sizeof(value))
+		errx(2, "invalid number of clients or keys, or invalid size");
+	remaining.count = requests;
+	remaining.keys = keys;
+	remaining.len = len;
+
+	/* Different loads on one store must not repeat the same keys. */
+	srandom(requests);
+	next = next_random;
+	for (i = 0; i < clients; i++)
+		next(i);
+	while (successes < requests)
+		await_count(&successes, successes + 1, "a request");
 }
 
 static void write_paced(double seconds)
@@ -475,6 +519,9 @@ int main(int argc, char **argv)
 		clients = atoi(argv[4]);
 	if (is_mode(argc, argv, "offer", 2) || is_mode(argc, argv, "watch", 2))
 		clients = CLIENTS_MAX;
+	if (is_mode(argc, argv, "put-random", 4) ||
+	    is_mode(argc, argv, "get-random", 3))
+		clients = MIN(atoi(argv[4]), CLIENTS_MAX);
 	if (clients < 1 || clients > CLIENTS_MAX)
 		errx(2, "use 1 to %d clients", CLIENTS_MAX);
 
@@ -487,6 +534,11 @@ int main(int argc, char **argv)
 
 	if (next)
 		rate(clients, atof(argv[5]));
+	else if (is_mode(argc, argv, "put-random", 4))
+		request_random(atoi(argv[4]), atoi(argv[5]), atoi(argv[6]),
+			       atoi(argv[7]));
+	else if (is_mode(argc, argv, "get-random", 3))
+		request_random(atoi(argv[4]), atoi(argv[5]), atoi(argv[6]), 0);
 	else if (is_mode(argc, argv, "fill", 3))
 		fill(atoi(argv[4]), atoi(argv[5]), atoi(argv[6]));
 	else if (is_mode(argc, argv, "overwrite", 2))

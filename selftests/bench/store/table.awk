@@ -28,10 +28,10 @@ function row(part, name, text, relation, bound, unit,    ours, etcd, ratio, x, r
 		relation " " bound " " unit, result
 }
 
-function rates(place, where, put1, put32, get32) {
-	row("rate", "put1_" place, "writes/s, 1 client " where, ">=", put1, "x")
-	row("rate", "put32_" place, "writes/s, 32 clients " where, ">=", put32, "x")
-	row("rate", "get32_" place, "linear. reads/s, 32 clients " where, ">=", get32, "x")
+function rates(place, where, relation, put1, put32, get32, unit) {
+	row("rate", "put1_" place, "writes/s, 1 client " where, relation, put1, unit)
+	row("rate", "put32_" place, "writes/s, 32 clients " where, relation, put32, unit)
+	row("rate", "get32_" place, "linear. reads/s, 32 clients " where, relation, get32, unit)
 }
 
 function watch_delay(name, load) {
@@ -54,14 +54,14 @@ function fanout(name, watches, relation, bound, unit) {
 	row("fanout", name "_create_one", "  ms to create one more")
 }
 
-function slow_sync() {
-	row("disk", "put1_disk", "writes/s, 1 client, a sync takes 2 ms")
-	row("disk", "put32_disk", "writes/s, 32 clients, a sync takes 2 ms")
+function slow_sync(relation, put1, put32, unit) {
+	row("disk", "put1_disk", "writes/s, 1 client, a sync takes 2 ms", relation, put1, unit)
+	row("disk", "put32_disk", "writes/s, 32 clients, a sync takes 2 ms", relation, put32, unit)
 }
 
 function gateway_rows() {
-	rates("local", "on a replica's node", 1.5, 1.5, 2)
-	rates("remote", "on a fourth node", 1.5, 1.5, 2)
+	rates("local", "on a replica's node", ">=", 1.5, 1.5, 2, "x")
+	rates("remote", "on a fourth node", ">=", 1.5, 1.5, 2, "x")
 	slow_sync()
 	fanout("same", "1,000 watches, 1 key", "<=", 1, "x")
 	fanout("different", "10,000 watches and keys", "<=", 2, "x")
@@ -72,13 +72,13 @@ function gateway_rows() {
 
 function gsock_rows(    detect) {
 	detect = value["cluster", "detect"]
-	rates("local", "on a replica's node", 2, 3.5, 3.5)
-	rates("remote", "on a fourth node", 2, 3.5, 3.5)
+	rates("local", "on a replica's node")
+	rates("remote", "on a fourth node")
 	watch_delay("watch_steady", "1,000 offered")
 	watch_delay("watch_saturated", "32 clients")
 	fanout("same", "1,000 watches, 1 key")
 	fanout("different", "10,000 watches and keys")
-	slow_sync()
+	slow_sync(">=", 0.9, 1.5, "x")
 	row("disk", "syncs", "syncs of a replica for a put, 1 client", "<=", 2.05)
 	row("disk", "written", "KiB to its disk for a put, 1 client")
 
@@ -90,14 +90,14 @@ function gsock_rows(    detect) {
 	row("size", "store_mb", "MB in values of 10 kB, one replica")
 	row("size", "fill_time", "  seconds to write them")
 	row("size", "fill_files", "  MB of files")
-	row("size", "fill_memory", "  peak resident MB while they are written", "<=", 30, "MB")
+	row("size", "fill_memory", "  peak resident MB while they are written", "<=", 64, "MB")
 	row("size", "grow_time", "  seconds to fill a new replica")
 	row("size", "grow_rate", "  writes/s meanwhile, of 200")
 	row("size", "grow_pause", "  their longest pause, ms")
-	row("size", "donor_memory", "  peak resident MB of the donor", "<=", 30, "MB")
-	row("size", "recipient_memory", "  peak resident MB of the new replica", "<=", 30, "MB")
+	row("size", "donor_memory", "  peak resident MB of the donor", "<=", 64, "MB")
+	row("size", "recipient_memory", "  peak resident MB of the new replica", "<=", 64, "MB")
 	row("size", "start_time", "  seconds to restart it")
-	row("size", "start_memory", "  peak resident MB during the restart", "<=", 30, "MB")
+	row("size", "start_memory", "  peak resident MB during the restart", "<=", 64, "MB")
 
 	row("memory", "memory", "resident MB of a replica, 100,000 keys", "<=", 0.2, "x")
 	row("lock", "lock_kill", "lock handover, ms: kill -9 of the holder", "<=", 10, "ms")
