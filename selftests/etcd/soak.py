@@ -17,6 +17,7 @@ from lib import Etcd, Gateway, Json, expect, run_tests
 lib.GATEWAY = lib.BUILD / 'bin/gsock-etcd'
 OVERWRITES = int(os.environ.get('OVERWRITES', 1_000_000))
 STORE_MB = int(os.environ.get('STORE_MB', 1000))
+MEMORY_MAX_MB = 64
 BATCH = 100
 
 
@@ -105,6 +106,10 @@ def test_large_results():
 def peak_mb(server):
     with server:
         load(server, 'fill', STORE_MB * 100, 10_000, 50)
+
+        # A long count enlarges the replica's cache, and further writes fill it.
+        expect(Json(server).call('Range', **lib.ALL_KEYS, count_only=True)['count'], STORE_MB * 100)
+        load(server, 'fill', 3000, 10_000, 50)
         return memory_mb(server, 'VmHWM')
 
 
@@ -112,7 +117,7 @@ def test_memory():
     """with many values, a replica and its gateway need a tenth of the memory of etcd"""
     ours, theirs = peak_mb(Gateway()), peak_mb(Etcd('--quota-backend-bytes', '8000000000'))
     print(f'# {STORE_MB} MB of values: a peak of {ours:.1f} MB, and {theirs:.0f} MB for etcd')
-    assert ours <= theirs / 10
+    assert ours <= min(theirs / 10, MEMORY_MAX_MB)
 
 
 run_tests(globals())
