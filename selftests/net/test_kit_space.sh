@@ -42,7 +42,6 @@ new_store() {
 
 # Let another program take the last free byte of each of these disks.
 fill() { for r; do ! cat /dev/zero >>"$T/$r/other" 2>/dev/null || return; done; }
-keep_filling() { while fill a b c; do pause 0.3; done; }
 put_large() { head -c "${2:-200000}" /dev/zero | kv put "$1"; }
 kilobytes() { du -sk "$T/a" | cut -f 1; }
 smaller_than() { [ "$(kilobytes)" -lt "$1" ]; }
@@ -56,10 +55,12 @@ is_usable() {
 }
 
 one_small_disk() {
-	new_store 100m 100m 2m && gives 0 '12 written' load /big/ 12 12 200000 &&
+	new_store 100m 100m 2m && shows 'quota [0-9.]+K' store status conf && store quota conf 10M &&
+		shows '^c is short of disk space' store status conf &&
+		gives 0 '12 written' load /big/ 12 12 200000 &&
 		wait_for 10 grep 'disk is full' "$T/c.log" && gives 0 small kv get /k
 }
-check 'one small disk of three stops no write' one_small_disk
+check 'the smallest disk sets the quota, and stops no write beyond it' one_small_disk
 
 tiny_disks() {
 	new_store 2m 2m 2m && gives 0 '[1-9] written, [1-9] rejected' load /big/ 6 6 200000 &&
@@ -71,27 +72,24 @@ one_full_disk() {
 	new_store 16m 16m 16m && lease=$(kv lease grant 1h) && fill c &&
 		gives 0 '100 written' load /app/ 100 100 2000 &&
 		wait_for 10 grep 'disk is full' "$T/c.log" &&
-		wait_for 10 shows '^c is (short of disk space|absent)' store status conf &&
+		wait_for 10 shows '^c does not vote, because its disk is full' store status conf &&
 		rm "$T/c/other" && serving c && all_run
 }
 check 'a replica whose disk another program fills comes back by itself' one_full_disk
 
 client_fills() {
-	gives 0 '^[1-9][0-9]{2} written, [0-9]+ rejected' load /junk/ 999 500 20000 &&
-		gives 1 'store conf is full: delete data, or free some space' put_large /more 1000000 &&
+	gives 0 '^[1-9][0-9]{2} written, [0-9]+ rejected' load /junk/ 999 200 20000 &&
+		gives 1 'store conf is full: delete data, or raise its quota' put_large /more 1000000 &&
 		shows 'store conf is full' store status conf &&
 		shows '^gsock_store_full.* 1$' store metrics conf
 }
 check 'a client that fills 16 MB is told the remedy' client_fills
 check 'the full store is usable' is_usable "$lease"
 
-log_index() { store status conf | sed -n '1s/.*index \([0-9]*\).*/\1/p'; }
 rejected_writes() {
-	local before
-	before=$(log_index) && gives 0 '[0-9]{3} rejected' load /more/ 200 200 100000 4 &&
-		[ "$(log_index)" -lt $((before + 100)) ]
+	gives 0 '[0-9]{3} rejected' load /more/ 200 200 100000 4 && smaller_than 8000
 }
-check 'rejected writes do not reach the log' rejected_writes
+check '20 MB of rejected writes do not fill the disks' rejected_writes
 
 resumes() {
 	kv del --prefix /junk/ && gives 0 '100 written' load /app/ 100 100 2000 &&
@@ -102,21 +100,21 @@ check 'writes resume after a deletion' resumes
 # The sequencer has more work than the others, which is no reason for a failover.
 burst() {
 	gives 0 '[1-9] written, [0-9]+ rejected' load /junk/ 30 30 1000000 30 &&
-		! grep 'keeps trying' "$T/a.log" && ! grep 'is replaced as the sequencer' "$T"/?.log &&
+		! grep 'disk is full' "$T/a.log" && ! grep 'is replaced as the sequencer' "$T"/?.log &&
 		kv del --prefix /junk/
 }
 check 'a burst of twice the volume overruns no disk' burst
 
-others_fill() {
-	wait_for 30 put_large /probe && gives 0 ' 0 rejected' load /tiny/ 5000 50 0 1 100 &&
-		pause 1 || return
-	keep_filling &
-	pid[other]=$!
-	wait_for 20 gives 1 'is full' kv put /k small && is_usable "$lease" &&
-		gives 0 5000 kv del --prefix /tiny/ && kill_bg other &&
-		rm "$T"/[abc]/other && wait_for 10 kv put /k small
+all_are_full() {
+	fill a b c
+	head -c 500000 /dev/zero | kv put -t 1s /probe
+	says 1 '^a +voter +full' store status conf -t 1s
 }
-check 'disks that stay full to the last byte allow a deletion of 5,000 keys' others_fill
+others_fill() {
+	wait_for 30 all_are_full && rm "$T"/[abc]/other && serving a b c && all_run &&
+		gives 0 small kv get /k
+}
+check 'a store whose disks another program fills waits, and resumes by itself' others_fill
 
 quota() {
 	new_store 100m 100m 100m && lease=$(kv lease grant 1h) &&
@@ -124,7 +122,7 @@ quota() {
 		gives 0 '^5 written' load /big/ 6 6 200000 &&
 		gives 1 'raise its quota of 1048576 bytes' put_large /more &&
 		shows 'quota 1.0M' store status conf && is_usable "$lease" &&
-		gives 1 'is full' put_large /more && smaller_than 6000 &&
+		gives 1 'is full' put_large /more && smaller_than 11000 &&
 		store quota conf none && put_large /more
 }
 check 'a quota limits the data and the files' quota

@@ -128,7 +128,7 @@ static int program_migrate(void *arg, uint32_t version)
 
 static uint64_t program_size(void *arg)
 {
-	return ((struct machine *)arg)->state.bytes;
+	return depot->hides_size ? 0 : ((struct machine *)arg)->state.bytes;
 }
 
 static uint64_t program_growth(void *arg, const void *data, size_t len)

@@ -71,6 +71,7 @@ struct depot_call {
  * @oldest_client: the oldest of those that a store of version 2 serves
  * @creation: the request to create the store
  * @tables: the state machine has tables, and is no program
+ * @hides_size: it reports a size of 0
  */
 struct depot {
 	struct depot_host host[DEPOT_HOSTS];
@@ -79,6 +80,7 @@ struct depot {
 	unsigned int oldest_client;
 	struct creation *creation;
 	bool tables;
+	bool hides_size;
 };
 
 extern struct depot *depot;

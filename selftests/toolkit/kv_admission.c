@@ -198,7 +198,6 @@ SIM_SCENARIO(restore, client_is_no_operator)
 
 /* ---- replicas that decide differently ---- */
 
-/* The others evict a replica that they do not hear, and its longer log would then win. */
 SIM_SCENARIO(damage, admits_alone)
 {
 	struct kvt_client *c = start_with_quota();
@@ -218,9 +217,6 @@ SIM_SCENARIO(damage, outvoted_and_restarted)
 
 	rsm_of(0)->disk.quota = 0;
 	SIM_CHECK(KVT(c, PUT("b", kvt_text('x', QUOTA))).error == -ENOSPC);
-	SIM_AWAIT(rsm_of(0)->disk.index > rsm_of(1)->disk.index &&
-			  rsm_of(1)->peers[rsm_of(0)->rank].differs,
-		  2000);
 	SIM_CHECK(!KVT(c, ADD("a", 1)).error);
 	SIM_AWAIT(rsm_of(0)->phase == DAMAGED, 5000);
 
@@ -230,14 +226,87 @@ SIM_SCENARIO(damage, outvoted_and_restarted)
 	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
 }
 
+static int find_sequencer(void)
+{
+	for (int i = 0; i < KVT_REPLICAS; i++)
+		if (rsm_sequencer(rsm_of(i)))
+			return i;
+	sim_fail("there is no sequencer");
+}
+
+static struct rsm *some_follower(void)
+{
+	return rsm_of((find_sequencer() + 1 + sim_random(2)) % KVT_REPLICAS);
+}
+
+/* The replica that has executed the write may win the election. */
+SIM_SCENARIO(damage, rejection_outlasts_the_sequencer)
+{
+	struct kvt_client *c = start_with_quota();
+	struct sim_proc *sequencer = kvt_store.proc[find_sequencer()];
+
+	some_follower()->disk.quota = 0;
+	SIM_CHECK(KVT(c, PUT("b", kvt_text('x', QUOTA))).error == -ENOSPC);
+	sim_kill(sequencer);
+	sim_run(15000);
+	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
+	SIM_CHECK(!KVT(c, GET("b")).count);
+}
+
+static void expect_additions_run_once(struct kvt_client *c)
+{
+	const int additions = 8;
+
+	for (int i = 0; i < additions; i++)
+		SIM_CHECK(!KVT(c, ADD("sum", 1)).error);
+	sim_run(1000);
+	SIM_CHECK(KVT(c, GET("sum")).item[0].number == additions);
+}
+
 SIM_SCENARIO(damage, rejects_alone)
 {
 	struct kvt_client *c = start_with_quota();
 
 	rsm_of(sim->seed % KVT_REPLICAS)->disk.quota = 1;
-	SIM_CHECK(!KVT(c, PUT("b", "1")).error);
-	sim_run(1000);
+	expect_additions_run_once(c);
 	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
+}
+
+SIM_SCENARIO(damage, holds_back_alone)
+{
+	struct kvt_client *c = start_with_quota();
+
+	some_follower()->disk.roster.origin.holder = STORE_NO_HOLDER_YET;
+	expect_additions_run_once(c);
+}
+
+SIM_SCENARIO(damage, has_another_version_alone)
+{
+	struct kvt_client *c = start_with_quota();
+
+	some_follower()->disk.version.machine = 0;
+	expect_additions_run_once(c);
+}
+
+static struct gsock_loop *liar;
+
+static void deny_execution(struct sim_proc *p, const struct kit_dest *dest,
+			   const void *data, size_t len)
+{
+	const size_t status_offset = 1 + 8;
+	uint8_t *bytes = (uint8_t *)data;
+
+	if (p->loop == liar && !dest->reply.id && *bytes == STORE_RESULT)
+		bytes[status_offset] = STORE_CHANGED;
+}
+
+SIM_SCENARIO(damage, follower_denies_execution)
+{
+	struct kvt_client *c = start_with_quota();
+
+	liar = some_follower()->loop;
+	sim->on_send = deny_execution;
+	expect_additions_run_once(c);
 }
 
 static void change_values(struct sim_proc *p)

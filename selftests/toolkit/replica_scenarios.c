@@ -76,7 +76,6 @@ static void send_forgeries(struct sim_proc *p)
 		put_num(&b, 0, 8);
 	disk_put(&b, &(struct disk){ .disk_id = 1,
 				     .id = 1,
-				     .room = host_rsm(0)->disk.room,
 				     .parent = *(uint64_t *)p->arg });
 	damage_record_put(&b, host_rsm(0));
 	put_num(&b, 0, 3);

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
-/* A key-value store that is full: rules SP1 and SP5 of toolkit.rst. */
+/* A key-value store that is full: rules SP1, SP2 and SP4 of toolkit.rst. */
 #include "kv_ops.h"
 #include "kv_test.h"
 #include "replica/replica.h"
 
 #define KB 1024
 #define DISK (4096 * KB)
+
+static void fail_on_full_disk(struct sim_node *node, const char *warning)
+{
+	if (strstr(warning, "the disk is full"))
+		sim_fail("a commit has failed: %s", warning);
+}
 
 static struct kvt_client *start_on_small_disks(void)
 {
@@ -14,6 +20,7 @@ static struct kvt_client *start_on_small_disks(void)
 	kvt_start(KVT_REPLICAS, 0);
 	for (i = 0; i < KVT_REPLICAS; i++)
 		sim_node(i)->disk_size = DISK;
+	sim->on_warning = fail_on_full_disk;
 	sim_run(2000);
 	return kvt_client(0, NULL, NULL);
 }
@@ -88,7 +95,6 @@ SIM_SCENARIO(space, kv_history_gives_way)
 		SIM_CHECK(!KVT(c, PUT("a", value)).error);
 }
 
-/* Keys take more space than the capacity allows for, so this write is admitted at first. */
 SIM_SCENARIO(space, kv_write_that_never_fits)
 {
 	struct kvt_client *c = start_on_small_disks();
@@ -106,24 +112,37 @@ SIM_SCENARIO(space, kv_write_that_never_fits)
 	SIM_CHECK(!KVT(c, PUT("a", "1")).error);
 }
 
+/* Long keys take several times the space that the quota counts for them. */
+SIM_SCENARIO(space, kv_long_keys)
+{
+	struct kvt_client *c = start_on_small_disks();
+	char key[GSOCK_KV_KEY_MAX];
+	int i, err = 0;
+
+	for (i = 0; !err; i++) {
+		snprintf(key, sizeof(key), "%01000d", i);
+		err = KVT(c, PUT(key, "")).error;
+	}
+	SIM_CHECK(err == -ENOSPC);
+
+	SIM_CHECK(!KVT(c, DEL("0", .flags = GSOCK_KV_PREFIX)).error);
+	SIM_AWAIT(!space_is_full(kv_rsm(kvt_store.kv[0])), 10000);
+	sim_run(TICK_MS);
+	SIM_CHECK(!KVT(c, PUT("a", "1")).error);
+}
+
 /* Nobody asks for a compaction, and no write waits for one. */
-SIM_SCENARIO(space, kv_shrinks_on_full_disks)
+SIM_SCENARIO(space, kv_is_emptied)
 {
 	struct kvt_client *c = start_on_small_disks();
 	struct sim_node *node;
-	int i;
 
 	put_tiny_keys(c, 2000);
 	fill(c, kvt_text('x', 5 * KB));
 	sim_run(1000);
-	for (i = 0; i < KVT_REPLICAS; i++) {
-		node = sim_node(i);
-		sim_file_resize(node, "/other", DISK - sim_disk_used(node));
-	}
-	sim_run(2000);
 
 	node = sim_node(0);
-	SIM_CHECK(sim_file_size(node, "/s/replica.db") > 1000 * KB);
+	SIM_CHECK(sim_file_size(node, "/s/replica.db") > 600 * KB);
 	SIM_CHECK(!KVT(c, DEL("tiny/", .flags = GSOCK_KV_PREFIX)).error);
 	SIM_CHECK(!KVT(c, DEL("junk/", .flags = GSOCK_KV_PREFIX)).error);
 	SIM_AWAIT(sim_file_size(node, "/s/replica.db") < 500 * KB, 12000);

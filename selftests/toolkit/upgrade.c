@@ -151,10 +151,14 @@ SIM_SCENARIO(upgrade, waits_for_space)
 	int i;
 
 	depot_start(4 << 20, 1);
-	SIM_CHECK(!depot_call(DEPOT_ADD, 1000));
+	for (i = 0; i < 25; i++)
+		SIM_CHECK(!depot_call(DEPOT_ADD, 20000));
+	sim_run(2000);
+
+	/* Leave room for the database, its write-ahead log and the reserve, but no copy. */
 	for (i = 0; i < 3; i++)
 		sim_file_resize(sim_node(i), "/other",
-				(4 << 20) - sim_disk_used(sim_node(i)));
+				(4 << 20) - H(i)->rsm->volume.used - (850 << 10));
 	for (i = 0; i < 3; i++) {
 		depot_run(i, 2);
 		depot_await(i);
@@ -289,22 +293,23 @@ SIM_SCENARIO(upgrade, unknown_version)
 SIM_SCENARIO(upgrade, client_is_too_new)
 {
 	struct depot_call *call;
-	uint64_t index;
+	uint64_t checksum;
 
 	depot_start(0, 1);
 	install(0, 2);
 	install(1, 2);
 	depot_check_equal();
-	index = rsm_index(H(0)->rsm);
+	checksum = depot_read()->checksum;
 
 	depot->client_version = 2;
 	call = depot_begin(DEPOT_MARK, 0, 5000);
 	SIM_CHECK(depot_end(call) == -EPROTONOSUPPORT);
 	SIM_CHECK(strstr(call->text, "upgrade all its replicas"));
-	SIM_CHECK(rsm_index(H(0)->rsm) == index);
 
+	/* The call is in the log, and has no effect under the next version either. */
 	depot_run(2, 2);
 	sim_run(SETTLE_MS);
+	SIM_CHECK(depot_read()->checksum == checksum);
 	SIM_CHECK(!depot_call(DEPOT_MARK, 0));
 }
 

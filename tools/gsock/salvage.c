@@ -740,7 +740,8 @@ static int write_commands(struct job *job, uint64_t saved, uint64_t end)
 	char name[32];
 	int ret;
 
-	ret = db_prepare(db, "SELECT idx, kind, data FROM log", &rows);
+	ret = db_prepare(db, "SELECT idx, kind, data, rejection FROM log",
+			 &rows);
 	while (!ret && (ret = db_step(db, rows, "")) > 0) {
 		ret = 0;
 		index = sqlite3_column_int64(rows, 0);
@@ -749,7 +750,8 @@ static int write_commands(struct job *job, uint64_t saved, uint64_t end)
 
 		report_entries(job, saved + 1, index - 1);
 		saved = index;
-		if (sqlite3_column_int(rows, 1) != ENTRY_CALL)
+		if (sqlite3_column_int(rows, 1) != ENTRY_CALL ||
+		    sqlite3_column_int(rows, 3))
 			continue;
 
 		commands++;

@@ -86,11 +86,11 @@ static void put_space(struct prom *p, const char *store,
 	    number(status, "log_bytes"));
 	if (number(status, "quota_bytes"))
 		put(p, store, "gsock_store_quota_bytes",
-		    "The operator's limit for the data and their history.",
+		    "The limit for the data and their history.",
 		    number(status, "quota_bytes"));
 
 	prom_metric(p, "gsock_store_replica_capacity_bytes",
-		    "Size of the data that the disk of the replica can take.");
+		    "Largest quota that is sure to fit the replica's disk.");
 	for (i = 0; i < json_object_array_length(replicas); i++) {
 		struct json_object *r = json_object_array_get_idx(replicas, i);
 

@@ -50,7 +50,7 @@ struct gsock_replica;
  * @oldest_client: returns the lowest argument of gsock_client_set_version() that a store
  *	of @version serves; optional. All releases must return the same for one @version.
  * @state_size: returns about how many bytes @save would write; optional. It must be fast,
- *	and depend only on the state. A quota needs it.
+ *	and depend only on the state. Without it, the state can reach twice the quota.
  * @growth: returns how many bytes a command would add to the state, or 0 for one that
  *	must work in a full store, such as a deletion. It must be deterministic, and must
  *	change nothing. The default is the size of the command.

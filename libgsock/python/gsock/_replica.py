@@ -275,7 +275,7 @@ class Replica(Object):
     keep_version on any replica holds the store at its version, so that it can be rolled back.
 
     While the store is full, a method with writes() raises OSError with ENOSPC, and one
-    with frees() still runs. ``gsock store quota`` needs state_size(obj), which must
+    with frees() still runs. The quota of the store counts state_size(obj), which must
     return about the size of the state in bytes, quickly and deterministically.
 
     To change what a method does, stop the clients, and end all replicas with Ctrl-C or

@@ -192,7 +192,7 @@ static int check_empty(struct recovery *rec, uint32_t shards)
 
 /*
  * Fail unless the backup fits, since a restore that runs out of room has already discarded
- * the keys of the store. The capacity is a cautious figure that grows while a store fills,
+ * the keys of the store. The capacity is a cautious figure, which allows for the worst case,
  * so it decides only if there are keys to lose.
  */
 static int check_room(struct restore *r, bool replace)

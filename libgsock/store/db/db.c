@@ -37,7 +37,6 @@ int db_fail(struct db *db)
 	} else if (code == SQLITE_FULL || sys_errno == ENOSPC ||
 		   sys_errno == EDQUOT) {
 		err = -ENOSPC;
-		db->full = code == SQLITE_FULL;
 		text = "the disk is full: free some space";
 	} else if (code == SQLITE_CORRUPT || code == SQLITE_NOTADB) {
 		err = -EUCLEAN;
@@ -476,7 +475,6 @@ int db_snapshot(struct db *copy, const struct db *db)
 void db_close(struct db *db)
 {
 	sqlite3_close_v2(db->sql);
-	db_use_reserve(db, false);
 	db_pages_put(db->pages);
 	sqlite3_free(db->path);
 	*db = (struct db){};

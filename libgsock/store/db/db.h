@@ -21,14 +21,6 @@
  * @path: the file
  * @shared: see db_open_shared()
  * @pages: verifies the files; NULL for a file of another program
- * @full: a write has found no space; the owner may clear this
- * @reserve_used: the bytes that writes have taken from the reserve file; likewise
- * @released: the reserve file has given up blocks since the last sync
- * @committed: the size of the database after the next checkpoint, or more
- * @reserve: the size that the reserve file should have; the owner sets this
- * @reserve_floor: writes leave the reserve file so many bytes; likewise
- * @available_floor: the open transaction fails unless it leaves so many bytes in the reserve
- *	file and the write-ahead log, beyond what its checkpoint needs; likewise
  */
 struct db {
 	struct gsock_loop *loop;
@@ -36,13 +28,6 @@ struct db {
 	char *path;
 	bool shared;
 	struct db_pages *pages;
-	bool full;
-	uint64_t reserve_used;
-	bool released;
-	uint64_t committed;
-	uint64_t reserve;
-	uint64_t reserve_floor;
-	uint64_t available_floor;
 };
 
 /*
@@ -182,6 +167,8 @@ bool db_first_page_is_damaged(struct db *db);
 int db_check_damage(struct db *db);
 /* Return whether any write or sync has failed, other than for lack of space. */
 bool db_write_failed(const struct db *db);
+/* Return whether any write to the write-ahead log has found no space. */
+bool db_is_full(const struct db *db);
 /*
  * Verify the next @bytes of the database or its write-ahead log, at least two pages, as the
  * device has them. Return 1, 0 at the end of the pass, or an error such as -EUCLEAN.
@@ -192,20 +179,13 @@ int db_scrub(struct db *db, struct db_scrub *scrub, size_t bytes);
  * descriptors would still succeed, and be lost. This costs three calls of stat(2).
  */
 int db_check_files(struct db *db);
-/* Let the writes of @db shrink its reserve file, or with @use false, no longer. */
-void db_use_reserve(struct db *db, bool use);
 
-/* ---- reserve.c; all sizes are in bytes ---- */
+/* ---- size.c; all sizes are in bytes ---- */
 
 /* Return the size of the database's file and of its write-ahead log. */
 uint64_t db_size(const struct db *db);
 /* Return the size of the write-ahead log alone. */
 uint64_t db_wal_size(const struct db *db);
-/*
- * Return the space that writes can get while the write-ahead log is not emptied: what is free
- * and the reserve file, less what the next checkpoint needs.
- */
-uint64_t db_writable(const struct db *db);
 /* Get the size of the pages that are in use, and of those that are free. */
 int db_count_pages(struct db *db, uint64_t *used, uint64_t *unused);
 /* Give up free pages of at most @bytes. The file shrinks at the next checkpoint. */
@@ -214,19 +194,6 @@ int db_vacuum(struct db *db, uint64_t bytes);
 int db_limit_wal(struct db *db, uint64_t bytes);
 /* Empty the write-ahead log, outside a transaction. A snapshot makes *@done false. */
 int db_checkpoint(struct db *db, bool *done);
-/*
- * Give the reserve file of the database @path a size of @bytes, or as much of it as there
- * is space for. Return its size.
- */
-uint64_t db_reserve(const char *path, uint64_t bytes);
-/* Likewise with the size @db->reserve, or more if the next checkpoint needs that. */
-uint64_t db_refill_reserve(const struct db *db);
-/* Before a sync, return to the reserve file what it has given up and no write has used. */
-void db_take_back_surplus(struct db *db);
-/* Write to @file. If its disk is full, shrink the reserve file of @db, unless that is NULL. */
-int db_write_or_make_room(struct db *db, const sqlite3_io_methods *methods,
-			  sqlite3_file *file, bool is_wal, struct rbuf data,
-			  sqlite3_int64 offset);
 
 /* ---- replace.c ---- */
 

@@ -51,7 +51,7 @@ struct memory {
  * @memory: for each enum file_kind
  * @damage: the first damage that was found, or ""
  * @write_failed: a write or a sync has failed, and not for lack of space
- * @reserve_owner: the database whose reserve file a write may shrink, or NULL
+ * @full: a write to the write-ahead log has failed for lack of space
  */
 struct db_pages {
 	unsigned int refs;
@@ -60,7 +60,7 @@ struct db_pages {
 	struct memory memory[FILE_KINDS];
 	char damage[96];
 	bool write_failed;
-	struct db *reserve_owner;
+	bool full;
 };
 
 /* The methods of an open file, some of which replace those of @base. */
@@ -292,9 +292,13 @@ static int write_bytes(sqlite3_file *file, const void *data, int len,
 	/* If the write fails, the disk may have any mixture of old and new bytes. */
 	forget(c, offset, offset + len - 1);
 	errno = 0;
-	ret = db_write_or_make_room(c->pages->reserve_owner, c->base, file,
-				    c->kind == WAL_FILE, rbuf_of(data, len),
-				    offset);
+	ret = c->base->xWrite(file, data, len, offset);
+
+	/* SQLite takes a user's quota for an error of the device. */
+	if (ret == SQLITE_IOERR_WRITE && errno == EDQUOT)
+		ret = SQLITE_FULL;
+	if (ret == SQLITE_FULL && c->kind == WAL_FILE)
+		c->pages->full = true;
 	return note_failure(c, ret);
 }
 
@@ -330,25 +334,15 @@ static int checked_write(sqlite3_file *file, const void *data, int len,
 static int checked_truncate(sqlite3_file *file, sqlite3_int64 size)
 {
 	const struct checked *c = checked_of(file);
-	const struct db *owner = c->pages->reserve_owner;
-	int ret;
 
 	forget(c, size, INT64_MAX);
 	errno = 0;
-	ret = note_failure(c, c->base->xTruncate(file, size));
-
-	/* Take the blocks back before another program does. */
-	if (owner && owner->reserve)
-		db_refill_reserve(owner);
-	return ret;
+	return note_failure(c, c->base->xTruncate(file, size));
 }
 
 static int checked_sync(sqlite3_file *file, int flags)
 {
 	const struct checked *c = checked_of(file);
-
-	if (c->pages->reserve_owner)
-		db_take_back_surplus(c->pages->reserve_owner);
 
 	errno = 0;
 	return note_failure(c, c->base->xSync(file, flags));
@@ -457,12 +451,9 @@ void db_pages_trust(struct db *db, enum db_trust trust)
 	db->pages->trust = trust;
 }
 
-void db_use_reserve(struct db *db, bool use)
+bool db_is_full(const struct db *db)
 {
-	if (use)
-		db->pages->reserve_owner = db;
-	else if (db->pages && db->pages->reserve_owner == db)
-		db->pages->reserve_owner = NULL;
+	return db->pages && db->pages->full;
 }
 
 void db_pages_put(struct db_pages *pages)

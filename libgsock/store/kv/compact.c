@@ -245,9 +245,6 @@ static void propose_step(struct kv *kv, int64_t revision)
 	if (kv->error || (!has_work && !revision))
 		return;
 
-	/* Each row may lie in a page of its own. */
-	rows = MIN(rows, rsm_step_pages(kv->rsm));
-
 	put_num(&step, KV_PURGE, 1);
 	put_num(&step, revision, 8);
 	put_num(&step, ripe, 8);

@@ -265,14 +265,12 @@ static void count_change(struct kv *kv, const struct kv_change *old,
 {
 	if (kv_is_live(old)) {
 		kv->live_keys--;
-		kv->live_key_bytes -= old->key_len;
 		kv->live_bytes -= kv_change_bytes(old);
 		kv->history_bytes += kv_change_bytes(old);
 	}
 
 	if (kv_is_live(c)) {
 		kv->live_keys++;
-		kv->live_key_bytes += c->key_len;
 		kv->live_bytes += kv_change_bytes(c);
 	} else {
 		kv->history_bytes += kv_change_bytes(c);
@@ -504,7 +502,6 @@ void kv_history_load(struct kv *kv)
 	if (!kv_row(kv, row))
 		return;
 	kv->live_keys = sqlite3_column_int64(row, 0);
-	kv->live_key_bytes = sqlite3_column_int64(row, 2);
 	kv->live_bytes = measured_bytes(row);
 	kv_reset(row);
 

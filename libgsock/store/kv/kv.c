@@ -4,12 +4,6 @@
 #include "kv/state.h"
 #include "replica/rsm.h"
 
-/*
- * To delete a key is to append a row to kv_history and to rewrite one of kv, and perhaps of
- * its index. All pass through the WAL, and the first then extends the database.
- */
-#define ROWS_FOR_A_DELETION 4
-
 static void stop_timers(struct kv *kv)
 {
 	kit_timer_stop(kv->loop, &kv->timer);
@@ -163,12 +157,10 @@ static void state_changed(void *arg, int error)
 static void usage(void *arg, struct rsm_usage *usage)
 {
 	const struct kv *kv = arg;
-	uint64_t keys = kv->live_keys * KV_CHANGE_OVERHEAD + kv->live_key_bytes;
 
 	usage->live = kv->live_bytes + kv->leases * KV_CHANGE_OVERHEAD +
 		      kv->shard.pending_bytes;
 	usage->history = kv->history_bytes;
-	usage->cleanup = ROWS_FOR_A_DELETION * keys;
 }
 
 static void reclaim(void *arg, uint64_t keep)

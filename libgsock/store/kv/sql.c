@@ -60,8 +60,8 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_PURGE] = "DELETE FROM kv_history WHERE id = ?",
 	[KV_SQL_MEASURE_HISTORY] = "SELECT count(*), sum(length(key) +"
 				   " length(value)), max(id) FROM kv_history",
-	[KV_SQL_MEASURE_KEYS] = "SELECT count(*), sum(length(key) + size),"
-				" sum(length(key)) FROM kv WHERE version != 0",
+	[KV_SQL_MEASURE_KEYS] = "SELECT count(*), sum(length(key) + size)"
+				" FROM kv WHERE version != 0",
 	[KV_SQL_MEASURE_LEASES] = "SELECT count(*) FROM kv_lease",
 	[KV_SQL_MEASURE_PENDING] = "SELECT sum(length(ops)) FROM kv_pending",
 

@@ -170,7 +170,6 @@ struct kv_compactor {
  * @last: the position of the last change
  * @last_entry: no change has a higher log index than this
  * @live_keys: the number of keys
- * @live_key_bytes: the sum of their lengths
  * @live_bytes: what their current changes occupy
  * @history_bytes: what all other changes occupy
  * @durable_index: a durable index of the log
@@ -201,7 +200,6 @@ struct kv {
 	uint64_t last;
 	uint64_t last_entry;
 	uint64_t live_keys;
-	uint64_t live_key_bytes;
 	uint64_t live_bytes;
 	uint64_t history_bytes;
 	uint64_t durable_index;

@@ -58,7 +58,6 @@ static int put_ack(struct rsm *r, struct wbuf *b)
 	put_num(b, r->disk.term, 8);
 	put_num(b, r->disk.index, 8);
 	put_num(b, r->disk.hash, 8);
-	put_num(b, r->stream.live ? r->stream.position : 0, 8);
 	put_num(b, r->disk.durable, 8);
 	put_num(b, durable_hash, 8);
 	put_num(b, r->poll_ticks > 0, 1);
@@ -117,7 +116,7 @@ static int send_ack_to_all(struct rsm *r)
 	self->scrubbed = r->scrub.demand == SCRUB_PASSED;
 	self->record = r->stamp.record;
 	self->newest = version_offered(r);
-	self->room = r->volume.room;
+	self->capacity = r->volume.capacity;
 
 	r->acked = r->disk.index;
 	r->must_ack = false;
@@ -185,38 +184,16 @@ int ack_learn_durable(struct rsm *r, uint64_t index, uint64_t hash)
 	return damage_outvoted(r, index);
 }
 
-/*
- * @p has logged a call that this replica has rejected, so one of them is wrong (R16). If
- * that is @p, its longer log would win the next recovery. An entry without an effect gives
- * the logs an index at which their hashes differ, and so lets a majority decide.
- */
-static int challenge_longer_log(struct rsm *r, struct peer *p, uint64_t durable)
-{
-	if (durable > r->disk.index)
-		return damage_outvoted(r, durable);
-	if (p->differs)
-		return 0;
-
-	p->differs = true;
-	return rsm_propose_no_op(r);
-}
-
 /* Compare @claim of @p with this log, once that has come as far, and then clear it. */
 static int check_claim(struct rsm *r, struct peer *p, struct claim *claim)
 {
-	bool executed_same_records = r->stream.live && claim->position &&
-				     claim->position <= r->stream.position;
-	bool is_longer = claim->index > r->disk.index;
 	struct claim checked = *claim;
 	int err;
 
-	if (!claim->index || (is_longer && !executed_same_records))
+	if (!claim->index || claim->index > r->disk.index)
 		return 0;
 	*claim = (struct claim){};
 	r->dirty = true;
-
-	if (is_longer)
-		return challenge_longer_log(r, p, checked.durable);
 
 	err = compare_state(r, p, checked.index, checked.hash);
 	if (err)
@@ -254,7 +231,6 @@ int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 
 	claim.index = get_num(&msg, 8);
 	claim.hash = get_num(&msg, 8);
-	claim.position = get_num(&msg, 8);
 	claim.durable = get_num(&msg, 8);
 	claim.durable_hash = get_num(&msg, 8);
 	polled = get_num(&msg, 1);
@@ -409,7 +385,7 @@ static int propose_compaction(struct rsm *r)
 	uint64_t first, needed;
 	int err;
 
-	if (r->compacting || !rsm_sequencer(r) || space_defers_snapshot(r))
+	if (r->compacting || !rsm_sequencer(r))
 		return 0;
 
 	/* Only a lack of space takes its entries from a replica that catches up (R25). */
@@ -428,15 +404,7 @@ static int propose_compaction(struct rsm *r)
 
 int ack_committed(struct rsm *r)
 {
-	int err;
-
-	if (r->phase != SERVING)
-		return 0;
-
-	err = volume_settle(r);
-	if (err)
-		return err;
-	return acknowledge(r);
+	return r->phase == SERVING ? acknowledge(r) : 0;
 }
 
 int ack_settle(struct rsm *r)
@@ -487,9 +455,7 @@ int ack_settle(struct rsm *r)
 	err = damage_supervise(r);
 	if (err)
 		return err;
-	err = space_settle(r);
-	if (err)
-		return err;
+	space_settle(r);
 	err = version_propose(r);
 	if (err)
 		return err;

@@ -35,6 +35,7 @@ enum replica_state {
 	STATE_FOREIGN, /* it is closed, and has a disk of another store */
 	STATE_MISSING, /* it runs, but not with the disk that the roster lists */
 	STATE_DAMAGED, /* it has reported damage */
+	STATE_FULL, /* it has reported that its disk is full */
 	STATE_DIFFERS, /* it serves, but its state is not that of this replica */
 };
 
@@ -45,7 +46,7 @@ static const char *const state_names[] = {
 	[STATE_WAITING] = "waiting",   [STATE_EMPTY] = "empty",
 	[STATE_COPIED] = "copied",     [STATE_FOREIGN] = "foreign",
 	[STATE_MISSING] = "missing",   [STATE_DAMAGED] = "damaged",
-	[STATE_DIFFERS] = "different",
+	[STATE_DIFFERS] = "different", [STATE_FULL] = "full",
 };
 
 /* A row of the status. @peer is the member that has the disk, or NULL. */
@@ -106,7 +107,7 @@ static enum replica_state state_of(const struct rsm *r, const struct peer *p)
 	if (!p)
 		return STATE_ABSENT;
 	if (p->damaged)
-		return STATE_DAMAGED;
+		return p->full ? STATE_FULL : STATE_DAMAGED;
 
 	/* In an open term, the state follows from the ACKs. */
 	if (r->phase == SERVING) {
@@ -211,6 +212,16 @@ static void explain_damaged_majority(const struct rsm *r,
 	append(reason, ", at the risk of losing acknowledged writes");
 }
 
+static bool some_disk_is_full(const struct rsm *r)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		if (p->full)
+			return true;
+	return false;
+}
+
 /* Write why the store does not serve to @reason, or "" if it does. */
 static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 {
@@ -226,6 +237,14 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		return;
 	if (r->phase == DAMAGED) {
 		damage_explain(r, reason);
+		return;
+	}
+
+	/* A full disk has lost nothing, so no remedy that risks data is named. */
+	if (r->phase == CLOSED && some_disk_is_full(r)) {
+		explain_voters(r, roster, reason);
+		append(reason, "free some space on the disks that are full, "
+			       "and start all replicas");
 		return;
 	}
 
@@ -260,8 +279,7 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		       ready, voters, quorum);
 		name_missing_disks(r, roster, reason);
 		append(reason,
-		       " (if they run, their disks may be full: see their "
-		       "logs, and 'gsockctl status'). Only if those "
+		       " (if they run, see 'gsockctl status'). Only if those "
 		       "disks are gone, and at the risk of losing acknowledged "
 		       "writes, run 'gsock store force %s %s'",
 		       r->store, best->name);
@@ -282,14 +300,6 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 	*reason = 0;
 	if (r->suspended)
 		append(reason, "the node has no quorum; see 'gsockctl status'");
-	else if (r->space.stands_aside)
-		append(reason,
-		       "%s has left for a while, because most disks lack the "
-		       "space for its entries: free some space",
-		       r->name);
-	else if (r->volume.failures && r->phase == JOINING)
-		append(reason, "%s: the disk is full: free some space",
-		       r->db.path);
 	else if (r->install)
 		append(reason, "%s is receiving the state", r->name);
 	else if (r->phase == JOINING && r->last_donor == DONOR_DISPUTED)
@@ -348,7 +358,7 @@ static void put_row(struct rsm *r, const struct status_row *row)
 	put_num(&r->result, index, 8);
 	put_num(&r->result, row->disk_id, 8);
 	put_num(&r->result, p ? store_version_number(p->newest) : 0, 4);
-	put_num(&r->result, p ? p->room.capacity : 0, 8);
+	put_num(&r->result, p ? p->capacity : 0, 8);
 	put_num(&r->result, record.count, 8);
 	put_num(&r->result, record.time, 8);
 	lag_put_replica(r, p);
@@ -397,7 +407,7 @@ static void put_limits(struct rsm *r)
 	put_num(&r->result, usage.history, 8);
 	put_num(&r->result, space_log_size(r), 8);
 	put_num(&r->result, r->disk.quota, 8);
-	put_num(&r->result, r->disk.room.capacity, 8);
+	put_num(&r->result, space_capacity(r), 8);
 }
 
 /* Write the summary of the store to @r->result, then its voters, then its spares. */
@@ -559,6 +569,9 @@ static const char *force_refusal(const struct rsm *r)
 		return NULL;
 	if (rsm_term_is_open(r) || election_possible(r))
 		return "the store has a majority, and needs no force";
+	if (some_disk_is_full(r))
+		return "another replica only lacks disk space: free some, or "
+		       "stop it";
 	if (!r->disk.term)
 		return "its disk is empty";
 	if (best && disk_newer(&best->disk, &r->disk))
@@ -664,6 +677,12 @@ static bool waits_for_damaged(struct rsm *r, const struct request *rq)
 	const struct peer *p;
 
 	for_each_peer(p, r) {
+		if (p->full) {
+			calls_explain(r, rq, STORE_WAIT,
+				      "%s has a full disk: free some space",
+				      p->name);
+			return true;
+		}
 		if (!p->damaged)
 			continue;
 		calls_explain(r, rq, STORE_WAIT,
@@ -742,10 +761,6 @@ static int set_quota(struct rsm *r, const struct request *rq, const char *text)
 		calls_explain(r, rq, STORE_WAIT, "%s", reason);
 		return 0;
 	}
-	if (quota && r->ops->unmeasured)
-		return refuse(r, rq,
-			      "the program of this store does not report the "
-			      "size of its state; see gsock-replica(3)");
 
 	if (quota == r->disk.quota && r->disk.durable >= r->space.quota_index) {
 		calls_reply(r, rq, STORE_OK, 0);

@@ -86,7 +86,7 @@ static void queue_reply(struct rsm *r, const struct request *rq,
 	if (status == STORE_OK)
 		status = result_status(r, rq);
 	has_text = status == STORE_REFUSED || status == STORE_DENIED ||
-		   status == STORE_WAIT;
+		   status == STORE_NO_ROOM || status == STORE_WAIT;
 
 	if (!rq->mode)
 		head.query = rq->query;
@@ -440,7 +440,6 @@ static void reply_rejected(struct rsm *r, const struct request *rq,
 	r->result.len = 0;
 	put_num(&r->result, r->rejection.reason, 1);
 	put_num(&r->result, r->rejection.number, 8);
-	r->rejection.reason = 0;
 
 	if (as_voter)
 		reply_as_voter(r, rq, STORE_REJECTED, r->disk.index,
@@ -449,35 +448,25 @@ static void reply_rejected(struct rsm *r, const struct request *rq,
 		calls_reply(r, rq, STORE_REJECTED, r->disk.index);
 }
 
-/* Log and apply a new call, unless @r->rejection gets the reason why not. */
-static int append_call(struct rsm *r, const struct request *rq,
-		       const struct entry *entry)
+/* Reply with the result of the earlier attempt of @rq that was executed. */
+static int reply_from_log(struct rsm *r, const struct request *rq)
 {
-	int err;
+	sqlite3_stmt *row = r->sql[SQL_FIND];
+	struct rbuf result;
+	int found;
 
-	if (!version_admits(r, STORE_WRITE, rq->version) ||
-	    !space_admits_entry(r, entry->data.len))
+	found = db_step(&r->db, row, "nnn", rq->since + 1, rq->client, rq->seq);
+	if (found < 0)
+		return found;
+
+	/* A compaction has followed the sequencer's search. */
+	if (!found) {
+		r->rejection = (struct rejection){ STORE_EXPIRED };
+		reply_rejected(r, rq, true);
 		return 0;
+	}
 
-	err = volume_make_room(r, entry);
-	if (err)
-		return err;
-	err = log_begin(r);
-	if (err)
-		return err;
-
-	r->admitting = true;
-	err = log_append(r, entry);
-	r->admitting = false;
-	return err;
-}
-
-/* Reply with the result in @row, which SQL_FIND has found, and reset @row. */
-static int reply_from_log(struct rsm *r, const struct request *rq,
-			  sqlite3_stmt *row)
-{
-	struct rbuf result = db_blob(row, 1);
-
+	result = db_blob(row, 1);
 	put_bytes(&r->result, result.data, result.len);
 	reply_as_voter(r, rq, STORE_OK, sqlite3_column_int64(row, 0),
 		       sqlite3_column_int64(row, 2));
@@ -485,43 +474,33 @@ static int reply_from_log(struct rsm *r, const struct request *rq,
 	return result.failed ? rsm_nomem(r) : 0;
 }
 
-/*
- * Execute a write at most once (R7). If an earlier attempt was executed, its entry
- * follows the index @rq->since.
- */
+/* Log a write that the sequencer has numbered, whatever its outcome, and reply. */
 static int write_call(struct rsm *r, const struct request *rq)
 {
-	const struct entry entry = { .term = r->disk.term,
-				     .kind = ENTRY_CALL,
-				     .client = rq->client,
-				     .seq = rq->seq,
-				     .data = rq->data };
-	sqlite3_stmt *find = r->sql[SQL_FIND];
-	uint64_t since = rq->since;
-	int found, err;
+	const struct entry entry = {
+		.term = r->disk.term,
+		.kind = ENTRY_CALL,
+		.client = rq->client,
+		.seq = rq->seq,
+		.search_from = rq->flags & STORE_RETRY ? rq->since + 1 : 0,
+		.version = store_version_number(rq->version),
+		.oversized = rq->oversized,
+		.data = rq->data,
+	};
+	int err;
 
-	if (rq->flags & STORE_RETRY) {
-		found = db_step(&r->db, find, "nnn", since, rq->client,
-				rq->seq);
-		if (found < 0)
-			return found;
-		if (found)
-			return reply_from_log(r, rq, find);
-
-		/*
-		 * The entry may have been deleted, so the outcome is unknown. After
-		 * a rollback, the next retry might not search far enough back.
-		 */
-		if (since < r->first - 1 || since > r->disk.index) {
-			reply_as_voter(r, rq, STORE_EXPIRED, 0, 0);
-			return 0;
-		}
-	}
-
-	err = append_call(r, rq, &entry);
+	err = volume_make_room(r, &entry);
+	if (err)
+		return err;
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_append(r, &entry);
 	if (err)
 		return err;
 
+	if (r->rejection.reason == STORE_DUPLICATE)
+		return reply_from_log(r, rq);
 	if (r->rejection.reason)
 		reply_rejected(r, rq, true);
 	else
@@ -585,6 +564,7 @@ static bool can_execute(const struct rsm *r, const struct request *rq)
  */
 static int check_position(struct rsm *r, const struct request *rq)
 {
+	bool may_lag = rq->type == STORE_POLL || rq->type == STORE_WRITE;
 	struct store_position seen = rq->seen;
 	bool includes;
 	int err;
@@ -594,7 +574,7 @@ static int check_position(struct rsm *r, const struct request *rq)
 		return 0;
 
 	/* A term is never rolled back, so this replica merely lags behind a majority. */
-	if (rq->type == STORE_POLL && seen.term == r->stream.term)
+	if (may_lag && seen.term == r->stream.term)
 		seen.index = 0;
 
 	err = origin_includes(r, &seen, &includes);
@@ -622,6 +602,15 @@ static void hold_back(struct rsm *r, const struct request *rq)
 		calls_decline(r, rq);
 }
 
+int calls_check_origin(struct rsm *r, const struct request *rq)
+{
+	if (origin_holds_back(r, rq, rq->type, rq->client)) {
+		hold_back(r, rq);
+		return 1;
+	}
+	return check_position(r, rq);
+}
+
 /* Return whether @rq is complete only with the replies of a majority. */
 static bool needs_majority(const struct request *rq)
 {
@@ -632,9 +621,12 @@ static int dispatch(struct rsm *r, const struct request *rq)
 {
 	int declined;
 
-	/* A write is checked only after the search for an earlier attempt (SP3). */
-	if (rq->type != STORE_WRITE &&
-	    !version_admits(r, rq->type, rq->version)) {
+	if (rq->lookup)
+		return reply_from_log(r, rq);
+	if (rq->type == STORE_WRITE)
+		return write_call(r, rq);
+
+	if (!version_admits(r, rq->type, rq->version)) {
 		reply_rejected(r, rq, needs_majority(rq));
 		return 0;
 	}
@@ -642,17 +634,10 @@ static int dispatch(struct rsm *r, const struct request *rq)
 	if (rq->type == STORE_ADMIN)
 		return admin_request(r, rq);
 
-	if (origin_holds_back(r, rq, rq->type, rq->client)) {
-		hold_back(r, rq);
-		return 0;
-	}
-
-	declined = check_position(r, rq);
+	declined = calls_check_origin(r, rq);
 	if (declined)
 		return declined < 0 ? declined : 0;
 
-	if (rq->type == STORE_WRITE)
-		return write_call(r, rq);
 	if (rq->type == STORE_POLL)
 		return hold_poll(r, rq);
 	return read_call(r, rq);
@@ -705,18 +690,19 @@ static bool is_unknown(const struct rsm *r, const struct request *rq)
 int calls_execute(struct rsm *r, uint32_t query, struct rbuf body)
 {
 	struct request rq = { .query = query };
+	unsigned int flags;
 	uint64_t began_us;
 	int err;
 
 	rq.from = store_get_addr(&body);
-	rq.reader = get_num(&body, 1);
+	flags = get_num(&body, 1);
+	rq.reader = flags & CALL_FROM_READER;
+	rq.oversized = flags & CALL_OVERSIZED;
+	rq.lookup = flags & CALL_LOOKUP;
 
-	/* The sequencer has checked that, but the version may have risen since. */
-	if (!parse_request(&rq, body) || !needs_majority(&rq) ||
-	    is_unknown(r, &rq)) {
-		calls_explain(r, &rq, STORE_REFUSED, MALFORMED);
-		return 0;
-	}
+	/* The sequencer numbers no such record, and none may be skipped. */
+	if (!parse_request(&rq, body) || !needs_majority(&rq))
+		return REJOIN;
 
 	if (!rq.reader) {
 		readers_note_contention(r);
@@ -738,10 +724,8 @@ static int try_out_read(struct rsm *r, const struct request *rq)
 	if (rq->type != STORE_READ || !r->sequencer.active)
 		return 0;
 
-	if (!version_admits(r, rq->type, rq->version)) {
-		r->rejection.reason = 0;
+	if (!version_admits(r, rq->type, rq->version))
 		return 0;
-	}
 
 	r->result.len = 0;
 	return run_query(r, rq);

@@ -15,6 +15,9 @@
  * A disk whose writes fail has nothing to gain from being filled again. Its replica keeps
  * the files, and tries to open them from time to time. So does any damaged replica while no
  * majority serves, since only a majority can vouch for all that the disk has acknowledged.
+ *
+ * A replica whose disk is full waits in the same way, until there is room (SP5). Its files are
+ * intact, so nothing is recorded, scrubbed or refilled.
  */
 #include <inttypes.h>
 #include <stdio.h>
@@ -32,6 +35,8 @@
 #define OUTVOTED_MAX 3
 /* The wait between two attempts to open a failing disk doubles up to this. */
 #define RETRY_TICKS_MAX 32
+/* The wait of a replica that has found its disk full again since it last served. */
+#define FULL_AGAIN_TICKS 5
 
 void damage_record_put(struct wbuf *b, const struct rsm *r)
 {
@@ -67,6 +72,8 @@ static enum damage_kind kind_of(const struct rsm *r, int err)
 		return r->damage.outvoted ? DAMAGE_OUTVOTED : DAMAGE_CORRUPT;
 	if (err == -EIO && (db_write_failed(&r->db) || r->stamp_failed))
 		return DAMAGE_FAILING;
+	if (err == -ENOSPC)
+		return DAMAGE_FULL;
 	return DAMAGE_NONE;
 }
 
@@ -105,6 +112,26 @@ static void take_cause(struct rsm *r)
 		 gsock_loop_error(r->loop));
 }
 
+static void wait_for_room(struct rsm *r)
+{
+	struct damage *d = &r->damage;
+
+	/* The room may not suffice for catching up, and each attempt loads the others. */
+	d->delay_ticks = d->was_full ? FULL_AGAIN_TICKS : 0;
+	d->retry_ticks = 1;
+	if (!d->was_full)
+		db_warn("%s/" DB_FILE
+			": the disk is full: free some space. The "
+			"replica does not vote until then",
+			r->dir);
+	d->was_full = true;
+
+	volume_release_reserve(r);
+	log_close(r, true);
+	damage_free_space(r);
+	r->phase = DAMAGED;
+}
+
 void damage_enter(struct rsm *r, int err)
 {
 	struct damage *d = &r->damage;
@@ -114,6 +141,11 @@ void damage_enter(struct rsm *r, int err)
 	d->ticks = 0;
 	d->store_serves = false;
 	take_cause(r);
+	if (d->kind == DAMAGE_FULL) {
+		wait_for_room(r);
+		return;
+	}
+
 	count_relapse(r);
 	db_warn("replica %s of store %s is damaged: %s", r->name, r->store,
 		d->cause);
@@ -145,8 +177,9 @@ static bool is_held_back(const struct damage *d)
 
 static bool wants_refill(const struct damage *d)
 {
-	return d->kind != DAMAGE_FAILING && !is_held_back(d) &&
-	       !has_given_up(d);
+	if (d->kind == DAMAGE_FAILING || d->kind == DAMAGE_FULL)
+		return false;
+	return !is_held_back(d) && !has_given_up(d);
 }
 
 int damage_report(struct rsm *r)
@@ -158,6 +191,7 @@ int damage_report(struct rsm *r)
 	put_num(&b, r->stamp.term, 8);
 	put_num(&b, r->stamp.index, 8);
 	put_num(&b, wants_refill(&r->damage), 1);
+	put_num(&b, r->damage.kind == DAMAGE_FULL, 1);
 	damage_record_put(&b, r);
 	put_text(&b, r->damage.cause);
 	return rsm_multicast(r, &b);
@@ -192,6 +226,10 @@ static int damage_reopen(struct rsm *r)
 	int err;
 
 	err = log_open(r);
+
+	/* Damage behind a full disk has yet to be recorded and reported. */
+	if (d->kind == DAMAGE_FULL && damage_explains(r, err))
+		return err;
 	if (err) {
 		d->kind = kind_of(r, err) ?: DAMAGE_FAILING;
 		d->outvoted = false;
@@ -199,19 +237,24 @@ static int damage_reopen(struct rsm *r)
 		return try_later(r, err);
 	}
 
+	if (d->kind != DAMAGE_FULL)
+		d->repaired_ms = kit_now(r->loop) ?: 1;
 	d->kind = DAMAGE_NONE;
-	d->repaired_ms = kit_now(r->loop) ?: 1;
 	return REJOIN;
 }
 
-static bool should_reopen(const struct damage *d)
+static bool should_reopen(struct rsm *r)
 {
+	const struct damage *d = &r->damage;
+
 	if (d->delay_ticks)
 		return false;
 
 	/* No majority offers a refill, and a read may have failed only for a while. */
 	if (d->kind == DAMAGE_CORRUPT)
 		return d->ticks > SILENT_TICKS;
+	if (d->kind == DAMAGE_FULL)
+		return volume_has_room(r);
 	return d->kind == DAMAGE_FAILING;
 }
 
@@ -227,7 +270,7 @@ int damage_tick(struct rsm *r)
 		d->delay_ticks--;
 
 	/* As after a restart, the checkpoint of the start writes all that is in doubt (R1). */
-	if (should_reopen(d)) {
+	if (should_reopen(r)) {
 		err = damage_reopen(r);
 		if (err)
 			return err;
@@ -333,7 +376,7 @@ static bool all_members_are_damaged(const struct rsm *r)
 	const struct peer *p;
 
 	for_each_peer(p, r)
-		if (!p->damaged && p != rsm_self(r))
+		if ((!p->damaged || p->full) && p != rsm_self(r))
 			return false;
 	return true;
 }
@@ -352,6 +395,15 @@ void damage_explain(const struct rsm *r, char reason[REASON_MAX])
 {
 	const struct damage *d = &r->damage;
 	int len;
+
+	if (d->kind == DAMAGE_FULL) {
+		snprintf(
+			reason, REASON_MAX,
+			"%s does not vote, because the disk is full: free some "
+			"space for %s/" DB_FILE ". It then returns by itself",
+			r->name, r->dir);
+		return;
+	}
 
 	len = snprintf(reason, REASON_MAX, "%s is damaged: %s. ", r->name,
 		       d->cause);
@@ -392,7 +444,7 @@ bool damage_is_reported(const struct rsm *r)
 	const struct peer *p;
 
 	for_each_peer(p, r)
-		if (p->damaged)
+		if (p->damaged && !p->full)
 			return true;
 	return false;
 }
@@ -420,18 +472,20 @@ int damage_take_report(struct rsm *r, struct peer *p, struct rbuf msg)
 	uint64_t term = get_num(&msg, 8);
 	uint64_t index = get_num(&msg, 8);
 	bool refill = get_num(&msg, 1);
+	bool full = get_num(&msg, 1);
 	struct damage_record record = damage_record_get(&msg);
 	const char *cause = get_text(&msg, CAUSE_MAX);
 
 	if (!rbuf_done(&msg))
 		return 0;
 
-	if (!p->damaged && p != rsm_self(r)) {
+	if (!full && !p->damaged && p != rsm_self(r)) {
 		db_warn("replica %s of store %s reports damage: %s", p->name,
 			r->store, cause);
 		forget_verification(r);
 	}
 	p->damaged = true;
+	p->full = full;
 	p->wants_refill = refill;
 	p->record = record;
 	p->disk_id = disk_id;

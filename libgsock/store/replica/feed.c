@@ -336,10 +336,8 @@ static int admit(struct rsm *r, struct peer *p)
 	int err;
 
 	/* A follower executes a record before the sequencer does, so it may be ahead. */
-	while (same_term && feed->index > r->disk.index) {
-		/* The two have admitted different calls, which a recovery settles (R16). */
-		if (TAILQ_EMPTY(&r->sequencer.queue))
-			return recover_close(r);
+	while (same_term && feed->index > r->disk.index &&
+	       !TAILQ_EMPTY(&r->sequencer.queue)) {
 		err = sequencer_execute_next(r);
 		if (err)
 			return err;
@@ -379,7 +377,7 @@ int feed_send(struct rsm *r)
 
 	for_each_peer(p, r) {
 		err = send_to(r, p);
-		if (err || !r->sequencer.active)
+		if (err)
 			return err;
 	}
 	return 0;

@@ -41,22 +41,14 @@ int follow_start(struct rsm *r)
 
 /* ---- executing records ---- */
 
-/* Log @entry, which cannot be rejected. */
-static int log_decided(struct rsm *r, const struct entry *entry)
+/* Log and apply @entry, for which no client awaits a reply. */
+static int log_without_reply(struct rsm *r, const struct entry *entry)
 {
-	/* Unlike a call that adds data, a proposal may use the whole reserve file. */
-	bool own_commit = entry->kind != ENTRY_CALL && volume_is_tight(r);
 	int err;
 
 	err = volume_make_room(r, entry);
 	if (err)
 		return err;
-
-	if (own_commit) {
-		err = calls_flush(r);
-		if (err)
-			return err;
-	}
 
 	err = log_begin(r);
 	if (err)
@@ -64,37 +56,30 @@ static int log_decided(struct rsm *r, const struct entry *entry)
 	err = log_append(r, entry);
 	if (err)
 		return err;
-	return own_commit ? calls_flush(r) : calls_flush_if_full(r);
+	return calls_flush_if_full(r);
 }
 
-/* Log the entry that a replica has proposed, unless the proposal is out of date. */
+/* Log the entry that a replica has proposed. */
 static int take_proposal(struct rsm *r, struct rbuf b)
 {
 	struct entry entry = { .term = r->disk.term };
 	uint64_t durable = get_num(&b, 8);
 	uint64_t durable_hash = get_num(&b, 8);
-	uint64_t term, roster_index;
 	int err;
 
 	entry.kind = get_num(&b, 1);
-	term = get_num(&b, 8);
-	roster_index = get_num(&b, 8);
-	entry.data = b;
-	if (b.failed || entry.kind == ENTRY_CALL || term != r->disk.term)
-		return 0;
 
-	/*
-	 * Of several changes to one roster, only the first applies. The majorities
-	 * of two different successors need not intersect (R8).
-	 */
-	if (entry.kind == ENTRY_ROSTER && roster_index != r->disk.roster_index)
-		return 0;
+	/* The sequencer has checked the term and the roster of the proposer. */
+	get_bytes(&b, 2 * 8);
+	entry.data = b;
+	if (b.failed)
+		return REJOIN;
 
 	r->dirty = true;
 	err = ack_learn_durable(r, durable, durable_hash);
 	if (err)
 		return err;
-	return log_decided(r, &entry);
+	return log_without_reply(r, &entry);
 }
 
 int follow_execute(struct rsm *r, enum record_kind kind, struct rbuf body,
@@ -119,6 +104,9 @@ static int take_entry(struct rsm *r, struct rbuf b)
 	entry.kind = get_num(&b, 8);
 	entry.client = get_num(&b, 8);
 	entry.seq = get_num(&b, 8);
+	entry.search_from = get_num(&b, 8);
+	entry.version = get_num(&b, 8);
+	entry.oversized = get_num(&b, 8);
 	entry.data = b;
 	if (b.failed || index != r->disk.index + 1 ||
 	    entry.term < r->disk.term || entry.term > r->stream.term)
@@ -126,7 +114,7 @@ static int take_entry(struct rsm *r, struct rbuf b)
 
 	r->stream.live = false;
 	r->dirty = true;
-	err = log_decided(r, &entry);
+	err = log_without_reply(r, &entry);
 	if (err || durable <= r->disk.durable)
 		return err;
 
@@ -183,7 +171,7 @@ static int take_record(struct rsm *r, enum record_kind kind, uint64_t position,
 
 static bool is_read(enum record_kind kind, struct rbuf body)
 {
-	/* The address and the role of the client precede the request. */
+	/* The address of the client and the flags precede the request. */
 	store_get_addr(&body);
 	get_num(&body, 1);
 	return kind == RECORD_CALL && get_num(&body, 1) != STORE_WRITE;

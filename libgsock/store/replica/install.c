@@ -140,7 +140,6 @@ static int accept_state(struct rsm *r, struct install *in)
 		return err;
 	in->accepted = true;
 
-	volume_limit_transfer(r);
 	err = empty_tables(r);
 	if (err)
 		return err;

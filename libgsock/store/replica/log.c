@@ -23,9 +23,10 @@
 static const char schema[] =
 	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
 	" durable, roster_index, roster, copied, disk_id, version, quota,"
-	" capacity, log_limit, local_sums, checksum);"
+	" local_sums, checksum);"
 	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
-	" hash, sums, result, data);"
+	" search_from, version, oversized, hash, sums, rejection, result,"
+	" data);"
 	"CREATE TABLE terms (idx INTEGER PRIMARY KEY, term);";
 
 /* The columns of the table "replica", which has one row. */
@@ -44,8 +45,6 @@ enum {
 	COLUMN_DISK_ID,
 	COLUMN_VERSION,
 	COLUMN_QUOTA,
-	COLUMN_CAPACITY,
-	COLUMN_LOG_LIMIT,
 	COLUMN_LOCAL_SUMS,
 	COLUMN_CHECKSUM,
 };
@@ -56,10 +55,11 @@ _Static_assert(COLUMN_CHECKSUM == SUMMARY_CHECKSUM, "see source.c");
 static const char *const statements[SQL_COUNT] = {
 	[SQL_BEGIN] = "BEGIN",
 	[SQL_COMMIT] = "COMMIT",
-	[SQL_APPEND] = "INSERT INTO log VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
-	[SQL_FIND] =
-		("SELECT idx, result, hash FROM log WHERE idx > ?"
-		 " AND client = ? AND seq = ? AND kind = 0 ORDER BY idx DESC"),
+	[SQL_APPEND] = ("INSERT INTO log VALUES"
+			" (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"),
+	[SQL_FIND] = ("SELECT idx, result, hash FROM log WHERE idx >= ?"
+		      " AND client = ? AND seq = ? AND kind = 0"
+		      " AND rejection = 0 ORDER BY idx DESC"),
 	[SQL_HASH] = "SELECT hash FROM log WHERE idx = ?",
 	[SQL_FEED] = "SELECT * FROM log WHERE idx > ?",
 };
@@ -77,7 +77,6 @@ void disk_put(struct wbuf *b, const struct disk *disk)
 	put_num(b, disk->roster_index, 8);
 	put_num(b, store_version_number(disk->version), 4);
 	put_num(b, disk->quota, 8);
-	room_put(b, &disk->room);
 	put_num(b, disk->copied, 1);
 	roster_put(b, &disk->roster);
 }
@@ -95,7 +94,6 @@ void disk_get(struct rbuf *b, struct disk *disk)
 	disk->roster_index = get_num(b, 8);
 	disk->version = store_version_of(get_num(b, 4));
 	disk->quota = get_num(b, 8);
-	room_get(b, &disk->room);
 	disk->copied = get_num(b, 1);
 	roster_get(b, &disk->roster);
 
@@ -123,7 +121,7 @@ int log_callback(struct rsm *r, int err)
 		return err;
 
 	/* Later calls of SQLite may have overwritten this error. */
-	if (r->db.full)
+	if (db_is_full(&r->db))
 		return kit_fail(r->loop, -ENOSPC, "%s: the disk is full",
 				r->db.path);
 
@@ -205,15 +203,9 @@ int log_commit(struct rsm *r)
 			return err;
 	}
 
-	/* The state has grown since its calls were admitted, and needs a larger reserve. */
-	if (r->db.available_floor)
-		volume_protect_reserve(r);
-
 	r->batch = false;
 	r->batch_bytes = 0;
 	err = db_step(&r->db, r->sql[SQL_COMMIT], "");
-	r->db.reserve_floor = 0;
-	r->db.available_floor = 0;
 	if (err)
 		return err;
 	return log_committed(r);
@@ -254,20 +246,17 @@ int log_save(struct rsm *r)
 
 	r->local_sums_changed = false;
 	r->saved_durable = d->durable;
-	err = db_exec(&r->db,
-		      "REPLACE INTO replica (rowid, type, store, name, fenced,"
-		      " id, parent, promised, durable, roster_index, roster,"
-		      " copied, disk_id, version, quota, capacity, log_limit, "
-		      "local_sums)"
-		      " VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?,"
-		      " ?, ?)",
-		      "tttnnnnnbnnnnnnb", r->ops->type, r->store, r->name,
-		      d->id, d->parent, d->promised, d->durable,
-		      d->roster_index, rbuf_of(roster.data, roster.len),
-		      (uint64_t)d->copied, d->disk_id,
-		      store_version_number(d->version), d->quota,
-		      d->room.capacity, d->room.log,
-		      rbuf_of(sums.data, sums.len));
+	err = db_exec(
+		&r->db,
+		"REPLACE INTO replica (rowid, type, store, name, fenced,"
+		" id, parent, promised, durable, roster_index, roster,"
+		" copied, disk_id, version, quota, local_sums)"
+		" VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+		"tttnnnnnbnnnnb", r->ops->type, r->store, r->name, d->id,
+		d->parent, d->promised, d->durable, d->roster_index,
+		rbuf_of(roster.data, roster.len), (uint64_t)d->copied,
+		d->disk_id, store_version_number(d->version), d->quota,
+		rbuf_of(sums.data, sums.len));
 	if (!err)
 		err = seal_summary(r);
 out:
@@ -423,16 +412,78 @@ static int apply_compaction(struct rsm *r, struct rbuf data)
 	return log_delete_before(r, first);
 }
 
+int log_find_call(struct rsm *r, uint64_t from, uint64_t client, uint64_t seq,
+		  uint64_t *index)
+{
+	sqlite3_stmt *row = r->sql[SQL_FIND];
+	int found;
+
+	*index = 0;
+	found = db_step(&r->db, row, "nnn", from, client, seq);
+	if (found <= 0)
+		return found;
+
+	*index = sqlite3_column_int64(row, 0);
+	sqlite3_reset(row);
+	return 0;
+}
+
+/* Reject the retry @e, unless it is certain that no earlier attempt was executed (R7). */
+static int check_retry(struct rsm *r, const struct entry *e)
+{
+	uint64_t index;
+	int err;
+
+	err = log_find_call(r, e->search_from, e->client, e->seq, &index);
+	if (err)
+		return err;
+	if (index) {
+		r->rejection.reason = STORE_DUPLICATE;
+		return 0;
+	}
+
+	/*
+	 * The entry may have been deleted, so the outcome is unknown. After a rollback,
+	 * the next retry might not search far enough back.
+	 */
+	if (e->search_from < r->first || e->search_from > r->disk.index)
+		r->rejection.reason = STORE_EXPIRED;
+	return 0;
+}
+
+/*
+ * Execute the call @e, or set @r->rejection. The outcome depends only on the entry and the
+ * state, so a replica that catches up decides by itself, and can outvote its source.
+ */
+static int apply_call(struct rsm *r, uint64_t index, const struct entry *e)
+{
+	int err;
+
+	/* The search comes first, since other rejections say that no attempt has run. */
+	if (e->search_from) {
+		err = check_retry(r, e);
+		if (err || r->rejection.reason)
+			return err;
+	}
+	if (!version_admits(r, STORE_WRITE, store_version_of(e->version)) ||
+	    !space_admits_result(r))
+		return 0;
+
+	r->call = e;
+	err = r->ops->apply(r->arg, index, false, e->data, &r->result);
+	r->call = NULL;
+	return log_callback(r, err);
+}
+
 static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
 {
-	bool submitted = e->kind != ENTRY_CALL;
 	int err;
 
 	switch (e->kind) {
 	case ENTRY_CALL:
+		return apply_call(r, index, e);
 	case ENTRY_SUBMITTED:
-		err = r->ops->apply(r->arg, index, submitted, e->data,
-				    &r->result);
+		err = r->ops->apply(r->arg, index, true, e->data, &r->result);
 		return log_callback(r, err);
 	case ENTRY_ROSTER:
 		return apply_roster(r, e->data);
@@ -442,8 +493,6 @@ static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
 		return version_apply(r, e->data);
 	case ENTRY_QUOTA:
 		return space_apply_quota(r, e->data);
-	case ENTRY_ROOM:
-		return space_apply_room(r, e->data);
 	default:
 		return log_fail_unknown(r, e->kind);
 	}
@@ -462,8 +511,12 @@ static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
 		[LOG_KIND] = db_integer(e->kind),
 		[LOG_CLIENT] = db_integer(e->client),
 		[LOG_SEQ] = db_integer(e->seq),
+		[LOG_SEARCH_FROM] = db_integer(e->search_from),
+		[LOG_VERSION] = db_integer(e->version),
+		[LOG_OVERSIZED] = db_integer(e->oversized),
 		[LOG_HASH] = { .type = SQLITE_NULL },
 		[LOG_SUMS] = db_bytes(sums),
+		[LOG_REJECTION] = db_integer(r->rejection.reason),
 		db_bytes(result),
 		db_bytes(e->data),
 	};
@@ -493,15 +546,10 @@ int log_append(struct rsm *r, const struct entry *e)
 	}
 
 	result->len = 0;
+	r->rejection = (struct rejection){};
 	err = apply_entry(r, index, e);
 	if (err)
 		return err;
-
-	/* The state machine has changed nothing, and the call takes no space (SP3). */
-	if (r->rejection.reason) {
-		r->disk.index--;
-		return 0;
-	}
 
 	/* One surplus byte suffices to remember that the result was too big. */
 	if (result->len > GSOCK_CALL_MAX)
@@ -566,8 +614,6 @@ static int parse_summary(struct rsm *r, sqlite3_stmt *row)
 	d->version =
 		store_version_of(sqlite3_column_int64(row, COLUMN_VERSION));
 	d->quota = sqlite3_column_int64(row, COLUMN_QUOTA);
-	d->room.capacity = sqlite3_column_int64(row, COLUMN_CAPACITY);
-	d->room.log = sqlite3_column_int64(row, COLUMN_LOG_LIMIT);
 
 	err = check_owner(r, row);
 	if (err)
@@ -657,8 +703,7 @@ static bool disk_is_consistent(const struct disk *d)
 /* Make @r->disk and the sums those of an empty database. */
 static void forget_disk(struct rsm *r)
 {
-	r->disk = (struct disk){ .version = version_oldest(r),
-				 .room = { CAPACITY_MAX, LOG_LIMIT_MAX } };
+	r->disk = (struct disk){ .version = version_oldest(r) };
 	r->sums = (struct sums){};
 	r->local_sums_changed = false;
 	scrub_restart_table(r);
@@ -708,9 +753,6 @@ int log_roll_back(struct rsm *r)
 	}
 	r->batch = false;
 	r->result.len = 0;
-	r->rejection.reason = 0;
-	r->db.reserve_floor = 0;
-	r->db.available_floor = 0;
 
 	err = log_begin(r);
 	if (err)
@@ -770,42 +812,21 @@ static int check_stamp(struct rsm *r)
 	return 0;
 }
 
-/* Fail unless the last entry of @kind, if the log has one, has the data in @expected. */
-static int check_last_entry(struct rsm *r, enum entry_kind kind,
-			    const struct wbuf *expected)
+/* With another quota, this replica would admit other writes than the rest. */
+static int check_quota(struct rsm *r)
 {
+	uint64_t quota = htobe64(r->disk.quota);
 	uint64_t differs;
 	int err;
-
-	if (expected->failed)
-		return rsm_nomem(r);
 
 	err = db_num(&r->db, &differs,
 		     "SELECT data != ? FROM log WHERE kind = ?"
 		     " ORDER BY idx DESC LIMIT 1",
-		     "bn", rbuf_of(expected->data, expected->len),
-		     (uint64_t)kind);
+		     "bn", rbuf_of(&quota, sizeof(quota)),
+		     (uint64_t)ENTRY_QUOTA);
 	if (err)
 		return err;
 	return differs ? fail_corrupt(r) : 0;
-}
-
-/* With other limits, this replica would admit other writes than the rest. */
-static int check_limits(struct rsm *r)
-{
-	struct wbuf quota = {}, room = {};
-	int err;
-
-	put_num(&quota, r->disk.quota, 8);
-	room_put(&room, &r->disk.room);
-
-	err = check_last_entry(r, ENTRY_QUOTA, &quota);
-	if (!err)
-		err = check_last_entry(r, ENTRY_ROOM, &room);
-
-	free(quota.data);
-	free(room.data);
-	return err;
 }
 
 /* A lost write can leave a former summary beside the current log. */
@@ -822,7 +843,7 @@ static int check_summary(struct rsm *r)
 	if (last_roster)
 		return fail_corrupt(r);
 
-	return check_limits(r);
+	return check_quota(r);
 }
 
 /* This finds what has happened to the files while no process had them open. */
@@ -907,7 +928,6 @@ static int activate(struct rsm *r, bool empty)
 	if (!sql)
 		return rsm_nomem(r);
 
-	db_use_reserve(&r->db, true);
 	err = db_activate(&r->db, APPLICATION_ID, empty ? sql : "");
 	sqlite3_free(sql);
 	if (err)
@@ -997,18 +1017,18 @@ void log_close(struct rsm *r, bool damaged)
 {
 	scrub_stop(r);
 	log_finalize(r);
-	if (damaged) {
-		if (r->ops->unload)
-			r->ops->unload(r->arg);
+	if (damaged && r->ops->unload)
+		r->ops->unload(r->arg);
+
+	/* The files of a full disk are intact, and a checkpoint frees the write-ahead log. */
+	if (damaged && r->damage.kind != DAMAGE_FULL)
 		db_abandon(&r->db);
-		r->volume.wal_limit = 0;
-	} else {
-		volume_close(r);
-	}
+	else
+		db_close(&r->db);
+	r->volume.wal_limit = 0;
 
 	stamp_close(r);
 	r->batch = false;
-	r->rejection.reason = 0;
 	r->sums_failed = false;
 	r->stamp_failed = false;
 }

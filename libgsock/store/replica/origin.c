@@ -176,7 +176,7 @@ void origin_get(struct rsm *r, const struct request *rq)
 	store_put_origin(&r->result, origin_of(r));
 	put_num(&r->result, highest_number(r), 8);
 	put_num(&r->result, r->disk.quota, 8);
-	put_num(&r->result, r->disk.room.capacity, 8);
+	put_num(&r->result, space_capacity(r), 8);
 	calls_reply(r, rq, STORE_OK, 0);
 }
 

@@ -22,7 +22,6 @@
  * @ops: the program's callbacks
  * @arg: their argument
  * @saved: the index of the snapshot
- * @saved_bytes: its size
  * @may_have_shrunk: a command without growth has followed it
  * @reclaiming: a new one has been asked for
  * @rows: inserts or yields the rows of the snapshot, while a stream is open
@@ -36,7 +35,6 @@ struct gsock_replica {
 	struct gsock_replica_ops ops;
 	void *arg;
 	uint64_t saved;
-	uint64_t saved_bytes;
 	bool may_have_shrunk;
 	bool reclaiming;
 	sqlite3_stmt *rows;
@@ -63,7 +61,6 @@ static ssize_t write_snapshot(void *cookie, const char *data, size_t len)
 			db_step(&g->rsm->db, g->rows, "nb", g->saved, g->piece);
 	} while (rest.len && !g->error);
 
-	g->saved_bytes += len;
 	g->rsm->batch_bytes += len;
 	return len;
 }
@@ -135,7 +132,6 @@ static int save_snapshot(struct gsock_replica *g)
 	int err;
 
 	g->saved = rsm_index(g->rsm);
-	g->saved_bytes = 0;
 	g->may_have_shrunk = false;
 	err = db_exec(&g->rsm->db, "DELETE FROM snapshot", "");
 	if (err)
@@ -154,12 +150,6 @@ static int save_snapshot(struct gsock_replica *g)
 static int load_snapshot(struct gsock_replica *g)
 {
 	int err;
-
-	/* The program need not read its snapshot to the end. */
-	err = db_num(&g->rsm->db, &g->saved_bytes,
-		     "SELECT sum(length(data)) FROM snapshot", "");
-	if (err)
-		return err;
 
 	err = prepare_stream(g, "SELECT data FROM snapshot ORDER BY seq");
 	if (err)
@@ -276,7 +266,7 @@ static int replay(struct gsock_replica *g)
 
 	err = db_prepare(&g->rsm->db,
 			 "SELECT idx, data, result FROM log"
-			 " WHERE idx > ? AND kind = 0",
+			 " WHERE idx > ? AND kind = 0 AND rejection = 0",
 			 &log);
 	if (err)
 		return err;
@@ -397,22 +387,9 @@ static unsigned int oldest_request(void *arg, unsigned int version)
 static void usage(void *arg, struct rsm_usage *usage)
 {
 	struct gsock_replica *g = arg;
-	uint64_t unsaved;
 
 	if (g->ops.state_size)
 		usage->live = g->ops.state_size(g->arg);
-	unsaved = usage->live - MIN(usage->live, g->saved_bytes);
-
-	/* The log can be compacted only if a new snapshot fits into the WAL. */
-	usage->cleanup = MAX(usage->live, g->saved_bytes);
-	usage->cleanup += usage->cleanup / 8;
-
-	/* Its checkpoint then adds what the last snapshot lacks. */
-	usage->cleanup += unsaved;
-
-	/* The rows of a snapshot take about a sixteenth more than their data. */
-	usage->snapshot = usage->live + unsaved;
-	usage->snapshot += usage->snapshot / 16;
 }
 
 /* What the program has deleted stays on the disk until the next snapshot. */
@@ -480,7 +457,6 @@ int gsock_replica_new(struct gsock_loop *loop,
 				     .arg = arg };
 	g->machine.version = ops.version;
 	g->machine.min_version = ops.min_version;
-	g->machine.unmeasured = !ops.state_size;
 
 	*replica = g;
 	err = rsm_new(loop, &config, &g->machine, g, &g->rsm);

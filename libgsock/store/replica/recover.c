@@ -304,13 +304,13 @@ void recover_timer(struct kit_timer *timer)
  * @term: the term
  * @store: the id of the store, which is new if the disks are empty
  * @version: the version of such a new store
- * @room: what the disks of a majority can take
+ * @quota: its quota, or 0
  */
 struct opening {
 	uint64_t term;
 	uint64_t store;
 	struct store_version version;
-	struct room room;
+	uint64_t quota;
 };
 
 /* Log @roster as the first entry of the term of @opening, and commit it. */
@@ -342,7 +342,7 @@ static int log_opening(struct rsm *r, const struct opening *opening,
 	err = log_append(r, &entry);
 	if (err)
 		goto out;
-	err = space_begin_term(r, &opening->room);
+	err = opening->quota ? space_log_quota(r, opening->quota) : 0;
 	if (err)
 		goto out;
 	err = log_commit(r);
@@ -421,7 +421,7 @@ int recover_begin(struct rsm *r)
 		.term = r->election.ballot.term,
 		.store = r->disk.id ?: kit_random(r->loop) | 1,
 		.version = version_common(r),
-		.room = space_room_of_hellos(r),
+		.quota = r->disk.term ? 0 : space_default_quota(r),
 	};
 	struct wbuf b = {};
 	int err;
@@ -431,7 +431,7 @@ int recover_begin(struct rsm *r)
 	put_num(&b, opening.term, 8);
 	put_num(&b, opening.store, 8);
 	put_num(&b, store_version_number(opening.version), 4);
-	room_put(&b, &opening.room);
+	put_num(&b, opening.quota, 8);
 	err = send_and_free(r, NULL, &b);
 	if (err)
 		return err;
@@ -497,7 +497,7 @@ int recover_take_begin(struct rsm *r, const struct peer *p, struct rbuf msg)
 	opening.term = get_num(&msg, 8);
 	opening.store = get_num(&msg, 8);
 	opening.version = store_version_of(get_num(&msg, 4));
-	room_get(&msg, &opening.room);
+	opening.quota = get_num(&msg, 8);
 	if (!rbuf_done(&msg) || !opening.store || !is_new_term(r, opening.term))
 		return 0;
 
@@ -550,7 +550,7 @@ int recover_found(struct rsm *r, const struct roster *founders)
 
 int recover_force(struct rsm *r, uint64_t number)
 {
-	struct opening opening = { .room = r->volume.room };
+	struct opening opening = {};
 	struct roster roster;
 
 	/* This disk is the only voter of the new store. */

@@ -72,25 +72,12 @@ static inline uint64_t term_after(uint64_t term, uint64_t random)
 /* How long a majority waits for the other replicas, and a new term for a majority. */
 #define ABSENT_MS 1000
 
-/* The bounds of struct room. A store that has logged none has the upper ones. */
+/* The largest quota, and the capacity of a file system of unknown size. */
 #define CAPACITY_MAX (UINT64_C(1) << 50)
-#define LOG_LIMIT_MAX (512 << 20)
-#define LOG_LIMIT_MIN (32 << 10)
 /* One compaction deletes about so many bytes of the log, at most. */
 #define LOG_STEP_BYTES (16 << 20)
 /* While the log has room, it keeps the entries of so many ticks. */
 #define PAST_TICKS 10
-
-/**
- * struct room - what a disk can take besides its reserve, or what a majority can, in bytes
- * @capacity: the greatest size of the state, as in struct rsm_usage. For a state that has
- *	snapshots, it is 0 only if the next one does not fit.
- * @log: the greatest size of the log
- */
-struct room {
-	uint64_t capacity;
-	uint64_t log;
-};
 
 /**
  * struct roster - the disks that count for a majority, and the replicas that have them
@@ -123,8 +110,7 @@ struct roster {
  * @durable: the entries up to this index are on the disks of a majority
  * @roster_index: the index of the last ENTRY_ROSTER
  * @version: the version of the store after the last entry, and so of the tables
- * @quota: the operator's limit for the size of the state, or 0
- * @room: that of the last ENTRY_ROOM
+ * @quota: the limit for the size of the state, or 0
  * @copied: the files are a copy, and have not taken part in a term since. This only
  *	tells the operator why @disk_id is new.
  * @roster: the roster of that entry; without an entry, the founders that the operator
@@ -142,7 +128,6 @@ struct disk {
 	uint64_t roster_index;
 	struct store_version version;
 	uint64_t quota;
-	struct room room;
 	bool copied;
 	struct roster roster;
 };
@@ -228,6 +213,7 @@ enum damage_kind {
 	DAMAGE_CORRUPT, /* the files are not what was written */
 	DAMAGE_OUTVOTED, /* they are, but a majority has another state */
 	DAMAGE_FAILING, /* a write or a sync has failed */
+	DAMAGE_FULL, /* the files are intact, but a write has found no space */
 };
 
 /**
@@ -243,6 +229,7 @@ enum damage_kind {
  * @repaired_ms: the time of the last repair on the clock of kit_now(), or 0
  * @relapses: how often in a row damage has soon followed a repair
  * @times_outvoted: how often in that row the replica was outvoted
+ * @was_full: the disk was found full, and the replica has not served at a tick since
  * @emptied: the database was replaced by an empty one while the state machine ran
  */
 struct damage {
@@ -257,14 +244,30 @@ struct damage {
 	uint64_t repaired_ms;
 	unsigned int relapses;
 	unsigned int times_outvoted;
+	bool was_full;
 	bool emptied;
 };
 
 /* The column of the table "replica" that has the hash of its other columns. */
-#define SUMMARY_CHECKSUM 17
+#define SUMMARY_CHECKSUM 15
 
-/* The first columns of the table "log". The last one is the entry's data. */
-enum { LOG_INDEX, LOG_TERM, LOG_KIND, LOG_CLIENT, LOG_SEQ, LOG_HASH, LOG_SUMS };
+/*
+ * The first columns of the table "log". The last one is the entry's data. The sequencer
+ * determines the data and the columns before LOG_HASH, and each replica computes the others.
+ */
+enum {
+	LOG_INDEX,
+	LOG_TERM,
+	LOG_KIND,
+	LOG_CLIENT,
+	LOG_SEQ,
+	LOG_SEARCH_FROM,
+	LOG_VERSION,
+	LOG_OVERSIZED,
+	LOG_HASH,
+	LOG_SUMS,
+	LOG_REJECTION,
+};
 
 enum entry_kind {
 	ENTRY_CALL, /* a client's command */
@@ -273,26 +276,41 @@ enum entry_kind {
 	ENTRY_COMPACT, /* the index of the first entry to keep */
 	ENTRY_VERSION, /* the new version of the store */
 	ENTRY_QUOTA, /* the new quota */
-	ENTRY_ROOM, /* what the disks of a majority can take */
 };
 
-/* A log entry. @client and @seq identify an ENTRY_CALL. */
+/**
+ * struct entry - a log entry; the fields from @client to @oversized are 0 unless it is a call
+ * @term: the term in which it was numbered
+ * @kind: enum entry_kind
+ * @client: the client's random id
+ * @seq: the number of its call
+ * @search_from: for a retry, the lowest index that an earlier attempt may have; otherwise 0
+ * @version: store_version_number() of the request
+ * @oversized: the sequencer's database was too large for the quota; see space_is_oversized()
+ * @data: the command
+ */
 struct entry {
 	uint64_t term;
 	uint64_t kind;
 	uint64_t client;
 	uint64_t seq;
+	uint64_t search_from;
+	uint64_t version;
+	bool oversized;
 	struct rbuf data;
 };
 
 /* The kinds of records in STORE_FEED. Those up to RECORD_PROPOSAL form the stream. */
 enum record_kind {
-	RECORD_CALL, /* the address and the role of a client, and its request */
+	RECORD_CALL, /* the address of a client, flags, and its request */
 	RECORD_PROPOSAL, /* an entry that a replica wants to have logged */
 	RECORD_ENTRY, /* an entry of the sequencer's log, for a follower that lags */
 	RECORD_START, /* the stream continues after the position of this record */
 	RECORD_REFUSAL, /* the follower needs a full transfer */
 };
+
+/* The flags of a RECORD_CALL, which stand for the fields of struct request. */
+enum { CALL_FROM_READER = 1, CALL_OVERSIZED = 2, CALL_LOOKUP = 4 };
 
 /**
  * struct stream_record - a call or a proposal in the sequencer's queue
@@ -361,7 +379,10 @@ struct feed {
  * @queue: the records that it has yet to execute
  * @bytes: their size
  * @reader_bytes: the part of that which is from readers
+ * @write_bytes: the part that is from the writes of clients
  * @last: the position of the last record that was queued
+ * @roster_position: that of the last change of the roster
+ * @origin_position: that of the last such change that has another origin
  * @run: sends a proposal that was made outside a batch
  * @retries: a hash table of the clients that have repeated a write, or NULL
  * @nretries: their number
@@ -379,7 +400,10 @@ struct sequencer {
 	TAILQ_HEAD(, stream_record) queue;
 	size_t bytes;
 	size_t reader_bytes;
+	size_t write_bytes;
 	uint64_t last;
+	uint64_t roster_position;
+	uint64_t origin_position;
 	struct kit_timer run;
 	struct retry *retries;
 	size_t nretries;
@@ -567,14 +591,12 @@ struct election {
  * struct claim - what an ACK says about its sender's log
  * @index: its last index, or 0 if there is no claim
  * @hash: the hash at that index
- * @position: the position in the stream that has led there, or 0 if that is unknown
  * @durable: its durable index
  * @durable_hash: the hash at that index
  */
 struct claim {
 	uint64_t index;
 	uint64_t hash;
-	uint64_t position;
 	uint64_t durable;
 	uint64_t durable_hash;
 };
@@ -592,6 +614,7 @@ struct claim {
  * @differs: at a later index it was not
  * @scrubbed: its last ACK says that it has passed a scrub since damage was reported
  * @damaged: it has reported damage, and @disk has only the term and index of its stamp
+ * @full: that report only says that its disk is full
  * @wants_refill: its last report asks to give up its disk, and awaits a release
  * @record: its history of damage
  * @saved: what it has saved aside
@@ -604,7 +627,7 @@ struct claim {
  * @slow_ranks: has a bit for the rank of each member that its last VOTE names as slow
  * @disk: the disk in its last VOTE
  * @newest: the newest version that it supports, or 0 until it has sent a message
- * @room: what its disk can take, as of its last message
+ * @capacity: the largest quota that fits its file system, as of its last message
  * @feed: what the sequencer has sent to it
  * @timing: how fast it responds
  */
@@ -620,6 +643,7 @@ struct peer {
 	bool differs;
 	bool scrubbed;
 	bool damaged;
+	bool full;
 	bool wants_refill;
 	struct damage_record record;
 	struct saved_list saved;
@@ -632,7 +656,7 @@ struct peer {
 	unsigned int slow_ranks;
 	struct disk disk;
 	struct store_version newest;
-	struct room room;
+	uint64_t capacity;
 	struct feed feed;
 	struct timing timing;
 };
@@ -654,6 +678,8 @@ struct peer {
  * @data: the command
  * @reader: as in struct kit_msg
  * @owner: likewise, but not set if the sequencer has forwarded the request
+ * @oversized: as in struct entry; set only in the stream
+ * @lookup: the sequencer has found this retry in its log, so it only reads its result
  */
 struct request {
 	struct kit_addr from;
@@ -671,6 +697,8 @@ struct request {
 	struct rbuf data;
 	bool reader;
 	bool owner;
+	bool oversized;
+	bool lookup;
 };
 
 /**
@@ -727,29 +755,21 @@ struct rejection {
 
 /**
  * struct space - what a replica remembers about the limits of its store
- * @proposed: an ENTRY_ROOM was proposed since the last tick
- * @reclaimed: likewise, the state machine was asked to make room
+ * @reclaimed: the state machine was asked to make room since the last tick
  * @history_blocks: a call waits for the compaction of the history
  * @was_full: the last line in the log has said that the store is full
  * @refused: the growth of the last call that did not fit, if that was recently
  * @refused_at: the value of @ticks at that call
- * @stalled: the voters that have lacked the space to catch up, as bits by roster position
- * @stalled_at: the durable index, which has not changed since the first of them said so
- * @stands_aside: this replica has left because of them, and has not joined again (SP7)
  * @quota_index: the last ENTRY_QUOTA is at or before this index
  * @ticks: counts the ticks of service
  * @past: the last index at each of the recent ones
  */
 struct space {
-	bool proposed;
 	bool reclaimed;
 	bool history_blocks;
 	bool was_full;
 	uint64_t refused;
 	unsigned int refused_at;
-	unsigned int stalled;
-	uint64_t stalled_at;
-	bool stands_aside;
 	uint64_t quota_index;
 	unsigned int ticks;
 	uint64_t past[PAST_TICKS];
@@ -758,41 +778,27 @@ struct space {
 /**
  * struct volume - this replica's use of its file system; all sizes are in bytes
  * @measured: the last index when the following fields were set
- * @fs: the file system
  * @used: the pages of the database that are in use
  * @unused: its free pages
  * @state_bytes: @used, without the log
- * @reserve: the size that the reserve file should have
- * @reserved: the size that it has
- * @shortage: what the replica lacks for its whole reserve
- * @room: what it reports
+ * @capacity: the largest quota that fits the file system
  * @wal_limit: the size of the write-ahead log that causes a checkpoint
- * @was_low: a line in the log has reported the shortage
  * @ticked: the last index at the last tick
  * @vacuum_pays: enough pages were free at that tick
  * @vacuum: starts the next step of the vacuum
  * @must_truncate: the vacuum has ended, but the file has not shrunk yet
- * @failures: commits that have recently failed for lack of space
- * @good_ticks: ticks of service since the last of them
  */
 struct volume {
 	uint64_t measured;
-	struct db_file_system fs;
 	uint64_t used;
 	uint64_t unused;
 	uint64_t state_bytes;
-	uint64_t reserve;
-	uint64_t reserved;
-	uint64_t shortage;
-	struct room room;
+	uint64_t capacity;
 	uint64_t wal_limit;
-	bool was_low;
 	uint64_t ticked;
 	bool vacuum_pays;
 	struct kit_timer vacuum;
 	bool must_truncate;
-	unsigned int failures;
-	unsigned int good_ticks;
 };
 
 enum phase {
@@ -919,7 +925,7 @@ struct rsm {
 	/* version.c, space.c and volume.c */
 	unsigned int ntables; /* of ops->tables, so many exist in this version */
 	bool upgrading; /* an ENTRY_VERSION was proposed since the last tick */
-	bool admitting; /* the entry that is being applied may be rejected */
+	const struct entry *call; /* the ENTRY_CALL that is being applied */
 	struct rejection rejection; /* of the request that is being executed */
 	struct space space;
 	struct volume volume;
@@ -1063,8 +1069,11 @@ int log_begin(struct rsm *r);
 int log_commit(struct rsm *r);
 /* Write @r->disk, in the open transaction. */
 int log_save(struct rsm *r);
-/* Log and apply @entry in the open transaction; set @r->result or @r->rejection. */
+/* Log and apply @entry in the open transaction; set @r->result and @r->rejection. */
 int log_append(struct rsm *r, const struct entry *entry);
+/* Get the @index, @from or later, at which call @seq of @client was executed, or 0. */
+int log_find_call(struct rsm *r, uint64_t from, uint64_t client, uint64_t seq,
+		  uint64_t *index);
 /* Delete the entries before the index @first, in the open transaction. */
 int log_delete_before(struct rsm *r, uint64_t first);
 /* Get the hash of the entry at @index, or 0 if the log has none. */
@@ -1156,7 +1165,7 @@ void damage_hear_ack(struct rsm *r);
 void damage_explain(const struct rsm *r, char reason[REASON_MAX]);
 /* Write what the operator can do if no replica that runs has an intact disk. */
 void damage_explain_salvage(const struct rsm *r, char *text, size_t size);
-/* Return whether a member of the view has reported damage. */
+/* Return whether a member of the view has reported damage, other than a full disk. */
 bool damage_is_reported(const struct rsm *r);
 /* React to a new view, from which a damaged member may have left. */
 void damage_view(struct rsm *r);
@@ -1234,7 +1243,7 @@ int sequencer_execute_next(struct rsm *r);
 void feed_append(struct rsm *r, struct stream_record *record);
 /* @record is about to be freed. The followers that lack it go on from the log. */
 void feed_retire(struct rsm *r, const struct stream_record *record);
-/* Send to each follower what its window admits. This may close the term. */
+/* Send to each follower what its window admits. */
 int feed_send(struct rsm *r);
 /* The sequencer has executed records. Defer the followers that were not needed for that. */
 void feed_defer_surplus(struct rsm *r);
@@ -1358,6 +1367,11 @@ int calls_receive(struct rsm *r, const struct kit_msg *msg);
 bool calls_is_as_reader(const struct kit_msg *msg);
 /* Execute the @body of a RECORD_CALL, at its place in the stream. */
 int calls_execute(struct rsm *r, uint32_t query, struct rbuf body);
+/*
+ * Decline @rq if the store is on hold, or lacks what the client has seen. Return 1 after
+ * that, 0 if @rq may go on, or an error.
+ */
+int calls_check_origin(struct rsm *r, const struct request *rq);
 /* Reply that @rq was not executed, and what the replica waits for. */
 void calls_decline(struct rsm *r, const struct request *rq);
 /* Queue a reply with @r->result, or with a text. */
@@ -1431,41 +1445,32 @@ int version_propose(struct rsm *r);
 
 /* ---- space.c ---- */
 
-void room_put(struct wbuf *b, const struct room *room);
-void room_get(struct rbuf *b, struct room *room);
 struct rsm_usage space_usage(const struct rsm *r);
-/* Return the size of the log, and what the quota leaves of a @limit for it. */
+/* Return the size of the log in bytes. */
 uint64_t space_log_size(const struct rsm *r);
-uint64_t space_log_limit(const struct rsm *r, uint64_t limit);
 /* Return whether writes that grow the store fail. */
 bool space_is_full(const struct rsm *r);
-/* Return whether a majority of the disks has room for a second copy of the state. */
-bool space_suffices_for_copy(const struct rsm *r);
-/* Return whether the log has room for a call of @len bytes. If not, set @r->rejection. */
-bool space_admits_entry(struct rsm *r, size_t len);
-int space_apply_room(struct rsm *r, struct rbuf data);
+/* Return whether this database takes so much more than the quota that it must not grow. */
+bool space_is_oversized(const struct rsm *r);
+/* As the sequencer, decline the write @rq and return true, if the log has no room for it. */
+bool space_declines_write(struct rsm *r, const struct request *rq);
+/* Return whether the log has room for the result of a call. If not, set @r->rejection. */
+bool space_admits_result(struct rsm *r);
 int space_apply_quota(struct rsm *r, struct rbuf data);
-/* Return the room that a majority has reported in its hellos. */
-struct room space_room_of_hellos(const struct rsm *r);
-/* After the first entry of a term, log that @room if it has changed. */
-int space_begin_term(struct rsm *r, const struct room *room);
-/* Return whether the sequencer must propose no entry that causes a snapshot (SP5). */
-bool space_defers_snapshot(const struct rsm *r);
-/* After ACKs, propose new limits, and have the history compacted if it is in the way. */
-int space_settle(struct rsm *r);
+/* Return the largest quota that fits the file systems of all voters that have reported. */
+uint64_t space_capacity(const struct rsm *r);
+/* Return the quota for a new store, or 0 if no founder knows the size of its file system. */
+uint64_t space_default_quota(const struct rsm *r);
+/* After the first entry of a new store, log its @quota in the open transaction. */
+int space_log_quota(struct rsm *r, uint64_t quota);
+/* After ACKs, have the history compacted if it is in the way. */
+void space_settle(struct rsm *r);
 /*
  * Get the index, up to @limit, at which the log should begin because of its size. It
  * exceeds @needed only if the log is near its limit.
  */
 int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 		    uint64_t *first);
-/* A commit has found no space. If this replica was catching up, tell the sequencer. */
-void space_report_failure(struct rsm *r);
-/*
- * Handle STORE_NO_SPACE from @p. Return true if this replica must leave for a while, because
- * a majority cannot store its log.
- */
-bool space_take_failure(struct rsm *r, const struct peer *p);
 /* Write why the store is full and the remedy, or "", to @text. */
 void space_explain(const struct rsm *r, char text[REASON_MAX]);
 void space_tick(struct rsm *r);
@@ -1474,31 +1479,20 @@ void space_tick(struct rsm *r);
 
 /* Refill the reserve file, and update @r->volume. */
 int volume_measure(struct rsm *r);
-/* Return whether a large commit may need the reserve file. */
-bool volume_is_tight(const struct rsm *r);
-/* Give the blocks of the reserve file to other files, or take back what those have left. */
-void volume_lend_reserve(struct rsm *r, bool lend);
-/* Until the next commit, writes are those of a full transfer, and leave some of the reserve. */
-void volume_limit_transfer(struct rsm *r);
-/*
- * The open transaction makes the state grow. Have it fail unless it leaves the space to delete
- * the state as it is now, or to take a snapshot of it.
- */
-void volume_protect_reserve(struct rsm *r);
+/* Return whether each member has room for a second copy of this database. */
+bool volume_copy_fits_everywhere(const struct rsm *r);
 /*
  * Call this before @entry is logged. The write-ahead log cannot be emptied while this replica
  * sends its state. If @entry might not fit for that reason, end the transfers, and commit.
  */
 int volume_make_room(struct rsm *r, const struct entry *entry);
-/* After a commit, report if it has needed the reserve file. */
-int volume_settle(struct rsm *r);
 /* Measure, and start the vacuum if that pays. */
 int volume_tick(struct rsm *r);
 void volume_timer(struct kit_timer *timer);
-/* Undo a transaction that did not fit. Set *@pause_ms to the time until the next try. */
-int volume_recover(struct rsm *r, unsigned int *pause_ms);
-/* Close the database, and refill the reserve file. */
-void volume_close(struct rsm *r);
+/* Give the blocks of the reserve file back to the file system. */
+void volume_release_reserve(struct rsm *r);
+/* Return whether the file system has room for the reserve file, and for as much again. */
+bool volume_has_room(struct rsm *r);
 
 /* ---- donate.c and install.c ---- */
 

@@ -21,8 +21,6 @@
 #define RETAIN_DEFAULT 100000
 /* The pause between closing a socket and joining with the next. */
 #define REJOIN_MS 20
-/* Long enough for full replicas to return from their pause, and to hold an election (SP7). */
-#define STAND_ASIDE_MS 15000
 /* The former socket of this replica may still be in the view; try so many times. */
 #define CONFLICTS_MAX 100
 /* How long a replica that does not read may block a sender. */
@@ -115,24 +113,6 @@ static int start_rejoin(struct rsm *r, unsigned int pause_ms)
 	return 0;
 }
 
-/* The disk is full. Leave the group, undo the transaction, and try again later (SP5). */
-static int wait_for_space(struct rsm *r)
-{
-	unsigned int pause_ms;
-	int err;
-
-	space_report_failure(r);
-	disconnect(r);
-	damage_free_space(r);
-	err = volume_recover(r, &pause_ms);
-	if (err)
-		return err;
-
-	kit_timer_start(r->loop, &r->rejoin, pause_ms);
-	report_changes(r);
-	return 0;
-}
-
 /*
  * Give up the database after @err, and join again without a state. A replica whose commit
  * has failed cannot tell what its disk has either, and must not vote with it (R1, R17).
@@ -151,8 +131,6 @@ void rsm_check(struct rsm *r, int err)
 
 	if (err == REJOIN)
 		err = start_rejoin(r, donor_needs_time ? TICK_MS : REJOIN_MS);
-	if (err == -ENOSPC && r->db.full)
-		err = wait_for_space(r);
 
 	if (damage_explains(r, err))
 		become_damaged(r, err);
@@ -200,14 +178,14 @@ void rsm_settle(struct rsm *r, int err)
 		report_changes(r);
 }
 
-/* No version may change the fields before the room (U3). */
+/* No version may change the fields before the capacity (U3). */
 void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type)
 {
 	put_num(b, type, 1);
 	put_num(b, r->disk.id, 8);
 	put_num(b, store_version_number(r->disk.version), 4);
 	put_num(b, store_version_number(version_offered(r)), 4);
-	room_put(b, &r->volume.room);
+	put_num(b, r->volume.capacity, 8);
 }
 
 int rsm_multicast(struct rsm *r, struct wbuf *msg)
@@ -351,11 +329,6 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 		return recover_take_begin(r, p, b);
 	case STORE_TERM:
 		return recover_take_term(r, b);
-	case STORE_NO_SPACE:
-		/* The longest log would win each election, and stop each term (SP7). */
-		if (space_take_failure(r, p))
-			return start_rejoin(r, STAND_ASIDE_MS);
-		return 0;
 	default:
 		return 0;
 	}
@@ -367,8 +340,8 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
  */
 static bool is_unversioned(unsigned int type)
 {
-	return type == STORE_FOLLOW || type == STORE_NO_SPACE ||
-	       type == STORE_PROBE || type == STORE_ECHO;
+	return type == STORE_FOLLOW || type == STORE_PROBE ||
+	       type == STORE_ECHO;
 }
 
 /* Handle @msg of the replica @p. @b is what follows its first byte, @type. */
@@ -379,7 +352,7 @@ static int take_message(struct rsm *r, struct peer *p,
 	uint64_t store = get_num(&b, 8);
 	struct store_version version = store_version_of(get_num(&b, 4));
 	struct store_version newest = store_version_of(get_num(&b, 4));
-	struct room room;
+	uint64_t capacity;
 	bool readable;
 	int err;
 
@@ -391,11 +364,11 @@ static int take_message(struct rsm *r, struct peer *p,
 			return err;
 	}
 
-	room_get(&b, &room);
+	capacity = get_num(&b, 8);
 	if (b.failed)
 		return 0;
 	p->newest = newest;
-	p->room = room;
+	p->capacity = MIN(capacity, CAPACITY_MAX);
 
 	if (msg->safe)
 		return take_multicast(r, p, type, b);
@@ -644,7 +617,6 @@ static int join(struct rsm *r)
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 	r->view = (struct group_view_id){};
 	r->dirty = true;
-	r->space.stands_aside = false;
 
 	if (r->phase != DAMAGED && !r->disk.term)
 		r->needs_state = true;
@@ -754,7 +726,6 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	r->absence.fn = recover_timer;
 	r->ack_delay.fn = ack_timer;
 	r->volume.vacuum.fn = volume_timer;
-	r->volume.room.log = LOG_LIMIT_MIN; /* a damaged disk is not measured */
 	readers_init(r);
 
 	err = configure(r, config);

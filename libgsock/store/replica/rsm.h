@@ -21,15 +21,10 @@ struct rsm;
  * struct rsm_usage - the size of a state in bytes, roughly as it is on the disk
  * @live: what only a client can delete. It must be the same on all replicas.
  * @history: what @reclaim of struct rsm_ops frees. Likewise.
- * @cleanup: what the disk must have free so that all of the state can be deleted
- * @snapshot: what it must have free for @compact or @reclaim of struct rsm_ops, if these write
- *	the state. This has no margin, and is 0 either on all replicas or on none.
  */
 struct rsm_usage {
 	uint64_t live;
 	uint64_t history;
-	uint64_t cleanup;
-	uint64_t snapshot;
 };
 
 /**
@@ -70,7 +65,6 @@ struct rsm_usage {
  *	@unload precedes it, and @load follows. A table that it creates goes to the end of @tables.
  * @oldest_request: returns the oldest version of a request that a store of @version serves
  * @usage: measures the state, in constant time
- * @unmeasured: @usage does not know the live size, so a quota would have no effect
  * @reclaim: the store is short of space: use rsm_submit() to reduce the history to @keep
  *	bytes. With 0, writes wait or fail meanwhile. Only the sequencer gets this
  *	call, at least once a second while the shortage lasts.
@@ -106,7 +100,6 @@ struct rsm_ops {
 	int (*migrate)(void *arg, sqlite3 *db, unsigned int version);
 	unsigned int (*oldest_request)(void *arg, unsigned int version);
 	void (*usage)(void *arg, struct rsm_usage *usage);
-	bool unmeasured;
 	void (*reclaim)(void *arg, uint64_t keep);
 	const char *checked_table;
 	bool (*check_row)(const struct db_row *row);
@@ -141,8 +134,8 @@ uint64_t rsm_store(const struct rsm *rsm);
 unsigned int rsm_version(const struct rsm *rsm);
 /*
  * During @ops->apply, before anything has changed: ask whether the command may add @growth
- * bytes to the state. If not, @ops->apply must return 0 at once. The command is then not
- * logged, and its client waits or gets -ENOSPC.
+ * bytes to the state. If not, @ops->apply must return 0 at once. The command is then
+ * logged as rejected, and its client waits or gets -ENOSPC.
  */
 bool rsm_admit(struct rsm *rsm, uint64_t growth);
 /**
@@ -169,8 +162,8 @@ int rsm_write_row(struct rsm *rsm, unsigned int table, sqlite3_stmt *stmt,
 bool rsm_serves_reader(const struct rsm *rsm);
 /* Return whether the store is on hold, so that a client's write is part of a restore. */
 bool rsm_on_hold(const struct rsm *rsm);
-/* Return how many pages of the database a submitted command should change at most. */
-uint64_t rsm_step_pages(const struct rsm *rsm);
+/* Return the largest quota that is sure to fit this disk in bytes, or 0 if it is full. */
+uint64_t rsm_capacity(const struct rsm *rsm);
 /* Return the size of the last state transfer to this replica, in bytes. */
 uint64_t rsm_received(const struct rsm *rsm);
 /* Return how many entries the log keeps; see struct gsock_replica_config. */

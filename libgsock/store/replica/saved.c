@@ -109,7 +109,8 @@ static int copy_entries(struct db *from, uint64_t first, const char *dir)
 
 	err = db_prepare(
 		from,
-		"SELECT idx, term, kind, result, data FROM log WHERE idx >= ?",
+		"SELECT idx, term, kind, rejection, result, data FROM log"
+		" WHERE idx >= ?",
 		&rows);
 	if (err)
 		return err;
@@ -118,10 +119,10 @@ static int copy_entries(struct db *from, uint64_t first, const char *dir)
 	err = db_open(&to, from->loop, dir, ENTRIES_FILE,
 		      ENTRIES_APPLICATION_ID,
 		      "CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind,"
-		      " result, data)");
+		      " rejection, result, data)");
 	if (err)
 		goto out;
-	err = db_prepare(&to, "REPLACE INTO log VALUES (?, ?, ?, ?, ?)",
+	err = db_prepare(&to, "REPLACE INTO log VALUES (?, ?, ?, ?, ?, ?)",
 			 &insert);
 	if (err)
 		goto out;
@@ -154,13 +155,7 @@ static int write_surplus(struct rsm *r, struct db *old,
 	if (err)
 		return err;
 
-	volume_lend_reserve(r, true);
 	err = copy_entries(old, surplus->first, dir);
-	volume_lend_reserve(r, false);
-
-	/* As if the transfer itself did not fit, the replica keeps trying. */
-	if (err == -ENOSPC)
-		r->db.full = true;
 	if (err)
 		return err;
 

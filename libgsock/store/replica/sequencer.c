@@ -6,6 +6,9 @@
  * of records. A record waits in the queue until a majority has it, and is then executed
  * here as it is on the followers. feed.c sends the stream, and follow.c receives it.
  *
+ * Each write and each proposal in the stream becomes one entry of every log. So whatever is
+ * to keep one of them out of the log is decided here, before it gets its number.
+ *
  * The stream is not on the disk: a term ends when its sequencer leaves the view.
  */
 #include <sys/param.h>
@@ -74,6 +77,8 @@ static void unlink_record(struct sequencer *s, struct stream_record *record)
 	s->bytes -= sizeof(*record) + record->len;
 	if (record->from_reader)
 		s->reader_bytes -= record->len;
+	if (record->kind == RECORD_CALL && !record->is_read)
+		s->write_bytes -= record->len;
 }
 
 /* Once the records before the fence are executed, the index of their last entry is known. */
@@ -213,9 +218,44 @@ static int decline_behind_fence(struct rsm *r, const struct request *rq)
 	return rsm_propose_no_op(r);
 }
 
+/* Return 1 after declining the write @rq, 0 if it may be numbered with *@flags, or an error. */
+static int screen_write(struct rsm *r, const struct request *rq,
+			unsigned int *flags)
+{
+	uint64_t executed_at = 0;
+	int declined, err;
+
+	/* The origin that is checked here must be the one under which the write runs. */
+	if (r->sequencer.origin_position > r->stream.position) {
+		calls_explain(r, rq, STORE_WAIT, "the store is recovering");
+		return 1;
+	}
+
+	declined = calls_check_origin(r, rq);
+	if (declined)
+		return declined;
+
+	/* If each retry cost a commit, none would end in time on a very slow disk. */
+	if (rq->flags & STORE_RETRY) {
+		err = log_find_call(r, rq->since + 1, rq->client, rq->seq,
+				    &executed_at);
+		if (err)
+			return err;
+	}
+	if (executed_at) {
+		*flags |= CALL_LOOKUP;
+		return 0;
+	}
+
+	if (space_is_oversized(r))
+		*flags |= CALL_OVERSIZED;
+	return space_declines_write(r, rq) ? 1 : 0;
+}
+
 int sequencer_take_call(struct rsm *r, const struct request *rq,
 			struct rbuf message)
 {
+	unsigned int flags = rq->reader ? CALL_FROM_READER : 0;
 	bool is_write = rq->type == STORE_WRITE;
 	struct sequencer *s = &r->sequencer;
 	struct wbuf sender = {};
@@ -235,6 +275,13 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 		return 0;
 	}
 
+	if (is_write) {
+		int declined = screen_write(r, rq, &flags);
+
+		if (declined)
+			return declined < 0 ? declined : 0;
+	}
+
 	if (s->nretries == RETRY_SLOTS / 2)
 		forget_retries(r);
 	if (is_write && rq->seen.index < s->fence_index)
@@ -246,7 +293,7 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 	}
 
 	store_put_addr(&sender, rq->from);
-	put_num(&sender, rq->reader, 1);
+	put_num(&sender, flags, 1);
 	record = append(r, RECORD_CALL, &sender, message);
 	free(sender.data);
 	if (!record)
@@ -256,6 +303,8 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 	record->from = rq->from;
 	record->query = rq->query;
 	record->from_reader = rq->reader;
+	if (is_write)
+		s->write_bytes += record->len;
 	if (rq->reader) {
 		s->reader_bytes += record->len;
 		readers_charge_bytes(r, record->len * r->npeers);
@@ -279,8 +328,34 @@ static bool is_queued(const struct sequencer *s, struct rbuf proposal)
 	return false;
 }
 
+/*
+ * Of several changes to the roster at @roster_index, only the first is numbered. The
+ * majorities of two different successors need not intersect (R8).
+ */
+static bool roster_has_successor(const struct rsm *r, uint64_t roster_index)
+{
+	return roster_index != r->disk.roster_index ||
+	       r->sequencer.roster_position > r->stream.position;
+}
+
+/* The last record of the queue has the roster in @data. */
+static void note_roster(struct rsm *r, struct rbuf data)
+{
+	struct sequencer *s = &r->sequencer;
+	struct roster roster;
+
+	roster_get(&data, &roster);
+	s->roster_position = s->last;
+	if (!store_origin_equal(&roster.origin, &r->disk.roster.origin))
+		s->origin_position = s->last;
+}
+
 int sequencer_take_proposal(struct rsm *r, struct rbuf proposal)
 {
+	struct rbuf data = proposal;
+	unsigned int kind = get_num(&data, 1);
+	uint64_t term = get_num(&data, 8);
+	uint64_t roster_index = get_num(&data, 8);
 	struct sequencer *s = &r->sequencer;
 	struct stream_record *record;
 	struct wbuf mark = {};
@@ -289,6 +364,11 @@ int sequencer_take_proposal(struct rsm *r, struct rbuf proposal)
 
 	/* A proposal may be lost, and is then made again. */
 	if (!s->active || s->bytes > QUEUE_BYTES_MAX || is_queued(s, proposal))
+		return 0;
+
+	if (data.failed || kind == ENTRY_CALL || term != r->disk.term)
+		return 0;
+	if (kind == ENTRY_ROSTER && roster_has_successor(r, roster_index))
 		return 0;
 
 	/* The entry may delete what is durable, which each follower must know first. */
@@ -303,6 +383,8 @@ int sequencer_take_proposal(struct rsm *r, struct rbuf proposal)
 	if (!record)
 		return rsm_nomem(r);
 
+	if (kind == ENTRY_ROSTER)
+		note_roster(r, data);
 	kit_timer_start(r->loop, &s->run, 0);
 	return 0;
 }

@@ -124,6 +124,7 @@ bool version_admits(struct rsm *r, unsigned int type,
 		version.machine = r->disk.version.machine;
 
 	/* Only the store's version decides, so that all builds agree (U4). */
+	r->rejection.reason = 0;
 	if (!store_version_within(version, r->disk.version))
 		r->rejection = (struct rejection){
 			STORE_TOO_NEW, store_version_number(r->disk.version)
@@ -284,7 +285,7 @@ int version_propose(struct rsm *r)
 	if (!rsm_sequencer(r) || !roster_settled(r) || !all_replicas_serve(r))
 		return 0;
 	/* A migration may write the whole state again. */
-	if (!space_suffices_for_copy(r))
+	if (!volume_copy_fits_everywhere(r))
 		return 0;
 
 	r->upgrading = true;

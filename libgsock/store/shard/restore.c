@@ -51,7 +51,6 @@ static void drop_change(struct kv *kv, const struct kv_change *c)
 
 	if (was_newest && kv_is_live(c)) {
 		kv->live_keys--;
-		kv->live_key_bytes -= c->key_len;
 		kv->live_bytes -= kv_change_bytes(c);
 	} else {
 		kv->history_bytes -= kv_change_bytes(c);

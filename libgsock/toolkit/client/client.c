@@ -87,18 +87,12 @@ int kit_store_group(struct gsock_loop *loop, const char *store,
 }
 
 void kit_explain_full(char *text, size_t size, const char *store,
-		      enum store_rejection reason, uint64_t quota)
+		      uint64_t quota)
 {
-	if (reason == STORE_OVER_QUOTA)
-		snprintf(text, size,
-			 "store %s is full: delete data, or raise its quota of "
-			 "%" PRIu64 " bytes with 'gsock store quota %s SIZE'",
-			 store, quota, store);
-	else
-		snprintf(text, size,
-			 "store %s is full: delete data, or free some space on "
-			 "the disks that 'gsock store status %s' names",
-			 store, store);
+	snprintf(text, size,
+		 "store %s is full: delete data, or raise its quota of "
+		 "%" PRIu64 " bytes with 'gsock store quota %s SIZE'",
+		 store, quota, store);
 }
 
 /* Return the enum store_message of the current attempt. */
@@ -264,6 +258,15 @@ static void end_rejected(struct call *call)
 	uint64_t number = get_num(&b, 8);
 	struct gsock_client *c = call->client;
 
+	if (reason == STORE_EXPIRED) {
+		finish(call,
+		       kit_fail(
+			       c->loop, -ETIMEDOUT,
+			       "the call may or may not have taken effect: its "
+			       "reply was lost, and the log has moved on"));
+		return;
+	}
+
 	/* The replicas have searched their logs, so no attempt was executed (SP3). */
 	abandon_attempt(call);
 	if (!call->probing)
@@ -275,9 +278,8 @@ static void end_rejected(struct call *call)
 		call_retry_later(call);
 		break;
 	case STORE_OVER_QUOTA:
-	case STORE_DISK_FULL:
 		kit_explain_full(c->wait_reason, sizeof(c->wait_reason),
-				 c->name, reason, number);
+				 c->name, number);
 		give_up(call, -ENOSPC, c->wait_reason);
 		break;
 	default:
@@ -393,8 +395,8 @@ static void end_probe(struct call *call)
 
 /*
  * A replica has declined the attempt, because its log lacks the client's position, because
- * that is behind the sequencer's fence (R23), or because of a hold. All replicas have the
- * same log when they read a write, so none has executed it.
+ * that is behind the sequencer's fence (R23), or because of a hold. Only the sequencer
+ * declines a write, and before it has numbered it, so no replica has executed it.
  */
 static void begin_probe(struct call *call)
 {
@@ -579,23 +581,20 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	case STORE_TOO_BIG:
 	case STORE_REJECTED:
 		return count_vote(call, status, &reply, b);
-	case STORE_EXPIRED:
-		return kit_fail(
-			c->loop, -ETIMEDOUT,
-			"the call may or may not have taken effect: its "
-			"reply was lost, and the log has moved on");
 	case STORE_REFUSED:
 		return kit_fail(c->loop, -EINVAL, "%s",
 				get_text(&b, REASON_MAX));
 	case STORE_DENIED:
-		/* The client may have had the right when it made an earlier attempt. */
+	case STORE_NO_ROOM:
+		/* An earlier attempt may have met other rights, or another quota. */
 		if (call->type == STORE_WRITE && call->flags & STORE_RETRY)
 			return kit_fail(
 				c->loop, -ETIMEDOUT,
 				"the call may or may not take effect: %s",
 				get_text(&b, REASON_MAX));
-		return kit_fail(c->loop, -EACCES, "%s",
-				get_text(&b, REASON_MAX));
+		return kit_fail(c->loop,
+				status == STORE_DENIED ? -EACCES : -ENOSPC,
+				"%s", get_text(&b, REASON_MAX));
 	case STORE_WAIT:
 		reason = get_text(&b, REASON_MAX - 1);
 		if (*reason)
@@ -628,6 +627,9 @@ bool call_handle_reply(struct call *call, const struct kit_msg *msg)
 
 	ret = take_reply(call, msg);
 	if (ret > 0 && call->accepted->status == STORE_REJECTED) {
+		/* Rejected writes move the log on too, and later retries must not expire. */
+		if (attempt_type(call) == STORE_WRITE)
+			note_position(call);
 		end_rejected(call);
 	} else if (ret > 0) {
 		/* After its probe, a request may still wait for the same reason. */
@@ -735,6 +737,12 @@ static void client_reply(void *arg, const struct kit_msg *msg)
 		take_multicast_reply(call, msg);
 }
 
+/* Return whether a reply with @status has an effect only together with a majority. */
+static bool needs_agreement(int status)
+{
+	return status <= STORE_REJECTED || status == STORE_UNCOUNTED;
+}
+
 /* Handle STORE_RESULT, after the first byte. */
 static void take_follower_reply(struct gsock_client *c, struct rbuf b)
 {
@@ -747,7 +755,7 @@ static void take_follower_reply(struct gsock_client *c, struct rbuf b)
 			break;
 
 	/* The sequencer declines too, and only its word shows that no replica has executed. */
-	if (!call || !b.len || *b.data == STORE_WAIT)
+	if (!call || !b.len || !needs_agreement(*b.data))
 		return;
 
 	if (!call_handle_reply(call, &msg) && all_have_replied(call))

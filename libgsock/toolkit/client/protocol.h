@@ -74,7 +74,6 @@ enum store_message {
 	STORE_ECHO,
 	STORE_BEGIN,
 	STORE_TERM,
-	STORE_NO_SPACE,
 };
 
 /* Append the address of a socket: "node:4 port:4 incarnation:8". */
@@ -129,13 +128,13 @@ enum store_status {
 	STORE_OMITTED, /* like STORE_OK, but with the result's store_digest() */
 	STORE_OFFERED, /* like STORE_OK, but with the size of the result in 4 bytes */
 	STORE_TOO_BIG, /* executed, but the result does not fit */
-	STORE_REJECTED, /* a vote that no attempt was executed; see enum store_rejection */
-	STORE_EXPIRED, /* the log no longer tells whether the call was executed */
+	STORE_REJECTED, /* a vote that this attempt was not executed; see enum store_rejection */
+	STORE_NO_ROOM, /* not numbered, since it exceeds the quota; a text follows */
 	STORE_REFUSED, /* an operator's request is invalid; a text follows */
 	STORE_DENIED, /* the sender's role does not permit it; a text follows */
 	STORE_WAIT, /* not executed; a text follows */
 	STORE_UNCOUNTED, /* executed, but this reply is no vote */
-	STORE_CHANGED, /* executed by no replica: the client is to probe */
+	STORE_CHANGED, /* not executed, and a write not numbered: the client is to probe */
 	STORE_INTERRUPTED, /* the term has ended; followers may have executed the call */
 };
 
@@ -146,9 +145,10 @@ enum store_status {
 enum store_rejection {
 	STORE_BUSY = 1, /* try again after a compaction */
 	STORE_OVER_QUOTA, /* the number is the quota */
-	STORE_DISK_FULL,
 	STORE_TOO_NEW, /* the number is the store's version */
 	STORE_TOO_OLD, /* the number is the oldest version of a request */
+	STORE_EXPIRED, /* the log no longer tells whether the call was executed */
+	STORE_DUPLICATE, /* only in the log: the client gets the earlier result */
 };
 
 /*
@@ -199,6 +199,6 @@ int kit_store_group(struct gsock_loop *loop, const char *store,
 
 /* Write why @store is full, and the remedy, to @text of @size bytes. */
 void kit_explain_full(char *text, size_t size, const char *store,
-		      enum store_rejection reason, uint64_t quota);
+		      uint64_t quota);
 
 #endif /* KIT_CLIENT_PROTOCOL_H */

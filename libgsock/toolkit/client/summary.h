@@ -17,7 +17,7 @@
  * @history_bytes: the size of the former states that it keeps
  * @log_bytes: the size of the replica's log
  * @quota_bytes: its quota, or 0
- * @capacity_bytes: the size for which its disks have room
+ * @capacity_bytes: the largest quota that is sure to fit the file systems of its voters
  */
 struct store_summary {
 	const char *reason;

@@ -4,6 +4,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include "internal.h"
+#include "shape.h"
 
 #define TESTS_MAX 1024
 #define COUNTS_MAX 128
@@ -248,6 +249,7 @@ const char *run_test(const struct test *test, uint64_t seed,
 		.latency_us = latencies[sim_random(ARRAY_SIZE(latencies))],
 		.rcvbuf = RCVBUF_DEFAULT,
 	};
+	shape_reset();
 	disks_reset();
 	procs_reset();
 	groups_reset();

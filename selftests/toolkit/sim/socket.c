@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <signal.h>
 #include "internal.h"
+#include "shape.h"
 
 #define BATCH_MAX 256
 /* One send in this many meets EAGAIN for no lasting reason. */
@@ -54,6 +55,7 @@ int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 	int err = -EAGAIN;
 
 	sock_check(s);
+	shape_check(&s->config, s->arg, rbuf_of(data, len));
 	if (sim->on_send)
 		sim->on_send(&s->proc->pub, dest, data, len);
 	proc_point(SIM_AT_SEND);

@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
+#include <inttypes.h>
+#include <stdio.h>
 #include "backend/dev.h"
 #include "base/log.h"
 #include "base/options.h"
@@ -23,6 +25,14 @@ static void replica_changed(void *arg, int error)
 		die(EXIT_FAILURE, "%s", gsock_loop_error(loop));
 }
 
+static void send_and_free(struct wbuf *b, gsock_result_fn *done)
+{
+	if (b->failed || gsock_call_start(admin, b->data, b->len,
+					  KIT_CALL_ADMIN, -1, done, NULL))
+		die(EXIT_FAILURE, "out of memory");
+	free(b->data);
+}
+
 /* Do what 'gsock store create' or 'gsock store force' would. */
 static void request(enum store_admin op, gsock_result_fn *done)
 {
@@ -35,10 +45,7 @@ static void request(enum store_admin op, gsock_result_fn *done)
 	if (op == STORE_CREATE)
 		put_num(&b, on_hold, 1);
 
-	if (b.failed || gsock_call_start(admin, b.data, b.len, KIT_CALL_ADMIN,
-					 -1, done, NULL))
-		die(EXIT_FAILURE, "out of memory");
-	free(b.data);
+	send_and_free(&b, done);
 }
 
 static void created(void *arg, const struct gsock_result *result)
@@ -63,6 +70,28 @@ static void force_if_waiting(struct kit_timer *timer)
 		request(STORE_FORCE, forced);
 }
 
+static void quota_was_set(void *arg, const struct gsock_result *result)
+{
+	if (result->error)
+		log_line("cannot set the quota: %s", gsock_loop_error(loop));
+}
+
+/* 'gsock store quota' cannot reach this store, so each start fits the quota to the disk. */
+static void fit_quota(void)
+{
+	uint64_t capacity = rsm_capacity(kv_rsm(replica));
+	struct wbuf b = {};
+	char text[24];
+
+	if (!capacity)
+		return;
+
+	snprintf(text, sizeof(text), "%" PRIu64, capacity);
+	put_num(&b, STORE_QUOTA, 1);
+	put_text(&b, text);
+	send_and_free(&b, quota_was_set);
+}
+
 void dev_start(struct gsock_loop *event_loop)
 {
 	const struct gsock_replica_config config = {
@@ -81,6 +110,7 @@ void dev_start(struct gsock_loop *event_loop)
 	if (rsm_store(kv_rsm(replica))) {
 		start_timer.fn = force_if_waiting;
 		kit_timer_start(loop, &start_timer, START_MS);
+		fit_quota();
 	} else {
 		request(STORE_CREATE, created);
 	}

@@ -552,30 +552,27 @@ static void print_upgraded(struct json_object *status, struct json_object *list)
 		       "with a newer build and the disks have room\n");
 }
 
-/* Name the replicas whose disks cannot take the data and a tenth more. */
+/* Name the replicas whose disks may become full before the store does. */
 static void print_low_disks(struct json_object *status,
 			    struct json_object *list)
 {
-	uint64_t data = number(status, "data_bytes");
-	bool disks_are_full = *field(status, "full") &&
-			      (!number(status, "quota_bytes") ||
-			       number(status, "quota_bytes") >
-				       number(status, "capacity_bytes"));
-	uint64_t enough = data + data / 10;
+	uint64_t size = MAX(number(status, "quota_bytes"),
+			    number(status, "data_bytes"));
 	struct json_object *replica;
 	size_t i;
 
-	/* A store is also full if its last write was larger than that. */
-	if (disks_are_full)
-		enough = MAX(enough, 2 * number(status, "capacity_bytes"));
-
 	for (i = 0; i < json_object_array_length(list); i++) {
 		replica = json_object_array_get_idx(list, i);
-		if (*field(replica, "version") &&
-		    number(replica, "capacity_bytes") <= enough)
-			printf("%s is short of disk space: free some, or "
-			       "enlarge "
-			       "its file system\n",
+
+		/* The capacity allows for data that take twice their size on the disk. */
+		if (!strcmp(field(replica, "state"), "full"))
+			printf("%s does not vote, because its disk is full: "
+			       "free some space\n",
+			       field(replica, "name"));
+		else if (!strcmp(field(replica, "state"), "serving") &&
+			 number(replica, "capacity_bytes") <= size / 2)
+			printf("%s is short of disk space: free some, or lower "
+			       "the quota\n",
 			       field(replica, "name"));
 	}
 }
