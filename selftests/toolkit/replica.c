@@ -748,6 +748,78 @@ SIM_RANDOM(replica, reconfiguration)
 	bed_finish();
 }
 
+/* Give replica @i a fault that lasts, at once or at one of its next steps. */
+static void fail_for_good(int i)
+{
+	enum { HANGS, CRASHES, IS_CUT_OFF, DISK_IS_FULL, DISK_FAILS, FATES };
+	struct sim_proc *p = bed->host[i].proc;
+
+	/* A replica with a new disk may fail while it receives the state. */
+	if (sim_one_in(3)) {
+		host_wipe(i);
+		host_start(i);
+	}
+	if (!sim_one_in(3)) {
+		sim_break(p, SIM_AT_SEND | SIM_AT_RECV | SIM_AT_SYNC, 1 + sim_random(40));
+		SIM_AWAIT(p->paused || !p->alive, RECOVERY_MS);
+		sim_resume(p);
+		sim_start(p);
+	}
+
+	switch (sim_one_in(2) ? HANGS : sim_random(FATES)) {
+	case HANGS:
+		sim_pause(p);
+		break;
+	case CRASHES:
+		sim_crash(p->node);
+		break;
+	case IS_CUT_OFF:
+		sim_cut(p->node);
+		break;
+	case DISK_IS_FULL:
+		p->node->disk_fault = SIM_DISK_FULL;
+		break;
+	case DISK_FAILS:
+		p->node->disk_fault = SIM_DISK_EIO;
+		break;
+	}
+}
+
+/* After the faults only a majority is healthy, and it must serve without the others. */
+SIM_RANDOM(replica, majority_heals)
+{
+	int hosts = sim_one_in(3) ? 5 : 3;
+	int first = sim_random(hosts), i;
+	struct job *job;
+
+	start_restarting(hosts, hosts);
+	SIM_AWAIT(bed->creation->done, 5000);
+	bed_load(2);
+	sim_nemesis(SIM_FAULTS | SIM_EVICT, 1000 + sim_random(8000));
+
+	sim_recover();
+	for (i = 0; i < hosts; i++)
+		host_start(i);
+	for (i = 0; i < hosts / 2; i++)
+		fail_for_good((first + i) % hosts);
+
+	/* Some of the healthy replicas restart, so that they must find each other again. */
+	for (; i < hosts; i++) {
+		struct sim_proc *p = bed->host[(first + i) % hosts].proc;
+
+		if (p->stopping || sim_one_in(2))
+			sim_kill(p);
+		sim_start(p);
+	}
+
+	/* The outcome of a write could expire from the shortest logs, so a read comes first. */
+	sim_start(bed->client);
+	job = start_read(MAJORITY_MS);
+	if (await(job))
+		sim_fail("a healthy majority does not serve: %s", job->text);
+	SIM_CHECK(!await(start_write(0, MAJORITY_MS)));
+}
+
 /* Disks are wiped while the roster changes. The store may stop, but must not forget. */
 SIM_RANDOM(replica, wipes)
 {

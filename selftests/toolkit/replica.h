@@ -13,6 +13,8 @@
 #define DB_PATH "/data/replica.db"
 /* Long enough for any recovery. */
 #define RECOVERY_MS 60000
+/* A healthy majority serves within this time, whatever the other replicas do. */
+#define MAJORITY_MS 3000
 
 /**
  * struct host - a replica, across its restarts

@@ -475,7 +475,6 @@ SIM_SCENARIO(damage, donor_verifies_tables)
 	sim_pause(P(1));
 	host_wipe(2);
 
-	/* The paused replica is evicted if it is chosen. */
 	host_start(2);
 	SIM_AWAIT(damage_count(0), 2 * PROMPT_MS);
 	expect_cause(0, "the table log");
@@ -490,7 +489,7 @@ SIM_SCENARIO(damage, recipient_verifies_tables)
 
 	start_quiet(3);
 	for (i = 0; i < 3; i++)
-		SIM_CHECK(!await(start_write(60000, 5000)));
+		SIM_CHECK(!await(start_write(FEED_WINDOW / 2, 5000)));
 	host_wipe(2);
 	host_start(2);
 	SIM_AWAIT(host_rsm(2) && host_rsm(2)->install &&
@@ -656,7 +655,7 @@ SIM_SCENARIO(damage, power_fails_during_the_repair)
 	start_quiet(3);
 	damage_and_restart(2);
 	SIM_AWAIT(is_damaged(2), 1000);
-	sim_break(P(2), SIM_AT_WRITE | SIM_AT_SYNC | SIM_AT_XFER,
+	sim_break(P(2), SIM_AT_WRITE | SIM_AT_SYNC,
 		  1 + sim_random(40));
 	SIM_AWAIT(P(2)->paused || H(2)->serves, PROMPT_MS);
 	sim_crash(sim_node(2));

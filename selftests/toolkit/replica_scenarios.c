@@ -151,7 +151,6 @@ SIM_SCENARIO(replica, memory_is_rolled_back)
 	host_start(1);
 	host_start(2);
 	writes(2);
-	sim_fail_xfer();
 	sim_heal(sim_node(0));
 	SIM_AWAIT(H(0)->loads && H(0)->serves, RECOVERY_MS);
 	sim_kill(P(1));
@@ -251,7 +250,7 @@ SIM_SCENARIO(replica, two_wiped_disks_wait)
 	bed_finish();
 }
 
-/* The loser of a recovery leaves to fetch the state, and never returns. */
+/* The loser of a recovery dies before it has caught up. */
 SIM_SCENARIO(replica, loser_never_returns)
 {
 	leave_old_disk();
@@ -260,7 +259,6 @@ SIM_SCENARIO(replica, loser_never_returns)
 	SIM_AWAIT(host_rsm(0) && rsm_serving(host_rsm(0)), 5000);
 	sim_kill(P(2));
 
-	/* The winner tolerates the minority for a while, and must then close its term. */
 	SIM_AWAIT(!rsm_serving(host_rsm(0)), 5000);
 	expect_wait("n1 is absent; n2 is absent; 1 of 3");
 	expect_wait("must: start n1 with disk");
@@ -426,7 +424,7 @@ static void fail_in_recovery(bool founding)
 		leave_old_disk();
 	for (i = 0; i < 3; i++)
 		host_start(i);
-	sim_break(P(victim), SIM_AT_SEND | SIM_AT_SYNC | SIM_AT_XFER,
+	sim_break(P(victim), SIM_AT_SEND | SIM_AT_SYNC,
 		  1 + sim_random(founding ? 12 : 8));
 	SIM_AWAIT(P(victim)->paused, RECOVERY_MS);
 	if (sim_one_in(2))
@@ -483,16 +481,23 @@ SIM_SCENARIO(replica, higher_promise_closes_term)
 	bed_finish();
 }
 
-SIM_SCENARIO(replica, hung_donor)
+/* Replica 0 hangs while it serves, or while it receives the state. The others restart. */
+SIM_SCENARIO(replica, restart_beside_hung_replica)
 {
 	bed_start(3, 3);
-	writes(3);
+	SIM_CHECK(!await(start_write(FEED_WINDOW / 2, 5000)));
+	if (sim->seed % 2) {
+		host_wipe(0);
+		host_start(0);
+		SIM_AWAIT(host_rsm(0) && host_rsm(0)->install, 5000);
+	}
+
 	sim_pause(P(0));
 	sim_kill(P(1));
 	sim_kill(P(2));
 	host_start(1);
 	host_start(2);
-	writes(3);
+	SIM_CHECK(!await(start_write(0, MAJORITY_MS)));
 	bed_finish();
 }
 
@@ -534,6 +539,26 @@ SIM_SCENARIO(replica, foreign_disk)
 	SIM_AWAIT(H(2)->error == -EMEDIUMTYPE, RECOVERY_MS);
 	host_wipe(2);
 	bed_finish();
+}
+
+/* The disk of another store is a majority by itself, and has the higher term. */
+SIM_SCENARIO(replica, foreign_sole_voter)
+{
+	bed_create(2, 0);
+	bed->may_fail = true;
+	bed->may_forget = true;
+	host_start(1);
+	SIM_CHECK(!await(start_admin(STORE_CREATE, "n1", 5000)));
+	sim_kill(P(1));
+	host_start(0);
+	SIM_CHECK(!await(start_admin(STORE_CREATE, "n0", 5000)));
+
+	sim_pause(P(0));
+	host_start(1);
+	sim_run(TICK_MS / 2);
+	sim_resume(P(0));
+	SIM_AWAIT(H(1)->error == -EMEDIUMTYPE, 5000);
+	SIM_CHECK(H(0)->serves);
 }
 
 /* Replica 2 keeps its disk, which the first store lists, through two forced stores. */
@@ -1016,10 +1041,8 @@ SIM_SCENARIO(replica, unlisted_disk_does_not_count)
 	sim_kill(P(1));
 	sim_run(2 * SILENT_TICKS * TICK_MS);
 
-	/* Replica 2 would be evicted if it remained the donor. */
-	do
-		restart_with_disk(1, 1);
-	while (!SIM_UNTIL(host_rsm(1) && rsm_serving(host_rsm(1)), 300));
+	restart_with_disk(1, 1);
+	SIM_AWAIT(host_rsm(1) && rsm_serving(host_rsm(1)), 5000);
 
 	/* As if replica 2 had received the next write just before it stopped. */
 	((struct peer *)roster_peer(host_rsm(0), "n2"))->feed.received =

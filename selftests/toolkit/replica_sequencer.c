@@ -523,29 +523,59 @@ SIM_SCENARIO(sequencer, transfer_ends_under_load)
 	SIM_CHECK(term_counter(2) == 1 && rsm_received(host_rsm(2)) > LARGE);
 }
 
-/* Stop the follower that is about to tell a joiner the open term. */
-static void stop_at_transfer(void)
+/* Restart replica 2 with a log that is too old, and stop it in the middle of its snapshot. */
+static void stop_in_snapshot(void)
 {
-	sim_break(P(1), SIM_AT_XFER, 1);
-	do {
-		sim_kill(P(2));
-		host_start(2);
-		SIM_AWAIT(P(1)->paused || H(2)->serves, 1000);
-	} while (!P(1)->paused);
+	uint64_t index;
+	int i;
+
+	start_fast(3, 0, 8);
+	index = rsm_index(host_rsm(2));
+	sim_kill(P(2));
+	while (rsm_first(host_rsm(0)) <= index)
+		writes(1);
+	for (i = 0; i < 2; i++)
+		SIM_CHECK(!await(start_write(LARGE, RECOVERY_MS)));
+
+	host_start(2);
+	SIM_AWAIT(host_rsm(2) && host_rsm(2)->install, 1000);
+	sim_pause(P(2));
 }
 
-/* The majority needs the joiner, which must not wait long for a donor that is stopped. */
-SIM_SCENARIO(sequencer, donor_is_stopped)
+SIM_SCENARIO(sequencer, snapshot_outlasts_a_stall)
 {
-	struct group_view_id view;
+	uint64_t view;
 
-	start_fast(3, 0, 0);
-	stop_at_transfer();
-	view = host_rsm(0)->view;
+	stop_in_snapshot();
+	view = host_rsm(0)->view.seq;
+	expect_write_within(0, 100);
+	sim_run(3 * EVICT_TICKS * TICK_MS);
+	SIM_CHECK(host_rsm(0)->view.seq == view);
+	SIM_CHECK(peer_at(0, 2)->feed.state == FEED_SNAPSHOT);
 
-	/* The request for another donor begins a view. */
-	SIM_AWAIT(host_rsm(0)->view.seq != view.seq, 500);
-	writes(1);
+	sim_resume(P(2));
+	SIM_AWAIT(H(2)->serves, 1000);
+}
+
+/* A snapshot keeps the write-ahead log from being emptied, so it must not last for ever. */
+SIM_SCENARIO(sequencer, snapshot_is_given_up)
+{
+	stop_in_snapshot();
+	SIM_AWAIT(LIST_EMPTY(&host_rsm(0)->donations), (SNAPSHOT_EVICT_TICKS + 5) * TICK_MS);
+	bed_finish();
+}
+
+/* The next term needs the vote of the recipient, which has to return to its former state. */
+SIM_SCENARIO(sequencer, fails_during_snapshot)
+{
+	stop_in_snapshot();
+	sim_break(P(0), SIM_AT_XFER, 1);
+	sim_resume(P(2));
+	SIM_AWAIT(P(0)->paused, 1000);
+	if (sim->seed % 2)
+		sim_kill(P(0));
+
+	expect_write_within(0, MAJORITY_MS);
 	bed_finish();
 }
 
@@ -860,7 +890,7 @@ SIM_SCENARIO(sequencer, flaps_harmlessly)
 	SIM_CHECK(term_counter(2) == 1);
 }
 
-/* The restarted follower gets nothing from the sequencer, which may also be its donor. */
+/* The restarted follower gets nothing from the sequencer. */
 SIM_SCENARIO(sequencer, is_stopped_while_follower_restarts)
 {
 	struct job *job;
@@ -873,9 +903,6 @@ SIM_SCENARIO(sequencer, is_stopped_while_follower_restarts)
 	job = start_write(0, RECOVERY_MS);
 	sim_run(300);
 	host_start(1);
-
-	/* Unlike the kernel, the simulator may choose the stopped donor again. */
-	SIM_AWAIT(host_rsm(1) && host_rsm(1)->phase != JOINING, 9000);
 	SIM_AWAIT(!job->error, FAILOVER_MS);
 	bed_finish();
 }

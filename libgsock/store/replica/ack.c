@@ -471,6 +471,14 @@ void ack_timer(struct kit_timer *timer)
 	rsm_settle(r, 0);
 }
 
+/* Return after how many ticks of silence the sequencer evicts @p. */
+static unsigned int eviction_ticks(const struct peer *p)
+{
+	if (p->feed.got_snapshot && !p->serving)
+		return SNAPSHOT_EVICT_TICKS;
+	return EVICT_TICKS;
+}
+
 /* Count a tick of silence for each other replica, and evict those that hang. */
 static void count_silence(struct rsm *r)
 {
@@ -480,12 +488,11 @@ static void count_silence(struct rsm *r)
 	struct peer *p;
 
 	for_each_peer(p, r) {
-		/* A replica that is receiving the state has sent nothing yet. */
-		if (!p->disk_id || p->damaged || p == rsm_self(r))
+		if (p->damaged || p == rsm_self(r))
 			continue;
 
 		p->silent_ticks++;
-		if (may_evict && p->silent_ticks >= EVICT_TICKS)
+		if (may_evict && p->silent_ticks >= eviction_ticks(p))
 			kit_evict(r->sock, p->addr);
 	}
 }

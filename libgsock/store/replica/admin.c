@@ -302,17 +302,12 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 		append(reason, "the node has no quorum; see 'gsockctl status'");
 	else if (r->install)
 		append(reason, "%s is receiving the state", r->name);
-	else if (r->phase == JOINING && r->last_donor == DONOR_DISPUTED)
-		append(reason,
-		       "%s needs the whole state, on which no majority agrees; "
-		       "see 'gsock store status %s'",
-		       r->name, r->store);
-	else if (r->phase == JOINING)
+	else if (recover_is_joining(r))
 		append(reason,
 		       "%s is joining; if that lasts, see 'gsockctl status'",
 		       r->name);
 	else if (r->phase == CATCHING_UP)
-		append(reason, "%s is catching up", r->name);
+		append(reason, "%s is catching up; if that lasts, see 'gsock store status %s'", r->name, r->store);
 	else
 		explain_store(r, reason);
 	origin_explain_hold(r, reason);

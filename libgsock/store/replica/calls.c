@@ -539,15 +539,14 @@ static int read_call(struct rsm *r, const struct request *rq)
 	return 0;
 }
 
-/*
- * Return whether the replica's phase permits @rq, which goes to no sequencer. It has no
- * state while JOINING or DAMAGED.
- */
+/* Return whether the replica's phase permits @rq, which goes to no sequencer. */
 static bool can_execute(const struct rsm *r, const struct request *rq)
 {
+	/* The others may be about to name an open term that is far ahead of this disk. */
+	if (recover_is_joining(r))
+		return false;
+
 	switch (rq->type) {
-	case STORE_ADMIN:
-		return r->phase != JOINING;
 	case STORE_STALE:
 		return (r->phase == CLOSED || r->phase == SERVING) &&
 		       r->disk.term;

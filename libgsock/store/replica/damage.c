@@ -3,7 +3,7 @@
  * A damaged replica, and its way back (R17 and R18 in toolkit.rst).
  *
  * A replica that finds damage closes its database, and joins again as a member without a
- * state. It neither votes nor donates, and only reports itself in each tick:
+ * state. It neither votes nor serves, and only reports itself in each tick:
  *
  *	damaged replica                    sequencer, and the other voters
  *	   |-- DAMAGED -------------------->|  all scrub their disks
@@ -184,7 +184,9 @@ static bool wants_refill(const struct damage *d)
 
 int damage_report(struct rsm *r)
 {
+	const struct peer *p;
 	struct wbuf b = {};
+	int err = 0;
 
 	rsm_message(r, &b, STORE_DAMAGED);
 	put_num(&b, r->stamp.disk_id, 8);
@@ -194,7 +196,13 @@ int damage_report(struct rsm *r)
 	put_num(&b, r->damage.kind == DAMAGE_FULL, 1);
 	damage_record_put(&b, r);
 	put_text(&b, r->damage.cause);
-	return rsm_multicast(r, &b);
+
+	/* Reports must not pile up at a replica that hangs. */
+	for_each_peer(p, r)
+		if (!err && !kit_backlog(r->sock, &p->addr))
+			err = rsm_unicast(r, p, &b);
+	free(b.data);
+	return err;
 }
 
 /* Return whether @err, from an attempt at a repair, may pass without a restart. */
@@ -546,7 +554,9 @@ static int release(struct rsm *r, struct peer *p)
 
 	/* If this message has no effect, the next report asks again. */
 	p->wants_refill = false;
-	return rsm_multicast(r, &b);
+	err = rsm_unicast(r, p, &b);
+	free(b.data);
+	return err;
 }
 
 static int propose_removal(struct rsm *r, int position)

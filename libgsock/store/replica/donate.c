@@ -1,52 +1,50 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Sending the state to a replica that joins. A second connection keeps the database as
- * it was at the donor's event, so the replica goes on serving while the rows are sent.
+ * The sequencer's snapshot for a follower whose log it cannot continue (R25 in toolkit.rst).
+ * A second connection keeps the database as it was, so the sequencer goes on serving while
+ * feed.c sends the rows.
  *
- * The stream is a sequence of frames, each a blob. The first has the summary of the
- * donor's disk, and each other one row.
+ * The rows form a sequence of frames, each a blob. That is cut into chunks without regard
+ * to the frames, because a row can exceed both a message and the follower's window.
  *
- * The joiner's hint says whether it needs the rows. Otherwise it only learns the
- * open term and its sequencer, from whose log it then catches up (follow.c).
- *
- * The donor verifies each table that it reads by its sum, and completes no transfer in
+ * The sequencer verifies each table that it reads by its sum, and completes no snapshot in
  * which it has met damage (R17).
  */
+#include <sys/param.h>
 #include "replica/replica.h"
 
-/* Bytes that are encoded in one step. */
+/* The greatest size of a chunk. */
 #define CHUNK (64 << 10)
 
 /**
  * struct donation - a transfer from this replica
  * @link: in rsm.donations
  * @rsm: the replica
- * @xfer: the transfer
+ * @follower: the recipient
  * @db: the snapshot
  * @rows: yields the rest of the current table, or is NULL at the end
  * @table: the number of that table
  * @unsent: the sums of the snapshot, less the rows that were sent
  * @frame: the frame that is being encoded
- * @out: the frames that are being written
- * @written: the bytes of @out that have been written
+ * @out: the frames that are being sent
+ * @sent: the bytes of @out that have been sent
  */
 struct donation {
 	LIST_ENTRY(donation) link;
 	struct rsm *rsm;
-	struct kit_xfer *xfer;
+	struct kit_addr follower;
 	struct db db;
 	sqlite3_stmt *rows;
 	unsigned int table;
 	struct sums unsent;
 	struct wbuf frame;
 	struct wbuf out;
-	size_t written;
+	size_t sent;
 };
 
 static void drop(struct donation *d)
 {
 	LIST_REMOVE(d, link);
-	kit_xfer_close(d->xfer);
 	sqlite3_finalize(d->rows);
 	db_close(&d->db);
 	free(d->frame.data);
@@ -138,7 +136,7 @@ static int encode_chunk(struct donation *d)
 	int found, err;
 
 	d->out.len = 0;
-	d->written = 0;
+	d->sent = 0;
 
 	while (d->rows && d->out.len < CHUNK) {
 		found = db_step(&d->db, d->rows, "");
@@ -152,67 +150,29 @@ static int encode_chunk(struct donation *d)
 	return 0;
 }
 
-static void on_writable(void *arg)
+int donate_next_chunk(struct donation *d, struct rbuf *chunk)
 {
-	struct donation *d = arg;
-	ssize_t n;
 	int err;
 
-	if (d->rows && damage_disputed(d->rsm)) {
-		drop(d);
-		return;
-	}
-
-	if (d->written == d->out.len) {
+	if (d->sent == d->out.len) {
 		err = encode_chunk(d);
-		if (err) {
-			rsm_check(d->rsm, err);
-			return;
-		}
+		if (err)
+			return err;
 	}
 
 	if (!d->out.len) {
-		kit_xfer_finish(d->xfer);
+		*chunk = rbuf_of(NULL, 0);
 		drop(d);
-		return;
+		return 0;
 	}
 
-	/* If the transfer has failed, the kernel finds the recipient another donor. */
-	n = kit_xfer_io(d->xfer, d->out.data + d->written,
-			d->out.len - d->written);
-	if (n >= 0)
-		d->written += n;
-	else if (n != -EAGAIN)
-		drop(d);
+	*chunk = rbuf_of(d->out.data + d->sent, MIN(d->out.len - d->sent, CHUNK));
+	d->sent += chunk->len;
+	return 0;
 }
 
-/* Return what this replica can tell a joiner, which asks for the tables if @full. */
-static enum donor_state donor_state(const struct rsm *r, bool full)
+int donate_start(struct rsm *r, const struct peer *p, struct wbuf *summary)
 {
-	bool has_open_term = rsm_term_is_open(r);
-
-	/*
-	 * A closed replica sends no rows. The joiner's disk may be the most recent
-	 * one, and must not be overwritten before the disks are compared (R3).
-	 */
-	if (!has_open_term)
-		return DONOR_CLOSED;
-	if (full && r->phase == CATCHING_UP)
-		return DONOR_BEHIND;
-
-	/*
-	 * A copy of a disputed state would give it a majority by chance. A joiner that
-	 * applies entries forms an opinion of its own (R16).
-	 */
-	if (full && damage_disputed(r))
-		return DONOR_DISPUTED;
-	return DONOR_SERVING;
-}
-
-int donate_start(struct rsm *r, const uint8_t *hint)
-{
-	bool full = hint[0];
-	enum donor_state state;
 	struct donation *d;
 	int err;
 
@@ -221,30 +181,18 @@ int donate_start(struct rsm *r, const uint8_t *hint)
 	if (err)
 		return err;
 
+	disk_put(summary, &r->disk);
+	sums_put(summary, r, SUMS_ALL);
+	if (summary->failed)
+		return rsm_nomem(r);
+
 	d = calloc(1, sizeof(*d));
 	if (!d)
 		return rsm_nomem(r);
 	d->rsm = r;
+	d->follower = p->addr;
 	d->unsent = r->sums;
 	LIST_INSERT_HEAD(&r->donations, d, link);
-
-	/* The transfer may have failed already, which does not harm this replica. */
-	if (kit_xfer_accept(r->loop, r->sock, true, on_writable, d, &d->xfer)) {
-		drop(d);
-		return 0;
-	}
-
-	state = donor_state(r, full);
-	put_num(&d->frame, state, 1);
-	put_num(&d->frame, r->disk.id, 8);
-	put_num(&d->frame, store_version_number(r->disk.version), 4);
-	put_num(&d->frame, r->stream.term, 8);
-	store_put_addr(&d->frame, r->stream.sequencer);
-	disk_put(&d->frame, &r->disk);
-	sums_put(&d->frame, r, SUMS_ALL);
-	err = end_frame(d);
-	if (err || !full || state != DONOR_SERVING)
-		return err;
 
 	err = db_snapshot(&d->db, &r->db);
 	if (err)
@@ -252,14 +200,32 @@ int donate_start(struct rsm *r, const uint8_t *hint)
 	return select_table(d);
 }
 
-bool donate_holds_snapshot(const struct rsm *r)
+struct donation *donate_find(const struct rsm *r, const struct peer *p)
 {
-	const struct donation *d;
+	struct donation *d;
 
 	LIST_FOREACH(d, &r->donations, link)
-		if (d->db.sql)
-			return true;
-	return false;
+		if (kit_addr_equal(d->follower, p->addr))
+			return d;
+	return NULL;
+}
+
+void donate_prune(struct rsm *r)
+{
+	struct donation *d, *next;
+	const struct peer *p;
+
+	for (d = LIST_FIRST(&r->donations); d; d = next) {
+		next = LIST_NEXT(d, link);
+		p = rsm_find_peer(r, d->follower);
+		if (!p || p->feed.state != FEED_SNAPSHOT)
+			drop(d);
+	}
+}
+
+bool donate_holds_snapshot(const struct rsm *r)
+{
+	return !LIST_EMPTY(&r->donations);
 }
 
 void donate_stop(struct rsm *r)

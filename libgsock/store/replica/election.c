@@ -233,8 +233,9 @@ static bool another_has_stopped_waiting(const struct rsm *r)
 /* Return whether to wait for further hellos, although those so far may elect @best. */
 static bool waits_for_voters(struct rsm *r, const struct disk *best)
 {
+	/* Even a sole voter must give the others the time to name a store that runs (R6). */
 	if (all_voters_said_hello(r, &best->roster))
-		return false;
+		return recover_is_joining(r);
 	if (must_hear_all(r))
 		return true;
 	if (r->absence_expired || another_has_stopped_waiting(r))

@@ -6,8 +6,10 @@
  *
  *	        FOLLOW            the logs agree            the end of the log
  *	NONE ----------> ASKED -------------------> LOG <=======================> LIVE
- *	                                                 the sequencer executes
- *	                                                 a record that was not sent
+ *	                   |                        ^ |  the sequencer executes
+ *	       they do not |         the last chunk | |  a record that was not sent
+ *	                   '------> SNAPSHOT -------' |
+ *	                               ^--------------' the next entry was deleted
  *
  * A LIVE follower gets the records of the stream, and replies to the clients. Otherwise it
  * gets entries from the log, so the sequencer keeps nothing in memory for one that lags.
@@ -79,14 +81,68 @@ static int begin_record(struct rsm *r, struct peer *p, enum record_kind kind,
 	return 0;
 }
 
-/* ---- the log ---- */
+/* ---- snapshots ---- */
 
-/* The log cannot continue that of @p, which therefore needs a full transfer. */
-static int refuse(struct rsm *r, struct peer *p)
+/* Append a record that has no position in the stream. */
+static int put_record(struct rsm *r, struct peer *p, enum record_kind kind,
+		      struct rbuf body)
 {
-	p->feed.state = FEED_NONE;
-	return begin_record(r, p, RECORD_REFUSAL, 0, 0);
+	int err = begin_record(r, p, kind, 0, body.len);
+
+	if (err)
+		return err;
+	put_bytes(message_for(r, p), body.data, body.len);
+	return 0;
 }
+
+static int begin_snapshot(struct rsm *r, struct peer *p)
+{
+	struct wbuf summary = {};
+	int err;
+
+	p->feed.index = r->disk.index;
+	p->feed.got_snapshot = true;
+
+	err = donate_start(r, p, &summary);
+	if (!err)
+		err = put_record(r, p, RECORD_SNAPSHOT,
+				 rbuf_of(summary.data, summary.len));
+	free(summary.data);
+	return err;
+}
+
+static int send_chunk(struct rsm *r, struct peer *p, struct donation *d)
+{
+	struct rbuf chunk;
+	int err;
+
+	err = donate_next_chunk(d, &chunk);
+	if (err)
+		return err;
+
+	if (!chunk.len)
+		p->feed.state = FEED_LOG;
+	return put_record(r, p, RECORD_CHUNK, chunk);
+}
+
+/* The window also bounds the time for which a snapshot keeps the sequencer from the calls. */
+static int send_snapshot(struct rsm *r, struct peer *p)
+{
+	struct donation *d;
+	int err = 0;
+
+	/* A copy of a disputed state would give it a majority by chance (R16). */
+	if (damage_disputed(r))
+		return 0;
+
+	while (!err && p->feed.state == FEED_SNAPSHOT && window_is_open(&p->feed)) {
+		d = donate_find(r, p);
+		err = d ? send_chunk(r, p, d) : begin_snapshot(r, p);
+	}
+	return err;
+}
+
+/* ---- the log ---- */
 
 /* Append the entry in @row, with the last durable index up to it, and the hash there. */
 static int put_entry(struct rsm *r, struct peer *p, sqlite3_stmt *row)
@@ -141,8 +197,10 @@ static int send_log(struct rsm *r, struct peer *p)
 	struct feed *feed = &p->feed;
 	int ret;
 
-	if (feed->index < r->first)
-		return refuse(r, p);
+	if (feed->index < r->first) {
+		feed->state = FEED_SNAPSHOT;
+		return 0;
+	}
 	if (!window_is_open(feed))
 		return 0;
 
@@ -348,9 +406,9 @@ static int admit(struct rsm *r, struct peer *p)
 	if (err)
 		return err;
 	if (!term || term != feed->last_term)
-		return refuse(r, p);
-
-	feed->state = FEED_LOG;
+		feed->state = FEED_SNAPSHOT;
+	else
+		feed->state = FEED_LOG;
 	return 0;
 }
 
@@ -361,6 +419,8 @@ static int send_to(struct rsm *r, struct peer *p)
 
 	if (feed->state == FEED_ASKED && feed->term == r->stream.term)
 		err = admit(r, p);
+	if (!err && feed->state == FEED_SNAPSHOT)
+		err = send_snapshot(r, p);
 	if (!err && feed->state == FEED_LOG)
 		err = send_log(r, p);
 	if (!err && feed->state == FEED_LIVE)
@@ -374,6 +434,8 @@ int feed_send(struct rsm *r)
 {
 	struct peer *p;
 	int err;
+
+	donate_prune(r);
 
 	for_each_peer(p, r) {
 		err = send_to(r, p);
@@ -425,8 +487,8 @@ uint64_t feed_first_needed(const struct rsm *r)
 		    p->feed.state == FEED_LIVE)
 			continue;
 
-		/* A joiner will continue from its disk or from a snapshot, at any index. */
-		if (p->feed.state != FEED_LOG)
+		/* A joiner may continue from its disk, at any index. */
+		if (p->feed.state == FEED_NONE || p->feed.state == FEED_ASKED)
 			return r->first;
 		first = MIN(first, p->feed.index);
 	}
@@ -438,6 +500,7 @@ void feed_stop(struct rsm *r)
 	struct peer *p;
 	int rank;
 
+	donate_stop(r);
 	kit_timer_stop(r->loop, &r->sequencer.deferral);
 	for (rank = 0; rank < PEERS_MAX; rank++)
 		free(r->sequencer.messages[rank].data);

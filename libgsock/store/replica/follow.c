@@ -2,7 +2,8 @@
 /*
  * Following the sequencer of the open term: rules R22 and R25 of toolkit.rst.
  *
- * A follower names the end of its log. It then gets the entries that it lacks, a start
+ * A follower names the end of its log. If the sequencer's log does not continue that, it
+ * first gets a snapshot (install.c). It then gets the entries that it lacks, a start
  * record, and from there on the stream of calls and proposals. Whenever it falls behind,
  * it gets entries and a start record again. Its receipts say what it has read, not what
  * it has committed, and serve only for flow control and for R24.
@@ -18,8 +19,11 @@ int follow_start(struct rsm *r)
 	if (!sequencer)
 		return recover_close(r);
 
-	/* The disk is about to get entries of this term, and takes part in no earlier one. */
-	if (r->disk.promised != r->stream.term || r->disk.copied) {
+	/*
+	 * The disk is about to get entries of this term, and takes part in no earlier one.
+	 * An empty disk stays unused until it commits the promise with its snapshot.
+	 */
+	if (r->disk.term && (r->disk.promised != r->stream.term || r->disk.copied)) {
 		r->disk.promised = r->stream.term;
 		r->disk.copied = false;
 		err = log_begin(r);
@@ -147,6 +151,10 @@ static int take_start(struct rsm *r, uint64_t position, struct rbuf b)
 static int take_record(struct rsm *r, enum record_kind kind, uint64_t position,
 		       struct rbuf body)
 {
+	/* Nothing can be logged in the transaction of a snapshot. */
+	if (r->install && kind != RECORD_SNAPSHOT && kind != RECORD_CHUNK)
+		return REJOIN;
+
 	switch (kind) {
 	case RECORD_CALL:
 	case RECORD_PROPOSAL:
@@ -159,9 +167,13 @@ static int take_record(struct rsm *r, enum record_kind kind, uint64_t position,
 		return take_entry(r, body);
 	case RECORD_START:
 		return take_start(r, position, body);
-	case RECORD_REFUSAL:
-		r->needs_state = true;
-		return REJOIN;
+	case RECORD_SNAPSHOT:
+		/* The others count on a replica that serves until its socket leaves. */
+		if (r->phase == SERVING)
+			return REJOIN;
+		return install_start(r, body);
+	case RECORD_CHUNK:
+		return install_take_chunk(r, body);
 	default:
 		return REJOIN;
 	}

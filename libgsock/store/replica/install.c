@@ -1,60 +1,28 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Receiving the state, in one transaction, so that a broken transfer changes
- * nothing.
+ * Installing the sequencer's snapshot, as with InstallSnapshot in Raft: rules R12 and R25 of
+ * toolkit.rst. The summary of the sequencer's disk comes first, and then the rows of all
+ * tables, in chunks (donate.c).
  *
- * The donor (donate.c) first sends the open term, its sequencer, and the summary
- * of its disk. Then come all tables, if this replica has asked for them. In either
- * case, it then catches up from the sequencer's log (follow.c). A replica
- * that refuses the term says hello: it sends its own summary, which makes
- * all replicas compare their disks (recover.c).
- *
- * An entry is durable if it is known to be on the disks of a majority. A store
- * that an operator has forced to go on without a majority has a new id, and the
- * old one as its parent. REJOIN is no error, but asks the caller to join again
- * with a new socket. The rules are in toolkit.rst.
+ * One transaction replaces the whole state, so a broken transfer changes nothing. Until
+ * it is committed, rsm.disk describes the former state, and nothing else may use the
+ * database. The end of the term rolls it back, so that the replica can vote with that state.
  */
-#include <inttypes.h>
 #include "replica/replica.h"
-
-/* Bytes that are read in one step. */
-#define CHUNK (64 << 10)
-/* How often the time that a donor gets is doubled, at most. */
-#define BACKOFF_MAX 4
-/* The time for a donor's first byte. It doubles with each donor that is given up. */
-#define FIRST_BYTE_MS 200
-/* After so many, the next donor gets the time until its eviction. */
-#define SILENT_DONORS_MAX 3
 
 /**
  * struct install - a transfer to this replica
- * @rsm: the replica
- * @first_byte: gives up a donor that has sent nothing
- * @xfer: the transfer
- * @donor: its other end
  * @bytes: the bytes read so far
  * @input: what was read, from the start of a frame
- * @started: the first frame was read
- * @accepted: the transaction is open. Otherwise the rows are ignored.
- * @term: the open term, if this replica can take part in it, or else 0
- * @sequencer: of that term
- * @disk: the donor's disk
+ * @disk: the sequencer's disk
  * @sums: the sums of its tables
  * @durable_term: the term of this disk's entry at its durable index
  * @table: the number of the table for which @insert was prepared
  * @insert: inserts a row, or is NULL
  */
 struct install {
-	struct rsm *rsm;
-	struct kit_timer first_byte;
-	struct kit_xfer *xfer;
-	struct kit_addr donor;
 	uint64_t bytes;
 	struct wbuf input;
-	bool started;
-	bool accepted;
-	uint64_t term;
-	struct kit_addr sequencer;
 	struct disk disk;
 	struct sums sums;
 	uint64_t durable_term;
@@ -65,21 +33,17 @@ struct install {
 int install_stop(struct rsm *r, bool undo)
 {
 	struct install *in = r->install;
-	bool in_transaction;
 
 	if (!in)
 		return 0;
 
-	in_transaction = in->accepted;
-	kit_timer_stop(r->loop, &in->first_byte);
-	kit_xfer_close(in->xfer);
 	sqlite3_finalize(in->insert);
 	free(in->input.data);
 	free(in);
 	r->install = NULL;
 	r->dirty = true;
 
-	return undo && in_transaction ? log_roll_back(r) : 0;
+	return undo ? log_roll_back(r) : 0;
 }
 
 static int empty_tables(struct rsm *r)
@@ -102,29 +66,6 @@ static int empty_tables(struct rsm *r)
 	return err;
 }
 
-/* Stop the replica if it has data of another store than that of @donor. */
-static int check_same_store(struct rsm *r, const struct disk *donor)
-{
-	const struct disk *own = &r->disk;
-
-	if (!own->id)
-		return 0;
-
-	/* The store was forced without this disk, which must never vote again (R8). */
-	if (own->id == donor->parent)
-		return log_fence(r);
-
-	/* The disk of another store is not overwritten (R6). */
-	if (own->id != donor->id)
-		return kit_fail(r->loop, -EMEDIUMTYPE,
-				"%s belongs to store %016" PRIx64 ", but the "
-				"running store %s is %016" PRIx64 ". If that "
-				"was created by mistake, stop its replicas. "
-				"Otherwise move this directory away",
-				r->db.path, own->id, r->store, donor->id);
-	return 0;
-}
-
 /* Open the transaction that receives the rows. */
 static int accept_state(struct rsm *r, struct install *in)
 {
@@ -138,7 +79,6 @@ static int accept_state(struct rsm *r, struct install *in)
 	err = db_exec(&r->db, "BEGIN", "");
 	if (err)
 		return err;
-	in->accepted = true;
 
 	err = empty_tables(r);
 	if (err)
@@ -146,68 +86,33 @@ static int accept_state(struct rsm *r, struct install *in)
 	return version_convert(r, in->disk.version);
 }
 
-/*
- * Decide from the donor's summary whether its state may replace this disk. If not, the
- * rows are ignored, and this replica says hello at the end of the transfer.
- */
-static int take_summary(struct rsm *r, struct install *in, struct rbuf b)
+int install_start(struct rsm *r, struct rbuf summary)
 {
-	const struct disk *own = &r->disk, *donor = &in->disk;
-	enum donor_state state = get_num(&b, 1);
-	uint64_t store = get_num(&b, 8);
-	struct store_version version = store_version_of(get_num(&b, 4));
-	bool readable;
-	uint64_t term;
+	struct install *in;
 	int err;
 
-	/* The fields so far are the same in all versions (U3). */
-	if (b.failed)
-		return REJOIN;
-	in->started = true;
-	err = version_check_peer(r, store, version, &readable);
-	if (!err && state != DONOR_CLOSED)
-		err = version_check(r, "the running store", version);
-	if (err || !readable)
+	/* The sequencer may have given up an earlier snapshot. */
+	err = install_stop(r, true);
+	if (err)
 		return err;
-
-	term = get_num(&b, 8);
-	in->sequencer = store_get_addr(&b);
-	disk_get(&b, &in->disk);
-	if (!sums_get(b, &in->sums))
-		return REJOIN;
-	in->disk.version = version;
-	r->last_donor = DONOR_CLOSED;
-
-	/* A closed group overwrites no disk before the disks are compared (R3). */
-	if (state == DONOR_CLOSED)
-		return 0;
-	/* This disk was forced from the donor's store, which its hello ends (R8). */
-	if (own->parent == donor->id)
-		return 0;
-
-	err = check_same_store(r, donor);
+	err = calls_flush(r);
 	if (err)
 		return err;
 
-	/* A term below the promise of this disk may lack calls (R5). */
-	if (own->promised > term) {
-		recover_note_end(r, term);
-		return 0;
-	}
-	if (!r->needs_state) {
-		in->term = term;
-		return 0;
-	}
+	in = calloc(1, sizeof(*in));
+	if (!in)
+		return rsm_nomem(r);
+	r->install = in;
+	r->dirty = true;
+	kit_timer_stop(r->loop, &r->volume.vacuum);
 
-	if (disk_newer(own, donor))
-		state = DONOR_BEHIND;
-
-	/* Ask again later, when a majority may have agreed on a state (R16). */
-	r->last_donor = state;
-	if (state != DONOR_SERVING)
+	disk_get(&summary, &in->disk);
+	if (!sums_get(summary, &in->sums) || in->disk.term != r->stream.term)
 		return REJOIN;
+	err = version_check(r, "the running store", in->disk.version);
+	if (err)
+		return err;
 
-	in->term = term;
 	return accept_state(r, in);
 }
 
@@ -304,15 +209,6 @@ static int take_row(struct rsm *r, struct install *in, struct rbuf b)
 	return db_step(&r->db, in->insert, "");
 }
 
-static int take_frame(struct rsm *r, struct install *in, struct rbuf frame)
-{
-	if (!in->started)
-		return take_summary(r, in, frame);
-	if (!in->accepted)
-		return 0;
-	return take_row(r, in, frame);
-}
-
 /* Consume the complete frames of the input, and keep the rest. */
 static int take_frames(struct rsm *r, struct install *in)
 {
@@ -327,7 +223,7 @@ static int take_frames(struct rsm *r, struct install *in)
 			break;
 		rest = after;
 
-		err = take_frame(r, in, frame);
+		err = take_row(r, in, frame);
 		if (err)
 			return err;
 	}
@@ -382,7 +278,7 @@ static int protect_entries(struct rsm *r, const struct install *in)
 			r->db.path, r->store, r->name);
 }
 
-/* Check that the rows of a full transfer add up to the sums of the donor (R17). */
+/* Check that the rows of a full transfer add up to the sums of the sequencer (R17). */
 static int verify_rows(struct rsm *r, const struct install *in)
 {
 	unsigned int n;
@@ -398,7 +294,7 @@ static int verify_rows(struct rsm *r, const struct install *in)
 	return 0;
 }
 
-/* Take over the donor's summary, and commit it with the rows that were received. */
+/* Take over the sequencer's summary, and commit it with the rows that were received. */
 static int commit_state(struct rsm *r, struct install *in)
 {
 	uint64_t own_durable = r->disk.durable;
@@ -432,133 +328,26 @@ static int commit_state(struct rsm *r, struct install *in)
 
 	/* The transaction becomes the batch, and so gets the checks of every commit. */
 	r->batch = true;
-	in->accepted = false;
 	r->received = in->bytes;
-	r->needs_state = false;
-	return log_commit(r);
-}
-
-/* The donor has sent everything. Follow its term, or if that was refused, say hello. */
-static int finish_transfer(struct rsm *r, struct install *in)
-{
-	bool truncated = !in->started || in->input.len;
-	struct kit_addr sequencer = in->sequencer;
-	uint64_t term = in->term;
-	int err;
-
-	if (truncated)
-		return REJOIN;
-
-	if (in->accepted) {
-		err = commit_state(r, in);
-		if (err)
-			return err;
-	}
-
-	/*
-	 * After a failure, the kernel would start another transfer with the hint
-	 * of this socket, which no longer describes the disk.
-	 */
-	if (kit_xfer_finish(in->xfer))
-		return REJOIN;
+	err = log_commit(r);
 	install_stop(r, false);
-
-	if (!term)
-		return recover_close(r);
-
-	r->backoff = 0;
-	return recover_follow(r, term, sequencer);
+	return err;
 }
 
-/* Read from the transfer, through the buffer @chunk of CHUNK bytes. */
-static int read_chunk(struct rsm *r, struct install *in, uint8_t *chunk)
+int install_take_chunk(struct rsm *r, struct rbuf chunk)
 {
-	ssize_t n = kit_xfer_io(in->xfer, chunk, CHUNK);
-
-	if (n == -EAGAIN)
-		return 0;
-	/* The transfer has failed, and the kernel names another donor. */
-	if (n < 0)
-		return install_stop(r, true);
-	if (n == 0)
-		return finish_transfer(r, in);
-
-	in->bytes += n;
-	r->stalled_ticks = 0;
-	r->silent_donors = 0;
-	kit_timer_stop(r->loop, &in->first_byte);
-	put_bytes(&in->input, chunk, n);
-	if (in->input.failed)
-		return rsm_nomem(r);
-
-	return take_frames(r, in);
-}
-
-static void on_readable(void *arg)
-{
-	uint8_t *chunk = malloc(CHUNK);
-	struct rsm *r = arg;
-	int err;
-
-	err = chunk ? read_chunk(r, r->install, chunk) : rsm_nomem(r);
-	free(chunk);
-	rsm_settle(r, err);
-}
-
-static bool donor_is_late(const struct rsm *r)
-{
-	return r->stalled_ticks >= EVICT_TICKS << r->backoff;
-}
-
-/* Have the kernel name another donor: the majority may need this replica. */
-static void first_byte_timer(struct kit_timer *timer)
-{
-	struct rsm *r = container_of(timer, struct install, first_byte)->rsm;
-
-	r->silent_donors++;
-	r->stalled_ticks = 0;
-	rsm_settle(r, install_stop(r, true));
-}
-
-int install_start(struct rsm *r, const struct group_member *donor)
-{
-	struct install *in = calloc(1, sizeof(*in));
+	struct install *in = r->install;
 
 	if (!in)
+		return REJOIN;
+
+	/* The snapshot is complete, unless it ends within a row. */
+	if (!chunk.len)
+		return in->input.len ? REJOIN : commit_state(r, in);
+
+	in->bytes += chunk.len;
+	put_bytes(&in->input, chunk.data, chunk.len);
+	if (in->input.failed)
 		return rsm_nomem(r);
-
-	/*
-	 * The last donor was evicted. It may only have been slow, and may win the
-	 * next term again, so give this donor twice the time.
-	 */
-	if (donor_is_late(r)) {
-		if (r->backoff < BACKOFF_MAX)
-			r->backoff++;
-		r->stalled_ticks = 0;
-	}
-
-	r->install = in;
-	in->rsm = r;
-	in->donor = kit_addr_of(donor);
-
-	in->first_byte.fn = first_byte_timer;
-	if (r->npeers > 2 && r->silent_donors < SILENT_DONORS_MAX)
-		kit_timer_start(r->loop, &in->first_byte,
-				FIRST_BYTE_MS << r->silent_donors);
-
-	/* After a failure, the kernel names another donor. */
-	if (kit_xfer_accept(r->loop, r->sock, false, on_readable, r, &in->xfer))
-		return install_stop(r, false);
-	return 0;
-}
-
-void install_tick(struct rsm *r)
-{
-	if (!r->install)
-		return;
-
-	/* If a donor that hangs is the only one, the kernel would choose it for ever. */
-	r->stalled_ticks++;
-	if (donor_is_late(r))
-		kit_evict(r->sock, r->install->donor);
+	return take_frames(r, in);
 }

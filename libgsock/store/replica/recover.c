@@ -10,11 +10,12 @@
  *	       has ended, its disk, and its ballot. The last one replaces all earlier ones.
  *	BEGIN  from the candidate that has won to all members. The disks that equal its own
  *	       begin the term with it, and the others catch up from its log.
- *	TERM   from a replica with an open term to a member that may not know of it.
+ *	TERM   from a replica with an open term to a member whose VOTE is older.
  *
  * A slow replica reads and sends these messages long after the others. So each names a term,
  * and has no effect on a later one.
  */
+#include <inttypes.h>
 #include "replica/replica.h"
 
 void recover_wait_for_absent(struct rsm *r, uint64_t ms)
@@ -54,21 +55,26 @@ int recover_send_vote(struct rsm *r, const struct peer *to)
 	return send_and_free(r, to, &b);
 }
 
-/* Name the open term and its sequencer to @p. */
-static int send_term(struct rsm *r, const struct peer *p)
+int recover_send_term(struct rsm *r, const struct peer *p)
 {
 	struct wbuf b = {};
+
+	/* An empty disk cannot say to which store the term belongs. */
+	if (!r->disk.id)
+		return 0;
 
 	rsm_message(r, &b, STORE_TERM);
 	put_num(&b, r->stream.term, 8);
 	put_num(&b, r->disk.id, 8);
+	put_num(&b, r->disk.parent, 8);
 	store_put_addr(&b, r->stream.sequencer);
 	return send_and_free(r, p, &b);
 }
 
 /* ---- closing a term ---- */
 
-void recover_note_end(struct rsm *r, uint64_t term)
+/* The terms up to @term are over. The replica must then say hello, or open a later term. */
+static void recover_note_end(struct rsm *r, uint64_t term)
 {
 	if (term <= r->ended)
 		return;
@@ -81,6 +87,11 @@ void recover_note_end(struct rsm *r, uint64_t term)
 int recover_close(struct rsm *r)
 {
 	int err;
+
+	/* The replica votes with the state that it had before an unfinished snapshot. */
+	err = install_stop(r, true);
+	if (err)
+		return err;
 
 	/* Each recovery waits again for the replicas that are absent. */
 	if (r->phase != CLOSED) {
@@ -121,33 +132,26 @@ int recover_check_quorum(struct rsm *r)
 	 * A minority closes its term, so that the store says what it waits for,
 	 * and can be forced (R3).
 	 */
-	if (disk_roster_is_durable(&r->disk))
-		return recover_close(r);
-
-	/*
-	 * The term may just have begun. The replicas with older disks may leave
-	 * only to join again, so give them time to return.
-	 */
-	recover_wait_for_absent(r, ABSENT_MS);
-	return 0;
+	return recover_close(r);
 }
 
-/* The donor of a joiner may lag, and name a term that has ended before the join. */
-static int greet_joiners(struct rsm *r)
+bool recover_is_joining(const struct rsm *r)
 {
 	const struct peer *p;
-	int err = 0;
+
+	if (r->phase != CLOSED)
+		return false;
+	if (!r->npeers)
+		return true;
 
 	for_each_peer(p, r)
-		if (!err && !p->disk_id)
-			err = send_term(r, p);
-	return err;
+		if (r->just_joined && !p->hello && !p->damaged)
+			return true;
+	return false;
 }
 
 int recover_view(struct rsm *r)
 {
-	int err;
-
 	/* A request to create the store holds for only one view (R6). */
 	if (!r->disk.term) {
 		r->disk.roster = (struct roster){};
@@ -167,16 +171,23 @@ int recover_view(struct rsm *r)
 	if (!rsm_sequencer_peer(r))
 		return recover_close(r);
 
-	err = greet_joiners(r);
-	if (err)
-		return err;
 	return recover_check_quorum(r);
 }
 
-/* Return whether the store of @other was forced from this one, and so ends it (R8). */
-static bool is_superseded_by(const struct rsm *r, const struct disk *other)
+/* Return whether a store with this @parent was forced from this one, and so ends it (R8). */
+static bool is_superseded_by(const struct rsm *r, uint64_t parent)
 {
-	return other->parent && other->parent == r->disk.id;
+	return parent && parent == r->disk.id;
+}
+
+/* Stop for good, because the store was forced without this disk (R8). */
+static int fence(struct rsm *r)
+{
+	int err = install_stop(r, true);
+
+	if (err)
+		return err;
+	return log_fence(r);
 }
 
 /**
@@ -208,6 +219,15 @@ static bool parse_vote(struct vote *vote, struct rbuf msg)
 	return rbuf_done(&msg);
 }
 
+bool recover_vote_is_outdated(const struct rsm *r, struct rbuf msg)
+{
+	struct vote vote;
+
+	/* No version may change the fields up to @ended, so a later failure does not matter. */
+	parse_vote(&vote, msg);
+	return rsm_term_is_open(r) && vote.ended < r->stream.term;
+}
+
 static void record_vote(struct rsm *r, struct peer *p, const struct vote *vote)
 {
 	bool same_view = vote->view.epoch == r->view.epoch &&
@@ -236,32 +256,24 @@ int recover_take_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 		return 0;
 	r->dirty = true;
 
-	if (r->phase != JOINING && is_superseded_by(r, &vote.disk))
-		return log_fence(r);
+	if (is_superseded_by(r, vote.disk.parent))
+		return fence(r);
 
 	/* The sender has not heard of the open term, which need not end for that (R3). */
-	if (rsm_term_is_open(r) && vote.ended < r->stream.term)
-		return p == rsm_self(r) ? 0 : send_term(r, p);
+	if (recover_vote_is_outdated(r, msg))
+		return p == rsm_self(r) ? 0 : recover_send_term(r, p);
 
 	is_news = vote.ended > r->ended;
 	recover_note_end(r, vote.ended);
 	record_vote(r, p, &vote);
 
-	/* A joiner says hello at the end of its transfer. */
-	return is_news && r->phase != JOINING ? recover_close(r) : 0;
+	return is_news ? recover_close(r) : 0;
 }
 
 int recover_step(struct rsm *r)
 {
-	const struct peer *p;
-
-	if (r->phase != CLOSED || !r->dirty)
+	if (r->phase != CLOSED || !r->npeers || !r->dirty)
 		return 0;
-
-	/* Such a hello may have arrived while this replica was joining. */
-	for_each_peer(p, r)
-		if (p->hello && is_superseded_by(r, &p->disk))
-			return log_fence(r);
 	return election_step(r);
 }
 
@@ -270,6 +282,7 @@ int recover_tick(struct rsm *r)
 	const struct peer *p;
 	int err = 0;
 
+	r->just_joined = false;
 	if (r->phase != CLOSED || r->suspended)
 		return 0;
 
@@ -283,18 +296,11 @@ int recover_tick(struct rsm *r)
 void recover_timer(struct kit_timer *timer)
 {
 	struct rsm *r = container_of(timer, struct rsm, absence);
-	int err = 0;
 
-	/*
-	 * A closed replica now recovers without the absent voters (R4). One that
-	 * serves closes its term if the majority has not returned (R3).
-	 */
+	/* The replica now recovers without the absent voters (R4). */
 	r->absence_expired = true;
 	r->dirty = true;
-	if (r->phase != CLOSED && !roster_quorum_present(r, &r->disk.roster))
-		err = recover_close(r);
-
-	rsm_settle(r, err);
+	rsm_settle(r, 0);
 }
 
 /* ---- opening a term ---- */
@@ -368,7 +374,7 @@ static void open_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 {
 	r->stream = (struct stream){ .term = term, .sequencer = sequencer };
 	r->phase = CATCHING_UP;
-	r->needs_state = false;
+	r->just_joined = false;
 	r->dirty = true;
 
 	/* A joiner counts in the pre-vote, even if the sequencer never feeds it (R27). */
@@ -379,7 +385,8 @@ static void open_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 	locate_announce(r);
 }
 
-int recover_follow(struct rsm *r, uint64_t term, struct kit_addr sequencer)
+/* Follow @sequencer with a log that may lack entries, or say hello if @term has ended. */
+static int recover_follow(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 {
 	if (term <= r->ended)
 		return recover_close(r);
@@ -447,29 +454,43 @@ static bool is_new_term(const struct rsm *r, uint64_t term)
 	return !rsm_term_is_open(r) || term > r->stream.term;
 }
 
-/*
- * Take part in the new @term of @store. Catch up from the log of its @sequencer if possible,
- * and otherwise join again to receive the state (R5).
- */
+/* Another member has an open term of @store, which is not the store of this disk. */
+static int meet_other_store(struct rsm *r, uint64_t store)
+{
+	/* This disk was forced from that store, which its hello ends (R8). */
+	if (r->disk.parent == store)
+		return 0;
+
+	/* Of two stores that run in one group, that with the lower term gives way. */
+	if (rsm_term_is_open(r))
+		return REJOIN;
+
+	/* The disk of another store is not overwritten (R6). */
+	return kit_fail(r->loop, -EMEDIUMTYPE,
+			"%s belongs to store %016" PRIx64 ", but the "
+			"running store %s is %016" PRIx64 ". If that "
+			"was created by mistake, stop its replicas. "
+			"Otherwise move this directory away",
+			r->db.path, r->disk.id, r->store, store);
+}
+
+/* Take part in the new @term of @store, and catch up from its @sequencer (R5). */
 static int enter_term(struct rsm *r, uint64_t term, uint64_t store,
 		      struct kit_addr sequencer)
 {
 	const struct disk *own = &r->disk;
 	int err;
 
+	if (own->id && own->id != store)
+		return meet_other_store(r, store);
+
 	r->dirty = true;
 	recover_note_end(r, term - 1);
-	if (r->phase == JOINING)
-		return 0;
-
 	if (rsm_term_is_open(r)) {
 		err = recover_close(r);
 		if (err)
 			return err;
 	}
-
-	if (!own->term || own->id != store)
-		return REJOIN;
 
 	/* A term below the promise of this disk may lack calls, so it has to end. */
 	if (own->promised > term)
@@ -510,10 +531,15 @@ int recover_take_term(struct rsm *r, struct rbuf msg)
 {
 	uint64_t term = get_num(&msg, 8);
 	uint64_t store = get_num(&msg, 8);
+	uint64_t parent = get_num(&msg, 8);
 	struct kit_addr sequencer = store_get_addr(&msg);
 	const struct election *e = &r->election;
 
-	if (!rbuf_done(&msg) || !is_new_term(r, term))
+	if (!rbuf_done(&msg) || r->phase == DAMAGED)
+		return 0;
+	if (is_superseded_by(r, parent))
+		return fence(r);
+	if (!is_new_term(r, term))
 		return 0;
 
 	/* This has overtaken the BEGIN, without which a founder would need a transfer. */

@@ -8,16 +8,14 @@
  * failed or is slow, or the voters are no majority, the term is closed, and they compare
  * their disks in order to begin the next one.
  *
- *	          no donor, or one without an open term
- *	JOINING ----------------------------------------> CLOSED
- *	   |                      .----------------------' |  ^
- *	   | an open term         | another disk has won   |  | the term ends
- *	   v                      |      this disk has won v  |
- *	CATCHING_UP <-------------'                      SERVING
- *	   '------------------------------------------------^
- *	          the log has the sequencer's entries
+ *	    .---------------------------------- CLOSED
+ *	    | another disk has won,              |  ^
+ *	    | or a term is open                  |  | the term ends
+ *	    v                  this disk has won v  |
+ *	CATCHING_UP --------------------------> SERVING
+ *	       the log has the sequencer's entries
  *
- * A replica returns to JOINING with a new socket, for example to receive the whole state.
+ * A replica is CLOSED when it starts, and whenever it takes a new socket.
  * From any phase it may become DAMAGED, and then has no open database (damage.c).
  *
  * Unless noted otherwise, functions return 0, REJOIN, or an error that they have
@@ -54,6 +52,8 @@
 /* A replica that has been silent for so many ticks is not live, and is evicted. */
 #define SILENT_TICKS 3
 #define EVICT_TICKS 6
+/* An eviction would make a snapshot start again, so its recipient may stall for longer. */
+#define SNAPSHOT_EVICT_TICKS 600
 
 /* A term is a counter, shifted by this many bits, plus a random number. */
 #define TERM_COUNTER_SHIFT 32
@@ -69,7 +69,7 @@ static inline uint64_t term_after(uint64_t term, uint64_t random)
 	return counter << TERM_COUNTER_SHIFT | (uint32_t)random;
 }
 
-/* How long a majority waits for the other replicas, and a new term for a majority. */
+/* How long a majority waits for the other replicas. */
 #define ABSENT_MS 1000
 
 /* The largest quota, and the capacity of a file system of unknown size. */
@@ -306,7 +306,8 @@ enum record_kind {
 	RECORD_PROPOSAL, /* an entry that a replica wants to have logged */
 	RECORD_ENTRY, /* an entry of the sequencer's log, for a follower that lags */
 	RECORD_START, /* the stream continues after the position of this record */
-	RECORD_REFUSAL, /* the follower needs a full transfer */
+	RECORD_SNAPSHOT, /* the summary of a state that is to replace the follower's */
+	RECORD_CHUNK, /* the next bytes of its rows; an empty chunk ends the snapshot */
 };
 
 /* The flags of a RECORD_CALL, which stand for the fields of struct request. */
@@ -345,7 +346,7 @@ static inline uint64_t feed_cost(size_t len)
 	return len + 512;
 }
 
-enum feed_state { FEED_NONE, FEED_ASKED, FEED_LOG, FEED_LIVE };
+enum feed_state { FEED_NONE, FEED_ASKED, FEED_SNAPSHOT, FEED_LOG, FEED_LIVE };
 
 /**
  * struct feed - the sequencer's record of a follower; feed.c explains the states
@@ -357,6 +358,7 @@ enum feed_state { FEED_NONE, FEED_ASKED, FEED_LOG, FEED_LIVE };
  * @sent: the last position that was sent
  * @received: the last position in its receipts
  * @deferred: a majority is fast enough without it, so its records are sent in batches
+ * @got_snapshot: a snapshot has been begun for it
  * @sent_bytes: the feed_cost() of all messages that were sent
  * @received_bytes: likewise, of those that it has confirmed
  */
@@ -369,6 +371,7 @@ struct feed {
 	uint64_t sent;
 	uint64_t received;
 	bool deferred;
+	bool got_snapshot;
 	uint64_t sent_bytes;
 	uint64_t received_bytes;
 };
@@ -802,9 +805,8 @@ struct volume {
 };
 
 enum phase {
-	JOINING, /* waits for the state, or to learn that no member has one */
 	CLOSED, /* has no open term, and takes part in the recovery */
-	CATCHING_UP, /* logs the entries of the open term that it lacks */
+	CATCHING_UP, /* gets what it lacks of the open term: entries, or a snapshot */
 	SERVING, /* logs and applies the calls of the term of its disk */
 	DAMAGED, /* has closed its database, and waits for its repair */
 };
@@ -824,14 +826,6 @@ enum {
 	SQL_HASH,
 	SQL_FEED,
 	SQL_COUNT
-};
-
-/* The first byte of a transfer. Rows follow only from a donor that serves. */
-enum donor_state {
-	DONOR_CLOSED,
-	DONOR_SERVING,
-	DONOR_DISPUTED, /* it has an open term, but no majority agrees with its state */
-	DONOR_BEHIND, /* it has an open term, but not its entries */
 };
 
 /* A replica. Its fields are grouped by the file that maintains them. */
@@ -893,6 +887,7 @@ struct rsm {
 	/* recover.c and election.c */
 	struct kit_timer absence; /* ends the wait for absent replicas */
 	bool absence_expired; /* that wait has ended */
+	bool just_joined; /* neither a tick nor a term has followed the first view */
 	uint64_t ended; /* this socket opens no term up to this one */
 	struct election election;
 	bool was_current; /* it has had all calls, and a majority has been present since */
@@ -933,12 +928,6 @@ struct rsm {
 	/* donate.c and install.c */
 	LIST_HEAD(, donation) donations;
 	struct install *install; /* the transfer to this replica, or NULL */
-	int stalled_ticks; /* of such transfers, since their last byte */
-	int backoff; /* the limit for that has been doubled so many times */
-	unsigned int
-		silent_donors; /* given up in a row, before their first byte */
-	bool needs_state; /* no log continues this disk, so it asks for all tables */
-	enum donor_state last_donor; /* what the last donor has said */
 	uint64_t received; /* bytes in the last one that was installed */
 };
 
@@ -978,8 +967,6 @@ void rsm_settle(struct rsm *r, int err);
 struct peer *rsm_find_peer(const struct rsm *r, struct kit_addr addr);
 /* Begin a message of @type for the other replicas. */
 void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type);
-/* Multicast @msg in safe order, and free it. */
-int rsm_multicast(struct rsm *r, struct wbuf *msg);
 /* Send @msg to @p, in order with all else that is sent to it. */
 int rsm_unicast(struct rsm *r, const struct peer *p, const struct wbuf *msg);
 /* Ask the sequencer to have an entry logged. It may never be. */
@@ -1154,7 +1141,7 @@ int damage_outvoted(struct rsm *r, uint64_t index);
 bool damage_explains(const struct rsm *r, int err);
 /* Record such an @err, and close the database. The replica must have no socket. */
 void damage_enter(struct rsm *r, int err);
-/* Multicast STORE_DAMAGED. */
+/* Send STORE_DAMAGED to each member. */
 int damage_report(struct rsm *r);
 int damage_tick(struct rsm *r);
 /* Delete the damaged files that were moved aside, since the store needs their space. */
@@ -1180,16 +1167,18 @@ bool damage_disputed(const struct rsm *r);
 
 /* Close the term if it is open, and say hello. */
 int recover_close(struct rsm *r);
-/* Follow @sequencer with a log that may lack entries, or say hello if @term has ended. */
-int recover_follow(struct rsm *r, uint64_t term, struct kit_addr sequencer);
 /* Close an open term if the view lacks a majority of the listed disks. */
 int recover_check_quorum(struct rsm *r);
-/* React to a new view, or to having received the state. */
+/* React to a new view. */
 int recover_view(struct rsm *r);
-/* The terms up to @term are over. Unless it is joining, the replica must then say hello. */
-void recover_note_end(struct rsm *r, uint64_t term);
+/* Return whether the replica has no view, or awaits the replies to its first hello. */
+bool recover_is_joining(const struct rsm *r);
 /* Send this replica's VOTE to the member @to, or if that is NULL, to all. */
 int recover_send_vote(struct rsm *r, const struct peer *to);
+/* Name the open term and its sequencer to @p. */
+int recover_send_term(struct rsm *r, const struct peer *p);
+/* Return whether the sender of the VOTE @msg, of any version, has missed the open term. */
+bool recover_vote_is_outdated(const struct rsm *r, struct rbuf msg);
 /* Handle STORE_VOTE, STORE_BEGIN and STORE_TERM. @msg follows the head. */
 int recover_take_vote(struct rsm *r, struct peer *p, struct rbuf msg);
 int recover_take_begin(struct rsm *r, const struct peer *p, struct rbuf msg);
@@ -1514,15 +1503,23 @@ static inline const char *rsm_table(const struct rsm *r, unsigned int n)
 	return r->ops->tables[n - TABLE_STATE_MACHINE];
 }
 
-/* Send the summary to a joiner, and all tables if the first byte of its @hint asks. */
-int donate_start(struct rsm *r, const uint8_t *hint);
+/* Commit, take a snapshot for the follower @p, and append its @summary. */
+int donate_start(struct rsm *r, const struct peer *p, struct wbuf *summary);
+/* Return the snapshot that is being sent to @p, or NULL. */
+struct donation *donate_find(const struct rsm *r, const struct peer *p);
+/* Get the next @chunk, which is valid until the next call. An empty one frees @d. */
+int donate_next_chunk(struct donation *d, struct rbuf *chunk);
+/* Drop the snapshots whose followers have left, or no longer wait for them. */
+void donate_prune(struct rsm *r);
+/* Drop all snapshots. If the term goes on, their followers get new ones. */
 void donate_stop(struct rsm *r);
 /* Return whether a transfer from this replica reads a snapshot of the database. */
 bool donate_holds_snapshot(const struct rsm *r);
-int install_start(struct rsm *r, const struct group_member *donor);
+/* Handle RECORD_SNAPSHOT, which opens a transaction, and RECORD_CHUNK, which may commit it. */
+int install_start(struct rsm *r, struct rbuf summary);
+int install_take_chunk(struct rsm *r, struct rbuf chunk);
 /* End the transfer, if there is one, and with @undo, restore the former state. */
 int install_stop(struct rsm *r, bool undo);
-void install_tick(struct rsm *r);
 
 /* ---- admin.c ---- */
 

@@ -2,14 +2,13 @@
 /*
  * A replica: its settings, its socket, and the dispatch of what it reads.
  *
- * A replica is JOINING until it has a state or knows that no member has one,
- * CLOSED while the replicas compare their disks, CATCHING_UP until its log is
+ * A replica is CLOSED while the replicas compare their disks, CATCHING_UP until its log is
  * that of the open term, and SERVING while it logs the calls of that term. The
  * roster lists the disks that count for a majority. The rules R1 to R28 are in
  * toolkit.rst.
  *
- * Only the messages about damage are multicasts. All else between replicas is
- * unicast, so that neither a call nor a recovery waits for a minority. All that
+ * Replicas are plain members of their group, and all their messages are
+ * unicasts, so that neither a call nor a recovery waits for a minority. All that
  * is read in one batch shares a commit. A function returns REJOIN, which is no
  * error, to have the socket replaced by a new one.
  */
@@ -33,17 +32,17 @@
 static void disconnect(struct rsm *r)
 {
 	install_stop(r, false);
-	donate_stop(r);
 	sequencer_stop(r);
 	readers_stop(r);
 
 	kit_close(r->sock);
 	r->sock = NULL;
-	r->phase = r->damage.kind ? DAMAGED : JOINING;
+	r->phase = r->damage.kind ? DAMAGED : CLOSED;
 	r->suspended = false;
 	r->was_current = false;
 	r->npeers = 0;
 	r->ended = 0;
+	r->absence_expired = false;
 	election_reset(r);
 
 	/* There is no socket for the replies, so clients repeat their requests. */
@@ -95,8 +94,8 @@ static void stop(struct rsm *r, int err)
 	r->ops->changed(r->arg, err);
 }
 
-/* Leave the group with no transaction open, and join again after @pause_ms. */
-static int start_rejoin(struct rsm *r, unsigned int pause_ms)
+/* Leave the group with no transaction open, and join again after a pause. */
+static int start_rejoin(struct rsm *r)
 {
 	int err;
 
@@ -108,7 +107,7 @@ static int start_rejoin(struct rsm *r, unsigned int pause_ms)
 		return err;
 
 	disconnect(r);
-	kit_timer_start(r->loop, &r->rejoin, pause_ms);
+	kit_timer_start(r->loop, &r->rejoin, REJOIN_MS);
 	report_changes(r);
 	return 0;
 }
@@ -127,10 +126,8 @@ static void become_damaged(struct rsm *r, int err)
 
 void rsm_check(struct rsm *r, int err)
 {
-	bool donor_needs_time = r->last_donor > DONOR_SERVING;
-
 	if (err == REJOIN)
-		err = start_rejoin(r, donor_needs_time ? TICK_MS : REJOIN_MS);
+		err = start_rejoin(r);
 
 	if (damage_explains(r, err))
 		become_damaged(r, err);
@@ -178,7 +175,7 @@ void rsm_settle(struct rsm *r, int err)
 		report_changes(r);
 }
 
-/* No version may change the fields before the capacity (U3). */
+/* No version may change these fields (U3). */
 void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type)
 {
 	put_num(b, type, 1);
@@ -186,19 +183,6 @@ void rsm_message(const struct rsm *r, struct wbuf *b, enum store_message type)
 	put_num(b, store_version_number(r->disk.version), 4);
 	put_num(b, store_version_number(version_offered(r)), 4);
 	put_num(b, r->volume.capacity, 8);
-}
-
-int rsm_multicast(struct rsm *r, struct wbuf *msg)
-{
-	const struct kit_dest dest = { .order = GROUP_ORDER_SAFE };
-	int err = -ENOMEM;
-
-	if (!msg->failed)
-		err = kit_send(r->sock, &dest, msg->data, msg->len);
-	free(msg->data);
-
-	/* The others may wait for this message. A new view makes them start again. */
-	return err ? REJOIN : 0;
 }
 
 int rsm_unicast(struct rsm *r, const struct peer *p, const struct wbuf *msg)
@@ -270,21 +254,6 @@ struct peer *rsm_find_peer(const struct rsm *r, struct kit_addr addr)
 	return NULL;
 }
 
-/* Handle a multicast in safe order. @b is what follows its head. */
-static int take_multicast(struct rsm *r, struct peer *p, unsigned int type,
-			  struct rbuf b)
-{
-	r->dirty = true;
-	switch (type) {
-	case STORE_DAMAGED:
-		return damage_take_report(r, p, b);
-	case STORE_RELEASE:
-		return damage_take_release(r, b);
-	default:
-		return 0;
-	}
-}
-
 static int take_ack(struct rsm *r, struct peer *p, struct rbuf b)
 {
 	int err;
@@ -323,6 +292,12 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 		return failover_take_timing(r, p, type, b);
 	case STORE_ACK:
 		return take_ack(r, p, b);
+	case STORE_DAMAGED:
+		r->dirty = true;
+		return damage_take_report(r, p, b);
+	case STORE_RELEASE:
+		r->dirty = true;
+		return damage_take_release(r, b);
 	case STORE_VOTE:
 		return recover_take_vote(r, p, b);
 	case STORE_BEGIN:
@@ -356,22 +331,24 @@ static int take_message(struct rsm *r, struct peer *p,
 	bool readable;
 	int err;
 
+	capacity = get_num(&b, 8);
 	if (b.failed)
 		return 0;
+
+	/* A joiner with a version that never became durable must not stop the open term (U3). */
+	if (type == STORE_VOTE && !store_version_within(version, version_newest(r)) &&
+	    store == r->disk.id && recover_vote_is_outdated(r, b))
+		return recover_send_term(r, p);
+
 	if (!is_unversioned(type)) {
 		err = version_check_peer(r, store, version, &readable);
 		if (err || !readable)
 			return err;
 	}
 
-	capacity = get_num(&b, 8);
-	if (b.failed)
-		return 0;
 	p->newest = newest;
 	p->capacity = MIN(capacity, CAPACITY_MAX);
 
-	if (msg->safe)
-		return take_multicast(r, p, type, b);
 	return take_unicast(r, p, type, b, msg->len);
 }
 
@@ -482,6 +459,12 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 				"store %s has %d replicas and spares already",
 				r->store, PEERS_MAX);
 
+	/* The others get one tick to reply to the first hello. */
+	if (!r->npeers) {
+		r->just_joined = true;
+		kit_timer_start(r->loop, &r->tick, TICK_MS);
+	}
+
 	err = feed_end_deferral(r);
 	if (err)
 		return err;
@@ -511,62 +494,15 @@ static void on_view(void *arg, const struct group_event *ev,
 	rsm_check(r, take_view(r, ev, members));
 }
 
-static int take_state_event(struct rsm *r, const struct group_event *ev,
-			    const uint8_t *hint)
-{
-	const struct group_member *peer = kit_event_peer(ev);
-	int err;
-
-	/*
-	 * Only a replica that is joining receives a state, and only another one
-	 * gives its state. If the kernel sees that differently, start afresh.
-	 */
-	if (ev->state == GROUP_STATE_DONOR)
-		return r->phase == JOINING ? REJOIN : donate_start(r, hint);
-	if (r->phase != JOINING)
-		return REJOIN;
-
-	switch (ev->state) {
-	case GROUP_STATE_WAIT:
-		return 0;
-	case GROUP_STATE_RECIPIENT:
-		err = install_stop(r, true);
-		if (err)
-			return err;
-		return install_start(r, peer);
-	case GROUP_STATE_NONE:
-	case GROUP_STATE_KEEP:
-		/*
-		 * No member has a state, and the kernel cannot tell which disk
-		 * is current. The first disk to return need not be the most
-		 * recent one, so the disks are compared before any serves (R3).
-		 */
-		err = install_stop(r, true);
-		if (err)
-			return err;
-		return recover_close(r);
-	default:
-		return REJOIN;
-	}
-}
-
 static void on_event(void *arg, const struct group_event *ev,
 		     const uint8_t *hint)
 {
 	struct rsm *r = arg;
 
 	r->dirty = true;
-	if (ev->type == GROUP_EV_STATE) {
-		rsm_check(r, take_state_event(r, ev, hint));
-		return;
-	}
-
 	r->suspended = ev->type == GROUP_EV_SUSPENDED;
 
-	/*
-	 * After a rejoin the replica has missed calls, so its term is over. A new
-	 * socket has a current hint, and no state that the kernel would resume (R3).
-	 */
+	/* After a rejoin the replica has missed messages, so its term is over (R3). */
 	if (!r->suspended && ev->resumed == GROUP_RESUMED_REJOINED)
 		rsm_check(r, REJOIN);
 }
@@ -600,13 +536,6 @@ static int join(struct rsm *r)
 		.owner_joins = true,
 		.readers = true,
 		.props = { .slow_ms = SLOW_MS },
-		/*
-		 * The disks decide which state is current, so the kernel need
-		 * not wait for absent nodes. A slow disk can interrupt the reading
-		 * of a state for longer than SLOW_MS, and would at every attempt.
-		 */
-		.state.flags = GROUP_XFER_DONATE | GROUP_XFER_FORCE |
-			       GROUP_XFER_MAY_PAUSE,
 	};
 	int err;
 
@@ -618,13 +547,6 @@ static int join(struct rsm *r)
 	r->view = (struct group_view_id){};
 	r->dirty = true;
 
-	if (r->phase != DAMAGED && !r->disk.term)
-		r->needs_state = true;
-	config.state.hint[0] = r->needs_state;
-
-	/* A damaged replica can neither give a state nor take one. */
-	if (r->phase == DAMAGED)
-		config.state.flags = 0;
 	return kit_open(r->loop, &config, &sock_ops, r, &r->sock);
 }
 
@@ -645,7 +567,6 @@ static void tick_timer(struct kit_timer *timer)
 	locate_tick(r);
 	lag_tick(r);
 	failover_tick(r);
-	install_tick(r);
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 
 	err = saved_tick(r);

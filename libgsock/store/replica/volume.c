@@ -219,7 +219,7 @@ int volume_tick(struct rsm *r)
 	int err;
 
 	/* A transfer has a transaction open. */
-	if (r->phase == JOINING)
+	if (r->install)
 		return 0;
 	v->ticked = r->disk.index;
 	if (r->phase == SERVING)
