@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Tests of the simulator's groups: they keep the promises of group(7), and take the
- * liberties that it leaves. The workload is a counter that is replicated in memory.
+ * liberties that it leaves. The members compare the messages of each view.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -11,25 +11,17 @@
 #define VIEWS_MAX 4096
 #define MEMBERS 3
 
-/* The replicated state. @hash covers the sequence of all messages. */
-struct counter {
-	uint64_t value;
-	uint64_t hash;
-};
-
 /**
  * struct user - a member or client; all from @sock on is reset when it starts
  * @p: its process
  * @config: its socket
  * @busy: it sends at random
  * @sock: the socket
- * @xfers: its transfers
- * @counter: the state
- * @synced: it has the state
+ * @hash: of the sequence of messages since the last view
+ * @synced: it has had a view, and has not rejoined since
  * @view: the last view
  * @self: its address in that view
  * @signalled: it has been suspended or evicted
- * @state: the last GROUP_STATE_*
  * @resumed: the last GROUP_RESUMED_*
  * @error: why the socket has ended
  * @messages: how many it has read
@@ -42,13 +34,11 @@ struct user {
 	struct kit_sock_config config;
 	bool busy;
 	struct kit_sock *sock;
-	LIST_HEAD(, xfer) xfers;
-	struct counter counter;
+	uint64_t hash;
 	bool synced;
 	struct group_event view;
 	struct kit_addr self;
 	bool signalled;
-	uint32_t state;
 	uint32_t resumed;
 	int error;
 	int messages;
@@ -57,22 +47,13 @@ struct user {
 	uint32_t last_id;
 };
 
-struct xfer {
-	struct user *user;
-	struct kit_xfer *xfer;
-	bool donor;
-	struct counter counter;
-	size_t done;
-	LIST_ENTRY(xfer) link;
-};
-
-/* @views has the state at each view, as the first member that had the state saw it. */
+/* @views has the hash of the messages before each view, as the first member saw them. */
 static struct world {
 	struct user members[MEMBERS];
 	struct user client;
 	struct {
 		struct group_view_id id;
-		struct counter counter;
+		uint64_t hash;
 	} views[VIEWS_MAX];
 	int n_views;
 	int order;
@@ -80,74 +61,17 @@ static struct world {
 
 /* ---- the program ---- */
 
-static void xfer_close(struct xfer *x)
+static void on_event(void *arg, const struct group_event *ev)
 {
-	kit_xfer_close(x->xfer);
-	LIST_REMOVE(x, link);
-	free(x);
-}
-
-static void xfer_ready(void *arg)
-{
-	struct xfer *x = arg;
-	size_t left = sizeof(x->counter) - x->done;
-	char extra;
-	ssize_t n = left ? kit_xfer_io(x->xfer, (char *)&x->counter + x->done,
-				       left) :
-		    x->donor ? 0 :
-			       kit_xfer_io(x->xfer, &extra, 1);
-
-	if (n > 0 && left)
-		x->done += n;
-	if ((n > 0 && left) || n == -EAGAIN)
-		return;
-	if (n || kit_xfer_finish(x->xfer)) {
-		sim_count("transfers that failed");
-	} else if (!x->donor) {
-		SIM_CHECK(!left);
-		x->user->counter = x->counter;
-		x->user->synced = true;
-	}
-	xfer_close(x);
-}
-
-static void on_event(void *arg, const struct group_event *ev,
-		     const uint8_t *hint)
-{
-	static const char *const names[] = {
-		[GROUP_STATE_NONE] = "NONE",
-		[GROUP_STATE_KEEP] = "KEEP",
-		[GROUP_STATE_WAIT] = "WAIT",
-		[GROUP_STATE_RECIPIENT] = "RECIPIENT",
-		[GROUP_STATE_DONOR] = "DONOR",
-		[GROUP_STATE_CONFLICT] = "CONFLICT",
-	};
 	struct user *u = arg;
-	struct xfer *x;
 
 	u->resumed = ev->resumed ?: u->resumed;
-	u->synced &= ev->resumed != GROUP_RESUMED_REJOINED;
-	if (ev->type != GROUP_EV_STATE)
-		return;
-	sim_count(names[ev->state]);
-	SIM_CHECK(ev->view.seq == u->view.view.seq);
-	SIM_CHECK(!hint || (u->synced && *hint == 42));
-	if (!hint) {
-		u->state = ev->state;
-		u->synced = ev->state == GROUP_STATE_NONE ||
-			    ev->state == GROUP_STATE_KEEP;
-	}
-	if (!ev->members)
-		return;
-	x = malloc(sizeof(*x));
-	*x = (struct xfer){ u, NULL, hint, u->counter };
-	LIST_INSERT_HEAD(&u->xfers, x, link);
-	if (kit_xfer_accept(u->p->loop, u->sock, hint, xfer_ready, x, &x->xfer))
-		xfer_close(x);
+	if (ev->resumed == GROUP_RESUMED_REJOINED)
+		u->synced = false;
 }
 
-/* Virtual synchrony and state transfer: all that have the state agree at each view. */
-static void check_state(const struct user *u)
+/* Virtual synchrony: all that stay in a view have read the same messages before it. */
+static void check_messages(const struct user *u)
 {
 	int i = 0;
 
@@ -157,9 +81,9 @@ static void check_state(const struct user *u)
 	if (i == w->n_views) {
 		SIM_CHECK(++w->n_views < VIEWS_MAX);
 		w->views[i].id = u->view.view;
-		w->views[i].counter = u->counter;
+		w->views[i].hash = u->hash;
 	}
-	SIM_CHECK(w->views[i].counter.hash == u->counter.hash);
+	SIM_CHECK(w->views[i].hash == u->hash);
 }
 
 static void on_view(void *arg, const struct group_event *ev,
@@ -183,8 +107,10 @@ static void on_view(void *arg, const struct group_event *ev,
 	}
 	u->view = *ev;
 	u->self = kit_addr_of(&members[ev->rank]);
-	if (u->synced)
-		check_state(u);
+	if (u->synced && !u->config.dgram)
+		check_messages(u);
+	u->synced = true;
+	u->hash = 0;
 }
 
 static void on_message(void *arg, const struct kit_msg *msg)
@@ -193,10 +119,9 @@ static void on_message(void *arg, const struct kit_msg *msg)
 
 	SIM_CHECK(u->synced || u->config.dgram);
 	u->messages++;
-	u->counter.value++;
 	for (size_t i = 0; i < msg->len; i++)
-		u->counter.hash =
-			31 * u->counter.hash + ((uint8_t *)msg->data)[i];
+		u->hash =
+			31 * u->hash + ((uint8_t *)msg->data)[i];
 	if (msg->query)
 		kit_reply(u->sock, msg->from, msg->query, false, "ok", 2);
 }
@@ -248,17 +173,6 @@ static void query(struct sim_proc *p)
 	send_one(p->arg, true);
 }
 
-static void discard(struct sim_proc *p)
-{
-	struct user *u = p->arg;
-	struct group_xfer state = u->config.state;
-
-	state.flags |= GROUP_XFER_DISCARD;
-	if (!kit_set_xfer(u->sock, &state))
-		u->counter = (struct counter){};
-	u->state = 0;
-}
-
 static void user_main(struct sim_proc *p)
 {
 	static const struct kit_sock_ops ops = {
@@ -275,13 +189,9 @@ static void user_main(struct sim_proc *p)
 	while (!SIM_UNTIL(p->stopping || u->error, 1 + sim_random(200))) {
 		if (!u->busy)
 			continue;
-		if (u->state == GROUP_STATE_CONFLICT)
-			discard(p);
 		w->order = sim_one_in(3) ? GROUP_ORDER_SAFE : GROUP_ORDER_TOTAL;
 		send_one(u, sim_one_in(2));
 	}
-	while (!LIST_EMPTY(&u->xfers))
-		xfer_close(LIST_FIRST(&u->xfers));
 	kit_close(u->sock);
 }
 
@@ -292,9 +202,6 @@ static void spawn(struct user *u, int node)
 	u->config.group = "counter";
 	u->config.type = u->config.type ?: "counter/1";
 	u->config.client = u == &w->client;
-	if (!u->config.client)
-		u->config.state.flags |= GROUP_XFER_DONATE;
-	u->config.state.hint[0] = 42;
 	u->p = sim_spawn(sim_node(node), u->config.client ? "client" : "member",
 			 user_main, u);
 	u->p->on_signal = on_signal;
@@ -305,20 +212,19 @@ static bool agree(void)
 {
 	for (const struct user *u = w->members; u < w->members + MEMBERS; u++)
 		if (!u->synced || u->view.members != MEMBERS ||
-		    u->counter.hash != w->members->counter.hash)
+		    u->hash != w->members->hash)
 			return false;
 	return true;
 }
 
-/* Start a member with @props and @flags on each of three nodes. Return the members. */
-static struct user *start(struct group_props props, uint32_t flags)
+/* Start a member with @props on each of three nodes. Return the members. */
+static struct user *start(struct group_props props)
 {
 	w = sim_alloc(sizeof(*w));
 	w->order = GROUP_ORDER_SAFE;
 	sim_cluster(MEMBERS);
 	for (int i = 0; i < MEMBERS; i++) {
 		w->members[i].config.props = props;
-		w->members[i].config.state.flags = flags;
 		spawn(&w->members[i], i);
 	}
 	SIM_AWAIT(agree(), 1000);
@@ -326,13 +232,12 @@ static struct user *start(struct group_props props, uint32_t flags)
 	return w->members;
 }
 
-#define START() start((struct group_props){}, 0)
+#define START() start((struct group_props){})
 
 SIM_RANDOM(model, chaos)
 {
-	struct user *m = start((struct group_props){},
-			       sim_one_in(2) ? GROUP_XFER_FORCE : 0);
-	uint64_t value;
+	struct user *m = START();
+	int messages;
 
 	spawn(&w->client, 0);
 	for (int i = 0; i <= MEMBERS; i++) {
@@ -343,8 +248,8 @@ SIM_RANDOM(model, chaos)
 	sim_nemesis(SIM_FAULTS | SIM_EVICT, 20000);
 	sim_recover();
 	sim_run(8000);
-	value = m->counter.value;
-	SIM_AWAIT(agree() && m->counter.value > value, 5000);
+	messages = m->messages;
+	SIM_AWAIT(agree() && m->messages > messages, 5000);
 	m[0].busy = m[1].busy = m[2].busy = w->client.busy = false;
 	SIM_AWAIT(!m[0].outstanding && !m[1].outstanding && !m[2].outstanding &&
 			  !w->client.outstanding,
@@ -423,7 +328,8 @@ static int read_while_cut(int order)
 	w->order = order;
 	for (int i = 0; i < 40; i++) {
 		struct user *u = &m[i % MEMBERS];
-		int before = u->messages;
+		struct user *other = &m[(i + 1) % MEMBERS];
+		int before = u->messages, other_before = other->messages;
 
 		sim_cut(u->p->node);
 		sim_call(u->p, multicast);
@@ -431,7 +337,7 @@ static int read_while_cut(int order)
 		sim_run(200);
 		reads += u->messages > before &&
 			 (order == GROUP_ORDER_SAFE ||
-			  u->counter.hash != m[(i + 1) % MEMBERS].counter.hash);
+			  other->messages == other_before);
 		u->resumed = 0;
 		sim_heal(u->p->node);
 		SIM_AWAIT(u->resumed && agree(), 1000);
@@ -488,50 +394,6 @@ SIM_SCENARIO(model, slow_client_delays_nobody)
 	SIM_AWAIT(w->client.replies[0] == 2, 2000);
 }
 
-/* Leave the only state, with one safe message, on an excluded node. */
-static void strand_state(struct user *m)
-{
-	sim_call(m->p, multicast);
-	SIM_AWAIT(m->messages && agree(), 500);
-	sim_cut(sim_node(0));
-	SIM_AWAIT(m[1].view.members == 2, 2 * SIM_DETECT_MS);
-	sim_kill(m[1].p);
-	sim_kill(m[2].p);
-	sim_run(200);
-	m[1].state = 0;
-	sim_start(m[1].p);
-	sim_start(m[2].p);
-	sim_run(1000);
-}
-
-SIM_SCENARIO(model, wait_and_keep)
-{
-	struct user *m = START();
-
-	strand_state(m);
-	SIM_CHECK(m[1].state == GROUP_STATE_WAIT);
-	sim_heal(sim_node(0));
-	SIM_AWAIT(agree(), 1000);
-	SIM_CHECK(m->state == GROUP_STATE_KEEP && m[1].counter.value == 1);
-}
-
-SIM_SCENARIO(model, force_and_conflict)
-{
-	struct user *m = start((struct group_props){}, GROUP_XFER_FORCE);
-
-	strand_state(m);
-	SIM_CHECK(m[1].synced && !m[1].counter.value);
-	sim_heal(sim_node(0));
-	SIM_AWAIT(m->state == GROUP_STATE_CONFLICT, 1000);
-	sim_call(m[1].p, query);
-	SIM_AWAIT(!m[1].outstanding, 500);
-	SIM_CHECK(m[1].replies[GROUP_REASON_DECLINED] == 1 &&
-		  m[1].replies[0] == 1);
-	sim_fail_xfer();
-	sim_call(m->p, discard);
-	SIM_AWAIT(agree(), 1000);
-}
-
 SIM_SCENARIO(model, view_ids_can_fall)
 {
 	struct user *m = START();
@@ -586,7 +448,7 @@ SIM_SCENARIO(model, client)
 
 SIM_SCENARIO(model, slow_consumer)
 {
-	struct user *m = start((struct group_props){ .slow_ms = 3000 }, 0);
+	struct user *m = start((struct group_props){ .slow_ms = 3000 });
 
 	sim->rcvbuf = 1000;
 	sim_pause(m[2].p);

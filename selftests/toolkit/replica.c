@@ -824,7 +824,7 @@ SIM_RANDOM(replica, majority_heals)
 SIM_RANDOM(replica, wipes)
 {
 	chaos(5, 1 + sim_random(3),
-	      SIM_WIPE | SIM_KILL | SIM_PAUSE | SIM_CUT | SIM_XFER, any_disk);
+	      SIM_WIPE | SIM_KILL | SIM_PAUSE | SIM_CUT, any_disk);
 	sim_recover();
 	sim_run(5000);
 }

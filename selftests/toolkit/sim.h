@@ -61,7 +61,7 @@ void sim_register(const char *name, enum sim_kind kind, void (*script)(void));
 #define SIM_SCENARIO(part, name) SIM_TEST(part, name, SIM_KIND_SCENARIO)
 /*
  * A random test runs with many seeds. It is also a fuzz target: the fuzzer then alters
- * the messages, replies, labels, hints and snapshots that processes receive, and a
+ * the messages, replies and labels that processes receive, and a
  * failed check merely ends the run.
  */
 #define SIM_RANDOM(part, name) SIM_TEST(part, name, SIM_KIND_RANDOM)
@@ -362,7 +362,7 @@ const char *sim_list(struct sim_node *node, const char *prefix, int n);
 enum sim_point {
 	SIM_AT_SEND = 1, /* before kit_send() */
 	SIM_AT_RECV = 2, /* before the callback for a record */
-	SIM_AT_XFER = 4, /* before each kit_xfer_io() and kit_xfer_finish() */
+	SIM_AT_XFER = 4, /* before kit_send() of 32 KiB or more, as in a snapshot */
 	SIM_AT_WRITE = 8, /* before a write to the disk */
 	SIM_AT_SYNC = 16, /* before a sync takes effect */
 	SIM_AT_SYNCED = 32, /* after it has */
@@ -461,8 +461,7 @@ enum sim_fault {
 		1 << 4, /* of one node or several, so the quorum may be lost */
 	SIM_CRASH = 1 << 5,
 	SIM_BLACKOUT = 1 << 6, /* all nodes crash, and boot in any order */
-	SIM_XFER = 1 << 7, /* the next state transfer fails midway */
-	SIM_FAULTS = (1 << 8) - 1, /* all of the above */
+	SIM_FAULTS = (1 << 7) - 1, /* all of the above */
 	SIM_DISK = 1 << 8, /* a disk is full or fails for a while */
 	SIM_WIPE =
 		1
@@ -485,8 +484,6 @@ void sim_nemesis(unsigned int faults, uint64_t ms);
 void sim_recover(void);
 /* Return one of the slow links that the nemesis uses. */
 struct sim_link sim_random_link(void);
-/* Make the next state transfer fail midway. */
-void sim_fail_xfer(void);
 /* Evict the members of @p from their groups, as the administrator can. */
 void sim_evict(struct sim_proc *p);
 

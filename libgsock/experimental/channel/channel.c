@@ -286,8 +286,7 @@ static int rejoin(struct gsock_channel *ch)
 	return flow_round_rejoin(ch->round);
 }
 
-static void on_event(void *arg, const struct group_event *ev,
-		     const uint8_t *hint)
+static void on_event(void *arg, const struct group_event *ev)
 {
 	struct gsock_channel *ch = arg;
 

@@ -553,8 +553,7 @@ static void on_view(void *arg, const struct group_event *ev,
 	begin_hellos(m);
 }
 
-static void on_event(void *arg, const struct group_event *ev,
-		     const uint8_t *hint)
+static void on_event(void *arg, const struct group_event *ev)
 {
 	struct majority *m = ((struct gsock_register *)arg)->state;
 

@@ -384,8 +384,7 @@ static void on_view(void *arg, const struct group_event *ev,
 	square_new_view(s, members + ev->members, ev->left);
 }
 
-static void on_event(void *arg, const struct group_event *ev,
-		     const uint8_t *hint)
+static void on_event(void *arg, const struct group_event *ev)
 {
 	struct square *s = ((struct gsock_register *)arg)->state;
 

@@ -504,8 +504,7 @@ static void lease_view(void *arg, const struct group_event *ev,
 	kit_ignore_views(r->ordered);
 }
 
-static void lease_event(void *arg, const struct group_event *ev,
-			const uint8_t *hint)
+static void lease_event(void *arg, const struct group_event *ev)
 {
 	struct gsock_register *r = arg;
 

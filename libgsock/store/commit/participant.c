@@ -888,8 +888,7 @@ static void on_view(void *arg, const struct group_event *ev,
 	fetch_request(c);
 }
 
-static void on_event(void *arg, const struct group_event *ev,
-		     const uint8_t *hint)
+static void on_event(void *arg, const struct group_event *ev)
 {
 	struct gsock_commit *c = arg;
 

@@ -494,8 +494,7 @@ static void on_view(void *arg, const struct group_event *ev,
 	rsm_check(r, take_view(r, ev, members));
 }
 
-static void on_event(void *arg, const struct group_event *ev,
-		     const uint8_t *hint)
+static void on_event(void *arg, const struct group_event *ev)
 {
 	struct rsm *r = arg;
 

@@ -809,8 +809,7 @@ static void client_connected(void *arg)
 	single_connected(arg);
 }
 
-static void client_event(void *arg, const struct group_event *ev,
-			 const uint8_t *hint)
+static void client_event(void *arg, const struct group_event *ev)
 {
 	if (ev->type == GROUP_EV_RESUMED &&
 	    ev->resumed == GROUP_RESUMED_REJOINED)

@@ -341,8 +341,7 @@ static void start_over(struct gsock_lock *lock)
 	advance(lock);
 }
 
-static void request_event(void *arg, const struct group_event *ev,
-			  const uint8_t *hint)
+static void request_event(void *arg, const struct group_event *ev)
 {
 	struct lock_slot *slot = arg;
 	struct gsock_lock *lock = slot->lock;

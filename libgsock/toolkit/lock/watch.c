@@ -267,8 +267,7 @@ static void watch_view(void *arg, const struct group_event *ev,
 		watch_publish(slot, changed || lock->state);
 }
 
-static void watch_event(void *arg, const struct group_event *ev,
-			const uint8_t *hint)
+static void watch_event(void *arg, const struct group_event *ev)
 {
 	struct lock_slot *slot = arg;
 	struct gsock_lock *lock = slot->lock;

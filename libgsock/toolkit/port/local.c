@@ -29,7 +29,6 @@ struct local_msg {
  * @label: the label
  * @addr: the address, which no other socket of the loop ever has
  * @member: the member of the group, which may be this socket; NULL once it has left
- * @wants_state: the socket has asked for a state transfer
  * @announced: the callbacks for the join or the connection have run
  * @ended: no further callback may run
  * @closed: local_close() was called during a callback, so deliver() frees the socket
@@ -47,7 +46,6 @@ struct local_sock {
 	char label[GROUP_LABEL_MAX + 1];
 	struct kit_addr addr;
 	struct local_sock *member;
-	bool wants_state;
 	bool announced;
 	bool ended;
 	bool closed;
@@ -102,7 +100,7 @@ static void wake(struct local_sock *s)
 
 /* ---- receiving ---- */
 
-/* Deliver the only view of a member, and tell it that nobody has a state to give. */
+/* Deliver the only view of a member. */
 static void announce_join(struct local_sock *s)
 {
 	const struct group_member self = {
@@ -111,21 +109,15 @@ static void announce_join(struct local_sock *s)
 		.inc = s->addr.inc,
 		.change = GROUP_JOINED,
 	};
-	struct kit_event event = {
-		.head.type = GROUP_EV_VIEW,
-		.head.view = { .epoch = 1, .seq = s->addr.port },
-		.head.members = 1,
-		.head.joined = 1,
+	const struct group_event event = {
+		.type = GROUP_EV_VIEW,
+		.view = { .epoch = 1, .seq = s->addr.port },
+		.members = 1,
+		.joined = 1,
 	};
 
 	if (s->ops->view)
-		s->ops->view(s->arg, &event.head, &self);
-	if (s->ended || !s->wants_state || !s->ops->event)
-		return;
-
-	event.head = (struct group_event){ .type = GROUP_EV_STATE,
-					   .state = GROUP_STATE_NONE };
-	s->ops->event(s->arg, &event.head, NULL);
+		s->ops->view(s->arg, &event, &self);
 }
 
 static void announce(struct local_sock *s)
@@ -268,7 +260,6 @@ int local_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		.arg = arg,
 		.addr = { LOCAL_NODE, ++loop->local_ports, LOCAL_INCARNATION },
 		.member = member ? member : s,
-		.wants_state = config->state.flags != 0,
 		.timer.fn = deliver,
 	};
 	snprintf(s->group, sizeof(s->group), "%s", config->group);

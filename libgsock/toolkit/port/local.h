@@ -2,7 +2,7 @@
 /*
  * Groups that exist only within one loop, and need no module. Such a group has one member
  * and any number of clients, which is enough for a store with a single replica. It has
- * no holds and no state transfer, and its messages are never lost or delayed.
+ * no holds, and its messages are never lost or delayed.
  */
 #ifndef KIT_LOCAL_H
 #define KIT_LOCAL_H

@@ -138,25 +138,12 @@ struct kit_msg {
 	struct group_reply reply;
 };
 
-/* What the header that kit_sock_ops.event gets is part of. */
-struct kit_event {
-	struct group_event head;
-	struct group_member peer;
-};
-
-/* Return the other end of the transfer of a DONOR or RECIPIENT event. */
-static inline const struct group_member *
-kit_event_peer(const struct group_event *ev)
-{
-	return &((const struct kit_event *)ev)->peer;
-}
-
 /**
  * struct kit_sock_ops - callbacks of a socket; all but @closed are optional
  * @connected: a client has connected
  * @view: a view; @members has ev->members entries in rank order, then ev->left
- * @event: GROUP_EV_SUSPENDED, GROUP_EV_RESUMED or GROUP_EV_STATE. @hint is the
- *	recipient's hint for GROUP_STATE_DONOR, and otherwise NULL.
+ * @event: GROUP_EV_SUSPENDED or GROUP_EV_RESUMED. Every socket subscribes to both, and
+ *	so rejoins after an exclusion.
  * @message: a message or query, including the socket's own multicasts
  * @reply: a reply to a query of this socket
  * @flush: follows each batch of the callbacks above. @empty tells that the receive
@@ -169,8 +156,7 @@ struct kit_sock_ops {
 	void (*connected)(void *arg);
 	void (*view)(void *arg, const struct group_event *ev,
 		     const struct group_member *members);
-	void (*event)(void *arg, const struct group_event *ev,
-		      const uint8_t *hint);
+	void (*event)(void *arg, const struct group_event *ev);
 	void (*message)(void *arg, const struct kit_msg *msg);
 	void (*reply)(void *arg, const struct kit_msg *msg);
 	void (*flush)(void *arg, bool empty);
@@ -194,7 +180,6 @@ struct kit_sock_ops {
  * @linger: when evicted, stay in the view until kit_close(), for up to a second
  * @hold: GROUP_HOLD, if its count or its flags are not 0
  * @props: GROUP_PROPS, without the mode and the type
- * @state: GROUP_XFER, if its flags are not 0
  */
 struct kit_sock_config {
 	const char *group;
@@ -208,7 +193,6 @@ struct kit_sock_config {
 	bool linger;
 	struct group_hold hold;
 	struct group_props props;
-	struct group_xfer state;
 };
 
 /**
@@ -293,8 +277,6 @@ int kit_evict(struct kit_sock *sock, struct kit_addr member);
 int kit_set_hold(struct kit_sock *sock, uint32_t flags);
 /* Get GROUP_HOLD, which keeps the member's turn. This also works after ops->closed. */
 void kit_get_hold(struct kit_sock *sock, struct group_hold_status *status);
-/* Change the flags or the hint of GROUP_XFER. */
-int kit_set_xfer(struct kit_sock *sock, const struct group_xfer *state);
 
 /* Reply to query @id of @to. With @declined, @data may explain why. */
 static inline int kit_reply(struct kit_sock *sock, struct kit_addr to,
@@ -309,27 +291,5 @@ static inline int kit_reply(struct kit_sock *sock, struct kit_addr to,
 
 	return kit_send(sock, &dest, data, len);
 }
-
-/* ---- state transfer ---- */
-
-struct kit_xfer;
-
-/*
- * Accept the transfer of the last GROUP_STATE_DONOR or GROUP_STATE_RECIPIENT event.
- * @ready runs for as long as the donor can write, the recipient can read, or the
- * transfer has failed. The transfer must be closed, and may outlive @sock.
- */
-int kit_xfer_accept(struct gsock_loop *loop, struct kit_sock *sock, bool donor,
-		    void (*ready)(void *arg), void *arg,
-		    struct kit_xfer **xfer);
-/*
- * Write as the donor, or read as the recipient. Return the number of bytes, 0 at the
- * end of a complete snapshot, -EAGAIN, or -ECONNRESET if the transfer has failed.
- */
-ssize_t kit_xfer_io(struct kit_xfer *xfer, void *data, size_t len);
-/* Mark the snapshot as complete (donor) or as installed (recipient). */
-int kit_xfer_finish(struct kit_xfer *xfer);
-/* Close @xfer, which may be NULL. This aborts a transfer that was not finished. */
-void kit_xfer_close(struct kit_xfer *xfer);
 
 #endif /* KIT_PORT_H */

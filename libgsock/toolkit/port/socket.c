@@ -195,12 +195,12 @@ static void end(struct kit_sock *s, int err)
 static void deliver_polled_event(struct kit_sock *s, uint32_t type,
 				 uint32_t resumed)
 {
-	struct kit_event event = { .head = { .type = type,
-					     .resumed = resumed } };
+	const struct group_event event = { .type = type,
+					     .resumed = resumed };
 
 	s->unknown = type == GROUP_EV_SUSPENDED;
 	if (s->ops->event)
-		s->ops->event(s->arg, &event.head, NULL);
+		s->ops->event(s->arg, &event);
 }
 
 /* Deliver what the result @ret of member_poll_next() stands for. */
@@ -451,8 +451,6 @@ static void deliver_message(struct kit_sock *s, const struct gsock_rx *rx)
 static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 {
 	const struct group_event *ev = gsock_rx_event(rx);
-	const struct group_member *peer = gsock_rx_peer(rx);
-	struct kit_event event = { .head = *ev };
 	unsigned int n;
 
 	switch (ev->type) {
@@ -462,11 +460,8 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 		break;
 	case GROUP_EV_SUSPENDED:
 	case GROUP_EV_RESUMED:
-	case GROUP_EV_STATE:
-		if (peer)
-			event.peer = *peer;
 		if (s->ops->event && !s->polling)
-			s->ops->event(s->arg, &event.head, gsock_rx_hint(rx));
+			s->ops->event(s->arg, ev);
 		break;
 	default:
 		/* The callbacks rely on getting only the types above. */
@@ -788,9 +783,6 @@ static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
 			return err;
 	}
 
-	if (config->state.flags)
-		return gsock_set_xfer(fd, &config->state,
-				      sizeof(config->state));
 	return 0;
 }
 
@@ -1029,9 +1021,4 @@ void kit_get_hold(struct kit_sock *s, struct group_hold_status *status)
 		*status = (struct group_hold_status){
 			.flags = GROUP_HOLD_IS_UNKNOWN,
 		};
-}
-
-int kit_set_xfer(struct kit_sock *s, const struct group_xfer *state)
-{
-	return gsock_set_xfer(s->watch.fd, state, sizeof(*state));
 }

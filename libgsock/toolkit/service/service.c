@@ -258,8 +258,7 @@ static void instance_view(void *arg, const struct group_event *ev,
 }
 
 /* The other nodes may stop listing a suspended instance, until it has resumed. */
-static void instance_event(void *arg, const struct group_event *ev,
-			   const uint8_t *hint)
+static void instance_event(void *arg, const struct group_event *ev)
 {
 	if (ev->type == GROUP_EV_SUSPENDED)
 		report_unknown(arg, NULL);
@@ -582,8 +581,7 @@ static void search_absent(void *arg, int state)
 		kit_timer_start(s->loop, &s->publish, 0);
 }
 
-static void search_event(void *arg, const struct group_event *ev,
-			 const uint8_t *hint)
+static void search_event(void *arg, const struct group_event *ev)
 {
 	struct gsock_service *s = arg;
 	struct peer *p;

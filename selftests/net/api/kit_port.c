@@ -16,8 +16,6 @@ struct probe {
 	struct kit_sock *sock;
 	int members, messages, unsafe, replies, reason, closed, misordered;
 	bool connected, empty, close_at_message;
-	uint32_t state;
-	struct kit_addr peer;
 };
 
 static void on_connected(void *arg)
@@ -29,15 +27,6 @@ static void on_view(void *arg, const struct group_event *ev,
 		    const struct group_member *members)
 {
 	((struct probe *)arg)->members = ev->members;
-}
-
-static void on_event(void *arg, const struct group_event *ev,
-		     const uint8_t *hint)
-{
-	struct probe *p = arg;
-
-	p->state = ev->state;
-	p->peer = kit_addr_of(kit_event_peer(ev));
 }
 
 static void on_message(void *arg, const struct kit_msg *msg)
@@ -77,7 +66,6 @@ static void on_closed(void *arg, int err)
 static const struct kit_sock_ops ops = {
 	.connected = on_connected,
 	.view = on_view,
-	.event = on_event,
 	.message = on_message,
 	.reply = on_reply,
 	.flush = on_flush,
@@ -104,27 +92,6 @@ static bool step(struct gsock_loop *loop)
 #define AWAIT(loop, condition)                                          \
 	for (uint64_t end = kit_now(loop) + DEADLINE_MS; !(condition);) \
 	ASSERT_TRUE(step(loop) && kit_now(loop) < end)
-
-/* A replica needs this address to evict a donor that hangs. */
-TEST(a_recipient_learns_the_address_of_its_donor)
-{
-	struct kit_sock_config config = { .group = "peer",
-					  .state.flags = GROUP_XFER_DONATE };
-	struct probe donor = {}, recipient = {};
-	struct sockaddr_group addr;
-	struct gsock_loop *loop;
-
-	ASSERT_EQ(0, gsock_loop_new(&loop, NULL));
-	ASSERT_EQ(0, kit_open(loop, &config, &ops, &donor, &donor.sock));
-	AWAIT(loop, donor.state == GROUP_STATE_NONE);
-	ASSERT_EQ(0, kit_open(loop, &config, &ops, &recipient, &recipient.sock));
-	AWAIT(loop, recipient.state == GROUP_STATE_RECIPIENT);
-
-	ASSERT_EQ(0, gsock_self(kit_sock_fd(donor.sock), &addr));
-	EXPECT_EQ(addr.sgr_node, recipient.peer.node);
-	EXPECT_EQ(addr.sgr_port, recipient.peer.port);
-	EXPECT_EQ(addr.sgr_inc, recipient.peer.inc);
-}
 
 TEST(queries_wait_for_the_connect_and_can_be_cancelled)
 {

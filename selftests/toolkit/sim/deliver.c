@@ -53,23 +53,15 @@ void queue_end(struct kit_sock *s, int err)
 	queue_push(s, &(struct record){ REC_CLOSED, .err = err });
 	if (!s->error)
 		s->error = s->view && !s->config.client ? -EPIPE : err;
-	xfers_abort(s, false);
 }
 
 void deliver_message(struct kit_sock *s, const struct message *msg)
 {
 	struct record rec = { REC_MESSAGE, msg };
-	bool needs_state = s->config.state.flags && (!msg->to || msg->query);
 
 	if (msg->order == GROUP_ORDER_LOSSY && msg->from->sock != s &&
 	    sim_random(100) < sim->loss)
 		return;
-	if (needs_state && s->holding == LACKING) {
-		send_decline(s, msg);
-		return;
-	}
-	if (needs_state)
-		rec.transfer = s->receiving;
 	queue_push(s, &rec);
 }
 
@@ -107,7 +99,6 @@ static void deliver_record(struct kit_sock *s, const struct record *rec)
 		deliver_view(s, rec);
 	if (s->config.client)
 		return;
-	state_deliver(s, rec);
 	if (rec->type == REC_MESSAGE)
 		deliver_message(s, rec->msg);
 }

@@ -149,12 +149,6 @@ static void append_view(struct group *g, struct peer *joiner)
 	}
 }
 
-void group_repeat_view(struct group *g)
-{
-	send_flush_multicasts(g);
-	append_view(g, NULL);
-}
-
 /* ---- joining and leaving ---- */
 
 static bool props_match(const struct kit_sock *s)
@@ -200,7 +194,6 @@ static void create(struct group *g, const struct kit_sock *s)
 	g->props = s->config.props;
 	g->props.msg_max = g->props.msg_max ?: GROUP_MSG_MAX;
 	g->owner = s->proc->pub.uid;
-	g->timeline = NULL;
 }
 
 static void join(struct kit_sock *s)
@@ -362,7 +355,7 @@ static bool view_may_change(struct group *g)
 	TAILQ_FOREACH(s, &g->socks, group_link)
 		if (!s->config.client && wants_change(s))
 			break;
-	if ((s || state_requested(g)) && !flush(g, s))
+	if (s && !flush(g, s))
 		return false;
 
 	if (g->flushing) {
@@ -378,18 +371,12 @@ static void work(void *arg)
 {
 	struct kit_sock *s, *chosen;
 	struct group *g = arg;
-	bool may_change;
 
 	FOREACH_SOCK(s, g)
 	if (s->closed && !attached(s))
 		TAILQ_REMOVE(&g->socks, s, group_link);
 
-	may_change = view_may_change(g);
-	chosen = choose_change(g, may_change);
-	if (may_change && (!chosen || sim_one_in(2)) && state_work(g)) {
-		group_kick(g);
-		return;
-	}
+	chosen = choose_change(g, view_may_change(g));
 	if (!chosen)
 		return;
 
@@ -422,14 +409,10 @@ void group_kick(struct group *g)
 void groups_kick(void)
 {
 	struct group *g;
-	struct proc *p;
 
 	TAILQ_FOREACH(g, &groups, link)
 		if (!TAILQ_EMPTY(&g->socks))
 			group_kick(g);
-	TAILQ_FOREACH(p, &procs, link)
-		if (!TAILQ_EMPTY(&p->loop.xfers))
-			proc_notify(p);
 }
 
 void groups_suspend(struct node *node)
@@ -497,16 +480,16 @@ static void lose_tail(struct group *g, uint32_t nodes)
 	}
 }
 
-/* Take the address from @s, which will rejoin unless it has left meanwhile. */
+/*
+ * Take the address from @s. Unless it has left meanwhile, it will rejoin, because the port
+ * subscribes each socket to GROUP_EV_RESUMED.
+ */
 static void detach(struct kit_sock *s, bool had_left)
 {
 	if (had_left)
 		queue_end(s, -ECONNRESET);
-	xfers_abort(s, true);
 	s->peer = NULL;
 	s->view = NULL;
-	s->holding = LACKING;
-	s->receiving = NULL;
 }
 
 static void exclude(struct group *g, uint32_t nodes)
@@ -526,9 +509,6 @@ static void exclude(struct group *g, uint32_t nodes)
 
 		if (!(nodes & node_bit(s->node)))
 			continue;
-		if (state_is_donor(s) &&
-		    (!had_left || (s->was_in && !s->closed)))
-			g->absent |= node_bit(s->node);
 		if (!had_left) {
 			s->peer->reason = GROUP_REASON_NODE_DOWN;
 			view |= depart(s);

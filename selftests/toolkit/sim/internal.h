@@ -181,7 +181,6 @@ struct gsock_loop {
 	struct proc *proc;
 	TAILQ_HEAD(kit_timers, kit_timer) timers;
 	TAILQ_HEAD(, kit_sock) socks;
-	TAILQ_HEAD(, kit_xfer) xfers;
 	uint64_t serial;
 	bool stepping;
 	char error[512];
@@ -250,9 +249,6 @@ void loop_step(uint64_t deadline);
 
 /* ---- groups ---- */
 
-/* Whether a member has the state. */
-enum holding { LACKING, RECEIVING, SYNCED };
-
 /**
  * struct peer - an address in a group; a socket gets a new one when it rejoins
  * @addr: the address
@@ -263,10 +259,6 @@ enum holding { LACKING, RECEIVING, SYNCED };
  * @reason: why it leaves, or 0 while it stays
  * @left_at: the length of the log after the view without it, or 0 while it stays;
  *	SIZE_MAX for a client that has left
- * @holding: as of the end of the log
- * @notified: the last GROUP_STATE_WAIT or GROUP_STATE_CONFLICT that was logged for it
- * @transfer: the transfer that makes @holding RECEIVING
- * @retry_at: no transfer begins earlier
  */
 struct peer {
 	struct kit_addr addr;
@@ -276,10 +268,6 @@ struct peer {
 	bool merged;
 	uint16_t reason;
 	size_t left_at;
-	enum holding holding;
-	uint32_t notified;
-	struct transfer *transfer;
-	uint64_t retry_at;
 };
 
 /* @index is the position of the view in the log. */
@@ -321,7 +309,6 @@ struct message {
 enum record_type {
 	REC_MESSAGE,
 	REC_VIEW,
-	REC_STATE,
 	/* These occur only in receive queues. */
 	REC_REPLY,
 	REC_EVENT,
@@ -336,9 +323,7 @@ enum record_type {
  * @type: selects among the other fields
  * @msg: a message, or a reply with a payload
  * @view: a view
- * @peer: the subject of a state event, or the source of a reply
- * @transfer: of a state event; or the transfer whose failure discards this message
- * @timeline: the timeline that a state event starts or transfers
+ * @peer: the reader of a view, or the source of a reply
  * @ev: an event
  * @reply: a reply
  * @err: why the socket has ended
@@ -350,8 +335,6 @@ struct record {
 	const struct message *msg;
 	const struct view *view;
 	struct peer *peer;
-	struct transfer *transfer;
-	const struct timeline *timeline;
 	struct group_event ev;
 	struct group_reply reply;
 	int err;
@@ -367,19 +350,17 @@ struct record {
  * @props: the properties
  * @owner: the user who created the group
  * @socks: the sockets that have an address in the group, or want one
- * @log: all multicasts, views and state events in their total order
+ * @log: all multicasts and views in their total order
  * @len: records in @log
  * @stable: how many of them every node has
  * @view: the last view in @log
  * @sequencer: the only node that is sure to have the records beyond @stable
- * @timeline: the history of the state
- * @absent: the excluded nodes that had donors
  * @flushing: a view change waits for @flush, and multicasts wait for the view change
  * @flush: the round trip to the slowest node with a member
  * @arrival: calls group_kick() when the next transit ends
  * @holds: the sockets with a hold, even closed ones
  * @forced_at: when the holds were last forced
- * @work: handles joins, leaves and state requests
+ * @work: handles joins and leaves
  * @link: in the list of all groups
  */
 struct group {
@@ -394,8 +375,6 @@ struct group {
 	size_t stable;
 	const struct view *view;
 	struct node *sequencer;
-	const struct timeline *timeline;
-	uint32_t absent;
 	struct kit_sock *holds;
 	uint64_t forced_at;
 	bool flushing;
@@ -403,19 +382,6 @@ struct group {
 	struct event arrival;
 	struct event work;
 	TAILQ_ENTRY(group) link;
-};
-
-/* A place in a group's history; see "Rules of bootstrap" in protocol.rst. */
-struct position {
-	struct group_view_id view;
-	uint64_t safe;
-};
-
-/* What a member's state contains: @timeline up to @end, last modified at @changed. */
-struct version {
-	const struct timeline *timeline;
-	struct position end;
-	struct position changed;
 };
 
 /**
@@ -488,12 +454,6 @@ struct hold {
  * @unicasts: accepted, and not yet at their destination
  * @queries: those that have replies to come
  * @query_ids: those whose last reply has not been read; 0 is a free entry
- * @holding: as of @cursor
- * @version: of the state that the program has
- * @incoming: of the state that it will have if @receiving succeeds
- * @receiving: the transfer that makes @holding RECEIVING
- * @held: the transfer for which @queue is held back
- * @offers: the transfers whose events were read, and which wait for accept(2)
  * @send: moves a message of @multicasts or @unicasts on
  * @deliver: advances @cursor
  * @slow: evicts the member for blocking senders
@@ -540,32 +500,12 @@ struct kit_sock {
 	TAILQ_HEAD(, query) queries;
 	uint32_t query_ids[GROUP_QUERIES_MAX];
 
-	enum holding holding;
-	struct version version;
-	struct version incoming;
-	struct transfer *receiving;
-	struct transfer *held;
-	TAILQ_HEAD(, kit_xfer) offers;
-
 	struct event send;
 	struct event deliver;
 	struct event slow;
 	struct event linger;
 	TAILQ_ENTRY(kit_sock) loop_link;
 	TAILQ_ENTRY(kit_sock) group_link;
-};
-
-/* One end of a state transfer. */
-struct kit_xfer {
-	struct transfer *transfer;
-	struct kit_sock *sock;
-	bool donor;
-	bool accepted;
-	bool finished;
-	bool closed;
-	void (*ready)(void *arg);
-	void *arg;
-	TAILQ_ENTRY(kit_xfer) link;
 };
 
 /* group.c: membership */
@@ -576,8 +516,6 @@ void group_kick(struct group *g);
 /* Return whether @t is over. If not, group_kick() will follow when it is. */
 bool group_awaited(struct group *g, const struct transit *t);
 void group_append(struct group *g, const struct record *rec);
-/* Append a view with unchanged membership. */
-void group_repeat_view(struct group *g);
 /* Make the member or client @s leave for @reason. */
 void group_leave(struct kit_sock *s, int reason);
 struct peer *view_find(const struct view *view, struct kit_addr addr);
@@ -620,8 +558,6 @@ void queue_end(struct kit_sock *s, int err);
 bool send_blocked(struct kit_sock *s, const struct kit_dest *dest);
 int send_message(struct kit_sock *s, const struct kit_dest *dest,
 		 const void *data, size_t len);
-/* Decline the query @msg on behalf of @s. */
-void send_decline(struct kit_sock *s, const struct message *msg);
 /* Return whether all messages of @s are in the log or at their destinations. */
 bool send_done(const struct kit_sock *s);
 void send_kick(struct kit_sock *s);
@@ -656,28 +592,6 @@ void sock_step(struct kit_sock *s);
 void sock_close(struct kit_sock *s, int reason);
 /* Fail unless @s is an open socket of the current process. */
 void sock_check(const struct kit_sock *s);
-
-/* state.c: donors, bootstrap and versions */
-bool state_is_donor(const struct kit_sock *s);
-/* Return whether multicasts must wait for a bootstrap. */
-bool state_pending(const struct group *g);
-/* Return whether a member has a request for the state that has had no reply yet. */
-bool state_requested(const struct group *g);
-/* Log one state event, if one is due. */
-bool state_work(struct group *g);
-/* Note a record that is delivered to @s. */
-void state_deliver(struct kit_sock *s, const struct record *rec);
-
-/* xfer.c: transfers */
-extern bool xfer_fail_next;
-void xfers_reset(void);
-struct transfer *xfer_new(struct peer *donor, struct peer *recipient);
-struct peer *xfer_donor(const struct transfer *t);
-/* @s reads the event of @t. Return the hint. */
-const uint8_t *xfer_offer(struct kit_sock *s, struct transfer *t, bool donor);
-/* Fail the transfers of @s, which has left; those that it donates only if @excluded. */
-void xfers_abort(struct kit_sock *s, bool excluded);
-bool xfer_ready(const struct kit_xfer *x);
 
 /* ---- disk.c ---- */
 

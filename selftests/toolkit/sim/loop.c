@@ -133,22 +133,16 @@ static uint64_t next_timer(const struct gsock_loop *loop)
 	return sim->now_us + MAX(first->expires * MS, now) - now;
 }
 
-/* Choose one of the ready sockets and transfers. Return whether there is one. */
-static bool choose(struct gsock_loop *loop, struct kit_sock **sock,
-		   struct kit_xfer **xfer)
+/* Choose one of the ready sockets. Return whether there is one. */
+static bool choose(struct gsock_loop *loop, struct kit_sock **sock)
 {
 	struct kit_sock *s;
-	struct kit_xfer *x;
 	int n = 0;
 
 	*sock = NULL;
-	*xfer = NULL;
 	TAILQ_FOREACH(s, &loop->socks, loop_link)
 		if (sock_ready(s) && sim_one_in(++n))
 			*sock = s;
-	TAILQ_FOREACH(x, &loop->xfers, link)
-		if (xfer_ready(x) && sim_one_in(++n))
-			*xfer = x;
 	return n;
 }
 
@@ -157,13 +151,12 @@ void loop_step(uint64_t deadline)
 	struct proc *p = current;
 	struct gsock_loop *loop = &p->loop;
 	struct kit_sock *sock;
-	struct kit_xfer *xfer;
 	bool waited = false;
 
 	if (loop->stepping)
 		run_bug("a callback steps its loop");
 	deadline = MIN(deadline, next_timer(loop));
-	while (!choose(loop, &sock, &xfer) && !p->woken && !p->call &&
+	while (!choose(loop, &sock) && !p->woken && !p->call &&
 	       sim->now_us < deadline) {
 		p->idle = true;
 		proc_block(deadline);
@@ -173,7 +166,7 @@ void loop_step(uint64_t deadline)
 	/* Each step takes time, or a busy process would stop the clock. */
 	if (!waited) {
 		proc_block(sim->now_us + random_delay(p->pub.step_us));
-		choose(loop, &sock, &xfer);
+		choose(loop, &sock);
 	}
 	p->woken = false;
 	if (p->call) {
@@ -182,9 +175,7 @@ void loop_step(uint64_t deadline)
 		return;
 	}
 	loop->stepping = true;
-	if (xfer)
-		xfer->ready(xfer->arg);
-	else if (sock)
+	if (sock)
 		sock_step(sock);
 	run_timers(loop);
 	loop->stepping = false;

@@ -271,9 +271,7 @@ static void inject(unsigned int fault)
 	TAILQ_FOREACH(p, &procs, link)
 		if (p->pub.alive && !p->pub.immune && sim_one_in(++n))
 			victim = p;
-	if (fault == SIM_XFER) {
-		sim_fail_xfer();
-	} else if (fault == SIM_DISK) {
+	if (fault == SIM_DISK) {
 		node->disk_fault = random_between(SIM_DISK_FULL, SIM_DISK_DEAD);
 		TRACE("DISK FAULT %d on %s", node->disk_fault, node->name);
 		undo_later(repair_disk, node);
@@ -340,7 +338,6 @@ void sim_recover(void)
 	TRACE("RECOVER");
 	while (!TAILQ_EMPTY(&undos))
 		undo_now(TAILQ_FIRST(&undos));
-	xfer_fail_next = false;
 	/* If two raises overlap, undoing the second restores the first. */
 	sim->loss = 0;
 	for (int i = 0; i < sim->nodes; i++) {

@@ -100,9 +100,8 @@ static void trampoline(void)
 	current->main(&current->pub);
 	TRACE("exits");
 	if (!TAILQ_EMPTY(&current->loop.socks) ||
-	    !TAILQ_EMPTY(&current->loop.xfers) ||
 	    !TAILQ_EMPTY(&current->loop.timers))
-		run_bug("the process exits with a socket, transfer or timer");
+		run_bug("the process exits with a socket or a timer");
 	die(current, GROUP_REASON_EXIT);
 	yield();
 }
@@ -174,7 +173,6 @@ void sim_start(struct sim_proc *pub)
 	p->loop = (struct gsock_loop){ .proc = p };
 	TAILQ_INIT(&p->loop.timers);
 	TAILQ_INIT(&p->loop.socks);
-	TAILQ_INIT(&p->loop.xfers);
 	event_at(&p->wake, sim->now_us + random_delay(pub->step_us), enter, p);
 }
 
@@ -224,8 +222,6 @@ static void die(struct proc *p, int reason)
 	current = p;
 	while (!TAILQ_EMPTY(&p->loop.socks))
 		sock_close(TAILQ_FIRST(&p->loop.socks), reason);
-	while (!TAILQ_EMPTY(&p->loop.xfers))
-		kit_xfer_close(TAILQ_FIRST(&p->loop.xfers));
 	current = caller;
 	disk_release(p);
 	if (heap_release(p, exits) && exits)

@@ -254,7 +254,6 @@ const char *run_test(const struct test *test, uint64_t seed,
 	procs_reset();
 	groups_reset();
 	queries_reset();
-	xfers_reset();
 	nemesis_reset();
 	history_reset();
 	tamper_reset(input && test->kind == SIM_KIND_RANDOM);

@@ -34,7 +34,7 @@ static bool is_full(const struct peer *peer)
 
 	if (s->queue_bytes < sim->rcvbuf || s->closed || peer->reason)
 		return false;
-	if (slow_ms && !s->slow.pending && !s->held)
+	if (slow_ms && !s->slow.pending)
 		event_at(&s->slow, sim->now_us + slow_ms * MS, evict_slow, s);
 	return true;
 }
@@ -49,8 +49,6 @@ bool send_blocked(struct kit_sock *s, const struct kit_dest *dest)
 	if (!s->view || s->peer->left_at || !node_active(s->node))
 		return true;
 	if (dest->query.id && !query_slot(s, 0))
-		return true;
-	if (multicast && state_pending(s->group))
 		return true;
 	if (dest->order == GROUP_ORDER_LOSSY || dest->reply.reason)
 		return false;
@@ -70,21 +68,16 @@ bool send_blocked(struct kit_sock *s, const struct kit_dest *dest)
 	return false;
 }
 
-/* Choose another member for an anycast; one that is receiving the state comes last. */
+/* Choose another member for an anycast. */
 static struct peer *choose_any(const struct kit_sock *s)
 {
-	struct peer *chosen[SYNCED + 1] = {};
-	int n[SYNCED + 1] = {};
+	struct peer *chosen = NULL;
+	int n = 0;
 
-	for (int i = 0; i < s->view->n; i++) {
-		struct peer *peer = s->view->members[i];
-		int class = peer->sock->config.state.flags ? peer->holding :
-							     SYNCED;
-
-		if (peer != s->peer && sim_one_in(++n[class]))
-			chosen[class] = peer;
-	}
-	return chosen[SYNCED] ?: chosen[RECEIVING];
+	for (int i = 0; i < s->view->n; i++)
+		if (s->view->members[i] != s->peer && sim_one_in(++n))
+			chosen = s->view->members[i];
+	return chosen;
 }
 
 /*
@@ -157,12 +150,6 @@ static void submit_reply(struct kit_sock *s, struct query *q, uint32_t reason,
 	msg->reason = reason;
 }
 
-void send_decline(struct kit_sock *s, const struct message *msg)
-{
-	if (msg->query && s->view && !s->peer->left_at)
-		submit_reply(s, msg->query, GROUP_REASON_DECLINED, NULL, 0);
-}
-
 static int order_of(const struct kit_sock *s, const struct kit_dest *dest)
 {
 	if (dest->order != GROUP_ORDER_DEFAULT)
@@ -192,10 +179,8 @@ static void submit_lossy_of_client(struct kit_sock *s, const void *data,
 {
 	for (int i = 0; i < s->view->n; i++) {
 		struct peer *member = s->view->members[i];
-		bool lacks_state = member->sock->config.state.flags &&
-				   member->holding == LACKING;
 
-		if (!lacks_state && node_reaches(s->node, member->sock->node))
+		if (node_reaches(s->node, member->sock->node))
 			submit(s, member, GROUP_ORDER_LOSSY, data, len);
 	}
 }

@@ -5,6 +5,7 @@
 #include "internal.h"
 #include "shape.h"
 
+#define XFER_BYTES (32 << 10)
 #define BATCH_MAX 256
 /* One send in this many meets EAGAIN for no lasting reason. */
 #define SEND_AGAIN 30
@@ -58,7 +59,7 @@ int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 	shape_check(&s->config, s->arg, rbuf_of(data, len));
 	if (sim->on_send)
 		sim->on_send(&s->proc->pub, dest, data, len);
-	proc_point(SIM_AT_SEND);
+	proc_point(len < XFER_BYTES ? SIM_AT_SEND : SIM_AT_SEND | SIM_AT_XFER);
 	if (s->ended)
 		return -EPIPE;
 	trace_message(s,
@@ -229,34 +230,14 @@ static void read_view(struct kit_sock *s, const struct record *rec)
 
 static void read_event(struct kit_sock *s, const struct record *rec)
 {
-	static const char *const states[] = { "",     "NONE",	 "RECIPIENT",
-					      "WAIT", "DONOR",	 "LOST",
-					      "KEEP", "CONFLICT" };
 	static const char *const resumed[] = { "SUSPENDED", "RESUMED_SAME",
 					       "RESUMED_NEXT",
 					       "RESUMED_REJOINED" };
-	bool donor = rec->ev.state == GROUP_STATE_DONOR;
-	struct {
-		struct group_event head;
-		struct group_member peer;
-		uint8_t hint[GROUP_HINT_LEN];
-	} ev = { rec->ev };
 
-	TRACE("%s: %s", s->group->name,
-	      rec->ev.state ? states[rec->ev.state] : resumed[rec->ev.resumed]);
+	TRACE("%s: %s", s->group->name, resumed[rec->ev.resumed]);
 	s->read_gap |= rec->ev.resumed == GROUP_RESUMED_REJOINED;
-	if (rec->transfer) {
-		ev.peer = member_of(donor ? rec->peer :
-					    xfer_donor(rec->transfer));
-		ev.head.members = 1;
-		ev.head.len += sizeof(ev.peer) + donor * sizeof(ev.hint);
-		memcpy(ev.hint, xfer_offer(s, rec->transfer, donor),
-		       sizeof(ev.hint));
-	}
-	if (donor)
-		tamper(ev.hint, sizeof(ev.hint), sizeof(ev.hint));
 	if (s->ops->event)
-		s->ops->event(s->arg, &ev.head, donor ? ev.hint : NULL);
+		s->ops->event(s->arg, &rec->ev);
 }
 
 static void read_record(struct kit_sock *s, const struct record *rec)
@@ -280,17 +261,6 @@ static void read_record(struct kit_sock *s, const struct record *rec)
 	}
 }
 
-/* While the queue is held for a transfer, only the kernel's negative replies pass. */
-static struct record *next_record(const struct kit_sock *s)
-{
-	struct record *rec;
-
-	TAILQ_FOREACH(rec, &s->queue, link)
-		if (!s->held || (rec->type == REC_REPLY && !rec->msg))
-			break;
-	return rec;
-}
-
 static void receive(struct kit_sock *s)
 {
 	int n = sim_one_in(4) ? random_between(1, 3) : BATCH_MAX;
@@ -298,9 +268,9 @@ static void receive(struct kit_sock *s)
 
 	while (!s->ended) {
 		s->again = !n--;
-		if (!s->again && next_record(s))
+		if (!s->again && TAILQ_FIRST(&s->queue))
 			proc_point(SIM_AT_RECV);
-		rec = s->again ? NULL : next_record(s);
+		rec = s->again ? NULL : TAILQ_FIRST(&s->queue);
 		if (!rec || rec->type == REC_CLOSED)
 			break;
 		queue_remove(s, rec);
@@ -319,7 +289,7 @@ static void receive(struct kit_sock *s)
 bool kit_pending(struct kit_sock *s)
 {
 	sock_check(s);
-	return s->again || next_record(s);
+	return s->again || TAILQ_FIRST(&s->queue);
 }
 
 void kit_ignore_views(struct kit_sock *s)
@@ -340,7 +310,7 @@ static bool backlog_ready(struct kit_sock *s)
 
 bool sock_ready(struct kit_sock *s)
 {
-	return !s->ended && (s->again || next_record(s) || backlog_ready(s));
+	return !s->ended && (s->again || TAILQ_FIRST(&s->queue) || backlog_ready(s));
 }
 
 void sock_step(struct kit_sock *s)
@@ -348,7 +318,7 @@ void sock_step(struct kit_sock *s)
 	s->busy = true;
 	if (s->was_in)
 		send_backlog(s);
-	if (s->again || next_record(s))
+	if (s->again || TAILQ_FIRST(&s->queue))
 		receive(s);
 	s->busy = false;
 }
@@ -377,8 +347,7 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	loop_check(loop);
 	if (!*config->group || strchr(config->group, '/') ||
 	    !printable(config->group, GROUP_NAME_MAX) ||
-	    !printable(config->label ?: "", GROUP_LABEL_MAX) ||
-	    (config->client && config->state.flags))
+	    !printable(config->label ?: "", GROUP_LABEL_MAX))
 		return kit_fail(loop, -EINVAL, "group %s: %s", config->group,
 				strerror(EINVAL));
 	s = NEW(struct kit_sock, current, node, group_get(config->group),
@@ -393,7 +362,6 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	TAILQ_INIT(&s->multicasts);
 	TAILQ_INIT(&s->unicasts);
 	TAILQ_INIT(&s->queries);
-	TAILQ_INIT(&s->offers);
 	TAILQ_INSERT_TAIL(&loop->socks, s, loop_link);
 	TAILQ_INSERT_TAIL(&s->group->socks, s, group_link);
 	TRACE("%s: opens n%d.%u", config->group, node->pub.index, s->port);
@@ -410,7 +378,6 @@ void sock_close(struct kit_sock *s, int reason)
 	s->ended = true;
 	query_end(s, 0, GROUP_REASON_MISSED);
 	event_cancel(&s->slow);
-	xfers_abort(s, false);
 	group_leave(s, reason);
 }
 

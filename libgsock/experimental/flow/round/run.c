@@ -328,8 +328,7 @@ static void on_view(void *arg, const struct group_event *ev,
 	check(f, flow_round_view(f->round, ev, members));
 }
 
-static void on_event(void *arg, const struct group_event *ev,
-		     const uint8_t *hint)
+static void on_event(void *arg, const struct group_event *ev)
 {
 	struct gsock_flow *f = arg;
 
