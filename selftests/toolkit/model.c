@@ -57,7 +57,7 @@ static struct world {
 	} views[VIEWS_MAX];
 	int n_views;
 	int order;
-} * w;
+} *w;
 
 /* ---- the program ---- */
 
@@ -120,8 +120,7 @@ static void on_message(void *arg, const struct kit_msg *msg)
 	SIM_CHECK(u->synced || u->config.dgram);
 	u->messages++;
 	for (size_t i = 0; i < msg->len; i++)
-		u->hash =
-			31 * u->hash + ((uint8_t *)msg->data)[i];
+		u->hash = 31 * u->hash + ((uint8_t *)msg->data)[i];
 	if (msg->query)
 		kit_reply(u->sock, msg->from, msg->query, false, "ok", 2);
 }

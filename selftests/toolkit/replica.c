@@ -28,7 +28,7 @@ static struct {
 	uint64_t hash[INDEX_MAX];
 	struct gsock_client *client;
 	struct job *job;
-} * known;
+} *known;
 
 /* ---- replicas ---- */
 
@@ -760,7 +760,8 @@ static void fail_for_good(int i)
 		host_start(i);
 	}
 	if (!sim_one_in(3)) {
-		sim_break(p, SIM_AT_SEND | SIM_AT_RECV | SIM_AT_SYNC, 1 + sim_random(40));
+		sim_break(p, SIM_AT_SEND | SIM_AT_RECV | SIM_AT_SYNC,
+			  1 + sim_random(40));
 		SIM_AWAIT(p->paused || !p->alive, RECOVERY_MS);
 		sim_resume(p);
 		sim_start(p);
@@ -823,8 +824,8 @@ SIM_RANDOM(replica, majority_heals)
 /* Disks are wiped while the roster changes. The store may stop, but must not forget. */
 SIM_RANDOM(replica, wipes)
 {
-	chaos(5, 1 + sim_random(3),
-	      SIM_WIPE | SIM_KILL | SIM_PAUSE | SIM_CUT, any_disk);
+	chaos(5, 1 + sim_random(3), SIM_WIPE | SIM_KILL | SIM_PAUSE | SIM_CUT,
+	      any_disk);
 	sim_recover();
 	sim_run(5000);
 }

@@ -655,8 +655,7 @@ SIM_SCENARIO(damage, power_fails_during_the_repair)
 	start_quiet(3);
 	damage_and_restart(2);
 	SIM_AWAIT(is_damaged(2), 1000);
-	sim_break(P(2), SIM_AT_WRITE | SIM_AT_SYNC,
-		  1 + sim_random(40));
+	sim_break(P(2), SIM_AT_WRITE | SIM_AT_SYNC, 1 + sim_random(40));
 	SIM_AWAIT(P(2)->paused || H(2)->serves, PROMPT_MS);
 	sim_crash(sim_node(2));
 	bed_finish();

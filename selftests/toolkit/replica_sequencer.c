@@ -561,7 +561,8 @@ SIM_SCENARIO(sequencer, snapshot_outlasts_a_stall)
 SIM_SCENARIO(sequencer, snapshot_is_given_up)
 {
 	stop_in_snapshot();
-	SIM_AWAIT(LIST_EMPTY(&host_rsm(0)->donations), (SNAPSHOT_EVICT_TICKS + 5) * TICK_MS);
+	SIM_AWAIT(LIST_EMPTY(&host_rsm(0)->donations),
+		  (SNAPSHOT_EVICT_TICKS + 5) * TICK_MS);
 	bed_finish();
 }
 
@@ -911,7 +912,8 @@ SIM_SCENARIO(sequencer, is_removed)
 {
 	start_fast(3, 0, 0);
 	SIM_CHECK(!await(start_admin(STORE_REMOVE, "n0", 5000)));
-	SIM_AWAIT(rsm_sequencer(host_rsm(1)) || rsm_sequencer(host_rsm(2)), 200);
+	SIM_AWAIT(rsm_sequencer(host_rsm(1)) || rsm_sequencer(host_rsm(2)),
+		  200);
 	bed_finish();
 }
 

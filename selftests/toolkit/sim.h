@@ -362,7 +362,8 @@ const char *sim_list(struct sim_node *node, const char *prefix, int n);
 enum sim_point {
 	SIM_AT_SEND = 1, /* before kit_send() */
 	SIM_AT_RECV = 2, /* before the callback for a record */
-	SIM_AT_XFER = 4, /* before kit_send() of 32 KiB or more, as in a snapshot */
+	SIM_AT_XFER =
+		4, /* before kit_send() of 32 KiB or more, as in a snapshot */
 	SIM_AT_WRITE = 8, /* before a write to the disk */
 	SIM_AT_SYNC = 16, /* before a sync takes effect */
 	SIM_AT_SYNCED = 32, /* after it has */

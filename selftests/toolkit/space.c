@@ -32,7 +32,8 @@ static void fill_disk(int i)
 	struct sim_node *node = sim_node(i);
 
 	sim_file_resize(node, OTHER,
-			sim_file_size(node, OTHER) + DISK - sim_disk_used(node));
+			sim_file_size(node, OTHER) + DISK -
+				sim_disk_used(node));
 }
 
 static void fill_disks(void)
@@ -219,6 +220,9 @@ SIM_SCENARIO(space, lacking_entries_fit)
 		fill_store();
 		sim_run(1500);
 	}
+
+	/* An idle replica writes its durable index once more. */
+	sim_run(2 * TICK_MS);
 
 	/* Only one replica logs the last call before a power failure. */
 	sim_break(H(0)->proc, SIM_AT_WRITE, 1);
@@ -557,7 +561,8 @@ SIM_RANDOM(space, chaos)
 	for (i = 0; i < 3; i++)
 		H(i)->proc->restart = true;
 	writer = sim_spawn(sim_node(DEPOT_CLIENT_NODE), "writer",
-			   write_for_ever, sim_alloc(sizeof(struct depot_call)));
+			   write_for_ever,
+			   sim_alloc(sizeof(struct depot_call)));
 	writer->immune = true;
 
 	sim->fault = fill_or_free_a_disk;

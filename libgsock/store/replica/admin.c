@@ -307,7 +307,10 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 		       "%s is joining; if that lasts, see 'gsockctl status'",
 		       r->name);
 	else if (r->phase == CATCHING_UP)
-		append(reason, "%s is catching up; if that lasts, see 'gsock store status %s'", r->name, r->store);
+		append(reason,
+		       "%s is catching up; if that lasts, see 'gsock store "
+		       "status %s'",
+		       r->name, r->store);
 	else
 		explain_store(r, reason);
 	origin_explain_hold(r, reason);

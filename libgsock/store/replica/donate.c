@@ -166,7 +166,8 @@ int donate_next_chunk(struct donation *d, struct rbuf *chunk)
 		return 0;
 	}
 
-	*chunk = rbuf_of(d->out.data + d->sent, MIN(d->out.len - d->sent, CHUNK));
+	*chunk = rbuf_of(d->out.data + d->sent,
+			 MIN(d->out.len - d->sent, CHUNK));
 	d->sent += chunk->len;
 	return 0;
 }

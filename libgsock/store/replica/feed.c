@@ -135,7 +135,8 @@ static int send_snapshot(struct rsm *r, struct peer *p)
 	if (damage_disputed(r))
 		return 0;
 
-	while (!err && p->feed.state == FEED_SNAPSHOT && window_is_open(&p->feed)) {
+	while (!err && p->feed.state == FEED_SNAPSHOT &&
+	       window_is_open(&p->feed)) {
 		d = donate_find(r, p);
 		err = d ? send_chunk(r, p, d) : begin_snapshot(r, p);
 	}

@@ -23,7 +23,8 @@ int follow_start(struct rsm *r)
 	 * The disk is about to get entries of this term, and takes part in no earlier one.
 	 * An empty disk stays unused until it commits the promise with its snapshot.
 	 */
-	if (r->disk.term && (r->disk.promised != r->stream.term || r->disk.copied)) {
+	if (r->disk.term &&
+	    (r->disk.promised != r->stream.term || r->disk.copied)) {
 		r->disk.promised = r->stream.term;
 		r->disk.copied = false;
 		err = log_begin(r);

@@ -386,7 +386,8 @@ static void open_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 }
 
 /* Follow @sequencer with a log that may lack entries, or say hello if @term has ended. */
-static int recover_follow(struct rsm *r, uint64_t term, struct kit_addr sequencer)
+static int recover_follow(struct rsm *r, uint64_t term,
+			  struct kit_addr sequencer)
 {
 	if (term <= r->ended)
 		return recover_close(r);

@@ -316,7 +316,7 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 static bool is_unversioned(unsigned int type)
 {
 	return type == STORE_FOLLOW || type == STORE_PROBE ||
-	       type == STORE_ECHO;
+	       type == STORE_ECHO || type == STORE_SAVED;
 }
 
 /* Handle @msg of the replica @p. @b is what follows its first byte, @type. */
@@ -336,7 +336,8 @@ static int take_message(struct rsm *r, struct peer *p,
 		return 0;
 
 	/* A joiner with a version that never became durable must not stop the open term (U3). */
-	if (type == STORE_VOTE && !store_version_within(version, version_newest(r)) &&
+	if (type == STORE_VOTE &&
+	    !store_version_within(version, version_newest(r)) &&
 	    store == r->disk.id && recover_vote_is_outdated(r, b))
 		return recover_send_term(r, p);
 

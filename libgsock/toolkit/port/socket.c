@@ -195,8 +195,7 @@ static void end(struct kit_sock *s, int err)
 static void deliver_polled_event(struct kit_sock *s, uint32_t type,
 				 uint32_t resumed)
 {
-	const struct group_event event = { .type = type,
-					     .resumed = resumed };
+	const struct group_event event = { .type = type, .resumed = resumed };
 
 	s->unknown = type == GROUP_EV_SUSPENDED;
 	if (s->ops->event)

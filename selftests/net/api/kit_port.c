@@ -186,7 +186,8 @@ TEST(a_socket_can_be_closed_while_its_event_waits)
 TEST(the_group_of_another_user_is_refused)
 {
 	struct gsock_loop_options shared = GSOCK_INIT(shared, .mode = 0666);
-	struct gsock_loop_options trusting = GSOCK_INIT(trusting, .owner = NOBODY);
+	struct gsock_loop_options trusting =
+		GSOCK_INIT(trusting, .owner = NOBODY);
 	struct probe squatter = {}, member = {}, client = {}, friend = {};
 	struct gsock_loop *theirs, *ours, *other;
 	struct group_owner owner = {};
@@ -210,7 +211,8 @@ TEST(the_group_of_another_user_is_refused)
 
 	ASSERT_EQ(0, open_probe(other, &friend, false));
 	AWAIT(other, friend.members);
-	EXPECT_EQ(0, gsock_get_owner(kit_sock_fd(friend.sock), &owner, sizeof(owner)));
+	EXPECT_EQ(0, gsock_get_owner(kit_sock_fd(friend.sock), &owner,
+				     sizeof(owner)));
 	EXPECT_EQ(0666, owner.mode);
 }
 

@@ -90,7 +90,8 @@ static struct transit *distribute(const struct group *g,
 	TAILQ_FOREACH(s, &g->socks, group_link) {
 		if (!link_is_slow(s->node) || !attached(s))
 			continue;
-		if (msg && (s->config.client || msg->from->sock->node == s->node))
+		if (msg &&
+		    (s->config.client || msg->from->sock->node == s->node))
 			continue;
 
 		if (!transits)
@@ -279,8 +280,9 @@ static bool flush(struct group *g, const struct kit_sock *joiner)
 				&g->flush, cluster.coordinator,
 				g->view->members[i]->sock->node, 0);
 		if (joiner)
-			transit_include_round_trip(
-				&g->flush, cluster.coordinator, joiner->node, 0);
+			transit_include_round_trip(&g->flush,
+						   cluster.coordinator,
+						   joiner->node, 0);
 	}
 	return group_awaited(g, &g->flush);
 }

@@ -165,7 +165,8 @@ static int check_message(const struct kit_sock *s, const struct kit_dest *dest,
 	bool ordered = len || !dest->reply.reason;
 
 	if (dest->order < 0 || dest->order > GROUP_ORDER_LOSSY ||
-	    (ordered && props->orders && !(props->orders & 1 << order_of(s, dest))) ||
+	    (ordered && props->orders &&
+	     !(props->orders & 1 << order_of(s, dest))) ||
 	    (dest->reply.id && !dest->to))
 		return -EINVAL;
 	if (lossy && (dest->query.id || dest->reply.id))

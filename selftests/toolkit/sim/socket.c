@@ -70,8 +70,8 @@ int kit_send(struct kit_sock *s, const struct kit_dest *dest, const void *data,
 		      dest->to, dest->reply.id ?: dest->query.id, data, len);
 	if (s->config.dgram)
 		err = datagram_send(s, dest, data, len);
-	else if (lossy ||
-		 (!backlog_bytes(&s->backlog, dest->to) && !refuses_at_random(s)))
+	else if (lossy || (!backlog_bytes(&s->backlog, dest->to) &&
+			   !refuses_at_random(s)))
 		err = send_message(s, dest, data, len);
 	if (lossy && err == -EAGAIN)
 		return 0;
@@ -310,7 +310,8 @@ static bool backlog_ready(struct kit_sock *s)
 
 bool sock_ready(struct kit_sock *s)
 {
-	return !s->ended && (s->again || TAILQ_FIRST(&s->queue) || backlog_ready(s));
+	return !s->ended &&
+	       (s->again || TAILQ_FIRST(&s->queue) || backlog_ready(s));
 }
 
 void sock_step(struct kit_sock *s)
