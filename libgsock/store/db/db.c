@@ -235,6 +235,10 @@ static int check_format(struct db *db, int id, enum db_trust trust, bool *empty)
 	int err;
 
 	err = start_reading(db, trust, &found_id);
+
+	/* The first read has rolled back an interrupted creation, whose header was invalid. */
+	if (!err && !db->pages && !db_file_size(db->path))
+		err = start_reading(db, trust, &found_id);
 	if (err)
 		return err;
 	err = db_num(db, &tables, "SELECT count(*) FROM sqlite_master", "");

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The space that a database takes, and how it gives space back; see db.h. */
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <sys/param.h>
@@ -68,6 +69,19 @@ int db_limit_wal(struct db *db, uint64_t bytes)
 	return set_pragma(db, "journal_size_limit", 2 * bytes);
 }
 
+/* A power failure could bring back a truncated log, with damage that no scrub has seen. */
+static int sync_truncation(struct db *db)
+{
+	sqlite3_file *wal = NULL;
+
+	sqlite3_file_control(db->sql, NULL, SQLITE_FCNTL_JOURNAL_POINTER, &wal);
+	if (wal && wal->pMethods &&
+	    wal->pMethods->xSync(wal, SQLITE_SYNC_NORMAL))
+		return kit_fail(db->loop, -EIO,
+				"%s: disk I/O error in a checkpoint", db->path);
+	return 0;
+}
+
 int db_checkpoint(struct db *db, bool *done)
 {
 	uint64_t busy;
@@ -75,5 +89,5 @@ int db_checkpoint(struct db *db, bool *done)
 
 	err = db_num(db, &busy, "PRAGMA wal_checkpoint(TRUNCATE)", "");
 	*done = !err && !busy;
-	return err;
+	return *done ? sync_truncation(db) : err;
 }
