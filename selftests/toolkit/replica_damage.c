@@ -595,6 +595,40 @@ SIM_SCENARIO(damage, read_fails_once)
 	bed_finish();
 }
 
+/* SQLite's journal takes the new database back to an empty file, after its header was read. */
+SIM_SCENARIO(damage, first_write_is_lost)
+{
+	start_quiet(3);
+	host_wipe(2);
+	sim_file_resize(sim_node(2), DB_PATH, 0);
+	sim_damage(sim_node(2), DB_PATH, SIM_LOST_WRITE, 0);
+	host_start(2);
+	do {
+		sim_break(P(2), SIM_AT_SYNCED, 1);
+		sim_resume(P(2));
+		SIM_AWAIT(P(2)->paused, PROMPT_MS);
+	} while (!sim_file_size(sim_node(2), DB_PATH));
+
+	sim_crash(sim_node(2));
+	bed_finish();
+}
+
+static void empty_write_ahead_log(struct sim_proc *p)
+{
+	bool done;
+
+	SIM_CHECK(!db_checkpoint(&host_rsm(p->node->index)->db, &done) && done);
+}
+
+/* The scrub cannot find damage in a truncated log, so a power failure must not bring it back. */
+SIM_SCENARIO(damage, truncated_log_stays_empty)
+{
+	start_quiet(1);
+	SIM_CHECK(sim_call(P(0), empty_write_ahead_log));
+	sim_crash(sim_node(0));
+	SIM_CHECK(!sim_file_size(sim_node(0), WAL_PATH));
+}
+
 /* ---- R18 ---- */
 
 static void damage_and_restart(int i)
@@ -634,6 +668,23 @@ SIM_SCENARIO(damage, others_scrub_first)
 	damage_and_restart(2);
 	SIM_AWAIT(damage_count(1), 2 * TICK_MS);
 	SIM_CHECK(roster_voters(&host_rsm(0)->disk.roster) == 3);
+}
+
+/* A replica has passed each start, and failed again, while no majority could refill it. */
+SIM_SCENARIO(damage, reopening_delays_no_refill)
+{
+	start_quiet(3);
+	stop(0);
+	stop(1);
+	while (host_rsm(2)->damage.delay_ticks < 30) {
+		SIM_AWAIT(host_rsm(2)->phase == CLOSED, RECOVERY_MS);
+		sim_damage(sim_node(2), DB_PATH, SIM_FAILED_READ, SIM_ANYWHERE);
+		SIM_AWAIT(is_damaged(2), SCRUB_MS);
+	}
+
+	host_start(0);
+	host_start(1);
+	SIM_AWAIT(H(2)->serves, PROMPT_MS);
 }
 
 SIM_SCENARIO(damage, one_disk_at_a_time)

@@ -170,9 +170,10 @@ static bool has_given_up(const struct damage *d)
 	return d->kind == DAMAGE_OUTVOTED && d->times_outvoted >= OUTVOTED_MAX;
 }
 
+/* Relapses after a mere reopening have loaded nobody, and do not delay the first refill. */
 static bool is_held_back(const struct damage *d)
 {
-	return d->delay_ticks && d->delayed_by_relapses;
+	return d->delay_ticks && d->delayed_by_relapses && d->emptied;
 }
 
 static bool wants_refill(const struct damage *d)
@@ -428,7 +429,7 @@ void damage_explain(const struct rsm *r, char reason[REASON_MAX])
 			 "It keeps trying: check the device with 'dmesg', or "
 			 "restart the replica with an empty directory on "
 			 "another one");
-	else if (is_held_back(d))
+	else if (d->store_serves && is_held_back(d))
 		snprintf(reason, len,
 			 "That has happened repeatedly, so its repair is "
 			 "delayed: replace the device");
