@@ -153,6 +153,38 @@ damage_old_values() {
 scrubbed() { damage_old_values a && repaired a 60 && reads_are_right; }
 check 'the scrub finds damage that no read meets' scrubbed
 
+# ---- no intact majority ----
+
+# small_store REPLICA...: make a store with a deleted value to damage, and stop it.
+small_store() {
+	local IFS=,
+	kill_bg a b c 2>/dev/null
+	rm -rf "$T"/[abc] "$T/out"
+	start "$@" && store create conf "$*" && kv put /k kept &&
+		kv put /old "$(printf '%05000d stale %09000d' 0 0)" && kv del /old &&
+		wait_for 10 replicated store status conf && stop "$@"
+}
+# The last replica is intact.
+forced() {
+	local r intact=${*: -1}
+	small_store "$@" || return
+	for r in "${@:1:$#-1}"; do flip "$T/$r/replica.db" stale || return; done
+	start "$@" && waits "a is damaged.*run 'gsock store force conf $intact'" &&
+		store force conf "$intact" && gives 0 kept kv get /k &&
+		wait_for 10 logs a 'move the directory away' && test -s "$T/a/replica.db"
+}
+check 'with one intact disk of two, the command in the status revives the store' forced a b
+check 'so it does with one of three' forced a b c
+
+salvaged() {
+	small_store a && flip "$T/a/replica.db" stale && start a &&
+		waits "'gsock store salvage $T/a OUTPUT'" && stop a &&
+		store salvage "$T/a" "$T/out" && rm -r "$T/a" && start a &&
+		store create conf a --hold && "${in_n1[@]}" gsock backup restore "$T/out" conf &&
+		gives 0 kept kv get /k
+}
+check 'and with a single replica that is damaged' salvaged
+
 deleted_files() { new_store && write kept && rm "$T"/c/replica.db* && repaired c 60 && reads_are_right; }
 check 'files that are deleted under a running replica are noticed' deleted_files
 kill_bg a b c 2>/dev/null

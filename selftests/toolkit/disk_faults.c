@@ -3,12 +3,12 @@
  * Random damage to the disks of some or all replicas, the victims. The workload checks
  * what its clients see. The checkers of this file:
  *
- * - Only a victim is ever called damaged, and no replica stops.
- * - No disk returns without commits that it had, unless the damage has left no trace of them.
- * - No term begins without an entry that a majority had, unless a disk has so forgotten it.
- *   The other replicas that have the entry must then report the conflict, and keep it.
- * - Each replica votes again without an operator, and the others have named it.
- *   With damage everywhere, the store may instead wait, and say that a needed row is lost.
+ * - Only a disk that a fault has struck is ever called corrupt, and no replica stops.
+ * - No disk returns without an entry or a promise that it has revealed, unless the test has
+ *   rolled it back as a whole. No disk loses its vote to a single fault in its stamp.
+ * - No term begins without an entry that a majority had.
+ * - Each replica votes again without an operator, and the others have named it. The store
+ *   may instead wait only if no majority of its voters is intact, and must name a command.
  * - After a scrub, all replicas have the same rows, as read without the product's code.
  */
 #include <stdio.h>
@@ -22,9 +22,9 @@
 #define SCRUB_MS 70000
 #define DISK_BYTES (64 << 20)
 #define PATH_BYTES 128
-/* Damage to the frame that ends a commit joins that commit to the last, torn one. */
-#define COMMITS_PER_DAMAGE 2
-#define RECENT_MAX 64
+/* A damaged replica tries its files again at least twice in this time. */
+#define REOPEN_MS 70000
+#define STAMP_RECORDS 2
 #define WAL_HEADER_BYTES 32
 #define FRAME_BYTES (24 + DB_PAGE_BYTES)
 
@@ -38,28 +38,28 @@ struct mark {
  * struct known_disk - what the checkers know about the disk of one replica
  * @victim: the disk gets damaged
  * @disk_id: its id
- * @recent: the ends of its log after its last commits, the newest first
- * @had: the newest of those, even if the disk has forgotten it
- * @damages: the value of sim_node.damages when the replica last opened its files
- * @starts: the number of the process that has done so
+ * @end: the end of its log, as last revealed
+ * @promised: likewise its promise
+ * @had: the newest value of @end, even if the disk was rolled back since
+ * @damages: the value of sim_node.damages when the replica last gave up its files
+ * @stamp_faults: counts the faults that were aimed at its stamp
  * @wal_end: the end of the last commit in its write-ahead log, in bytes
+ * @was_damaged: the replica has reported damage since it got @disk_id
  * @moved_aside: the replica has given up damaged files
  * @named: another replica has logged that this one is damaged
- * @reported: the replica has reported entries that the store lacks
- * @must_keep: it has an acknowledged entry that the store has lost
  */
 struct known_disk {
 	bool victim;
 	uint64_t disk_id;
-	struct mark recent[RECENT_MAX];
+	struct mark end;
+	uint64_t promised;
 	struct mark had;
 	unsigned int damages;
-	int starts;
+	unsigned int stamp_faults;
 	size_t wal_end;
+	bool was_damaged;
 	bool moved_aside;
 	bool named;
-	bool reported;
-	struct mark must_keep;
 };
 
 /**
@@ -68,16 +68,12 @@ struct known_disk {
  * @known: for each replica
  * @wal_frames: the length of a write-ahead log that causes a checkpoint
  * @term: the highest term that has begun
- * @forgot: a disk has lost commits without a trace
- * @lost: the store has lost an acknowledged entry because of that
  */
 static struct faults {
 	struct faulty_store store;
 	struct known_disk known[FAULTS_REPLICAS_MAX];
 	int wal_frames;
 	uint64_t term;
-	bool forgot;
-	bool lost;
 } *faults;
 
 #define for_each_replica(i) for (int i = 0; i < faults->store.replicas; i++)
@@ -103,83 +99,59 @@ static bool is_newer(struct mark a, struct mark b)
 	return a.term != b.term ? a.term > b.term : a.index > b.index;
 }
 
-/* The disk of @node has returned with a log that ends at @end, and does not know it. */
-static void note_forgetting(struct sim_node *node, struct mark end)
+static struct mark end_of(const struct rsm *r)
 {
-	struct known_disk *disk = &faults->known[node->index];
-	unsigned int commits = 0;
-
-	while (commits < RECENT_MAX && is_newer(disk->recent[commits], end))
-		commits++;
-	if (commits > COMMITS_PER_DAMAGE * (node->damages - disk->damages))
-		sim_fail("%s has lost %u commits in silence, after %u damages",
-			 node->name, commits, node->damages - disk->damages);
-
-	sim_trace("FORGOTTEN: %u commits", commits);
-	if (!faults->forgot)
-		sim_count("runs in which a disk lost commits without a trace");
-	faults->forgot = true;
-	memset(disk->recent, 0, sizeof(disk->recent));
+	return (struct mark){ r->disk.term, r->disk.index };
 }
 
-/* A term begins with a log that ends at @base. */
-static void check_term(struct mark base)
+/* @r has won an election, and begins the term with its own log. */
+static void check_term(const struct rsm *r)
 {
 	int holders = 0;
 
-	for_each_replica(i) if (is_newer(faults->known[i].had, base)) holders++;
-	if (holders < majority() || faults->lost)
+	/* A slow candidate has been passed over, and its term will have no majority. */
+	if (r->election.ballot.term < faults->term)
 		return;
-	if (!faults->forgot)
-		sim_fail("a term begins without an entry that a majority had");
 
-	sim_trace("LOST: the entries after %lu", base.index);
-	sim_count("runs in which the store lost a write for that reason");
-	faults->lost = true;
 	for_each_replica(i)
 	{
-		struct known_disk *disk = &faults->known[i];
-
-		disk->reported = false;
-		if (!disk->victim && is_newer(disk->had, base))
-			disk->must_keep = disk->had;
+		if (is_newer(faults->known[i].had, end_of(r)))
+			holders++;
 	}
-
-	sim_kill_all("client");
-	if (faults->store.on_loss)
-		faults->store.on_loss();
+	if (holders >= majority())
+		sim_fail("a term begins without an entry that a majority had");
 }
 
-/* The stamp in memory follows each commit, and a replica sends only what it has committed. */
-static void observe(struct sim_proc *p, const struct rsm *r)
+static void note_new_disk(struct known_disk *disk, const struct rsm *r)
 {
-	struct known_disk *disk = &faults->known[p->node->index];
-	const struct mark end = { r->stamp.term, r->stamp.index };
+	if (disk->promised && !disk->was_damaged &&
+	    disk->stamp_faults < STAMP_RECORDS)
+		sim_fail("%s has given up its disk id without a cause", r->name);
 
-	if (disk->disk_id != r->stamp.disk_id) {
-		memset(disk->recent, 0, sizeof(disk->recent));
-		disk->had = end;
-		disk->disk_id = r->stamp.disk_id;
-	}
-	if (is_newer(disk->recent[0], end))
-		note_forgetting(p->node, end);
+	disk->disk_id = r->disk.disk_id;
+	disk->end = (struct mark){};
+	disk->had = (struct mark){};
+	disk->promised = 0;
+	disk->was_damaged = false;
+}
 
-	if (end.term > faults->term && faults->term)
-		check_term(disk->recent[0]);
-	faults->term = MAX(faults->term, end.term);
+/* @r sends a message outside a transaction, and so may reveal all that it has. */
+static void observe(struct known_disk *disk, const struct rsm *r)
+{
+	if (disk->disk_id != r->disk.disk_id)
+		note_new_disk(disk, r);
 
-	if (is_newer(end, disk->recent[0])) {
-		memmove(disk->recent + 1, disk->recent,
-			sizeof(disk->recent) - sizeof(*disk->recent));
-		disk->recent[0] = end;
-	}
-	if (is_newer(end, disk->had))
-		disk->had = end;
+	if (is_newer(disk->end, end_of(r)))
+		sim_fail("%s has forgotten the entries after %lu in silence",
+			 r->name, r->disk.index);
+	if (disk->promised > r->disk.promised)
+		sim_fail("%s has forgotten a promise in silence", r->name);
 
-	/* Each start empties the write-ahead log, and so ends the effect of earlier damage. */
-	if (disk->starts != p->starts)
-		disk->damages = p->node->damages;
-	disk->starts = p->starts;
+	disk->end = end_of(r);
+	disk->promised = r->disk.promised;
+	if (is_newer(disk->end, disk->had))
+		disk->had = disk->end;
+	faults->term = MAX(faults->term, r->disk.term);
 }
 
 /* Do as SQLite's automatic checkpoint does, but early enough for a short run to have many. */
@@ -205,7 +177,10 @@ static void on_send(struct sim_proc *p, const struct kit_dest *dest,
 	if (!r || r->loop != p->loop || r->phase == DAMAGED)
 		return;
 
-	observe(p, r);
+	if (sqlite3_get_autocommit(r->db.sql))
+		observe(&faults->known[index], r);
+	if (!dest->reply.id && *(const uint8_t *)data == STORE_BEGIN)
+		check_term(r);
 	sqlite3_wal_hook(r->db.sql, on_commit, &faults->known[index]);
 
 	/* A small store fits into SQLite's cache, and would never read its files. */
@@ -248,28 +223,25 @@ static void on_warning(struct sim_node *node, const char *warning)
 		faults->known[subject].named = true;
 
 	if (strstr(warning, "is damaged: ")) {
-		if (!disk->victim)
+		if (!disk->victim || faults->store.victims == VICTIMS_ROLLED_BACK)
 			sim_fail("a healthy disk is accused: %s", warning);
+		disk->was_damaged = true;
 		count_detection(warning);
 	}
 	if (strstr(warning, "has moved its damaged files")) {
+		if (node->damages == disk->damages)
+			sim_fail("a healthy disk is given up: %s", warning);
+		disk->damages = node->damages;
 		disk->moved_aside = true;
 		sim_count("repaired: refilled");
 	}
-	if (strstr(warning, "has log entries that store"))
-		disk->reported = true;
 }
 
 static void on_exit_error(struct sim_node *node, int error, const char *errmsg)
 {
 	/* A supervisor starts the replica again, and these faults pass. */
-	if (error == -EIO || error == -ENOSPC)
-		return;
-
-	if (!faults->lost || error != -ESTALE ||
-	    !strstr(errmsg, "has acknowledged calls"))
+	if (error != -EIO && error != -ENOSPC)
 		sim_fail("%s has stopped: %s", node->name, errmsg);
-	faults->known[node->index].reported = true;
 }
 
 /* ---- the faults ---- */
@@ -311,12 +283,21 @@ static void damage_later_write(struct sim_node *node)
 			   wal_end + sim_random(8 * FRAME_BYTES));
 }
 
+static void damage_stamp(struct sim_node *node, enum sim_damage kind)
+{
+	/* Each record is at the beginning of a block. */
+	long offset = sim_random(STAMP_RECORDS) * DB_PAGE_BYTES + sim_random(64);
+
+	if (sim_damage(node, path_of(STAMP_FILE), kind, offset))
+		faults->known[node->index].stamp_faults++;
+}
+
 static void damage_a_file(struct sim_node *node)
 {
-	char stamp[PATH_BYTES];
-
-	strcpy(stamp, path_of(STAMP_FILE));
-	sim_damage_randomly(node, path_of(DB_FILE), stamp);
+	if (sim_one_in(6))
+		damage_stamp(node, sim_random(SIM_DAMAGE_KINDS));
+	else
+		sim_damage_randomly(node, path_of(DB_FILE), NULL);
 }
 
 /* Leave the disk of @node little or no space, or give the space back. */
@@ -339,15 +320,16 @@ static void fail_for_a_while(struct sim_node *node)
 	sim_trace("DISK FAULT %d on %s", node->disk_fault, node->name);
 	sim_count(node->disk_fault == SIM_DISK_FULL ? "full disks" :
 						      "failing disks");
+
+	/* A read that fails cannot be told from a bad sector. */
+	if (node->disk_fault == SIM_DISK_DEAD)
+		node->damages++;
 	sim_run(sim_random(2000));
 	node->disk_fault = SIM_DISK_OK;
 }
 
-/*
- * The worst case for damage. Entries are acknowledged by a bare majority that includes
- * @victim, whose log is damaged in a power failure. The next majority has no other copy.
- */
-static void damage_the_only_copy(struct sim_node *victim)
+/* Have a bare majority that includes @victim acknowledge entries, and then lose power. */
+static void crash_bare_majority(struct sim_node *victim)
 {
 	bool behind[FAULTS_REPLICAS_MAX] = {};
 
@@ -363,13 +345,48 @@ static void damage_the_only_copy(struct sim_node *victim)
 	sim_run(SIM_DETECT_MS + sim_random(2000));
 
 	for_each_replica(i) if (!behind[i]) sim_crash(sim_node(i));
-	sim_damage(victim, path_of(DB_FILE "-wal"), sim_random(SIM_TORN_WRITE),
-		   sim_one_in(10) ? 0 : recent_offset(victim));
+}
 
+/* In the first majority after that, only @victim has had those entries. */
+static void boot_victim_first(struct sim_node *victim)
+{
 	sim_boot(victim);
 	for_each_replica(i) sim_heal(sim_node(i));
 	sim_run(sim_random(10000));
 	for_each_replica(i) sim_boot(sim_node(i));
+}
+
+static void damage_the_only_copy(struct sim_node *victim)
+{
+	crash_bare_majority(victim);
+	sim_damage(victim, path_of(DB_FILE "-wal"), sim_random(SIM_TORN_WRITE),
+		   sim_one_in(10) ? 0 : recent_offset(victim));
+	if (sim_one_in(4))
+		damage_stamp(victim, sim_random(SIM_TORN_WRITE));
+	boot_victim_first(victim);
+}
+
+/*
+ * Take the whole disk back to an earlier moment. A restored snapshot does that, and so does a
+ * power failure of a device that has dropped all syncs since that moment.
+ */
+static void roll_back(struct sim_node *victim)
+{
+	struct known_disk *disk = &faults->known[victim->index];
+	struct sim_disk *earlier = sim_disk_copy(victim);
+
+	if (sim_one_in(2)) {
+		crash_bare_majority(victim);
+	} else {
+		sim_run(sim_random(3000));
+		sim_crash(victim);
+	}
+
+	sim_disk_replace(victim, earlier);
+	sim_count("disks rolled back");
+	disk->end = (struct mark){};
+	disk->promised = 0;
+	boot_victim_first(victim);
 }
 
 /* No replica has the time to be repaired before the next one is damaged. */
@@ -390,11 +407,11 @@ static void inject(void)
 {
 	struct sim_node *node = random_victim();
 
-	/* The copy that must be kept is the subject of the rest of such a run. */
-	if (faults->lost)
+	if (faults->store.victims == VICTIMS_ROLLED_BACK) {
+		roll_back(node);
 		return;
-
-	if (faults->store.victims == VICTIMS_ALL && sim_one_in(6)) {
+	}
+	if (faults->store.victims == VICTIMS_ALL && sim_one_in(12)) {
 		damage_all_at_once();
 		return;
 	}
@@ -452,33 +469,91 @@ static bool all_vote(void)
 	return true;
 }
 
-static bool lacks_a_row(void)
+/* Return whether replica @i finds its files corrupt, and a fault has really struck them. */
+static bool is_corrupt(int i)
 {
+	const struct damage *damage = &faults->store.rsm_of(i)->damage;
+
+	return damage->kind == DAMAGE_CORRUPT &&
+	       sim_node(i)->damages > faults->known[i].damages;
+}
+
+/* Return the replica with the most recent intact disk, or NULL. All replicas must run. */
+static const struct rsm *newest_intact(void)
+{
+	const struct rsm *newest = NULL;
+
 	for_each_replica(i)
 	{
 		const struct rsm *r = faults->store.rsm_of(i);
 
-		if (r && strstr(rsm_errmsg(r), "start all replicas")) {
-			sim_trace("WAITS: %s", rsm_errmsg(r));
-			return true;
-		}
+		if (is_corrupt(i) || !r->disk.term)
+			continue;
+		if (!newest || is_newer(end_of(r), end_of(newest)))
+			newest = r;
 	}
-	return false;
+	return newest;
 }
 
-/* Return whether the store has all its voters and all acknowledged entries. */
+/* Return whether all replicas run, and the most recent roster lists too few intact disks. */
+static bool lacks_intact_majority(void)
+{
+	const struct rsm *newest;
+	int intact = 0;
+
+	for_each_replica(i)
+	{
+		const struct rsm *r = faults->store.rsm_of(i);
+
+		if (!r || (r->damage.kind && !is_corrupt(i)))
+			return false;
+	}
+
+	newest = newest_intact();
+	if (!newest)
+		return true;
+
+	for_each_replica(i)
+	{
+		if (!is_corrupt(i) &&
+		    roster_lists(&newest->disk.roster, sim_node(i)->name,
+				 faults->known[i].disk_id))
+			intact++;
+	}
+	return intact < roster_quorum(&newest->disk.roster);
+}
+
+static void check_advice(void)
+{
+	const char *command = newest_intact() ? "'gsock store force s n" :
+						"'gsock store salvage ";
+
+	for_each_replica(i)
+	{
+		if (strstr(rsm_errmsg(faults->store.rsm_of(i)), command))
+			return;
+	}
+	sim_fail("the store waits, but no replica names %s", command);
+}
+
+/* Return true once the store has all its voters, or false if it rightly waits. */
 static bool await_repair(void)
 {
 	uint64_t deadline = sim_ms() + REPAIR_MS;
+	uint64_t had_majority = sim_ms();
 
-	while (!all_vote() && !faults->lost && sim_ms() < deadline)
-		sim_run(100);
-	if (all_vote() || faults->lost)
-		return !faults->lost;
+	for (; sim_ms() < deadline; sim_run(100)) {
+		if (all_vote())
+			return true;
 
-	if (faults->store.victims == VICTIMS_ALL && lacks_a_row()) {
-		sim_count("runs that wait for a row that is lost");
-		return false;
+		if (faults->store.victims != VICTIMS_ALL ||
+		    !lacks_intact_majority())
+			had_majority = sim_ms();
+		if (sim_ms() - had_majority > REOPEN_MS) {
+			check_advice();
+			sim_count("runs that wait without an intact majority");
+			return false;
+		}
 	}
 
 	for_each_replica(i)
@@ -490,50 +565,6 @@ static bool await_repair(void)
 				 r ? rsm_errmsg(r) : "it does not run");
 	}
 	sim_fail("all replicas serve, but not all vote");
-}
-
-static bool has_entry(struct sim_node *node, const char *path, struct mark mark)
-{
-	sqlite3 *db = sim_db_inspect(node, path);
-	sqlite3_stmt *row = NULL;
-	bool found = false;
-
-	if (db && !sqlite3_prepare_v2(db, "SELECT term FROM log WHERE idx = ?",
-				      -1, &row, NULL)) {
-		sqlite3_bind_int64(row, 1, mark.index);
-		found = sqlite3_step(row) == SQLITE_ROW &&
-			(uint64_t)sqlite3_column_int64(row, 0) == mark.term;
-	}
-	sqlite3_finalize(row);
-	sqlite3_close(db);
-	return found;
-}
-
-/* Return whether any database of @node, in use or saved, has the entry at @mark. */
-static bool keeps(struct sim_node *node, struct mark mark)
-{
-	const char *path;
-
-	for (int n = 0; (path = sim_list(node, faults->store.dir, n)); n++)
-		if (!strcmp(strrchr(path, '.') ?: "", ".db") &&
-		    has_entry(node, path, mark))
-			return true;
-	return false;
-}
-
-static void check_conflict(void)
-{
-	for_each_replica(i)
-	{
-		const struct known_disk *disk = &faults->known[i];
-
-		if (!disk->must_keep.index)
-			continue;
-		SIM_AWAIT(disk->reported, REPAIR_MS);
-		sim_run(5 * TICK_MS);
-		SIM_CHECK(keeps(sim_node(i), disk->must_keep));
-		sim_count("conflicts reported, with the other copy kept");
-	}
 }
 
 bool disk_faults_run(struct faulty_store store, unsigned int kinds, uint64_t ms)
@@ -564,10 +595,7 @@ bool disk_faults_run(struct faulty_store store, unsigned int kinds, uint64_t ms)
 		if (sim_node(i)->disk_size)
 			sim_node(i)->disk_size = DISK_BYTES;
 	}
-	if (await_repair())
-		return true;
-	check_conflict();
-	return false;
+	return await_repair();
 }
 
 /* Return the rows of @table as text, in the order of their keys. Free it with sqlite3_free(). */
@@ -644,10 +672,8 @@ void disk_faults_finish(void)
 
 	sim_kill_all("client");
 	sim_run(SCRUB_MS);
-	if (!await_repair()) {
-		check_conflict();
+	if (!await_repair())
 		return;
-	}
 	sim_run(2 * TICK_MS);
 	SIM_AWAIT(all_vote() && all_have_committed_the_same(), 30000);
 

@@ -10,7 +10,12 @@
 struct rsm;
 
 /* The disks that get damaged. */
-enum victims { VICTIMS_NONE, VICTIMS_MINORITY, VICTIMS_ALL };
+enum victims {
+	VICTIMS_NONE,
+	VICTIMS_MINORITY,
+	VICTIMS_ALL,
+	VICTIMS_ROLLED_BACK, /* a minority, and only by rollbacks of whole disks */
+};
 
 /**
  * struct faulty_store - a store whose replicas are on the first nodes, and restart
@@ -18,15 +23,12 @@ enum victims { VICTIMS_NONE, VICTIMS_MINORITY, VICTIMS_ALL };
  * @victims: which of them get damaged
  * @dir: the data directory of each
  * @rsm_of: returns the replica on the node @index, or NULL if none runs
- * @on_loss: runs when the store is about to go on without an acknowledged entry, and
- *	must turn off the workload's checks of the replicas; may be NULL
  */
 struct faulty_store {
 	int replicas;
 	enum victims victims;
 	const char *dir;
 	struct rsm *(*rsm_of)(int index);
-	void (*on_loss)(void);
 };
 
 /*
@@ -34,10 +36,8 @@ struct faulty_store {
  * Then wait until each replica votes again. The workload's clients must have the name
  * "client".
  *
- * Return false if a disk has lost its last commits without a trace, and the store has
- * therefore lost an acknowledged entry. The clients were then killed before they could
- * notice, the report of the conflict has been checked, and the test must end. Also
- * return false if all disks were damaged, and the replicas say that a needed row is lost.
+ * Return false if no majority of the disks is intact, so that the store waits, and the test
+ * must end. That takes VICTIMS_ALL.
  */
 bool disk_faults_run(struct faulty_store store, unsigned int faults,
 		     uint64_t ms);

@@ -711,19 +711,15 @@ SIM_RANDOM(replica, chaos)
 	bed_finish();
 }
 
-static void allow_loss(void)
-{
-	bed->may_forget = true;
-	bed->may_fail = true;
-}
-
 static void run_with_disk_faults(enum victims victims)
 {
 	int hosts = sim_one_in(4) ? 5 : 3;
-	const struct faulty_store store = { hosts, victims, "/data", host_rsm,
-					    allow_loss };
+	const struct faulty_store store = { hosts, victims, "/data", host_rsm };
 
 	start_restarting(hosts, hosts);
+	if (victims == VICTIMS_ROLLED_BACK)
+		for (int i = 0; i < hosts; i++)
+			bed->host[i].config.flags = GSOCK_REPLICA_WAIT_ALL;
 	bed->closes = sim_one_in(2);
 	bed_load(2);
 	if (!disk_faults_run(store, SIM_FAULTS | SIM_EVICT, 10000))
@@ -735,6 +731,12 @@ static void run_with_disk_faults(enum victims victims)
 SIM_RANDOM(faults, program)
 {
 	run_with_disk_faults(VICTIMS_MINORITY);
+}
+
+/* No replica can detect a rollback, so only the wait for all disks prevents a loss. */
+SIM_RANDOM(faults, rollback)
+{
+	run_with_disk_faults(VICTIMS_ROLLED_BACK);
 }
 
 SIM_RANDOM(repair, faults_program)
