@@ -126,7 +126,8 @@ static void note_new_disk(struct known_disk *disk, const struct rsm *r)
 {
 	if (disk->promised && !disk->was_damaged &&
 	    disk->stamp_faults < STAMP_RECORDS)
-		sim_fail("%s has given up its disk id without a cause", r->name);
+		sim_fail("%s has given up its disk id without a cause",
+			 r->name);
 
 	disk->disk_id = r->disk.disk_id;
 	disk->end = (struct mark){};
@@ -223,7 +224,8 @@ static void on_warning(struct sim_node *node, const char *warning)
 		faults->known[subject].named = true;
 
 	if (strstr(warning, "is damaged: ")) {
-		if (!disk->victim || faults->store.victims == VICTIMS_ROLLED_BACK)
+		if (!disk->victim ||
+		    faults->store.victims == VICTIMS_ROLLED_BACK)
 			sim_fail("a healthy disk is accused: %s", warning);
 		disk->was_damaged = true;
 		count_detection(warning);
@@ -286,7 +288,8 @@ static void damage_later_write(struct sim_node *node)
 static void damage_stamp(struct sim_node *node, enum sim_damage kind)
 {
 	/* Each record is at the beginning of a block. */
-	long offset = sim_random(STAMP_RECORDS) * DB_PAGE_BYTES + sim_random(64);
+	long offset =
+		sim_random(STAMP_RECORDS) * DB_PAGE_BYTES + sim_random(64);
 
 	if (sim_damage(node, path_of(STAMP_FILE), kind, offset))
 		faults->known[node->index].stamp_faults++;

@@ -1080,7 +1080,7 @@ int log_fence(struct rsm *r);
 int stamp_open(struct rsm *r);
 /* Read the stamp in @dir, or get zeros, without a change. Return 0 or -ENOMEM. */
 int stamp_peek(const char *dir, struct stamp *stamp);
-/* Write @r->stamp durably. Return 0 or -EIO, which makes the replica damaged. */
+/* Write @r->stamp durably. Return 0, -ENOSPC or -EIO. */
 int stamp_write(struct rsm *r);
 /* After a commit, and before any message reveals it, make the stamp follow @r->disk. */
 int stamp_update(struct rsm *r);

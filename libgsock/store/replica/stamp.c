@@ -125,6 +125,7 @@ int stamp_write(struct rsm *r)
 {
 	uint8_t block[BLOCK_BYTES];
 	int i, err = 0;
+	bool no_space;
 
 	r->stamp.serial++;
 	encode(&r->stamp, block);
@@ -135,12 +136,15 @@ int stamp_write(struct rsm *r)
 				     i * BLOCK_BYTES, is_last);
 	}
 
-	/* Even for lack of space, the commit can be neither undone nor revealed. */
 	r->stamp_failed = err != 0;
-	if (err)
-		return kit_fail(r->loop, -EIO, "cannot write %s/%s: %s", r->dir,
-				STAMP_FILE, strerror(-err));
-	return 0;
+	if (!err)
+		return 0;
+
+	/* The commit can be neither undone nor revealed. Either error closes the database. */
+	no_space = err == -ENOSPC || err == -EDQUOT;
+	return kit_fail(r->loop, no_space ? -ENOSPC : -EIO,
+			"cannot write %s/%s: %s", r->dir, STAMP_FILE,
+			strerror(-err));
 }
 
 int stamp_update(struct rsm *r)
