@@ -104,6 +104,15 @@ shards() {
 }
 check 'the shards of a store give one backup' shards
 
+lost_commits() {
+	LC_ALL=C sed -i 's,/z2,/z3,g' "$T/f/replica.db-wal" &&
+		gives 3 'Later commits are lost.*1 keys are in' salvage "$T/e" "$T/f" "$T/behind" &&
+		rm "$T/f/replica.stamp" &&
+		gives 3 'f has no intact replica.stamp' salvage "$T/e" "$T/f" "$T/unstamped" &&
+		[ ! -e "$T/behind/salvage-1.db" ]
+}
+check 'commits that only the stamp shows are reported, and so is a lost stamp' lost_commits
+
 program() {
 	"${in_n1[@]}" tickets serve "$T/t" t 2>"$T/t.log" &
 	pid[t]=$!
@@ -112,6 +121,16 @@ program() {
 		ls "$T"/state/snapshot "$T"/state/command-*
 }
 check "a program's snapshot and commands" program
+
+damaged_program() {
+	"${in_n1[@]}" tickets serve "$T/t" t 2>"$T/t.log" &
+	pid[t]=$!
+	"${in_n1[@]}" tickets take && kill_bg t && rm "$T/t/replica.db-wal" &&
+		dd if=/dev/zero of="$T/t/replica.db" bs=4096 count=1 conv=notrunc &&
+		gives 3 'Later commits.*snapshot has.*missing: the log entries.*2 later commands' \
+			salvage "$T/t" "$T/earlier"
+}
+check 'and without its first page and its write-ahead log' damaged_program
 
 participant() {
 	"${in_n1[@]}" gsock commit serve g "$T/p" --name p -p p --commit : 2>"$T/p.log" &

@@ -19,45 +19,43 @@
 /* The output exists, but lacks something. */
 #define EXIT_INCOMPLETE 3
 
-enum kind { KIND_KV, KIND_PROGRAM, KIND_PARTICIPANT };
-
 /**
- * struct input - a directory on the command line
- * @dir: its path
- * @kind: what it belongs to
- * @id: the id of its store, or 0 if that is unknown
- * @done: it has been salvaged
+ * struct input - a directory on the command line, or damaged files within one
+ * @link: in job.inputs
+ * @source: its files
+ * @done: it has been salvaged, or is of no use
+ * @path: the directory
  */
 struct input {
-	const char *dir;
-	enum kind kind;
-	uint64_t id;
+	STAILQ_ENTRY(input) link;
+	struct source source;
 	bool done;
+	char path[PATH_MAX];
 };
 
 /**
  * struct job - a run of the command
  * @cmd: the command line
- * @inputs: the directories to read
+ * @dirs: the directories to read
  * @count: their number
  * @output: the directory to write
  * @time_ms: when the last of the input files was modified
- * @rebuild: collects the rows of one store
- * @paths: the directories of its sources, by place
- * @places: their number
+ * @inputs: what has been found in @dirs
+ * @opened: the length of that list
+ * @store: the sources of the store that is being salvaged
  * @json: the result, with --json
  * @findings: its list of what is missing
  * @incomplete: something is missing, or cannot be verified
  */
 struct job {
 	struct cmd *cmd;
-	struct input *inputs;
+	char **dirs;
 	int count;
 	const char *output;
 	uint64_t time_ms;
-	struct rebuild *rebuild;
-	char *paths[SOURCES_MAX];
-	unsigned int places;
+	STAILQ_HEAD(, input) inputs;
+	unsigned int opened;
+	struct salvage store;
 	struct json_object *json;
 	struct json_object *findings;
 	bool incomplete;
@@ -186,7 +184,7 @@ static int check_directories(struct job *job)
 	parent[len] = 0;
 
 	for (i = 0; !err && i < job->count; i++) {
-		const char *dir = job->inputs[i].dir;
+		const char *dir = job->dirs[i];
 
 		if (access(dir, R_OK | X_OK))
 			err = fail_errno(job, "read the directory", dir);
@@ -256,261 +254,196 @@ static int sync_output(struct job *job)
 	return err;
 }
 
-/* ---- rebuilding ---- */
+/* ---- the sources ---- */
 
-static void end_rebuild(struct job *job)
+/* Open the files in @dir, or in its @subdir. Set *@out to NULL if there are none. */
+static int open_input(struct job *job, const char *dir, const char *subdir,
+		      struct input **out)
 {
-	rebuild_free(job->rebuild);
-	job->rebuild = NULL;
-	while (job->places)
-		sqlite3_free(job->paths[--job->places]);
-}
-
-static int begin_rebuild(struct job *job, enum kind kind)
-{
-	/* The snapshot is opaque here, so the program's version does not matter. */
-	const struct rsm_ops tables_of_program = {
-		.type = program_ops.type,
-		.schema = program_ops.schema,
-		.tables = program_ops.tables,
-		.local_tables = true,
-		.version = UINT16_MAX,
-	};
+	struct input *input = check_alloc(calloc(1, sizeof(*input)));
+	const char *path = input->path;
+	struct source *source = &input->source;
 	int err;
 
-	end_rebuild(job);
-	err = rebuild_new(&job->rebuild, job->cmd->loop, job->output,
-			  kind == KIND_KV ? &kv_ops : &tables_of_program, NULL);
-	if (!err)
-		job->rebuild->keeps_partial = true;
+	*out = NULL;
+	snprintf(input->path, sizeof(input->path), "%s%s%s", dir,
+		 *subdir ? "/" : "", subdir);
+	err = check_files(job, path);
+	if (err || (!db_exists(path, DB_FILE) && !db_exists(path, STAMP_FILE) &&
+		    !db_exists(path, DB_FILE "-wal"))) {
+		free(input);
+		return err;
+	}
+
+	*out = input;
+	STAILQ_INSERT_TAIL(&job->inputs, input, link);
+	err = source_open(source, job->cmd->loop, path, job->output,
+			  ++job->opened, &kv_ops);
+
+	/* A replica that has yet to be filled has nothing to add. */
+	input->done = source->has_stamp && !source->id;
 	return err;
 }
 
-/* The rows of a replica that was outvoted match their checksums, but some are wrong. */
-static bool was_outvoted(const char *dir)
+/* Open @dir, and the damaged files that its replica has moved aside. */
+static int open_directory(struct job *job, const char *dir)
 {
-	struct stamp stamp;
+	unsigned int before = job->opened;
+	char name[DB_NAME_MAX + 1];
+	struct input *input;
+	uint64_t id;
+	int n, err;
 
-	return !stamp_peek(dir, &stamp) && stamp.damaged == DAMAGE_OUTVOTED;
-}
-
-/* Add @dir and the damaged copies in it to the sources. */
-static int add_sources(struct job *job, const char *dir)
-{
-	unsigned int n, flags;
-	char *path;
-	int err;
-
-	for (n = 0; n < SOURCES_PER_REPLICA; n++) {
-		path = source_path(dir, n);
-		if (!path)
-			break;
-		if (job->places == SOURCES_MAX) {
-			sqlite3_free(path);
-			return kit_fail(
-				job->cmd->loop, -E2BIG,
-				"one store cannot have so many replicas");
-		}
-
-		flags = n ? SOURCE_COPY : 0;
-		if (!was_outvoted(path))
-			flags |= SOURCE_HEALTHY;
-		rebuild_add(job->rebuild, job->places, flags);
-		job->paths[job->places++] = path;
-		err = check_files(job, path);
-		if (err)
-			return err;
-	}
-	return 0;
-}
-
-/* Return whether a source is of a program, by its summary or else by its schema. */
-static bool is_of_program(const struct job *job, const struct source_state *s)
-{
-	struct rbuf summary = rbuf_of(s->summary.data, s->summary.len);
-	const char *schema = program_ops.schema, *type = program_ops.type;
-	uint8_t page[DB_PAGE_BYTES];
-	struct db_row row;
-
-	if (db_row_get(&summary, &row) && row.columns)
-		return row.value[0].bytes.len == strlen(type) &&
-		       !memcmp(row.value[0].bytes.data, type, strlen(type));
-
-	return !db_peek(job->paths[s->place], DB_FILE, 0, page, sizeof(page)) &&
-	       memmem(page, sizeof(page), schema, strlen(schema));
-}
-
-/* Forget the damaged copies that stem from an earlier store in the same directory. */
-static void drop_foreign_copies(struct rebuild *rb)
-{
-	unsigned int i, kept = 0;
-	uint64_t id = 0;
-
-	for (i = 0; i < rb->count && !id; i++)
-		if (!(rb->sources[i].flags & SOURCE_COPY))
-			id = rb->sources[i].id;
-
-	for (i = 0; i < rb->count; i++) {
-		struct source_state s = rb->sources[i];
-
-		if (id && s.id && s.id != id)
-			continue;
-		rb->sources[i] = rb->sources[kept];
-		rb->sources[kept++] = s;
-	}
-	rb->count = kept;
-}
-
-static int describe_sources(struct job *job)
-{
-	int err = rebuild_run(job->rebuild, job->paths);
-
-	if (!err)
-		drop_foreign_copies(job->rebuild);
-	return err;
-}
-
-/* Find out what @input belongs to. */
-static int identify(struct job *job, struct input *input)
-{
-	const struct source_state *best;
-	int err;
-
-	if (db_exists(input->dir, COMMIT_DB_FILE) ||
-	    db_exists(input->dir, COMMIT_STAMP_FILE)) {
-		input->kind = KIND_PARTICIPANT;
-		return 0;
-	}
-
-	err = begin_rebuild(job, KIND_KV);
-	if (!err)
-		err = add_sources(job, input->dir);
-	if (!err)
-		err = describe_sources(job);
+	err = open_input(job, dir, "", &input);
 	if (err)
 		return err;
+	id = input ? input->source.id : 0;
 
-	if (!job->rebuild->count)
+	for (n = 0; db_find_subdir(dir, DAMAGED_PREFIX, n, name); n++) {
+		err = open_input(job, dir, name, &input);
+		if (err)
+			return err;
+
+		/* The files may stem from an earlier store in the same directory. */
+		if (input && id && input->source.id != id)
+			input->done = true;
+	}
+
+	if (job->opened == before)
 		return kit_fail(job->cmd->loop, -ENOENT,
 				"%s has no " DB_FILE ": name the directories "
 				"of the replicas, and then the output",
-				input->dir);
-
-	best = job->rebuild->sources;
-	input->id = best->id;
-	input->kind = is_of_program(job, best) ? KIND_PROGRAM : KIND_KV;
+				dir);
 	return 0;
 }
 
-/* Ask all inputs of the store of @first, and those of an unknown one, what they have. */
-static int describe_store(struct job *job, const struct input *first)
+static void close_inputs(struct job *job)
 {
+	struct input *input;
+
+	while ((input = STAILQ_FIRST(&job->inputs))) {
+		STAILQ_REMOVE_HEAD(&job->inputs, link);
+		db_discard(&input->source.db);
+		free(input);
+	}
+}
+
+/* Return the best described of the sources that are left, or NULL. */
+static const struct source *next_source(const struct job *job)
+{
+	const struct source *best = NULL;
+	const struct input *input;
+
+	STAILQ_FOREACH(input, &job->inputs, link)
+	{
+		if (input->done)
+			continue;
+		if (input->source.origin_id)
+			return &input->source;
+		if (!best || !best->id)
+			best = &input->source;
+	}
+	return best;
+}
+
+static int fail_mixed(struct job *job, const struct source *source)
+{
+	return kit_fail(job->cmd->loop, -EMEDIUMTYPE,
+			"%s belongs to another store than the other "
+			"directories: salvage it separately",
+			source->dir);
+}
+
+/* Make @job->store the sources of the store of @first, and those of an unknown one. */
+static int select_store(struct job *job, const struct source *first)
+{
+	const struct source *unknown = NULL;
 	struct input *input;
 	int err;
 
-	err = begin_rebuild(job, first->kind);
-	for (input = job->inputs; input < job->inputs + job->count; input++) {
-		if (err || (input->id && input->id != first->id))
+	job->store = (struct salvage){};
+	STAILQ_FOREACH(input, &job->inputs, link)
+	{
+		struct source *source = &input->source;
+
+		if (input->done || (source->id && source->id != first->id))
 			continue;
+		if (!source->id)
+			unknown = source;
+
 		input->done = true;
-		err = add_sources(job, input->dir);
+		err = salvage_add(&job->store, source);
+		if (err)
+			return err;
 	}
-	if (err)
-		return err;
-	return describe_sources(job);
+
+	if (unknown && next_source(job))
+		return kit_fail(job->cmd->loop, -EMEDIUMTYPE,
+				"nothing tells to which shard %s belongs: "
+				"salvage it separately",
+				unknown->dir);
+	return 0;
 }
 
-static int copy_state(struct job *job, struct source_state *base)
+static const char *store_name(const struct source *source)
 {
-	struct rebuild *rb = job->rebuild;
-	const struct source_state *s;
-	int err;
-
-	/* Any summary will do for the store's name and version. */
-	for (s = rb->sources; s < rb->sources + rb->count; s++)
-		if (!base->summary.len)
-			put_bytes(&base->summary, s->summary.data,
-				  s->summary.len);
-
-	err = rebuild_copy(rb, base);
-	if (err)
-		return err;
-	return rebuild_run(rb, job->paths);
+	return *source->name ? source->name : "unknown";
 }
 
-/* Get the name and the id under which clients know the store, as far as they are known. */
-static int read_identity(struct job *job, char name[GROUP_NAME_MAX + 1],
-			 uint64_t *id)
+/* Say how far the store of @first has come, and which of its sources are doubtful. */
+static void report_sources(struct job *job, const struct source *first)
 {
-	struct db *db = &job->rebuild->r.db;
-	sqlite3_stmt *row = NULL;
-	struct roster roster;
-	struct rbuf bytes;
-	int ret;
+	const struct salvage *store = &job->store;
+	unsigned int i;
 
-	strcpy(name, "unknown");
-	*id = job->rebuild->base->id;
-
-	ret = db_prepare(db, "SELECT store, roster FROM replica", &row);
-	if (!ret)
-		ret = db_step(db, row, "");
-	if (ret > 0) {
-		bytes = db_blob(row, 0);
-		snprintf(name, GROUP_NAME_MAX + 1, "%.*s", (int)bytes.len,
-			 bytes.data);
-
-		bytes = db_blob(row, 1);
-		roster_get(&bytes, &roster);
-		if (rbuf_done(&bytes))
-			*id = roster.origin.id;
+	if (!job->json) {
+		printf("store ");
+		print_safe(store_name(first), strlen(store_name(first)));
+		printf(": %s has reached index %" PRIu64 "\n",
+		       store->latest->dir, store->latest->committed.index);
 	}
-	sqlite3_finalize(row);
-	return MIN(ret, 0);
-}
 
-static void report_base(struct job *job, const char *name)
-{
-	const struct source_state *base = job->rebuild->base;
-
-	if (!(base->flags & SOURCE_HEALTHY)) {
+	if (store->sources[0]->outvoted) {
 		add_finding(job, "outvoted");
 		say(job,
 		    "A majority has outvoted %s, so any of its data may be "
 		    "wrong: leave it out if you have other directories.\n",
-		    job->paths[base->place]);
+		    store->sources[0]->dir);
 	}
-	if (job->json)
+
+	for (i = 0; i < store->count; i++) {
+		if (store->sources[i]->has_stamp)
+			continue;
+		add_finding(job, "stamp");
+		say(job,
+		    "%s has no intact " STAMP_FILE
+		    ", so it may have lost later "
+		    "commits without a trace.\n",
+		    store->sources[i]->dir);
+	}
+}
+
+/* Report the commits that a source has had, and that the salvaged @state lacks. */
+static void report_lost_commits(struct job *job,
+				const struct salvage_state *state)
+{
+	const struct source *latest = job->store.latest;
+	struct json_object *finding;
+
+	if (!salvage_newer(&latest->committed, state))
 		return;
 
-	printf("store ");
-	print_safe(name, strlen(name));
-	if (base->term)
-		printf(" as of index %" PRIu64 ", which %s has reached\n",
-		       base->index, job->paths[base->place]);
-	else
-		printf(": neither a stamp nor a log tells its last index\n");
-}
-
-/* Return the first input that is left, preferring one whose store is known, or NULL. */
-static const struct input *next_input(const struct job *job)
-{
-	const struct input *input, *unknown = NULL;
-
-	for (input = job->inputs; input < job->inputs + job->count; input++) {
-		if (!input->done && input->id)
-			return input;
-		if (!input->done && !unknown)
-			unknown = input;
+	finding = add_finding(job, "commits");
+	if (finding) {
+		json_add_num(finding, "salvaged_index", state->index);
+		json_add_num(finding, "committed_index",
+			     latest->committed.index);
 	}
-	return unknown;
-}
-
-static int fail_mixed(struct job *job, const struct input *input)
-{
-	return kit_fail(job->cmd->loop, -EMEDIUMTYPE,
-			"%s belongs to another store than the directories "
-			"before it: salvage it separately",
-			input->dir);
+	say(job,
+	    "Later commits are lost: the output has the state at index %" PRIu64
+	    ", but %s had reached %" PRIu64
+	    ". Anything may have changed since.\n",
+	    state->index, latest->dir, latest->committed.index);
 }
 
 /* ---- key-value stores ---- */
@@ -566,6 +499,11 @@ static void report_keys(struct job *job, const struct kv_salvage *s,
 		say(job, "The store has %u shards, and only %u are given.\n",
 		    s->shards, info->count);
 	}
+	if (s->lost_map && !s->shards) {
+		add_finding(job, "shards");
+		say(job, "The map of shards is lost: if the store was split, "
+			 "check that all shards are given.\n");
+	}
 	if (s->pending) {
 		add_finding(job, "transactions");
 		say(job, "Transactions over several shards were in progress, "
@@ -601,8 +539,8 @@ static unsigned int split_shard_name(char *name)
 	return atoi(slash + 1);
 }
 
-/* Add the keys of the store of @input to @b. @seen has a bit for each shard in it. */
-static int salvage_shard(struct job *job, const struct input *input,
+/* Add the keys of the store of @first to @b. @seen has a bit for each shard in it. */
+static int salvage_shard(struct job *job, const struct source *first,
 			 struct backup *b, struct kv_salvage *s, uint64_t *seen)
 {
 	struct backup_info *info = &b->info;
@@ -610,24 +548,28 @@ static int salvage_shard(struct job *job, const struct input *input,
 	uint64_t shard;
 	int err;
 
-	err = describe_store(job, input);
-	if (!err)
-		err = copy_state(job, job->rebuild->sources);
-	if (!err)
-		err = read_identity(job, name, &s->shard.store);
+	if (first->is_program)
+		return fail_mixed(job, first);
+	err = select_store(job, first);
 	if (err)
 		return err;
-	report_base(job, name);
+	report_sources(job, first);
 
+	strcpy(name, store_name(first));
 	shard = UINT64_C(1) << split_shard_name(name) % SHARDS_MAX;
 	if (info->count && (strcmp(name, info->name) || *seen & shard))
-		return fail_mixed(job, input);
+		return fail_mixed(job, first);
 	*seen |= shard;
 	strcpy(info->name, name);
 
-	err = kv_salvage(job->rebuild, b, s);
+	s->shard.store = first->origin_id ?: first->id;
+	err = kv_salvage(&job->store, job->output, b, s);
+	if (err)
+		return err;
+
+	report_lost_commits(job, s->state);
 	info->shards[info->count++] = s->shard;
-	return err;
+	return 0;
 }
 
 static int salvage_keys(struct job *job)
@@ -637,7 +579,7 @@ static int salvage_keys(struct job *job)
 		.found = report_key,
 		.arg = job,
 	};
-	const struct input *input;
+	const struct source *first;
 	struct backup_info info;
 	uint64_t seen = 0;
 	struct backup b;
@@ -646,10 +588,8 @@ static int salvage_keys(struct job *job)
 	err = backup_open(&b, job->cmd->loop, job->output);
 	if (!err)
 		err = backup_begin(&b);
-	while (!err && (input = next_input(job)))
-		err = input->kind == KIND_KV ?
-			      salvage_shard(job, input, &b, &s, &seen) :
-			      fail_mixed(job, input);
+	while (!err && (first = next_source(job)))
+		err = salvage_shard(job, first, &b, &s, &seen);
 
 	/* An empty backup must not pass for that of an empty store. */
 	if (!err && s.incomplete && !s.keys)
@@ -672,24 +612,8 @@ static int salvage_keys(struct job *job)
 
 /* ---- programs ---- */
 
-/* Copy the most recent state whose snapshot is intact, or else the most recent one. */
-static int copy_program(struct job *job)
+static int write_snapshot(struct job *job, struct db *db, uint64_t *index)
 {
-	struct rebuild *rb = job->rebuild;
-	struct source_state *s;
-	int err;
-
-	for (s = rb->sources; s < rb->sources + rb->count; s++) {
-		err = copy_state(job, s);
-		if (err || rebuild_is_complete(rb, "snapshot"))
-			return err;
-	}
-	return copy_state(job, rb->sources);
-}
-
-static int write_snapshot(struct job *job, uint64_t *index)
-{
-	struct db *db = &job->rebuild->r.db;
 	sqlite3_stmt *rows = NULL;
 	struct rbuf piece;
 	FILE *file;
@@ -732,9 +656,9 @@ static void report_entries(struct job *job, uint64_t first, uint64_t last)
 }
 
 /* Write each command after the index @saved to a file, and report the gaps up to @end. */
-static int write_commands(struct job *job, uint64_t saved, uint64_t end)
+static int write_commands(struct job *job, struct db *db, uint64_t saved,
+			  uint64_t end)
 {
-	struct db *db = &job->rebuild->r.db;
 	uint64_t index, commands = 0;
 	sqlite3_stmt *rows = NULL;
 	char name[32];
@@ -769,36 +693,38 @@ static int write_commands(struct job *job, uint64_t saved, uint64_t end)
 	return 0;
 }
 
-static int salvage_program(struct job *job, const struct input *input)
+static int salvage_program(struct job *job, const struct source *first)
 {
-	char name[GROUP_NAME_MAX + 1];
-	uint64_t id, saved = 0;
+	const struct salvage *store = &job->store;
+	struct source *snapshot;
+	uint64_t saved = 0;
+	struct db log;
 	int err;
 
-	err = describe_store(job, input);
+	err = select_store(job, first);
 	if (err)
 		return err;
-	if (next_input(job))
-		return fail_mixed(job, next_input(job));
+	if (next_source(job))
+		return fail_mixed(job, next_source(job));
+	report_sources(job, first);
+	report_lost_commits(job, &store->sources[0]->readable);
 
-	err = copy_program(job);
-	if (!err)
-		err = read_identity(job, name, &id);
-	if (!err)
-		err = rebuild_remove_foreign_entries(job->rebuild);
+	err = salvage_program_log(store, job->output, &log, &snapshot);
 	if (err)
-		return err;
-	report_base(job, name);
+		goto out;
 
-	if (rebuild_is_complete(job->rebuild, "snapshot")) {
-		err = write_snapshot(job, &saved);
+	if (snapshot) {
+		err = write_snapshot(job, &snapshot->db, &saved);
 	} else {
 		add_finding(job, "snapshot");
 		say(job, "missing: the snapshot\n");
 	}
-	if (err)
-		return err;
-	return write_commands(job, saved, job->rebuild->sources->index);
+	if (!err)
+		err = write_commands(job, &log, saved,
+				     store->latest->committed.index);
+out:
+	db_discard(&log);
+	return err;
 }
 
 /* ---- participants of atomic commit ---- */
@@ -833,7 +759,7 @@ static int salvage_participant(struct job *job)
 		return kit_fail(job->cmd->loop, -EINVAL,
 				"salvage one participant at a time");
 
-	err = commit_salvage(&s, job->cmd->loop, job->inputs->dir, job->output);
+	err = commit_salvage(&s, job->cmd->loop, job->dirs[0], job->output);
 	if (err)
 		goto out;
 
@@ -867,21 +793,30 @@ out:
 
 static int salvage(struct job *job)
 {
-	const struct input *first;
+	const struct source *first;
 	int i, err;
 
 	err = check_directories(job);
-	for (i = 0; !err && i < job->count; i++)
-		err = identify(job, &job->inputs[i]);
 	if (err)
 		return err;
 
-	for (i = 0; i < job->count; i++)
-		if (job->inputs[i].kind == KIND_PARTICIPANT)
+	for (i = 0; i < job->count; i++) {
+		if (db_exists(job->dirs[i], COMMIT_DB_FILE) ||
+		    db_exists(job->dirs[i], COMMIT_STAMP_FILE))
 			return salvage_participant(job);
 
-	first = next_input(job);
-	if (first->kind == KIND_PROGRAM)
+		err = open_directory(job, job->dirs[i]);
+		if (err)
+			return err;
+	}
+
+	first = next_source(job);
+	if (!first)
+		return kit_fail(
+			job->cmd->loop, -ENODATA,
+			"these replicas are empty: name the directories "
+			"of the others");
+	if (first->is_program)
 		return salvage_program(job, first);
 	return salvage_keys(job);
 }
@@ -890,14 +825,13 @@ int store_salvage(struct cmd *cmd)
 {
 	struct job job = {
 		.cmd = cmd,
-		.inputs = check_alloc(calloc(cmd->argc, sizeof(*job.inputs))),
+		.dirs = cmd->argv,
 		.count = cmd->argc - 1,
 		.output = cmd->argv[cmd->argc - 1],
 	};
-	int i, err;
+	int err;
 
-	for (i = 0; i < job.count; i++)
-		job.inputs[i].dir = cmd->argv[i];
+	STAILQ_INIT(&job.inputs);
 	if (cmd->json) {
 		job.json = check_alloc(json_object_new_object());
 		job.findings = check_alloc(json_object_new_array());
@@ -905,8 +839,7 @@ int store_salvage(struct cmd *cmd)
 	}
 
 	err = salvage(&job);
-	end_rebuild(&job);
-	free(job.inputs);
+	close_inputs(&job);
 	if (err || sync_output(&job)) {
 		json_object_put(job.json);
 		return cmd_failed(cmd);

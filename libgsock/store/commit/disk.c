@@ -15,7 +15,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include "commit/disk.h"
-#include "db/reader.h"
+#include "db/salvage.h"
 
 #define APPLICATION_ID 0x47436d33 /* "GCm3" */
 #define SCRUB_STEP_BYTES (256 << 10)
@@ -55,11 +55,13 @@ struct change {
 
 /**
  * struct remains - what can be read of a database
+ * @disk: its owner
  * @records: an array of struct commit_record, each of which has the right checksum
  * @sum: of their checksums
  * @request: the latest request, if it has the right hash
  */
 struct remains {
+	struct commit_disk *disk;
 	struct wbuf records;
 	uint64_t sum;
 	struct wbuf request;
@@ -304,85 +306,51 @@ roll_back:
 
 /* ---- repair ---- */
 
-static void keep_record(const struct commit_disk *d, struct remains *remains,
-			const struct db_row *row)
+static int keep_record(void *arg, sqlite3_stmt *row)
 {
-	struct commit_record record = { .field[RECORD_SEQ] = row->rowid };
-	int i;
+	struct remains *remains = arg;
+	struct commit_record record;
+	int err;
 
-	if (row->columns != RECORD_COLUMNS)
-		return;
-
-	for (i = RECORD_SEQ + 1; i < RECORD_FIELDS; i++)
-		record.field[i] = row->value[i].num;
-	set_reason(&record, row->value[COLUMN_REASON].bytes);
-	if (record_checksum(&record) != row->value[COLUMN_CHECKSUM].num)
-		return;
+	err = parse_record(remains->disk, row, &record);
+	if (err)
+		return err == -EUCLEAN ? 0 : err;
 
 	put_bytes(&remains->records, &record, sizeof(record));
 	remains->sum += record_checksum(&record);
+	return remains->records.failed ? fail_nomem(remains->disk) : 1;
 }
 
-static void keep_request(const struct commit_disk *d, struct remains *remains,
-			 const struct db_row *row)
+static int keep_request(void *arg, sqlite3_stmt *row)
 {
-	struct rbuf data = row->value[0].bytes;
+	struct rbuf data = db_blob(row, 0);
+	struct remains *remains = arg;
 
-	if (row->columns == 1 && !remains->request.len &&
-	    is_latest_request(d, data))
-		put_bytes(&remains->request, data.data, data.len);
+	if (remains->request.len || !is_latest_request(remains->disk, data))
+		return 0;
+
+	put_bytes(&remains->request, data.data, data.len);
+	return remains->request.failed ? fail_nomem(remains->disk) : 1;
 }
 
-/* Pass each row of @table to @keep. @layout is a database with the same schema. */
-static int scan_table(struct commit_disk *d, struct db_reader *reader,
-		      struct db *layout, const char *table,
-		      void (*keep)(const struct commit_disk *d,
-				   struct remains *remains,
-				   const struct db_row *row),
-		      struct remains *remains)
-{
-	struct db_rows rows = {};
-	struct db_scan scan;
-	struct db_row row;
-	uint64_t root;
-	int err;
-
-	err = db_root_page(layout, table, &root);
-	if (err)
-		return err;
-
-	db_scan_start(&scan, root, false, DB_ALL_ROWS);
-	while (db_scan_next(reader, &scan, &rows, &row))
-		keep(d, remains, &row);
-	free(rows.batch.data);
-
-	if (rows.batch.failed || remains->records.failed ||
-	    remains->request.failed)
-		return fail_nomem(d);
-	return 0;
-}
-
-/* Read the database without SQLite. Free both buffers of @remains in any case. */
-static int read_remains(struct commit_disk *d, struct db *layout,
+/* Read a copy of the database, in @scratch. Free both buffers of @remains in any case. */
+static int read_remains(struct commit_disk *d, const char *scratch,
 			struct remains *remains)
 {
-	char *path = sqlite3_mprintf("%s/" COMMIT_DB_FILE, d->dir);
-	struct db_reader *reader;
-	int err;
+	struct db copy;
+	int ret;
 
-	err = path ? db_reader_open(&reader, path, true) : -ENOMEM;
-	sqlite3_free(path);
-	if (err == -ENOENT)
-		return 0;
-	if (err)
-		return fail_nomem(d);
-
-	err = scan_table(d, reader, layout, "txn", keep_record, remains);
-	if (!err)
-		err = scan_table(d, reader, layout, "request", keep_request,
-				 remains);
-	db_reader_close(reader);
-	return err;
+	remains->disk = d;
+	ret = db_open_scratch(&copy, d->loop, scratch, 0, schema);
+	if (!ret)
+		ret = db_load_damaged(&copy, d->dir, COMMIT_DB_FILE);
+	if (!ret)
+		ret = db_read_reachable(&copy, "txn", keep_record, remains);
+	if (!ret)
+		ret = db_select(&copy, keep_request, remains, NULL,
+				"SELECT data FROM request");
+	db_discard(&copy);
+	return ret == DB_CUT_SHORT ? 0 : ret;
 }
 
 /* Fill the new database @db from the stamp and the @remains, and update @stamp. */
@@ -394,6 +362,7 @@ static int rebuild(struct commit_disk *d, struct db *db,
 	struct change change = { .request = rbuf_of(d->request.data,
 						    d->request.len) };
 	struct commit_record latest = {};
+	uint64_t sum = 0;
 	int err;
 
 	err = db_exec(db, "BEGIN", "");
@@ -414,14 +383,18 @@ static int rebuild(struct commit_disk *d, struct db *db,
 		err = write_record(db, old);
 		if (err)
 			return err;
+		sum += record_checksum(old);
+	}
+
+	if (latest.field[RECORD_SEQ]) {
+		change.record = &latest;
+		sum += record_checksum(&latest);
 	}
 
 	/* Under the old id, a lost record of a commit would pass for an abort (C5). */
-	if (remains->sum != stamp->sum)
+	if (sum != stamp->sum)
 		stamp->disk = kit_random(d->loop);
 
-	if (latest.field[RECORD_SEQ])
-		change.record = &latest;
 	err = write_change(d, db, &change, stamp);
 	if (err)
 		return err;
@@ -438,7 +411,7 @@ static int replace_database(struct commit_disk *d, struct commit_stamp *stamp)
 	err = db_rebuild_begin(&db, d->loop, d->dir, APPLICATION_ID, schema);
 	if (err)
 		goto out;
-	err = read_remains(d, &db, &remains);
+	err = read_remains(d, d->dir, &remains);
 	if (err)
 		goto out;
 
@@ -752,7 +725,6 @@ int commit_salvage(struct commit_salvage *s, struct gsock_loop *loop,
 	struct commit_disk d = { .loop = loop, .dir = (char *)dir };
 	struct remains records = {}, request = {};
 	uint8_t bytes[STAMP_BYTES];
-	struct db layout;
 	int err;
 
 	*s = (struct commit_salvage){};
@@ -761,14 +733,10 @@ int commit_salvage(struct commit_salvage *s, struct gsock_loop *loop,
 	decode_stamp(&d.stamp, rbuf_of(bytes, sizeof(bytes)));
 
 	/* Without a stamp, only the records tell which request to look for. */
-	err = db_rebuild_begin(&layout, loop, scratch, APPLICATION_ID, schema);
-	if (!err)
-		err = read_remains(&d, &layout, &records);
+	err = read_remains(&d, scratch, &records);
 	settle_latest(&d, &records);
 	if (!err)
-		err = read_remains(&d, &layout, &request);
-	db_close(&layout);
-	db_rebuild_discard(scratch);
+		err = read_remains(&d, scratch, &request);
 
 	s->records = (void *)records.records.data;
 	s->count = records.records.len / sizeof(*s->records);

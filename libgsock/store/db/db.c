@@ -177,7 +177,7 @@ struct rbuf db_blob(sqlite3_stmt *stmt, int column)
 	return empty;
 }
 
-static int open_connection(struct db *db, bool create)
+int db_connect(struct db *db, bool create)
 {
 	int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX;
 	const sqlite3_vfs *vfs = sqlite3_vfs_find(NULL);
@@ -363,7 +363,7 @@ static int examine(struct db *db, const char *dir, const char *file, int id,
 	err = db_create(db->loop, dir, db->path);
 	if (err)
 		return err;
-	err = open_connection(db, true);
+	err = db_connect(db, true);
 	if (err)
 		return err;
 
@@ -419,7 +419,7 @@ static int open_existing(struct db *db, const char *dir, const char *file)
 	err = set_path(db, dir, file);
 	if (err)
 		return err;
-	err = open_connection(db, false);
+	err = db_connect(db, false);
 	if (err)
 		return err;
 
@@ -452,7 +452,7 @@ int db_snapshot(struct db *copy, const struct db *db)
 
 	*copy = (struct db){ .loop = db->loop,
 			     .path = sqlite3_mprintf("%s", db->path) };
-	err = open_connection(copy, true);
+	err = db_connect(copy, true);
 	if (err)
 		return err;
 

@@ -55,6 +55,8 @@ void db_decline(struct db *db);
  */
 int db_open_shared(struct db *db, struct gsock_loop *loop, const char *dir,
 		   const char *file, int id, const char *schema);
+/* Connect a @db that has only its loop and its path. This reads and verifies nothing. */
+int db_connect(struct db *db, bool create);
 /* Open @copy as a view of what @db has committed until now. Call db_close() anyway. */
 int db_snapshot(struct db *copy, const struct db *db);
 /* Roll back and close. Statements may be finalized later. */
@@ -137,6 +139,7 @@ enum db_trust {
 	DB_TRUST_FIRST_PAGE, /* the first page, whatever it holds */
 	DB_TRUST_UNSUMMED, /* any page whose checksum is 0 */
 	DB_TRUST_NOTHING,
+	DB_TRUST_ALL, /* any page; see db/salvage.h */
 };
 
 /* The position of db_scrub(); zeroed memory is the start of a pass. */
@@ -195,7 +198,7 @@ int db_limit_wal(struct db *db, uint64_t bytes);
 /* Empty the write-ahead log, outside a transaction. A snapshot makes *@done false. */
 int db_checkpoint(struct db *db, bool *done);
 
-/* ---- replace.c ---- */
+/* ---- replace.c, for the participants of atomic commit ---- */
 
 /* The subdirectory that has the files which the last rebuilt database has replaced. */
 #define DB_ORIGINAL_DIR "damaged-original"
@@ -211,10 +214,6 @@ int db_rebuild_begin(struct db *db, struct gsock_loop *loop, const char *dir,
 int db_rebuild_end(struct db *db, const char *dir, const char *file);
 int db_rebuild_resume(struct gsock_loop *loop, const char *dir,
 		      const char *file);
-/* Delete the files of an unfinished attempt, which is closed. */
-void db_rebuild_discard(const char *dir);
-/* Get the root page of @table, or 0. It is the same in all databases of one schema. */
-int db_root_page(struct db *db, const char *table, uint64_t *root);
 
 /* ---- os.c ---- */
 

@@ -207,6 +207,9 @@ static int verify_page(const struct checked *c, size_t region, const void *page)
 	uint64_t stored = stored_checksum(page);
 	enum db_trust trust = c->pages->trust;
 
+	if (trust == DB_TRUST_ALL)
+		return SQLITE_OK;
+
 	/*
 	 * SQLite reads the first page before it recovers the WAL, when a crash may have
 	 * left that page torn.

@@ -11,18 +11,13 @@
 #define PARTIAL_FILE "rebuilding.db"
 #define COMPLETE_FILE "rebuilt.db"
 
-void db_rebuild_discard(const char *dir)
-{
-	db_remove(dir, PARTIAL_FILE "-journal");
-	db_remove(dir, PARTIAL_FILE "-wal");
-	db_remove(dir, PARTIAL_FILE);
-}
-
 int db_rebuild_begin(struct db *db, struct gsock_loop *loop, const char *dir,
 		     int id, const char *schema)
 {
 	*db = (struct db){ .loop = loop };
-	db_rebuild_discard(dir);
+	db_remove(dir, PARTIAL_FILE "-journal");
+	db_remove(dir, PARTIAL_FILE "-wal");
+	db_remove(dir, PARTIAL_FILE);
 	if (db_exists(dir, PARTIAL_FILE) || db_exists(dir, PARTIAL_FILE "-wal"))
 		return kit_fail(loop, -EIO, "cannot delete %s/" PARTIAL_FILE,
 				dir);
@@ -74,11 +69,4 @@ int db_rebuild_resume(struct gsock_loop *loop, const char *dir,
 	if (err)
 		return err;
 	return db_rename(loop, dir, COMPLETE_FILE, file);
-}
-
-int db_root_page(struct db *db, const char *table, uint64_t *root)
-{
-	return db_num(db, root,
-		      "SELECT rootpage FROM sqlite_master WHERE name = ?", "t",
-		      table);
 }

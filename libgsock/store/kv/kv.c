@@ -184,8 +184,6 @@ const struct rsm_ops kv_ops = {
 	.changed = state_changed,
 	.usage = usage,
 	.reclaim = reclaim,
-	.checked_table = "kv_history",
-	.check_row = kv_check_row,
 };
 
 void kv_check_error(struct kv *kv)

@@ -10,8 +10,9 @@
 /* Each key, with its value if the history has that, and whether a replica has listed it. */
 static const char select_keys[] =
 	"SELECT kv.key, kv.created, kv.revision, kv.version, h.value,"
-	" kv.lease, kv.id, kv.id IN listed FROM kv LEFT JOIN kv_history h"
-	" ON h.id = kv.id AND h.checksum = kv.checksum ORDER BY kv.key";
+	" kv.lease, kv.id, listed.rowid IS NOT NULL FROM kv"
+	" LEFT JOIN kv_history h USING (key, id, checksum)"
+	" LEFT JOIN listed USING (id, checksum) ORDER BY kv.key";
 
 /* The newest change of a key below a position, with the same first columns. */
 static const char select_older[] =
@@ -66,16 +67,6 @@ static void report(struct job *job, const struct kv_finding *finding)
 {
 	job->result->losses[finding->loss]++;
 	job->result->found(job->result->arg, finding);
-}
-
-static int prepare_older(struct job *job)
-{
-	int err;
-
-	err = db_exec(job->db, "CREATE INDEX by_key ON kv_history(key)", "");
-	if (err)
-		return err;
-	return db_prepare(job->db, select_older, &job->older);
 }
 
 /* Report the key of @finding, whose change at @position is lost. */
@@ -140,80 +131,98 @@ static int take_keys(struct job *job)
 	return ret;
 }
 
-/* Note which keys a replica has listed, and add those that only the history knows. */
-static int list_keys(struct rebuild *rb)
+static int take_numbers(void *arg, sqlite3_stmt *row)
 {
-	struct db *db = &rb->r.db;
-	int err;
+	uint64_t revision = sqlite3_column_int64(row, 0);
+	struct backup_shard *shard = arg;
 
-	err = db_exec(db, "CREATE TABLE listed (id INTEGER PRIMARY KEY)", "");
-	if (err || rebuild_is_complete(rb, "kv"))
-		return err;
-
-	err = db_exec(db, "INSERT OR IGNORE INTO listed SELECT id FROM kv", "");
-	if (err)
-		return err;
-	return kv_complete_keys(rb);
+	shard->revision = MAX(shard->revision, revision);
+	shard->serial = sqlite3_column_int64(row, 1);
+	return 1;
 }
 
-static int read_numbers(struct db *db, struct kv_salvage *s)
+static int read_numbers(const struct salvage *from, struct db *work,
+			struct backup_shard *shard)
 {
-	int err;
-
-	err = db_num(db, &s->shard.revision,
-		     "SELECT max(1, (SELECT ifnull(max(revision), 0) FROM kv),"
-		     " (SELECT ifnull(max(max(floor_revision, renumbered)), 0) "
-		     "FROM kv_state))",
-		     "");
-	if (err)
-		return err;
-	return db_num(db, &s->shard.serial, "SELECT serial FROM kv_state", "");
-}
-
-static int read_shards(struct db *db, struct kv_salvage *s)
-{
-	sqlite3_stmt *row = NULL;
-	struct shard_map map;
-	struct rbuf bytes;
-	uint64_t pending;
+	struct source *source;
 	int ret;
 
-	ret = db_num(db, &pending, "SELECT 1 FROM kv_pending", "");
-	if (pending)
-		s->pending = true;
+	shard->serial = 0;
+	ret = db_num(work, &shard->revision,
+		     "SELECT ifnull(max(revision), 1) FROM kv", "");
+	if (ret)
+		return ret;
 
-	if (!ret)
-		ret = db_prepare(db, "SELECT map FROM kv_shard", &row);
-	if (!ret)
-		ret = db_step(db, row, "");
-	if (ret > 0) {
-		bytes = db_blob(row, 0);
-		kit_shard_get_map(&bytes, &map);
-		s->shards = MAX(s->shards, map.count);
-	}
-	sqlite3_finalize(row);
+	ret = salvage_find_table(from, "kv_state", kv_table_number("kv_state"),
+				 &source);
+	if (ret || !source)
+		return ret;
+	ret = db_select(
+		&source->db, take_numbers, shard, NULL,
+		"SELECT max(floor_revision, renumbered), serial FROM kv_state");
 	return MIN(ret, 0);
 }
 
-int kv_salvage(struct rebuild *rb, struct backup *b, struct kv_salvage *s)
+static int take_map(void *arg, sqlite3_stmt *row)
 {
-	struct job job = { .db = &rb->r.db, .backup = b, .result = s };
+	struct rbuf bytes = db_blob(row, 0);
+	struct kv_salvage *s = arg;
+	struct shard_map map;
+
+	kit_shard_get_map(&bytes, &map);
+	s->shards = MAX(s->shards, map.count);
+	return 1;
+}
+
+static int read_shards(const struct salvage *from, struct kv_salvage *s)
+{
+	unsigned int map_table = kv_table_number("kv_shard");
+	const uint64_t *sums = s->state->sums.table;
+	struct source *source;
+	int ret;
+
+	/* The sum of an empty table is 0. */
+	if (sums[kv_table_number("kv_pending")])
+		s->pending = true;
+	if (!sums[map_table])
+		return 0;
+
+	ret = salvage_find_table(from, "kv_shard", map_table, &source);
+	if (!source) {
+		s->lost_map = true;
+		return ret;
+	}
+	ret = db_select(&source->db, take_map, s, NULL,
+			"SELECT map FROM kv_shard");
+	return MIN(ret, 0);
+}
+
+int kv_salvage(const struct salvage *from, const char *scratch,
+	       struct backup *b, struct kv_salvage *s)
+{
+	struct db work;
+	struct job job = { .db = &work, .backup = b, .result = s };
 	int err;
 
-	err = list_keys(rb);
+	err = kv_merge(from, scratch, &work, &s->state);
 	if (err)
-		return err;
-	job.is_exact = rebuild_is_complete(rb, "kv");
-	if (!job.is_exact)
-		s->incomplete = true;
+		goto out;
 
-	err = read_numbers(job.db, s);
+	job.is_exact = s->state != NULL;
+	if (!job.is_exact) {
+		s->incomplete = true;
+		s->state = &from->sources[0]->readable;
+	}
+
+	err = read_numbers(from, &work, &s->shard);
 	if (!err)
-		err = read_shards(job.db, s);
+		err = read_shards(from, s);
 	if (!err)
-		err = prepare_older(&job);
+		err = db_prepare(&work, select_older, &job.older);
 	if (!err)
 		err = take_keys(&job);
+out:
 	sqlite3_finalize(job.older);
+	db_discard(&work);
 	return err;
 }

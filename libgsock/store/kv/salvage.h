@@ -5,7 +5,7 @@
 
 #include "backup/backup.h"
 #include "kv/kv.h"
-#include "replica/rebuild.h"
+#include "replica/salvage.h"
 
 enum kv_loss {
 	KV_MISSING, /* the key's value is lost, and the backup lacks the key */
@@ -40,7 +40,9 @@ struct kv_finding {
  * @losses: the findings of each kind
  * @incomplete: the list of the keys does not add up to its sum. Any key may then be out
  *	of date, or be missing without a trace.
+ * @state: the state of this shard that the backup has, within its source
  * @shards: the number of shards of the whole store, as far as it is known
+ * @lost_map: no source of a shard has the map of shards
  * @pending: a transaction over several shards was in progress
  * @shard: its id and its numbers
  */
@@ -53,12 +55,27 @@ struct kv_salvage {
 	uint64_t leased;
 	uint64_t losses[KV_LOSSES];
 	bool incomplete;
+	const struct salvage_state *state;
 	unsigned int shards;
+	bool lost_map;
 	bool pending;
 	struct backup_shard shard;
 };
 
-/* Put the keys that @rb has copied, with @rb->keeps_partial, into the transaction of @b. */
-int kv_salvage(struct rebuild *rb, struct backup *b, struct kv_salvage *s);
+/* Put the keys of @from into the transaction of @b. @scratch takes a temporary file. */
+int kv_salvage(const struct salvage *from, const char *scratch,
+	       struct backup *b, struct kv_salvage *s);
+
+/* ---- merge.c ---- */
+
+/*
+ * Open the temporary database @work, and merge the tables kv and kv_history of the sources in
+ * it. Set *@exact to the state whose sum the table kv then has, or to NULL. Call db_discard()
+ * in any case.
+ */
+int kv_merge(const struct salvage *s, const char *scratch, struct db *work,
+	     const struct salvage_state **exact);
+/* Return the number in struct sums of the table @name, which must be in kv_tables. */
+unsigned int kv_table_number(const char *name);
 
 #endif /* STORE_KV_SALVAGE_H */

@@ -26,9 +26,6 @@
 #include "port/port.h"
 #include "shard/shard.h"
 
-struct db_row;
-struct rebuild;
-
 /* The unit of time for leases. */
 #define KV_TICK_MS 500
 /* Rows that one page, or one reply to a watch, examines at most. */
@@ -434,14 +431,6 @@ void kv_purge(struct kv *kv, struct rbuf command);
 void kv_compactor_reclaim(struct kv *kv, uint64_t keep);
 void kv_compactor_start(struct kv *kv);
 void kv_compactor_stop(struct kv *kv);
-
-/* ---- repair.c ---- */
-
-/* These are rsm_ops.check_row and rsm_ops.recover. */
-bool kv_check_row(const struct db_row *row);
-int kv_recover(void *unused, struct rebuild *rb);
-/* If the table kv of @rb is incomplete, add what follows from the history. */
-int kv_complete_keys(struct rebuild *rb);
 
 /* ---- watch.c ---- */
 

@@ -49,8 +49,6 @@ enum {
 	COLUMN_CHECKSUM,
 };
 
-_Static_assert(COLUMN_CHECKSUM == SUMMARY_CHECKSUM, "see source.c");
-
 /* "kind = 0" selects ENTRY_CALL. */
 static const char *const statements[SQL_COUNT] = {
 	[SQL_BEGIN] = "BEGIN",
@@ -908,7 +906,7 @@ static int prepare_statements(struct rsm *r)
 	return 0;
 }
 
-void log_finalize(struct rsm *r)
+static void log_finalize(struct rsm *r)
 {
 	int i;
 
@@ -920,33 +918,20 @@ void log_finalize(struct rsm *r)
 		sums_track(r, false);
 }
 
+char *log_schema(const struct rsm_ops *ops)
+{
+	return sqlite3_mprintf("%s%s", schema, ops->schema);
+}
+
 static int activate(struct rsm *r, bool empty)
 {
-	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
+	char *sql = log_schema(r->ops);
 	int err;
 
 	if (!sql)
 		return rsm_nomem(r);
 
 	err = db_activate(&r->db, APPLICATION_ID, empty ? sql : "");
-	sqlite3_free(sql);
-	if (err)
-		return err;
-	return prepare_statements(r);
-}
-
-int log_create(struct rsm *r)
-{
-	char *sql = sqlite3_mprintf("%s%s", schema, r->ops->schema);
-	int err;
-
-	if (!sql)
-		return rsm_nomem(r);
-
-	log_finalize(r);
-	db_abandon(&r->db);
-	forget_disk(r);
-	err = db_rebuild_begin(&r->db, r->loop, r->dir, APPLICATION_ID, sql);
 	sqlite3_free(sql);
 	if (err)
 		return err;

@@ -10,7 +10,7 @@
  */
 #include <sys/param.h>
 #include "port/sized.h"
-#include "replica/rebuild.h"
+#include "replica/salvage.h"
 
 /* Bytes in a row of the snapshot, at most. */
 #define PIECE (64 << 10)

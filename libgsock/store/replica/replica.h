@@ -248,9 +248,6 @@ struct damage {
 	bool emptied;
 };
 
-/* The column of the table "replica" that has the hash of its other columns. */
-#define SUMMARY_CHECKSUM 15
-
 /*
  * The first columns of the table "log". The last one is the entry's data. The sequencer
  * determines the data and the columns before LOG_HASH, and each replica computes the others.
@@ -1039,10 +1036,8 @@ int log_callback(struct rsm *r, int err);
 int log_open(struct rsm *r);
 /* Close the database, if it is open. If it is @damaged, its files stay as they are. */
 void log_close(struct rsm *r, bool damaged);
-/* Give a replica that has no socket a new, empty database, for a rebuild. */
-int log_create(struct rsm *r);
-/* Finalize the prepared statements. */
-void log_finalize(struct rsm *r);
+/* Return the SQL that creates all tables, for sqlite3_free(), or NULL without memory. */
+char *log_schema(const struct rsm_ops *ops);
 /* Read @r->disk, and have the state machine load its tables, in a transaction. */
 int log_load(struct rsm *r);
 /* Undo the open transaction, if there is one, on the disk and in memory. */

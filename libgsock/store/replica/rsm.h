@@ -11,7 +11,6 @@
 #include "port/port.h"
 #include "port/wire.h"
 
-struct db_row;
 struct db_value;
 struct rsm;
 
@@ -68,8 +67,6 @@ struct rsm_usage {
  * @reclaim: the store is short of space: use rsm_submit() to reduce the history to @keep
  *	bytes. With 0, writes wait or fail meanwhile. Only the sequencer gets this
  *	call, at least once a second while the shortage lasts.
- * @checked_table: a table whose rows have checksums of their own, or NULL
- * @check_row: returns whether a row of that table is intact
  *
  * A result is initially empty, and may have GSOCK_CALL_MAX bytes. An invalid request
  * gets a result. -EUCLEAN says that the tables are damaged, and has the replica repaired.
@@ -101,8 +98,6 @@ struct rsm_ops {
 	unsigned int (*oldest_request)(void *arg, unsigned int version);
 	void (*usage)(void *arg, struct rsm_usage *usage);
 	void (*reclaim)(void *arg, uint64_t keep);
-	const char *checked_table;
-	bool (*check_row)(const struct db_row *row);
 };
 
 /*

@@ -10,7 +10,7 @@
  * to the newer one would turn the stamp back. A power failure during an update leaves each
  * record old or new, and either will do, since no message has revealed that commit yet.
  */
-#include "db/reader.h"
+#include "db/salvage.h"
 #include "replica/replica.h"
 
 #define STAMP_WORDS (sizeof(struct stamp) / sizeof(uint64_t))
