@@ -48,10 +48,10 @@ static int classify_entry(struct rsm *r, sqlite3_stmt *row, uint64_t last,
 	if (sqlite3_column_int(row, LOG_KIND) != ENTRY_CALL)
 		return 0;
 
-	/* A client repeats a call only if that has not been acknowledged. */
+	/* The store has the write if it has executed another attempt of the call. */
 	err = db_num(&r->db, &repeated,
 		     "SELECT 1 FROM log WHERE idx >= ? AND client = ?"
-		     " AND seq = ? AND kind = ?",
+		     " AND seq = ? AND kind = ? AND rejection = 0",
 		     "nnnn", surplus->first, client, seq, (uint64_t)ENTRY_CALL);
 	surplus->has_write = !repeated;
 	return err;
