@@ -425,6 +425,7 @@ part_size() {
 	for i in 1 2; do mount_data $i -t tmpfs -o size=$((3 * store_mb + 300))m tmpfs; done
 	etcd_flags=(--quota-backend-bytes 8000000000)
 	start_store 1
+	[ "$system" = etcd ] || in_node 4 gsock store quota bench 8G >/dev/null
 
 	figure store_mb "$store_mb"
 	timed fill_time fill $((store_mb * 100)) 10000 50
