@@ -428,6 +428,14 @@ void depot_set_quota(uint64_t bytes)
 	SIM_CHECK(!depot_end(begin(KIT_CALL_ADMIN, DEPOT_WAIT_MS)));
 }
 
+int depot_force(const char *name)
+{
+	put_num(&next.data, STORE_FORCE, 1);
+	put_text(&next.data, name);
+	put_num(&next.data, UINT32_MAX, 8);
+	return depot_end(begin(KIT_CALL_ADMIN, DEPOT_WAIT_MS));
+}
+
 /* ---- the test bed ---- */
 
 void depot_check_equal(void)

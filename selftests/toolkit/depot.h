@@ -109,5 +109,7 @@ int depot_call(enum depot_command command, size_t size);
 /* Read the state, and expect success. */
 struct depot_call *depot_read(void);
 void depot_set_quota(uint64_t bytes);
+/* Ask to force the store to the replica @name, and return the error. */
+int depot_force(const char *name);
 
 #endif /* KIT_SIM_DEPOT_H */

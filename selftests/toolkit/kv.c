@@ -26,8 +26,7 @@ static long long value_of(const struct kvt_result *r, const char *key)
 /* Return whether the operation has a result; end it if it is known to have no effect. */
 static bool completed(struct kvt_client *c, int op)
 {
-	if (c->result.error == -ECONNREFUSED ||
-	    (c->result.error == -ENOSPC && kvt_may_be_full()))
+	if (c->result.error == -ECONNREFUSED)
 		sim_op_end(op, "%s", "");
 	else if (c->result.error && c->result.error != -ETIMEDOUT)
 		sim_fail("unexpected error %d", c->result.error);

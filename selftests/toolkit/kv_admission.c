@@ -234,6 +234,35 @@ static int find_sequencer(void)
 	sim_fail("there is no sequencer");
 }
 
+static void propose_hold(struct sim_proc *p)
+{
+	struct rsm *r = rsm_of(p->node->index);
+	struct roster roster = r->disk.roster;
+
+	roster.origin.holder = STORE_NO_HOLDER_YET;
+	SIM_CHECK(!rsm_propose_roster(r, &roster));
+}
+
+/* The write arrives when the hold has been numbered, but not yet executed. */
+SIM_SCENARIO(restore, write_follows_a_queued_hold)
+{
+	struct kvt_client *c = start_with_quota();
+	int sequencer = find_sequencer();
+
+	SIM_CHECK(!KVT(c, GET("a")).error);
+	for (int i = 0; i < KVT_REPLICAS; i++)
+		if (i != sequencer)
+			sim_pause(kvt_store.proc[i]);
+	SIM_CHECK(sim_call(kvt_store.proc[sequencer], propose_hold));
+	kvt_begin(c, KVT_OPS(PUT("b", "1")), 0, 1000);
+	sim_run(200);
+
+	for (int i = 0; i < KVT_REPLICAS; i++)
+		sim_resume(kvt_store.proc[i]);
+	sim_run(2000);
+	SIM_CHECK(rsm_on_hold(rsm_of(0)) && kvt_store.kv[0]->live_keys == 1);
+}
+
 static struct rsm *some_follower(void)
 {
 	return rsm_of((find_sequencer() + 1 + sim_random(2)) % KVT_REPLICAS);

@@ -105,14 +105,6 @@ bool kvt_nemesis(unsigned int faults, uint64_t ms)
 	return true;
 }
 
-bool kvt_may_be_full(void)
-{
-	for (int i = 0; i < kvt_store.replicas; i++)
-		if (sim_node(i)->disk_size)
-			return kvt_store.victims;
-	return false;
-}
-
 void kvt_finish(void)
 {
 	if (kvt_store.victims)

@@ -84,8 +84,6 @@ void kvt_start_replicas(int nodes, int replicas, uint64_t retain);
 void kvt_start_random(uint64_t retain, enum victims victims);
 /* Inject @faults for @ms, and undo them. If this returns false, the test must end. */
 bool kvt_nemesis(unsigned int faults, uint64_t ms);
-/* Return whether a disk was filled. While another replica is absent, that fills the store. */
-bool kvt_may_be_full(void);
 /* End a random test. */
 void kvt_finish(void);
 /* Instead of starting one, use a @store that the script has started itself. */

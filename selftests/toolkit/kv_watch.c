@@ -147,12 +147,6 @@ static struct watcher *watcher(int node)
 		->arg;
 }
 
-/* A full store gives up its history (SP1), and the watcher is then told so. */
-static bool has_watched(const struct watcher *w, long long steps)
-{
-	return w->steps >= steps || (w->error == -ERANGE && kvt_may_be_full());
-}
-
 /* End the walk, and compare all observations with the final history. */
 static long long walk_end(void)
 {
@@ -166,7 +160,7 @@ static long long walk_end(void)
 	sim_run(6000);
 	steps = KVT(c, GET("count")).item[0].number;
 	w = watcher(0);
-	SIM_AWAIT(has_watched(w, steps), 30000);
+	SIM_AWAIT(w->steps >= steps, 30000);
 	SIM_CHECK(!walk->step[(w->error ? steps : w->steps) + 1].revision);
 	return steps;
 }
@@ -189,7 +183,7 @@ static void run_watches(enum victims victims)
 		return;
 	steps = walk_end();
 	for (i = 0; i < 3; i++)
-		SIM_AWAIT(has_watched(w[i], steps), 30000);
+		SIM_AWAIT(w[i]->steps >= steps, 30000);
 	kvt_finish();
 }
 

@@ -399,6 +399,7 @@ SIM_SCENARIO(space, two_disks_are_full)
 	reason = rsm_errmsg(H(2)->rsm);
 	SIM_CHECK(strstr(reason, "n0 is full; n1 is full; free some space"));
 	SIM_CHECK(!strstr(reason, "force") && call->error == 1);
+	SIM_CHECK(depot_force("n2") == -EINVAL);
 
 	free_disks();
 	SIM_CHECK(!depot_end(call));

@@ -112,6 +112,25 @@ SIM_SCENARIO(space, kv_write_that_never_fits)
 	SIM_CHECK(!KVT(c, PUT("a", "1")).error);
 }
 
+/* The calls are small, but the log has their results too. */
+SIM_SCENARIO(space, kv_results_exceed_the_disk)
+{
+	struct kvt_client *c = start_on_small_disks();
+	struct kvt_client *clients[20];
+	size_t i;
+
+	SIM_CHECK(!KVT(c, PUT("a", kvt_text('x', 200 * KB))).error);
+	for (i = 0; i < ARRAY_SIZE(clients); i++) {
+		clients[i] = kvt_client(0, NULL, NULL);
+		SIM_CHECK(!KVT(clients[i], OP(TOKEN)).error);
+	}
+
+	for (i = 0; i < ARRAY_SIZE(clients); i++)
+		kvt_begin(clients[i], KVT_OPS(GET("a"), OP(TOKEN)), 0, 5000);
+	sim_run(5000);
+	SIM_CHECK(!KVT(c, DEL("a")).error);
+}
+
 /* Long keys take several times the space that the quota counts for them. */
 SIM_SCENARIO(space, kv_long_keys)
 {
