@@ -5,6 +5,7 @@
  */
 #include "backup/backup.h"
 #include "backup/recovery.h"
+#include "client/call.h"
 #include "client/client.h"
 #include "kv/state.h"
 #include "kv_ops.h"
@@ -151,7 +152,7 @@ static void forge_client_id(struct sim_proc *p, const struct kit_dest *dest,
 {
 	uint64_t id = htobe64(STORE_NO_HOLDER_YET);
 
-	if (p->uid)
+	if (p->uid && *(const uint8_t *)data == STORE_WRITE)
 		memcpy((uint8_t *)data + CLIENT_OFFSET, &id, sizeof(id));
 }
 
@@ -163,6 +164,9 @@ static void intruder_main(struct sim_proc *p)
 	p->uid = 1000;
 	sim->on_send = forge_client_id;
 	SIM_CHECK(!kit_client_new(p->loop, "s", "kv", &client));
+
+	/* A client that does not know the store would probe first, and wait. */
+	client->seen.store = rsm_store(rsm_of(0));
 	put_num(&request, SHARD_CLEAR, 1);
 	command.error = call_store(client, &request, 0);
 }
@@ -209,7 +213,7 @@ SIM_SCENARIO(damage, admits_alone)
 	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
 }
 
-/* The files pass all checks, and the others would apply the last entry a second time. */
+/* The files pass all checks, so the replica would serve until it is outvoted again. */
 SIM_SCENARIO(damage, outvoted_and_restarted)
 {
 	struct kvt_client *c = start_with_quota();
@@ -224,6 +228,7 @@ SIM_SCENARIO(damage, outvoted_and_restarted)
 	sim_run(10000);
 	SIM_CHECK(KVT(c, GET("a")).item[0].number == 2);
 	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
+	SIM_CHECK(rsm_of(0)->stamp.record.count == 1);
 }
 
 static int find_sequencer(void)

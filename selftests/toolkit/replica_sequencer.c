@@ -313,12 +313,12 @@ SIM_SCENARIO(sequencer, attempt_is_overtaken)
 	SIM_CHECK(rsm_index(host_rsm(0)) == index + 1);
 }
 
-/* Fill the table with retries that have expired, and so leave the log as it is. */
-static void send_expired_retries(struct kit_sock *sock)
+/* Fill the table with retries for another store, which leave the log as it is. */
+static void send_foreign_retries(struct kit_sock *sock)
 {
 	struct attempt retry = retry_of(new_attempt(OVERTAKING_CLIENT));
 
-	retry.since = INT64_MAX;
+	retry.seen.store++;
 	while (retry.client++ < OVERTAKING_CLIENT + RETRIES_MAX)
 		send_attempt(sock, retry);
 }
@@ -334,7 +334,7 @@ static void overtake_across_fence_main(struct sim_proc *p)
 
 	/* The client may have seen any entry that precedes the fence. */
 	first.seen.index = r->disk.index;
-	send_expired_retries(sock);
+	send_foreign_retries(sock);
 	send_attempt(sock, first);
 	while (kit_backlog(sock, &r->stream.sequencer))
 		sim_run(10);

@@ -275,13 +275,6 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 		return 0;
 	}
 
-	if (is_write) {
-		int declined = screen_write(r, rq, &flags);
-
-		if (declined)
-			return declined < 0 ? declined : 0;
-	}
-
 	if (s->nretries == RETRY_SLOTS / 2)
 		forget_retries(r);
 	if (is_write && rq->seen.index < s->fence_index)
@@ -290,6 +283,13 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 		err = remember_retry(r, rq);
 		if (err)
 			return err;
+	}
+
+	if (is_write) {
+		int declined = screen_write(r, rq, &flags);
+
+		if (declined)
+			return declined < 0 ? declined : 0;
 	}
 
 	store_put_addr(&sender, rq->from);
