@@ -67,7 +67,8 @@ static int take_summary(void *arg, sqlite3_stmt *row)
 
 	type = sqlite3_column_text(row, column(row, "type"));
 	source->is_program = !sqlite3_stricmp(type, program_ops.type);
-	source->id = sqlite3_column_int64(row, column(row, "id")) ?: source->id;
+	source->id = (uint64_t)sqlite3_column_int64(row, column(row, "id")) ?:
+			     source->id;
 	source->version = sqlite3_column_int64(row, column(row, "version"));
 	sums_get(db_blob(row, column(row, "local_sums")),
 		 &source->readable.sums);
