@@ -8,7 +8,7 @@ struct gsock_replica_config;
 struct kv;
 struct rsm;
 
-/* The state machine, for a rebuild without a replica. Its argument is then NULL. */
+/* The state machine, whose schema and versions a salvage needs too. */
 extern const struct rsm_ops kv_ops;
 
 /* Start a replica. @changed is as in struct rsm_ops, and may be NULL. */

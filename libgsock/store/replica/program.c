@@ -360,7 +360,7 @@ static int migrate(void *arg, sqlite3 *sql, unsigned int version)
 	uint64_t has_state;
 	int err;
 
-	/* The table is empty before a rebuild or a transfer, which brings a state of its own. */
+	/* The table is empty before a transfer, which brings a state of its own. */
 	if (sql != g->rsm->db.sql)
 		return 0;
 	err = db_num(&g->rsm->db, &has_state, "SELECT 1 FROM snapshot", "");
