@@ -443,7 +443,10 @@ SIM_SCENARIO(space, donor_outlasts_a_slow_transfer)
 	int i;
 
 	depot_start(DISK, 1);
-	for (i = 0; i < 5; i++)
+
+	/* The state must not fit into the window of the feed. */
+	depot_set_quota(700 * KB);
+	for (i = 0; i < 7; i++)
 		SIM_CHECK(!depot_call(DEPOT_ADD, 100 * KB));
 	forbid_failed_commits();
 

@@ -125,8 +125,15 @@ SIM_SCENARIO(space, kv_results_exceed_the_disk)
 		SIM_CHECK(!KVT(clients[i], OP(TOKEN)).error);
 	}
 
+	/* All calls are numbered before any is executed. */
+	sim_pause(kvt_store.proc[1]);
+	sim_pause(kvt_store.proc[2]);
 	for (i = 0; i < ARRAY_SIZE(clients); i++)
 		kvt_begin(clients[i], KVT_OPS(GET("a"), OP(TOKEN)), 0, 5000);
+	sim_run(100);
+	sim_resume(kvt_store.proc[1]);
+	sim_resume(kvt_store.proc[2]);
+
 	sim_run(5000);
 	SIM_CHECK(!KVT(c, DEL("a")).error);
 }
