@@ -59,6 +59,7 @@ check 'it cannot be created again' gives 1 'exists already' store create conf a1
 check 'a write is acknowledged' kv put /k one
 check 'status shows the replicas' \
 	gives 0 'conf serves.*a1 +voter +serving.*c3 +voter +serving' store status conf
+check 'any two of them have a quorum' no shows 'hosts without a replica' store status conf
 check 'an oversized value is refused' \
 	gives 2 'longer than' eval 'head -c 1100000 /dev/zero | kv put /big'
 check 'a second process cannot use the directory' \
@@ -141,6 +142,10 @@ force() {
 check 'the old disk is forced' force
 serve b2
 check 'a disk of the former store is fenced' ends b2 2 'forced without this disk'
+sole_replica() {
+	store remove conf d3 && wait_for 10 gives 0 'hosts without a replica can take' store status conf
+}
+check 'status warns if the quorum depends on hosts without a replica' sole_replica
 kill_bg a1 d3
 check 'it stays fenced' gives 2 'forced without this disk' store serve conf $T/b2 -n b2
 

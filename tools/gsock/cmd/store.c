@@ -25,6 +25,7 @@
 #include "salvage.h"
 #include "shards.h"
 #include "store_metrics.h"
+#include "store_quorum.h"
 #include "kv/kv.h"
 #include "port/loop.h"
 #include "replica/rsm.h"
@@ -396,6 +397,15 @@ static void print_absent(const char *store, struct json_object *list)
 	}
 }
 
+static void print_quorum_warning(struct json_object *status)
+{
+	if (!strcmp(field(status, "needs_other_hosts"), "true"))
+		puts("hosts without a replica can take the cluster's quorum "
+		     "away from a "
+		     "majority of the replicas: give them 0 votes; see "
+		     "gsockctl(8)");
+}
+
 /* Say why @replica is slow, and by how much. */
 static void print_cause(struct json_object *replica)
 {
@@ -646,6 +656,7 @@ static void print_status(const char *store, struct json_object *status)
 		print_replicas(list);
 		print_limits(status, list);
 		print_absent(store, list);
+		print_quorum_warning(status);
 	} else {
 		printf("%s waits: %s\n", store, field(status, "why"));
 		print_replicas(list);
@@ -669,6 +680,29 @@ static int ping(struct gsock_client *client, int timeout_ms)
 			 &len);
 	free(reply);
 	return err;
+}
+
+/* Return whether the store serves, but a majority of its replicas may lack a quorum. */
+static bool needs_other_hosts(struct cmd *cmd, struct json_object *status)
+{
+	struct json_object *list = json_object_object_get(status, "replicas");
+	const char *voters[GSOCK_REPLICAS_MAX];
+	struct json_object *replica;
+	struct store_group group;
+	int count = 0;
+	size_t i;
+
+	if (!status_serves(status) ||
+	    kit_store_group(cmd->loop, cmd->argv[0], NULL, &group))
+		return false;
+
+	for (i = 0; i < json_object_array_length(list); i++) {
+		replica = json_object_array_get_idx(list, i);
+		if (count < GSOCK_REPLICAS_MAX &&
+		    strcmp(field(replica, "spare"), "true"))
+			voters[count++] = field(replica, "name");
+	}
+	return store_needs_other_hosts(group.name, voters, count);
 }
 
 /* Return the status as gsock-store(1) describes it under JSON, or NULL on failure. */
@@ -702,6 +736,8 @@ static struct json_object *get_status(struct cmd *cmd)
 		json_add_text(status, "why", errmsg);
 	}
 	json_add_bool(status, "serves", status_serves(status));
+	json_add_bool(status, "needs_other_hosts",
+		      needs_other_hosts(cmd, status));
 
 	gsock_client_free(client);
 	return status;
