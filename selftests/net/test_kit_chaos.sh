@@ -70,6 +70,29 @@ wipe() {
 		any_pause && start_replica "$3"
 }
 
+# majority_heals HOST HOST HOST: the replica of the first host hangs while the others restart,
+# and stays so until they have acknowledged a write.
+majority_heals() {
+	local began took
+	kill -STOP "${pid[replica$1]}" && end_slowness && any_pause || return
+	kill_bg "replica$2" "replica$3" && start_replica "$2" && start_replica "$3" || return
+
+	began=${EPOCHREALTIME/./}
+	on "$2" gsock kv conf put /majority "$1" -t $((30 * scale)) || return
+	took=$(((${EPOCHREALTIME/./} - began) / 1000))
+	echo "$took" >>"$dir/majority_ms"
+	kill -CONT "${pid[replica$1]}"
+}
+hang_serving() { recovered && majority_heals "$@"; }
+
+# A large value and a slow link make the snapshot last for some seconds.
+hang_refilling() {
+	recovered && head -c 200000 /dev/urandom | on "$2" gsock kv conf put /majority || return
+	kill_bg "replica$1" && rm -r "$dir/disk$1/conf" && : >"$dir/replica$1" || return
+	slow_link "$1" rate 500kbit && start_replica "$1" &&
+		wait_for 60 grep -q 'receiving the state' "$dir/replica$1" && majority_heals "$@"
+}
+
 # ---- slowness ----
 
 # Each gets a host, and lasts until end_slowness.
@@ -129,7 +152,7 @@ chaos() {
 	local round fault
 	for ((round = 0; round < ${CHAOS_ROUNDS:-1}; round++)); do
 		shuffle kill_one kill_two pause_one cut_one cut_two crash_one jump blackout \
-			sudden_blackout wipe "${slowness[@]}"
+			sudden_blackout wipe hang_serving hang_refilling "${slowness[@]}"
 		for fault in "${shuffled[@]}"; do
 			shuffle 1 2 3
 			note "$fault ${shuffled[*]}, at $(</proc/uptime)"
@@ -148,6 +171,10 @@ nobody_gave_up() {
 }
 
 healthy_part_progressed() { ! cat "$dir/missed" 2>/dev/null && [ -s "$dir/paced" ]; }
+
+majority_was_prompt() {
+	awk -v limit=$((3000 * scale)) '$1 > limit { late++ } END { exit late || !NR }' "$dir/majority_ms"
+}
 
 last_reads() {
 	kill_bg client{1,2,3}
@@ -174,6 +201,8 @@ finds_lost_write() {
 check 'three hosts found a store' setup
 check 'the store recovers from each fault by itself' chaos
 check_timing 'a slow part does not delay a writer on another host' healthy_part_progressed
+check_timing 'a hung replica delays the others by at most 3 s' majority_was_prompt
+echo "# delays in ms: $(xargs <"$dir/majority_ms")"
 check 'all replicas serve in the end' recovered
 check 'no replica or client has given up' nobody_gave_up
 check 'each key can be read' last_reads

@@ -14,6 +14,10 @@ fill() {
 	for i in {1..20}; do on 1 gsock kv conf put "/$i" <"$dir/value" || return; done
 }
 
+# Print the ports of the three replicas. One that is evicted joins again with another.
+ports() { on 1 gsockctl -j member show store:conf | grep -oE '"port": *[0-9]+' | head -n 3; }
+has_joined() { shows r3 on 1 gsockctl member show store:conf && ports | grep . >"$dir/ports"; }
+
 replicas_up 1 2 3
 check 'a store is created' create_store
 kill_bg replica3
@@ -23,9 +27,10 @@ echo 3000 >"$dir/delay"
 rm -r "$dir/disk3/conf"
 launch replica3 "$dir/replica3" /bin/nsenter -n/run/netns/n3 slow_sync -w "$dir/delay" \
 	gsock store serve conf "$dir/disk3/conf" --name r3
-poll=5 check 'that replica gets the state onto a new, slow disk' \
+check 'that replica joins' wait_for 60 has_joined
+poll=5 check 'it gets the state onto a new, slow disk' \
 	wait_for 600 shows 'r3 +[a-z]+ +serving' on 1 gsock store status conf
-check 'no transfer was aborted' test "$(counter 3 state_stalled)" = 0
+check 'no transfer was aborted' test "$(ports)" = "$(<"$dir/ports")"
 
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"

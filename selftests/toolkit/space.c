@@ -448,6 +448,9 @@ SIM_SCENARIO(space, donor_outlasts_a_slow_transfer)
 	depot_set_quota(700 * KB);
 	for (i = 0; i < 7; i++)
 		SIM_CHECK(!depot_call(DEPOT_ADD, 100 * KB));
+
+	/* With this entry, the snapshot exceeds the follower's window. */
+	SIM_CHECK(!depot_call(DEPOT_TOUCH, 100 * KB));
 	forbid_failed_commits();
 
 	depot_run(3, 1);
