@@ -908,6 +908,20 @@ SIM_SCENARIO(sequencer, is_stopped_while_follower_restarts)
 	bed_finish();
 }
 
+/* Two attempts of a read reach only the follower that hangs, while the other one restarts. */
+SIM_SCENARIO(sequencer, read_misses_its_majority)
+{
+	struct job *job;
+
+	start_fast(3, 0, 0);
+	sim_pause(P(1));
+	sim_kill(P(2));
+	job = start_read(MAJORITY_MS);
+	sim_run(200);
+	host_start(2);
+	SIM_CHECK(!await(job));
+}
+
 SIM_SCENARIO(sequencer, is_removed)
 {
 	start_fast(3, 0, 0);

@@ -153,6 +153,7 @@ struct locator {
  * @call_flags: flags of gsock_call_start() that all calls get
  * @request_flags: STORE_OPERATOR, STORE_AS_READER or 0
  * @seen: how much of the store's history the results so far have shown
+ * @confirmed_at: when a majority last replied, on the clock of kit_now()
  * @generation: counts the recoveries of the store that the client has noticed
  * @reported_generation: the value of @generation at the last -ESTALE
  * @majority: how many replies the last call has needed, or 0
@@ -176,6 +177,7 @@ struct gsock_client {
 	unsigned int call_flags;
 	unsigned int request_flags;
 	struct store_position seen;
+	uint64_t confirmed_at;
 	unsigned int generation;
 	unsigned int reported_generation;
 	unsigned int majority;

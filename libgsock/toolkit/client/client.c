@@ -21,7 +21,7 @@
  * and a replica whose log lacks it declines. The call then probes: its next
  * attempt is a ping, by which a majority tells whether the store was recovered.
  * If so, the client begins a new generation (N2 and N3). A write also probes
- * while the client does not know the id of the store.
+ * while the client does not know the id of the store, or has been idle.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -43,6 +43,8 @@
 #define FOLLOWERS_MS 80
 /* The time for a large result that a majority has announced, since the link may be slow. */
 #define RESULT_MS (16 * STORE_ATTEMPT_MS)
+/* After so long, a write probes first. A log with room keeps the entries of twice that time. */
+#define IDLE_MS 5000
 /* The highest position that has a bit in tally.votes. */
 #define POSITION_MAX 30
 #define NO_REPLICA \
@@ -313,6 +315,8 @@ static void note_position(struct call *call)
 
 	if (call->type == STORE_ADMIN)
 		return;
+	if (needs_majority(call))
+		call->client->confirmed_at = kit_now(call->client->loop);
 	if (!seen->store)
 		seen->store = reply->store;
 
@@ -975,7 +979,10 @@ static void send_attempt(struct call *call, size_t len)
 
 static void back_off(struct call *call)
 {
-	if (call->type != STORE_ADMIN)
+	uint64_t elapsed = kit_now(call->client->loop) - call->began_at;
+
+	/* The short first wait for the followers does not show that the store is slow. */
+	if (call->type != STORE_ADMIN && elapsed >= STORE_ATTEMPT_MS)
 		call->backoff = MIN(call->backoff + 1, BACKOFF_MAX);
 }
 
@@ -987,6 +994,11 @@ static void attempt(struct call *call)
 
 	/* Only the store that a write names executes it, so that no other repeats it (N2). */
 	if (call->type == STORE_WRITE && !c->seen.store)
+		call->probing = true;
+
+	/* A retry would expire if the log no longer reached back to what was seen (R7). */
+	if (call->type == STORE_WRITE && !(call->flags & STORE_RETRY) &&
+	    kit_now(c->loop) - c->confirmed_at > IDLE_MS)
 		call->probing = true;
 
 	/* A sequencer that has been replaced may not know that yet, and lacks entries (R22). */
