@@ -691,6 +691,30 @@ SIM_SCENARIO(replica, lost_reply_expires)
 	bed_finish();
 }
 
+/* The log has moved on while the client was idle, and its next write meets a failover. */
+SIM_SCENARIO(replica, idle_client_meets_failover)
+{
+	uint64_t index;
+	int i;
+
+	bed_create(3, 3);
+	for (i = 0; i < 3; i++) {
+		H(i)->config.retain = 20;
+		host_start(i);
+	}
+	writes(1);
+	index = highest_index();
+
+	bed_load(2);
+	SIM_AWAIT(rsm_first(host_rsm(0)) > index + 1, RECOVERY_MS);
+	sim_kill_all("client");
+	sim_run(PAST_TICKS * TICK_MS);
+
+	sim_pause(P(await_sequencer()));
+	writes(1);
+	bed_finish();
+}
+
 SIM_SCENARIO(replica, results_differ)
 {
 	bed_start(2, 2);
@@ -735,6 +759,29 @@ static bool is_operators_request(struct sim_proc *p, const void *data,
 	return p == bed->client && len && *(const uint8_t *)data == STORE_ADMIN;
 }
 
+/* Return whether the first three replicas have confirmed @n requests to change the roster. */
+static bool requests_are_confirmed(unsigned int n)
+{
+	const struct rsm *r = host_rsm(0);
+	int i;
+
+	if (r->sequencer.nroster_requests < n)
+		return false;
+	for (i = 0; i < 3; i++)
+		if (roster_peer(r, sim_node(i)->name)->agreed <=
+		    r->sequencer.roster_requests[n - 1].index)
+			return false;
+	return true;
+}
+
+/* Stop the client until the next attempts of its @n requests can change the roster. */
+static void confirm_requests(unsigned int n)
+{
+	SIM_AWAIT(host_rsm(0)->sequencer.nroster_requests == n, 1000);
+	sim_pause(bed->client);
+	SIM_AWAIT(requests_are_confirmed(n), 1000);
+}
+
 static void pause_all_at_request(struct sim_proc *p,
 				 const struct kit_dest *dest, const void *data,
 				 size_t len)
@@ -753,16 +800,33 @@ SIM_SCENARIO(replica, voter_leaves_before_change)
 {
 	bed_start(3, 3);
 	sim_run(200);
-	sim->on_send = pause_all_at_request;
 	start_admin(STORE_REMOVE, "n1", 1000);
+	confirm_requests(1);
+	sim->on_send = pause_all_at_request;
+	sim_resume(bed->client);
 	sim_run(1100);
 	sim_kill(P(2));
 	sim_run(200);
 	sim_resume(P(0));
 	sim_resume(P(1));
-	SIM_AWAIT(host_rsm(0)->disk.roster.size == 2, 5000);
+	SIM_AWAIT(host_rsm(1)->disk.roster.size == 2, 5000);
 	expect_wait("n2 is absent; 1 of 2 disks can vote");
 	bed_finish();
+}
+
+/* The last heartbeat of replica 2 is recent, but without replica 1 no majority would remain. */
+SIM_SCENARIO(replica, removal_follows_a_failure)
+{
+	bed_start(3, 3);
+	writes(1);
+	sim_run(200);
+	SIM_CHECK(await_sequencer() == 0);
+
+	sim_pause(P(2));
+	SIM_CHECK(await(start_admin(STORE_REMOVE, "n1", 1000)));
+	SIM_CHECK(host_rsm(0)->disk.roster.size == 3);
+	sim_kill(P(2));
+	writes(1);
 }
 
 static int requests_sent;
@@ -788,11 +852,14 @@ SIM_SCENARIO(replica, change_waits_for_last)
 	struct job *a, *b;
 
 	bed_start(5, 3);
+	sim_run(200);
+	a = start_admin(STORE_REMOVE, "n2", 3500);
+	b = start_admin(STORE_REMOVE, "n1", 3500);
+	confirm_requests(2);
 	others_hang_at_next_entry(0);
 	requests_sent = 0;
 	sim->on_send = delay_second_request;
-	a = start_admin(STORE_REMOVE, "n2", 1000);
-	b = start_admin(STORE_REMOVE, "n1", 1000);
+	sim_resume(bed->client);
 
 	/* Replica 1 confirms all that was proposed meanwhile, and commits none of it. */
 	sim_run(300);

@@ -482,6 +482,44 @@ static const char *edit_roster(const struct rsm *r, const char *name, bool add,
 	return NULL;
 }
 
+/* Return the last index of the log at the first attempt of @rq that has come this far. */
+static uint64_t index_at_request(struct rsm *r, const struct request *rq)
+{
+	struct sequencer *s = &r->sequencer;
+	struct roster_request *known;
+	int i;
+
+	for (i = 0; i < ROSTER_REQUESTS_MAX; i++) {
+		known = &s->roster_requests[i];
+		if (known->client == rq->client && known->seq == rq->seq)
+			return known->index;
+	}
+
+	known = &s->roster_requests[s->nroster_requests++ % ROSTER_REQUESTS_MAX];
+	*known = (struct roster_request){ rq->client, rq->seq, r->disk.index };
+	return known->index;
+}
+
+/*
+ * Propose @roster once a majority of it has acknowledged an entry that follows the request.
+ * A heartbeat may be seconds old, and a roster without a majority cannot be undone (R8).
+ */
+static int propose_if_confirmed(struct rsm *r, const struct request *rq,
+				const struct roster *roster)
+{
+	uint64_t next = index_at_request(r, rq) + 1;
+
+	if (!roster_quorum_acked(r, roster, next)) {
+		calls_explain(r, rq, STORE_WAIT,
+			      "no majority of the replicas %s has replied yet",
+			      roster->text);
+		return r->disk.index < next ? rsm_propose_no_op(r) : 0;
+	}
+
+	calls_reply(r, rq, STORE_UNCOUNTED, 0);
+	return rsm_propose_roster(r, roster);
+}
+
 /* Add or remove the replica @name. The client repeats this until it is durable. */
 static int reconfigure(struct rsm *r, const struct request *rq,
 		       const char *name, bool add)
@@ -532,8 +570,7 @@ static int reconfigure(struct rsm *r, const struct request *rq,
 		return 0;
 	}
 
-	calls_reply(r, rq, STORE_UNCOUNTED, 0);
-	return rsm_propose_roster(r, &roster);
+	return propose_if_confirmed(r, rq, &roster);
 }
 
 /* If this closed replica has yet to hear of a member's disk, say so and return true. */

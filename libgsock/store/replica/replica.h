@@ -373,6 +373,16 @@ struct feed {
 	uint64_t received_bytes;
 };
 
+/* The requests to change the roster that can wait for their majority at one time. */
+#define ROSTER_REQUESTS_MAX 8
+
+/* The call @seq of @client has asked to change the roster when the log ended at @index. */
+struct roster_request {
+	uint64_t client;
+	uint64_t seq;
+	uint64_t index;
+};
+
 /**
  * struct sequencer - what only the sequencer of the open term keeps; otherwise zero
  * @active: this replica is that sequencer
@@ -389,6 +399,8 @@ struct feed {
  * @fence_position: the value of @last when a full table of @retries was last emptied
  * @fence_index: the first index after that position, or 0; the client of a write must have
  *	seen it (R23)
+ * @roster_requests: a ring of the last requests to add or remove a replica
+ * @nroster_requests: how many have ever been put there
  * @messages: for each rank, the STORE_FEED under construction
  * @deferral: sends those that were deferred
  * @deferred_at: the value of @last when that timer was started
@@ -409,6 +421,8 @@ struct sequencer {
 	size_t nretries;
 	uint64_t fence_position;
 	uint64_t fence_index;
+	struct roster_request roster_requests[ROSTER_REQUESTS_MAX];
+	unsigned int nroster_requests;
 	struct wbuf messages[PEERS_MAX];
 	struct kit_timer deferral;
 	uint64_t deferred_at;
@@ -1004,6 +1018,9 @@ const struct peer *roster_voter(const struct rsm *r,
 bool roster_quorum_present(const struct rsm *r, const struct roster *roster);
 /* Return whether a majority of the listed disks is serving. */
 bool roster_quorum_live(const struct rsm *r, const struct roster *roster);
+/* Likewise, and it has acknowledged the entry at @index. */
+bool roster_quorum_acked(const struct rsm *r, const struct roster *roster,
+			 uint64_t index);
 /* Return whether the current roster may change: it is durable, and a majority serves. */
 bool roster_settled(const struct rsm *r);
 /*

@@ -169,14 +169,23 @@ bool roster_quorum_present(const struct rsm *r, const struct roster *roster)
 	return present >= roster_quorum(roster);
 }
 
-bool roster_quorum_live(const struct rsm *r, const struct roster *roster)
+bool roster_quorum_acked(const struct rsm *r, const struct roster *roster,
+			 uint64_t index)
 {
+	const struct peer *p;
 	int i, live = 0;
 
-	for (i = 0; i < roster->size; i++)
-		if (peer_live(roster_voter(r, roster, i)))
+	for (i = 0; i < roster->size; i++) {
+		p = roster_voter(r, roster, i);
+		if (peer_live(p) && p->agreed >= index)
 			live++;
+	}
 	return live >= roster_quorum(roster);
+}
+
+bool roster_quorum_live(const struct rsm *r, const struct roster *roster)
+{
+	return roster_quorum_acked(r, roster, 0);
 }
 
 bool roster_settled(const struct rsm *r)
