@@ -1106,7 +1106,7 @@ SIM_SCENARIO(replica, unlisted_disk_does_not_count)
 	durable = rsm_durable(host_rsm(0));
 	sim_pause(P(2));
 	sim_kill(P(1));
-	sim_run(2 * SILENT_TICKS * TICK_MS);
+	sim_run((SILENT_TICKS + 1) * TICK_MS);
 
 	restart_with_disk(1, 1);
 	SIM_AWAIT(host_rsm(1) && rsm_serving(host_rsm(1)), 5000);
