@@ -176,10 +176,12 @@ forced() {
 check 'with one intact disk of two, the command in the status revives the store' forced a b
 check 'so it does with one of three' forced a b c
 
+# The damage is in the last write, which SQLite takes for an interrupted one.
 salvaged() {
-	small_store a && flip "$T/a/replica.db" stale && start a &&
+	small_store a && start a && serving a && kv put /last forgotten && kill_bg a &&
+		flip "$db-wal" forgotten && start a && damaged a 'lost commits' &&
 		waits "'gsock store salvage $T/a OUTPUT'" && stop a &&
-		store salvage "$T/a" "$T/out" && rm -r "$T/a" && start a &&
+		gives 3 '1 keys are in' store salvage "$T/a" "$T/out" && rm -r "$T/a" && start a &&
 		store create conf a --hold && "${in_n1[@]}" gsock backup restore "$T/out" conf &&
 		gives 0 kept kv get /k
 }
