@@ -11,6 +11,8 @@
 
 #define LOCAL_NODE 1
 #define LOCAL_INCARNATION 1
+/* A delivery waits for at most so many further polls of the loop. */
+#define BATCH_POLLS_MAX 8
 
 /* A message that waits for its delivery. @msg.data points to @data. */
 struct local_msg {
@@ -36,6 +38,8 @@ struct local_msg {
  * @timer: runs deliver()
  * @queue: the messages that have yet to be delivered
  * @queued_bytes: their size, up to KIT_BACKLOG_MAX
+ * @polls: the polls of the loop for which the next delivery has waited
+ * @polled_bytes: @queued_bytes before the last of them
  */
 struct local_sock {
 	LIST_ENTRY(local_sock) link;
@@ -53,6 +57,8 @@ struct local_sock {
 	struct kit_timer timer;
 	STAILQ_HEAD(, local_msg) queue;
 	size_t queued_bytes;
+	unsigned int polls;
+	size_t polled_bytes;
 };
 
 void kit_make_local(struct gsock_loop *loop)
@@ -157,18 +163,35 @@ static void deliver_messages(struct local_sock *s)
 	}
 }
 
+/*
+ * Return whether to put the delivery off, so that a replica gets a larger batch for its one
+ * commit. A member polls again for as long as that yields messages, but never sleeps.
+ */
+static bool awaits_more(struct local_sock *s)
+{
+	if (!is_member(s))
+		return false;
+	if (kit_has_ready_events(s->loop))
+		return true;
+	if (s->queued_bytes == s->polled_bytes || s->polls == BATCH_POLLS_MAX)
+		return false;
+
+	s->polls++;
+	s->polled_bytes = s->queued_bytes;
+	return true;
+}
+
 static void deliver(struct kit_timer *timer)
 {
 	struct local_sock *s = container_of(timer, struct local_sock, timer);
 
-	/*
-	 * The events that the loop has yet to handle may send further messages. Wait
-	 * for them, so that a replica gets one batch, and commits only once.
-	 */
-	if (kit_has_ready_events(s->loop)) {
+	if (awaits_more(s)) {
 		wake(s);
 		return;
 	}
+
+	s->polls = 0;
+	s->polled_bytes = 0;
 
 	/* Each callback may close the socket. */
 	s->busy = true;
