@@ -183,17 +183,26 @@ bool kv_scan_next(struct kv *kv, struct kv_scan *scan, struct kv_change *c)
 }
 
 /*
- * Return whether the key in the current row of KV_SQL_CREATED existed at the position of
- * @scan, which belongs to @revision. @c is scratch space.
+ * A key that was created before the revision has existed ever since, however often it was
+ * overwritten. Counting such keys within the statement saves the cost of returning their rows.
  */
-static bool existed(struct kv *kv, struct kv_scan *scan, int64_t revision,
-		    struct kv_change *c)
+void kv_count_if_older(sqlite3_context *context, int argc, sqlite3_value **argv)
+{
+	struct kv_count *count = sqlite3_user_data(context);
+	int64_t created = sqlite3_value_int64(argv[0]);
+	bool counted = count->rows && created && created < count->revision;
+
+	if (counted) {
+		count->rows--;
+		count->keys++;
+	}
+	sqlite3_result_int(context, counted);
+}
+
+/* Return whether @scan sees the key in its row of KV_SQL_CREATED. @c is scratch space. */
+static bool existed(struct kv *kv, struct kv_scan *scan, struct kv_change *c)
 {
 	int64_t created = sqlite3_column_int64(scan->rows, CREATED_REVISION);
-
-	/* An older key has existed ever since, however often it was overwritten. */
-	if (created && created < revision)
-		return true;
 
 	c->position = sqlite3_column_int64(scan->rows, CREATED_POSITION);
 	if (c->position <= scan->position)
@@ -218,32 +227,39 @@ static void enlarge_cache(struct kv *kv, sqlite3 *db)
 uint64_t kv_count_after(struct kv *kv, const struct kv_read *read,
 			struct kv_change *c, size_t *rows)
 {
-	int64_t revision = kv_revision_at(kv, read->position);
 	struct kv_scan scan = { .position = read->position };
+	struct kv_count *count = &kv->count;
 	const struct kv_change start = *c;
-	uint64_t count = 0, next;
+	uint64_t next = 0;
 
-	/* Fetching columns is most of the cost of a scan, so this one omits even the key. */
+	count->revision = kv_revision_at(kv, read->position);
+	count->rows = *rows;
+	count->keys = 0;
+
+	/* The statement yields only the rows that kv_count_if_older() has not counted. */
 	scan.rows = kv_bind(kv, KV_SQL_CREATED, "bb", kv_key(&start),
 			    read->keys.end);
 	while (kv_row(kv, scan.rows)) {
-		if (!*rows) {
+		if (!count->rows) {
 			next = sqlite3_column_int64(scan.rows,
 						    CREATED_POSITION);
-			kv_reset(scan.rows);
-			kv_read_change(kv, next, c);
-			enlarge_cache(kv, sqlite3_db_handle(scan.rows));
-			return count;
+			break;
 		}
 
 		scan.steps = 0;
-		if (existed(kv, &scan, revision, c))
-			count++;
-		*rows -= MIN(1 + scan.steps, *rows);
+		if (existed(kv, &scan, c))
+			count->keys++;
+		count->rows -= MIN(1 + scan.steps, count->rows);
 	}
+	kv_reset(scan.rows);
 
 	c->key_len = 0;
-	return count;
+	if (next) {
+		kv_read_change(kv, next, c);
+		enlarge_cache(kv, sqlite3_db_handle(scan.rows));
+	}
+	*rows = count->rows;
+	return count->keys;
 }
 
 void kv_read_newest(struct kv *kv, const struct kv_range *keys,

@@ -37,7 +37,8 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_RANGE] = "SELECT " CHANGE ", size FROM kv"
 			 " WHERE key >= ? AND key < ? ORDER BY key",
 	[KV_SQL_CREATED] = "SELECT created, id FROM kv"
-			   " WHERE key > ? AND key < ? ORDER BY key",
+			   " WHERE key > ? AND key < ?"
+			   " AND NOT count_if_older(created) ORDER BY key",
 	[KV_SQL_LEASED] = "SELECT " CHANGE ", size FROM kv"
 			  " INDEXED BY kv_by_lease WHERE key >= ? AND key < ?"
 			  " AND lease = ? AND lease != 0 ORDER BY key",
@@ -104,6 +105,12 @@ static const char *const statements[KV_SQL_COUNT] = {
 int kv_prepare(struct kv *kv, sqlite3 *db)
 {
 	int i;
+
+	if (!kv->sql[KV_SQL_CREATED] &&
+	    sqlite3_create_function(db, "count_if_older", 1,
+				    SQLITE_UTF8 | SQLITE_DIRECTONLY, &kv->count,
+				    kv_count_if_older, NULL, NULL))
+		return -EIO;
 
 	for (i = 0; i < KV_SQL_COUNT; i++) {
 		if (kv->sql[i])

@@ -153,6 +153,18 @@ struct kv_compactor {
 };
 
 /**
+ * struct kv_count - what kv_count_after() shares with kv_count_if_older()
+ * @revision: the revision at which the keys are counted
+ * @rows: the rows that may still be examined
+ * @keys: the keys so far
+ */
+struct kv_count {
+	int64_t revision;
+	size_t rows;
+	uint64_t keys;
+};
+
+/**
  * struct kv - a replica of a key-value store
  * @loop: the event loop
  * @rsm: the replicated log and the database
@@ -172,6 +184,7 @@ struct kv_compactor {
  * @durable_index: a durable index of the log
  * @durable_position: the position that belongs to @durable_index
  * @value: the last value that was read
+ * @count: the count that is running
  * @history: the bounds of the history
  * @compactor: the timers of compaction
  * @serial: the last number that was handed out as a token or in the ID of a lease
@@ -202,6 +215,7 @@ struct kv {
 	uint64_t durable_index;
 	uint64_t durable_position;
 	struct wbuf value;
+	struct kv_count count;
 
 	struct kv_history history;
 	struct kv_compactor compactor;
@@ -297,6 +311,9 @@ struct kv_scan kv_scan(struct kv *kv, const struct kv_range *keys,
  */
 bool kv_scan_next(struct kv *kv, struct kv_scan *scan,
 		  struct kv_change *change);
+/* The SQL function count_if_older(created). Its result is whether it has counted the key. */
+void kv_count_if_older(sqlite3_context *context, int argc,
+		       sqlite3_value **argv);
 /*
  * Return the number of keys of @read that follow the key of @change, whatever their lease.
  * Subtract the rows that are examined from *@rows. If those run out, @change gets the first
