@@ -192,9 +192,9 @@ def compact(subject, row):
     status = subject.call('Status')
     finish = subject.client.start('Compact', {'revision': status.header.revision, 'physical': True})
     longest, start = 0, time.monotonic()
-    size, shrunk_at = status.dbSizeInUse, start
+    size, end = status.dbSizeInUse, start + lib.TIMEOUT_S
 
-    while time.monotonic() < max(start + COMPACTION_S, shrunk_at + 1):
+    while time.monotonic() < end:
         for _ in range(20):
             began = time.monotonic()
             subject.call('Put', key=b'probe')
@@ -202,7 +202,7 @@ def compact(subject, row):
             time.sleep(PROBE_INTERVAL_S)
 
         if (new_size := subject.call('Status').dbSizeInUse) < size:
-            size, shrunk_at = new_size, time.monotonic()
+            size, end = new_size, max(start + COMPACTION_S, time.monotonic() + 1)
 
     assert 'header' in finish() and size < status.dbSizeInUse, 'nothing was compacted'
     subject.samples[row, 'ms'].append(longest * 1000)
