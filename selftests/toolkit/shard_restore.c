@@ -18,6 +18,8 @@
 
 #define ROUNDS_MAX 4096
 #define DISK_BYTES (16 << 20)
+/* With so much free space, an idle replica still commits, and so votes. */
+#define SPARE_BYTES (64 << 10)
 #define OPERATOR sim_node(BANK_REPLICAS)
 /* The key of the auditor. It is in the last shard, which is the first to end its hold. */
 #define KEY "z"
@@ -655,7 +657,10 @@ static void expect_no_room(const char *cause)
 	if (restore("far", true) != -ENOSPC || !strstr(command.text, cause))
 		sim_fail("the restore has ended with %d: %s", command.error,
 			 command.text);
-	SIM_CHECK(last_shard_serves());
+
+	/* One short attempt may time out, but a hold would last. */
+	for (int attempts = 1; !last_shard_serves(); attempts++)
+		SIM_CHECK(attempts < 10);
 }
 
 static void set_quota(struct sim_proc *p)
@@ -702,7 +707,7 @@ SIM_SCENARIO(restore, full_disks_change_nothing)
 	sim_run(3000);
 	for (i = 0; i < BANK_REPLICAS; i++)
 		sim_file_resize(sim_node(i), "/other",
-				DISK_BYTES - sim_disk_used(sim_node(i)));
+				DISK_BYTES - SPARE_BYTES - sim_disk_used(sim_node(i)));
 	sim_run(3000);
 	expect_no_room("free some space");
 

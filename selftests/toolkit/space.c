@@ -213,7 +213,7 @@ SIM_SCENARIO(space, full_transfer_fits)
 /* The disk has no room for a third copy, beside its own state and the transfer (R12). */
 SIM_SCENARIO(space, lacking_entries_fit)
 {
-	int i;
+	int i, sequencer = 0, paused, logger;
 
 	depot_start(DISK, 1);
 	for (i = 0; i < 4; i++) {
@@ -224,19 +224,24 @@ SIM_SCENARIO(space, lacking_entries_fit)
 	/* An idle replica writes its durable index once more. */
 	sim_run(2 * TICK_MS);
 
+	while (!rsm_sequencer(H(sequencer)->rsm))
+		SIM_CHECK(++sequencer < 3);
+	paused = (sequencer + 1) % 3;
+	logger = (sequencer + 2) % 3;
+
 	/* Only one replica logs the last call before a power failure. */
-	sim_break(H(0)->proc, SIM_AT_WRITE, 1);
-	sim_pause(H(1)->proc);
+	sim_break(H(sequencer)->proc, SIM_AT_WRITE, 1);
+	sim_pause(H(paused)->proc);
 	SIM_CHECK(depot_end(depot_begin(DEPOT_TOUCH, 0, 500)) == -ETIMEDOUT);
 	for (i = 0; i < 3; i++)
 		sim_kill(H(i)->proc);
-	depot_run(0, 1);
-	depot_run(1, 1);
+	depot_run(sequencer, 1);
+	depot_run(paused, 1);
 	SIM_CHECK(!depot_call(DEPOT_TOUCH, 0));
 
-	depot_run(2, 1);
-	depot_await(2);
-	SIM_CHECK(sim_list(sim_node(2), "/data/saved-", 0));
+	depot_run(logger, 1);
+	depot_await(logger);
+	SIM_CHECK(sim_list(sim_node(logger), "/data/saved-", 0));
 }
 
 /* ---- SP3 ---- */

@@ -113,13 +113,14 @@ SIM_SCENARIO(space, kv_write_that_never_fits)
 }
 
 /* The calls are small, but the log has their results too. */
-SIM_SCENARIO(space, kv_results_exceed_the_disk)
+SIM_SCENARIO(space, kv_results_are_limited)
 {
 	struct kvt_client *c = start_on_small_disks();
 	struct kvt_client *clients[20];
+	const struct rsm *r = kv_rsm(kvt_store.kv[0]);
 	size_t i;
 
-	SIM_CHECK(!KVT(c, PUT("a", kvt_text('x', 200 * KB))).error);
+	SIM_CHECK(!KVT(c, PUT("a", kvt_text('x', 60 * KB))).error);
 	for (i = 0; i < ARRAY_SIZE(clients); i++) {
 		clients[i] = kvt_client(0, NULL, NULL);
 		SIM_CHECK(!KVT(clients[i], OP(TOKEN)).error);
@@ -134,7 +135,7 @@ SIM_SCENARIO(space, kv_results_exceed_the_disk)
 	sim_resume(kvt_store.proc[1]);
 	sim_resume(kvt_store.proc[2]);
 
-	sim_run(5000);
+	SIM_CHECK(!SIM_UNTIL(space_log_size(r) > 400 * KB, 5000));
 	SIM_CHECK(!KVT(c, DEL("a")).error);
 }
 
@@ -152,7 +153,7 @@ SIM_SCENARIO(space, kv_long_keys)
 	SIM_CHECK(err == -ENOSPC);
 
 	SIM_CHECK(!KVT(c, DEL("0", .flags = GSOCK_KV_PREFIX)).error);
-	SIM_AWAIT(!space_is_full(kv_rsm(kvt_store.kv[0])), 10000);
+	SIM_AWAIT(!usage_of(0).live && usage_of(0).history < 64 * KB, 10000);
 	sim_run(TICK_MS);
 	SIM_CHECK(!KVT(c, PUT("a", "1")).error);
 }
