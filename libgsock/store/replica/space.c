@@ -16,8 +16,8 @@
 #define LOG_DIVISOR 4
 #define LOG_LIMIT_MIN (256 << 10)
 #define LOG_LIMIT_MAX (512 << 20)
-/* The tables may take twice the quota, and so many bytes for their partly filled pages. */
-#define TABLES_SLACK (256 << 10)
+/* The tables may take twice the quota, but at least this, since pages are partly filled. */
+#define TABLES_LIMIT_MIN (512 << 10)
 /* A new store gets at least this quota, even on file systems that are nearly full. */
 #define DEFAULT_QUOTA_MIN (64 << 10)
 /* The log keeps so many bytes, even if the state is smaller. */
@@ -58,7 +58,8 @@ static uint64_t log_limit(const struct rsm *r)
 
 bool space_is_oversized(const struct rsm *r)
 {
-	return r->volume.state_bytes > 2 * state_limit(r) + TABLES_SLACK;
+	return r->volume.state_bytes >
+	       MAX(2 * state_limit(r), TABLES_LIMIT_MIN);
 }
 
 bool space_is_full(const struct rsm *r)
