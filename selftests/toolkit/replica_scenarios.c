@@ -1301,8 +1301,12 @@ SIM_SCENARIO(replica, lacking_entries_are_copied)
 	if (sim->seed % 2)
 		compact_beyond(1, index);
 
+	/* The durable index may lag, and the entries that the store has must not be copied. */
 	host_start(0);
-	SIM_AWAIT(host_rsm(0) && host_rsm(0)->install, 5000);
+	SIM_AWAIT(host_rsm(0), 5000);
+	host_rsm(0)->disk.durable = index - 2;
+
+	SIM_AWAIT(host_rsm(0)->install, 5000);
 	sim_break(P(0), SIM_AT_SYNC | SIM_AT_SYNCED, 1 + sim_random(30));
 	SIM_AWAIT(P(0)->paused || H(0)->serves, 5000);
 	sim_crash(sim_node(0));

@@ -163,7 +163,10 @@ static int take_key(void *arg, sqlite3_stmt *row)
 
 /* ---- the list of keys ---- */
 
-/* Read the list of @db in both directions from the key in @row, unless that was passed. */
+/*
+ * Read the list of @db in both directions from the key in @row, unless that was passed. Return
+ * 0 at the end of the list, DB_CUT_SHORT before it, or an error.
+ */
 static int read_list_around(struct merge *m, struct db *db, sqlite3_stmt *row)
 {
 	struct rbuf last = rbuf_of(m->last_key.data, m->last_key.len);
@@ -172,15 +175,14 @@ static int read_list_around(struct merge *m, struct db *db, sqlite3_stmt *row)
 	int ret;
 
 	if (order < 0 || (order == 0 && key.len <= last.len))
-		return 0;
+		return DB_CUT_SHORT;
 
 	ret = db_select(db, take_key, m, &key,
 			"SELECT * FROM kv WHERE key < ? ORDER BY key DESC");
 	if (ret < 0)
 		return ret;
-	ret = db_select(db, take_key, m, &key,
-			"SELECT * FROM kv WHERE key >= ?");
-	return MIN(ret, 0);
+	return db_select(db, take_key, m, &key,
+			 "SELECT * FROM kv WHERE key >= ?");
 }
 
 /* Read the list of @db from both ends. The keys of the history lead to the pages between. */
@@ -201,8 +203,14 @@ static int read_list(struct merge *m, struct db *db)
 	ret = db_prepare(m->work,
 			 "SELECT DISTINCT key FROM kv_history ORDER BY key",
 			 &keys);
-	while (!ret && (ret = db_step(m->work, keys, "")) > 0)
+	if (ret)
+		return ret;
+
+	while ((ret = db_step(m->work, keys, "")) > 0) {
 		ret = read_list_around(m, db, keys);
+		if (ret != DB_CUT_SHORT)
+			break;
+	}
 	sqlite3_finalize(keys);
 	return ret;
 }
