@@ -399,8 +399,13 @@ static void report_sources(struct job *job, const struct source *first)
 	if (!job->json) {
 		printf("store ");
 		print_safe(store_name(first), strlen(store_name(first)));
-		printf(": %s has reached index %" PRIu64 "\n",
-		       store->latest->dir, store->latest->committed.index);
+		if (store->latest->committed.term)
+			printf(": %s has reached index %" PRIu64 "\n",
+			       store->latest->dir,
+			       store->latest->committed.index);
+		else
+			printf(": neither a stamp nor a log tells its last "
+			       "index\n");
 	}
 
 	if (store->sources[0]->outvoted) {
