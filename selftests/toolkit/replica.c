@@ -206,9 +206,18 @@ void host_wipe(int i)
 	sim_disk_replace(sim_node(i), NULL);
 }
 
+static void ignore_send(struct sim_proc *p, const struct kit_dest *dest,
+			const void *data, size_t len)
+{
+}
+
 void others_hang_at_next_entry(int i)
 {
 	int k, sequencer;
+
+	/* While messages are observed, none stays in the backlog of a process that will hang. */
+	if (!sim->on_send)
+		sim->on_send = ignore_send;
 
 	/* An idle replica writes its durable index once more. */
 	sim_run(2 * TICK_MS + 100);

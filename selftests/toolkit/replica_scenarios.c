@@ -1301,9 +1301,10 @@ SIM_SCENARIO(replica, lacking_entries_are_copied)
 	if (sim->seed % 2)
 		compact_beyond(1, index);
 
-	/* The durable index may lag, and the entries that the store has must not be copied. */
 	host_start(0);
-	SIM_AWAIT(host_rsm(0), 5000);
+	SIM_AWAIT(host_rsm(0) && host_rsm(0)->phase == CATCHING_UP, 5000);
+
+	/* The durable index may lag, and the entries that the store has must not be copied. */
 	host_rsm(0)->disk.durable = index - 2;
 
 	SIM_AWAIT(host_rsm(0)->install, 5000);
