@@ -241,9 +241,12 @@ static void gsk_queue_view_passed(struct gsk_sock *gsk,
 	gsk_queue_set_view(gsk, rec);
 	rxq->rejoined = gsk_queue_rejoined(gsk, rec);
 
-	/* After a rejoin the member's state is stale. */
-	if (gsk->opt.xfer_flags && gsk_rejoin_at(gsk, rec))
-		gsk->xfer.needs_state = true;
+	/* A rejoin ends the suspension, and leaves the member with a stale state. */
+	if (gsk_rejoin_at(gsk, rec)) {
+		rxq->suspension_skipped = false;
+		if (gsk->opt.xfer_flags)
+			gsk->xfer.needs_state = true;
+	}
 
 	/* Forget the rejoins so far; rxq.resumed has one bit for each. */
 	n_passed = gsk_ranges_trim(&rxq->rejoins, gsk_rec_pos(rec));
@@ -260,6 +263,10 @@ static noinline void gsk_queue_event_passed(struct gsk_sock *gsk,
 		gsk_queue_xfer_passed(gsk, rec);
 	else if (rec->type == GPE_REC_NODES)
 		gsk_queue_set_nodes(gsk, rec);
+	else if (rec->type == GPE_REC_SUSPENDED)
+		gsk->rxq.suspension_skipped = !gsk_wants_suspensions(gsk);
+	else if (rec->type == GPE_REC_RESUMED)
+		gsk->rxq.suspension_skipped = false;
 }
 
 /* Move the cursor past its record, which may free the record. */
@@ -458,7 +465,7 @@ static void gsk_queue_skip_queries(struct gsk_sock *gsk)
 static bool gsk_queue_may_be_readable(const struct gsk_sock *gsk)
 {
 	return gsk->rxq.len || gsk->gone || gsk_has_queries(gsk) ||
-	       gsk_has_departure(gsk);
+	       gsk_has_departure(gsk) || gsk_has_late_suspension(gsk);
 }
 
 /**
@@ -502,6 +509,8 @@ bool gsk_queue_apply_options(struct gsk_sock *gsk)
 	gsk_lock_budget_reset(gsk->gn);
 	done = gsk_queue_seek(gsk);
 	gsk_queue_progress(gsk);
+	if (gsk_has_late_suspension(gsk))
+		gsk_wake_sock(gsk, GSK_WAKE_READ);
 	if (gsk->gn->consumed.n)
 		gsk_net_schedule_locked(gsk->gn);
 	return done;

@@ -43,6 +43,8 @@ struct gsk_rxq_batch {
  *	read until that is done
  * @overflowed: delivery has stopped for good, see gsk_queue_overflow()
  * @purged: delivery has stopped, and the queue was dropped as a charge failed
+ * @suspension_skipped: the cursor is within a suspension, of which the program was not told
+ *	because it had subscribed neither to views nor to GROUP_EV_SUSPENDED
  * @evicted_pending: the final record, GROUP_EV_EVICTED, has yet to be read
  * @rejoined: @cursor has passed a rejoin since the event of @view_read
  * @batch: which messages of a batch are yet to be read
@@ -88,6 +90,7 @@ struct gsk_rxq {
 	bool skipping;
 	bool overflowed;
 	bool purged;
+	bool suspension_skipped;
 	bool evicted_pending;
 	bool rejoined;
 	struct gsk_rxq_batch batch;

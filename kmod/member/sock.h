@@ -332,6 +332,18 @@ static inline bool gsk_has_evicted_event(const struct gsk_sock *gsk)
 	return gsk->rxq.evicted_pending && gsk_wants(gsk, GROUP_EV_EVICTED);
 }
 
+static inline bool gsk_wants_suspensions(const struct gsk_sock *gsk)
+{
+	return gsk_wants(gsk, GROUP_EV_VIEW | GROUP_EV_SUSPENDED);
+}
+
+/* Return true if the program has subscribed during a suspension, and has yet to be told. */
+static inline bool gsk_has_late_suspension(const struct gsk_sock *gsk)
+{
+	return unlikely(gsk->rxq.suspension_skipped) &&
+	       gsk_wants_suspensions(gsk) && !gsk->gone;
+}
+
 static inline bool gsk_has_queries(const struct gsk_sock *gsk)
 {
 	return unlikely(!list_empty(&gsk->query.list));

@@ -39,6 +39,8 @@ enum gsk_recv_kind {
 	GSK_RECV_GAP, /* ECONNRESET in place of that event; never consumed */
 	GSK_RECV_SUSPENSION, /* ENOLINK in place of GROUP_EV_SUSPENDED */
 	GSK_RECV_SAVED_ERROR, /* that error, which recvmmsg() has left in sk_err */
+	GSK_RECV_LATE_EVENT, /* GROUP_EV_SUSPENDED, if its record was skipped */
+	GSK_RECV_LATE_ERROR, /* ENOLINK in place of that event */
 	GSK_RECV_SAME_VIEW, /* the current view in place of GROUP_EV_RESUMED */
 	GSK_RECV_FAILURE, /* a target of a query will not reply */
 	GSK_RECV_STABLE, /* GROUP_EV_STABLE: all sent messages arrived */
@@ -101,6 +103,10 @@ gsk_recv_classify(struct gsk_sock *gsk, const struct gpe_rec *rec)
 		return GSK_RECV_SAVED_ERROR;
 
 	/* These have no record in the queue, but may be due before @rec. */
+	if (gsk_has_late_suspension(gsk))
+		return gsk_wants(gsk, GROUP_EV_SUSPENDED) ?
+			       GSK_RECV_LATE_EVENT :
+			       GSK_RECV_LATE_ERROR;
 	if (gsk_wants(gsk, GROUP_EV_STABLE) &&
 	    gsk_stable_event_pending(gsk, false))
 		return GSK_RECV_STABLE;
@@ -357,6 +363,10 @@ static void gsk_event_init(struct gsk_sock *gsk, enum gsk_recv_kind kind,
 		ev->type = GROUP_EV_VIEW;
 		gsk_event_view(gsk, rec, gsk->rxq.view_repeated, ev, diff);
 		vid = gsk->rxq.view_repeated->id;
+		break;
+	case GSK_RECV_LATE_EVENT:
+		ev->type = GROUP_EV_SUSPENDED;
+		vid = gsk_event_last_view(gsk);
 		break;
 	case GSK_RECV_STABLE:
 		ev->type = GROUP_EV_STABLE;
@@ -726,6 +736,8 @@ static __always_inline void gsk_recv_mark_read(struct gsk_sock *gsk,
 		gsk_wake_sock(gsk, GSK_WAKE_READ);
 	else if (kind == GSK_RECV_SAVED_ERROR)
 		cmpxchg(&gsk->sk.sk_err, ENOLINK, 0);
+	else if (kind == GSK_RECV_LATE_EVENT || kind == GSK_RECV_LATE_ERROR)
+		gsk->rxq.suspension_skipped = false;
 	else if (kind == GSK_RECV_STABLE)
 		gsk_stable_event_pending(gsk, true);
 	else if (kind == GSK_RECV_CLIENT_LEFT)
@@ -782,6 +794,7 @@ static int gsk_recv_error(enum gsk_recv_kind kind)
 	switch (kind) {
 	case GSK_RECV_SUSPENSION:
 	case GSK_RECV_SAVED_ERROR:
+	case GSK_RECV_LATE_ERROR:
 		return -ENOLINK;
 	case GSK_RECV_GAP:
 		return -ECONNRESET;

@@ -216,6 +216,7 @@ TEST(suspension_fails_one_read_of_a_socket_that_reads_views)
 	int blocked = member_on(1, "blocked", GROUP_EV_VIEW);
 	int vector = member_on(1, "vector", GROUP_EV_VIEW);
 	int mixed = member_on(1, "mixed", GROUP_EV_VIEW);
+	int late = member_on(1, "late", 0), late_told = member_on(1, "late", 0);
 	struct epoll_event edge = { .events = EPOLLIN | EPOLLET };
 	int epoll = epoll_create1(0), size;
 	struct group_view_id view;
@@ -257,6 +258,18 @@ TEST(suspension_fails_one_read_of_a_socket_that_reads_views)
 	EXPECT_EQ(-ENOLINK, receive(mixed, MSG_DONTWAIT));
 	EXPECT_EQ(-EAGAIN, receive(mixed, MSG_DONTWAIT));
 
+	/* A new subscription reveals the suspension, also to epoll. */
+	EXPECT_EQ(0, epoll_ctl(epoll, EPOLL_CTL_ADD, late, &edge));
+	EXPECT_EQ(0, epoll_wait(epoll, &edge, 1, 0));
+	EXPECT_EQ(0, set_int(late, GROUP_EVENTS, GROUP_EV_VIEW));
+	EXPECT_EQ(1, epoll_wait(epoll, &edge, 1, DEADLINE_MS));
+	EXPECT_EQ(-ENOLINK, receive(late, MSG_DONTWAIT));
+	EXPECT_EQ(-EAGAIN, receive(late, MSG_DONTWAIT));
+	EXPECT_EQ(0, set_int(late_told, GROUP_EVENTS, GROUP_EV_SUSPENDED));
+	EXPECT_EQ(sizeof(in.ev), receive(late_told, MSG_DONTWAIT));
+	EXPECT_EQ(GROUP_EV_SUSPENDED, in.ev.type);
+	EXPECT_EQ(-EAGAIN, receive(late_told, MSG_DONTWAIT));
+
 	/* All sockets go on, and those that read views get theirs again. */
 	ASSERT_EQ(0, set_link(2, true));
 	EXPECT_EQ(0, error_of(sender));
@@ -272,6 +285,11 @@ TEST(suspension_fails_one_read_of_a_socket_that_reads_views)
 	EXPECT_EQ(GROUP_STAYED, in.m[1].change);
 	EXPECT_EQ(1, receive(viewer, 0));
 	EXPECT_EQ(1, await_view(told, 1));
+	EXPECT_EQ(2, await_view(late, 2));
+
+	/* A suspension that has ended is not reported to a new subscriber. */
+	EXPECT_EQ(0, set_int(plain, GROUP_EVENTS, GROUP_EV_VIEW));
+	EXPECT_EQ(-EAGAIN, receive(plain, MSG_DONTWAIT));
 }
 
 /* A holder stays in the view for its stop time, but its queue takes no more records. */
