@@ -2,8 +2,10 @@
 """A group whose messages are calls of typed handlers, as in Ken Birman's Isis2.
 
 A request is the JSON array [handler, id, [argument...]]. Its sender uses the id to
-recognize its own request. A reply is [null, value] or [exception class, message], and a
-snapshot is the JSON of the state. _codec.py describes the values.
+recognize its own request. An update that may depend on the sender's state has a fourth
+element: the incarnation of the sender when it had that state. A reply is [null, value] or
+[exception class, message], and a snapshot is the JSON of the state. _codec.py describes
+the values.
 """
 from __future__ import annotations
 
@@ -398,10 +400,13 @@ class TypedGroup:
         """Check an update, and return its steps. may_wait: the dispatcher runs meanwhile."""
         signature = self._find(self._updates, handler)
         update_id = next(self._ids)
-        request = _encode(signature.name, update_id, signature.encode_arguments(args, kwargs))
+        fields = [signature.name, update_id, signature.encode_arguments(args, kwargs)]
 
         in_handler = self._in_handler()
         origin = self._address() if in_handler else self._state_address
+        if origin:
+            fields.append(origin.inc)
+        request = _encode(*fields)
 
         def steps() -> Steps[None]:
             # Do not let this update follow a lost one before the program knows of the loss.
@@ -815,7 +820,11 @@ class TypedGroup:
         if not message.position or message.order != self._props.order:
             raise ValueError("the request is not a multicast in the order of the group")
 
-        name, request_id, args = _decode(message.data)
+        # A sender can pause between its test for a rejoin and its system call.
+        name, request_id, args, *incarnation = _decode(message.data)
+        if incarnation not in ([], [message.sender.inc]):
+            raise ValueError("the sender has made the request before its node was cut off")
+
         if name not in table:
             raise _UnknownHandler(f"there is no handler {name!r:.80}")
         if not isinstance(request_id, int) or not isinstance(args, list):

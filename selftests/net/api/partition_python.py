@@ -11,6 +11,7 @@ import errno
 import faulthandler
 import logging
 import os
+import select
 import subprocess
 import sys
 import threading
@@ -285,6 +286,30 @@ def exclusion_refuses_a_send_that_waits():
     yield
     refused(errno.ECONNRESET, sending.result)
     old.group.send(old.append, 2)
+    assert old.group.query(old.read) == [[2], [2]]
+
+
+def exclusion_voids_the_update_of_a_sender_that_pauses_before_its_system_call():
+    old, new = pair("paused", views=False, state=True)
+    socket, paused, rejoined = old.group.socket, threading.Event(), threading.Event()
+    address, send = socket.me, socket.send
+
+    def send_after_pause(*args, **kwargs):
+        paused.set()
+        rejoined.wait()
+        send(*args, **kwargs)
+
+    socket.send = send_after_pause
+    call = ThreadPoolExecutor().submit(old.group.send, old.append, 1)
+    assert paused.wait(DEADLINE)
+    yield
+    new.group.send(new.append, 2)
+    yield
+    eventually(lambda: socket.me != address and select.select([], [socket], [], 0)[1])
+    rejoined.set()
+    call.result(DEADLINE)
+    eventually(lambda: old.entries)
+    refused(errno.ECONNRESET, old.group.query, old.read)
     assert old.group.query(old.read) == [[2], [2]]
 
 
