@@ -40,7 +40,7 @@ flow() {
 	groups=$((groups + 1))
 	launch writer "$logs/writer" member 1 "${@:3}" "$1" "g$groups" 60000
 	[ "$1" != donate ] || wait_for 10 grep -q founded "$logs/writer" || return
-	(member 2 "${@:3}" "$2" "g$groups" 150 450) >"$logs/reader" 2>&1 || return
+	(member 2 "${@:3}" "$2" "g$groups" 150 "${warm_up:-450}") >"$logs/reader" 2>&1 || return
 	echo "# $(tail -qn 1 "$logs/writer" "$logs/reader" | tr '\n' ' ')"
 	[ "$1" = donate ] || ! exited writer || return
 	"${afterwards:-true}" || return
@@ -122,6 +122,14 @@ check_timing 'many sockets leave half of a cgroup to the program' \
 	in_cgroup 2 24M stays_small -i 12
 check_timing "a transfer stays within the donor's cgroup" in_cgroup 1 7M stays_slow
 check_timing "a transfer stays within the recipient's cgroup" in_cgroup 2 7M stays_slow
+
+# On this path even a debug kernel is fast enough to need larger buffers.
+both_grow() {
+	warm_up=3000 flow send read -s 100000 && ! at_most unstable $((2 * SNDBUF)) &&
+		! at_most limit $RCVBUF
+}
+check 'two nodes are 150 ms apart' cluster 150ms
+check 'both buffers grow' both_grow
 
 check 'two nodes are on one network' cluster 0ms
 check_timing 'buffers do not grow on a short path' has_defaults -s 1000
