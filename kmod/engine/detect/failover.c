@@ -487,12 +487,15 @@ static bool gpe_detour_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	struct gpe_path *p = &node->path[pkt->path];
 	const struct gpe_path *relay = &node->path[pkt->via];
 	struct gpe_ctx *ctx = &node->ctx;
-	u32 index = gpe_detour_find(ctx, p->nr);
-	struct gpe_detour *detour = &ctx->detour[index];
+	struct gpe_detour *detour;
+	u32 index;
 
+	/* This comes first, since it may change the path's node, and so end its detour. */
 	if (!gpe_detect_check_sender(node, pkt))
 		return false;
 
+	index = gpe_detour_find(ctx, p->nr);
+	detour = &ctx->detour[index];
 	if (index == ctx->n_detours) {
 		/* A probe only searches for a relay. */
 		if (pkt->type == GPE_PK_PROBE ||
@@ -593,6 +596,18 @@ static u64 gpe_detour_holddown(const struct gpe_ctx *ctx,
 	return GPE_HOLDDOWN * clamp_t(s64, age, 1, ctx->cfg.detect_ns);
 }
 
+void gpe_detour_end(struct gpe_node *node, struct gpe_path *p)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+	u32 index = gpe_detour_find(ctx, p->nr);
+
+	if (index == ctx->n_detours)
+		return;
+
+	p->fo.detour_end_ns = ctx->now;
+	ctx->detour[index] = ctx->detour[--ctx->n_detours];
+}
+
 void gpe_detours_check(struct gpe_node *node)
 {
 	struct gpe_ctx *ctx = &node->ctx;
@@ -607,12 +622,10 @@ void gpe_detours_check(struct gpe_node *node)
 			detour->until =
 				ctx->now + gpe_detour_holddown(ctx, detour);
 
-		node_gone = p->inc != detour->inc ||
-			    p->view_rank == GPE_NO_RANK;
+		node_gone = p->view_rank == GPE_NO_RANK;
 		relay_failed = ctx->now >= detour->alive_until;
 		if (node_gone || relay_failed || ctx->now >= detour->until) {
-			p->fo.detour_end_ns = ctx->now;
-			*detour = ctx->detour[--ctx->n_detours];
+			gpe_detour_end(node, p);
 			continue;
 		}
 

@@ -63,6 +63,8 @@ enum gpe_peer_reason gpe_failover_reason(const struct gpe_node *node,
 /* Like gpe_detect_check_sender(), for a packet with a hop. Forward it if it asks. */
 bool gpe_relay_rx(struct gpe_node *node, struct gpe_ev_packet *ev,
 		  struct gpe_pkt *pkt);
+/* End the detour of @p, if it has one. */
+void gpe_detour_end(struct gpe_node *node, struct gpe_path *p);
 /* End the detours that are broken or needless, and try the direct paths. */
 void gpe_detours_check(struct gpe_node *node);
 /* If the node at @p is silent on all paths, probe it through the next relay. */

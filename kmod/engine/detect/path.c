@@ -76,6 +76,10 @@ static void gpe_by_id_insert(struct gpe_node *node, const struct gpe_path *p)
 
 void gpe_path_set_id(struct gpe_node *node, struct gpe_path *p, u32 id, u64 inc)
 {
+	/* A detour would take the packets for the new node to the former one. */
+	if (inc != p->inc)
+		gpe_detour_end(node, p);
+
 	if (p->id)
 		gpe_by_id_remove(node, p);
 

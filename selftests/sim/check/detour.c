@@ -17,12 +17,30 @@ void detour_prepare(const struct gpe_event *ev)
 	received = ev->type == GPE_EV_PACKET ? &ev->packet : NULL;
 }
 
+/* Each detour must lead to the node that is at its path now. */
+static void check_destinations(const struct sim_node *n)
+{
+	const struct gpe_node *engine = n->host.engine;
+	u32 i;
+
+	for (i = 0; i < engine->ctx.n_detours; i++) {
+		const struct gpe_detour *detour = &engine->ctx.detour[i];
+
+		if (detour->inc != engine->path[detour->path].inc)
+			sim_violation("detour",
+				      "node %u relays to the former node of a path",
+				      n->index);
+	}
+}
+
 void detour_check_send(const struct sim_node *n,
 		       const struct gpe_act_send *send,
 		       struct gpe_shim_buf *buf)
 {
 	struct gpe_w_head *head = (void *)buf->data;
 
+	if (head->hop == GPE_HOP_FIRST)
+		check_destinations(n);
 	if (head->hop != GPE_HOP_SECOND)
 		return;
 	head->hop = GPE_HOP_FIRST;

@@ -715,6 +715,8 @@
 	  "the copy for a relay keeps its packet number")                      \
 	X(RELAY_REPEATS, "Relaying", "replay",                                 \
 	  "a relay forwards each copy of a datagram")                          \
+	X(DETOUR_OUTLIVES_NODE, "Failed relay", "detour",                      \
+	  "a detour goes on after another node has taken over its path")       \
 	X(RELAY_OWN_KEY, "Relaying", "detour",                                 \
 	  "a relay seals with the key that it uses itself")                    \
 	X(DETOUR_KEEPS_RELAY, "Failed relay", "detour",                        \

@@ -393,6 +393,29 @@ static void relay_during_outage(void)
 		fail("residue", "an outage should end no incarnation");
 }
 
+/* A node's detour is on the path of an absent node, which then starts. */
+static void relay_under_detour(void)
+{
+	u32 i = sim_rand(S.n_nodes), far = next_node(i), late = next_node(far);
+	u32 rest = all() & ~bit(late), path = sim_path(late, 0);
+
+	start(rest);
+	expect_view(rest, BOUND_MS, "a majority should form a cluster");
+
+	/* The direct link fails, then the relayed path, which so gets the detour. */
+	attack_relay(i, path, far, true, 3000);
+	run_ms(2000);
+	S.cut[i][far] = S.cut[far][i] = true;
+	run_ms(between(1700, 2000));
+	if (!S.failed && !peer_of(i, path).relay)
+		fail("V11", "the relayed path should have a detour");
+
+	start(bit(late));
+	run_ms(1000);
+	S.cut[i][far] = S.cut[far][i] = false;
+	expect_view(all(), REJOIN_MS, "all nodes should share a view");
+}
+
 /* Configure the addresses of @a and @b at @node as aliases, which they are not. */
 static void add_wrong_alias(u32 node, u32 a, u32 b)
 {
@@ -550,6 +573,8 @@ const struct sim_scenario sim_scenarios_attack[] = {
 	  5, relay_comes_first },
 	{ "relay-during-outage", "a node is relayed to one that is cut off", 5,
 	  5, relay_during_outage },
+	{ "relay-under-detour", "a node returns to a path that has a detour", 4,
+	  5, relay_under_detour },
 	{ "relay-wrong-alias", "a node is relayed to its wrong alias", 3, 5,
 	  relay_wrong_alias },
 	{ "nat-wrong-alias", "two nodes behind NAT are configured as one", 3, 5,

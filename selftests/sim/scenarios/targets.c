@@ -109,6 +109,7 @@ static const struct {
 	{ "RELAY_REPEATS", "cable-replayed" },
 	{ "RELAY_OWN_KEY", "key-rotation-relayed" },
 	{ "DETOUR_KEEPS_RELAY", "relay-fails" },
+	{ "DETOUR_OUTLIVES_NODE", "relay-under-detour" },
 	{ "DETOUR_NEVER_ENDS", "cable-down" },
 	{ "DETOUR_NO_HOLDDOWN", "cable-flaps" },
 	{ "DETOUR_FULL_HOLDDOWN", "cable-glitch" },
