@@ -253,9 +253,10 @@ timed_handover() {
 kill_a() { kill -9 "${pid[a]}"; }
 fast_kill() {
 	timed_handover 5 kill_a && note "kill -9: the next command ran after $took us" &&
-		[ "$took" -lt $((20000 * scale)) ]
+		[ "$took" -lt 600000 ]
 }
-try 'the lock passes on at once after kill -9' fast_kill
+try 'after kill -9, the lock passes on before any timeout' fast_kill
+[ -z "${took-}" ] || check_timing 'that takes less than 20 ms' test "$took" -lt 20000
 
 # ---- cuts ----
 
