@@ -35,7 +35,6 @@
  * @info: add GROUP_CMSG_INFO to received messages
  * @batch: a read may return several messages, with GROUP_CMSG_BATCH
  * @passcred: add SCM_CREDENTIALS to received messages
- * @may_pause: GROUP_XFER_MAY_PAUSE; accept() reads it without a lock
  * @xfer_flags: see gpe_ev_join.xfer_flags. This field and the following ones
  *	are constant after bind
  * @hint: group_xfer.hint
@@ -54,7 +53,6 @@ struct gsk_sock_opt {
 	bool info;
 	bool batch;
 	bool passcred;
-	bool may_pause;
 	u8 xfer_flags;
 	u8 hint[GROUP_HINT_LEN];
 	struct gpe_props props;

@@ -184,11 +184,10 @@ static int gsk_set_xfer(struct gsk_sock *gsk, const struct group_xfer *xfer)
 {
 	u32 old_roles = (gsk->opt.xfer_flags << GSK_XFER_SHIFT) &
 			GSK_XFER_ROLES;
-	u32 engine_flags = xfer->flags & ~GROUP_XFER_MAY_PAUSE;
 	u32 roles = xfer->flags & GSK_XFER_ROLES;
 	struct gpe_event ev = { .type = GPE_EV_XFER };
 
-	if (xfer->pad || engine_flags & ~(GSK_XFER_ROLES | GSK_XFER_OPTIONS))
+	if (xfer->pad || xfer->flags & ~(GSK_XFER_ROLES | GSK_XFER_OPTIONS))
 		return -EINVAL;
 	/* Options and a hint require a role. */
 	if (!roles && memchr_inv(xfer, 0, sizeof(*xfer)))
@@ -199,9 +198,8 @@ static int gsk_set_xfer(struct gsk_sock *gsk, const struct group_xfer *xfer)
 	if (gsk_is_dgram(gsk))
 		return -EOPNOTSUPP;
 
-	WRITE_ONCE(gsk->opt.may_pause, xfer->flags & GROUP_XFER_MAY_PAUSE);
 	if (!gsk->bound) {
-		gsk->opt.xfer_flags = (engine_flags & ~GROUP_XFER_DISCARD) >>
+		gsk->opt.xfer_flags = (xfer->flags & ~GROUP_XFER_DISCARD) >>
 				      GSK_XFER_SHIFT;
 		memcpy(gsk->opt.hint, xfer->hint, sizeof(xfer->hint));
 		return 0;
@@ -209,7 +207,7 @@ static int gsk_set_xfer(struct gsk_sock *gsk, const struct group_xfer *xfer)
 
 	ev.xfer.handle = &gsk->local;
 	ev.xfer.result = GPE_XFER_OPTIONS;
-	ev.xfer.flags = engine_flags >> GSK_XFER_SHIFT;
+	ev.xfer.flags = xfer->flags >> GSK_XFER_SHIFT;
 	memcpy(ev.xfer.hint, xfer->hint, sizeof(xfer->hint));
 	gsk_run_task(gsk->gn, &ev);
 	return ev.xfer.ret;

@@ -226,7 +226,7 @@ static u32 gsk_xfer_idle_limit(const struct gsk_sock *gsk,
 	u32 limit = gsk_limit(gsk->gn, GSK_MAX_STATE_IDLE_MS);
 
 	lockdep_assert_held(&gsk->gn->lock);
-	if (id->donor || READ_ONCE(gsk->opt.may_pause))
+	if (id->donor)
 		return limit;
 	return min_not_zero(limit, gsk->grp->props.slow_ms);
 }

@@ -351,11 +351,11 @@ struct group_event {
 #define GROUP_XFER_FORCE	0x400	/* resume or found without waiting for absent nodes */
 #define GROUP_XFER_EXISTING	0x800	/* never found a new state */
 #define GROUP_XFER_DISCARD	0x1000	/* once: give up this member's old state */
-#define GROUP_XFER_MAY_PAUSE	0x2000	/* slow_ms does not limit pauses in reading the state */
 
 /*
  * Participation in state transfer. After bind(), GROUP_XFER_RECEIVE and
  * GROUP_XFER_DONATE are fixed; the other flags and the hint can be changed.
+ * A recipient that stops reading for group_props.slow_ms loses its transfer.
  */
 struct group_xfer {
 	__u32 flags; /* GROUP_XFER_*; 0: no state transfer */

@@ -49,7 +49,7 @@ TEST(options_need_a_role_that_bind_fixes)
 
 	EXPECT_EQ(-EINVAL, set_state(fd, GROUP_XFER_FORCE, ""));
 	EXPECT_EQ(-EINVAL, set_state(fd, 0, "hint"));
-	EXPECT_EQ(-EINVAL, set_state(fd, GROUP_XFER_DONATE | 0x4000, ""));
+	EXPECT_EQ(-EINVAL, set_state(fd, GROUP_XFER_DONATE | 0x2000, ""));
 	EXPECT_EQ(-EINVAL, set_state(fd, GROUP_STATE_KEEP, ""));
 	EXPECT_EQ(-EISCONN, set_state(plain, GROUP_XFER_DONATE, ""));
 	fd = replica("role", GROUP_XFER_DONATE, "");

@@ -563,17 +563,6 @@ TEST_F(xfer, slow_ms_bounds_a_recipient_that_stops_reading)
 	EXPECT_TRUE(transfer(self->a, self->b));
 }
 
-TEST_F(xfer, recipient_may_ask_for_longer_pauses)
-{
-	props.slow_ms = 100;
-	state.flags |= GROUP_XFER_MAY_PAUSE;
-	BEGIN();
-	ASSERT_EQ(1, write(self->to, "x", 1));
-	poll(NULL, 0, 10 * props.slow_ms);
-	EXPECT_EQ(1, read(self->from, block, 1));
-	EXPECT_TRUE(finish(self->to, self->from));
-}
-
 TEST_F(xfer, no_eviction_while_a_transfer_progresses)
 {
 	int c, i;
