@@ -99,11 +99,15 @@ dd if=/dev/zero of=$T/bad/replica.db bs=1 seek=20 count=1 conv=notrunc 2>/dev/nu
 check "another program's database is refused" \
 	refused 2 'another program' $T/bad --name c3
 
+# A write may still fit into the blocks that the write-ahead log has.
+write_finds_disk_full() {
+	head -c 900000 /dev/zero | kv put /big2 && grep 'c3/replica.db: the disk is full' $T/c3.log
+}
 full_disk() {
 	rm -r $T/c3/* && mount -t tmpfs -o size=16m,mode=700 none $T/c3 &&
 		serve c3 && serving c3 &&
-		! cat /dev/zero >$T/c3/filler && head -c 900000 /dev/zero | kv put /big2 &&
-		wait_for 10 grep 'c3/replica.db: the disk is full' $T/c3.log && kv put /k four &&
+		! cat /dev/zero >$T/c3/filler && poll=1 wait_for 20 write_finds_disk_full &&
+		kv put /k four &&
 		rm $T/c3/filler && wait_for 20 gives 0 'c3 +voter +serving' store status conf
 }
 check 'a full disk holds up only its replica, which returns by itself' full_disk
