@@ -1350,12 +1350,12 @@ SIM_SCENARIO(replica, forgotten_entries_are_compacted)
 
 /* ---- transfers ---- */
 
-/* The winner begins each term with a sync, while the loser waits for its state. */
+/* The winner begins each term with two syncs, while the loser waits for its state. */
 SIM_SCENARIO(replica, slow_donor)
 {
 	leave_old_disk();
-	sim_node(0)->sync_min_ms = sim->seed % 2 ? 9000 : 15000;
-	sim_node(2)->sync_min_ms = sim_random(3) * 4000;
+	sim_node(0)->sync_min_ms = sim->seed % 2 ? 4500 : 7500;
+	sim_node(2)->sync_min_ms = sim_random(3) * 2000;
 	host_start(0);
 	host_start(2);
 	SIM_AWAIT(H(0)->serves && H(2)->serves, 3 * RECOVERY_MS);

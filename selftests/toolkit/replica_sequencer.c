@@ -163,8 +163,8 @@ SIM_SCENARIO(sequencer, records_arrive_late)
 	int i;
 
 	start_fast(3, 0, 0);
-	sim_node(1)->sync_min_ms = 10;
-	sim_node(2)->sync_min_ms = 10;
+	sim_node(1)->sync_min_ms = 5;
+	sim_node(2)->sync_min_ms = 5;
 	sim_set_link(sim_node(0), (struct sim_link){ .delay_ms = 100 });
 	sim->on_send = forbid_closed_followers;
 	for (i = 0; term_counter(1) == 1; i++) {
