@@ -210,8 +210,9 @@ SIM_SCENARIO(space, full_transfer_fits)
 	SIM_CHECK(rsm_received(H(2)->rsm) > depot_read()->bytes);
 }
 
-/* The disk has no room for a third copy, beside its own state and the transfer (R12). */
-SIM_SCENARIO(space, lacking_entries_fit)
+/* Make one replica of a full store log a call that the store will lack. Return its node. */
+static struct sim_node *log_surplus_call(enum depot_command command,
+					 size_t size)
 {
 	int i, sequencer = 0, paused, logger;
 
@@ -232,7 +233,7 @@ SIM_SCENARIO(space, lacking_entries_fit)
 	/* Only one replica logs the last call before a power failure. */
 	sim_break(H(sequencer)->proc, SIM_AT_WRITE, 1);
 	sim_pause(H(paused)->proc);
-	SIM_CHECK(depot_end(depot_begin(DEPOT_TOUCH, 0, 500)) == -ETIMEDOUT);
+	SIM_CHECK(depot_end(depot_begin(command, size, 500)) == -ETIMEDOUT);
 	for (i = 0; i < 3; i++)
 		sim_kill(H(i)->proc);
 	depot_run(sequencer, 1);
@@ -241,7 +242,22 @@ SIM_SCENARIO(space, lacking_entries_fit)
 
 	depot_run(logger, 1);
 	depot_await(logger);
-	SIM_CHECK(sim_list(sim_node(logger), "/data/saved-", 0));
+	return sim_node(logger);
+}
+
+/* The disk has no room for a third copy, beside its own state and the transfer (R12). */
+SIM_SCENARIO(space, lacking_entries_fit)
+{
+	SIM_CHECK(
+		sim_list(log_surplus_call(DEPOT_TOUCH, 0), "/data/saved-", 0));
+}
+
+SIM_SCENARIO(space, rejected_surplus_is_obsolete)
+{
+	struct sim_node *node = log_surplus_call(DEPOT_ADD, ITEM);
+
+	SIM_CHECK(!sim_list(node, "/data/saved-", 0));
+	SIM_CHECK(sim_list(node, "/data/obsolete-", 0));
 }
 
 /* ---- SP3 ---- */
@@ -410,6 +426,25 @@ SIM_SCENARIO(space, two_disks_are_full)
 	SIM_CHECK(!depot_end(call));
 	SIM_CHECK(depot_read()->bytes == 6 * ITEM);
 	depot_check_equal();
+}
+
+/* Space on a spare would not bring the majority back. */
+SIM_SCENARIO(space, full_spare_allows_force)
+{
+	depot_start(DISK, 1);
+	depot_run(3, 1);
+	depot_await(3);
+	sim_node(3)->disk_size = KB;
+	for (int i = 0; i < 20; i++)
+		SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	SIM_AWAIT(is_full(3), DEPOT_WAIT_MS);
+	sim_run(2 * TICK_MS);
+
+	sim_kill(H(0)->proc);
+	sim_kill(H(1)->proc);
+	SIM_AWAIT(strstr(rsm_errmsg(H(2)->rsm), "store force"), 10000);
+	SIM_CHECK(roster_peer(H(2)->rsm, "n3")->full);
+	SIM_CHECK(!depot_force("n2"));
 }
 
 SIM_SCENARIO(space, disks_fill_during_an_outage)

@@ -212,12 +212,25 @@ static void explain_damaged_majority(const struct rsm *r,
 	append(reason, ", at the risk of losing acknowledged writes");
 }
 
-static bool some_disk_is_full(const struct rsm *r)
+/* Return whether the full disk of @p may be that of a voter. */
+static bool may_be_voter(const struct rsm *r, const struct peer *p)
+{
+	const struct disk *best = newest_disk(r);
+
+	/* A more recent disk may be listed in a roster that only itself has. */
+	if (!best->roster.size || disk_newer(&p->disk, best))
+		return true;
+	if (!p->disk_id)
+		return roster_find(&best->roster, p->name) >= 0;
+	return roster_lists(&best->roster, p->name, p->disk_id);
+}
+
+static bool some_voter_is_full(const struct rsm *r)
 {
 	const struct peer *p;
 
 	for_each_peer(p, r)
-		if (p->full)
+		if (p->full && may_be_voter(r, p))
 			return true;
 	return false;
 }
@@ -241,7 +254,7 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 	}
 
 	/* A full disk has lost nothing, so no remedy that risks data is named. */
-	if (r->phase == CLOSED && some_disk_is_full(r)) {
+	if (r->phase == CLOSED && some_voter_is_full(r)) {
 		explain_voters(r, roster, reason);
 		append(reason, "free some space on the disks that are full, "
 			       "and start all replicas");
@@ -604,7 +617,7 @@ static const char *force_refusal(const struct rsm *r)
 		return NULL;
 	if (rsm_term_is_open(r) || election_possible(r))
 		return "the store has a majority, and needs no force";
-	if (some_disk_is_full(r))
+	if (some_voter_is_full(r))
 		return "another replica only lacks disk space: free some, or "
 		       "stop it";
 	if (!r->disk.term)

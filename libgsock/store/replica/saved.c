@@ -45,7 +45,10 @@ static int classify_entry(struct rsm *r, sqlite3_stmt *row, uint64_t last,
 		surplus->first = index + 1;
 		return 0;
 	}
-	if (sqlite3_column_int(row, LOG_KIND) != ENTRY_CALL)
+
+	/* A rejected call has written nothing. */
+	if (sqlite3_column_int(row, LOG_KIND) != ENTRY_CALL ||
+	    sqlite3_column_int(row, LOG_REJECTION))
 		return 0;
 
 	/* The store has the write if it has executed another attempt of the call. */
