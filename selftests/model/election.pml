@@ -5,9 +5,9 @@
  * forgets (R10), in any combination. Each process is a disk. The first term has begun.
  *
  * Each ballot and each entry is read in a step of its own, at any later time or never, and a
- * candidate counts its promises in another.
+ * candidate counts its votes in another.
  * Hellos, views and timers only decide who stands and when a term closes, so they are left out:
- * any disk may stand at any time, and may follow any term that its promise allows. A crash or a
+ * any disk may stand at any time, and may follow any term that its current term allows. A crash or a
  * partition is then a disk that takes no step. The random half of a term is left out too.
  *
  * Disk 0 commits in one step, and synchronizes its stamp and sends its message in the next. At
@@ -104,7 +104,7 @@ end:	do
 #define MAJORITY(set, voters) (2 * SIZE((set) & (voters)) > SIZE(voters))
 
 typedef Disk {
-	byte promised = 1;
+	byte current_term = 1;
 	byte last;
 	byte ballot; /* the term for which it stands, or 0 */
 	byte votes /* the disks that support that ballot */
@@ -120,8 +120,8 @@ int durable; /* the entries that a majority has acknowledged in their own terms 
 byte writes, changes;
 
 /* Disk 0: its stamp, and the message that waits for the stamp. */
-mtype = { NOTHING, PROMISE, BEGIN, ACK };
-byte stamp_promised = 1, stamp_last;
+mtype = { NOTHING, GRANT, BEGIN, ACK };
+byte stamp_current_term = 1, stamp_last;
 mtype pending = NOTHING;
 byte pending_for;
 bool damaged;
@@ -148,15 +148,15 @@ inline check_terms() {
 
 /* ---- messages, each of which follows a commit ---- */
 
-/* R4: a promise counts only for the ballot that it names. */
-inline send_promise(c) {
+/* R4: a vote counts only for the ballot that it names. */
+inline send_vote(c) {
 #ifdef NO_NAMED_CANDIDATE
 	for (k : 0 .. DISKS - 1) {
-		d[k].votes = d[k].votes | (d[k].ballot == d[i].promised -> 1 << i : 0)
+		d[k].votes = d[k].votes | (d[k].ballot == d[i].current_term -> 1 << i : 0)
 	}
 	skip
 #else
-	d[c].votes = d[c].votes | (d[c].ballot == d[i].promised -> 1 << i : 0)
+	d[c].votes = d[c].votes | (d[c].ballot == d[i].current_term -> 1 << i : 0)
 #endif
 }
 
@@ -219,7 +219,7 @@ inline send_ack(t) {
 
 /* ---- the election ---- */
 
-#define MAY_SUPPORT(n, t) (t > d[n].promised && t > d[n].ballot && READY(n))
+#define MAY_SUPPORT(n, t) (t > d[n].current_term && t > d[n].ballot && READY(n))
 
 inline stand(c, t) {
 	d[c].votes = (d[c].ballot == t -> d[c].votes : 1 << c);
@@ -238,16 +238,16 @@ inline stand(c, t) {
 #define ACCEPTS(c, t) (MAY_SUPPORT(i, t) && STANDS(c, t) && IS_RECENT(c) && \
 		       HAS(roster[d[c].last], i))
 
-inline promise(c, t) {
+inline grant_vote(c, t) {
 	stand(c, t);
-	d[i].promised = t;
-	COMMIT(PROMISE, send_promise, c)
+	d[i].current_term = t;
+	COMMIT(GRANT, send_vote, c)
 }
 
-/* The candidate writes its own promise last, but before it announces the term. */
+/* The candidate writes its own vote last, but before it announces the term. */
 inline win() {
-#ifndef NO_OWN_PROMISE
-	d[i].promised = d[i].ballot;
+#ifndef NO_OWN_VOTE
+	d[i].current_term = d[i].ballot;
 #endif
 	COMMIT(BEGIN, send_begin, d[i].ballot)
 }
@@ -257,7 +257,7 @@ inline win() {
 #ifdef NO_REFUSAL
 #define MAY_FOLLOW(t) (READY(i) && stream[t] > UP_TO(d[i].last))
 #else
-#define MAY_FOLLOW(t) (READY(i) && stream[t] > UP_TO(d[i].last) && t >= d[i].promised)
+#define MAY_FOLLOW(t) (READY(i) && stream[t] > UP_TO(d[i].last) && t >= d[i].current_term)
 #endif
 
 /*
@@ -270,11 +270,11 @@ inline follow(t) {
 	:: HAS(stream[t], d[i].last) -> break
 	:: else -> d[i].last++
 	od;
-	d[i].promised = (t > d[i].promised -> t : d[i].promised);
+	d[i].current_term = (t > d[i].current_term -> t : d[i].current_term);
 	COMMIT(ACK, send_ack, t)
 }
 
-#define VOTE(n, t) :: d_step { ACCEPTS(OTHER(n), t) -> promise(OTHER(n), t) }
+#define VOTE(n, t) :: d_step { ACCEPTS(OTHER(n), t) -> grant_vote(OTHER(n), t) }
 #if DISKS == 3
 #define VOTES(t) VOTE(1, t) VOTE(2, t)
 #else
@@ -339,16 +339,16 @@ end:	do
 /* ---- the disk that forgets ---- */
 
 inline write_stamp() {
-	stamp_promised = d[0].promised;
+	stamp_current_term = d[0].current_term;
 	stamp_last = d[0].last
 }
 
 #if defined(NO_ENTRY_IN_STAMP)
-#define BEHIND_STAMP (d[0].promised < stamp_promised)
-#elif defined(NO_PROMISE_IN_STAMP)
+#define BEHIND_STAMP (d[0].current_term < stamp_current_term)
+#elif defined(NO_VOTE_IN_STAMP)
 #define BEHIND_STAMP (d[0].last < stamp_last)
 #else
-#define BEHIND_STAMP (d[0].promised < stamp_promised || d[0].last < stamp_last)
+#define BEHIND_STAMP (d[0].current_term < stamp_current_term || d[0].last < stamp_last)
 #endif
 
 /* R10: a database that is behind its stamp is damaged, and gives up its state. */
@@ -361,7 +361,7 @@ inline restart() {
 #ifndef NO_NEW_DISK_ID
 		damaged = true;
 #endif
-		d[0].promised = 1;
+		d[0].current_term = 1;
 		d[0].last = 0
 	:: else
 	fi;
@@ -381,7 +381,7 @@ end:	do
 		write_stamp();
 #endif
 		if
-		:: pending == PROMISE -> send_promise(pending_for)
+		:: pending == GRANT -> send_vote(pending_for)
 		:: pending == BEGIN -> send_begin(pending_for)
 		:: pending == ACK -> send_ack(pending_for)
 		fi;
@@ -390,8 +390,8 @@ end:	do
 	}
 	/* The power fails, and the database keeps all, loses its last commit, or loses more. */
 	:: d_step { !damaged -> restart() }
-	:: d_step { !damaged -> d[0].promised = stamp_promised; d[0].last = stamp_last; restart() }
-	:: d_step { d[0].promised > TERM(d[0].last) -> d[0].promised--; restart() }
+	:: d_step { !damaged -> d[0].current_term = stamp_current_term; d[0].last = stamp_last; restart() }
+	:: d_step { d[0].current_term > TERM(d[0].last) -> d[0].current_term--; restart() }
 	:: d_step { d[0].last > 0 -> d[0].last = 0; restart() }
 	od
 }

@@ -34,7 +34,7 @@ create() {
 		empty_kb=$(peak_kb a)
 }
 
-# The replica also saves its durable index each second, and makes a checkpoint at times.
+# The replica also saves its commit index each second, and makes a checkpoint at times.
 two_syncs_for_each_put() {
 	local began=$SECONDS syncs
 	echo "${pid[a]}" >"$trace/set_event_pid"

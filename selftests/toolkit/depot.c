@@ -316,7 +316,7 @@ void depot_run(int i, unsigned int version)
 static bool serves(const struct rsm *r)
 {
 	return r && rsm_serving(r) && roster_settled(r) &&
-	       r->disk.durable == r->disk.index;
+	       r->disk.commit_index == r->disk.index;
 }
 
 void depot_await(int i)

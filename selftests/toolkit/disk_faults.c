@@ -4,7 +4,7 @@
  * what its clients see. The checkers of this file:
  *
  * - Only a disk that a fault has struck is ever called corrupt, and no replica stops.
- * - No disk returns without an entry or a promise that it has revealed, unless the test has
+ * - No disk returns without an entry or a vote that it has revealed, unless the test has
  *   rolled it back as a whole. No disk loses its vote to a single fault in its stamp.
  * - No term begins without an entry that a majority had.
  * - Each replica votes again without an operator, and the others have named it. The store
@@ -39,7 +39,7 @@ struct mark {
  * @victim: the disk gets damaged
  * @disk_id: its id
  * @end: the end of its log, as last revealed
- * @promised: likewise its promise
+ * @current_term: likewise its vote
  * @had: the newest value of @end, even if the disk was rolled back since
  * @damages: the value of sim_node.damages when the replica last gave up its files
  * @stamp_faults: counts the faults that were aimed at its stamp
@@ -52,7 +52,7 @@ struct known_disk {
 	bool victim;
 	uint64_t disk_id;
 	struct mark end;
-	uint64_t promised;
+	uint64_t current_term;
 	struct mark had;
 	unsigned int damages;
 	unsigned int stamp_faults;
@@ -124,7 +124,7 @@ static void check_term(const struct rsm *r)
 
 static void note_new_disk(struct known_disk *disk, const struct rsm *r)
 {
-	if (disk->promised && !disk->was_damaged &&
+	if (disk->current_term && !disk->was_damaged &&
 	    disk->stamp_faults < STAMP_RECORDS)
 		sim_fail("%s has given up its disk id without a cause",
 			 r->name);
@@ -132,7 +132,7 @@ static void note_new_disk(struct known_disk *disk, const struct rsm *r)
 	disk->disk_id = r->disk.disk_id;
 	disk->end = (struct mark){};
 	disk->had = (struct mark){};
-	disk->promised = 0;
+	disk->current_term = 0;
 	disk->was_damaged = false;
 }
 
@@ -145,11 +145,11 @@ static void observe(struct known_disk *disk, const struct rsm *r)
 	if (is_newer(disk->end, end_of(r)))
 		sim_fail("%s has forgotten the entries after %lu in silence",
 			 r->name, r->disk.index);
-	if (disk->promised > r->disk.promised)
-		sim_fail("%s has forgotten a promise in silence", r->name);
+	if (disk->current_term > r->disk.current_term)
+		sim_fail("%s has forgotten a vote in silence", r->name);
 
 	disk->end = end_of(r);
-	disk->promised = r->disk.promised;
+	disk->current_term = r->disk.current_term;
 	if (is_newer(disk->end, disk->had))
 		disk->had = disk->end;
 	faults->term = MAX(faults->term, r->disk.term);
@@ -388,7 +388,7 @@ static void roll_back(struct sim_node *victim)
 	sim_disk_replace(victim, earlier);
 	sim_count("disks rolled back");
 	disk->end = (struct mark){};
-	disk->promised = 0;
+	disk->current_term = 0;
 	boot_victim_first(victim);
 }
 

@@ -219,7 +219,7 @@ void others_hang_at_next_entry(int i)
 	if (!sim->on_send)
 		sim->on_send = ignore_send;
 
-	/* An idle replica writes its durable index once more. */
+	/* An idle replica writes its commit index once more. */
 	sim_run(2 * TICK_MS + 100);
 	sequencer = await_sequencer();
 	for (k = 0; k < bed->hosts; k++) {

@@ -407,14 +407,14 @@ SIM_SCENARIO(damage, third_replica_decides)
 
 	start_quiet(3);
 	sim_kill(P(2));
-	durable = rsm_durable(host_rsm(1));
+	durable = rsm_commit_index(host_rsm(1));
 	bed->may_fail = H(0)->lies = true;
 	SIM_CHECK(await(start_write(0, 1000)) == -ETIMEDOUT);
 	H(0)->lies = false;
 
 	/* The results agree again, but the states do not. */
 	SIM_CHECK(await(start_write(0, 3000)) == -ETIMEDOUT);
-	SIM_CHECK(rsm_durable(host_rsm(0)) == durable);
+	SIM_CHECK(rsm_commit_index(host_rsm(0)) == durable);
 	SIM_CHECK(strstr(H(1)->errmsg, "n0 is different"));
 	SIM_CHECK(!damage_count(0) && !damage_count(1));
 
@@ -446,7 +446,7 @@ SIM_SCENARIO(damage, disputed_state_is_not_copied)
 /* ---- R17 ---- */
 
 /* The sequencer has an entry that it did not write, and that replica 2 lacks. */
-SIM_SCENARIO(damage, donor_verifies_entries)
+SIM_SCENARIO(damage, sender_verifies_entries)
 {
 	int sequencer;
 
@@ -464,8 +464,8 @@ SIM_SCENARIO(damage, donor_verifies_entries)
 	SIM_CHECK(!damage_count(2));
 }
 
-/* Replica 0 is the only donor, and has a row that it did not write. */
-SIM_SCENARIO(damage, donor_verifies_tables)
+/* Replica 0 is the only sender, and has a row that it did not write. */
+SIM_SCENARIO(damage, sender_verifies_tables)
 {
 	start_quiet(3);
 	stop(2);

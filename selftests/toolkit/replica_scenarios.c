@@ -250,7 +250,7 @@ SIM_SCENARIO(replica, two_wiped_disks_wait)
 	bed_finish();
 }
 
-/* The loser of a recovery dies before it has caught up. */
+/* The loser of an election dies before it has caught up. */
 SIM_SCENARIO(replica, loser_never_returns)
 {
 	leave_old_disk();
@@ -350,7 +350,7 @@ SIM_SCENARIO(replica, all_disks_are_missing)
 	bed_finish();
 }
 
-/* A wiped disk is named in a request, and promises the first term of another store. */
+/* A wiped disk is named in a request, and votes in the first term of another store. */
 SIM_SCENARIO(replica, founder_of_another_store)
 {
 	struct job *job;
@@ -359,7 +359,7 @@ SIM_SCENARIO(replica, founder_of_another_store)
 	host_wipe(1);
 	host_start(1);
 	job = start_admin(STORE_CREATE, "n1", 1000);
-	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk.promised, 5000);
+	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk.current_term, 5000);
 	sim_break(P(1), SIM_AT_SEND, 1);
 	SIM_AWAIT(P(1)->paused, 1000);
 	sim_kill(P(1));
@@ -392,7 +392,7 @@ static void create_with_stuck_founder(void)
 	for (i = 0; i < 3; i++)
 		host_start(i);
 	SIM_AWAIT(host_rsm(0) && host_rsm(0)->disk.roster.size, 5000);
-	/* The first commit is the promise, and the second the term. Each has two syncs. */
+	/* The first commit is the vote, and the second the term. Each has two syncs. */
 	sim_break(P(0), SIM_AT_SYNC, 3);
 	SIM_AWAIT(rsm_serving(host_rsm(1)) && rsm_serving(host_rsm(2)), 5000);
 }
@@ -413,8 +413,8 @@ SIM_SCENARIO(replica, founder_is_replaced)
 	bed_finish();
 }
 
-/* A replica fails or hangs at one of the steps of a recovery, and never returns. */
-static void fail_in_recovery(bool founding)
+/* A replica fails or hangs at one of the steps of an election, and never returns. */
+static void fail_in_election(bool founding)
 {
 	int victim = sim_random(3), i;
 
@@ -434,24 +434,24 @@ static void fail_in_recovery(bool founding)
 	bed_finish();
 }
 
-SIM_SCENARIO(replica, hangs_in_recovery)
+SIM_SCENARIO(replica, hangs_in_election)
 {
-	fail_in_recovery(false);
+	fail_in_election(false);
 }
 
 SIM_SCENARIO(replica, hangs_in_founding)
 {
-	fail_in_recovery(true);
+	fail_in_election(true);
 }
 
 /* Replica 0 begins a term alone. The next term must be higher, though it never knew. */
-SIM_SCENARIO(replica, promise_outlives_process)
+SIM_SCENARIO(replica, vote_outlives_process)
 {
 	bed_start(3, 3);
 	kill_all();
 	host_start(0);
 	host_start(1);
-	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk.promised >> 32 == 2, 5000);
+	SIM_AWAIT(host_rsm(1) && host_rsm(1)->disk.current_term >> 32 == 2, 5000);
 	sim_break(P(1), SIM_AT_RECV, 1);
 	SIM_AWAIT(rsm_serving(host_rsm(0)), 5000);
 	sim_run(100);
@@ -466,16 +466,16 @@ SIM_SCENARIO(replica, promise_outlives_process)
 	bed_finish();
 }
 
-/* A disk that has promised a higher term than the store's has that term closed. */
-SIM_SCENARIO(replica, higher_promise_closes_term)
+/* A disk that has voted in a higher term than the store's has that term closed. */
+SIM_SCENARIO(replica, higher_vote_closes_term)
 {
 	uint64_t term;
 
 	bed_start(3, 3);
 	writes(1);
 	term = host_rsm(2)->disk.term;
-	/* Such a promise comes from a view that the others have not been in. */
-	host_rsm(2)->disk.promised = term + (5ULL << 32);
+	/* Such a vote comes from a view that the others have not been in. */
+	host_rsm(2)->disk.current_term = term + (5ULL << 32);
 	sim_evict(P(2));
 	SIM_AWAIT(host_rsm(0)->disk.term > term + (5ULL << 32), RECOVERY_MS);
 	bed_finish();
@@ -768,7 +768,7 @@ static bool requests_are_confirmed(unsigned int n)
 	if (r->sequencer.nroster_requests < n)
 		return false;
 	for (i = 0; i < 3; i++)
-		if (roster_peer(r, sim_node(i)->name)->agreed <=
+		if (roster_peer(r, sim_node(i)->name)->match_index <=
 		    r->sequencer.roster_requests[n - 1].index)
 			return false;
 	return true;
@@ -1080,12 +1080,12 @@ SIM_SCENARIO(replica, new_disk_waits_for_removal)
 	bed_start(3, 3);
 	writes(2);
 	sim_run(200);
-	durable = rsm_durable(host_rsm(0));
+	durable = rsm_commit_index(host_rsm(0));
 	sim->on_send = hang_at_removal;
 	restart_with_disk(1, 1);
 	SIM_AWAIT(roster_voters(&host_rsm(0)->disk.roster) == 2, RECOVERY_MS);
 	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
-	SIM_CHECK(rsm_durable(host_rsm(0)) == durable);
+	SIM_CHECK(rsm_commit_index(host_rsm(0)) == durable);
 
 	kill_all();
 	sim->on_send = NULL;
@@ -1103,7 +1103,7 @@ SIM_SCENARIO(replica, unlisted_disk_does_not_count)
 	bed_start(3, 3);
 	writes(2);
 	sim_run(200);
-	durable = rsm_durable(host_rsm(0));
+	durable = rsm_commit_index(host_rsm(0));
 	sim_pause(P(2));
 	sim_kill(P(1));
 	sim_run((SILENT_TICKS + 1) * TICK_MS);
@@ -1115,7 +1115,7 @@ SIM_SCENARIO(replica, unlisted_disk_does_not_count)
 	((struct peer *)roster_peer(host_rsm(0), "n2"))->feed.received =
 		UINT64_MAX;
 	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
-	SIM_CHECK(rsm_durable(host_rsm(0)) == durable);
+	SIM_CHECK(rsm_commit_index(host_rsm(0)) == durable);
 
 	/* The view now has two of the names, but only one of the disks. */
 	sim_kill(P(2));
@@ -1304,8 +1304,8 @@ SIM_SCENARIO(replica, lacking_entries_are_copied)
 	host_start(0);
 	SIM_AWAIT(host_rsm(0) && host_rsm(0)->phase == CATCHING_UP, 5000);
 
-	/* The durable index may lag, and the entries that the store has must not be copied. */
-	host_rsm(0)->disk.durable = index - 2;
+	/* The commit index may lag, and the entries that the store has must not be copied. */
+	host_rsm(0)->disk.commit_index = index - 2;
 
 	SIM_AWAIT(host_rsm(0)->install, 5000);
 	sim_break(P(0), SIM_AT_SYNC | SIM_AT_SYNCED, 1 + sim_random(30));
@@ -1315,7 +1315,7 @@ SIM_SCENARIO(replica, lacking_entries_are_copied)
 	expect_copy(0, index);
 }
 
-/* A full transfer to a disk that is merely old loses nothing. */
+/* A snapshot transfer to a disk that is merely old loses nothing. */
 SIM_SCENARIO(replica, old_disk_is_not_copied)
 {
 	uint64_t index;
@@ -1351,7 +1351,7 @@ SIM_SCENARIO(replica, forgotten_entries_are_compacted)
 /* ---- transfers ---- */
 
 /* The winner begins each term with two syncs, while the loser waits for its state. */
-SIM_SCENARIO(replica, slow_donor)
+SIM_SCENARIO(replica, slow_snapshot)
 {
 	leave_old_disk();
 	sim_node(0)->sync_min_ms = sim->seed % 2 ? 4500 : 7500;

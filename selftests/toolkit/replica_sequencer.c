@@ -62,7 +62,7 @@ static void expect_write_within(size_t pad, uint64_t ms)
 		sim_fail("a write has taken %lu ms", sim_ms() - began);
 }
 
-/* No replica may have needed a full transfer, or have been outvoted. */
+/* No replica may have needed a snapshot transfer, or have been outvoted. */
 static void finish_without_transfers(void)
 {
 	int i;
@@ -85,7 +85,7 @@ SIM_SCENARIO(sequencer, candidate_hangs)
 	bed_finish();
 }
 
-/* The others pass replica 1 over while it writes its promise. */
+/* The others pass replica 1 over while it writes its vote. */
 SIM_SCENARIO(sequencer, candidate_has_slow_disk)
 {
 	start_fast(5, 0, 0);
@@ -157,7 +157,7 @@ static void forbid_closed_followers(struct sim_proc *p,
 		sim_fail("a replica follows after its hello");
 }
 
-/* The former sequencer goes on for a while, and its records arrive during the recovery. */
+/* The former sequencer goes on for a while, and its records arrive during the election. */
 SIM_SCENARIO(sequencer, records_arrive_late)
 {
 	int i;
@@ -465,7 +465,7 @@ static void starve(int i)
 	peer_at(0, i)->feed.sent_bytes += 2 * FEED_WINDOW;
 }
 
-/* The loser of a recovery gets the missing entries without a change of the view. */
+/* The loser of an election gets the missing entries without a change of the view. */
 SIM_SCENARIO(sequencer, loser_catches_up)
 {
 	struct kit_addr addr;
@@ -503,7 +503,7 @@ SIM_SCENARIO(sequencer, follower_is_ahead)
 	SIM_CHECK(term_counter(2) == 1 && !rsm_received(host_rsm(2)));
 }
 
-/* Writes go on during a full transfer, which takes longer than the log is to be kept. */
+/* Writes go on during a snapshot transfer, which takes longer than the log is to be kept. */
 SIM_SCENARIO(sequencer, transfer_ends_under_load)
 {
 	int i;
@@ -561,7 +561,7 @@ SIM_SCENARIO(sequencer, snapshot_outlasts_a_stall)
 SIM_SCENARIO(sequencer, snapshot_is_given_up)
 {
 	stop_in_snapshot();
-	SIM_AWAIT(LIST_EMPTY(&host_rsm(0)->donations),
+	SIM_AWAIT(LIST_EMPTY(&host_rsm(0)->snapshots),
 		  (SNAPSHOT_EVICT_TICKS + 5) * TICK_MS);
 	bed_finish();
 }

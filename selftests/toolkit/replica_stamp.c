@@ -15,7 +15,7 @@
 /* A commit synchronizes the write-ahead log, and then the stamp. */
 #define SYNC_OF_LOG 1
 #define SYNC_OF_STAMP 2
-/* After this time, an idle replica has saved its durable index, and writes no more. */
+/* After this time, an idle replica has saved its commit index, and writes no more. */
 #define IDLE_MS (3 * TICK_MS)
 
 static void start_idle(int hosts)
@@ -251,7 +251,7 @@ SIM_SCENARIO(stamp, sync_fails)
 	expect_value(write);
 }
 
-/* Neither a read nor the commit of the durable index pays for a second sync. */
+/* Neither a read nor the commit of the commit index pays for a second sync. */
 SIM_SCENARIO(stamp, one_write_for_each_entry)
 {
 	uint64_t serial;

@@ -193,7 +193,7 @@ SIM_SCENARIO(space, burst)
 }
 
 /* A replica that has missed much of a full store receives all of it, beside its own. */
-SIM_SCENARIO(space, full_transfer_fits)
+SIM_SCENARIO(space, snapshot_transfer_fits)
 {
 	int round;
 
@@ -222,7 +222,7 @@ static struct sim_node *log_surplus_call(enum depot_command command,
 		sim_run(1500);
 	}
 
-	/* An idle replica writes its durable index once more. */
+	/* An idle replica writes its commit index once more. */
 	sim_run(2 * TICK_MS);
 
 	while (!rsm_sequencer(H(sequencer)->rsm))
@@ -467,18 +467,18 @@ SIM_SCENARIO(space, disks_fill_during_an_outage)
 	SIM_CHECK(depot_read()->bytes == ITEM);
 }
 
-static bool somebody_donates(void)
+static bool somebody_sends_snapshot(void)
 {
 	int i;
 
 	for (i = 0; i < 3; i++)
-		if (!LIST_EMPTY(&H(i)->rsm->donations))
+		if (!LIST_EMPTY(&H(i)->rsm->snapshots))
 			return true;
 	return false;
 }
 
-/* A donor cannot empty its write-ahead log, through which more than its disk holds passes. */
-SIM_SCENARIO(space, donor_outlasts_a_slow_transfer)
+/* A sender cannot empty its write-ahead log, through which more than its disk holds passes. */
+SIM_SCENARIO(space, sender_outlasts_a_slow_transfer)
 {
 	int i;
 
@@ -494,7 +494,7 @@ SIM_SCENARIO(space, donor_outlasts_a_slow_transfer)
 	forbid_failed_commits();
 
 	depot_run(3, 1);
-	SIM_AWAIT(somebody_donates(), DEPOT_WAIT_MS);
+	SIM_AWAIT(somebody_sends_snapshot(), DEPOT_WAIT_MS);
 	sim_pause(H(3)->proc);
 	for (i = 0; i < 40; i++)
 		SIM_CHECK(!depot_call(DEPOT_TOUCH, 100 * KB));

@@ -470,7 +470,7 @@ uint64_t kv_position_of_entry(struct kv *kv, uint64_t index)
 	if (index >= kv->last_entry)
 		return kv->last;
 
-	if (index >= kv->durable_index)
+	if (index >= kv->commit_index)
 		low = MAX(low, kv->durable_position);
 	return search(kv, low, kv->last, entry_of, index);
 }
@@ -490,11 +490,11 @@ int64_t kv_revision_at(struct kv *kv, uint64_t position)
 
 uint64_t kv_durable_position(struct kv *kv)
 {
-	uint64_t index = rsm_durable(kv->rsm);
+	uint64_t index = rsm_commit_index(kv->rsm);
 
-	if (index > kv->durable_index) {
+	if (index > kv->commit_index) {
 		kv->durable_position = kv_position_of_entry(kv, index);
-		kv->durable_index = index;
+		kv->commit_index = index;
 	}
 
 	/* The replica that proposed a purge may have known more than this one does. */
@@ -537,6 +537,6 @@ void kv_history_load(struct kv *kv)
 	}
 	kv->revision = MAX(kv->revision, kv->renumbered);
 
-	kv->durable_index = 0;
+	kv->commit_index = 0;
 	kv->durable_position = h->floor;
 }

@@ -181,8 +181,8 @@ struct kv_count {
  * @live_keys: the number of keys
  * @live_bytes: what their current changes occupy
  * @history_bytes: what all other changes occupy
- * @durable_index: a durable index of the log
- * @durable_position: the position that belongs to @durable_index
+ * @commit_index: the commit index, as last seen
+ * @durable_position: the position that belongs to @commit_index
  * @value: the last value that was read
  * @count: the count that is running
  * @history: the bounds of the history
@@ -212,7 +212,7 @@ struct kv {
 	uint64_t live_keys;
 	uint64_t live_bytes;
 	uint64_t history_bytes;
-	uint64_t durable_index;
+	uint64_t commit_index;
 	uint64_t durable_position;
 	struct wbuf value;
 	struct kv_count count;

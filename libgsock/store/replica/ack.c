@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * Acknowledgments between replicas (R9 in toolkit.rst), and what follows from them: the
- * durable index, the replacement of disks, the compaction of the log, and the eviction of
+ * commit index, the replacement of disks, the compaction of the log, and the eviction of
  * a replica that hangs. Calls do not wait for any of this.
  *
  * An ACK goes from each replica to each other one, with the last index that its
@@ -31,7 +31,7 @@ void ack_serve(struct rsm *r)
 	for_each_peer(p, r) {
 		p->serving = false;
 		p->differs = false;
-		p->agreed = 0;
+		p->match_index = 0;
 		p->silent_ticks = 0;
 		memset(p->claims, 0, sizeof(p->claims));
 	}
@@ -46,10 +46,10 @@ void ack_serve(struct rsm *r)
 
 static int put_ack(struct rsm *r, struct wbuf *b)
 {
-	uint64_t durable_hash;
+	uint64_t commit_hash;
 	int err;
 
-	err = log_hash(r, r->disk.durable, &durable_hash);
+	err = log_hash(r, r->disk.commit_index, &commit_hash);
 	if (err)
 		return err;
 
@@ -58,8 +58,8 @@ static int put_ack(struct rsm *r, struct wbuf *b)
 	put_num(b, r->disk.term, 8);
 	put_num(b, r->disk.index, 8);
 	put_num(b, r->disk.hash, 8);
-	put_num(b, r->disk.durable, 8);
-	put_num(b, durable_hash, 8);
+	put_num(b, r->disk.commit_index, 8);
+	put_num(b, commit_hash, 8);
 	put_num(b, r->poll_ticks > 0, 1);
 	put_num(b, r->scrub.demand == SCRUB_PASSED, 1);
 	damage_record_put(b, r);
@@ -129,10 +129,10 @@ static int send_ack_to_all(struct rsm *r)
 static int acknowledge(struct rsm *r)
 {
 	struct peer *self = &r->peers[r->rank];
-	bool has_committed = self->agreed != r->disk.index;
+	bool has_committed = self->match_index != r->disk.index;
 
 	self->acked = r->disk.index;
-	self->agreed = r->disk.index;
+	self->match_index = r->disk.index;
 	if (r->must_ack)
 		return send_ack_to_all(r);
 	if (!has_committed)
@@ -161,23 +161,23 @@ static int compare_state(struct rsm *r, struct peer *p, uint64_t index,
 
 	p->differs = hash != own_hash;
 	if (!p->differs)
-		p->agreed = index;
+		p->match_index = index;
 	return 0;
 }
 
-int ack_learn_durable(struct rsm *r, uint64_t index, uint64_t hash)
+int ack_learn_commit_index(struct rsm *r, uint64_t index, uint64_t hash)
 {
 	uint64_t own_hash;
 	int err;
 
-	if (index <= r->disk.durable || !hash)
+	if (index <= r->disk.commit_index || !hash)
 		return 0;
 	err = log_hash(r, index, &own_hash);
 	if (err || !own_hash)
 		return err;
 
 	if (hash == own_hash) {
-		r->disk.durable = index;
+		r->disk.commit_index = index;
 		return 0;
 	}
 
@@ -198,7 +198,8 @@ static int check_claim(struct rsm *r, struct peer *p, struct claim *claim)
 	err = compare_state(r, p, checked.index, checked.hash);
 	if (err)
 		return err;
-	return ack_learn_durable(r, checked.durable, checked.durable_hash);
+	return ack_learn_commit_index(r, checked.commit_index,
+				      checked.commit_hash);
 }
 
 static int check_claims(struct rsm *r)
@@ -231,12 +232,12 @@ int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 
 	claim.index = get_num(&msg, 8);
 	claim.hash = get_num(&msg, 8);
-	claim.durable = get_num(&msg, 8);
-	claim.durable_hash = get_num(&msg, 8);
+	claim.commit_index = get_num(&msg, 8);
+	claim.commit_hash = get_num(&msg, 8);
 	polled = get_num(&msg, 1);
 	scrubbed = get_num(&msg, 1);
 	record = damage_record_get(&msg);
-	if (!rbuf_done(&msg) || !disk_id || claim.durable > claim.index)
+	if (!rbuf_done(&msg) || !disk_id || claim.commit_index > claim.index)
 		return 0;
 
 	/* Only an ACK of the open term says that the sender has our entries (R9). */
@@ -276,61 +277,61 @@ static bool all_names_serve(const struct rsm *r)
 	return true;
 }
 
-/* Return how many of the @n indexes in @acked have reached @index. */
-static int count_acks(const uint64_t *acked, int n, uint64_t index)
+/* Return how many of the @n indexes in @matches have reached @index. */
+static int count_matches(const uint64_t *matches, int n, uint64_t index)
 {
 	int i, count = 0;
 
 	for (i = 0; i < n; i++)
-		if (acked[i] >= index)
+		if (matches[i] >= index)
 			count++;
 	return count;
 }
 
 /*
- * Raise the durable index to the highest that a majority of the voters has
+ * Raise the commit index to the highest that a majority of the voters has
  * acknowledged in this term, with the hash that this replica has. Every later
  * majority includes one of them (R9).
  */
-static void advance_durable(struct rsm *r)
+static void advance_commit_index(struct rsm *r)
 {
 	const struct roster *roster = &r->disk.roster;
 	int i, needed = roster_quorum(roster);
-	uint64_t acked[GSOCK_REPLICAS_MAX];
+	uint64_t matches[GSOCK_REPLICAS_MAX];
 	const struct peer *p;
 
 	/*
 	 * Until all founders have a term, the store could be founded again (R6). Any disk
 	 * with a term prevents that, so a founder may have lost its first one.
 	 */
-	if (!r->disk.durable && !all_names_serve(r))
+	if (!r->disk.commit_index && !all_names_serve(r))
 		return;
 
 	for (i = 0; i < roster->size; i++) {
 		p = roster_voter(r, roster, i);
-		acked[i] = p && p->serving ? p->agreed : 0;
+		matches[i] = p && p->serving ? p->match_index : 0;
 	}
 
 	for (i = 0; i < roster->size; i++)
-		if (acked[i] > r->disk.durable &&
-		    count_acks(acked, roster->size, acked[i]) >= needed)
-			r->disk.durable = acked[i];
+		if (matches[i] > r->disk.commit_index &&
+		    count_matches(matches, roster->size, matches[i]) >= needed)
+			r->disk.commit_index = matches[i];
 }
 
-/* Pass a new durable index to the state machine, and try the polls that wait for it. */
-static int report_durable(struct rsm *r)
+/* Pass a new commit index to the state machine, and try the polls that wait for it. */
+static int report_commit_index(struct rsm *r)
 {
-	if (r->reported >= r->disk.durable)
+	if (r->reported >= r->disk.commit_index)
 		return 0;
 
-	r->reported = r->disk.durable;
+	r->reported = r->disk.commit_index;
 	if (r->ops->durable)
 		r->ops->durable(r->arg, r->reported);
 	return calls_poll(r);
 }
 
-/* Write the durable index to the disk with the commit of this batch. */
-static int save_durable(struct rsm *r)
+/* Write the commit index to the disk with the commit of this batch. */
+static int save_commit_index(struct rsm *r)
 {
 	int err = log_begin(r);
 
@@ -366,7 +367,7 @@ static uint64_t first_to_retain(const struct rsm *r)
 	count = MIN(MAX(count, COMPACT_MIN), COMPACT_MAX);
 	if (entries < r->retain || entries - r->retain < count)
 		return r->first;
-	if (r->first + count > r->disk.durable)
+	if (r->first + count > r->disk.commit_index)
 		return r->first;
 
 	/* Catch up if the entries have come faster than they were deleted. */
@@ -381,7 +382,7 @@ static uint64_t first_to_retain(const struct rsm *r)
 static int propose_compaction(struct rsm *r)
 {
 	/* Only durable entries are deleted. */
-	uint64_t limit = MIN(r->first + COMPACT_MAX, r->disk.durable);
+	uint64_t limit = MIN(r->first + COMPACT_MAX, r->disk.commit_index);
 	uint64_t first, needed;
 	int err;
 
@@ -426,28 +427,28 @@ int ack_settle(struct rsm *r)
 	 * A member may have been taken for a voter because of its name. Also, the
 	 * voters of a roster that was just logged may have left meanwhile.
 	 */
-	err = recover_check_quorum(r);
+	err = term_check_quorum(r);
 	if (err || r->phase != SERVING)
 		return err;
 
-	advance_durable(r);
-	err = report_durable(r);
+	advance_commit_index(r);
+	err = report_commit_index(r);
 	if (err)
 		return err;
 
 	/*
-	 * The replies of a new store count only once a durable index is on the
+	 * The replies of a new store count only once a commit index is on the
 	 * disk (R6), so the first one does not wait for the next tick.
 	 */
-	if (!r->saved_durable && r->disk.durable) {
-		err = save_durable(r);
+	if (!r->saved_commit_index && r->disk.commit_index) {
+		err = save_commit_index(r);
 		if (err)
 			return err;
 	}
 
 	/* A sequencer that was removed from the roster hands over to a voter. */
 	if (rsm_sequencer(r) && !rsm_votes(r) && roster_settled(r))
-		return recover_close(r);
+		return term_close(r);
 
 	err = propose_replacement(r);
 	if (err)
@@ -523,7 +524,7 @@ int ack_tick(struct rsm *r)
 	if (r->poll_ticks)
 		r->poll_ticks--;
 
-	if (r->saved_durable == r->disk.durable)
+	if (r->saved_commit_index == r->disk.commit_index)
 		return 0;
-	return save_durable(r);
+	return save_commit_index(r);
 }

@@ -10,7 +10,7 @@
  * if it has a name but no disk.
  *
  * A replica without an open term is closed, and sends a hello with the
- * summary of its disk (recover.c). To force a store that has lost its majority
+ * summary of its disk (term.c). To force a store that has lost its majority
  * is to continue from one disk under a new store id, whose parent is the old
  * id.
  *
@@ -72,7 +72,7 @@ static void __attribute__((format(printf, 2, 3))) append(char *text,
 
 /* ---- the status ---- */
 
-/* In a recovery, return the member with the most recent disk of this store, or NULL. */
+/* In an election, return the member with the most recent disk of this store, or NULL. */
 static const struct peer *newest_peer(const struct rsm *r)
 {
 	const struct peer *p, *best = NULL;
@@ -126,7 +126,7 @@ static enum replica_state state_of(const struct rsm *r, const struct peer *p)
 	if (p->disk.term)
 		return p->disk.id == best->id ? STATE_WAITING : STATE_FOREIGN;
 
-	/* A founder may have only its promise. */
+	/* A founder may have only its vote. */
 	if (best->term && roster_lists(&best->roster, p->name, p->disk_id))
 		return STATE_WAITING;
 	return STATE_EMPTY;
@@ -315,7 +315,7 @@ void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX])
 		append(reason, "the node has no quorum; see 'gsockctl status'");
 	else if (r->install)
 		append(reason, "%s is receiving the state", r->name);
-	else if (recover_is_joining(r))
+	else if (term_is_joining(r))
 		append(reason,
 		       "%s is joining; if that lasts, see 'gsockctl status'",
 		       r->name);
@@ -667,7 +667,7 @@ static int force(struct rsm *r, const struct request *rq, const char *name,
 	if (origin_refuses_number(r, rq, number))
 		return 0;
 
-	err = recover_force(r, number);
+	err = term_force_store(r, number);
 	if (err)
 		return err;
 
@@ -685,7 +685,7 @@ static void reply_store_exists(struct rsm *r, const struct request *rq,
 	char reason[REASON_MAX];
 
 	/* A first attempt cannot be what has created a store that has served. */
-	if (!same_replicas || (disk->durable && !retry)) {
+	if (!same_replicas || (disk->commit_index && !retry)) {
 		calls_explain(r, rq, STORE_REFUSED,
 			      "store %s exists already, with the replicas %s",
 			      r->store, disk->roster.text);
@@ -767,7 +767,7 @@ static int create(struct rsm *r, const struct request *rq,
 		return 0;
 
 	calls_reply(r, rq, STORE_UNCOUNTED, 0);
-	return recover_found(r, founders);
+	return term_found_store(r, founders);
 }
 
 /* Read or change the origin. Like any change of the roster, this waits for the last. */
@@ -810,7 +810,8 @@ static int set_quota(struct rsm *r, const struct request *rq, const char *text)
 		return 0;
 	}
 
-	if (quota == r->disk.quota && r->disk.durable >= r->space.quota_index) {
+	if (quota == r->disk.quota &&
+	    r->disk.commit_index >= r->space.quota_index) {
 		calls_reply(r, rq, STORE_OK, 0);
 		return 0;
 	}

@@ -67,10 +67,10 @@ static enum store_status result_status(const struct rsm *r,
 	return STORE_OK;
 }
 
-/* Return the durable index if it is known to lie in the current term, or else 0. */
-static uint64_t durable_in_term(const struct rsm *r)
+/* Return the commit index if it is known to lie in the current term, or else 0. */
+static uint64_t commit_index_in_term(const struct rsm *r)
 {
-	return disk_roster_is_durable(&r->disk) ? r->disk.durable : 0;
+	return disk_roster_is_durable(&r->disk) ? r->disk.commit_index : 0;
 }
 
 /* Like calls_reply(), with the @hash of the state at @index. */
@@ -105,7 +105,7 @@ static void queue_reply(struct rsm *r, const struct request *rq,
 	put_num(b, rsm_store(r), 8);
 	put_num(b, r->disk.term, 8);
 	put_num(b, index, 8);
-	put_num(b, durable_in_term(r), 8);
+	put_num(b, commit_index_in_term(r), 8);
 	put_num(b, hash, 8);
 	put_text(b, r->name);
 	if (status == STORE_OMITTED)
@@ -284,7 +284,7 @@ static int try_poll(struct rsm *r, struct poll *poll)
 	if (!ready)
 		return 0;
 
-	calls_reply(r, &poll->request, STORE_OK, r->disk.durable);
+	calls_reply(r, &poll->request, STORE_OK, r->disk.commit_index);
 	drop_poll(r, poll);
 	return calls_flush_if_full(r);
 }
@@ -400,7 +400,7 @@ static int hold_poll(struct rsm *r, const struct request *rq)
 	r->poll_bytes += poll_cost(rq);
 
 	/*
-	 * A poll waits for the durable index, which grows with the ACKs of all
+	 * A poll waits for the commit index, which grows with the ACKs of all
 	 * replicas. Ask them, by an ACK, not to delay theirs (R9).
 	 */
 	if (!r->poll_ticks)
@@ -422,7 +422,7 @@ static void reply_as_voter(struct rsm *r, const struct request *rq,
 			   uint64_t hash)
 {
 	/* Until all founders have a term, the store could be created again (R6). */
-	bool established = r->saved_durable != 0;
+	bool established = r->saved_commit_index != 0;
 
 	/* The client counts the replies of the voters, and waits for the sequencer's. */
 	if (!rsm_votes(r) && !rq->query)
@@ -543,7 +543,7 @@ static int read_call(struct rsm *r, const struct request *rq)
 static bool can_execute(const struct rsm *r, const struct request *rq)
 {
 	/* The others may be about to name an open term that is far ahead of this disk. */
-	if (recover_is_joining(r))
+	if (term_is_joining(r))
 		return false;
 
 	switch (rq->type) {

@@ -502,7 +502,7 @@ int damage_take_report(struct rsm *r, struct peer *p, struct rbuf msg)
 	p->disk.index = index;
 
 	damage_view(r);
-	return recover_check_quorum(r);
+	return term_check_quorum(r);
 }
 
 /* Return whether a majority has scrubbed its disks since it has learned of damage. */

@@ -3,7 +3,7 @@
  * Electing the sequencer of the next term: rules R4 to R6 and R26 of toolkit.rst, after the
  * election of Raft (Ongaro and Ousterhout, 2014). It needs only a majority of the voters.
  *
- * Each closed replica sends its VOTE to all members whenever that changes (recover.c). The
+ * Each closed replica sends its VOTE to all members whenever that changes (term.c). The
  * VOTE has the summary of its disk, and the ballot that it supports: a term, and the
  * candidate for that term's sequencer. A VOTE without a ballot is a hello.
  *
@@ -49,7 +49,7 @@ static bool may_vote(const struct disk *best, const char *name,
 
 	/*
 	 * A disk keeps its disk id when it is forced or founds another store,
-	 * but has promised nothing in this store since (R6).
+	 * but has not voted in this store since (R6).
 	 */
 	if (disk->term && disk->id != best->id)
 		return false;
@@ -235,7 +235,7 @@ static bool waits_for_voters(struct rsm *r, const struct disk *best)
 {
 	/* Even a sole voter must give the others the time to name a store that runs (R6). */
 	if (all_voters_said_hello(r, &best->roster))
-		return recover_is_joining(r);
+		return term_is_joining(r);
 	if (must_hear_all(r))
 		return true;
 	if (r->absence_expired || another_has_stopped_waiting(r))
@@ -244,19 +244,19 @@ static bool waits_for_voters(struct rsm *r, const struct disk *best)
 	/* A voter that is left out may have entries that it then has to give up. */
 	if (r->was_current && !fast_voter_is_unheard(r, &best->roster))
 		return false;
-	recover_wait_for_absent(r, r->was_current ? FAILOVER_MS : ABSENT_MS);
+	term_wait_for_absent(r, r->was_current ? FAILOVER_MS : ABSENT_MS);
 	return true;
 }
 
 /* ---- the voter ---- */
 
-/* A promise must survive a power failure before anybody relies on it (R4). */
-static int save_promise(struct rsm *r, uint64_t term)
+/* A vote must survive a power failure before anybody relies on it (R4). */
+static int save_vote(struct rsm *r, uint64_t term)
 {
 	uint64_t began_at = kit_now(r->loop);
 	int err;
 
-	r->disk.promised = term;
+	r->disk.current_term = term;
 	err = log_begin(r);
 	if (err)
 		return err;
@@ -277,8 +277,8 @@ static bool is_acceptable(const struct rsm *r, const struct peer *p)
 	if (!p->hello || !kit_addr_equal(p->ballot.candidate, p->addr))
 		return false;
 
-	/* A disk promises each term at most once, and so to one candidate (R4). */
-	if (term <= r->disk.promised || term <= r->election.ballot.term)
+	/* A disk votes at most once in each term, and so for one candidate (R4). */
+	if (term <= r->disk.current_term || term <= r->election.ballot.term)
 		return false;
 
 	if (must_hear_all(r) &&
@@ -292,7 +292,7 @@ static bool is_acceptable(const struct rsm *r, const struct peer *p)
 }
 
 /* Support the highest ballot that is acceptable, if there is one. */
-static int support_candidate(struct rsm *r)
+static int grant_vote(struct rsm *r)
 {
 	const struct peer *p, *chosen = NULL;
 	int err;
@@ -307,7 +307,7 @@ static int support_candidate(struct rsm *r)
 		return 0;
 
 	if (may_vote(&chosen->disk, r->name, &r->disk)) {
-		err = save_promise(r, chosen->ballot.term);
+		err = save_vote(r, chosen->ballot.term);
 		if (err)
 			return err;
 	}
@@ -315,7 +315,7 @@ static int support_candidate(struct rsm *r)
 	/* The candidate's time for its next step begins now. */
 	kit_timer_stop(r->loop, &r->election.timer);
 	r->election.ballot = chosen->ballot;
-	return recover_send_vote(r, NULL);
+	return term_send_vote(r, NULL);
 }
 
 static void election_timer(struct kit_timer *timer)
@@ -346,7 +346,7 @@ static int await_step(struct rsm *r, const struct peer *due)
 	kit_timer_start(r->loop, &e->timer, ms << e->backoff);
 
 	/* It may still be waiting for absent voters, which this VOTE ends. */
-	return due->ballot.term ? 0 : recover_send_vote(r, due);
+	return due->ballot.term ? 0 : term_send_vote(r, due);
 }
 
 /* ---- the candidate ---- */
@@ -370,13 +370,14 @@ static uint64_t highest_rival_term(const struct rsm *r)
 				ballot_equal(&p->ballot, &r->election.ballot);
 
 		if (p->hello && !supports)
-			term = MAX(term, MAX(p->disk.promised, p->ballot.term));
+			term = MAX(term,
+				   MAX(p->disk.current_term, p->ballot.term));
 	}
 	return term;
 }
 
 /*
- * Stand for a term above all others, unless this replica does so already. It promises
+ * Stand for a term above all others, unless this replica does so already. It votes in
  * nothing yet. Otherwise a slow replica, which stands because of hellos that are long out of
  * date, would have to refuse the term that the others have begun meanwhile (R4).
  */
@@ -388,32 +389,32 @@ static int stand(struct rsm *r)
 	if (stands(r) && ballot->term > above)
 		return 0;
 
-	above = MAX(above, MAX(r->disk.promised, ballot->term));
+	above = MAX(above, MAX(r->disk.current_term, ballot->term));
 	ballot->term = term_after(above, kit_random(r->loop));
 	ballot->candidate = rsm_self(r)->addr;
-	return recover_send_vote(r, NULL);
+	return term_send_vote(r, NULL);
 }
 
-/* A majority supports this replica's candidacy. Promise its term, and then begin it. */
+/* A majority supports this replica's candidacy. Vote in its term, and then begin it. */
 static int win(struct rsm *r)
 {
 	uint64_t term = r->election.ballot.term;
 	int err;
 
 	/*
-	 * Its own promise returns behind all that has arrived during the commit. So a
+	 * Its own vote returns behind all that has arrived during the commit. So a
 	 * candidate whose disk is slow learns that it was passed over, and logs no
 	 * entry that it would have to give up.
 	 */
-	if (rsm_self(r)->disk.promised == term)
-		return recover_begin(r);
-	if (r->disk.promised >= term)
+	if (rsm_self(r)->disk.current_term == term)
+		return term_begin(r);
+	if (r->disk.current_term >= term)
 		return 0;
 
-	err = save_promise(r, term);
+	err = save_vote(r, term);
 	if (err)
 		return err;
-	return recover_send_vote(r, NULL);
+	return term_send_vote(r, NULL);
 }
 
 /* ---- steps ---- */
@@ -423,7 +424,7 @@ int election_step(struct rsm *r)
 	const struct peer *due;
 	int err;
 
-	err = support_candidate(r);
+	err = grant_vote(r);
 	if (err)
 		return err;
 	if (stands(r) && has_majority(r, &r->disk, &r->election.ballot))

@@ -326,7 +326,7 @@ static int count_suspicions(struct rsm *r)
 		return 0;
 
 	warn_of_failover(r);
-	return recover_close(r);
+	return term_close(r);
 }
 
 void failover_end_term(struct rsm *r)

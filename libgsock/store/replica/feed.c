@@ -103,7 +103,7 @@ static int begin_snapshot(struct rsm *r, struct peer *p)
 	p->feed.index = r->disk.index;
 	p->feed.got_snapshot = true;
 
-	err = donate_start(r, p, &summary);
+	err = snapshot_start(r, p, &summary);
 	if (!err)
 		err = put_record(r, p, RECORD_SNAPSHOT,
 				 rbuf_of(summary.data, summary.len));
@@ -111,12 +111,12 @@ static int begin_snapshot(struct rsm *r, struct peer *p)
 	return err;
 }
 
-static int send_chunk(struct rsm *r, struct peer *p, struct donation *d)
+static int send_chunk(struct rsm *r, struct peer *p, struct snapshot *snap)
 {
 	struct rbuf chunk;
 	int err;
 
-	err = donate_next_chunk(d, &chunk);
+	err = snapshot_next_chunk(snap, &chunk);
 	if (err)
 		return err;
 
@@ -128,7 +128,7 @@ static int send_chunk(struct rsm *r, struct peer *p, struct donation *d)
 /* The window also bounds the time for which a snapshot keeps the sequencer from the calls. */
 static int send_snapshot(struct rsm *r, struct peer *p)
 {
-	struct donation *d;
+	struct snapshot *snap;
 	int err = 0;
 
 	/* A copy of a disputed state would give it a majority by chance (R16). */
@@ -137,20 +137,20 @@ static int send_snapshot(struct rsm *r, struct peer *p)
 
 	while (!err && p->feed.state == FEED_SNAPSHOT &&
 	       window_is_open(&p->feed)) {
-		d = donate_find(r, p);
-		err = d ? send_chunk(r, p, d) : begin_snapshot(r, p);
+		snap = snapshot_find(r, p);
+		err = snap ? send_chunk(r, p, snap) : begin_snapshot(r, p);
 	}
 	return err;
 }
 
 /* ---- the log ---- */
 
-/* Append the entry in @row, with the last durable index up to it, and the hash there. */
+/* Append the entry in @row, with the commit index capped at its index, and the hash there. */
 static int put_entry(struct rsm *r, struct peer *p, sqlite3_stmt *row)
 {
 	struct rbuf data = db_blob(row, sqlite3_column_count(row) - 1);
 	uint64_t index = sqlite3_column_int64(row, LOG_INDEX);
-	uint64_t durable = MIN(index, r->disk.durable);
+	uint64_t commit_index = MIN(index, r->disk.commit_index);
 	uint64_t hash = sqlite3_column_int64(row, LOG_HASH);
 	struct wbuf *b = message_for(r, p);
 	int column, err;
@@ -159,15 +159,15 @@ static int put_entry(struct rsm *r, struct peer *p, sqlite3_stmt *row)
 		return rsm_nomem(r);
 	/* Damage must not spread (R17). */
 	err = log_verify_entry(&r->db, row);
-	if (!err && durable != index)
-		err = log_hash(r, durable, &hash);
+	if (!err && commit_index != index)
+		err = log_hash(r, commit_index, &hash);
 	if (!err)
 		err = begin_record(r, p, RECORD_ENTRY, 0,
 				   8 * (2 + LOG_HASH) + data.len);
 	if (err)
 		return err;
 
-	put_num(b, durable, 8);
+	put_num(b, commit_index, 8);
 	put_num(b, hash, 8);
 	for (column = 0; column < LOG_HASH; column++)
 		put_num(b, sqlite3_column_int64(row, column), 8);
@@ -436,7 +436,7 @@ int feed_send(struct rsm *r)
 	struct peer *p;
 	int err;
 
-	donate_prune(r);
+	snapshot_prune(r);
 
 	for_each_peer(p, r) {
 		err = send_to(r, p);
@@ -457,7 +457,7 @@ void feed_take_follow(struct rsm *r, struct peer *p, struct rbuf msg)
 	if (!rbuf_done(&msg) || !disk_id)
 		return;
 
-	/* The request is kept, since this replica may not have read the last promise yet. */
+	/* The request is kept, since this replica may not have read the last vote yet. */
 	p->disk_id = disk_id;
 	p->feed = feed;
 }
@@ -501,7 +501,7 @@ void feed_stop(struct rsm *r)
 	struct peer *p;
 	int rank;
 
-	donate_stop(r);
+	snapshot_stop(r);
 	kit_timer_stop(r->loop, &r->sequencer.deferral);
 	for (rank = 0; rank < PEERS_MAX; rank++)
 		free(r->sequencer.messages[rank].data);

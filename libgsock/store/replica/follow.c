@@ -17,15 +17,15 @@ int follow_start(struct rsm *r)
 	int err;
 
 	if (!sequencer)
-		return recover_close(r);
+		return term_close(r);
 
 	/*
 	 * The disk is about to get entries of this term, and takes part in no earlier one.
-	 * An empty disk stays unused until it commits the promise with its snapshot.
+	 * An empty disk stays unused until it commits the current term with its snapshot.
 	 */
 	if (r->disk.term &&
-	    (r->disk.promised != r->stream.term || r->disk.copied)) {
-		r->disk.promised = r->stream.term;
+	    (r->disk.current_term != r->stream.term || r->disk.copied)) {
+		r->disk.current_term = r->stream.term;
 		r->disk.copied = false;
 		err = log_begin(r);
 		if (!err)
@@ -68,8 +68,8 @@ static int log_without_reply(struct rsm *r, const struct entry *entry)
 static int take_proposal(struct rsm *r, struct rbuf b)
 {
 	struct entry entry = { .term = r->disk.term };
-	uint64_t durable = get_num(&b, 8);
-	uint64_t durable_hash = get_num(&b, 8);
+	uint64_t commit_index = get_num(&b, 8);
+	uint64_t commit_hash = get_num(&b, 8);
 	int err;
 
 	entry.kind = get_num(&b, 1);
@@ -81,7 +81,7 @@ static int take_proposal(struct rsm *r, struct rbuf b)
 		return REJOIN;
 
 	r->dirty = true;
-	err = ack_learn_durable(r, durable, durable_hash);
+	err = ack_learn_commit_index(r, commit_index, commit_hash);
 	if (err)
 		return err;
 	return log_without_reply(r, &entry);
@@ -98,8 +98,8 @@ int follow_execute(struct rsm *r, enum record_kind kind, struct rbuf body,
 /* Log and apply an entry of the sequencer's log. */
 static int take_entry(struct rsm *r, struct rbuf b)
 {
-	uint64_t durable = get_num(&b, 8);
-	uint64_t durable_hash = get_num(&b, 8);
+	uint64_t commit_index = get_num(&b, 8);
+	uint64_t commit_hash = get_num(&b, 8);
 	uint64_t index = get_num(&b, 8);
 	struct entry entry;
 	uint64_t own_hash;
@@ -120,13 +120,13 @@ static int take_entry(struct rsm *r, struct rbuf b)
 	r->stream.live = false;
 	r->dirty = true;
 	err = log_without_reply(r, &entry);
-	if (err || durable <= r->disk.durable)
+	if (err || commit_index <= r->disk.commit_index)
 		return err;
 
 	/* If the entries have led to another state here, the ACKs will settle it (R16). */
-	err = log_hash(r, durable, &own_hash);
-	if (own_hash && own_hash == durable_hash)
-		r->disk.durable = durable;
+	err = log_hash(r, commit_index, &own_hash);
+	if (own_hash && own_hash == commit_hash)
+		r->disk.commit_index = commit_index;
 	return err;
 }
 

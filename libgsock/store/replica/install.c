@@ -2,7 +2,7 @@
 /*
  * Installing the sequencer's snapshot, as with InstallSnapshot in Raft: rules R12 and R25 of
  * toolkit.rst. The summary of the sequencer's disk comes first, and then the rows of all
- * tables, in chunks (donate.c).
+ * tables, in chunks (snapshot.c).
  *
  * One transaction replaces the whole state, so a broken transfer changes nothing. Until
  * it is committed, rsm.disk describes the former state, and nothing else may use the
@@ -11,12 +11,12 @@
 #include "replica/replica.h"
 
 /**
- * struct install - a transfer to this replica
+ * struct install - a snapshot that this replica receives
  * @bytes: the bytes read so far
  * @input: what was read, from the start of a frame
  * @disk: the sequencer's disk
  * @sums: the sums of its tables
- * @durable_term: the term of this disk's entry at its durable index
+ * @commit_term: the term of this disk's entry at its commit index
  * @table: the number of the table for which @insert was prepared
  * @insert: inserts a row, or is NULL
  */
@@ -25,7 +25,7 @@ struct install {
 	struct wbuf input;
 	struct disk disk;
 	struct sums sums;
-	uint64_t durable_term;
+	uint64_t commit_term;
 	unsigned int table;
 	sqlite3_stmt *insert;
 };
@@ -72,7 +72,7 @@ static int accept_state(struct rsm *r, struct install *in)
 	int err;
 
 	/* protect_entries() needs this term, and its table is about to be emptied. */
-	err = log_past_term(r, r->disk.durable, &in->durable_term);
+	err = log_past_term(r, r->disk.commit_index, &in->commit_term);
 	if (err)
 		return err;
 
@@ -188,7 +188,7 @@ static int bind_value(sqlite3_stmt *stmt, int i, struct rbuf *b)
 	return sqlite3_bind_null(stmt, i);
 }
 
-/* Insert the next row of a full transfer. */
+/* Insert the next row of a snapshot. */
 static int take_row(struct rsm *r, struct install *in, struct rbuf b)
 {
 	unsigned int table = get_num(&b, 1);
@@ -247,7 +247,7 @@ static int state_includes(struct rsm *r, const struct install *in,
 }
 
 /*
- * A full transfer is about to replace this disk, which @r->disk still describes. No entry
+ * A snapshot is about to replace this disk, which @r->disk still describes. No entry
  * may be lost in silence (R12). Logs that share an entry agree up to it, so it suffices
  * to look for the last one.
  */
@@ -262,7 +262,8 @@ static int protect_entries(struct rsm *r, const struct install *in)
 		return err;
 
 	/* A crash can leave entries that no majority had, and needs no operator. */
-	err = state_includes(r, in, own->durable, in->durable_term, &included);
+	err = state_includes(r, in, own->commit_index, in->commit_term,
+			     &included);
 	if (err)
 		return err;
 	if (included)
@@ -278,7 +279,7 @@ static int protect_entries(struct rsm *r, const struct install *in)
 			r->db.path, r->store, r->name);
 }
 
-/* Check that the rows of a full transfer add up to the sums of the sequencer (R17). */
+/* Check that the rows of a snapshot add up to the sums of the sequencer (R17). */
 static int verify_rows(struct rsm *r, const struct install *in)
 {
 	unsigned int n;
@@ -297,7 +298,7 @@ static int verify_rows(struct rsm *r, const struct install *in)
 /* Take over the sequencer's summary, and commit it with the rows that were received. */
 static int commit_state(struct rsm *r, struct install *in)
 {
-	uint64_t own_durable = r->disk.durable;
+	uint64_t own_commit_index = r->disk.commit_index;
 	int err;
 
 	err = sums_check_tracking(r);
@@ -314,8 +315,8 @@ static int commit_state(struct rsm *r, struct install *in)
 	/* The disk keeps its own id (R11), and what it knows to be durable. */
 	in->disk.disk_id = r->disk.disk_id;
 	r->disk = in->disk;
-	if (r->disk.durable < own_durable)
-		r->disk.durable = own_durable;
+	if (r->disk.commit_index < own_commit_index)
+		r->disk.commit_index = own_commit_index;
 	err = log_save(r);
 	if (err)
 		return err;

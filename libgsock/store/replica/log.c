@@ -3,8 +3,8 @@
  * The replica's database: its summary, its log, and the application of entries.
  *
  * The summary (struct disk) has the ids of this database and of its store, the
- * highest term that the replica has promised, the end of the log, and the
- * roster, which lists the disks that vote. Entries up to its durable index are
+ * highest term in which the replica has voted, the end of the log, and the
+ * roster, which lists the disks that vote. Entries up to its commit index are
  * known to be on a majority of those. The rules R1 to R28 are in toolkit.rst.
  *
  * The stamp (stamp.c) is a small file beside the database that reveals whether it
@@ -67,11 +67,11 @@ void disk_put(struct wbuf *b, const struct disk *disk)
 	put_num(b, disk->disk_id, 8);
 	put_num(b, disk->id, 8);
 	put_num(b, disk->parent, 8);
-	put_num(b, disk->promised, 8);
+	put_num(b, disk->current_term, 8);
 	put_num(b, disk->term, 8);
 	put_num(b, disk->index, 8);
 	put_num(b, disk->hash, 8);
-	put_num(b, disk->durable, 8);
+	put_num(b, disk->commit_index, 8);
 	put_num(b, disk->roster_index, 8);
 	put_num(b, store_version_number(disk->version), 4);
 	put_num(b, disk->quota, 8);
@@ -84,11 +84,11 @@ void disk_get(struct rbuf *b, struct disk *disk)
 	disk->disk_id = get_num(b, 8);
 	disk->id = get_num(b, 8);
 	disk->parent = get_num(b, 8);
-	disk->promised = get_num(b, 8);
+	disk->current_term = get_num(b, 8);
 	disk->term = get_num(b, 8);
 	disk->index = get_num(b, 8);
 	disk->hash = get_num(b, 8);
-	disk->durable = get_num(b, 8);
+	disk->commit_index = get_num(b, 8);
 	disk->roster_index = get_num(b, 8);
 	disk->version = store_version_of(get_num(b, 4));
 	disk->quota = get_num(b, 8);
@@ -243,7 +243,7 @@ int log_save(struct rsm *r)
 	}
 
 	r->local_sums_changed = false;
-	r->saved_durable = d->durable;
+	r->saved_commit_index = d->commit_index;
 	err = db_exec(
 		&r->db,
 		"REPLACE INTO replica (rowid, type, store, name, fenced,"
@@ -251,7 +251,7 @@ int log_save(struct rsm *r)
 		" copied, disk_id, version, quota, local_sums)"
 		" VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
 		"tttnnnnnbnnnnb", r->ops->type, r->store, r->name, d->id,
-		d->parent, d->promised, d->durable, d->roster_index,
+		d->parent, d->current_term, d->commit_index, d->roster_index,
 		rbuf_of(roster.data, roster.len), (uint64_t)d->copied,
 		d->disk_id, store_version_number(d->version), d->quota,
 		rbuf_of(sums.data, sums.len));
@@ -579,7 +579,7 @@ static int check_owner(struct rsm *r, sqlite3_stmt *row)
 	const char *name = column_text(row, COLUMN_NAME);
 	bool same_type = !strcmp(type, r->ops->type);
 	bool same_names = !strcmp(store, r->store) && !strcmp(name, r->name);
-	bool unused = !r->disk.promised;
+	bool unused = !r->disk.current_term;
 
 	/* An unused disk may change its names, which may have been mistyped. */
 	if (same_type && (same_names || unused))
@@ -604,8 +604,8 @@ static int parse_summary(struct rsm *r, sqlite3_stmt *row)
 
 	d->id = sqlite3_column_int64(row, COLUMN_ID);
 	d->parent = sqlite3_column_int64(row, COLUMN_PARENT);
-	d->promised = sqlite3_column_int64(row, COLUMN_PROMISED);
-	d->durable = sqlite3_column_int64(row, COLUMN_DURABLE);
+	d->current_term = sqlite3_column_int64(row, COLUMN_PROMISED);
+	d->commit_index = sqlite3_column_int64(row, COLUMN_DURABLE);
 	d->roster_index = sqlite3_column_int64(row, COLUMN_ROSTER_INDEX);
 	d->copied = sqlite3_column_int64(row, COLUMN_COPIED);
 	d->disk_id = sqlite3_column_int64(row, COLUMN_DISK_ID);
@@ -689,7 +689,7 @@ static int measure_log(struct rsm *r)
 
 static bool disk_is_consistent(const struct disk *d)
 {
-	if (d->term > d->promised || d->durable > d->index)
+	if (d->term > d->current_term || d->commit_index > d->index)
 		return false;
 
 	/* A disk gets its store id, its first entry and its roster in one commit. */
@@ -732,7 +732,7 @@ static int read_disk(struct rsm *r)
 	/* An empty log will begin at index 1. */
 	if (!r->first)
 		r->first = 1;
-	r->saved_durable = d->durable;
+	r->saved_commit_index = d->commit_index;
 	r->space.quota_index = d->index;
 
 	/* No entry has recorded the sums of the rows with which a database begins. */
@@ -801,7 +801,7 @@ static int check_stamp(struct rsm *r)
 	const struct disk stamped = { .term = r->stamp.term,
 				      .index = r->stamp.index };
 
-	if (r->stamp.promised > r->disk.promised ||
+	if (r->stamp.current_term > r->disk.current_term ||
 	    disk_newer(&stamped, &r->disk))
 		return kit_fail(r->loop, -EUCLEAN,
 				"%s has lost commits: it or its -wal file was "
@@ -948,9 +948,9 @@ static void choose_disk_id(struct rsm *r)
 	struct disk *d = &r->disk;
 	bool is_original = r->stamp.identity == r->stamp_identity &&
 			   r->stamp.disk_id == d->disk_id;
-	bool is_copy = d->promised && !is_original;
+	bool is_copy = d->current_term && !is_original;
 
-	if (is_copy || !d->promised)
+	if (is_copy || !d->current_term)
 		d->disk_id = kit_random(r->loop) | 1;
 	if (is_copy)
 		d->copied = true;

@@ -60,7 +60,7 @@
 
 /*
  * Return a term above @term. Its random half keeps two logs from sharing a term, even
- * if a disk has forgotten its promise (R4).
+ * if a disk has forgotten its vote (R4).
  */
 static inline uint64_t term_after(uint64_t term, uint64_t random)
 {
@@ -98,16 +98,16 @@ struct roster {
 
 /**
  * struct disk - the summary of a database; an empty one has only @disk_id
- * @disk_id: the random id of this database, which is never 0; a transfer keeps it
+ * @disk_id: the random id of this database, which is never 0; no snapshot changes it
  * @id: the random id of the store. Clients see the id of the origin instead, which
  *	differs once the store has been renumbered without force.
  * @parent: the id from which this one was forced
- * @promised: the highest term that the replica has promised. A term has a counter in
- *	its upper half, and a random number in its lower half.
+ * @current_term: the highest term in which the replica has voted or followed. A term has
+ *	a counter in its upper half, and a random number in its lower half.
  * @term: the term of the last entry
  * @index: the index of the last entry
  * @hash: the checksum of that entry, which stands for the whole state (R14)
- * @durable: the entries up to this index are on the disks of a majority
+ * @commit_index: the entries up to this index are on the disks of a majority
  * @roster_index: the index of the last ENTRY_ROSTER
  * @version: the version of the store after the last entry, and so of the tables
  * @quota: the limit for the size of the state, or 0
@@ -120,11 +120,11 @@ struct disk {
 	uint64_t disk_id;
 	uint64_t id;
 	uint64_t parent;
-	uint64_t promised;
+	uint64_t current_term;
 	uint64_t term;
 	uint64_t index;
 	uint64_t hash;
-	uint64_t durable;
+	uint64_t commit_index;
 	uint64_t roster_index;
 	struct store_version version;
 	uint64_t quota;
@@ -149,7 +149,7 @@ struct damage_record {
  * @disk_id: as in struct disk, after a commit
  * @id: likewise
  * @parent: likewise
- * @promised: likewise
+ * @current_term: likewise
  * @term: likewise
  * @index: likewise
  * @hash: likewise
@@ -163,7 +163,7 @@ struct stamp {
 	uint64_t disk_id;
 	uint64_t id;
 	uint64_t parent;
-	uint64_t promised;
+	uint64_t current_term;
 	uint64_t term;
 	uint64_t index;
 	uint64_t hash;
@@ -591,7 +591,7 @@ struct ballot {
  * @timer: runs while it waits for the replica at @awaited to stand or to begin its term
  * @awaited: that replica
  * @backoff: how often that time has been doubled
- * @commit_ms: how long the last promise has taken to write
+ * @commit_ms: how long the last vote has taken to write
  */
 struct election {
 	struct ballot ballot;
@@ -605,14 +605,14 @@ struct election {
  * struct claim - what an ACK says about its sender's log
  * @index: its last index, or 0 if there is no claim
  * @hash: the hash at that index
- * @durable: its durable index
- * @durable_hash: the hash at that index
+ * @commit_index: its commit index
+ * @commit_hash: the hash at that index
  */
 struct claim {
 	uint64_t index;
 	uint64_t hash;
-	uint64_t durable;
-	uint64_t durable_hash;
+	uint64_t commit_index;
+	uint64_t commit_hash;
 };
 
 /**
@@ -624,7 +624,7 @@ struct claim {
  * @acked: the index in its last ACK
  * @claims: of its oldest and its newest ACK that this replica has yet to compare
  * @polled: its last ACK says that it holds polls
- * @agreed: the last such index at which its hash was that of this replica
+ * @match_index: the last index of a claim at which its hash was that of this replica
  * @differs: at a later index it was not
  * @scrubbed: its last ACK says that it has passed a scrub since damage was reported
  * @damaged: it has reported damage, and @disk has only the term and index of its stamp
@@ -653,7 +653,7 @@ struct peer {
 	uint64_t acked;
 	struct claim claims[2];
 	bool polled;
-	uint64_t agreed;
+	uint64_t match_index;
 	bool differs;
 	bool scrubbed;
 	bool damaged;
@@ -816,7 +816,7 @@ struct volume {
 };
 
 enum phase {
-	CLOSED, /* has no open term, and takes part in the recovery */
+	CLOSED, /* has no open term, and takes part in the election */
 	CATCHING_UP, /* gets what it lacks of the open term: entries, or a snapshot */
 	SERVING, /* logs and applies the calls of the term of its disk */
 	DAMAGED, /* has closed its database, and waits for its repair */
@@ -856,7 +856,7 @@ struct rsm {
 	struct db db;
 	sqlite3_stmt *sql[SQL_COUNT];
 	struct disk disk; /* includes the open transaction */
-	uint64_t saved_durable; /* disk.durable, as last written */
+	uint64_t saved_commit_index; /* disk.commit_index, as last written */
 	uint64_t first; /* the index of the oldest entry */
 	uint64_t log_bytes; /* in the commands and results of the log */
 	uint64_t batch_bytes; /* likewise in the open transaction, with snapshots */
@@ -895,7 +895,7 @@ struct rsm {
 	enum role role; /* as last reported to ops->changed */
 	char wait_reason[REASON_MAX]; /* likewise */
 
-	/* recover.c and election.c */
+	/* term.c and election.c */
 	struct kit_timer absence; /* ends the wait for absent replicas */
 	bool absence_expired; /* that wait has ended */
 	bool just_joined; /* neither a tick nor a term has followed the first view */
@@ -936,9 +936,9 @@ struct rsm {
 	struct space space;
 	struct volume volume;
 
-	/* donate.c and install.c */
-	LIST_HEAD(, donation) donations;
-	struct install *install; /* the transfer to this replica, or NULL */
+	/* snapshot.c and install.c */
+	LIST_HEAD(, snapshot) snapshots;
+	struct install *install; /* the snapshot being received, or NULL */
 	uint64_t received; /* bytes in the last one that was installed */
 };
 
@@ -965,7 +965,7 @@ static inline bool rsm_term_is_open(const struct rsm *r)
 /* Return whether the last roster entry is on the disks of a majority. */
 static inline bool disk_roster_is_durable(const struct disk *disk)
 {
-	return disk->durable >= disk->roster_index;
+	return disk->commit_index >= disk->roster_index;
 }
 
 /* ---- rsm.c ---- */
@@ -1175,47 +1175,47 @@ int damage_supervise(struct rsm *r);
 /* Return whether a voter has another state, and no majority is known to have this one. */
 bool damage_disputed(const struct rsm *r);
 
-/* ---- recover.c ---- */
+/* ---- term.c ---- */
 
 /* Close the term if it is open, and say hello. */
-int recover_close(struct rsm *r);
+int term_close(struct rsm *r);
 /* Close an open term if the view lacks a majority of the listed disks. */
-int recover_check_quorum(struct rsm *r);
+int term_check_quorum(struct rsm *r);
 /* React to a new view. */
-int recover_view(struct rsm *r);
+int term_take_view(struct rsm *r);
 /* Return whether the replica has no view, or awaits the replies to its first hello. */
-bool recover_is_joining(const struct rsm *r);
+bool term_is_joining(const struct rsm *r);
 /* Send this replica's VOTE to the member @to, or if that is NULL, to all. */
-int recover_send_vote(struct rsm *r, const struct peer *to);
+int term_send_vote(struct rsm *r, const struct peer *to);
 /* Name the open term and its sequencer to @p. */
-int recover_send_term(struct rsm *r, const struct peer *p);
+int term_send_open(struct rsm *r, const struct peer *p);
 /* Return whether the sender of the VOTE @msg, of any version, has missed the open term. */
-bool recover_vote_is_outdated(const struct rsm *r, struct rbuf msg);
+bool term_vote_is_outdated(const struct rsm *r, struct rbuf msg);
 /* Handle STORE_VOTE, STORE_BEGIN and STORE_TERM. @msg follows the head. */
-int recover_take_vote(struct rsm *r, struct peer *p, struct rbuf msg);
-int recover_take_begin(struct rsm *r, const struct peer *p, struct rbuf msg);
-int recover_take_term(struct rsm *r, struct rbuf msg);
+int term_take_vote(struct rsm *r, struct peer *p, struct rbuf msg);
+int term_take_begin(struct rsm *r, const struct peer *p, struct rbuf msg);
+int term_take_open(struct rsm *r, struct rbuf msg);
 /* At the end of a batch, act on the VOTEs that it has brought. */
-int recover_step(struct rsm *r);
+int term_step(struct rsm *r);
 /* Announce and begin the term of this replica's ballot, which has won. */
-int recover_begin(struct rsm *r);
+int term_begin(struct rsm *r);
 /* Have @r->absence_expired set after @ms, unless such a wait has begun already. */
-void recover_wait_for_absent(struct rsm *r, uint64_t ms);
-void recover_timer(struct kit_timer *timer);
-int recover_tick(struct rsm *r);
+void term_wait_for_absent(struct rsm *r, uint64_t ms);
+void term_absence_timer(struct kit_timer *timer);
+int term_tick(struct rsm *r);
 /*
  * Offer this empty disk, until the next view, to found a store. The replicas that
  * @founders names must have said hello; their disks become the voters.
  */
-int recover_found(struct rsm *r, const struct roster *founders);
+int term_found_store(struct rsm *r, const struct roster *founders);
 /* Begin a new store from this disk, whose numbers continue from @number. */
-int recover_force(struct rsm *r, uint64_t number);
+int term_force_store(struct rsm *r, uint64_t number);
 
 /* ---- election.c ---- */
 
 /* Return whether the disks that have said hello suffice for a term. */
 bool election_possible(const struct rsm *r);
-/* As a closed replica, stand, promise or begin a term, if the VOTEs call for that. */
+/* As a closed replica, stand, vote or begin a term, if the VOTEs call for that. */
 int election_step(struct rsm *r);
 /* Forget the hellos and this replica's ballot. */
 void election_reset(struct rsm *r);
@@ -1351,12 +1351,12 @@ int origin_set(struct rsm *r, const struct request *rq, struct rbuf args);
 void ack_serve(struct rsm *r);
 int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg);
 /* Another replica knows that a majority has the state with @hash at @index. */
-int ack_learn_durable(struct rsm *r, uint64_t index, uint64_t hash);
+int ack_learn_commit_index(struct rsm *r, uint64_t index, uint64_t hash);
 /* After a commit, send the ACKs that are due. */
 int ack_committed(struct rsm *r);
-/* After ack_committed(), advance the durable index, replace disks and compact. */
+/* After ack_committed(), advance the commit index, replace disks and compact. */
 int ack_settle(struct rsm *r);
-/* Ask for a heartbeat, evict silent replicas, and save the durable index. */
+/* Ask for a heartbeat, evict silent replicas, and save the commit index. */
 int ack_tick(struct rsm *r);
 void ack_timer(struct kit_timer *timer);
 
@@ -1495,15 +1495,15 @@ void volume_release_reserve(struct rsm *r);
 /* Return whether the file system has room for the reserve file, and for as much again. */
 bool volume_has_room(struct rsm *r);
 
-/* ---- donate.c and install.c ---- */
+/* ---- snapshot.c and install.c ---- */
 
 /* The types of the values in a row are those of SQLite. A frame has at most this size. */
 #define FRAME_MAX (8 << 20)
 
-/* The numbers of the tables in a transfer. Those of the state machine come last. */
+/* The numbers of the tables in a snapshot. Those of the state machine come last. */
 enum { TABLE_LOG, TABLE_TERMS, TABLE_STATE_MACHINE };
 
-/* Return the name of the table with the number @n in a transfer, or NULL. */
+/* Return the name of the table with the number @n in a snapshot, or NULL. */
 static inline const char *rsm_table(const struct rsm *r, unsigned int n)
 {
 	if (n == TABLE_LOG)
@@ -1516,17 +1516,17 @@ static inline const char *rsm_table(const struct rsm *r, unsigned int n)
 }
 
 /* Commit, take a snapshot for the follower @p, and append its @summary. */
-int donate_start(struct rsm *r, const struct peer *p, struct wbuf *summary);
+int snapshot_start(struct rsm *r, const struct peer *p, struct wbuf *summary);
 /* Return the snapshot that is being sent to @p, or NULL. */
-struct donation *donate_find(const struct rsm *r, const struct peer *p);
-/* Get the next @chunk, which is valid until the next call. An empty one frees @d. */
-int donate_next_chunk(struct donation *d, struct rbuf *chunk);
+struct snapshot *snapshot_find(const struct rsm *r, const struct peer *p);
+/* Get the next @chunk, which is valid until the next call. An empty one frees @snap. */
+int snapshot_next_chunk(struct snapshot *snap, struct rbuf *chunk);
 /* Drop the snapshots whose followers have left, or no longer wait for them. */
-void donate_prune(struct rsm *r);
+void snapshot_prune(struct rsm *r);
 /* Drop all snapshots. If the term goes on, their followers get new ones. */
-void donate_stop(struct rsm *r);
-/* Return whether a transfer from this replica reads a snapshot of the database. */
-bool donate_holds_snapshot(const struct rsm *r);
+void snapshot_stop(struct rsm *r);
+/* Return whether this replica holds a snapshot open for a follower. */
+bool snapshot_in_progress(const struct rsm *r);
 /* Handle RECORD_SNAPSHOT, which opens a transaction, and RECORD_CHUNK, which may commit it. */
 int install_start(struct rsm *r, struct rbuf summary);
 int install_take_chunk(struct rsm *r, struct rbuf chunk);

@@ -177,7 +177,7 @@ bool roster_quorum_acked(const struct rsm *r, const struct roster *roster,
 
 	for (i = 0; i < roster->size; i++) {
 		p = roster_voter(r, roster, i);
-		if (peer_live(p) && p->agreed >= index)
+		if (peer_live(p) && p->match_index >= index)
 			live++;
 	}
 	return live >= roster_quorum(roster);

@@ -8,7 +8,7 @@
  * toolkit.rst.
  *
  * Replicas are plain members of their group, and all their messages are
- * unicasts, so that neither a call nor a recovery waits for a minority. All that
+ * unicasts, so that neither a call nor an election waits for a minority. All that
  * is read in one batch shares a commit. A function returns REJOIN, which is no
  * error, to have the socket replaced by a new one.
  */
@@ -156,14 +156,14 @@ static int commit_and_settle(struct rsm *r)
 	if (err)
 		return err;
 
-	/* If the durable index has grown, polls may have results now. */
+	/* If the commit index has grown, polls may have results now. */
 	return calls_flush(r);
 }
 
 void rsm_settle(struct rsm *r, int err)
 {
 	if (!err)
-		err = recover_step(r);
+		err = term_step(r);
 	if (!err)
 		err = sequencer_run(r);
 	if (!err)
@@ -299,11 +299,11 @@ static int take_unicast(struct rsm *r, struct peer *p, unsigned int type,
 		r->dirty = true;
 		return damage_take_release(r, b);
 	case STORE_VOTE:
-		return recover_take_vote(r, p, b);
+		return term_take_vote(r, p, b);
 	case STORE_BEGIN:
-		return recover_take_begin(r, p, b);
+		return term_take_begin(r, p, b);
 	case STORE_TERM:
-		return recover_take_term(r, b);
+		return term_take_open(r, b);
 	default:
 		return 0;
 	}
@@ -338,8 +338,8 @@ static int take_message(struct rsm *r, struct peer *p,
 	/* A joiner with a version that never became durable must not stop the open term (U3). */
 	if (type == STORE_VOTE &&
 	    !store_version_within(version, version_newest(r)) &&
-	    store == r->disk.id && recover_vote_is_outdated(r, b))
-		return recover_send_term(r, p);
+	    store == r->disk.id && term_vote_is_outdated(r, b))
+		return term_send_open(r, p);
 
 	if (!is_unversioned(type)) {
 		err = version_check_peer(r, store, version, &readable);
@@ -483,7 +483,7 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 	if (r->phase == DAMAGED)
 		return damage_report(r);
 	damage_view(r);
-	return recover_view(r);
+	return term_take_view(r);
 }
 
 static void on_view(void *arg, const struct group_event *ev,
@@ -586,7 +586,7 @@ static void tick_timer(struct kit_timer *timer)
 	if (!err)
 		err = volume_tick(r);
 	if (!err)
-		err = recover_tick(r);
+		err = term_tick(r);
 	if (!err)
 		err = ack_tick(r);
 	rsm_settle(r, err);
@@ -644,7 +644,7 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 	r->stamp_fd = -1;
 	r->rejoin.fn = rejoin_timer;
 	r->tick.fn = tick_timer;
-	r->absence.fn = recover_timer;
+	r->absence.fn = term_absence_timer;
 	r->ack_delay.fn = ack_timer;
 	r->volume.vacuum.fn = volume_timer;
 	readers_init(r);
@@ -725,9 +725,9 @@ uint64_t rsm_first(const struct rsm *r)
 	return r->first;
 }
 
-uint64_t rsm_durable(const struct rsm *r)
+uint64_t rsm_commit_index(const struct rsm *r)
 {
-	return r->disk.durable;
+	return r->disk.commit_index;
 }
 
 uint64_t rsm_received(const struct rsm *r)

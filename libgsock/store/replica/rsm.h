@@ -31,7 +31,7 @@ struct rsm_usage {
  *	@migrate on are optional
  * @type: up to 8 characters, such as "kv"; recorded in the database and the group
  * @schema: SQL that creates the tables. The names "replica", "log" and "terms" are taken.
- * @tables: the tables, null-terminated. A full transfer copies the declared columns of
+ * @tables: the tables, null-terminated. A snapshot transfer copies the declared columns of
  *	each row, so tables must not rely on triggers or on an implicit rowid. The first
  *	column of each is its primary key: an integer, a text or a blob.
  * @local_tables: the tables may differ between replicas, and may change at any time.
@@ -44,7 +44,7 @@ struct rsm_usage {
  *	@submitted tells an entry of rsm_submit() from a client's. Indexes have gaps.
  * @query: executes a read
  * @poll: executes a long poll. It returns 1 with a result, or 0 to be called again
- *	each second, and when rsm_durable() has grown, which polls speed up. @memo is
+ *	each second, and when rsm_commit_index() has grown, which polls speed up. @memo is
  *	initially zero, and is kept between calls. A poll is dropped after a few seconds.
  * @durable: the entries up to @index are on the disks of a majority. Without polls,
  *	this lags by up to 50 ms.
@@ -122,7 +122,7 @@ uint64_t rsm_index(const struct rsm *rsm);
 /* Return the index of the oldest entry of the log: that of the last @ops->compact. */
 uint64_t rsm_first(const struct rsm *rsm);
 /* Return an index up to which all entries are durable; a restart may lower it. */
-uint64_t rsm_durable(const struct rsm *rsm);
+uint64_t rsm_commit_index(const struct rsm *rsm);
 /* Return the id of the store; see struct gsock_result. */
 uint64_t rsm_store(const struct rsm *rsm);
 /* Return the version of the state machine at the last entry that was applied. */
@@ -159,7 +159,7 @@ bool rsm_serves_reader(const struct rsm *rsm);
 bool rsm_on_hold(const struct rsm *rsm);
 /* Return the largest quota that is sure to fit this disk in bytes, or 0 if it is full. */
 uint64_t rsm_capacity(const struct rsm *rsm);
-/* Return the size of the last state transfer to this replica, in bytes. */
+/* Return the size of the last snapshot that this replica has installed, in bytes. */
 uint64_t rsm_received(const struct rsm *rsm);
 /* Return how many entries the log keeps; see struct gsock_replica_config. */
 uint64_t rsm_retain(const struct rsm *rsm);

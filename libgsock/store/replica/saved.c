@@ -67,7 +67,7 @@ static int find_surplus(struct rsm *r, struct db *old, struct surplus *surplus)
 	uint64_t last;
 	int ret;
 
-	*surplus = (struct surplus){ .first = r->disk.durable + 1 };
+	*surplus = (struct surplus){ .first = r->disk.commit_index + 1 };
 	ret = db_num(&r->db, &last, "SELECT max(idx) FROM log", "");
 	if (ret)
 		return ret;

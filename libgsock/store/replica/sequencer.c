@@ -18,7 +18,7 @@
 #define QUEUE_BYTES_MAX (32 << 20)
 /* Those of readers are while so many of theirs do, since a write would wait behind them. */
 #define READER_BYTES_MAX (256 << 10)
-/* A proposal in the stream follows a durable index and its hash. */
+/* A proposal in the stream follows a commit index and its hash. */
 #define MARK_BYTES 16
 /* The slots of the table of retries, of which half may be used. */
 #define RETRY_SLOTS (4 * GROUP_CLIENTS_MAX)
@@ -111,7 +111,7 @@ int sequencer_execute_next(struct rsm *r)
 /*
  * Return whether the sequencer may execute @record. A majority must have received what may
  * be logged, or a sequencer that is cut off or deposed would have entries that the next
- * term lacks, and would need a full transfer (R24). A read only has to be on its way.
+ * term lacks, and would need a snapshot transfer (R24). A read only has to be on its way.
  */
 static bool majority_has(const struct rsm *r,
 			 const struct stream_record *record)
@@ -372,10 +372,10 @@ int sequencer_take_proposal(struct rsm *r, struct rbuf proposal)
 		return 0;
 
 	/* The entry may delete what is durable, which each follower must know first. */
-	err = log_hash(r, r->disk.durable, &hash);
+	err = log_hash(r, r->disk.commit_index, &hash);
 	if (err)
 		return err;
-	put_num(&mark, r->disk.durable, 8);
+	put_num(&mark, r->disk.commit_index, 8);
 	put_num(&mark, hash, 8);
 
 	record = append(r, RECORD_PROPOSAL, &mark, proposal);

@@ -266,7 +266,7 @@ int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
 
 	/*
 	 * A replica that lacks more than the size of the state is better served by
-	 * a full transfer. But a client that repeats a call needs the last seconds.
+	 * a snapshot transfer. But a client that repeats a call needs the last seconds.
 	 */
 	if (size <= target) {
 		target = useful;

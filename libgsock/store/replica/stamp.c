@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
  * The stamp (R10 in toolkit.rst): a small file beside the database that repeats its ids,
- * its promise and the end of its log after each commit. It reveals a database that has lost
+ * its vote and the end of its log after each commit. It reveals a database that has lost
  * commits or was copied, and it describes one that cannot be opened.
  *
  * The file has two equal records, each in a block of its own. A record is struct stamp as a
@@ -155,13 +155,13 @@ int stamp_update(struct rsm *r)
 	stamp->disk_id = d->disk_id;
 	stamp->id = d->id;
 	stamp->parent = d->parent;
-	stamp->promised = d->promised;
+	stamp->current_term = d->current_term;
 	stamp->term = d->term;
 	stamp->index = d->index;
 	stamp->hash = d->hash;
 	memcpy(stamp->sums, r->sums.table, sizeof(stamp->sums));
 
-	/* A commit without an entry or a promise needs no second sync. */
+	/* A commit without an entry or a vote needs no second sync. */
 	if (!memcmp(stamp, &old, sizeof(old)))
 		return 0;
 	return stamp_write(r);

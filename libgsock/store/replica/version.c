@@ -217,8 +217,8 @@ static int raise_version(struct rsm *r, struct store_version target)
 	if (store_version_within(target, r->disk.version))
 		return 0;
 
-	/* A donation would not find a new table in its snapshot. It starts again. */
-	donate_stop(r);
+	/* A snapshot that is being sent lacks the new tables, so it starts again. */
+	snapshot_stop(r);
 	unload(r);
 
 	err = migrate(r, target);

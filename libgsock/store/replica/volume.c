@@ -18,7 +18,7 @@
 #define RESERVE_DIVISOR 16
 /*
  * The bytes of a file system for each byte of the quota. The tables may take twice the quota,
- * and the log a quarter of it. A full transfer or a large deletion passes all of that through
+ * and the log a quarter of it. A snapshot transfer or a large deletion passes all of that through
  * the write-ahead log, and a deletion also adds to the history.
  */
 #define VOLUME_PER_QUOTA 6
@@ -129,7 +129,7 @@ int volume_make_room(struct rsm *r, const struct entry *entry)
 	bool done;
 	int err;
 
-	if (!donate_holds_snapshot(r))
+	if (!snapshot_in_progress(r))
 		return 0;
 
 	/* The margin of the first entry of a batch covers the small ones that follow. */
@@ -144,7 +144,7 @@ int volume_make_room(struct rsm *r, const struct entry *entry)
 		return 0;
 
 	/* A failed commit would end the transfers too, and the store would lack two replicas. */
-	donate_stop(r);
+	snapshot_stop(r);
 	err = calls_flush(r);
 	if (err)
 		return err;
@@ -196,7 +196,7 @@ static bool vacuum_pays(const struct rsm *r, bool idle)
 	return v->unused >= MAX(v->used / 4, v->wal_limit);
 }
 
-/* The file shrinks only with a checkpoint, which a donation's snapshot can hold up. */
+/* The file shrinks only with a checkpoint, which an open snapshot can hold up. */
 static int truncate_files(struct rsm *r)
 {
 	bool done;
@@ -235,7 +235,7 @@ int volume_tick(struct rsm *r)
 	if (err)
 		return err;
 
-	/* With less, a full transfer might not fit. */
+	/* With less, a snapshot transfer might not fit. */
 	is_short = v->capacity < v->used / 2;
 	if (is_short && rsm_votes(r) && roster_settled(r))
 		damage_free_space(r);

@@ -19,7 +19,7 @@ struct reply {
 	uint64_t store;
 	uint64_t term;
 	uint64_t index;
-	uint64_t durable;
+	uint64_t commit_index;
 	uint64_t hash;
 	const char *name;
 };

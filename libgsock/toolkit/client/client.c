@@ -311,7 +311,7 @@ static void note_position(struct call *call)
 {
 	struct store_position *seen = &call->client->seen;
 	const struct reply *reply = &call->first;
-	uint64_t durable = reply->durable;
+	uint64_t commit_index = reply->commit_index;
 
 	if (call->type == STORE_ADMIN)
 		return;
@@ -330,12 +330,12 @@ static void note_position(struct call *call)
 	 * has returned is durable (R2).
 	 */
 	if (needs_majority(call))
-		durable = MAX(durable, reply->index);
-	if (!durable)
+		commit_index = MAX(commit_index, reply->index);
+	if (!commit_index)
 		return;
 
 	seen->term = MAX(seen->term, reply->term);
-	seen->index = MAX(seen->index, durable);
+	seen->index = MAX(seen->index, commit_index);
 }
 
 /* Return whether a store that has since been recovered may have executed @call. */
@@ -529,7 +529,7 @@ static int count_vote(struct call *call, int status, const struct reply *reply,
 
 	/* The first reply may have been one that is outvoted. */
 	call->first.index = reply->index;
-	call->first.durable = reply->durable;
+	call->first.commit_index = reply->commit_index;
 	call->accepted = tally;
 	return 1;
 }
@@ -549,7 +549,7 @@ bool call_parse_reply(struct rbuf *b, struct reply *reply)
 	reply->store = get_num(b, 8);
 	reply->term = get_num(b, 8);
 	reply->index = get_num(b, 8);
-	reply->durable = get_num(b, 8);
+	reply->commit_index = get_num(b, 8);
 	reply->hash = get_num(b, 8);
 	reply->name = get_text(b, GROUP_LABEL_MAX);
 	return !b->failed && reply->position <= POSITION_MAX;
@@ -577,7 +577,7 @@ static int take_reply(struct call *call, const struct kit_msg *msg)
 	 * log. But it may include an earlier attempt, if one was executed (R7).
 	 */
 	if (!(call->flags & STORE_RETRY) && reply.store == c->seen.store)
-		call->since = MAX(call->since, reply.durable);
+		call->since = MAX(call->since, reply.commit_index);
 
 	switch (status) {
 	case STORE_OK:

@@ -267,7 +267,7 @@ static void step(struct call *call)
 		return;
 	}
 
-	/* All standbys decline during a recovery, and the source may never reply. */
+	/* All standbys decline during an election, and the source may never reply. */
 	if (a->sources && now >= a->retry_at)
 		a->declined = 0;
 
@@ -429,7 +429,8 @@ static bool source_is_ahead(const struct call *call, const struct reply *reply)
 		return false;
 
 	for_each_slot(slot, call->single.sources)
-		if (survey_of(call)->replicas[slot].durable > reply->durable)
+		if (survey_of(call)->replicas[slot].commit_index >
+		    reply->commit_index)
 			return true;
 	return false;
 }

@@ -5,7 +5,7 @@
  *
  * A replica that lags may well reply at once, so its own replies tell nothing. While the
  * client makes requests, it therefore surveys all replicas in rounds: each returns its
- * durable index. The client leaves a replica that lacks what another had a round ago. An
+ * commit index. The client leaves a replica that lacks what another had a round ago. An
  * idle client sends nothing. After a pause it chooses again, among the first majority
  * that replies.
  */
@@ -127,8 +127,8 @@ static bool is_better(struct gsock_client *c, int slot, int other)
 
 	if (is_responsive(c, slot) != is_responsive(c, other))
 		return is_responsive(c, slot);
-	if (a->durable != b->durable)
-		return a->durable > b->durable;
+	if (a->commit_index != b->commit_index)
+		return a->commit_index > b->commit_index;
 	return a->rtt_ms < b->rtt_ms;
 }
 
@@ -182,9 +182,9 @@ static void leave_lagging(struct gsock_client *c)
 
 	if (best == NO_SLOT)
 		return;
-	if (preferred->declines || preferred->durable < s->durable)
+	if (preferred->declines || preferred->commit_index < s->commit_index)
 		s->preferred = best;
-	s->durable = s->replicas[best].durable;
+	s->commit_index = s->replicas[best].commit_index;
 }
 
 void survey_begin_round(struct gsock_client *c)
@@ -260,7 +260,7 @@ void survey_note_reply(struct gsock_client *c, int slot, uint32_t id,
 
 	if (!s->settling || id_reaches(id, s->round))
 		s->heard |= 1U << slot;
-	r->durable = reply->durable;
+	r->commit_index = reply->commit_index;
 	if (!r->replied || id_reaches(id, r->replied))
 		r->replied = id;
 

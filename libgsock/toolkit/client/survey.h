@@ -22,7 +22,7 @@ struct reply;
  * @replied: the highest id to which it has replied, or 0
  * @large_at: when its last large result arrived
  * @rtt_ms: an estimate of the time that a survey takes
- * @durable: the durable index in its last reply
+ * @commit_index: the commit index in its last reply
  * @declines: it has declined its last survey
  */
 struct surveyed {
@@ -32,7 +32,7 @@ struct surveyed {
 	uint32_t replied;
 	uint64_t large_at;
 	uint64_t rtt_ms;
-	uint64_t durable;
+	uint64_t commit_index;
 	bool declines;
 };
 
@@ -61,7 +61,7 @@ struct link_sample {
  * @round: the id of its surveys
  * @heard: the slots that have replied since then
  * @settling: the round follows a pause, and has yet to choose @preferred
- * @durable: the highest durable index that was known when the round began
+ * @commit_index: the highest commit index that was known when the round began
  * @sample: the last measurement of the link
  */
 struct survey {
@@ -72,7 +72,7 @@ struct survey {
 	uint32_t round;
 	unsigned int heard;
 	bool settling;
-	uint64_t durable;
+	uint64_t commit_index;
 	struct link_sample sample;
 };
 

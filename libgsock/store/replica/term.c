@@ -4,7 +4,7 @@
  * election.c chooses the sequencer.
  *
  * A term is a period in which one sequence of calls is logged. A replica without an open term
- * is closed. All messages are unicasts, so that a recovery waits for no minority:
+ * is closed. All messages are unicasts, so that an election waits for no minority:
  *
  *	VOTE   from each closed replica to all members, itself included: the last term that
  *	       has ended, its disk, and its ballot. The last one replaces all earlier ones.
@@ -18,7 +18,7 @@
 #include <inttypes.h>
 #include "replica/replica.h"
 
-void recover_wait_for_absent(struct rsm *r, uint64_t ms)
+void term_wait_for_absent(struct rsm *r, uint64_t ms)
 {
 	if (!r->absence.pending)
 		kit_timer_start(r->loop, &r->absence, ms);
@@ -37,7 +37,7 @@ static int send_and_free(struct rsm *r, const struct peer *to, struct wbuf *msg)
 	return err;
 }
 
-int recover_send_vote(struct rsm *r, const struct peer *to)
+int term_send_vote(struct rsm *r, const struct peer *to)
 {
 	const struct election *e = &r->election;
 	struct wbuf b = {};
@@ -55,7 +55,7 @@ int recover_send_vote(struct rsm *r, const struct peer *to)
 	return send_and_free(r, to, &b);
 }
 
-int recover_send_term(struct rsm *r, const struct peer *p)
+int term_send_open(struct rsm *r, const struct peer *p)
 {
 	struct wbuf b = {};
 
@@ -74,7 +74,7 @@ int recover_send_term(struct rsm *r, const struct peer *p)
 /* ---- closing a term ---- */
 
 /* The terms up to @term are over. The replica must then say hello, or open a later term. */
-static void recover_note_end(struct rsm *r, uint64_t term)
+static void note_term_end(struct rsm *r, uint64_t term)
 {
 	if (term <= r->ended)
 		return;
@@ -84,7 +84,7 @@ static void recover_note_end(struct rsm *r, uint64_t term)
 	election_reset(r);
 }
 
-int recover_close(struct rsm *r)
+int term_close(struct rsm *r)
 {
 	int err;
 
@@ -93,7 +93,7 @@ int recover_close(struct rsm *r)
 	if (err)
 		return err;
 
-	/* Each recovery waits again for the replicas that are absent. */
+	/* Each election waits again for the replicas that are absent. */
 	if (r->phase != CLOSED) {
 		kit_timer_stop(r->loop, &r->absence);
 		r->absence_expired = false;
@@ -102,7 +102,7 @@ int recover_close(struct rsm *r)
 		r->election.backoff = 0;
 	if (rsm_term_is_open(r)) {
 		failover_end_term(r);
-		recover_note_end(r, r->stream.term);
+		note_term_end(r, r->stream.term);
 	}
 	if (!roster_quorum_present(r, &r->disk.roster))
 		r->was_current = false;
@@ -120,10 +120,10 @@ int recover_close(struct rsm *r)
 	if (err)
 		return err;
 
-	return recover_send_vote(r, NULL);
+	return term_send_vote(r, NULL);
 }
 
-int recover_check_quorum(struct rsm *r)
+int term_check_quorum(struct rsm *r)
 {
 	if (r->phase != SERVING || roster_quorum_present(r, &r->disk.roster))
 		return 0;
@@ -132,10 +132,10 @@ int recover_check_quorum(struct rsm *r)
 	 * A minority closes its term, so that the store says what it waits for,
 	 * and can be forced (R3).
 	 */
-	return recover_close(r);
+	return term_close(r);
 }
 
-bool recover_is_joining(const struct rsm *r)
+bool term_is_joining(const struct rsm *r)
 {
 	const struct peer *p;
 
@@ -150,7 +150,7 @@ bool recover_is_joining(const struct rsm *r)
 	return false;
 }
 
-int recover_view(struct rsm *r)
+int term_take_view(struct rsm *r)
 {
 	/* A request to create the store holds for only one view (R6). */
 	if (!r->disk.term) {
@@ -162,16 +162,16 @@ int recover_view(struct rsm *r)
 	if (r->phase == CLOSED) {
 		if (!roster_quorum_present(r, &r->disk.roster))
 			r->absence_expired = false;
-		return recover_close(r);
+		return term_close(r);
 	}
 	if (!rsm_term_is_open(r))
 		return 0;
 
 	/* Only its sequencer knows the stream of a term, so no other may go on (R22). */
 	if (!rsm_sequencer_peer(r))
-		return recover_close(r);
+		return term_close(r);
 
-	return recover_check_quorum(r);
+	return term_check_quorum(r);
 }
 
 /* Return whether a store with this @parent was forced from this one, and so ends it (R8). */
@@ -219,7 +219,7 @@ static bool parse_vote(struct vote *vote, struct rbuf msg)
 	return rbuf_done(&msg);
 }
 
-bool recover_vote_is_outdated(const struct rsm *r, struct rbuf msg)
+bool term_vote_is_outdated(const struct rsm *r, struct rbuf msg)
 {
 	struct vote vote;
 
@@ -247,7 +247,7 @@ static void record_vote(struct rsm *r, struct peer *p, const struct vote *vote)
 	p->ready = vote->ready;
 }
 
-int recover_take_vote(struct rsm *r, struct peer *p, struct rbuf msg)
+int term_take_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 {
 	struct vote vote;
 	bool is_news;
@@ -260,24 +260,24 @@ int recover_take_vote(struct rsm *r, struct peer *p, struct rbuf msg)
 		return fence(r);
 
 	/* The sender has not heard of the open term, which need not end for that (R3). */
-	if (recover_vote_is_outdated(r, msg))
-		return p == rsm_self(r) ? 0 : recover_send_term(r, p);
+	if (term_vote_is_outdated(r, msg))
+		return p == rsm_self(r) ? 0 : term_send_open(r, p);
 
 	is_news = vote.ended > r->ended;
-	recover_note_end(r, vote.ended);
+	note_term_end(r, vote.ended);
 	record_vote(r, p, &vote);
 
-	return is_news ? recover_close(r) : 0;
+	return is_news ? term_close(r) : 0;
 }
 
-int recover_step(struct rsm *r)
+int term_step(struct rsm *r)
 {
 	if (r->phase != CLOSED || !r->npeers || !r->dirty)
 		return 0;
 	return election_step(r);
 }
 
-int recover_tick(struct rsm *r)
+int term_tick(struct rsm *r)
 {
 	const struct peer *p;
 	int err = 0;
@@ -289,15 +289,15 @@ int recover_tick(struct rsm *r)
 	/* A sequencer may hang before its BEGIN has gone to all. The others then name the term. */
 	for_each_peer(p, r)
 		if (!err && !kit_backlog(r->sock, &p->addr))
-			err = recover_send_vote(r, p);
+			err = term_send_vote(r, p);
 	return err;
 }
 
-void recover_timer(struct kit_timer *timer)
+void term_absence_timer(struct kit_timer *timer)
 {
 	struct rsm *r = container_of(timer, struct rsm, absence);
 
-	/* The replica now recovers without the absent voters (R4). */
+	/* The election now goes on without the absent voters (R4). */
 	r->absence_expired = true;
 	r->dirty = true;
 	rsm_settle(r, 0);
@@ -329,7 +329,7 @@ static int log_opening(struct rsm *r, const struct opening *opening,
 	int err;
 
 	r->disk.id = opening->store;
-	r->disk.promised = opening->term;
+	r->disk.current_term = opening->term;
 	r->disk.copied = false;
 
 	roster_put(&b, roster);
@@ -386,11 +386,10 @@ static void open_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 }
 
 /* Follow @sequencer with a log that may lack entries, or say hello if @term has ended. */
-static int recover_follow(struct rsm *r, uint64_t term,
-			  struct kit_addr sequencer)
+static int follow_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 {
 	if (term <= r->ended)
-		return recover_close(r);
+		return term_close(r);
 
 	open_term(r, term, sequencer);
 	election_reset(r);
@@ -423,7 +422,7 @@ static int begin_as_equal(struct rsm *r, const struct opening *opening,
 	return 0;
 }
 
-int recover_begin(struct rsm *r)
+int term_begin(struct rsm *r)
 {
 	const struct opening opening = {
 		.term = r->election.ballot.term,
@@ -486,17 +485,17 @@ static int enter_term(struct rsm *r, uint64_t term, uint64_t store,
 		return meet_other_store(r, store);
 
 	r->dirty = true;
-	recover_note_end(r, term - 1);
+	note_term_end(r, term - 1);
 	if (rsm_term_is_open(r)) {
-		err = recover_close(r);
+		err = term_close(r);
 		if (err)
 			return err;
 	}
 
-	/* A term below the promise of this disk may lack calls, so it has to end. */
-	if (own->promised > term)
-		recover_note_end(r, term);
-	return recover_follow(r, term, sequencer);
+	/* A term below the current term of this disk may lack calls, so it has to end. */
+	if (own->current_term > term)
+		note_term_end(r, term);
+	return follow_term(r, term, sequencer);
 }
 
 /* Return whether this disk equals the one with which @p has stood for @term. */
@@ -505,14 +504,14 @@ static bool can_begin(const struct rsm *r, const struct peer *p, uint64_t term)
 	const struct disk *own = &r->disk, *best = &p->disk;
 
 	if (r->phase != CLOSED || p->ballot.term != term ||
-	    own->promised > term)
+	    own->current_term > term)
 		return false;
 
 	return own->id == best->id && own->term == best->term &&
 	       own->index == best->index;
 }
 
-int recover_take_begin(struct rsm *r, const struct peer *p, struct rbuf msg)
+int term_take_begin(struct rsm *r, const struct peer *p, struct rbuf msg)
 {
 	struct opening opening;
 
@@ -528,7 +527,7 @@ int recover_take_begin(struct rsm *r, const struct peer *p, struct rbuf msg)
 	return enter_term(r, opening.term, opening.store, p->addr);
 }
 
-int recover_take_term(struct rsm *r, struct rbuf msg)
+int term_take_open(struct rsm *r, struct rbuf msg)
 {
 	uint64_t term = get_num(&msg, 8);
 	uint64_t store = get_num(&msg, 8);
@@ -551,7 +550,7 @@ int recover_take_term(struct rsm *r, struct rbuf msg)
 
 /* ---- the requests of the operator ---- */
 
-int recover_found(struct rsm *r, const struct roster *founders)
+int term_found_store(struct rsm *r, const struct roster *founders)
 {
 	struct roster *roster = &r->disk.roster;
 	int i;
@@ -572,10 +571,10 @@ int recover_found(struct rsm *r, const struct roster *founders)
 		roster->disk_id[i] = roster_peer(r, roster->name[i])->disk_id;
 
 	/* Say hello again, now with the list of founders. */
-	return recover_close(r);
+	return term_close(r);
 }
 
-int recover_force(struct rsm *r, uint64_t number)
+int term_force_store(struct rsm *r, uint64_t number)
 {
 	struct opening opening = {};
 	struct roster roster;
@@ -587,7 +586,7 @@ int recover_force(struct rsm *r, uint64_t number)
 	/* The other disks will find their store id as the parent, and stop (R8). */
 	r->disk.parent = r->disk.id;
 	opening.store = kit_random(r->loop) | 1;
-	opening.term = term_after(r->disk.promised, opening.store);
+	opening.term = term_after(r->disk.current_term, opening.store);
 
 	/* The lost writes have used numbers (N1). A restore remains incomplete (N4). */
 	roster.origin = r->disk.roster.origin;
