@@ -135,6 +135,8 @@ check() {
 	function layer(file) {
 		if (!(file in level))
 			sub(/\/[^\/]*$/, "", file)
+		# The parts of the replica share struct rsm and call each other.
+		sub(/store\/(consensus|disk|service)$/, "store/replica", file)
 		if (!(file in level)) {
 			print "layers: " file " is not in the list of levels"
 			bad = 1

@@ -5,6 +5,7 @@
  */
 #include <stdio.h>
 #include "client/client.h"
+#include "consensus/roster.h"
 #include "depot.h"
 
 struct depot *depot;

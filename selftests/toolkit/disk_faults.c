@@ -13,7 +13,14 @@
  */
 #include <stdio.h>
 #include <sys/param.h>
+#include "consensus/roster.h"
+#include "disk/damage.h"
+#include "disk/log.h"
+#include "disk/stamp.h"
+#include "disk/sums.h"
 #include "disk_faults.h"
+#include "replica/constants.h"
+#include "replica/peer.h"
 #include "replica/replica.h"
 
 /* A replica that has been damaged again and again waits for up to 17 minutes. */

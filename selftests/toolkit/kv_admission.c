@@ -7,10 +7,12 @@
 #include "backup/recovery.h"
 #include "client/call.h"
 #include "client/client.h"
+#include "consensus/roster.h"
 #include "kv/state.h"
 #include "kv_ops.h"
 #include "kv_test.h"
 #include "replica/replica.h"
+#include "service/space.h"
 
 #define OPERATOR sim_node(KVT_REPLICAS)
 #define CLOCK_US UINT64_C(1000000000000)

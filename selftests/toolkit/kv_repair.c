@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /* What can be salvaged from a damaged replica of a key-value store (R21). */
 #include <stdio.h>
+#include "disk/log.h"
+#include "disk/stamp.h"
 #include "kv/salvage.h"
 #include "kv_ops.h"
 #include "kv_test.h"

@@ -5,6 +5,7 @@
 #include "kv_ops.h"
 #include "kv_test.h"
 #include "replica.h"
+#include "replica/constants.h"
 #include "replica/replica.h"
 
 #define CLIENT_NODE 3

@@ -10,8 +10,10 @@
  * - After the faults have ended, calls succeed and all replicas catch up.
  */
 #include <sqlite3.h>
+#include "consensus/roster.h"
 #include "disk_faults.h"
 #include "replica.h"
+#include "replica/constants.h"
 #include "replica/replica.h"
 
 #define KEYS 3

@@ -1,8 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Scripted failures of gsock_replica. The checkers of replica.c apply to all. */
 #include <stdio.h>
+#include "consensus/feed.h"
+#include "consensus/roster.h"
+#include "disk/damage.h"
+#include "disk/log.h"
 #include "replica.h"
+#include "replica/constants.h"
+#include "replica/peer.h"
 #include "replica/replica.h"
+#include "service/space.h"
 
 #define H(i) (&bed->host[i])
 #define P(i) (bed->host[i].proc)

@@ -3,7 +3,13 @@
  * The sequencer and its followers: R22 to R28. The checkers of replica.c apply. Replica 0
  * is the sequencer of the first term.
  */
+#include "consensus/ack.h"
+#include "consensus/feed.h"
+#include "consensus/roster.h"
+#include "consensus/term.h"
 #include "replica.h"
+#include "replica/constants.h"
+#include "replica/peer.h"
 #include "replica/replica.h"
 
 #define H(i) (&bed->host[i])

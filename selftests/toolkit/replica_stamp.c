@@ -3,7 +3,9 @@
  * A disk that has forgotten an acknowledged write must know that (R10), and the store must
  * then wait for a majority of intact disks (R18). The checkers of replica.c apply.
  */
+#include "disk/stamp.h"
 #include "replica.h"
+#include "replica/constants.h"
 #include "replica/replica.h"
 
 #define H(i) (&bed->host[i])

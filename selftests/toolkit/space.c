@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Stores that are full: rules SP1 to SP6 of toolkit.rst. */
+#include "consensus/roster.h"
 #include "depot.h"
+#include "disk/damage.h"
+#include "replica/constants.h"
 
 #define H(i) (&depot->host[i])
 #define KB 1024

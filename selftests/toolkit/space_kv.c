@@ -2,7 +2,9 @@
 /* A key-value store that is full: rules SP1, SP2 and SP4 of toolkit.rst. */
 #include "kv_ops.h"
 #include "kv_test.h"
+#include "replica/constants.h"
 #include "replica/replica.h"
+#include "service/space.h"
 
 #define KB 1024
 #define DISK (4096 * KB)

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Replicas and clients of different versions: rules U1 to U5 of toolkit.rst. */
+#include "consensus/follow.h"
 #include "depot.h"
+#include "disk/log.h"
+#include "replica/constants.h"
+#include "replica/peer.h"
+#include "replica/replica.h"
 
 #define H(i) (&depot->host[i])
 /* A version that could rise would have done so after this time. */

@@ -13,6 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "commit/disk.h"
+#include "disk/log.h"
+#include "disk/saved.h"
+#include "disk/stamp.h"
 #include "kv/salvage.h"
 #include "salvage.h"
 

@@ -7,6 +7,7 @@
  * in that list. For each key, the newest change wins. Only the sum of the list proves that no
  * later change is lost.
  */
+#include "disk/sums.h"
 #include "kv/salvage.h"
 #include "kv/state.h"
 

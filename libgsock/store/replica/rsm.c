@@ -14,7 +14,34 @@
  */
 #include <stdio.h>
 #include <sys/param.h>
+#include "client/protocol.h"
+#include "consensus/ack.h"
+#include "consensus/election.h"
+#include "consensus/failover.h"
+#include "consensus/feed.h"
+#include "consensus/follow.h"
+#include "consensus/install.h"
+#include "consensus/roster.h"
+#include "consensus/sequencer.h"
+#include "consensus/term.h"
+#include "db/db.h"
+#include "disk/damage.h"
+#include "disk/log.h"
+#include "disk/saved.h"
+#include "disk/scrub.h"
+#include "disk/volume.h"
+#include "port/port.h"
+#include "port/wire.h"
+#include "replica/constants.h"
+#include "replica/peer.h"
 #include "replica/replica.h"
+#include "replica/rsm.h"
+#include "service/admin.h"
+#include "service/calls.h"
+#include "service/lag.h"
+#include "service/locate.h"
+#include "service/readers.h"
+#include "service/version.h"
 
 /* Entries that the log keeps, unless the settings say otherwise. */
 #define RETAIN_DEFAULT 100000

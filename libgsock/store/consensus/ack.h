@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Acknowledgments between replicas, and the commit index that follows from them. */
+#ifndef STORE_CONSENSUS_ACK_H
+#define STORE_CONSENSUS_ACK_H
+
+#include "port/port.h"
+#include "port/wire.h"
+
+struct peer;
+struct rsm;
+
+/* A replica that has been silent for so many ticks is evicted. */
+#define EVICT_TICKS 6
+/* An eviction would make a snapshot start again, so its recipient may stall for longer. */
+#define SNAPSHOT_EVICT_TICKS 600
+
+/**
+ * struct claim - what an ACK says about its sender's log
+ * @index: its last index, or 0 if there is no claim
+ * @hash: the hash at that index
+ * @commit_index: its commit index
+ * @commit_hash: the hash at that index
+ */
+struct claim {
+	uint64_t index;
+	uint64_t hash;
+	uint64_t commit_index;
+	uint64_t commit_hash;
+};
+
+/* Begin to serve in the term of the disk. */
+void ack_serve(struct rsm *r);
+
+/* Handle STORE_ACK. @msg follows the head. */
+int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg);
+
+/* Another replica knows that a majority has the state with @hash at @index. */
+int ack_learn_commit_index(struct rsm *r, uint64_t index, uint64_t hash);
+
+/* After a commit, send the ACKs that are due. */
+int ack_committed(struct rsm *r);
+
+/* After ack_committed(), advance the commit index, replace disks and compact. */
+int ack_settle(struct rsm *r);
+
+/* Ask for a heartbeat, evict silent replicas, and save the commit index. */
+int ack_tick(struct rsm *r);
+
+/* The function of the timer rsm.ack_delay. */
+void ack_timer(struct kit_timer *timer);
+
+#endif /* STORE_CONSENSUS_ACK_H */

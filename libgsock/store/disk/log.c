@@ -1,0 +1,1035 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The replica's database: its summary, its log, and the application of entries.
+ *
+ * The summary (struct disk) has the ids of this database and of its store, the
+ * highest term in which the replica has voted, the end of the log, and the
+ * roster, which lists the disks that vote. Entries up to its commit index are
+ * known to be on a majority of those. The rules R1 to R28 are in toolkit.rst.
+ *
+ * The stamp (stamp.c) is a small file beside the database that reveals whether it
+ * has lost commits or was copied. A disk is fenced, and never used again, once an
+ * operator has forced its store to go on without it, under a new id whose
+ * parent is the old one.
+ */
+#include <inttypes.h>
+#include <stdio.h>
+#include "client/protocol.h"
+#include "consensus/roster.h"
+#include "db/db.h"
+#include "disk/damage.h"
+#include "disk/log.h"
+#include "disk/scrub.h"
+#include "disk/stamp.h"
+#include "disk/sums.h"
+#include "disk/volume.h"
+#include "port/port.h"
+#include "port/wire.h"
+#include "replica/replica.h"
+#include "replica/rsm.h"
+#include "service/calls.h"
+#include "service/origin.h"
+#include "service/space.h"
+#include "service/version.h"
+
+/* "gsr3" */
+#define APPLICATION_ID 0x67737233
+
+/* The table "terms" has the first index of each term, and is never compacted. */
+static const char schema[] =
+	"CREATE TABLE replica (type, store, name, fenced, id, parent, promised,"
+	" durable, roster_index, roster, copied, disk_id, version, quota,"
+	" local_sums, checksum);"
+	"CREATE TABLE log (idx INTEGER PRIMARY KEY, term, kind, client, seq,"
+	" search_from, version, oversized, hash, sums, rejection, result,"
+	" data);"
+	"CREATE TABLE terms (idx INTEGER PRIMARY KEY, term);";
+
+/* The columns of the table "replica", which has one row. */
+enum {
+	COLUMN_TYPE,
+	COLUMN_STORE,
+	COLUMN_NAME,
+	COLUMN_FENCED,
+	COLUMN_ID,
+	COLUMN_PARENT,
+	COLUMN_PROMISED,
+	COLUMN_DURABLE,
+	COLUMN_ROSTER_INDEX,
+	COLUMN_ROSTER,
+	COLUMN_COPIED,
+	COLUMN_DISK_ID,
+	COLUMN_VERSION,
+	COLUMN_QUOTA,
+	COLUMN_LOCAL_SUMS,
+	COLUMN_CHECKSUM,
+};
+
+/* "kind = 0" selects ENTRY_CALL. */
+static const char *const statements[SQL_COUNT] = {
+	[SQL_BEGIN] = "BEGIN",
+	[SQL_COMMIT] = "COMMIT",
+	[SQL_APPEND] = ("INSERT INTO log VALUES"
+			" (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"),
+	[SQL_FIND] = ("SELECT idx, result, hash FROM log WHERE idx >= ?"
+		      " AND client = ? AND seq = ? AND kind = 0"
+		      " AND rejection = 0 ORDER BY idx DESC"),
+	[SQL_HASH] = "SELECT hash FROM log WHERE idx = ?",
+	[SQL_FEED] = "SELECT * FROM log WHERE idx > ?",
+};
+
+void disk_put(struct wbuf *b, const struct disk *disk)
+{
+	put_num(b, disk->disk_id, 8);
+	put_num(b, disk->id, 8);
+	put_num(b, disk->parent, 8);
+	put_num(b, disk->current_term, 8);
+	put_num(b, disk->term, 8);
+	put_num(b, disk->index, 8);
+	put_num(b, disk->hash, 8);
+	put_num(b, disk->commit_index, 8);
+	put_num(b, disk->roster_index, 8);
+	put_num(b, store_version_number(disk->version), 4);
+	put_num(b, disk->quota, 8);
+	put_num(b, disk->copied, 1);
+	roster_put(b, &disk->roster);
+}
+
+void disk_get(struct rbuf *b, struct disk *disk)
+{
+	disk->disk_id = get_num(b, 8);
+	disk->id = get_num(b, 8);
+	disk->parent = get_num(b, 8);
+	disk->current_term = get_num(b, 8);
+	disk->term = get_num(b, 8);
+	disk->index = get_num(b, 8);
+	disk->hash = get_num(b, 8);
+	disk->commit_index = get_num(b, 8);
+	disk->roster_index = get_num(b, 8);
+	disk->version = store_version_of(get_num(b, 4));
+	disk->quota = get_num(b, 8);
+	disk->copied = get_num(b, 1);
+	roster_get(b, &disk->roster);
+
+	if (!disk->disk_id)
+		b->failed = true;
+}
+
+bool disk_newer(const struct disk *a, const struct disk *b)
+{
+	/* A longer log of an older term lacks the calls of the newer term (R5). */
+	if (a->term != b->term)
+		return a->term > b->term;
+	return a->index > b->index;
+}
+
+int log_callback(struct rsm *r, int err)
+{
+	int code;
+
+	if (err >= 0)
+		return r->result.failed ? rsm_nomem(r) : 0;
+
+	/* The callback has described the error itself. */
+	if (r->stopped || r->damage.outvoted)
+		return err;
+
+	/* Later calls of SQLite may have overwritten this error. */
+	if (db_is_full(&r->db))
+		return kit_fail(r->loop, -ENOSPC, "%s: the disk is full",
+				r->db.path);
+
+	/* If a call of SQLite has failed, its error says more than @err. */
+	if (db_check_damage(&r->db))
+		return -EUCLEAN;
+	code = sqlite3_errcode(r->db.sql);
+	if (code != SQLITE_OK && code != SQLITE_ROW && code != SQLITE_DONE)
+		return db_fail(&r->db);
+
+	if (err == -EUCLEAN)
+		return kit_fail(r->loop, err,
+				"%s is corrupt: a row fails the check of the "
+				"state machine",
+				r->db.path);
+	return kit_fail(r->loop, err, "%s: the state machine has failed: %s",
+			r->db.path, strerror(-err));
+}
+
+static int fail_corrupt(struct rsm *r)
+{
+	return kit_fail(r->loop, -EUCLEAN, "%s: the log is corrupt",
+			r->db.path);
+}
+
+int log_fail_unknown(struct rsm *r, uint64_t kind)
+{
+	/* Skipping the entry would let this replica diverge in silence (U3). */
+	return kit_fail(r->loop, -EPROTONOSUPPORT,
+			"store %s has a log entry of kind %" PRIu64
+			" that this build does not know: upgrade the program "
+			"on this host",
+			r->store, kind);
+}
+
+int log_begin(struct rsm *r)
+{
+	if (r->batch)
+		return 0;
+	r->batch = true;
+	return db_step(&r->db, r->sql[SQL_BEGIN], "");
+}
+
+/* After a commit, update the stamp, and check the checkpoint that may have followed. */
+static int log_committed(struct rsm *r)
+{
+	int err;
+
+	/*
+	 * The stamp follows the commit, so a healthy database is never behind it. If both
+	 * shared one sync, a power failure could make all disks look damaged.
+	 */
+	err = stamp_update(r);
+	if (err)
+		return err;
+
+	if (db_write_failed(&r->db))
+		return kit_fail(r->loop, -EIO,
+				"%s: disk I/O error in a checkpoint",
+				r->db.path);
+	return db_check_damage(&r->db);
+}
+
+int log_commit(struct rsm *r)
+{
+	int err;
+
+	/* No reply may rest on a damaged page, even if its reader has gone on. */
+	err = db_check_damage(&r->db);
+	if (err || !r->batch)
+		return err;
+
+	err = sums_check_tracking(r);
+	if (err)
+		return err;
+	if (r->local_sums_changed) {
+		err = log_save(r);
+		if (err)
+			return err;
+	}
+
+	r->batch = false;
+	r->batch_bytes = 0;
+	err = db_step(&r->db, r->sql[SQL_COMMIT], "");
+	if (err)
+		return err;
+	return log_committed(r);
+}
+
+/* With a checksum of its own, the summary outlasts damage elsewhere in its page (R21). */
+static int seal_summary(struct rsm *r)
+{
+	sqlite3_stmt *row = NULL;
+	uint64_t hash = 0;
+	size_t bytes;
+	int ret;
+
+	ret = db_prepare(&r->db, "SELECT * FROM replica", &row);
+	if (!ret)
+		ret = db_step(&r->db, row, "");
+	if (ret > 0)
+		ret = db_hash_row(&r->db, row, COLUMN_CHECKSUM, &hash, &bytes);
+	sqlite3_finalize(row);
+	if (ret)
+		return ret;
+
+	return db_exec(&r->db, "UPDATE replica SET checksum = ?", "n", hash);
+}
+
+int log_save(struct rsm *r)
+{
+	const struct disk *d = &r->disk;
+	struct wbuf roster = {}, sums = {};
+	int err;
+
+	roster_put(&roster, &d->roster);
+	sums_put(&sums, r, SUMS_LOCAL);
+	if (roster.failed || sums.failed) {
+		err = rsm_nomem(r);
+		goto out;
+	}
+
+	r->local_sums_changed = false;
+	r->saved_commit_index = d->commit_index;
+	err = db_exec(
+		&r->db,
+		"REPLACE INTO replica (rowid, type, store, name, fenced,"
+		" id, parent, promised, durable, roster_index, roster,"
+		" copied, disk_id, version, quota, local_sums)"
+		" VALUES (1, ?, ?, ?, 0, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+		"tttnnnnnbnnnnb", r->ops->type, r->store, r->name, d->id,
+		d->parent, d->current_term, d->commit_index, d->roster_index,
+		rbuf_of(roster.data, roster.len), (uint64_t)d->copied,
+		d->disk_id, store_version_number(d->version), d->quota,
+		rbuf_of(sums.data, sums.len));
+	if (!err)
+		err = seal_summary(r);
+out:
+	free(roster.data);
+	free(sums.data);
+	return err;
+}
+
+int log_hash(struct rsm *r, uint64_t index, uint64_t *hash)
+{
+	sqlite3_stmt *row = r->sql[SQL_HASH];
+	int found;
+
+	*hash = r->disk.hash;
+	if (index == r->disk.index)
+		return 0;
+
+	*hash = 0;
+	found = db_step(&r->db, row, "n", index);
+	if (found <= 0)
+		return found;
+
+	*hash = sqlite3_column_int64(row, 0);
+	sqlite3_reset(row);
+	return 0;
+}
+
+int log_verify_entry(struct db *db, sqlite3_stmt *row)
+{
+	uint64_t hash;
+	size_t bytes;
+	int err;
+
+	err = db_hash_row(db, row, LOG_HASH, &hash, &bytes);
+	if (err)
+		return err;
+	if (hash != (uint64_t)sqlite3_column_int64(row, LOG_HASH))
+		return kit_fail(
+			db->loop, -EUCLEAN,
+			"%s is corrupt: log entry %lld has a wrong checksum",
+			db->path, sqlite3_column_int64(row, LOG_INDEX));
+	return 0;
+}
+
+int log_term(struct rsm *r, uint64_t index, uint64_t *term)
+{
+	return db_num(&r->db, term, "SELECT term FROM log WHERE idx = ?", "n",
+		      index);
+}
+
+int log_past_term(struct rsm *r, uint64_t index, uint64_t *term)
+{
+	return db_num(&r->db, term,
+		      "SELECT term FROM terms WHERE idx <= ? ORDER BY idx DESC",
+		      "n", index);
+}
+
+/* Get the size of the entries below the index @before. */
+static int count_bytes(struct rsm *r, uint64_t before, uint64_t *bytes)
+{
+	return db_num(&r->db, bytes,
+		      "SELECT sum(length(result) +"
+		      " length(data)) FROM log WHERE idx < ?",
+		      "n", before);
+}
+
+static int fail_fenced(struct rsm *r)
+{
+	return kit_fail(r->loop, -ESTALE,
+			"%s: store %s was forced without this disk: move its "
+			"directory away, and keep it, since it may have the "
+			"only copy of some writes. Then start the replica "
+			"again, and run 'gsock store add %s %s'",
+			r->db.path, r->store, r->store, r->name);
+}
+
+int log_fence(struct rsm *r)
+{
+	int err;
+
+	/* The mark is on the disk, so that it holds after a restart (R8). */
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = db_exec(&r->db, "UPDATE replica SET fenced = 1", "");
+	if (err)
+		return err;
+	err = seal_summary(r);
+	if (err)
+		return err;
+	err = log_commit(r);
+	if (err)
+		return err;
+
+	return fail_fenced(r);
+}
+
+/* ---- applying entries ---- */
+
+/* A roster takes effect as soon as it is logged (R8). */
+static int apply_roster(struct rsm *r, struct rbuf data)
+{
+	struct disk *d = &r->disk;
+	struct roster roster;
+	int err;
+
+	roster_get(&data, &roster);
+	if (!rbuf_done(&data) || !roster_voters(&roster))
+		return fail_corrupt(r);
+
+	err = origin_apply(r, &roster.origin);
+	if (err)
+		return err;
+
+	d->roster = roster;
+	d->roster_index = d->index;
+
+	/* The next change waits for this one to be durable, so acknowledge now. */
+	r->must_ack = true;
+	r->replacing = false;
+	return log_save(r);
+}
+
+int log_delete_before(struct rsm *r, uint64_t first)
+{
+	uint64_t bytes;
+	int err;
+
+	if (r->ops->compact) {
+		err = log_callback(r, r->ops->compact(r->arg, first));
+		if (err)
+			return err;
+	}
+
+	err = count_bytes(r, first, &bytes);
+	if (err)
+		return err;
+
+	r->first = first;
+	r->log_bytes -= bytes;
+	r->compacting = false;
+	return db_exec(&r->db, "DELETE FROM log WHERE idx < ?", "n", first);
+}
+
+/* Delete the entries before the index in @data. */
+static int apply_compaction(struct rsm *r, struct rbuf data)
+{
+	uint64_t first = get_num(&data, 8);
+
+	/* Another proposal may have deleted these entries already. */
+	if (first <= r->first || first >= r->disk.index)
+		return 0;
+	return log_delete_before(r, first);
+}
+
+int log_find_call(struct rsm *r, uint64_t from, uint64_t client, uint64_t seq,
+		  uint64_t *index)
+{
+	sqlite3_stmt *row = r->sql[SQL_FIND];
+	int found;
+
+	*index = 0;
+	found = db_step(&r->db, row, "nnn", from, client, seq);
+	if (found <= 0)
+		return found;
+
+	*index = sqlite3_column_int64(row, 0);
+	sqlite3_reset(row);
+	return 0;
+}
+
+/* Reject the retry @e, unless it is certain that no earlier attempt was executed (R7). */
+static int check_retry(struct rsm *r, const struct entry *e)
+{
+	uint64_t index;
+	int err;
+
+	err = log_find_call(r, e->search_from, e->client, e->seq, &index);
+	if (err)
+		return err;
+	if (index) {
+		r->rejection.reason = STORE_DUPLICATE;
+		return 0;
+	}
+
+	/*
+	 * The entry may have been deleted, so the outcome is unknown. After a rollback,
+	 * the next retry might not search far enough back.
+	 */
+	if (e->search_from < r->first || e->search_from > r->disk.index)
+		r->rejection.reason = STORE_EXPIRED;
+	return 0;
+}
+
+/*
+ * Execute the call @e, or set @r->rejection. The outcome depends only on the entry and the
+ * state, so a replica that catches up decides by itself, and can outvote its source.
+ */
+static int apply_call(struct rsm *r, uint64_t index, const struct entry *e)
+{
+	int err;
+
+	/* The search comes first, since other rejections say that no attempt has run. */
+	if (e->search_from) {
+		err = check_retry(r, e);
+		if (err || r->rejection.reason)
+			return err;
+	}
+	if (!version_admits(r, STORE_WRITE, store_version_of(e->version)) ||
+	    !space_admits_result(r))
+		return 0;
+
+	r->call = e;
+	err = r->ops->apply(r->arg, index, false, e->data, &r->result);
+	r->call = NULL;
+	return log_callback(r, err);
+}
+
+static int apply_entry(struct rsm *r, uint64_t index, const struct entry *e)
+{
+	int err;
+
+	switch (e->kind) {
+	case ENTRY_CALL:
+		return apply_call(r, index, e);
+	case ENTRY_SUBMITTED:
+		err = r->ops->apply(r->arg, index, true, e->data, &r->result);
+		return log_callback(r, err);
+	case ENTRY_ROSTER:
+		return apply_roster(r, e->data);
+	case ENTRY_COMPACT:
+		return apply_compaction(r, e->data);
+	case ENTRY_VERSION:
+		return version_apply(r, e->data);
+	case ENTRY_QUOTA:
+		return space_apply_quota(r, e->data);
+	default:
+		return log_fail_unknown(r, e->kind);
+	}
+}
+
+/*
+ * Insert the row of @e, which has just been applied. Its hash covers the sums of all
+ * tables, and with that of the log all earlier entries, so it stands for the state (R14).
+ */
+static int insert_entry(struct rsm *r, const struct entry *e, struct rbuf sums)
+{
+	struct rbuf result = rbuf_of(r->result.data, r->result.len);
+	struct db_value row[] = {
+		[LOG_INDEX] = db_integer(r->disk.index),
+		[LOG_TERM] = db_integer(e->term),
+		[LOG_KIND] = db_integer(e->kind),
+		[LOG_CLIENT] = db_integer(e->client),
+		[LOG_SEQ] = db_integer(e->seq),
+		[LOG_SEARCH_FROM] = db_integer(e->search_from),
+		[LOG_VERSION] = db_integer(e->version),
+		[LOG_OVERSIZED] = db_integer(e->oversized),
+		[LOG_HASH] = { .type = SQLITE_NULL },
+		[LOG_SUMS] = db_bytes(sums),
+		[LOG_REJECTION] = db_integer(r->rejection.reason),
+		db_bytes(result),
+		db_bytes(e->data),
+	};
+	int columns = sizeof(row) / sizeof(*row);
+
+	r->disk.hash = db_hash_values(row, columns);
+	row[LOG_HASH] = db_integer(r->disk.hash);
+	return sums_write_row(r, TABLE_LOG, r->sql[SQL_APPEND], NULL, row,
+			      columns);
+}
+
+int log_append(struct rsm *r, const struct entry *e)
+{
+	uint64_t index = origin_next_index(r, e);
+	struct wbuf *result = &r->result, *sums = &r->encoded_sums;
+	int err;
+
+	r->disk.index = index;
+
+	/* Record where each term begins, which outlasts compaction (R12). */
+	if (e->term != r->disk.term) {
+		err = db_exec(&r->db, "INSERT INTO terms VALUES (?, ?)", "nn",
+			      index, e->term);
+		if (err)
+			return err;
+		r->disk.term = e->term;
+	}
+
+	result->len = 0;
+	r->rejection = (struct rejection){};
+	err = apply_entry(r, index, e);
+	if (err)
+		return err;
+
+	/* One surplus byte suffices to remember that the result was too big. */
+	if (result->len > GSOCK_CALL_MAX)
+		result->len = GSOCK_CALL_MAX + 1;
+
+	/* The entry includes the result, for a client that repeats its call (R7). */
+	r->log_bytes += result->len + e->data.len;
+	r->batch_bytes += result->len + e->data.len;
+
+	sums->len = 0;
+	sums_put(sums, r, SUMS_REPLICATED);
+	if (sums->failed)
+		return rsm_nomem(r);
+	return insert_entry(r, e, rbuf_of(sums->data, sums->len));
+}
+
+/* ---- opening ---- */
+
+static const char *column_text(sqlite3_stmt *row, int column)
+{
+	return (const char *)sqlite3_column_text(row, column) ?: "?";
+}
+
+/* Check that the database whose summary is @row belongs to this replica. */
+static int check_owner(struct rsm *r, sqlite3_stmt *row)
+{
+	const char *type = column_text(row, COLUMN_TYPE);
+	const char *store = column_text(row, COLUMN_STORE);
+	const char *name = column_text(row, COLUMN_NAME);
+	bool same_type = !strcmp(type, r->ops->type);
+	bool same_names = !strcmp(store, r->store) && !strcmp(name, r->name);
+	bool unused = !r->disk.current_term;
+
+	/* An unused disk may change its names, which may have been mistyped. */
+	if (same_type && (same_names || unused))
+		return 0;
+
+	return kit_fail(r->loop, -EMEDIUMTYPE,
+			"%s belongs to replica %s of the %s store %s, "
+			"not to replica %s of the %s store %s",
+			r->db.path, name, type, store, r->name, r->ops->type,
+			r->store);
+}
+
+static int parse_summary(struct rsm *r, sqlite3_stmt *row)
+{
+	struct rbuf roster = db_blob(row, COLUMN_ROSTER);
+	struct rbuf sums = db_blob(row, COLUMN_LOCAL_SUMS);
+	struct disk *d = &r->disk;
+	int err;
+
+	if (roster.failed || sums.failed)
+		return rsm_nomem(r);
+
+	d->id = sqlite3_column_int64(row, COLUMN_ID);
+	d->parent = sqlite3_column_int64(row, COLUMN_PARENT);
+	d->current_term = sqlite3_column_int64(row, COLUMN_PROMISED);
+	d->commit_index = sqlite3_column_int64(row, COLUMN_DURABLE);
+	d->roster_index = sqlite3_column_int64(row, COLUMN_ROSTER_INDEX);
+	d->copied = sqlite3_column_int64(row, COLUMN_COPIED);
+	d->disk_id = sqlite3_column_int64(row, COLUMN_DISK_ID);
+	d->version =
+		store_version_of(sqlite3_column_int64(row, COLUMN_VERSION));
+	d->quota = sqlite3_column_int64(row, COLUMN_QUOTA);
+
+	err = check_owner(r, row);
+	if (err)
+		return err;
+	if (sqlite3_column_int64(row, COLUMN_FENCED))
+		return fail_fenced(r);
+
+	roster_get(&roster, &d->roster);
+	if (!rbuf_done(&roster) || !d->disk_id || !sums_get(sums, &r->sums))
+		return fail_corrupt(r);
+	return 0;
+}
+
+/* Pass the first row that @sql yields to @parse. Without a row, return 0. */
+static int read_row(struct rsm *r, const char *sql,
+		    int (*parse)(struct rsm *r, sqlite3_stmt *row))
+{
+	sqlite3_stmt *row = NULL;
+	int ret;
+
+	ret = db_prepare(&r->db, sql, &row);
+	if (ret)
+		return ret;
+
+	ret = db_step(&r->db, row, "");
+	if (ret > 0)
+		ret = parse(r, row);
+	sqlite3_finalize(row);
+	return ret;
+}
+
+/* Read the table "replica" into @r->disk. A new database has no row there. */
+static int read_summary(struct rsm *r)
+{
+	return read_row(r, "SELECT * FROM replica", parse_summary);
+}
+
+/* Take the term, the index, the hash and the sums from @row, the last entry. */
+static int parse_last_entry(struct rsm *r, sqlite3_stmt *row)
+{
+	uint64_t own_hash;
+	size_t bytes;
+	int err;
+
+	err = log_verify_entry(&r->db, row);
+	if (err)
+		return err;
+
+	r->disk.index = sqlite3_column_int64(row, LOG_INDEX);
+	r->disk.term = sqlite3_column_int64(row, LOG_TERM);
+	r->disk.hash = sqlite3_column_int64(row, LOG_HASH);
+	if (!sums_get(db_blob(row, LOG_SUMS), &r->sums))
+		return fail_corrupt(r);
+
+	/* The sum of the log in an entry cannot include that entry. */
+	err = db_hash_row(&r->db, row, -1, &own_hash, &bytes);
+	r->sums.table[TABLE_LOG] += own_hash;
+	return err;
+}
+
+/* Find the first and the last entry of the log, and its size. */
+static int measure_log(struct rsm *r)
+{
+	int err;
+
+	err = read_row(r, "SELECT * FROM log ORDER BY idx DESC LIMIT 1",
+		       parse_last_entry);
+	if (err)
+		return err;
+	err = db_num(&r->db, &r->first, "SELECT min(idx) FROM log", "");
+	if (err)
+		return err;
+	return count_bytes(r, INT64_MAX, &r->log_bytes);
+}
+
+static bool disk_is_consistent(const struct disk *d)
+{
+	if (d->term > d->current_term || d->commit_index > d->index)
+		return false;
+
+	/* A disk gets its store id, its first entry and its roster in one commit. */
+	if (!d->term)
+		return !d->id && !d->index;
+	return d->id && d->index && roster_voters(&d->roster);
+}
+
+/* Make @r->disk and the sums those of an empty database. */
+static void forget_disk(struct rsm *r)
+{
+	r->disk = (struct disk){ .version = version_oldest(r) };
+	r->sums = (struct sums){};
+	r->local_sums_changed = false;
+	scrub_restart_table(r);
+}
+
+/* Read @r->disk and the recorded sums. */
+static int read_disk(struct rsm *r)
+{
+	struct disk *d = &r->disk;
+	int err;
+
+	forget_disk(r);
+	err = read_summary(r);
+	if (err)
+		return err;
+	err = version_count_tables(r);
+	if (err)
+		return err;
+	err = measure_log(r);
+	if (err)
+		return err;
+	if (!disk_is_consistent(d))
+		return fail_corrupt(r);
+
+	/* A request to create the store has ended with its view (R6). */
+	if (!d->term)
+		d->roster = (struct roster){};
+	/* An empty log will begin at index 1. */
+	if (!r->first)
+		r->first = 1;
+	r->saved_commit_index = d->commit_index;
+	r->space.quota_index = d->index;
+
+	/* No entry has recorded the sums of the rows with which a database begins. */
+	return d->index ? 0 : sums_recount(r);
+}
+
+int log_roll_back(struct rsm *r)
+{
+	int err;
+
+	/* After some errors, SQLite has ended the transaction already. */
+	if (!sqlite3_get_autocommit(r->db.sql)) {
+		err = db_exec(&r->db, "ROLLBACK", "");
+		if (err)
+			return err;
+	}
+	r->batch = false;
+	r->result.len = 0;
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_load(r);
+	if (err)
+		return err;
+	return log_commit(r);
+}
+
+int log_recreate_tables(struct rsm *r)
+{
+	sqlite3_str *text = sqlite3_str_new(NULL);
+	unsigned int n;
+	char *sql;
+	int err = 0;
+
+	/* This gives each table the same root page as in a new database. */
+	for (n = 0; rsm_table(r, n); n++)
+		sqlite3_str_appendf(text, "DROP TABLE %s;", rsm_table(r, n));
+	sqlite3_str_appendf(text, "DROP TABLE replica; %s%s", schema,
+			    r->ops->schema);
+
+	sql = sqlite3_str_finish(text);
+	if (!sql)
+		return rsm_nomem(r);
+	if (sqlite3_exec(r->db.sql, sql, NULL, NULL, NULL))
+		err = db_fail(&r->db);
+	sqlite3_free(sql);
+	return err;
+}
+
+int log_load(struct rsm *r)
+{
+	int err = read_disk(r);
+
+	if (err)
+		return err;
+	return log_callback(r, r->ops->load(r->arg, r->db.sql));
+}
+
+/*
+ * A disk that has forgotten a commit could form a majority that lacks an acknowledged
+ * call, and SQLite silently drops the damaged end of its write-ahead log (R10).
+ */
+static int check_stamp(struct rsm *r)
+{
+	const struct disk stamped = { .term = r->stamp.term,
+				      .index = r->stamp.index };
+
+	if (r->stamp.current_term > r->disk.current_term ||
+	    disk_newer(&stamped, &r->disk))
+		return kit_fail(r->loop, -EUCLEAN,
+				"%s has lost commits: it or its -wal file was "
+				"damaged, deleted or replaced",
+				r->db.path);
+	return 0;
+}
+
+/* With another quota, this replica would admit other writes than the rest. */
+static int check_quota(struct rsm *r)
+{
+	uint64_t quota = htobe64(r->disk.quota);
+	uint64_t differs;
+	int err;
+
+	err = db_num(&r->db, &differs,
+		     "SELECT data != ? FROM log WHERE kind = ?"
+		     " ORDER BY idx DESC LIMIT 1",
+		     "bn", rbuf_of(&quota, sizeof(quota)),
+		     (uint64_t)ENTRY_QUOTA);
+	if (err)
+		return err;
+	return differs ? fail_corrupt(r) : 0;
+}
+
+/* A lost write can leave a former summary beside the current log. */
+static int check_summary(struct rsm *r)
+{
+	uint64_t last_roster;
+	int err;
+
+	err = db_num(&r->db, &last_roster,
+		     "SELECT max(idx) FROM log WHERE kind = ? AND idx > ?",
+		     "nn", (uint64_t)ENTRY_ROSTER, r->disk.roster_index);
+	if (err)
+		return err;
+	if (last_roster)
+		return fail_corrupt(r);
+
+	return check_quota(r);
+}
+
+/* This finds what has happened to the files while no process had them open. */
+static int log_verify(struct rsm *r)
+{
+	int err;
+
+	err = version_check_database(r);
+	if (err)
+		return err;
+	err = read_disk(r);
+	if (err) {
+		forget_disk(r);
+		return err;
+	}
+
+	err = check_stamp(r);
+	if (err)
+		return err;
+	err = check_summary(r);
+	if (err)
+		return err;
+	return sums_verify(r);
+}
+
+/* Open the stamp and the database, and verify them without a change. */
+static int examine(struct rsm *r, bool *empty)
+{
+	int fault, err;
+
+	forget_disk(r);
+	fault = db_examine(&r->db, r->loop, r->dir, DB_FILE, APPLICATION_ID,
+			   empty);
+	if (fault && fault != -EUCLEAN)
+		return fault;
+
+	/* Only the stamp can tell which disk a corrupt database is. */
+	err = stamp_open(r);
+	if (err || fault)
+		return err ?: fault;
+
+	err = *empty ? check_stamp(r) : log_verify(r);
+	if (err || *empty)
+		return err;
+
+	/* No check of the files shows that a majority has another state (R16). */
+	if (r->stamp.damaged == DAMAGE_OUTVOTED && r->disk.index)
+		return damage_outvoted(r, r->disk.index);
+	return 0;
+}
+
+static int prepare_statements(struct rsm *r)
+{
+	int i, err;
+
+	sums_track(r, true);
+	for (i = 0; i < SQL_COUNT; i++) {
+		err = db_prepare(&r->db, statements[i], &r->sql[i]);
+		if (err)
+			return err;
+	}
+	return 0;
+}
+
+static void log_finalize(struct rsm *r)
+{
+	int i;
+
+	for (i = 0; i < SQL_COUNT; i++) {
+		sqlite3_finalize(r->sql[i]);
+		r->sql[i] = NULL;
+	}
+	if (r->db.sql)
+		sums_track(r, false);
+}
+
+char *log_schema(const struct rsm_ops *ops)
+{
+	return sqlite3_mprintf("%s%s", schema, ops->schema);
+}
+
+static int activate(struct rsm *r, bool empty)
+{
+	char *sql = log_schema(r->ops);
+	int err;
+
+	if (!sql)
+		return rsm_nomem(r);
+
+	err = db_activate(&r->db, APPLICATION_ID, empty ? sql : "");
+	sqlite3_free(sql);
+	if (err)
+		return err;
+	return prepare_statements(r);
+}
+
+/*
+ * A copy lacks what its original has acknowledged since, so it is another disk. An unused
+ * database gets a new id too, because it may be part of a machine image from which a voter
+ * is installed again (R11).
+ */
+static void choose_disk_id(struct rsm *r)
+{
+	struct disk *d = &r->disk;
+	bool is_original = r->stamp.identity == r->stamp_identity &&
+			   r->stamp.disk_id == d->disk_id;
+	bool is_copy = d->current_term && !is_original;
+
+	if (is_copy || !d->current_term)
+		d->disk_id = kit_random(r->loop) | 1;
+	if (is_copy)
+		d->copied = true;
+}
+
+int log_open(struct rsm *r)
+{
+	bool empty = false;
+	int err;
+
+	err = examine(r, &empty);
+	if (err)
+		return err;
+	err = activate(r, empty);
+	if (err)
+		return err;
+
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = log_load(r);
+	if (err)
+		return err;
+	choose_disk_id(r);
+
+	/*
+	 * Commit the disk id, which may be new, before the stamp gets its new
+	 * identity. Otherwise a crash could let a copy pass for its original.
+	 */
+	err = log_save(r);
+	if (err)
+		return err;
+	err = log_commit(r);
+	if (err)
+		return err;
+	r->stamp.identity = r->stamp_identity;
+	r->stamp.damaged = DAMAGE_NONE;
+
+	/* Write it even if it is unchanged: a record may be bad, old, or only in the cache. */
+	err = stamp_write(r);
+	if (err)
+		return err;
+
+	scrub_start(r, false);
+	return volume_measure(r);
+}
+
+void log_close(struct rsm *r, bool damaged)
+{
+	scrub_stop(r);
+	log_finalize(r);
+	if (damaged && r->ops->unload)
+		r->ops->unload(r->arg);
+
+	/* The files of a full disk are intact, and a checkpoint frees the write-ahead log. */
+	if (damaged && r->damage.kind != DAMAGE_FULL)
+		db_abandon(&r->db);
+	else
+		db_close(&r->db);
+	r->volume.wal_limit = 0;
+
+	stamp_close(r);
+	r->batch = false;
+	r->sums_failed = false;
+	r->stamp_failed = false;
+}

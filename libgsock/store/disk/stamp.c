@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The stamp (R10 in toolkit.rst): a small file beside the database that repeats its ids,
+ * its vote and the end of its log after each commit. It reveals a database that has lost
+ * commits or was copied, and it describes one that cannot be opened.
+ *
+ * The file has two equal records, each in a block of its own. A record is struct stamp as a
+ * sequence of little-endian words, followed by their hash. Each update overwrites both, so
+ * either one covers all that the replica has acknowledged. If the records took turns, damage
+ * to the newer one would turn the stamp back. A power failure during an update leaves each
+ * record old or new, and either will do, since no message has revealed that commit yet.
+ */
+#include "db/db.h"
+#include "db/salvage.h"
+#include "disk/damage.h"
+#include "disk/log.h"
+#include "disk/stamp.h"
+#include "port/port.h"
+#include "replica/replica.h"
+
+#define STAMP_WORDS (sizeof(struct stamp) / sizeof(uint64_t))
+#define SECTOR_BYTES 512
+/* A write of less than a block would have to read the rest, which may be unreadable. */
+#define BLOCK_BYTES 4096
+#define RECORDS 2
+
+struct record {
+	uint64_t word[STAMP_WORDS];
+	uint64_t checksum;
+};
+
+_Static_assert(sizeof(struct record) <= SECTOR_BYTES,
+	       "a power failure can tear a write between two sectors");
+
+static uint64_t checksum_of(const struct record *record)
+{
+	return htole64(db_hash(0, record->word, sizeof(record->word)));
+}
+
+static bool decode(const struct record *record, struct stamp *stamp)
+{
+	uint64_t word[STAMP_WORDS];
+	size_t i;
+
+	if (record->checksum != checksum_of(record))
+		return false;
+
+	for (i = 0; i < STAMP_WORDS; i++)
+		word[i] = le64toh(record->word[i]);
+	memcpy(stamp, word, sizeof(*stamp));
+	return true;
+}
+
+/* Without a valid record the stamp is missing, as in an incomplete copy. */
+static void decode_file(const struct record file[RECORDS], struct stamp *stamp)
+{
+	struct stamp decoded;
+	int i;
+
+	*stamp = (struct stamp){};
+	for (i = 0; i < RECORDS; i++)
+		if (decode(&file[i], &decoded) &&
+		    decoded.serial > stamp->serial)
+			*stamp = decoded;
+}
+
+int stamp_peek(const char *dir, struct stamp *stamp)
+{
+	struct record file[RECORDS];
+	int i, err;
+
+	for (i = 0; i < RECORDS; i++) {
+		err = db_peek(dir, STAMP_FILE, i * BLOCK_BYTES, &file[i],
+			      sizeof(file[i]));
+		if (err)
+			return err;
+	}
+
+	decode_file(file, stamp);
+	return 0;
+}
+
+int stamp_open(struct rsm *r)
+{
+	struct damage_record known = r->stamp.record;
+	uint64_t was_damaged = r->stamp.damaged;
+	struct record file[RECORDS] = {};
+	int i, err;
+
+	r->stamp_fd = db_stamp_open(r->loop, r->dir, STAMP_FILE, file, 0,
+				    &r->stamp_identity);
+	if (r->stamp_fd < 0)
+		return r->stamp_fd;
+
+	/* An unreadable record counts as a missing one, and the next write repairs it. */
+	for (i = 0; i < RECORDS; i++) {
+		err = db_stamp_read(r->stamp_fd, &file[i], sizeof(file[i]),
+				    i * BLOCK_BYTES);
+		if (err && err != -EIO) {
+			stamp_close(r);
+			return kit_fail(r->loop, err, "cannot read %s/%s: %s",
+					r->dir, STAMP_FILE, strerror(-err));
+		}
+	}
+	decode_file(file, &r->stamp);
+
+	/* The file may be that of a new disk, or this process could not write it. */
+	if (known.count > r->stamp.record.count) {
+		r->stamp.record = known;
+		r->stamp.damaged = was_damaged;
+	}
+	return 0;
+}
+
+static void encode(const struct stamp *stamp, uint8_t block[BLOCK_BYTES])
+{
+	struct record record;
+	size_t i;
+
+	memcpy(record.word, stamp, sizeof(*stamp));
+	for (i = 0; i < STAMP_WORDS; i++)
+		record.word[i] = htole64(record.word[i]);
+	record.checksum = checksum_of(&record);
+
+	memset(block, 0, BLOCK_BYTES);
+	memcpy(block, &record, sizeof(record));
+}
+
+int stamp_write(struct rsm *r)
+{
+	uint8_t block[BLOCK_BYTES];
+	int i, err = 0;
+	bool no_space;
+
+	r->stamp.serial++;
+	encode(&r->stamp, block);
+	for (i = 0; i < RECORDS && !err; i++) {
+		bool is_last = i == RECORDS - 1;
+
+		err = db_stamp_write(r->stamp_fd, block, sizeof(block),
+				     i * BLOCK_BYTES, is_last);
+	}
+
+	r->stamp_failed = err != 0;
+	if (!err)
+		return 0;
+
+	/* The commit can be neither undone nor revealed. Either error closes the database. */
+	no_space = err == -ENOSPC || err == -EDQUOT;
+	return kit_fail(r->loop, no_space ? -ENOSPC : -EIO,
+			"cannot write %s/%s: %s", r->dir, STAMP_FILE,
+			strerror(-err));
+}
+
+int stamp_update(struct rsm *r)
+{
+	const struct disk *d = &r->disk;
+	struct stamp old = r->stamp, *stamp = &r->stamp;
+
+	stamp->disk_id = d->disk_id;
+	stamp->id = d->id;
+	stamp->parent = d->parent;
+	stamp->current_term = d->current_term;
+	stamp->term = d->term;
+	stamp->index = d->index;
+	stamp->hash = d->hash;
+	memcpy(stamp->sums, r->sums.table, sizeof(stamp->sums));
+
+	/* A commit without an entry or a vote needs no second sync. */
+	if (!memcmp(stamp, &old, sizeof(old)))
+		return 0;
+	return stamp_write(r);
+}
+
+void stamp_close(struct rsm *r)
+{
+	if (r->stamp_fd >= 0)
+		db_stamp_close(r->stamp_fd);
+	r->stamp_fd = -1;
+}

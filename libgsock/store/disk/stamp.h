@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The file beside the database that reveals lost commits and copies. */
+#ifndef STORE_DISK_STAMP_H
+#define STORE_DISK_STAMP_H
+
+#include "disk/damage.h"
+#include "disk/sums.h"
+
+struct rsm;
+
+#define STAMP_FILE "replica.stamp"
+
+/**
+ * struct stamp - the file beside the database (R10); all its fields are words
+ * @serial: counts the writes of this file, and so tells which of its records is newer
+ * @identity: of this file, from db_stamp_open()
+ * @disk_id: as in struct disk, after a commit
+ * @id: likewise
+ * @parent: likewise
+ * @current_term: likewise
+ * @term: likewise
+ * @index: likewise
+ * @hash: likewise
+ * @sums: of the tables, in case the last entry is damaged
+ * @damaged: the enum damage_kind, from its detection until the database is opened again
+ * @record: the history
+ */
+struct stamp {
+	uint64_t serial;
+	uint64_t identity;
+	uint64_t disk_id;
+	uint64_t id;
+	uint64_t parent;
+	uint64_t current_term;
+	uint64_t term;
+	uint64_t index;
+	uint64_t hash;
+	uint64_t sums[TABLES_MAX];
+	uint64_t damaged;
+	struct damage_record record;
+};
+
+/* Open or create the file, and read @r->stamp. */
+int stamp_open(struct rsm *r);
+
+/* Read the stamp in @dir, or get zeros, without a change. Return 0 or -ENOMEM. */
+int stamp_peek(const char *dir, struct stamp *stamp);
+
+/* Write @r->stamp durably. Return 0, -ENOSPC or -EIO. */
+int stamp_write(struct rsm *r);
+
+/* After a commit, and before any message reveals it, make the stamp follow @r->disk. */
+int stamp_update(struct rsm *r);
+
+/* Close the file, if it is open. */
+void stamp_close(struct rsm *r);
+
+#endif /* STORE_DISK_STAMP_H */

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The replica and its file system: rules SP2, SP5 and SP6 of toolkit.rst. Nothing here is
+ * replicated. The replica measures how much its disk can take, keeps the reserve file, and
+ * returns free pages to the file system.
+ *
+ * The reserve file has no contents. A replica whose disk is full gives its blocks up for the
+ * checkpoint that closes the database, and then waits as a damaged one does (damage.c).
+ */
+#include <limits.h>
+#include <stdio.h>
+#include <sys/param.h>
+#include "consensus/roster.h"
+#include "consensus/snapshot.h"
+#include "db/db.h"
+#include "disk/damage.h"
+#include "disk/log.h"
+#include "disk/volume.h"
+#include "port/port.h"
+#include "replica/peer.h"
+#include "replica/replica.h"
+#include "replica/rsm.h"
+#include "service/calls.h"
+#include "service/space.h"
+
+#define RESERVE_FILE DB_FILE "-reserve"
+/* The reserve file has this size, but at most this fraction of the file system. */
+#define RESERVE_BYTES (4 << 20)
+#define RESERVE_DIVISOR 16
+/*
+ * The bytes of a file system for each byte of the quota. The tables may take twice the quota,
+ * and the log a quarter of it. A snapshot transfer or a large deletion passes all of that through
+ * the write-ahead log, and a deletion also adds to the history.
+ */
+#define VOLUME_PER_QUOTA 6
+/* The log and the state each have a call, both in the WAL and then in the database. */
+#define COPIES_OF_A_CALL 4
+/* One step of the vacuum returns at most so many bytes. A pause follows it. */
+#define VACUUM_STEP (1 << 20)
+#define VACUUM_PAUSE_MS 10
+/* Fewer free bytes than this stay in the database. */
+#define VACUUM_MIN (64 << 10)
+
+static uint64_t reserve_size(const struct rsm *r)
+{
+	uint64_t share = db_file_system(r->dir).size / RESERVE_DIVISOR;
+
+	return MIN(roundup(share, DB_PAGE_BYTES), RESERVE_BYTES);
+}
+
+/* Give the reserve file as many of @bytes as there is space for. Return its size. */
+static uint64_t resize_reserve(const struct rsm *r, uint64_t bytes)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/" RESERVE_FILE, r->dir);
+	if (db_file_size(path) == bytes)
+		return bytes;
+	return db_file_allocate(path, bytes);
+}
+
+void volume_release_reserve(struct rsm *r)
+{
+	resize_reserve(r, 0);
+	r->volume.capacity = 0;
+}
+
+bool volume_has_room(struct rsm *r)
+{
+	uint64_t wanted = 2 * reserve_size(r);
+	bool fits;
+
+	if (db_file_system(r->dir).free < wanted)
+		return false;
+
+	/* A quota of the user can be exhausted although the file system has space. */
+	fits = resize_reserve(r, wanted) == wanted;
+	volume_release_reserve(r);
+	return fits;
+}
+
+int volume_measure(struct rsm *r)
+{
+	uint64_t reserve = reserve_size(r);
+	struct volume *v = &r->volume;
+	uint64_t available;
+	int err;
+
+	err = db_count_pages(&r->db, &v->used, &v->unused);
+	if (err)
+		return err;
+	v->state_bytes = v->used - MIN(v->used, space_log_size(r));
+	v->measured = r->disk.index;
+
+	available = db_size(&r->db);
+	if (resize_reserve(r, reserve) == reserve)
+		available += db_file_system(r->dir).free;
+
+	/* The write-ahead log is as large as the reserve, which pays for its checkpoint. */
+	available -= MIN(available, reserve);
+	v->capacity = MIN(available / VOLUME_PER_QUOTA, CAPACITY_MAX);
+
+	if (v->wal_limit == reserve)
+		return 0;
+	v->wal_limit = reserve;
+	return db_limit_wal(&r->db, v->wal_limit);
+}
+
+uint64_t rsm_capacity(const struct rsm *r)
+{
+	return r->volume.capacity;
+}
+
+bool volume_copy_fits_everywhere(const struct rsm *r)
+{
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		if (p->capacity * VOLUME_PER_QUOTA < 2 * r->volume.used)
+			return false;
+	return true;
+}
+
+/* Return how much space the open transaction may need once it has @entry too. */
+static uint64_t space_for_entry(const struct rsm *r, const struct entry *entry)
+{
+	uint64_t bytes = COPIES_OF_A_CALL * (r->batch_bytes + entry->data.len);
+	bool may_take_snapshot = entry->kind == ENTRY_COMPACT ||
+				 entry->kind == ENTRY_SUBMITTED;
+
+	if (may_take_snapshot && r->ops->compact)
+		bytes += 2 * MAX(space_usage(r).live, r->volume.state_bytes);
+	return bytes;
+}
+
+int volume_make_room(struct rsm *r, const struct entry *entry)
+{
+	uint64_t margin = r->volume.wal_limit;
+	uint64_t needed;
+	bool done;
+	int err;
+
+	if (!snapshot_in_progress(r))
+		return 0;
+
+	/* The margin of the first entry of a batch covers the small ones that follow. */
+	needed = space_for_entry(r, entry);
+	if (r->batch_bytes && needed < margin)
+		return 0;
+
+	/* The checkpoint may add the whole write-ahead log to the database. */
+	if (db_wal_size(&r->db) <= r->volume.wal_limit ||
+	    db_file_system(r->dir).free >=
+		    needed + margin + db_wal_size(&r->db))
+		return 0;
+
+	/* A failed commit would end the transfers too, and the store would lack two replicas. */
+	snapshot_stop(r);
+	err = calls_flush(r);
+	if (err)
+		return err;
+	return db_checkpoint(&r->db, &done);
+}
+
+/* ---- returning space ---- */
+
+/* Return free pages to the file system, a bounded number at a time (SP6). */
+static int vacuum_step(struct rsm *r)
+{
+	struct volume *v = &r->volume;
+	int err;
+
+	/* A page that moves also changes its parent and its pointer map. */
+	err = log_begin(r);
+	if (err)
+		return err;
+	err = db_vacuum(&r->db, MIN(VACUUM_STEP, v->wal_limit / 4));
+	if (err)
+		return err;
+	err = db_count_pages(&r->db, &v->used, &v->unused);
+	if (err)
+		return err;
+
+	if (v->unused)
+		kit_timer_start(r->loop, &v->vacuum, VACUUM_PAUSE_MS);
+	else
+		v->must_truncate = true;
+	return 0;
+}
+
+void volume_timer(struct kit_timer *timer)
+{
+	struct rsm *r = container_of(timer, struct rsm, volume.vacuum);
+
+	rsm_settle(r, vacuum_step(r));
+}
+
+/* Return whether the database has enough free pages to return them. */
+static bool vacuum_pays(const struct rsm *r, bool idle)
+{
+	const struct volume *v = &r->volume;
+
+	if (idle)
+		return v->unused >= VACUUM_MIN;
+
+	/* A busy store soon uses again what each compaction frees. */
+	return v->unused >= MAX(v->used / 4, v->wal_limit);
+}
+
+/* The file shrinks only with a checkpoint, which an open snapshot can hold up. */
+static int truncate_files(struct rsm *r)
+{
+	bool done;
+	int err;
+
+	err = calls_flush(r);
+	if (err)
+		return err;
+	err = db_checkpoint(&r->db, &done);
+	r->volume.must_truncate = !done;
+	return err;
+}
+
+int volume_tick(struct rsm *r)
+{
+	struct volume *v = &r->volume;
+	bool idle = v->ticked == r->disk.index;
+	bool paid = v->vacuum_pays;
+	bool is_short;
+	int err;
+
+	/* A transfer has a transaction open. */
+	if (r->install)
+		return 0;
+	v->ticked = r->disk.index;
+	if (r->phase == SERVING)
+		r->damage.was_full = false;
+
+	if (v->must_truncate) {
+		err = truncate_files(r);
+		if (err)
+			return err;
+	}
+
+	err = volume_measure(r);
+	if (err)
+		return err;
+
+	/* With less, a snapshot transfer might not fit. */
+	is_short = v->capacity < v->used / 2;
+	if (is_short && rsm_votes(r) && roster_settled(r))
+		damage_free_space(r);
+
+	v->vacuum_pays = vacuum_pays(r, idle);
+	if (paid && v->vacuum_pays && !v->vacuum.pending)
+		kit_timer_start(r->loop, &v->vacuum, 0);
+	return 0;
+}

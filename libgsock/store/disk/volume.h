@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The replica's use of its file system. */
+#ifndef STORE_DISK_VOLUME_H
+#define STORE_DISK_VOLUME_H
+
+#include "port/port.h"
+
+struct entry;
+struct rsm;
+
+/* The largest quota, and the capacity of a file system of unknown size. */
+#define CAPACITY_MAX (UINT64_C(1) << 50)
+
+/**
+ * struct volume - this replica's use of its file system; all sizes are in bytes
+ * @measured: the last index when the following fields were set
+ * @used: the pages of the database that are in use
+ * @unused: its free pages
+ * @state_bytes: @used, without the log
+ * @capacity: the largest quota that fits the file system
+ * @wal_limit: the size of the write-ahead log that causes a checkpoint
+ * @ticked: the last index at the last tick
+ * @vacuum_pays: enough pages were free at that tick
+ * @vacuum: starts the next step of the vacuum
+ * @must_truncate: the vacuum has ended, but the file has not shrunk yet
+ */
+struct volume {
+	uint64_t measured;
+	uint64_t used;
+	uint64_t unused;
+	uint64_t state_bytes;
+	uint64_t capacity;
+	uint64_t wal_limit;
+	uint64_t ticked;
+	bool vacuum_pays;
+	struct kit_timer vacuum;
+	bool must_truncate;
+};
+
+/* Refill the reserve file, and update @r->volume. */
+int volume_measure(struct rsm *r);
+
+/* Return whether each member has room for a second copy of this database. */
+bool volume_copy_fits_everywhere(const struct rsm *r);
+
+/*
+ * Call this before @entry is logged. The write-ahead log cannot be emptied while this replica
+ * sends its state. If @entry might not fit for that reason, end the transfers, and commit.
+ */
+int volume_make_room(struct rsm *r, const struct entry *entry);
+
+/* Measure, and start the vacuum if that pays. */
+int volume_tick(struct rsm *r);
+
+/* The function of the timer volume.vacuum. */
+void volume_timer(struct kit_timer *timer);
+
+/* Give the blocks of the reserve file back to the file system. */
+void volume_release_reserve(struct rsm *r);
+
+/* Return whether the file system has room for the reserve file, and for as much again. */
+bool volume_has_room(struct rsm *r);
+
+#endif /* STORE_DISK_VOLUME_H */

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The status of a store, and the operator's requests. */
+#ifndef STORE_SERVICE_ADMIN_H
+#define STORE_SERVICE_ADMIN_H
+
+#include "replica/constants.h"
+
+struct request;
+struct rsm;
+
+/* Write what the replica waits for, or "", to @reason. */
+void admin_wait_reason(const struct rsm *r, char reason[REASON_MAX]);
+
+/* Execute @rq, an operator's request, and queue its reply. */
+int admin_request(struct rsm *r, const struct request *rq);
+
+#endif /* STORE_SERVICE_ADMIN_H */

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Limiting the cost of the users who may only read. */
+#ifndef STORE_SERVICE_READERS_H
+#define STORE_SERVICE_READERS_H
+
+#include <sys/queue.h>
+#include "port/port.h"
+#include "service/calls.h"
+
+struct rsm;
+
+/**
+ * struct readers - the work for the clients that may only read
+ * @queue: their requests that have yet to be served, oldest first
+ * @bytes: the size of these
+ * @polls: their polls
+ * @poll_is_next: alternates between @queue and @polls
+ * @turn: starts their next turn
+ * @in_turn: a turn is running, and will be charged as a whole
+ * @executing: the state machine is running for a reader
+ * @paid_at_us: from then on their past work is within their share; see kit_now_us()
+ * @contended_until: until then that share applies; see kit_now()
+ */
+struct readers {
+	STAILQ_HEAD(, queued_request) queue;
+	size_t bytes;
+	struct poll_list polls;
+	bool poll_is_next;
+	struct kit_timer turn;
+	bool in_turn;
+	bool executing;
+	uint64_t paid_at_us;
+	uint64_t contended_until;
+};
+
+/* Initialize @r->readers. */
+void readers_init(struct rsm *r);
+
+/* Drop the queued requests, whose socket is closed. */
+void readers_stop(struct rsm *r);
+
+/* Pass @msg to calls_receive() in a later turn, or drop it if the queue is full. */
+void readers_enqueue(struct rsm *r, const struct kit_msg *msg);
+
+/* Arrange for the next turn, if a request or a poll is due. */
+void readers_schedule(struct rsm *r);
+
+/* A client that is no reader has made a request, so limit the readers for a while. */
+void readers_note_contention(struct rsm *r);
+
+/* Count the time since @began_us, on the clock of kit_now_us(), against their share. */
+void readers_charge_time(struct rsm *r, uint64_t began_us);
+
+/* Likewise the time for which @bytes take up the link. */
+void readers_charge_bytes(struct rsm *r, size_t bytes);
+
+#endif /* STORE_SERVICE_READERS_H */

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* Which writes fit into the quota and the log. */
+#ifndef STORE_SERVICE_SPACE_H
+#define STORE_SERVICE_SPACE_H
+
+#include "port/wire.h"
+#include "replica/constants.h"
+#include "replica/rsm.h"
+
+struct request;
+struct rsm;
+
+/* While the log has room, it keeps the entries of so many ticks. */
+#define PAST_TICKS 10
+
+/**
+ * struct space - what a replica remembers about the limits of its store
+ * @reclaimed: the state machine was asked to make room since the last tick
+ * @history_blocks: a call waits for the compaction of the history
+ * @was_full: the last line in the log has said that the store is full
+ * @refused: the growth of the last call that did not fit, if that was recently
+ * @refused_at: the value of @ticks at that call
+ * @quota_index: the last ENTRY_QUOTA is at or before this index
+ * @ticks: counts the ticks of service
+ * @past: the last index at each of the recent ones
+ */
+struct space {
+	bool reclaimed;
+	bool history_blocks;
+	bool was_full;
+	uint64_t refused;
+	unsigned int refused_at;
+	uint64_t quota_index;
+	unsigned int ticks;
+	uint64_t past[PAST_TICKS];
+};
+
+/* Return the state machine's account of its size. */
+struct rsm_usage space_usage(const struct rsm *r);
+
+/* Return the size of the log in bytes. */
+uint64_t space_log_size(const struct rsm *r);
+
+/* Return whether writes that grow the store fail. */
+bool space_is_full(const struct rsm *r);
+
+/* Return whether this database takes so much more than the quota that it must not grow. */
+bool space_is_oversized(const struct rsm *r);
+
+/* As the sequencer, decline the write @rq and return true, if the log has no room for it. */
+bool space_declines_write(struct rsm *r, const struct request *rq);
+
+/* Return whether the log has room for the result of a call. If not, set @r->rejection. */
+bool space_admits_result(struct rsm *r);
+
+/* Apply an ENTRY_QUOTA. */
+int space_apply_quota(struct rsm *r, struct rbuf data);
+
+/* Return the largest quota that fits the file systems of all voters that have reported. */
+uint64_t space_capacity(const struct rsm *r);
+
+/* Return the quota for a new store, or 0 if no founder knows the size of its file system. */
+uint64_t space_default_quota(const struct rsm *r);
+
+/* After the first entry of a new store, log its @quota in the open transaction. */
+int space_log_quota(struct rsm *r, uint64_t quota);
+
+/* After ACKs, have the history compacted if it is in the way. */
+void space_settle(struct rsm *r);
+
+/*
+ * Get the index, up to @limit, at which the log should begin because of its size. It
+ * exceeds @needed only if the log is near its limit.
+ */
+int space_log_start(struct rsm *r, uint64_t limit, uint64_t needed,
+		    uint64_t *first);
+
+/* Write why the store is full and the remedy, or "", to @text. */
+void space_explain(const struct rsm *r, char text[REASON_MAX]);
+
+/* Age @r->space by a tick, and report when the store becomes full. */
+void space_tick(struct rsm *r);
+
+#endif /* STORE_SERVICE_SPACE_H */

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: LGPL-2.1-or-later
+/*
+ * The version of a store: rules U1 to U5 of toolkit.rst, after the cluster version of etcd.
+ *
+ * A version has two numbers, one for the formats of this library and one for the state
+ * machine. A build supports a range of each. The store has one version at each index of
+ * its log, and a replica behaves as that version says, whatever else its build can do.
+ * So replicas of different builds write the same rows, and give the same replies.
+ *
+ * The sequencer proposes a higher version
+ * when all replicas have announced that they support it.
+ */
+#include <sys/param.h>
+#include "client/protocol.h"
+#include "consensus/roster.h"
+#include "consensus/snapshot.h"
+#include "db/db.h"
+#include "disk/log.h"
+#include "disk/sums.h"
+#include "disk/volume.h"
+#include "port/port.h"
+#include "port/wire.h"
+#include "replica/peer.h"
+#include "replica/replica.h"
+#include "replica/rsm.h"
+#include "service/calls.h"
+#include "service/version.h"
+
+/* The formats that this build supports: of its tables, entries and messages. */
+#define FORMAT_OLDEST 1
+#define FORMAT_NEWEST 1
+
+struct store_version version_oldest(const struct rsm *r)
+{
+	return (struct store_version){ FORMAT_OLDEST, r->ops->min_version };
+}
+
+struct store_version version_newest(const struct rsm *r)
+{
+	return (struct store_version){ FORMAT_NEWEST, r->ops->version };
+}
+
+struct store_version version_offered(const struct rsm *r)
+{
+	if (r->flags & GSOCK_REPLICA_KEEP_VERSION)
+		return r->disk.version;
+	return version_newest(r);
+}
+
+/* Return the highest version that neither @a nor @b is below. */
+static struct store_version lower_of(struct store_version a,
+				     struct store_version b)
+{
+	return (struct store_version){ MIN(a.format, b.format),
+				       MIN(a.machine, b.machine) };
+}
+
+static bool is_supported(const struct rsm *r, struct store_version version)
+{
+	return store_version_within(version_oldest(r), version) &&
+	       store_version_within(version, version_newest(r));
+}
+
+int version_check(struct rsm *r, const char *what, struct store_version version)
+{
+	struct store_version oldest = version_oldest(r);
+	struct store_version newest = version_newest(r);
+	const char *remedy = "upgrade the program on this host; a store "
+			     "cannot return to an earlier version";
+
+	if (is_supported(r, version))
+		return 0;
+
+	if (store_version_within(version, newest))
+		remedy = "first run a release that supports it on all "
+			 "replicas, until the version has risen";
+	return kit_fail(r->loop, -EPROTONOSUPPORT,
+			"%s has version %u.%u, but this build supports %u.%u "
+			"to %u.%u: %s",
+			what, version.format, version.machine, oldest.format,
+			oldest.machine, newest.format, newest.machine, remedy);
+}
+
+int version_check_database(struct rsm *r)
+{
+	uint64_t number;
+	int err;
+
+	/* No version may rename this column. A new database has no row yet. */
+	err = db_num(&r->db, &number, "SELECT version FROM replica", "");
+	if (err || !number)
+		return err;
+
+	err = version_check(r, r->db.path, store_version_of(number));
+	if (err)
+		db_decline(&r->db);
+	return err;
+}
+
+int version_check_peer(struct rsm *r, uint64_t store,
+		       struct store_version version, bool *readable)
+{
+	bool is_newer = !store_version_within(version, version_newest(r));
+
+	*readable = version.format >= FORMAT_OLDEST &&
+		    version.format <= FORMAT_NEWEST;
+
+	/* A disk that is empty, or belongs to another store, must stop nobody (U3). */
+	if (!store || (r->disk.id && r->disk.id != store))
+		return 0;
+	/* Nor must one that has merely missed an upgrade. */
+	if (r->disk.id && !is_newer)
+		return 0;
+	return version_check(r, "the running store", version);
+}
+
+/* ---- the requests of clients ---- */
+
+/* Return the oldest version of a request that the store's version still serves. */
+static struct store_version oldest_request(const struct rsm *r)
+{
+	struct store_version oldest = { STORE_PROTOCOL, 1 };
+
+	if (r->ops->oldest_request)
+		oldest.machine =
+			r->ops->oldest_request(r->arg, r->disk.version.machine);
+	return oldest;
+}
+
+bool version_admits(struct rsm *r, unsigned int type,
+		    struct store_version version)
+{
+	struct store_version oldest = oldest_request(r);
+
+	/* An operator's command works with any state machine. */
+	if (type == STORE_ADMIN || type == STORE_PING)
+		version.machine = r->disk.version.machine;
+
+	/* Only the store's version decides, so that all builds agree (U4). */
+	r->rejection.reason = 0;
+	if (!store_version_within(version, r->disk.version))
+		r->rejection = (struct rejection){
+			STORE_TOO_NEW, store_version_number(r->disk.version)
+		};
+	else if (!store_version_within(oldest, version))
+		r->rejection =
+			(struct rejection){ STORE_TOO_OLD,
+					    store_version_number(oldest) };
+	return !r->rejection.reason;
+}
+
+/* ---- the tables ---- */
+
+int version_count_tables(struct rsm *r)
+{
+	uint64_t exists;
+	int err;
+
+	for (r->ntables = 0; r->ops->tables[r->ntables]; r->ntables++) {
+		err = db_num(&r->db, &exists,
+			     "SELECT 1 FROM sqlite_master WHERE name = ?", "t",
+			     r->ops->tables[r->ntables]);
+		if (err || !exists)
+			return err;
+	}
+	return 0;
+}
+
+/* The state machine's statements are about to lose their meaning. */
+static void unload(struct rsm *r)
+{
+	if (r->ops->unload)
+		r->ops->unload(r->arg);
+}
+
+/* Raise the tables and @r->disk to @target, one step at a time. */
+static int migrate(struct rsm *r, struct store_version target)
+{
+	struct store_version *version = &r->disk.version;
+	int err;
+
+	version->format = MAX(version->format, target.format);
+
+	r->result.len = 0;
+	while (version->machine < target.machine) {
+		version->machine++;
+		if (!r->ops->migrate)
+			continue;
+
+		err = r->ops->migrate(r->arg, r->db.sql, version->machine);
+		err = log_callback(r, err);
+		if (err)
+			return err;
+	}
+
+	/* The hook of the sums sees neither new columns nor tables that were dropped. */
+	err = version_count_tables(r);
+	if (err)
+		return err;
+	return sums_recount(r);
+}
+
+int version_convert(struct rsm *r, struct store_version target)
+{
+	int err;
+
+	unload(r);
+
+	/*
+	 * This disk has logged a version that never became durable. There is no
+	 * migration back, so begin again with the oldest tables (U5).
+	 */
+	if (!store_version_within(r->disk.version, target)) {
+		err = log_recreate_tables(r);
+		if (err)
+			return err;
+		r->disk.version = version_oldest(r);
+	}
+	return migrate(r, target);
+}
+
+/* Raise the version of a state that is in use, in the open transaction. */
+static int raise_version(struct rsm *r, struct store_version target)
+{
+	int err;
+
+	err = version_check(r, "the running store", target);
+	if (err)
+		return err;
+	if (store_version_within(target, r->disk.version))
+		return 0;
+
+	/* A snapshot that is being sent lacks the new tables, so it starts again. */
+	snapshot_stop(r);
+	unload(r);
+
+	err = migrate(r, target);
+	if (err)
+		return err;
+	err = log_save(r);
+	if (err)
+		return err;
+	return log_callback(r, r->ops->load(r->arg, r->db.sql));
+}
+
+int version_apply(struct rsm *r, struct rbuf data)
+{
+	struct store_version target = store_version_of(get_num(&data, 4));
+
+	r->must_ack = true;
+	r->upgrading = false;
+	return raise_version(r, target);
+}
+
+/* ---- choosing the version ---- */
+
+struct store_version version_common(const struct rsm *r)
+{
+	struct store_version common = version_newest(r);
+	const struct peer *p;
+
+	for_each_peer(p, r)
+		common = lower_of(common, p->newest);
+	return common;
+}
+
+int version_found(struct rsm *r, struct store_version version)
+{
+	return raise_version(r, version);
+}
+
+/* Return whether each replica of the roster runs, and each member serves. */
+static bool all_replicas_serve(const struct rsm *r)
+{
+	const struct roster *roster = &r->disk.roster;
+	const struct peer *p;
+	int i;
+
+	/* An absent replica may return with the former build (U2). */
+	for (i = 0; i < roster->size; i++)
+		if (!roster_peer(r, roster->name[i]))
+			return false;
+
+	/* A build that cannot even serve may have to be rolled back. */
+	for_each_peer(p, r)
+		if (!peer_live(p))
+			return false;
+	return true;
+}
+
+int version_propose(struct rsm *r)
+{
+	struct store_version target = version_common(r);
+	uint32_t number = htobe32(store_version_number(target));
+
+	if (store_version_within(target, r->disk.version) || r->upgrading)
+		return 0;
+	if (!rsm_sequencer(r) || !roster_settled(r) || !all_replicas_serve(r))
+		return 0;
+	/* A migration may write the whole state again. */
+	if (!volume_copy_fits_everywhere(r))
+		return 0;
+
+	r->upgrading = true;
+	return rsm_propose(r, ENTRY_VERSION, &number, sizeof(number));
+}
+
+unsigned int rsm_version(const struct rsm *r)
+{
+	return r->disk.version.machine;
+}

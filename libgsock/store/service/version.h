@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later */
+/* The version of a store, and rolling upgrades. */
+#ifndef STORE_SERVICE_VERSION_H
+#define STORE_SERVICE_VERSION_H
+
+#include "client/protocol.h"
+#include "port/wire.h"
+
+struct rsm;
+
+/* Return the oldest and the newest version that this build supports. */
+struct store_version version_oldest(const struct rsm *r);
+struct store_version version_newest(const struct rsm *r);
+
+/* Return the newest version to which this replica lets the store rise. */
+struct store_version version_offered(const struct rsm *r);
+
+/* Fail with -EPROTONOSUPPORT unless this build supports the @version that @what has. */
+int version_check(struct rsm *r, const char *what,
+		  struct store_version version);
+
+/* Likewise for the database, after db_examine(). A failure leaves it unchanged. */
+int version_check_database(struct rsm *r);
+
+/*
+ * Another member has a disk of @store with @version. Fail if this replica cannot be a part
+ * of that store. Otherwise set *@readable if it can decode that member's message.
+ */
+int version_check_peer(struct rsm *r, uint64_t store,
+		       struct store_version version, bool *readable);
+
+/* Return whether the store serves a request of @version. If not, set @r->rejection. */
+bool version_admits(struct rsm *r, unsigned int type,
+		    struct store_version version);
+
+/* Set @r->ntables. */
+int version_count_tables(struct rsm *r);
+
+/* Give the tables, which must be empty, the version @target. */
+int version_convert(struct rsm *r, struct store_version target);
+
+/* Apply an ENTRY_VERSION. */
+int version_apply(struct rsm *r, struct rbuf data);
+
+/* Return the highest version that all members of the view have announced. */
+struct store_version version_common(const struct rsm *r);
+
+/* In the open transaction, give a new store its first @version. */
+int version_found(struct rsm *r, struct store_version version);
+
+/* Propose a higher version, if the time has come. */
+int version_propose(struct rsm *r);
+
+#endif /* STORE_SERVICE_VERSION_H */
