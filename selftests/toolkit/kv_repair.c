@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* What can be salvaged from a damaged replica of a key-value store (R21). */
+/* What can be salvaged from a damaged replica of a key-value store (R19). */
 #include <stdio.h>
 #include "disk/log.h"
 #include "disk/stamp.h"

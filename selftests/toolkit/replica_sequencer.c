@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The sequencer and its followers: R22 to R28. The checkers of replica.c apply. Replica 0
+ * The sequencer and its followers: R20 to R26. The checkers of replica.c apply. Replica 0
  * is the sequencer of the first term.
  */
 #include "consensus/ack.h"
@@ -137,7 +137,7 @@ SIM_SCENARIO(sequencer, all_are_distant)
 	bed_finish();
 }
 
-/* ---- R22 ---- */
+/* ---- R20 ---- */
 
 SIM_SCENARIO(sequencer, is_killed)
 {
@@ -223,7 +223,7 @@ SIM_SCENARIO(sequencer, operator_needs_majority)
 	SIM_CHECK(await(start_admin(STORE_ADD, "n1", 500)) == -ECONNREFUSED);
 }
 
-/* ---- R23 ---- */
+/* ---- R21 ---- */
 
 #define OVERTAKING_CLIENT 77
 /* So many clients with a retry fill the sequencer's table. */
@@ -384,7 +384,7 @@ SIM_SCENARIO(sequencer, retry_is_denied)
 	SIM_CHECK(await(job) == -ETIMEDOUT);
 }
 
-/* ---- R24 ---- */
+/* ---- R22 ---- */
 
 /* The sequencer is cut off with a call that no follower ever reads. */
 SIM_SCENARIO(sequencer, logs_nothing_alone)
@@ -439,7 +439,7 @@ SIM_SCENARIO(sequencer, lone_write_reaches_all)
 	SIM_AWAIT(rsm_index(host_rsm(1)) == rsm_index(host_rsm(2)), 5);
 }
 
-/* ---- R25 ---- */
+/* ---- R23 ---- */
 
 /* A follower stops for longer than the log is to be kept, and stays in the view. */
 SIM_SCENARIO(sequencer, follower_catches_up)
@@ -586,7 +586,7 @@ SIM_SCENARIO(sequencer, fails_during_snapshot)
 	bed_finish();
 }
 
-/* ---- R26 ---- */
+/* ---- R24 ---- */
 
 SIM_SCENARIO(sequencer, failover_waits_not_for_all)
 {
@@ -629,7 +629,7 @@ SIM_SCENARIO(sequencer, rolled_back_follower_waits)
 	bed_finish();
 }
 
-/* ---- R27 ---- */
+/* ---- R25 ---- */
 
 static void make_slow(int i, unsigned int kind)
 {
@@ -937,7 +937,7 @@ SIM_SCENARIO(sequencer, is_removed)
 	bed_finish();
 }
 
-/* ---- R28 ---- */
+/* ---- R26 ---- */
 
 /* The client has waited for so long that it asks only twice a second. */
 SIM_SCENARIO(sequencer, client_is_told)

@@ -107,7 +107,7 @@ static void fail_on_full_disk(struct sim_node *node, const char *warning)
 		sim_fail("a commit has failed: %s", warning);
 }
 
-/* From now on, each commit must fit. A term may still end, if its sequencer is slow (R27). */
+/* From now on, each commit must fit. A term may still end, if its sequencer is slow (R25). */
 static void forbid_failed_commits(void)
 {
 	sim->on_warning = fail_on_full_disk;

@@ -405,7 +405,7 @@ static int propose_compaction(struct rsm *r)
 	if (r->compacting || !rsm_sequencer(r))
 		return 0;
 
-	/* Only a lack of space takes its entries from a replica that catches up (R25). */
+	/* Only a lack of space takes its entries from a replica that catches up (R23). */
 	needed = MIN(limit, feed_first_needed(r));
 	err = space_log_start(r, limit, needed, &first);
 	if (err)

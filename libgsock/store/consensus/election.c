@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Electing the sequencer of the next term: rules R4 to R6 and R26 of toolkit.rst, after the
+ * Electing the sequencer of the next term: rules R4 to R6 and R24 of toolkit.rst, after the
  * election of Raft (Ongaro and Ousterhout, 2014). It needs only a majority of the voters.
  *
  * Each closed replica sends its VOTE to all members whenever that changes (term.c). The
@@ -102,7 +102,7 @@ static bool has_majority(const struct rsm *r, const struct disk *best,
 	return votes >= roster_quorum(roster);
 }
 
-/* Only a disk that has not been seen to have all calls can have been rolled back (R26). */
+/* Only a disk that has not been seen to have all calls can have been rolled back (R24). */
 static bool must_hear_all(const struct rsm *r)
 {
 	return r->flags & GSOCK_REPLICA_WAIT_ALL && !r->was_current;
@@ -147,7 +147,7 @@ static int count_complaints(const struct rsm *r, const struct peer *suspect)
 	return count;
 }
 
-/* Return whether @a makes a better sequencer than @b (R27). Both are electable. */
+/* Return whether @a makes a better sequencer than @b (R25). Both are electable. */
 static bool is_better_sequencer(const struct rsm *r, const struct peer *a,
 				const struct peer *b)
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Finding slow replicas, and replacing a slow sequencer: rule R27 of toolkit.rst.
+ * Finding slow replicas, and replacing a slow sequencer: rule R25 of toolkit.rst.
  *
  * Each replica probes all others. The response time of a peer is the round trip of a probe,
  * which waits for its link and for its process, plus the time that it needs for a commit.

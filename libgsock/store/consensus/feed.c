@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * What the sequencer sends to each follower: rules R24 and R25 of toolkit.rst.
+ * What the sequencer sends to each follower: rules R22 and R23 of toolkit.rst.
  *
  * Each follower has a cursor and a window of its own, so it delays no other:
  *
@@ -415,7 +415,7 @@ static int admit(struct rsm *r, struct peer *p)
 			return err;
 	}
 
-	/* Logs that have an entry of the same term and index agree up to it (R25). */
+	/* Logs that have an entry of the same term and index agree up to it (R23). */
 	err = log_term(r, feed->index, &term);
 	if (err)
 		return err;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Following the sequencer of the open term: rules R22 and R25 of toolkit.rst.
+ * Following the sequencer of the open term: rules R20 and R23 of toolkit.rst.
  *
  * A follower names the end of its log. If the sequencer's log does not continue that, it
  * first gets a snapshot (install.c). It then gets the entries that it lacks, a start
  * record, and from there on the stream of calls and proposals. Whenever it falls behind,
  * it gets entries and a start record again. Its receipts say what it has read, not what
- * it has committed, and serve only for flow control and for R24.
+ * it has committed, and serve only for flow control and for R22.
  */
 #include "client/protocol.h"
 #include "consensus/ack.h"
@@ -173,7 +173,7 @@ static int take_record(struct rsm *r, enum record_kind kind, uint64_t position,
 	switch (kind) {
 	case RECORD_CALL:
 	case RECORD_PROPOSAL:
-		/* The logs of a term are prefixes of one sequence only without gaps (R22). */
+		/* The logs of a term are prefixes of one sequence only without gaps (R20). */
 		if (!r->stream.live || position != r->stream.position + 1)
 			return REJOIN;
 		r->stream.position = position;
@@ -241,7 +241,7 @@ int follow_take_feed(struct rsm *r, const struct peer *p, struct rbuf msg,
 	uint64_t term = get_num(&msg, 8);
 	int err;
 
-	/* After its hello, a replica must log nothing that the hello lacks (R22). */
+	/* After its hello, a replica must log nothing that the hello lacks (R20). */
 	if (!rsm_term_is_open(r) || term != stream->term ||
 	    !kit_addr_equal(p->addr, stream->sequencer))
 		return 0;
@@ -261,7 +261,7 @@ int follow_take_feed(struct rsm *r, const struct peer *p, struct rbuf msg,
 	if (err)
 		return err;
 
-	/* It now has every call that was complete when it began to follow (R26). */
+	/* It now has every call that was complete when it began to follow (R24). */
 	if (stream->live && stream->position >= stream->current_at)
 		r->was_current = true;
 	return 0;

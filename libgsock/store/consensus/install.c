@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Installing the sequencer's snapshot, as with InstallSnapshot in Raft: rules R12 and R25 of
+ * Installing the sequencer's snapshot, as with InstallSnapshot in Raft: rules R12 and R23 of
  * toolkit.rst. The summary of the sequencer's disk comes first, and then the rows of all
  * tables, in chunks (snapshot.c).
  *

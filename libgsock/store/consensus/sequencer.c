@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The sequencer of a term: rules R22 to R24 of toolkit.rst.
+ * The sequencer of a term: rules R20 to R22 of toolkit.rst.
  *
  * The sequencer numbers the calls of clients and the proposals of replicas in one stream
  * of records. A record waits in the queue until a majority has it, and is then executed
@@ -126,7 +126,7 @@ int sequencer_execute_next(struct rsm *r)
 /*
  * Return whether the sequencer may execute @record. A majority must have received what may
  * be logged, or a sequencer that is cut off or deposed would have entries that the next
- * term lacks, and would need a snapshot transfer (R24). A read only has to be on its way.
+ * term lacks, and would need a snapshot transfer (R22). A read only has to be on its way.
  */
 static bool majority_has(const struct rsm *r,
 			 const struct stream_record *record)
@@ -181,7 +181,7 @@ static struct retry *find_retry(struct sequencer *s, uint64_t client)
 
 /*
  * An attempt on a client's new socket can overtake one on its former socket, which would
- * then be executed without a search of the log, or after a rejection (R23).
+ * then be executed without a search of the log, or after a rejection (R21).
  */
 static bool is_overtaken(struct sequencer *s, const struct request *rq)
 {
@@ -277,7 +277,7 @@ int sequencer_take_call(struct rsm *r, const struct request *rq,
 	struct stream_record *record;
 	int err;
 
-	/* An attempt for an earlier term may have been overtaken by its retry (R23). */
+	/* An attempt for an earlier term may have been overtaken by its retry (R21). */
 	if (!s->active || rq->term != r->stream.term ||
 	    (is_write && is_overtaken(s, rq))) {
 		calls_decline(r, rq);

@@ -75,7 +75,7 @@ struct roster_request {
  * @nretries: their number
  * @fence_position: the value of @last when a full table of @retries was last emptied
  * @fence_index: the first index after that position, or 0; the client of a write must have
- *	seen it (R23)
+ *	seen it (R21)
  * @roster_requests: a ring of the last requests to add or remove a replica
  * @nroster_requests: how many have ever been put there
  * @messages: for each rank, the STORE_FEED under construction

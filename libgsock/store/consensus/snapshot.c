@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The sequencer's snapshot for a follower whose log it cannot continue (R25 in toolkit.rst).
+ * The sequencer's snapshot for a follower whose log it cannot continue (R23 in toolkit.rst).
  * A second connection keeps the database as it was, so the sequencer goes on serving while
  * feed.c sends the rows.
  *

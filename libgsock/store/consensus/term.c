@@ -186,7 +186,7 @@ int term_take_view(struct rsm *r)
 	if (!rsm_term_is_open(r))
 		return 0;
 
-	/* Only its sequencer knows the stream of a term, so no other may go on (R22). */
+	/* Only its sequencer knows the stream of a term, so no other may go on (R20). */
 	if (!rsm_sequencer_peer(r))
 		return term_close(r);
 
@@ -396,7 +396,7 @@ static void open_term(struct rsm *r, uint64_t term, struct kit_addr sequencer)
 	r->just_joined = false;
 	r->dirty = true;
 
-	/* A joiner counts in the pre-vote, even if the sequencer never feeds it (R27). */
+	/* A joiner counts in the pre-vote, even if the sequencer never feeds it (R25). */
 	r->peers[r->rank].disk_id = r->disk.disk_id;
 
 	kit_timer_stop(r->loop, &r->absence);

@@ -5,7 +5,7 @@
  * The summary (struct disk) has the ids of this database and of its store, the
  * highest term in which the replica has voted, the end of the log, and the
  * roster, which lists the disks that vote. Entries up to its commit index are
- * known to be on a majority of those. The rules R1 to R28 are in toolkit.rst.
+ * known to be on a majority of those. The rules R1 to R26 are in toolkit.rst.
  *
  * The stamp (stamp.c) is a small file beside the database that reveals whether it
  * has lost commits or was copied. A disk is fenced, and never used again, once an
@@ -225,7 +225,7 @@ int log_commit(struct rsm *r)
 	return log_committed(r);
 }
 
-/* With a checksum of its own, the summary outlasts damage elsewhere in its page (R21). */
+/* With a checksum of its own, the summary outlasts damage elsewhere in its page (R19). */
 static int seal_summary(struct rsm *r)
 {
 	sqlite3_stmt *row = NULL;

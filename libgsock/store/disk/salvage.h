@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
- * Salvaging a store from the directories of its stopped replicas, the sources (R21 in
+ * Salvaging a store from the directories of its stopped replicas, the sources (R19 in
  * toolkit.rst). Functions report errors as those of db.h do.
  */
 #ifndef STORE_REPLICA_SALVAGE_H

@@ -2,7 +2,7 @@
 /*
  * Salvaging the keys of a store; see salvage.h. The table kv says which change of a key is
  * the current one, and has its checksum. So a value is never taken for current merely
- * because it is the newest that has survived (R21).
+ * because it is the newest that has survived (R19).
  */
 #include "kv/salvage.h"
 #include "kv/state.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Getting the keys that are intact out of damaged replicas, into a backup (R21). */
+/* Getting the keys that are intact out of damaged replicas, into a backup (R19). */
 #ifndef STORE_KV_SALVAGE_H
 #define STORE_KV_SALVAGE_H
 

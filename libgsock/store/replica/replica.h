@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The state of a replica, and what rsm.c offers to its parts in consensus/, disk/ and service/.
- * "Durable replicas" in toolkit.rst has the rules R1 to R28.
+ * "Durable replicas" in toolkit.rst has the rules R1 to R26.
  *
  * A term is a period in which one replica, the sequencer, orders the calls. Its followers
  * execute them in that order, and each logs them on its own disk. When the sequencer has

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * Telling clients which replica is the sequencer: rule R28 of toolkit.rst.
+ * Telling clients which replica is the sequencer: rule R26 of toolkit.rst.
  *
  * A client asks when it knows no sequencer, or has waited long for the one that it knows.
  * The replica remembers the request for a while, and replies as soon as the next term

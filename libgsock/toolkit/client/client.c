@@ -399,7 +399,7 @@ static void end_probe(struct call *call)
 
 /*
  * A replica has declined the attempt, because its log lacks the client's position, because
- * that is behind the sequencer's fence (R23), or because of a hold. Only the sequencer
+ * that is behind the sequencer's fence (R21), or because of a hold. Only the sequencer
  * declines a write, and before it has numbered it, so no replica has executed it.
  */
 static void begin_probe(struct call *call)
@@ -1001,7 +1001,7 @@ static void attempt(struct call *call)
 	    kit_now(c->loop) - c->confirmed_at > IDLE_MS)
 		call->probing = true;
 
-	/* A sequencer that has been replaced may not know that yet, and lacks entries (R22). */
+	/* A sequencer that has been replaced may not know that yet, and lacks entries (R20). */
 	if (call->about_log && !call->term_confirmed)
 		call->probing = true;
 	call->term_confirmed = false;

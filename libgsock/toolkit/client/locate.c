@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * How a client finds the sequencer of a store: rule R28 of toolkit.rst.
+ * How a client finds the sequencer of a store: rule R26 of toolkit.rst.
  *
  * It asks the replicas while it knows no sequencer, and while a call has waited for long.
  * A replica that knows of no other term than the client stays silent until the next one

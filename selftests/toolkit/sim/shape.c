@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * A checker for every store of every test: replicas that have executed the same records of a
- * term have logs of the same length, whatever they have computed (R22 in toolkit.rst).
+ * term have logs of the same length, whatever they have computed (R20 in toolkit.rst).
  */
 #include "replica/replica.h"
 #include "shape.h"
