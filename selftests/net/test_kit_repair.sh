@@ -73,6 +73,18 @@ bad_arguments() {
 }
 check 'bad arguments are refused with their cause' bad_arguments
 
+hostile_files() {
+	mkdir -p "$T/sparse" "$T/many/damaged-"{1..48} "$T/escape/damaged-"$'\e' &&
+		truncate -s $((1 << 40)) "$T/sparse/replica.db" &&
+		gives 1 'bytes are free' salvage "$T/sparse" "$T/out" &&
+		gives 1 'too many' salvage "$T/many" "$T/out" &&
+		cp "$T/a/replica.db" "$T"/escape/damaged-* &&
+		gives 3 'x1b has reached.*x1b has no intact' salvage "$T/escape" "$T/escaped" &&
+		mkdir "$T/escape/damaged-"$'\e/replica.stamp' &&
+		gives 1 'x1b/replica.stamp is not' salvage "$T/escape" "$T/out"
+}
+check 'huge inputs are refused, and names are escaped' hostile_files
+
 unchanged() {
 	local file
 	[ "$(cd "$T" && echo [abc]/*)" = "$(cd "$T/before" && echo [abc]/*)" ] || return

@@ -363,3 +363,35 @@ SIM_FUZZER(repair, reader)
 	p = sim_spawn(sim_node(0), "salvage", salvage_main, NULL);
 	SIM_AWAIT(!p->alive, RECOVERY_MS);
 }
+
+static void load_foreign_schemas(struct sim_proc *p)
+{
+	static const char *const schemas[] = {
+		"CREATE VIEW log AS WITH RECURSIVE c(idx) AS"
+		" (SELECT 1 UNION ALL SELECT idx + 1 FROM c) SELECT idx FROM c",
+		"CREATE TABLE log(idx, data/**/as(zeroblob(100000000 + idx)))",
+		"CREATE TABLE log(idx);"
+		"CREATE TRIGGER t AFTER UPDATE ON log BEGIN SELECT 1; END",
+	};
+	struct db hostile, copy;
+
+	for (size_t i = 0; i < ARRAY_SIZE(schemas); i++) {
+		SIM_CHECK(!db_open_scratch(&hostile, p->loop, "/in", 0,
+					   schemas[i]));
+		SIM_CHECK(!db_open_scratch(&copy, p->loop, "/out", 0,
+					   "CREATE TABLE log(idx)"));
+		SIM_CHECK(db_load_damaged(&copy, "/in", "salvage-0.db") ==
+			  -EMEDIUMTYPE);
+		db_discard(&copy);
+		db_discard(&hostile);
+	}
+}
+
+SIM_SCENARIO(repair, salvage_refuses_foreign_sql)
+{
+	struct sim_proc *p;
+
+	sim_cluster(1);
+	p = sim_spawn(sim_node(0), "salvage", load_foreign_schemas, NULL);
+	SIM_AWAIT(p->starts && !p->alive, RECOVERY_MS);
+}

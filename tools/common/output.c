@@ -152,8 +152,7 @@ void print_safe(const void *data, size_t len)
 	write_safe(data, len, stdout);
 }
 
-/* Return @text as print_safe() would print it. The caller frees the result. */
-static char *safe_copy(const char *text)
+char *safe_copy(const char *text)
 {
 	char *copy = NULL;
 	size_t size;

@@ -25,6 +25,8 @@ void json_line(struct json_object *obj);
 
 /* Print bytes, with control characters escaped as \xNN to protect the terminal. */
 void print_safe(const void *data, size_t len);
+/* Return @text as print_safe() would print it. The caller frees the result. */
+char *safe_copy(const char *text);
 
 /* Width of tables and details, in characters. */
 #define COLUMNS 100

@@ -41,7 +41,12 @@ int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
 
 int cmd_failed(const struct cmd *cmd)
 {
-	return cmd_error(cmd, EXIT_REFUSED, "%s", gsock_loop_error(cmd->loop));
+	/* The text may quote a file name, or the words of another host. */
+	char *text = safe_copy(gsock_loop_error(cmd->loop));
+
+	cmd_error(cmd, EXIT_REFUSED, "%s", text);
+	free(text);
+	return EXIT_REFUSED;
 }
 
 int cmd_failed_with(const struct cmd *cmd, int err)

@@ -28,12 +28,14 @@
  * @source: its files
  * @done: it has been salvaged, or is of no use
  * @path: the directory
+ * @printable: @path with its control characters escaped
  */
 struct input {
 	STAILQ_ENTRY(input) link;
 	struct source source;
 	bool done;
 	char path[PATH_MAX];
+	char *printable;
 };
 
 /**
@@ -66,6 +68,12 @@ struct job {
 
 /* Print a line of the report, unless that is to be JSON. */
 #define say(job, ...) ((job)->json ? 0 : printf(__VA_ARGS__))
+
+/* Return the directory of @source in a form that is safe to print. */
+static const char *printable_dir(const struct source *source)
+{
+	return container_of(source, struct input, source)->printable;
+}
 
 static void add_number(struct job *job, const char *key, uint64_t num)
 {
@@ -279,6 +287,7 @@ static int open_input(struct job *job, const char *dir, const char *subdir,
 	}
 
 	*out = input;
+	input->printable = safe_copy(path);
 	STAILQ_INSERT_TAIL(&job->inputs, input, link);
 	err = source_open(source, job->cmd->loop, path, job->output,
 			  ++job->opened, &kv_ops);
@@ -296,6 +305,13 @@ static int open_directory(struct job *job, const char *dir)
 	struct input *input;
 	uint64_t id;
 	int n, err;
+
+	/* Each input is copied when it is opened, so count them first. */
+	if (db_find_subdir(dir, DAMAGED_PREFIX, SOURCES_MAX - 1, name))
+		return kit_fail(job->cmd->loop, -E2BIG,
+				"%s has too many subdirectories " DAMAGED_PREFIX
+				"*: move the older ones away",
+				dir);
 
 	err = open_input(job, dir, "", &input);
 	if (err)
@@ -327,6 +343,7 @@ static void close_inputs(struct job *job)
 	while ((input = STAILQ_FIRST(&job->inputs))) {
 		STAILQ_REMOVE_HEAD(&job->inputs, link);
 		db_discard(&input->source.db);
+		free(input->printable);
 		free(input);
 	}
 }
@@ -404,7 +421,7 @@ static void report_sources(struct job *job, const struct source *first)
 		print_safe(store_name(first), strlen(store_name(first)));
 		if (store->latest->committed.term)
 			printf(": %s has reached index %" PRIu64 "\n",
-			       store->latest->dir,
+			       printable_dir(store->latest),
 			       store->latest->committed.index);
 		else
 			printf(": neither a stamp nor a log tells its last "
@@ -416,7 +433,7 @@ static void report_sources(struct job *job, const struct source *first)
 		say(job,
 		    "A majority has outvoted %s, so any of its data may be "
 		    "wrong: leave it out if you have other directories.\n",
-		    store->sources[0]->dir);
+		    printable_dir(store->sources[0]));
 	}
 
 	for (i = 0; i < store->count; i++) {
@@ -427,7 +444,7 @@ static void report_sources(struct job *job, const struct source *first)
 		    "%s has no intact " STAMP_FILE
 		    ", so it may have lost later "
 		    "commits without a trace.\n",
-		    store->sources[i]->dir);
+		    printable_dir(store->sources[i]));
 	}
 }
 
@@ -451,7 +468,7 @@ static void report_lost_commits(struct job *job,
 	    "Later commits are lost: the output has the state at index %" PRIu64
 	    ", but %s had reached %" PRIu64
 	    ". Anything may have changed since.\n",
-	    state->index, latest->dir, latest->committed.index);
+	    state->index, printable_dir(latest), latest->committed.index);
 }
 
 /* ---- key-value stores ---- */

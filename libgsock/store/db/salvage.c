@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* Reading a copy of a damaged database through SQLite; see salvage.h. */
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -15,6 +16,9 @@
 #define ROWS_PER_PAGE_MAX (DB_PAGE_BYTES / 4)
 /* Each seek into a damaged range goes further than the last by this fraction of its step. */
 #define STEP_GROWTH 16
+/* No database of ours comes near these limits. */
+#define VALUE_BYTES_MAX (4 << 20)
+#define COLUMNS_MAX 64
 
 /* A file of SQLite's VFS, whose @name must outlive it. @handle is NULL if it is not open. */
 struct file {
@@ -129,6 +133,25 @@ static int copy_pages(sqlite3_file *from, sqlite3_file *to, bool is_wal)
 	return to->pMethods->xTruncate(to, at);
 }
 
+/* A sparse file may be larger than any disk, and its copy is not sparse. */
+static int check_space(struct db *db, const char *original)
+{
+	uint64_t available = db_file_system(db->path).free;
+	char wal[PATH_MAX + sizeof("-wal")];
+	uint64_t needed;
+
+	snprintf(wal, sizeof(wal), "%s-wal", original);
+	needed = db_file_size(original) + db_file_size(wal);
+	if (needed <= available)
+		return 0;
+
+	return kit_fail(
+		db->loop, -ENOSPC,
+		"a copy of %s takes %" PRIu64 " bytes, but only %" PRIu64
+		" bytes are free for %s: free some space, or use another disk",
+		original, needed, available, db->path);
+}
+
 /* Copy the database @original, or its write-ahead log, over the file of the closed @db. */
 static int copy_file(struct db *db, const char *original, bool is_wal)
 {
@@ -195,6 +218,45 @@ void db_discard(struct db *db)
 	db_close(db);
 }
 
+/* Limit what the schema and the rows of a hostile file can make SQLite do. */
+static void restrict_connection(sqlite3 *sql)
+{
+	sqlite3_db_config(sql, SQLITE_DBCONFIG_ENABLE_VIEW, 0, NULL);
+	sqlite3_db_config(sql, SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, NULL);
+	sqlite3_db_config(sql, SQLITE_DBCONFIG_TRUSTED_SCHEMA, 0, NULL);
+	sqlite3_drop_modules(sql, NULL);
+
+	sqlite3_limit(sql, SQLITE_LIMIT_LENGTH, VALUE_BYTES_MAX);
+	sqlite3_limit(sql, SQLITE_LIMIT_SQL_LENGTH, DB_PAGE_BYTES);
+	sqlite3_limit(sql, SQLITE_LIMIT_COLUMN, COLUMNS_MAX);
+}
+
+static int refuse_row(void *arg, sqlite3_stmt *row)
+{
+	return -EMEDIUMTYPE;
+}
+
+/*
+ * The schema depends on the version of the store, but it has only plain tables and indexes,
+ * so reading it executes no SQL of the file. A generated column needs the keyword AS.
+ */
+static int check_schema(struct db *db, const char *original)
+{
+	int ret;
+
+	ret = db_select(db, refuse_row, NULL, NULL,
+			"SELECT 1 FROM sqlite_master"
+			" WHERE upper(sql) GLOB '*[^A-Z_]AS[^A-Z_]*'"
+			" OR substr(sql, 1, 13) NOT IN"
+			" ('CREATE TABLE ', 'CREATE INDEX ', 'CREATE UNIQUE')");
+	if (ret == -EMEDIUMTYPE)
+		return kit_fail(db->loop, ret,
+				"%s has a schema that gsock has not written: "
+				"move it away",
+				original);
+	return MIN(ret, 0);
+}
+
 int db_load_damaged(struct db *db, const char *dir, const char *file)
 {
 	char original[PATH_MAX];
@@ -207,6 +269,9 @@ int db_load_damaged(struct db *db, const char *dir, const char *file)
 	disconnect(db);
 
 	snprintf(original, sizeof(original), "%s/%s", dir, file);
+	err = check_space(db, original);
+	if (err)
+		return err;
 	err = copy_file(db, original, false);
 	if (err)
 		return err;
@@ -217,6 +282,7 @@ int db_load_damaged(struct db *db, const char *dir, const char *file)
 	err = db_connect(db, false);
 	if (err)
 		return err;
+	restrict_connection(db->sql);
 	err = db_pages_attach(db, NULL);
 	if (err)
 		return err;
@@ -224,7 +290,7 @@ int db_load_damaged(struct db *db, const char *dir, const char *file)
 
 	/* SQLite then also tolerates a file that ends before the root page of a table. */
 	sqlite3_db_config(db->sql, SQLITE_DBCONFIG_WRITABLE_SCHEMA, 1, NULL);
-	return 0;
+	return check_schema(db, original);
 }
 
 void db_verify_pages(struct db *db, bool verify)

@@ -33,6 +33,8 @@ int db_open_scratch(struct db *db, struct gsock_loop *loop, const char *scratch,
 /*
  * Turn @db, fresh from db_open_scratch(), into a copy of @dir/@file and its write-ahead log,
  * either of which may be missing. If the original has lost its schema, that of @db stays.
+ * Fail with -ENOSPC if the copy would not fit, and with -EMEDIUMTYPE if the schema has more
+ * than plain tables and indexes.
  */
 int db_load_damaged(struct db *db, const char *dir, const char *file);
 /* Close @db, which may be zeroed memory, and delete its files. */
