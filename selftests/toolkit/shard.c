@@ -595,3 +595,61 @@ SIM_FUZZER(shard, requests)
 	    !bank.replicas[0][0]->alive || !bank.replicas[1][0]->alive)
 		abort();
 }
+
+/* ---- space ---- */
+
+static void fail_on_full_disk(struct sim_node *node, const char *warning)
+{
+	if (strstr(warning, "the disk is full"))
+		sim_fail("a commit has failed: %s", warning);
+}
+
+/* Run @user on three shards that share small disks. */
+static void run_on_small_disks(void (*user)(struct sim_proc *p))
+{
+	bank_serve(3, 0);
+	for (int i = 0; i < BANK_REPLICAS; i++)
+		sim_node(i)->disk_size = 8 << 20;
+	sim->on_warning = fail_on_full_disk;
+	sim_run(2000);
+	bank_run(user);
+}
+
+/* Put @count keys of @len bytes into each shard. Return the error. */
+static int put_into_all_shards(struct gsock_kv *kv, int first, int count,
+			       int len)
+{
+	struct gsock_kv_op *ops = sim_alloc(3 * count * sizeof(*ops));
+
+	for (int i = 0; i < 3 * count; i++) {
+		char *key = sim_alloc(len + 1);
+
+		snprintf(key, len + 1, "%c%0*d", 'a' + i % 3, len - 1,
+			 first + i / 3);
+		ops[i] = (struct gsock_kv_op)PUT(key, "");
+	}
+	return bank_txn(kv, ops, 3 * count, 20000).error;
+}
+
+static void fill_shards(struct sim_proc *p)
+{
+	struct shard_map map = { 3, { "", "b", "c" } };
+	struct gsock_kv *kv = bank_client("bank");
+	int i, err, keys = 0;
+
+	/* A repeated split must not divide the quota again. */
+	for (i = 5; i >= 0; i--)
+		SIM_CHECK(!bank_split(i % 3, &map));
+
+	/* Each key counts 10 kB, and a shard has a third of about 1 MB. */
+	SIM_CHECK(put_into_all_shards(kv, 0, 200, 1000) == -ENOSPC);
+	while (!(err = put_into_all_shards(kv, keys, 5, 1000)))
+		keys += 5;
+	SIM_CHECK(err == -ENOSPC && keys >= 25 && keys <= 45);
+	gsock_kv_free(kv);
+}
+
+SIM_SCENARIO(shard, shards_share_the_quota)
+{
+	run_on_small_disks(fill_shards);
+}

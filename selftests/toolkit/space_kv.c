@@ -141,7 +141,38 @@ SIM_SCENARIO(space, kv_results_are_limited)
 	SIM_CHECK(!KVT(c, DEL("a")).error);
 }
 
-/* Long keys take several times the space that the quota counts for them. */
+/* Fill the store with the largest transactions of leased keys that it admits. */
+SIM_SCENARIO(space, kv_leased_keys_fit)
+{
+	static const int lengths[] = { 1010, 900, 300 };
+	struct kvt_client *c = start_on_small_disks();
+	int64_t lease = KVT(c, OP(GRANT, .num = 6000000)).response[0].lease;
+	int len = lengths[sim->seed % ARRAY_SIZE(lengths)];
+	static struct gsock_kv_op ops[512];
+	int count = ARRAY_SIZE(ops), keys = 0, err;
+
+	while (count) {
+		for (int i = 0; i < count; i++) {
+			char *key = sim_alloc(len + 1);
+
+			snprintf(key, len + 1, "%0*d", len, keys++);
+			ops[i] = (struct gsock_kv_op)PUT(key, "",
+							 .lease = lease);
+		}
+		err = kvt_run(c, ops, count, 0, 30000).error;
+		SIM_CHECK(!err || err == -ENOSPC);
+		if (err)
+			count /= 2;
+	}
+
+	sim_kill(kvt_store.proc[1]);
+	sim_run(5000);
+	SIM_CHECK(usage_of(1).live == usage_of(0).live);
+	SIM_CHECK(!space_is_oversized(kv_rsm(kvt_store.kv[0])));
+	SIM_CHECK(!KVT(c, DEL("0", .flags = GSOCK_KV_PREFIX)).error);
+	SIM_CHECK(!KVT(c, GET("a")).error);
+}
+
 SIM_SCENARIO(space, kv_long_keys)
 {
 	struct kvt_client *c = start_on_small_disks();

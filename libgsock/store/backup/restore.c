@@ -64,7 +64,7 @@ static int measure_key(void *arg, const struct backup_key *key)
 	r->highest = MAX(r->highest, key->mod_revision);
 	r->highest = MAX(r->highest, key->version);
 	r->bytes[shard_of(r, key)] +=
-		KV_CHANGE_OVERHEAD + key->key.len + key->value.len;
+		kv_quota_charge(key->key.len, key->value.len);
 	return 0;
 }
 

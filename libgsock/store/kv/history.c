@@ -501,13 +501,6 @@ uint64_t kv_durable_position(struct kv *kv)
 	return MAX(kv->durable_position, kv->history.known_durable);
 }
 
-/* Return the bytes in the rows that @row, a count and a sum of lengths, describes. */
-static uint64_t measured_bytes(sqlite3_stmt *row)
-{
-	return sqlite3_column_int64(row, 0) * KV_CHANGE_OVERHEAD +
-	       sqlite3_column_int64(row, 1);
-}
-
 void kv_history_load(struct kv *kv)
 {
 	const struct kv_history *h = &kv->history;
@@ -518,13 +511,13 @@ void kv_history_load(struct kv *kv)
 	if (!kv_row(kv, row))
 		return;
 	kv->live_keys = sqlite3_column_int64(row, 0);
-	kv->live_bytes = measured_bytes(row);
+	kv->live_bytes = sqlite3_column_int64(row, 1);
 	kv_reset(row);
 
 	row = kv_bind(kv, KV_SQL_MEASURE_HISTORY, "");
 	if (!kv_row(kv, row))
 		return;
-	kv->history_bytes = measured_bytes(row) - kv->live_bytes;
+	kv->history_bytes = sqlite3_column_int64(row, 1) - kv->live_bytes;
 	kv->last = MAX((uint64_t)sqlite3_column_int64(row, 2), h->floor);
 	kv_reset(row);
 

@@ -21,7 +21,7 @@ const char kv_schema[] =
 	" tick_id, renumbered);"
 	"CREATE TABLE kv_shard(id INTEGER PRIMARY KEY, map, epoch, since);"
 	"CREATE TABLE kv_pending(id INTEGER PRIMARY KEY, idx, shards, commits,"
-	" outcomes, epoch, ops);"
+	" outcomes, epoch, ops, reserved);"
 	"CREATE TABLE kv_late(revision INTEGER PRIMARY KEY, epoch);";
 
 const char *const kv_tables[] = {
@@ -59,12 +59,13 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_UNSWEPT] = "SELECT id, version, key FROM kv_history"
 			   " WHERE id > ? AND id <= ? ORDER BY id",
 	[KV_SQL_PURGE] = "DELETE FROM kv_history WHERE id = ?",
-	[KV_SQL_MEASURE_HISTORY] = "SELECT count(*), sum(length(key) +"
-				   " length(value)), max(id) FROM kv_history",
-	[KV_SQL_MEASURE_KEYS] = "SELECT count(*), sum(length(key) + size)"
-				" FROM kv WHERE version != 0",
+	[KV_SQL_MEASURE_HISTORY] = "SELECT count(*), sum(charge(length(key),"
+				   " length(value))), max(id) FROM kv_history",
+	[KV_SQL_MEASURE_KEYS] =
+		"SELECT count(*), sum(charge(length(key), size))"
+		" FROM kv WHERE version != 0",
 	[KV_SQL_MEASURE_LEASES] = "SELECT count(*) FROM kv_lease",
-	[KV_SQL_MEASURE_PENDING] = "SELECT sum(length(ops)) FROM kv_pending",
+	[KV_SQL_MEASURE_PENDING] = "SELECT sum(reserved) FROM kv_pending",
 
 	[KV_SQL_LEASES] = "SELECT id, ttl, expires FROM kv_lease WHERE id"
 			  " BETWEEN ? AND ? AND +expires > ? ORDER BY id",
@@ -90,10 +91,11 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_IN_DOUBT] =
 		"SELECT 1 FROM kv_pending WHERE NOT commits AND epoch < ?",
 	[KV_SQL_PREPARE] = "INSERT INTO kv_pending"
-			   " VALUES (?, ?, ?, 0, NULL, ?, ?)"
+			   " VALUES (?, ?, ?, 0, NULL, ?, ?, ?)"
 			   " ON CONFLICT DO NOTHING",
 	[KV_SQL_DECIDE] = "UPDATE kv_pending SET commits = ?2, outcomes = ?3,"
-			  " epoch = ?4, ops = NULL WHERE id = ?1",
+			  " epoch = ?4, ops = NULL, reserved = 0"
+			  " WHERE id = ?1",
 	[KV_SQL_FORGET] = "DELETE FROM kv_pending WHERE id = ?",
 	[KV_SQL_CLEAR_PENDING] = "DELETE FROM kv_pending",
 	[KV_SQL_LATE] = "INSERT INTO kv_late VALUES (?, ?)",
@@ -101,6 +103,15 @@ static const char *const statements[KV_SQL_COUNT] = {
 	[KV_SQL_LATE_GET] =
 		"SELECT 1 FROM kv_late WHERE revision = ? AND epoch < ?",
 };
+
+/* The SQL function charge(key length, value length). */
+static void charge(sqlite3_context *context, int argc, sqlite3_value **argv)
+{
+	uint64_t key_len = sqlite3_value_int64(argv[0]);
+	uint64_t value_len = sqlite3_value_int64(argv[1]);
+
+	sqlite3_result_int64(context, kv_quota_charge(key_len, value_len));
+}
 
 int kv_prepare(struct kv *kv, sqlite3 *db)
 {
@@ -110,6 +121,11 @@ int kv_prepare(struct kv *kv, sqlite3 *db)
 	    sqlite3_create_function(db, "count_if_older", 1,
 				    SQLITE_UTF8 | SQLITE_DIRECTONLY, &kv->count,
 				    kv_count_if_older, NULL, NULL))
+		return -EIO;
+	if (!kv->sql[KV_SQL_MEASURE_HISTORY] &&
+	    sqlite3_create_function(db, "charge", 2,
+				    SQLITE_UTF8 | SQLITE_DIRECTONLY, NULL,
+				    charge, NULL, NULL))
 		return -EIO;
 
 	for (i = 0; i < KV_SQL_COUNT; i++) {

@@ -243,7 +243,7 @@ static inline bool kv_is_live(const struct kv_change *change)
 
 static inline uint64_t kv_change_bytes(const struct kv_change *change)
 {
-	return KV_CHANGE_OVERHEAD + change->key_len + change->size;
+	return kv_quota_charge(change->key_len, change->size);
 }
 
 /* ---- kv.c ---- */

@@ -134,7 +134,7 @@ static bool check_put(struct kv *kv, struct kv_plan *plan,
 {
 	struct kv_change old;
 
-	plan->growth += KV_CHANGE_OVERHEAD + op->keys.key.len + op->value.len;
+	plan->growth += kv_quota_charge(op->keys.key.len, op->value.len);
 	if (op->flags & (GSOCK_KV_IGNORE_VALUE | GSOCK_KV_IGNORE_LEASE)) {
 		kv_read_newest(kv, &op->keys, &old);
 		if (!kv_is_live(&old)) {
@@ -159,7 +159,7 @@ static bool check_add(struct kv *kv, struct kv_plan *plan,
 	const char *problem;
 	int64_t sum;
 
-	plan->growth += KV_CHANGE_OVERHEAD + op->keys.key.len + DECIMAL_SIZE;
+	plan->growth += kv_quota_charge(op->keys.key.len, DECIMAL_SIZE);
 	kv_read_newest(kv, &op->keys, &old);
 	problem = add(kv, &old, op->num, &sum);
 	if (problem)

@@ -157,6 +157,8 @@ int rsm_write_row(struct rsm *rsm, unsigned int table, sqlite3_stmt *stmt,
 bool rsm_serves_reader(const struct rsm *rsm);
 /* Return whether the store is on hold, so that a client's write is part of a restore. */
 bool rsm_on_hold(const struct rsm *rsm);
+/* During @ops->apply: keep one of @shares parts of the quota, if any. Return 0 or -errno. */
+int rsm_divide_quota(struct rsm *rsm, unsigned int shares);
 /* Return the largest quota that is sure to fit this disk in bytes, or 0 if it is full. */
 uint64_t rsm_capacity(const struct rsm *rsm);
 /* Return the size of the last snapshot that this replica has installed, in bytes. */

@@ -205,6 +205,16 @@ uint64_t space_default_quota(const struct rsm *r)
 	return MAX(capacity, DEFAULT_QUOTA_MIN);
 }
 
+int rsm_divide_quota(struct rsm *r, unsigned int shares)
+{
+	if (r->disk.quota <= DEFAULT_QUOTA_MIN)
+		return 0;
+
+	r->disk.quota = MAX(r->disk.quota / shares, DEFAULT_QUOTA_MIN);
+	r->space.quota_index = r->disk.index;
+	return log_save(r);
+}
+
 int space_log_quota(struct rsm *r, uint64_t quota)
 {
 	uint64_t data = htobe64(quota);

@@ -146,7 +146,7 @@ static bool check_records(struct kv *kv, struct rbuf records, uint64_t *growth)
 		    shard_bit(kv->shard.number))
 			return false;
 
-		*growth += KV_CHANGE_OVERHEAD + key.key.len + key.value.len;
+		*growth += kv_quota_charge(key.key.len, key.value.len);
 		count++;
 	}
 	return rbuf_done(&records) && count <= BACKUP_RECORDS_COUNT;

@@ -6,6 +6,7 @@
  */
 #include <errno.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include "kv/state.h"
 #include "replica/rsm.h"
 
@@ -229,6 +230,9 @@ bool shard_split(struct kv *kv, uint64_t index, struct rbuf request,
 			  "restore a backup into a new store",
 			  s->name);
 	} else if (index) {
+		/* Each shard has taken its quota from disks that the others may share (SP2). */
+		if (s->map.count == 1)
+			kv_fail(kv, rsm_divide_quota(kv->rsm, map.count));
 		s->map = map;
 		shard_save(kv);
 		shard_load(kv);
@@ -284,14 +288,27 @@ static void set_pending(struct kv *kv, sqlite3_stmt *stmt)
  * Return by how much @part may make this shard grow. A commit cannot be rejected, and the
  * branches depend on other shards, so the vote must allow for all of them.
  */
-static uint64_t growth_of(const struct kv_txn *part)
+static uint64_t growth_of(struct kv *kv, const struct kv_txn *part)
 {
 	const struct kv_op *op;
+	struct kv_change old;
+	uint64_t growth = 0;
 
-	kv_for_each_op(op, part)
-		if (kv_sets_key(op))
-			return part->raw.len + KV_CHANGE_OVERHEAD;
-	return 0;
+	kv_for_each_op(op, part) {
+		if (!kv_sets_key(op))
+			continue;
+
+		growth += kv_quota_charge(op->keys.key.len, op->value.len);
+		if (op->type == GSOCK_KV_ADD) {
+			growth += KV_NUMBER_MAX;
+		} else if (op->flags & GSOCK_KV_IGNORE_VALUE) {
+			kv_read_newest(kv, &op->keys, &old);
+			growth += old.size;
+		}
+	}
+
+	/* Until the decision, the shard stores the operations instead. */
+	return growth ? MAX(growth, part->raw.len) : 0;
 }
 
 /* A request for a vote. @outcomes are those of the shards that have voted before. */
@@ -330,20 +347,22 @@ static void prepare_part(struct kv *kv, uint64_t index,
 {
 	struct shard *s = &kv->shard;
 	bool must_wait = index && (locked(kv, part) || is_full(kv));
+	uint64_t growth;
 
 	if (must_wait || !shard_maps_equal(&rq->map, &s->map)) {
 		reply_again(kv, reply);
 		return;
 	}
 
-	if (index && !rsm_admit(kv->rsm, growth_of(part)))
+	growth = index ? growth_of(kv, part) : 0;
+	if (!rsm_admit(kv->rsm, growth))
 		return;
 
 	vote(kv, rq, part, reply);
 	if (index)
-		set_pending(kv,
-			    kv_bind(kv, KV_SQL_PREPARE, "nnnnb", rq->id, index,
-				    rq->shards, s->epoch, part->raw));
+		set_pending(kv, kv_bind(kv, KV_SQL_PREPARE, "nnnnbn", rq->id,
+					index, rq->shards, s->epoch, part->raw,
+					MAX(growth, part->raw.len)));
 }
 
 /* Return whether @txn is a transaction over several shards, of which this is one. */

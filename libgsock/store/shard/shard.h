@@ -31,7 +31,7 @@ struct lock_index {
  * @map: the ranges
  * @epoch: the current epoch of the backup
  * @since: the position in the history after which @epoch began
- * @pending_bytes: the size of the operations in the table kv_pending
+ * @pending_bytes: what the undecided transactions have reserved of the quota
  * @locks: the locks
  * @router: resolves abandoned transactions; NULL until there is one
  * @timer: looks for abandoned transactions, once a second

@@ -61,6 +61,29 @@ enum {
 /* The limit of a read that has none. */
 #define KV_NO_LIMIT INT64_MAX
 
+/* The bytes of a key that count only once for the quota. */
+#define KV_SHORT_KEY_MAX 32
+/* An index entry with a key up to this length needs no overflow page. */
+#define KV_INLINE_KEY_MAX 900
+
+/*
+ * Return the bytes that a key and its value count for the quota (SP1). The history, the table
+ * of keys and the index of leases each have a copy of the key. The tables may take twice the
+ * quota, which covers the copies of a short key. A very long key takes a whole overflow page
+ * in both indexes, and so about ten times its length.
+ */
+static inline uint64_t kv_quota_charge(uint64_t key_len, uint64_t value_len)
+{
+	uint64_t bytes = KV_CHANGE_OVERHEAD + value_len;
+
+	if (key_len <= KV_SHORT_KEY_MAX)
+		return bytes + key_len;
+	if (key_len <= KV_INLINE_KEY_MAX)
+		return bytes + KV_SHORT_KEY_MAX +
+		       3 * (key_len - KV_SHORT_KEY_MAX);
+	return bytes + 10 * key_len;
+}
+
 /* What a client is told whose revisions and positions belong to a former store ID. */
 #define KV_REPLACED \
 	"the store was recovered or created again: list the keys again"
