@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# A replica is refilled although its disk stalls for longer than the slow_ms of the store's
-# group, again and again. The state exceeds SQLite's cache, so it is written while it arrives.
+# A replica is refilled although its disk stalls for seconds, again and again, and so blocks the
+# sequencer's snapshot. The state exceeds SQLite's cache, so it is written while it arrives.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
