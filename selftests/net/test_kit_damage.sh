@@ -180,7 +180,7 @@ check 'so it does with one of three' forced a b c
 salvaged() {
 	small_store a && start a && serving a && kv put /last forgotten && kill_bg a &&
 		flip "$db-wal" forgotten && start a && damaged a 'lost commits' &&
-		waits "'gsock store salvage $T/a OUTPUT'" && stop a &&
+		waits "'gsock store salvage DIR... OUTPUT'" && stop a &&
 		gives 3 '1 keys are in' store salvage "$T/a" "$T/out" && rm -r "$T/a" && start a &&
 		store create conf a --hold && "${in_n1[@]}" gsock backup restore "$T/out" conf &&
 		gives 0 kept kv get /k

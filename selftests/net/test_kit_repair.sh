@@ -59,7 +59,8 @@ salvage() { gsock store salvage "$@"; }
 mkdir "$T/before" && cp -a "$T"/[abc] "$T/before"
 
 check 'salvage names what one directory lacks' \
-	gives 3 'missing: /1 .*missing: /2 .*1 keys are in' salvage "$T/a" "$T/one"
+	gives 3 'may have later writes.*missing: /1 .*missing: /2 .*1 keys are in' \
+	salvage "$T/a" "$T/one"
 check 'several directories complete each other' \
 	gives 3 'missing: /2 \(revision 6; --older.*2 keys are in' salvage "$T"/[abc] "$T/all"
 check 'an older value is taken only on request, and is reported' \

@@ -319,7 +319,7 @@ SIM_SCENARIO(stamp, no_disk_is_intact)
 	sim_run(2 * IDLE_MS);
 	for (int second = 0; second < 60; second++) {
 		SIM_CHECK(strstr(rsm_errmsg(host_rsm(0)),
-				 "'gsock store salvage /data OUTPUT'"));
+				 "'gsock store salvage DIR... OUTPUT'"));
 		sim_run(1000);
 	}
 

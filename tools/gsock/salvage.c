@@ -428,6 +428,12 @@ static void report_sources(struct job *job, const struct source *first)
 			       "index\n");
 	}
 
+	if (salvage_lacks_majority(store)) {
+		add_finding(job, "replicas");
+		say(job, "Other replicas may have later writes: name their "
+			 "directories too.\n");
+	}
+
 	if (store->sources[0]->outvoted) {
 		add_finding(job, "outvoted");
 		say(job,

@@ -405,14 +405,13 @@ static bool all_members_are_damaged(const struct rsm *r)
 	return true;
 }
 
-void damage_explain_salvage(const struct rsm *r, char *text, size_t size)
+void damage_explain_salvage(char *text, size_t size)
 {
 	snprintf(text, size,
 		 "No replica that runs has intact data: start all replicas. If "
 		 "they all run, stop them, and restore a backup, or the output "
-		 "of 'gsock store salvage %s OUTPUT'; see DAMAGE in "
-		 "gsock-store(1)",
-		 r->phase == DAMAGED ? r->dir : "DIR...");
+		 "of 'gsock store salvage DIR... OUTPUT' for all their "
+		 "directories; see DAMAGE in gsock-store(1)");
 }
 
 void damage_explain(const struct rsm *r, char reason[REASON_MAX])
@@ -453,7 +452,7 @@ void damage_explain(const struct rsm *r, char reason[REASON_MAX])
 			 "It is refilled once a majority has verified its own "
 			 "disks, and no other disk is being replaced");
 	else if (all_members_are_damaged(r))
-		damage_explain_salvage(r, reason, len);
+		damage_explain_salvage(reason, len);
 	else
 		snprintf(reason, len,
 			 "It keeps its files, and waits for a majority of "

@@ -91,7 +91,7 @@ void damage_hear_ack(struct rsm *r);
 void damage_explain(const struct rsm *r, char reason[REASON_MAX]);
 
 /* Write what the operator can do if no replica that runs has an intact disk. */
-void damage_explain_salvage(const struct rsm *r, char *text, size_t size);
+void damage_explain_salvage(char *text, size_t size);
 
 /* Return whether a member of the view has reported damage, other than a full disk. */
 bool damage_is_reported(const struct rsm *r);

@@ -46,6 +46,7 @@ static int read_stamp(struct source *source, struct gsock_loop *loop)
 
 	source->has_stamp = stamp.disk_id != 0;
 	source->outvoted = stamp.damaged == DAMAGE_OUTVOTED;
+	source->disk_id = stamp.disk_id;
 	source->id = stamp.id;
 	source->committed.term = stamp.term;
 	source->committed.index = stamp.index;
@@ -80,6 +81,7 @@ static int take_summary(void *arg, sqlite3_stmt *row)
 	source->is_program = !sqlite3_stricmp(type, program_ops.type);
 	source->id = (uint64_t)sqlite3_column_int64(row, column(row, "id")) ?:
 			     source->id;
+	source->disk_id = sqlite3_column_int64(row, column(row, "disk_id"));
 	source->version = sqlite3_column_int64(row, column(row, "version"));
 	sums_get(db_blob(row, column(row, "local_sums")),
 		 &source->readable.sums);
@@ -90,8 +92,10 @@ static int take_summary(void *arg, sqlite3_stmt *row)
 
 	bytes = db_blob(row, column(row, "roster"));
 	roster_get(&bytes, &roster);
-	if (rbuf_done(&bytes))
+	if (rbuf_done(&bytes)) {
+		source->roster = roster;
 		source->origin_id = roster.origin.id;
+	}
 	return 1;
 }
 
@@ -242,6 +246,40 @@ int source_has_table(struct source *source, const char *table, unsigned int n)
 		return MIN(ret, 0);
 	return total.sum == source->readable.sums.table[n] ||
 	       total.sum == source->committed.sums.table[n];
+}
+
+static bool has_disk(const struct salvage *s, uint64_t disk_id)
+{
+	unsigned int i;
+
+	for (i = 0; i < s->count; i++)
+		if (s->sources[i]->disk_id == disk_id)
+			return true;
+	return false;
+}
+
+static const struct roster *newest_roster(const struct salvage *s)
+{
+	unsigned int i;
+
+	for (i = 0; i < s->count; i++)
+		if (s->sources[i]->roster.size)
+			return &s->sources[i]->roster;
+	return NULL;
+}
+
+bool salvage_lacks_majority(const struct salvage *s)
+{
+	const struct roster *roster = newest_roster(s);
+	int i, absent = 0;
+
+	if (!roster)
+		return s->count == 1;
+
+	for (i = 0; i < roster->size; i++)
+		if (roster->disk_id[i] && !has_disk(s, roster->disk_id[i]))
+			absent++;
+	return absent >= roster_quorum(roster);
 }
 
 int salvage_find_table(const struct salvage *s, const char *table,

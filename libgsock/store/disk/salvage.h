@@ -6,6 +6,7 @@
 #ifndef STORE_REPLICA_SALVAGE_H
 #define STORE_REPLICA_SALVAGE_H
 
+#include "consensus/roster.h"
 #include "db/salvage.h"
 #include "disk/sums.h"
 #include "replica/constants.h"
@@ -32,6 +33,8 @@ struct salvage_state {
  * @origin_id: the id under which clients know that store; likewise
  * @name: the name of the store, or ""
  * @version: the number of the store's version, or 0
+ * @disk_id: the id of its disk, or 0 if that is unknown
+ * @roster: the roster in its summary; empty if that is damaged
  * @committed: the last state that it is known to have had
  * @readable: the state of @db, which is older if the write-ahead log was damaged
  */
@@ -45,6 +48,8 @@ struct source {
 	uint64_t origin_id;
 	char name[GROUP_NAME_MAX + 1];
 	uint64_t version;
+	uint64_t disk_id;
+	struct roster roster;
 	struct salvage_state committed;
 	struct salvage_state readable;
 };
@@ -80,6 +85,11 @@ bool salvage_newer(const struct salvage_state *a,
 		   const struct salvage_state *b);
 /* Add @source, which must outlive @s. */
 int salvage_add(struct salvage *s, struct source *source);
+/*
+ * Return whether the voters that are no sources could be a majority, which may have
+ * acknowledged later writes. Without any intact roster, that is assumed of a single source.
+ */
+bool salvage_lacks_majority(const struct salvage *s);
 /* Get the most recent source for which source_has_table() holds, or NULL. */
 int salvage_find_table(const struct salvage *s, const char *table,
 		       unsigned int n, struct source **found);

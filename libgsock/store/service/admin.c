@@ -281,7 +281,7 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 	}
 
 	if (!roster->size && damage_is_reported(r)) {
-		damage_explain_salvage(r, reason, REASON_MAX);
+		damage_explain_salvage(reason, REASON_MAX);
 		return;
 	}
 	if (!roster->size) {
