@@ -170,6 +170,7 @@ forced() {
 	small_store "$@" || return
 	for r in "${@:1:$#-1}"; do flip "$T/$r/replica.db" stale || return; done
 	start "$@" && waits "a is damaged.*run 'gsock store force conf $intact'" &&
+		gives 1 'cannot force a: its disk is damaged' store force conf a &&
 		store force conf "$intact" && gives 0 kept kv get /k &&
 		wait_for 10 logs a 'move the directory away' && test -s "$T/a/replica.db"
 }

@@ -87,6 +87,7 @@ static void expect_wait_for_first(const struct job *write)
 	SIM_CHECK(await(start_read(30000)) == -ECONNREFUSED);
 	expect_lost_commits(1);
 	SIM_CHECK(strstr(H(2)->errmsg, "loses the later writes of n1"));
+	SIM_CHECK(strstr(H(2)->errmsg, "and run 'gsock store salvage"));
 
 	host_start(0);
 	expect_value(write);

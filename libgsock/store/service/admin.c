@@ -216,19 +216,22 @@ static void explain_damaged_majority(const struct rsm *r,
 
 	append(reason,
 	       "Only a majority refills a damaged replica: start all replicas. "
-	       "If no other intact disk is left, run 'gsock store force %s %s'",
-	       r->store, best->name);
+	       "If no other intact disk is left, ");
 
 	for_each_peer(p, r) {
 		if (!p->damaged || !disk_newer(&p->disk, &best->disk))
 			continue;
 		append(reason,
-		       ". That loses the later writes of %s, which 'gsock "
-		       "store salvage' may recover",
-		       p->name);
+		       "stop them, and run 'gsock store salvage DIR... OUTPUT' "
+		       "for all their directories. To run 'gsock store force "
+		       "%s %s' instead loses the later writes of %s",
+		       r->store, best->name, p->name);
 		return;
 	}
-	append(reason, ", at the risk of losing acknowledged writes");
+	append(reason,
+	       "run 'gsock store force %s %s', at the risk of losing "
+	       "acknowledged writes",
+	       r->store, best->name);
 }
 
 /* Return whether the full disk of @p may be that of a voter. */
@@ -654,11 +657,20 @@ static int force(struct rsm *r, const struct request *rq, const char *name,
 	bool retry = rq->flags & STORE_RETRY;
 	bool done = r->disk.parent && !strcmp(name, r->disk.roster.text) &&
 		    r->disk.roster.origin.number == number;
+	const struct peer *target = roster_peer(r, name);
 	const char *refusal;
 	int err;
 
+	if (target && target->damaged && !retry) {
+		calls_explain(r, rq, STORE_REFUSED,
+			      "cannot force %s: its disk is damaged or full; "
+			      "see 'gsock store status %s'",
+			      name, r->store);
+		return 0;
+	}
+
 	/* A forced replica leaves to join again, which may lose its reply. */
-	if (!is_target && (roster_peer(r, name) || retry)) {
+	if (!is_target && (target || retry)) {
 		calls_explain(r, rq, STORE_WAIT, "%s does not reply", name);
 		return 0;
 	}

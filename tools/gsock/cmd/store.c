@@ -401,9 +401,8 @@ static void print_quorum_warning(struct json_object *status)
 {
 	if (!strcmp(field(status, "needs_other_hosts"), "true"))
 		puts("hosts without a replica can take the cluster's quorum "
-		     "away from a "
-		     "majority of the replicas: give them 0 votes; see "
-		     "gsockctl(8)");
+		     "away from a majority of the replicas: add replicas on "
+		     "them, or give them 0 votes; see gsockctl(8)");
 }
 
 /* Say why @replica is slow, and by how much. */
@@ -421,6 +420,11 @@ static void print_cause(struct json_object *replica)
 		       field(replica, "starved_percent"), response_ms);
 	else if (!strcmp(cause, "process"))
 		printf("its process is often blocked, and responds in %s ms",
+		       response_ms);
+	else if (!strcmp(cause, "silent") &&
+		 !strcmp(field(replica, "state"), "joining"))
+		printf("it has not responded for %s ms, but may be receiving "
+		       "the state",
 		       response_ms);
 	else if (!strcmp(cause, "silent"))
 		printf("it has not responded for %s ms, so its process, disk "
@@ -518,10 +522,11 @@ static void print_saved_dir(const char *replica, struct json_object *dir)
 	print_safe(name, strlen(name));
 	printf(" (%s)", size_text(number(dir, "bytes"), size));
 	if (number(dir, "expendable"))
-		printf(", which can be deleted\n");
+		printf(", which can be deleted once all replicas serve\n");
 	else
 		printf(", which may have writes that the store lacks: delete "
-		       "it, unless a disk was rolled back\n");
+		       "it once all replicas serve, unless a disk was rolled "
+		       "back\n");
 }
 
 /* List the subdirectories that the replicas have saved aside. */
