@@ -3,8 +3,8 @@
  * Salvaging a store from the directories of its stopped replicas, the sources (R19 in
  * toolkit.rst). Functions report errors as those of db.h do.
  */
-#ifndef STORE_REPLICA_SALVAGE_H
-#define STORE_REPLICA_SALVAGE_H
+#ifndef STORE_DISK_SALVAGE_H
+#define STORE_DISK_SALVAGE_H
 
 #include "consensus/roster.h"
 #include "db/salvage.h"
@@ -104,4 +104,4 @@ int salvage_open_work(const struct salvage *s, const char *scratch,
 int salvage_program_log(const struct salvage *s, const char *scratch,
 			struct db *work, struct source **snapshot);
 
-#endif /* STORE_REPLICA_SALVAGE_H */
+#endif /* STORE_DISK_SALVAGE_H */

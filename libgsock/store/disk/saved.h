@@ -3,8 +3,8 @@
  * The subdirectories in which a replica saves what it gives up (R12 and R18 in toolkit.rst).
  * Functions return 0, REJOIN, or an error that they have described with kit_fail().
  */
-#ifndef STORE_SAVED_H
-#define STORE_SAVED_H
+#ifndef STORE_DISK_SAVED_H
+#define STORE_DISK_SAVED_H
 
 #include "port/wire.h"
 
@@ -55,4 +55,4 @@ void saved_take_list(struct peer *p, struct rbuf msg);
 /* Append "truncated:1 count:1", and for each entry "name:text bytes:8 expendable:1". */
 void saved_put_list(struct wbuf *b, const struct saved_list *list);
 
-#endif /* STORE_SAVED_H */
+#endif /* STORE_DISK_SAVED_H */
