@@ -676,14 +676,14 @@ static void check_named(int index)
 			->record.count == count);
 }
 
-void disk_faults_finish(void)
+bool disk_faults_finish(void)
 {
 	const struct rsm *r;
 
 	sim_kill_all("client");
 	sim_run(SCRUB_MS);
 	if (!await_repair())
-		return;
+		return false;
 	sim_run(2 * TICK_MS);
 	SIM_AWAIT(all_vote() && all_have_committed_the_same(), 30000);
 
@@ -695,4 +695,5 @@ void disk_faults_finish(void)
 
 	for_each_replica(i) check_named(i);
 	sim_count("runs that end with equal rows");
+	return true;
 }

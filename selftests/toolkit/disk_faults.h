@@ -41,7 +41,7 @@ struct faulty_store {
  */
 bool disk_faults_run(struct faulty_store store, unsigned int faults,
 		     uint64_t ms);
-/* Kill the clients, wait for the scrub, and compare the rows of all replicas. */
-void disk_faults_finish(void);
+/* Kill the clients, wait for the scrub, and compare the rows of all replicas. Return as above. */
+bool disk_faults_finish(void);
 
 #endif /* KIT_DISK_FAULTS_H */

@@ -601,7 +601,8 @@ static void check_rosters(void)
 	sqlite3_close(db);
 }
 
-void bed_finish(void)
+/* End all faults, and wait until every replica has a new write. */
+static void await_service(void)
 {
 	struct job *job;
 	int i;
@@ -617,6 +618,11 @@ void bed_finish(void)
 	SIM_CHECK(!await(job));
 	for (i = 0; i < bed->hosts; i++)
 		SIM_AWAIT(bed->host[i].durable >= job->index, RECOVERY_MS);
+}
+
+void bed_finish(void)
+{
+	await_service();
 	check_rosters();
 }
 
@@ -735,8 +741,11 @@ static void run_with_disk_faults(enum victims victims)
 	bed_load(2);
 	if (!disk_faults_run(store, SIM_FAULTS | SIM_EVICT, 10000))
 		return;
-	bed_finish();
-	disk_faults_finish();
+	await_service();
+
+	/* Until the scrub has passed, the files may have damage that no replica has met. */
+	if (disk_faults_finish())
+		check_rosters();
 }
 
 SIM_RANDOM(faults, program)
