@@ -604,6 +604,23 @@ SIM_SCENARIO(damage, read_fails_once)
 	bed_finish();
 }
 
+/* Here the journal restores a valid header, after the damaged one was read. */
+SIM_SCENARIO(damage, header_is_junk_during_creation)
+{
+	/* The first transaction takes three syncs, and the journal of the second takes two. */
+	enum { SYNCS = 5 };
+
+	start_quiet(3);
+	host_wipe(2);
+	host_start(2);
+	sim_break(P(2), SIM_AT_SYNCED, SYNCS);
+	SIM_AWAIT(P(2)->paused, PROMPT_MS);
+
+	sim_crash(sim_node(2));
+	SIM_CHECK(sim_damage(sim_node(2), DB_PATH, SIM_JUNK_SECTOR, 0));
+	bed_finish();
+}
+
 /* SQLite's journal takes the new database back to an empty file, after its header was read. */
 SIM_SCENARIO(damage, first_write_is_lost)
 {

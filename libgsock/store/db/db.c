@@ -236,8 +236,8 @@ static int check_format(struct db *db, int id, enum db_trust trust, bool *empty)
 
 	err = start_reading(db, trust, &found_id);
 
-	/* The first read has rolled back an interrupted creation, whose header was invalid. */
-	if (!err && !db->pages && !db_file_size(db->path))
+	/* The first read may have rolled back an interrupted creation, with its invalid header. */
+	if (!err && !db->pages)
 		err = start_reading(db, trust, &found_id);
 	if (err)
 		return err;
