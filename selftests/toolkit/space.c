@@ -431,6 +431,28 @@ SIM_SCENARIO(space, two_disks_are_full)
 	depot_check_equal();
 }
 
+/* The failure in between must not keep the damage out of the replica's log and record. */
+SIM_SCENARIO(space, full_disk_fails_and_is_corrupt)
+{
+	struct sim_node *node;
+
+	depot_start(DISK, 1);
+	node = sim_node(2);
+	fill_disk(2);
+	for (int i = 0; i < 20; i++)
+		SIM_CHECK(!depot_call(DEPOT_ADD, ITEM));
+	SIM_AWAIT(is_full(2), DEPOT_WAIT_MS);
+
+	sim_file_resize(node, OTHER, 0);
+	node->disk_fault = SIM_DISK_EIO;
+	SIM_AWAIT(H(2)->rsm->damage.kind == DAMAGE_FAILING, DEPOT_WAIT_MS);
+	SIM_CHECK(sim_damage(node, DEPOT_DB, SIM_JUNK_SECTOR, 0));
+	node->disk_fault = 0;
+
+	depot_await(2);
+	SIM_CHECK(H(2)->rsm->stamp.record.count == 1);
+}
+
 /* Space on a spare would not bring the majority back. */
 SIM_SCENARIO(space, full_spare_allows_force)
 {

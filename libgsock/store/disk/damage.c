@@ -251,9 +251,12 @@ static int damage_reopen(struct rsm *r)
 
 	err = log_open(r);
 
-	/* Damage behind a full disk has yet to be recorded and reported. */
+	/* Damage behind a full or failing disk has yet to be recorded and reported. */
 	if (d->kind == DAMAGE_FULL && damage_explains(r, err))
 		return err;
+	if (d->kind == DAMAGE_FAILING && err == -EUCLEAN)
+		return err;
+
 	if (err) {
 		d->kind = kind_of(r, err) ?: DAMAGE_FAILING;
 		d->outvoted = false;
