@@ -79,16 +79,28 @@ check 'the value is unchanged' gives 0 v as 1 990 gsock kv app get /k
 kill_bg store
 
 rollout_keeps_state() {
-	job store 1 990 gsock store serve old "$tmp/old" --name a &&
-		wait_for 20 as 1 990 gsock store create old a &&
-		ctl 2 access add store:old member user 991 &&
-		gives 1 'belongs to' as 2 991 timeout 10 gsock store serve old "$tmp/new" --name b &&
-		! exited store && ctl 1 access add store:old member user 990 &&
-		job spare 2 991 gsock store serve old "$tmp/new" --name b &&
-		wait_for 10 group_has 1 store:old 2 && ! exited store
+	job first 1 990 map old && wait_for 20 as 1 990 map old set k v &&
+		ctl 2 access add old member user 991 &&
+		gives 1 'in use' as 2 991 timeout 10 map old &&
+		! exited first && ctl 1 access add old member user 990 &&
+		job second 2 991 map old && wait_for 10 group_has 1 old 2 && ! exited first
 }
 check 'a rule that reaches another host first does not evict a group with state' \
 	rollout_keeps_state
+kill_bg first second
+
+# The kernel knows nothing of a state on disk, so the other host takes the name over.
+rollout_keeps_store() {
+	job store 1 990 gsock store serve old "$tmp/old" --name a &&
+		wait_for 20 as 1 990 gsock store create old a && as 1 990 gsock kv old put /k v &&
+		ctl 2 access add store:old member user 991 &&
+		job spare 2 991 gsock store serve old "$tmp/new" --name b &&
+		wait_for 20 exited store && wait_for 20 grep 'have no data' "$tmp/spare.log" &&
+		ctl 1 access add store:old member user 990 &&
+		job store 1 990 gsock store serve old "$tmp/old" --name a &&
+		wait_for 20 gives 0 '^v$' as 2 991 gsock kv old get /k
+}
+check 'a store then waits until its own host has the rule, and loses nothing' rollout_keeps_store
 kill_bg store spare
 
 # participant NODE MODE: start or restart a participant whose hook fails with a CSI.
