@@ -25,7 +25,6 @@ static const char *const gsk_lost_reasons[] = {
 	[GPE_FAULT_REASON_ONE_WAY] = "asymmetric link",
 	[GPE_FAULT_REASON_PARTIAL] = "unreachable from another node",
 	[GPE_FAULT_REASON_REMOTE] = "suspected by another node",
-	[GPE_FAULT_REASON_EXPELLED] = "expelled",
 };
 
 static const char *gsk_suspend_reason(enum gpe_node_reason reason)
@@ -46,7 +45,6 @@ static const char *gsk_suspend_reason(enum gpe_node_reason reason)
 		[GPE_NODE_REASON_NO_BEARER] = "no bearer",
 		[GPE_NODE_REASON_ROLLBACK] =
 			"restored from a snapshot, or cloned",
-		[GPE_NODE_REASON_EXPELLED] = "expelled",
 	};
 
 	if (reason < ARRAY_SIZE(texts) && texts[reason])

@@ -15,8 +15,7 @@
  *
  * An epoch is a numbered membership of the cluster. User space keeps an epoch
  * floor on disk, which all later epochs exceed; the epoch limit is the highest
- * epoch that the floor is certain to exceed after a restart. An expulsion bars
- * a host name from the cluster, and its stamp orders the changes for that host.
+ * epoch that the floor is certain to exceed after a restart.
  * The key "none" stands for unauthenticated packets.
  *
  * A namespace that is attached as a container can read the state of its host's
@@ -123,14 +122,6 @@ static const struct nla_policy gsk_key_policy[] = {
 
 static const struct nla_policy gsk_ping_policy[] = {
 	[GSOCK_A_PEER_PATH] = NLA_POLICY_MAX(NLA_U32, GPE_PATHS_MAX - 1),
-};
-
-static const struct nla_policy gsk_expulsion_policy[] = {
-	[GSOCK_A_EXPULSION_HOST] = { .type = NLA_NUL_STRING,
-				     .len = GPE_HOST_MAX },
-	[GSOCK_A_EXPULSION_EXPELLED] = NLA_POLICY_MAX(NLA_U32, 1),
-	[GSOCK_A_EXPULSION_STAMP] = { .type = NLA_U64 },
-	[GSOCK_A_EXPULSION_FORCE] = NLA_POLICY_MAX(NLA_U32, 1),
 };
 
 #define GSK_NAME_POLICY { .type = NLA_NUL_STRING, .len = GROUP_NAME_MAX }
@@ -552,40 +543,6 @@ static int gsk_node_forget(struct gsk_net *gn, struct genl_info *info)
 	return ev.forget_ret;
 }
 
-/* Expel a host from the cluster, or readmit it. */
-static int gsk_node_expel(struct gsk_net *gn, struct genl_info *info)
-{
-	struct gpe_event ev = { .type = GPE_EV_EXPEL, .expel.ret = -ESHUTDOWN };
-	struct nlattr **a = info->attrs;
-
-	if (GENL_REQ_ATTR_CHECK(info, GSOCK_A_EXPULSION_HOST))
-		return -EINVAL;
-
-	nla_strscpy(ev.expel.entry.host, a[GSOCK_A_EXPULSION_HOST],
-		    sizeof(ev.expel.entry.host));
-	if (a[GSOCK_A_EXPULSION_STAMP])
-		ev.expel.entry.stamp = nla_get_u64(a[GSOCK_A_EXPULSION_STAMP]);
-	ev.expel.expel = gsk_attr_bool(a[GSOCK_A_EXPULSION_EXPELLED]);
-	ev.expel.force = gsk_attr_bool(a[GSOCK_A_EXPULSION_FORCE]);
-	gsk_run_task(gn, &ev);
-
-	switch (ev.expel.ret) {
-	case -EDEADLK:
-		NL_SET_ERR_MSG(info->extack,
-			       "the other nodes would have no quorum; wait "
-			       "for more of them, or force it");
-		break;
-	case -ENOSPC:
-		NL_SET_ERR_MSG(info->extack,
-			       "too many hosts are expelled; readmit one");
-		break;
-	case -EINVAL:
-		NL_SET_ERR_MSG(info->extack, "invalid host name or stamp");
-		break;
-	}
-	return ev.expel.ret;
-}
-
 /* ---- bearers and peers ---- */
 
 /* Return the attribute @type in @nest or, if that is NULL, in the request. */
@@ -816,8 +773,6 @@ static int gsk_change_dispatch(struct gsk_net *gn, struct genl_info *info)
 		return gsk_node_change(gn, info);
 	case GSOCK_CMD_NODE_FORGET:
 		return gsk_node_forget(gn, info);
-	case GSOCK_CMD_EXPULSION_SET:
-		return gsk_node_expel(gn, info);
 	case GSOCK_CMD_BEARER_ADD:
 		return gsk_nl_bearer_add(gn, info);
 	case GSOCK_CMD_BEARER_DEL:
@@ -940,7 +895,6 @@ static const struct gsk_nl_table {
 	[GSOCK_CMD_REJECTED_GET] = { gsk_nl_fill_rejected, GSK_REJECTED_MAX },
 	[GSOCK_CMD_FAULT_GET] = { gsk_nl_fill_fault, GSK_FAULTLOG_SIZE },
 	[GSOCK_CMD_KEY_GET] = { gsk_nl_fill_keys, 1 + GPE_PATHS_MAX },
-	[GSOCK_CMD_EXPULSION_GET] = { gsk_nl_fill_expulsion, GPE_EXPELLED_MAX },
 	[GSOCK_CMD_LEFT_GET] = { gsk_nl_fill_left, GSK_LEFT_MAX },
 };
 
@@ -1400,7 +1354,6 @@ static const struct genl_ops gsk_genl_ops[] = {
 	GSK_CHANGE_OP(GSOCK_CMD_PEER_TRY, gsk_addr_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_KEY_USE, gsk_key_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_KEY_DEL, gsk_key_policy),
-	GSK_CHANGE_OP(GSOCK_CMD_EXPULSION_SET, gsk_expulsion_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_RULE_SET, gsk_rule_set_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_RULE_DEL, gsk_rule_del_policy),
 	/* Each attachment has a quota of its own, so no user namespace may create one. */
@@ -1416,7 +1369,6 @@ static const struct genl_ops gsk_genl_ops[] = {
 	{ .cmd = GSOCK_CMD_REJECTED_GET, .dumpit = gsk_nl_table_dump },
 	{ .cmd = GSOCK_CMD_FAULT_GET, .dumpit = gsk_nl_table_dump },
 	{ .cmd = GSOCK_CMD_KEY_GET, .dumpit = gsk_nl_table_dump },
-	{ .cmd = GSOCK_CMD_EXPULSION_GET, .dumpit = gsk_nl_table_dump },
 	{ .cmd = GSOCK_CMD_LEFT_GET, .dumpit = gsk_nl_table_dump },
 	{
 		.cmd = GSOCK_CMD_NODE_GET,

@@ -37,7 +37,7 @@ static_assert((int)GSOCK_A_BEARER_ADDR == (int)GSOCK_A_PEER_ADDR &&
 	      (int)GSOCK_A_REJECTED_PORT == (int)GSOCK_A_PEER_PORT);
 static_assert((GSOCK_A_NODE_PAD | GSOCK_A_PEER_PAD | GSOCK_A_GROUP_PAD |
 	       GSOCK_A_MEMBER_PAD | GSOCK_A_COUNTER_PAD | GSOCK_A_REJECTED_PAD |
-	       GSOCK_A_FAULT_PAD | GSOCK_A_EXPULSION_PAD) == 1);
+	       GSOCK_A_FAULT_PAD) == 1);
 
 static int gsk_put_u64(struct sk_buff *skb, int attr, u64 val)
 {
@@ -244,9 +244,7 @@ static int gsk_put_peer_stats(struct sk_buff *skb, const struct gsk_peer *peer,
 	    nla_put_u32(skb, GSOCK_A_PEER_PROBES, info->probes) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_PROBES_LOST, info->probes_lost) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_MTU, info->mtu) ||
-	    gsk_put_u64(skb, GSOCK_A_PEER_PING_NS, info->ping_ns) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_EXPULSIONS_SYNCED,
-			info->expel_synced))
+	    gsk_put_u64(skb, GSOCK_A_PEER_PING_NS, info->ping_ns))
 		return -EMSGSIZE;
 
 	if (gsk_put_u64(skb, GSOCK_A_PEER_TX_PACKETS,
@@ -429,21 +427,6 @@ int gsk_nl_fill_fault(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	    nla_put_u32(skb, GSOCK_A_FAULT_PAUSE_MS, fault->f.pause_ms) ||
 	    nla_put_u32(skb, GSOCK_A_FAULT_MEMBER_PORT, fault->member_port) ||
 	    nla_put_string(skb, GSOCK_A_FAULT_GROUP_NAME, group))
-		return -EMSGSIZE;
-	return 0;
-}
-
-int gsk_nl_fill_expulsion(struct sk_buff *skb, struct gsk_net *gn, u32 i)
-{
-	const struct gpe_expulsion *entry = &gpe_expulsions(gn->node)->entry[i];
-
-	if (!entry->stamp)
-		return -ENOENT;
-
-	if (nla_put_string(skb, GSOCK_A_EXPULSION_HOST, entry->host) ||
-	    nla_put_u32(skb, GSOCK_A_EXPULSION_EXPELLED,
-			gpe_is_expelled(entry)) ||
-	    gsk_put_u64(skb, GSOCK_A_EXPULSION_STAMP, entry->stamp))
 		return -EMSGSIZE;
 	return 0;
 }

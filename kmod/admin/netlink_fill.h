@@ -21,7 +21,6 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path);
 int gsk_nl_fill_rejected(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 int gsk_nl_fill_fault(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 int gsk_nl_fill_left(struct sk_buff *skb, struct gsk_net *gn, u32 i);
-int gsk_nl_fill_expulsion(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 int gsk_nl_fill_keys(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 
 /* Describe a member that has left. This needs no lock if @left is a copy. */

@@ -312,7 +312,6 @@ enum gpe_ev_type {
 	GPE_EV_HOLD, /* a member becomes a holder, or ceases to be one */
 	GPE_EV_CHAN, /* use the channel of a state transfer */
 	GPE_EV_KEY, /* add, use or delete a key */
-	GPE_EV_EXPEL, /* expel or readmit a host */
 	GPE_EV_PING, /* probe the path peer.path; see gpe_peer_info.ping_ns */
 	GPE_EV_GRANT, /* the grant of a member or client has changed */
 	GPE_EV_ADMIN, /* like GPE_EV_PERM, by the administrator without a socket */
@@ -778,40 +777,6 @@ struct gpe_ev_peer {
 	bool invited;
 };
 
-/**
- * struct gpe_expulsion - the last decision about the node on a host
- * @stamp: orders the decisions; odd: expelled, even: readmitted
- * @host: as in struct gpe_cfg, but not empty
- */
-struct gpe_expulsion {
-	u64 stamp;
-	char host[GPE_HOST_MAX + 1];
-};
-
-static inline bool gpe_is_expelled(const struct gpe_expulsion *e)
-{
-	return e->stamp & 1;
-}
-
-struct gpe_expulsions {
-	u32 n;
-	struct gpe_expulsion entry[GPE_EXPELLED_MAX];
-};
-
-/**
- * struct gpe_ev_expel - expel or readmit the node on a host
- * @entry: with a stamp, an earlier decision from stable storage; else a new one
- * @expel: the new decision is an expulsion
- * @force: even if no quorum remains
- * @ret: out: 0, -EINVAL, -ENOSPC, or -EDEADLK if no quorum would remain
- */
-struct gpe_ev_expel {
-	struct gpe_expulsion entry;
-	bool expel;
-	bool force;
-	int ret;
-};
-
 /*
  * @random is 0, or fresh random bits for gpe_random64(). The caller supplies them
  * with each expiry of its timer, and with changes of settings, bearers and keys.
@@ -840,7 +805,6 @@ struct gpe_event {
 		int forget_ret;
 		struct gpe_ev_chan chan;
 		struct gpe_ev_key key;
-		struct gpe_ev_expel expel;
 		/* GPE_EV_CONSUMED: list of struct gpe_rec; emptied by the step */
 		struct list_head *consumed;
 	};

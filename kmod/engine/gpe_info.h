@@ -148,7 +148,6 @@ struct gpe_peer_info {
 	u64 ping_ns; /* round trip of the last GPE_EV_PING; 0: no reply yet */
 	u32 probes; /* recent probes that sample the loss, 0 to 31 */
 	u32 probes_lost; /* those without a reply */
-	bool expel_synced; /* the peer has the same gpe_expulsions() */
 	u32 mtu;
 	bool in_view; /* the peer is in the node view */
 	u32 relay; /* id of the node through which the peer is reached, or 0 */
@@ -172,8 +171,6 @@ struct gpe_peer_info {
 /* Fill @info for @path. Return 0, or -ENOENT if the path is unused. */
 int gpe_peer_info(const struct gpe_node *node, u32 path,
 		  struct gpe_peer_info *info);
-/* Return the hosts that are expelled, and those that were readmitted lately. */
-const struct gpe_expulsions *gpe_expulsions(const struct gpe_node *node);
 /* Fill @info for this node. */
 void gpe_own_keys(const struct gpe_node *node, struct gpe_key_info *info);
 /*

@@ -129,8 +129,6 @@ enum {
 	GPE_NAME_MAX = 63,
 	/* Length of a host name. */
 	GPE_HOST_MAX = 63,
-	/* Hosts that are expelled, or are remembered as readmitted. */
-	GPE_EXPELLED_MAX = 12,
 	/* Length of a member's label. */
 	GPE_LABEL_MAX = 31,
 

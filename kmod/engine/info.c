@@ -12,7 +12,6 @@
  */
 #include "gpe_info.h"
 #include "base/node.h"
-#include "detect/expel.h"
 #include "detect/multihome.h"
 #include "detect/negotiate.h"
 #include "detect/path.h"
@@ -74,9 +73,7 @@ static void gpe_node_fill_state(const struct gpe_node *node,
 	info->no_lease = in_view && node->ctx.suspended &&
 			 node->detect->suspension;
 
-	if (node->detect->expelled && node->n_bearers)
-		info->reason = GPE_NODE_REASON_EXPELLED;
-	else if (info->no_lease)
+	if (info->no_lease)
 		info->reason = GPE_NODE_REASON_NO_LEASE;
 	else if (far && !node->reason)
 		info->reason = GPE_NODE_REASON_HIGH_RTT;
@@ -303,9 +300,7 @@ static void gpe_peer_fill_reason(const struct gpe_node *node,
 	if (relayed)
 		info->relay = node->path[node->ctx.detour[detour].via].id;
 
-	if (gpe_host_expelled(node, p->hb.host))
-		info->reason = GPE_PEER_REASON_EXPELLED;
-	else if (!p->up && node->ctx.now < p->mh.looped_until)
+	if (!p->up && node->ctx.now < p->mh.looped_until)
 		info->reason = GPE_PEER_REASON_LOOPED;
 	else if (info->up && !info->in_view && p->keys.report.secure &&
 		 gpe_keys_exposed(node))
@@ -361,7 +356,6 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->two_way = p->two_way && node->n_bearers;
 	info->in_view = p->view_rank < node->ctx.ep.n;
 	info->holddown_until = info->in_view ? 0 : p->flap.until;
-	info->expel_synced = gpe_expel_synced(node, p);
 
 	info->heard_ns = p->heard_ns;
 	info->rtt_ns = p->rtt.smoothed_ns;
@@ -381,11 +375,6 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	gpe_peer_fill_claims(node, p, info);
 	gpe_peer_fill_reason(node, p, info);
 	return 0;
-}
-
-const struct gpe_expulsions *gpe_expulsions(const struct gpe_node *node)
-{
-	return &node->detect->expulsions;
 }
 
 void gpe_own_keys(const struct gpe_node *node, struct gpe_key_info *info)

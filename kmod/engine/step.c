@@ -17,7 +17,6 @@
 #include "stream/send.h"
 #include "detect/heartbeat.h"
 #include "detect/discovery.h"
-#include "detect/expel.h"
 #include "detect/fault.h"
 #include "detect/path.h"
 #include "detect/failover.h"
@@ -37,7 +36,6 @@
 #include "directory/epoch_change.h"
 #include "directory/hold.h"
 #include "directory/request.h"
-#include "cluster/clique.h"
 #include "cluster/fsm.h"
 #include "cluster/key_change.h"
 #include "cluster/paxos.h"
@@ -382,10 +380,6 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_KEY:
 		ev->key.ret = gpe_key_change(node, &ev->key);
-		break;
-	case GPE_EV_EXPEL:
-		ev->expel.ret = gpe_expel_change(node, &ev->expel,
-						 gpe_ranks_reachable(node));
 		break;
 	case GPE_EV_PING:
 		gpe_detect_ping(node, ev->peer.path);

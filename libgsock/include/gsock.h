@@ -589,11 +589,6 @@ int gsock_socket_dump(gsock_socket_fn *fn, void *arg);
  * left the groups with members on this node, oldest first.
  */
 int gsock_left_list(struct gsock_ctx *ctx, struct gsock_rec **members);
-/*
- * Set expulsions to a list of GSOCK_A_EXPULSION_* records: the hosts that are
- * expelled, or were readmitted lately.
- */
-int gsock_expulsion_list(struct gsock_ctx *ctx, struct gsock_rec **expulsions);
 
 /* ---- Records ---- */
 
@@ -677,16 +672,6 @@ int gsock_node_set(struct gsock_ctx *ctx,
  * has no quorum, or its view is changing.
  */
 int gsock_node_forget(struct gsock_ctx *ctx);
-/*
- * Keep the node on a host out of the cluster. -EDEADLK: no quorum would remain,
- * and force is 0. -ENOSPC: too many hosts are expelled.
- */
-int gsock_node_expel(struct gsock_ctx *ctx, const char *host, int force);
-/* End the expulsion of a host, if there is one. */
-int gsock_node_readmit(struct gsock_ctx *ctx, const char *host);
-/* Apply a decision from gsock_expulsion_list(), unless the node has a later one. */
-int gsock_expulsion_restore(struct gsock_ctx *ctx, const char *host,
-			    uint64_t stamp);
 /*
  * Probe the peer with this GSOCK_A_PEER_PATH. Its GSOCK_A_PEER_PING_NS is 0 until
  * the reply has arrived.

@@ -69,12 +69,8 @@ static u32 check_body(const struct gpe_pkt *pkt, const struct gpe_ev_packet *ev,
 	case GPE_PK_REFUSE:
 		if (pkt->refuse.reason == GPE_REFUSE_DUP_ID)
 			return gpe_control_refuse(again);
-		if (pkt->refuse.reason == GPE_REFUSE_REFERRAL)
-			return gpe_control_referral(again, pkt->refuse.node,
-						    &pkt->refuse.addr);
-		CHECK(pkt->refuse.list.n <= GPE_EXPELLED_MAX);
-		return gpe_control_expelled(again, &pkt->refuse.list,
-					    pkt->refuse.digest);
+		return gpe_control_referral(again, pkt->refuse.node,
+					    &pkt->refuse.addr);
 	case GPE_PK_HELLO:
 		CHECK(pkt->hello.n <= GPE_BEARERS_MAX);
 		return gpe_control_hello(again, pkt->hello.addr_hash,

@@ -41,21 +41,6 @@ static void forge_challenge(struct forger *f)
 	f->len += gpe_control_challenge(f->hdr + f->len, &c);
 }
 
-static void forge_expelled(struct forger *f)
-{
-	struct gpe_expulsions list = { .n = draw(f, GPE_EXPELLED_MAX + 1) };
-	struct gpe_expulsion *e;
-
-	for (e = list.entry; e < list.entry + list.n; e++) {
-		e->stamp = about(f, 1 + draw(f, 8));
-		if (one_in(f, 16))
-			memcpy(e->host, f->ctx->cfg.host, sizeof(e->host));
-		else
-			e->host[0] = 'a' + draw(f, 26);
-	}
-	f->len += gpe_control_expelled(f->hdr + f->len, &list, 0);
-}
-
 static void forge_hello(struct forger *f)
 {
 	u64 addr_hash[GPE_BEARERS_MAX];
@@ -151,8 +136,6 @@ void forge_detect(struct forger *f)
 		forge_hello(f);
 	else if (type == GPE_PK_CHALLENGE || type == GPE_PK_RESPONSE)
 		forge_challenge(f);
-	else if (type == GPE_PK_REFUSE && one_in(f, 2))
-		forge_expelled(f);
 	else if (type == GPE_PK_REFUSE)
 		f->len += gpe_control_refuse(f->hdr + f->len);
 	forge_send(f, 0, false);

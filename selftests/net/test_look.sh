@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# gsockctl tap, ping, monitor and why on a cluster, and the expulsion of a node. The nodes
+# gsockctl tap, ping, monitor and why on a cluster, and taking a host out. The nodes
 # have random ids, and each has a /var/lib of its own.
 set -u
 # Functions that are only called through check look unreachable.
@@ -97,7 +97,6 @@ check 'member show says that its node is suspended' \
 	wait_for 20 gives 1 'does not know the groups' ctl 3 member show room
 check 'so does group show' gives 1 'does not know the groups' ctl 3 group show
 wait_for 20 all_in_view 2 1 2
-check 'an expulsion that ends the quorum is refused' gives 1 'no quorum' ctl 1 node expel n2
 configure 3 other
 link_heal 3
 check 'ping names another cluster' wait_for 20 gives 1 'another cluster, other' ctl 1 ping -c 1 -W 0.2 n3
@@ -111,42 +110,23 @@ kill_bg a far monitor
 power_off 3 && boot 3
 wait_for 60 all_in_view 3 1 2 3
 
-# ---- expulsion ----
+# ---- taking a host out, as in the administrator's guide ----
 
 start lock3 3 lock_holder lock
 wait_for 10 has lock3 acquired
 start lock1 1 lock_holder lock
 wait_for 10 gives 0 n1 ctl 1 member show lock
-check 'a node is expelled' gives 0 '^$' ctl 2 node expel n3
+check 'a node stops as gsock.service does' ctl 3 restore /dev/null
 check 'its lock passes to another node' wait_for 10 has lock1 acquired
 check 'it has released the lock' wait_for 10 has lock3 released
-check 'status says so there' gives 2 'this node is expelled.*node readmit n3' ctl 3 status
-check 'and on the others, which still expect its vote' \
-	gives 1 '2 of 3 votes.*n3 is expelled.*node readmit n3' ctl 1 status
-check 'why says so there' gives 0 'node readmit n3.*suspended: expelled' ctl 3 why n3
-check 'and on the others' gives 0 'node readmit n3.*lost: expelled' ctl 1 why n3
-check 'it replies to ping' gives 0 'ms, expelled' ctl 1 ping -c 1 -W 5 n3
+check 'the others still expect its vote' gives 1 '2 of 3 votes' ctl 1 status
+configure 3
+check 'it joins when it is started again' wait_for 60 all_in_view 3 1 2 3
 
-stays_out() {
-	wait_for 60 all_in_view 2 1 2 && wait_for 20 gives 2 'this node is expelled' ctl 3 status &&
-		all_in_view 2 1 2
-}
-for i in 3 1 2; do
-	power_off $i && rm -r "$dir/$i/lib/gsock" && boot $i
-	check "it stays out when node $i reboots without its files" stays_out
-	wait_for 10 grep -q '^expelled n3' "$dir/$i/lib/gsock/expelled"
-done
-power_off 1 2 3 && rm -r "$dir"/[23]/lib/gsock && boot 1 && boot 3 && boot 2
-check 'and when all reboot, and one has the file' stays_out
-cp "$dir/1/lib/gsock/expelled" "$dir/old"
-check 'it is readmitted' gives 0 '^$' ctl 1 node readmit n3
-check 'and joins' wait_for 60 all_in_view 3 1 2 3
-power_off 2 && cp "$dir/old" "$dir/2/lib/gsock/expelled" && boot 2
-check 'an old file does not expel it again' wait_for 60 all_in_view 3 1 2 3
-check 'readmit needs an expelled node' gives 1 'not expelled' ctl 1 node readmit n3
-kill_bg track1
-check 'an expulsion that is not stored is reported' gives 0 'was not updated' ctl 1 node expel n1
-echo 'expelled n3' >"$dir/1/lib/gsock/expelled"
-check 'restore refuses a damaged file' gives 1 'is damaged' configure 1
+for i in 1 2; do ip -n "n$i" route add blackhole 10.0.0.3; done
+check 'routes on the other hosts take it out' wait_for 20 all_in_view 2 1 2
+check 'it has no quorum then' wait_for 20 gives 2 'no quorum' ctl 3 status
+for i in 1 2; do ip -n "n$i" route del blackhole 10.0.0.3; done
+check 'it joins when they are deleted' wait_for 60 all_in_view 3 1 2 3
 
 finish

@@ -298,7 +298,6 @@ static void observe(struct sim_node *n, const struct gpe_node_info *info)
 	primary_observe(n, info);
 	disk_observe(n, info);
 	secure_observe(n, info->epoch);
-	expel_observe(n, info);
 	version_observe(n, info);
 	/*
 	 * Flush before vote: every node of a decided view holds the whole cut. A copy

@@ -444,7 +444,6 @@ struct sim {
 	bool never_standalone; /* as with the module parameter standalone=0 */
 	bool stores_epochs; /* the nodes are installed hosts; see disk.c */
 	u64 suspended; /* nodes that have suspended a member */
-	u64 expelled; /* nodes that must enter no view */
 	bool captures; /* the attacker keeps all datagrams */
 	u64 copied; /* nodes of which a snapshot can be taken */
 	enum sim_copy_state copy;
@@ -942,9 +941,6 @@ void progress_expect_delivery(struct sim_sock *s, u64 members, u32 len);
 void progress_expect_settled(const struct sim_sock *s);
 /* In a cluster that has converged: make one node slow, and perhaps crash another. */
 void progress_check_random(void);
-
-/* check/expel.c */
-void expel_observe(const struct sim_node *n, const struct gpe_node_info *info);
 
 /* check/primary.c */
 void primary_reset(void);

@@ -34,7 +34,7 @@ local NAMES = {
 	['credit.kind'] = enum '0=update request grant recall',
 	['hb.state'] = enum '0=joining normal wedged suspended stopped',
 	['hb.key_step'] = enum '0=none add use delete',
-	['refuse.reason'] = enum 'duplicate-id expelled referral',
+	['refuse.reason'] = enum 'duplicate-id referral',
 	['blob.kind'] = enum '0=none promise value decision snapshot',
 }
 NAMES['frag.type'], NAMES['props.level'] = NAMES['item.type'], NAMES['msg.level']
@@ -83,8 +83,7 @@ hb.first_id u4 First node of the list; hb.last_id u4 Last node of the list
 hb.proxy u4 End of the lease by proxy; hb.late_len u1 Length of the set; hb.late set Late ranks
 hb.granted u4 End of the granted request; hb.excess u2 Part not granted
 probe.len u4 Length of the padding
-refuse.reason u1 Reason; addr_hash x8 Address hash; expel.digest x8 Digest
-expel.stamp u8 Stamp; expel.host s Host name
+refuse.reason u1 Reason; addr_hash x8 Address hash
 challenge.inc u8 Verified incarnation; challenge.number u8 Highest packet number
 challenge.bearers x4 Digest of the addresses; referral.node u4 Node; referral.port u2 Port
 referral.prefix x8 Address, first half; referral.suffix x8 Address, second half
@@ -552,11 +551,6 @@ end
 function BODIES.REFUSE()
 	local reason = NAMES['refuse.reason'][take('refuse.reason')]
 	if reason == 'referral' then read 'referral.node referral.prefix referral.suffix referral.port' end
-	if reason ~= 'expelled' then return end
-	times(read('count expel.digest').count, 'Expulsion', function()
-		take('expel.stamp')
-		take('expel.host', 64)
-	end)
 end
 
 function BODIES.HB()

@@ -9,7 +9,6 @@
 #include "cmd/cluster.h"
 #include "cmd/config.h"
 #include "cmd/container.h"
-#include "cmd/expel.h"
 #include "cmd/group.h"
 #include "cmd/key.h"
 #include "cmd/metrics.h"
@@ -147,12 +146,6 @@ static const struct opt node_set_opts[] = {
 	{}
 };
 
-static const struct opt node_expel_opts[] = {
-	{ .name = "force", .letter = 'f',
-	  .what = "even if no quorum remains, or the host is unknown" },
-	{}
-};
-
 static const struct verb node_verbs[] = {
 	{ .name = "show", .run = node_show,
 	  .syntax = "",
@@ -214,28 +207,12 @@ static const struct verb node_verbs[] = {
 	  "with a newer state, its member reports a conflict. Run this once, on\n"
 	  "any node with a quorum.",
 	  .example = "gsockctl node forget" },
-	{ .name = "expel", .run = expel_run, .min = 1, .max = 1,
-	  .opts = node_expel_opts,
-	  .missing = "the id of a node, or the name of its host,",
-	  .syntax = "NODE [-f]",
-	  .what =
-	  "Keep a node out of the cluster until it is readmitted, also across\n"
-	  "restarts. Its groups are suspended. It is recognized by its host\n"
-	  "name, and its vote is still expected. Run this on any node.",
-	  .example = "gsockctl node expel db3" },
-	{ .name = "readmit", .run = readmit_run, .min = 1, .max = 1,
-	  .missing = "the id of a node, or the name of its host,",
-	  .syntax = "NODE",
-	  .what =
-	  "Let an expelled node join again. Run this on any node.",
-	  .example = "gsockctl node readmit db3" },
 	{ .name = "track", .run = track_run,
 	  .syntax = "",
 	  .what =
 	  "Store each epoch of this node in /var/lib/gsock/epoch, until SIGINT\n"
 	  "or SIGTERM. restore sets epoch-floor from that file, so that view ids\n"
-	  "grow across reboots. Likewise store the expelled hosts in\n"
-	  "/var/lib/gsock/expelled. gsock-epoch.service runs this command.",
+	  "grow across reboots. gsock-epoch.service runs this command.",
 	  .example = "gsockctl node track" },
 	{}
 };

@@ -12,10 +12,7 @@ _gsockctl_words() {
 	'member evict '*)
 		(($# > 3)) || gsockctl member show -- "$3" | awk 'NR > 1 && /^[^ ]/ { print $2 "/" $4 }'
 		;;
-	'node readmit')
-		gsockctl status | sed -n 's/.*gsockctl node readmit \([^ ]*\)$/\1/p'
-		;;
-	why | ping | 'node expel')
+	why | ping)
 		{
 			gsockctl node show | awk '/^  [0-9]/ { print $2; print $3 }'
 			gsockctl peer show |

@@ -22,10 +22,7 @@ int known_read(struct known *k, struct gsock_ctx *ctx)
 	ret = gsock_peer_list(ctx, &k->peers);
 	if (ret)
 		return ret;
-	ret = gsock_rejected_list(ctx, &k->rejected);
-	if (ret)
-		return ret;
-	return gsock_expulsion_list(ctx, &k->expulsions);
+	return gsock_rejected_list(ctx, &k->rejected);
 }
 
 void known_free(struct known *k)
@@ -34,7 +31,6 @@ void known_free(struct known *k)
 	gsock_rec_free(k->faults);
 	gsock_rec_free(k->peers);
 	gsock_rec_free(k->rejected);
-	gsock_rec_free(k->expulsions);
 	memset(k, 0, sizeof(*k));
 }
 
@@ -137,14 +133,6 @@ uint32_t known_id(const struct known *k, const char *word)
 	/* HOST#ID, or the name under which a peer is configured. */
 	id = node_by_name(word);
 	return known_host(k, id) ? id : 0;
-}
-
-bool is_expelled(const struct gsock_rec *expulsions, const char *host)
-{
-	const struct gsock_rec *rec =
-		find_str(expulsions, GSOCK_A_EXPULSION_HOST, host);
-
-	return rec && gsock_rec_num(rec, GSOCK_A_EXPULSION_EXPELLED);
 }
 
 int unknown_node(const struct cmd *cmd, const char *word)

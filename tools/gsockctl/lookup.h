@@ -11,7 +11,6 @@ struct known {
 	struct gsock_rec *faults;
 	struct gsock_rec *peers;
 	struct gsock_rec *rejected;
-	struct gsock_rec *expulsions;
 };
 
 /* Fill or refresh @k, which starts zeroed. Return 0 or -errno. */
@@ -26,8 +25,6 @@ bool same_num(const struct gsock_rec *a, const struct gsock_rec *b, int attr);
 const char *known_host(const struct known *k, uint32_t id);
 /* Return the known node that @word names by its id, host or address, or 0. */
 uint32_t known_id(const struct known *k, const char *word);
-/* Return true if @expulsions has the node on @host as expelled. */
-bool is_expelled(const struct gsock_rec *expulsions, const char *host);
 /* Report that @word names no known node. Return the exit status. */
 int unknown_node(const struct cmd *cmd, const char *word);
 

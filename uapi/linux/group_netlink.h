@@ -65,7 +65,6 @@ enum gsock_node_state {
  * @GSOCK_NODE_REASON_NO_BEARER: the node is not standalone, and has no bearer
  * @GSOCK_NODE_REASON_ROLLBACK: rejoining, because the machine was restored
  *   from a snapshot or cloned
- * @GSOCK_NODE_REASON_EXPELLED: the administrator has expelled the node
  */
 enum gsock_node_reason {
 	GSOCK_NODE_REASON_NONE,
@@ -88,7 +87,6 @@ enum gsock_node_reason {
 	GSOCK_NODE_REASON_HIGH_RTT,
 	GSOCK_NODE_REASON_NO_BEARER,
 	GSOCK_NODE_REASON_ROLLBACK,
-	GSOCK_NODE_REASON_EXPELLED,
 };
 
 /**
@@ -135,8 +133,6 @@ enum gsock_bearer_state {
  * @GSOCK_PEER_REASON_SECURE: the node has a secure group, which keeps the
  *   local node out of its view, because the local node accepts plain packets
  * @GSOCK_PEER_REASON_LOOPED: the node's own datagrams arrive from this address
- * @GSOCK_PEER_REASON_EXPELLED: the administrator has expelled the node at this
- *   address
  * @GSOCK_PEER_REASON_RELAYED: the direct link has failed, and a third node
  *   forwards the datagrams
  * @GSOCK_PEER_REASON_SLOW: replies take far longer than those of a quorum
@@ -150,7 +146,6 @@ enum gsock_peer_reason {
 	GSOCK_PEER_REASON_ACCEPTS_PLAIN,
 	GSOCK_PEER_REASON_SECURE,
 	GSOCK_PEER_REASON_LOOPED,
-	GSOCK_PEER_REASON_EXPELLED,
 	GSOCK_PEER_REASON_RELAYED,
 	GSOCK_PEER_REASON_SLOW,
 };
@@ -214,7 +209,6 @@ enum gsock_fault_type {
  *   to it from here
  * @GSOCK_FAULT_REASON_OVERRUN: the member was a slow consumer, and exceeded
  *   its limit of unread messages
- * @GSOCK_FAULT_REASON_EXPELLED: the administrator has expelled the node
  */
 enum gsock_fault_reason {
 	GSOCK_FAULT_REASON_NONE,
@@ -228,7 +222,6 @@ enum gsock_fault_reason {
 	GSOCK_FAULT_REASON_PARTIAL,
 	GSOCK_FAULT_REASON_REMOTE,
 	GSOCK_FAULT_REASON_OVERRUN,
-	GSOCK_FAULT_REASON_EXPELLED,
 };
 
 /**
@@ -364,7 +357,6 @@ enum {
 	GSOCK_A_PEER_VERSION_MAX,
 	GSOCK_A_PEER_VERSION_DECIDED,
 	GSOCK_A_PEER_PING_NS,
-	GSOCK_A_PEER_EXPULSIONS_SYNCED,
 	GSOCK_A_PEER_PROBES,
 	GSOCK_A_PEER_PROBES_LOST,
 	GSOCK_A_PEER_RELAY,
@@ -521,17 +513,6 @@ enum {
 };
 
 enum {
-	GSOCK_A_EXPULSION_PAD = 1,
-	GSOCK_A_EXPULSION_HOST,
-	GSOCK_A_EXPULSION_EXPELLED,
-	GSOCK_A_EXPULSION_STAMP,
-	GSOCK_A_EXPULSION_FORCE,
-
-	__GSOCK_A_EXPULSION_MAX,
-	GSOCK_A_EXPULSION_MAX = (__GSOCK_A_EXPULSION_MAX - 1)
-};
-
-enum {
 	GSOCK_A_GRANT_ROLE = 1,
 	GSOCK_A_GRANT_UID,
 	GSOCK_A_GRANT_GID,
@@ -584,8 +565,6 @@ enum {
 	GSOCK_CMD_KEY_GET,
 	GSOCK_CMD_KEY_DERIVE,
 	GSOCK_CMD_PEER_PING,
-	GSOCK_CMD_EXPULSION_SET,
-	GSOCK_CMD_EXPULSION_GET,
 	GSOCK_CMD_LEFT_GET,
 	GSOCK_CMD_LEFT_NTF,
 	GSOCK_CMD_RULE_SET,

@@ -115,8 +115,6 @@ definitions:
       - name: rollback
         doc: rejoining, because the machine was restored from a snapshot or
           cloned
-      - name: expelled
-        doc: the administrator has expelled the node
   -
     name: standalone
     type: enum
@@ -166,8 +164,6 @@ definitions:
           view, because the local node accepts plain packets
       - name: looped
         doc: the node's own datagrams arrive from this address
-      - name: expelled
-        doc: the administrator has expelled the node at this address
       - name: relayed
         doc: the direct link has failed, and a third node forwards the datagrams
       - name: slow
@@ -234,8 +230,6 @@ definitions:
       - name: overrun
         doc: the member was a slow consumer, and exceeded its limit of unread
           messages
-      - name: expelled
-        doc: the administrator has expelled the node
   -
     name: replica-state
     type: enum
@@ -642,11 +636,6 @@ attribute-sets:
         type: u64
         doc: |
           Unstable. Round trip of the last peer-ping; 0 while that has no reply.
-      - name: expulsions-synced
-        type: u32
-        doc: |
-          Unstable. 1 if the node has last reported the same expulsions as this
-          one has.
       - name: probes
         type: u32
         doc: |
@@ -1042,26 +1031,6 @@ attribute-sets:
           1 if a request that has just failed with EAGAIN waits for the node,
           else 0.
   -
-    name: expulsion
-    doc: The last decision to expel or readmit the node on a host.
-    attributes:
-      - name: pad
-        type: pad
-      - name: host
-        type: string
-        checks: { max-len: 63 }
-      - name: expelled
-        type: u32
-        doc: 1 if the node is expelled, 0 if it is readmitted.
-        checks: { max: 1 }
-      - name: stamp
-        type: u64
-        doc: Higher for a later decision, and odd for an expulsion.
-      - name: force
-        type: u32
-        doc: 1 to expel the node even if no quorum remains.
-        checks: { max: 1 }
-  -
     name: grant
     doc: |
       A role for one user or user group (in a rule), or for one name or prefix
@@ -1224,7 +1193,7 @@ operations:
                         rtt-us, mtu, tx-packets, tx-bytes, tx-drops, rx-packets,
                         rx-bytes, epoch, version, version-min, version-max,
                         version-decided, moved-addr, moved-port, expected-node,
-                        ping-ns, expulsions-synced, probes, probes-lost, relay,
+                        ping-ns, probes, probes-lost, relay,
                         detours, relaying, last-multicast-ms, delay-us,
                         delayed-ms ]
     -
@@ -1388,25 +1357,6 @@ operations:
       do:
         request:
           attributes: [ path ]
-    -
-      name: expulsion-set
-      doc: |
-        Expel or readmit the node on a host. The decision spreads to all nodes.
-        Fails with EDEADLK if no quorum would remain, and with ENOSPC if 12
-        hosts are expelled. A request with a stamp instead restores a stored
-        decision, unless the node has a later one. node-ntf follows each change.
-      attribute-set: expulsion
-      flags: [ uns-admin-perm ]
-      do:
-        request:
-          attributes: [ host, expelled, stamp, force ]
-    -
-      name: expulsion-get
-      doc: Dump the hosts that are expelled, or were readmitted lately.
-      attribute-set: expulsion
-      dump:
-        reply:
-          attributes: [ host, expelled, stamp ]
     -
       name: left-get
       doc: |

@@ -28,7 +28,6 @@
 #include "stream/ack.h"
 #include "stream/cut.h"
 #include "stream/secure.h"
-#include "detect/expel.h"
 #include "detect/fault.h"
 #include "detect/heartbeat.h"
 #include "detect/lease.h"
@@ -578,31 +577,12 @@ static void gpe_cluster_rolled_back(struct gpe_node *node)
 
 /* ---- events and timers ---- */
 
-/*
- * Return true if the administrator has expelled this host from all views, and
- * leave the view when that begins.
- */
-static bool gpe_cluster_check_expelled(struct gpe_node *node)
-{
-	bool expelled = gpe_host_expelled(node, node->ctx.cfg.host);
-
-	if (expelled && !node->detect->expelled)
-		gpe_cluster_rejoin(node, GPE_NODE_REASON_EXPELLED);
-	if (!expelled && node->reason == GPE_NODE_REASON_EXPELLED)
-		node->reason = GPE_NODE_REASON_SEARCHING;
-
-	node->detect->expelled = expelled;
-	return expelled;
-}
-
 /* Reevaluate the need for a ballot after a change in reachability. */
 static void gpe_cluster_check_election(struct gpe_node *node)
 {
 	enum gpe_state was = node->ctx.state;
 
 	if (!node->n_bearers || was == GPE_ST_STOPPED)
-		return;
-	if (gpe_cluster_check_expelled(node))
 		return;
 
 	if (was != GPE_ST_JOINING && !node->left_cluster)

@@ -8,7 +8,6 @@
  * them.
  */
 #include "detect/fault.h"
-#include "detect/expel.h"
 #include "detect/failover.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
@@ -147,8 +146,6 @@ static void gpe_fault_lost_node(struct gpe_node *node, u32 id, u64 inc)
 
 	if (!p)
 		f.reason = GPE_FAULT_REASON_REMOTE;
-	else if (gpe_host_expelled(node, p->hb.host))
-		f.reason = GPE_FAULT_REASON_EXPELLED;
 	else if (p->inc != inc)
 		f.reason = GPE_FAULT_REASON_RESTARTED;
 	else if (p->up)

@@ -33,7 +33,6 @@
 #include "wire/control.h"
 #include "wire/packet.h"
 #include "detect/discovery.h"
-#include "detect/expel.h"
 #include "detect/migrate.h"
 #include "detect/multihome.h"
 #include "detect/lease.h"
@@ -491,11 +490,6 @@ static void gpe_probe_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 
 static void gpe_refuse_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	if (pkt->refuse.reason == GPE_REFUSE_EXPELLED) {
-		gpe_expel_rx(node, pkt);
-		return;
-	}
-
 	if (pkt->refuse.reason == GPE_REFUSE_REFERRAL) {
 		gpe_referral_rx(node, pkt);
 		return;
@@ -684,7 +678,6 @@ static void gpe_detect_tick(struct gpe_node *node)
 	gpe_failover_tick(node);
 
 	gpe_for_each_path(p, node) {
-		gpe_expel_sync(node, p);
 		if (p->used && !p->skip_heartbeats)
 			gpe_detect_queue(node, p, GPE_TX_HB);
 		if (p->polled || gpe_rtt_probe_due(node, p))
@@ -938,8 +931,6 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 		return gpe_trial_send(node, to);
 	case GPE_TX_REFUSE:
 		return gpe_refuse_send(node, to);
-	case GPE_TX_EXPELLED:
-		return gpe_expel_send(node, to);
 	case GPE_TX_REFERRAL:
 		return gpe_referral_send(node, to);
 	case GPE_TX_PMTU_PROBE:

@@ -19,7 +19,6 @@
 #include "base/node.h"
 #include "base/ctx.h"
 #include "wire/packet.h"
-#include "detect/expel.h"
 #include "detect/heartbeat.h"
 #include "detect/multihome.h"
 #include "detect/negotiate.h"
@@ -261,7 +260,6 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	p->proof.mcast_floor = 0;
 	p->proof.tick_top = 0;
 
-	p->expel_digest = 0;
 	memset(&p->rtt, 0, sizeof(p->rtt));
 	memset(&p->keys, 0, sizeof(p->keys));
 
@@ -391,7 +389,6 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 
 	p->up = up;
 	gpe_path_notify(node, p, GPE_PATH_ACT_PEER);
-	gpe_expel_sync(node, p);
 
 	/* Probes that an outage has lost say nothing about loss, delay or MTU. */
 	p->delay.pending_ns = 0;

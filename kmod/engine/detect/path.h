@@ -87,7 +87,6 @@ struct gpe_path {
 	u64 dup_last_ns;
 	u64 refuse_inc; /* incarnation that the REFUSE is addressed to */
 	u8 refuse_version;
-	u64 expel_digest; /* of the node's last list of expulsions */
 
 	struct gpe_proto proto; /* of the node; all 0 until it is identified */
 	struct gpe_path_proof proof;
@@ -116,7 +115,6 @@ enum gpe_detect_tx {
 	GPE_TX_PROBE,
 	GPE_TX_TRIAL, /* a probe on another way than the one in use */
 	GPE_TX_REFUSE,
-	GPE_TX_EXPELLED, /* the REFUSE that carries the list of expulsions */
 	GPE_TX_REFERRAL, /* the REFUSE that carries the address of a third node */
 	GPE_TX_HELLO, /* has no path */
 	GPE_TX_PMTU_PROBE,
@@ -146,8 +144,6 @@ enum gpe_detect_tx {
  * @ranks_gen: counts the changes of gpe_path.view_rank
  * @secure_ns: all heartbeats since this time of the epoch report secure data; 0
  *	until gpe_keys_check_view() needs it
- * @expulsions: see detect/expel.c
- * @expelled: this node has left its view because it is in that list
  * @heard: the paths on which the outgoing heartbeat says that this node receives
  * @heard_others: one of them leads to a node outside the epoch
  * @late: the ranks that it may name as late
@@ -179,8 +175,6 @@ struct gpe_detect {
 	struct gpe_lease lease;
 	struct gpe_key_step key_step;
 	u64 secure_ns;
-	struct gpe_expulsions expulsions;
-	bool expelled;
 	struct gpe_paths heard;
 	bool heard_others;
 	struct gpe_set late;

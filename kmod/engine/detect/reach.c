@@ -11,18 +11,15 @@
  * the next epoch, in which every pair of nodes must have a two-way link.
  */
 #include "detect/reach.h"
-#include "detect/expel.h"
 
 /*
- * Return true if this node refuses to count the link on @p: it loses data, its
- * node could leak secure groups, or one end is expelled. That keeps the two
- * nodes out of a common epoch.
+ * Return true if this node refuses to count the link on @p: it loses data, or its
+ * node could leak secure groups. That keeps the two nodes out of a common epoch.
  */
 static bool gpe_link_refused(const struct gpe_node *node,
 			     const struct gpe_path *p)
 {
-	return p->fo.blackhole || gpe_keys_exclude(node, p) ||
-	       gpe_expel_cuts(node, p);
+	return p->fo.blackhole || gpe_keys_exclude(node, p);
 }
 
 /*

@@ -23,9 +23,6 @@ static_assert(GPE_WIRE_HDR + GPE_LEN(hb) + GPE_HEARD_MAX * GPE_LEN(heard) +
 static_assert(GPE_WIRE_HDR + GPE_LEN(ballot) + GPE_BLOB_PART +
 		      GPE_AUTH_TAG_LEN <=
 	      GPE_FRAG_MIN);
-static_assert(GPE_WIRE_HDR + GPE_LEN(expelled) +
-		      GPE_EXPELLED_MAX * GPE_LEN(expulsion) <=
-	      GPE_HDR_MAX);
 static_assert(GPE_HDR_MAX + GPE_AUTH_TAG_LEN <= GPE_PMTU_BASE);
 
 u8 *gpe_control_begin(struct gpe_ctx *ctx, struct gpe_dests to,
@@ -183,57 +180,6 @@ u32 gpe_control_refuse(u8 *p)
 	return 1;
 }
 
-/*
- * An expulsion is the administrator's decision to keep a host out of the
- * cluster, or to readmit it. The one with the higher stamp wins.
- */
-bool gpe_expulsion_ok(const struct gpe_expulsion *e)
-{
-	return e->stamp && e->stamp < GPE_EPOCH_LIMIT && *e->host &&
-	       gpe_host_ok(e->host);
-}
-
-u32 gpe_control_expelled(u8 *p, const struct gpe_expulsions *list, u64 digest)
-{
-	struct gpe_w_expelled *w = (void *)p;
-	u32 i;
-
-	w->reason = GPE_REFUSE_EXPELLED;
-	w->n = list->n;
-	w->digest = cpu_to_be64(digest);
-	for (i = 0; i < list->n; i++) {
-		w->entry[i].stamp = cpu_to_be64(list->entry[i].stamp);
-		memcpy(w->entry[i].host, list->entry[i].host, GPE_HOST_MAX + 1);
-	}
-	return sizeof(*w) + list->n * sizeof(w->entry[0]);
-}
-
-static int gpe_expelled_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
-{
-	const struct gpe_w_expelled *w = (const void *)p;
-	u32 i, full;
-
-	if (len < sizeof(*w))
-		return GPE_BAD(SHORT);
-	full = sizeof(*w) + w->n * sizeof(w->entry[0]);
-	if (len < full)
-		return GPE_BAD(SHORT);
-	if (len > full || w->n > GPE_EXPELLED_MAX)
-		return GPE_BAD(MALFORMED);
-
-	r->digest = be64_to_cpu(w->digest);
-	r->list.n = w->n;
-	for (i = 0; i < w->n; i++) {
-		struct gpe_expulsion *e = &r->list.entry[i];
-
-		e->stamp = be64_to_cpu(w->entry[i].stamp);
-		memcpy(e->host, w->entry[i].host, sizeof(e->host));
-		if (!gpe_expulsion_ok(e))
-			return GPE_BAD(MALFORMED);
-	}
-	return 0;
-}
-
 u32 gpe_control_referral(u8 *p, u32 node, const struct gpe_endpoint *addr)
 {
 	struct gpe_w_referral *w = (void *)p;
@@ -264,8 +210,6 @@ static int gpe_refuse_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
 		return GPE_BAD(SHORT);
 
 	r->reason = p[0];
-	if (r->reason == GPE_REFUSE_EXPELLED)
-		return gpe_expelled_decode(p, len, r);
 	if (r->reason == GPE_REFUSE_REFERRAL)
 		return gpe_referral_decode(p, len, r);
 	if (r->reason != GPE_REFUSE_DUP_ID || len != 1)

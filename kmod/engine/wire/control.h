@@ -6,7 +6,6 @@
 #include "wire/packet.h"
 
 bool gpe_host_ok(const char *host);
-bool gpe_expulsion_ok(const struct gpe_expulsion *e);
 
 /* Maximum votes of a node, and maximum expected votes of a cluster. */
 #define GPE_VOTES_MAX 16
@@ -34,7 +33,6 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb);
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad);
 u32 gpe_control_refuse(u8 *p);
 u32 gpe_control_referral(u8 *p, u32 node, const struct gpe_endpoint *addr);
-u32 gpe_control_expelled(u8 *p, const struct gpe_expulsions *list, u64 digest);
 u32 gpe_control_hello(u8 *p, const u64 *addr_hash, u32 n);
 u32 gpe_control_challenge(u8 *p, const struct gpe_pkt_challenge *c);
 /* Encode a Paxos message into up to GPE_HDR_MAX - GPE_WIRE_HDR bytes. */

@@ -110,19 +110,6 @@ struct gpe_w_probe {
 	__be32 pad; /* bytes of padding */
 } __packed;
 
-struct gpe_w_expulsion {
-	__be64 stamp;
-	char host[GPE_HOST_MAX + 1];
-} __packed;
-
-/* Body of REFUSE with the reason GPE_REFUSE_EXPELLED. */
-struct gpe_w_expelled {
-	u8 reason;
-	u8 n;
-	__be64 digest;
-	struct gpe_w_expulsion entry[];
-} __packed;
-
 /* Body of REFUSE with the reason GPE_REFUSE_REFERRAL. */
 struct gpe_w_referral {
 	u8 reason;

@@ -205,14 +205,11 @@ enum gpe_hb_flags {
 
 /* The reason, with which the body of REFUSE begins. */
 #define GPE_REFUSE_DUP_ID 1
-#define GPE_REFUSE_EXPELLED 2
-#define GPE_REFUSE_REFERRAL 3 /* no refusal, but the address of a third node */
+#define GPE_REFUSE_REFERRAL 2 /* no refusal, but the address of a third node */
 
-/* Body of REFUSE. @digest and @list belong to GPE_REFUSE_EXPELLED. */
+/* Body of REFUSE. */
 struct gpe_pkt_refuse {
 	u8 reason;
-	u64 digest; /* of the receiver's list, as far as the sender knows */
-	struct gpe_expulsions list;
 	u32 node; /* of a referral, like @addr */
 	struct gpe_endpoint addr;
 };

@@ -52,8 +52,6 @@ static const struct reason node_reasons[] = {
 		"the node has no bearer, and is not standalone" },
 	[GSOCK_NODE_REASON_ROLLBACK] = { "rollback",
 		"rejoining: this machine was restored from a snapshot, or cloned" },
-	[GSOCK_NODE_REASON_EXPELLED] = { "expelled",
-		"expelled by the administrator, until gsockctl node readmit" },
 };
 
 static const struct reason peer_reasons[] = {
@@ -72,8 +70,6 @@ static const struct reason peer_reasons[] = {
 		"has a secure group, but this node accepts plain packets: gsockctl key del none" },
 	[GSOCK_PEER_REASON_LOOPED] = { "looped",
 		"returns this node's own datagrams: if it is this node behind NAT, delete the peer" },
-	[GSOCK_PEER_REASON_EXPELLED] = { "expelled",
-		"expelled by the administrator, until gsockctl node readmit" },
 	[GSOCK_PEER_REASON_RELAYED] = { "relayed", "the direct link has failed" },
 	[GSOCK_PEER_REASON_SLOW] = { "slow",
 		"slow: replies take far longer than those of a quorum" },
@@ -97,8 +93,6 @@ static const struct reason fault_reasons[] = {
 	[GSOCK_FAULT_REASON_REMOTE] = { "remote", "suspected by another node" },
 	[GSOCK_FAULT_REASON_OVERRUN] = { "overrun",
 		"slow consumer: too many unread messages" },
-	[GSOCK_FAULT_REASON_EXPELLED] = { "expelled",
-		"expelled by the administrator" },
 };
 /* clang-format on */
 

@@ -144,16 +144,6 @@ def peers_are_changed():
     do('peer-try', new)
 
 
-def hosts_are_expelled():
-    do('expulsion-set', {'host': 'db9', 'expelled': 1, 'force': 0})
-    entry, = dump('expulsion-get')
-    has(entry, 'expulsion-get', 'dump', host='db9', expelled=1)
-    do('expulsion-set', {'host': 'db9', 'stamp': entry['stamp'] - 1})
-    assert dump('expulsion-get') == [entry]
-    do('expulsion-set', {'host': 'db9', 'expelled': 0})
-    until(lambda: dump('peer-get')[0]['expulsions-synced'])
-
-
 def groups_and_members_are_dumped():
     with gsock.join('atlas'):
         group, = dump('group-get')
@@ -276,7 +266,7 @@ def all_operations_of_the_spec_were_used():
 def main():
     tests = [node_is_configured, limits_of_the_spec_are_enforced, bearers_are_dumped,
              peers_are_dumped, groups_and_members_are_dumped, counters_are_read,
-             peers_are_pinged, peers_are_changed, hosts_are_expelled,
+             peers_are_pinged, peers_are_changed,
              keys_are_changed, notifications_are_received, rejected_senders_are_dumped,
              faults_are_dumped, absent_nodes_are_forgotten, rules_are_changed,
              containers_are_attached, groups_are_administered, configuration_is_deleted,

@@ -921,16 +921,6 @@
 	  "a node that accepts plain packets counts as reachable")             \
 	X(SECURE_SNAPSHOT_LOADED, "Secure admission", "secure",                \
 	  "a newcomer that accepts plain packets loads a secure group")        \
-	X(EXPELLED_LINKED, "Cut links", "expelled",                            \
-	  "an expelled node counts as reachable")                              \
-	X(EXPELLED_STAYS, "Withdrawal", "expelled",                            \
-	  "an expelled node keeps its view")                                   \
-	X(EXPULSION_NOT_RESENT, "List of expulsions", "expelled",              \
-	  "a node that has restarted is not sent the list")                    \
-	X(EXPULSION_OVERWRITTEN, "List of expulsions", "expelled",             \
-	  "a readmission replaces a later expulsion")                          \
-	X(EXPULSION_UNCHECKED, "Remaining quorum", "expelled",                 \
-	  "an expulsion ends the quorum without force")                        \
 	X(FORMATION_KEEPS_QUORUM, "Formation", "V11",                          \
 	  "a node that accepts a formation keeps its old quorum")              \
 	X(SILENT_REJOIN, "No silent gap", "gap",                               \

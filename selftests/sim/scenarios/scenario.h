@@ -50,7 +50,6 @@ extern const struct sim_scenario sim_scenarios_lease[];
 extern const struct sim_scenario sim_scenarios_bootstrap[];
 extern const struct sim_scenario sim_scenarios_channel[];
 extern const struct sim_scenario sim_scenarios_keys[];
-extern const struct sim_scenario sim_scenarios_expel[];
 extern const struct sim_scenario sim_scenarios_failover[];
 extern const struct sim_scenario sim_scenarios_attack[];
 extern const struct sim_scenario sim_scenarios_rollback[];

@@ -308,36 +308,6 @@ static void gpe_control_refuse__round_trip(void **state)
 	assert_int_equal(w_out.type, GPE_PK_REFUSE);
 }
 
-static void gpe_control_expelled__round_trip(void **state)
-{
-	static const struct gpe_expulsions list = {
-		2, { { 7, "db1" }, { 8, "db2" } }
-	};
-	static const struct w_case cases[] = {
-		{ BODY + 1, 1, 1, 0 },
-		{ BODY + 1, 1, 3, 0 },
-		{ BODY + 2, 8, U64_MAX, 1 },
-		{ BODY + 10, 8, 0, 0 },
-		{ BODY + 10, 8, GPE_EPOCH_LIMIT, 0 },
-		{ BODY + 18, 1, 0, 0 },
-		{ BODY + 18, 1, ' ', 0 },
-	};
-	struct w_pkt w;
-
-	(void)state;
-	w_open(&w, GPE_PK_REFUSE, 0);
-	w_close(&w, gpe_control_expelled(w.p + BODY, &list, 5), 0);
-	w_cases(&w, cases, ARRAY_SIZE(cases));
-	assert_int_equal(w_decode(&w), 0);
-	assert_int_equal(w_out.refuse.digest, 5);
-	assert_int_equal(w_out.refuse.list.n, 2);
-	assert_memory_equal(w_out.refuse.list.entry, list.entry,
-			    2 * sizeof(list.entry[0]));
-	w_truncate(&w);
-	memset(w.p + BODY + 18, 'x', GPE_HOST_MAX + 1);
-	assert_int_equal(w_decode(&w), GPE_CNT_DROP_MALFORMED + 1);
-}
-
 static void gpe_control_ballot__round_trip(void **state)
 {
 	struct gpe_pkt_ballot v = { .closing = 0x0102030405060708ULL,
@@ -930,7 +900,6 @@ int main(void)
 		cmocka_unit_test(gpe_control_decode__host_length),
 		cmocka_unit_test(gpe_control_probe__round_trip),
 		cmocka_unit_test(gpe_control_refuse__round_trip),
-		cmocka_unit_test(gpe_control_expelled__round_trip),
 		cmocka_unit_test(gpe_control_ballot__round_trip),
 		cmocka_unit_test(gpe_control_decode__heartbeat_ranges),
 		cmocka_unit_test(gpe_control_decode__paxos_ranges),

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsockctl node track: keep the stored epoch and the stored expulsions up to date. */
+/* gsockctl node track: keep the stored epoch up to date. */
 #include <errno.h>
 #include "cmd/track.h"
 #include "args.h"
 #include "wait.h"
 #include "config/epoch.h"
-#include "config/expelled.h"
 
 enum { FD_MONITOR, FD_STOP, FD_N };
 
@@ -43,9 +42,6 @@ static int store_until_stopped(const struct cmd *cmd, struct gsock_ctx *ctx,
 		ret = epoch_update(cmd, ctx, &stored);
 		if (ret)
 			return ret;
-		ret = expelled_store(cmd, ctx);
-		if (ret)
-			return ret;
 		if (err)
 			return errno_error(cmd, err);
 
@@ -67,11 +63,8 @@ static int track(const struct cmd *cmd, struct gsock_ctx *ctx,
 	if (stop < 0)
 		return errno_error(cmd, stop);
 
-	/* The files must not be replaced before the node has learned their contents. */
+	/* The file must not be replaced before the node has learned its content. */
 	ret = epoch_restore(cmd, ctx);
-	if (ret)
-		return ret;
-	ret = expelled_restore(cmd, ctx);
 	if (ret)
 		return ret;
 

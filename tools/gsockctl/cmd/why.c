@@ -47,17 +47,15 @@ static void print_path(const struct known *k, const struct gsock_rec *peer)
 }
 
 /* Print the last fault of node @id, and whether the node has returned since. */
-static void print_fault(const struct known *k, uint32_t id, bool expelled)
+static void print_fault(const struct known *k, uint32_t id)
 {
 	const struct gsock_rec *fault =
 		find_num(k->faults, GSOCK_A_FAULT_NODE, id);
 	char ago[AGO_TEXT_MAX], name[NODE_TEXT_MAX], reason[REASON_TEXT_MAX];
 
 	if (!fault) {
-		if (!expelled)
-			printf("node %s: this node has not suspected or lost "
-			       "it\n",
-			       node_text(id, "", name));
+		printf("node %s: this node has not suspected or lost it\n",
+		       node_text(id, "", name));
 		return;
 	}
 
@@ -93,7 +91,7 @@ static void print_paths_and_members(const struct known *k, uint32_t id,
 }
 
 static struct json_object *why_json(const struct known *k, uint32_t id,
-				    bool expelled, const struct gsock_rec *left)
+				    const struct gsock_rec *left)
 {
 	const struct gsock_rec *fault =
 		find_num(k->faults, GSOCK_A_FAULT_NODE, id);
@@ -102,7 +100,6 @@ static struct json_object *why_json(const struct known *k, uint32_t id,
 
 	if (fault)
 		rec_json_add(obj, fault, fault_fields);
-	json_add_bool(obj, "expelled", expelled);
 
 	for (; left; left = gsock_rec_next(left))
 		if (gsock_rec_num(left, GSOCK_A_MEMBER_NODE) == id)
@@ -115,26 +112,17 @@ static int explain_node(const struct cmd *cmd, const struct known *k,
 			const struct gsock_rec *left)
 {
 	uint32_t id = known_id(k, cmd->argv[0]);
-	const char *host = id ? known_host(k, id) : cmd->argv[0];
-	bool expelled = is_expelled(k->expulsions, host);
 
-	/* An expulsion names a host, whose node id need not be known. */
-	if (!id && !expelled)
-		return unknown_node(cmd, host);
+	if (!id)
+		return unknown_node(cmd, cmd->argv[0]);
 
 	if (cmd->json) {
-		json_show(why_json(k, id, expelled, left));
+		json_show(why_json(k, id, left));
 		return EXIT_OK;
 	}
 
-	if (expelled)
-		printf("%s is expelled: to undo that, gsockctl node readmit "
-		       "%s\n",
-		       host, host);
-	if (id) {
-		print_fault(k, id, expelled);
-		print_paths_and_members(k, id, left);
-	}
+	print_fault(k, id);
+	print_paths_and_members(k, id, left);
 	return EXIT_OK;
 }
 

@@ -25,7 +25,6 @@
 #include "runstate.h"
 #include "config/check.h"
 #include "config/epoch.h"
-#include "config/expelled.h"
 #include "config/file.h"
 #include "config/names.h"
 #include "config/parse.h"
@@ -719,9 +718,6 @@ static int load_stored_state(struct apply *apply)
 		return 0;
 
 	ret = epoch_restore(cmd, conf->ctx);
-	if (ret)
-		return ret;
-	ret = expelled_restore(cmd, conf->ctx);
 	if (ret)
 		return ret;
 	return standalone ? epoch_reserve(cmd, conf->ctx) : 0;

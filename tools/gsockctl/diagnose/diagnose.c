@@ -34,7 +34,6 @@ void snapshot_free(struct snapshot *snap)
 	gsock_rec_free(snap->rejected);
 	gsock_rec_free(snap->groups);
 	gsock_rec_free(snap->faults);
-	gsock_rec_free(snap->expulsions);
 	memset(snap, 0, sizeof(*snap));
 }
 
@@ -56,9 +55,6 @@ int snapshot_take(struct gsock_ctx *ctx, struct snapshot *snap)
 	if (ret)
 		return ret;
 	ret = gsock_fault_list(ctx, &snap->faults);
-	if (ret)
-		return ret;
-	ret = gsock_expulsion_list(ctx, &snap->expulsions);
 	if (ret)
 		return ret;
 	ret = keyring_read(&snap->keys, ctx);
@@ -119,27 +115,6 @@ static void check_missing_votes(struct report *r)
 			r->port);
 }
 
-/* Report the expelled hosts. One whose vote is not missing is no problem. */
-static void check_expulsions(struct report *r)
-{
-	const char *own_host = gsock_rec_str(r->now->node, GSOCK_A_NODE_HOST);
-	bool lacks_votes = node_num(r, GSOCK_A_NODE_TOTAL_VOTES) <
-			   r->quorum_base;
-	const struct gsock_rec *rec;
-
-	for (rec = r->now->expulsions; rec; rec = gsock_rec_next(rec)) {
-		const char *host = gsock_rec_str(rec, GSOCK_A_EXPULSION_HOST);
-		bool self = !strcmp(host, own_host);
-
-		if (!gsock_rec_num(rec, GSOCK_A_EXPULSION_EXPELLED))
-			continue;
-		add_msg(self || lacks_votes ? r->problems : r->notes,
-			"%s is expelled, and its groups are suspended: "
-			"to undo that, gsockctl node readmit %s",
-			self ? "this node" : host, host);
-	}
-}
-
 static void report_init(struct report *r, const struct snapshot *now,
 			const struct snapshot *before)
 {
@@ -182,11 +157,6 @@ void diagnose_run(struct report *r, const struct snapshot *now,
 	const struct gsock_rec *group;
 
 	report_init(r, now, before);
-
-	/* An expelled node has no links, which the other checks would misread. */
-	check_expulsions(r);
-	if (node_num(r, GSOCK_A_NODE_REASON) == GSOCK_NODE_REASON_EXPELLED)
-		return;
 
 	check_node(r);
 	check_network(r);

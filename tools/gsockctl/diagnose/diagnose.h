@@ -24,7 +24,6 @@ struct snapshot {
 	bool groups_unknown; /* as without a quorum; @groups is then NULL */
 	bool groups_filtered; /* some exist that this user may not read */
 	struct gsock_rec *faults;
-	struct gsock_rec *expulsions;
 	struct keyring keys;
 };
 

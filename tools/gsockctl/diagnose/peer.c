@@ -493,9 +493,8 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 
 	if (gsock_rec_num(peer, GSOCK_A_PEER_SELF))
 		return;
-	/* check_expulsions(), check_slow_peers() and check_incomplete() report these. */
-	if (reason == GSOCK_PEER_REASON_EXPELLED ||
-	    reason == GSOCK_PEER_REASON_SLOW || is_unresolved(peer))
+	/* check_slow_peers() and check_incomplete() report these. */
+	if (reason == GSOCK_PEER_REASON_SLOW || is_unresolved(peer))
 		return;
 
 	endpoint_text(peer, at);
@@ -841,12 +840,9 @@ static bool is_tx_blocked(const struct report *r)
 	bool several = false;
 
 	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
-		int reason = gsock_rec_num(p, GSOCK_A_PEER_REASON);
-
 		if (gsock_rec_num(p, GSOCK_A_PEER_TWO_WAY))
 			return false;
-		if (gsock_rec_num(p, GSOCK_A_PEER_SELF) ||
-		    reason == GSOCK_PEER_REASON_EXPELLED)
+		if (gsock_rec_num(p, GSOCK_A_PEER_SELF))
 			continue;
 		if (!gsock_rec_num(p, GSOCK_A_PEER_UP) && !is_unverified(r, p))
 			continue;
