@@ -6,8 +6,7 @@
  *
  * A peer is an address of another node. A bearer that discovers peers announces
  * the node by IP multicast; its mcast_peer is the multicast group as a
- * destination. A secure group may exist only on nodes that refuse plain, that
- * is, unauthenticated packets.
+ * destination. A node without a key gets no bearer while it has a secure socket.
  */
 #include <linux/ipv6.h>
 #include <linux/netlink.h>
@@ -297,9 +296,8 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	err = gsk_bearers_notify_engine(gn);
 	if (err) {
 		gsk_bearer_del(gn, addr, NULL);
-		NL_SET_ERR_MSG(extack,
-			       "a secure group exists, and the node "
-			       "accepts plain packets; use a key first");
+		NL_SET_ERR_MSG(extack, "a secure group exists, and the node "
+				       "is not encrypted; use a key first");
 	}
 	return err;
 }

@@ -4,10 +4,9 @@
  * whether a change is safe. A datagram is accepted only if both have its key, so
  * each change takes effect with the engine's event.
  *
- * A node accepts several keys, and uses one of them to send. The key "none"
- * stands for plain packets, which are not authenticated. A change is safe if it
- * cuts off no other node; @force skips that check. A secure group may exist
- * only on nodes that refuse plain packets.
+ * A keyed node accepts several keys, and uses one of them to send. A change is
+ * safe if it cuts off no other node; @force skips that check. A node that uses
+ * GSOCK_KEY_NONE is plain: it sends and accepts only unauthenticated packets.
  */
 #include <linux/netlink.h>
 #include <linux/random.h>
@@ -20,7 +19,7 @@ static_assert(GSK_KEYS_MAX == GPE_KEYS_MAX && GSK_SECRET_LEN == GSOCK_KEY_LEN);
 
 /* Explain why the engine has refused @op with @err. */
 static void gsk_keys_set_extack(struct netlink_ext_ack *extack,
-				enum gpe_key_op op, int err)
+				enum gpe_key_op op, u32 id, int err)
 {
 	switch (err) {
 	case -EAGAIN:
@@ -34,15 +33,19 @@ static void gsk_keys_set_extack(struct netlink_ext_ack *extack,
 	case -ENOKEY:
 		NL_SET_ERR_MSG(extack, "no such key; add it first");
 		break;
+	case -EISCONN:
+		NL_SET_ERR_MSG(extack, "encryption cannot be turned on or off "
+				       "while the node has a bearer");
+		break;
 	case -EBUSY:
-		if (op == GPE_KEY_USE)
+		if (op == GPE_KEY_USE && id == GSOCK_KEY_NONE)
+			NL_SET_ERR_MSG(extack,
+				       "a socket of a secure group is open; "
+				       "stop its program first");
+		else if (op == GPE_KEY_USE)
 			NL_SET_ERR_MSG(extack,
 				       "another node lacks the key, or is "
 				       "deleting it; add it there first");
-		else if (op == GPE_KEY_ADD)
-			NL_SET_ERR_MSG(extack,
-				       "a secure group exists, or a program is "
-				       "joining one; stop its programs first");
 		else
 			NL_SET_ERR_MSG(extack,
 				       "the key is in use; use another first");
@@ -63,27 +66,15 @@ static int gsk_keys_event(struct gsk_net *gn, enum gpe_key_op op, u32 id,
 	lockdep_assert_held(&gn->cfg_lock);
 
 	gsk_run_task(gn, &ev);
-	gsk_keys_set_extack(extack, op, ev.key.ret);
+	gsk_keys_set_extack(extack, op, id, ev.key.ret);
 	return ev.key.ret;
 }
 
-/*
- * Add the key @secret, or the key "none" if that is NULL, and store its id.
- *
- * Whoever can refuse is asked first, so that nothing has to be undone. That is the
- * engine for the key "none", and the transport for any other.
- */
+/* Add the key @secret, and store its id. Only the transport can refuse that. */
 int gsk_keys_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 		 struct netlink_ext_ack *extack)
 {
 	int err;
-
-	if (!secret) {
-		err = gsk_keys_event(gn, GPE_KEY_ADD, GSOCK_KEY_NONE, false,
-				     extack);
-		if (err)
-			return err;
-	}
 
 	err = gsk_key_add(gn, secret, id, extack);
 	if (err)
@@ -92,8 +83,6 @@ int gsk_keys_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 	/* Senders that were rejected so far may have this key. */
 	gsk_rejected_flush(gn);
 
-	if (!secret)
-		return 0;
 	return gsk_keys_event(gn, GPE_KEY_ADD, *id, false, extack);
 }
 
@@ -121,8 +110,6 @@ int gsk_keys_use(struct gsk_net *gn, u32 id, bool force,
 	if (err)
 		return err;
 
-	/* A node that gets its key before its bearers never accepts plain packets. */
-	if (id != GSOCK_KEY_NONE && !gn->bearers->n_bearers)
-		return gsk_keys_del(gn, GSOCK_KEY_NONE, true, extack);
+	gsk_key_set_keyed(gn, id != GSOCK_KEY_NONE);
 	return 0;
 }

@@ -726,8 +726,7 @@ static int gsk_nl_key_add(struct gsk_net *gn, struct genl_info *info)
 	int err;
 	u32 id;
 
-	err = gsk_keys_add(gn, secret ? nla_data(secret) : NULL, &id,
-			   info->extack);
+	err = gsk_keys_add(gn, nla_data(secret), &id, info->extack);
 	if (err)
 		return err;
 
@@ -831,17 +830,13 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 	return err;
 }
 
-/* A request has either a secret or, only to add the key "none", that key's id. */
+/* The id is derived from the secret, and cannot be chosen. */
 static bool gsk_secret_request_valid(struct genl_info *info)
 {
 	struct nlattr *secret = info->attrs[GSOCK_A_KEY_SECRET];
 	struct nlattr *id = info->attrs[GSOCK_A_KEY_ID];
 
-	if (secret)
-		return !id && nla_len(secret) == GSOCK_KEY_LEN;
-
-	return info->genlhdr->cmd == GSOCK_CMD_KEY_ADD && id &&
-	       nla_get_u32(id) == GSOCK_KEY_NONE;
+	return secret && !id && nla_len(secret) == GSOCK_KEY_LEN;
 }
 
 /* Handle the commands that carry a secret: key-add and key-derive. */
@@ -850,9 +845,9 @@ static int gsk_nl_secret(struct sk_buff *req, struct genl_info *info)
 	int err;
 
 	if (!gsk_secret_request_valid(info)) {
-		NL_SET_ERR_MSG_ATTR(
-			info->extack, info->attrs[GSOCK_A_KEY_SECRET],
-			"expected a secret of 32 bytes, or id 0 in its place");
+		NL_SET_ERR_MSG_ATTR(info->extack,
+				    info->attrs[GSOCK_A_KEY_SECRET],
+				    "expected a secret of 32 bytes, and no id");
 		err = -EINVAL;
 	} else if (info->genlhdr->cmd == GSOCK_CMD_KEY_ADD) {
 		err = gsk_nl_change(req, info);

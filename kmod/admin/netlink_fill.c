@@ -450,8 +450,8 @@ int gsk_nl_fill_keys(struct sk_buff *skb, struct gsk_net *gn, u32 i)
 	    nla_put_u32(skb, GSOCK_A_KEY_AWAITED, info.awaited))
 		return -EMSGSIZE;
 
-	/* List the accepted keys. Plain packets count as the key "none". */
-	if (!info.keys.no_plain &&
+	/* A plain node lists "none", beside any keys that it has yet to use. */
+	if (info.key_id == GSOCK_KEY_NONE &&
 	    nla_put_u32(skb, GSOCK_A_KEY_ACCEPTED, GSOCK_KEY_NONE))
 		return -EMSGSIZE;
 	for (k = 0; k < GPE_KEYS_MAX; k++)

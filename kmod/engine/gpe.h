@@ -82,7 +82,7 @@ static inline bool gpe_is_eviction(u16 reason)
  * @state_bytes: used by the caller: buffer space for messages during state
  *	transfer
  * @max_recipients: concurrent state transfers per donor
- * @secure: the group exists only among nodes that refuse plain packets
+ * @secure: the group exists only among keyed nodes
  * @readers: processes with GPE_ROLE_READER may connect
  * @perm: owner and mode. Taken from the join that creates the group, and used
  *	as given even if zero
@@ -727,7 +727,7 @@ struct gpe_ev_config {
  * @bulk_port: the UDP source port that the caller has reserved for the bulk class, in
  *	host byte order; 0: none
  * @wall_ns: wall clock
- * @ret: out: 0, or -EBUSY if a secure group would be exposed to plain packets
+ * @ret: out: 0, or -EBUSY if the node is plain and has a secure socket
  */
 struct gpe_ev_bearers {
 	u32 count;

@@ -8,17 +8,15 @@
 
 #include "gpe_env.h"
 
-/* Keys of a node, not counting the key none (id 0). */
+/* Keys of a node. The id 0 is no key, but stands for plain packets. */
 #define GPE_KEYS_MAX 4
 
 /**
- * struct gpe_keyset - the keys that a node accepts; all zero on a new node
+ * struct gpe_keyset - the keys of a node; all zero on a new node
  * @id: key ids; 0 in a free entry
- * @no_plain: the node does not accept the key none
  */
 struct gpe_keyset {
 	u32 id[GPE_KEYS_MAX];
-	bool no_plain;
 };
 
 /* Return the index of the first entry with @id, or GPE_KEYS_MAX. */
@@ -33,7 +31,7 @@ static inline u32 gpe_keyset_find(const struct gpe_keyset *set, u32 id)
 
 static inline bool gpe_keyset_has(const struct gpe_keyset *set, u32 id)
 {
-	return id ? gpe_keyset_find(set, id) < GPE_KEYS_MAX : !set->no_plain;
+	return id && gpe_keyset_find(set, id) < GPE_KEYS_MAX;
 }
 
 /* Changes of a node's keys; the values appear in heartbeats. */
@@ -46,12 +44,14 @@ enum gpe_key_op {
 /**
  * struct gpe_ev_key - change the keys of this node
  * @op: enum gpe_key_op
- * @id: the key; 0 is the key none
+ * @id: the key; GPE_KEY_USE of 0 makes the node plain
  * @force: GPE_KEY_USE, GPE_KEY_DEL: do not consult the other nodes
  * @ret: out: 0, also if the change has no effect; -EAGAIN: the other nodes are
  *	being consulted, so repeat the event within GPE_KEY_STEP_NS; -EBUSY: a
  *	node objects; -EHOSTDOWN: none objects, but expected nodes are absent;
- *	-ENOKEY: the key to use was not added; -ENOSPC
+ *	-ENOKEY: the key to use was not added; -ENOSPC; -EISCONN: a node with a
+ *	bearer would change between keyed and plain; -EBUSY also if a node with
+ *	a secure socket would become plain
  */
 struct gpe_ev_key {
 	u32 op;

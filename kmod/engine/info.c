@@ -302,11 +302,6 @@ static void gpe_peer_fill_reason(const struct gpe_node *node,
 
 	if (!p->up && node->ctx.now < p->mh.looped_until)
 		info->reason = GPE_PEER_REASON_LOOPED;
-	else if (info->up && !info->in_view && p->keys.report.secure &&
-		 gpe_keys_exposed(node))
-		info->reason = GPE_PEER_REASON_SECURE;
-	else if (info->up && gpe_keys_exclude(node, p))
-		info->reason = GPE_PEER_REASON_ACCEPTS_PLAIN;
 	else if (relayed)
 		info->reason = GPE_PEER_REASON_RELAYED;
 	else

@@ -13,7 +13,6 @@
 #include "stream/port.h"
 #include "stream/receive.h"
 #include "stream/region.h"
-#include "stream/secure.h"
 #include "stream/send.h"
 #include "detect/heartbeat.h"
 #include "detect/discovery.h"
@@ -497,10 +496,8 @@ static void gpe_output(struct gpe_node *node, struct gpe_out *out,
 		gpe_dir_retry(node);
 
 	/* Transmit. Heartbeats come first, so that data cannot delay them. */
-	if (node->detect->due_types) {
-		gpe_secure_poll(ctx);
+	if (node->detect->due_types)
 		gpe_detect_output(node);
-	}
 	if (!list_empty(&ctx->regions.work))
 		gpe_region_output(ctx);
 	if (gpe_credit_pending(ctx))

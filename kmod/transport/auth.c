@@ -66,11 +66,10 @@ static u32 gsk_auth_check(const struct gsk_keys *keys,
 	rx->auth_cost += GSK_COST_VISIT;
 	clear = skb_header_pointer(skb, rx->off, sizeof(copy), &copy);
 	rx->key_id = clear ? gsk_dgram_key_id(clear, rx->seg) : 0;
-	if (!rx->key_id) {
-		if (READ_ONCE(keys->refuse_plain))
-			return GSOCK_REJECT_REASON_PLAIN;
-		return 0;
-	}
+	if (!READ_ONCE(keys->keyed))
+		return rx->key_id ? GSOCK_REJECT_REASON_KEY : 0;
+	if (!rx->key_id)
+		return GSOCK_REJECT_REASON_PLAIN;
 
 	key = gsk_key_find(keys, rx->key_id);
 	if (!key)

@@ -106,9 +106,8 @@ static int gsk_key_slot(struct gsk_net *gn, const struct gsk_key *key,
 /**
  * gsk_key_add() - accept datagrams that are sealed with a key
  * @gn: a node that has been started; the caller holds cfg_lock
- * @secret: GSK_SECRET_LEN bytes, which the caller wipes; NULL to accept plain
- *	datagrams
- * @id: out: the id of the key; 0 for plain datagrams
+ * @secret: GSK_SECRET_LEN bytes, which the caller wipes
+ * @id: out: the id of the key
  * @extack: receives the cause of an error
  *
  * Return: 0, also if the key is present already; -ENOSPC if the table is full;
@@ -123,11 +122,6 @@ int gsk_key_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 	int slot;
 
 	lockdep_assert_held(&gn->cfg_lock);
-	*id = 0;
-	if (!secret) {
-		WRITE_ONCE(keys->refuse_plain, false);
-		return 0;
-	}
 
 	if (fips_enabled) {
 		NL_SET_ERR_MSG(extack, "XChaCha20-Poly1305 is not allowed in "
@@ -156,6 +150,13 @@ int gsk_key_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 	return 0;
 }
 
+/* Accept only sealed datagrams if @keyed, and otherwise only plain ones. */
+void gsk_key_set_keyed(struct gsk_net *gn, bool keyed)
+{
+	lockdep_assert_held(&gn->cfg_lock);
+	WRITE_ONCE(gn->bearers->keys.keyed, keyed);
+}
+
 static void gsk_key_free_rcu(struct rcu_head *rcu)
 {
 	kfree_sensitive(container_of(rcu, struct gsk_key, rcu));
@@ -164,7 +165,7 @@ static void gsk_key_free_rcu(struct rcu_head *rcu)
 /**
  * gsk_key_del() - stop accepting a key, if it is present
  * @gn: a node that has been started; the caller holds cfg_lock
- * @id: the id of the key, or 0 for plain datagrams
+ * @id: the id of the key
  *
  * Datagrams that still have to be sealed with the key are dropped. Those that
  * were opened already are dropped by the engine, which knows the accepted ids.
@@ -174,8 +175,6 @@ void gsk_key_del(struct gsk_net *gn, u32 id)
 	int i;
 
 	lockdep_assert_held(&gn->cfg_lock);
-	if (!id)
-		WRITE_ONCE(gn->bearers->keys.refuse_plain, true);
 	for (i = 0; i < GSK_KEYS_MAX; i++) {
 		struct gsk_key *key = gsk_key_at(gn, i);
 

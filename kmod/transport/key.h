@@ -34,19 +34,20 @@ struct gsk_key {
 /**
  * struct gsk_keys - the keys that a node accepts; written under cfg_lock
  * @slot: the keys, or NULL; read under RCU
- * @refuse_plain: drop datagrams with key id 0; read without a lock
+ * @keyed: accept only sealed datagrams, else only plain ones; read without a lock
  * @linear: GPE_DGRAM_MAX bytes in which a datagram is sealed if its pages are not
  *	contiguous; allocated before the first key, used under gsk_sealq.seal_lock
  */
 struct gsk_keys {
 	struct gsk_key __rcu *slot[GSK_KEYS_MAX];
-	bool refuse_plain;
+	bool keyed;
 	u8 *linear;
 };
 
 void gsk_key_derive(struct gsk_key *key, const u8 *secret);
 int gsk_key_add(struct gsk_net *gn, const u8 *secret, u32 *id,
 		struct netlink_ext_ack *extack);
+void gsk_key_set_keyed(struct gsk_net *gn, bool keyed);
 void gsk_key_del(struct gsk_net *gn, u32 id);
 const struct gsk_key *gsk_key_find(const struct gsk_keys *keys, u32 id);
 void gsk_keys_free(struct gsk_keys *keys);

@@ -79,7 +79,7 @@ int gsock_join(int fd, const char *name);
  * indefinitely if that is -1. Return 0 once the socket is a member. -EPROTOTYPE:
  * the group's properties differ from those passed to gsock_set_props(). -ENOSPC:
  * the group is full, or there are too many groups. -ENOKEY: GROUP_SECURE was
- * requested, and a node accepts plain packets. -ETIMEDOUT, -EINTR: the join
+ * requested, and the node uses no key. -ETIMEDOUT, -EINTR: the join
  * is still in progress; the call can be repeated. -ENOTCONN: gsock_join() was not
  * called. -EPIPE: the socket has already left.
  */
@@ -734,16 +734,16 @@ int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
  */
 int gsock_key_derive(struct gsock_ctx *ctx, const void *secret, uint32_t *id);
 /*
- * Accept packets that are encrypted with this secret of GSOCK_KEY_LEN random bytes
- * or, if secret is NULL, plain packets: the key GSOCK_KEY_NONE. Adding a key again
- * is no error. -ENOSPC: the node has 4 keys. -EEXIST: another key has the same id.
- * -EOPNOTSUPP: the kernel is in FIPS mode. For GSOCK_KEY_NONE also -EAGAIN, as for
- * gsock_key_use(), and -EBUSY: a secure group exists.
+ * Add the key with this secret of GSOCK_KEY_LEN random bytes. The node accepts it
+ * unless the node is plain. Adding a key again is no error. -ENOSPC: the node has 4
+ * keys. -EEXIST: another key has the same id. -EOPNOTSUPP: the kernel is in FIPS mode.
  */
 int gsock_key_add(struct gsock_ctx *ctx, const void *secret);
 /*
- * Send with the key id. A node without a bearer also deletes GSOCK_KEY_NONE, unless
- * that is id. -ENOKEY: the key was not added. If force is 0, the node first consults
+ * Send with the key id. GSOCK_KEY_NONE makes the node plain, or fails with -EBUSY if
+ * it has a socket of a secure group. -EISCONN: a node with a bearer cannot change
+ * between plain and keyed.
+ * -ENOKEY: the key was not added. If force is 0, the node first consults
  * the other nodes. -EAGAIN: not all have replied yet; repeat the call at least twice
  * a second. -EBUSY: a node does not accept the key. -EHOSTDOWN: expected nodes are
  * absent.

@@ -89,8 +89,6 @@ static void forge_heartbeat(struct forger *f)
 	hb.flags = draw(f, U8_MAX + 1);
 	if (one_in(f, 4)) {
 		hb.keys.keys.id[draw(f, GPE_KEYS_MAX)] = draw(f, 3);
-		hb.keys.keys.no_plain = draw(f, 2);
-		hb.keys.secure = draw(f, 2);
 		hb.keys.step_op = draw(f, GPE_KEY_DEL + 1);
 	}
 	hb.heard_inc = one_in(f, 8) ? 0 : f->ctx->inc;

@@ -138,6 +138,13 @@ damage_disk() {
 check 'a damaged disk' eval 'damage_disk && works "A damaged disk"'
 check 'replacing the key' works 'Replacing the key'
 check 'all nodes still have the same file' cmp "$dir"/{1,4}/etc/gsock.conf
+decrypt() {
+	step 'db[1-3]' "sed -i 's/^key use.*/key use none/' /etc/gsock.conf" &&
+		step 'db[1-3]' 'systemctl restart gsock' &&
+		step db1 'gsockctl status' 'healthy: 3 of 3' 'not encrypted' && intact 1
+}
+check 'turning encryption off' decrypt
+check 'turning it on' works 'Turning encryption on or off'
 for host in db2 db3; do check "rolling restart: $host" works 'Rolling restart' $host; done
 overfill() {
 	head -c 200000 /dev/zero | on 1 gsock kv conf put /junk/1 && on 1 gsock store quota conf 100K

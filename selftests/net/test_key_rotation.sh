@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Turn encryption on, replace the key ROTATIONS times (2), and turn it off, while all nodes
+# Replace the key ROTATIONS times (2), while all nodes
 # send, state transfers follow each other, and 5 % of all packets are lost. No view may
 # change, and no message may be lost.
 set -u
@@ -75,7 +75,7 @@ switch() {
 	in_node 1 gsockctl key show | grep -E "^$2 +used +(n. +){5}n.\$"
 }
 
-key=none
+key=$(test_key)
 next_key() {
 	local old=$key
 	key=$(gsockctl key generate) && switch "$old" "$key"
@@ -108,13 +108,10 @@ nothing_dropped() {
 	done
 }
 
-# The first rotation turns encryption on.
-check 'three nodes form a cluster' eval 'KEYED=0 nodes_up 3'
+check 'three nodes form a cluster' nodes_up 3
 check 'messages and a state transfer are under way' start_load
 before=$(epochs)
-check 'encryption is turned on' next_key
 check "the key is replaced $rotations times" rotate
-check 'encryption is turned off' switch "$key" none
 touch "$dir/stop"
 wait "${pid[transfer]}"
 check 'all members have read all messages, in the same order' same_messages

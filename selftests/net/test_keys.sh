@@ -199,7 +199,8 @@ rm $conf
 check 'use: is refused while a node lacks the key' \
 	refuses 1 1 "key $b is not accepted by node n3, which" ctl 1 key use "$b"
 check 'use: none is refused as well' \
-	refuses 1 1 'not accepted by node n[23], node n[23],' ctl 1 key use none
+	refuses 1 1 'cannot be turned off' ctl 1 key use none
+check 'add: none is no key' refuses 1 2 'none is no key' ctl 1 key add none
 check 'show: lists the nodes' audited 0 "^$b +accepted +- +n1 n2\$" ctl 1 key show
 check 'show: also for a key that this node lacks' \
 	test "$(ctl 3 -j key show | json_check 1.state)" = absent
@@ -218,8 +219,8 @@ check 'restore: the file of the moment changes nothing' \
 check 'restore: a rejected line leaves the keys unchanged' \
 	refuses 1 1 'not an address' start 1 "key add "{"$a","$d"} "key use $b" \
 	'bearer add 10.0.0.9'
-check 'restore: a file that admits plain packets again is refused' \
-	refuses 1 1 'refuses plain packets, and the file' start 1 "key add "{"$a",none} "key use $b"
+check 'restore: a file that turns encryption off changes nothing' \
+	refuses 1 1 'turned off .*restart gsock' start 1 'key use none --force' 'node set dscp 8'
 
 # ---- a node that is down during the rotation ----
 
@@ -257,12 +258,14 @@ reboot 3
 start 3 'key use none'
 check 'status: names a node without a key' reports 1 1 '10.0.0.3 sends plain packets, which'
 check 'status: that node is not encrypted' reports 3 2 'note: packets are not encrypted'
-ctl 3 key add "$b"
-check 'status: a key that is not used' reports 3 2 "not encrypted, although .*key use $b"
-check 'the node joins when it uses the key' eval "ctl 3 key use $b && formed"
-check 'status: names the node that accepts plain packets' \
-	reports 1 1 'plain packets are still accepted by node n3, so'
-check 'status: is healthy when it no longer does' eval 'ctl 3 key del none && reports 1 0 ^healthy'
+check 'status: and says how to change that' reports 3 2 "claims key $b, but .*restart gsock"
+check 'add: is refused on a plain node that runs' refuses 3 1 'turned on' ctl 3 key add "$b"
+check 'restore: a file that turns encryption on changes nothing' \
+	refuses 3 1 'turned on .*restart gsock' start 3 "key use $b" 'node set dscp 8'
+stop 3 && start 3 'key use none' "key add $b"
+check 'status: a key that is not used' reports 3 2 'not encrypted, although'
+check 'the node joins when it restarts with the key' eval "stop 3 && start 3 'key use $b' && formed"
+check 'status: is healthy then' reports 1 0 ^healthy
 
 # A datagram with the id of the right key, from the address and port of node 3.
 forge() {

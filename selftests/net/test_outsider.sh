@@ -33,9 +33,6 @@ with_key() {
 		check "IPv$IPV: $name fails with a key" fails "$name"
 	done
 	own_key=$key check "IPv$IPV: forge works with a stolen key" works forge
-	in_node 3 gsockctl key add none
-	check "IPv$IPV: forge works while the victim also accepts plain datagrams" works forge
-	in_node 3 gsockctl key del none
 	for name in "${copying[@]}"; do
 		[ "$name" != reflect ] || check "IPv$IPV: the cluster forms again" cluster_up
 		check "IPv$IPV: $name fails with a key" fails "$name"

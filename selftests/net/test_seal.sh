@@ -81,8 +81,6 @@ mixed() {
 			$((engine + $5))
 }
 check 'each datagram of a GSO packet is authenticated alone' mixed taahabkapaat 4 1 1 6
-check 'plain datagrams can be accepted too' in_node 1 gsockctl key add none
-check 'sealed ones are still authenticated' mixed aataka 1 1 0 4
 after_plain() {
 	local tag
 	tag=$(counter 1 drop_tag)

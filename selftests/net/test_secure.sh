@@ -16,25 +16,22 @@ check 'GROUP_SECURE' api_secure
 ip netns exec n1 gsockctl cat -k --secure vault </dev/null >"$log" 2>&1 &
 pid[member]=$!
 check 'a secure group is shown' wait_for 10 prints 'vault.*secure' 2 group show
-check 'no node accepts the key none' gives 1 'secure group' in_node 2 gsockctl key add none
+check 'a running node cannot become plain' \
+	gives 1 'cannot be turned off' ctl 2 key use none --force
 
-expose() {
-	in_node 3 gsockctl bearer del "$(addr 3)" && in_node 3 gsockctl key add none &&
-		on_host 3 gsockctl bearer add "$(addr 3)"
-}
-check 'a node leaves, and returns with the key none' expose
-check 'the cluster says why it is not admitted' \
-	wait_for 10 prints 'accepts plain packets, but a secure group' 1 status
-check 'so does the node' wait_for 10 prints 'has a secure group' 3 status
-check 'the view has two nodes' all_in_view 2 1 2
-check 'the node deletes the key none' in_node 3 gsockctl key del none
-check 'and is admitted' wait_for 20 all_in_view 3 1 2 3
+for i in 1 2 3; do ctl $i save | sed 's/^key use.*/key use none/' >"$log.$i"; done
+restart_plain() { ctl "$1" restore /dev/null && on_host "$1" gsockctl restore "$log.$1"; }
+check 'nodes without a secure socket restart as plain ones' eval 'restart_plain 2 && restart_plain 3'
+check 'they form a view' wait_for 20 all_in_view 2 2 3
+check 'the node of the member does not' gives 1 'socket of a secure group' restart_plain 1
+check 'it keeps its key' prints "key use $(test_key)" 1 save
+check 'and has no bearer' eval '! ctl 1 save | grep ^bearer'
 
 kill "${pid[member]}"
-check 'after the end of the group, the key none is accepted' \
-	wait_for 10 in_node 2 gsockctl key add none
+check 'without the member, it restarts' wait_for 10 restart_plain 1
+check 'and joins' wait_for 20 all_in_view 3 1 2 3
 check 'cat names the cause of a refusal' \
-	gives 1 'accepts plain packets' in_node 1 gsockctl cat -s vault </dev/null
+	gives 1 'uses no key' in_node 1 gsockctl cat -s vault </dev/null
 check 'all nodes can be removed' nodes_down
-rm "$log"
+rm "$log" "$log".?
 finish

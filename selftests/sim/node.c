@@ -610,7 +610,7 @@ static void set_bearers(struct sim_node *n, bool add, bool discover)
 	ev.bearers.bulk_port = bulk_port(n);
 	ev.bearers.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);
-	n->bearer = add;
+	n->bearer = add && !ev.bearers.ret;
 }
 
 void sim_node_bearer(struct sim_node *n, bool add)

@@ -42,7 +42,6 @@ NAMES['frag.type'], NAMES['props.level'] = NAMES['item.type'], NAMES['msg.level'
 -- The parts of a field of one byte, by their masks. Each is a field of its own.
 local BITS = {
 	['hb.flags'] = enum 'quorum formation 4=lease_low 8=closed 16=timer 32=queued',
-	['hb.key_flags'] = enum 'no_plain secure',
 	['stream.flags'] = enum [[directory repair 4=ack_now 8=tree 16=listener 32=listeners 64=bulk
 		128=wide]],
 	['clear.flags'] = enum 'ip_multicast bulk',
@@ -76,7 +75,7 @@ hb.state u1 State; hb.flags x1 Flags; hb.lag u2 Scheduling lag (ms)
 hb.response u2 Worst response time (ms); hb.lease_end u4 End of the requested lease
 hb.lease u2 Lease (ms); hb.version u1 Version of the epoch; hb.version_set u1 Version set
 hb.key x4 Accepted key; hb.step_key x4 Key of the step; hb.key_step u1 Key step
-hb.key_flags x1 Key flags; hb.host_len u1 Length of the host name; hb.host s Host name
+hb.host_len u1 Length of the host name; hb.host s Host name
 hb.ranks_len u1 Length of the set; hb.ranks set Receives from ranks
 hb.heard_inc u8 Incarnation of the destination; hb.inc_low u4 Incarnation, low half
 hb.first_id u4 First node of the list; hb.last_id u4 Last node of the list
@@ -556,7 +555,7 @@ end
 function BODIES.HB()
 	local v = read [[max_epoch nonce hb.votes hb.expected hb.view_votes hb.state hb.ranks_len hb.flags
 		count hb.lag hb.response hb.lease_end hb.lease hb.version hb.version_set
-		hb.key hb.key hb.key hb.key hb.step_key hb.key_step hb.key_flags rank
+		hb.key hb.key hb.key hb.key hb.step_key hb.key_step rank
 		hb.heard_inc hb.granted hb.excess hb.first_id hb.last_id hb.proxy hb.late_len
 		hb.host_len]]
 	times(v.count, 'Receives from', 'node.id hb.inc_low')

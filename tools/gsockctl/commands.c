@@ -342,28 +342,28 @@ static const struct opt key_del_opts[] = {
 
 static const struct verb key_verbs[] = {
 	{ .name = "add", .run = change_run, .max = STATEMENT_ARGS,
-	  .syntax = "ID|FILE|-|none",
+	  .syntax = "ID|FILE|-",
 	  .what =
 	  "Accept packets that are encrypted with a key. A node has up to four.\n"
 	  "  ID    the key in /etc/gsock/keys/ID.key\n"
 	  "  FILE  the key in this file, or with - in standard input\n"
-	  "  none  plain packets, which a new node accepts and sends\n"
-	  "To turn encryption on or off, or to replace a key, run key add on all\n"
-	  "nodes, then key use on all nodes, then key del on all nodes, and save.",
+	  "To replace a key, run key add on all nodes, then key use on all nodes,\n"
+	  "then key del on all nodes, and save.",
 	  .example = "gsockctl key add 52eb32ea" },
 	{ .name = "use", .run = change_run, .max = STATEMENT_ARGS,
 	  .opts = key_use_opts,
 	  .syntax = "ID|FILE|-|none [-f]",
 	  .what =
-	  "Send with a key, and add it if necessary. A node without a bearer\n"
-	  "also stops accepting plain packets.",
+	  "Send with a key, and add it if necessary. With none, delete all keys\n"
+	  "and send plain packets, like a new node. Only a node without a bearer\n"
+	  "can turn encryption on or off.",
 	  .example = "gsockctl key use 52eb32ea" },
 	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
 	  .opts = key_del_opts,
-	  .syntax = "ID|none [-f]",
+	  .syntax = "ID [-f]",
 	  .what =
-	  "Stop accepting a key, or plain packets. The key's file is kept.",
-	  .example = "gsockctl key del none" },
+	  "Stop accepting a key. The key's file is kept.",
+	  .example = "gsockctl key del 52eb32ea" },
 	{ .name = "show", .run = key_show,
 	  .syntax = "",
 	  .what =
@@ -593,7 +593,7 @@ static const struct opt cat_opts[] = {
 	  .what = "stay in the group after the end of the input" },
 	{ .name = "secure", .letter = 's',
 	  .what = "create or require a secure group, which exists\n"
-		  "only while no node accepts plain packets" },
+		  "only in an encrypted cluster" },
 	{ .name = "mode", .letter = 'm', .value = "MODE",
 	  .what = "of a new group; the default is 600" },
 	{ .name = "owner", .letter = 'u', .value = "USER",

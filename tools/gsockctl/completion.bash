@@ -22,11 +22,14 @@ _gsockctl_words() {
 	'peer del' | 'bearer del')
 		gsockctl "$1" show | awk 'NR > 1 && /^[^ ]/ { print $1 }'
 		;;
-	'key add' | 'key use')
-		printf '%s\n' none /etc/gsock/keys/*.key | sed -n 's,.*/,,; s/[.]key$//; /^[0-9a-z]*$/p'
+	'key use')
+		echo none
+		;&
+	'key add')
+		printf '%s\n' /etc/gsock/keys/*.key | sed -n 's,.*/,,; s/[.]key$//; /^[0-9a-z]*$/p'
 		;&
 	'key del')
-		gsockctl key show | awk 'NR > 1 && /^[^ ]/ && $2 != "absent" { print $1 }'
+		gsockctl key show | awk 'NR > 1 && /^[^ ]/ && $1 != "none" && $2 != "absent" { print $1 }'
 		;;
 	'bearer add')
 		ip -o addr show scope global | awk '{ sub("/.*", "", $4); print $4 }'

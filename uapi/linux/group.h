@@ -364,7 +364,7 @@ struct group_xfer {
 };
 
 /* group_props.flags. No socket option has this number. */
-#define GROUP_SECURE		0x100	/* only on nodes that refuse plain packets */
+#define GROUP_SECURE		0x100	/* never sent in plain packets */
 #define GROUP_READERS		0x200	/* readers may connect; see GROUP_MSG_READER */
 #define GROUP_MANAGED		0x400	/* get only: access rules decide who enters */
 

@@ -128,10 +128,6 @@ enum gsock_bearer_state {
  *   heartbeats while another path to the same node did not
  * @GSOCK_PEER_REASON_PMTU_CLAMPED: large datagrams are lost, so the path MTU
  *   was clamped
- * @GSOCK_PEER_REASON_ACCEPTS_PLAIN: the node accepts plain packets, so a
- *   secure group of the local node keeps it out of the view
- * @GSOCK_PEER_REASON_SECURE: the node has a secure group, which keeps the
- *   local node out of its view, because the local node accepts plain packets
  * @GSOCK_PEER_REASON_LOOPED: the node's own datagrams arrive from this address
  * @GSOCK_PEER_REASON_RELAYED: the direct link has failed, and a third node
  *   forwards the datagrams
@@ -143,8 +139,6 @@ enum gsock_peer_reason {
 	GSOCK_PEER_REASON_BLACKHOLE,
 	GSOCK_PEER_REASON_FAILED_OVER,
 	GSOCK_PEER_REASON_PMTU_CLAMPED,
-	GSOCK_PEER_REASON_ACCEPTS_PLAIN,
-	GSOCK_PEER_REASON_SECURE,
 	GSOCK_PEER_REASON_LOOPED,
 	GSOCK_PEER_REASON_RELAYED,
 	GSOCK_PEER_REASON_SLOW,
@@ -158,8 +152,8 @@ enum gsock_peer_reason {
  * @GSOCK_REJECT_REASON_VERSION: the sender uses a protocol version that the
  *   module does not speak
  * @GSOCK_REJECT_REASON_KEY: the datagrams name a key that this node lacks
- * @GSOCK_REJECT_REASON_PLAIN: the datagrams are plain, and this node does not
- *   accept the key none
+ * @GSOCK_REJECT_REASON_PLAIN: the datagrams are plain, and this node uses a
+ *   key
  * @GSOCK_REJECT_REASON_TAG: the datagrams fail authentication, so they are
  *   damaged or forged
  */

@@ -156,12 +156,6 @@ definitions:
           another path to the same node did not
       - name: pmtu-clamped
         doc: large datagrams are lost, so the path MTU was clamped
-      - name: accepts-plain
-        doc: the node accepts plain packets, so a secure group of the local node
-          keeps it out of the view
-      - name: secure
-        doc: the node has a secure group, which keeps the local node out of its
-          view, because the local node accepts plain packets
       - name: looped
         doc: the node's own datagrams arrive from this address
       - name: relayed
@@ -183,7 +177,7 @@ definitions:
       - name: key
         doc: the datagrams name a key that this node lacks
       - name: plain
-        doc: the datagrams are plain, and this node does not accept the key none
+        doc: the datagrams are plain, and this node uses a key
       - name: tag
         doc: the datagrams fail authentication, so they are damaged or forged
   -
@@ -1024,7 +1018,7 @@ attribute-sets:
       - name: accepted
         type: u32
         multi-attr: true
-        doc: Ids of the keys that the node accepts, at most 4 and the key none.
+        doc: Ids of the node's keys, at most 4, and key-none if the node is plain.
       - name: awaited
         type: u32
         doc: |
@@ -1136,7 +1130,7 @@ operations:
         ENOSPC if there are 4 bearers. Fails with EPERM if the namespace is not
         owned by the initial user namespace and the sysctl
         net.group.userns_bearers is 0, and with EBUSY if the node has a secure
-        group and accepts plain packets.
+        group and uses no key.
       attribute-set: bearer
       flags: [ uns-admin-perm ]
       do:
@@ -1288,26 +1282,25 @@ operations:
     -
       name: key-add
       doc: |
-        Accept datagrams that are sealed with the key secret or, given id 0
-        instead, plain datagrams. Adding a key again is no error. Fails with
-        ENOSPC if there are 4 keys, EOPNOTSUPP in FIPS mode, EKEYREJECTED if
-        the id is 0, and EEXIST if it is that of another key. Adding the key
-        none consults the other nodes like key-use (EAGAIN), and fails with
-        EBUSY while a secure group exists; a node without a quorum takes a new
-        incarnation instead of consulting. The secret is wiped from the request;
-        set NETLINK_CAP_ACK, or an error that the netlink core detects echoes it.
+        Add the key secret, which the node accepts unless it is plain. Adding a
+        key again is no error. Fails with ENOSPC if there are 4 keys, EOPNOTSUPP
+        in FIPS mode, EKEYREJECTED if the id is 0, and EEXIST if it is that of
+        another key. The secret is wiped from the request; set NETLINK_CAP_ACK,
+        or an error that the netlink core detects echoes it.
       attribute-set: key
       flags: [ uns-admin-perm ]
       do:
         request:
-          attributes: [ id, secret ]
+          attributes: [ secret ]
         reply:
           attributes: [ id ]
     -
       name: key-use
       doc: |
-        Send with a key that was added, or fail with ENOKEY. On a node without a
-        bearer, any other key also deletes the key none. Without force, the node
+        Send with a key that was added, or fail with ENOKEY. The id key-none
+        makes the node plain, or fails with EBUSY if it has a socket of a secure
+        group. A change between plain and keyed fails with EISCONN if the node
+        has a bearer. For any other change without force, the node
         first consults the other nodes, and the request fails with EAGAIN until
         all have replied: repeat it at least twice a second. It then fails with
         EBUSY if a node lacks the key or is deleting it, and otherwise with

@@ -249,9 +249,9 @@ struct gpe_ctx {
 	u64 inc;
 	u64 tx_number; /* of the last datagram; never reset */
 	u32 key_id; /* the key to send with; 0: plain */
-	struct gpe_keyset keys; /* the accepted keys; contains @key_id */
-	u32 n_secure; /* secure sockets, groups and channels */
-	bool secure_items; /* items of former ones may still be unstable */
+	struct gpe_keyset
+		keys; /* accepted, and contains @key_id, unless that is 0 */
+	u32 n_secure; /* sockets with gpe_local.secure */
 	enum gpe_state state;
 	bool suspended; /* members were told so; implied by a lack of lease */
 	u64 lease_ns; /* end of the lease; U64_MAX: this node is a quorum */
@@ -373,12 +373,6 @@ static inline bool gpe_data_enabled(const struct gpe_ctx *ctx)
 {
 	return ctx->state == GPE_ST_NORMAL && !ctx->suspended &&
 	       !ctx->opening.active;
-}
-
-/* Return true if this node holds data of a secure group; see stream/secure.c. */
-static inline bool gpe_secure_held(const struct gpe_ctx *ctx)
-{
-	return ctx->n_secure || ctx->secure_items;
 }
 
 /* Return true if the directory log entry of view @vid is not applied here yet. */

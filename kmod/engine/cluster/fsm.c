@@ -27,7 +27,6 @@
 #include "wire/value.h"
 #include "stream/ack.h"
 #include "stream/cut.h"
-#include "stream/secure.h"
 #include "detect/fault.h"
 #include "detect/heartbeat.h"
 #include "detect/lease.h"
@@ -265,7 +264,6 @@ static int gpe_newcomer_load(struct gpe_node *node, const struct gpe_blob *blob,
 			     u8 version)
 {
 	const struct gpe_proposal *prop = &node->cluster->prop;
-	int ret;
 
 	if (!prop->newcomer || !prop->snapshot ||
 	    !gpe_blob_equal(prop->blob, blob))
@@ -274,18 +272,8 @@ static int gpe_newcomer_load(struct gpe_node *node, const struct gpe_blob *blob,
 	gpe_epoch_drop(node);
 	/* A value that admits nodes keeps the version of the closing epoch. */
 	node->ctx.ep.version = version;
-	ret = gpe_snapshot_load(node, prop->snapshot->data, prop->snapshot->len,
-				prop->closing);
-	if (ret)
-		return ret;
-
-	/*
-	 * A node that accepts plain packets must not hold the name of a secure
-	 * group. The proposer may have admitted it before it knew of the group.
-	 */
-	if (node->ctx.n_secure && gpe_keys_exposed(node))
-		return -ENOKEY;
-	return 0;
+	return gpe_snapshot_load(node, prop->snapshot->data,
+				 prop->snapshot->len, prop->closing);
 }
 
 /* Leave the present state for the view @val, in which this node has @rank. */
@@ -765,13 +753,8 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 	bool first_added = !node->n_bearers && ev->count;
 	bool last_removed = node->n_bearers && !ev->count;
 
-	/*
-	 * A node that accepts plain (unencrypted) packets must keep the data of
-	 * secure groups off the network.
-	 */
-	gpe_secure_poll(&node->ctx);
-	if (first_added && !node->ctx.keys.no_plain &&
-	    gpe_secure_held(&node->ctx)) {
+	/* The secure sockets of a plain node would lose their groups. */
+	if (first_added && !node->ctx.key_id && node->ctx.n_secure) {
 		ev->ret = -EBUSY;
 		return;
 	}

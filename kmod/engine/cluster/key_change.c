@@ -5,22 +5,16 @@
  * A change that could lock a node out is a step: the node announces it in its
  * heartbeats, probes the other nodes, and decides on the heartbeats that reply.
  * Each node announces before it probes. So of two conflicting steps at least one
- * sees the other, as in Dekker's mutual exclusion. The join of a secure group is
- * ordered against the addition of the key none in the same way.
+ * sees the other, as in Dekker's mutual exclusion. A step in this file is a change
+ * of keys, not a step of the engine.
  *
- * A node accepts several keys (ADD, DEL), and uses one of them to send (USE).
- * The key none, with id 0, stands for plain packets, which are neither
- * encrypted nor authenticated. A secure group may exist only among nodes that
- * refuse these. A step in this file is a change of keys, not a step of the
- * engine.
+ * A keyed node accepts several keys (ADD, DEL), and uses one of them to send
+ * (USE). A plain node uses the id 0, and neither sends nor accepts sealed packets.
  */
 #include "cluster/key_change.h"
-#include "stream/region.h"
-#include "stream/secure.h"
 #include "detect/keys.h"
 #include "detect/path.h"
 #include "detect/validate.h"
-#include "cluster/fsm.h"
 
 /* Time after which the datagrams with a node's previous key have arrived. */
 #define GPE_KEY_QUIET_NS (1000 * GPE_MS)
@@ -34,10 +28,6 @@ static int gpe_step_check(const struct gpe_node *node,
 			  const struct gpe_key_step *step,
 			  const struct gpe_path_keys *k)
 {
-	/* The only addition that is a step is that of the key none. */
-	if (step->op == GPE_KEY_ADD && k->report.secure)
-		return -EBUSY;
-
 	/* The other node would drop our packets. */
 	if (step->op == GPE_KEY_USE &&
 	    (!gpe_keyset_has(&k->report.keys, step->id) ||
@@ -57,15 +47,6 @@ static int gpe_step_check(const struct gpe_node *node,
 static bool gpe_in_view(const struct gpe_ctx *ctx)
 {
 	return ctx->state == GPE_ST_NORMAL || ctx->state == GPE_ST_WEDGED;
-}
-
-/* Return true if no secure group can be hidden in a view change or in the log. */
-static bool gpe_log_current(struct gpe_ctx *ctx)
-{
-	struct gpe_region *dir = gpe_region_dir(ctx);
-
-	return gpe_data_enabled(ctx) &&
-	       (!dir || dir->stream[0]->next > dir->stream[0]->top);
 }
 
 /*
@@ -103,11 +84,8 @@ static int gpe_step_consult(struct gpe_node *node, struct gpe_key_step *step)
 		return -EAGAIN;
 
 	if (step->op == GPE_KEY_ADD)
-		return gpe_log_current(&node->ctx) ? 0 : -EAGAIN;
-
-	/* The keys of absent nodes are unknown. */
-	if (in_view && gpe_votes(ep, gpe_all(ep)) < ep->expected)
-		return -EHOSTDOWN;
+		if (in_view && gpe_votes(ep, gpe_all(ep)) < ep->expected)
+			return -EHOSTDOWN;
 	return 0;
 }
 
@@ -140,34 +118,31 @@ static int gpe_step_run(struct gpe_node *node, const struct gpe_ev_key *ev)
 	return err;
 }
 
-/* Return 0 if this node may begin to accept plain packets. */
-static int gpe_plain_check(struct gpe_node *node, const struct gpe_ev_key *ev)
+/*
+ * Make a plain node use the key @id, or make a keyed node plain if @id is 0. The
+ * next bearer starts a new incarnation without streams or a directory, so only
+ * sockets can carry data across this change.
+ */
+static int gpe_key_mode_change(struct gpe_node *node, u32 id)
 {
-	gpe_secure_poll(&node->ctx);
-	if (gpe_secure_held(&node->ctx))
+	struct gpe_ctx *ctx = &node->ctx;
+
+	if (node->n_bearers)
+		return -EISCONN;
+	if (!id && ctx->n_secure)
 		return -EBUSY;
 
-	if (gpe_in_view(&node->ctx))
-		return gpe_step_run(node, ev);
-
-	/* Other nodes may rely on this incarnation to refuse plain packets. */
-	if (node->ctx.state != GPE_ST_STOPPED)
-		gpe_cluster_rejoin(node, GPE_NODE_REASON_SEARCHING);
+	/* Anybody could have forged a plain proof of liveness. */
+	gpe_validate_revoke(node, 0);
+	ctx->key_id = id;
 	return 0;
 }
-
 /* Add the key @id to @set, or delete it. Return false if the set is full. */
 static bool gpe_keyset_change(struct gpe_keyset *set, u32 id, bool add)
 {
 	u32 slot;
 
 	/* The key none takes no slot. */
-	if (!id) {
-		set->no_plain = !add;
-		return true;
-	}
-
-	/* A free slot holds 0. */
 	slot = gpe_keyset_find(set, add ? 0 : id);
 	if (slot >= GPE_KEYS_MAX)
 		return false;
@@ -180,14 +155,8 @@ static bool gpe_keyset_change(struct gpe_keyset *set, u32 id, bool add)
 static int gpe_key_change_check(struct gpe_node *node,
 				const struct gpe_ev_key *ev)
 {
-	/*
-	 * To accept a further key locks nobody out, but none exposes secure
-	 * data.
-	 */
-	if (ev->op == GPE_KEY_ADD)
-		return ev->id ? 0 : gpe_plain_check(node, ev);
-
-	if (ev->force)
+	/* To accept a further key locks nobody out. */
+	if (ev->op == GPE_KEY_ADD || ev->force)
 		return 0;
 	return gpe_step_run(node, ev);
 }
@@ -202,7 +171,7 @@ int gpe_key_change(struct gpe_node *node, const struct gpe_ev_key *ev)
 	/* A change that is in effect already succeeds. */
 	if (ev->op == GPE_KEY_ADD && accepted)
 		return 0;
-	if (ev->op == GPE_KEY_DEL && !accepted)
+	if (ev->op == GPE_KEY_DEL && !accepted && !in_use)
 		return 0;
 	if (ev->op == GPE_KEY_USE && in_use)
 		return 0;
@@ -210,8 +179,10 @@ int gpe_key_change(struct gpe_node *node, const struct gpe_ev_key *ev)
 	/* A node always accepts the key that it uses. */
 	if (in_use)
 		return -EBUSY;
-	if (ev->op == GPE_KEY_USE && !accepted)
+	if (ev->op == GPE_KEY_USE && ev->id && !accepted)
 		return -ENOKEY;
+	if (ev->op == GPE_KEY_USE && (!ev->id || !ctx->key_id))
+		return gpe_key_mode_change(node, ev->id);
 
 	err = gpe_key_change_check(node, ev);
 	if (err)

@@ -444,7 +444,7 @@ static void gpe_relay_forward(struct gpe_ctx *ctx, struct gpe_ev_packet *ev,
 		return;
 
 	/*
-	 * The key id stays. Otherwise a relay that accepts plain packets would
+	 * The key id stays. Otherwise a relay that accepts an old key would
 	 * vouch for a forgery to a node that does not.
 	 */
 	memcpy(head, ev->hdr, len);

@@ -72,7 +72,6 @@ void gpe_detect_new_epoch(struct gpe_node *node)
 	node->ctx.suspects = GPE_SET_NONE;
 
 	det->silence_floor_ns = node->ctx.now;
-	det->secure_ns = 0;
 	gpe_watch_new_epoch(node);
 
 	/* The first choice of a path for each rank is no failover. */

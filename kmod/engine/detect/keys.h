@@ -52,18 +52,10 @@ static inline bool gpe_keys_announce(const struct gpe_path_keys *k, u32 op,
 	return k->report.step_op == op && k->report.step_id == id;
 }
 
-/* Return true if plain packets can reach this node. */
+/* Return true if this node sends and accepts plain packets. */
 static inline bool gpe_keys_exposed(const struct gpe_node *node)
 {
-	return node->n_bearers && !node->ctx.keys.no_plain;
+	return node->n_bearers && !node->ctx.key_id;
 }
-
-/*
- * Return 0 if a socket may join a secure group in this view; -ENOKEY if any
- * node accepts plain packets; or -EAGAIN while the nodes are being consulted.
- */
-int gpe_keys_check_view(struct gpe_node *node);
-/* Return true if a secure group of this node keeps the node at @p out of its views. */
-bool gpe_keys_exclude(const struct gpe_node *node, const struct gpe_path *p);
 
 #endif /* GPE_DETECT_KEYS_H */

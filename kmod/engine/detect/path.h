@@ -142,8 +142,6 @@ enum gpe_detect_tx {
  * @n_faults, @faults: reports that wait for GPE_ACT_FAULT
  * @by_id: the @n_by_id paths that have a node id, sorted by it, then by index
  * @ranks_gen: counts the changes of gpe_path.view_rank
- * @secure_ns: all heartbeats since this time of the epoch report secure data; 0
- *	until gpe_keys_check_view() needs it
  * @heard: the paths on which the outgoing heartbeat says that this node receives
  * @heard_others: one of them leads to a node outside the epoch
  * @late: the ranks that it may name as late
@@ -174,7 +172,6 @@ struct gpe_detect {
 	struct gpe_watch watch;
 	struct gpe_lease lease;
 	struct gpe_key_step key_step;
-	u64 secure_ns;
 	struct gpe_paths heard;
 	bool heard_others;
 	struct gpe_set late;

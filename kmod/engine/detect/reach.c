@@ -13,16 +13,6 @@
 #include "detect/reach.h"
 
 /*
- * Return true if this node refuses to count the link on @p: it loses data, or its
- * node could leak secure groups. That keeps the two nodes out of a common epoch.
- */
-static bool gpe_link_refused(const struct gpe_node *node,
-			     const struct gpe_path *p)
-{
-	return p->fo.blackhole || gpe_keys_exclude(node, p);
-}
-
-/*
  * Return true if the node at @p is outside the view, and would delay it. Only
  * that node is told that it is heard, so no other node admits it.
  */
@@ -34,7 +24,7 @@ static bool gpe_admission_vetoed(const struct gpe_path *p)
 static bool gpe_path_is_heard(const struct gpe_node *node,
 			      const struct gpe_path *p)
 {
-	return p->up && !gpe_link_refused(node, p) &&
+	return p->up && !p->fo.blackhole &&
 	       gpe_path_silence(node, p) <= gpe_suspect_timeout(node, p);
 }
 
@@ -200,7 +190,7 @@ bool gpe_reach_rx(struct gpe_node *node, struct gpe_path *p,
 	hears_us = hb->heard_inc == ctx->inc ||
 		   (ranks_valid && gpe_set_has(hb->ranks, ctx->ep.self)) ||
 		   gpe_hb_lists(hb, &at, ctx->cfg.id, ctx->inc);
-	p->two_way = hears_us && !gpe_link_refused(node, p);
+	p->two_way = hears_us && !p->fo.blackhole;
 
 	return changed || p->two_way != was_two_way;
 }

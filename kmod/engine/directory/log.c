@@ -531,7 +531,7 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 		goto out;
 	if (gpe_xfer_recs_alloc(&node->ctx, grp, entry, &view->id, &recs))
 		goto out;
-	if (gpe_chans_open(&node->ctx, &recs, grp->props.secure))
+	if (gpe_chans_open(&node->ctx, &recs))
 		goto out;
 
 	if (gpe_view_clients_only(view) && !gpe_op_is_class(entry->op))

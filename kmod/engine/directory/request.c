@@ -799,29 +799,28 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 	enum gpe_local_state state = loc->state;
 	u8 xfer_state = loc->xfer_state;
 	struct gpe_request req;
-	int err = 0;
 
 	/* The request may have been cancelled since it was scheduled. */
 	if (loc->state == GPE_LS_JOINED && !gpe_local_has_request(loc))
 		return true;
 
 	/*
-	 * The name of a secure group is sent only if no node accepts plain
-	 * packets.
+	 * The request has the name of the group. All nodes of a view are keyed
+	 * or all are plain, so a local test protects a secure group.
 	 */
 	if (loc->state == GPE_LS_JOIN_DUE && loc->wanted.secure) {
+		if (gpe_keys_exposed(node)) {
+			gpe_holds_refused(node, loc);
+			loc->error = -ENOKEY;
+			gpe_local_gone(&node->ctx, loc);
+			return true;
+		}
+
 		/* Not before there is a view: the socket would block the bearer. */
 		gpe_local_set_secure(&node->ctx, loc);
-		err = gpe_keys_check_view(node);
-	}
-	if (err == -ENOKEY) {
-		gpe_holds_refused(node, loc);
-		loc->error = err;
-		gpe_local_gone(&node->ctx, loc);
-		return true;
 	}
 
-	if (err || gpe_local_must_wait(node, loc)) {
+	if (gpe_local_must_wait(node, loc)) {
 		list_add_tail(&loc->work, &node->dir.reconnects);
 		gpe_dir_retry(node);
 		return true;

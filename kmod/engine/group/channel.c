@@ -29,7 +29,6 @@
 #include "base/msg.h"
 #include "wire/item.h"
 #include "stream/region.h"
-#include "stream/secure.h"
 #include "stream/send.h"
 #include "group/dispatch.h"
 #include "group/table.h"
@@ -61,7 +60,6 @@ struct gpe_chan {
 	bool ended; /* no chunk follows those in @chunks */
 	bool dead; /* freed once it is on no list */
 	bool notify; /* @dead, and ABORT or CANCEL is yet to be sent */
-	bool secure; /* of a secure group, which the channel may outlive */
 };
 
 #define gpe_chan_of(node) rb_entry_safe(node, struct gpe_chan, rb)
@@ -141,7 +139,6 @@ static void gpe_chan_update(struct gpe_ctx *ctx, struct gpe_chan *chan)
 
 	rb_erase(&chan->rb, &ctx->chans.tree);
 	ctx->chans.n_dead--;
-	gpe_secure_put(ctx, chan->secure);
 	ctx->backlog -= sizeof(*chan);
 	gpe_free(chan);
 }
@@ -195,7 +192,7 @@ void gpe_chans_init(struct gpe_ctx *ctx)
  * yet. Return false if the log entry must be retried later.
  */
 static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
-			 bool donor, bool secure)
+			 bool donor)
 {
 	const struct gpe_addr *owner = donor ? &rec->donor : &rec->recipient;
 	struct gpe_chan_id id = gpe_chan_id_of(rec, donor);
@@ -219,8 +216,6 @@ static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
 
 	chan->id = id;
 	chan->window = GPE_CHAN_BLOCKS;
-	chan->secure = secure;
-	gpe_secure_get(ctx, secure);
 	INIT_LIST_HEAD(&chan->send_link);
 	INIT_LIST_HEAD(&chan->wake_link);
 	INIT_LIST_HEAD(&chan->chunks);
@@ -229,8 +224,7 @@ static bool gpe_chan_new(struct gpe_ctx *ctx, const struct gpe_xfer_rec *rec,
 	return true;
 }
 
-int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs,
-		   bool secure)
+int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs)
 {
 	const struct gpe_xfer_rec *rec;
 
@@ -242,9 +236,9 @@ int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs,
 		if (rec->kind != GPE_XFER_FROM_DONOR)
 			continue;
 
-		if (!gpe_chan_new(ctx, rec, true, secure))
+		if (!gpe_chan_new(ctx, rec, true))
 			return -ENOMEM;
-		if (!gpe_chan_new(ctx, rec, false, secure))
+		if (!gpe_chan_new(ctx, rec, false))
 			return -ENOMEM;
 	}
 	return 0;

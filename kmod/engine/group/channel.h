@@ -10,8 +10,7 @@ void gpe_chans_init(struct gpe_ctx *ctx);
  * Create the local ends for the transfer records @recs. Idempotent. Return 0, or
  * -ENOMEM, also at the limit GPE_CHANS_DEAD_MAX.
  */
-int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs,
-		   bool secure);
+int gpe_chans_open(struct gpe_ctx *ctx, const struct list_head *recs);
 void gpe_chan_event(struct gpe_ctx *ctx, struct gpe_ev_chan *ev);
 /* See gpe_chan_poll(). */
 int gpe_chan_avail(const struct gpe_ctx *ctx, const struct gpe_chan_id *id);

@@ -17,7 +17,6 @@
 #include "base/ctx.h"
 #include "wire/item.h"
 #include "stream/region.h"
-#include "stream/secure.h"
 #include "group/channel.h"
 #include "group/grant.h"
 #include "group/table.h"
@@ -72,7 +71,8 @@ void gpe_local_link(struct gpe_ctx *ctx, struct gpe_local *loc)
 
 void gpe_local_set_secure(struct gpe_ctx *ctx, struct gpe_local *loc)
 {
-	gpe_secure_get(ctx, !loc->secure);
+	if (!loc->secure)
+		ctx->n_secure++;
 	loc->secure = true;
 	loc->wanted.secure = true;
 }
@@ -98,7 +98,8 @@ void gpe_local_free(struct gpe_ctx *ctx, struct gpe_local *loc)
 	}
 
 	ctx->locals.n--;
-	gpe_secure_put(ctx, loc->secure);
+	if (loc->secure)
+		ctx->n_secure--;
 	ctx->limits -= loc->limit;
 
 	gpe_unread_put(ctx, loc->unread);

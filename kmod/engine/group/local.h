@@ -118,7 +118,7 @@ struct gpe_local {
 	struct gpe_version version[]; /* one if @xfer_flags is set, else none */
 };
 
-/* Count @loc as secure data of this node from now on. */
+/* From now on, @loc joins only secure groups, and keeps its node from sending plain. */
 void gpe_local_set_secure(struct gpe_ctx *ctx, struct gpe_local *loc);
 /* Queue GPE_ACT_GONE for @loc, whatever its state. */
 void gpe_local_gone(struct gpe_ctx *ctx, struct gpe_local *loc);

@@ -17,7 +17,6 @@
 #include "base/ctx.h"
 #include "wire/item.h"
 #include "stream/region.h"
-#include "stream/secure.h"
 #include "group/xfer.h"
 #include "group/credit.h"
 #include "group/local.h"
@@ -137,7 +136,6 @@ struct gpe_group *gpe_group_new(struct gpe_ctx *ctx, u64 grp_id,
 	rb_add(&grp->by_name, &ctx->groups.by_name, gpe_name_less);
 	rb_add(&grp->by_grp_id, &ctx->groups.by_grp_id, gpe_grp_id_less);
 	ctx->groups.n++;
-	gpe_secure_get(ctx, props->secure);
 	ctx->backlog += sizeof(*grp) + gpe_view_size(grp->latest);
 
 	/* Any node may become the coordinator, and must then reuse no id. */
@@ -208,7 +206,6 @@ void gpe_group_free(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 	ctx->backlog -= sizeof(*grp) + gpe_view_size(grp->latest);
 	gpe_view_put(grp->latest);
-	gpe_secure_put(ctx, grp->props.secure);
 	gpe_free(grp->suspended_rec);
 	gpe_free(grp->resumed_rec);
 	gpe_free(grp);

@@ -276,7 +276,6 @@ struct gpe_tree {
  * @forwarded: requests of clients whose multicasts in this node's stream are not
  *	stable yet, in sequence, linked by gpe_msg.q
  * @dispatched: in a pair, the other node has dispatched the messages up to this item
- * @secure_seq: items up to this one may be of secure groups that have ended
  */
 struct gpe_region {
 	struct rb_node rb;
@@ -336,7 +335,6 @@ struct gpe_region {
 	u64 ack_at; /* delayed ACK timeout, U64_MAX: none */
 	struct gpe_fetch fetch;
 	u64 dispatched;
-	u64 secure_seq;
 	struct gpe_stream unused;
 	struct gpe_stream *stream[];
 };

@@ -70,12 +70,6 @@ static void gpe_keys_encode(struct gpe_w_keys *w,
 		w->id[i] = cpu_to_be32(report->keys.id[i]);
 	w->step_id = cpu_to_be32(report->step_id);
 	w->step_op = report->step_op;
-
-	w->flags = 0;
-	if (report->keys.no_plain)
-		w->flags |= GPE_W_KEYS_NO_PLAIN;
-	if (report->secure)
-		w->flags |= GPE_W_KEYS_SECURE;
 }
 
 /* Return false if a field is out of range. */
@@ -88,11 +82,8 @@ static bool gpe_keys_decode(struct gpe_key_report *report,
 		report->keys.id[i] = be32_to_cpu(w->id[i]);
 	report->step_id = be32_to_cpu(w->step_id);
 	report->step_op = w->step_op;
-	report->keys.no_plain = w->flags & GPE_W_KEYS_NO_PLAIN;
-	report->secure = w->flags & GPE_W_KEYS_SECURE;
 
-	return w->step_op <= GPE_KEY_DEL &&
-	       !(w->flags & ~(GPE_W_KEYS_NO_PLAIN | GPE_W_KEYS_SECURE));
+	return w->step_op <= GPE_KEY_DEL;
 }
 
 /*

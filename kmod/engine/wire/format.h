@@ -65,14 +65,10 @@ struct gpe_w_heard {
 	__be32 inc; /* the low half */
 } __packed;
 
-#define GPE_W_KEYS_NO_PLAIN 1
-#define GPE_W_KEYS_SECURE 2
-
 struct gpe_w_keys {
 	__be32 id[GPE_KEYS_MAX];
 	__be32 step_id;
 	u8 step_op;
-	u8 flags; /* GPE_W_KEYS_* */
 } __packed;
 
 /* Heartbeat; @heard is followed by a set of @ranks_len bytes, and the host name. */

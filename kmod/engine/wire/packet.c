@@ -1198,8 +1198,10 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
 
 	if (!pkt->src || !pkt->src_inc || !pkt->number)
 		return GPE_BAD(MALFORMED);
+
+	/* A plain node accepts no key, and a keyed node no plain packet. */
 	if (pkt->key_id != ctx->key_id &&
-	    !gpe_keyset_has(&ctx->keys, pkt->key_id))
+	    (!ctx->key_id || !gpe_keyset_has(&ctx->keys, pkt->key_id)))
 		return pkt->key_id ? GPE_BAD(KEY) : GPE_BAD(PLAIN);
 
 	return gpe_decode_body(ev->hdr + GPE_WIRE_HDR, hdr_len - GPE_WIRE_HDR,

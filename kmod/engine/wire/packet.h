@@ -217,13 +217,11 @@ struct gpe_pkt_refuse {
 /**
  * struct gpe_key_report - the keys of a heartbeat's sender
  * @keys: the keys that it accepts
- * @secure: it holds data of a secure group, or a socket for one
  * @step_op, @step_id: the change for which it consults the other nodes: enum
  *	gpe_key_op or 0, and the key
  */
 struct gpe_key_report {
 	struct gpe_keyset keys;
-	bool secure;
 	u8 step_op;
 	u32 step_id;
 };

@@ -329,7 +329,7 @@ int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers)
 
 /* ---- keys ---- */
 
-/* Send a request with a secret, or with the id of the key none if @secret is NULL. */
+/* Send a request with a secret of GSOCK_KEY_LEN bytes. */
 static int secret_request(struct gsock_ctx *ctx, int cmd, const void *secret,
 			  struct gsock_rec **out)
 {
@@ -342,10 +342,7 @@ static int secret_request(struct gsock_ctx *ctx, int cmd, const void *secret,
 	/* With NLCB=debug in the environment, libnl would print the secret. */
 	nl_socket_modify_cb(ctx->sk, NL_CB_MSG_OUT, NL_CB_DEFAULT, NULL, NULL);
 
-	if (secret)
-		ret = nla_put(msg, GSOCK_A_KEY_SECRET, GSOCK_KEY_LEN, secret);
-	else
-		ret = nla_put_u32(msg, GSOCK_A_KEY_ID, GSOCK_KEY_NONE);
+	ret = nla_put(msg, GSOCK_A_KEY_SECRET, GSOCK_KEY_LEN, secret);
 	if (ret) {
 		nlmsg_free(msg);
 		return gsock_nl_errno(ret);

@@ -360,7 +360,7 @@ _TEXTS: Dict[Any, str] = {
     errno.EHOSTUNREACH: "the current view has no such member",
     errno.EPROTOTYPE: "the group has other properties",
     errno.ENOKEY:
-        "a secure group needs encryption, but a node accepts plain packets: see gsockctl status",
+        "a secure group needs encryption, but this node uses no key: see gsockctl status",
     errno.ESTALE: "there is a later view",
     ("gsock_join", errno.EINVAL): f"invalid group name: {_NAME_RULE}",
     ("gsock_join", errno.ENAMETOOLONG): f"the group name is too long: {_NAME_RULE}",

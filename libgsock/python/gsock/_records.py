@@ -273,7 +273,7 @@ class Props(NamedTuple):
     state_bytes: the receive buffer size during a state
     transfer. max_recipients: the number of concurrent transfers from one donor.
     type: a tag of up to 16 bytes that names the protocol of the group. secure: the
-    group exists only while no node accepts plain packets.
+    group is never sent in plain packets.
     """
 
     order: int = 0

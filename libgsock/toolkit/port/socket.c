@@ -154,7 +154,7 @@ static int describe(struct kit_sock *s, int err)
 		text = "it is in use by another kind of program, or with other "
 		       "settings";
 	else if (err == -ENOKEY)
-		text = "it needs encryption, but a node accepts plain packets; "
+		text = "it needs encryption, but this node uses no key; "
 		       "see 'gsockctl status'";
 	else if (err == -ECONNRESET && was_evicted(s))
 		text = "this socket was evicted, or its access was withdrawn";

@@ -70,17 +70,10 @@ TEST(unknown_flags_are_invalid)
 
 TEST(plain_node_refuses_bind_and_connect)
 {
-	enter(3);
-	ASSERT_TRUE(run("gsockctl key add none"));
+	ASSERT_EQ(0, enter_new_netns());
+	ASSERT_TRUE(run("ip link set lo up && gsockctl bearer add 127.0.0.1 -f"));
 	EXPECT_EQ(-ENOKEY, member("a", GROUP_SECURE));
 	EXPECT_EQ(-ENOKEY, client("a", GROUP_SECURE));
-	enter(1);
-	EXPECT_EQ(-ENOKEY, member("a", GROUP_SECURE));
-	EXPECT_EQ(-ENOKEY, client("a", GROUP_SECURE));
-	enter(3);
-	ASSERT_TRUE(run("gsockctl key del none"));
-	enter(1);
-	EXPECT_LE(0, member("a", GROUP_SECURE));
 }
 
 TEST(property_belongs_to_the_group)

@@ -91,8 +91,13 @@ static bool configure_node(int node)
 	put_u32(&r, GSOCK_A_NODE_HEARTBEAT_MS, 20 * time_scale());
 	put_u32(&r, GSOCK_A_NODE_DETECT_MS, 100 * time_scale());
 	ok = !request_run(&r);
-	ok &= request_key(GSOCK_CMD_KEY_ADD, keyed, false) &&
-	      request_key(GSOCK_CMD_KEY_USE, keyed, true);
+	if (keyed)
+		ok &= request_key(GSOCK_CMD_KEY_ADD, keyed, false);
+	/* Only a node without a bearer changes between keyed and plain. */
+	if (!request_key(GSOCK_CMD_KEY_USE, keyed, true)) {
+		request_address(GSOCK_CMD_BEARER_DEL, GSOCK_PORT_DEFAULT);
+		ok &= request_key(GSOCK_CMD_KEY_USE, keyed, true);
+	}
 	for (peer = 0; peer < NODES; peer++)
 		ok &= peer == node || request_address(GSOCK_CMD_PEER_ADD, WIRE_PORT + peer);
 	return request_address(GSOCK_CMD_BEARER_ADD, GSOCK_PORT_DEFAULT) && ok;

@@ -172,8 +172,8 @@ def keys_are_changed():
     own, other = dump('key-get')
     has(own, 'key-get', 'dump', id=0, node=1, accepted=[0, key])
     has(other, 'key-get', 'dump', id=0, node=2, accepted=[0], awaited=0)
-    assert 'try again' in step('key-use', id=key)[0]
-    until(lambda: 'lacks the key' in step('key-use', id=key)[0])
+    assert 'has a bearer' in step('key-use', id=key)[0]
+    assert 'try again' in step('key-del', id=key)[0]
     until(lambda: step('key-del', id=key)[1])
     assert dump('key-get')[0]['accepted'] == [0]
 

@@ -37,7 +37,7 @@ static bool accepts_plain(const struct sim_node *n)
 	struct gpe_key_info info;
 
 	gpe_own_keys(n->host.engine, &info);
-	return n->bearer && !info.keys.no_plain;
+	return n->bearer && !info.key_id;
 }
 
 void secure_observe(const struct sim_node *n, u64 epoch)

@@ -907,20 +907,12 @@
 	  "a proof outlasts the deletion of its key")                          \
 	X(KEY_PROOF_NOT_RENEWED, "Revoked proofs", "keys",                     \
 	  "a new key does not prompt a challenge")                             \
-	X(SECURE_ITEMS_IGNORED, "Secure data", "secure",                       \
-	  "unstable items of an ended group do not count")                     \
-	X(SECURE_JOIN_UNCHECKED, "Secure join", "secure",                      \
-	  "a join ignores that a node accepts plain packets")                  \
-	X(SECURE_JOIN_HASTY, "Secure join", "secure",                          \
-	  "a join ignores that a node is adding the key none")                 \
-	X(PLAIN_UNCHECKED, "Adding none", "secure",                            \
-	  "the secure data of other nodes is ignored")                         \
-	X(PLAIN_SAME_INCARNATION, "Adding none", "secure",                     \
-	  "a suspended node keeps its incarnation")                            \
-	X(SECURE_ADMITS_PLAIN, "Secure admission", "disruption",               \
-	  "a node that accepts plain packets counts as reachable")             \
-	X(SECURE_SNAPSHOT_LOADED, "Secure admission", "secure",                \
-	  "a newcomer that accepts plain packets loads a secure group")        \
+	X(PLAIN_WITH_BEARER, "Keyed or plain", "secure",                       \
+	  "a node with a bearer becomes plain")                                \
+	X(SECURE_JOIN_UNCHECKED, "Secure sockets", "secure",                   \
+	  "a socket that has waited for a view joins on a plain node")         \
+	X(SECURE_KEY_DROPPED, "Secure sockets", "secure",                      \
+	  "a node with a secure socket becomes plain")                         \
 	X(FORMATION_KEEPS_QUORUM, "Formation", "V11",                          \
 	  "a node that accepts a formation keeps its old quorum")              \
 	X(SILENT_REJOIN, "No silent gap", "gap",                               \

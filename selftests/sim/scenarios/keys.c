@@ -18,29 +18,27 @@ static int key(u32 i, enum gpe_key_op op, u32 id, bool force)
 	return ev.key.ret;
 }
 
-/* Repeat a change as gsockctl does, for at most @ms. Return its last result. */
-static int key_wait(u32 i, enum gpe_key_op op, u32 id, u32 ms)
+/* Restart the bearers of node @i with the key @id, if the node permits that key. */
+static void restart_with(u32 i, u32 id)
 {
-	u64 end = S.now + ms * SIM_MS;
-	int ret;
-
-	while ((ret = key(i, op, id, false)) == -EAGAIN && S.now < end)
-		run_ms(RETRY_MS);
-	return ret;
+	if (S.failed)
+		return;
+	sim_node_bearer(&S.node[i], false);
+	key(i, GPE_KEY_ADD, OLD, false);
+	key(i, GPE_KEY_USE, id, false);
+	sim_node_bearer(&S.node[i], true);
 }
 
-/* Make the nodes in @mask use the key OLD, and refuse plain packets. */
-static void seal(u32 mask)
+/* Restart all nodes with the key @id, and wait for their view. */
+static void restart_all_with(u32 id)
 {
-	static const u32 steps[][2] = { { GPE_KEY_ADD, OLD },
-					{ GPE_KEY_USE, OLD },
-					{ GPE_KEY_DEL, NONE } };
-	u32 i, k;
+	u32 i;
 
-	for (k = 0; k < ARRAY_SIZE(steps); k++)
-		for (i = 0; i < S.n_nodes; i++)
-			if (mask & bit(i))
-				key(i, steps[k][0], steps[k][1], true);
+	for (i = 0; i < S.n_nodes; i++)
+		restart_with(i, id);
+	expect_view(all(), FORM_MS + BOUND_MS + GPE_FLAP_MAX_NS / SIM_MS,
+		    "all should share a view");
+	run_ms(1200);
 }
 
 static u64 key_drops(void)
@@ -92,14 +90,14 @@ static void rotate_all(bool bad_cable)
 	S.n_socks = 2;
 	S.mix.corrupt = 0;
 	form_cluster();
+	restart_all_with(OLD);
 	b = take_baseline(all());
 	drops = key_drops();
 	S.cut[0][1] = S.cut[1][0] = bad_cable;
 	S.mix.loss = bad_cable ? 0 : 50;
 	S.mix.reorder = 50;
-	rotate(NONE, OLD);
 	rotate(OLD, NEW);
-	rotate(NEW, NONE);
+	rotate(NEW, OLD);
 	expect_undisturbed(&b, drops);
 	S.mix.loss = 0;
 	heal(0);
@@ -119,9 +117,8 @@ static void key_rotation_relayed(void)
 static void form_sealed_cluster(void)
 {
 	form_quiet_cluster();
-	seal(all());
+	restart_all_with(OLD);
 	S.secure = true;
-	run_ms(1200);
 }
 
 /* Wait for no time, for part of a round trip, or for part of a retry. */
@@ -183,7 +180,7 @@ static void key_revoked(void)
 	expect_same_view(all(), 2000, "a new proof should keep the view");
 }
 
-/* Let node @i send plain packets, if it accepts them. */
+/* Try to make node @i plain while it runs. */
 static void expose(u32 i)
 {
 	key(i, GPE_KEY_USE, NONE, true);
@@ -198,119 +195,36 @@ static void close_all(void)
 			sim_close(&S.node[i], SIM_GROUPS);
 }
 
-/* One node joins a secure group while another one adds the key none. */
-static void secure_race(void)
+/* The administrator turns encryption off, in the wrong ways and in the right one. */
+static void secure_restart(void)
 {
-	struct baseline b;
-	u32 round, tries, joins, adds;
+	u32 i;
 
 	form_sealed_cluster();
-	joins = at_rank(0, 0);
-	adds = at_rank(1, 0);
-	b = take_baseline(all());
-	for (round = 0; round < 8 && !S.failed; round++) {
-		u32 join_at = sim_rand(3), add_at = sim_rand(3);
-		int ret = -EAGAIN;
+	join_group(bit(0), 0, false);
+	expose(1);
 
-		/* The other node then cannot know the group from its directory. */
-		if (sim_chance(700)) {
-			tap_log(joins, adds, SIM_DROP);
-			tap(joins, adds, GPE_PK_STATUS, SIM_DROP);
-		}
-		for (tries = 0; tries < 10; tries++) {
-			if (tries == join_at)
-				sim_join(&S.node[joins], sock_of(joins, 0), 0,
-					 false);
-			jitter();
-			if (tries >= add_at && ret == -EAGAIN)
-				ret = key(adds, GPE_KEY_ADD, NONE, false);
-			jitter();
-		}
-		tap_end();
-		run_ms(1200);
-		if (!S.failed && sock_of(joins, 0)->base.bound == !ret)
-			fail("secure", "one of the two should succeed");
-		close_all();
-		seal(all());
-		run_ms(200);
+	restart_with(0, NONE);
+	run_ms(BOUND_MS);
+	if (!S.failed && !S.node[0].host.engine->ctx.key_id)
+		fail("secure", "a node with a secure socket should keep its key");
+	close_all();
+	run_ms(BOUND_MS);
+
+	/* These sockets cannot know yet that their nodes will be plain. */
+	for (i = 0; i < S.n_nodes && !S.failed; i++) {
+		sim_node_bearer(&S.node[i], false);
+		sim_join(&S.node[i], sock_of(i, 0), 0, false);
 	}
-	expect_at_most(&b, 0, 0, "a join and the key none");
-}
-
-/* A node restarts with a configuration that accepts plain packets. */
-static void restart_exposed(u32 i)
-{
-	crash(bit(i));
-	sim_node_start(&S.node[i]);
-	key(i, GPE_KEY_ADD, OLD, false);
-	key(i, GPE_KEY_USE, OLD, true);
-}
-
-static void secure_admission(void)
-{
-	u32 i = S.n_nodes - 1, rest = all() & ~bit(i);
-
-	form_sealed_cluster();
-	join_group(bit(0), 0, false);
-	restart_exposed(i);
-	expect_view(rest, 2 * BOUND_MS, "the others should continue");
-	expect_same_view(rest, 3000, "the node should not be admitted");
-	/* It reaches a quorum of nodes that accept plain packets. */
-	restart_exposed(1);
-	expect_view(all() & ~bit(0), 4 * BOUND_MS, "these should form a view");
-	run_ms(5000);
-	if (!S.failed && !sock_of(0, 0)->base.bound)
-		fail("secure", "the member should wait");
-	seal(all());
-	expect_view(all(), 4 * BOUND_MS, "all should share a view");
-}
-
-/* A secure group begins just before a node that accepts plain packets is admitted. */
-static void secure_newcomer(void)
-{
-	u32 i = S.n_nodes - 1, rest = all() & ~bit(i);
-
-	form_sealed_cluster();
-	crash(bit(i));
-	expect_view(rest, 2 * BOUND_MS, "the others should continue");
-	run_ms(2000);
-	restart_exposed(i);
-	run_ms(sim_rand(GPE_GATHER_NS / SIM_MS + 100));
-	join_group(bit(0), 0, false);
-	run_ms(3000);
-	seal(all());
-	expect_view(all(), 4 * BOUND_MS, "all should share a view");
-}
-
-/* A node that has not learned of a secure group loses its quorum. */
-static void secure_suspended(void)
-{
-	u32 i, first, last;
-
-	form_sealed_cluster();
-	first = at_rank(0, 0);
-	last = at_rank(S.n_nodes - 1, 0);
-	/* The log may come along the tree. */
-	for (i = 0; i < S.n_nodes; i++)
-		tap_log(i, last, SIM_DROP);
-	join_group(bit(first), 0, false);
-	for (i = 0; i < S.n_nodes; i++)
-		split(bit(i), true);
-	expect_state(last, GPE_ST_SUSPENDED, 4 * BOUND_MS,
-		     "the node should be suspended");
-	if (key(last, GPE_KEY_ADD, NONE, false) && !S.failed)
-		fail("keys", "a suspended node should accept the key none");
-	tap_end();
-	memset(S.cut, 0, sizeof(S.cut));
-	run_ms(3000);
-	seal(all());
-	expect_view(all(), 4 * BOUND_MS, "all should share a view");
+	restart_all_with(NONE);
+	if (!S.failed && sock_of(0, 0)->base.bound)
+		fail("secure", "a plain node should refuse the socket");
 }
 
 /* A unicast is still being retransmitted when its group has ended. */
 static void secure_unstable(void)
 {
-	u32 from, to, i;
+	u32 from, to;
 
 	form_sealed_cluster();
 	from = at_rank(1, 0);
@@ -327,15 +241,9 @@ static void secure_unstable(void)
 	run_ms(20);
 	close_all();
 	run_ms(100);
-	for (i = 0; i < S.n_nodes; i++)
-		key_wait(i, GPE_KEY_ADD, NONE, 100);
-	for (i = 0; i < S.n_nodes; i++)
-		expose(i);
+	restart_all_with(NONE);
 	tap_end();
 	run_ms(2000);
-	for (i = 0; i < S.n_nodes && !S.failed; i++)
-		if (key_wait(i, GPE_KEY_ADD, NONE, STEP_MS))
-			fail("V11", "the key none should be accepted at last");
 }
 
 /* Administrators and faults try all that could expose the groups. */
@@ -350,52 +258,42 @@ static void secure_chaos(void)
 	S.mix.corrupt = 0;
 	S.mix.loss = sim_rand(100);
 	start(all());
-	seal(all());
+	restart_all_with(OLD);
 	for (round = 0; round < 150 && !S.failed; round++) {
 		u32 i = sim_rand(S.n_nodes), dice = sim_rand(20);
 
-		if (dice < 6)
-			key_wait(i, GPE_KEY_ADD, NONE, sim_rand(100));
-		else if (dice < 9)
-			expose(i);
+		if (dice < 1)
+			restart_with(i, NONE);
+		else if (dice < 3)
+			restart_with(i, OLD);
 		else if (dice < 12)
-			seal(sim_chance(500) ? all() : bit(i));
+			expose(i);
 		else if (dice < 15)
 			S.working = sim_chance(400);
 		else if (dice < 16)
 			split(sim_rand(all()), true);
-		else if (dice < 19)
+		else
 			memset(S.cut, 0, sizeof(S.cut));
-		else if (sim_chance(300))
-			restart_exposed(i);
 		if (!S.working)
 			close_all();
 		run_ms(sim_rand(sim_chance(300) ? 500 : 10));
 	}
-	seal(all());
 	S.mix.loss = 0;
 	memset(S.cut, 0, sizeof(S.cut));
-	expect_view(all(), BOUND_MS + GPE_FLAP_MAX_NS / SIM_MS,
-		    "all should share a view");
+	restart_all_with(OLD);
 }
 
 const struct sim_scenario sim_scenarios_keys[] = {
 	{ "key-rotation-relayed", "keys are replaced while a link has a detour",
 	  3, 5, key_rotation_relayed },
-	{ "key-rotation", "encryption is turned on, rotated and turned off", 2,
+	{ "key-rotation", "the key is replaced twice", 2,
 	  5, key_rotation },
 	{ "key-race", "a key is used on one node and deleted on another", 2, 3,
 	  key_race },
 	{ "key-revoked", "the key of a proof of liveness is deleted", 2, 2,
 	  key_revoked },
-	{ "secure-race", "a secure group competes with the key none", 2, 3,
-	  secure_race },
-	{ "secure-admission", "nodes restart, and accept plain packets", 3, 3,
-	  secure_admission },
-	{ "secure-newcomer", "a secure group begins during an admission", 3, 4,
-	  secure_newcomer },
-	{ "secure-suspended", "a suspended node adds the key none", 3, 4,
-	  secure_suspended },
+	{ "secure-restart", "encryption is turned off beside a secure group", 3,
+	  3, secure_restart },
 	{ "secure-unstable", "a message outlives its secure group", 3, 3,
 	  secure_unstable },
 	{ "secure-chaos", "random key changes and faults beside secure groups",

@@ -33,13 +33,30 @@ static void key_all(struct u_net *net, u32 op, u32 id)
 		assert_int_equal(key_wait(net, i, op, id, 2000), 0);
 }
 
+static void set_bearers(struct u_net *net, u32 i, u32 count)
+{
+	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+
+	ev.bearers.count = count;
+	ev.bearers.wall_ns = net->now + net->node[i].host.engine->wall_off;
+	u_event(net, i, &ev);
+	assert_int_equal(ev.bearers.ret, 0);
+}
+
 static struct u_net *sealed_cluster(u32 n)
 {
 	struct u_net *net = u_cluster(n);
+	u32 i;
 
+	for (i = 0; i < n; i++)
+		set_bearers(net, i, 0);
+	u_run(net, 100 * U_MS);
 	key_all(net, GPE_KEY_ADD, OLD);
 	key_all(net, GPE_KEY_USE, OLD);
-	key_all(net, GPE_KEY_DEL, NONE);
+	for (i = 0; i < n; i++)
+		set_bearers(net, i, 1);
+	u_wait(net, u_one_view(net, (1 << n) - 1), 5000);
+	u_run(net, 2000 * U_MS);
 	return net;
 }
 
@@ -84,37 +101,37 @@ static void gpe_key_change__local_checks(void **state)
 
 static void gpe_key_change__use_needs_all_nodes(void **state)
 {
-	struct u_net *net = u_cluster(3);
+	struct u_net *net = sealed_cluster(3);
 	struct gpe_key_info info;
 
 	(void)state;
-	key(net, 0, GPE_KEY_ADD, OLD, false);
-	key(net, 1, GPE_KEY_ADD, OLD, false);
-	assert_int_equal(key(net, 0, GPE_KEY_USE, OLD, false), -EAGAIN);
+	key(net, 0, GPE_KEY_ADD, NEW, false);
+	key(net, 1, GPE_KEY_ADD, NEW, false);
+	assert_int_equal(key(net, 0, GPE_KEY_USE, NEW, false), -EAGAIN);
 	assert_true(keys_of(net, 0, 1).awaited);
-	assert_int_equal(key_wait(net, 0, GPE_KEY_USE, OLD, 100), -EBUSY);
+	assert_int_equal(key_wait(net, 0, GPE_KEY_USE, NEW, 100), -EBUSY);
 	info = keys_of(net, 0, 1);
-	assert_true(gpe_keyset_has(&info.keys, OLD) && !info.awaited);
+	assert_true(gpe_keyset_has(&info.keys, NEW) && !info.awaited);
 	info = keys_of(net, 0, 2);
-	assert_false(gpe_keyset_has(&info.keys, OLD));
-	assert_int_equal(key(net, 0, GPE_KEY_USE, OLD, true), 0);
+	assert_false(gpe_keyset_has(&info.keys, NEW));
+	assert_int_equal(key(net, 0, GPE_KEY_USE, NEW, true), 0);
 	u_wait(net, u_count(net, 2, GPE_CNT_DROP_KEY), 200);
-	assert_int_equal(keys_of(net, 1, 0).key_id, OLD);
+	assert_int_equal(keys_of(net, 1, 0).key_id, NEW);
 	u_free(net);
 }
 
 static void gpe_key_change__del_waits_for_a_second(void **state)
 {
-	struct u_net *net = u_cluster(2);
+	struct u_net *net = sealed_cluster(2);
 
 	(void)state;
-	key_all(net, GPE_KEY_ADD, OLD);
-	key(net, 0, GPE_KEY_USE, OLD, true);
-	assert_int_equal(key_wait(net, 0, GPE_KEY_DEL, NONE, 2000), -EAGAIN);
+	key_all(net, GPE_KEY_ADD, NEW);
+	key(net, 0, GPE_KEY_USE, NEW, true);
+	assert_int_equal(key_wait(net, 0, GPE_KEY_DEL, OLD, 2000), -EAGAIN);
 	assert_true(keys_of(net, 0, 1).awaited);
-	assert_int_equal(key_wait(net, 1, GPE_KEY_USE, OLD, 100), 0);
-	assert_int_equal(key_wait(net, 0, GPE_KEY_DEL, NONE, 900), -EAGAIN);
-	assert_int_equal(key_wait(net, 0, GPE_KEY_DEL, NONE, 200), 0);
+	assert_int_equal(key_wait(net, 1, GPE_KEY_USE, NEW, 100), 0);
+	assert_int_equal(key_wait(net, 0, GPE_KEY_DEL, OLD, 900), -EAGAIN);
+	assert_int_equal(key_wait(net, 0, GPE_KEY_DEL, OLD, 200), 0);
 	u_free(net);
 }
 
@@ -170,28 +187,29 @@ static void gpe_key_change__keys_survive_a_new_identity(void **state)
 	u_event(net, 1, &ev);
 	u_run(net, 2000 * U_MS);
 	gpe_own_keys(net->node[1].host.engine, &info);
-	assert_true(info.node == 9 && info.key_id == OLD && info.keys.no_plain);
+	assert_true(info.node == 9 && info.key_id == OLD);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_PLAIN), 0);
 	u_free(net);
 }
 
-static void gpe_keys_check_view__plain_node_refuses(void **state)
+static void gpe_key_change__keyed_or_plain(void **state)
 {
 	struct u_net *net = sealed_cluster(3);
 	struct u_sock *s;
 
 	(void)state;
-	assert_int_equal(key_wait(net, 2, GPE_KEY_ADD, NONE, 100), 0);
+	assert_int_equal(key(net, 2, GPE_KEY_USE, NONE, true), -EISCONN);
+	set_bearers(net, 2, 0);
+	assert_int_equal(key(net, 2, GPE_KEY_USE, NONE, false), 0);
+	set_bearers(net, 2, 1);
+	assert_int_equal(key(net, 2, GPE_KEY_USE, OLD, true), -EISCONN);
 	assert_int_equal(u_try_join(net, 2, "g", &secure, GPE_MSG_MAX, &s),
 			 -ENOKEY);
-	assert_int_equal(join_secure(net, 0)->error, -ENOKEY);
-	assert_int_equal(key_wait(net, 2, GPE_KEY_DEL, NONE, 100), 0);
-	s = join_secure(net, 0);
-	assert_int_equal(s->error, 0);
-	assert_int_equal(key_wait(net, 2, GPE_KEY_ADD, NONE, 100), -EBUSY);
-	u_leave(net, s);
-	u_run(net, 50 * U_MS);
-	assert_int_equal(key_wait(net, 2, GPE_KEY_ADD, NONE, 100), 0);
+
+	/* The plain node still has the key, but does not accept it. */
+	assert_false(u_until(net, u_one_view(net, 7), 3000));
+	assert_true(u_count(net, 2, GPE_CNT_DROP_KEY));
+	assert_true(u_count(net, 0, GPE_CNT_DROP_PLAIN));
 	u_free(net);
 }
 
@@ -208,29 +226,24 @@ static void gpe_keys_exposed__first_bearer_is_refused(void **state)
 	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
 	key(net, 0, GPE_KEY_ADD, OLD, false);
 	key(net, 0, GPE_KEY_USE, OLD, false);
-	key(net, 0, GPE_KEY_DEL, NONE, false);
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.bearers.ret, 0);
-	assert_int_equal(key(net, 0, GPE_KEY_ADD, NONE, false), -EBUSY);
+	set_bearers(net, 0, 0);
+	assert_int_equal(key(net, 0, GPE_KEY_USE, NONE, true), -EBUSY);
 	u_free(net);
 }
 
 /* Any user can bind such a socket while the node waits for its configuration. */
-static void gpe_keys_check_view__waiting_socket_blocks_nothing(void **state)
+static void gpe_local_set_secure__waiting_socket_blocks_nothing(void **state)
 {
-	struct gpe_event ev = { .type = GPE_EV_BEARERS };
-	struct u_net *net = sealed_cluster(3);
+	struct u_net *net = u_cluster(3);
 	struct u_sock *s;
 
 	(void)state;
-	ev.bearers.wall_ns = net->now + net->node[2].host.engine->wall_off;
-	u_event(net, 2, &ev);
-	assert_int_equal(key(net, 2, GPE_KEY_ADD, NONE, false), 0);
+	set_bearers(net, 2, 0);
 	assert_int_equal(u_try_join(net, 2, "g", &secure, GPE_MSG_MAX, &s), 0);
 	u_run(net, 1000 * U_MS);
-	ev.bearers.count = 1;
-	u_event(net, 2, &ev);
-	assert_int_equal(ev.bearers.ret, 0);
+	set_bearers(net, 2, 1);
 	u_wait(net, s->error, 5000);
 	assert_int_equal(s->error, -ENOKEY);
 	u_wait(net, u_one_view(net, 7), 1000);
@@ -238,7 +251,7 @@ static void gpe_keys_check_view__waiting_socket_blocks_nothing(void **state)
 }
 
 /* A member that has not requested the property requires it when it rejoins. */
-static void gpe_keys_check_view__member_stays_secure(void **state)
+static void gpe_local_set_secure__member_stays_secure(void **state)
 {
 	struct u_net *net = sealed_cluster(3);
 	struct u_sock *first = join_secure(net, 0), *s = u_member(net, 2, "g");
@@ -264,11 +277,11 @@ int main(void)
 		cmocka_unit_test(gpe_key_change__abandoned_step_expires),
 		cmocka_unit_test(gpe_key_change__absent_node),
 		cmocka_unit_test(gpe_key_change__keys_survive_a_new_identity),
-		cmocka_unit_test(gpe_keys_check_view__plain_node_refuses),
+		cmocka_unit_test(gpe_key_change__keyed_or_plain),
 		cmocka_unit_test(gpe_keys_exposed__first_bearer_is_refused),
 		cmocka_unit_test(
-			gpe_keys_check_view__waiting_socket_blocks_nothing),
-		cmocka_unit_test(gpe_keys_check_view__member_stays_secure),
+			gpe_local_set_secure__waiting_socket_blocks_nothing),
+		cmocka_unit_test(gpe_local_set_secure__member_stays_secure),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -216,13 +216,13 @@ static void gpe_chans_open__waits_for_dead_ends(void **state)
 	list_add(&rec.rec.link, &recs);
 	for (i = 0; i < GPE_CHANS_DEAD_MAX; i++) {
 		rec.donor.port++;
-		assert_int_equal(gpe_chans_open(ctx, &recs, false), 0);
+		assert_int_equal(gpe_chans_open(ctx, &recs), 0);
 		gpe_chans_leave(ctx, rec.donor.port);
 	}
 	rec.donor.port++;
-	assert_int_equal(gpe_chans_open(ctx, &recs, false), -ENOMEM);
+	assert_int_equal(gpe_chans_open(ctx, &recs), -ENOMEM);
 	u_wait(net, !ctx->chans.n_dead, 1000);
-	assert_int_equal(gpe_chans_open(ctx, &recs, false), 0);
+	assert_int_equal(gpe_chans_open(ctx, &recs), 0);
 	/* An end that is created during a suspicion is aborted too. */
 	for (i = 0; i < 2; i++) {
 		struct gpe_chan_id id = gpe_chan_id_of(&rec, true);
@@ -231,7 +231,7 @@ static void gpe_chans_open__waits_for_dead_ends(void **state)
 		gpe_chans_check(ctx, gpe_set_of(!ctx->ep.self));
 		assert_int_equal(gpe_chan_avail(ctx, &id), -ECONNRESET);
 		rec.donor.port++;
-		assert_int_equal(gpe_chans_open(ctx, &recs, false), 0);
+		assert_int_equal(gpe_chans_open(ctx, &recs), 0);
 	}
 	u_free(net);
 }

@@ -210,8 +210,6 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ KEYS(id), 4, U32_MAX, 1 },
 		{ KEYS(step_op), 1, GPE_KEY_DEL, 1 },
 		{ KEYS(step_op), 1, GPE_KEY_DEL + 1, 0 },
-		{ KEYS(flags), 1, 3, 1 },
-		{ KEYS(flags), 1, 4, 0 },
 		{ HEARD - 1, 1, 10, 0 }, /* bytes of host */
 		{ HEARD - 1, 1, 12, 0 },
 		{ HEARD - 1, 1, 255, 0 },

@@ -29,7 +29,7 @@ static const char *describe(int err)
 {
 	switch (err) {
 	case -ENOKEY:
-		return "corosync.conf asks for encryption, but a node accepts "
+		return "corosync.conf asks for encryption, but this node sends "
 		       "plain packets; see gsockctl key show";
 	case -EPROTOTYPE:
 		return "the other daemons have another protocol version, or "

@@ -727,8 +727,9 @@ static int parse_options(const struct cmd *cmd, struct cat *cat)
 static int exit_status(struct cat *cat, int err)
 {
 	if (err == -ENOKEY)
-		report_error(cat, "a secure group needs encryption, but a node "
-				  "accepts plain packets: see gsockctl status");
+		report_error(cat,
+			     "a secure group needs encryption, but this node "
+			     "uses no key: see gsockctl status");
 	else if (err == -EADDRINUSE)
 		report_error(cat, "the group belongs to another user: if you "
 				  "trust that user, add --owner; root can take "

@@ -8,7 +8,7 @@
  * which are this node's UDP addresses, and the peers, which are those of other
  * nodes. Aliases are addresses of one node, and share its vote. Its statements
  * are one command, a batch of changes, or the whole configuration of a restore.
- * Plain packets are not encrypted, and count as the key "none".
+ * A node that uses the key "none" is plain: it does not encrypt its packets.
  *
  * A name without an address has a placeholder in its stead. A bearer is late if
  * it could not be added, as at boot before its network is up, and is tried
@@ -76,10 +76,14 @@ static int record_result(struct apply *apply, const char *name,
 
 /* ---- keys ---- */
 
-static bool admits_plain(const struct keychange *keys)
+/* Return true if the change needs a node that runs to switch between plain and keyed. */
+static bool switches_encryption(const struct keychange *keys)
 {
-	return keyset_has(&keys->to, GSOCK_KEY_NONE) &&
-	       !keyset_has(&keys->from, GSOCK_KEY_NONE);
+	if (keys->from.used != GSOCK_KEY_NONE)
+		return keys->to.used == GSOCK_KEY_NONE;
+
+	/* A further key would suggest that the plain node accepts it. */
+	return keys->to.used != GSOCK_KEY_NONE || keys->to.n > keys->from.n;
 }
 
 /* Load and check the keys before anything changes. */
@@ -95,23 +99,20 @@ static int prepare_keys(struct apply *apply)
 	if (!keyset_has(&keys->to, keys->to.used))
 		return usage_error(cmd, "the key in use cannot be deleted");
 
-	/* Before the first bearer, no other node can depend on plain packets. */
-	if (!keys->online && conf->use_line && !conf->adds_plain)
-		keyset_del(&keys->to, GSOCK_KEY_NONE);
-
 	/* Only a node that is in a cluster, and stays there, can lock others out. */
 	if (!endpoint_count_live(&conf->bearers))
 		keys->online = false;
 	if (apply->rollback || !keys->online)
 		keys->force = true;
 
-	/* The file may date from the time when encryption was being turned on. */
-	if (conf_is_restore(conf) && admits_plain(keys) && !keys->force)
-		return refusal(cmd,
-			       "this node refuses plain packets, and the file "
-			       "admits them: if the file is outdated, gsockctl "
-			       "save; to turn encryption off, first run "
-			       "gsockctl key add none");
+	if (keys->online && switches_encryption(keys))
+		return refusal(
+			cmd,
+			"encryption cannot be turned %s while the node has a "
+			"bearer: change " CONF_FILE " on all nodes, and then "
+			"systemctl restart gsock; without that service, first "
+			"gsockctl restore /dev/null",
+			keys->from.used == GSOCK_KEY_NONE ? "on" : "off");
 
 	ret = keychange_load(cmd, conf->ctx, keys);
 	if (ret)
@@ -179,9 +180,8 @@ static void warn_restored_keys(const struct conf *conf)
 		fputs("gsockctl: warning: the file has no key line; the keys "
 		      "are kept, but a reboot loses them: gsockctl save\n",
 		      stderr);
-	if (admits_plain(keys))
-		fputs("gsockctl: warning: this node accepts plain packets "
-		      "again\n",
+	if (old_key != GSOCK_KEY_NONE && keys->to.used == GSOCK_KEY_NONE)
+		fputs("gsockctl: warning: this node sends plain packets now\n",
 		      stderr);
 	if (old_key != GSOCK_KEY_NONE && keys->to.used != old_key)
 		fprintf(stderr,

@@ -229,9 +229,6 @@ static int read_key_file(const struct cmd *cmd, struct conf *conf,
 
 static int add_key(const struct cmd *cmd, struct conf *conf, uint32_t id)
 {
-	if (id == GSOCK_KEY_NONE)
-		conf->adds_plain = true;
-
 	if (!keyset_add(&conf->keys.to, id))
 		return cmd_error(cmd, conf_conflict_status(conf),
 				 "a node has at most %d keys: delete one first",
@@ -244,6 +241,12 @@ static int use_key(const struct cmd *cmd, struct conf *conf, uint32_t id)
 	if (conf->use_line)
 		return usage_error(cmd, "line %d already sets the key in use",
 				   conf->use_line);
+
+	/* A node is plain or keyed. A whole configuration has dropped the old keys. */
+	if (id != GSOCK_KEY_NONE)
+		keyset_del(&conf->keys.to, GSOCK_KEY_NONE);
+	else if (!conf_is_restore(conf))
+		conf->keys.to.n = 0;
 
 	conf->use_line = cmd->line;
 	conf->keys.to.used = id;

@@ -64,7 +64,6 @@ struct move {
  * @keys: the keys
  * @key_line: the last line with a key command, or 0
  * @use_line: the line with "key use", or 0
- * @adds_plain: a line adds or uses the key "none"
  * @force_plain: a line that adds a bearer ends in --force
  * @force_peers: a line that adds or deletes a peer ends in --force
  * @error_line: the line that conf_read_saved() has found invalid, or 0
@@ -96,7 +95,6 @@ struct conf {
 	struct keychange keys;
 	int key_line;
 	int use_line;
-	bool adds_plain;
 	bool force_plain;
 	bool force_peers;
 	int error_line;

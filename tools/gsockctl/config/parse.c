@@ -161,7 +161,10 @@ static int parse_key(struct cmd *cmd, enum statement_type type)
 	/* The argument is not printed, because it may be a part of a secret. */
 	if (!key_parse(cmd->argv[0], &statement->key))
 		return usage_error(cmd, "the key must be given by its id of 8 "
-					"hexadecimal digits, or as none");
+					"hexadecimal digits");
+	if (statement->key == GSOCK_KEY_NONE && type != STATEMENT_KEY_USE)
+		return usage_error(cmd, "none is no key: encryption is turned "
+					"on and off with key use");
 	return 0;
 }
 

@@ -3,8 +3,8 @@
  * Checks of encryption: the keys of the cluster, and whether they survive a
  * reboot.
  *
- * A node sends with one key, and accepts all keys of its set. Plain packets,
- * which are not encrypted, count as the key GSOCK_KEY_NONE. The keyring has the
+ * A node sends with one key, and accepts all keys of its set. A plain node, which
+ * does not encrypt, uses GSOCK_KEY_NONE and accepts no key. The keyring has the
  * sets of the nodes, with this node's first. In a model of the saved file,
  * "keys.from" is the running set, and "keys.to" the one that a reboot would
  * restore. A node without a bearer, a local UDP address, sends nothing.
@@ -27,16 +27,23 @@ static void report_unknown_key(const struct report *r,
 	char at[ENDPOINT_TEXT_MAX], what[REASON_TEXT_MAX], used[KEY_TEXT_MAX];
 	uint32_t claimed = gsock_rec_num(rec, GSOCK_A_REJECTED_KEY_ID);
 	uint32_t own = r->now->keys.node[0].keys.used;
-	const char *condition = "that key was replaced";
 
-	if (own == GSOCK_KEY_NONE)
-		condition = "encryption was turned off on purpose";
+	if (own == GSOCK_KEY_NONE) {
+		add_msg(list,
+			"%s claims key %08x, but this node is not encrypted: "
+			"if "
+			"it belongs here, give both the same key line "
+			"in " CONF_FILE ", and systemctl restart gsock",
+			endpoint_text(rec, at), claimed);
+		return;
+	}
 	add_msg(list,
-		"%s %s: if it belongs here, and %s, gsockctl key use %s there; "
-		"otherwise, if that key is the current one, copy it to " KEY_DIR
-		", and gsockctl key use %08x here",
+		"%s %s: if it belongs here, and that key was replaced, "
+		"gsockctl "
+		"key use %s there; otherwise, if that key is the current one, "
+		"copy it to " KEY_DIR ", and gsockctl key use %08x here",
 		endpoint_text(rec, at), key_rejection_text(rec, what),
-		condition, key_text(own, used), claimed);
+		key_text(own, used), claimed);
 }
 
 bool check_key_rejected(struct report *r, const struct gsock_rec *rec,
@@ -59,45 +66,33 @@ bool check_key_rejected(struct report *r, const struct gsock_rec *rec,
 			at, what);
 	else if (reason == GSOCK_REJECT_REASON_PLAIN)
 		add_msg(list,
-			"%s %s: if it belongs here, gsockctl key use %s there",
+			"%s %s: if it belongs here, write \"key use %s\" in "
+			"its " CONF_FILE ", and systemctl restart gsock there",
 			at, what, used);
 	else
 		report_unknown_key(r, rec, list);
 	return true;
 }
 
-/* Return the first real key of @set, which must have one. */
-static uint32_t first_key(const struct keyset *set)
-{
-	return set->id[0] == GSOCK_KEY_NONE ? set->id[1] : set->id[0];
-}
-
-/* Report that packets are not encrypted, or that plain ones are still accepted. */
+/* Report that packets are not encrypted. */
 static void check_plain(struct report *r)
 {
-	const struct keyring *ring = &r->now->keys;
-	const struct keyset *own = &ring->node[0].keys;
-	char nodes[NODES_TEXT_MAX];
+	const struct keyset *own = &r->now->keys.node[0].keys;
 
-	if (keyset_is_plain(own) && fips_is_enabled())
+	if (own->used != GSOCK_KEY_NONE)
+		return;
+
+	if (fips_is_enabled())
 		add_msg(r->notes, "packets are not encrypted, and FIPS mode "
 				  "allows no key: "
 				  "protect the links with IPsec");
 	else if (keyset_is_plain(own))
 		add_msg(r->notes, "packets are not encrypted: gsockctl key "
 				  "generate; see \"Keys\" in gsockctl(8)");
-	else if (own->used == GSOCK_KEY_NONE)
+	else
 		add_msg(r->problems,
 			"packets are not encrypted, although this node has a "
-			"key: on all nodes, gsockctl key use %08x, or gsockctl "
-			"key del it",
-			first_key(own));
-	else if (*keyring_nodes_text(ring, 0, KEY_ACCEPTED, GSOCK_KEY_NONE,
-				     nodes))
-		add_msg(r->problems,
-			"plain packets are still accepted by %s, so anybody "
-			"can forge them: gsockctl key del none there",
-			nodes);
+			"key: see \"Keys\" in gsockctl(8)");
 }
 
 /* Return a key that some node accepts beside the one in use, or GSOCK_KEY_NONE. */
@@ -122,7 +117,7 @@ static void check_unfinished(struct report *r)
 	uint32_t id = find_unused_key(ring);
 	char nodes[NODES_TEXT_MAX];
 
-	if (id == GSOCK_KEY_NONE)
+	if (id == GSOCK_KEY_NONE || ring->node[0].keys.used == GSOCK_KEY_NONE)
 		return;
 
 	keyring_nodes_text(ring, 0, KEY_ACCEPTED, id, nodes);
@@ -163,10 +158,14 @@ static void check_saved(struct report *r, const struct conf *saved)
 	bool used_is_saved = in_file && own->used == boot->used;
 	/* A node that is not in the file may be configured otherwise, as in a container. */
 	struct json_object *list = in_file ? r->problems : r->notes;
+	bool needs_restart = (own->used == GSOCK_KEY_NONE) !=
+			     (boot->used == GSOCK_KEY_NONE);
 	const char *caution = "";
 
 	/* Saving would overwrite a file that has been edited for the next step. */
-	if (in_file && saved->key_line)
+	if (in_file && saved->key_line && needs_restart)
+		caution = "; but if the file is right, systemctl restart gsock";
+	else if (in_file && saved->key_line)
 		caution = "; but if the file has the newer keys, gsockctl "
 			  "restore";
 
@@ -232,12 +231,10 @@ static bool keys_come_from_corosync(const struct report *r)
 
 static void check_corosync_keys(struct report *r)
 {
-	if (keyset_is_plain(&r->now->keys.node[0].keys))
+	if (r->now->keys.node[0].keys.used == GSOCK_KEY_NONE)
 		add_msg(r->notes,
 			"packets are not encrypted: set crypto_cipher and "
 			"crypto_hash in corosync.conf; see gsock-corosync(8)");
-	else
-		check_plain(r);
 	check_unfinished(r);
 }
 

@@ -300,33 +300,30 @@ static int send_request(const struct keystep *s, int op, uint32_t id)
 	const struct key *key = find_secret(s->change, id);
 
 	if (op == GSOCK_CMD_KEY_ADD)
-		return gsock_key_add(s->ctx, key ? key->secret : NULL);
+		return gsock_key_add(s->ctx, key->secret);
 	if (op == GSOCK_CMD_KEY_USE)
 		return gsock_key_use(s->ctx, id, s->change->force);
 	return gsock_key_del(s->ctx, id, s->change->force);
 }
 
 /* Name the nodes for which the kernel has waited. */
-static int report_awaited(const struct keystep *s, int op)
+static int report_awaited(const struct keystep *s)
 {
 	char nodes[NODES_TEXT_MAX];
 	struct keyring ring;
 	int ret;
 
 	/* A node that would be locked out is the more useful explanation. */
-	if (op != GSOCK_CMD_KEY_ADD) {
-		ret = check_present(s->cmd, s->ctx, s->change, 0);
-		if (ret)
-			return ret;
-	}
+	ret = check_present(s->cmd, s->ctx, s->change, 0);
+	if (ret)
+		return ret;
 
 	keyring_read(&ring, s->ctx);
 	keyring_nodes_text(&ring, 1, KEY_AWAITED, 0, nodes);
 	return refusal(s->cmd,
 		       "%s did not confirm the change in time: see gsockctl "
-		       "status, and try again%s",
-		       *nodes ? nodes : "another node",
-		       op == GSOCK_CMD_KEY_ADD ? "" : ", or use --force");
+		       "status, and try again, or use --force",
+		       *nodes ? nodes : "another node");
 }
 
 /* Send a request, and repeat it while the kernel consults the other nodes. */
@@ -344,10 +341,10 @@ static int request(const struct keystep *s, int op, uint32_t id)
 	}
 
 	if (err == -EAGAIN)
-		return report_awaited(s, op);
+		return report_awaited(s);
 	kernel_error(s->cmd, s->ctx, err);
 	/* The kernel's message names no node. */
-	if (err == -EBUSY && op == GSOCK_CMD_KEY_USE)
+	if (err == -EBUSY && op == GSOCK_CMD_KEY_USE && s->change->online)
 		check_present(s->cmd, s->ctx, s->change, 0);
 	return EXIT_REFUSED;
 }
@@ -355,11 +352,10 @@ static int request(const struct keystep *s, int op, uint32_t id)
 static int add_key(const struct keystep *s, uint32_t id)
 {
 	const struct keychange *c = s->change;
-	/* Without a bearer, key-use deletes the key none (plain packets). */
-	bool deleted = id == GSOCK_KEY_NONE && !c->online &&
-		       c->to.used != c->from.used;
 
-	if (keyset_has(&c->from, id) && !deleted && !find_secret(c, id))
+	if (id == GSOCK_KEY_NONE)
+		return 0;
+	if (keyset_has(&c->from, id) && !find_secret(c, id))
 		return 0;
 	return request(s, GSOCK_CMD_KEY_ADD, id);
 }
@@ -380,7 +376,7 @@ static int switch_used_key(const struct keystep *s)
 			return ret;
 	}
 
-	if (keyset_has(to, from->used))
+	if (from->used == GSOCK_KEY_NONE || keyset_has(to, from->used))
 		return 0;
 	return request(s, GSOCK_CMD_KEY_DEL, from->used);
 }
@@ -395,6 +391,13 @@ int keychange_apply(const struct cmd *cmd, struct gsock_ctx *ctx,
 	const struct keyset *from = &change->from, *to = &change->to;
 	const struct keystep s = { cmd, ctx, change, applied };
 	int i, ret;
+
+	/* A secure socket makes the kernel refuse this, so delete no key before. */
+	if (to->used == GSOCK_KEY_NONE && from->used != GSOCK_KEY_NONE) {
+		ret = request(&s, GSOCK_CMD_KEY_USE, GSOCK_KEY_NONE);
+		if (ret)
+			return ret;
+	}
 
 	/*
 	 * Deletions come first, since a node has at most KEYS_MAX keys. The key in
