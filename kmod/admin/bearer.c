@@ -71,23 +71,6 @@ static bool gsk_bearer_discovers(const struct gsk_bearer *brr)
 	return brr->mcast_peer.used;
 }
 
-/* Return a digest of the addresses that the bearers have at present. */
-static u32 gsk_bearers_digest(struct gsk_net *gn)
-{
-	u32 digest = 0;
-	int i;
-
-	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		const struct gsk_bearer *brr = &gn->bearers->bearer[i];
-
-		if (gsk_bearer_used(brr) &&
-		    gsk_addr_state(gn->net, &brr->addr, brr->bound) !=
-			    GSOCK_BEARER_STATE_REMOVED)
-			digest ^= gsk_addr_hash(&brr->addr);
-	}
-	return digest;
-}
-
 /* Report the bearers to the engine. Return 0, or -EBUSY if it refuses the first. */
 static int gsk_bearers_notify_engine(struct gsk_net *gn)
 {
@@ -96,8 +79,6 @@ static int gsk_bearers_notify_engine(struct gsk_net *gn)
 	struct gsk_bearers *b = gn->bearers;
 	int i;
 
-	b->digest = gsk_bearers_digest(gn);
-	ev.bearers.digest = b->digest;
 	ev.bearers.count = b->n_bearers;
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (gsk_bearer_discovers(&b->bearer[i]))
@@ -158,9 +139,6 @@ void gsk_bearer_check_addrs(struct gsk_net *gn)
 	int i;
 
 	gsk_cfg_lock(gn);
-	if (b->digest != gsk_bearers_digest(gn))
-		gsk_bearers_notify_engine(gn);
-
 	for (i = 0; i < GSK_BEARERS_MAX; i++)
 		if (gsk_bearer_used(&b->bearer[i]))
 			gsk_bearer_follow(&b->bearer[i]);

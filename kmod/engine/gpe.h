@@ -734,7 +734,6 @@ struct gpe_ev_bearers {
 	u32 discovering;
 	u64 addr_hash[GPE_BEARERS_MAX];
 	u16 bulk_port;
-	u32 digest; /* of the addresses that the bearers have at present */
 	u64 wall_ns;
 	int ret;
 };

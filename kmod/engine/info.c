@@ -328,10 +328,26 @@ static void gpe_peer_fill_claims(const struct gpe_node *node,
 		info->proto = p->proto;
 }
 
+/* Return the path under which @p is listed. A discovered path goes with its node. */
+static u32 gpe_first_path(const struct gpe_node *node, const struct gpe_path *p)
+{
+	const struct gpe_path *q;
+	u32 first = p->nr;
+
+	if (!p->discovered)
+		return gpe_multihome_first(node, p);
+
+	gpe_for_each_path_to(q, node, p->id, p->inc) {
+		if (!q->discovered)
+			return gpe_multihome_first(node, q);
+		first = min_t(u32, first, q->nr);
+	}
+	return first;
+}
+
 int gpe_peer_info(const struct gpe_node *node, u32 path,
 		  struct gpe_peer_info *info)
 {
-	struct gpe_paths aliases = {};
 	const struct gpe_path *p;
 
 	if (path >= node->paths_end || !node->path[path].used)
@@ -343,8 +359,7 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->node = p->id;
 	info->inc = p->inc;
 	info->dup_id = gpe_path_has_dup_id(node, p) ? p->dup_id : 0;
-	gpe_multihome_aliases(node, path, &aliases);
-	info->first_path = find_next_bit(aliases.map, node->paths_end, 0);
+	info->first_path = gpe_first_path(node, p);
 
 	/* The failure detector does not run without a bearer. */
 	info->up = p->up && node->n_bearers;

@@ -385,7 +385,6 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_BEARERS:
 		node->ctx.bulk_port = ev->bearers.bulk_port;
-		node->bearer_digest = ev->bearers.digest;
 		gpe_cluster_bearers(node, &ev->bearers);
 		break;
 	case GPE_EV_PEER_ADD:

@@ -370,7 +370,6 @@ struct gsk_sealq {
  * @changed: likewise, peers whose state has changed; under gn->lock
  * @expired: likewise, discovered peers to be removed; atomic
  * @candidates: likewise, addresses to be added as candidates; under gn->lock
- * @digest: the gpe_ev_bearers.digest that the engine knows; under cfg_lock
  * @faultlog: the most recent fault of each node; under cfg_lock
  * @rx_hdr: copy of the headers that the engine is parsing; under gn->lock
  */
@@ -401,7 +400,6 @@ struct gsk_bearers {
 	DECLARE_BITMAP(changed, GPE_PATHS_MAX);
 	DECLARE_BITMAP(expired, GPE_PATHS_MAX);
 	DECLARE_KFIFO(candidates, struct gsk_addr, GSK_DISCOVERED_MAX);
-	u32 digest;
 	struct gsk_fault faultlog[GSK_FAULTLOG_SIZE];
 	u8 rx_hdr[GPE_HDR_MAX];
 };

@@ -141,12 +141,6 @@ check 'the node then confirms nothing' no confirms 3
 link_heal 3
 check 'the node joins when its link is up' wait_for 40 all_in_view 3 1 2 3
 
-ctl 1 peer add 10.0.0.2 alias 10.0.0.3
-check 'status reports two nodes that were added as one' \
-	says 1 '10.0.0.3 is an alias of 10.0.0.2, but another node' ctl 1 status
-service_start 1
-check 'restore separates them again' wait_for 20 ctl 1 status
-
 # ---- a rolling restart that is too fast ----
 
 # The node that stays is the senior of the cluster that the others form again.

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Multihoming and the quorum: a node has one vote, however many addresses it has, and
-# also while its addresses change.
+# Multihoming and the quorum: each configured peer has one vote and one node, however
+# many addresses it has, and also while they change.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -36,7 +36,13 @@ common_peer_list() {
 bridge_up
 check 'three nodes with two addresses each get the same peer list' common_peer_list
 check 'the nodes form one view' wait_for 20 all_in_view 3 1 2 3
-check 'each node expects three votes' wait_for 10 expects_votes 3 1 2 3
+check 'each peer counts as a vote' wait_for 10 expects_votes 5 1 2 3
+check 'status names the missing alias' \
+	wait_for 10 gives 1 'two votes: .*peer add 10.0.0.2 alias fd00::2' in_node 1 gsockctl status
+for i in 1 2 3; do
+	for j in 1 2 3; do echo "peer add 10.0.0.$j alias fd00::$j"; done | in_node $i gsockctl -b -
+done
+check 'with aliases, each node expects three votes' wait_for 10 expects_votes 3 1 2 3
 check 'peer show marks the local address' \
 	prints '^fd00::1 .* 1 +[^ ]+ +self +- ' 1 peer show
 check 'peer show lists a second address as an alias of the first' \
@@ -80,6 +86,23 @@ second_network_down() {
 check 'two nodes are configured with both addresses of each peer' second_network_down
 check 'two of three nodes form a cluster' wait_for 20 all_in_view 2 1 2
 check 'three votes are expected' expects_votes 3 1 2
+
+# Node 3 starts at the address that node 1 has as an alias of node 2.
+second_node_starts() {
+	link_up 3 && use_key 3 && set_detect_time 3 &&
+		in_node 1 gsockctl peer add 10.0.0.2 alias 10.0.0.3 &&
+		printf '%s\n' 'node set id 3 cluster multihomed' 'peer add 10.0.0.'{1,2} \
+			'bearer add 10.0.0.3' | in_node 3 gsockctl -b -
+}
+separate_peers() { in_node 1 gsockctl peer del 10.0.0.3 && in_node 1 gsockctl peer add 10.0.0.3; }
+check 'a second node starts within one peer' second_node_starts
+check 'it is refused and reported' wait_for 20 \
+	gives 1 '10.0.0.3 is an alias of 10.0.0.2, .* is refused' in_node 1 gsockctl status
+check 'its own status has the cause' gives 1 'configured as its alias' in_node 3 gsockctl status
+check 'the first node stays' all_in_view 2 1 2
+check 'the second gets a peer of its own' separate_peers
+check 'it is then admitted' wait_for 20 all_in_view 3 1 2 3
+ip netns del n3
 
 # Add a bearer during IPv6 duplicate address detection, while the address is tentative.
 tentative_address() {

@@ -156,13 +156,11 @@ second_link_up() {
 		ip -n n$i addr add 10.1.0.$i/24 dev eth1 &&
 			ip -n n$i addr add 10.1.0.10$i/24 dev eth1 &&
 			in_node $i gsockctl bearer add 10.1.0.10$i &&
-			in_node $i gsockctl peer add 10.1.0.10$((3 - i)) || return
+			in_node $i gsockctl peer add "$(addr $((3 - i)))" alias 10.1.0.10$((3 - i)) ||
+			return
 	done
-	ip -n n1 link set eth1 up && ip -n n2 link set eth1 up && wait_for 10 second_path up &&
-		wait_for 10 aliases_known
+	ip -n n1 link set eth1 up && ip -n n2 link set eth1 up && wait_for 10 second_path up
 }
-# The new address has a vote of its own until its node has confirmed the first one again.
-aliases_known() { prints '3 of 3 votes' 1 && prints '3 of 3 votes' 2; }
 second_path() { in_node 1 gsockctl peer show | grep -q "10.1.0.102.* $1 "; }
 # Drop the packets between nodes 1 and 2 on the first link; node 3 still reaches both.
 first_path_fails() {

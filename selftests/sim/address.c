@@ -94,16 +94,6 @@ u32 address_network(u32 addr)
 	return sim_path_network(addr) % S.n_networks;
 }
 
-u32 address_digest(const struct sim_node *n)
-{
-	u32 network, digest = 0;
-
-	for (network = 0; network < S.n_networks; network++)
-		digest = digest * ADDRESSES +
-			 address_own(sim_path(n->index, network));
-	return digest;
-}
-
 /* ---- the host ---- */
 
 static struct gpe_endpoint endpoint(u32 addr)

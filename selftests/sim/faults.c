@@ -569,26 +569,6 @@ static u32 votes_alive(void)
 }
 
 /*
- * Return the highest number of votes that any node may expect. Unless aliases
- * are configured, a restarted node counts each address of a dead node as a
- * separate node. So does any node if the dead one had changed its id, and was
- * not yet heard at all its addresses: those look like aliases of two nodes.
- */
-u32 sim_max_expected_votes(void)
-{
-	u32 votes = S.n_votes;
-	const struct sim_node *n;
-
-	for (n = S.node; n < S.node + S.n_nodes; n++) {
-		bool new_id = n->id > SIM_NODES;
-
-		if (!n->host.engine && (!S.aliases || new_id))
-			votes += S.n_networks - 1;
-	}
-	return votes;
-}
-
-/*
  * End all faults and attacks: restore the links, resume paused nodes and restart
  * crashed ones. Some nodes may stay down if the others have a quorum.
  */
@@ -614,7 +594,6 @@ void sim_heal(void)
 		address_follow_names();
 	for (i = 0; i < S.n_nodes; i++)
 		if (!S.node[i].host.engine &&
-		    (2 * votes_alive() <= sim_max_expected_votes() ||
-		     sim_chance(500)))
+		    (2 * votes_alive() <= S.n_votes || sim_chance(500)))
 			sim_node_start(&S.node[i]);
 }

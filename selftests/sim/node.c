@@ -502,6 +502,11 @@ static u64 own_hash(const struct sim_node *n, u32 network)
 			     S.nat * GPE_PATHS_MAX);
 }
 
+u32 sim_peer_of(u32 node)
+{
+	return S.wrong_alias && node == 1 ? 0 : node;
+}
+
 void sim_node_path(struct sim_node *n, u32 path, bool add)
 {
 	struct gpe_event ev = { .type = add ? GPE_EV_PEER_ADD :
@@ -514,7 +519,7 @@ void sim_node_path(struct sim_node *n, u32 path, bool add)
 	ev.peer.addr_hash = sim_addr_hash(path);
 	ev.peer.mtu = S.link[n->index][to].mtu;
 	ev.peer.discovered = S.discovery;
-	ev.peer.config_id = S.aliases && !S.discovery ? to + 1 : 0;
+	ev.peer.config_id = S.discovery ? 0 : 1 + sim_peer_of(to);
 	if (S.migration)
 		address_describe(n, &ev.peer, is_new);
 	sim_node_step(n, &ev);
@@ -606,7 +611,6 @@ static void set_bearers(struct sim_node *n, bool add, bool discover)
 	ev.bearers.discovering = discover * ev.bearers.count;
 	for (i = 0; i < ev.bearers.discovering; i++)
 		ev.bearers.addr_hash[i] = own_hash(n, i);
-	ev.bearers.digest = address_digest(n);
 	ev.bearers.bulk_port = bulk_port(n);
 	ev.bearers.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);

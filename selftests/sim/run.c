@@ -226,11 +226,7 @@ static void draw_classes(bool plain)
 	S.rng = was;
 }
 
-/*
- * Draw the multihoming setup: the number of networks, whether a node's
- * addresses are configured as aliases, and whether nodes list their own
- * addresses as peers.
- */
+/* Draw the number of networks, and whether the nodes are behind NAT. */
 static void draw_multihoming(bool plain)
 {
 	u64 was = sim_rng_select(SIM_SETUP, 3, 0, 0);
@@ -238,12 +234,9 @@ static void draw_multihoming(bool plain)
 	S.n_networks = 1;
 	if (!plain && sim_chance(300)) {
 		S.n_networks = 2 + sim_rand(SIM_NETWORKS - 1);
-		S.aliases = sim_chance(500);
 		S.mix.nic = S.n_networks > 1 ? sim_rand(400) : 0;
 	}
-	/* Behind NAT, only the configuration can tell that paths are aliases. */
-	S.nat = !plain && !S.discovery && (S.aliases || S.n_networks == 1) &&
-		sim_chance(100);
+	S.nat = !plain && !S.discovery && sim_chance(100);
 	S.rng = was;
 }
 
@@ -447,10 +440,7 @@ static void setup(const struct sim_case *c)
 	primary_reset();
 }
 
-/*
- * Return true if the node view expects the right number of votes. A multihomed
- * node counts once, unless it is down; see sim_max_expected_votes().
- */
+/* Return true if the node view expects the right number of votes. */
 static bool votes_right(const struct gpe_node_info *info)
 {
 	u32 i, votes = 0;
@@ -459,9 +449,7 @@ static bool votes_right(const struct gpe_node_info *info)
 		votes += info->nodes[i].votes;
 	if (!S.too_few_votes)
 		votes = max(votes, S.n_votes);
-	return info->expected_votes == votes ||
-	       (info->expected_votes > votes &&
-		info->expected_votes <= sim_max_expected_votes());
+	return info->expected_votes == votes;
 }
 
 /* Return true if @n has not converged yet. @up is the number of running nodes. */

@@ -406,7 +406,7 @@ struct sim {
 	bool bulk_multicasts; /* a multicast was sent in the bulk class */
 	bool bulk_unicasts; /* and a unicast */
 	u32 n_networks;		/* networks; every node is attached to all */
-	bool aliases; /* a peer's addresses are configured as one node */
+	bool wrong_alias; /* the others have nodes 0 and 1 as a single peer */
 	bool nat; /* no node knows the addresses at which its peers see it */
 	bool migration; /* addresses may change; see address.c */
 	bool plain; /* with @migration: the nodes have no key */
@@ -573,7 +573,6 @@ void address_enable(void);
 u32 address_of(u32 interface);
 u32 address_own(u32 interface);
 u32 address_network(u32 addr);
-u32 address_digest(const struct sim_node *n);
 /* Return the path of @n to @addr, or the interface that @path leads to; or GPE_PATHS_MAX. */
 u32 address_find_path(const struct sim_node *n, u32 addr);
 u32 address_route(const struct sim_node *from, u32 path,
@@ -675,6 +674,8 @@ void sim_node_adopt(struct sim_node *n, struct sim_node *copy);
 void sim_engine_step(struct sim_node *n, struct gpe_event *ev);
 void sim_node_configure(struct sim_node *n);
 void sim_node_crash(struct sim_node *n);
+/* Return the first node of the configured peer that has the addresses of @node. */
+u32 sim_peer_of(u32 node);
 void sim_node_step(struct sim_node *n, struct gpe_event *ev);
 void sim_node_tick(struct sim_node *n);
 void sim_node_rearm(struct sim_node *n);
@@ -736,8 +737,6 @@ void sim_fault(void);
 bool sim_delay_config(struct sim_node *n);
 void sim_undo(struct sim_node *n, u32 what);
 void sim_heal(void);
-/* Return the most votes that a view may expect with the nodes that are down now. */
-u32 sim_max_expected_votes(void);
 
 /* slow.c */
 /* Make @n slow in the way @kind, by a random amount. */

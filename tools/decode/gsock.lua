@@ -84,7 +84,7 @@ hb.granted u4 End of the granted request; hb.excess u2 Part not granted
 probe.len u4 Length of the padding
 refuse.reason u1 Reason; addr_hash x8 Address hash
 challenge.inc u8 Verified incarnation; challenge.number u8 Highest packet number
-challenge.bearers x4 Digest of the addresses; referral.node u4 Node; referral.port u2 Port
+referral.node u4 Node; referral.port u2 Port
 referral.prefix x8 Address, first half; referral.suffix x8 Address, second half
 challenge.version_min u1 Lowest version; challenge.version_max u1 Highest version
 
@@ -528,7 +528,7 @@ end
 
 local function challenge()
 	read [[nonce addr_hash challenge.inc challenge.number challenge.version_min
-		challenge.version_max challenge.bearers]]
+		challenge.version_max]]
 	rest('extension')
 end
 

@@ -569,7 +569,8 @@ attribute-sets:
         type: u32
         doc: |
           Unstable. Id of a node at this address that is not admitted because
-          another node has the same id; 0 if there is none.
+          another node has the same id, or is at an alias of this address; 0 if
+          there is none.
       - name: expected-votes
         type: u32
         doc: Unstable. The node's own expected-local, if the peer is up; else 0.

@@ -196,7 +196,6 @@ struct gpe_node {
 	struct gpe_detect *detect;
 	u32 n_bearers;
 	u64 bearer_hash[GPE_BEARERS_MAX]; /* of the discovering ones */
-	u32 bearer_digest; /* see struct gpe_ev_bearers */
 	u32 n_configured; /* other nodes configured as peers */
 	u64 hello_ns; /* when the last HELLO was sent */
 	struct gpe_set path_changed; /* nodes whose path has just changed */

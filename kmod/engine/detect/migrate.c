@@ -243,19 +243,12 @@ static bool gpe_path_is_foreign(const struct gpe_path *at,
 		return false;
 
 	/* A multihomed node may have restarted with another id. */
-	if (at->mh.config_id && at->mh.config_id == own->mh.config_id)
-		return false;
-
-	/* Two nodes share a tag once one has held a path of the other. */
-	if (at->mig.expected_id && own->mig.expected_id &&
-	    at->mig.expected_id != own->mig.expected_id)
-		return true;
-	return !at->mh.alias_tag || at->mh.alias_tag != own->mh.alias_tag;
+	return !gpe_same_peer(at, own);
 }
 
 /*
  * The sender of @pkt has confirmed the address of @at, which is not its path. If it has
- * a path, it must not take a second one, whose node would then not be counted.
+ * a path, it must not take a second one, whose node would then be kept out.
  */
 static bool gpe_address_taken(struct gpe_node *node, struct gpe_path *at,
 			      struct gpe_pkt *pkt)
@@ -264,9 +257,6 @@ static bool gpe_address_taken(struct gpe_node *node, struct gpe_path *at,
 	struct gpe_path *own;
 
 	gpe_for_each_path(own, node) {
-		bool has_both = own->mh.confirmed && own->inc == pkt->src_inc &&
-				own->mh.bearers == pkt->challenge.bearers;
-
 		if (own == at || !gpe_path_belongs_to(own, pkt->src))
 			continue;
 		if (at->discovered ? !pkt->key_id :
@@ -274,7 +264,7 @@ static bool gpe_address_taken(struct gpe_node *node, struct gpe_path *at,
 			return false;
 
 		foreign = !at->discovered;
-		if (!has_both && gpe_may_migrate(node, own, at, pkt)) {
+		if (gpe_may_migrate(node, own, at, pkt)) {
 			gpe_migrate_exchange(node, at, own);
 			return true;
 		}

@@ -1,19 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Multihoming; see "One vote per node" in protocol.rst. An equal node id does not
- * make two paths aliases: a node may restart at another node's address, and that
- * node would no longer be counted.
- *
- * An address that is no known alias counts as a node. The count can thus be too
- * high for a while, which at worst costs the quorum. It is never too low, which
- * could cause a split brain.
- *
- * An attacker can make any node respond at any address, but cannot make it confirm
- * that address. So only a confirmation makes or ends an alias.
+ * Multihoming; see "One vote per peer" and "One node per peer" in protocol.rst.
+ * A peer is a set of paths that were configured together, which are aliases of
+ * each other. Each peer counts as one vote, whatever responds at its addresses.
+ * So a peer must not give two nodes a place in the cluster.
  *
  * An incarnation claims a path when it responds there and is not yet the path's
  * node. The path records the latest claimant, and the time of its first response
- * (claim_id, claim_inc, claim_ns). The claim succeeds once its node id is free.
+ * (claim_id, claim_inc, claim_ns). The claim succeeds once no other living
+ * incarnation has its node id or its peer.
  */
 #include "detect/multihome.h"
 #include "base/node.h"
@@ -24,158 +19,109 @@
 
 /* ---- aliases ---- */
 
-static void gpe_ring_leave(struct gpe_node *node, struct gpe_path *p,
-			   enum gpe_alias_ring ring)
+/* Iterate @q over the aliases of @p, which do not include @p itself. */
+#define gpe_for_each_alias(q, node, p)                      \
+	for ((q) = &(node)->path[(p)->mh.next]; (q) != (p); \
+	     (q) = &(node)->path[(q)->mh.next])
+
+bool gpe_same_peer(const struct gpe_path *p, const struct gpe_path *q)
+{
+	if (!p->mh.config_id)
+		return p == q;
+	return p->mh.config_id == q->mh.config_id;
+}
+
+u32 gpe_multihome_first(const struct gpe_node *node, const struct gpe_path *p)
+{
+	const struct gpe_path *q;
+	u32 first = p->nr;
+
+	gpe_for_each_alias(q, node, p) first = min_t(u32, first, q->nr);
+	return first;
+}
+
+/*
+ * Give the peer of @p to the incarnation at @p. Any other incarnation at an alias
+ * loses its proof there, and has to claim the path like a new one.
+ */
+static void gpe_peer_occupy(struct gpe_node *node, struct gpe_path *p)
+{
+	struct gpe_path *q;
+
+	gpe_for_each_alias(q, node, p)
+	{
+		if (!q->id || q->inc == p->inc || q->mh.superseded)
+			continue;
+
+		q->mh.superseded = true;
+		q->proof.expires_ns = 0;
+		if (q->claim_inc == q->inc)
+			q->claim_inc = 0;
+	}
+}
+
+/* Return true if the node at @p holds the place of its peer, be it up or down. */
+static bool gpe_occupies_peer(const struct gpe_path *p)
+{
+	return p->id && !p->mh.redirected && !p->mh.superseded;
+}
+
+/* If running nodes have been merged into the peer of @p, all nodes keep the senior. */
+static void gpe_peer_keep_senior(struct gpe_node *node, struct gpe_path *p)
+{
+	struct gpe_path *q, *senior = p;
+
+	gpe_for_each_alias(q, node, p) if (gpe_occupies_peer(q) &&
+					   q->view_rank < senior->view_rank)
+		senior = q;
+
+	if (senior->up && gpe_occupies_peer(senior))
+		gpe_peer_occupy(node, senior);
+}
+
+void gpe_multihome_unlink(struct gpe_node *node, struct gpe_path *p)
 {
 	struct gpe_path *prev = p;
 
-	while (prev->mh.next[ring] != p->nr)
-		prev = &node->path[prev->mh.next[ring]];
-	prev->mh.next[ring] = p->mh.next[ring];
-	p->mh.next[ring] = p->nr;
-}
-
-/* Make one ring of those of @p and @q. Return false if they are one already. */
-static bool gpe_ring_merge(struct gpe_node *node, struct gpe_path *p,
-			   struct gpe_path *q, enum gpe_alias_ring ring)
-{
-	const struct gpe_path *member = p;
-
-	/* The swap would split a ring that has both. */
-	do {
-		if (member == q)
-			return false;
-		member = &node->path[member->mh.next[ring]];
-	} while (member != p);
-
-	swap(p->mh.next[ring], q->mh.next[ring]);
-	return true;
+	while (prev->mh.next != p->nr)
+		prev = &node->path[prev->mh.next];
+	prev->mh.next = p->mh.next;
+	p->mh.next = p->nr;
 }
 
 void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id)
 {
 	struct gpe_path *q;
 
-	gpe_ring_leave(node, p, GPE_RING_CONFIGURED);
-	p->mh.config_id = id;
-	if (!id)
+	if (p->mh.config_id == id)
 		return;
+	gpe_multihome_unlink(node, p);
+	p->mh.config_id = id;
 
 	gpe_for_each_path(q, node) {
-		if (q != p && q->mh.config_id == id) {
-			gpe_ring_merge(node, p, q, GPE_RING_CONFIGURED);
-			break;
-		}
+		if (q == p || !gpe_same_peer(p, q))
+			continue;
+
+		p->mh.next = q->mh.next;
+		q->mh.next = p->nr;
+		gpe_peer_keep_senior(node, p);
+		return;
 	}
-}
-
-void gpe_multihome_unlink(struct gpe_node *node, struct gpe_path *p)
-{
-	gpe_ring_leave(node, p, GPE_RING_CONFIGURED);
-	gpe_ring_leave(node, p, GPE_RING_LEARNED);
-}
-
-void gpe_multihome_aliases(const struct gpe_node *node, u32 path,
-			   struct gpe_paths *all)
-{
-	struct gpe_paths unvisited = {};
-	const struct gpe_path *p, *next;
-	u32 ring;
-
-	/* An alias of an alias is one too, so search along both rings. */
-	while (path < node->paths_end) {
-		p = &node->path[path];
-		gpe_paths_add(all, p);
-		gpe_paths_del(&unvisited, p);
-
-		for (ring = 0; ring < GPE_RINGS; ring++) {
-			next = &node->path[p->mh.next[ring]];
-			if (!gpe_paths_has(all, next))
-				gpe_paths_add(&unvisited, next);
-		}
-		path = find_next_bit(unvisited.map, node->paths_end, 0);
-	}
-}
-
-/* ---- the number of nodes ---- */
-
-/* Return true if no other path is known to lead to the node at @p. */
-static bool gpe_path_alone(const struct gpe_path *p)
-{
-	return p->mh.next[GPE_RING_CONFIGURED] == p->nr &&
-	       p->mh.next[GPE_RING_LEARNED] == p->nr;
-}
-
-/*
- * Return true if the node @id counts at @p. The owner does even while another node
- * responds there. That other node may be behind NAT, so it counts as well, unless
- * it is known to have a different address.
- */
-static bool gpe_counts_at(const struct gpe_path *p, u32 id)
-{
-	return id == p->mh.owner || (id == p->id && !p->mh.redirected);
-}
-
-/* Return true if @id is a node that counts at @p, and at none of @earlier. */
-static bool gpe_counts_first_at(const struct gpe_node *node,
-				const struct gpe_path *p,
-				const struct gpe_paths *earlier, u32 id)
-{
-	const struct gpe_path *q;
-
-	if (!id || !gpe_counts_at(p, id))
-		return false;
-	gpe_for_each_path_in(q, node, earlier)
-		if (gpe_counts_at(q, id))
-			return false;
-	return true;
-}
-
-/*
- * Count the remote nodes behind @path and its aliases: normally 1, more if the
- * configuration wrongly groups them. Add these paths to @seen.
- */
-static u32 gpe_count_distinct(const struct gpe_node *node, u32 path,
-			      struct gpe_paths *seen)
-{
-	struct gpe_paths paths = {}, counted = {};
-	const struct gpe_path *p;
-	u32 n = 0;
-
-	gpe_multihome_aliases(node, path, &paths);
-	gpe_for_each_path_in(p, node, &paths) {
-		u32 before = n;
-
-		if (gpe_counts_first_at(node, p, &counted, p->mh.owner))
-			n++;
-		if (p->id != p->mh.owner &&
-		    gpe_counts_first_at(node, p, &counted, p->id))
-			n++;
-
-		if (n > before)
-			gpe_paths_add(&counted, p);
-		gpe_paths_add(seen, p);
-	}
-
-	/* An address at which no node has responded yet counts as one. */
-	return n ? n : 1;
 }
 
 void gpe_multihome_count_nodes(struct gpe_node *node)
 {
 	u32 before = node->n_configured;
+	const struct gpe_path *p, *q;
 	struct gpe_paths seen = {};
-	const struct gpe_path *p;
 
 	node->n_configured = 0;
 	gpe_for_each_path(p, node) {
-		if (!p->used || p->discovered)
+		if (!p->used || p->discovered || gpe_paths_has(&seen, p))
 			continue;
-		if (gpe_path_alone(p))
-			node->n_configured++;
-		else if (!gpe_paths_has(&seen, p))
-			node->n_configured +=
-				gpe_count_distinct(node, p->nr, &seen);
+
+		node->n_configured++;
+		gpe_for_each_alias(q, node, p) gpe_paths_add(&seen, q);
 	}
 
 	/* Advertise the new expected votes before the next view is proposed. */
@@ -185,48 +131,13 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 
 /* ---- the address of a node ---- */
 
-static void gpe_path_confirm(struct gpe_node *node, struct gpe_path *p)
-{
-	if (p->mh.owner != p->id)
-		gpe_ring_leave(node, p, GPE_RING_LEARNED);
-	p->mh.owner = p->id;
-	p->mh.confirmed = true;
-	p->mh.redirected = false;
-}
-
-/*
- * Link the confirmed path @p with the others that the same incarnation has confirmed while
- * it had the same addresses. One that it has left meanwhile may stand for another node.
- * Return true if that makes new aliases.
- */
-static bool gpe_link_aliases(struct gpe_node *node, struct gpe_path *p)
-{
-	bool linked = false;
-	struct gpe_path *q;
-
-	gpe_for_each_path_to(q, node, p->id, p->inc) {
-		if (q == p || !q->mh.confirmed ||
-		    q->mh.bearers != p->mh.bearers)
-			continue;
-
-		if (gpe_ring_merge(node, p, q, GPE_RING_LEARNED))
-			linked = true;
-		if (!q->mh.alias_tag)
-			q->mh.alias_tag = p->mh.alias_tag ?: p->inc;
-		p->mh.alias_tag = q->mh.alias_tag;
-	}
-	return linked;
-}
-
 /*
  * Return true if the node that has responded on the unconfirmed path @p is known
  * at another address. Its response names that address, unless NAT hides it. Then
  * the first address at which the node is up counts as its own.
  */
 static bool gpe_known_elsewhere(const struct gpe_node *node,
-				const struct gpe_path *p,
-				const struct gpe_paths *aliases,
-				u64 bearer_hash)
+				const struct gpe_path *p, u64 bearer_hash)
 {
 	const struct gpe_path *q;
 
@@ -234,53 +145,46 @@ static bool gpe_known_elsewhere(const struct gpe_node *node,
 		if (q->used && q->mh.addr_hash == bearer_hash)
 			return true;
 		if (q->id == p->id && q->up && !q->mh.redirected &&
-		    !gpe_paths_has(aliases, q))
+		    !gpe_same_peer(p, q))
 			return true;
 	}
 	return false;
 }
 
-/*
- * The node at @p has that address, so its unconfirmed paths other than @aliases
- * are redirected. Return true if that is news.
- */
-static bool gpe_mark_others_redirected(struct gpe_node *node,
-				       const struct gpe_path *p,
-				       const struct gpe_paths *aliases)
+/* The node at @p has that address, so its unconfirmed paths in other peers are redirected. */
+static void gpe_mark_others_redirected(struct gpe_node *node,
+				       const struct gpe_path *p)
 {
-	bool changed = false;
 	struct gpe_path *q;
 
-	gpe_for_each_path_by_id(q, node, p->id, p->id) {
-		if (q->mh.confirmed || q->mh.redirected ||
-		    gpe_paths_has(aliases, q))
-			continue;
-		q->mh.redirected = true;
-		changed = true;
-	}
-	return changed;
+	gpe_for_each_path_by_id(q, node, p->id, p->id)
+		if (!q->mh.confirmed && !gpe_same_peer(p, q))
+			q->mh.redirected = true;
 }
 
 void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
 			  u64 bearer_hash)
 {
-	bool recount = !p->mh.confirmed;
-	struct gpe_paths aliases = {};
+	if (bearer_hash == p->mh.addr_hash) {
+		p->mh.owner = p->id;
+		p->mh.confirmed = true;
+	}
 
-	if (!p->mh.confirmed && bearer_hash == p->mh.addr_hash)
-		gpe_path_confirm(node, p);
-	if (p->mh.confirmed && gpe_link_aliases(node, p))
-		recount = true;
+	p->mh.superseded = false;
+	p->mh.redirected = !p->mh.confirmed &&
+			   gpe_known_elsewhere(node, p, bearer_hash);
+	if (p->mh.redirected)
+		return;
 
-	gpe_multihome_aliases(node, p->nr, &aliases);
-	if (!p->mh.confirmed)
-		p->mh.redirected =
-			gpe_known_elsewhere(node, p, &aliases, bearer_hash);
-	if (!p->mh.redirected && gpe_mark_others_redirected(node, p, &aliases))
-		recount = true;
+	gpe_mark_others_redirected(node, p);
+	gpe_peer_occupy(node, p);
+}
 
-	if (recount)
-		gpe_multihome_count_nodes(node);
+/* ---- claims ---- */
+
+static bool gpe_claimed_by(const struct gpe_path *p, const struct gpe_pkt *pkt)
+{
+	return p->claim_id == pkt->src && p->claim_inc == pkt->src_inc;
 }
 
 /*
@@ -291,57 +195,72 @@ static bool gpe_incarnation_ended(const struct gpe_node *node,
 				  const struct gpe_path *p,
 				  const struct gpe_pkt *pkt)
 {
-	bool claimed = p->claim_id == pkt->src && p->claim_inc == pkt->src_inc;
-
-	if (claimed && p->claim_ns >= gpe_path_heard(p))
+	if (gpe_claimed_by(p, pkt) && p->claim_ns >= gpe_path_heard(p))
 		return true;
 	return gpe_heartbeat_missed(node, gpe_path_heard(p), node->ctx.now);
 }
 
-/*
- * Decide the claim of the sender of @pkt to its path. The caller refuses a sender
- * whose id is in use. While that is undecided, it only ignores the response.
- */
-enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
+bool gpe_multihome_is_rival(const struct gpe_node *node,
+			    const struct gpe_path *p, const struct gpe_pkt *pkt)
+{
+	const struct gpe_path *here = &node->path[pkt->path];
+
+	if (p->inc == pkt->src_inc || p->mh.superseded)
+		return false;
+	if (p->id == pkt->src)
+		return true;
+	return p != here && gpe_same_peer(here, p) && gpe_occupies_peer(p);
+}
+
+/* Decide the claim of the sender of @pkt against the one rival at @p. */
+static enum gpe_id_status gpe_check_rival(const struct gpe_node *node,
+					  const struct gpe_path *p,
 					  const struct gpe_pkt *pkt)
 {
-	const struct gpe_path *here = &node->path[pkt->path], *p;
-	enum gpe_id_status status = GPE_ID_FREE;
-	struct gpe_paths aliases = {};
+	const struct gpe_path *here = &node->path[pkt->path];
+	/* Its other packets may have waited in a queue since before it ended. */
+	bool ran_together = p->proof.alive_ns >= here->claim_ns;
 	u64 now = node->ctx.now;
 
 	/*
-	 * For one suspicion timeout after the claim began, an old incarnation
-	 * that seems alive on an alias may just be the sender before its restart.
+	 * A machine that has run beside the rival, and lacks the rival's address,
+	 * is no reboot. It stays refused while the rival is silent, because the
+	 * rival may be using the vote of the peer in another partition.
 	 */
-	if (now - here->claim_ns <= gpe_suspect_timeout(node, here)) {
-		gpe_multihome_aliases(node, pkt->path, &aliases);
-		/* Behind NAT, the paths to one node are not known as aliases. */
-		gpe_for_each_path_to(p, node, here->id, here->inc)
-			gpe_paths_add(&aliases, p);
+	if (ran_together && gpe_same_peer(here, p) && !gpe_claimed_by(p, pkt))
+		return GPE_ID_IN_USE;
+
+	if (p->departed ||
+	    now - gpe_path_heard(p) > gpe_suspect_timeout(node, p))
+		return GPE_ID_FREE;
+
+	/*
+	 * For one suspicion timeout after the claim began, a rival that was
+	 * also at the claimed address may just be the sender before its restart.
+	 */
+	if (p->inc == here->inc &&
+	    now - here->claim_ns <= gpe_suspect_timeout(node, here)) {
+		if (gpe_incarnation_ended(node, p, pkt))
+			return GPE_ID_FREE;
+		return GPE_ID_UNDECIDED;
 	}
 
-	/* Look for another live incarnation with the same id. */
-	gpe_for_each_path_by_id(p, node, pkt->src, pkt->src) {
-		if (p == here || p->inc == pkt->src_inc)
-			continue;
-		if (p->departed ||
-		    now - gpe_path_heard(p) > gpe_suspect_timeout(node, p))
-			continue;
+	return ran_together ? GPE_ID_IN_USE : GPE_ID_UNDECIDED;
+}
 
-		if (gpe_paths_has(&aliases, p)) {
-			if (!gpe_incarnation_ended(node, p, pkt))
-				status = GPE_ID_UNDECIDED;
-			continue;
-		}
+enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
+					  const struct gpe_pkt *pkt)
+{
+	enum gpe_id_status status = GPE_ID_FREE;
+	const struct gpe_path *p;
 
-		/* Its other packets may have waited in a queue since before it ended. */
-		if (p->proof.alive_ns >= here->claim_ns)
-			return GPE_ID_IN_USE;
-		status = GPE_ID_UNDECIDED;
-	}
+	gpe_for_each_path(p, node)
+		if (p->nr != pkt->path && gpe_multihome_is_rival(node, p, pkt))
+			status = max(status, gpe_check_rival(node, p, pkt));
 	return status;
 }
+
+/* ---- expected votes ---- */
 
 u32 gpe_expected_by(const struct gpe_node *node, const struct gpe_cfg *cfg)
 {

@@ -1,59 +1,48 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/*
- * Multihoming: find the paths that lead to the same node (aliases), so that
- * votes are counted per node and not per address.
- */
+/* Multihoming: the paths of one configured peer (aliases) share a vote and a node. */
 #ifndef GPE_DETECT_MULTIHOME_H
 #define GPE_DETECT_MULTIHOME_H
 
 #include "gpe.h"
 
 struct gpe_path;
-struct gpe_paths;
 struct gpe_pkt;
-
-/* The two ways in which paths become aliases. Each links them in a ring. */
-enum gpe_alias_ring {
-	GPE_RING_CONFIGURED, /* they have the same gpe_path_multihome.config_id */
-	GPE_RING_LEARNED, /* one incarnation has confirmed them */
-	GPE_RINGS
-};
 
 /**
  * struct gpe_path_multihome - how a path relates to the other addresses of its node
  * @addr_hash: see struct gpe_ev_peer
  * @looped_until: own packets have arrived lately; for display only
- * @alias_tag: equal for paths that have ever been learned aliases; 0 if there was none
- * @bearers: the digest of its addresses that the node has stated with its confirmation
  * @config_id: if not 0, shared by the paths that are configured as one node
  * @owner: id of the last node that has confirmed the address, or 0. Only another
  *	confirmation changes it, so an attacker cannot
- * @next: the next path in each ring; the path itself if it is alone there
+ * @next: the next path in the ring of aliases; the path itself if it has none
  * @confirmed: the incarnation at the path has named @addr_hash as its bearer
  * @redirected: it has not, and its node is known at another address
+ * @superseded: another incarnation has since taken the peer, at an alias
  */
 struct gpe_path_multihome {
 	u64 addr_hash;
 	u64 looped_until;
-	u64 alias_tag;
-	u32 bearers;
 	u32 config_id;
 	u32 owner;
-	u16 next[GPE_RINGS];
+	u16 next;
 	bool confirmed;
 	bool redirected;
+	bool superseded;
 };
 
+/* The outcome of a claim. With several rivals, the highest value applies. */
 enum gpe_id_status { GPE_ID_FREE, GPE_ID_UNDECIDED, GPE_ID_IN_USE };
 
-/* Add @path and all other paths to the same node to the empty set @all. */
-void gpe_multihome_aliases(const struct gpe_node *node, u32 path,
-			   struct gpe_paths *all);
-/* Recompute node->n_configured, the number of distinct configured peers. */
+/* Return true if @p and @q are the same path, or aliases. */
+bool gpe_same_peer(const struct gpe_path *p, const struct gpe_path *q);
+/* Return the lowest index among @p and its aliases. */
+u32 gpe_multihome_first(const struct gpe_node *node, const struct gpe_path *p);
+/* Recompute node->n_configured, the number of configured peers. */
 void gpe_multihome_count_nodes(struct gpe_node *node);
 /* Set @p->mh.config_id, and link @p with the other paths that have it. */
 void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id);
-/* Take @p out of all rings, before it is removed. */
+/* Take @p out of its ring, before it is removed. */
 void gpe_multihome_unlink(struct gpe_node *node, struct gpe_path *p);
 /**
  * gpe_multihome_locate() - learn from a RESPONSE where its sender is
@@ -62,21 +51,25 @@ void gpe_multihome_unlink(struct gpe_node *node, struct gpe_path *p);
  * @bearer_hash: the address hash that the response names
  *
  * Confirms @p if that is its address. Otherwise decides whether @p is redirected.
- * Updates the sender's other paths, and the count of nodes.
+ * Updates the sender's other paths, and gives it the peer unless @p is redirected.
  */
 void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
 			  u64 bearer_hash);
+/* Return true if @p has another incarnation with the id or the peer of the sender of @pkt. */
+bool gpe_multihome_is_rival(const struct gpe_node *node,
+			    const struct gpe_path *p,
+			    const struct gpe_pkt *pkt);
 /**
- * gpe_multihome_check_id() - check a new incarnation for a duplicate node id
+ * gpe_multihome_check_id() - check that the id and the peer of an incarnation are free
  * @node: the receiving node
  * @pkt: a valid RESPONSE from an incarnation that is new on its path
  *
  * A multihomed node that restarts reappears on one path first, while its old
- * incarnation still seems alive on the others. The id is a duplicate only if
- * the old incarnation keeps sending, and has responded to a challenge that is
+ * incarnation still seems alive on the others. The sender is a second machine
+ * only if the old incarnation has responded to a challenge that is
  * younger than the claim. Only GPE_ID_FREE is meaningful before gpe_path_claim().
  *
- * Return: GPE_ID_FREE, GPE_ID_IN_USE if another live node has the id, or
+ * Return: GPE_ID_FREE, GPE_ID_IN_USE if another machine has either, or
  * GPE_ID_UNDECIDED if it is too early to know.
  */
 enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,

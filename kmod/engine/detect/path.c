@@ -5,7 +5,7 @@
  * A path is one UDP address of a peer. The node there is identified, by its id
  * and its incarnation (one run of the node), when it sends a valid RESPONSE to
  * a challenge (validate.c). A new sender first claims the path, and takes it
- * over once multihome.c finds that no living node has the same id.
+ * over once multihome.c finds that no living node has the same id or peer.
  *
  * A path is confirmed if the response names the path's own address. If it does
  * not, and the node is known at another address, the path is redirected: an
@@ -281,14 +281,14 @@ static void gpe_path_save_former(struct gpe_path *p)
 	memcpy(p->former.host, p->hb.host, sizeof(p->former.host));
 }
 
-/* Ask the other incarnations with the id of the sender of @pkt whether they still run. */
+/* Ask the rivals of the sender of @pkt whether they still run. */
 static void gpe_challenge_rivals(struct gpe_node *node,
 				 const struct gpe_pkt *pkt)
 {
 	struct gpe_path *p;
 
-	gpe_for_each_path_by_id(p, node, pkt->src, pkt->src)
-		if (p->inc != pkt->src_inc)
+	gpe_for_each_path(p, node)
+		if (gpe_multihome_is_rival(node, p, pkt))
 			gpe_challenge_prompt(node, p);
 }
 
@@ -362,8 +362,11 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	}
 
 	/* The usual case: the known incarnation renews its proof. */
-	if (p->id == pkt->src && p->inc == pkt->src_inc)
-		return !p->departed;
+	if (p->id == pkt->src && p->inc == pkt->src_inc) {
+		if (p->departed)
+			return false;
+		return !p->mh.superseded || gpe_path_claim(node, pkt);
+	}
 
 	if (!gpe_path_claim(node, pkt))
 		return false;
@@ -420,8 +423,7 @@ void gpe_path_clear(struct gpe_path *p, u32 nr)
 {
 	memset(p, 0, sizeof(*p));
 	p->nr = nr;
-	p->mh.next[GPE_RING_CONFIGURED] = nr;
-	p->mh.next[GPE_RING_LEARNED] = nr;
+	p->mh.next = nr;
 	p->view_rank = GPE_NO_RANK;
 }
 
@@ -481,7 +483,6 @@ static void gpe_path_restore(struct gpe_node *node, struct gpe_path *p)
 	p->heard_ns = former.heard_ns;
 	memcpy(p->hb.host, former.host, sizeof(p->hb.host));
 
-	gpe_multihome_count_nodes(node);
 	gpe_path_update_ranks(node);
 }
 

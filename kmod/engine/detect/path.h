@@ -82,7 +82,7 @@ struct gpe_path {
 	u32 claim_id; /* a new node here whose id may be a duplicate */
 	u64 claim_inc;
 	u64 claim_ns; /* first RESPONSE of that node */
-	u32 dup_id; /* duplicate node id seen on this path */
+	u32 dup_id; /* a node that is refused here, for its id or its peer */
 	u64 dup_first_ns; /* when the duplicate id was first seen */
 	u64 dup_last_ns;
 	u64 refuse_inc; /* incarnation that the REFUSE is addressed to */

@@ -106,10 +106,8 @@ static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 		return;
 	gpe_proof_accept(node, p, pkt);
 	p->mig.unproven = false;
-	if (direct) {
+	if (direct)
 		p->mig.confirmed_addr = p->mig.addr;
-		p->mh.bearers = pkt->challenge.bearers;
-	}
 	gpe_multihome_locate(node, p, pkt->challenge.addr_hash);
 }
 
@@ -247,7 +245,6 @@ static bool gpe_validate_send(struct gpe_node *node, const struct gpe_path *to,
 
 	c->inc = to->inc;
 	c->highest = gpe_highest_accepted(node, to);
-	c->bearers = node->bearer_digest;
 	c->version_min = ctx->cfg.proto.min;
 	c->version_max = ctx->cfg.proto.max;
 	gpe_control_end(ctx, body, gpe_control_challenge(body, c));

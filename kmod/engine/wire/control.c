@@ -332,7 +332,6 @@ u32 gpe_control_challenge(u8 *p, const struct gpe_pkt_challenge *c)
 	w->highest = cpu_to_be64(c->highest);
 	w->version_min = c->version_min;
 	w->version_max = c->version_max;
-	w->bearers = cpu_to_be32(c->bearers);
 	return sizeof(*w);
 }
 
@@ -350,7 +349,6 @@ static int gpe_challenge_decode(const u8 *p, u32 len,
 	c->highest = be64_to_cpu(w->highest);
 	c->version_min = w->version_min;
 	c->version_max = w->version_max;
-	c->bearers = be32_to_cpu(w->bearers);
 
 	if (!c->nonce || c->version_min > c->version_max)
 		return GPE_BAD(MALFORMED);

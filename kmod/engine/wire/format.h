@@ -128,7 +128,6 @@ struct gpe_w_challenge {
 	__be64 highest;
 	u8 version_min;
 	u8 version_max;
-	__be32 bearers;
 } __packed;
 
 /* Body of the Paxos messages, GPE_PK_PREPARE to GPE_PK_PART. */

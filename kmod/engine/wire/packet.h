@@ -287,7 +287,6 @@ struct gpe_pkt_challenge {
 	u64 addr_hash;
 	u64 inc;
 	u64 highest;
-	u32 bearers; /* gpe_ev_bearers.digest of the sender */
 	u8 version_min;
 	u8 version_max;
 };

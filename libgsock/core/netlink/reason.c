@@ -25,7 +25,7 @@ static const struct reason node_reasons[] = {
 	[GSOCK_NODE_REASON_NO_PROMISES] = { "no-promises",
 		"no quorum responded to the proposed view change" },
 	[GSOCK_NODE_REASON_DUP_ID] = { "dup-id",
-		"the node id is in use by another node" },
+		"another node has this node's id, or is configured as its alias" },
 	[GSOCK_NODE_REASON_FORM_NOMEM] = { "form-nomem",
 		"out of memory while forming a cluster" },
 	[GSOCK_NODE_REASON_NOMEM] = { "nomem",

@@ -67,7 +67,6 @@ static struct {
 	u32 path;
 	u64 inc;
 	u64 heard_ns;
-	u32 n_configured;
 	bool newest;
 	bool relies;
 } before;
@@ -253,7 +252,6 @@ void validation_prepare(const struct sim_node *n, const struct gpe_event *ev)
 	before.no_memory = gpe_counters(engine)[GPE_CNT_DROP_NOMEM];
 	before.inc = engine->path[path].inc;
 	before.heard_ns = engine->path[path].heard_ns;
-	before.n_configured = engine->n_configured;
 	/* A timer may have given the path back to its former node. */
 	if (n->validation->highest_inc[path] != before.inc) {
 		n->validation->highest_inc[path] = before.inc;
@@ -369,37 +367,11 @@ static bool stays_stray(const struct gpe_path *p)
 	       (!stray || stray->ctx.cfg.id != p->id);
 }
 
-/*
- * Return true if @p is owned by an earlier id of its node, whose new id is known only at
- * other addresses than its aliases. That looks like one node taking the address of another.
- */
-static bool kept_for_earlier_id(const struct gpe_node *engine,
-				const struct gpe_path *p)
-{
-	const struct gpe_node *peer = S.node[sim_path_node(p->nr)].host.engine;
-	struct gpe_paths aliases = {};
-	const struct gpe_path *q;
-
-	if (!peer || !p->used || p->discovered || !p->mh.owner ||
-	    p->mh.owner == peer->ctx.cfg.id ||
-	    sim_index(p->mh.owner) != sim_path_node(p->nr))
-		return false;
-
-	gpe_multihome_aliases(engine, p->nr, &aliases);
-	gpe_for_each_path(q, engine)
-		if (q->mh.owner == peer->ctx.cfg.id && !gpe_paths_has(&aliases, q))
-			return true;
-	return false;
-}
-
 /* Return true if only the administrator can correct @path of @n. */
 static bool needs_repair(const struct sim_node *n, u32 path)
 {
 	const struct gpe_path *p = &n->host.engine->path[path];
 
-	if (path < S.n_nodes * S.n_networks &&
-	    kept_for_earlier_id(n->host.engine, p))
-		return true;
 	return addresses_hidden() && is_stray(n, path) && stays_stray(p);
 }
 
@@ -427,51 +399,25 @@ bool validation_repair(void)
 
 /* ---- votes ---- */
 
-/* Return true if the node @id has moved to an address for which @n has no path. */
-static bool has_unknown_address(const struct sim_node *n, u32 id)
-{
-	u32 network;
-
-	for (network = 0; S.migration && network < S.n_networks; network++) {
-		u32 addr = address_own(sim_path(sim_index(id), network));
-
-		if (address_find_path(n, addr) == GPE_PATHS_MAX)
-			return true;
-	}
-	return false;
-}
-
-static void check_redirected_vote(const struct sim_node *n,
-				  const struct gpe_ev_packet *packet)
-{
-	const struct gpe_node *engine = n->host.engine;
-
-	if (addresses_hidden() || !is_stray(n, packet->path))
-		return;
-
-	/* A response that names an unknown address looks like one through NAT. */
-	if (engine->n_configured > before.n_configured &&
-	    !has_unknown_address(n, engine->path[packet->path].id))
-		sim_violation("votes",
-			      "node %u counts a relayed node on path %u",
-			      n->index, packet->path);
-}
-
+/* Check that @n counts the peers of its configuration, whatever it has received. */
 static void check_votes(const struct sim_node *n,
 			const struct gpe_node_info *info)
 {
-	struct gpe_set nodes = gpe_set_of(n->index);
-	u32 path;
+	struct gpe_set peers = GPE_SET_NONE;
+	u32 path, n_peers;
 
 	if (S.discovery || info->cfg.forced)
 		return;
+
 	for (path = 0; path < S.n_nodes * S.n_networks; path++)
 		if (test_bit(path, n->paths.map))
-			gpe_set_add(&nodes, sim_path_node(path));
-	if (info->expected_local < gpe_set_count(nodes))
-		sim_violation("votes", "node %u expects %u votes of %u nodes",
-			      n->index, info->expected_local,
-			      gpe_set_count(nodes));
+			gpe_set_add(&peers, sim_peer_of(sim_path_node(path)));
+	n_peers = gpe_set_count(peers);
+
+	if (n->host.engine->n_configured != n_peers ||
+	    info->expected_local <= n_peers)
+		sim_violation("votes", "node %u expects %u votes, with %u peers",
+			      n->index, info->expected_local, n_peers);
 }
 
 void validation_observe(struct sim_node *n, const struct gpe_event *ev,
@@ -479,10 +425,8 @@ void validation_observe(struct sim_node *n, const struct gpe_event *ev,
 {
 	check_own(n, info->inc);
 	if (ev->type == GPE_EV_PACKET &&
-	    ev->packet.path < n->host.engine->paths_end) {
+	    ev->packet.path < n->host.engine->paths_end)
 		check_packet(n, &ev->packet);
-		check_redirected_vote(n, &ev->packet);
-	}
 	if (ev->type == GPE_EV_PEER_ADD ||
 	    info->expected_local != n->validation->expected)
 		check_votes(n, info);

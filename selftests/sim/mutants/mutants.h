@@ -134,7 +134,15 @@
 	  "a ballot is decided without a quorum")                              \
 	X(SURVIVORS_MINORITY, "Survivors", "V10",                              \
 	  "survivors continue with a minority of the expected votes")          \
-	X(VOTE_PER_ADDRESS, "One vote per node", "V11",                        \
+	X(SECOND_NODE_ACCEPTED, "One node per peer", "votes",                  \
+	  "two nodes with different ids share a peer")                         \
+	X(SECOND_NODE_INHERITS, "One node per peer", "votes",                  \
+	  "a refused node takes the peer when the first is silent")            \
+	X(SUPERSEDED_RETURNS, "One node per peer", "votes",                    \
+	  "a node returns to a peer that another has taken")                   \
+	X(SINGLETON_OUTNUMBERED, "Admission", "V10",                           \
+	  "a single node goes on against a majority of new ones")              \
+	X(VOTE_PER_ADDRESS, "One vote per peer", "votes",                      \
 	  "each address of a multihomed node counts as a node")
 
 /* These need a scenario or many seeds. Only make check-all T=sim/mutants tries them. */
@@ -221,8 +229,6 @@
 	  "a plain packet makes a candidate")                                  \
 	X(PATH_OF_OTHER_TAKEN, "Address of another node", "disruption",        \
 	  "a node takes the path of another with its address")                 \
-	X(SUCCESSIVE_ALIASES, "Simultaneous aliases", "votes",                 \
-	  "addresses that a node had in turn become aliases")                  \
 	X(NO_DIRECT_CHALLENGE, "Direct challenge", "detour",                   \
 	  "a challenge for another node at an address takes the detour")       \
 	X(NO_REFERRAL_BY_RELAY, "Referrals", "detour",                         \
@@ -231,8 +237,6 @@
 	  "nodes that move at once are not told of each other")                \
 	X(NO_EARLIER_ADDRESS, "Earlier addresses", "V11",                      \
 	  "a silent path stays where it has migrated")                         \
-	X(ALIASES_OVERRIDE_IDS, "Configured ids", "residue",                   \
-	  "former aliases let a node take a path with another id")             \
 	X(REFUSED_WITHOUT_PROOF, "Proof of a duplicate", "V11",                \
 	  "the queued packets of a node get its successor refused")            \
 	X(CLONE_DISPLACES, "Clones", "disruption",                             \
@@ -457,10 +461,6 @@
 	  "an ACK for another node is accepted")                               \
 	X(PROOF_NEVER_EXPIRES, "Proofs expire", "V11",                         \
 	  "an incarnation stays verified forever")                             \
-	X(REFLECTION_IS_SELF, "Address hashes", "votes",                       \
-	  "a path that returns own packets has no vote")                       \
-	X(ALIAS_UNCONFIRMED, "Address hashes", "votes",                        \
-	  "any two paths to one incarnation are aliases")                      \
 	X(RELAY_DISPLACES, "Address hashes", "disruption",                     \
 	  "a relayed node displaces a confirmed one")                          \
 	X(REDIRECTED_KEPT, "Redirected nodes", "residue",                      \
@@ -471,14 +471,6 @@
 	  "behind NAT, the first address of a node stays its own")             \
 	X(REDIRECTED_EVICTS, "Address hashes", "residue",                      \
 	  "a relayed node ends the incarnation that it displaces")             \
-	X(REDIRECTED_COUNTS, "Owner of an address", "votes",                   \
-	  "a relayed node counts at the address")                              \
-	X(REDIRECTED_ENDS_ALIAS, "Owner of an address", "votes",               \
-	  "a relayed node ends an alias that was learned")                     \
-	X(OWNER_NOT_COUNTED, "Owner of an address", "votes",                   \
-	  "a relayed node hides the vote of the owner")                        \
-	X(NAT_NOT_COUNTED, "Owner of an address", "votes",                     \
-	  "nodes behind NAT do not correct a wrong alias")                     \
 	X(NAT_REFUSED, "Address hashes", "V11",                                \
 	  "a response that names another address is ignored")                  \
 	X(HELLO_ANY_SOURCE, "Address hashes", "limits",                        \
@@ -505,7 +497,7 @@
 	  "a node without a bearer is a cluster of its own")                   \
 	X(ALONE_WITHOUT_PEERS, "Standalone", "V10",                            \
 	  "a node without peers forms a cluster of its own")                   \
-	X(EXPECTED_BELOW_PEERS, "One vote per node", "votes",                  \
+	X(EXPECTED_BELOW_PEERS, "One vote per peer", "votes",                  \
 	  "a node expects fewer votes than it has peers")                      \
 	X(FORMATION_ANY_VOTES, "Admission", "V11",                             \
 	  "a formation includes a node that expects too many votes")           \

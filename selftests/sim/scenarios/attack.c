@@ -300,7 +300,7 @@ static void redirect_path(u32 node, u32 path, u32 via, u32 ms)
  * A multihomed node is down, and another node is relayed to one of its addresses.
  * Afterwards all must be as before, so that five nodes survive a second crash.
  */
-static void relay_to_dead_node(void)
+static void relay_dead_alias(void)
 {
 	u32 i = sim_rand(S.n_nodes), via = next_node(i), dead = next_node(via);
 	u32 rest = all() & ~bit(dead), path;
@@ -332,12 +332,6 @@ static void relay_to_dead_node(void)
 	expect_view(rest & ~bit(via), BOUND_MS, "a majority should continue");
 }
 
-static void relay_dead_alias(void)
-{
-	S.aliases = true;
-	relay_to_dead_node();
-}
-
 static void relay_dead_nat(void)
 {
 	S.nat = true;
@@ -351,7 +345,6 @@ static void relay_comes_first(void)
 	u32 rest = all() & ~bit(dead), path;
 
 	S.nat = true;
-	S.aliases = true;
 	S.n_networks = 2;
 	path = sim_path(dead, 1);
 	cut(bit(via), bit(i), true);
@@ -416,48 +409,6 @@ static void relay_under_detour(void)
 	expect_view(all(), REJOIN_MS, "all nodes should share a view");
 }
 
-/* Configure the addresses of @a and @b at @node as aliases, which they are not. */
-static void add_wrong_alias(u32 node, u32 a, u32 b)
-{
-	const u32 nodes[] = { a, b };
-	u32 k;
-
-	for (k = 0; k < ARRAY_SIZE(nodes); k++) {
-		struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
-		u32 path = sim_path(nodes[k], 0);
-
-		ev.peer.path = path;
-		ev.peer.addr_hash = sim_addr_hash(path);
-		ev.peer.mtu = S.link[node][nodes[k]].mtu;
-		ev.peer.config_id = 1;
-		sim_node_step(&S.node[node], &ev);
-	}
-}
-
-/* Two nodes are configured as one. The attacker must not make that seem true. */
-static void relay_wrong_alias(void)
-{
-	u32 i = sim_rand(S.n_nodes), via = next_node(i), dead = next_node(via);
-
-	form_cluster();
-	add_wrong_alias(i, via, dead);
-	crash(bit(dead));
-	redirect_path(i, sim_path(dead, 0), via, 2000);
-	run_ms(BOUND_MS);
-}
-
-/* Behind NAT, such nodes keep their two votes as well, even when one is down. */
-static void nat_wrong_alias(void)
-{
-	u32 i = sim_rand(S.n_nodes), k = next_node(i), dead = next_node(k);
-
-	S.nat = true;
-	form_cluster();
-	add_wrong_alias(i, k, dead);
-	crash(bit(dead));
-	run_ms(BOUND_MS);
-}
-
 /* With NAT every path looks relayed, and must work nevertheless. */
 static void behind_nat(void)
 {
@@ -465,7 +416,6 @@ static void behind_nat(void)
 
 	S.nat = true;
 	S.n_networks = between(1, 2);
-	S.aliases = true;
 	form_cluster();
 	crash(bit(i));
 	start(bit(i));
@@ -523,7 +473,6 @@ static void slow_second_path(void)
 	struct sim_route r = attack_route(i);
 
 	S.n_networks = 2;
-	S.aliases = true;
 	r.paths = BIT_ULL(sim_path(k, 1));
 	r.delay_ns = 500 * SIM_MS;
 	r.diverts = true;
@@ -566,8 +515,6 @@ const struct sim_scenario sim_scenarios_attack[] = {
 	  relay_displaces },
 	{ "relay-dead-alias", "a node is relayed to an alias of a dead one", 3,
 	  5, relay_dead_alias },
-	{ "relay-dead-learned", "likewise, with an alias that was learned", 3,
-	  5, relay_to_dead_node },
 	{ "relay-dead-nat", "likewise, behind NAT", 3, 5, relay_dead_nat },
 	{ "relay-comes-first", "behind NAT, a node is first seen by a relay", 3,
 	  5, relay_comes_first },
@@ -575,10 +522,6 @@ const struct sim_scenario sim_scenarios_attack[] = {
 	  5, relay_during_outage },
 	{ "relay-under-detour", "a node returns to a path that has a detour", 4,
 	  5, relay_under_detour },
-	{ "relay-wrong-alias", "a node is relayed to its wrong alias", 3, 5,
-	  relay_wrong_alias },
-	{ "nat-wrong-alias", "two nodes behind NAT are configured as one", 3, 5,
-	  nat_wrong_alias },
 	{ "behind-nat", "no node knows its own addresses", 3, 4, behind_nat },
 	{ "hello-flood", "a HELLO is replayed from forged addresses", 2, 4,
 	  hello_flood },

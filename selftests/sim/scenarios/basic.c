@@ -748,6 +748,12 @@ static const struct sim_scenario scenarios[] = {
 	  multihome_unseen },
 	{ "multihome-restart", "a multihomed node restarts quickly", 3, 5,
 	  multihome_restart },
+	{ "second-node", "two nodes are configured as one peer", 5, 12,
+	  second_node },
+	{ "second-node-returns", "likewise, and the first is cut off", 5, 12,
+	  second_node_returns },
+	{ "second-node-in-view", "likewise, while both are in the view", 5, 12,
+	  second_node_in_view },
 	{ "pair-memory", "two nodes with many regions and full pools", 2, 2,
 	  pair_memory },
 	{ "multihome-memory", "many paths, full pools and repeated failures", 7,
@@ -782,7 +788,8 @@ static const struct sim_scenario *const tables[] = { scenarios,
 						     sim_scenarios_rollback,
 						     sim_scenarios_migration,
 						     sim_scenarios_failover,
-						     sim_scenarios_lock };
+						     sim_scenarios_lock,
+						     sim_scenarios_resize };
 
 const struct sim_scenario *
 sim_scenario_next(const struct sim_scenario *scenario)

@@ -10,7 +10,6 @@ enum { RETURN_MS = 12 * D_MS };
 static void form_on(u32 networks, u32 *a, u32 *b)
 {
 	S.n_networks = networks;
-	S.aliases = true;
 	S.gro = S.seed % 2;
 	form_quiet_cluster();
 	join_group(all(), 0, false);

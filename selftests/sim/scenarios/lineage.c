@@ -189,14 +189,6 @@ static void coordinator_disk(void)
 		    "one stalled disk should not keep a node out");
 }
 
-static void forbid_rejoin(struct sim_sock *s)
-{
-	struct gpe_event ev = { GPE_EV_REJOIN, .rejoin = { &s->base.local, true } };
-
-	s->no_rejoin = true;
-	sim_node_step(s->node, &ev);
-}
-
 /*
  * A member and a client that must not rejoin outlast a suspension. They end when a new
  * lineage begins or, in odd seeds, when their node is excluded.

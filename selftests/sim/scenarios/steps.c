@@ -337,7 +337,7 @@ void form_cluster(void)
 	run_ms(between(500, 1500));
 }
 
-void form_quiet_cluster(void)
+void quiet_setup(void)
 {
 	u32 a, b;
 
@@ -353,6 +353,11 @@ void form_quiet_cluster(void)
 	for (a = 0; a < S.n_nodes; a++)
 		for (b = 0; b < S.n_nodes; b++)
 			S.link[a][b].mtu = 1472;
+}
+
+void form_quiet_cluster(void)
+{
+	quiet_setup();
 	form_cluster();
 }
 
@@ -370,6 +375,14 @@ void join_group(u32 mask, u32 group, bool clients)
 			sim_join(&S.node[i], sock_of(i, group), group, clients);
 		run_ms(20 + 8 * S.rtt_ns / SIM_MS);
 	}
+}
+
+void forbid_rejoin(struct sim_sock *s)
+{
+	struct gpe_event ev = { GPE_EV_REJOIN, .rejoin = { &s->base.local, true } };
+
+	s->no_rejoin = true;
+	sim_node_step(s->node, &ev);
 }
 
 void heal(u32 ms)

@@ -72,10 +72,14 @@ void heal(u32 ms);
  * and each node has a socket for either.
  */
 void form_quiet_cluster(void);
+/* Choose the settings of such a cluster, but start no node. */
+void quiet_setup(void);
 /* Return the socket of node @i for @group in such a cluster. */
 struct sim_sock *sock_of(u32 i, u32 group);
 /* Join @group, or connect to it as @clients, on each node in @mask. */
 void join_group(u32 mask, u32 group, bool clients);
+/* Make @s end when its node leaves the view, like a socket with the default options. */
+void forbid_rejoin(struct sim_sock *s);
 
 /*
  * Packet filters for one direction of a link. They match all packets of a type,

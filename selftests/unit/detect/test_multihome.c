@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Multihoming: alias detection and the count of expected votes. */
+/* Multihoming: aliases, claims and the count of expected votes. */
 #include "lib/cluster.h"
 
 /* Create a node with a bearer and no peers. */
@@ -72,16 +72,7 @@ static void gpe_multihome_count_nodes__one_node_at_two_addresses(void **state)
 	learn(net, 4, 7, 70);
 	assert_int_equal(expected(net), 4);
 	learn(net, 6, 7, 70);
-	assert_int_equal(expected(net), 3);
-	assert_int_equal(first(net, 6), 4);
-	/* A restart seen on one alias keeps the alias set. */
-	learn(net, 6, 7, 71);
-	assert_int_equal(expected(net), 3);
-	/* Another node takes the address; then an alias is removed. */
-	learn(net, 6, 8, 80);
 	assert_int_equal(expected(net), 4);
-	assert_int_equal(first(net, 6), 6);
-	learn(net, 6, 7, 70);
 	del(net, 4);
 	assert_int_equal(expected(net), 3);
 	assert_int_equal(first(net, 6), 6);
@@ -120,16 +111,13 @@ static void gpe_multihome_count_nodes__configured_together(void **state)
 	add(net, 4, 6);
 	assert_int_equal(expected(net), 3);
 	assert_int_equal(first(net, 4), 3);
-	/* One node appears in both pairs, so all four are aliases. */
+	/* Neither one node in two peers, nor two nodes in one, changes the count. */
 	learn(net, 2, 7, 70);
 	learn(net, 3, 7, 70);
-	assert_int_equal(expected(net), 2);
-	assert_int_equal(first(net, 4), 1);
-	/* A second node on an alias overrides the configuration. */
-	learn(net, 3, 8, 80);
-	assert_int_equal(expected(net), 3);
 	learn(net, 4, 9, 90);
-	assert_int_equal(expected(net), 4);
+	add(net, 4, 6);
+	assert_int_equal(expected(net), 3);
+	assert_int_equal(first(net, 4), 3);
 	/* The configuration is corrected. */
 	add(net, 4, 0);
 	assert_int_equal(expected(net), 4);
@@ -218,6 +206,27 @@ static void gpe_multihome_check_id__multihomed_node_restarts(void **state)
 	u_free(net);
 }
 
+/* With one file for all hosts, two machines that share a line also share an id. */
+static void gpe_multihome_check_id__second_machine_in_a_peer(void **state)
+{
+	struct u_net *net = singleton();
+	struct gpe_node *node = net->node[0].host.engine;
+
+	(void)state;
+	add(net, 1, 5);
+	add(net, 2, 5);
+	learn(net, 1, 7, 70);
+	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_UNDECIDED);
+	node->path[1].proof.alive_ns = node->ctx.now;
+	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_IN_USE);
+
+	/* The first falls silent. Only a new incarnation can be its reboot. */
+	node->ctx.now += 10 * node->ctx.cfg.detect_ns;
+	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_IN_USE);
+	assert_int_equal(claim(net, 2, 7, 72), GPE_ID_FREE);
+	u_free(net);
+}
+
 /* A discovered alias of a node in the view expires. */
 static void gpe_discovery_expire__second_address_of_a_node_in_view(void **state)
 {
@@ -253,6 +262,8 @@ int main(void)
 			gpe_path_check_redirected__forgets_what_was_learned),
 		cmocka_unit_test(
 			gpe_multihome_check_id__multihomed_node_restarts),
+		cmocka_unit_test(
+			gpe_multihome_check_id__second_machine_in_a_peer),
 		cmocka_unit_test(
 			gpe_discovery_expire__second_address_of_a_node_in_view),
 	};

@@ -133,8 +133,7 @@ static void gpe_control_challenge__round_trip(void **state)
 					     .inc = 3,
 					     .highest = 4,
 					     .version_min = 5,
-					     .version_max = 6,
-					     .bearers = 7 };
+					     .version_max = 6 };
 	struct w_pkt w;
 
 	(void)state;

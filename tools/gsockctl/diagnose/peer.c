@@ -366,30 +366,69 @@ static void check_not_in_view(struct report *r, const struct gsock_rec *peer,
 	}
 }
 
-/* Report @peer if it was added as an alias of an address that has another node. */
-static void check_alias(struct report *r, const struct gsock_rec *peer,
-			const char *at)
+/* Return an alias of @peer at which another machine has been admitted, or NULL. */
+static const struct gsock_rec *find_occupant(const struct report *r,
+					     const struct gsock_rec *peer)
 {
 	const struct gsock_rec *p;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		if (!is_configured(p) ||
+		    !same_num(p, peer, GSOCK_A_PEER_CONFIG_ID))
+			continue;
+		if (gsock_rec_num(p, GSOCK_A_PEER_NODE) &&
+		    !gsock_rec_num(p, GSOCK_A_PEER_DUP_ID))
+			return p;
+	}
+	return NULL;
+}
+
+/* Report the node @id, which the kernel refuses at @peer. */
+static void report_refused(struct report *r, const struct gsock_rec *peer,
+			   unsigned int id, const char *at)
+{
+	const struct gsock_rec *occupant = find_occupant(r, peer);
+	const struct gsock_rec *namesake = find_up(r, id);
+	bool id_is_taken =
+		id == node_num(r, GSOCK_A_NODE_ID) ||
+		(namesake && !same_num(namesake, peer, GSOCK_A_PEER_CONFIG_ID));
 	char other[ENDPOINT_TEXT_MAX];
 
-	if (!gsock_rec_num(peer, GSOCK_A_PEER_CONFIG_ID) ||
-	    !gsock_rec_num(peer, GSOCK_A_PEER_UP))
+	if (!occupant || id_is_taken) {
+		report_dup_id(r, id, at);
+		return;
+	}
+
+	add_msg(r->problems,
+		"%s is an alias of %s, but another node, and is refused: on "
+		"all hosts, give each node a peer line of its own, and reload. "
+		"Then restart gsock.service on the refused one",
+		at, endpoint_text(occupant, other));
+}
+
+/* Report @peer if its node is also up at an earlier peer, and so counts twice. */
+static void check_missing_alias(struct report *r, const struct gsock_rec *peer,
+				const char *at)
+{
+	char other[ENDPOINT_TEXT_MAX];
+	const struct gsock_rec *p;
+
+	if (!is_configured(peer) || !gsock_rec_num(peer, GSOCK_A_PEER_UP))
 		return;
 
-	/* Look only at earlier peers, so that each pair is reported once. */
 	for (p = r->now->peers; p != peer; p = gsock_rec_next(p)) {
-		if (!same_num(p, peer, GSOCK_A_PEER_CONFIG_ID) ||
-		    !gsock_rec_num(p, GSOCK_A_PEER_UP))
+		if (!is_configured(p) || !gsock_rec_num(p, GSOCK_A_PEER_UP))
 			continue;
-		if (same_num(p, peer, GSOCK_A_PEER_NODE))
+		if (!same_num(p, peer, GSOCK_A_PEER_INC) ||
+		    same_num(p, peer, GSOCK_A_PEER_CONFIG_ID))
 			continue;
 
+		endpoint_text(p, other);
 		add_msg(r->problems,
-			"%s is an alias of %s, but another node: after a "
-			"restart they would count as one vote: gsockctl peer "
-			"del %s, then gsockctl peer add %s",
-			at, endpoint_text(p, other), at, at);
+			"one node replies at %s and %s, which count as two "
+			"votes: only if both addresses are its own, list them "
+			"in one line: peer add %s alias %s",
+			other, at, other, at);
 		return;
 	}
 }
@@ -500,13 +539,13 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 	endpoint_text(peer, at);
 	named_peer_text(peer, who);
 	check_move(r, peer, who);
-	check_alias(r, peer, at);
+	check_missing_alias(r, peer, at);
 	if (check_peer_version(r, peer, at))
 		return;
 
 	/* Report only the most specific cause. check_paths() reports a clamped MTU. */
 	if (dup_id)
-		report_dup_id(r, dup_id, at);
+		report_refused(r, peer, dup_id, at);
 	else if (is_this_host(r, peer))
 		add_msg(r->problems,
 			"peer %s is this host at another port than its bearer, "
