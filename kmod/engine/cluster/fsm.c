@@ -738,20 +738,29 @@ bool gpe_cluster_configured(const struct gpe_node *node,
 	return node->n_bearers || node->n_configured || cfg->expected_votes;
 }
 
-/* Return true if a one-node view has no quorum of what is expected now. */
+/* Return true if the configuration no longer permits the view of this node alone. */
 static bool gpe_singleton_outgrown(const struct gpe_node *node)
 {
+	const struct gpe_ctx *ctx = &node->ctx;
 	u32 expected = gpe_expected_votes(node);
 
-	return node->n_bearers && node->ctx.ep.n == 1 &&
-	       expected > max(node->ctx.ep.expected, 1U) &&
-	       !gpe_majority(node->ctx.cfg.votes, expected, false);
+	if (!ctx->cfg.clustered || ctx->ep.n != 1)
+		return false;
+
+	/* A node that was standalone keeps its view only as a cluster of one. */
+	if (!node->n_bearers)
+		return node->n_configured || ctx->cfg.expected_votes != 1;
+
+	/* Against half of the votes, the new nodes cannot form a cluster. */
+	return expected > max(ctx->ep.expected, 1U) &&
+	       !gpe_majority(ctx->cfg.votes, expected, true);
 }
 
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 {
 	bool first_added = !node->n_bearers && ev->count;
 	bool last_removed = node->n_bearers && !ev->count;
+	bool cluster_of_one = node->ctx.cfg.clustered && node->ctx.ep.n == 1;
 
 	/* The secure sockets of a plain node would lose their groups. */
 	if (first_added && !node->ctx.key_id && node->ctx.n_secure) {
@@ -777,7 +786,9 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
-	if (first_added)
+	if (first_added && cluster_of_one)
+		gpe_detect_restart(node);
+	else if (first_added)
 		gpe_cluster_start_joining(node);
 	else if (last_removed)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_NO_BEARER);
@@ -786,15 +797,13 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 void gpe_cluster_peers_changed(struct gpe_node *node, u32 before)
 {
 	struct gpe_election *elect = &node->cluster->elect;
-	bool was_clustered = node->ctx.cfg.clustered;
 
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
 
 	if (node->n_configured)
 		node->ctx.cfg.clustered = true;
-	if (was_clustered != node->ctx.cfg.clustered ||
-	    gpe_singleton_outgrown(node))
+	if (gpe_singleton_outgrown(node))
 		gpe_cluster_start_joining(node);
 
 	/* The peer may be deleted only to be added again, with other aliases. */
@@ -865,7 +874,7 @@ int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 	 * new votes. It starts a new epoch for the floor, and edits its votes.
 	 */
 	below_floor = !was_clustered && node->ctx.ep.epoch <= cfg->epoch_floor;
-	if (new_identity || was_clustered != node->ctx.cfg.clustered ||
+	if (new_identity || (was_clustered && !node->ctx.cfg.clustered) ||
 	    gpe_singleton_outgrown(node) || below_floor)
 		gpe_cluster_start_joining(node);
 	else if (!node->n_bearers && node->ctx.ep.n == 1)

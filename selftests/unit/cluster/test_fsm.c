@@ -113,11 +113,11 @@ static void gpe_settings_check__votes(void **state)
 	u_free(net);
 }
 
-/* A node that expects one vote is a singleton cluster, until it gets a peer. */
+/* A node that expects one vote is a singleton cluster, until its peers outnumber it. */
 static void
-gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one(void **state)
+gpe_cluster_peers_changed__two_peers_end_the_cluster_of_one(void **state)
 {
-	struct u_net *net = u_new(2);
+	struct u_net *net = u_new(3);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
 	(void)state;
@@ -128,11 +128,37 @@ gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one(void **state)
 	ev.peer.path = 1;
 	ev.peer.mtu = 1472;
 	u_event(net, 0, &ev);
+	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
+	ev.peer.path = 2;
+	u_event(net, 0, &ev);
 	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
 	u_run(net, 3000 * U_MS);
 	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);
+	u_free(net);
+}
+
+/* A standalone node keeps its view as a cluster of one, but not with the file of a pair. */
+static void gpe_cluster_config__standalone_becomes_cluster_of_one(void **state)
+{
+	struct gpe_event peer = { .type = GPE_EV_PEER_ADD, .peer.mtu = 1472 };
+	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+	struct u_net *net = u_new(2);
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 2; i++) {
+		u_start_alone(net, i);
+		ev.config.cfg = net->node[i].cfg;
+		ev.config.cfg.expected_votes = 1;
+		u_event(net, i, &ev);
+	}
+
+	bearers(net, 0, 1);
+	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
+	u_event(net, 1, &peer);
+	assert_true(u_state_is(net, 1, GPE_ST_SUSPENDED));
 	u_free(net);
 }
 
@@ -235,7 +261,9 @@ int main(void)
 		cmocka_unit_test(gpe_cluster_init__cluster_of_one_at_once),
 		cmocka_unit_test(gpe_cluster_bearers__first_and_last_one),
 		cmocka_unit_test(
-			gpe_cluster_peers_changed__first_peer_ends_the_cluster_of_one),
+			gpe_cluster_peers_changed__two_peers_end_the_cluster_of_one),
+		cmocka_unit_test(
+			gpe_cluster_config__standalone_becomes_cluster_of_one),
 		cmocka_unit_test(
 			gpe_cluster_config__another_id_is_another_node),
 		cmocka_unit_test(

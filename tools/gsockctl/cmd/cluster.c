@@ -97,6 +97,10 @@ static char *host_lines(const struct cmd *cmd)
 	fputs("bearer add " NAME_SELF "\n", f);
 	for (i = 0; i < cmd->argc; i++)
 		print_peer_line(cmd->argv[i], f);
+
+	/* Without other peers, only this setting lets the node form a cluster. */
+	if (cmd->argc == 1)
+		fputs("node set expected-votes 1\n", f);
 	return check_alloc(fclose(f) ? NULL : text);
 }
 

@@ -558,6 +558,23 @@ static int check_weight(struct apply *apply)
 	return conf_check_weight(blame(apply, "", conf->set_line), conf);
 }
 
+/* Return true if a standalone node becomes a cluster of one, and so keeps its view. */
+static bool keeps_running(const struct conf *conf)
+{
+	struct gsock_rec *node;
+	bool in_view;
+
+	if (conf->settings.attr[GSOCK_A_NODE_EXPECTED_VOTES].value != 1 ||
+	    conf_count_others(conf))
+		return false;
+	if (gsock_node_get(conf->ctx, &node))
+		return false;
+
+	in_view = gsock_rec_num(node, GSOCK_A_NODE_EPOCH);
+	gsock_rec_free(node);
+	return in_view;
+}
+
 /*
  * Configure a node that has no bearer. The bearers come last, because the first one
  * starts the search for a cluster.
@@ -579,7 +596,7 @@ static int apply_offline(struct apply *apply)
 		return ret;
 
 	/* Take the id that the own peer implies. It never changes while the node runs. */
-	if (conf_is_restore(conf) && conf->self_id)
+	if (conf_is_restore(conf) && conf->self_id && !keeps_running(conf))
 		settings_put(&conf->settings, GSOCK_A_NODE_ID, conf->self_id,
 			     0);
 	/* At a new address, the peers would not recognize a random id. */

@@ -104,7 +104,7 @@ static void check_votes_waiting(struct report *r)
 	unsigned int view = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED);
 	unsigned int present = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
 
-	if (view && own > view && !is_majority(present, own))
+	if (view && own > view && is_majority(own - present, own))
 		add_msg(r->problems,
 			"a split brain is possible: this node expects %u "
 			"votes, but the view has only %u and still expects %u, "
