@@ -426,12 +426,14 @@ def corosync_tests():
                   'build/corosync/debian/usr')
     # The stories that need only Corosync's libraries and tools, and the others.
     short, further = 'calls three two', 'tools weights tie five halves slow reboots'
+    operator = 'minority rescue replace last more_votes'
     with_clients = ('pacemaker_three', 'pacemaker_two', 'pacemaker_five', 'sbd', 'qdevice')
 
     long_tests = [
         corosync_guest('further', f'oracle.sh gsock-corosync {further}'),
         corosync_guest('chaos', 'chaos.sh'),
         corosync_guest('oracle-callbacks', f'oracle.sh corosync {short} {further}', debian=True),
+        corosync_guest('oracle-operator', f'oracle.sh corosync {operator}', debian=True),
     ]
     for prefix, stack in (('', 'gsock-corosync'), ('oracle-', 'corosync')):
         long_tests += [corosync_guest(prefix + story, f'oracle.sh {stack} {story}', debian=True)
@@ -441,6 +443,7 @@ def corosync_tests():
     return [
         corosync_guest('basic', 'basic.sh'),
         corosync_guest('callbacks', f'oracle.sh gsock-corosync {short}'),
+        corosync_guest('operator', f'oracle.sh gsock-corosync {operator}'),
         Test('corosync-config', f'selftests/corosync/conf_file.sh {daemon}', daemon),
         Test('corosync-sim', sim + ' --seeds=${SEEDS:-200} --first=${FIRST:-1}', sim),
         Test('corosync-fuzz', 'selftests/corosync/fuzz/run.sh build/corosync "$FUZZ_SECONDS"',

@@ -169,12 +169,26 @@ static void get_links(struct daemon *daemon, const struct config_node *node,
 	node_get_links(&process.node, node, status);
 }
 
-static const struct daemon_host host = {
+static bool get_peers(struct daemon *daemon,
+		      struct peer_status status[CONFIG_NODES_MAX])
+{
+	return node_get_peers(&process.node, daemon->config, status);
+}
+
+static void set_votes(struct daemon *daemon, uint32_t votes, uint32_t expected)
+{
+	node_set_votes(&process.node, votes, expected);
+	if (daemon_is_isolated(daemon))
+		node_leave_larger_view(&process.node, daemon->config);
+}
+
+static struct daemon_host host = {
 	.respond = server_respond,
 	.notify = server_notify,
 	.disconnect = server_disconnect,
 	.reload = reload,
 	.get_links = get_links,
+	.get_peers = get_peers,
 };
 
 /* ---- the event loop ---- */
@@ -226,6 +240,9 @@ static int serve(struct config *config)
 		node_stop(&process.node);
 		return EXIT_FAILURE;
 	}
+
+	if (process.node.is_derived)
+		host.set_votes = set_votes;
 
 	set_priority(config);
 	reserve_resources();

@@ -14,6 +14,7 @@
 #include "fixture.h"
 #include "service/service.h"
 
+#define KERNEL_EXPECTED_MAX 4096
 #define N_CLIENTS (2 * N_SERVICES)
 #define N_PEERS 4
 #define OWN_PORT 0
@@ -126,8 +127,23 @@ static void get_links(struct daemon *daemon, const struct config_node *node,
 	memset(status, 0, CONFIG_LINKS_MAX * sizeof(*status));
 }
 
+/* The input sets the time, and so what the second node reports. */
+static bool get_peers(struct daemon *daemon,
+		      struct peer_status status[CONFIG_NODES_MAX])
+{
+	status[1].is_up = fuzz.now % 3;
+	status[1].quorate = fuzz.now % 5 == 0;
+	status[1].expected = fuzz.now % KERNEL_EXPECTED_MAX;
+	return fuzz.now % 7;
+}
+
+static void set_votes(struct daemon *daemon, uint32_t votes, uint32_t expected)
+{
+	require(votes <= CONFIG_VOTES_MAX && expected <= KERNEL_EXPECTED_MAX);
+}
+
 static const struct daemon_host host = { respond, notify, disconnect, reload,
-					 get_links };
+					 get_links, get_peers, set_votes };
 
 /* ---- the socket ---- */
 

@@ -183,6 +183,21 @@ kill "${pid[daemon1]}"
 check 'SIGTERM ends a daemon' wait "${pid[daemon1]}"
 check 'and leaves that node configured' view_is 1 2
 
+power_off 1 2
+power_on 2 && on 2 gsockctl restore
+start_daemon 2
+wait_for 20 is_serving 2
+check 'without its quorum, the expected votes cannot be set' \
+	shows CS_ERR_NOT_SUPPORTED on 2 corosync-quorumtool -e 1
+check 'nor the votes' shows CS_ERR_NOT_SUPPORTED on 2 corosync-quorumtool -v 2 -n 2
+configure_nodes 2
+check 'nor can a reload remove a node' shows CS_ERR_INVALID_PARAM on 2 corosync-cfgtool -R
+on 2 gsockctl restore /dev/null
+sed -i 's/^peer add 10.0.0.1$/node set expected-votes 1/' /etc/gsock.conf
+on 2 gsockctl restore
+check 'until gsock.conf has removed it' on 2 corosync-cfgtool -R
+check 'which gives the quorum' wait_for 20 shows 'Quorate: +Yes' on 2 corosync-quorumtool -s
+
 cluster_down
 rm /etc/gsock.conf
 check 'the kernel log is clean' kernel_log_clean

@@ -19,10 +19,10 @@ mkdir -p /etc/corosync /var/{lib,log}
 
 # ---- corosync.conf ----
 
-# configure NODES: write the file. $totem, $quorum and $node_1 etc. are further lines of
+# configure_nodes ID...: write the file. $totem, $quorum and $node_1 etc. are further lines of
 # these sections. The default detection time is 2.2 seconds. The cluster has a key unless
 # KEYED is 0.
-configure() {
+configure_nodes() {
 	local i extra crypto=$'crypto_cipher: aes256\ncrypto_hash: sha256'
 
 	[ "${KEYED:-1}" != 0 ] || crypto=
@@ -32,7 +32,7 @@ configure() {
 			'system {' 'sched_rr: yes' '}' \
 			'logging {' 'to_stderr: yes' 'to_syslog: no' '}' \
 			'quorum {' 'provider: corosync_votequorum' "${quorum-}" '}' 'nodelist {'
-		for ((i = 1; i <= $1; i++)); do
+		for i; do
 			extra=node_$i
 			printf '%s\n' 'node {' "nodeid: $i" "name: n$i" "ring0_addr: 10.0.0.$i" \
 				"${!extra-}" '}'
@@ -40,6 +40,10 @@ configure() {
 		echo '}'
 	} >$conf
 }
+
+# configure COUNT: the same for the nodes from 1 to COUNT.
+# shellcheck disable=SC2046
+configure() { configure_nodes $(seq "$1"); }
 
 # The key is constant, because a cluster may span two guests.
 printf %02x {0..127} >/etc/corosync/authkey && chmod 400 /etc/corosync/authkey

@@ -56,7 +56,26 @@ static void disconnect(struct client *client, const char *reason)
 	((struct app *)client)->was_disconnected = true;
 }
 
+static bool get_peers(struct daemon *daemon,
+		      struct peer_status status[CONFIG_NODES_MAX])
+{
+	memcpy(status, sim.heartbeats, sizeof(sim.heartbeats));
+	return true;
+}
+
+static void set_votes(struct daemon *daemon, uint32_t votes, uint32_t expected)
+{
+	sim.heartbeats[daemon->config->self->id - 1].expected = expected;
+}
+
 static const struct daemon_host daemon_host = { respond, notify, disconnect };
+static const struct daemon_host owner_host = {
+	.respond = respond,
+	.notify = notify,
+	.disconnect = disconnect,
+	.get_peers = get_peers,
+	.set_votes = set_votes,
+};
 
 /* ---- clients ---- */
 
@@ -177,7 +196,8 @@ void start_daemon_as(struct host *host, uint32_t id, const char *totem)
 	struct ipc_number flags = { CS_TRACK_CHANGES };
 
 	host->daemon = zalloc(sizeof(*host->daemon));
-	daemon_init(host->daemon, &daemon_host, &host->ops,
+	daemon_init(host->daemon, sim.owns_nodes ? &owner_host : &daemon_host,
+		    &host->ops,
 		    fixture_config(id, sim.n, totem, sim.quorum));
 
 	host->observer = app_connect(host, SERVICE_CPG);

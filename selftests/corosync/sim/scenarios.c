@@ -358,6 +358,8 @@ static void expected_votes(void)
 
 	expect(set_expected(last, 2) == CS_ERR_NOT_SUPPORTED,
 	       "a quorum is accepted that no ring can have");
+	expect(set_expected(last, 1) == CS_ERR_NOT_SUPPORTED,
+	       "a daemon overrules the quorum of a node that it does not own");
 	recover();
 
 	/* The nodes that return learn the lower number from those with the quorum. */
@@ -380,6 +382,81 @@ static void expected_votes(void)
 		kill_daemon(&sim.hosts[i]);
 	run_idle(SETTLE_MS);
 	expect_quorum(last, false, "with two of five votes");
+}
+
+/* Start the first @n of five daemons, which hear each other but cannot form a ring. */
+static void start_minority(unsigned int n)
+{
+	cluster_init(5, 1200, "");
+	sim.owns_nodes = true;
+	for_each_host(host) cut(host, 1000 * SETTLE_MS);
+	run_idle(SETTLE_MS);
+
+	for (unsigned int i = 0; i < n; i++) {
+		start_daemon(&sim.hosts[i]);
+		sim.heartbeats[i].is_up = true;
+	}
+	run_idle(SETTLE_MS);
+}
+
+static void expect_in_kernel(struct host *host, uint32_t wanted,
+			     const char *when)
+{
+	uint32_t actual;
+
+	run_idle(SETTLE_MS);
+	actual = sim.heartbeats[host->id - 1].expected;
+	expect(actual == wanted, "the kernel of node %u expects %u votes %s",
+	       host->id, actual, when);
+}
+
+static void minority(void)
+{
+	struct host *first = &sim.hosts[0], *second = &sim.hosts[1];
+	struct ipc_votes_set majority = { .node = 1, .votes = 3 };
+	struct app *app;
+
+	start_minority(2);
+	app = app_connect(first, SERVICE_VOTEQUORUM);
+	expect(set_expected(first, 1) == CS_ERR_INVALID_PARAM,
+	       "fewer votes are expected than are alive");
+	expect(app_call(app, VOTES_REQUEST_SETVOTES, &majority,
+			sizeof(majority)) == CS_ERR_NOT_SUPPORTED,
+	       "one of two isolated nodes takes a majority of the votes");
+
+	/* What a node has missed must not give it a quorum at some later time. */
+	stall(second, first->daemon->config->detect_ms + 1000);
+	expect(set_expected(first, 2) == CS_OK,
+	       "the votes that are alive cannot be expected");
+	expect_in_kernel(first, 2, "after the command");
+	expect_in_kernel(second, 5, "although it has missed the announcement");
+
+	set_expected(first, 2);
+	expect_in_kernel(second, 2, "after an announcement");
+}
+
+/* The second node has no daemon here; the scenario writes its heartbeats. */
+static void returning(void)
+{
+	const uint32_t announces_one = 2048 + 1;
+	struct peer_status *other = &sim.heartbeats[1];
+	struct host *host = &sim.hosts[0];
+
+	start_minority(1);
+	*other = (struct peer_status){ .is_up = true,
+				       .expected = announces_one };
+	expect_in_kernel(host, 5,
+			 "after an announcement that has overlooked it");
+
+	other->quorate = true;
+	other->expected = 1;
+	expect_in_kernel(host, 2, "in order to join a single node");
+	expect_quorum(host, false, "before it has joined");
+	expect(set_expected(host, 2) == CS_ERR_TRY_AGAIN,
+	       "the votes are lowered beside a quorum");
+
+	other->is_up = false;
+	expect_in_kernel(host, 5, "after the node with the quorum has gone");
 }
 
 static cs_error_t poll_device(struct app *device, const struct ring *ring,
@@ -453,6 +530,8 @@ const struct scenario scenarios[] = {
 	{ "votes/two_node", two_node },
 	{ "votes/tie_breaker", tie_breaker },
 	{ "votes/expected", expected_votes },
+	{ "votes/minority", minority },
+	{ "votes/returning", returning },
 	{ "votes/device", device },
 	{},
 };

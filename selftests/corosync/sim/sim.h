@@ -106,6 +106,8 @@ struct app {
  * @detect_ms: the kernel's detection time
  * @quorum: further lines for that section of corosync.conf
  * @outage_ms: the time so far for which some host was cut off or stalled
+ * @owns_nodes: the daemons set the votes of their nodes. The model's quorum ignores these
+ * @heartbeats: what all daemons then hear of each node; the scenario sets the flags
  */
 struct sim {
 	int64_t now;
@@ -114,6 +116,8 @@ struct sim {
 	uint32_t detect_ms;
 	const char *quorum;
 	int64_t outage_ms;
+	bool owns_nodes;
+	struct peer_status heartbeats[HOSTS_MAX];
 };
 
 extern struct sim sim;

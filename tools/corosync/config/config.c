@@ -23,7 +23,6 @@
 
 /* The limits of the kernel's node; see gsockctl(8). */
 #define CLUSTER_NAME_MAX 63
-#define NODE_VOTES_MAX 16
 #define DETECT_MIN_MS 300
 #define DETECT_MAX_MS 60000
 
@@ -188,9 +187,9 @@ static bool finish_node(struct config *config, const struct config_host *host)
 
 	node_key(key, index, "quorum_votes");
 	node->votes = map_number(&config->map, key, 1);
-	if (node->votes > NODE_VOTES_MAX)
+	if (node->votes > CONFIG_VOTES_MAX)
 		return config_fail(config, key, "a node has at most %d votes",
-				   NODE_VOTES_MAX);
+				   CONFIG_VOTES_MAX);
 
 	for (int link = 0; link < CONFIG_LINKS_MAX; link++)
 		if (!finish_link(config, host, link))

@@ -9,6 +9,8 @@
 
 #define CONFIG_NODES_MAX 128
 #define CONFIG_LINKS_MAX 8
+/* The most votes that the kernel gives one node. */
+#define CONFIG_VOTES_MAX 16
 #define CONFIG_ERROR_SIZE 512
 
 /* An IP address as for inet_ntop(3), padded with zeros. @family is 0 if there is none. */

@@ -113,6 +113,46 @@ void node_get_links(struct node *node, const struct config_node *peer,
 	gsock_rec_free(peers);
 }
 
+/* Return a record of @peers on which the heartbeats of @node arrive, or NULL. */
+static const struct gsock_rec *find_live_link(const struct gsock_rec *peers,
+					      const struct config_node *node)
+{
+	for (int i = 0; i < CONFIG_LINKS_MAX; i++) {
+		const struct gsock_rec *link;
+
+		if (!node->links[i].family)
+			continue;
+		link = find_address(peers, &node->links[i]);
+		if (link && gsock_rec_num(link, GSOCK_A_PEER_UP))
+			return link;
+	}
+	return NULL;
+}
+
+bool node_get_peers(struct node *node, const struct config *config,
+		    struct peer_status status[CONFIG_NODES_MAX])
+{
+	struct gsock_rec *peers;
+	int err = gsock_peer_list(node->ctx, &peers);
+
+	if (err)
+		return fail(node, "list the peers", err);
+
+	for (unsigned int i = 0; i < config->n_nodes; i++) {
+		const struct gsock_rec *link =
+			find_live_link(peers, &config->nodes[i]);
+
+		if (!link)
+			continue;
+		status[i].is_up = true;
+		status[i].quorate = gsock_rec_num(link, GSOCK_A_PEER_EPOCH);
+		status[i].expected =
+			gsock_rec_num(link, GSOCK_A_PEER_EXPECTED_VOTES);
+	}
+	gsock_rec_free(peers);
+	return true;
+}
+
 /* ---- a node that /etc/gsock.conf configures ---- */
 
 static bool is_peer(const struct gsock_rec *peers,
@@ -250,9 +290,12 @@ static void write_addresses(int fd, const struct config *config,
 			config->ports[i]);
 		command = further;
 	}
-	dprintf(fd, "\n");
 }
 
+/*
+ * The votes and the peers are forced, because Corosync's rules decide which changes are
+ * permitted. New votes of a reload follow through node_set_votes(), when the ring has them.
+ */
 static void write_commands(int fd, const struct node *node,
 			   const struct config *config)
 {
@@ -263,8 +306,8 @@ static void write_commands(int fd, const struct node *node,
 	if (config->self->id <= INT32_MAX)
 		dprintf(fd, "node set id %u\n", config->self->id);
 	dprintf(fd, "node set cluster %s\n", config->cluster);
-	dprintf(fd, "node set votes %u expected-votes %u\n",
-		config->self->votes, config->node_votes);
+	dprintf(fd, "node set votes %u expected-votes %u --force\n",
+		node->votes, node->expected);
 	dprintf(fd, "node set heartbeat %u detect %u\n", heartbeat_ms,
 		config->detect_ms);
 
@@ -274,9 +317,12 @@ static void write_commands(int fd, const struct node *node,
 		dprintf(fd, "key use none\n");
 
 	write_addresses(fd, config, config->self, "bearer add", "\nbearer add");
-	for (unsigned int i = 0; i < config->n_nodes; i++)
+	dprintf(fd, "\n");
+	for (unsigned int i = 0; i < config->n_nodes; i++) {
 		write_addresses(fd, config, &config->nodes[i], "peer add",
 				" alias");
+		dprintf(fd, " --force\n");
+	}
 }
 
 /* Run `gsockctl restore` on the file @input, with its messages in the file @output. */
@@ -383,6 +429,92 @@ static bool check_unused(struct node *node, const struct config *config)
 	return !is_foreign;
 }
 
+/* ---- the votes of a derived node ---- */
+
+static int force_votes(struct node *node, uint32_t votes, uint32_t expected)
+{
+	struct gsock_settings *settings;
+	int err = gsock_settings_new(&settings);
+
+	if (err)
+		return err;
+
+	err = gsock_settings_put_num(settings, GSOCK_A_NODE_VOTES, votes);
+	if (!err)
+		err = gsock_settings_put_num(
+			settings, GSOCK_A_NODE_EXPECTED_VOTES, expected);
+	if (!err)
+		err = gsock_settings_put_num(settings, GSOCK_A_NODE_FORCE, 1);
+	if (!err)
+		err = gsock_node_set(node->ctx, settings);
+	gsock_settings_free(settings);
+	return err;
+}
+
+void node_set_votes(struct node *node, uint32_t votes, uint32_t expected)
+{
+	int err;
+
+	if (votes == node->votes && expected == node->expected)
+		return;
+
+	err = force_votes(node, votes, expected);
+	if (err) {
+		fail(node, "set the votes of the kernel's node", err);
+		return;
+	}
+	node->votes = votes;
+	node->expected = expected;
+}
+
+static bool waits_in_larger_view(struct node *node)
+{
+	struct gsock_rec *rec;
+	uint32_t decided;
+	bool quorate;
+
+	if (gsock_node_get(node->ctx, &rec))
+		return false;
+
+	decided = gsock_rec_num(rec, GSOCK_A_NODE_EXPECTED_DECIDED);
+	quorate = gsock_rec_num(rec, GSOCK_A_NODE_QUORATE);
+	gsock_rec_free(rec);
+	return !quorate && decided > node->expected;
+}
+
+/*
+ * Whatever is set, a suspended node expects the votes of its last view. It leaves that view
+ * with its last bearer, as in "Recovering" in gsockctl(8).
+ */
+void node_leave_larger_view(struct node *node, const struct config *config)
+{
+	const struct ip_address *links = config->self->links;
+	int err;
+
+	if (!waits_in_larger_view(node))
+		return;
+
+	log_notice("the kernel's node joins again, and expects %u votes",
+		   node->expected);
+
+	/* If a bearer remains, adding it fails, and is reported. */
+	for (int i = 0; i < CONFIG_LINKS_MAX; i++)
+		if (links[i].family)
+			gsock_bearer_del(node->ctx, links[i].family,
+					 links[i].bytes, config->ports[i]);
+
+	for (int i = 0; i < CONFIG_LINKS_MAX; i++) {
+		if (!links[i].family)
+			continue;
+		err = gsock_bearer_add(node->ctx, links[i].family,
+				       links[i].bytes, config->ports[i], NULL);
+		if (err)
+			log_error("cannot use link %d again: %s; repair it, "
+				  "and run corosync-cfgtool -R",
+				  i, strerror(-err));
+	}
+}
+
 /* ---- start and stop ---- */
 
 bool node_start(struct node *node, const struct config *config)
@@ -406,6 +538,8 @@ bool node_start(struct node *node, const struct config *config)
 	if (!lstat(NODE_FILE, &unused))
 		return check_node(node, config);
 
+	node->votes = config->self->votes;
+	node->expected = config->node_votes;
 	node->is_derived = check_unused(node, config) &&
 			   identify_key(node, config, true, &node->key_id) &&
 			   restore(node, config);

@@ -17,12 +17,16 @@
  * @ctx: the netlink socket
  * @is_derived: its configuration comes from corosync.conf
  * @key_id: if so, the id of the key in use, or 0
+ * @votes: if so, the votes that it was last given
+ * @expected: likewise, its expected votes
  * @detect_ms: the detection time when it was last read
  */
 struct node {
 	struct gsock_ctx *ctx;
 	bool is_derived;
 	uint32_t key_id;
+	uint32_t votes;
+	uint32_t expected;
 	uint32_t detect_ms;
 };
 
@@ -39,5 +43,13 @@ uint32_t node_detect_ms(struct node *node);
 /* Fill in the status of each link from this node to @peer. */
 void node_get_links(struct node *node, const struct config_node *peer,
 		    struct link_status status[CONFIG_LINKS_MAX]);
+/* Fill in the status of each node of @config that is up. Return false on failure. */
+bool node_get_peers(struct node *node, const struct config *config,
+		    struct peer_status status[CONFIG_NODES_MAX]);
+
+/* Set the votes of a derived node. A failure is logged, and the next call tries again. */
+void node_set_votes(struct node *node, uint32_t votes, uint32_t expected);
+/* Make a derived node without a quorum forget a view that expects more votes than it does. */
+void node_leave_larger_view(struct node *node, const struct config *config);
 
 #endif /* HOST_NODE_H */

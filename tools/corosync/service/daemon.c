@@ -398,6 +398,7 @@ void daemon_run(struct daemon *daemon, int64_t now)
 	votes_run(daemon);
 	cfg_run(daemon);
 	ring_run(&daemon->ring, now);
+	kernel_votes_run(daemon);
 }
 
 int64_t daemon_deadline(const struct daemon *daemon)
@@ -405,6 +406,7 @@ int64_t daemon_deadline(const struct daemon *daemon)
 	int64_t deadline =
 		MIN(daemon->votes.device_deadline, daemon->shutdown.deadline);
 
+	deadline = MIN(deadline, daemon->votes.update_kernel_at);
 	return MIN(deadline, daemon->ring.deadline);
 }
 

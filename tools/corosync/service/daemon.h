@@ -69,6 +69,13 @@ struct link_status {
 	uint32_t mtu;
 };
 
+/* A node whose heartbeats arrive @is_up. They tell its kernel's quorum and expected votes. */
+struct peer_status {
+	bool is_up;
+	bool quorate;
+	uint32_t expected;
+};
+
 /**
  * struct daemon_host - the I/O of the services; none of these calls back into them
  * @respond: send the response to the client's last request
@@ -77,6 +84,10 @@ struct link_status {
  * @reload: read the configuration again, and apply it to this host. Return it, or log
  *	the cause and return NULL
  * @get_links: fill in the status of each link to @node
+ * @get_peers: fill in the zeroed status of each node, in the order of the configuration.
+ *	Return false on failure
+ * @set_votes: make these the numbers of the kernel's node. The call is repeated, whether or
+ *	not they change. NULL if the daemon does not own the node; @get_peers is then unused
  */
 struct daemon_host {
 	void (*respond)(struct client *client, const struct iovec *iov, int n);
@@ -85,6 +96,10 @@ struct daemon_host {
 	struct config *(*reload)(struct daemon *daemon);
 	void (*get_links)(struct daemon *daemon, const struct config_node *node,
 			  struct link_status status[CONFIG_LINKS_MAX]);
+	bool (*get_peers)(struct daemon *daemon,
+			  struct peer_status status[CONFIG_NODES_MAX]);
+	void (*set_votes)(struct daemon *daemon, uint32_t votes,
+			  uint32_t expected);
 };
 
 /* The quorum device as one node sees it: VOTEQUORUM_INFO_QDEVICE_*, and its name or "". */
@@ -113,6 +128,8 @@ struct voter {
  * @device_deadline: when the device counts as dead
  * @device_unreported: the other nodes do not have the latest state of the device
  * @device_report_queued: a message with its state is on its way
+ * @update_kernel_at: when the kernel's node is next given its votes
+ * @announce_until: until when @expected is announced to the nodes that have no ring
  */
 struct votes {
 	struct voter voters[VOTERS_MAX];
@@ -124,6 +141,8 @@ struct votes {
 	int64_t device_deadline;
 	bool device_unreported;
 	bool device_report_queued;
+	int64_t update_kernel_at;
+	int64_t announce_until;
 };
 
 /* The @client that asks to shut down, or NULL, with its flags and the end of the wait. */
@@ -179,6 +198,12 @@ void daemon_free(struct daemon *daemon);
 /* Do what is due. Call it when the socket is ready, and by daemon_deadline(). */
 void daemon_run(struct daemon *daemon, int64_t now);
 int64_t daemon_deadline(const struct daemon *daemon);
+
+/* Return true while the daemon is in no view of the kernel, and so can reach no other. */
+static inline bool daemon_is_isolated(const struct daemon *daemon)
+{
+	return !daemon->ring.n_peers;
+}
 
 /* Leave DAEMON_RUNNING when the messages that are queued have been delivered. */
 void daemon_stop(struct daemon *daemon);

@@ -150,6 +150,8 @@ struct voter *votes_find(struct daemon *daemon, uint32_t id);
 uint32_t votes_present(const struct daemon *daemon, const struct voter *voter);
 /* Return the quorum if @expected votes were expected. */
 uint32_t votes_needed(const struct daemon *daemon, uint32_t expected);
+/* Change the expected votes of this node alone. */
+void votes_set_expected(struct daemon *daemon, uint32_t expected);
 /* Change a number in the whole ring, and then respond to @client. */
 void votes_send_expected(struct daemon *daemon, const struct client *client,
 			 uint32_t expected);
@@ -158,6 +160,14 @@ void votes_send_node_votes(struct daemon *daemon, const struct client *client,
 /* Set this node's state of the device, after a request of the device's daemon. */
 void votes_set_device(struct daemon *daemon, uint32_t flags, const char *name);
 void votes_device_polled(struct daemon *daemon, bool casts_vote);
+
+/* ---- kernel_votes.c ---- */
+
+void kernel_votes_run(struct daemon *daemon);
+/* For an isolated daemon: set the expected votes of all nodes that it hears, or refuse to. */
+cs_error_t kernel_votes_announce(struct daemon *daemon, uint32_t expected);
+/* For an isolated daemon: return CS_OK if it owns the kernel's node, and hears no other. */
+cs_error_t kernel_votes_check_alone(struct daemon *daemon);
 
 /* ---- quorum.c and votequorum.c: each tells its trackers ---- */
 

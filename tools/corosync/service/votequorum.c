@@ -145,16 +145,6 @@ static cs_error_t handle_getinfo(const struct call *call)
 	return CS_OK;
 }
 
-/* Return true if @needed votes take several nodes, but too few for the kernel's quorum. */
-static bool is_out_of_reach(const struct daemon *daemon, uint32_t needed,
-			    uint32_t present)
-{
-	bool is_suspended = daemon->ring.n_peers == 0;
-
-	return is_suspended && needed > present &&
-	       needed <= daemon->config->node_votes / 2;
-}
-
 static cs_error_t handle_setexpected(const struct call *call)
 {
 	const struct ipc_number *expected = call->request;
@@ -168,11 +158,8 @@ static cs_error_t handle_setexpected(const struct call *call)
 	if (daemon->votes.quorate && needed > present)
 		return CS_ERR_INVALID_PARAM;
 
-	if (is_out_of_reach(daemon, needed, present)) {
-		log_warning("a minority of several nodes cannot form a ring; "
-			    "see \"Lost nodes\" in gsock-corosync(8)");
-		return CS_ERR_NOT_SUPPORTED;
-	}
+	if (daemon_is_isolated(daemon))
+		return kernel_votes_announce(daemon, expected->value);
 
 	votes_send_expected(daemon, call->client, expected->value);
 	return NO_RESPONSE;
@@ -194,6 +181,13 @@ static cs_error_t handle_setvotes(const struct call *call)
 		present = present - voter->votes + request->votes;
 	if (present < votes_needed(daemon, daemon->votes.expected))
 		return CS_ERR_INVALID_PARAM;
+
+	if (daemon_is_isolated(daemon)) {
+		cs_error_t error = kernel_votes_check_alone(daemon);
+
+		if (error != CS_OK)
+			return error;
+	}
 
 	votes_send_node_votes(daemon, call->client, request->node,
 			      request->votes);

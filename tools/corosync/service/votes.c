@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * The quorum of a ring, as votequorum(5) defines it. The kernel's quorum only decides
- * which nodes can form a ring, and is never changed here.
+ * which nodes can form a ring; kernel_votes.c makes it follow this one.
  *
  * The votes of the nodes and the expected votes are the same in the whole ring. The vote
  * of the quorum device is not: each node counts it if its own device daemon casts it.
@@ -9,9 +9,6 @@
 #include <string.h>
 #include <sys/param.h>
 #include "service/service.h"
-
-/* So the sum of all votes cannot overflow. */
-#define VOTES_MAX 65535
 
 #define DEVICE_REGISTERED VOTEQUORUM_INFO_QDEVICE_REGISTERED
 #define DEVICE_ALIVE VOTEQUORUM_INFO_QDEVICE_ALIVE
@@ -145,6 +142,7 @@ static void recount(struct daemon *daemon, bool is_new_ring)
 	bool was_quorate = votes->quorate;
 	uint32_t present;
 
+	votes->update_kernel_at = daemon->now;
 	if (votes->waits_for_device)
 		return;
 
@@ -314,7 +312,7 @@ static void merge_votes(struct daemon *daemon, struct ring_change *change)
 		if (id == own_id(daemon))
 			continue;
 		voter = add_voter(daemon, id);
-		voter->votes = MIN(node_votes, VOTES_MAX);
+		voter->votes = MIN(node_votes, CONFIG_VOTES_MAX);
 		voter->device = device;
 	}
 
@@ -384,6 +382,13 @@ static bool get_change(struct daemon *daemon, uint32_t sender,
 	return false;
 }
 
+void votes_set_expected(struct daemon *daemon, uint32_t expected)
+{
+	daemon->votes.expected = expected;
+	votequorum_report_expected(daemon);
+	recount(daemon, false);
+}
+
 void votes_send_expected(struct daemon *daemon, const struct client *client,
 			 uint32_t expected)
 {
@@ -404,9 +409,7 @@ void votes_on_expected(struct daemon *daemon, uint32_t sender,
 	if (client || expected != daemon->votes.expected)
 		log_notice("node %u has set the expected votes to %u", sender,
 			   expected);
-	daemon->votes.expected = expected;
-	votequorum_report_expected(daemon);
-	recount(daemon, false);
+	votes_set_expected(daemon, expected);
 	client_complete(client, VOTES_RESPONSE_STATUS, CS_OK);
 }
 
@@ -432,7 +435,7 @@ void votes_on_node_votes(struct daemon *daemon, uint32_t sender,
 	if (message->failed || !applies)
 		return;
 
-	if (!voter || votes > VOTES_MAX) {
+	if (!voter || votes > CONFIG_VOTES_MAX) {
 		client_complete(client, VOTES_RESPONSE_STATUS,
 				CS_ERR_INVALID_PARAM);
 		return;
