@@ -39,23 +39,43 @@ verdict() {
 refuses() { check "$1" verdict 2 "/conf:$2: .*$3" "$4"; }
 
 check 'a good file is accepted silently' verdict 0 '^$' ''
-check "Totem's tuning is accepted, with a note" \
+check "Totem's tuning is accepted, with a warning" \
 	verdict 0 'conf:3: totem.window_size has no effect' '2a window_size: 300'
-check 'so is that of a link' verdict 0 'conf:5: totem.interface.1.knet_pong_count has no' \
+check 'so is that of a link' verdict 0 'conf:5: totem.interface.knet_pong_count has no' \
 	'2a interface {\nlinknumber: 1\nknet_pong_count: 1\n}'
 check "so is pcs's UUID" verdict 0 '^$' '2a cluster_uuid: 5bd1c8a0e2f64d0f9a3b7c6e1d2f4a58'
 check "and crmsh's interface" verdict 0 'ttl has no effect' \
 	'2a interface {\nringnumber: 0\nbindnetaddr: 127.0.0.0\nmcastport: 5405\nttl: 1\n}'
 check 'an unsupported feature may be switched off' verdict 0 '^$' '20a last_man_standing: 0'
+check "so may the watchdog, as in crmsh's template" verdict 0 '^$' \
+	'21a resources {\nwatchdog_device: off\n}'
+check "Kolla's secauth" verdict 0 '^$' '2a secauth: yes'
 
-refuses 'an unknown option' 3 'totem.tokn is not supported' '2a tokn: 1'
+# warns LINE OPTION SCRIPT
+warns() { check "$2 gets a warning" verdict 0 "/conf:$1: $2 has no effect" "$3"; }
+
+for line in 'tokn: 1' 'mcastport: 5405' 'vsftype: none' 'knet_compression_model: zlib' \
+	'transport: udp' 'link_mode: active'; do
+	warns 3 "totem.${line%:*}" "2a $line"
+done
+for line in 'knet_link_priority: 5' 'broadcast: yes'; do
+	warns 4 "totem.interface.${line%:*}" "2a interface {\n$line\n}"
+done
+warns 1 compatibility '1i compatibility: whitetank'
+warns 23 logging.syslog_facility '21a logging {\nsyslog_facility: local9\n}'
+# An unknown section must not replace an option of the node.
+warns 10 nodelist.node.old.ring0_addr '8a old {\nring0_addr: 198.51.100.2\n}'
+
+refuses 'an unknown option of the quorum' 21 'quorum.two_nodes is not' '20a two_nodes: 1'
+refuses 'an unknown option of uidgid' 23 'uidgid.user is not' '21a uidgid {\nuser: 7\n}'
+refuses 'an unknown cipher' 3 "'des' is not" '2a crypto_cipher: des'
 for option in last_man_standing allow_downscale expected_votes_tracking; do
 	refuses "$option" 21 "$option: '1' is not supported" "20a $option: 1"
 done
-refuses 'compression' 3 "'zlib' is not supported" '2a knet_compression_model: zlib'
-refuses 'link priorities' 4 'knet_link_priority is not' '2a interface {\nknet_link_priority: 5\n}'
-refuses 'IP multicast' 3 "'udp' is not supported" '2a transport: udp'
-refuses 'a watchdog' 23 'watchdog_device is not' '21a resources {\nwatchdog_device: /dev/w\n}'
+refuses 'SCTP' 4 "'sctp' is not" '2a interface {\nknet_transport: sctp\n}'
+refuses 'a watchdog' 23 "'/dev/w' is not" '21a resources {\nwatchdog_device: /dev/w\n}'
+refuses 'a reboot under load' 25 "'reboot' is not" \
+	'21a resources {\nsystem {\nload_15min {\nrecovery: reboot\n}\n}\n}'
 refuses 'another provider' 20 'corosync_ykd' 's/_votequorum/_ykd/'
 refuses 'two_node with three nodes' 21 'there are 3 nodes' '20a two_node: 1'
 refuses 'a tie breaker with three nodes' 21 'only for two nodes' '20a auto_tie_breaker: 1'

@@ -50,6 +50,9 @@ struct config *config_new(const char *file)
 
 void config_free(struct config *config)
 {
+	for (size_t i = 0; i < config->warnings.n; i++)
+		free(config->warnings.items[i]);
+	free(config->warnings.items);
 	map_free(&config->map);
 	free(config);
 }
@@ -117,9 +120,9 @@ static const char *link_key(char key[MAP_KEY_SIZE], unsigned int index,
 static bool resolve(const struct config *config, const struct config_host *host,
 		    const char *name, struct ip_address *address)
 {
-	bool is_udpu = option_is(config, "totem.transport", "knet", "udpu");
+	bool is_knet = option_is(config, "totem.transport", "knet", "knet");
 	const char *version = map_string(&config->map, "totem.ip_version",
-					 is_udpu ? "ipv4" : "ipv6-4");
+					 is_knet ? "ipv6-4" : "ipv4");
 	bool prefers_ipv4 = has_prefix(version, "ipv4");
 	bool permits_both = strchr(version, '-');
 
@@ -450,12 +453,13 @@ static int log_facility(const struct config *config)
 	static const int local[] = { LOG_LOCAL0, LOG_LOCAL1, LOG_LOCAL2,
 				     LOG_LOCAL3, LOG_LOCAL4, LOG_LOCAL5,
 				     LOG_LOCAL6, LOG_LOCAL7 };
-	const char *name =
-		map_string(&config->map, "logging.syslog_facility", "daemon");
+	char name[sizeof("local0")];
 
-	/* The table of the options has checked the digit. */
-	if (has_prefix(name, "local"))
-		return local[name[strlen("local")] - '0'];
+	for (size_t i = 0; i < ARRAY_SIZE(local); i++) {
+		snprintf(name, sizeof(name), "local%zu", i);
+		if (option_is(config, "logging.syslog_facility", "", name))
+			return local[i];
+	}
 	return LOG_DAEMON;
 }
 

@@ -60,6 +60,7 @@ struct config_device {
  * struct config - a configuration; the strings point into @map
  * @map: all options under their keys of cmap_keys(7)
  * @n_node_sections: sections "node" that were read
+ * @warnings: a string for each line that is ignored, in the order of the file
  * @error: after a failure, the cause, which begins with the file and the line
  * @file: the name of the main file
  * @cluster: the name of the cluster, 1 to 63 printable characters
@@ -85,6 +86,7 @@ struct config_device {
 struct config {
 	struct map map;
 	unsigned int n_node_sections;
+	struct table warnings;
 	char error[CONFIG_ERROR_SIZE];
 	const char *file;
 

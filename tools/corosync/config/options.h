@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* The options of corosync.conf(5) that are accepted. Any other one is an error. */
+/* The options of corosync.conf(5), and which of their values are supported. */
 #ifndef CONFIG_OPTIONS_H
 #define CONFIG_OPTIONS_H
 
@@ -10,16 +10,16 @@
  * @path: a pattern of fnmatch(3) for the names of its sections and its own
  * @type: the CMAP_VALUETYPE_* that Corosync gives it
  * @values: the values that are supported, separated by blanks; NULL for all
- * @ignored: it tunes a mechanism of Corosync that does not exist here
+ * @may_ignore: any other value gets a warning, and is no error
  */
 struct option_type {
 	const char *path;
 	int type;
 	const char *values;
-	bool ignored;
+	bool may_ignore;
 };
 
-/* Return the option with @path, such as "nodelist.node.nodeid", or NULL. */
+/* Return the option with @path, such as "nodelist.node.nodeid". Every path has one. */
 const struct option_type *option_find(const char *path);
 bool option_supports(const struct option_type *option, const char *value);
 

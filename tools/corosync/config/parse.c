@@ -29,7 +29,7 @@
  * @name: the last part of @path
  * @value: the value
  * @line: its number
- * @section_line: the number of the line that opens its innermost section
+ * @section_line: the number of the line that opens its innermost section, or 0
  * @node: in a section "node", the index of that
  */
 struct setting {
@@ -132,8 +132,6 @@ static bool add_setting(struct parser *parser, const char *name,
 
 	if (!check_name(parser, name))
 		return false;
-	if (!parser->depth)
-		return fail(parser, "%s is outside any section", name);
 	if (parser->settings.n == SETTINGS_MAX)
 		return fail(parser, "the file has too many options");
 
@@ -141,7 +139,9 @@ static bool add_setting(struct parser *parser, const char *name,
 	setting->name = strcpy(stpcpy(setting->path, parser->path), name);
 	strcpy(setting->value, value);
 	setting->line = parser->line;
-	setting->section_line = parser->sections[parser->depth - 1].line;
+	if (parser->depth)
+		setting->section_line =
+			parser->sections[parser->depth - 1].line;
 	setting->node = parser->config->n_node_sections - 1;
 	table_insert(&parser->settings, parser->settings.n, setting);
 	return true;
@@ -233,16 +233,16 @@ static void make_key(const struct parser *parser, const struct setting *setting,
 
 	if (has_prefix(setting->path, NODE_SECTION ".")) {
 		snprintf(key, size, NODE_SECTION ".%u.%s", setting->node,
-			 setting->name);
+			 setting->path + strlen(NODE_SECTION "."));
 	} else if (has_prefix(setting->path, LINK_SECTION ".")) {
 		index = sibling(parser, setting, "ringnumber", "0");
 		index = sibling(parser, setting, "linknumber", index);
 		snprintf(key, size, LINK_SECTION ".%s.%s", index,
-			 setting->name);
+			 setting->path + strlen(LINK_SECTION "."));
 	} else if (has_prefix(setting->path, LOGGER_SECTION ".")) {
 		index = sibling(parser, setting, "subsys", "");
 		snprintf(key, size, LOGGER_SECTION ".%s.%s", index,
-			 setting->name);
+			 setting->path + strlen(LOGGER_SECTION "."));
 	} else {
 		snprintf(key, size, "%s", setting->path);
 	}
@@ -303,19 +303,37 @@ static bool store_value(struct parser *parser, const struct setting *setting,
 	return true;
 }
 
+/* Warn of a @setting that is not supported, or fail if @option must not be ignored. */
+static bool ignore_setting(struct parser *parser, const struct setting *setting,
+			   const struct option_type *option)
+{
+	struct table *warnings = &parser->config->warnings;
+	char *warning;
+
+	if (!option->may_ignore && *option->values)
+		return fail(parser, "%s: '%s' is not supported, only: %s",
+			    setting->path, setting->value, option->values);
+	if (!option->may_ignore)
+		return fail(parser,
+			    "%s is not supported; see gsock-corosync(8)",
+			    setting->path);
+
+	warning = zalloc(CONFIG_ERROR_SIZE);
+	snprintf(warning, CONFIG_ERROR_SIZE, "%s:%d: %s has no effect",
+		 parser->file, setting->line, setting->path);
+	table_insert(warnings, warnings->n, warning);
+	return true;
+}
+
 static bool store_setting(struct parser *parser, const struct setting *setting)
 {
 	const struct option_type *option = option_find(setting->path);
 	bool is_main_file = !strcmp(parser->file, parser->config->file);
 
 	parser->line = setting->line;
-	if (!option)
-		return fail(parser,
-			    "%s is not supported; see gsock-corosync(8)",
-			    setting->path);
-	if (!option_supports(option, setting->value))
-		return fail(parser, "%s: '%s' is not supported, only: %s",
-			    setting->path, setting->value, option->values);
+	if (!option_supports(option, setting->value) &&
+	    !ignore_setting(parser, setting, option))
+		return false;
 
 	if (has_prefix(setting->path, "uidgid."))
 		return store_account(parser, setting);
@@ -345,20 +363,6 @@ bool config_parse(struct config *config, const struct config_host *host,
 
 void config_log_ignored(const struct config *config)
 {
-	for (size_t i = 0; i < config->map.entries.n; i++) {
-		const struct map_entry *entry = config->map.entries.items[i];
-		const struct option_type *option;
-		char path[2 * MAP_KEY_SIZE];
-
-		if (has_prefix(entry->key, LINK_SECTION "."))
-			snprintf(path, sizeof(path), LINK_SECTION "%s",
-				 strrchr(entry->key, '.'));
-		else
-			snprintf(path, sizeof(path), "%s", entry->key);
-
-		option = option_find(path);
-		if (option && option->ignored)
-			log_info("%s:%d: %s has no effect", config->file,
-				 entry->line, entry->key);
-	}
+	for (size_t i = 0; i < config->warnings.n; i++)
+		log_warning("%s", (const char *)config->warnings.items[i]);
 }
