@@ -83,9 +83,9 @@ static int gpe_step_consult(struct gpe_node *node, struct gpe_key_step *step)
 	if (gpe_paths_count(node, &step->awaited) || !gpe_set_empty(missing))
 		return -EAGAIN;
 
-	if (step->op == GPE_KEY_ADD)
-		if (in_view && gpe_votes(ep, gpe_all(ep)) < ep->expected)
-			return -EHOSTDOWN;
+	/* The keys of absent nodes are unknown. */
+	if (in_view && gpe_votes(ep, gpe_all(ep)) < ep->expected)
+		return -EHOSTDOWN;
 	return 0;
 }
 
@@ -137,12 +137,13 @@ static int gpe_key_mode_change(struct gpe_node *node, u32 id)
 	ctx->key_id = id;
 	return 0;
 }
+
 /* Add the key @id to @set, or delete it. Return false if the set is full. */
 static bool gpe_keyset_change(struct gpe_keyset *set, u32 id, bool add)
 {
 	u32 slot;
 
-	/* The key none takes no slot. */
+	/* A free slot holds 0. */
 	slot = gpe_keyset_find(set, add ? 0 : id);
 	if (slot >= GPE_KEYS_MAX)
 		return false;

@@ -56,7 +56,6 @@ static struct u_net *sealed_cluster(u32 n)
 	for (i = 0; i < n; i++)
 		set_bearers(net, i, 1);
 	u_wait(net, u_one_view(net, (1 << n) - 1), 5000);
-	u_run(net, 2000 * U_MS);
 	return net;
 }
 
