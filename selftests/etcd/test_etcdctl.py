@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0
 """etcd's own command prints the same for the gateway as for etcd."""
+import os
 import re
 import shlex
 import subprocess
@@ -136,6 +137,27 @@ def test_migration():
         with Etcd() as etcd, Gateway('--cert', tls / 'host.crt', '--key', tls / 'host.key',
                                      '--client-ca', tls / 'ca.crt', '--allow', 'patroni') as gateway:
             migrate(etcd, gateway, tls)
+
+
+def test_migration_sizes():
+    """the guide's check before a migration prints exactly the keys that the gateway refuses"""
+    def too_large():
+        command = re.search(r'# etcdctl (.*\| jq (.+\n)+)', GUIDE.read_text())[1]
+        command = f'{ETCDCTL} {command}'.replace('old1:2379', etcd.endpoint)
+        return subprocess.check_output(['bash', '-o', 'pipefail', '-c', command],
+                                       env={'PATH': os.environ['PATH']}).split()
+
+    sizes = {b'empty': 0, b'f' * 1024: 1_000_000, b'k' * 1025: 1, b'large': 1_000_001,
+             b'mebibyte': 1 << 20}
+    with Etcd() as etcd, Gateway() as gateway:
+        expect(too_large(), [])
+        refused = []
+        for key, size in sizes.items():
+            Grpc(etcd).call('Put', key=key, value=b'\xff' * size)
+            if 'code' in Grpc(gateway).call('Put', key=key, value=b'\xff' * size):
+                refused.append(key)
+        expect(len(refused), 3)
+        expect(too_large(), refused)
 
 
 run_tests(globals())

@@ -133,6 +133,7 @@ requirements() {
 			libbpf-dev		library libbpf
 			zlib1g-dev		library zlib
 			python3-docutils	python docutils
+			jq			program jq
 			python3-grpcio		python grpc
 			python3-jsonschema	python jsonschema
 			python3-nacl		python nacl
