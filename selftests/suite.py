@@ -360,7 +360,7 @@ def etcd_tests():
         Test('etcd/fuzz', 'selftests/etcd/fuzz.py', f'build/etcd-test/fuzz {etcd}'),
     ] + [
         Test(f'etcd/{path.stem.removeprefix("test_")}', str(path),
-             f'build/etcd-test/gsock-etcd {etcd}')
+             f'build/etcd-test/gsock-etcd {etcd} build/prometheus/promtool')
         for path in sorted(Path('selftests/etcd').glob('test_*.py'))
     ]
 

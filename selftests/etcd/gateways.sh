@@ -82,8 +82,15 @@ start_watch() {
 }
 check 'etcdctl watches, and each gateway lists all three' start_watch || finish
 
+quota_metric() {
+	on 1 gsock store quota conf 64M &&
+		wait_for 20 shows 'quota_backend_bytes 67108864' http 1 /metrics
+}
+check 'the metrics have the quota of the store' quota_metric
+
 no_quorum() {
 	isolate 1 && wait_for 20 shows 'no quorum' http 1 /health &&
+		shows 'etcd_server_has_leader 0' http 1 /metrics &&
 		shows 'no leader' put 1 /n/refused && wait_for 20 serving 2 2 3 && write 2
 }
 check 'a gateway without a quorum refuses requests, and the others serve' no_quorum || finish

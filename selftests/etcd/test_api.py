@@ -62,7 +62,6 @@ def test_all_methods():
                 assert message.startswith('etcdserver: ') or \
                     any(remedy in message for remedy in remedies), (name, message)
         expect(Json(gateway).request('GET', '/v2/keys/a')['status'], 501)
-        assert 'gsock store metrics' in Json(gateway).request('GET', '/metrics')['message']
         assert 'base64' in Json(gateway).request('POST', '/v3/kv/range', '{"key":"a.b"}')['message']
         expect(Json(gateway).request('POST', '/v3/lock/lock', '{}')['code'], 12)
 

@@ -38,9 +38,6 @@ REFUSAL(no_lock_service, UNIMPLEMENTED,
 	"the locks of your client library, or 'gsock lock'");
 REFUSAL(no_v2, UNIMPLEMENTED,
 	"gsock-etcd: the v2 API is not supported: use v3, or 'gsock kv'");
-REFUSAL(no_metrics, NOT_FOUND,
-	"gsock-etcd: the gateway has no metrics: use /health, or 'gsock store "
-	"metrics' for a store of a cluster");
 REFUSAL(unknown_method, UNIMPLEMENTED, "gsock-etcd: unknown method");
 REFUSAL(unknown_path, NOT_FOUND, "Not Found");
 
@@ -98,6 +95,13 @@ static const struct route routes[] = {
 	{ "/v3electionpb.Election/", "election/", NULL, &no_lock_service },
 };
 
+void methods_for_each(method_fn *fn, void *arg)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(routes); i++)
+		if (routes[i].grpc && routes[i].method)
+			fn(arg, routes[i].grpc, routes[i].method);
+}
+
 /* Return what follows @prefix in @text, or NULL if @text does not begin with it. */
 static const char *after_prefix(const char *text, const char *prefix)
 {
@@ -153,8 +157,6 @@ const struct method *method_for_json(const char *path,
 
 	if (after_prefix(path, "/v2/"))
 		*error = &no_v2;
-	else if (!strcmp(path, "/metrics"))
-		*error = &no_metrics;
 	else
 		*error = &unknown_path;
 	return NULL;

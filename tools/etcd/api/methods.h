@@ -16,4 +16,9 @@ const struct method *method_for_grpc(const char *path,
 const struct method *method_for_json(const char *path,
 				     const struct status **error);
 
+typedef void method_fn(void *arg, const char *path,
+		       const struct method *method);
+/* Call @fn for each method that is implemented, with its gRPC path. */
+void methods_for_each(method_fn *fn, void *arg);
+
 #endif /* ETCD_METHODS_H */

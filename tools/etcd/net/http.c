@@ -6,10 +6,12 @@
  */
 #include <sys/param.h>
 #include "api/methods.h"
+#include "api/metrics.h"
 #include "backend/health.h"
 #include "net/conn.h"
 #include "net/http_request.h"
 #include "rpc/json.h"
+#include "rpc/stats.h"
 
 /* The time from the first byte of a request to the last. */
 #define REQUEST_TIMEOUT_S 30
@@ -29,12 +31,14 @@ static const struct http_status http_unavailable = { 503,
  * @request: the current request
  * @rpc: its call, once it is complete
  * @is_stream: the method streams
+ * @is_metrics: the response is text for Prometheus, instead of JSON
  * @head_sent: the head of the response is in the output
  */
 struct exchange {
 	struct http_request *request;
 	struct rpc *rpc;
 	bool is_stream;
+	bool is_metrics;
 	bool head_sent;
 };
 
@@ -72,7 +76,9 @@ static void send_head(struct conn *conn, struct http_status status, size_t len)
 	struct buffer *out = &conn->output;
 
 	buffer_printf(out, "HTTP/1.1 %d %s\r\n", status.code, status.text);
-	buffer_puts(out, "Content-Type: application/json\r\n");
+	buffer_printf(out, "Content-Type: %s\r\n",
+		      x->is_metrics ? METRICS_CONTENT_TYPE :
+				      "application/json");
 	if (len != CHUNKED)
 		buffer_printf(out, "Content-Length: %zu\r\n", len);
 	else if (!x->request->is_1_0)
@@ -238,6 +244,24 @@ static void respond_health(struct conn *conn, bool healthy)
 	respond(conn, healthy ? http_ok : http_unavailable, &body);
 }
 
+/* A gateway that cannot serve must still report that, so it does not ask the store. */
+static void respond_metrics(struct conn *conn)
+{
+	static const uint8_t empty_request[MESSAGE_PREFIX_BYTES];
+	struct buffer body = { .account = &conn->client.account };
+	struct exchange *x = conn->state;
+
+	x->is_metrics = true;
+	if (health_state() != HEALTH_SERVING || x->request->is_head) {
+		metrics_put_gateway(&body);
+		respond(conn, http_ok, &body);
+		return;
+	}
+
+	x->rpc = rpc_new(&conn->client, &metrics_method, &rpc_protocol, x);
+	rpc_add_input(x->rpc, empty_request, sizeof(empty_request));
+}
+
 /* Return why the request cannot become a call, or NULL and its *@method. */
 static const struct status *find_method(const struct http_request *request,
 					const struct method **method)
@@ -265,6 +289,8 @@ static void start_call(struct conn *conn)
 
 	error = find_method(x->request, &method);
 	if (error) {
+		stats_of(method)->started++;
+		stats_of(method)->handled[error->code]++;
 		respond_error(conn, error);
 		return;
 	}
@@ -292,6 +318,8 @@ static void dispatch(struct conn *conn, const struct http_request *request)
 		respond_health(conn, health_state() == HEALTH_SERVING);
 	else if (gets(request, "/livez"))
 		respond_health(conn, true);
+	else if (gets(request, "/metrics"))
+		respond_metrics(conn);
 	else
 		start_call(conn);
 }

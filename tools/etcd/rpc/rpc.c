@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 #include "port/wire.h"
 #include "rpc/rpc.h"
+#include "rpc/stats.h"
 
 /* A stream with this much unsent output is congested. */
 #define OUTPUT_HIGH_BYTES (1 << 20)
@@ -39,6 +40,7 @@ static const struct status *decode_request(struct rpc *rpc)
 		return NULL;
 	}
 
+	traffic_stats.received += len;
 	error = protobuf_decode(&rpc->arena, rpc->method->request, input.data,
 				len, &rpc->request);
 	buffer_consume(&rpc->input, MESSAGE_PREFIX_BYTES + len);
@@ -99,10 +101,13 @@ static void announce_output(struct rpc *rpc)
 
 void rpc_send(struct rpc *rpc, const void *response)
 {
+	size_t before = rpc->output.len;
+
 	if (rpc->finished)
 		return;
 
 	rpc->protocol->encode(rpc, response);
+	traffic_stats.sent += rpc->output.len - before;
 	announce_output(rpc);
 }
 
@@ -118,6 +123,7 @@ void rpc_finish(struct rpc *rpc, const struct status *error)
 					  strlen(error->text) + 1);
 		strcpy(rpc->text, error->text);
 	}
+	stats_of(rpc->method)->handled[rpc->code]++;
 
 	announce_output(rpc);
 	rpc_wake(rpc);
@@ -156,6 +162,7 @@ struct rpc *rpc_new(struct client *client, const struct method *method,
 	rpc->arena.account = account;
 	rpc->output.account = account;
 
+	stats_of(method)->started++;
 	rpc->method = method;
 	if (method)
 		rpc->state = account_alloc(account, method->state_size);
@@ -181,6 +188,9 @@ void rpc_free(struct rpc *rpc)
 {
 	if (!rpc)
 		return;
+
+	if (!rpc->finished)
+		stats_of(rpc->method)->handled[CODE_CANCELED]++;
 
 	release(rpc);
 	if (rpc->runnable)

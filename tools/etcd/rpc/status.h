@@ -6,6 +6,7 @@
 /* The status codes of gRPC that the gateway uses. */
 enum status_code {
 	CODE_OK = 0,
+	CODE_CANCELED = 1, /* only counted: the client has left */
 	CODE_INVALID_ARGUMENT = 3,
 	CODE_NOT_FOUND = 5,
 	CODE_PERMISSION_DENIED = 7,
@@ -15,6 +16,7 @@ enum status_code {
 	CODE_UNIMPLEMENTED = 12,
 	CODE_INTERNAL = 13,
 	CODE_UNAVAILABLE = 14,
+	CODE_COUNT
 };
 
 /* The bytes in the text of a status, with the null byte. A longer one is cut short. */
