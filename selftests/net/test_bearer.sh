@@ -374,7 +374,7 @@ test_black_hole() {
 	check "IPv$1: all messages arrive when a switch port drops large datagrams" \
 		under_traffic 8000 ip link set v2 mtu 1300
 	check "IPv$1: the node behind that port clamps its path MTU" wait_for 10 pmtu_clamped
-	check "IPv$1: its status names the remedy" prints 'path MTU clamped: .* same MTU' 2 status
+	check "IPv$1: its status says so" prints 'path MTU clamped: .* which sizes pass' 2 status
 	check "IPv$1: messages of all sizes arrive with the clamped path MTU" \
 		exchange 64 1000  1048576 4
 	check "IPv$1: the host's routes have not changed" routes_untouched "$1"

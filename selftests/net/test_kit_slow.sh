@@ -109,9 +109,9 @@ check_timing '... and status names the disk' \
 check '... until it is fast again' recovers
 
 check_timing 'a slow link goes unnoticed' unnoticed slow_link "$follower" delay 100ms
-check_timing '... and is named' wait_for 20 named "$follower" link '.* takes 1[0-9][0-9] ms'
+check_timing '... and is named' wait_for 20 named "$follower" unknown '.* takes 1[0-9][0-9] ms'
 check_timing '... also on its own host' \
-	wait_for 20 shows "r$follower has been slow .* link" on "$follower" gsock store status conf
+	wait_for 20 shows "r$follower has been slow .* unknown" on "$follower" gsock store status conf
 check '... until it is fast again' recovers
 
 check_timing 'a slow processor goes unnoticed' unnoticed slow_processor "${pid[replica$follower]}"

@@ -197,6 +197,8 @@ read_only() {
 }
 reports() { wait_for 30 gives "$2" "$3" on "$1" gsockctl status; }
 force='.*epoch-limit 0'
+# Only the host with the fault knows of it. The others refer to it, and do not guess.
+refers() { reports "$1" "$2" "$3.* on each other node" && ! on "$1" gsockctl status | grep epoch-limit; }
 
 on 1 systemctl stop gsock-epoch
 check 'status reports that nothing stores epochs' reports 1 1 'gsock-epoch.service is not running'
@@ -208,12 +210,13 @@ for i in 1 2 3; do dns $i "${all[@]}"; done
 power_on 1 && on 1 systemctl boot
 power_on 2 && read_only 2 && on 2 systemctl boot
 check 'a host with a read-only disk says so' reports 2 2 "has not stored the latest epoch$force"
-check 'the host that waits for it names that cause' reports 1 2 "waiting for another one to store$force"
+check 'the host that waits for it refers to the others' refers 1 2 'waits for a view'
 power_on 3 && on 3 systemctl boot
 check 'two working disks form a cluster' wait_for 40 all_in_view 3 1 2 3
 reboot 3 && on 3 systemctl boot
-check 'the view says why a rebooted host stays out' reports 1 1 "db3 .* have stored its epoch$force"
-check 'so does that host' reports 3 2 "waiting for another one to store$force"
+check 'the view says that a rebooted host stays out' refers 1 1 'db3 .* not in the view'
+check 'so does that host' refers 3 2 'waits for a view'
+check 'the host with the read-only disk has the remedy' reports 2 1 "not stored the latest epoch$force"
 on 2 gsockctl node set epoch-limit 0
 check 'the advised command admits it' wait_for 60 healthy 1 2 3
 

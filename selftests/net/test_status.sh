@@ -154,8 +154,8 @@ wait_for 20 all_in_view 2 1 2
 link_heal 3
 check 'a flapping node is reported with its remaining hold-off' \
 	await_status 1 1 '^  node n3 is flapping: it will be readmitted in [0-9]+ s$'
-check 'the flapping node itself mentions flap damping' \
-	await_status 3 2 'note: flap damping may delay .* by up to 30 s'
+check 'the flapping node itself refers to the others' \
+	await_status 3 2 'note: this node reaches a quorum, and waits'
 check 'the flapping node is readmitted after its hold-off' await_status 1 0 '^healthy: 3 of 3'
 
 # ---- a slow consumer ----

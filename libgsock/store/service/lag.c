@@ -4,8 +4,8 @@
  * the delay of this replica's timer.
  *
  * failover.c finds the slow replicas. To tell why one is slow, each replica observes its own
- * process, and adds a report to its probes and echoes. What the report does not explain
- * is put down to the link.
+ * process, and adds a report to its probes and echoes. A report can be older than the
+ * delay, so what it does not explain need not be caused by the link.
  *
  * A replica also probes those clients that must be reading their sockets: the ones that
  * poll, and the ones for which replies pile up. A probe queues behind the replies, so its
@@ -331,7 +331,7 @@ static const char *slow_cause(const struct verdict *v)
 		return "disk";
 	if (2 * v->report.late_ms > v->round_trip_ms)
 		return "process";
-	return "link";
+	return "unknown";
 }
 
 void lag_put_replica(struct rsm *r, const struct peer *p)

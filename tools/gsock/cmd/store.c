@@ -431,7 +431,8 @@ static void print_cause(struct json_object *replica)
 		       "or link hangs",
 		       response_ms);
 	else
-		printf("a response over its link takes %s ms", response_ms);
+		printf("a response takes %s ms, and the cause is unknown",
+		       response_ms);
 }
 
 /* Return for how many seconds a replica or client has been slow, rounded up. */

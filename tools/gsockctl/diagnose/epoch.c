@@ -18,18 +18,6 @@
 /* The largest random offset that the kernel adds to an epoch. */
 #define EPOCH_SPREAD (1 << 24)
 
-bool admission_may_await_disks(const struct report *r)
-{
-	if (!node_num(r, GSOCK_A_NODE_EPOCH_LIMIT))
-		return false;
-	if (!node_num(r, GSOCK_A_NODE_QUORATE))
-		return false;
-
-	/* This node has heard of an epoch above that of its view. */
-	return node_num(r, GSOCK_A_NODE_MAX_EPOCH) >
-	       node_num(r, GSOCK_A_NODE_EPOCH);
-}
-
 static void check_epoch_file(struct report *r)
 {
 	uint64_t stored;
@@ -83,8 +71,4 @@ void check_stored_epoch(struct report *r)
 	else if (epoch_tracker_is_absent())
 		report_not_storing(r, "gsock-epoch.service is not running, so "
 				      "this node stores no epochs");
-	else if (r->joining)
-		add_msg(r->notes,
-			"this node may be waiting for another one to store "
-			"the next epoch: " OTHER_DISK_TEXT);
 }

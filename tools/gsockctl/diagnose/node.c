@@ -647,7 +647,7 @@ void check_joining(struct report *r)
 	check_other_view(r);
 	r->joining = reaches_quorum(r);
 	if (r->joining && reaches_others)
-		add_msg(r->notes, "flap damping may delay this node's "
-				  "admission by up to 30 s: gsockctl status on "
-				  "another node shows the remaining time");
+		add_msg(r->notes,
+			"this node reaches a quorum, and waits for a view: if "
+			"that lasts, see gsockctl status on each other node");
 }

@@ -19,7 +19,6 @@
 #include <stdio.h>
 #include <string.h>
 #include "diagnose/peer.h"
-#include "diagnose/epoch.h"
 #include "lookup.h"
 #include "resolve.h"
 #include "runstate.h"
@@ -348,20 +347,12 @@ static void check_not_in_view(struct report *r, const struct gsock_rec *peer,
 			"node %s at %s is not admitted: with it, the view "
 			"would have no majority of the votes that it expects",
 			name, at);
-	} else if (admission_may_await_disks(r)) {
-		add_msg(r->problems,
-			"node %s at %s is up, but not in the view. Unless it "
-			"is "
-			"flapping or misconfigured, it waits until nodes with "
-			"half of the expected votes have stored its "
-			"epoch: " OTHER_DISK_TEXT,
-			name, at);
 	} else if (damped) {
 		report_flapping(r, peer, name);
 	} else {
 		add_msg(r->problems,
 			"node %s at %s is up, but not in the view: see "
-			"gsockctl status there",
+			"gsockctl status there, and on each other node",
 			name, at);
 	}
 }
@@ -594,8 +585,13 @@ static bool list_peers(const struct report *r, peer_test *test, char *buf)
 	return n > 0;
 }
 
+/* A path that also loses small probes is reported as lossy, whatever its MTU is. */
 static bool is_clamped(const struct gsock_rec *peer)
 {
+	char loss[REASON_TEXT_MAX];
+
+	if (*loss_text(peer, loss))
+		return false;
 	return gsock_rec_num(peer, GSOCK_A_PEER_REASON) ==
 	       GSOCK_PEER_REASON_PMTU_CLAMPED;
 }
@@ -627,8 +623,9 @@ static void check_paths(struct report *r)
 			list);
 	if (list_peers(r, is_clamped, list))
 		add_msg(r->problems,
-			"path MTU clamped: large datagrams to %s are lost: "
-			"give the hosts and the switch ports the same MTU",
+			"path MTU clamped: large datagrams to %s were lost, "
+			"so this node sends smaller ones: ping -M do -s SIZE "
+			"shows which sizes pass",
 			list);
 
 	/* With slow heartbeats, announcements are rare even if multicast works. */
