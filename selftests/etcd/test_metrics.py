@@ -40,8 +40,10 @@ def test_like_etcd():
 
         ours, theirs = samples(gateway), samples(etcd)
         for name, value in ours.items():
-            if not re.search('size|quota|memory|sent', name):
+            if '_bytes' not in name:
                 expect((name, value), (name, theirs[name]))
+        # The two servers encode the calls in JSON differently.
+        assert 10_000 < ours['etcd_network_client_grpc_received_bytes_total'] < 10_100
         assert 10_000 < ours['etcd_network_client_grpc_sent_bytes_total'] < 15_000
 
 
@@ -57,6 +59,8 @@ def test_gauges():
         status, ours = client.call('Status'), samples(gateway)
         assert ours['etcd_mvcc_db_total_size_in_bytes'] == status['dbSize'] >= 100_000
         expect(ours['etcd_debugging_mvcc_current_revision'], revision_of(status))
+        # Beside the value, Put has the key, two tags and four bytes of lengths.
+        expect(ours['etcd_network_client_grpc_received_bytes_total'], 100_007)
         kib = re.search(r'VmRSS:\s*(\d+)', Path(f'/proc/{gateway.process.pid}/status').read_text())
         assert 0.5 < ours['process_resident_memory_bytes'] / 1024 / int(kib[1]) < 2
 
