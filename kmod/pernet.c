@@ -34,7 +34,6 @@
 #include "member/wake.h"
 #include "node/alloc.h"
 #include "node/debugfs.h"
-#include "node/host.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "pernet.h"
@@ -263,7 +262,6 @@ static int __net_init gsk_net_init(struct net *net)
 	INIT_WORK(&gn->sysfs.work, gsk_net_sysfs_work);
 	gsk_run_timer_init(gn);
 	gsk_signals_init(gn);
-	gsk_host_net_init(gn);
 	return gsk_sysctl_init(gn);
 }
 
@@ -313,13 +311,9 @@ int gsk_pernet_init(void)
 		return -ENOMEM;
 
 	err = register_pernet_device(&gsk_net_ops);
-	if (err) {
+	if (err)
 		destroy_workqueue(gsk_wq);
-		return err;
-	}
-
-	gsk_host_init();
-	return 0;
+	return err;
 }
 
 void gsk_pernet_exit(void)

@@ -52,7 +52,7 @@ PARALLEL = {'VMICOUNT': '', 'VMSMP': '2'}
 # A user may have a quarter of the memory, and 4,096 members need that much.
 STALL = {**COUNTED, 'VMICOUNT': '0', 'VMAPPEND': 'preempt=full', 'VMMEM': '3G'}
 # A guest that plays a host of a cluster, on which someone has built this tree.
-REAL_HOST = {**COUNTED, 'VMPARAM': 'standalone=0', 'VMUNLOAD': '0',
+REAL_HOST = {**COUNTED, 'VMSTANDALONE': '0', 'VMUNLOAD': '0',
              'VMFILES': '/usr/bin/make /usr/bin/timeout selftests/Makefile '
                         'selftests/settings selftests/run_kselftest.sh '
                         'libgsock/python tools/examples'}
@@ -95,6 +95,8 @@ def guest_needs(kernel, command, settings):
     used = words(command)
     programs = used & PROGRAMS
     env = {'VMKERNEL': kernel, 'VMTESTS': '', 'VMTIMEOUT': '2400', **settings}
+    if 'test_container.sh' in used:
+        programs.add('gsock-etcd')
     if 'python3' in used:
         env['VMPYTHON'] = '1'
     if any(w == 'readme' or w.startswith('man_') for w in used):
@@ -479,7 +481,8 @@ def driver_tests():
         guest(MAIN, 'fips', 'POLL_MS=400 bash /selftests/net/fips.sh',
               {**COUNTED, 'VMAPPEND': 'fips=1', 'VMMODULES': 'libchacha20poly1305'}),
         guest(MAIN, 'unseeded', 'bash /root/unseeded.sh',
-              {**COUNTED, 'VMCPU': 'Nehalem', 'VMFILES': 'selftests/vm/unseeded.sh'}),
+              {**COUNTED, 'VMCPU': 'Nehalem', 'VMSTANDALONE': '0',
+               'VMFILES': 'selftests/vm/unseeded.sh'}),
         make('arm64/tests', 'arm64-guest', 'deps-arm64 build/kernels/arm64/release '
              'build/arm64/gsock.ko build/linux/stamp lib tools'),
     ])

@@ -40,8 +40,8 @@ $(example_bin): $(B)/bin/%: $(B)/obj/examples/tools/examples/%.o $(static_libs)
 	@mkdir -p $(@D)
 	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ -Wl,--as-needed $(NL_LIBS) $(SQLITE_LIBS)
 
-# An existing /etc/modprobe.d/gsock.conf is not overwritten. /etc/gsock.conf is not created,
-# because a host that has this file grants nothing until it has been applied.
+# An existing /etc/modprobe.d/gsock.conf is not overwritten. /etc/gsock.conf is left to
+# `gsockctl cluster`.
 install-tools: tools
 	install -D -t $(dest)/bin $(B)/bin/gsockctl $(B)/bin/gsock
 	install -D tools/decode/gsock_decode.py $(dest)/bin/gsock-decode

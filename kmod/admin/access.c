@@ -12,7 +12,6 @@
 #include "member/sockaddr.h"
 #include "node/access.h"
 #include "node/run.h"
-#include "node/setup.h"
 
 static_assert((int)GSOCK_ROLE_OWNER == (int)GPE_ROLE_OWNER);
 
@@ -314,8 +313,6 @@ int gsk_nl_container_attach(struct gsk_net *gn, struct genl_info *info)
 	if (!err)
 		err = gsk_container_attach(gn, gsk_net(net), name, &rules,
 					   info->extack);
-	if (!err)
-		gsk_node_follow_host(gsk_net(net));
 	gsk_rules_free(&rules);
 	put_net(net);
 	if (err)

@@ -35,7 +35,6 @@
 #include "core/sysctl.h"
 #include "member/cred.h"
 #include "member/sockaddr.h"
-#include "node/host.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "transport/addr.h"
@@ -61,8 +60,7 @@ static const struct nla_policy gsk_node_policy[] = {
 	[GSOCK_A_NODE_EXPECTED_VOTES] = NLA_POLICY_MAX(NLA_U32, 4096),
 	[GSOCK_A_NODE_HEARTBEAT_MS] = NLA_POLICY_RANGE(NLA_U32, 10, 10000),
 	[GSOCK_A_NODE_DETECT_MS] = { .type = NLA_U32 },
-	[GSOCK_A_NODE_STANDALONE] =
-		NLA_POLICY_MAX(NLA_U32, GSOCK_STANDALONE_AUTO),
+	[GSOCK_A_NODE_STANDALONE] = NLA_POLICY_MAX(NLA_U32, 1),
 	[GSOCK_A_NODE_FORCE] = NLA_POLICY_MAX(NLA_U32, 1),
 	[GSOCK_A_NODE_EPOCH_FLOOR] = { .type = NLA_U64 },
 	[GSOCK_A_NODE_VERSION] = NLA_POLICY_MAX(NLA_U32, U8_MAX),
@@ -479,9 +477,7 @@ static void gsk_node_set_dscp(struct gsk_net *gn, struct nlattr **a)
 static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 {
 	struct nlattr *cluster = info->attrs[GSOCK_A_NODE_CLUSTER];
-	struct nlattr *standalone = info->attrs[GSOCK_A_NODE_STANDALONE];
 	const char *name = cluster ? nla_data(cluster) : NULL;
-	bool follow_host = gn->standalone_auto;
 	struct gpe_cfg cfg;
 	int err;
 
@@ -492,22 +488,11 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 		return -EINVAL;
 	}
 
-	if (standalone) {
-		follow_host = nla_get_u32(standalone) == GSOCK_STANDALONE_AUTO;
-		if (follow_host && net_eq(gn->net, &init_net)) {
-			NL_SET_ERR_MSG_ATTR(info->extack, standalone,
-					    "auto follows the host, and this "
-					    "is the host; choose on or off");
-			return -EINVAL;
-		}
-	}
-
 	gsk_node_get_cfg(gn, &cfg);
 	gsk_node_parse(info->attrs, &cfg);
 	if (name)
 		cfg.cluster = gsk_cluster_hash(name);
 
-	/* "auto" is checked as "on", since the host may leave its cluster. */
 	err = gsk_node_check_ranges(info, &cfg);
 	if (err)
 		return err;
@@ -515,7 +500,7 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	if (err)
 		return err;
 
-	err = gsk_node_set_cfg(gn, &cfg, follow_host);
+	err = gsk_node_set_cfg(gn, &cfg);
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");
 		return err;
@@ -807,6 +792,13 @@ static int gsk_change_dispatch(struct gsk_net *gn, struct genl_info *info)
 	}
 }
 
+/* Keys, rules and containers say nothing about the cluster that a node belongs to. */
+static bool gsk_cmd_configures(u8 cmd)
+{
+	return cmd == GSOCK_CMD_NODE_SET || cmd == GSOCK_CMD_BEARER_ADD ||
+	       cmd == GSOCK_CMD_PEER_ADD;
+}
+
 /* Handle any command that changes the node: start the node, and take cfg_lock. */
 static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 {
@@ -824,8 +816,8 @@ static int gsk_nl_change(struct sk_buff *req, struct genl_info *info)
 	if (gsk_cfg_lock_killable(gn))
 		return -EINTR;
 	err = gsk_change_dispatch(gn, info);
-	/* A request that has failed may still have added a peer. */
-	gsk_node_config_changed(gn);
+	if (!err && gsk_cmd_configures(info->genlhdr->cmd))
+		gsk_node_set_configured(gn);
 	gsk_cfg_unlock(gn);
 	return err;
 }
@@ -1026,7 +1018,7 @@ static int gsk_nl_container_dump(struct sk_buff *skb,
 static int gsk_nl_check_directory(struct gsk_net *gn,
 				  struct netlink_ext_ack *extack)
 {
-	int err = 0;
+	int err;
 
 	lockdep_assert_held(&gn->lock);
 	if (!gn->node && gsk_userns_barred(gn->net->user_ns)) {
@@ -1034,11 +1026,12 @@ static int gsk_nl_check_directory(struct gsk_net *gn,
 		return -EPERM;
 	}
 
-	if (gn->node)
-		err = gpe_directory_check(gn->node);
-	else if (gsk_host_clustered(gn))
-		err = -ENOLINK;
+	if (!gn->node || !gn->configured) {
+		NL_SET_ERR_MSG(extack, GSK_NOT_CONFIGURED);
+		return -ENOLINK;
+	}
 
+	err = gpe_directory_check(gn->node);
 	if (err == -EAGAIN)
 		NL_SET_ERR_MSG(extack, "the groups are not known yet, since "
 				       "their members are rejoining");

@@ -119,8 +119,8 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_NODE_BULK_DSCP,
 			READ_ONCE(gn->bulk_dscp)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !info->cfg.clustered) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE_AUTO,
-			gn->standalone_auto) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_CONFIGURED,
+			READ_ONCE(gn->configured)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_FORCE, info->cfg.forced) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_FLOOR, info->cfg.epoch_floor) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_LIMIT, info->cfg.epoch_limit) ||

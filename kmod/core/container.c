@@ -91,12 +91,9 @@ static bool gsk_container_claim_guest(struct gsk_container *container)
 	bool unused;
 
 	spin_lock_bh(&guest->lock);
-	unused = guest->standalone_auto && !guest->n_members &&
-		 !guest->n_containers;
-	if (unused) {
+	unused = !guest->configured && !guest->n_containers;
+	if (unused)
 		WRITE_ONCE(guest->attachment, container);
-		WRITE_ONCE(guest->was_attached, true);
-	}
 	spin_unlock_bh(&guest->lock);
 	return unused;
 }
@@ -125,7 +122,7 @@ static int gsk_container_add(struct gsk_container *container,
 
 	if (!gsk_container_claim_guest(container)) {
 		NL_SET_ERR_MSG(extack, "the namespace uses a node of its own; "
-				       "attach it before its programs start");
+				       "attach one that is not configured");
 		return -EBUSY;
 	}
 

@@ -144,7 +144,7 @@ struct gsk_net_changed {
  * @net: the namespace; not referenced, as pernet exit runs before it is freed
  * @lock: the node lock: serialises the engine, groups, delivery logs and
  *	receive queues. Taken with softirqs off; see kmod/docs/locking.rst
- * @node: the engine; NULL until the first member or bearer is added
+ * @node: the engine; NULL until the first netlink request for the node
  * @now: time of the current step of the engine, CLOCK_BOOTTIME in ns
  * @cost: work done in the current critical section, see GSK_LOCK_BUDGET
  * @cfg_lock: protects bearers, peers and node settings; taken before @lock, by
@@ -154,11 +154,9 @@ struct gsk_net_changed {
  * @cluster: name of the cluster; under @cfg_lock
  * @dscp: DSCP of the normal traffic class; written under @cfg_lock, read without it
  * @bulk_dscp: likewise, of the bulk class
- * @standalone_auto: nobody has configured the node, so it is standalone only while
- *	its host is; see node/host.c. Written under both @cfg_lock and @lock
- * @creator_clustered: a container that belonged to a cluster has created the
- *	namespace, directly or not; constant
- * @was_attached: the namespace is or has been an attached container; written under @lock
+ * @configured: the node has been given a setting, a bearer or a peer, so sockets may
+ *	join groups. Set under both @cfg_lock and @lock, and never cleared
+ * @has_refused: a socket was refused for lack of @configured, which is logged only once
  * @bearers: bearers, peers and transmit queues; allocated with @node and freed
  *	after it. See gsk_bearers()
  * @reserves: memory reserved for the engine; allocated and freed with @node
@@ -216,9 +214,8 @@ struct gsk_net {
 	u8 dscp;
 	u8 bulk_dscp;
 	bool cfg_changing;
-	bool standalone_auto;
-	bool creator_clustered;
-	bool was_attached;
+	bool configured;
+	bool has_refused;
 	struct gsk_bearers *bearers;
 	struct gsk_reserves *reserves;
 	struct gsk_quota *quota;

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Creation and configuration of a node. The engine and the transport state are
- * allocated with the first bound socket, bearer or peer, and live until the
+ * allocated with the first netlink request for the node, and live until the
  * namespace exits (pernet.c).
  *
  * A node is the participant of a cluster in one network namespace. A bearer is
  * one of its UDP addresses, and a peer an address of another node. The
  * incarnation is a random number that identifies one run of the node.
  *
- * A standalone node is a cluster of its own; any other is clustered. The host
- * is the initial namespace; an unconfigured node follows it, for the reason
- * that host.c gives. Reserves are large blocks that are kept for the engine
- * (alloc.c), and a capture is a log of its input (debugfs.c).
+ * A new node cannot know whether it is meant for a cluster, so it refuses all
+ * sockets until it is configured. Reserves are large blocks that are kept for
+ * the engine (alloc.c), and a capture is a log of its input (debugfs.c).
  */
 #include <linux/ctype.h>
 #include <linux/mm.h>
@@ -24,7 +23,6 @@
 #include "member/user.h"
 #include "node/alloc.h"
 #include "node/debugfs.h"
-#include "node/host.h"
 #include "node/run.h"
 #include "node/setup.h"
 #include "transport/txqueue.h"
@@ -125,7 +123,7 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 			.id = get_random_u32() % S32_MAX + 1,
 			.cluster = gsk_cluster_hash(gn->cluster),
 			.votes = 1,
-			.clustered = gsk_host_clustered(gn),
+			.clustered = true,
 			.heartbeat_ns = GPE_HEARTBEAT_NS,
 			.detect_ns = GPE_DETECT_NS,
 			.hold_max = { GPE_HOLD_MAX_TOLERANCE_MS,
@@ -145,7 +143,7 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 	if (!node)
 		return NULL;
 
-	/* A standalone node forms its first view here, as a step would. */
+	/* The engine initialises itself in the same context as it takes a step. */
 	spin_lock_bh(&gn->lock);
 	gsk_alloc_enter(reserves, GSK_PAYER_TASK);
 	node = gpe_node_init(node, &args.cfg, args.inc, args.seed, args.now,
@@ -156,9 +154,8 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 }
 
 /*
- * Create the node, which takes over @quota. Return 0, -ENOMEM, -EEXIST if
- * another task has won the race, or -EAGAIN if the host has joined or left a
- * cluster meanwhile.
+ * Create the node, which takes over @quota. Return 0, -ENOMEM, or -EEXIST if
+ * another task has won the race.
  */
 static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 {
@@ -180,12 +177,6 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	spin_lock_bh(&gn->lock);
 	if (gn->bearers) {
 		err = -EEXIST;
-		goto err_unlock;
-	}
-
-	/* gsk_node_follow_host() passes over a node that is not published yet. */
-	if (gpe_settings(node)->clustered != gsk_host_clustered(gn)) {
-		err = -EAGAIN;
 		goto err_unlock;
 	}
 
@@ -272,9 +263,7 @@ int gsk_node_start(struct gsk_net *gn)
 		}
 	}
 
-	do {
-		err = gsk_node_new(gn, quota);
-	} while (err == -EAGAIN);
+	err = gsk_node_new(gn, quota);
 	if (err)
 		gsk_node_uncharge(quota, 0);
 
@@ -289,46 +278,28 @@ void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
 	spin_unlock_bh(&gn->lock);
 }
 
-/* Like gsk_node_set_cfg(), under gn->lock. gsk_run_unlock() must follow. */
-static int gsk_node_apply_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg,
-			      bool follow_host)
+/**
+ * gsk_node_set_cfg() - change the settings of an existing node
+ * @gn: the node; its cfg_lock makes the caller's read-modify-write of @cfg atomic
+ * @cfg: the new settings
+ *
+ * Return: 0, or -EINVAL if a setting is out of range.
+ */
+int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
 {
 	struct gpe_event ev = { .type = GPE_EV_CONFIG,
 				.random = get_random_u64() };
+
+	lockdep_assert_held(&gn->cfg_lock);
 
 	ev.config.cfg = *cfg;
 	ev.config.wall_ns = ktime_get_real_ns();
 	ev.config.ret = -ESHUTDOWN;
 
-	/* The host may have joined a cluster since the caller read @cfg. */
-	if (follow_host)
-		ev.config.cfg.clustered = gsk_host_clustered(gn);
-
-	gsk_run_locked(gn, &ev);
-	return ev.config.ret;
-}
-
-/**
- * gsk_node_set_cfg() - change the settings of an existing node
- * @gn: the node; its cfg_lock makes the caller's read-modify-write of @cfg atomic
- * @cfg: the new settings
- * @follow_host: ignore @cfg->clustered, and be standalone only while the host is
- *
- * Return: 0, or -EINVAL if a setting is out of range.
- */
-int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg,
-		     bool follow_host)
-{
-	int err;
-
-	lockdep_assert_held(&gn->cfg_lock);
-
 	spin_lock_bh(&gn->lock);
-	err = gsk_node_apply_cfg(gn, cfg, follow_host);
-	if (!err)
-		WRITE_ONCE(gn->standalone_auto, follow_host);
+	gsk_run_locked(gn, &ev);
 	gsk_run_unlock(gn);
-	return err;
+	return ev.config.ret;
 }
 
 /* Advertise the caller's host name to the other nodes. The caller holds cfg_lock. */
@@ -338,98 +309,46 @@ void gsk_node_update_hostname(struct gsk_net *gn)
 
 	gsk_node_get_cfg(gn, &cfg);
 	gsk_host_name(cfg.host);
-	gsk_node_set_cfg(gn, &cfg, gn->standalone_auto);
+	gsk_node_set_cfg(gn, &cfg);
 }
 
-/* Return true if the node has a bearer, a peer or expected votes. */
-static bool gsk_node_configured(struct gsk_net *gn)
+/* Let sockets use the existing node from now on. This cannot be undone. */
+void gsk_node_set_configured(struct gsk_net *gn)
 {
-	struct gpe_cfg cfg;
-
-	lockdep_assert_held(&gn->lock);
-
-	/* Those are the conditions under which the engine refuses to be standalone. */
-	cfg = *gpe_settings(gn->node);
-	cfg.clustered = false;
-	return gpe_settings_check(gn->node, &cfg) == -EBUSY;
-}
-
-/*
- * With GSOCK_STANDALONE_AUTO, suspend or resume the node as its host requires.
- *
- * This must not wait for the node's cfg_lock. A task of the container can be
- * stalled while it holds that lock, and meanwhile this node, and all that the
- * host has yet to visit, would go on electing leaders of their own. The node lock
- * suffices, because the settings are read and written in one critical section.
- * It also orders this against the publication in gsk_node_new().
- */
-void gsk_node_follow_host(struct gsk_net *gn)
-{
-	bool outdated;
+	lockdep_assert_held(&gn->cfg_lock);
 
 	spin_lock_bh(&gn->lock);
-	outdated = gn->node && gn->standalone_auto &&
-		   gpe_settings(gn->node)->clustered != gsk_host_clustered(gn);
-	if (!outdated) {
-		spin_unlock_bh(&gn->lock);
-		return;
-	}
-
-	gsk_node_apply_cfg(gn, gpe_settings(gn->node), true);
-	gsk_run_unlock(gn);
-}
-
-/* Apply the state of the host to all unconfigured nodes. */
-static void gsk_nodes_follow_host(void)
-{
-	struct net *net;
-
-	/* Holding net_rwsem instead would delay the creation of namespaces. */
-	rcu_read_lock();
-	for_each_net_rcu(net) {
-		/* The reference keeps @net on the list while this task sleeps. */
-		if (!maybe_get_net(net))
-			continue;
-		rcu_read_unlock();
-
-		gsk_node_follow_host(gsk_net(net));
-		cond_resched();
-
-		rcu_read_lock();
-		put_net(net);
-	}
-	rcu_read_unlock();
+	WRITE_ONCE(gn->configured, true);
+	spin_unlock_bh(&gn->lock);
 }
 
 /**
- * gsk_node_config_changed() - update the relation between a node and its host
- * @gn: a node whose configuration may have changed; its cfg_lock is held
+ * gsk_node_check_configured() - check that a socket may join a group
+ * @gn: the node of the socket
  *
- * If @gn is the host, and has joined or left a cluster, all unconfigured nodes
- * have followed it on return. Any other node stops following the host once it
- * has a configuration of its own.
+ * After a success the node exists, and its namespace can no longer be attached.
+ *
+ * Return: 0; -ESTALE if the namespace was attached to another node after socket();
+ * or -ENETDOWN if the node was never configured.
  */
-void gsk_node_config_changed(struct gsk_net *gn)
+int gsk_node_check_configured(struct gsk_net *gn)
 {
-	struct gpe_cfg cfg;
-
-	lockdep_assert_held(&gn->cfg_lock);
-
-	if (net_eq(gn->net, &init_net)) {
-		gsk_node_get_cfg(gn, &cfg);
-		if (cfg.clustered == gsk_host_clustered(gn))
-			return;
-
-		gsk_host_set_clustered(cfg.clustered);
-		gsk_nodes_follow_host();
-		return;
-	}
+	bool first_refusal = false;
+	int err = 0;
 
 	spin_lock_bh(&gn->lock);
-	if (gsk_node_configured(gn))
-		WRITE_ONCE(gn->standalone_auto, false);
+	if (READ_ONCE(gn->attachment)) {
+		err = -ESTALE;
+	} else if (!gn->configured) {
+		err = -ENETDOWN;
+		first_refusal = !gn->has_refused;
+		gn->has_refused = true;
+	}
 	spin_unlock_bh(&gn->lock);
 
-	/* A request that was rolled back has left the node suspended. */
-	gsk_node_follow_host(gn);
+	/* Programs retry, and any user may be able to create namespaces. */
+	if (first_refusal)
+		pr_info_ratelimited("gsock: net:[%u]: %s\n", gn->net->ns.inum,
+				    GSK_NOT_CONFIGURED);
+	return err;
 }

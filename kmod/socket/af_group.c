@@ -506,13 +506,6 @@ static int gsk_create(struct net *net, struct socket *sock, int protocol,
 	if (protocol)
 		return -EPROTONOSUPPORT;
 
-	/*
-	 * A node needs random numbers. Wait here instead of in gsk_node_start(),
-	 * since a bind() that is interrupted must have begun its join.
-	 */
-	if (wait_for_random_bytes())
-		return -ERESTARTSYS;
-
 	ref = gsk_node_get(net);
 	if (!ref.container && gsk_userns_barred(net->user_ns))
 		err = -EPERM;

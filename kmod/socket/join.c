@@ -58,7 +58,7 @@ static int gsk_group_cmp(struct rb_node *a, const struct rb_node *b)
 
 /*
  * Add the socket to the group named like @new_grp, and charge its user. Return 0,
- * -ESTALE, -ENOSPC or -EDQUOT. From here on the socket can be looked up by port; lookups
+ * -ENOSPC or -EDQUOT. From here on the socket can be looked up by port; lookups
  * and removal both hold gn->lock.
  */
 static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
@@ -69,10 +69,6 @@ static int gsk_member_link(struct gsk_sock *gsk, struct gsk_group *new_grp,
 	struct rb_node *old;
 
 	lockdep_assert_held(&gn->lock);
-
-	/* The namespace was attached to another node after socket(). */
-	if (READ_ONCE(gn->attachment))
-		return -ESTALE;
 
 	if (gn->n_members >=
 	    gpe_share_of(gsk_limit(gn, GSK_MAX_MEMBERS), share)) {
@@ -208,6 +204,10 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 	struct gpe_cred cred;
 	int err;
 
+	err = gsk_node_check_configured(gn);
+	if (err)
+		return err;
+
 	err = gsk_cred_set(gsk, name, &cred);
 	if (err)
 		return err;
@@ -220,10 +220,6 @@ int gsk_member_join(struct gsk_sock *gsk, const char *name)
 		return err;
 	gsk->rxq.limit = limit;
 	gsk->rxq.limit_max = limit;
-
-	err = gsk_node_start(gn);
-	if (err)
-		goto err_uncharge;
 
 	err = gsk_hold_check_join(gsk);
 	if (err)

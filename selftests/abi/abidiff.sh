@@ -125,7 +125,7 @@ check 'abidiff notices a field of the socket that has moved' \
 check 'abidiff notices a callback with other parameters' \
 	notices gsock-store gsock/replica.h 's/(\*durable)(void \*arg,/& int,/' durable
 check 'the check notices another value of a constant' \
-	notices constants gsock/loop.h 's/\(define GSOCK_LOOP_UNSAFE\) 1/\1 2/' GSOCK_LOOP_UNSAFE
+	notices constants gsock/loop.h 's/\(define GSOCK_LOOP_SECURE\) 1/\1 2/' GSOCK_LOOP_SECURE
 check 'abidiff notices a function that is gone' \
 	notices gsock-toolkit gsock/loop.h '/^int gsock_loop_fd/d' gsock_loop_fd
 finish

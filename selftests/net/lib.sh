@@ -174,19 +174,20 @@ on_host() {
 
 no_link() { ! ip link show "$1"; }
 
-# make_standalone NAME: let the node of a new network namespace work on its own, as it does
-# in a guest. On a host that belongs to a cluster, that node would be suspended.
-make_standalone() {
-	if in_guest || [ "$(</sys/module/gsock/parameters/standalone)" = Y ]; then
-		return 0
-	fi
-	/bin/nsenter "-n/run/netns/$1" gsockctl node set standalone on
-}
+# make_standalone NAME: let the node of a new network namespace work on its own.
+make_standalone() { /bin/nsenter "-n/run/netns/$1" gsockctl node set standalone on; }
+
+# The same as a prefix of a command, as in: unshare -n "${as_standalone[@]}" COMMAND...
+# shellcheck disable=SC2034
+as_standalone=(sh -c 'gsockctl node set standalone on && exec "$@"' -)
+
+# insmod_standalone FILE [PARAMETER...]: load the module as a guest does at its start.
+insmod_standalone() { insmod "$@" && gsockctl node set standalone on; }
 
 # link_up N [MTU]: create namespace nN and attach it to the bridge, without a bearer.
 # The kernel destroys namespaces asynchronously, so first wait until any previous veth
 # device of that name is gone. With OWNER=PID, use the network namespace of that
-# process.
+# process. The node is standalone, except with OWNER or STANDALONE=0.
 link_up() {
 	local i=$1 mtu=${2:-1500} netns_cmd="add n$1" ipv6_cmd=
 	[ ! -e /proc/net/if_inet6 ] || ipv6_cmd="addr add fd00::$i/64 dev eth0 nodad"
@@ -197,7 +198,7 @@ link_up() {
 		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i
 		link set v$i master br0 up
 	END
-	make_standalone "n$i" || return
+	[[ -n ${OWNER-} || ${STANDALONE-} = 0 ]] || make_standalone "n$i" || return
 	ip -n "n$i" -batch - <<-END
 		link set lo up
 		addr add 10.0.0.$i/24 dev eth0

@@ -207,7 +207,7 @@ wrong_key() {
 
 unloaded() {
 	nodes_down && wait_for 30 rmmod gsock && gsockctl metrics -o $dir/now &&
-		has 'gsock_up == 0' && keep unloaded && insmod /lib/gsock.ko
+		has 'gsock_up == 0' && keep unloaded && insmod_standalone /lib/gsock.ko
 }
 
 check 'three nodes form a cluster' nodes_up 3

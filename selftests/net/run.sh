@@ -25,6 +25,8 @@ for t in "$@"; do
 	echo "# begin $t"
 	# With a key of the previous test, gsockctl would refuse plain bearers.
 	rm -rf /etc/gsock/keys /tmp/test_key
+	# That test may also have reloaded the module.
+	gsockctl node set standalone on 2>/dev/null
 	case $t in
 	*.sh) bash "$PWD/$t" ;;
 	*) "$t" ;;

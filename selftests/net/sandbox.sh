@@ -143,7 +143,6 @@ init() {
 	busybox=$(command -v busybox)
 	export PATH=/usr/bin:/root:/bin HOME=/root TERM=dumb LC_ALL=C
 	export LD_LIBRARY_PATH=/build/lib PYTHONPATH=/python PYTHONDONTWRITEBYTECODE=1
-	# On a host that belongs to a cluster, the node of a new namespace is suspended.
 	# shellcheck disable=SC2016 # The inner shell has the arguments.
 	exec "$busybox" chroot . /usr/bin/setpriv --bounding-set $dropped_capabilities \
 		--inh-caps -all bash -c 'cd /root && ip link set lo up &&

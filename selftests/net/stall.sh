@@ -57,7 +57,7 @@ check 'two nodes form a cluster' nodes_up 2
 # With a link delay, the messages of a burst arrive together, and the two nodes cannot
 # exchange packets back and forth within one softirq.
 for n in 1 2; do in_node $n tc qdisc add dev eth0 root netem delay 2ms; done
-ip netns add n3
+ip netns add n3 && make_standalone n3
 for w in "$@"; do
 	IFS=: read -r name size alone <<<"$w"
 	if [ "$name" = nodes ]; then

@@ -124,7 +124,7 @@ kill_bg c1 c2
 
 check '--secure works under a key' on 1 gsock --secure lock s -- true
 check 'and not without one' gives 71 'needs encryption' unshare -n sh -c \
-	'ip link set lo up && gsockctl bearer add 127.0.0.1 -f && gsock --unsafe --secure lock s -- true'
+	'ip link set lo up && gsockctl bearer add 127.0.0.1 -f && gsock --secure lock s -- true'
 
 # ---- user namespaces ----
 
@@ -154,7 +154,7 @@ check_in_guest 'and root can attach it' attached_container_works
 # Each attachment would give the user another quota.
 cannot_attach() {
 	ctl 2 container detach box && userns_sockets 1 &&
-		in_box unshare -n gsockctl cat x </dev/null &&
+		in_box unshare -n "${as_standalone[@]}" gsockctl cat x </dev/null &&
 		gives 1 'CAP_NET_ADMIN on the host' in_box unshare -n \
 			gsockctl container attach own pid "${pid[box]}" member '*'
 }

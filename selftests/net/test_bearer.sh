@@ -432,7 +432,7 @@ test_unload() {
 	check 'the module can be unloaded while its bearers receive datagrams' \
 		wait_for 5 rmmod gsock
 	wait
-	insmod /lib/gsock.ko
+	insmod_standalone /lib/gsock.ko
 	check 'messages arrive after the module is reloaded' starts_again
 	net_down
 }

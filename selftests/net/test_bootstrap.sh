@@ -26,7 +26,7 @@ serve() {
 		pid[map$i]=$!
 	done
 }
-# reboot NODE: replace the node by one that is not configured yet.
+# reboot NODE: replace the node by a standalone one.
 reboot() { kill_bg "map$1"; ip netns del "n$1" && link_up "$1"; }
 whole() { wait_for 60 all_in_view 3 1 2 3; }
 set_value() { [ "$(on "$1" map "$group" set key "$2")" = 'done' ]; }
@@ -63,7 +63,7 @@ one_host() {
 	serve 1
 	wait_for 2 synced 1 1 && set_value 1 v && healthy 1 && kill_bg map1
 }
-check 'a host that is not configured waits for nothing' one_host
+check 'a standalone host waits for nothing' one_host
 
 first_start() {
 	group=first
@@ -131,7 +131,7 @@ early_program() {
 	configure 3 && link_heal 2 && waits 2 'all 3 expected votes' && link_heal 1 &&
 		wait_for 30 synced 1 $((3 - $#)) && value_is 3 old
 }
-check 'an empty state from an unconfigured node is replaced' early_program
+check 'an empty state from a standalone node is replaced' early_program
 in_conflict() {
 	wait_for 20 status_says 1 "group $group: a member on node 3.* conflicting state" &&
 		in_node 1 gsockctl member show "$group" | grep 'conflict donor' &&
@@ -139,7 +139,7 @@ in_conflict() {
 		logged "node 3: member .* of group $group has a state that conflicts"
 }
 early_write() { early_program lonely && in_conflict lonely; }
-check 'a state with updates from an unconfigured node is a conflict' early_write
+check 'a state with updates from a standalone node is a conflict' early_write
 
 node_down() {
 	recreate down && cut_off 3 1 && set_value 1 new && kill_bg map1 &&

@@ -36,7 +36,7 @@ explain() { tail -n 4 "$dir"/[0-9]; }
 
 bridge_up
 for i in 1 2 3; do link_up $i; done
-check 'a new node is a cluster of its own' confirms 3
+check 'a standalone node is a cluster of its own' confirms 3
 check 'an empty file leaves it so' eval 'service_stop 3 && confirms 3'
 check 'a file with a typo is rejected' \
 	says 2 'suspended until it is configured' service_start 3 'baerer add 10.0.0.3'
@@ -204,7 +204,7 @@ rm -r /var/lib/gsock
 
 defaults() {
 	# A file without key lines keeps the keys.
-	ctl 1 restore - <<<'key use none' && ctl 1 node set standalone auto &&
+	ctl 1 restore - <<<'key use none' &&
 		diff <(ctl 1 save | grep -v ' id ') <(unshare -n gsockctl save | grep -v ' id ')
 }
 check 'an empty file gives the settings of a new node' defaults

@@ -1,24 +1,20 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# A network namespace that nobody has configured is standalone only while its host is.
-# The host is the initial namespace, so this script changes the node of the machine.
-# test_module.sh covers a host that is clustered by the module parameter.
+# A node that was never configured, such as that of a container, grants nothing. The tools
+# name the remedy, and wait until the node is configured or the container is attached.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
-needs_guest 'it configures the node of the host'
+needs_guest 'it permits nodes in user namespaces'
 userns_sockets 1
 
 dir=$(mktemp -d)
-cause='host belongs to a cluster.*node set standalone on'
+cause='not configured.*gsockctl cluster standalone'
 unprivileged=(/usr/bin/setpriv --reuid 1000 --regid 1000 --clear-groups)
-# A command that writes its PID to the file that is its argument, and then waits.
-# shellcheck disable=SC2016
-job=(sh -c 'echo $$ >"$0"; exec sleep 99999')
 
-# container NAME [PREFIX...]: create a network namespace, by way of the command PREFIX.
+# container NAME: create a network namespace.
 container() {
-	"${@:2}" unshare -n sleep 99999 &
+	unshare -n sleep 99999 &
 	pid[$1]=$!
 	wait_for 10 grep -qx sleep "/proc/$!/comm"
 }
@@ -29,70 +25,36 @@ spawn() { launch "$1" "$dir/$1" /bin/nsenter -t "${pid[$2]}" -n "${@:3}"; }
 # grants|refuses PREFIX...: request a lock by way of the command PREFIX.
 grants() { gives 0 granted "$@" gsock lock -n probe -- echo granted; }
 refuses() { gives 71 "$cause" "$@" gsock lock -n probe -- echo granted; }
-# state_is CONTAINER STATE
-state_is() { inside "$1" gsockctl node show | grep "^state *$2"; }
 
-# join_cluster PREFIX...: make a node the only member of a cluster.
-join_cluster() {
-	"$@" ip link set lo up &&
-		printf '%s\n' 'node set expected-votes 1' 'bearer add 127.0.0.1' | "$@" gsockctl -b -
-}
-leave_cluster() { gsockctl restore /dev/null && gsockctl node set standalone on; }
+# ---- whatever the host is ----
 
-# ---- a machine without any configuration ----
-
-for name in early idle chosen mistyped copied; do container $name || exit; done
-check 'an unconfigured host grants a lock' grants env
-check 'so does a container on it' grants inside early
-check 'the host has no host to follow' gives 1 'this is the host' gsockctl node set standalone auto
-
-spawn holder early gsock lock primary -- "${job[@]}" "$dir/job"
-check 'the container holds a lock' wait_for 10 test -s "$dir/job"
-inside chosen gsockctl node set standalone on
-spawn chosen_holder chosen gsock lock primary -- "${job[@]}" "$dir/chosen_job"
-check 'so does one that has chosen to be standalone' wait_for 10 test -s "$dir/chosen_job"
-
-# None of these commands is a choice to be standalone.
-bad_batch() {
-	inside mistyped ip link set lo up &&
-		printf '%s\n' 'peer add 10.9.9.1' 'bearer add 10.9.9.2' | inside mistyped gsockctl -b -
-}
-check 'a failed batch is rolled back' gives 1 'not an address of this node' bad_batch
-check 'that container is still standalone' grants inside mistyped
-inside copied gsockctl node set detect 2000
-inside copied gsockctl save >"$dir/saved"
-check 'a container restores what it has saved' inside copied gsockctl restore "$dir/saved"
-
-# ---- the host joins a cluster ----
-
-check 'the host is configured' join_cluster env
-check 'a running container is suspended when that command returns' state_is early suspended
-check 'the holder of its lock is stopped' wait_for 10 gone "$(cat "$dir/job")"
-check 'it grants no further lock' refuses inside early
-check 'nor does a container that had not used groups' refuses inside idle
-check 'nor the one that was rolled back' refuses inside mistyped
-check 'nor the one that was restored' refuses inside copied
-check 'nor a new one' refuses unshare -n
-check 'nor a rootless one' refuses "${unprivileged[@]}" /usr/bin/unshare -r -n
-check 'nor one inside a standalone container' refuses inside chosen unshare -n
-check 'the container that has chosen keeps its lock' kill -0 "$(cat "$dir/chosen_job")"
-check 'the host grants locks' wait_for 20 grants env
-check 'status names the cause' gives 2 "$cause" inside idle gsockctl status
-check 'so does node show' gives 0 'host belongs to a cluster' inside idle gsockctl node show
+for name in idle late guest stalled; do container $name || exit; done
+check 'the standalone host grants a lock' grants env
+check 'a container on it does not' refuses inside idle
+check 'nor does a rootless one' refuses "${unprivileged[@]}" /usr/bin/unshare -r -n
+check 'status names the remedy' gives 2 "$cause" inside idle gsockctl status
+check 'node show has the state' gives 0 'configured +no' inside idle gsockctl node show
+inside idle gsockctl access add reserved member user root
+inside idle gsockctl node set heartbeat 5000 2>/dev/null
+check 'neither a rule nor a refused setting configures a node' refuses inside idle
 
 # ---- every way to use groups ----
 
+check "README's program fails at once" gives 1 'Network is down' inside idle timeout 20 readme
+
+# names_cause COMMAND...: it prints the remedy, whether it then waits or fails.
 names_cause() {
-	local out status
-	out=$(cd "$dir" && inside idle timeout $((20 * scale)) gsock "$@" 2>&1 </dev/null)
-	status=$?
-	echo "status $status: $out"
-	[[ $status != 0 && $status != 124 && $status != 143 && $out =~ $cause ]]
+	spawn tool idle "$@"
+	wait_for 10 grep "$cause" "$dir/tool"
+	kill_bg tool 2>/dev/null
+	shows "$cause" cat "$dir/tool"
 }
+cd "$dir" || exit
 while read -r -a command; do
-	check "gsock ${command[*]} names the cause" names_cause "${command[@]}"
+	check "gsock ${command[*]} names the cause" names_cause gsock "${command[@]}"
 done <<-END
-	lock --unsafe a -- true
+	lock list
+	lock a -- true
 	lock --stand-by a -- true
 	lock show a
 	lock break a
@@ -126,84 +88,91 @@ done <<-END
 	register get a key
 	register status a
 END
+for command in 'cat a' 'perf server' 'group show' 'member show a'; do
+	# shellcheck disable=SC2086
+	check "gsockctl $command names the cause" names_cause gsockctl $command
+done
+if command -v gsock-etcd >/dev/null; then
+	inside idle ip link set lo up
+	check 'so does gsock-etcd' names_cause gsock-etcd a --insecure
+else
+	skip 'so does gsock-etcd' 'it was not built'
+fi
 
 python_names_cause() {
-	inside idle python3 - <<-END
-		import errno, gsock, re
-		for use in (lambda: gsock.lock("a").__enter__(), lambda: gsock.KV("a")["/key"]):
+	inside idle timeout $((60 * scale)) python3 - <<-END
+		import ctypes, errno, gsock, re, socket
+		lib = ctypes.CDLL("libgsock.so.1")
+		for kind in socket.SOCK_SEQPACKET, socket.SOCK_DGRAM:
+		    for call in lib.gsock_join, lib.gsock_connect:
+		        assert call(lib.gsock_open(kind), b"a") == -errno.ENETDOWN
+		for use in (lambda: gsock.join("a"), lambda: gsock.connect("a"),
+		            lambda: gsock.lock("a", timeout=1).__enter__(),
+		            lambda: gsock.KV("a")["/key"]):
 		    try:
 		        use()
 		    except OSError as e:
-		        assert e.errno == errno.ENOLINK and re.search("$cause", str(e)), e
+		        assert re.search("$cause", str(e)), e
 		    else:
 		        raise AssertionError("no error")
 	END
 }
-# join_result CONTAINER TYPE: print the error of a socket that waits a second for its first view.
-join_result() {
-	inside "$1" python3 - <<-END
-		import ctypes, errno, socket
-		lib = ctypes.CDLL("libgsock.so.1")
-		fd = lib.gsock_open(socket.$2 | socket.SOCK_NONBLOCK)
-		lib.gsock_join(fd, b"$2")
-		print(errno.errorcode.get(-lib.gsock_join_wait(fd, 1000), "joined"))
-	END
-}
 if command -v python3 >/dev/null; then
-	check 'Python names the cause' python_names_cause
-	for type in SOCK_SEQPACKET SOCK_DGRAM; do
-		check "$type: no view" gives 0 '^ETIMEDOUT$' join_result idle $type
-		check "$type: a view after standalone on" gives 0 '^joined$' join_result chosen $type
-	done
+	check 'bind and connect fail, and the exceptions of Python name the cause' python_names_cause
+	check 'Python logs it while it waits' \
+		names_cause python3 -c 'import gsock; gsock.lock("a").__enter__()'
 else
 	skip 'Python, and sockets of both types' 'this guest has no Python'
 fi
 
-is_joining() { inside idle gsockctl socket show | grep -w chat; }
-spawn readme idle readme
-check "README's program waits in bind" wait_for 10 is_joining
+# ---- programs that start too early ----
 
-# ---- the host is reconfigured, and stopped ----
+start_early() {
+	local name
 
-gsockctl node set cluster renamed id 7
-check 'a change of the host resumes no container' refuses inside idle
-gsockctl restore /dev/null
-check 'nor does stopping its service' refuses inside idle
-check 'a new container is still suspended' refuses unshare -n
-check "README's program has read no view" no test -s "$dir/readme"
+	spawn lock "$1" gsock lock early -- echo granted
+	spawn chat "$1" gsockctl cat -k early
+	spawn replica "$1" gsock store serve early "$dir/$1.db" --name one
+	spawn client "$1" gsock kv early put /key value -t $((100 * scale))
+	for name in lock chat replica client; do
+		wait_for 10 grep "$cause" "$dir/$name" || return
+	done
+}
+all_go_on() {
+	wait_for 20 grep -x granted "$dir/lock" && wait_for 20 grep '^view' "$dir/chat" &&
+		wait_for 20 inside "$1" gsock store create early one && wait "${pid[client]}"
+}
 
-# ---- ways out ----
+check 'programs wait for the configuration' start_early late
+inside late gsockctl node set epoch-limit 0
+spawn readme late readme
+is_joining() { inside late gsockctl socket show | grep -w chat; }
+check 'after the first setting, bind waits too' wait_for 10 is_joining
+check 'and nothing is granted yet' no grep -E 'granted|members' "$dir/lock" "$dir/readme"
+check 'the advised command works in a namespace' inside late gsockctl cluster standalone
+check "it leaves the host's file alone" test ! -e /etc/gsock.conf
+check 'the programs go on' all_go_on late
+check "so does README's" wait_for 10 grep -x 'members: 1' "$dir/readme"
+check 'a namespace inside that container inherits nothing' refuses inside late unshare -n
+check 'a configured container cannot be attached' \
+	gives 1 'node of its own' gsockctl container attach late pid "${pid[late]}" member '*'
+kill_bg chat replica readme
 
-inside idle gsockctl node set standalone on
-check 'standalone on lets a container grant locks' grants inside idle
-check "and README's program joins" wait_for 10 grep -x 'members: 1' "$dir/readme"
-inside idle gsockctl node set standalone auto
-check 'standalone auto takes that back' refuses inside idle
-check 'the owner of a user namespace may choose too' \
+check 'programs wait for an attachment' start_early guest
+check 'they do not prevent it' gsockctl container attach guest pid "${pid[guest]}" member '*'
+check 'and go on' all_go_on guest
+check 'on the node of the host' gsockctl group show store:early
+gsockctl container detach guest
+check 'a detached container grants nothing' refuses inside guest
+
+check 'the owner of a user namespace can make its node standalone' \
 	grants "${unprivileged[@]}" /usr/bin/unshare -r -n \
-	sh -c 'gsockctl node set standalone on && "$@"' -
-check 'that affects no other container' refuses inside idle
-check 'a suspended container can join a cluster' join_cluster inside copied
-check 'it then grants locks' wait_for 20 grants inside copied
-check 'and cannot follow the host' \
-	gives 1 'remove them first' inside copied gsockctl node set standalone auto
-inside copied gsockctl restore /dev/null
-inside mistyped gsockctl restore - <<<'baerer add 10.9.9.2' 2>/dev/null
-
-# ---- the host leaves its cluster ----
-
-check 'the host is made standalone' leave_cluster
-check 'an unconfigured container works again' grants inside early
-check 'so does a new one' grants unshare -n
-check 'one that has been in a cluster stays suspended' state_is copied suspended
-check 'so does one whose configuration has failed' state_is mistyped suspended
+	sh -c 'gsockctl cluster standalone && "$@"' -
 
 # ---- a container whose request is stalled ----
 
 # The request holds the container's cfg_lock while it waits for rtnl_mutex.
 stalled_container() {
-	spawn stalled_holder stalled gsock lock primary -- "${job[@]}" "$dir/stalled_job"
-	check 'another container holds a lock' wait_for 10 test -s "$dir/stalled_job"
 	inside stalled ip link set lo up
 	spawn rtnl stalled hold_rtnl
 	wait_for 10 test -s "$dir/rtnl"
@@ -213,13 +182,8 @@ stalled_container() {
 	fi
 
 	spawn request stalled gsockctl bearer add 127.0.0.1 discover on
-	check 'its request is stalled in the module' \
+	check 'a request is stalled in the module' \
 		wait_for 10 grep gsk_ "/proc/${pid[request]}/stack"
-	gsockctl node set standalone off &
-	pid[host]=$!
-	check 'the host does not wait for it' wait_for 10 exited host
-	check "and stops the holder of the container's lock" \
-		wait_for 10 gone "$(cat "$dir/stalled_job")"
 
 	spawn show stalled gsockctl node show
 	check 'a second request waits' wait_for 10 grep gsk_ "/proc/${pid[show]}/stack"
@@ -228,16 +192,8 @@ stalled_container() {
 
 	kill_bg rtnl
 	check 'the stalled request completes' wait_for 10 exited request
-	gsockctl node set standalone on
 }
-container stalled && stalled_container
-
-# ---- a container as a host ----
-
-check 'a container joins a cluster on an unconfigured machine' join_cluster inside early
-check 'a namespace inside it grants nothing' refuses inside early unshare -n
-check 'nor does a namespace inside that' refuses inside early unshare -n unshare -n
-check 'a namespace beside it still works' grants unshare -n
+stalled_container
 
 kill_bg "${!pid[@]}" 2>/dev/null
 rm -r "$dir"

@@ -221,7 +221,7 @@ check_command 2 'longer than 63' node set cluster "$(printf 'x%063d' 0)"
 check_command 1 'detect: .*3 heartbeats' node set heartbeat 100 detect 200
 check_json heartbeat_ms 50 node show
 check_command 1 'standalone: .*expected votes; remove them first$' node set standalone on
-check_command 2 "standalone: 'yes' is not on, off or auto" node set standalone yes
+check_command 2 "standalone: 'yes' is not on or off" node set standalone yes
 check_command 2 'epoch-floor: .* out of range' node set epoch-floor 99999999999999999999
 check_command 1 'version: this module speaks only versions' node set version 19
 check_command 2 "version: 'new'" node set version new

@@ -77,8 +77,8 @@ for i in 1 2 3; do
 		"bearer add 10.0.0.$i" 'peer add 10.0.0.'{1,2,3} >"$dir/$i/etc/gsock.conf"
 done
 check 'a host whose file is not applied yet grants no lock' \
-	gives 71 'cluster of its own.*systemctl enable' on 3 gsock lock -n primary -- true
-check 'its status is degraded' gives 1 'cluster of its own' on 3 gsockctl status
+	gives 71 'not configured: start gsock.service' on 3 gsock lock -n primary -- true
+check 'its status says so' gives 2 'not configured' on 3 gsockctl status
 start_service 1
 spawn 1 waiter 'exec gsock lock primary -- true'
 check 'a request says that it waits for a quorum' wait_for 15 grep 'for a quorum' "$dir/waiter"

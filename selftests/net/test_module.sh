@@ -62,7 +62,7 @@ stop_member() {
 
 in_sysfs() { grep -sqxF -e "$1" "$class"/*/name; }
 
-ip netns add one
+ip netns add one && make_standalone one
 ip netns add two
 start_member alpha one
 # A worker creates the directory, possibly after the member has its view.
@@ -84,7 +84,7 @@ check 'the sysfs files are read-only' \
 	no ip netns exec one sh -c "echo 1 >$class/group0/members"
 ip netns del one
 check 'a member survives the deletion of its namespace' kill -0 "$member_pid"
-ip netns add three
+ip netns add three && make_standalone three
 first_member_pid=$member_pid
 start_member beta three
 check 'a new namespace can be used meanwhile' \
@@ -141,10 +141,11 @@ ip netns del far
 
 # ---- user namespaces ----
 
-subtest 'the interface works in a user namespace' unshare -Urn api_abi_layout
+subtest 'the interface works in a user namespace' \
+	unshare -Urn "${as_standalone[@]}" api_abi_layout
 subtest 'the interface works in a user namespace of user nobody' \
 	setpriv --reuid 65534 --regid 65534 --clear-groups \
-	unshare -Urn api_abi_layout
+	unshare -Urn "${as_standalone[@]}" api_abi_layout
 check 'a user namespace cannot raise max_members above the initial namespace' \
 	no unshare -Urn \
 	sh -c 'echo 65537 >/proc/sys/net/group/max_members'
@@ -201,7 +202,7 @@ for f in 0 -1 -5 46 1000; do
 	check 'the kernel log names the address family' logged "address family $f is out of range"
 done
 check 'loading fails with the level of SOL_SOCKET' no insmod $ko level=1
-check 'loading succeeds with an unused address family' insmod $ko family=27 level=400
+check 'loading succeeds with an unused address family' insmod_standalone $ko family=27 level=400
 launch readme "$tmp/readme" readme
 check "README's program asks for the family and the level" \
 	wait_for 30 grep 'members: 1' "$tmp/readme"
@@ -209,17 +210,11 @@ kill_bg readme
 check 'so does libgsock' shows hello eval 'echo hello | timeout 10 gsockctl cat x'
 check 'the default address family is then unavailable' no timeout 10 idle_member x
 check 'the module can be unloaded' rmmod gsock
-standalone_is() { "${@:2}" gsockctl -j node show | grep -q "\"standalone\": *$1"; }
-check 'the module can be loaded with standalone=0' insmod $ko standalone=0
-check 'the node of the host is then not standalone' standalone_is false env
-check 'a member there gets no view' test -z "$(echo | timeout 2 gsockctl cat x 2>/dev/null)"
-check 'nor is the node of a container' standalone_is false unshare -n
-check 'the module can be unloaded' rmmod gsock
-check 'the module can be loaded with the default family' insmod $ko
+check 'the module can be loaded with the default family' insmod_standalone $ko
 subtest 'the interface works with the default family' api_abi_layout
 
 # Race the deletion of a namespace that has used the module against rmmod.
-ip netns add four
+ip netns add four && make_standalone four
 start_member delta four
 stop_member
 ip netns del four &

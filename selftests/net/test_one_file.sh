@@ -38,9 +38,9 @@ check 'init prints commands that copy its files' copy
 check 'it does not overwrite them' gives 1 'is not overwritten' init db1 db2
 check 'any user can read the configuration' gives 0 '^644' stat -c %a "$dir/3/etc/gsock.conf"
 check 'no lock is granted before the service starts' \
-	gives 71 'cluster of its own' on 2 gsock lock -n a -- true
+	gives 71 'not configured' on 2 gsock lock -n a -- true
 chmod 600 "$dir/3/etc/gsock.conf"
-check 'nor to a user who cannot read the file' gives 71 'cluster of its own' \
+check 'nor to a user who cannot read the file' gives 71 'not configured' \
 	on 3 /usr/bin/setpriv --reuid 65534 gsock lock -n a -- true
 # The hosts are clones, with the same stored epoch.
 for i in 1 2 3; do
@@ -252,25 +252,7 @@ grows() {
 }
 check 'a standalone host stores each epoch before its use, and keeps it' grows
 
-# The module of a host may have been loaded before any of these files was written.
-grants() { on 4 gsock lock -w 10 a -- true; }
-unapplied() { gives 71 'has not been applied' on 4 gsock lock -n a -- true; }
-check 'a standalone host grants locks with the file that it has applied' grants
-for text in 'node set expected-votes 3' 'node set standalone on # new' ''; do
-	echo "$text" >"$dir/4/etc/gsock.conf"
-	check "it grants none with another file: '$text'" unapplied
-done
-for command in 'gsockctl group show' 'gsock service find a' 'gsock service list' \
-	'gsock lock show a' 'gsock lock list' 'gsock kv a list -t 1' 'gsock commit show a'; do
-	check "$command does not say that there is none" \
-		shows 'not (been )?applied' eval "on 4 $command"
-done
-check 'status names that file' reports 4 1 'gsock.conf has not been applied'
-echo 'peer add 10.0.0.1' >"$dir/4/etc/gsock.conf"
-on 4 gsockctl node set standalone on
-check 'a command does not override the file of a cluster' unapplied
-echo 'node set standalone on' >"$dir/4/etc/gsock.conf"
-check 'it grants locks again after restore' eval 'on 4 gsockctl restore && grants'
+check 'it grants locks' on 4 gsock lock -w 10 a -- true
 
 power_off 4 && : >"$epoch_file" && power_on 4 && on 4 systemctl boot 2>/dev/null
 check 'status names an empty epoch file' reports 4 2 '/var/lib/gsock/epoch: contains no epoch'

@@ -60,8 +60,8 @@ stop_leader() {
 }
 kill_leader() { stop_leader "$1" && kill_bg "leader$1"; }
 
-# Start the programs before or after the service. "standalone off" stands for the module
-# parameter, which would apply to all nodes at once; a map may even precede that.
+# Start the programs before or after the service. "standalone off" stands for the first
+# step of the service; a map may even precede that.
 start_in_any_order() {
 	local when=$((RANDOM % 3))
 	link_up "$1" || return

@@ -385,8 +385,8 @@ in_node 1 gsockctl bearer add 10.0.0.1 discover on
 
 # ---- other output and options of status ----
 
-check 'a node without a bearer is a healthy single-node cluster' \
-	sh -c 'unshare -n gsockctl | tee /dev/stderr | grep -q "note: single-node cluster"'
+check 'a standalone node is a healthy single-node cluster' \
+	gives 0 'note: single-node cluster' unshare -n "${as_standalone[@]}" gsockctl
 check 'status exits with 3 on a usage error' exits 3 in_node 1 gsockctl status x
 json() { in_node 1 gsockctl -j | json_check problems.0; }
 check 'status -j prints JSON' json

@@ -72,6 +72,7 @@ check 'and revokes the open file' wait_for 10 grep 'No such device' "$tmp/reader
 own_namespace() {
 	userns_sockets 1
 	launch own "$tmp/own" "${user[@]}" unshare -Urnm sh -c 'mount -t sysfs sysfs /sys &&
+		gsockctl node set standalone on &&
 		{ gsockctl cat -k mine >/dev/null & } &&
 		for i in $(seq $1); do grep -H . $0/*/name && break; sleep 1; done; kill $!' \
 		"$class" $((10 * scale))

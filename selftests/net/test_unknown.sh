@@ -99,7 +99,7 @@ mute() {
 }
 check 'an instance that does not reply is not taken for none' mute
 
-link_up 4 && on 4 gsockctl node set standalone off
+STANDALONE=0 link_up 4
 check 'no command denies anything on a node that is not configured' none_denies on 4
 use_key 4 && on 4 gsockctl peer add 10.0.0.8 && on 4 gsockctl peer add 10.0.0.9 &&
 	on 4 gsockctl bearer add 10.0.0.4

@@ -123,22 +123,7 @@ if command -v systemd-analyze >/dev/null; then
 	check 'systemd accepts the units' unit
 fi
 
-# Print the parameters with which the installed rule would load the module.
-parameters() {
-	sed "s|/sbin/modprobe --ignore-install gsock|echo|; s|/etc/gsock.conf|$to&|g" \
-		"$to/etc/modprobe.d/gsock.conf" >"$to/rule.conf"
-	/sbin/modprobe -C "$to/rule.conf" gsock family=19
-}
-check 'an unconfigured machine starts standalone' test "$(parameters)" = family=19
-ln -s not-mounted/gsock.conf "$to/etc/gsock.conf"
-check 'a machine whose file is a dangling link does not' test "$(parameters)" = 'standalone=0 family=19'
-rm "$to/etc/gsock.conf"
-: >"$to/etc/gsock.conf"
-check 'nor does one whose file was truncated' test "$(parameters)" = 'standalone=0 family=19'
-echo 'node set cluster mine' >>"$to/etc/gsock.conf"
-check 'nor does a configured machine, whoever loads the module' \
-	test "$(parameters)" = 'standalone=0 family=19'
-
+echo 'node set cluster mine' >"$to/etc/gsock.conf"
 reinstall() {
 	make -s install DESTDIR="$to" PREFIX=/usr &&
 		grep -qx 'node set cluster mine' "$to/etc/gsock.conf"

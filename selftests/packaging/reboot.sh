@@ -84,4 +84,10 @@ reinstall() {
 	on 3 'dpkg -i deb/gsock-tools_*.deb && systemctl start gsock gsock-store@conf' && intact 3
 }
 check 'the node returns when the package does' reinstall
+single_machine() {
+	on 3 'systemctl disable --now gsock-store@conf gsock && rm /etc/gsock.conf &&
+		gsockctl cluster standalone && systemctl is-enabled gsock &&
+		gsock lock -w 60 alone -- true'
+}
+check 'one command makes a machine a cluster of its own' single_machine
 finish

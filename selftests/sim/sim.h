@@ -441,7 +441,7 @@ struct sim {
 	u64 proxy_leases; /* leases that only the coordinator has extended */
 	bool clock_fault; /* a monotonic clock has stopped or jumped */
 	bool wall_fault; /* a wall clock was wrong, or a clock has jumped */
-	bool never_standalone; /* as with the module parameter standalone=0 */
+	bool never_standalone; /* no node runs alone before it joins the cluster */
 	bool stores_epochs; /* the nodes are installed hosts; see disk.c */
 	u64 suspended; /* nodes that have suspended a member */
 	bool captures; /* the attacker keeps all datagrams */

@@ -722,19 +722,6 @@ SIM_SCENARIO(lock, hung_holder)
 	SIM_AWAIT(next->grants, 2000);
 }
 
-SIM_SCENARIO(lock, quorum_rule)
-{
-	struct user *first, *next;
-
-	begin(3);
-	first = enqueue(0, holder, 1);
-	next = enqueue(1, holder, 1);
-	sim->unsafe = true;
-	SIM_CHECK(enqueue(2, holder, 1)->state == -ENOLINK);
-	sim_stop(first->proc);
-	SIM_AWAIT(next->state == -ENOLINK, 1000);
-}
-
 static void break_now(void)
 {
 	sim_spawn(sim_node(sim_random(sim->nodes)), "breaker", breaker, NULL)

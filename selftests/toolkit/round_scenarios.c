@@ -315,9 +315,6 @@ SIM_SCENARIO(round, refused)
 		SIM_CHECK(strstr(m[i].errmsg, "another program or aggregation"));
 	}
 	round_settle();
-	sim->unsafe = true;
-	round_add(1);
-	SIM_AWAIT(m[3].state == -ENOLINK, 1000);
 }
 
 /* ---- a client that forges messages ---- */

@@ -82,7 +82,6 @@ struct sim_proc;
  *	as long
  * @rcvbuf: unread bytes at which a member blocks senders; 4 MiB
  * @loss: the percentage of best-effort messages that each receiver misses; 0
- * @unsafe: kit_check_quorum() fails
  * @standalone: kit_cluster() reports a standalone node
  * @on_send: runs in the sender at the start of each kit_send()
  * @blocks: tells whether flow control holds back the messages of @p to @dest
@@ -100,7 +99,6 @@ struct sim {
 	uint32_t latency_us;
 	size_t rcvbuf;
 	uint32_t loss;
-	bool unsafe;
 	bool standalone;
 	void (*on_send)(struct sim_proc *p, const struct kit_dest *dest,
 			const void *data, size_t len);

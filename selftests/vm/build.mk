@@ -93,7 +93,7 @@ VMDEPS += $(B)/kasan/int3/stale_int3.ko
 endif
 export RUN VMKERNEL VMFILES VMTIMEOUT VMMEM VMSMP VMNAME VMVERBOSE VMLOAD VMCPU VMMODULES \
 	VMUNLOAD VMPYTHON VMPARAM VMAPPEND VMSCARCE VMICOUNT VMSLEEP VMNET VMIN VMPID VMPROGRAMS \
-	VMDISKS VMQEMU VMSEED VMINSTANCE
+	VMDISKS VMQEMU VMSEED VMINSTANCE VMSTANDALONE
 vm_deps := $(if $(filter selftests,$(VMTESTS)),$(test_deps),$(guest_deps))
 vm: | $(vm_deps) ## run RUN='command' in a QEMU guest that has the module loaded
 	+@$(MAKE) --no-print-directory -s $(VMDEPS) >$(B)/vm-build.log 2>&1 || \
@@ -129,7 +129,11 @@ $(B)/arm64/bin/api_%: selftests/net/api/%.c $(wildcard uapi/linux/*.h selftests/
 		$(B)/linux/stamp $(B)/kernels/arm64/release
 	@mkdir -p $(@D)
 	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s $(NET_CFLAGS) $< -o $@
+$(B)/arm64/bin/standalone: selftests/vm/standalone.c selftests/net/lib/netns.h \
+		$(B)/kernels/arm64/release
+	@mkdir -p $(@D)
+	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s $(NET_CFLAGS) $< -o $@
 arm64-guest: $(B)/deps-arm64.stamp
 	+@$(MAKE) -s vm VMKERNEL=arm64 VMICOUNT=2 VMSMP=1 VMTIMEOUT=600 \
-		VMTESTS='$(arm64_tests:%=$(B)/arm64/bin/%)' \
-		RUN='uname -mr; /selftests/net/run.sh $(arm64_tests)'
+		VMTESTS='$(arm64_tests:%=$(B)/arm64/bin/%) $(B)/arm64/bin/standalone' \
+		RUN='uname -mr; standalone && /selftests/net/run.sh $(arm64_tests)'

@@ -153,6 +153,7 @@ make_overlay() {
 	if [ "${VMPYTHON:-0}" = 1 ]; then put_python "$root"; fi
 	printf 'VMLOAD=%s\nVMUNLOAD=%s\nVMPARAM="%s"\n' "${VMLOAD:-1}" \
 		"${VMUNLOAD:-1}" "${VMPARAM:-}" >"$root/vm.conf"
+	echo "VMSTANDALONE=${VMSTANDALONE:-1}" >>"$root/vm.conf"
 	echo "VMSEED=$seed" >>"$root/vm.conf"
 	printf '%s\n' "${RUN:?RUN is the command to run}" >"$root/run.sh"
 }

@@ -137,10 +137,6 @@ static int collect(struct cmd *cmd, const struct kind *kind,
 	bool filtered;
 	int err;
 
-	err = kit_check_directory(cmd->loop);
-	if (err && err != -EINPROGRESS)
-		return err;
-
 	err = gsock_ctx_new(&ctx);
 	if (err)
 		return kit_fail(cmd->loop, err, "%s", strerror(-err));

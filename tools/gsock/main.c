@@ -27,7 +27,6 @@ static const struct opt common_opts[] = {
 	{ "mode", 0, "MODE", "permissions of a new group (0600)" },
 	{ "owner", 0, "USER", "also trust the groups of this user" },
 	{ "secure", 0, NULL, "run only while all packets are encrypted" },
-	{ "unsafe", 0, NULL, "run even if gsock.conf has not been applied" },
 	{ "help", 'h', NULL, "print help" },
 	{ "version", 'V', NULL, "print the version", .alone = true },
 	{}
@@ -222,13 +221,16 @@ static int parse_owner(const struct cmd *cmd,
 	return 0;
 }
 
+static void report_unconfigured(void)
+{
+	fputs("gsock: waiting: " KIT_NOT_CONFIGURED "\n", stderr);
+}
+
 static int open_loop(struct cmd *cmd)
 {
 	struct gsock_loop_options options = GSOCK_INIT(options);
 	int status, err;
 
-	if (cmd_opt(cmd, "unsafe"))
-		options.flags |= GSOCK_LOOP_UNSAFE;
 	if (cmd_opt(cmd, "secure"))
 		options.flags |= GSOCK_LOOP_SECURE;
 	status = parse_mode(cmd, &options);
@@ -241,6 +243,7 @@ static int open_loop(struct cmd *cmd)
 	err = gsock_loop_new(&cmd->loop, &options);
 	if (err)
 		return cmd_error(cmd, EXIT_REFUSED, "%s", strerror(-err));
+	cmd->loop->on_unconfigured = report_unconfigured;
 	return 0;
 }
 

@@ -116,6 +116,8 @@ int errno_error(const struct cmd *cmd, int err)
 	else if (err == -EAFNOSUPPORT)
 		fputs("the gsock module is not loaded: modprobe gsock\n",
 		      stderr);
+	else if (err == -ENETDOWN)
+		fputs(NOT_CONFIGURED_TEXT "\n", stderr);
 	else if (err == -EDQUOT)
 		fputs("this user has reached a limit: see the host's sysctls "
 		      "net.group.max_user_*\n",

@@ -157,7 +157,7 @@ static const struct verb node_verbs[] = {
 	  .opts = node_set_opts,
 	  .syntax = "[id N] [cluster NAME] [votes N] [expected-votes N]\n"
 		    "[heartbeat MS] [detect MS]\n"
-		    "[standalone on|off|auto] [epoch-floor N]\n"
+		    "[standalone on|off] [epoch-floor N]\n"
 		    "[epoch-limit N] [version N|auto] [dscp N]\n"
 		    "[bulk-dscp N] [max-tolerance MS] [max-stop-time MS]\n"
 		    "[-f]",
@@ -178,9 +178,7 @@ static const struct verb node_verbs[] = {
 	  "                  second\n"
 	  "  standalone      on: be a cluster of one; needs no bearer, peer or\n"
 	  "                  expected-votes. Any of those turns it off. off:\n"
-	  "                  the node is suspended while it has no bearer.\n"
-	  "                  auto, the default in a container: on unless the\n"
-	  "                  host belongs to a cluster\n"
+	  "                  the node is suspended while it has no bearer\n"
 	  "  epoch-floor     later epochs, and so view ids, exceed this number\n"
 	  "  epoch-limit     highest epoch that is safe on disk; node track\n"
 	  "                  raises it. 0: do not wait for the disk\n"
@@ -234,6 +232,14 @@ static const struct verb cluster_verbs[] = {
 	  "existing configuration is never overwritten. HOST is a name or an\n"
 	  "address, with an optional :PORT; commas separate those of one host.",
 	  .example = "gsockctl cluster init db1 db2 db3" },
+	{ .name = "standalone", .run = cluster_standalone,
+	  .syntax = "",
+	  .what =
+	  "Make this machine a cluster of its own, now and after every boot:\n"
+	  "write /etc/gsock.conf, and enable and start gsock.service. Another\n"
+	  "configuration is never overwritten. In a network namespace that\n"
+	  "shares /etc with its host, change only the node of that namespace.",
+	  .example = "gsockctl cluster standalone" },
 	{ .name = "retry", .run = cluster_retry,
 	  .syntax = "",
 	  .what =

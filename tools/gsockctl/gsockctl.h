@@ -30,6 +30,10 @@ enum { STATUS_HEALTHY, STATUS_DEGRADED, STATUS_NO_QUORUM, STATUS_UNKNOWN };
 
 struct statement;
 
+#define NOT_CONFIGURED_TEXT                                                 \
+	"this node is not configured: start gsock.service, or attach this " \
+	"container; for a single machine, run 'gsockctl cluster standalone'"
+
 /**
  * struct cmd - a command line or a line of a file, as passed to the handler of its verb
  * @name: noun and verb, for error messages

@@ -112,12 +112,6 @@ const char *mode_text(uint64_t mode, char *buf)
 	return buf;
 }
 
-bool suspended_by_host(const struct gsock_rec *node)
-{
-	return gsock_rec_num(node, GSOCK_A_NODE_STANDALONE_AUTO) &&
-	       !gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
-}
-
 const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
 {
 	unsigned int present = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);

@@ -99,8 +99,6 @@ const char *view_node_text(const struct gsock_rec *node, uint64_t id,
 			   char *buf);
 /* Return the host name in attribute @attr, or "-" if it is unknown. */
 const char *host_text(const struct gsock_rec *rec, int attr);
-/* Return true if @node is not configured, and its host belongs to a cluster. */
-bool suspended_by_host(const struct gsock_rec *node);
 /* Format the votes, for example "2 of 3 votes present, 2 needed" if @of is 3. */
 #define VOTES_TEXT_MAX 80
 const char *votes_text(const struct gsock_rec *node, unsigned int of,

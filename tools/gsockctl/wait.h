@@ -21,4 +21,12 @@ int wait_any(struct pollfd *fds, unsigned int n);
  */
 bool wait_ms(int stop, int ms);
 
+/*
+ * Wait until the node is configured, or this container is attached to one that is, and tell
+ * the user if that takes a wait. Call this before stop_fd(), so that a signal ends the
+ * process, and before opening a socket, which would not follow an attachment.
+ * Give up after about @timeout_ms, unless that is -1.
+ */
+void wait_until_configured(int timeout_ms);
+
 #endif /* GSOCKCTL_WAIT_H */

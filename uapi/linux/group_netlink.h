@@ -90,20 +90,6 @@ enum gsock_node_reason {
 };
 
 /**
- * enum gsock_standalone - whether a node without a bearer is a cluster of its
- *   own
- * @GSOCK_STANDALONE_OFF: no, it is suspended
- * @GSOCK_STANDALONE_ON: yes, whatever its host does
- * @GSOCK_STANDALONE_AUTO: only while its host belongs to no cluster (default,
- *   except in the initial network namespace)
- */
-enum gsock_standalone {
-	GSOCK_STANDALONE_OFF,
-	GSOCK_STANDALONE_ON,
-	GSOCK_STANDALONE_AUTO,
-};
-
-/**
  * enum gsock_bearer_state - state of the local address of a bearer
  * @GSOCK_BEARER_STATE_READY: the address is configured on this host
  * @GSOCK_BEARER_STATE_TENTATIVE: IPv6 duplicate address detection is in
@@ -291,7 +277,7 @@ enum {
 	GSOCK_A_NODE_VERSION_MIN,
 	GSOCK_A_NODE_VERSION_MAX,
 	GSOCK_A_NODE_VERSION_DECIDED,
-	GSOCK_A_NODE_STANDALONE_AUTO,
+	GSOCK_A_NODE_CONFIGURED,
 	GSOCK_A_NODE_MAX_EPOCH,
 	GSOCK_A_NODE_EPOCH_LIMIT,
 	GSOCK_A_NODE_DSCP,

@@ -116,18 +116,6 @@ definitions:
         doc: rejoining, because the machine was restored from a snapshot or
           cloned
   -
-    name: standalone
-    type: enum
-    doc: whether a node without a bearer is a cluster of its own
-    entries:
-      - name: "off"
-        doc: no, it is suspended
-      - name: "on"
-        doc: yes, whatever its host does
-      - name: auto
-        doc: only while its host belongs to no cluster (default, except in the
-          initial network namespace)
-  -
     name: bearer-state
     type: enum
     doc: state of the local address of a bearer
@@ -375,12 +363,11 @@ attribute-sets:
       - name: standalone
         type: u32
         doc: |
-          In a reply, 1 if the node is a cluster of its own, else 0. In a
-          request, a value of the enum standalone. The first bearer, peer or
-          number of expected votes sets it to off, and only node-set changes it
-          again. A node that is not standalone is suspended while it has no
-          bearer.
-        checks: { max: 2 }
+          1 if the node is a cluster of its own, else 0, which is the default.
+          The first bearer, peer or number of expected votes sets it to 0, and
+          only node-set changes it again. A node that is not standalone is
+          suspended while it has no bearer.
+        checks: { max: 1 }
       - name: force
         type: u32
         doc: |
@@ -412,13 +399,11 @@ attribute-sets:
       - name: version-decided
         type: u32
         doc: Protocol version agreed with the view; 0 without a view.
-      - name: standalone-auto
+      - name: configured
         type: u32
         doc: |
-          1 if the setting standalone is auto, else 0. If this is 1 and
-          standalone is 0, the node is suspended because its host belongs to a
-          cluster. The host is the initial network namespace, and also the
-          namespace that created this one, as it was at that time.
+          1 once node-set, bearer-add or peer-add has succeeded, else 0. Until
+          then, bind() and connect() fail with ENETDOWN.
       - name: max-epoch
         type: u64
         doc: |
@@ -1093,7 +1078,7 @@ operations:
                         expected-decided, addr-family, groups, ballots,
                         view-changes, view, awaits-donors, standalone, force,
                         epoch-floor, view-age-ms, version, version-min,
-                        version-max, version-decided, standalone-auto,
+                        version-max, version-decided, configured,
                         max-epoch, epoch-limit, dscp, bulk-dscp,
                         max-tolerance-ms, max-stop-ms, absent-holders,
                         container ]
@@ -1111,10 +1096,7 @@ operations:
         contains all peers and discovery is off; and with ENOLINK if the node has
         lost its quorum, and would get more votes or expect another number than
         its last view. Fails with EPROTONOSUPPORT if the module does not speak
-        the version. Setting standalone to auto fails like setting it to on, and
-        with EINVAL in the initial network namespace. If a request of any kind
-        changes whether the node of that namespace is standalone, all nodes with
-        auto have followed it when the request is acknowledged.
+        the version.
       attribute-set: node
       flags: [ uns-admin-perm ]
       do:

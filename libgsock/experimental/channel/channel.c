@@ -336,13 +336,6 @@ static int join(struct gsock_channel *ch, const char *name, const char *object,
 					  .label = ch->label };
 	int err;
 
-	/* If both sides of a partition continued, they could decide differently (CH9). */
-	if (ch->votes) {
-		err = kit_check_quorum(ch->loop);
-		if (err)
-			return err;
-	}
-
 	ch->round = flow_round_new(ch->program, aggregation, send_round, ch);
 	if (!ch->round)
 		return kit_fail(ch->loop, -ENOMEM, "out of memory");

@@ -346,7 +346,6 @@ int gsock_register_serve(struct gsock_loop *loop, const char *name,
 {
 	static const struct gsock_register_options defaults;
 	const struct register_quorums *quorums;
-	int err;
 
 	if (!options)
 		options = &defaults;
@@ -366,9 +365,6 @@ int gsock_register_serve(struct gsock_loop *loop, const char *name,
 				"miss, churn and refresh are settings of timed "
 				"quorums");
 
-	err = kit_check_quorum(loop);
-	if (err)
-		return err;
 	return create(loop, name, quorums, options, reg);
 }
 

@@ -86,8 +86,8 @@ struct gsock_channel_event {
  * @options: the settings, or NULL for the defaults
  * @channel: receives the member, which the caller frees
  *
- * Return: 0; -EINVAL, also if @type lacks the ports of a type; -ENOLINK if the type has
- * votes, and the node is not configured; -ENOMEM; an error of bind(2).
+ * Return: 0; -EINVAL, also if @type lacks the ports of a type; -ENOMEM;
+ * an error of bind(2).
  */
 int gsock_channel_open(struct gsock_loop *loop, const char *name,
 		       const struct gsock_flow_program *type,

@@ -71,7 +71,7 @@ struct gsock_commit_config {
  * @loop: the loop
  * @config: the settings
  *
- * Return: 0; -EINVAL for invalid settings; -ENOLINK if the node is not configured;
+ * Return: 0; -EINVAL for invalid settings;
  * -EBUSY if the directory is in use; or another error of the database or the socket.
  */
 int gsock_commit_serve(struct gsock_commit **commit, struct gsock_loop *loop,

@@ -214,7 +214,7 @@ int gsock_flow_aggregation_parse(const char *text);
  *
  * Inputs that are set before the next step of @loop count in the member's first round.
  *
- * Return: 0; -EINVAL; -ENOMEM; -ENOLINK if the node is not configured; an error of
+ * Return: 0; -EINVAL; -ENOMEM; an error of
  * bind(2).
  */
 int gsock_flow_run(struct gsock_loop *loop, const char *name,
@@ -258,7 +258,7 @@ const struct gsock_flow_value *gsock_flow_get(const struct gsock_flow *flow,
  * and while its node has no quorum; or a final error, which also sets
  * gsock_loop_error(). -EPROTOTYPE: the group runs another program or aggregation.
  * -ECONNRESET: evicted. -EACCES: the group's mode excludes the caller. -EPERM: its owner
- * is not trusted; see <gsock/loop.h>. -ENOLINK: the node is not configured.
+ * is not trusted; see <gsock/loop.h>.
  */
 int gsock_flow_state(struct gsock_flow *flow);
 

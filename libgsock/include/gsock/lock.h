@@ -95,8 +95,8 @@ struct gsock_lock_entry {
  * A waiter that does not step the loop for two seconds after its turn has come loses
  * that turn, and queues again.
  *
- * Return: 0; -EINVAL; -ERANGE if a time exceeds this node's maximum; -ENOLINK if the
- * node is not configured; an error of bind(2).
+ * Return: 0; -EINVAL; -ERANGE if a time exceeds this node's maximum;
+ * an error of bind(2).
  */
 int gsock_lock_request(struct gsock_loop *loop,
 		       const struct gsock_lock_spec *specs, unsigned int n,
@@ -166,7 +166,7 @@ int gsock_lock_force(struct gsock_loop *loop, const char *name,
  * using the resource, then free @lock. -EAGAIN: the timeout expired while waiting for a
  * holder. -ETIMEDOUT: it expired while waiting for the cluster. -ECONNRESET: the waiter
  * was evicted. -EACCES: the group's mode excludes the caller. -EPERM: its owner is not
- * trusted; see <gsock/loop.h>. -ENOLINK: the node is not configured.
+ * trusted; see <gsock/loop.h>.
  * -ERANGE: a time exceeds the maximum of another node.
  */
 int gsock_lock_state(struct gsock_lock *lock);

@@ -16,9 +16,9 @@
  * errors. A later release may append fields to the results that the library owns, and may
  * give a meaning to the reserved fields of array elements.
  *
- * In a network namespace that is not configured, on a host that belongs to a cluster,
- * every object fails with -ENOLINK, and gsock_loop_error() gives the remedy. An object that
- * relies on a quorum also does so on a standalone node that has not applied /etc/gsock.conf.
+ * On a node that was never configured, and in a container that is not attached yet, objects
+ * wait as they do for a quorum, within their timeouts. Meanwhile gsock_loop_error() gives
+ * the remedy.
  */
 #ifndef GSOCK_LOOP_H
 #define GSOCK_LOOP_H
@@ -32,10 +32,8 @@ extern "C" {
 
 struct gsock_loop;
 
-/* gsock_loop_options.flags: run on a standalone node that has not applied gsock.conf. */
-#define GSOCK_LOOP_UNSAFE 1
-/* Create and require groups with GROUP_SECURE, which exist only under encryption. */
-#define GSOCK_LOOP_SECURE 2
+/* gsock_loop_options.flags: create and require encrypted groups; see GROUP_SECURE. */
+#define GSOCK_LOOP_SECURE 1
 
 /**
  * struct gsock_loop_options - settings for all objects of a loop; 0 is the default

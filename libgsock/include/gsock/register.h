@@ -92,7 +92,7 @@ int gsock_register_open(struct gsock_loop *loop, const char *name,
  * @options: the settings, or NULL for the defaults
  * @reg: receives the handle. Call gsock_register_leave() before freeing it.
  *
- * Return: 0; -EINVAL; -ENOMEM; -ENOLINK if the node is not configured; an
+ * Return: 0; -EINVAL; -ENOMEM; an
  * error of bind(2).
  */
 int gsock_register_serve(struct gsock_loop *loop, const char *name,

@@ -114,8 +114,8 @@ struct gsock_replica_config {
  * Return: 0; -EINVAL for invalid settings; -EBUSY if another process uses the
  * directory; -EPERM if another user can write to it or to the replica's files;
  * -EMEDIUMTYPE if the database is not of this store and replica;
- * -ESTALE if the store was forced without it; -ENOLINK if the node
- * is not configured; -EBADMSG if apply returns another result than the log has;
+ * -ESTALE if the store was forced without it;
+ * -EBADMSG if apply returns another result than the log has;
  * -EPROTONOSUPPORT if the program does not support the version of the database;
  * -ENOSPC, -EIO and others. See gsock_loop_error().
  */

@@ -88,7 +88,7 @@ int gsock_service_find(struct gsock_loop *loop, const char *name,
  * then 0. An instance returns to -EINPROGRESS while its node has no quorum.
  * A search returns to -EINPROGRESS while it does not know the instances: its node
  * has no quorum, or none is listed and one has yet to reply. gsock_loop_error() then tells
- * why, as it does for the final errors. -ENOLINK: the node is not configured. -ECONNRESET: evicted.
+ * why, as it does for the final errors. -ECONNRESET: evicted.
  * -EACCES: the group's mode excludes the caller. -EPERM: its owner is not trusted; see
  * <gsock/loop.h>.
  */

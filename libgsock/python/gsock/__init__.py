@@ -23,7 +23,7 @@ Each of these objects has a background thread, so it works while the program is 
 and it ends with close(), ``with``, ``async with`` or the process. Threads and tasks can
 share an object, but a child process cannot use it. A method that can block has a
 coroutine whose name begins with "a". Each constructor, lock() and commit() also take
-mode, owner, secure and unsafe, which gsock-toolkit(3) describes. tools/examples/stock.py in
+mode, owner and secure, which gsock-toolkit(3) describes. tools/examples/stock.py in
 the source tree is a complete replicated service.
 
 The package needs the C libraries of gsock, but loads them only at first use. So a test

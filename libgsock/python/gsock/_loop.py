@@ -10,6 +10,7 @@ from __future__ import annotations
 import errno
 import functools
 import inspect
+import logging
 import os
 import select
 import threading
@@ -30,7 +31,7 @@ Self = TypeVar("Self", bound="Object")
 # The key of Wait that is notified after each step of the loop.
 _STEP = "step"
 # GSOCK_LOOP_*
-_UNSAFE, _SECURE = 1, 2
+_SECURE = 1
 
 
 class LoopOptions(c.Sized):
@@ -85,14 +86,15 @@ class Loop(Waiters):
     """
 
     def __init__(self, name: str, setup: Callable[[Loop], None] = lambda loop: None, /,
-                 *, mode: int = 0, owner: int = 0, unsafe: bool = False, secure: bool = False):
+                 *, mode: int = 0, owner: int = 0, secure: bool = False):
         super().__init__(name, new_eventfd())
         self.handle = c_void_p()
         self._failure: Optional[BaseException] = None
         self._owned: Dict[int, Any] = {}  # by id(), in order of creation
+        self._warned = False  # that the node is not configured
         self._pid = os.getpid()
         _loops[id(self)] = self
-        flags = (_UNSAFE if unsafe else 0) | (_SECURE if secure else 0)
+        flags = _SECURE if secure else 0
         c.call(name, _new, self.handle, LoopOptions(mode, owner, flags))
         self._thread = threading.Thread(None, self._serve, f"gsock {name}", (setup,), daemon=True)
         self._thread.start()
@@ -107,6 +109,7 @@ class Loop(Waiters):
             while self.fd not in dict(poll.poll()):
                 with self._lock:
                     _step(self.handle, 0)
+                    self._warn_if_unconfigured()
                     self.notify()
         except BaseException as error:
             self.fail(error)
@@ -115,6 +118,12 @@ class Loop(Waiters):
                 self.disown(key)
             _free(self.handle)
             self.close()
+
+    def _warn_if_unconfigured(self) -> None:
+        """The objects wait for such a node, perhaps without a timeout, so say why once."""
+        if not self._warned and decode(_error(self.handle)) == c.NOT_CONFIGURED:
+            self._warned = True
+            logging.getLogger("gsock").warning("%s: waiting: %s", self.name, c.NOT_CONFIGURED)
 
     def stop(self, wait: bool) -> None:
         """Have the thread free the loop and its objects, unless the parent process owns them."""

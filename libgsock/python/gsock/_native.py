@@ -346,11 +346,15 @@ rx_nodes = _function("rx_nodes", POINTER(Node), *_LIST)
 
 _NAME_RULE = "use 1 to 63 printable ASCII characters, without spaces or '/'"
 _LABEL_RULE = "use up to 31 printable ASCII characters, without spaces"
+# KIT_NOT_CONFIGURED of the toolkit.
+NOT_CONFIGURED = ("this node is not configured: start gsock.service, or attach this container; "
+                  "for a single machine, run 'gsockctl cluster standalone'")
 
 # Errors for which strerror() does not name the cause. The key is an errno, or a
 # C function and an errno.
 _TEXTS: Dict[Any, str] = {
     errno.EAFNOSUPPORT: "the gsock module is not loaded: run 'modprobe gsock'",
+    errno.ENETDOWN: NOT_CONFIGURED,
     errno.EBADF: "the group has been closed",
     errno.ECONNREFUSED:
         "the group has no members: check the name, or start a member first",

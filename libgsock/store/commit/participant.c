@@ -1032,11 +1032,6 @@ static int start(struct gsock_commit *c)
 	if (err)
 		return err;
 
-	/* A node that runs apart from its cluster could decide differently. */
-	err = kit_check_quorum(c->loop);
-	if (err)
-		return err;
-
 	err = commit_disk_open(&c->disk, c->loop, &c->config);
 	if (err)
 		return err;

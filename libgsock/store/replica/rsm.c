@@ -445,24 +445,6 @@ static int update_peers(struct rsm *r, const struct group_event *ev,
 	return r->rank < n ? 0 : REJOIN;
 }
 
-/* Other nodes also seem lost when this one is made standalone, so check for that. */
-static int check_lost_nodes(struct rsm *r, const struct group_event *ev,
-			    const struct group_member *members)
-{
-	const struct group_member *left = members + ev->members;
-	unsigned int i;
-	int err;
-
-	for (i = 0; i < ev->left; i++) {
-		if (left[i].reason != GROUP_REASON_NODE_DOWN)
-			continue;
-		err = kit_check_quorum(r->loop);
-		if (err)
-			return err;
-	}
-	return 0;
-}
-
 /* Give way to an older member of the same name, and fail if it does not leave. */
 static int check_name_is_free(struct rsm *r)
 {
@@ -500,9 +482,6 @@ static int take_view(struct rsm *r, const struct group_event *ev,
 	if (err)
 		return err;
 	err = update_peers(r, ev, members);
-	if (err)
-		return err;
-	err = check_lost_nodes(r, ev, members);
 	if (err)
 		return err;
 	err = check_name_is_free(r);
@@ -567,11 +546,6 @@ static int join(struct rsm *r)
 		.readers = true,
 		.props = { .slow_ms = SLOW_MS },
 	};
-	int err;
-
-	err = kit_check_quorum(r->loop);
-	if (err)
-		return err;
 
 	kit_timer_start(r->loop, &r->tick, TICK_MS);
 	r->view = (struct group_view_id){};

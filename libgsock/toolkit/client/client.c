@@ -859,19 +859,11 @@ static void give_up_all(struct gsock_client *c, int err)
 		give_up(TAILQ_FIRST(&c->calls), err, c->wait_reason);
 }
 
-/* Say why the store's group is missing. A node that awaits its configuration cannot tell. */
-static const char *absence_reason(struct gsock_client *c)
-{
-	if (kit_check_directory(c->loop) == -ENOLINK)
-		return gsock_loop_error(c->loop);
-	return NO_REPLICA;
-}
-
 static void client_closed(void *arg, int err)
 {
 	struct gsock_client *c = arg;
 
-	set_wait_reason(c, transient(err) ? absence_reason(c) :
+	set_wait_reason(c, transient(err) ? NO_REPLICA :
 					    gsock_loop_error(c->loop));
 	reschedule_attempts(c, err);
 
@@ -1025,10 +1017,15 @@ static void attempt(struct call *call)
 
 void client_explain_silence(struct gsock_client *c)
 {
-	if (kit_lacks_quorum(c->loop))
-		set_wait_reason(c, NO_QUORUM);
-	else if (!strcmp(c->wait_reason, NO_QUORUM))
+	if (kit_lacks_quorum(c->loop)) {
+		bool unconfigured = kit_is_unconfigured(c->loop);
+
+		set_wait_reason(c,
+				unconfigured ? KIT_NOT_CONFIGURED : NO_QUORUM);
+	} else if (!strcmp(c->wait_reason, NO_QUORUM) ||
+		   !strcmp(c->wait_reason, KIT_NOT_CONFIGURED)) {
 		*c->wait_reason = 0;
+	}
 }
 
 static int connect_if_needed(struct gsock_client *c)
@@ -1094,7 +1091,7 @@ static void call_timer(struct kit_timer *timer)
 	if (!err) {
 		attempt(call);
 	} else if (transient(err)) {
-		set_wait_reason(c, absence_reason(c));
+		set_wait_reason(c, NO_REPLICA);
 		call_retry_later(call);
 	} else {
 		give_up(call, err, gsock_loop_error(c->loop));

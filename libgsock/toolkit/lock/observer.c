@@ -32,12 +32,10 @@ static void probe_closed(void *arg, int err)
 		return;
 	}
 
-	/* A node that has yet to get its configuration refuses for lack of a cluster. */
+	/* After a formation, the members may still be rejoining. */
 	err = kit_check_directory(o->loop);
-	if (!err || err == -EINPROGRESS) {
-		observer_start(o, true);
-		o->absent = !err;
-	}
+	observer_start(o, true);
+	o->absent = !err;
 	o->report(o->arg, err);
 }
 

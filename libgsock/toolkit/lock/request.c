@@ -102,9 +102,11 @@ static int describe(struct gsock_lock *lock, const struct lock_slot *slot,
 		/* This is no conflict: there may be no holder to do the caller's work. */
 		return -ETIMEDOUT;
 	default:
-		snprintf(lock->error, sizeof(lock->error),
-			 "the cluster is changing or has no quorum; see "
-			 "'gsockctl status'");
+		if (!slot->has_view && kit_is_unconfigured(lock->loop))
+			strcpy(lock->error, KIT_NOT_CONFIGURED);
+		else
+			strcpy(lock->error, "the cluster is changing or has no "
+					    "quorum; see 'gsockctl status'");
 		return -ETIMEDOUT;
 	}
 }
@@ -187,11 +189,6 @@ static int try_grant(struct gsock_lock *lock)
 	uint64_t view_age, guard_ms;
 	unsigned int i;
 	int err;
-
-	/* The node may have been made standalone since the request. */
-	err = kit_check_quorum(lock->loop);
-	if (err)
-		return err;
 
 	err = kit_view_age(lock->loop, &view_age);
 	if (err)
@@ -504,11 +501,6 @@ int gsock_lock_request(struct gsock_loop *loop,
 	lock->guard.fn = guard_expired;
 
 	err = set_specs(lock, specs);
-	if (err)
-		goto free_lock;
-
-	/* A node that runs apart from its cluster could have a second holder. */
-	err = kit_check_quorum(loop);
 	if (err)
 		goto free_lock;
 

@@ -64,9 +64,6 @@ struct local_sock {
 void kit_make_local(struct gsock_loop *loop)
 {
 	loop->local = true;
-
-	/* There is no cluster that could be partitioned. */
-	loop->options.flags |= GSOCK_LOOP_UNSAFE;
 }
 
 static bool is_member(const struct local_sock *s)

@@ -4,9 +4,7 @@
  * settings.
  *
  * A watch is a descriptor in the epoll set, and the alarm is the one timerfd
- * that serves all timers. A standalone node is a cluster of its own. The checks
- * of the node refuse settings under which two hosts could each grant the same
- * lock, or serve the same store.
+ * that serves all timers. A standalone node is a cluster of its own.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -16,7 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/stat.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 #include <gsock.h>
@@ -30,12 +27,7 @@
 /* The value of gsock_loop.armed while the alarm is not set. */
 #define NEVER UINT64_MAX
 
-/* gsockctl's config/file.c describes the stamp. */
 #define CONF_FILE "/etc/gsock.conf"
-#define STAMP "/run/gsock/standalone"
-#define STAMP_MAX 48
-#define FNV_OFFSET_BASIS UINT64_C(0xcbf29ce484222325)
-#define FNV_PRIME UINT64_C(0x100000001b3)
 
 int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
 {
@@ -205,127 +197,31 @@ bool kit_lacks_quorum(struct gsock_loop *loop)
 	return lacks;
 }
 
-/* Fail with -ENOLINK if the kernel has suspended @node because of its host. */
-static int check_host(struct gsock_loop *loop, const struct gsock_rec *node)
-{
-	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE_AUTO) &&
-	    !gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
-		return kit_fail(
-			loop, -ENOLINK,
-			"the host belongs to a cluster, but this network "
-			"namespace is not configured: use the host's network; "
-			"or, for locks and stores that are separate from the "
-			"cluster's, run 'gsockctl node set standalone on' "
-			"here");
-
-	loop->host_checked = true;
-	return 0;
-}
-
-int kit_check_host(struct gsock_loop *loop)
+bool kit_is_unconfigured(struct gsock_loop *loop)
 {
 	struct gsock_rec *node;
-	int err;
+	bool configured;
 
-	/* The kernel enforces the rule. This only explains it, so once is enough. */
-	if (loop->host_checked || get_node(loop, &node))
-		return 0;
+	if (get_node(loop, &node))
+		return false;
 
-	err = check_host(loop, node);
+	configured = gsock_rec_num(node, GSOCK_A_NODE_CONFIGURED);
 	gsock_rec_free(node);
-	return err;
-}
-
-/* Set @stamp to the value that gsockctl would give it now. Return 0 or -errno. */
-static int expected_stamp(char *stamp)
-{
-	uint64_t hash = FNV_OFFSET_BASIS;
-	FILE *f = fopen(CONF_FILE, "re");
-	struct stat module;
-	int c, err;
-
-	if (!f)
-		return -errno;
-	while ((c = getc(f)) != EOF)
-		hash = (hash ^ c) * FNV_PRIME;
-	err = ferror(f) ? -errno : 0;
-	fclose(f);
-
-	if (stat("/sys/module/gsock", &module))
-		module.st_ino = 0;
-	snprintf(stamp, STAMP_MAX, "%ju-%" PRIx64, (uintmax_t)module.st_ino,
-		 hash);
-	return err;
-}
-
-/*
- * Fail with -ENOLINK if this host has a configuration that its standalone node may not
- * be following. The kernel cannot know of a file that was written after the module was
- * loaded. Only gsockctl parses the file, and leaves a stamp when it has applied it.
- */
-static int check_configuration(struct gsock_loop *loop)
-{
-	char expected[STAMP_MAX], found[STAMP_MAX] = "";
-	struct stat st;
-	int err;
-
-	/* A dangling link counts: its target may not be mounted yet. */
-	if (lstat(CONF_FILE, &st) && errno == ENOENT)
-		return 0;
-
-	err = expected_stamp(expected);
-	if (err)
-		return kit_fail(
-			loop, -ENOLINK,
-			"this node is a cluster of its own, but may be meant "
-			"for another: " CONF_FILE ": %s: make that file "
-			"readable, or accept that with --unsafe",
-			strerror(-err));
-
-	if (readlink(STAMP, found, sizeof(found) - 1) > 0 &&
-	    !strcmp(found, expected))
-		return 0;
-	return kit_fail(loop, -ENOLINK,
-			"this node is a cluster of its own, but " CONF_FILE
-			" has not been applied: run 'systemctl "
-			"enable --now gsock' or 'systemctl reload gsock', or "
-			"accept that with --unsafe");
+	return !configured;
 }
 
 int kit_check_directory(struct gsock_loop *loop)
 {
 	struct gsock_rec *node;
-	bool standalone, known;
+	bool known;
 
 	/* A program that may not use netlink has only the events of its sockets. */
 	if (get_node(loop, &node))
 		return 0;
-	standalone = gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
+
 	known = gsock_rec_has(node, GSOCK_A_NODE_GROUPS);
 	gsock_rec_free(node);
-
-	if (standalone && !(loop->options.flags & GSOCK_LOOP_UNSAFE))
-		return check_configuration(loop);
 	return known ? 0 : -EINPROGRESS;
-}
-
-int kit_check_quorum(struct gsock_loop *loop)
-{
-	struct gsock_rec *node;
-	int err;
-
-	if (loop->options.flags & GSOCK_LOOP_UNSAFE)
-		return 0;
-
-	err = get_node(loop, &node);
-	if (err)
-		return err;
-
-	err = check_host(loop, node);
-	if (!err && gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
-		err = check_configuration(loop);
-	gsock_rec_free(node);
-	return err;
 }
 
 /* ---- descriptors and timers ---- */
@@ -532,8 +428,7 @@ int gsock_loop_new(struct gsock_loop **out,
 	err = copy_sized(&options, sizeof(options), given);
 	if (err)
 		return err;
-	if (options.mode & ~0666 ||
-	    options.flags & ~(GSOCK_LOOP_UNSAFE | GSOCK_LOOP_SECURE))
+	if (options.mode & ~0666 || options.flags & ~GSOCK_LOOP_SECURE)
 		return -EINVAL;
 
 	loop = calloc(1, sizeof(*loop));

@@ -35,10 +35,11 @@ struct kit_watch {
  * @timers: the pending timers, by expiry
  * @serial: counts the starts of timers
  * @stepping: gsock_loop_step() is running
- * @host_checked: kit_check_host() has nothing more to check
  * @local: the groups exist only within this loop; see port/local.h
  * @local_socks: the sockets of such a loop
  * @local_ports: the number of the last of them
+ * @on_unconfigured: NULL, or called when the first socket has to wait for the node to be
+ *	configured, so that a command can tell its user
  * @rx: the receive buffer of all sockets
  * @error: the text of gsock_loop_error()
  */
@@ -53,19 +54,14 @@ struct gsock_loop {
 	TAILQ_HEAD(kit_timers, kit_timer) timers;
 	uint64_t serial;
 	bool stepping;
-	bool host_checked;
 	bool local;
 	LIST_HEAD(, local_sock) local_socks;
 	uint32_t local_ports;
+	void (*on_unconfigured)(void);
 	struct gsock_rx *rx;
 	char error[KIT_ERROR_MAX];
 };
 
-/*
- * Fail with -ENOLINK if this network namespace is not configured, and its host belongs to
- * a cluster: a socket would then wait for ever. After one success, this costs nothing.
- */
-int kit_check_host(struct gsock_loop *loop);
 /* Fail with -ERANGE, and say which times this node permits a hold. */
 int kit_fail_hold_range(struct gsock_loop *loop);
 /* Poll @watch for the EPOLL* @events. Pass 0 before closing the descriptor. */

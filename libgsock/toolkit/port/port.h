@@ -39,17 +39,16 @@ uint64_t kit_now_us(struct gsock_loop *loop);
 uint64_t kit_wall_us(void);
 /* Return 64 unpredictable bits. */
 uint64_t kit_random(struct gsock_loop *loop);
-/*
- * Fail with -ENOLINK if this node may be running apart from the cluster for which its host
- * is configured, unless the loop has GSOCK_LOOP_UNSAFE. This costs a netlink request.
- */
-int kit_check_quorum(struct gsock_loop *loop);
+/* Return true if a netlink request shows that this node was never configured. */
+bool kit_is_unconfigured(struct gsock_loop *loop);
+#define KIT_NOT_CONFIGURED                                                  \
+	"this node is not configured: start gsock.service, or attach this " \
+	"container; for a single machine, run 'gsockctl cluster standalone'"
 /* Return true if a netlink request shows that this node has no quorum, or no lease. */
 bool kit_lacks_quorum(struct gsock_loop *loop);
 /*
  * Return 0 if this node knows the groups of its cluster, so that an empty result means
- * that there is nothing; -EINPROGRESS if it does not yet; or fail with -ENOLINK if it
- * runs alone although the host is meant for a cluster. This costs a netlink request.
+ * that there is nothing, or -EINPROGRESS if it does not yet. This costs a netlink request.
  */
 int kit_check_directory(struct gsock_loop *loop);
 /* Return true if a netlink request shows that a holder of some lock may be out of touch. */
@@ -217,8 +216,8 @@ struct kit_dest {
 
 /*
  * Join or connect. @ops must outlive the socket. A refusal, such as -EPERM if the owner
- * of the group is not trusted, is either returned or arrives through @ops->closed. Fails
- * with -ENOLINK in an unconfigured network namespace on a host of a cluster.
+ * of the group is not trusted, is either returned or arrives through @ops->closed.
+ * The socket waits for a node that is not configured as it does for a quorum.
  */
 int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	     const struct kit_sock_ops *ops, void *arg, struct kit_sock **sock);

@@ -28,6 +28,8 @@
 #define BATCH_MAX 256
 /* How often a new socket tries to read the group's owner. */
 #define OWNER_RETRY_MS 50
+/* How often a socket tries to join while the node is not configured. */
+#define JOIN_RETRY_MS 200
 /* The range of kit_sock.resend_ms. */
 #define RESEND_MIN_MS 1
 #define RESEND_MAX_MS 16
@@ -59,12 +61,16 @@ struct control {
  * @loop: the loop
  * @local: on a local loop, what takes the place of the descriptor; otherwise NULL
  * @watch: the descriptor; -1 after kit_close()
- * @retry: repeats check_owner(), or continues after a full batch
+ * @retry: repeats join() or check_owner(), or continues after a full batch
  * @poll_timer: runs while @polling
  * @poll: the views while @polling
  * @observer: see kit_sock_config.observer
  * @owner_joins: see kit_sock_config.owner_joins
  * @props: the properties that the socket requests
+ * @events: the GROUP_EV_* that it subscribes to
+ * @label: a copy of kit_sock_config.label, or NULL
+ * @linger: see kit_sock_config.linger
+ * @unbound: the node is not configured, so the descriptor is neither bound nor watched
  * @polling: an observer that may not join gets its views from @poll
  * @unknown: @polling, and the node does not know the members
  * @ops: the callbacks
@@ -92,6 +98,10 @@ struct kit_sock {
 	bool observer;
 	bool owner_joins;
 	struct group_props props;
+	unsigned int events;
+	char *label;
+	bool linger;
+	bool unbound;
 	bool polling;
 	bool unknown;
 	const struct kit_sock_ops *ops;
@@ -135,9 +145,6 @@ static int describe(struct kit_sock *s, int err)
 	if (err == -EAFNOSUPPORT)
 		return kit_fail(s->loop, err, KIT_NO_MODULE);
 
-	/* A node that awaits its configuration cannot tell, and the check says so. */
-	if (err == -ECONNREFUSED && kit_check_directory(s->loop) == -ENOLINK)
-		return err;
 	if (err == -ERANGE && s->hold.count)
 		return kit_fail_hold_range(s->loop);
 
@@ -687,6 +694,7 @@ static void check_owner(struct kit_sock *s)
 static void sock_free(struct kit_sock *s)
 {
 	member_poll_free(&s->poll);
+	free(s->label);
 	free(s);
 }
 
@@ -723,13 +731,6 @@ static void sock_ready(struct kit_watch *watch, uint32_t events)
 		sock_free(s);
 }
 
-static void sock_retry(struct kit_timer *timer)
-{
-	struct kit_sock *s = container_of(timer, struct kit_sock, retry);
-
-	sock_ready(&s->watch, EPOLLIN);
-}
-
 static void sock_resend(struct kit_timer *timer)
 {
 	struct kit_sock *s = container_of(timer, struct kit_sock, resend);
@@ -747,15 +748,12 @@ static int set_hold(struct kit_sock *s)
 	return 0;
 }
 
-static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
+static int set_options(struct kit_sock *s)
 {
 	const struct linger linger = { .l_onoff = 1, .l_linger = 1 };
-	unsigned int events = NODE_EVENTS;
 	int fd = s->watch.fd, err;
 
-	if (s->ops->view)
-		events |= GROUP_EV_VIEW;
-	err = gsock_set_events(fd, events);
+	err = gsock_set_events(fd, s->events);
 	if (err)
 		return err;
 
@@ -766,7 +764,7 @@ static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
 			return err;
 	}
 
-	if (config->linger &&
+	if (s->linger &&
 	    setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger, sizeof(linger)))
 		return -errno;
 
@@ -776,8 +774,8 @@ static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
 			return err;
 	}
 
-	if (config->label) {
-		err = gsock_set_label(fd, config->label);
+	if (s->label) {
+		err = gsock_set_label(fd, s->label);
 		if (err)
 			return err;
 	}
@@ -785,30 +783,94 @@ static int set_options(struct kit_sock *s, const struct kit_sock_config *config)
 	return 0;
 }
 
-/* Open the descriptor, and begin to join or connect. check_owner() goes on from there. */
-static int start(struct kit_sock *s, const struct kit_sock_config *config)
+/* Say what the socket waits for, and arrange for another attempt to join. */
+static void await_configuration(struct kit_sock *s)
+{
+	struct gsock_loop *loop = s->loop;
+
+	kit_fail(loop, 0, KIT_NOT_CONFIGURED);
+	if (loop->on_unconfigured)
+		loop->on_unconfigured();
+	loop->on_unconfigured = NULL;
+
+	kit_timer_start(loop, &s->retry, JOIN_RETRY_MS);
+}
+
+/* Begin to join or connect. check_owner() goes on from there. */
+static int join(struct kit_sock *s)
 {
 	int err;
+
+	err = set_options(s);
+	if (err)
+		return err;
+
+	if (s->client)
+		err = gsock_connect(s->watch.fd, s->group.sgr_name);
+	else
+		err = gsock_join(s->watch.fd, s->group.sgr_name);
+
+	/* ESTALE means that this container has just been attached. */
+	s->unbound = err == -ENETDOWN || err == -ESTALE;
+	if (s->unbound) {
+		await_configuration(s);
+		return 0;
+	}
+
+	if (err == -EACCES && s->observer)
+		return start_polling(s);
+	if (err && err != -EINPROGRESS)
+		return err;
+	return kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
+}
+
+/*
+ * Join with a new socket, because only that would belong to the host's node if this
+ * container has been attached. The descriptor keeps its number, which the program may know.
+ */
+static int join_again(struct kit_sock *s)
+{
+	int fd = open_fd(s);
+	int err;
+
+	if (fd < 0)
+		return fd;
+	err = dup3(fd, s->watch.fd, O_CLOEXEC) < 0 ? -errno : 0;
+	close(fd);
+	return err ? err : join(s);
+}
+
+static void sock_retry(struct kit_timer *timer)
+{
+	struct kit_sock *s = container_of(timer, struct kit_sock, retry);
+	int err;
+
+	if (!s->unbound) {
+		sock_ready(&s->watch, EPOLLIN);
+		return;
+	}
+
+	err = join_again(s);
+	if (err)
+		end(s, describe(s, err));
+}
+
+static int start(struct kit_sock *s, const struct kit_sock_config *config)
+{
+	if (strlen(config->group) > GROUP_NAME_MAX)
+		return -ENAMETOOLONG;
 
 	s->watch.fd = open_fd(s);
 	if (s->watch.fd < 0)
 		return s->watch.fd;
 	s->group.sgr_family = gsock_family();
 
-	err = set_options(s, config);
-	if (err)
-		return err;
-
-	if (s->client)
-		err = gsock_connect(s->watch.fd, config->group);
-	else
-		err = gsock_join(s->watch.fd, config->group);
-	if (err == -EACCES && s->observer)
-		return start_polling(s);
-	if (err && err != -EINPROGRESS)
-		return err;
-
-	return kit_watch(s->loop, &s->watch, READ_EVENTS | EPOLLOUT);
+	if (config->label) {
+		s->label = strdup(config->label);
+		if (!s->label)
+			return -ENOMEM;
+	}
+	return join(s);
 }
 
 /* Return the properties that a socket with @config requests. */
@@ -843,10 +905,6 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 	struct kit_sock *s;
 	int err;
 
-	err = kit_check_host(loop);
-	if (err)
-		return err;
-
 	s = malloc(sizeof(*s));
 	if (!s)
 		return kit_fail(loop, -ENOMEM, "out of memory");
@@ -861,6 +919,8 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		.hold = config->hold,
 		.poll_timer.fn = poll_members,
 		.props = props_for(loop, config),
+		.events = ops->view ? NODE_EVENTS | GROUP_EV_VIEW : NODE_EVENTS,
+		.linger = config->linger,
 		.observer = config->observer,
 		.owner_joins = config->owner_joins,
 		.client = config->client,
@@ -915,14 +975,15 @@ bool kit_pending(struct kit_sock *s)
 {
 	if (s->local)
 		return local_pending(s->local);
-	if (s->polling)
+	if (s->polling || s->unbound)
 		return false;
 	return gsock_poll(s->watch.fd, POLLIN | POLLRDHUP, 0) != -ETIMEDOUT;
 }
 
 void kit_ignore_views(struct kit_sock *s)
 {
-	gsock_set_events(s->watch.fd, NODE_EVENTS);
+	s->events = NODE_EVENTS;
+	gsock_set_events(s->watch.fd, s->events);
 }
 
 int kit_members(struct kit_sock *s, struct kit_addr *members, int max)

@@ -301,10 +301,6 @@ static bool view_is_complete(struct gsock_service *s)
 	if (!err && !(s->sock && s->state && kit_pending(s->sock)))
 		return true;
 
-	if (err && err != -EINPROGRESS) {
-		report(s, err);
-		return false;
-	}
 	kit_timer_start(s->loop, &s->publish, err ? DIRECTORY_POLL_MS : 0);
 	report_unknown(s, NULL);
 	return false;

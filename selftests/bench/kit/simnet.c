@@ -231,9 +231,9 @@ uint64_t kit_random(struct gsock_loop *loop)
 	return simnet_random(0);
 }
 
-int kit_check_quorum(struct gsock_loop *loop)
+bool kit_is_unconfigured(struct gsock_loop *loop)
 {
-	return 0;
+	return false;
 }
 
 enum kit_cluster kit_cluster(struct gsock_loop *loop)

@@ -14,6 +14,7 @@
 #include "harness.h"
 #include "nodes.h"
 #include "sockets.h"
+#include "netns.h"
 
 enum { APP = 990, APP_ELSEWHERE = 991, MALLORY = 1002, STAFF = 50 };
 
@@ -429,7 +430,7 @@ TEST(users_leave_room_on_a_node)
 	int n = 0;
 
 	become(2, 0);
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 	ASSERT_EQ(0, put_file("/proc/sys/net/group/max_members", "16"));
 	for (become(0, MALLORY); !try_join(make(0, 0), "crowd"); n++)
 		;
@@ -571,6 +572,7 @@ TEST(a_detached_container_is_not_standalone)
 	ASSERT_EQ(0, setns(fd, CLONE_NEWNET));
 	ASSERT_EQ(0, gsock_node_get(context(), &node));
 	EXPECT_EQ(0, gsock_rec_num(node, GSOCK_A_NODE_STANDALONE));
+	EXPECT_EQ(-ENETDOWN, try_join(make(0, 0), "local"));
 }
 
 TEST(only_an_unused_namespace_is_attached_by_its_administrator)

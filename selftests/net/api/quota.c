@@ -11,6 +11,7 @@
 #include "nodes.h"
 #include "userns.h"
 #include "harness.h"
+#include "netns.h"
 
 NEEDS_GUEST("it measures the machine's memory")
 
@@ -241,12 +242,9 @@ TEST_F(quota, many_namespaces)
 	int i, fd = 0;
 
 	ASSERT_EQ(0, seteuid(0));
-	/* Namespaces that node 1 creates are suspended, since it belongs to a cluster. */
-	ASSERT_EQ(0, setns(open("/proc/1/ns/net", O_RDONLY), CLONE_NEWNET));
 	ASSERT_EQ(0, become_tenant(uid));
 	for (i = 0; i < 4 && fd >= 0; i++) {
-		ASSERT_EQ(0, unshare(CLONE_NEWNET));
-		fd = join("own");
+		fd = enter_new_netns() ? -1 : join("own");
 		if (fd >= 0)
 			fill(fd, GROUP_MSG_MAX);
 	}

@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include "harness.h"
 #include "holds.h"
+#include "netns.h"
 
 #define ALICE 1001
 #define BOB 1002
@@ -169,7 +170,7 @@ TEST(expensive_signals_delay_no_other_user)
 	int sent;
 
 	SKIP_UNLESS_GUEST("it keeps softirqs busy");
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 	bob = prepared_child(request_expensive_signals);
 	victim = prepared_child(request_own_death);
 

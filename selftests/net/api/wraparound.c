@@ -9,6 +9,7 @@
 #include <sched.h>
 #include "harness.h"
 #include "sockets.h"
+#include "netns.h"
 
 NEEDS_GUEST("it uses debugfs")
 
@@ -35,7 +36,7 @@ TEST(ports_wrap_and_skip_those_in_use)
 	static const uint32_t port[] = { 1, INT32_MAX, 2, 3 };
 	int i, fd[ARRAY_SIZE(port)];
 
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 	for (i = 0; i < ARRAY_SIZE(port); i++) {
 		fd[i] = join("wrap");
 		ASSERT_EQ(port[i], name_of(fd[i]).sgr_port);
@@ -87,7 +88,7 @@ FIXTURE(query) {
 
 FIXTURE_SETUP(query)
 {
-	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_EQ(0, enter_new_netns());
 	self->requester = join("wrap");
 	self->member = join("wrap");
 	self->addr = name_of(self->requester);

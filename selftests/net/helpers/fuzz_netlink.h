@@ -113,7 +113,7 @@ static void put_any_setting(struct request *r)
 		return put_u32(r,
 			       ONE_OF(GSOCK_A_NODE_STANDALONE,
 				      GSOCK_A_NODE_FORCE),
-			       one_in(8) ? GSOCK_STANDALONE_AUTO : below(2));
+			       one_in(8) ? 2 : below(2));
 	default:
 		return put_u32(r, ONE_OF(GSOCK_A_NODE_VOTES, GSOCK_A_NODE_EXPECTED_VOTES),
 			       below(4));

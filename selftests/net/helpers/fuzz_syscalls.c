@@ -145,7 +145,7 @@ static bool call_container(void)
 	return create_container(below(CONTAINERS));
 }
 
-/* Join or connect from a container. Unless it is attached, it then has a node of its own. */
+/* Join or connect from a container. Unless it is attached, its node refuses that. */
 static bool call_contained(void)
 {
 	bool ok;

@@ -46,11 +46,10 @@ install_commands() {
 		#!/bin/sh
 		read -r pid <$dir/\$1.pid && shift && exec /bin/nsenter -t \$pid -m -u -n sh -c "\$*"
 	END
-	# All hosts share the module. Its parameter would apply to all of them at once.
+	# All hosts share the module.
 	cat >"$dir/bin/modprobe" <<-'END'
 		#!/bin/sh
-		[ "$*" = 'gsock standalone=0' ] || exit
-		[ -e /run/gsock/loaded ] || gsockctl node set standalone off && : >/run/gsock/loaded
+		[ "$*" = gsock ]
 	END
 	chmod +x "$dir"/bin/*
 	hash -r
@@ -66,13 +65,15 @@ install_host() {
 	cp /etc/passwd "$dir/$1/etc"
 }
 
-# power_on N: start host N, but none of its units.
+# power_on N: start host N, but none of its units. A host with its own /etc is not configured.
 power_on() {
 	local name=${names[$1]:-n$1} disk=$dir/$1
 	local pid_file=$dir/$name.pid
 
 	: >"$pid_file"
 	mkdir -p "$disk/lib" /var/lib /run/gsock
+	# shellcheck disable=SC2034 # link_up reads it.
+	[ ! -d "$disk/etc" ] || local STANDALONE=0
 	bridge_up && link_up "$1" || return
 
 	/bin/nsenter "-n/run/netns/n$1" /bin/unshare -m -u sh -ec "

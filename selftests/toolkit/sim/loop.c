@@ -53,9 +53,9 @@ uint64_t kit_random(struct gsock_loop *loop)
 	return sim_random(0);
 }
 
-int kit_check_quorum(struct gsock_loop *loop)
+bool kit_is_unconfigured(struct gsock_loop *loop)
 {
-	return sim->unsafe ? kit_fail(loop, -ENOLINK, "not configured") : 0;
+	return false;
 }
 
 enum kit_cluster kit_cluster(struct gsock_loop *loop)

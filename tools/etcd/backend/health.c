@@ -78,8 +78,11 @@ static void tick(struct kit_timer *unused)
 	ticks++;
 
 	if (kit_lacks_quorum(loop)) {
-		set_unavailable(
-			"the node has no quorum; see 'gsockctl status'");
+		if (kit_is_unconfigured(loop))
+			set_unavailable(KIT_NOT_CONFIGURED);
+		else
+			set_unavailable("the node has no quorum; see 'gsockctl "
+					"status'");
 
 		/* Only a later probe shows that the store can be reached again. */
 		kv_poll_stop(&probe);

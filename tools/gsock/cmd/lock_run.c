@@ -453,6 +453,9 @@ static const char *unusual_wait(struct cmd *cmd, struct gsock_lock *lock)
 {
 	const char *text = gsock_lock_waits_for(lock);
 
+	/* The loop has reported that already. */
+	if (!strcmp(text, KIT_NOT_CONFIGURED))
+		return NULL;
 	if (kit_lacks_quorum(cmd->loop))
 		return "waiting for a quorum; see 'gsockctl status'";
 	return strstr(text, "break --force") ? text : NULL;

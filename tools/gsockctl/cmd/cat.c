@@ -760,6 +760,7 @@ int cat_run(struct cmd *cmd)
 	if (bad)
 		return usage_error(cmd, "'%s' %s", cmd->argv[0], bad);
 
+	wait_until_configured(-1);
 	cat.buf = check_alloc(malloc(BUF_SIZE));
 	ret = start(&cat, fds);
 	while (!ret && !cat.ended)

@@ -15,6 +15,7 @@
 #include "resolve.h"
 #include "config/edit.h"
 #include "config/file.h"
+#include "config/transaction.h"
 
 /* In the text of host_lines(), the first host follows the line of the bearer. */
 #define FIRST_HOST_LINE 2
@@ -25,6 +26,10 @@
 	"access add 'register:*' member user gsock\n"        \
 	"access add 'register-config:*' member user gsock\n" \
 	"access add 'lock:failover.*' member user root\n"
+
+#define STANDALONE_TEXT                                              \
+	"# This machine is a cluster of its own; see gsockctl(8).\n" \
+	"node set standalone on\n"
 
 /* Refuse to replace a configuration. A file that has only comments is none. */
 static int check_no_file(const struct cmd *cmd)
@@ -60,14 +65,21 @@ static bool module_is_missing(void)
 	return err == -EAFNOSUPPORT;
 }
 
-/* Load the module as gsock.service does. The next request reports a failure. */
-static void load_module(void)
+/* Run a program to its end. Return true if it has succeeded. */
+static bool run_program(char *const argv[])
 {
-	char *argv[] = { "modprobe", "gsock", "standalone=0", NULL };
+	int status;
 	pid_t pid;
 
-	if (!posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ))
-		waitpid(pid, NULL, 0);
+	if (posix_spawnp(&pid, argv[0], NULL, NULL, argv, environ))
+		return false;
+	return waitpid(pid, &status, 0) == pid && !status;
+}
+
+/* The next request reports a failure. */
+static void load_module(void)
+{
+	run_program((char *[]){ "modprobe", "gsock", NULL });
 }
 
 /* Print the line for one argument, in which commas separate the addresses. */
@@ -140,7 +152,7 @@ static int check_lines(const struct cmd *cmd, struct gsock_ctx *ctx,
 }
 
 /* Replace the file atomically and durably. */
-static int write_file(const struct cmd *cmd, uint32_t key, const char *lines)
+static int write_file(const struct cmd *cmd, const char *text)
 {
 	char temp[] = CONF_FILE ".XXXXXX";
 	int dir = open("/etc", O_RDONLY | O_CLOEXEC);
@@ -148,11 +160,7 @@ static int write_file(const struct cmd *cmd, uint32_t key, const char *lines)
 	bool written;
 	int ret = 0;
 
-	written = fd >= 0 && !fchmod(fd, 0644) &&
-		  dprintf(fd,
-			  "# The same file on all nodes; see gsockctl(8).\n"
-			  "key use %08x\n" UNIT_RULES "%s",
-			  key, lines) >= 0;
+	written = fd >= 0 && !fchmod(fd, 0644) && dprintf(fd, "%s", text) >= 0;
 	if (!written || fsync(fd) || rename(temp, CONF_FILE) || fsync(dir)) {
 		ret = refusal(cmd, CONF_FILE ": %s", strerror(errno));
 		unlink(temp);
@@ -160,6 +168,23 @@ static int write_file(const struct cmd *cmd, uint32_t key, const char *lines)
 
 	close(fd);
 	close(dir);
+	return ret;
+}
+
+static int write_cluster_file(const struct cmd *cmd, uint32_t key,
+			      const char *lines)
+{
+	char *text;
+	int ret;
+
+	ret = asprintf(&text,
+		       "# The same file on all nodes; see gsockctl(8).\n"
+		       "key use %08x\n" UNIT_RULES "%s",
+		       key, lines);
+	check_alloc(ret < 0 ? NULL : text);
+
+	ret = write_file(cmd, text);
+	free(text);
 	return ret;
 }
 
@@ -185,7 +210,8 @@ static void print_steps(const struct conf *conf, const char *key_file)
 	}
 
 	printf("Allow UDP port %u between the hosts. Then, on each:\n"
-	       "  systemctl enable --now gsock\n",
+	       "  systemctl enable --now gsock\n"
+	       "On a host that is standalone, restart that service instead.\n",
 	       conf->bearers.at[0].addr.port);
 }
 
@@ -204,7 +230,7 @@ static int create_files(const struct cmd *cmd, const struct conf *conf,
 	/* The lookups may have taken long, so check again. */
 	ret = check_no_file(cmd);
 	if (!ret)
-		ret = write_file(cmd, key, lines);
+		ret = write_cluster_file(cmd, key, lines);
 	if (ret) {
 		unlink(key_file);
 		return ret;
@@ -246,6 +272,133 @@ int cluster_init(struct cmd *cmd)
 
 	free(lines);
 	conf_free(conf);
+	gsock_ctx_free(ctx);
+	return ret;
+}
+
+/* ---- a single machine ---- */
+
+static bool is_same_file(const char *path, const char *other_path)
+{
+	struct stat a, b;
+
+	return !stat(path, &a) && !stat(other_path, &b) &&
+	       a.st_dev == b.st_dev && a.st_ino == b.st_ino;
+}
+
+/*
+ * Return false if CONF_FILE configures another node, as after "unshare -n": that of init.
+ * A caller who may not inspect init does not administer the machine.
+ */
+static bool owns_conf_file(void)
+{
+	if (is_same_file("/proc/self/ns/net", "/proc/1/ns/net"))
+		return true;
+	return !access("/proc/1/root", F_OK) &&
+	       !is_same_file("/etc", "/proc/1/root/etc");
+}
+
+static int check_no_cluster(const struct cmd *cmd, struct gsock_ctx *ctx)
+{
+	struct gsock_rec *node = NULL, *bearers = NULL;
+	int ret;
+
+	ret = gsock_node_get(ctx, &node);
+	if (!ret)
+		ret = gsock_bearer_list(ctx, &bearers);
+
+	if (node && gsock_rec_has(node, GSOCK_A_NODE_CONTAINER))
+		ret = refusal(cmd, "this container uses the node of its host: "
+				   "run the command on the host");
+	else if (ret)
+		ret = kernel_error(cmd, ctx, ret);
+	else if (bearers)
+		ret = refusal(cmd, "this node is in a cluster: to leave it, "
+				   "systemctl stop gsock");
+
+	gsock_rec_free(bearers);
+	gsock_rec_free(node);
+	return ret;
+}
+
+/* Keep a file that makes the node standalone already, so that the command can be repeated. */
+static int write_standalone_file(const struct cmd *cmd, struct gsock_ctx *ctx)
+{
+	struct conf *saved = conf_new(CONF_RESTORE);
+	bool done = conf_read_saved(ctx, saved) && conf_standalone_line(saved);
+	int ret;
+
+	conf_free(saved);
+	if (done)
+		return 0;
+
+	ret = check_no_file(cmd);
+	return ret ? ret : write_file(cmd, STANDALONE_TEXT);
+}
+
+static int make_machine_standalone(const struct cmd *cmd, struct gsock_ctx *ctx)
+{
+	char *enable[] = { "systemctl", "enable", "--now", "gsock", NULL };
+	/* This is the test of sd_booted(3). */
+	bool has_systemd = !access("/run/systemd/system", F_OK);
+	int ret;
+
+	ret = check_no_cluster(cmd, ctx);
+	if (ret)
+		return ret;
+	ret = write_standalone_file(cmd, ctx);
+	if (ret)
+		return ret;
+
+	if (has_systemd && !run_program(enable))
+		return refusal(cmd,
+			       "gsock.service did not start: see journalctl "
+			       "-u gsock, and repeat this command");
+
+	/* A service that was active already has not read the new file. */
+	ret = transact_restore(cmd, CONF_FILE);
+	if (ret)
+		return ret;
+
+	puts("This machine is a cluster of its own, as " CONF_FILE " says.");
+	if (!has_systemd)
+		puts("It has no systemd, so run this at each boot:\n"
+		     "  modprobe gsock; gsockctl restore");
+	return EXIT_OK;
+}
+
+static int make_namespace_standalone(const struct cmd *cmd,
+				     struct gsock_ctx *ctx)
+{
+	struct settings settings = {};
+	int err;
+
+	settings_put(&settings, GSOCK_A_NODE_STANDALONE, true, 0);
+	err = settings_send(&settings, ctx);
+	if (err)
+		return kernel_error(cmd, ctx, err);
+
+	puts("This network namespace is a cluster of its own until it ends.");
+	return EXIT_OK;
+}
+
+int cluster_standalone(struct cmd *cmd)
+{
+	struct gsock_ctx *ctx;
+	int ret;
+
+	if (cmd->json)
+		return usage_error(cmd, "prints text, not JSON");
+	if (module_is_missing())
+		load_module();
+	ret = open_ctx(cmd, &ctx);
+	if (ret)
+		return ret;
+
+	if (owns_conf_file())
+		ret = make_machine_standalone(cmd, ctx);
+	else
+		ret = make_namespace_standalone(cmd, ctx);
 	gsock_ctx_free(ctx);
 	return ret;
 }

@@ -6,5 +6,6 @@
 #include "gsockctl.h"
 
 int cluster_init(struct cmd *cmd);
+int cluster_standalone(struct cmd *cmd);
 
 #endif /* GSOCKCTL_CMD_CLUSTER_H */

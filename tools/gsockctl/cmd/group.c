@@ -14,7 +14,6 @@
 #include "names.h"
 #include "print.h"
 #include "wait.h"
-#include "config/file.h"
 
 /* Time to wait for the cluster to accept a client, or its request. */
 #define REQUEST_TIMEOUT_SECONDS 10
@@ -130,28 +129,6 @@ static int check_group_name(const struct cmd *cmd, const char *name)
 	return bad ? usage_error(cmd, "'%s' %s", name, bad) : 0;
 }
 
-/* A node that has yet to get its file is standalone, and has not the cluster's groups. */
-static int check_configured(const struct cmd *cmd)
-{
-	struct gsock_rec *node = NULL;
-	struct gsock_ctx *ctx = NULL;
-	bool standalone;
-
-	if (!conf_file_is_pending())
-		return 0;
-
-	/* The request that follows reports a failure of these. */
-	standalone = !gsock_ctx_new(&ctx) && !gsock_node_get(ctx, &node) &&
-		     gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
-	gsock_rec_free(node);
-	gsock_ctx_free(ctx);
-	if (!standalone)
-		return 0;
-	return refusal(cmd,
-		       "this node does not know the groups, since " CONF_FILE
-		       " is not applied yet: systemctl start gsock");
-}
-
 static int get_groups(struct gsock_ctx *ctx, const struct cmd *cmd,
 		      struct gsock_rec **recs)
 {
@@ -190,9 +167,6 @@ int group_show(struct cmd *cmd)
 		if (ret)
 			return ret;
 	}
-	ret = check_configured(cmd);
-	if (ret)
-		return ret;
 	return show_records(cmd, get_groups, print_groups);
 }
 
@@ -563,9 +537,6 @@ int member_show(struct cmd *cmd)
 	int ret;
 
 	ret = check_group_name(cmd, cmd->argv[0]);
-	if (ret)
-		return ret;
-	ret = check_configured(cmd);
 	if (ret)
 		return ret;
 	return show_records(cmd, get_members, print_members);

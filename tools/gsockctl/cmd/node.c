@@ -26,7 +26,7 @@ static const struct field node_fields[] = {
 	{ "quorum_base", GSOCK_A_NODE_QUORUM_BASE, FIELD_NUM },
 	{ "expected_local", GSOCK_A_NODE_EXPECTED_LOCAL, FIELD_NUM },
 	{ "standalone", GSOCK_A_NODE_STANDALONE, FIELD_BOOL },
-	{ "standalone_auto", GSOCK_A_NODE_STANDALONE_AUTO, FIELD_BOOL },
+	{ "configured", GSOCK_A_NODE_CONFIGURED, FIELD_BOOL },
 	{ "forced", GSOCK_A_NODE_FORCE, FIELD_BOOL },
 	{ "epoch_floor", GSOCK_A_NODE_EPOCH_FLOOR, FIELD_ID },
 	{ "epoch_limit", GSOCK_A_NODE_EPOCH_LIMIT, FIELD_ID },
@@ -95,9 +95,8 @@ static void show_quorum(const struct gsock_rec *node)
 
 	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
 		puts("standalone    on");
-	else if (suspended_by_host(node))
-		puts("standalone    off, because the host belongs to a "
-		     "cluster");
+	else if (!gsock_rec_num(node, GSOCK_A_NODE_CONFIGURED))
+		puts("configured    no; see gsockctl status");
 }
 
 static void show_dscp(const struct gsock_rec *node)

@@ -13,8 +13,7 @@
  * A name without an address has a placeholder in its stead. A bearer is late if
  * it could not be added, as at boot before its network is up, and is tried
  * again. The run state is a record under /run of the names and the late
- * bearers, which the kernel does not keep. The stamp tells the toolkit that the
- * configuration file permits a standalone node, a cluster of its own (file.c).
+ * bearers, which the kernel does not keep.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -798,8 +797,7 @@ static void print_warnings(const struct apply *apply)
 int conf_apply(struct apply *apply)
 {
 	const struct conf *conf = apply->conf;
-	int ret, stamp_err = 0;
-	bool needs_stamp;
+	int ret;
 
 	ret = check_changes(apply);
 	if (ret)
@@ -808,28 +806,10 @@ int conf_apply(struct apply *apply)
 	if (ret)
 		return ret;
 
-	/*
-	 * A program that waits for a lock looks for the stamp as soon as the node resumes,
-	 * so the stamp comes first. A rollback returns to a standalone node without
-	 * anybody having chosen that, and must not vouch for the file.
-	 */
-	needs_stamp = conf_standalone_line(conf) && !apply->rollback &&
-		      conf_file_is_pending();
-	if (needs_stamp)
-		stamp_err = conf_file_permit_standalone(conf->ctx);
-
 	ret = send_requests(apply);
-	if (ret) {
-		if (needs_stamp)
-			conf_file_forbid_standalone();
+	if (ret)
 		return ret;
-	}
 
-	if (stamp_err)
-		fprintf(stderr,
-			"gsockctl: warning: " RUN_DIR ": %s: locks and stores "
-			"cannot tell that " CONF_FILE " has been applied\n",
-			strerror(-stamp_err));
 	print_warnings(apply);
 	write_run_state(conf);
 	return 0;

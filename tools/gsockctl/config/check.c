@@ -68,7 +68,7 @@ static int check_settings(struct cmd *cmd, const struct setting *attr)
 				   " is less than the %" PRIu64
 				   " votes of this node: correct either",
 				   expected->value, votes->value);
-	if (standalone->value != GSOCK_STANDALONE_OFF)
+	if (standalone->value)
 		return usage_error(blame_later(cmd, standalone, expected),
 				   "a standalone node has no expected-votes: "
 				   "delete either setting");

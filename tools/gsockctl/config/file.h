@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* Configuration files, and what the rest of the system may know of CONF_FILE. */
+/* Reading configuration files. */
 #ifndef GSOCKCTL_CONFIG_FILE_H
 #define GSOCKCTL_CONFIG_FILE_H
 
@@ -20,15 +20,5 @@ int conf_file_read(const struct cmd *cmd, const char *file, char **text);
  * but is unreadable or invalid.
  */
 bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf);
-
-/*
- * Let the toolkit run on a standalone node, if the present version of CONF_FILE
- * describes no cluster. Return 0, also if it does describe one, or -errno.
- */
-int conf_file_permit_standalone(struct gsock_ctx *ctx);
-/* Undo conf_file_permit_standalone(). */
-void conf_file_forbid_standalone(void);
-/* Return true if the toolkit refuses a standalone node because of CONF_FILE. */
-bool conf_file_is_pending(void);
 
 #endif /* GSOCKCTL_CONFIG_FILE_H */

@@ -302,7 +302,7 @@ int conf_standalone_line(const struct conf *conf)
 	const struct setting *standalone =
 		&conf->settings.attr[GSOCK_A_NODE_STANDALONE];
 
-	return standalone->value == GSOCK_STANDALONE_OFF ? 0 : standalone->line;
+	return standalone->value ? standalone->line : 0;
 }
 
 bool conf_is_incomplete(const struct conf *conf)

@@ -132,7 +132,7 @@ int conf_add_bearer(const struct cmd *cmd, struct conf *conf,
 
 /* Put the peers into the order of the file, on which the node ids depend. */
 void conf_sort_peers(struct conf *conf);
-/* Return the line that sets standalone to on or auto, or 0. */
+/* Return the line that sets standalone to on, or 0. */
 int conf_standalone_line(const struct conf *conf);
 /* Return true if a peer or a bearer is not known to be at its address, or is late. */
 bool conf_is_incomplete(const struct conf *conf);

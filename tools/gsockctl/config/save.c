@@ -160,17 +160,6 @@ static void print_settings(const struct conf *conf,
 			tolerance, stop);
 }
 
-/* A rollback applies this word, so it must not turn the default into a choice. */
-static const char *standalone_word(const struct conf *conf,
-				   const struct gsock_rec *node)
-{
-	if (conf->peers.n)
-		return "off";
-	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE_AUTO))
-		return "auto";
-	return gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) ? "on" : "off";
-}
-
 int conf_to_text(const struct conf *conf, char **text)
 {
 	struct gsock_rec *node;
@@ -189,7 +178,8 @@ int conf_to_text(const struct conf *conf, char **text)
 	rules_print(&conf->rules, f);
 	if (!conf->bearers.n)
 		fprintf(f, "node set standalone %s\n",
-			standalone_word(conf, node));
+			gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) ? "on" :
+								       "off");
 	print_endpoints(conf, f);
 	check_alloc(fclose(f) ? NULL : *text);
 

@@ -72,13 +72,11 @@ void settings_merge(struct settings *to, const struct settings *from)
 static const char *parse_standalone(const char *text, uint64_t *value)
 {
 	if (!strcmp(text, "on"))
-		*value = GSOCK_STANDALONE_ON;
+		*value = true;
 	else if (!strcmp(text, "off"))
-		*value = GSOCK_STANDALONE_OFF;
-	else if (!strcmp(text, "auto"))
-		*value = GSOCK_STANDALONE_AUTO;
+		*value = false;
 	else
-		return "is not on, off or auto";
+		return "is not on or off";
 	return NULL;
 }
 

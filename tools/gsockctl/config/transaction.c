@@ -162,24 +162,22 @@ int transact_statement(const struct cmd *cmd, struct gsock_ctx *ctx,
 
 /*
  * Suspend a standalone node whose configuration has failed, or is incomplete. It may be
- * meant for a cluster, and must not confirm messages on its own, even if its host leaves
- * a cluster later.
+ * meant for a cluster, and must not confirm messages on its own.
  */
 static void end_standalone(struct gsock_ctx *ctx)
 {
 	struct settings off = {};
 	struct gsock_rec *node;
-	bool may_run_alone;
+	bool standalone;
 
 	if (gsock_node_get(ctx, &node))
 		return;
-	may_run_alone = gsock_rec_num(node, GSOCK_A_NODE_STANDALONE) ||
-			suspended_by_host(node);
+	standalone = gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
 	gsock_rec_free(node);
-	if (!may_run_alone)
+	if (!standalone)
 		return;
 
-	settings_put(&off, GSOCK_A_NODE_STANDALONE, GSOCK_STANDALONE_OFF, 0);
+	settings_put(&off, GSOCK_A_NODE_STANDALONE, false, 0);
 	if (!settings_send(&off, ctx))
 		fputs("gsockctl: this node is suspended until it is "
 		      "configured; to run it alone: gsockctl node set "

@@ -402,26 +402,15 @@ void check_no_bearer(struct report *r)
 	if (standalone && bearer_is_saved(r->now->ctx))
 		add_msg(r->problems,
 			"this node is a cluster of its own, but " CONF_FILE
-			" describes another: systemctl enable --now gsock; or, "
+			" describes another: systemctl restart gsock; or, "
 			"if the node has left that cluster, gsockctl save "
 			">" CONF_FILE " && gsockctl restore");
-	else if (standalone && conf_file_is_pending())
-		add_msg(r->problems,
-			CONF_FILE " has not been applied, so locks and stores "
-				  "refuse to run: systemctl reload-or-restart "
-				  "gsock, or gsockctl restore");
 	else if (standalone)
 		add_msg(r->notes, "single-node cluster: to join other nodes, "
 				  "run gsockctl peer add ADDRESS for each "
 				  "node, then gsockctl bearer add ADDRESS");
-	else if (suspended_by_host(r->now->node))
-		add_msg(r->problems,
-			"the host belongs to a cluster, but this network "
-			"namespace is not configured, so its groups are "
-			"suspended: use the host's network, or join the "
-			"cluster with gsockctl restore. For groups that are "
-			"separate from the cluster's: gsockctl node set "
-			"standalone on");
+	else if (!node_num(r, GSOCK_A_NODE_CONFIGURED))
+		add_msg(r->problems, NOT_CONFIGURED_TEXT);
 	else if (node_num(r, GSOCK_A_NODE_EPOCH_LIMIT))
 		report_service_down(r);
 	else

@@ -17,6 +17,7 @@
 #include "perf/result.h"
 #include "args.h"
 #include "print.h"
+#include "wait.h"
 
 /*
  * The time between probes, for each server. So all servers together reply at most 500 times
@@ -657,6 +658,7 @@ int perf_measure(const struct cmd *cmd, const struct perf_options *options)
 	int ret;
 
 	c->message = check_alloc(calloc(1, options->size));
+	wait_until_configured(options->timeout_ms);
 	ret = session_open(&c->s, cmd, options, PERF_CLIENT_LABEL);
 	if (!ret)
 		ret = measure(c);

@@ -14,6 +14,7 @@
 #include "perf/load.h"
 #include "args.h"
 #include "print.h"
+#include "wait.h"
 
 /* A server that is never idle checks for signals after this many records. */
 #define RECORDS_PER_CHECK 256
@@ -308,6 +309,7 @@ int perf_serve(const struct cmd *cmd, const struct perf_options *options)
 	unsigned int steps = 0;
 	int ret;
 
+	wait_until_configured(-1);
 	ret = session_open(&server.s, cmd, options, PERF_SERVER_LABEL);
 	while (!ret && !server.s.signals && !server.done) {
 		if (++steps % RECORDS_PER_CHECK)

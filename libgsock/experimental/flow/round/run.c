@@ -300,9 +300,6 @@ static int enter_node_view(struct gsock_flow *f)
 	uint64_t age = GUARD_MS;
 	int err;
 
-	err = kit_check_quorum(f->loop);
-	if (err)
-		return err;
 	err = kit_view_age(f->loop, &age);
 	if (err)
 		return err;
@@ -425,9 +422,6 @@ static int start(struct gsock_flow *f, const char *name,
 		return kit_fail(f->loop, -ENOMEM, "out of memory");
 
 	err = kit_group_name(f->loop, "flow", name, f->group);
-	if (err)
-		return err;
-	err = kit_check_quorum(f->loop);
 	if (err)
 		return err;
 
