@@ -12,6 +12,8 @@ check 'a node without a bearer accepts an IPv6 peer' unshare -n gsockctl peer ad
 
 check 'two nodes form a cluster' nodes_up 2
 check 'a peer gets an IPv6 alias' ctl 1 peer add 10.0.0.2 alias fd00::2
+check 'status is healthy, and says why the alias is not used' \
+	gives 0 'fd00::2.* is not used, because this node has no IPv6 bearer' ctl 1 status
 check 'an IPv6 bearer is refused' gives 1 'IPv6 is disabled' ctl 1 bearer add fd00::1
 
 # While the peer is silent, the node tries all of its addresses.

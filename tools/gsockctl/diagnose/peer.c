@@ -272,6 +272,50 @@ static void report_silent(struct report *r, const struct gsock_rec *peer,
 			name, at, ago, gsock_rec_port(peer), name);
 }
 
+static int family_of(const struct gsock_rec *rec)
+{
+	int family = AF_UNSPEC;
+
+	gsock_rec_addr(rec, &family);
+	return family;
+}
+
+/* Return true if this node has bearers, but none of the IP version of @peer. */
+static bool lacks_bearer_for(const struct report *r,
+			     const struct gsock_rec *peer)
+{
+	const struct gsock_rec *b;
+
+	for (b = r->now->bearers; b; b = gsock_rec_next(b))
+		if (family_of(b) == family_of(peer))
+			return false;
+	return r->now->bearers;
+}
+
+/* Hosts with and without IPv6 share one file, so this is harmless for a mere alias. */
+static void report_no_bearer_for(struct report *r, const struct gsock_rec *peer)
+{
+	const char *version = family_of(peer) == AF_INET6 ? "IPv6" : "IPv4";
+	const struct gsock_rec *p;
+	char who[NAMED_PEER_MAX];
+
+	named_peer_text(peer, who);
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		if (!same_num(p, peer, GSOCK_A_PEER_FIRST_PATH) ||
+		    lacks_bearer_for(r, p))
+			continue;
+		add_msg(r->notes,
+			"%s is not used, because this node has no %s bearer",
+			who, version);
+		return;
+	}
+
+	add_msg(r->problems,
+		"%s cannot be reached, because this node has no %s bearer: "
+		"add one, or give the peer another address",
+		who, version);
+}
+
 /* Explain a peer that is down, unless another report covers it. */
 static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 			    const char *at)
@@ -284,6 +328,10 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 	if (r->tx_blocked && is_unverified(r, peer))
 		return;
 
+	if (!node && lacks_bearer_for(r, peer)) {
+		report_no_bearer_for(r, peer);
+		return;
+	}
 	if (!node || gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED)) {
 		report_no_reply(r, peer, at);
 		return;
