@@ -5,7 +5,7 @@
 # slow CPU, so host load does not affect it. The last line has the totals.
 #
 # SEED selects the random faults; CHAOS_SECONDS and LOAD_SECONDS set the durations. The
-# histories are saved in build/check-long/*.out, and checked after the guests exit.
+# histories are saved in build/long/*.out, and checked after the guests exit.
 set -u
 cd "$(dirname "$0")/.." || exit
 chaos=${CHAOS_SECONDS:-1800}
@@ -14,11 +14,11 @@ load=${LOAD_SECONDS:-600}
 seed=${SEED:-$(date +%Y%m%d)00}
 for n in "$chaos" "$load" "$seed"; do
 	[[ $n =~ ^[0-9]+$ ]] || {
-		echo "check-long: not a number: $n" >&2
+		echo "run_long.sh: not a number: $n" >&2
 		exit 2
 	}
 done
-logs=build/check-long
+logs=build/long
 rm -rf "$logs"
 mkdir -p "$logs"
 passed=0 failed=0

@@ -21,7 +21,7 @@ report() {
 	awk -v build="$build" -v of="$seeds" -v first="$first" '
 		{ n += $2; now += $3 == build ? $2 : 0 }
 		END {
-			printf "sim-long: %d of %d seeds passed, starting at %d", n, of, first
+			printf "long.sh: %d of %d seeds passed, starting at %d", n, of, first
 			print (n == now ? "" : ", " now " of them with this build")
 		}' "$file"
 }

@@ -157,12 +157,12 @@ long() {
 long_stops() {
 	long 4 --no-shrink --mutant DUP_DELIVER
 	[ $? = 1 ] && grep -q '^seed 3: V3 violated' "$tmp/out" &&
-		tail -n 1 "$tmp/out" | grep -q '^sim-long: 1 of 4 seeds passed, starting at 2'
+		tail -n 1 "$tmp/out" | grep -q '^long.sh: 1 of 4 seeds passed, starting at 2'
 }
 check 'long.sh stops at the first failing seed' long_stops
 long_resumes() {
 	long 4 && tail -n 1 "$tmp/out" |
-		grep -q '^sim-long: 4 of 4 seeds .*, 3 of them with this build'
+		grep -q '^long.sh: 4 of 4 seeds .*, 3 of them with this build'
 }
 check 'long.sh resumes at that seed' long_resumes
 finish
