@@ -663,18 +663,6 @@ static int gsk_nl_peer_set(struct gsk_net *gn, struct genl_info *info)
 			    info->extack);
 }
 
-static int gsk_nl_peer_try(struct gsk_net *gn, struct genl_info *info)
-{
-	struct gsk_addr addr;
-	int err;
-
-	err = gsk_addr_parse(info, NULL, &addr);
-	if (err)
-		return err;
-
-	return gsk_peer_try(gn, &addr, true);
-}
-
 static int gsk_nl_peer_ping(struct sk_buff *req, struct genl_info *info)
 {
 	struct gpe_event ev = { .type = GPE_EV_PING };
@@ -767,8 +755,6 @@ static int gsk_change_dispatch(struct gsk_net *gn, struct genl_info *info)
 		return gsk_nl_peer_del(gn, info);
 	case GSOCK_CMD_PEER_SET:
 		return gsk_nl_peer_set(gn, info);
-	case GSOCK_CMD_PEER_TRY:
-		return gsk_nl_peer_try(gn, info);
 	case GSOCK_CMD_KEY_ADD:
 		return gsk_nl_key_add(gn, info);
 	case GSOCK_CMD_KEY_USE:
@@ -1339,7 +1325,6 @@ static const struct genl_ops gsk_genl_ops[] = {
 	GSK_CHANGE_OP(GSOCK_CMD_PEER_ADD, gsk_peer_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_PEER_DEL, gsk_addr_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_PEER_SET, gsk_peer_set_policy),
-	GSK_CHANGE_OP(GSOCK_CMD_PEER_TRY, gsk_addr_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_KEY_USE, gsk_key_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_KEY_DEL, gsk_key_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_RULE_SET, gsk_rule_set_policy),

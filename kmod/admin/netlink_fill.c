@@ -261,20 +261,15 @@ static int gsk_put_peer_stats(struct sk_buff *skb, const struct gsk_peer *peer,
 	return 0;
 }
 
-/* Add the configured address of @peer, and the present one if that differs. */
+/* Add the configured address of @peer, and the present port if that differs. */
 static int gsk_put_peer_addrs(struct sk_buff *skb, const struct gsk_peer *peer)
 {
-	const struct gsk_addr *now = &peer->addr;
-
-	if (peer->candidate || gsk_addr_equal(now, &peer->home))
-		return gsk_put_addr(skb, now);
-
-	if (gsk_put_addr(skb, &peer->home) ||
-	    nla_put(skb, GSOCK_A_PEER_MOVED_ADDR, gsk_addr_len(now),
-		    &now->v6) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_MOVED_PORT, ntohs(now->port)))
+	if (gsk_put_addr(skb, &peer->home))
 		return -EMSGSIZE;
-	return 0;
+	if (peer->addr.port == peer->home.port)
+		return 0;
+	return nla_put_u32(skb, GSOCK_A_PEER_MOVED_PORT,
+			   ntohs(peer->addr.port));
 }
 
 int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
@@ -286,7 +281,7 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	unsigned long last_mcast;
 	u64 mcast_age_ms = 0;
 
-	if (!peer || !peer->used)
+	if (!peer || !peer->used || peer->candidate)
 		return -ENOENT;
 
 	last_mcast = READ_ONCE(peer->last_rx_mcast);
@@ -301,10 +296,6 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 		info.inc = self.inc;
 		info.first_path = path;
 	}
-
-	/* A replay can make any address a candidate, but only a clone stays one. */
-	if (peer->candidate && !info.dup_id)
-		return -ENOENT;
 
 	/* The address, and the node behind it. */
 	if (gsk_put_peer_addrs(skb, peer) ||

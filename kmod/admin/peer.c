@@ -10,7 +10,7 @@
  * discovered the peer.
  *
  * A configured peer is named by its home, the address that it was given. Its
- * present address follows the node (engine/detect/migrate.c). A candidate is
+ * present port follows the node (engine/detect/migrate.c). A candidate is
  * like a discovered peer, but only serves to find out which node has an address.
  */
 #include <linux/netlink.h>
@@ -35,7 +35,6 @@ static void gsk_peer_notify_engine(struct gsk_net *gn, struct gsk_peer *peer,
 	gsk_addr_to_endpoint(&peer->home, &ev.peer.home);
 	ev.peer.node = peer->node;
 	ev.peer.candidate = peer->candidate;
-	ev.peer.invited = peer->invited;
 	ev.peer.unreachable = peer->unreachable_reported;
 
 	gsk_run_task(gn, &ev);
@@ -183,12 +182,12 @@ static void gsk_peer_remove(struct gsk_net *gn, struct gsk_peer *peer)
 		gsk_peer_notify_engine(gn, peer, GPE_EV_PEER_DEL);
 	gsk_peer_retire(gn, peer);
 
-	/* A pending expiry or exchange must not affect the next peer in this slot. */
+	/* A pending expiry or migration must not affect the next peer in this slot. */
 	clear_bit(peer->path, gn->bearers->expired);
 	spin_lock_bh(&gn->lock);
 	gsk_for_each_peer(other, gn->bearers)
-		if (other == peer || other->exchange == peer)
-			other->exchange = NULL;
+		if (other == peer || other->target == peer)
+			other->target = NULL;
 	spin_unlock_bh(&gn->lock);
 }
 
@@ -348,7 +347,7 @@ static struct gsk_peer *gsk_peer_new(struct gsk_bearers *b,
 		peer->config_id = config_id;
 		peer->brr = brr;
 		peer->candidate = candidate;
-		peer->invited = false;
+		peer->try_home = false;
 		peer->node = 0;
 		peer->remote = candidate;
 		gsk_peer_reset(peer);
@@ -443,17 +442,7 @@ int gsk_peer_del(struct gsk_net *gn, const struct gsk_addr *addr,
 	return 0;
 }
 
-/* Give @peer a new home. If it is down, go there at once, unless a node is there. */
-static void gsk_peer_set_home(struct gsk_net *gn, struct gsk_peer *peer,
-			      struct gsk_addr home)
-{
-	peer->home = home;
-	peer->changed = true;
-	if (peer->is_local ||
-	    (!READ_ONCE(peer->up) && !gsk_peer_find(gn->bearers, &home)))
-		gsk_peer_relocate(gn, peer, home);
-}
-
+/* Give @peer a new home, and go there at once: the old one is no longer configured. */
 static void gsk_peer_rename(struct gsk_net *gn, struct gsk_peer *peer,
 			    const struct gsk_addr *home)
 {
@@ -462,11 +451,19 @@ static void gsk_peer_rename(struct gsk_net *gn, struct gsk_peer *peer,
 	if (other == peer)
 		return;
 
-	if (other && other->config_id)
-		gsk_peer_set_home(gn, other, peer->home);
-	else if (other)
+	if (other && !other->config_id) {
 		gsk_peer_remove(gn, other);
-	gsk_peer_set_home(gn, peer, *home);
+		other = NULL;
+	}
+	if (other) {
+		other->home = peer->home;
+		other->changed = true;
+	}
+	peer->home = *home;
+
+	gsk_addr_vacate(gn, peer->addr);
+	if (other)
+		gsk_addr_vacate(gn, other->addr);
 }
 
 int gsk_peer_set(struct gsk_net *gn, const struct gsk_addr *addr,
@@ -491,32 +488,31 @@ int gsk_peer_set(struct gsk_net *gn, const struct gsk_addr *addr,
 	return 0;
 }
 
-int gsk_peer_try(struct gsk_net *gn, const struct gsk_addr *addr, bool invited)
+/* Make @addr a candidate, unless a peer is there, or there are too many candidates. */
+static void gsk_peer_try(struct gsk_net *gn, const struct gsk_addr *addr)
 {
 	struct gsk_bearers *b = gn->bearers;
 	struct gsk_peer *peer;
 	u32 candidates = 0;
 
 	lockdep_assert_held(&gn->cfg_lock);
-	if (!b->n_bearers || !gsk_addr_is_unicast(addr) ||
-	    gsk_peer_find(b, addr))
-		return 0;
+	if (!b->n_bearers || !addr->port || gsk_peer_find(b, addr))
+		return;
 
 	gsk_for_each_peer(peer, b)
 		if (peer->used && peer->candidate)
 			candidates++;
 	if (candidates >= GSK_CANDIDATES_MAX || gsk_peers_grow(gn, 1))
-		return -EBUSY;
+		return;
 
-	peer = gsk_peer_new(b, addr, 0, NULL);
-	peer->invited = invited;
+	gsk_peer_new(b, addr, 0, NULL);
 	gsk_peers_sync(gn);
-	return 0;
 }
 
 static void gsk_peers_add_candidates(struct gsk_net *gn)
 {
 	struct gsk_addr found[GSK_DISCOVERED_MAX];
+	struct gsk_peer *peer;
 	u32 i, n;
 
 	spin_lock_bh(&gn->lock);
@@ -524,35 +520,33 @@ static void gsk_peers_add_candidates(struct gsk_net *gn)
 	spin_unlock_bh(&gn->lock);
 
 	for (i = 0; i < n; i++)
-		gsk_peer_try(gn, &found[i], false);
+		gsk_peer_try(gn, &found[i]);
+
+	gsk_for_each_peer(peer, gn->bearers) {
+		if (!peer->used || !READ_ONCE(peer->try_home))
+			continue;
+		WRITE_ONCE(peer->try_home, false);
+		gsk_peer_try(gn, &peer->home);
+	}
 }
 
-/* Carry out GPE_ACT_PEER_EXCHANGE, if the engine has requested it for @peer. */
-static void gsk_peer_exchange(struct gsk_net *gn, struct gsk_peer *peer)
+/* Carry out GPE_ACT_PEER_MIGRATE, if the engine has requested it for @candidate. */
+static void gsk_peer_migrate(struct gsk_net *gn, struct gsk_peer *candidate)
 {
-	struct gsk_addr addr = peer->addr;
-	struct gsk_peer *own;
+	struct gsk_addr addr = candidate->addr;
+	struct gsk_peer *target;
 
 	spin_lock_bh(&gn->lock);
-	own = peer->exchange;
-	peer->exchange = NULL;
-
-	/* Of two nodes that have swapped addresses, each prompts the same exchange. */
-	if (own)
-		own->exchange = NULL;
+	target = candidate->target;
+	candidate->target = NULL;
 	spin_unlock_bh(&gn->lock);
-	if (!own)
+
+	/* The peer may have been given another home since the request. */
+	if (!target || !gsk_addr_equal_ip(&target->home, &addr))
 		return;
 
-	if (peer->config_id)
-		gsk_peer_relocate(gn, peer, own->addr);
-	else
-		gsk_peer_remove(gn, peer);
-
-	/* Neither peer is this node, even if it now leads to an address of this host. */
-	WRITE_ONCE(peer->remote, true);
-	WRITE_ONCE(own->remote, true);
-	gsk_peer_relocate(gn, own, addr);
+	gsk_peer_remove(gn, candidate);
+	gsk_peer_relocate(gn, target, addr);
 	gsk_peers_sync(gn);
 }
 
@@ -609,8 +603,8 @@ void gsk_peers_update(struct gsk_net *gn)
 	gsk_cfg_lock(gn);
 
 	gsk_for_each_peer(peer, b)
-		if (peer->used && READ_ONCE(peer->exchange))
-			gsk_peer_exchange(gn, peer);
+		if (peer->used && READ_ONCE(peer->target))
+			gsk_peer_migrate(gn, peer);
 
 	gsk_for_each_peer(peer, b) {
 		bool expired = test_and_clear_bit(peer->path, b->expired);

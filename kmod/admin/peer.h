@@ -4,16 +4,14 @@
 
 #include "transport/transport.h"
 
-/* Worker: add discovered peers, remove expired ones, and report changed routes. */
 /*
- * Give the configured peer @addr the name @home, which it swaps with a peer that has
+ * Give the configured peer @addr the address @home, which it swaps with a peer that has
  * it, and the expected id @node, which may be 0. Return 0 or -ENOENT.
  */
 int gsk_peer_set(struct gsk_net *gn, const struct gsk_addr *addr,
 		 const struct gsk_addr *home, u32 node,
 		 struct netlink_ext_ack *extack);
-/* Make @addr a candidate, unless a node is known there. Return 0 or -EBUSY. */
-int gsk_peer_try(struct gsk_net *gn, const struct gsk_addr *addr, bool invited);
+/* Worker: add discovered peers, remove expired ones, and report changed routes. */
 void gsk_peers_update(struct gsk_net *gn);
 
 /* The functions below need a node and cfg_lock. */

@@ -294,12 +294,9 @@ static u64 gpe_hash_act(u64 h, const struct gpe_act *act,
 		h = gpe_hash(h, act->port.path);
 		return gpe_hash(h, act->port.valid_ns);
 	case GPE_ACT_PEER_EXPIRED:
-		return gpe_hash(h, act->peer.path);
 	case GPE_ACT_PEER_TRY:
-		h = gpe_hash_bytes(h, act->peer.addr.ip,
-				   sizeof(act->peer.addr.ip));
-		return gpe_hash(h, act->peer.addr.port);
-	case GPE_ACT_PEER_EXCHANGE:
+		return gpe_hash(h, act->peer.path);
+	case GPE_ACT_PEER_MIGRATE:
 		h = gpe_hash(h, act->peer.path);
 		return gpe_hash(h, act->peer.other);
 	case GPE_ACT_PEER:

@@ -738,7 +738,7 @@ struct gpe_ev_bearers {
 	int ret;
 };
 
-/* A UDP address, which the engine only compares and passes on. Port 0: none. */
+/* A UDP address, which the engine only compares. Port 0: none. */
 struct gpe_endpoint {
 	u8 ip[16]; /* IPv6, or IPv4-mapped */
 	u16 port; /* host byte order */
@@ -753,11 +753,10 @@ struct gpe_endpoint {
  * @config_id: paths with the same nonzero id lead to one multihomed node
  * @unreachable: there is no route, or the link is down
  * @addr_hash: hash of the address and port, which all nodes compute alike
- * @addr: the address, which GPE_ACT_PEER_EXCHANGE changes
- * @home: the configured address
+ * @addr: the address, whose port GPE_ACT_PEER_MIGRATE changes
+ * @home: the configured address; when it changes, @addr must follow at once
  * @node: the node id that the configuration expects there, or 0
  * @candidate: only find out which node is at @addr; implies @discovered
- * @invited: the administrator has named the candidate, so it needs no key
  *
  * GPE_EV_PEER_ADD for an existing path updates its other fields. The caller does
  * not add this node's own addresses: each would count as a vote.
@@ -773,7 +772,6 @@ struct gpe_ev_peer {
 	struct gpe_endpoint home;
 	u32 node;
 	bool candidate;
-	bool invited;
 };
 
 /*
@@ -826,8 +824,8 @@ enum gpe_act_type {
 	GPE_ACT_CLIENT_LEFT, /* a client has left; all its messages are delivered */
 	GPE_ACT_PORT_OFFERED, /* until GPE_ACT_PEER, accept bulk from this port too */
 	GPE_ACT_PORT_WORKS, /* send the bulk class on a path from the bulk port */
-	GPE_ACT_PEER_TRY, /* add an address as a candidate, unless it is a path */
-	GPE_ACT_PEER_EXCHANGE, /* swap the addresses of two paths; drop a discovered one */
+	GPE_ACT_PEER_TRY, /* add the home of a path as a candidate, unless it is a path */
+	GPE_ACT_PEER_MIGRATE, /* give the port of a candidate to a path; drop the candidate */
 };
 
 struct gpe_seg {
@@ -905,8 +903,7 @@ struct gpe_act {
 		struct {
 			u32 path;
 			bool up; /* GPE_ACT_PEER */
-			u32 other; /* GPE_ACT_PEER_EXCHANGE */
-			struct gpe_endpoint addr; /* GPE_ACT_PEER_TRY */
+			u32 other; /* GPE_ACT_PEER_MIGRATE */
 		} peer;
 		struct {
 			u32 path;

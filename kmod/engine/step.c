@@ -406,7 +406,7 @@ static bool gpe_path_output(struct gpe_node *node, struct gpe_path *p)
 	/* The action for each bit of enum gpe_path_act. */
 	static const u8 types[] = { GPE_ACT_PEER, GPE_ACT_PEER_EXPIRED,
 				    GPE_ACT_PMTU_CLAMP, GPE_ACT_PEER_TRY,
-				    GPE_ACT_PEER_EXCHANGE };
+				    GPE_ACT_PEER_MIGRATE };
 
 	while (p->acts) {
 		u32 bit = __ffs64(p->acts);
@@ -421,8 +421,7 @@ static bool gpe_path_output(struct gpe_node *node, struct gpe_path *p)
 		} else {
 			act->peer.path = p->nr;
 			act->peer.up = p->up;
-			act->peer.other = p->mig.exchange;
-			act->peer.addr = p->mig.wanted;
+			act->peer.other = p->mig.target;
 		}
 		p->acts &= ~BIT(bit);
 	}

@@ -49,14 +49,6 @@ static void gsk_run_tap(struct gsk_net *gn, const struct gpe_act *act)
 		gsk_tap_deliver(gn, act->deliver.host, act->deliver.rec);
 }
 
-static void gsk_run_try(struct gsk_net *gn, const struct gpe_act *act)
-{
-	struct gsk_addr addr;
-
-	gsk_addr_from_endpoint(&addr, &act->peer.addr);
-	gsk_candidate_queue(gn, &addr);
-}
-
 /*
  * Execute @act, which @n more actions follow. Consecutive datagrams are queued
  * together, so return how many of those actions were executed too.
@@ -125,10 +117,12 @@ static u32 gsk_run_act(struct gsk_net *gn, const struct gpe_act *act, u32 n)
 			   jiffies + nsecs_to_jiffies(act->port.valid_ns));
 		break;
 	case GPE_ACT_PEER_TRY:
-		gsk_run_try(gn, act);
+		WRITE_ONCE(gn->bearers->peer[act->peer.path]->try_home, true);
+		WRITE_ONCE(gn->changed.peers, 1);
+		gsk_net_schedule_locked(gn);
 		break;
-	case GPE_ACT_PEER_EXCHANGE:
-		gn->bearers->peer[act->peer.path]->exchange =
+	case GPE_ACT_PEER_MIGRATE:
+		gn->bearers->peer[act->peer.path]->target =
 			gn->bearers->peer[act->peer.other];
 		WRITE_ONCE(gn->changed.peers, 1);
 		gsk_net_schedule_locked(gn);

@@ -30,22 +30,6 @@ void gsk_addr_to_endpoint(const struct gsk_addr *addr, struct gpe_endpoint *to)
 	to->port = ntohs(addr->port);
 }
 
-void gsk_addr_from_endpoint(struct gsk_addr *addr,
-			    const struct gpe_endpoint *from)
-{
-	struct in6_addr ip;
-
-	memcpy(&ip, from->ip, sizeof(ip));
-	*addr = (struct gsk_addr){ .port = htons(from->port) };
-	if (ipv6_addr_v4mapped(&ip)) {
-		addr->family = AF_INET;
-		addr->v6.s6_addr32[0] = ip.s6_addr32[3];
-	} else {
-		addr->family = AF_INET6;
-		addr->v6 = ip;
-	}
-}
-
 bool gsk_addr_is_unicast(const struct gsk_addr *addr)
 {
 	/* This also detects 0.0.0.0, because the unused bytes are zero. */
@@ -266,6 +250,20 @@ struct gsk_peer *gsk_peer_find_bulk(struct gsk_bearers *b,
 		    gsk_addr_equal_ip(&peer->addr, addr))
 			return peer;
 	return NULL;
+}
+
+/* Return true if a peer has the IP address of @addr. Lockless, like gsk_peer_find(). */
+bool gsk_peer_has_ip(struct gsk_bearers *b, const struct gsk_addr *addr)
+{
+	struct gsk_peer *peer;
+
+	hash_for_each_possible_rcu(b->peer_ip_hash, peer, ip_hash,
+				   gsk_addr_ip_key(addr), true)
+		/* Pairs with smp_store_release() in gsk_peer_publish(). */
+		if (smp_load_acquire(&peer->used) &&
+		    gsk_addr_equal_ip(&peer->addr, addr))
+			return true;
+	return false;
 }
 
 /* Have the worker check all addresses, if the namespace has a node. */

@@ -160,15 +160,15 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @config_id: shared by the addresses configured for one node; 0 if discovered
  * @brr: the bearer that discovered the peer and sends to it, or NULL to use
  *	@src
- * @candidate: see struct gpe_ev_peer; such a peer is not listed unless it is a clone
- * @invited: likewise
+ * @candidate: see struct gpe_ev_peer; such a peer is not listed
+ * @try_home: the worker is to make @home a candidate; also set under gn->lock
  * @node: the node id that the configuration expects, or 0
  * @remote: another node is expected or has been up here, so the peer keeps its vote even
  *	if this host gets its address; also set under gn->lock
- * @exchange: the peer whose address the worker is to swap with this one's, or NULL;
+ * @target: the peer to which the worker is to give the port of this candidate, or NULL;
  *	under gn->lock
  * @home: the configured address, by which netlink names the peer; unique
- * @addr: where the node is now; changes only while the slot is not @used
+ * @addr: @home, or another port of it; changes only while the slot is not @used
  * @flow_hash: hash of @addr, from which its packets get their skb->hash
  * @queue: transmit queue, under its own lock; the tail packet may still grow
  * @bulk_queue: the same for the bulk class, which is sent last; under @queue.lock
@@ -215,10 +215,10 @@ struct gsk_peer {
 	u32 config_id;
 	struct gsk_bearer *brr;
 	bool candidate;
-	bool invited;
+	bool try_home;
 	u32 node;
 	bool remote;
-	struct gsk_peer *exchange;
+	struct gsk_peer *target;
 	struct gsk_addr home;
 	struct gsk_addr addr;
 	u32 flow_hash;

@@ -58,12 +58,13 @@ static void gsk_udp_source(const struct sk_buff *skb, struct gsk_addr *from)
 	}
 }
 
-/* Handle a unicast from an unknown address, to which a peer may have moved. */
+/* Handle a unicast from an unknown address, which may be a new port of a peer. */
 static void gsk_udp_unknown_source(struct gsk_net *gn, struct gsk_rx_state *rx,
 				   const struct gsk_addr *from,
 				   struct sk_buff *skb)
 {
 	if (rx->seg > GSK_AUTH_CONTROL_MAX ||
+	    !gsk_peer_has_ip(gn->bearers, from) ||
 	    !gsk_auth_unknown_source(gn, skb, rx)) {
 		gsk_inc_stat(gn, GPE_CNT_DROP_PATH);
 		return;
@@ -208,6 +209,10 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 		gsk_udp_rejected(udp, &from, skb);
 		return false;
 	}
+
+	/* A candidate is no peer yet, and status must show one that never becomes one. */
+	if (unlikely(peer->candidate))
+		gsk_auth_identify(gn, &from, skb, rx, false);
 
 	/* A packet that is resumed has been counted already. */
 	if (!rx->off) {

@@ -715,12 +715,6 @@ int gsock_peer_add_node(struct gsock_ctx *ctx,
  */
 int gsock_peer_set(struct gsock_ctx *ctx, const struct sockaddr *addr,
 		   const struct sockaddr *new_addr, uint32_t node);
-/*
- * Look for a node at an address. If one responds whose peer is silent, that peer moves
- * there, even without a key. -EBUSY: too many addresses are being tried.
- */
-int gsock_peer_try(struct gsock_ctx *ctx, int family, const void *addr,
-		   uint16_t port);
 /* Delete a peer. -ENOENT: no such peer. */
 int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port);

@@ -67,10 +67,7 @@ static u32 check_body(const struct gpe_pkt *pkt, const struct gpe_ev_packet *ev,
 		CHECK(pkt->hb.rank < GPE_NODES_MAX);
 		return gpe_control_hb(again, &pkt->hb);
 	case GPE_PK_REFUSE:
-		if (pkt->refuse.reason == GPE_REFUSE_DUP_ID)
-			return gpe_control_refuse(again);
-		return gpe_control_referral(again, pkt->refuse.node,
-					    &pkt->refuse.addr);
+		return gpe_control_refuse(again);
 	case GPE_PK_HELLO:
 		CHECK(pkt->hello.n <= GPE_BEARERS_MAX);
 		return gpe_control_hello(again, pkt->hello.addr_hash,

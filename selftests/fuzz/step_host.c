@@ -324,9 +324,9 @@ static void act(struct fuzz_host *h, const struct gpe_act *a)
 		CHECK(a->peer.path < GPE_PATHS_MAX);
 		break;
 	case GPE_ACT_PEER_TRY:
-		CHECK(a->peer.addr.port);
+		CHECK(a->peer.path < GPE_PATHS_MAX);
 		break;
-	case GPE_ACT_PEER_EXCHANGE:
+	case GPE_ACT_PEER_MIGRATE:
 		CHECK(a->peer.other < GPE_PATHS_MAX && a->peer.other != a->peer.path);
 		break;
 	case GPE_ACT_PEER_EXPIRED:

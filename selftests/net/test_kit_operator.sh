@@ -25,7 +25,7 @@ outage() {
 	delete_nodes "$@"
 }
 
-# What gsock.service and gsock-epoch.service run.
+# What gsock.service and gsock-track.service run.
 start_service() {
 	on "$1" gsockctl node set standalone off
 	spawn "$1" track 'exec gsockctl node track'

@@ -40,7 +40,8 @@ follows() {
 
 check 'two nodes with a key form a cluster through NAT' pair "$(test_key)"
 check 'the peer follows a new port, without a view change' follows 4001 'moved to 10.0.0.9 port 4001'
-check 'and returns to the configured one' follows 4000 'ms *$'
+check 'status notes that' prints 'has moved to port 4001' 1 status
+check 'the peer returns to the configured one' follows 4000 'ms *$'
 
 stays() {
 	nat 4001

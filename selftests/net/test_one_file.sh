@@ -97,10 +97,7 @@ reload_without_dns() {
 check 'a reload without DNS changes nothing' reload_without_dns
 check 'a running node refuses an unknown name' gives 1 'db9 does not' on 1 gsockctl peer add db9
 reboot 1
-check 'a host that has run before joins without DNS' \
-	eval 'on 1 systemctl start gsock && wait_for 30 all_in_view 3 1 2 3'
-reboot 1 && rm "$dir/1/lib/gsock/addresses"
-check 'a first boot without DNS fails' gives 1 'no peer has an address' on 1 systemctl start gsock
+check 'a boot without DNS fails' gives 1 'no peer has an address' on 1 systemctl start gsock
 check 'and the node has no quorum' gives 2 'no bearer' on 1 gsockctl status
 dns 1 "${all[@]:1}"
 check 'it joins when DNS is back' wait_for 30 healthy 1
@@ -200,8 +197,8 @@ force='.*epoch-limit 0'
 # Only the host with the fault knows of it. The others refer to it, and do not guess.
 refers() { reports "$1" "$2" "$3.* on each other node" && ! on "$1" gsockctl status | grep epoch-limit; }
 
-on 1 systemctl stop gsock-epoch
-check 'status reports that nothing stores epochs' reports 1 1 'gsock-epoch.service is not running'
+on 1 systemctl stop gsock-track
+check 'status reports that nothing stores epochs' reports 1 1 'gsock-track.service is not running'
 on 1 systemctl stop gsock 2>/dev/null
 check 'after a stop, it advises starting the service' reports 1 2 'no bearer.*systemctl start gsock'
 
@@ -248,7 +245,7 @@ grows() {
 		earlier=$epoch
 		unstored_start && ((epoch > earlier + 2 ** 39)) || return
 	done
-	on 4 systemctl start gsock-epoch && wait_for 10 healthy 4 && [ "$(field 4 epoch)" = "$epoch" ]
+	on 4 systemctl start gsock-track && wait_for 10 healthy 4 && [ "$(field 4 epoch)" = "$epoch" ]
 }
 check 'a standalone host stores each epoch before its use, and keeps it' grows
 

@@ -103,11 +103,10 @@ new_id() {
 		wait_for 10 view_is 2 4
 }
 check 'status says what a group waits for if a machine returns with a new id' new_id
-# Node 2 has seen both machines, and exchanges their paths. Node 1 has seen only node 5.
+# Node 2 has seen both machines. Node 1 has seen only node 5.
 cloned_id() {
 	power_off 5 && wait_for 10 prints 'node 5 .*silent' 2 && new_node 6 "$five" 'node set id 5' &&
-		wait_for 20 prints '10.0.0.5 has moved to 10.0.0.6, .* give it an id of its own' 2 &&
-		! prints '10.0.0.6 has moved' 2 &&
+		wait_for 20 prints '10.0.0.5 is down, .* used at 10.0.0.6: .* give it an id of its own' 2 &&
 		wait_for 20 prints '10.0.0.5 is down, and its node id 5 is now used at 10.0.0.6' 1
 }
 check 'status reports the id of an absent node on another machine' cloned_id

@@ -506,8 +506,7 @@ readmit_moved_node() {
 	wait_for 20 all_in_view 3 1 2 3
 }
 
-# Only plain nodes need this advice. With a key, they follow a node that has moved.
-KEYED=0 prepare_peer_lists 1 2 3
+prepare_peer_lists 1 2 3
 add_bearers 1 2 3
 wait_for 20 all_in_view 3 1 2 3
 ip -n n3 addr del 10.0.0.3/24 dev eth0
@@ -517,7 +516,7 @@ wait_for 20 all_in_view 2 1 2
 check 'the advice for a node at a new address adds no expected vote' \
 	readmit_moved_node 'peer add [0-9.]* alias [0-9.]*[0-9]'
 
-KEYED=0 prepare_peer_lists 1 2 3
+prepare_peer_lists 1 2 3
 add_bearers 1 2 3
 wait_for 20 all_in_view 3 1 2 3
 in_node 3 gsockctl bearer del 10.0.0.3
@@ -549,7 +548,7 @@ on_host 3 gsockctl bearer add 10.0.0.13
 wait_for 20 all_in_view 3 1 2 3
 check 'a node that has moved is advised to delete its old address as a peer, too' \
 	await_status 3 1 'gsockctl peer del 10.0.0.3, then gsockctl bearer del 10.0.0.3$'
-check 'that node is not advised to add a bearer' omits 3 'add a bearer'
+check 'that node is not advised to correct its address' omits 3 'waits for that address'
 
 prepare_peer_lists 1
 for i in 2 3; do in_node 1 gsockctl peer del 10.0.0.$i; done

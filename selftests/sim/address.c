@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Addresses that change, the host's part in migration, and the property "migration".
+ * Addresses that change, the host's part in migration, and two properties.
  *
  * An interface is that of one node in one network, and has the number sim_path(). An
- * address is a number too. Unless S.migration is set, each interface keeps the address
- * with its own number, and so does the path to it.
+ * address is a number too, and stands for an IP address with a port. Unless S.migration
+ * is set, each interface keeps the address with its own number, and so does the path to it.
  *
  * migration	A path moves only to an address at which its node has been. Nothing
  *		but path validation is sent to a candidate. No view has an id twice.
+ * stranger	No path leaves its configured IP address. No node enters a view with
+ *		a machine to which no configuration points.
  *
  * That no move lowers the expected votes is checked by check/validation.c.
  */
@@ -28,7 +30,7 @@ enum {
 struct host_path {
 	u32 addr;
 	u32 home;
-	bool exchanges; /* with @other, after the step */
+	bool migrates; /* gives its address to @other, after the step */
 	u32 other;
 	u32 wanted; /* the address to try after the step, or NOBODY */
 };
@@ -36,13 +38,15 @@ struct host_path {
 /*
  * @at: where packets reach each interface; @own: the address that it has, which NAT
  * may hide; @name: what the configuration gives a node that starts; @holders: all nodes
- * that each address has led to; @relay: the attacker's address for @relayed
+ * that each address has led to; @relay: the attacker's address for @relayed;
+ * @ip: equal for the addresses that differ only in their ports
  */
 static struct {
 	u32 at[INTERFACES];
 	u32 own[INTERFACES];
 	u32 name[INTERFACES];
 	u32 holders[ADDRESSES];
+	u32 ip[ADDRESSES + 1];
 	u8 network[ADDRESSES];
 	u32 next_fresh;
 	u32 relay;
@@ -71,6 +75,8 @@ void address_enable(void)
 	memset(&net, 0, sizeof(net));
 	net.next_fresh = FIRST_FRESH;
 	net.relay = NOBODY;
+	for (i = 0; i <= ADDRESSES; i++)
+		net.ip[i] = i;
 	for (i = 0; i < n_interfaces(); i++) {
 		assign(i, i);
 		net.own[i] = net.name[i] = i;
@@ -98,7 +104,10 @@ u32 address_network(u32 addr)
 
 static struct gpe_endpoint endpoint(u32 addr)
 {
-	return (struct gpe_endpoint){ .port = addr + 1 };
+	struct gpe_endpoint e = { .port = addr + 1 };
+
+	memcpy(e.ip, &net.ip[addr], sizeof(net.ip[addr]));
+	return e;
 }
 
 static bool is_candidate(u32 path)
@@ -155,7 +164,7 @@ void address_describe(const struct sim_node *n, struct gpe_ev_peer *ev,
 		ev->config_id = 0;
 	} else {
 		ev->home = endpoint(p->home);
-		ev->node = S.anonymous ? 0 : to + 1;
+		ev->node = to + 1;
 	}
 }
 
@@ -171,22 +180,27 @@ void address_try(struct sim_node *n, u32 addr)
 		return;
 
 	net.path[n->index][path].addr = addr;
-	net.path[n->index][path].exchanges = false;
+	net.path[n->index][path].migrates = false;
 	sim_node_path(n, path, true);
 }
 
 /* An attacker who forwards challenges and responses is a NAT, which nodes must follow. */
-static void check_exchange(const struct sim_node *n, u32 addr, u32 own)
+static void check_move(const struct sim_node *n, u32 addr, u32 own)
 {
-	u32 owner = n->host.engine->path[own].mh.owner;
+	u32 id = n->host.engine->path[own].id;
+	u32 home = net.path[n->index][own].home;
 	u32 nodes = BIT(sim_path_node(own));
 
-	/* A node that has no path of its own may have replaced the configured one. */
-	if (owner)
-		nodes |= BIT(sim_index(owner));
+	if (net.ip[addr] != net.ip[home])
+		sim_violation("stranger",
+			      "node %u moves path %u to another IP address",
+			      n->index, own);
 
-	if (S.mix.relay || S.mix.redirect || S.mix.reflect ||
-	    S.clone || S.anonymous)
+	/* A node that has no path of its own may have replaced the configured one. */
+	if (id)
+		nodes |= BIT(sim_index(id));
+
+	if (S.mix.relay || S.mix.redirect || S.mix.reflect || S.n_unlisted)
 		return;
 	if (!(net.holders[addr] & nodes))
 		sim_violation("migration",
@@ -200,23 +214,23 @@ void address_act(struct sim_node *n, const struct gpe_act *act)
 	struct host_path *p = &net.path[n->index][act->peer.path];
 
 	if (act->type == GPE_ACT_PEER_TRY) {
-		p->wanted = act->peer.addr.port - 1;
+		p->wanted = p->home;
 		return;
 	}
-	check_exchange(n, p->addr, act->peer.other);
-	p->exchanges = true;
+	check_move(n, p->addr, act->peer.other);
+	p->migrates = true;
 	p->other = act->peer.other;
 }
 
-static void exchange(struct sim_node *n, u32 path, u32 own)
+static void migrate(struct sim_node *n, u32 path, u32 own)
 {
 	struct host_path *table = net.path[n->index];
 
 	sim_trace("node %u: path %u moves from address %u to %u", n->index, own,
 		  table[own].addr, table[path].addr);
 	S.moves++;
-	swap(table[path].addr, table[own].addr);
-	sim_node_path(n, path, !is_candidate(path));
+	table[own].addr = table[path].addr;
+	sim_node_path(n, path, false);
 	sim_node_path(n, own, true);
 }
 
@@ -226,14 +240,14 @@ void address_work(struct sim_node *n)
 
 	for (path = 0; path < PATHS && !S.failed; path++) {
 		struct host_path *p = &net.path[n->index][path];
-		bool exchanges = p->exchanges;
+		bool migrates = p->migrates;
 		u32 wanted = p->wanted;
 
-		p->exchanges = false;
+		p->migrates = false;
 		p->wanted = NOBODY;
-		if (exchanges && test_bit(path, n->paths.map) &&
+		if (migrates && test_bit(path, n->paths.map) &&
 		    test_bit(p->other, n->paths.map))
-			exchange(n, path, p->other);
+			migrate(n, path, p->other);
 		if (wanted != NOBODY)
 			address_try(n, wanted);
 	}
@@ -260,9 +274,28 @@ u32 address_route(const struct sim_node *from, u32 path,
 	return addr == net.relay && addr != NOBODY ? net.relayed : GPE_PATHS_MAX;
 }
 
+static void check_no_stranger(const struct sim_node *n, u64 inc)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_nodes; i++) {
+		const struct gpe_node *engine = S.node[i].host.engine;
+
+		if (i == n->index || !(S.strangers & sim_bit(i)))
+			continue;
+		if (engine && engine->ctx.inc == inc)
+			sim_violation("stranger",
+				      "the view of node %u has machine %u",
+				      n->index, i);
+	}
+}
+
 void address_observe(const struct sim_node *n, const struct gpe_node_info *info)
 {
 	u32 i, k;
+
+	for (i = 0; S.strangers && i < info->n_nodes; i++)
+		check_no_stranger(n, info->nodes[i].inc);
 
 	for (i = 0; i < info->n_nodes; i++)
 		for (k = 0; k < i; k++)
@@ -281,6 +314,24 @@ u32 address_fresh(void)
 	return net.next_fresh++;
 }
 
+u32 address_new_port(u32 addr)
+{
+	u32 fresh = address_fresh();
+
+	net.ip[fresh] = net.ip[addr];
+	return fresh;
+}
+
+void address_share_nat(u32 interface, u32 other)
+{
+	assign(interface, address_new_port(net.at[other]));
+}
+
+void address_copy_own(u32 interface, u32 other)
+{
+	net.own[interface] = net.own[other];
+}
+
 void address_set(u32 interface, u32 addr)
 {
 	struct sim_node *n = &S.node[sim_path_node(interface)];
@@ -294,7 +345,7 @@ void address_set(u32 interface, u32 addr)
 
 void address_rebind(u32 interface)
 {
-	assign(interface, address_fresh());
+	assign(interface, address_new_port(net.at[interface]));
 	sim_trace("NAT gives interface %u the address %u", interface,
 		  net.at[interface]);
 }
@@ -302,7 +353,7 @@ void address_rebind(u32 interface)
 u32 address_relay(u32 interface)
 {
 	net.relayed = interface;
-	net.relay = address_fresh();
+	net.relay = address_new_port(net.at[interface]);
 	net.holders[net.relay] |= BIT(sim_path_node(interface));
 	return net.relay;
 }
@@ -312,20 +363,41 @@ void address_relay_end(void)
 	net.relay = NOBODY;
 }
 
-void address_follow_names(void)
+void address_name(u32 interface, u32 addr)
 {
-	struct sim_node *n;
+	net.name[interface] = addr;
+}
+
+/* Return true if the name of a peer of @n has the address @addr. */
+static bool is_named(const struct sim_node *n, u32 addr)
+{
 	u32 path;
 
-	sim_trace("the names follow");
-	memcpy(net.name, net.at, sizeof(net.name));
-	for (n = S.node; n < S.node + S.n_nodes; n++) {
-		for (path = 0; n->host.engine && path < n_interfaces(); path++) {
-			if (!test_bit(path, n->paths.map))
-				continue;
-			net.path[n->index][path].home = net.name[path];
-			sim_node_path(n, path, true);
+	for (path = 0; path < n_interfaces(); path++)
+		if (test_bit(path, n->paths.map) && net.name[path] == addr)
+			return true;
+	return false;
+}
+
+void address_look_up(struct sim_node *n)
+{
+	u32 path;
+
+	for (path = 0; n->host.engine && path < PATHS; path++) {
+		struct host_path *p = &net.path[n->index][path];
+
+		if (!test_bit(path, n->paths.map))
+			continue;
+		if (is_candidate(path)) {
+			sim_node_path(n, path, false);
+			continue;
 		}
+
+		if (p->home != net.name[path] || p->addr == NOBODY ||
+		    is_named(n, p->addr))
+			p->addr = net.name[path];
+		p->home = net.name[path];
+		sim_node_path(n, path, true);
 	}
 }
 
@@ -334,7 +406,29 @@ static bool is_paused(const struct sim_node *n)
 	return n->paused_until > S.now;
 }
 
-/* Give an interface of @n a new address, or that of another, which moves on or swaps. */
+void address_follow_names(void)
+{
+	struct sim_node *n;
+
+	sim_trace("the names follow");
+	memcpy(net.name, net.at, sizeof(net.name));
+	for (n = S.node; n < S.node + S.n_nodes; n++)
+		address_look_up(n);
+}
+
+/* The names follow, but some nodes do not notice that yet. */
+static void follow_names_partly(void)
+{
+	struct sim_node *n;
+
+	sim_trace("the names follow at some nodes");
+	memcpy(net.name, net.at, sizeof(net.name));
+	for (n = S.node; n < S.node + S.n_nodes; n++)
+		if (!is_paused(n) && sim_chance(800))
+			address_look_up(n);
+}
+
+/* Give an interface of @n a new port or address, or that of another, which moves too. */
 void address_fault(struct sim_node *n)
 {
 	struct sim_node *m = &S.node[sim_rand(S.n_nodes)];
@@ -352,4 +446,7 @@ void address_fault(struct sim_node *n)
 		address_set(a, net.at[b]);
 		address_set(b, sim_chance(500) ? old : address_fresh());
 	}
+
+	if (sim_chance(500))
+		follow_names_partly();
 }

@@ -264,7 +264,7 @@ static void act(struct host *h, const struct gpe_act *a)
 		__set_bit(a->peer.path, n->expired.map);
 		break;
 	case GPE_ACT_PEER_TRY:
-	case GPE_ACT_PEER_EXCHANGE:
+	case GPE_ACT_PEER_MIGRATE:
 		address_act(n, a);
 		break;
 	case GPE_ACT_PMTU_CLAMP:
@@ -591,8 +591,8 @@ void sim_node_peer(struct sim_node *n, u32 to, bool add)
 
 	if (S.node[to].absent || to == n->index)
 		return;
-	/* A clone is nobody's peer, and takes its original's line for its own. */
-	if (S.clone && (to == S.n_nodes - 1 || (!to && n->id == 1)))
+	/* A clone takes its original's line for its own. */
+	if (S.n_unlisted && (to >= S.n_nodes - S.n_unlisted || n->id == to + 1))
 		return;
 	for (network = 0; network < S.n_networks && !S.failed; network++)
 		if (!S.discovery ||

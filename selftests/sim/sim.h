@@ -410,8 +410,8 @@ struct sim {
 	bool nat; /* no node knows the addresses at which its peers see it */
 	bool migration; /* addresses may change; see address.c */
 	bool plain; /* with @migration: the nodes have no key */
-	bool anonymous; /* with @migration: no ids are configured for the peers */
-	bool clone; /* with @migration: the last node has the id of the first */
+	u32 n_unlisted; /* with @migration: this many last nodes are nobody's peers */
+	u32 strangers; /* mask of those to which no name points either */
 	u32 moves; /* paths that have migrated */
 	u64 nic_down[SIM_NETWORKS]; /* per network: nodes whose NIC is down */
 	bool holders; /* programs use locks; see holder/holder.h */
@@ -585,14 +585,21 @@ void address_try(struct sim_node *n, u32 addr);
 void address_act(struct sim_node *n, const struct gpe_act *act);
 void address_work(struct sim_node *n);
 void address_observe(const struct sim_node *n, const struct gpe_node_info *info);
-/* Return an address that nobody has. */
+/* Return an address that nobody has: a new IP address, or a new port of @addr. */
 u32 address_fresh(void);
+u32 address_new_port(u32 addr);
 void address_set(u32 interface, u32 addr);
-/* Change the address of @interface without its node's knowledge. */
+/* Change the port of @interface without its node's knowledge. */
 void address_rebind(u32 interface);
-/* Return an address of the attacker that leads to @interface, until the end. */
+/* Return another port, of the attacker, that leads to @interface, until the end. */
 u32 address_relay(u32 interface);
 void address_relay_end(void);
+/* Put @interface behind the NAT of @other, or give it the same address behind another. */
+void address_share_nat(u32 interface, u32 other);
+void address_copy_own(u32 interface, u32 other);
+/* Point the name of @interface to @addr. A running node needs address_look_up(). */
+void address_name(u32 interface, u32 addr);
+void address_look_up(struct sim_node *n);
 /* Configure all nodes with the present addresses. */
 void address_follow_names(void);
 void address_fault(struct sim_node *n);

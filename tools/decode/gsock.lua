@@ -34,7 +34,7 @@ local NAMES = {
 	['credit.kind'] = enum '0=update request grant recall',
 	['hb.state'] = enum '0=joining normal wedged suspended stopped',
 	['hb.key_step'] = enum '0=none add use delete',
-	['refuse.reason'] = enum 'duplicate-id referral',
+	['refuse.reason'] = enum 'duplicate-id',
 	['blob.kind'] = enum '0=none promise value decision snapshot',
 }
 NAMES['frag.type'], NAMES['props.level'] = NAMES['item.type'], NAMES['msg.level']
@@ -84,8 +84,6 @@ hb.granted u4 End of the granted request; hb.excess u2 Part not granted
 probe.len u4 Length of the padding
 refuse.reason u1 Reason; addr_hash x8 Address hash
 challenge.inc u8 Verified incarnation; challenge.number u8 Highest packet number
-referral.node u4 Node; referral.port u2 Port
-referral.prefix x8 Address, first half; referral.suffix x8 Address, second half
 challenge.version_min u1 Lowest version; challenge.version_max u1 Highest version
 
 region set Region; sender u1 Rank of the sender; stream.flags x1 Flags; seq u8 Sequence number
@@ -548,8 +546,7 @@ for name in ('PREPARE PROMISE PROPOSE READY ACCEPT ACCEPTED INSTALL GET PART'):g
 end
 
 function BODIES.REFUSE()
-	local reason = NAMES['refuse.reason'][take('refuse.reason')]
-	if reason == 'referral' then read 'referral.node referral.prefix referral.suffix referral.port' end
+	take('refuse.reason')
 end
 
 function BODIES.HB()

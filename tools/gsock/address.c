@@ -183,10 +183,7 @@ static bool is_peer(const struct address *addr)
 	for (peer = peers; peer && !found; peer = gsock_rec_next(peer)) {
 		const void *bytes = gsock_rec_addr(peer, &family);
 
-		if (gsock_rec_has(peer, GSOCK_A_PEER_MOVED_ADDR))
-			bytes = gsock_rec_bytes(peer, GSOCK_A_PEER_MOVED_ADDR,
-						size);
-		else if (bytes && family != addr->family)
+		if (bytes && family != addr->family)
 			continue;
 		found = bytes && !memcmp(bytes, addr->bytes, size);
 	}

@@ -17,7 +17,6 @@
 #include "cmd/peer.h"
 #include "cmd/perf.h"
 #include "cmd/ping.h"
-#include "cmd/retry.h"
 #include "cmd/socket.h"
 #include "cmd/status.h"
 #include "cmd/tap.h"
@@ -210,7 +209,8 @@ static const struct verb node_verbs[] = {
 	  .what =
 	  "Store each epoch of this node in /var/lib/gsock/epoch, until SIGINT\n"
 	  "or SIGTERM. restore sets epoch-floor from that file, so that view ids\n"
-	  "grow across reboots. gsock-epoch.service runs this command.",
+	  "grow across reboots. Also look up the configured names again, and add\n"
+	  "the bearers that were late. gsock-track.service runs this command.",
 	  .example = "gsockctl node track" },
 	{}
 };
@@ -240,13 +240,6 @@ static const struct verb cluster_verbs[] = {
 	  "configuration is never overwritten. In a network namespace that\n"
 	  "shares /etc with its host, change only the node of that namespace.",
 	  .example = "gsockctl cluster standalone" },
-	{ .name = "retry", .run = cluster_retry,
-	  .syntax = "",
-	  .what =
-	  "Keep the addresses up to date: look up the names of peers that are\n"
-	  "down, add the bearers whose networks were not up, and replace one\n"
-	  "whose address is lost. gsock-retry.service runs this command.",
-	  .example = "gsockctl cluster retry" },
 	{}
 };
 

@@ -34,11 +34,10 @@ enum endpoint_state { ENDPOINT_KEPT, ENDPOINT_NEW, ENDPOINT_DELETED };
  * @order: peer only: grows with the position in the file
  * @bearer: this is a bearer
  * @late: the bearer could not be added yet, so the kernel does not have it
- * @ready: bearer only: the kernel has it, with its address
  * @self: peer only: the kernel takes it for this node
  * @stale: the node is not known to be at @addr, so its name is worth a lookup
  * @up: peer only: its heartbeats arrive
- * @moved: peer only: the address to which the node has moved; family 0 if none
+ * @moved: peer only: @addr with the port that NAT has assigned; family 0 if none
  * @seen_id: peer only: the id of the node that has responded, or 0
  * @expected_id: peer only: the id that the kernel expects, or 0
  */
@@ -52,7 +51,6 @@ struct endpoint {
 	int order;
 	bool bearer;
 	bool late;
-	bool ready;
 	bool self;
 	bool stale;
 	bool up;
@@ -60,13 +58,6 @@ struct endpoint {
 	uint32_t seen_id;
 	uint32_t expected_id;
 };
-
-/* Return the address to which @endpoint has moved, or else the configured one. */
-static inline const struct inaddr *
-endpoint_present_addr(const struct endpoint *endpoint)
-{
-	return endpoint->moved.family ? &endpoint->moved : &endpoint->addr;
-}
 
 /* A list has room for a full set of old endpoints plus a full set of new ones. */
 #define ENDPOINTS_MAX (2 * PEERS_MAX)

@@ -5,7 +5,7 @@
 #include <endian.h>
 #include <ifaddrs.h>
 #include <limits.h>
-#include <net/if.h>
+#include <linux/rtnetlink.h>
 #include <netdb.h>
 #include <resolv.h>
 #include <string.h>
@@ -52,16 +52,12 @@ bool rec_addr(const struct gsock_rec *rec, struct inaddr *addr)
 
 bool rec_moved_addr(const struct gsock_rec *peer, struct inaddr *addr)
 {
-	const void *v4 = gsock_rec_bytes(peer, GSOCK_A_PEER_MOVED_ADDR, 4);
-	const void *v6 = gsock_rec_bytes(peer, GSOCK_A_PEER_MOVED_ADDR, 16);
-
 	*addr = (struct inaddr){};
-	if (!v4 && !v6)
+	if (!gsock_rec_has(peer, GSOCK_A_PEER_MOVED_PORT))
 		return false;
 
-	addr->family = v6 ? AF_INET6 : AF_INET;
+	rec_addr(peer, addr);
 	addr->port = gsock_rec_num(peer, GSOCK_A_PEER_MOVED_PORT);
-	memcpy(addr->bytes, v6 ? v6 : v4, ip_len(addr));
 	return true;
 }
 
@@ -229,20 +225,55 @@ bool local_first(const char *dev, struct inaddr *found)
 	return local_find(dev, NULL, found);
 }
 
-unsigned int local_ifindex(const struct inaddr *addr)
+/* Put the route to @to into the @size bytes at @reply. Return false if there is none. */
+static bool get_route(const struct inaddr *to, struct nlmsghdr *reply,
+		      size_t size)
 {
-	struct ifaddrs *list, *ifa;
-	unsigned int ifindex = 0;
-	struct inaddr found;
+	struct {
+		struct nlmsghdr head;
+		struct rtmsg route;
+		struct rtattr dst;
+		unsigned char ip[16];
+	} request = {
+		.head.nlmsg_type = RTM_GETROUTE,
+		.head.nlmsg_flags = NLM_F_REQUEST,
+		.route.rtm_family = to->family,
+		.dst.rta_type = RTA_DST,
+		.dst.rta_len = RTA_LENGTH(ip_len(to)),
+	};
+	int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE);
+	ssize_t len = 0;
 
-	if (getifaddrs(&list))
-		return 0;
+	if (fd < 0)
+		return false;
 
-	for (ifa = list; ifa; ifa = ifa->ifa_next)
-		if (take_ip(&found, ifa->ifa_addr) && same_ip(&found, addr))
-			ifindex = if_nametoindex(ifa->ifa_name);
-	freeifaddrs(list);
-	return ifindex;
+	memcpy(request.ip, to->bytes, ip_len(to));
+	request.head.nlmsg_len =
+		NLMSG_LENGTH(sizeof(request.route) + request.dst.rta_len);
+	if (send(fd, &request, request.head.nlmsg_len, 0) > 0)
+		len = recv(fd, reply, size, 0);
+	close(fd);
+	return len > 0 && NLMSG_OK(reply, (size_t)len) &&
+	       reply->nlmsg_type == RTM_NEWROUTE;
+}
+
+bool is_on_link(const struct inaddr *to)
+{
+	union {
+		struct nlmsghdr head;
+		char bytes[1024];
+	} reply;
+	const struct rtattr *attr = RTM_RTA(NLMSG_DATA(reply.bytes));
+	int len;
+
+	if (!get_route(to, &reply.head, sizeof(reply)))
+		return false;
+
+	len = RTM_PAYLOAD(&reply.head);
+	for (; RTA_OK(attr, len); attr = RTA_NEXT(attr, len))
+		if (attr->rta_type == RTA_GATEWAY || attr->rta_type == RTA_VIA)
+			return false;
+	return true;
 }
 
 bool local_source(const struct inaddr *to, struct inaddr *found)

@@ -13,7 +13,7 @@ bool same_addr(const struct inaddr *a, const struct inaddr *b);
 void copy_ip(struct inaddr *to, const struct inaddr *from);
 /* Fill @addr with the IP address and port of @rec. Return false if it has none. */
 bool rec_addr(const struct gsock_rec *rec, struct inaddr *addr);
-/* Likewise, with the address to which the node of @peer has moved. */
+/* Likewise, with the port to which NAT has moved the node of @peer. */
 bool rec_moved_addr(const struct gsock_rec *peer, struct inaddr *addr);
 /* Take the IP address of @sa. Return false if other hosts cannot use it. */
 bool take_ip(struct inaddr *addr, const struct sockaddr *sa);
@@ -39,8 +39,8 @@ bool local_has(const char *dev, const struct inaddr *addr);
 bool local_first(const char *dev, struct inaddr *found);
 /* Return true if @addr is neither an address of this host, nor loopback or link-local. */
 bool local_lacks(const struct inaddr *addr);
-/* Return the index of the device that has @addr, or 0. */
-unsigned int local_ifindex(const struct inaddr *addr);
+/* Return true if this host has a route to @to that needs no gateway. */
+bool is_on_link(const struct inaddr *to);
 /* Find the address from which this host sends to @to. */
 bool local_source(const struct inaddr *to, struct inaddr *found);
 

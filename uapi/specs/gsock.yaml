@@ -651,13 +651,9 @@ attribute-sets:
         doc: |
           Unstable. For how long the delay has exceeded a 24th of the detection
           time; 0 if it does not.
-      - name: moved-addr
-        type: binary
-        display-hint: ipv4
-        doc: The address to which the node has moved; absent while it is at addr.
       - name: moved-port
         type: u32
-        doc: The port that belongs to moved-addr.
+        doc: The port to which NAT has moved the node; absent while it is at port.
       - name: expected-node
         type: u32
         doc: The node id that peer-set has given the peer, or 0.
@@ -1169,7 +1165,7 @@ operations:
                         dup-id, expected-votes, damping-ms, last-seen-ms,
                         rtt-us, mtu, tx-packets, tx-bytes, tx-drops, rx-packets,
                         rx-bytes, epoch, version, version-min, version-max,
-                        version-decided, moved-addr, moved-port, expected-node,
+                        version-decided, moved-port, expected-node,
                         ping-ns, probes, probes-lost, relay,
                         detours, relaying, last-multicast-ms, delay-us,
                         delayed-ms ]
@@ -1446,24 +1442,13 @@ operations:
         Change a configured peer, which keeps its vote. alt-addr replaces its
         address; a peer that has that address gets the old one. node is the id
         of the node that the peer stands for, by which that is recognized at
-        another address. The id of this node makes the peer local. Fails with
+        another port. The id of this node makes the peer local. Fails with
         ENOENT.
       attribute-set: peer
       flags: [ uns-admin-perm ]
       do:
         request:
           attributes: [ addr, port, alt-addr, node ]
-    -
-      name: peer-try
-      doc: |
-        Look for a node at an address. If a node responds there whose peer is
-        silent, that peer moves. The response needs no key. Fails with EBUSY
-        while 32 addresses are being tried.
-      attribute-set: peer
-      flags: [ uns-admin-perm ]
-      do:
-        request:
-          attributes: [ addr, port ]
 
 mcast-groups:
   list:

@@ -200,7 +200,7 @@ static bool gpe_detect_check_replay(struct gpe_node *node, struct gpe_path *p,
 				node->ctx.now + node->ctx.cfg.detect_ns;
 
 		/* A detour would take the challenge to the former node of this address. */
-		if (!pkt->hop && pkt->src != p->id)
+		if (!pkt->hop && pkt->src_inc != p->inc)
 			p->proof.challenge_direct = true;
 		if (!pkt->mcast)
 			gpe_challenge_prompt(node, p);
@@ -489,11 +489,6 @@ static void gpe_probe_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 
 static void gpe_refuse_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 {
-	if (pkt->refuse.reason == GPE_REFUSE_REFERRAL) {
-		gpe_referral_rx(node, pkt);
-		return;
-	}
-
 	/* Our node id is a duplicate, if the packet names this incarnation. */
 	if (pkt->dst_inc && node->ctx.state == GPE_ST_JOINING)
 		node->ctx.pending |= GPE_PENDING_REFUSED;
@@ -930,8 +925,6 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 		return gpe_trial_send(node, to);
 	case GPE_TX_REFUSE:
 		return gpe_refuse_send(node, to);
-	case GPE_TX_REFERRAL:
-		return gpe_referral_send(node, to);
 	case GPE_TX_PMTU_PROBE:
 		return gpe_pmtu_probe_send(node, to);
 	case GPE_TX_DATA_ACK:

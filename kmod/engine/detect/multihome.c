@@ -165,10 +165,8 @@ static void gpe_mark_others_redirected(struct gpe_node *node,
 void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
 			  u64 bearer_hash)
 {
-	if (bearer_hash == p->mh.addr_hash) {
-		p->mh.owner = p->id;
+	if (bearer_hash == p->mh.addr_hash)
 		p->mh.confirmed = true;
-	}
 
 	p->mh.superseded = false;
 	p->mh.redirected = !p->mh.confirmed &&

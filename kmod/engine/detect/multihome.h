@@ -13,8 +13,6 @@ struct gpe_pkt;
  * @addr_hash: see struct gpe_ev_peer
  * @looped_until: own packets have arrived lately; for display only
  * @config_id: if not 0, shared by the paths that are configured as one node
- * @owner: id of the last node that has confirmed the address, or 0. Only another
- *	confirmation changes it, so an attacker cannot
  * @next: the next path in the ring of aliases; the path itself if it has none
  * @confirmed: the incarnation at the path has named @addr_hash as its bearer
  * @redirected: it has not, and its node is known at another address
@@ -24,7 +22,6 @@ struct gpe_path_multihome {
 	u64 addr_hash;
 	u64 looped_until;
 	u32 config_id;
-	u32 owner;
 	u16 next;
 	bool confirmed;
 	bool redirected;

@@ -44,7 +44,7 @@ enum gpe_path_act {
 	GPE_PATH_ACT_EXPIRED = 2,
 	GPE_PATH_ACT_CLAMP = 4,
 	GPE_PATH_ACT_TRY = 8,
-	GPE_PATH_ACT_EXCHANGE = 16,
+	GPE_PATH_ACT_MIGRATE = 16,
 };
 
 /*
@@ -115,7 +115,6 @@ enum gpe_detect_tx {
 	GPE_TX_PROBE,
 	GPE_TX_TRIAL, /* a probe on another way than the one in use */
 	GPE_TX_REFUSE,
-	GPE_TX_REFERRAL, /* the REFUSE that carries the address of a third node */
 	GPE_TX_HELLO, /* has no path */
 	GPE_TX_PMTU_PROBE,
 	GPE_TX_DATA_ACK, /* the reply to a data probe */

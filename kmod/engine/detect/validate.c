@@ -105,9 +105,10 @@ static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (!gpe_path_identify(node, pkt))
 		return;
 	gpe_proof_accept(node, p, pkt);
-	p->mig.unproven = false;
-	if (direct)
-		p->mig.confirmed_addr = p->mig.addr;
+	if (!pkt->hop) {
+		p->mig.unproven = false;
+		p->mig.bearer_hash = pkt->challenge.addr_hash;
+	}
 	gpe_multihome_locate(node, p, pkt->challenge.addr_hash);
 }
 

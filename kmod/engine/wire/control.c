@@ -171,38 +171,12 @@ u32 gpe_control_refuse(u8 *p)
 	return 1;
 }
 
-u32 gpe_control_referral(u8 *p, u32 node, const struct gpe_endpoint *addr)
-{
-	struct gpe_w_referral *w = (void *)p;
-
-	w->reason = GPE_REFUSE_REFERRAL;
-	w->node = cpu_to_be32(node);
-	memcpy(w->ip, addr->ip, sizeof(w->ip));
-	w->port = cpu_to_be16(addr->port);
-	return sizeof(*w);
-}
-
-static int gpe_referral_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
-{
-	const struct gpe_w_referral *w = (const void *)p;
-
-	if (len != sizeof(*w) || !w->node || !w->port)
-		return GPE_BAD(MALFORMED);
-
-	r->node = be32_to_cpu(w->node);
-	memcpy(r->addr.ip, w->ip, sizeof(w->ip));
-	r->addr.port = be16_to_cpu(w->port);
-	return 0;
-}
-
 static int gpe_refuse_decode(const u8 *p, u32 len, struct gpe_pkt_refuse *r)
 {
 	if (!len)
 		return GPE_BAD(SHORT);
 
 	r->reason = p[0];
-	if (r->reason == GPE_REFUSE_REFERRAL)
-		return gpe_referral_decode(p, len, r);
 	if (r->reason != GPE_REFUSE_DUP_ID || len != 1)
 		return GPE_BAD(MALFORMED);
 	return 0;

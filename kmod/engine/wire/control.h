@@ -32,7 +32,6 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb);
 /* Encode a probe with a nonzero @nonce, which @pad bytes will follow. */
 u32 gpe_control_probe(u8 *p, u64 nonce, u32 pad);
 u32 gpe_control_refuse(u8 *p);
-u32 gpe_control_referral(u8 *p, u32 node, const struct gpe_endpoint *addr);
 u32 gpe_control_hello(u8 *p, const u64 *addr_hash, u32 n);
 u32 gpe_control_challenge(u8 *p, const struct gpe_pkt_challenge *c);
 /* Encode a Paxos message into up to GPE_HDR_MAX - GPE_WIRE_HDR bytes. */

@@ -106,14 +106,6 @@ struct gpe_w_probe {
 	__be32 pad; /* bytes of padding */
 } __packed;
 
-/* Body of REFUSE with the reason GPE_REFUSE_REFERRAL. */
-struct gpe_w_referral {
-	u8 reason;
-	__be32 node;
-	u8 ip[16];
-	__be16 port;
-} __packed;
-
 /* Body of HELLO. Later versions may append fields. */
 struct gpe_w_hello {
 	u8 n;

@@ -205,13 +205,10 @@ enum gpe_hb_flags {
 
 /* The reason, with which the body of REFUSE begins. */
 #define GPE_REFUSE_DUP_ID 1
-#define GPE_REFUSE_REFERRAL 2 /* no refusal, but the address of a third node */
 
 /* Body of REFUSE. */
 struct gpe_pkt_refuse {
 	u8 reason;
-	u32 node; /* of a referral, like @addr */
-	struct gpe_endpoint addr;
 };
 
 /**

@@ -316,12 +316,6 @@ int gsock_peer_set(struct gsock_ctx *ctx, const struct sockaddr *addr,
 	return gsock_nl_request(ctx, msg, NULL);
 }
 
-int gsock_peer_try(struct gsock_ctx *ctx, int family, const void *addr,
-		   uint16_t port)
-{
-	return addr_request(ctx, GSOCK_CMD_PEER_TRY, family, addr, port, NULL);
-}
-
 int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers)
 {
 	return get(ctx, GSOCK_CMD_PEER_GET, NLM_F_DUMP, peers);

@@ -248,7 +248,6 @@ static void request_any(struct request *r, int cmd)
 		break;
 	case GSOCK_CMD_BEARER_DEL:
 	case GSOCK_CMD_PEER_DEL:
-	case GSOCK_CMD_PEER_TRY:
 		put_any_address(r);
 		break;
 	case GSOCK_CMD_KEY_ADD:
@@ -302,7 +301,7 @@ static bool call_configure(void)
 		    ONE_OF(GSOCK_CMD_NODE_SET, GSOCK_CMD_BEARER_ADD,
 			   GSOCK_CMD_BEARER_DEL, GSOCK_CMD_PEER_ADD,
 			   GSOCK_CMD_PEER_DEL, GSOCK_CMD_PEER_SET,
-			   GSOCK_CMD_PEER_TRY, GSOCK_CMD_KEY_ADD + below(3)));
+			   GSOCK_CMD_KEY_ADD + below(3)));
 	return !request_run(&r);
 }
 

@@ -35,7 +35,7 @@ OPS = {op['name']: op for op in spec['operations']['list']}
 SETS = {s['name']: {a['name']: a for a in s['attributes']} for s in spec['attribute-sets']}
 client = runpy.run_path('/root/ynl/cli.py')['main']
 used = set()
-MOVED = ['moved-addr', 'moved-port']
+MOVED = ['moved-port']
 
 
 def cli(*args):
@@ -138,10 +138,8 @@ def peers_are_changed():
     old = {'addr': address('10.0.0.2'), 'port': 7018}
     new = {'addr': address('10.0.0.9'), 'port': 7018}
     do('peer-set', {**old, 'alt-addr': [new], 'node': 2})
-    has(dump('peer-get')[0], 'peer-get', 'dump', addr='10.0.0.9', expected_node=2, up=1,
-        moved_port=7018)
+    has(dump('peer-get')[0], 'peer-get', 'dump', MOVED, addr='10.0.0.9', expected_node=2)
     do('peer-set', {**new, 'alt-addr': [old]})
-    do('peer-try', new)
 
 
 def groups_and_members_are_dumped():

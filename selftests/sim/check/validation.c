@@ -43,6 +43,7 @@ struct block {
  * @own: index + 1 of its incarnation, or 0
  * @expected: its expected votes at the last check
  * @highest: per path: the highest unicast accepted from the incarnation @highest_inc
+ * @owner: per path: the last node that has confirmed its address
  * @size: entries of the hash table @block, a power of two
  * @n: entries in use
  */
@@ -52,6 +53,7 @@ struct sim_validation {
 	u32 expected;
 	u64 highest[GPE_PATHS_MAX];
 	u64 highest_inc[GPE_PATHS_MAX];
+	u32 owner[GPE_PATHS_MAX];
 	u32 size;
 	u32 n;
 	struct block block[];
@@ -283,6 +285,8 @@ static void check_packet(struct sim_node *n, const struct gpe_ev_packet *packet)
 		*highest = 0;
 		n->validation->highest_inc[path] = inc;
 	}
+	if (p->mh.confirmed)
+		n->validation->owner[path] = p->id;
 	if (head->type == GPE_PK_HELLO)
 		return;
 	if (path == before.path && p->heard_ns > before.heard_ns &&
@@ -343,7 +347,7 @@ static bool is_stray(const struct sim_node *n, u32 path)
 	const struct gpe_path *p = &n->host.engine->path[path];
 
 	/* A node that has moved on did have the address that it confirmed. */
-	if (S.migration && !p->up && p->id == p->mh.owner)
+	if (S.migration && !p->up && p->id == n->validation->owner[path])
 		return false;
 	return p->id && sim_index(p->id) != sim_path_node(path);
 }

@@ -229,20 +229,18 @@
 	  "a plain packet makes a candidate")                                  \
 	X(PATH_OF_OTHER_TAKEN, "Address of another node", "disruption",        \
 	  "a node takes the path of another with its address")                 \
-	X(NO_DIRECT_CHALLENGE, "Direct challenge", "detour",                   \
+	X(NO_DIRECT_CHALLENGE, "Direct challenge", "stranger",                 \
 	  "a challenge for another node at an address takes the detour")       \
-	X(NO_REFERRAL_BY_RELAY, "Referrals", "detour",                         \
-	  "a relay does not tell the ends of a detour their new addresses")    \
-	X(NO_REFERRAL, "Referrals", "V11",                                     \
-	  "nodes that move at once are not told of each other")                \
-	X(NO_EARLIER_ADDRESS, "Earlier addresses", "V11",                      \
+	X(HOME_NOT_TRIED, "Return home", "V11",                                \
 	  "a silent path stays where it has migrated")                         \
+	X(MOVE_TO_ANY_ADDRESS, "Configured addresses", "stranger",             \
+	  "a path follows a node id to any IP address")                        \
+	X(MOVE_TO_ANY_MACHINE, "Same machine", "stranger",                     \
+	  "a path follows a clone behind the same NAT")                        \
+	X(HOME_NOT_PREFERRED, "Return home", "stranger",                       \
+	  "a machine at another port keeps out the configured one")            \
 	X(REFUSED_WITHOUT_PROOF, "Proof of a duplicate", "V11",                \
 	  "the queued packets of a node get its successor refused")            \
-	X(CLONE_DISPLACES, "Clones", "disruption",                             \
-	  "a clone takes a path that has missed a heartbeat")                  \
-	X(CLONES_UNORDERED, "Precedence of clones", "V11",                     \
-	  "each node keeps the machine that it has found first")               \
 	X(BULK_NOT_REQUESTED, "Class of a group", "class",                     \
 	  "a group with a bulk sender stays in the normal class")              \
 	X(BULK_NOT_RENEWED, "Class of a group", "class",                       \
@@ -599,8 +597,6 @@
 	  "a request lasts no longer on a slow network")                       \
 	X(CANDIDATE_TIME_FIXED, "Candidates", "V11",                           \
 	  "a candidate expires within an unknown round trip")                  \
-	X(REPLACED_FOR_GOOD, "Replaced node", "disruption",                    \
-	  "a path never returns to its configured node")                       \
 	X(DELAYED_STILL_GRANTED, "Delayed nodes", "progress",                  \
 	  "a delayed node gets grants")                                        \
 	X(SLOW_NOT_EXCLUDED, "Slow nodes", "progress",                         \

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Scenarios in which addresses change, and in which two machines have one id. */
+/* Scenarios in which addresses change, and with machines that are not configured. */
 #include "detect/path.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
@@ -20,17 +20,14 @@ static void expect_no_move(u32 moves, const char *what)
 		fail("migration", what);
 }
 
-/* A running node gets another address, or its NAT does. That changes no view. */
+/* NAT gives a running node another port. That changes no view. */
 static void move_running(void)
 {
 	u32 i = sim_rand(S.n_nodes);
 
 	S.no_relay = sim_chance(500);
 	form_movable_cluster();
-	if (sim_chance(500))
-		address_set(i, address_fresh());
-	else
-		address_rebind(i);
+	address_rebind(i);
 	expect_same_view(all(), BOUND_MS, "the view should survive a move");
 
 	if (!S.failed && S.moves != S.n_nodes - 1)
@@ -55,55 +52,38 @@ static void move_during_detour(void)
 	expect_view(all(), RETURN_MS, "all should share a view");
 }
 
-/* Two nodes exchange their addresses while a third reaches both through a relay. */
-static void swap_during_detours(void)
+/* NAT assigns a new port when its node restarts. Then a peer restarts, and forgets it. */
+static void move_at_restart(void)
 {
-	S.working = false;
+	S.nat = true;
 	form_movable_cluster();
-	cut(bit(0) | bit(1), bit(2), true);
-	cut(bit(2), bit(0) | bit(1), true);
-	S.no_relay = false;
-	run_ms(BOUND_MS);
+	crash(bit(0));
+	address_rebind(0);
+	start(all());
+	heal(RETURN_MS);
 
-	address_set(0, 1);
-	address_set(1, 0);
-	run_ms(BOUND_MS);
-
-	memset(S.cut, 0, sizeof(S.cut));
-	expect_view(all(), RETURN_MS, "all should share a view");
-	detour_check_ended();
-}
-
-/*
- * All nodes but one restart at new addresses, with their old configuration. Only
- * that one can tell them where the others are.
- */
-static void move_all_but_one(void)
-{
-	u32 fixed = sim_rand(S.n_nodes), i;
-
-	form_movable_cluster();
-	crash(all() & ~bit(fixed));
-	for (i = 0; i < S.n_nodes; i++)
-		if (i != fixed)
-			address_set(i, address_fresh());
+	crash(bit(1));
 	start(all());
 	heal(RETURN_MS);
 }
 
-/* All nodes move and their names follow, where a round trip outlasts the detection time. */
-static void move_all_far_apart(void)
+/* A running node gets another IP address, and waits for its name. */
+static void move_before_name(void)
 {
-	u32 i;
+	form_movable_cluster();
+	address_set(0, address_fresh());
+	expect_view(all() & ~bit(0), RETURN_MS, "the node should be excluded");
+	address_follow_names();
+	heal(RETURN_MS);
+}
 
+/* A node has another port, where a round trip outlasts the detection time. */
+static void move_far_apart(void)
+{
 	address_enable();
 	sim_delays(2 * SIM_S);
+	address_rebind(0);
 	start(all());
-	for (i = 0; i < S.n_nodes; i++)
-		address_rebind(i);
-	run_ms(BOUND_MS);
-
-	address_follow_names();
 	expect_view(all(), 120000, "the nodes should find each other");
 }
 
@@ -124,41 +104,6 @@ static void swap_while_deleted(void)
 	heal(RETURN_MS);
 }
 
-/*
- * A node has held a path of another, which the observer has thus seen as its alias.
- * When the two exchange further addresses, their paths must still follow them.
- */
-static void swap_after_replacement(void)
-{
-	const struct gpe_path *paths;
-
-	S.n_networks = 2;
-	form_movable_cluster();
-	sim_node_peer(&S.node[0], 2, false);
-	run_ms(BOUND_MS);
-
-	/* Node 1 is silent in the second network, so node 2 takes its path there. */
-	S.nic_down[1] = bit(1);
-	address_set(sim_path(1, 1), sim_path(2, 1));
-	address_set(sim_path(2, 1), sim_path(1, 1));
-	run_ms(BOUND_MS);
-	sim_node_peer(&S.node[0], 2, true);
-	run_ms(BOUND_MS);
-	S.nic_down[1] = 0;
-	run_ms(BOUND_MS);
-
-	address_set(sim_path(1, 0), sim_path(2, 0));
-	address_set(sim_path(2, 0), sim_path(1, 0));
-	run_ms(BOUND_MS);
-	paths = S.node[0].host.engine->path;
-	if (!S.failed &&
-	    (paths[sim_path(1, 0)].id != 2 || paths[sim_path(2, 0)].id != 3))
-		fail("residue", "a path should keep its node");
-
-	address_follow_names();
-	heal(RETURN_MS);
-}
-
 /* A node gets the address of a second, which gets the first one's or a new one. */
 static void move_to_used_address(void)
 {
@@ -166,32 +111,10 @@ static void move_to_used_address(void)
 	address_set(0, 1);
 	address_set(1, sim_chance(500) ? 0 : address_fresh());
 
-	/* The two may lose each other for too long, but the others keep their paths. */
 	run_ms(700);
 	if (!S.failed && S.node[2].host.engine->path[1].id != 2)
 		fail("disruption", "a path should keep its node");
-	heal(RETURN_MS);
-}
-
-/* The addresses that a node has had one after the other are no aliases. */
-static void move_before_seen(void)
-{
-	u32 absent = S.n_nodes - 1;
-
-	address_enable();
-	S.anonymous = true;
-	start(all() & ~bit(absent));
-	expect_view(all() & ~bit(absent), FORM_MS + BOUND_MS,
-		    "a majority should form a cluster");
-	address_set(absent, address_fresh());
-	address_set(0, absent);
-	expect_view(all() & ~bit(absent), RETURN_MS, "the node should be followed");
-	run_ms(BOUND_MS);
-
-	/* The checks at the end expect each path to lead to its own node. */
-	address_set(0, 0);
-	address_set(absent, absent);
-	start(all());
+	address_follow_names();
 	heal(RETURN_MS);
 }
 
@@ -200,7 +123,7 @@ static void move_without_key(void)
 {
 	S.plain = true;
 	form_movable_cluster();
-	address_set(0, address_fresh());
+	address_rebind(0);
 	run_ms(2 * BOUND_MS);
 	expect_no_move(0, "a plain packet has moved a path");
 	address_follow_names();
@@ -226,7 +149,7 @@ static void move_by_replay(void)
 	S.captures = true;
 	S.no_relay = true;
 	form_movable_cluster();
-	r = copy_from(0, 1, address_fresh());
+	r = copy_from(0, 1, address_new_port(0));
 
 	/* Node 1 has not seen the last of these packets. */
 	unseen = S.now;
@@ -248,8 +171,9 @@ static void move_by_replay(void)
 }
 
 /*
- * All nodes but one restart, and the first at a new address. The last packets of its old
- * incarnation leave a queue slowly, so to the remaining node it seems to be running.
+ * All nodes but one restart, and the first keeps only one of its two addresses. The last
+ * packets from the other leave a queue slowly, so to the remaining node its old
+ * incarnation seems to be running.
  */
 static void move_ahead_of_queue(void)
 {
@@ -258,6 +182,7 @@ static void move_ahead_of_queue(void)
 	struct sim_route r;
 	u64 queued;
 
+	S.n_networks = 2;
 	S.captures = true;
 	S.no_relay = true;
 	form_movable_cluster();
@@ -271,11 +196,11 @@ static void move_ahead_of_queue(void)
 	attack_replay(&r, queued, S.now, GAP_MS * SIM_MS);
 
 	address_set(0, address_fresh());
-	address_follow_names();
 	start(restarted);
 	expect_view(restarted, 2 * FORM_MS, "the others should form a cluster");
 	if (!S.failed && counter_sum(bit(1), GPE_CNT_DROP_DUP_ID))
 		fail("V11", "a node that has ended should cause no refusal");
+	address_follow_names();
 	heal(RETURN_MS);
 }
 
@@ -310,106 +235,201 @@ static void move_by_relay(void)
 static void move_and_return(void)
 {
 	form_movable_cluster();
-	address_set(0, address_fresh());
+	address_rebind(0);
 	run_ms(BOUND_MS);
-	address_set(1, address_fresh());
+	address_rebind(1);
 	run_ms(BOUND_MS);
 	address_set(0, 0);
 	address_set(1, 1);
 	heal(RETURN_MS);
 }
 
-/* Prepare a cluster whose last node is a clone of the first. Return the others. */
-static u32 prepare_clone(void)
+/* ---- strangers ---- */
+
+/* Make the last @n machines strangers that have the cluster's file. Return the others. */
+static u32 prepare_strangers(u32 n)
 {
+	u32 members = bit(S.n_nodes - n) - 1;
+
 	address_enable();
-	S.clone = true;
+	S.n_unlisted = n;
+	S.strangers = all() & ~members;
 	S.working = false;
 	S.detect_ns = GPE_DETECT_NS;
-	S.node[S.n_nodes - 1].id = 1;
-	return all() & ~bit(S.n_nodes - 1);
+	return members;
 }
 
-/* Give the clone an id of its own, and make it a peer, as the checks at the end expect. */
-static void end_clone(void)
+/* Prepare a cluster whose last machine is a clone of the first. Return the others. */
+static u32 prepare_clone(void)
 {
+	S.node[S.n_nodes - 1].id = 1;
+	return prepare_strangers(1);
+}
+
+/* Make each stranger a peer with an id of its own, as the checks at the end expect. */
+static void end_strangers(void)
+{
+	u32 i;
+
 	crash(all());
-	S.clone = false;
-	S.node[S.n_nodes - 1].id = 0;
+	memset(S.cut, 0, sizeof(S.cut));
+	S.n_unlisted = 0;
+	S.strangers = 0;
+	for (i = 0; i < S.n_nodes; i++) {
+		S.node[i].id = 0;
+		address_set(i, i);
+	}
+
+	address_follow_names();
 	run_ms(BOUND_MS);
 	start(all());
 	expect_view(all(), RETURN_MS, "all should share a view");
 }
 
-static void expect_clone_named(u32 i)
+/* Node 0 is down for a while. The strangers start before, during or after that. */
+static void reboot_among_strangers(u32 members)
 {
-	const struct gpe_node *engine = S.node[i].host.engine;
-	const struct gpe_path *p;
+	enum { BEFORE, DURING, AFTER } when;
 
-	gpe_for_each_path(p, engine)
-		if (gpe_path_has_dup_id(engine, p))
-			return;
-	fail("migration", "each node should know of the clone");
-}
+	for (when = BEFORE; when <= AFTER && !S.failed; when++) {
+		start(when == BEFORE ? all() : members);
+		expect_view(members, RETURN_MS, "a cluster should form");
 
-/* A clone starts beside its original, whose links then lose packets for a moment. */
-static void clone_beside(void)
-{
-	u32 others = prepare_clone(), i;
+		crash(bit(0));
+		if (when == DURING)
+			start(S.strangers);
+		run_ms(2 * BOUND_MS);
 
-	start(others);
-	expect_view(others, FORM_MS + BOUND_MS, "a cluster should form");
-	start(all());
-	for (i = 0; i < 4; i++) {
-		expect_same_view(others, BOUND_MS, "a clone should change no view");
-		cut(bit(0), bit(1), true);
-		run_ms(450);
-		cut(bit(0), bit(1), false);
+		start(members);
+		expect_view(members, RETURN_MS, "the node should return");
+		start(all());
+		expect_same_view(members, BOUND_MS,
+				 "a stranger should change no view");
+		crash(S.strangers);
 	}
-
-	expect_no_move(0, "a clone has taken the path of a running node");
-	for (i = 0; i < S.n_nodes && !S.failed; i++)
-		expect_clone_named(i);
-	end_clone();
+	end_strangers();
 }
 
-/* Some nodes find the clone first, and others the original. They must agree on one. */
-static void clone_race(void)
+static void stranger_clone(void)
 {
-	u32 others = prepare_clone(), clone = S.n_nodes - 1;
+	reboot_among_strangers(prepare_clone());
+}
 
-	cut(bit(0), bit(1), true);
-	cut(bit(1), bit(0), true);
-	start(all());
-	run_ms(2 * BOUND_MS);
-	memset(S.cut, 0, sizeof(S.cut));
+/* The clone has the IP address of its original, and another port. */
+static void stranger_same_nat(void)
+{
+	u32 members = prepare_clone();
+
+	S.nat = sim_chance(500);
+	address_share_nat(S.n_nodes - 1, 0);
+	reboot_among_strangers(members);
+}
+
+/* Each node has a copy, with the same address, in a network behind NAT. */
+static void stranger_staging(void)
+{
+	u32 n = S.n_nodes / 2, members = prepare_strangers(n), i;
+
+	for (i = 0; i < n; i++) {
+		S.node[n + i].id = i + 1;
+		address_copy_own(n + i, i);
+	}
+	reboot_among_strangers(members);
+}
+
+/* A machine with an id of its own was never listed, or has been removed. */
+static void stranger_unlisted(void)
+{
+	reboot_among_strangers(prepare_strangers(1));
+}
+
+/* Only node 1 lists the stranger, so the others know it only from its heartbeats. */
+static void stranger_mentioned(void)
+{
+	u32 members = prepare_strangers(1);
+
+	S.no_relay = false;
+	start(members);
+	expect_view(members, RETURN_MS, "a cluster should form");
+	sim_node_path(&S.node[1], S.n_nodes - 1, true);
+	reboot_among_strangers(members);
+}
+
+/* Expect that node 1 has a view of @n nodes, one of which is @machine. */
+static void expect_admitted(u32 machine, u32 n)
+{
+	struct gpe_node_info info;
 
 	run_ms(RETURN_MS);
-	if (!one_view(others))
-		others ^= bit(0) | bit(clone);
-	expect_view(others, 0, "one of the two machines should be admitted");
-	expect_same_view(others, BOUND_MS, "the view should not flap");
-	end_clone();
+	info = info_of(machine);
+	if (!S.failed && (info.state != GPE_ST_NORMAL || info.n_nodes != n ||
+			  info.epoch != info_of(1).epoch))
+		fail("stranger", "the configured machine should be admitted");
+}
+
+/* The name of node 0 points to a new machine, while the old one runs, and then reboots. */
+static void stranger_replaced(void)
+{
+	u32 members = prepare_clone(), new = S.n_nodes - 1, i;
+
+	S.no_relay = false;
+	start(members);
+	expect_view(members, RETURN_MS, "a cluster should form");
+
+	/* Node 1 is the first to notice, and reaches the old machine through a relay. */
+	S.strangers = 0;
+	address_name(0, address_of(new));
+	address_look_up(&S.node[1]);
+	run_ms(BOUND_MS);
+	start(all());
+	run_ms(BOUND_MS);
+	if (!S.failed && S.node[1].host.engine->path[0].inc != info_of(new).inc)
+		fail("stranger", "a detour should not keep the old machine");
+
+	for (i = 2; i < new; i++)
+		address_look_up(&S.node[i]);
+	expect_admitted(new, hweight64(members));
+
+	S.strangers = bit(0);
+	crash(bit(0) | bit(new));
+	start(bit(0));
+	run_ms(2 * BOUND_MS);
+	start(all());
+	expect_admitted(new, hweight64(members));
+	end_strangers();
+}
+
+/* NAT gives the configured port to a new machine, after the old one has got another. */
+static void stranger_at_other_port(void)
+{
+	u32 members = prepare_clone(), new = S.n_nodes - 1;
+
+	start(members);
+	expect_view(members, RETURN_MS, "a cluster should form");
+	address_rebind(0);
+	run_ms(BOUND_MS);
+
+	S.strangers = 0;
+	address_set(new, 0);
+	start(all());
+	expect_admitted(new, hweight64(members));
+	end_strangers();
 }
 
 const struct sim_scenario sim_scenarios_migration[] = {
-	{ "move-running", "a running node changes its address", 2, 7, move_running },
+	{ "move-running", "a running node gets another port", 2, 7, move_running },
 	{ "move-during-detour", "a node moves while it has a detour", 3, 5,
 	  move_during_detour },
-	{ "swap-during-detours", "two nodes with detours exchange addresses", 5, 6,
-	  swap_during_detours },
-	{ "move-all-but-one", "nodes restart at new addresses", 3, 7,
-	  move_all_but_one },
-	{ "move-all-far-apart", "all nodes move on a very slow network", 2, 3,
-	  move_all_far_apart },
+	{ "move-at-restart", "a node restarts with another port", 3, 5,
+	  move_at_restart },
+	{ "move-before-name", "a node moves, and its name follows late", 3, 5,
+	  move_before_name },
+	{ "move-far-apart", "a node has another port on a very slow network", 2, 2,
+	  move_far_apart },
 	{ "swap-while-deleted", "a deleted peer exchanges its address with another", 3,
 	  4, swap_while_deleted },
-	{ "swap-after-replacement", "nodes swap addresses after one had the other's path",
-	  3, 4, swap_after_replacement },
 	{ "move-to-used-address", "a node gets the address of another", 3, 5,
 	  move_to_used_address },
-	{ "move-before-seen", "a node gets the address of one that never ran", 3,
-	  5, move_before_seen },
 	{ "move-without-key", "a node that sends plain packets moves", 3, 5,
 	  move_without_key },
 	{ "move-by-replay", "packets are replayed from another address", 3, 5,
@@ -420,8 +440,19 @@ const struct sim_scenario sim_scenarios_migration[] = {
 	  move_by_relay },
 	{ "move-and-return", "two nodes return to their addresses at once", 2, 2,
 	  move_and_return },
-	{ "clone-beside", "a clone starts at another address", 4, 6, clone_beside },
-	{ "clone-race", "a clone and its original start together", 4, 6,
-	  clone_race },
+	{ "stranger-clone", "a clone runs at another address", 4, 6,
+	  stranger_clone },
+	{ "stranger-same-nat", "a clone runs behind its original's NAT", 4, 6,
+	  stranger_same_nat },
+	{ "stranger-staging", "a copy of each node runs", 6, 6,
+	  stranger_staging },
+	{ "stranger-unlisted", "a machine runs that no node lists", 4, 6,
+	  stranger_unlisted },
+	{ "stranger-mentioned", "a machine runs that one node lists", 5, 6,
+	  stranger_mentioned },
+	{ "stranger-replaced", "a replaced machine runs on", 4, 6,
+	  stranger_replaced },
+	{ "stranger-at-other-port", "a replaced machine has another port", 4, 6,
+	  stranger_at_other_port },
 	{ 0 }
 };

@@ -131,8 +131,6 @@ static int check_lines(const struct cmd *cmd, struct gsock_ctx *ctx,
 		return refusal(cmd, "this node is in a cluster: to leave it, "
 				    "systemctl stop gsock");
 
-	/* A new cluster owes nothing to one in which this host has been. */
-	conf->known_id = conf->stored.id = conf->stored.endpoints.n = 0;
 	conf->may_wait = cmd->force;
 	ret = conf_edit_text(&line, conf, lines);
 	if (ret)

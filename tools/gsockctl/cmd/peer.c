@@ -14,7 +14,7 @@
 const struct field peer_fields[] = {
 	{ "address", GSOCK_A_PEER_ADDR, FIELD_ADDR },
 	{ "port", GSOCK_A_PEER_PORT, FIELD_NUM },
-	{ "moved_to", GSOCK_A_PEER_MOVED_ADDR, FIELD_MOVED },
+	{ "moved_to", GSOCK_A_PEER_MOVED_PORT, FIELD_MOVED },
 	{ "path", GSOCK_A_PEER_PATH, FIELD_NUM },
 	{ "node", GSOCK_A_PEER_NODE, FIELD_NUM },
 	{ "host", GSOCK_A_PEER_HOST, FIELD_STR },

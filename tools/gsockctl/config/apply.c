@@ -282,7 +282,7 @@ static int add_bearers(struct apply *apply)
 		return EXIT_REFUSED;
 	if (!apply->cmd.quiet)
 		fputs("gsockctl: warning: the node runs on its other bearers; "
-		      "gsock-retry.service adds the rest when it can\n",
+		      "gsock-track.service adds the rest when it can\n",
 		      stderr);
 	return 0;
 }
@@ -388,15 +388,10 @@ static int move_peers(struct apply *apply)
 static uint32_t expected_id(const struct conf *conf,
 			    const struct endpoint *peer, uint32_t own_id)
 {
-	const struct endpoint *first,
-		*stored = stored_find(&conf->stored, peer);
+	const struct endpoint *first;
 
 	if (peer->node == conf->own_node)
 		return own_id;
-
-	/* What the node has said comes first: its id may date from an earlier file. */
-	if (stored && stored->seen_id && stored->seen_id != own_id)
-		return stored->seen_id;
 
 	if (!conf->self_id)
 		return 0;
@@ -406,7 +401,7 @@ static uint32_t expected_id(const struct conf *conf,
 	return derive_node_id(&first->addr);
 }
 
-/* Tell the kernel which node each peer stands for, so that it can follow that. */
+/* Tell the kernel which node each peer stands for. */
 static int identify_peers(struct apply *apply)
 {
 	const struct conf *conf = apply->conf;
@@ -597,11 +592,6 @@ static int apply_offline(struct apply *apply)
 	/* Take the id that the own peer implies. It never changes while the node runs. */
 	if (conf_is_restore(conf) && conf->self_id && !keeps_running(conf))
 		settings_put(&conf->settings, GSOCK_A_NODE_ID, conf->self_id,
-			     0);
-	/* At a new address, the peers would not recognize a random id. */
-	else if (conf->substituted && conf->stored.id &&
-		 !conf->settings.attr[GSOCK_A_NODE_ID].given)
-		settings_put(&conf->settings, GSOCK_A_NODE_ID, conf->stored.id,
 			     0);
 	ret = set_node(apply);
 	if (ret)

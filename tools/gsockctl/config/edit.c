@@ -367,8 +367,5 @@ int conf_edit_text(struct cmd *cmd, struct conf *conf, const char *text)
 	free(copy);
 	if (ret)
 		return ret;
-	ret = conf_resolve_host(cmd, conf);
-	if (ret)
-		return ret;
-	return conf_substitute_bearers(cmd, conf);
+	return conf_resolve_host(cmd, conf);
 }

@@ -79,7 +79,8 @@ static bool sync_close(int fd)
 	return fd >= 0 && !close(fd) && synced;
 }
 
-int state_store(const struct cmd *cmd, const char *path, const char *text)
+/* Replace the file @path by @text, durably. Return 0 or the exit status. */
+static int state_store(const struct cmd *cmd, const char *path, const char *text)
 {
 	char new[PATH_MAX];
 	bool written;
@@ -218,11 +219,14 @@ bool epoch_tracker_is_absent(void)
 	return absent;
 }
 
-void epoch_announce_tracker(void)
+int epoch_announce_tracker(void)
 {
 	int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 
-	if (fd >= 0 &&
-	    bind(fd, (const struct sockaddr *)&tracker_addr, TRACKER_ADDR_LEN))
+	if (fd >= 0 && bind(fd, (const struct sockaddr *)&tracker_addr,
+			    TRACKER_ADDR_LEN)) {
 		close(fd);
+		return -1;
+	}
+	return fd;
 }

@@ -20,9 +20,9 @@ int epoch_reserve(const struct cmd *cmd, struct gsock_ctx *ctx);
 int epoch_update(const struct cmd *cmd, struct gsock_ctx *ctx,
 		 uint64_t *stored);
 
-/* Show that "node track" runs, until this process exits. Tracking works without that. */
-void epoch_announce_tracker(void);
-/* Return true if "node track" is known not to run in this network namespace. */
+/* Show that "node track" stores epochs, until the returned socket is closed. Or -1. */
+int epoch_announce_tracker(void);
+/* Return true if "node track" is known to store no epochs in this network namespace. */
 bool epoch_tracker_is_absent(void);
 
 #define STATE_DIR "/var/lib/gsock"
@@ -31,7 +31,5 @@ bool epoch_tracker_is_absent(void);
 int epoch_read(uint64_t *epoch);
 /* Describe the error @err of epoch_read(). */
 const char *epoch_read_error(int err);
-/* Replace @path in STATE_DIR atomically and durably. Return 0 or the exit status. */
-int state_store(const struct cmd *cmd, const char *path, const char *text);
 
 #endif /* GSOCKCTL_CONFIG_EPOCH_H */

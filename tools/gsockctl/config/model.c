@@ -70,9 +70,8 @@ static int read_bearers(struct conf *conf)
 	for (rec = list; rec; rec = gsock_rec_next(rec)) {
 		struct endpoint bearer = { .bearer = true };
 
-		bearer.ready = gsock_rec_num(rec, GSOCK_A_BEARER_STATE) ==
+		bearer.stale = gsock_rec_num(rec, GSOCK_A_BEARER_STATE) !=
 			       GSOCK_BEARER_STATE_READY;
-		bearer.stale = !bearer.ready;
 		bearer.opts.discover =
 			gsock_rec_num(rec, GSOCK_A_BEARER_DISCOVER);
 		snprintf(bearer.opts.dev, sizeof(bearer.opts.dev), "%s",
@@ -103,8 +102,7 @@ static uint32_t node_number(struct gsock_rec *list, struct gsock_rec *peer)
 /* Add to @peer what the kernel knows of its node. */
 static void read_peer_state(struct endpoint *peer, const struct gsock_rec *rec)
 {
-	bool moved = rec_moved_addr(rec, &peer->moved);
-
+	rec_moved_addr(rec, &peer->moved);
 	peer->self = gsock_rec_num(rec, GSOCK_A_PEER_SELF);
 	peer->up = gsock_rec_num(rec, GSOCK_A_PEER_UP);
 	peer->seen_id = gsock_rec_num(rec, GSOCK_A_PEER_NODE);
@@ -114,7 +112,7 @@ static void read_peer_state(struct endpoint *peer, const struct gsock_rec *rec)
 	if (peer->self)
 		peer->stale = local_lacks(&peer->addr);
 	else
-		peer->stale = !peer->up || moved;
+		peer->stale = !peer->up;
 }
 
 static int read_peers(struct conf *conf)
@@ -191,8 +189,6 @@ static int read_known_id(struct conf *conf)
 	struct gsock_rec *node;
 	int err;
 
-	stored_read(&conf->stored);
-	conf->known_id = conf->stored.id;
 	if (!conf->bearers.n)
 		return 0;
 
@@ -284,10 +280,7 @@ int conf_add_bearer(const struct cmd *cmd, struct conf *conf,
 	/* restore does not disturb a bearer that the file lists as it is. */
 	deleted = endpoint_find(&conf->bearers, &new->addr, true);
 	if (deleted && conf_is_restore(conf) && same_options(deleted, new)) {
-		bool ready = deleted->ready;
-
 		*deleted = *new;
-		deleted->ready = ready;
 		deleted->state = ENDPOINT_KEPT;
 		return 0;
 	}
@@ -317,6 +310,16 @@ bool conf_is_incomplete(const struct conf *conf)
 			return true;
 	for_each_endpoint(p, &conf->peers)
 		if (p->stale)
+			return true;
+	return false;
+}
+
+bool conf_hears_peer(const struct conf *conf)
+{
+	const struct endpoint *p;
+
+	for_each_endpoint(p, &conf->peers)
+		if (p->up)
 			return true;
 	return false;
 }

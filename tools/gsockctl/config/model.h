@@ -5,7 +5,6 @@
 
 #include "config/rules.h"
 #include "config/settings.h"
-#include "config/stored.h"
 #include "endpoint.h"
 #include "key/change.h"
 
@@ -28,7 +27,14 @@ enum conf_mode {
 };
 
 /* Which names are looked up. The others get their addresses from the run state. */
-enum lookup { LOOKUP_ALL, LOOKUP_STALE, LOOKUP_NONE };
+enum lookup {
+	LOOKUP_ALL,
+	/* All, by "node track": a name does not take the address of a peer that is up. */
+	LOOKUP_REFRESH,
+	/* Likewise, but only the names of stale endpoints. */
+	LOOKUP_STALE,
+	LOOKUP_NONE,
+};
 
 /* A peer of the kernel, which expects @node_id, gets another address. */
 struct move {
@@ -45,11 +51,9 @@ struct move {
  * @peers: the configured peers, excluding discovered ones
  * @named: bearers that were given by name, and get their addresses after the last line
  * @recorded: the entries of the run state that still apply
- * @stored: what this host remembers from before its reboot
  * @moves, @n_moves: to be made in this order, before all other changes of peers
- * @known_id: the id of the running node, or else the stored one, or 0
+ * @known_id: the id of the running node, or 0
  * @own_node: the value of endpoint.node that is this host, or 0 if that is left open
- * @substituted: a bearer has another address than it was given
  * @lookup: which names are looked up
  * @may_wait: names may lack an address, and bearers may be late, as at boot
  * @self_id: the node id that "bearer add self" implies, or 0
@@ -76,12 +80,10 @@ struct conf {
 	struct endpoints peers;
 	struct endpoints named;
 	struct endpoints recorded;
-	struct stored stored;
 	struct move moves[PEERS_MAX];
 	int n_moves;
 	uint32_t known_id;
 	uint32_t own_node;
-	bool substituted;
 	enum lookup lookup;
 	bool may_wait;
 	uint32_t self_id;
@@ -136,6 +138,8 @@ void conf_sort_peers(struct conf *conf);
 int conf_standalone_line(const struct conf *conf);
 /* Return true if a peer or a bearer is not known to be at its address, or is late. */
 bool conf_is_incomplete(const struct conf *conf);
+/* Return true if the heartbeats of any peer arrive. */
+bool conf_hears_peer(const struct conf *conf);
 /* Return true if a bearer that is not being deleted has the address @family. */
 bool conf_has_bearer_of_family(const struct conf *conf, int family);
 /* Return true if the file @saved has a bearer of the running node, with any options. */

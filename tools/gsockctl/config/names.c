@@ -14,7 +14,6 @@
 #include "config/names.h"
 #include "args.h"
 #include "resolve.h"
-#include "config/moves.h"
 
 /* No peer has this value of endpoint.node. */
 #define NO_NODE 0
@@ -83,22 +82,58 @@ static bool needs_lookup(const struct conf *conf,
 	if (conf->lookup == LOOKUP_STALE)
 		return !recorded || recorded->stale ||
 		       is_placeholder(&recorded->addr);
-	return conf->lookup == LOOKUP_ALL;
+	return conf->lookup != LOOKUP_NONE;
+}
+
+/* Return true if the kernel has @addr as an alias of this host, which a later line keeps. */
+static bool is_other_own_addr(struct conf *conf, const struct inaddr *addr)
+{
+	const struct endpoint *peer = endpoint_find(&conf->peers, addr, true);
+
+	return peer && peer->self;
+}
+
+/*
+ * Update @addr, the address that the name of this host has had so far, if the host now
+ * has another on a link with a peer. A route through a gateway shows no such move: the
+ * default route also takes over while the network of the cluster is down.
+ */
+static void update_own_addr(struct conf *conf, struct inaddr *addr)
+{
+	struct inaddr source = *addr;
+	const struct endpoint *p;
+
+	if (!local_lacks(addr) && conf_hears_peer(conf))
+		return;
+
+	for_each_endpoint(p, &conf->peers) {
+		if (p->self || is_placeholder(&p->addr))
+			continue;
+		if (!is_on_link(&p->addr) || !local_source(&p->addr, &source))
+			continue;
+		if (same_ip(&source, addr))
+			return;
+		if (is_other_own_addr(conf, &source) ||
+		    endpoint_find(&conf->peers, &source, false))
+			continue;
+
+		copy_ip(addr, &source);
+		return;
+	}
 }
 
 /* Give an address to the name of this host, for which the resolver has none. */
 static void resolve_own_name(struct conf *conf, struct inaddr *addr,
 			     const struct endpoint *recorded)
 {
-	if (recorded && local_lacks(&recorded->addr) &&
-	    conf_find_substitute(conf, "", addr) &&
-	    !endpoint_find(&conf->peers, addr, false))
-		return;
-
 	/* resolve_own_peer() replaces a placeholder after the last line. */
-	if (recorded && !is_own_addr(conf, &recorded->addr))
-		recorded = NULL;
+	if (!recorded || !conf->known_id) {
+		set_placeholder(addr);
+		return;
+	}
+
 	use_recorded(addr, recorded);
+	update_own_addr(conf, addr);
 }
 
 /* Return true if @addr is that of another peer, so that one of the two names is late. */
@@ -134,7 +169,7 @@ int conf_resolve_peer(const struct cmd *cmd, struct conf *conf,
 	if (failure)
 		return handle_failed_lookup(cmd, conf, addr, recorded, failure);
 
-	if (conf->lookup == LOOKUP_STALE && is_taken(conf, addr)) {
+	if (conf->lookup != LOOKUP_ALL && is_taken(conf, addr)) {
 		use_recorded(addr, recorded);
 		return 0;
 	}
@@ -206,7 +241,7 @@ static int resolve_own_peer(struct cmd *cmd, struct conf *conf,
 	return conf_append(cmd, conf, &conf->peers, &new);
 }
 
-/* Return the peer under whose id this host runs or has run, or NULL. */
+/* Return the peer under whose id this host runs, or NULL. */
 static const struct endpoint *find_known_peer(const struct conf *conf)
 {
 	const struct endpoint *p;
@@ -214,20 +249,16 @@ static const struct endpoint *find_known_peer(const struct conf *conf)
 	if (!conf->known_id)
 		return NULL;
 
-	for_each_live_endpoint(p, &conf->peers) {
-		const struct endpoint *stored = stored_find(&conf->stored, p);
-
+	for_each_live_endpoint(p, &conf->peers)
 		if (p->expected_id == conf->known_id ||
-		    derive_node_id(&p->addr) == conf->known_id ||
-		    (stored && stored->seen_id == conf->known_id))
+		    derive_node_id(&p->addr) == conf->known_id)
 			return p;
-	}
 	return NULL;
 }
 
 /*
- * Set *@node to the peer that is this host, or to NO_NODE. Return the exit status. A host
- * that has lost its address stays the same node, even if it has got that of another.
+ * Set *@node to the peer that is this host, or to NO_NODE. Return the exit status. A running
+ * host that has lost its address stays the same node, even if it has got that of another.
  */
 static int find_own_node(const struct cmd *cmd, struct conf *conf,
 			 uint32_t *node)
@@ -237,16 +268,12 @@ static int find_own_node(const struct cmd *cmd, struct conf *conf,
 
 	*node = NO_NODE;
 	for_each_live_endpoint(p, &conf->peers) {
-		/* A copy of a disk may have been given a new line of its own. */
-		bool is_other_host = p->kernel_node ||
-				     stored_find(&conf->stored, p);
-
 		if (!is_own_addr(conf, &p->addr))
 			continue;
 		/* Another host may have got the address that a bearer has lost. */
 		if (known && local_lacks(&p->addr))
 			continue;
-		if (has_moved && is_other_host)
+		if (has_moved && p->kernel_node)
 			continue;
 		if (*node != NO_NODE && *node != p->node)
 			return refusal(cmd,
@@ -258,30 +285,6 @@ static int find_own_node(const struct cmd *cmd, struct conf *conf,
 	if (*node == NO_NODE && known)
 		*node = known->node;
 	return 0;
-}
-
-/* Return true if the configuration is that of the cluster in which this host has run. */
-static bool has_stored_peer(const struct conf *conf)
-{
-	const struct endpoint *p;
-
-	for_each_live_endpoint(p, &conf->peers)
-		if (stored_find(&conf->stored, p))
-			return true;
-	return false;
-}
-
-/* Return the id of this host, whose first address among the peers is @own. */
-static uint32_t own_id(const struct conf *conf, const struct endpoint *own)
-{
-	const struct endpoint *known = find_known_peer(conf);
-	bool is_copy = known && known->node != own->node;
-
-	/* If the file has followed a new address, the peers still know the old id. */
-	if (!*own->addr.name && conf->stored.id && !is_copy &&
-	    has_stored_peer(conf))
-		return conf->stored.id;
-	return derive_node_id(&own->addr);
 }
 
 /* Add a copy of @bearer for each address of the peer that is this host. */
@@ -311,7 +314,7 @@ static int add_self_bearers(const struct cmd *cmd, struct conf *conf,
 		if (p->node != own_node)
 			continue;
 		if (!conf->self_id)
-			conf->self_id = own_id(conf, p);
+			conf->self_id = derive_node_id(&p->addr);
 
 		copy_ip(&bearer.addr, &p->addr);
 		bearer.addr.port = p->addr.port;
@@ -348,10 +351,17 @@ static int resolve_bearer(const struct cmd *cmd, struct conf *conf,
 			  struct inaddr *addr)
 {
 	const struct endpoint *recorded = find_recorded(conf, addr, true);
+	const struct endpoint *peer = endpoint_named(&conf->peers, addr, false);
 	const char *failure;
 
 	if (!needs_lookup(conf, recorded)) {
 		use_recorded(addr, recorded);
+		return 0;
+	}
+
+	/* A name stands for one address, as a peer and as a bearer. */
+	if (peer && peer->self) {
+		copy_ip(addr, &peer->addr);
 		return 0;
 	}
 
@@ -362,6 +372,11 @@ static int resolve_bearer(const struct cmd *cmd, struct conf *conf,
 	if (!failure)
 		return 0;
 
+	if (failure == resolve_own && recorded && !recorded->late) {
+		use_recorded(addr, recorded);
+		update_own_addr(conf, addr);
+		return 0;
+	}
 	if (failure == resolve_own && find_source_addr(conf, NO_NODE, addr))
 		return 0;
 	return handle_failed_lookup(cmd, conf, addr, recorded, failure);

@@ -18,7 +18,6 @@
 #include "args.h"
 #include "print.h"
 #include "runstate.h"
-#include "wait.h"
 #include "config/apply.h"
 #include "config/check.h"
 #include "config/edit.h"
@@ -211,34 +210,6 @@ static int run_text(struct transaction *t, const char *file, const char *text)
 	return 0;
 }
 
-/*
- * A node without a quorum must not replace peers. But the new addresses in @text may be
- * those of the same nodes, so give these the time to prove that.
- */
-static void try_new_peers(struct gsock_ctx *ctx, const char *text)
-{
-	enum { PROOF_MS = 1000 };
-	struct conf *conf = conf_new(CONF_RESTORE);
-	struct cmd cmd = { .quiet = true };
-	const struct endpoint *p;
-	bool tried = false;
-
-	conf->lookup = LOOKUP_NONE;
-	if (!conf_read(conf, ctx) && conf->bearers.n &&
-	    conf_check_quorum(&cmd, conf) &&
-	    !conf_edit_text(&cmd, conf, text)) {
-		for_each_endpoint(p, &conf->peers)
-			if (p->state == ENDPOINT_NEW && !*p->addr.name)
-				tried |= !gsock_peer_try(ctx, p->addr.family,
-							 p->addr.bytes,
-							 p->addr.port);
-	}
-	conf_free(conf);
-
-	if (tried)
-		wait_ms(-1, PROOF_MS);
-}
-
 static int transact_text(const struct cmd *cmd, struct gsock_ctx *ctx,
 			 enum conf_mode mode, const char *file,
 			 const char *text)
@@ -247,8 +218,6 @@ static int transact_text(const struct cmd *cmd, struct gsock_ctx *ctx,
 	struct transaction t;
 	int ret;
 
-	if (mode == CONF_RESTORE)
-		try_new_peers(ctx, text);
 	ret = transaction_begin(&t, cmd, ctx, mode);
 	if (!ret)
 		ret = run_text(&t, file, text);
@@ -292,7 +261,7 @@ int transact_restore(const struct cmd *cmd, const char *file)
 
 /* ---- addresses that are late, or change ---- */
 
-/* Restore the bearers and peers of @conf itself, with new lookups where they are stale. */
+/* Restore the bearers and peers of @conf itself, with new lookups. */
 static void retry_endpoints(struct conf *conf)
 {
 	struct apply apply = { .cmd.quiet = true, .conf = conf };
@@ -300,7 +269,6 @@ static void retry_endpoints(struct conf *conf)
 	sigset_t all, old;
 	bool valid;
 
-	conf->lookup = LOOKUP_STALE;
 	valid = !conf_edit_text(&apply.cmd, conf, text);
 	free(text);
 
@@ -315,12 +283,14 @@ static void retry_endpoints(struct conf *conf)
 	sigprocmask(SIG_SETMASK, &old, NULL);
 }
 
-int transact_retry(const struct cmd *cmd, struct gsock_ctx *ctx)
+int transact_retry(const struct cmd *cmd, struct gsock_ctx *ctx,
+		   enum lookup lookup)
 {
 	struct conf *conf = conf_new(CONF_RESTORE);
 	int lock = runstate_lock();
 	int err = conf_read(conf, ctx);
 
+	conf->lookup = lookup;
 	if (!err && conf->bearers.n)
 		retry_endpoints(conf);
 

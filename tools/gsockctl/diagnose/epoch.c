@@ -5,7 +5,7 @@
  * cannot tell which other node is holding it up.
  *
  * An epoch is the number of a node view, and must not fall even if all hosts
- * reboot, since fencing tokens begin with it. So gsock-epoch.service, the
+ * reboot, since fencing tokens begin with it. So gsock-track.service, the
  * tracker, stores the highest one, and then raises the limit: the highest epoch
  * that this host is certain to exceed after a restart. The cluster waits until
  * enough limits cover a new epoch (config/epoch.c).
@@ -45,7 +45,7 @@ static void report_not_storing(struct report *r, const char *fault)
 			"To go on, although fencing tokens could then fall "
 			"after a reboot";
 	add_msg(r->problems,
-		"%s: systemctl start gsock gsock-epoch, and check the disk of "
+		"%s: systemctl start gsock gsock-track, and check the disk of "
 		"%s. %s: gsockctl node set epoch-limit 0",
 		fault, STATE_DIR, consequence);
 }
@@ -69,6 +69,7 @@ void check_stored_epoch(struct report *r)
 		report_not_storing(r,
 				   "this node has not stored the latest epoch");
 	else if (epoch_tracker_is_absent())
-		report_not_storing(r, "gsock-epoch.service is not running, so "
+		report_not_storing(r, "gsock-track.service is not running, or "
+				      "has failed to write, so "
 				      "this node stores no epochs");
 }

@@ -26,7 +26,7 @@
 #include "config/check.h"
 
 #define RETRY_TEXT                                                           \
-	"gsock-retry.service keeps trying, and gsockctl restore prints the " \
+	"gsock-track.service keeps trying, and gsockctl restore prints the " \
 	"cause"
 
 /*
@@ -233,9 +233,9 @@ static void check_removed_addr(struct report *r, const struct gsock_rec *bearer,
 	if (!has_backup(r, bearer)) {
 		add_msg(r->problems,
 			"address %s was removed from this host: check its "
-			"link. If the address has changed, and "
-			"gsock-retry.service does not follow it, add a bearer "
-			"for the new one before you delete this one",
+			"link. The node waits for that address. If it has "
+			"changed, correct this host's name or its line in "
+			"/etc/gsock.conf, and restart gsock.service",
 			at);
 		return;
 	}

@@ -50,7 +50,7 @@ static bool is_configured(const struct gsock_rec *peer)
 	       !gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED);
 }
 
-/* Return a configured peer at which the node id of @sender was last seen, or NULL. */
+/* Return a configured peer at which the node id of @sender was last seen or is expected. */
 static const struct gsock_rec *
 find_peer_by_sender_id(const struct report *r, const struct gsock_rec *sender)
 {
@@ -61,7 +61,8 @@ find_peer_by_sender_id(const struct report *r, const struct gsock_rec *sender)
 		return NULL;
 	for (p = r->now->peers; p; p = gsock_rec_next(p))
 		if (is_configured(p) &&
-		    gsock_rec_num(p, GSOCK_A_PEER_NODE) == id)
+		    (gsock_rec_num(p, GSOCK_A_PEER_NODE) == id ||
+		     gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_NODE) == id))
 			return p;
 	return NULL;
 }
@@ -95,15 +96,6 @@ static bool explained_by_rejected(const struct report *r,
 				  const struct gsock_rec *peer)
 {
 	const struct gsock_rec *rec;
-
-	/* The node of @peer now sends from an address that is no peer. */
-	for (rec = r->now->rejected; rec; rec = gsock_rec_next(rec)) {
-		if (find_peer_by_sender_id(r, rec) != peer ||
-		    has_dup_id(r, rec))
-			continue;
-		if (!find_addr(r->now->peers, rec, gsock_rec_port(rec)))
-			return true;
-	}
 
 	/* Its host sends from another port, or sends what this node cannot accept. */
 	rec = find_addr(r->now->rejected, peer, 0);
@@ -518,49 +510,14 @@ static bool has_path_up(const struct report *r, const struct gsock_rec *peer)
 	return false;
 }
 
-/* Return the peer that is configured with @addr, or NULL. */
-static const struct gsock_rec *find_peer_at(const struct report *r,
-					    const struct inaddr *addr)
-{
-	const struct gsock_rec *p;
-	struct inaddr home;
-
-	for (p = r->now->peers; p; p = gsock_rec_next(p))
-		if (rec_addr(p, &home) && same_addr(&home, addr))
-			return p;
-	return NULL;
-}
-
-/*
- * Note that the node of @peer, whose name is @who, replies from another address.
- * The address of a peer that is down proves no move: it may be left over from an
- * exchange with another path.
- */
+/* Note a peer to which NAT has assigned another port. */
 static void check_move(struct report *r, const struct gsock_rec *peer,
 		       const char *who)
 {
-	const struct gsock_rec *displaced;
-	char text[PATH_TEXT_MAX];
-	struct inaddr moved;
+	unsigned int port = gsock_rec_num(peer, GSOCK_A_PEER_MOVED_PORT);
 
-	if (!gsock_rec_num(peer, GSOCK_A_PEER_UP) ||
-	    !rec_moved_addr(peer, &moved))
-		return;
-
-	present_addr_text(peer, text);
-	displaced = find_peer_at(r, &moved);
-	if (displaced && !has_path_up(r, displaced)) {
-		add_msg(r->notes,
-			"%s has moved to %s, the address of a peer that is "
-			"down: if that is another machine, give it an id of "
-			"its own",
-			who, text);
-		return;
-	}
-
-	add_msg(r->notes, "%s has moved to %s: correct its %s when convenient",
-		who, text,
-		*runstate_peer_name(peer) ? "name" : "line in /etc/gsock.conf");
+	if (port && gsock_rec_num(peer, GSOCK_A_PEER_UP))
+		add_msg(r->notes, "%s has moved to port %u", who, port);
 }
 
 static void check_peer(struct report *r, const struct gsock_rec *peer)
@@ -750,7 +707,9 @@ static void check_unknown_sender(struct report *r, const struct gsock_rec *rec,
 	if (down)
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
-			"peer: if it is the node meant by %s, %s; only if it "
+			"peer, and is refused: if it was removed, disable "
+			"gsock.service there; "
+			"if it is the node meant by %s, %s; only if it "
 			"is a new one, gsockctl peer add %s",
 			at, endpoint_text(down, down_at),
 			merge_command(down, rec, merge), at);
@@ -764,7 +723,8 @@ static void check_unknown_sender(struct report *r, const struct gsock_rec *rec,
 	else
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
-			"peer: if it was removed, disable gsock.service there. "
+			"peer, and is refused: if it was removed, disable "
+			"gsock.service there. "
 			"Otherwise turn discovery on for all nodes; or "
 			"gsockctl peer add %s here, and add this node there",
 			at, at);
@@ -786,7 +746,12 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	char peer_at[ENDPOINT_TEXT_MAX], merge[MERGE_MAX], name[NODE_TEXT_MAX];
 
 	if (has_dup_id(r, rec)) {
-		report_dup_id(r, id, at);
+		add_msg(r->problems,
+			"duplicate node id: %s has the id of node %s, but is "
+			"not a peer, and is refused: disable gsock.service "
+			"there, or give it a line of its own in "
+			"/etc/gsock.conf",
+			at, view_node_text(r->now->node, id, name));
 		return;
 	}
 
@@ -811,18 +776,19 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	node_text(id, gsock_rec_str(peer, GSOCK_A_PEER_HOST), name);
 	if (*runstate_peer_name(peer) && !has_path_up(r, peer)) {
 		add_msg(r->problems,
-			"node %s sends from %s, but the name %s has another "
-			"address "
-			"here: correct DNS or /etc/hosts, which "
-			"gsock-retry.service "
-			"follows. With a key, the node would be followed at "
-			"once",
-			name, at, runstate_peer_name(peer));
+			"a machine with the id of %s sends from %s, and is "
+			"refused, because that name has another address here: "
+			"if the host has moved, correct DNS or /etc/hosts. If "
+			"it is a copy, or was replaced, disable gsock.service "
+			"there",
+			runstate_peer_name(peer), at);
 		return;
 	}
 	add_msg(r->problems,
-		"node %s sends from %s, and is a peer at %s: on all nodes, "
-		"merge both addresses so that it keeps a single vote: %s",
+		"a machine with the id of node %s sends from %s, and is "
+		"refused, because that node is a peer at %s. If it is a copy, "
+		"disable gsock.service there. If it is that node, on all "
+		"nodes: %s",
 		name, at, endpoint_text(peer, peer_at), merge);
 }
 
