@@ -167,6 +167,57 @@ no_carrier() {
 }
 try 'a holder whose link fails gives the lock up' no_carrier
 
+# The host's configuration of a second device comes and goes under the holder.
+new_device() {
+	ip -n n1 link del wan 2>/dev/null
+	ip -n n1 link add wan type dummy
+}
+ifup() {
+	ip -n n1 -batch - <<-END
+		addr add 10.2.0.1/24 dev wan
+		link set wan up
+		addr add fd02::1/64 dev wan nodad
+		route add 10.3.0.0/24 via 10.2.0.254
+		route add fd03::/64 via fd02::254
+	END
+}
+ifdown() { ip -n n1 addr flush dev wan && ip -n n1 link set wan down; }
+wan_has() { [ "$(ip -n n1 addr show wan | grep -c '[.:]100/')" = "$1" ]; }
+wan_routes() { ip -n n1 route show dev wan && ip -n n1 -6 route show dev wan; }
+# sends_from SUFFIX DESTINATION...
+sends_from() {
+	local to
+	for to in "${@:2}"; do ip -n n1 route get "$to" | grep "dev wan.* src [^ ]*[.:]$1 " || return; done
+}
+host_intact() { sends_from 1 10.{2,3}.0.9 fd0{2,3}::9 && wan_routes | diff routes -; }
+# hold_on_wan [%DEVICE]
+hold_on_wan() {
+	start a 1 --stand-by --tolerance 10 --address "10.2.0.100/24${1-}" --address "fd02::100/64${1-}" \
+		"$current" -- "${serve[@]}"
+}
+stays_intact() { pause 2 && wait_for 5 wan_has 2 && wait_for 5 host_intact && fresh && wan_has 0 && host_intact; }
+
+network_restart() {
+	fresh && new_device && ifup && wan_routes >routes && hold_on_wan && logs 'a starts' &&
+		ifdown && pause 2 && ifup && stays_intact
+}
+try "a restart of the network under the holder leaves the host's addresses and routes" network_restart
+
+late_network() {
+	fresh && new_device && ifup && wan_routes >routes && ifdown &&
+		hold_on_wan %wan && wait_for 10 grep 'cannot serve' a.out && wan_has 0 &&
+		ip -n n1 link set wan up && logs 'a starts' && pause 5 && sends_from 100 10.2.0.9 fd02::9 &&
+		ifup && stays_intact
+}
+try '... and so does a device that is down at first, and gets its own addresses last' late_network
+
+adopted() {
+	fresh && new_device && ifup && hold_on_wan && logs 'a starts' && ifdown &&
+		ip -n n1 addr replace 10.2.0.100/24 dev wan && ip -n n1 addr replace fd02::100/64 dev wan nodad &&
+		ip -n n1 link set wan up && pause 2 && fresh && wan_has 2
+}
+try "an address that has become the host's own is not removed" adopted
+
 # ---- the watchdog ----
 
 # With soft_noboot, the driver only logs that it would reset the machine.

@@ -32,6 +32,14 @@
 #define EXPIRY_MARGIN_MS 1500
 #define TIMER_SLACK_DIVISOR 8
 
+/* Any route of the host to the same subnet takes precedence over one with this metric. */
+#define ROUTE_METRIC INT32_MAX
+
+/* A dump fails if an address changes meanwhile. */
+#define DUMP_ATTEMPTS 8
+/* The number of interfaces from which an address is removed, if it has moved among them. */
+#define REMOVALS_MAX 8
+
 #define AS_ROOT "; run gsock as root"
 
 /* RFC 4861 has a receiver discard an advertisement with any other hop limit. */
@@ -81,18 +89,76 @@ static struct nl_msg *new_message(int type, int flags, struct ifaddrmsg *head)
 	return msg;
 }
 
-static struct nl_msg *message_about(const struct address *addr, int type,
-				    int flags)
+static struct nl_msg *message_about(const struct address *addr,
+				    unsigned int index, int type, int flags)
 {
+	size_t size = address_size(addr->family);
 	struct ifaddrmsg head = {
 		.ifa_family = addr->family,
-		.ifa_prefixlen = addr->prefix_len,
-		.ifa_index = if_nametoindex(addr->device),
+		.ifa_prefixlen = 8 * size,
+		.ifa_index = index,
 	};
 	struct nl_msg *msg = new_message(type, flags, &head);
 
-	nla_put(msg, IFA_LOCAL, address_size(addr->family), addr->bytes);
+	/* Without IFA_ADDRESS, a removal would match an IPv4 address of any length. */
+	nla_put(msg, IFA_LOCAL, size, addr->bytes);
+	nla_put(msg, IFA_ADDRESS, size, addr->bytes);
 	return msg;
+}
+
+/* ---- the route to a subnet in which the host has no address of its own ---- */
+
+static struct nl_msg *route_message(const struct address *addr, int type,
+				    int flags)
+{
+	struct nl_msg *msg = check_alloc(nlmsg_alloc_simple(type, flags));
+	uint8_t subnet[sizeof(addr->bytes)] = {};
+	size_t size = address_size(addr->family);
+	struct rtmsg head = {
+		.rtm_family = addr->family,
+		.rtm_dst_len = addr->prefix_len,
+		.rtm_table = RT_TABLE_MAIN,
+		.rtm_protocol = PROTO_GSOCK,
+		.rtm_scope = RT_SCOPE_LINK,
+		.rtm_type = RTN_UNICAST,
+	};
+	unsigned int i;
+
+	for (i = 0; i < addr->prefix_len; i++)
+		subnet[i / 8] |= addr->bytes[i / 8] & 0x80 >> i % 8;
+
+	nlmsg_append(msg, &head, sizeof(head), NLMSG_ALIGNTO);
+	nla_put(msg, RTA_DST, size, subnet);
+	nla_put_u32(msg, RTA_OIF, if_nametoindex(addr->device));
+	nla_put_u32(msg, RTA_PRIORITY, ROUTE_METRIC);
+
+	/* The kernel removes an IPv4 route together with its source address. */
+	if (addr->family == AF_INET)
+		nla_put(msg, RTA_PREFSRC, size, addr->bytes);
+	return msg;
+}
+
+/* Have the route for just as long as the interface lacks the subnet. Return 0 or -errno. */
+static int update_route(const struct address *addr, unsigned int lifetime_s)
+{
+	bool has_subnet = addr->prefix_len < 8 * address_size(addr->family);
+	struct nl_msg *msg;
+	int err;
+
+	if (!has_subnet || !addr->device_given)
+		return 0;
+
+	if (addr->in_own_subnet) {
+		err = request(route_message(addr, RTM_DELROUTE, 0), NULL, NULL);
+		return err == -ESRCH ? 0 : err;
+	}
+
+	/* An IPv6 route that exists gets the new lifetime, despite the error. */
+	msg = route_message(addr, RTM_NEWROUTE, NLM_F_CREATE | NLM_F_APPEND);
+	if (addr->family == AF_INET6)
+		nla_put_u32(msg, RTA_EXPIRES, lifetime_s);
+	err = request(msg, NULL, NULL);
+	return err == -EEXIST ? 0 : err;
 }
 
 /* ---- finding the interface ---- */
@@ -104,6 +170,7 @@ static struct nl_msg *message_about(const struct address *addr, int type,
  * @index: the interface with the longest prefix that contains @addr, or 0
  * @prefix_len: the length of that prefix
  * @foreign: the host has @addr, and not from gsock
+ * @added_to: an interface to which gsock has added @addr, or 0
  */
 struct survey {
 	const struct address *addr;
@@ -111,6 +178,7 @@ struct survey {
 	unsigned int index;
 	unsigned int prefix_len;
 	bool foreign;
+	unsigned int added_to;
 };
 
 static bool same_prefix(const uint8_t *a, const uint8_t *b, unsigned int bits)
@@ -128,6 +196,7 @@ static int survey_address(struct nl_msg *msg, void *arg)
 	struct nlattr *attrs[IFA_MAX + 1], *local;
 	struct survey *survey = arg;
 	const struct address *addr = survey->addr;
+	bool is_same;
 
 	if (nlmsg_parse(nlmsg_hdr(msg), sizeof(*head), attrs, IFA_MAX, NULL))
 		return NL_SKIP;
@@ -135,10 +204,15 @@ static int survey_address(struct nl_msg *msg, void *arg)
 	local = attrs[IFA_LOCAL] ?: attrs[IFA_ADDRESS];
 	if (!local || head->ifa_family != addr->family)
 		return NL_SKIP;
-	if (attrs[IFA_PROTO] && nla_get_u8(attrs[IFA_PROTO]) == PROTO_GSOCK)
-		return NL_SKIP;
 
-	if (!memcmp(nla_data(local), addr->bytes, address_size(addr->family)))
+	is_same = !memcmp(nla_data(local), addr->bytes,
+			  address_size(addr->family));
+	if (attrs[IFA_PROTO] && nla_get_u8(attrs[IFA_PROTO]) == PROTO_GSOCK) {
+		if (is_same)
+			survey->added_to = head->ifa_index;
+		return NL_SKIP;
+	}
+	if (is_same)
 		survey->foreign = true;
 
 	if (survey->wanted && head->ifa_index != survey->wanted)
@@ -149,6 +223,33 @@ static int survey_address(struct nl_msg *msg, void *arg)
 		survey->prefix_len = head->ifa_prefixlen;
 	}
 	return NL_OK;
+}
+
+/* Fill in @survey for @addr. Return 0 or -errno. */
+static int take_survey(const struct address *addr, struct survey *survey)
+{
+	struct ifaddrmsg head = { .ifa_family = addr->family };
+	int attempts = DUMP_ATTEMPTS, err;
+
+	do {
+		*survey = (struct survey){ .addr = addr };
+		if (addr->device_given)
+			survey->wanted = if_nametoindex(addr->device);
+		err = request(new_message(RTM_GETADDR, NLM_F_DUMP, &head),
+			      survey_address, survey);
+	} while (err && --attempts);
+	return err;
+}
+
+/* Return 0 if the interface of @addr has @flag, and otherwise -ENETDOWN or -errno. */
+static int check_link(const struct address *addr, int flag)
+{
+	struct ifreq link = {};
+
+	memcpy(link.ifr_name, addr->device, IF_NAMESIZE);
+	if (ioctl(addr->announcer, SIOCGIFFLAGS, &link))
+		return -errno;
+	return link.ifr_flags & flag ? 0 : -ENETDOWN;
 }
 
 /* Return whether @addr is the first or the broadcast address of a subnet of @prefix_len. */
@@ -196,19 +297,14 @@ static bool is_peer(const struct address *addr)
 /* Set the interface of @addr; @device is the name that was given, or NULL. */
 static const char *find_device(struct address *addr, const char *device)
 {
-	struct ifaddrmsg head = { .ifa_family = addr->family };
-	struct survey survey = { .addr = addr };
-	bool is_subnet = addr->prefix_len < 8 * address_size(addr->family);
+	struct survey survey;
 	int err;
 
-	if (device) {
-		survey.wanted = if_nametoindex(device);
-		if (!survey.wanted)
-			return "this host has no such interface";
-	}
+	addr->device_given = device != NULL;
+	if (device && !if_indextoname(if_nametoindex(device), addr->device))
+		return "this host has no such interface";
 
-	err = request(new_message(RTM_GETADDR, NLM_F_DUMP, &head),
-		      survey_address, &survey);
+	err = take_survey(addr, &survey);
 	if (err)
 		return strerror(-err);
 	if (survey.foreign)
@@ -224,9 +320,6 @@ static const char *find_device(struct address *addr, const char *device)
 	if (!if_indextoname(survey.wanted ?: survey.index, addr->device))
 		return "no interface is in that subnet: name one, as in "
 		       "ADDRESS%eth0";
-
-	/* A route that two addresses shared would expire with the floating one. */
-	addr->needs_route = is_subnet && survey.prefix_len != addr->prefix_len;
 	return NULL;
 }
 
@@ -325,27 +418,19 @@ static void announce_ipv6(const struct address *addr, const void *mac)
 	       (struct sockaddr *)&to, sizeof(to));
 }
 
-/* Announce @addr if its interface is an Ethernet. The next call makes up for a loss. */
-static int announce(const struct address *addr)
+void address_announce(const struct address *addr)
 {
 	struct ifreq link = {};
 
 	memcpy(link.ifr_name, addr->device, IF_NAMESIZE);
-	if (ioctl(addr->announcer, SIOCGIFFLAGS, &link))
-		return -errno;
-	if (!(link.ifr_flags & IFF_RUNNING))
-		return -ENETDOWN;
-
-	if (ioctl(addr->announcer, SIOCGIFHWADDR, &link))
-		return -errno;
-	if (link.ifr_hwaddr.sa_family != ARPHRD_ETHER)
-		return 0;
+	if (ioctl(addr->announcer, SIOCGIFHWADDR, &link) ||
+	    link.ifr_hwaddr.sa_family != ARPHRD_ETHER)
+		return;
 
 	if (addr->family == AF_INET)
 		announce_ipv4(addr, link.ifr_hwaddr.sa_data);
 	else
 		announce_ipv6(addr, link.ifr_hwaddr.sa_data);
-	return 0;
 }
 
 /* ---- the interface of this file ---- */
@@ -420,6 +505,23 @@ int address_init(struct address *addr, const struct cmd *cmd, const char *text)
 	return 0;
 }
 
+int address_locate(struct address *addr)
+{
+	struct survey survey;
+	int err;
+
+	err = take_survey(addr, &survey);
+	if (err)
+		return err;
+	if (survey.foreign)
+		return -EADDRINUSE;
+
+	addr->in_own_subnet = survey.index != 0;
+	if (!addr->device_given && !if_indextoname(survey.index, addr->device))
+		return -ENETUNREACH;
+	return check_link(addr, IFF_UP);
+}
+
 /* Return the longest lifetime, in seconds, that surely ends within @within_ms. */
 static unsigned int lifetime_for(int within_ms)
 {
@@ -433,7 +535,7 @@ static unsigned int lifetime_for(int within_ms)
 int address_renew(const struct address *addr, int within_ms)
 {
 	struct ifa_cacheinfo times = { .ifa_valid = lifetime_for(within_ms) };
-	uint32_t flags = addr->needs_route ? 0 : IFA_F_NOPREFIXROUTE;
+	uint32_t flags = IFA_F_NOPREFIXROUTE;
 	struct nl_msg *msg;
 	int err;
 
@@ -450,7 +552,8 @@ int address_renew(const struct address *addr, int within_ms)
 	else
 		times.ifa_prefered = times.ifa_valid;
 
-	msg = message_about(addr, RTM_NEWADDR, NLM_F_CREATE | NLM_F_REPLACE);
+	msg = message_about(addr, if_nametoindex(addr->device), RTM_NEWADDR,
+			    NLM_F_CREATE | NLM_F_REPLACE);
 	nla_put(msg, IFA_CACHEINFO, sizeof(times), &times);
 	nla_put_u32(msg, IFA_FLAGS, flags);
 	nla_put_u8(msg, IFA_PROTO, PROTO_GSOCK);
@@ -458,14 +561,36 @@ int address_renew(const struct address *addr, int within_ms)
 	err = request(msg, NULL, NULL);
 	if (err)
 		return err;
-	return announce(addr);
+
+	err = update_route(addr, times.ifa_valid);
+	if (err)
+		return err;
+	return check_link(addr, IFF_RUNNING);
 }
 
-int address_remove(const struct address *addr)
+static int remove_from(const struct address *addr, unsigned int index)
 {
-	int err = request(message_about(addr, RTM_DELADDR, 0), NULL, NULL);
+	int err =
+		request(message_about(addr, index, RTM_DELADDR, 0), NULL, NULL);
 	bool was_absent = err == -EADDRNOTAVAIL || err == -ENODEV ||
 			  err == -ENXIO;
 
 	return was_absent ? 0 : err;
+}
+
+int address_remove(const struct address *addr)
+{
+	struct survey survey;
+	int err, i;
+
+	for (i = 0; i < REMOVALS_MAX; i++) {
+		err = take_survey(addr, &survey);
+		if (err || !survey.added_to)
+			return err;
+
+		err = remove_from(addr, survey.added_to);
+		if (err)
+			return err;
+	}
+	return -EBUSY;
 }

@@ -282,6 +282,17 @@ static int time_left(const struct holder *holder)
 	return deadline - now;
 }
 
+static int renew_address(const struct holder *holder, struct address *addr)
+{
+	int err = address_locate(addr);
+
+	if (err)
+		return err;
+
+	/* Each request to the kernel may block, so the time is read last. */
+	return address_renew(addr, time_left(holder));
+}
+
 /* Renew what the time allows. Return 0, or an error and its address in *@failed. */
 static int renew(struct holder *holder, const struct address **failed)
 {
@@ -292,9 +303,10 @@ static int renew(struct holder *holder, const struct address **failed)
 	if (time_left(holder) >= reset_ms)
 		watchdog_feed(&holder->watchdog);
 
-	/* A renewal may block, so each one needs the time again. */
 	for (i = 0; i < holder->n_addresses; i++) {
-		err = address_renew(&holder->addresses[i], time_left(holder));
+		err = renew_address(holder, &holder->addresses[i]);
+		if (!err)
+			address_announce(&holder->addresses[i]);
 		if (err) {
 			*failed = &holder->addresses[i];
 			result = err;
