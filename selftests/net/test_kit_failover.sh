@@ -12,6 +12,7 @@ cd "$dir" || exit
 explain() { tail -n 8 ./*.out log; }
 # ONLY=REGEX selects checks by their functions; see lock_mutants.txt.
 try() { ! [[ $2 =~ ${ONLY-} ]] || check "$@"; }
+try_timing() { ! [[ $2 =~ ${ONLY-} ]] || check_timing "$@"; }
 
 lock() { on "$1" gsock lock "${@:2}"; }
 # start NAME NODE ARGUMENT...: run gsock lock in the background, in a session of its own.
@@ -59,6 +60,8 @@ check 'three nodes form a cluster' nodes_up 3
 bad_options() {
 	exits 2 lock 1 --ttl 1 a -- true && exits 2 lock 1 --stop-time 0 a -- true &&
 		says 2 'at least 5 s' lock 1 --stop-time 4 --address 10.0.0.100 a -- true &&
+		says 2 'needs --check' lock 1 --follow a -- true && says 2 omit lock 1 --follow --check : -n a -- true &&
+		says 2 'at least 2.8 s' lock 1 --follow --check : --stop-time 2.7 --address 10.0.0.100 a -- true &&
 		says 2 exclusive lock 1 --address 10.0.0.100 -s a -- true &&
 		exits 2 lock 1 --address 10.0.0.100/33 a -- true &&
 		exits 2 lock 1 --address ff02::1 a -- true && exits 2 lock 1 --address '' a -- true &&
@@ -217,6 +220,65 @@ adopted() {
 		ip -n n1 link set wan up && pause 2 && fresh && wan_has 2
 }
 try "an address that has become the host's own is not removed" adopted
+
+# ---- an address that follows a service on all hosts ----
+
+following=(--follow --check '. "./$NAME.health"' "${floating[@]}")
+all_healthy() { echo true | tee {a,b}.health >c.health; }
+# three_follow OPTION...
+three_follow() {
+	all_healthy && two_in_line "${following[@]}" "$@" &&
+		start c 3 "${following[@]}" "$@" "$current" -- "${serve[@]}" && wait_for 5 queue 'holds waits waits'
+}
+
+sick_stand_by() {
+	three_follow && echo false >b.health && wait_for 5 queue 'holds waits' &&
+		cut && logs 'a starts,c starts' && has 3 && lacks 2 && heal 1 && wait_for 10 queue 'holds waits' &&
+		echo 'sleep 1000' >a.health && wait_for 10 queue holds &&
+		echo false >c.health && wait_for 10 queue free && lacks 3 &&
+		echo true >b.health && logs 'a starts,c starts,b starts' && has 2 && terminate && ends a 143
+}
+try 'with --follow, a host queues only while its check passes' sick_stand_by
+
+just_fallen_sick() { three_follow --ttl 10m && echo false >b.health && terminate && logs 'a starts,c starts'; }
+try '... and checks again before it takes over' just_fallen_sick
+
+steady() {
+	three_follow && launch monitor monitor.out ip -n n1 monitor address &&
+		link_cut 2 && pause 5 && heal 2 && log_is 'a starts' &&
+		grep -q 10.0.0.100 monitor.out && ! grep 'Deleted.*100/' monitor.out
+}
+try_timing 'the addresses stay without a gap, also when a stand-by fails' steady
+
+# The kernel continues a stopped holder that loses its lock, but cannot thaw a frozen one.
+stop_and_cut() { kill -STOP "$(supervisor a)" "${pid[a]}" && cut; }
+freeze_and_break() {
+	supervisor a >"$freezer/cgroup.procs" && echo "${pid[a]}" >"$freezer/cgroup.procs" &&
+		echo 1 >"$freezer/cgroup.freeze" && launch breaker break.out break_lock
+}
+
+# exclusive EVENT: as in "follows". Set $took_ms to the time until node 2 has an address.
+exclusive() {
+	local begin
+	all_healthy && two_in_line "${following[@]}" && wait_for 5 has 1 && begin=${EPOCHREALTIME/./} &&
+		"$1" && poll=0.05 wait_for 20 moved && took_ms=$(((${EPOCHREALTIME/./} - begin) / 1000)) &&
+		lacks 1 && logs 'a starts,b starts' && heal 1
+}
+try 'two hosts never have them, after kill -9 of all processes of gsock' exclusive kill_both
+try '... and after a cut of a holder that is stopped' exclusive stop_and_cut
+
+frozen() {
+	local freezer=/tmp/cg2/holder status=0
+	cgroup_up $freezer && exclusive freeze_and_break || status=1
+	echo 0 >$freezer/cgroup.freeze && wait_for 10 queue 'holds waits' && lacks 1 &&
+		fresh && wait_for 5 rmdir $freezer && return $status
+}
+title='... and after a break of one that is frozen'
+if in_guest; then try "$title" frozen; else skip "$title" 'needs cgroups in a guest'; fi
+
+# The tests detect a failure 600 ms earlier than the default does.
+quick() { exclusive cut && echo "$took_ms ms" && ((took_ms + 600 < 5500)); }
+try_timing 'they move about 5 s after a cut' quick
 
 # ---- the watchdog ----
 

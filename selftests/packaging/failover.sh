@@ -115,4 +115,34 @@ two_servers() {
 		on 4 python3 failover_client.py report 2>&1 | grep 'have both served'
 }
 check 'the client notices two hosts that serve at once' two_servers
+
+# ---- an address that follows nginx, which runs on all hosts ----
+
+# The check is cheap, because emulated machines run it every second.
+follow() {
+	all systemctl stop "$unit" nginx &&
+		all 'printf "%s\n" FOLLOW=yes ADDRESS=192.0.2.100 "CHECK=test -e /run/nginx.pid" \
+			>/etc/gsock/failover/nginx.conf && rm -f /run/nginx.pid' &&
+		all systemctl start "$unit" && status_is 1 'stand-by: not queued.*' &&
+		all systemctl start nginx && all pgrep nginx && eventually settled
+}
+check 'with FOLLOW=yes, nginx runs on all hosts, and one has the address' follow || finish
+
+# address_moves COMMAND...: the client checks the time of COMMAND, but only for the address.
+address_moves() {
+	on 4 'wc -l </run/replies >/run/replies.position' && sleep 3 && "$@" && sleep 3 &&
+		on 4 python3 failover_client.py report-address >"$tmp/report"
+}
+cut_to() { $machines link "$primary" down && eventually client_reaches "n$1"; }
+sick_stand_by() {
+	local sick
+	sick=$(sed -n '2s/^waits  n\(.\) .*/\1/p' "$tmp/queue")
+	on "$sick" systemctl stop nginx && eventually status_is "$sick" 'stand-by: not queued.*' &&
+		address_moves cut_to $((6 - primary - sick)) && on "$primary" pgrep nginx &&
+		$machines link "$primary" up && on "$sick" systemctl start nginx && eventually settled
+}
+check 'in a partition, the address skips a stand-by whose check fails' sick_stand_by || finish
+echo "# a partition with FOLLOW=yes: $(<"$tmp/report")"
+check 'the address moves after kill -9 of the unit' address_moves killed
+check 'nginx still runs on all hosts' all pgrep nginx
 finish

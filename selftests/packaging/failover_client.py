@@ -2,8 +2,9 @@
 # SPDX-License-Identifier: GPL-2.0
 """The client of failover.sh, which runs on machine 4.
 
-    poll      append a line "KIND HOST BEGIN END" to the log for each reply
-    report    check the log since the last report, and print the longest outage
+    poll              append a line "KIND HOST BEGIN END" to the log for each reply
+    report            check the log since the last report, and print the longest outage
+    report-address    the same, while nginx runs on all hosts
 
 A reply of the kind "client" came through the floating address. The other two kinds use the
 second link, which no fault cuts: "nginx" is a reply to a request at a host's own address, and
@@ -69,12 +70,13 @@ def poll():
     poll_http('client', FLOATING)
 
 
-def report():
-    """The service may have moved once."""
+def report(*probes):
+    """Check the replies of the kinds `probes`. The service may have moved once."""
     lines = LOG.read_text().splitlines()
     start = int(POSITION.read_text()) if POSITION.exists() else 0
     POSITION.write_text(str(len(lines)))
-    replies = [(k, h, float(b), float(e)) for k, h, b, e in map(str.split, lines[start:])]
+    replies = [(k, h, float(b), float(e)) for k, h, b, e in map(str.split, lines[start:])
+               if k in probes]
     hosts = list(dict.fromkeys(host for _, host, _, _ in replies))
 
     if not 1 <= len(hosts) <= 2:
@@ -88,7 +90,7 @@ def report():
     # A probe that does not work would see no overlap.
     for host in hosts:
         kinds = {kind for kind, who, _, _ in replies if who == host}
-        if len(kinds) < 3:
+        if len(kinds) < len(probes):
             sys.exit(f'{host} was seen only by the probes {kinds}')
 
     served = [end for kind, _, _, end in replies if kind == 'client']
@@ -96,4 +98,8 @@ def report():
     print(f'{" to ".join(hosts)}, {outage:.1f} s without a reply')
 
 
-{'poll': poll, 'report': report}[sys.argv[1]]()
+{
+    'poll': poll,
+    'report': lambda: report('client', 'address', 'nginx'),
+    'report-address': lambda: report('client', 'address'),
+}[sys.argv[1]]()

@@ -196,6 +196,7 @@ static int survey_address(struct nl_msg *msg, void *arg)
 	struct nlattr *attrs[IFA_MAX + 1], *local;
 	struct survey *survey = arg;
 	const struct address *addr = survey->addr;
+	bool is_wanted = !survey->wanted || head->ifa_index == survey->wanted;
 	bool is_same;
 
 	if (nlmsg_parse(nlmsg_hdr(msg), sizeof(*head), attrs, IFA_MAX, NULL))
@@ -208,14 +209,14 @@ static int survey_address(struct nl_msg *msg, void *arg)
 	is_same = !memcmp(nla_data(local), addr->bytes,
 			  address_size(addr->family));
 	if (attrs[IFA_PROTO] && nla_get_u8(attrs[IFA_PROTO]) == PROTO_GSOCK) {
-		if (is_same)
+		if (is_same && is_wanted)
 			survey->added_to = head->ifa_index;
 		return NL_SKIP;
 	}
 	if (is_same)
 		survey->foreign = true;
 
-	if (survey->wanted && head->ifa_index != survey->wanted)
+	if (!is_wanted)
 		return NL_SKIP;
 	if (head->ifa_prefixlen > survey->prefix_len &&
 	    same_prefix(nla_data(local), addr->bytes, head->ifa_prefixlen)) {

@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include "health.h"
 
-#define TTL_DEFAULT_MS 10000
 #define TTL_MIN_MS 100
 #define CHECKS_PER_TTL 3
 
-void health_init(struct health *health, const struct cmd *cmd)
+void health_init(struct health *health, const struct cmd *cmd,
+		 int default_ttl_ms)
 {
 	*health = (struct health){ .script = cmd_opt(cmd, "check") };
 
@@ -17,7 +17,7 @@ void health_init(struct health *health, const struct cmd *cmd)
 		return;
 	}
 
-	health->ttl_ms = cmd_time(cmd, "ttl", TTL_DEFAULT_MS);
+	health->ttl_ms = cmd_time(cmd, "ttl", default_ttl_ms);
 	if (health->ttl_ms < TTL_MIN_MS)
 		exit(cmd_error(cmd, EXIT_USAGE, "--ttl must be at least %d ms",
 			       TTL_MIN_MS));
@@ -29,6 +29,12 @@ static void end_run(struct health *health, struct job *job)
 	job_end_helper(job);
 	health->running = false;
 	health->due = health->started + health->ttl_ms / CHECKS_PER_TTL;
+}
+
+void health_restart(struct health *health, struct job *job)
+{
+	end_run(health, job);
+	health->due = 0;
 }
 
 enum health_result health_step(struct health *health, struct job *job,

@@ -5,6 +5,8 @@
 
 #include "job.h"
 
+#define HEALTH_TTL_MS 10000
+
 /**
  * struct health - a script that runs as the helper of a job, three times per time to live
  * @script: the shell command, or NULL
@@ -24,7 +26,10 @@ struct health {
 enum health_result { HEALTH_NO_RESULT, HEALTH_PASSED, HEALTH_FAILED };
 
 /* Read the options. Exit with EXIT_USAGE if they are invalid. */
-void health_init(struct health *health, const struct cmd *cmd);
+void health_init(struct health *health, const struct cmd *cmd,
+		 int default_ttl_ms);
+/* Discard the current run, so that the next result is that of a run which starts later. */
+void health_restart(struct health *health, struct job *job);
 /*
  * Finish, kill or start a run as needed; call this before each job_step(). Return the
  * result of a run that has just ended. Set *@timeout_ms to the time until the next call,

@@ -687,6 +687,22 @@ void job_start_helper(struct job *job, const char *script)
 	close(tether[0]);
 }
 
+void job_catch_helper(struct job *job)
+{
+	sigset_t mask = job->mask;
+
+	/* cmd_catch() also blocks the signals that were caught for an earlier job. */
+	cmd_catch(job->cmd, SIGCHLD);
+	sigaddset(&mask, SIGCHLD);
+	sigprocmask(SIG_SETMASK, &mask, NULL);
+}
+
+void job_step_helper(struct job *job, int timeout_ms)
+{
+	cmd_step(job->cmd, timeout_ms);
+	reap(job);
+}
+
 void job_end_helper(struct job *job)
 {
 	if (!job->helper_group)
@@ -858,6 +874,7 @@ bool job_released(const struct job *job)
 
 void job_reset(struct job *job)
 {
+	job->shared->reason = JOB_RUNS;
 	sigprocmask(SIG_SETMASK, &job->mask, NULL);
 }
 

@@ -117,12 +117,16 @@ enum job_reason job_reason(const struct job *job);
 
 /* Start the shell command @script as @job->helper. Exit if fork(2) fails. */
 void job_start_helper(struct job *job, const char *script);
+/* Before job_start(): prepare for job_step_helper(). Other signals keep their effect. */
+void job_catch_helper(struct job *job);
+/* Before job_start(): step the loop, and collect a helper that has ended. */
+void job_step_helper(struct job *job, int timeout_ms);
 /* Kill the process group of the helper, if there is one. */
 void job_end_helper(struct job *job);
 
 /* After the end of the job: return false if the release command has failed. */
 bool job_released(const struct job *job);
-/* After the end of the job: react to signals as before job_catch_signals(). */
+/* After the end of the job: forget its reason, and react to signals as at first. */
 void job_reset(struct job *job);
 /* After the end of the job: return the command's exit status, or die of SIGINT as it did. */
 int job_status(struct job *job);

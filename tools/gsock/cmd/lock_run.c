@@ -9,6 +9,9 @@
  * those two, and each renewal ends before the lock can pass on, so they need no
  * process to survive.
  *
+ * With --follow, the check is that of a service which runs on all hosts. It then also runs
+ * before the job, and the request is in the queue only while the check passes.
+ *
  * The job gets a fencing token for each lock, with which its storage can refuse earlier
  * holders. A lock's own token is a view id, which can fall if a host reboots without its
  * stored epoch. One from --store rises for as long as the store keeps its data.
@@ -43,6 +46,14 @@
  * the least in which an address or a watchdog outlasts a renewal that is a second late.
  */
 #define RESOURCE_STOP_MS 5000
+/*
+ * The times of --follow. The stop time just covers the shortest lifetime of an address, one
+ * second, and the kernel's lateness in removing the address; see lifetime_for() in address.c.
+ */
+#define FOLLOW_STOP_MS 2800
+#define FOLLOW_RENEW_MS 250
+#define FOLLOW_TOLERANCE_MS 500
+#define FOLLOW_TTL_MS 3000
 /* SIGKILL precedes the end of the stop time by a quarter of that, but no more than this. */
 #define KILL_MARGIN_MS 100
 /* The time for feeding the watchdog, and for stopping it. */
@@ -54,6 +65,8 @@
 enum turn_end {
 	TURN_COMPLETED,
 	TURN_UNHEALTHY,
+	/* With --follow, the check has failed before the job was started. */
+	TURN_DECLINED,
 	/* A message has been printed for these two. */
 	TURN_SETUP_FAILED,
 	TURN_RELEASE_FAILED,
@@ -62,10 +75,12 @@ enum turn_end {
 /**
  * struct holder - a request for locks, and all that depends on them
  * @cmd: the command line
+ * @follows: --follow was given
  * @specs: the locks, one for each argument
  * @times: the times that apply to all of them
  * @times.tolerance_ms: how long an outage may last
  * @times.stop_ms: the time from a loss until the next holder may start
+ * @renew_ms: the interval of @renewal
  * @margin_ms: how long before the end of that time the job must have ended
  * @lock: the current request
  * @fds: its sockets, once it has been granted
@@ -76,16 +91,19 @@ enum turn_end {
  * @addresses: the floating addresses
  * @n_addresses: their number
  * @served_at: when all of them were last renewed on a working link
+ * @announce_at: when they are announced next
  * @watchdog: the watchdog
  * @renewal: renews the addresses and the watchdog
  */
 struct holder {
 	struct cmd *cmd;
+	bool follows;
 	struct gsock_lock_spec specs[GSOCK_LOCK_MAX];
 	struct {
 		int tolerance_ms;
 		int stop_ms;
 	} times;
+	int renew_ms;
 	int margin_ms;
 	struct gsock_lock *lock;
 	int fds[GSOCK_LOCK_MAX];
@@ -96,6 +114,7 @@ struct holder {
 	struct address *addresses;
 	unsigned int n_addresses;
 	uint64_t served_at;
+	uint64_t announce_at;
 	struct watchdog watchdog;
 	struct kit_timer renewal;
 };
@@ -152,27 +171,52 @@ static int read_specs(const struct cmd *cmd, struct gsock_lock_spec *specs)
 	return 0;
 }
 
+static int read_follow(struct holder *holder)
+{
+	const struct cmd *cmd = holder->cmd;
+
+	holder->follows = cmd_opt(cmd, "follow");
+	if (!holder->follows)
+		return 0;
+
+	if (!cmd_opt(cmd, "check"))
+		return cmd_error(cmd, EXIT_USAGE, "--follow needs --check");
+	if (cmd_opt(cmd, "nonblock") || cmd_opt(cmd, "wait"))
+		return cmd_error(
+			cmd, EXIT_USAGE,
+			"--follow waits without a limit: omit -n and -w");
+	return 0;
+}
+
 static int read_times(struct holder *holder)
 {
 	const struct cmd *cmd = holder->cmd;
 	bool kernel_ends = cmd_opt(cmd, "address") || cmd_opt(cmd, "watchdog");
 	bool has_resource = kernel_ends || cmd_opt(cmd, "on-release");
-	int stop_ms = has_resource ? RESOURCE_STOP_MS : GSOCK_LOCK_STOP_MS;
-	int tolerance_ms = cmd_time(cmd, "tolerance", GSOCK_LOCK_TOLERANCE_MS);
-	int i;
+	int tolerance_ms = holder->follows ? FOLLOW_TOLERANCE_MS :
+					     GSOCK_LOCK_TOLERANCE_MS;
+	int resource_stop_ms = RESOURCE_STOP_MS;
+	int stop_ms, i;
 
+	if (holder->follows && !cmd_opt(cmd, "watchdog"))
+		resource_stop_ms = FOLLOW_STOP_MS;
+
+	tolerance_ms = cmd_time(cmd, "tolerance", tolerance_ms);
+	stop_ms = has_resource ? resource_stop_ms : GSOCK_LOCK_STOP_MS;
 	stop_ms = cmd_time(cmd, "stop-time", stop_ms);
 	if (!tolerance_ms || !stop_ms)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--tolerance and --stop-time must not be 0");
-	if (kernel_ends && stop_ms < RESOURCE_STOP_MS)
+	if (kernel_ends && stop_ms < resource_stop_ms)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "--address and --watchdog need a stop time of "
-				 "at least %d s",
-				 RESOURCE_STOP_MS / 1000);
+				 "at least %g s",
+				 resource_stop_ms / 1e3);
 
 	holder->times.tolerance_ms = tolerance_ms;
 	holder->times.stop_ms = stop_ms;
+	holder->renew_ms = stop_ms < RESOURCE_STOP_MS ? FOLLOW_RENEW_MS :
+							RENEW_MS;
 	holder->margin_ms = stop_ms / 4;
 	if (holder->margin_ms > KILL_MARGIN_MS)
 		holder->margin_ms = KILL_MARGIN_MS;
@@ -256,11 +300,15 @@ static int read_options(struct holder *holder)
 	status = read_specs(holder->cmd, holder->specs);
 	if (status)
 		return status;
+	status = read_follow(holder);
+	if (status)
+		return status;
 	status = read_times(holder);
 	if (status)
 		return status;
 
-	health_init(&holder->health, holder->cmd);
+	health_init(&holder->health, holder->cmd,
+		    holder->follows ? FOLLOW_TTL_MS : HEALTH_TTL_MS);
 	job_init(&holder->job, holder->cmd, holder->times.stop_ms);
 
 	status = read_addresses(holder);
@@ -297,15 +345,21 @@ static int renew_address(const struct holder *holder, struct address *addr)
 static int renew(struct holder *holder, const struct address **failed)
 {
 	int reset_ms = holder->watchdog.timeout_s * 1000 + WATCHDOG_MARGIN_MS;
+	uint64_t now = kit_now(holder->cmd->loop);
+	bool announces = now >= holder->announce_at;
 	int err, result = 0;
 	unsigned int i;
+
+	/* Half an interval keeps jitter from postponing the announcement by a whole one. */
+	if (announces)
+		holder->announce_at = now + RENEW_MS - holder->renew_ms / 2;
 
 	if (time_left(holder) >= reset_ms)
 		watchdog_feed(&holder->watchdog);
 
 	for (i = 0; i < holder->n_addresses; i++) {
 		err = renew_address(holder, &holder->addresses[i]);
-		if (!err)
+		if (!err && announces)
 			address_announce(&holder->addresses[i]);
 		if (err) {
 			*failed = &holder->addresses[i];
@@ -333,7 +387,7 @@ static void renewal_due(struct kit_timer *timer)
 	uint64_t outage_ms;
 	int err;
 
-	kit_timer_start(loop, timer, RENEW_MS);
+	kit_timer_start(loop, timer, holder->renew_ms);
 	err = renew(holder, &failed);
 	if (!err || err == -ETIME || job_reason(&holder->job))
 		return;
@@ -383,6 +437,7 @@ static int take_over(struct holder *holder)
 	if (!watchdog_arm(&holder->watchdog, holder->cmd))
 		return TURN_SETUP_FAILED;
 
+	holder->announce_at = 0;
 	err = renew(holder, &failed);
 	if (err) {
 		report_address(holder->cmd, failed, err);
@@ -391,8 +446,62 @@ static int take_over(struct holder *holder)
 	}
 
 	holder->renewal.fn = renewal_due;
-	kit_timer_start(holder->cmd->loop, &holder->renewal, RENEW_MS);
+	kit_timer_start(holder->cmd->loop, &holder->renewal, holder->renew_ms);
 	return 0;
+}
+
+/* ---- the check of a stand-by, with --follow ---- */
+
+/* Return the result of a run that has ended, or else step the loop once. */
+static enum health_result step_check(struct holder *holder)
+{
+	enum health_result result;
+	int timeout_ms;
+
+	result = health_step(&holder->health, &holder->job, &timeout_ms);
+	if (result == HEALTH_NO_RESULT)
+		job_step_helper(&holder->job, timeout_ms);
+	return result;
+}
+
+static bool next_check_passes(struct holder *holder)
+{
+	enum health_result result;
+
+	do {
+		result = step_check(holder);
+	} while (result == HEALTH_NO_RESULT);
+	return result == HEALTH_PASSED;
+}
+
+/* Stay out of the queue until the check passes. */
+static void await_health(struct holder *holder)
+{
+	/* The service may start only after this process has reported to systemd. */
+	notify_status("stand-by", "not queued until the check passes");
+	job_catch_helper(&holder->job);
+	if (next_check_passes(holder))
+		return;
+
+	cmd_error(holder->cmd, 0,
+		  "the check fails; not queueing until it passes");
+	while (!next_check_passes(holder))
+		;
+	cmd_error(holder->cmd, 0, "the check passes; queueing");
+}
+
+/* Check again after the grant, since the holder's fault may have hit this host too. */
+static bool confirm_health(struct holder *holder)
+{
+	bool passes;
+
+	health_restart(&holder->health, &holder->job);
+	passes = next_check_passes(holder);
+
+	/* The supervisor must not inherit a further run. */
+	if (passes)
+		health_restart(&holder->health, &holder->job);
+	return passes;
 }
 
 /* ---- one turn as the holder ---- */
@@ -473,9 +582,11 @@ static const char *unusual_wait(struct cmd *cmd, struct gsock_lock *lock)
 	return strstr(text, "break --force") ? text : NULL;
 }
 
-/* Wait for the outcome of the request, and return it. Report each unusual wait once. */
-static int await_grant(struct cmd *cmd, struct gsock_lock *lock)
+/* Wait for the grant, and report each unusual wait once. Return 0, TURN_DECLINED or -errno. */
+static int await_grant(struct holder *holder)
 {
+	struct gsock_lock *lock = holder->lock;
+	struct cmd *cmd = holder->cmd;
 	uint64_t next_check = kit_now(cmd->loop) + WAIT_CHECK_MS;
 	bool reported = false;
 	const char *wait;
@@ -490,9 +601,16 @@ static int await_grant(struct cmd *cmd, struct gsock_lock *lock)
 				cmd_error(cmd, 0, "%s", wait);
 			reported = wait;
 		}
-		cmd_step(cmd, WAIT_CHECK_MS);
+
+		if (!holder->follows)
+			cmd_step(cmd, WAIT_CHECK_MS);
+		else if (step_check(holder) == HEALTH_FAILED)
+			return TURN_DECLINED;
 	}
 
+	if (holder->follows && !gsock_lock_state(lock) &&
+	    !confirm_health(holder))
+		return TURN_DECLINED;
 	return gsock_lock_state(lock);
 }
 
@@ -540,6 +658,9 @@ static void run_job(struct holder *holder)
 			job_stop(job, JOB_LOST, job_deadline(&holder->locks));
 		notify_status(job_reason(job) ? "stopping" : "primary", NULL);
 	} while (job_step(job, check_health(holder)));
+
+	/* A run from this turn says nothing about the next. */
+	health_restart(&holder->health, job);
 }
 
 /* Use the locks that have been granted. Return an enum turn_end, or -errno. */
@@ -586,12 +707,15 @@ static int take_turn(struct holder *holder, int timeout_ms)
 	struct cmd *cmd = holder->cmd;
 	int result;
 
+	if (holder->follows)
+		await_health(holder);
+
 	result = gsock_lock_request(cmd->loop, holder->specs, cmd->argc,
 				    timeout_ms, NULL, NULL, &holder->lock);
 	if (result)
 		return result;
 
-	result = await_grant(cmd, holder->lock);
+	result = await_grant(holder);
 	if (!result)
 		result = hold(holder);
 
@@ -616,6 +740,7 @@ int lock_run(struct cmd *cmd)
 {
 	int timeout = cmd_opt(cmd, "nonblock") ? 0 : cmd_time(cmd, "wait", -1);
 	int conflict = cmd_num(cmd, "conflict-exit-code", 0, 255, 1);
+	bool stands_by = cmd_opt(cmd, "stand-by") || cmd_opt(cmd, "follow");
 	static struct holder holder;
 	int result;
 
@@ -636,13 +761,15 @@ int lock_run(struct cmd *cmd)
 
 	for (;;) {
 		result = take_turn(&holder, timeout);
+		if (result == TURN_DECLINED)
+			continue;
 		if (result == -ENOLCK)
 			cmd_failed(cmd);
 		else if (result != TURN_UNHEALTHY)
 			break;
 
 		/* The locks were lost or given up. With --stand-by, queue for them again. */
-		if (!cmd_opt(cmd, "stand-by") || holder.job.stopping)
+		if (!stands_by || holder.job.stopping)
 			return EX_TEMPFAIL;
 		job_reset(&holder.job);
 		if (result == TURN_UNHEALTHY)
@@ -682,6 +809,8 @@ const struct opt lock_run_opts[] = {
 	{ "stop-time", 0, "TIME", "time to stop after losing the lock" },
 	JOB_GRACE_OPT,
 	{ "check", 0, "SCRIPT", "give the lock up unless this succeeds" },
+	{ "follow", 0, NULL,
+	  "stand by, but queue only while the check passes" },
 	{ "ttl", 0, "TIME", "how long a successful check lasts (10s)" },
 	{ "on-release", 0, "SCRIPT", "run this however the command ends" },
 	{ "address", 0, "ADDRESS", "have this IP address while holding" },

@@ -85,7 +85,7 @@ static int service_add(struct cmd *cmd)
 	struct job job;
 	int err;
 
-	health_init(&health, cmd);
+	health_init(&health, cmd, HEALTH_TTL_MS);
 	job_init(&job, cmd, 0);
 	err = gsock_service_add(cmd->loop, cmd->argv[0], join_attrs(cmd),
 				health.ttl_ms, NULL, NULL, &service);
