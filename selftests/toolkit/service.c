@@ -27,7 +27,7 @@ static struct world {
 	unsigned int listed;
 	int lists;
 	int empty_lists;
-} * w;
+} *w;
 
 static bool failed(struct gsock_service *service)
 {
@@ -163,7 +163,8 @@ SIM_SCENARIO(service, short_outages)
 
 	begin_with_one_instance();
 	for (i = 0; i < 10; i++) {
-		struct sim_link link = { .down_ms = TTL_MS / 2 + sim_random(TTL_MS),
+		struct sim_link link = { .down_ms = TTL_MS / 2 +
+						    sim_random(TTL_MS),
 					 .up_ms = 3 * TTL_MS };
 
 		sim_set_link(sim_node(1), link);
@@ -179,6 +180,34 @@ SIM_SCENARIO(service, last_instance_hangs)
 	begin_with_one_instance();
 	sim_pause(w->instance->proc);
 	SIM_AWAIT(w->empty_lists, 3 * TTL_MS);
+}
+
+/* As after a restart of all nodes, the search has a view before any instance is back. */
+SIM_SCENARIO(service, instances_rejoin_last)
+{
+	int round, i;
+
+	begin(0);
+	for (round = 0; round < 10; round++) {
+		SIM_AWAIT(w->listed == 0x15, 2000);
+
+		sim->rejoining = true;
+		sim_kill_all("instance");
+		sim_run(100 + sim_random(500));
+		for (i = 0; i < INSTANCES; i++)
+			sim_start(w->instance[i].proc);
+		sim_run(LATE_MS);
+		sim->rejoining = false;
+		sim_run(1000);
+	}
+	SIM_CHECK(!w->empty_lists);
+
+	/* If none returns, the list does become empty. */
+	sim->rejoining = true;
+	sim_kill_all("instance");
+	sim_run(500);
+	sim->rejoining = false;
+	SIM_AWAIT(w->empty_lists, 1000);
 }
 
 SIM_RANDOM(service, chaos)

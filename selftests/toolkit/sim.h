@@ -83,6 +83,7 @@ struct sim_proc;
  * @rcvbuf: unread bytes at which a member blocks senders; 4 MiB
  * @loss: the percentage of best-effort messages that each receiver misses; 0
  * @standalone: kit_cluster() reports a standalone node
+ * @rejoining: kit_check_directory() reports that members are still rejoining
  * @on_send: runs in the sender at the start of each kit_send()
  * @blocks: tells whether flow control holds back the messages of @p to @dest
  * @may_wipe: tells whether SIM_WIPE may erase the disk of @node now, and if so, will
@@ -100,6 +101,7 @@ struct sim {
 	size_t rcvbuf;
 	uint32_t loss;
 	bool standalone;
+	bool rejoining;
 	void (*on_send)(struct sim_proc *p, const struct kit_dest *dest,
 			const void *data, size_t len);
 	bool (*blocks)(struct sim_proc *p, const struct kit_dest *dest);

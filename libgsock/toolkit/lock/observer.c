@@ -34,8 +34,13 @@ static void probe_closed(void *arg, int err)
 
 	/* After a formation, the members may still be rejoining. */
 	err = kit_check_directory(o->loop);
-	observer_start(o, true);
-	o->absent = !err;
+	if (!err && o->premature)
+		err = -EINPROGRESS;
+
+	if (!err)
+		observer_start(o, true);
+	else
+		observer_retry(o);
 	o->report(o->arg, err);
 }
 
@@ -59,6 +64,9 @@ static void probe_timer(struct kit_timer *timer)
 		return;
 	}
 
+	/* A refusal proves nothing if the members were still rejoining at that time. */
+	o->premature = !o->absent && kit_check_directory(o->loop);
+
 	/* Unlike a join, a client's connection does not create the group. */
 	kit_timer_start(o->loop, timer, OBSERVER_OVERDUE_MS);
 	err = kit_open(o->loop, &config, &ops, o, &o->probe);
@@ -71,6 +79,13 @@ void observer_start(struct observer *o, bool absent)
 	o->absent = absent;
 	o->timer.fn = probe_timer;
 	kit_timer_start(o->loop, &o->timer, absent ? PROBE_INTERVAL_MS : 0);
+}
+
+void observer_retry(struct observer *o)
+{
+	observer_stop(o);
+	observer_start(o, true);
+	o->absent = false;
 }
 
 void observer_stop(struct observer *o)

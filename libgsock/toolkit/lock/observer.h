@@ -22,6 +22,7 @@
  * @probe: a client that finds out whether the group exists, or NULL
  * @timer: opens @probe, or notices that it is overdue
  * @absent: the user knows that the group does not exist
+ * @premature: the node did not know all groups when @probe was opened
  */
 struct observer {
 	struct gsock_loop *loop;
@@ -32,10 +33,13 @@ struct observer {
 	struct kit_sock *probe;
 	struct kit_timer timer;
 	bool absent;
+	bool premature;
 };
 
 /* Wait for the group to exist. @absent: the user has just left it, and knows that. */
 void observer_start(struct observer *o, bool absent);
+/* Like observer_start(), for a user that cannot tell yet: probe after a pause, and report. */
+void observer_retry(struct observer *o);
 /* Stop waiting. No callback follows. */
 void observer_stop(struct observer *o);
 

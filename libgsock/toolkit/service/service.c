@@ -301,7 +301,12 @@ static bool view_is_complete(struct gsock_service *s)
 	if (!err && !(s->sock && s->state && kit_pending(s->sock)))
 		return true;
 
-	kit_timer_start(s->loop, &s->publish, err ? DIRECTORY_POLL_MS : 0);
+	/* A search that has left the group gets no view of those that rejoin. */
+	if (s->sock)
+		kit_timer_start(s->loop, &s->publish,
+				err ? DIRECTORY_POLL_MS : 0);
+	else
+		observer_retry(&s->observer);
 	report_unknown(s, NULL);
 	return false;
 }
@@ -602,6 +607,22 @@ static void search_event(void *arg, const struct group_event *ev)
 		s->cut_off = false;
 }
 
+/* Leave the group. If its lack of instances is @in_doubt, a later probe decides. */
+static void search_leave(struct gsock_service *s, bool in_doubt)
+{
+	kit_close(s->sock);
+	s->sock = NULL;
+
+	if (in_doubt) {
+		observer_retry(&s->observer);
+		search_absent(s, -EINPROGRESS);
+		return;
+	}
+
+	observer_start(&s->observer, true);
+	search_absent(s, 0);
+}
+
 static void search_view(void *arg, const struct group_event *ev,
 			const struct group_member *members)
 {
@@ -632,10 +653,11 @@ static void search_view(void *arg, const struct group_event *ev,
 	 * and so keep the instances of other users out (L8).
 	 */
 	if (TAILQ_EMPTY(&s->peers)) {
-		kit_close(s->sock);
-		s->sock = NULL;
-		observer_start(&s->observer, true);
-		search_absent(s, 0);
+		/* After an outage, the search may have rejoined before the instances (SV2). */
+		bool in_doubt = s->state &&
+				(!first_view || kit_pending(s->sock));
+
+		search_leave(s, in_doubt || kit_check_directory(s->loop));
 	}
 }
 

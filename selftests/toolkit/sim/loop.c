@@ -75,7 +75,7 @@ bool kit_lacks_quorum(struct gsock_loop *loop)
 
 int kit_check_directory(struct gsock_loop *loop)
 {
-	return kit_lacks_quorum(loop) ? -EINPROGRESS : 0;
+	return kit_lacks_quorum(loop) || sim->rejoining ? -EINPROGRESS : 0;
 }
 
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
