@@ -186,6 +186,44 @@ registers() {
 }
 check 'the unit of a register server works' registers
 
+# ---- gsock status ----
+
+# host_is N STATUS PATTERN [OPTION...]
+host_is() {
+	local attempt=(gives "$2" "$3" on "$1" gsock status "${@:4}")
+	poll=2 wait_for 30 "${attempt[@]}" || "${attempt[@]}"
+}
+replicas() { for i in "${@:2}"; do on "$i" systemctl "$1" gsock-store@conf || return; done; }
+with_store() {
+	for i in 1 2 3; do on $i systemctl enable --now gsock-store@conf; done
+	on 1 gsock store create conf db1,db2,db3 && host_is 1 0 '^healthy.*store conf: healthy: 3 of 3' &&
+		gives 0 'lock job: healthy: held on db1' on 1 gsock lock job -- gsock status
+}
+check 'gsock status finds the stores and the locks' with_store
+check 'it does not vouch for what its user may not read' \
+	gives 3 '^unknown.*run as root' on 1 /usr/bin/setpriv --reuid 65534 gsock status
+replicas stop 3
+check 'it reports an absent replica' host_is 1 1 'store conf: degraded.*db3 is absent'
+replicas stop 2
+check 'and a store without a majority' host_is 1 2 '^down.*cluster: healthy.*store conf: down'
+check 'while gsockctl says that it covers only the nodes' gives 0 'only the nodes' on 1 gsockctl status
+replicas stop 1
+check 'it knows a store of which no replica runs' host_is 1 2 'conf: down.*gsock-store@conf.service is inactive'
+check 'and prints JSON' eval 'on 1 gsock status -j | json_check status | grep down'
+for i in 1 2 3; do on $i systemctl disable --now gsock-store@conf; done
+
+# with_systemctl SCRIPT COMMAND...: SCRIPT takes the place of systemctl.
+with_systemctl() {
+	mkdir -p "$dir/fake" && printf '#!/bin/sh\n%s\n' "$1" >"$dir/fake/systemctl" &&
+		chmod +x "$dir/fake/systemctl" && PATH=$dir/fake:$PATH "${@:2}"
+}
+stand_by='echo StatusText=stand-by; echo Id=gsock-failover@web.service; echo ActiveState=active'
+check 'a failover unit without a primary is down' with_systemctl "$stand_by" host_is 1 2 'failover web: down'
+check 'and healthy with one' with_systemctl "$stand_by" \
+	gives 0 'failover web: healthy: stand-by' on 1 gsock lock failover.web -- gsock status
+check 'a systemd that hangs makes the status unknown' \
+	with_systemctl 'exec sleep 1000' host_is 1 3 'systemctl has not replied'
+
 # ---- hosts that cannot store epochs ----
 
 read_only() {

@@ -55,6 +55,14 @@ recipe() {
 }
 check 'one is the primary of nginx, and two are stand-bys' recipe || finish
 
+host_status() {
+	eventually on 2 'gsock status -t 60 >status' && on 2 'grep "failover nginx: healthy: stand-by" status' &&
+		on 3 systemctl stop gsock-store@conf &&
+		on 3 'gsock status -t 60 | grep "gsock-store@conf.service is inactive"' &&
+		on 3 systemctl start gsock-store@conf && eventually serving
+}
+check 'gsock status reports the units, also one that is stopped' host_status
+
 client() {
 	$machines put 4 selftests/packaging/failover_client.py /root &&
 		on 4 'systemd-run python3 /root/failover_client.py poll' &&

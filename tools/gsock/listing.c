@@ -211,17 +211,58 @@ static int list(struct cmd *cmd, const struct kind *kind)
 	return EXIT_OK;
 }
 
+static const struct kind locks = { "lock:", "locks", describe_lock,
+				   print_lock };
+
+/* Such a holder is in no group, and the first waiter would be listed in its place. */
+static int check_absent_holders(struct cmd *cmd)
+{
+	if (kit_lacks_quorum(cmd->loop) || !kit_has_absent_holders(cmd->loop))
+		return 0;
+
+	return kit_fail(cmd->loop, -EBUSY,
+			"a host that is out of touch may hold locks; "
+			"try again later, or see 'gsock lock show'");
+}
+
 int lock_list(struct cmd *cmd)
 {
-	static const struct kind locks = { "lock:", "locks", describe_lock,
-					   print_lock };
-
-	/* Such a holder is in no group, and the first waiter would be listed in its place. */
-	if (!kit_lacks_quorum(cmd->loop) && kit_has_absent_holders(cmd->loop))
-		return cmd_error(cmd, EXIT_REFUSED,
-				 "a host that is out of touch may hold locks; "
-				 "try again later, or see 'gsock lock show'");
+	if (check_absent_holders(cmd))
+		return cmd_failed(cmd);
 	return list(cmd, &locks);
+}
+
+int lock_collect(struct cmd *cmd, struct json_object *rows)
+{
+	int ret = check_absent_holders(cmd);
+
+	if (ret)
+		return ret;
+
+	ret = collect(cmd, &locks, rows);
+	json_object_array_sort(rows, by_name);
+	return ret;
+}
+
+/* The name of the group has a colon for each slash in that of the store. */
+static bool describe_store(const struct gsock_rec *members,
+			   struct json_object *row)
+{
+	char *name = strdupa(row_text(row, "name"));
+	char *colon;
+
+	while ((colon = strchr(name, ':')))
+		*colon = '/';
+	json_add_text(row, "name", name);
+	return members != NULL;
+}
+
+int store_collect(struct cmd *cmd, struct json_object *rows)
+{
+	static const struct kind stores = { "store:", "stores",
+					    describe_store };
+
+	return collect(cmd, &stores, rows);
 }
 
 int service_list(struct cmd *cmd)

@@ -9,4 +9,12 @@
 int lock_list(struct cmd *cmd);
 int service_list(struct cmd *cmd);
 
+/*
+ * Append an object for each lock to the array @rows, as "lock list -j" prints them. Return
+ * 0, 1 if the caller may not read all groups, or -errno with gsock_loop_error().
+ */
+int lock_collect(struct cmd *cmd, struct json_object *rows);
+/* The same for each store of which a replica runs; an object has only the name. */
+int store_collect(struct cmd *cmd, struct json_object *rows);
+
 #endif /* GSOCK_LISTING_H */

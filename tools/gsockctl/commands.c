@@ -42,6 +42,7 @@ static const struct verb status_verbs[] = {
 	  .what =
 	  "Report the health of this node: each problem with its remedy, then\n"
 	  "the node, its view and its groups. This is the default command.\n"
+	  "For stores, locks and failover units, see 'gsock status'.\n"
 	  "Exit status: 0 healthy, 1 degraded, 2 no quorum, 3 unknown",
 	  .example = "gsockctl status" },
 	{}
@@ -674,7 +675,7 @@ static const struct verb restore_verbs[] = {
 
 /* An ambiguous abbreviation selects the first matching noun. */
 static const struct noun nouns[] = {
-	{ "status", NULL, "health report", status_verbs },
+	{ "status", NULL, "health of the nodes", status_verbs },
 	{ "why", NULL, "the last fault of a node", why_verbs },
 	{ "node", NULL, "the node of this network namespace", node_verbs },
 	{ "bearer", NULL, "the addresses of this node", bearer_verbs },

@@ -5,6 +5,7 @@
 #
 #	systemctl start|stop|reload|is-active|enable --now|disable --now UNIT
 #	systemctl boot|halt
+#	systemctl show ...	what gsock status asks for, of all instances of templates
 set -u
 [[ -e /gsock-test-guest || -e /gsock-test-sandbox ]] || exit 4
 state=/run/gsock/units enabled=/etc/enabled
@@ -97,6 +98,17 @@ stop() {
 	rm -f "$state/$1"
 }
 
+show() {
+	local file unit active file_state
+	for file in "$enabled"/*@* "$state"/*@*; do
+		unit=${file##*/} active=inactive file_state=disabled
+		[[ -e $file && ($file = "$enabled"/* || ! -e $enabled/$unit) ]] || continue
+		[[ ! -s $state/$unit || ! -d /proc/$(<"$state/$unit") ]] || active=active
+		[ ! -e "$enabled/$unit" ] || file_state=enabled
+		printf '%s\n' "Id=$unit.service" "ActiveState=$active" "UnitFileState=$file_state" ''
+	done
+}
+
 [ -d $state ] || mkdir -p $state $enabled
 case "$*" in
 start\ * | stop\ *) "$1" "$2" ;;
@@ -105,6 +117,7 @@ reload\ *) is_active "$2" && run "$2" ExecReload ;;
 is-active\ *) is_active "$2" ;;
 enable\ --now\ *) : >"$enabled/$3" && start "$3" ;;
 disable\ --now\ *) rm "$enabled/$3" && stop "$3" ;;
+show\ *) show ;;
 boot) for unit in "$enabled"/*; do [ ! -e "$unit" ] || start "${unit##*/}"; done ;;
 halt) for unit in "$state"/*@* gsock; do stop "${unit##*/}"; done ;;
 *) exit 2 ;;

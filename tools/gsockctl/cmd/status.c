@@ -139,6 +139,8 @@ static void print_report(const struct report *r)
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)));
 	print_view(node);
 	print_groups(r->now);
+	puts("This covers only the nodes. For what runs on them, see 'gsock "
+	     "status'.");
 }
 
 static struct json_object *report_json(const struct report *r)
