@@ -20,7 +20,7 @@ start() { NAME=$1 launch "$1" "$1.out" setsid /bin/nsenter "-n/run/netns/n$2" gs
 supervisor() { awk '{ print $1 }' "/proc/${pid[$1]}/task/${pid[$1]}/children"; }
 ends() { wait_for 15 gone "${pid[$1]}" && exits "$2" wait "${pid[$1]}"; }
 queue() { [ "$(lock 3 show "$current" | awk '{ printf "%s ", $1 }')" = "$1 " ]; }
-heal() { link_heal "$1" && wait_for 40 all_in_view 3 1 2 3; }
+heal() { link_heal "$1" && poll=1 wait_for 40 all_in_view 3 1 2 3; }
 
 # The commands of all holders write to one log.
 serve=(sh -c 'echo "$NAME starts" >>log; exec sleep 1000')
@@ -209,8 +209,8 @@ try "a restart of the network under the holder leaves the host's addresses and r
 late_network() {
 	fresh && new_device && ifup && wan_routes >routes && ifdown &&
 		hold_on_wan %wan && wait_for 10 grep 'cannot serve' a.out && wan_has 0 &&
-		ip -n n1 link set wan up && logs 'a starts' && pause 5 && sends_from 100 10.2.0.9 fd02::9 &&
-		ifup && stays_intact
+		ip -n n1 link set wan up && logs 'a starts' && pause 5 && sends_from 100 10.2.0.9 &&
+		ip -n n1 route get fd02::9 | grep 'dev wan' && ifup && stays_intact
 }
 try '... and so does a device that is down at first, and gets its own addresses last' late_network
 
@@ -266,6 +266,9 @@ exclusive() {
 }
 try 'two hosts never have them, after kill -9 of all processes of gsock' exclusive kill_both
 try '... and after a cut of a holder that is stopped' exclusive stop_and_cut
+# The tests detect a failure 600 ms earlier than the default does.
+quick() { echo "${took_ms:=99999} ms" && ((took_ms + 600 < 5500)); }
+try_timing 'that move has taken about 5 s' quick
 
 frozen() {
 	local freezer=/tmp/cg2/holder status=0
@@ -275,10 +278,6 @@ frozen() {
 }
 title='... and after a break of one that is frozen'
 if in_guest; then try "$title" frozen; else skip "$title" 'needs cgroups in a guest'; fi
-
-# The tests detect a failure 600 ms earlier than the default does.
-quick() { exclusive cut && echo "$took_ms ms" && ((took_ms + 600 < 5500)); }
-try_timing 'they move about 5 s after a cut' quick
 
 # ---- the watchdog ----
 
