@@ -401,8 +401,9 @@ def etcd_client_tests():
     ])
 
 
-def corosync_guest(name, run, debian=False):
-    """A script of corosync/guest. With `debian`, the guest has Corosync and its clients."""
+def corosync_guest(name, run, debian=False, managers=False):
+    """A script of corosync/guest. With `debian`, the guest has Corosync and its clients,
+    and with `managers` also pcs and crmsh."""
     clients = [f'cs_{p.stem}' for p in sorted(Path('selftests/corosync/clients').glob('*.c'))]
     tools = [f'corosync-{t}' for t in ('cfgtool', 'cmapctl', 'cpgtool', 'quorumtool')]
     files = ['selftests/corosync/guest', *(f'build/corosync/guest/{f}' for f in clients + tools)]
@@ -414,6 +415,9 @@ def corosync_guest(name, run, debian=False):
         needs += ' build/corosync/debian/usr build/bin/gsock build/guest/gsock'
         programs += ' gsock'
         settings = {**COUNTED, 'VMICOUNT': '1', 'VMMEM': '3G', 'VMMODULES': 'softdog'}
+    if managers:
+        files.append('build/corosync/managers')
+        needs += ' build/corosync/managers/usr'
 
     test = guest(MAIN, f'corosync-{name}', f'bash /root/guest/{run}',
                  {**settings, 'VMFILES': ' '.join(files)}, needs=needs)
@@ -433,6 +437,7 @@ def corosync_tests():
 
     long_tests = [
         corosync_guest('further', f'oracle.sh gsock-corosync {further}'),
+        corosync_guest('managers', 'managers.sh', debian=True, managers=True),
         corosync_guest('chaos', 'chaos.sh'),
         corosync_guest('oracle-callbacks', f'oracle.sh corosync {short} {further}', debian=True),
         corosync_guest('oracle-operator', f'oracle.sh corosync {operator}', debian=True),

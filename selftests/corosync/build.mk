@@ -48,6 +48,8 @@ $(CS)/guest/stamp: $(B)/bin/gsock-corosync $(corosync_clients) $(corosync_tools)
 
 $(CS)/debian/usr: selftests/corosync/debian.sh | $(guest_deps)
 	@$< $(@D)
+$(CS)/managers/usr: selftests/corosync/managers.sh $(CS)/debian/usr
+	@$< $(@D) $(CS)/debian
 
 demo-pacemaker: | $(guest_deps) ## watch Pacemaker move a resource, on gsock-corosync
 	+@selftests/corosync/demo.sh
