@@ -438,13 +438,18 @@ static void minority(void)
 /* The second node has no daemon here; the scenario writes its heartbeats. */
 static void returning(void)
 {
-	const uint32_t announces_one = 2048 + 1;
+	const uint32_t announcement = 2048;
 	struct peer_status *other = &sim.heartbeats[1];
 	struct host *host = &sim.hosts[0];
 
 	start_minority(1);
-	*other = (struct peer_status){ .is_up = true,
-				       .expected = announces_one };
+	other->is_up = true;
+	other->expected = announcement + 2;
+	expect_in_kernel(host, 5, "after an announcement of unknown age");
+
+	other->expected = 5;
+	run_idle(SETTLE_MS);
+	other->expected = announcement + 1;
 	expect_in_kernel(host, 5,
 			 "after an announcement that has overlooked it");
 

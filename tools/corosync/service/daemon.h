@@ -129,7 +129,9 @@ struct voter {
  * @device_unreported: the other nodes do not have the latest state of the device
  * @device_report_queued: a message with its state is on its way
  * @update_kernel_at: when the kernel's node is next given its votes
- * @announce_until: until when @expected is announced to the nodes that have no ring
+ * @announce_until: until when @expected is announced to the nodes that have no ring, or 0
+ * @may_announce: for each node of the configuration, it was heard without an announcement
+ *	during this isolation, and has been up since
  */
 struct votes {
 	struct voter voters[VOTERS_MAX];
@@ -143,6 +145,7 @@ struct votes {
 	bool device_report_queued;
 	int64_t update_kernel_at;
 	int64_t announce_until;
+	bool may_announce[CONFIG_NODES_MAX];
 };
 
 /* The @client that asks to shut down, or NULL, with its flags and the end of the wait. */

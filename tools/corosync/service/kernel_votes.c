@@ -6,6 +6,7 @@
  * A daemon is isolated while the kernel has no quorum. It then cannot send messages, but
  * the kernel's heartbeats still tell which nodes are alive, and how many votes they expect.
  */
+#include <string.h>
 #include <sys/param.h>
 #include "service/service.h"
 
@@ -23,7 +24,7 @@
  * @isolated_votes: the votes of those without a quorum, and of this node
  * @quorate_expected: the most votes that one with a quorum expects
  * @isolated_expected: the most votes that another one expects, unless it announces
- * @announced: the highest number that one announces
+ * @announced: the highest number that one has begun to announce while it was heard
  */
 struct survey {
 	unsigned int n_peers;
@@ -63,6 +64,28 @@ static uint32_t expected_of_nodes(struct daemon *daemon)
 	return MIN(daemon->votes.expected, total);
 }
 
+/* A daemon that dies while it announces leaves the number in its kernel (R10). */
+static void track_announcers(struct daemon *daemon,
+			     const struct peer_status *peers)
+{
+	bool *may_announce = daemon->votes.may_announce;
+
+	for (unsigned int i = 0; i < daemon->config->n_nodes; i++) {
+		if (!peers[i].is_up)
+			may_announce[i] = false;
+		else if (peers[i].expected <= ANNOUNCEMENT_BASE)
+			may_announce[i] = true;
+	}
+}
+
+static void end_announcements(struct daemon *daemon)
+{
+	struct votes *votes = &daemon->votes;
+
+	votes->announce_until = 0;
+	memset(votes->may_announce, 0, sizeof(votes->may_announce));
+}
+
 static bool survey_peers(struct daemon *daemon, struct survey *survey)
 {
 	struct peer_status peers[CONFIG_NODES_MAX] = {};
@@ -70,6 +93,7 @@ static bool survey_peers(struct daemon *daemon, struct survey *survey)
 
 	if (!daemon->host->get_peers(daemon, peers))
 		return false;
+	track_announcers(daemon, peers);
 
 	*survey = (struct survey){ .isolated_votes = own_votes(daemon) };
 	for (unsigned int i = 0; i < config->n_nodes; i++) {
@@ -87,12 +111,12 @@ static bool survey_peers(struct daemon *daemon, struct survey *survey)
 		}
 
 		survey->isolated_votes += most_votes_of(daemon, node);
-		if (expected > ANNOUNCEMENT_BASE)
-			survey->announced = MAX(survey->announced,
-						expected - ANNOUNCEMENT_BASE);
-		else
+		if (expected <= ANNOUNCEMENT_BASE)
 			survey->isolated_expected =
 				MAX(survey->isolated_expected, expected);
+		else if (daemon->votes.may_announce[i])
+			survey->announced = MAX(survey->announced,
+						expected - ANNOUNCEMENT_BASE);
 	}
 	return true;
 }
@@ -175,6 +199,24 @@ static void adopt_announcement(struct daemon *daemon,
 	votes_set_expected(daemon, announced);
 }
 
+/* End this node's announcement if it @is_adopted by all, or too old. Return true if it goes on. */
+static bool continue_announcement(struct daemon *daemon, bool is_adopted)
+{
+	struct votes *votes = &daemon->votes;
+
+	if (!votes->announce_until)
+		return false;
+	if (!is_adopted && daemon->now < votes->announce_until)
+		return true;
+
+	if (!is_adopted)
+		log_warning("another node still expects more votes; run "
+			    "corosync-quorumtool -e %u there too",
+			    votes->expected);
+	votes->announce_until = 0;
+	return false;
+}
+
 /* Return the votes that the kernel of an isolated daemon is to expect. */
 static uint32_t expected_in_isolation(struct daemon *daemon)
 {
@@ -187,10 +229,7 @@ static uint32_t expected_in_isolation(struct daemon *daemon)
 	adopt_announcement(daemon, &survey);
 	expected = expected_of_nodes(daemon);
 
-	/* An announcement ends early when all nodes have adopted it. */
-	if (survey.isolated_expected <= expected)
-		daemon->votes.announce_until = 0;
-	if (daemon->now < daemon->votes.announce_until)
+	if (continue_announcement(daemon, survey.isolated_expected <= expected))
 		return ANNOUNCEMENT_BASE + expected;
 
 	if (!survey.quorate_expected)
@@ -218,7 +257,7 @@ void kernel_votes_run(struct daemon *daemon)
 		expected = expected_in_isolation(daemon);
 	} else {
 		expected = expected_of_nodes(daemon);
-		votes->announce_until = 0;
+		end_announcements(daemon);
 	}
 
 	daemon->host->set_votes(daemon, own_votes(daemon), expected);

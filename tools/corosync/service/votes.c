@@ -461,6 +461,9 @@ void votes_reloaded(struct daemon *daemon)
 	const struct config *config = daemon->config;
 	struct votes *votes = &daemon->votes;
 
+	/* The nodes may have other positions now. */
+	memset(votes->may_announce, 0, sizeof(votes->may_announce));
+
 	/* The votes come first, because more of them would raise the expectation again. */
 	if (own_voter(daemon)->votes != config->self->votes)
 		votes_send_node_votes(daemon, NULL, own_id(daemon),
