@@ -26,6 +26,7 @@ dns 1 "${all[@]:1}" alias=10.0.0.2 six=fd00::3
 dns 2 db{1=fd00::1,2=fd00::2,3=fd00::3} "${all[@]}"
 dns 3 "${all[@]}"
 check 'init refuses a name that does not resolve' gives 1 'db9 does not resolve' init db1 db2 db9
+check 'hosts with commas between them' gives 2 'put spaces between hosts' init db1,db2,db3
 check 'two names of one host' gives 1 'alias has the address of an earlier' init db1 db2 alias
 check 'two addresses of this host' gives 1 'two peers are this host' init 10.0.0.1 fd00::1
 check 'a list without this host' gives 1 'no peer has an address of this host' init db2 db3

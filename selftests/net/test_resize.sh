@@ -55,7 +55,7 @@ remove() {
 }
 
 standalone_runs() {
-	new_host 1 db1 && echo 'node set standalone on' >"$dir/1/etc/gsock.conf" &&
+	new_host 1 db1 && on 1 gsockctl cluster standalone &&
 		on 1 systemctl enable --now gsock && on 1 systemctl enable --now gsock-store@conf &&
 		on 1 gsock store create conf db1 && keep 1
 }

@@ -98,7 +98,7 @@ separate_peers() { in_node 1 gsockctl peer del 10.0.0.3 && in_node 1 gsockctl pe
 check 'a second node starts within one peer' second_node_starts
 check 'it is refused and reported' wait_for 20 \
 	gives 1 '10.0.0.3 is an alias of 10.0.0.2, .* is refused' in_node 1 gsockctl status
-check 'its own status has the cause' gives 1 'configured as its alias' in_node 3 gsockctl status
+check 'its own status has the cause' gives 2 'configured as its alias' in_node 3 gsockctl status
 check 'the first node stays' all_in_view 2 1 2
 check 'the second gets a peer of its own' separate_peers
 check 'it is then admitted' wait_for 20 all_in_view 3 1 2 3

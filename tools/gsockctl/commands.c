@@ -223,9 +223,9 @@ static const struct opt cluster_init_opts[] = {
 };
 
 static const struct verb cluster_verbs[] = {
-	{ .name = "init", .run = cluster_init, .min = 2, .max = INT_MAX,
+	{ .name = "init", .run = cluster_init, .min = 1, .max = INT_MAX,
 	  .opts = cluster_init_opts,
-	  .missing = "a second host",
+	  .missing = "a host",
 	  .syntax = "HOST... [-f]",
 	  .what =
 	  "Write /etc/gsock.conf and a key for a new cluster, and print how to\n"

@@ -192,9 +192,15 @@ static void print_steps(const struct conf *conf, const char *key_file)
 	char ip[INET6_ADDRSTRLEN];
 	int line = 0;
 
-	printf("Wrote " CONF_FILE " and the secret key %s.\n"
-	       "Copy both to the other hosts:\n",
-	       key_file);
+	printf("Wrote " CONF_FILE " and the secret key %s.\n", key_file);
+	if (!conf_count_others(conf)) {
+		puts("Start this cluster of one:\n"
+		     "  systemctl enable --now gsock\n"
+		     "On a host that is standalone, reload that service "
+		     "instead.");
+		return;
+	}
+	puts("Copy both to the other hosts:");
 
 	/* Each host is reached at the first address of its line. */
 	for_each_live_endpoint(p, &conf->peers) {
@@ -249,6 +255,13 @@ int cluster_init(struct cmd *cmd)
 		return usage_error(cmd,
 				   "%d hosts, but a cluster has at most %d",
 				   cmd->argc, VIEW_NODES_MAX);
+
+	/* If these are several hosts, each would become a cluster of its own. */
+	if (cmd->argc == 1 && strchr(cmd->argv[0], ','))
+		return usage_error(cmd,
+				   "commas separate the addresses of one host: "
+				   "put spaces between hosts, or give a single "
+				   "host one address");
 	if (cmd->json)
 		return usage_error(cmd, "prints text, not JSON");
 	ret = check_no_file(cmd);

@@ -45,7 +45,7 @@ bool group_is_used(const struct gsock_rec *group);
  * @rx_blocked: there are several peers, and nothing is received from any
  * @tx_blocked: several nodes are up, but none of them receives from this node
  * @joining: a quorum is reachable, but this node is in no view yet
- * @dup_id: another node has the id of this node
+ * @dup_id: another node has the id of this node, or its peer
  * @bad_version: this node does not speak the version of a peer or of its view
  * @split_brain: this node and a peer are in different views that have a quorum
  * @needs_confirmation: a group may be stalled; only a second snapshot can confirm it

@@ -329,6 +329,11 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 		return;
 	}
 
+	/* A node that refuses this one still replies to it, but sends no heartbeats. */
+	if (r->dup_id && gsock_rec_num(peer, GSOCK_A_PEER_LAST_SEEN_MS) <
+				 node_num(r, GSOCK_A_NODE_DETECT_MS))
+		return;
+
 	up = find_up(r, node);
 	if (up && !gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED))
 		report_up_elsewhere(r, peer, at, up);
@@ -970,6 +975,9 @@ void check_peers(struct report *r)
 		if (gsock_rec_num(rec, GSOCK_A_PEER_DUP_ID) == self)
 			r->dup_id = true;
 	}
+
+	if (node_num(r, GSOCK_A_NODE_REASON) == GSOCK_NODE_REASON_DUP_ID)
+		r->dup_id = true;
 
 	/* A suspended node still has the other nodes in its last view. */
 	if (!has_peer && (r->alone || !node_num(r, GSOCK_A_NODE_QUORATE)))
