@@ -153,7 +153,7 @@ link_cut 3
 wait_for 20 all_in_view 2 1 2
 link_heal 3
 check 'a flapping node is reported with its remaining hold-off' \
-	await_status 1 1 '^  node n3 is flapping: it will be readmitted in [0-9]+ s$'
+	await_status 1 1 '^  node n3 is not in the view, and is held off for [0-9]+ s,'
 check 'the flapping node itself refers to the others' \
 	await_status 3 2 'note: this node reaches a quorum, and waits'
 check 'the flapping node is readmitted after its hold-off' await_status 1 0 '^healthy: 3 of 3'

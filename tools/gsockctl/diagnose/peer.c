@@ -366,7 +366,9 @@ static void report_flapping(struct report *r, const struct gsock_rec *peer,
 			return;
 
 	add_msg(r->problems,
-		"node %s is flapping: it will be readmitted in %" PRIu64 " s",
+		"node %s is not in the view, and is held off for %" PRIu64
+		" s, because it has failed to join or to stay: if that recurs, "
+		"see gsockctl status on each other node",
 		name, (damping_ms + 999) / 1000);
 }
 
