@@ -141,7 +141,7 @@ static bool may_replace(const struct config *old, const struct config *new)
 		return true;
 
 	log_error("a reload cannot change the own nodeid, the cluster_name or "
-		  "whether to encrypt");
+		  "whether to encrypt; that takes a restart");
 	return false;
 }
 

@@ -105,6 +105,10 @@ echo 'bad line' >>$conf
 check 'a reload of a bad file fails' shows CS_ERR_INVALID_PARAM on 1 corosync-cfgtool -R
 check 'and names the line' wait_for 20 logged daemon2 "corosync.conf:$(wc -l <$conf): expected"
 
+KEYED=0 configure 3
+check 'a reload cannot turn encryption off' shows CS_ERR_INVALID_PARAM on 1 corosync-cfgtool -R
+check 'and says so' wait_for 20 logged daemon2 'whether to encrypt'
+
 totem=${totem%1}2
 configure 4
 check 'a reload adds a node' on 1 corosync-cfgtool -R
