@@ -196,6 +196,13 @@ static bool check_settings(struct node *node, const struct config *config)
 	if (err)
 		return fail(node, "read the node's settings", err);
 
+	if (!gsock_rec_num(rec, GSOCK_A_NODE_CONFIGURED)) {
+		log_error(NODE_FILE
+			  " has not been applied; start gsock.service");
+		gsock_rec_free(rec);
+		return false;
+	}
+
 	expected = gsock_rec_num(rec, GSOCK_A_NODE_EXPECTED_LOCAL);
 	votes = gsock_rec_num(rec, GSOCK_A_NODE_VOTES);
 	gsock_rec_free(rec);
