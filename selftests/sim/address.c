@@ -383,22 +383,24 @@ void address_look_up(struct sim_node *n)
 {
 	u32 path;
 
-	for (path = 0; n->host.engine && path < PATHS; path++) {
-		struct host_path *p = &net.path[n->index][path];
+	if (!n->host.engine)
+		return;
 
-		if (!test_bit(path, n->paths.map))
-			continue;
-		if (is_candidate(path)) {
-			sim_node_path(n, path, false);
-			continue;
-		}
+	/* Like the module, let no step see two paths with one address. */
+	for (path = n_interfaces(); path < PATHS; path++)
+		net.path[n->index][path].addr = NOBODY;
+	for (path = 0; path < n_interfaces(); path++) {
+		struct host_path *p = &net.path[n->index][path];
 
 		if (p->home != net.name[path] || p->addr == NOBODY ||
 		    is_named(n, p->addr))
 			p->addr = net.name[path];
 		p->home = net.name[path];
-		sim_node_path(n, path, true);
 	}
+
+	for (path = 0; path < PATHS; path++)
+		if (test_bit(path, n->paths.map))
+			sim_node_path(n, path, !is_candidate(path));
 }
 
 static bool is_paused(const struct sim_node *n)

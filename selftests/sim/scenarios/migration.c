@@ -171,8 +171,8 @@ static void move_by_replay(void)
 }
 
 /*
- * All nodes but one restart, and the first keeps only one of its two addresses. The last
- * packets from the other leave a queue slowly, so to the remaining node its old
+ * All nodes but one restart, and the first changes to its other network. The last
+ * packets in the old one leave a queue slowly, so to the remaining node its old
  * incarnation seems to be running.
  */
 static void move_ahead_of_queue(void)
@@ -185,8 +185,11 @@ static void move_ahead_of_queue(void)
 	S.n_networks = 2;
 	S.captures = true;
 	S.no_relay = true;
-	form_movable_cluster();
-	r = copy_from(0, 1, address_of(0));
+	S.detect_ns = GPE_DETECT_NS;
+	address_enable();
+	address_set(sim_path(0, 1), address_fresh());
+	form_cluster();
+	r = copy_from(0, sim_path(1, 0), address_of(0));
 
 	queued = S.now;
 	cut(bit(0), bit(1), true);
@@ -196,6 +199,7 @@ static void move_ahead_of_queue(void)
 	attack_replay(&r, queued, S.now, GAP_MS * SIM_MS);
 
 	address_set(0, address_fresh());
+	address_set(sim_path(0, 1), sim_path(0, 1));
 	start(restarted);
 	expect_view(restarted, 2 * FORM_MS, "the others should form a cluster");
 	if (!S.failed && counter_sum(bit(1), GPE_CNT_DROP_DUP_ID))
