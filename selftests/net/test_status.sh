@@ -481,7 +481,7 @@ check 'the other nodes report that it is not admitted' \
 	status_is 1 1 'node n3 at 10.0.0.3 is not admitted: '
 check 'that node reports no quorum, rather than a join in progress' \
 	status_is 3 2 '^no quorum: 3 of 30 votes present, 16 needed$'
-check 'that node is not reported as flapping' omits 3 '[fF]lap'
+check 'that node is not said to wait for a view' omits 3 'waits for a view'
 nodes_down
 
 # ---- a node changes its address ----
