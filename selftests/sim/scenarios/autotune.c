@@ -163,8 +163,8 @@ static void long_path_slowdown(void)
 	bottleneck()->queue = SLOW_RATE / 4;
 	saturate(100 * RTT_MS);
 
-	/* The link now has 3 % of RATE. */
-	if (saturate(25 * RTT_MS) < 2)
+	/* The link now has 3 % of RATE. With its queue, a round trip takes over a second. */
+	if (saturate(100 * RTT_MS) < 2)
 		fail("congestion", "retransmissions should fill the slow link");
 }
 
