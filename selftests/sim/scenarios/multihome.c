@@ -3,6 +3,7 @@
  * Scenarios of multihomed nodes, with one address in each of several networks.
  * The expected votes are not configured, so nodes derive them from their peers.
  */
+#include "detect/path.h"
 #include "sim.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
@@ -143,13 +144,19 @@ void second_node(void)
 /* Node 1 starts while node 0 is cut off, which looks like a reboot. Then node 0 returns. */
 void second_node_returns(void)
 {
+	u64 heard;
+
 	form_without_second();
 	split(bit(0), true);
 	start(bit(1));
 	expect_view(all() & ~bit(0), BOUND_MS, "node 1 should take the place");
 
+	/* Its old incarnation must not be heard either, although that had a proof. */
+	heard = S.node[2].host.engine->path[sim_path(0, 0)].heard_ns;
 	split(bit(0), false);
 	expect_refused(0);
+	if (S.node[2].host.engine->path[sim_path(0, 0)].heard_ns != heard)
+		fail("votes", "two nodes of one peer are heard");
 	expect_same_view(all() & ~bit(0), 1000, "node 1 should stay");
 	correct_alias();
 }
