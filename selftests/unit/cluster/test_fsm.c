@@ -158,7 +158,7 @@ static void gpe_cluster_config__standalone_becomes_cluster_of_one(void **state)
 	bearers(net, 0, 1);
 	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
 	u_event(net, 1, &peer);
-	assert_true(u_state_is(net, 1, GPE_ST_SUSPENDED));
+	assert_true(u_state_is(net, 1, GPE_ST_JOINING));
 	u_free(net);
 }
 

@@ -105,6 +105,7 @@ static void gpe_detect_update_peer__link_down(void **state)
 
 	(void)state;
 	ev.peer.path = 1;
+	ev.peer.config_id = 2;
 	ev.peer.mtu = 1472;
 	ev.peer.unreachable = true;
 	u_event(net, 0, &ev);

@@ -96,7 +96,7 @@ static void gpe_response_rx__needs_nonce_and_incarnation(void **state)
 	u_free(net);
 }
 
-static void gpe_response_rx__relayed_response_keeps_the_vote(void **state)
+static void gpe_response_rx__no_response_changes_the_votes(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_path *p = add_path(net, 5);
@@ -108,7 +108,7 @@ static void gpe_response_rx__relayed_response_keeps_the_vote(void **state)
 	assert_int_equal(gpe_expected_votes(node), 3);
 	u_wait(net, p->proof.nonce, 1000);
 	respond(net, 1, 5, node->ctx.inc, p->proof.nonce, 5);
-	assert_int_equal(gpe_expected_votes(node), 2);
+	assert_int_equal(gpe_expected_votes(node), 3);
 	u_free(net);
 }
 
@@ -351,7 +351,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_response_rx__needs_nonce_and_incarnation),
 		cmocka_unit_test(
-			gpe_response_rx__relayed_response_keeps_the_vote),
+			gpe_response_rx__no_response_changes_the_votes),
 		cmocka_unit_test(
 			gpe_response_rx__relayed_response_displaces_nobody),
 		cmocka_unit_test(gpe_response_rx__relayed_promises_stay_apart),

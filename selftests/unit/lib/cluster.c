@@ -453,6 +453,7 @@ void u_start(struct u_net *net, u32 i)
 			continue;
 		ev = (struct gpe_event){ .type = GPE_EV_PEER_ADD };
 		ev.peer.path = k;
+		ev.peer.config_id = 1 + k;
 		ev.peer.mtu = net->node[i].mtu;
 		u_event(net, i, &ev);
 	}
@@ -469,6 +470,7 @@ void u_add_second_network(struct u_net *net)
 			if (k == i || !net->node[i].host.engine)
 				continue;
 			ev.peer.path = U_NODES + k;
+			ev.peer.config_id = 1 + k;
 			ev.peer.mtu = net->node[i].mtu;
 			u_event(net, i, &ev);
 		}
