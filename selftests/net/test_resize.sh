@@ -73,12 +73,12 @@ remove_senior() {
 		s,&& systemctl reload,\\&\\& echo node set expected-votes 1 >>/etc/gsock.conf &,"
 }
 
-check 'programs run on a standalone machine' standalone_runs
+check 'programs run on a standalone machine' standalone_runs || finish
 start_client
-check 'it becomes a cluster of one' changes 'Growing from a standalone machine'
+check 'it becomes a cluster of one' changes 'Growing from a standalone machine' || finish
 new_host 2 db2
-check 'it grows to 2 nodes' changes 'Growing from one node'
-check 'programs run on the second node' second_replica_runs
+check 'it grows to 2 nodes' changes 'Growing from one node' || finish
+check 'programs run on the second node' second_replica_runs || finish
 for size in 3 4 5; do check "it grows to $size nodes" add $size; done
 for size in 5 4; do check "one of $size nodes is removed" remove $size; done
 check 'one of 3 nodes is replaced' replace_third

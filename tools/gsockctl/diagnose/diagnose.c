@@ -99,6 +99,24 @@ static bool has_problems(const struct report *r)
 	return json_object_array_length(r->problems) > 0;
 }
 
+/* Report the nodes of the view that have no vote, as during their removal. */
+static void report_nonvoting(struct report *r)
+{
+	const struct gsock_rec *entry = gsock_rec_nested(r->now->node);
+	char name[NODE_TEXT_MAX];
+
+	for (; entry; entry = gsock_rec_next(entry)) {
+		uint32_t id = gsock_rec_num(entry, GSOCK_A_NODE_ID);
+
+		if (gsock_rec_num(entry, GSOCK_A_NODE_VOTES))
+			continue;
+		add_msg(r->problems,
+			"node %s has no vote: finish its removal, or correct "
+			"votes or expected-votes",
+			view_node_text(r->now->node, id, name));
+	}
+}
+
 /* Explain absent nodes if no other check has found a problem that accounts for them. */
 static void check_missing_votes(struct report *r)
 {
@@ -107,6 +125,8 @@ static void check_missing_votes(struct report *r)
 
 	report_lost(r);
 	check_expected_votes(r, VOTES_BELOW_COUNTED);
+	if (!has_problems(r))
+		report_nonvoting(r);
 	if (!has_problems(r))
 		add_msg(r->problems,
 			"a node that was never seen is missing: check that it "
