@@ -80,7 +80,8 @@ static bool sync_close(int fd)
 }
 
 /* Replace the file @path by @text, durably. Return 0 or the exit status. */
-static int state_store(const struct cmd *cmd, const char *path, const char *text)
+static int state_store(const struct cmd *cmd, const char *path,
+		       const char *text)
 {
 	char new[PATH_MAX];
 	bool written;
