@@ -272,9 +272,9 @@ try_timing 'that move has taken about 5 s' quick
 
 frozen() {
 	local freezer=/tmp/cg2/holder status=0
-	cgroup_up $freezer && exclusive freeze_and_break || status=1
-	echo 0 >$freezer/cgroup.freeze && wait_for 10 queue 'holds waits' && lacks 1 &&
-		fresh && wait_for 5 rmdir $freezer && return $status
+	cgroup_up "$freezer" && exclusive freeze_and_break || status=1
+	echo 0 >"$freezer/cgroup.freeze" && wait_for 10 queue 'holds waits' && lacks 1 &&
+		fresh && wait_for 5 rmdir "$freezer" && return "$status"
 }
 title='... and after a break of one that is frozen'
 if in_guest; then try "$title" frozen; else skip "$title" 'needs cgroups in a guest'; fi

@@ -66,7 +66,7 @@ edited() {
 	cp "$file" "$dir/good" && sed -i "$1" "$file" || return
 	gives "$2" "$3" on 1 gsockctl status || status=1
 	cp "$dir/good" "$file"
-	return $status
+	return "$status"
 }
 while IFS='|' read -r line error; do
 	check "also '$line', which is wrong only in its file" \
@@ -133,7 +133,7 @@ on 1 systemctl boot
 moved() {
 	on 3 systemctl stop gsock && on 3 ip addr del 10.0.0.3/24 dev eth0 &&
 		on 3 ip addr add 10.0.0.13/24 dev eth0 || return
-	for i in 1 2 3; do dns $i "${all[@]::2}" db3=10.0.0.13; done
+	for i in 1 2 3; do dns "$i" "${all[@]::2}" db3=10.0.0.13; done
 	on 1 systemctl reload gsock && on 2 systemctl reload gsock &&
 		on 3 systemctl start gsock && wait_for 40 healthy 1 2 3 && keeps_names 1
 }
@@ -180,7 +180,7 @@ check 'it reports one more' gives 2 '257 nodes are .* at most 256' on 4 gsockctl
 on 4 gsockctl restore /dev/null 2>/dev/null
 
 registers() {
-	for i in 1 2 3; do on $i systemctl start gsock-register@routes; done
+	for i in 1 2 3; do on "$i" systemctl start gsock-register@routes; done
 	wait_for 20 on 1 gsock register init routes && on 1 gsock register put routes web up &&
 		on 1 systemctl stop gsock-register@routes &&
 		[ "$(on 2 gsock register get routes web)" = up ]
@@ -196,7 +196,7 @@ host_is() {
 }
 replicas() { for i in "${@:2}"; do on "$i" systemctl "$1" gsock-store@conf || return; done; }
 with_store() {
-	for i in 1 2 3; do on $i systemctl enable --now gsock-store@conf; done
+	for i in 1 2 3; do on "$i" systemctl enable --now gsock-store@conf; done
 	on 1 gsock store create conf db1,db2,db3 && host_is 1 0 '^healthy.*store conf: healthy: 3 of 3' &&
 		gives 0 'lock job: healthy: held on db1' on 1 gsock lock job -- gsock status
 }
