@@ -23,7 +23,7 @@ cp -rL --parents -t "$new" usr/bin/python3 usr/lib/python3* usr/share/{pcs,crmsh
 libraries=$base/$libdir:$all/$libdir:$all/${libdir#usr/}
 find "$new" -type f \( -name '*.so' -o -path "$new/usr/*bin/*" \) -print0 |
 	LD_LIBRARY_PATH=$libraries xargs -0 ldd 2>/dev/null |
-	awk -v base="$base/" '$3 ~ /^\// && $1 != "libc.so.6" && index($3, base) != 1 { print $3 }' |
+	awk -v base="$base/" '$3 ~ /^\// && !/libc\.so/ && !index($3, base) { print $3 }' |
 	sort -u | xargs cp -L -t "$new/$libdir" || true
 [ -e "$new/$libdir/libcurl-gnutls.so.4" ]
 
