@@ -154,7 +154,8 @@ cs_error_t kernel_votes_announce(struct daemon *daemon, uint32_t expected)
 	/* With a lower number, the nodes that are alive could have two majorities (R9). */
 	if (expected < survey.isolated_votes) {
 		log_warning("cannot set the expected votes to %u: the nodes "
-			    "that are alive have %u; set that number",
+			    "that are alive have %u; if all others are off, "
+			    "set that number",
 			    expected, survey.isolated_votes);
 		return CS_ERR_INVALID_PARAM;
 	}
