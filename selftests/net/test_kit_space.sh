@@ -105,13 +105,15 @@ burst() {
 }
 check 'a burst of twice the volume overruns no disk' burst
 
-all_are_full() {
+# A replica notices a full disk when a write fails. The last one gets no further writes.
+majority_is_full() {
 	fill a b c
 	head -c 500000 /dev/zero | kv put -t 1s /probe
-	says 1 '^a +voter +full' store status conf -t 1s
+	says 1 ' voter +full' store status conf -t 1s &&
+		[ "$(store status conf -t 1s | grep -cE ' voter +full')" -ge 2 ]
 }
 others_fill() {
-	wait_for 30 all_are_full && rm "$T"/[abc]/other && serving a b c && all_run &&
+	wait_for 30 majority_is_full && rm "$T"/[abc]/other && serving a b c && all_run &&
 		gives 0 small kv get /k
 }
 check 'a store whose disks another program fills waits, and resumes by itself' others_fill
