@@ -36,7 +36,8 @@ u32 gpe_multihome_first(const struct gpe_node *node, const struct gpe_path *p)
 	const struct gpe_path *q;
 	u32 first = p->nr;
 
-	gpe_for_each_alias(q, node, p) first = min_t(u32, first, q->nr);
+	gpe_for_each_alias(q, node, p)
+		first = min_t(u32, first, q->nr);
 	return first;
 }
 
@@ -48,8 +49,7 @@ static void gpe_peer_occupy(struct gpe_node *node, struct gpe_path *p)
 {
 	struct gpe_path *q;
 
-	gpe_for_each_alias(q, node, p)
-	{
+	gpe_for_each_alias(q, node, p) {
 		if (!q->id || q->inc == p->inc || q->mh.superseded)
 			continue;
 
@@ -71,9 +71,9 @@ static void gpe_peer_keep_senior(struct gpe_node *node, struct gpe_path *p)
 {
 	struct gpe_path *q, *senior = p;
 
-	gpe_for_each_alias(q, node, p) if (gpe_occupies_peer(q) &&
-					   q->view_rank < senior->view_rank)
-		senior = q;
+	gpe_for_each_alias(q, node, p)
+		if (gpe_occupies_peer(q) && q->view_rank < senior->view_rank)
+			senior = q;
 
 	if (senior->up && gpe_occupies_peer(senior))
 		gpe_peer_occupy(node, senior);
@@ -121,7 +121,8 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 			continue;
 
 		node->n_configured++;
-		gpe_for_each_alias(q, node, p) gpe_paths_add(&seen, q);
+		gpe_for_each_alias(q, node, p)
+			gpe_paths_add(&seen, q);
 	}
 
 	/* Advertise the new expected votes before the next view is proposed. */
