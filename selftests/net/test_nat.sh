@@ -7,10 +7,10 @@ set -u
 
 explain() { ctl 1 status; ctl 1 peer show; ctl 2 status; }
 
-# nat PORT: let node 1 see node 2 at 10.0.0.9 and PORT.
+# nat PORT [N]: let node 1 see node N, by default 2, at 10.0.0.9 and PORT.
 nat() {
 	[ -z "${pid[nat]-}" ] || kill_bg nat
-	/bin/nsenter -n/run/netns/n9 udp_nat 10.0.0.19 10.0.0.2 10.0.0.9 "$1" 10.0.0.1 &
+	/bin/nsenter -n/run/netns/n9 udp_nat 10.0.0.19 "10.0.0.${2:-2}" 10.0.0.9 "$1" 10.0.0.1 &
 	pid[nat]=$!
 }
 
@@ -42,6 +42,16 @@ check 'two nodes with a key form a cluster through NAT' pair "$(test_key)"
 check 'the peer follows a new port, without a view change' follows 4001 'moved to 10.0.0.9 port 4001'
 check 'status notes that' prints 'has moved to port 4001' 1 status
 check 'the peer returns to the configured one' follows 4000 'ms *$'
+
+# An attacker relays node 3 to the port of node 2. An alias takes the place of forged sources.
+after_relay() {
+	link_up 3 && ctl 1 peer add 10.0.0.3 &&
+		configure 3 "$(test_key)" $'10.0.0.1 alias 10.0.0.19\npeer add 10.0.0.99' &&
+		wait_for 20 prints '10.0.0.3 .* up ' 1 peer show || return
+	nat 4000 3 && wait_for 20 prints '4000  *3 .* up ' 1 peer show &&
+		nat 4002 && wait_for 60 prints ' up .*port 4002' 1 peer show
+}
+poll=1 check 'it follows a new port after another node was relayed to the old one' after_relay
 
 stays() {
 	nat 4001
