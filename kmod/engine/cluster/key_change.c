@@ -119,9 +119,9 @@ static int gpe_step_run(struct gpe_node *node, const struct gpe_ev_key *ev)
 }
 
 /*
- * Make a plain node use the key @id, or make a keyed node plain if @id is 0. The
- * next bearer starts a new incarnation without streams or a directory, so only
- * sockets can carry data across this change.
+ * Make a plain node use the key @id, or make a keyed node plain if @id is 0. With
+ * its next bearer, the node has nothing left of other nodes, so only its sockets
+ * can carry data across this change.
  */
 static int gpe_key_mode_change(struct gpe_node *node, u32 id)
 {
