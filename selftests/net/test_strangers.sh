@@ -93,6 +93,18 @@ unlisted() {
 check 'a host that only its own file lists, as after its removal, is refused' unlisted
 power_off 4
 
+# The name server N never replies. Host 1 has asked it if it has looked for its MAC address.
+asks_server() {
+	echo "nameserver 10.0.0.$1" >"$dir/1/etc/resolv.conf"
+	poll=3 wait_for 90 shows "10.0.0.$1 " ip -n n1 neigh
+}
+new_name_server() {
+	echo 'hosts: files dns' >"$dir/1/etc/nsswitch.conf" && dns 1 db2=10.9.0.2 &&
+		asks_server 98 && asks_server 199
+}
+check 'after a name server has failed, the service reads resolv.conf again' new_name_server
+resolve 1 1 2 3
+
 # ---- the cluster's network is gone ----
 
 is_outside() { on "$1" gsockctl bearer show | grep '^10\.0\.0\.'; }

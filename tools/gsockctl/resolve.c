@@ -129,6 +129,35 @@ static int preferred_family(void)
 	return family;
 }
 
+/* The resolver's own timeout and number of attempts, while they are @shortened. */
+static struct {
+	bool shortened;
+	int retrans;
+	int retry;
+} timeouts;
+
+static void shorten_timeouts(void)
+{
+	if (timeouts.shortened)
+		return;
+
+	timeouts.shortened = true;
+	timeouts.retrans = _res.retrans;
+	timeouts.retry = _res.retry;
+	_res.retrans = 1;
+	_res.retry = 1;
+}
+
+void resolve_reset(void)
+{
+	if (!timeouts.shortened)
+		return;
+
+	timeouts.shortened = false;
+	_res.retrans = timeouts.retrans;
+	_res.retry = timeouts.retry;
+}
+
 /* Get the addresses of @name in the preferred IP version, or else the other. 0 or EAI_*. */
 static int lookup(const char *name, struct addrinfo **list)
 {
@@ -137,10 +166,8 @@ static int lookup(const char *name, struct addrinfo **list)
 	int err = getaddrinfo(name, NULL, &hints, list);
 
 	/* Without a name server, each further name would delay the boot as much. */
-	if (err == EAI_AGAIN) {
-		_res.retrans = 1;
-		_res.retry = 1;
-	}
+	if (err == EAI_AGAIN)
+		shorten_timeouts();
 	if (err != EAI_NONAME && err != EAI_NODATA && err != EAI_ADDRFAMILY)
 		return err;
 

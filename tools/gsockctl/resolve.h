@@ -28,6 +28,11 @@ void to_sockaddr(const struct inaddr *addr, struct sockaddr_in6 *sa);
  */
 const char *resolve_host(struct inaddr *addr);
 extern const char resolve_own[];
+/*
+ * Begin a new series of lookups. After a name server has failed, those of a series wait
+ * only briefly, and glibc does not read resolv.conf again.
+ */
+void resolve_reset(void);
 /* Compare @name with the name of this host, up to their first dots. */
 bool is_own_name(const char *name);
 

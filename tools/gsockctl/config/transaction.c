@@ -17,6 +17,7 @@
 #include "config/transaction.h"
 #include "args.h"
 #include "print.h"
+#include "resolve.h"
 #include "runstate.h"
 #include "config/apply.h"
 #include "config/check.h"
@@ -290,6 +291,7 @@ int transact_retry(const struct cmd *cmd, struct gsock_ctx *ctx,
 	int lock = runstate_lock();
 	int err = conf_read(conf, ctx);
 
+	resolve_reset();
 	conf->lookup = lookup;
 	if (!err && conf->bearers.n)
 		retry_endpoints(conf);
