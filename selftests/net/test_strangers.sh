@@ -122,6 +122,14 @@ check 'so do all hosts at once' eval 'outage 1 2 3 && tunnel_up 1 2 3 && inside'
 check 'and a host whose tunnel is late at boot' \
 	eval 'power_off 3 && plug 3 && on 3 systemctl boot && tunnel_up 3 && inside'
 
+late_gateway() {
+	power_off 3 && plug 3 && on 3 systemctl boot && on 3 systemctl stop gsock-track && tunnel_up 3 &&
+		ip -n n3 route replace 10.9.0.0/24 via 10.9.0.1 dev tun onlink &&
+		ip -n n3 route add 10.9.0.2 via 10.9.0.2 dev tun onlink &&
+		on 3 systemctl start gsock-track && inside
+}
+check 'also if it reaches its peers through gateways' late_gateway
+
 power_off 1 2 3
 ip link del br1
 check 'all nodes can be removed' nodes_down

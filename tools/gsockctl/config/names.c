@@ -93,13 +93,25 @@ static bool is_other_own_addr(struct conf *conf, const struct inaddr *addr)
 	return peer && peer->self;
 }
 
+static bool has_ever_heard_peer(const struct conf *conf)
+{
+	const struct endpoint *p;
+
+	for_each_endpoint(p, &conf->peers)
+		if (!p->self && p->seen_id)
+			return true;
+	return false;
+}
+
 /*
  * Update @addr, the address that the name of this host has had so far, if the host now
  * has another on a link with a peer. A route through a gateway shows no such move: the
- * default route also takes over while the network of the cluster is down.
+ * default route also takes over while the network of the cluster is down. Such a
+ * route counts only if it has displaced one that has never worked, as after an early boot.
  */
 static void update_own_addr(struct conf *conf, struct inaddr *addr)
 {
+	bool never_worked = !local_lacks(addr) && !has_ever_heard_peer(conf);
 	struct inaddr source = *addr;
 	const struct endpoint *p;
 
@@ -109,7 +121,9 @@ static void update_own_addr(struct conf *conf, struct inaddr *addr)
 	for_each_endpoint(p, &conf->peers) {
 		if (p->self || is_placeholder(&p->addr))
 			continue;
-		if (!is_on_link(&p->addr) || !local_source(&p->addr, &source))
+		if (!never_worked && !is_on_link(&p->addr))
+			continue;
+		if (!local_source(&p->addr, &source))
 			continue;
 		if (same_ip(&source, addr))
 			return;
