@@ -443,6 +443,16 @@ static void ask_store(struct report *r, struct json_object *part,
 	capture_start(run, r->cmd, SELF, argv);
 }
 
+/* Return what is wrong with @replica, or NULL. */
+static const char *replica_fault(struct json_object *replica)
+{
+	if (field_is(replica, "slow", "silent"))
+		return "not responding";
+	if (!field_is(replica, "state", "serving"))
+		return field(replica, "state");
+	return *field(replica, "slow") ? "slow" : NULL;
+}
+
 static void judge_store(struct report *r, struct json_object *part,
 			struct capture *run)
 {
@@ -461,16 +471,15 @@ static void judge_store(struct report *r, struct json_object *part,
 
 	replicas = json_object_object_get(details, "replicas");
 	for (i = 0; (replica = element(replicas, i)); i++) {
-		bool serves = field_is(replica, "state", "serving");
+		const char *fault = replica_fault(replica);
 
-		if (serves)
+		if (field_is(replica, "state", "serving"))
 			serving++;
-		if (!serves || *field(replica, "slow"))
+		if (fault)
 			add_problem(
 				r, part, DEGRADED,
 				"replica %s is %s; see 'gsock store status %s'",
-				field(replica, "name"),
-				serves ? "slow" : field(replica, "state"),
+				field(replica, "name"), fault,
 				field(part, "name"));
 	}
 	summarize(part, "%zu of %zu replicas serve", serving, i);

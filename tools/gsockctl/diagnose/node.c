@@ -390,8 +390,8 @@ static void report_service_down(struct report *r)
 		add_msg(r->problems,
 			"no bearer: groups are suspended, because "
 			"gsock.service is stopped or has failed: systemctl "
-			"start gsock. Only if this node belongs to no cluster: "
-			"gsockctl node set standalone on");
+			"start gsock. journalctl -u gsock shows what it lacks, "
+			"such as a name or an address");
 	conf_free(saved);
 }
 
