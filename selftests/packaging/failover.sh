@@ -135,6 +135,8 @@ follow() {
 		all systemctl start nginx && all pgrep nginx && eventually settled
 }
 check 'with FOLLOW=yes, nginx runs on all hosts, and one has the address' follow || finish
+check 'at a shutdown, the address moves before nginx stops' \
+	on 1 "systemctl show -p After $unit | grep -w nginx.service"
 
 # address_moves COMMAND...: the client checks the time of COMMAND, but only for the address.
 address_moves() {
