@@ -41,6 +41,9 @@ rm $conf
 check 'without such a file it succeeds' gsockctl cluster standalone
 check 'the machine grants locks' grants
 check 'and is healthy' wait_for 10 gsockctl status
+as_nobody() { /usr/bin/setpriv --reuid 65534 "$@"; }
+check 'also to a user' as_nobody gsock lock -w 10 own -- true
+check 'who cannot take the names of the units' no as_nobody gsock lock -w 10 failover.web -- true
 
 launch holder "$tmp/holder" gsock lock held -- sleep 99999
 wait_for 10 shows holds gsock lock show held

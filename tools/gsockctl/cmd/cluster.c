@@ -29,7 +29,7 @@
 
 #define STANDALONE_TEXT                                              \
 	"# This machine is a cluster of its own; see gsockctl(8).\n" \
-	"node set standalone on\n"
+	"node set standalone on\n" UNIT_RULES
 
 /* Refuse to replace a configuration. A file that has only comments is none. */
 static int check_no_file(const struct cmd *cmd)
