@@ -74,7 +74,7 @@ u16 gpe_hold_guard(struct gpe_hold_times times);
 struct gpe_hold_times gpe_hold_own_max(const struct gpe_node *node);
 /* Return the index in @view of the first contender whose turn has not come, or @view->n. */
 u32 gpe_hold_front(const struct gpe_view *view);
-/* Describe the hold of @loc at the time @now. */
+/* Describe the hold of @loc at the time @now, or only the lease if @loc is NULL. */
 struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
 				     const struct gpe_local *loc, u64 now);
 /*

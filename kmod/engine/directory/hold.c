@@ -407,10 +407,7 @@ struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
 {
 	struct gpe_ctx *ctx = &node->ctx;
 	struct gpe_hold_state state = {
-		.interrupted = ctx->suspended || !loc->grp || loc->awaits_view,
-		.recorded = gpe_join_is_recorded(ctx, loc),
-		.forced = loc->hold.forced,
-		.slack_ms = loc->hold.slack_ms,
+		.interrupted = ctx->suspended,
 		.lease_end_ns = ctx->lease_end_ns,
 	};
 
@@ -419,6 +416,14 @@ struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
 		state.interrupted = true;
 		state.lease_end_ns = ctx->lease_ns;
 	}
+	if (!loc)
+		return state;
+
+	if (!loc->grp || loc->awaits_view)
+		state.interrupted = true;
+	state.recorded = gpe_join_is_recorded(ctx, loc);
+	state.forced = loc->hold.forced;
+	state.slack_ms = loc->hold.slack_ms;
 	return state;
 }
 

@@ -80,12 +80,14 @@ static bool gpe_holder_survives(struct gpe_holder *h,
 u64 gpe_holder_check(struct gpe_holder *h, struct gpe_node *node,
 		     const struct gpe_local *loc, bool ended, u64 now)
 {
-	struct gpe_hold_state state = {};
+	struct gpe_hold_state state = gpe_hold_state(node, loc, now);
 
-	if (loc)
-		state = gpe_hold_state(node, loc, now);
+	/*
+	 * After a pause of the machine, the member can be gone before any check has seen
+	 * the outage. Its stop time must still count from the end of the lease.
+	 */
 	if (!h->stop_end &&
-	    (!loc || !gpe_holder_survives(h, &state, now) || ended))
+	    (!gpe_holder_survives(h, &state, now) || !loc || ended))
 		gpe_holder_lose(h, now);
 
 	if (state.forced) {

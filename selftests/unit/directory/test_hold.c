@@ -2,6 +2,7 @@
 /* The directory's records of absent holders, and the exchange of the maxima. */
 #include "lib/cluster.h"
 #include "directory/hold.h"
+#include "gpe_holder.h"
 
 #define GUARD_MS 20000
 
@@ -264,6 +265,27 @@ static void gpe_local_excluded__new_cluster_waits(void **state)
 	u_free(net);
 }
 
+/* After a pause, the packet that ends the socket can precede the holder's timer. */
+static void gpe_holder_check__gone_before_the_first_check(void **state)
+{
+	struct u_net *net = settled(3);
+	struct u_sock *first = holder(net, 2, "a");
+	struct gpe_node *node = first->node->host.engine;
+	struct gpe_event ev = { GPE_EV_REJOIN, .rejoin = { &first->base.local, true } };
+	struct gpe_holder h = { .times = { .tolerance_ms = 1000, .stop_ms = 5000 } };
+
+	(void)state;
+	u_event(net, 2, &ev);
+	exclude(net, 2, 3);
+	u_run(net, (GUARD_MS + 300) * U_MS);
+	u_isolate(net, 2, false);
+	u_wait(net, !first->base.bound, 40000);
+
+	gpe_holder_check(&h, node, NULL, false, node->ctx.now);
+	assert_in_range(h.stop_end, 1, node->ctx.now);
+	u_free(net);
+}
+
 /* No request of any member follows the node view, or the change of the setting. */
 static void gpe_maxima_output__in_an_idle_cluster(void **state)
 {
@@ -323,6 +345,7 @@ int main(void)
 			gpe_holds_force__ends_the_wait_for_unrecorded_holders),
 		cmocka_unit_test(gpe_holds_refused__new_cluster_waits),
 		cmocka_unit_test(gpe_local_excluded__new_cluster_waits),
+		cmocka_unit_test(gpe_holder_check__gone_before_the_first_check),
 		cmocka_unit_test(gpe_maxima_output__in_an_idle_cluster),
 		cmocka_unit_test(
 			gpe_maxima_request__new_cluster_waits_for_the_highest),
