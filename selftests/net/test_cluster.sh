@@ -383,7 +383,7 @@ duplicate_node_id() {
 	wait_for 10 id_refused && all_in_view 3 1 2 3 &&
 		[ "$(counter 1 drop_dup_id)" -gt 0 ]
 }
-id_refused() { in_node 4 gsockctl node show | grep -q 'id is in use'; }
+id_refused() { in_node 4 gsockctl node show | grep -q "another node has this node's id"; }
 member 1 a dup -s
 wait_for 5 log_has a '^view'
 check 'a node with a duplicate ID is refused, and reports the reason' duplicate_node_id
