@@ -240,9 +240,9 @@ static inline bool hostile_range(struct hostile_corpus *c,
 		if (hostile_rand(c, 2))
 			body[22] = 5 + hostile_rand(c, 251); /* state */
 		else if (hostile_rand(c, 2))
-			body[59] |= 4 << hostile_rand(c, 6); /* key flags */
+			body[58] |= 4 << hostile_rand(c, 6); /* key step */
 		else
-			body[60] = 1 + hostile_rand(c, 255); /* rank */
+			body[59] = 1 + hostile_rand(c, 255); /* rank */
 		return true;
 	case HOSTILE_DATA:
 		if (hostile_rand(c, 2))
