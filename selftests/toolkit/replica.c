@@ -808,6 +808,10 @@ static void fail_for_good(int i)
 	}
 }
 
+static void do_nothing(struct sim_proc *p)
+{
+}
+
 /* After the faults only a majority is healthy, and it must serve without the others. */
 SIM_RANDOM(replica, majority_heals)
 {
@@ -832,6 +836,9 @@ SIM_RANDOM(replica, majority_heals)
 
 		if (p->stopping || sim_one_in(2))
 			sim_kill(p);
+
+		/* A sync that began during the faults can still last for seconds. */
+		sim_call(p, do_nothing);
 		sim_start(p);
 	}
 
