@@ -266,9 +266,14 @@ static void propose_quota(struct sim_proc *p)
 static void forget_quota(struct sim_proc *p)
 {
 	struct rsm *r = host_rsm(p->node->index);
+	uint64_t quota = r->disk.quota;
 
 	r->disk.quota = 0;
-	SIM_CHECK(!log_begin(r) && !log_save(r) && !log_commit(r));
+	SIM_CHECK(!log_begin(r) && !log_save(r));
+
+	/* A lost write affects only the summary, and not the stamp. */
+	r->disk.quota = quota;
+	SIM_CHECK(!log_commit(r));
 }
 
 /* Likewise for the quota. The former summary has a valid checksum. */

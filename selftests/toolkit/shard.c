@@ -653,3 +653,33 @@ SIM_SCENARIO(shard, shards_share_the_quota)
 {
 	run_on_small_disks(fill_shards);
 }
+
+static void split_and_write(struct sim_proc *p)
+{
+	struct shard_map map = { 3, { "", "b", "c" } };
+	struct gsock_kv *kv = bank_client("bank");
+
+	for (int i = 2; i >= 0; i--)
+		SIM_CHECK(!bank_split(i, &map));
+	SIM_CHECK(!put_into_all_shards(kv, 0, 1, 2));
+	gsock_kv_free(kv);
+}
+
+static void read_all_shards(struct sim_proc *p)
+{
+	struct gsock_kv *kv = bank_client("bank");
+	struct outcome found = TXN(kv, GET("a0"), GET("b0"), GET("c0"));
+
+	SIM_CHECK(!found.error && found.count == 3);
+	gsock_kv_free(kv);
+}
+
+/* The log still has the entry of the undivided quota, which is no sign of damage. */
+SIM_SCENARIO(shard, restart_after_split)
+{
+	run_on_small_disks(split_and_write);
+	for (int i = 0; i < bank.shards; i++)
+		for (int j = 0; j < BANK_REPLICAS; j++)
+			sim_kill(bank.replicas[i][j]);
+	bank_run(read_all_shards);
+}

@@ -9,6 +9,8 @@
 #include "shard.h"
 
 #define TRANSFERS_MAX 20000
+/* As in any installation, the disks have a size, so each shard gets a quota. */
+#define VOLUME_BYTES (1 << 30)
 
 const char *const accounts[ACCOUNTS] = { "a0", "a1", "b0", "b1", "c0", "c1" };
 static const char *const stores[] = { "bank", "bank/1", "bank/2" };
@@ -47,6 +49,9 @@ void bank_serve(int shards, uint64_t retain)
 	bank.transfers = sim_alloc(TRANSFERS_MAX * sizeof(*bank.transfers));
 	sim_cluster(BANK_REPLICAS + 1);
 	sim_node(BANK_REPLICAS)->votes = 0;
+	for (j = 0; j < BANK_REPLICAS; j++)
+		sim_node(j)->disk_size = VOLUME_BYTES;
+
 	for (i = 0; i < shards; i++) {
 		for (j = 0; j < BANK_REPLICAS; j++) {
 			p = sim_spawn(sim_node(j), stores[i], replica,

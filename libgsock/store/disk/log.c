@@ -826,21 +826,19 @@ static int check_stamp(struct rsm *r)
 	return 0;
 }
 
-/* With another quota, this replica would admit other writes than the rest. */
+/*
+ * With another quota, this replica would admit other writes than the rest. The log does not
+ * tell the quota, because a split changes it without an ENTRY_QUOTA.
+ */
 static int check_quota(struct rsm *r)
 {
-	uint64_t quota = htobe64(r->disk.quota);
-	uint64_t differs;
-	int err;
+	const struct stamp *stamp = &r->stamp;
+	bool same_entry = stamp->term == r->disk.term &&
+			  stamp->index == r->disk.index;
 
-	err = db_num(&r->db, &differs,
-		     "SELECT data != ? FROM log WHERE kind = ?"
-		     " ORDER BY idx DESC LIMIT 1",
-		     "bn", rbuf_of(&quota, sizeof(quota)),
-		     (uint64_t)ENTRY_QUOTA);
-	if (err)
-		return err;
-	return differs ? fail_corrupt(r) : 0;
+	if (same_entry && stamp->quota != r->disk.quota)
+		return fail_corrupt(r);
+	return 0;
 }
 
 /* A lost write can leave a former summary beside the current log. */

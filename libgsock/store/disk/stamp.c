@@ -164,6 +164,7 @@ int stamp_update(struct rsm *r)
 	stamp->term = d->term;
 	stamp->index = d->index;
 	stamp->hash = d->hash;
+	stamp->quota = d->quota;
 	memcpy(stamp->sums, r->sums.table, sizeof(stamp->sums));
 
 	/* A commit without an entry or a vote needs no second sync. */

@@ -21,6 +21,7 @@ struct rsm;
  * @term: likewise
  * @index: likewise
  * @hash: likewise
+ * @quota: likewise
  * @sums: of the tables, in case the last entry is damaged
  * @damaged: the enum damage_kind, from its detection until the database is opened again
  * @record: the history
@@ -35,6 +36,7 @@ struct stamp {
 	uint64_t term;
 	uint64_t index;
 	uint64_t hash;
+	uint64_t quota;
 	uint64_t sums[TABLES_MAX];
 	uint64_t damaged;
 	struct damage_record record;
