@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # An attacker on the link reads, forges and copies datagrams. With a key, each attack must
 # fail. To show that the attacks are real, those that read or forge must work without a
-# key. outsider_mutants.sh does the same for those that copy. VOLUME_DIV omits IPv6.
+# key. outsider_mutants.sh does the same for most that copy. VOLUME_DIV omits IPv6.
 set -u
 # Functions that are only called through check look unreachable.
 # shellcheck disable=SC2317
