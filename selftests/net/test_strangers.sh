@@ -130,8 +130,40 @@ late_gateway() {
 }
 check 'also if it reaches its peers through gateways' late_gateway
 
-power_off 1 2 3
+# ---- two hosts in one peer ----
+
+# The file makes db4 an alias of db3. The hosts 2 and 4 are cut off from the others.
+wrong_alias() {
+	local i
+	power_off 1 2 3 && copy 4 3 db4 && ip link add br2 up type bridge || return
+	for i in 1 2 3 4; do
+		resolve $i 1 2 3 && echo '10.9.0.4 db4' >>"$dir/$i/etc/hosts" &&
+			sed -i 's/^peer add db3$/& alias db4/' "$dir/$i/etc/gsock.conf" &&
+			plug $i && tunnel_up $i || return
+	done
+	ip link set t2 master br2 && ip link set t4 master br2 || return
+	for i in 1 2 3; do on $i systemctl boot || return; done
+	wait_for 40 all_in_view 2 1 3
+}
+check 'with a wrong alias, one side of a partition has a quorum' wrong_alias
+check 'the second host of that peer does not start, and says why' \
+	gives 1 'alias of db3.*restore --force' on 4 systemctl boot
+check 'so the other side has no quorum' no wait_for 15 has_quorum 2
+
+power_off 1 3
+check 'the administrator can force the start' on 4 gsockctl restore --force
+check 'and the service then follows' wait_for 40 all_in_view 2 2 4
+power_off 2 4
+
+first_network_down() {
+	dns 3 db{1=10.9.0.1,2=10.9.0.2,3=10.9.0.3,4=10.0.0.3} && plug 3 &&
+		gives 0 'other bearers' on 3 systemctl boot
+}
+check 'a host whose name is first in its line starts without that address' first_network_down
+
+power_off 3
 ip link del br1
+ip link del br2
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"
 finish

@@ -658,9 +658,17 @@ static const struct verb save_verbs[] = {
 	{}
 };
 
+static const struct opt restore_opts[] = {
+	{ .name = "force", .letter = 'f',
+	  .what = "start although this host lacks the first\n"
+		  "address of its own peer" },
+	{}
+};
+
 static const struct verb restore_verbs[] = {
 	{ .name = "", .run = restore_run, .max = 1,
-	  .syntax = "[FILE]",
+	  .opts = restore_opts,
+	  .syntax = "[FILE] [-f]",
 	  .what =
 	  "Apply the configuration in FILE, by default /etc/gsock.conf: run its\n"
 	  "commands, and delete the bearers, peers and rules that it lacks.\n"

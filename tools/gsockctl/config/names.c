@@ -340,6 +340,35 @@ static int add_self_bearers(const struct cmd *cmd, struct conf *conf,
 }
 
 /*
+ * A host cannot tell an alias on a network that is down from the address of another host.
+ * If a wrong alias joined two hosts, and both started, each side of a partition could
+ * count the vote of their peer. So the first entry of a peer decides which host it is.
+ */
+int conf_check_own_peer(const struct cmd *cmd, const struct conf *conf)
+{
+	const struct endpoint *first = NULL, *p;
+	char ip[INET6_ADDRSTRLEN];
+	struct cmd blamed = *cmd;
+
+	for_each_live_endpoint(p, &conf->peers)
+		if (!first && p->node == conf->own_node)
+			first = p;
+
+	if (!first || !local_lacks(&first->addr))
+		return 0;
+	if (*first->addr.name && is_own_name(first->addr.name))
+		return 0;
+
+	cmd_set_name(&blamed, "peer", "add");
+	blamed.line = first->line;
+	return refusal(&blamed,
+		       "this host has an alias of %s, but not that address: if "
+		       "they are two hosts, give each its own line; if a "
+		       "network is down, wait, or run gsockctl restore --force",
+		       inaddr_host_text(&first->addr, ip));
+}
+
+/*
  * Give @addr an address of the device that it names: preferably a peer's, or else the
  * @recorded one. Return NULL, or a phrase like resolve_host().
  */

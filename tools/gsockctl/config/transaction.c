@@ -185,7 +185,8 @@ static void end_standalone(struct gsock_ctx *ctx)
 		      stderr);
 }
 
-static int run_text(struct transaction *t, const char *file, const char *text)
+static int run_text(struct transaction *t, const char *file, const char *text,
+		    bool force)
 {
 	struct conf *conf = t->apply.conf;
 	struct cmd *cmd = &t->apply.cmd;
@@ -200,6 +201,12 @@ static int run_text(struct transaction *t, const char *file, const char *text)
 	ret = conf_check_lines(cmd, conf);
 	if (ret)
 		return ret;
+
+	if (conf->may_wait && !force) {
+		ret = conf_check_own_peer(cmd, conf);
+		if (ret)
+			return ret;
+	}
 
 	ret = transaction_commit(t);
 	if (ret)
@@ -221,7 +228,7 @@ static int transact_text(const struct cmd *cmd, struct gsock_ctx *ctx,
 
 	ret = transaction_begin(&t, cmd, ctx, mode);
 	if (!ret)
-		ret = run_text(&t, file, text);
+		ret = run_text(&t, file, text, cmd->force);
 	transaction_end(&t);
 
 	runstate_unlock(lock);
