@@ -53,6 +53,14 @@ after_relay() {
 }
 poll=1 check 'it follows a new port after another node was relayed to the old one' after_relay
 
+# Node 2 has a second bearer. An attacker relays the challenges of node 1 to that one.
+after_other_bearer() {
+	pair "$(test_key)" && ip -n n2 addr add 10.0.0.12/24 dev eth0 &&
+		on_host 2 gsockctl bearer add 10.0.0.12 || return
+	nat 4000 12 && pause 5 && nat 4002 && wait_for 30 prints ' up .*port 4002' 1 peer show
+}
+poll=1 check 'and after the node was reached at another bearer' after_other_bearer
+
 stays() {
 	nat 4001
 	wait_for 20 prints 'port 4001' 1 status && wait_for 20 prints ' down ' 1 peer show &&

@@ -39,7 +39,8 @@ struct host_path {
  * @at: where packets reach each interface; @own: the address that it has, which NAT
  * may hide; @name: what the configuration gives a node that starts; @holders: all nodes
  * that each address has led to; @relay: the attacker's address for @relayed;
- * @ip: equal for the addresses that differ only in their ports
+ * @ip: equal for the addresses that differ only in their ports; @omits_ids: the hosts do
+ * not tell their engines which node to expect on a path
  */
 static struct {
 	u32 at[INTERFACES];
@@ -51,6 +52,7 @@ static struct {
 	u32 next_fresh;
 	u32 relay;
 	u32 relayed;
+	bool omits_ids;
 	struct host_path path[SIM_MIGRATION_NODES][PATHS];
 } net;
 
@@ -81,6 +83,11 @@ void address_enable(void)
 		assign(i, i);
 		net.own[i] = net.name[i] = i;
 	}
+}
+
+void address_omit_ids(void)
+{
+	net.omits_ids = true;
 }
 
 u32 address_of(u32 interface)
@@ -164,7 +171,7 @@ void address_describe(const struct sim_node *n, struct gpe_ev_peer *ev,
 		ev->config_id = 0;
 	} else {
 		ev->home = endpoint(p->home);
-		ev->node = to + 1;
+		ev->node = net.omits_ids ? 0 : to + 1;
 	}
 }
 

@@ -569,6 +569,8 @@ u32 sim_path_network(u32 path);
 /* address.c; an interface has the number of the path to it */
 /* Let addresses change, and give the nodes a key. Call this before any node starts. */
 void address_enable(void);
+/* Configure peers without the ids of their nodes, as "node set id" does. */
+void address_omit_ids(void);
 /* Return the address at which the others see @interface, and the one that it has. */
 u32 address_of(u32 interface);
 u32 address_own(u32 interface);

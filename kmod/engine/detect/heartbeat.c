@@ -1058,7 +1058,6 @@ static void gpe_peer_add(struct gpe_node *node, struct gpe_path *p,
 
 	p->pmtu.route = ev->mtu;
 	p->discovered = ev->discovered;
-	p->mh.addr_hash = ev->addr_hash;
 	gpe_multihome_configure(node, p, ev->config_id);
 	p->fo.unreachable = ev->unreachable;
 

@@ -54,12 +54,17 @@ void gpe_migrate_configure(struct gpe_node *node, struct gpe_path *p,
 	mig->home = ev->home;
 	mig->expected_id = ev->node;
 	mig->candidate = ev->candidate;
+
+	/* An attacker can make a path migrate, which must not hide the address of its node. */
+	if (!p->used || new_home || !gpe_path_migrated(p))
+		p->mh.addr_hash = ev->addr_hash;
+	if (moved || new_home)
+		p->mh.confirmed = false;
 	if (!moved)
 		return;
 
 	/* What a response has shown, or will show, holds for the old address. */
 	mig->unproven = true;
-	p->mh.confirmed = false;
 	p->proof.nonce = 0;
 	gpe_detect_queue(node, p, GPE_TX_CHALLENGE);
 }
@@ -107,13 +112,25 @@ bool gpe_migrate_worth_trying(const struct gpe_node *node,
  * Return true if the RESPONSE @pkt is from the machine of @own. NAT gives many machines
  * one IP address, but each of them names a bearer of its own.
  */
-static bool gpe_is_same_machine(const struct gpe_path *own,
+static bool gpe_is_same_machine(const struct gpe_node *node,
+				const struct gpe_path *own,
 				const struct gpe_pkt *pkt)
 {
+	const struct gpe_path *p;
+
 	/* A node that has just started relies on the nodes that have admitted the sender. */
 	if (!own->id && pkt->epoch)
 		return true;
-	return pkt->challenge.addr_hash == own->mig.bearer_hash;
+
+	/* An attacker can relay a challenge to any bearer, so the last one may be another. */
+	gpe_for_each_path(p, node) {
+		if (!p->used || !gpe_same_peer(own, p))
+			continue;
+		if (p->inc == pkt->src_inc ||
+		    p->mig.bearer_hash == pkt->challenge.addr_hash)
+			return true;
+	}
+	return false;
 }
 
 /* Return true if @own may take the port of the candidate @at, from which @pkt has come. */
@@ -134,7 +151,7 @@ static bool gpe_may_migrate(const struct gpe_node *node,
 
 	if (!gpe_same_ip(&at->mig.addr, &own->mig.home))
 		return false;
-	return silent && belongs && gpe_is_same_machine(own, pkt);
+	return silent && belongs && gpe_is_same_machine(node, own, pkt);
 }
 
 static void gpe_candidate_response(struct gpe_node *node, struct gpe_path *at,

@@ -10,7 +10,7 @@ struct gpe_pkt;
 
 /**
  * struct gpe_path_multihome - how a path relates to the other addresses of its node
- * @addr_hash: see struct gpe_ev_peer
+ * @addr_hash: see struct gpe_ev_peer; a path that has migrated keeps that of its home
  * @looped_until: own packets have arrived lately; for display only
  * @config_id: if not 0, shared by the paths that are configured as one node
  * @next: the next path in the ring of aliases; the path itself if it has none

@@ -237,6 +237,10 @@
 	  "a path follows a node id to any IP address")                        \
 	X(MOVE_TO_ANY_MACHINE, "Same machine", "stranger",                     \
 	  "a path follows a clone behind the same NAT")                        \
+	X(LAST_BEARER_ONLY, "Same machine", "V11",                             \
+	  "a node whose bearers were exchanged is not followed")               \
+	X(MOVE_HIDES_HOME, "Address hashes", "residue",                        \
+	  "a migration hides the address of a node")                           \
 	X(HOME_NOT_PREFERRED, "Return home", "stranger",                       \
 	  "a machine at another port keeps out the configured one")            \
 	X(REFUSED_WITHOUT_PROOF, "Proof of a duplicate", "V11",                \

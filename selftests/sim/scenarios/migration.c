@@ -235,6 +235,89 @@ static void move_by_relay(void)
 	heal(RETURN_MS);
 }
 
+/* Relay what node 0 sends on @path to the address that @via has in @network, and back. */
+static void relay_to_network(u32 path, u32 via, u32 network, u32 ms)
+{
+	struct sim_route there = copy_from(0, path, address_of(sim_path(0, network)));
+	struct sim_route back = attack_route(via);
+
+	there.to = via;
+	there.diverts = true;
+	attack_forward(&there, ms);
+
+	back.paths = BIT_ULL(sim_path(0, network));
+	back.source = address_of(path);
+	back.diverts = true;
+	attack_forward(&back, ms);
+}
+
+/*
+ * Node 1 is behind NAT in two networks. An attacker exchanges its two bearers, and then NAT
+ * changes both ports. In odd seeds, the node also restarts.
+ */
+static void move_after_crossing(void)
+{
+	u32 first = sim_path(1, 0), second = sim_path(1, 1);
+
+	S.nat = true;
+	S.n_networks = 2;
+	form_movable_cluster();
+	relay_to_network(first, 1, 1, BOUND_MS);
+	relay_to_network(second, 1, 0, BOUND_MS);
+	run_ms(BOUND_MS);
+
+	address_rebind(first);
+	address_rebind(second);
+	if (S.seed % 2) {
+		crash(bit(1));
+		start(all());
+	}
+	run_ms(BOUND_MS);
+	expect_view(all(), RETURN_MS, "the paths should follow the node");
+}
+
+/*
+ * Node 1 has lost its second network. An attacker hides the address of node 2 by moving its
+ * path to another port, and relays node 2 to that second address, until node 2 crashes.
+ */
+static void move_hides_home(void)
+{
+	enum { RELAY_MS = 3 * BOUND_MS };
+	u32 hidden = sim_path(2, 0);
+
+	S.n_networks = 2;
+	S.no_relay = true;
+	S.detect_ns = GPE_DETECT_NS;
+	address_enable();
+	address_omit_ids();
+	form_cluster();
+	S.nic_down[1] = all();
+	address_rebind(hidden);
+	run_ms(BOUND_MS);
+
+	/* Node 3 keeps the new port from falling silent, and so the home from being tried. */
+	split(bit(0), true);
+	relay_to_network(hidden, 3, 0, 2 * RELAY_MS);
+	run_ms(BOUND_MS);
+	relay_to_network(sim_path(1, 1), 2, 0, 2 * RELAY_MS);
+	run_ms(RELAY_MS / 2);
+	cut(bit(0), bit(1), false);
+	cut(bit(1), bit(0), false);
+	run_ms(RELAY_MS / 2);
+
+	crash(bit(2));
+	run_ms(RELAY_MS);
+	split(bit(0), false);
+	run_ms(RETURN_MS);
+	if (!S.failed && !S.node[0].host.engine->path[sim_path(1, 0)].up)
+		fail("residue", "a relayed node keeps a configured one out");
+
+	S.nic_down[1] = 0;
+	address_follow_names();
+	start(all());
+	heal(GPE_FLAP_MAX_NS / SIM_MS);
+}
+
 /* Two nodes move away and back, so that each is silent at its old address. */
 static void move_and_return(void)
 {
@@ -442,6 +525,10 @@ const struct sim_scenario sim_scenarios_migration[] = {
 	  5, 6, move_ahead_of_queue },
 	{ "move-by-relay", "an attacker forwards packets like NAT", 3, 5,
 	  move_by_relay },
+	{ "move-after-crossing", "a node moves after an attacker has exchanged its bearers", 2, 2,
+	  move_after_crossing },
+	{ "move-hides-home", "a node with another port is relayed to an alias", 4, 4,
+	  move_hides_home },
 	{ "move-and-return", "two nodes return to their addresses at once", 2, 2,
 	  move_and_return },
 	{ "stranger-clone", "a clone runs at another address", 4, 6,

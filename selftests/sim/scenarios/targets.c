@@ -52,6 +52,8 @@ static const struct {
 	{ "NO_DIRECT_CHALLENGE", "stranger-replaced" },
 	{ "MOVE_TO_ANY_ADDRESS", "stranger-staging" },
 	{ "MOVE_TO_ANY_MACHINE", "stranger-same-nat" },
+	{ "LAST_BEARER_ONLY", "move-after-crossing" },
+	{ "MOVE_HIDES_HOME", "move-hides-home" },
 	{ "HOME_NOT_PREFERRED", "stranger-at-other-port" },
 	{ "HOME_NOT_TRIED", "move-and-return" },
 	{ "REFUSED_WITHOUT_PROOF", "move-ahead-of-queue" },
