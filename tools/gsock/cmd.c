@@ -25,28 +25,28 @@ int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
 	char text[2 * KIT_ERROR_MAX];
 	char place[24] = "";
 	va_list args;
+	char *safe;
 
 	va_start(args, fmt);
 	vsnprintf(text, sizeof(text), fmt, args);
 	va_end(args);
+
+	/* The text may quote a file name, or the words of another host. */
+	safe = safe_copy(text);
 
 	if (cmd->input_line)
 		snprintf(place, sizeof(place), "line %u: ", cmd->input_line);
 
 	/* A single call keeps the line whole if other processes share standard error. */
 	fprintf(stderr, "gsock%s%s%s%s: %s%s\n", *noun ? " " : "", noun,
-		*verb ? " " : "", verb, place, text);
+		*verb ? " " : "", verb, place, safe);
+	free(safe);
 	return status;
 }
 
 int cmd_failed(const struct cmd *cmd)
 {
-	/* The text may quote a file name, or the words of another host. */
-	char *text = safe_copy(gsock_loop_error(cmd->loop));
-
-	cmd_error(cmd, EXIT_REFUSED, "%s", text);
-	free(text);
-	return EXIT_REFUSED;
+	return cmd_error(cmd, EXIT_REFUSED, "%s", gsock_loop_error(cmd->loop));
 }
 
 int cmd_failed_with(const struct cmd *cmd, int err)

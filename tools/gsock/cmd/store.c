@@ -243,6 +243,16 @@ static struct json_object *version_to_json(struct store_version version)
 	return json_object_new_string(text);
 }
 
+/* Add a text of a replica, which may run in a container, in a form that is safe to print. */
+static void add_escaped(struct json_object *obj, const char *key,
+			const char *text)
+{
+	char *safe = safe_copy(text);
+
+	json_add_text(obj, key, safe);
+	free(safe);
+}
+
 /* Add the subdirectories that @replica has saved aside. */
 static void decode_saved(struct rbuf *b, struct json_object *replica)
 {
@@ -252,7 +262,7 @@ static void decode_saved(struct rbuf *b, struct json_object *replica)
 	json_add_bool(replica, "saved_truncated", get_num(b, 1));
 	for (count = get_num(b, 1); count; count--) {
 		dir = json_object_new_object();
-		json_add_text(dir, "name", get_text(b, TEXT_MAX));
+		add_escaped(dir, "name", get_text(b, TEXT_MAX));
 		json_add_num(dir, "bytes", get_num(b, 8));
 		json_add_bool(dir, "expendable", get_num(b, 1));
 		json_object_array_add(list, dir);
@@ -264,9 +274,9 @@ static struct json_object *decode_replica(struct rbuf *b)
 {
 	struct json_object *replica = json_object_new_object();
 
-	json_add_text(replica, "name", get_text(b, TEXT_MAX));
+	add_escaped(replica, "name", get_text(b, TEXT_MAX));
 	json_add_bool(replica, "spare", get_num(b, 1));
-	json_add_text(replica, "state", get_text(b, TEXT_MAX));
+	add_escaped(replica, "state", get_text(b, TEXT_MAX));
 	json_add_num(replica, "term", get_num(b, 4));
 	json_add_num(replica, "index", get_num(b, 8));
 	json_object_object_add(replica, "disk", id_to_json(get_num(b, 8)));
@@ -276,7 +286,7 @@ static struct json_object *decode_replica(struct rbuf *b)
 	json_add_num(replica, "capacity_bytes", get_num(b, 8));
 	json_add_num(replica, "damage_count", get_num(b, 8));
 	json_add_num(replica, "damage_time", get_num(b, 8));
-	json_add_text(replica, "slow", get_text(b, TEXT_MAX));
+	add_escaped(replica, "slow", get_text(b, TEXT_MAX));
 	json_add_num(replica, "slow_ms", get_num(b, 8));
 	json_add_num(replica, "response_ms", get_num(b, 8));
 	json_add_num(replica, "commit_ms", get_num(b, 8));
@@ -326,7 +336,7 @@ static struct json_object *decode_slow_clients(struct rbuf *b)
 			continue;
 
 		client = json_object_new_object();
-		json_add_text(client, "node", node);
+		add_escaped(client, "node", node);
 		json_add_num(client, "pid", pid);
 		json_add_num(client, "response_ms", response_ms);
 		json_add_num(client, "slow_ms", slow_ms);
@@ -342,19 +352,19 @@ static struct json_object *decode_status(struct rbuf b)
 	struct json_object *replicas = json_object_new_array();
 	struct store_summary summary = store_get_summary(&b);
 
-	json_add_text(status, "why", summary.reason);
+	add_escaped(status, "why", summary.reason);
 	json_object_object_add(status, "id", id_to_json(summary.id));
 	json_add_num(status, "term", summary.term);
 	json_add_num(status, "index", summary.index);
 	json_object_object_add(status, "version",
 			       version_to_json(summary.version));
-	json_add_text(status, "full", summary.full);
+	add_escaped(status, "full", summary.full);
 	json_add_num(status, "data_bytes", summary.data_bytes);
 	json_add_num(status, "history_bytes", summary.history_bytes);
 	json_add_num(status, "log_bytes", summary.log_bytes);
 	json_add_num(status, "quota_bytes", summary.quota_bytes);
 	json_add_num(status, "capacity_bytes", summary.capacity_bytes);
-	json_add_text(status, "sequencer", get_text(&b, TEXT_MAX));
+	add_escaped(status, "sequencer", get_text(&b, TEXT_MAX));
 	json_object_object_add(status, "slow_clients", decode_slow_clients(&b));
 
 	json_object_object_add(status, "replicas", replicas);
@@ -516,12 +526,10 @@ static void print_damage(const char *store, struct json_object *list)
 
 static void print_saved_dir(const char *replica, struct json_object *dir)
 {
-	const char *name = field(dir, "name");
 	char size[SIZE_TEXT_MAX];
 
-	printf("%s keeps ", replica);
-	print_safe(name, strlen(name));
-	printf(" (%s)", size_text(number(dir, "bytes"), size));
+	printf("%s keeps %s (%s)", replica, field(dir, "name"),
+	       size_text(number(dir, "bytes"), size));
 	if (number(dir, "expendable"))
 		printf(", which can be deleted once all replicas serve\n");
 	else
@@ -739,7 +747,7 @@ static struct json_object *get_status(struct cmd *cmd)
 		if (!*errmsg)
 			errmsg = "no majority replies in time; see 'gsockctl "
 				 "status'";
-		json_add_text(status, "why", errmsg);
+		add_escaped(status, "why", errmsg);
 	}
 	json_add_bool(status, "serves", status_serves(status));
 	json_add_bool(status, "needs_other_hosts",
@@ -809,6 +817,7 @@ static int change(struct cmd *cmd, enum store_admin op)
 	int timeout_ms = cmd_time(cmd, "timeout", CHANGE_TIMEOUT_MS);
 	struct gsock_client *client;
 	struct rbuf reply, unread;
+	char *replicas;
 
 	if (kit_client_new(cmd->loop, cmd->argv[0], NULL, &client))
 		return cmd_failed(cmd);
@@ -816,8 +825,10 @@ static int change(struct cmd *cmd, enum store_admin op)
 		return cmd_failed(cmd);
 
 	unread = reply;
-	print_change(cmd, op, get_text(&unread, TEXT_MAX));
+	replicas = safe_copy(get_text(&unread, TEXT_MAX));
+	print_change(cmd, op, replicas);
 
+	free(replicas);
 	free((void *)reply.data);
 	gsock_client_free(client);
 	return EXIT_OK;
