@@ -3,9 +3,11 @@
  * Inspecting a group by netlink; see inspect.h. Every node has the list of the members
  * of every group, so a user who may only read can follow it without any effect on them.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include "port/inspect.h"
 
 /* Return @rec if it is a member, else NULL. The clients come last in a list. */
@@ -161,6 +163,20 @@ static bool in_container(struct gsock_ctx *ctx)
 	return attached;
 }
 
+/*
+ * Return @group for a command that root may paste into a shell, or else a placeholder.
+ * Another user has chosen the name, which can contain commands.
+ */
+static const char *as_argument(const char *group)
+{
+	const char *c;
+
+	for (c = group; *c; c++)
+		if (!isalnum((unsigned char)*c) && !strchr("+,-.:=@_", *c))
+			return "GROUP";
+	return group;
+}
+
 /* Name the user and host that have @group, if the caller may know them. */
 static void describe_owner(struct gsock_loop *loop, struct gsock_ctx *ctx,
 			   const char *group)
@@ -182,7 +198,7 @@ static void describe_owner(struct gsock_loop *loop, struct gsock_ctx *ctx,
 		group, uid,
 		members ? gsock_rec_str(members, GSOCK_A_MEMBER_HOST) :
 			  "a host",
-		uid, group);
+		uid, as_argument(group));
 	gsock_rec_free(members);
 }
 
