@@ -333,6 +333,11 @@ void check_file(struct report *r)
 			":%d: %s. Correct the line, and run systemctl "
 			"reload-or-restart gsock",
 			saved->error_line, saved->error);
+	else if (r->now->bearers && conf_standalone_line(saved))
+		add_msg(r->problems, CONF_FILE
+			" says standalone, so after a reboot this node would "
+			"be a second cluster, and grant the same locks: "
+			"gsockctl save >" CONF_FILE);
 	conf_free(saved);
 }
 
@@ -406,9 +411,9 @@ void check_no_bearer(struct report *r)
 			"if the node has left that cluster, gsockctl save "
 			">" CONF_FILE " && gsockctl restore");
 	else if (standalone)
-		add_msg(r->notes, "single-node cluster: to join other nodes, "
-				  "run gsockctl peer add ADDRESS for each "
-				  "node, then gsockctl bearer add ADDRESS");
+		add_msg(r->notes,
+			"single-node cluster: to add nodes, see \"Growing from "
+			"a standalone machine\" in the administrator's guide");
 	else if (!node_num(r, GSOCK_A_NODE_CONFIGURED))
 		add_msg(r->problems, NOT_CONFIGURED_TEXT);
 	else if (node_num(r, GSOCK_A_NODE_EPOCH_LIMIT))
