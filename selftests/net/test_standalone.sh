@@ -33,6 +33,11 @@ before=$(times_logged)
 check 'a new node grants no lock' refuses
 check 'the kernel log names the command, once' test "$(times_logged)" = $((before + 1))
 
+systemctl start gsock 2>/dev/null
+check 'if the service has failed without a file, status names the command too' \
+	gives 2 'needs /etc/gsock.conf.*standalone' gsockctl status
+restart_machine
+
 echo 'peer add 192.0.2.1' >$conf
 check "the command keeps a cluster's file" gives 1 'not overwritten' gsockctl cluster standalone
 check 'and then permits nothing' refuses

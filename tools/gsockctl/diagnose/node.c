@@ -384,7 +384,13 @@ static void report_service_down(struct report *r)
 	struct conf *saved = conf_new(CONF_RESTORE);
 
 	conf_read_saved(r->now->ctx, saved);
-	if (conf_standalone_line(saved))
+	if (conf_file_is_absent())
+		add_msg(r->problems,
+			"no bearer: groups are suspended, because the service "
+			"needs " CONF_FILE ": copy it from another node, or "
+			"run gsockctl cluster init HOST...; for a single "
+			"machine, run gsockctl cluster standalone");
+	else if (conf_standalone_line(saved))
 		add_msg(r->problems,
 			"groups are suspended until gsock.service has started "
 			"and stored an epoch: systemctl start gsock, and check "
