@@ -50,6 +50,19 @@ as_nobody() { /usr/bin/setpriv --reuid 65534 "$@"; }
 check 'also to a user' as_nobody gsock lock -w 10 own -- true
 check 'who cannot take the names of the units' no as_nobody gsock lock -w 10 failover.web -- true
 
+# "Run a store on one machine" in gsock-store(1).
+user_runs_store() {
+	local data=/tmp/own_store
+	cp $conf "$tmp/conf" && echo 'access add store:own member user nobody' >>$conf &&
+		systemctl reload gsock || return
+	launch store "$tmp/store" /usr/bin/setpriv --reuid 65534 \
+		gsock store serve own $data --name here
+	as_nobody gsock store create own here && as_nobody gsock kv own put /app/mode fast || return
+	kill_bg store
+	rm -r $data && cp "$tmp/conf" $conf && systemctl reload gsock
+}
+check 'but can run a store that a rule gives to that user' user_runs_store
+
 launch holder "$tmp/holder" gsock lock held -- sleep 99999
 wait_for 10 shows holds gsock lock show held
 check 'the command can be repeated' gsockctl cluster standalone
