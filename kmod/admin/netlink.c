@@ -501,6 +501,13 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 		return err;
 
 	err = gsk_node_set_cfg(gn, &cfg);
+	if (err == -EBUSY) {
+		NL_SET_ERR_MSG_ATTR(info->extack,
+				    info->attrs[GSOCK_A_NODE_VOTES],
+				    "a lock with a long tolerance or stop time "
+				    "is held here; stop its holder first");
+		return err;
+	}
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");
 		return err;

@@ -20,6 +20,7 @@
 #include <linux/user_namespace.h>
 #include <linux/utsname.h>
 #include "core/sysctl.h"
+#include "member/sock.h"
 #include "member/user.h"
 #include "node/alloc.h"
 #include "node/debugfs.h"
@@ -278,12 +279,37 @@ void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
 	spin_unlock_bh(&gn->lock);
 }
 
+/*
+ * Return true if a holder on this node has longer times than a node without votes
+ * permits. A new cluster cannot tell that such a node is missing, and would pass
+ * the lock on before that holder has stopped. max_members bounds the search.
+ */
+static bool gsk_node_has_long_holder(struct gsk_net *gn)
+{
+	struct gsk_sock *gsk;
+	unsigned long port;
+
+	lockdep_assert_held(&gn->lock);
+	xa_for_each(&gn->socks, port, gsk)
+	{
+		const struct group_hold *opt = &gsk->hold.opt;
+
+		if (!gsk_is_holder(&gsk->hold))
+			continue;
+		if (opt->tolerance_ms > GPE_HOLD_BASE_TOLERANCE_MS ||
+		    opt->stop_ms > GPE_HOLD_BASE_STOP_MS)
+			return true;
+	}
+	return false;
+}
+
 /**
  * gsk_node_set_cfg() - change the settings of an existing node
  * @gn: the node; its cfg_lock makes the caller's read-modify-write of @cfg atomic
  * @cfg: the new settings
  *
- * Return: 0, or -EINVAL if a setting is out of range.
+ * Return: 0, -EINVAL if a setting is out of range, or -EBUSY if the holder of a lock
+ * needs the vote that @cfg gives up.
  */
 int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
 {
@@ -297,6 +323,11 @@ int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
 	ev.config.ret = -ESHUTDOWN;
 
 	spin_lock_bh(&gn->lock);
+	if (!cfg->votes && gsk_node_has_long_holder(gn)) {
+		spin_unlock_bh(&gn->lock);
+		return -EBUSY;
+	}
+
 	gsk_run_locked(gn, &ev);
 	gsk_run_unlock(gn);
 	return ev.config.ret;

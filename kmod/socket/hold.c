@@ -77,11 +77,21 @@ static int gsk_hold_set_unbound(struct gsk_sock *gsk,
 	return 0;
 }
 
+/* Return true if the node permits the times of @gsk. Under gn->lock. */
+static bool gsk_hold_times_permitted(const struct gsk_sock *gsk)
+{
+	struct gpe_hold_times max = gpe_hold_own_max(gsk->gn->node);
+	const struct group_hold *opt = &gsk->hold.opt;
+
+	return opt->tolerance_ms <= max.tolerance_ms &&
+	       opt->stop_ms <= max.stop_ms;
+}
+
 /* Return 0 if the locked socket may join with its hold, else -EINVAL or -ERANGE. */
 int gsk_hold_check_join(struct gsk_sock *gsk)
 {
 	const struct group_hold *opt = &gsk->hold.opt;
-	struct gpe_hold_times max;
+	bool permitted;
 
 	if (!opt->count && !opt->flags)
 		return 0;
@@ -93,12 +103,10 @@ int gsk_hold_check_join(struct gsk_sock *gsk)
 		return -EINVAL;
 
 	spin_lock_bh(&gsk->gn->lock);
-	max = gpe_hold_own_max(gsk->gn->node);
+	permitted = gsk_hold_times_permitted(gsk);
 	spin_unlock_bh(&gsk->gn->lock);
 
-	if (opt->tolerance_ms > max.tolerance_ms || opt->stop_ms > max.stop_ms)
-		return -ERANGE;
-	return 0;
+	return permitted ? 0 : -ERANGE;
 }
 
 static bool gsk_hold_may_take(struct gsk_sock *gsk)
@@ -111,7 +119,7 @@ static bool gsk_hold_may_take(struct gsk_sock *gsk)
 				   now);
 }
 
-/* Change the flags of a member, which may begin or end its hold. Return 0 or -EAGAIN. */
+/* Change the flags of a member, which may begin or end its hold. Return 0, -EAGAIN or -ERANGE. */
 static int gsk_hold_set_flags(struct gsk_sock *gsk, u32 flags)
 {
 	struct gpe_event ev = { .type = GPE_EV_HOLD };
@@ -122,6 +130,10 @@ static int gsk_hold_set_flags(struct gsk_sock *gsk, u32 flags)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (changes && held && !gsk_hold_may_take(gsk))
 		return -EAGAIN;
+
+	/* The node may have given up its vote while the member was waiting. */
+	if (changes && held && !gsk_hold_times_permitted(gsk))
+		return -ERANGE;
 
 	hold->opt.flags = flags;
 	if (changes) {

@@ -238,6 +238,21 @@ maxima() {
 }
 try 'a request above the maximum of any node is refused' maxima
 
+# A new cluster would not wait for the times of a holder on a node without votes.
+vote_needed() {
+	holder 0 1000 && start b 1 2000 0 && wait_for 5 queue 1 'holds waits' &&
+		says 1 'stop its holder first' ctl 1 node set votes 0 --force
+}
+late_turn() {
+	holder 0 0 && start b 1 2000 0 && wait_for 5 queue 1 'holds waits' &&
+		ctl 1 node set votes 0 && kill "${pid[a]}" &&
+		wait_for 5 grep 'a node without votes permits only' b.out && ! holds b
+}
+try 'a node keeps its vote while a holder has more than the default times' vote_needed
+ctl 1 node set votes 1
+try 'a waiter with such times is refused if its node has given up the vote' late_turn
+ctl 1 node set votes 1
+
 stopped_waiter() {
 	two_in_line 0 0 && kill -STOP "${pid[b]}" && kill "${pid[a]}" &&
 		lock 3 -w $((4 * scale)) k -- true && kill -CONT "${pid[b]}" && passed_to b
