@@ -471,6 +471,18 @@ add_bearers() { for i in "$@"; do on_host "$i" gsockctl bearer add "10.0.0.$i" -
 # omits N PATTERN: succeed if no line of the last status of node N matches PATTERN.
 omits() { ! grep -E -- "$2" "$dir/$1"; }
 
+# Node 3 is removed as the guide says, and then the removal of node 2 begins.
+second_removal() {
+	prepare_peer_lists 1 2 3 && add_bearers 1 2 3 && wait_for 20 all_in_view 3 1 2 3 || return
+
+	ctl 3 restore /dev/null && wait_for 20 all_in_view 2 1 2 || return
+	ctl 1 peer del 10.0.0.3 && ctl 2 peer del 10.0.0.3 &&
+		await_status 1 0 '^healthy: 2 of 2' || return
+
+	ctl 2 node set votes 0 && await_status 1 1 'node n2 has no vote' && omits 1 'is missing'
+}
+check 'a vote that was given up is not blamed on a node that was removed' second_removal
+
 prepare_peer_lists 1 2 3
 in_node 3 gsockctl node set expected-votes 30
 add_bearers 1 2 3

@@ -20,6 +20,7 @@
 #include "diagnose/slow.h"
 #include "diagnose/util.h"
 #include "diagnose/version.h"
+#include "lookup.h"
 #include "wait.h"
 
 /* A problem is confirmed by a second snapshot, a few heartbeats after the first. */
@@ -117,13 +118,27 @@ static void report_nonvoting(struct report *r)
 	}
 }
 
+/*
+ * Return true if a node of the view has no vote, although one is expected of
+ * each peer. That explains a missing vote, whereas a lost node that no other
+ * check has reported is no peer any more, and is not expected.
+ */
+static bool vote_was_given_up(const struct report *r)
+{
+	const struct gsock_rec *view = gsock_rec_nested(r->now->node);
+
+	return !node_num(r, GSOCK_A_NODE_EXPECTED_VOTES) &&
+	       find_num(view, GSOCK_A_NODE_VOTES, 0);
+}
+
 /* Explain absent nodes if no other check has found a problem that accounts for them. */
 static void check_missing_votes(struct report *r)
 {
 	if (has_problems(r) || !votes_are_missing(r))
 		return;
 
-	report_lost(r);
+	if (!vote_was_given_up(r))
+		report_lost(r);
 	check_expected_votes(r, VOTES_BELOW_COUNTED);
 	if (!has_problems(r))
 		report_nonvoting(r);
