@@ -150,6 +150,8 @@ sole_replica() {
 	store remove conf d3 && wait_for 10 gives 0 'hosts without a replica can take' store status conf
 }
 check 'status warns if the quorum depends on hosts without a replica' sole_replica
+check 'it does not advise to give up votes that would still be expected' \
+	no shows '0 votes' store status conf
 kill_bg a1 d3
 check 'it stays fenced' gives 2 'forced without this disk' store serve conf $T/b2 -n b2
 

@@ -412,7 +412,7 @@ static void print_quorum_warning(struct json_object *status)
 	if (!strcmp(field(status, "needs_other_hosts"), "true"))
 		puts("hosts without a replica can take the cluster's quorum "
 		     "away from a majority of the replicas: add replicas on "
-		     "them, or give them 0 votes; see gsockctl(8)");
+		     "them; see gsock-store(1)");
 }
 
 /* Say why @replica is slow, and by how much. */
