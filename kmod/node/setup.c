@@ -290,8 +290,7 @@ static bool gsk_node_has_long_holder(struct gsk_net *gn)
 	unsigned long port;
 
 	lockdep_assert_held(&gn->lock);
-	xa_for_each(&gn->socks, port, gsk)
-	{
+	xa_for_each(&gn->socks, port, gsk) {
 		const struct group_hold *opt = &gsk->hold.opt;
 
 		if (!gsk_is_holder(&gsk->hold))
