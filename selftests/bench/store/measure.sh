@@ -443,7 +443,7 @@ part_size() {
 	read -r rate longest < <(tail -n 1 $dir/writer.log)
 	figure grow_rate "$rate"
 	figure grow_pause "$longest"
-	figure donor_memory "$(peak_mb 1)"
+	figure sender_memory "$(peak_mb 1)"
 	figure recipient_memory "$(peak_mb 2)"
 
 	kill_bg replica2 2>/dev/null

@@ -94,7 +94,7 @@ function gsock_rows(    detect) {
 	row("size", "grow_time", "  seconds to fill a new replica")
 	row("size", "grow_rate", "  writes/s meanwhile, of 200")
 	row("size", "grow_pause", "  their longest pause, ms")
-	row("size", "donor_memory", "  peak resident MB of the donor", "<=", 64, "MB")
+	row("size", "sender_memory", "  peak resident MB of the sender", "<=", 64, "MB")
 	row("size", "recipient_memory", "  peak resident MB of the new replica", "<=", 64, "MB")
 	row("size", "start_time", "  seconds to restart it")
 	row("size", "start_memory", "  peak resident MB during the restart", "<=", 64, "MB")
