@@ -162,6 +162,20 @@ check 'a daemon whose log is blocked serves its clients' serves
 kill "${pid[unread1]}"
 check 'and can exit' wait_for 20 exited unread1
 
+# ---- reloads in a minority of two nodes ----
+
+cluster_down
+configure 5
+boot 1 2
+wait_for 20 gives 0 'nodeid: +2:\s+connected' on 1 corosync-cfgtool -s
+wait_for 20 is_serving 2
+reload_both() { on 1 corosync-cfgtool -R && on 2 corosync-cfgtool -R; }
+never_quorate() { pause 1 && ! grep 'has the quorum' "$tmp"/daemon[12]; }
+
+sed -i '/^nodeid:/a quorum_votes: 3' $conf
+check 'a minority reloads a file that triples all votes' reload_both
+check 'and has no quorum for a moment either' never_quorate
+
 # ---- a node that /etc/gsock.conf configures ----
 
 cluster_down

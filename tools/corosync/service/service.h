@@ -155,8 +155,9 @@ void votes_set_expected(struct daemon *daemon, uint32_t expected);
 /* Change a number in the whole ring, and then respond to @client. */
 void votes_send_expected(struct daemon *daemon, const struct client *client,
 			 uint32_t expected);
+/* Likewise. Unless @expected is 0, the expected votes change in the same step. */
 void votes_send_node_votes(struct daemon *daemon, const struct client *client,
-			   uint32_t node, uint32_t votes);
+			   uint32_t node, uint32_t votes, uint32_t expected);
 /* Set this node's state of the device, after a request of the device's daemon. */
 void votes_set_device(struct daemon *daemon, uint32_t flags, const char *name);
 void votes_device_polled(struct daemon *daemon, bool casts_vote);

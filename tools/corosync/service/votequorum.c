@@ -190,7 +190,7 @@ static cs_error_t handle_setvotes(const struct call *call)
 	}
 
 	votes_send_node_votes(daemon, call->client, request->node,
-			      request->votes);
+			      request->votes, 0);
 	return NO_RESPONSE;
 }
 

@@ -414,13 +414,14 @@ void votes_on_expected(struct daemon *daemon, uint32_t sender,
 }
 
 void votes_send_node_votes(struct daemon *daemon, const struct client *client,
-			   uint32_t node, uint32_t votes)
+			   uint32_t node, uint32_t votes, uint32_t expected)
 {
 	struct buffer *message =
 		begin_change(daemon, client, MESSAGE_NODE_VOTES);
 
 	put_u32(message, node);
 	put_u32(message, votes);
+	put_u32(message, expected);
 	message_send(daemon, NULL, 0);
 }
 
@@ -431,6 +432,7 @@ void votes_on_node_votes(struct daemon *daemon, uint32_t sender,
 	bool applies = get_change(daemon, sender, message, &client);
 	struct voter *voter = votes_find(daemon, get_u32(message));
 	uint32_t votes = get_u32(message);
+	uint32_t expected = get_u32(message);
 
 	if (message->failed || !applies)
 		return;
@@ -444,7 +446,10 @@ void votes_on_node_votes(struct daemon *daemon, uint32_t sender,
 	log_notice("node %u has set the votes of node %u to %u", sender,
 		   voter->id, votes);
 	voter->votes = votes;
-	recount(daemon, false);
+	if (expected && expected != daemon->votes.expected)
+		votes_set_expected(daemon, expected);
+	else
+		recount(daemon, false);
 	client_complete(client, VOTES_RESPONSE_STATUS, CS_OK);
 }
 
@@ -464,11 +469,12 @@ void votes_reloaded(struct daemon *daemon)
 	/* The nodes may have other positions now. */
 	memset(votes->may_announce, 0, sizeof(votes->may_announce));
 
-	/* The votes come first, because more of them would raise the expectation again. */
+	/* Counted against the old expectation, the new votes could give a minority the quorum. */
 	if (own_voter(daemon)->votes != config->self->votes)
 		votes_send_node_votes(daemon, NULL, own_id(daemon),
-				      config->self->votes);
-	if (votes->expected != config->expected_votes)
+				      config->self->votes,
+				      config->expected_votes);
+	else if (votes->expected != config->expected_votes)
 		votes_send_expected(daemon, NULL, config->expected_votes);
 
 	/* A node without a quorum must not gain one from two_node alone. */
