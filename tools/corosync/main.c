@@ -150,6 +150,7 @@ static struct config *reload(struct daemon *daemon)
 	struct config *config = load_config(daemon->config->file);
 
 	if (config && may_replace(daemon->config, config) &&
+	    daemon_may_reload(daemon, config) &&
 	    node_reload(&process.node, config)) {
 		configure_log(config);
 		set_priority(config);

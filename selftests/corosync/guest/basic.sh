@@ -176,6 +176,16 @@ sed -i '/^nodeid:/a quorum_votes: 3' $conf
 check 'a minority reloads a file that triples all votes' reload_both
 check 'and has no quorum for a moment either' never_quorate
 
+quorum=$'two_node: 1\nwait_for_all: 0' configure 2
+check 'it refuses a file that would give each node a quorum' \
+	shows CS_ERR_INVALID_PARAM on 1 corosync-cfgtool -R
+check 'and names the remedy' wait_for 20 logged daemon1 'first run corosync-quorumtool -e 6'
+on 1 corosync-quorumtool -e 6
+check 'which forms a ring' wait_for 60 ring_is 2 1 2
+check 'that accepts the file' on 1 corosync-cfgtool -R
+check 'with its votes' wait_for 20 \
+	gives 0 'Expected votes: +2.*2Node Quorate' on 2 corosync-quorumtool -s
+
 # ---- a node that /etc/gsock.conf configures ----
 
 cluster_down

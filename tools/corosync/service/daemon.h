@@ -208,6 +208,9 @@ static inline bool daemon_is_isolated(const struct daemon *daemon)
 	return !daemon->ring.n_peers;
 }
 
+/* Return false, and log why, if @config could give several isolated nodes a quorum each. */
+bool daemon_may_reload(struct daemon *daemon, const struct config *config);
+
 /* Leave DAEMON_RUNNING when the messages that are queued have been delivered. */
 void daemon_stop(struct daemon *daemon);
 

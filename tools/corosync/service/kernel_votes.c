@@ -174,11 +174,23 @@ cs_error_t kernel_votes_check_alone(struct daemon *daemon)
 	if (error != CS_OK || !survey.n_peers)
 		return error;
 
-	log_warning("cannot change the votes of a node: the nodes that are "
-		    "alive have no ring; if all others are off, first run "
+	log_warning("cannot change the votes: the nodes that are alive have "
+		    "no ring; if all others are off, first run "
 		    "corosync-quorumtool -e %u",
 		    survey.isolated_votes);
 	return CS_ERR_NOT_SUPPORTED;
+}
+
+/* Two isolated nodes that reload such a file would each have a quorum, until they merge (R9). */
+bool daemon_may_reload(struct daemon *daemon, const struct config *config)
+{
+	bool one_node_suffices = config->two_node && !config->wait_for_all;
+
+	if (!one_node_suffices || daemon->votes.quorate)
+		return true;
+	if (!owns_node(daemon) || !daemon_is_isolated(daemon))
+		return true;
+	return kernel_votes_check_alone(daemon) == CS_OK;
 }
 
 /* ---- updating the kernel ---- */
