@@ -172,8 +172,13 @@ static inline const struct hostile_pkt *hostile_pick(struct hostile_corpus *c,
 {
 	uint32_t node = from < 0 ? hostile_rand(c, HOSTILE_NODES)
 				 : (uint32_t)from;
-	uint32_t n = c->seen[type][node];
+	uint32_t n;
 
+	/* An earlier mutation may have given the caller's datagram an unknown type. */
+	if (type >= HOSTILE_TYPES)
+		return NULL;
+
+	n = c->seen[type][node];
 	if (!n)
 		return NULL;
 	return &c->pkt[type][node]
