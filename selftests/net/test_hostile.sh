@@ -7,6 +7,8 @@ set -u
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it exhausts the limits of a user'
 
+# The cluster is plain, because one check bounds a delay by the rate of a link. With a key,
+# the guest's only processor would be the limit instead.
 cluster_up() {
 	local i
 	bridge_up
@@ -15,7 +17,6 @@ cluster_up() {
 		in_node "$i" gsockctl restore - <<-END || return
 			node set id $i cluster test expected-votes 11
 			node set heartbeat $((100 * scale)) detect $((1200 * scale))
-			key use $(cluster_key)
 			bearer add $(addr "$i") discover on
 		END
 	done
