@@ -49,6 +49,8 @@
 
 /* Children of a node in the tree of a region; all nodes must agree. */
 #define GPE_FANOUT_DEFAULT 8
+/* In a region of up to this many nodes, no node forwards; all nodes must agree. */
+#define GPE_DIRECT_MAX_DEFAULT 16
 
 /* Neighbors of a node in a large epoch: even, and equal on all nodes. */
 #define GPE_NEIGHBORS_DEFAULT 8
@@ -241,6 +243,7 @@ enum {
 #define GPE_BULK_BURST GPE_BULK_BURST_DEFAULT
 #define GPE_BULK_KEEP_NS GPE_BULK_KEEP_NS_DEFAULT
 #define GPE_FANOUT GPE_FANOUT_DEFAULT
+#define GPE_DIRECT_MAX GPE_DIRECT_MAX_DEFAULT
 #define GPE_NEIGHBORS GPE_NEIGHBORS_DEFAULT
 #define GPE_MARKER_DEPS GPE_MARKER_DEPS_DEFAULT
 #define GPE_FLOOR_REGIONS GPE_FLOOR_REGIONS_DEFAULT

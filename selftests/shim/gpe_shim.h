@@ -489,6 +489,9 @@ extern u32 gpe_shim_unsolicited_max;
 /* Children of a node in the tree of a region; must be equal on all nodes. */
 #define GPE_FANOUT gpe_shim_fanout
 extern u32 gpe_shim_fanout;
+/* The least fan-out gives parents to four nodes; each other has flat trees too. */
+#define GPE_DIRECT_MAX \
+	(GPE_FANOUT == 2 ? 3 : GPE_FANOUT * GPE_DIRECT_MAX_DEFAULT / GPE_FANOUT_DEFAULT)
 
 /* Neighbors of a node in a large epoch; must be equal on all nodes. */
 #define GPE_NEIGHBORS gpe_shim_neighbors

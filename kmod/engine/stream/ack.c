@@ -65,7 +65,7 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	gpe_cc_acked(ctx, rgn, own->stable, stable);
 	own->stable = stable;
-	if (rgn->tree.depth > 1)
+	if (gpe_region_is_large(rgn))
 		gpe_tree_progress(ctx, rgn);
 
 	/* Free the stable items, and send those that have waited for this ACK. */

@@ -534,7 +534,7 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 		rgn->cork.received = true;
 
 	gpe_rx_stable(ctx, rgn, s, d->stable);
-	if (rgn->tree.depth > 1)
+	if (gpe_region_is_large(rgn))
 		gpe_tree_rx_data(ctx, rgn, s, d);
 	gpe_ack_schedule(ctx, rgn, s);
 }
@@ -593,7 +593,7 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 
 	gpe_rx_stable(ctx, rgn, s, status->stable);
 
-	if (rgn->tree.depth > 1)
+	if (gpe_region_is_large(rgn))
 		gpe_tree_rx_status(ctx, rgn, s, status);
 
 	if (!skip_ack) {

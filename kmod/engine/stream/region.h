@@ -219,7 +219,7 @@ struct gpe_listeners {
  * @children: the nodes to which it forwards the streams of others
  * @due: ranks whose streams have items or a STATUS to forward
  * @parent: rank; GPE_NO_RANK: all senders send to this node directly
- * @depth: hops to the farthest node; 1: the region is too small for a tree
+ * @depth: hops to the farthest node; 1: the tree is flat, and no node forwards
  * @since_ns: when this node's stream last made progress along the tree, left it, or
  *	could not return to it
  * @forwards: @children is not empty, and a struct gpe_forward follows each stream
@@ -348,6 +348,12 @@ static __always_inline bool gpe_region_is(const struct gpe_region *rgn,
 					  struct gpe_region_id id)
 {
 	return gpe_set_equal(rgn->mask, id.mask) && rgn->tag == id.tag;
+}
+
+/* Return true if @rgn has enough nodes for its streams to use IP multicast or a tree. */
+static inline bool gpe_region_is_large(const struct gpe_region *rgn)
+{
+	return rgn->n > GPE_FANOUT + 1;
 }
 
 /* Return the hops that this node's stream takes to its farthest receiver. */

@@ -6,7 +6,8 @@
  * all nodes directly when the tree stalls.
  *
  * The sequencer has index 0, and the other nodes follow by rank. A sender sends
- * to the indices up to GPE_FANOUT, and to its own children.
+ * to the indices up to GPE_FANOUT, and to its own children. All senders share the
+ * parents, so the tree of up to GPE_DIRECT_MAX nodes is flat.
  * IP multicast is a shortcut for new items only; see "Rules of IP multicast".
  *
  * A region is a set of nodes, each of which has a stream of numbered items to
@@ -44,10 +45,18 @@ static u32 gpe_tree_depth(u32 n)
 	return depth;
 }
 
-/* Return true if the further hops cost little time. */
-static bool gpe_tree_is_fast(const struct gpe_ctx *ctx,
-			     const struct gpe_region *rgn)
+/* Return true if this node's stream should take the tree. */
+static bool gpe_tree_is_useful(const struct gpe_ctx *ctx,
+			       const struct gpe_region *rgn)
 {
+	if (!gpe_region_is_large(rgn))
+		return false;
+
+	/* A flat tree offers only IP multicast, which needs discovery. */
+	if (rgn->tree.depth == 1 && !ctx->n_discovering)
+		return false;
+
+	/* The further hops must cost little time. */
 	return gpe_ranks_rtt(&ctx->ep, rgn->mask) <=
 	       ctx->cfg.detect_ns / GPE_QUEUE_SHARE;
 }
@@ -63,12 +72,12 @@ static bool gpe_streams_get(struct gpe_region *rgn, struct gpe_set ranks)
 	return true;
 }
 
-bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn)
+/* Find the parent and the children of this node in a tree that is not flat. */
+static void gpe_tree_place(struct gpe_region *rgn)
 {
 	u32 self = gpe_set_index(rgn->mask, rgn->self), rank;
 	struct gpe_tree *tree = &rgn->tree;
 
-	tree->parent = GPE_NO_RANK;
 	gpe_set_for_each(rank, gpe_others(rgn)) {
 		u32 index = gpe_set_index(rgn->mask, rank);
 
@@ -85,13 +94,26 @@ bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn)
 	tree->first_hop = gpe_set_or(tree->first_hop, tree->children);
 	tree->depth = gpe_tree_depth(rgn->n);
 	tree->forwards = !gpe_set_empty(tree->children);
+}
+
+bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_tree *tree = &rgn->tree;
+
+	tree->parent = GPE_NO_RANK;
+	if (rgn->n > GPE_DIRECT_MAX) {
+		gpe_tree_place(rgn);
+	} else {
+		tree->first_hop = gpe_others(rgn);
+		tree->depth = 1;
+	}
 
 	/* Only now, since the size of a stream depends on @tree->forwards. */
 	rgn->own = gpe_stream_get(rgn, rgn->self);
 	if (!rgn->own)
 		return false;
 
-	rgn->own->by_tree = tree->depth > 1 && gpe_tree_is_fast(ctx, rgn);
+	rgn->own->by_tree = gpe_tree_is_useful(ctx, rgn);
 	rgn->receivers = rgn->own->by_tree ? tree->first_hop : gpe_others(rgn);
 
 	/* A receiver's struct gpe_stream also holds its ACKs of our stream. */
@@ -296,7 +318,7 @@ void gpe_tree_progress(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		return;
 	rgn->tree.since_ns = ctx->now;
 
-	if (gpe_tree_is_fast(ctx, rgn))
+	if (gpe_tree_is_useful(ctx, rgn))
 		gpe_tree_switch(ctx, rgn, true);
 }
 
