@@ -425,6 +425,8 @@ enum gpe_block {
  *	so this one is no response
  * @rpc: enum gpe_rpc_kind
  * @query_id: nonzero id of the query; used only if @rpc is set
+ * @sndbuf: payload bytes that the sender may have unacknowledged before the caller
+ *	blocks it; 0: no limit
  * @local_space: bytes free in the receive queue of every other local member, or
  *	0 if unknown. Used with @own_copy, when retrying after GPE_BLOCK_SELF: a
  *	message that fits was blocked only by the sender's own unread messages,
@@ -461,6 +463,7 @@ struct gpe_ev_submit {
 	bool corked;
 	u8 rpc;
 	u32 query_id;
+	u32 sndbuf;
 	u32 local_space;
 	struct gpe_addr dst;
 	const struct gpe_addr *dsts;

@@ -373,8 +373,6 @@ enum {
 #define GPE_ACK_EVERY 32
 /* The same while the rest of a message is on its way; see gpe_ack_held(). */
 #define GPE_ACK_HELD 128
-/* The end of a message of more bytes than this triggers one too. */
-#define GPE_ACK_LARGE 65536
 
 /*
  * Congestion window in items: its initial value (RFC 6928), its minimum, and

@@ -617,6 +617,7 @@ static int gsk_send_data(struct gsk_sock *gsk, struct msghdr *msg,
 	}
 
 	ev->submit.buf = buf;
+	ev->submit.sndbuf = READ_ONCE(gsk->sk.sk_sndbuf);
 	err = gsk_send_submit(gsk, ev, send);
 	if (buf)
 		gpe_buf_put(buf);

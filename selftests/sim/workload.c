@@ -404,6 +404,7 @@ static void send_random(struct sim_sock *s)
 	}
 	s->submit.more = sim_chance(S.mix.more);
 	s->submit.slept = id % 4 == 0;
+	s->submit.sndbuf = 212992;
 	s->submit.preempted = id % 8 < 2;
 	s->submit.streaming = id % 4 > 1;
 	if (!s->submit.unicast && !s->submit.dsts &&

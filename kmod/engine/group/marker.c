@@ -113,12 +113,8 @@ static void gpe_flush_advance(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		if (!in_progress) {
 			flush->index = rgn->mark_index;
 			flush->seq = own->top;
-
-			/* STATUS spares the wait for delayed ACKs. */
-			if (own->stable < flush->seq) {
-				rgn->status_to = rgn->receivers;
-				gpe_tx_uncork(ctx, rgn);
-			}
+			if (own->stable < flush->seq)
+				gpe_tx_request_ack(ctx, rgn);
 		}
 
 		if (own->stable < flush->seq)

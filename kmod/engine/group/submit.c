@@ -541,6 +541,7 @@ static int gpe_submit_stream(struct gpe_ctx *ctx, struct gpe_group *grp,
 	gpe_submit_batch_hint(ctx, rgn, ev);
 	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
 	gpe_submit_append(ctx, grp, rgn, credit_nodes, msg);
+	gpe_tx_check_sndbuf(ctx, rgn, ev);
 	ev->corked = rgn->cork.expires != U64_MAX;
 	return 0;
 }
@@ -603,6 +604,7 @@ static int gpe_submit_forwarded(struct gpe_ctx *ctx, struct gpe_group *grp,
 	GPE_TRACE(send, loc->cookie, ev, msg->lamport);
 	gpe_submit_charge(ctx, grp, &grp->member_nodes, msg);
 	gpe_forward_send(ctx, grp, rgn, msg);
+	gpe_tx_check_sndbuf(ctx, rgn, ev);
 	return 0;
 }
 
@@ -745,6 +747,7 @@ static noinline void gpe_dsts_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 	/* A unicast to a client needs no credit. */
 	credit_nodes = client ? GPE_SET_NONE : gpe_set_of(rank);
 	gpe_submit_append(ctx, grp, rgn, &credit_nodes, msg);
+	gpe_tx_check_sndbuf(ctx, rgn, ev);
 }
 
 /* Send one unicast per destination, all or none. The copies share the payload. */

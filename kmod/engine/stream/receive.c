@@ -401,12 +401,6 @@ static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_region_rearm(ctx, rgn);
 }
 
-/* Return true if @it, or the last of the @n fragments after it, ends a large message. */
-static bool gpe_ends_large_msg(const struct gpe_item *it, u32 n)
-{
-	return it->total > GPE_ACK_LARGE && it->idx + n + 1 == it->n_frags;
-}
-
 /* Decide when to acknowledge the DATA packet @d, whose items are stored in @s. */
 static void gpe_rx_update_ack(struct gpe_ctx *ctx, struct gpe_stream *s,
 			      const struct gpe_pkt_data *d,
@@ -415,11 +409,6 @@ static void gpe_rx_update_ack(struct gpe_ctx *ctx, struct gpe_stream *s,
 	if (d->ack_now)
 		s->ack_due = true;
 	s->ack_held = gpe_ack_held(s, d, ev);
-
-	/* The end of a large message, which may have filled the sender's buffer. */
-	if (gpe_ends_large_msg(&d->item[0], 0) ||
-	    gpe_ends_large_msg(&d->item[d->n - 1], ev->taken))
-		s->ack_due = true;
 
 	/* A new item ends the backoff of NACKs. */
 	if (s->nacks && s->unacked) {

@@ -317,6 +317,8 @@ struct gpe_region {
 
 	/* transmit state of this node's stream */
 	u64 tx_next; /* first item not yet sent */
+	u64 ack_request; /* the last item that asks for an immediate ACK */
+	u32 unrequested; /* payload bytes in flight after that item */
 	struct gpe_cork cork;
 	struct gpe_packing packing;
 	u32 inflight_data; /* message fragments not yet ACKed by all */

@@ -217,6 +217,24 @@ void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	gpe_region_schedule(ctx, rgn);
 }
 
+void gpe_tx_request_ack(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	u64 top = rgn->own->top;
+	u32 rank;
+
+	if (rgn->ack_request == top)
+		return;
+	rgn->ack_request = top;
+	rgn->unrequested = 0;
+
+	/* The last item carries the request, unless it has left already. */
+	if (rgn->tx_next > top)
+		gpe_set_for_each(rank, rgn->receivers)
+			if (gpe_ack_of(rgn, rank)->cum < top)
+				gpe_set_add(&rgn->status_to, rank);
+	gpe_tx_uncork(ctx, rgn);
+}
+
 void gpe_tx_cork_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	const struct gpe_msg *last = gpe_msg_last(rgn->own);
@@ -315,17 +333,19 @@ bool gpe_region_write(struct gpe_ctx *ctx, struct gpe_region *rgn, u8 type,
 
 /* ---- DATA ---- */
 
-/*
- * Return true if a datagram of @s that ends before item @next must ask for an
- * immediate ACK. @msg is gpe_datagram.msg.
- */
+/* Return true if @dgram, which has items of @s, must ask for an immediate ACK. */
 static bool gpe_tx_ack_now(struct gpe_region *rgn, const struct gpe_stream *s,
-			   const struct gpe_msg *msg, u64 next)
+			   const struct gpe_datagram *dgram)
 {
+	const struct gpe_msg *msg = dgram->msg;
+	u64 next = dgram->base + dgram->n;
+
 	/* A parent passes the sender's request on with the last item it has. */
 	if (s != rgn->own)
 		return gpe_forward_of(s)->ack_now && next > s->cum;
 
+	if (dgram->base <= rgn->ack_request && rgn->ack_request < next)
+		return true;
 	if (next <= s->stable + rgn->cc.cwnd)
 		return false;
 
@@ -447,6 +467,7 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	bool repair = req->kind == GPE_SEND_REPAIR;
 	struct gpe_msg *msg;
 	struct gpe_stream_body fields;
+	bool ack_now = false;
 	u32 len, fill = 0;
 	u64 next;
 	u8 *body;
@@ -488,7 +509,8 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (!repair) {
 		if (s->by_tree || s != rgn->own)
 			gpe_wire_by_tree(body, 0);
-		if (gpe_tx_ack_now(rgn, s, msg, next))
+		ack_now = gpe_tx_ack_now(rgn, s, &dgram);
+		if (ack_now)
 			gpe_wire_ack_now(body);
 
 		/* Repairs are in the normal class, since all groups wait for them. */
@@ -507,7 +529,9 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_send_end(ctx, dgram.hdr_len);
 	gpe_tx_count(ctx, req->kind, dgram.n);
 
-	if (msg && msg->first_seq < next && next < gpe_msg_last_seq(msg))
+	/* Each datagram of a run would inherit the request for an ACK. */
+	if (!ack_now && msg && msg->first_seq < next &&
+	    next < gpe_msg_last_seq(msg))
 		*run = msg;
 	return len + fill;
 }

@@ -3,10 +3,7 @@
 #ifndef GPE_STREAM_SEND_H
 #define GPE_STREAM_SEND_H
 
-#include "gpe.h"
-
-struct gpe_region;
-struct gpe_ctx;
+#include "stream/region.h"
 
 /*
  * Append @msg to this node's stream, consuming the caller's reference. The
@@ -29,5 +26,21 @@ void gpe_tx_response(struct gpe_region *rgn);
 void gpe_tx_cork_expired(struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* Uncork @rgn: transmit the messages that were delayed for batching. */
 void gpe_tx_uncork(struct gpe_ctx *ctx, struct gpe_region *rgn);
+/* Have the receivers acknowledge all items of this node's stream without delay. */
+void gpe_tx_request_ack(struct gpe_ctx *ctx, struct gpe_region *rgn);
+
+/*
+ * The message @ev has been appended to @rgn. Request an ACK for each half of its send
+ * buffer, so that one half is freed while the sender fills the other. Receivers count
+ * only items, and a few large ones can fill the buffer.
+ */
+static inline void gpe_tx_check_sndbuf(struct gpe_ctx *ctx,
+				       struct gpe_region *rgn,
+				       const struct gpe_ev_submit *ev)
+{
+	rgn->unrequested = min(rgn->unrequested + ev->len, rgn->inflight_bytes);
+	if (ev->sndbuf && rgn->unrequested >= ev->sndbuf / 2)
+		gpe_tx_request_ack(ctx, rgn);
+}
 
 #endif /* GPE_STREAM_SEND_H */
