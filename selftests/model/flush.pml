@@ -17,8 +17,8 @@
  * OPEN			a new node installs it when one old node has
  * LOST_MARKER		without the marker in the cut, later messages of failed
  *			nodes are void
- * FIRST_CREDIT		a sender needs credit from the new node, which that node
- *			gives only when it has applied the entry
+ * APPLIED		the commit point covers a message only when all nodes have
+ *			applied the entry of its view
  * ALL_FINISHED		the log entry for the floor waits for all old nodes to
  *			install the view. A node that applies it frees the old region
  * BELOW_FLOOR		a marker below the floor of the cut is not lost, although
@@ -82,13 +82,10 @@ hidden byte SEEN;
 #else
 #define OPENED (installed & Q)
 #endif
-#ifdef NO_FIRST_CREDIT
-#define CREDIT true
-#else
-#define CREDIT (applied & N)
-#endif
-#ifdef SAFE
+#if defined(SAFE) && defined(NO_APPLIED)
 #define HELD (second == ALL)
+#elif defined(SAFE)
+#define HELD ((second & applied) == ALL)
 #else
 #define HELD true
 #endif
@@ -142,7 +139,7 @@ end:	do
 		(n == N -> OPENED : MARKED(n) && (LACKS(first, n) || (record & n))) ->
 		installed = installed | n
 	}
-	:: d_step { n == A && (applied & A) && CREDIT && !second -> second = A }
+	:: d_step { n == A && (applied & A) && !second -> second = A }
 	:: d_step { second && LACKS(second, n) -> second = second | n }
 	:: d_step {
 		(installed & second & n) && HELD && LACKS(delivered, n) ->

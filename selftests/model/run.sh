@@ -118,7 +118,16 @@ not | flush | NO_OPEN | V2
 not | flush | NO_LOST_MARKER | V5
 not | flush | NO_ALL_FINISHED | V2
 not | flush | NO_BELOW_FLOOR | V2
-not | flush | SAFE NO_FIRST_CREDIT | V8
+not | flush | SAFE NO_APPLIED | V8
+all | order | |
+all | order | TREE |
+all | order | FIFO |
+see | order | SEE_SHARED |
+not | order | ONLY_V8 NO_APPLIED | V8
+not | order | ONLY_V8 NO_ALL_NODES | V8
+not | order | ONLY_V8 TREE NO_SUBTREE | V8
+not | order | NO_PREFIX | V7
+not | order | FIFO NO_EARLIER | V7
 all | credit | |
 all | credit | R=2 K=1 MOVES=1 |
 see | credit | R=2 K=1 MOVES=0 SEE_CROSSED |
