@@ -407,6 +407,12 @@ enum {
  */
 #define GPE_BURST_NS (4 * GPE_CORK_NS)
 
+/*
+ * Group commit holds an order record back for at most this time. On a longer path,
+ * several commits are in flight, so that a message does not pay a further round trip.
+ */
+#define GPE_GROUP_COMMIT_NS (1 * GPE_MS)
+
 /* Packing ends with so many messages in a row that have their predecessor's size. */
 #define GPE_PACK_KEEP 4
 /* Most bytes of padding that bring a packed datagram to the full size. */

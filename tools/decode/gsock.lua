@@ -88,7 +88,7 @@ challenge.version_min u1 Lowest version; challenge.version_max u1 Highest versio
 
 region set Region; sender u1 Rank of the sender; stream.flags x1 Flags; seq u8 Sequence number
 stream.pad u1 Length of the padding
-stable u8 Stable mark; items u1 Items; ranges u1 NACK ranges
+stable u8 Commit point; applied u8 Last applied item; items u1 Items; ranges u1 NACK ranges
 nack.first u8 First missing item; nack.last u8 Last missing item
 wide.words u1 Further words of the region; wide.region set Further ranks of the region
 wide.sender u1 High byte of the sender
@@ -515,11 +515,19 @@ local function stream(list, count)
 	return v
 end
 
-local function acknowledgement()
+local function status()
 	-- The flags follow three fields of 8 bytes and one of 1.
 	local by_tree = at + 25 < math.min(limit, tvb:len()) and tvb(at + 25, 1):bitfield(4) == 1
-	local v = by_tree and stream('region seq stable sender', 'ranges') or
+	return by_tree and stream('region seq stable sender', 'ranges') or
 		stream('region seq stable ranges')
+end
+
+local function acknowledgement()
+	local v = status()
+
+	-- The ACK of a data probe has no region, and ends here.
+	if #v.region == 0 then return end
+	take('applied')
 	times(v.ranges, 'NACK range', 'nack.first nack.last')
 	if v.ranges > 0 then say('nacks=%d', v.ranges) end
 end
@@ -536,7 +544,7 @@ local BODIES = {
 	CHALLENGE = challenge,
 	RESPONSE = challenge,
 	ACK = acknowledgement,
-	STATUS = acknowledgement,
+	STATUS = status,
 	LOSSY = 'group' .. STAMP .. 'seq lamport port dst_port lossy.flags zero zero zero',
 	REPORT = 'report.time report.sent report.lossy report.received',
 	PORT = 'bulk_port.kind zero bulk_port.value',

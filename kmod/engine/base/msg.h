@@ -54,8 +54,6 @@ enum gpe_item_type {
  * @rank: rank of the sending node in @epoch
  * @dispatched: handed from the stream to its group or to the directory
  * @ordered: has a position in the stage's total order queue
- * @urgent: other nodes wait for it to become stable, so the sender announces
- *	its stability immediately
  * @tentative: sent by this node in a view that it has not installed, and not
  *	delivered yet. A lost marker could void it, even if it is stable
  * @phase: of a client message in a stage; see group/client.c
@@ -100,7 +98,6 @@ struct gpe_msg {
 	u16 rank;
 	bool dispatched;
 	bool ordered;
-	bool urgent;
 	bool tentative;
 	bool phase;
 	bool in_doubt;

@@ -91,7 +91,7 @@ static int gpe_unicast_move(struct gpe_ctx *ctx, struct gpe_local *loc,
 	 * The receiver acknowledges items that still wait for a log entry. It
 	 * may take long to get that, or to reply at all, so stay in this class.
 	 */
-	if (rgn->dispatched < rgn->own->stable || !gpe_stream_flows(rgn))
+	if (rgn->commit.point < rgn->own->stable || !gpe_stream_flows(rgn))
 		return 0;
 
 	/* An ACK wakes the sender, or else the timer does. */

@@ -431,23 +431,14 @@ static void gpe_credit_request_end(struct gpe_credit *cr)
 	cr->tx_refused = false;
 }
 
-/* Return true if the node of @cr has ever given credit. Otherwise request some. */
-static bool gpe_credit_solicit(struct gpe_ctx *ctx, struct gpe_credit *cr)
+/* Request credit from the node of @cr, if it has never given any. */
+static void gpe_credit_solicit(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	if (cr->tx_window || gpe_credit_is_self(cr))
-		return true;
+		return;
 
 	if (list_empty(&cr->request_link))
 		gpe_credit_request_now(ctx, cr);
-	return false;
-}
-
-bool gpe_credit_established(struct gpe_ctx *ctx, struct gpe_group *grp,
-			    u32 rank)
-{
-	struct gpe_credit *cr = gpe_credit_get(ctx, grp, rank);
-
-	return cr && gpe_credit_solicit(ctx, cr);
 }
 
 u64 gpe_credit_available_at(struct gpe_ctx *ctx, struct gpe_group *grp,

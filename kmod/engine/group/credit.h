@@ -135,9 +135,6 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 int gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 		     const struct gpe_set *mask,
 		     const struct gpe_ev_submit *ev);
-/* Return true if node @rank has given this node any credit yet. If not, request some. */
-bool gpe_credit_established(struct gpe_ctx *ctx, struct gpe_group *grp,
-			    u32 rank);
 /* Return this node's credit at node @rank, in bytes. If it never had any, request some. */
 u64 gpe_credit_available_at(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    u32 rank);

@@ -40,11 +40,13 @@
 #include "base/msg.h"
 #include "base/ctx.h"
 #include "wire/format.h"
+#include "stream/ack.h"
 #include "stream/region.h"
 #include "group/grant.h"
 #include "group/local.h"
 #include "group/stage.h"
 #include "group/table.h"
+#include "group/total_order.h"
 
 /* Advance the Lamport clock and the vector clock past the delivered @msg. */
 static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
@@ -61,11 +63,10 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 	sender->delivered = gpe_msg_last_seq(msg);
 
 	/*
-	 * A later safe message must wait until all members have this one, so
-	 * mark its sender as unstable. If it is itself safe, they have it, and
-	 * all earlier ones of its sender.
+	 * A later safe message must wait until all members have this one. The
+	 * sequencer's commit point proves that only for the total order.
 	 */
-	if (st->has_safe && msg->level != GPE_SAFE)
+	if (!msg->ordered)
 		gpe_set_add(&st->unstable, msg->rank);
 
 	/*
@@ -75,7 +76,7 @@ static void gpe_deliver_advance_clocks(struct gpe_ctx *ctx,
 	 */
 	if (msg->level >= GPE_CAUSAL && msg->rank != ctx->ep.self) {
 		sender->vclock = sender->delivered;
-		sender->vclock_total = msg->ordered;
+		sender->vclock_rec = msg->rec_seq;
 		gpe_set_add(&st->vclock_dirty, msg->rank);
 	}
 	st->order_delivered = max(st->order_delivered, msg->rec_seq);
@@ -259,19 +260,61 @@ static bool gpe_deps_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 }
 
 /*
- * Return true if the nodes with members have @rank's stream up to @seq; else
+ * Return true if all nodes have applied @rank's stream up to @seq; else
  * make @st wait.
  */
 static __always_inline bool
-gpe_stable_wait(struct gpe_region *rgn, struct gpe_stage *st, u32 rank, u64 seq)
+gpe_commit_wait(struct gpe_region *rgn, struct gpe_stage *st, u32 rank, u64 seq)
 {
-	if (!seq || gpe_stream(rgn, rank)->stable >= seq)
+	if (gpe_commit_point(rgn, gpe_stream(rgn, rank)) >= seq)
 		return true;
 
 	st->wait_rank = rank;
 	st->wait_seq = seq;
 	list_move_tail(&st->wait, &rgn->waits);
 	return false;
+}
+
+/*
+ * The safe message @msg has become next in the total order. Note the fifo and causal
+ * deliveries that precede it, and ask their senders for the commit points.
+ */
+static void gpe_safe_prepare(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			     struct gpe_stage *st, const struct gpe_msg *msg)
+{
+	u32 rank;
+
+	st->next_safe = msg;
+
+	/* A node that has @msg also has the earlier messages of its sender. */
+	gpe_set_del(&st->unstable, msg->rank);
+
+	gpe_set_for_each(rank, st->unstable) {
+		struct gpe_sender *sender = gpe_sender_of(st, rank);
+
+		sender->safe_seq = sender->delivered;
+		gpe_commit_request(ctx, rgn, gpe_stream(rgn, rank),
+				   sender->safe_seq);
+	}
+}
+
+/*
+ * Let the commit of the safe message @msg stand for the ACKs of its own stream. A node
+ * without members in @st would not draw that conclusion, and never free the message.
+ */
+static void gpe_safe_acknowledge(struct gpe_ctx *ctx, struct gpe_region *rgn,
+				 const struct gpe_stage *st,
+				 const struct gpe_msg *msg)
+{
+	struct gpe_stream *s = gpe_stream(rgn, msg->rank);
+
+	if (msg->rank == rgn->sequencer || !gpe_set_equal(st->mask, rgn->mask))
+		return;
+
+	/* gpe_ack_implicit() runs once for all the deliveries of this step. */
+	s->safe_end = max(s->safe_end, gpe_msg_last_seq(msg));
+	gpe_set_add(&rgn->ready, msg->rank);
+	gpe_region_set_pending(ctx, rgn, GPE_PENDING_ITEMS);
 }
 
 /*
@@ -299,31 +342,23 @@ static bool gpe_safe_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	 * Record the deliveries that precede @msg only once. If later ones
 	 * counted, a flow of causal messages could starve @msg.
 	 */
-	if (st->next_safe != msg) {
-		gpe_set_for_each(rank, st->unstable) {
-			sender = gpe_sender_of(st, rank);
-			sender->safe_seq = sender->delivered;
-		}
-	}
-	st->next_safe = msg;
+	if (st->next_safe != msg)
+		gpe_safe_prepare(ctx, rgn, st, msg);
 
-	/* Wait for the message. */
-	if (!gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg)))
+	/* One commit point covers the total order up to @msg, and its messages. */
+	if (!gpe_commit_wait(rgn, st, rgn->sequencer, gpe_order_item(rgn, msg)))
 		return false;
 
-	/* Wait for its order record. A message of the sequencer has none. */
-	if (msg->rank != rgn->sequencer &&
-	    !gpe_stable_wait(rgn, st, rgn->sequencer, msg->rec_seq))
-		return false;
-
-	/* Wait for the earlier deliveries. */
+	/* Wait for the earlier fifo and causal deliveries. */
 	gpe_set_for_each(rank, st->unstable) {
 		sender = gpe_sender_of(st, rank);
-		if (!gpe_stable_wait(rgn, st, rank, sender->safe_seq))
+		if (!gpe_commit_wait(rgn, st, rank, sender->safe_seq))
 			return false;
 		if (sender->safe_seq == sender->delivered)
 			gpe_set_del(&st->unstable, rank);
 	}
+
+	gpe_safe_acknowledge(ctx, rgn, st, msg);
 	return true;
 }
 
@@ -343,7 +378,7 @@ static inline bool gpe_forwarded_met(struct gpe_ctx *ctx, struct gpe_stage *st,
 	rgn = gpe_region_find(ctx, st->region.mask, st->region.tag);
 	if (!rgn)
 		return false;
-	return gpe_stable_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg));
+	return gpe_commit_wait(rgn, st, msg->rank, gpe_msg_last_seq(msg));
 }
 
 /* Return true if @msg, the head of a sender's queue, is deliverable as fifo or causal. */
@@ -556,6 +591,23 @@ bool gpe_deliver_stage(struct gpe_ctx *ctx, struct gpe_stage *st)
 
 /* ---- vector clocks of outgoing messages ---- */
 
+/* Return true if the vector clock entry for @rank names a stable total message. */
+static bool gpe_vclock_stable(struct gpe_stage *st, struct gpe_region *rgn,
+			      u32 rank)
+{
+	const struct gpe_sender *sender = gpe_sender_of(st, rank);
+	const struct gpe_stream *order = gpe_stream(rgn, rgn->sequencer);
+
+	if (!sender->vclock_rec)
+		return false;
+	if (gpe_stream(rgn, rank)->stable >= sender->vclock)
+		return true;
+
+	/* The sequencer tells of it sooner than a sender that has become idle. */
+	return rank != rgn->sequencer &&
+	       gpe_commit_point(rgn, order) >= sender->vclock_rec;
+}
+
 /*
  * A stable total message needs no entry. No cut can lack it, and the order record
  * that gpe_msg.dep_rec names puts it first.
@@ -565,10 +617,7 @@ u32 gpe_vclock_prune(struct gpe_stage *st, struct gpe_region *rgn)
 	u32 rank, n = 0;
 
 	gpe_set_for_each(rank, st->vclock_dirty) {
-		const struct gpe_sender *sender = gpe_sender_of(st, rank);
-
-		if (sender->vclock_total &&
-		    gpe_stream(rgn, rank)->stable >= sender->vclock)
+		if (gpe_vclock_stable(st, rgn, rank))
 			gpe_set_del(&st->vclock_dirty, rank);
 		else
 			n++;

@@ -17,6 +17,7 @@
 #include "base/msg.h"
 #include "base/ctx.h"
 #include "wire/item.h"
+#include "stream/ack.h"
 #include "stream/region.h"
 #include "stream/store.h"
 #include "group/channel.h"
@@ -26,26 +27,6 @@
 #include "group/total_order.h"
 #include "group/stage.h"
 #include "group/table.h"
-
-/* Prepare @st for the delivery of a safe message. */
-static void gpe_dispatch_safe(struct gpe_stage *st)
-{
-	/*
-	 * Deliveries are tracked only from the first safe message on, so assume
-	 * that some node lacks an earlier one of every sender.
-	 */
-	if (!st->has_safe)
-		st->unstable = st->mask;
-	st->has_safe = true;
-}
-
-/* The delivery of @msg waits for the ACKs of all nodes, so do not delay ours. */
-static void gpe_dispatch_urgent(struct gpe_ctx *ctx, struct gpe_region *rgn,
-				struct gpe_msg *msg)
-{
-	msg->urgent = true;
-	gpe_region_quickack(ctx, rgn, gpe_stream(rgn, msg->rank));
-}
 
 /* Return true if @msg, which has arrived in @rgn, can have been sent in @st. */
 static bool gpe_stage_matches(const struct gpe_stage *st,
@@ -116,10 +97,12 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 			gpe_client_identify(ctx, st->grp, msg);
 
 		gpe_stage_add(st, msg);
-		if (msg->level == GPE_SAFE)
-			gpe_dispatch_safe(st);
-		if (msg->level == GPE_SAFE || forwarded)
-			gpe_dispatch_urgent(ctx, rgn, msg);
+
+		/* A client's multicast waits for its own stream, unless it is safe. */
+		if (forwarded && msg->level != GPE_SAFE)
+			gpe_commit_expedite(ctx, rgn,
+					    gpe_stream(rgn, msg->rank),
+					    gpe_msg_last_seq(msg));
 	}
 
 	/* Order records count total messages even if nobody here reads them. */
@@ -245,7 +228,7 @@ static enum gpe_verdict gpe_dispatch_marker(struct gpe_ctx *ctx,
 	rgn->flush.repeat_at = 0;
 
 	/* The next view waits until all nodes have acknowledged the marker. */
-	gpe_region_quickack(ctx, rgn, s);
+	gpe_commit_expedite(ctx, rgn, s, msg->first_seq);
 	return GPE_DISPATCHED;
 }
 
@@ -358,6 +341,15 @@ bool gpe_may_dispatch(const struct gpe_ctx *ctx)
 	return ctx->state == GPE_ST_NORMAL || ctx->draining;
 }
 
+/* If an ACK has reported an item of @s as not applied, correct that once it is. */
+static inline void gpe_report_applied(struct gpe_ctx *ctx,
+				      struct gpe_region *rgn,
+				      struct gpe_stream *s)
+{
+	if (s->unapplied && gpe_stream_applied(rgn, s) >= s->unapplied)
+		gpe_region_quickack(ctx, rgn, s);
+}
+
 void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			 struct gpe_stream *s)
 {
@@ -384,8 +376,14 @@ void gpe_dispatch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		break;
 	}
 
-	/* Stages may be waiting for an order record that was just applied. */
-	if (rgn->rec_done != rec_done_before && !list_empty(&rgn->waits))
+	gpe_report_applied(ctx, rgn, s);
+	if (rgn->rec_done == rec_done_before)
+		return;
+
+	/* The sequencer and stages may wait for a record that was just applied. */
+	if (s->rank != rgn->sequencer)
+		gpe_report_applied(ctx, rgn, gpe_stream(rgn, rgn->sequencer));
+	if (!list_empty(&rgn->waits))
 		gpe_stages_wake(ctx, rgn);
 }
 
@@ -416,6 +414,8 @@ static void gpe_dispatch_streams(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	gpe_set_for_each(rank, ready) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
+		if (s->safe_end)
+			gpe_ack_implicit(ctx, rgn, s);
 		gpe_dispatch_stream(ctx, rgn, s);
 		gpe_stream_trim(ctx, rgn, s);
 	}
@@ -443,5 +443,8 @@ void gpe_dispatch_pending(struct gpe_ctx *ctx)
 		}
 		if (pending & GPE_PENDING_WINDOW)
 			gpe_group_wake_region(ctx, rgn);
+
+		/* Each of these events may release an order record. */
+		gpe_sequencer_schedule(ctx, rgn);
 	}
 }

@@ -453,39 +453,12 @@ void gpe_forward_stable(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	}
 }
 
-/*
- * Return true if all nodes with members are known to have the log entry of their join.
- * Without it, a node could acknowledge the safe message @request, and yet never deliver
- * it. Credit proves that, but the origin has had none from the nodes that joined later.
- */
-static bool gpe_joins_applied(struct gpe_ctx *ctx, struct gpe_group *grp,
-			      const struct gpe_msg *request)
-{
-	bool applied = true;
-	u32 rank;
-
-	if (gpe_vid_cmp(&request->sent, &grp->stamp) >= 0)
-		return true;
-
-	gpe_set_for_each(rank, grp->member_nodes)
-		if (!gpe_has_members_since(grp, rank, &request->sent) &&
-		    !gpe_credit_established(ctx, grp, rank))
-			applied = false;
-	return applied;
-}
-
 /* Multicast @request in the latest view. Return 0, -ENOMEM, or -EAGAIN to wait. */
 static int gpe_ingress_multicast(struct gpe_ctx *ctx, struct gpe_group *grp,
 				 struct gpe_msg *request)
 {
 	struct gpe_region *rgn;
 	struct gpe_msg *msg;
-
-	if (request->level == GPE_SAFE &&
-	    !gpe_joins_applied(ctx, grp, request)) {
-		gpe_groups_retry(ctx);
-		return -EAGAIN;
-	}
 
 	rgn = gpe_region_get(ctx, grp->region.mask, grp->region.tag);
 	if (!rgn)

@@ -464,6 +464,14 @@ static void gpe_groups_run(struct gpe_ctx *ctx)
 
 	gpe_groups_advance(ctx);
 
+	/* A safe delivery makes its stream stable, which groups and clients may await. */
+	if (!list_empty(&ctx->regions.pending)) {
+		gpe_dispatch_pending(ctx);
+		if (!list_empty(&ctx->groups.work) ||
+		    !list_empty(&ctx->groups.receipts))
+			ctx->out->more = true;
+	}
+
 	/* Installing a view may have queued an OPEN, or let this node forward. */
 	if (gpe_markers_pending(ctx))
 		gpe_markers_send(ctx);

@@ -35,6 +35,7 @@
 #include "stream/send.h"
 #include "group/stage.h"
 #include "group/table.h"
+#include "group/total_order.h"
 
 void gpe_marker_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
@@ -82,7 +83,7 @@ static bool gpe_marker_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		return true;
 
 	/* The order records of the flushed messages must precede the marker. */
-	if (!list_empty(&rgn->seq_work))
+	if (!gpe_sequencer_flush(ctx, rgn))
 		return false;
 
 	w = cpu_to_be64(index);

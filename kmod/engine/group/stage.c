@@ -35,7 +35,8 @@ static bool gpe_stage_wait_over(struct gpe_region *rgn, struct gpe_stage *st)
 		return true;
 	if (st->wait_rank == GPE_NO_RANK)
 		return false;
-	return gpe_stream(rgn, st->wait_rank)->stable >= st->wait_seq;
+	return gpe_commit_point(rgn, gpe_stream(rgn, st->wait_rank)) >=
+	       st->wait_seq;
 }
 
 void gpe_stages_wake(struct gpe_ctx *ctx, struct gpe_region *rgn)

@@ -24,7 +24,7 @@ struct gpe_sender {
 	u64 delivered; /* end of the last message delivered from q */
 	/* Vector clock entry: end of the last causal or stronger delivery. */
 	u64 vclock;
-	bool vclock_total; /* that message has a place in the total order */
+	u64 vclock_rec; /* the order record of that message, or 0 */
 	/* @delivered when a safe message became next in the total order. */
 	u64 safe_seq;
 };
@@ -59,8 +59,7 @@ struct gpe_stage {
 	bool epoch_ended; /* the epoch is over: nothing more will arrive */
 	bool installed; /* the view is delivered, so its messages may follow */
 	bool prev_done; /* the previous view has ended here, or OPEN says so */
-	bool has_safe; /* a safe-delivery message has arrived */
-	/* Rank whose stream must be stable up to @wait_seq, or GPE_NO_RANK. */
+	/* Rank whose commit point must reach @wait_seq, or GPE_NO_RANK. */
 	u16 wait_rank;
 	struct list_head open_link; /* on ctx->opens while our OPEN is queued */
 	/* On gpe_region.waits, for @wait_order or @wait_seq. */
@@ -74,7 +73,7 @@ struct gpe_stage {
 	u64 n_safe; /* number of safe messages among them */
 	struct gpe_set ready; /* indexes in sender[] with a non-empty queue */
 	struct gpe_set vclock_dirty; /* vclocks changed since our last send */
-	/* If @has_safe: ranks with deliveries that a node may lack. */
+	/* Ranks with fifo or causal deliveries that a node may lack. */
 	struct gpe_set unstable;
 	u64 order_delivered; /* last order record of a delivered message */
 	u64 order_end; /* if epoch_ended: last order record of the region */

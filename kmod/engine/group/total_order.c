@@ -38,9 +38,9 @@ static __always_inline void gpe_order_append(struct gpe_ctx *ctx,
 		gpe_group_schedule(ctx, st->grp);
 	}
 
-	/* Safe delivery waits for all ACKs of the order record: ACK now. */
 	if (msg->level == GPE_SAFE && !ctx->draining)
-		gpe_region_quickack(ctx, rgn, gpe_stream(rgn, rgn->sequencer));
+		gpe_commit_expedite(ctx, rgn, gpe_stream(rgn, rgn->sequencer),
+				    gpe_order_item(rgn, msg));
 }
 
 /* Dequeue @msg from its region or stream, append it, and drop the queue's reference. */
@@ -184,15 +184,9 @@ static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		w->n = cpu_to_be16(n);
 		rec->inl_len += sizeof(*w);
 
-		/* The delivery of a safe message waits for the record's ACKs. */
-		if (s->to_order_safe)
-			rec->urgent = true;
-
 		s->n_to_order -= n;
-		if (!s->n_to_order) {
-			s->to_order_safe = false;
+		if (!s->n_to_order)
 			gpe_set_del(&rgn->to_order, rank);
-		}
 	}
 
 	if (rec)
@@ -200,27 +194,81 @@ static bool gpe_order_record_write(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	return true;
 }
 
+bool gpe_sequencer_flush(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_order_batch *batch = &rgn->batch;
+
+	/* An entry counts at most U16_MAX messages. */
+	while (!gpe_set_empty(rgn->to_order))
+		if (!gpe_order_record_write(ctx, rgn))
+			return false;
+
+	if (batch->has_safe)
+		batch->committing = rgn->own->top;
+	batch->has_safe = false;
+	batch->has_total = false;
+	batch->expires = U64_MAX;
+	return true;
+}
+
+/*
+ * Return the longest time for which the next order record may wait for further
+ * messages ("Group commit"). A record costs a packet to each node, so it waits if a
+ * packet that will release it is on its way. The time matters only if that is late.
+ */
+static u64 gpe_order_delay(const struct gpe_region *rgn)
+{
+	const struct gpe_order_batch *batch = &rgn->batch;
+	bool committing = rgn->commit.point < batch->committing;
+	bool ack_coming = rgn->tx_next > rgn->own->stable + GPE_ACK_EVERY;
+
+	/* The record of a safe message waits only for the previous commit. */
+	if (batch->has_safe && !committing)
+		return 0;
+	if (!batch->has_total)
+		return GPE_GROUP_COMMIT_NS;
+
+	/* A total message must not wait for a commit, which needs the slowest node. */
+	if (batch->more || ack_coming)
+		return GPE_CORK_NS;
+	return 0;
+}
+
 void gpe_sequencer_output(struct gpe_ctx *ctx)
 {
 	struct gpe_region *rgn, *next;
 
-	list_for_each_entry_safe(rgn, next, &ctx->seq_regions, seq_work)
-		if (gpe_order_record_write(ctx, rgn))
-			list_del_init(&rgn->seq_work);
+	list_for_each_entry_safe(rgn, next, &ctx->seq_regions, seq_work) {
+		u64 expires = rgn->batch.since_ns + gpe_order_delay(rgn);
+
+		if (ctx->now < expires) {
+			rgn->batch.expires = expires;
+			gpe_region_rearm(ctx, rgn);
+		} else if (!gpe_sequencer_flush(ctx, rgn)) {
+			continue;
+		}
+		list_del_init(&rgn->seq_work);
+	}
 }
 
 /* Have gpe_sequencer_output() write an order record for @msg of stream @s. */
 static void gpe_sequencer_add(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			      struct gpe_stream *s, const struct gpe_msg *msg)
 {
-	if (!s->n_to_order)
-		gpe_set_add(&rgn->to_order, msg->rank);
-	s->n_to_order++;
-	if (msg->level == GPE_SAFE)
-		s->to_order_safe = true;
+	struct gpe_order_batch *batch = &rgn->batch;
 
-	if (list_empty(&rgn->seq_work))
-		list_add_tail(&rgn->seq_work, &ctx->seq_regions);
+	if (!s->n_to_order) {
+		if (gpe_set_empty(rgn->to_order))
+			batch->since_ns = ctx->now;
+		gpe_set_add(&rgn->to_order, msg->rank);
+	}
+	s->n_to_order++;
+
+	if (msg->level == GPE_SAFE)
+		batch->has_safe = true;
+	else
+		batch->has_total = true;
+	gpe_sequencer_schedule(ctx, rgn);
 }
 
 void gpe_order_add(struct gpe_ctx *ctx, struct gpe_region *rgn,

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * ACK processing at the sender: stable mark (last item that all receivers
- * have), retransmission and delayed ACK timers, and detection of stalled
- * receivers.
+ * ACK processing at the sender: stable mark and commit point, retransmission and
+ * delayed ACK timers, and detection of stalled receivers.
  *
- * A region is a set of nodes, each of which has a stream of numbered items to
- * the others. Receivers keep items until they learn that these are stable, so
- * they acknowledge the stable mark too. A STATUS packet carries it, and polls
- * for an ACK. In a large region, ACKs are aggregated along a tree (tree.c).
+ * The stable mark is the last item that all nodes have received. It frees the
+ * sender's window. The commit point is the last item that all nodes have applied,
+ * and is what the sender announces. The sequencer's commit point thus covers the
+ * messages that its order records list, like the commit index of Raft (Ongaro and
+ * Ousterhout, 2014). Receivers keep items until they learn of it, so they
+ * acknowledge the commit point too.
  */
 #include "stream/ack.h"
 #include "base/ctx.h"
@@ -22,12 +23,36 @@
 
 #define GPE_STALL_CHECK_NS (50 * GPE_MS)
 
-/* Return true if @rank has not ACKed all sent items and the stable mark. */
+/* Return true if @rank has not ACKed all sent items and an awaited commit point. */
+static __always_inline bool gpe_owes_ack(struct gpe_region *rgn, u32 rank)
+{
+	const struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
+
+	return pa->cum < rgn->tx_next - 1 ||
+	       pa->stable < min(rgn->commit.point, rgn->commit.awaited);
+}
+
+/*
+ * Return true if @rank must be polled after a timeout. That includes a node which has
+ * yet to apply an awaited item, although a third node's link may be at fault.
+ */
 static __always_inline bool gpe_lags(struct gpe_region *rgn, u32 rank)
 {
 	const struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
-	return pa->cum < rgn->tx_next - 1 || pa->stable < rgn->own->stable;
+	return gpe_owes_ack(rgn, rank) ||
+	       pa->applied < min(pa->cum, rgn->commit.awaited);
+}
+
+/* Return true if all receivers know that the commit point has reached item @seq. */
+static bool gpe_commit_known(struct gpe_region *rgn, u64 seq)
+{
+	u32 rank;
+
+	gpe_set_for_each(rank, rgn->receivers)
+		if (gpe_ack_of(rgn, rank)->stable < seq)
+			return false;
+	return true;
 }
 
 static bool gpe_any_lags(struct gpe_region *rgn)
@@ -76,6 +101,28 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		gpe_tx_uncork(ctx, rgn);
 }
 
+/* Advance the commit point to the last item that all receivers have applied. */
+static void gpe_commit_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	struct gpe_commit *commit = &rgn->commit;
+	u64 point = rgn->own->stable;
+	u32 rank;
+
+	if (point == commit->point)
+		return;
+	gpe_set_for_each(rank, rgn->receivers)
+		point = min(point, gpe_ack_of(rgn, rank)->applied);
+	if (point <= commit->point)
+		return;
+
+	if (commit->point < commit->awaited) {
+		commit->announce = true;
+		gpe_region_schedule(ctx, rgn);
+	}
+	commit->point = point;
+	gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
+}
+
 /*
  * Report since when each lagging receiver has made no progress, at most once
  * per GPE_STALL_CHECK_NS. The failure detector then tests whether the path
@@ -83,7 +130,6 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
  */
 static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_set lagging;
 	u32 rank;
 
 	/* Through the tree, an ACK does not show which node is stalled. */
@@ -91,13 +137,12 @@ static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		return;
 	rgn->rtx.stall_check_at = ctx->now + GPE_STALL_CHECK_NS;
 
-	lagging = gpe_lagging(rgn);
 	gpe_set_for_each(rank, gpe_others(rgn)) {
 		struct gpe_epoch_node *enode = &ctx->ep.nodes[rank];
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 		u64 since = max(pa->progress_ns, rgn->rtx.busy_ns);
 
-		if (!gpe_set_has(lagging, rank)) {
+		if (!gpe_owes_ack(rgn, rank)) {
 			pa->progress_ns = ctx->now;
 			continue;
 		}
@@ -106,10 +151,26 @@ static void gpe_stall_check(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		if (!gpe_set_has(ctx->stalled, rank) ||
 		    since < enode->stalled_ns)
 			enode->stalled_ns = since;
+		gpe_set_add(&ctx->stalled, rank);
 	}
 
-	ctx->stalled = gpe_set_or(ctx->stalled, lagging);
 	ctx->pending |= GPE_PENDING_PATHS;
+}
+
+/*
+ * The stream is idle. A commit point that nobody waits for only frees memory, so leave
+ * time for the next DATA to carry it. A lock waits for that of the log, however.
+ */
+static void gpe_announce_later(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	u64 delay = rgn->dir ? GPE_ACK_DELAY_NS : ctx->cfg.heartbeat_ns;
+	struct gpe_commit *commit = &rgn->commit;
+
+	if (gpe_commit_known(rgn, rgn->tx_next - 1))
+		commit->announce_at = U64_MAX;
+	else
+		commit->announce_at =
+			min(commit->announce_at, ctx->now + delay);
 }
 
 /* Update the retransmission timer after an ACK, which may have made @progress. */
@@ -120,18 +181,95 @@ static void gpe_rto_update(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 	if (!gpe_any_lags(rgn)) {
 		timer->rto_at = U64_MAX;
+		gpe_announce_later(ctx, rgn);
 		return;
 	}
 
-	/* All items are stable. Send that mark soon, unless DATA carries it. */
-	if (rgn->own->stable == rgn->tx_next - 1) {
-		timer->rto_at = min(timer->rto_at, ctx->now + GPE_ACK_DELAY_NS);
-		return;
-	}
+	if (timer->rto_at == U64_MAX)
+		timer->busy_ns = ctx->now;
 
 	/* Duplicate ACKs must not postpone tail loss recovery (RFC 6298, 5.3). */
 	if (progress || timer->rto_at == U64_MAX)
 		timer->rto_at = ctx->now + timer->rto_ns;
+}
+
+/* Tell the receivers as soon as possible that the commit point has reached @seq. */
+static void gpe_commit_await(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			     u64 seq)
+{
+	struct gpe_commit *commit = &rgn->commit;
+
+	if (seq <= commit->awaited || gpe_commit_known(rgn, seq))
+		return;
+	commit->awaited = seq;
+
+	if (commit->point < seq)
+		gpe_tx_request_ack(ctx, rgn);
+	else
+		commit->announce = true;
+
+	gpe_rto_update(ctx, rgn, false);
+	gpe_region_rearm(ctx, rgn);
+	gpe_region_schedule(ctx, rgn);
+}
+
+void gpe_commit_request(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			struct gpe_stream *s, u64 seq)
+{
+	if (s == rgn->own) {
+		gpe_commit_await(ctx, rgn, seq);
+	} else if (s->stable < seq) {
+		s->waiting = true;
+		s->ack_held = false;
+		gpe_region_quickack(ctx, rgn, s);
+	}
+}
+
+/* Act as if all receivers had acknowledged item @seq, and its commit point. */
+static void gpe_ack_for_all(struct gpe_ctx *ctx, struct gpe_region *rgn,
+			    u64 seq)
+{
+	u32 rank;
+
+	/* Only a faulty sequencer can commit an item that was never sent. */
+	if (seq >= rgn->tx_next)
+		return;
+
+	gpe_set_for_each(rank, rgn->receivers) {
+		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
+
+		if (pa->cum < seq)
+			pa->progress_ns = ctx->now;
+		pa->cum = max(pa->cum, seq);
+		pa->applied = max(pa->applied, seq);
+		pa->stable = max(pa->stable, seq);
+	}
+
+	gpe_stable_update(ctx, rgn);
+	gpe_commit_update(ctx, rgn);
+	rgn->rtx.rto_ns = gpe_rto_base(rgn);
+	gpe_rto_update(ctx, rgn, true);
+	gpe_region_rearm(ctx, rgn);
+}
+
+void gpe_ack_implicit(struct gpe_ctx *ctx, struct gpe_region *rgn,
+		      struct gpe_stream *s)
+{
+	u64 seq = s->safe_end;
+
+	s->safe_end = 0;
+	if (s == rgn->own) {
+		gpe_ack_for_all(ctx, rgn, seq);
+		return;
+	}
+
+	gpe_rx_stable(ctx, rgn, s, seq);
+
+	/* Along the tree, ACKs also report who receives IP multicast. */
+	if (s->top == seq && !s->ack_due && !s->by_tree) {
+		s->unacked = 0;
+		gpe_set_del(&rgn->ack_streams, s->rank);
+	}
 }
 
 /* Handle a valid ACK of node @rank for this node's stream. */
@@ -139,7 +277,8 @@ static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 			  const struct gpe_pkt_ack *ack)
 {
 	struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
-	bool progress = ack->stable > pa->stable || ack->cum > pa->cum;
+	bool progress = ack->stable > pa->stable || ack->cum > pa->cum ||
+			ack->applied > pa->applied;
 
 	if (ack->by_tree)
 		gpe_mcast_rx_ack(&rgn->tree.listeners, rank, ack);
@@ -147,8 +286,7 @@ static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	if (progress)
 		pa->progress_ns = ctx->now;
 	pa->stable = max(pa->stable, ack->stable);
-	if (!ack->undispatched)
-		rgn->dispatched = max(rgn->dispatched, ack->cum);
+	pa->applied = max(pa->applied, ack->applied);
 
 	/* Newly acknowledged items also end the backoff. */
 	if (ack->cum > pa->cum) {
@@ -156,6 +294,13 @@ static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		gpe_stable_update(ctx, rgn);
 		rgn->rtx.rto_ns = gpe_rto_base(rgn);
 	}
+
+	gpe_commit_update(ctx, rgn);
+
+	/* The node that waits may have more items than the rest of its subtree. */
+	if (ack->waiting)
+		gpe_commit_await(ctx, rgn,
+				 ack->by_tree ? rgn->tx_next - 1 : ack->cum);
 
 	gpe_rx_nacks(ctx, rgn, rank, ack);
 
@@ -202,8 +347,7 @@ static void gpe_ack_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	gpe_set_for_each(rank, rgn->ack_streams) {
 		struct gpe_stream *s = gpe_stream(rgn, rank);
 
-		if (s->unacked || s->top > s->cum)
-			s->ack_due = true;
+		s->ack_due = true;
 		s->ack_held = false;
 	}
 	gpe_region_schedule(ctx, rgn);
@@ -283,6 +427,14 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		gpe_rto_expired(ctx, rgn);
 	if (ctx->now >= rgn->cork.expires)
 		gpe_tx_cork_expired(ctx, rgn);
+	if (ctx->now >= rgn->commit.announce_at) {
+		rgn->commit.announce_at = U64_MAX;
+		gpe_commit_await(ctx, rgn, rgn->tx_next - 1);
+	}
+	if (ctx->now >= rgn->batch.expires) {
+		rgn->batch.expires = U64_MAX;
+		gpe_region_set_pending(ctx, rgn, GPE_PENDING_ORDER);
+	}
 	if (ctx->now >= min(rgn->fetch.next_at, rgn->resume_at)) {
 		rgn->resume_at = U64_MAX;
 		gpe_region_schedule(ctx, rgn);

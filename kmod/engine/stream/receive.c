@@ -340,9 +340,8 @@ static inline struct gpe_stream *gpe_rx_stream(struct gpe_region *rgn,
 	return gpe_stream_get(rgn, origin);
 }
 
-/* Record that all nodes have @s up to item @stable, as its sender reports. */
-static void gpe_rx_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
-			  struct gpe_stream *s, u64 stable)
+void gpe_rx_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
+		   struct gpe_stream *s, u64 stable)
 {
 	/* The stable mark cannot include an item that this node lacks. */
 	stable = min(stable, s->cum);
@@ -395,8 +394,7 @@ static void gpe_ack_schedule(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	}
 
 	gap = s->top > s->cum;
-	if (s->unacked || gap)
-		rgn->ack_at = min(rgn->ack_at, ctx->now + GPE_ACK_DELAY_NS);
+	rgn->ack_at = min(rgn->ack_at, ctx->now + GPE_ACK_DELAY_NS);
 	if (rgn->ack_at != old_ack_at || gap)
 		gpe_region_rearm(ctx, rgn);
 }
@@ -518,6 +516,8 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 		ctx->pace[rank].rx_bytes += (1 + ev->taken) * pkt->len;
 	gpe_rx_update_ack(ctx, s, d, ev);
 
+	rgn->batch.more = d->more;
+
 	/* Our next message may be the response to this one. */
 	if (!gpe_item_is_ctl(d->item[d->n - 1].type))
 		rgn->cork.received = true;
@@ -529,27 +529,8 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 }
 
 /*
- * Return true if @status needs no ACK: it makes several items stable, up to a
- * safe message that is the last one. Such a stream is busy, so the ACK of its
- * next DATA confirms the mark. Otherwise the sender repeats the STATUS.
- */
-static bool gpe_status_skips_ack(const struct gpe_stream *s,
-				 const struct gpe_pkt_ack *status)
-{
-	const struct gpe_msg *last;
-
-	if (status->by_tree || status->stable != s->top || s->top != s->cum)
-		return false;
-	if (s->top <= s->stable + 1)
-		return false;
-
-	last = gpe_msg_last(s);
-	return last && last->urgent;
-}
-
-/*
- * Handle STATUS, in which a sender reports its last item and stable mark without
- * sending data. The ACK confirms the stable mark, and requests missing items.
+ * Handle STATUS, in which a sender reports its last item and commit point without
+ * sending data. The ACK confirms the commit point, and requests missing items.
  */
 void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 {
@@ -557,7 +538,6 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	u32 rank = pkt->rank, origin;
 	struct gpe_region *rgn;
 	struct gpe_stream *s;
-	bool skip_ack;
 
 	rgn = gpe_rx_region(ctx, pkt, &status->region, false);
 	if (!rgn)
@@ -577,18 +557,16 @@ void gpe_region_rx_status(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	}
 	s->top = max(s->top, status->cum);
 
-	/* Decide this before the new stable mark frees the last message. */
-	skip_ack = gpe_status_skips_ack(s, status);
-
 	gpe_rx_stable(ctx, rgn, s, status->stable);
 
 	if (gpe_region_is_large(rgn))
 		gpe_tree_rx_status(ctx, rgn, s, status);
 
-	if (!skip_ack) {
-		s->ack_held = false;
-		gpe_region_quickack(ctx, rgn, s);
-	}
+	/* In a busy stream, the ACK of the next DATA confirms an announcement. */
+	if (status->ack_now)
+		s->ack_due = true;
+	s->ack_held = false;
+	gpe_ack_schedule(ctx, rgn, s);
 }
 
 void gpe_region_rx_repair(struct gpe_ctx *ctx, struct gpe_pkt *pkt)

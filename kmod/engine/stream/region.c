@@ -94,6 +94,8 @@ static void gpe_region_init(struct gpe_region *rgn, struct gpe_set mask,
 	rgn->ack_at = U64_MAX;
 	rgn->fetch.next_at = U64_MAX;
 	rgn->cork.expires = U64_MAX;
+	rgn->batch.expires = U64_MAX;
+	rgn->commit.announce_at = U64_MAX;
 
 	INIT_LIST_HEAD(&rgn->work);
 	INIT_LIST_HEAD(&rgn->pending_link);
@@ -318,6 +320,7 @@ void gpe_region_rearm(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		     min(rgn->ack_at, rgn->fetch.next_at));
 
 	at = min(at, rgn->resume_at);
+	at = min3(at, rgn->batch.expires, rgn->commit.announce_at);
 	if (at == U64_MAX)
 		gpe_timer_cancel(ctx, &rgn->timer);
 	else

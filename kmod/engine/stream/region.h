@@ -23,8 +23,9 @@ struct gpe_rtx_range {
 /**
  * struct gpe_peerack - the sender's state for one receiver of its stream
  * @cum: the receiver's cumulative ACK
- * @stable: the stable mark that the receiver has acknowledged
- * @progress_ns: when @cum or @stable last advanced, or nothing was outstanding
+ * @applied: the last item that it has applied; see gpe_stream_applied()
+ * @stable: the commit point that it has acknowledged
+ * @progress_ns: when any of these last advanced, or nothing was outstanding
  * @nack_high: highest item that the receiver has NACKed
  * @rtx_cum, @rtx_missing: @cum and the count of missing items at the last
  *	retransmission
@@ -38,6 +39,7 @@ struct gpe_rtx_range {
  */
 struct gpe_peerack {
 	u64 cum;
+	u64 applied;
 	u64 stable;
 	u64 progress_ns;
 	u64 nack_high;
@@ -58,7 +60,8 @@ struct gpe_peerack {
  * @cum: cumulative ACK point: all items up to this one have been received
  * @next: first item not yet dispatched to its group or to the directory
  * @stable: stable mark: every node of the region has all items up to this one.
- *	The sender derives it from ACKs and announces it to the receivers
+ *	The sender derives it from ACKs; at a receiver, it is the commit point
+ * @safe_end: last item of a delivered safe message, which needs no ACK
  * @top: highest sequence number known to exist
  * @marked_index: highest directory log index in a dispatched flush marker
  * @stable_index: highest directory log index in a stable flush marker
@@ -67,7 +70,6 @@ struct gpe_peerack {
  * @unordered: dispatched totally ordered messages that the sequencer has not
  *	ordered yet, in sequence
  * @n_to_order: sequencer: how many of those still need an order record
- * @to_order_safe: one of the @n_to_order messages has level GPE_SAFE
  * @cut: last item that belongs to the closing epoch; U64_MAX while it is open
  * @rank: of the sender
  * @by_tree: the stream is forwarded along the tree. A receiver follows the last
@@ -76,6 +78,8 @@ struct gpe_peerack {
  * @ack_due: send an ACK now
  * @deferred: the next item waits for a directory log entry or for memory
  * @ack_held: even a due ACK waits for the next DATA or STATUS, or for the timer
+ * @waiting: the next ACK asks for the commit point
+ * @unapplied: first item that the last ACK has covered, but not as applied; or 0
  * @unacked: items received since the last ACK
  * @nack_high, @nack_at: NACK the gaps up to @nack_high at time @nack_at
  * @nack_covered: the highest item that the last NACK has covered, or that the first
@@ -92,6 +96,7 @@ struct gpe_stream {
 	u64 cum;
 	u64 next;
 	u64 stable;
+	u64 safe_end;
 	u64 top;
 	u64 marked_index;
 	u64 stable_index;
@@ -99,7 +104,6 @@ struct gpe_stream {
 	u64 tree_index;
 	struct list_head unordered;
 	u32 n_to_order;
-	bool to_order_safe;
 	u64 cut;
 	u16 rank;
 	bool by_tree;
@@ -108,9 +112,11 @@ struct gpe_stream {
 	bool ack_due;
 	bool ack_held;
 	bool deferred;
+	bool waiting;
 	u8 mcast_score;
 	u32 unacked;
 	u32 nacks;
+	u64 unapplied;
 	u64 nack_high;
 	u64 nack_at;
 	u64 nack_covered;
@@ -122,9 +128,10 @@ struct gpe_stream {
 
 /**
  * enum gpe_region_pending - events that a region raises for the group layer
- * @GPE_PENDING_ITEMS: the streams in gpe_region.ready have items to dispatch
- * @GPE_PENDING_STABLE: the stable mark of a stream has advanced
+ * @GPE_PENDING_ITEMS: the streams in gpe_region.ready have items to dispatch or free
+ * @GPE_PENDING_STABLE: the stable mark or the commit point of a stream has advanced
  * @GPE_PENDING_WINDOW: the send window has opened
+ * @GPE_PENDING_ORDER: gpe_order_batch.expires has passed
  *
  * Streams do not call up into group/; gpe_dispatch_poll() collects these flags
  * in the same step.
@@ -133,6 +140,7 @@ enum gpe_region_pending {
 	GPE_PENDING_ITEMS = 1,
 	GPE_PENDING_STABLE = 2,
 	GPE_PENDING_WINDOW = 4,
+	GPE_PENDING_ORDER = 8,
 };
 
 /* What is known about the sender of the message that is appended next. */
@@ -168,6 +176,37 @@ struct gpe_packing {
 	u32 mixed;
 	u32 bytes;
 	u32 items;
+};
+
+/**
+ * struct gpe_commit - the commit point of this node's stream; owned by ack.c
+ * @point: all nodes have applied the items up to this one; at most the stable mark
+ * @awaited: up to this item, the receivers must learn of each advance at once
+ * @announce_at: when an idle stream announces the rest; U64_MAX: never
+ * @announce: send @point in this step, with new DATA or else in a STATUS
+ */
+struct gpe_commit {
+	u64 point;
+	u64 awaited;
+	u64 announce_at;
+	bool announce;
+};
+
+/**
+ * struct gpe_order_batch - what awaits an order record; owned by group/total_order.c
+ * @since_ns: arrival of the first of these messages
+ * @expires: when the record is written at the latest; U64_MAX: none is held back
+ * @committing: the last record with a safe message
+ * @has_total, @has_safe: the batch has a message of order GPE_TOTAL, or GPE_SAFE
+ * @more: the last DATA of the region has announced a further datagram
+ */
+struct gpe_order_batch {
+	u64 since_ns;
+	u64 expires;
+	u64 committing;
+	bool has_total;
+	bool has_safe;
+	bool more;
 };
 
 /* State for fetching missing items during a view change; owned by cut.c. */
@@ -258,7 +297,7 @@ struct gpe_tree {
  * @receivers: the nodes that get this node's stream directly, and acknowledge it:
  *	gpe_tree.first_hop, or all others
  * @to_order: ranks whose streams have gpe_stream.n_to_order
- * @ack_streams: ranks whose streams may need an ACK, now or at @ack_at
+ * @ack_streams: ranks whose streams need an ACK, now or at @ack_at
  * @rtx_to: nodes whose retransmission queue may have entries
  * @pending: enum gpe_region_pending
  * @ready: ranks whose streams have in-order items to dispatch
@@ -275,7 +314,6 @@ struct gpe_tree {
  *	sorted by log index
  * @forwarded: requests of clients whose multicasts in this node's stream are not
  *	stable yet, in sequence, linked by gpe_msg.q
- * @dispatched: in a pair, the other node has dispatched the messages up to this item
  */
 struct gpe_region {
 	struct rb_node rb;
@@ -302,13 +340,14 @@ struct gpe_region {
 	struct gpe_set to_order;
 	struct gpe_set rtx_to;
 
-	/* total order and flush markers: used by group/ only */
+	/* total order and flush markers: changed by group/ only */
 	struct list_head recs;
 	u32 rec_pos;
 	u32 rec_left;
 	u64 rec_done;
 	struct list_head waits;
 	struct list_head seq_work; /* in ctx->seq_regions */
+	struct gpe_order_batch batch;
 	u64 mark_index;
 	struct gpe_flush flush;
 	struct list_head mark_work; /* in ctx->mark_regions or mark_waiting */
@@ -333,10 +372,10 @@ struct gpe_region {
 	u64 window_pace_at; /* when the bucket of gpe_window_pace_limit() is full again */
 	u64 resume_at; /* when items that wait for either are due, else U64_MAX */
 	struct gpe_rtx_timer rtx;
-	struct gpe_set status_to; /* nodes that need a STATUS packet */
+	struct gpe_set status_to; /* nodes to poll with a STATUS packet */
+	struct gpe_commit commit;
 	u64 ack_at; /* delayed ACK timeout, U64_MAX: none */
 	struct gpe_fetch fetch;
-	u64 dispatched;
 	struct gpe_stream unused;
 	struct gpe_stream *stream[];
 };
@@ -385,6 +424,13 @@ static __always_inline struct gpe_peerack *gpe_ack_of(struct gpe_region *rgn,
 						      u32 rank)
 {
 	return &gpe_stream(rgn, rank)->ack;
+}
+
+/* Return the last item of @s that all nodes are known to have applied. */
+static inline u64 gpe_commit_point(const struct gpe_region *rgn,
+				   const struct gpe_stream *s)
+{
+	return s == rgn->own ? rgn->commit.point : s->stable;
 }
 
 static __always_inline struct gpe_set gpe_others(const struct gpe_region *rgn)
@@ -465,16 +511,28 @@ static inline void gpe_region_schedule(struct gpe_ctx *ctx,
 		list_add_tail(&rgn->work, &ctx->regions.work);
 }
 
-/* ACK @s at once: a view change or a GPE_SAFE message depends on the ACK. */
+/* Acknowledge @s, the stream of another node, in this step. */
 static inline void gpe_region_quickack(struct gpe_ctx *ctx,
 				       struct gpe_region *rgn,
 				       struct gpe_stream *s)
 {
-	if (s == rgn->own)
-		return;
 	s->ack_due = true;
 	gpe_set_add(&rgn->ack_streams, s->rank);
 	gpe_region_schedule(ctx, rgn);
+}
+
+/*
+ * All nodes wait for the commit point of @s to reach item @seq, and all make this call
+ * when they dispatch the item. So neither the ACKs nor the announcement are delayed.
+ */
+static inline void gpe_commit_expedite(struct gpe_ctx *ctx,
+				       struct gpe_region *rgn,
+				       struct gpe_stream *s, u64 seq)
+{
+	if (s == rgn->own)
+		rgn->commit.awaited = max(rgn->commit.awaited, seq);
+	else
+		gpe_region_quickack(ctx, rgn, s);
 }
 
 /* Set the region's timer to the earliest of its timeouts. */

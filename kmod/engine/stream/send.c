@@ -49,6 +49,7 @@ enum gpe_tx_kind {
  * @ranks: the destinations; empty for GPE_SEND_MCAST
  * @dests: set by gpe_tx_range(): the paths to @ranks
  * @dst_inc: likewise: the incarnation of a single destination, or else 0
+ * @burst: likewise: the items may need an order record, and are not paced
  */
 struct gpe_tx_request {
 	enum gpe_tx_kind kind;
@@ -58,6 +59,7 @@ struct gpe_tx_request {
 	struct gpe_set ranks;
 	struct gpe_dests dests;
 	u64 dst_inc;
+	bool burst;
 };
 
 /**
@@ -304,6 +306,7 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	/* Without other nodes, it is stable at once. */
 	if (rgn->n == 1) {
 		s->stable = s->top;
+		rgn->commit.point = s->top;
 		rgn->tx_next = s->top + 1;
 		return;
 	}
@@ -499,7 +502,7 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		.mask = &rgn->mask,
 		.tag = rgn->tag,
 		.seq = dgram.base,
-		.upto = s->stable,
+		.upto = gpe_commit_point(rgn, s),
 		.nr = req->origin,
 		.items = dgram.n,
 		.pad = fill,
@@ -512,6 +515,8 @@ static int gpe_tx_datagram(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		ack_now = gpe_tx_ack_now(rgn, s, &dgram);
 		if (ack_now)
 			gpe_wire_ack_now(body);
+		if (req->burst && next <= req->last)
+			gpe_wire_more(body);
 
 		/* Repairs are in the normal class, since all groups wait for them. */
 		if (rgn->bulk)
@@ -657,6 +662,7 @@ static bool gpe_tx_range(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	    gpe_set_intersects(req->ranks, ctx->paced))
 		return gpe_tx_paced(ctx, rgn, req);
 
+	req->burst = req->origin == rgn->self && rgn->self != rgn->sequencer;
 	req->dests = gpe_dests_of(ctx, req->ranks);
 	while (*req->cursor <= req->last) {
 		struct gpe_msg *run = NULL;
@@ -740,10 +746,11 @@ static void gpe_tx_start_timers(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (idle)
 		timer->busy_ns = ctx->now;
 
-	/*
-	 * If no earlier item is outstanding, the timer ran only for a STATUS.
-	 * That is obsolete, since DATA carries the stable mark too.
-	 */
+	/* The DATA has carried the commit point. */
+	rgn->commit.announce = false;
+	rgn->commit.announce_at = U64_MAX;
+
+	/* If no earlier item is outstanding, the timer ran only for a STATUS. */
 	if (idle || rgn->own->stable == first - 1) {
 		timer->rto_at = ctx->now + timer->rto_ns;
 		gpe_region_rearm(ctx, rgn);
@@ -869,7 +876,7 @@ static bool gpe_tx_retransmit(struct gpe_ctx *ctx, struct gpe_region *rgn,
 /* ---- ACK and STATUS ---- */
 
 /*
- * Lower *@pos to the position of this node's subtree in @s. Return false if the
+ * Set *@pos to the position of this node's subtree in @s. Return false if the
  * ACK can wait: it would say nothing new, and a lagging child will cause another.
  */
 static bool gpe_tx_ack_subtree(struct gpe_region *rgn, struct gpe_stream *s,
@@ -878,30 +885,19 @@ static bool gpe_tx_ack_subtree(struct gpe_region *rgn, struct gpe_stream *s,
 	struct gpe_forward *fwd = gpe_forward_of(s);
 	struct gpe_set lagging = gpe_tree_position(rgn, s, pos);
 
-	if (!gpe_set_empty(lagging) && pos->cum <= fwd->acked.cum)
+	if (!gpe_set_empty(lagging) && !gpe_tree_advanced(fwd, pos))
 		return false;
 
 	fwd->acked = *pos;
 	return true;
 }
 
-/*
- * Return true if @s can have unicasts, and a message that it has received in sequence
- * may not be dispatched yet. A unicast of the other class could overtake that.
- */
-static bool gpe_tx_undispatched(const struct gpe_region *rgn,
-				const struct gpe_stream *s)
-{
-	if (rgn->n != 2 || rgn->dir || s->by_tree)
-		return false;
-	return s->deferred || gpe_set_has(rgn->ready, s->rank);
-}
-
 /* Send the ACK for @s, with the NACKs that are due; false if the output is full. */
 static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		       struct gpe_stream *s)
 {
-	struct gpe_tree_progress pos = { s->cum, s->stable };
+	u64 applied = gpe_stream_applied(rgn, s);
+	struct gpe_tree_progress pos = { s->cum, applied, s->stable };
 	struct gpe_range nacks[GPE_NACKS_MAX];
 	bool needed = true, listeners_below = false;
 	u32 to = gpe_tree_upstream(rgn, s);
@@ -938,16 +934,20 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_wire_by_tree(body, n_nacks);
 		gpe_wire_listeners(body, s->mcast_score, listeners_below);
 	}
-	if (gpe_tx_undispatched(rgn, s))
-		gpe_wire_undispatched(body);
+	if (s->waiting)
+		gpe_wire_waiting(body);
+	len += gpe_wire_applied(hdr + len, pos.applied);
 	for (i = 0; i < n_nacks; i++)
 		len += gpe_wire_range(hdr + len, nacks[i].from, nacks[i].to);
 	gpe_wire_close(hdr, len);
 
 	/* A length of 0 cancels the datagram. */
-	if (!needed && !n_nacks)
+	if (!needed && !n_nacks && !s->waiting)
 		len = 0;
 	gpe_send_end(ctx, len);
+
+	s->waiting = false;
+	s->unapplied = applied < s->cum ? applied + 1 : 0;
 
 	/* A stream with a gap stays in the set, so that the timer repeats NACKs. */
 	s->ack_due = false;
@@ -958,12 +958,12 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 }
 
 /*
- * Tell the nodes @to the stable mark of @s, and that its items up to @last were
- * sent to them. Return false if the output is full.
+ * Tell the nodes @to the commit point of @s, and that its items up to @last were
+ * sent to them. A @poll asks for an immediate ACK. Return false if the output is full.
  */
 static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			  const struct gpe_stream *s, u64 last,
-			  struct gpe_set to)
+			  struct gpe_set to, bool poll)
 {
 	struct gpe_stream_body fields;
 	u8 *hdr, *body;
@@ -982,12 +982,14 @@ static bool gpe_tx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		.mask = &rgn->mask,
 		.tag = rgn->tag,
 		.seq = last,
-		.upto = s->stable,
+		.upto = gpe_commit_point(rgn, s),
 		.nr = s->by_tree ? s->rank : 0,
 	};
 	len += gpe_wire_body(body, &fields);
 	if (s->by_tree)
 		gpe_wire_by_tree(body, 0);
+	if (poll)
+		gpe_wire_ack_now(body);
 
 	/* If it overtook the items, the receivers would take these for lost. */
 	if (rgn->bulk)
@@ -1019,12 +1021,14 @@ static bool gpe_tx_to_children(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	else if (!gpe_tx_range(ctx, rgn, &req))
 		return false;
 
-	if (fwd->poll) {
-		struct gpe_tree_progress unused = {};
+	if (fwd->status) {
+		struct gpe_tree_progress unused;
 		struct gpe_set lagging = gpe_tree_position(rgn, s, &unused);
 
-		if (!gpe_tx_status(ctx, rgn, s, fwd->next - 1, lagging))
+		if (!gpe_tx_status(ctx, rgn, s, fwd->next - 1, lagging,
+				   fwd->poll))
 			return false;
+		fwd->status = false;
 		fwd->poll = false;
 	}
 	return true;
@@ -1051,7 +1055,7 @@ static bool gpe_tx_forward(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	return true;
 }
 
-/* Send the ACKs that are due, and the own STATUS; false if the output is full. */
+/* Send the ACKs that are due, and the polls; false if the output is full. */
 static bool gpe_tx_control(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
 	u32 rank;
@@ -1069,10 +1073,21 @@ static bool gpe_tx_control(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	if (gpe_set_empty(rgn->status_to))
 		return true;
 
-	if (!gpe_tx_status(ctx, rgn, rgn->own, rgn->tx_next - 1,
-			   rgn->status_to))
+	if (!gpe_tx_status(ctx, rgn, rgn->own, rgn->tx_next - 1, rgn->status_to,
+			   true))
 		return false;
 	rgn->status_to = GPE_SET_NONE;
+	return true;
+}
+
+/* Announce a commit point that no DATA has carried; false if the output is full. */
+static bool gpe_tx_announce(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	if (!gpe_tx_status(ctx, rgn, rgn->own, rgn->tx_next - 1, rgn->receivers,
+			   false))
+		return false;
+
+	rgn->commit.announce = false;
 	return true;
 }
 
@@ -1108,6 +1123,8 @@ static bool gpe_region_tx(struct gpe_ctx *ctx, struct gpe_region *rgn)
 			return false;
 
 	if (!gpe_tx_new(ctx, rgn) || !gpe_tx_mcast(ctx, rgn))
+		return false;
+	if (rgn->commit.announce && !gpe_tx_announce(ctx, rgn))
 		return false;
 
 	/* Forwarding is last: only it has a fallback if pacing starves it. */

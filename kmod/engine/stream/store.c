@@ -114,7 +114,6 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s)
 {
 	bool own = s == rgn->own;
-	bool urgent = false;
 	u64 index = s->stable_index;
 
 	while (!list_empty(&s->msgs)) {
@@ -125,8 +124,6 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 		if (msg->type == GPE_IT_MARK)
 			index = max(index, get_unaligned_be64(msg->inl));
-		if (msg->urgent)
-			urgent = true;
 		if (own)
 			gpe_window_release(rgn, msg);
 		gpe_msg_unlink(ctx, s, msg);
@@ -138,15 +135,26 @@ void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	 */
 	if (index != s->stable_index) {
 		s->stable_index = index;
-		urgent = true;
 		gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
 	}
+}
 
-	/* Send STATUS now: other nodes wait for these items to be stable. */
-	if (urgent && own && rgn->n > 1) {
-		rgn->status_to = rgn->receivers;
-		gpe_region_schedule(ctx, rgn);
+u64 gpe_stream_applied(const struct gpe_region *rgn, struct gpe_stream *s)
+{
+	/* Holds and donors wait only until a log entry cannot be lost. */
+	if (rgn->dir)
+		return s->cum;
+
+	if (s->rank == rgn->sequencer && !list_empty(&rgn->recs)) {
+		const struct gpe_msg *blocked =
+			list_first_entry(&rgn->recs, struct gpe_msg, tq);
+
+		return blocked->first_seq - 1;
 	}
+
+	if (s->next <= s->cum && gpe_stream_next(s, NULL))
+		return s->next - 1;
+	return s->cum;
 }
 
 bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it)

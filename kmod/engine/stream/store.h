@@ -104,6 +104,17 @@ static inline void gpe_stream_trim(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		gpe_stream_trim_stable(ctx, rgn, s);
 }
 
+/**
+ * gpe_stream_applied() - find how far this node has applied a stream
+ * @rgn: the region
+ * @s: the stream of another node
+ *
+ * An item is applied once it is dispatched, and an order record once the messages that
+ * it lists are dispatched too. The fragments of an incomplete message count as applied.
+ *
+ * Return: the item before the first that is not applied; at most @s->cum.
+ */
+u64 gpe_stream_applied(const struct gpe_region *rgn, struct gpe_stream *s);
 /* Return true if fragment @it is consistent with the earlier fragments of @msg. */
 bool gpe_msg_matches(const struct gpe_msg *msg, const struct gpe_item *it);
 /*

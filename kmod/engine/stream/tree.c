@@ -23,6 +23,7 @@
 #include "wire/packet.h"
 #include "stream/congestion.h"
 #include "stream/retransmit.h"
+#include "stream/store.h"
 
 /* A stalled stream falls back after the detection time divided by this. */
 #define GPE_TREE_STALL_SHARE 8
@@ -143,7 +144,7 @@ static void gpe_tree_rx(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		fwd->listeners = (struct gpe_listeners){};
 	}
 
-	if (fwd->next <= s->cum || fwd->poll) {
+	if (fwd->next <= s->cum || fwd->status) {
 		gpe_set_add(&rgn->tree.due, s->rank);
 		gpe_region_schedule(ctx, rgn);
 	}
@@ -160,8 +161,13 @@ void gpe_tree_rx_data(struct gpe_ctx *ctx, struct gpe_region *rgn,
 void gpe_tree_rx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			struct gpe_stream *s, const struct gpe_pkt_ack *status)
 {
-	if (rgn->tree.forwards && status->by_tree)
-		gpe_forward_of(s)->poll = true;
+	if (rgn->tree.forwards && status->by_tree) {
+		struct gpe_forward *fwd = gpe_forward_of(s);
+
+		fwd->status = true;
+		if (status->ack_now)
+			fwd->poll = true;
+	}
 	gpe_tree_rx(ctx, rgn, s, status->by_tree);
 }
 
@@ -172,9 +178,12 @@ struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
 	struct gpe_set behind = GPE_SET_NONE;
 	u32 rank;
 
+	*pos = (struct gpe_tree_progress){ s->cum, gpe_stream_applied(rgn, s),
+					   s->stable };
 	gpe_set_for_each(rank, rgn->tree.children) {
 		/* A child has all stable items, even if its ACK went elsewhere. */
 		u64 cum = max(child->cum, s->stable);
+		u64 applied = max(child->applied, s->stable);
 		u64 stable = child->stable;
 
 		child++;
@@ -182,11 +191,12 @@ struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
 		/* The sender of the stream may be a child, but sends no ACK. */
 		if (rank == s->rank)
 			continue;
-		if (cum >= s->cum && stable >= s->stable)
+		if (applied >= s->cum && stable >= s->stable)
 			continue;
 
 		gpe_set_add(&behind, rank);
 		pos->cum = min(pos->cum, cum);
+		pos->applied = min(pos->applied, applied);
 		pos->stable = min(pos->stable, stable);
 	}
 	return behind;
@@ -239,16 +249,19 @@ void gpe_tree_rx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	gpe_mcast_rx_ack(&fwd->listeners, rank, ack);
 	child = &fwd->child[gpe_set_index(rgn->tree.children, rank)];
 	child->cum = max(child->cum, ack->cum);
+	child->applied = max(child->applied, ack->applied);
 	child->stable = max(child->stable, ack->stable);
 	if (!s->by_tree)
 		return;
 
 	gpe_tree_rx_nacks(ctx, rgn, rank, s, ack);
 
-	/* Pass new items upstream at once, and a stable mark when all have it. */
-	pos = (struct gpe_tree_progress){ s->cum, s->stable };
+	if (ack->waiting)
+		s->waiting = true;
+
+	/* Pass progress upstream at once, and a commit point when all have it. */
 	complete = gpe_set_empty(gpe_tree_position(rgn, s, &pos));
-	if (pos.cum > fwd->acked.cum ||
+	if (s->waiting || gpe_tree_advanced(fwd, &pos) ||
 	    (complete && pos.stable > fwd->acked.stable))
 		gpe_region_quickack(ctx, rgn, s);
 }
@@ -267,6 +280,7 @@ static void gpe_tree_switch(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
 		pa->cum = rgn->own->stable;
+		pa->applied = rgn->commit.point;
 		pa->stable = 0;
 		pa->progress_ns = ctx->now;
 	}

@@ -12,10 +12,12 @@ struct gpe_pkt_data;
 /**
  * struct gpe_tree_progress - what a node, or a whole subtree, has of a stream
  * @cum: all items up to this one
- * @stable: the stable mark that it knows, at most @cum
+ * @applied: the last item that it has applied, at most @cum
+ * @stable: the commit point that it knows, at most @cum
  */
 struct gpe_tree_progress {
 	u64 cum;
+	u64 applied;
 	u64 stable;
 };
 
@@ -23,7 +25,8 @@ struct gpe_tree_progress {
  * struct gpe_forward - a parent's state for the stream of another node
  * @next: first item not yet forwarded
  * @ack_now: the last item to forward has requested an immediate ACK
- * @poll: forward a STATUS to the children that lag
+ * @status: forward a STATUS to the children that lag
+ * @poll: that STATUS asks for an immediate ACK
  * @listeners: among the children
  * @acked: the position of this node's subtree in its last ACK
  * @child: the subtree of each of gpe_tree.children, by gpe_set_index()
@@ -31,6 +34,7 @@ struct gpe_tree_progress {
 struct gpe_forward {
 	u64 next;
 	bool ack_now;
+	bool status;
 	bool poll;
 	struct gpe_listeners listeners;
 	struct gpe_tree_progress acked;
@@ -41,6 +45,13 @@ struct gpe_forward {
 static inline struct gpe_forward *gpe_forward_of(const struct gpe_stream *s)
 {
 	return (struct gpe_forward *)(s + 1);
+}
+
+/* Return true if the subtree has received or applied more than it has acknowledged. */
+static inline bool gpe_tree_advanced(const struct gpe_forward *fwd,
+				     const struct gpe_tree_progress *pos)
+{
+	return pos->cum > fwd->acked.cum || pos->applied > fwd->acked.applied;
 }
 
 /* Return the children that need @s from this node: not its sender or listeners. */
@@ -73,8 +84,8 @@ void gpe_tree_rx_status(struct gpe_ctx *ctx, struct gpe_region *rgn,
 void gpe_tree_rx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		     const struct gpe_pkt_ack *ack);
 /*
- * Lower *@pos from this node's position in @s to that of its subtree. Return
- * the children that are behind this node.
+ * Set *@pos to the position of this node's subtree in @s. Return the children that
+ * have not applied all that this node has, or know of an earlier commit point.
  */
 struct gpe_set gpe_tree_position(struct gpe_region *rgn, struct gpe_stream *s,
 				 struct gpe_tree_progress *pos);

@@ -158,17 +158,23 @@ struct gpe_w_wide {
 	__be64 word[];
 } __packed;
 
-/* Body of stream packets. Item headers (DATA) or NACK ranges (ACK) follow. */
+/* Body of stream packets. Item headers (DATA) or struct gpe_w_ack follow. */
 struct gpe_w_stream {
 	__be64 region;
 	__be64 seq; /* DATA, REPAIR: first item; ACK, STATUS: last */
-	/* Last item that all nodes have; REPAIR: last item requested. */
+	/* Commit point; REPAIR: last item requested. */
 	__be64 upto;
 	/* Rank of the stream's sender; direct ACK, STATUS: NACK ranges. */
 	u8 nr;
 	u8 flags;
 	u8 items; /* DATA; ACK along the tree: NACK ranges; else 0 */
 	u8 pad; /* DATA: bytes of padding that end the payload; else 0 */
+} __packed;
+
+/* The rest of the ACK of a stream. */
+struct gpe_w_ack {
+	__be64 applied; /* see gpe_stream_applied() */
+	struct gpe_w_range nack[];
 } __packed;
 
 struct gpe_w_credit {

@@ -15,15 +15,17 @@
 /* gpe_w_stream.flags; see struct gpe_pkt_data and struct gpe_pkt_ack. */
 #define GPE_FLAG_DIR 1 /* the region is that of the directory */
 #define GPE_FLAG_REPAIR 2
-#define GPE_FLAG_ACK_NOW 4 /* in DATA */
-#define GPE_FLAG_UNDISPATCHED 4 /* in ACK */
+#define GPE_FLAG_ACK_NOW 4 /* in DATA and STATUS */
+#define GPE_FLAG_WAITING 4 /* in ACK */
 #define GPE_FLAG_TREE 8
-#define GPE_FLAG_LISTENER 0x10
+#define GPE_FLAG_MORE 0x10 /* in DATA */
+#define GPE_FLAG_LISTENER 0x10 /* in ACK */
 #define GPE_FLAG_LISTENERS 0x20
 #define GPE_FLAG_BULK 0x40 /* the region is in the bulk class */
 #define GPE_FLAG_WIDE 0x80 /* struct gpe_w_wide follows */
-#define GPE_DATA_FLAGS \
-	(GPE_FLAG_DIR | GPE_FLAG_REPAIR | GPE_FLAG_ACK_NOW | GPE_FLAG_TREE)
+#define GPE_DATA_FLAGS                                                       \
+	(GPE_FLAG_DIR | GPE_FLAG_REPAIR | GPE_FLAG_ACK_NOW | GPE_FLAG_TREE | \
+	 GPE_FLAG_MORE)
 
 /* Order level in gpe_w_msg.level; the other bits are flags. */
 #define GPE_LEVEL 0x07
@@ -164,9 +166,14 @@ void gpe_wire_ack_now(u8 *p)
 	((struct gpe_w_stream *)p)->flags |= GPE_FLAG_ACK_NOW;
 }
 
-void gpe_wire_undispatched(u8 *p)
+void gpe_wire_more(u8 *p)
 {
-	((struct gpe_w_stream *)p)->flags |= GPE_FLAG_UNDISPATCHED;
+	((struct gpe_w_stream *)p)->flags |= GPE_FLAG_MORE;
+}
+
+void gpe_wire_waiting(u8 *p)
+{
+	((struct gpe_w_stream *)p)->flags |= GPE_FLAG_WAITING;
 }
 
 void gpe_wire_by_tree(u8 *p, u32 ranges)
@@ -185,6 +192,14 @@ void gpe_wire_listeners(u8 *p, bool self, bool below)
 		w->flags |= GPE_FLAG_LISTENER;
 	if (self || below)
 		w->flags |= GPE_FLAG_LISTENERS;
+}
+
+u32 gpe_wire_applied(u8 *p, u64 applied)
+{
+	struct gpe_w_ack *w = (void *)p;
+
+	w->applied = cpu_to_be64(applied);
+	return sizeof(*w);
 }
 
 u32 gpe_wire_range(u8 *p, u64 from, u64 to)
@@ -790,6 +805,7 @@ static int gpe_decode_data(const u8 *p, u32 len, u32 payload, u32 off,
 	data->origin = body.nr;
 	data->repair = w->flags & GPE_FLAG_REPAIR;
 	data->ack_now = w->flags & GPE_FLAG_ACK_NOW;
+	data->more = w->flags & GPE_FLAG_MORE;
 	data->by_tree = w->flags & GPE_FLAG_TREE;
 	data->n = w->items;
 
@@ -874,29 +890,35 @@ u32 gpe_wire_decode_run(struct gpe_pkt_data *data,
 	return data->n - 1;
 }
 
-/* Decode the @ack->n NACK ranges at @range. Return false if one is malformed. */
-static bool gpe_decode_nacks(const struct gpe_w_range *range,
-			     struct gpe_pkt_ack *ack)
+/* Decode the @len bytes at @p that follow the body of @ack. */
+static int gpe_decode_ack_tail(const u8 *p, u32 len, struct gpe_pkt_ack *ack)
 {
+	const struct gpe_w_ack *w = (const void *)p;
 	u32 i;
 
+	if (len != sizeof(*w) + ack->n * sizeof(w->nack[0]))
+		return GPE_BAD(SHORT);
+
+	ack->applied = be64_to_cpu(w->applied);
+	if (ack->applied > ack->cum)
+		return GPE_BAD(MALFORMED);
+
 	for (i = 0; i < ack->n; i++) {
-		ack->nack[i].from = be64_to_cpu(range[i].from);
-		ack->nack[i].to = be64_to_cpu(range[i].to);
+		ack->nack[i].from = be64_to_cpu(w->nack[i].from);
+		ack->nack[i].to = be64_to_cpu(w->nack[i].to);
 		if (!ack->nack[i].from || ack->nack[i].to < ack->nack[i].from)
-			return false;
+			return GPE_BAD(MALFORMED);
 	}
-	return true;
+	return 0;
 }
 
-/* Decode ACK or FLUSHED, or STATUS if @status is set. */
+/* Decode a packet of the @type ACK, STATUS or FLUSHED. */
 static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
-			  bool status)
+			  enum gpe_pkt_type type)
 {
 	struct gpe_body body = gpe_decode_region(p, len, &ack->region);
+	u8 allowed = GPE_FLAG_DIR | GPE_FLAG_TREE | GPE_FLAG_ACK_NOW;
 	const struct gpe_w_stream *w = (const void *)p;
-	u8 allowed = GPE_FLAG_DIR | GPE_FLAG_TREE;
-	const void *tail = p + body.len;
 
 	if (!body.len || w->pad)
 		return GPE_BAD(MALFORMED);
@@ -904,7 +926,8 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
 	ack->cum = be64_to_cpu(w->seq);
 	ack->stable = be64_to_cpu(w->upto);
 	ack->by_tree = w->flags & GPE_FLAG_TREE;
-	ack->undispatched = w->flags & GPE_FLAG_UNDISPATCHED;
+	ack->ack_now = w->flags & GPE_FLAG_ACK_NOW;
+	ack->waiting = w->flags & GPE_FLAG_WAITING;
 
 	/*
 	 * Along the tree, @nr names the stream, so @items counts the NACK
@@ -917,24 +940,22 @@ static int gpe_decode_ack(const u8 *p, u32 len, struct gpe_pkt_ack *ack,
 		ack->n = w->items;
 		ack->listener = w->flags & GPE_FLAG_LISTENER;
 		ack->listeners = w->flags & GPE_FLAG_LISTENERS;
-		if (ack->listeners && !status)
+		if (ack->listeners && type == GPE_PK_ACK)
 			allowed |= GPE_FLAG_LISTENER | GPE_FLAG_LISTENERS;
 	} else {
 		if (w->items || body.nr > GPE_NACKS_MAX)
 			return GPE_BAD(MALFORMED);
 		ack->origin = 0;
 		ack->n = body.nr;
-		if (!status)
-			allowed |= GPE_FLAG_UNDISPATCHED;
 	}
 	if ((body.flags & ~allowed) || ack->stable > ack->cum)
 		return GPE_BAD(MALFORMED);
 
-	/* The rest is the NACK ranges. */
-	len -= body.len;
-	if (len != ack->n * sizeof(struct gpe_w_range))
-		return GPE_BAD(SHORT);
-	return gpe_decode_nacks(tail, ack) ? 0 : GPE_BAD(MALFORMED);
+	if (type == GPE_PK_ACK)
+		return gpe_decode_ack_tail(p + body.len, len - body.len, ack);
+	if (ack->n)
+		return GPE_BAD(MALFORMED);
+	return len == body.len ? 0 : GPE_BAD(SHORT);
 }
 
 static int gpe_decode_repair(const u8 *p, u32 len, struct gpe_pkt_repair *r)
@@ -1096,11 +1117,10 @@ static int gpe_decode_body(const u8 *p, u32 len, u32 payload, u32 off,
 			pkt->ack.cum = be64_to_cpu(w->seq);
 			return gpe_decode_data_probe(p, len);
 		}
-		return gpe_decode_ack(p, len, &pkt->ack, false);
+		return gpe_decode_ack(p, len, &pkt->ack, GPE_PK_ACK);
 	case GPE_PK_FLUSHED:
-		return gpe_decode_ack(p, len, &pkt->ack, false);
 	case GPE_PK_STATUS:
-		return gpe_decode_ack(p, len, &pkt->ack, true);
+		return gpe_decode_ack(p, len, &pkt->ack, pkt->type);
 	case GPE_PK_REPAIR:
 		return gpe_decode_repair(p, len, &pkt->repair);
 	default: /* REPORT */

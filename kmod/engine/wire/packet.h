@@ -93,7 +93,8 @@ struct gpe_pkt_data {
 	u64 base; /* sequence number of the first item */
 	u64 stable;
 	bool repair; /* sent in reply to GPE_PK_REPAIR */
-	bool ack_now; /* the sender's window is full */
+	bool ack_now; /* the sender waits for the ACK */
+	bool more; /* the stream's next datagram follows at once */
 	bool by_tree; /* forward the items, and acknowledge them to the parent */
 	u16 origin; /* rank of the stream's sender */
 	u8 n;
@@ -112,9 +113,11 @@ struct gpe_range {
 struct gpe_pkt_ack {
 	struct gpe_region_id region;
 	u64 cum; /* cumulative ACK; STATUS: last item sent */
+	u64 applied; /* ACK: see gpe_stream_applied(); at most @cum */
 	u64 stable;
 	bool by_tree; /* ACK: speaks for a subtree; STATUS: is forwarded */
-	bool undispatched; /* ACK in a pair: a message up to @cum is still waiting */
+	bool ack_now; /* STATUS: is a poll, and not only an announcement */
+	bool waiting; /* ACK: a delivery waits for the commit point */
 	bool listener; /* if @by_tree: the source gets the stream by IP multicast */
 	bool listeners; /* if @by_tree: any node of its subtree does */
 	u16 origin; /* if @by_tree: rank of the stream's sender */
@@ -441,7 +444,7 @@ int gpe_wire_decode(struct gpe_ctx *ctx, const struct gpe_ev_packet *ev,
  * @mask: the nodes of the region; empty for a data probe or its ACK
  * @tag: the tag of the region
  * @seq: DATA, REPAIR: first item. ACK, STATUS: last item. FLUSHED: log index
- * @upto: last item that all nodes have. REPAIR: last item requested
+ * @upto: the commit point of the stream. REPAIR: last item requested
  * @nr: rank of the stream's sender. Direct ACK, STATUS: number of NACK ranges
  * @items: DATA: number of items
  * @pad: DATA: bytes of padding, besides those of gpe_wire_pad()
@@ -467,6 +470,7 @@ struct gpe_stream_body {
  */
 u32 gpe_wire_body(u8 *p, const struct gpe_stream_body *body);
 u32 gpe_wire_port(u8 *p, enum gpe_port_kind kind, u16 value);
+u32 gpe_wire_applied(u8 *p, u64 applied);
 u32 gpe_wire_range(u8 *p, u64 from, u64 to);
 u32 gpe_wire_item_len(const struct gpe_msg *msg, u32 idx);
 u32 gpe_wire_item(u8 *p, const struct gpe_msg *msg, u32 idx);
@@ -495,10 +499,12 @@ void gpe_wire_fragment(struct gpe_msg *msg);
 /* Return true if @msg may have a short header when it follows the item @prev. */
 bool gpe_wire_can_shorten(const struct gpe_msg *msg,
 			  const struct gpe_msg *prev);
-/* Make the DATA body at @p request an immediate ACK. */
+/* Make the DATA or STATUS body at @p request an immediate ACK. */
 void gpe_wire_ack_now(u8 *p);
-/* State in the ACK body at @p that an acknowledged message is not dispatched yet. */
-void gpe_wire_undispatched(u8 *p);
+/* State in the DATA body at @p that the next datagram follows at once. */
+void gpe_wire_more(u8 *p);
+/* State in the ACK body at @p that a delivery waits for the commit point. */
+void gpe_wire_waiting(u8 *p);
 /* Mark the body at @p as travelling along the tree; an ACK has @ranges NACK ranges. */
 void gpe_wire_by_tree(u8 *p, u32 ranges);
 /* State in the ACK body at @p whether this node, or any below it, is a listener. */

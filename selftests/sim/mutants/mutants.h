@@ -316,7 +316,27 @@
 	X(MARKER_NEEDS_CREDIT, "Two windows", "V11",                           \
 	  "markers wait for credit, like messages")                            \
 	X(SAFE_IGNORES_DEPS, "Safe", "V7",                                     \
-	  "a safe message waits only for its own stability")                   \
+	  "a safe message does not wait for earlier fifo deliveries")          \
+	X(SAFE_IGNORES_RECORD, "Safe", "V7",                                   \
+	  "a safe message waits only for its own stream")                      \
+	X(APPLIED_WITHOUT_MESSAGES, "Commit point", "V8",                      \
+	  "a record counts as applied without its messages")                   \
+	X(APPLIED_WHILE_DEFERRED, "Commit point", "V8",                        \
+	  "an item counts as applied without its log entry")                   \
+	X(APPLIED_NOT_REPORTED, "Commit point", "packets",                     \
+	  "a record that is applied late waits for a poll")                    \
+	X(TREE_APPLIES_FOR_ITSELF, "Aggregation", "V8",                        \
+	  "a parent ignores what its children have not applied")               \
+	X(COMMIT_NOT_REQUESTED, "Safe", "packets",                             \
+	  "a safe message waits for the timers of a fifo sender")              \
+	X(NO_IMPLICIT_ACK, "Implicit ACK", "packets",                          \
+	  "a safe message is acknowledged to its sender too")                  \
+	X(NO_GROUP_COMMIT, "Group commit", "packets",                          \
+	  "each step writes an order record")                                  \
+	X(ANNOUNCED_EAGERLY, "Stability", "packets",                           \
+	  "each commit point is announced after 2 ms")                         \
+	X(TREE_NEVER_FLAT, "Direct sending", "packets",                        \
+	  "parents forward from ten nodes on")                                 \
 	X(LOST_MARKER_IGNORED, "Lost markers", "V5",                           \
 	  "messages that follow a lost marker are delivered")                  \
 	X(FLOOR_EARLY, "Floor", "V11",                                         \
@@ -640,7 +660,7 @@
 	X(NO_STALL_DETECTION, "Black holes", "V11",                            \
 	  "a path that drops data but not heartbeats is not detected")         \
 	X(STABLE_NOT_ANNOUNCED, "Stability", "memory",                         \
-	  "the sender does not repeat the stable mark")                        \
+	  "an idle stream does not announce its commit point")                 \
 	X(SNAPSHOT_NO_OWNER, "Access control", "ownership",                    \
 	  "a newcomer does not learn the owner of a group")                    \
 	X(QUOTA_LEAK, "Quotas", "limits",                                      \
@@ -815,8 +835,6 @@
 	  "an unknown client never departs")                                   \
 	X(CREDIT_OUTLASTS_ROLE, "Credit of clients", "credit",                 \
 	  "a node counts a multicast that was not charged")                    \
-	X(SAFE_BEFORE_JOIN_APPLIED, "Credit of clients", "V8",                 \
-	  "a safe message does not wait for a new node's log")                 \
 	X(LEAVE_BEFORE_RECEIPT, "Departure", "departure",                      \
 	  "a client leaves with multicasts in flight")                         \
 	X(DEPARTURE_NO_GRACE, "Departure", "departure",                        \

@@ -38,6 +38,7 @@ extern const struct sim_scenario sim_scenarios_crash[];
 extern const struct sim_scenario sim_scenarios_client[];
 extern const struct sim_scenario sim_scenarios_credit[];
 extern const struct sim_scenario sim_scenarios_tree[];
+extern const struct sim_scenario sim_scenarios_commit[];
 extern const struct sim_scenario sim_scenarios_watch[];
 extern const struct sim_scenario sim_scenarios_detour[];
 extern const struct sim_scenario sim_scenarios_dgram[];
