@@ -401,6 +401,17 @@ static u32 gpe_submit_frags(const struct gpe_ctx *ctx,
 }
 
 /*
+ * Return true if the sender of the safe message @ev seems to wait for each delivery: it
+ * has read since its previous message, and nothing is in flight in @rgn.
+ */
+static bool gpe_awaits_delivery(const struct gpe_region *rgn,
+				const struct gpe_ev_submit *ev)
+{
+	return ev->level == GPE_SAFE && !ev->streaming &&
+	       rgn->own->stable == rgn->own->top;
+}
+
+/*
  * Pass on what the glue knows about the sender, for batching. It may have
  * announced more messages. If it has slept, its message should not wait for
  * others. A pause in which it was preempted does not end a burst, and neither
@@ -414,7 +425,7 @@ static void gpe_submit_batch_hint(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 	if (ev->more)
 		rgn->cork.hint = GPE_TX_MORE;
-	else if (ev->slept)
+	else if (ev->slept || gpe_awaits_delivery(rgn, ev))
 		rgn->cork.hint = GPE_TX_SINGLE;
 	else if (ev->preempted)
 		rgn->cork.last_ns = ctx->now;
