@@ -538,6 +538,8 @@ static void forge_stream(struct forger *f)
 
 	if (type == GPE_PK_ACK && one_in(f, 4))
 		type = GPE_PK_FLUSHED;
+	if (type != GPE_PK_ACK)
+		n = 0;
 	forge_begin(f, type);
 	if (type == GPE_PK_REPAIR) {
 		f->len += gpe_wire_body(f->hdr + f->len, &(struct gpe_stream_body){
@@ -553,6 +555,12 @@ static void forge_stream(struct forger *f)
 			gpe_wire_listeners(f->hdr + GPE_WIRE_HDR, one_in(f, 4),
 					   one_in(f, 2));
 		}
+
+		/* In an ACK, the same flag says that a delivery waits. */
+		if (one_in(f, 2))
+			gpe_wire_ack_now(f->hdr + GPE_WIRE_HDR);
+		if (type == GPE_PK_ACK)
+			f->len += gpe_wire_applied(f->hdr + f->len, draw(f, 2) ? from : last);
 		while (n--)
 			f->len += gpe_wire_range(f->hdr + f->len, from + n + 1,
 						 about(f, from + n + 1));

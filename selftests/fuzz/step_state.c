@@ -29,6 +29,7 @@ static void check_region(const struct gpe_region *rgn)
 		const struct gpe_stream *s = rgn->stream[i];
 
 		CHECK(s->stable <= s->cum && s->cum <= s->top);
+		CHECK(gpe_commit_point(rgn, s) <= s->stable);
 		CHECK(s->next - 1 <= s->cum);
 	}
 }

@@ -395,6 +395,7 @@ static void gpe_detect_check_sender__own_and_old_packets(void **state)
 	e->ctx.ep.epoch++;
 	len += gpe_wire_body(p + len, &(struct gpe_stream_body){
 		.mask = &U_SET(7) });
+	len += gpe_wire_applied(p + len, 0);
 	gpe_wire_close(p, len);
 	u_inject(net, 0, 1, p, len);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_EPOCH) - epoch, 1);

@@ -289,6 +289,9 @@ static void gpe_regions_set_floor__frees_regions(void **state)
 		u_push(net, x[0], GPE_TOTAL, 8, i);
 		u_run(net, 20 * U_MS);
 	}
+
+	/* A promise lists a stream until its commit point is announced. */
+	u_run(net, GPE_HEARTBEAT_NS);
 	for (i = 0; i < 7; i++) {
 		struct gpe_ctx *ctx = &net->node[i].host.engine->ctx;
 

@@ -180,6 +180,46 @@ static void gpe_order_apply__groups_share_records(void **state)
 	u_free(net);
 }
 
+static struct gpe_region *region_at(struct u_net *net, u32 node)
+{
+	return gpe_region_find(&net->node[node].host.engine->ctx, U_SET(7), GPE_TAG_DEFAULT);
+}
+
+/* The datagrams of a burst arrive one by one, as without GRO. */
+static void gpe_order_delay__one_record_for_a_burst(void **state)
+{
+	struct u_net *net = u_group(3, s);
+	u64 items;
+	u32 tag;
+
+	(void)state;
+	u_run(net, 100 * U_MS);
+	items = u_count(net, 0, GPE_CNT_TX_ITEMS);
+	for (tag = 1; tag < 8; tag++)
+		assert_int_equal(u_send_more(net, s[1], GPE_TOTAL, 1000, tag), 0);
+	u_push(net, s[1], GPE_TOTAL, 1000, tag);
+
+	u_wait(net, u_got(s[2], tag), 10);
+	assert_int_equal(u_count(net, 0, GPE_CNT_TX_ITEMS) - items, 1);
+	u_free(net);
+}
+
+/* A sender can find its own message delivered without ever sleeping. */
+static void gpe_awaits_delivery__safe_message_is_not_corked(void **state)
+{
+	struct u_net *net = u_group(3, s);
+	u32 tag;
+
+	(void)state;
+	for (tag = 1; tag <= 4 * GPE_BURST; tag++) {
+		u_push(net, s[1], GPE_SAFE, 64, tag);
+		assert_int_equal(region_at(net, 1)->cork.expires, U64_MAX);
+		while (!u_got(s[1], tag))
+			u_run(net, U_MS / 20);
+	}
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -193,6 +233,8 @@ int main(void)
 		cmocka_unit_test(
 			gpe_order_record_write__many_messages_to_a_record),
 		cmocka_unit_test(gpe_order_finish__sequencer_dies),
+		cmocka_unit_test(gpe_order_delay__one_record_for_a_burst),
+		cmocka_unit_test(gpe_awaits_delivery__safe_message_is_not_corked),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -78,6 +78,8 @@
 #include "host/host.h"
 #include "host/queue.h"
 
+/* The default send buffer of a socket, bytes. */
+#define U_SNDBUF 212992
 #define U_MS GPE_MS
 #define U_NODES 8
 /* Convert a bit mask of ranks to the engine's node set. */

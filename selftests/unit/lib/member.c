@@ -93,6 +93,7 @@ static int submit(struct u_net *net, struct u_sock *s, struct gpe_event *ev,
 	for (i = 0; i < ev->submit.len; i++)
 		buf->data[i] = i < 8 ? tag >> (56 - 8 * i) : tag * 31 + i * 7;
 	ev->type = GPE_EV_SUBMIT;
+	ev->submit.sndbuf = U_SNDBUF;
 	ev->submit.handle = &s->base.local;
 	ev->submit.buf = buf;
 	u_event(net, s->node->index, ev);

@@ -325,8 +325,8 @@ static void gpe_ack_held__not_at_the_end_of_the_window(void **state)
 	end(net);
 }
 
-/* The second ACK comes only when the sender repeats its STATUS. */
-static void gpe_region_rx_status__no_ack_in_busy_stream(void **state)
+/* The second ACK, which confirms the commit point, is delayed. */
+static void gpe_region_rx_status__delays_the_ack(void **state)
 {
 	struct u_net *net = begin_with(GPE_SAFE, LEN, 1);
 
@@ -340,7 +340,7 @@ static void gpe_region_rx_status__no_ack_in_busy_stream(void **state)
 	end(net);
 }
 
-static void gpe_region_rx_data__acks_large_message_at_once(void **state)
+static void gpe_tx_check_sndbuf__requests_an_ack(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_region *rgn;
@@ -351,15 +351,13 @@ static void gpe_region_rx_data__acks_large_message_at_once(void **state)
 	s[1] = u_member(net, 1, "g");
 	for (i = 1; i <= 4; i++) {
 		u_run(net, 100 * U_MS);
-		u_push(net, s[0], GPE_FIFO, GPE_ACK_LARGE + i * 3000, i);
+		u_push(net, s[0], GPE_FIFO, U_SNDBUF / 2 + i * 3000, i);
 		while (!u_got(s[1], i))
 			u_run(net, U_MS / 20);
-		list_for_each_entry(
-			rgn, &net->node[1].host.engine->ctx.regions.list, all)
-			assert_int_equal(
-				rgn->stream[0]->unacked +
-					rgn->stream[rgn->n - 1]->unacked,
-				0);
+
+		u_run(net, GPE_ACK_DELAY_NS / 4);
+		list_for_each_entry(rgn, &net->node[0].host.engine->ctx.regions.list, all)
+			assert_int_equal(rgn->inflight_bytes, 0);
 	}
 	u_check(net);
 	u_free(net);
@@ -414,9 +412,8 @@ int main(void)
 		cmocka_unit_test(gpe_ack_held__until_the_timer),
 		cmocka_unit_test(gpe_ack_held__not_for_short_packets),
 		cmocka_unit_test(gpe_ack_held__not_at_the_end_of_the_window),
-		cmocka_unit_test(gpe_region_rx_status__no_ack_in_busy_stream),
-		cmocka_unit_test(
-			gpe_region_rx_data__acks_large_message_at_once),
+		cmocka_unit_test(gpe_region_rx_status__delays_the_ack),
+		cmocka_unit_test(gpe_tx_check_sndbuf__requests_an_ack),
 		cmocka_unit_test(gpe_tx_run__forwarded_items_are_new),
 	};
 

@@ -453,6 +453,7 @@ static void gpe_region_rx_ack__items_that_were_not_sent(void **state)
 	w_open(&w, GPE_PK_ACK, 0);
 	n = gpe_wire_body(w.p + GPE_WIRE_HDR, &(struct gpe_stream_body){
 		.mask = &U_SET(7), .seq = 1000 });
+	n += gpe_wire_applied(w.p + GPE_WIRE_HDR + n, 1000);
 	w_close(&w, n, 0);
 	u_inject(net, 0, 1, w.p, w.len);
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MALFORMED) - was, 1);
@@ -490,6 +491,7 @@ static void gpe_flush_expired__forged_ack(void **state)
 	w_open(&w, GPE_PK_ACK, 0);
 	n = gpe_wire_body(w.p + GPE_WIRE_HDR, &(struct gpe_stream_body){
 		.mask = &U_SET(7), .seq = rgn->tx_next - 1 });
+	n += gpe_wire_applied(w.p + GPE_WIRE_HDR + n, rgn->tx_next - 1);
 	w_close(&w, n, 0);
 	u_inject(net, 1, 0, w.p, w.len);
 	net->cut[1][0] = false;

@@ -47,9 +47,12 @@ static void ack_fill(struct w_pkt *w, enum gpe_pkt_type type)
 	w_open(w, type, 0);
 	n = gpe_wire_body(w->p + BODY, &(struct gpe_stream_body){
 		.mask = &U_SET(0x7), .tag = GPE_TAG_DIR, .seq = 40,
-		.upto = 30, .nr = 2 });
-	n += gpe_wire_range(w->p + BODY + n, 41, 41);
-	n += gpe_wire_range(w->p + BODY + n, 45, 60);
+		.upto = 30, .nr = type == GPE_PK_ACK ? 2 : 0 });
+	if (type == GPE_PK_ACK) {
+		n += gpe_wire_applied(w->p + BODY + n, 30);
+		n += gpe_wire_range(w->p + BODY + n, 41, 41);
+		n += gpe_wire_range(w->p + BODY + n, 45, 60);
+	}
 	w_close(w, n, 0);
 }
 
@@ -554,7 +557,8 @@ static void gpe_wire_decode__data_ranges(void **state)
 		{ BODY + 25, 1, 6, 0 },
 		{ BODY + 25, 1, 8, 1 },
 		{ BODY + 25, 1, 10, 0 },
-		{ BODY + 25, 1, 16, 0 },
+		{ BODY + 25, 1, 16, 1 },
+		{ BODY + 25, 1, 32, 0 },
 		{ BODY + 25, 1, 255, 0 },
 		{ BODY + 26, 1, 0, 0 }, /* items */
 		{ BODY + 26, 1, 2, 0 },
@@ -854,6 +858,10 @@ static void gpe_wire_range__ack_round_trip(void **state)
 		assert_int_equal(w_out.ack.cum, 40);
 		assert_int_equal(w_out.ack.stable, 30);
 		assert_true(w_out.ack.region.tag == GPE_TAG_DIR);
+		if (type == GPE_PK_STATUS)
+			continue;
+
+		assert_int_equal(w_out.ack.applied, 30);
 		assert_int_equal(w_out.ack.n, 2);
 		assert_int_equal(w_out.ack.nack[0].from, 41);
 		assert_int_equal(w_out.ack.nack[0].to, 41);
@@ -879,18 +887,24 @@ static void gpe_wire_decode__ack_ranges(void **state)
 		{ BODY + 25, 1, 2, 0 },
 		{ BODY + 26, 1, 1, 0 },
 		{ BODY + 27, 1, 1, 0 },
-		{ ITEM, 8, 0, 0 },		/* from */
-		{ ITEM, 8, 42, 0 },
-		{ ITEM, 8, 1, 1 },
-		{ ITEM + 8, 8, 40, 0 },		/* to */
-		{ ITEM + 8, 8, U64_MAX, 1 },
-		{ ITEM + 16, 8, 61, 0 },
+	};
+	static const struct w_case tail[] = {
+		{ ITEM, 8, 0, 1 },		/* applied */
+		{ ITEM, 8, 40, 1 },
+		{ ITEM, 8, 41, 0 },
+		{ ITEM + 8, 8, 0, 0 },		/* from */
+		{ ITEM + 8, 8, 42, 0 },
+		{ ITEM + 8, 8, 1, 1 },
+		{ ITEM + 16, 8, 40, 0 },	/* to */
+		{ ITEM + 16, 8, U64_MAX, 1 },
+		{ ITEM + 24, 8, 61, 0 },
 	};
 	struct w_pkt w;
 
 	(void)state;
 	ack_fill(&w, GPE_PK_ACK);
 	w_cases(&w, cases, ARRAY_SIZE(cases));
+	w_cases(&w, tail, ARRAY_SIZE(tail));
 	ack_fill(&w, GPE_PK_STATUS);
 	w_cases(&w, cases, ARRAY_SIZE(cases));
 }
@@ -967,6 +981,7 @@ static void gpe_wire_decode__max_nack_ranges(void **state)
 	w_open(&w, GPE_PK_ACK, 0);
 	n = gpe_wire_body(w.p + BODY, &(struct gpe_stream_body){
 		.mask = &U_SET(7), .nr = GPE_NACKS_MAX });
+	n += gpe_wire_applied(w.p + BODY + n, 0);
 	for (i = 0; i < GPE_NACKS_MAX; i++)
 		n += gpe_wire_range(w.p + BODY + n, i + 1, i + 1);
 	w_close(&w, n, 0);
