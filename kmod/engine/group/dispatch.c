@@ -105,6 +105,9 @@ static enum gpe_verdict gpe_dispatch_data(struct gpe_ctx *ctx,
 					    gpe_msg_last_seq(msg));
 	}
 
+	if (msg->rank == rgn->self && (msg->level < GPE_TOTAL || forwarded))
+		rgn->commit.last_unordered = gpe_msg_last_seq(msg);
+
 	/* Order records count total messages even if nobody here reads them. */
 	if (msg->level >= GPE_TOTAL)
 		gpe_order_add(ctx, rgn, msg);

@@ -242,7 +242,7 @@ void gpe_flushed_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	if (!s)
 		return;
 
-	/* FLUSHED has the layout of an ACK, with the log index in @cum. */
+	/* FLUSHED has the layout of STATUS, with the log index in @cum. */
 	s->tree_index = max(s->tree_index, pkt->ack.cum);
 	gpe_marker_schedule(ctx, rgn);
 }

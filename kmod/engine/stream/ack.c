@@ -3,8 +3,8 @@
  * ACK processing at the sender: stable mark and commit point, retransmission and
  * delayed ACK timers, and detection of stalled receivers.
  *
- * The stable mark is the last item that all nodes have received. It frees the
- * sender's window. The commit point is the last item that all nodes have applied,
+ * The stable mark is the last item that all nodes have received. It opens the
+ * congestion window. The commit point is the last item that all nodes have applied,
  * and is what the sender announces. The sequencer's commit point thus covers the
  * messages that its order records list, like the commit index of Raft (Ongaro and
  * Ousterhout, 2014). Receivers keep items until they learn of it, so they
@@ -34,14 +34,13 @@ static __always_inline bool gpe_owes_ack(struct gpe_region *rgn, u32 rank)
 
 /*
  * Return true if @rank must be polled after a timeout. That includes a node which has
- * yet to apply an awaited item, although a third node's link may be at fault.
+ * yet to apply an item, although a third node's link may be at fault.
  */
 static __always_inline bool gpe_lags(struct gpe_region *rgn, u32 rank)
 {
 	const struct gpe_peerack *pa = gpe_ack_of(rgn, rank);
 
-	return gpe_owes_ack(rgn, rank) ||
-	       pa->applied < min(pa->cum, rgn->commit.awaited);
+	return gpe_owes_ack(rgn, rank) || pa->applied < pa->cum;
 }
 
 /* Return true if all receivers know that the commit point has reached item @seq. */
@@ -93,8 +92,7 @@ static void gpe_stable_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	if (gpe_region_is_large(rgn))
 		gpe_tree_progress(ctx, rgn);
 
-	/* Free the stable items, and send those that have waited for this ACK. */
-	gpe_stream_trim(ctx, rgn, own);
+	/* Send the items that have waited for this ACK. */
 	gpe_region_set_pending(ctx, rgn,
 			       GPE_PENDING_STABLE | GPE_PENDING_WINDOW);
 	if (rgn->tx_next <= own->top)
@@ -119,8 +117,11 @@ static void gpe_commit_update(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		commit->announce = true;
 		gpe_region_schedule(ctx, rgn);
 	}
+
 	commit->point = point;
-	gpe_region_set_pending(ctx, rgn, GPE_PENDING_STABLE);
+	gpe_stream_trim(ctx, rgn, rgn->own);
+	gpe_region_set_pending(ctx, rgn,
+			       GPE_PENDING_STABLE | GPE_PENDING_WINDOW);
 }
 
 /*
@@ -242,7 +243,13 @@ static void gpe_ack_for_all(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			pa->progress_ns = ctx->now;
 		pa->cum = max(pa->cum, seq);
 		pa->applied = max(pa->applied, seq);
-		pa->stable = max(pa->stable, seq);
+
+		/*
+		 * The receiver learns of the commit point by the same delivery,
+		 * unless it needs an earlier commit point to get that far.
+		 */
+		if (pa->stable >= rgn->commit.last_unordered)
+			pa->stable = max(pa->stable, seq);
 	}
 
 	gpe_stable_update(ctx, rgn);
@@ -401,8 +408,14 @@ static void gpe_rto_poll(struct gpe_ctx *ctx, struct gpe_region *rgn,
 
 static void gpe_rto_expired(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	struct gpe_set lagging = gpe_lagging(rgn);
+	struct gpe_set lagging;
 
+	/* A silent node keeps the log from becoming idle, and a lock may be waiting. */
+	if (rgn->dir)
+		rgn->commit.awaited =
+			max(rgn->commit.awaited, rgn->commit.point);
+
+	lagging = gpe_lagging(rgn);
 	if (rgn->own->by_tree && !gpe_set_empty(lagging))
 		gpe_tree_timeout(ctx, rgn);
 

@@ -3,8 +3,8 @@
  * Receive path for DATA, STATUS and REPAIR: fragment reassembly, duplicate
  * detection and ACK scheduling.
  *
- * A sender reports the stable mark of its stream. All nodes of the region have the
- * items up to that mark, so these need not be kept for repairs.
+ * A sender reports the commit point of its stream. All nodes of the region have the
+ * items up to that point, so these need not be kept for repairs.
  */
 #include "stream/receive.h"
 #include "base/epoch.h"

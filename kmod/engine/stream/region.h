@@ -79,7 +79,7 @@ struct gpe_peerack {
  * @deferred: the next item waits for a directory log entry or for memory
  * @ack_held: even a due ACK waits for the next DATA or STATUS, or for the timer
  * @waiting: the next ACK asks for the commit point
- * @unapplied: first item that the last ACK has covered, but not as applied; or 0
+ * @unapplied: last item of the previous ACK, if that was not applied then; or 0
  * @unacked: items received since the last ACK
  * @nack_high, @nack_at: NACK the gaps up to @nack_high at time @nack_at
  * @nack_covered: the highest item that the last NACK has covered, or that the first
@@ -182,12 +182,15 @@ struct gpe_packing {
  * struct gpe_commit - the commit point of this node's stream; owned by ack.c
  * @point: all nodes have applied the items up to this one; at most the stable mark
  * @awaited: up to this item, the receivers must learn of each advance at once
+ * @last_unordered: last item of a multicast for which a receiver may need @point
+ *	itself, and not that of the sequencer
  * @announce_at: when an idle stream announces the rest; U64_MAX: never
  * @announce: send @point in this step, with new DATA or else in a STATUS
  */
 struct gpe_commit {
 	u64 point;
 	u64 awaited;
+	u64 last_unordered;
 	u64 announce_at;
 	bool announce;
 };
@@ -360,7 +363,7 @@ struct gpe_region {
 	u32 unrequested; /* payload bytes in flight after that item */
 	struct gpe_cork cork;
 	struct gpe_packing packing;
-	u32 inflight_data; /* message fragments not yet ACKed by all */
+	u32 inflight_data; /* message fragments beyond the commit point */
 	u32 inflight_bytes; /* their payload, and that of @inflight_chunk */
 	u32 inflight_ctl;
 	u32 inflight_chunk; /* fragments of state transfers */

@@ -286,7 +286,7 @@ void gpe_region_append(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	s->top += msg->n_frags;
 	s->cum = s->top;
 
-	/* Charge it to its send window, until it is stable. */
+	/* Charge it to its send window, until the commit point passes it. */
 	if (gpe_item_is_ctl(msg->type)) {
 		rgn->inflight_ctl++;
 	} else if (msg->type == GPE_IT_CHUNK) {
@@ -947,7 +947,7 @@ static bool gpe_tx_ack(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	gpe_send_end(ctx, len);
 
 	s->waiting = false;
-	s->unapplied = applied < s->cum ? applied + 1 : 0;
+	s->unapplied = applied < s->cum ? s->cum : 0;
 
 	/* A stream with a gap stays in the set, so that the timer repeats NACKs. */
 	s->ack_due = false;

@@ -113,13 +113,14 @@ static void gpe_window_release(struct gpe_region *rgn,
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s)
 {
+	u64 committed = gpe_commit_point(rgn, s);
 	bool own = s == rgn->own;
 	u64 index = s->stable_index;
 
 	while (!list_empty(&s->msgs)) {
 		struct gpe_msg *msg = gpe_msg_first(s);
 
-		if (gpe_msg_last_seq(msg) > s->stable || !msg->dispatched)
+		if (gpe_msg_last_seq(msg) > committed || !msg->dispatched)
 			break;
 
 		if (msg->type == GPE_IT_MARK)

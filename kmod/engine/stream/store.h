@@ -94,13 +94,16 @@ static inline struct gpe_msg *gpe_stream_next(struct gpe_stream *s,
 void gpe_stream_trim_stable(struct gpe_ctx *ctx, struct gpe_region *rgn,
 			    struct gpe_stream *s);
 
-/* Release the messages that all nodes have and that were dispatched here. */
+/*
+ * Release the messages that all nodes have applied. The sender keeps them as long as
+ * the receivers do, so that its send window bounds their memory too.
+ */
 static inline void gpe_stream_trim(struct gpe_ctx *ctx, struct gpe_region *rgn,
 				   struct gpe_stream *s)
 {
 	const struct gpe_msg *first = gpe_msg_first(s);
 
-	if (first && gpe_msg_last_seq(first) <= s->stable)
+	if (first && gpe_msg_last_seq(first) <= gpe_commit_point(rgn, s))
 		gpe_stream_trim_stable(ctx, rgn, s);
 }
 

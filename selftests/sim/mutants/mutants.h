@@ -331,6 +331,10 @@
 	  "a safe message waits for the timers of a fifo sender")              \
 	X(NO_IMPLICIT_ACK, "Implicit ACK", "packets",                          \
 	  "a safe message is acknowledged to its sender too")                  \
+	X(IMPLICIT_ACK_AFTER_FIFO, "Implicit ACK", "V11",                      \
+	  "a safe delivery ends the announcement for a fifo message")          \
+	X(WINDOW_FREED_EARLY, "Stability", "memory",                           \
+	  "the send window begins at the stable mark")                         \
 	X(NO_GROUP_COMMIT, "Group commit", "packets",                          \
 	  "each step writes an order record")                                  \
 	X(ANNOUNCED_EAGERLY, "Stability", "packets",                           \

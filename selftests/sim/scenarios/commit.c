@@ -120,6 +120,64 @@ static void commit_fifo_missing(void)
 	tap_end();
 }
 
+/*
+ * A safe message waits for the commit point of rank 1, whose announcement is lost. The
+ * next safe message of rank 1 must not end the attempts to announce it.
+ */
+static void commit_status_lost(void)
+{
+	form(GPE_FANOUT_DEFAULT);
+	tap(node_at(1), node_at(2), GPE_PK_STATUS, SIM_DROP);
+	tap(node_at(2), node_at(1), GPE_PK_ACK, SIM_HOLD);
+	send_from(1, GPE_FIFO, 64);
+	run_ms(1);
+	send_from(SEQUENCER, GPE_SAFE, 64);
+	send_from(1, GPE_SAFE, 64);
+	run_ms(1);
+	sim_release();
+	run_ms(SETTLE_MS);
+
+	tap_end();
+	run_ms(BOUND_MS);
+	if (deliveries() != 3 * S.n_nodes)
+		fail("V11", "a lost commit point should be announced again");
+}
+
+/* A message arrives after the delayed ACK of its order record. */
+static void commit_late_message(void)
+{
+	form(GPE_FANOUT_DEFAULT);
+	tap(node_at(1), node_at(2), GPE_PK_DATA, SIM_HOLD);
+	send_from(1, GPE_TOTAL, 64);
+	sim_run(S.now + GPE_ACK_DELAY_NS + SIM_MS);
+
+	count_packets();
+	sim_release();
+	run_ms(1);
+	if (!packets(2, SEQUENCER, GPE_PK_ACK))
+		fail("packets", "a node should report the record once it is applied");
+	tap_end();
+}
+
+/* The sequencer sends on while a node cannot apply one of its order records. */
+static void commit_bounds_memory(void)
+{
+	u32 i;
+
+	form(GPE_FANOUT_DEFAULT);
+	S.tap = drop_at_last;
+	send_from(1, GPE_TOTAL, 64);
+	run_ms(1);
+	for (i = 0; i < 2 * GPE_WINDOW_DATA && !sock_of(node_at(SEQUENCER), 0)->pending; i++) {
+		send_from(SEQUENCER, GPE_FIFO, 64);
+		sim_run(S.now + HOP_NS);
+		deliveries();
+	}
+	if (i > GPE_WINDOW_DATA + 1)
+		fail("memory", "the send window should end at the commit point");
+	tap_end();
+}
+
 /* A safe message follows one of another sender, in each order and at each distance. */
 static void commit_no_timer(void)
 {
@@ -189,6 +247,12 @@ const struct sim_scenario sim_scenarios_commit[] = {
 	  commit_missing_tree },
 	{ "commit-fifo-missing", "a node lacks a fifo message before a safe one", 4, 7,
 	  commit_fifo_missing },
+	{ "commit-status-lost", "the commit point of a fifo message is lost", 3, 7,
+	  commit_status_lost },
+	{ "commit-bounds-memory", "the sequencer sends behind a blocked record", 3, 3,
+	  commit_bounds_memory },
+	{ "commit-late-message", "an order record overtakes its message", 3, 7,
+	  commit_late_message },
 	{ "commit-no-timer", "safe messages follow those of other orders", 3, 7,
 	  commit_no_timer },
 	{ "commit-packets", "lone and concurrent messages take few packets", 7, 9,
