@@ -232,10 +232,12 @@ static void unicast_order(void)
 	from = at_rank(1, 0);
 	to = at_rank(2, 0);
 	join_group(bit(from) | bit(to), BULK, false);
-	join_group(bit(from) | bit(to), OTHER, false);
+	join_group(bit(to), OTHER, false);
+	join_group(bit(from), OTHER, true);
 	address(from, to, BULK);
 	address(from, to, OTHER);
 
+	/* The unicast of a client waits for the log entry of the latest view. */
 	tap_log(coordinator, to, SIM_DROP);
 	join_group(bit(coordinator), OTHER, false);
 	sim_unicast(sock_of(from, OTHER), 64);
