@@ -12,7 +12,7 @@
 #include <sys/param.h>
 #include <time.h>
 #include <unistd.h>
-#include "gsock.h"
+#include <gsock/admin.h>
 #include "list.h"
 #include "result.h"
 

@@ -6,7 +6,7 @@
  */
 #include <stdlib.h>
 #include <sys/mman.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include <gsock/commit.h>
 #include <gsock/kv.h>
 #include <gsock/lock.h>

@@ -16,7 +16,7 @@ installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	bin/gsock-decode share/man/man8/gsock-decode.8 \
 	bin/gsock "$lib"/libgsock-{toolkit,store}.so{,.1} \
 	"$lib"/libgsock-experimental.so{,.0} "$lib"/pkgconfig/gsock-{toolkit,store,experimental}.pc \
-	include/gsock/{loop,lock,service,client,replica,kv,commit}.h \
+	include/gsock/{admin,loop,lock,service,client,replica,kv,commit}.h \
 	lib/python3/dist-packages/gsock/_{loop,lock,kv,client,replica,commit}.py \
 	share/man/man1/gsock{,-lock,-service,-store,-kv,-commit,-backup}.1 \
 	share/man/man3/gsock-{toolkit,lock,service,replica,kv,commit}.3 \

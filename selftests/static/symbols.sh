@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # Checks that the version script, the shared object and the headers of each library list
-# the same functions, and that gsock.h and gsock(3) have the same text.
+# the same functions, and that the headers of libgsock and their manual pages have the same text.
 #
 #	symbols.sh [LIBDIR]
 set -u
@@ -43,19 +43,28 @@ library() {
 library experimental gsock-experimental gsock/{flow,channel,gossip,register}.h
 library store gsock-store gsock/{replica,commit}.h
 library toolkit gsock-toolkit gsock/{loop,lock,service,client,kv}.h
-library core gsock gsock.h
+library core gsock gsock.h gsock/admin.h
 
-awk -f selftests/static/functions.awk libgsock/include/gsock.h >"$tmp/functions"
-sed -n 's/^\.B .*[ *]\(gsock_[a-z_]*\)(.*/\1/p' "$tmp/functions" | sort >"$tmp/man"
-same 'what functions.awk writes' "$tmp/man"
-if grep -A 1 '^\.B' "$tmp/functions" | grep -B 1 '^\.[TS]'; then
-	echo 'symbols: gsock.h does not describe these functions'
-	bad=1
-fi
-if ! sed -n '/^\.SH FUNCTIONS/,/^\.SH RETURN/{/^\.SH RETURN/!p}' libgsock/man/gsock.3 |
-	diff - "$tmp/functions"; then
-	echo 'symbols: gsock.3 (<) and the comments of gsock.h (>) differ:'
-	echo 'put what functions.awk writes into gsock.3'
-	bad=1
-fi
+# page HEADER PAGE VERSION: the page must have the header's text, and its functions must be
+# those of the symbol versions that match VERSION.
+page() {
+	sed -n "/^$3 {/,/^}/"'s/^\t\(\w.*\);$/\1/p' "$script" | sort >"$tmp/sym"
+	awk -f selftests/static/functions.awk "libgsock/include/$1" >"$tmp/functions"
+	sed -n 's/^\.B .*[ *]\(gsock_[a-z_]*\)(.*/\1/p' "$tmp/functions" | sort >"$tmp/man"
+	same "what functions.awk writes for $1" "$tmp/man"
+
+	if grep -A 1 '^\.B' "$tmp/functions" | grep -B 1 '^\.[TS]'; then
+		echo "symbols: $1 does not describe these functions"
+		bad=1
+	fi
+	if ! sed -n '/^\.SH FUNCTIONS/,/^\.SH RETURN/{/^\.SH RETURN/!p}' "libgsock/man/$2" |
+		diff - "$tmp/functions"; then
+		echo "symbols: $2 (<) and the comments of $1 (>) differ:"
+		echo "put what functions.awk writes into $2"
+		bad=1
+	fi
+}
+
+page gsock.h gsock.3 'GSOCK_[0-9.]*'
+page gsock/admin.h gsock-admin.3 'GSOCK_ADMIN_[0-9.]*'
 exit $bad

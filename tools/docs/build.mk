@@ -10,7 +10,9 @@ KERNEL_DOC ?= $(B)/manual/kernel-doc
 manual_src := $(B)/manual/src
 manual_texts := $(wildcard *.md COPYING */docs/*.rst kmod/docs/*.svg tools/examples/*.*)
 manual_pages := $(wildcard kmod/docs/*.7 libgsock/man/*.[37] tools/*/man/*.1 tools/*/*.8)
-manual_headers := $(wildcard libgsock/include/gsock/*.h) uapi/linux/group_netlink.h
+# The reference of admin.h is gsock-admin(3).
+manual_headers := $(filter-out %/admin.h,$(wildcard libgsock/include/gsock/*.h)) \
+	uapi/linux/group_netlink.h
 manual_includes := uapi/linux/group.h uapi/linux/group_diag.h
 
 html: $(B)/html/index.html ## build the manual, build/html/index.html

@@ -16,7 +16,7 @@
 #include <netlink/attr.h>
 #include <netlink/msg.h>
 #include <netlink/netlink.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "address.h"
 #include "parse.h"
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sysexits.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "listing.h"
 
 /**

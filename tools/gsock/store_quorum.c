@@ -5,7 +5,7 @@
  * Sets of replicas are bit masks here.
  */
 #include <string.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include <gsock/replica.h>
 #include "store_quorum.h"
 

@@ -16,7 +16,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "cmdline.h"
 #include "parse.h"
 

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "nodename.h"
 #include "output.h"
 

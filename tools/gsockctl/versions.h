@@ -3,7 +3,7 @@
 #ifndef GSOCKCTL_VERSIONS_H
 #define GSOCKCTL_VERSIONS_H
 
-#include <gsock.h>
+#include <gsock/admin.h>
 
 /**
  * struct versions - the protocol versions of a node; 0 where unknown

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/* The netlink commands for access control. gsock.h documents each function. */
+/* The netlink commands for access control. admin.h documents each function. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The netlink commands. gsock.h documents each function. In addition to the
+ * The netlink commands. admin.h documents each function. In addition to the
  * errors listed there, all may return -ENOMEM, and -EAFNOSUPPORT if the module
  * is not loaded.
  */

@@ -6,7 +6,7 @@
 #include <stdbool.h>
 #include <netlink/netlink.h>
 #include <netlink/msg.h>
-#include "gsock.h"
+#include <gsock/admin.h>
 
 #define GSOCK_TEXT_MAX 256
 

@@ -4,7 +4,7 @@
  * name in gsock.yaml, and is stable. A description is for people, and may be
  * reworded.
  */
-#include "gsock.h"
+#include <gsock/admin.h>
 
 struct reason {
 	const char *name;

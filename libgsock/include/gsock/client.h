@@ -2,6 +2,8 @@
 /*
  * The client of a durable replicated state machine; see gsock-replica(3). The
  * conventions of <gsock/loop.h> apply. Link with libgsock-toolkit.
+ *
+ * Provisional: a later release may change this interface; see stability.rst.
  */
 #ifndef GSOCK_CLIENT_H
 #define GSOCK_CLIENT_H

@@ -2,6 +2,8 @@
 /*
  * Atomic commit: a change takes effect at all participants or at none. See
  * gsock-commit(3), and <gsock/loop.h> for the conventions. Link with -lgsock-store.
+ *
+ * Provisional: a later release may change this interface; see stability.rst.
  */
 #ifndef GSOCK_COMMIT_H
 #define GSOCK_COMMIT_H

@@ -6,6 +6,8 @@
  * append fields. The library treats the fields that a shorter structure lacks as 0, which
  * selects the earlier behaviour. It accepts a longer structure if all bytes that it does
  * not know are 0, and otherwise fails with -E2BIG. Without a size, it fails with -EINVAL.
+ *
+ * Provisional: a later release may change this interface; see stability.rst.
  */
 #ifndef GSOCK_INIT_H
 #define GSOCK_INIT_H

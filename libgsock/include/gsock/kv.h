@@ -9,6 +9,8 @@
  * If the store is split into shards, each shard has revisions of its own, and a
  * transaction over several shards reports the revision 0. What cannot span shards fails
  * with -EXDEV; see SHARDS in gsock-kv(1).
+ *
+ * Provisional: a later release may change this interface; see stability.rst.
  */
 #ifndef GSOCK_KV_H
 #define GSOCK_KV_H

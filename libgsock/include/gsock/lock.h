@@ -1,5 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
-/* Cluster-wide locks and elections; see gsock-lock(3), and <gsock/loop.h> for conventions. */
+/*
+ * Cluster-wide locks and elections; see gsock-lock(3), and <gsock/loop.h> for conventions.
+ *
+ * Provisional: a later release may change this interface; see stability.rst.
+ */
 #ifndef GSOCK_LOCK_H
 #define GSOCK_LOCK_H
 

@@ -19,6 +19,8 @@
  * On a node that was never configured, and in a container that is not attached yet, objects
  * wait as they do for a quorum, within their timeouts. Meanwhile gsock_loop_error() gives
  * the remedy.
+ *
+ * Provisional: a later release may change this interface; see stability.rst.
  */
 #ifndef GSOCK_LOOP_H
 #define GSOCK_LOOP_H

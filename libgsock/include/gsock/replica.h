@@ -2,6 +2,8 @@
 /*
  * A durable replicated state machine; see gsock-replica(3). The conventions of
  * <gsock/loop.h> apply. Link with libgsock-store.
+ *
+ * Provisional: a later release may change this interface; see stability.rst.
  */
 #ifndef GSOCK_REPLICA_H
 #define GSOCK_REPLICA_H

@@ -3,6 +3,8 @@
  * Service discovery; see gsock-service(3), and <gsock/loop.h> for conventions.
  *
  * Attributes are a string of lines "KEY=VALUE\n" without other control characters.
+ *
+ * Provisional: a later release may change this interface; see stability.rst.
  */
 #ifndef GSOCK_SERVICE_H
 #define GSOCK_SERVICE_H

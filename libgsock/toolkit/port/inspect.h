@@ -3,7 +3,7 @@
 #ifndef KIT_INSPECT_H
 #define KIT_INSPECT_H
 
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "port/port.h"
 
 /**

@@ -16,7 +16,7 @@
 #include <sys/epoll.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "core/sized.h"
 #include "port/loop.h"
 

@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <linux/sockios.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "harness.h"
 #include "nodes.h"
 #include "sockets.h"

@@ -9,7 +9,7 @@
 #include <sys/syscall.h>
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "harness.h"
 #include "sockets.h"
 

@@ -11,7 +11,7 @@
 #include <sys/mount.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "harness.h"
 #include "holds.h"
 

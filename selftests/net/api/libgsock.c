@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include <sys/resource.h>
 #include <linux/netlink.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "harness.h"
 #include "netns.h"
 

@@ -20,7 +20,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include "gsock.h"
+#include <gsock/admin.h>
 #include "harness.h"
 #include "nodes.h"
 #include "sockets.h"

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/syscall.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "seed.h"
 #include "sockets.h"
 

@@ -43,7 +43,7 @@
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "deadline.h"
 #include "view_tracker.h"
 

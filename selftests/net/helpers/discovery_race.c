@@ -27,7 +27,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "deadline.h"
-#include "gsock.h"
+#include <gsock/admin.h>
 
 enum { HELLO_LEN = 73, OFFSET_ID = 36, OFFSET_INC = 8, OFFSET_HASH = 65 };
 enum { OFFSET_FLAGS = 3, FLAG_MCAST = 1 };

@@ -29,7 +29,7 @@
 #include <sys/socket.h>
 #include <time.h>
 #include <unistd.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "deadline.h"
 #include "fuzz_packets.h"
 #include "fuzz_traffic.h"

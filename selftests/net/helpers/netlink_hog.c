@@ -18,7 +18,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 
 static int hog(void)
 {

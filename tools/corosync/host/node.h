@@ -6,7 +6,7 @@
 #ifndef HOST_NODE_H
 #define HOST_NODE_H
 
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "service/daemon.h"
 
 /* The group of the daemons, which an access rule reserves for root. */

@@ -11,7 +11,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
-#include <gsock.h>
+#include <gsock/admin.h>
 #include "cmd.h"
 #include "lock/lock.h"
 #include "register/register.h"
