@@ -192,8 +192,8 @@ scene_toolkit() {
 		await "the request of n$node for the lock" queued $node
 	done
 
-	show 1 gsock store create conf n1,n2,n3
-	show 1 gsock kv conf put /app/mode fast
+	show 1 gsock store init conf n1,n2,n3
+	show 1 gsock kv put conf /app/mode fast
 	await './serve on n1' grep n1 primaries
 	show 1 gsock lock show primary
 	printed '^holds +n1 '
@@ -204,7 +204,7 @@ scene_toolkit() {
 	await './serve on n2' grep n2 primaries
 	show 2 gsock lock show primary
 	printed '^holds +n2 '
-	show 2 gsock kv conf get /app/mode
+	show 2 gsock kv get conf /app/mode
 	printed '^fast$'
 	[ "$(<primaries)" = $'n1\nn2' ] || fail 'n2 is not the only successor'
 	narrate './serve now runs on n2, and the store has kept the write.'

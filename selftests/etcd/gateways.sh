@@ -62,8 +62,8 @@ add_rules() {
 check 'with the rules of the manual, it does' add_rules || finish
 
 same_keys() {
-	shows '200 OK' put 1 /from-etcd && on 2 gsock kv conf get /from-etcd &&
-		on 2 gsock kv conf put /from-gsock value &&
+	shows '200 OK' put 1 /from-etcd && on 2 gsock kv get conf /from-etcd &&
+		on 2 gsock kv put conf /from-gsock value &&
 		shows "$(printf value | base64)" http 1 /v3/kv/range \
 			"{\"key\": \"$(printf /from-gsock | base64)\"}"
 }
@@ -135,7 +135,7 @@ split_store() {
 	local store
 	for store in big big/1; do
 		on 2 gsock store serve $store "$dir/${store/\//-}" --name r2 >/dev/null 2>&1 &
-		on 2 gsock store create $store r2 -t 30 || return
+		on 2 gsock store init $store r2 -t 30 || return
 	done
 	on 2 gsock store split big m &&
 		says 2 'split into shards' on 2 timeout 60 gsock-etcd big --insecure

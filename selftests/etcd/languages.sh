@@ -110,7 +110,7 @@ count() {
 	for i in "${counters[@]}"; do wait "$i" || return; done
 
 	[ "$(sort -n "$dir"/counter?.out)" = "$(seq $((3 * INCREMENTS)))" ] &&
-		[ "$(on 1 gsock kv conf get /visits)" = $((3 * INCREMENTS)) ]
+		[ "$(on 1 gsock kv get conf /visits)" = $((3 * INCREMENTS)) ]
 }
 check "counters with etcd's client for Go lose no increment through three gateways" count
 finish

@@ -72,7 +72,7 @@ def test_cluster():
                 ('endpoint health -w json', 0, '"health":true'),
                 ('defrag', 0, 'Finished'),
                 (f'snapshot save {g.dir}/file', 5, 'copy the directory'),
-                ('member remove 1', 1, 'gsock store remove'),
+                ('member remove 1', 1, 'gsock store del'),
                 ('user list', 1, '--allow')]:
             result = etcdctl(g.endpoint, *command.split())
             assert result[0] == status and text in result[1] + result[2], (command, result)

@@ -18,7 +18,7 @@ start_gateways() {
 	local i
 	for i in 1 2 3; do
 		link_up $i && start_service $i &&
-			on $i gsockctl node set detect "$DETECT_MS" heartbeat "$HEARTBEAT_MS" || return
+			on $i gsockctl node set detect "${DETECT_MS}ms" heartbeat "${HEARTBEAT_MS}ms" || return
 	done
 	wait_for 120 all_in_view 3 1 2 3 || return
 

@@ -222,8 +222,8 @@ addr() {
 # The default of 600 ms is half the module's default, because the tests wait for many
 # node failures. It is still longer than a loaded host deschedules a guest CPU.
 set_detect_time() {
-	in_node "$1" gsockctl node set heartbeat $((100 * scale)) \
-		detect $((${2:-600} * scale))
+	in_node "$1" gsockctl node set heartbeat $((100 * scale))ms \
+		detect $((${2:-600} * scale))ms
 }
 
 # test_key: print the id of the script's key. The first call generates it.

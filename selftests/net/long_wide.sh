@@ -41,7 +41,7 @@ connect() {
 # The list of peers includes the node's own address, which it ignores.
 configure() {
 	{
-		echo "node set id $1 cluster wide heartbeat $heartbeat detect $((8 * heartbeat))"
+		echo "node set id $1 cluster wide heartbeat ${heartbeat}ms detect $((8 * heartbeat))ms"
 		echo "key use $(cluster_key)"
 		cat peers
 	} | in_node "$1" gsockctl -b -

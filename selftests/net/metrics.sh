@@ -158,7 +158,7 @@ decoy() {
 store_serves() {
 	local i
 	for i in 1 2 3; do start "r$i" "$i" gsock store serve conf "$dir/store/$i" --name "r$i"; done
-	on 1 gsock store create conf r1,r2,r3 && on 1 gsock kv conf put /k v &&
+	on 1 gsock store init conf r1,r2,r3 && on 1 gsock kv put conf /k v &&
 		on 1 gsock store quota conf 10M &&
 		meets store 1 'gsock_store_serving{store="conf"} == 1' \
 			'gsock_store_quota_bytes{store="conf"} > 0' \
@@ -168,8 +168,8 @@ store_serves() {
 }
 
 stopped_watcher() {
-	start watcher 2 gsock kv conf watch /k
-	wait_for 30 eval "on 1 gsock kv conf put /k seen && grep -q seen $dir/watcher.log" &&
+	start watcher 2 gsock kv watch conf /k
+	wait_for 30 eval "on 1 gsock kv put conf /k seen && grep -q seen $dir/watcher.log" &&
 		kill -STOP "${pid[watcher]}" &&
 		meets store 1 \
 			"gsock_store_client_response_seconds{store=\"conf\",node=\"n2\",pid=\"${pid[watcher]}\"} > 1" &&

@@ -51,10 +51,10 @@ mount -t cgroup2 none /sys/fs/cgroup
 check 'two nodes form a cluster' nodes_up 2
 on 2 gsock store serve conf "$tmp/conf" --name a &>/dev/null &
 on 2 gsock lock host -- sleep 1000 &
-check 'the host has a store' wait_for 20 on 1 gsock store create conf a
-on 1 gsock kv conf put /greeting hello
+check 'the host has a store' wait_for 20 on 1 gsock store init conf a
+on 1 gsock kv put conf /greeting hello
 
-probe='gsockctl status; gsock kv conf get /greeting; echo; gsock kv conf put /greeting x;'
+probe='gsockctl status; gsock kv get conf /greeting; echo; gsock kv put conf /greeting x;'
 probe+=' gsock lock -n host -- true; gsockctl access add lock:host; gsockctl node set standalone on;'
 probe+=' exec gsock lock web -- sleep 1000'
 said() { grep -E "$1" "$tmp/holder"; }
@@ -81,5 +81,5 @@ for root in 0 100000; do
 	check "$kind: the container ends" wait_for 30 exited runc
 	check "$kind: it is no longer attached" detached
 done
-check 'the services of the host are unharmed' gives 0 hello on 1 gsock kv conf get /greeting
+check 'the services of the host are unharmed' gives 0 hello on 1 gsock kv get conf /greeting
 finish

@@ -66,16 +66,16 @@ store_by_rule() {
 	ctl 1 access add store:app member user 990 &&
 		ctl 2 access add store:app member user 991 client user 992 reader group 993 &&
 		job store 1 990 gsock store serve app "$tmp/app" --name a &&
-		wait_for 20 as 2 991 gsock store create app a && as 2 992 gsock kv app put /k v
+		wait_for 20 as 2 991 gsock store init app a && as 2 992 gsock kv put app /k v
 }
 check 'a store runs as an account whose number differs between the hosts' store_by_rule
-check 'root needs no option' gives 0 v on 2 gsock kv app get /k
+check 'root needs no option' gives 0 v on 2 gsock kv get app /k
 check 'the account with the same number is refused' \
-	gives 1 'permission denied' as 2 990 gsock kv app get /k
-check 'a reader reads' gives 0 v as 2 993 gsock kv app get /k
-check 'a reader cannot write' gives 1 'only read' as 2 993 gsock kv app put /k w
+	gives 1 'permission denied' as 2 990 gsock kv get app /k
+check 'a reader reads' gives 0 v as 2 993 gsock kv get app /k
+check 'a reader cannot write' gives 1 'only read' as 2 993 gsock kv put app /k w
 check 'a client cannot administer' gives 1 'only root' as 2 992 gsock store quota app 1G
-check 'the value is unchanged' gives 0 v as 1 990 gsock kv app get /k
+check 'the value is unchanged' gives 0 v as 1 990 gsock kv get app /k
 kill_bg store
 
 rollout_keeps_state() {
@@ -92,13 +92,13 @@ kill_bg first second
 # The kernel knows nothing of a state on disk, so the other host takes the name over.
 rollout_keeps_store() {
 	job store 1 990 gsock store serve old "$tmp/old" --name a &&
-		wait_for 20 as 1 990 gsock store create old a && as 1 990 gsock kv old put /k v &&
+		wait_for 20 as 1 990 gsock store init old a && as 1 990 gsock kv put old /k v &&
 		ctl 2 access add store:old member user 991 &&
 		job spare 2 991 gsock store serve old "$tmp/new" --name b &&
 		wait_for 20 exited store && wait_for 20 grep 'have no data' "$tmp/spare.log" &&
 		ctl 1 access add store:old member user 990 &&
 		job store 1 990 gsock store serve old "$tmp/old" --name a &&
-		wait_for 20 gives 0 '^v$' as 2 991 gsock kv old get /k
+		wait_for 20 gives 0 '^v$' as 2 991 gsock kv get old /k
 }
 check 'a store then waits until its own host has the rule, and loses nothing' rollout_keeps_store
 kill_bg store spare
@@ -136,7 +136,7 @@ has_no_node() {
 	userns_sockets 0 &&
 		gives 1 userns_sockets "${tenant[@]}" -n gsockctl cat x </dev/null &&
 		gives 71 userns_sockets "${tenant[@]}" -n gsock lock x -- true &&
-		gives 71 userns_sockets "${tenant[@]}" -n gsock lock list &&
+		gives 71 userns_sockets "${tenant[@]}" -n gsock lock show &&
 		gives 1 userns_sockets "${tenant[@]}" -n gsockctl node set votes 1
 }
 check_in_guest 'with userns_sockets=0, a user namespace has no node' has_no_node

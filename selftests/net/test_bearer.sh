@@ -400,7 +400,7 @@ test_cycle_bearers() {
 	net_up
 	configure_nodes 4
 	for i in $nodes; do
-		in_node "$i" gsockctl node set detect 20000
+		in_node "$i" gsockctl node set detect 20000ms
 	done
 	in_node 2 gsockctl bearer add fd00::2
 	check 'all messages arrive while bearers are removed and added' \

@@ -14,8 +14,8 @@ explain() {
 }
 
 configure() {
-	printf '%s\n' "node set id $1 cluster test heartbeat $((100 * scale))" \
-		"node set detect $((600 * scale))" 'peer add 10.0.0.'{1,2,3} \
+	printf '%s\n' "node set id $1 cluster test heartbeat $((100 * scale))ms" \
+		"node set detect $((600 * scale))ms" 'peer add 10.0.0.'{1,2,3} \
 		"key use $(cluster_key)" "bearer add 10.0.0.$1" | in_node "$1" gsockctl restore -
 }
 serve() {

@@ -11,7 +11,7 @@ set -u
 # service_start N [LINE...]: configure node N of three, with these further lines.
 service_start() {
 	printf '%s\n' "node set id $1 cluster office" "bearer add 10.0.0.$1" \
-		"node set heartbeat $((100 * scale)) detect $((1200 * scale))" \
+		"node set heartbeat $((100 * scale))ms detect $((1200 * scale))ms" \
 		"key use $(cluster_key)" 'peer add 10.0.0.'{1,2,3} "${@:2}" | ctl "$1" restore -
 }
 service_stop() { ctl "$1" restore /dev/null; }

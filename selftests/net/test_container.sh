@@ -35,7 +35,7 @@ check 'nor does a rootless one' refuses "${unprivileged[@]}" /usr/bin/unshare -r
 check 'status names the remedy' gives 2 "$cause" inside idle gsockctl status
 check 'node show has the state' gives 0 'configured +no' inside idle gsockctl node show
 inside idle gsockctl access add reserved member user root
-inside idle gsockctl node set heartbeat 5000 2>/dev/null
+inside idle gsockctl node set heartbeat 5000ms 2>/dev/null
 check 'neither a rule nor a refused setting configures a node' refuses inside idle
 
 # ---- every way to use groups ----
@@ -53,7 +53,7 @@ cd "$dir" || exit
 while read -r -a command; do
 	check "gsock ${command[*]} names the cause" names_cause gsock "${command[@]}"
 done <<-END
-	lock list
+	lock show
 	lock a -- true
 	lock --stand-by a -- true
 	lock show a
@@ -61,19 +61,19 @@ done <<-END
 	service add a -- true
 	service find a
 	store serve a store --name one
-	store create a one
+	store init a one
 	store status a
 	store metrics a
 	store add a two
 	store force a one
 	store shards a
-	kv a get /key
-	kv a put /key value
-	kv a list
-	kv a watch
-	kv a lease grant 5s
-	kv a hold /key value -- true
-	kv a mirror / mirror
+	kv get a /key
+	kv put a /key value
+	kv list a
+	kv watch a
+	lease grant a 5s
+	kv hold a /key value -- true
+	kv mirror a / mirror
 	backup send a
 	commit serve a commit --name one -p one --commit true
 	commit run a
@@ -133,14 +133,14 @@ start_early() {
 	spawn lock "$1" gsock lock early -- echo granted
 	spawn chat "$1" gsockctl cat -k early
 	spawn replica "$1" gsock store serve early "$dir/$1.db" --name one
-	spawn client "$1" gsock kv early put /key value -t $((100 * scale))
+	spawn client "$1" gsock kv put early /key value -t $((100 * scale))
 	for name in lock chat replica client; do
 		wait_for 10 grep "$cause" "$dir/$name" || return
 	done
 }
 all_go_on() {
 	wait_for 20 grep -x granted "$dir/lock" && wait_for 20 grep '^view' "$dir/chat" &&
-		wait_for 20 inside "$1" gsock store create early one && wait "${pid[client]}"
+		wait_for 20 inside "$1" gsock store init early one && wait "${pid[client]}"
 }
 
 check 'programs wait for the configuration' start_early late

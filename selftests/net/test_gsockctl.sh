@@ -171,7 +171,7 @@ for noun in status why node bearer peer key group member counters monitor cat ta
 done
 check_command 2 "did you mean 'bearer'" baerer show
 check_command 2 "did you mean 'show'" peer shwo
-check_command 2 "unknown verb 'rm'; expected one of: add del show" bearer rm 10.0.0.9
+check_command 2 "unknown verb 'close'; expected one of: add del show" bearer close 10.0.0.9
 check_command 2 "'set' needs a noun before it: node group" set cluster x
 check_command 0 'gsockctl peer show' peer list help
 check_command 0 'gsockctl bearer show' b ls help
@@ -194,7 +194,7 @@ check_command 0 '^state +normal' n s
 check_command 0 '^epoch +[0-9]+' -d node
 check_command 0 '^ +rank +node +host +votes +incarnation' -d node
 check_command 0 '' node set id 7 cluster demo votes 2 expected-votes 3 \
-	heartbeat 50 detect 200
+	heartbeat 50ms detect 0.2s
 check_json id 7 node show
 check_json cluster demo node show
 check_json votes 2 node show
@@ -211,14 +211,14 @@ check_command 2 "id: '-1' is out of range" node set id -1
 check_command 2 "id: '2147483648' is out of range" node set id 2147483648
 check_command 2 "votes: '17' is out of range: 0 to 16" node set votes 17
 check_command 2 'expected-votes: .* 0 to 4096' node set expected-votes 4097
-check_command 2 'heartbeat: .* 10 to 10000' node set heartbeat 9
-check_command 2 'detect: .* 30 to 60000' node set detect 60001
+check_command 2 'heartbeat: .* 10ms to 10s' node set heartbeat 9ms
+check_command 2 'detect: .* 30ms to 1m' node set detect 60001ms
 check_command 2 'not a whole number' node set votes 1x
 check_command 2 'not a whole number' node set votes ''
 check_command 2 "cluster: 'a b' has a byte" node set cluster 'a b'
 check_command 2 'cluster: .* is empty' node set cluster ''
 check_command 2 'longer than 63' node set cluster "$(printf 'x%063d' 0)"
-check_command 1 'detect: .*3 heartbeats' node set heartbeat 100 detect 200
+check_command 1 'detect: .*3 heartbeats' node set heartbeat 100ms detect 200ms
 check_json heartbeat_ms 50 node show
 check_command 1 'standalone: .*expected votes; remove them first$' node set standalone on
 check_command 2 "standalone: 'yes' is not on or off" node set standalone yes
@@ -337,7 +337,7 @@ gsockctl -j monitor >"$tmp/mon.json" 2>&1 &
 monj=$!
 # Both monitors have subscribed once they have printed a notification.
 monitors_ready() {
-	gsockctl node set heartbeat 40 && gsockctl node set heartbeat 50
+	gsockctl node set heartbeat 40ms && gsockctl node set heartbeat 50ms
 	[ -s "$tmp/mon" ] && [ -s "$tmp/mon.json" ]
 }
 check 'monitor: shows changes of the node' wait_for 10 monitors_ready

@@ -45,7 +45,7 @@ check 'turning encryption off' decrypt
 check 'turning it on' works 'Turning encryption on or off'
 for host in db2 db3; do check "rolling restart: $host" works 'Rolling restart' "s/db1/$host/"; done
 overfill() {
-	head -c 200000 /dev/zero | on 1 gsock kv conf put /junk/1 && on 1 gsock store quota conf 100K
+	head -c 200000 /dev/zero | on 1 gsock kv put conf /junk/1 && on 1 gsock store quota conf 100K
 }
 check 'a full store' eval 'overfill && works "A full store"'
 for host in db2 db3; do check "upgrading a store: $host" works 'Upgrading a store' "s/db1/$host/"; done
@@ -54,7 +54,7 @@ check 'rolling back' works 'Rolling back'
 
 # The store loses the writes after the backup or the snapshot, but reuses no number.
 token() { on 1 gsock lock guide --store conf -- sh -c 'echo $GSOCK_TOKEN'; }
-revision() { on 1 gsock -j kv conf put /probe x | tr -d ' \n' | sed 's/.*"revision":\([0-9]*\).*/\1/'; }
+revision() { on 1 gsock -j kv put conf /probe x | tr -d ' \n' | sed 's/.*"revision":\([0-9]*\).*/\1/'; }
 note_numbers() { last_token=$(token) && last_token=$(token) && last_revision=$(revision); }
 numbers_rise() { [ "$(token)" -gt "$last_token" ] && [ "$(revision)" -gt "$last_revision" ]; }
 # recovers TITLE: after the recipe, the store has the writes in $dir/kept, and new ones.

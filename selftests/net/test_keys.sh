@@ -37,7 +37,7 @@ refuses() {
 # start N [LINE...]: restore node N of three from a file that ends with these lines.
 start() {
 	printf '%s\n' "bearer add 10.0.0.$1" 'peer add 10.0.0.'{1,2,3} "node set id $1" \
-		"node set heartbeat $((100 * scale)) detect $((600 * scale))" "${@:2}" |
+		"node set heartbeat $((100 * scale))ms detect $((600 * scale))ms" "${@:2}" |
 		on_host "$1" gsockctl restore -
 }
 stop() { ctl "$1" restore /dev/null; }

@@ -78,7 +78,7 @@ majority_heals() {
 	kill_bg "replica$2" "replica$3" && start_replica "$2" && start_replica "$3" || return
 
 	began=${EPOCHREALTIME/./}
-	on "$2" gsock kv conf put /majority "$1" -t $((30 * scale)) || return
+	on "$2" gsock kv put conf /majority "$1" -t $((30 * scale)) || return
 	took=$(((${EPOCHREALTIME/./} - began) / 1000))
 	echo "$took" >>"$dir/majority_ms"
 	kill -CONT "${pid[replica$1]}"
@@ -87,7 +87,7 @@ hang_serving() { recovered && majority_heals "$@"; }
 
 # A large value and a slow link make the snapshot last for some seconds.
 hang_refilling() {
-	recovered && head -c 200000 /dev/urandom | on "$2" gsock kv conf put /majority || return
+	recovered && head -c 200000 /dev/urandom | on "$2" gsock kv put conf /majority || return
 	kill_bg "replica$1" && rm -r "$dir/disk$1/conf" && : >"$dir/replica$1" || return
 	slow_link "$1" rate 500kbit && start_replica "$1" &&
 		wait_for 60 grep -q 'receiving the state' "$dir/replica$1" && majority_heals "$@"

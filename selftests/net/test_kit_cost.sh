@@ -30,7 +30,7 @@ serves() { tail -n 1 "$T/$1.log" | grep -q serves; }
 peak_kb() { awk '/^VmHWM/ { print $2 }' "/proc/${pid[$1]}/status"; }
 
 create() {
-	start a && on 1 gsock store create conf a && on 1 gsock kv conf put /k v &&
+	start a && on 1 gsock store init conf a && on 1 gsock kv put conf /k v &&
 		empty_kb=$(peak_kb a)
 }
 

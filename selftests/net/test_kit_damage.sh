@@ -13,7 +13,7 @@ explain() { tail -n 4 "$T"/*.log; }
 ip netns add n1 && make_standalone n1
 in_n1=(nsenter -n/run/netns/n1)
 store() { "${in_n1[@]}" gsock store "$@"; }
-kv() { "${in_n1[@]}" gsock kv conf "$@"; }
+kv() { "${in_n1[@]}" gsock kv "$1" conf "${@:2}"; }
 start() {
 	for r; do
 		: >"$T/$r.log"
@@ -33,7 +33,7 @@ waits() { wait_for 5 gives 1 "$1" store status conf; }
 outdate_c() {
 	kill_bg a b c
 	rm -rf "$T"/[abc] "$T/copy"
-	start a b c && store create conf a,b,c && kv put /k old && stop b &&
+	start a b c && store init conf a,b,c && kv put /k old && stop b &&
 		cp -a "$T/b" "$T/copy" && start b && serving b && stop c && kv put /k new && kill_bg b a
 }
 
@@ -87,7 +87,7 @@ all_vote() {
 new_store() {
 	kill_bg a b c 2>/dev/null
 	rm -rf "$T"/[abc]
-	start a b c && store create conf a,b,c && all_vote
+	start a b c && store init conf a,b,c && all_vote
 }
 write() { printf '%s' "$1" >"$T/value" && kv put /k "$1" && wait_for 10 replicated store status conf; }
 # Each stale read goes to a replica that the client chooses.
@@ -160,7 +160,7 @@ small_store() {
 	local IFS=,
 	kill_bg a b c 2>/dev/null
 	rm -rf "$T"/[abc] "$T/out"
-	start "$@" && store create conf "$*" && kv put /k kept &&
+	start "$@" && store init conf "$*" && kv put /k kept &&
 		kv put /old "$(printf '%05000d stale %09000d' 0 0)" && kv del /old &&
 		wait_for 10 replicated store status conf && stop "$@"
 }
@@ -183,7 +183,7 @@ salvaged() {
 		flip "$db-wal" forgotten && start a && damaged a 'lost commits' &&
 		waits "'gsock store salvage DIR... OUTPUT'" && stop a &&
 		gives 3 '1 keys are in' store salvage "$T/a" "$T/out" && rm -r "$T/a" && start a &&
-		store create conf a --hold && "${in_n1[@]}" gsock backup restore "$T/out" conf &&
+		store init conf a --hold && "${in_n1[@]}" gsock backup restore "$T/out" conf &&
 		gives 0 kept kv get /k
 }
 check 'and with a single replica that is damaged' salvaged
@@ -202,7 +202,7 @@ umount "$T/b"
 mkdir "$T/planted"
 chown 1000 "$T/planted"
 check "a mirror refuses another user's directory" gives 1 'another user can write' \
-	timeout 3 "${in_n1[@]}" gsock kv conf mirror / "$T/planted"
+	timeout 3 "${in_n1[@]}" gsock kv mirror conf / "$T/planted"
 
 rm -r "$T"
 finish

@@ -10,7 +10,7 @@ run() { timeout $((10 * scale)) nsenter -n/run/netns/n1 gsock "$@" </dev/null; }
 
 replica() { run store serve conf "$T/dir" -n a; }
 participant() { run commit serve conf "$T/dir" --name a -p a --commit :; }
-mirror() { run kv conf mirror / "$T/dir"; }
+mirror() { run kv mirror conf / "$T/dir"; }
 backup() { run backup receive "$T/dir"; }
 backup_reader() { touch "$T/dir/backup.db" && run backup status "$T/dir"; }
 
@@ -45,7 +45,7 @@ check "and another user's marker" foreign_file mirror .gsock-mirror
 # The mirror has no store, so it renames its directory.
 private_marker() {
 	new_directory 755 || return
-	(umask 022 && exec nsenter -n/run/netns/n1 gsock kv conf mirror / "$T/dir" &>/dev/null) &
+	(umask 022 && exec nsenter -n/run/netns/n1 gsock kv mirror conf / "$T/dir" &>/dev/null) &
 	pid[mirror]=$!
 	wait_for 10 eval 'stat -c %a "$T"/dir*/.gsock-mirror | grep -x 600'
 }

@@ -8,7 +8,7 @@ set -u
 # shellcheck source=selftests/net/lib/store.sh
 . "$(dirname "$0")/lib/store.sh"
 
-kv() { on 3 gsock kv conf "$@"; }
+kv() { on 3 gsock kv "$1" conf "${@:2}"; }
 status() { on 3 gsock store status conf -t 1; }
 # shellcheck disable=SC2016 # The command expands the variable.
 token() { on 3 gsock lock --store conf job -- sh -c 'echo $GSOCK_TOKEN'; }

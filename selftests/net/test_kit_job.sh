@@ -28,7 +28,7 @@ child() { awk '{ print $1 }' "/proc/$1/task/$1/children"; }
 
 store() {
 	nodes_up 1 && start store gsock store serve conf "$dir/store" -n n1 &&
-		on 1 gsock store create conf n1
+		on 1 gsock store init conf n1
 }
 check 'a node has a store' store
 
@@ -70,7 +70,7 @@ as_init() {
 	said a ready && stop a && grep flushed a.out
 }
 
-for verb in 'lock a' 'service add a' 'kv conf hold /a 1'; do
+for verb in 'lock a' 'service add a' 'kv hold conf /a 1'; do
 	read -ra words <<<"$verb"
 	try "$verb: exit statuses" statuses "${words[@]}"
 	try "$verb: no process is left, whichever signal ends gsock" no_orphans "${words[@]}"
@@ -78,7 +78,7 @@ for verb in 'lock a' 'service add a' 'kv conf hold /a 1'; do
 	try "$verb: the same as process 1" as_init "${words[@]}"
 done
 
-unavailable() { exits 71 on 1 gsock kv missing hold --timeout 0.2 /a 1 -- true; }
+unavailable() { exits 71 on 1 gsock kv hold missing --timeout 0.2 /a 1 -- true; }
 try 'kv hold fails like the others if it cannot get its key' unavailable
 
 queued() { on 1 gsock lock show a | grep -q "^$1"; }
@@ -92,8 +92,8 @@ try 'as process 1, a stand-by ends on SIGTERM, and does not start its command' s
 is_waiting() { [ "$(awk '{ print $2 $3 }' "/proc/$(child "${pid[a]}")/stat")" = '(gsock)S' ]; }
 waiting_verbs() {
 	local verb
-	for verb in 'lock show -w a' 'service find -w a' 'kv conf watch /a' \
-		'kv missing hold --timeout 0 /a 1 -- true'; do
+	for verb in 'lock show -w a' 'service find -w a' 'kv watch conf /a' \
+		'kv hold missing --timeout 0 /a 1 -- true'; do
 		read -ra words <<<"$verb"
 		contained a "${words[@]}" && wait_for 5 is_waiting && stop a || return
 	done

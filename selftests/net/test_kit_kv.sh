@@ -15,11 +15,12 @@ serve() {
 		>>"$T/$1.log" 2>&1 &
 	pid[$1]=$!
 }
-kv() { gsock kv conf "$@"; }
-# start NAME ARGUMENT...: run gsock kv in the background.
+kv() { gsock kv "$1" conf "${@:2}"; }
+lease() { gsock lease "$1" conf "${@:2}"; }
+# start NAME NOUN VERB ARGUMENT...: run gsock on the store in the background.
 start() {
 	: >"$T/$1.out" 2>"$T/$1.log"
-	gsock kv conf "${@:2}" >"$T/$1.out" 2>"$T/$1.log" &
+	gsock "$2" "$3" conf "${@:4}" >"$T/$1.out" 2>"$T/$1.log" &
 	pid[$1]=$!
 }
 ended() { ! kill -0 "${pid[$1]}"; }
@@ -32,7 +33,7 @@ ends_with() {
 kv_gives() { gives "$1" "$2" kv "${@:3}"; }
 has() { [[ $(<"$1") =~ $2 ]]; }
 
-revision() { [[ $(kv -j txn </dev/null) =~ '"revision":'([0-9]+) ]] && echo "${BASH_REMATCH[1]}"; }
+revision() { [[ $(kv txn -j </dev/null) =~ '"revision":'([0-9]+) ]] && echo "${BASH_REMATCH[1]}"; }
 txn_gives() { printf '%s\n' "${@:3}" | kv_gives "$1" "$2" txn; }
 
 keys() {
@@ -79,7 +80,7 @@ old_revisions() {
 }
 
 # json_has TEXT ARGUMENT...: the output has TEXT, with an apostrophe for each quote.
-json_has() { kv -j "${@:2}" | tee /dev/stderr | grep -qF -- "${1//\'/\"}"; }
+json_has() { kv "${@:2}" -j | tee /dev/stderr | grep -qF -- "${1//\'/\"}"; }
 
 json_keys() {
 	local rev key
@@ -101,7 +102,7 @@ json_responses() {
 
 json_controls() {
 	kv put c $'\x7f\xc2\x80\xc2\x9f\xc2\xa0' &&
-		kv_gives 0 '"value":"\\u007f\\u0080\\u009f'$'\xc2\xa0"' -j get c && kv del c
+		kv_gives 0 '"value":"\\u007f\\u0080\\u009f'$'\xc2\xa0"' get -j c && kv del c
 }
 
 large_values() {
@@ -183,7 +184,7 @@ nesting() {
 }
 
 # Print the revision of the store, and its keys with theirs.
-contents() { kv -j list; }
+contents() { kv list -j; }
 
 bad_input() {
 	local before
@@ -200,13 +201,13 @@ bad_input() {
 		kv_gives 2 'key is empty' put '' x &&
 		kv_gives 2 'longer than 1,024' put "$(printf %01025d 0)" x &&
 		kv_gives 2 'is not a time' put --ttl soon x y &&
-		kv_gives 2 'expected grant TIME' lease extend 5 &&
+		gives 2 'unknown verb' lease extend 5 &&
 		kv_gives 3 '' put --ignore-value x &&
 		[ "$(contents)" = "$before" ]
 }
 
 watches() {
-	start w watch --list --count 6 t/
+	start w kv watch --list --count 6 t/
 	wait_for 10 has $T/w.out 't/n 7' || return
 	kill_bg a
 	kv put t/c 1 && serve a && kv put other 1 && kv txn <<<$'del t/a\nput t/d 2' &&
@@ -219,7 +220,7 @@ watches() {
 future_watch() {
 	local rev
 	rev=$(revision) || return
-	start f watch --rev $((rev + 2)) -c 1 f
+	start f kv watch --rev $((rev + 2)) -c 1 f
 	wait_for 10 has $T/f.log "waiting for revision $((rev + 2)); .* at revision $rev" &&
 		kv put f early && kv put f late && ends_with f 0 &&
 		has $T/f.out "^$((rev + 2)) put f late$"
@@ -244,7 +245,7 @@ ended_or_has() { ended "$1" || has "$T/$1.out" "$2"; }
 # up until the history has been removed from the disks, so stop it for longer each time.
 slow_watch() {
 	local seconds rev
-	start s watch --list k
+	start s kv watch --list k
 	wait_for 10 has $T/s.out 'put k 3' || return
 	for seconds in 8 32; do
 		kill -STOP "${pid[s]}" && kv put k "first $seconds" && kv put k "second $seconds" &&
@@ -262,23 +263,23 @@ slow_watch() {
 
 leases() {
 	local id
-	id=$(kv lease grant 1m) && kv put --lease "$id" l/a 1 && kv lease renew "$id" &&
+	id=$(lease grant 1m) && kv put --lease "$id" l/a 1 && lease renew "$id" &&
 		kv put --ignore-lease l/a 2 && kv put l/b 3 &&
 		kv put --ignore-value --lease "$id" l/b &&
-		kv_gives 0 "^$id [56].\\..s 60.0s l/a l/b$" lease list --keys "$id" &&
-		kv_gives 0 '^l/a 2.l/b 3$' list l/ && kv lease revoke "$id" &&
+		gives 0 "^$id [56].\\..s 60.0s l/a l/b$" lease show --keys "$id" &&
+		kv_gives 0 '^l/a 2.l/b 3$' list l/ && lease revoke "$id" &&
 		kv_gives 3 'lease' put --lease "$id" l/a 1 &&
-		kv_gives 3 'lease' lease timetolive "$id" &&
+		gives 3 'lease' lease show "$id" &&
 		kv put --ttl 1s l/b 1 && wait_for 10 kv_gives 0 '^$' list l/
 }
 
 chosen_leases() {
-	kv_gives 0 '^7$' lease grant 1m 7 && kv_gives 1 'exists' lease grant 1m 7 &&
-		kv_gives 0 '^\{"ID":-7,"TTL":[0-9.]+,"grantedTTL":90.5}$' \
-			-j lease grant 90.5s -- -7 &&
+	gives 0 '^7$' lease grant 1m 7 && gives 1 'exists' lease grant 1m 7 &&
+		gives 0 '^\{"ID":-7,"TTL":[0-9.]+,"grantedTTL":90.5}$' \
+			lease grant -j 90.5s -- -7 &&
 		kv put --lease=-7 l/c 1 &&
-		kv_gives 0 '^-7 [^ ]+ 90.5s l/c.(.*.)?7 [^ ]+ 60.0s' lease list --keys &&
-		kv lease revoke 7 && kv_gives 0 '"deleted":1' -j lease revoke -- -7
+		gives 0 '^-7 [^ ]+ 90.5s l/c.(.*.)?7 [^ ]+ 60.0s' lease show --keys &&
+		lease revoke 7 && gives 0 '"deleted":1' lease revoke -j -- -7
 }
 
 tokens() {
@@ -291,18 +292,18 @@ tokens() {
 
 keeping() {
 	local id
-	id=$(kv lease grant "$((2 * scale))s") || return
+	id=$(lease grant "$((2 * scale))s") || return
 	start k lease keep "$id"
 	kv put --lease "$id" l/a 1 && kv put --ttl "$((3 * scale))s" l/b 1 &&
-		wait_for 10 kv_gives 0 '^l/a 1$' list l/ && kv lease revoke "$id" && ends_with k 3
+		wait_for 10 kv_gives 0 '^l/a 1$' list l/ && lease revoke "$id" && ends_with k 3
 }
 
 holding() {
 	local id
-	kv_gives 7 '^v$' hold --ttl 1s h v -- sh -c 'sleep 3; gsock kv conf get h; exit 7' &&
+	kv_gives 7 '^v$' hold --ttl 1s h v -- sh -c 'sleep 3; gsock kv get conf h; exit 7' &&
 		kv_gives 3 'no key' get h || return
-	start h hold --ttl 2s h v -- sleep 100
-	wait_for 10 kv get h && read -r _ _ _ id _ < <(kv get -l h) && kv lease revoke "$id" &&
+	start h kv hold --ttl 2s h v -- sleep 100
+	wait_for 10 kv get h && read -r _ _ _ id _ < <(kv get -l h) && lease revoke "$id" &&
 		ends_with h 75
 }
 
@@ -310,7 +311,7 @@ files_are() { [ "$(cd $T/m && echo *)" = "$1" ]; }
 mirroring() {
 	txn_gives 0 '' 'put m/../evil 1' 'put m/.gsock-mirror 2' 'put m/ 3' 'put m/a/b 4' \
 		'put m/a\x00b 5' || return
-	start m mirror m/ $T/m --delay "$((2 * scale))s"
+	start m kv mirror m/ $T/m --delay "$((2 * scale))s"
 	wait_for 10 files_are '% %2E.%2Fevil %2Egsock-mirror a%00b a%2Fb' &&
 		kv_gives 1 'in use by another' mirror m/ $T/m &&
 		kv_gives 1 'has other files' mirror m/ $T &&
@@ -359,7 +360,7 @@ check 'a store that does not run is an error' kv_gives 1 'conf: no replica' put 
 serve a
 serve b
 serve c
-gsock store create conf a,b,c >$T/create.log
+gsock store init conf a,b,c >$T/create.log
 check 'get, put, del, add and list' keys
 check 'conditional writes' conditions
 check 'ranges, and keys of any bytes' ranges

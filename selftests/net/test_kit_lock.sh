@@ -129,7 +129,7 @@ stored_tokens() {
 	local first
 	/bin/nsenter -n/run/netns/n3 gsock store serve tokens "$dir/store" -n n3 >store.out &
 	pid[store]=$!
-	/bin/nsenter -n/run/netns/n3 gsock store create tokens n3 &&
+	/bin/nsenter -n/run/netns/n3 gsock store init tokens n3 &&
 		first=$(lock 1 --store tokens a -- sh -c 'echo $GSOCK_TOKEN') && [ "$first" -gt 0 ] &&
 		[ "$(lock 2 --store tokens a b -- sh -c 'echo $GSOCK_TOKEN')" = \
 			"$((first + 1)) $((first + 1))" ] &&

@@ -42,7 +42,7 @@ heal() { link_heal "$1" && wait_for 40 all_in_view 3 1 2 3; }
 holder() { clear && start a 1 "$@" && wait_for 10 holds a; }
 # two_in_line TOLERANCE_MS STOP_MS: also, "b" waits on node 2, with the default times.
 two_in_line() { holder "$@" && start b 2 0 0 && wait_for 5 queue 2 'holds waits'; }
-set_maxima() { in_node "$1" gsockctl node set max-tolerance "$2" max-stop-time "$3"; }
+set_maxima() { in_node "$1" gsockctl node set max-tolerance "${2}ms" max-stop-time "${3}ms"; }
 excluded() { link_cut 1 && wait_for 10 all_in_view 2 2 3; }
 
 check 'three nodes form a cluster' nodes_up 3
@@ -72,7 +72,7 @@ try 'it also outlasts a crash and a reboot of each other host' others_reboot
 ride_through() {
 	two_in_line 8000 2000 && excluded && queue 2 'holds waits' &&
 		lock 3 -n --verbose k -- true 2>&1 | grep 'held by' && heal 1 &&
-		wait_for 5 queue 1 'holds waits' && lock 3 list | grep '^k  n1 .* waiters 1' &&
+		wait_for 5 queue 1 'holds waits' && lock 3 show | grep '^k  n1 .* waiters 1' &&
 		sleep 9 && ! lost a && ! holds b && kill "${pid[a]}" && wait_for 2 holds b && passed_to b
 }
 try 'an excluded holder keeps the lock if it is back within its tolerance' ride_through
@@ -90,7 +90,7 @@ try 'and one with longer times does not wait for its own' cut_longer
 
 # A node that changes its id starts again without any knowledge, as after a reboot.
 newcomer() {
-	holder 6000 2000 && excluded && queue 2 holds && ! lock 2 list &&
+	holder 6000 2000 && excluded && queue 2 holds && ! lock 2 show &&
 		in_node 3 gsockctl node set id 33 && start b 3 0 0 && passed_to b &&
 		in_node 3 gsockctl node set id 3 && heal 1
 }
@@ -110,7 +110,7 @@ missing_host() {
 	/bin/nsenter -n/run/netns/n3 -S 1000 -G 1000 gsock lock show -w idle >reader.out 2>&1 &
 	pid[reader]=$!
 	says 71 'may be held.*--force' lock 3 -n -E 0 other -- true &&
-		says 1 'may hold locks' lock 3 list && says 1 'may be held' lock 3 break other &&
+		says 1 'may hold locks' lock 3 show && says 1 'may be held' lock 3 break other &&
 		wait_for 3 grep unknown k.out && wait_for 3 grep unknown idle.out &&
 		wait_for 3 grep unknown reader.out &&
 		! grep -E 'holds|free' k.out idle.out reader.out && ! holds b &&
@@ -262,7 +262,7 @@ try 'a stopped waiter loses its turn, and queues again' stopped_waiter
 # The costs below are those of the default preemption. A debug kernel gets smaller volumes.
 restore_preempt
 
-listed() { lock 1 list | grep -q "^k .* waiters $1\$"; }
+listed() { lock 1 show | grep -q "^k .* waiters $1\$"; }
 # pass_on N: set "cost" to the microseconds for which each of N waiters has the lock.
 pass_on() {
 	local i begin
@@ -285,16 +285,16 @@ try 'passing the lock on costs at most twice as much with 300 waiters as with 30
 many_locks() { clear && (ulimit -n 8192 && on 1 kit_lock_user many $((2000 / scale ** 2))); }
 try 'a process holds 2,000 locks at once' many_locks
 
-no_locks() { local list && list=$(lock 1 list) && [ -z "$list" ]; }
+no_locks() { local list && list=$(lock 1 show) && [ -z "$list" ]; }
 services() {
 	clear && wait_for 20 no_locks || return
 	/bin/nsenter -n/run/netns/n1 gsock service add web -- sleep 1000 &
 	pid[web]=$!
-	wait_for 5 eval 'in_node 2 gsock service list | grep -x "web  instances 1"' &&
-		in_node 2 gsock service list -j | json_check && link_cut 3 &&
-		wait_for 10 eval '! in_node 3 gsock service list' && ! lock 3 list && heal 3
+	wait_for 5 eval 'in_node 2 gsock service show | grep -x "web  instances 1"' &&
+		in_node 2 gsock service show -j | json_check && link_cut 3 &&
+		wait_for 10 eval '! in_node 3 gsock service show' && ! lock 3 show && heal 3
 }
-try 'service list; without a quorum, the lists fail' services
+try 'service show; without a quorum, the lists fail' services
 
 clear
 cat notes

@@ -35,7 +35,7 @@ start_replica() { spawn "$1" "replica$1" 'exec gsock store serve conf /var/lib/g
 # A writer, and a stand-by whose command holds a file lock that all hosts share.
 start_clients() {
 	boots=$((boots + 1))
-	spawn "$1" writer "for i in \$(seq 999); do gsock kv conf put /$boots/\$i x &&
+	spawn "$1" writer "for i in \$(seq 999); do gsock kv put conf /$boots/\$i x &&
 		echo /$boots/\$i x >>$dir/acknowledged; sleep 2; done"
 	spawn "$1" "lock$1" "exec gsock lock --stand-by primary -- sh -c 'exec 9>$dir/guard
 		flock -n 9 || : >$dir/overlap; echo \$GSOCK_TOKEN >>$dir/holders; exec sleep 99999'"
@@ -63,7 +63,7 @@ intact() {
 	wait_for 40 serving && wait_for 20 held &&
 		wait_for 20 more_writes "$(wc -l <"$dir/acknowledged")" || return
 	sort "$dir/acknowledged" >"$dir/expected"
-	! on 1 gsock kv conf list | sort | comm -13 - "$dir/expected" | grep . &&
+	! on 1 gsock kv list conf | sort | comm -13 - "$dir/expected" | grep . &&
 		[ ! -e "$dir/overlap" ] && sort -cu "$dir/holders"
 }
 
@@ -73,7 +73,7 @@ mkdir -p /etc "$dir"/{1,2,3}/{etc/gsock/keys,lib/gsock}
 for i in 1 2 3; do power_on $i; done
 old=$(new_key)
 for i in 1 2 3; do
-	printf '%s\n' "node set cluster office detect $((1200 * scale))" "key use $old" \
+	printf '%s\n' "node set cluster office detect $((1200 * scale))ms" "key use $old" \
 		"bearer add 10.0.0.$i" 'peer add 10.0.0.'{1,2,3} >"$dir/$i/etc/gsock.conf"
 done
 check 'a host whose file is not applied yet grants no lock' \
@@ -85,7 +85,7 @@ check 'a request says that it waits for a quorum' wait_for 15 grep 'for a quorum
 outage 1 2 3
 
 : >"$dir/acknowledged"
-check 'the store is created' eval 'boot 1 2 3 && on 1 gsock store create conf n1,n2,n3'
+check 'the store is created' eval 'boot 1 2 3 && on 1 gsock store init conf n1,n2,n3'
 check 'the store and the lock work' intact
 
 # ---- a change of keys ----
@@ -120,7 +120,7 @@ empty_disk() {
 	outage 3 && wait_for 20 more_writes $(($(wc -l <"$dir/acknowledged") + 1)) &&
 		outage 1 2 && rm -r "$dir/2/lib/gsock/conf" && boot 2 3 &&
 		wait_for 20 gives 1 'n1 is absent; n2 is empty' on 2 gsock store status conf &&
-		gives 1 'exists already' on 2 gsock store create conf n2 && boot 1 && intact
+		gives 1 'exists already' on 2 gsock store init conf n2 && boot 1 && intact
 }
 check 'an old and an empty disk wait for the current one' empty_disk
 

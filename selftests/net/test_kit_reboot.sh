@@ -11,11 +11,11 @@ set -u
 writes=0
 
 # write HOST: increment the counter, and check that it has every earlier increment.
-write() { [ "$(on "$1" gsock kv conf add /n -t 15)" = $((++writes)) ]; }
+write() { [ "$(on "$1" gsock kv add conf /n -t 15)" = $((++writes)) ]; }
 
 # refuses HOST: the store neither writes nor reads there, and says that it waits.
 refuses() {
-	! on "$1" gsock kv conf put /lost 1 -t 1 && ! on "$1" gsock kv conf get /n -t 1 &&
+	! on "$1" gsock kv put conf /lost 1 -t 1 && ! on "$1" gsock kv get conf /n -t 1 &&
 		! on "$1" gsock store status conf -t 1
 }
 
@@ -57,7 +57,7 @@ service_is_restarted() {
 }
 check 'a replica whose node was stopped acknowledges nothing, and catches up' service_is_restarted
 
-nothing_else() { [ "$(on 1 gsock kv conf list)" = "/n $writes" ]; }
+nothing_else() { [ "$(on 1 gsock kv list conf)" = "/n $writes" ]; }
 check 'the writes that were refused have no effect' nothing_else
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"

@@ -12,7 +12,7 @@ explain() { tail -n 4 "$T"/*.log; }
 ip netns add n1 && make_standalone n1
 in_n1=(nsenter -n/run/netns/n1)
 gs() { "${in_n1[@]}" gsock "$@"; }
-kv() { gs kv conf "$@"; }
+kv() { gs kv "$1" conf "${@:2}"; }
 # serve STORE REPLICA...
 serve() {
 	for r in "${@:2}"; do
@@ -38,7 +38,7 @@ fill() {
 	local IFS=, i age
 	kill_bg a b c
 	rm -rf "${T:?}"/*
-	serve conf "$@" && gs store create conf "$*" || return
+	serve conf "$@" && gs store init conf "$*" || return
 	for age in old new; do
 		for i in 1 2 3; do kv put "/$i" "$(value "$age$i")" || return; done
 	done
@@ -94,7 +94,7 @@ unchanged() {
 check 'the input has not changed' unchanged
 
 restore() {
-	serve conf d && gs store create conf d --hold && gs backup restore "$T/all" conf &&
+	serve conf d && gs store init conf d --hold && gs backup restore "$T/all" conf &&
 		has /1 new1 && has /3 new3 && ! kv get /2
 }
 check 'the output can be restored' restore
@@ -109,8 +109,8 @@ intact() {
 check 'an intact directory, two stores, and a destroyed database' intact
 
 shards() {
-	serve users e && serve users/1 f && gs store create users e && gs store create users/1 f &&
-		gs store split users /m && gs kv users put /a 1 && gs kv users put /z 2 && kill_bg e f &&
+	serve users e && serve users/1 f && gs store init users e && gs store init users/1 f &&
+		gs store split users /m && gs kv put users /a 1 && gs kv put users /z 2 && kill_bg e f &&
 		gives 3 'has 2 shards, and only 1' salvage "$T/f" "$T/shard" &&
 		gives 0 '2 keys are in' salvage "$T/f" "$T/e" "$T/shards" &&
 		gives 0 '^users ' gsock backup status "$T/shards"
@@ -129,7 +129,7 @@ check 'commits that only the stamp shows are reported, and so is a lost stamp' l
 program() {
 	"${in_n1[@]}" tickets serve "$T/t" t 2>"$T/t.log" &
 	pid[t]=$!
-	gs store create tickets t && "${in_n1[@]}" tickets take && "${in_n1[@]}" tickets take &&
+	gs store init tickets t && "${in_n1[@]}" tickets take && "${in_n1[@]}" tickets take &&
 		kill_bg t && gives 0 'snapshot has the state.*2 later commands' salvage "$T/t" "$T/state" &&
 		ls "$T"/state/snapshot "$T"/state/command-*
 }

@@ -12,7 +12,8 @@ mkdir $T
 explain() { tail -n 8 $T/log; }
 
 gs() { nsenter -n/run/netns/n1 gsock "$@"; }
-kv() { gs kv conf "$@"; }
+kv() { gs kv "$1" conf "${@:2}"; }
+lease() { gs lease "$1" conf "${@:2}"; }
 # background NAME ARGUMENT...: run gsock on node 1, with its output in $T/NAME.
 background() { launch "$1" "$T/$1" nsenter -n/run/netns/n1 gsock "${@:2}"; }
 # ends NAME STATUS PATTERN: the client ends with that status, and has printed PATTERN.
@@ -34,14 +35,14 @@ serve() {
 }
 stop_all() { kill_bg n1 n2 n3; }
 # create_again OPTION...: lose all disks, and create the store.
-create_again() { stop_all && rm -r $T/db? && serve 1 2 3 && gs store create conf n1,n2,n3 "$@"; }
+create_again() { stop_all && rm -r $T/db? && serve 1 2 3 && gs store init conf n1,n2,n3 "$@"; }
 
 # Print a new token and a new lease ID, and the mod revision and version of a new write.
 draw() {
 	local token lease mod version
 	# shellcheck disable=SC2016 # The command expands the variable.
 	token=$(gs lock fence --store conf -- sh -c 'echo $GSOCK_TOKEN') &&
-		lease=$(kv lease grant 1h) && kv put /key "$token" >/dev/null &&
+		lease=$(lease grant 1h) && kv put /key "$token" >/dev/null &&
 		read -r mod _ version _ < <(kv get -l /key) &&
 		echo "$token $lease $mod $version"
 }
@@ -55,15 +56,15 @@ rise() {
 	for ((i = 0; i < ${1:-4}; i++)); do [ "${now[i]}" -gt "${last[i]}" ] || return; done
 	last=("${now[@]}")
 }
-watch_key() { background watch kv conf watch /key --list && wait_for 20 grep -q /key $T/watch; }
+watch_key() { background watch kv watch conf /key --list && wait_for 20 grep -q /key $T/watch; }
 mirrors() { wait_for 30 gives 0 "^${last[0]}$" cat $T/copy/key; }
 
 check "three nodes form a cluster" nodes_up 3
 serve 1 2 3
-gs store create conf n1,n2,n3 >>$T/log
+gs store init conf n1,n2,n3 >>$T/log
 kv put -e '/bytes\x00\xff' kept
 check "a new store hands out numbers" rise
-background mirror kv conf mirror / $T/copy
+background mirror kv mirror conf / $T/copy
 kv list -l >$T/listed
 gs backup send --once conf | gsock backup receive $T/backup
 cp -r $T/backup $T/second
@@ -71,13 +72,13 @@ rise >/dev/null
 lost=("${last[@]}")
 
 watch_key
-background keep -j kv conf lease keep "$(kv lease grant 3s)"
+background keep -j lease keep conf "$(lease grant 3s)"
 wait_for 20 test -s $T/keep
 check "the store is created again on hold" create_again --hold
 check "status says so" gives 1 'on hold.*backup restore' gs store status conf
 check "a client waits, and does not find it empty" gives 1 'on hold' kv get -t 1 /key
 check "nor does a stale read" gives 1 'on hold' kv get -t 1 --stale /key
-background waiting kv conf get -t 60 /key
+background waiting kv get conf -t 60 /key
 check "another user cannot restore" gives 1 'only root' nsenter -n/run/netns/n1 \
 	setpriv --reuid 65534 gsock store renumber conf
 check "a clock behind the backup is refused" gives 1 'the backup has reached.*--number' \
@@ -92,7 +93,7 @@ check "a running mirror follows" mirrors
 check "a lost revision does not compare equal" gives 3 '' kv put --if-mod-revision "${lost[2]}" /key x
 check "nor does a lost version" gives 3 '' kv put --if-version "${lost[3]}" /key x
 check "a lost revision cannot be read" gives 5 compacted kv get --rev "${lost[2]}" /key
-check "a lost lease cannot be renewed" gives 3 '' kv lease renew "${lost[1]}"
+check "a lost lease cannot be renewed" gives 3 '' lease renew "${lost[1]}"
 
 check "a store with keys is refused" gives 1 'has keys.*--replace' gs backup restore $T/second conf
 sed s/kept/lost/ $T/second/backup.db >$T/backup/backup.db

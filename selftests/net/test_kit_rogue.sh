@@ -22,7 +22,7 @@ store_up() {
 		launch "r$i" "$dir/r$i.log" /bin/nsenter -n/run/netns/n1 \
 			gsock store serve conf "$dir/r$i" --name "r$i" --mode 664
 	done
-	in_host gsock store create conf r1,r2,r3 && in_host gsock kv conf put key value
+	in_host gsock store init conf r1,r2,r3 && in_host gsock kv put conf key value
 }
 
 # harmless GID FIELD...: the calls of a user in that group change none of these fields.
@@ -35,7 +35,7 @@ harmless() {
 
 	for field in "${@:2}"; do after+=$(store_field "$field"); done
 	[ "$before" = "$after" ] && gives 0 '3 of 3 replicas serve' in_host gsock status &&
-		gives 0 value in_host gsock kv conf get key
+		gives 0 value in_host gsock kv get conf key
 }
 
 check 'a store serves' store_up
@@ -62,7 +62,7 @@ check 'a container poses as a replica' rogue_up
 check 'gsock status escapes its texts' escapes status
 check 'so does gsock store status' escapes store status app
 check 'and the JSON of that' escapes store status app -j
-check 'and a command that waits for the store' escapes kv app watch key
+check 'and a command that waits for the store' escapes kv watch app key
 
 # squatted NAME PATTERN: a user takes that name, and the advice to root matches PATTERN.
 squatted() {

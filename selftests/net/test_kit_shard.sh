@@ -11,7 +11,8 @@ mkdir $T
 explain() { tail -n 8 $T/log; }
 
 gs() { nsenter -n/run/netns/n1 gsock "$@"; }
-kv() { gs kv bank "$@"; }
+kv() { gs kv "$1" bank "${@:2}"; }
+lease() { gs lease "$1" bank "${@:2}"; }
 
 # serve STORE NODE...: start the replicas of STORE.
 serve() {
@@ -27,13 +28,13 @@ serve() {
 create() {
 	local list
 	printf -v list ',n%s' "${@:2}"
-	serve "$@" && gs store create "$1" "${list#,}" &>>$T/log
+	serve "$@" && gs store init "$1" "${list#,}" &>>$T/log
 }
 
 no_writes() (ulimit -f 0 && "$@")
 txn() { printf '%s\n' "$@" | kv txn; }
-sum_is() { [ "$(gs kv "$1" list | awk '/^.\/n / { s += $2 } END { print s }')" = "$2" ]; }
-same_keys() { [ "$(kv list | md5sum)" = "$(gs kv "$1" list | md5sum)" ]; }
+sum_is() { [ "$(gs kv list "$1" | awk '/^.\/n / { s += $2 } END { print s }')" = "$2" ]; }
+same_keys() { [ "$(kv list | md5sum)" = "$(gs kv list "$1" | md5sum)" ]; }
 receive() { gsock backup receive "$T/$1" <"$T/$2"; }
 
 # Wait until the backup in directory $1 has all that was acknowledged until now.
@@ -52,7 +53,7 @@ create bank/1 1 2 3
 
 check "split keys must ascend" gives 2 overlap gs store split bank c b
 check "all shards must be running" gives 1 'bank/2' gs store split -t 2 bank b c
-check "a refused split changes nothing" gives 1 'no range' gs kv bank/1 put b/n 1
+check "a refused split changes nothing" gives 1 'no range' gs kv put bank/1 b/n 1
 create bank/2 2
 check "another user cannot split" gives 1 'only root' nsenter -n/run/netns/n1 \
 	setpriv --reuid 65534 gsock store split bank b c
@@ -65,7 +66,7 @@ check "get finds the shard" gives 0 '^100$' kv get c/n
 check "list spans the shards" gives 0 '^a/n 100.b/n 100.c/n 100$' kv list
 check "a comparison in one shard steers another" gives 3 'a/n 100' \
 	txn 'if c/n value = 7' 'put a/n 0' else 'get a/n'
-check "the wrong shard refuses a key" gives 1 'belongs to shard 2' gs kv bank/1 put c/n 0
+check "the wrong shard refuses a key" gives 1 'belongs to shard 2' gs kv put bank/1 c/n 0
 check "a watch over shards is refused" gives 1 'within one shard' kv watch
 check "a mirror over shards is refused before it writes" gives 1 'within one shard' \
 	no_writes kv mirror '' $T/mirror
@@ -85,12 +86,12 @@ check "a revision does not" gives 1 'shard' kv list --rev 2
 
 lease_keys() {
 	local id
-	id=$(gs kv bank/2 lease grant 1h) && kv put --lease "$id" c/leased 1 &&
-		gives 0 ' c/leased$' gs kv bank/2 lease list --keys && kv lease revoke "$id"
+	id=$(gs lease grant bank/2 1h) && kv put --lease "$id" c/leased 1 &&
+		gives 0 ' c/leased$' gs lease show bank/2 --keys && lease revoke "$id"
 }
 check "a shard lists the keys of its leases" lease_keys
 check "a revision to compact needs a shard" gives 2 'bank/0' kv compact 2
-check "which may be the first" gives 0 'compacted revision 2' gs kv bank/0 compact 2
+check "which may be the first" gives 0 'compacted revision 2' gs kv compact bank/0 2
 check "compact reaches all shards" gives 0 '^bank: .*bank/1: .*bank/2: ' kv compact
 
 check "there is no backup at first" gives 1 backup.db gsock backup status $T/far
@@ -142,7 +143,7 @@ gs backup send --once two >$T/before
 kill_bg two/1.3
 rm -r $T/two-1.3
 create two/1 3
-check "an emptied shard refuses its keys" gives 1 'no range' gs kv two get c/n
+check "an emptied shard refuses its keys" gives 1 'no range' gs kv get two c/n
 check "it gets its range again" gs store split two b/2
 gs backup send --once two >$T/after
 receive far2 before

@@ -23,7 +23,7 @@ start() {
 				--name "n$n" &>>$T/log &
 			pid[$name.$n]=$!
 		done
-		n1 gsock store create "$name" n1,n2,n3 >/dev/null || return
+		n1 gsock store init "$name" n1,n2,n3 >/dev/null || return
 		name=$1/$i
 	done
 	[ "$2" = 1 ] || n1 gsock store split "$1" "${keys[@]:0:$2-1}"

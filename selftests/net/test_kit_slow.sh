@@ -18,7 +18,7 @@ wrap_disk=1 retain=10000
 
 now_ms() { echo $((${EPOCHREALTIME/./} / 1000)); }
 store() { on 4 gsock store "$1" conf "${@:2}"; }
-kv() { on 4 gsock kv conf "$@"; }
+kv() { on 4 gsock kv "$1" conf "${@:2}"; }
 
 setup() {
 	local i
@@ -93,7 +93,7 @@ replaced() {
 distant_followers() {
 	local i
 	for i in 1 2 3; do ((i == sequencer)) || slow_link "$i" delay 160ms || return; done
-	on "$sequencer" gsock kv conf put /distant 1
+	on "$sequencer" gsock kv put conf /distant 1
 }
 
 check 'a store serves a writer' setup
@@ -127,7 +127,7 @@ check_timing 'a stopped replica goes unnoticed' unnoticed stop_process "${pid[re
 check_timing '... and is named' wait_for 20 named "$follower" silent 'it has not responded'
 check '... until it continues' recovers
 
-/bin/nsenter -n/run/netns/n5 gsock kv conf watch /bench/ >/dev/null &
+/bin/nsenter -n/run/netns/n5 gsock kv watch conf /bench/ >/dev/null &
 pid[watcher]=$!
 check_timing 'a watcher on a slow link goes unnoticed' unnoticed slow_link 5 delay 200ms
 check_timing '... and is named' wait_for 20 client_named

@@ -22,7 +22,7 @@ store() {
 	local i
 	nodes_up 4 || return
 	for i in 1 2 3; do start r$i $i gsock store serve conf "$T/r$i" --name r$i; done
-	on 1 gsock store create conf r1,r2,r3 -t $((30 * scale)) &&
+	on 1 gsock store init conf r1,r2,r3 -t $((30 * scale)) &&
 		on 1 kit_load conf /big/ $KEYS $((KEYS / 10)) $VALUE 1 10 >/dev/null
 }
 
@@ -60,7 +60,7 @@ carried() {
 }
 
 # lists PREFIX KEYS: node 4 lists so many keys, with the default timeout.
-lists() { [ "$(on 4 gsock kv conf list "$1" 2>"$T/list.log" | wc -l)" = "$2" ]; }
+lists() { [ "$(on 4 gsock kv list conf "$1" 2>"$T/list.log" | wc -l)" = "$2" ]; }
 
 # mirrored KEYS: each of the four mirrors has so many files.
 mirrored() { [ "$(find "$T"/mirror? -name '[0-9]*' | wc -l)" = $((4 * $1)) ]; }
@@ -69,7 +69,7 @@ mirrored() { [ "$(find "$T"/mirror? -name '[0-9]*' | wc -l)" = $((4 * $1)) ]; }
 mirror() {
 	local i status
 	rm -rf "$T"/mirror?
-	for i in 1 2 3 4; do start m$i 4 gsock kv conf mirror "$1" "$T/mirror$i"; done
+	for i in 1 2 3 4; do start m$i 4 gsock kv mirror conf "$1" "$T/mirror$i"; done
 	POLL_MS=1000 wait_for 60 mirrored "$2"
 	status=$?
 	kill_bg m1 m2 m3 m4

@@ -11,7 +11,7 @@ set -u
 fill() {
 	local i
 	head -c 200000 /dev/urandom >"$dir/value"
-	for i in {1..20}; do on 1 gsock kv conf put "/$i" <"$dir/value" || return; done
+	for i in {1..20}; do on 1 gsock kv put conf "/$i" <"$dir/value" || return; done
 }
 
 # Print the ports of the three replicas. One that is evicted joins again with another.

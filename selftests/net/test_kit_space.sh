@@ -15,7 +15,8 @@ explain() {
 # All replicas run on one standalone node.
 ip netns add n1 && make_standalone n1
 store() { on 1 gsock store "$@"; }
-kv() { on 1 gsock kv conf "$@"; }
+kv() { on 1 gsock kv "$1" conf "${@:2}"; }
+lease() { on 1 gsock lease "$1" conf "${@:2}"; }
 load() { on 1 kit_load conf "$@"; }
 start() {
 	for r; do
@@ -37,7 +38,7 @@ new_store() {
 			mount -t tmpfs -o "size=$1,mode=700" disk "$T/$r" && : >"$T/$r.log" || return
 		shift
 	done
-	start a b c && store create conf a,b,c && kv put /k small
+	start a b c && store init conf a,b,c && kv put /k small
 }
 
 # Let another program take the last free byte of each of these disks.
@@ -49,9 +50,9 @@ smaller_than() { [ "$(kilobytes)" -lt "$1" ]; }
 # Everything but growth works, also after a restart.
 is_usable() {
 	local lease=$1
-	gives 0 small kv get /k && kv lease renew "$lease" && kv compact &&
+	gives 0 small kv get /k && lease renew "$lease" && kv compact &&
 		on 1 gsock lock --store conf job -- true && all_run &&
-		restart && gives 0 small kv get /k && kv lease renew "$lease"
+		restart && gives 0 small kv get /k && lease renew "$lease"
 }
 
 one_small_disk() {
@@ -69,7 +70,7 @@ tiny_disks() {
 check 'three disks of 2 MB are filled, read and emptied' tiny_disks
 
 one_full_disk() {
-	new_store 16m 16m 16m && lease=$(kv lease grant 1h) && fill c &&
+	new_store 16m 16m 16m && lease=$(lease grant 1h) && fill c &&
 		gives 0 '100 written' load /app/ 100 100 2000 &&
 		wait_for 10 grep 'disk is full' "$T/c.log" &&
 		wait_for 10 shows '^c does not vote, because its disk is full' store status conf &&
@@ -119,7 +120,7 @@ others_fill() {
 check 'a store whose disks another program fills waits, and resumes by itself' others_fill
 
 quota() {
-	new_store 100m 100m 100m && lease=$(kv lease grant 1h) &&
+	new_store 100m 100m 100m && lease=$(lease grant 1h) &&
 		gives 2 'not a quota' store quota conf 1X && store quota conf 1M &&
 		gives 0 '^5 written' load /big/ 6 6 200000 &&
 		gives 1 'raise its quota of 1048576 bytes' put_large /more &&

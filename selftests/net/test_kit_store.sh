@@ -18,7 +18,7 @@ serve() {
 	pid[$1]=$!
 }
 store() { nsenter -n/run/netns/n1 gsock store "$@"; }
-kv() { nsenter -n/run/netns/n1 gsock kv conf "$@"; }
+kv() { nsenter -n/run/netns/n1 gsock kv "$1" conf "${@:2}"; }
 logs() { [[ $(<"$T/$1.log") =~ $2 ]]; }
 serving() { for r; do wait_for 15 logs "$r" 'serves at[^'$'\n'']*$' || return; done; }
 gone() { ! kill -0 "${pid[$1]}"; }
@@ -46,16 +46,16 @@ check 'a missing parent directory is named as the cause' \
 serve a1
 serve b2
 check 'empty replicas wait for the store to be created' \
-	wait_for 10 logs a1 "have no data.*gsock store create conf"
-check 'a list has no name twice' gives 1 'no list of replicas' store create conf a1,a1
+	wait_for 10 logs a1 "have no data.*gsock store init conf"
+check 'a list has no name twice' gives 1 'no list of replicas' store init conf a1,a1
 check 'all founders must run' \
-	gives 1 'c3 is not running.*These run:.* a1' store create conf a1,b2,c3 -t 0.3
+	gives 1 'c3 is not running.*These run:.* a1' store init conf a1,b2,c3 -t 0.3
 check 'other users cannot create the store' gives 1 'only root' \
-	nsenter -n/run/netns/n1 -S 1000 -G 1000 gsock store create conf a1,b2
+	nsenter -n/run/netns/n1 -S 1000 -G 1000 gsock store init conf a1,b2
 serve c3
-check 'the store is created' gives 0 a1,b2,c3 store create conf a1,b2,c3
+check 'the store is created' gives 0 a1,b2,c3 store init conf a1,b2,c3
 check 'all replicas serve' serving a1 b2 c3
-check 'it cannot be created again' gives 1 'exists already' store create conf a1,b2,c3
+check 'it cannot be created again' gives 1 'exists already' store init conf a1,b2,c3
 check 'a write is acknowledged' kv put /k one
 check 'status shows the replicas' \
 	gives 0 'conf serves.*a1 +voter +serving.*c3 +voter +serving' store status conf
@@ -119,13 +119,13 @@ not_added() {
 		wait_for 20 store status conf && no shows '^d3 ' store status conf
 }
 check 'a replica that does not run cannot be added' not_added
-check 'a mistyped name cannot be removed' gives 1 'it is no replica' store remove conf c4
+check 'a mistyped name cannot be removed' gives 1 'it is no replica' store del conf c4
 check 'a serving store cannot be forced' gives 1 'needs no force' store force conf a1
 check 'other users cannot change the replicas' gives 1 'only root' \
-	nsenter -n/run/netns/n1 -S 1000 -G 1000 gsock store remove conf c3
+	nsenter -n/run/netns/n1 -S 1000 -G 1000 gsock store del conf c3
 replace() {
 	serve d3 && wait_for 10 logs d3 'd3 is a spare' &&
-		gives 0 a1,b2,c3,d3 store add conf d3 && gives 0 a1,b2,d3 store remove conf c3 &&
+		gives 0 a1,b2,c3,d3 store add conf d3 && gives 0 a1,b2,d3 store del conf c3 &&
 		wait_for 10 replicated store status conf && kill_bg c3 a1 && gives 0 four kv get /k
 }
 check 'a replica is replaced by adding and removing' replace
@@ -147,7 +147,7 @@ check 'the old disk is forced' force
 serve b2
 check 'a disk of the former store is fenced' ends b2 2 'forced without this disk'
 sole_replica() {
-	store remove conf d3 && wait_for 10 gives 0 'hosts without a replica can take' store status conf
+	store del conf d3 && wait_for 10 gives 0 'hosts without a replica can take' store status conf
 }
 check 'status warns if the quorum depends on hosts without a replica' sole_replica
 check 'it does not advise to give up votes that would still be expected' \
@@ -158,7 +158,7 @@ check 'it stays fenced' gives 2 'forced without this disk' store serve conf $T/b
 example() {
 	tickets serve $T/t t 2>/dev/null &
 	pid[t]=$!
-	[ "$1" != 1 ] || gsock store create tickets t || return
+	[ "$1" != 1 ] || gsock store init tickets t || return
 	gives 0 "^$1\$" tickets take && gsock store status tickets && kill_bg t
 }
 check 'the example gives out a ticket' example 1

@@ -22,7 +22,7 @@ start() {
 }
 # configure N [CLUSTER [KEY]]
 configure() {
-	printf '%s\n' "node set cluster ${2:-look} heartbeat $((100 * scale)) detect $((1200 * scale))" \
+	printf '%s\n' "node set cluster ${2:-look} heartbeat $((100 * scale))ms detect $((1200 * scale))ms" \
 		"key use ${3:-$(cluster_key)}" "bearer add 10.0.0.$1" 'peer add 10.0.0.'{1,2,3} |
 		ctl "$1" restore -
 }

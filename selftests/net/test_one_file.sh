@@ -72,7 +72,7 @@ while IFS='|' read -r line error; do
 	check "also '$line', which is wrong only in its file" \
 		edited "1i $line" 1 "cannot start at boot: /etc/gsock.conf:1: .*$error"
 done <<-END
-	node set heartbeat 500|set detect to 1500 or more
+	node set heartbeat 500ms|set detect to 1500ms or more
 	node set votes 2|needs expected-votes
 	node set votes 4 expected-votes 3|less than the 4 votes
 	node set standalone on|has no bearers
@@ -197,7 +197,7 @@ host_is() {
 replicas() { for i in "${@:2}"; do on "$i" systemctl "$1" gsock-store@conf || return; done; }
 with_store() {
 	for i in 1 2 3; do on "$i" systemctl enable --now gsock-store@conf; done
-	on 1 gsock store create conf db1,db2,db3 && host_is 1 0 '^healthy.*store conf: healthy: 3 of 3' &&
+	on 1 gsock store init conf db1,db2,db3 && host_is 1 0 '^healthy.*store conf: healthy: 3 of 3' &&
 		gives 0 'lock job: healthy: held on db1' on 1 gsock lock job -- gsock status
 }
 check 'gsock status finds the stores and the locks' with_store

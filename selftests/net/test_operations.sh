@@ -206,7 +206,7 @@ setup() {
 	bridge_up
 	for i in 1 2 3; do
 		printf '%s\n' "node set id $i cluster test" "key use $(cluster_key)" \
-			"node set heartbeat $((200 * scale)) detect $((1200 * scale))" \
+			"node set heartbeat $((200 * scale))ms detect $((1200 * scale))ms" \
 			'peer add 10.0.0.'{1,2,3} "bearer add 10.0.0.$i" >"$dir/conf$i"
 		start_in_any_order $i || return
 	done

@@ -41,7 +41,7 @@ large_cluster_up() {
 	for i in "${nodes[@]}"; do
 		in_node "$i" gsockctl restore - <<-END || return
 			node set id $i cluster test expected-votes 11
-			node set heartbeat $((100 * scale)) detect $((1200 * scale))
+			node set heartbeat $((100 * scale))ms detect $((1200 * scale))ms
 			key use $key
 			bearer add $(addr "$i") discover on
 		END

@@ -246,15 +246,15 @@ healed_man_register() { enter 3idle /c && writes 3idle 'new /c'; }
 
 before_man_kv() {
 	spawn 1store gsock store serve conf "$tmp/conf" --name r1 &&
-		on 1 gsock store create conf r1 && answers 3 ''
+		on 1 gsock store init conf r1 && answers 3 ''
 }
 cut_man_kv() { answers 2 '' && ends 3 1; }
-healed_man_kv() { answers 3 '' && gives 0 '^(web1 ){3}$' on 1 gsock kv conf get /app/hosts; }
+healed_man_kv() { answers 3 '' && gives 0 '^(web1 ){3}$' on 1 gsock kv get conf /app/hosts; }
 
 before_tickets() {
 	local node
 	for node in 3 2 1; do start "$node" serve "$tmp/tickets$node" "r$node"; done
-	on 1 gsock store create tickets r1,r2,r3 && answers 3 1 take
+	on 1 gsock store init tickets r1,r2,r3 && answers 3 1 take
 }
 cut_tickets() { answers 1 3 take && ends 3client 1; }
 # Without replica 1, the majority needs the replica that has returned.
@@ -269,7 +269,7 @@ before_stock.py() {
 	for node in 1 2 3; do
 		spawn "$node" /bin/unshare -u sh -c "hostname n$node && exec stock.py serve stock$node"
 	done
-	on 1 gsock store create stock n1,n2,n3 -t $((60 * scale)) && answers 3 5 add tea 5
+	on 1 gsock store init stock n1,n2,n3 -t $((60 * scale)) && answers 3 5 add tea 5
 }
 cut_stock.py() { answers 1 1 take tea 4; }
 healed_stock.py() {

@@ -13,8 +13,8 @@ explain() { in_node 1 gsockctl; in_node 2 gsockctl; }
 start() {
 	# shellcheck disable=SC2086
 	{
-		printf '%s\n' "node set id $1 cluster test heartbeat $((100 * scale))" \
-			"node set detect $((600 * scale))" "bearer add 10.0.0.$1" "${@:3}"
+		printf '%s\n' "node set id $1 cluster test heartbeat $((100 * scale))ms" \
+			"node set detect $((600 * scale))ms" "bearer add 10.0.0.$1" "${@:3}"
 		echo "key use $(cluster_key)"
 		printf 'peer add 10.0.0.%s\n' $2
 	} | on "$1" gsockctl restore -
@@ -80,7 +80,7 @@ check 'the two form no second cluster' stays_out
 # The long detection time delays the moment at which node 1 yields.
 second_cluster() {
 	ip -n n1 route add blackhole 10.0.0.2 && wait_for 20 all_in_view 2 2 3 &&
-		on 1 gsockctl node set detect 4000 && ip -n n1 route del 10.0.0.2 &&
+		on 1 gsockctl node set detect 4000ms && ip -n n1 route del 10.0.0.2 &&
 		wait_for 20 prints 'split brain: node 1 .*is in another view' 2
 }
 check 'if they form one while the link is down, status names the split brain' second_cluster

@@ -57,7 +57,7 @@ remove() {
 standalone_runs() {
 	new_host 1 db1 && on 1 gsockctl cluster standalone &&
 		on 1 systemctl enable --now gsock && on 1 systemctl enable --now gsock-store@conf &&
-		on 1 gsock store create conf db1 && keep 1
+		on 1 gsock store init conf db1 && keep 1
 }
 
 second_replica_runs() {

@@ -49,7 +49,7 @@ start() {
 	bridge_up
 	for i in 1 2; do
 		link_up $i || return
-		write_conf '# a comment' '' "node set id $i" 'node set detect 600' \
+		write_conf '# a comment' '' "node set id $i" 'node set detect 600ms' \
 			"  node set  cluster office	votes 2 expected-votes 4" \
 			"bearer add 10.0.0.$i" 'peer add 10.0.0.1 alias fd00::1' \
 			'peer add 10.0.0.2 port 7018 alias fd00::2' "key use $(cluster_key)"
@@ -72,7 +72,7 @@ save_output() {
 	ctl 1 save >/tmp/before
 	for line in 'node set id 1' 'node set cluster office' "key use $(cluster_key)" \
 		'node set votes 2 expected-votes 4' \
-		'node set heartbeat 100 detect 600' 'bearer add 10.0.0.1' \
+		'node set heartbeat 100ms detect 600ms' 'bearer add 10.0.0.1' \
 		'peer add 10.0.0.1 alias fd00::1' 'peer add 10.0.0.2 alias fd00::2'; do
 		grep -qxF "$line" /tmp/before || { echo "no line: $line"; return 1; }
 	done
@@ -114,6 +114,8 @@ check 'a fifth bearer is rejected' \
 	'bearer add 10.0.0.1 port 3' 'bearer add 10.0.0.1 port 4'
 check 'read-only commands are rejected' \
 	rejects_lines '1: node show: not allowed in a file' 'node show'
+check 'a file cannot abbreviate a destructive verb' \
+	rejects_lines "1: peer d: 'del' cannot be abbreviated" 'peer d 10.0.0.2'
 check 'a missing file is reported' \
 	refuses 2 'gsockctl: restore: /none: No such file' gsockctl restore /none
 check '-b accepts no further arguments' \
@@ -129,7 +131,7 @@ check '-b: earlier lines are rolled back when the kernel rejects a line' \
 check 'restore: earlier lines are rolled back, too' \
 	refuses 1 "gsockctl: $conf:4: bearer add: 10.0.0.99: not an address of this node" \
 	gsockctl restore $conf
-write_conf 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500' 'node set votes 1'
+write_conf 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500ms' 'node set votes 1'
 check 'inconsistent settings are rejected' \
 	refuses 1 "gsockctl: $conf:3: node set: heartbeat: detection time must be" \
 	gsockctl -b $conf

@@ -57,7 +57,7 @@ user_runs_store() {
 		systemctl reload gsock || return
 	launch store "$tmp/store" /usr/bin/setpriv --reuid 65534 \
 		gsock store serve own $data --name here
-	as_nobody gsock store create own here && as_nobody gsock kv own put /app/mode fast || return
+	as_nobody gsock store init own here && as_nobody gsock kv put own /app/mode fast || return
 	kill_bg store
 	rm -r $data && cp "$tmp/conf" $conf && systemctl reload gsock
 }

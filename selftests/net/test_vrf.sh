@@ -8,7 +8,7 @@ dir=$(mktemp -d)
 
 # configure N OPTIONS: give node N of two its peers, and a bearer with OPTIONS.
 configure() {
-	printf '%s\n' "node set id $1 heartbeat $((100 * scale)) detect $((600 * scale))" \
+	printf '%s\n' "node set id $1 heartbeat $((100 * scale))ms detect $((600 * scale))ms" \
 		"peer add $(addr 1)" "peer add $(addr 2)" "bearer add $(addr "$1") $2" \
 		"key use $(cluster_key)" | ctl "$1" restore -
 }

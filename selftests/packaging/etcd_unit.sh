@@ -51,7 +51,7 @@ check 'it runs as the user gsock-etcd, without capabilities' unprivileged
 same_keys() {
 	shows revision request patroni /v3/kv/put \
 		"{\"key\": \"$(printf /key | base64)\", \"value\": \"$(printf value | base64)\"}" &&
-		on 1 gsock kv conf get /key | grep -x value
+		on 1 gsock kv get conf /key | grep -x value
 }
 check 'a write through it reaches the store' same_keys
 
@@ -75,7 +75,7 @@ check 'a reload reads the certificates again' reload
 killed() { on 1 systemctl kill --signal KILL "$unit" && eventually healthy; }
 check 'it restarts after kill -9' killed
 
-rebooted() { $machines reboot 1 && eventually healthy && on 1 gsock kv conf get /key; }
+rebooted() { $machines reboot 1 && eventually healthy && on 1 gsock kv get conf /key; }
 check 'it serves after a reboot' rebooted || finish
 
 unavailable() { shows '"health":"false"' request patroni /health; }

@@ -30,8 +30,8 @@ cluster() {
 	on 1 'gsockctl cluster init n1 n2 n3 >init && grep "| ssh" init | sh -ex' &&
 		all systemctl enable --now gsock && eventually all gsockctl status &&
 		all systemctl enable --now gsock-store@conf &&
-		eventually on 1 gsock store create conf n1,n2,n3 && eventually serving &&
-		eventually on 1 gsock kv conf put /key value
+		eventually on 1 gsock store init conf n1,n2,n3 && eventually serving &&
+		eventually on 1 gsock kv put conf /key value
 }
 check 'three of them form a cluster with a store' cluster || finish
 
@@ -111,7 +111,7 @@ fault 'a crash' crash
 reboot() { $machines reboot "$primary" && moved; }
 for round in 1 2 3; do fault "reboot $round of a rolling reboot" reboot; done
 
-store_intact() { eventually serving && on 2 gsock kv conf get /key | grep -x value; }
+store_intact() { eventually serving && on 2 gsock kv get conf /key | grep -x value; }
 check 'the store has survived' store_intact
 no_warning() { all journalctl -q >"$tmp/journal" && ! grep -E 'ordering cycle|kernel: (WARNING|BUG)' "$tmp/journal"; }
 check 'no kernel has warned' no_warning

@@ -31,14 +31,14 @@ check 'it is encrypted' encrypted
 serving() { on 1 gsock store status conf | tee /dev/stderr | grep -c 'voter.*serving' | grep -x 3; }
 store() {
 	all systemctl enable --now gsock-store@conf &&
-		eventually on 1 gsock store create conf n1,n2,n3 && eventually serving
+		eventually on 1 gsock store init conf n1,n2,n3 && eventually serving
 }
 check 'they run a store' store || finish
 
 # write N: add a key through machine N.
 write() {
 	written=$((written + 1))
-	eventually on "$1" gsock kv conf put "/key/$written" "value-$written"
+	eventually on "$1" gsock kv put conf "/key/$written" "value-$written"
 }
 
 # intact N: the cluster is whole again, and machine N reads all that was written.
@@ -46,7 +46,7 @@ intact() {
 	eventually all gsockctl status && eventually serving && eventually read_back "$1"
 }
 read_back() {
-	on "$1" "for i in {1..$written}; do gsock kv conf get /key/\$i; echo; done" | grep . |
+	on "$1" "for i in {1..$written}; do gsock kv get conf /key/\$i; echo; done" | grep . |
 		diff <(seq -f value-%g "$written") -
 }
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Checks that `gsock NOUN --help` agrees with gsock-NOUN(1): the synopsis of the page has
+# Checks that `gsock NOUN --help` agrees with its manual page: the synopsis of the page has
 # each verb, the page has each option, and the noun has each option that the page defines.
 set -u
 cd "$(dirname "$0")/../.." || exit
@@ -11,7 +11,7 @@ compare() {
 	local page word
 	page=$(groff -man -Tascii -P-cbou -rLL=300n -rHY=0 "tools/gsock/man/$1.1") ||
 		echo "there is no $1(1)"
-	sed -nE 's/^gsock [a-z]+ ([A-Z]+ )?([a-z]+).*/\2/p' <<<"$2" | while read -r word; do
+	sed -nE 's/^gsock [a-z]+ ([a-z]+).*/\1/p' <<<"$2" | while read -r word; do
 		sed -n '/^SYNOPSIS/,/^$/p' <<<"$page" | grep -qw -- "$word" ||
 			echo "the synopsis of $1(1) lacks the verb $word"
 	done
@@ -29,11 +29,18 @@ compare() {
 }
 
 problems() {
-	local noun nouns
+	local noun nouns page text
+	local -A texts
+
 	nouns=$("$gsock" --complete | grep -v '^-') || echo "$gsock lists no nouns"
 	compare gsock "$("$gsock" --help)"
+
+	# Several nouns may share a page.
 	for noun in $nouns; do
-		compare "gsock-$noun" "$("$gsock" "$noun" --help | sed '/^Options of all/,$d')"
+		text=$("$gsock" "$noun" --help)
+		page=$(sed -n 's/^See \(.*\)(1)\.$/\1/p' <<<"$text")
+		texts[$page]+=$(sed '/^Options of all/,$d' <<<"$text")$'\n'
 	done
+	for page in "${!texts[@]}"; do compare "$page" "${texts[$page]}"; done
 }
 ! problems | sed 's/^/help: /' | grep .

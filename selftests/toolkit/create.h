@@ -16,7 +16,7 @@ struct creation {
 	bool done;
 };
 
-/* Start an operator on @node, who repeats "gsock store create" until the store exists. */
+/* Start an operator on @node, who repeats "gsock store init" until the store exists. */
 struct creation *create_store(struct sim_node *node, const char *store,
 			      const char *founders);
 

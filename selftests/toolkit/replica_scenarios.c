@@ -280,11 +280,11 @@ SIM_SCENARIO(replica, creation)
 	bed_create(3, 0);
 	host_start(0);
 	host_start(1);
-	expect_wait("gsock store create s");
+	expect_wait("gsock store init s");
 	job = start_admin(STORE_CREATE, "n0,n1,n2", 2000);
 	SIM_CHECK(await(job) && strstr(job->text, "n2 is not running"));
 	host_start(2);
-	expect_wait("gsock store create s");
+	expect_wait("gsock store init s");
 	SIM_CHECK(await(start_admin(STORE_CREATE, "n0,n0", 2000)) == -EINVAL);
 	SIM_CHECK(await(start_admin(STORE_CREATE, "", 2000)) == -EINVAL);
 	SIM_CHECK(!await(start_admin(STORE_CREATE, "n2,n0,n1", 5000)));
@@ -324,7 +324,7 @@ SIM_SCENARIO(replica, founders_have_different_lists)
 	bed_create(3, 0);
 	for (i = 2; i >= 0; i--) {
 		host_start(i);
-		expect_wait("gsock store create s");
+		expect_wait("gsock store init s");
 	}
 	sim_pause(P(0));
 	SIM_CHECK(await(start_admin(STORE_CREATE, "n0,n1", 500)));

@@ -19,7 +19,7 @@ if ! replicas_up 1 2 3 || { $first && ! create_store; } || ! wait_for 60 serving
 	explain
 	exit 1
 fi
-echo "found $(on 1 gsock kv conf add /boots) $(on 1 gsock kv conf get n 2>/dev/null || echo 0)" \
+echo "found $(on 1 gsock kv add conf /boots) $(on 1 gsock kv get conf n 2>/dev/null || echo 0)" \
 	"$(tail -n 1 "$dir/disk1/unsynchronized" 2>/dev/null | grep . || echo 0)"
 [ "${1-}" != last ] || exit 0
 # Each line goes to a file without fsync(2) before the host can see it.

@@ -69,7 +69,7 @@ new_cluster() {
 store_kept() {
 	local sum
 	each stop_clients && both confirmed sums >"$tmp/sums" &&
-		sum=$(at "${where[1]}" on 1 gsock kv conf get n) || return
+		sum=$(at "${where[1]}" on 1 gsock kv get conf n) || return
 	sort -n "$tmp/sums" | awk -v sum="$sum" '
 		$1 == last { print "the sum " $1 " was confirmed twice"; bad = 1 }
 		{ last = $1 }

@@ -48,7 +48,7 @@ create() {
 	local i
 	for i in 1 2 3; do
 		mkdir "$dir/disk$i" && connect $i && on $i gsockctl key use "$(test_key)" &&
-			printf '%s\n' "node set id $i cluster test heartbeat 200 detect 4000" \
+			printf '%s\n' "node set id $i cluster test heartbeat 200ms detect 4000ms" \
 				'peer add 10.0.0.'{1,2,3} "bearer add 10.0.0.$i" |
 			on $i gsockctl -b - && save $i && start_programs $i || return
 	done

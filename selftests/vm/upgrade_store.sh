@@ -41,8 +41,8 @@ start_clients() {
 }
 
 setup() {
-	replicas_up 1 2 3 && create_store && version_is 1.1 && lease=$(on 1 gsock kv conf lease grant 1h) &&
-		on 1 gsock kv conf put --lease "$lease" /leased x &&
+	replicas_up 1 2 3 && create_store && version_is 1.1 && lease=$(on 1 gsock lease grant conf 1h) &&
+		on 1 gsock kv put conf --lease "$lease" /leased x &&
 		start_clients && writes_go_on
 }
 
@@ -65,8 +65,8 @@ empty_disk() {
 }
 
 lease_is_migrated() {
-	on 1 gsock kv conf lease renew "$lease" && gives 0 x on 1 gsock kv conf get /leased &&
-		says 0 "^$lease .* 3600.0s\$" on 1 gsock kv conf lease list "$lease"
+	on 1 gsock lease renew conf "$lease" && gives 0 x on 1 gsock kv get conf /leased &&
+		says 0 "^$lease .* 3600.0s\$" on 1 gsock lease show conf "$lease"
 }
 
 no_call_failed() {
@@ -76,7 +76,7 @@ no_call_failed() {
 
 no_write_is_lost() {
 	local n
-	on 1 gsock kv conf list / --keys-only >"$dir/keys" || return
+	on 1 gsock kv list conf / --keys-only >"$dir/keys" || return
 	while read -r n; do
 		[ "$(grep -c "^/$n/" "$dir/keys")" = 20 ] || return
 	done <"$dir/confirmed"
@@ -95,7 +95,7 @@ check 'r2 is upgraded' install 2 $new 2.2
 check 'the version stays' stays
 check 'a request of the new version gets a clear error' \
 	gives 1 'needs version 1.2, but store conf has version 1.1' on 1 $new keys count conf
-check 'the new command works with the old store otherwise' on 1 $new kv conf put /new x
+check 'the new command works with the old store otherwise' on 1 $new kv put conf /new x
 check 'r2 is rolled back' install 2 $old 1.1
 check 'r3 is upgraded' install 3 $new 2.2
 check 'the version stays while r2 is absent' last_is_absent

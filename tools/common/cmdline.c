@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * The parser of command lines. The valid options depend on the verb, and the verb may
- * follow options, so there are two passes. The first finds noun, subject and verb, and
+ * follow options, so there are two passes. The first finds the noun and the verb, and
  * removes them. The second sorts the other words into options and arguments.
  */
 #include <assert.h>
@@ -13,9 +13,34 @@
 #include "output.h"
 
 /* The most options that are valid at one place of a command line. */
-#define SCOPE_MAX 64
+#define SCOPE_MAX 256
 
 /* ---- nouns and verbs ---- */
+
+/* Another word for a verb; a table of them ends with a NULL @word. */
+struct synonym {
+	const char *word;
+	const char *verb;
+};
+
+/* These are accepted, as by ip(8). */
+static const struct synonym synonyms[] = {
+	{ "list", "show" }, { "ls", "show" },	 { "show", "list" },
+	{ "ls", "list" },   { "delete", "del" }, {},
+};
+
+/* These verbs of other tools are only answered with a suggestion. */
+static const struct synonym foreign_verbs[] = {
+	{ "set", "put" },
+	{ "remove", "del" },
+	{ "rm", "del" },
+	{ "create", "init" },
+	{ "show", "status" },
+	{ "status", "show" },
+	{ "keep-alive", "keep" },
+	{ "timetolive", "show" },
+	{},
+};
 
 static const char *noun_at(const void *table, size_t i)
 {
@@ -46,52 +71,100 @@ static bool abbreviates(const char *word, const char *name)
 	return *word && !strncmp(name, word, strlen(word));
 }
 
-/* Return the index of the name that @word stands for, or WORD_UNKNOWN. */
-static int find_name(const struct program *program, const struct words *names,
-		     const char *word)
+static const struct verb *verb_by_name(const struct noun *noun,
+				       const char *name)
 {
-	size_t i;
+	const struct verb *verb;
 
-	for (i = 0; i < names->n; i++)
-		if (!strcmp(word, names->at(names->table, i)))
-			return i;
-	if (!program->ip_style)
-		return WORD_UNKNOWN;
+	for (verb = noun->verbs; verb->run; verb++)
+		if (!strcmp(verb->name, name))
+			return verb;
+	return NULL;
+}
 
-	for (i = 0; i < names->n; i++)
-		if (abbreviates(word, names->at(names->table, i)))
-			return i;
-	return WORD_UNKNOWN;
+/* Return the verb that applies if none is named, as in "lock NAME", or NULL. */
+static const struct verb *nameless_verb(const struct noun *noun)
+{
+	return verb_by_name(noun, "");
+}
+
+static const struct verb *verb_by_synonym(const struct noun *noun,
+					  const struct synonym *table,
+					  const char *word)
+{
+	for (; table->word; table++) {
+		const struct verb *verb = verb_by_name(noun, table->verb);
+
+		if (verb && !strcmp(table->word, word))
+			return verb;
+	}
+	return NULL;
+}
+
+static bool noun_is_destructive(const struct noun *noun)
+{
+	const struct verb *verb = nameless_verb(noun);
+
+	return verb && verb->destructive;
 }
 
 const struct noun *find_noun(const struct program *program, const char *word)
 {
-	const struct words names = noun_words(program);
-	int i = find_name(program, &names, word);
+	const struct noun *noun, *end = program->nouns + program->n_nouns;
 
-	return i < 0 ? NULL : &program->nouns[i];
+	for (noun = program->nouns; noun < end; noun++)
+		if (!strcmp(word, noun->name))
+			return noun;
+
+	for (noun = program->nouns; noun < end; noun++)
+		if (abbreviates(word, noun->name) && !noun_is_destructive(noun))
+			return noun;
+	return NULL;
 }
 
-/* Translate the verbs of ip(8). Return any other @word as it is. */
-static const char *ip_synonym(const char *word)
+const struct verb *find_verb(const struct noun *noun, const char *word)
 {
-	if (abbreviates(word, "list") || !strcmp(word, "ls"))
-		return "show";
-	if (abbreviates(word, "delete"))
-		return "del";
-	return word;
+	const struct verb *verb = verb_by_name(noun, word);
+
+	if (!verb)
+		verb = verb_by_synonym(noun, synonyms, word);
+	if (verb)
+		return verb;
+
+	/* In "lock s", the word is the name of a lock. */
+	if (nameless_verb(noun))
+		return NULL;
+
+	for (verb = noun->verbs; verb->run; verb++)
+		if (abbreviates(word, verb->name) && !verb->destructive)
+			return verb;
+	return abbreviates(word, "list") ? verb_by_name(noun, "show") : NULL;
 }
 
-const struct verb *find_verb(const struct program *program,
-			     const struct noun *noun, const char *word)
+const char *refused_abbreviation(const struct program *program,
+				 const struct noun *noun, const char *word)
 {
+	const struct words names = noun ? verb_words(noun) :
+					  noun_words(program);
+	size_t i;
+
+	/* Any other name that @word abbreviates would have been accepted. */
+	for (i = 0; i < names.n; i++)
+		if (abbreviates(word, names.at(names.table, i)))
+			return names.at(names.table, i);
+	return NULL;
+}
+
+const struct verb *suggest_verb(const struct noun *noun, const char *word)
+{
+	const struct verb *verb = verb_by_synonym(noun, foreign_verbs, word);
 	const struct words names = verb_words(noun);
-	int i;
+	int closest;
 
-	if (program->ip_style)
-		word = ip_synonym(word);
-	i = find_name(program, &names, word);
-	return i < 0 ? NULL : &noun->verbs[i];
+	if (verb)
+		return verb;
+	closest = closest_word(&names, word);
+	return closest < 0 ? NULL : &noun->verbs[closest];
 }
 
 bool verb_takes_command(const struct verb *verb)
@@ -133,20 +206,26 @@ static void scope_add(struct scope *scope, const struct opt *opt)
 	}
 }
 
-/* Return the options that may precede a verb that is not known yet. */
-static struct scope leading_scope(const struct program *program)
+static void scope_add_noun(struct scope *scope, const struct noun *noun)
 {
-	struct scope scope = {};
 	const struct verb *verb;
+
+	for (verb = noun->verbs; verb->run; verb++)
+		scope_add(scope, verb->opts);
+}
+
+/* Return the options that may precede a verb that is not known yet. */
+static struct scope leading_scope(const struct cmdline *line)
+{
+	const struct program *program = line->program;
+	struct scope scope = {};
 	size_t i;
 
 	scope_add(&scope, program->opts);
-	if (!program->ip_style)
-		return scope;
-
+	if (line->noun)
+		scope_add_noun(&scope, line->noun);
 	for (i = 0; i < program->n_nouns; i++)
-		for (verb = program->nouns[i].verbs; verb->run; verb++)
-			scope_add(&scope, verb->opts);
+		scope_add_noun(&scope, &program->nouns[i]);
 	return scope;
 }
 
@@ -194,10 +273,10 @@ static const struct opt *find_option(struct cmdline *line,
 	bad->error = scope_find(scope, bad->text, &bad->opt);
 	if (bad->error == OPTION_OK)
 		return bad->opt;
-	if (bad->error == OPTION_AMBIGUOUS || !line->program->ip_style)
+	if (bad->error == OPTION_AMBIGUOUS)
 		return NULL;
 
-	all = leading_scope(line->program);
+	all = leading_scope(line);
 	if (scope_find(&all, bad->text, &other) == OPTION_OK) {
 		bad->error = OPTION_OF_OTHER_VERB;
 		bad->opt = other;
@@ -291,11 +370,11 @@ static bool is_separator(const char *word)
 	return !strcmp(word, "--");
 }
 
-static bool is_option(const struct program *program, const char *word)
+static bool is_option(const char *word)
 {
 	if (word[0] != '-' || !word[1] || is_separator(word))
 		return false;
-	return !(program->ip_style && isdigit((unsigned char)word[1]));
+	return !isdigit((unsigned char)word[1]);
 }
 
 const char *given_value(const struct given *given, const char *name)
@@ -327,25 +406,30 @@ static char *take_word(char **word)
 	return taken;
 }
 
-/* Return the place of the first word that may be a noun, subject or verb, or NULL. */
+/* Return the place of the first word that may be a noun or a verb, or NULL. */
 static char **next_word(struct cmdline *line)
 {
-	const struct program *program = line->program;
-	const struct scope scope = leading_scope(program);
+	/* In "lock -x show" and "cat -- help", the word is an argument. */
+	bool verb_optional = line->noun && nameless_verb(line->noun);
 	char **word = line->words;
+	struct scope scope = {};
 
-	while (*word && is_option(program, *word)) {
+	if (verb_optional)
+		scope_add(&scope, line->program->opts);
+	else
+		scope = leading_scope(line);
+
+	while (*word && is_option(*word)) {
 		int used = parse_option(line, &scope, word);
 
 		forget_options(line);
-		/* Without ip_style, an option of a verb shows that the verb has passed. */
-		if (!used && !program->ip_style)
+		if (!used && verb_optional)
 			return NULL;
 		word += used ? used : 1;
 	}
 
 	if (*word && is_separator(*word)) {
-		if (!program->ip_style)
+		if (verb_optional)
 			return NULL;
 		word++;
 	}
@@ -386,20 +470,27 @@ static char **take_noun(struct cmdline *line)
 	return word;
 }
 
+bool cmdline_has_separator(const struct cmdline *line)
+{
+	char **word;
+
+	for (word = line->words; *word; word++)
+		if (is_separator(*word))
+			return true;
+	return false;
+}
+
 static void take_verb(struct cmdline *line)
 {
 	const struct program *program = line->program;
 	const struct noun *noun = line->noun;
-	char **word;
-
-	word = program->ip_style ? next_word_after_help(line) : next_word(line);
-	if (word && noun->subject) {
-		line->subject = take_word(word);
-		word = next_word(line);
-	}
+	/* "lock list -- COMMAND" and "lock help -- COMMAND" must run the command. */
+	bool literal = nameless_verb(noun) && cmdline_has_separator(line);
+	char **word = literal ? next_word(line) : next_word_after_help(line);
 
 	if (word && **word)
-		line->verb = find_verb(program, noun, *word);
+		line->verb = literal ? verb_by_name(noun, *word) :
+				       find_verb(noun, *word);
 	if (line->verb) {
 		take_word(word);
 		line->verb_named = true;
@@ -407,9 +498,9 @@ static void take_verb(struct cmdline *line)
 	}
 
 	/* Any other word is an argument of the nameless verb, if there is one. */
-	line->verb = find_verb(program, noun, "");
+	line->verb = nameless_verb(noun);
 	if (!line->verb && !word && program->default_verb)
-		line->verb = find_verb(program, noun, program->default_verb);
+		line->verb = find_verb(noun, program->default_verb);
 }
 
 /* ---- the second pass ---- */
@@ -427,7 +518,7 @@ static struct scope verb_scope(const struct cmdline *line, bool after_noun)
 	return scope;
 }
 
-/* Parse the words up to "--". Return the first word after that, or NULL on error. */
+/* Parse the words up to "--". Return the first word after that. */
 static char **parse_words(struct cmdline *line, char **noun_place)
 {
 	struct bad_option first_bad = {};
@@ -437,15 +528,13 @@ static char **parse_words(struct cmdline *line, char **noun_place)
 		struct scope scope;
 		int used;
 
-		if (!is_option(line->program, *word)) {
+		if (!is_option(*word)) {
 			line->argv[line->argc++] = *word++;
 			continue;
 		}
 
 		scope = verb_scope(line, word >= noun_place);
 		used = parse_option(line, &scope, word);
-		if (!used && !line->program->ip_style)
-			return NULL;
 
 		/* The later options may tell what the user has meant. */
 		if (!used && first_bad.error == OPTION_OK)
@@ -461,6 +550,8 @@ static void take_trailing_help(struct cmdline *line)
 {
 	if (!line->argc || strcmp(line->argv[line->argc - 1], "help"))
 		return;
+	if (line->argc > 1 && line->program->arguments_are_data)
+		return;
 
 	line->argv[--line->argc] = NULL;
 	line->help = true;
@@ -469,7 +560,7 @@ static void take_trailing_help(struct cmdline *line)
 /* Handle the words after "--", of which there may be none. */
 static void take_literal_words(struct cmdline *line, char **word)
 {
-	if (!*word && line->program->ip_style)
+	if (!*word)
 		take_trailing_help(line);
 
 	if (*word && line->verb && verb_takes_command(line->verb)) {
@@ -478,6 +569,15 @@ static void take_literal_words(struct cmdline *line, char **word)
 	}
 	while (*word)
 		line->argv[line->argc++] = *word++;
+}
+
+static void take_subject(struct cmdline *line)
+{
+	if (!line->verb || !line->noun->subject || !line->argc)
+		return;
+
+	line->subject = take_word(line->argv);
+	line->argc--;
 }
 
 static void *new_array(size_t n, size_t size)
@@ -512,8 +612,8 @@ void cmdline_parse(struct cmdline *line, const struct program *program,
 		take_verb(line);
 
 	literal = parse_words(line, noun_place);
-	if (literal)
-		take_literal_words(line, literal);
+	take_literal_words(line, literal);
+	take_subject(line);
 	if (given_value(line->given, "help"))
 		line->help = true;
 }

@@ -2,7 +2,11 @@
 /*
  * The command line of gsockctl and gsock:
  *
- *	PROGRAM NOUN [SUBJECT] [VERB] [OPTION | ARGUMENT]... [-- WORD...]
+ *	PROGRAM NOUN [VERB] [OPTION | ARGUMENT]... [-- WORD...]
+ *
+ * As in ip(8), nouns and verbs may be abbreviated, and the first match applies. A
+ * destructive command must be written in full. An option may also precede its verb,
+ * and a negative number is an argument.
  *
  * A program describes its commands in tables. The parser, the help texts and the
  * completions all work from these tables. The parser prints nothing, because each
@@ -49,6 +53,8 @@ struct opt {
  * @opts: the options besides the common ones, or NULL
  * @missing: what is missing if there are fewer than @min arguments, or NULL
  * @example: sample command lines, for the help text, or NULL
+ * @destructive: it discards data or state, or ends the work of others. No abbreviation
+ *	selects it, nor its noun if @name is "".
  */
 struct verb {
 	const char *name;
@@ -60,20 +66,26 @@ struct verb {
 	const struct opt *opts;
 	const char *missing;
 	const char *example;
+	bool destructive;
 };
 
 /**
  * struct noun - the first word of a command line
  * @name: the word
- * @subject: placeholder for an argument between noun and verb, or NULL
+ * @subject: placeholder for a first argument that all its verbs take, or NULL. The
+ *	syntax and the limits of each verb describe the further arguments.
  * @what: description, for the help text
  * @verbs: the verbs
+ * @experimental: any release may change or remove it, which the help text says
+ * @page: the noun whose manual page describes this one too, or NULL
  */
 struct noun {
 	const char *name;
 	const char *subject;
 	const char *what;
 	const struct verb *verbs;
+	bool experimental;
+	const char *page;
 };
 
 /**
@@ -88,10 +100,8 @@ struct noun {
  * @opts: the common options, which all commands accept; one of them is "help"
  * @default_noun: the noun of a command line that has none, or NULL
  * @default_verb: the verb of a command line that has none, or NULL
- * @ip_style: follow the conventions of ip(8). Nouns and verbs may be abbreviated,
- *	and the first match applies; "list" and "ls" mean "show", and "delete" means
- *	"del". Any option may precede its verb. The word "help" may follow any
- *	command. A negative number is an argument.
+ * @arguments_are_data: a last word "help" after other arguments is an argument too,
+ *	such as the value of a key, and does not ask for the help text
  */
 struct program {
 	const char *name;
@@ -104,7 +114,7 @@ struct program {
 	const struct opt *opts;
 	const char *default_noun;
 	const char *default_verb;
-	bool ip_style;
+	bool arguments_are_data;
 };
 
 /* An option as it was given, after @argc arguments. @value is "" if it takes none. */
@@ -119,7 +129,7 @@ enum option_error {
 	OPTION_UNKNOWN,
 	/* An abbreviation matches several options. */
 	OPTION_AMBIGUOUS,
-	/* Only with ip_style: the option is one of another verb. */
+	/* The option is one of another verb. */
 	OPTION_OF_OTHER_VERB,
 	OPTION_LACKS_VALUE,
 	OPTION_TAKES_NO_VALUE,
@@ -144,7 +154,7 @@ struct bad_option {
  * @verb: the verb, or NULL. An unknown verb is @argv[0].
  * @noun_named: a word has named @noun, so it is not the default
  * @verb_named: a word has named @verb, so it is not the default
- * @subject: the argument between noun and verb, or NULL
+ * @subject: the first argument if @noun has a subject, or NULL; it is not in @argv
  * @argc: the number of arguments, which has not been checked against @verb
  * @argv: the arguments, without options, ending with NULL
  * @command: the command after "--", ending with NULL; or NULL
@@ -152,7 +162,7 @@ struct bad_option {
  * @n_given: the number of options in @given
  * @help: the option --help or the word "help" was given
  * @complete: the first word is "--complete", which completion.bash passes
- * @bad: the first invalid option. Without ip_style, the later words are not parsed.
+ * @bad: the first invalid option
  * @words: storage for @command
  */
 struct cmdline {
@@ -177,6 +187,8 @@ struct cmdline {
 void cmdline_parse(struct cmdline *line, const struct program *program,
 		   int argc, char **argv);
 void cmdline_free(struct cmdline *line);
+/* Return true if one of the words of @line is "--". */
+bool cmdline_has_separator(const struct cmdline *line);
 
 /* Return the last value in @given of the option with the long form @name, or NULL. */
 const char *given_value(const struct given *given, const char *name);
@@ -185,8 +197,21 @@ bool verb_takes_command(const struct verb *verb);
 
 /* Return the noun, or the verb of @noun, that @word names, or NULL. */
 const struct noun *find_noun(const struct program *program, const char *word);
-const struct verb *find_verb(const struct program *program,
-			     const struct noun *noun, const char *word);
+const struct verb *find_verb(const struct noun *noun, const char *word);
+
+/*
+ * The next two explain a @word that names nothing. Return the full name of the destructive
+ * verb of @noun that it abbreviates, or of such a noun if @noun is NULL; or return NULL.
+ */
+const char *refused_abbreviation(const struct program *program,
+				 const struct noun *noun, const char *word);
+/* Return the verb of @noun that @word most likely means, or NULL. */
+const struct verb *suggest_verb(const struct noun *noun, const char *word);
+/* The message for the result of refused_abbreviation(). */
+#define WRITE_IN_FULL                                                         \
+	"'%s' cannot be abbreviated, because it is destructive; write it in " \
+	"full"
+
 /* Return the names of the nouns, or of the verbs of @noun, for error messages. */
 struct words noun_words(const struct program *program);
 struct words verb_words(const struct noun *noun);

@@ -10,6 +10,14 @@
 #define SYNTAX_COLUMN 12
 #define OPTION_COLUMN 30
 
+#define GRAMMAR                                                                \
+	"Nouns and verbs may be abbreviated, except destructive ones; the "    \
+	"first match in\n"                                                     \
+	"this list applies. Words after -- are neither options nor the word "  \
+	"help.\n"                                                              \
+	"A TIME is written as 500ms, 1.5s, 10m or 2h, and a SIZE as 100, 64K " \
+	"or 2G.\n"
+
 /* ---- help ---- */
 
 /* Print @text and a newline. Indent each line but the first to @column. */
@@ -54,12 +62,12 @@ static void print_syntax(const struct program *program, const struct noun *noun,
 	bool lists_options = strstr(verb->syntax, "[-");
 
 	printf("%s %s", program->name, noun->name);
-	if (noun->subject)
-		printf(" %s", noun->subject);
 	if (*verb->name)
 		printf(" %s", verb->name);
 	if (verb->opts && !lists_options)
 		fputs(" [OPTION]...", stdout);
+	if (noun->subject)
+		printf(" %s", noun->subject);
 	if (*verb->syntax)
 		putchar(' ');
 	print_lines(verb->syntax, SYNTAX_COLUMN);
@@ -70,6 +78,9 @@ static void print_verb(const struct program *program, const struct noun *noun,
 {
 	print_syntax(program, noun, verb);
 	print_paragraph(verb->what);
+	if (verb->destructive)
+		print_paragraph("This command is destructive, so it cannot be "
+				"abbreviated.");
 	print_options(verb->opts);
 	if (verb->example) {
 		puts("Example:");
@@ -92,7 +103,8 @@ static void print_program(const struct program *program)
 
 	printf("%s\n\nNouns:\n", program->what);
 	for (noun = program->nouns; noun < end; noun++)
-		printf("    %-10s %s\n", noun->name, noun->what);
+		printf("    %-10s %s%s\n", noun->name, noun->what,
+		       noun->experimental ? " (experimental)" : "");
 
 	puts("\nCommands:");
 	for (noun = program->nouns; noun < end; noun++) {
@@ -104,6 +116,7 @@ static void print_program(const struct program *program)
 	printf("  %s help [NOUN [VERB]]\n\n", program->name);
 
 	print_common_options(program);
+	puts(GRAMMAR);
 	if (program->notes)
 		printf("%s\n\n", program->notes);
 	printf("See '%s NOUN --help', and %s(%d).\n", program->name,
@@ -120,6 +133,9 @@ void print_help(const struct cmdline *line)
 		return;
 	}
 
+	if (line->noun->experimental)
+		puts("Experimental: any release may change or remove these "
+		     "commands.\n");
 	for (verb = line->noun->verbs; verb->run; verb++)
 		if (!line->verb_named || verb == line->verb)
 			print_verb(program, line->noun, verb);
@@ -127,7 +143,7 @@ void print_help(const struct cmdline *line)
 
 	printf("See %s", program->name);
 	if (program->page_per_noun)
-		printf("-%s", line->noun->name);
+		printf("-%s", line->noun->page ?: line->noun->name);
 	printf("(%d).\n", program->section);
 }
 
@@ -199,11 +215,11 @@ static bool has_verb_option(const struct cmdline *line)
 
 static bool verb_may_follow(const struct cmdline *line)
 {
-	bool lacks_subject = line->noun->subject && !line->subject;
-
-	if (lacks_subject || line->verb_named || line->argc)
+	if (line->verb_named || line->argc)
 		return false;
-	return line->program->ip_style || !has_verb_option(line);
+
+	/* An option of the nameless verb selects that verb. */
+	return !line->verb || *line->verb->name || !has_verb_option(line);
 }
 
 void print_completions(const struct cmdline *line)

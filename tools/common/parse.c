@@ -4,10 +4,12 @@
  * other file of the tools, so that the unit test can include it.
  */
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include "parse.h"
 
 /* edit_distance() compares at most this many characters. */
@@ -140,6 +142,117 @@ const char *parse_num(const char *text, uint32_t min, uint32_t max,
 	if (!bad)
 		*num = val;
 	return bad;
+}
+
+/* ---- times and sizes ---- */
+
+#define DIGITS "0123456789"
+
+static const struct time_unit {
+	const char *name;
+	uint64_t ms;
+} time_units[] = {
+	{ "h", 3600000 }, { "m", 60000 }, { "s", 1000 },
+	{ "ms", 1 },	  { "", 1000 },	  {},
+};
+
+/* Return the end of the decimal number, such as 2, 1.5 or .5, at @text; or NULL. */
+static const char *decimal_end(const char *text)
+{
+	const char *end = text + strspn(text, DIGITS);
+
+	if (*end == '.' && isdigit((unsigned char)end[1]))
+		end += 1 + strspn(end + 1, DIGITS);
+	return end == text ? NULL : end;
+}
+
+/*
+ * Multiply the decimal number at @text by @unit. Round up, because 0 often has a special
+ * meaning. Floating point would make 1.1h a millisecond too long. Return false on overflow.
+ */
+static bool decimal_times(const char *text, uint64_t unit, uint64_t *product)
+{
+	const char *digit = decimal_end(text);
+	uint64_t whole = 0, fraction = 0;
+
+	for (; isdigit((unsigned char)*text); text++)
+		if (__builtin_mul_overflow(whole, 10, &whole) ||
+		    __builtin_add_overflow(whole, (*text - '0') * unit, &whole))
+			return false;
+
+	/* Horner's rule, from the last digit back to the point. */
+	while (--digit > text)
+		fraction = (fraction + (*digit - '0') * unit + 9) / 10;
+	return !__builtin_add_overflow(whole, fraction, product);
+}
+
+/* Return the largest unit of which @ms is a multiple. */
+static const struct time_unit *whole_unit(uint64_t ms)
+{
+	const struct time_unit *unit = time_units;
+
+	while (ms % unit->ms)
+		unit++;
+	return unit;
+}
+
+const char *parse_time(const char *text, uint64_t min, uint64_t max,
+		       uint64_t *ms, char *errbuf)
+{
+	const struct time_unit *unit = time_units;
+	const char *suffix = decimal_end(text);
+	uint64_t value;
+
+	while (suffix && unit->name && strcmp(unit->name, suffix))
+		unit++;
+	if (!suffix || !unit->name)
+		return "is not a time: write 500ms, 1.5s, 10m or 2h";
+
+	if (!decimal_times(text, unit->ms, &value) || value < min ||
+	    value > max) {
+		const struct time_unit *low = whole_unit(min);
+		const struct time_unit *high = whole_unit(max);
+
+		snprintf(errbuf, PARSE_ERR_MAX,
+			 "is out of range: %" PRIu64 "%s to %" PRIu64 "%s",
+			 min / low->ms, low->name, max / high->ms, high->name);
+		return errbuf;
+	}
+
+	*ms = value;
+	return NULL;
+}
+
+/* Return the bytes in the unit @suffix, or 0 if it is unknown. */
+static uint64_t size_unit(const char *suffix)
+{
+	static const char letters[] = SIZE_UNITS;
+	const char *letter, *rest = suffix + 1;
+
+	if (!*suffix || !strcasecmp(suffix, "B"))
+		return 1;
+
+	letter = strchr(letters, toupper((unsigned char)*suffix));
+	if (!letter ||
+	    (*rest && strcasecmp(rest, "B") && strcasecmp(rest, "iB")))
+		return 0;
+	return UINT64_C(1024) << (10 * (letter - letters));
+}
+
+const char *parse_size(const char *text, uint64_t min, uint64_t max,
+		       uint64_t *bytes, char *errbuf)
+{
+	const char *suffix = decimal_end(text);
+	uint64_t value;
+
+	if (!suffix || !size_unit(suffix))
+		return "is not a size: write 100, 64K, 1.5M or 2G";
+	if (!decimal_times(text, size_unit(suffix), &value) || value < min ||
+	    value > max)
+		return number_error("is out of range:", min, max, errbuf);
+
+	*bytes = value;
+	return NULL;
 }
 
 /* ---- addresses and names ---- */

@@ -62,6 +62,19 @@ const char *parse_num(const char *text, uint32_t min, uint32_t max,
 		      uint32_t *num, char *errbuf);
 const char *parse_num64(const char *text, uint64_t min, uint64_t max,
 			uint64_t *num, char *errbuf);
+/*
+ * Parse a TIME into milliseconds, rounding up: a decimal number with the unit ms, s, m or h.
+ * A number without a unit is in seconds. @min and @max are in milliseconds.
+ */
+const char *parse_time(const char *text, uint64_t min, uint64_t max,
+		       uint64_t *ms, char *errbuf);
+/*
+ * Parse a SIZE into bytes, rounding up: a decimal number, an optional letter of SIZE_UNITS,
+ * and an optional "B" or "iB". Each unit is 1024 times the one before.
+ */
+#define SIZE_UNITS "KMGT"
+const char *parse_size(const char *text, uint64_t min, uint64_t max,
+		       uint64_t *bytes, char *errbuf);
 /* Parse an IP address or a name, with an optional port: "HOST:N" or "[IPV6]:N". */
 const char *parse_addr(const char *text, struct inaddr *addr);
 /*

@@ -3,7 +3,7 @@
 """The stock of a warehouse, replicated and on disk.
 
     stock.py serve DIR                  run this on each host, and at every boot
-    gsock store create stock HOST,...   then run this once
+    gsock store init stock HOST,...   then run this once
     stock.py add ARTICLE COUNT
     stock.py take ARTICLE COUNT         fails rather than take more than there is
     stock.py show

@@ -4,7 +4,7 @@
  *
  *	cc tickets.c -o tickets $(pkg-config --cflags --libs gsock-store)
  *	./tickets serve DIR [NAME]		on each of the hosts a, b and c
- *	gsock store create tickets a,b,c	once
+ *	gsock store init tickets a,b,c	once
  *	./tickets take				on any node: print the next number
  *	./tickets last				print the last number
  *

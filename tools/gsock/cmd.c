@@ -2,7 +2,6 @@
 /* Error messages, option values, signals and output for the subcommands; see cmd.h. */
 #include <err.h>
 #include <errno.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -16,7 +15,8 @@
 #include "cmd.h"
 #include "parse.h"
 
-#define NOT_A_TIME "is not a time of up to 596h: write 500ms, 1.5s, 10m or 2h"
+/* The most whole hours whose milliseconds fit into an int. */
+#define TIME_MAX_MS (596 * 3600 * 1000)
 
 int cmd_error(const struct cmd *cmd, int status, const char *fmt, ...)
 {
@@ -78,56 +78,32 @@ uint64_t cmd_num(const struct cmd *cmd, const char *name, uint64_t min,
 	return num;
 }
 
-/* Return the milliseconds in @unit, or 0 if it is unknown. The default is seconds. */
-static double unit_ms(const char *unit)
-{
-	if (!strcmp(unit, "ms"))
-		return 1;
-	if (!strcmp(unit, "s") || !*unit)
-		return 1000;
-	if (!strcmp(unit, "m"))
-		return 60 * 1000;
-	if (!strcmp(unit, "h"))
-		return 60 * 60 * 1000;
-	return 0;
-}
-
-/* Return the time @text in milliseconds, or -1 if it is invalid. */
-static int parse_time(const char *text)
-{
-	char *unit;
-	double num = strtod(text, &unit);
-	double ms = num * unit_ms(unit);
-	bool in_range = ms >= 0 && ms < INT_MAX; /* false for NaN */
-
-	if (unit == text || !unit_ms(unit) || !in_range)
-		return -1;
-
-	/* Round up, because 0 has a special meaning for most options. */
-	return ms + 0.999;
-}
-
 int cmd_time(const struct cmd *cmd, const char *name, int absent)
 {
 	const char *text = cmd_opt(cmd, name);
-	int ms;
+	char errbuf[PARSE_ERR_MAX];
+	const char *problem;
+	uint64_t ms;
 
 	if (!text)
 		return absent;
 
-	ms = parse_time(text);
-	if (ms < 0)
-		exit(cmd_error(cmd, EXIT_USAGE, "--%s: '%s' " NOT_A_TIME, name,
-			       text));
+	problem = parse_time(text, 0, TIME_MAX_MS, &ms, errbuf);
+	if (problem)
+		exit(cmd_error(cmd, EXIT_USAGE, "--%s: '%s' %s", name, text,
+			       problem));
 	return ms;
 }
 
 int cmd_time_argument(const struct cmd *cmd, const char *text)
 {
-	int ms = parse_time(text);
+	char errbuf[PARSE_ERR_MAX];
+	const char *problem;
+	uint64_t ms;
 
-	if (ms < 0)
-		exit(cmd_error(cmd, EXIT_USAGE, "'%s' " NOT_A_TIME, text));
+	problem = parse_time(text, 0, TIME_MAX_MS, &ms, errbuf);
+	if (problem)
+		exit(cmd_error(cmd, EXIT_USAGE, "'%s' %s", text, problem));
 	return ms;
 }
 

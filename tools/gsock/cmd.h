@@ -27,7 +27,7 @@ extern const struct noun __stop_nouns[];
  * struct cmd - a parsed command line, as passed to the handler of its verb
  * @noun: the noun, or NULL
  * @verb: the verb, or NULL
- * @subject: the argument between noun and verb, or NULL
+ * @subject: the first argument if @noun has a subject, or NULL; it is not in @argv
  * @argc: number of arguments; within the limits of @verb
  * @argv: the arguments, without options
  * @command: the command after "--", null-terminated, or NULL

@@ -5,12 +5,12 @@
 
 #include "cmd.h"
 
-/* "gsock lock list" and "gsock service list". Return an exit status. */
+/* "gsock lock show" and "gsock service show". Return an exit status. */
 int lock_list(struct cmd *cmd);
 int service_list(struct cmd *cmd);
 
 /*
- * Append an object for each lock to the array @rows, as "lock list -j" prints them. Return
+ * Append an object for each lock to the array @rows, as "lock show -j" prints them. Return
  * 0, 1 if the caller may not read all groups, or -errno with gsock_loop_error().
  */
 int lock_collect(struct cmd *cmd, struct json_object *rows);

@@ -35,11 +35,12 @@ static const struct opt common_opts[] = {
 /* main() adds the number of nouns, which only the linker knows. */
 static struct program program = {
 	.name = "gsock",
-	.what = "Usage: gsock NOUN ARGUMENT...",
+	.what = "Usage: gsock NOUN [VERB] [OPTION]... [ARGUMENT]...",
 	.section = 1,
 	.page_per_noun = true,
 	.nouns = __start_nouns,
 	.opts = common_opts,
+	.arguments_are_data = true,
 };
 
 /* ---- errors in the command line ---- */
@@ -58,56 +59,43 @@ static int report_unknown_noun(const struct cmd *cmd)
 			 "unknown noun '%s'; see 'gsock --help'", word);
 }
 
-/* Report that the place of the verb has an unknown word, or an option. */
+/* Report the unknown word in the place of the verb. */
 static int report_bad_verb(const struct cmd *cmd)
 {
 	const struct noun *noun = cmd->noun;
-	const struct words verbs = verb_words(noun);
-	char problem[80] = "an option precedes the verb";
-	char subject[32] = "";
-	int closest = WORD_UNKNOWN;
-	bool misplaced;
+	const char *word = cmd->argv[0];
+	const char *full = refused_abbreviation(&program, noun, word);
+	const struct verb *meant = suggest_verb(noun, word);
+	const struct verb *next = NULL;
 
-	/* If the verb is elsewhere on the line, the fault is the order of the words. */
-	misplaced = cmd->subject && find_verb(&program, noun, cmd->subject);
-	if (cmd->argc > 1 && find_verb(&program, noun, cmd->argv[1]))
-		misplaced = true;
+	if (full)
+		return cmd_error(cmd, EXIT_USAGE, WRITE_IN_FULL, full);
 
-	if (cmd->argc && !misplaced)
-		closest = closest_word(&verbs, cmd->argv[0]);
-	if (closest >= 0)
+	/* If the next word is a verb, the fault is the order of the words. */
+	if (cmd->argc > 1)
+		next = find_verb(noun, cmd->argv[1]);
+	if (next && !strcmp(next->name, cmd->argv[1]))
+		return cmd_error(
+			cmd, EXIT_USAGE,
+			"unknown verb '%s'; write 'gsock %s %s %s ...'", word,
+			noun->name, next->name, word);
+
+	if (meant)
 		return cmd_error(cmd, EXIT_USAGE,
-				 "unknown verb '%s'; did you mean '%s'?",
-				 cmd->argv[0], noun->verbs[closest].name);
-
-	if (cmd->argc)
-		snprintf(problem, sizeof(problem), "unknown verb '%.60s'",
-			 cmd->argv[0]);
-	if (noun->subject)
-		snprintf(subject, sizeof(subject), " %s", noun->subject);
-
+				 "unknown verb '%s'; did you mean '%s'?", word,
+				 meant->name);
 	return cmd_error(cmd, EXIT_USAGE,
-			 "%s; write 'gsock %s%s VERB ...', and see "
-			 "'gsock %s --help'",
-			 problem, noun->name, subject, noun->name);
-}
-
-static bool has_separator(const struct cmdline *line)
-{
-	char **word;
-
-	for (word = line->words; *word; word++)
-		if (!strcmp(*word, "--"))
-			return true;
-	return false;
+			 "unknown verb '%s'; see 'gsock %s --help'", word,
+			 noun->name);
 }
 
 static int report_unknown_option(const struct cmd *cmd,
 				 const struct cmdline *line)
 {
 	const struct bad_option *bad = &line->bad;
+	bool misspelled = bad->error == OPTION_UNKNOWN && bad->opt;
 
-	if (bad->opt)
+	if (misspelled)
 		cmd_error(cmd, EXIT_USAGE,
 			  "unrecognized option '%s'; did you mean '--%s'?",
 			  bad->text, bad->opt->name);
@@ -118,12 +106,12 @@ static int report_unknown_option(const struct cmd *cmd,
 		return EXIT_USAGE;
 
 	/* Unless the line has a "--", the word may belong after one. */
-	if (!has_separator(line) && verb_takes_command(cmd->verb))
+	if (!cmdline_has_separator(line) && verb_takes_command(cmd->verb))
 		return cmd_error(cmd, EXIT_USAGE,
 				 "the command must follow '--'; "
 				 "see 'gsock %s --help'",
 				 cmd->noun->name);
-	if (!has_separator(line) && !bad->opt)
+	if (!cmdline_has_separator(line) && !misspelled)
 		return cmd_error(cmd, EXIT_USAGE,
 				 "see 'gsock %s --help' for the options; an "
 				 "argument that begins with a dash must "
@@ -138,6 +126,10 @@ static int report_bad_option(const struct cmd *cmd, const struct cmdline *line)
 	const struct bad_option *bad = &line->bad;
 
 	/* Without a verb, there is no telling whether the option is valid. */
+	if (cmd->noun && !cmd->verb && !cmd->argc)
+		return cmd_error(cmd, EXIT_USAGE,
+				 "a verb is missing; see 'gsock %s --help'",
+				 cmd->noun->name);
 	if (cmd->noun && !cmd->verb)
 		return report_bad_verb(cmd);
 	if (!cmd->noun && cmd->argc)
@@ -155,25 +147,36 @@ static int report_bad_option(const struct cmd *cmd, const struct cmdline *line)
 	return report_unknown_option(cmd, line);
 }
 
+static int report_syntax(const struct cmd *cmd)
+{
+	const struct noun *noun = cmd->noun;
+	const char *syntax = cmd->verb->syntax;
+
+	if (noun->subject)
+		return cmd_error(cmd, EXIT_USAGE,
+				 "expected %s %s; see 'gsock %s --help'",
+				 noun->subject, syntax, noun->name);
+	return cmd_error(cmd, EXIT_USAGE, "expected %s; see 'gsock %s --help'",
+			 *syntax ? syntax : "no argument", noun->name);
+}
+
 /* Check that there is a verb, with the arguments that it needs. */
 static int check_words(const struct cmd *cmd, const struct cmdline *line)
 {
 	const struct verb *verb = cmd->verb;
 	bool lacks_command;
 
-	if (!verb && !cmd->argc) {
+	if (!verb) {
 		print_help(line);
 		return EXIT_USAGE;
 	}
-	if (!verb)
-		return report_bad_verb(cmd);
+
+	if (cmd->noun->subject && !cmd->subject)
+		return report_syntax(cmd);
 
 	lacks_command = verb_takes_command(verb) && !cmd->command;
 	if (cmd->argc < verb->min || cmd->argc > verb->max || lacks_command)
-		return cmd_error(cmd, EXIT_USAGE,
-				 "expected %s; see 'gsock %s --help'",
-				 *verb->syntax ? verb->syntax : "no argument",
-				 cmd->noun->name);
+		return report_syntax(cmd);
 	return 0;
 }
 
@@ -261,6 +264,8 @@ static int run(struct cmd *cmd, const struct cmdline *line)
 		return report_bad_option(cmd, line);
 	if (!cmd->noun && cmd->argc)
 		return report_unknown_noun(cmd);
+	if (!cmd->verb && cmd->argc)
+		return report_bad_verb(cmd);
 	if (line->help) {
 		print_help(line);
 		return EXIT_OK;

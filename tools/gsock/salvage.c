@@ -553,7 +553,7 @@ static void report_keys(struct job *job, const struct kv_salvage *s,
 		    s->leased);
 	say(job,
 	    "To use them, start the replicas with empty directories, and run\n"
-	    "'gsock store create STORE REPLICA,... --hold' and\n"
+	    "'gsock store init STORE REPLICA,... --hold' and\n"
 	    "'gsock backup restore %s STORE'.\n",
 	    job->output);
 }

@@ -9,6 +9,9 @@
 #include <string.h>
 #include "args.h"
 
+#define TIME_MIN_MS 2
+#define TIME_MAX_MS (3600 * 1000)
+
 static void error_prefix(const struct cmd *cmd)
 {
 	fputs("gsockctl: ", stderr);
@@ -198,23 +201,26 @@ int args_bool(const struct cmd *cmd, const char *word, const char *text,
 	return usage_error(cmd, "%s: '%s' is not on or off", word, text);
 }
 
-int args_seconds(const struct cmd *cmd, const char *name, int *ms)
+int args_time_within(const struct cmd *cmd, const char *name, int min, int max,
+		     int *ms)
 {
-	const char *text = cmd_opt(cmd, name);
-	double seconds;
-	char *end;
+	const char *bad, *text = cmd_opt(cmd, name);
+	char errbuf[PARSE_ERR_MAX];
+	uint64_t value;
 
 	if (!text)
 		return 0;
 
-	/* The negation also rejects "nan". */
-	seconds = strtod(text, &end);
-	if (*end || !(seconds >= 0.002 && seconds <= 3600))
-		return usage_error(cmd,
-				   "--%s: '%s' is not 0.002 to 3600 seconds",
-				   name, text);
-	*ms = seconds * 1000 + 0.5;
+	bad = parse_time(text, min, max, &value, errbuf);
+	if (bad)
+		return usage_error(cmd, "--%s: '%s' %s", name, text, bad);
+	*ms = value;
 	return 0;
+}
+
+int args_time(const struct cmd *cmd, const char *name, int *ms)
+{
+	return args_time_within(cmd, name, TIME_MIN_MS, TIME_MAX_MS, ms);
 }
 
 int args_order(const struct cmd *cmd, int *order)

@@ -58,8 +58,11 @@ int args_bool(const struct cmd *cmd, const char *word, const char *text,
 int args_uid(const struct cmd *cmd, const char *text, uint32_t *uid);
 int args_gid(const struct cmd *cmd, const char *text, uint32_t *gid);
 int args_mode(const struct cmd *cmd, const char *text, uint32_t *mode);
-/* Parse the seconds after the option @name into @ms, if that option was given. */
-int args_seconds(const struct cmd *cmd, const char *name, int *ms);
+/* Parse the option @name, if it was given, as a time of @min to @max milliseconds. */
+int args_time_within(const struct cmd *cmd, const char *name, int min, int max,
+		     int *ms);
+/* The same for the usual range, 2 ms to an hour. */
+int args_time(const struct cmd *cmd, const char *name, int *ms);
 /* Parse the option --order, if it was given. It must name a reliable order. */
 #define NOT_AN_ORDER "is not an order: none, fifo, causal, total or safe"
 int args_order(const struct cmd *cmd, int *order);

@@ -66,10 +66,10 @@ static const struct verb why_verbs[] = {
 static const struct opt ping_opts[] = {
 	{ .name = "count", .letter = 'c', .value = "COUNT",
 	  .what = "stop after this many probes" },
-	{ .name = "interval", .letter = 'i', .value = "SECONDS",
-	  .what = "between probes; the default is 1" },
-	{ .name = "timeout", .letter = 'W', .value = "SECONDS",
-	  .what = "to wait for a reply; the default is 1" },
+	{ .name = "interval", .letter = 'i', .value = "TIME",
+	  .what = "between probes; the default is 1s" },
+	{ .name = "timeout", .letter = 'W', .value = "TIME",
+	  .what = "to wait for a reply; the default is 1s" },
 	{}
 };
 
@@ -77,7 +77,7 @@ static const struct verb ping_verbs[] = {
 	{ .name = "", .run = ping_run, .min = 1, .max = 1,
 	  .opts = ping_opts,
 	  .missing = "the id, host name or address of a node",
-	  .syntax = "NODE [-c COUNT] [-i SECONDS] [-W SECONDS]",
+	  .syntax = "NODE [-c COUNT] [-i TIME] [-W TIME]",
 	  .what =
 	  "Probe each address of a node with the cluster's own packets, and\n"
 	  "print the round trips, or why there is no reply. NODE is an id, a\n"
@@ -97,22 +97,22 @@ static const struct opt perf_server_opts[] = {
 };
 
 static const struct opt perf_client_opts[] = {
-	{ .name = "size", .letter = 's', .value = "BYTES",
-	  .what = "of a message: 16 to 1048576; the default is 1000" },
+	{ .name = "size", .letter = 's', .value = "SIZE",
+	  .what = "of a message: 16 to 1M; the default is 1000" },
 	{ .name = "order", .letter = 'o', .value = "ORDER",
 	  .what = "none, fifo, causal, total (the default) or safe",
 	  .missing = "--order: nothing " NOT_AN_ORDER },
 	{ .name = "rate", .letter = 'r', .value = "N",
 	  .what = "offer N messages a second; the default is as many\n"
 		  "as possible" },
-	{ .name = "time", .letter = 't', .value = "SECONDS",
-	  .what = "to send for; the default is 10" },
-	{ .name = "interval", .letter = 'i', .value = "SECONDS",
-	  .what = "between lines; the default is 1" },
+	{ .name = "time", .letter = 't', .value = "TIME",
+	  .what = "to send for; the default is 10s" },
+	{ .name = "interval", .letter = 'i', .value = "TIME",
+	  .what = "between lines; the default is 1s" },
 	{ .name = "servers", .letter = 'n', .value = "N",
 	  .what = "first wait until N servers have joined" },
-	{ .name = "timeout", .letter = 'W', .value = "SECONDS",
-	  .what = "to wait without progress; the default is 10" },
+	{ .name = "timeout", .letter = 'W', .value = "TIME",
+	  .what = "to wait without progress; the default is 10s" },
 	{}
 };
 
@@ -126,8 +126,8 @@ static const struct verb perf_verbs[] = {
 	  .example = "gsockctl perf server" },
 	{ .name = "client", .run = perf_client_run, .max = 1,
 	  .opts = perf_client_opts,
-	  .syntax = "[GROUP] [-s BYTES] [-o ORDER] [-r N] [-t SECONDS]\n"
-		    "[-i SECONDS] [-n N] [-W SECONDS]",
+	  .syntax = "[GROUP] [-s SIZE] [-o ORDER] [-r N] [-t TIME]\n"
+		    "[-i TIME] [-n N] [-W TIME]",
 	  .what =
 	  "Multicast to all servers of the group. Print the rate, the round\n"
 	  "trips, and what has limited them: the processor, a receiver, loss or\n"
@@ -156,10 +156,10 @@ static const struct verb node_verbs[] = {
 	{ .name = "set", .run = change_run, .max = STATEMENT_ARGS,
 	  .opts = node_set_opts,
 	  .syntax = "[id N] [cluster NAME] [votes N] [expected-votes N]\n"
-		    "[heartbeat MS] [detect MS]\n"
+		    "[heartbeat TIME] [detect TIME]\n"
 		    "[standalone on|off] [epoch-floor N]\n"
 		    "[epoch-limit N] [version N|auto] [dscp N]\n"
-		    "[bulk-dscp N] [max-tolerance MS] [max-stop-time MS]\n"
+		    "[bulk-dscp N] [max-tolerance TIME] [max-stop-time TIME]\n"
 		    "[-f]",
 	  .what =
 	  "Change settings of this node. If one is rejected, none changes.\n"
@@ -171,9 +171,9 @@ static const struct verb node_verbs[] = {
 	  "  expected-votes  0 to 4096: votes of the whole cluster. 0: one\n"
 	  "                  for this node and one for each other node that\n"
 	  "                  is a peer. Discovery without peers needs it\n"
-	  "  heartbeat       10 to 10000: heartbeat interval in milliseconds\n"
-	  "  detect          30 to 60000: detection time in milliseconds,\n"
-	  "                  at least 3 heartbeats. The default of 1200\n"
+	  "  heartbeat       10ms to 10s: heartbeat interval\n"
+	  "  detect          30ms to 1m: detection time,\n"
+	  "                  at least 3 heartbeats. The default of 1200ms\n"
 	  "                  tolerates virtual machines that pause for a\n"
 	  "                  second\n"
 	  "  standalone      on: be a cluster of one; needs no bearer, peer or\n"
@@ -189,14 +189,16 @@ static const struct verb node_verbs[] = {
 	  "                  absent nodes\n"
 	  "  dscp            0 to 63: DSCP of heartbeats and small messages\n"
 	  "  bulk-dscp       0 to 63: DSCP of state transfers and bulk senders\n"
-	  "  max-tolerance   1000 to 1800000: the longest tolerance of a lock\n"
-	  "                  in milliseconds (10000)\n"
-	  "  max-stop-time   200 to 1800000: the longest stop time of a lock\n"
-	  "                  in milliseconds (30000)\n"
+	  "  max-tolerance   1s to 30m: the longest tolerance of a lock\n"
+	  "                  (10s)\n"
+	  "  max-stop-time   200ms to 30m: the longest stop time of a lock\n"
+	  "                  (30s)\n"
+	  "Each of these times needs its unit.\n"
 	  "After a change of the id or the cluster name, the node leaves its\n"
 	  "cluster and joins as a new node.",
-	  .example = "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100 detect 1200" },
+	  .example = "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100ms detect 1200ms" },
 	{ .name = "forget", .run = node_forget,
+	  .destructive = true,
 	  .syntax = "",
 	  .what =
 	  "Give up the state that the nodes outside the current view may have.\n"
@@ -234,6 +236,7 @@ static const struct verb cluster_verbs[] = {
 	  "address, with an optional :PORT; commas separate those of one host.",
 	  .example = "gsockctl cluster init db1 db2 db3" },
 	{ .name = "standalone", .run = cluster_standalone,
+	  .destructive = true,
 	  .syntax = "",
 	  .what =
 	  "Make this machine a cluster of its own, now and after every boot:\n"
@@ -266,6 +269,7 @@ static const struct verb bearer_verbs[] = {
 	  "               by multicast. Without peers, also set expected-votes",
 	  .example = "gsockctl bearer add 10.0.0.1" },
 	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
+	  .destructive = true,
 	  .syntax = "ADDRESS [port N]",
 	  .what =
 	  "Close a bearer. Without any bearer the node leaves its cluster, and\n"
@@ -309,6 +313,7 @@ static const struct verb peer_verbs[] = {
 	  "         have one vote, even before that node is up",
 	  .example = "gsockctl peer add 10.0.0.2 alias fd00::2" },
 	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
+	  .destructive = true,
 	  .opts = peer_del_opts,
 	  .syntax = "ADDRESS [port N] [-f]",
 	  .what =
@@ -359,6 +364,7 @@ static const struct verb key_verbs[] = {
 	  "can turn encryption on or off.",
 	  .example = "gsockctl key use 52eb32ea" },
 	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
+	  .destructive = true,
 	  .opts = key_del_opts,
 	  .syntax = "ID [-f]",
 	  .what =
@@ -407,6 +413,7 @@ static const struct verb access_verbs[] = {
 	  "  reader  read a store, watch a lock, or find a service",
 	  .example = "gsockctl access add store:conf member user root reader group staff" },
 	{ .name = "del", .run = access_change, .max = STATEMENT_ARGS,
+	  .destructive = true,
 	  .opts = access_del_opts,
 	  .syntax = "NAME [-s PROGRAM]",
 	  .what =
@@ -430,6 +437,7 @@ static const struct verb container_verbs[] = {
 	  "whatever their user. ROLE and NAME are as for access add.",
 	  .example = "gsockctl container attach web netns web member lock:web reader store:conf" },
 	{ .name = "detach", .run = container_detach, .min = 1, .max = 1,
+	  .destructive = true,
 	  .missing = "the name of the container",
 	  .syntax = "CONTAINER",
 	  .what =
@@ -474,6 +482,7 @@ static const struct verb group_verbs[] = {
 	  "  group  name or number",
 	  .example = "gsockctl group set chat mode 660 group staff" },
 	{ .name = "take", .run = group_take, .min = 1, .max = 1,
+	  .destructive = true,
 	  .missing = "the name of a group",
 	  .syntax = "NAME",
 	  .what =
@@ -495,6 +504,7 @@ static const struct verb member_verbs[] = {
 	  "node only while another node has a \"synced donor\".",
 	  .example = "gsockctl member show chat" },
 	{ .name = "evict", .run = member_evict, .min = 2, .max = 2,
+	  .destructive = true,
 	  .missing = "the group or the member",
 	  .syntax = "GROUP MEMBER",
 	  .what =
@@ -568,8 +578,8 @@ static const struct verb metrics_verbs[] = {
 static const struct opt top_opts[] = {
 	{ .name = "batch", .letter = 'b',
 	  .what = "print one table after another, as for a pipe" },
-	{ .name = "delay", .letter = 'd', .value = "SECONDS",
-	  .what = "time between tables; the default is 2" },
+	{ .name = "delay", .letter = 'd', .value = "TIME",
+	  .what = "time between tables; the default is 2s" },
 	{ .name = "iterations", .letter = 'n', .value = "N",
 	  .what = "exit after this many tables" },
 	{}
@@ -578,7 +588,7 @@ static const struct opt top_opts[] = {
 static const struct verb top_verbs[] = {
 	{ .name = "", .run = top_run,
 	  .opts = top_opts,
-	  .syntax = "[-b] [-d SECONDS] [-n N]",
+	  .syntax = "[-b] [-d TIME] [-n N]",
 	  .what =
 	  "Show the groups that this node uses, stalled and busy ones first:\n"
 	  "messages and bytes sent and delivered here, attempts to send that\n"
@@ -667,6 +677,7 @@ static const struct opt restore_opts[] = {
 
 static const struct verb restore_verbs[] = {
 	{ .name = "", .run = restore_run, .max = 1,
+	  .destructive = true,
 	  .opts = restore_opts,
 	  .syntax = "[FILE] [-f]",
 	  .what =
@@ -683,28 +694,28 @@ static const struct verb restore_verbs[] = {
 
 /* An ambiguous abbreviation selects the first matching noun. */
 static const struct noun nouns[] = {
-	{ "status", NULL, "health of the nodes", status_verbs },
-	{ "why", NULL, "the last fault of a node", why_verbs },
-	{ "node", NULL, "the node of this network namespace", node_verbs },
-	{ "bearer", NULL, "the addresses of this node", bearer_verbs },
-	{ "peer", NULL, "the addresses of other nodes", peer_verbs },
-	{ "key", NULL, "the keys that encrypt the packets", key_verbs },
-	{ "group", NULL, "the groups of the cluster", group_verbs },
-	{ "member", NULL, "the members of a group", member_verbs },
-	{ "counters", NULL, "the counters of this node", counters_verbs },
-	{ "socket", NULL, "the sockets of processes", socket_verbs },
-	{ "monitor", NULL, "changes, as they happen", monitor_verbs },
-	{ "metrics", NULL, "metrics for Prometheus", metrics_verbs },
-	{ "top", NULL, "rates and lag by group", top_verbs },
-	{ "cat", NULL, "a group as a pipe", cat_verbs },
-	{ "tap", NULL, "the messages of a group, unnoticed", tap_verbs },
-	{ "ping", NULL, "the round trip to a node", ping_verbs },
-	{ "perf", NULL, "the rate and latency of a group", perf_verbs },
-	{ "save", NULL, "the configuration as text", save_verbs },
-	{ "restore", NULL, "the configuration from a file", restore_verbs },
-	{ "cluster", NULL, "one configuration for all nodes", cluster_verbs },
-	{ "access", NULL, "who may use which names", access_verbs },
-	{ "container", NULL, "the namespaces that use this node", container_verbs },
+	{ "status", .what = "health of the nodes", .verbs = status_verbs },
+	{ "why", .what = "the last fault of a node", .verbs = why_verbs },
+	{ "node", .what = "the node of this network namespace", .verbs = node_verbs },
+	{ "bearer", .what = "the addresses of this node", .verbs = bearer_verbs },
+	{ "peer", .what = "the addresses of other nodes", .verbs = peer_verbs },
+	{ "key", .what = "the keys that encrypt the packets", .verbs = key_verbs },
+	{ "group", .what = "the groups of the cluster", .verbs = group_verbs },
+	{ "member", .what = "the members of a group", .verbs = member_verbs },
+	{ "counters", .what = "the counters of this node", .verbs = counters_verbs },
+	{ "socket", .what = "the sockets of processes", .verbs = socket_verbs },
+	{ "monitor", .what = "changes, as they happen", .verbs = monitor_verbs },
+	{ "metrics", .what = "metrics for Prometheus", .verbs = metrics_verbs },
+	{ "top", .what = "rates and lag by group", .verbs = top_verbs },
+	{ "cat", .what = "a group as a pipe", .verbs = cat_verbs },
+	{ "tap", .what = "the messages of a group, unnoticed", .verbs = tap_verbs },
+	{ "ping", .what = "the round trip to a node", .verbs = ping_verbs },
+	{ "perf", .what = "the rate and latency of a group", .verbs = perf_verbs },
+	{ "save", .what = "the configuration as text", .verbs = save_verbs },
+	{ "restore", .what = "the configuration from a file", .verbs = restore_verbs },
+	{ "cluster", .what = "one configuration for all nodes", .verbs = cluster_verbs },
+	{ "access", .what = "who may use which names", .verbs = access_verbs },
+	{ "container", .what = "the namespaces that use this node", .verbs = container_verbs },
 };
 
 static const struct opt common_opts[] = {
@@ -732,10 +743,8 @@ const struct program gsockctl = {
 	.name = "gsockctl",
 	.what = "gsockctl shows and changes group sockets (AF_GROUP) of this network namespace.",
 	.notes =
-	"The default command is status, and the default verb is show. Words may be\n"
-	"abbreviated: gsockctl p s is peer show. An ambiguous abbreviation selects the\n"
-	"first match in this list. The word help may follow any command. Arguments\n"
-	"after -- are neither options nor that word.\n"
+	"The default command is status, and the default verb is show. The word help may\n"
+	"follow any command.\n"
 	"Any user may inspect; changes need CAP_NET_ADMIN.\n"
 	"Exit status: 0 success, 1 rejected by the kernel, 2 invalid command line or\n"
 	"file; for status: 0 healthy, 1 degraded, 2 no quorum, 3 unknown.",
@@ -745,7 +754,6 @@ const struct program gsockctl = {
 	.opts = common_opts,
 	.default_noun = "status",
 	.default_verb = "show",
-	.ip_style = true,
 };
 
 /* clang-format on */

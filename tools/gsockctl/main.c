@@ -109,13 +109,22 @@ static int report_unknown_noun(const struct cmd *cmd, const char *word)
 /* Report the word in the place of the noun or verb, which has named none. */
 static int report_unknown_word(const struct cmd *cmd)
 {
+	const char *word = cmd->argv[0];
+	const char *full = refused_abbreviation(&gsockctl, cmd->noun, word);
+	const struct verb *meant;
 	struct words names;
 
+	if (full)
+		return usage_error(cmd, WRITE_IN_FULL, full);
 	if (!cmd->noun)
-		return report_unknown_noun(cmd, cmd->argv[0]);
+		return report_unknown_noun(cmd, word);
 
+	meant = suggest_verb(cmd->noun, word);
+	if (meant)
+		return usage_error(cmd, "unknown verb '%s'; did you mean '%s'?",
+				   word, meant->name);
 	names = verb_words(cmd->noun);
-	return unknown_word(cmd, &names, cmd->argv[0], "verb");
+	return unknown_word(cmd, &names, word, "verb");
 }
 
 /* ---- running the command ---- */

@@ -110,7 +110,7 @@ struct gsock_replica_config {
  *	It is set before the first callback, and is NULL after a failure.
  *
  * This function restores the state: it calls save, or load and apply. A replica with an
- * empty directory waits for the state of its store, or for "gsock store create". One
+ * empty directory waits for the state of its store, or for "gsock store init". One
  * with damaged files waits for its repair, and gsock_replica_errmsg() says so.
  *
  * Return: 0; -EINVAL for invalid settings; -EBUSY if another process uses the

@@ -250,7 +250,7 @@ class Replica(Object):
         gsock.Replica("bank", "/var/lib/bank", Bank()).serve()
 
     Run the same program on each host, and at every boot. Once, while they all run,
-    create the store: ``gsock store create bank db1,db2,db3`` names the hosts. No
+    create the store: ``gsock store init bank db1,db2,db3`` names the hosts. No
     acknowledged call is lost, and the object serves while a majority runs. The logger
     "gsock" tells what a replica waits for or why it has stopped. ``gsock store`` manages
     the replicas.

@@ -291,7 +291,7 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		append(reason,
 		       "the replicas that run have no data: start the others, "
 		       "and check the directories; or if the store is new, run "
-		       "'gsock store create %s REPLICA,...'",
+		       "'gsock store init %s REPLICA,...'",
 		       r->store);
 		return;
 	}

@@ -47,7 +47,7 @@ group_config() { node_config "$1" "$n"; }
 many_up() (
 	heartbeat=$((100 * n / 8))
 	set_detect_time() {
-		in_node "$1" gsockctl node set heartbeat "$heartbeat" detect $((12 * heartbeat))
+		in_node "$1" gsockctl node set heartbeat "${heartbeat}ms" detect $((12 * heartbeat))ms
 	}
 	ip link set br0 down && KEYED=$keyed each_node group_config && ip link set br0 up &&
 		wait_for 30 group_ready 1 && wait_for 10 each_node group_ready &&

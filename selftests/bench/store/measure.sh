@@ -76,7 +76,7 @@ gsock_replica() {
 gsock_serving() { grep '^bench ' "$dir/replica$1.log" | tail -n 1 | grep -q serves; }
 gsock_ready() {
 	local i
-	[ -e "$dir/created" ] || in_node 4 gsock store create bench "$(for_members n@)" >"$dir/created"
+	[ -e "$dir/created" ] || in_node 4 gsock store init bench "$(for_members n@)" >"$dir/created"
 	for i; do wait_for $start_timeout gsock_serving "$i" || fail "replica $i does not serve"; done
 	target=bench
 }
@@ -88,9 +88,9 @@ gsock_grow() {
 
 gsock_lock() { start "$1" "$2" gsock lock "$3" -- "${@:4}"; }
 gsock_queued() { in_node 4 gsock lock show "$1" | grep -q waits; }
-gsock_watch() { start "$1" "$2" gsock kv bench watch /idle/; }
-gsock_get() { start "$1" "$2" gsock kv bench get "$3"; }
-gsock_put() { in_node 4 gsock kv bench put "$@"; }
+gsock_watch() { start "$1" "$2" gsock kv watch bench /idle/; }
+gsock_get() { start "$1" "$2" gsock kv get bench "$3"; }
+gsock_put() { in_node 4 gsock kv put bench "$@"; }
 
 etcd_replica() {
 	local peer=http://10.0.0.$1:2380 client=http://10.0.0.$1:2379

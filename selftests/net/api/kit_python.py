@@ -431,7 +431,7 @@ class Log:
 
 
 def create_store(name, replicas):
-    subprocess.run(["gsock", "store", "create", name, replicas], check=True,
+    subprocess.run(["gsock", "store", "init", name, replicas], check=True,
                    stdout=subprocess.DEVNULL)
 
 

@@ -97,7 +97,7 @@ def node_is_configured():
     do('peer-add', {'addr': address('10.0.0.2'), 'port': 7018,
                     'alt-addr': [{'addr': address('fd00::2'), 'port': 7019}]})
     shell('''ip netns exec other gsockctl -b - <<-END
-        node set id 2 cluster ynl expected-votes 3 heartbeat 200 detect 3000
+        node set id 2 cluster ynl expected-votes 3 heartbeat 200ms detect 3000ms
         bearer add 10.0.0.2
         peer add 10.0.0.1
 END''')

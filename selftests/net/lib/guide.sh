@@ -79,7 +79,7 @@ follow() {
 write_forever() {
 	local n=0
 	while read -rt 1 _ <>/tmp/sleep.fifo || ((++n)); do
-		/bin/nsenter "-n/run/netns/n$((1 + n % 2))" gsock kv conf put -t 3 /$n x &&
+		/bin/nsenter "-n/run/netns/n$((1 + n % 2))" gsock kv put conf -t 3 /$n x &&
 			echo "/$n x" >>"$dir/confirmed"
 	done
 }
@@ -93,7 +93,7 @@ more_writes() { [ "$(wc -l <"$dir/confirmed")" -gt "$1" ]; }
 intact() {
 	wait_for 60 more_writes $(($(wc -l <"$dir/confirmed") + 1)) || return
 	sort "$dir/confirmed" >"$dir/expected"
-	on "$1" gsock kv conf list >"$dir/listed" &&
+	on "$1" gsock kv list conf >"$dir/listed" &&
 		! sort "$dir/listed" | comm -13 - "$dir/expected" | grep .
 }
 works() { follow "$@" && intact 1; }

@@ -34,7 +34,7 @@ start() {
 	local i
 	for i; do
 		in_node "$i" gsockctl restore - <<-END || return
-			node set id $i cluster test heartbeat $((100 * scale)) detect $((600 * scale))
+			node set id $i cluster test heartbeat $((100 * scale))ms detect $((600 * scale))ms
 			key use ${key:-none}
 			peer add $(addr 1)
 			peer add $(addr 2)

@@ -16,7 +16,7 @@ note() { echo "$*" >>"$dir/diary"; }
 # These two run the commands of gsock.service.
 start_service() {
 	printf '%s\n' "node set id $1 cluster test" "key use $(cluster_key)" \
-		"node set heartbeat $((100 * scale)) detect $((600 * scale))" \
+		"node set heartbeat $((100 * scale))ms detect $((600 * scale))ms" \
 		'peer add 10.0.0.'{1,2,3} "bearer add 10.0.0.$1" >"$dir/conf$1"
 	on "$1" gsockctl restore "$dir/conf$1"
 }
@@ -31,7 +31,7 @@ start_replica() {
 	pid[replica$1]=$!
 }
 
-create_store() { on 1 gsock store create conf r1,r2,r3 -t $((30 * scale)); }
+create_store() { on 1 gsock store init conf r1,r2,r3 -t $((30 * scale)); }
 
 # replicas_up HOST...: start the node and the replica of each host.
 replicas_up() {

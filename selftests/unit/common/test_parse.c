@@ -283,6 +283,50 @@ static void test_utf8_len(void **state)
 	assert_int_equal(utf8("\xff", 1), 0);
 }
 
+#define INVALID UINT64_MAX
+
+static uint64_t quantity(typeof(parse_time) *parse, const char *text)
+{
+	char errbuf[PARSE_ERR_MAX];
+	uint64_t value;
+
+	return parse(text, 0, INVALID - 1, &value, errbuf) ? INVALID : value;
+}
+
+static void test_units(void **state)
+{
+	static const struct {
+		const char *text;
+		uint64_t ms, bytes;
+	} cases[] = {
+		{ "0", 0, 0 },
+		{ "2", 2000, 2 },
+		{ "1200ms", 1200, INVALID },
+		{ ".5s", 500, INVALID },
+		{ "0.00000001s", 1, INVALID },
+		{ "1.1h", 3960000, INVALID },
+		{ "1.5m", 90000, 3 << 19 },
+		{ "7B", INVALID, 7 },
+		{ "64K", INVALID, 64 << 10 },
+		{ "2TiB", INVALID, 2ULL << 40 },
+	};
+	static const char *const invalid[] = {
+		"", ".", "s", "-1", " 1", "1 s", "1..5", "1e3", "0x10", "nan", "1iB", "1KK",
+		"18446744073709551616", "16777216T", "5124095576031h",
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		assert_int_equal(quantity(parse_time, cases[i].text), cases[i].ms);
+		assert_int_equal(quantity(parse_size, cases[i].text), cases[i].bytes);
+	}
+	for (i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++) {
+		assert_int_equal(quantity(parse_time, invalid[i]), INVALID);
+		assert_int_equal(quantity(parse_size, invalid[i]), INVALID);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -291,6 +335,7 @@ int main(void)
 		cmocka_unit_test(test_edit_distance_long),
 		cmocka_unit_test(test_closest_word),
 		cmocka_unit_test(test_parse_num),
+		cmocka_unit_test(test_units),
 		cmocka_unit_test(test_parse_addr),
 		cmocka_unit_test(test_parse_addrs),
 		cmocka_unit_test(test_parse_names),

@@ -217,9 +217,10 @@ static bool check_settings(struct node *node, const struct config *config)
 	}
 
 	if (node_detect_ms(node) < config->detect_ms)
-		log_warning("an outage of %u ms removes a node; for Corosync's "
-			    "tolerance, add 'node set detect %u' to " NODE_FILE,
-			    node->detect_ms, config->detect_ms);
+		log_warning(
+			"an outage of %u ms removes a node; for Corosync's "
+			"tolerance, add 'node set detect %ums' to " NODE_FILE,
+			node->detect_ms, config->detect_ms);
 	return true;
 }
 
@@ -315,7 +316,7 @@ static void write_commands(int fd, const struct node *node,
 	dprintf(fd, "node set cluster %s\n", config->cluster);
 	dprintf(fd, "node set votes %u expected-votes %u --force\n",
 		node->votes, node->expected);
-	dprintf(fd, "node set heartbeat %u detect %u\n", heartbeat_ms,
+	dprintf(fd, "node set heartbeat %ums detect %ums\n", heartbeat_ms,
 		config->detect_ms);
 
 	if (node->key_id)

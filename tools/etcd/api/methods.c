@@ -18,7 +18,7 @@ REFUSAL(no_users, UNIMPLEMENTED,
 	"--allow and --read-only");
 REFUSAL(no_member_changes, UNIMPLEMENTED,
 	"gsock-etcd: the members are the gateways that run: change the "
-	"replicas with 'gsock store add' and 'gsock store remove'");
+	"replicas with 'gsock store add' and 'gsock store del'");
 REFUSAL(no_snapshot, UNIMPLEMENTED,
 	"gsock-etcd: snapshots are not supported: use 'gsock backup'");
 REFUSAL(no_dev_snapshot, UNIMPLEMENTED,

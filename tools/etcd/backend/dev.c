@@ -33,7 +33,7 @@ static void send_and_free(struct wbuf *b, gsock_result_fn *done)
 	free(b->data);
 }
 
-/* Do what 'gsock store create' or 'gsock store force' would. */
+/* Do what 'gsock store init' or 'gsock store force' would. */
 static void request(enum store_admin op, gsock_result_fn *done)
 {
 	const bool on_hold = false;

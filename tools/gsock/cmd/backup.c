@@ -214,7 +214,8 @@ static const struct verb verbs[] = {
 	{ "status", backup_status, "DIR", "Show how old the backup in DIR is.",
 	  1, 1, status_opts },
 	{ "restore", backup_put_back, "DIR STORE",
-	  "Make the backup the contents of a store.", 2, 2, restore_opts },
+	  "Make the backup the contents of a store.", 2, 2, restore_opts,
+	  .destructive = true },
 	{}
 };
 

@@ -362,4 +362,5 @@ static const struct verb verbs[] = {
 	{}
 };
 
-NOUN("channel", NULL, "multicast lines with the guarantees of a type", verbs);
+NOUN("channel", NULL, "multicast lines with the guarantees of a type", verbs,
+     .experimental = true);

@@ -334,7 +334,8 @@ static const struct verb verbs[] = {
 	{ "show", show, "GROUP [ID]", "show the state of each participant", 1,
 	  2, request_opts },
 	{ "resolve", resolve, "GROUP ID commit|abort",
-	  "force the outcome of a blocked transaction", 3, 3, request_opts },
+	  "force the outcome of a blocked transaction", 3, 3, request_opts,
+	  .destructive = true },
 	{}
 };
 

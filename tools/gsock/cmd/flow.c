@@ -254,5 +254,5 @@ static const struct verb verbs[] = {
 	{}
 };
 
-NOUN("flow", NULL, "check, simulate and run protocols in the flow language",
-     verbs);
+NOUN("flow", NULL, "check, simulate and run flow programs", verbs,
+     .experimental = true);

@@ -527,4 +527,5 @@ static const struct verb verbs[] = {
 	{}
 };
 
-NOUN("gossip", NULL, "aggregate values and find names in a large group", verbs);
+NOUN("gossip", NULL, "aggregate values and find names in a large group", verbs,
+     .experimental = true);

@@ -442,7 +442,7 @@ static int compact(struct cmd *cmd)
 }
 
 /* clang-format off */
-#define TIMEOUT		{ "timeout", 't', "TIME", "give up after this time (10s); 0: never" }
+#define TIMEOUT		KV_TIMEOUT_OPT
 #define ESCAPES		{ "escapes", 'e', NULL, "in the arguments, \\xNN stands for any byte" }
 #define STALE		{ "stale", 0, NULL, "read from any one replica" }
 #define LONG		{ "long", 'l', NULL, "also print revisions, version and lease" }
@@ -489,10 +489,6 @@ static const struct opt watch_opts[] = {
 	{ "count", 'c', "N", "exit after N events" },
 	ESCAPES, {}
 };
-static const struct opt lease_opts[] = {
-	{ "keys", 0, NULL, "with list: also print the keys of each lease" },
-	TIMEOUT, {}
-};
 static const struct opt hold_opts[] = {
 	IF_MOD, IF_CREATE, IF_VERSION,
 	{ "ttl", 0, "TIME", "how long the key outlives a crash (10s)" },
@@ -519,17 +515,17 @@ static const struct verb verbs[] = {
 	{ "get", get, "KEY [END]", "Print the value of a key, or the keys of a range.",
 	  1, 2, get_opts },
 	{ "put", put, "KEY [VALUE]", "Set a key to VALUE, or to standard input.", 1, 2, put_opts },
-	{ "del", del, "KEY [END]", "Delete a key, or the keys of a range.", 1, 2, del_opts },
+	{ "del", del, "KEY [END]", "Delete a key, or the keys of a range.", 1, 2, del_opts,
+	  .destructive = true },
 	{ "list", list, "[PREFIX]", "Print keys and their values.", 0, 1, list_opts },
 	{ "add", add, "KEY [N]", "Add N, or 1, to a number, and print the sum.", 1, 2, add_opts },
 	{ "txn", txn, "<FILE", "Run a transaction, with one comparison or operation on each line.",
 	  0, 0, txn_opts, .example = TXN_EXAMPLE },
 	{ "compact", compact, "[REVISION]", "Discard the history before a revision, or all of it.",
-	  0, 1, compact_opts },
+	  0, 1, compact_opts,
+	  .destructive = true },
 	{ "watch", kv_verb_watch, "[KEY [END]]", "Print changes as they become durable.",
 	  0, 2, watch_opts },
-	{ "lease", kv_verb_lease, "grant TIME [ID] | renew ID | keep ID | revoke ID | list [ID]",
-	  "Manage the leases that keys can share.", 1, 3, lease_opts },
 	{ "hold", kv_verb_hold, "KEY VALUE -- COMMAND...",
 	  "Keep a key for as long as a command runs.", 2, 2, hold_opts },
 	{ "mirror", kv_verb_mirror, "PREFIX DIRECTORY",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* What the files of "gsock kv" share. Functions exit with a message on errors. */
+/* What the files of "gsock kv" and "gsock lease" share. Functions exit on errors. */
 #ifndef GSOCK_CMD_KV_H
 #define GSOCK_CMD_KV_H
 
@@ -8,6 +8,9 @@
 
 /* Exit status, as in gsock-kv(1). */
 enum { EXIT_NO = 3, EXIT_UNKNOWN, EXIT_COMPACTED, EXIT_NO_RESULT };
+
+#define KV_TIMEOUT_OPT \
+	{ "timeout", 't', "TIME", "give up after this time (10s); 0: never" }
 
 /* Bytes that are given on the command line or in a transaction; NULL if they are not. */
 struct kv_bytes {
@@ -85,7 +88,6 @@ struct json_object *kv_json_lease(const struct gsock_kv_response *lease,
 /* ---- verbs in kv_watch.c, kv_lease.c and kv_mirror.c ---- */
 
 int kv_verb_watch(struct cmd *cmd);
-int kv_verb_lease(struct cmd *cmd);
 int kv_verb_hold(struct cmd *cmd);
 int kv_verb_mirror(struct cmd *cmd);
 

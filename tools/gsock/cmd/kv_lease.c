@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* gsock kv lease and gsock kv hold: grant, renew and revoke leases. */
+/* gsock lease and gsock kv hold: grant, renew and revoke leases. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -54,26 +54,27 @@ static void keep(struct keeper *k, const struct gsock_kv_result *granted)
 	renewed(k, granted);
 }
 
-/* Run an operation of this @type on the lease that the second argument names. */
+/* Run an operation of this @type on the lease that the argument names. */
 static struct gsock_kv_result *run_on_lease(struct cmd *cmd,
 					    struct gsock_kv *kv, int type)
 {
 	struct gsock_kv_op op = { .type = type };
 
-	op.lease = kv_parse_lease(cmd, cmd->argv[1]);
+	op.lease = kv_parse_lease(cmd, cmd->argv[0]);
 	return kv_run_op(cmd, kv, op);
 }
 
-static int lease_grant(struct cmd *cmd, struct gsock_kv *kv)
+static int lease_grant(struct cmd *cmd)
 {
+	struct gsock_kv *kv = kv_open(cmd);
 	struct gsock_kv_op op = { .type = GSOCK_KV_GRANT };
 	struct gsock_kv_result *r;
 
-	op.num = cmd_time_argument(cmd, cmd->argv[1]);
+	op.num = cmd_time_argument(cmd, cmd->argv[0]);
 	if (!op.num)
 		return cmd_error(cmd, EXIT_USAGE, "the time must not be 0");
-	if (cmd->argv[2])
-		op.lease = kv_parse_lease(cmd, cmd->argv[2]);
+	if (cmd->argv[1])
+		op.lease = kv_parse_lease(cmd, cmd->argv[1]);
 
 	r = kv_run_op(cmd, kv, op);
 	if (cmd->json)
@@ -83,8 +84,9 @@ static int lease_grant(struct cmd *cmd, struct gsock_kv *kv)
 	return EXIT_OK;
 }
 
-static int lease_renew(struct cmd *cmd, struct gsock_kv *kv)
+static int lease_renew(struct cmd *cmd)
 {
+	struct gsock_kv *kv = kv_open(cmd);
 	struct gsock_kv_result *r = run_on_lease(cmd, kv, GSOCK_KV_RENEW);
 
 	if (cmd->json)
@@ -92,8 +94,9 @@ static int lease_renew(struct cmd *cmd, struct gsock_kv *kv)
 	return EXIT_OK;
 }
 
-static int lease_keep(struct cmd *cmd, struct gsock_kv *kv)
+static int lease_keep(struct cmd *cmd)
 {
+	struct gsock_kv *kv = kv_open(cmd);
 	struct gsock_kv_result *r = run_on_lease(cmd, kv, GSOCK_KV_RENEW);
 	struct keeper k = { cmd, kv };
 
@@ -110,8 +113,9 @@ static int lease_keep(struct cmd *cmd, struct gsock_kv *kv)
 	return EXIT_OK;
 }
 
-static int lease_revoke(struct cmd *cmd, struct gsock_kv *kv)
+static int lease_revoke(struct cmd *cmd)
 {
+	struct gsock_kv *kv = kv_open(cmd);
 	struct gsock_kv_result *r = run_on_lease(cmd, kv, GSOCK_KV_REVOKE);
 	struct json_object *obj;
 
@@ -163,13 +167,14 @@ static void print_leases(struct cmd *cmd, struct gsock_kv *kv,
 	}
 }
 
-static int lease_list(struct cmd *cmd, struct gsock_kv *kv)
+static int lease_show(struct cmd *cmd)
 {
+	struct gsock_kv *kv = kv_open(cmd);
 	struct gsock_kv_op op = { .type = GSOCK_KV_LEASES };
 	struct gsock_kv_result *r;
 	bool more;
 
-	if (cmd->argv[1]) {
+	if (cmd->argv[0]) {
 		print_leases(cmd, kv,
 			     run_on_lease(cmd, kv, GSOCK_KV_TIME_TO_LIVE));
 		return EXIT_OK;
@@ -188,40 +193,29 @@ static int lease_list(struct cmd *cmd, struct gsock_kv *kv)
 	return EXIT_OK;
 }
 
-/* The verbs of "gsock kv lease". @min and @max count the verb and its arguments. */
-static const struct lease_verb {
-	const char *name;
-	int (*run)(struct cmd *cmd, struct gsock_kv *kv);
-	int min;
-	int max;
-} lease_verbs[] = {
-	{ "grant", lease_grant, 2, 3 },
-	{ "renew", lease_renew, 2, 2 },
-	{ "keep", lease_keep, 2, 2 },
-	{ "revoke", lease_revoke, 2, 2 },
-	{ "list", lease_list, 1, 2 },
+static const struct opt opts[] = { KV_TIMEOUT_OPT, {} };
 
-	/* The names that etcdctl has for two of them. */
-	{ "keep-alive", lease_keep, 2, 2 },
-	{ "timetolive", lease_list, 2, 2 },
+static const struct opt show_opts[] = { { "keys", 0, NULL,
+					  "also print the keys of each lease" },
+					KV_TIMEOUT_OPT,
+					{} };
+
+static const struct verb verbs[] = {
+	{ "grant", lease_grant, "TIME [ID]",
+	  "Create a lease with this time to live, and print its ID.", 1, 2,
+	  opts },
+	{ "renew", lease_renew, "ID", "Renew a lease once.", 1, 1, opts },
+	{ "keep", lease_keep, "ID", "Keep renewing a lease.", 1, 1, opts },
+	{ "revoke", lease_revoke, "ID", "End a lease, and delete its keys.", 1,
+	  1, opts, .destructive = true },
+	{ "show", lease_show, "[ID]",
+	  "Print the remaining time of all leases, or of one.", 0, 1,
+	  show_opts },
+	{}
 };
 
-int kv_verb_lease(struct cmd *cmd)
-{
-	size_t i;
-
-	for (i = 0; i < ARRAY_SIZE(lease_verbs); i++) {
-		const struct lease_verb *verb = &lease_verbs[i];
-		bool fits = cmd->argc >= verb->min && cmd->argc <= verb->max;
-
-		if (strcmp(verb->name, cmd->argv[0]) || !fits)
-			continue;
-		if (cmd_opt(cmd, "keys") && verb->run != lease_list)
-			return cmd_error(cmd, EXIT_USAGE, "--keys needs list");
-		return verb->run(cmd, kv_open(cmd));
-	}
-	return cmd_error(cmd, EXIT_USAGE, "expected %s", cmd->verb->syntax);
-}
+NOUN("lease", "STORE", "the leases that the keys of a store can share", verbs,
+     .page = "kv");
 
 /* Run the job, and end it if the lease ends. Return whether that has happened. */
 static bool run_job(struct job *job, struct keeper *k)

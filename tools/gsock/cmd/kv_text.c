@@ -487,7 +487,7 @@ static struct gsock_kv_op parse_operation(struct parser *p, const char *word)
 	struct gsock_kv_op op;
 
 	expect(p, type >= 0,
-	       "if, else, get, put, del, add, txn or end; see 'gsock kv STORE "
+	       "if, else, get, put, del, add, txn or end; see 'gsock kv "
 	       "txn --help'");
 	p->comparing = false;
 

@@ -120,6 +120,12 @@ static int lock_show(struct cmd *cmd)
 	bool changed;
 	int err;
 
+	if (!cmd->argc && cmd_opt(cmd, "watch"))
+		return cmd_error(cmd, EXIT_USAGE,
+				 "--watch needs the name of a lock");
+	if (!cmd->argc)
+		return lock_list(cmd);
+
 	if (gsock_lock_watch(cmd->loop, cmd->argv[0], set_flag, &changed,
 			     &lock))
 		return cmd_failed(cmd);
@@ -192,11 +198,11 @@ static const struct verb verbs[] = {
 	{ "", lock_run, "NAME... -- COMMAND...",
 	  "Run a command while holding the locks.", 1, GSOCK_LOCK_MAX,
 	  lock_run_opts },
-	{ "show", lock_show, "NAME", "List the holders and waiters of a lock.",
-	  1, 1, show_opts },
+	{ "show", lock_show, "[NAME]",
+	  "List the locks that are held, or the holders and waiters of one.", 0,
+	  1, show_opts },
 	{ "break", lock_break, "NAME", "Take a lock away from its holders.", 1,
-	  1, break_opts },
-	{ "list", lock_list, "", "List the locks that are held.", 0, 0 },
+	  1, break_opts, .destructive = true },
 	{}
 };
 

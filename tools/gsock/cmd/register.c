@@ -441,7 +441,8 @@ static const struct verb verbs[] = {
 	  "Hold the registers of a memory, and hand them over at SIGTERM.", 1,
 	  1, serve_opts },
 	{ "init", register_init, "NAME",
-	  "Have the servers of a new or lost memory begin.", 1, 1, init_opts },
+	  "Have the servers of a new or lost memory begin.", 1, 1, init_opts,
+	  .destructive = true },
 	{ "get", register_get, "NAME KEY", "Print the value of a register.", 2,
 	  2, client_opts },
 	{ "put", register_put, "NAME KEY [VALUE]",
@@ -452,4 +453,5 @@ static const struct verb verbs[] = {
 	{}
 };
 
-NOUN("register", NULL, "read and write shared registers in memory", verbs);
+NOUN("register", NULL, "read and write shared registers in memory", verbs,
+     .experimental = true);

@@ -228,7 +228,7 @@ static const struct verb verbs[] = {
 	{ "find", service_find, "NAME [KEY=VALUE]...",
 	  "List the instances that have these attributes.", 1, INT_MAX,
 	  find_opts },
-	{ "list", service_list, "", "List the services that have instances.", 0,
+	{ "show", service_list, "", "List the services that have instances.", 0,
 	  0 },
 	{}
 };

@@ -35,8 +35,6 @@
 /* A replica that waits for less than this does not log the reason. */
 #define QUIET_MS 300
 #define TEXT_MAX STORE_ERRMSG_MAX
-/* Each unit of a size is 1024 times the one before. */
-#define SIZE_UNITS "KMGT"
 #define SIZE_TEXT_MAX 24
 #define QUOTA_MAX (UINT64_C(1) << 50)
 
@@ -834,7 +832,7 @@ static int change(struct cmd *cmd, enum store_admin op)
 	return EXIT_OK;
 }
 
-static int store_create(struct cmd *cmd)
+static int store_init(struct cmd *cmd)
 {
 	return change(cmd, STORE_CREATE);
 }
@@ -844,7 +842,7 @@ static int store_add(struct cmd *cmd)
 	return change(cmd, STORE_ADD);
 }
 
-static int store_remove(struct cmd *cmd)
+static int store_del(struct cmd *cmd)
 {
 	return change(cmd, STORE_REMOVE);
 }
@@ -854,43 +852,17 @@ static int store_force(struct cmd *cmd)
 	return change(cmd, STORE_FORCE);
 }
 
-/* Parse "none", or a number with an optional unit. Return false if @text is neither. */
-static bool parse_size(const char *text, uint64_t *bytes)
-{
-	const char *unit;
-	double value;
-	char *end;
-
-	*bytes = 0;
-	if (!strcmp(text, "none"))
-		return true;
-	if (!isdigit(*text))
-		return false;
-
-	value = strtod(text, &end);
-	unit = *end ? strchr(SIZE_UNITS, toupper(*end)) : NULL;
-	if (unit) {
-		value *= UINT64_C(1) << (10 * (unit - SIZE_UNITS + 1));
-		end++;
-	}
-	if (*end && strcasecmp(end, "B") && (!unit || strcasecmp(end, "iB")))
-		return false;
-	if (value < 1 || value > QUOTA_MAX)
-		return false;
-
-	*bytes = value;
-	return true;
-}
-
 static int store_quota(struct cmd *cmd)
 {
 	int timeout_ms = cmd_time(cmd, "timeout", CHANGE_TIMEOUT_MS);
 	struct gsock_client *client;
 	char text[SIZE_TEXT_MAX];
 	struct rbuf reply;
-	uint64_t quota;
+	char errbuf[PARSE_ERR_MAX];
+	uint64_t quota = 0;
 
-	if (!parse_size(cmd->argv[1], &quota))
+	if (strcmp(cmd->argv[1], "none") &&
+	    parse_size(cmd->argv[1], 1, QUOTA_MAX, &quota, errbuf))
 		return cmd_error(cmd, EXIT_USAGE,
 				 "'%s' is not a quota: write a size such as "
 				 "500M or 2G, or 'none'",
@@ -947,7 +919,7 @@ static const struct opt request_opts[] = {
 	{ "timeout", 't', "TIME", "give up after this time" }, {}
 };
 
-static const struct opt create_opts[] = {
+static const struct opt init_opts[] = {
 	{ "hold", 0, NULL,
 	  "serve no client until it is restored or renumbered" },
 	{ "timeout", 't', "TIME", "give up after this time" },
@@ -976,9 +948,9 @@ static const struct opt salvage_opts[] = {
 static const struct verb verbs[] = {
 	{ "serve", store_serve, "STORE DIR",
 	  "Run a replica, with its database in DIR.", 2, 2, serve_opts },
-	{ "create", store_create, "STORE REPLICA,...",
+	{ "init", store_init, "STORE REPLICA,...",
 	  "Make a new, empty store of these running replicas.", 2, 2,
-	  create_opts },
+	  init_opts },
 	{ "status", store_status, "STORE",
 	  "Show the replicas, and what the store waits for.", 1, 1,
 	  request_opts },
@@ -986,14 +958,14 @@ static const struct verb verbs[] = {
 	  1, metrics_opts },
 	{ "add", store_add, "STORE REPLICA", "Give a running spare a vote.", 2,
 	  2, request_opts },
-	{ "remove", store_remove, "STORE REPLICA",
-	  "Take the vote of a replica away.", 2, 2, request_opts },
+	{ "del", store_del, "STORE REPLICA", "Take the vote of a replica away.",
+	  2, 2, request_opts, .destructive = true },
 	{ "force", store_force, "STORE REPLICA",
 	  "Continue from one disk. This may lose acknowledged writes.", 2, 2,
-	  recovery_opts },
+	  recovery_opts, .destructive = true },
 	{ "renumber", store_renumber_all, "STORE",
 	  "After a rollback of all disks, keep numbers from being reused.", 1,
-	  1, recovery_opts },
+	  1, recovery_opts, .destructive = true },
 	{ "salvage", store_salvage, "DIR... OUTPUT",
 	  "Get what is intact out of damaged directories, offline.", 2, 1000,
 	  salvage_opts },
@@ -1002,7 +974,7 @@ static const struct verb verbs[] = {
 	  request_opts },
 	{ "split", store_split, "STORE KEY...",
 	  "Give the keys from each KEY on to STORE/1, STORE/2 and so on.", 2,
-	  1000, request_opts },
+	  1000, request_opts, .destructive = true },
 	{ "shards", store_shards, "STORE", "Show the shards and their ranges.",
 	  1, 1, request_opts },
 	{}

@@ -26,6 +26,23 @@ static int parse_count(const struct cmd *cmd, const char *option, uint32_t min,
 	return text ? args_num(cmd, option, text, min, max, num) : 0;
 }
 
+static int parse_message_size(const struct cmd *cmd, uint32_t *size)
+{
+	const char *bad, *text = cmd_opt(cmd, "size");
+	char errbuf[PARSE_ERR_MAX];
+	uint64_t bytes;
+
+	if (!text)
+		return 0;
+
+	bad = parse_size(text, sizeof(struct perf_header), GROUP_MSG_MAX,
+			 &bytes, errbuf);
+	if (bad)
+		return usage_error(cmd, "--size: '%s' %s", text, bad);
+	*size = bytes;
+	return 0;
+}
+
 static int parse_options(const struct cmd *cmd, struct perf_options *options)
 {
 	const char *bad;
@@ -38,14 +55,13 @@ static int parse_options(const struct cmd *cmd, struct perf_options *options)
 	if (bad)
 		return usage_error(cmd, "'%s' %s", options->group, bad);
 
-	if (parse_count(cmd, "--size", sizeof(struct perf_header),
-			GROUP_MSG_MAX, &options->size) ||
+	if (parse_message_size(cmd, &options->size) ||
 	    parse_count(cmd, "--rate", 1, RATE_MAX, &options->rate) ||
 	    parse_count(cmd, "--servers", 1, SERVERS_MAX, &options->servers) ||
 	    args_order(cmd, &options->order) ||
-	    args_seconds(cmd, "time", &options->time_ms) ||
-	    args_seconds(cmd, "interval", &options->interval_ms) ||
-	    args_seconds(cmd, "timeout", &options->timeout_ms))
+	    args_time(cmd, "time", &options->time_ms) ||
+	    args_time(cmd, "interval", &options->interval_ms) ||
+	    args_time(cmd, "timeout", &options->timeout_ms))
 		return EXIT_USAGE;
 	return 0;
 }

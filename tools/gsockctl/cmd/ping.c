@@ -410,10 +410,10 @@ static int parse_options(const struct cmd *cmd, struct ping *ping)
 			return ret;
 	}
 
-	ret = args_seconds(cmd, "interval", &ping->interval_ms);
+	ret = args_time(cmd, "interval", &ping->interval_ms);
 	if (ret)
 		return ret;
-	return args_seconds(cmd, "timeout", &ping->timeout_ms);
+	return args_time(cmd, "timeout", &ping->timeout_ms);
 }
 
 int ping_run(struct cmd *cmd)

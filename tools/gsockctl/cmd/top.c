@@ -16,6 +16,8 @@
 #include "diagnose/node.h"
 
 #define DELAY_DEFAULT_MS 2000
+#define DELAY_MIN_MS 100
+#define DELAY_MAX_MS (24 * 3600 * 1000)
 /* On a terminal, the first screen comes after at most this time. */
 #define FIRST_DELAY_MS 300
 /* The summary, an empty line, the column headers, and the line of the cursor. */
@@ -419,30 +421,15 @@ static int top_loop(const struct cmd *cmd, const struct top *t,
 	return err ? kernel_error(cmd, ctx, err) : EXIT_OK;
 }
 
-static int parse_delay(const struct cmd *cmd, const char *text, int *ms)
-{
-	char *end;
-	double seconds = strtod(text, &end);
-
-	if (*end || !(seconds >= 0.1 && seconds <= 86400))
-		return usage_error(
-			cmd, "--delay: '%s' is not a number from 0.1 to 86400",
-			text);
-	*ms = seconds * 1000 + 0.5;
-	return 0;
-}
-
 static int parse_options(const struct cmd *cmd, struct top *t)
 {
-	const char *delay = cmd_opt(cmd, "delay");
 	const char *frames = cmd_opt(cmd, "iterations");
 	int ret;
 
-	if (delay) {
-		ret = parse_delay(cmd, delay, &t->delay_ms);
-		if (ret)
-			return ret;
-	}
+	ret = args_time_within(cmd, "delay", DELAY_MIN_MS, DELAY_MAX_MS,
+			       &t->delay_ms);
+	if (ret)
+		return ret;
 	if (!frames)
 		return 0;
 	return args_num(cmd, "--iterations", frames, 1, UINT32_MAX, &t->frames);

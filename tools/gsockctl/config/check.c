@@ -50,9 +50,9 @@ static int check_settings(struct cmd *cmd, const struct setting *attr)
 	if (detect->value < detect_min)
 		return usage_error(blame_later(cmd, heartbeat, detect),
 				   "detect %" PRIu64
-				   " is less than 3 heartbeats of %" PRIu64
-				   " ms: set detect to %" PRIu64
-				   " or more, or lower heartbeat",
+				   "ms is less than 3 heartbeats of %" PRIu64
+				   "ms: set detect to %" PRIu64
+				   "ms or more, or lower heartbeat",
 				   detect->value, heartbeat->value, detect_min);
 
 	if (!expected->value && votes->value > 1)

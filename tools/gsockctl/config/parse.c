@@ -208,26 +208,26 @@ static const struct verb node_verbs[] = {
 
 static const struct verb bearer_verbs[] = {
 	{ .name = "add", .run = parse_bearer_add },
-	{ .name = "del", .run = parse_bearer_del },
+	{ .name = "del", .run = parse_bearer_del, .destructive = true },
 	{},
 };
 
 static const struct verb peer_verbs[] = {
 	{ .name = "add", .run = parse_peer_add },
-	{ .name = "del", .run = parse_peer_del },
+	{ .name = "del", .run = parse_peer_del, .destructive = true },
 	{},
 };
 
 static const struct verb key_verbs[] = {
 	{ .name = "add", .run = parse_key_add },
 	{ .name = "use", .run = parse_key_use },
-	{ .name = "del", .run = parse_key_del },
+	{ .name = "del", .run = parse_key_del, .destructive = true },
 	{},
 };
 
 static const struct verb access_verbs[] = {
 	{ .name = "add", .run = parse_access_add },
-	{ .name = "del", .run = parse_access_del },
+	{ .name = "del", .run = parse_access_del, .destructive = true },
 	{},
 };
 
@@ -242,7 +242,6 @@ static const struct noun nouns[] = {
 static const struct program grammar = {
 	.nouns = nouns,
 	.n_nouns = sizeof(nouns) / sizeof(nouns[0]),
-	.ip_style = true,
 };
 
 /* Parse the statement with these two first words, and with the arguments of @cmd. */
@@ -252,13 +251,17 @@ static int parse_statement(struct cmd *cmd, const char *noun_word,
 	const struct noun *noun = find_noun(&grammar, noun_word);
 	const struct words names = noun_words(&grammar);
 	const struct verb *verb;
+	const char *full;
 	int ret;
 
 	if (!noun)
 		return unknown_word(cmd, &names, noun_word, "noun");
 
-	verb = find_verb(&grammar, noun, verb_word);
+	verb = find_verb(noun, verb_word);
 	cmd_set_name(cmd, noun->name, verb ? verb->name : verb_word);
+	full = refused_abbreviation(&grammar, noun, verb_word);
+	if (!verb && full)
+		return usage_error(cmd, WRITE_IN_FULL, full);
 	if (!verb)
 		return usage_error(
 			cmd,

@@ -144,7 +144,7 @@ static void print_settings(const struct conf *conf,
 		gsock_rec_num(node, GSOCK_A_NODE_VOTES),
 		gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES),
 		gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " --force" : "");
-	fprintf(f, "node set heartbeat %" PRIu64 " detect %" PRIu64 "\n",
+	fprintf(f, "node set heartbeat %" PRIu64 "ms detect %" PRIu64 "ms\n",
 		gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),
 		gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));
 	if (version)
@@ -156,7 +156,7 @@ static void print_settings(const struct conf *conf,
 	    stop != DEFAULT_MAX_STOP_MS)
 		fprintf(f,
 			"node set max-tolerance %" PRIu64
-			" max-stop-time %" PRIu64 "\n",
+			"ms max-stop-time %" PRIu64 "ms\n",
 			tolerance, stop);
 }
 

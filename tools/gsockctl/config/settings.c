@@ -9,27 +9,28 @@
 /* The value of the setting version that lets the cluster choose. */
 #define VERSION_AUTO 0
 
-/* The keywords of "node set", and the ranges of those that take a number. */
+/* The keywords of "node set", and the ranges of numbers and of times in milliseconds. */
 static const struct setting_syntax {
 	const char *word;
 	int attr;
 	uint64_t min;
 	uint64_t max;
+	enum { PLAIN, TIME } kind;
 } syntax[] = {
-	{ "id", GSOCK_A_NODE_ID, 1, INT32_MAX },
-	{ "cluster", GSOCK_A_NODE_CLUSTER, 0, 0 },
-	{ "votes", GSOCK_A_NODE_VOTES, 0, 16 },
-	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 4096 },
-	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000 },
-	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000 },
-	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0 },
-	{ "epoch-floor", GSOCK_A_NODE_EPOCH_FLOOR, 0, EPOCH_FLOOR_MAX },
-	{ "epoch-limit", GSOCK_A_NODE_EPOCH_LIMIT, 0, INT64_MAX },
-	{ "version", GSOCK_A_NODE_VERSION, 1, 255 },
-	{ "dscp", GSOCK_A_NODE_DSCP, 0, 63 },
-	{ "bulk-dscp", GSOCK_A_NODE_BULK_DSCP, 0, 63 },
-	{ "max-tolerance", GSOCK_A_NODE_MAX_TOLERANCE_MS, 1000, 1800000 },
-	{ "max-stop-time", GSOCK_A_NODE_MAX_STOP_MS, 200, 1800000 },
+	{ "id", GSOCK_A_NODE_ID, 1, INT32_MAX, PLAIN },
+	{ "cluster", GSOCK_A_NODE_CLUSTER, 0, 0, PLAIN },
+	{ "votes", GSOCK_A_NODE_VOTES, 0, 16, PLAIN },
+	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 4096, PLAIN },
+	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000, TIME },
+	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000, TIME },
+	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0, PLAIN },
+	{ "epoch-floor", GSOCK_A_NODE_EPOCH_FLOOR, 0, EPOCH_FLOOR_MAX, PLAIN },
+	{ "epoch-limit", GSOCK_A_NODE_EPOCH_LIMIT, 0, INT64_MAX, PLAIN },
+	{ "version", GSOCK_A_NODE_VERSION, 1, 255, PLAIN },
+	{ "dscp", GSOCK_A_NODE_DSCP, 0, 63, PLAIN },
+	{ "bulk-dscp", GSOCK_A_NODE_BULK_DSCP, 0, 63, PLAIN },
+	{ "max-tolerance", GSOCK_A_NODE_MAX_TOLERANCE_MS, 1000, 1800000, TIME },
+	{ "max-stop-time", GSOCK_A_NODE_MAX_STOP_MS, 200, 1800000, TIME },
 };
 
 #define N_KEYWORDS (sizeof(syntax) / sizeof(syntax[0]))
@@ -80,6 +81,16 @@ static const char *parse_standalone(const char *text, uint64_t *value)
 	return NULL;
 }
 
+/* A bare number means seconds elsewhere, but whoever writes "detect 50" means milliseconds. */
+static const char *parse_time_with_unit(const struct setting_syntax *setting,
+					const char *text, uint64_t *ms,
+					char *errbuf)
+{
+	if (!text[strspn(text, "0123456789.")])
+		return "needs a unit, as in 100ms or 2s";
+	return parse_time(text, setting->min, setting->max, ms, errbuf);
+}
+
 static int parse_setting(const struct cmd *cmd,
 			 const struct setting_syntax *setting, const char *text,
 			 struct settings *settings)
@@ -94,6 +105,8 @@ static int parse_setting(const struct cmd *cmd,
 		bad = parse_standalone(text, &value);
 	else if (setting->attr == GSOCK_A_NODE_VERSION && !strcmp(text, "auto"))
 		value = VERSION_AUTO;
+	else if (setting->kind == TIME)
+		bad = parse_time_with_unit(setting, text, &value, errbuf);
 	else
 		bad = parse_num64(text, setting->min, setting->max, &value,
 				  errbuf);

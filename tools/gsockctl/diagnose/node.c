@@ -462,7 +462,7 @@ void check_heartbeats(struct report *r)
 
 	if (nodes > FULL_MESH_NODES && detect < NEIGHBOR_HEARTBEATS * heartbeat)
 		add_msg(r->notes,
-			"detect %u is less than %d heartbeats of %u ms, so "
+			"detect %ums is less than %d heartbeats of %ums, so "
 			"every node is sent heartbeats, not only neighbors: "
 			"raise detect, or lower heartbeat",
 			detect, NEIGHBOR_HEARTBEATS, heartbeat);

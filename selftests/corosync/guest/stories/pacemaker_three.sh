@@ -5,7 +5,7 @@
 . "$here/pacemaker_lib.sh"
 
 # The store needs the kernel's node under Corosync too.
-printf '%s\n' 'node set detect 6600' 'bearer add self' 'peer add 10.0.0.'{1,2,3} \
+printf '%s\n' 'node set detect 6600ms' 'bearer add self' 'peer add 10.0.0.'{1,2,3} \
 	"key use $(cluster_key)" >/etc/gsock.conf
 trap 'cluster_down; rm /etc/gsock.conf' EXIT
 
@@ -19,7 +19,7 @@ start_programs() {
 start_writer() {
 	# shellcheck disable=SC2016
 	spawn writer3 3 bash -c 'for ((i = 1; ; i++)); do
-		gsock kv conf put "/key/$i" value >/dev/null 2>&1 && echo "/key/$i"
+		gsock kv put conf "/key/$i" value >/dev/null 2>&1 && echo "/key/$i"
 		read -rt 1 <>/tmp/sleep.fifo
 	done'
 }
@@ -27,11 +27,11 @@ has_written() { [ "$(wc -l <"$tmp/writer3")" -gt "$1" ]; }
 writes_go_on() { wait_for 60 has_written "$(wc -l <"$tmp/writer3")"; }
 all_are_stored() {
 	sort "$tmp/writer3" >"$tmp/written"
-	on 2 gsock kv conf list /key/ | awk '{ print $1 }' | sort | comm -13 - "$tmp/written" | no grep .
+	on 2 gsock kv list conf /key/ | awk '{ print $1 }' | sort | comm -13 - "$tmp/written" | no grep .
 }
 
 expect cluster_up 3
-expect wait_for 60 on 1 gsock store create conf n1,n2,n3
+expect wait_for 60 on 1 gsock store init conf n1,n2,n3
 start_writer
 expect pacemaker_up 1 2 3
 event 1 'the start'
