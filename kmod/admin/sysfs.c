@@ -2,7 +2,7 @@
 /*
  * /sys/class/group: the device "node", and a device "group<N>" for each group
  * with local sockets, tagged with the network namespace. Sysfs is for people
- * and scripts; the stable interface for applications is netlink.
+ * and scripts; applications use netlink.
  *
  * Every user can list a directory of sysfs, so no path contains the name of a
  * group. The name is in a file, and only root can open the files of a private

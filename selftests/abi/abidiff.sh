@@ -1,8 +1,11 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Compares the ABI of the stable libraries with their records, *.abi in libgsock. Prints TAP.
+# Compares the stable and the provisional interfaces with their records, *.abi. Prints TAP.
 #
-#	abidiff.sh [update]
+#	abidiff.sh [update stable|provisional]
+#
+# Each record belongs to one tier, so an update of the provisional records cannot hide a change
+# to a stable interface.
 #
 # The debug information of a library also describes its private structures and those of the
 # C library, which differ between builds and systems. So abidiff examines a stub instead. It
@@ -17,9 +20,14 @@ export LC_ALL=C
 
 [ "$(getconf LONG_BIT)" = 64 ] || skip_all 'the ABI is recorded for 64-bit systems'
 
-declare -A folder=([gsock]=core [gsock-toolkit]=toolkit [gsock-store]=store)
+declare -A records=(
+	[stable]='gsock constants commands'
+	[provisional]='gsock-admin gsock-toolkit gsock-store provisional-constants'
+)
+declare -A folder=([gsock]=core [gsock-admin]=core [gsock-toolkit]=toolkit [gsock-store]=store)
 declare -A headers=(
 	[gsock]='gsock.h'
+	[gsock-admin]='gsock/admin.h'
 	[gsock-toolkit]='gsock/loop.h gsock/lock.h gsock/service.h gsock/client.h gsock/kv.h'
 	[gsock-store]='gsock/replica.h gsock/commit.h'
 )
@@ -37,24 +45,26 @@ compile() { CCACHE_DISABLE=1 gcc -std=gnu2x -I"$tmp/include" "$@"; }
 # shellcheck disable=SC2048,SC2086 # The arguments are lists.
 include() { printf '#include <%s>\n' $*; }
 
-# describe LIBRARY: write the ABI, without any path, to $tmp/LIBRARY.abi.
-describe() {
+# functions RECORD: print the ABI of its headers, without any path.
+functions() {
+	local library=${1%-admin}
+
 	include "${headers[$1]}" >"$tmp/stub.c"
 	compile -fsyntax-only -aux-info "$tmp/prototypes" "$tmp/stub.c" || return
 	grep -E "/include/(${headers[$1]// /|}):" "$tmp/prototypes" | sed 's/;$/ {}/' >>"$tmp/stub.c"
 
 	compile -w -g -shared -fPIC "$tmp/stub.c" -o "$tmp/stub.so" \
-		-Wl,-soname,"$(readlink "build/lib/lib$1.so")" \
-		-Wl,--version-script="libgsock/${folder[$1]}/$1.sym" || return
+		-Wl,-soname,"$(readlink "build/lib/lib$library.so")" \
+		-Wl,--version-script="libgsock/${folder[$1]}/$library.sym" || return
 	abidw --no-corpus-path --no-comp-dir-path --no-show-locs --short-locs --no-architecture \
-		--no-elf-needed --type-id-style hash --out-file "$tmp/$1.abi" "$tmp/stub.so"
+		--no-elf-needed --type-id-style hash "$tmp/stub.so"
 }
 
-# Print the name and value of each enumerator, and of each macro that stands for a number.
+# constants HEADER...: print the name and value of each enumerator and numeric macro.
 constants() {
 	local name='(GSOCK|GROUP)_[A-Z0-9_]+'
 
-	include "${headers[@]}" >"$tmp/constants.c"
+	include "$@" >"$tmp/constants.c"
 	{
 		compile -E -P "$tmp/constants.c" | grep -owE "$name"
 		compile -E -dM "$tmp/constants.c" | sed -nE "s/^#define ($name) [^\"]+\$/\1/p"
@@ -64,17 +74,55 @@ constants() {
 	compile "$tmp/constants.c" -o "$tmp/constants" && "$tmp/constants"
 }
 
-# unchanged LIBRARY|constants: even an addition must be recorded, or its removal would go
-# unnoticed.
+# Print each command that is not experimental, and below it its options.
+commands() {
+	local program noun
+
+	for program in build/bin/gsock{ctl,}; do
+		"$program" help | sed -n '/^Options of all/,/^$/p'
+		for noun in $("$program" --complete | grep -v '^-' | sort); do
+			"$program" help "$noun" | sed '/^Experimental\|^Options of all/,$d'
+		done
+	done | grep -oP '^(gsock.*|Options of.*| {12}\[.*| {4}(-\w, | {4})--[a-z-]+( [A-Z]\S*)?)'
+}
+
+# describe RECORD: write what the record should contain to $tmp/RECORD.abi.
+describe() {
+	case $1 in
+	commands) commands ;;
+	constants) constants gsock.h linux/group_{diag,netlink}.h ;;
+	provisional-constants)
+		describe constants && constants "${headers[@]}" | grep -vxFf "$tmp/constants.abi"
+		;;
+	*) functions "$1" ;;
+	esac >"$tmp/$1.abi"
+}
+
+file_of() {
+	case $1 in
+	gsock*) echo "libgsock/${folder[$1]}/$1.abi" ;;
+	constants) echo libgsock/constants.abi ;;
+	*) echo "selftests/abi/$1.abi" ;;
+	esac
+}
+
+# unchanged RECORD: even an addition must be recorded, or its removal would go unnoticed.
 unchanged() {
-	if [ "$1" = constants ]; then
-		constants | diff libgsock/constants.abi - && return
-	else
-		describe "$1" || return
-		abidiff --harmless "libgsock/${folder[$1]}/$1.abi" "$tmp/$1.abi" && return
-	fi
-	echo "If this change is intended, run '$0 update'; see kmod/docs/stability.rst."
+	local compare=(diff -u) tier=provisional
+
+	[[ $1 != gsock* ]] || compare=(abidiff --harmless)
+	describe "$1" || return
+	"${compare[@]}" "$(file_of "$1")" "$tmp/$1.abi" && return
+
+	[[ " ${records[stable]} " != *" $1 "* ]] || tier=stable
+	echo "If stability.rst permits this change, run '$0 update $tier'."
 	return 1
+}
+
+# The folder gsock has all headers of the other tiers.
+stable_header_stands_alone() {
+	copy_headers && rm -r "$tmp"/include/{gsock,linux/group_netlink.h} &&
+		compile -fsyntax-only -x c "$tmp/include/gsock.h"
 }
 
 # notices RECORD HEADER SED-SCRIPT PATTERN: the comparison must report this edit of a header.
@@ -103,17 +151,17 @@ no_tail_padding() {
 
 copy_headers || exit
 if [ "${1-}" = update ]; then
-	for library in "${!folder[@]}"; do
-		describe "$library" && cp "$tmp/$library.abi" "libgsock/${folder[$library]}" || exit
+	for record in ${records[${2:-none}]?write stable or provisional after update}; do
+		describe "$record" && cp "$tmp/$record.abi" "$(file_of "$record")" || exit
 	done
-	constants >libgsock/constants.abi
 	exit
 fi
 
-for library in gsock gsock-toolkit gsock-store; do
-	check "lib$library has the recorded ABI" unchanged "$library"
+for tier in stable provisional; do
+	for record in ${records[$tier]}; do
+		check "the $tier interface matches $record.abi" unchanged "$record"
+	done
 done
-check 'the constants have the recorded values' unchanged constants
 check 'the records name no directory' no grep "path='[^']*/" libgsock/*/*.abi
 check 'no structure with a size ends in padding' no_tail_padding
 sed -i 's/^\tconst char \*value;$/&\n\tchar last;/' \
@@ -125,7 +173,17 @@ check 'abidiff notices a field of the socket that has moved' \
 check 'abidiff notices a callback with other parameters' \
 	notices gsock-store gsock/replica.h 's/(\*durable)(void \*arg,/& int,/' durable
 check 'the check notices another value of a constant' \
-	notices constants gsock/loop.h 's/\(define GSOCK_LOOP_SECURE\) 1/\1 2/' GSOCK_LOOP_SECURE
+	notices provisional-constants \
+	gsock/loop.h 's/\(define GSOCK_LOOP_SECURE\) 1/\1 2/' GSOCK_LOOP_SECURE
 check 'abidiff notices a function that is gone' \
 	notices gsock-toolkit gsock/loop.h '/^int gsock_loop_fd/d' gsock_loop_fd
+check 'a change to the socket library is reported as one to the stable tier' \
+	notices gsock gsock.h '/^int gsock_leave/d' 'update stable'
+check 'so is a change to netlink' \
+	notices constants linux/group_netlink.h \
+	's/GSOCK_A_NODE_ID,/GSOCK_A_NODE_NEW, &/' 'update stable'
+check 'a change to administration is reported as one to the provisional tier' \
+	notices gsock-admin gsock/admin.h '/^int gsock_mon_fd/d' 'update provisional'
+check 'that change leaves the stable record alone' unchanged gsock
+check '<gsock.h> needs neither netlink nor a header of another tier' stable_header_stands_alone
 finish

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # A program that runs on libraries whose structures have grown.
 
-# The headers of an imagined later release, and the stable libraries as built with them.
+# The headers of an imagined later release, and the libraries as built with them.
 $(B)/abi/include/stamp: selftests/abi/grow.awk \
 		$(wildcard libgsock/include/*.h libgsock/include/*/*.h uapi/linux/*.h)
 	@mkdir -p $(@D)/gsock $(@D)/linux
