@@ -202,9 +202,15 @@ static bool gpe_decision_pending(const struct gpe_node *node)
  */
 static bool gpe_outage_ending(const struct gpe_node *node)
 {
-	return node->ctx.now < node->cluster->elect.outage_until &&
-	       (!gpe_set_subset(node->detect->silent, gpe_detect_gone(node)) ||
-		gpe_cluster_asymmetric(node));
+	u64 wait = node->ctx.cfg.detect_ns / 2 + node->response_max_ns;
+	u64 outage_ns = node->cluster->elect.outage_ns;
+
+	/* The present RTO counts, since the outage may have inflated it to seconds. */
+	if (!outage_ns || node->ctx.now >= outage_ns + wait)
+		return false;
+
+	return !gpe_set_subset(node->detect->silent, gpe_detect_gone(node)) ||
+	       gpe_cluster_asymmetric(node);
 }
 
 /* Return true if the epoch needs a successor and no other node proposes one. */
@@ -417,7 +423,7 @@ static void gpe_quorum_lost(struct gpe_node *node)
 
 	if (!elect->quorum_lost_ns)
 		elect->quorum_lost_ns = now;
-	elect->outage_until = now + cfg->detect_ns / 2 + node->response_max_ns;
+	elect->outage_ns = now;
 	if (node->ctx.state == GPE_ST_SUSPENDED)
 		return;
 

@@ -14,7 +14,7 @@ struct gpe_election {
 	u64 formable_ns; /* since when a formation has had enough votes */
 	u64 refused_until; /* duplicate id: form no cluster until then */
 	u64 quorum_lost_ns; /* since when this node has had no quorum */
-	u64 outage_until; /* after that, wait for all nodes until then */
+	u64 outage_ns; /* when it last had none; 0: not in this epoch */
 	u64 asymmetric_ns; /* since when the view has not been a clique */
 	u64 last_join_ns; /* last admission of newcomers */
 };

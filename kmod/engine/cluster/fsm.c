@@ -92,7 +92,7 @@ static void gpe_cluster_reset(struct gpe_node *node)
 	cl->elect.defer_until = 0;
 	cl->elect.formable_ns = 0;
 	cl->elect.quorum_lost_ns = 0;
-	cl->elect.outage_until = 0;
+	cl->elect.outage_ns = 0;
 	cl->elect.asymmetric_ns = 0;
 
 	cl->contact_ns = 0;
