@@ -26,10 +26,19 @@ NODES = {
     'a': nodes.inline,
 }
 INLINE = (nodes.Text, nodes.Inline)
+LISTING = re.compile(r'^\.(?:EX|nf)$.*?^\.(?:EE|fi)$', re.MULTILINE | re.DOTALL)
+C_SOURCE = re.compile(r'^(#include|struct \w+ )|\bgsock_\w+\(', re.MULTILINE)
+BLANK_LINE = '@blank-line@'
+
+
+def mark_blank_lines(listing):
+    """mandoc would drop the blank lines of a listing, and would divide it at each .PP."""
+    return re.sub(r'(?m)^(\.PP)?$', BLANK_LINE, listing[0])
 
 
 def run_mandoc(source):
     """Return the element that holds the sections of a page."""
+    source = LISTING.sub(mark_blank_lines, source)
     html = subprocess.run(['mandoc', '-man', '-Thtml', '-Ofragment'], input=source,
                           stdout=subprocess.PIPE, encoding='utf-8', check=True).stdout
     # links.py looks for page(N) within one piece of text.
@@ -70,8 +79,8 @@ def convert_example(element):
     # mandoc precedes an indented line by a line break, on a line of its own.
     for line_break in element.iter('br'):
         line_break.tail = (line_break.tail or '').removeprefix('\n')
-    text = text_of(element).strip('\n')
-    return nodes.literal_block(text, text, language='c' if 'int main(' in text else 'none')
+    text = text_of(element).replace(BLANK_LINE, '').strip('\n')
+    return nodes.literal_block(text, text, language='c' if C_SOURCE.search(text) else 'none')
 
 
 def convert(element):
