@@ -1,37 +1,5 @@
 # SPDX-License-Identifier: LGPL-2.1-or-later
-"""Python binding for the gsock toolkit and for AF_GROUP sockets.
-
-The toolkit has locks, services, a key-value store, replicated objects and atomic
-commit::
-
-    import gsock
-
-    with gsock.lock("backup") as held:
-        gsock.KV("conf")["/backup/token"] = held.token.encode()
-
-    pydoc3 gsock.lock         locks and elections; gsock.LockWatch shows the holders
-    pydoc3 gsock.Service      announcing a service; gsock.ServiceWatch finds it
-    pydoc3 gsock.KV           the store: transactions, watches, leases and mirrors
-    pydoc3 gsock.Replica      replicating an object; gsock.Client calls it
-    pydoc3 gsock.Registers    registers in memory; gsock.RegisterServer holds them
-    pydoc3 gsock.Participant  atomic commit; gsock.commit runs a transaction
-    pydoc3 gsock.Flow         running a program in the data-flow language
-    pydoc3 gsock.Channel      multicast with the guarantees of such a program
-    pydoc3 gsock.Gossip       aggregates, overlays and lookup in a large group
-
-Each of these objects has a background thread, so it works while the program is busy,
-and it ends with close(), ``with``, ``async with`` or the process. Threads and tasks can
-share an object, but a child process cannot use it. A method that can block has a
-coroutine whose name begins with "a". Each constructor, lock() and commit() also take
-mode, owner and secure, which gsock-toolkit(3) describes. tools/examples/stock.py in
-the source tree is a complete replicated service.
-
-The package needs the C libraries of gsock, but loads them only at first use. So a test
-can import and mock it on any machine. Without them, a call raises OSError with ENOSYS.
-For a virtual environment, run ``pip install .`` in libgsock/python of the source tree.
-The package has type annotations, and needs Python 3.10 or later.
-
-The rest of this page is about the sockets on which the toolkit is built.
+"""Python binding for AF_GROUP sockets and for the gsock toolkit.
 
 A member of a group receives each message and event as an object::
 
@@ -90,6 +58,38 @@ Much of this page lists inherited methods. The main entry points are::
 tools/examples/bank.py in the source tree is a complete service for asyncio.
 group(7) describes the guarantees, the events and the errors. Errors are raised
 as OSError, with the name of the group in the attribute filename.
+
+The toolkit is built on these sockets. It has locks, services, a key-value store,
+replicated objects and atomic commit::
+
+    import gsock
+
+    with gsock.lock("backup") as held:
+        gsock.KV("conf")["/backup/token"] = held.token.encode()
+
+Its entry points are::
+
+    pydoc3 gsock.lock         locks and elections; gsock.LockWatch shows the holders
+    pydoc3 gsock.Service      announcing a service; gsock.ServiceWatch finds it
+    pydoc3 gsock.KV           the store: transactions, watches, leases and mirrors
+    pydoc3 gsock.Replica      replicating an object; gsock.Client calls it
+    pydoc3 gsock.Registers    registers in memory; gsock.RegisterServer holds them
+    pydoc3 gsock.Participant  atomic commit; gsock.commit runs a transaction
+    pydoc3 gsock.Flow         running a program in the data-flow language
+    pydoc3 gsock.Channel      multicast with the guarantees of such a program
+    pydoc3 gsock.Gossip       aggregates, overlays and lookup in a large group
+
+Each of these objects has a background thread, so it works while the program is busy,
+and it ends with close(), ``with``, ``async with`` or the process. Threads and tasks can
+share an object, but a child process cannot use it. A method that can block has a
+coroutine whose name begins with "a". Each constructor, lock() and commit() also take
+mode, owner and secure, which gsock-toolkit(3) describes. tools/examples/stock.py in
+the source tree is a complete replicated service.
+
+The package needs the C libraries of gsock, but loads them only at first use. So a test
+can import and mock it on any machine. Without them, a call raises OSError with ENOSYS.
+For a virtual environment, run ``pip install .`` in libgsock/python of the source tree.
+The package has type annotations, and needs Python 3.10 or later.
 """
 from ._channel import Channel, ChannelEvent
 from ._client import Client, RemoteError
