@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The times of a member with GROUP_HOLD; see "Holds" in group(7). They run in the kernel,
+ * The times of a member with GROUP_HOLD; see group-hold(7). They run in the kernel,
  * because the process may be stopped or dead. engine/directory/holder.c makes the decisions,
  * and this file runs the timer and carries them out.
  *

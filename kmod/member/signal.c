@@ -342,7 +342,7 @@ err_put:
 
 /*
  * Set GROUP_SUSPEND_SIGNAL to @sig, or to none if that is 0, which cannot fail. The
- * socket is locked, or being released. Return 0 or an error listed in group(7).
+ * socket is locked, or being released. Return 0 or an error listed in group-hold(7).
  */
 int gsk_signal_set(struct gsk_sock *gsk, int sig)
 {
@@ -398,7 +398,7 @@ static void gsk_signal_replace_holder(struct gsk_sock *gsk,
 
 /*
  * Make the caller, which must own the locked socket, the process that GROUP_HOLD_KILL
- * ends. Return 0 or an error listed in group(7).
+ * ends. Return 0 or an error listed in group-hold(7).
  */
 int gsk_signal_set_kill(struct gsk_sock *gsk)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The tracepoints group:*; admin-guide.rst describes their fields. Each names the
+ * The tracepoints group:*; troubleshooting.rst describes their fields. Each names the
  * node on which it fires, since one machine can have a node in every namespace.
  */
 #undef TRACE_SYSTEM

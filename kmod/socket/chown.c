@@ -123,7 +123,7 @@ static int gsk_request_set_cred(struct gsk_sock *gsk, struct gpe_ev_perm *ev)
 
 /*
  * Submit the request @ev of a bound socket and, unless @nonblock, wait up to
- * SO_SNDTIMEO for the result. Return 0 or a negative errno, see group(7). The socket
+ * SO_SNDTIMEO for the result. Return 0 or a negative errno, see group-access(7). The socket
  * is not locked.
  */
 static int gsk_perm_request(struct gsk_sock *gsk, struct gpe_event *ev,

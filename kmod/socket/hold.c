@@ -149,7 +149,7 @@ static int gsk_hold_set_flags(struct gsk_sock *gsk, u32 flags)
 	return 0;
 }
 
-/* Set GROUP_HOLD on a locked socket. Return 0 or an error listed in group(7). */
+/* Set GROUP_HOLD on a locked socket. Return 0 or an error listed in group-hold(7). */
 int gsk_hold_set(struct gsk_sock *gsk, const struct group_hold *opt)
 {
 	const struct group_hold *old = &gsk->hold.opt;

@@ -8,7 +8,7 @@
  *
  * Functions return -errno on failure, and 0 on success unless described
  * otherwise. The descriptions list the errors that a program is likely to handle;
- * group(7), group-query(7) and group-state(7) list all errors of the socket calls.
+ * group(7) and the pages that it names list all errors of the socket calls.
  * No function modifies errno or prints anything. A signal neither restarts nor
  * shortens a timeout; only a wait without a timeout fails with -EINTR. The library
  * has no global state. An object must be used by only one thread at a time, but a

@@ -13,7 +13,7 @@ import tempfile
 from pathlib import Path
 
 RULES = Path('tools/packaging/alerts.yml').resolve()
-GUIDE = Path('tools/docs/admin-guide.rst').read_text()
+GUIDE = Path('tools/docs/monitoring.rst').read_text()
 ALERTS = re.findall(r'- alert: Gsock(\w+)', RULES.read_text())
 MINUTES = 20
 STEP = '0x9 1x10'

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # What an operator sees of sockets: in sysfs, which must match kmod/docs/ABI, in
-# "gsockctl socket show", and in the host's ss and strace, as admin-guide.rst says.
+# "gsockctl socket show", and in the host's ss and strace, as troubleshooting.rst says.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"

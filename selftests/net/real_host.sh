@@ -40,7 +40,7 @@ install_tree() {
 	[ -e /root/packaging ] || return 0
 	mv /root/packaging $tree/tools
 	mv /root/gsock-flow-tutorial.7 $tree/libgsock/man
-	mv /root/admin-guide.rst $tree/tools/docs
+	mv /root/{admin-guide,troubleshooting}.rst $tree/tools/docs
 	mv /root/read*.py $tree/build
 }
 

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # Runs the recipes of the administrator's guide, except for apt, while a client writes to
 # the store. After each recipe, the store has all writes that it has confirmed.
-# check: extended VMFILES='tools/packaging tools/docs/admin-guide.rst'
+# check: extended VMFILES='tools/packaging tools/docs/admin-guide.rst tools/docs/troubleshooting.rst'
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
@@ -83,7 +83,7 @@ userns_bearers 0
 pid[owner]=$!
 wait_for 10 grep -q sleep /proc/$!/comm
 OWNER=${pid[owner]} new_host 3 app
-check 'containers' works Containers
+check 'containers' works 'A container as a node'
 power_off 3
 
 ip link add br1 up type bridge

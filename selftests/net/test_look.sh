@@ -110,7 +110,7 @@ kill_bg a far monitor
 power_off 3 && boot 3
 wait_for 60 all_in_view 3 1 2 3
 
-# ---- taking a host out, as in the administrator's guide ----
+# ---- taking a host out, as in troubleshooting.rst ----
 
 start lock3 3 lock_holder lock
 wait_for 10 has lock3 acquired

@@ -3,7 +3,7 @@
 # Follows "Changing the nodes" in the administrator's guide, from a standalone machine to five
 # nodes and back to one. The operator takes longer for each host than a lock tolerates. An
 # idle_member and a gsock lock on the remaining nodes must last, and the store keep its writes.
-# check: extended VMFILES='tools/packaging tools/docs/admin-guide.rst'
+# check: extended VMFILES='tools/packaging tools/docs/admin-guide.rst tools/docs/troubleshooting.rst'
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"

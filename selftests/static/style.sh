@@ -89,7 +89,7 @@ json_names() {
 # So is each counter.
 counter_names() {
 	local name text bad=0
-	text=$(sed -n '/^\.SS Counters/,/^\.SS Monitor/p' tools/gsockctl/gsockctl.8)
+	text=$(sed -n '/^\.SH COUNTERS/,/^\.SH JSON/p' tools/gsockctl/gsockctl.8)
 	while read -r name; do
 		[[ $name == hb_late_* ]] || grep -qw "$name" <<<"$text" || {
 			echo "tools/gsockctl/gsockctl.8: the counter $name is missing"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # Alerting rules for the metrics of "gsockctl metrics" and "gsock store metrics".
-# "Alerts" in admin-guide.rst has the remedy for each.
+# "Alerts" in monitoring.rst has the remedy for each.
 groups:
 - name: gsock-collection
   rules:

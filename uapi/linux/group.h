@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 WITH Linux-syscall-note */
 /*
  * AF_GROUP: socket interface to virtually synchronous process groups.
- * group(7), group-query(7) and group-state(7) specify the semantics and the errors.
+ * group(7) and the pages that it lists specify the semantics and the errors.
  *
  * All structures have the same layout for 32-bit and 64-bit programs, without
  * holes. Padding fields must be zero.
@@ -249,7 +249,7 @@ struct group_identity {
 #define GROUP_HOLD_KILL		4	/* SIGKILL to the owner at the end of the stop time */
 #define GROUP_HOLD_FORCE	8	/* before bind(): the join ends all holds at once */
 
-/* A place in the queue of a group; see "Holds" in group(7). Only flags change after bind(). */
+/* A place in the queue of a group; see group-hold(7). Only flags change after bind(). */
 struct group_hold {
 	__u32	count;		/* how many may hold together, 1 to 4096; 0: not in the queue */
 	__u32	tolerance_ms;	/* time for which a holder may be suspended */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 WITH Linux-syscall-note */
-/* AF_GROUP: the list of open sockets, by sock_diag(7). See group(7). */
+/* AF_GROUP: the list of open sockets, by sock_diag(7). See group-tap(7). */
 #ifndef _UAPI_LINUX_GROUP_DIAG_H
 #define _UAPI_LINUX_GROUP_DIAG_H
 

@@ -51,7 +51,7 @@ struct gsock_loop;
  * another user join the group of a store, a commit or a memory. Read permission
  * alone lets a user read a store, show a commit group, watch a lock and find a service.
  * For a name that an access rule reserves, only the rule counts, and neither @mode nor
- * @owner; see "Access rules" in group(7).
+ * @owner; see "Access rules" in group-access(7).
  */
 struct gsock_loop_options {
 	uint32_t size;

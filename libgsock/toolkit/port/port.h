@@ -198,7 +198,7 @@ struct kit_sock_config {
  * struct kit_dest - where and how to send; zeroed, a multicast in the group's order
  * @to: the destination of a unicast, or NULL
  * @any: send to any one member (GROUP_ADDR_ANY)
- * @more: another message to the same nodes follows at once; see MSG_MORE in group(7)
+ * @more: another message to the same nodes follows at once; see MSG_MORE in group-send(7)
  * @response: the unicast replies to a request, and so counts against KIT_REPLIES_MAX
  * @order: GROUP_ORDER_*
  * @query: makes the message a query, if its id is not 0
@@ -270,7 +270,7 @@ static inline const char *kit_node_text(uint32_t node, const char *host,
  */
 int kit_evict(struct kit_sock *sock, struct kit_addr member);
 /*
- * Change the flags of the member's hold; see "Holds" in group(7). -EAGAIN: it cannot
+ * Change the flags of the member's hold; see group-hold(7). -EAGAIN: it cannot
  * become a holder now, and a callback will tell why. Any other error is described.
  */
 int kit_set_hold(struct kit_sock *sock, uint32_t flags);

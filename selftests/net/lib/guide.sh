@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash disable=SC2154
-# Runs the recipes of the administrator's guide on the hosts of hosts.sh.
+# Runs the recipes of the administrator's guide and of troubleshooting.rst on the hosts of hosts.sh.
 
 guide=/root/admin-guide.rst
+troubleshooting=/root/troubleshooting.rst
 prompt='^([][a-z0-9-]+)# (.*)'
 # The ids of the keys in the guide, and those of this run.
 declare -A key_id=()
@@ -14,7 +15,7 @@ recipe() {
 		{ previous = $0 }
 		!NF { block = 0 }
 		/^ +[^ ]+# / { block = 1 }
-		inside && block { sub(/^ +/, ""); print }' $guide
+		inside && block { sub(/^ +/, ""); print }' $guide $troubleshooting
 }
 
 # prints HOST COMMAND SHOWN...: the output has the lines SHOWN, in which ... is any text.

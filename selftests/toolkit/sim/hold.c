@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * GROUP_HOLD, as "Holds" in group(7) specifies it. All nodes of a cluster have the same
+ * GROUP_HOLD, as group-hold(7) specifies it. All nodes of a cluster have the same
  * records of absent holders, so the record of a holder is kept in its socket.
  */
 #include "internal.h"

@@ -492,7 +492,7 @@ static bool waits_in_larger_view(struct node *node)
 
 /*
  * Whatever is set, a suspended node expects the votes of its last view. It leaves that view
- * with its last bearer, as in "Recovering" in gsockctl(8).
+ * with its last bearer, as in "Changing the nodes" in gsockctl(8).
  */
 void node_leave_larger_view(struct node *node, const struct config *config)
 {
