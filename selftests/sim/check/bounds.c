@@ -363,10 +363,27 @@ u64 sim_bound_pacing(void)
 	return 0;
 }
 
+/*
+ * Return the end of the last fault. What was queued on a slow link still leaves at that
+ * link's rate, and until then a node that has crashed seems alive behind that link.
+ */
+static u64 faults_end(void)
+{
+	u64 end = S.healed;
+	u32 i;
+
+	if (sim_alive() == sim_present())
+		return end;
+
+	for (i = 0; i < S.n_nodes; i++)
+		end = max(end, S.node[i].port.full_at);
+	return end;
+}
+
 /* Return the time by which the cluster must have converged. */
 u64 sim_bound_time(void)
 {
-	return max(S.healed, S.holdoff_until) + 10 * S.detect_ns +
+	return max(faults_end(), S.holdoff_until) + 10 * S.detect_ns +
 	       (S.discovery ? GPE_HELLO_NS : 0) + 40 * S.rtt_ns +
 	       sim_bound_pacing() +
 	       (S.mix.type_loss || S.mix.black_hole ? 40 * S.heartbeat_ns : 0) +
