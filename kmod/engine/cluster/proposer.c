@@ -829,19 +829,58 @@ static void gpe_flush_omit_holder(struct gpe_node *node, u32 rank)
 	gpe_proposer_start(node, node->cluster->proposer.closing);
 }
 
+/*
+ * Return the ranks that have been silent for half a detection time. A flush can time
+ * out before a node that has crashed in it is suspected.
+ */
+static struct gpe_set gpe_ranks_silent(const struct gpe_node *node)
+{
+	struct gpe_set silent = gpe_all(&node->ctx.ep);
+	const struct gpe_path *p;
+
+	gpe_set_del(&silent, node->ctx.ep.self);
+	gpe_for_each_path(p, node)
+		if (p->view_rank != GPE_NO_RANK &&
+		    gpe_path_silence(node, p) < node->ctx.cfg.detect_ns / 2)
+			gpe_set_del(&silent, p->view_rank);
+	return silent;
+}
+
+/*
+ * Return the rank that is at fault if the survivor @voter is not READY in time. If
+ * @voter waits only for the items of one of the @silent nodes, that is this holder.
+ */
+static u32 gpe_flush_culprit(const struct gpe_voter *voter,
+			     struct gpe_set silent)
+{
+	u32 rank;
+
+	if (voter->self)
+		return voter->rank;
+
+	gpe_set_for_each(rank, silent)
+		if (voter->holder == rank + 1)
+			return rank;
+	return voter->rank;
+}
+
 /* Restart the ballot without the nodes that did not finish the flush in time. */
 static void gpe_flush_expired(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposer *proposer = &cl->proposer;
 	bool failed_before = gpe_set_has(cl->flush_failed, node->ctx.ep.self);
+	/* A holder is an excuse only once, so that the ballots come to an end. */
+	struct gpe_set silent =
+		gpe_set_minus(gpe_ranks_silent(node), cl->flush_failed);
 	const struct gpe_voter *voter;
 
 	gpe_for_each_voter(voter, proposer) {
 		if (!voter->included || voter->ready)
 			continue;
 		if (voter->incumbent)
-			gpe_set_add(&cl->flush_failed, voter->rank);
+			gpe_set_add(&cl->flush_failed,
+				    gpe_flush_culprit(voter, silent));
 		else
 			gpe_flap_hold_off(node, &node->path[voter->path]);
 	}

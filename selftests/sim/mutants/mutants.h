@@ -619,6 +619,8 @@
 	  "the ballot of a delayed node is awaited")                           \
 	X(SLOW_HOLDER_AWAITED, "Slow holder", "progress",                      \
 	  "a flush waits for items behind a slow link")                        \
+	X(FETCHING_NODE_BLAMED, "Slow holder", "progress",                     \
+	  "a survivor is omitted because its holder has crashed")              \
 	X(PAUSING_NODE_LEADS, "Pausing leaders", "progress",                   \
 	  "the senior node leads although it pauses")                          \
 	X(BULK_KEEP_FIXED, "Class of a group", "class",                        \

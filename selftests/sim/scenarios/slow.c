@@ -380,6 +380,31 @@ static void slow_holder(void)
 	await_view(all() & ~bit(victim), 40000, "the node should return");
 }
 
+/* One survivor lacks an item of the cut, whose holder crashes during the flush. */
+static void holder_crashes(void)
+{
+	u32 holder, receiver, victim, rest;
+
+	form_quiet_cluster();
+	holder = at_rank(1, 0);
+	receiver = at_rank(2, 0);
+	victim = at_rank(3, 0);
+	rest = all() & ~bit(holder) & ~bit(victim);
+	join_group(bit(holder) | bit(receiver), EVERYONE, false);
+	watch_healthy(rest);
+
+	tap(holder, receiver, GPE_PK_DATA, SIM_DROP);
+	if (!S.failed)
+		sim_multicast(sock_of(holder, EVERYONE), GPE_FIFO, 64);
+	crash(bit(victim));
+	await_proposer();
+	run_ms(100);
+
+	crash(bit(holder));
+	await_view(rest, 6000, "the survivor should stay");
+	tap_end();
+}
+
 /*
  * The senior node pauses for most of a lease, which does not yet make it delayed.
  * It runs for less than a round trip at a time.
@@ -563,6 +588,8 @@ const struct sim_scenario sim_scenarios_slow[] = {
 	  slow_flush },
 	{ "slow-holder", "only a node behind a slow link has much of the cut", 5, 5,
 	  slow_holder },
+	{ "holder-crashes", "a node crashes while a survivor fetches from it", 7, 7,
+	  holder_crashes },
 	{ "pausing-leader", "the senior node is throttled, and another crashes", 5,
 	  5, pausing_leader },
 	{ "queue-and-crash", "a node crashes while the heartbeats of another wait",

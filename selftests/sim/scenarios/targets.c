@@ -200,6 +200,7 @@ static const struct {
 	{ "SLOW_READMITTED", "slow-excluded" },
 	{ "RELAPSE_IGNORED", "slow-relapses" },
 	{ "FLUSH_UNLIMITED", "slow-flush" },
+	{ "FETCHING_NODE_BLAMED", "holder-crashes" },
 	{ "SLOW_HOLDER_AWAITED", "slow-holder" },
 	{ "PAUSING_NODE_LEADS", "pausing-leader" },
 	{ "VOTE_WHILE_BOUND", "slow-link-crash" },
