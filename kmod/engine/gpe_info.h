@@ -146,7 +146,7 @@ struct gpe_peer_info {
 	u64 delay_ns; /* like @rtt_ns, but with late replies and overdue ones */
 	u64 delayed_since; /* since when that is high, or 0 */
 	u64 ping_ns; /* round trip of the last GPE_EV_PING; 0: no reply yet */
-	u32 probes; /* recent probes that sample the loss, 0 to 31 */
+	u32 probes; /* recent probes that sample the loss, 0 to 64 */
 	u32 probes_lost; /* those without a reply */
 	u32 mtu;
 	bool in_view; /* the peer is in the node view */

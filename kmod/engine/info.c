@@ -376,10 +376,9 @@ int gpe_peer_info(const struct gpe_node *node, u32 path,
 	info->detours = p->fo.detours;
 	info->relaying = info->up && node->ctx.now < p->fo.relaying_until;
 
-	/* Omit the last probe, whose reply may still be in flight. */
-	if (info->up && p->rtt.loss_samples) {
-		info->probes = p->rtt.loss_samples - 1;
-		info->probes_lost = hweight64((u64)p->rtt.loss_bits >> 1);
+	if (info->up) {
+		info->probes = p->loss.samples;
+		info->probes_lost = gpe_loss_rate(p);
 	}
 
 	gpe_peer_fill_claims(node, p, info);

@@ -321,7 +321,7 @@ static bool policed(struct sim_link *l, const struct gpe_shim_buf *buf)
 static bool forwarded(struct sim_port *port, u32 len, bool bulk, u64 *wait)
 {
 	u64 *full_at = port->fair && !bulk ? &port->normal_full_at : &port->full_at;
-	u64 cost, paid_at, allowed_at, delay;
+	u64 cost, paid_at, allowed_at, delay, limit;
 
 	if (!port->rate)
 		return true;
@@ -329,7 +329,10 @@ static bool forwarded(struct sim_port *port, u32 len, bool bulk, u64 *wait)
 	paid_at = max(*full_at, S.now) + cost;
 	allowed_at = S.now + port->burst * SIM_S / port->rate;
 	delay = paid_at > allowed_at ? paid_at - allowed_at : 0;
-	if (delay > port->queue * SIM_S / port->rate) {
+	limit = port->queue * SIM_S / port->rate;
+	if (port->counts_packets)
+		limit += cost;
+	if (delay > limit) {
 		port->dropped++;
 		return false;
 	}

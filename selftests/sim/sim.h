@@ -125,6 +125,7 @@ struct sim_port {
 	u32 burst; /* size of the token bucket, bytes */
 	u32 queue; /* size of the queue, bytes */
 	u64 full_at; /* time at which the bucket is full again */
+	bool counts_packets; /* a full queue drops small packets like large ones */
 	bool fair; /* the normal class does not wait for the bulk class */
 	u64 normal_full_at; /* if @fair: @full_at without the bulk class */
 	u64 max_wait; /* longest queueing delay so far, ns */

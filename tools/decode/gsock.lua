@@ -81,6 +81,7 @@ hb.heard_inc u8 Incarnation of the destination; hb.inc_low u4 Incarnation, low h
 hb.first_id u4 First node of the list; hb.last_id u4 Last node of the list
 hb.proxy u4 End of the lease by proxy; hb.late_len u1 Length of the set; hb.late set Late ranks
 hb.granted u4 End of the granted request; hb.excess u2 Part not granted
+hb.quorum_loss u1 Loss rate to a quorum (1/64)
 probe.len u4 Length of the padding
 refuse.reason u1 Reason; addr_hash x8 Address hash
 challenge.inc u8 Verified incarnation; challenge.number u8 Highest packet number
@@ -561,8 +562,8 @@ function BODIES.HB()
 	local v = read [[max_epoch nonce hb.votes hb.expected hb.view_votes hb.state hb.ranks_len hb.flags
 		count hb.lag hb.response hb.lease_end hb.lease hb.version hb.version_set
 		hb.key hb.key hb.key hb.key hb.step_key hb.key_step rank
-		hb.heard_inc hb.granted hb.excess hb.first_id hb.last_id hb.proxy hb.late_len
-		hb.host_len]]
+		hb.heard_inc hb.granted hb.excess hb.first_id hb.last_id hb.proxy
+		hb.quorum_loss hb.late_len hb.host_len]]
 	times(v.count, 'Receives from', 'node.id hb.inc_low')
 	take('hb.ranks', v['hb.ranks_len'])
 	take('hb.late', v['hb.late_len'])

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
  * Detection of slow nodes; see "Rules of slow nodes" in protocol.rst. A node that
- * is never silent is never suspected, however late its packets are. So each node
- * compares the round trips of its probes with those to its fastest quorum.
+ * is never silent is never suspected, however late its packets are, and however
+ * many are lost. So each node compares the replies to its probes with those of its
+ * best quorum.
  *
- * The tolerance is the longest round trip for which this node waits. A reply that
- * takes longer is late. A path is delayed while its replies are late, and the
- * others then do not wait for its node. It is slow once that has lasted, and its
- * node is then excluded. As in CoDel (RFC 8289), a standing delay counts, and a
+ * The tolerance is the longest round trip, and the highest loss rate, that this node
+ * accepts. A reply is late if it takes longer, or if it follows a lost probe at a
+ * higher loss rate. A path is delayed while its replies take too long, and the
+ * others then do not wait for its node. It is slow once late replies have lasted, and
+ * its node is then excluded. As in CoDel (RFC 8289), a standing delay counts, and a
  * queue that drains does not.
  *
  * A path is one UDP address of a peer, and a rank is the index of a node in the
@@ -20,6 +22,13 @@
 
 /* The tolerance is at least this many retransmission timeouts of the quorum. */
 #define GPE_TOLERANCE_RTOS 4
+/*
+ * The tolerated loss rate is a quarter, above which streams take random loss for
+ * congestion (pace.c), plus a multiple of the quorum's. That multiple keeps the
+ * sampling error from singling out one of several equally bad paths.
+ */
+#define GPE_TOLERANCE_LOSS (GPE_LOSS_SAMPLES / 4)
+#define GPE_TOLERANCE_LOSS_FACTOR 3
 /* Late replies for this many detection times make a path slow. */
 #define GPE_STANDING_TIMES 2
 /* A queue drains if its delay falls by this share of the time that passes. */
@@ -57,13 +66,27 @@ u64 gpe_delay_timely_max(const struct gpe_node *node)
 	return node->detect->tolerance_ns - node->detect->tolerance_ns / 8;
 }
 
+static u32 gpe_loss_tolerance(const struct gpe_node *node)
+{
+	return GPE_TOLERANCE_LOSS +
+	       GPE_TOLERANCE_LOSS_FACTOR * node->detect->quorum_loss;
+}
+
+/* Return true if the round trip @rtt and the rate @loss are well within the tolerance. */
+static bool gpe_well_tolerated(const struct gpe_node *node, u64 rtt, u32 loss)
+{
+	return rtt <= gpe_delay_timely_max(node) &&
+	       loss <= gpe_loss_tolerance(node) / 2;
+}
+
 /* A slow path must do better than others, or one at the tolerance would flap. */
-static bool gpe_rtt_is_late(const struct gpe_node *node,
-			    const struct gpe_path *p, u64 rtt)
+static bool gpe_reply_is_late(const struct gpe_node *node,
+			      const struct gpe_path *p, u64 rtt, u32 loss)
 {
 	if (p->delay.slow)
-		return rtt > gpe_delay_timely_max(node);
-	return rtt > node->detect->tolerance_ns;
+		return !gpe_well_tolerated(node, rtt, loss);
+	return rtt > node->detect->tolerance_ns ||
+	       loss > gpe_loss_tolerance(node);
 }
 
 static void gpe_delay_set_slow(const struct gpe_ctx *ctx,
@@ -101,7 +124,8 @@ static bool gpe_delay_stands(const struct gpe_ctx *ctx,
 }
 
 static void gpe_delay_late_reply(const struct gpe_ctx *ctx,
-				 struct gpe_path_delay *delay, u64 rtt)
+				 struct gpe_path_delay *delay, u64 rtt,
+				 u32 loss)
 {
 	if (!delay->episode_ns || rtt >= delay->peak_rtt_ns) {
 		delay->peak_rtt_ns = rtt;
@@ -110,6 +134,7 @@ static void gpe_delay_late_reply(const struct gpe_ctx *ctx,
 	if (!delay->episode_ns)
 		delay->episode_ns = ctx->now;
 	delay->late_rtt_ns = rtt;
+	delay->late_loss = loss;
 	delay->timely_ns = 0;
 
 	if (!delay->slow && gpe_delay_stands(ctx, delay, rtt))
@@ -141,6 +166,7 @@ void gpe_delay_sample(const struct gpe_node *node, struct gpe_path *p, u64 rtt,
 {
 	u64 lag = gpe_lag_max(node) + p->hb.lag_ns;
 	struct gpe_path_delay *delay = &p->delay;
+	u32 loss = 0;
 
 	delay->replied_ns = node->ctx.now;
 
@@ -153,8 +179,12 @@ void gpe_delay_sample(const struct gpe_node *node, struct gpe_path *p, u64 rtt,
 	if (gpe_probe_time(delay->probed_ns) > node->ctx.now - rtt)
 		delay->pending_ns = delay->probed_ns;
 
-	if (gpe_rtt_is_late(node, p, rtt))
-		gpe_delay_late_reply(&node->ctx, delay, rtt);
+	/* The loss rate falls slowly after a repair, so it counts only at a new loss. */
+	if (gpe_loss_detect(p, node->ctx.now - rtt))
+		loss = gpe_loss_rate(p);
+
+	if (gpe_reply_is_late(node, p, rtt, loss))
+		gpe_delay_late_reply(&node->ctx, delay, rtt, loss);
 	else if (delay->episode_ns)
 		gpe_delay_timely_reply(&node->ctx, delay);
 }
@@ -243,6 +273,43 @@ static u64 gpe_tolerance(const struct gpe_node *node)
 	return tolerance;
 }
 
+/* Return true if the paths with a loss rate of at most @loss lead to a quorum. */
+static bool gpe_quorum_within_loss(const struct gpe_node *node, u32 loss)
+{
+	struct gpe_set ranks = GPE_SET_NONE;
+	const struct gpe_path *p;
+
+	gpe_for_each_path(p, node)
+		if (p->two_way && p->view_rank != GPE_NO_RANK &&
+		    gpe_loss_rate(p) <= loss)
+			gpe_set_add(&ranks, p->view_rank);
+	return gpe_quorum_with(&node->ctx.ep, ranks);
+}
+
+/* Return the loss rate to the best quorum, or GPE_LOSS_SAMPLES if there is none. */
+static u32 gpe_quorum_loss(const struct gpe_node *node)
+{
+	u32 loss = 0;
+
+	if (node->detect->tolerance_ns == GPE_TOLERANCE_NONE)
+		return GPE_LOSS_SAMPLES;
+
+	while (loss < GPE_LOSS_SAMPLES && !gpe_quorum_within_loss(node, loss))
+		loss++;
+	return loss;
+}
+
+/*
+ * Return true if loss may be about to make @p slow. The other paths are probed less
+ * often, so they may only seem better because their samples are older.
+ */
+static bool gpe_needs_comparison(const struct gpe_node *node,
+				 const struct gpe_path *p)
+{
+	return p->up && p->delay.episode_ns && !p->delay.slow &&
+	       gpe_loss_rate(p) > gpe_loss_tolerance(node);
+}
+
 /* ---- delayed paths and slow nodes ---- */
 
 /* Return for how long a probe may lack its reply: it may also have been lost. */
@@ -260,8 +327,11 @@ static bool gpe_path_is_late(const struct gpe_node *node,
 		return true;
 
 	/* If the quorum has become as slow as this path was, it is slow no more. */
-	return gpe_rtt_is_late(
-		node, p, delay->slow ? delay->late_rtt_ns : delay->last_ns);
+	if (delay->slow)
+		return !gpe_well_tolerated(node, delay->late_rtt_ns,
+					   delay->late_loss);
+
+	return delay->last_ns > node->detect->tolerance_ns;
 }
 
 /*
@@ -277,6 +347,33 @@ static bool gpe_path_has_recovered(const struct gpe_node *node,
 	    node->ctx.now - delay->timely_ns < node->ctx.cfg.detect_ns)
 		return false;
 	return gpe_probe_pending(node, p) <= gpe_probe_timeout(node);
+}
+
+/*
+ * Return true if the heartbeats on @p show that their sender pauses, or has a long
+ * delay or much loss to every quorum. With a fast quorum, it would have limited its
+ * response time.
+ */
+static bool gpe_peer_admits_slowness(const struct gpe_node *node,
+				     const struct gpe_path *p)
+{
+	return !gpe_well_tolerated(node, p->hb.response_ns,
+				   p->hb.quorum_loss) ||
+	       p->hb.lag_ns > node->detect->tolerance_ns / 2;
+}
+
+/*
+ * Return true if @p is slow only by a loss that its node does not confirm. The
+ * cause is then the load on that node's link, or lies on this path alone.
+ */
+static bool gpe_loss_unconfirmed(const struct gpe_node *node,
+				 const struct gpe_path *p)
+{
+	bool only_loss = p->delay.slow &&
+			 p->delay.late_rtt_ns <= gpe_delay_timely_max(node) &&
+			 gpe_probe_pending(node, p) <= gpe_probe_timeout(node);
+
+	return only_loss && !gpe_peer_admits_slowness(node, p);
 }
 
 /* Note since when the delay of @p is high enough to be reported. */
@@ -314,14 +411,19 @@ void gpe_delay_check(struct gpe_node *node)
 	struct gpe_path *p;
 
 	det->tolerance_ns = gpe_tolerance(node);
+	det->quorum_loss = gpe_quorum_loss(node);
+	det->comparing = false;
 
 	gpe_for_each_path(p, node) {
 		p->delay.delayed = gpe_path_is_late(node, p);
 		gpe_delay_note_high(node, p);
+		if (gpe_needs_comparison(node, p))
+			det->comparing = true;
 		if (!p->two_way || p->view_rank == GPE_NO_RANK)
 			continue;
 
-		if (p->delay.delayed && !gpe_path_has_recovered(node, p)) {
+		if (p->delay.delayed && !gpe_path_has_recovered(node, p) &&
+		    !gpe_loss_unconfirmed(node, p)) {
 			gpe_set_add(&late, p->view_rank);
 			continue;
 		}
@@ -339,17 +441,6 @@ void gpe_delay_check(struct gpe_node *node)
 	 */
 	if (!node->ctx.ep.n || !gpe_quorum_with(&node->ctx.ep, replying))
 		gpe_delay_excuse_all(node);
-}
-
-/*
- * Return true if the heartbeats on @p show that their sender pauses, or is far from
- * every quorum. With a fast quorum, it would have limited its response time.
- */
-static bool gpe_peer_admits_slowness(const struct gpe_node *node,
-				     const struct gpe_path *p)
-{
-	return p->hb.response_ns > gpe_delay_timely_max(node) ||
-	       p->hb.lag_ns > node->detect->tolerance_ns / 2;
 }
 
 struct gpe_set gpe_delay_admitted(const struct gpe_node *node)

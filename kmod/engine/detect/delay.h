@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Nodes that reply, but far later than a quorum does; see "Rules of slow nodes" in
- * protocol.rst. All times are in nanoseconds.
+ * Nodes that reply, but far later or less often than a quorum does; see "Rules of
+ * slow nodes" in protocol.rst. All times are in nanoseconds.
  */
 #ifndef GPE_DETECT_DELAY_H
 #define GPE_DETECT_DELAY_H
@@ -22,6 +22,7 @@ struct gpe_path;
  * @high_ns: since when the path's delay is worth reporting, or 0
  * @episode_ns: arrival of the first late reply of the current episode, or 0
  * @late_rtt_ns: round trip of its last late reply
+ * @late_loss: the loss rate at that reply, if it followed a lost probe; else 0
  * @peak_rtt_ns: its longest round trip
  * @peak_sent_ns: when that probe was sent
  * @timely_ns: arrival of the first timely reply after the last late one, or 0
@@ -40,6 +41,7 @@ struct gpe_path_delay {
 	u64 high_ns;
 	u64 episode_ns;
 	u64 late_rtt_ns;
+	u32 late_loss;
 	u64 peak_rtt_ns;
 	u64 peak_sent_ns;
 	u64 timely_ns;
@@ -64,7 +66,7 @@ bool gpe_delay_congested(const struct gpe_node *node, const struct gpe_path *p);
 u64 gpe_delay_current(const struct gpe_node *node, const struct gpe_path *p);
 /* Return 7/8 of the tolerance: the longest round trip that counts as well within it. */
 u64 gpe_delay_timely_max(const struct gpe_node *node);
-/* Update gpe_detect.tolerance_ns, gpe_detect.delayed, and the flags of all paths. */
+/* Update the tolerance, gpe_detect.delayed, and the flags of all paths. */
 void gpe_delay_check(struct gpe_node *node);
 /* Return the ranks whose own heartbeats say that they pause, or are far from a quorum. */
 struct gpe_set gpe_delay_admitted(const struct gpe_node *node);

@@ -54,8 +54,6 @@
 #define GPE_PROBE_MAX_AGE_NS (60000 * GPE_MS)
 /* The first bucket of the histogram of heartbeat delays ends at 2^6 us. */
 #define GPE_HB_BUCKET_SHIFT 6
-/* The number of bits in gpe_path_rtt.loss_bits. */
-#define GPE_LOSS_SAMPLES 32
 
 void gpe_detect_new_epoch(struct gpe_node *node)
 {
@@ -313,17 +311,16 @@ static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (sent > now || now - sent > GPE_PROBE_MAX_AGE_NS)
 		return;
 
-	/* The round trip and the loss, for the operator. */
+	/* The round trip, for the operator. */
 	if (sent == p->rtt.ping_sent_ns && !p->rtt.ping_ns)
 		p->rtt.ping_ns = max_t(u64, now - sent, 1);
-	if (sent == p->rtt.loss_sent_ns)
-		p->rtt.loss_bits &= ~1U;
 
 	if (!pkt->hop)
 		p->fo.direct_until = now + node->ctx.cfg.detect_ns / 2;
 
 	/* The timestamp lacks the lowest bit of the time, so round it up. */
 	p->keys.probed_ns = max(p->keys.probed_ns, sent | GPE_PROBE_PMTU);
+	gpe_loss_acked(p, sent);
 	gpe_pmtu_probe_acked(node, p, sent);
 	gpe_rtt_probe_acked(node, p, gpe_probe_time(sent));
 }
@@ -345,7 +342,10 @@ static void gpe_note_max_epoch(struct gpe_node *node, const struct gpe_path *p)
 		gpe_learn_epoch(node, p->hb.max_epoch);
 }
 
-/* Add the delay of a periodic heartbeat to the histogram (log2, from 64 us). */
+/*
+ * Add the delay of a periodic heartbeat to the histogram (log2, from 64 us). A long
+ * delay is a sign of loss.
+ */
 static void gpe_hb_count_delay(struct gpe_node *node, struct gpe_path *p)
 {
 	struct gpe_ctx *ctx = &node->ctx;
@@ -355,6 +355,9 @@ static void gpe_hb_count_delay(struct gpe_node *node, struct gpe_path *p)
 	p->hb.rx_ns = ctx->now;
 	if (!previous)
 		return;
+
+	if (gpe_heartbeat_missed(node, previous, ctx->now))
+		gpe_loss_heartbeat_missed(node, p);
 
 	due = previous + ctx->cfg.heartbeat_ns;
 	if (ctx->now > due)
@@ -409,6 +412,7 @@ static void gpe_hb_record(struct gpe_node *node, struct gpe_path *p,
 	p->hb.view_votes = hb->view_votes;
 	p->hb.lag_ns = hb->lag_ms * GPE_MS;
 	p->hb.response_ns = hb->response_ms * GPE_MS;
+	p->hb.quorum_loss = hb->quorum_loss;
 	p->hb.lease_ns = hb->lease_ms * GPE_MS;
 	memcpy(p->hb.host, hb->host, sizeof(p->hb.host));
 	p->hb.epoch = pkt->epoch;
@@ -668,6 +672,7 @@ static void gpe_detect_tick(struct gpe_node *node)
 	gpe_discovery_tick(node);
 	gpe_migrate_tick(node);
 	gpe_validate_tick(node);
+	gpe_loss_tick(node);
 	gpe_pmtu_tick(node);
 	gpe_failover_tick(node);
 
@@ -759,6 +764,7 @@ static void gpe_hb_fill(struct gpe_node *node)
 	 */
 	hb->lag_ms = min_t(u64, div_u64(gpe_lag_max(node), GPE_MS), U16_MAX);
 	hb->response_ms = div_u64(node->response_own_ns, GPE_MS);
+	hb->quorum_loss = gpe_loss_advertised(node);
 
 	memcpy(hb->host, ctx->cfg.host, sizeof(hb->host));
 	gpe_keys_report(node, &hb->keys);
@@ -884,24 +890,6 @@ void gpe_detect_ping(struct gpe_node *node, u32 path)
 		gpe_probe_send(node, p, 0);
 }
 
-/*
- * Use the probe that was just sent to measure the loss on @p, for the operator. A
- * silent path gets probes in quick succession, of which only one counts.
- */
-static void gpe_loss_sample(struct gpe_node *node, struct gpe_path *p)
-{
-	struct gpe_path_rtt *rtt = &p->rtt;
-
-	if (node->ctx.now - rtt->loss_sent_ns < node->ctx.cfg.detect_ns / 2)
-		return;
-
-	/* The probe counts as lost until its reply clears the bit. */
-	rtt->loss_sent_ns = gpe_probe_time(node->ctx.now);
-	rtt->loss_bits = rtt->loss_bits << 1 | 1;
-	if (rtt->loss_samples < GPE_LOSS_SAMPLES)
-		rtt->loss_samples++;
-}
-
 /* Send the packet @what. Return false if the output is full. */
 static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 			    enum gpe_detect_tx what)
@@ -918,7 +906,7 @@ static bool gpe_detect_send(struct gpe_node *node, struct gpe_path *to,
 	case GPE_TX_PROBE:
 		if (!gpe_probe_send(node, to, 0))
 			return false;
-		gpe_loss_sample(node, to);
+		gpe_loss_probed(node, to);
 		gpe_delay_probed(node, to);
 		return true;
 	case GPE_TX_TRIAL:

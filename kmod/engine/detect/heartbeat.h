@@ -25,6 +25,7 @@ struct gpe_path_hb {
 	u64 max_epoch; /* highest epoch known to the sender */
 	u64 lag_ns; /* the sender's recent scheduling lag */
 	u64 response_ns; /* largest RTO of the sender's paths */
+	u32 quorum_loss; /* the sender's gpe_loss_advertised() */
 	u64 lease_ns; /* length of the lease that it requests */
 	u64 rx_ns; /* arrival of the last periodic heartbeat, or 0 */
 	u64 joining_ns; /* since when the sender is ready to join, or 0 */

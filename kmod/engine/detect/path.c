@@ -266,6 +266,7 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 	/* Void the nonces of the probes that are in flight. */
 	p->salt = gpe_random64(&node->ctx);
 	p->delay.pending_ns = 0;
+	gpe_loss_cancel(p);
 }
 
 /* Remember the node at @p, in case the next one turns out to be redirected. */
@@ -398,8 +399,7 @@ void gpe_path_set_up(struct gpe_node *node, u32 path, bool up)
 
 	/* Probes that an outage has lost say nothing about loss, delay or MTU. */
 	p->delay.pending_ns = 0;
-	p->rtt.loss_bits = 0;
-	p->rtt.loss_samples = 0;
+	gpe_loss_cancel(p);
 	gpe_pmtu_confirm(node, p);
 	if (up)
 		return;

@@ -10,6 +10,7 @@
 #include "detect/heartbeat.h"
 #include "detect/keys.h"
 #include "detect/lease.h"
+#include "detect/loss.h"
 #include "detect/migrate.h"
 #include "detect/multihome.h"
 #include "detect/pmtu.h"
@@ -96,6 +97,7 @@ struct gpe_path {
 	struct gpe_replay bulk_window; /* for the others with GPE_CLEAR_BULK */
 	struct gpe_path_hb hb;
 	struct gpe_path_rtt rtt;
+	struct gpe_path_loss loss;
 	struct gpe_path_delay delay;
 	struct gpe_path_backoff backoff;
 	struct gpe_path_multihome mh;
@@ -134,6 +136,10 @@ enum gpe_detect_tx {
  * @delayed: ranks all of whose paths are delayed; see detect/delay.c
  * @tolerance_ns: the longest round trip that this node waits for, or
  *	GPE_TOLERANCE_NONE
+ * @quorum_loss: the lowest gpe_loss_rate() within which this node reaches a quorum;
+ *	GPE_LOSS_SAMPLES if it reaches none
+ * @comparing: a path may become slow by its loss, so all paths need fresh samples
+ * @load: whether the traffic of this node may explain its loss
  * @queued: the paths whose suspicion timeout is extended until gpe_lag.queue_until
  * @suspension: the last reported reason for the ongoing suspension, or 0
  * @fault_due: some path has gone down in this step; see gpe_path.fault_due
@@ -159,6 +165,9 @@ struct gpe_detect {
 	struct gpe_set departed;
 	struct gpe_set delayed;
 	u64 tolerance_ns;
+	u32 quorum_loss;
+	bool comparing;
+	struct gpe_link_load load;
 	struct gpe_paths queued;
 	u64 hb_count;
 	enum gpe_node_reason suspension;

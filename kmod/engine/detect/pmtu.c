@@ -84,10 +84,13 @@ void gpe_pmtu_clamp(struct gpe_node *node, struct gpe_path *p, u32 size)
 static bool gpe_pmtu_blackhole(const struct gpe_node *node,
 			       const struct gpe_path *p, bool stalled)
 {
-	if (stalled)
-		return p->pmtu.probes_lost >= GPE_PMTU_HOLE_STALL;
+	/* A path that loses small probes also loses runs of large ones by chance. */
+	u32 by_chance = gpe_loss_rate(p);
 
-	return p->pmtu.probes_lost >= GPE_PMTU_HOLE_PROBES &&
+	if (stalled)
+		return p->pmtu.probes_lost >= GPE_PMTU_HOLE_STALL + by_chance;
+
+	return p->pmtu.probes_lost >= GPE_PMTU_HOLE_PROBES + by_chance &&
 	       node->ctx.now - p->pmtu.confirmed_ns > GPE_PMTU_HOLE_NS;
 }
 

@@ -91,6 +91,9 @@ bool gpe_rtt_unstable(const struct gpe_node *node, const struct gpe_path *p)
 	if (!p->rtt.smoothed_ns || p->delay.episode_ns)
 		return true;
 
+	if (gpe_loss_recent(node, p) || node->detect->comparing)
+		return true;
+
 	/* Replies tell whether a queue is in front of this node. */
 	if (node->ctx.now < node->lag.own_queue_until)
 		return true;

@@ -20,9 +20,6 @@ struct gpe_path_rtt {
 	u64 paused_ns; /* when @pauses was last incremented */
 	u64 ping_sent_ns; /* send time of the probe of the last GPE_EV_PING */
 	u64 ping_ns; /* its round trip; 0: no reply yet */
-	u64 loss_sent_ns; /* send time of the last probe that samples loss */
-	u32 loss_bits; /* set for samples without a reply; bit 0 is the last */
-	u32 loss_samples; /* valid bits */
 	u32 pauses; /* successive long RTTs blamed on a node's pause */
 };
 
@@ -44,7 +41,7 @@ bool gpe_rtt_skewed_by_pause(const struct gpe_node *node, struct gpe_path *p,
 void gpe_rtt_probe_acked(struct gpe_node *node, struct gpe_path *p, u64 sent);
 /* Return SRTT + 4 * RTTVAR of @p, or 0 before the first sample. */
 u64 gpe_rtt_rto(const struct gpe_path *p);
-/* Return true if the RTT is unknown or in doubt: probe with every heartbeat. */
+/* Return true if the RTT or the loss is in doubt: probe with every heartbeat. */
 bool gpe_rtt_unstable(const struct gpe_node *node, const struct gpe_path *p);
 /* Return the retransmission timeout for control packets on @path. */
 u64 gpe_path_rto(const struct gpe_node *node, u16 path);

@@ -143,6 +143,7 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->rank = cpu_to_be16(hb->rank);
 	w->flags = hb->flags;
 	w->lag_ms = cpu_to_be16(hb->lag_ms);
+	w->quorum_loss = hb->quorum_loss;
 	w->response_ms = cpu_to_be16(hb->response_ms);
 	w->lease_until = cpu_to_be32(hb->lease_until);
 	w->lease_ms = cpu_to_be16(hb->lease_ms);
@@ -243,6 +244,7 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->flags = w->flags;
 	hb->n = w->n;
 	hb->lag_ms = be16_to_cpu(w->lag_ms);
+	hb->quorum_loss = w->quorum_loss;
 	hb->response_ms = be16_to_cpu(w->response_ms);
 	hb->lease_until = be32_to_cpu(w->lease_until);
 	hb->lease_ms = be16_to_cpu(w->lease_ms);

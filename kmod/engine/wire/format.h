@@ -96,6 +96,7 @@ struct gpe_w_hb {
 	__be32 first_id;
 	__be32 last_id;
 	__be32 proxy;
+	u8 quorum_loss;
 	u8 late_len;
 	u8 host_len;
 	struct gpe_w_heard heard[];

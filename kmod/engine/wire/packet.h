@@ -241,6 +241,7 @@ struct gpe_pkt_hb {
 	u32 expected;
 	u32 view_votes; /* total votes of the sender's node view */
 	u32 lag_ms; /* sender's recent scheduling delay */
+	u8 quorum_loss; /* loss rate to the sender's best quorum, in 1/64 */
 	u32 response_ms; /* largest RTO of the sender's paths */
 	u8 state; /* enum gpe_state */
 	u16 rank; /* sender's rank in its epoch */

@@ -635,6 +635,22 @@
 	  "one slow link excludes a node")                                     \
 	X(DRAINING_IS_SLOW, "Slow nodes", "congestion",                        \
 	  "a queue that drains excludes a node")                               \
+	X(LOSS_IGNORED, "Slow nodes", "progress",                              \
+	  "a node that loses packets stays in the view")                       \
+	X(LOSS_TOLERANCE_FIXED, "Tolerance", "disruption",                     \
+	  "the tolerated loss does not follow the quorum")                     \
+	X(ANY_LOSS_IS_LATE, "Tolerance", "disruption",                         \
+	  "light loss excludes a node")                                        \
+	X(LOSS_NOT_ADVERTISED, "Slow nodes", "progress",                       \
+	  "a node does not confirm that it loses packets")                     \
+	X(LOSS_SELDOM_SAMPLED, "Loss rate", "progress",                        \
+	  "a loss prompts no further probes")                                  \
+	X(LOSS_CLAMPS_PMTU, "Path MTU", "disruption",                          \
+	  "random loss counts as loss by size")                                \
+	X(LOSS_UNCONFIRMED, "Slow nodes", "disruption",                        \
+	  "loss on one link makes a node delayed")                             \
+	X(OVERLOAD_EXCLUDES, "Loss rate", "disruption",                        \
+	  "loss by overload counts as a fault")                                \
 	X(HOLDDOWN_EXCLUDES, "Recovery", "progress",                           \
 	  "a node that is well again is excluded during its hold-down")        \
 	X(SLOW_READMITTED, "Recovery", "disruption",                           \

@@ -560,6 +560,214 @@ static void pause_loses_link(void)
 	expect_return(slow, all());
 }
 
+/* ---- loss ---- */
+
+/* Let the links from the nodes @from to the nodes @to lose @percent of all packets. */
+static void set_loss(u32 from, u32 to, u32 percent)
+{
+	u32 a, b;
+
+	sim_trace("-- from %x to %x: %u %% of loss", from, to, percent);
+	for (a = 0; a < S.n_nodes; a++) {
+		for (b = 0; b < S.n_nodes; b++) {
+			if (!(from & bit(a)) || !(to & bit(b)))
+				continue;
+			S.link[a][b].drop_types = percent ? U32_MAX : 0;
+			S.link[a][b].drop_rate = 10 * percent;
+		}
+	}
+}
+
+static void set_node_loss(u32 i, u32 percent)
+{
+	set_loss(bit(i), all(), percent);
+	set_loss(all(), bit(i), percent);
+}
+
+/* Let each of @senders offer 1 Mbit/s to the group EVERYONE for @ms. */
+static void offer_load(u32 senders, u32 ms)
+{
+	u64 end = S.now + ms * SIM_MS;
+	u32 i;
+
+	while (!S.failed && S.now < end) {
+		for (i = 0; i < S.n_nodes; i++) {
+			struct sim_sock *s = sock_of(i, EVERYONE);
+
+			if ((senders & bit(i)) && !s->pending)
+				sim_multicast(s, GPE_TOTAL, 5000);
+		}
+		run_ms(40);
+	}
+}
+
+/* Return true if node @i treats a node as delayed because of a slow path. */
+static bool sees_slow_node(u32 i)
+{
+	const struct gpe_node *engine = S.node[i].host.engine;
+	const struct gpe_path *p;
+
+	gpe_for_each_path(p, engine)
+		if (p->delay.slow && p->view_rank != GPE_NO_RANK &&
+		    gpe_set_has(engine->detect->delayed, p->view_rank))
+			return true;
+	return false;
+}
+
+/*
+ * Under such a load, the view must not change, and no node may count as slow. A run of
+ * lost probes makes a node delayed for a moment, so a few sightings are permitted.
+ */
+static void expect_tolerated(u32 senders, u32 ms, const char *what)
+{
+	struct baseline b = take_baseline(all());
+	u64 end = S.now + ms * SIM_MS;
+	u32 i, sightings = 0;
+
+	while (!S.failed && S.now < end) {
+		offer_load(senders, 1000);
+		for (i = 0; i < S.n_nodes; i++)
+			if (sees_slow_node(i))
+				sightings++;
+	}
+
+	if (!S.failed && sightings > 3)
+		fail("disruption", what);
+	expect_at_most(&b, 0, 0, what);
+}
+
+static void expect_no_clamp(void)
+{
+	if (!S.failed && counter_sum(all(), GPE_CNT_PMTU_CLAMPED))
+		fail("disruption", "random loss should not clamp the path MTU");
+}
+
+static void form_everyone(void)
+{
+	form_quiet_cluster();
+	join_group(all(), EVERYONE, false);
+}
+
+/*
+ * The link of the node with @rank loses 30 % and adds 20 ms, in each direction. The
+ * exclusion takes about 7 s, but depends on which probes are lost.
+ */
+static void lossy_node(u32 rank)
+{
+	u32 lossy, rest, senders;
+	struct baseline b;
+	u64 began;
+
+	form_everyone();
+	lossy = at_rank(rank, 0);
+	rest = all() & ~bit(lossy);
+	watch_healthy(rest);
+	b = take_baseline(rest);
+
+	began = S.now;
+	set_node_loss(lossy, 30);
+	slow_delay(&S.node[lossy], 20 * SIM_MS, 20 * SIM_MS);
+	senders = sim_chance(500) ? rest : 0;
+	while (!S.failed && !one_view(rest) && S.now < began + 15 * SIM_S)
+		offer_load(senders, 40);
+	await_view(rest, 0, "a lossy node should be excluded");
+	sim_trace("-- excluded after %llu ms", (S.now - began) / SIM_MS);
+
+	run_healthy(30000);
+	expect_at_most(&b, 1, 3, "a lossy node should stay out");
+	expect_no_clamp();
+
+	set_node_loss(lossy, 0);
+	slow_end(&S.node[lossy]);
+	await_view(all(), 8000, "the node should return after the repair");
+}
+
+static void lossy_senior(void)
+{
+	lossy_node(0);
+}
+
+static void lossy_junior(void)
+{
+	lossy_node(S.n_nodes - 1);
+}
+
+static void light_loss(void)
+{
+	form_everyone();
+	set_node_loss(draw_slow(), 4);
+	expect_tolerated(bit(0), 30000, "a node with light loss should stay");
+	set_loss(all(), all(), 0);
+}
+
+static void equal_loss(void)
+{
+	form_everyone();
+	set_loss(all(), all(), between(10, 30));
+	expect_tolerated(sim_rand(2), 30000, "no node is worse than the others");
+	expect_no_clamp();
+	set_loss(all(), all(), 0);
+}
+
+/* The link between two nodes loses packets. Each has a good quorum, so both stay. */
+static void lossy_link(void)
+{
+	u32 ends;
+
+	form_everyone();
+	ends = bit(draw_slow());
+	ends |= bit(draw_except(ends));
+
+	set_loss(ends, ends, 30);
+	expect_tolerated(ends, 30000, "both nodes should stay");
+	expect_no_clamp();
+	set_loss(ends, ends, 0);
+}
+
+/* Senders overload the link of a node, whose short queue then drops probes too. */
+static void thin_link(void)
+{
+	u32 thin, senders;
+
+	form_everyone();
+	thin = draw_slow();
+	S.node[thin].port = (struct sim_port){
+		.rate = between(500, 2000) * KBIT,
+		.queue = 1500 * (S.seed % 4 ? 3 : between(4, 20)),
+		.counts_packets = true,
+	};
+	S.node[thin].slow.uplink = S.node[thin].port;
+	senders = between(1, all());
+	sim_trace("-- senders %x; node %u has %u bytes/s, and a queue of %u bytes",
+		  senders, thin, S.node[thin].port.rate, S.node[thin].port.queue);
+	expect_tolerated(senders, 30000, "load should exclude no node");
+}
+
+/* A distant site with a little loss acknowledges far later than the quorum does. */
+static void distant_load(void)
+{
+	u32 far;
+
+	form_everyone();
+	far = draw_slow();
+	slow_delay(&S.node[far], 150 * SIM_MS, 150 * SIM_MS);
+	set_node_loss(far, 1);
+	expect_tolerated(all(), 20000, "the distant node should stay");
+	set_node_loss(far, 0);
+}
+
+static void slow_reader(void)
+{
+	u32 slow;
+
+	form_everyone();
+	slow = draw_slow();
+	stop_programs(bit(slow));
+	expect_tolerated(all() & ~bit(slow), 20000,
+			 "a slow reader should not exclude its node");
+	stop_programs(0);
+}
+
 const struct sim_scenario sim_scenarios_slow[] = {
 	{ "slow-node", "a node is slow in any way", 3, 4, slow_and_crash },
 	{ "slow-and-crash", "a node is slow in any way, and another crashes", 5,
@@ -600,5 +808,18 @@ const struct sim_scenario sim_scenarios_slow[] = {
 	  3, delay_burst },
 	{ "loss-after-delay", "a stream loses an item after its link was slow", 2,
 	  3, loss_after_delay },
+	{ "lossy-senior", "the link of the senior node loses 30 %", 3, 5,
+	  lossy_senior },
+	{ "lossy-junior", "the link of a junior node loses 30 %", 3, 5,
+	  lossy_junior },
+	{ "light-loss", "the link of a node loses 4 %", 3, 5, light_loss },
+	{ "equal-loss", "all links lose 10 to 30 %", 3, 5, equal_loss },
+	{ "lossy-link", "the link between two nodes loses 30 %", 3, 5,
+	  lossy_link },
+	{ "thin-link", "senders overload the link of one node", 3, 5, thin_link },
+	{ "distant-load", "all nodes send, and one is 300 ms away", 3, 5,
+	  distant_load },
+	{ "slow-reader", "the programs of one node stop reading", 3, 5,
+	  slow_reader },
 	{ 0 }
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Tests of detect/delay.c. The simulator's scenarios/slow.c tests what follows from it. */
+/*
+ * Tests of detect/delay.c and detect/loss.c. The simulator's scenarios/slow.c tests
+ * what follows from them.
+ */
 #include "lib/cluster.h"
 #include "detect/path.h"
 
@@ -130,6 +133,96 @@ static void gpe_delay_check__quorum_pauses_too(void **state)
 	teardown(&f);
 }
 
+/* Probe the path @n times, and lose all but every @nth probe. */
+static void probes(struct fixture *f, u32 n, u32 nth)
+{
+	struct gpe_ctx *ctx = &f->node->ctx;
+	u32 i;
+
+	for (i = 1; i <= n; i++) {
+		u64 sent;
+
+		ctx->now += ctx->cfg.heartbeat_ns / 2;
+		sent = gpe_probe_time(ctx->now);
+		gpe_loss_probed(f->node, f->p);
+		if (i % nth)
+			continue;
+
+		ctx->now += U_MS;
+		gpe_loss_acked(f->p, sent);
+		gpe_delay_sample(f->node, f->p, ctx->now - sent, false);
+	}
+	replies(f, 0, 0);
+}
+
+static void gpe_delay_sample__standing_loss(void **state)
+{
+	struct fixture f = setup();
+
+	(void)state;
+	probes(&f, 32, 2);
+	assert_int_equal(gpe_loss_rate(f.p), 16);
+	assert_false(f.p->delay.episode_ns);
+
+	probes(&f, 2, 2);
+	assert_false(f.p->delay.delayed);
+	assert_true(gpe_rtt_unstable(f.node, &f.node->path[1]));
+
+	probes(&f, 64, 2);
+	assert_true(f.p->delay.delayed);
+	assert_false(gpe_rtt_unstable(f.node, &f.node->path[1]));
+
+	/* The node is to blame only if it confirms the loss. */
+	assert_true(gpe_set_empty(f.node->detect->delayed));
+	f.p->hb.quorum_loss = 32;
+	gpe_delay_check(f.node);
+	assert_true(gpe_set_has(gpe_delay_slow_nodes(f.node), f.p->view_rank));
+
+	/* Old losses do not prolong the hold-down. */
+	replies(&f, U_MS, 5 * U_DETECT_NS);
+	assert_false(f.p->delay.delayed);
+	teardown(&f);
+}
+
+static void gpe_delay_check__quorum_loses_too(void **state)
+{
+	struct fixture f = setup();
+
+	(void)state;
+	probes(&f, 128, 2);
+	assert_true(f.p->delay.delayed);
+
+	f.node->path[1].loss = f.p->loss;
+	gpe_delay_check(f.node);
+	assert_int_equal(gpe_loss_advertised(f.node), 32);
+	assert_false(f.p->delay.delayed);
+	teardown(&f);
+}
+
+static void gpe_loss_detect__outage(void **state)
+{
+	struct fixture f = setup();
+
+	(void)state;
+	probes(&f, 40, 40);
+	assert_int_equal(gpe_loss_rate(f.p), GPE_LOSS_PENDING);
+	teardown(&f);
+}
+
+static void gpe_loss_detect__reordering(void **state)
+{
+	struct fixture f = setup();
+	u64 sent;
+
+	(void)state;
+	probes(&f, 1, 2);
+	sent = gpe_probe_time(f.node->ctx.now);
+	f.p->rtt.var_ns = 50 * U_MS;
+	assert_false(gpe_loss_detect(f.p, sent + 200 * U_MS));
+	assert_true(gpe_loss_detect(f.p, sent + 201 * U_MS));
+	teardown(&f);
+}
+
 static void gpe_failover_prefer__timely_path(void **state)
 {
 	struct fixture f = setup();
@@ -150,6 +243,10 @@ int main(void)
 		cmocka_unit_test(gpe_delay_sample__repeated_pauses),
 		cmocka_unit_test(gpe_delay_check__quorum_needs_the_node),
 		cmocka_unit_test(gpe_delay_check__quorum_pauses_too),
+		cmocka_unit_test(gpe_delay_sample__standing_loss),
+		cmocka_unit_test(gpe_delay_check__quorum_loses_too),
+		cmocka_unit_test(gpe_loss_detect__outage),
+		cmocka_unit_test(gpe_loss_detect__reordering),
 		cmocka_unit_test(gpe_failover_prefer__timely_path),
 	};
 
