@@ -118,9 +118,9 @@ bad_link() {
 
 # The groups are idle, so nothing is retransmitted.
 lossy_path() {
-	tc qdisc add dev v2 root netem loss 30% &&
+	tc qdisc add dev v2 root netem loss 12% &&
 		wait_for 120 gives 0 'path to 10.0.0.2 loses packets' on 1 gsockctl status &&
-		meets node 1 "$(peer probes_lost 2) > 2" "$(peer probes_lost 3) < 3" \
+		meets node 1 "$(peer probes_lost 2) > 2" "$(peer probes_lost 3) < 5" \
 			"$(peer probes 3) > 3" &&
 		wait_for 60 gives 0 '10.0.0.2 .* probes were lost' on 1 gsockctl peer show &&
 		tc qdisc del dev v2 root

@@ -117,6 +117,13 @@ link_cut 4
 check 'late, and node 4 dies: the other three continue' wait_for 30 all_in_view 3 1
 end 'late, and node 4 dies'
 
+begin
+towards_5 loss 50%
+check 'lossy: the node is excluded' wait_for 60 all_in_view 4 1
+check 'lossy: status names the node' \
+	wait_for 30 prints 'node n5 .* loses packets: .* readmitted' 1 status
+end lossy
+
 ip netns exec n3 member -g feed -l "$dir/3" -s &
 pid[reader]=$!
 ip netns exec n1 member -g feed -l "$dir/1" -s -z 30000 -r 1000000 -b "$dir/begin" &

@@ -105,10 +105,10 @@ groups:
     labels: { severity: warning }
     annotations:
       summary: >-
-        The replies of {{ $labels.peer }} at {{ $labels.address }} are so late that
+        The replies of {{ $labels.peer }} at {{ $labels.address }} are so late or few that
         {{ $labels.instance }} does not wait for them.
   - alert: GsockPeerLossy
-    expr: gsock_peer_probes_lost > 2
+    expr: gsock_peer_probes_lost > 4
     for: 5m
     labels: { severity: warning }
     annotations:

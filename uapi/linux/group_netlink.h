@@ -117,7 +117,7 @@ enum gsock_bearer_state {
  * @GSOCK_PEER_REASON_LOOPED: the node's own datagrams arrive from this address
  * @GSOCK_PEER_REASON_RELAYED: the direct link has failed, and a third node
  *   forwards the datagrams
- * @GSOCK_PEER_REASON_SLOW: replies take far longer than those of a quorum
+ * @GSOCK_PEER_REASON_SLOW: replies are far later or fewer than a quorum's
  */
 enum gsock_peer_reason {
 	GSOCK_PEER_REASON_NONE,

@@ -149,7 +149,7 @@ definitions:
       - name: relayed
         doc: the direct link has failed, and a third node forwards the datagrams
       - name: slow
-        doc: replies take far longer than those of a quorum
+        doc: replies are far later or fewer than a quorum's
   -
     name: reject-reason
     type: enum
@@ -619,8 +619,9 @@ attribute-sets:
       - name: probes
         type: u32
         doc: |
-          Unstable. Number of recent probes that sample the loss, at most 31; 0
-          while the peer is down. One is sent about every ten heartbeats.
+          Unstable. Number of recent probes that sample the loss, at most 64; 0
+          while the peer is down. One is sent about every ten heartbeats, and with
+          each heartbeat after a loss.
       - name: probes-lost
         type: u32
         doc: Unstable. How many of these probes got no reply.

@@ -68,7 +68,7 @@ static const struct reason peer_reasons[] = {
 		"returns this node's own datagrams: if it is this node behind NAT, delete the peer" },
 	[GSOCK_PEER_REASON_RELAYED] = { "relayed", "the direct link has failed" },
 	[GSOCK_PEER_REASON_SLOW] = { "slow",
-		"slow: replies take far longer than those of a quorum" },
+		"slow: replies are far later or fewer than a quorum's" },
 };
 
 static const struct reason fault_reasons[] = {

@@ -126,10 +126,9 @@ static const struct attr_metric peer_metrics[] = {
 	  "Time for which round trips have taken over a 24th of the detection "
 	  "time." },
 	{ "gsock_peer_slow", GSOCK_A_PEER_REASON, IS_SET,
-	  "1 if the peer replies so late that this node does not wait for "
-	  "it." },
+	  "1 if the peer replies far later or less often than a quorum." },
 	{ "gsock_peer_probes", GSOCK_A_PEER_PROBES, 1,
-	  "Recent probes that sample the loss on the path; at most 31." },
+	  "Recent probes that sample the loss on the path; at most 64." },
 	{ "gsock_peer_probes_lost", GSOCK_A_PEER_PROBES_LOST, 1,
 	  "Those of the recent probes that got no reply." },
 	{ "gsock_peer_mtu_bytes", GSOCK_A_PEER_MTU, 1, "Largest datagram." },

@@ -4,8 +4,8 @@
  *
  * The kernel reports the present round trip to each peer, and for how long that has
  * exceeded a 24th of the detection time. It gives the peer reason "slow" if it no
- * longer waits for the peer, because a quorum replies far sooner. A shorter delay
- * slows down only the groups with a member there, and may be mere distance.
+ * longer waits for the peer, because a quorum replies far sooner or more often. A
+ * shorter delay slows down only the groups with a member there, and may be mere distance.
  */
 #include <inttypes.h>
 #include "diagnose/slow.h"
@@ -16,6 +16,8 @@
 #define LASTING_MS 3000
 /* A peer stands out if its round trip is this many times the shortest one. */
 #define STANDS_OUT_FACTOR 4
+/* Loss keeps a peer slow while more than this share of the probes is lost. */
+#define LOSSY_SHARE 8
 
 static bool is_remote_and_up(const struct gsock_rec *peer)
 {
@@ -51,11 +53,41 @@ static const struct gsock_rec *find_fastest(const struct report *r,
 	return fastest;
 }
 
+static bool is_lossy(const struct gsock_rec *peer)
+{
+	char loss[REASON_TEXT_MAX];
+
+	return *loss_text(peer, loss) &&
+	       LOSSY_SHARE * gsock_rec_num(peer, GSOCK_A_PEER_PROBES_LOST) >
+		       gsock_rec_num(peer, GSOCK_A_PEER_PROBES);
+}
+
+static void report_lossy(struct report *r, const struct gsock_rec *peer)
+{
+	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	char name[NODE_TEXT_MAX], at[ENDPOINT_TEXT_MAX], loss[REASON_TEXT_MAX];
+
+	add_msg(r->problems,
+		"node %s at %s loses packets: %s%s. If gsockctl status on a "
+		"third node names it too, check its cable, its switch port and "
+		"their load, and otherwise the link from here",
+		peer_node_text(peer, name), endpoint_text(peer, at),
+		loss_text(peer, loss),
+		find_in_view(r->now->node, node) ?
+			"" :
+			"; it is readmitted when the loss has ended");
+}
+
 /* Report a peer that the kernel no longer waits for. */
 static void report_slow(struct report *r, const struct gsock_rec *peer)
 {
 	unsigned int node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
 	char name[NODE_TEXT_MAX], at[ENDPOINT_TEXT_MAX], ago[AGO_TEXT_MAX];
+
+	if (is_lossy(peer)) {
+		report_lossy(r, peer);
+		return;
+	}
 
 	add_msg(r->problems,
 		"node %s at %s is slow: its replies have been late for %s, and "

@@ -11,8 +11,8 @@
 #include "resolve.h"
 #include "runstate.h"
 
-/* An outage that is too short for a suspicion costs up to two probes. */
-#define PROBES_LOST_MIN 3
+/* An outage that is too short for a suspicion costs up to four probes. */
+#define PROBES_LOST_MIN 5
 
 uint64_t node_num(const struct report *r, int attr)
 {
