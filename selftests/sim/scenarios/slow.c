@@ -696,7 +696,7 @@ static void light_loss(void)
 {
 	form_everyone();
 	set_node_loss(draw_slow(), 4);
-	expect_tolerated(bit(0), 30000, "a node with light loss should stay");
+	expect_tolerated(0, 30000, "a node with light loss should stay");
 	set_loss(all(), all(), 0);
 }
 
@@ -724,6 +724,24 @@ static void lossy_link(void)
 	set_loss(ends, ends, 0);
 }
 
+/* Streams stall on a link that loses large and small datagrams alike. */
+static void loss_and_stalls(void)
+{
+	u32 round;
+
+	form_everyone();
+	set_loss(all(), all(), 30);
+	run_ms(5000);
+	for (round = 0; round < 10; round++) {
+		tap(0, 1, GPE_PK_ACK, SIM_DROP);
+		offer_load(bit(0), 3500);
+		tap_end();
+		run_ms(3000);
+	}
+	expect_no_clamp();
+	set_loss(all(), all(), 0);
+}
+
 /* Senders overload the link of a node, whose short queue then drops probes too. */
 static void thin_link(void)
 {
@@ -737,7 +755,9 @@ static void thin_link(void)
 		.counts_packets = true,
 	};
 	S.node[thin].slow.uplink = S.node[thin].port;
-	senders = between(1, all());
+
+	/* The bursts of a lone sender keep their period, and may meet every probe. */
+	senders = S.seed % 4 ? bit(draw_except(bit(thin))) : between(1, all());
 	sim_trace("-- senders %x; node %u has %u bytes/s, and a queue of %u bytes",
 		  senders, thin, S.node[thin].port.rate, S.node[thin].port.queue);
 	expect_tolerated(senders, 30000, "load should exclude no node");
@@ -816,6 +836,8 @@ const struct sim_scenario sim_scenarios_slow[] = {
 	{ "equal-loss", "all links lose 10 to 30 %", 3, 5, equal_loss },
 	{ "lossy-link", "the link between two nodes loses 30 %", 3, 5,
 	  lossy_link },
+	{ "loss-and-stalls", "streams stall on a link that loses 30 %", 2, 2,
+	  loss_and_stalls },
 	{ "thin-link", "senders overload the link of one node", 3, 5, thin_link },
 	{ "distant-load", "all nodes send, and one is 300 ms away", 3, 5,
 	  distant_load },

@@ -202,7 +202,7 @@ static const struct {
 	{ "ANY_LOSS_IS_LATE", "light-loss" },
 	{ "LOSS_NOT_ADVERTISED", "lossy-junior" },
 	{ "LOSS_SELDOM_SAMPLED", "lossy-junior" },
-	{ "LOSS_CLAMPS_PMTU", "lossy-link" },
+	{ "LOSS_CLAMPS_PMTU", "loss-and-stalls" },
 	{ "LOSS_UNCONFIRMED", "lossy-link" },
 	{ "OVERLOAD_EXCLUDES", "thin-link" },
 	{ "SLOW_READMITTED", "slow-excluded" },
