@@ -144,6 +144,7 @@ TRACE_EVENT(group_view,
 	TP_ARGS(gn, name, view),
 	TP_STRUCT__entry(
 		gsk_trace_group_field()
+		__field(u32, local)
 		__field(u32, members)
 		__field(u64, epoch)
 		__field(u64, seq)
@@ -152,15 +153,20 @@ TRACE_EVENT(group_view,
 	),
 	TP_fast_assign(
 		gsk_trace_group_assign(gn, name);
+		__entry->local = 0;
+		for (u32 i = 0; i < view->n; i++) {
+			if (view->m[i].addr.node == __entry->node)
+				__entry->local++;
+		}
 		__entry->members = view->n;
 		__entry->epoch = view->id.epoch;
 		__entry->seq = view->id.seq;
 		__entry->joined = view->n_joined;
 		__entry->left = view->n_left;
 	),
-	TP_printk("node=%u group=%s epoch=%llu seq=%llu members=%u joined=%u left=%u",
+	TP_printk("node=%u group=%s epoch=%llu seq=%llu local=%u members=%u joined=%u left=%u",
 		  __entry->node, __entry->group, __entry->epoch, __entry->seq,
-		  __entry->members, __entry->joined, __entry->left)
+		  __entry->local, __entry->members, __entry->joined, __entry->left)
 );
 
 TRACE_EVENT(group_stall_begin,
