@@ -5,7 +5,8 @@
 # or with 124 on a timeout, or with 92 if the kernel log has an error. What the command
 # writes to /dev/ttyS3 is saved in build/vm/NAME.out.
 #
-# Guests are always emulated (TCG): on some machines /dev/kvm exists but guests hang.
+# Guests are emulated (TCG), because on some machines /dev/kvm exists but guests hang. Only
+# gsock-lab sets VMKVM=1, after a probe.
 set -euo pipefail
 PATH+=:/usr/sbin:/sbin
 
@@ -14,7 +15,7 @@ ver=${VMKERNEL:-6.12}
 name=${VMNAME:-vm-$ver}
 build=$top/build
 kdir=$build/kernels/$ver
-vmdir=$build/vm
+vmdir=${VMDIR:-$build/vm}
 mkdir -p "$vmdir"
 release=$(cat "$kdir/release")
 base=$vmdir/base-$ver.cpio
@@ -256,6 +257,7 @@ kcsan) accel=tcg,thread=single ;;
 esac
 [ -z "$icount" ] ||
 	accel=tcg,thread=single clock=(-icount "shift=$icount,sleep=${VMSLEEP:-off}")
+[ -z "${VMKVM:-}" ] || accel=kvm
 # With a thread for each processor, QEMU may miss the kernel's changes to its own code
 # ("Oops: int3"). So the kernel boots on one processor, and init starts the others when
 # it has loaded int3/stale_int3.c.
@@ -287,13 +289,26 @@ for disk in ${VMDISKS:-}; do
 	qemu+=(-drive "file=$disk,format=raw,if=virtio,cache=writeback")
 done
 
+# Each share is the socket of a virtiofsd, which needs access to the guest's memory. The emulator
+# does not notice when that process overwrites a page, and would go on running the page's former
+# code. So the kernel has to clear each page before it is used again.
+for socket in ${VMSHARES:-}; do
+	tag=${socket##*/}
+	qemu+=(-chardev "socket,id=$tag,path=$socket" -device "vhost-user-fs-pci,chardev=$tag,tag=$tag")
+done
+if [ -n "${VMSHARES:-}" ]; then
+	qemu+=(-object "memory-backend-memfd,id=ram,size=${VMMEM:-2G},share=on"
+		-machine memory-backend=ram)
+	quick=${quick/init_on_alloc=0/init_on_alloc=1}
+fi
+
 # The kernel initializes its random number generator from RDRAND, which follows this seed.
 # The guests of one test differ in VMINSTANCE, or their nodes could draw equal incarnations.
 qemu+=(-seed $((seed << 16 | ${VMINSTANCE:-0})))
 
-# The kernel also mixes in the date. A guest with a disk or a network keeps the host's date,
-# because it meets the times of earlier boots, of other guests, or of the host's certificates.
-if [[ -n $icount && -z ${VMDISKS:-} && -z ${VMNET:-} ]]; then
+# The kernel also mixes in the date. A guest with a disk, a network or the host's files keeps
+# the host's date, because it meets the times of earlier boots, of other guests, or of the host.
+if [[ -n $icount && -z ${VMDISKS:-}${VMNET:-}${VMSHARES:-} ]]; then
 	qemu+=(-rtc "base=$boot_date,clock=vm")
 fi
 
