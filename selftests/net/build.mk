@@ -73,6 +73,6 @@ $(copied_bin):
 	@mkdir -p $(@D)
 	@cp $^ $@
 
-$(B)/bin/readme: README.md kmod/docs/group-tutorial.7 $(wildcard libgsock/man/*.3) \
+$(B)/bin/readme: README.md kmod/docs/group-examples.7 $(wildcard libgsock/man/*.3) \
 		$(libraries:%=$(B)/lib/lib%.so) selftests/lib/extract_examples.sh
 	@selftests/lib/extract_examples.sh

@@ -9,7 +9,7 @@ dir=$(mktemp -d)
 
 check 'labels and identities on one node' api_identity
 
-# start N LABEL: run the membership example of group-tutorial(7) on node N.
+# start N LABEL: run the membership example of group-examples(7) on node N.
 start() {
 	: >"$dir/$2"
 	ip netns exec "n$1" man_members web "$2" >"$dir/$2" 2>&1 &

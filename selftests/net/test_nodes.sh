@@ -6,7 +6,7 @@ set -u
 . "$(dirname "$0")/lib.sh"
 dir=$(mktemp -d)
 
-# start N: run the node view example of group-tutorial(7) on node N.
+# start N: run the node view example of group-examples(7) on node N.
 start() {
 	: >"$dir/$1"
 	ip netns exec "n$1" man_nodes >"$dir/$1" 2>&1 &

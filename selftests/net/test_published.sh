@@ -52,7 +52,7 @@ waits() { ! exited "$program-$1" && [ ! -s "$program-$1.out" ]; }
 answers() { gives 0 "^$2\$" on "$1" timeout $((30 * scale)) "$program" "${@:3}"; }
 members() { wait_for 30 group_has 1 "$@"; }
 
-# ---- README.md, group-tutorial(7) and gsock(3) ----
+# ---- README.md, group-examples(7) and gsock(3) ----
 
 # The only member does not respond, so the client is waiting when its node is cut off.
 before_man_client() {

@@ -9,8 +9,10 @@ documents=(./*.md {kmod,libgsock,tools}/**/*.{[1-8],rst})
 
 # Print the names of the listings that are whole programs. A listing that
 # ../lib/extract_examples.sh would not extract is named by its place, which no test lists.
+# The tutorial has its own test, ../lab/test_tutorial.sh.
 listings() {
 	awk 'FNR == 1 { name = FILENAME == "./README.md" ? "readme" : "" }
+		FILENAME ~ /group-tutorial/ { next }
 		/^\.\\" program: / { name = $3 }
 		/^[ \t]*((int|func|fn) main\(|import gsock|from gsock )/ {
 			print name ? name : FILENAME ":" FNR

@@ -102,6 +102,15 @@ def convert(element):
     return node
 
 
+def replace_figures(document, source):
+    """Replace each drawing in text that follows a comment "figure: FILE" by that picture."""
+    for name, first_line in re.findall(r'(?m)^\.\\" figure: (\S+)\n\.EX\n(.*)', source):
+        beginning = first_line.replace(r'\-', '-').strip()
+        drawing = next(block for block in document.findall(nodes.literal_block)
+                       if block.astext().strip().startswith(beginning))
+        drawing.replace_self(nodes.image(uri=f'/kmod/docs/{name}', alt=drawing.astext()))
+
+
 def link_sections(document):
     """Give each section an anchor. Bold text that repeats its title refers to it."""
     anchors = {}
@@ -138,6 +147,7 @@ class ManualPageParser(Parser):
         summary = ' '.join(name_section[1].astext().split()).split(' - ', 1)[1]
         document += nodes.section('', nodes.title(text=f'{name}({number})'),
                                   nodes.paragraph(text=f'{name} - {summary}'), *sections)
+        replace_figures(document, inputstring)
         link_sections(document)
         register_functions(document, env)
 

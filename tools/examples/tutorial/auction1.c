@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: GPL-2.0
+/* An auction: step 1 of group-tutorial(7), messages. */
+#include <err.h>
+#include <poll.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <gsock.h>
+
+/* The replicated state: the best bid, and the node of its bidder. */
+static struct {
+	int amount;
+	unsigned int node;
+} best;
+
+/* The library returns a negative errno. */
+static int check(int result)
+{
+	if (result < 0)
+		errx(1, "%s", strerror(-result));
+	return result;
+}
+
+static int join(void)
+{
+	int fd = check(gsock_open(SOCK_CLOEXEC));
+
+	check(gsock_join(fd, "auction"));
+	check(gsock_join_wait(fd, -1));
+	puts("joined");
+	return fd;
+}
+
+static void on_input(int fd)
+{
+	char line[80];
+
+	if (!fgets(line, sizeof(line), stdin))
+		exit(0);
+	check(gsock_send(fd, line, strlen(line), GROUP_ORDER_TOTAL, 0));
+}
+
+static void on_bid(const struct gsock_rx *rx)
+{
+	size_t len;
+	const char *data = gsock_rx_data(rx, &len);
+	char text[10];
+	int amount;
+
+	snprintf(text, sizeof(text), "%.*s", (int)len, data);
+	amount = atoi(text);
+	if (amount <= best.amount)
+		return;
+
+	best.amount = amount;
+	best.node = gsock_rx_sender(rx)->sgr_node;
+	printf("best bid: %d by n%u\n", best.amount, best.node);
+}
+
+static void on_record(int fd, struct gsock_rx *rx)
+{
+	const struct group_event *event;
+
+	if (check(gsock_recv(fd, rx, 0)) == GSOCK_END)
+		exit(0);
+
+	event = gsock_rx_event(rx);
+	if (!event)
+		on_bid(rx);
+}
+
+int main(void)
+{
+	struct gsock_rx *rx;
+	int fd;
+
+	/* poll() does not see the lines in a buffer of stdio. */
+	setbuf(stdin, NULL);
+	setlinebuf(stdout);
+	check(gsock_rx_new(&rx, 0));
+	fd = join();
+
+	for (;;) {
+		struct pollfd fds[] = {
+			{ .fd = fd, .events = POLLIN },
+			{ .fd = STDIN_FILENO, .events = POLLIN },
+		};
+
+		poll(fds, 2, -1);
+		if (fds[0].revents)
+			on_record(fd, rx);
+		else if (fds[1].revents)
+			on_input(fd);
+	}
+}

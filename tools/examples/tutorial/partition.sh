@@ -1,0 +1,16 @@
+#!/bin/sh -e
+# SPDX-License-Identifier: GPL-2.0
+# A test of the auction of group-tutorial(7): gsock-lab run ./partition.sh ./auction5
+
+gsock-lab start n1 "$1"
+gsock-lab expect n1 'I am the auctioneer'
+gsock-lab start n2,n3 "$1"
+gsock-lab expect n2,n3 'state:'
+
+gsock-lab cut n1
+gsock-lab expect n1 'I step down'
+gsock-lab expect n2,n3 'members: n[23] n[23]$'
+echo 50 | gsock-lab on n2 gsockctl cat auction >/dev/null
+
+gsock-lab heal
+gsock-lab expect n1 'state: the best bid is 50'
