@@ -92,7 +92,8 @@ packages-html := html
 packages-demo := guest
 packages-demo-pacemaker := guest corosync
 packages-demo-patroni := guest etcd
-packages-play := play
+packages-lab := lab
+packages-play := lab
 packages-deps := test
 packages-check := check
 packages-check-full := test
@@ -135,7 +136,7 @@ $(1)/%.o: %.c | $(3)
 endef
 
 include kmod/build.mk libgsock/build.mk tools/build.mk tools/etcd/build.mk tools/corosync/build.mk \
-	tools/packaging/build.mk selftests/build.mk tools/docs/build.mk
+	tools/packaging/build.mk selftests/build.mk tools/docs/build.mk tools/lab/build.mk
 
 clean: ## remove build/, including the downloaded kernels
 	rm -rf $(B)

@@ -461,11 +461,27 @@ def corosync_tests():
     ])
 
 
+def lab_tests():
+    """gsock-lab and the tutorial. The lab's clock follows the host's while the guest is idle."""
+    def lab(name, script):
+        return Test(f'lab/{name}', f'selftests/lab/{script}',
+                    f'build/{MAIN}/gsock.ko build/lab/virtiofsd build/lab/installed', realtime=True)
+
+    return [
+        lab('run', 'test_run.sh'),
+        lab('tutorial-c', 'test_tutorial.sh c'),
+    ] + extended([
+        lab('faults', 'test_faults.sh'),
+        lab('tutorial-python', 'test_tutorial.sh python'),
+        lab('prompts', 'test_prompts.sh'),
+        lab('end', 'test_end.sh'),
+    ])
+
+
 def driver_tests():
     """Tests of the commands that start guests themselves."""
     single = {**PARALLEL, 'VMSMP': '1'}
     return extended([
-        driver('play', 'selftests/demo/test_play.sh', 'play_guest.sh', PARALLEL),
         driver('demo', 'make -s demo', 'demo_guest.sh', COUNTED, (MAIN,)),
         driver('two-guests', 'selftests/vm/two.sh', 'two_guest.sh', single, ('6.1', '6.12'),
                'build/checker'),
@@ -581,7 +597,7 @@ def debug_tests():
 
 
 def tests():
-    table = kernel_tests(MAIN) + [basic_socket_test()] + driver_tests()
+    table = kernel_tests(MAIN) + [basic_socket_test()] + driver_tests() + lab_tests()
     table += [replace(smoke_tests(k, SMOKE), extended=k != SHIPPED) for k in OTHERS]
     table += etcd_tests() + etcd_client_tests() + corosync_tests()
     table += host_tests() + toolkit_tests()

@@ -4,8 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 export VMKERNEL=6.12
-# shellcheck source=selftests/demo/prepare.sh
-. selftests/demo/prepare.sh
+# shellcheck source=tools/lab/prepare.sh
+. tools/lab/prepare.sh
 root=build/corosync/debian
 tools=(build/corosync/guest/corosync-{cfgtool,cmapctl,cpgtool,quorumtool})
 

@@ -4,8 +4,8 @@
 # left in build/vm/demo.out, from which diagram.py can draw a picture.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-# shellcheck source=selftests/demo/prepare.sh
-. selftests/demo/prepare.sh
+# shellcheck source=tools/lab/prepare.sh
+. tools/lab/prepare.sh
 
 prepare gsock gsockctl map
 

@@ -10,11 +10,11 @@ cd "$(dirname "$0")/../.." || exit
 shopt -s nullglob globstar
 
 c_files=(kmod/**/*.[ch] uapi/**/*.h libgsock/**/*.[ch] tools/**/*.[ch] selftests/**/*.[ch])
-py_files=(libgsock/python/*/*.py tools/*/*.py selftests/**/*.py)
+py_files=(libgsock/python/*/*.py tools/**/*.py selftests/**/*.py)
 
 spdx() {
 	local f bad=0
-	for f in "${c_files[@]}" "${py_files[@]}" selftests/**/*.sh tools/*/*.{sh,lua} Makefile Kbuild \
+	for f in "${c_files[@]}" "${py_files[@]}" selftests/**/*.sh tools/**/*.{sh,lua} Makefile Kbuild \
 		{kmod,libgsock,tools,selftests}/**/*.mk; do
 		head -n 2 "$f" | grep -q 'SPDX-License-Identifier' || {
 			echo "$f: no SPDX line"
@@ -27,8 +27,8 @@ spdx() {
 # scripts [quick]
 scripts() {
 	local ignored=SC2317,SC2001
-	local files=(selftests/**/*.sh tools/*/*.sh .ci/run tools/failover/gsock-failover{,-generator}
-		tools/packaging/debian/*.{postinst,prerm,postrm})
+	local files=(selftests/**/*.sh tools/**/*.sh .ci/run tools/failover/gsock-failover{,-generator}
+		tools/lab/gsock-lab tools/packaging/debian/*.{postinst,prerm,postrm})
 
 	if [ "${1-}" != quick ]; then
 		shellcheck -x -e $ignored "${files[@]}"

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # The test kernels, the module for each of them, and the targets that boot guests.
-.PHONY: sparse vm demo play arm64-guest
+.PHONY: sparse vm demo arm64-guest
 
 # Debian's kernels; see kernel.sh.
 KERNELS := 6.1 6.12
@@ -77,8 +77,6 @@ $(B)/%/int3/stale_int3.ko: $(wildcard selftests/vm/int3/*) $(B)/kernels/%/releas
 
 demo: | $(guest_deps) ## watch three nodes in a QEMU guest survive a crash
 	+@selftests/demo/demo.sh
-play: | $(B)/deps-play.stamp ## get a shell on each of three nodes in a QEMU guest
-	@selftests/demo/play.sh
 
 # VMTESTS: the targets that the guest needs besides the library and the tools.
 VMTESTS ?= selftests

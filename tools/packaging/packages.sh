@@ -80,9 +80,12 @@ requirements() {
 			debian-archive-keyring	file /usr/share/keyrings/debian-archive-keyring.gpg
 		END
 		;;
-	play)
+	lab)
 		requirements guest
-		echo tmux program tmux
+		cat <<-END
+			python3			python ctypes
+			tmux			program tmux
+		END
 		;;
 	html)
 		cat <<-END
@@ -107,7 +110,7 @@ requirements() {
 		;;
 	test)
 		requirements check
-		requirements play
+		requirements lab
 		requirements html
 		requirements corosync
 		requirements etcd
@@ -139,6 +142,7 @@ requirements() {
 			python3-nacl		python nacl
 			python3-pip		python pip
 			python3-protobuf	python google.protobuf
+			python3-pytest		python pytest
 			python3-setuptools	python setuptools
 			python3-wheel		python wheel
 			python3-yaml		python yaml

@@ -3,8 +3,8 @@
 # make demo-patroni: PostgreSQL fails over, with Debian's Patroni on three gateways.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
-# shellcheck source=selftests/demo/prepare.sh
-. selftests/demo/prepare.sh
+# shellcheck source=tools/lab/prepare.sh
+. tools/lab/prepare.sh
 root=build/etcd-clients/patroni-root
 
 prepare gsock gsockctl gsock-etcd

@@ -3,7 +3,7 @@
 """Draw the events of one group as a space-time diagram, and print it as SVG.
 
     make demo
-    selftests/demo/diagram.py build/vm/demo.out >kmod/docs/demo.svg
+    tools/lab/diagram.py build/vm/demo.out >kmod/docs/demo.svg
 
 Each line of the input is "SECONDS MEMBER KIND [ID]", as in "12.5 n1 send apple-3". All times
 are of one clock, and the lines may have any order. Empty lines and those that begin with "#"
@@ -14,8 +14,10 @@ are ignored. A member and an id are any single words. The kinds are:
     deliver ID    It reads that message.
     suspend       It is suspended, until "resume" or its next view.
     resume        It continues in the same view.
-    crash         It ends.
-    cut, heal     Its node loses the network, or gets it back.
+    leave         It leaves the group.
+    crash         Its node crashes.
+    cut, slow     Its node loses the network, or its link becomes slow.
+    heal          The network of its node works again.
 
 The diagram keeps the order of the events, but not their distances: a message takes about a
 thousandth of the time in which a failure is detected.
@@ -28,19 +30,23 @@ from typing import NamedTuple
 
 # The room before an event of each kind, in relative units.
 ROOM = {'view': 1, 'send': 1.5, 'deliver': 1, 'suspend': 2, 'resume': 2, 'crash': 3, 'cut': 2,
-        'heal': 2}
+        'heal': 2, 'slow': 2, 'leave': 1}
 # The additional room before a new view, for its label.
 VIEW_ROOM = 5
 KINDS_WITH_ID = ('view', 'send', 'deliver')
+CAPTIONS = {'crash': 'crashes', 'cut': 'is cut off', 'slow': 'is slow'}
 
 # In pixels.
-WIDTH = 880
+MIN_WIDTH = 880
+MIN_UNIT = 3
+LETTER = 8
 LEFT, RIGHT, TOP, BOTTOM = 40, 24, 84, 84
 LANE = 76
 OVERHANG = 16
 
 # The picture has a background of its own, so that it suits light and dark pages.
-PAPER, INK, GREY, FAULT, PARTITION = '#ffffff', '#1f2328', '#656d76', '#cf222e', '#ffe3e0'
+PAPER, INK, GREY, FAULT = '#ffffff', '#1f2328', '#656d76', '#cf222e'
+LINK_COLOURS = {'cut': '#ffe3e0', 'slow': '#fff1c2'}
 SENDER_COLOURS = ('#0072b2', '#c77c00', '#00875f', '#a8508a')
 
 
@@ -73,7 +79,7 @@ def parse(file):
 
 
 def place(events):
-    """Return the events with positions that fill the width of the picture."""
+    """Return the events with positions that fill the picture, which is wider for a long run."""
     positions, views, position = [], set(), 0
     for event in events:
         position += ROOM[event.kind]
@@ -82,8 +88,43 @@ def place(events):
             position += VIEW_ROOM
         positions.append(position)
 
-    scale = (WIDTH - LEFT - RIGHT) / position
-    return [event._replace(x=LEFT + at * scale) for event, at in zip(events, positions)]
+    scale = max((MIN_WIDTH - LEFT - RIGHT) / position, MIN_UNIT)
+    return make_room([e._replace(x=LEFT + at * scale) for e, at in zip(events, positions)])
+
+
+def make_room(events):
+    """Move events to the right where the labels of views or of faults would overlap."""
+    labels = {view: label_of(readers) for view, readers in by_id(events, 'view').items()}
+    label_ends, caption_end = [0, 0], 0
+    moved, shift = [], 0
+    for event in events:
+        x = event.x + shift
+        if event.kind == 'view' and event.id in labels:
+            # The labels alternate between two rows.
+            x = max(x, label_ends[-2])
+            label_ends.append(x + LETTER * (len(labels.pop(event.id)) + 2))
+        elif event.kind in CAPTIONS:
+            x = max(x, caption_end)
+            caption_end = x + LETTER * len(caption_of(event))
+        shift = x - event.x
+        moved.append(event._replace(x=x))
+    return moved
+
+
+def label_of(readers):
+    return ' '.join(sorted(event.member for event in readers))
+
+
+def caption_of(fault):
+    return f'{fault.member} {CAPTIONS[fault.kind]}'
+
+
+def width_of(events):
+    """Return the width of the picture, including the texts of the last events."""
+    ends = [readers[-1].x + LETTER * len(label_of(readers))
+            for readers in by_id(events, 'view').values()]
+    ends += [e.x + LETTER * len(caption_of(e)) for e in events if e.kind in CAPTIONS]
+    return round(max(ends + [events[-1].x + RIGHT]))
 
 
 def by_id(events, kind):
@@ -98,7 +139,7 @@ def by_id(events, kind):
 def end_of(start, events, kinds):
     """Return the position of the member's next event of these kinds, or the right edge."""
     later = (e.x for e in events if e.member == start.member and e.x > start.x and e.kind in kinds)
-    return next(later, WIDTH - RIGHT / 2)
+    return next(later, None) or width_of(events) - RIGHT / 2
 
 
 # ---- shapes ----
@@ -130,29 +171,30 @@ def view_cut(points):
 
 # ---- the parts of the picture; `lanes` has the vertical position of each member ----
 
-def draw_head(height):
-    print(f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" '
-          f'viewBox="0 0 {WIDTH} {height}" font-family="sans-serif" font-size="14">')
+def draw_head(width, height):
+    print(f'<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" '
+          f'viewBox="0 0 {width} {height}" font-family="sans-serif" font-size="14">')
     print('<title>The views and messages of a group, from left to right</title>')
     for colour in SENDER_COLOURS:
         print(f'<marker id="head{colour[1:]}" markerWidth="7" markerHeight="6" refX="7" refY="3" '
               f'orient="auto"><path d="M0,0 7,3 0,6z" fill="{colour}"/></marker>')
-    print(f'<rect width="{WIDTH}" height="{height}" rx="8" fill="{PAPER}"/>')
+    print(f'<rect width="{width}" height="{height}" rx="8" fill="{PAPER}"/>')
 
 
 def draw_members(events, lanes):
     """Draw the line of each member, and its faults with their captions."""
     caption_y = max(lanes.values()) + OVERHANG + 18
-    for cut in (e for e in events if e.kind == 'cut'):
-        y, end = lanes[cut.member], end_of(cut, events, ('heal',))
-        line([(cut.x, y), (end, y)], PARTITION, 2 * OVERHANG)
-        text((cut.x + end) / 2, caption_y, f'{cut.member} is cut off', FAULT)
+    for fault in (e for e in events if e.kind in CAPTIONS):
+        text(fault.x, caption_y, caption_of(fault), FAULT, 'start')
+        if fault.kind in LINK_COLOURS:
+            y, end = lanes[fault.member], end_of(fault, events, ('heal', 'crash'))
+            line([(fault.x, y), (end, y)], LINK_COLOURS[fault.kind], 2 * OVERHANG)
 
     for member, y in lanes.items():
         text(LEFT, y + 5, member, anchor='end')
 
-    changes = ('view', 'suspend', 'resume', 'crash')
-    first_send = min((e.x for e in events if e.kind == 'send'), default=WIDTH)
+    changes = ('view', 'suspend', 'resume', 'leave', 'crash')
+    first_send = min((e.x for e in events if e.kind == 'send'), default=events[-1].x)
     running = set()
     for event in (e for e in events if e.kind in changes):
         x, y = event.x, lanes[event.member]
@@ -161,13 +203,15 @@ def draw_members(events, lanes):
             running.discard(event.member)
             for slope in (-7, 7):
                 line([(x - 7, y - slope), (x + 7, y + slope)], FAULT, 3)
-            text(x, caption_y, f'{event.member} crashes', FAULT)
+        elif event.kind == 'leave':
+            running.discard(event.member)
+            line([(x, y - 6), (x, y + 6)], GREY, 2)
         elif event.kind == 'suspend':
             dashes(stretch)
         else:
             line(stretch, GREY, 2)
             if event.member not in running and x > first_send:
-                text(x, caption_y, f'{event.member} joins late')
+                text(x - 8, y + 18, 'joins', anchor='end')
             running.add(event.member)
 
 
@@ -194,7 +238,7 @@ def draw_views(events, lanes):
         view_cut([(first_x, top), *points, (last_x, last_y + OVERHANG)])
         for point in points:
             dot(*point, INK, INK, 4.5)
-        text(first_x - 4, top - 8, ' '.join(event.member for event in readers), anchor='start')
+        text(first_x - 4, top - 8, label_of(readers), anchor='start')
 
 
 def draw_legend(events, y):
@@ -208,7 +252,7 @@ def draw_legend(events, y):
     if by_id(events, 'send').keys() - by_id(events, 'deliver').keys():
         dot(500, y, colour, PAPER)
         text(510, y + 5, 'lost message', GREY, 'start')
-    text(WIDTH - RIGHT, y + 5, 'time runs right, not to scale', GREY, 'end')
+    text(MIN_WIDTH - RIGHT, y + 5, 'time runs right, not to scale', GREY, 'end')
 
 
 def main():
@@ -220,7 +264,7 @@ def main():
     lanes = {member: TOP + i * LANE for i, member in enumerate(members)}
     height = max(lanes.values()) + BOTTOM
 
-    draw_head(height)
+    draw_head(width_of(events), height)
     draw_members(events, lanes)
     draw_messages(events, lanes)
     draw_views(events, lanes)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # shellcheck shell=bash
-# The set-up of the demos and of `make play`, with a report of its progress.
+# The set-up of the demos and of gsock-lab, with a report of its progress.
 export VMKERNEL=${VMKERNEL:-6.12}
 log=build/demo/prepare.log
 

@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: GPL-2.0
+# shellcheck shell=bash
+# The part of test_run.sh that runs in the lab, on four nodes. Prints TAP.
+# shellcheck source=selftests/lib/tap.sh
+. "$(dirname "$0")/../lib/tap.sh"
+
+sees_edit() {
+	grep old edited && touch please-edit &&
+		timeout 60 sh -c 'until grep new edited; do sleep 0.2; done'
+}
+
+# Even root in the guest cannot lift the restriction, because the host enforces it.
+host_is_read_only() {
+	mount -o remount,rw /
+	says 1 'Read-only' touch "$(dirname "$0")/intruder"
+}
+
+partition() {
+	gsock-lab cut n1,n2 && gsock-lab expect all suspended &&
+		gsock-lab heal n2 && gsock-lab expect n2,n3,n4 '3 members' &&
+		gsock-lab heal && gsock-lab expect all '4 members'
+}
+
+slow_link() {
+	gsock-lab slow n2 100ms && says 0 'n2 .* slow by 100ms' gsock-lab status &&
+		says 0 '"rtt_ns": *[0-9]{9}' gsock-lab on n1 gsockctl -j ping n2 -c 1 && gsock-lab heal
+}
+
+crash() {
+	gsock-lab on n3 touch /var/lib/mine && gsock-lab on n3 gsock-lab crash n3 &&
+		gsock-lab expect n1 'left n3/1 \(node down\)' && says 125 'n3 is down' gsock-lab on n3 true
+}
+
+restart() { gsock-lab restart n3 && gsock-lab expect all '4 members'; }
+own_disk() { gsock-lab on n3 test -e /var/lib/mine && gsock-lab on n1 test ! -e /var/lib/mine; }
+
+check 'arguments and variables arrive' test "$1 $GREETING" = "it's one word hello"
+check 'an edit on the host needs no reboot' sees_edit
+check "the host's other files are read-only" host_is_read_only
+check 'the cluster is healthy' says 0 'healthy: 4 of 4' gsock-lab on n4 gsockctl status
+check 'it has a key' says 0 '^key use [0-9a-f]{8}' gsock-lab on n4 gsockctl save
+check '"on" returns the status' gives 7 '^n2$' gsock-lab on n2 sh -c 'uname -n; exit 7'
+check 'an unknown node is refused' says 125 'no node "n5"' gsock-lab cut n5
+
+gsock-lab start all gsockctl cat --keep chat
+check '"start" runs a program on each node' gsock-lab expect all '4 members'
+check '"expect" finds a line only once' exits 1 gsock-lab expect n1 '4 members' 0
+check 'nodes are cut off, and return' partition
+check 'a slow link delays packets' slow_link
+check 'a node crashes without notice, also from its own prompt' crash
+check 'a restart brings its program back' restart
+check 'it has kept its own /var/lib' own_disk
+gsock-lab stop n4
+check '"stop" ends the program, and not its node' gsock-lab expect n1 'left n4/1 .killed'
+finish

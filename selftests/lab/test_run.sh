@@ -1,0 +1,54 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Tests "gsock-lab run" and the commands inside the lab, on a host whose KVM hangs. Prints TAP.
+set -u
+# shellcheck source=selftests/lab/common.sh
+. "$(dirname "$0")/common.sh"
+
+mkdir bin
+cat >bin/qemu-system-x86_64 <<END
+#!/bin/bash
+[[ \$* != *'-accel kvm'* ]] || exec sleep 1000
+exec $(command -v qemu-system-x86_64) "\$@"
+END
+chmod +x bin/*
+
+# Root runs the lab as an ordinary user, if that user can read the tree.
+as_user=(setpriv --reuid 65534 --regid 65534 --clear-groups)
+if [ $UID = 0 ] && "${as_user[@]}" test -x "$top/build/lab/usr/bin/gsockctl"; then
+	chown 65534 "$tmp" .
+else
+	as_user=()
+fi
+
+run_inside() {
+	local status
+
+	echo old >edited
+	{ eventually test -e please-edit && echo new >edited; } >/dev/null 2>&1 &
+	PATH=$PWD/bin:$PATH GREETING=hello "${as_user[@]}" gsock-lab -n 4 -d run.svg \
+		run bash "$top/selftests/lab/inside.sh" "it's one word" 2>messages
+	status=$?
+	kill $! 2>/dev/null
+	return "$status"
+}
+
+diagram_is_complete() {
+	local text
+	for text in '>n1 n2 n3 n4<' '>n2 n3 n4<' 'n1 is cut off' 'n2 is slow' 'n3 crashes'; do
+		grep -F "$text" run.svg || return
+	done
+	# The legend has one dashed line, and each node was suspended.
+	[ "$(grep -c dasharray run.svg)" -ge 5 ]
+}
+
+explain() { cat messages; }
+
+check 'a wrong option is explained' says 125 'use 1 to 16' gsock-lab -n 0 run true
+check 'a fault needs a lab' says 125 'only inside the lab' gsock-lab cut n1
+check 'the prompts need a terminal' says 125 'need a terminal' gsock-lab
+subtest 'the commands inside the lab' run_inside
+check 'the lab emulates, and says why' grep 'emulation.*KVM did not boot' messages
+check 'new files belong to the user' "${as_user[@]}" test -O please-edit
+check 'the diagram has the views, faults and suspensions' diagram_is_complete
+finish
