@@ -212,7 +212,7 @@ int gsk_put_nodes(struct iov_iter *to, const struct gpe_nodes *nodes)
 	return 0;
 }
 
-/* Return the rank of @self, in any incarnation; 0 if it is not a member. */
+/* Return the rank of @self, in any incarnation, or GROUP_NO_RANK. */
 u32 gsk_view_rank(const struct gpe_view *view, const struct gpe_addr *self)
 {
 	u32 i;
@@ -221,7 +221,7 @@ u32 gsk_view_rank(const struct gpe_view *view, const struct gpe_addr *self)
 		if (view->m[i].addr.port == self->port &&
 		    view->m[i].addr.node == self->node)
 			return i;
-	return 0;
+	return GROUP_NO_RANK;
 }
 
 /* ---- events ---- */

@@ -204,6 +204,9 @@ struct group_reply {
 #define GROUP_JOINED	1
 #define GROUP_LEFT	2
 
+/* The rank of a socket in a view that does not list it, so that it cannot lead. */
+#define GROUP_NO_RANK	0xffffffffU
+
 /* An entry of a view. node, port and inc identify the member. */
 struct group_member {
 	__u32	node;		/* node id */
@@ -218,7 +221,7 @@ struct group_member {
 struct group_view {
 	struct group_view_id id;
 	__u32	members;	/* number of members */
-	__u32	rank;		/* rank of this member */
+	__u32	rank;		/* rank of this member, or GROUP_NO_RANK */
 	__u16	header_len;	/* bytes before the first entry */
 	__u16	entry_len;	/* bytes in an entry */
 	__u32	pad;
@@ -334,7 +337,7 @@ struct group_event {
 	__u32	members;		/* VIEW, NODES, STATE: number of current entries */
 	__u32	left;			/* VIEW, CLIENT_LEFT: number of entries that left */
 	__u32	joined;			/* VIEW: number of members that joined */
-	__u32	rank;			/* VIEW: rank of this member; 0 if it left */
+	__u32	rank;			/* VIEW: own rank, or GROUP_NO_RANK */
 	__u32	reason;			/* EVICTED, CLIENT_LEFT: GROUP_REASON_* */
 	__u32	resumed;		/* RESUMED: GROUP_RESUMED_* */
 	__u32	state;			/* STATE: GROUP_STATE_* */

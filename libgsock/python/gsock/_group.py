@@ -814,10 +814,8 @@ class Group:
         left = tuple(
             Left(_member(e), Reason(e.reason), e.signal) for e in self._list(c.rx_left)
         )
-        # The rank is also 0 in the final view, which lacks this member.
+        # The final view lacks this member, and has GROUP_NO_RANK.
         me = members[rank] if rank < len(members) else None
-        if me and me[:2] != self.me[:2]:
-            me = None
         return View(view, members, joined, left, me, merged)
 
 

@@ -140,7 +140,8 @@ struct kit_msg {
 /**
  * struct kit_sock_ops - callbacks of a socket; all but @closed are optional
  * @connected: a client has connected
- * @view: a view; @members has ev->members entries in rank order, then ev->left
+ * @view: a view; @members has ev->members entries in rank order, then ev->left.
+ *	A member gets only views that list it.
  * @event: GROUP_EV_SUSPENDED or GROUP_EV_RESUMED. Every socket subscribes to both, and
  *	so rejoins after an exclusion.
  * @message: a message or query, including the socket's own multicasts

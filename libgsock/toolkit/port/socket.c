@@ -461,7 +461,8 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 
 	switch (ev->type) {
 	case GROUP_EV_VIEW:
-		if (s->ops->view)
+		/* The final view of an evicted member is followed by an error. */
+		if (s->ops->view && ev->rank != GROUP_NO_RANK)
 			s->ops->view(s->arg, ev, gsock_rx_members(rx, &n));
 		break;
 	case GROUP_EV_SUSPENDED:

@@ -240,6 +240,7 @@ TEST(last_member_reads_an_empty_view)
 	memcpy(&m, buf + ev.header_len, sizeof(m));
 	EXPECT_EQ(GROUP_EV_VIEW, ev.type);
 	EXPECT_EQ(0, ev.members);
+	EXPECT_EQ(GROUP_NO_RANK, ev.rank);
 	EXPECT_EQ(1, ev.left);
 	EXPECT_EQ(GROUP_LEFT, m.change);
 	EXPECT_EQ(GROUP_REASON_LEAVE, m.reason);

@@ -376,7 +376,7 @@ static void churn(struct slot *s, uint64_t now)
 /* Update the member's own address. Its incarnation changes when the node rejoins. */
 static void find_self(struct slot *s, const struct group_event *ev)
 {
-	const struct group_member *m = &s->member[ev->rank];
+	const struct group_member *m = ev->rank < s->n ? &s->member[ev->rank] : NULL;
 	int err;
 
 	if (!s->self.sgr_port) {
@@ -384,7 +384,7 @@ static void find_self(struct slot *s, const struct group_event *ev)
 		if (err)
 			die("getsockname", err);
 	}
-	if (ev->rank < s->n && m->port == s->self.sgr_port &&
+	if (m && m->port == s->self.sgr_port &&
 	    m->node == s->self.sgr_node)
 		s->self.sgr_inc = m->inc;
 	else if (s->state != LEAVING)

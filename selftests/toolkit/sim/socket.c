@@ -188,7 +188,7 @@ static void trace_view(const struct kit_sock *s, const struct group_event *ev,
 static void read_view(struct kit_sock *s, const struct record *rec)
 {
 	const struct view *view = rec->view, *old = s->read_view;
-	struct group_event ev = { GROUP_EV_VIEW, .view = view->id };
+	struct group_event ev = { GROUP_EV_VIEW, .view = view->id, .rank = GROUP_NO_RANK };
 	struct group_member list[view->n + (old ? old->n : 0)], *m = list;
 
 	for (int i = 0; i < view->n; i++, m++) {
@@ -224,7 +224,8 @@ static void read_view(struct kit_sock *s, const struct record *rec)
 	s->read_gap = false;
 	if (tracing)
 		trace_view(s, &ev, list);
-	if (hold_read_view(s, view) && s->ops->view && !s->no_views)
+	if (hold_read_view(s, view) && s->ops->view && !s->no_views &&
+	    ev.rank != GROUP_NO_RANK)
 		s->ops->view(s->arg, &ev, list);
 }
 

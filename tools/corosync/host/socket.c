@@ -83,8 +83,10 @@ static int reopen(struct ring_socket *ops, const struct group_props *props)
 static void read_event(struct group_socket *socket, struct ring_record *record)
 {
 	const struct group_event *event = gsock_rx_event(socket->rx);
+	bool evicted = event->type == GROUP_EV_EVICTED ||
+		       event->rank == GROUP_NO_RANK;
 
-	if (event->type == GROUP_EV_VIEW) {
+	if (event->type == GROUP_EV_VIEW && !evicted) {
 		record->type = RECORD_VIEW;
 		record->view = event->view;
 		record->rank = event->rank;
@@ -100,7 +102,7 @@ static void read_event(struct group_socket *socket, struct ring_record *record)
 		record->type = RECORD_EXCLUDED;
 	}
 
-	if (event->type == GROUP_EV_EVICTED)
+	if (evicted)
 		log_warning("this daemon was evicted from the group");
 }
 

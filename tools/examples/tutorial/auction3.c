@@ -71,12 +71,11 @@ static void lead(bool now)
 	leading = now;
 }
 
-static void on_view(int fd, const struct gsock_rx *rx)
+static void on_view(const struct gsock_rx *rx)
 {
 	const struct group_event *view = gsock_rx_event(rx);
 	unsigned int n;
 	const struct group_member *members = gsock_rx_members(rx, &n);
-	struct sockaddr_group self;
 
 	if (view->joined || view->left) {
 		printf("members:");
@@ -85,10 +84,7 @@ static void on_view(int fd, const struct gsock_rx *rx)
 		printf("\n");
 	}
 
-	/* The last view of an evicted member does not list that member. */
-	check(gsock_self(fd, &self));
-	oldest = n > 0 && members[0].node == self.sgr_node &&
-		 members[0].port == self.sgr_port;
+	oldest = view->rank == 0;
 	lead(oldest);
 }
 
@@ -140,7 +136,7 @@ static void on_record(int fd, struct gsock_rx *rx)
 	if (!event)
 		on_bid(rx);
 	else if (event->type == GROUP_EV_VIEW)
-		on_view(fd, rx);
+		on_view(rx);
 	else if (event->type == GROUP_EV_STATE)
 		on_state(fd, event->state);
 }

@@ -403,7 +403,8 @@ static void json_event(struct cat *cat, const struct group_event *ev)
 	if (ev->type == GROUP_EV_RESUMED)
 		json_add_str(obj, "mode", gsock_resumed_name(ev->resumed));
 	if (ev->type == GROUP_EV_VIEW) {
-		json_add_num(obj, "rank", ev->rank);
+		if (ev->rank != GROUP_NO_RANK)
+			json_add_num(obj, "rank", ev->rank);
 		m = gsock_rx_members(cat->rx, &n);
 		json_object_object_add(obj, "members", list_json(cat, m, n));
 		m = gsock_rx_left(cat->rx, &n);
