@@ -12,10 +12,6 @@
  * and exit, once per batch of namespaces. By exit, all softirqs have therefore
  * left the receive path of the closed bearers, and the transport state can be
  * freed.
- *
- * A node is the participant of a cluster in one namespace. A bearer is one of
- * its UDP addresses, and a peer an address of another node. An orphan is a
- * closed socket whose leave the cluster has yet to agree on.
  */
 #include <linux/mm.h>
 #include <linux/slab.h>

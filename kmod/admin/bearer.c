@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Bearer configuration. A bearer is a local UDP address at which the node sends
- * and receives. The IP address may be removed from its interface, and added
- * again, while the bearer exists.
+ * Bearer configuration. The IP address of a bearer may be removed from its
+ * interface, and added again, while the bearer exists.
  *
- * A peer is an address of another node. A bearer that discovers peers announces
- * the node by IP multicast; its mcast_peer is the multicast group as a
- * destination. A node without a key gets no bearer while it has a secure socket.
+ * A bearer that discovers peers announces the node by IP multicast; its
+ * mcast_peer is the multicast group as a destination. A node without a key gets
+ * no bearer while it has a secure socket.
  */
 #include <linux/ipv6.h>
 #include <linux/netlink.h>

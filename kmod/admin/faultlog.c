@@ -5,10 +5,8 @@
  * writes it, under cfg_lock.
  *
  * A node is suspected when the failure detector no longer trusts it, and lost
- * when a new node view excludes it. It is suspended while it lacks a quorum or
- * a lease. An eviction removes a member whose receive queue has overrun. An
- * incarnation identifies one run of a node, and a path is the index of an
- * address of another node.
+ * when a new node view excludes it. An eviction removes a member whose receive
+ * queue has overrun.
  */
 #include <linux/printk.h>
 #include "admin/faultlog.h"

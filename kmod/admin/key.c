@@ -4,9 +4,9 @@
  * whether a change is safe. A datagram is accepted only if both have its key, so
  * each change takes effect with the engine's event.
  *
- * A keyed node accepts several keys, and uses one of them to send. A change is
- * safe if it cuts off no other node; @force skips that check. A node that uses
- * GSOCK_KEY_NONE is plain: it sends and accepts only unauthenticated packets.
+ * A change is safe if it cuts off no other node; @force skips that check. A node
+ * that uses GSOCK_KEY_NONE is plain: it sends and accepts only unauthenticated
+ * packets.
  */
 #include <linux/netlink.h>
 #include <linux/random.h>

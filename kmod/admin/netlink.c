@@ -8,15 +8,9 @@
  * a blocked registration stalls the requests to all families. Handlers, and all
  * code under cfg_lock, must therefore not wait for a grace period or a worker.
  *
- * A bearer is a local UDP address of the node, and a peer an address of another
- * node. A path is the index of a peer. A standalone node is a cluster of its
- * own. Expected votes are those of the whole cluster, of which a quorum needs a
- * majority.
- *
- * An epoch is a numbered membership of the cluster. User space keeps an epoch
- * floor on disk, which all later epochs exceed; the epoch limit is the highest
- * epoch that the floor is certain to exceed after a restart.
- * The key "none" stands for unauthenticated packets.
+ * User space keeps an epoch floor on disk, which all later epochs exceed; the
+ * epoch limit is the highest epoch that the floor is certain to exceed after a
+ * restart. The key "none" stands for unauthenticated packets.
  *
  * A namespace that is attached as a container can read the state of its host's
  * node, and the groups for which it has a grant. All else fails with EPERM.

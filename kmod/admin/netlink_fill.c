@@ -9,11 +9,7 @@
  * if the entry is not to be listed.
  * gsk_nl_fill_node() can also return -ENOMEM or -EINTR.
  *
- * uapi/specs/gsock.yaml defines each attribute. A bearer is a local UDP address
- * of the node, and a peer an address of another node. A path is the index of a
- * peer. A rejected sender is a node whose datagrams are dropped because it is
- * not a peer, or has another cluster name, version or key. GOODBYE is the
- * packet by which a node announces that it leaves.
+ * uapi/specs/gsock.yaml defines each attribute.
  */
 #include <linux/slab.h>
 #include "admin/netlink_fill.h"

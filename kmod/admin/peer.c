@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Peer configuration. A peer is a configured or discovered address of another
- * node, and its index is the engine's path number. Peers that are addresses of
- * the local node are hidden from the engine.
+ * Peer configuration. Peers that are addresses of the local node are hidden from
+ * the engine.
  *
  * The addresses that were configured together belong to one node, and share a
  * config_id. A discovered peer has the config_id 0, and expires when the engine
- * says so. A bearer is a local UDP address; peer->brr is the one that has
- * discovered the peer.
+ * says so. peer->brr is the bearer that has discovered the peer.
  *
  * A configured peer is named by its home, the address that it was given. Its
  * present port follows the node (engine/detect/migrate.c). A candidate is

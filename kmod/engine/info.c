@@ -2,13 +2,7 @@
 /*
  * Read-only access to a node's state, peers, groups and counters.
  *
- * A path is one address of a peer, p->hb is its last heartbeat, and a bearer is
- * a local address. The expected votes are those of the whole cluster, of which
- * a quorum needs a majority; with 0, each partition may continue. A node
- * without a lease from a quorum suspends its members.
- *
- * A replica is a member that takes part in state transfer. It is synced if it
- * has the group's state, and a donor if it may send that to others.
+ * With 0 expected votes, each partition may continue.
  */
 #include "gpe_info.h"
 #include "base/node.h"

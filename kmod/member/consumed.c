@@ -5,9 +5,6 @@
  * engine. Most have been read by all local members, and go back to the engine
  * to be freed. A message stays queued if its own sender, or a member that has
  * left, may still read it.
- *
- * A message is consumed when no local member withholds its credit any longer.
- * Credit is the amount that a sender may still send before it blocks.
  */
 #include "member/consumed.h"
 #include "member/sock.h"

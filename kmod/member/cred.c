@@ -4,8 +4,7 @@
  * passed to readers as SCM_CREDENTIALS. member/principal.c derives the roles.
  *
  * An ident (struct gpe_ident) holds the pid, uid, gid and label of the process
- * that joined. A client is a socket that is connected to a group: it can send,
- * but gets only unicasts and is not a member.
+ * that joined.
  */
 #include <linux/cred.h>
 #include <linux/netlink.h>

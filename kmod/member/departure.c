@@ -4,10 +4,6 @@
  * so these events stay out of the receive queue. A subscriber has a ring for them,
  * whose entries have positions in the delivery log. When the ring is full, its last
  * entry becomes GROUP_REASON_MISSED, and absorbs later departures until it is first.
- *
- * A departure is the end of the connection of a client: a socket that sends to
- * the group without being a member. The delivery log holds the group's messages
- * and events for all local members, in the order in which they are read.
  */
 #include <linux/slab.h>
 #include "member/departure.h"

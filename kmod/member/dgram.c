@@ -7,9 +7,6 @@
  * The delivery log is shared, so a member with unread records remembers the log
  * ranges in which it has dropped, and skips them later. Without the hysteresis
  * it could drop every other message, and need a range for each.
- *
- * The delivery log holds a group's records for all its local members. A
- * socket's cursor is the next one that it will read.
  */
 #include "member/dgram.h"
 #include "member/sock.h"

@@ -5,14 +5,9 @@
  * (queue.c). The host of an action is the struct gsk_group, and its cookie the
  * struct gsk_sock.
  *
- * A client is a socket that is connected to a group: it can send, but gets only
- * unicasts and is not a member.
- *
- * A socket is attached while delivered records are added to its queue, and gone
- * once the engine has released it (gsk->local is then NULL). It is suspended
- * while its node lacks a quorum or a lease. If the cluster excludes the
- * node, the socket misses messages. It then rejoins in a later view if its program
- * is prepared for that (gsk_may_rejoin()), and is gone otherwise.
+ * If the cluster excludes a node, its sockets miss messages. A socket then rejoins
+ * in a later view if its program is prepared for that (gsk_may_rejoin()), and is
+ * gone otherwise.
  */
 #include <linux/sched.h>
 #include <linux/sizes.h>

@@ -13,11 +13,7 @@
  * The kernel assigns its own query ids on the wire, because an application may
  * reuse its id as soon as a query has ended, and late replies must not match.
  *
- * A target declines with a negative reply, which its kernel sends if it will
- * not read the query. A log position numbers the records of the group's
- * delivery log on this node. A socket rejoins its group after its node was out
- * of the cluster. The lock budget bounds the work in one critical section of
- * gn->lock; gn->cost counts that work.
+ * A log position numbers the records of the group's delivery log on this node.
  */
 #include <linux/jiffies.h>
 #include <linux/slab.h>

@@ -10,9 +10,8 @@
  * A member that is gone exerts no backpressure: the credit of its unread
  * messages is released in batches, but the socket may still read them.
  *
- * A replica is a member that takes part in state transfer (opt.xfer_flags). It gets
- * its state from a donor, or by a bootstrap, in which one replica founds the group's
- * state or resumes its own. While it has none (xfer.needs_state), it skips multicasts.
+ * While a replica (opt.xfer_flags) has no state (xfer.needs_state), it skips
+ * multicasts.
  *
  * A batch is one record with several messages (batch.c). The cursor stays at it,
  * and it holds its credit, until the last of them has been read.
@@ -23,12 +22,8 @@
  * Every walk over the log stops when the lock budget is exhausted, keeps a
  * reference to the record that it has reached, and resumes later.
  *
- * A socket is attached while delivered records are added to its queue, and gone
- * once the engine has released it. It rejoins after its node was out of the
- * cluster. A client sends to the group without being a member, and gets no
- * multicasts. Own messages are those that the socket has sent itself;
- * GROUP_OWN_MAX limits them instead of flow control. To decline a query is to
- * send a negative reply for a member that will not read it.
+ * Own messages are those that the socket has sent itself; GROUP_OWN_MAX limits them
+ * instead of flow control.
  *
  * Callers hold gn->lock, and call gsk_wake_flush() after they have dropped it.
  */

@@ -3,9 +3,8 @@
  * Validation and construction of struct sockaddr_group.
  *
  * An address names a group, one member, or any one member (GROUP_ADDR_ANY).
- * That of a member has its node's id, the incarnation, which is a random number
- * for one run of that node, and a port, which numbers the socket within the
- * node.
+ * That of a member has its node's id and incarnation, and a port, which numbers
+ * the socket within the node.
  */
 #include <linux/module.h>
 #include "member/sockaddr.h"

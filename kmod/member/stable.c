@@ -3,9 +3,8 @@
  * Stability notification: GROUP_FLUSH and GROUP_EV_STABLE report that every
  * node of the group has received all messages that a socket has sent.
  *
- * Such a message is called stable. It stays charged to the send buffer until
- * then, so all are stable when gsk_acct_bytes() is 0. A socket is suspended
- * while its node lacks a quorum or a lease, and gone once the engine has released it.
+ * Such a message is called stable. It stays charged to the send buffer until then, so
+ * all are stable when gsk_acct_bytes() is 0.
  */
 #include <linux/sched/signal.h>
 #include "member/sock.h"

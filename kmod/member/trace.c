@@ -3,9 +3,7 @@
  * The tracepoints, and the functions that collect their arguments. These are
  * called under gn->lock, and only while the tracepoint is enabled.
  *
- * A stall is the time for which a send is blocked. A member withholds
- * flow-control credit from the senders of the messages that it has not read
- * yet.
+ * A stall is the time for which a send is blocked.
  */
 #include "member/group.h"
 #include "member/sock.h"

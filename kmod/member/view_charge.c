@@ -16,9 +16,8 @@
  * A member whose charge fails is evicted. If the next attempt fails too, it loses
  * its queue, and its views once it has left.
  *
- * All local members of a group read one delivery log, each at its own cursor; a
- * view is passed once the cursor is beyond it. The cost of a record is what
- * flow control counts for it. A socket's excess is the memory that it pins
+ * A view is passed once the socket's cursor is beyond it. The cost of a record is
+ * what flow control counts for it. A socket's excess is the memory that it pins
  * beyond its precharge. Queues are in one class if they end at the same record
  * and skip the same views; one is unshared if it has unicasts or skips dropped
  * messages.

@@ -5,10 +5,8 @@
  * sockets of all users, so a system call holds it only with softirqs off, where the
  * caller is neither preempted nor throttled. A worker wakes what exceeds that budget.
  *
- * wake.gen changes whenever a refused send may succeed. A sender reads it
- * before its attempt, and sleeps only while it is unchanged, so no wake-up is
- * lost. A decline is a negative reply to a query, which the worker sends for a
- * member.
+ * wake.gen changes whenever a refused send may succeed. A sender reads it before its
+ * attempt, and sleeps only while it is unchanged, so no wake-up is lost.
  */
 #include "member/sock.h"
 #include "member/trace.h"

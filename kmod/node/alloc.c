@@ -11,9 +11,6 @@
  * kvzalloc() and keeps it in reserve; the protocol retries every step that needs
  * so much. One attempt may need several blocks, so each block taken is replaced,
  * until the engine has requested none for a minute. Each node has its own reserves.
- *
- * The engine is the protocol's state machine. The directory is its table of all
- * groups of the cluster, with their members.
  */
 /* On PREEMPT_RT kernels, local_lock.h needs spinlock.h but may not include it. */
 #include <linux/spinlock.h>

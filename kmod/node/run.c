@@ -4,17 +4,9 @@
  * preallocate memory, take gn->lock, run a step, execute its actions in order,
  * unlock, wake sockets and transmit. Nothing here waits for another task.
  *
- * The engine is the protocol as a state machine without I/O. A step gives it
- * one event, and returns actions. A tick is the event that only advances time;
- * it also continues work that a step has left (run.busy). The lock budget
- * bounds the work in one critical section, which gn->cost counts. The payer is
- * whose memory cgroup is charged for the engine's allocations.
- *
- * A path is the engine's number for a peer, which is a UDP address of another
- * node. A datagram is sealed if it is encrypted and authenticated, and
- * otherwise plain; to open it is to verify and decrypt it. A capture logs the
- * events for replay (debugfs.c), and a tap is a socket that observes a group
- * (tap.c).
+ * A tick is the event that only advances time; it also continues work that a
+ * step has left (run.busy). The payer is whose memory cgroup is charged for the
+ * engine's allocations.
  */
 #include <linux/ktime.h>
 #include <linux/random.h>

@@ -4,13 +4,8 @@
  * allocated with the first netlink request for the node, and live until the
  * namespace exits (pernet.c).
  *
- * A node is the participant of a cluster in one network namespace. A bearer is
- * one of its UDP addresses, and a peer an address of another node. The
- * incarnation is a random number that identifies one run of the node.
- *
  * A new node cannot know whether it is meant for a cluster, so it refuses all
- * sockets until it is configured. Reserves are large blocks that are kept for
- * the engine (alloc.c), and a capture is a log of its input (debugfs.c).
+ * sockets until it is configured.
  */
 #include <linux/ctype.h>
 #include <linux/mm.h>

@@ -4,9 +4,8 @@
  * on this node. The engine does not know of them, and a copy holds neither a record
  * nor credit, so no member can notice a tap.
  *
- * A record is a message or an event, such as a view. A tap is bound to a name,
- * which successive groups with different owners may have; grp_id tells them
- * apart.
+ * A tap is bound to a name, which successive groups with different owners may have;
+ * grp_id tells them apart.
  */
 #include <linux/module.h>
 #include <linux/sizes.h>

@@ -3,11 +3,8 @@
  * The AF_GROUP socket family: socket(), bind(), connect(), poll(), shutdown()
  * and close(). See struct gsk_sock for the references that keep a socket alive.
  *
- * bind() makes a socket a member of a group. connect() makes it a client, which
- * can send, but gets only unicasts. A SOCK_RAW socket is a tap, which only
- * observes (node/tap.c). A socket is joined once a view lists it, suspended
- * while its node lacks a quorum or a lease, and gone once the protocol engine
- * has released it.
+ * bind() makes a socket a member of a group, and connect() makes it a client. A
+ * SOCK_RAW socket is a tap, which only observes (node/tap.c).
  */
 #include <linux/module.h>
 #include <linux/poll.h>

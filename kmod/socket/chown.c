@@ -6,10 +6,6 @@
  *
  * The coordinator decides on a request. As with connect(2), the request goes on
  * if its caller does not wait, and a socket has only one at a time.
- *
- * The coordinator is the most senior node of the cluster, which orders all
- * changes of groups. gsk->local is the engine's handle of the socket; it is
- * NULL once the engine has released the socket.
  */
 #include <linux/sched/signal.h>
 #include "member/sockaddr.h"

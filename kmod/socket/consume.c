@@ -3,10 +3,6 @@
  * Flow control: report consumed messages (member/consumed.c) to the engine,
  * which returns their credit to the senders. Readers do this as they read, and
  * the worker does the rest.
- *
- * A message is consumed when no local member withholds its credit any longer,
- * usually because all have read it. A slow consumer is a member whose unread
- * messages block senders for too long (member/slow_consumer.c).
  */
 #include "member/consumed.h"
 #include "member/sock.h"

@@ -4,14 +4,7 @@
  * engine; member/group.c executes the resulting actions.
  *
  * A leave needs the agreement of the cluster, so the engine releases a socket
- * only later, with GPE_ACT_GONE. The socket is then gone, and gsk->local, the
- * engine's handle, is NULL. An orphan is a closed socket that is not gone yet.
- * A client is a socket that is connected to a group: it can send, but gets only
- * unicasts and is not a member.
- *
- * The state is the application's data, which a member gets by state transfer.
- * The lock budget bounds the work in one critical section of gn->lock; gn->cost
- * counts that work.
+ * only later, with GPE_ACT_GONE.
  */
 #include <linux/sched.h>
 #include <linux/slab.h>

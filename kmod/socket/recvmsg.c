@@ -3,15 +3,8 @@
  * recvmsg(): converts records into messages and events. While it copies, a
  * reader holds rd_lock and has the record pinned (member/queue.c).
  *
- * A record is a message or an event in the receive queue, whose cursor is the
- * next record of the group's delivery log. A failure is an empty message that
- * is read in place of a missing reply to a query. A socket rejoins after its
- * node was out of the cluster, and is gone once the engine has released it.
- *
- * In a state transfer, a donor sends the application's state to a recipient.
- * The hint is opaque bytes from the recipient's program for the donor's. A
- * departure is the end of the connection of a client, which sends without being
- * a member.
+ * A failure is an empty message that is read in place of a missing reply to a
+ * query.
  */
 #include <linux/sched/signal.h>
 #include <linux/timekeeping.h>

@@ -8,8 +8,7 @@
  * the engine refuses it, and the sender retries when wake.gen has changed.
  *
  * A member also gets a copy of its own messages. GROUP_OWN_MAX limits the
- * unread ones instead of flow control. A query is a message that requests
- * replies. A level is the engine's number for a delivery order.
+ * unread ones instead of flow control.
  */
 #include <linux/err.h>
 #include <linux/sched/signal.h>

@@ -3,14 +3,7 @@
  * SOL_GROUP socket options; see group(7). SOL_SOCKET is in sol_socket.c.
  *
  * Properties belong to the group; a socket requests them before it joins. A
- * level is the engine's number for a delivery order. In state transfer a member
- * has the role of recipient, donor or both, and its hint is opaque bytes for
- * the program of its donor. A label is a name that a member gives itself, for
- * display.
- *
- * A client is a socket that is connected to a group: it can send, but gets only
- * unicasts and is not a member. A socket is gone once the engine has released
- * it.
+ * label is a name that a member gives itself, for display.
  */
 #include <linux/cred.h>
 #include <linux/uaccess.h>

@@ -6,8 +6,7 @@
  * list. After each change of an address or a device, the worker rechecks all
  * bearers and peers.
  *
- * A bearer is a local UDP address of the node, and a peer an address of another
- * node. Peers live in slots, which are reused, and freed only with the node.
+ * Peers live in slots, which are reused, and freed only with the node.
  */
 #include <linux/in6.h>
 #include <linux/inetdevice.h>

@@ -8,10 +8,8 @@
  * change them after the tag was verified. Each datagram of a GRO packet is
  * verified alone, since GRO merges whatever has the same addresses and length.
  *
- * A datagram is sealed if it is encrypted and authenticated, and otherwise
- * plain. To open it is to verify its tag and decrypt it. Its header names the
- * key by an id, which is 0 if it is plain. A peer is a configured or discovered
- * address of another node; it is down while no heartbeats arrive from it.
+ * The header of a datagram names the key by an id, which is 0 if the datagram
+ * is plain.
  */
 #include "transport/auth.h"
 #include "transport/rejected.h"

@@ -6,10 +6,6 @@
  * whether the sender belongs to this cluster. If so, the worker adds the
  * address as a peer, which is then treated like a configured one. The streams of
  * large regions use the same group.
- *
- * A bearer is a local UDP address of the node, and a peer an address of another
- * node. A region is a set of nodes, each of which has a stream, a reliable FIFO
- * multicast, to all the others.
  */
 #include <linux/igmp.h>
 #include <linux/in.h>

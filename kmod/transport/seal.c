@@ -8,8 +8,7 @@
  * other data. The salt is therefore a keyed hash of the datagram, like the
  * synthetic IV of RFC 5297; see "Nonces after a snapshot" in kmod/docs/security.rst.
  *
- * The incarnation is a random number that identifies one run of a node. The
- * start of the header (struct gpe_w_clear) is authenticated but not encrypted,
+ * The start of the header (struct gpe_w_clear) is authenticated but not encrypted,
  * and ends with the nonce.
  */
 #include "transport/seal.h"

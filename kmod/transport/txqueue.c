@@ -18,12 +18,8 @@
  * limit the data in flight. A full queue drops datagrams, and retransmission
  * recovers them.
  *
- * A bearer is a local UDP address of the node, and a peer an address of another
- * node. A path is the index of a peer. To seal a datagram is to encrypt and
- * authenticate it; a plain one is not sealed. A stream is a reliable multicast,
- * whereas best-effort (lossy) datagrams are sent only once. A run is
- * consecutive datagrams with the same length and destinations, which are copied
- * back to back and queued together.
+ * A run is consecutive datagrams with the same length and destinations, which
+ * are copied back to back and queued together.
  *
  * The budget is the number of datagrams that may still be sent before @tx_work
  * takes over. In softirqs, all nodes on a CPU share one for each round

@@ -9,8 +9,6 @@
  * does not work for UDP, and encap_rcv bypasses the queue but has GRO packets
  * segmented first. On those kernels the socket uses a copy of its struct proto
  * that differs only in the limit.
- *
- * A bearer is a local UDP address at which the node talks to the other nodes.
  */
 #include <net/sock.h>
 #include "transport/udp_mem.h"

@@ -10,10 +10,7 @@
  * sk_data_ready() drains the queue in softirq context. It may be called under a
  * lock that UDP sockets share, so nothing here may wait for another socket.
  *
- * A bearer is a local UDP address of the node, and a peer an address of another
- * node. A peer is up while its heartbeats arrive. A bearer's guard is a
- * wildcard socket that only reserves the port. A HELLO is the announcement by
- * which nodes discover each other, and a stream is a node's reliable multicast.
+ * A bearer's guard is a wildcard socket that only reserves the port.
  *
  * A packet is an skb, which may hold several datagrams. A datagram is fresh if
  * it shows the engine that the peer is alive, which a replay does not. Three

@@ -5,10 +5,8 @@
  * number before the MTU shrank, so the protocol cannot split it again. It is
  * sent alone and without DF, for the local IP stack or a router to fragment.
  *
- * A bearer is a local UDP address of the node, and a peer an address of another
- * node. A clamp is a datagram size below the route's MTU. The engine sets one
- * for a black hole: a path that loses large datagrams without an ICMP error.
- * Best-effort (lossy) messages are sent once, without flow control.
+ * A clamp is a datagram size below the route's MTU. The engine sets one for a black
+ * hole: a path that loses large datagrams without an ICMP error.
  *
  * The bulk traffic class is a flow of its own in as many ways as the path permits:
  * by skb->hash for the local qdisc, by its IPv6 flow label, by its DSCP if the

@@ -4,11 +4,8 @@
  * requests a failed transfer again only when its program learns of the failure.
  * Otherwise donors would keep waiting for a stopped process.
  *
- * A state transfer copies the application's state from one member, the donor,
- * to another, the recipient, as of a view (vid). Each of the two reads an event
- * that offers the transfer, and calls accept() to get a descriptor for it
- * (fd.c). The cursor is the next
- * record of the group's delivery log that the socket will read.
+ * The donor and the recipient each read an event that offers the transfer as of
+ * a view (vid), and call accept() to get a descriptor for it (fd.c).
  */
 #include <linux/slab.h>
 #include "node/run.h"

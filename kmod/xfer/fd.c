@@ -5,8 +5,7 @@
  * donor that the state is complete, the recipient that it has installed it. A
  * close without that, as by a crash, aborts the transfer.
  *
- * The donor is the member that sends the application's state, as of the view
- * id.vid, and the recipient gets it. The channel carries it in chunks, under
+ * The state is that of the view id.vid. The channel carries it in chunks, under
  * flow control of its own that counts blocks.
  */
 #include <linux/module.h>

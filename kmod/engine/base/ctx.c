@@ -2,10 +2,8 @@
 /*
  * Engine services: timers, random numbers, the cell pool and action output.
  *
- * The engine does no I/O. Its caller passes it one event in each step, and
- * executes the actions that it returns. A cell is a block of fixed size from a
- * pool that the caller refills before each step, so that a step need not fail
- * halfway.
+ * A cell is a block of fixed size from a pool that the caller refills before
+ * each step, so that a step need not fail halfway.
  */
 #include "base/ctx.h"
 

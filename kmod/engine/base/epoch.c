@@ -2,12 +2,9 @@
 /*
  * Ranks, votes and quorum arithmetic of an epoch; all pure functions.
  *
- * An epoch is one agreed set of nodes. A rank is an index in it, and the lowest
- * is the most senior. The expected votes are those of the whole cluster,
- * including absent nodes. The survivors
- * of a view change need both a quorum of the epoch and a majority of the
- * expected votes. Otherwise restarted nodes could form a second cluster beside
- * them.
+ * The survivors of a view change need both a quorum of the epoch and a majority
+ * of the expected votes. Otherwise restarted nodes could form a second cluster
+ * beside them.
  */
 #include "base/epoch.h"
 #include "base/ctx.h"

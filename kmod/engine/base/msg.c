@@ -3,10 +3,9 @@
  * Lifetime and accessors of messages, views and identities.
  *
  * A record (struct gpe_rec) is the part of a message that the engine hands to
- * sockets. A view is one agreed membership of a group; its array has the
- * members, those that have just left, and the clients, which send without being
- * members. An identity describes the process behind a member. A struct
- * gpe_nodes is a copy of the cluster's node list for programs.
+ * sockets. The array of a view has the members, those that have just left, and
+ * the clients. A struct gpe_nodes is a copy of the cluster's node list for
+ * programs.
  */
 #include "base/msg.h"
 #include "base/epoch.h"

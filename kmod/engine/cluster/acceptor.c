@@ -25,15 +25,11 @@
  * no stable storage: a restarted node is a new incarnation without a vote
  * (compare Liskov and Cowling, Viewstamped replication revisited, 2012).
  *
- * An instance is named by the epoch that it closes (@closing). Its value is the
- * next node view and the cut, the last item of each stream that belongs to the
- * closing epoch. A survivor is in both epochs. A newcomer is only in the next
- * one, and fetches a snapshot of the directory instead of the cut.
+ * A newcomer fetches a snapshot of the directory instead of the cut.
  *
- * Instance 0 is a formation. It begins a lineage, a sequence of epochs in which
- * each is decided by the previous one. Its number must exceed formation_floor,
- * which covers the epochs that were proposed to this node or stored by its
- * host.
+ * A formation begins a lineage, a sequence of epochs in which each is decided
+ * by the previous one. Its number must exceed formation_floor, which covers the
+ * epochs that were proposed to this node or stored by its host.
  */
 #include "cluster/acceptor.h"
 #include "base/epoch.h"

@@ -8,11 +8,7 @@
  *
  * The plan includes the version; see "Rules of protocol versions" in protocol.rst.
  *
- * The expected votes are those of the whole cluster, present or not. Survivors stay from
- * the closing epoch, newcomers are new in the next, and a formation creates the
- * first epoch of a cluster. All nodes of a view must be a clique, with two-way
- * links in each pair. A path is one address of a peer, and p->hb is its last
- * heartbeat.
+ * All nodes of a view must be a clique.
  *
  * A node speaks a range of protocol versions, of which the administrator may
  * set one. An epoch uses a single version.

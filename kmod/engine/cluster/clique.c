@@ -11,13 +11,12 @@
  * et al., Rapid, USENIX ATC 2018, where several observers decide).
  *
  * A component is a set of nodes that share a view, and the primary one has the
- * quorum. A path is one address of a peer: p->hb is its last heartbeat,
- * p->reaches the paths that it reports to receive from, and p->view_rank its
- * rank in our epoch, if it has one.
+ * quorum. Of a path, p->reaches has the paths that its node reports to receive
+ * from, and p->view_rank is that node's rank in our epoch, if it has one.
  *
- * The expected votes are those of the whole cluster. Only if they are set too
- * low can two components have a quorum. When those meet, one yields: its nodes
- * leave their view, and join the other as new incarnations.
+ * Only if the expected votes are set too low can two components have a quorum.
+ * When those meet, one yields: its nodes leave their view, and join the other
+ * as new incarnations.
  */
 #include "cluster/clique.h"
 #include "base/epoch.h"

@@ -6,11 +6,7 @@
  * To form a new cluster, the joining and suspended nodes elect a proposer by
  * the same method.
  *
- * A clique is a set of nodes with two-way links in each pair. A node is wedged
- * from its promise until the next epoch, and suspended after it has lost the
- * quorum. A senior node has a lower rank. A formation is Paxos instance 0,
- * which creates the first epoch of a cluster, and needs a majority of the
- * expected votes, those of the whole cluster.
+ * A formation needs a majority of the expected votes.
  *
  * Timeouts include response_max_ns, the largest RTO between any two nodes, so
  * that they also hold on a slow network.

@@ -3,20 +3,11 @@
  * Node state machine. "State machines" in protocol.rst shows the states and their
  * transitions.
  *
- * A node is JOINING until it is in an epoch, an agreed view of the nodes, and
- * then NORMAL. It is WEDGED from a Paxos promise until the next epoch, and
- * SUSPENDED without a quorum. Its members are also suspended whenever it has no
- * lease from a quorum (ctx.suspended), in any state. To rejoin is to drop the
- * epoch, and to be JOINING under a new incarnation.
- *
- * A Paxos instance is named by the epoch that it closes (@closing). Instance 0,
- * a formation, creates the first epoch of a cluster. A survivor is in the
- * closing epoch and the next, and must hold the cut, the agreed end of each
- * stream. A newcomer is only in the next.
- *
- * A bearer is a local UDP address. A node that was never configured for a
- * cluster (!cfg.clustered) is standalone: it forms a view alone. The expected
- * votes are those of the whole cluster.
+ * A node is JOINING until it is in an epoch, and then NORMAL. It is WEDGED from a
+ * Paxos promise until the next epoch, and SUSPENDED without a quorum. Its members
+ * are also suspended whenever it has no lease from a quorum (ctx.suspended), in
+ * any state. To rejoin is to drop the epoch, and to be JOINING under a new
+ * incarnation.
  */
 #include "cluster/fsm.h"
 #include "base/epoch.h"

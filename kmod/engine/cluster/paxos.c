@@ -2,10 +2,7 @@
 /*
  * Helpers shared by the Paxos roles: blobs, backoff and the decision cache.
  *
- * A blob is an encoded promise, value or directory snapshot, which may exceed
- * one packet. An instance is named by the epoch that it closes (@closing). Its
- * decision is cached for the nodes that have missed it. The response time is
- * the largest RTO between any two nodes.
+ * The decision of an instance is cached for the nodes that have missed it.
  */
 #include "cluster/paxos.h"
 #include "base/epoch.h"

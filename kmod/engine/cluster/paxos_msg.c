@@ -16,11 +16,9 @@
  * Packets are queued as bits of a per-path mask and built from the current
  * state at transmit time, so an obsolete packet is never sent.
  *
- * An instance is named by the epoch that it closes (@closing); instance 0, a
- * formation, starts a new cluster. Between PROMISE and ACCEPT comes the flush:
- * PROPOSE announces the value, and a node replies READY with GPE_VF_DONE once
- * it has the messages or the snapshot that it needs to enter that view. INSTALL
- * announces the decision. A path is one address of a peer.
+ * Between PROMISE and ACCEPT comes the flush: PROPOSE announces the value, and
+ * a node replies READY with GPE_VF_DONE once it has the messages or the
+ * snapshot that it needs to enter that view. INSTALL announces the decision.
  */
 #include "cluster/paxos_msg.h"
 #include "base/node.h"

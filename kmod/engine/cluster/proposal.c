@@ -9,12 +9,8 @@
  * survivor becomes the holder, from which the others fetch missing items. Each
  * promise is merged into the cut as it arrives, so that no step handles them all.
  *
- * Survivors are in the closing epoch and in the next, and newcomers only in the
- * next. A formation has no closing epoch, and starts a new cluster. A region is
- * a set of nodes, each with a stream to the others.
- *
- * The expected votes are those of the whole cluster. A node's epoch limit is the
- * highest epoch that it is certain to exceed after a restart.
+ * A node's epoch limit is the highest epoch that it is certain to exceed after a
+ * restart.
  */
 #include "cluster/proposal.h"
 #include "base/epoch.h"

@@ -15,7 +15,7 @@
  *
  * The promise wait is GPE_PROMISE_WAIT_NS (100 ms), or the detection time in a large
  * epoch. The ballot timeout is gpe_ballot_timeout(). Both grow with the largest RTO.
- * A formation creates the first epoch of a new cluster, and needs no flush.
+ * A formation needs no flush.
  *
  * This is single-decree Paxos (Lamport, The part-time parliament, TOCS 1998),
  * one instance per epoch, with two additions. ACCEPT is sent only after every
@@ -27,12 +27,9 @@
  * The low 16 bits of a ballot number are random, because a restarted node has
  * forgotten its ballots and must not reuse a number.
  *
- * An instance is named by the epoch that it closes (@closing), which is 0 for a
- * formation. The voters are all nodes that the ballot addresses. Incumbents are
- * those of the closing epoch, which vote whether or not the proposal includes
- * them. Newcomers only take part in the flush. The cut is the last item of each
- * stream that belongs to the closing epoch. The expected votes are those of the
- * whole cluster.
+ * The voters are all nodes that the ballot addresses. Incumbents are those of the
+ * closing epoch, which vote whether or not the proposal includes them. Newcomers
+ * only take part in the flush.
  */
 #include "cluster/proposer.h"
 #include "base/epoch.h"

@@ -2,9 +2,8 @@
 /*
  * Windowed blob reassembly, one per path. paxos_msg.c describes the protocol.
  *
- * A blob is a Paxos payload that is sent in parts, and is named by its kind,
- * instance (@closing) and ballot. A path is one address of a peer. All parts
- * below @base have arrived, and bit i of @received stands for part @base + i.
+ * A blob is named by its kind, instance (@closing) and ballot. All parts below
+ * @base have arrived, and bit i of @received stands for part @base + i.
  */
 #include "cluster/reasm.h"
 #include "base/node.h"

@@ -2,15 +2,10 @@
 /*
  * The coordinator's writing of the directory log: batching and rate limit.
  *
- * The coordinator is the most senior node, and the only writer of the log,
- * which all nodes apply to their table of groups. Each entry that adds or
- * removes members costs a view. So the requests of one kind for one group are
- * collected in a batch, an entry that is not written yet. Otherwise the exit of
- * a process with thousands of sockets would cause as many views.
- *
- * An entry lists members as ranges of consecutive ports on one node; @extra
- * counts the ports after the first. An identity describes a member's process.
- * GPE_OP_CONNECT adds clients, which send to a group without being members.
+ * Each entry that adds or removes members costs a view. So the requests of one
+ * kind for one group are collected in a batch, an entry that is not written
+ * yet. Otherwise the exit of a process with thousands of sockets would cause as
+ * many views.
  */
 #include "directory/batch.h"
 #include "base/epoch.h"

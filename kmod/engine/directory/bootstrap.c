@@ -6,11 +6,9 @@
  * donor that could have a better version: see V14, and the rules "Absent donors",
  * "Barrier" and "All versions" in kmod/docs/protocol.rst.
  *
- * A donor is a member that offers its state to others, and is synced if it has
- * the group's current state. Its version tells how recent its state is
- * (group/timeline.c). A donor is absent once a node view has removed its node;
- * the directory keeps a record of that. If there is no room, it keeps only the name of
- * the group, which then waits for all absent nodes (directory/overflow.c).
+ * A donor is absent once a node view has removed its node; the directory keeps a
+ * record of that. If there is no room, it keeps only the name of the group, which then
+ * waits for all absent nodes (directory/overflow.c).
  *
  * The barrier is a log entry which states that the members of all nodes of this
  * epoch have rejoined their groups. Only then are the records of these nodes

@@ -11,11 +11,7 @@
  * - Otherwise bootstrap the state (bootstrap.c), or notify the requesters that
  *   they must wait.
  *
- * A request has the version of the state that its member holds, and a hint: opaque
- * bytes from the recipient's program for the donor's.
- *
- * A replica is synced if it has the group's state. A log entry is stable when all
- * nodes have it.
+ * A request has the version of the state that its member holds, and a hint.
  */
 #include "directory/donor.h"
 #include "base/epoch.h"

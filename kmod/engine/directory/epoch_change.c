@@ -7,15 +7,13 @@
  * no requests and delivers no views. It sends heartbeats as a node of the epoch
  * but promises no ballot, so a further epoch change has to wait.
  *
- * An epoch is one agreed view of the nodes. A node that continues in the next
- * one closes it: it drains each stream up to the cut, the agreed last item, and
- * keeps its groups. A node that cannot continue drops it: it frees all groups,
- * and its sockets join them again. To open a group is to give it the ranks of
- * the new epoch, and a view without the members of departed nodes.
+ * A node that continues in the next epoch closes the old one: it drains each
+ * stream up to the cut, and keeps its groups. A node that cannot continue drops
+ * it: it frees all groups, and its sockets join them again. To open a group is
+ * to give it the ranks of the new epoch, and a view without the members of
+ * departed nodes.
  *
- * A region is a set of nodes with streams to each other, and lasts for one
- * epoch at most. A stage holds the undelivered messages of one view, and can
- * outlast the epoch.
+ * A region lasts for one epoch at most, whereas a stage can outlast its epoch.
  */
 #include "directory/epoch_change.h"
 #include "base/epoch.h"

@@ -8,16 +8,11 @@
  *
  * batch.c collects the requests; see "Batching" in kmod/docs/protocol.rst.
  *
- * The directory is the table of all groups, and the coordinator is the most
- * senior node. An entry lists ranges of consecutive ports on one node; @extra
- * counts the ports after the first. A range is cancelled by setting its rank to
- * GPE_NO_RANK.
+ * A range is cancelled by setting its rank to GPE_NO_RANK.
  *
- * The participants of a view are its members and its clients, which only send
- * to the group. (epoch, k) is the view's stamp. Programs see its id, which
- * stays the same if only clients change; such a view begins no stage.
- * A replica is a
- * member that takes part in state transfer.
+ * The participants of a view are its members and its clients. (epoch, k) is the
+ * view's stamp. Programs see its id, which stays the same if only clients
+ * change; such a view begins no stage.
  */
 #include "directory/log.h"
 #include "base/epoch.h"

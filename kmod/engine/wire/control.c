@@ -6,12 +6,10 @@
  * multi-packet Paxos payload (blob) lies within that payload.
  *
  * packets.rst specifies the fields. A decoder returns 0, or GPE_BAD() with the
- * reason for dropping the packet. An epoch is one agreed set of nodes, a rank
- * is an index in it, and an incarnation (inc) is one run of a node.
+ * reason for dropping the packet.
  *
- * A blob is a promise, a value, a decision or a snapshot of the groups. A Paxos
- * message carries the first part, and its receiver fetches the others with GET,
- * to which PART replies.
+ * A Paxos message carries the first part of a blob, and its receiver fetches
+ * the others with GET, to which PART replies.
  */
 #include "wire/control.h"
 #include "base/epoch.h"

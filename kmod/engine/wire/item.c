@@ -3,18 +3,13 @@
  * Encoding and validation of control items and CREDIT packets.
  *
  * A control item travels in a reliable stream like a message, but is for the
- * protocol itself. Most concern the directory, the replicated table of groups:
- * nodes send requests to the coordinator, which writes log entries. CREDIT is
- * the flow control of groups. packets.rst specifies the fields.
+ * protocol itself. Most concern the directory: nodes send requests to the
+ * coordinator, which writes log entries. CREDIT is the flow control of groups.
+ * packets.rst specifies the fields.
  *
- * A member is named by its node and a port, and its identity describes its
- * process. A client connects to a group without becoming a member. Both join
- * and connect enter a group (gpe_op_enters()).
+ * Both join and connect enter a group (gpe_op_enters()).
  *
- * In a state transfer (XFER), a donor sends the group's state to a recipient,
- * whose hint is opaque bytes for the donor's program. If no member has the
- * current state, a bootstrap chooses one to continue from. That starts a
- * timeline, a history of the state; a branch is its id with the earlier
+ * A branch is the id of a timeline (group/timeline.c) with the earlier
  * timelines from which it descends.
  */
 #include "wire/item.h"

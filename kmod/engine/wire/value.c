@@ -5,14 +5,11 @@
  * Input from the network is untrusted. In a validated value, all node sets lie
  * within their view and node ids are unique.
  *
- * A value closes one epoch, an agreed set of nodes, and names the next. The
- * survivors are in both, and come first; the others are newcomers. The set
- * "bye" has the old ranks of nodes that have sent GOODBYE. A formation is a
- * value that founds a cluster, and closes no epoch.
+ * A value closes one epoch, and names the next. The survivors come first, and
+ * then the newcomers. The set "bye" has the old ranks of nodes that have sent
+ * GOODBYE. The value of a formation closes no epoch.
  *
- * The cut gives the last item that belongs to the closing epoch, for each
- * stream: the multicast of one node in a region, which is a set of nodes with a
- * tag. An entry names a holder, which has those items.
+ * Each entry of the cut names its cut holder.
  */
 #include "wire/value.h"
 #include "base/epoch.h"
