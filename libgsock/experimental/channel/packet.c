@@ -3,12 +3,10 @@
  * The best-effort packets of a channel: data, and requests for data that is
  * missing.
  *
- * A session is a period in which the channel gains no member. A message's
- * number has its sender's rank at the start of the session and a count, and a
- * stream is the messages of one sender (stream.c). The channel's type, a flow
- * program, names the missing ones in its output "fetch". Any member that holds
- * one may retransmit it. The parent and the root are those of the tree or ring
- * in which the type's rounds run.
+ * A message's number has its sender's rank at the start of the session and a
+ * count. The channel's type names the missing messages in its output "fetch".
+ * Any member that holds one may retransmit it. The parent and the root are
+ * those of the tree or ring in which the type's rounds run.
  */
 #include "channel/channel.h"
 

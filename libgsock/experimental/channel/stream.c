@@ -3,13 +3,11 @@
  * The messages of each sender. They are stored, and their numbers become inputs of the
  * type. The outputs of the type then say which of them are delivered and freed.
  *
- * The type is the flow program that defines the channel's guarantees, and a
- * port is one of its inputs or outputs. A number has its sender's rank in the
- * upper bits. A stream counts how far the numbers of one sender have got: seen,
- * if this member knows that they exist; accepted, if it has them without a gap;
- * acked, if they are in the input "received"; passed, if they are delivered or
- * aborted; and dropped, if they are freed. The rules CH1 to CH10 are in
- * experimental.rst.
+ * A number has its sender's rank in the upper bits. A stream counts how far the
+ * numbers of one sender have got: seen, if this member knows that they exist;
+ * accepted, if it has them without a gap; acked, if they are in the input "received";
+ * passed, if they are delivered or aborted; and dropped, if they are freed. The rules
+ * CH1 to CH10 are in experimental.rst.
  */
 #include "channel/channel.h"
 

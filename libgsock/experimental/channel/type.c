@@ -3,12 +3,9 @@
  * The program of a channel: the type, embedded in an object that ends the
  * sessions.
  *
- * The type is a flow program (gsock-flow(7)) that tells which messages to
- * fetch, deliver and drop; its ports are its inputs and outputs. A session is
- * one run of the type, in which the channel gains no member. It is closed when
- * all members have stopped sending and are idle: the type has dropped all their
- * messages. The input "member" is false at a joiner, which so stays out of the
- * type until the next session.
+ * A session is closed when all members have stopped sending and are idle: the
+ * type has dropped all their messages. The input "member" is false at a joiner,
+ * which so stays out of the type until the next session.
  */
 #include <stdio.h>
 #include "channel/channel.h"

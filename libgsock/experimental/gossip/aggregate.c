@@ -9,10 +9,8 @@
  * puts in its values and a weight of 1, and the initiator also a marker of 1,
  * so weight over marker is the number of members.
  *
- * An epoch is the rounds that compute one result, and is unrelated to the
- * kernel's epochs. Every member initiates the next under a random number, its
- * ticket, and all change to the lowest ticket that they hear of. A reader is a
- * client that asks for the last result.
+ * Every member initiates the next epoch under a random number, its ticket, and
+ * all change to the lowest ticket that they hear of.
  */
 #include <errno.h>
 #include <math.h>

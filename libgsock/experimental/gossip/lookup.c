@@ -3,14 +3,12 @@
  * Lookup by Kelips; rules G14 to G16 of experimental.rst.
  *
  * An offer is a name with data, which stays with its owner. A member's position
- * is a hash of its address, and puts it in an affinity group. The members of an
- * affinity group replicate an index from the hashes of its names to their
- * owners. Each member knows one contact in each affinity group, so a query goes
- * to a contact, and from there to the owner.
+ * puts it in an affinity group. The members of an affinity group replicate an
+ * index from the hashes of its names to their owners. Each member knows one
+ * contact in each affinity group, so a query goes to a contact, and from there
+ * to the owner.
  *
- * An entry's rank is the key of its table: the affinity group of a contact, or
- * the hash of a name. The sample is a list of random members (sample.c), and a
- * reader is a client of the group.
+ * An entry's rank is the affinity group of a contact, or the hash of a name.
  */
 #include <errno.h>
 #include "gossip/member.h"

@@ -2,12 +2,6 @@
 /*
  * A member or reader of a gossip group: its socket, and the protocols that
  * share it.
- *
- * A reader is a client of the group, which asks members for results and offers
- * but takes no part in the protocols. A round is the period in which a member
- * starts one exchange of each protocol, and an epoch is the rounds that compute
- * one aggregate. A member's position is a hash of its address; the tables of
- * its neighbors are sorted by their distance from it, their rank.
  */
 #include <errno.h>
 #include <stdio.h>

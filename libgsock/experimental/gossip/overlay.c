@@ -2,11 +2,10 @@
 /*
  * A ring and a tree by T-Man; rules G12 and G13 of experimental.rst.
  *
- * A member's position is a 64-bit hash of its address. Each table ranks the
- * members that this one hears of by a distance between positions, and keeps the
- * nearest. Near members know still nearer ones, so exchanging tables with them
- * converges. The sample (sample.c) and the contacts (lookup.c) supply members
- * from everywhere.
+ * Each table ranks the members that this one hears of by a distance between
+ * positions, and keeps the nearest. Near members know still nearer ones, so
+ * exchanging tables with them converges. The sample (sample.c) and the contacts
+ * (lookup.c) supply members from everywhere.
  */
 #include <sys/param.h>
 #include "gossip/member.h"

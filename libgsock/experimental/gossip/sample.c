@@ -2,12 +2,9 @@
 /*
  * Rounds, and peer sampling by Cyclon; rules G1 to G3 of experimental.rst.
  *
- * A round is the period of a member's timer; those of different members are not
- * synchronized. The sample is a short list of random other members, from which
- * the other protocols choose partners. An entry has a member's address, and the
- * time at which that member created it. A shuffle exchanges some entries with
- * one partner, which keeps the samples random and current even when no view is
- * delivered.
+ * An entry of the sample has a member's address, and the time at which that
+ * member created it. A shuffle exchanges some entries with one partner, which
+ * keeps the samples random and current even when no view is delivered.
  */
 #include <errno.h>
 #include <sys/param.h>

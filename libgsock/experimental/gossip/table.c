@@ -3,9 +3,8 @@
  * The tables of the overlays and of lookup: ranked, bounded, and with entries
  * that expire.
  *
- * An entry names a member, and was created by it at the time "seen". Its rank
- * is the key by which its table is sorted, such as a distance on the ring, and
- * not a rank in the view. A full table keeps the lowest ranks.
+ * An entry names a member, and was created by it at the time "seen". A full
+ * table keeps the lowest ranks.
  */
 #include "gossip/member.h"
 

@@ -3,12 +3,8 @@
  * Phases on majorities: a request to all servers, and the replies of the
  * replicas.
  *
- * A phase is a query, which finds the highest tag (version) of a register in a
- * quorum, or a propagation, which stores a value in a quorum. The serial names
- * one attempt at it. A configuration is a numbered set of replicas, and the
- * other servers are spares. While it is being replaced, it also has a
- * successor, "next". The sum of a set's random ids stands for the set. An era
- * is one initialization of the memory. The rules Q1 to Q4 are in
+ * While a configuration is being replaced, it also has a successor, "next". The
+ * sum of a set's random ids stands for the set. The rules Q1 to Q4 are in
  * experimental.rst.
  */
 #include "register/majority.h"

@@ -10,16 +10,13 @@
  *  3. Each new replica that has the votes of a majority says that it has copied them.
  *     Once a majority of the new replicas has said so, the successor is installed.
  *
- * A configuration is a numbered set of replicas, whose majorities are the
- * quorums. A donor is an old replica whose whole vote has arrived. A server is
- * settled once all members have said hello, or it has stopped waiting for them.
- * The position is the view's id with the number of hellos and proposals read in
- * it; a proposal counts only at the position at which it was made.
+ * A donor is an old replica whose whole vote has arrived. A server is settled once all
+ * members have said hello, or it has stopped waiting for them. The position is the view's id
+ * with the number of hellos and proposals read in it; a proposal counts only at the position
+ * at which it was made.
  *
- * An era is one initialization of the memory by an operator. When two eras
- * meet, the one with the higher precedence, "born", wins. Positions and
- * precedences use struct register_tag only as a pair of numbers that can be
- * compared.
+ * When two eras meet, the one with the higher precedence, "born", wins. Positions and
+ * precedences use struct register_tag only as a pair of numbers that can be compared.
  */
 #include <errno.h>
 #include <stdio.h>

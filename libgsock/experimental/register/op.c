@@ -2,16 +2,11 @@
 /*
  * Operations: their phases, retransmission and deadlines.
  *
- * Reads and writes follow Attiya, Bar-Noy and Dolev. A value has a tag: a
- * counter and the id of its writer. The query phase finds the highest tag in a
- * quorum, and the propagation phase stores a value in a quorum. A value is
- * stable if a quorum is known to have it. Each attempt at a phase has a new
- * serial, which its replies repeat.
+ * Reads and writes follow Attiya, Bar-Noy and Dolev.
  *
  * The quorum system (struct register_quorums) carries out single phases. Unless
- * it is direct, a client has a server run each phase as its proxy. An era is
- * the random number of one initialization of the memory, and a server's report
- * tells a client its era and quorum system. The rules RG1 to RG8 are in
+ * it is direct, a client has a server run each phase as its proxy. A server's
+ * report tells a client its era and quorum system. The rules RG1 to RG8 are in
  * experimental.rst.
  */
 #include <errno.h>

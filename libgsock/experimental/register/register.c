@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The handle of a memory: its sockets, and the reports of servers. A memory is a named
- * set of registers that its servers keep in RAM. "Shared registers" in
- * libgsock/docs/experimental.rst has the rules RG1 and following.
+ * The handle of a memory: its sockets, and the reports of servers. "Shared registers"
+ * in libgsock/docs/experimental.rst has the rules RG1 and following.
  *
- * An era is a random number that names one initialization of a memory by an operator;
- * 0 means that none is known. It keeps the contents of a lost memory apart from those
- * of its replacement (RG3).
+ * The era keeps the contents of a lost memory apart from those of its replacement
+ * (RG3).
  */
 #include <errno.h>
 #include <stdio.h>

@@ -3,16 +3,14 @@
  * SQUARE: the requests, which travel from zone to zone along a line on the
  * torus.
  *
- * Servers divide a torus into rectangles, the zones (square_zones.c); one
- * without a zone is a spare. A query reads a register in each zone of a row,
- * and a propagation stores it in each zone of a column. Every row meets every
- * column, so these are quorums. A value is stable if its whole column is known
- * to have it, so that a read need not propagate it again.
+ * A query reads a register in each zone of a row, and a propagation stores it
+ * in each zone of a column. Every row meets every column, so these are quorums.
+ * A value is stable if its whole column is known to have it, so that a read
+ * need not propagate it again.
  *
- * A zone is dead if its owner has left. A claimant is a server that is taking
- * over a zone, and a donor is one that has sent it its registers, and is frozen
- * until the next table of zones. An era is one initialization of the memory.
- * The rules SQ1 to SQ13 are in experimental.rst.
+ * A claimant is a server that is taking over a zone, and a donor is one that
+ * has sent it its registers, and is frozen until the next table of zones. The
+ * rules SQ1 to SQ13 are in experimental.rst.
  */
 #include <errno.h>
 #include <sys/param.h>

@@ -3,17 +3,14 @@
  * SQUARE: the table of zones. A split, a merge and a takeover are all the same change: a
  * server claims a zone, collects the registers of its donors, and publishes a new table.
  *
- * A zone is a server's rectangle of a torus, and its depth counts how often the
- * torus was halved to get it. The table lists the zones in Z-order, in which
- * each is one interval of points. A write is stored in all zones of a column,
- * so any of these can stand in for another. The donors of a claim are the
- * servers that have the values of its area. A zone is dead if its owner has
- * left the view, and leaving if its owner wants to stop. A spare is a server
- * that can be given a zone.
+ * The depth of a zone counts how often the torus was halved to get it. The table lists
+ * the zones in Z-order, in which each is one interval of points. A write is stored in
+ * all zones of a column, so any of these can stand in for another. The donors of a claim
+ * are the servers that have the values of its area. A zone is leaving if its owner wants
+ * to stop.
  *
- * An era is one initialization of the memory by an operator. The sum of the
- * owners' random ids, "kept", stands for the last table of a server that has
- * rejoined. The rules SQ1 to SQ13 are in experimental.rst.
+ * The sum of the owners' random ids, "kept", stands for the last table of a server that
+ * has rejoined. The rules SQ1 to SQ13 are in experimental.rst.
  */
 #include <errno.h>
 #include <stdio.h>

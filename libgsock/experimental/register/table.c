@@ -1,11 +1,5 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
-/*
- * The registers of a server, and their encoding.
- *
- * A tag is the version of a value: a counter, which is 0 for a register that
- * was never written, and the writer's id to break ties. A value is stable if a
- * whole quorum is known to have it.
- */
+/* The registers of a server, and their encoding. */
 #include "register/register.h"
 
 int register_tag_cmp(struct register_tag a, struct register_tag b)

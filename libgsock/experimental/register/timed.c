@@ -8,10 +8,9 @@
  * share of the servers that is replaced between them. So each register is
  * refreshed, that is, stored in a new quorum, about once in each period.
  *
- * A phase is the query or the propagation of a value. It spreads from its
- * origin as a tree over each server's sample of random peers (gossip/sample.c),
- * and the servers reply to the origin. A server has the lease while its node is
- * not suspended.
+ * A phase spreads from its origin as a tree over each server's sample of random
+ * peers (gossip/sample.c), and the servers reply to the origin. A server has
+ * the lease while its node is not suspended.
  */
 #include <errno.h>
 #include <stdio.h>

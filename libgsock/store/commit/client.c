@@ -5,11 +5,9 @@
  * until all are idle, and starts again with a new id if another run was faster. The
  * outcome does not depend on the client once the request has been sent.
  *
- * A survey is a query for the status of all participants, and a round is one
- * query with its replies. A run is a request for a new transaction. A force is
- * an operator's request to decide one that is blocked. A participant is known
- * by its disk, the random id of its database, which outlasts its address. The
- * rules C1 to C8 are in toolkit.rst.
+ * A round is one query with its replies. A run is a request for a new transaction. A
+ * force is an operator's request to decide one that is blocked. The rules C1 to C8 are
+ * in toolkit.rst.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -2,10 +2,8 @@
 /*
  * The database of a participant; see disk.h.
  *
- * A disk id is the random number that identifies one such database. A
- * transaction has an id, which the client chooses and could use again, and a
- * serial, which the participants compute. A participant is in doubt from its
- * vote for commit until it learns the outcome.
+ * A transaction has an id, which the client chooses and could use again, and a serial,
+ * which the participants compute.
  *
  * A missing record means an abort, so a record that has vanished is as harmful as one
  * that is wrong. Each has a checksum, and the stamp has their sum. The stamp also has the

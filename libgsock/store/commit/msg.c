@@ -2,10 +2,9 @@
 /*
  * Encoding, decoding and the socket, for participants and clients.
  *
- * All messages have one format: a type, a transaction id, a list of
- * participants, and data. A participant normally sends only COMMIT_STATUS. A client
- * first asks for the status of all, which is the survey, and then sends that
- * list with its request.
+ * All messages have one format: a type, a transaction id, a list of participants,
+ * and data. A participant normally sends only COMMIT_STATUS. A client sends the
+ * result of its survey with its request.
  */
 #include <errno.h>
 #include <stdio.h>

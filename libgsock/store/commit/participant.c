@@ -9,13 +9,11 @@
  * A participant writes each state to its disk, and then multicasts it. That one message
  * is the vote, the pre-commit, its acknowledgment, the decision and the inquiry.
  *
- * A participant is in doubt from its vote for commit until it learns the outcome. It is
- * intact if it has been a member without a break since the request.
+ * A participant is intact if it has been a member without a break since the request.
  *
- * It is blocked if it is in doubt and no coordinator is intact. A hook is the
- * program's step for PREPARING, COMMITTING or ABORTING. A disk is the random id
- * of a participant's database. A client first surveys the members for their
- * status, and its request lists their replies; the first of that list
+ * It is blocked if it is in doubt and no coordinator is intact. A hook is the program's
+ * step for PREPARING, COMMITTING or ABORTING. A client first surveys the members for
+ * their status, and its request lists their replies; the first of that list
  * coordinates.
  */
 #include <errno.h>

@@ -4,12 +4,9 @@
  * commit index, the replacement of disks, the compaction of the log, and the eviction of
  * a replica that hangs. Calls do not wait for any of this.
  *
- * An ACK goes from each replica to each other one, with the last index that its
- * sender has committed, and is also its heartbeat, once in each tick. The voters
- * are the disks that the roster lists. An entry is durable when a majority of
- * them has acknowledged it in the current term. A poll is a client's request
- * that a replica holds until a durable entry gives it a result, so a replica
- * with polls gets an ACK after each commit.
+ * An ACK goes from each replica to each other one, with the last index that its sender
+ * has committed, and is also its heartbeat, once in each tick. A poll waits for a
+ * durable entry, so a replica with polls gets an ACK after each commit.
  */
 #include <sys/param.h>
 #include "client/protocol.h"

@@ -14,9 +14,6 @@
  * The replicas may have read different VOTEs, so several may stand, and the highest term
  * prevails. A replica that is due to take the next step, but does not, is passed over.
  * Safety depends neither on who stands nor on any timer.
- *
- * A disk is one database, with a random id, and the roster lists the disks that vote. The
- * founders are the empty disks from which an operator creates a store.
  */
 #include <sys/param.h>
 #include "consensus/election.h"

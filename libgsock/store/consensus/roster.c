@@ -2,11 +2,10 @@
 /*
  * The list of a store's voters, each a name and a disk, and majorities of it.
  *
- * A disk is the random id of one database. The vote belongs to the disk,
- * because a replica that returns under its name with another disk may lack what
- * it has acknowledged. A position whose disk id is 0 is vacant: it keeps its
- * name while the disk is being replaced, but does not count for a majority. The
- * rules R8 and R11 are in toolkit.rst.
+ * The vote belongs to the disk, because a replica that returns under its name
+ * with another disk may lack what it has acknowledged. A position whose disk id
+ * is 0 is vacant: it keeps its name while the disk is being replaced, but does
+ * not count for a majority. The rules R8 and R11 are in toolkit.rst.
  */
 #include "client/origin.h"
 #include "consensus/roster.h"

@@ -3,8 +3,7 @@
  * Closing a term and opening the next: rules R3 to R6 of toolkit.rst. In between,
  * election.c chooses the sequencer.
  *
- * A term is a period in which one sequence of calls is logged. A replica without an open term
- * is closed. All messages are unicasts, so that an election waits for no minority:
+ * All messages are unicasts, so that an election waits for no minority:
  *
  *	VOTE   from each closed replica to all members, itself included: the last term that
  *	       has ended, its disk, and its ballot. The last one replaces all earlier ones.

@@ -4,13 +4,11 @@
  *
  * The summary (struct disk) has the ids of this database and of its store, the
  * highest term in which the replica has voted, the end of the log, and the
- * roster, which lists the disks that vote. Entries up to its commit index are
- * known to be on a majority of those. The rules R1 to R26 are in toolkit.rst.
+ * roster. Entries up to its commit index are known to be durable. The rules R1 to
+ * R26 are in toolkit.rst.
  *
- * The stamp (stamp.c) is a small file beside the database that reveals whether it
- * has lost commits or was copied. A disk is fenced, and never used again, once an
- * operator has forced its store to go on without it, under a new id whose
- * parent is the old one.
+ * A disk is fenced, and never used again, once an operator has forced its store
+ * to go on without it, under a new id whose parent is the old one.
  */
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,9 +3,8 @@
  * A replica: its settings, its socket, and the dispatch of what it reads.
  *
  * A replica is CLOSED while the replicas compare their disks, CATCHING_UP until its log is
- * that of the open term, and SERVING while it logs the calls of that term. The
- * roster lists the disks that count for a majority. The rules R1 to R26 are in
- * toolkit.rst.
+ * that of the open term, and SERVING while it logs the calls of that term. The rules R1 to
+ * R26 are in toolkit.rst.
  *
  * Replicas are plain members of their group, and all their messages are
  * unicasts, so that neither a call nor an election waits for a minority. All that

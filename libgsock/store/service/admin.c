@@ -4,15 +4,9 @@
  * create it, to add or remove a replica, and to force it (R6 and R8 in toolkit.rst).
  * Each replica replies to a request, and the client repeats it until it has succeeded.
  *
- * The roster lists the voters, each as the name of a replica and the random id
- * of its database, its disk. Any other member is a spare, which only has a
- * copy. The founders are the voters of the first roster. A position is vacant
- * if it has a name but no disk.
- *
- * A replica without an open term is closed, and sends a hello with the
- * summary of its disk (term.c). To force a store that has lost its majority
- * is to continue from one disk under a new store id, whose parent is the old
- * id.
+ * A closed replica sends a hello with the summary of its disk (term.c). To force a
+ * store that has lost its majority is to continue from one disk under a new store id,
+ * whose parent is the old id.
  *
  * Of the replies, STORE_WAIT says what the client waits for, and
  * STORE_UNCOUNTED that the request may have had an effect, but is not complete.

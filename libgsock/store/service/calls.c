@@ -3,15 +3,12 @@
  * Executing the requests of clients: calls and long polls. The calls that a replica reads
  * in one batch share a transaction, and their replies are queued until it is committed.
  *
- * The sequencer orders the calls, all replicas execute them, and the client
- * counts the replies of the voters, which are the disks that the roster lists.
- * STORE_UNCOUNTED is the reply of a replica that has executed the call but must
- * not be counted. The sequencer replies to the client's query, and a follower
- * sends a STORE_RESULT.
+ * The sequencer orders the calls, all replicas execute them, and the client counts the
+ * replies of the voters. STORE_UNCOUNTED is the reply of a replica that has executed the
+ * call but must not be counted. The sequencer replies to the client's query, and a
+ * follower sends a STORE_RESULT.
  *
- * A poll goes to one replica, which holds it until the state machine has a
- * result. It is tried again whenever more entries are durable, that is, known
- * to be on the disks of a majority.
+ * A poll is tried again whenever more entries are durable.
  */
 #include <stdarg.h>
 #include <stdio.h>

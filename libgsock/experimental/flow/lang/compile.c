@@ -3,12 +3,6 @@
  * The entry points of the compiler, its memory and errors, and the hash of a
  * program.
  *
- * An object is the unit of the flow language (gsock-flow(7)), and a flow is a
- * variable with a value at each member. A program is one object, with all that
- * it embeds, as a flat list of flows (expand.c); its ports are its inputs and
- * outputs. The qualifier "same" says that a flow is equal at all members, and
- * "up" that it never falls (prove.c).
- *
  * The hash goes into the type tag of the group, so that members whose programs
  * would misread each other's rounds cannot meet.
  */

@@ -2,13 +2,9 @@
 /*
  * The evaluation of a compiled program; see program.h.
  *
- * A flow is a variable with a value at each member, and its guard is the
- * conjunction of the conditions around its assignment. Each member computes its
- * local flows by itself. Shared flows change only in rounds: each member whose
- * guard holds gives an operand to each aggregate, and all assign the shared
- * flows from the combined operands. A member is fresh once it has read the
- * result of a round. A ticket, the value of "id", is a unique number above
- * those of all earlier rounds.
+ * Shared flows change only in rounds: each member whose guard holds gives an
+ * operand to each aggregate, and all assign the shared flows from the combined
+ * operands.
  *
  * An operand without a value is left out of an aggregate. An undefined one, as
  * after an overflow, spreads instead, and the shared flow then keeps its old

@@ -4,12 +4,7 @@
  * the names, checks the types and the limits, copies the embedded objects in, and decides
  * which flows are shared and which are local (F1 in experimental.rst).
  *
- * A flow is a variable with a value at each member. It is shared if its
- * assignment has an aggregate, which combines an operand from all members in a
- * round. Each member computes a local flow for itself. To embed an object is to
- * call it, and a guard is the conjunction of the "where" conditions around a
- * statement. A part is what one member sends in a round, and a ticket is the
- * value of "id".
+ * A flow is shared if its assignment has an aggregate. To embed an object is to call it.
  *
  * An invariant is an assertion, which only "gsock flow simulate" evaluates. Its
  * aggregates range over all members at one instant, without a round.

@@ -8,12 +8,8 @@
  * A flow that is proved to be both "same" and "up" is a rising function of shared flows
  * that rise from version to version. So "s-up" needs no proof of its own.
  *
- * "same" means that a flow is equal at all members that have read the same
- * result of a round, "up" that it never falls at a member, and "s-up" both. A
- * member is fresh once it has read a result; a joiner is not, and has only the
- * initial values. Shared flows are assigned from the results, whose number is
- * the version. A test is a comparison or a logical operator, and a ticket is
- * the value of "id".
+ * A joiner is not fresh, and has only the initial values. A test is a comparison or a
+ * logical operator.
  */
 #include <stdio.h>
 #include "lang/compiler.h"

@@ -4,12 +4,6 @@
  * multicasts the result. A ring is a tree with one child for each member. In sequenced
  * aggregation the parts are multicasts, and each member has all members as its children.
  *
- * A part is a member's operands for all aggregates of the flow program. From
- * the result, each member assigns the shared flows, which are thus equal at all
- * members; the version counts these steps. A member is fresh once it has read a
- * result. An execution lasts from the initial values until no member is fresh.
- * A ticket is a unique, rising number that the program reads as "id".
- *
  * Rounds run only on demand: a member whose part has changed sends a WAKE
  * towards the root, which multicasts a START. The rules F2 to F8 are in
  * experimental.rst.

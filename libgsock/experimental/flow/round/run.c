@@ -2,12 +2,11 @@
 /*
  * A program that runs on a group socket: the public face of the rounds.
  *
- * In a round (round.c), the members combine their inputs into one result. A
- * member is fresh, and has outputs, once it has read a result. The outputs may
- * grant something, such as a lock, so they are withdrawn when the member is
- * suspended, is evicted or fails. Its user then has the grace time to stop, and
- * the others wait for the longer guard time before they replace it. The rules
- * F1 to F10 are in experimental.rst.
+ * A member has outputs once it is fresh. The outputs may grant something, such
+ * as a lock, so they are withdrawn when the member is suspended, is evicted or
+ * fails. Its user then has the grace time to stop, and the others wait for the
+ * longer guard time before they replace it. The rules F1 to F10 are in
+ * experimental.rst.
  */
 #include <errno.h>
 #include <inttypes.h>
