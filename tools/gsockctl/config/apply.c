@@ -4,16 +4,8 @@
  * checked before the first request, and the order of the requests disturbs a running
  * cluster least.
  *
- * The model (model.c) lists endpoints, each kept, new or deleted: the bearers,
- * which are this node's UDP addresses, and the peers, which are those of other
- * nodes. Aliases are addresses of one node, and share its vote. Its statements
- * are one command, a batch of changes, or the whole configuration of a restore.
- * A node that uses the key "none" is plain: it does not encrypt its packets.
- *
- * A name without an address has a placeholder in its stead. A bearer is late if
- * it could not be added, as at boot before its network is up, and is tried
- * again. The run state is a record under /run of the names and the late
- * bearers, which the kernel does not keep.
+ * The statements are one command, a batch of changes, or the whole configuration of a
+ * restore.
  */
 #include <errno.h>
 #include <stdio.h>

@@ -3,11 +3,9 @@
  * Checks of a configuration as a whole: its lines against each other, and its
  * votes.
  *
- * The expected votes are those of the whole cluster, of which a quorum needs a
- * majority. Unless they are set, a node counts one for itself and for each node
- * among its peers. That count is too low if a node's weight, its own votes, is
- * more than 1. A standalone node is a cluster of its own, and a bearer is a
- * local UDP address.
+ * Unless the expected votes are set, a node counts one for itself and for each
+ * node among its peers. That count is too low if a node's weight, its own
+ * votes, is more than 1.
  *
  * The setting force makes the kernel accept votes that it would otherwise
  * refuse.

@@ -2,11 +2,8 @@
 /*
  * What each statement does to the model, by the same rules as in the kernel.
  *
- * A statement is one command, or one line of a file. The model (model.c) lists
- * endpoints: the bearers, which are this node's UDP addresses, and the peers,
- * which are those of other nodes. Peers with one value of "node" are aliases,
- * and share a vote. For restore, which takes a whole configuration, all
- * existing endpoints begin as deleted, and a statement that lists one keeps it.
+ * For restore, which takes a whole configuration, all existing endpoints begin
+ * as deleted, and a statement that lists one keeps it.
  */
 #include <stdio.h>
 #include <stdlib.h>

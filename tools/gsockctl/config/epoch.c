@@ -6,10 +6,7 @@
  * floor from it. Only when a number is on disk does "node track" raise the epoch
  * limit, for which the cluster waits. See "Stored epochs" in protocol.rst.
  *
- * An epoch is the number of a node view. View ids, and so fencing tokens, begin
- * with it, so it must never fall. The floor is a number that all later epochs
- * exceed. The limit is the highest epoch that this host's floor is certain to
- * exceed after a restart. The tracker is the process of "node track".
+ * View ids, and so fencing tokens, begin with the epoch, so it must never fall.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -4,16 +4,9 @@
  * the run state. Statements are applied to the model first, so most errors are detected
  * before the kernel's configuration changes.
  *
- * An endpoint is a bearer, which is a UDP address of this node, or a peer,
- * which is one of another node. Peers with one value of "node" are aliases, and
- * share a vote. An endpoint is kept, new or deleted, and live unless it is
- * deleted. For restore, which takes a whole configuration, all existing ones
- * begin as deleted.
- *
- * The run state is a record under /run of what the kernel does not keep, such
- * as host names. A placeholder is an unreachable address that stands for a name
- * without one. A bearer is late if it could not be added yet, and is tried
- * again.
+ * Peers with one value of "node" are aliases. An endpoint is kept, new or deleted, and
+ * live unless it is deleted. For restore, which takes a whole configuration, all
+ * existing ones begin as deleted.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -4,12 +4,9 @@
  * never had one, it is an error on a running node, where it is probably mistyped. At
  * boot it gets a placeholder, because the name of a dead host must not stop the others.
  *
- * A placeholder is an unreachable address that is derived from the name. With
- * it the host still counts among the expected votes, so the quorum does not
- * shrink. The last address of each name is recorded in the run state, under
- * /run. A bearer, which is a local UDP address, is late if it cannot be added
- * yet. The bearer "self" stands for the addresses of the own peer, the one that
- * is this host, so that all hosts can have the same file.
+ * The placeholder is derived from the name. With it the host still counts among the
+ * expected votes, so the quorum does not shrink. The last address of each name is
+ * recorded in the run state, under /run.
  */
 #include "config/names.h"
 #include "args.h"

@@ -3,9 +3,7 @@
  * Print the statements that recreate a configuration, for save and for a
  * rollback.
  *
- * A bearer is a UDP address of this node, and a peer one of another node. A
- * late bearer is one that could not be added yet, and is saved all the same.
- * The bearer "self" stands for the addresses of the peer that is this host.
+ * A late bearer is saved like any other.
  */
 #include <inttypes.h>
 #include <stdio.h>

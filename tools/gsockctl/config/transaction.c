@@ -5,10 +5,9 @@
  * earlier ones are rolled back by restoring the text that "save" would have printed.
  * A command such as "peer add" is a transaction of one statement.
  *
- * A batch is a file of changes, and a restore replaces the whole configuration.
- * At boot, a restore may leave out a name that does not resolve, or a bearer (a
- * local UDP address) whose network is down; transact_retry() makes up for that.
- * A standalone node is a cluster of its own.
+ * A batch is a file of changes, and a restore replaces the whole configuration. At
+ * boot, a restore may leave out a name that does not resolve, or a bearer whose
+ * network is down; transact_retry() makes up for that.
  */
 #include <signal.h>
 #include <stdio.h>

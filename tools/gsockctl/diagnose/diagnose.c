@@ -6,7 +6,7 @@
  * A snapshot is the kernel's records at one time. The checks turn it into
  * problems, and into notes on conditions that may be intended. The quorum base
  * is the number of votes of which a quorum needs a majority. A fault is the
- * kernel's record of why a node was lost, and a bearer is a local UDP address.
+ * kernel's record of why a node was lost.
  */
 #include <errno.h>
 #include <string.h>

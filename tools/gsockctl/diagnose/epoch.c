@@ -4,11 +4,8 @@
  * epoch limit, which gsock.service sets. Heartbeats do not carry the limit, so a node
  * cannot tell which other node is holding it up.
  *
- * An epoch is the number of a node view, and must not fall even if all hosts
- * reboot, since fencing tokens begin with it. So gsock-track.service, the
- * tracker, stores the highest one, and then raises the limit: the highest epoch
- * that this host is certain to exceed after a restart. The cluster waits until
- * enough limits cover a new epoch (config/epoch.c).
+ * The tracker stores the highest epoch, and then raises the limit. The cluster waits
+ * until enough limits cover a new epoch (config/epoch.c).
  */
 #include <errno.h>
 #include "diagnose/epoch.h"

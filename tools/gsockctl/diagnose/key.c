@@ -3,11 +3,11 @@
  * Checks of encryption: the keys of the cluster, and whether they survive a
  * reboot.
  *
- * A node sends with one key, and accepts all keys of its set. A plain node, which
- * does not encrypt, uses GSOCK_KEY_NONE and accepts no key. The keyring has the
- * sets of the nodes, with this node's first. In a model of the saved file,
- * "keys.from" is the running set, and "keys.to" the one that a reboot would
- * restore. A node without a bearer, a local UDP address, sends nothing.
+ * A node sends with one key, and accepts all keys of its set. A plain node uses
+ * GSOCK_KEY_NONE and accepts no key. The keyring has the sets of the nodes, with
+ * this node's first. In a model of the saved file, "keys.from" is the running
+ * set, and "keys.to" the one that a reboot would restore. A node without a bearer
+ * sends nothing.
  */
 #include <stdlib.h>
 #include <string.h>

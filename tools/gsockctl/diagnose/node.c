@@ -2,16 +2,11 @@
 /*
  * Checks of the local node: quorum, bearers and expected votes.
  *
- * A bearer is a UDP address of this node, and a peer one of another node. The
- * expected votes are those of the whole cluster. Each node has its own value,
- * which is set or else counted from its peers (EXPECTED_LOCAL), and a view
- * agrees on one (EXPECTED_DECIDED). A node whose epoch is 0 is in no view, and
- * a standalone node is a cluster of its own.
+ * Each node has its own number of expected votes, which is set or else counted
+ * from its peers (EXPECTED_LOCAL), and a view agrees on one (EXPECTED_DECIDED).
+ * A node whose epoch is 0 is in no view.
  *
- * A late bearer is one that could not be added yet, and a placeholder stands
- * for a name without an address. A node has an epoch limit once gsock.service
- * has had it store its epochs. Flap damping delays the return of a node that
- * has left soon after joining.
+ * A node has an epoch limit once gsock.service has had it store its epochs.
  */
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -2,18 +2,14 @@
 /*
  * Checks of other nodes: peers and rejected senders.
  *
- * A peer, or path, is a UDP address of another node, which is configured or was
- * discovered by multicast; a bearer is an address of this node. Aliases are the
- * peers of one node, which has one vote for them all, and FIRST_PATH is the
- * same for these. A peer is up while its heartbeats arrive, TWO_WAY if it also
- * receives from this node, and UNCONFIRMED if it sends but has not replied to a
- * challenge.
+ * Aliases have the same FIRST_PATH. A peer is up while its heartbeats arrive,
+ * TWO_WAY if it also receives from this node, and UNCONFIRMED if it sends but
+ * has not replied to a challenge.
  *
  * A rejected sender is an address whose datagrams the kernel drops, because it
  * is no peer, or has another cluster name, version or key. A relay carries the
  * datagrams of two nodes whose direct link has failed. A path is clamped to
- * small datagrams if it loses large ones. Flap damping delays the return of a
- * node that has left soon after joining.
+ * small datagrams if it loses large ones.
  */
 #include <inttypes.h>
 #include <stdio.h>
