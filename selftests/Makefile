@@ -7,10 +7,11 @@
 # kernel options that the tests need, and `settings` has the time limit of one test.
 .PHONY: all run_tests
 
-scripts := $(notdir $(shell grep -L 'check: extended' net/test_*.sh))
+all_scripts := $(shell find net -name 'test_*.sh')
+scripts := $(notdir $(shell grep -L 'check: extended' $(all_scripts)))
 programs := $(patsubst net/api/%.c,api_%,$(wildcard net/api/*.c))
 # A program that a script runs may depend on the nodes of that script.
-run_by_scripts := $(shell grep -ohw 'api_[a-z_]*' net/test_*.sh)
+run_by_scripts := $(shell grep -ohw 'api_[a-z_]*' $(all_scripts))
 TEST_PROGS := $(sort $(filter-out $(run_by_scripts),$(programs)) $(scripts))
 
 all:

@@ -62,6 +62,7 @@ LENGTHS = {'FUZZ_SECONDS', 'GUARDS', 'SEEDS', 'KIT_SEEDS', 'ROUNDS', 'CHAOS_SECO
            'LOAD_SECONDS'}
 
 NET = Path('selftests/net')
+NET_SCRIPTS = sorted(NET.rglob('test_*.sh'), key=lambda path: path.name)
 PROGRAMS = {p.stem for d in (NET / 'helpers', 'tools/examples') for p in Path(d).glob('*.c')}
 PROGRAMS |= {f'api_{p.stem}' for p in NET.glob('api/*.c')}
 PROGRAMS |= {'gsock', 'gsockctl.bash'}
@@ -199,7 +200,7 @@ def net_files():
     helpers = words(' '.join([entries] + [p.name for p in SCRIPTS]))
     programs = [p for p in NET.glob('api/*.c') if test_name(p) not in helpers - set(SMOKE)]
     own = [t.name.split('/')[1] for t in own_guests(MAIN)]
-    return sorted(programs) + sorted(p for p in NET.glob('test_*.sh') if p.stem not in own)
+    return sorted(programs) + [p for p in NET_SCRIPTS if p.stem not in own]
 
 
 def extended(tests):
@@ -563,7 +564,7 @@ def numbered_parts(scripts):
 
 def debug_tests():
     run = '/selftests/net/run.sh'
-    scripts = [p.name for p in sorted(NET.glob('test_*.sh')) if p.name != 'test_bearer.sh']
+    scripts = [p.name for p in NET_SCRIPTS if p.name != 'test_bearer.sh']
     # Lockdep slows KASAN down further, so the other scripts have it only under KCSAN.
     with_lockdep = {
         'access': ['test_access.sh', 'test_container.sh', 'test_batch.sh'],

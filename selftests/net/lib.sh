@@ -17,7 +17,7 @@ in_guest() { [ -e /gsock-test-guest ]; }
 # On any other machine, the script starts again in a sandbox, which has its own names for
 # namespaces, devices and files. So a script must source this file before it does anything.
 if ! in_guest && [ ! -e /gsock-test-sandbox ]; then
-	if [ "$0" -ef "${BASH_SOURCE[0]%lib.sh}${0##*/}" ]; then
+	if [[ $(realpath "$0" 2>/dev/null) = "$(realpath "${BASH_SOURCE[0]%lib.sh}.")"/*.sh ]]; then
 		exec bash "${BASH_SOURCE[0]%lib.sh}sandbox.sh" "${0##*/}" "$@"
 	fi
 	echo '1..0 # SKIP outside a test guest, only the scripts of selftests/net can run'

@@ -7,6 +7,7 @@
 #	real_host.sh				a few tests, and each way to skip
 #	real_host.sh all [TEST_PROGS=NAMES]	all tests, or these
 set -u
+shopt -s globstar
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/lib.sh"
 needs_guest 'it plays a host that the tests might damage'
@@ -164,9 +165,9 @@ check 'the host is unchanged' unchanged
 # This also shows that no script does anything before it has sourced the library.
 all_skip() {
 	local script
-	for script in "$net"/*.sh; do
-		case ${script##*/} in
-		lib.sh | run.sh | sandbox.sh | tutorial.sh) continue ;;
+	for script in "$net"/**/*.sh; do
+		case ${script#"$net"/} in
+		lib.sh | lib/* | run.sh | sandbox.sh | tutorial.sh) continue ;;
 		esac
 		gives 4 '^1\.\.0 # SKIP the module gsock is not loaded$' bash "$script" >"$tmp/out" ||
 			{ echo "$script: $(<"$tmp/out")"; return 1; }

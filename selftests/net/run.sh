@@ -3,10 +3,12 @@
 # run.sh [NAME...]: run tests sequentially inside the guest; by default api_socket and
 # all test scripts. The TAP output of each test is enclosed in "# begin" and "# end"
 # lines, which selftests/check.py parses. Fails if any test fails.
+# A script is named without its folder.
 if [ ! -e /gsock-test-guest ]; then
 	echo '1..0 # SKIP this is not a test guest; use make -C selftests run_tests'
 	exit 4
 fi
+shopt -s globstar
 status=0
 cd "$(dirname "$0")" || exit
 
@@ -18,7 +20,7 @@ read_cpu_ticks() {
 	ticks=$((user + nice + system + irq + softirq))
 }
 
-[ $# -gt 0 ] || set -- api_socket test_*.sh
+[ $# -gt 0 ] || set -- api_socket **/test_*.sh
 for t in "$@"; do
 	read_cpu_ticks
 	start=$SECONDS before=$ticks rc=0
@@ -28,7 +30,7 @@ for t in "$@"; do
 	# That test may also have reloaded the module.
 	gsockctl node set standalone on 2>/dev/null
 	case $t in
-	*.sh) bash "$PWD/$t" ;;
+	*.sh) bash "$PWD"/**/"$t" ;;
 	*) "$t" ;;
 	esac || rc=$?
 	# A test that skips itself exits with 4.

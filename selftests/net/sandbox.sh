@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # sandbox.sh TEST [ARGUMENT...]: run a test on a machine that is not a test guest, and leave
-# that machine as it was. TEST is the name of a script in this directory, or of a program
+# that machine as it was. TEST is the name of a script below this directory, or of a program
 # in build/bin. Exits with the status of TEST, or with 4 if this machine cannot run it.
 #
 # The test gets its own network, mount, PID, IPC and UTS namespaces, and a root directory
@@ -13,6 +13,7 @@
 # The sandbox protects against mistakes, not against a malicious test: the test is still
 # root. It does not limit memory or processor time either; see needs_guest in lib.sh.
 set -u
+shopt -s globstar
 net=$(cd "$(dirname "$0")" && pwd -P)
 top=${net%/selftests/net}
 
@@ -75,12 +76,12 @@ add_programs() {
 	cp "$top"/tools/examples/*.{sh,flow,py} $root/usr/bin
 }
 
-# add_files TEST: copy to /root the files that the line "# check: VMFILES=..." names.
+# add_files SCRIPT: copy to /root the files that the line "# check: VMFILES=..." names.
 add_files() {
 	local file files=
 	local pattern="check: .*VMFILES=('([^']*)'|([^[:space:]]*))"
 
-	if [[ -f $net/$1 && $(<"$net/$1") =~ $pattern ]]; then
+	if [[ -f $1 && $(<"$1") =~ $pattern ]]; then
 		files=${BASH_REMATCH[2]}${BASH_REMATCH[3]}
 	fi
 	for file in $files; do cp -rL "$top/$file" $root/root; done
@@ -105,7 +106,7 @@ add_kernel_files() {
 	done
 }
 
-# create_root TEST
+# create_root SCRIPT
 create_root() {
 	mount -t tmpfs -o mode=755 sandbox $root
 	mkdir -p $root/{bin,dev/pts,etc,proc,root,run/netns,sys,usr/bin,var}
@@ -126,12 +127,12 @@ create_root() {
 # The first process of the PID namespace. When it exits, the kernel kills all others.
 # It does not become the test, because signals treat that process specially.
 init() {
-	local command=("$@")
-	[[ $1 != *.sh ]] || command=(bash "/selftests/net/$1" "${@:2}")
+	local command=("$@") script=("$net"/**/"$1")
+	[[ $1 != *.sh ]] || command=(bash "${script[0]#"$top"}" "${@:2}")
 
 	set -e
 	umask 022
-	create_root "$1"
+	create_root "${script[0]}"
 
 	# A mere chroot(2) would forbid user namespaces, and setns(2) would undo it. Unlike
 	# pivot_root(2), moving the mount also works on a host that runs from its initramfs.
