@@ -13,7 +13,7 @@ seeds=${2:-0}
 least=${3:-0}
 top=$PWD
 inc="-Iselftests -Iselftests/shim -Ikmod/engine -Iuapi -Iselftests/unit -Iselftests/sim -Iselftests/checker"
-inc="$inc -Itools/common -Itools/gsockctl -Ilibgsock/include"
+inc="$inc -Itools/common -Itools/gsockctl -Ilibgsock/include -Ilibgsock/toolkit"
 
 rm -rf "$out"
 mkdir -p "$out/unit"
@@ -49,7 +49,8 @@ if [ "$seeds" != 0 ]; then
 	# Seeds run in child processes, and only exit() writes the counts.
 	# shellcheck disable=SC2086
 	gcc -std=gnu11 -O1 -g $inc -fprofile-arcs -D_exit=exit \
-		selftests/sim/*.c selftests/sim/*/*.c $objs \
+		selftests/sim/*.c selftests/sim/*/*.c \
+		libgsock/toolkit/lock/grant.c $objs \
 		"$out/lib.a" -o "$out/sim"
 	"$out/sim" --seeds "$seeds" --first 1 >"$out/sim.log" ||
 		{ tail "$out/sim.log"; exit 1; }

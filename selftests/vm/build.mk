@@ -121,7 +121,7 @@ $(B)/next-store/gsock-next: selftests/vm/next_store.patch $(gsock_obj) $(archive
 		$(NL_LIBS) $(JSON_LIBS) $(SQLITE_LIBS)
 
 # The arm64 guest runs the API tests that need one node and no library.
-arm64_tests := $(addprefix api_,socket syscalls memcg dgram leave nomem filter identity \
+arm64_tests := $(addprefix api_,socket syscalls memcg dgram leave nomem identity \
 	abi_layout flow_control permissions netlink sockopt slow_consumer)
 $(B)/arm64/bin/api_%: selftests/net/api/%.c $(wildcard uapi/linux/*.h selftests/net/*/*.h) \
 		$(B)/linux/stamp $(B)/kernels/arm64/release
