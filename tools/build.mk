@@ -2,6 +2,8 @@
 # gsockctl, gsock, gsock-decode, the examples, and the files for systemd and modprobe.
 .PHONY: tools examples install-tools
 
+include libgsock/toolkit/build.mk libgsock/python/build.mk
+
 # The "Global Lua Plugins" of `tshark -G folders`.
 WIRESHARKDIR ?= $(LIBDIR)/wireshark/plugins
 
@@ -18,7 +20,7 @@ tools: $(B)/bin/gsockctl $(B)/bin/gsock
 examples: $(example_bin)
 
 $(foreach dir,tools examples,$(eval $(call compile_rule,$(B)/obj/$(dir), \
-	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(LIB_INC) -Itools/common -Itools/gsockctl \
+	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(KIT_INC) -Itools/common -Itools/gsockctl \
 	$$(JSON_CFLAGS) $$(version_flag),$(B)/deps-build.stamp)))
 $(eval $(call compile_rule,$(B)/obj/gsock,$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(KIT_CFLAGS) \
 	-Itools/common -Itools/gsock $$(JSON_CFLAGS) $$(NL_CFLAGS) $$(version_flag),$(B)/deps-build.stamp))

@@ -25,7 +25,7 @@ $(grown_libs): $(grown)/lib%.so.1:
 
 # The program knows only today's headers and libraries.
 old_program_obj := $(B)/obj/net/selftests/abi/old_program.o
-$(old_program_obj): NET_EXTRA := -Ilibgsock
+$(old_program_obj): NET_EXTRA := $(KIT_INC) -Ilibgsock
 $(old_program_obj): | $(B)/linux/stamp
 $(B)/abi/old_program: $(old_program_obj) $(libraries:%=$(B)/lib/lib%.so) | $(grown_libs)
 	@$(CC) -Wl,--as-needed $^ -o $@
