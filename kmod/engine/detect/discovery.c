@@ -4,10 +4,9 @@
  * HELLO of the same cluster from an unknown address makes the engine's caller add
  * a path. Path validation then establishes identity and liveness, as HELLO cannot.
  *
- * A path is one UDP address of a peer, and a bearer is a local one. A HELLO
- * lists hashes of its sender's bearers, and counts only if it comes from one of
- * them. Otherwise one recorded HELLO with forged sources could fill the path
- * table.
+ * A HELLO lists hashes of its sender's bearers, and counts only if it comes from
+ * one of them. Otherwise one recorded HELLO with forged sources could fill the
+ * path table.
  */
 #include "detect/discovery.h"
 #include "base/epoch.h"

@@ -7,14 +7,12 @@
  * that stays stalled escalates by the GPE_STALL_* steps, until its path counts
  * as a black hole. If all paths to a node fail, a third node relays the packets.
  *
- * A path is one UDP address of a peer. A stream, which is a reliable multicast
- * of this node, is stalled while a receiver makes no progress. A data probe is
- * a DATA packet without items, which the network treats like real data.
+ * A stream is stalled while a receiver makes no progress. A data probe is a DATA
+ * packet without items, which the network treats like real data.
  *
  * A detour is the use of a relay for one path. The first hop leads from the
  * source to the relay, and the second to the destination. A trial is a probe on
- * another way than the one in use: through a relay, or else directly. The
- * detection time is the configured silence after which a node is suspected.
+ * another way than the one in use: through a relay, or else directly.
  */
 #include "detect/failover.h"
 #include "base/node.h"

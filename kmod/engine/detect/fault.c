@@ -3,9 +3,8 @@
  * Fault reports: classify a suspicion, exclusion or suspension as it happens.
  *
  * A node is suspected when no path (address) to it is up, and lost when the
- * next node view excludes it. This node is suspended while it has no quorum or
- * no lease. The reports are for the operator; the protocol does not depend on
- * them.
+ * next node view excludes it. The reports are for the operator; the protocol
+ * does not depend on them.
  */
 #include "detect/fault.h"
 #include "detect/failover.h"

@@ -14,13 +14,8 @@
  * In a large epoch, the coordinator collects the grants for all nodes, as their proxy.
  * See "Rules of the lease" in kmod/docs/protocol.rst.
  *
- * Members are the sockets in groups; while suspended, they send and receive
- * nothing. An epoch is one agreed view of the nodes, and its coordinator is the
- * most senior one. A large epoch is one in which not all nodes exchange
- * heartbeats (watch.c). The coordinator's request covers a node if its grantors
- * are to grant the same to that node. A release is the holder's statement that
- * it has given up its lease. A formation is the ballot that founds a new
- * cluster.
+ * The coordinator's request covers a node if its grantors are to grant the same to
+ * that node. A release is the holder's statement that it has given up its lease.
  */
 #include "detect/lease.h"
 #include "base/epoch.h"

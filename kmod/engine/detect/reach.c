@@ -5,10 +5,9 @@
  * lists all others by id. If they do not fit, successive heartbeats on a path
  * cover successive ranges of ids.
  *
- * An epoch is one agreed set of nodes, and a rank is an index in it. A path is
- * one UDP address of a peer. It is two-way if the peer's report names this
- * node; gpe_path.reaches has the other nodes that it names. The reports decide
- * the next epoch, in which every pair of nodes must have a two-way link.
+ * A path is two-way if the peer's report names this node; gpe_path.reaches has
+ * the other nodes that it names. The reports decide the next epoch, in which
+ * every pair of nodes must have a two-way link.
  */
 #include "detect/reach.h"
 

@@ -13,11 +13,10 @@
  * Both packets also state the highest packet number that their sender has
  * accepted from the receiver, which reveals a rollback of the receiver.
  *
- * A path is one UDP address of a peer. A valid response gives its sender's
- * incarnation (one run of a node) a proof on that path; without one, its other
- * packets are dropped. Proofs expire, or an attacker could hide a crash by
- * slowly releasing withheld packets. The address hash names the address at
- * which the challenge has arrived. A rollback is the restart of a node from a
+ * A valid response gives its sender's incarnation a proof on that path; without
+ * one, its other packets are dropped. Proofs expire, or an attacker could hide a
+ * crash by slowly releasing withheld packets. The address hash names the address
+ * at which the challenge has arrived. A rollback is the restart of a node from a
  * snapshot of its machine's memory.
  */
 #include "detect/validate.h"

@@ -9,10 +9,8 @@
  * monitor each other. So a node never suspects another on a third node's word.
  * In a small epoch the alert is permanent.
  *
- * An epoch is one agreed set of nodes, numbered by rank; the most senior is the
- * coordinator. To poll a node is to probe its paths until they reply. A node is
- * late if one that monitors it has not heard it for a fifth of the detection
- * time, which is the silence after which a node is suspected.
+ * To poll a node is to probe its paths until they reply. A node is late if one
+ * that monitors it has not heard it for a fifth of the detection time.
  */
 #include "detect/watch.h"
 #include "detect/path.h"

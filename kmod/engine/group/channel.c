@@ -21,9 +21,8 @@
  * grows on a long path. The recipient turns its window into credit. The donor keeps
  * GPE_CHAN_BLOCKS for unsent chunks, and has the rest for chunks in flight.
  *
- * The caller, or holder, of an end is the code outside the engine that has
- * accepted it for a program. The backlog is the node's bounded memory whose
- * release depends on other nodes.
+ * The caller of an end is the code outside the engine that has accepted it for a
+ * program.
  */
 #include "group/channel.h"
 #include "base/msg.h"

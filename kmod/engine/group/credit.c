@@ -35,15 +35,12 @@
  *
  * See also "Rules of flow control" in kmod/docs/protocol.rst.
  *
- * The cost of a message is its length plus a fixed overhead. A struct
- * gpe_credit, an entry, holds both directions between this node and one node of
- * the group, which may be itself: tx_* as the sender, and rx_* as the receiver.
- * Credit is promised from its advertisement until its message is delivered. The
- * receiver recalls credit by asking the sender to give it back.
+ * A struct gpe_credit, an entry, holds both directions between this node and one
+ * node of the group, which may be itself: tx_* as the sender, and rx_* as the
+ * receiver. The receiver recalls credit by asking the sender to give it back.
  *
- * The glue is the module around the engine. A sender's own copy is the loopback
- * copy of its message. A slow consumer is a member whose unread messages have
- * blocked a sender for GPE_CREDIT_SLOW_NS.
+ * A sender's own copy is the loopback copy of its message. A slow consumer is a
+ * member whose unread messages have blocked a sender for GPE_CREDIT_SLOW_NS.
  */
 #include "group/credit.h"
 #include "base/epoch.h"

@@ -18,12 +18,7 @@
  * spare the multicasts that a node has forwarded for clients. These depend on
  * nothing, and their clients may have survived.
  *
- * A stage holds the queues of one view at this node. The cut is the set of
- * items on which the survivors of an epoch have agreed. An order record is an
- * item in which the sequencer extends the total order; its sequence number
- * names it. A safe message is a total message that also waits until all nodes
- * with members have it, as does a multicast that is forwarded for a client. The
- * glue is the module around the engine.
+ * A multicast that is forwarded for a client waits like a safe message.
  *
  * A vector clock lists, by rank, the stream positions that the sender had
  * delivered. It has only the entries that changed since that node's previous
@@ -31,10 +26,9 @@
  * order. Entries for which a message has no room precede it in an empty
  * multicast that no member sees (gpe_msg_only_deps()).
  *
- * A delivery is an action, which the glue executes after the engine's step.
- * gpe_group.host is the glue's object for the group, and is NULL without local
- * sockets. A message is charged to the node's backlog, which is limited, for as
- * long as the engine queues it.
+ * A delivery is an action, which the glue executes after the engine's step. A
+ * message is charged to the node's backlog, which is limited, for as long as the
+ * engine queues it.
  */
 #include "group/deliver.h"
 #include "base/msg.h"

@@ -3,11 +3,10 @@
  * Dispatch: pass the items of each stream, in order, to their stages and
  * handlers.
  *
- * A stage holds the queues of one group view. An item is deferred if it refers
- * to a directory log entry that this node has not applied; it then blocks its
- * stream. While the node drains a closed epoch (ctx->draining), that entry
- * cannot come any more, so the item is skipped. A message is void if all
- * survivors of the epoch discard it.
+ * An item is deferred if it refers to a directory log entry that this node has
+ * not applied; it then blocks its stream. While the node drains a closed epoch
+ * (ctx->draining), that entry cannot come any more, so the item is skipped. A
+ * message is void if all survivors of the epoch discard it.
  *
  * A flush marker from the sequencer ends the views that the log has ended up to
  * its index.

@@ -15,14 +15,12 @@
  * window needs the grant, extra credit that only one node per group has at a
  * time.
  *
- * Credit is promised from its advertisement until its message is delivered.
- * Unread messages are unattributed if no entry counts them, as after their
- * sender has left. They reduce the credit of all senders.
+ * Unread messages are unattributed if no entry counts them, as after their sender
+ * has left. They reduce the credit of all senders.
  *
- * Credit is counted in costs: a message's length plus a fixed overhead. The
- * count of unread messages (struct gpe_unread) belongs to the group's name,
- * because sockets keep their queues when the node rejoins. It passes to the
- * next group of that name, and gpe_unread.grp is its present owner, or NULL.
+ * The count of unread messages (struct gpe_unread) belongs to the group's name,
+ * because sockets keep their queues when the node rejoins. It passes to the next
+ * group of that name, and gpe_unread.grp is its present owner, or NULL.
  */
 #include "group/grant.h"
 #include "base/epoch.h"

@@ -8,14 +8,10 @@
  * view is installed without further waiting.
  *
  * To install a view is to deliver it to the local members, after which its
- * messages may follow. The previous view ends when its flush marker, an item of
- * the sequencer, is stable: all nodes of the region have it. A node that is new
- * in the group was not in that view, and waits for an OPEN item instead. An end
- * stage has no view, and only reports one to a node that has no member in it.
- *
- * The glue is the module around the engine, and grp->host is its object for a
- * group with local sockets. The output is the bounded list of actions of one
- * step. A group is dead once it has no members.
+ * messages may follow. The previous view ends when its flush marker is stable.
+ * A node that is new in the group was not in that view, and waits for an OPEN
+ * item instead. An end stage has no view, and only reports one to a node that
+ * has no member in it.
  */
 #include "group/install.h"
 #include "base/epoch.h"

@@ -2,15 +2,9 @@
 /*
  * Local members: lookup by port, and state changes made by the directory log.
  *
- * A struct gpe_local is a socket of this node. It is a member, or a client,
- * which sends to the group but gets no multicasts and is in no view that
- * programs see. A socket is removed when the log has its leave, and gone once
- * it has had its last view. The glue is the module around the engine.
- *
- * For state transfer, a member is synced when the log says that it has the
- * group's state. Its version tells how recent its own state is
- * (group/timeline.c). A bootstrap is the choice of the member from whose state
- * the group continues when no donor is synced.
+ * A struct gpe_local is a socket of this node: a member or a client. A socket
+ * is removed when the log has its leave, and gone once it has had its last
+ * view.
  */
 #include "group/bulk.h"
 #include "group/local.h"

@@ -13,10 +13,7 @@
  * One marker serves all affected groups. GPE_IT_OPEN tells a node that is new in a
  * view that another node has installed it.
  *
- * A region is the set of nodes whose streams carry a group's messages, and its
- * sequencer also assigns the total order. An item is stable when all nodes of
- * the region have it. In a small region, the tree is flat: all nodes report to
- * the sequencer.
+ * In a small region, the tree is flat: all nodes report to the sequencer.
  *
  * A marker is lost if an epoch ends and no survivor has it. To detect that,
  * each stage (a view at this node) records its marker dependencies: the log

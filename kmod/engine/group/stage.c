@@ -3,15 +3,11 @@
  * Stages: allocation, hold-back queues, and waits for order records and
  * stability.
  *
- * A stage is one view of a group at this node, in one epoch. It holds back the
- * view's messages until their order permits delivery. The stages of a group are
- * delivered one after the other, oldest first.
+ * The stages of a group are delivered one after the other, oldest first.
  *
- * A blocked stage waits on its region, the set of nodes whose streams carry its
- * messages. It waits for an order record, in which the sequencer extends the
- * total order, or for all nodes with members to have a stream up to some item.
- * A stage is closing once a later view is logged, and then also waits for the
- * sequencer's flush marker.
+ * A blocked stage waits on its region: for an order record, or for all nodes
+ * with members to have a stream up to some item. A stage is closing once a
+ * later view is logged, and then also waits for the sequencer's flush marker.
  */
 #include "group/stage.h"
 #include "base/epoch.h"

@@ -11,11 +11,7 @@
  * oldest possible view, so that it does not wait for a flush. The multicast of a
  * client takes a detour, through a node with members (group/forward.c).
  *
- * An anycast is a unicast to a member that the engine chooses. A query requests
- * replies, and a decline is a negative one. A client can send, but is not a
- * member. A replica is a member that takes part in state transfer, and is
- * synced once it has the state. The glue, or host, is the module around the
- * engine.
+ * An anycast is a unicast to a member that the engine chooses.
  */
 #include "group/submit.h"
 #include "base/epoch.h"

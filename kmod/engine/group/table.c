@@ -3,13 +3,9 @@
  * The group table: lookup by name and id, lifetime, and wake-up of blocked
  * senders.
  *
- * Every node has all groups of the cluster. A group is dead once it has no
- * members. Its name is free again at once, but it stays in the table until this
- * node has delivered its remaining views (stages), and its local sockets are
- * gone.
- *
- * The glue is the module around the engine. The backlog is the node's bounded
- * memory whose release depends on other nodes.
+ * Every node has all groups of the cluster. The name of a dead group is free
+ * again at once, but the group stays in the table until this node has delivered
+ * its remaining views (stages), and its local sockets are gone.
  */
 #include "group/table.h"
 #include "base/epoch.h"

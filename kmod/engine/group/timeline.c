@@ -12,10 +12,9 @@
  * "following", it reads all multicasts, so its version is implied by what the
  * node has delivered. The version is frozen when that ends.
  *
- * A replica is a member that takes part in state transfer. A bootstrap chooses
- * the one from whose state the group continues. A position is a view id and the
- * number of safe messages in that view. Only these count, because only they
- * have the same order on both sides of a partition.
+ * A position is a view id and the number of safe messages in that view. Only
+ * these count, because only they have the same order on both sides of a
+ * partition.
  *
  * A version has the replica's timeline (history[0]) and its ancestors, each
  * with its last position, and the position at which the state last changed. It

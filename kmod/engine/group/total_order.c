@@ -8,11 +8,8 @@
  * sequencer's own messages need no record: their position in its stream orders
  * them.
  *
- * There is one order for all groups of a region, the set of nodes that share
- * these streams. A record is named by its sequence number. A stream's
- * "unordered" list has its total messages that await a record, and a stage has
- * the queues of one group view. A safe message is a total message whose
- * delivery also waits for acknowledgements. While the node drains a closed
+ * There is one order for all groups of a region. A stream's "unordered" list
+ * has its total messages that await a record. While the node drains a closed
  * epoch (ctx->draining), nothing more arrives.
  */
 #include "group/total_order.h"

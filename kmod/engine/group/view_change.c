@@ -3,15 +3,13 @@
  * Group view change: choose the region, create the stage, and flush the
  * previous view.
  *
- * A region is a set of nodes with streams to each other, which all groups on
- * these nodes share. A stage holds the queues of one view at this node. To
- * flush a view is to make sure that all nodes have its messages, which the
- * sequencer then states in a marker (group/marker.c). The place of a view is
- * its nodes and its region in the current epoch.
+ * To flush a view is to make sure that all nodes have its messages, which the
+ * sequencer then states in a marker (group/marker.c). The place of a view is its
+ * nodes and its region in the current epoch.
  *
- * A client sends to the group, but is not a member. Its node is in no region of
- * the group, and a change of clients begins no stage. A node that has only clients
- * gets an end stage for each change of the members, which waits for nothing.
+ * The node of a client is in no region of the group, and a change of clients
+ * begins no stage. A node that has only clients gets an end stage for each change
+ * of the members, which waits for nothing.
  *
  * OPEN is the item by which a node of the old view tells a node that is new in
  * the group that it may install the view. ctx->opening holds what the survivors

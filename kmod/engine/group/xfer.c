@@ -13,15 +13,13 @@
  *  4. The recipient reports completion, and the coordinator logs GPE_OP_XFER_END.
  *     The recipient can now be a donor.
  *
- * A replica is a member that takes part in state transfer, and is synced when
- * it has the group's state. If no donor is synced or receiving, the coordinator
- * logs a bootstrap instead of a transfer: the chosen donor resumes its own
- * state, or founds a new one. That begins a timeline, a new history of the
- * state. A version is a position on a timeline, and a replica follows the
- * timeline while it reads all multicasts (group/timeline.c).
+ * If no donor is synced or receiving, the coordinator logs a bootstrap instead of
+ * a transfer: the chosen donor resumes its own state, or founds a new one. That
+ * begins a timeline, a new history of the state. A version is a position on a
+ * timeline, and a replica follows the timeline while it reads all multicasts
+ * (group/timeline.c).
  *
- * An entry names members by ranges of ports on one node. Validation cancels a
- * range by giving it an invalid rank.
+ * Validation cancels a range by giving it an invalid rank.
  */
 #include "group/xfer.h"
 #include "base/epoch.h"

@@ -7,10 +7,8 @@
  * that queue too. So it reacts strongly to delay, as TCP Vegas does, and mildly
  * to loss, which is often random. pace.c deals with persistent heavy loss.
  *
- * A stream is one node's reliable multicast to a set of nodes, its region. The
- * window counts items, that is, fragments and control items. A round trip lasts
- * until the slowest receiver has acknowledged. A poll is the request for an ACK
- * that follows a timeout, and a parent is a node that forwards the stream.
+ * The window counts items. A round trip lasts until the slowest receiver has
+ * acknowledged. A poll is the request for an ACK that follows a timeout.
  */
 #include "stream/congestion.h"
 #include "base/epoch.h"

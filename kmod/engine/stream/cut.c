@@ -5,14 +5,9 @@
  * stream), and fetches missing items from their holders. See the rule "Cut" in
  * kmod/docs/protocol.rst.
  *
- * An epoch is one agreed set of nodes. A region is a subset of them, in which
- * each node has a stream of numbered items to the others. A holder is a
- * surviving node that has all items of an entry of the cut.
- *
- * A flush marker is an item that ends a group's view, and names an index in the
- * log of the directory, the replicated table of groups. The cut shows all nodes
- * which markers exist. All nodes have finished the views that had ended by the
- * floor, a log index, so markers up to it are not reported.
+ * A flush marker names an index in the directory log. The cut shows all nodes
+ * which markers exist. Markers up to the floor are not reported, since all
+ * nodes have finished their views.
  */
 #include "stream/cut.h"
 #include "base/epoch.h"

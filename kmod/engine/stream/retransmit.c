@@ -2,10 +2,9 @@
 /*
  * Loss recovery: NACKs, the retransmission queue, and their backoff.
  *
- * A stream is one node's sequence of numbered items to a set of nodes, its
- * region. A receiver has all items up to gpe_stream.cum, and knows that those
- * up to gpe_stream.top exist. Its ACKs list the gaps between them as NACK
- * ranges. The sender keeps a struct gpe_peerack for each receiver.
+ * A receiver has all items up to gpe_stream.cum, and knows that those up to
+ * gpe_stream.top exist. Its ACKs list the gaps between them as NACK ranges. The
+ * sender keeps a struct gpe_peerack for each receiver.
  */
 #include "stream/retransmit.h"
 #include "base/epoch.h"

@@ -2,20 +2,9 @@
 /*
  * Transmit path of streams: sequencing, corking, DATA, ACK and STATUS.
  *
- * A region is a set of nodes, each of which has a stream: a reliable multicast
- * to the others. Its items, which have sequence numbers, are message fragments,
- * chunks of a state transfer, and control items. An item is stable when all
- * nodes have it and all earlier ones. STATUS announces that point, and polls for
- * ACKs.
+ * A repair is a retransmission up to the cut, by any node (cut.c).
  *
- * In a large region, parents forward the streams along a tree, and a listener
- * is a node that gets a stream by IP multicast (tree.c). An epoch, one agreed
- * set of nodes, closes at a cut: the last item of each stream that all
- * survivors must have. A repair is a retransmission up to the cut, by any node
- * (cut.c).
- *
- * The output is the bounded list of actions of one step of the engine. What
- * does not fit is sent in the next step.
+ * What does not fit into the output of a step is sent in the next step.
  */
 #include "stream/send.h"
 #include "base/epoch.h"

@@ -6,10 +6,8 @@
  * Items mostly arrive, are dispatched and become stable in order, so a lookup
  * nearly always hits the tail or a neighbour of the previous lookup.
  *
- * An item is a fragment of a message, or a control item, and has one sequence
- * number. A message stays here until it is dispatched, that is, passed to its
- * group, and stable: all receivers have it. Until then any node may have to
- * supply it, if its sender fails.
+ * A message stays here until it is stable and dispatched, that is, passed to
+ * its group. Until then any node may have to supply it, if its sender fails.
  */
 #include "stream/store.h"
 #include "base/epoch.h"

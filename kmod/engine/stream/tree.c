@@ -10,13 +10,10 @@
  * parents, so the tree of up to GPE_DIRECT_MAX nodes is flat.
  * IP multicast is a shortcut for new items only; see "Rules of IP multicast".
  *
- * A region is a set of nodes, each of which has a stream of numbered items to
- * the others. Its sequencer assigns the total order; it sends most, and so has
- * no children. An item is stable when all nodes have it and all earlier ones.
+ * The sequencer sends most, and so has no children.
  *
- * A listener is a node that receives a stream by IP multicast, and so gets no
- * new items by unicast. Without listeners, the sender periodically makes a
- * trial: it multicasts beside the tree.
+ * A listener gets no new items by unicast. Without listeners, the sender
+ * periodically makes a trial: it multicasts beside the tree.
  */
 #include "stream/tree.h"
 #include "base/ctx.h"
