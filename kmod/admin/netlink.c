@@ -13,7 +13,7 @@
  * restart. The key "none" stands for unauthenticated packets.
  *
  * A namespace that is attached as a container can read the state of its host's
- * node, and the groups for which it has a grant. All else fails with EPERM.
+ * node, and the groups for which it has an access grant. All else fails with EPERM.
  */
 #include <linux/cred.h>
 #include <linux/jhash.h>

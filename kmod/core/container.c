@@ -98,7 +98,7 @@ static bool gsk_container_claim_guest(struct gsk_container *container)
 	return unused;
 }
 
-/* Attach the zeroed @container, without grants. Return as gsk_container_attach(). */
+/* Attach the zeroed @container, without access grants. Return as gsk_container_attach(). */
 static int gsk_container_add(struct gsk_container *container,
 			     struct gsk_net *host, struct gsk_net *guest,
 			     const char *name, struct netlink_ext_ack *extack)
@@ -132,11 +132,11 @@ static int gsk_container_add(struct gsk_container *container,
 }
 
 /**
- * gsk_container_attach() - let a namespace use a node, or replace its grants
+ * gsk_container_attach() - let a namespace use a node, or replace its access grants
  * @host: the node
  * @guest: the namespace, which the caller holds
  * @name: the name of the container
- * @rules: its grants; emptied on success
+ * @rules: its access grants; emptied on success
  * @extack: receives the cause of an error
  *
  * The caller then checks the sockets of @host again.

@@ -309,11 +309,11 @@ enum gpe_ev_type {
 	GPE_EV_PERM, /* change a group's owner or mode, or evict */
 	GPE_EV_FORGET, /* stop waiting for the donors of absent nodes */
 	GPE_EV_IDLE, /* how many local members keep up with a group */
-	GPE_EV_HOLD, /* a member becomes a holder, or ceases to be one */
+	GPE_EV_HOLD, /* a member becomes a lock holder, or ceases to be one */
 	GPE_EV_CHAN, /* use the channel of a state transfer */
 	GPE_EV_KEY, /* add, use or delete a key */
 	GPE_EV_PING, /* probe the path peer.path; see gpe_peer_info.ping_ns */
-	GPE_EV_GRANT, /* the grant of a member or client has changed */
+	GPE_EV_GRANT, /* the access grant of a member or client has changed */
 	GPE_EV_ADMIN, /* like GPE_EV_PERM, by the administrator without a socket */
 	GPE_EV_REJOIN, /* a socket changes gpe_ev_join.no_rejoin */
 };

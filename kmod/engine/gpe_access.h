@@ -2,7 +2,7 @@
 /*
  * Access control. A process has a role in a group, from one of two sources:
  *
- * - A grant. The administrator of the process's node has given it the role, by
+ * - An access grant. The administrator of the process's node has given it the role, by
  *   an access rule or by attaching its container. All nodes are trusted, so only
  *   the role travels, and account numbers need not agree between hosts.
  * - The owner, the Unix group and the mode of the group, as for a file.
@@ -81,7 +81,7 @@ struct gpe_perm {
 	u32 gid;
 	u16 mode;
 	bool assigned; /* @uid was changed, which takes privilege */
-	bool managed; /* a member with a grant has created or adopted the group */
+	bool managed; /* a member with an access grant has created or adopted the group */
 	bool closing; /* its name is being taken, so nobody has a role in it */
 };
 

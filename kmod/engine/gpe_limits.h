@@ -115,10 +115,10 @@ enum {
 	GPE_MEMBERS_MAX = 4096,
 	/* Clients per group, on all nodes together. */
 	GPE_CLIENTS_MAX = 4096,
-	/* Records of absent donors, and of absent holders. */
+	/* Records of absent donors, and of absent lock holders. */
 	GPE_ABSENT_MAX = 512,
 	GPE_ABSENT_HOLDERS_MAX = 4096,
-	/* Names of the groups whose absent donors, or holders, have got no record. */
+	/* Names of the groups whose absent donors, or lock holders, have got no record. */
 	GPE_OVERFLOW_MAX = 18432,
 	/* Length of a label that shares its field with a hold. */
 	GPE_HOLD_LABEL_MAX = 27,
@@ -448,7 +448,7 @@ enum {
  * the group: a sender has to process the credit updates of all of them.
  */
 #define GPE_CREDIT_NODE_NS (20 * 1000ULL)
-/* An unused grant is returned after this time, and an unused loan may end. */
+/* An unused credit grant is returned after this time, and an unused loan may end. */
 #define GPE_CREDIT_IDLE_NS (1000 * GPE_MS)
 /*
  * Once local members have blocked a sender for this time, the node reports a

@@ -27,8 +27,8 @@ static inline bool gpe_addr_equal(const struct gpe_addr *a,
 /**
  * struct gpe_hold - what all nodes know of a member's hold; all 0 if it has none
  * @count: how many may hold together; 0 if the member is no contender
- * @guard: its tolerance plus its stop time, in GPE_HOLD_UNIT_MS
- * @resumed: it was a holder when it rejoined
+ * @guard: its lock tolerance plus its stop time, in GPE_HOLD_UNIT_MS
+ * @resumed: it was a lock holder when it rejoined
  * @forces: its join ends all holds of the group
  */
 struct gpe_hold {

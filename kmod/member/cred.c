@@ -26,7 +26,7 @@ int gsk_cred_of(const struct gsk_sock *gsk, const char *name,
 
 /*
  * Record the caller in the locked socket that it binds or connects to @name, and
- * compute its @cred. Return 0, or -EACCES if its grant is insufficient.
+ * compute its @cred. Return 0, or -EACCES if its access grant is insufficient.
  */
 int gsk_cred_set(struct gsk_sock *gsk, const char *name, struct gpe_cred *cred)
 {

@@ -363,7 +363,7 @@ static void gsk_group_suspend(struct gsk_sock *gsk)
 {
 	gsk->suspended = true;
 
-	/* A holder is signalled only when its tolerance has ended. */
+	/* A lock holder is signalled only when its tolerance has ended. */
 	if (!gsk_is_holder(&gsk->hold))
 		gsk_signal_queue(gsk);
 	gsk_hold_schedule(gsk);

@@ -35,7 +35,7 @@ bool gsk_principal_may_tap(const struct gsk_net *gn,
 			   const struct gsk_principal *who, const char *name,
 			   const struct gpe_props *props);
 
-/* The owner and mode of a group that a member with a grant creates. */
+/* The owner and mode of a group that a member with an access grant creates. */
 extern const struct gpe_perm gsk_managed_perm;
 
 #endif /* GSK_MEMBER_PRINCIPAL_H */

@@ -728,7 +728,7 @@ void gsk_queue_overrun(struct gsk_sock *gsk)
 
 /*
  * Evict a member whose queue takes too much memory, and stop delivery to it at once.
- * The eviction can take long: a holder stays in the view for its stop time.
+ * The eviction can take long: a lock holder stays in the view for its stop time.
  */
 void gsk_queue_overflow(struct gsk_sock *gsk)
 {

@@ -275,7 +275,7 @@ void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
 }
 
 /*
- * Return true if a holder on this node has longer times than a node without votes
+ * Return true if a lock holder on this node has longer times than a node without votes
  * permits. A new cluster cannot tell that such a node is missing, and would pass
  * the lock on before that holder has stopped. max_members bounds the search.
  */

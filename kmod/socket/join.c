@@ -446,7 +446,7 @@ static bool gsk_members_evict_step(struct gsk_net *gn)
 
 	submit = gsk_member_evict_event(gsk, &ev) && !gsk->gone;
 	if (gsk->evicting && gsk_is_holder(&gsk->hold)) {
-		/* A holder is notified at once, and leaves after its stop time. */
+		/* A lock holder is notified at once, and leaves after its stop time. */
 		gsk_hold_update(gsk);
 		submit = false;
 	} else if (submit && gsk->evicting) {

@@ -105,7 +105,7 @@ struct gpe_floor {
 	bool report_due;
 };
 
-/* A holder that a node view has removed from its group, and that may act until @until_ns. */
+/* A lock holder that a node view has removed, and that may act until @until_ns. */
 struct gpe_absent_holder {
 	struct gpe_absent_holder *next;
 	u64 name_hash;
@@ -117,7 +117,7 @@ struct gpe_absent_holder {
 };
 
 /**
- * struct gpe_holds - holders that are in no view; see directory/hold.c
+ * struct gpe_holds - lock holders that are in no view; see directory/hold.c
  * @first: the records, latest first
  * @n: their number
  * @overflow: the groups that may have holders without a record
@@ -174,7 +174,7 @@ struct gpe_dir_state {
 	struct gpe_timer timer;
 	struct gpe_absent absent;
 	struct gpe_holds holds;
-	/* Until when a local holder whose rejoin was refused may be acting. */
+	/* Until when a local lock holder whose rejoin was refused may be acting. */
 	u64 refused_holder_ns;
 	struct gpe_maxima maxima;
 	struct gpe_name_claim name_claims[GPE_NAME_CLAIMS_MAX]; /* coordinator */

@@ -57,7 +57,7 @@ enum gpe_acceptor_slot {
  * @contact_ns: last sign of progress from the proposer that this node follows
  * @conflict_ns: when this node learned of a new cluster that includes it but
  *	conflicts with its vote, or 0; see gpe_formation_refuse()
- * @flush_failed: ranks that did not become READY in time, or were slow holders
+ * @flush_failed: ranks that did not become READY in time, or were slow cut holders
  * @starved_ns: since when the local flush has made no progress, or 0
  * @starved_progress: gpe_acceptor_progress() at that time
  * @starved_cuts: number of cuts proposed since that time

@@ -6,7 +6,7 @@
  * have promised, in order of seniority; then the newcomers.
  *
  * Cut: for each stream, the longest prefix that any survivor holds. That
- * survivor becomes the holder, from which the others fetch missing items. Each
+ * survivor becomes the cut holder, from which the others fetch missing items. Each
  * promise is merged into the cut as it arrives, so that no step handles them all.
  *
  * A node's epoch limit is the highest epoch that it is certain to exceed after a
@@ -155,7 +155,7 @@ static void gpe_newcomers_forget(struct gpe_node *node)
 
 /*
  * Return true if @a holds more of its stream than @b, or else a later flush
- * marker. In a tie, the holder with the lower rank wins.
+ * marker. In a tie, the cut holder with the lower rank wins.
  */
 static bool gpe_cut_better(const struct gpe_cut *a, const struct gpe_cut *b)
 {

@@ -158,7 +158,7 @@ static u32 gpe_voter_request(const struct gpe_proposer *proposer,
 	if (proposer->phase == GPE_PH_FLUSH)
 		return voter->included && !voter->ready ? GPE_DUE_PROPOSE : 0;
 
-	/* PROPOSE prompts another READY, which tells if the grants have ended. */
+	/* PROPOSE prompts another READY, which tells if the lease grants have ended. */
 	if (proposer->awaits_grants && voter->included)
 		return voter->bound ? GPE_DUE_PROPOSE : 0;
 
@@ -344,7 +344,7 @@ static void gpe_vote_own(struct gpe_node *node)
 		gpe_proposer_back_off(node);
 }
 
-/* Return true if a grant is known to forbid the vote of the survivor @voter. */
+/* Return true if a lease grant is known to forbid the vote of the survivor @voter. */
 static bool gpe_voter_bound(const struct gpe_node *node,
 			    const struct gpe_voter *voter)
 {
@@ -360,7 +360,7 @@ static bool gpe_voter_bound(const struct gpe_node *node,
 /*
  * Return true if the survivors that could vote now are no quorum. A node that has
  * voted renews no lease, so all would be suspended if the last vote came much later
- * than the first. Their grants to a slow node can end seconds apart.
+ * than the first. Their lease grants to a slow node can end seconds apart.
  */
 static bool gpe_quorum_bound(const struct gpe_node *node)
 {
@@ -379,7 +379,7 @@ static bool gpe_quorum_bound(const struct gpe_node *node)
 	return !gpe_set_empty(bound) && !gpe_quorum(&node->ctx.ep, unbound);
 }
 
-/* Ask for the votes, or, while grants forbid them, only for the releases. */
+/* Ask for the votes, or, while lease grants forbid them, only for the releases. */
 static void gpe_vote_begin(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
@@ -783,7 +783,7 @@ static bool gpe_flush_held_up_by(const struct gpe_node *node, u32 rank)
 }
 
 /*
- * Return the rank of a holder whose items have long kept a quorum from being READY, or
+ * Return the rank of a cut holder whose items have long kept a quorum from being READY, or
  * GPE_NO_RANK. A slow link from that node would wedge all others for as long as its
  * send window takes to cross it. A cut without the node has none of those items.
  */
@@ -813,7 +813,7 @@ static u32 gpe_flush_slow_holder(struct gpe_node *node)
 	return GPE_NO_RANK;
 }
 
-/* Restart the ballot without the slow holder @rank. */
+/* Restart the ballot without the slow cut holder @rank. */
 static void gpe_flush_omit_holder(struct gpe_node *node, u32 rank)
 {
 	/* A proposer is always in its own proposal, so another node has to lead. */
@@ -883,9 +883,9 @@ static void gpe_flush_expired(struct gpe_node *node)
 	}
 
 	/*
-	 * If the proposer itself lacks a stream item, assume that its holder has failed:
+	 * If the proposer itself lacks a stream item, assume that its cut holder has failed:
 	 * a new ballot computes a new cut. After a second timeout, assume that the item
-	 * is lost for good (a forged ACK can make its holder free it), and rejoin.
+	 * is lost for good (a forged ACK can make its cut holder free it), and rejoin.
 	 */
 	if (failed_before && !cl->prop.ready)
 		gpe_cluster_rejoin(node, GPE_NODE_REASON_UNRECOVERABLE);

@@ -254,7 +254,7 @@ void gpe_barrier_apply(struct gpe_node *node, u64 result)
 	struct gpe_absent *absent = &node->dir.absent;
 	struct gpe_group *grp;
 
-	/* Every holder that is left is in the view of its group again. */
+	/* Every lock holder that is left is in the view of its group again. */
 	if (result == GPE_BARRIER_COMPLETE)
 		node->dir.holds.incomplete = false;
 

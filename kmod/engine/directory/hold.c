@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * What the directory knows about holders that it can no longer see. "Rules of holds" in
+ * What the directory knows about lock holders that it can no longer see. "Rules of holds" in
  * kmod/docs/protocol.rst has the rules, and holder.c the holder's side.
  *
  * A contender is a member whose identity has a hold with a count. The contenders of a

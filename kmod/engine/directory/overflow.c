@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * A node view can remove more donors or holders than the directory has records for. The
+ * A node view can remove more donors or lock holders than the directory has records for. The
  * directory then keeps only the name of the group, which waits as if any absent node had
  * such members. No other group is affected. See "Overflow" in kmod/docs/protocol.rst.
  *

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* The names of the groups whose absent donors or holders have got no record. */
+/* The names of the groups whose absent donors or lock holders have got no record. */
 #ifndef GPE_DIRECTORY_OVERFLOW_H
 #define GPE_DIRECTORY_OVERFLOW_H
 

@@ -9,7 +9,7 @@
  * members. Only the coordinator, which admits the joins, keeps the counts.
  *
  * A user may have an account on every node, so the last slots are reserved for root
- * and for those with a grant; see enum gpe_share.
+ * and for those with an access grant; see enum gpe_share.
  */
 #include "directory/quota.h"
 #include "base/epoch.h"

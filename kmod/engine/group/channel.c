@@ -132,7 +132,7 @@ static void gpe_chan_update(struct gpe_ctx *ctx, struct gpe_chan *chan)
 	}
 	list_del_init(&chan->send_link);
 
-	/* A dead end must stay until its holder has been woken. */
+	/* A dead end must stay until its caller has been woken. */
 	if (!chan->dead || !list_empty(&chan->wake_link))
 		return;
 
@@ -514,7 +514,7 @@ void gpe_chan_event(struct gpe_ctx *ctx, struct gpe_ev_chan *ev)
 	if (!chan)
 		return;
 
-	/* Even a dead end must forget its holder, whose cookie goes away. */
+	/* Even a dead end must forget its caller, whose cookie goes away. */
 	if (ev->op == GPE_CHAN_END || ev->op == GPE_CHAN_CLOSE)
 		gpe_chan_detach(chan);
 

@@ -478,7 +478,7 @@ static void gpe_credit_withdraw(struct gpe_ctx *ctx, struct gpe_credit *cr)
  * Return true if the unused grant at the node of @cr has expired, because no
  * sender has tried for GPE_CREDIT_IDLE_NS to send a message that needs it.
  * Otherwise a sender that has given up could block the large messages of all
- * nodes ("Renewal"). @granted says whether there is such a grant.
+ * nodes ("Credit renewal"). @granted says whether there is such a grant.
  */
 static bool gpe_credit_expired(struct gpe_ctx *ctx, struct gpe_credit *cr,
 			       bool granted)
@@ -510,7 +510,7 @@ static bool gpe_credit_is_large(const struct gpe_credit *cr, u32 cost)
 /*
  * A sender must wait for the node of @at. If its message has several receivers,
  * give back the grants of higher ranks. Otherwise two senders could each hold a
- * grant for which the other waits ("Grants").
+ * grant for which the other waits ("Credit grants").
  */
 static void gpe_credit_wait_at(struct gpe_ctx *ctx, struct gpe_credit *at)
 {

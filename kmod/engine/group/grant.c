@@ -257,7 +257,7 @@ void gpe_grant_request(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent,
 /*
  * End the used grant of @cr once the node's messages fit into its window again,
  * which means that the large message was read. If the grant ended earlier, two
- * messages of maximum size could be queued at once ("Grants").
+ * messages of maximum size could be queued at once ("Credit grants").
  */
 static void gpe_grant_check(struct gpe_credit *cr)
 {

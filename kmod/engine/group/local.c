@@ -204,7 +204,7 @@ void gpe_local_joined(struct gpe_ctx *ctx, struct gpe_local *loc,
 	if (!loc->client && list_is_singular(&grp->locals))
 		gpe_grant_update_all(ctx, grp);
 
-	/* Its grant may have changed while the request was on its way. */
+	/* Its access grant may have changed while the request was on its way. */
 	gpe_local_check_role(ctx, loc);
 
 	/* Report a request that failed, or an eviction, from before a rejoin. */

@@ -2,7 +2,7 @@
 /*
  * Flush of the streams of a closing epoch: reports in this node's Paxos promise
  * which items it holds, applies the proposed cut (the last item of each
- * stream), and fetches missing items from their holders. See the rule "Cut" in
+ * stream), and fetches missing items from their cut holders. See the rule "Cut" in
  * kmod/docs/protocol.rst.
  *
  * A flush marker names an index in the directory log. The cut shows all nodes
@@ -210,7 +210,7 @@ u16 gpe_cut_sole_holder(const struct gpe_ctx *ctx)
 /* ---- fetching missing items ---- */
 
 /*
- * Request the items that @s lacks up to its cut from their holder. Return false
+ * Request the items that @s lacks up to its cut from their cut holder. Return false
  * if the output is full.
  */
 static bool gpe_fetch_stream(struct gpe_ctx *ctx, struct gpe_region *rgn,

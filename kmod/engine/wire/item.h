@@ -12,7 +12,7 @@ struct gpe_pkt;
 enum gpe_credit_kind {
 	GPE_CREDIT_UPDATE,
 	GPE_CREDIT_REQUEST,
-	GPE_CREDIT_HELD, /* an update that includes an unused grant */
+	GPE_CREDIT_HELD, /* an update that includes an unused credit grant */
 	GPE_CREDIT_RECALL, /* an update that asks for the unused credit back */
 };
 

@@ -321,7 +321,7 @@ enum gpe_view_flags {
 	GPE_VF_DONE = 2,
 	/* In PART: the sender knows neither the epoch nor the requester. */
 	GPE_VF_GONE = 4,
-	/* In READY, with GPE_VF_DONE: a grant still forbids the sender's vote. */
+	/* In READY, with GPE_VF_DONE: a lease grant still forbids the sender's vote. */
 	GPE_VF_BOUND = 8,
 };
 

@@ -65,7 +65,7 @@ static bool gpe_cut_ok(const struct gpe_cut *cut)
 	if (cut->seq >= GPE_EPOCH_LIMIT || cut->marked_index >= GPE_EPOCH_LIMIT)
 		return false;
 
-	/* The sender and the holder are nodes of the region. */
+	/* The sender and the cut holder are nodes of the region. */
 	if (cut->rank >= GPE_NODES_MAX || cut->holder >= GPE_NODES_MAX)
 		return false;
 	return gpe_set_has(cut->region.mask, cut->rank) &&

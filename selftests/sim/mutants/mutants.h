@@ -295,7 +295,7 @@
 	  "ACKs of another epoch are accepted")                                \
 	X(NO_FLOW_CONTROL, "Credit", "V13",                                    \
 	  "senders need no credit")                                            \
-	X(GRANT_RELEASED_EARLY, "Grants", "V13",                               \
+	X(GRANT_RELEASED_EARLY, "Credit grants", "V13",                        \
 	  "a grant is released before its message has arrived")                \
 	X(NO_LOANS, "Loans", "credit",                                         \
 	  "a busy sender has only its share")                                  \
@@ -305,9 +305,9 @@
 	  "each sender gets its window, whatever the others still have")       \
 	X(NO_RECALL, "Recall", "V11",                                          \
 	  "idle senders keep the whole budget")                                \
-	X(GRANTS_KEPT, "Grants", "V11",                                        \
+	X(GRANTS_KEPT, "Credit grants", "V11",                                 \
 	  "a waiting sender keeps the grants of higher ranks")                 \
-	X(ANY_SENDER_RENEWS, "Renewal", "V11",                                 \
+	X(ANY_SENDER_RENEWS, "Credit renewal", "V11",                          \
 	  "any message keeps an unused grant from expiring")                   \
 	X(CREDIT_OF_ONE_EPOCH, "Credit across epochs", "credit",               \
 	  "messages of a closed epoch do not count against the limit")         \
@@ -611,13 +611,13 @@
 	  "a queue extends the timeouts of all nodes")                         \
 	X(CWND_NOT_RESET, "Congestion window", "congestion",                   \
 	  "a queue of seconds only halves the window")                         \
-	X(NO_TOLERANCE, "Tolerance", "progress",                               \
+	X(NO_TOLERANCE, "Delay tolerance", "progress",                         \
 	  "all wait for the slowest node")                                     \
-	X(TOLERANCE_FIXED, "Tolerance", "V11",                                 \
+	X(TOLERANCE_FIXED, "Delay tolerance", "V11",                           \
 	  "the tolerance does not follow the quorum")                          \
 	X(DELAYED_LEADS, "Delayed nodes", "progress",                          \
 	  "the ballot of a delayed node is awaited")                           \
-	X(SLOW_HOLDER_AWAITED, "Slow holder", "progress",                      \
+	X(SLOW_HOLDER_AWAITED, "Slow cut holder", "progress",                  \
 	  "a flush waits for items behind a slow link")                        \
 	X(FETCHING_NODE_BLAMED, "Slow holder", "progress",                     \
 	  "a survivor is omitted because its holder has crashed")              \
@@ -895,7 +895,7 @@
 	  "a node that was late gets a lease by proxy at once")                \
 	X(RENEWAL_ONLY_BY_PROXY, "Renewal by proxy", "monitoring",             \
 	  "a node asks only the coordinator")                                  \
-	X(NO_URGENT_RENEWAL, "Renewal", "disruption",                          \
+	X(NO_URGENT_RENEWAL, "Lease renewal", "disruption",                    \
 	  "only periodic heartbeats renew the lease")                          \
 	X(SUSPENSION_UNREPORTED, "Suspension", "V15",                          \
 	  "members are not told that the lease has ended")                     \
