@@ -12,9 +12,7 @@
  * its node is then excluded. As in CoDel (RFC 8289), a standing delay counts, and a
  * queue that drains does not.
  *
- * A path is one UDP address of a peer, and a rank is the index of a node in the
- * current epoch. A node's lag is its longest recent scheduling delay. D is the
- * detection time. Nothing here affects safety.
+ * D is the detection time. Nothing here affects safety.
  */
 #include "detect/delay.h"
 #include "base/epoch.h"

@@ -16,11 +16,8 @@
  * The nonce of a probe is its send time XOR a per-path salt, so that probes in
  * flight need no state.
  *
- * A path is one UDP address of a peer, and an incarnation is one run of a node.
- * An epoch, or view, is one agreed set of nodes, which are numbered by rank. A
- * sender has a proof on a path for some time after it has responded to a
- * challenge there (validate.c). A sign of life is a unicast of such a sender
- * with a new highest packet number. A probe requests an immediate heartbeat.
+ * A sign of life is a unicast with a new highest packet number, from a sender
+ * that has a proof.
  *
  * Heartbeats also carry the requests and grants of leases (lease.c), and raise
  * the alert, during which all nodes monitor each other (watch.c). A node whose

@@ -2,17 +2,15 @@
 /*
  * Path table: lookup, identification of the node on each path, flap damping.
  *
- * A path is one UDP address of a peer. The node there is identified, by its id
- * and its incarnation (one run of the node), when it sends a valid RESPONSE to
- * a challenge (validate.c). A new sender first claims the path, and takes it
- * over once multihome.c finds that no living node has the same id or peer.
+ * The node on a path is identified, by its id and its incarnation, when it
+ * sends a valid RESPONSE to a challenge (validate.c). A new sender first claims
+ * the path, and takes it over once multihome.c finds that no living node has
+ * the same id or peer.
  *
  * A path is confirmed if the response names the path's own address. If it does
  * not, and the node is known at another address, the path is redirected: an
  * attacker may have relayed the challenge. So a redirected path that falls
  * silent forgets all that it has learned, and returns to its former node.
- *
- * A rank is the index of a node in the current epoch, or node view.
  */
 #include "detect/path.h"
 #include "base/epoch.h"

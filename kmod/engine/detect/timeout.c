@@ -11,9 +11,7 @@
  * Lag is the maximum of the last 10 to 20 seconds, since a machine that has paused
  * once may pause again.
  *
- * The detection time is the configured minimum of that timeout. A path is one
- * UDP address of a peer. The response time of a node is the largest RTO of its
- * paths.
+ * The response time of a node is the largest RTO of its paths.
  */
 #include "detect/timeout.h"
 #include "gpe_info.h"

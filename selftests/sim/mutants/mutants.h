@@ -619,7 +619,7 @@
 	  "the ballot of a delayed node is awaited")                           \
 	X(SLOW_HOLDER_AWAITED, "Slow cut holder", "progress",                  \
 	  "a flush waits for items behind a slow link")                        \
-	X(FETCHING_NODE_BLAMED, "Slow holder", "progress",                     \
+	X(FETCHING_NODE_BLAMED, "Slow cut holder", "progress",                 \
 	  "a survivor is omitted because its holder has crashed")              \
 	X(PAUSING_NODE_LEADS, "Pausing leaders", "progress",                   \
 	  "the senior node leads although it pauses")                          \
@@ -637,9 +637,9 @@
 	  "a queue that drains excludes a node")                               \
 	X(LOSS_IGNORED, "Slow nodes", "progress",                              \
 	  "a node that loses packets stays in the view")                       \
-	X(LOSS_TOLERANCE_FIXED, "Tolerance", "disruption",                     \
+	X(LOSS_TOLERANCE_FIXED, "Delay tolerance", "disruption",               \
 	  "the tolerated loss does not follow the quorum")                     \
-	X(ANY_LOSS_IS_LATE, "Tolerance", "disruption",                         \
+	X(ANY_LOSS_IS_LATE, "Delay tolerance", "disruption",                   \
 	  "light loss excludes a node")                                        \
 	X(LOSS_NOT_ADVERTISED, "Slow nodes", "progress",                       \
 	  "a node does not confirm that it loses packets")                     \
