@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # Benchmarks: the socket and the store in a guest, instruction counts on the host.
-.PHONY: bench bench-compare bench-socket bench-store bench-native bench-kit bench-scale scale
+.PHONY: bench bench-compare bench-socket bench-store bench-native bench-kit bench-scale \
+	bench-docs scale
 
 bench_bin := $(B)/bin/bench_throughput $(B)/bin/bench_latency
 selftests: $(bench_bin)
@@ -32,7 +33,7 @@ $(B)/bench/bench_sniff: $(B)/obj/net/selftests/bench/sniff.o $(bench_payload)
 $(B)/bench/bench_fan: $(call objects,$(B)/obj/bench,$(wildcard selftests/bench/fan/*.c)) \
 		$(bench_payload)
 	@mkdir -p $(@D)
-	@$(CC) $^ -o $@ -pthread -lzmq -lcpg -lcorosync_common
+	@$(CC) $^ -o $@ -pthread -lm -lcpg -lcorosync_common
 
 # Corosync is unpacked, not installed, and must match this machine's libraries. It loads two
 # of them at run time. Their copies are executable, so that the guest also gets what they need.
@@ -70,7 +71,7 @@ check_bench_args = PARTS='$(PARTS)' SYSTEMS='$(SYSTEMS)' ROWS='$(ROWS)' NODES='$
 	OVERWRITES='$(OVERWRITES)' STORE_MB='$(STORE_MB)' SECONDS_EACH='$(SECONDS_EACH)' \
 	selftests/bench/check_args.sh $(all_parts)
 
-bench: ## compare with TCP, ZeroMQ, Corosync, etcd; see kmod/docs/performance.rst
+bench: ## compare with Corosync, TIPC, TCP, etcd; see kmod/docs/performance.rst
 ifeq ($(origin BASE),command line)
 	+@$(MAKE) -s bench-compare
 else
@@ -82,8 +83,15 @@ else
 	+@$(if $(filter $(kit_parts),$(PARTS)),$(MAKE) -s bench-kit)
 endif
 
-bench-scale: $(B)/scale/scale
-	@selftests/bench/scale/bench.sh $<
+bench_report := python3 -B selftests/bench/report/report.py --build $(B)
+
+bench-scale: $(B)/scale/scale | $(B)/deps-bench.stamp
+	@selftests/bench/scale/bench.sh $< >$(B)/scale/bench.out
+	@$(bench_report) show scale $(B)/scale/bench.out --strict
+
+# Put the last figures of the parts socket and scale into the manual and README.md.
+bench-docs: | $(B)/deps-bench.stamp
+	@$(bench_report) publish
 
 bench-native: $(B)/bench/bench_store $(B)/bin/gsock-etcd $(etcd_bin)/etcd
 	@selftests/bench/store/native.py
@@ -103,19 +111,19 @@ bench-socket bench-compare: VMKERNEL := 6.12
 
 fan_files := $(addprefix selftests/bench/fan/,measure.sh corosync.sh) \
 	$(addprefix $(B)/bench/,bench_fan bench_sniff) $(corosync_files)
-fan_programs := guest/gsockctl bin/member bin/bench_latency bin/gsock-corosync
+fan_programs := guest/gsockctl bin/gsock-corosync
 # $(call fan_guest,NAME,ROWS[,FILES,COMMAND]): measure ROWS into $(B)/vm/NAME.out, in a guest
 # that also has FILES, and runs COMMAND first. Haswell has AVX2 and AES-NI. With ERMS, copies
 # use REP MOVSB, for which QEMU counts an instruction per byte.
-fan_guest = $(MAKE) -s vm VMNAME=$(1) VMMEM=3G VMFILES='$(fan_files) $(3) $(VMFILES)' \
-	VMKERNEL=$(VMKERNEL) VMCPU=Haswell-noTSX,-erms,check=off VMMODULES='aesni-intel tls' \
+fan_guest = $(MAKE) -s vm VMNAME=$(1) VMMEM=4G VMFILES='$(fan_files) $(3) $(VMFILES)' \
+	VMKERNEL=$(VMKERNEL) VMCPU=Haswell-noTSX,-erms,check=off VMMODULES=aesni-intel \
 	VMPROGRAMS='$(notdir $(fan_programs))' VMTESTS='$(fan_programs:%=$(B)/%)' \
 	RUN='$(4) ROWS="$(2)" NODES="$(NODES)" SECONDS_EACH=$(SECONDS_EACH) WRAP="$(WRAP)" \
 		COUNTED=$(VMICOUNT) POLL_MS=500 bash /root/measure.sh'
 
 bench-socket: $(fan_files)
 	+@$(call fan_guest,bench,$(ROWS))
-	@selftests/bench/fan/report.py $(B)/vm/bench.out --build $(B) $(if $(ROWS),--merge)
+	@$(bench_report) show socket $(B)/vm/bench.out $(if $(ROWS),--merge)
 
 # The module of a commit, and the gsockctl for it.
 $(B)/bench/base/%/gsock.ko: | $(B)/kernels/6.12/release
@@ -132,8 +140,9 @@ $(B)/bench/base/%/gsock.ko: | $(B)/kernels/6.12/release
 base_commit = $(shell git rev-parse -q --verify '$(BASE)^{commit}')
 base_files = $(addprefix $(B)/bench/base/$(base_commit)/,gsock.ko gsockctl)
 use_base := rmmod gsock && insmod /root/gsock.ko && cp /root/gsockctl /usr/bin &&
-usual_rows := size/(total|safe|fifo)/.*|key/total/.*|(key)?state/state/0|latency/(total|safe)/300
-compared_rows = $(or $(ROWS),$(usual_rows))
+best_case_rows := (size|key|idle)/(total|safe|fifo)/.*|(key)?state/state/0
+usual_rows := (trip|one8000|all64|all1000)/(total|safe)/3|latency/(total|safe)/300
+compared_rows = $(or $(ROWS),$(best_case_rows)|$(usual_rows))
 bench-compare: $(fan_files)
 	@[ -n '$(base_commit)' ] || \
 		{ echo "bench: BASE is '$(BASE)'; name a commit, as in BASE=HEAD~1" >&2; exit 2; }
@@ -141,7 +150,7 @@ bench-compare: $(fan_files)
 	+@$(MAKE) -s $(firstword $(base_files))
 	+@$(call fan_guest,bench-base,$(compared_rows),$(base_files),$(use_base))
 	+@$(call fan_guest,bench,$(compared_rows))
-	@selftests/bench/fan/report.py $(B)/vm/bench.out --against $(B)/vm/bench-base.out
+	@$(bench_report) compare $(B)/vm/bench-base.out $(B)/vm/bench.out
 
 # In the part "size", two members of etcd have the values in their memory and their files.
 store_memory = $(if $(filter size,$(PARTS)),$$((3000 + 9 * $(STORE_MB)))M,6G)

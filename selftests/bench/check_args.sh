@@ -58,5 +58,5 @@ fi
 [[ " $PARTS " == *' socket '* ]] || exit 0
 measure=$(dirname "$0")/fan/measure.sh
 [ -n "$(LIST=1 bash "$measure")" ] ||
-	fail "ROWS matches no whole name SERIES/SYSTEM/X; NODES sets the X of join and nodes:
+	fail "ROWS matches no whole name SERIES/SYSTEM/X; NODES sets the X of trip, all64 and the like:
 $(LIST=1 ROWS='' bash "$measure" | summary)"

@@ -18,12 +18,12 @@ check_refusal "bench: SECONDS_EACH is '1s'" bench SECONDS_EACH=1s
 check_refusal "bench: OVERWRITES is '1500'" bench OVERWRITES=1500
 check_refusal "bench: STORE_MB is '1G'" bench STORE_MB=1G
 check_refusal 'bench: ROWS is no extended' bench ROWS='size/(total'
-check_refusal 'bench: ROWS matches no*/(64|1000|*view/(total)/(kill|cut)' bench ROWS=size
-check_refusal 'bench: ROWS matches no*nodes/*/(5|6)' bench ROWS=nodes/total/12 NODES='5 6'
+check_refusal 'bench: ROWS matches no*/(64|1000|*plaintrip/*/(3)' bench ROWS=size
+check_refusal 'bench: ROWS matches no*all64/*/(5|6)' bench ROWS=all64/total/12 NODES='5 6'
 check_refusal 'bench: ROWS matches no*disk_1s' bench ROWS=disk PARTS=faults
 check_refusal 'bench: ROWS selects' bench ROWS=size/total/64 PARTS=lock
 check 'good variables are accepted' gives 0 '^$' \
-	env PARTS=socket SYSTEMS=gsock NODES=12 SECONDS_EACH=.5 ROWS='nodes/(total|tcp)/12' \
+	env PARTS=socket SYSTEMS=gsock NODES=12 SECONDS_EACH=.5 ROWS='all64/(total|tcp)/12' \
 	selftests/bench/check_args.sh socket
 
 check_refusal 'scale: ONLY matches no run' scale ONLY=nothing

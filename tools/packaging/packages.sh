@@ -164,7 +164,6 @@ requirements() {
 			libknet1		shared-object libknet.so
 			libnozzle1		shared-object libnozzle.so
 			libstatgrab10		shared-object libstatgrab.so
-			libzmq3-dev		library libzmq
 		END
 		;;
 	arm64)

@@ -70,41 +70,27 @@ cpg_up() {
 	return 1
 }
 
-# memory_row SYSTEM idle|peak: the resident set of the first node's daemon, in MB. The peak
-# is that of a new daemon, which then carries messages of 100 kB.
+# memory_row SYSTEM: the resident set of a daemon, and its peak after messages of 100 kB.
+# No other row may have used the daemon before.
 memory_row() {
-	local field=VmRSS
-	selected "memory/$1/$2" || return 0
-
-	[ "$2" = peak ] || have_nodes=''
+	local idle
+	selected "memory/$1/$n" || return 0
 	prepare "$1"
-	if [ "$2" = peak ]; then
-		field=VmHWM
-		bench_fan -t "$seconds" cpg 100000 >/dev/null || fail "memory/$1/$2 has failed"
-	fi
-	record "memory/$1/$2" "$(awk -v field=$field: '$1 == field { print $2 * 1024 / 1e6 }' \
-		"/proc/${pid[daemon1]}/status")"
+
+	idle=$(daemon_megabytes VmRSS)
+	run_fan cpg 100000
+	record "memory/$1/$n" "$figures idle_mb=$idle peak_mb=$(daemon_megabytes VmHWM)"
+}
+daemon_megabytes() {
+	awk -v field="$1:" '$1 == field { print $2 * 1024 / 1e6 }' "/proc/${pid[daemon1]}/status"
 }
 
 # kill_row SYSTEM
 kill_row() {
-	selected "kill/$1/daemon" || return 0
+	selected "kill/$1/$n" || return 0
 	prepare "$1"
 	# Otherwise the shell prints that it was killed.
 	disown "${pid[daemon$n]}"
-	measure "kill/$1/daemon" -k "${pid[daemon$n]}" cpg 64
+	row kill "$1" "$n" 64 -k "${pid[daemon$n]}"
 	have_nodes=''
-}
-
-# The sender is on the second node, which is not the sequencer of gsock-corosync.
-cpg_rows() {
-	local system size
-	for system in gsock-corosync corosync corosync-udp; do
-		memory_row $system idle
-		memory_row $system peak
-		for size in 64 1000 100000; do row cpg $system $size $size -f 2; done
-		row roundtrip $system 64 64 -f 2 -o
-		kill_row $system
-	done
-	n=32 row ring gsock-corosync 32 64
 }

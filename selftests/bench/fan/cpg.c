@@ -4,8 +4,12 @@
 #include <poll.h>
 #include <stdio.h>
 #include <sys/uio.h>
+#include <unistd.h>
 #include <corosync/cpg.h>
 #include "fan.h"
+
+/* A sender that flow control has refused tries again after this time at the latest. */
+#define RETRY_MS 2
 
 static cpg_handle_t handle;
 static size_t members;
@@ -44,10 +48,13 @@ static void cpg_open(int arg)
 {
 	cpg_callbacks_t callbacks = { on_message, on_view };
 	struct cpg_name group;
+	cs_error_t error;
 
 	group.length = sprintf(group.value, "fan%u", run.id);
 	check(cpg_initialize(&handle, &callbacks), "connect");
-	check(cpg_join(handle, &group), "join");
+	while ((error = cpg_join(handle, &group)) == CS_ERR_TRY_AGAIN)
+		usleep(RETRY_MS * 1000);
+	check(error, "join");
 }
 
 static void cpg_connect(void)
@@ -56,7 +63,15 @@ static void cpg_connect(void)
 		dispatch(-1);
 }
 
-/* The library cannot block under flow control, so retry after each delivery. */
+/* The library cannot block under flow control, so a sender has to try again. */
+static void await_retry(void)
+{
+	if (run.receiver_thread)
+		usleep(RETRY_MS * 1000);
+	else
+		dispatch(RETRY_MS);
+}
+
 static void cpg_send(const void *msg, size_t len)
 {
 	struct iovec iov = { (void *)msg, len };
@@ -64,13 +79,16 @@ static void cpg_send(const void *msg, size_t len)
 
 	while ((error = cpg_mcast_joined(handle, CPG_TYPE_AGREED, &iov, 1)) ==
 	       CS_ERR_TRY_AGAIN)
-		dispatch(1);
+		await_retry();
 	check(error, "send");
 }
 
 static void cpg_recv(bool wait)
 {
-	dispatch(wait ? -1 : 0);
+	if (wait)
+		check(cpg_dispatch(handle, CS_DISPATCH_ONE), "dispatch");
+	else
+		dispatch(0);
 }
 
 static void cpg_await_departure(void)
@@ -88,7 +106,6 @@ const struct system cpg_systems[] = {
 		.recv = cpg_recv,
 		.await_departure = cpg_await_departure,
 		.loopback = true,
-		.one_sender = true,
 	},
 	{},
 };

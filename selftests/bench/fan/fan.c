@@ -7,6 +7,7 @@
  */
 #include <err.h>
 #include <fcntl.h>
+#include <math.h>
 #include <pthread.h>
 #include <sched.h>
 #include <signal.h>
@@ -24,18 +25,18 @@
 
 #define USAGE                                                                  \
 	"usage: bench_fan [OPTION...] SYSTEM SIZE\n"                           \
-	"Prints the messages per second, of all senders together.\n"           \
+	"Prints the messages per second of all senders, and the packets for\n" \
+	"each. -o and -r add the latency of the first sender's messages.\n"    \
 	"  -n NODES    the number of nodes (3)\n"                              \
 	"  -s SENDERS  the number of nodes that send (1)\n"                    \
-	"  -f NODE     the first of them (1)\n"                                \
+	"  -f NODE     the first of them (2)\n"                                \
 	"  -g GROUPS   spread the messages over so many groups (1)\n"          \
 	"  -v          vary the sizes uniformly by a quarter around SIZE\n"    \
 	"  -t SECONDS  the length of the timed phase (0.1)\n"                  \
 	"  -w SECONDS  the length of the warm-up (a quarter of that)\n"        \
 	"  -o          wait for each message to return to its sender\n"        \
-	"  -r RATE     offer so many per second; also print the median and\n"  \
-	"              the 99th percentile of the one-way latency, in us\n"    \
-	"  -j          only print the ms until all that join at once are in\n" \
+	"  -r RATE     offer so many per second in sum; several senders do\n"  \
+	"              so at random times\n"                                   \
 	"  -k PID      only print the ms from killing PID, the daemon of "     \
 	"the\n"                                                                \
 	"              last node, until all others have noticed\n"
@@ -78,6 +79,8 @@ struct result {
 static struct {
 	atomic_uint arrived; /* sum of the calls of barrier() */
 	_Atomic double start[PHASES];
+	atomic_uint started, finished; /* processes, in the timed phase */
+	uint64_t packets_before, packets_after; /* that phase */
 	double sent_at[SAMPLES_MAX];
 	struct result node[NODES_MAX + 1];
 } *shared;
@@ -88,11 +91,10 @@ static struct {
 	double seconds[PHASES];
 	double rate;
 	bool round_trips;
-	bool join_only;
 	pid_t victim;
 } options = { .seconds[TIMED] = 0.1 };
 
-struct run run = { .nodes = 3, .first_sender = 1, .senders = 1, .groups = 1 };
+struct run run = { .nodes = 3, .first_sender = 2, .senders = 1, .groups = 1 };
 static const struct system *sys;
 static int phase;
 static uint64_t n_sent, n_received[NODES_MAX + 1];
@@ -102,8 +104,24 @@ static double latency[SAMPLES_MAX];
 
 bool is_sender(unsigned int node)
 {
-	return node >= run.first_sender &&
-	       node < run.first_sender + run.senders;
+	if (node < 1 || node > run.nodes)
+		return false;
+	return (node + run.nodes - run.first_sender) % run.nodes < run.senders;
+}
+
+/* A round trip ends at the first sender, and a one-way trip at each other node. */
+static bool measures_latency(void)
+{
+	if (run.node == run.first_sender)
+		return options.round_trips;
+	return options.rate;
+}
+
+/* Return true if the latency of message @counter of @sender is to be recorded. */
+static bool is_sampled(unsigned int sender, uint64_t counter)
+{
+	return (options.rate || options.round_trips) &&
+	       sender == run.first_sender && counter < SAMPLES_MAX;
 }
 
 static uint64_t message_number(unsigned int sender, uint64_t counter)
@@ -147,7 +165,7 @@ void received(const void *msg, size_t len)
 		errx(1, "node %u: message %llu of node %u is wrong", run.node,
 		     (unsigned long long)n_received[sender], sender);
 
-	if (options.rate)
+	if (is_sampled(sender, n_received[sender]) && measures_latency())
 		latency[n_received[sender]] =
 			now() - shared->sent_at[n_received[sender]];
 	n_received[sender]++;
@@ -202,6 +220,19 @@ static double pace(double due)
 	return now();
 }
 
+/*
+ * Return the seconds from one paced message to the next. Several senders are Poisson
+ * processes, since at a constant rate they would always or never collide.
+ */
+static double next_interval(void)
+{
+	double mean = run.senders / options.rate;
+
+	if (run.senders == 1)
+		return mean;
+	return -log(1 - drand48()) * mean;
+}
+
 static void await_own_messages(void)
 {
 	flush();
@@ -214,22 +245,25 @@ static void send_phase(void)
 	unsigned int clock_batch =
 		MAX(1, MIN(CLOCK_BATCH, CLOCK_BYTES / options.size));
 	unsigned int own_batch = MIN(OWN_BATCH, OWN_BYTES / options.size);
-	bool reads_own = sys->loopback && run.senders == 1;
+	bool reads_own = sys->loopback && !run.receiver_thread;
 	struct result *result = &shared->node[run.node];
-	double duration = options.seconds[phase];
 	double start = result->start = now();
+	double end = shared->start[phase] + options.seconds[phase];
+	double due = start, sent_at = start;
 	bool is_last = false;
 
 	for (uint64_t n = 1; !is_last; n++) {
 		uint64_t number = message_number(run.node, n_sent);
 
 		if (options.rate) {
-			shared->sent_at[n_sent] =
-				pace(start + n / options.rate);
-			is_last = n >= MAX(PHASE_MIN, duration * options.rate);
-		} else if (n >= PHASE_MIN && n % clock_batch == 0) {
-			is_last = now() - start >= duration;
+			due += next_interval();
+			sent_at = pace(due);
+		} else if (options.round_trips || n % clock_batch == 0) {
+			sent_at = now();
 		}
+		if (is_sampled(run.node, n_sent))
+			shared->sent_at[n_sent] = sent_at;
+		is_last = n >= PHASE_MIN && sent_at >= end;
 
 		/* The receivers must know the end before they have the last message. */
 		n_sent++;
@@ -248,7 +282,8 @@ static void send_phase(void)
 static bool has_received_phase(void)
 {
 	for (unsigned int i = 0; i < run.senders; i++) {
-		unsigned int sender = run.first_sender + i;
+		unsigned int sender =
+			(run.first_sender - 1 + i) % run.nodes + 1;
 		uint64_t sent = shared->node[sender].sent[phase];
 
 		if (sender == run.node && !sys->loopback)
@@ -264,6 +299,9 @@ static void *receive_phase(void *unused)
 	while (!has_received_phase())
 		sys->recv(true);
 	shared->node[run.node].end = now();
+
+	if (phase == TIMED && ++shared->finished == run.nodes)
+		shared->packets_after = packets_sent();
 	return NULL;
 }
 
@@ -272,17 +310,18 @@ static void run_phase(void)
 	double start = agree_on_start();
 	pthread_t receiver;
 
-	/* Senders that block would otherwise wait for each other to read. */
-	if (run.senders > 1 &&
+	if (run.receiver_thread &&
 	    pthread_create(&receiver, NULL, receive_phase, NULL))
 		errx(2, "cannot start a thread");
 
 	if (is_sender(run.node)) {
 		sleep_until(start);
+		if (phase == TIMED && !shared->started++)
+			shared->packets_before = packets_sent();
 		send_phase();
 	}
 
-	if (run.senders > 1)
+	if (run.receiver_thread)
 		pthread_join(receiver, NULL);
 	else
 		receive_phase(NULL);
@@ -300,9 +339,14 @@ static int by_value(const void *a, const void *b)
 static void summarize_latency(void)
 {
 	uint64_t first = shared->node[run.first_sender].sent[WARM_UP];
-	size_t n = n_received[run.first_sender] - first;
-	double *timed = latency + first;
+	uint64_t end = MIN(n_received[run.first_sender], SAMPLES_MAX);
+	size_t n = end - first;
+	double *timed;
 
+	if (first >= end)
+		errx(2, "the warm-up has used up all samples; shorten it");
+
+	timed = latency + first;
 	qsort(timed, n, sizeof(*timed), by_value);
 	shared->node[run.node].median = timed[n / 2];
 	shared->node[run.node].tail = timed[n * 99 / 100];
@@ -331,18 +375,6 @@ static void connect_all(void)
 		sys->connect();
 }
 
-static void time_join(void)
-{
-	struct result *result = &shared->node[run.node];
-
-	result->start = agree_on_start();
-	sleep_until(result->start);
-	sys->open(sys->arg);
-	if (sys->connect)
-		sys->connect();
-	result->end = now();
-}
-
 static void time_departure(void)
 {
 	struct result *result = &shared->node[run.node];
@@ -369,16 +401,16 @@ static void time_messages(void)
 		run_phase();
 
 	barrier();
-	if (options.rate && !is_sender(run.node))
+	if (measures_latency())
 		summarize_latency();
 }
 
 static _Noreturn void run_node(void)
 {
+	packets_open();
+	srand48(run.node);
 	enter_node();
-	if (options.join_only)
-		time_join();
-	else if (options.victim)
+	if (options.victim)
 		time_departure();
 	else
 		time_messages();
@@ -394,6 +426,7 @@ static void report(void)
 {
 	double start = shared->node[run.first_sender].start;
 	double end = 0, median = 0, tail = 0;
+	double packets = shared->packets_after - shared->packets_before;
 	uint64_t messages = 0;
 
 	for (unsigned int node = 1; node <= run.nodes; node++) {
@@ -407,20 +440,22 @@ static void report(void)
 		messages += result->sent[TIMED] - result->sent[WARM_UP];
 	}
 
-	if (options.join_only || options.victim)
-		printf("%.1f\n", (end - start) * 1e3);
-	else if (options.rate)
-		printf("%.1f %.1f %.1f\n", messages / (end - start),
-		       median * 1e6, tail * 1e6);
-	else
-		printf("%.1f\n", messages / (end - start));
+	if (options.victim) {
+		printf("ms=%.1f\n", (end - start) * 1e3);
+		return;
+	}
+
+	printf("rate=%.1f packets=%.3f messages=%llu", messages / (end - start),
+	       packets / messages, (unsigned long long)messages);
+	if (options.rate || options.round_trips)
+		printf(" median_us=%.1f p99_us=%.1f", median * 1e6, tail * 1e6);
+	printf("\n");
 }
 
 static const struct system *find_system(const char *name)
 {
 	static const struct system *const tables[] = {
-		group_systems, tcp_systems, datagram_systems,
-		zmq_systems,   cpg_systems, NULL,
+		group_systems, tcp_systems, tipc_systems, cpg_systems, NULL,
 	};
 
 	for (int i = 0; tables[i]; i++)
@@ -466,9 +501,6 @@ static void parse_option(int option)
 	case 'r':
 		options.rate = atof(optarg);
 		break;
-	case 'j':
-		options.join_only = true;
-		break;
 	case 'k':
 		options.victim = atoi(optarg);
 		break;
@@ -480,8 +512,7 @@ static void parse_option(int option)
 static void check_options(void)
 {
 	size_t size_min = 2 * options.size - run.size_max;
-	bool needs_one_sender = sys->one_sender || options.rate ||
-				options.round_trips || run.groups > 1;
+	bool needs_one_sender = sys->one_sender || run.groups > 1;
 
 	if (size_min < sizeof(uint64_t) || run.size_max > GROUP_MSG_MAX)
 		errx(2, "messages must have 8 to %d bytes", GROUP_MSG_MAX);
@@ -489,7 +520,7 @@ static void check_options(void)
 		errx(2, "NODES must be from 2 to %d, and GROUPS at least 1",
 		     NODES_MAX);
 	if (!run.first_sender || !run.senders || run.senders > run.nodes ||
-	    run.first_sender > run.nodes - run.senders + 1)
+	    run.first_sender > run.nodes)
 		errx(2, "the senders must be among the nodes 1 to %u",
 		     run.nodes);
 
@@ -507,7 +538,7 @@ static void parse(int argc, char **argv)
 	double *seconds = options.seconds;
 	int option;
 
-	while ((option = getopt(argc, argv, "n:s:f:g:vt:w:or:jk:")) != -1)
+	while ((option = getopt(argc, argv, "n:s:f:g:vt:w:or:k:")) != -1)
 		parse_option(option);
 	if (argc != optind + 2)
 		usage();
@@ -519,10 +550,9 @@ static void parse(int argc, char **argv)
 
 	if (!seconds[WARM_UP])
 		seconds[WARM_UP] = seconds[TIMED] / 4;
-	/* Each phase has room for less than half of the samples. */
-	for (int i = 0; options.rate && i < PHASES; i++)
-		seconds[i] =
-			MIN(seconds[i], (SAMPLES_MAX / 2 - 1) / options.rate);
+
+	/* Senders that block would otherwise wait for each other to read. */
+	run.receiver_thread = run.senders > 1 && !options.round_trips;
 }
 
 int main(int argc, char **argv)

@@ -13,11 +13,12 @@
  * struct run - the parameters of a run
  * @node: the node of this process, from 1 to @nodes
  * @nodes: the number of nodes, each of which receives the messages of all others
- * @first_sender: the lowest node that sends
- * @senders: the number of consecutive nodes that send
+ * @first_sender: the first node that sends, and the only one whose latency is measured
+ * @senders: the number of consecutive nodes that send; node 1 follows the last node
  * @groups: the number of groups over which the messages are spread
  * @id: differs between runs, for names and ports
  * @size_max: no message is longer, in bytes
+ * @receiver_thread: a process receives in another thread than it sends
  */
 struct run {
 	unsigned int node;
@@ -27,6 +28,7 @@ struct run {
 	unsigned int groups;
 	unsigned int id;
 	size_t size_max;
+	bool receiver_thread;
 };
 
 /**
@@ -37,8 +39,7 @@ struct run {
  * @send: send a message, which is valid only during the call
  * @flush: if not NULL, send what @send has held back; the sender is about to pause
  * @recv: pass messages to received(). With @wait, block until there is input; without it,
- *	take all that are ready, which only a system with @loopback must support. If there
- *	are several senders, @recv runs in another thread than @send
+ *	take all that are ready, which only a system with @loopback must support
  * @await_departure: if not NULL, wait until the group has fewer members than nodes
  * @loopback: a sender receives its own messages too
  * @one_sender: it does not support several senders
@@ -60,8 +61,8 @@ struct system {
 };
 
 /* Each table ends with an entry without a name. */
-extern const struct system group_systems[], tcp_systems[], datagram_systems[],
-	zmq_systems[], cpg_systems[];
+extern const struct system group_systems[], tcp_systems[], tipc_systems[],
+	cpg_systems[];
 
 /* ---- fan.c ---- */
 
@@ -72,6 +73,13 @@ bool is_sender(unsigned int node);
 size_t expected_len(unsigned int sender);
 /* Check and count a message. */
 void received(const void *msg, size_t len);
+
+/* ---- packets.c ---- */
+
+/* Prepare for packets_sent(). Call this in the network namespace of the bridge. */
+void packets_open(void);
+/* Return the packets that all nodes have sent. A GSO packet or a broadcast counts once. */
+uint64_t packets_sent(void);
 
 /* ---- sockets.c ---- */
 

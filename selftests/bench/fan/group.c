@@ -52,6 +52,12 @@ static void group_open(int order)
 	}
 }
 
+/* The first sender uses safe order, and all others @order. */
+static void mixed_open(int order)
+{
+	group_open(run.node == run.first_sender ? GROUP_ORDER_SAFE : order);
+}
+
 static void group_connect(void)
 {
 	for (unsigned int i = 0; i < run.groups; i++) {
@@ -255,11 +261,19 @@ static void state_connect(void)
 	}
 
 const struct system group_systems[] = {
-	ORDER("none", GROUP_ORDER_NONE),
 	ORDER("fifo", GROUP_ORDER_FIFO),
 	ORDER("causal", GROUP_ORDER_CAUSAL),
 	ORDER("total", GROUP_ORDER_TOTAL),
 	ORDER("safe", GROUP_ORDER_SAFE),
+	{
+		.name = "safe-beside-total",
+		.open = mixed_open,
+		.connect = group_connect,
+		.send = group_send,
+		.recv = group_recv,
+		.loopback = true,
+		.arg = GROUP_ORDER_TOTAL,
+	},
 	{
 		.name = "batch",
 		.open = batch_open,

@@ -12,13 +12,13 @@ fi
 # shellcheck source=selftests/bench/fan/corosync.sh
 . "$(dirname "$0")/corosync.sh"
 
-seconds=${SECONDS_EACH:-0.1}
-sizes='64 1000 8000 65000'
+seconds=${SECONDS_EACH:-0.04}
 rows="^(${ROWS:-.*})\$"
-# What the next row needs: nodes, a key, the round trip in ms, and the loss in per cent.
-n=3 keyed=0 rtt=0 loss=''
+# What the next row needs. $netem impairs the way to each node. With gso=0, each datagram is a
+# packet of its own, as it is for a receiver without GRO.
+n=3 keyed=1 mtu=1500 gso=1 netem=''
 # What has been set up.
-have_nodes='' have_loss='' have_system=''
+have_nodes='' have_system=''
 
 fail() {
 	echo "bench: $*" >&2
@@ -32,28 +32,24 @@ each_node() {
 
 # ---- the systems ----
 
+# The nodes share one processor, which above 16 nodes could not carry the full mesh of an alert
+# at the default heartbeat interval. They meet all at once, since each node view raises an alert.
 group_up() {
-	if ((n > 9)); then
-		many_up
-	else
-		KEYED=$keyed each_node group_config && wait_for 10 each_node group_ready
-	fi
+	local heartbeat=100
+	((n <= 16)) || heartbeat=$((100 * n / 8))
+
+	ip link set br0 down && KEYED=$keyed each_node group_config && ip link set br0 up &&
+		wait_for 30 group_ready 1 && await_calm $heartbeat
 }
 group_config() { node_config "$1" "$n"; }
-
-# The nodes share one processor, which could not carry the full mesh of an alert at the
-# default heartbeat interval. So that grows with their number. They meet all at once,
-# since each node view raises an alert, which lasts for 27 intervals at most.
-many_up() (
-	heartbeat=$((100 * n / 8))
-	set_detect_time() {
+set_detect_time() {
+	((heartbeat == 100)) ||
 		in_node "$1" gsockctl node set heartbeat "${heartbeat}ms" detect $((12 * heartbeat))ms
-	}
-	ip link set br0 down && KEYED=$keyed each_node group_config && ip link set br0 up &&
-		wait_for 30 group_ready 1 && wait_for 10 each_node group_ready &&
-		sleep $((30 * heartbeat / 1000))
-)
+}
 group_ready() { view_is "$1" "$n"; }
+
+# await_calm HEARTBEAT_MS: an alert lasts for 27 intervals at most.
+await_calm() { sleep $((30 * $1 / 1000)); }
 
 # TIPC nodes discover each other on the bridge. The key is for AES-128-GCM: 16 bytes, and
 # 4 of salt.
@@ -67,7 +63,7 @@ tipc_ready() { [ "$(in_node "$1" tipc link list | grep -c 'eth0.*: up')" = $((n 
 # in_clear SYSTEM: prints how many frames of the sender show a payload in a short run
 in_clear() {
 	local bytes frames
-	read -r bytes frames < <(bench_fan -t 0.01 "$(client "$1")" 999 | bench_sniff v1)
+	read -r bytes frames < <(bench_fan -n "$n" -t 0.002 "$(client "$1")" 3999 | bench_sniff v2)
 	[ "$bytes" -gt 30000 ] || fail "$1: only $bytes bytes were captured"
 	echo "$frames"
 }
@@ -78,7 +74,7 @@ check_cipher() {
 	for name in aesni_intel chacha_x86_64 poly1305_x86_64; do
 		grep -q "^$name " /proc/modules || fail "module $name is not loaded"
 	done
-	[ "$(in_clear udp)" -gt 0 ] || fail "the capture misses payloads in the clear"
+	[ "$(in_clear tcp)" -gt 0 ] || fail "the capture misses payloads in the clear"
 	[ "$(in_clear "$1")" = 0 ] || fail "$1: payloads are not encrypted"
 }
 
@@ -92,49 +88,37 @@ neighbor() { printf 'neigh add 10.0.0.%d lladdr 2:0:0:0:0:%x dev eth0 nud perman
 node_up() {
 	# A TCP connection that has lost its FIN keeps an old namespace, and its link, alive.
 	ip link del "v$1" 2>/dev/null
-	link_up "$1" || return
+	link_up "$1" $mtu || return
 	{
 		printf 'link set eth0 address 2:0:0:0:0:%x\n' "$1"
+		[ $gso = 1 ] || echo 'link set eth0 gso_max_segs 1'
 		each_node neighbor
 	} | ip -n "n$1" -batch - || return
-	[ "$rtt" = 0 ] || shape "$1"
+	# shellcheck disable=SC2086 # $netem has several words.
+	[ -z "$netem" ] || tc qdisc add dev "v$1" root netem limit 100000 $netem
 }
 
-# shape N: delay and drop packets on the way to node N. Loss must hit single datagrams, so
-# it turns GSO off.
-shape() {
-	local delay
-	delay=$(awk "BEGIN { print $rtt / 2 }")
-	[ -z "$loss" ] || ip -n "n$1" link set eth0 gso_max_segs 1 || return
-	tc qdisc replace dev "v$1" root netem limit 100000 delay "${delay}ms" loss "${loss:-0}%"
-}
-
-# prepare SYSTEM: no other system runs meanwhile, except that those without a cluster of
-# their own use the nodes of AF_GROUP. Each round trip gets new nodes, so that no estimate
-# of an earlier row remains.
+# prepare SYSTEM: no other system runs meanwhile, except that TCP uses the nodes of AF_GROUP.
+# Each network gets new nodes, so that no estimate of an earlier row remains.
 prepare() {
 	local start=group_up cluster=group nodes
 	case $1 in
 	tipc) start=tipc_up cluster=$1 ;;
 	*corosync*) start=cpg_up cluster=$1 ;;
-	tcp* | nodelay | ktls* | udp | zmq) start='' ;;
+	tcp* | nodelay) start='' ;;
 	esac
 
-	nodes="$n $keyed $cluster $rtt ${loss:+lossy}"
+	nodes="$n $keyed $cluster $mtu $gso $netem"
 	if [ "$have_nodes" != "$nodes" ]; then
-		{ nodes_down && bridge_up && each_node node_up; } || fail "no $n nodes"
-		have_nodes=$nodes have_loss='' have_system=''
+		{ nodes_down 2>/dev/null && bridge_up && each_node node_up; } || fail "no $n nodes"
+		have_nodes=$nodes have_system=''
 	fi
+	[[ -z $have_system && -n $start ]] || return 0
 
-	if [[ -z $have_system && -n $start ]]; then
-		$start "$1" || fail "$1 does not start on $n nodes"
-		[ "$keyed" = 0 ] || check_cipher "$1"
-		have_system=1
-	fi
-	[[ $1 != ktls* ]] || check_cipher "$1"
-
-	[ "$have_loss" = "$loss" ] || each_node shape || fail "cannot set the loss"
-	have_loss=$loss
+	$start "$1" || fail "$1 does not start on $n nodes"
+	[ "$1" != gsock-corosync ] || await_calm 100
+	[ "$keyed" = 0 ] || check_cipher "$1"
+	have_system=1
 }
 
 # ---- rows ----
@@ -149,19 +133,22 @@ selected() {
 
 record() { echo "$*" >/dev/ttyS3; }
 
-# measure NAME ARGUMENT...: record what bench_fan prints
-measure() {
-	local figures
+# run_fan ARGUMENT...: set $figures to what bench_fan prints
+run_fan() {
 	# shellcheck disable=SC2086 # WRAP is a command with its arguments.
-	figures=$(${WRAP-} bench_fan -n "$n" -t "$seconds" "${@:2}") || fail "$1 has failed"
-	record "$1" "$figures"
+	figures=$(${WRAP-} bench_fan -n "$n" -t "$seconds" "$@") ||
+		fail "bench_fan $* has failed on $n nodes"
 }
 
-# row SERIES SYSTEM X SIZE [OPTION...]
+# longer FACTOR: prints that multiple of the length of a run
+longer() { awk "BEGIN { print $seconds * $1 }"; }
+
+# row SERIES SYSTEM X SIZE [OPTION...]: node 1 is the sequencer, and node 2 sends by default.
 row() {
 	selected "$1/$2/$3" || return 0
 	prepare "$2"
-	measure "$1/$2/$3" "${@:5}" "$(client "$2")" "$4"
+	run_fan "${@:5}" "$(client "$2")" "$4"
+	record "$1/$2/$3" "$figures"
 }
 
 # by_size SERIES 'SYSTEM...' 'SIZE...' [OPTION...]
@@ -172,106 +159,97 @@ by_size() {
 	done
 }
 
-# by_load SYSTEM...: at least 500 samples each
-by_load() {
-	local system rate
-	for system; do
-		row latency "$system" 300 64 -r 300 -t 1.7
-		row latency "$system" 2000 64 -r 2000 -t 0.25
-		for rate in 10000 20000 40000; do
-			row latency "$system" $rate 64 -r $rate -t 0.1
+# usual_rows SYSTEM: more senders need a longer run to leave its start behind.
+usual_rows() {
+	local long
+	long=$(longer "$n / 2")
+
+	[[ $1 == tipc || $1 == tcp ]] || row trip "$1" "$n" 64 -o
+	# In total order, the sequencer's own messages return at once, and would dominate this row.
+	[[ $1 != safe && $1 != *corosync ]] || row alltrip "$1" "$n" 64 -o -s "$n" -t "$long"
+	row all64 "$1" "$n" 64 -s "$n" -t "$long"
+	((n != 3)) || row all1000 "$1" "$n" 1000 -s "$n" -t "$long"
+	row one8000 "$1" "$n" 8000 -t "$(longer 2)"
+}
+
+# The socket beside its peers, with a key.
+peer_rows() {
+	local n system
+	for n in ${NODES:-3 8 16}; do
+		for system in total safe tcp tipc; do usual_rows $system; done
+
+		for system in gsock-corosync corosync; do
+			((n != 3)) || memory_row $system
+			usual_rows $system
+			((n != 3)) || kill_row $system
 		done
 	done
-}
 
-# by_distance RTT OPTION...
-by_distance() {
-	local rtt=$1 system
-	for system in total tcp; do row rtt $system "$rtt" 8000 "${@:2}"; done
-	[ "$rtt" = 20 ] || return 0
-
-	row rtt64 total "$rtt" 64 "${@:2}"
-	state_rows "${@:2}"
-}
-
-# state_rows [OPTION...]
-state_rows() {
-	local system
-	for system in state tcp; do row state $system "$rtt" 65536 -n 2 "$@"; done
-}
-
-# peer_rows SYSTEM: the sender is on the second node, which is not the sequencer.
-peer_rows() {
-	local rtt=0
-	by_size peers "$1" '64 1000' -f 2
-	row peertrip "$1" $rtt 64 -f 2 -o
-	rtt=2
-	row peertrip "$1" $rtt 64 -f 2 -o -t 0.5
-}
-
-# view_row NAME PATTERN COMMAND...: the time from COMMAND to a view at node 2, in ms
-view_row() {
-	local at
-	at=$(bench_latency at "${@:3}")
-	wait_for 5 grep -q "$2" $dir/t2 || fail "no view after $1"
-	awk -v t="$at" -v name="$1" -v p="$2" \
-		'$0 ~ p { printf "view/total/%s %.1f\n", name, ($1 - t) * 1000; exit }' \
-		$dir/t2 >/dev/ttyS3
-}
-
-view_rows() {
-	local i
-	selected view/total/kill || selected view/total/cut || return 0
-	prepare total
-	for i in 1 2 3 4; do
-		ip netns exec "n$i" member -g fail -l "$dir/m$i" -t "$dir/t$i" -s &
-		pid[$i]=$!
+	n=3
+	for system in total safe gsock-corosync corosync; do
+		netem='delay 1ms' row fartrip $system $n 64 -o -t 0.2
 	done
-	wait_for 10 grep -q 'view of 4' $dir/t2 || fail "no view of four"
-	# Otherwise the shell prints that it was killed.
-	disown "${pid[4]}"
-	view_row kill 'left .killed' kill -9 "${pid[4]}"
-	view_row cut 'left .node down' ip link set v3 down
+	for system in gsock-corosync corosync-udp; do keyed=0 row plaintrip $system $n 64 -o; done
+}
+
+# X is the offered rate. Each row has about 300 samples.
+latency_rows() {
+	local system
+	for system in total safe; do
+		row latency $system 300 64 -r 300 -t 1 -w 0.05
+		row latency $system 3000 64 -r 3000 -t 0.1
+	done
+	row latency nodelay 300 64 -r 300 -t 1 -w 0.05
+	row latency safe-beside-total 1000 64 -r 1000 -s 3 -t 1 -w 0.05
+}
+
+# One sender on the sequencer's node, mostly without a key.
+best_case_rows() {
+	by_size key total '64 1000 8000' -f 1
+	row keystate state 0 65536 -f 1 -n 2
+
+	local keyed=0 system
+	for system in total safe; do row idle $system 300 64 -f 1 -r 300 -t 0.3; done
+	by_size size 'fifo total safe tcp tcp-64k' '64 1000 8000 65000' -f 1
+	by_size size batch '64 1000' -f 1
+	by_size size 'total tcp' 1048576 -f 1
+	by_size mixed total '1000 8000' -f 1 -v
+	by_size groups total 1000 -f 1 -g 256
+	for system in state tcp; do row state $system 0 65536 -f 1 -n 2; done
+}
+
+# reorder_row MICROSECONDS: each datagram takes a random time up to that, and none is lost, so
+# every retransmission is needless. The counters of the new nodes begin at 0.
+reorder_row() {
+	local n=2 gso=0 netem="delay $(($1 / 2))us $(($1 / 2))us" percent
+	selected "reorder/total/$1" || return 0
+	prepare total
+
+	run_fan -t "$(longer 5)" total 1000
+	percent=$(awk "BEGIN { print 100 * $(counter 2 tx_retransmits) / $(counter 2 tx_items) }")
+	record "reorder/total/$1" "$figures retransmitted_percent=$percent"
+}
+
+# Other networks. They have no key, since the cost of the cipher would hide their effect.
+network_rows() {
+	local keyed=0 x
+	for x in 1500 9000; do mtu=$x row mtu total $x 8000 -f 1 -w "$seconds"; done
+	for x in 1 2; do n=5 gso=0 netem='delay 100us' row nogro total $x 1000 -f $x; done
+	for x in 0 1; do gso=0 netem="loss $x%" row loss total $x 1000 -f 1 -t "$(longer 3)"; done
+	for x in 500 5000; do reorder_row $x; done
+
+	# A window that starts small needs many round trips to open.
+	local netem='delay 10ms'
+	row rtt total 20 8000 -f 1 -w 0.5 -t 0.3
+	row state state 20 65536 -f 1 -n 2 -w 0.4 -t 0.2
 }
 
 time='real time'
 [ -z "${COUNTED:-}" ] || time="$((1 << COUNTED)) ns per instruction"
 [ -n "${LIST-}" ] || echo "# Linux $(uname -r), $(nproc) CPU, $time" >/dev/ttyS3
 
-by_size size 'total tcp zmq' "$sizes 1048576"
-by_size size 'safe fifo tcp-64k' "$sizes"
-by_size size 'batch nodelay udp' '64 1000'
-by_size mixed 'total tcp' '1000 8000' -v
-by_size senders 'total safe batch tcp zmq' 64 -s 3
-by_load total safe nodelay zmq
-state_rows
-for groups in 16 256; do row groups total $groups 1000 -g $groups; done
-
-by_distance 0.2
-by_distance 2 -w 0.05
-# A window that starts small needs many round trips to open.
-by_distance 20 -w 0.5 -t 0.3
-
-for loss in 0 1; do row loss total $loss 1000 -t 0.2; done
-loss=''
-
-by_size size tipc '64 1000'
-cpg_rows
-
-keyed=1
-by_size key 'total ktls ktls-64k' '64 1000 8000'
-row key ktls-nagle 64 64
-row keystate state 0 65536 -n 2
-by_size key 'tipc corosync' 1000
-for system in total safe corosync; do peer_rows $system; done
-keyed=0
-
-for n in ${NODES:-8 16}; do
-	row join total "$n" 1000 -j
-	# A run has about as many messages at any size.
-	each=$(awk "BEGIN { print $seconds * ($n > 8 ? $n / 8 : 1) }")
-	for system in total tcp; do row nodes $system "$n" 1000 -t "$each"; done
-done
-n=4
-view_rows
+latency_rows
+best_case_rows
+network_rows
+peer_rows
 [ -n "${LIST-}" ] || nodes_down || fail "a namespace is left over"

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
-/* TCP and kTLS, with a connection from each sender to each other node. */
+/* TCP, with a connection from each sender to each other node. */
 #include <err.h>
 #include <netinet/tcp.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <linux/tls.h>
 #include "fan.h"
 
 #define LARGE_WRITE 65536
 
-/* Without TCP_MODE_NODELAY, Nagle's algorithm combines small writes. */
-enum { TCP_MODE_NODELAY = 1, TCP_MODE_TLS = 2 };
-
-static int mode, listener;
+/* Without TCP_NODELAY, Nagle's algorithm combines small writes. */
+static bool nodelay;
+static int listener;
 static int outputs[NODES_MAX];
 static unsigned int n_outputs;
 
@@ -20,27 +18,11 @@ static unsigned int n_outputs;
 static char pending[LARGE_WRITE];
 static size_t pending_len;
 
-/* TLS 1.3 with AES-256-GCM. The handshake is not measured, so the key is all zeros. */
-static void start_tls(int fd, int direction)
-{
-	struct tls12_crypto_info_aes_gcm_256 key = {
-		.info = { TLS_1_3_VERSION, TLS_CIPHER_AES_GCM_256 },
-	};
-
-	if (setsockopt(fd, SOL_TCP, TCP_ULP, "tls", sizeof("tls")) ||
-	    setsockopt(fd, SOL_TLS, direction, &key, sizeof(key)))
-		err(2, "kTLS");
-
-	/* This lets the kernel decrypt into the reader's buffer. */
-	if (direction == TLS_RX)
-		set_int(fd, SOL_TLS, TLS_RX_EXPECT_NO_PAD, 1);
-}
-
 static void tcp_open(int arg)
 {
 	struct sockaddr_in any = node_address(0);
 
-	mode = arg;
+	nodelay = arg;
 	listener = socket(AF_INET, SOCK_STREAM, 0);
 	if (bind(listener, (struct sockaddr *)&any, sizeof(any)) ||
 	    listen(listener, NODES_MAX))
@@ -54,10 +36,7 @@ static void connect_to(unsigned int node)
 
 	if (connect(fd, (struct sockaddr *)&to, sizeof(to)))
 		err(2, "connect");
-	if (mode & TCP_MODE_NODELAY)
-		set_int(fd, IPPROTO_TCP, TCP_NODELAY, 1);
-	if (mode & TCP_MODE_TLS)
-		start_tls(fd, TLS_TX);
+	set_int(fd, IPPROTO_TCP, TCP_NODELAY, nodelay);
 
 	outputs[n_outputs++] = fd;
 	stream_add_output(fd);
@@ -71,8 +50,6 @@ static void accept_sender(void)
 
 	if (fd < 0)
 		err(2, "accept");
-	if (mode & TCP_MODE_TLS)
-		start_tls(fd, TLS_RX);
 
 	/* The last byte of an address is its node. */
 	stream_add_input(fd, ntohl(from.sin_addr.s_addr) & 0xff);
@@ -120,24 +97,20 @@ static void send_buffered(const void *msg, size_t len)
 	pending_len += len;
 }
 
-#define TCP(tcp_name, tcp_send, tcp_flush, tcp_mode) \
-	{                                            \
-		.name = tcp_name,                    \
-		.open = tcp_open,                    \
-		.connect = tcp_connect,              \
-		.send = tcp_send,                    \
-		.flush = tcp_flush,                  \
-		.recv = stream_recv,                 \
-		.arg = tcp_mode,                     \
+#define TCP(tcp_name, tcp_send, tcp_flush, tcp_nodelay) \
+	{                                               \
+		.name = tcp_name,                       \
+		.open = tcp_open,                       \
+		.connect = tcp_connect,                 \
+		.send = tcp_send,                       \
+		.flush = tcp_flush,                     \
+		.recv = stream_recv,                    \
+		.arg = tcp_nodelay,                     \
 	}
 
 const struct system tcp_systems[] = {
-	TCP("tcp", stream_send, flush_nagle, 0),
-	TCP("nodelay", stream_send, NULL, TCP_MODE_NODELAY),
-	TCP("tcp-64k", send_buffered, flush_pending, TCP_MODE_NODELAY),
-	TCP("ktls", stream_send, NULL, TCP_MODE_NODELAY | TCP_MODE_TLS),
-	TCP("ktls-nagle", stream_send, flush_nagle, TCP_MODE_TLS),
-	TCP("ktls-64k", send_buffered, flush_pending,
-	    TCP_MODE_NODELAY | TCP_MODE_TLS),
+	TCP("tcp", stream_send, flush_nagle, false),
+	TCP("nodelay", stream_send, NULL, true),
+	TCP("tcp-64k", send_buffered, flush_pending, true),
 	{},
 };

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: GPL-2.0
+"""The targets of the socket. A title with a star is measured without a key."""
+from typing import NamedTuple
+
+from figures import number
+
+
+class Target(NamedTuple):
+    """A bound for the figure `key`, or for its ratio to the figure `against`."""
+    title: str
+    bound: float
+    key: str
+    against: str | None = None
+    at_most: bool = False
+
+    def value(self, figures):
+        """Return None if a figure is lacking."""
+        if self.key not in figures:
+            return None
+        if not self.against:
+            return figures[self.key]
+        if self.against not in figures:
+            return None
+        return figures[self.key] / figures[self.against]
+
+    def is_met(self, figures):
+        if self.at_most:
+            return self.value(figures) <= self.bound
+        return self.value(figures) >= self.bound
+
+
+TARGETS = [
+    Target('packets for a safe message, 3 nodes', 9, 'trip/safe/3:packets', at_most=True),
+    # The reference is fixed, so that slowing total order down cannot meet the target.
+    Target('its median latency, us (twice 102 for total order)', 204, 'trip/safe/3:median_us',
+           at_most=True),
+    Target('its 99th percentile beside total order : that median', 2,
+           'latency/safe-beside-total/1000:p99_us', 'trip/safe/3:median_us', at_most=True),
+    Target('all of 8 nodes send, safe order : total order', 0.7,
+           'all64/safe/8:rate', 'all64/total/8:rate'),
+    Target('libcpg round trips : Corosync, one of 3 nodes', 2,
+           'trip/gsock-corosync/3:rate', 'trip/corosync/3:rate'),
+    Target('libcpg round trips : Corosync, all of 8 nodes', 1.3,
+           'alltrip/gsock-corosync/8:rate', 'alltrip/corosync/8:rate'),
+    Target('16 simulated nodes, safe messages/s within 1 ms *', 45000, 'capacity/safe/16:rate'),
+    Target('all send on full links, 16 simulated nodes : 9 *', 0.75,
+           'links/all/16:rate', 'links/all/9:rate'),
+    Target('MTU 9,000 : MTU 1,500, at 8,000 B *', 0.95,
+           'mtu/total/9000:rate', 'mtu/total/1500:rate'),
+    Target("without GRO, from another node : the sequencer's *", 0.9,
+           'nogro/total/2:rate', 'nogro/total/1:rate'),
+    Target('mixed sizes : one size, at 1,000 B *', 0.85,
+           'mixed/total/1000:rate', 'size/total/1000:rate'),
+    Target('1 % loss : no loss *', 0.8, 'loss/total/1:rate', 'loss/total/0:rate'),
+    Target('8,000 B at a round trip of 20 ms, messages/s *', 15000, 'rtt/total/20:rate'),
+    Target('256 simulated nodes, 0.1 % loss, messages/s *', 150000,
+           'large/loss-unlimited/256:rate'),
+]
+
+
+def measured(figures):
+    return [target for target in TARGETS if target.value(figures) is not None]
+
+
+def table(figures):
+    lines = [['a colon marks a ratio; * without a key', 'measured', 'target', 'result']]
+    for target in measured(figures):
+        bound = f'{target.bound:,} or {"less" if target.at_most else "more"}'
+        result = 'met' if target.is_met(figures) else 'MISSED'
+        lines.append([target.title, number(target.value(figures)), bound, result])
+    return lines
