@@ -165,11 +165,14 @@ usual_rows() {
 	long=$(longer "$n / 2")
 
 	[[ $1 == tipc || $1 == tcp ]] || row trip "$1" "$n" 64 -o
-	# In total order, the sequencer's own messages return at once, and would dominate this row.
-	[[ $1 != safe && $1 != *corosync ]] || row alltrip "$1" "$n" 64 -o -s "$n" -t "$long"
 	row all64 "$1" "$n" 64 -s "$n" -t "$long"
 	((n != 3)) || row all1000 "$1" "$n" 1000 -s "$n" -t "$long"
+
+	# With many daemons, the remaining rows would take minutes.
+	[[ $1 != *corosync || $n -le 8 ]] || return 0
 	row one8000 "$1" "$n" 8000 -t "$(longer 2)"
+	# In total order, the sequencer's own messages return at once, and would dominate this row.
+	[[ $1 != safe && $1 != *corosync ]] || row alltrip "$1" "$n" 64 -o -s "$n" -t "$long"
 }
 
 # The socket beside its peers, with a key.
