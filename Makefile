@@ -135,7 +135,7 @@ $(1)/%.o: %.c | $(3)
 -include $(shell find $(1) -name '*.d' 2>/dev/null)
 endef
 
-include kmod/build.mk libgsock/build.mk tools/build.mk tools/etcd/build.mk tools/corosync/build.mk \
+include kmod/build.mk libgsock/build.mk tools/build.mk tools/gateways/etcd/build.mk tools/gateways/corosync/build.mk \
 	tools/packaging/build.mk selftests/build.mk tools/docs/build.mk tools/lab/build.mk
 
 clean: ## remove build/, including the downloaded kernels

@@ -61,6 +61,6 @@ export: ## copy the module into a kernel source tree as net/group; KERNEL_TREE=D
 install-docs:
 	$(call install_man,kmod/docs/*.7)
 	install -D -m 644 -t $(dest)/share/doc/gsock README.md CHANGELOG.md SECURITY.md \
-		{kmod,libgsock,tools}/docs/*.rst kmod/docs/*.svg
+		{kmod,tools}/docs/*.rst {kmod,tools}/docs/*.svg
 	install -D -m 644 -t $(dest)/share/doc/gsock/ABI/testing kmod/docs/ABI/testing/*
 	install -D -m 644 -t $(dest)/share/doc/gsock/examples tools/examples/*.*

@@ -64,4 +64,4 @@ install-lib: lib
 	install -D -m 644 -t $(dest)/include libgsock/include/gsock.h
 	install -D -m 644 -t $(dest)/include/linux uapi/linux/*.h
 	install -D -m 644 -t $(dest)/share/ynl/specs uapi/specs/gsock.yaml
-	$(call install_man,libgsock/man/*.[37])
+	$(call install_man,libgsock/man/*.3)

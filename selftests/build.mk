@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0
-# The tests. suite.py lists them; kmod/docs/testing.rst explains them.
+# The tests. suite.py lists them; tools/docs/testing.rst explains them.
 .PHONY: check check-full check-all check-list check-distros
 
 # The packages of `make check`, and those of `make check-full`.
@@ -8,10 +8,10 @@ test_deps := $(B)/deps-test.stamp
 guest_deps := $(B)/deps-guest.stamp
 
 # The engine in user space, on top of the shim.
-ENGINE_INC := -Iselftests -Iselftests/shim -Ikmod/engine -Iuapi
+ENGINE_INC := -Iselftests/engine -Iselftests/engine/shim -Ikmod/engine -Iuapi
 engine_src := $(wildcard kmod/engine/*.c kmod/engine/*/*.c)
-shim_src := $(wildcard selftests/shim/*.c)
-host_src := $(wildcard selftests/host/*.c)
+shim_src := $(wildcard selftests/engine/shim/*.c)
+host_src := $(wildcard selftests/engine/host/*.c)
 # Line tables are enough for stack traces. Full debug information would add a third to the
 # time of the compiler; TEST_DEBUG=-g includes it.
 TEST_DEBUG ?= -g1
@@ -36,8 +36,8 @@ check-list: ## list the names of the tests, each with the goal that runs it
 
 etcd_bin := $(B)/etcd/usr/bin
 
-include $(addprefix selftests/,$(addsuffix /build.mk,checker unit sim fuzz toolkit etcd guards net abi \
-	bench vm debug corosync))
+include $(addprefix selftests/,$(addsuffix /build.mk,engine/checker unit engine/sim \
+	engine/fuzz toolkit etcd guards net abi bench vm debug corosync))
 
 check-distros: $(B)/deps-chroot.stamp ## run demo and check in a fresh Debian 12 and 13; needs root
 	@SUITES='$(SUITES)' selftests/packaging/distros.sh "$$CHECK_PATTERN"

@@ -51,12 +51,12 @@ start=$SECONDS
 if [ "$chaos" != 0 ]; then
 	for kernel in $kernels; do
 		guest "$kernel" chaos $((3 * chaos + 300)) \
-			"CHAOS_KEEP=1 CHAOS_SECONDS=$chaos CHAOS_SEED=$seed bash /selftests/net/test_chaos.sh" &
+			"CHAOS_KEEP=1 CHAOS_SECONDS=$chaos CHAOS_SEED=$seed bash /selftests/net/cluster/test_chaos.sh" &
 	done
 	wait
 	for kernel in $kernels; do
 		count "$kernel" chaos
-		selftests/checker/guest_histories.sh build/checker \
+		selftests/engine/checker/guest_histories.sh build/checker \
 			"$logs/chaos-$kernel.out" 2>&1 |
 			tee "$logs/checker-$kernel.log"
 		echo "${PIPESTATUS[0]}" >"$logs/checker-$kernel.rc"
@@ -66,14 +66,14 @@ fi
 if [ "$load" != 0 ]; then
 	for kernel in $kernels; do
 		guest "$kernel" load $((10 * load + 300)) \
-			"LOAD_SECONDS=$load LOAD_PAUSE_MS=100000 bash /selftests/net/long_load.sh" \
+			"LOAD_SECONDS=$load LOAD_PAUSE_MS=100000 bash /selftests/net/cluster/long_load.sh" \
 			VMICOUNT=6 VMSMP=1 &
 	done
 	wait
 	for kernel in $kernels; do count "$kernel" load; done
 fi
 for kernel in $kernels; do
-	guest "$kernel" state 900 "STATE_LONG=1 bash /selftests/net/test_xfer.sh" \
+	guest "$kernel" state 900 "STATE_LONG=1 bash /selftests/net/socket/test_xfer.sh" \
 		VMICOUNT=2 VMSMP=1 &
 done
 wait

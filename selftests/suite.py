@@ -3,7 +3,7 @@
 
 These files are tests without an entry here:
   unit/*/test_*.c a unit test
-  net/test_*.sh   a script for the guest
+  net/*/test_*.sh a script for the guest
   net/api/*.c     a program for the guest, unless a script or an entry runs it
 A guest has one CPU and runs in virtual time. To change that, put a line such as
 "check: VMICOUNT=0" or "check: VMICOUNT= VMSMP=2" into the file's first comment.
@@ -55,7 +55,7 @@ STALL = {**COUNTED, 'VMICOUNT': '0', 'VMAPPEND': 'preempt=full', 'VMMEM': '3G'}
 REAL_HOST = {**COUNTED, 'VMSTANDALONE': '0', 'VMUNLOAD': '0',
              'VMFILES': '/usr/bin/make /usr/bin/timeout selftests/Makefile '
                         'selftests/settings selftests/run_kselftest.sh '
-                        'libgsock/python tools/examples'}
+                        'tools/python tools/examples'}
 
 # With one of these variables, the user asks for a longer run, so the time limits do not apply.
 LENGTHS = {'FUZZ_SECONDS', 'GUARDS', 'SEEDS', 'KIT_SEEDS', 'ROUNDS', 'CHAOS_SECONDS',
@@ -156,40 +156,40 @@ def own_guests(kernel):
     return [
         # The script goes on until it has injected every kind of fault.
         guest(kernel, 'test_chaos',
-              'CHAOS_KEEP=1 CHAOS_SECONDS=10 bash /selftests/net/test_chaos.sh',
+              'CHAOS_KEEP=1 CHAOS_SECONDS=10 bash /selftests/net/cluster/test_chaos.sh',
               {**PARALLEL, 'VMAPPEND': 'preempt=full'},
-              f'selftests/vm/vmrun.sh && selftests/checker/guest_histories.sh build/checker {out}',
+              f'selftests/vm/vmrun.sh && selftests/engine/checker/guest_histories.sh build/checker {out}',
               'build/checker'),
         guest(kernel, 'ynl', 'python3 /selftests/net/helpers/ynl_client.py',
               {**COUNTED, 'VMFILES': 'build/ynl/tools/net/ynl uapi/specs/gsock.yaml '
                                      '/usr/lib/python3/dist-packages/yaml'},
               needs='build/ynl/stamp'),
-        guest(kernel, 'capture', 'POLL_MS=200 bash /selftests/net/capture.sh', COUNTED,
+        guest(kernel, 'capture', 'POLL_MS=200 bash /selftests/net/transport/capture.sh', COUNTED,
               f'selftests/vm/vmrun.sh && selftests/lib/decode_capture.py build/vm/{kernel}-capture.out'
               f' && selftests/lib/dissect_capture.py build/vm/{kernel}-capture.out'),
         guest(kernel, 'inspect', 'POLL_MS=200 /selftests/net/run.sh inspect.sh no_ipv6.sh',
               {**COUNTED, 'VMAPPEND': 'ipv6.disable=1',
                'VMFILES': '/usr/bin/ss /usr/bin/strace kmod/docs/ABI'}),
-        guest(kernel, 'metrics', 'POLL_MS=400 bash /selftests/net/metrics.sh',
+        guest(kernel, 'metrics', 'POLL_MS=400 bash /selftests/net/gsockctl/metrics.sh',
               {**COUNTED, 'VMFILES': '/usr/bin/script'},
               'selftests/vm/vmrun.sh && selftests/lib/alerts.py build/prometheus/promtool '
               f'build/vm/{kernel}-metrics.out', 'build/prometheus/promtool'),
-        guest(kernel, 'abi-growth', 'bash /selftests/net/old_program.sh',
+        guest(kernel, 'abi-growth', 'bash /selftests/net/toolkit/old_program.sh',
               {**COUNTED, 'VMFILES': 'build/abi/old_program build/abi/grown'},
               needs='build/abi/old_program'),
-        guest(kernel, 'oci', 'POLL_MS=400 bash /selftests/net/oci.sh /root/runc',
+        guest(kernel, 'oci', 'POLL_MS=400 bash /selftests/net/security/oci.sh /root/runc',
               {**COUNTED, 'VMFILES': 'build/guest/runc'}, needs='build/guest/runc', extended=True),
         guest(kernel, 'real-host', 'POLL_MS=400 bash /selftests/net/real_host.sh', REAL_HOST),
-        guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/stall.sh 0', STALL),
-        guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/stall.sh 0 full', STALL,
+        guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/module/stall.sh 0', STALL),
+        guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/module/stall.sh 0 full', STALL,
               extended=True),
         # One slow processor under full load.
-        guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_PAUSE_MS=100000 bash /selftests/net/long_load.sh',
+        guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_PAUSE_MS=100000 bash /selftests/net/cluster/long_load.sh',
               {**COUNTED, 'VMICOUNT': '6'}, extended=True),
-        guest(kernel, 'wide', 'POLL_MS=500 bash /selftests/net/long_wide.sh',
+        guest(kernel, 'wide', 'POLL_MS=500 bash /selftests/net/cluster/long_wide.sh',
               {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '2G'}, extended=True),
         guest(kernel, 'many',
-              'POLL_MS=200 bash /selftests/net/long_many_groups.sh && mass_exit 4000 1000 && api_lock_latency',
+              'POLL_MS=200 bash /selftests/net/cluster/long_many_groups.sh && mass_exit 4000 1000 && api_lock_latency',
               COUNTED, extended=True),
     ]
 
@@ -251,7 +251,7 @@ def host_tests():
     sims = 'build/sim build/sim-mutants'
     source = 'build/source/linux-source-6.12.tar.xz'
     # Runs of the fuzzers share their directories.
-    fuzz = 'exec 9>build/fuzz.lock && flock 9 && selftests/fuzz/run.sh build/fuzz "$FUZZ_SECONDS"'
+    fuzz = 'exec 9>build/fuzz.lock && flock 9 && selftests/engine/fuzz/run.sh build/fuzz "$FUZZ_SECONDS"'
     return [
         Test('static', 'selftests/static/style.sh quick'),
         Test('mutants/apply', 'selftests/lib/mutate.py'),
@@ -281,7 +281,7 @@ def host_tests():
     ] + [
         Test(name, f'build/{name}', f'build/{name}', basic=True)
         for name in sorted(f'unit/{p.parent.name}/{p.stem}'
-                           for pattern in ('unit/*/test_*.c', 'checker/test_*.c')
+                           for pattern in ('unit/*/test_*.c', 'engine/checker/test_*.c')
                            for p in Path('selftests').glob(pattern))
     ] + extended([
         Test('checkpatch', 'selftests/static/style.sh', 'build/linux/stamp'),
@@ -294,16 +294,16 @@ def host_tests():
              'build/sim-asan'),
         Test('sim/slices', 'build/sim-slices --seeds ${SEEDS:-300} --first ${FIRST:-20001}',
              'build/sim-slices'),
-        Test('sim/big', 'selftests/sim/big.sh', 'build/sim'),
+        Test('sim/big', 'selftests/engine/sim/big.sh', 'build/sim'),
         # These test the checkers, with deliberate faults in the engine or in histories.
-        Test('sim/self', f'selftests/sim/test_sim.sh {sims}', sims),
+        Test('sim/self', f'selftests/engine/sim/test_sim.sh {sims}', sims),
         Test('sim/common-mutants', 'build/sim-mutants --mutants --seeds 1500', 'build/sim-mutants'),
-        Test('sim/mutants', f'selftests/sim/mutants/run.sh {sims} $MUTANTS', sims),
+        Test('sim/mutants', f'selftests/engine/sim/mutants/run.sh {sims} $MUTANTS', sims),
         make('mutants/unit', 'unit-mutants', 'build/unit/engine.a'),
         make('guards', 'guards', 'build/guards/sim build/guards/kit-sim', limit=3600),
-        Test('checker', f'selftests/checker/test_checker.sh build/checker {sims}',
+        Test('checker', f'selftests/engine/checker/test_checker.sh build/checker {sims}',
              f'build/checker {sims}'),
-        Test('fuzz/coverage', f'{fuzz} && selftests/fuzz/coverage.sh build/fuzz 80',
+        Test('fuzz/coverage', f'{fuzz} && selftests/engine/fuzz/coverage.sh build/fuzz 80',
              'fuzz-programs build/fuzz/replay_step'),
         Test('model', 'selftests/model/run.sh build/model', limit=7200),
         Test('in-tree', f'selftests/packaging/in_tree.sh {source} build/in-tree', source,
@@ -500,7 +500,7 @@ def driver_tests():
         driver('vm/watchdog', 'selftests/vm/test_watchdog.sh', '', PARALLEL),
         guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',
               {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
-        guest(MAIN, 'fips', 'POLL_MS=400 bash /selftests/net/fips.sh',
+        guest(MAIN, 'fips', 'POLL_MS=400 bash /selftests/net/security/fips.sh',
               {**COUNTED, 'VMAPPEND': 'fips=1', 'VMMODULES': 'libchacha20poly1305'}),
         guest(MAIN, 'unseeded', 'bash /root/unseeded.sh',
               {**COUNTED, 'VMCPU': 'Nehalem', 'VMSTANDALONE': '0',
@@ -530,7 +530,7 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
     poll = 2000 if kernel == 'kasan' else 500
     command = 'selftests/vm/vmrun.sh'
     if check_history:
-        command += f' && selftests/checker/guest_histories.sh build/checker build/vm/{kernel}-{name}.out'
+        command += f' && selftests/engine/checker/guest_histories.sh build/checker build/vm/{kernel}-{name}.out'
     files = ' '.join(sorted(script_files() | set(files.split())))
     env = {'VMKERNEL': kernel, 'VMUNLOAD': '0', 'VMTIMEOUT': str(limit), 'VMPYTHON': '1',
            'VMFILES': f'selftests/debug {files}', **settings,
@@ -552,7 +552,7 @@ def random_syscalls():
     env = {'VMKERNEL': 'kasan', 'VMUNLOAD': '0', 'VMSCARCE': '1',
            'VMAPPEND': 'oops=panic panic_on_warn=1', 'VMPROGRAMS': 'fuzz_syscalls gsockctl',
            'VMFILES': 'selftests/debug/guest.sh',
-           'RUN': 'TIMESCALE=15 bash guest.sh bash /selftests/net/test_random.sh'}
+           'RUN': 'TIMESCALE=15 bash guest.sh bash /selftests/net/security/test_random.sh'}
     return Test('kasan/random', command, 'build/kasan/gsock.ko build/bin/fuzz_syscalls lib tools',
                 env, limit=13000)
 
@@ -607,32 +607,32 @@ def tests():
                        'test_fuzz.sh test_outsider.sh test_tree.sh',
                        COUNTED, extended=True))
     table.append(guest(MAIN, 'newest-sqlite',
-                       'POLL_MS=400 bash /selftests/net/newest_sqlite.sh /root/newest',
+                       'POLL_MS=400 bash /selftests/net/toolkit/newest_sqlite.sh /root/newest',
                        {**COUNTED, 'VMFILES': 'build/sqlite/newest'},
                        needs='build/sqlite/release build/sqlite/newest/gsock'))
     table.append(all_kselftests())
-    table.append(guest(MAIN, 'lock-mutants', 'POLL_MS=400 bash /selftests/net/lock_mutants.sh',
+    table.append(guest(MAIN, 'lock-mutants', 'POLL_MS=400 bash /selftests/net/toolkit/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},
                        needs='build/lock-mutants/list', extended=True))
-    table.append(guest(MAIN, 'outsider-mutants', 'POLL_MS=400 bash /selftests/net/outsider_mutants.sh',
+    table.append(guest(MAIN, 'outsider-mutants', 'POLL_MS=400 bash /selftests/net/security/outsider_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/mutant-module/gsock.ko'},
                        needs='build/mutant-module/gsock.ko', extended=True))
-    table.append(guest(MAIN, 'bpftrace', 'POLL_MS=400 bash /selftests/net/bpftrace.sh',
+    table.append(guest(MAIN, 'bpftrace', 'POLL_MS=400 bash /selftests/net/module/bpftrace.sh',
                        {**COUNTED, 'VMFILES': '/usr/bin/bpftrace tools/bpftrace/latency.bt '
                                               'tools/bpftrace/stalls.bt'}, extended=True))
     table.append(guest(MAIN, 'widest',
-                       'WIDE_NODES=256 WIDE_HEARTBEAT=7500 POLL_MS=2000 bash /selftests/net/long_wide.sh',
+                       'WIDE_NODES=256 WIDE_HEARTBEAT=7500 POLL_MS=2000 bash /selftests/net/cluster/long_wide.sh',
                        {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '4G'}, extended=True))
     table.append(guest(MAIN, 'operations-day',
                        'DAY_SECONDS=600 DAY_SEED=$((VMSEED + 1)) POLL_MS=400 '
-                       'bash /selftests/net/test_operations.sh',
+                       'bash /selftests/net/cluster/test_operations.sh',
                        COUNTED, extended=True))
     table.append(guest(MAIN, 'key-rotation-long',
-                       'ROTATIONS=100 POLL_MS=400 bash /selftests/net/test_key_rotation.sh',
+                       'ROTATIONS=100 POLL_MS=400 bash /selftests/net/security/test_key_rotation.sh',
                        COUNTED, extended=True))
     table.append(guest(MAIN, 'kit-chaos-long',
                        'CHAOS_ROUNDS=10 CHAOS_SEED=$((VMSEED + 1)) POLL_MS=400 '
-                       'bash /selftests/net/test_kit_chaos.sh',
+                       'bash /selftests/net/toolkit/test_kit_chaos.sh',
                        COUNTED, extended=True))
     for kernel in OTHERS:
         table += extended(kernel_tests(kernel))

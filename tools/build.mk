@@ -2,7 +2,7 @@
 # gsockctl, gsock, gsock-decode, the examples, and the files for systemd and modprobe.
 .PHONY: tools examples install-tools
 
-include libgsock/toolkit/build.mk libgsock/python/build.mk
+include tools/toolkit/build.mk tools/python/build.mk
 
 # The "Global Lua Plugins" of `tshark -G folders`.
 WIRESHARKDIR ?= $(LIBDIR)/wireshark/plugins
@@ -13,7 +13,7 @@ common_obj := $(call objects,$(B)/obj/tools,$(wildcard tools/common/*.c))
 gsockctl_obj := $(common_obj) $(call objects,$(B)/obj/tools, \
 	$(wildcard tools/gsockctl/*.c tools/gsockctl/*/*.c))
 gsock_obj := $(common_obj) $(call objects,$(B)/obj/gsock, \
-	$(wildcard tools/gsock/*.c tools/gsock/cmd/*.c))
+	$(wildcard tools/toolkit/gsock/*.c tools/toolkit/gsock/cmd/*.c))
 example_bin := $(patsubst tools/examples/%.c,$(B)/bin/%,$(wildcard tools/examples/*.c))
 
 tools: $(B)/bin/gsockctl $(B)/bin/gsock
@@ -23,10 +23,10 @@ $(foreach dir,tools examples,$(eval $(call compile_rule,$(B)/obj/$(dir), \
 	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(KIT_INC) -Itools/common -Itools/gsockctl \
 	$$(JSON_CFLAGS) $$(version_flag),$(B)/deps-build.stamp)))
 $(eval $(call compile_rule,$(B)/obj/gsock,$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(KIT_CFLAGS) \
-	-Itools/common -Itools/gsock $$(JSON_CFLAGS) $$(NL_CFLAGS) $$(version_flag),$(B)/deps-build.stamp))
+	-Itools/common -Itools/toolkit/gsock $$(JSON_CFLAGS) $$(NL_CFLAGS) $$(version_flag),$(B)/deps-build.stamp))
 
 # These print the release.
-version_obj := $(B)/obj/tools/tools/gsockctl/main.o $(B)/obj/gsock/tools/gsock/main.o
+version_obj := $(B)/obj/tools/tools/gsockctl/main.o $(B)/obj/gsock/tools/toolkit/gsock/main.o
 $(version_obj): version_flag := -DVERSION='"$(VERSION)"'
 $(version_obj): kmod/main.c
 
@@ -48,16 +48,16 @@ install-tools: tools
 	install -D -t $(dest)/bin $(B)/bin/gsockctl $(B)/bin/gsock
 	install -D tools/decode/gsock_decode.py $(dest)/bin/gsock-decode
 	install -D -m 644 -t $(DESTDIR)$(WIRESHARKDIR) tools/decode/gsock.lua
-	$(call install_man,tools/gsock/man/*.1 \
-		$(filter-out tools/corosync/% tools/etcd/%,$(wildcard tools/*/*.8)))
-	for c in gsockctl gsock; do install -D -m 644 tools/$$c/completion.bash \
-		$(dest)/share/bash-completion/completions/$$c || exit; done
+	$(call install_man,tools/toolkit/gsock/man/*.1 \
+		tools/*/*.8 tools/toolkit/*/*.8)
+	for c in gsockctl toolkit/gsock; do install -D -m 644 tools/$$c/completion.bash \
+		$(dest)/share/bash-completion/completions/$${c##*/} || exit; done
 	install -D -m 644 -t $(dest)/share/gsock tools/packaging/alerts.yml tools/packaging/gsock.conf
 	install -D -t $(dest)/share/gsock/bpftrace tools/bpftrace/*.bt
 ifeq ($(private_install),)
 	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/*.{service,timer}
-	install -D -t $(dest)/bin tools/failover/gsock-failover
-	install -D -t $(dest)/lib/systemd/system-generators tools/failover/gsock-failover-generator
+	install -D -t $(dest)/bin tools/toolkit/failover/gsock-failover
+	install -D -t $(dest)/lib/systemd/system-generators tools/toolkit/failover/gsock-failover-generator
 	mkdir -p $(DESTDIR)/etc/gsock/failover
 	install -D -m 644 tools/packaging/sysusers.conf $(dest)/lib/sysusers.d/gsock.conf
 	[ -n '$(DESTDIR)' ] || ! command -v systemd-sysusers >/dev/null || systemd-sysusers gsock.conf

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * The engine's external dependencies. In user space, selftests/shim/gpe_shim.h
+ * The engine's external dependencies. In user space, selftests/engine/shim/gpe_shim.h
  * replaces the kernel headers, so the module, the unit tests, the simulator and
  * the fuzzers are all built from the same engine sources.
  */

@@ -24,7 +24,8 @@ declare -A records=(
 	[stable]='gsock constants commands'
 	[provisional]='gsock-admin gsock-toolkit gsock-store provisional-constants'
 )
-declare -A folder=([gsock]=core [gsock-admin]=core [gsock-toolkit]=toolkit [gsock-store]=store)
+declare -A folder=([gsock]=libgsock/core [gsock-admin]=libgsock/core
+	[gsock-toolkit]=tools/toolkit/lib [gsock-store]=tools/toolkit/store)
 declare -A headers=(
 	[gsock]='gsock.h'
 	[gsock-admin]='gsock/admin.h'
@@ -35,7 +36,7 @@ declare -A headers=(
 # The stub is compiled with a copy of the headers, in which FILE is opaque.
 copy_headers() {
 	rm -rf "$tmp/include"
-	cp -r libgsock/include "$tmp" && cp -r uapi/linux "$tmp/include" &&
+	cp -r libgsock/include tools/toolkit/include "$tmp" && cp -r uapi/linux "$tmp/include" &&
 		echo 'typedef struct _IO_FILE FILE;' >"$tmp/include/stdio.h"
 }
 
@@ -55,7 +56,7 @@ functions() {
 
 	compile -w -g -shared -fPIC "$tmp/stub.c" -o "$tmp/stub.so" \
 		-Wl,-soname,"$(readlink "build/lib/lib$library.so")" \
-		-Wl,--version-script="libgsock/${folder[$1]}/$library.sym" || return
+		-Wl,--version-script="${folder[$1]}/$library.sym" || return
 	abidw --no-corpus-path --no-comp-dir-path --no-show-locs --short-locs --no-architecture \
 		--no-elf-needed --type-id-style hash "$tmp/stub.so"
 }
@@ -100,7 +101,7 @@ describe() {
 
 file_of() {
 	case $1 in
-	gsock*) echo "libgsock/${folder[$1]}/$1.abi" ;;
+	gsock*) echo "${folder[$1]}/$1.abi" ;;
 	constants) echo libgsock/constants.abi ;;
 	*) echo "selftests/abi/$1.abi" ;;
 	esac
@@ -162,7 +163,7 @@ for tier in stable provisional; do
 		check "the $tier interface matches $record.abi" unchanged "$record"
 	done
 done
-check 'the records name no directory' no grep "path='[^']*/" libgsock/*/*.abi
+check 'the records name no directory' no grep "path='[^']*/" {libgsock,tools/toolkit}/*/*.abi
 check 'no structure with a size ends in padding' no_tail_padding
 sed -i 's/^\tconst char \*value;$/&\n\tchar last;/' \
 	"$tmp/include/gsock/lock.h"

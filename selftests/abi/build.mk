@@ -3,10 +3,11 @@
 
 # The headers of an imagined later release, and the libraries as built with them.
 $(B)/abi/include/stamp: selftests/abi/grow.awk \
-		$(wildcard libgsock/include/*.h libgsock/include/*/*.h uapi/linux/*.h)
+		$(wildcard libgsock/include/*.h libgsock/include/*/*.h \
+		tools/toolkit/include/*/*.h uapi/linux/*.h)
 	@mkdir -p $(@D)/gsock $(@D)/linux
 	@for h in $(filter %.h,$^); do name=$${h#uapi/}; \
-		awk -f $< $$h >$(@D)/$${name#libgsock/include/} || exit; done
+		awk -f $< $$h >$(@D)/$${name#*/include/} || exit; done
 	@touch $@
 $(eval $(call compile_rule,$(B)/obj/grown, \
 	@$$(CC) -w -fPIC -I$(B)/abi/include $(KIT_CFLAGS) $$(NL_CFLAGS),$(B)/abi/include/stamp))
@@ -14,9 +15,9 @@ $(eval $(call compile_rule,$(B)/obj/grown, \
 grown := $(B)/abi/grown
 grown_libs := $(grown)/libgsock.so.1 $(grown)/libgsock-toolkit.so.1 $(grown)/libgsock-store.so.1
 $(grown)/libgsock.so.1: libgsock/core/gsock.sym $(call objects,$(B)/obj/grown,$(lib_src))
-$(grown)/libgsock-toolkit.so.1: libgsock/toolkit/gsock-toolkit.sym $(grown)/libgsock.so.1 \
+$(grown)/libgsock-toolkit.so.1: tools/toolkit/lib/gsock-toolkit.sym $(grown)/libgsock.so.1 \
 	$(call objects,$(B)/obj/grown,$(toolkit_src))
-$(grown)/libgsock-store.so.1: libgsock/store/gsock-store.sym $(grown)/libgsock-toolkit.so.1 \
+$(grown)/libgsock-store.so.1: tools/toolkit/store/gsock-store.sym $(grown)/libgsock-toolkit.so.1 \
 	$(call objects,$(B)/obj/grown,$(store_src))
 $(grown_libs): $(grown)/lib%.so.1:
 	@mkdir -p $(@D)

@@ -20,7 +20,8 @@ unprefixed() {
 links() {
 	unprefixed "$internal" | sed 's/.*/void &(void) {}/' >"$tmp/own.c"
 	# shellcheck disable=SC2046 # The flags are words.
-	cc -Iuapi -Ilibgsock/include tools/examples/tickets.c "$tmp/own.c" -o "$tmp/tickets" \
+	cc -Iuapi -Ilibgsock/include -Itools/toolkit/include \
+		tools/examples/tickets.c "$tmp/own.c" -o "$tmp/tickets" \
 		-Wl,--whole-archive "$@" -Wl,--no-whole-archive \
 		$(pkg-config --libs libnl-genl-3.0 sqlite3)
 }

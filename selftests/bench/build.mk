@@ -71,7 +71,7 @@ check_bench_args = PARTS='$(PARTS)' SYSTEMS='$(SYSTEMS)' ROWS='$(ROWS)' NODES='$
 	OVERWRITES='$(OVERWRITES)' STORE_MB='$(STORE_MB)' SECONDS_EACH='$(SECONDS_EACH)' \
 	selftests/bench/check_args.sh $(all_parts)
 
-bench: ## compare with Corosync, TIPC, TCP, etcd; see kmod/docs/performance.rst
+bench: ## compare with Corosync, TIPC, TCP, etcd; see tools/docs/performance.rst
 ifeq ($(origin BASE),command line)
 	+@$(MAKE) -s bench-compare
 else

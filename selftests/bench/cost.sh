@@ -12,7 +12,7 @@
 #
 # Only gpe_step() and its callees are counted, not the rest of the module, UDP, or
 # payload copies other than reassembly. The engine is built for user space with -O2, and uses the trees and
-# lists of selftests/shim. The counts depend on the compiler.
+# lists of selftests/engine/shim. The counts depend on the compiler.
 #
 # For a profile by function:
 #	callgrind_annotate --threshold=100 --auto=no build/cost/out.1

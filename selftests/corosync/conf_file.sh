@@ -96,9 +96,9 @@ printf 'uidgid {\nuid: root\ngid: 99999999999\n}\n' >"$tmp/uidgid.d/app"
 check 'uidgid.d is read' verdict 2 "uidgid.d/app:3: there is no group" ''
 
 undocumented() {
-	sed -nE 's/^\t\{ "([a-z_.]*\.)?([a-z_]+)".*/\2/p' "$top/tools/corosync/config/options.c" |
+	sed -nE 's/^\t\{ "([a-z_.]*\.)?([a-z_]+)".*/\2/p' "$top/tools/gateways/corosync/config/options.c" |
 		while read -r name; do
-			grep -qw "$name" "$top/tools/corosync/gsock-corosync.8" || echo "$name"
+			grep -qw "$name" "$top/tools/gateways/corosync/gsock-corosync.8" || echo "$name"
 		done | grep .
 }
 check 'the manual page names every option' no undocumented

@@ -39,7 +39,7 @@ def describe(message):
 def test_definitions():
     """etcd.proto has the names, numbers and types of etcd"""
     with tempfile.NamedTemporaryFile() as output:
-        subprocess.run(['protoc-c', f'--proto_path={lib.BUILD.parent}/tools/etcd',
+        subprocess.run(['protoc-c', f'--proto_path={lib.BUILD.parent}/tools/gateways/etcd',
                         f'--descriptor_set_out={output.name}', 'etcd.proto'], check=True)
         file, = descriptor_pb2.FileDescriptorSet.FromString(output.read()).file
     ours = descriptor_pool.DescriptorPool()

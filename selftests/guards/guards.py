@@ -202,7 +202,7 @@ def main():
     tests = []
     if any(guard.name.startswith('kmod/') for guard in chosen):
         tests += engine_tests(args)
-    if any(guard.name.startswith('libgsock/') for guard in chosen):
+    if any(guard.name.startswith('tools/toolkit/') for guard in chosen):
         tests += replica_tests(args)
     print(f'# {len(chosen)} of {len(guards)} guards, {len(tests)} tests', flush=True)
     profiles = [(test, profile(test, args.dir)) for test in tests]

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0
-"""alerts.py PROMTOOL ARCHIVE: checks the alerting rules, and the metrics of net/metrics.sh.
+"""alerts.py PROMTOOL ARCHIVE: checks the alerting rules, and the metrics of net/gsockctl/metrics.sh.
 
 Run it from the top directory. Prints TAP.
 """

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0
-"""decode_capture.py ARCHIVE: checks the captures of net/capture.sh with gsock-decode.
+"""decode_capture.py ARCHIVE: checks the captures of net/transport/capture.sh with gsock-decode.
 
 That program is written from packets.rst, so this checks the document against the module.
 Run it from the top directory. Prints TAP.

@@ -1,6 +1,6 @@
 #!/usr/bin/python3 -B
 # SPDX-License-Identifier: GPL-2.0
-"""dissect_capture.py ARCHIVE: checks gsock.lua with tshark on the captures of net/capture.sh.
+"""dissect_capture.py ARCHIVE: checks gsock.lua with tshark on the captures of net/transport/capture.sh.
 
 Run it from the top directory. Prints TAP.
 """

@@ -9,12 +9,13 @@ mkdir -p build/bin
 
 # compile NAME: builds build/bin/NAME from build/NAME.c.
 compile() {
-	${CC:-cc} -O2 -Wall -Wextra ${WERROR:+-Werror} -Iuapi -Ilibgsock/include "build/$1.c" \
+	${CC:-cc} -O2 -Wall -Wextra ${WERROR:+-Werror} -Iuapi -Ilibgsock/include \
+		-Itools/toolkit/include "build/$1.c" \
 		-o "build/bin/$1" -Lbuild/lib -Wl,--as-needed -lgsock-experimental -lgsock-store \
 		-lgsock-toolkit -lgsock -Wl,-rpath-link,build/lib
 }
 
-for page in kmod/docs/group-examples.7 libgsock/man/*.3; do
+for page in kmod/docs/group-examples.7 {libgsock,tools/toolkit}/man/*.3; do
 	sed -n 's/^\.\\" program: //p' "$page" | while read -r name; do
 		sed "1,/^\.\\\\\" program: $name\$/d" "$page" |
 			sed '1d; /^\.EE/,$d; s/\\-/-/g; s/\\e/\\/g; s/\\(aq/'\''/g' >"build/$name.c"

@@ -9,7 +9,7 @@ PATH=$top/build/bin:$PATH
 cd "$tmp" || exit
 
 check 'the tutorial shows what its commands print' \
-	"$top/selftests/net/tutorial.sh" "$top/libgsock/man/gsock-flow-tutorial.7" 'flow run|kill'
+	"$top/selftests/net/lib/tutorial.sh" "$top/tools/toolkit/man/gsock-flow-tutorial.7" 'flow run|kill'
 
 # flow_gives STATUS GLOB ARGUMENT...: test the exit status, and a part of the output.
 flow_gives() { gives_glob "$1" "*$2*" gsock flow "${@:3}"; }
@@ -25,7 +25,7 @@ fails_after() {
 	done
 }
 
-for file in "$top"/libgsock/experimental/flow/std/*.flow; do
+for file in "$top"/tools/toolkit/experimental/flow/std/*.flow; do
 	check "${file##*/} keeps its promises" flow_gives 0 'no violation' simulate -r 200 "$file"
 done
 cat >p.flow <<'END'

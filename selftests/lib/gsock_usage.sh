@@ -5,8 +5,8 @@
 cd "$(dirname "$0")/../.." || exit
 PATH=${BIN:-$PWD/build/bin}:$PATH
 export LD_LIBRARY_PATH=$PWD/build/lib LC_ALL=C
-# shellcheck source=tools/gsock/completion.bash
-. tools/gsock/completion.bash
+# shellcheck source=tools/toolkit/gsock/completion.bash
+. tools/toolkit/gsock/completion.bash
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 

@@ -39,9 +39,9 @@ from typing import NamedTuple
 
 ENGINE = Path('kmod/engine')
 # The engine's simulator also runs this file of the toolkit.
-LOCK_RULES = Path('libgsock/toolkit/lock/grant.c')
-ENGINE_MUTANTS = Path('selftests/sim/mutants')
-SEPARATE_MUTANTS = ('selftests/toolkit/mutants/*.txt', 'selftests/net/lock_mutants.txt',
+LOCK_RULES = Path('tools/toolkit/lib/lock/grant.c')
+ENGINE_MUTANTS = Path('selftests/engine/sim/mutants')
+SEPARATE_MUTANTS = ('selftests/toolkit/mutants/*.txt', 'selftests/net/toolkit/lock_mutants.txt',
                     'selftests/unit/mutants.txt', 'selftests/corosync/mutants/*.txt')
 
 # A literal is matched too, because it may contain what looks like a comment.

@@ -18,7 +18,7 @@ from importlib import import_module
 from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
-PACKAGE = TOP / "libgsock/python/gsock"
+PACKAGE = TOP / "tools/python/gsock"
 # The binding declares only the first fields of these structures.
 PARTIAL = {"CommitResult"}
 SCALARS = {"i": "int", "I": "unsigned int", "l": "long", "L": "unsigned long", "d": "double",
@@ -143,12 +143,14 @@ def check(package):
     checks = [c for cls in found for c in layout(cls)]
     checks += [c for module in modules for c in constants_and_prototypes(module)]
     headers = ["poll.h", "stdio.h", "stdlib.h", "gsock.h"]
-    headers += [f"gsock/{h.name}" for h in TOP.glob("libgsock/include/gsock/*.h")]
+    headers += [f"gsock/{h.name}" for part in ("libgsock", "tools/toolkit")
+                for h in TOP.glob(f"{part}/include/gsock/*.h")]
     lines = [f"#include <{header}>" for header in headers]
     lines += ["extern void *any;", "void check(void) {"]
     lines += [f'_Static_assert({check}, "{check}");' for check in checks] + ["}"]
     command = [os.environ.get("CC", "cc"), "-fsyntax-only", "-Werror", "-Wconversion",
-               f"-I{TOP}/uapi", f"-I{TOP}/libgsock/include", "-xc", "-"]
+               f"-I{TOP}/uapi", f"-I{TOP}/libgsock/include", f"-I{TOP}/tools/toolkit/include",
+               "-xc", "-"]
     print(f"# {len(found)} structures, {len(checks)} conditions", flush=True)
     sys.exit(subprocess.run(command, input="\n".join(lines), text=True).returncode)
 

@@ -7,8 +7,8 @@ cd "$(dirname "$0")/../.." || exit
 . selftests/lib/tap.sh
 mutate=$PWD/selftests/lib/mutate.py
 cd "$tmp" || exit
-mkdir -p kmod/engine selftests/sim/mutants selftests/toolkit/mutants
-printf '\tX(A, "rule", "V1", "defect")\n' >selftests/sim/mutants/mutants.h
+mkdir -p kmod/engine selftests/engine/sim/mutants selftests/toolkit/mutants
+printf '\tX(A, "rule", "V1", "defect")\n' >selftests/engine/sim/mutants/mutants.h
 cat >kmod/engine/a.c <<'END'
 /* if (a < b) */
 if (a /* the term */
@@ -21,7 +21,7 @@ END
 
 header='mutant A kmod/engine/a.c'
 broken='+if (GPE_BROKEN(GPE_MUTANT_A))'
-entries() { printf '%s\n' "$@" >selftests/sim/mutants/a.txt; }
+entries() { printf '%s\n' "$@" >selftests/engine/sim/mutants/a.txt; }
 becomes() {
 	"$mutate" && "$mutate" --engine copy && tr -d ' \t\n' <copy/engine/a.c | grep -qF "$1"
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * One transaction of atomic commit (libgsock/docs/toolkit.rst, "Atomic commit") among
+ * One transaction of atomic commit (tools/docs/toolkit.rst, "Atomic commit") among
  * three participants, with three phases or, with -DTWO_PHASE, with two.
  *
  * The group is one log of multicasts and views, which each member reads at its own

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /*
- * The consensus of a store, as in "Durable replicas" of libgsock/docs/toolkit.rst: elections
+ * The consensus of a store, as in "Durable replicas" of tools/docs/toolkit.rst: elections
  * (R4, R5), followers that lag (R9, R20, R23), changes of the roster (R8, R11), and a disk that
  * forgets (R10), in any combination. Each process is a disk. The first term has begun.
  *

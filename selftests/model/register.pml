@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
  * Reads and a write of one register during two reconfigurations of majorities
- * (libgsock/docs/experimental.rst, "Shared registers").
+ * (tools/docs/experimental.rst, "Shared registers").
  *
  * The configurations are {0, 1, 2}, {1, 2, 3} and {0}. With -DRIVAL there is no
  * third, but {3} is also proposed as the second, and each server may see either

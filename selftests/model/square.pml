@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * One register of SQUARE (libgsock/docs/experimental.rst, "Registers on a torus") while zones
+ * One register of SQUARE (tools/docs/experimental.rst, "Registers on a torus") while zones
  * split and merge, and while their owners fail and return.
  *
  * The model has three members and one column of three points, which every row crosses.

@@ -20,10 +20,10 @@ selection='test_config.sh test_nodes.sh test_identity.sh test_rmmod.sh test_wrap
 # Move the tests and their programs to where a user would have built them.
 install_tree() {
 	local program
-	mkdir -p $tree/{build/bin,build/lib,libgsock,tools/docs,libgsock/man}
+	mkdir -p $tree/{build/bin,build/lib,tools/docs,tools/toolkit/man}
 	mv /selftests $tree
 	mv /root/{Makefile,settings,run_kselftest.sh} $tree/selftests
-	mv /root/python $tree/libgsock
+	mv /root/python $tree/tools
 	mv /root/examples $tree/tools
 	mv /lib/*/libgsock* $tree/build/lib
 	for program in /usr/bin/*; do
@@ -40,7 +40,7 @@ install_tree() {
 	# Only the guest for "all" has these.
 	[ -e /root/packaging ] || return 0
 	mv /root/packaging $tree/tools
-	mv /root/gsock-flow-tutorial.7 $tree/libgsock/man
+	mv /root/gsock-flow-tutorial.7 $tree/tools/toolkit/man
 	mv /root/{admin-guide,troubleshooting}.rst $tree/tools/docs
 	mv /root/read*.py $tree/build
 }
@@ -140,8 +140,8 @@ check 'run_tests reports a failure' \
 	gives 2 '# not ok 1 - failure.*not ok 1 .*exit=1' run_tests TEST_PROGS=failing.sh
 
 two_at_once() {
-	bash "$net/test_nodes.sh" &
-	(cd "$net" && bash test_nodes.sh) && wait $!
+	bash "$net/socket/test_nodes.sh" &
+	(cd "$net/socket" && bash test_nodes.sh) && wait $!
 }
 check 'a script can be started directly, and twice at once' two_at_once
 check 'a careless script runs to its end' bash "$net/careless.sh"
@@ -159,7 +159,7 @@ check 'so does the runner of guests' gives 4 SKIP "$net/run.sh"
 echo ". $net/lib.sh; ip link del br0" >"$tmp/foreign.sh"
 check 'so does a script in another directory' gives 4 SKIP bash "$tmp/foreign.sh"
 check 'without root, a script skips itself' gives 4 'SKIP needs root' \
-	setpriv --reuid 65534 --regid 65534 --clear-groups bash "$net/test_nodes.sh"
+	setpriv --reuid 65534 --regid 65534 --clear-groups bash "$net/socket/test_nodes.sh"
 check 'the host is unchanged' unchanged
 
 # This also shows that no script does anything before it has sourced the library.
@@ -167,7 +167,7 @@ all_skip() {
 	local script
 	for script in "$net"/**/*.sh; do
 		case ${script#"$net"/} in
-		lib.sh | lib/* | run.sh | sandbox.sh | tutorial.sh) continue ;;
+		lib.sh | lib/* | run.sh | sandbox.sh) continue ;;
 		esac
 		gives 4 '^1\.\.0 # SKIP the module gsock is not loaded$' bash "$script" >"$tmp/out" ||
 			{ echo "$script: $(<"$tmp/out")"; return 1; }

@@ -69,7 +69,7 @@ add_programs() {
 
 	share "$top/selftests" /selftests
 	share "$top/build" /build
-	share "$top/libgsock/python" /python
+	share "$top/tools/python" /python
 	local built=()
 	for program in "$top"/build/bin/*; do built+=("${program#"$top"}"); done
 	ln -s "${built[@]}" $root/usr/bin

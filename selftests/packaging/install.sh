@@ -99,7 +99,7 @@ releases() {
 	sed -n 's/^Version: //p' "$to/usr/$lib"/pkgconfig/*.pc
 	PYTHONPATH=$to/usr/lib/python3/dist-packages python3 -c \
 		'import importlib.metadata as m; print(m.version("gsock"))' 2>&1
-	sed -n 's/^version = "\(.*\)"$/\1/p' libgsock/python/pyproject.toml
+	sed -n 's/^version = "\(.*\)"$/\1/p' tools/python/pyproject.toml
 	sed -n '/^\.TH/{s/.*"gsock \(.*\)"$/\1/;p}' "$to"/usr/share/man/*/*
 	awk '$1 == "##" { print $2; exit }' CHANGELOG.md
 }

@@ -13,7 +13,7 @@ top=$PWD
 python=$tmp/venv/bin/python
 
 # pip builds in the source directory, so it gets a copy.
-cp -r libgsock/python "$tmp/source" && cd "$tmp" || exit
+cp -r tools/python "$tmp/source" && cd "$tmp" || exit
 pip_install() (
 	/usr/bin/python3 -m venv --without-pip --system-site-packages venv && cd source &&
 		"$python" -m pip install --isolated --no-index --no-build-isolation \

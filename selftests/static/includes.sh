@@ -35,8 +35,9 @@ for f in "${glue[@]}"; do
 	case $f in kmod/node/run.c) ;; *) not_run+=("$f") ;; esac
 	case $f in kmod/transport/udp_*) ;; *) not_udp+=("$f") ;; esac
 done
-commands=(tools/{common,gsock,gsockctl}/{,*/}*.[ch])
-outside=(uapi/linux/*.h libgsock/*/{,*/,*/*/}*.[ch] "${commands[@]}")
+commands=(tools/{common,toolkit/gsock,gsockctl}/{,*/}*.[ch])
+outside=(uapi/linux/*.h libgsock/*/{,*/}*.[ch]
+	tools/toolkit/{include,lib,store,experimental{,/flow}}/*/*.[ch] "${commands[@]}")
 
 hits=$(grep -nE '^#include' "${engine_inner[@]}" |
 	grep -vE "\"(gpe[a-z_]*|($parts)/[a-z_]*)\.h\"")
@@ -74,7 +75,7 @@ done
 forbid 'user space includes nothing of kmod' \
 	'#include .*(kmod|engine|gpe)' "${outside[@]}"
 # address.c uses rtnetlink, for which the library has nothing.
-mapfile -t others < <(printf '%s\n' "${commands[@]}" | grep -vx tools/gsock/address.c)
+mapfile -t others < <(printf '%s\n' "${commands[@]}" | grep -vx tools/toolkit/gsock/address.c)
 forbid 'the tools use netlink only through the library' \
 	'#include <netlink/' "${others[@]}"
 forbid 'nothing includes the selftests' '#include .*selftests' \

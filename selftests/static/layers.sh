@@ -36,26 +36,26 @@ kmod
 libgsock/include
 libgsock/core
 libgsock/core/netlink
-libgsock/toolkit/port
-libgsock/toolkit/client libgsock/toolkit/lock
-libgsock/toolkit/shard libgsock/toolkit/service
-libgsock/toolkit/kv
-libgsock/store/db
-libgsock/store/replica libgsock/store/commit libgsock/store/backup
-libgsock/store/shard
-libgsock/store/kv
-libgsock/experimental/flow/lang libgsock/experimental/gossip
-libgsock/experimental/flow/round libgsock/experimental/register
-libgsock/experimental/channel
+tools/toolkit/lib/port
+tools/toolkit/lib/client tools/toolkit/lib/lock
+tools/toolkit/lib/shard tools/toolkit/lib/service
+tools/toolkit/lib/kv
+tools/toolkit/store/db
+tools/toolkit/store/replica tools/toolkit/store/commit tools/toolkit/store/backup
+tools/toolkit/store/shard
+tools/toolkit/store/kv
+tools/toolkit/experimental/flow/lang tools/toolkit/experimental/gossip
+tools/toolkit/experimental/flow/round tools/toolkit/experimental/register
+tools/toolkit/experimental/channel
 tools/common
-tools/gsock tools/gsockctl
+tools/toolkit/gsock tools/gsockctl
 tools/gsockctl/key
 tools/gsockctl/config
 tools/gsockctl/diagnose tools/gsockctl/perf
-tools/gsock/cmd tools/gsockctl/cmd
+tools/toolkit/gsock/cmd tools/gsockctl/cmd
 tools/gsockctl/commands.h
 tools/gsockctl/commands.c
-tools/gsock/main.c tools/gsockctl/main.c
+tools/toolkit/gsock/main.c tools/gsockctl/main.c
 END
 
 # The only uses of a higher layer, as the beginnings of the user's and the provider's names.
@@ -63,8 +63,8 @@ cat >"$tmp/exceptions" <<-'END'
 # The transport hands received packets to the node.
 kmod/transport/udp_rx.c kmod/node/run.
 # Shards are a part of the key-value store: they use its records and run its transactions.
-libgsock/toolkit/shard/ libgsock/toolkit/kv/
-libgsock/store/shard/ libgsock/store/kv/
+tools/toolkit/lib/shard/ tools/toolkit/lib/kv/
+tools/toolkit/store/shard/ tools/toolkit/store/kv/
 END
 
 # Reads the output of nm with a file's name before each line, and prints "USER PROVIDER SYMBOL"
@@ -103,11 +103,12 @@ includes() {
 # symbols of the same name.
 user_uses() {
 	local f dir
-	for f in libgsock/**/*.c tools/{common,"$1"}/**/*.c; do
+	for f in libgsock/**/*.c tools/toolkit/{lib,store,experimental}/**/*.c \
+		tools/{common,"$1"}/**/*.c; do
 		case $f in
 		libgsock/core/*) dir=lib ;;
-		libgsock/*) dir=kit ;;
-		tools/gsock/*) dir=gsock ;;
+		tools/toolkit/gsock/*) dir=gsock ;;
+		tools/toolkit/*) dir=kit ;;
 		*) dir=tools ;;
 		esac
 		nm -g "$build/obj/$dir/${f%.c}.o" >"$tmp/nm" || return 1
@@ -119,10 +120,11 @@ user_uses() {
 # Prints the includes in user space. A header is looked for as the compiler does.
 user_includes() {
 	local file header dir
-	grep -ro --include='*.[ch]' '^#include "[^"]*' libgsock tools/{common,gsock,gsockctl} |
+	grep -ro --include='*.[ch]' '^#include "[^"]*' libgsock tools/{common,toolkit,gsockctl} |
 		while IFS=':"' read -r file _ header; do
-			for dir in "${file%/*}" libgsock{/include,,/toolkit,/store,/experimental{,/flow}} \
-				tools/common "$(cut -d / -f 1,2 <<<"$file")" missing; do
+			for dir in "${file%/*}" libgsock{/include,} \
+				tools/toolkit/{lib,store,experimental{,/flow}} \
+				tools/common "$(grep -oE '^.*/gsock(ctl)?\b' <<<"${file%/*}")" missing; do
 				[ ! -e "$dir/$header" ] || break
 			done
 			echo "$file $dir/$header #include"
@@ -187,7 +189,7 @@ if [ "$part" != user ]; then
 	grep -v ' kmod/engine/' "$tmp/uses" | cut -d ' ' -f 1,2 | tsort >/dev/null || bad=1
 fi
 if [ "$part" != kmod ]; then
-	{ user_uses gsock && user_uses gsockctl; } >"$tmp/uses" || exit 1
+	{ user_uses toolkit/gsock && user_uses gsockctl; } >"$tmp/uses" || exit 1
 	sort -u "$tmp/uses" | check 'uses of symbols in user space' || bad=1
 	user_includes | check 'includes in user space' || bad=1
 fi

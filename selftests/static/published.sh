@@ -24,7 +24,7 @@ listings() {
 examples() { basename -a -s .c tools/examples/*.* | grep -vxF -e counter.go -e rolling.flow; }
 
 tested() {
-	sed -n '/^programs=($/,/^)$/s/^\t//p' selftests/net/test_published.sh \
+	sed -n '/^programs=($/,/^)$/s/^\t//p' selftests/net/examples/test_published.sh \
 		selftests/etcd/languages.sh | tr ' ' '\n'
 }
 

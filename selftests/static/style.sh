@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../.." || exit
 shopt -s nullglob globstar
 
 c_files=(kmod/**/*.[ch] uapi/**/*.h libgsock/**/*.[ch] tools/**/*.[ch] selftests/**/*.[ch])
-py_files=(libgsock/python/*/*.py tools/**/*.py selftests/**/*.py)
+py_files=(tools/python/*/*.py tools/**/*.py selftests/**/*.py)
 
 spdx() {
 	local f bad=0
@@ -27,7 +27,7 @@ spdx() {
 # scripts [quick]
 scripts() {
 	local ignored=SC2317,SC2001
-	local files=(selftests/**/*.sh tools/**/*.sh .ci/run tools/failover/gsock-failover{,-generator}
+	local files=(selftests/**/*.sh tools/**/*.sh .ci/run tools/toolkit/failover/gsock-failover{,-generator}
 		tools/lab/gsock-lab tools/packaging/debian/*.{postinst,prerm,postrm})
 
 	if [ "${1-}" != quick ]; then
@@ -67,8 +67,7 @@ patch() {
 # The manual pages must format without any warning.
 manuals() {
 	local out
-	out=$(groff -ww -man -Tutf8 -z kmod/docs/*.7 libgsock/man/*.[37] tools/*/*.8 \
-		tools/*/man/*.1 2>&1)
+	out=$(groff -ww -man -Tutf8 -z kmod/docs/*.7 libgsock/man/*.3 tools/**/*.[1378] 2>&1)
 	[ -z "$out" ] || { echo "$out"; return 1; }
 }
 

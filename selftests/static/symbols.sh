@@ -25,7 +25,7 @@ same() {
 library() {
 	local lib=$libdir/lib$2.so
 
-	script=libgsock/$1/$2.sym
+	script=$1/$2.sym
 	sed -n 's/^\t\(\w.*\);$/\1/p' "$script" | sort >"$tmp/listed"
 	[ -s "$tmp/listed" ] || exit 1
 	cp "$tmp/listed" "$tmp/sym"
@@ -35,15 +35,15 @@ library() {
 
 	# The private names of the toolkit are in no installed header.
 	grep -v '^kit_' "$tmp/listed" >"$tmp/sym"
-	(cd libgsock/include && cat "${@:3}") | grep -v '^typedef' |
+	(cd "$1/../include" && cat "${@:3}") | grep -v '^typedef' |
 		grep -oP '^([a-z].*[ *])?\Kgsock_\w+(?=\()' | sort >"$tmp/h"
 	same "${*:3}" "$tmp/h"
 }
 
-library experimental gsock-experimental gsock/{flow,channel,gossip,register}.h
-library store gsock-store gsock/{replica,commit}.h
-library toolkit gsock-toolkit gsock/{loop,lock,service,client,kv}.h
-library core gsock gsock.h gsock/admin.h
+library tools/toolkit/experimental gsock-experimental gsock/{flow,channel,gossip,register}.h
+library tools/toolkit/store gsock-store gsock/{replica,commit}.h
+library tools/toolkit/lib gsock-toolkit gsock/{loop,lock,service,client,kv}.h
+library libgsock/core gsock gsock.h gsock/admin.h
 
 # page HEADER PAGE VERSION: the page must have the header's text, and its functions must be
 # those of the symbol versions that match VERSION.

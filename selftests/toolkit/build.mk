@@ -2,9 +2,9 @@
 # The toolkit's simulator, its mutants and fuzzer, and the linearizability checker.
 .PHONY: kit-sim kit-mutants
 
-kit_machine_src := $(filter-out libgsock/toolkit/port/% %/os.c %/sync.c, \
-	$(toolkit_src) $(store_src) $(experimental_src)) libgsock/toolkit/client/sync.c \
-	libgsock/toolkit/port/backlog.c
+kit_machine_src := $(filter-out tools/toolkit/lib/port/% %/os.c %/sync.c, \
+	$(toolkit_src) $(store_src) $(experimental_src)) tools/toolkit/lib/client/sync.c \
+	tools/toolkit/lib/port/backlog.c
 kit_linear_src := selftests/toolkit/linear/linear.c
 kit_sim_src := $(kit_machine_src) $(kit_linear_src) $(wildcard selftests/toolkit/*.c) \
 	$(filter-out %/main.c %/fuzz.c,$(wildcard selftests/toolkit/sim/*.c))
@@ -14,10 +14,10 @@ kit_objects = $(call objects,$(B)/kit/obj,$(1))
 KIT_SIM_CC := clang $(SAN) -gline-tables-only -fno-omit-frame-pointer $(WARN) $(KIT_CFLAGS) \
 	-Iselftests/toolkit
 kit_coverage := -fsanitize-coverage=inline-8bit-counters,pc-table
-$(B)/kit/obj/libgsock/%.o $(B)/kit/obj/$(flow_gen)/%.o: KIT_GUIDE := $(kit_coverage)
+$(B)/kit/obj/tools/toolkit/%.o $(B)/kit/obj/$(flow_gen)/%.o: KIT_GUIDE := $(kit_coverage)
 # These tests include files of the command.
 $(call kit_objects,selftests/toolkit/kv_text.c selftests/toolkit/flow_proofs.c): \
-	KIT_GUIDE = $(kit_coverage) -Itools/common -Itools/gsock $(JSON_CFLAGS)
+	KIT_GUIDE = $(kit_coverage) -Itools/common -Itools/toolkit/gsock $(JSON_CFLAGS)
 $(eval $(call compile_rule,$(B)/kit/obj,@$(KIT_SIM_CC) $$(KIT_GUIDE),$(check_deps)))
 
 # sim/heap.c wraps these. Clang 14's AddressSanitizer may fail to start in a PIE.

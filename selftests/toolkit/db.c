@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The simulator's substitute for libgsock/store/db/os.c. */
+/* The simulator's substitute for tools/toolkit/store/db/os.c. */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>

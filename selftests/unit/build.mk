@@ -2,7 +2,7 @@
 # Unit tests: selftests/unit/DIR/test_FILE.c becomes $(B)/unit/DIR/test_FILE.
 .PHONY: unit-mutants
 
-UNIT_INC := $(ENGINE_INC) $(addprefix -Iselftests/,unit sim checker) $(LIB_INC) \
+UNIT_INC := $(ENGINE_INC) $(addprefix -Iselftests/,unit engine/sim engine/checker) $(LIB_INC) \
 	-Itools/common -Itools/gsockctl
 unit_src := $(wildcard selftests/unit/*/test_*.c)
 unit_lib_src := $(wildcard selftests/unit/lib/*.c) $(host_src)
@@ -21,7 +21,7 @@ $(unit_bin): $(B)/unit/%: $(B)/unit/obj/selftests/unit/%.o
 $(unit_standalone): $(call objects,$(B)/unit/obj,$(shim_src))
 $(filter-out $(unit_standalone),$(unit_bin)): $(B)/unit/engine.a
 $(B)/unit/checker/test_checker: \
-	$(call objects,$(B)/unit/obj,selftests/checker/test_checker.c $(checker_src))
+	$(call objects,$(B)/unit/obj,selftests/engine/checker/test_checker.c $(checker_src))
 $(unit_bin) $(B)/unit/checker/test_checker:
 	@mkdir -p $(@D)
 	@$(CC) $(SAN) $^ -o $@ -lcmocka

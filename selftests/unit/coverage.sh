@@ -12,8 +12,8 @@ out=$1
 seeds=${2:-0}
 least=${3:-0}
 top=$PWD
-inc="-Iselftests -Iselftests/shim -Ikmod/engine -Iuapi -Iselftests/unit -Iselftests/sim -Iselftests/checker"
-inc="$inc -Itools/common -Itools/gsockctl -Ilibgsock/include -Ilibgsock/toolkit"
+inc="-Iselftests/engine -Iselftests/engine/shim -Ikmod/engine -Iuapi -Iselftests/unit -Iselftests/engine/sim -Iselftests/engine/checker"
+inc="$inc -Itools/common -Itools/gsockctl -Ilibgsock/include -Itools/toolkit/include -Itools/toolkit/lib"
 
 rm -rf "$out"
 mkdir -p "$out/unit"
@@ -28,7 +28,7 @@ done
 
 # Files that tests and simulator share. They are not measured.
 mkdir -p "$out/lib"
-for src in selftests/{unit/lib,shim,host,checker}/*.c; do
+for src in selftests/{unit/lib,engine/{shim,host,checker}}/*.c; do
 	case $src in */checker/main.c | */checker/history_* | */test_*) continue ;; esac
 	# shellcheck disable=SC2086
 	gcc -std=gnu11 -O1 -g $inc -c "$src" \
@@ -49,8 +49,8 @@ if [ "$seeds" != 0 ]; then
 	# Seeds run in child processes, and only exit() writes the counts.
 	# shellcheck disable=SC2086
 	gcc -std=gnu11 -O1 -g $inc -fprofile-arcs -D_exit=exit \
-		selftests/sim/*.c selftests/sim/*/*.c \
-		libgsock/toolkit/lock/grant.c $objs \
+		selftests/engine/sim/*.c selftests/engine/sim/*/*.c \
+		tools/toolkit/lib/lock/grant.c $objs \
 		"$out/lib.a" -o "$out/sim"
 	"$out/sim" --seeds "$seeds" --first 1 >"$out/sim.log" ||
 		{ tail "$out/sim.log"; exit 1; }

@@ -33,7 +33,7 @@ $(B)/guest/bash: | $(guest_deps)
 	@$(unpack_packages) $@.package bash-static
 	@mv $@.package/bin/bash-static $@
 	@rm -r $@.package
-# A container runtime, for net/oci.sh.
+# A container runtime, for net/security/oci.sh.
 $(B)/guest/runc: | $(guest_deps)
 	@$(unpack_packages) $@.package runc
 	@mv $$(find $@.package/usr/*bin -type f -name runc) $@
@@ -116,7 +116,7 @@ next_store_src := $(shell sed -n 's,^+++ b/,,p' selftests/vm/next_store.patch)
 $(B)/next-store/gsock-next: selftests/vm/next_store.patch $(gsock_obj) $(archives)
 	@rm -rf $(@D) && mkdir -p $(@D) && cp --parents $(wildcard $(next_store_src)) $(@D)
 	@patch -s -F0 -p1 -d $(@D) --no-backup-if-mismatch <$<
-	$(CC) $(CPPFLAGS) $(CFLAGS) $(WARN) $(KIT_CFLAGS) -Itools/common -Itools/gsock $(JSON_CFLAGS) \
+	$(CC) $(CPPFLAGS) $(CFLAGS) $(WARN) $(KIT_CFLAGS) -Itools/common -Itools/toolkit/gsock $(JSON_CFLAGS) \
 		$(LDFLAGS) $(next_store_src:%=$(@D)/%) $(gsock_obj) $(archives) -o $@ \
 		$(NL_LIBS) $(JSON_LIBS) $(SQLITE_LIBS)
 

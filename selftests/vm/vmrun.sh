@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Boots a kernel under QEMU and runs $RUN in it as root. kmod/docs/testing.rst
+# Boots a kernel under QEMU and runs $RUN in it as root. tools/docs/testing.rst
 # describes the VM* variables. Prints the command's output and exits with its status,
 # or with 124 on a timeout, or with 92 if the kernel log has an error. What the command
 # writes to /dev/ttyS3 is saved in build/vm/NAME.out.
@@ -170,7 +170,7 @@ put_python() {
 	# valid only if the sources keep their times.
 	cp -r --preserve=timestamps "$lib"/*.py "$lib"/{asyncio,concurrent,logging} \
 		"$lib"/{collections,encodings,json,re,importlib,ctypes} \
-		"$top/libgsock/python/gsock" "$root$lib/"
+		"$top/tools/python/gsock" "$root$lib/"
 	[ ! -d "$lib/__pycache__" ] || cp -r "$lib/__pycache__" "$root$lib/"
 	/usr/bin/python3 -m compileall -q -s "$root" -p / "$root$lib/gsock"
 	cp "$top"/tools/examples/*.py "$root/usr/bin/"

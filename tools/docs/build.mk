@@ -8,18 +8,19 @@ SPHINX ?= /usr/bin/python3 -B -m sphinx
 KERNEL_DOC ?= $(B)/manual/kernel-doc
 
 manual_src := $(B)/manual/src
-manual_texts := $(wildcard *.md COPYING */docs/*.rst kmod/docs/*.svg tools/examples/*.*)
-manual_pages := $(wildcard kmod/docs/*.7 libgsock/man/*.[37] tools/*/man/*.1 tools/*/*.8)
+manual_texts := $(wildcard *.md COPYING */docs/*.rst */docs/*.svg tools/examples/*.*)
+manual_pages := $(wildcard kmod/docs/*.7 libgsock/man/*.3 tools/toolkit/man/*.[37] \
+	tools/*/man/*.1 tools/toolkit/gsock/man/*.1 tools/*/*.8 tools/*/*/*.8)
 # The reference of admin.h is gsock-admin(3).
 manual_headers := $(filter-out %/admin.h,$(wildcard libgsock/include/gsock/*.h)) \
-	uapi/linux/group_netlink.h
+	$(wildcard tools/toolkit/include/gsock/*.h) uapi/linux/group_netlink.h
 manual_includes := uapi/linux/group.h uapi/linux/group_diag.h
 
 html: $(B)/html/index.html ## build the manual, build/html/index.html
 
 # Sphinx warns only about the files that it reads, so it always begins afresh.
 $(B)/html/index.html: $(manual_texts) $(manual_pages) $(manual_headers) $(manual_includes) \
-		$(wildcard tools/docs/* libgsock/python/gsock/*.py) $(KERNEL_DOC) \
+		$(wildcard tools/docs/* tools/python/gsock/*.py) $(KERNEL_DOC) \
 		| $(B)/deps-html.stamp
 	@rm -rf $(manual_src) $(B)/manual/doctrees $(@D)
 	@mkdir -p $(manual_src)/{man,c}

@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path[:0] = [str(HERE), str(HERE.parents[1] / 'libgsock/python')]
+sys.path[:0] = [str(HERE), str(HERE.parents[1] / 'tools/python')]
 
 project = 'AF_GROUP'
 needs_sphinx = '5.3'

@@ -18,7 +18,7 @@ $(B)/lab/virtiofsd: | $(guest_deps)
 # cannot write Python's bytecode there.
 lab_prefix := $(abspath $(B))/lab/usr
 $(B)/lab/installed: $(B)/bin/gsock $(B)/bin/gsockctl $(libraries:%=$(B)/lib/lib%.so) \
-		$(static_libs) $(manual_pages) $(wildcard libgsock/python/gsock/*.py)
+		$(static_libs) $(manual_pages) $(wildcard tools/python/gsock/*.py)
 	@$(MAKE) -s install private_install=yes DESTDIR= PREFIX=$(lab_prefix) \
 		LIBDIR=$(lab_prefix)/lib PYTHONDIR=$(lab_prefix)/python
 	@/usr/bin/python3 -m compileall -q $(lab_prefix)/python

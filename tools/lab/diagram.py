@@ -3,7 +3,7 @@
 """Draw the events of one group as a space-time diagram, and print it as SVG.
 
     make demo
-    tools/lab/diagram.py build/vm/demo.out >kmod/docs/demo.svg
+    tools/lab/diagram.py build/vm/demo.out >tools/docs/demo.svg
 
 Each line of the input is "SECONDS MEMBER KIND [ID]", as in "12.5 n1 send apple-3". All times
 are of one clock, and the lines may have any order. Empty lines and those that begin with "#"

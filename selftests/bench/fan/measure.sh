@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# The guest side of `make bench PARTS=socket`; see kmod/docs/performance.rst. It measures
+# The guest side of `make bench PARTS=socket`; see tools/docs/performance.rst. It measures
 # the rows whose names $ROWS matches, and writes each name and its figures to /dev/ttyS3.
 # A name is SERIES/SYSTEM/X. Nodes and daemons are set up only for rows that need them.
 # With LIST=1 it only prints the names, and needs no guest.

@@ -18,7 +18,7 @@ TOLERANCE = 0.05
 PACED = ('latency/', 'idle/')
 
 # In a document, a generated table follows a comment that names it.
-DOCUMENTS = ('kmod/docs/performance.rst', 'tools/docs/corosync.rst')
+DOCUMENTS = ('tools/docs/performance.rst', 'tools/docs/corosync.rst')
 RST_TABLE = re.compile(r'(?m)^(\.\. make bench-docs: (\S+)\n\n)(?:.+\n)+')
 README_TABLE = re.compile(r'(?m)^(<!-- make bench-docs -->\n\n)(?:.+\n)+')
 
@@ -95,7 +95,7 @@ def publish(args):
 
     readme, summary = Path('README.md'), tables.as_markdown(tables.summary(figures))
     readme.write_text(README_TABLE.sub(lambda match: match[1] + summary, readme.read_text()))
-    sweep.plot(figures, Path('kmod/docs/sweep.svg'))
+    sweep.plot(figures, Path('tools/docs/sweep.svg'))
     print('The documents have the new figures. Check that their text still agrees.')
 
 

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # The part "scale" of `make bench`: rates of simulated clusters. Prints a line for each row, with
-# its name SERIES/CASE/X and its figures; kmod/docs/performance.rst explains them.
+# its name SERIES/CASE/X and its figures; tools/docs/performance.rst explains them.
 #
 #	bench.sh PROGRAM		see main.c
 set -euo pipefail

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * Random workload for the chaos tests. Its members log all their actions and
- * deliveries for the history checker (selftests/checker).
+ * deliveries for the history checker (selftests/engine/checker).
  *
  *	chaos_member -n NAME -d DIR -g "GROUP ..." -o "ORDER ..." -s SEED
  *	chaos_member -n NAME -d DIR -k

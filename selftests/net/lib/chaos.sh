@@ -441,7 +441,7 @@ wait_for_recovery() {
 }
 
 # Send a history to the host over a serial port, for
-# selftests/checker/guest_histories.sh.
+# selftests/engine/checker/guest_histories.sh.
 export_history() { # export_history FILE
 	[ ! -e /dev/ttyS3 ] || {
 		echo "# seed $seed"

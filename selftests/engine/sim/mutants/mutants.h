@@ -1,0 +1,988 @@
+/* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
+/*
+ * Mutants: deliberate bugs, each of which removes one rule of the protocol. Their
+ * code is in the .txt files beside this file, guarded by GPE_BROKEN().
+ *
+ *	X(name, rule, property, defect)
+ *
+ * @rule is the name of the rule in kmod/docs/protocol.rst. @property is what the
+ * simulator must then report as violated: V1 to V15 of that document, or one of
+ * the further properties in tools/docs/testing.rst.
+ */
+#ifndef SIM_MUTANTS_H
+#define SIM_MUTANTS_H
+
+/* clang-format off */
+
+/* These are caught within some hundred runs; see make check-all T=sim/common-mutants. */
+#define GPE_MUTANT_COMMON(X)                                                   \
+	X(FRAGS_SWAPPED, "Whole messages", "V3",                               \
+	  "the first two fragments of a message are swapped")                  \
+	X(PARTIAL_MESSAGE, "Whole messages", "V3",                             \
+	  "a message is dispatched before all fragments have arrived")         \
+	X(RUN_UNCHECKED, "Runs", "replay",                                     \
+	  "the headers in a run of fragments are not compared")                \
+	X(RUN_MSGS_UNCHECKED, "Runs", "replay",                                \
+	  "the headers in a run of whole messages are not compared")           \
+	X(RUN_REPLAYED, "Runs", "replay",                                      \
+	  "the numbers of a run do not enter the replay window")               \
+	X(SEND_WHILE_WEDGED, "No sends while wedged", "V9",                    \
+	  "a wedged node accepts messages from its members")                   \
+	X(CREDIT_LEAK, "Credit", "V11",                                        \
+	  "reading a message returns no credit")                               \
+	X(WAKEUP_LOST, "Wake-up", "V11",                                       \
+	  "a blocked sender is not woken")                                     \
+	X(CLIENT_NEW_VIEW, "Outside", "V1",                                    \
+	  "members get a new view for each client")                            \
+	X(LEAVE_BEFORE_UNICASTS, "Departure", "departure",                     \
+	  "a client leaves while its unicasts are in flight")                  \
+	X(DEPARTURE_ONLY_LOGGED, "Departure", "departure",                     \
+	  "the clients of a failed node are not reported")                     \
+	X(NO_RETRANSMIT, "Retransmission", "V11",                              \
+	  "lost items are not retransmitted")                                  \
+	X(DUP_DELIVER, "Retransmission", "V3",                                 \
+	  "a message is delivered twice")                                      \
+	X(LOSSY_DUPLICATE, "Best effort", "V3",                                \
+	  "duplicates are not suppressed")                                     \
+	X(LOSSY_WRONG_VIEW, "Best effort", "V4",                               \
+	  "messages of another view are delivered")                            \
+	X(OWN_MESSAGE_SKIPPED, "Fifo", "V5",                                   \
+	  "some of a node's own messages are not delivered")                   \
+	X(FIFO_OVERTAKE, "Fifo", "V5",                                         \
+	  "fifo messages overtake total messages of their sender")             \
+	X(VCLOCK_IGNORED, "Vector clocks", "V6",                               \
+	  "causal messages are not held back")                                 \
+	X(VCLOCK_OMITS_CAUSAL, "Vector clocks", "V6",                          \
+	  "vector clocks omit causal messages")                                \
+	X(VCLOCK_PER_STREAM, "One clock per group", "V9",                      \
+	  "vector clocks cover messages of other groups")                      \
+	X(LAMPORT_NOT_ADVANCED, "Lamport clock", "V6",                         \
+	  "a delivery does not advance the clock")                             \
+	X(TOTAL_UNSEQUENCED, "Sequencer", "V7",                                \
+	  "total messages are delivered in order of arrival")                  \
+	X(SEQUENCER_STOPS, "Sequencer", "V11",                                 \
+	  "no order records are written for a closing view")                   \
+	X(SAFE_AS_TOTAL, "Safe", "V8",                                         \
+	  "safe messages do not wait for stability")                           \
+	X(VIEW_RANKS_DIFFER, "One writer", "V1",                               \
+	  "some nodes order the members of a view differently")                \
+	X(WRONG_VIEW_STAMP, "Markers", "V4",                                   \
+	  "messages report a view other than their sending view")              \
+	X(NEXT_VIEW_EARLY, "Markers", "V4",                                    \
+	  "messages of a later view are delivered in the current one")         \
+	X(BATCH_TRUNCATED, "Batching", "V1",                                   \
+	  "some nodes apply a log entry to one member only")                   \
+	X(LEAVES_BEFORE_JOINS, "Batching", "V11",                              \
+	  "leaves are written before joins")                                   \
+	X(SNAPSHOT_NO_IDENTITY, "Identity", "identity",                        \
+	  "the snapshot omits the members' process identities")                \
+	X(MERGED_NOT_MARKED, "Merged", "identity",                             \
+	  "a rejoining member is reported as new")                             \
+	X(NODE_EVENT_EARLY, "Node view events", "node-view",                   \
+	  "the event precedes the last messages of the epoch")                 \
+	X(LEAVES_NOT_REPORTED, "Joined and left", "V1",                        \
+	  "leaves in skipped views are not reported")                          \
+	X(NO_LAST_VIEW, "Last view", "V1",                                     \
+	  "the last member on a node gets no last view")                       \
+	X(NO_DEFERRAL, "Deferral", "V2",                                       \
+	  "messages that are ahead of the log are dropped")                    \
+	X(JOIN_NOT_REPEATED, "One writer", "V11",                              \
+	  "a join request outside the cut is not repeated")                    \
+	X(SECOND_INITIAL_STATE, "One state", "V14",                            \
+	  "a bootstrap passes over a donor that receives")                     \
+	X(DONOR_NOT_SYNCED, "Donors", "V12",                                   \
+	  "a replica without the state is chosen as donor")                    \
+	X(DONOR_UNLIMITED, "Donors", "limits",                                 \
+	  "a donor serves any number of recipients at once")                   \
+	X(DONOR_NOT_RELEASED, "Donors", "V11",                                 \
+	  "a failed transfer still occupies its donor")                        \
+	X(SEND_BEFORE_STATE, "No state yet", "initial-state",                  \
+	  "multicasts are sent before the initial state is chosen")            \
+	X(XFER_NOT_REPEATED, "One writer", "V11",                              \
+	  "a state request is not repeated in the next epoch")                 \
+	X(CHOWN_NOT_REPEATED, "Changing owner and mode", "ownership",          \
+	  "the request is not repeated in the next epoch")                     \
+	X(EVICTION_UNCHECKED, "Eviction", "eviction",                          \
+	  "any user may evict")                                                \
+	X(EVICTION_ON_ALL_NODES, "Eviction", "eviction",                       \
+	  "every node evicts its socket with the victim's port")               \
+	X(MARKERS_IGNORED, "Markers", "V2",                                    \
+	  "a view is installed without waiting for markers")                   \
+	X(MARKERS_UNSTABLE, "Markers", "V2",                                   \
+	  "a view is installed before the marker is stable")                   \
+	X(CUT_TRUNCATED, "Cut", "V2",                                          \
+	  "some nodes drop the last item of the cut")                          \
+	X(UNSEQUENCED_ANY_ORDER, "Void", "V7",                                 \
+	  "nodes order unsequenced messages differently")                      \
+	X(VOTE_BEFORE_FLUSH, "Flush before vote", "V11",                       \
+	  "the proposer sends ACCEPT without a flush")                         \
+	X(DECISION_NOT_SENT, "Learning decisions", "V11",                      \
+	  "a node does not pass on a decision")                                \
+	X(NO_SUSPICION, "Suspicion timeout", "V11",                            \
+	  "a silent node is never suspected")                                  \
+	X(NO_CLIQUE, "Asymmetric links", "disruption",                         \
+	  "a view includes nodes without two-way links")                       \
+	X(UNSIZED_SHRINKS, "Unknown cluster size", "V10",                      \
+	  "a node without expected votes lets the number fall")                \
+	X(HELLO_ONCE, "Hello", "V11",                                          \
+	  "a node sends HELLO only once")                                      \
+	X(NEVER_YIELD, "Split brain", "V11",                                   \
+	  "neither of two components yields when they meet")                   \
+	X(YIELD_BEFORE_RTT, "Split brain", "V11",                              \
+	  "a node yields before it knows the round trip")                      \
+	X(NO_QUORUM, "Quorum", "V10",                                          \
+	  "a ballot is decided without a quorum")                              \
+	X(SURVIVORS_MINORITY, "Survivors", "V10",                              \
+	  "survivors continue with a minority of the expected votes")          \
+	X(SECOND_NODE_ACCEPTED, "One node per peer", "votes",                  \
+	  "two nodes with different ids share a peer")                         \
+	X(SECOND_NODE_INHERITS, "One node per peer", "votes",                  \
+	  "a refused node takes the peer when the first is silent")            \
+	X(SUPERSEDED_RETURNS, "One node per peer", "votes",                    \
+	  "a node returns to a peer that another has taken")                   \
+	X(SINGLETON_OUTNUMBERED, "Admission", "V10",                           \
+	  "a single node goes on against a majority of new ones")              \
+	X(VOTE_PER_ADDRESS, "One vote per peer", "votes",                      \
+	  "each address of a multihomed node counts as a node")
+
+/* These need a scenario or many seeds. Only make check-all T=sim/mutants tries them. */
+#define GPE_MUTANT_RARE(X)                                                     \
+	X(HOLDER_FORGOTTEN, "Absent holders", "overlap",                       \
+	  "a lost holder gets no record")                                      \
+	X(GUARD_WITHOUT_STOP, "Absent holders", "overlap",                     \
+	  "a record lasts only for the tolerance")                             \
+	X(GUARD_WITHOUT_DRIFT, "Absent holders", "overlap",                    \
+	  "a record does not allow for the rates of clocks")                   \
+	X(HOLDERS_NOT_LOADED, "Absent holders", "overlap",                     \
+	  "a newcomer ignores the records in its snapshot")                    \
+	X(WAITER_AWAITED, "Absent holders", "lock-progress",                   \
+	  "a lost waiter gets a record")                                       \
+	X(LOST_RIVALS_COUNT, "Absent holders", "overlap",                      \
+	  "a contender behind a lost one gets no record")                      \
+	X(RECORD_FOREVER, "Absent holders", "lock-progress",                   \
+	  "a record does not expire")                                          \
+	X(HOLDER_OVERFLOW_LOST, "Unrecorded holders", "overlap",               \
+	  "a holder without a record is not awaited")                          \
+	X(UNSTABLE_IS_RECORDED, "Recorded", "overlap",                         \
+	  "a join counts as recorded before it is stable")                     \
+	X(UNRECORDED_TOLERATES, "Recorded", "overlap",                         \
+	  "a holder has its tolerance before it is recorded")                  \
+	X(LONG_TIMES_AT_ONCE, "Recorded", "overlap",                           \
+	  "long times are granted before they are recorded")                   \
+	X(NO_VIEW_GUARD, "Recorded", "overlap",                                \
+	  "a lock is granted right after a node view")                         \
+	X(RESUMED_NO_RIVAL, "Resumption", "overlap",                           \
+	  "a holder that has rejoined is behind the waiters")                  \
+	X(RESUMED_FORGOTTEN, "Resumption", "overlap",                          \
+	  "a holder that is lost again gets no record")                        \
+	X(RESUMED_UNCONFIRMED, "Resumption", "overlap",                        \
+	  "a holder resumes without a record")                                 \
+	X(OUTAGE_NEVER_ENDS, "Resumption", "lock-progress",                    \
+	  "a holder that has resumed still loses its hold")                    \
+	X(FORMATION_BASE_WAIT, "New cluster", "overlap",                       \
+	  "an incomplete cluster waits only for the default times")            \
+	X(UNKNOWN_IGNORED, "New cluster", "overlap",                           \
+	  "a request does not wait for unknown holders")                       \
+	X(COMPLETE_NO_WAIT, "New cluster", "overlap",                          \
+	  "a cluster with all votes does not wait")                            \
+	X(VOTELESS_LONG_TIMES, "New cluster", "overlap",                       \
+	  "a node without votes permits long times")                           \
+	X(REFUSED_NOT_AWAITED, "Refused holders", "overlap",                   \
+	  "the barrier does not wait for a refused holder")                    \
+	X(MAXIMA_IGNORED, "Maxima", "overlap",                                 \
+	  "a request may exceed the maxima of other nodes")                    \
+	X(LOWEST_MAXIMA_AWAITED, "Maxima", "overlap",                          \
+	  "a new cluster waits for the lowest maxima")                         \
+	X(FORCE_REPEATED, "Force", "overlap",                                  \
+	  "a rejoin repeats a forced break")                                   \
+	X(FORCE_SPARES_HOLDER, "Force", "lock-progress",                       \
+	  "a forced break does not end the hold of a member")                  \
+	X(FORCE_KEEPS_RECORDS, "Force", "lock-progress",                       \
+	  "a forced break deletes no records")                                 \
+	X(FORCE_NO_WAIVER, "Force", "lock-progress",                           \
+	  "a forced break does not end the wait of a new cluster")             \
+	X(ONE_HOLDER_MORE, "Turn", "overlap",                                  \
+	  "a lock admits one holder more than its count")                      \
+	X(COUNTS_MIXED, "Turn", "overlap",                                     \
+	  "requests with different counts hold together")                      \
+	X(TURN_WITHOUT_LEASE, "Turn", "overlap",                               \
+	  "a turn can be taken without a lease")                               \
+	X(TURN_FOREVER, "Turn", "lock-progress",                               \
+	  "a stopped waiter keeps its turn")                                   \
+	X(TOLERANCE_FOREVER, "Loss of a hold", "overlap",                      \
+	  "a holder goes on after its tolerance")                              \
+	X(TOLERANCE_AFTER_PAUSE, "Loss of a hold", "overlap",                  \
+	  "the tolerance begins when the outage is noticed")                   \
+	X(STOP_AFTER_PAUSE, "Loss of a hold", "overlap",                       \
+	  "the stop time begins when the loss is noticed")                     \
+	X(LEASE_END_UNNOTICED, "Loss of a hold", "overlap",                    \
+	  "only a step notices that the lease has ended")                      \
+	X(LEAVE_WITHOUT_STOP, "Loss of a hold", "overlap",                     \
+	  "an evicted or closed holder leaves at once")                        \
+	X(MOVE_WITHOUT_PROOF, "Proof of the move", "migration",                \
+	  "any response from a candidate moves a path")                        \
+	X(MOVE_WORKING_PATH, "Silent paths only", "migration",                 \
+	  "a path that works migrates")                                        \
+	X(DETOUR_HIDES_MOVE, "Silent paths only", "migration",                 \
+	  "relayed packets keep a path at a dead address")                     \
+	X(MOVE_WITHOUT_KEY, "Key required", "migration",                       \
+	  "a plain packet makes a candidate")                                  \
+	X(PATH_OF_OTHER_TAKEN, "Address of another node", "disruption",        \
+	  "a node takes the path of another with its address")                 \
+	X(NO_DIRECT_CHALLENGE, "Direct challenge", "stranger",                 \
+	  "a challenge for another node at an address takes the detour")       \
+	X(HOME_NOT_TRIED, "Return home", "V11",                                \
+	  "a silent path stays where it has migrated")                         \
+	X(MOVE_TO_ANY_ADDRESS, "Configured addresses", "stranger",             \
+	  "a path follows a node id to any IP address")                        \
+	X(MOVE_TO_ANY_MACHINE, "Same machine", "stranger",                     \
+	  "a path follows a clone behind the same NAT")                        \
+	X(LAST_BEARER_ONLY, "Same machine", "V11",                             \
+	  "a node whose bearers were exchanged is not followed")               \
+	X(MOVE_HIDES_HOME, "Address hashes", "residue",                        \
+	  "a migration hides the address of a node")                           \
+	X(HOME_NOT_PREFERRED, "Return home", "stranger",                       \
+	  "a machine at another port keeps out the configured one")            \
+	X(REFUSED_WITHOUT_PROOF, "Proof of a duplicate", "V11",                \
+	  "the queued packets of a node get its successor refused")            \
+	X(BULK_NOT_REQUESTED, "Class of a group", "class",                     \
+	  "a group with a bulk sender stays in the normal class")              \
+	X(BULK_NOT_RENEWED, "Class of a group", "class",                       \
+	  "a repeated request does not keep a group in the bulk class")        \
+	X(BULK_FOREVER, "Class of a group", "class",                           \
+	  "a group never returns to the normal class")                         \
+	X(BULK_NOT_HELD, "Waiting for the class", "class",                     \
+	  "a bulk sender fills the normal class until its request is logged")  \
+	X(BULK_HELD_FOREVER, "Waiting for the class", "class",                 \
+	  "a bulk sender waits for the coordinator without a limit")           \
+	X(BULK_WHEN_STALLED, "Bulk senders", "class",                          \
+	  "a group turns bulk while a receiver is silent")                     \
+	X(BULK_WHEN_IDLE, "Bulk senders", "class",                             \
+	  "a pause does not empty the bucket of a sender")                     \
+	X(UNICASTS_NEVER_BULK, "Class of unicasts", "class",                   \
+	  "bulk unicasts stay in the normal class")                            \
+	X(UNICAST_OVERTAKES, "Class of unicasts", "V5",                        \
+	  "unicasts change their class while some are in flight")              \
+	X(UNICAST_PASSES_DEFERRED, "Class of unicasts", "V5",                  \
+	  "unicasts change their class while some wait for the log")           \
+	X(STATE_IN_NORMAL_CLASS, "Two classes", "class",                       \
+	  "a state travels in the normal class")                               \
+	X(STATUS_OVERTAKES, "Packets of the bulk class", "class",              \
+	  "STATUS of a bulk stream is in the normal class")                    \
+	X(REPORT_OVERTAKES, "Packets of the bulk class", "class",              \
+	  "requests for reports overtake bulk data")                           \
+	X(REPAIR_IN_BULK_CLASS, "Packets of the bulk class", "class",          \
+	  "the flush waits in the queue of the bulk class")                    \
+	X(BULK_SHARES_WINDOW, "Bulk window", "class",                          \
+	  "bulk data that was overtaken counts as replayed")                   \
+	X(BULK_NO_WINDOW, "Bulk window", "replay",                             \
+	  "copies of bulk data that was overtaken are accepted")               \
+	X(BULK_NO_FLOOR, "Bulk window", "class",                               \
+	  "bulk data is accepted with a number of any age")                    \
+	X(BULK_PORT_UNPROBED, "Bulk port", "class",                            \
+	  "the bulk port stays in use after its probes fail")                  \
+	X(VCLOCK_OMITS_TOTAL, "Short vectors", "V6",                           \
+	  "vector clocks omit total messages that are not stable")             \
+	X(VCLOCK_TRUNCATED, "Short vectors", "V6",                             \
+	  "entries that do not fit into a message are not sent ahead")         \
+	X(PROMISE_OMITS_OTHERS, "Promise contents", "node-view",               \
+	  "promises omit the messages of other nodes")                         \
+	X(NO_VOID, "Void", "V6",                                               \
+	  "messages that depend on lost messages are delivered")               \
+	X(STALE_EPOCH_DATA, "One epoch", "V3",                                 \
+	  "stream packets of another epoch are accepted")                      \
+	X(STALE_EPOCH_ACK, "One epoch", "V2",                                  \
+	  "ACKs of another epoch are accepted")                                \
+	X(NO_FLOW_CONTROL, "Credit", "V13",                                    \
+	  "senders need no credit")                                            \
+	X(GRANT_RELEASED_EARLY, "Credit grants", "V13",                        \
+	  "a grant is released before its message has arrived")                \
+	X(NO_LOANS, "Loans", "credit",                                         \
+	  "a busy sender has only its share")                                  \
+	X(LOANS_ONLY_IF_BUSY, "Loans", "credit",                               \
+	  "a slow sender has only its share, although nobody is busy")         \
+	X(NO_CREDIT_BUDGET, "Budget", "V13",                                   \
+	  "each sender gets its window, whatever the others still have")       \
+	X(NO_RECALL, "Recall", "V11",                                          \
+	  "idle senders keep the whole budget")                                \
+	X(GRANTS_KEPT, "Credit grants", "V11",                                 \
+	  "a waiting sender keeps the grants of higher ranks")                 \
+	X(ANY_SENDER_RENEWS, "Credit renewal", "V11",                          \
+	  "any message keeps an unused grant from expiring")                   \
+	X(CREDIT_OF_ONE_EPOCH, "Credit across epochs", "credit",               \
+	  "messages of a closed epoch do not count against the limit")         \
+	X(UNATTRIBUTED_IGNORED, "Unattributed messages", "V13",                \
+	  "unread messages from before a rejoin use no credit")                \
+	X(MARKER_NEEDS_CREDIT, "Two windows", "V11",                           \
+	  "markers wait for credit, like messages")                            \
+	X(SAFE_IGNORES_DEPS, "Safe", "V7",                                     \
+	  "a safe message does not wait for earlier fifo deliveries")          \
+	X(SAFE_IGNORES_RECORD, "Safe", "V7",                                   \
+	  "a safe message waits only for its own stream")                      \
+	X(APPLIED_WITHOUT_MESSAGES, "Commit point", "V8",                      \
+	  "a record counts as applied without its messages")                   \
+	X(APPLIED_WHILE_DEFERRED, "Commit point", "V8",                        \
+	  "an item counts as applied without its log entry")                   \
+	X(APPLIED_NOT_REPORTED, "Commit point", "packets",                     \
+	  "a record that is applied late waits for a poll")                    \
+	X(TREE_APPLIES_FOR_ITSELF, "Aggregation", "V8",                        \
+	  "a parent ignores what its children have not applied")               \
+	X(COMMIT_NOT_REQUESTED, "Safe", "packets",                             \
+	  "a safe message waits for the timers of a fifo sender")              \
+	X(NO_IMPLICIT_ACK, "Implicit ACK", "packets",                          \
+	  "a safe message is acknowledged to its sender too")                  \
+	X(IMPLICIT_ACK_AFTER_FIFO, "Implicit ACK", "V11",                      \
+	  "a safe delivery ends the announcement for a fifo message")          \
+	X(WINDOW_FREED_EARLY, "Stability", "memory",                           \
+	  "the send window begins at the stable mark")                         \
+	X(NO_GROUP_COMMIT, "Group commit", "packets",                          \
+	  "each step writes an order record")                                  \
+	X(ANNOUNCED_EAGERLY, "Stability", "packets",                           \
+	  "each commit point is announced after 2 ms")                         \
+	X(TREE_NEVER_FLAT, "Direct sending", "packets",                        \
+	  "parents forward from ten nodes on")                                 \
+	X(LOST_MARKER_IGNORED, "Lost markers", "V5",                           \
+	  "messages that follow a lost marker are delivered")                  \
+	X(FLOOR_EARLY, "Floor", "V11",                                         \
+	  "a node reports before it has finished its views")                   \
+	X(LOST_BELOW_FLOOR, "Below the floor", "node-view",                    \
+	  "a marker that promises omit counts as lost")                        \
+	X(FREED_REGION_IN_CUT, "Below the floor", "V11",                       \
+	  "a node waits for the cut of a region that it has freed")            \
+	X(GENERATION_IGNORED, "Generation", "V5",                              \
+	  "a new region has the name of a freed one")                          \
+	X(FLUSHED_EARLY, "Flushed", "V2",                                      \
+	  "a node sends FLUSHED before its messages are stable")               \
+	X(FLUSHED_NOT_AWAITED, "Markers", "V2",                                \
+	  "the sequencer writes the marker at once")                           \
+	X(FLUSHED_NOT_REPEATED, "Late marker", "V11",                          \
+	  "FLUSHED is sent only once")                                         \
+	X(FLUSHED_FOR_ITSELF, "Flushed", "V2",                                 \
+	  "a parent reports before its children")                              \
+	X(JOINS_NOT_SHARED, "Shared views", "disruption",                      \
+	  "each join of a group on many nodes makes a view")                   \
+	X(LOST_MARKER_ONE_SENDER, "Lost markers", "V5",                        \
+	  "a marker counts as lost only if its sequencer has failed")          \
+	X(SEND_AFTER_EVICTION, "Lost markers", "V5",                           \
+	  "a node sends although a pending log entry was evicted")             \
+	X(OPEN_IGNORED, "Open", "V2",                                          \
+	  "a node that is new in a view does not wait for OPEN")               \
+	X(ABSENT_NOT_RECORDED, "Absent donors", "V14",                         \
+	  "a group does not wait for the donors of removed nodes")             \
+	X(ABSENT_ONLY_SYNCED, "Absent donors", "V14",                          \
+	  "only synced donors are recorded")                                   \
+	X(GOODBYE_TRUSTED, "Absent donors", "V14",                             \
+	  "donors on a node that sent GOODBYE are not recorded")               \
+	X(FORMATION_TRUSTED, "Absent donors", "V14",                           \
+	  "a new cluster does not wait for its missing nodes")                 \
+	X(DONOR_UNKNOWN, "Known donors", "V14",                                \
+	  "a donor gets a state before its join is stable")                    \
+	X(NO_BARRIER, "Barrier", "V14",                                        \
+	  "admitting a node clears its records")                               \
+	X(REPORT_BEFORE_JOIN, "Barrier", "V14",                                \
+	  "a node reports before its donors have joined")                      \
+	X(VOTES_SUMMED, "Barrier", "V14",                                      \
+	  "the votes of successive views are added up")                        \
+	X(ABSENT_FOREVER, "Barrier", "V14",                                    \
+	  "groups wait although all expected votes are present")               \
+	X(VERSIONS_NOT_AWAITED, "All versions", "V14",                         \
+	  "the choice precedes some donors' requests")                         \
+	X(SENIOR_WINS, "Choice", "V14",                                        \
+	  "the positions of versions are not compared")                        \
+	X(SAFE_NOT_COUNTED, "Choice", "V14",                                   \
+	  "only the views of versions are compared")                           \
+	X(STANDALONE_COMPETES, "Choice", "V14",                                \
+	  "a standalone version competes by its view id")                      \
+	X(NO_CONFLICT, "Timelines", "V14",                                     \
+	  "every version counts as superseded")                                \
+	X(TIMELINE_KEPT, "Timelines", "V14",                                   \
+	  "a resumed state keeps the id of its timeline")                      \
+	X(NO_BRANCH_POSITION, "Timelines", "V14",                              \
+	  "any version on an ancestor counts as superseded")                   \
+	X(RECIPIENT_LOSES_VERSION, "Old version", "initial-state",             \
+	  "a recipient has no version during the transfer")                    \
+	X(READER_BOOTSTRAPS, "Readers", "initial-state",                       \
+	  "a replica that is no donor can be chosen")                          \
+	X(READER_STAYS_SYNCED, "Readers", "V11",                               \
+	  "a reader does not request the state after a bootstrap")             \
+	X(NO_WEDGE, "Promise and wedge", "V2",                                 \
+	  "data is accepted after the promise")                                \
+	X(CUT_SHORTEST, "Cut", "V2",                                           \
+	  "the cut has the shortest prefix instead of the longest")            \
+	X(LOG_APPLIED_LAST, "One writer", "V2",                                \
+	  "messages of the cut are dispatched before its log entries")         \
+	X(NO_FLUSH_TIMEOUT, "Flush before vote", "V11",                        \
+	  "the proposer waits forever for a node to be READY")                 \
+	X(SHORT_BALLOT_TIMEOUT, "Ballot timeout", "disruption",                \
+	  "the ballot timeout does not follow the detection time")             \
+	X(FORMATION_NOT_RENEWED, "Ballot timeout", "V11",                      \
+	  "a formation waits for leases although all nodes have started")      \
+	X(FLUSH_AWAITS_DEPARTED, "Ballot timeout", "V11",                      \
+	  "the flush waits for a node that has left")                          \
+	X(FLUSH_AWAITS_RESTARTED, "Ballot timeout", "V11",                     \
+	  "the flush waits for a node that has restarted")                     \
+	X(FLUSH_AWAITS_NEWCOMER, "Ballot timeout", "disruption",               \
+	  "the flush waits for a newcomer that has left")                      \
+	X(STARVED_NODE_STAYS, "Lost cut", "disruption",                        \
+	  "a node that never gets the cut does not rejoin")                    \
+	X(STARVED_IN_ONE_BALLOT, "Lost cut", "disruption",                     \
+	  "a node rejoins before the proposer has tried another cut")          \
+	X(READY_WITHOUT_CUT, "Flush before vote", "V11",                       \
+	  "a survivor is READY without the whole cut")                         \
+	X(CHAN_BEFORE_ENTRY, "Entry first", "V11",                             \
+	  "an item that precedes its log entry is dropped")                    \
+	X(CHUNK_NO_WINDOW, "Window of chunks", "congestion",                   \
+	  "all chunks that have credit enter the stream at once")              \
+	X(CHAN_UNCONFIRMED, "Confirmation", "V12",                             \
+	  "reading the whole state makes a recipient synced")                  \
+	X(CHAN_CREDIT_LEAK, "Credit of a channel", "V12",                      \
+	  "reading a chunk returns no credit")                                 \
+	X(CHAN_ABORT_IS_END, "Explicit end", "V12",                            \
+	  "the close of a donor ends the state")                               \
+	X(CHAN_EPOCH_ABORTS, "Across views", "V12",                            \
+	  "a node view change aborts all transfers")                           \
+	X(CHAN_LEAVE_ABORTS, "Across views", "V12",                            \
+	  "the leave of a donor aborts an accepted transfer")                  \
+	X(CHAN_SUSPECT_KEPT, "Lost peer", "V11",                               \
+	  "only a view change aborts a transfer with a dead node")             \
+	X(READY_WITHOUT_SNAPSHOT, "Flush before vote", "V11",                  \
+	  "a newcomer is READY without the snapshot")                          \
+	X(PROMISE_LOWER_BALLOT, "Promise and wedge", "V10",                    \
+	  "an acceptor promises a ballot below its promise")                   \
+	X(ACCEPT_LOWER_BALLOT, "Promise and wedge", "V10",                     \
+	  "an acceptor accepts a ballot below its promise")                    \
+	X(NO_VALUE_ADOPTION, "Value adoption", "V10",                          \
+	  "the proposer ignores previously accepted values")                   \
+	X(ADOPT_LOWEST_BALLOT, "Value adoption", "V10",                        \
+	  "the proposer adopts the value of the lowest ballot")                \
+	X(DUPLICATE_VOTE, "Any node of the closing view accepts", "V10",       \
+	  "a duplicated vote counts twice")                                    \
+	X(INCARNATION_IGNORED, "Incarnations", "V11",                          \
+	  "a restarted node is mistaken for its previous incarnation")         \
+	X(DUPLICATE_ID_ACCEPTED, "Incarnations", "disruption",                 \
+	  "two nodes with the same id are both accepted")                      \
+	X(INCARNATION_UNPROBED, "Incarnations", "replay",                      \
+	  "an incarnation is believed without a response to a challenge")      \
+	X(FIRST_INCARNATION_TRUSTED, "Proof of liveness", "replay",            \
+	  "the first incarnation on a path needs no proof")                    \
+	X(NONCE_REUSED, "Proof of liveness", "replay",                         \
+	  "a nonce stays valid after its response")                            \
+	X(NONCE_NEVER_EXPIRES, "Proof of liveness", "replay",                  \
+	  "a nonce stays valid until its response")                            \
+	X(CANDIDATE_REMEMBERED, "Proof of liveness", "V11",                    \
+	  "each unverified incarnation gets a nonce of its own")               \
+	X(CHALLENGER_NEEDS_PROOF, "Proof of liveness", "V11",                  \
+	  "only verified nodes get a response")                                \
+	X(CHALLENGES_UNLIMITED, "Proof of liveness", "disruption",             \
+	  "each dropped packet prompts a challenge")                           \
+	X(NO_REPLAY_WINDOW, "Replay window", "replay",                         \
+	  "every packet of a verified node counts as new")                     \
+	X(LATE_IS_SIGN_OF_LIFE, "Replay window", "replay",                     \
+	  "any number that was not seen is a sign of life")                    \
+	X(WINDOW_STARTS_EMPTY, "Replay window", "replay",                      \
+	  "numbers below the first response count as not seen")                \
+	X(WINDOW_PER_NODE, "Replay window", "disruption",                      \
+	  "each path advances the windows of its aliases")                     \
+	X(ACK_ANY_DESTINATION, "Replay window", "V11",                         \
+	  "an ACK for another node is accepted")                               \
+	X(PROOF_NEVER_EXPIRES, "Proofs expire", "V11",                         \
+	  "an incarnation stays verified forever")                             \
+	X(RELAY_DISPLACES, "Address hashes", "disruption",                     \
+	  "a relayed node displaces a confirmed one")                          \
+	X(REDIRECTED_KEPT, "Redirected nodes", "residue",                      \
+	  "a relayed node stays at the address")                               \
+	X(FORMER_FORGOTTEN, "Redirected nodes", "residue",                     \
+	  "the path does not return to its former node")                       \
+	X(FIRST_ADDRESS_STAYS, "Redirected nodes", "residue",                  \
+	  "behind NAT, the first address of a node stays its own")             \
+	X(REDIRECTED_EVICTS, "Address hashes", "residue",                      \
+	  "a relayed node ends the incarnation that it displaces")             \
+	X(NAT_REFUSED, "Address hashes", "V11",                                \
+	  "a response that names another address is ignored")                  \
+	X(HELLO_ANY_SOURCE, "Address hashes", "limits",                        \
+	  "a HELLO adds any source address")                                   \
+	X(ROLLBACK_IGNORED, "Rollback", "rollback",                            \
+	  "a node ignores that its future numbers were accepted")              \
+	X(REPLAY_NOT_CHALLENGED, "Rollback", "rollback",                       \
+	  "a packet that the window drops prompts no challenge")               \
+	X(REPLACED_NOT_STATED, "Rollback", "V11",                              \
+	  "challenges do not tell an incarnation that it was replaced")        \
+	X(GOODBYE_NOT_STATED, "Rollback", "rollback",                          \
+	  "challenges do not tell an incarnation that it has left")            \
+	X(RANDOM_BITS_IGNORED, "Fresh randomness", "rollback",                 \
+	  "only the bits from the start are used")                             \
+	X(NONCE_PREDICTABLE, "Fresh randomness", "replay",                     \
+	  "nonces come from the generator for jitter")                         \
+	X(NO_TIE_BREAKER, "Quorum", "V10",                                     \
+	  "any half of the votes is a quorum")                                 \
+	X(HALF_OF_FOUR, "Half only of two", "V10",                             \
+	  "survivors with half of four expected votes continue")               \
+	X(EXPECTED_TOO_LOW, "Minimum of expected votes", "V10",                \
+	  "a view expects fewer votes than its nodes have")                    \
+	X(ALONE_WITHOUT_BEARER, "Standalone", "V10",                           \
+	  "a node without a bearer is a cluster of its own")                   \
+	X(ALONE_WITHOUT_PEERS, "Standalone", "V10",                            \
+	  "a node without peers forms a cluster of its own")                   \
+	X(EXPECTED_BELOW_PEERS, "One vote per peer", "votes",                  \
+	  "a node expects fewer votes than it has peers")                      \
+	X(FORMATION_ANY_VOTES, "Admission", "V11",                             \
+	  "a formation includes a node that expects too many votes")           \
+	X(ADMIT_ANY_VOTES, "Admission", "disruption",                          \
+	  "a newcomer that expects too many votes is admitted")                \
+	X(EXPECTED_NEVER_WAITS, "Admission", "disruption",                     \
+	  "a survivor's expected votes apply without a majority")              \
+	X(VOTES_NEVER_WAIT, "Admission", "disruption",                         \
+	  "a survivor gives up a vote that the quorum needs")                  \
+	X(NEWCOMERS_SINGLY, "Admission", "V11",                                \
+	  "each newcomer must make a majority by itself")                      \
+	X(GOODBYE_FLAPS, "Flap damping", "V11",                                \
+	  "a node is held off after a GOODBYE")                                \
+	X(OUTAGE_HASTY, "End of an outage", "disruption",                      \
+	  "the first quorum after an outage excludes the other nodes")         \
+	X(OUTAGE_FORMS, "Waiting for a formation", "disruption",               \
+	  "a node forms a cluster with nodes that could continue its view")    \
+	X(SUSPENDED_LATE, "Final loss of quorum", "V11",                       \
+	  "a node waits for nodes that have sent GOODBYE")                     \
+	X(FORMATION_HASTY, "Waiting for a formation", "disruption",            \
+	  "a formation does not wait for a node that is heard")                \
+	X(FORMATION_BESIDE_VIEW, "No second cluster", "V10",                   \
+	  "a node accepts a formation although it hears a quorum")             \
+	X(RANGE_IGNORED, "Common version", "version",                          \
+	  "a node sends in its own version to all")                            \
+	X(VERSION_PER_NODE, "One version per epoch", "version",                \
+	  "each node uses its highest version in an epoch")                    \
+	X(ADMIT_ANY_VERSION, "Version of a newcomer", "disruption",            \
+	  "an old node is proposed as a newcomer")                             \
+	X(VERSION_FALLS, "No downgrade", "version",                            \
+	  "a setting lowers the version")                                      \
+	X(NO_UPGRADE, "Upgrade", "version",                                    \
+	  "the version never rises")                                           \
+	X(UPGRADE_WHILE_ABSENT, "Upgrade", "version",                          \
+	  "the version rises while a node is down")                            \
+	X(SETTING_IGNORED, "Upgrade", "version",                               \
+	  "the proposer ignores other nodes' settings")                        \
+	X(ONE_SETTING_FORCES, "Upgrade", "version",                            \
+	  "the proposer's setting alone gives up absent nodes")                \
+	X(TOO_NEW_IS_ABSENT, "Upgrade", "V11",                                 \
+	  "the upgrade waits for a node that waits for it")                    \
+	X(FORMATION_HIGHEST, "Version of a formation", "version",              \
+	  "an incomplete formation takes the highest version")                 \
+	X(FORMATION_STALE_PATH, "Version of a formation", "version",           \
+	  "a voter gets the versions of the node that took its path")          \
+	X(FORMATION_LOWEST, "Version of a formation", "version",               \
+	  "a formation drops the version of suspended nodes")                  \
+	X(EPOCH_FLOOR_IGNORED, "Epoch numbers", "V1",                          \
+	  "the epoch floor is ignored")                                        \
+	X(PROPOSER_CLOCK_ONLY, "Order of lineages", "V10",                     \
+	  "a formation is numbered by its proposer's clock alone")             \
+	X(PROPOSED_EPOCH_FORGOTTEN, "Order of lineages", "V10",                \
+	  "a voter remembers only the epochs that it enters")                  \
+	X(FORMATION_UNSTORED, "Stored epochs", "V10",                          \
+	  "a node votes for a formation beyond its limit")                     \
+	X(ADMISSION_UNSTORED, "Stored epochs", "V10",                          \
+	  "a successor skips numbers beyond the limits")                       \
+	X(ALL_DISKS_AWAITED, "Stored epochs", "V11",                           \
+	  "an admission waits for the disks of all survivors")                 \
+	X(FORMATION_BY_HALF, "Formation", "V10",                               \
+	  "half of the expected votes suffice for a formation")                \
+	X(FORMATION_NO_SUSPENDED, "Formation", "V11",                          \
+	  "suspended nodes take no part in formations")                        \
+	X(EPOCH_FROM_WALL_CLOCK, "Epoch numbers", "V11",                       \
+	  "a first epoch is numbered by the wall clock alone")                 \
+	X(FIRST_EPOCH_NO_OFFSET, "Epoch numbers", "V1",                        \
+	  "equal wall clocks give two clusters the same epoch")                \
+	X(NEWCOMER_EPOCH_IGNORED, "Epoch numbers", "V1",                       \
+	  "the epochs that a newcomer knows are ignored")                      \
+	X(NO_LEADER_ELECTION, "Leader election", "V11",                        \
+	  "every node starts its ballot at once")                              \
+	X(NO_FLAP_DAMPING, "Flap damping", "disruption",                       \
+	  "a flapping node is readmitted at once")                             \
+	X(INCARNATION_REUSED, "Incarnations", "V11",                           \
+	  "a node rejoins with its old incarnation")                           \
+	X(FIXED_TIMEOUTS, "Round trips", "V11",                                \
+	  "timeouts do not grow with the RTT")                                 \
+	X(PAUSE_COUNTS_AS_RTT, "Round trips", "disruption",                    \
+	  "a local pause is taken as an RTT sample")                           \
+	X(QUEUE_IGNORED, "Queued heartbeats", "congestion",                    \
+	  "heartbeats behind data do not extend the timeout")                  \
+	X(QUEUE_FORGOTTEN, "Queued heartbeats", "congestion",                  \
+	  "a queue is assumed for only half a detection time")                 \
+	X(QUEUE_EXCUSES_ALL, "Queued heartbeats", "progress",                  \
+	  "a queue extends the timeouts of all nodes")                         \
+	X(CWND_NOT_RESET, "Congestion window", "congestion",                   \
+	  "a queue of seconds only halves the window")                         \
+	X(NO_TOLERANCE, "Delay tolerance", "progress",                         \
+	  "all wait for the slowest node")                                     \
+	X(TOLERANCE_FIXED, "Delay tolerance", "V11",                           \
+	  "the tolerance does not follow the quorum")                          \
+	X(DELAYED_LEADS, "Delayed nodes", "progress",                          \
+	  "the ballot of a delayed node is awaited")                           \
+	X(SLOW_HOLDER_AWAITED, "Slow cut holder", "progress",                  \
+	  "a flush waits for items behind a slow link")                        \
+	X(FETCHING_NODE_BLAMED, "Slow cut holder", "progress",                 \
+	  "a survivor is omitted because its holder has crashed")              \
+	X(PAUSING_NODE_LEADS, "Pausing leaders", "progress",                   \
+	  "the senior node leads although it pauses")                          \
+	X(BULK_KEEP_FIXED, "Class of a group", "class",                        \
+	  "a request lasts no longer on a slow network")                       \
+	X(CANDIDATE_TIME_FIXED, "Candidates", "V11",                           \
+	  "a candidate expires within an unknown round trip")                  \
+	X(DELAYED_STILL_GRANTED, "Delayed nodes", "progress",                  \
+	  "a delayed node gets grants")                                        \
+	X(SLOW_NOT_EXCLUDED, "Slow nodes", "progress",                         \
+	  "a slow node stays in the view")                                     \
+	X(SLOW_LINK_EXCLUDES, "Slow nodes", "disruption",                      \
+	  "one slow link excludes a node")                                     \
+	X(DRAINING_IS_SLOW, "Slow nodes", "congestion",                        \
+	  "a queue that drains excludes a node")                               \
+	X(LOSS_IGNORED, "Slow nodes", "progress",                              \
+	  "a node that loses packets stays in the view")                       \
+	X(LOSS_TOLERANCE_FIXED, "Delay tolerance", "disruption",               \
+	  "the tolerated loss does not follow the quorum")                     \
+	X(ANY_LOSS_IS_LATE, "Delay tolerance", "disruption",                   \
+	  "light loss excludes a node")                                        \
+	X(LOSS_NOT_ADVERTISED, "Slow nodes", "progress",                       \
+	  "a node does not confirm that it loses packets")                     \
+	X(LOSS_SELDOM_SAMPLED, "Loss rate", "progress",                        \
+	  "a loss prompts no further probes")                                  \
+	X(LOSS_CLAMPS_PMTU, "Path MTU", "disruption",                          \
+	  "random loss counts as loss by size")                                \
+	X(LOSS_UNCONFIRMED, "Slow nodes", "disruption",                        \
+	  "loss on one link makes a node delayed")                             \
+	X(OVERLOAD_EXCLUDES, "Loss rate", "disruption",                        \
+	  "loss by overload counts as a fault")                                \
+	X(HOLDDOWN_EXCLUDES, "Recovery", "progress",                           \
+	  "a node that is well again is excluded during its hold-down")        \
+	X(SLOW_READMITTED, "Recovery", "disruption",                           \
+	  "a node is admitted while it is slow")                               \
+	X(RELAPSE_IGNORED, "Recovery", "disruption",                           \
+	  "the hold-down does not grow")                                       \
+	X(FLUSH_UNLIMITED, "Flush deadline", "progress",                       \
+	  "a flush lasts while any survivor advances")                         \
+	X(VOTE_WHILE_BOUND, "Voting together", "progress",                     \
+	  "nodes vote before a quorum can")                                    \
+	X(LEASE_UNCAPPED, "Lease length", "progress",                          \
+	  "one distant node stretches all leases")                             \
+	X(LEASE_JUMPS, "Lease length", "progress",                             \
+	  "a burst of delay leaves long grants")                               \
+	X(NO_BACKOFF, "Backoff", "progress",                                   \
+	  "delay prompts ever more packets")                                   \
+	X(STALE_RTT_KEPT, "Stability", "progress",                             \
+	  "the RTO of a stream outlasts a delay")                              \
+	X(QUEUE_NOT_SHARED, "Queued heartbeats", "congestion",                 \
+	  "only a node that sees the queue extends its timeout")               \
+	X(LAG_IGNORED, "Suspicion timeout", "disruption",                      \
+	  "lag does not extend the timeout")                                   \
+	X(NO_PMTU_PROBES, "Path MTU", "disruption",                            \
+	  "the path MTU is not probed")                                        \
+	X(PMTU_NEVER_RAISED, "Raising the path MTU", "disruption",             \
+	  "a clamp is never lifted")                                           \
+	X(ONE_ECHO_PER_BATCH, "Raising the path MTU", "disruption",            \
+	  "only the last probe of a batch gets a reply")                       \
+	X(NO_STALL_DETECTION, "Black holes", "V11",                            \
+	  "a path that drops data but not heartbeats is not detected")         \
+	X(STABLE_NOT_ANNOUNCED, "Stability", "memory",                         \
+	  "an idle stream does not announce its commit point")                 \
+	X(SNAPSHOT_NO_OWNER, "Access control", "ownership",                    \
+	  "a newcomer does not learn the owner of a group")                    \
+	X(QUOTA_LEAK, "Quotas", "limits",                                      \
+	  "members that have left still count")                                \
+	X(POOL_UNLIMITED, "Cell pool", "memory",                               \
+	  "the pool keeps any number of free cells")                           \
+	X(POLL_WITHOUT_TIMEOUT, "Stability", "livelock",                       \
+	  "a lagging receiver is polled continuously")                         \
+	X(DUP_ACK_RESTARTS_RTO, "Stability", "V11",                            \
+	  "an ACK without progress restarts the timer")                        \
+	X(CWND_IGNORES_DELAY, "Congestion window", "congestion",               \
+	  "queueing delay does not reduce the window")                         \
+	X(CWND_GROWS_UNUSED, "Congestion window", "congestion",                \
+	  "a window that is not used keeps growing")                           \
+	X(CWND_NO_LOSS_FLOOR, "Congestion window", "congestion",               \
+	  "random loss reduces the window to its minimum")                     \
+	X(CWND_SUMS_LOSSES, "Worst listener", "congestion",                    \
+	  "the losses of all listeners reduce the window")                     \
+	X(CAPACITY_UNUSED, "Capacity", "congestion",                           \
+	  "the send window does not grow")                                     \
+	X(CAPACITY_COUNTS_QUEUE, "Capacity", "congestion",                     \
+	  "data in a queue counts as capacity")                                \
+	X(CAPACITY_IGNORES_SIZE, "Capacity", "congestion",                     \
+	  "small items in flight admit as many large ones")                    \
+	X(RECOVERY_NOT_TIMED, "Congestion window", "congestion",               \
+	  "the window stays at its minimum during a long recovery")            \
+	X(TARGET_DELAY_HIGH, "Capacity", "congestion",                         \
+	  "the capacity does not yield to the queue of another flow")          \
+	X(WINDOW_NOT_PACED, "Window pacing", "congestion",                     \
+	  "a whole window leaves at once")                                     \
+	X(CAPACITY_IGNORES_LOSS, "Capacity after a loss", "congestion",        \
+	  "a loss does not reduce the capacity")                               \
+	X(LIMIT_IGNORES_RTT, "Receive buffer", "congestion",                   \
+	  "the receive limit does not follow the round trip")                  \
+	X(CHAN_WINDOW_FIXED, "Window of a channel", "congestion",              \
+	  "a larger window gives the donor no credit")                         \
+	X(NO_PACING, "Pacing", "congestion",                                   \
+	  "heavy loss does not limit the rate")                                \
+	X(PACING_NEEDS_REPORTS, "No feedback", "congestion",                   \
+	  "a sender does not slow down while all its requests are lost")       \
+	X(GAIN_IGNORES_TIME, "Pacing", "congestion",                           \
+	  "a limit grows at full speed right after a reduction")               \
+	X(CREDIT_EARLY_BACKOFF, "Credit", "congestion",                        \
+	  "credit requests back off from the first repetition")                \
+	X(CREDIT_NOT_PACED, "Credit", "congestion",                            \
+	  "credit requests ignore the rate limit")                             \
+	X(POLLED_RTT_IGNORED, "Stability", "congestion",                       \
+	  "the timeout does not adapt to a queue in the tree")                 \
+	X(POLLED_RTT_UNBOUNDED, "Stability", "multicast",                      \
+	  "each repair by a parent lengthens the timeout")                     \
+	X(RANDOM_LOSS_PACED, "Random loss", "congestion",                      \
+	  "loss that does not depend on the rate keeps reducing it")           \
+	X(TREE_ACKS_FOR_ITSELF, "Aggregation", "tree",                         \
+	  "a parent acknowledges items that its children lack")                \
+	X(TREE_NO_FALLBACK, "Fallback", "tree",                                \
+	  "a stalled stream stays in the tree")                                \
+	X(DETOUR_NO_SEARCH, "Search", "detour",                                \
+	  "a silent node is not probed through others")                        \
+	X(DETOUR_NOT_FOLLOWED, "Following", "detour",                          \
+	  "only the end that has searched uses the relay")                     \
+	X(DETOUR_ECHOES, "Following", "detour",                                \
+	  "the end of a detour does not allow for the round trip")             \
+	X(DETOUR_SAME_NUMBER, "Relaying", "detour",                            \
+	  "the copy for a relay keeps its packet number")                      \
+	X(RELAY_REPEATS, "Relaying", "replay",                                 \
+	  "a relay forwards each copy of a datagram")                          \
+	X(DETOUR_OUTLIVES_NODE, "Failed relay", "detour",                      \
+	  "a detour goes on after another node has taken over its path")       \
+	X(RELAY_OWN_KEY, "Relaying", "detour",                                 \
+	  "a relay seals with the key that it uses itself")                    \
+	X(DETOUR_KEEPS_RELAY, "Failed relay", "detour",                        \
+	  "a detour outlasts its relay")                                       \
+	X(DETOUR_NEVER_ENDS, "Return", "detour",                               \
+	  "a repaired link is not used again")                                 \
+	X(DETOUR_NO_HOLDDOWN, "Return", "detour",                              \
+	  "a detour ends with the first direct reply")                         \
+	X(DETOUR_FULL_HOLDDOWN, "Return", "detour",                            \
+	  "a brief failure has the longest hold-down")                         \
+	X(RESPONSE_RELAYED, "Direct response", "detour",                       \
+	  "the response to a direct challenge is relayed")                     \
+	X(DETOUR_UNWATCHED, "Return", "detour",                                \
+	  "the ends of a detour are not made neighbors")                       \
+	X(PROBE_MEANS_QUEUE, "Queued heartbeats", "detour",                    \
+	  "probes without heartbeats are taken for a queue")                   \
+	X(WINDOW_NO_TURNS, "Turns", "congestion",                              \
+	  "the fastest sender takes each opening of the send window")          \
+	X(MCAST_ANY_REGION, "Only to all", "congestion",                       \
+	  "IP multicast floods the nodes outside the region")                  \
+	X(MCAST_ALSO_FORWARDED, "Listeners", "multicast",                      \
+	  "a parent forwards items to a listener")                             \
+	X(MCAST_ONE_TRIAL, "Trial", "multicast",                               \
+	  "a stream never returns to IP multicast")                            \
+	X(MCAST_NEVER_GIVEN_UP, "Giving up", "multicast",                      \
+	  "a node remains a listener although it gets no multicast")           \
+	X(MCAST_LATE_IS_LOST, "Giving up", "multicast",                        \
+	  "a multicast that arrives after its repair still counts as lost")    \
+	X(MCAST_NO_WINDOW, "Multicast window", "replay",                       \
+	  "the copy of a multicast is accepted")                               \
+	X(MCAST_SHARES_WINDOW, "Multicast window", "multicast",                \
+	  "multicasts and unicasts have one replay window")                    \
+	X(MCAST_NO_FLOOR, "Multicast window", "replay",                        \
+	  "a multicast may be arbitrarily older than the unicasts")            \
+	X(MCAST_SIGN_OF_LIFE, "No proof by multicast", "replay",               \
+	  "a multicast counts as a sign of life")                              \
+	X(MCAST_ANY_TYPE, "No proof by multicast", "multicast",                \
+	  "any packet is accepted from a multicast address")                   \
+	X(LOSSY_NOT_PACED, "Pacing", "congestion",                             \
+	  "best-effort messages ignore the rate limit")                        \
+	X(NO_LOSSY_WINDOW, "Best-effort window", "congestion",                 \
+	  "best-effort messages ignore their window")                          \
+	X(DGRAM_SUSPENDED, "No suspension", "datagram",                        \
+	  "the members of a datagram group are suspended")                     \
+	X(DGRAM_BLOCKS, "No suspension", "datagram",                           \
+	  "a datagram is refused without a lease")                             \
+	X(DGRAM_RX_NEEDS_LEASE, "No suspension", "datagram",                   \
+	  "a datagram is dropped without a lease")                             \
+	X(DGRAM_NO_REPORTS, "No suspension", "datagram",                       \
+	  "a suspended node ignores reports")                                  \
+	X(DGRAM_SENDING_VIEW, "Listed sender", "datagram",                     \
+	  "a datagram of another view is dropped")                             \
+	X(DGRAM_ANY_SENDER, "Listed sender", "V4",                             \
+	  "a datagram of a departed member is delivered")                      \
+	X(DGRAM_ANYCAST_BLIND, "Reachable anycast", "datagram",                \
+	  "an anycast may go to a suspected node")                             \
+	X(DGRAM_ONE_EPOCH, "Across epochs", "datagram",                        \
+	  "a datagram of another epoch is dropped")                            \
+	X(DGRAM_ORDER_FORGOTTEN, "Across epochs", "V3",                        \
+	  "the last timestamps are forgotten in a new epoch")                  \
+	X(DGRAM_REJOIN_BLOCKS, "While rejoining", "datagram",                  \
+	  "a datagram is refused while the node rejoins")                      \
+	X(DGRAM_UNLISTED_SENDS, "While rejoining", "datagram",                 \
+	  "a socket sends to those that have rejoined before it")              \
+	X(CLIQUE_KEEPS_PAUSING, "Asymmetric links", "progress",                \
+	  "a pausing node displaces a healthy junior one")                     \
+	X(CLASS_RESETS_POSITION, "Class of a group", "V4",                     \
+	  "message positions restart at a change of class")                    \
+	X(BATCH_ONE_POSITION, "Batches", "V4",                                 \
+	  "a batch takes one position in its view")                            \
+	X(CLIENT_IN_REGION, "Outside", "latency",                              \
+	  "nodes without members are in the region")                           \
+	X(LOG_WAITS_FOR_ALL, "Window of the log", "latency",                   \
+	  "the log stops at its slowest receiver")                             \
+	X(UNICAST_WAITS_FOR_FLUSH, "Unicasts in a flush", "latency",           \
+	  "a unicast is sent in the latest view")                              \
+	X(REQUEST_WAITS_FOR_FLUSH, "Unicasts of clients", "latency",           \
+	  "a client's unicast waits for the latest view")                      \
+	X(FORWARD_NOT_RESENT, "Receipt", "V13",                                \
+	  "unconfirmed multicasts are not sent again")                         \
+	X(RECEIPT_BEFORE_STABLE, "Receipt", "V13",                             \
+	  "a multicast is confirmed when it is sent")                          \
+	X(FORWARDED_UNSTABLE, "Stable before delivery", "V3",                  \
+	  "a client's multicast is delivered on arrival")                      \
+	X(FORWARD_DUPLICATES, "In doubt", "V3",                                \
+	  "a delivered multicast is forwarded again")                          \
+	X(FORWARD_IN_DOUBT, "In doubt", "V3",                                  \
+	  "a new node forwards what it cannot know of")                        \
+	X(INGRESS_NOT_OLDEST, "In doubt", "V13",                               \
+	  "any node is the ingress for messages in doubt")                     \
+	X(INGRESS_NO_REFUSAL, "Change of ingress", "V13",                      \
+	  "a node without members confirms requests")                          \
+	X(INGRESS_CHANGES_EARLY, "Change of ingress", "V13",                   \
+	  "the origin does not wait for the refusal")                          \
+	X(INGRESS_BEFORE_INSTALL, "Ingress", "V3",                             \
+	  "a node forwards before it has installed the view")                  \
+	X(FORWARDED_DISCARDED, "No causes", "V13",                             \
+	  "a client's multicast is discarded with its ingress")                \
+	X(CLIENT_NOT_AWAITED, "Known client", "identity",                      \
+	  "a multicast precedes its client's log entry")                       \
+	X(UNKNOWN_CLIENT_VOID, "Known client", "V8",                           \
+	  "the multicast of an unknown client is void")                        \
+	X(UNKNOWN_CLIENT_STAYS, "Known client", "departure",                   \
+	  "an unknown client never departs")                                   \
+	X(CREDIT_OUTLASTS_ROLE, "Credit of clients", "credit",                 \
+	  "a node counts a multicast that was not charged")                    \
+	X(LEAVE_BEFORE_RECEIPT, "Departure", "departure",                      \
+	  "a client leaves with multicasts in flight")                         \
+	X(DEPARTURE_NO_GRACE, "Departure", "departure",                        \
+	  "a departure overtakes messages that are held back")                 \
+	X(LEAVE_BEFORE_REPLIES, "Last replies", "V13",                         \
+	  "a member leaves with a reply in flight")                            \
+	X(NO_REORDER_WINDOW, "Retransmission", "retransmits",                  \
+	  "a gap is NACKed immediately")                                       \
+	X(NO_RETRANSMIT_BACKOFF, "Retransmission", "retransmits",              \
+	  "futile retransmissions are not reduced")                            \
+	X(PATH_NEVER_EXPIRES, "Expiry", "limits",                              \
+	  "a discovered path is never removed")                                \
+	X(LATE_HEARTBEAT_COUNTS, "Late heartbeats", "disruption",              \
+	  "a heartbeat counts although a later one has arrived")               \
+	X(LEASE_WITHOUT_QUORUM, "Lease", "V15",                                \
+	  "a node has a lease without the grants of a quorum")                 \
+	X(LEASE_IGNORES_RTT, "Lease", "V11",                                   \
+	  "the lease is shorter than a round trip")                            \
+	X(MONITORS_ALL, "Neighbors", "monitoring",                             \
+	  "all nodes get heartbeats in a large epoch")                         \
+	X(NO_POLLING, "Polling", "monitoring",                                 \
+	  "nodes are not polled in turn")                                      \
+	X(STALL_NOT_POLLED, "Polling", "monitoring",                           \
+	  "a stalled stream waits for the turn of its node")                   \
+	X(ALERT_IGNORED, "Alert", "monitoring",                                \
+	  "only its own reasons make a node alert")                            \
+	X(LATE_IGNORED, "Late nodes", "monitoring",                            \
+	  "all silence counts from the alert")                                 \
+	X(SHORT_PROMISE_WAIT, "Promise wait", "V11",                           \
+	  "a large epoch has the short wait for promises")                     \
+	X(PROXY_NOT_GRANTED, "Lease by proxy", "V15",                          \
+	  "grants to the coordinator cover no other node")                     \
+	X(PROXY_UNBOUNDED, "Lease by proxy", "V15",                            \
+	  "the coordinator passes on more than its own lease")                 \
+	X(PROXY_UNCOVERED, "Covered requests", "V15",                          \
+	  "a node that was late gets a lease by proxy at once")                \
+	X(RENEWAL_ONLY_BY_PROXY, "Renewal by proxy", "monitoring",             \
+	  "a node asks only the coordinator")                                  \
+	X(NO_URGENT_RENEWAL, "Lease renewal", "disruption",                    \
+	  "only periodic heartbeats renew the lease")                          \
+	X(SUSPENSION_UNREPORTED, "Suspension", "V15",                          \
+	  "members are not told that the lease has ended")                     \
+	X(DELIVERY_WITHOUT_LEASE, "Suspension", "V4",                          \
+	  "a node delivers after its lease has ended")                         \
+	X(LEASE_GRANT_IGNORED, "Binding grants", "V15",                        \
+	  "a node votes to exclude a holder before its grant ends")            \
+	X(LEASE_GRANT_REMOVED, "Binding grants", "V15",                        \
+	  "a grant ends when the holder's address is removed")                 \
+	X(WEDGED_GRANTS_NOTHING, "Granting while wedged", "disruption",        \
+	  "a wedged node grants no lease")                                     \
+	X(OMITTED_STILL_GRANTED, "Granting while wedged", "V11",               \
+	  "a node that the proposal omits still gets grants")                  \
+	X(VOTER_GRANTS, "No grants after a vote", "V15",                       \
+	  "a node that has voted continues to grant")                          \
+	X(NO_GRANT_ON_ENTRY, "Grants outlast epochs", "V15",                   \
+	  "a node enters an epoch without any grants")                         \
+	X(RESTART_FREES_VOTE, "Grants bind formations", "V15",                 \
+	  "a node that has just started votes for a formation")                \
+	X(SHORT_GRANT_VOID, "Longest grant", "V11",                            \
+	  "a grant that ends before a released request is ignored")            \
+	X(GRANT_UNLIMITED, "Longest grant", "V15",                             \
+	  "a grant outlasts the wait after a restart")                         \
+	X(REJOIN_FREES_VOTE, "Grants bind formations", "V15",                  \
+	  "a new incarnation forgets the grants of the last")                  \
+	X(WEDGED_IS_RELEASE, "Release", "V15",                                 \
+	  "a grant ends when its holder is wedged")                            \
+	X(RELEASE_IGNORED, "Release", "disruption",                            \
+	  "a release does not end a grant")                                    \
+	X(NO_QUORUM_NO_RELEASE, "Release", "disruption",                       \
+	  "a node that receives nothing keeps requesting a lease")             \
+	X(KEY_STEP_UNANNOUNCED, "Consultation", "keys",                        \
+	  "heartbeats do not announce a step")                                 \
+	X(KEY_REPORT_STALE, "Consultation", "keys",                            \
+	  "a step is decided on earlier heartbeats")                           \
+	X(KEY_USE_UNCHECKED, "Use of a key", "keys",                           \
+	  "a node uses a key that another lacks")                              \
+	X(KEY_DEL_UNCHECKED, "Deletion of a key", "keys",                      \
+	  "a node deletes a key that another uses")                            \
+	X(KEY_PROOF_KEPT, "Revoked proofs", "keys",                            \
+	  "a proof outlasts the deletion of its key")                          \
+	X(KEY_PROOF_NOT_RENEWED, "Revoked proofs", "keys",                     \
+	  "a new key does not prompt a challenge")                             \
+	X(PLAIN_WITH_BEARER, "Keyed or plain", "secure",                       \
+	  "a node with a bearer becomes plain")                                \
+	X(SECURE_JOIN_UNCHECKED, "Secure sockets", "secure",                   \
+	  "a socket that has waited for a view joins on a plain node")         \
+	X(SECURE_KEY_DROPPED, "Secure sockets", "secure",                      \
+	  "a node with a secure socket becomes plain")                         \
+	X(FORMATION_KEEPS_QUORUM, "Formation", "V11",                          \
+	  "a node that accepts a formation keeps its old quorum")              \
+	X(SILENT_REJOIN, "No silent gap", "gap",                               \
+	  "a socket rejoins although it has not asked to")                     \
+	X(FORMATION_UNDECIDABLE, "Formation", "V11",                           \
+	  "a formation is adopted by too few nodes to decide it")              \
+	X(FORMATION_NOT_REFUSED, "Formation", "V11",                           \
+	  "a node stays included in a formation that it must not enter")       \
+	X(OLD_SNAPSHOT_AWAITED, "Flush before vote", "V11",                    \
+	  "a newcomer keeps fetching the snapshot of an ended epoch")          \
+	X(FETCH_RESTARTS, "Flush before vote", "livelock",                     \
+	  "each step requests the missing items from the first again")         \
+	X(PROMISE_FORGOTTEN, "Kept promises", "V10",                           \
+	  "a suspended node forgets its promise")
+
+#define GPE_MUTANT_LIST(X) GPE_MUTANT_COMMON(X) GPE_MUTANT_RARE(X)
+
+enum gpe_mutant_nr {
+	GPE_MUTANT_NONE,
+#define GPE_X(name, rule, property, defect) GPE_MUTANT_##name,
+	GPE_MUTANT_COMMON(GPE_X)
+	GPE_MUTANT_COMMON_END,
+	GPE_MUTANT_BEFORE_RARE = GPE_MUTANT_COMMON_END - 1,
+	GPE_MUTANT_RARE(GPE_X)
+#undef GPE_X
+	GPE_MUTANT_N
+};
+
+/* clang-format on */
+
+/* With GPE_MUTANTS all mutants are compiled in, and gpe_mutant selects one. */
+#ifdef GPE_MUTANTS
+/* The code of the mutants is inserted without regard to the indentation around it. */
+#pragma GCC diagnostic ignored "-Wmisleading-indentation"
+extern int gpe_mutant;
+#define GPE_BROKEN(nr) (gpe_mutant == (nr))
+#else
+#define GPE_BROKEN(nr) 0
+#endif
+
+#endif /* SIM_MUTANTS_H */

@@ -1,0 +1,55 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Runs the simulator with each mutant of mutants.h, or with the named ones. Each must
+# violate its listed property: in a scenario that targets it (scenarios/targets.c), in a
+# random run, or in any other scenario. The same run must pass without the mutant.
+#
+#	run.sh SIM SIM_WITH_MUTANTS [NAME...]	from the top directory
+#
+# SEEDS is the maximum number of runs per mutant.
+set -u
+sim=$1 mutants=$2
+shift 2
+seeds=${SEEDS:-3000}
+if [ $# = 0 ]; then
+	# shellcheck disable=SC2046
+	set -- $(sed -n 's/^\tX(\([A-Z_]*\),.*/\1/p' selftests/engine/sim/mutants/mutants.h)
+fi
+
+# passes LINE: succeed if the run that LINE names passes without the mutant.
+passes() {
+	local args=(--seeds 1 --first "${1##* }" --no-shrink) scenario
+	case $1 in
+	*', scenario '*)
+		scenario=${1#*, scenario }
+		args+=(--scenario "${scenario%,*}")
+		;;
+	*': overlap, '* | *': lock-progress, '*) args+=(--holders) ;;
+	*) args+=(--no-holders) ;;
+	esac
+	"$sim" "${args[@]}" >/dev/null
+}
+
+printf '%-22s %-36s %s\n' MUTANT RULE 'PROPERTY, RUNS NEEDED'
+caught=0
+survived=0
+start=$(date +%s)
+for name in "$@"; do
+	line=$("$mutants" --catch "$name" --seeds "$seeds" | tail -n 1)
+	case $line in
+	'ok '*)
+		if passes "$line"; then
+			caught=$((caught + 1))
+		else
+			line="$line, but it also fails without the mutant"
+			survived=$((survived + 1))
+		fi
+		;;
+	*) survived=$((survived + 1)) ;;
+	esac
+	rule=${line#*"$name: "}
+	printf '%-22s %-36s %s\n' "$name" "${rule%: *}" "${rule##*: }"
+done
+echo "# $(($(date +%s) - start)) s"
+echo "mutants: $caught caught, $survived survived"
+[ $survived = 0 ]

@@ -1,0 +1,23 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# Check that the tests of locks and services catch each mutant of lock_mutants.txt.
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/../lib.sh"
+needs_guest 'it needs files that only its guest has'
+mutants=/root/lock-mutants
+
+# run REGEX [DIRECTORY]: run these checks with the gsock in DIRECTORY.
+run() {
+	local script=lock only=$1
+	case $1 in
+	service) script=service ;;
+	*:*) script=${1%%:*} only=${1#*:} ;;
+	esac
+	ONLY=$only PATH=${2:+$2:}$PATH bash "$(dirname "$0")/test_kit_$script.sh" </dev/null
+}
+caught() { run "$1" && run "$1" "$mutants/$2" | grep '^not ok'; }
+while read -r name regex; do
+	check "$name is caught" caught "$regex" "$name"
+done <$mutants/list
+finish

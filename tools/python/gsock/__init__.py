@@ -1,0 +1,125 @@
+# SPDX-License-Identifier: LGPL-2.1-or-later
+"""Python binding for AF_GROUP sockets and for the gsock toolkit.
+
+A member of a group receives each message and event as an object::
+
+    import gsock
+
+    with gsock.join("chat") as group:
+        group.send(b"hello")
+        for record in group:
+            if isinstance(record, gsock.Message):
+                print(record.sender, record.data)
+            elif isinstance(record, gsock.View):
+                print("members:", *record.members)
+
+If the node is cut off from the others, this loop raises OSError. join() describes how a
+program can continue instead.
+
+Small messages are much cheaper in batches of up to 64. Members receive them as
+separate messages, and fetch them with fewer system calls after set_batch()::
+
+    group.send_batch([b"one", b"two", b"three"])
+
+A query is a message that expects a reply. The reply belongs to the Query object,
+so a member can send it at any later time::
+
+    for record in group:
+        if isinstance(record, gsock.Query):
+            record.reply(record.data.upper())
+
+The requester is a member or, as here, a client::
+
+    with gsock.connect("chat", timeout=5) as client:
+        print(client.call(b"hello", timeout=5))
+        for reply in client.query(b"all of you", timeout=5):
+            print(reply.sender, reply.reason, reply.data)
+
+Each call that can block has a timeout in seconds, after which it raises
+TimeoutError. Signals do not restart the timeout. Each also has a coroutine for
+asyncio, whose name begins with "a", and which can be cancelled without losing a
+record. Tasks can share a Group, and each gets the replies to its own queries::
+
+    with await gsock.aconnect("chat") as client:
+        print(await asyncio.gather(client.acall(b"one"), client.acall(b"two")))
+
+Threads can share a Group in the same way. Close it only when no other thread is
+sending.
+
+Much of this page lists inherited methods. The main entry points are::
+
+    pydoc3 gsock.TypedGroup  typed handlers for updates, queries, views and the state
+    pydoc3 gsock.join        joining a group, with or without state transfer
+    pydoc3 gsock.connect     using a group as a client
+    pydoc3 gsock.Group       sending, receiving and queries
+    pydoc3 gsock.Query       replying
+    pydoc3 gsock.State       acting as the donor or recipient of a state transfer
+
+tools/examples/bank.py in the source tree is a complete service for asyncio.
+group(7) describes the guarantees, the events and the errors. Errors are raised
+as OSError, with the name of the group in the attribute filename.
+
+The toolkit is built on these sockets. It has locks, services, a key-value store,
+replicated objects and atomic commit::
+
+    import gsock
+
+    with gsock.lock("backup") as held:
+        gsock.KV("conf")["/backup/token"] = held.token.encode()
+
+Its entry points are::
+
+    pydoc3 gsock.lock         locks and elections; gsock.LockWatch shows the holders
+    pydoc3 gsock.Service      announcing a service; gsock.ServiceWatch finds it
+    pydoc3 gsock.KV           the store: transactions, watches, leases and mirrors
+    pydoc3 gsock.Replica      replicating an object; gsock.Client calls it
+    pydoc3 gsock.Registers    registers in memory; gsock.RegisterServer holds them
+    pydoc3 gsock.Participant  atomic commit; gsock.commit runs a transaction
+    pydoc3 gsock.Flow         running a program in the data-flow language
+    pydoc3 gsock.Channel      multicast with the guarantees of such a program
+    pydoc3 gsock.Gossip       aggregates, overlays and lookup in a large group
+
+Each of these objects has a background thread, so it works while the program is busy,
+and it ends with close(), ``with``, ``async with`` or the process. Threads and tasks can
+share an object, but a child process cannot use it. A method that can block has a
+coroutine whose name begins with "a". Each constructor, lock() and commit() also take
+mode, owner and secure, which gsock-toolkit(3) describes. tools/examples/stock.py in
+the source tree is a complete replicated service.
+
+The package needs the C libraries of gsock, but loads them only at first use. So a test
+can import and mock it on any machine. Without them, a call raises OSError with ENOSYS.
+For a virtual environment, run ``pip install .`` in tools/python of the source tree.
+The package has type annotations, and needs Python 3.10 or later.
+"""
+from ._channel import Channel, ChannelEvent
+from ._client import Client, RemoteError
+from ._commit import Participant, acommit, commit
+from ._flow import Flow
+from ._gossip import Aggregate, Gossip, Peer
+from ._group import Group, NoReply, Query, Record, aconnect, ajoin, connect, join
+from ._kv import KV, Item, Lease, Mirror, Op, Response, Result, Watch
+from ._lock import LOCK_SHARED, Contender, Instance, Lock, LockWatch, Service
+from ._lock import ServiceWatch, lock
+from ._records import Evicted, Identity, Left, Member, Message, Nodes, Order, Owner
+from ._records import Props, Reason, Reply, Resumed, ResumeKind, StateKind, Suspended
+from ._records import ClientLeft, View, ViewId, Xfer
+from ._register import Registers, RegisterServer
+from ._replica import Replica, frees, reads, since, writes
+from ._transfer import State, Stream
+from ._typed import TypedGroup
+
+__all__ = [
+    # Sockets
+    "join", "ajoin", "connect", "aconnect", "Group", "Props", "Owner", "Order",
+    "Reason", "ResumeKind", "StateKind", "Xfer", "Member", "ViewId", "Message", "Query",
+    "Reply", "NoReply", "Left", "Identity", "View", "Suspended", "Resumed", "Nodes",
+    "Evicted", "ClientLeft", "State", "Stream", "Record", "TypedGroup",
+    # The toolkit
+    "lock", "Lock", "LOCK_SHARED", "LockWatch", "Contender", "Service", "ServiceWatch",
+    "Instance", "KV", "Op", "Result", "Response", "Item", "Watch", "Lease", "Mirror", "Client",
+    "RemoteError", "Replica", "reads", "writes", "frees", "since",
+    "Participant", "commit", "acommit",
+    # Experimental
+    "Registers", "RegisterServer", "Flow", "Channel", "ChannelEvent", "Gossip",
+    "Aggregate", "Peer",
+]
