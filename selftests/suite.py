@@ -184,7 +184,8 @@ def own_guests(kernel):
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/module/stall.sh 0 full', STALL,
               extended=True),
         # One slow processor under full load.
-        guest(kernel, 'load', 'LOAD_SECONDS=20 LOAD_PAUSE_MS=100000 bash /selftests/net/cluster/long_load.sh',
+        guest(kernel, 'load',
+              'LOAD_SECONDS=20 LOAD_PAUSE_MS=100000 bash /selftests/net/cluster/long_load.sh',
               {**COUNTED, 'VMICOUNT': '6'}, extended=True),
         guest(kernel, 'wide', 'POLL_MS=500 bash /selftests/net/cluster/long_wide.sh',
               {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '2G'}, extended=True),
@@ -611,10 +612,12 @@ def tests():
                        {**COUNTED, 'VMFILES': 'build/sqlite/newest'},
                        needs='build/sqlite/release build/sqlite/newest/gsock'))
     table.append(all_kselftests())
-    table.append(guest(MAIN, 'lock-mutants', 'POLL_MS=400 bash /selftests/net/toolkit/lock_mutants.sh',
+    table.append(guest(MAIN, 'lock-mutants',
+                       'POLL_MS=400 bash /selftests/net/toolkit/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},
                        needs='build/lock-mutants/list', extended=True))
-    table.append(guest(MAIN, 'outsider-mutants', 'POLL_MS=400 bash /selftests/net/security/outsider_mutants.sh',
+    table.append(guest(MAIN, 'outsider-mutants',
+                       'POLL_MS=400 bash /selftests/net/security/outsider_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/mutant-module/gsock.ko'},
                        needs='build/mutant-module/gsock.ko', extended=True))
     table.append(guest(MAIN, 'bpftrace', 'POLL_MS=400 bash /selftests/net/module/bpftrace.sh',

@@ -23,7 +23,8 @@ $(foreach dir,tools examples,$(eval $(call compile_rule,$(B)/obj/$(dir), \
 	$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(KIT_INC) -Itools/common -Itools/gsockctl \
 	$$(JSON_CFLAGS) $$(version_flag),$(B)/deps-build.stamp)))
 $(eval $(call compile_rule,$(B)/obj/gsock,$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) $(KIT_CFLAGS) \
-	-Itools/common -Itools/toolkit/gsock $$(JSON_CFLAGS) $$(NL_CFLAGS) $$(version_flag),$(B)/deps-build.stamp))
+	-Itools/common -Itools/toolkit/gsock $$(JSON_CFLAGS) $$(NL_CFLAGS) \
+		$$(version_flag),$(B)/deps-build.stamp))
 
 # These print the release.
 version_obj := $(B)/obj/tools/tools/gsockctl/main.o $(B)/obj/gsock/tools/toolkit/gsock/main.o
@@ -57,7 +58,8 @@ install-tools: tools
 ifeq ($(private_install),)
 	install -D -m 644 -t $(dest)/lib/systemd/system tools/packaging/*.{service,timer}
 	install -D -t $(dest)/bin tools/toolkit/failover/gsock-failover
-	install -D -t $(dest)/lib/systemd/system-generators tools/toolkit/failover/gsock-failover-generator
+	install -D -t $(dest)/lib/systemd/system-generators \
+		tools/toolkit/failover/gsock-failover-generator
 	mkdir -p $(DESTDIR)/etc/gsock/failover
 	install -D -m 644 tools/packaging/sysusers.conf $(dest)/lib/sysusers.d/gsock.conf
 	[ -n '$(DESTDIR)' ] || ! command -v systemd-sysusers >/dev/null || systemd-sysusers gsock.conf

@@ -48,14 +48,16 @@ $(B)/guest/gsockctl $(B)/guest/gsock:
 		2>$@.log || { cat $@.log; exit 1; }
 
 # A gsock for each mutant that only a guest can catch.
-$(B)/lock-mutants/list: selftests/net/toolkit/lock_mutants.py selftests/net/toolkit/lock_mutants.txt \
+$(B)/lock-mutants/list: selftests/net/toolkit/lock_mutants.py \
+	selftests/net/toolkit/lock_mutants.txt \
 		$(gsock_obj) $(archives)
 	@$< $(@D) '$(CC) $(KIT_CFLAGS) -Itools/common -Itools/toolkit/gsock $(JSON_CFLAGS) $(NL_CFLAGS)' \
 		'$(gsock_obj) $(archives)' \
 		'$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3)'
 
 # A module for Linux 6.12 with all mutants of the simulator, of which a parameter selects one.
-$(B)/mutant-module/gsock.ko: $(kmod_files) $(B)/mutants/stamp selftests/engine/sim/mutants/mutants.h \
+$(B)/mutant-module/gsock.ko: $(kmod_files) $(B)/mutants/stamp \
+	selftests/engine/sim/mutants/mutants.h \
 		selftests/net/mutants/select.c $(B)/kernels/6.12/release
 	@mkdir -p $(@D)
 	@cp -p --parents $(filter-out kmod/engine/%,$(kmod_files)) $(@D)
@@ -73,6 +75,7 @@ $(copied_bin):
 	@mkdir -p $(@D)
 	@cp $^ $@
 
-$(B)/bin/readme: README.md kmod/docs/group-examples.7 $(wildcard libgsock/man/*.3 tools/toolkit/man/*.3) \
+$(B)/bin/readme: README.md kmod/docs/group-examples.7 $(wildcard libgsock/man/*.3 \
+	tools/toolkit/man/*.3) \
 		$(libraries:%=$(B)/lib/lib%.so) selftests/lib/extract_examples.sh
 	@selftests/lib/extract_examples.sh

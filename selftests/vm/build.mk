@@ -116,7 +116,8 @@ next_store_src := $(shell sed -n 's,^+++ b/,,p' selftests/vm/next_store.patch)
 $(B)/next-store/gsock-next: selftests/vm/next_store.patch $(gsock_obj) $(archives)
 	@rm -rf $(@D) && mkdir -p $(@D) && cp --parents $(wildcard $(next_store_src)) $(@D)
 	@patch -s -F0 -p1 -d $(@D) --no-backup-if-mismatch <$<
-	$(CC) $(CPPFLAGS) $(CFLAGS) $(WARN) $(KIT_CFLAGS) -Itools/common -Itools/toolkit/gsock $(JSON_CFLAGS) \
+	$(CC) $(CPPFLAGS) $(CFLAGS) $(WARN) $(KIT_CFLAGS) -Itools/common -Itools/toolkit/gsock \
+		$(JSON_CFLAGS) \
 		$(LDFLAGS) $(next_store_src:%=$(@D)/%) $(gsock_obj) $(archives) -o $@ \
 		$(NL_LIBS) $(JSON_LIBS) $(SQLITE_LIBS)
 

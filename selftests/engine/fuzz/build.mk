@@ -2,7 +2,8 @@
 # The libFuzzer targets.
 .PHONY: fuzz-programs
 F := $(B)/fuzz
-fuzz_step_src := selftests/engine/fuzz/fuzz_step.c $(wildcard selftests/engine/fuzz/step_*.c) $(host_src)
+fuzz_step_src := selftests/engine/fuzz/fuzz_step.c $(wildcard selftests/engine/fuzz/step_*.c) \
+	$(host_src)
 FUZZ_WRAP := -Wl,--wrap=gpe_cell_put
 
 # Only the engine's branches guide libFuzzer. Comparisons are not traced: that

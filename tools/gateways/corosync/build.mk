@@ -5,9 +5,11 @@
 COROSYNC_CFLAGS := -D_GNU_SOURCE -Wno-unused-parameter -Wno-missing-field-initializers \
 	$(LIB_INC) -Itools/gateways/corosync -Itools/common
 # The parts that do no I/O, which the simulator and the fuzzers run too.
-corosync_core_src := $(wildcard $(patsubst %,tools/gateways/corosync/%/*.c,base config ring service))
+corosync_core_src := $(wildcard $(patsubst %,tools/gateways/corosync/%/*.c,base config ring \
+	service))
 corosync_obj := $(call objects,$(B)/obj/corosync,$(corosync_core_src) \
-	$(wildcard tools/gateways/corosync/host/*.c) tools/gateways/corosync/main.c tools/common/manager.c)
+	$(wildcard tools/gateways/corosync/host/*.c) tools/gateways/corosync/main.c \
+		tools/common/manager.c)
 
 $(eval $(call compile_rule,$(B)/obj/corosync,$$(CC) $$(CPPFLAGS) $$(CFLAGS) $(WARN) \
 	$(COROSYNC_CFLAGS) $$(version_flag),$(B)/deps-corosync.stamp))
@@ -23,5 +25,6 @@ $(B)/bin/gsock-corosync: $(corosync_obj) $(B)/lib/libgsock.a
 install-corosync: corosync ## install gsock-corosync; it needs `make install` too
 	install -D -t $(dest)/sbin $(B)/bin/gsock-corosync
 	$(call install_man,tools/gateways/corosync/gsock-corosync.8)
-	sed 's,/usr/sbin/gsock-,$(PREFIX)/sbin/gsock-,' tools/gateways/corosync/gsock-corosync.conf | \
+	sed 's,/usr/sbin/gsock-,$(PREFIX)/sbin/gsock-,' \
+		tools/gateways/corosync/gsock-corosync.conf | \
 		install -D -m 644 /dev/stdin $(dest)/share/gsock/gsock-corosync.conf
