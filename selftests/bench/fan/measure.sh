@@ -88,10 +88,10 @@ neighbor() { printf 'neigh add 10.0.0.%d lladdr 2:0:0:0:0:%x dev eth0 nud perman
 node_up() {
 	# A TCP connection that has lost its FIN keeps an old namespace, and its link, alive.
 	ip link del "v$1" 2>/dev/null
-	link_up "$1" $mtu || return
+	link_up "$1" "$mtu" || return
 	{
 		printf 'link set eth0 address 2:0:0:0:0:%x\n' "$1"
-		[ $gso = 1 ] || echo 'link set eth0 gso_max_segs 1'
+		[ "$gso" = 1 ] || echo 'link set eth0 gso_max_segs 1'
 		each_node neighbor
 	} | ip -n "n$1" -batch - || return
 	# shellcheck disable=SC2086 # $netem has several words.
