@@ -122,6 +122,7 @@ towards_5 loss 50%
 check 'lossy: the node is excluded' wait_for 60 all_in_view 4 1
 check 'lossy: status names the node' \
 	wait_for 30 prints 'node n5 .* loses packets: .* readmitted' 1 status
+check 'lossy: the node names its own link' wait_for 30 prints 'this node loses' 5 status
 end lossy
 
 ip netns exec n3 member -g feed -l "$dir/3" -s &

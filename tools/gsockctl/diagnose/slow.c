@@ -18,6 +18,8 @@
 #define STANDS_OUT_FACTOR 4
 /* Loss keeps a peer slow while more than this share of the probes is lost. */
 #define LOSSY_SHARE 8
+/* With more lost probes than this, a node can be excluded. */
+#define PROBES_LOST_TOLERATED 16
 
 static bool is_remote_and_up(const struct gsock_rec *peer)
 {
@@ -141,10 +143,34 @@ static void report_all_lagging(struct report *r,
 			ago, delay_ms(fastest));
 }
 
+/* If the paths to all of several peers lose much, the cause is probably on this side. */
+static void check_own_loss(struct report *r)
+{
+	const struct gsock_rec *peer;
+	unsigned int n = 0;
+
+	for (peer = r->now->peers; peer; peer = gsock_rec_next(peer)) {
+		if (!is_remote_and_up(peer))
+			continue;
+		if (gsock_rec_num(peer, GSOCK_A_PEER_PROBES_LOST) <=
+		    PROBES_LOST_TOLERATED)
+			return;
+		n++;
+	}
+
+	if (n > 1)
+		add_msg(r->problems,
+			"this node loses over a quarter of its probes to every "
+			"peer, for which the others may exclude it: check its "
+			"cable, its switch port and their load");
+}
+
 void check_slow_peers(struct report *r)
 {
 	const struct gsock_rec *peer, *fastest;
 	unsigned int n;
+
+	check_own_loss(r);
 
 	fastest = find_fastest(r, &n);
 	if (!fastest)
