@@ -165,6 +165,7 @@ struct gpe_report {
 /**
  * struct gpe_pace - traffic with one node in this epoch; owned by stream/pace.c
  * @tx_bytes, @rx_bytes: DATA, LOSSY and REPORT requests sent and received
+ * @rx_stream_bytes: the part of @rx_bytes that is DATA
  * @request: the last request for a report
  * @sample, @sample_ns: the reply that ended the last loss sample; its arrival
  * @backlog: data has waited for a window or for the limit since @sample_ns
@@ -186,6 +187,7 @@ struct gpe_report {
 struct gpe_pace {
 	u64 tx_bytes;
 	u64 rx_bytes;
+	u64 rx_stream_bytes;
 	struct gpe_report request;
 	struct gpe_report sample;
 	u64 sample_ns;

@@ -15,7 +15,7 @@
 #define GPE_LOSS_DOUBT 4
 /*
  * Loss by overload ends when the senders slow down. That of a faulty link does not,
- * so it drives them to their minimum rate (pace.c). A link is busy while it carries
+ * so it drives them to their minimum rate (pace.c). A link is busy while streams carry
  * four times that rate to or from one node, in bytes/s.
  */
 #define GPE_BUSY_RATE 32000
@@ -116,17 +116,22 @@ void gpe_loss_tick(struct gpe_node *node)
 
 	gpe_for_each_path(p, node) {
 		const struct gpe_pace *pace;
+		u64 sent, received;
 
 		if (p->view_rank >= ctx->ep.n)
 			continue;
 
+		/* Best-effort messages keep their rate on a faulty link too. */
 		pace = &ctx->pace[p->view_rank];
-		if (pace->tx_bytes > p->loss.tx_bytes + busy_bytes ||
-		    pace->rx_bytes > p->loss.rx_bytes + busy_bytes)
+		sent = pace->tx_bytes - pace->lossy_bytes;
+		received = pace->rx_stream_bytes;
+
+		if (sent > p->loss.tx_bytes + busy_bytes ||
+		    received > p->loss.rx_bytes + busy_bytes)
 			load->busy_until =
 				ctx->now + GPE_BUSY_TIMES * ctx->cfg.detect_ns;
-		p->loss.tx_bytes = pace->tx_bytes;
-		p->loss.rx_bytes = pace->rx_bytes;
+		p->loss.tx_bytes = sent;
+		p->loss.rx_bytes = received;
 	}
 }
 

@@ -17,7 +17,7 @@ struct gpe_path;
  * @pending_ns: timestamps of the samples in flight, in any order; 0: unused entry
  * @sampled_ns: when the last sample was sent
  * @doubt_until: until then, a missing heartbeat is a reason to take samples
- * @tx_bytes, @rx_bytes: those of struct gpe_pace at gpe_link_load.measured_ns
+ * @tx_bytes, @rx_bytes: what streams had sent and received at gpe_link_load.measured_ns
  * @history: a bit for each finished sample, set if it was lost; bit 0 is the last
  * @samples: the valid bits of @history, at most GPE_LOSS_SAMPLES
  *

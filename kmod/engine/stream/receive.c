@@ -512,8 +512,12 @@ void gpe_region_rx_data(struct gpe_ctx *ctx, struct gpe_pkt *pkt,
 		return;
 	}
 
-	if (!pkt->mcast)
-		ctx->pace[rank].rx_bytes += (1 + ev->taken) * pkt->len;
+	if (!pkt->mcast) {
+		u32 bytes = (1 + ev->taken) * pkt->len;
+
+		ctx->pace[rank].rx_bytes += bytes;
+		ctx->pace[rank].rx_stream_bytes += bytes;
+	}
 	gpe_rx_update_ack(ctx, s, d, ev);
 
 	rgn->batch.more = d->more;

@@ -692,6 +692,56 @@ static void lossy_junior(void)
 	lossy_node(S.n_nodes - 1);
 }
 
+/* Let @sender send @count best-effort messages of 1,000 B at once, and wait for @ms. */
+static void send_best_effort(u32 sender, u32 count, u32 ms)
+{
+	struct sim_sock *s = sock_of(sender, EVERYONE);
+
+	while (count-- && !s->pending)
+		sim_multicast(s, GPE_LOSSY, 1000);
+	run_ms(ms);
+}
+
+/* Best-effort messages, which hardly slow down, are no excuse for loss. */
+static void lossy_best_effort(void)
+{
+	u32 lossy, rest, i;
+
+	form_everyone();
+	lossy = draw_slow();
+	rest = all() & ~bit(lossy);
+
+	set_node_loss(lossy, 25);
+	for (i = 0; i < 2000 && !S.failed && !one_view(rest); i++)
+		send_best_effort(lossy, 1, 10);
+	expect_view(rest, 1, "a lossy node should be excluded");
+
+	set_node_loss(lossy, 0);
+	expect_view(all(), 8000, "the node should return after the repair");
+}
+
+/* Bursts of best-effort messages overload a link with a short queue. */
+static void thin_best_effort(void)
+{
+	u32 thin, sender, burst = between(4, 20), i;
+	struct baseline b;
+
+	form_everyone();
+	thin = draw_slow();
+	sender = sim_rand(S.n_nodes);
+	S.node[thin].port = (struct sim_port){
+		.rate = between(500, 2000) * KBIT,
+		.queue = 1500 * between(3, 20),
+		.counts_packets = true,
+	};
+	S.node[thin].slow.uplink = S.node[thin].port;
+
+	b = take_baseline(all());
+	for (i = 0; i < 1000 && !S.failed; i++)
+		send_best_effort(sender, burst, 25);
+	expect_at_most(&b, 0, 0, "best-effort load should exclude no node");
+}
+
 static void light_loss(void)
 {
 	form_everyone();
@@ -832,6 +882,10 @@ const struct sim_scenario sim_scenarios_slow[] = {
 	  lossy_senior },
 	{ "lossy-junior", "the link of a junior node loses 30 %", 3, 5,
 	  lossy_junior },
+	{ "lossy-best-effort", "a lossy node sends best-effort messages", 3, 5,
+	  lossy_best_effort },
+	{ "thin-best-effort", "best-effort messages overload the link of one node", 3, 5,
+	  thin_best_effort },
 	{ "light-loss", "the link of a node loses 4 %", 3, 5, light_loss },
 	{ "equal-loss", "all links lose 10 to 30 %", 3, 5, equal_loss },
 	{ "lossy-link", "the link between two nodes loses 30 %", 3, 5,

@@ -204,6 +204,7 @@ static const struct {
 	{ "LOSS_SELDOM_SAMPLED", "lossy-junior" },
 	{ "LOSS_CLAMPS_PMTU", "loss-and-stalls" },
 	{ "LOSS_UNCONFIRMED", "lossy-link" },
+	{ "BEST_EFFORT_EXCUSES", "lossy-best-effort" },
 	{ "OVERLOAD_EXCLUDES", "thin-link" },
 	{ "SLOW_READMITTED", "slow-excluded" },
 	{ "RELAPSE_IGNORED", "slow-relapses" },
