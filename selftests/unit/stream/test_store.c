@@ -184,11 +184,12 @@ static void gpe_stream_trim__stable_and_dispatched(void **state)
 	a = add(1, 2, 3);
 	b = add(3, 1, 1);
 	c = add(4, 1, 1);
-	stream.stable = 1;
+	stream.stable = 4;
+	rgn.commit.point = 1;
 	a->dispatched = true;
 	gpe_stream_trim(&w_node->ctx, &rgn, &stream);
 	assert_ptr_equal(gpe_msg_first(&stream), a);
-	stream.stable = 4;
+	rgn.commit.point = 4;
 	c->dispatched = true;
 	gpe_stream_trim(&w_node->ctx, &rgn, &stream);
 	assert_ptr_equal(gpe_msg_first(&stream), b);
