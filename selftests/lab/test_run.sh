@@ -48,7 +48,8 @@ check 'a wrong option is explained' says 125 'use 1 to 16' gsock-lab -n 0 run tr
 check 'a fault needs a lab' says 125 'only inside the lab' gsock-lab cut n1
 check 'the prompts need a terminal' says 125 'need a terminal' gsock-lab
 subtest 'the commands inside the lab' run_inside
-check 'the lab emulates, and says why' grep 'emulation.*KVM did not boot' messages
+check 'the lab emulates, and says why' grep 'emulation.*KVM does not run guests' messages
+check 'it reports the end of the boot' grep 'ready after [0-9]* s' messages
 check 'new files belong to the user' "${as_user[@]}" test -O please-edit
 check 'the diagram has the views, faults and suspensions' diagram_is_complete
 finish

@@ -8,6 +8,7 @@ set -u
 
 readonly LAB_FAILED=125
 readonly PROBE_SECONDS=8
+readonly PROGRESS_SECONDS=10
 # The time that a guest may take besides that of its command, on a very busy host.
 readonly BOOT_SECONDS=300
 
@@ -38,13 +39,16 @@ probe_kvm() {
 		-append 'console=ttyS0 quiet panic=-1' </dev/null >"$tmp/probe" 2>&1
 	! grep -q 'Unable to mount root' "$tmp/probe" || return 0
 
-	grep -m 1 -o 'Could not access KVM.*' "$tmp/probe" ||
-		echo "KVM did not boot a kernel within $PROBE_SECONDS s"
+	case $(<"$tmp/probe") in
+	*'access KVM'*'Permission denied'*) echo 'KVM is only for users with access to /dev/kvm' ;;
+	*'access KVM'*) echo 'this machine has no KVM' ;;
+	*) echo 'KVM does not run guests on this machine' ;;
+	esac
 	return 1
 }
 
 choose_accelerator() {
-	local reason=--emulate
+	local reason='you have asked for it'
 
 	if ! $emulate && reason=$(probe_kvm); then
 		say 'booting with KVM'
@@ -52,9 +56,11 @@ choose_accelerator() {
 		return
 	fi
 
+	say "using emulation, since $reason"
+	say 'booting, which takes about half a minute, or longer on a busy machine'
+
 	# While the guest is busy, its clock counts instructions. So the nodes do not take a slow
 	# emulator for each other's failure.
-	say "booting under emulation, which is slow ($reason)"
 	export VMICOUNT=2 VMSLEEP=on VMSMP=1
 }
 
@@ -80,11 +86,28 @@ share() {
 	done
 }
 
-# Print a line when the command's time is up. The guest then ends the command itself, so that
-# the output and the diagram are complete.
-alarm() {
+# Report the progress of the boot until the cluster has formed.
+wait_for_boot() {
+	local reported=$SECONDS
+
+	until [ -s "$report" ]; do
+		if ((SECONDS >= reported + PROGRESS_SECONDS)); then
+			say "still booting after $SECONDS s"
+			reported=$SECONDS
+		fi
+		sleep 0.5
+	done
+}
+
+# Print a line when the command may begin, so that its output does not mix with our messages.
+# Print another when its time is up. The guest then ends the command itself, so that the output
+# and the diagram are complete.
+time_command() {
+	wait_for_boot
+	say "the cluster is ready after $SECONDS s"
+	echo
+
 	[ "$timeout" != 0 ] || return 0
-	until [ -s "$report" ]; do sleep 0.5; done
 	sleep "$timeout" && echo
 }
 
@@ -115,9 +138,10 @@ share host / --readonly --cache always
 share work "$workdir" --cache auto
 
 if [ -n "$terminal" ]; then
+	wait_for_boot &
 	boot
 else
-	boot < <(alarm 2>/dev/null)
+	boot < <(time_command)
 fi || {
 	say 'the guest has failed'
 	exit $LAB_FAILED

@@ -76,10 +76,12 @@ report_trace() {
 	cat $lab/tracing/trace $messages/trace >$REPORT
 }
 
-# Run the user's command, and set $status. A line from the host says that the time is up.
+# Run the user's command, and set $status. The host sends a line to begin, and another when the
+# time is up.
 run_command() {
 	local job alarm first
 
+	read -r _ <$CONSOLE
 	[ -z "$seed" ] || gsock-lab faults "$seed"
 	(
 		join_cgroup command
