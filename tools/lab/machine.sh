@@ -112,14 +112,20 @@ time_command() {
 }
 
 boot() {
-	local limit=0
+	local limit=0 status
 	[ "$timeout" = 0 ] || limit=$((timeout + BOOT_SECONDS))
 
 	TMPDIR=$tmp VMDIR=$tmp VMNAME=lab VMIN=/dev/stdin VMTIMEOUT=$limit VMMEM=$memory \
 		VMSHARES="$tmp/host $tmp/work" VMMODULES=overlay VMPROGRAMS=gsockctl \
 		VMSTANDALONE=0 VMUNLOAD=0 VMFILES="$top/tools/lab/guest $tmp/settings $tmp/environment" \
-		RUN='exec /bin/unshare -m bash guest/mount.sh' "$top/selftests/vm/vmrun.sh" <&0 &
+		RUN='exec /bin/unshare -m bash guest/mount.sh' "$top/selftests/vm/vmrun.sh" \
+		<&0 2>"$tmp/errors" &
 	wait $!
+	status=$?
+
+	# Ctrl-C does not get here, which hides QEMU's complaints about the end of its file servers.
+	cat "$tmp/errors" >&2
+	return $status
 }
 
 draw() {
