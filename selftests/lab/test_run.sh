@@ -42,11 +42,16 @@ diagram_is_complete() {
 	[ "$(grep -c dasharray run.svg)" -ge 5 ]
 }
 
+runs_on_host() {
+	echo 'int main(void) { gsock_family(); }' | cc -include gsock.h -x c - -o probe -lgsock && ./probe
+}
+
 explain() { cat messages; }
 
 check 'a wrong option is explained' says 125 'use 1 to 16' gsock-lab -n 0 run true
 check 'a fault needs a lab' says 125 'only inside the lab' gsock-lab cut n1
 check 'the prompts need a terminal' says 125 'need a terminal' gsock-lab
+check 'a program finds the library on the host' runs_on_host
 subtest 'the commands inside the lab' run_inside
 check 'the lab emulates, and says why' grep 'emulation.*KVM does not run guests' messages
 check 'it reports the end of the boot' grep 'ready after [0-9]* s' messages

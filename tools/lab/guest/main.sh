@@ -101,7 +101,6 @@ run_command() {
 
 user_path+=:/usr/sbin:/sbin
 export GSOCK_LAB_NODES=${all_nodes[*]}
-export LD_LIBRARY_PATH=$prefix/lib${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
 cd "$workdir"
 
 create_files
