@@ -44,7 +44,7 @@ check 'an unknown node is refused' says 125 'no node "n5"' gsock-lab cut n5
 
 gsock-lab start all gsockctl cat --keep chat
 check '"start" runs a program on each node' gsock-lab expect all '4 members'
-check '"expect" finds a line only once' exits 1 gsock-lab expect n1 '4 members' 0
+check '"expect" finds a line only once' says 1 'within 2 s' gsock-lab expect n1 '4 members' .02m
 check 'nodes are cut off, and return' partition
 check 'a slow link delays packets' slow_link
 check 'a node crashes without notice, also from its own prompt' crash

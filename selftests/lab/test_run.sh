@@ -26,7 +26,7 @@ run_inside() {
 
 	echo old >edited
 	{ eventually test -e please-edit && echo new >edited; } >/dev/null 2>&1 &
-	PATH=$PWD/bin:$PATH GREETING=hello "${as_user[@]}" gsock-lab -n 4 -d run.svg \
+	PATH=$PWD/bin:$PATH GREETING=hello "${as_user[@]}" gsock-lab -n 4 -t 15m -d run.svg \
 		run bash "$top/selftests/lab/inside.sh" "it's one word" 2>messages
 	status=$?
 	kill $! 2>/dev/null
@@ -49,6 +49,7 @@ runs_on_host() {
 explain() { cat messages; }
 
 check 'a wrong option is explained' says 125 'use 1 to 16' gsock-lab -n 0 run true
+check 'so is a wrong time' says 125 '"1x" is not a time' gsock-lab -t 1x run true
 check 'a fault needs a lab' says 125 'only inside the lab' gsock-lab cut n1
 check 'the prompts need a terminal' says 125 'need a terminal' gsock-lab
 check 'a program finds the library on the host' runs_on_host

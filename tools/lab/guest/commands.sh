@@ -101,11 +101,10 @@ find_line() {
 }
 
 command_expect() {
-	local node position seconds=${3:-$EXPECT_SECONDS}
+	local node position seconds
 
-	if (($# < 2 || $# > 3)) || ! is_number "$seconds"; then
-		die 'usage: gsock-lab expect NODES PATTERN [SECONDS]'
-	fi
+	(($# == 2 || $# == 3)) || die 'usage: gsock-lab expect NODES PATTERN [TIME]'
+	seconds=$(to_seconds "${3:-$EXPECT_SECONDS}")
 	parse_nodes "$1"
 
 	for node in "${nodes[@]}"; do
