@@ -31,6 +31,13 @@ crash() {
 		gsock-lab expect n1 'left n3/1 \(node down\)' && says 125 'n3 is down' gsock-lab on n3 true
 }
 
+types() { gsock-lab type "$1" "$2" && gsock-lab expect n1 "^$1/[0-9]+: $2\$"; }
+
+types_into_latest() {
+	gsock-lab start n1,n2 sed -u 's/^/latest: /' && gsock-lab type n1,n2 two words &&
+		gsock-lab expect n1,n2 '^latest: two words$'
+}
+
 restart() { gsock-lab restart n3 && gsock-lab expect all '4 members'; }
 own_disk() { gsock-lab on n3 test -e /var/lib/mine && gsock-lab on n1 test ! -e /var/lib/mine; }
 
@@ -45,11 +52,15 @@ check 'an unknown node is refused' says 125 'no node "n5"' gsock-lab cut n5
 gsock-lab start all gsockctl cat --keep chat
 check '"start" runs a program on each node' gsock-lab expect all '4 members'
 check '"expect" finds a line only once' says 1 'within 2 s' gsock-lab expect n1 '4 members' .02m
+check '"type" gives the program a line' types n2 'hello  there'
 check 'nodes are cut off, and return' partition
 check 'a slow link delays packets' slow_link
 check 'a node crashes without notice, also from its own prompt' crash
 check 'a restart brings its program back' restart
-check 'it has kept its own /var/lib' own_disk
+check 'that program has input again' types n3 back
+check 'the node has kept its own /var/lib' own_disk
 gsock-lab stop n4
 check '"stop" ends the program, and not its node' gsock-lab expect n1 'left n4/1 .killed'
+check '"type" then fails' says 125 'no program reads input on n4' gsock-lab type n4 hello
+check 'of several programs, the latest gets the input' types_into_latest
 finish

@@ -10,7 +10,8 @@ gsock-lab expect n2,n3 'state:'
 gsock-lab cut n1
 gsock-lab expect n1 'I step down'
 gsock-lab expect n2,n3 'members: n[23] n[23]$'
-echo 50 | gsock-lab on n2 gsockctl cat auction >/dev/null
+gsock-lab type n2 50
+gsock-lab expect n2,n3 'best bid: 50 by n2'
 
 gsock-lab heal
 gsock-lab expect n1 'state: the best bid is 50'

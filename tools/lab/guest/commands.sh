@@ -83,6 +83,21 @@ command_stop() {
 	done
 }
 
+command_type() {
+	local node
+
+	[ $# -ge 2 ] || die 'usage: gsock-lab type NODES TEXT'
+	parse_nodes "$1"
+	lock
+	require_up
+
+	# A redirection would wait forever if the program has ended, or if its input is full.
+	for node in "${nodes[@]}"; do
+		dd of="$lab/$node/input" oflag=nonblock conv=nocreat <<<"${*:2}" 2>/dev/null ||
+			die "no program reads input on $node; \"gsock-lab start\" runs one"
+	done
+}
+
 command_log() {
 	local node
 	parse_nodes "$@"

@@ -8,6 +8,7 @@
 #	pid		the process that holds its namespaces; empty while the node is down
 #	cut, slow	the faults of its link, or empty
 #	programs	a line of Bash for each command of "gsock-lab start"
+#	input		a FIFO to the latest of those commands
 #	log		the output of those commands
 #	seen		the number of lines of the log that "gsock-lab expect" has passed
 #	gsock.conf	its /etc/gsock.conf
@@ -66,20 +67,26 @@ copy_output() {
 	done
 }
 
-# start_program NODE LINE: run a line of the file "programs" in the background. Its input stays
-# open and silent. Its output is copied outside the node, so that a crash loses none.
+# start_program NODE LINE: run a line of the file "programs" in the background. Its output is
+# copied outside the node, so that a crash loses none.
 start_program() {
+	# Each program has a new FIFO. It holds both ends, and so never reads an end of file.
+	rm -f "$lab/$1/input"
+	mkfifo "$lab/$1/input"
+	exec 8<>"$lab/$1/input"
+
 	{
 		# The caller's lock lasts until here, so that no crash can miss the program.
 		join_cgroup "$1/started"
-		exec 9>&- <>$lab/silence 2>&1
+		exec <&8 8>&- 9>&- 2>&1
 		enter "$1" /usr/bin/setsid /usr/bin/env --default-signal /bin/bash -c "$2"
 	} | {
 		join_cgroup .
-		exec 9>&- >/dev/null 2>&1
+		exec 8>&- 9>&- >/dev/null 2>&1
 		trap '' HUP INT TSTP
 		copy_output "$1"
 	} &
+	exec 8>&-
 }
 
 # ---- booting and crashing ----
