@@ -35,7 +35,8 @@ run_inside() {
 
 diagram_is_complete() {
 	local text
-	for text in '>n1 n2 n3 n4<' '>n2 n3 n4<' 'n1 is cut off' 'n2 is slow' 'n3 crashes'; do
+	for text in '>n1 n2 n3 n4<' '>n2 n3 n4<' 'n1 is cut off' 'n1 is healed' 'n2 is slow' \
+		'n3 crashes'; do
 		grep -F "$text" run.svg || return
 	done
 	# The legend has one dashed line, and each node was suspended.

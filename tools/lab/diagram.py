@@ -34,7 +34,7 @@ ROOM = {'view': 1, 'send': 1.5, 'deliver': 1, 'suspend': 2, 'resume': 2, 'crash'
 # The additional room before a new view, for its label.
 VIEW_ROOM = 5
 KINDS_WITH_ID = ('view', 'send', 'deliver')
-CAPTIONS = {'crash': 'crashes', 'cut': 'is cut off', 'slow': 'is slow'}
+CAPTIONS = {'crash': 'crashes', 'cut': 'is cut off', 'slow': 'is slow', 'heal': 'is healed'}
 
 # In pixels.
 MIN_WIDTH = 880
@@ -185,7 +185,8 @@ def draw_members(events, lanes):
     """Draw the line of each member, and its faults with their captions."""
     caption_y = max(lanes.values()) + OVERHANG + 18
     for fault in (e for e in events if e.kind in CAPTIONS):
-        text(fault.x, caption_y, caption_of(fault), FAULT, 'start')
+        colour = GREY if fault.kind == 'heal' else FAULT
+        text(fault.x, caption_y, caption_of(fault), colour, 'start')
         if fault.kind in LINK_COLOURS:
             y, end = lanes[fault.member], end_of(fault, events, ('heal', 'crash'))
             line([(fault.x, y), (end, y)], LINK_COLOURS[fault.kind], 2 * OVERHANG)
