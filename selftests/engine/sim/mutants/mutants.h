@@ -649,7 +649,7 @@
 	  "random loss counts as loss by size")                                \
 	X(LOSS_UNCONFIRMED, "Slow nodes", "disruption",                        \
 	  "loss on one link makes a node delayed")                             \
-	X(BEST_EFFORT_EXCUSES, "Loss rate", "progress",                        \
+	X(BEST_EFFORT_EXCUSES, "Loss rate", "V11",                             \
 	  "best-effort traffic keeps a lossy node in the view")                \
 	X(OVERLOAD_EXCLUDES, "Loss rate", "disruption",                        \
 	  "loss by overload counts as a fault")                                \
