@@ -1,18 +1,19 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# A group on eleven nodes, two of which get the messages of node 1 from a parent or by
+# A group on 17 nodes, eight of which get the messages of node 1 from a parent or by
 # IP multicast: the multicast is copied, fails for one node and for all, and the parent
 # crashes.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-size=11
+# The smallest region whose tree has a parent.
+size=17
 logs=$(mktemp -d)
 # A burst has 150 messages in at least 200 items. Packing can fill each datagram with them.
 messages=150 items=200 datagrams=$((200000 / 1500))
-# On a debug kernel, the heartbeats of eleven nodes after a crash would take all of its time.
-slow=$((scale > 1 ? 4 * scale : 1))
+# At the default rate, the heartbeats after a crash would take most of the processor.
+slow=$((scale > 1 ? 8 * scale : 2))
 explain() { wc -l "$logs"/*.log; cat "$logs/errors"; }
 
 # sample: read the counters of all nodes. grown N NAME: print the increase between the
@@ -132,7 +133,7 @@ undisturbed() { each view_changes = 0 "${nodes[@]}" && each suspicions = 0 "${no
 # Plain datagrams are forwarded without being opened, so one cluster has no key.
 for setup in 'IPv6,key 6 1' 'IPv4 4 0'; do
 	read -r name IPV KEYED <<<"$setup"
-	check "$name: eleven nodes discover each other and join a group" cluster on
+	check "$name: $size nodes discover each other and join a group" cluster on
 	check "$name: all members get a burst" burst
 	check "$name: node 1 sends it by IP multicast" each tx_ip_multicast -ge $datagrams 1
 	check_timing "$name: all others receive it so" by_multicast "${nodes[@]:1}"
@@ -161,7 +162,7 @@ for setup in 'IPv6,key 6 1' 'IPv4 4 0'; do
 done
 
 IPV=4 KEYED=1
-check 'without discovery: eleven nodes join a group' cluster off
+check "without discovery: $size nodes join a group" cluster off
 check 'without discovery: all members get a burst' burst
 check_timing 'without discovery: one parent has forwarded it' find_parent
 check 'without discovery: nothing is multicast' each tx_ip_multicast = 0 "${nodes[@]}"
