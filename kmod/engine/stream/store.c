@@ -6,8 +6,9 @@
  * Items mostly arrive, are dispatched and become stable in order, so a lookup
  * nearly always hits the tail or a neighbour of the previous lookup.
  *
- * A message stays here until it is stable and dispatched, that is, passed to
- * its group. Until then any node may have to supply it, if its sender fails.
+ * A message stays here until it is dispatched, that is, passed to its group, and
+ * the commit point has passed it. Until then any node may have to supply it, if
+ * its sender fails.
  */
 #include "stream/store.h"
 #include "base/epoch.h"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # check: extended
-# The attacker of test_outsider.sh against eleven nodes with a key, which use the tree, IP
+# The attacker of test_outsider.sh against eleven nodes with a key, which use IP
 # multicast and a relay, and exchange heartbeats only with their neighbors.
 set -u
 # Functions that are only called through check look unreachable.
