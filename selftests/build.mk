@@ -23,15 +23,16 @@ POPCNT := $(if $(filter x86_64,$(shell uname -m)),-mpopcnt)
 argument = $(if $(filter command,$(origin $(1))),$(value $(1)))
 check check-full check-all check-list check-distros: export CHECK_PATTERN := $(call argument,T)
 check_options = $(if $(call argument,REST),--rest) $(if $(call argument,SEED),--seed='$(SEED)') \
+	$(if $(call argument,SHARD),--shard='$(SHARD)') \
 	$(if $(call argument,MINUTES),--minutes='$(MINUTES)') -- "$$CHECK_PATTERN"
 
 check: $(check_deps) ## run the basic tests, in about 10 minutes; T=REGEX selects some
 	@selftests/check.py $(check_options)
 check-full: $(test_deps) ## add each kind of fault, the gateways, fuzzers and lint; T=REGEX
 	@selftests/check.py --full $(check_options)
-check-all: $(B)/deps-test-all.stamp ## add all kernels and long tests, for hours; T=REGEX MINUTES=n
+check-all: $(B)/deps-test-all.stamp ## add all kernels and long tests, for hours; SHARD=n T=REGEX MINUTES=n
 	@selftests/check.py --all $(check_options)
-check-list: ## list the names of the tests, each with the goal that runs it
+check-list: ## list the names of the tests, each with its goal and its shard
 	@selftests/check.py --list $(check_options)
 
 etcd_bin := $(B)/etcd/usr/bin
@@ -39,7 +40,7 @@ etcd_bin := $(B)/etcd/usr/bin
 include $(addprefix selftests/,$(addsuffix /build.mk,engine/checker unit engine/sim \
 	engine/fuzz toolkit etcd guards net abi bench vm debug corosync))
 
-check-distros: $(B)/deps-chroot.stamp ## run demo and check in a fresh Debian 12 and 13; needs root
+check-distros: dist $(B)/deps-chroot.stamp ## try the release archive in a fresh Debian 12 and 13; needs root
 	@SUITES='$(SUITES)' selftests/packaging/distros.sh "$$CHECK_PATTERN"
 
 # Packages that are unpacked, and not installed; see archive.sh. They come from Debian 12,

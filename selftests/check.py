@@ -67,6 +67,8 @@ class Test:
     basic: bool = False
     # The test needs a kernel that is compiled from source, so MINUTES leaves it out.
     compiles_kernel: bool = False
+    # `make check-all SHARD=n` runs the tests with this number.
+    shard: int = 1
 
     @property
     def level(self):
@@ -381,6 +383,14 @@ class Runner:
 
 def select(tests, args):
     """The tests to run or list. Exits with a message if there is none."""
+    if args.shard:
+        shards = max(t.shard for t in tests)
+        tests = [t for t in tests if str(t.shard) == args.shard]
+        if not tests:
+            sys.exit(f'There is no SHARD={args.shard}. Use a number from 1 to {shards}.')
+        if args.goal != 'check-all' and not args.list:
+            sys.exit(f'`make {args.goal}` has no shards. Use `make check-all SHARD=n`.')
+
     try:
         matching = [t for t in tests if re.search(args.pattern, t.name)]
     except re.error as error:
@@ -435,7 +445,9 @@ def parse_arguments(argv):
                         help='like --rest, in a random order; start no test after this time')
     parser.add_argument('--seed', type=int, default=random.randrange(1, 10**6),
                         help='the seed of that order')
-    parser.add_argument('--list', action='store_true', help='only print the names and levels')
+    parser.add_argument('--shard', help='run only the tests of the shard with this number')
+    parser.add_argument('--list', action='store_true',
+                        help='only print the names, levels and shards')
     parser.add_argument('pattern', nargs='?', default='', help='regular expression for names')
     return parser.parse_args(argv)
 
@@ -449,10 +461,12 @@ def main(tests, build, argv=None):
     tests = select(tests, args)
     if args.list:
         for t in tests:
-            print(f'{t.name:40} {t.level}')
+            print(f'{t.name:40} {t.level:12} shard {t.shard}')
         return 0
 
     logs = Path(build, args.goal)
+    if args.shard:
+        logs /= f'shard-{args.shard}'
     if not args.pattern:
         shutil.rmtree(logs, ignore_errors=True)
     logs.mkdir(parents=True, exist_ok=True)
@@ -476,7 +490,8 @@ if __name__ == '__main__':
     sys.dont_write_bytecode = True
     sys.stdout.reconfigure(line_buffering=True)
     # The makes of the tests inherit neither the caller's options nor its variables.
-    for variable in ('MAKEFLAGS', 'MAKELEVEL', 'MFLAGS', 'MAKEOVERRIDES', 'T', 'MINUTES', 'REST'):
+    for variable in ('MAKEFLAGS', 'MAKELEVEL', 'MFLAGS', 'MAKEOVERRIDES', 'T', 'MINUTES', 'REST',
+                     'SHARD'):
         os.environ.pop(variable, None)
     # A guest prints its seed only if the variable is set.
     os.environ['VMSEED'] = os.environ.get('VMSEED') or '1'

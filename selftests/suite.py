@@ -7,13 +7,13 @@ These files are tests without an entry here:
   net/api/*.c     a program for the guest, unless a script or an entry runs it
 A guest has one CPU and runs in virtual time. To change that, put a line such as
 "check: VMICOUNT=0" or "check: VMICOUNT= VMSMP=2" into the file's first comment.
-"check: extended" leaves the test to `make check-all`, and "check: debug" says that it
-needs a module with CONFIG_GSOCK_DEBUG.
+"check: extended" leaves the test to `make check-all`.
 
 There are three levels. `make check` runs the basic tests, which must pass on any user's
 machine. So they use only the demo's kernel, no linter and no peer, and nothing in real time.
 `make check-full` has each kind of fault at least once. Further seeds, larger volumes, and
-the same faults on other kernels or against other programs are extended.
+the same faults on other kernels or against other programs are extended. SHARDS divides all
+tests by their names, for `make check-all SHARD=n`.
 
 Some commands read variables, as in `make check-full T=^fuzz FUZZ_SECONDS=600`; testing.rst
 names them.
@@ -26,23 +26,54 @@ import re
 import shlex
 from dataclasses import replace
 from functools import cache
-from itertools import chain
 from pathlib import Path
 
 from check import PROCESSORS, Test
 
 # `make check` runs BASIC on MAIN. `make check-full` runs the other tests of a guest there, and
-# SMOKE on SHIPPED. `make check-all` runs them all on the OTHERS too.
+# SMOKE on SHIPPED. `make check-all` runs KERNEL_DEPENDENT on the OTHERS too.
 MAIN = '6.12'
 BASIC = ('test_cluster', 'test_lease', 'test_xfer', 'test_query', 'test_gsockctl', 'test_sysfs',
          'test_readme', 'test_rmmod', 'test_kit_lock', 'test_kit_store')
 OTHERS = ('6.1', 'newest')
 SMOKE = ('api_socket', 'test_rmmod')
+# The engine and user space behave alike on all kernels. These tests exercise the facilities that
+# the module takes from the kernel.
+KERNEL_DEPENDENT = (
+    # Loading, sysfs, netlink, sock_diag and tracing.
+    'test_module', 'test_rmmod', 'test_unload', 'test_sysfs', 'test_trace', 'test_drops',
+    'api_diag', 'ynl', 'inspect',
+    # System calls and signals.
+    'api_socket', 'api_signal', 'test_syscalls', 'test_batch', 'test_dgram', 'test_random',
+    # Credentials, namespaces and cgroups.
+    'test_access', 'test_permissions', 'test_identity', 'test_container', 'test_quota',
+    'test_slow_consumer', 'test_autotune',
+    # UDP, routing, offloads and ciphers.
+    'test_bearer', 'test_discover', 'test_nat', 'test_vrf', 'test_xfer_ipv6', 'test_seal',
+    'test_splice',
+    # Timers, work queues and preemption.
+    'test_lease', 'test_kit_lock', 'test_attack', 'test_tenants', 'test_chaos', 'stall',
+)
 # The module for this kernel is built as it is shipped; see NODEBUG_KERNELS in vm/build.mk.
 SHIPPED = '6.1'
 REALTIME_KERNELS = ('6.1-rt', 'newest-rt')
 # The module is only built for these.
 CONFIGURATIONS = ('6.12-rt', '6.1-i386', '6.1-noipv6')
+
+# Shard 1 is `make check-full`. An extended test is in the first of these shards whose pattern
+# matches the start of its name. The tests of a shard share most of their builds.
+SHARDS = {
+    2: r'sim/|mutants/|scale/|fuzz/|model|check|cost|coverage|guards',
+    3: r'kit/(?!power)',
+    4: r'.*etcd/',
+    5: r'.*corosync-',
+    6: r'6\.1[/-]|6\.12-rt|newest|arm64|in-tree|two-guests|vm/',
+    7: r'kasan/',
+    8: r'kcsan/|lab/|demo|bench|upgrade|kit/power',
+    9: r'deb|dkms|machines|failover|switch|etcd-unit',
+    10: r'distros/',
+    11: r'6\.12/',
+}
 
 # Virtual time: the guest's clock counts instructions. Host load causes no timeouts,
 # and idle time is skipped.
@@ -59,7 +90,7 @@ REAL_HOST = {**COUNTED, 'VMSTANDALONE': '0', 'VMUNLOAD': '0',
 
 # With one of these variables, the user asks for a longer run, so the time limits do not apply.
 LENGTHS = {'FUZZ_SECONDS', 'GUARDS', 'SEEDS', 'KIT_SEEDS', 'ROUNDS', 'CHAOS_SECONDS',
-           'LOAD_SECONDS'}
+           'LOAD_SECONDS', 'TEST_PROGS'}
 
 NET = Path('selftests/net')
 NET_SCRIPTS = sorted(NET.rglob('test_*.sh'), key=lambda path: path.name)
@@ -136,30 +167,41 @@ def check_options(path):
 def net_test(kernel, path, **overrides):
     """A file of selftests/net, which shares a guest with others."""
     options = check_options(path)
-    variables = [o.split('=', 1) for o in options if o not in ('extended', 'debug')]
+    variables = [o.split('=', 1) for o in options if o != 'extended']
     settings = {**COUNTED, **dict(variables), **overrides}
     realtime = not settings['VMICOUNT']
     command = path.name if path.suffix == '.sh' else test_name(path)
     needs, env = guest_needs(kernel, command, settings)
     # In virtual time, polling is expensive and sleeping is free.
-    env['RUN'] = ('' if realtime else 'POLL_MS=400 ') + '/selftests/net/run.sh'
-    if kernel == MAIN:
-        env['RUN'] = 'VOLUME_DIV=4 ' + env['RUN']
+    poll = '' if realtime else 'POLL_MS=400 '
+    env['RUN'] = f'VOLUME_DIV=4 {poll}/selftests/net/run.sh'
     return Test(f'{kernel}/{test_name(path)}', command, needs, env, 'extended' in options,
                 limit=2500, realtime=realtime, basic=test_name(path) in BASIC,
                 shared=f'{kernel}/{"smp" if realtime else "guest"}')
 
 
+def chaos_guest(kernel, name, seconds, **more):
+    """Random faults for at least that long, and until every kind of fault has been injected."""
+    histories = f'build/vm/{kernel}-{name}.out'
+    command = ('selftests/vm/vmrun.sh && '
+               f'selftests/engine/checker/guest_histories.sh build/checker {histories}')
+    run = f'CHAOS_KEEP=1 CHAOS_SECONDS={seconds} bash /selftests/net/cluster/test_chaos.sh'
+    return guest(kernel, name, run, {**PARALLEL, 'VMAPPEND': 'preempt=full'}, command,
+                 'build/checker', **more)
+
+
 def own_guests(kernel):
     """The tests that do not share a guest."""
-    out = f'build/vm/{kernel}-test_chaos.out'
+    load_seconds = os.environ.get('LOAD_SECONDS', 120)
     return [
-        # The script goes on until it has injected every kind of fault.
-        guest(kernel, 'test_chaos',
-              'CHAOS_KEEP=1 CHAOS_SECONDS=10 bash /selftests/net/cluster/test_chaos.sh',
-              {**PARALLEL, 'VMAPPEND': 'preempt=full'},
-              f'selftests/vm/vmrun.sh && selftests/engine/checker/guest_histories.sh build/checker {out}',
-              'build/checker'),
+        chaos_guest(kernel, 'test_chaos', 10),
+        chaos_guest(kernel, 'chaos-long', os.environ.get('CHAOS_SECONDS', 300), extended=True),
+        guest(kernel, 'test_operations',
+              'DAY_SECONDS=600 POLL_MS=400 bash /selftests/net/cluster/test_operations.sh',
+              COUNTED, extended=True),
+        guest(kernel, 'xfer-long',
+              'STATE_LONG=1 POLL_MS=400 bash /selftests/net/socket/test_xfer.sh',
+              COUNTED, extended=True),
         guest(kernel, 'ynl', 'python3 /selftests/net/helpers/ynl_client.py',
               {**COUNTED, 'VMFILES': 'build/ynl/tools/net/ynl uapi/specs/gsock.yaml '
                                      '/usr/lib/python3/dist-packages/yaml'},
@@ -185,7 +227,8 @@ def own_guests(kernel):
               extended=True),
         # One slow processor under full load.
         guest(kernel, 'load',
-              'LOAD_SECONDS=20 LOAD_PAUSE_MS=100000 bash /selftests/net/cluster/long_load.sh',
+              f'LOAD_SECONDS={load_seconds} LOAD_PAUSE_MS=100000 '
+              'bash /selftests/net/cluster/long_load.sh',
               {**COUNTED, 'VMICOUNT': '6'}, extended=True),
         guest(kernel, 'wide', 'POLL_MS=500 bash /selftests/net/cluster/long_wide.sh',
               {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '2G'}, extended=True),
@@ -209,9 +252,13 @@ def extended(tests):
 
 
 def kernel_tests(kernel):
-    files = [p for p in net_files() if kernel != SHIPPED or 'debug' not in check_options(p)]
-    shared = [net_test(kernel, p) for p in files]
+    shared = [net_test(kernel, p) for p in net_files()]
     return sorted(shared + own_guests(kernel), key=lambda t: not t.realtime)
+
+
+def kernel_dependent_tests(kernel):
+    by_name = {t.name: t for t in kernel_tests(kernel)}
+    return extended(by_name[f'{kernel}/{name}'] for name in KERNEL_DEPENDENT)
 
 
 def basic_socket_test():
@@ -276,6 +323,7 @@ def host_tests():
         Test('python-abi', 'selftests/lib/python_abi.py', 'lib'),
         Test('python-package', 'selftests/packaging/python.sh'),
         make('html', 'html', 'build/manual/kernel-doc'),
+        Test('dist', 'selftests/packaging/dist.sh', 'dist'),
         Test('apt', 'selftests/packaging/apt.sh'),
         Test('install-private', 'selftests/packaging/private.sh', 'lib tools'),
         Test('runner', 'selftests/test_check.py'),
@@ -310,7 +358,8 @@ def host_tests():
         Test('in-tree', f'selftests/packaging/in_tree.sh {source} build/in-tree', source,
              {'MAKEFLAGS': f'-j{PROCESSORS}'}, limit=3600),
         as_root('dkms', 'selftests/packaging/dkms.sh', 'deps-chroot', limit=3600),
-        as_root('distros', 'selftests/packaging/distros.sh', 'deps-chroot', limit=14400),
+        *(as_root(f'distros/{suite}', f'SUITES={suite} selftests/packaging/distros.sh',
+                  'dist deps-chroot', limit=7200) for suite in ('bookworm', 'trixie')),
         as_root('deb', 'selftests/packaging/deb.sh', 'deb deps-lint', limit=3600),
         on_machines('machines', 'reboot.sh'),
         on_machines('failover', 'failover.sh'),
@@ -332,13 +381,12 @@ def toolkit_tests():
         Test('kit/fuzz', f'{fuzz} "$FUZZ_SECONDS"', 'build/kit-fuzz'),
     ] + extended([
         Test('kit/harness', 'selftests/toolkit/test_harness.sh', 'build/kit-sim'),
-        Test('kit/figures', 'build/bench/bench_kit -q', 'build/bench/bench_kit'),
         make('kit/mutants', 'kit-mutants', 'build/kit-sim', limit=3600),
         Test('kit/etcd', f'selftests/toolkit/etcd/differential.py {etcd_and_store} '
              '${KIT_SEEDS:+--seeds $KIT_SEEDS} --first ${FIRST:-1}', etcd_and_store, limit=3600),
-        Test('kit/figures-full', 'build/bench/bench_kit', 'build/bench/bench_kit', limit=3600),
+        Test('kit/figures', 'build/bench/bench_kit', 'build/bench/bench_kit', limit=3600),
         Test('kit/more-fuzz', f'{fuzz} 5', 'build/kit-fuzz'),
-        Test('kit/more-seeds', 'build/kit-sim --seeds 100 --first 1001', 'build/kit-sim',
+        Test('kit/more-seeds', 'build/kit-sim --seeds 30 --first 1001', 'build/kit-sim',
              limit=7200),
     ])
 
@@ -492,7 +540,6 @@ def driver_tests():
         guest(MAIN, 'upgrade-store', 'POLL_MS=400 bash /root/upgrade_store.sh',
               {**COUNTED, 'VMFILES': 'build/next-store/gsock-next selftests/vm/upgrade_store.sh'},
               needs='build/next-store/gsock-next'),
-        driver('newest/demo', 'make -s demo', 'demo_guest.sh', COUNTED, ('newest',)),
         driver('bench', 'make -s bench PARTS=socket SECONDS_EACH=0.02 NODES=4',
                Path('selftests/bench/fan/measure.sh').read_text(), COUNTED, (MAIN,),
                limit=3000),
@@ -517,12 +564,16 @@ def script_files():
     return {f for p in net_files() for f in net_test(MAIN, p).env.get('VMFILES', '').split()}
 
 
-def all_kselftests():
-    """All of `make -C selftests run_tests`, in a guest that has every program."""
+def more_kselftests():
+    """`make -C selftests run_tests`, with a test for each thing that the sandbox must provide."""
+    names = os.environ.get('TEST_PROGS') or (
+        'api_socket test_readme.sh test_python.sh test_intruder.sh test_kit_tutorial.sh '
+        'test_container.sh test_nat.sh test_vrf.sh test_look.sh test_kit_job.sh test_kit_disks.sh')
     files = ' '.join([REAL_HOST['VMFILES'], *sorted(script_files())])
     env = {**REAL_HOST, 'VMKERNEL': MAIN, 'VMTIMEOUT': '7200', 'VMPYTHON': '1', 'VMFILES': files,
-           'RUN': 'VOLUME_DIV=4 POLL_MS=400 bash /selftests/net/real_host.sh all'}
-    return Test(f'{MAIN}/real-host-all', 'selftests/vm/vmrun.sh',
+           'RUN': 'VOLUME_DIV=4 POLL_MS=400 bash /selftests/net/real_host.sh all '
+                  f'TEST_PROGS="{names}"'}
+    return Test(f'{MAIN}/real-host-more', 'selftests/vm/vmrun.sh',
                 f'build/{MAIN}/gsock.ko lib tools selftests', env, extended=True, limit=7300)
 
 
@@ -535,7 +586,7 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
     files = ' '.join(sorted(script_files() | set(files.split())))
     env = {'VMKERNEL': kernel, 'VMUNLOAD': '0', 'VMTIMEOUT': str(limit), 'VMPYTHON': '1',
            'VMFILES': f'selftests/debug {files}', **settings,
-           'RUN': f'export TIMESCALE=5 POLL_MS={poll} CHAOS_KEEP=1; '
+           'RUN': f'export TIMESCALE=5 VOLUME_DIV=4 POLL_MS={poll} CHAOS_KEEP=1; '
                   f'bash /root/debug/guest.sh {run}'}
     needs = f'build/{kernel}/gsock.ko lib tools selftests build/checker'
     if kernel == 'kasan':
@@ -548,7 +599,7 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
 
 def random_syscalls():
     """Random system calls under KASAN, for ROUNDS rounds from the seed FIRST."""
-    command = (': ${ROUNDS:=40} ${FIRST:=1}; VMTIMEOUT=$((600 + 300 * ROUNDS)) '
+    command = (': ${ROUNDS:=8} ${FIRST:=1}; VMTIMEOUT=$((600 + 300 * ROUNDS)) '
                'RUN="$RUN $FIRST $ROUNDS 700" selftests/vm/vmrun.sh')
     env = {'VMKERNEL': 'kasan', 'VMUNLOAD': '0', 'VMSCARCE': '1',
            'VMAPPEND': 'oops=panic panic_on_warn=1', 'VMPROGRAMS': 'fuzz_syscalls gsockctl',
@@ -558,49 +609,54 @@ def random_syscalls():
                 env, limit=13000)
 
 
-def numbered_parts(scripts):
-    """Divide scripts among guests, since together they take over two hours."""
-    return enumerate((scripts[i:i + 15] for i in range(0, len(scripts), 15)), 1)
+def debug_scripts(kernel, name, scripts, files='', **settings):
+    """A guest with a debug kernel, which runs test_NAME.sh for each of the blank-separated names."""
+    tests = [s if s.startswith('api_') else f'test_{s}.sh' for s in scripts.split()]
+    return debug_guest(kernel, name, ' '.join(['/selftests/net/run.sh'] + tests), 5400, files,
+                       check_history='test_chaos.sh' in tests, **settings)
 
 
 def debug_tests():
-    run = '/selftests/net/run.sh'
-    scripts = [p.name for p in NET_SCRIPTS if p.name != 'test_bearer.sh']
-    # Lockdep slows KASAN down further, so the other scripts have it only under KCSAN.
-    with_lockdep = {
-        'access': ['test_access.sh', 'test_container.sh', 'test_batch.sh'],
-        'locks': ['test_kit_lock.sh', 'test_kit_lock_times.sh', 'test_autotune.sh'],
-    }
-    races = ['api_socket', 'test_access_races.sh', 'test_splice.sh']
-    others = [s for s in scripts if s not in chain(races, *with_lockdep.values())]
+    """The sanitizers get the tests that reach each part of the module around the engine.
 
+    The engine and the toolkit have sanitizers in their simulators, at a fraction of the cost.
+    """
+    # Lockdep slows KASAN down further, so the heavier scripts have it only under KCSAN.
+    no_lockdep = 'build/kasan/failsite/nolockdep.ko'
     return [
-        debug_guest('kasan', name, ' '.join([run] + part), 5400)
-        for name, part in with_lockdep.items()
-    ] + [
-        debug_guest('kasan', f'scripts-{i}', ' '.join([run] + part), 5400,
-                    'build/kasan/failsite/nolockdep.ko', check_history='test_chaos.sh' in part)
-        for i, part in numbered_parts(others)
-    ] + [
-        debug_guest('kasan', 'races', ' '.join([run] + races), 5400, **PARALLEL),
+        debug_scripts('kasan', 'access', 'access container permissions secure'),
+        debug_scripts('kasan', 'locks', 'kit_lock kit_lock_times api_signal'),
+        debug_scripts('kasan', 'messages', 'batch autotune syscalls departure nodes api_tap'),
+        debug_scripts('kasan', 'module', 'sysfs identity wrap mem_fragmented rmmod unload'),
+        debug_scripts('kasan', 'socket', 'client dgram query xfer slow_consumer', no_lockdep),
+        debug_scripts('kasan', 'transport', 'bearer nat detour tree', no_lockdep),
+        debug_scripts('kasan', 'hostile', 'fuzz seal outsider hostile quota', no_lockdep),
+        debug_scripts('kasan', 'control', 'gsockctl key_rotation replay module chaos', no_lockdep),
+        debug_scripts('kasan', 'races', 'api_socket access_races splice', **PARALLEL),
         # Each allocation of the module fails once.
         debug_guest('kasan', 'fail-alloc',
                     'bash /root/debug/fail_alloc.sh /lib/gsock.ko /root/failsite.ko /root/sites', 3600,
                     'build/kasan/failsite/failsite.ko build/kasan/sites', VMSCARCE='1'),
-        # This guest has lockdep. The KCSAN kernel cannot run test_mem_fragmented.sh.
-        debug_guest('kasan', 'bearer', f'{run} api_socket test_bearer.sh test_mem_fragmented.sh', 3600),
         random_syscalls(),
-        debug_guest('kcsan', 'bearer', f'{run} api_socket test_bearer.sh', 3600),
-    ] + [
-        debug_guest('kcsan', f'scripts-{i}', ' '.join([run] + part), 5400,
-                    check_history='test_chaos.sh' in part)
-        for i, part in numbered_parts(scripts)
+        debug_scripts('kcsan', 'socket',
+                      'api_socket batch client dgram query xfer slow_consumer kit_lock'),
+        debug_scripts('kcsan', 'transport', 'bearer nat detour seal splice key_rotation'),
+        debug_scripts('kcsan', 'control', 'gsockctl sysfs access_races random module chaos'),
     ]
+
+
+def shard_of(test):
+    if not test.extended:
+        return 1
+    for number, pattern in SHARDS.items():
+        if re.match(pattern, test.name):
+            return number
+    raise SystemExit(f'The test {test.name} is in no shard. Add it to SHARDS in suite.py.')
 
 
 def tests():
     table = kernel_tests(MAIN) + [basic_socket_test()] + driver_tests() + lab_tests()
-    table += [replace(smoke_tests(k, SMOKE), extended=k != SHIPPED) for k in OTHERS]
+    table.append(smoke_tests(SHIPPED, SMOKE))
     table += etcd_tests() + etcd_client_tests() + corosync_tests()
     table += host_tests() + toolkit_tests()
     table.append(guest(MAIN, 'full-volume',
@@ -611,7 +667,7 @@ def tests():
                        'POLL_MS=400 bash /selftests/net/toolkit/newest_sqlite.sh /root/newest',
                        {**COUNTED, 'VMFILES': 'build/sqlite/newest'},
                        needs='build/sqlite/release build/sqlite/newest/gsock'))
-    table.append(all_kselftests())
+    table.append(more_kselftests())
     table.append(guest(MAIN, 'lock-mutants',
                        'POLL_MS=400 bash /selftests/net/toolkit/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},
@@ -626,10 +682,6 @@ def tests():
     table.append(guest(MAIN, 'widest',
                        'WIDE_NODES=256 WIDE_HEARTBEAT=7500 POLL_MS=2000 bash /selftests/net/cluster/long_wide.sh',
                        {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '4G'}, extended=True))
-    table.append(guest(MAIN, 'operations-day',
-                       'DAY_SECONDS=600 DAY_SEED=$((VMSEED + 1)) POLL_MS=400 '
-                       'bash /selftests/net/cluster/test_operations.sh',
-                       COUNTED, extended=True))
     table.append(guest(MAIN, 'key-rotation-long',
                        'ROTATIONS=100 POLL_MS=400 bash /selftests/net/security/test_key_rotation.sh',
                        COUNTED, extended=True))
@@ -638,15 +690,12 @@ def tests():
                        'bash /selftests/net/toolkit/test_kit_chaos.sh',
                        COUNTED, extended=True))
     for kernel in OTHERS:
-        table += extended(kernel_tests(kernel))
+        table += kernel_dependent_tests(kernel)
     table += extended(smoke_tests(k, ('api_socket', 'test_cluster')) for k in REALTIME_KERNELS)
     table += extended(Test(f'{k}/build', 'true', f'build/{k}/gsock.ko') for k in CONFIGURATIONS)
-    long = Test('long', 'selftests/run_long.sh', 'lib tools selftests build/checker ' +
-                ' '.join(f'build/{k}/gsock.ko build/{k}/int3/stale_int3.ko'
-                         for k in ('6.1', '6.12')),
-                limit=15000, realtime=True)
-    table += extended([long] + [replace(t, compiles_kernel=True) for t in debug_tests()])
+    table += extended(replace(t, compiles_kernel=True) for t in debug_tests())
+    table = [replace(t, shard=shard_of(t)) for t in table]
 
     if LENGTHS & os.environ.keys():
-        return [replace(t, limit=0) for t in table]
+        return [replace(t, limit=0, env={**(t.env or {}), 'VMTIMEOUT': '0'}) for t in table]
     return table

@@ -136,6 +136,21 @@ def test_each_level_includes_the_lower_ones():
         assert take_runs() == names
 
 
+def test_shards_divide_the_tests_and_keep_their_logs():
+    tests = sequential('a') + sequential('bc', extended=True, shard=2)
+    for shard, names in [(1, 'a'), (2, 'bc')]:
+        run(tests, '--all', f'--shard={shard}')
+        assert take_runs() == names
+    assert Path('build/check-all/shard-1/a.log').exists()
+
+
+def test_wrong_shard_is_an_error():
+    tests = sequential('a') + sequential('b', extended=True, shard=2)
+    for shard in ('0', '3', '1/2'):
+        assert 'from 1 to 2' in run(tests, '--all', f'--shard={shard}')[0]
+    assert 'check-all SHARD' in run(tests, '--shard=2')[0]
+
+
 def test_silent_test_shows_progress():
     with open('out', 'w', buffering=1) as out, contextlib.redirect_stdout(out), \
             mock.patch.object(check, 'PROGRESS_SECONDS', 0):

@@ -4,7 +4,6 @@
 # node must still be able to load a directory snapshot with many groups. That then comes
 # from the node's reserves, as the snapshot of a large cluster always does. In a kernel
 # without CONFIG_FAIL_PAGE_ALLOC, only the allocations of the engine fail.
-# check: debug
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"

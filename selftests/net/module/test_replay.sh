@@ -3,7 +3,6 @@
 # Capture and replay: capture the engine events of live nodes, and replay them in the
 # simulator, which must produce the same actions. The captures contain joins, leaves,
 # messages of every order level, and the exclusion and rejoin of a node.
-# check: debug
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
