@@ -1,7 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# distros.sh [PATTERN]: runs README's commands as an ordinary user, in a fresh Debian 12 and
-# in a fresh Debian 13. SUITES selects the releases, and PATTERN the tests of `make check`.
+# distros.sh [PATTERN]: runs README's commands as an ordinary user, from the archive of
+# `make dist`, in a fresh Debian 12 and in a fresh Debian 13. Neither has git.
+# SUITES selects the releases, and PATTERN the tests of `make check`.
 # Needs root and a Debian mirror. The logs are in build/distros, where the root of a release
 # that failed stays too. Prints TAP.
 set -u
@@ -17,13 +18,13 @@ root=$top/root
 # The limit for each of the two commands.
 readonly DOWNLOAD_MAX_MB=400
 
-# A machine that can boot and has a compiler, with a user who has a copy of the sources.
+# A machine that can boot and has a compiler, with a user who has unpacked the release.
 fresh_machine() {
 	fresh_root &&
 		add linux-image-cloud-amd64 initramfs-tools busybox systemd sudo gcc libc6-dev &&
 		in_root useradd --create-home reader &&
 		mkdir "$root/home/reader/gsock" || return
-	tar -c --exclude=./build --exclude=./.git . | tar -x -C "$root/home/reader/gsock" &&
+	tar -xf build/dist/gsock-*.tar.gz --strip-components=1 -C "$root/home/reader/gsock" &&
 		in_root chown -R reader: /home/reader
 }
 
@@ -106,6 +107,8 @@ check_release() {
 	check "$suite: both commands have used the same kernel" gives 0 '^6\.12$' ls "$build/kernels"
 
 	check "$suite: make install PREFIX=~/.local" install_privately
+	check "$suite: make deb" as_user deb make deb
+	check "$suite: nothing has installed git" test ! -e "$root/usr/bin/git"
 	check "$suite: /boot and the enabled services are as before" diff "$tmp/boot" <(boot_state)
 }
 

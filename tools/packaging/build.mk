@@ -1,6 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0
-# The Debian packages.
-.PHONY: deb install-module-source
+# The release archive and the Debian packages.
+.PHONY: dist deb install-module-source
+
+dist_archive := $(B)/dist/gsock-$(VERSION).tar.gz
+dist: ## make a reproducible archive of the sources in build/dist
+	@rm -rf $(B)/dist && mkdir -p $(B)/dist
+	@tools/packaging/dist.sh gsock-$(VERSION) $(SOURCE_DATE_EPOCH) >$(dist_archive).new
+	@mv $(dist_archive).new $(dist_archive)
+	@sha256sum $(dist_archive)
 
 # For the package gsock-dkms. dh_dkms adds dkms.conf.
 install-module-source:
