@@ -324,7 +324,7 @@ static void hello(const struct datagram *d)
 /* ---- large clusters: the tree, IP multicast and relays ---- */
 
 /* The nodes are 1 to LAST, but for HOME. */
-#define LAST 12
+#define LAST 18
 #define for_each_node(i) for (int i = 1; i <= LAST; i += 1 + (i + 1 == HOME))
 
 static double seconds(void)

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# check: extended
-# The attacker of test_outsider.sh against eleven nodes with a key, which use IP
+# check: extended VMICOUNT=1
+# The attacker of test_outsider.sh against 17 nodes with a key, which use the tree, IP
 # multicast and a relay, and exchange heartbeats only with their neighbors.
 set -u
 # Functions that are only called through check look unreachable.
@@ -10,11 +10,11 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 # shellcheck source=selftests/net/lib/outsider.sh
 . "$(dirname "$0")/../lib/outsider.sh"
-nodes=(1 2 3 4 5 6 7 8 10 11 12)
+# The smallest region whose tree has a parent. The outsider has the address of node 9.
+nodes=({1..8} {10..18})
+size=${#nodes[@]}
 key=$(gsockctl key generate)
 sent=0
-# On a debug kernel, the heartbeats of eleven nodes would take all of its time.
-[ "$scale" = 1 ] || scale=$((4 * scale))
 
 explain() {
 	tail -n 8 "$dir"/{outsider,2}.log
@@ -40,17 +40,17 @@ large_cluster_up() {
 	printf 'qdisc add dev v%s clsact\n' "${nodes[@]}" | tc -batch -
 	for i in "${nodes[@]}"; do
 		in_node "$i" gsockctl restore - <<-END || return
-			node set id $i cluster test expected-votes 11
+			node set id $i cluster test expected-votes $size
 			node set heartbeat $((100 * scale))ms detect $((1200 * scale))ms
 			key use $key
 			bearer add $(addr "$i") discover on
 		END
 	done
-	wait_for 30 view_is 2 11 || return
+	wait_for 30 view_is 2 "$size" || return
 	for i in "${nodes[@]}"; do
 		/bin/nsenter "-n/run/netns/n$i" member -g large -s -l "$dir/$i.log" &
 	done
-	wait_for 30 joined 11 && views=$(sum view_changes)
+	wait_for 30 joined "$size" && views=$(sum view_changes)
 }
 
 # Succeed if all members have logged the same $sent reliable messages, and no message twice.
@@ -67,38 +67,45 @@ has_all() {
 		"${names[@]/#/$dir/}"
 }
 
-# burst [ORDER]: a further member on node 2 sends 60 messages.
+# burst [ORDER]: a further member on node $from, by default 2, sends 60 messages.
 burst() {
 	local before
 	before=$(lines 2.log ^message)
-	/bin/nsenter -n/run/netns/n2 member -g large -s -l /dev/null -o "${1:-total}" \
+	/bin/nsenter "-n/run/netns/n${from:-2}" member -g large -s -l /dev/null -o "${1:-total}" \
 		-z '100 1000 1000' -r 20 &
 	pid[sender]=$!
 	[ "${1-}" = lossy ] || sent=$((sent + 60))
 	wait_for 30 has_lines $((before + 60)) 2.log ^message && wait_for 30 has_all || return
 	kill_bg sender
-	wait_for 20 joined 11
+	wait_for 20 joined "$size"
 }
 
 undisturbed() { [ "$(sum view_changes)" = "$views" ] && has_all; }
 finished() { wait_for 20 has outsider.log "$1" && outsider_stop; }
 
-# Node 2 reaches node 5 through a relay, and node 12 gets no multicast.
+# Node 2 reaches node 5 through a relay, and node 18 gets no multicast, so it needs its parent.
 detour() {
 	ip -n n2 route add blackhole "$(addr 5)" && ip -n n5 route add blackhole "$(addr 2)" &&
-		tc filter add dev v12 egress protocol ip flower dst_ip 239.255.27.106 action drop &&
+		tc filter add dev v18 egress protocol ip flower dst_ip 239.255.27.106 action drop &&
 		wait_for 20 eval 'in_node 2 gsockctl peer show | grep "through node"'
+}
+
+# Node 2 may itself be the parent, so this burst comes from a leaf of the tree.
+burst_through_parent() {
+	local parents=({2..8}) before
+	before=$(sum tx_items "${parents[@]}")
+	from=17 burst && [ "$(sum tx_items "${parents[@]}")" -ge $((before + 40)) ]
 }
 
 scattered() {
 	local kind replays
 	replays=$(sum drop_replay)
-	outsider_start 0 scatter && burst && burst lossy || return
+	outsider_start 0 scatter && burst && burst_through_parent && burst lossy || return
 	for kind in {multicast,direct}' 17' {direct,to-relay,from-relay}' '{1,18,22}; do
 		wait_for 10 has outsider.log "^copied $kind\$" || { echo "no $kind"; return 1; }
 	done
 	outsider_stop
-	echo "$(lines outsider.log copied) datagrams, 23 copies of each" >"$dir/note"
+	echo "$(lines outsider.log copied) datagrams, $((2 * size + 1)) copies of each" >"$dir/note"
 	[ "$(sum drop_replay)" -gt "$replays" ] && undisturbed
 }
 
@@ -127,7 +134,7 @@ forwarded_once() {
 }
 
 # replies WAY TYPE MOST [COMMAND]: 100 copies of such a datagram, which COMMAND causes, lead to
-# at most MOST challenges and responses. Up to 220 a second renew the proofs anyway.
+# at most MOST challenges and responses. Up to 544 a second renew the proofs anyway.
 replies() {
 	outsider_start 0 amplify "$1" "$2" && "${4:-true}" && finished validations || return
 	tail -n 1 "$dir/outsider.log" >"$dir/note"
@@ -160,11 +167,11 @@ noted() {
 	sed 's/^/# /' "$dir/note"
 }
 
-check 'eleven nodes with a key join a group' large_cluster_up
+check "$size nodes with a key join a group" large_cluster_up
 check 'all members get a burst' burst
-noted 'a copy of a CHALLENGE to the multicast address gets no response' replies direct 6 600
+noted 'a copy of a CHALLENGE to the multicast address gets no response' replies direct 6 1150
 noted 'copies of a multicast cause one challenge for each node and heartbeat interval' \
-	replies multicast 17 900 burst
+	replies multicast 17 1600 burst
 noted 'a flood of copied multicasts changes no view and no message' flooded
 check 'one link has a detour, and one node gets no multicast' detour
 noted 'copies to other nodes and from other addresses change no view and no message' scattered
@@ -172,7 +179,7 @@ noted 'a forged hop or multicast flag is refused' forged_ways
 noted 'no node forwards a datagram twice' forwarded_once
 ip -n n2 route del blackhole "$(addr 5)"
 ip -n n5 route del blackhole "$(addr 2)"
-noted 'withheld heartbeats do not keep a dead node in the view' dripped 7 10
-noted 'nor a dead coordinator' dripped 1 9
+noted 'withheld heartbeats do not keep a dead node in the view' dripped 7 $((size - 1))
+noted 'nor a dead coordinator' dripped 1 $((size - 2))
 rm -r "$dir"
 finish
