@@ -23,6 +23,8 @@
 #define GPE_CC_STALE_FACTOR 4
 /* The window grows slowly for this time after a queue was seen. */
 #define GPE_CC_SLOW_NS (2000 * GPE_MS)
+/* A stream that has been idle for this time begins again with slow start. */
+#define GPE_CC_IDLE_NS (2000 * GPE_MS)
 /* A listener's count of loss events trails the highest by at most this. */
 #define GPE_CC_LOSS_LAG 2
 
@@ -89,6 +91,16 @@ static void gpe_cc_rtt_sample(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 		t->srtt_ns = 0;
 
 	gpe_rtt_smooth(&t->srtt_ns, &t->rttvar_ns, rtt);
+}
+
+void gpe_cc_restart(const struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	if (ctx->now - rgn->rtx.rtt_sent < GPE_CC_IDLE_NS)
+		return;
+
+	/* The link may have become slower during the pause (RFC 5681, 4.1). */
+	rgn->cc.cwnd = min_t(u32, rgn->cc.cwnd, GPE_CWND_INIT);
+	rgn->cc.recover = 0;
 }
 
 /* Grow the window for @acked items. @round_over: a round trip ends with them. */

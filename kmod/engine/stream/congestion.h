@@ -12,6 +12,8 @@ struct gpe_ctx;
 u64 gpe_rto_base(const struct gpe_region *rgn);
 /* Return true if the measured @rtt is so far below @estimate that it refutes it. */
 bool gpe_rtt_obsolete(const struct gpe_ctx *ctx, u64 estimate, u64 rtt);
+/* New items are about to be sent, and no earlier one is in flight. */
+void gpe_cc_restart(const struct gpe_ctx *ctx, struct gpe_region *rgn);
 /* All receivers have acknowledged the items after @from, up to @to. */
 void gpe_cc_acked(struct gpe_ctx *ctx, struct gpe_region *rgn, u64 from,
 		  u64 to);

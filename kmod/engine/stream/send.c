@@ -12,6 +12,7 @@
 #include "base/ctx.h"
 #include "wire/packet.h"
 #include "stream/cut.h"
+#include "stream/congestion.h"
 #include "stream/pace.h"
 #include "stream/pack.h"
 #include "stream/port.h"
@@ -773,6 +774,9 @@ static bool gpe_tx_new(struct gpe_ctx *ctx, struct gpe_region *rgn)
 
 	if (gpe_tx_cork(ctx, rgn))
 		return true;
+
+	if (own->stable == first - 1)
+		gpe_cc_restart(ctx, rgn);
 
 	last = gpe_tx_limit(rgn);
 	if (first <= last)

@@ -569,8 +569,12 @@ void u_open_windows(struct u_net *net)
 
 		for (; grp; grp = gpe_group_next_by_id(grp))
 			gpe_region_lookup(ctx, grp->region, true);
-		list_for_each_entry(rgn, &ctx->regions.list, all)
+		list_for_each_entry(rgn, &ctx->regions.list, all) {
 			rgn->cc.cwnd = 64;
+			/* An idle stream would lose that window. */
+			if (!rgn->rtx.rtt_seq)
+				rgn->rtx.rtt_sent = ctx->now;
+		}
 	}
 }
 

@@ -49,6 +49,22 @@ static void gpe_cc_acked__only_a_used_window_grows(void **state)
 	u_free(net);
 }
 
+static void gpe_cc_restart__only_after_a_long_pause(void **state)
+{
+	struct u_net *net = pair();
+
+	(void)state;
+	burst(net, 200);
+	u_run(net, 1500 * U_MS);
+	burst(net, 1);
+	assert_true(rgn->cc.cwnd > 64);
+
+	u_run(net, 2500 * U_MS);
+	burst(net, 1);
+	assert_int_equal(rgn->cc.cwnd, GPE_CWND_INIT);
+	u_free(net);
+}
+
 /* With delayed ACKs, each doubling of a small window would take 2 ms. */
 static void gpe_tx_datagram__small_window_requests_an_ack(void **state)
 {
@@ -211,6 +227,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_cc_acked__only_a_used_window_grows),
+		cmocka_unit_test(gpe_cc_restart__only_after_a_long_pause),
 		cmocka_unit_test(gpe_tx_datagram__small_window_requests_an_ack),
 		cmocka_unit_test(gpe_cc_timeout__persistent_congestion),
 		cmocka_unit_test(gpe_rto_base__follows_the_variation),

@@ -609,6 +609,8 @@
 	  "a queue is assumed for only half a detection time")                 \
 	X(QUEUE_EXCUSES_ALL, "Queued heartbeats", "progress",                  \
 	  "a queue extends the timeouts of all nodes")                         \
+	X(CWND_OUTLASTS_IDLE, "Congestion window", "congestion",               \
+	  "an idle stream keeps its window")                                   \
 	X(CWND_NOT_RESET, "Congestion window", "congestion",                   \
 	  "a queue of seconds only halves the window")                         \
 	X(NO_TOLERANCE, "Delay tolerance", "progress",                         \
