@@ -70,6 +70,8 @@
 /* A node makes at most GPE_CREDIT_SLOW_MAX reports in this time. */
 #define GPE_SLOW_PERIOD_NS (GPE_CREDIT_SLOW_NS / 5)
 
+static void gpe_credit_solicit(struct gpe_ctx *ctx, struct gpe_credit *cr);
+
 /* ---- credit entries ---- */
 
 void gpe_credit_init(struct gpe_group *grp)
@@ -80,7 +82,30 @@ void gpe_credit_init(struct gpe_group *grp)
 	gpe_grant_set_window(grp);
 }
 
-static void gpe_credit_del(struct gpe_credit *cr)
+static void gpe_credit_request_end(struct gpe_credit *cr)
+{
+	cr->tx_needed = 0;
+	cr->tx_joint = false;
+	cr->tx_refused = false;
+}
+
+/* Forget what this node has sent to the node of @cr, and its credit there. */
+static void gpe_credit_reset_tx(struct gpe_credit *cr)
+{
+	gpe_credit_request_end(cr);
+	list_del_init(&cr->request_link);
+
+	cr->tx_bytes = 0;
+	cr->tx_limit = 0;
+	cr->tx_window = 0;
+	cr->tx_serial = 0;
+	cr->tx_granted = false;
+	cr->idle = 0;
+	cr->slow_ns = 0;
+}
+
+/* Forget what the node of @cr has sent to this node, and its credit here. */
+static void gpe_credit_reset_rx(struct gpe_credit *cr)
 {
 	struct gpe_group *grp = cr->grp;
 
@@ -90,19 +115,38 @@ static void gpe_credit_del(struct gpe_credit *cr)
 
 	if (grp->credit.holder == cr)
 		grp->credit.holder = NULL;
-	if (grp->credit.own == cr)
-		grp->credit.own = NULL;
 	if (gpe_credit_has_loan(cr))
 		grp->credit.n_borrowers--;
+
+	list_del_init(&cr->update_link);
+	list_del_init(&cr->grant_link);
+	list_del_init(&cr->loan_link);
+	list_del_init(&cr->wait_link);
+
+	cr->rx_bytes = 0;
+	cr->unread = 0;
+	cr->rx_advertised = 0;
+	cr->rx_sent = 0;
+	cr->rx_serial = 0;
+	cr->rx_needed = 0;
+	cr->sample_bytes = 0;
+	cr->grant = 0;
+	cr->grant_used = false;
+}
+
+static void gpe_credit_del(struct gpe_credit *cr)
+{
+	struct gpe_group *grp = cr->grp;
+
+	gpe_credit_reset_tx(cr);
+	gpe_credit_reset_rx(cr);
+
+	if (grp->credit.own == cr)
+		grp->credit.own = NULL;
 	grp->credit.n--;
 
 	rb_erase(&cr->by_id, &grp->credit.by_id);
 	list_del(&cr->list);
-	list_del(&cr->update_link);
-	list_del(&cr->request_link);
-	list_del(&cr->grant_link);
-	list_del(&cr->loan_link);
-	list_del(&cr->wait_link);
 	gpe_free(cr);
 }
 
@@ -121,19 +165,30 @@ static bool gpe_credit_less(struct rb_node *a, const struct rb_node *b)
 	return gpe_credit_cmp(&cr->id, b) < 0;
 }
 
-/*
- * Return the index of the directory log entry since which this node and node
- * @rank are both in @grp in their present roles, or 0 if they were when
- * the epoch began.
- */
-static u64 gpe_credit_since(const struct gpe_ctx *ctx,
-			    const struct gpe_group *grp, u32 rank)
+/* Return the log index of @since, or 0 if it precedes this epoch. */
+static u64 gpe_since_index(const struct gpe_ctx *ctx, struct gpe_vid since)
 {
-	struct gpe_vid since =
-		gpe_vid_max(gpe_group_node(grp, ctx->ep.self)->since,
-			    gpe_group_node(grp, rank)->since);
-
 	return since.epoch == ctx->ep.epoch ? since.seq : 0;
+}
+
+/*
+ * Return the position in this epoch's log from which the messages of node @sender to
+ * node @receiver count in @grp.
+ *
+ * A client's multicast in flight misses a receiver that loses its members, and reaches
+ * one that gets its first. The counts would then differ for good, so they restart. The
+ * sender's members do not matter: its messages arrive anyway, and must stay counted.
+ */
+static struct gpe_vid gpe_credit_since(const struct gpe_ctx *ctx,
+				       const struct gpe_group *grp, u32 sender,
+				       u32 receiver)
+{
+	struct gpe_vid entered = gpe_group_node(grp, sender)->entered;
+	struct gpe_vid since =
+		gpe_vid_max(entered, gpe_group_node(grp, receiver)->since);
+
+	return (struct gpe_vid){ .epoch = ctx->ep.epoch,
+				 .seq = gpe_since_index(ctx, since) };
 }
 
 struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
@@ -158,8 +213,8 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 	cr->rank = rank;
 	cr->id = node->id;
 	cr->inc = node->inc;
-	cr->since.epoch = ctx->ep.epoch;
-	cr->since.seq = gpe_credit_since(ctx, grp, rank);
+	cr->tx_since = gpe_credit_since(ctx, grp, ctx->ep.self, rank);
+	cr->rx_since = gpe_credit_since(ctx, grp, rank, ctx->ep.self);
 	cr->nr = ++ctx->credit.last_nr;
 
 	list_add_tail(&cr->list, &grp->credit.entries);
@@ -196,21 +251,35 @@ static struct gpe_credit *gpe_credit_after(struct gpe_ctx *ctx,
 	return cr;
 }
 
-/* Return true if the counts of @cr continue, now that its node has @rank, or -1. */
-static bool gpe_credit_lasts(const struct gpe_ctx *ctx,
-			     const struct gpe_credit *cr, int rank)
+/*
+ * Restart each direction of @cr whose receiver has got its first member or lost its
+ * last. Return the credit that was promised under the old counts.
+ */
+static u64 gpe_credit_restart(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
 	const struct gpe_group *grp = cr->grp;
-	u64 since_index = cr->since.epoch == ctx->ep.epoch ? cr->since.seq : 0;
+	struct gpe_vid since;
+	u64 promised = 0;
 
-	if (!grp->nodes || rank < 0 || !gpe_set_has(grp->mask, rank))
-		return false;
+	since = gpe_credit_since(ctx, grp, ctx->ep.self, cr->rank);
+	if (since.seq != gpe_since_index(ctx, cr->tx_since)) {
+		gpe_credit_reset_tx(cr);
+		cr->tx_since = since;
 
-	/*
-	 * A client's multicast in flight misses a node that loses its members, and
-	 * reaches one that gets its first. The counts would then differ for good.
-	 */
-	return gpe_credit_since(ctx, grp, rank) == since_index;
+		/* The peer's first update is dropped if it precedes the log entry. */
+		if (gpe_credit_unsolicited(grp) &&
+		    gpe_set_has(grp->member_nodes, cr->rank))
+			gpe_credit_solicit(ctx, cr);
+	}
+
+	since = gpe_credit_since(ctx, grp, cr->rank, ctx->ep.self);
+	if (since.seq != gpe_since_index(ctx, cr->rx_since)) {
+		promised = gpe_credit_promised(cr);
+		gpe_credit_reset_rx(cr);
+		cr->rx_since = since;
+		cr->nr = ++ctx->credit.last_nr;
+	}
+	return promised;
 }
 
 u64 gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
@@ -224,8 +293,9 @@ u64 gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch)
 
 		if (new_epoch)
 			rank = gpe_rank_of(ctx, cr->id, cr->inc);
-		if (gpe_credit_lasts(ctx, cr, rank)) {
+		if (grp->nodes && rank >= 0 && gpe_set_has(grp->mask, rank)) {
 			cr->rank = rank;
+			promised += gpe_credit_restart(ctx, cr);
 			continue;
 		}
 
@@ -419,13 +489,6 @@ static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	/* Only a larger message restarts the backoff of an open request. */
 	if (list_empty(&cr->request_link) || larger)
 		gpe_credit_request_now(ctx, cr);
-}
-
-static void gpe_credit_request_end(struct gpe_credit *cr)
-{
-	cr->tx_needed = 0;
-	cr->tx_joint = false;
-	cr->tx_refused = false;
 }
 
 /* Request credit from the node of @cr, if it has never given any. */
@@ -892,6 +955,7 @@ static struct gpe_credit *gpe_credit_rx_entry(struct gpe_ctx *ctx, u32 rank,
 					      const struct gpe_credit_info *in)
 {
 	struct gpe_group *grp = gpe_group_by_id(ctx, in->grp_id);
+	struct gpe_vid since;
 
 	if (!grp)
 		return NULL;
@@ -907,8 +971,12 @@ static struct gpe_credit *gpe_credit_rx_entry(struct gpe_ctx *ctx, u32 rank,
 	    !gpe_set_has(grp->mask, rank))
 		return NULL;
 
-	/* The counts restart when either node enters the group or changes its role. */
-	if (gpe_credit_since(ctx, grp, rank) != in->since_index)
+	/* One of the two nodes may not have restarted the counts yet. */
+	if (in->kind == GPE_CREDIT_REQUEST)
+		since = gpe_credit_since(ctx, grp, rank, ctx->ep.self);
+	else
+		since = gpe_credit_since(ctx, grp, ctx->ep.self, rank);
+	if (since.seq != in->since_index)
 		return NULL;
 
 	return gpe_credit_get(ctx, grp, rank);
@@ -944,13 +1012,9 @@ void gpe_credit_rx(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 /* ---- sending CREDIT packets ---- */
 
 /* Fill in what requests and updates have in common. */
-static void gpe_credit_put(const struct gpe_ctx *ctx,
-			   const struct gpe_credit *cr, struct gpe_w_credit *w)
+static void gpe_credit_put(const struct gpe_credit *cr, struct gpe_w_credit *w)
 {
-	u64 since_index = cr->since.epoch == ctx->ep.epoch ? cr->since.seq : 0;
-
 	w->grp_id = cpu_to_be64(cr->grp->grp_id);
-	w->since_index = cpu_to_be64(since_index);
 	w->flags = 0;
 	w->idle = cpu_to_be16(cr->grp->credit.idle);
 }
@@ -960,7 +1024,8 @@ static void gpe_credit_put_request(const struct gpe_ctx *ctx,
 				   struct gpe_w_credit *w)
 {
 	gpe_credit_settle(cr->grp);
-	gpe_credit_put(ctx, cr, w);
+	gpe_credit_put(cr, w);
+	w->since_index = cpu_to_be64(gpe_since_index(ctx, cr->tx_since));
 	w->limit = cpu_to_be64(cr->tx_bytes);
 	w->serial = cpu_to_be32(cr->tx_serial);
 	w->need = cpu_to_be32(cr->tx_needed);
@@ -971,7 +1036,8 @@ static void gpe_credit_put_request(const struct gpe_ctx *ctx,
 static void gpe_credit_put_update(const struct gpe_ctx *ctx,
 				  struct gpe_credit *cr, struct gpe_w_credit *w)
 {
-	gpe_credit_put(ctx, cr, w);
+	gpe_credit_put(cr, w);
+	w->since_index = cpu_to_be64(gpe_since_index(ctx, cr->rx_since));
 	gpe_grant_advertise(cr, gpe_credit_rx_limit(cr));
 	w->limit = cpu_to_be64(cr->rx_advertised);
 	w->serial = cpu_to_be32(cr->rx_serial);

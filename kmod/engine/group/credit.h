@@ -65,7 +65,8 @@ struct gpe_group_credit {
  * Flow control state between this node and one peer node in one group. "tx" is
  * this node's traffic to the peer, "rx" the reverse. Bytes are costs, see
  * gpe_cost(), and count for as long as both nodes are in the group, across
- * epochs. The local node has an entry for itself, too.
+ * epochs. A direction restarts when its receiver gets its first member or loses
+ * its last. The local node has an entry for itself, too.
  */
 struct gpe_credit {
 	struct list_head list; /* on gpe_group_credit.entries */
@@ -80,10 +81,11 @@ struct gpe_credit {
 	struct gpe_group *grp;
 	u32 id; /* node id of the peer */
 	u32 rank; /* rank of the peer in the current epoch */
-	u64 nr; /* identifies this entry; never reused */
+	u64 nr; /* identifies the counts since rx_since; never reused */
 	u64 inc; /* incarnation of the peer */
 	/* Epoch and log index from which messages count; index 0: the whole epoch. */
-	struct gpe_vid since;
+	struct gpe_vid tx_since;
+	struct gpe_vid rx_since;
 
 	/* This node as a sender. */
 	u64 tx_bytes; /* cumulative bytes sent; see gpe_credit_settle() */
@@ -146,7 +148,7 @@ void gpe_credit_settle(struct gpe_group *grp);
 /*
  * After a view change, free the entries of departed nodes, and wake blocked
  * senders, whose receiver may have left. Return the credit that was promised to
- * these nodes. It counts until their messages are delivered.
+ * these nodes, or under counts that restart. It counts until the messages are delivered.
  */
 u64 gpe_credit_sync(struct gpe_ctx *ctx, struct gpe_group *grp, bool new_epoch);
 /* Release the result of gpe_credit_sync(), once those messages are delivered. */

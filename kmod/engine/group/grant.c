@@ -436,15 +436,15 @@ static bool gpe_grant_counts(const struct gpe_credit *cr,
 			     const struct gpe_msg *msg)
 {
 	if (gpe_msg_is_forwarded(msg))
-		return gpe_vid_cmp(&msg->sent, &cr->since) >= 0;
+		return gpe_vid_cmp(&msg->sent, &cr->rx_since) >= 0;
 
-	if (msg->epoch != cr->since.epoch)
-		return msg->epoch > cr->since.epoch;
+	if (msg->epoch != cr->rx_since.epoch)
+		return msg->epoch > cr->rx_since.epoch;
 
 	/* The entry covers its whole first epoch, or starts at a view in it. */
-	if (!cr->since.seq)
+	if (!cr->rx_since.seq)
 		return true;
-	return msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->since.seq;
+	return msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->rx_since.seq;
 }
 
 void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,

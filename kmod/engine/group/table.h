@@ -19,12 +19,15 @@ struct gpe_unread;
 
 /**
  * struct gpe_group_node - what a node in a group knows of each node in it
- * @since: the log entry with which that node entered the group, got its first member
- *	or lost its last one; but none before this node entered
+ * @entered: the log entry with which that node entered the group; but none before
+ *	this node entered
+ * @since: @entered, or the later entry with which that node got its first member or
+ *	lost its last one
  * @delivered: Lamport timestamp of the last multicast of its clients that this node
  *	has delivered since it got its first member, or 0
  */
 struct gpe_group_node {
+	struct gpe_vid entered;
 	struct gpe_vid since;
 	u64 delivered;
 };

@@ -103,6 +103,8 @@ static void gpe_change_fill_nodes(const struct gpe_ctx *ctx,
 
 		if (old >= 0)
 			*entry = *gpe_group_node(grp, old);
+		else
+			entry->entered = view->stamp;
 		if (old < 0 ||
 		    gpe_set_has(grp->member_nodes, old) != has_members)
 			entry->since = view->stamp;

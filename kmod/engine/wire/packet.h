@@ -144,7 +144,7 @@ struct gpe_pkt_repair {
 
 /**
  * struct gpe_credit_info - an entry of CREDIT
- * @since_index: directory log index since which both nodes are in the group
+ * @since_index: directory log index since which the sender's messages count
  * @limit: cumulative credit limit; in a request: total sent
  * @serial: number of the latest credit request
  * @need: in a request: cost of the blocked message; else the credit window

@@ -579,7 +579,7 @@ static void forge_credit(struct forger *f)
 	*body = (struct gpe_w_credits){ .n = 1 };
 	*entry = (struct gpe_w_credit){ .grp_id = cpu_to_be64(grp->grp_id) };
 	entry->since_index =
-		cpu_to_be64(cr && one_in(f, 2) ? cr->since.seq : 0);
+		cpu_to_be64(cr && one_in(f, 2) ? cr->rx_since.seq : 0);
 	entry->limit = cpu_to_be64(BIT_ULL(draw(f, 64)) - 1);
 	entry->serial = cpu_to_be32(about(f, cr ? cr->tx_serial : 0));
 	entry->need = cpu_to_be32(BIT(draw(f, 21)) - 1);

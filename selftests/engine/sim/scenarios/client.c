@@ -419,6 +419,48 @@ static void ingress_new_node(void)
 	tap_end();
 }
 
+/* ---- flow control ---- */
+
+/*
+ * A client's node loses its last member, or gets its first, while a large multicast of
+ * the client is delayed. A second one must wait for the member that does not read.
+ */
+static void origin_changes_role(void)
+{
+	u32 member, origin, second;
+
+	form();
+	/* The delayed stream must carry neither joins nor the markers of a flush. */
+	member = place(1, false);
+	second = place(2, false);
+	origin = place(0, true);
+
+	/* The first message fixes the ingress node. */
+	send_from(origin, GPE_FIFO, 1);
+	if (S.seed % 2)
+		toggle_spare(origin, false);
+	run_ms(SETTLE_MS);
+
+	stop_programs(bit(member));
+	drop_pair(origin, member);
+	sim_multicast(sock_of(origin, 0), GPE_FIFO, GPE_MSG_MAX);
+	run_ms(SETTLE_MS);
+	toggle_spare(origin, false);
+	run_ms(SETTLE_MS);
+
+	sim_multicast(sock_of(second, 0), GPE_FIFO, GPE_MSG_MAX);
+	run_ms(4 * SETTLE_MS);
+	tap_end();
+	run_ms(BOUND_MS);
+	if (!S.failed && !sock_of(second, 0)->pending)
+		fail("credit", "two large messages should not be unread at once");
+
+	stop_programs(0);
+	run_ms(BOUND_MS);
+	if (!S.failed && n_read(member) != 3)
+		fail("V13", "the member should read all messages");
+}
+
 /* ---- leaving ---- */
 
 /* The client leaves while the stream with its last message loses all packets. */
@@ -496,6 +538,8 @@ const struct sim_scenario sim_scenarios_client[] = {
 	  ingress_new_node },
 	{ "client-unknown", "a safe message outlives its client's log entry", 7,
 	  7, client_unknown },
+	{ "origin-changes-role", "the members beside a sending client come or go", 3,
+	  4, origin_changes_role },
 	{ "client-leaves", "a client leaves with a message in flight", 3, 5,
 	  client_leaves },
 	{ "last-reply", "the last member leaves with a reply in flight", 3, 4,

@@ -274,6 +274,7 @@ static const struct {
 	{ "CLIENT_NOT_AWAITED", "client-unknown" },
 	{ "UNKNOWN_CLIENT_VOID", "client-unknown" },
 	{ "UNKNOWN_CLIENT_STAYS", "client-unknown" },
+	{ "CREDIT_ENDS_WITH_ORIGIN", "origin-changes-role" },
 	{ "CREDIT_OUTLASTS_ROLE", "ingress-oldest" },
 	{ "LEAVE_BEFORE_RECEIPT", "client-leaves" },
 	{ "LEAVE_BEFORE_REPLIES", "last-reply" },
