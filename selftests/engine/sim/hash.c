@@ -7,15 +7,9 @@
 #include "sim.h"
 #include "gpe_capture.h"
 
-static const struct sim_node *at;	/* the node whose step is being hashed */
-
 static const char *host_name(const void *host)
 {
-	static char text[24];
-
-	snprintf(text, sizeof(text), "%td",
-		 container_of(host, struct sim_group, base) - at->groups);
-	return text;
+	return ((const struct host_group *)host)->name;
 }
 
 static u32 cookie_port(const void *cookie)
@@ -69,7 +63,6 @@ void sim_hash(const struct sim_node *n, const struct gpe_event *ev,
 	u8 result[GPE_CAPTURE_RESULT];
 	u32 i;
 
-	at = n;
 	gpe_capture_result(result, ev, out, &names);
 	add(S.now + n->index + ev->type);
 	add(out->n << 1 | out->more);
