@@ -11,7 +11,8 @@
  *   --no-holders	give none holders; implied by --nodes, --groups,
  *			--history and --corpus
  *   --seconds S		start no seed after S seconds or after a failure,
- *			and print how many consecutive seeds passed
+ *			and print for long.sh how many consecutive seeds had no
+ *			violation, and which seeds ended early
  *   --no-shrink		do not shrink the first failing seed (shrink.c)
  *   --trace		print the events of a single run
  *   --scenario NAME|all	scripted instead of random faults (scenarios/)
@@ -276,6 +277,8 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->mcast_used, S.mcast_used, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->mcast_lost, S.mcast_lost, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
+	if (S.voided && t->until)
+		printf("seed %llu: ended early\n", seed);
 	if (!S.failed)
 		return;
 	first = !__atomic_fetch_add(&t->failed, 1, __ATOMIC_RELAXED);
@@ -562,7 +565,7 @@ static int run_scenarios(struct tally *t, const struct sim_opts *o)
 
 		tally_reset(t);
 		died = run_seeds(t, first, first + o->seeds, false);
-		ok = !died && !t->failed && t->done == o->seeds;
+		ok = !died && !t->failed && t->done - t->voided == o->seeds;
 		printf("%sok %u - %s: %s, %llu seeds\n", ok ? "" : "not ", ++n,
 		       request.scenario->name, request.scenario->text,
 		       o->seeds);
@@ -631,7 +634,7 @@ static bool report_locks(const struct tally *t)
 static int run_range(struct tally *t, const struct sim_opts *o)
 {
 	double began = real_time();
-	u64 first = o->first.seed, passed;
+	u64 first = o->first.seed, consecutive;
 	u32 died;
 
 	if (o->seconds)
@@ -642,10 +645,10 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 		       t->done * 60 / (real_time() - began));
 	if (!o->seconds && t->done != o->seeds)
 		printf("sim: %llu seeds were not run\n", o->seeds - t->done);
-	passed = min(min(t->next, first + o->seeds), first_failed(t)) - first;
+	consecutive = min(min(t->next, first + o->seeds), first_failed(t)) - first;
 	if (o->seconds)
-		printf("sim: %llu consecutive seeds passed, starting at %llu\n",
-		       passed, first);
+		printf("sim: %llu consecutive seeds had no violation, starting at %llu\n",
+		       consecutive, first);
 	if ((t->failed || died) && shrinks(o))
 		shrink_first(t);
 	if (t->hashed)
@@ -669,8 +672,9 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 	printf("sim: up to %u nodes, %u groups, %u regions per node\n",
 	       t->max.nodes, t->max.groups, t->max.regions);
 	printf("sim: up to %u floors per epoch\n", t->max.floors);
-	printf("sim: %llu seeds, %llu steps, %llu violations\n", o->seeds,
-	       t->steps, t->failed + died);
+	printf("sim: %llu seeds passed, %llu ended early, %llu steps, %llu violations\n",
+	       t->done - t->failed - t->voided, t->voided, t->steps,
+	       t->failed + died);
 	return t->failed || died || (!o->seconds && t->done != o->seeds);
 }
 

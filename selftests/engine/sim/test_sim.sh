@@ -81,6 +81,9 @@ hash() {
 same=$(hash)
 hash_repeats() { [ -n "$same" ] && [ "$same" = "$(hash --procs 5)" ]; }
 check 'the same seeds have the same hash' hash_repeats
+hash_with_holders() { "$sim" --seeds 3 --hash --holders --no-shrink "$@" | grep '^sim: hash'; }
+check 'so have seeds with holders' \
+	test "$(hash_with_holders || echo none)" = "$(hash_with_holders --procs 3)"
 check 'a mutant changes the hash' test "$same" != "$(hash --mutant WRONG_VIEW_STAMP)"
 
 reaches_runs() {
@@ -165,4 +168,8 @@ long_resumes() {
 		grep -q '^long.sh: 4 of 4 seeds .*, 3 of them with this build'
 }
 check 'long.sh resumes at that seed' long_resumes
+long_counts_apart() {
+	long 40 && tail -n 1 "$tmp/out" | grep -q '^long.sh: 40 of 40 .*; [1-9][0-9]* more ended early'
+}
+check 'long.sh replaces the seeds that end early' long_counts_apart
 finish

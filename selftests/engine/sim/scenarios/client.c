@@ -73,9 +73,8 @@ struct layout {
 	u32 members;
 };
 
-static struct layout form_with_clients(bool trees)
+static struct layout form_with_clients(bool trees, u32 bad_rank)
 {
-	u32 bad_rank = sim_rand(S.n_nodes);
 	struct layout at;
 
 	form_with(trees);
@@ -120,7 +119,7 @@ static void client_fails(void)
 {
 	/* A slow parent in the tree of the log does delay the connects below it. */
 	bool dies = sim_chance(400);
-	struct layout at = form_with_clients(dies);
+	struct layout at = form_with_clients(dies, sim_rand(S.n_nodes));
 	bool coordinator_fails = rank_of(at.bad) == 0;
 	u64 end;
 
@@ -145,13 +144,10 @@ static void client_fails(void)
 /* A member or a client begins to send in bulk when another client has just failed. */
 static void client_fails_bulk(void)
 {
-	struct layout at = form_with_clients(true);
+	/* The class cannot change without the coordinator, which has rank 0. */
+	struct layout at = form_with_clients(true, between(1, S.n_nodes - 1));
 	u32 from = sim_chance(500) ? at.sender : at.good, i;
 	u64 changes = counter_sum(bit(at.sender), GPE_CNT_CLASS_CHANGES);
-
-	/* The class cannot change without the coordinator. */
-	if (rank_of(at.bad) == 0)
-		return;
 
 	progress_watch(all() & ~bit(at.bad));
 	crash(bit(at.bad));
@@ -165,7 +161,7 @@ static void client_fails_bulk(void)
 /* The multicasts of members and of other clients do not reach a node with a client. */
 static void client_hears_nothing(void)
 {
-	struct layout at = form_with_clients(true);
+	struct layout at = form_with_clients(true, sim_rand(S.n_nodes));
 	u64 items = counter_sum(bit(at.bad), GPE_CNT_RX_ITEMS);
 
 	send_from(at.sender, draw_level(), 20);

@@ -46,6 +46,16 @@ static bool has_members(u32 mask)
 	return !mask;
 }
 
+static void await_members(u32 mask)
+{
+	u64 end = S.now + BOUND_MS * SIM_MS;
+
+	while (!S.failed && !has_members(mask) && S.now < end)
+		run_ms(10);
+	if (!S.failed && !has_members(mask))
+		fail("V11", "each of the nodes should get a member");
+}
+
 /* Apply @what to the DATA packets from @from to each node in the mask @to. */
 static void tap_data(u32 from, u32 to, enum sim_tap what)
 {
@@ -287,8 +297,7 @@ static void marker_lost(void)
 	d = at_rank(3, 0);
 	a = at_rank(sim_rand(3), 0);
 	join_on(all() & ~bit(d));
-	if (!has_members(all() & ~bit(d)))
-		return;
+	await_members(all() & ~bit(d));
 	for (i = 0; i < S.n_nodes; i++)
 		tap_region(a, i, BIT_ULL(3) - 1, SIM_DROP);
 	run_ms(between(20, 60));
@@ -314,8 +323,7 @@ static void marker_evicted(void)
 		nodes |= bit(at_rank(i, 0));
 	a = at_rank(sim_rand(3), 0);
 	join_on(nodes);
-	if (!has_members(nodes))
-		return;
+	await_members(nodes);
 	for (i = 0; i < S.n_nodes; i++)
 		tap_region(a, i, BIT_ULL(3) - 1, SIM_DROP);
 	run_ms(between(20, 60));
