@@ -100,7 +100,7 @@ static void xfer_under_load(void)
 }
 
 /* On a slow link, a message must not wait for all the credit of a transfer. */
-static void xfer_delays_messages(void)
+static void expect_overtaking(u32 len)
 {
 	u32 n_read;
 
@@ -113,12 +113,24 @@ static void xfer_delays_messages(void)
 	S.faults = false;
 	run_ms(1000);
 	n_read = sock_of(1, 0)->n_read;
-	sim_multicast(sock_of(0, 0), GPE_FIFO, 64);
+	sim_multicast(sock_of(0, 0), GPE_FIFO, len);
 	run_ms(1000);
 	if (!S.failed && sock_of(1, 0)->n_read == n_read)
 		fail("congestion", "a message should overtake a transfer");
 	expect_complete("a transfer should complete on a slow link");
 	S.node[1].port.rate = 0;
+}
+
+static void xfer_delays_messages(void)
+{
+	expect_overtaking(64);
+}
+
+/* The message counts as bulk data, so it shares the stream of the chunks. */
+static void xfer_delays_bulk(void)
+{
+	gpe_shim_bulk_burst = 200;
+	expect_overtaking(4000);
 }
 
 /* Run until @cond holds, for up to @ms. */
@@ -186,6 +198,8 @@ const struct sim_scenario sim_scenarios_channel[] = {
 	  xfer_under_load },
 	{ "xfer-delays-messages", "a message follows a transfer at 2 Mbit/s", 2,
 	  2, xfer_delays_messages },
+	{ "xfer-delays-bulk", "that message is in the bulk class", 2, 2,
+	  xfer_delays_bulk },
 	{ "xfer-abort-before-entry", "an abort overtakes the log entry", 3, 3,
 	  xfer_abort_before_entry },
 	{ "xfer-not-confirmed", "a recipient fails to install the state", 2, 3,

@@ -504,6 +504,8 @@ static void window_hog(void)
 {
 	u32 ms, sent = 0;
 
+	/* Both users must stay in one traffic class, and so in one stream. */
+	gpe_shim_bulk_burst = U32_MAX / 2;
 	form_groups();
 	if (S.failed)
 		return;

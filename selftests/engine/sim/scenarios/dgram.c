@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Scenarios of a datagram group, which must lose nothing that the network carries. */
+#include "group/local.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
@@ -199,10 +200,16 @@ static void dgram_excluded(void)
 	expect_reunion();
 }
 
+static bool has_rejoined_before(const struct sim_sock *a, const struct sim_sock *b)
+{
+	return a->base.local && !a->base.local->awaits_view &&
+	       b->base.local && b->base.local->awaits_view;
+}
+
 /* A member rejoins one view before a client of its node, which must not reach it. */
 static void dgram_rejoin(void)
 {
-	u32 out = sim_rand(S.n_nodes), read;
+	u32 out = sim_rand(S.n_nodes), read, i;
 	struct sim_sock *member, *client;
 	u64 end;
 
@@ -211,18 +218,38 @@ static void dgram_rejoin(void)
 	client = sock_of(out, 1);
 	sim_join(&S.node[out], client, 0, true);
 	run_ms(200);
+
+	/*
+	 * Make the member younger than the client, and the only one. The client's
+	 * first attempt to reconnect then finds no group.
+	 */
+	sim_leave(member);
+	run_ms(200);
+	join_group(bit(out), 0, false);
+	for (i = 0; i < S.n_nodes; i++)
+		if (i != out)
+			sim_leave(sock_of(i, 0));
+	run_ms(200);
+
 	split(bit(out), true);
 	expect_view(all() & ~bit(out), REJOIN_MS, "the others should continue");
 	split(bit(out), false);
 	end = S.now + REJOIN_MS * SIM_MS;
-	while (!S.failed && client->base.attached && S.now < end)
+	while (!S.failed && !has_rejoined_before(member, client)) {
 		sim_run(S.now + SIM_MS / 20);
+		if (S.now > end)
+			fail("V11", "the member should rejoin before the client");
+	}
+	if (S.failed)
+		return;
+
 	read = member->n_read;
-	if (!client->base.attached)
-		sim_multicast(client, GPE_LOSSY, 64);
+	sim_multicast(client, GPE_LOSSY, 64);
 	if (member->n_read != read)
 		dgram_violation(member,
 				"reads from a client that has not rejoined");
+
+	join_group(all() & ~bit(out), 0, false);
 	expect_reunion();
 }
 

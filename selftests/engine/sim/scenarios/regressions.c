@@ -258,8 +258,10 @@ static void duplicate_acks(void)
 	S.working = false;
 	run_ms(50);
 	S.tap = NULL;
-	if (!old_ack)
+	if (!old_ack) {
+		fail("V11", "there should be an ACK to repeat");
 		return;
+	}
 	items = counter_sum(bit(2), GPE_CNT_RX_ITEMS);
 	for (i = 0; i < BOUND_MS; i++) {
 		repeat_ack();
@@ -268,6 +270,22 @@ static void duplicate_acks(void)
 	gpe_buf_put(old_ack);
 	if (tail_lost && counter_sum(bit(2), GPE_CNT_RX_ITEMS) == items)
 		fail("V11", "the last items should be retransmitted");
+}
+
+/* In its stream, the cause of a message is followed by a message of another group. */
+static void causal_two_groups(void)
+{
+	form_quiet_cluster();
+	join_group(all(), 0, false);
+	join_group(all(), 1, false);
+	if (S.failed)
+		return;
+
+	sim_multicast(sock_of(0, 0), GPE_CAUSAL, 64);
+	sim_multicast(sock_of(0, 1), GPE_TOTAL, 64);
+	run_ms(100);
+	sim_multicast(sock_of(1, 0), GPE_CAUSAL, 64);
+	run_ms(100);
 }
 
 const struct sim_scenario sim_scenarios_regressions[] = {
@@ -285,5 +303,7 @@ const struct sim_scenario sim_scenarios_regressions[] = {
 	  clock_ahead },
 	{ "duplicate-acks", "duplicate ACKs arrive during tail loss", 3, 3,
 	  duplicate_acks },
+	{ "causal-two-groups", "two groups share the stream of a cause", 3, 4,
+	  causal_two_groups },
 	{ 0 }
 };
