@@ -374,7 +374,7 @@ static void gpe_pace_update_random_loss(struct gpe_pace *p,
 	    loss <= GPE_PACE_RANDOM_MAX)
 		p->random_loss += (loss - p->random_loss) / 4;
 	else if (loss < p->random_loss / 2)
-		p->random_loss -= DIV_ROUND_UP(p->random_loss, 16);
+		p->random_loss -= max_t(u32, p->random_loss / 16, 1);
 }
 
 /* Return the rate that has arrived, by a reply that reports @rx_bytes. */
