@@ -3,9 +3,12 @@
  * Scenarios of congestion control. Senders offer more than the switch port
  * towards one node forwards, or the network loses packets at random.
  */
+#include "base/msg.h"
 #include "base/node.h"
 #include "detect/path.h"
 #include "group/local.h"
+#include "group/stage.h"
+#include "group/table.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
@@ -140,6 +143,22 @@ static void expect_utilisation(const struct load *load, u32 percent)
 		 "bytes delivered per second");
 }
 
+/* Return the payload of BULK that has arrived at the slow node, but is held back. */
+static u64 bytes_held_back(void)
+{
+	const struct gpe_group *grp = sock_of(slow_node(), BULK)->base.local->grp;
+	const struct gpe_msg *msg;
+	struct gpe_stage *st;
+	u64 bytes = 0;
+	u32 rank;
+
+	list_for_each_entry(st, &grp->stages, list)
+		gpe_set_for_each(rank, st->mask)
+			list_for_each_entry(msg, &gpe_sender_of(st, rank)->q, q)
+				bytes += msg->len;
+	return bytes;
+}
+
 /* A queue of seconds drops nothing, but would delay the heartbeats. */
 static void deep_queue(void)
 {
@@ -153,7 +172,11 @@ static void deep_queue(void)
 	offer(&load);
 	at_most(slow_port()->max_wait / SIM_MS, 400, "queueing delay in ms");
 	at_most(load.retransmits, load.items / 100, "retransmissions");
-	expect_utilisation(&load, 60);
+
+	/* Order records can wait for seconds behind the sequencer's own messages. */
+	if (!S.failed)
+		load.bytes_per_s += bytes_held_back() * 1000 / load.ms;
+	expect_utilisation(&load, 70);
 }
 
 /* The senders' own paths are fast, so only the streams' round trips show the queue. */
