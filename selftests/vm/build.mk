@@ -121,18 +121,29 @@ $(B)/next-store/gsock-next: selftests/vm/next_store.patch $(gsock_obj) $(archive
 		$(LDFLAGS) $(next_store_src:%=$(@D)/%) $(gsock_obj) $(archives) -o $@ \
 		$(NL_LIBS) $(JSON_LIBS) $(SQLITE_LIBS)
 
-# The arm64 guest runs the API tests that need one node and no library.
+# The programs of the arm64 guest are static, and are built with the compiler of its kernel.
+arm64_cc := selftests/vm/newest.sh run $(B)/kernels/arm64 cc
+arm64_objects = $(call objects,$(B)/obj/arm64,$(1))
+$(eval $(call compile_rule,$(B)/obj/arm64,@$(arm64_cc) $(NET_CFLAGS) -Ilibgsock -Itools/common \
+	-Itools/gsockctl -I/usr/include/libnl3 -I/usr/include/json-c -DVERSION='"$(VERSION)"', \
+	$(B)/linux/stamp $(B)/kernels/arm64/release))
+
+# These API tests need one node and no library.
 arm64_tests := $(addprefix api_,socket syscalls memcg dgram leave nomem identity \
 	abi_layout flow_control permissions netlink sockopt slow_consumer)
-$(B)/arm64/bin/api_%: selftests/net/api/%.c $(wildcard uapi/linux/*.h selftests/net/*/*.h) \
-		$(B)/linux/stamp $(B)/kernels/arm64/release
+arm64_api_bin := $(arm64_tests:%=$(B)/arm64/bin/%)
+arm64_helper_bin := $(addprefix $(B)/arm64/bin/,chaos_member state_member)
+$(arm64_api_bin): $(B)/arm64/bin/api_%: $(call arm64_objects,selftests/net/api/%.c)
+$(arm64_helper_bin): $(B)/arm64/bin/%: $(call arm64_objects,selftests/net/helpers/%.c $(lib_src))
+$(B)/arm64/bin/gsockctl: $(gsockctl_obj:$(B)/obj/tools/%=$(B)/obj/arm64/%) \
+	$(call arm64_objects,$(lib_src))
+# Unless it fails, the linker only warns about getpwnam() etc. in a static program.
+$(arm64_api_bin) $(arm64_helper_bin) $(B)/arm64/bin/gsockctl:
 	@mkdir -p $(@D)
-	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s $(NET_CFLAGS) $< -o $@
-$(B)/arm64/bin/standalone: selftests/vm/standalone.c selftests/net/lib/netns.h \
-		$(B)/kernels/arm64/release
-	@mkdir -p $(@D)
-	@selftests/vm/newest.sh run $(B)/kernels/arm64 cc -static -s $(NET_CFLAGS) $< -o $@
+	@log=$$($(arm64_cc) -static -s $^ -o $@ -lnl-genl-3 -lnl-3 -ljson-c 2>&1) || \
+		{ echo "$$log"; exit 1; }
+
 arm64-guest: $(B)/deps-arm64.stamp
 	+@$(MAKE) -s vm VMKERNEL=arm64 VMICOUNT=2 VMSMP=1 VMTIMEOUT=600 \
-		VMTESTS='$(arm64_tests:%=$(B)/arm64/bin/%) $(B)/arm64/bin/standalone' \
-		RUN='uname -mr; standalone && /selftests/net/run.sh $(arm64_tests)'
+		VMTESTS='$(arm64_api_bin) $(B)/arm64/bin/gsockctl' \
+		RUN='uname -mr; /selftests/net/run.sh $(arm64_tests)'

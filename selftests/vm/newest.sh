@@ -90,6 +90,14 @@ fetch_image() {
 	depmod -b "$dir" "$release"
 }
 
+# The host's programs and libraries are of no use on another architecture. DIR/guest gets the
+# shells, and ip with its shared libraries. The toolchain gets the libraries of gsockctl.
+fetch_userland() {
+	archive unpack "$dir/guest" {bash-static,busybox-static,iproute2,zlib1g}:"$arch" \
+		lib{bpf1,c6,cap2,elf1t64,mnl0,pcre2-8-0,selinux1,zstd1}:"$arch"
+	archive unpack "$dir/root" lib{json-c,nl-3,nl-genl-3}-dev:"$arch"
+}
+
 fetch() {
 	arch=amd64 toolchain=("$compiler") cc=$compiler
 	case $1 in
@@ -114,8 +122,7 @@ fetch() {
 	[ -n "$release" ] || unavailable "$suite has no kernel for $flavour"
 	fetch_toolchain
 	fetch_image
-	# For the guest: the host's programs do not run on another architecture.
-	[ $arch = amd64 ] || archive unpack "$dir/guest" {bash,busybox}-static:$arch
+	[ $arch = amd64 ] || fetch_userland
 	echo "$release" >"$dir/release"
 	echo "$1: Linux $release"
 }

@@ -66,6 +66,8 @@ put_tools() {
 	if [ "$ver" = arm64 ]; then
 		cp "$kdir/guest/usr/bin/busybox" "$root/bin/"
 		install -D "$kdir/guest/usr/bin/bash-static" "$root/usr/bin/bash"
+		cp "$kdir/guest/usr/bin/ip" "$root/usr/bin/"
+		cp -a "$kdir"/guest/usr/lib/aarch64-linux-gnu/*.so* "$root/lib/"
 		return
 	fi
 	cp "$build/guest/busybox" "$root/bin/"

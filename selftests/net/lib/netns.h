@@ -34,10 +34,7 @@ static inline void genl_send(int fd, int family, int cmd, int type, const void *
 	send(fd, &request, request.head.nlmsg_len, 0);
 }
 
-/*
- * Do as "gsockctl node set standalone on", which the arm64 guest lacks, as it does the
- * library. Return 0, or -1 with errno.
- */
+/* Do as "gsockctl node set standalone on", without the library. Return 0, or -1 with errno. */
 static inline int make_standalone(void)
 {
 	/* The reply of the controller begins with the name and the id of the family. */
