@@ -10,6 +10,10 @@
 # run no watchdog, and so detect that case too.
 cpu=$1
 
+# The timer's line in /proc/interrupts, which has a count for each CPU.
+timer_line='LOC:([ 0-9]+)'
+[ "$HOSTTYPE" != aarch64 ] || timer_line=':([ 0-9]+)[^:]*arch_timer'
+
 # Set $now, in hundredths of a second, and $ticks. Do not fork: some tests exhaust
 # memory.
 sample() {
@@ -18,7 +22,8 @@ sample() {
 	read -r now _ </proc/uptime
 	now=$((10#${now/./}))
 	read -rd '' text </proc/interrupts
-	read -ra counts <<<"${text#*LOC:}"
+	[[ $text =~ $timer_line ]] || exit
+	read -ra counts <<<"${BASH_REMATCH[1]}"
 	ticks=${counts[cpu]}
 }
 
