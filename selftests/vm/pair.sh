@@ -31,7 +31,7 @@ start_guest() {
 			VMFILES="${script_dir-selftests/vm}/${script}_guest.sh ${VMFILES-}" \
 			VMKERNEL=$kernel VMNAME="$script-$g" VMMEM=1G VMSMP=1 VMTIMEOUT=${lifetime-480} \
 			VMIN="$tmp/$g.in" VMPID="$tmp/$g.pid" VMINSTANCE=$boots \
-			VMNET="socket,localaddr=$net:$from,udp=$net:$to,model=virtio-net-pci,mac=52:54:00:00:${from::2}:${from:2}" \
+			VMNET="socket,id=link,localaddr=$net:$from,udp=$net:$to,model=virtio-net-pci,mac=52:54:00:00:${from::2}:${from:2}" \
 			selftests/vm/vmrun.sh 2>&1
 		echo "= $?" >"$tmp/$g.end"
 		cat "$tmp/$g.end"
@@ -57,7 +57,7 @@ request() {
 reply() {
 	local line timeout=${reply_limit-150}
 	[ ! -e "$tmp/$1.end" ] || timeout=1
-	while IFS= read -rt $timeout -u "${out[$1]}" line; do
+	while IFS= read -rt "$timeout" -u "${out[$1]}" line; do
 		[[ $line = '= '* ]] && return "${line#= }"
 		echo "$line"
 	done
@@ -74,6 +74,13 @@ both() {
 	reply a
 	local status=$?
 	reply b && return $status
+}
+
+# Let the members of ../net/lib/two_guests.sh finish, and write their logs to $tmp/history.
+collect_history() {
+	both rest quiesce idle && both rest fence 'done' && both rest end ended &&
+		both send_history || return
+	gzip -dc "build/vm/$script"-{a,b}.out >"$tmp/history"
 }
 
 end() {

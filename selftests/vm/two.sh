@@ -35,7 +35,7 @@ resume() { kill -CONT "$(cat "$tmp/b.pid")"; }
 stop_signal() { halt && after=$(at a clock); }
 resume_signal() {
 	local left=$((since + 11 - SECONDS))
-	[ $left -le 0 ] || sleep $left
+	[ "$left" -le 0 ] || sleep "$left"
 	resume
 }
 # Also stop QEMU once the guest is suspended. On a slow host, the guest's alarm could
@@ -70,12 +70,6 @@ resume_node() {
 	[ "$more" -gt "$leases_lost" ] && both together
 }
 
-rest() {
-	both rest quiesce idle && both rest fence 'done' && both rest end ended &&
-		both send_history || return
-	gzip -dc build/vm/two-a.out build/vm/two-b.out >"$tmp/history"
-}
-
 late() { python3 selftests/vm/late.py "$tmp/history" "$tmp/pauses"; }
 
 shut_down() {
@@ -90,7 +84,7 @@ for how in signal suspend; do
 	check "$how: the other nodes continue without node 3" pause_node $how
 	check "$how: node 3 detects its pause and rejoins" verbosely resume_node $how
 done
-check 'the last message of each member reaches all others' rest
+check 'the last message of each member reaches all others' collect_history
 check 'node 3 delivered nothing from an epoch that had ended' verbosely late
 check 'the checker finds no violation' verbosely build/checker "$tmp/history"
 check 'both guests exit, and their kernel logs have no errors' shut_down

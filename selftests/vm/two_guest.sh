@@ -1,36 +1,15 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# two_guest.sh NODE...: the guest side of two.sh, which creates these nodes. Each line
-# from the host is a command, whose output ends with a line "= STATUS".
+# two_guest.sh NODE...: the guest side of two.sh, which creates these nodes.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . /selftests/net/lib.sh || exit 4
-# shellcheck source=selftests/net/lib/chaos.sh
-. /selftests/net/lib/chaos.sh
-dir=$(mktemp -d)
-here=("$@")
+# shellcheck source=selftests/net/lib/two_guests.sh
+. /selftests/net/lib/two_guests.sh
 groups='red green blue'
 # The detection time exceeds the pauses of a busy host. It also gives members time to
 # send to node 3 between its pause and its suspicion.
 detect_ms=2000
-
-# Both guests need the same key. This one is the test vector of packets.rst.
-test_key() { echo 52eb32ea; }
-mkdir -p /etc/gsock/keys
-(umask 077 && echo "gsock-key-1:$(printf %02x {0..31})" >"/etc/gsock/keys/$(test_key).key")
-
-# Create this guest's share of the three nodes, bridged to its network interface.
-nodes_here() {
-	local i
-	bridge_up
-	ip link set eth0 master br0 up || return
-	for i in "${here[@]}"; do
-		link_up "$i" && node_config "$i" 3 &&
-			set_detect_time "$i" $detect_ms || return
-	done
-}
-
-together() { wait_for 60 all_in_view 3 "${here[@]}"; }
 
 # Start two processes with up to four members each. After a pause they immediately send
 # the messages that became due, which a node that missed the pause would deliver.
@@ -45,8 +24,6 @@ members_here() {
 heard() {
 	[ "$(cat "$dir"/*.log | grep '"e":"deliver"' | grep -c "$1")" -ge "$2" ]
 }
-
-epoch() { in_node "$1" gsockctl -d node show | awk '$1 == "epoch" { print $2 }'; }
 
 # Print the time since boot in ms, including time in suspend.
 clock() { awk '{ printf "%d\n", $1 * 1000 + 0.5 }' /proc/uptime; }
@@ -88,26 +65,4 @@ suspend() {
 	return $status
 }
 
-# rest FILE WORD: create FILE, which starts the next phase in the members, and wait
-# until all have printed WORD (chaos_member.c).
-rest() {
-	touch "$dir/$1"
-	wait_for 90 all_reached "$2"
-}
-
-# Send the members' histories to the host.
-send_history() {
-	members_end
-	cat "$dir/errors"
-	cat "$dir"/*.log | gzip -c >/dev/ttyS3
-	[ ! -s "$dir/errors" ]
-}
-
-# The host pauses this guest; the kernel must not report that as a stall.
-set_rcu_stall_timeout 300
-echo 60 >/proc/sys/kernel/watchdog_thresh
-echo '= 0'
-while IFS= read -r line <&3; do
-	eval "$line"
-	echo "= $?"
-done 3</dev/ttyS1
+serve_host
