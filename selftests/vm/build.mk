@@ -143,7 +143,9 @@ $(arm64_api_bin) $(arm64_helper_bin) $(B)/arm64/bin/gsockctl:
 	@log=$$($(arm64_cc) -static -s $^ -o $@ -lnl-genl-3 -lnl-3 -ljson-c 2>&1) || \
 		{ echo "$$log"; exit 1; }
 
+# api_netlink creates nodes in user namespaces.
+allow_userns := sysctl -w net.group.userns_sockets=1
 arm64-guest: $(B)/deps-arm64.stamp
 	+@$(MAKE) -s vm VMKERNEL=arm64 VMICOUNT=2 VMSMP=1 VMTIMEOUT=600 \
 		VMTESTS='$(arm64_api_bin) $(B)/arm64/bin/gsockctl' \
-		RUN='uname -mr; /selftests/net/run.sh $(arm64_tests)'
+		RUN='uname -mr; $(allow_userns); /selftests/net/run.sh $(arm64_tests)'
