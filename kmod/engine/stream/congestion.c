@@ -14,6 +14,7 @@
 #include "base/epoch.h"
 #include "base/ctx.h"
 #include "stream/region.h"
+#include "stream/tree.h"
 
 /* Consecutive timeouts that count as persistent congestion (RFC 9002, 7.6). */
 #define GPE_CC_TIMEOUTS 5
@@ -22,7 +23,7 @@
 /* An RTT estimate is obsolete if it is this many times a new sample. */
 #define GPE_CC_STALE_FACTOR 4
 /* The window grows slowly for this time after a queue was seen. */
-#define GPE_CC_SLOW_NS (2000 * GPE_MS)
+#define GPE_CC_SLOW_NS (10000 * GPE_MS)
 /* A stream that has been idle for this time begins again with slow start. */
 #define GPE_CC_IDLE_NS (2000 * GPE_MS)
 /* A listener's count of loss events trails the highest by at most this. */
@@ -46,16 +47,10 @@ static bool gpe_cc_queued(const struct gpe_ctx *ctx,
 			  const struct gpe_region *rgn, u64 rtt, u32 share)
 {
 	u64 target = div_u64(ctx->cfg.detect_ns, share);
-	u32 hops = gpe_tree_hops(rgn), rank;
 
 	if (rtt <= target)
 		return false;
-
-	/* The distance to any one receiver may explain the delay. */
-	gpe_set_for_each(rank, gpe_others(rgn))
-		if (rtt <= hops * ctx->ep.nodes[rank].min_rtt_ns + target)
-			return false;
-	return true;
+	return rtt > gpe_tree_min_rtt(ctx, rgn) + target;
 }
 
 bool gpe_rtt_obsolete(const struct gpe_ctx *ctx, u64 estimate, u64 rtt)

@@ -59,6 +59,39 @@ static bool gpe_tree_is_useful(const struct gpe_ctx *ctx,
 	       ctx->cfg.detect_ns / GPE_QUEUE_SHARE;
 }
 
+/* Return the nodes that have children in a tree that is not flat. */
+static struct gpe_set gpe_tree_parents(const struct gpe_region *rgn)
+{
+	u32 last = gpe_tree_parent(rgn->n - 1), index = 0, rank;
+	struct gpe_set parents = GPE_SET_NONE;
+
+	gpe_set_for_each(rank, rgn->mask) {
+		if (index > last)
+			break;
+		if (index)
+			gpe_set_add(&parents, rank);
+		index++;
+	}
+	return parents;
+}
+
+u64 gpe_tree_min_rtt(const struct gpe_ctx *ctx, const struct gpe_region *rgn)
+{
+	u64 farthest = gpe_ranks_min_rtt(&ctx->ep, gpe_others(rgn));
+	u32 hops = gpe_tree_hops(rgn);
+	struct gpe_set parents;
+
+	if (hops == 1)
+		return farthest;
+
+	/*
+	 * The distance of a leaf counts only once. A standing queue raises the
+	 * minimum RTT, so a multiple of it would let that queue grow without end.
+	 */
+	parents = gpe_set_and(gpe_tree_parents(rgn), gpe_others(rgn));
+	return farthest + (hops - 1) * gpe_ranks_min_rtt(&ctx->ep, parents);
+}
+
 /* Allocate the streams of @ranks. Return false if out of memory. */
 static bool gpe_streams_get(struct gpe_region *rgn, struct gpe_set ranks)
 {

@@ -75,6 +75,8 @@ static inline u32 gpe_tree_upstream(const struct gpe_region *rgn,
 
 /* Place this node in the new @rgn, and allocate streams. False if out of memory. */
 bool gpe_tree_init(const struct gpe_ctx *ctx, struct gpe_region *rgn);
+/* Estimate the round trip of this node's stream without queues, in ns. */
+u64 gpe_tree_min_rtt(const struct gpe_ctx *ctx, const struct gpe_region *rgn);
 /* Note whether a packet of @s has come along the tree, and if so forward it. */
 void gpe_tree_rx_data(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		      struct gpe_stream *s, const struct gpe_pkt_data *data);

@@ -611,6 +611,8 @@
 	  "a queue extends the timeouts of all nodes")                         \
 	X(CWND_OUTLASTS_IDLE, "Congestion window", "congestion",               \
 	  "an idle stream keeps its window")                                   \
+	X(CWND_LEAF_AS_PARENT, "Congestion window", "congestion",              \
+	  "the distance of a leaf counts for each hop of the tree")            \
 	X(CWND_NOT_RESET, "Congestion window", "congestion",                   \
 	  "a queue of seconds only halves the window")                         \
 	X(NO_TOLERANCE, "Delay tolerance", "progress",                         \

@@ -179,6 +179,20 @@ static void deep_queue(void)
 	expect_utilisation(&load, 70);
 }
 
+/* The senders must not come to take their own queue for the length of the path. */
+static void standing_queue(void)
+{
+	struct load load = { .senders = all() & ~bit(slow_node()),
+			     .level = GPE_TOTAL,
+			     .gap_us = 5000,
+			     .ms = 150000 };
+
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT, .queue = 1500000 };
+	offer(&load);
+	at_least(load.busy, 80, "percent of the link in use");
+}
+
 /* The senders' own paths are fast, so only the streams' round trips show the queue. */
 static void tree_deep_queue(void)
 {
@@ -554,6 +568,8 @@ static void window_hog(void)
 }
 
 const struct sim_scenario sim_scenarios_congestion[] = {
+	{ "standing-queue", "several senders fill a deep queue for minutes", 4, 5,
+	  standing_queue },
 	{ "deep-queue", "senders saturate 2 Mbit/s with a queue of seconds", 2,
 	  4, deep_queue },
 	{ "tree-deep-queue", "the same queue lies below a parent in the tree",

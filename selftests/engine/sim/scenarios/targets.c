@@ -190,6 +190,7 @@ static const struct {
 	{ "QUEUE_NOT_SHARED", "uplink-slows" },
 	{ "QUEUE_EXCUSES_ALL", "queue-and-crash" },
 	{ "CWND_OUTLASTS_IDLE", "downlink-slows" },
+	{ "CWND_LEAF_AS_PARENT", "standing-queue" },
 	{ "CWND_NOT_RESET", "downlink-slows" },
 	{ "NO_TOLERANCE", "slow-excluded" },
 	{ "TOLERANCE_FIXED", "slow-needed" },
