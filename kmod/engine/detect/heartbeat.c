@@ -302,6 +302,8 @@ bool gpe_detect_check_sender(struct gpe_node *node, struct gpe_pkt *pkt)
 static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
+	bool on_detour = gpe_detour_find(&node->ctx, pkt->path) <
+			 node->ctx.n_detours;
 	u64 sent = pkt->hb.nonce ^ p->salt;
 	u64 now = node->ctx.now;
 
@@ -317,6 +319,7 @@ static void gpe_probe_reply_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 
 	/* The timestamp lacks the lowest bit of the time, so round it up. */
 	p->keys.probed_ns = max(p->keys.probed_ns, sent | GPE_PROBE_PMTU);
+	p->loss.bypassed = on_detour && !pkt->hop;
 	gpe_loss_acked(p, sent);
 	gpe_pmtu_probe_acked(node, p, sent);
 	gpe_rtt_probe_acked(node, p, gpe_probe_time(sent));

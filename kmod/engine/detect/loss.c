@@ -67,6 +67,10 @@ bool gpe_loss_detect(struct gpe_path *p, u64 sent)
 	bool lost = false;
 	u32 i;
 
+	/* A trial of the direct path overtakes samples that are merely relayed. */
+	if (p->loss.bypassed)
+		return false;
+
 	for (i = 0; i < GPE_LOSS_PENDING; i++) {
 		u64 pending = p->loss.pending_ns[i];
 

@@ -653,6 +653,8 @@
 	  "random loss counts as loss by size")                                \
 	X(LOSS_UNCONFIRMED, "Slow nodes", "disruption",                        \
 	  "loss on one link makes a node delayed")                             \
+	X(TRIAL_REVEALS_LOSS, "Loss rate", "detour",                           \
+	  "relayed probes count as lost when a direct one overtakes them")     \
 	X(BEST_EFFORT_EXCUSES, "Loss rate", "V11",                             \
 	  "best-effort traffic keeps a lossy node in the view")                \
 	X(OVERLOAD_EXCLUDES, "Loss rate", "disruption",                        \

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Scenarios of detours: a link fails, and its two nodes stay in the view. */
+#include "detect/path.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
@@ -316,6 +317,29 @@ static void cable_slow(void)
 		fail("detour", "no detour should begin without a fault");
 }
 
+/* After the repair, trials of the direct path overtake the probes on the detour. */
+static void relay_distant(void)
+{
+	const struct gpe_path *p;
+	u32 a, b, i;
+
+	form_on(1, &a, &b);
+	for (i = 0; i < S.n_nodes; i++)
+		if (i != a && i != b)
+			slow_delay(&S.node[i], 40 * SIM_MS, 40 * SIM_MS);
+	run_ms(3 * D_MS);
+
+	S.cut[a][b] = S.cut[b][a] = true;
+	run_ms(3 * D_MS);
+	expect_relayed(a, b, true);
+	S.cut[a][b] = S.cut[b][a] = false;
+	run_ms(8 * D_MS);
+
+	gpe_for_each_path(p, S.node[a].host.engine)
+		if (gpe_loss_rate(p) > GPE_LOSS_PENDING)
+			fail("detour", "relayed probes should not count as lost");
+}
+
 const struct sim_scenario sim_scenarios_detour[] = {
 	{ "cable-down", "a link fails, and a third node relays", 3, 6,
 	  cable_down },
@@ -333,6 +357,8 @@ const struct sim_scenario sim_scenarios_detour[] = {
 	  cable_replayed },
 	{ "relay-fails", "the relay of a failed link fails too", 4, 6,
 	  relay_fails },
+	{ "relay-distant", "a link is repaired while a distant node relays", 3, 3,
+	  relay_distant },
 	{ "detours-full", "a node loses more links than it may have detours",
 	  12, 13, detours_full },
 	{ 0 }

@@ -208,6 +208,7 @@ static const struct {
 	{ "LOSS_CLAMPS_PMTU", "loss-and-stalls" },
 	{ "LOSS_UNCONFIRMED", "lossy-link" },
 	{ "BEST_EFFORT_EXCUSES", "lossy-best-effort" },
+	{ "TRIAL_REVEALS_LOSS", "relay-distant" },
 	{ "OVERLOAD_EXCLUDES", "thin-link" },
 	{ "SLOW_READMITTED", "slow-excluded" },
 	{ "RELAPSE_IGNORED", "slow-relapses" },
