@@ -50,7 +50,7 @@ KERNEL_DEPENDENT = (
     'test_slow_consumer', 'test_autotune',
     # UDP, routing, offloads and ciphers.
     'test_bearer', 'test_discover', 'test_nat', 'test_vrf', 'test_xfer_ipv6', 'test_seal',
-    'test_splice',
+    'test_splice', 'test_tree',
     # Timers, work queues and preemption.
     'test_lease', 'test_kit_lock', 'test_attack', 'test_tenants', 'test_chaos', 'stall',
 )
@@ -572,7 +572,7 @@ def more_kselftests():
     """`make -C selftests run_tests`, with a test for each thing that the sandbox must provide."""
     names = os.environ.get('TEST_PROGS') or (
         'api_socket test_readme.sh test_python.sh test_intruder.sh test_kit_tutorial.sh '
-        'test_container.sh test_nat.sh test_vrf.sh test_look.sh test_kit_job.sh test_kit_disks.sh')
+        'test_nat.sh test_vrf.sh test_look.sh test_kit_job.sh test_kit_disks.sh')
     files = ' '.join([REAL_HOST['VMFILES'], *sorted(script_files())])
     env = {**REAL_HOST, 'VMKERNEL': MAIN, 'VMTIMEOUT': '7200', 'VMPYTHON': '1', 'VMFILES': files,
            'RUN': 'VOLUME_DIV=4 POLL_MS=400 bash /selftests/net/real_host.sh all '
@@ -590,7 +590,7 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
     files = ' '.join(sorted(script_files() | set(files.split())))
     env = {'VMKERNEL': kernel, 'VMUNLOAD': '0', 'VMTIMEOUT': str(limit), 'VMPYTHON': '1',
            'VMFILES': f'selftests/debug {files}', **settings,
-           'RUN': f'export TIMESCALE=5 VOLUME_DIV=4 POLL_MS={poll} CHAOS_KEEP=1; '
+           'RUN': f'export TIMESCALE=5 POLL_MS={poll} CHAOS_KEEP=1; '
                   f'bash /root/debug/guest.sh {run}'}
     needs = f'build/{kernel}/gsock.ko lib tools selftests build/checker'
     if kernel == 'kasan':
@@ -624,17 +624,20 @@ def debug_tests():
     """The sanitizers get the tests that reach each part of the module around the engine.
 
     The engine and the toolkit have sanitizers in their simulators, at a fraction of the cost.
+    The debug kernels have no VRFs.
     """
     # Lockdep slows KASAN down further, so the heavier scripts have it only under KCSAN.
     no_lockdep = 'build/kasan/failsite/nolockdep.ko'
     return [
-        debug_scripts('kasan', 'access', 'access container permissions secure'),
+        debug_scripts('kasan', 'access', 'access container permissions secure keys'),
         debug_scripts('kasan', 'locks', 'kit_lock kit_lock_times api_signal'),
         debug_scripts('kasan', 'messages', 'batch autotune syscalls departure nodes api_tap'),
-        debug_scripts('kasan', 'module', 'sysfs identity wrap mem_fragmented rmmod unload'),
+        debug_scripts('kasan', 'module',
+                      'sysfs trace drops identity wrap mem_fragmented rmmod unload'),
         debug_scripts('kasan', 'socket', 'client dgram query xfer slow_consumer', no_lockdep),
-        debug_scripts('kasan', 'transport', 'bearer nat detour tree', no_lockdep),
-        debug_scripts('kasan', 'hostile', 'fuzz seal outsider hostile quota', no_lockdep),
+        debug_scripts('kasan', 'transport', 'bearer discover failover nat detour tree',
+                      no_lockdep),
+        debug_scripts('kasan', 'hostile', 'fuzz flood seal outsider hostile quota', no_lockdep),
         debug_scripts('kasan', 'control', 'gsockctl key_rotation replay module chaos', no_lockdep),
         debug_scripts('kasan', 'races', 'api_socket access_races splice', **PARALLEL),
         # Each allocation of the module fails once.
@@ -644,7 +647,7 @@ def debug_tests():
         random_syscalls(),
         debug_scripts('kcsan', 'socket',
                       'api_socket batch client dgram query xfer slow_consumer kit_lock'),
-        debug_scripts('kcsan', 'transport', 'bearer nat detour seal splice key_rotation'),
+        debug_scripts('kcsan', 'transport', 'bearer nat detour tree seal splice key_rotation'),
         debug_scripts('kcsan', 'control', 'gsockctl sysfs access_races random module chaos'),
     ]
 
@@ -665,7 +668,7 @@ def tests():
     table += host_tests() + toolkit_tests()
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_congestion.sh '
-                       'test_fuzz.sh test_outsider.sh test_tree.sh',
+                       'test_fuzz.sh test_outsider.sh test_tree.sh test_attack.sh test_client.sh',
                        COUNTED, extended=True))
     table.append(guest(MAIN, 'newest-sqlite',
                        'POLL_MS=400 bash /selftests/net/toolkit/newest_sqlite.sh /root/newest',
