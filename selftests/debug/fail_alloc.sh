@@ -113,12 +113,12 @@ members_kill() {
 # Load the module and enable captures. The module also loads if it cannot allocate the
 # debugfs file that enables them; reload it in that case.
 capture=/sys/kernel/debug/gsock/capture_bytes
-enable_capture() { echo $((1 << 20)) >$capture; }
+enable_capture() { echo $((1 << 20)) >"$capture"; }
 load() {
 	local i
 	for i in $(seq 50); do
 		retry insmod "$module" || return
-		[ ! -e $capture ] || break
+		[ ! -e "$capture" ] || break
 		wait_for 10 rmmod gsock || return
 	done
 	retry enable_capture

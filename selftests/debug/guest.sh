@@ -16,9 +16,9 @@ unload() { wait_for 10 rmmod gsock || rmmod gsock; }
 # found.
 no_leak() {
 	sleep 6
-	echo scan >$leaks && echo scan >$leaks
-	cat $leaks
-	[ -z "$(cat $leaks)" ]
+	echo scan >"$leaks" && echo scan >"$leaks"
+	cat "$leaks"
+	[ -z "$(cat "$leaks")" ]
 }
 
 # A virtual CPU may wait long for the host; do not report that as an RCU stall.

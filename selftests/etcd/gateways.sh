@@ -25,7 +25,7 @@ http() (
 	method=GET body=${3-}
 	[ -z "$body" ] || method=POST
 	exec 3<>"/dev/tcp/10.0.0.$1/2379" || exit
-	printf '%s %s HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s' $method "$2" ${#body} "$body" >&3
+	printf '%s %s HTTP/1.0\r\nContent-Length: %d\r\n\r\n%s' "$method" "$2" ${#body} "$body" >&3
 	exec cat <&3
 )
 is_ready() { shows '"health":"true"' http "$1" /health; }
@@ -42,7 +42,7 @@ write() {
 }
 
 # Succeed if etcdctl has printed each key once and in order, and no other.
-watched_all() { [ "$(grep ^/n/ "$dir/watch.out")" = "$(seq $written | sed 's,^,/n/,')" ]; }
+watched_all() { [ "$(grep ^/n/ "$dir/watch.out")" = "$(seq "$written" | sed 's,^,/n/,')" ]; }
 
 no_rule() {
 	replicas_up 1 2 3 && wait_for 20 all_in_view 3 1 2 3 && create_store &&
@@ -54,8 +54,8 @@ check 'without an access rule, the gateway does not serve' no_rule || finish
 add_rules() {
 	local i
 	for i in 1 2 3; do
-		on $i gsockctl access add store:conf client user nobody &&
-			on $i gsockctl access add service:etcd:conf member user nobody || return
+		on "$i" gsockctl access add store:conf client user nobody &&
+			on "$i" gsockctl access add service:etcd:conf member user nobody || return
 	done
 	wait_for 20 is_ready 1
 }
@@ -115,7 +115,7 @@ unknown_outcome() {
 	wait_for 20 shows 503 http 1 /health
 	local status=$?
 	kill -CONT "${pid[replica1]}" "${pid[replica2]}" "${pid[replica3]}"
-	[ $status = 0 ] && grep 'request timed out' "$dir/put.out"
+	[ "$status" = 0 ] && grep 'request timed out' "$dir/put.out"
 }
 check 'if the replicas hang, a write ends with an unknown outcome' unknown_outcome || finish
 
@@ -134,8 +134,8 @@ check 'after a recovery, the watch is cancelled as compacted, and requests go on
 split_store() {
 	local store
 	for store in big big/1; do
-		on 2 gsock store serve $store "$dir/${store/\//-}" --name r2 >/dev/null 2>&1 &
-		on 2 gsock store init $store r2 -t 30 || return
+		on 2 gsock store serve "$store" "$dir/${store/\//-}" --name r2 >/dev/null 2>&1 &
+		on 2 gsock store init "$store" r2 -t 30 || return
 	done
 	on 2 gsock store split big m &&
 		says 2 'split into shards' on 2 timeout 60 gsock-etcd big --insecure

@@ -327,12 +327,12 @@ cgroup_up() {
 # ends. Unlike that boot option, this lets the script share its guest with others.
 preempt_file=/sys/kernel/debug/sched/preempt saved_preempt=
 preempt_fully() {
-	if in_guest && [[ -w $preempt_file && $(<$preempt_file) =~ \((.*)\) ]]; then
+	if in_guest && [[ -w $preempt_file && $(<"$preempt_file") =~ \((.*)\) ]]; then
 		saved_preempt=${BASH_REMATCH[1]}
-		echo full >$preempt_file
+		echo full >"$preempt_file"
 	fi
 }
-restore_preempt() { [ -z "$saved_preempt" ] || echo "$saved_preempt" >$preempt_file; }
+restore_preempt() { [ -z "$saved_preempt" ] || echo "$saved_preempt" >"$preempt_file"; }
 
 # PIDs of the script's background processes, by name.
 declare -A pid=()

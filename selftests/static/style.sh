@@ -31,12 +31,12 @@ scripts() {
 		tools/lab/gsock-lab tools/packaging/debian/*.{postinst,prerm,postrm})
 
 	if [ "${1-}" != quick ]; then
-		shellcheck -x -e $ignored "${files[@]}"
+		shellcheck -x -e "$ignored" "${files[@]}"
 		return
 	fi
 	# A file on its own seems to have variables that are unused or never assigned, and the
 	# hints on quoting and style are wrong for the variables of a library.
-	printf '%s\n' "${files[@]}" | xargs -n 1 shellcheck -S warning -e $ignored,SC2034,SC2154
+	printf '%s\n' "${files[@]}" | xargs -n 1 shellcheck -S warning -e "$ignored,SC2034,SC2154"
 }
 
 # Releases of clang-format disagree, so the tree follows one that Debian 12 and 13 both have.

@@ -48,12 +48,12 @@ install() { move "$1" "$2" && settled "$3"; }
 
 # The rise must be a single node view, in which no group changes its view.
 rise() {
-	each remember && each set_version auto && settled $new && each undisturbed
+	each remember && each set_version auto && settled "$new" && each undisturbed
 }
 
 refused() {
 	local nodes='1 2'
-	move 3 a && settled $new &&
+	move 3 a && settled "$new" &&
 		status_reports 1 "node 3.* speaks version $old, but the cluster uses $new: upgrade gsock there" &&
 		status_reports 3 "this node speaks version $old, but the cluster uses $new.*upgrade gsock here" &&
 		each remember && each writes && each undisturbed 0

@@ -29,8 +29,8 @@ check 'a second daemon does not start' gives 1 'is Corosync running' on 1 gsock-
 
 replicate() {
 	local i
-	for i in 1 2 3; do spawn replica$i $i cs_replicate 3; done
-	for i in 1 2 3; do wait_for 60 exited replica$i || return; done
+	for i in 1 2 3; do spawn "replica$i" "$i" cs_replicate 3; done
+	for i in 1 2 3; do wait_for 60 exited "replica$i" || return; done
 	logged replica1 '^600 messages' && cmp "$tmp"/replica{1,2} && cmp "$tmp"/replica{1,3}
 }
 check 'threads replicate their state in several groups' replicate

@@ -38,7 +38,7 @@ configure_nodes() {
 				"${!extra-}" '}'
 		done
 		echo '}'
-	} >$conf
+	} >"$conf"
 }
 
 # configure COUNT: the same for the nodes from 1 to COUNT.

@@ -42,10 +42,10 @@ epochs() {
 full_load() {
 	local i
 	local -a pids=()
-	for i in $(seq $nodes); do
+	for i in $(seq "$nodes"); do
 		ip netns exec "n$i" chaos_member -n "n$i" -d "$dir" -g load \
 			-o 'fifo total' -s $((VMSEED + i)) 2>>"$dir/errors" &
-		for _ in $(seq $senders); do
+		for _ in $(seq "$senders"); do
 			in_node "$i" chaos_hog udp \
 				"$(addr $((i % nodes + 1)))" "$seconds" &
 			pids+=($!)
@@ -80,11 +80,11 @@ no_suspicion() {
 # pairs of nodes.
 heartbeats_arrived() {
 	local n=0 us=64
-	while [ $us -le 1048576 ]; do
-		n=$((n + $(counter_delta hb_late_${us}us)))
+	while [ "$us" -le 1048576 ]; do
+		n=$((n + $(counter_delta "hb_late_${us}us")))
 		us=$((us * 2))
 	done
-	[ $n -ge $((seconds * 9 * nodes * (nodes - 1))) ]
+	[ "$n" -ge $((seconds * 9 * nodes * (nodes - 1))) ]
 }
 
 check "$nodes nodes form a cluster" nodes_up $nodes

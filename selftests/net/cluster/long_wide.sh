@@ -52,12 +52,12 @@ form() {
 	echo 1 >/proc/sys/net/ipv4/ip_forward
 	# The datagrams of all nodes wait in one queue.
 	echo $((8 * n * n)) >/proc/sys/net/core/netdev_max_backlog
-	for ((i = 1; i <= n; i++)); do connect $i || return; done
-	for ((i = 1; i <= n; i++)); do configure $i || return; done
+	for ((i = 1; i <= n; i++)); do connect "$i" || return; done
+	for ((i = 1; i <= n; i++)); do configure "$i" || return; done
 	for ((i = 1; i <= n; i++)); do
-		on_host $i gsockctl bearer add "10.1.$((i / 100)).$((i % 100))" || return
+		on_host "$i" gsockctl bearer add "10.1.$((i / 100)).$((i % 100))" || return
 	done
-	wait_for $deadline all_in_view "$n" 1 "$n"
+	wait_for "$deadline" all_in_view "$n" 1 "$n"
 }
 
 # logged COUNT PATTERN FILE...: succeed if each FILE has COUNT lines that match.
@@ -77,8 +77,8 @@ join() {
 			-l "$i.log" -t "$i.times" "${send[@]}"; } &
 	done
 	exec 3<>gate
-	wait_for $deadline started &&
-		wait_for $deadline logged 1 "view of $n members" ./*.times
+	wait_for "$deadline" started &&
+		wait_for "$deadline" logged 1 "view of $n members" ./*.times
 }
 
 # deliver BEGIN COUNT FIRST: nodes FIRST to N have the same COUNT messages in one order.
@@ -86,7 +86,7 @@ deliver() {
 	local i logs=()
 	for ((i = $3; i <= n; i++)); do logs+=("$i.log"); done
 	touch "$1"
-	wait_for $deadline logged "$2" '^message' "${logs[@]}" || return
+	wait_for "$deadline" logged "$2" '^message' "${logs[@]}" || return
 	awk '/^message/ { if (!(++line[FILENAME] in text)) text[line[FILENAME]] = $0
 		      bad += text[line[FILENAME]] != $0 } END { exit bad }' "${logs[@]}"
 }
@@ -94,7 +94,7 @@ deliver() {
 crash() {
 	link_cut 1
 	rm 1.times
-	wait_for $deadline logged 1 'node 1 port .* left' ./*.times &&
+	wait_for "$deadline" logged 1 'node 1 port .* left' ./*.times &&
 		all_in_view $((n - 1)) 2 "$n"
 }
 

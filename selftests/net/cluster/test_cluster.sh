@@ -144,7 +144,7 @@ check 'a killed member is removed from the view' member_killed
 
 member_churn() {
 	local i n=$((2000 / scale))
-	member 2 s churn -s -z '500 1000' -r $n
+	member 2 s churn -s -z '500 1000' -r "$n"
 	wait_for 5 received s 10 || return
 	for i in 1 2 3 4 5 6; do
 		member $((i % 3 + 1)) "j$i" churn -s
@@ -269,7 +269,7 @@ kill_bg a b c
 realtime_hogs() { # the module's worker runs only during real-time throttling
 	local h n=$((2000 / scale / volume_div))
 	three_join hogs -s
-	member 2 s hogs -s -z '100 1000' -r $n
+	member 2 s hogs -s -z '100 1000' -r "$n"
 	# Under PREEMPT_RT the hogs also starve the kernel's timer and RCU threads, so this
 	# shell may not wake up: they must end by themselves.
 	for h in 1 2; do

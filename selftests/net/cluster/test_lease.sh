@@ -20,15 +20,15 @@ lines() { [ "$(grep -c "$2" "$dir/$1.log")" = "$3" ]; }
 last_time() { awk -v word="$2" '$1 == word { t = $2 } END { print t }' "$dir/$1.log"; }
 set_detect_times() {
 	local i
-	for i in 1 2 3; do set_detect_time $i "$1" || return; done
+	for i in 1 2 3; do set_detect_time "$i" "$1" || return; done
 }
 
 setup() {
 	local i
 	nodes_up 3 && set_detect_times 1200 || return
 	for i in 1 2 3; do
-		start $i lock$i lock_holder lock &&
-			wait_for 10 logged lock$i "^rank $((i - 1)) of $i" || return
+		start "$i" "lock$i" lock_holder lock &&
+			wait_for 10 logged "lock$i" "^rank $((i - 1)) of $i" || return
 	done
 	# The two leaders share a log, which so shows the order of their lines.
 	start 1 leader leader lead ann "$dir/disk" && wait_for 10 logged leader leads &&
@@ -52,7 +52,7 @@ handover() {
 		[ "$(grep -E '^(acq|rel)' "$dir/lock$1.log" | tail -n 1 | cut -c1)" = r ] || return
 	margin=$((($(last_time "lock$2" acquired) - $(last_time "lock$1" released)) / 1000))
 	echo "# node $1 released the lock $margin ms before node $2 acquired it" >>"$dir/margins"
-	[ $margin -ge $((250 * scale)) ]
+	[ "$margin" -ge $((250 * scale)) ]
 }
 : >"$dir/leader.log"
 check 'a holder that is cut off releases the lock 250 ms before the next acquires it' \

@@ -65,13 +65,13 @@ kill_leader() { stop_leader "$1" && kill_bg "leader$1"; }
 start_in_any_order() {
 	local when=$((RANDOM % 3))
 	link_up "$1" || return
-	[ $when != 0 ] || start_map "$1"
+	[ "$when" != 0 ] || start_map "$1"
 	in_node "$1" gsockctl node set standalone off || return
 	: >"$dir/up$1"
-	if [ $when = 2 ]; then
+	if [ "$when" = 2 ]; then
 		start_service "$1" && any_pause && start_map "$1" && start_leader "$1"
 	else
-		[ $when = 0 ] || start_map "$1"
+		[ "$when" = 0 ] || start_map "$1"
 		start_leader "$1" && any_pause && start_service "$1"
 	fi
 }
@@ -93,7 +93,7 @@ dispensable() {
 	local i
 	for i in 1 2 3; do
 		[[ $i != "$1" && ${isolated[i]} = 0 ]] || continue
-		[ "${current[i]}" = 1 ] || synced $i || continue
+		[ "${current[i]}" = 1 ] || synced "$i" || continue
 		current[i]=1
 		return 0
 	done
@@ -144,12 +144,12 @@ operations=(crash crash restart rolling_restart rolling_restart restart_programs
 	stop stop recover recover)
 day() {
 	local node end=$((SECONDS + ${DAY_SECONDS:-90}))
-	while [ $SECONDS -lt $end ]; do
+	while [ "$SECONDS" -lt "$end" ]; do
 		node=$((RANDOM % 3 + 1))
 		if [ "${isolated[node]}" = 0 ]; then
-			"${operations[RANDOM % ${#operations[@]}]}" $node
+			"${operations[RANDOM % ${#operations[@]}]}" "$node"
 		else
-			reconnect $node
+			reconnect "$node"
 		fi || return
 		any_pause
 	done
@@ -176,7 +176,7 @@ client() {
 	RANDOM=$((VMSEED + n))
 	until [ -e "$dir/stop" ]; do
 		n=$((n + 1))
-		[ ! -e "$dir/up$1" ] || request "$1" "${kinds[RANDOM % 3]}" $((RANDOM % 4)) $n
+		[ ! -e "$dir/up$1" ] || request "$1" "${kinds[RANDOM % 3]}" $((RANDOM % 4)) "$n"
 		pause 0.5
 	done
 }
@@ -208,11 +208,11 @@ setup() {
 		printf '%s\n' "node set id $i cluster test" "key use $(cluster_key)" \
 			"node set heartbeat $((200 * scale))ms detect $((1200 * scale))ms" \
 			'peer add 10.0.0.'{1,2,3} "bearer add 10.0.0.$i" >"$dir/conf$i"
-		start_in_any_order $i || return
+		start_in_any_order "$i" || return
 	done
 	recover || return
 	for i in 1 2 3; do
-		client $i >"$dir/client$i" 2>/dev/null &
+		client "$i" >"$dir/client$i" 2>/dev/null &
 		pid[client$i]=$!
 	done
 }
@@ -225,7 +225,7 @@ last_reads() {
 	: >"$dir/stop"
 	wait "${pid[client1]}" "${pid[client2]}" "${pid[client3]}"
 	for i in 1 2 3; do
-		for key in 0 1 2 3; do request $i r $key 0 >>"$dir/client$i" || return; done
+		for key in 0 1 2 3; do request "$i" r "$key" 0 >>"$dir/client$i" || return; done
 	done
 }
 check 'all keys can be read on all nodes' last_reads

@@ -252,9 +252,9 @@ flapping() {
 	local out start elapsed=0 round=0
 	out=$(suspensions 1 2 3 4)
 	kill_bg m5
-	while [ $elapsed -lt $((4000 * scale)) ]; do
+	while [ "$elapsed" -lt $((4000 * scale)) ]; do
 		round=$((round + 1))
-		[ $round -le 6 ] || return
+		[ "$round" -le 6 ] || return
 		link_cut 5
 		wait_for 6 all_in_view 4 1 2 3 4 || return
 		link_heal 5

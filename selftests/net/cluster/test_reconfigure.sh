@@ -35,7 +35,7 @@ refused() { "$@" 2>&1 | grep 'split brain.*force'; }
 majority_lost() {
 	local i
 	bridge_up
-	for i in 1 2 3 4 5; do new_node $i '1 2 3 4 5' || return; done
+	for i in 1 2 3 4 5; do new_node "$i" '1 2 3 4 5' || return; done
 	wait_for 20 all_in_view 5 1 2 3 4 5 && serve 1 && serve 2 && wait_for 10 synced 2 &&
 		set_value 1 old && link_cut 1 && wait_for 10 view_is 2 4 && set_value 2 new &&
 		power_off 3 4 5 && link_heal 1
@@ -95,7 +95,7 @@ check 'the node is admitted with the right file' corrected
 five='1 2 4 5 6'
 new_id() {
 	local i
-	for i in 1 2 4; do start $i "$five" || return; done
+	for i in 1 2 4; do start "$i" "$five" || return; done
 	new_node 5 "$five" && new_node 6 "$five" && wait_for 40 all_in_view 5 1 2 4 5 6 &&
 		wait_for 20 synced 1 && power_off 6 && wait_for 10 view_is 2 4 &&
 		power_off 1 && wait_for 10 view_is 2 3 && new_node 1 "$five" 'node set id 11' &&

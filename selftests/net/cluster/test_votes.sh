@@ -20,16 +20,16 @@ expects_votes() {
 common_peer_list() {
 	local i j
 	for i in 1 2 3; do
-		link_up $i && use_key $i && set_detect_time $i &&
-			in_node $i gsockctl node set id $i cluster votes || return
+		link_up "$i" && use_key "$i" && set_detect_time "$i" &&
+			in_node "$i" gsockctl node set id "$i" cluster votes || return
 		for j in 1 2 3; do
-			in_node $i gsockctl peer add 10.0.0.$j &&
-				in_node $i gsockctl peer add fd00::$j || return
+			in_node "$i" gsockctl peer add "10.0.0.$j" &&
+				in_node "$i" gsockctl peer add "fd00::$j" || return
 		done
 	done
 	for i in 1 2 3; do
-		in_node $i gsockctl bearer add 10.0.0.$i &&
-			in_node $i gsockctl bearer add fd00::$i || return
+		in_node "$i" gsockctl bearer add "10.0.0.$i" &&
+			in_node "$i" gsockctl bearer add "fd00::$i" || return
 	done
 }
 
@@ -75,12 +75,12 @@ for i in 1 2; do ip netns del n$i; done
 second_network_down() {
 	local i j
 	for i in 1 2; do
-		link_up $i && use_key $i && set_detect_time $i &&
-			in_node $i gsockctl node set id $i cluster multihomed || return
+		link_up "$i" && use_key "$i" && set_detect_time "$i" &&
+			in_node "$i" gsockctl node set id "$i" cluster multihomed || return
 		for j in 1 2 3; do
-			in_node $i gsockctl peer add 10.0.0.$j alias 10.9.0.$j || return
+			in_node "$i" gsockctl peer add "10.0.0.$j" alias "10.9.0.$j" || return
 		done
-		in_node $i gsockctl bearer add 10.0.0.$i || return
+		in_node "$i" gsockctl bearer add "10.0.0.$i" || return
 	done
 }
 check 'two nodes are configured with both addresses of each peer' second_network_down
@@ -138,14 +138,14 @@ move_node() {
 	local before i
 	before=$(epoch 1)
 	ip -n n3 addr add 10.0.0.13/24 dev eth0 || return
-	for i in 1 2 3; do in_node $i gsockctl peer add 10.0.0.3 alias 10.0.0.13 || return; done
+	for i in 1 2 3; do in_node "$i" gsockctl peer add 10.0.0.3 alias 10.0.0.13 || return; done
 	in_node 3 gsockctl bearer add 10.0.0.13 && in_node 3 gsockctl peer del 10.0.0.3 &&
 		in_node 3 gsockctl bearer del 10.0.0.3 || return
 	for i in 1 2; do
-		wait_for 10 prints '^10.0.0.13 .* up ' $i peer show &&
-			in_node $i gsockctl peer del 10.0.0.3 || return
+		wait_for 10 prints '^10.0.0.13 .* up ' "$i" peer show &&
+			in_node "$i" gsockctl peer del 10.0.0.3 || return
 	done
-	for i in 1 2 3; do wait_for 10 prints ^healthy $i status || return; done
+	for i in 1 2 3; do wait_for 10 prints ^healthy "$i" status || return; done
 	[ "$(epoch 1)" = "$before" ]
 }
 nodes_down

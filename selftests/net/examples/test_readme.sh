@@ -17,7 +17,7 @@ joins() {
 
 	launch "readme$1" "$tmp/out$1" on "$1" readme
 	for ((i = 1; i <= $1; i++)); do
-		wait_for 20 ends_with $i "members: $1" 'message: hello' || return
+		wait_for 20 ends_with "$i" "members: $1" 'message: hello' || return
 	done
 }
 

@@ -86,7 +86,7 @@ client() {
 	local start n=$(($1 * 100000)) value
 	until [ -e "$dir/stop" ]; do
 		n=$((n + 1)) start=${EPOCHREALTIME/./}
-		[ "$(map "$1" set 1 $n)" = 'done' ] || return
+		[ "$(map "$1" set 1 "$n")" = 'done' ] || return
 		echo "$start ${EPOCHREALTIME/./} w 1 $n"
 		start=${EPOCHREALTIME/./}
 		value=$(map "$1" get 1) || return
@@ -100,7 +100,7 @@ rolling_replacement() {
 	local i
 	for i in 1 2; do
 		: >"$dir/c$i.log"
-		client $i >>"$dir/c$i.log" &
+		client "$i" >>"$dir/c$i.log" &
 		pid[c$i]=$!
 	done
 	start_bg 1 m1 map values && wait_progress && kill_bg m3 &&

@@ -18,8 +18,8 @@ start() {
 	/bin/nsenter "-n/run/netns/n$2" "${@:3}" </dev/null >"$dir/$1.log" 2>&1 &
 	pid[$1]=$!
 }
-node() { on "$1" gsockctl metrics -o $dir/now "${@:2}"; }
-store() { on "$1" gsock store metrics conf -d "$dir/store/$1" -t 1 -o $dir/now; }
+node() { on "$1" gsockctl metrics -o "$dir/now" "${@:2}"; }
+store() { on "$1" gsock store metrics conf -d "$dir/store/$1" -t 1 -o "$dir/now"; }
 explain() { grep -v '^#\| 0$\|_bucket' $dir/now; }
 
 # has CONDITION...: each CONDITION, such as 'gsock_up == 1', holds in the last metrics.
@@ -28,14 +28,14 @@ has() {
 	for condition; do
 		series=${condition%% *}
 		S=$series awk '$1 == ENVIRON["S"] && $2 '"${condition#* }"' { found = 1 }
-			END { exit !found }' $dir/now || { echo "not: $condition"; return 1; }
+			END { exit !found }' "$dir/now" || { echo "not: $condition"; return 1; }
 	done
 }
 # meets node|store N CONDITION...: wait until the metrics of node N meet the conditions.
 holds() { "$1" "$2" && has "${@:3}"; }
 meets() { wait_for 30 holds "$@" || has "${@:3}"; }
 # keep NAME: export the last metrics.
-keep() { cp $dir/now "$dir/export/$1.prom"; }
+keep() { cp "$dir/now" "$dir/export/$1.prom"; }
 lost() { echo "gsock_nodes_lost_total{cause=\"$1\"}"; }
 peer() { echo "gsock_peer_$1{peer=\"n$2\",address=\"10.0.0.$2:7018\"}"; }
 chat() { echo "gsock_group_$1{group=\"chat\"}"; }
@@ -55,7 +55,7 @@ traffic() {
 		meets node 1 "$(chat sent_messages_total) == 2" "$(chat sent_bytes_total) == 10" \
 			'gsock_group_members{group="a\"}{,x=\"#\\"} == 1' &&
 		meets node 2 "$(chat delivered_bytes_total) == 10" "$(chat sent_bytes_total) == 0" &&
-		node 3 && ! grep 'group="' $dir/now
+		node 3 && ! grep 'group="' "$dir/now"
 }
 
 transfer() {
@@ -71,14 +71,14 @@ transfer() {
 }
 
 output_file() {
-	mkdir $dir/out && echo old >$dir/out/a.prom && ln $dir/out/a.prom $dir/old &&
-		on 1 gsockctl metrics --output $dir/out/a.prom &&
-		[ "$(ls $dir/out) $(stat -c %a $dir/out/a.prom) $(<$dir/old)" = 'a.prom 644 old' ] &&
+	mkdir "$dir/out" && echo old >"$dir/out/a.prom" && ln "$dir/out/a.prom" "$dir/old" &&
+		on 1 gsockctl metrics --output "$dir/out/a.prom" &&
+		[ "$(ls "$dir/out") $(stat -c %a "$dir/out/a.prom") $(<"$dir/old")" = 'a.prom 644 old' ] &&
 		gives 1 'not a regular file' on 1 gsockctl metrics -o /dev/null &&
-		gives 1 'No such file' on 1 gsockctl metrics -o $dir/none/a.prom &&
-		mount -t tmpfs -o size=4k none $dir/out && echo old >$dir/out/a.prom &&
-		gives 1 'No space' on 1 gsockctl metrics -o $dir/out/a.prom &&
-		[ "$(ls $dir/out) $(<$dir/out/a.prom)" = 'a.prom old' ]
+		gives 1 'No such file' on 1 gsockctl metrics -o "$dir/none/a.prom" &&
+		mount -t tmpfs -o size=4k none "$dir/out" && echo old >"$dir/out/a.prom" &&
+		gives 1 'No space' on 1 gsockctl metrics -o "$dir/out/a.prom" &&
+		[ "$(ls "$dir/out") $(<"$dir/out/a.prom")" = 'a.prom old' ]
 }
 
 bad_options() {
@@ -92,7 +92,7 @@ bad_options() {
 top_rates() {
 	local rate='(1[5-9]|2[0-4])[0-9]'
 	start paced 1 paced_member send paced 1 total 1000 200 60000
-	wait_for 10 grep ready $dir/paced.log &&
+	wait_for 10 grep ready "$dir/paced.log" &&
 		gives 0 "GROUP. +1 +$rate +${rate}k +$rate +${rate}k .* paced.*GROUP" \
 			on 1 gsockctl top -n 2 -d 1 &&
 		gives 0 "\"name\": ?\"paced\"[^}]*\"sent_rate\": ?${rate}[.]" \
@@ -102,10 +102,10 @@ top_rates() {
 # shellcheck disable=SC2094 # The key is typed once the screen has a table.
 top_terminal() {
 	mkdir -p /dev/pts && { [ -e /dev/pts/ptmx ] || mount -t devpts none /dev/pts; } &&
-		{ wait_for 10 grep paced $dir/screen && printf q; } |
+		{ wait_for 10 grep paced "$dir/screen" && printf q; } |
 		on 1 timeout 30 /root/script -c 'gsockctl top -d 100; echo status $?' /dev/null \
-			>$dir/screen
-	grep -F $'\e[H' $dir/screen && grep 'status 0' $dir/screen
+			>"$dir/screen"
+	grep -F $'\e[H' "$dir/screen" && grep 'status 0' "$dir/screen"
 }
 
 bad_link() {
@@ -206,7 +206,7 @@ wrong_key() {
 }
 
 unloaded() {
-	nodes_down && wait_for 30 rmmod gsock && gsockctl metrics -o $dir/now &&
+	nodes_down && wait_for 30 rmmod gsock && gsockctl metrics -o "$dir/now" &&
 		has 'gsock_up == 0' && keep unloaded && insmod_standalone /lib/gsock.ko
 }
 

@@ -18,8 +18,8 @@ publish() {
 	for i in 1 2 3; do named[i]=${at[i]}; done
 	for i in 1 2 3; do
 		entries=()
-		for k in 1 2 3; do [ $k = $i ] || entries+=("db$k=${named[k]}"); done
-		dns $i "${entries[@]}"
+		for k in 1 2 3; do [ "$k" = "$i" ] || entries+=("db$k=${named[k]}"); done
+		dns "$i" "${entries[@]}"
 	done
 }
 
@@ -30,7 +30,7 @@ assign() {
 	at[$1]=$2
 	# shellcheck disable=SC2086
 	ip -n "n$1" addr flush dev eth0 scope global && ip -n "n$1" addr add $2$options dev eth0
-	for i in 1 2 3; do ip -n n$i neigh flush all; done 2>/dev/null
+	for i in 1 2 3; do ip -n "n$i" neigh flush all; done 2>/dev/null
 	true
 }
 
@@ -41,7 +41,7 @@ boot_at() { power_on "$1" && assign "$1" "$2" && on "$1" systemctl boot; }
 whole() {
 	local i
 	for i in 1 2 3; do
-		gives 0 '^healthy: 3 of 3 votes' on $i gsockctl status || return
+		gives 0 '^healthy: 3 of 3 votes' on "$i" gsockctl status || return
 	done
 }
 recovers() { wait_for 90 whole; }
@@ -50,7 +50,7 @@ recovers() { wait_for 90 whole; }
 cluster() {
 	local i
 	[ -z "${pid[host1]-}" ] || power_off 1 2 3
-	for i in 1 2 3; do install_host $i && power_on $i && assign $i 10.0.0.$i || return; done
+	for i in 1 2 3; do install_host "$i" && power_on "$i" && assign "$i" "10.0.0.$i" || return; done
 	publish
 	if [ "$1" = keyed ]; then
 		on 1 gsockctl cluster init "${@:2}" >/dev/null || return
@@ -58,7 +58,7 @@ cluster() {
 		{ echo 'bearer add self' && printf 'peer add %s\n' "${@:2}"; } >"$dir/1/etc/gsock.conf"
 	fi
 	for i in 2 3; do cp -a "$dir"/1/etc/gsock* "$dir/$i/etc"; done
-	for i in 1 2 3; do on $i systemctl enable --now gsock || return; done
+	for i in 1 2 3; do on "$i" systemctl enable --now gsock || return; done
 	recovers
 }
 
@@ -108,7 +108,7 @@ all_move() {
 	renumber 10.0.0.9 && edit 10.0.0.1 10.0.0.91 && edit 10.0.0.2 10.0.0.92 &&
 		edit 10.0.0.83 10.0.0.93 && lost_quorum &&
 		gives 1 'lost its quorum' on 1 gsockctl restore || return
-	for i in 1 2 3; do on $i systemctl restart gsock || return; done
+	for i in 1 2 3; do on "$i" systemctl restart gsock || return; done
 	recovers
 }
 check 'a cluster without a key starts with addresses' cluster plain 10.0.0.{1,2,3}

@@ -18,7 +18,7 @@ for i in 1 2 3; do new_host $i db$i; done
 check 'forming a cluster' follow 'Forming a cluster'
 shows_file() {
 	grep -v '^#' "$dir/2/etc/gsock.conf" >"$dir/settings" &&
-		sed -n "/^    key use/,/^$/{/^$/q; s/^ *//; s/52eb32ea/${key_id[52eb32ea]-}/; p}" $guide |
+		sed -n "/^    key use/,/^$/{/^$/q; s/^ *//; s/52eb32ea/${key_id[52eb32ea]-}/; p}" "$guide" |
 		diff "$dir/settings" -
 }
 check 'the guide shows the file' shows_file
@@ -53,6 +53,7 @@ check 'upgrading' works Upgrading
 check 'rolling back' works 'Rolling back'
 
 # The store loses the writes after the backup or the snapshot, but reuses no number.
+# shellcheck disable=SC2016 # The lock's command expands this.
 token() { on 1 gsock lock guide --store conf -- sh -c 'echo $GSOCK_TOKEN'; }
 revision() { on 1 gsock -j kv put conf /probe x | tr -d ' \n' | sed 's/.*"revision":\([0-9]*\).*/\1/'; }
 note_numbers() { last_token=$(token) && last_token=$(token) && last_revision=$(revision); }

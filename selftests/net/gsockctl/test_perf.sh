@@ -62,7 +62,7 @@ as_nobody() { in_node 1 setpriv --reuid 65534 --regid 65534 --clear-groups gsock
 check 'another user is told why it cannot join' gives 1 'run all sides as one user' as_nobody
 by_rule() {
 	local i
-	for i in 1 2; do ctl $i access add ruled member user nobody || return; done
+	for i in 1 2; do ctl "$i" access add ruled member user nobody || return; done
 	start ruled 2 gsockctl perf server ruled --once
 	gives 0 delivered as_nobody ruled -n 1 -t 0.1 -r 100 && ends ruled 0 ' messages in '
 }

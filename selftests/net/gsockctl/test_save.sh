@@ -30,7 +30,7 @@ refuses() {
 	out=$(in_node 1 "$@" 2>&1)
 	rc=$?
 	echo "status $rc: $out"
-	[ $rc = "$expected" ] && [[ $out == "$text"* ]] && same_conf 1 &&
+	[ "$rc" = "$expected" ] && [[ $out == "$text"* ]] && same_conf 1 &&
 		[ "$(epoch 1)" = "$epoch_before" ]
 }
 
@@ -39,7 +39,7 @@ rejects_lines() {
 	local text=$1
 	shift
 	write_conf "$@"
-	refuses 2 "gsockctl: $conf:$text" gsockctl -b $conf
+	refuses 2 "gsockctl: $conf:$text" gsockctl -b "$conf"
 }
 
 # ---- save and restore ----
@@ -48,12 +48,12 @@ start() {
 	local i
 	bridge_up
 	for i in 1 2; do
-		link_up $i || return
+		link_up "$i" || return
 		write_conf '# a comment' '' "node set id $i" 'node set detect 600ms' \
 			"  node set  cluster office	votes 2 expected-votes 4" \
 			"bearer add 10.0.0.$i" 'peer add 10.0.0.1 alias fd00::1' \
 			'peer add 10.0.0.2 port 7018 alias fd00::2' "key use $(cluster_key)"
-		ctl $i restore $conf || return
+		ctl "$i" restore "$conf" || return
 	done
 	wait_for 20 all_in_view 2 1 2
 }
@@ -166,9 +166,9 @@ restore_regroups() {
 	write_conf 'bearer add 10.0.0.1' 'bearer add fd00::1 port 7020' \
 		'peer add 10.0.0.8' 'peer add 10.0.0.7 port 9' \
 		'peer add 10.0.0.4 alias 10.0.0.2 alias fd00::2'
-	mapfile -t expected <$conf
-	ctl 1 save | grep -E '^(node|key)' >>$conf
-	ctl 1 restore $conf || return
+	mapfile -t expected <"$conf"
+	ctl 1 save | grep -E '^(node|key)' >>"$conf"
+	ctl 1 restore "$conf" || return
 	has_lines 1 "${expected[@]}"
 }
 check 'restore: deletes, splits and merges peers to match the file' restore_regroups

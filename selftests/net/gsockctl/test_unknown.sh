@@ -56,7 +56,7 @@ none_denies() {
 		fi
 		echo "${commands[i]}: $(cat "run/$i.err")"
 	done
-	return $status
+	return "$status"
 }
 
 start() {

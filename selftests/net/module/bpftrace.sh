@@ -15,10 +15,10 @@ start() {
 }
 # bpftrace runs BEGIN before it attaches the other probes, but prints its output after.
 attach() {
-	bpftrace "/root/$1" >$report 2>&1 &
+	bpftrace "/root/$1" >"$report" 2>&1 &
 	pid[bpftrace]=$!
-	wait_for 300 grep -E '^Tracing|ERROR' $report
-	! grep ERROR $report
+	wait_for 300 grep -E '^Tracing|ERROR' "$report"
+	! grep ERROR "$report"
 }
 detach() {
 	kill -TERM "${pid[bpftrace]}"
@@ -30,7 +30,7 @@ check 'three nodes form a cluster' nodes_up 3
 
 # buckets GROUP: print the lower bound and the count of each bucket that is not empty.
 buckets() {
-	sed -n "/^@usecs\[$1\]/,/^\$/p" $report | tr -d '[,)' | awk '/\|/ && $3 { print $1, $3 }'
+	sed -n "/^@usecs\[$1\]/,/^\$/p" "$report" | tr -d '[,)' | awk '/\|/ && $3 { print $1, $3 }'
 }
 # Everything that node 2 receives is 20 ms late, which only safe messages wait for.
 latency() {
@@ -55,14 +55,14 @@ stalls() {
 	start reader 3 paced_member read jobs
 	start sender 1 paced_member send jobs 3 total 60000 100 100000
 	line="jobs: idle_member (pid ${pid[idle]}) on node 2 has [0-9]* bytes unread, and blocks node 1"
-	wait_for 20 grep "$line" $report || return
+	wait_for 20 grep "$line" "$report" || return
 	sleep 3
 	kill_bg idle
 	wait_for 10 eval '! in_node 1 gsockctl member show jobs | grep -w n2' &&
 		kill_bg sender && detach || return
-	us=$(sed -n 's/^@stalled_us\[jobs, credit, 2\]: //p' $report)
+	us=$(sed -n 's/^@stalled_us\[jobs, credit, 2\]: //p' "$report")
 	[ "${us:-0}" -ge 3000000 ] && [ "$us" -lt 6000000 ] &&
-		! grep -E '^@stalled_us\[.*, [13]\]: [0-9]{7}' $report
+		! grep -E '^@stalled_us\[.*, [13]\]: [0-9]{7}' "$report"
 }
 check 'stalls.bt: names the process that does not read, its node, and the time' stalls
 show

@@ -41,9 +41,9 @@ replays() {
 }
 
 out_of_range() {
-	echo 100 >$dir/capture_bytes 2>/dev/null && return 1
-	echo 99999999999 >$dir/capture_bytes 2>/dev/null && return 1
-	[ "$(cat $dir/capture_bytes)" = 0 ]
+	echo 100 >"$dir/capture_bytes" 2>/dev/null && return 1
+	echo 99999999999 >"$dir/capture_bytes" 2>/dev/null && return 1
+	[ "$(cat "$dir/capture_bytes")" = 0 ]
 }
 
 # Invert the last byte of the capture of node 2, which belongs to a hash of actions and so
@@ -70,7 +70,7 @@ not_a_capture() {
 	[ $? = 2 ] && grep -q 'not a capture' "$tmp/out"
 }
 
-files() { (cd $dir && echo *); }
+files() { (cd "$dir" && echo *); }
 no_captures() { [ "$(files)" = 'capture_bytes capture_netns direct_max last_id' ]; }
 
 net_of() { stat -L -c %i "/run/netns/$1"; }
@@ -78,7 +78,7 @@ net_of() { stat -L -c %i "/run/netns/$1"; }
 # Create two namespaces, and select one of them for capture.
 only_selected() {
 	ip netns add other && ip netns add selected &&
-		net_of selected >$dir/capture_netns || return
+		net_of selected >"$dir/capture_netns" || return
 	ip netns exec other gsockctl node show >"$tmp/out" &&
 		ip netns exec selected gsockctl node show >"$tmp/out" &&
 		[ -e "$dir/$(net_of selected)" ] && [ ! -e "$dir/$(net_of other)" ]
@@ -90,8 +90,8 @@ free_kb() { awk '$1 == "MemFree:" { print $2 }' /proc/meminfo; }
 # and must use little memory.
 lazy_allocation() {
 	local i before
-	echo 0 >$dir/capture_netns
-	echo $((64 << 20)) >$dir/capture_bytes
+	echo 0 >"$dir/capture_netns"
+	echo $((64 << 20)) >"$dir/capture_bytes"
 	for i in $(seq 20); do ip netns add "r$i" || return; done
 	before=$(free_kb)
 	for i in $(seq 20); do

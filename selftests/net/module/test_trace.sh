@@ -13,11 +13,11 @@ explain() { tail -n 20 $tracing/trace; }
 
 # trace EVENT...: empty the buffer, and record only these events from now on.
 trace() {
-	printf 'group:group_%s\n' "$@" >$tracing/set_event
-	echo >$tracing/trace
+	printf 'group:group_%s\n' "$@" >"$tracing/set_event"
+	echo >"$tracing/trace"
 }
-traced() { grep -qE " group_$1" $tracing/trace; }
-count() { grep -cE " group_$1" $tracing/trace; }
+traced() { grep -qE " group_$1" "$tracing/trace"; }
+count() { grep -cE " group_$1" "$tracing/trace"; }
 
 # start NAME NODE COMMAND...
 # The output is emptied first, because the child may do so only after the caller has read it.
@@ -35,7 +35,7 @@ formation() {
 check 'ballot: a cluster forms' formation
 
 # ids PATTERN: print what follows the node in the matching events.
-ids() { sed -nE "s/.* group_$1 //p" $tracing/trace; }
+ids() { sed -nE "s/.* group_$1 //p" "$tracing/trace"; }
 all_delivered() { [ "$(ids 'send: node=1')" = "$(ids "deliver: node=$1")" ]; }
 # messages ORDER: send with this order, in a group of the same name.
 messages() {
@@ -55,7 +55,7 @@ check 'send, deliver, view: so has a best-effort message' messages lossy
 retransmitted() {
 	awk -v n=$(($(counter 1 tx_retransmits) - $1)) -F 'items=' \
 		'/ node=1 to=2 origin=1 / { sum += $2 } END { print sum, n; exit !n || sum != n }' \
-		$tracing/trace
+		"$tracing/trace"
 }
 retransmit() {
 	local before
@@ -101,13 +101,13 @@ check 'transfer: both ends report the size of the state' transfer
 # The send buffer is small, so that it is full before the credit is used up.
 silent_node() {
 	local wmem=/proc/sys/net/core/wmem_default saved
-	saved=$(cat $wmem)
-	echo 8192 >$wmem
+	saved=$(cat "$wmem")
+	echo 8192 >"$wmem"
 	start reader 2 paced_member read cut
 	start far 3 paced_member read cut
 	start sender 1 paced_member send cut 3 total 1000 100 100000
 	wait_for 10 printed sender ready
-	echo "$saved" >$wmem
+	echo "$saved" >"$wmem"
 	trace stall_begin suspect ballot view
 	link_cut 3
 	wait_for 20 traced 'view: node=1 group=cut .* left=1$' &&

@@ -35,6 +35,7 @@ by_rule() {
 check 'a rule takes a name from a user on a node that lacks the rule' by_rule
 
 # The holder ignores SIGTERM, and appends to the file until it is killed.
+# shellcheck disable=SC2016 # The holder expands $0.
 hold='trap "" TERM; while :; do echo $0 >>'$tmp'/turns; usleep 20000; done'
 one_holder() {
 	: >"$tmp/turns" && chmod 666 "$tmp/turns" &&

@@ -31,7 +31,7 @@ memory_kept() {
 disturbances() {
 	local i
 	for i in 1 2 3; do
-		in_node $i gsockctl -j counters show | grep -E 'view_changes|suspicions|leases_lost'
+		in_node "$i" gsockctl -j counters show | grep -E 'view_changes|suspicions|leases_lost'
 	done
 	in_node 3 gsockctl peer show | wc -l
 }

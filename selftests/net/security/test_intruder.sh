@@ -12,7 +12,7 @@ set -u
 
 start() {
 	local i
-	for i in 1 2; do install_host $i && power_on $i && dns $i || return; done
+	for i in 1 2; do install_host "$i" && power_on "$i" && dns "$i" || return; done
 	on 1 gsockctl cluster init 10.0.0.{1,2,3} >/dev/null && cp -a "$dir"/1/etc/gsock* "$dir/2/etc" &&
 		on 1 systemctl enable --now gsock && on 2 systemctl enable --now gsock &&
 		wait_for 20 gives 1 '2 of 3 votes' on 1 gsockctl status

@@ -24,7 +24,7 @@ feed() {
 		for size in 20 20 20 20 20 20 900 4000; do printf "%${size}d\n" $((++n)); done
 		nap 0.2
 	done
-	echo $n >"$dir/fed$1"
+	echo "$n" >"$dir/fed$1"
 }
 
 # Let a new member on node 2 receive the state from node 1, again and again.
@@ -32,11 +32,11 @@ transfer() {
 	local member
 	until [ -e "$dir/stop" ]; do
 		: >"$dir/state"
-		/bin/nsenter -n/run/netns/n2 state_member copy $state_bytes 0 >"$dir/state" 2>&1 &
+		/bin/nsenter -n/run/netns/n2 state_member copy "$state_bytes" 0 >"$dir/state" 2>&1 &
 		member=$!
 		wait_for 60 grep -q 'received\|aborted' "$dir/state"
-		kill $member
-		wait $member
+		kill "$member"
+		wait "$member"
 		tail -n 1 "$dir/state" >>"$dir/transfers"
 	done
 }
@@ -44,15 +44,15 @@ transfer() {
 start_load() {
 	local i
 	for i in 1 2 3; do
-		set_detect_time $i 1200 || return
+		set_detect_time "$i" 1200 || return
 		# The rate stretches each transfer over several steps.
-		tc qdisc add dev v$i root netem loss 5% rate 4mbit || return
-		{ wait_for 20 test -e "$dir/begin" && feed $i; } |
-			in_node $i member -g load -l "$dir/log$i" -s -f /proc/self/fd/0 \
+		tc qdisc add dev "v$i" root netem loss 5% rate 4mbit || return
+		{ wait_for 20 test -e "$dir/begin" && feed "$i"; } |
+			in_node "$i" member -g load -l "$dir/log$i" -s -f /proc/self/fd/0 \
 				-b "$dir/begin" 2>>"$dir/err" &
-		wait_for 20 last_view "$dir/log$i" $i || return
+		wait_for 20 last_view "$dir/log$i" "$i" || return
 	done
-	in_node 1 state_member copy $state_bytes 0 >"$dir/donor" 2>&1 &
+	in_node 1 state_member copy "$state_bytes" 0 >"$dir/donor" 2>&1 &
 	wait_for 20 grep -q initialized "$dir/donor" && touch "$dir/begin" || return
 	transfer 2>/dev/null &
 	pid[transfer]=$!
@@ -89,7 +89,7 @@ messages() { grep '^message' "$dir/log$1"; }
 delivered() {
 	local i sent
 	sent=$(awk '{ n += $1 } END { print n }' "$dir"/fed{1,2,3}) || return
-	for i in 1 2 3; do [ "$(messages $i | wc -l)" = "$sent" ] || return; done
+	for i in 1 2 3; do [ "$(messages "$i" | wc -l)" = "$sent" ] || return; done
 }
 same_messages() {
 	wait_for 60 delivered && cmp <(messages 1) <(messages 2) && cmp <(messages 1) <(messages 3)
@@ -104,7 +104,7 @@ transfers_complete() {
 # Retransmissions would hide such drops from the other checks.
 nothing_dropped() {
 	for i in 1 2 3; do
-		! in_node $i gsockctl counters show | grep -E 'drop_(key|plain|tag)' || return
+		! in_node "$i" gsockctl counters show | grep -E 'drop_(key|plain|tag)' || return
 	done
 }
 

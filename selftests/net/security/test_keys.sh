@@ -22,7 +22,7 @@ audited() {
 	out=$(<"$dir/said")
 	echo "$out"
 	echo "$out" >>"$dir/output"
-	return $status
+	return "$status"
 }
 # reports N STATUS PATTERN: wait until gsockctl status on node N says so.
 reports() { wait_for 15 audited "$2" "$3" ctl "$1" status || audited "$2" "$3" ctl "$1" status; }
@@ -164,7 +164,7 @@ check 'bearer add: can be forced, and save keeps that' forced_plain
 
 # Node 1 would count any plain packet of the others.
 keyed_start() {
-	for i in 1 2 3; do start $i "key use $a" || return; done
+	for i in 1 2 3; do start "$i" "key use $a" || return; done
 	formed && [ "$(counter 1 drop_plain)" = 0 ] && [ "$(ip_packets 3)" -gt 0 ]
 }
 check 'boot: one line, even the last, encrypts from the first packet' keyed_start
@@ -311,7 +311,7 @@ no_secret() {
 	waiting=$!
 	wait_for 5 pidof gsockctl
 	exposed >"$dir/all"
-	wait $waiting
+	wait "$waiting"
 	cut -c13-36 "$keys/"{"$a","$b","$d"}.key "$dir/c" >"$dir/secrets"
 	grep -q "$d" "$dir/all" && ! grep -cFf "$dir/secrets" "$dir/all"
 }

@@ -28,7 +28,7 @@ sum() {
 	shift
 	[ $# != 0 ] || set -- "${nodes[@]}"
 	for i; do n=$((n + $(counter "$i" "$name"))); done
-	echo $n
+	echo "$n"
 }
 
 joined() { last_view "$dir/2.log" "$1"; }

@@ -16,7 +16,7 @@ subtest 'no user pins more memory than its limit' api_quota
 
 as_user() { in_node 1 setpriv --reuid 1000 --regid 1000 --clear-groups "$@" 2>&1; }
 join_refused() {
-	echo 1 >$limit
+	echo 1 >"$limit"
 	echo line | as_user gsockctl cat small | grep 'net.group.max_user_'
 }
 check 'gsockctl names the limits when a join is refused' join_refused

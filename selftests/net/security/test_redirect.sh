@@ -33,9 +33,9 @@ cluster_up() {
 	local i
 	bridge_up
 	for ((i = 1; i <= size; i++)); do
-		link_up $i && ip -n n$i addr add "10.0.1.$i/24" dev eth0 || return
+		link_up "$i" && ip -n "n$i" addr add "10.0.1.$i/24" dev eth0 || return
 	done
-	for ((i = 1; i <= size; i++)); do node_start $i || return; done
+	for ((i = 1; i <= size; i++)); do node_start "$i" || return; done
 	wait_for 20 all_in_view "$size" 1 2 &&
 		wait_for 20 is_up 1 "$stolen" && wait_for 20 is_up 2 "$stolen"
 }
@@ -52,16 +52,16 @@ last_node_fails() {
 	link_cut "$size" && wait_for 20 all_in_view $((size - 1)) 1 2 || return
 	for i in 1 2; do
 		wait_for 20 eval "! is_up $i $stolen" || return
-		knowledge $i >"$tmp/before.$i"
+		knowledge "$i" >"$tmp/before.$i"
 		grep "of $size votes present" "$tmp/before.$i" || return
 	done
 }
 
 attack_begins() {
 	local i
-	link_up $attacker && ip -n n$attacker addr add "$stolen/24" dev eth0 || return
-	for i in 1 2; do ip -n n$i neigh flush all; done
-	/bin/nsenter -n/run/netns/n$attacker udp_relay "$stolen" 10.0.1.1 10.0.1.2 &
+	link_up "$attacker" && ip -n "n$attacker" addr add "$stolen/24" dev eth0 || return
+	for i in 1 2; do ip -n "n$i" neigh flush all; done
+	/bin/nsenter "-n/run/netns/n$attacker" udp_relay "$stolen" 10.0.1.1 10.0.1.2 &
 	pid[attacker]=$!
 	wait_for 20 is_up 1 "$stolen" && wait_for 20 is_up 2 "$stolen"
 }
@@ -74,7 +74,7 @@ as_before() { knowledge "$1" | diff "$tmp/before.$1" -; }
 # The bound of V11 is ten detection times.
 attack_ends() {
 	kill_bg attacker
-	link_cut $attacker
+	link_cut "$attacker"
 	wait_for 6 eval 'as_before 1 && as_before 2'
 	as_before 1 && as_before 2
 }

@@ -20,11 +20,11 @@ exchange() {
 	wait_for 10 grep ^view "$dir/to" || return
 	ip netns exec n2 member -g "$1" -s -l "$dir/from" -z "$2" -r "$3" &
 	pid[from]=$!
-	wait_for 30 received to $count && wait_for 10 received from $count &&
+	wait_for 30 received to "$count" && wait_for 10 received from "$count" &&
 		cmp <(grep ^message "$dir/to") <(grep ^message "$dir/from")
 	rc=$?
 	kill_bg to from
-	return $rc
+	return "$rc"
 }
 
 set_mtu() {
@@ -48,9 +48,9 @@ done
 discover() {
 	local i
 	for i in 3 4; do
-		link_up $i && in_node $i gsockctl key use "$(test_key)" &&
-			in_node $i gsockctl node set expected-votes 2 &&
-			in_node $i gsockctl bearer add "$(addr $i)" discover on || return
+		link_up "$i" && in_node "$i" gsockctl key use "$(test_key)" &&
+			in_node "$i" gsockctl node set expected-votes 2 &&
+			in_node "$i" gsockctl bearer add "$(addr "$i")" discover on || return
 	done
 	wait_for 20 all_in_view 2 3 4
 }
@@ -106,10 +106,10 @@ flood() {
 	kill_bg forger
 	lost=$(($(overflows) - lost))
 	echo "$lost packets did not fit the receive queue"
-	[ $rc = 0 ] || return
+	[ "$rc" = 0 ] || return
 	# With several CPUs, the host may pause the one that drains the queue.
 	[ "$(nproc)" = 1 ] || return 0
-	[ $lost = 0 ] && [ "$(counter 1 view_changes)" = "$views" ]
+	[ "$lost" = 0 ] && [ "$(counter 1 view_changes)" = "$views" ]
 }
 ip netns exec n1 large_group crowd >/tmp/crowd &
 check 'a group has thousands of members' wait_for 60 grep ready /tmp/crowd

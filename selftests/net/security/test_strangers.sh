@@ -41,10 +41,10 @@ together() { wait_for 40 all_in_view 3 "$@"; }
 form() {
 	local i
 	ip link add br1 up type bridge || return
-	for i in 1 2 3; do install_host $i && plug $i && tunnel_up $i && resolve $i 1 2 3 || return; done
+	for i in 1 2 3; do install_host "$i" && plug "$i" && tunnel_up "$i" && resolve "$i" 1 2 3 || return; done
 	on 1 gsockctl cluster init db1 db2 db3 >/dev/null || return
 	for i in 2 3; do cp -a "$dir"/1/etc/gsock* "$dir/$i/etc"; done
-	for i in 1 2 3; do on $i systemctl enable --now gsock || return; done
+	for i in 1 2 3; do on "$i" systemctl enable --now gsock || return; done
 	together 1 2 3
 }
 check 'three hosts form a cluster in their second network' form
@@ -137,12 +137,12 @@ wrong_alias() {
 	local i
 	power_off 1 2 3 && copy 4 3 db4 && ip link add br2 up type bridge || return
 	for i in 1 2 3 4; do
-		resolve $i 1 2 3 && echo '10.9.0.4 db4' >>"$dir/$i/etc/hosts" &&
+		resolve "$i" 1 2 3 && echo '10.9.0.4 db4' >>"$dir/$i/etc/hosts" &&
 			sed -i 's/^peer add db3$/& alias db4/' "$dir/$i/etc/gsock.conf" &&
-			plug $i && tunnel_up $i || return
+			plug "$i" && tunnel_up "$i" || return
 	done
 	ip link set t2 master br2 && ip link set t4 master br2 || return
-	for i in 1 2 3; do on $i systemctl boot || return; done
+	for i in 1 2 3; do on "$i" systemctl boot || return; done
 	wait_for 40 all_in_view 2 1 3
 }
 check 'with a wrong alias, one side of a partition has a quorum' wrong_alias

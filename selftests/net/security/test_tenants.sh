@@ -33,10 +33,10 @@ trace_rcu_waits() {
 untrace_rcu_waits() {
 	local f
 	for f in $rcu; do
-		echo 0 >$trace/events/gsk/"$f"/enable
-		echo '!stacktrace' >$trace/events/gsk/"$f"/trigger
+		echo 0 >"$trace/events/gsk/$f/enable"
+		echo '!stacktrace' >"$trace/events/gsk/$f/trigger"
 	done
-	echo >$trace/kprobe_events
+	echo >"$trace/kprobe_events"
 }
 
 # Exercise all paths that add and delete bearers and peers, including the first and the
@@ -44,12 +44,12 @@ untrace_rcu_waits() {
 configure() {
 	local i
 	use_key 1 || return
-	for i in 1 2 3 4; do in_node 1 gsockctl bearer add 127.0.0.$i || return; done
-	for i in 5 6 7; do in_node 1 gsockctl peer add 127.0.0.$i || return; done
-	for i in 5 6 7; do in_node 1 gsockctl peer del 127.0.0.$i || return; done
+	for i in 1 2 3 4; do in_node 1 gsockctl bearer add "127.0.0.$i" || return; done
+	for i in 5 6 7; do in_node 1 gsockctl peer add "127.0.0.$i" || return; done
+	for i in 5 6 7; do in_node 1 gsockctl peer del "127.0.0.$i" || return; done
 	in_node 1 gsockctl bearer del 127.0.0.4 &&
 		in_node 1 gsockctl bearer add 127.0.0.4 discover on || return
-	for i in 4 1 2 3; do in_node 1 gsockctl bearer del 127.0.0.$i || return; done
+	for i in 4 1 2 3; do in_node 1 gsockctl bearer del "127.0.0.$i" || return; done
 	in_node 1 gsockctl node set expected-votes 1 &&
 		in_node 1 gsockctl bearer add 127.0.0.1 discover on
 }
@@ -63,7 +63,7 @@ use_and_delete_netns() {
 # The trace must contain waits of cleanup_net(), which proves that tracing works, and no
 # wait of the module.
 no_rcu_waits() {
-	cp $trace/trace "$tmp/waits"
+	cp "$trace/trace" "$tmp/waits"
 	untrace_rcu_waits
 	grep -q 'cleanup_net' "$tmp/waits" &&
 		! grep -B 12 'gsk_' "$tmp/waits"
@@ -104,7 +104,7 @@ count_bytes() {
 	[ "$1" = on ] || off='!'
 	for a in $allocators; do
 		echo "${off}hist:keys=common_pid,call_site.sym:vals=bytes_alloc" \
-			>$trace/events/"$a"/trigger || return
+			>"$trace/events/$a/trigger" || return
 	done
 }
 
@@ -117,9 +117,9 @@ load_cost() {
 	wait_for 10 rmmod gsock && count_bytes on || return
 	insmod "${GSOCK_KO:-/lib/gsock.ko}" &
 	pid=$!
-	wait $pid && (cd $trace/events && for a in $allocators; do
+	wait "$pid" && (cd "$trace/events" && for a in $allocators; do
 		cat "$a"/hist
-	done) | tr -d '{},' | awk -v pid=$pid '
+	done) | tr -d '{},' | awk -v pid="$pid" '
 		$1 == "common_pid:" && $2 == pid && !/skb|kmalloc_reserve/ { sum += $NF }
 		END { print sum; exit !sum }' && count_bytes off
 }
@@ -137,23 +137,23 @@ idle_netns_is_cheap() {
 
 cgroup=/tmp/cg2/tenant
 
-charged_more_than() { [ "$(cat $cgroup/memory.current)" -gt "$1" ]; }
+charged_more_than() { [ "$(cat "$cgroup/memory.current")" -gt "$1" ]; }
 
 # Node 2 belongs to an unprivileged tenant and has no members. A program on node 1
 # creates a thousand groups, which node 2 must store in its directory.
 tenant_is_charged() {
 	local before
-	cgroup_up $cgroup || return
+	cgroup_up "$cgroup" || return
 	bash -c "echo 0 >$cgroup/cgroup.procs; exec $nobody sh -c \
 		'gsockctl peer add 10.0.0.9 && echo made && exec sleep 9999'" >"$tmp/tenant" &
 	wait_for 20 grep made "$tmp/tenant" && bridge_up && link_up 1 &&
 		OWNER=$! link_up 2 && node_config 1 2 && node_config 2 2 &&
 		wait_for 20 all_in_view 2 1 2 || return
-	before=$(cat $cgroup/memory.current)
+	before=$(cat "$cgroup/memory.current")
 	in_node 1 setpriv --reuid 1002 hostile_user 3 >/dev/null 2>&1 &
 	disown
 	wait_for 30 charged_more_than $((before + 400 * 1024)) && return
-	echo "$before bytes before, $(cat $cgroup/memory.current) now"
+	echo "$before bytes before, $(cat "$cgroup/memory.current") now"
 	return 1
 }
 
@@ -166,11 +166,11 @@ add_peers() {
 
 peers_are_charged() {
 	local limit=/proc/sys/net/group/max_user_kbytes was rc
-	was=$(cat $limit) && echo 1000 >$limit || return
+	was=$(cat "$limit") && echo 1000 >"$limit" || return
 	add_peers 100 && gives 1 "reached a limit" add_peers 250
 	rc=$?
-	echo "$was" >$limit
-	return $rc
+	echo "$was" >"$limit"
+	return "$rc"
 }
 
 # ---- namespace exit while the module's worker is busy ----

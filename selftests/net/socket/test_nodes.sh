@@ -19,9 +19,9 @@ explain() { tail -n 20 "$dir"/*; }
 initial_nodes() {
 	local i
 	nodes_up 3 || return
-	for i in 1 2 3; do start $i; done
+	for i in 1 2 3; do start "$i"; done
 	for i in 1 2 3; do
-		wait_for 10 last_line_sorted_is $i '1 2 3' || return
+		wait_for 10 last_line_sorted_is "$i" '1 2 3' || return
 	done
 }
 check 'a new member learns the current nodes' initial_nodes
@@ -38,7 +38,7 @@ node_rejoins() {
 	local i
 	link_heal 3
 	for i in 1 2 3; do
-		wait_for 20 last_line_sorted_is $i '1 2 3' || return
+		wait_for 20 last_line_sorted_is "$i" '1 2 3' || return
 	done
 }
 check 'the rejoin of the node is reported to all members' node_rejoins

@@ -94,7 +94,7 @@ flush_log_ends() { [ "$(tail -n $# "$logs/flushes")" = "$(printf '%s\n' "$@")" ]
 man_example_any() {
 	local i
 	link_heal 3 && wait_node_view 1 2 3 || return
-	for i in 1 2 3; do start_responder 2 work $i die || return; done
+	for i in 1 2 3; do start_responder 2 work "$i" die || return; done
 	start_responder 2 work a && wait_for 20 has_members 4 work &&
 		[ "$(in_node 3 timeout 60 man_any "any work?" 2>"$logs/any")" = a ]
 }

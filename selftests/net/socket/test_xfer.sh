@@ -119,13 +119,13 @@ check 'a transfer needs no TCP' transfers notcp 100000
 under_load() {
 	local i rc
 	for i in 1 2; do
-		ip netns exec n$i flood_member alternate flood 100000000 8000 >/dev/null &
+		ip netns exec "n$i" flood_member alternate flood 100000000 8000 >/dev/null &
 		pid[flood$i]=$!
 	done
 	transfers loaded 3000000 && ! exited flood1 && ! exited flood2
 	rc=$?
 	kill_bg flood1 flood2
-	return $rc
+	return "$rc"
 }
 check 'a transfer completes while the same streams are saturated' under_load
 
@@ -153,10 +153,10 @@ second_link_up() {
 	local i
 	ip link add eth1 netns n1 type veth peer name eth1 netns n2 || return
 	for i in 1 2; do
-		ip -n n$i addr add 10.1.0.$i/24 dev eth1 &&
-			ip -n n$i addr add 10.1.0.10$i/24 dev eth1 &&
-			in_node $i gsockctl bearer add 10.1.0.10$i &&
-			in_node $i gsockctl peer add "$(addr $((3 - i)))" alias 10.1.0.10$((3 - i)) ||
+		ip -n "n$i" addr add "10.1.0.$i/24" dev eth1 &&
+			ip -n "n$i" addr add "10.1.0.10$i/24" dev eth1 &&
+			in_node "$i" gsockctl bearer add "10.1.0.10$i" &&
+			in_node "$i" gsockctl peer add "$(addr $((3 - i)))" alias 10.1.0.10$((3 - i)) ||
 			return
 	done
 	ip -n n1 link set eth1 up && ip -n n2 link set eth1 up && wait_for 10 second_path up

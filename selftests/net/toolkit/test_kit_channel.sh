@@ -27,8 +27,8 @@ lossy_nodes() {
 	local i
 	nodes_up 3 || return
 	for i in 1 2 3; do
-		set_detect_time $i 1200 && ip -n n$i link set eth0 gso_max_segs 1 &&
-			tc qdisc add dev v$i root netem loss 10% || return
+		set_detect_time "$i" 1200 && ip -n "n$i" link set eth0 gso_max_segs 1 &&
+			tc qdisc add dev "v$i" root netem loss 10% || return
 	done
 }
 

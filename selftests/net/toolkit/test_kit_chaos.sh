@@ -26,7 +26,7 @@ any_pause() { pause "${paces[RANDOM % ${#paces[@]}]}"; }
 
 start_client() {
 	clients=$((clients + 1))
-	/bin/nsenter "-n/run/netns/n$1" kit_history random conf $clients \
+	/bin/nsenter "-n/run/netns/n$1" kit_history random conf "$clients" \
 		>>"$dir/history" 2>>"$dir/errors" &
 	pid[client$1]=$!
 }

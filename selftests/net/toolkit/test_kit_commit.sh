@@ -30,22 +30,22 @@ serve() {
 commit() { nsenter -n/run/netns/n2 gsock commit "$@"; }
 lists() { [[ $(commit show conf) =~ $1 ]]; }
 all_are() { lists "n1 .* $1.*n2 .* $1.*n3 .* $1"; }
-installed() { [ "$(cat $T/{1,2,3}/installed)" = "$1"$'\n'"$1"$'\n'"$1" ]; }
+installed() { [ "$(cat "$T"/{1,2,3}/installed)" = "$1"$'\n'"$1"$'\n'"$1" ]; }
 last_id() { [[ $(commit -j show conf) =~ \"([0-9a-f]{16})\" ]] && echo "${BASH_REMATCH[1]}"; }
 
 # begin TEXT [OPTION]...: start a transaction in which n1 has yet to vote.
 begin() {
-	mkfifo $T/1/hold
-	rm -f $T/*/decided
-	: >$T/out
-	commit run conf "${@:2}" <<<"$1" >$T/out 2>&1 &
+	mkfifo "$T/1/hold"
+	rm -f "$T"/*/decided
+	: >"$T/out"
+	commit run conf "${@:2}" <<<"$1" >"$T/out" 2>&1 &
 	pid[run]=$!
 	wait_for 5 lists 'n1 .* preparing.*n2 .* prepared.*n3 .* prepared'
 }
-release() { echo >$T/1/hold && rm $T/1/hold; }
+release() { echo >"$T/1/hold" && rm "$T/1/hold"; }
 ends_with() {
 	wait "${pid[run]}"
-	[ $? = "$1" ] || { cat $T/out && false; }
+	[ $? = "$1" ] || { cat "$T/out" && false; }
 }
 
 cut_coordinator() {
@@ -56,10 +56,10 @@ cut_coordinator() {
 decided_in_time() {
 	local i t
 	for i in 2 3; do
-		wait_for 5 test -s $T/$i/decided && t=$(<$T/$i/decided) || return
+		wait_for 5 test -s "$T/$i/decided" && t=$(<"$T/$i/decided") || return
 		took=$(((10#${t/./} - 10#${cut_at/./}) * 10))
 		echo "n$i: $took ms"
-		[ $took -le $((DETECT_MS + 100 * scale)) ] || return
+		[ "$took" -le $((DETECT_MS + 100 * scale)) ] || return
 	done
 }
 
@@ -70,17 +70,17 @@ commits() {
 
 to_full() { "$@" >/dev/full; }
 largest() {
-	head -c 1000000 /dev/urandom >$T/big
-	commit run conf <$T/big && cmp $T/big $T/3/installed && echo >>$T/big &&
-		gives 1 'exceeds 1000000 bytes' commit run conf <$T/big &&
+	head -c 1000000 /dev/urandom >"$T/big"
+	commit run conf <"$T/big" && cmp "$T/big" "$T/3/installed" && echo >>"$T/big" &&
+		gives 1 'exceeds 1000000 bytes' commit run conf <"$T/big" &&
 		gives 74 'cannot write' to_full commit run conf <<<two && installed two
 }
 
 votes_no() {
-	touch $T/3/refuse
+	touch "$T/3/refuse"
 	gives 3 'aborted by n3: the prepare hook has failed: bad syntax' \
 		commit run conf <<<three && gives 3 'cannot write' to_full commit run conf <<<three &&
-		rm $T/3/refuse && installed two &&
+		rm "$T/3/refuse" && installed two &&
 		[ ! -e "$T/1/$(last_id)" ]
 }
 
@@ -89,9 +89,9 @@ absent() {
 	gives 3 'not running: n3' commit run conf <<<three && installed two
 }
 
-gone() { ! kill -0 "$(<$T/3/child)" || grep -q zombie "/proc/$(<$T/3/child)/status"; }
+gone() { ! kill -0 "$(<"$T/3/child")" || grep -q zombie "/proc/$(<"$T/3/child")/status"; }
 hangs() {
-	mkfifo $T/3/hold
+	mkfifo "$T/3/hold"
 	serve 3 --timeout 1
 	wait_for 5 lists n3 &&
 		gives 3 'no vote in time from n3' commit run conf <<<three && wait_for 5 gone
@@ -99,26 +99,26 @@ hangs() {
 
 killed_in_hook() {
 	kill_bg s3
-	rm $T/3/child
+	rm "$T/3/child"
 	serve 3
 	wait_for 5 lists n3 || return
-	commit run conf <<<three >$T/out 2>&1 &
+	commit run conf <<<three >"$T/out" 2>&1 &
 	pid[run]=$!
-	wait_for 5 test -s $T/3/child && gives 1 'is in progress' commit run conf -t 0.5 <<<other &&
+	wait_for 5 test -s "$T/3/child" && gives 1 'is in progress' commit run conf -t 0.5 <<<other &&
 		kill_bg s3 && ends_with 3 && wait_for 5 gone || return
-	rm $T/3/hold
+	rm "$T/3/hold"
 	serve 3
 	wait_for 5 all_are aborted
 }
 
 # The prepare hook of n3 runs under a second process of gsock, which is killed.
 supervisor_killed() {
-	mkfifo $T/3/hold
-	rm $T/3/child
-	commit run conf <<<three >$T/out 2>&1 &
+	mkfifo "$T/3/hold"
+	rm "$T/3/child"
+	commit run conf <<<three >"$T/out" 2>&1 &
 	pid[run]=$!
-	wait_for 5 test -s $T/3/child && kill -9 "$(child_of "${pid[s3]}")" &&
-		ends_with 3 && wait_for 5 gone && rm $T/3/hold
+	wait_for 5 test -s "$T/3/child" && kill -9 "$(child_of "${pid[s3]}")" &&
+		ends_with 3 && wait_for 5 gone && rm "$T/3/hold"
 }
 child_of() { grep -ls "^PPid:.$1\$" /proc/[0-9]*/status | cut -d/ -f3; }
 
@@ -130,10 +130,10 @@ takes_turns() {
 }
 
 repeats() {
-	touch $T/3/broken
+	touch "$T/3/broken"
 	gives 0 'n3 .* committing.*exit status 1' commit run conf -t 1 <<<four || return
 	kill_bg s1 s2 s3
-	rm $T/3/broken
+	rm "$T/3/broken"
 	serve 3
 	wait_for 5 installed four && serve 1 && serve 2 && wait_for 5 all_are committed
 }
@@ -155,7 +155,7 @@ has_precommit() { [[ $(commit show conf -t 0.3) =~ n2\ .*\ precommitted ]]; }
 blocked='n2 .* prepared +blocked: waits for n1.*n3 .* prepared +blocked: waits for n1'
 blocks() {
 	begin seven --two-phase -t 3 && cut_coordinator && ends_with 4 && lists "$blocked" &&
-		[ ! -e $T/2/decided ] && release && link_heal 1 &&
+		[ ! -e "$T/2/decided" ] && release && link_heal 1 &&
 		wait_for 10 all_are aborted && installed six
 }
 
@@ -163,7 +163,7 @@ resolves() {
 	local id
 	begin eight --two-phase && id=$(last_id) &&
 		gives 1 'not blocked' commit resolve conf "$id" commit && kill_bg s1 &&
-		rm -r $T/1 && serve 1 && wait_for 5 lists "n1 +- +idle.*$blocked" &&
+		rm -r "$T/1" && serve 1 && wait_for 5 lists "n1 +- +idle.*$blocked" &&
 		gives 1 'only root' nsenter -n/run/netns/n3 setpriv --reuid 65534 \
 			--regid 65534 --clear-groups gsock commit resolve conf "$id" commit &&
 		commit resolve conf "$id" abort && ends_with 3 &&
@@ -174,11 +174,11 @@ resolves() {
 
 # n1 has not voted, so it aborts when it returns.
 resolves_wrongly() {
-	begin ten --two-phase && kill_bg s1 && rm $T/1/hold &&
+	begin ten --two-phase && kill_bg s1 && rm "$T/1/hold" &&
 		gives 0 "blocked: start the missing" commit show conf &&
 		commit resolve conf "$(last_id)" commit && serve 1 &&
 		wait_for 5 lists 'n1 .* aborted.*conflict: n[23] has committed' &&
-		gives 3 'conflict' commit run conf <<<eleven && kill_bg s1 && rm -r $T/1 &&
+		gives 3 'conflict' commit run conf <<<eleven && kill_bg s1 && rm -r "$T/1" &&
 		serve 1 && wait_for 5 lists 'n1 +- +idle' && commit run conf <<<eleven &&
 		installed eleven
 }
@@ -187,32 +187,32 @@ junk() { head -c 8192 /dev/urandom >"$1"; }
 
 # n3 loses its database while it is in doubt, and then its stamp too.
 damaged() {
-	begin twelve && kill_bg s3 && junk $T/3/db/commit.db && junk $T/3/db/commit.db-wal &&
+	begin twelve && kill_bg s3 && junk "$T/3/db/commit.db" && junk "$T/3/db/commit.db-wal" &&
 		release && wait_for 5 lists 'n1 .* aborted.*n2 .* aborted' && serve 3 &&
 		wait_for 5 all_are aborted && [ ! -e "$T/3/$(last_id)" ] &&
-		grep -q 'participant n3 is damaged' $T/3/log || return
+		grep -q 'participant n3 is damaged' "$T/3/log" || return
 	wait "${pid[run]}"
 
-	commit run conf <<<twelve && kill_bg s3 && rm $T/3/db/commit.db-wal &&
-		junk $T/3/db/commit.db && junk $T/3/db/commit.stamp && serve 3 &&
+	commit run conf <<<twelve && kill_bg s3 && rm "$T/3/db/commit.db-wal" &&
+		junk "$T/3/db/commit.db" && junk "$T/3/db/commit.stamp" && serve 3 &&
 		wait_for 5 lists 'n3 .* damaged: restart it with an empty directory' &&
 		gives 3 'aborted by n3: damaged' commit run conf <<<thirteen &&
-		kill_bg s3 && mv $T/3/db $T/3/old && serve 3 && wait_for 5 lists 'n3 +- +idle' &&
+		kill_bg s3 && mv "$T/3/db" "$T/3/old" && serve 3 && wait_for 5 lists 'n3 +- +idle' &&
 		commit run conf <<<thirteen && installed thirteen
 }
 
 bad_input() {
 	local serve=(commit serve --commit : --name n2 -p n2)
-	gives 1 'another process' "${serve[@]}" conf $T/2/db && kill_bg s3 &&
-		gives 1 'belongs to participant n3 of group conf' "${serve[@]}" conf $T/3/db &&
-		gives 1 "' n2' is not a name" "${serve[@]}" other $T/new -p 'n1, n2' &&
-		gives 1 "'' is not a name" "${serve[@]}" other $T/new -p '' &&
-		gives 1 "'n2' is not in the list" "${serve[@]}" other $T/new -p n1,n3 &&
-		gives 2 'required' commit serve other $T/new --commit : &&
-		gives 2 'required' "${serve[@]}" other $T/new --commit '' && [ ! -e $T/new ] &&
-		gives 1 'another user can write' "${serve[@]}" other $T &&
-		mkdir $T/foreign && chown 65534 $T/foreign &&
-		gives 1 'another user can write' "${serve[@]}" other $T/foreign &&
+	gives 1 'another process' "${serve[@]}" conf "$T/2/db" && kill_bg s3 &&
+		gives 1 'belongs to participant n3 of group conf' "${serve[@]}" conf "$T/3/db" &&
+		gives 1 "' n2' is not a name" "${serve[@]}" other "$T/new" -p 'n1, n2' &&
+		gives 1 "'' is not a name" "${serve[@]}" other "$T/new" -p '' &&
+		gives 1 "'n2' is not in the list" "${serve[@]}" other "$T/new" -p n1,n3 &&
+		gives 2 'required' commit serve other "$T/new" --commit : &&
+		gives 2 'required' "${serve[@]}" other "$T/new" --commit '' && [ ! -e "$T/new" ] &&
+		gives 1 'another user can write' "${serve[@]}" other "$T" &&
+		mkdir "$T/foreign" && chown 65534 "$T/foreign" &&
+		gives 1 'another user can write' "${serve[@]}" other "$T/foreign" &&
 		gives 1 'no members' commit run other </dev/null &&
 		gives 2 'not an id' commit resolve conf 12 abort &&
 		gives 1 'no running participant knows' commit resolve conf 0000000000000012 abort

@@ -39,7 +39,7 @@ two_syncs_for_each_put() {
 	local began=$SECONDS syncs
 	echo "${pid[a]}" >"$trace/set_event_pid"
 	printf 'syscalls:sys_enter_%s\n' fsync fdatasync sync_file_range syncfs >"$trace/set_event"
-	on 1 kit_load conf /small/ 10 $PUTS 64 1 || return
+	on 1 kit_load conf /small/ 10 "$PUTS" 64 1 || return
 	: >"$trace/set_event"
 	: >"$trace/set_event_pid"
 
@@ -57,7 +57,7 @@ stays_small() {
 	done
 }
 
-fill() { on 1 kit_load conf /large/ $VALUES $VALUES $VALUE_BYTES 1 && stays_small a; }
+fill() { on 1 kit_load conf /large/ "$VALUES" "$VALUES" "$VALUE_BYTES" 1 && stays_small a; }
 transfer() { start b && wait_for 60 on 1 gsock store add conf b && stays_small a b; }
 restart() { kill_bg b && start b && wait_for 60 serves b && stays_small b; }
 

@@ -94,7 +94,7 @@ write() { printf '%s' "$1" >"$T/value" && kv put /k "$1" && wait_for 10 replicat
 reads_are_right() {
 	local option
 	for option in '' '' '' --stale --stale --stale; do
-		kv get /k $option >"$T/got" && cmp "$T/got" "$T/value" || return
+		kv get /k ${option:+"$option"} >"$T/got" && cmp "$T/got" "$T/value" || return
 	done
 }
 repaired() {
@@ -129,7 +129,7 @@ junk_for_a_database() { write_100 && stop a && seq 1000 >"$db"; }
 does_not_spread() {
 	local r
 	new_store && $1 && start a && reads_are_right && repaired a 20 || return
-	for r in b c; do stop $r && rm -r "${T:?}/$r" && start $r && serving $r && all_vote || return; done
+	for r in b c; do stop "$r" && rm -r "${T:?}/$r" && start "$r" && serving "$r" && all_vote || return; done
 	reads_are_right
 }
 for kind in junk_in_a_sector zeros_in_a_sector bit_in_the_log lost_write junk_for_a_database; do
@@ -146,7 +146,7 @@ check 'so does a metric' \
 damage_old_values() {
 	local r
 	new_store || return
-	for r in a b c; do kv put /k "$(printf 'old-%s %03000d' $r 0)" || return; done
+	for r in a b c; do kv put /k "$(printf 'old-%s %03000d' "$r" 0)" || return; done
 	write new && stop a b c && start a b c && all_vote || return
 	for r; do flip "$T/$r/replica.db" "old-$r" || return; done
 }

@@ -47,6 +47,7 @@ private_marker() {
 	new_directory 755 || return
 	(umask 022 && exec nsenter -n/run/netns/n1 gsock kv mirror conf / "$T/dir" &>/dev/null) &
 	pid[mirror]=$!
+	# shellcheck disable=SC2016 # Each attempt expands the pattern again.
 	wait_for 10 eval 'stat -c %a "$T"/dir*/.gsock-mirror | grep -x 600'
 }
 check 'no other user can lock the marker of a mirror' private_marker

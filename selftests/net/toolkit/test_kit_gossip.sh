@@ -25,7 +25,7 @@ have() {
 		[[ $(<"$node.result") == "members $1"*"load  average $2  min $3  max $4 "* ]] || return
 	done
 }
-loss() { for n in 1 2 3 4; do tc -n n$n qdisc "$1" dev eth0 root netem loss 5% || return; done; }
+loss() { for n in 1 2 3 4; do tc -n "n$n" qdisc "$1" dev eth0 root netem loss 5% || return; done; }
 
 fleet() {
 	nodes_up 4 && gives 71 'has no members' gossip 4 get fleet && loss add || return

@@ -38,14 +38,14 @@ agree() {
 # converge NODE...: wait until they agree, and note how long that took.
 converge() {
 	local since=$SECONDS
-	wait_for $deadline agree "$@" && echo "# nodes $*: $((SECONDS - since)) s" >>durations
+	wait_for "$deadline" agree "$@" && echo "# nodes $*: $((SECONDS - since)) s" >>durations
 }
 find_on() { wait_for 30 in_node "$1" gsock gossip find crowd "$2"; }
 
 begin() {
 	nodes_up 4 || return
 	for n in 1 2 3 4; do
-		tc -n n$n qdisc add dev eth0 root netem loss 5% && start $n || return
+		tc -n "n$n" qdisc add dev eth0 root netem loss 5% && start "$n" || return
 	done
 	converge 1 2 3 4 && find_on 1 40.3 && in_node 2 gsock gossip get crowd
 }

@@ -106,10 +106,10 @@ json_controls() {
 }
 
 large_values() {
-	head -c 1000000 /dev/urandom >$T/value
-	kv put big1 <$T/value && kv get big1 | cmp - $T/value &&
+	head -c 1000000 /dev/urandom >"$T/value"
+	kv put big1 <"$T/value" && kv get big1 | cmp - "$T/value" &&
 		head -c 50000 /dev/zero | kv put big2 || return
-	echo >>$T/value && kv_gives 2 'longer than' put big1 <$T/value &&
+	echo >>"$T/value" && kv_gives 2 'longer than' put big1 <"$T/value" &&
 		kv_gives 0 '^2$' del -p big
 }
 
@@ -124,28 +124,28 @@ large_results() {
 	for i in 1 2 3; do
 		printf %01000000d "$i" >"$T/big$i" && kv put "big$i" <"$T/big$i" || return
 		big_line "$i"
-	done >$T/list
-	kv list big | same_as $T/list || return
+	done >"$T/list"
+	kv list big | same_as "$T/list" || return
 
 	rev=$((before + 4))
 	for i in 1 2 3; do
 		printf '%s prev ' $((before + i)) && big_line "$i"
-		printf '%s put ' $rev && big_line "$i"
-	done >$T/events
+		printf '%s put ' "$rev" && big_line "$i"
+	done >"$T/events"
 	printf 'put --ignore-value big%s\n' 1 2 3 | kv txn &&
-		kv watch --rev $rev --prev-kv -c 3 big | same_as $T/events || return
+		kv watch --rev "$rev" --prev-kv -c 3 big | same_as "$T/events" || return
 
-	{ echo 3 && cat $T/list; } >$T/deleted
-	kv del --prev-kv -p big | same_as $T/deleted
+	{ echo 3 && cat "$T/list"; } >"$T/deleted"
+	kv del --prev-kv -p big | same_as "$T/deleted"
 }
 
 # If each comparison read the value, this would take 1 GB of reads from each replica.
 unneeded_values() {
 	head -c 1000000 /dev/zero | kv put big &&
 		printf 'if big value != %s\n' {1..1000} | kv_gives 0 '^$' txn -t $((2 * scale)) &&
-		printf 'if big value = %s\n' "$(printf %2000s '')" >$T/compare &&
-		kv put big "$(printf %2000s '')" && kv_gives 0 '^$' txn <$T/compare &&
-		kv put big "$(printf %2000s x)" && kv_gives 3 '' txn <$T/compare && kv del big
+		printf 'if big value = %s\n' "$(printf %2000s '')" >"$T/compare" &&
+		kv put big "$(printf %2000s '')" && kv_gives 0 '^$' txn <"$T/compare" &&
+		kv put big "$(printf %2000s x)" && kv_gives 3 '' txn <"$T/compare" && kv del big
 }
 
 transactions() {
@@ -208,10 +208,10 @@ bad_input() {
 
 watches() {
 	start w kv watch --list --count 6 t/
-	wait_for 10 has $T/w.out 't/n 7' || return
+	wait_for 10 has "$T/w.out" 't/n 7' || return
 	kill_bg a
 	kv put t/c 1 && serve a && kv put other 1 && kv txn <<<$'del t/a\nput t/d 2' &&
-		ends_with w 0 && has $T/w.out 'put t/c 1.[0-9]+ del t/a.[0-9]+ put t/d 2$' &&
+		ends_with w 0 && has "$T/w.out" 'put t/c 1.[0-9]+ del t/a.[0-9]+ put t/d 2$' &&
 		kv_gives 0 '^2 put /a one two$' watch --rev 1 --exact -c 1 /a &&
 		kv_gives 0 '^2 put /a one two.2 prev /a one two.3 put /a x$' \
 			watch --rev 2 --prev-kv -c 2 /a /b
@@ -221,9 +221,9 @@ future_watch() {
 	local rev
 	rev=$(revision) || return
 	start f kv watch --rev $((rev + 2)) -c 1 f
-	wait_for 10 has $T/f.log "waiting for revision $((rev + 2)); .* at revision $rev" &&
+	wait_for 10 has "$T/f.log" "waiting for revision $((rev + 2)); .* at revision $rev" &&
 		kv put f early && kv put f late && ends_with f 0 &&
-		has $T/f.out "^$((rev + 2)) put f late$"
+		has "$T/f.out" "^$((rev + 2)) put f late$"
 }
 
 compaction() {
@@ -246,7 +246,7 @@ ended_or_has() { ended "$1" || has "$T/$1.out" "$2"; }
 slow_watch() {
 	local seconds rev
 	start s kv watch --list k
-	wait_for 10 has $T/s.out 'put k 3' || return
+	wait_for 10 has "$T/s.out" 'put k 3' || return
 	for seconds in 8 32; do
 		kill -STOP "${pid[s]}" && kv put k "first $seconds" && kv put k "second $seconds" &&
 			rev=$(revision) && printf 'put filler/%s\n' {1..400} | kv txn &&
@@ -255,10 +255,10 @@ slow_watch() {
 		pause $((seconds * scale))
 		kill -CONT "${pid[s]}" && wait_for 10 ended_or_has s "last $seconds" || return
 
-		has $T/s.out "last $seconds" || break
-		has $T/s.out "first $seconds.*second $seconds" || return
+		has "$T/s.out" "last $seconds" || break
+		has "$T/s.out" "first $seconds.*second $seconds" || return
 	done
-	wait_for 10 has $T/s.log 'has been compacted' && ends_with s 5
+	wait_for 10 has "$T/s.log" 'has been compacted' && ends_with s 5
 }
 
 leases() {
@@ -307,16 +307,16 @@ holding() {
 		ends_with h 75
 }
 
-files_are() { [ "$(cd $T/m && echo *)" = "$1" ]; }
+files_are() { [ "$(cd "$T/m" && echo *)" = "$1" ]; }
 mirroring() {
 	txn_gives 0 '' 'put m/../evil 1' 'put m/.gsock-mirror 2' 'put m/ 3' 'put m/a/b 4' \
 		'put m/a\x00b 5' || return
-	start m kv mirror m/ $T/m --delay "$((2 * scale))s"
+	start m kv mirror m/ "$T/m" --delay "$((2 * scale))s"
 	wait_for 10 files_are '% %2E.%2Fevil %2Egsock-mirror a%00b a%2Fb' &&
-		kv_gives 1 'in use by another' mirror m/ $T/m &&
-		kv_gives 1 'has other files' mirror m/ $T &&
+		kv_gives 1 'in use by another' mirror m/ "$T/m" &&
+		kv_gives 1 'has other files' mirror m/ "$T" &&
 		kv txn <<<$'del m/ m/x\nput m/x 5' && wait_for 10 files_are x &&
-		has $T/m/x '^5$'
+		has "$T/m/x" '^5$'
 }
 
 # Find a timeout that suffices to reach the store, but not for a slow write.
@@ -324,7 +324,7 @@ times_out() {
 	local ms
 	for ((ms = 1; ms < 10000; ms *= 2)); do
 		{ printf 'if big value > %s\n' {1..10} && echo 'put slow'; } |
-			kv txn -t ${ms}ms 2>$T/slow.log
+			kv txn -t "${ms}ms" 2>"$T/slow.log"
 		case $? in
 		4) return 0 ;;
 		0) return 1 ;;
@@ -334,7 +334,7 @@ times_out() {
 }
 unknown_outcome() {
 	printf %01000000d 0 | tr 0 x | kv put big && wait_for 30 times_out &&
-		has $T/slow.log 'outcome is unknown' && kv del big
+		has "$T/slow.log" 'outcome is unknown' && kv del big
 }
 
 # Replica a may learn some time after a write that a majority has it.
@@ -343,17 +343,17 @@ a_reads() {
 	kill -STOP "${pid[b]}" "${pid[c]}"
 	kv_gives 0 "$2" get --stale "$1"
 	status=$?
-	kill -CONT "${pid[b]}" "${pid[c]}" && return $status
+	kill -CONT "${pid[b]}" "${pid[c]}" && return "$status"
 }
 
 outage() {
 	wait_for 20 a_reads m/x '^5$' && kit_lone_put conf m/x 6 "${pid[b]}" "${pid[c]}" || return
 	kill_bg b c
-	wait_for 10 test ! -e $T/m && kv_gives 1 'b is absent' put -t 1 m/x 7 &&
+	wait_for 10 test ! -e "$T/m" && kv_gives 1 'b is absent' put -t 1 m/x 7 &&
 		kv_gives 0 '^5$' get --stale m/x || return
 	serve b
-	wait_for 20 files_are x && has $T/m/x '^[56]$' && kill "${pid[m]}" && ends_with m 0 &&
-		[ ! -e $T/m ] && [ -z "$(ls $T/m.stale)" ]
+	wait_for 20 files_are x && has "$T/m/x" '^[56]$' && kill "${pid[m]}" && ends_with m 0 &&
+		[ ! -e "$T/m" ] && [ -z "$(ls "$T/m.stale")" ]
 }
 
 check 'a store that does not run is an error' kv_gives 1 'conf: no replica' put -t 0.2 a b

@@ -139,12 +139,12 @@ try '--store draws rising tokens, and runs nothing without one' stored_tokens
 
 philosophers() {
 	local i all=()
-	for i in 0 1 2 3 4; do echo 0 >fork$i; done
+	for i in 0 1 2 3 4; do echo 0 >"fork$i"; done
 	for i in 0 1 2 3 4; do
 		for _ in 1 2 3; do
-			lock $((i % 3 + 1)) fork$i fork$(((i + 1) % 5)) -- sh -c \
+			lock $((i % 3 + 1)) "fork$i" fork$(((i + 1) % 5)) -- sh -c \
 				'read a <$0; read b <$1; usleep 9000; echo $((a + 1)) >$0; echo $((b + 1)) >$1' \
-				fork$i fork$(((i + 1) % 5))
+				"fork$i" fork$(((i + 1) % 5))
 		done &
 		all+=($!)
 	done
@@ -246,9 +246,9 @@ timed_handover() {
 	local begin line
 	clear && rm -f line && mkfifo line && exec {line}<>line &&
 		start a 1 k -- sleep 1000 && wait_for 5 queue 2 k holds || return
-	lock 2 k -- /bin/busybox echo >&$line &
+	lock 2 k -- /bin/busybox echo >&"$line" &
 	wait_for 5 queue 2 k 'holds waits' && now_us && begin=$now && "${@:2}" &&
-		read -rt "$1" -u $line && now_us && took=$((now - begin))
+		read -rt "$1" -u "$line" && now_us && took=$((now - begin))
 }
 kill_a() { kill -9 "${pid[a]}"; }
 fast_kill() {
@@ -287,7 +287,7 @@ frozen() {
 	echo 1 >/tmp/cg2/frozen/cgroup.freeze && link_cut 1 && passed 2 && thaw_writer
 	p=$?
 	echo 0 >/tmp/cg2/frozen/cgroup.freeze && ends a 75 && heal 1 &&
-		wait_for 5 rmdir /tmp/cg2/frozen && [ $p = 0 ] &&
+		wait_for 5 rmdir /tmp/cg2/frozen && [ "$p" = 0 ] &&
 		fence >accepted && no_overlap accepted &&
 		[ "$(uniq accepted | wc -l)" = 2 ]
 }
@@ -374,7 +374,7 @@ run_mutex() {
 	local i
 	clear || return
 	for i in 1 2 3; do
-		ip netns exec n$i mutex "$1" "mutex-$1" 3 5 spans >$i.out &
+		ip netns exec "n$i" mutex "$1" "mutex-$1" 3 5 spans >"$i.out" &
 		pid[$i]=$!
 	done
 	ends 1 0 && ends 2 0 && ends 3 0 && [ "$(wc -l <spans)" = 30 ] || return

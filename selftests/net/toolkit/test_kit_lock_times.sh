@@ -103,7 +103,7 @@ missing_host() {
 	clear && excluded && in_node 3 gsockctl node set id 33 &&
 		wait_for 10 all_in_view 2 2 3 && start b 2 0 0 || return
 	for name in k idle; do
-		/bin/nsenter -n/run/netns/n3 gsock lock show -w $name >$name.out &
+		/bin/nsenter -n/run/netns/n3 gsock lock show -w "$name" >"$name.out" &
 		pid[$name]=$!
 	done
 	ctl 3 access add lock:idle reader user 1000 || return
@@ -174,17 +174,17 @@ as_process_1() {
 	status=$?
 
 	kill_bg a
-	[ ! -d $limited ] || wait_for 5 rmdir $limited
-	ctl 1 container detach init && ip netns del ninit && heal 1 && return $status
+	[ ! -d "$limited" ] || wait_for 5 rmdir "$limited"
+	ctl 1 container detach init && ip netns del ninit && heal 1 && return "$status"
 }
 limit_cpu() {
 	local process
 	in_guest || return 0
-	cgroup_up $limited || return
+	cgroup_up "$limited" || return
 	grep -qw cpu /tmp/cg2/cgroup.controllers || return 0
 	echo +cpu >/tmp/cg2/cgroup.subtree_control || return
-	[ ! -e $limited/cpu.max ] || echo 5000 20000 >$limited/cpu.max || return
-	for process in $(ip netns pids ninit); do echo "$process" >$limited/cgroup.procs; done
+	[ ! -e "$limited/cpu.max" ] || echo 5000 20000 >"$limited/cpu.max" || return
+	for process in $(ip netns pids ninit); do echo "$process" >"$limited/cgroup.procs"; done
 }
 
 # shellcheck disable=SC2016 # The command under the lock has the token.

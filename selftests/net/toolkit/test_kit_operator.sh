@@ -45,7 +45,7 @@ start_programs() {
 	start_service "$1" || rc=1
 	start_replica "$1"
 	start_clients "$1"
-	return $rc
+	return "$rc"
 }
 key() { on "$1" gsockctl key "${@:2}" && on "$1" gsockctl save >"$dir/$1/etc/gsock.conf"; }
 new_key() {

@@ -23,8 +23,8 @@ refuses() {
 all_have_the_writes() {
 	local i
 	for i in 1 2 3; do
-		wait_for 30 serving 1 2 3 && kill_bg "replica$i" && write $i &&
-			start_replica $i || return
+		wait_for 30 serving 1 2 3 && kill_bg "replica$i" && write "$i" &&
+			start_replica "$i" || return
 	done
 	wait_for 30 serving 1 2 3
 }

@@ -36,7 +36,7 @@ healthy() { servers "$1" 'has 3 of 3 replicas$'; }
 # load NODE THINK_MS: start a client, and wait until it is under way.
 load() {
 	clients=$((${clients-0} + 1))
-	/bin/nsenter "-n/run/netns/n$1" kit_registers routes $clients "$2" \
+	/bin/nsenter "-n/run/netns/n$1" kit_registers routes "$clients" "$2" \
 		>"history$clients" 2>"client$1.out" &
 	pid[client$1]=$!
 	wait_for 10 test -s "history$clients"
@@ -85,7 +85,7 @@ pause_at_cut() {
 	read -r count failed longest < <(tail -n 1 "client$at.out")
 	echo "# node $victim of ${nodes[*]} is cut off: the longest of $count operations" \
 		"takes $longest us" | tee -a figures
-	[ "$failed" = 0 ] && [ "$count" -gt 30 ] && [ "$longest" -le $pause_max_us ]
+	[ "$failed" = 0 ] && [ "$count" -gt 30 ] && [ "$longest" -le "$pause_max_us" ]
 }
 check 'no operation takes 50 ms when the coordinator is cut off' pause_at_cut 0
 check 'nor when another node is' pause_at_cut 1
@@ -105,7 +105,7 @@ faults() {
 	local i
 	load 1 40 && load 2 40 && load 4 40 || return
 	for i in 1 2 3 4; do
-		kill_bg server$i && serve $i && wait_for 10 healthy 4 || return
+		kill_bg "server$i" && serve "$i" && wait_for 10 healthy 4 || return
 	done
 	link_cut 1 && wait_for 10 view_is 2 3 && stop server2 && serve 2 && link_heal 1 &&
 		wait_for 40 view_is 1 4 && wait_for 10 healthy 4 &&

@@ -22,7 +22,7 @@ ends() {
 	wait "${pid[$1]}"
 	local status=$?
 	cat "$T/$1"
-	[ $status = "$2" ] && grep -qE "$3" "$T/$1"
+	[ "$status" = "$2" ] && grep -qE "$3" "$T/$1"
 }
 
 serve() {
@@ -35,7 +35,7 @@ serve() {
 }
 stop_all() { kill_bg n1 n2 n3; }
 # create_again OPTION...: lose all disks, and create the store.
-create_again() { stop_all && rm -r $T/db? && serve 1 2 3 && gs store init conf n1,n2,n3 "$@"; }
+create_again() { stop_all && rm -r "$T"/db? && serve 1 2 3 && gs store init conf n1,n2,n3 "$@"; }
 
 # Print a new token and a new lease ID, and the mod revision and version of a new write.
 draw() {
@@ -57,7 +57,7 @@ rise() {
 	last=("${now[@]}")
 }
 watch_key() { background watch kv watch conf /key --list && wait_for 20 grep -q /key $T/watch; }
-mirrors() { wait_for 30 gives 0 "^${last[0]}$" cat $T/copy/key; }
+mirrors() { wait_for 30 gives 0 "^${last[0]}$" cat "$T/copy/key"; }
 
 check "three nodes form a cluster" nodes_up 3
 serve 1 2 3

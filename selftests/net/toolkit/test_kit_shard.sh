@@ -40,7 +40,7 @@ receive() { gsock backup receive "$T/$1" <"$T/$2"; }
 # Wait until the backup in directory $1 has all that was acknowledged until now.
 caught_up() {
 	local now=$((${EPOCHREALTIME/./} / 1000))
-	wait_for 20 newer_than "$1" $now
+	wait_for 20 newer_than "$1" "$now"
 }
 newer_than() {
 	[[ $(gsock -j backup status "$T/$1") =~ time_ms\":\ *([0-9]+) ]] &&
@@ -75,7 +75,7 @@ check "a watch within a shard works" gives 0 'put c/n 100' kv watch c/ --rev 1 -
 large_list() {
 	local k
 	for k in a/1 b/1 b/2 c/1; do
-		head -c 600000 /dev/zero | tr '\0' x | kv put $k || return
+		head -c 600000 /dev/zero | tr '\0' x | kv put "$k" || return
 	done
 	[ "$(kv list | cut -c 1-3 | xargs)" = "a/1 a/n b/1 b/2 b/n c/1 c/n" ]
 }
@@ -136,7 +136,7 @@ check "an old stream is refused" gives 1 'already at epoch' receive far whole
 
 create two 3
 create two/1 3
-restore_split() { gs store split two b/2 && gs backup restore $T/far two && same_keys two; }
+restore_split() { gs store split two b/2 && gs backup restore "$T/far" two && same_keys two; }
 check "the backup is restored into other shards" restore_split
 
 gs backup send --once two >$T/before

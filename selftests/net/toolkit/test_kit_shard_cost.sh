@@ -36,7 +36,7 @@ busy() {
 		read -r ns _ <"/proc/${pid[$1.$n]}/schedstat"
 		sum=$((sum + ns))
 	done
-	echo $sum
+	echo "$sum"
 }
 
 # load WRITES STORE:PREFIX...: run a writer for each pair. Writers have one request
@@ -57,7 +57,7 @@ measure_work() {
 	local before
 	load 100 "$@" || return
 	before=$(busy "${1%:*}")
-	load $WRITES "$@" || return
+	load "$WRITES" "$@" || return
 	work=$((($(busy "${1%:*}") - before) / 3 / WRITES))
 }
 

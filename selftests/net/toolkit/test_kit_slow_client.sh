@@ -21,9 +21,9 @@ start() { launch "$1" "$T/$1.log" /bin/nsenter "-n/run/netns/n$2" "${@:3}"; }
 store() {
 	local i
 	nodes_up 4 || return
-	for i in 1 2 3; do start r$i $i gsock store serve conf "$T/r$i" --name r$i; done
+	for i in 1 2 3; do start "r$i" "$i" gsock store serve conf "$T/r$i" --name "r$i"; done
 	on 1 gsock store init conf r1,r2,r3 -t $((30 * scale)) &&
-		on 1 kit_load conf /big/ $KEYS $((KEYS / 10)) $VALUE 1 10 >/dev/null
+		on 1 kit_load conf /big/ "$KEYS" $((KEYS / 10)) "$VALUE" 1 10 >/dev/null
 }
 
 # limit RATE: replace the link to node 4, which resets its counters.
@@ -39,14 +39,14 @@ beside() {
 	wait_for 30 grep -qs ready "$T/pauses.log" && "${@:3}"
 	local status=$?
 	: >"$T/stop"
-	wait "${pid[pauses]}" && return $status
+	wait "${pid[pauses]}" && return "$status"
 }
 
 no_pause() {
 	local ms
 	ms=$(tail -n 1 "$T/pauses.log")
 	echo "# the slowest call took $ms ms" >>"$T/figures"
-	[ "$ms" -le $PAUSE_MS ]
+	[ "$ms" -le "$PAUSE_MS" ]
 }
 
 # carried BYTES: the link has carried at most a quarter more, with all headers, and a
@@ -69,11 +69,11 @@ mirrored() { [ "$(find "$T"/mirror? -name '[0-9]*' | wc -l)" = $((4 * $1)) ]; }
 mirror() {
 	local i status
 	rm -rf "$T"/mirror?
-	for i in 1 2 3 4; do start m$i 4 gsock kv mirror conf "$1" "$T/mirror$i"; done
+	for i in 1 2 3 4; do start "m$i" 4 gsock kv mirror conf "$1" "$T/mirror$i"; done
 	POLL_MS=1000 wait_for 60 mirrored "$2"
 	status=$?
 	kill_bg m1 m2 m3 m4
-	return $status
+	return "$status"
 }
 
 # slow_client RATE TEXT COPIES COMMAND PREFIX KEYS

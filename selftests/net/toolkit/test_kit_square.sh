@@ -40,7 +40,7 @@ owners() {
 	local n
 	own=()
 	for n in 1 2 3 4; do
-		! reports 'a zone of' $n || own+=("$n")
+		! reports 'a zone of' "$n" || own+=("$n")
 	done
 }
 load() {

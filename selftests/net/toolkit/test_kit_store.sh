@@ -82,7 +82,7 @@ hung_replica() {
 		store status conf
 	local rc=$?
 	kill -CONT "${pid[a1]}"
-	[ $rc = 0 ] && wait_for 10 gives 0 'a1 +voter +serving' store status conf
+	[ "$rc" = 0 ] && wait_for 10 gives 0 'a1 +voter +serving' store status conf
 }
 check 'a hung replica is evicted, and rejoins by itself' hung_replica
 
@@ -101,14 +101,14 @@ check "another program's database is refused" \
 
 # A write may still fit into the blocks that the write-ahead log has.
 write_finds_disk_full() {
-	head -c 900000 /dev/zero | kv put /big2 && grep 'c3/replica.db: the disk is full' $T/c3.log
+	head -c 900000 /dev/zero | kv put /big2 && grep 'c3/replica.db: the disk is full' "$T/c3.log"
 }
 full_disk() {
-	rm -r $T/c3/* && mount -t tmpfs -o size=16m,mode=700 none $T/c3 &&
+	rm -r "$T"/c3/* && mount -t tmpfs -o size=16m,mode=700 none "$T/c3" &&
 		serve c3 && serving c3 &&
-		! cat /dev/zero >$T/c3/filler && poll=1 wait_for 20 write_finds_disk_full &&
+		! cat /dev/zero >"$T/c3/filler" && poll=1 wait_for 20 write_finds_disk_full &&
 		kv put /k four &&
-		rm $T/c3/filler && wait_for 20 gives 0 'c3 +voter +serving' store status conf
+		rm "$T/c3/filler" && wait_for 20 gives 0 'c3 +voter +serving' store status conf
 }
 check 'a full disk holds up only its replica, which returns by itself' full_disk
 
@@ -156,7 +156,7 @@ kill_bg a1 d3
 check 'it stays fenced' gives 2 'forced without this disk' store serve conf $T/b2 -n b2
 
 example() {
-	tickets serve $T/t t 2>/dev/null &
+	tickets serve "$T/t" t 2>/dev/null &
 	pid[t]=$!
 	[ "$1" != 1 ] || gsock store init tickets t || return
 	gives 0 "^$1\$" tickets take && gsock store status tickets && kill_bg t

@@ -52,7 +52,7 @@ check 'bad settings are refused' bad_input
 kills() {
 	local i
 	for i in 0 1 2 3 4 5 6 7 8; do
-		kill_bg s$i && serve $i && wait_for 10 formed 9 || return
+		kill_bg "s$i" && serve "$i" && wait_for 10 formed 9 || return
 	done
 	reads 3 new
 }
@@ -69,7 +69,7 @@ hand_over() {
 	local i
 	kill "${pid[s1]}" "${pid[s2]}" "${pid[s3]}" "${pid[s4]}" "${pid[s5]}" "${pid[s6]}" \
 		"${pid[s7]}" "${pid[s8]}"
-	for i in 1 2 3 4 5 6 7 8; do ended s$i || return; done
+	for i in 1 2 3 4 5 6 7 8; do ended "s$i" || return; done
 	kill "${pid[s0]}" && wait_for 5 grep 'start another' s0.out && serve 1 && ended s0 &&
 		reads 1 cut
 }

@@ -30,9 +30,9 @@ form() {
 	echo SecretHost >/proc/sys/kernel/hostname
 	discover 1 1 && discover 2 2 && wait_for 20 all_in_view 2 1 2 || return
 	for i in 1 2 3; do
-		on $i gsockctl cat -k SecretGroup </dev/null >"$dir/$i.log" &
-		wait_for 20 has 1.log " $i member" || [ $i = 3 ] || return
-		[ $i != 2 ] || discover 3 3 || return
+		on "$i" gsockctl cat -k SecretGroup </dev/null >"$dir/$i.log" &
+		wait_for 20 has 1.log " $i member" || [ "$i" = 3 ] || return
+		[ "$i" != 2 ] || discover 3 3 || return
 	done
 	has 1.log ' 3 members'
 }
@@ -40,7 +40,7 @@ form() {
 messages() {
 	local order
 	for order in none fifo causal total safe; do
-		echo "SecretMessage $order" | on 2 gsockctl cat SecretGroup -o $order >/dev/null &&
+		echo "SecretMessage $order" | on 2 gsockctl cat SecretGroup -o "$order" >/dev/null &&
 			wait_for 10 has 3.log "SecretMessage $order" || return
 	done
 	printf 'SecretMessage %s\n' {1..100} | on 2 gsockctl cat SecretGroup >/dev/null || return

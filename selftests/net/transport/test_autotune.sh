@@ -29,7 +29,7 @@ cluster() {
 
 # member NODE ARGUMENT...: run path_member, in the cgroup if $confined names the node.
 member() {
-	[ "${confined-}" != "$1" ] || echo 0 >$CGROUP/cgroup.procs
+	[ "${confined-}" != "$1" ] || echo 0 >"$CGROUP/cgroup.procs"
 	exec /bin/nsenter "-n/run/netns/n$1" path_member "${@:2}"
 }
 
@@ -52,7 +52,7 @@ figure() { sed -n "s/.*\\b$1 \\([0-9]*\\).*/\\1/p" "$logs/writer" "$logs/reader"
 at_least() { [ "$(figure "$1")" -ge "$2" ]; }
 at_most() { [ "$(figure "$1")" -le "$2" ]; }
 
-has_defaults() { flow send read "$@" && at_most unstable "$SNDBUF" && at_most limit $RCVBUF; }
+has_defaults() { flow send read "$@" && at_most unstable "$SNDBUF" && at_most limit "$RCVBUF"; }
 reaches() { flow "${@:2}" && at_least rate $(($1 * MB)); }
 
 # with_limit NAME KBYTES COMMAND...
@@ -63,7 +63,7 @@ with_limit() {
 	"${@:3}"
 	status=$?
 	echo "$old" >"$file"
-	return $status
+	return "$status"
 }
 
 # refuses NODE COMMAND...: COMMAND succeeds, although a buffer could not grow on the node.
@@ -79,9 +79,9 @@ user_keeps_half() { flow send read -u 1000 && at_most limit $((4 * MiB)); }
 # in_cgroup NODE SIZE COMMAND...: nothing is killed, and all charges end with the member.
 in_cgroup() {
 	local confined=$1
-	cgroup_up $CGROUP && echo "$2" >$CGROUP/memory.max && refuses "$1" "${@:3}" &&
-		grep -qx 'oom 0' $CGROUP/memory.events &&
-		wait_for 10 grep -qx 'sock 0' $CGROUP/memory.stat && rmdir $CGROUP
+	cgroup_up "$CGROUP" && echo "$2" >"$CGROUP/memory.max" && refuses "$1" "${@:3}" &&
+		grep -qx 'oom 0' "$CGROUP/memory.events" &&
+		wait_for 10 grep -qx 'sock 0' "$CGROUP/memory.stat" && rmdir "$CGROUP"
 }
 
 # below_high NODE SIZE COMMAND...: the member is never throttled by the memory.high of its
@@ -97,10 +97,10 @@ below_high() {
 
 grows_to() { flow send read && at_least "$1" $(($2 / 4)) && at_most "$1" "$2"; }
 # The writer is alone in the end, so it needs little more than its receive buffer.
-is_charged_little() { [ "$(sed -n 's/^sock //p' $CGROUP/memory.stat)" -le $((3 * MiB / 2)) ]; }
+is_charged_little() { [ "$(sed -n 's/^sock //p' "$CGROUP/memory.stat")" -le $((3 * MiB / 2)) ]; }
 charge_falls() { wait_for 1 is_charged_little; }
-returns_charge() { afterwards=charge_falls flow send read && at_least unstable $MiB; }
-stays_small() { flow send read "$@" && at_most limit $RCVBUF; }
+returns_charge() { afterwards=charge_falls flow send read && at_least unstable "$MiB"; }
+stays_small() { flow send read "$@" && at_most limit "$RCVBUF"; }
 stays_slow() { flow donate fetch && at_most rate $((60 * MB)); }
 
 check 'two nodes are 20 ms apart' cluster 20ms
@@ -126,7 +126,7 @@ check_timing "a transfer stays within the recipient's cgroup" in_cgroup 2 7M sta
 # On this path even a debug kernel is fast enough to need larger buffers.
 both_grow() {
 	warm_up=3000 flow send read -s 100000 && ! at_most unstable $((2 * SNDBUF)) &&
-		! at_most limit $RCVBUF
+		! at_most limit "$RCVBUF"
 }
 check 'two nodes are 150 ms apart' cluster 150ms
 check 'both buffers grow' both_grow

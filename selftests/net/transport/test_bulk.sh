@@ -18,12 +18,12 @@ cluster() {
 	local i group
 	nodes_down && nodes_up 3 && tc qdisc add dev v1 ingress || return
 	for i in 1 2 3; do
-		tc -n n$i qdisc add dev eth0 root handle 1: tbf rate 200mbit burst 4k limit 4m &&
-			tc -n n$i qdisc add dev eth0 parent 1: fq_codel || return
+		tc -n "n$i" qdisc add dev eth0 root handle 1: tbf rate 200mbit burst 4k limit 4m &&
+			tc -n "n$i" qdisc add dev eth0 parent 1: fq_codel || return
 	done
 	for i in 2 3; do
 		for group in bulk small; do
-			/bin/nsenter -n/run/netns/n$i bulk_member read $group 2>>"$logs/errors" &
+			/bin/nsenter "-n/run/netns/n$i" bulk_member read "$group" 2>>"$logs/errors" &
 		done
 	done
 }
@@ -44,7 +44,7 @@ small_is_fast() {
 	local us
 	us=$(on 1 bulk_member time small 3 9) || return
 	echo "$us us" >"$logs/median"
-	[ "$us" -lt $LIMIT_US ] && [ ! -s "$logs/errors" ]
+	[ "$us" -lt "$LIMIT_US" ] && [ ! -s "$logs/errors" ]
 }
 
 # beside TEXT BYTES BUFFER
@@ -58,7 +58,7 @@ beside() {
 filter() {
 	local protocol=ip
 	[ "${IPV:-4}" = 4 ] || protocol=ipv6
-	tc filter add dev v1 ingress prio "$1" protocol $protocol flower ip_proto udp \
+	tc filter add dev v1 ingress prio "$1" protocol "$protocol" flower ip_proto udp \
 		dst_port 7018 "${@:3}" action "$2"
 }
 

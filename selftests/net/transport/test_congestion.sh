@@ -42,7 +42,7 @@ efficient() {
 	items=$(($(counter 3 rx_items) - items))
 	retransmits=$(($(counter 1 tx_retransmits) - retransmits))
 	echo "$items items received, $retransmits retransmitted" | tee "$logs/figures"
-	[ $items -ge "$1" ] && [ $retransmits -le "$2" ]
+	[ "$items" -ge "$1" ] && [ "$retransmits" -le "$2" ]
 }
 
 # Remove the limit, and wait until node 3 has all that was sent.

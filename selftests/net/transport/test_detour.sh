@@ -25,8 +25,8 @@ exchange() {
 	local i
 	rm -f "$dir"/[123] "$dir/begin"
 	for i in 1 2 3; do
-		if [ $i = 3 ]; then set --; else set -- -z "$sizes" -o safe -b "$dir/begin"; fi
-		ip netns exec "n$i" member -g detour -n $i -l "$dir/$i" -s "$@" &
+		if [ "$i" = 3 ]; then set --; else set -- -z "$sizes" -o safe -b "$dir/begin"; fi
+		ip netns exec "n$i" member -g detour -n "$i" -l "$dir/$i" -s "$@" &
 		pid[$i]=$!
 	done
 	for i in 1 2 3; do wait_for 20 last_view "$dir/$i" 3 || return; done
@@ -61,7 +61,7 @@ remembered() {
 undisturbed() {
 	local i
 	for i in 1 2 3; do
-		[ "$(epoch $i)" = "$before" ] && [ "$(counter $i drop_tag)" = 0 ] || return
+		[ "$(epoch "$i")" = "$before" ] && [ "$(counter "$i" drop_tag)" = 0 ] || return
 	done
 }
 

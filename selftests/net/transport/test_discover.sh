@@ -21,8 +21,8 @@ start_discovering() {
 no_spurious_drops() {
 	local i
 	for i in 1 2 3; do
-		prints 'rx_packets' $i counters show || return
-		! prints 'drop_(self|malformed|short)' $i counters show || return
+		prints 'rx_packets' "$i" counters show || return
+		! prints 'drop_(self|malformed|short)' "$i" counters show || return
 	done
 }
 

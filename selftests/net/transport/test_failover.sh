@@ -106,14 +106,14 @@ second_network_up() {
 multihomed_up() {
 	local i
 	bridge_up
-	for i in 1 2; do link_up $i && use_key $i || return; done
+	for i in 1 2; do link_up "$i" && use_key "$i" || return; done
 	second_network_up
 	for i in 1 2; do
-		in_node $i gsockctl node set id $i cluster two expected-votes 2 &&
-			set_detect_time $i &&
-			in_node $i gsockctl peer add 10.0.0.$((3 - i)) alias "$1$((3 - i))" &&
-			in_node $i gsockctl bearer add 10.0.0.$i &&
-			in_node $i gsockctl bearer add "$1$i" || return
+		in_node "$i" gsockctl node set id "$i" cluster two expected-votes 2 &&
+			set_detect_time "$i" &&
+			in_node "$i" gsockctl peer add 10.0.0.$((3 - i)) alias "$1$((3 - i))" &&
+			in_node "$i" gsockctl bearer add "10.0.0.$i" &&
+			in_node "$i" gsockctl bearer add "$1$i" || return
 	done
 	wait_for 20 all_in_view 2 1 2
 }
@@ -122,7 +122,7 @@ multihomed_up() {
 all_paths_up() {
 	local i
 	for i in 1 2; do
-		[ "$(in_node $i gsockctl peer show | grep -c ' up ')" = 2 ] || return
+		[ "$(in_node "$i" gsockctl peer show | grep -c ' up ')" = 2 ] || return
 	done
 }
 

@@ -31,8 +31,8 @@ cluster() {
 		tc -n n3 qdisc add dev eth0 root netem limit 20000 delay "$2ms" &&
 		tc qdisc add dev v3 root tbf rate "$1mbit" burst 16k limit "$3" || return
 	for i in 1 3; do
-		use_key $i && ctl $i node set id $i cluster test expected-votes 2 &&
-			ctl $i peer add "$(addr $((4 - i)))" && on_host $i gsockctl bearer add "$(addr $i)" ||
+		use_key "$i" && ctl "$i" node set id "$i" cluster test expected-votes 2 &&
+			ctl "$i" peer add "$(addr $((4 - i)))" && on_host "$i" gsockctl bearer add "$(addr "$i")" ||
 			return
 	done
 	wait_for 20 all_in_view 2 1 3
@@ -44,12 +44,12 @@ rate() { awk '$1 == "rate" { print $2 }' "$logs/$1"; }
 # compete MBIT GROUP [OPTION...]: set $share to the percentage of the link that TCP gets.
 compete() {
 	local link=$(($1 * 1000000 / 8))
-	launch tcp "$logs/tcp" member 3 tcp-read "$(addr 3)" $MEASURE_MS $WARM_UP_MS
-	launch reader "$logs/reader" member 3 "${@:3}" read "$2" $MEASURE_MS \
+	launch tcp "$logs/tcp" member 3 tcp-read "$(addr 3)" "$MEASURE_MS" "$WARM_UP_MS"
+	launch reader "$logs/reader" member 3 "${@:3}" read "$2" "$MEASURE_MS" \
 		$((WARM_UP_MS - 1000 * HEAD_START_S))
 	wait_for 10 grep -q listening "$logs/tcp" || return
 	launch source "$logs/source" member 2 tcp-send "$(addr 3)" 60000
-	sleep $HEAD_START_S
+	sleep "$HEAD_START_S"
 	launch sender "$logs/sender" member 1 "${@:3}" send "$2" 60000
 	wait "${pid[tcp]}" && wait "${pid[reader]}" || return
 	kill_bg sender source 2>/dev/null
@@ -64,7 +64,7 @@ tcp_keeps_share() {
 	local fixed
 	cluster "$@" && compete "$1" fixed -b "$(</proc/sys/net/core/wmem_default)" || return
 	fixed=$share
-	compete "$1" autotuned && [ $share -ge $((fixed - 5)) ]
+	compete "$1" autotuned && [ "$share" -ge $((fixed - 5)) ]
 }
 
 # check_path NAME MBIT DELAY_MS QUEUE_BYTES

@@ -43,7 +43,7 @@ joined() { last_view "$logs/1.log" "$1"; }
 # cluster on|off: form a cluster with or without discovery, with a member on each node.
 cluster() {
 	local i j
-	mapfile -t nodes < <(seq $size)
+	mapfile -t nodes < <(seq "$size")
 	rm -f "$logs"/*
 	sent=0
 	bridge_up
@@ -60,11 +60,11 @@ cluster() {
 		} >"$logs/conf"
 		in_node "$i" gsockctl restore "$logs/conf" || return
 	done
-	wait_for 30 view_is 1 $size || return
+	wait_for 30 view_is 1 "$size" || return
 	for i in "${nodes[@]}"; do
 		/bin/nsenter "-n/run/netns/n$i" member -g tree -s -l "$logs/$i.log" 2>>"$logs/errors" &
 	done
-	wait_for 30 joined $size && sample
+	wait_for 30 joined "$size" && sample
 }
 
 # Succeed if the members of all nodes have logged the same $sent messages.
@@ -96,7 +96,7 @@ burst() {
 find_parent() {
 	local i found=()
 	for i in "${nodes[@]:1}"; do
-		[ "$(grown "$i" tx_items)" -lt $items ] || found+=("$i")
+		[ "$(grown "$i" tx_items)" -lt "$items" ] || found+=("$i")
 	done
 	echo "parents: ${found[*]}"
 	parent=${found[0]-2}
@@ -119,7 +119,7 @@ filter() {
 }
 
 by_multicast() {
-	each rx_ip_multicast -ge $datagrams "$@" && each ip_multicast_lost = 0 "$@"
+	each rx_ip_multicast -ge "$datagrams" "$@" && each ip_multicast_lost = 0 "$@"
 }
 
 slow_heartbeat() {

@@ -20,7 +20,7 @@ exchange() {
 		/bin/nsenter "-n/run/netns/n$((3 - i))" gsockctl cat -k room </dev/null >"$dir/out" &
 		pid[reader]=$!
 		wait_for 10 grep -q '^view' "$dir/out" &&
-			printf '%020000dend\n' 0 | in_node $i timeout 20 gsockctl cat -o safe room >/dev/null &&
+			printf '%020000dend\n' 0 | in_node "$i" timeout 20 gsockctl cat -o safe room >/dev/null &&
 			wait_for 10 grep -q '0end$' "$dir/out" || return
 		kill_bg reader
 		: >"$dir/out"
