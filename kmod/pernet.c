@@ -201,6 +201,7 @@ static bool gsk_net_has_changes(struct gsk_net *gn)
 	changed = gn->changed.node || !list_empty(&gn->changed.groups) ||
 		  gn->left->notified != gn->left->n ||
 		  !bitmap_empty(b->changed, GPE_PATHS_MAX) ||
+		  /* The worker drains this queue without the lock. */
 		  !data_race(kfifo_is_empty(&b->faults));
 	spin_unlock_bh(&gn->lock);
 	return changed;

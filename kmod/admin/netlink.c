@@ -1385,6 +1385,7 @@ static const struct genl_ops gsk_genl_ops[] = {
 		.flags = GENL_UNS_ADMIN_PERM,
 	},
 };
+
 /* clang-format on */
 
 static const struct genl_multicast_group gsk_genl_groups[] = {

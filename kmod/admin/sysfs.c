@@ -121,7 +121,6 @@ unlock:
 	{                                                                    \
 		struct gsk_group_snapshot s;                                 \
 		int err = gsk_group_snapshot(to_gsk_dev(dev), &s);           \
-                                                                             \
 		if (err)                                                     \
 			return err;                                          \
 		return sysfs_emit(buf, fmt "\n", __VA_ARGS__);               \

@@ -130,7 +130,7 @@ struct gpe_set gpe_detect_suspects(const struct gpe_node *node)
 void gpe_path_select(struct gpe_node *node, u32 rank)
 {
 	struct gpe_epoch_node *enode;
-	u16 old, new = GPE_NO_PATH;
+	u16 old, path = GPE_NO_PATH;
 
 	if (rank >= node->ctx.ep.n)
 		return;
@@ -138,11 +138,11 @@ void gpe_path_select(struct gpe_node *node, u32 rank)
 	enode = &node->ctx.ep.nodes[rank];
 	old = enode->path;
 	if (rank != node->ctx.ep.self)
-		new = gpe_path_lookup(node, enode->id, enode->inc);
-	enode->path = new;
+		path = gpe_path_lookup(node, enode->id, enode->inc);
+	enode->path = path;
 
 	/* After a failover, the streams must resend what the old path has lost. */
-	if (new != old && old != GPE_NO_PATH &&new != GPE_NO_PATH) {
+	if (path != old && old != GPE_NO_PATH && path != GPE_NO_PATH) {
 		gpe_set_add(&node->path_changed, rank);
 		node->ctx.pending |= GPE_PENDING_PATHS;
 	}

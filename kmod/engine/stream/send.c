@@ -412,8 +412,10 @@ static inline void gpe_datagram_fill(struct gpe_ctx *ctx,
 			break;
 
 		shorten = !first && gpe_wire_can_shorten(msg, prev);
-		item_len = shorten ? GPE_LEN(short) :
-				     gpe_wire_item_len(msg, idx);
+		if (shorten)
+			item_len = GPE_LEN(short);
+		else
+			item_len = gpe_wire_item_len(msg, idx);
 		if (dgram->hdr_len + item_len > GPE_HDR_MAX)
 			break;
 		if (!first && len + item_len > max_len)
