@@ -185,6 +185,20 @@ static struct gpe_region *region_at(struct u_net *net, u32 node)
 	return gpe_region_find(&net->node[node].host.engine->ctx, U_SET(7), GPE_TAG_DEFAULT);
 }
 
+/* Datagrams that arrive at the same time are merged, so each takes a microsecond longer. */
+static void no_gro(struct u_net *net, u32 from, u32 to,
+		   const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	static u64 delay_ns;
+
+	(void)net;
+	(void)from;
+	(void)to;
+	(void)buf;
+	delay_ns += U_MS / 1000;
+	fate->delay_ns = delay_ns;
+}
+
 /* The datagrams of a burst arrive one by one, as without GRO. */
 static void gpe_order_delay__one_record_for_a_burst(void **state)
 {
@@ -194,6 +208,7 @@ static void gpe_order_delay__one_record_for_a_burst(void **state)
 
 	(void)state;
 	u_run(net, 100 * U_MS);
+	net->filter = no_gro;
 	items = u_count(net, 0, GPE_CNT_TX_ITEMS);
 	for (tag = 1; tag < 8; tag++)
 		assert_int_equal(u_send_more(net, s[1], GPE_TOTAL, 1000, tag), 0);
