@@ -360,6 +360,8 @@ static void world_open(const struct fuzz_op *setup)
 	gpe_shim_marker_deps = small ? 1 : GPE_MARKER_DEPS_DEFAULT;
 	gpe_shim_unsolicited_max = small ? 0 : GPE_UNSOLICITED_MAX_DEFAULT;
 	gpe_shim_large_group = small ? 2 : GPE_LARGE_GROUP_DEFAULT;
+	gpe_shim_fanout = small ? 2 : GPE_FANOUT_DEFAULT;
+	gpe_shim_neighbors = small ? 2 : GPE_NEIGHBORS_DEFAULT;
 	gpe_shim_backlog = BACKLOG;
 	gpe_shim_tree_reset();
 	tamper_reset();

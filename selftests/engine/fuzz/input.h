@@ -45,7 +45,7 @@ enum fuzz_setup {
 	FUZZ_NO_QUORUM = 0x08,	/* each node is forced to expect one vote */
 	FUZZ_GRO = 0x10,	/* datagrams arrive in GRO batches */
 	FUZZ_CAPTURE = 0x20,	/* steps are captured, see gpe_capture.h */
-	FUZZ_SMALL_TABLES = 0x40, /* minimal region and marker tables */
+	FUZZ_SMALL_TABLES = 0x40, /* minimal tables, fan-out and number of neighbors */
 	FUZZ_COLD = 0x80,	/* the script begins before a cluster has formed */
 };
 
