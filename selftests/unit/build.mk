@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0
 # Unit tests: selftests/unit/DIR/test_FILE.c becomes $(B)/unit/DIR/test_FILE.
-.PHONY: unit-mutants
+.PHONY: unit-mutants coverage-programs
 
 UNIT_INC := $(ENGINE_INC) $(addprefix -Iselftests/,unit engine/sim engine/checker) $(LIB_INC) \
 	-Itools/common -Itools/gsockctl
@@ -30,3 +30,18 @@ unit_mutant_bin := $(addprefix $(B)/unit/, \
 	$(sort $(shell awk '$$1 == "mutant" { print $$4 }' selftests/unit/mutants.txt)))
 unit-mutants: $(unit_mutant_bin)
 	@selftests/unit/mutants.py --compile '$(CC) $(SAN) $(WARN) $(UNIT_INC)' --build $(B)/unit $(MUTANTS)
+
+# For coverage.sh: the unit tests and the simulator, with an engine that counts its lines. The
+# tests share their usual objects.
+coverage_dir := $(B)/coverage
+$(eval $(call compile_rule,$(coverage_dir)/obj,@$$(CC) -Og --coverage $(POPCNT) $(ENGINE_INC)))
+coverage_engine := $(call objects,$(coverage_dir)/obj,$(engine_src))
+coverage_unit_bin := $(patsubst $(B)/%,$(coverage_dir)/%,$(filter-out $(unit_standalone),$(unit_bin)))
+
+$(coverage_dir)/engine.a: $(coverage_engine) $(filter-out $(B)/unit/obj/kmod/engine/%,$(unit_obj))
+	@rm -f $@
+	@$(AR) rcs $@ $^
+$(coverage_unit_bin): $(coverage_dir)/%: $(B)/unit/obj/selftests/%.o $(coverage_dir)/engine.a
+	@mkdir -p $(@D)
+	@$(CC) $(SAN) --coverage $^ -o $@ -lcmocka
+coverage-programs: $(coverage_unit_bin) $(coverage_dir)/sim

@@ -3,74 +3,35 @@
 # Measures which lines of the engine are run by the unit tests and by the
 # simulator. Prints the lines that are not run, a table by file, and the total.
 #
-#	coverage.sh DIR [SEEDS [LEAST]]		from the top
+#	coverage.sh DIR SEEDS LEAST		from the top
 #
-# The simulator runs SEEDS seeds and all scenarios; 0: neither. The total has to be
-# at least LEAST percent.
+# DIR has the programs of `make coverage-programs`. The simulator runs SEEDS seeds, and one seed
+# of each scenario. The total has to be at least LEAST percent.
 set -eu
-out=$1
-seeds=${2:-0}
-least=${3:-0}
-top=$PWD
-inc="-Iselftests/engine -Iselftests/engine/shim -Ikmod/engine -Iuapi -Iselftests/unit -Iselftests/engine/sim -Iselftests/engine/checker"
-inc="$inc -Itools/common -Itools/gsockctl -Ilibgsock/include -Itools/toolkit/include -Itools/toolkit/lib"
+shopt -s globstar nullglob
+out=$1 seeds=$2 least=$3
 
-rm -rf "$out"
-mkdir -p "$out/unit"
+# run COMMAND...: show its output only if it fails.
+run() { "$@" >"$out/log" 2>&1 || { tail -n 40 "$out/log"; exit 1; }; }
 
-objs=
-for src in kmod/engine/*.c kmod/engine/*/*.c; do
-	obj="$out/$(basename "$src" .c).o"
-	# shellcheck disable=SC2086
-	gcc -std=gnu11 -O0 -g --coverage $inc -c "$top/$src" -o "$obj"
-	objs="$objs $obj"
+rm -f "$out"/obj/**/*.gcda
+for program in "$out"/unit/*/test_*; do
+	run "$program"
 done
-
-# Files that tests and simulator share. They are not measured.
-mkdir -p "$out/lib"
-for src in selftests/{unit/lib,engine/{shim,host,checker}}/*.c; do
-	case $src in */checker/main.c | */checker/history_* | */test_*) continue ;; esac
-	# shellcheck disable=SC2086
-	gcc -std=gnu11 -O1 -g $inc -c "$src" \
-		-o "$out/lib/$(basename "$src" .c).o"
-done
-ar rcs "$out/lib.a" "$out"/lib/*.o
-
-for t in selftests/unit/*/test_*.c; do
-	head -n 3 "$t" | grep -q 'unit: standalone' && continue
-	bin="$out/unit/$(basename "$t" .c)"
-	# shellcheck disable=SC2086
-	gcc -std=gnu11 -O0 -g --coverage $inc "$t" $objs "$out/lib.a" \
-		-o "$bin" -lcmocka
-	"$bin" >"$bin.log" 2>&1 || { cat "$bin.log"; exit 1; }
-done
-
-if [ "$seeds" != 0 ]; then
-	# Seeds run in child processes, and only exit() writes the counts.
-	# shellcheck disable=SC2086
-	gcc -std=gnu11 -O1 -g $inc -fprofile-arcs -D_exit=exit \
-		selftests/engine/sim/*.c selftests/engine/sim/*/*.c \
-		tools/toolkit/lib/lock/grant.c $objs \
-		"$out/lib.a" -o "$out/sim"
-	"$out/sim" --seeds "$seeds" --first 1 >"$out/sim.log" ||
-		{ tail "$out/sim.log"; exit 1; }
-	"$out/sim" --seeds 5 --scenario all >"$out/scenarios.log" ||
-		{ tail "$out/scenarios.log"; exit 1; }
-fi
+run "$out/sim" --seeds "$seeds" --first 1
+run "$out/sim" --seeds 1 --scenario all
 
 # In its summary gcov counts a line once for each function that has it. The
 # annotated source has each line once.
-cd "$out"
-for obj in $objs; do
-	gcov -s "$top" -r "$(basename "$obj")" >/dev/null 2>&1
-done
+for source in kmod/engine/**/*.c; do
+	gcov --stdout "$out/obj/${source%.c}.o" 2>/dev/null
+done >"$out/annotated"
 awk -F: -v least="$least" '
-	FNR == 1 {
-		file = FILENAME
-		sub(/.*\//, "", file)
-		sub(/\.gcov$/, "", file)
+	$2 + 0 == 0 && $3 == "Source" {
+		file = $4
+		sub(/^kmod\/engine\//, "", file)
 	}
-	/^ *[-0-9#=*]+:/ {
+	file ~ /\.c$/ && /^ *[-0-9#=*]+:/ {
 		count = $1
 		gsub(/[ *]/, "", count)
 		if (count == "-" || $2 + 0 == 0)
@@ -86,15 +47,15 @@ awk -F: -v least="$least" '
 	}
 	END {
 		for (f in all) {
-			printf "%-20s %5d of %5d  %5.1f %%\n", f, run[f],
+			printf "%-28s %5d of %5d  %5.1f %%\n", f, run[f],
 				all[f], 100 * run[f] / all[f] | "sort"
 			r += run[f]
 			a += all[f]
 		}
 		close("sort")
-		printf "%-20s %5d of %5d  %5.1f %%\n", "total", r, a, a ? 100 * r / a : 0
+		printf "%-28s %5d of %5d  %5.1f %%\n", "total", r, a, a ? 100 * r / a : 0
 		if (!a || 100 * r / a < least) {
 			printf "less than %s %%\n", least
 			exit 1
 		}
-	}' ./*.c.gcov
+	}' "$out/annotated"

@@ -31,6 +31,12 @@ $(eval $(call sim_rule,sim-asan,$(SAN) -DGPE_OPEN_SLICE=1, \
 	$(sort $(slice_src) $(sim_src) $(grant_src)), \
 	$(call objects,$(B)/unit/obj,$(filter-out $(slice_src) $(grant_src),$(sim_lib_src)))))
 
+# For unit/coverage.sh. Seeds run in child processes, and only exit() writes the counts.
+sim_main := selftests/engine/sim/main.c
+$(eval $(call sim_rule,coverage/sim,$(SIM_CFLAGS) --coverage -D_exit=exit,$(sim_main), \
+	$(coverage_engine) \
+	$(call objects,$(B)/obj/sim,$(filter-out $(sim_main) $(engine_src),$(sim_src) $(sim_lib_src)))))
+
 # sim-mutants is built from a copy of the engine and of grant.c, with the mutants applied.
 mutant_src := $(engine_src:kmod/engine/%=$(B)/mutants/engine/%) $(B)/mutants/grant.c
 $(B)/mutants/stamp: $(wildcard kmod/engine/*.[ch] kmod/engine/*/*.[ch] \
