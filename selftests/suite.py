@@ -347,7 +347,6 @@ def host_tests():
         Test('sim/big', 'selftests/engine/sim/big.sh', 'build/sim'),
         # These test the checkers, with deliberate faults in the engine or in histories.
         Test('sim/self', f'selftests/engine/sim/test_sim.sh {sims}', sims),
-        Test('sim/common-mutants', 'build/sim-mutants --mutants --seeds 1500', 'build/sim-mutants'),
         Test('sim/mutants', f'selftests/engine/sim/mutants/run.sh {sims} $MUTANTS', sims),
         make('mutants/unit', 'unit-mutants', 'build/unit/engine.a'),
         make('guards', 'guards', 'build/guards/sim build/guards/kit-sim', limit=3600),

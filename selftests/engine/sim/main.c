@@ -26,7 +26,6 @@
  *
  *   --mutant NAME	run with this mutant of the engine
  *   --catch NAME		run until the mutant violates its property
- *   --mutants		the same for each common mutant
  */
 #include <signal.h>
 #include <stdarg.h>
@@ -510,16 +509,6 @@ static int catch_one(struct tally *t, const char *name, u64 seeds, u64 first)
 	select_mutant("--catch", name);
 	return !catch_mutant(t, gpe_mutant, seeds, first);
 }
-
-static int catch_common(struct tally *t, u64 seeds, u64 first)
-{
-	u32 i, missed = 0;
-
-	for (i = 1; i < GPE_MUTANT_COMMON_END; i++)
-		missed += !catch_mutant(t, i, seeds, first);
-	printf("mutants: %u caught, %u missed\n", i - 1 - missed, missed);
-	return !!missed;
-}
 #else
 static void select_mutant(const char *opt, const char *name)
 {
@@ -534,15 +523,6 @@ static int catch_one(struct tally *t, const char *name, u64 seeds, u64 first)
 	(void)seeds;
 	(void)first;
 	select_mutant("--catch", name);
-	return 2;
-}
-
-static int catch_common(struct tally *t, u64 seeds, u64 first)
-{
-	(void)t;
-	(void)seeds;
-	(void)first;
-	select_mutant("--mutants", "");
 	return 2;
 }
 #endif
@@ -705,8 +685,6 @@ int main(int argc, char **argv)
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	if (o.catch_mutant)
 		return catch_one(t, o.catch_mutant, o.seeds, request.seed);
-	if (o.common_mutants)
-		return catch_common(t, o.seeds, request.seed);
 	if (o.all_scenarios)
 		return run_scenarios(t, &o);
 	return run_range(t, &o);

@@ -20,7 +20,6 @@ enum opt {
 	NO_SHRINK,
 	HISTORY,
 	MUTANT,
-	MUTANTS,
 	CATCH,
 	PAUSES,
 	REPLAY,
@@ -37,7 +36,7 @@ static const struct option opts[N_OPTS + 1] = {
 	{ "procs", 1, NULL, PROCS },	     { "seconds", 1, NULL, SECONDS },
 	{ "scenario", 1, NULL, SCENARIO },   { "trace", 0, NULL, TRACE },
 	{ "no-shrink", 0, NULL, NO_SHRINK }, { "history", 1, NULL, HISTORY },
-	{ "mutant", 1, NULL, MUTANT },	     { "mutants", 0, NULL, MUTANTS },
+	{ "mutant", 1, NULL, MUTANT },
 	{ "catch", 1, NULL, CATCH },	     { "pauses", 0, NULL, PAUSES },
 	{ "replay", 1, NULL, REPLAY },	     { "holders", 0, NULL, HOLDERS },
 	{ "no-holders", 0, NULL, NO_HOLDERS },
@@ -57,7 +56,6 @@ static const struct {
 } only[] = {
 	{ REPLAY, 0 },
 	{ PAUSES, 0 },
-	{ MUTANTS, RUN },
 	{ CATCH, RUN },
 	{ HOLDERS, ~(1U << NO_HOLDERS | 1U << CORPUS) },
 	{ SCENARIO, RUN | 1 << TRACE | 1 << NO_SHRINK | 1 << HISTORY |
@@ -158,9 +156,6 @@ static void parse_option(struct sim_opts *o, enum opt opt)
 		break;
 	case MUTANT:
 		o->mutant = optarg;
-		break;
-	case MUTANTS:
-		o->common_mutants = true;
 		break;
 	case CATCH:
 		o->catch_mutant = optarg;

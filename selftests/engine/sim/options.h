@@ -10,7 +10,6 @@
  * @first: the first run
  * @seconds: time limit, or 0
  * @all_scenarios: --scenario all
- * @common_mutants: --mutants
  * @catch_mutant: argument of --catch
  * @replay: capture file
  * @history: directory for histories
@@ -22,7 +21,6 @@ struct sim_opts {
 	u32 procs;
 	u32 seconds;
 	bool all_scenarios;
-	bool common_mutants;
 	bool trace;
 	bool hash;
 	bool no_shrink;

@@ -45,15 +45,14 @@ check_refusal '--no-shrink cannot be combined with --replay' --no-shrink --repla
 check_refusal '--nodes cannot be combined with --scenario, which allows: --seeds --first --trace' \
 	--scenario no-receive --nodes 3
 check_refusal '--groups cannot be combined with --scenario' --groups 3 --scenario all
-check_refusal '--scenario cannot be combined with --mutants, which allows: --seeds --first$' \
-	--mutants --scenario all
-check_refusal '--no-shrink cannot be combined with --mutants' --mutants --no-shrink
+check_refusal '--scenario cannot be combined with --catch, which allows: --seeds --first$' \
+	--catch X --scenario all
+check_refusal '--no-shrink cannot be combined with --catch' --catch X --no-shrink
 check_refusal '--history cannot be combined with --catch' --catch X --history "$tmp/h"
 check_refusal '--trace needs a single run: use --seeds 1' --trace
 check_refusal '--trace needs a single run' --trace --seeds 1 --scenario all
 check_refusal '--history writes one file per seed' --scenario all --history "$tmp/h"
 check_refusal '--mutant: this build has no mutants' --mutant DUP_DELIVER
-check_refusal '--mutants: this build has no mutants' --mutants
 check_refusal '--catch: this build has no mutants' --catch DUP_DELIVER
 check 'a refused command leaves no history' test ! -e "$tmp/h"
 sim=$mutants

@@ -14,8 +14,7 @@
 
 /* clang-format off */
 
-/* These are caught within some hundred runs; see make check-all T=sim/common-mutants. */
-#define GPE_MUTANT_COMMON(X)                                                   \
+#define GPE_MUTANT_LIST(X)                                                     \
 	X(FRAGS_SWAPPED, "Whole messages", "V3",                               \
 	  "the first two fragments of a message are swapped")                  \
 	X(PARTIAL_MESSAGE, "Whole messages", "V3",                             \
@@ -143,10 +142,7 @@
 	X(SINGLETON_OUTNUMBERED, "Admission", "V10",                           \
 	  "a single node goes on against a majority of new ones")              \
 	X(VOTE_PER_ADDRESS, "One vote per peer", "votes",                      \
-	  "each address of a multihomed node counts as a node")
-
-/* These need a scenario or many seeds. Only make check-all T=sim/mutants tries them. */
-#define GPE_MUTANT_RARE(X)                                                     \
+	  "each address of a multihomed node counts as a node")                \
 	X(HOLDER_FORGOTTEN, "Absent holders", "overlap",                       \
 	  "a lost holder gets no record")                                      \
 	X(GUARD_WITHOUT_STOP, "Absent holders", "overlap",                     \
@@ -970,15 +966,10 @@
 	X(PROMISE_FORGOTTEN, "Kept promises", "V10",                           \
 	  "a suspended node forgets its promise")
 
-#define GPE_MUTANT_LIST(X) GPE_MUTANT_COMMON(X) GPE_MUTANT_RARE(X)
-
 enum gpe_mutant_nr {
 	GPE_MUTANT_NONE,
 #define GPE_X(name, rule, property, defect) GPE_MUTANT_##name,
-	GPE_MUTANT_COMMON(GPE_X)
-	GPE_MUTANT_COMMON_END,
-	GPE_MUTANT_BEFORE_RARE = GPE_MUTANT_COMMON_END - 1,
-	GPE_MUTANT_RARE(GPE_X)
+	GPE_MUTANT_LIST(GPE_X)
 #undef GPE_X
 	GPE_MUTANT_N
 };
