@@ -638,6 +638,33 @@ static void no_credit(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
+static u32 requests_lost;
+
+static void lose_requests(struct u_net *net, u32 from, u32 to,
+			  const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)net;
+	if (from == 1 && to == 0 && host_packet_type(buf) == GPE_PK_CREDIT) {
+		fate->copies = 0;
+		requests_lost++;
+	}
+}
+
+/* Random loss often hits a few requests in a row, and must not stall the sender for long. */
+static void gpe_credit_request_now__first_repetitions_are_prompt(void **state)
+{
+	struct u_net *net = u_cluster(3);
+
+	(void)state;
+	open_three(net, 50000);
+	net->filter = lose_requests;
+	assert_int_equal(u_send(net, s[1], GPE_FIFO, 40000, 1), -EAGAIN);
+
+	u_run(net, 3 * GPE_CREDIT_REQUEST_NS + U_MS);
+	assert_in_range(requests_lost, 4, 5);
+	u_free(net);
+}
+
 static void gpe_credit_rx_update__recovers_from_packet_loss(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -746,6 +773,8 @@ static void gpe_grant_set_idle__is_announced(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			gpe_credit_request_now__first_repetitions_are_prompt),
 		cmocka_unit_test(gpe_grant_set_idle__is_announced),
 		cmocka_unit_test(gpe_submit__empty_decline_needs_no_credit),
 		cmocka_unit_test(gpe_credit_decode__round_trip),

@@ -729,8 +729,6 @@
 	  "a sender does not slow down while all its requests are lost")       \
 	X(GAIN_IGNORES_TIME, "Pacing", "congestion",                           \
 	  "a limit grows at full speed right after a reduction")               \
-	X(CREDIT_EARLY_BACKOFF, "Credit", "congestion",                        \
-	  "credit requests back off from the first repetition")                \
 	X(CREDIT_NOT_PACED, "Credit", "congestion",                            \
 	  "credit requests ignore the rate limit")                             \
 	X(POLLED_RTT_IGNORED, "Stability", "congestion",                       \

@@ -430,7 +430,7 @@ static void lossy_policer(void)
 static void random_loss(void)
 {
 	struct load load = {
-		.senders = bit(0), .level = GPE_TOTAL, .gap_us = 20, .ms = 2000
+		.senders = bit(0), .level = GPE_TOTAL, .gap_us = 20, .ms = 4000
 	};
 
 	sim_delays(SIM_MS / 10);
@@ -438,7 +438,7 @@ static void random_loss(void)
 	S.faults = true;
 	S.mix.loss = 100;
 	offer(&load);
-	at_least(load.bytes_per_s, 7000000, "bytes delivered per second");
+	at_least(load.bytes_per_s, 11500000, "bytes delivered per second");
 }
 
 /* A low limit must end although the network now loses packets at random. */

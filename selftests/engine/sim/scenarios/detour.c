@@ -294,14 +294,12 @@ static u32 detours_begun(void)
 	return n;
 }
 
-/* A link fails briefly, and a detour ends before its first packet has arrived. */
-static void cable_slow(void)
+/* The link from @a fails briefly, and a detour ends before its first packet has arrived. */
+static void interrupt_slow_link(u32 a)
 {
-	u32 a = sim_rand(S.n_nodes), b = (a + 1) % S.n_nodes, begun, rtt_ms;
+	u32 b = (a + 1) % S.n_nodes, rtt_ms = S.rtt_ns / SIM_MS, begun;
 
 	S.working = false;
-	sim_delays(between(200, 1000) * SIM_MS);
-	rtt_ms = S.rtt_ns / SIM_MS;
 	start(all());
 	expect_view(all(), FORM_MS + BOUND_MS + 12 * rtt_ms,
 		    "a slow cluster should form");
@@ -315,6 +313,30 @@ static void cable_slow(void)
 	run_ms(8 * rtt_ms);
 	if (!S.failed && detours_begun() != begun)
 		fail("detour", "no detour should begin without a fault");
+}
+
+static void cable_slow(void)
+{
+	u32 a = sim_rand(S.n_nodes);
+
+	sim_delays(between(200, 1000) * SIM_MS);
+	interrupt_slow_link(a);
+}
+
+/* With equal delays, the two ends follow each other's detours at most a few times. */
+static void cable_slow_even(void)
+{
+	u64 delay = between(200, 1400) * SIM_MS;
+	u32 i, k;
+
+	for (i = 0; i < S.n_nodes; i++)
+		for (k = 0; k < S.n_nodes; k++)
+			S.link[i][k].delay = delay;
+	S.rtt_ns = 2 * delay;
+
+	interrupt_slow_link(sim_rand(S.n_nodes));
+	if (!S.failed && detours_begun() > 4)
+		fail("detour", "one fault should cause at most four detours");
 }
 
 /* After the repair, trials of the direct path overtake the probes on the detour. */
@@ -353,6 +375,8 @@ const struct sim_scenario sim_scenarios_detour[] = {
 	{ "cable-glitch", "a link fails briefly", 3, 5, cable_glitch },
 	{ "cable-slow", "a link of a slow network fails briefly", 3, 5,
 	  cable_slow },
+	{ "cable-slow-even", "the same with equal delays on all links", 3, 5,
+	  cable_slow_even },
 	{ "cable-replayed", "an attacker repeats relayed datagrams", 3, 5,
 	  cable_replayed },
 	{ "relay-fails", "the relay of a failed link fails too", 4, 6,
