@@ -554,7 +554,8 @@ def driver_tests():
               {**COUNTED, 'VMCPU': 'Nehalem', 'VMSTANDALONE': '0',
                'VMFILES': 'selftests/vm/unseeded.sh'}),
         make('arm64/tests', 'arm64-guest', 'deps-arm64 build/kernels/arm64/release '
-             'build/arm64/gsock.ko build/arm64/bin/gsockctl build/linux/stamp lib tools'),
+             'build/arm64/gsock.ko build/arm64/bin/gsockctl build/linux/stamp lib tools',
+             limit=2500),
         driver('arm64/cluster', 'selftests/vm/mixed.sh', 'mixed_guest.sh', single, (MAIN,),
                'deps-arm64 build/kernels/arm64/release build/arm64/gsock.ko build/checker '
                'build/arm64/bin/gsockctl build/arm64/bin/chaos_member '

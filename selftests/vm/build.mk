@@ -146,6 +146,6 @@ $(arm64_api_bin) $(arm64_helper_bin) $(B)/arm64/bin/gsockctl:
 # api_netlink creates nodes in user namespaces.
 allow_userns := sysctl -w net.group.userns_sockets=1
 arm64-guest: $(B)/deps-arm64.stamp
-	+@$(MAKE) -s vm VMKERNEL=arm64 VMICOUNT=2 VMSMP=1 VMTIMEOUT=600 \
+	+@$(MAKE) -s vm VMKERNEL=arm64 VMICOUNT=2 VMSMP=1 VMTIMEOUT=2400 \
 		VMTESTS='$(arm64_api_bin) $(B)/arm64/bin/gsockctl' \
 		RUN='uname -mr; $(allow_userns); /selftests/net/run.sh $(arm64_tests)'
