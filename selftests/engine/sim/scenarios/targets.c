@@ -3,7 +3,7 @@
 #include "sim.h"
 #include "scenarios/scenario.h"
 
-/* For each rare mutant, the scenario that catches it fastest. */
+/* For each mutant that random runs seldom catch, the scenario that catches it fastest. */
 static const struct {
 	const char *mutant;
 	const char *scenario;
