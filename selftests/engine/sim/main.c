@@ -322,7 +322,6 @@ static void worker(struct tally *t, u32 proc, u64 end, bool trace)
 
 	while ((seed = claim_seed(t, end))) {
 		t->proc[proc].at = seed;
-		sim_watchdog(request.nodes);
 		memset(&S, 0, sizeof(S));
 		gpe_shim_allocs = 0;
 		gpe_shim_bufs = 0;

@@ -382,6 +382,7 @@ static void setup(const struct sim_case *c)
 				       sim_rand(scenario->max_nodes -
 						scenario->min_nodes + 1) :
 			       draw_nodes(c->nodes);
+	sim_watchdog(S.n_nodes);
 	S.n_groups = 1 + sim_rand(sim_chance(250) ? 24 : 4);
 	S.n_socks = 1 + sim_rand(12);
 	if (sim_chance(big() ? 300 : 20)) {

@@ -16,7 +16,7 @@
 #include <unistd.h>
 #include "sim.h"
 
-enum { KEYS = 1 << 18, TRIES = 3000, SECONDS = 120, HANG = 60, SIGNATURE_SIZE = 256 };
+enum { KEYS = 1 << 18, TRIES = 3000, SECONDS = 120, HANG = 60, HANG_NODES = 32, SIGNATURE_SIZE = 256 };
 
 struct keys {
 	u32 n;
@@ -70,10 +70,13 @@ bool sim_enabled(enum sim_decision kind, u32 a, u32 b, u32 c)
 	return true;
 }
 
-/* Kill this process after HANG more seconds of CPU time, or more for a run of @nodes. */
+/*
+ * Kill this process after HANG more seconds of CPU time. The cost of a run grows with the
+ * square of its @nodes, and so does the limit above HANG_NODES.
+ */
 void sim_watchdog(u32 nodes)
 {
-	u32 size = max(nodes / SIM_NODES_DRAWN, 1U);
+	u32 size = DIV_ROUND_UP(nodes, HANG_NODES);
 	struct itimerval limit = { .it_value.tv_sec = HANG * size * size };
 
 	setitimer(ITIMER_PROF, &limit, NULL);
@@ -150,7 +153,6 @@ static void attempt(struct shrink *sh, enum sim_trace_level trace, u32 group)
 		own_outcome = out;
 		gpe_shim_panic = record_assertion;
 		done = &out->done;
-		sim_watchdog(sh->bad->nodes);
 		memset(&S, 0, sizeof(S));
 		S.trace = trace;
 		S.focus = group;
