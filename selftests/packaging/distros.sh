@@ -107,9 +107,13 @@ check_release() {
 	check "$suite: both commands have used the same kernel" gives 0 '^6\.12$' ls "$build/kernels"
 
 	check "$suite: make install PREFIX=~/.local" install_privately
-	check "$suite: make deb" as_user deb make deb
-	check "$suite: nothing has installed git" test ! -e "$root/usr/bin/git"
 	check "$suite: /boot and the enabled services are as before" diff "$tmp/boot" <(boot_state)
+
+	check "$suite: make deb" as_user deb make deb
+	# Debian's debhelper depends on man-db, which refreshes its index by a timer.
+	check "$suite: make deb has enabled nothing but the timer of man-db" \
+		diff "$tmp/boot" <(boot_state | grep -v '/man-db\.timer$')
+	check "$suite: nothing has installed git" test ! -e "$root/usr/bin/git"
 }
 
 mkdir -p "$top"
