@@ -16,7 +16,10 @@
 #include <unistd.h>
 #include "sim.h"
 
-enum { KEYS = 1 << 18, TRIES = 3000, SECONDS = 120, HANG = 60, HANG_NODES = 32, SIGNATURE_SIZE = 256 };
+enum { KEYS = 1 << 18, TRIES = 3000, SECONDS = 120, SIGNATURE_SIZE = 256 };
+
+/* A run of up to HANG_NODES nodes is taken to hang after HANG seconds of CPU time. */
+enum { HANG = 60, HANG_NODES = 32 };
 
 struct keys {
 	u32 n;
