@@ -26,7 +26,7 @@ static void gsk_auth_open(const struct gsk_key *key, const struct sk_buff *skb,
 			  struct gsk_rx_state *rx, u32 end)
 {
 	struct gsk_skb_reader packet = gsk_auth_reader(rx, skb);
-	u32 at, len;
+	u32 at, len, cost;
 
 	rx->base = rx->off;
 	for (at = rx->off; at < end; at += len) {
@@ -36,10 +36,17 @@ static void gsk_auth_open(const struct gsk_key *key, const struct sk_buff *skb,
 		if (at + len - rx->base > GSK_AUTH_BUF)
 			break;
 
-		rx->auth_cost += GSK_COST_OPEN + len * GSK_COST_OPEN_BYTE;
+		cost = GSK_COST_OPEN + len * GSK_COST_OPEN_BYTE;
+		rx->auth_cost += cost;
 		if (gsk_skb_reader_copy(&packet, at, copy, len) ||
 		    !gsk_open(key, copy, len))
 			break;
+
+		/*
+		 * One softirq can receive a whole send window, each packet with a
+		 * new GSK_AUTH_BUDGET. So the budget of the jiffy must cover this.
+		 */
+		rx->cost += cost;
 	}
 	rx->opened = at;
 }

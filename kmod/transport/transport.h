@@ -61,7 +61,7 @@ static inline bool gsk_addr_equal(const struct gsk_addr *a,
  *	is first opened
  * @base: see @buf
  * @opened: see @buf; at most @off if no such datagram is left
- * @cost: sum of gsk_net.cost over the recent packets
+ * @cost: work for the recent authentic packets: opening them, and gsk_net.cost
  * @auth_cost: work for authentication in this call, see GSK_AUTH_BUDGET
  * @last_forged: jiffies of the last datagram that was forged or may have been
  *	replayed; other CPUs read it

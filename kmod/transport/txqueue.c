@@ -48,7 +48,7 @@
 #define GSK_TX_BURST 256
 /* The same for sealing, where a datagram counts once for each GSK_SEAL_UNIT bytes. */
 #define GSK_SEAL_BURST 128
-#define GSK_SEAL_UNIT 2048
+#define GSK_SEAL_UNIT 512
 /* MTU before the first route lookup: Ethernet, less IPv6 and UDP headers. */
 #define GSK_MTU_INIT (1500 - 48)
 /* A packet's first datagram goes into the linear area if it is no longer than this. */

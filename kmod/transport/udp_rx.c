@@ -14,8 +14,8 @@
  *
  * A packet is an skb, which may hold several datagrams. A datagram is fresh if
  * it shows the engine that the peer is alive, which a replay does not. Three
- * budgets bound one pass over the queue: for packets, for the engine's work
- * (rx.cost), and for authentication (rx.auth_cost).
+ * budgets bound one pass over the queue: for packets, for all work on authentic
+ * datagrams (rx.cost), and for authentication, even if it fails (rx.auth_cost).
  */
 #include <linux/cred.h>
 #include <linux/netlink.h>
