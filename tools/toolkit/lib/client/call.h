@@ -59,6 +59,7 @@ struct tally {
  * @flags: STORE_RETRY and STORE_BRIEF
  * @seq: the number of the call
  * @has_numbers: see KIT_CALL_NUMBERS
+ * @background: see KIT_CALL_BACKGROUND
  * @caller_generation: the caller knew of this generation when it started the call
  * @generation: the client's generation at the last attempt
  * @probing: the current or next attempt is a probe
@@ -96,6 +97,7 @@ struct call {
 	unsigned int flags;
 	uint64_t seq;
 	bool has_numbers;
+	bool background;
 	unsigned int caller_generation;
 	unsigned int generation;
 	bool probing;

@@ -1125,7 +1125,7 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 		     unsigned int flags, int timeout_ms, gsock_result_fn *done,
 		     void *arg)
 {
-	int type = type_of(flags & ~KIT_CALL_NUMBERS);
+	int type = type_of(flags & ~(KIT_CALL_NUMBERS | KIT_CALL_BACKGROUND));
 	struct call *call;
 
 	if (!type || !done)
@@ -1153,6 +1153,7 @@ int gsock_call_start(struct gsock_client *c, const void *data, size_t len,
 		.flags = c->request_flags | STORE_BRIEF,
 		.seq = ++c->seq,
 		.caller_generation = c->reported_generation,
+		.background = flags & KIT_CALL_BACKGROUND,
 	};
 	if (type == STORE_POLL) {
 		call->has_numbers = true;

@@ -24,6 +24,11 @@
  * A poll needs none: it fails with -ESTALE if the recovery is noticed while it waits.
  */
 #define KIT_CALL_NUMBERS 0x800
+/*
+ * A flag of gsock_call_start(), beside GSOCK_CALL_STALE: the read is much work for a replica,
+ * and nobody waits for it. So other replicas get it only if the first is a second late.
+ */
+#define KIT_CALL_BACKGROUND 0x1000
 
 /*
  * Like gsock_client_new(), for a state machine with this rsm_ops.type. With NULL, any

@@ -27,6 +27,8 @@
 /* The pause before a replica that has declined is asked again grows in such steps. */
 #define RETRY_MS 10
 #define RETRY_STEPS_MAX 20
+/* How much longer a call with KIT_CALL_BACKGROUND waits before it asks standbys. */
+#define BACKGROUND_DELAY_MS 1000
 #define NEVER UINT64_MAX
 
 static struct survey *survey_of(const struct call *call)
@@ -117,6 +119,8 @@ static uint64_t ask_standbys(struct call *call, uint64_t now)
 	unsigned int asked, wanted = SURVEY_SLOTS;
 	int slot;
 
+	if (call->background)
+		late_at += BACKGROUND_DELAY_MS;
 	if (now < late_at)
 		return late_at;
 

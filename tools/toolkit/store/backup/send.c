@@ -418,8 +418,11 @@ static unsigned int put_request(struct sender *s, struct wbuf *b)
 		put_num(b, s->info.epoch, 8);
 	}
 
+	if (!s->one_replica)
+		return GSOCK_CALL_READ;
+
 	/* A poll would make the replicas send an ACK for each write. */
-	return s->one_replica ? GSOCK_CALL_STALE : GSOCK_CALL_READ;
+	return GSOCK_CALL_STALE | KIT_CALL_BACKGROUND;
 }
 
 static void send_request(struct kit_timer *timer)
