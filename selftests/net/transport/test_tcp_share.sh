@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# check: extended VMICOUNT=0 VMTIMEOUT=900
+# check: extended VMICOUNT=0 VMTIMEOUT=1800
 # Autotuning takes no bandwidth from TCP. A group sends from node 1, and TCP from node 2,
 # through a drop-tail queue towards node 3. Each path is measured twice: with the default
 # buffers fixed, and with autotuning.
@@ -14,7 +14,10 @@ needs_guest 'it compares rates'
 
 # TCP leaves slow start before the group begins. Otherwise its share during the measurement
 # would depend on when a first burst happens to delay it, even beside fixed buffers.
-HEAD_START_S=1 WARM_UP_MS=6000 MEASURE_MS=5000
+HEAD_START_S=1 WARM_UP_MS=6000
+# On the long paths, CUBIC takes about 7 s from one loss to the next (K in RFC 9438). The share in
+# a part of that cycle depends on which flow has lost last, so the measurement covers three cycles.
+MEASURE_MS=21000
 logs=$(mktemp -d)
 explain() { tail -n 2 "$logs"/*; tc -s qdisc show dev v3; }
 
@@ -74,7 +77,7 @@ check_path() {
 	cat "$logs/shares"
 }
 
-check_path '50 Mbit/s, a local network with a queue of 1 MB' 50 0 1000000
+MEASURE_MS=5000 check_path '50 Mbit/s, a local network with a queue of 1 MB' 50 0 1000000
 check_path '50 Mbit/s, 80 ms, a queue of one round trip' 50 80 500000
 check_path '100 Mbit/s, 40 ms, a queue of a quarter round trip' 100 40 125000
 finish
