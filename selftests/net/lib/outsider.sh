@@ -211,7 +211,8 @@ forged_message() {
 	has 3.log "pay $n to evil" || refused
 }
 attack_forge() { forged_message message ''; }
-attack_gso() { forged_message gso "$(printf %1800s .)"; }
+# The datagrams of a GSO packet have one length. So the message fills three, over IPv4 and IPv6.
+attack_gso() { forged_message gso "$(printf %2200s .)"; }
 
 attack_goodbye() {
 	forger_start 2 goodbye && wait_for 10 has_lines 2 outsider.log forged || return 2
