@@ -7,6 +7,12 @@ set -u
 needs_guest 'it needs files that only its guest has'
 mutants=/root/lock-mutants
 
+# suite.py gives this guest the programs of the scripts that are named here in full.
+declare -A scripts=(
+	[lock]=test_kit_lock.sh [service]=test_kit_service.sh
+	[job]=test_kit_job.sh [failover]=test_kit_failover.sh
+)
+
 # run REGEX [DIRECTORY]: run these checks with the gsock in DIRECTORY.
 run() {
 	local script=lock only=$1
@@ -14,7 +20,7 @@ run() {
 	service) script=service ;;
 	*:*) script=${1%%:*} only=${1#*:} ;;
 	esac
-	ONLY=$only PATH=${2:+$2:}$PATH bash "$(dirname "$0")/test_kit_$script.sh" </dev/null
+	ONLY=$only PATH=${2:+$2:}$PATH bash "$(dirname "$0")/${scripts[$script]}" </dev/null
 }
 caught() { run "$1" && run "$1" "$mutants/$2" | grep '^not ok'; }
 while read -r name regex; do

@@ -348,15 +348,29 @@ broken() {
 }
 try 'break ends the holder before the next one starts' broken
 
+# Evict the holder of the lock k from node 1, and set $begin to the time of that request.
+evict_holder() {
+	local port
+	port=$(in_node 1 gsockctl member show lock:k | awk '$3 == "n1" { print $4 }') &&
+		now_us && begin=$now && in_node 3 gsockctl member evict lock:k "1/$port"
+}
+
 evicted() {
-	local port begin
-	clear && start a 1 k -- "${escaped[@]}" && wait_for 5 holders 1 &&
-		port=$(in_node 1 gsockctl member show lock:k | awk '$3 == "n1" { print $4 }') &&
-		now_us && begin=$now && in_node 3 gsockctl member evict lock:k "1/$port" &&
+	local begin
+	clear && start a 1 k -- "${escaped[@]}" && wait_for 5 holders 1 && evict_holder &&
 		start b 2 k -- "${escaped[@]}" && ends a 75 && now_us && passed 2 &&
 		[ $((now - begin)) -lt $((900000 * scale)) ]
 }
 try 'after gsockctl member evict, a newcomer waits until the holder has stopped' evicted
+
+# A holder that waited for its last view would keep the lock for the whole stop time.
+evicted_early() {
+	local begin
+	clear && start a 1 --stop-time 30s k -- sleep 1000 &&
+		wait_for 5 queue 1 k holds && evict_holder && ends a 75 && lock 2 k -- true &&
+		now_us && [ $((now - begin)) -lt 25000000 ]
+}
+try 'an evicted holder that has stopped passes the lock on before its stop time' evicted_early
 
 # Both processes of gsock are gone, so nothing reacts to the eviction.
 hung() {
