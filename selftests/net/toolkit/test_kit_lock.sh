@@ -107,6 +107,8 @@ try 'shared and counted locks; mixed counts exclude each other; a watcher holds 
 as_user() { /bin/nsenter "-n/run/netns/n$1" -S 1000 -G 1000 gsock lock "${@:2}"; }
 lists() { [ "$(awk 'NF { printf "%s ", $1 }' watch.out)" = "$1 " ]; }
 watcher() {
+	# Until a new cluster grants its first lock, a watch lists a request as "next".
+	lock 1 first -- true || return
 	clear && start watch 3 show -w --owner 1000 w && wait_for 5 lists free &&
 		start a 1 w -- sleep 1000 && wait_for 5 lists 'free holds' && queue 2 w holds &&
 		kill_bg a && wait_for 5 lists 'free holds free' &&
