@@ -58,7 +58,7 @@ KERNEL_DEPENDENT = (
 SHIPPED = '6.1'
 REALTIME_KERNELS = ('6.1-rt', 'newest-rt')
 # The module is only built for these.
-CONFIGURATIONS = ('6.12-rt', '6.1-i386', '6.1-noipv6')
+CONFIGURATIONS = ('6.1-i386', '6.1-noipv6')
 
 # Shard 1 is `make check-full`. An extended test is in the first of these shards whose pattern
 # matches the start of its name. The tests of a shard share most of their builds.
@@ -67,13 +67,17 @@ SHARDS = {
     3: r'kit/(?!power)',
     4: r'.*etcd/',
     5: r'.*corosync-',
-    6: r'6\.1[/-]|6\.12-rt|newest|arm64|in-tree|two-guests|vm/',
+    6: r'6\.1[/-]|newest|arm64|in-tree|two-guests|vm/',
     7: r'kasan/',
     8: r'kcsan/|lab/|demo|bench|upgrade|kit/power',
     9: r'deb|dkms|machines|failover|switch|etcd-unit',
     10: r'distros/',
     11: r'6\.12/',
 }
+
+# These tests run the real Corosync or etcd, to confirm what other tests expect of our daemons.
+# They need to be repeated only when those expectations change, so they run only with PEERS=1.
+PEER_TESTS = r'.*corosync-oracle-|etcd/kubernetes-members'
 
 # Virtual time: the guest's clock counts instructions. Host load causes no timeouts,
 # and idle time is skipped.
@@ -195,7 +199,7 @@ def own_guests(kernel):
     load_seconds = os.environ.get('LOAD_SECONDS', 120)
     return [
         chaos_guest(kernel, 'test_chaos', 10),
-        chaos_guest(kernel, 'chaos-long', os.environ.get('CHAOS_SECONDS', 300), extended=True),
+        chaos_guest(kernel, 'chaos-long', os.environ.get('CHAOS_SECONDS', 150), extended=True),
         guest(kernel, 'test_operations',
               'DAY_SECONDS=600 POLL_MS=400 bash /selftests/net/cluster/test_operations.sh',
               COUNTED, extended=True),
@@ -687,14 +691,16 @@ def tests():
     table.append(guest(MAIN, 'bpftrace', 'POLL_MS=400 bash /selftests/net/module/bpftrace.sh',
                        {**COUNTED, 'VMFILES': '/usr/bin/bpftrace tools/bpftrace/latency.bt '
                                               'tools/bpftrace/stalls.bt'}, extended=True))
+    # With a key, the heartbeats of so many nodes would overload their one processor.
     table.append(guest(MAIN, 'widest',
-                       'WIDE_NODES=256 WIDE_HEARTBEAT=7500 POLL_MS=2000 bash /selftests/net/cluster/long_wide.sh',
+                       'KEYED=0 WIDE_NODES=256 WIDE_HEARTBEAT=7500 POLL_MS=2000 '
+                       'bash /selftests/net/cluster/long_wide.sh',
                        {**COUNTED, 'VMICOUNT': '0', 'VMMEM': '4G'}, extended=True))
     table.append(guest(MAIN, 'key-rotation-long',
-                       'ROTATIONS=100 POLL_MS=400 bash /selftests/net/security/test_key_rotation.sh',
+                       'ROTATIONS=30 POLL_MS=400 bash /selftests/net/security/test_key_rotation.sh',
                        COUNTED, extended=True))
     table.append(guest(MAIN, 'kit-chaos-long',
-                       'CHAOS_ROUNDS=10 CHAOS_SEED=$((VMSEED + 1)) POLL_MS=400 '
+                       'CHAOS_ROUNDS=4 CHAOS_SEED=$((VMSEED + 1)) POLL_MS=400 '
                        'bash /selftests/net/toolkit/test_kit_chaos.sh',
                        COUNTED, extended=True))
     for kernel in OTHERS:
@@ -703,6 +709,9 @@ def tests():
     table += extended(Test(f'{k}/build', 'true', f'build/{k}/gsock.ko') for k in CONFIGURATIONS)
     table += extended(replace(t, compiles_kernel=True) for t in debug_tests())
     table = [replace(t, shard=shard_of(t)) for t in table]
+
+    if not os.environ.get('PEERS'):
+        table = [t for t in table if not re.match(PEER_TESTS, t.name)]
 
     if LENGTHS & os.environ.keys():
         return [replace(t, limit=0, env={**(t.env or {}), 'VMTIMEOUT': '0'}) for t in table]

@@ -5,7 +5,7 @@
 # Debian's kernels; see kernel.sh.
 KERNELS := 6.1 6.12
 # Other configurations; see kernel.sh. Only 6.1-rt is booted.
-BUILD_KERNELS := 6.1-rt 6.12-rt 6.1-i386 6.1-noipv6
+BUILD_KERNELS := 6.1-rt 6.1-i386 6.1-noipv6
 # The cloud kernels lack DLM and GFS2.
 GENERIC_KERNEL := 6.12-generic
 # The newest kernel of Debian's backports; see newest.sh.

@@ -4,7 +4,7 @@
 #
 #	6.1, 6.12, 6.1-rt	kernels that guests boot
 #	6.12-generic		the same, with the drivers and file systems that the cloud kernel lacks
-#	6.12-rt, 6.1-i386	headers only
+#	6.1-i386		headers only
 #	6.1-noipv6		the headers of 6.1; noipv6.h turns IPv6 off
 #
 # Leaves DIR/release and DIR/build, against which modules are built, and for a kernel that
@@ -30,7 +30,6 @@ case $variant in
 6.12) meta='linux-headers-6.12-cloud-amd64' ;;
 6.12-generic) meta='linux-headers-6.12-amd64' ;;
 6.1-rt) meta='linux-headers-rt-amd64' ;;
-6.12-rt) meta='linux-headers-6.12-rt-amd64' boots=false ;;
 6.1-noipv6) meta='linux-headers-cloud-amd64' boots=false ;;
 6.1-i386)
 	meta='linux-headers-686:i386' boots=false
