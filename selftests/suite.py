@@ -72,7 +72,8 @@ SHARDS = {
     8: r'kcsan/|lab/|demo|bench|upgrade|kit/power',
     9: r'deb|dkms|machines|failover|switch|etcd-unit',
     10: r'distros/',
-    11: r'6\.12/',
+    11: r'6\.12/(?!wide|many|stall-full|test_kit_gossip_crowd)',
+    12: r'6\.12/',
 }
 
 # These tests run the real Corosync or etcd, to confirm what other tests expect of our daemons.
