@@ -12,6 +12,8 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 os.chdir(Path(__file__).resolve().parents[2])
 sys.path.insert(0, 'selftests')
+# The documents also name the tests that run only with this variable.
+os.environ['PEERS'] = '1'
 import suite
 from check import LEVELS
 
