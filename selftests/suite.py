@@ -78,7 +78,8 @@ SHARDS = {
 
 # These tests run the real Corosync or etcd, to confirm what other tests expect of our daemons.
 # They need to be repeated only when those expectations change, so they run only with PEERS=1.
-PEER_TESTS = r'.*corosync-oracle-|etcd/kubernetes-members'
+# The story pacemaker_three always runs, because it also tests a store beside Corosync.
+PEER_TESTS = r'.*corosync-oracle-(?!pacemaker_three)|etcd/kubernetes-members'
 
 # Virtual time: the guest's clock counts instructions. Host load causes no timeouts,
 # and idle time is skipped.
@@ -692,7 +693,7 @@ def tests():
     table.append(guest(MAIN, 'bpftrace', 'POLL_MS=400 bash /selftests/net/module/bpftrace.sh',
                        {**COUNTED, 'VMFILES': '/usr/bin/bpftrace tools/bpftrace/latency.bt '
                                               'tools/bpftrace/stalls.bt'}, extended=True))
-    # With a key, the heartbeats of so many nodes would overload their one processor.
+    # With a key, so many nodes form no cluster on their one processor.
     table.append(guest(MAIN, 'widest',
                        'KEYED=0 WIDE_NODES=256 WIDE_HEARTBEAT=7500 POLL_MS=2000 '
                        'bash /selftests/net/cluster/long_wide.sh',
