@@ -19,6 +19,8 @@
 #define STOP_MS 50
 /* The descriptor of the holder's socket, which is the same after execve(). */
 #define HOLDER 100
+/* A pipe, which the holder closes when it has changed its user and its program. */
+#define CHANGING 101
 
 /* The results of run(). */
 #define SURVIVED 0
@@ -309,6 +311,16 @@ TEST(last_process_to_request_the_kill_gets_it)
 static uid_t first_uid, second_uid;
 static bool executes;
 
+/*
+ * O_CLOEXEC cannot report the change, because execve() closes such descriptors while the
+ * process still counts as the old program, which may signal itself.
+ */
+static void end_change_and_await_leave(void)
+{
+	REQUIRE(!close(CHANGING));
+	await_leave();
+}
+
 /* The saved user ID 0 stands in for a set-user-ID program such as su. */
 static void changes_user(void)
 {
@@ -320,17 +332,17 @@ static void changes_user(void)
 	REQUIRE(!(suspend_signal ? request_signal(suspend_signal) : request_kill()));
 
 	/* A child remains the group's owner, and evicts the member after the change. */
-	REQUIRE(!pipe2(changed, O_CLOEXEC));
+	REQUIRE(!pipe(changed));
 	if (!fork()) {
 		close(changed[1]);
 		_exit(read(changed[0], &byte, 1) || evict_self(HOLDER));
 	}
+	REQUIRE(dup2(changed[1], CHANGING) == CHANGING && !close(changed[1]));
 
 	REQUIRE(!seteuid(0) && !setuid(second_uid));
 	if (executes)
 		REQUIRE(!execl("/proc/self/exe", "api_signal", "await-leave", NULL));
-	close(changed[1]);
-	await_leave();
+	end_change_and_await_leave();
 }
 
 static int run_as(uid_t first, uid_t second, int clone_flags)
@@ -373,7 +385,7 @@ TEST(own_suspend_signal_survives_a_change_of_user)
 static void __attribute__((constructor)) continue_after_exec(int argc, char **argv)
 {
 	if (argc == 2 && !strcmp(argv[1], "await-leave")) {
-		await_leave();
+		end_change_and_await_leave();
 		_exit(0);
 	}
 }
