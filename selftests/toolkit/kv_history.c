@@ -3,6 +3,7 @@
 #include <sqlite3.h>
 #include "db/db.h"
 #include "kv/state.h"
+#include "shard/shard.h"
 #include "client/protocol.h"
 #include "kv_test.h"
 
@@ -500,6 +501,64 @@ SIM_SCENARIO(kv, row_checksum)
 		kvt_verify_begin(c, KVT_OPS(GET("k")), GSOCK_KV_STALE);
 		kvt_verify_end(c);
 	}
+}
+
+/* Read all changes as the sender of a backup does. Return the error of the replica. */
+static int read_for_backup(struct kv *kv)
+{
+	struct wbuf request = {}, reply = {};
+	int err;
+
+	put_num(&request, 0, 1); /* flags */
+	put_num(&request, 0, 8); /* after */
+	put_num(&request, kv->last, 8); /* until */
+	put_num(&request, kv->last, 8); /* since */
+	put_num(&request, 1, 8); /* epoch */
+	SIM_CHECK(shard_changes(kv, kv_bytes(&request), &reply));
+	free(request.data);
+	free(reply.data);
+
+	err = kv->error;
+	kv->error = 0;
+	return err;
+}
+
+static void back_up_damaged_rows(struct sim_proc *p)
+{
+	static const char *const faults[] = {
+		"UPDATE kv_history SET value = CAST('2' AS BLOB) WHERE id = 2",
+		"DELETE FROM kv_history WHERE id = 2",
+	};
+	struct kv *kv = kvt_store.kv[p->node->index];
+	sqlite3 *db = sqlite3_db_handle(kv->sql[0]);
+
+	for (size_t i = 0; i < ARRAY_SIZE(faults); i++) {
+		SIM_CHECK(!read_for_backup(kv));
+		SIM_CHECK(!sqlite3_exec(db, "SAVEPOINT intact", NULL, NULL, NULL));
+		SIM_CHECK(!sqlite3_exec(db, faults[i], NULL, NULL, NULL));
+
+		/* The last change is left out, so that a gap does not show as an early end. */
+		kv->last--;
+		SIM_CHECK(read_for_backup(kv) == -EUCLEAN);
+		kv->last++;
+
+		SIM_CHECK(!sqlite3_exec(db, "ROLLBACK TO intact; RELEASE intact",
+					NULL, NULL, NULL));
+	}
+}
+
+/* A backup gets neither a falsified change, nor a history with a gap. */
+SIM_SCENARIO(kv, backup_of_damaged_rows)
+{
+	struct kvt_client *c;
+
+	kvt_start(3, 0);
+	c = connected_client(0);
+	VERIFY(c, PUT("a", "1"));
+	VERIFY(c, PUT("b", "1"));
+	VERIFY(c, PUT("c", "1"));
+	sim_run(2000);
+	sim_call(kvt_store.proc[0], back_up_damaged_rows);
 }
 
 /* ---- watches ---- */

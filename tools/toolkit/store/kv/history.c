@@ -19,7 +19,10 @@
 /* The size of SQLite's page cache once a count has needed several pages. */
 #define LARGE_CACHE_KIB "16384"
 
-/* The columns of KV_SQL_CHANGE. The statements for the table kv end with the size. */
+/*
+ * The columns of KV_SQL_CHANGES. KV_SQL_CHANGE lacks the value, and the statements for the
+ * table kv end with the size.
+ */
 enum {
 	COLUMN_POSITION,
 	COLUMN_SKIP,
@@ -32,6 +35,7 @@ enum {
 	COLUMN_SIZE,
 	COLUMN_PREV,
 	COLUMN_ENTRY,
+	COLUMN_VALUE,
 };
 
 /* The columns of KV_SQL_CREATED. */
@@ -88,24 +92,51 @@ static bool take_row(struct kv *kv, sqlite3_stmt *row, struct kv_change *c)
 	return true;
 }
 
-bool kv_read_change(struct kv *kv, uint64_t position, struct kv_change *c)
+/* Step to the next row of the history, which must be at @position, and take it. */
+static bool take_change(struct kv *kv, sqlite3_stmt *row, uint64_t position,
+			struct kv_change *c)
 {
-	sqlite3_stmt *row = kv_bind(kv, KV_SQL_CHANGE, "n", position);
 	bool found = kv_row(kv, row) && take_row(kv, row, c);
 
 	if (found) {
 		c->prev = sqlite3_column_int64(row, COLUMN_PREV);
 		c->entry = sqlite3_column_int64(row, COLUMN_ENTRY);
 	}
-	kv_reset(row);
 
 	/* A row that is missing, or leads forward, could only hide a change. */
-	if (!found || c->prev >= position) {
+	if (!found || c->position != position || c->prev >= position) {
 		kv_fail(kv, -EUCLEAN);
 		clear_change(c);
 		return false;
 	}
 	return true;
+}
+
+static void verify_value(struct kv *kv, const struct kv_change *c,
+			 struct rbuf value)
+{
+	if (value.len != c->size || kv_checksum(c, value) != c->checksum)
+		kv_fail(kv, -EUCLEAN);
+}
+
+bool kv_read_change(struct kv *kv, uint64_t position, struct kv_change *c)
+{
+	sqlite3_stmt *row = kv_bind(kv, KV_SQL_CHANGE, "n", position);
+	bool found = take_change(kv, row, position, c);
+
+	kv_reset(row);
+	return found;
+}
+
+bool kv_next_change(struct kv *kv, sqlite3_stmt *rows, uint64_t position,
+		    struct kv_change *c, struct rbuf *value)
+{
+	if (!take_change(kv, rows, position, c))
+		return false;
+
+	*value = kv_blob(kv, rows, COLUMN_VALUE);
+	verify_value(kv, c, *value);
+	return !kv->error;
 }
 
 struct rbuf kv_read_value(struct kv *kv, const struct kv_change *change)
@@ -127,9 +158,7 @@ struct rbuf kv_read_value(struct kv *kv, const struct kv_change *change)
 
 	/* If @change is from the table kv, this also shows that the tables agree (KV14). */
 	value = kv_bytes(&kv->value);
-	if (value.len != change->size ||
-	    kv_checksum(&whole, value) != change->checksum)
-		kv_fail(kv, -EUCLEAN);
+	verify_value(kv, &whole, value);
 	return kv->error ? rbuf_of(NULL, 0) : value;
 }
 

@@ -45,29 +45,34 @@ void kv_accept(struct wbuf *reply, unsigned int flags, int64_t revision,
 	put_num(reply, oldest, 8);
 }
 
-void kv_put_change(struct kv *kv, struct wbuf *items, const struct kv_change *c,
-		   unsigned int flags)
+void kv_put_item(struct wbuf *items, const struct kv_change *c,
+		 struct rbuf value, unsigned int flags)
 {
 	struct gsock_kv_item item = {
-		.flags = flags & KV_ITEM_PREV,
+		.flags = flags,
 		.key = (const char *)c->key,
 		.key_len = c->key_len,
+		.value = (const char *)value.data,
+		.len = value.len,
 		.create_revision = c->created,
 		.mod_revision = c->revision,
 		.version = c->version,
 		.lease = c->lease,
 	};
-	struct rbuf value;
 
 	if (!kv_is_live(c))
 		item.flags |= GSOCK_KV_DELETED;
-
-	if (!(flags & GSOCK_KV_KEYS_ONLY)) {
-		value = kv_read_value(kv, c);
-		item.value = (const char *)value.data;
-		item.len = value.len;
-	}
 	kit_kv_put_item(items, &item);
+}
+
+void kv_put_change(struct kv *kv, struct wbuf *items, const struct kv_change *c,
+		   unsigned int flags)
+{
+	struct rbuf value = {};
+
+	if (!(flags & GSOCK_KV_KEYS_ONLY))
+		value = kv_read_value(kv, c);
+	kv_put_item(items, c, value, flags & KV_ITEM_PREV);
 }
 
 /* What becomes of a key that a page has reached. */

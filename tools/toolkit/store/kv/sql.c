@@ -54,6 +54,8 @@ static const char *const statements[KV_SQL_COUNT] = {
 			  " VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
 	[KV_SQL_CHANGE] = "SELECT " CHANGE ", length(value), prev, entry"
 			  " FROM kv_history WHERE id = ?",
+	[KV_SQL_CHANGES] = "SELECT " CHANGE ", length(value), prev, entry,"
+			   " value FROM kv_history WHERE id > ? ORDER BY id",
 	[KV_SQL_VALUE] = "SELECT value, prev, entry FROM kv_history"
 			 " WHERE id = ?",
 	[KV_SQL_UNSWEPT] = "SELECT id, version, key FROM kv_history"

@@ -51,6 +51,7 @@ enum kv_sql {
 	KV_SQL_UNPOINT,
 	KV_SQL_APPEND,
 	KV_SQL_CHANGE,
+	KV_SQL_CHANGES,
 	KV_SQL_VALUE,
 	KV_SQL_UNSWEPT,
 	KV_SQL_PURGE,
@@ -298,6 +299,12 @@ void kv_history_load(struct kv *kv);
 bool kv_read_change(struct kv *kv, uint64_t position, struct kv_change *change);
 /* Read and verify the value of @change. It is valid until the next such call. */
 struct rbuf kv_read_value(struct kv *kv, const struct kv_change *change);
+/*
+ * Read and verify the next change of @rows, a statement KV_SQL_CHANGES, which must be the one
+ * at @position. @value is valid until @rows moves on. Return false after an error.
+ */
+bool kv_next_change(struct kv *kv, sqlite3_stmt *rows, uint64_t position,
+		    struct kv_change *change, struct rbuf *value);
 /* Get the newest change of the one key in @keys. Without one, all its numbers are 0. */
 void kv_read_newest(struct kv *kv, const struct kv_range *keys,
 		    struct kv_change *change);
@@ -358,6 +365,9 @@ void kv_refuse(struct wbuf *reply, int err, const char *fmt, ...)
 /* Replace @reply by the head of a successful reply. */
 void kv_accept(struct wbuf *reply, unsigned int flags, int64_t revision,
 	       int64_t oldest);
+/* Append @change with @value to @items; @flags are KV_ITEM_PREV or 0. */
+void kv_put_item(struct wbuf *items, const struct kv_change *change,
+		 struct rbuf value, unsigned int flags);
 /* Append @change to @items; @flags are GSOCK_KV_KEYS_ONLY, KV_ITEM_PREV or 0. */
 void kv_put_change(struct kv *kv, struct wbuf *items,
 		   const struct kv_change *change, unsigned int flags);

@@ -84,13 +84,15 @@ static bool is_wanted(struct kv *kv, const struct changes_request *rq,
 static uint64_t put_changes(struct kv *kv, const struct changes_request *rq,
 			    struct wbuf *items)
 {
+	sqlite3_stmt *rows = kv_bind(kv, KV_SQL_CHANGES, "n", rq->after);
 	uint64_t end = MIN(rq->until, rq->after + kv_scan_max(kv));
 	uint64_t position;
 	struct kv_change c;
+	struct rbuf value;
 	size_t size;
 
 	for (position = rq->after; position < end; position++) {
-		if (!kv_read_change(kv, position + 1, &c))
+		if (!kv_next_change(kv, rows, position + 1, &c, &value))
 			break;
 
 		size = kit_kv_item_size(c.key_len, c.size);
@@ -98,8 +100,10 @@ static uint64_t put_changes(struct kv *kv, const struct changes_request *rq,
 			break;
 
 		if (is_wanted(kv, rq, &c))
-			kv_put_change(kv, items, &c, 0);
+			kv_put_item(items, &c, value, 0);
 	}
+
+	kv_reset(rows);
 	return position;
 }
 
