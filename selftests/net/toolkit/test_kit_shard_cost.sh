@@ -61,6 +61,11 @@ measure_work() {
 	work=$((($(busy "${1%:*}") - before) / 3 / WRITES))
 }
 
+# time_writes STORE: create all keys, and print the microseconds that overwriting them takes.
+time_writes() {
+	load $((WRITES * 2)) "$1:a" && n1 kit_shard_load "$1" $((WRITES * 8)) a
+}
+
 # within PERMILLE BASE VALUE
 within() { [ $(($3 * 1000)) -lt $(($2 * (1000 + $1))) ]; }
 
@@ -78,12 +83,16 @@ echo "# a replica's work per write: $separate ns in one of four stores, $work ns
 check "a shard costs less than 10 % more than a separate store" within 100 "$separate" "$work"
 kill_bg "${!pid[@]}"
 
+# Writes become several percent slower as a store's history grows, and its periodic work falls
+# into some intervals only. So compare the same writes to two new stores.
 start plain 1
-load $((WRITES * 2)) plain:a
-alone=$(n1 kit_shard_load plain $((WRITES * 8)) a)
-nsenter -n/run/netns/n1 gsock backup send --epoch 1s plain >$T/link &
+alone=$(time_writes plain)
+kill_bg "${!pid[@]}"
+
+start saved 1
+nsenter -n/run/netns/n1 gsock backup send --epoch 1s saved >$T/link &
 pid[sender]=$!
-with=$(n1 kit_shard_load plain $((WRITES * 8)) a)
+with=$(time_writes saved)
 echo "# $((WRITES * 8)) writes: $alone us alone, $with us with a backup"
 check "the stream has the writes" test "$(wc -c <$T/link)" -gt $((WRITES * 4 * 64))
 check "a backup slows the store by less than 2.5 %" within 25 "$alone" "$with"
