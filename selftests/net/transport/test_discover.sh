@@ -112,9 +112,11 @@ check 'a second node reuses a bearer slot for discovery' reuse_slot
 check 'the two nodes form one view' wait_for 20 all_in_view 2 5 6
 check 'only the bearer with discovery sends announcements' one_address
 
-# Fill the table of node 6, whose one discovered peer has left the view.
+# Fill the table of node 6, whose one discovered peer has left the view. Under KASAN,
+# heartbeats to so many peers at the usual rate would leave gsockctl no processor time.
 fill_peers() {
 	link_cut 5 && wait_for 20 all_in_view 1 6 &&
+		in_node 6 gsockctl node set heartbeat $((500 * scale))ms detect $((3 * scale))s &&
 		printf 'peer add 192.0.2.1 port %d\n' {1..1023} | in_node 6 gsockctl -b -
 }
 cut_at=$SECONDS
