@@ -68,12 +68,13 @@ SHARDS = {
     4: r'.*etcd/',
     5: r'.*corosync-',
     6: r'6\.1[/-]|newest|arm64|in-tree|two-guests|vm/',
-    7: r'kasan/',
+    7: r'kasan/(races|access|locks|messages|module|socket|random)',
     8: r'kcsan/|lab/|demo|bench|upgrade|kit/power',
     9: r'deb|dkms|machines|failover|switch|etcd-unit',
     10: r'distros/',
     11: r'6\.12/(?!wide|many|stall-full|test_kit_gossip_crowd)',
     12: r'6\.12/',
+    13: r'kasan/',
 }
 
 # These tests run the real Corosync or etcd, to confirm what other tests expect of our daemons.
@@ -600,6 +601,8 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
            'RUN': f'export TIMESCALE=5 POLL_MS={poll} CHAOS_KEEP=1; '
                   f'bash /root/debug/guest.sh {run}'}
     needs = f'build/{kernel}/gsock.ko lib tools selftests build/checker'
+    if 'test_container.sh' in run:
+        needs += ' build/bin/gsock-etcd'
     if kernel == 'kasan':
         needs += ' build/kasan/failsite/failsite.ko build/kasan/sites'
     if 'VMSMP' in settings:
@@ -642,8 +645,8 @@ def debug_tests():
         debug_scripts('kasan', 'module',
                       'sysfs trace drops identity wrap mem_fragmented rmmod unload'),
         debug_scripts('kasan', 'socket', 'client dgram query xfer slow_consumer', no_lockdep),
-        debug_scripts('kasan', 'transport', 'bearer discover failover nat detour tree',
-                      no_lockdep),
+        debug_scripts('kasan', 'bearer', 'bearer', no_lockdep),
+        debug_scripts('kasan', 'transport', 'discover failover nat detour tree', no_lockdep),
         debug_scripts('kasan', 'hostile', 'fuzz flood seal outsider hostile quota', no_lockdep),
         debug_scripts('kasan', 'control', 'gsockctl key_rotation replay module chaos', no_lockdep),
         debug_scripts('kasan', 'races', 'api_socket access_races splice', **PARALLEL),
