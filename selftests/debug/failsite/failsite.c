@@ -114,41 +114,50 @@ static u64 site_mix(u64 key, u64 val)
 	return hash_64(key ^ val, 64) + val;
 }
 
+/* Add the frame that returns to @addr. Return false if the path is complete. */
+static bool site_add_frame(struct site_walk *w, unsigned long addr)
+{
+	unsigned long off = site_offset(addr);
+
+	if (!off && w->n_mod)
+		return false;
+
+	w->addr[w->n + w->n_mod] = addr;
+	w->key = site_mix(w->key, off ? off : addr);
+	if (off)
+		w->n_mod++;
+	else
+		w->n++;
+	return w->n_mod < SITE_DEPTH && w->n + w->n_mod < SITE_FRAMES;
+}
+
 /* Unwind the stack into @w. Return false if it has no frame of the module. */
 static bool site_walk(struct pt_regs *regs, struct site_walk *w)
 {
 	struct unwind_state state;
-	unsigned int n = 0;
+	bool is_first = true;
 
+	w->n = 0;
 	w->n_mod = 0;
 	w->key = 1;
-	/*
-	 * The probed function has no frame yet: its caller's address is on top.
-	 */
-	w->addr[n++] = *(unsigned long *)regs->sp;
-	for (unwind_start(&state, current, regs, NULL);
-	     !unwind_done(&state) && n < SITE_FRAMES;
-	     unwind_next_frame(&state)) {
-		unsigned long addr = unwind_get_return_address(&state), off;
 
-		if (!addr)
+	/*
+	 * The probed function has no frame yet, so the unwinder skips its caller,
+	 * whose address is on top of the stack. That may be the module itself.
+	 */
+	site_add_frame(w, regs->ip);
+	site_add_frame(w, *(unsigned long *)regs->sp);
+
+	for (unwind_start(&state, current, regs, NULL); !unwind_done(&state);
+	     unwind_next_frame(&state)) {
+		unsigned long addr = unwind_get_return_address(&state);
+
+		/* Stop at an interrupt: the interrupted code did not allocate. */
+		if (!is_first && unwind_get_entry_regs(&state, NULL))
 			break;
-		/*
-		 * Stop at an interrupt: the interrupted code did not allocate.
-		 */
-		if (n > 1 && unwind_get_entry_regs(&state, NULL))
+		if (!addr || !site_add_frame(w, addr))
 			break;
-		off = site_offset(addr);
-		if (!off && w->n_mod)
-			break;
-		w->addr[n++] = addr;
-		w->key = site_mix(w->key, off ? off : addr);
-		if (!off)
-			continue;
-		if (!w->n_mod)
-			w->n = n - 1;
-		if (++w->n_mod == SITE_DEPTH)
-			break;
+		is_first = false;
 	}
 	return w->n_mod;
 }
