@@ -139,6 +139,15 @@ show_all() {
 	retry ip netns exec n1 sh -c 'cd /sys/class/group/node && cat state quorate nodes/*'
 }
 
+# Add an access rule, and attach a container.
+grant_access() {
+	retry ip netns add box &&
+		in_node 1 gsockctl access add reserved member user 1000 &&
+		in_node 1 gsockctl container attach box netns box member '*' &&
+		in_node 1 gsockctl container detach box &&
+		ip netns del box
+}
+
 # Transfer state to a recipient on the donor's node and to one on another node. The
 # members stay during the faults, so that snapshots for rejoining nodes list replicas.
 transfer_state() {
@@ -194,6 +203,17 @@ pmtu_black_hole() {
 	ip link set v1 mtu 1500
 }
 
+# Cut off a node that holds a lock, so that the other nodes record an absent holder.
+lose_holder() {
+	api_tour hold >"$dir/hold" &
+	others[3]+=" $!"
+	disown
+	wait_for 20 grep held "$dir/hold"
+	link_cut 3
+	wait_for 20 all_in_view 2 1 2
+	link_heal 3
+}
+
 # Succeed if function $1 has an allocation site that has not failed yet.
 never_failed() { grep -q "^$1+" "$work/left"; }
 
@@ -212,6 +232,7 @@ scenarios() {
 	! never_failed gsk_udp_send || { vary_mtu; pmtu_black_hole; }
 	! never_failed 'gsk_tap_.*' || tap_flood
 	! never_failed gsk_reserve_work || api_tour large
+	! never_failed 'gpe_\(holds\|overflow\)_add' || lose_holder
 }
 
 inject_faults() {
@@ -245,6 +266,7 @@ round() {
 	check "$1: three nodes form a cluster" nodes_up $nodes
 	check "$1: the show commands of gsockctl work" show_all
 	check "$1: queries and other options work" api_tour
+	check "$1: access rules and containers can be added" grant_access
 	check "$1: new members receive the state" transfer_state
 	inject_faults
 	check "$1: after the faults all nodes are in one view" \

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * api_tour [large]: exercise once each socket feature that chaos_member does
- * not use, on the nodes n1 and n2. With an argument, create a large group
- * instead. selftests/debug/fail_alloc.sh runs this program under allocation
- * failures, so each call may fail with ENOMEM, and must succeed when it is
- * retried.
+ * api_tour [large | hold]: exercise once each socket feature that chaos_member
+ * does not use, on the nodes n1 and n2. With an argument, create a large group
+ * instead, or hold a lock on n3. selftests/debug/fail_alloc.sh runs this program
+ * under allocation failures, so each call may fail with ENOMEM, and must succeed
+ * when it is retried.
  */
 #define _GNU_SOURCE
 #include <err.h>
 #include <signal.h>
+#include "holds.h"
 #include "nodes.h"
 #include "sockets.h"
 
@@ -54,6 +55,31 @@ static int large_group(void)
 	}
 	MUST(join("large"));
 	return 0;
+}
+
+/* Hold a lock until a signal ends the program. */
+static int hold_lock(void)
+{
+	enter(3);
+	MUST(join_as_holder("held", 100));
+	dprintf(STDOUT_FILENO, "held\n");
+	return pause();
+}
+
+/* Let a client come and go, and expect @member to learn of its departure. */
+static void client_leaves(int member)
+{
+	struct sockaddr_group group = addr_of("tour");
+	struct group_event ev = {};
+	int client;
+
+	MUST(set_int(member, GROUP_EVENTS, GROUP_EV_CLIENT_LEFT));
+	MUST(client = group_socket());
+	MUST(connect(client, (struct sockaddr *)&group, sizeof(group)));
+	close(client);
+
+	while (ev.type != GROUP_EV_CLIENT_LEFT)
+		MUST(recv(member, &ev, sizeof(ev), 0));
 }
 
 /* Without a donor's join, the coordinator first learns of a replica by its request. */
@@ -116,12 +142,14 @@ static int tour(void)
 		MUST(recv(a, &byte, 1, 0));
 		MUST(send_with(a, 0, GROUP_CMSG_ORDER, &lossy, sizeof(lossy)));
 	}
-	MUST(set_int(a, GROUP_EVENTS, GROUP_EV_CLIENT_LEFT));
+	client_leaves(a);
 	unprivileged_large_message();
 	return 0;
 }
 
 int main(int argc, char **argv)
 {
-	return argc > 1 ? large_group() : tour();
+	if (argc < 2)
+		return tour();
+	return strcmp(argv[1], "hold") ? large_group() : hold_lock();
 }
