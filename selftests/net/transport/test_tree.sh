@@ -40,6 +40,13 @@ each() {
 
 joined() { last_view "$logs/1.log" "$1"; }
 
+all_joined() {
+	local i
+	for i in "${nodes[@]}"; do last_view "$logs/$i.log" "$1" || return; done
+}
+
+fallbacks() { value "$(in_node 1 gsockctl -j -a counters show)" tree_fallbacks; }
+
 # cluster on|off: form a cluster with or without discovery, with a member on each node.
 cluster() {
 	local i j
@@ -78,16 +85,21 @@ has_all() {
 }
 
 # burst [COMMAND...]: a further member on node 1 joins, and sends after COMMAND. All
-# members must get the same messages.
+# members must get the same messages. Set $stalls to the number of times that the burst has
+# left the tree. That excludes the join and the leave, whose log may leave its own tree after
+# a delay of only 15 ms.
 burst() {
+	local before
 	rm -f "$logs/begin"
 	/bin/nsenter -n/run/netns/n1 member -g tree -s -l /dev/null -b "$logs/begin" \
 		-z '1000 1000 2000' -r $((messages / 3)) 2>>"$logs/errors" &
 	pid[sender]=$!
-	wait_for 20 joined $((size + 1)) && "${@:-true}" || return
+	wait_for 20 all_joined $((size + 1)) && "${@:-true}" || return
+	before=$(fallbacks) || return
 	touch "$logs/begin"
 	sent=$((sent + messages))
 	wait_for 30 has_all || return
+	stalls=$(($(fallbacks) - before))
 	kill_bg sender
 	wait_for 20 joined ${#nodes[@]} && sample
 }
@@ -98,9 +110,9 @@ find_parent() {
 	for i in "${nodes[@]:1}"; do
 		[ "$(grown "$i" tx_items)" -lt "$items" ] || found+=("$i")
 	done
-	echo "parents: ${found[*]}"
+	echo "parents: ${found[*]}; fallbacks: $stalls"
 	parent=${found[0]-2}
-	[ ${#found[@]} = 1 ] && each tree_fallbacks = 0 1
+	[ ${#found[@]} = 1 ] && [ "$stalls" = 0 ]
 }
 
 crash_parent() {
