@@ -83,8 +83,8 @@ echo "# a replica's work per write: $separate ns in one of four stores, $work ns
 check "a shard costs less than 10 % more than a separate store" within 100 "$separate" "$work"
 kill_bg "${!pid[@]}"
 
-# Writes become several percent slower as a store's history grows, and its periodic work falls
-# into some intervals only. So compare the same writes to two new stores.
+# Successive intervals of one store differ by several percent, even without a backup. So
+# compare the same writes to two new stores.
 start plain 1
 alone=$(time_writes plain)
 kill_bg "${!pid[@]}"
