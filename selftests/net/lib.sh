@@ -226,6 +226,16 @@ set_detect_time() {
 		detect $((${2:-600} * scale))ms
 }
 
+# set_detect_times MS: likewise for the nodes 1 to 3.
+set_detect_times() {
+	local i
+	for i in 1 2 3; do set_detect_time "$i" "$1" || return; done
+}
+
+# tolerate_link_flaps: keep the nodes 1 to 3 in the view if a link is down for a moment. The loss
+# of the carrier empties the ARP cache. If the next request is lost, the outage lasts a second.
+tolerate_link_flaps() { set_detect_times 5000; }
+
 # test_key: print the id of the script's key. The first call generates it.
 test_key() {
 	[ -s /tmp/test_key ] || gsockctl key generate >/tmp/test_key || return
@@ -261,6 +271,12 @@ view_is() {
 		/"nodes"/ { in_view = 1 }
 		/"votes"/ && in_view { n++ }
 		END { exit suspended || n + 0 != expected }'
+}
+
+# node_at RANK: print the number of the node at that place of the node view.
+node_at() {
+	in_node 1 gsockctl -j node show | sed -n '/"nodes"/,$s/.*"id": *\([0-9]*\).*/\1/p' |
+		sed -n "$(($1 + 1))p"
 }
 
 # last_view LOG COUNT: succeed if the last view in LOG, written by helpers/member.c, has

@@ -18,10 +18,6 @@ logged() { grep -q "$2" "$dir/$1.log"; }
 lines() { [ "$(grep -c "$2" "$dir/$1.log")" = "$3" ]; }
 # last_time NAME WORD: print the time of the last WORD in the log of a lock holder.
 last_time() { awk -v word="$2" '$1 == word { t = $2 } END { print t }' "$dir/$1.log"; }
-set_detect_times() {
-	local i
-	for i in 1 2 3; do set_detect_time "$i" "$1" || return; done
-}
 
 setup() {
 	local i

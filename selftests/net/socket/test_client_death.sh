@@ -12,12 +12,6 @@ explain() { tail -n 3 "$logs"/*; }
 # result PROGRAM NAME
 result() { sed -n "s/.*\\b$2 \\([0-9]*\\).*/\\1/p" "$logs/$1"; }
 
-# node_at RANK: print the number of the node at that place of the node view.
-node_at() {
-	in_node 1 gsockctl -j node show | sed -n '/"nodes"/,$s/.*"id": *\([0-9]*\).*/\1/p' |
-		sed -n "$(($1 + 1))p"
-}
-
 # start NAME NODE ARGUMENTS...: run paced_member in the background.
 start() { launch "$1" "$logs/$1" ip netns exec "n$2" paced_member "${@:3}"; }
 ready() { wait_for 10 grep -q ready "$logs/$1"; }

@@ -29,10 +29,8 @@ check 'the group has ended' wait_for 10 eval '! as 0 member show hung'
 kill -CONT "${pid[victim]}"
 check 'the victim learns the reason' wait_for 10 grep -q 'evicted: evicted' "$log"
 
-# The next two programs take a link down for a moment, which must not exclude the node. If
-# the first ARP request after that is lost, the outage lasts until the next, a second later.
-set_detect_times() { set_detect_time 1 "$@" && set_detect_time 2 "$@" && set_detect_time 3 "$@"; }
-check 'the detection time can be raised' set_detect_times 5000
+# The next two programs take a link down for a moment, which must not exclude the node.
+check 'the detection time can be raised' tolerate_link_flaps
 check 'the port of the toolkit does not block in a partition' in_node 3 api_kit_evict
 check 'a nonblocking socket does not block in a partition' api_nonblock
 check 'and lowered again' set_detect_times 600
