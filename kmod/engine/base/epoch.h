@@ -96,6 +96,7 @@ static inline u32 gpe_sequencer(struct gpe_region_id id)
 /**
  * struct gpe_opening - progress of the incremental switch to a new epoch
  * @active: groups or local members remain to be moved; all streams are paused
+ * @out_of_memory: an allocation failed while the cut was dispatched; the node rejoins
  * @bye: ranks of the closing epoch that sent GOODBYE
  * @grp_id: cursor: groups up to this id have been moved
  * @port: cursor: local members up to this port have been moved, after all groups
@@ -106,6 +107,7 @@ static inline u32 gpe_sequencer(struct gpe_region_id id)
  */
 struct gpe_opening {
 	bool active;
+	bool out_of_memory;
 	struct gpe_set bye;
 	u64 grp_id;
 	u32 port;

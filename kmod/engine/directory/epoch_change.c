@@ -135,7 +135,7 @@ static int gpe_region_drain(struct gpe_node *node)
 		for (i = 0; i < rgn->n; i++)
 			gpe_stream_drain(node, rgn, rgn->stream[i]);
 	}
-	return 0;
+	return node->ctx.opening.out_of_memory ? -ENOMEM : 0;
 }
 
 int gpe_epoch_close(struct gpe_node *node, struct gpe_value *val)

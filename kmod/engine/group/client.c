@@ -199,7 +199,8 @@ static const struct gpe_member *gpe_client_find(struct gpe_ctx *ctx,
 /*
  * The epoch ends with a multicast of the client @addr in its cut, but without the
  * log entry that connected it. So its node has failed, and no later view will list
- * it as having left. Report that from here.
+ * it as having left. Report that from here. Without memory for the report, the members
+ * must not get the multicast either, so the node has to leave the view.
  */
 static void gpe_client_lost(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    const struct gpe_addr *addr)
@@ -211,7 +212,7 @@ static void gpe_client_lost(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (dep)
 		gpe_departure_queue(grp, dep, 0);
 	else
-		gpe_count(ctx, GPE_CNT_DROP_NOMEM);
+		ctx->opening.out_of_memory = true;
 }
 
 void gpe_client_identify(struct gpe_ctx *ctx, struct gpe_group *grp,

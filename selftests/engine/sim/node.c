@@ -322,6 +322,8 @@ static void observe(struct sim_node *n, const struct gpe_node_info *info)
 
 static bool no_memory(void)
 {
+	if (stepping->nomem_in_cut && stepping->host.engine->ctx.draining)
+		return true;
 	return sim_node_chance(stepping, stepping->nomem);
 }
 

@@ -189,6 +189,7 @@ struct sim_node {
 	u32 work_rounds;
 	u32 flaps;		/* remaining changes of its link state */
 	u32 nomem;		/* allocation failures per 1000 */
+	bool nomem_in_cut;	/* all allocations fail while it dispatches a cut */
 	u64 bytes;		/* memory that the engine holds */
 	u64 payload;		/* payload bytes that the node references */
 	u64 busy_until;		/* time at which its transmit queue is empty */

@@ -857,6 +857,8 @@
 	  "the multicast of an unknown client is void")                        \
 	X(UNKNOWN_CLIENT_STAYS, "Known client", "departure",                   \
 	  "an unknown client never departs")                                   \
+	X(DEPARTURE_DROPPED, "Known client", "departure",                      \
+	  "a lack of memory drops a departure")                                \
 	X(CREDIT_ENDS_WITH_ORIGIN, "Credit of clients", "credit",              \
 	  "the counts restart with the sender's members")                      \
 	X(CREDIT_OUTLASTS_ROLE, "Credit of clients", "credit",                 \

@@ -366,9 +366,9 @@ static void ingress_orphan(void)
 
 /*
  * The ingress node delivers the safe message of a new client. Then all nodes that know
- * of that client crash. The survivor delivers the message, and reports the departure.
+ * of that client crash. Return the surviving node that has a member.
  */
-static void client_unknown(void)
+static u32 lose_new_client(bool out_of_memory)
 {
 	u32 coordinator, ingress, survivor, client, rank, dead;
 
@@ -387,12 +387,30 @@ static void client_unknown(void)
 	sim_multicast(sock_of(client, 1), GPE_SAFE, 64);
 	run_ms(SETTLE_MS);
 
+	S.node[survivor].nomem_in_cut = out_of_memory;
 	dead = bit(coordinator) | bit(ingress) | bit(client);
 	crash(dead);
+
+	/* If the survivor leaves, the others lack a majority and form a new cluster. */
+	if (out_of_memory)
+		run_ms(BOUND_MS);
 	expect_view(all() & ~dead, BOUND_MS, "the others should continue");
 	run_ms(SETTLE_MS);
-	if (n_read(survivor) != 1)
+	S.node[survivor].nomem_in_cut = false;
+	return survivor;
+}
+
+/* The survivor delivers the message, and reports the departure. */
+static void client_unknown(void)
+{
+	if (n_read(lose_new_client(false)) != 1)
 		fail("V8", "the survivor should read the safe message");
+}
+
+/* A survivor that cannot report the departure must not deliver the message. */
+static void client_unknown_nomem(void)
+{
+	lose_new_client(true);
 }
 
 /* A safe message is forwarded in a view whose new node lacks the log entry. */
@@ -534,6 +552,8 @@ const struct sim_scenario sim_scenarios_client[] = {
 	  ingress_new_node },
 	{ "client-unknown", "a safe message outlives its client's log entry", 7,
 	  7, client_unknown },
+	{ "client-unknown-nomem", "an unknown client departs when memory is short", 7,
+	  7, client_unknown_nomem },
 	{ "origin-changes-role", "the members beside a sending client come or go", 3,
 	  4, origin_changes_role },
 	{ "client-leaves", "a client leaves with a message in flight", 3, 5,

@@ -276,6 +276,7 @@ static const struct {
 	{ "CLIENT_NOT_AWAITED", "client-unknown" },
 	{ "UNKNOWN_CLIENT_VOID", "client-unknown" },
 	{ "UNKNOWN_CLIENT_STAYS", "client-unknown" },
+	{ "DEPARTURE_DROPPED", "client-unknown-nomem" },
 	{ "CREDIT_ENDS_WITH_ORIGIN", "origin-changes-role" },
 	{ "CREDIT_OUTLASTS_ROLE", "ingress-oldest" },
 	{ "LEAVE_BEFORE_RECEIPT", "client-leaves" },
