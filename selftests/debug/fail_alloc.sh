@@ -214,6 +214,26 @@ lose_holder() {
 	link_heal 3
 }
 
+# Cut off the coordinator when the other nodes have the multicast of its new client, but not the
+# log entry of that client. For that, drop its packets below 512 bytes.
+lose_new_client() {
+	local coordinator
+	wait_for 20 group_has 1 flood $nodes || return
+	coordinator=$(node_at 0)
+	tc -batch - <<-END
+		qdisc add dev v$coordinator ingress
+		filter add dev v$coordinator ingress protocol ip u32 match u16 0 0xfe00 at 2 action drop
+		filter add dev v$coordinator ingress protocol ipv6 u32 match u16 0 0xfe00 at 4 action drop
+	END
+	in_node "$coordinator" timeout 5 api_tour client
+
+	link_cut "$coordinator"
+	tc qdisc del dev "v$coordinator" ingress
+	wait_for 20 view_is $((coordinator % nodes + 1)) 2
+	link_heal "$coordinator"
+	wait_for 60 one_view
+}
+
 # Succeed if function $1 has an allocation site that has not failed yet.
 never_failed() { grep -q "^$1+" "$work/left"; }
 
@@ -229,6 +249,7 @@ scenarios() {
 		ip netns exec "n$i" gsockctl cat -k flood </dev/null >/dev/null 2>&1 &
 		disown
 	done
+	! never_failed 'gpe_client_\(identify\|lost\)[^+]*' || lose_new_client
 	! never_failed gsk_udp_send || { vary_mtu; pmtu_black_hole; }
 	! never_failed 'gsk_tap_.*' || tap_flood
 	! never_failed gsk_reserve_work || api_tour large

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * api_tour [large | hold]: exercise once each socket feature that chaos_member
- * does not use, on the nodes n1 and n2. With an argument, create a large group
- * instead, or hold a lock on n3. selftests/debug/fail_alloc.sh runs this program
- * under allocation failures, so each call may fail with ENOMEM, and must succeed
- * when it is retried.
+ * api_tour [large | hold | client]: exercise once each socket feature that
+ * chaos_member does not use, on the nodes n1 and n2. With an argument, create a
+ * large group instead, hold a lock on n3, or multicast as a client of the current
+ * node. selftests/debug/fail_alloc.sh runs this program under allocation failures,
+ * so each call may fail with ENOMEM, and must succeed when it is retried.
  */
 #define _GNU_SOURCE
 #include <err.h>
@@ -64,6 +64,19 @@ static int hold_lock(void)
 	MUST(join_as_holder("held", 100));
 	dprintf(STDOUT_FILENO, "held\n");
 	return pause();
+}
+
+/* Send one datagram that is larger than those of the directory log. */
+static int client_multicast(void)
+{
+	struct sockaddr_group group = addr_of("flood");
+	static char payload[800];
+	int fd;
+
+	MUST(fd = group_socket());
+	MUST(connect(fd, (struct sockaddr *)&group, sizeof(group)));
+	MUST(send(fd, payload, sizeof(payload), 0));
+	return 0;
 }
 
 /* Let a client come and go, and expect @member to learn of its departure. */
@@ -151,5 +164,7 @@ int main(int argc, char **argv)
 {
 	if (argc < 2)
 		return tour();
+	if (!strcmp(argv[1], "client"))
+		return client_multicast();
 	return strcmp(argv[1], "hold") ? large_group() : hold_lock();
 }
