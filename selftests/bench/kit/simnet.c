@@ -510,7 +510,6 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 {
 	struct kit_sock *s = allocate(sizeof(*s));
 
-	SIMNET_CHECK(!config->state.flags);
 	APPEND(loop->socks, loop->n_socks, s);
 	*s = (struct kit_sock){ loop,
 				group_get(config->group),
