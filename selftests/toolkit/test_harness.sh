@@ -6,8 +6,11 @@ cd "$(dirname "$0")/../.." || exit
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 
-# traces TEST SEED...: print the traces of consecutive seeds, from one process.
-traces() { build/kit-sim --trace --first "$2" --seeds $(($# - 1)) "^$1\$" | grep -E '^# +[0-9]+\.'; }
+# traces TEST SEED...: print the traces of consecutive seeds, from one process. They
+# contain keys, which may have any bytes.
+traces() {
+	build/kit-sim --trace --first "$2" --seeds $(($# - 1)) "^$1\$" | grep -aE '^# +[0-9]+\.'
+}
 
 is_reproducible() {
 	traces "$1" 1 >"$tmp/1" && traces "$1" 2 >"$tmp/2" &&
