@@ -248,6 +248,8 @@ struct sim_link {
 
 /* Create a cluster of @nodes, which has formed. A script begins with this. */
 void sim_cluster(int nodes);
+/* Make links and disks so fast that no random delay makes a replica appear slow. */
+void sim_steady(void);
 struct sim_node *sim_node(int index);
 /* Return the node that handles joins, leaves and connects in the current node view. */
 struct sim_node *sim_coordinator(void);

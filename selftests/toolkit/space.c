@@ -61,6 +61,8 @@ static int burst(enum depot_command command, size_t size)
 	struct depot_call *calls[BURST];
 	int i, succeeded = 0;
 
+	/* After a failover, retries would expire, because the log holds few such calls. */
+	sim_steady();
 	for (i = 0; i < BURST; i++)
 		calls[i] = depot_begin(command, size, DEPOT_WAIT_MS);
 	for (i = 0; i < BURST; i++) {

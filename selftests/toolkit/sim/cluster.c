@@ -204,6 +204,13 @@ void sim_cluster(int nodes)
 	settle(NULL);
 }
 
+void sim_steady(void)
+{
+	sim->latency_us = 100;
+	for (int i = 0; i < sim->nodes; i++)
+		sim_node(i)->sync_us = 200;
+}
+
 struct sim_node *sim_node(int index)
 {
 	SIM_CHECK(index >= 0 && index < sim->nodes);
