@@ -167,8 +167,9 @@ static void intruder_main(struct sim_proc *p)
 	sim->on_send = forge_client_id;
 	SIM_CHECK(!kit_client_new(p->loop, "s", "kv", &client));
 
-	/* A client that does not know the store would probe first, and wait. */
+	/* A client without a recent reply of the store would probe first, and wait. */
 	client->seen.store = rsm_store(rsm_of(0));
+	client->confirmed_at = kit_now(p->loop);
 	put_num(&request, SHARD_CLEAR, 1);
 	command.error = call_store(client, &request, 0);
 }
@@ -204,12 +205,27 @@ SIM_SCENARIO(restore, client_is_no_operator)
 
 /* ---- replicas that decide differently ---- */
 
+/* Write a value that exceeds the quota, and let @deviant alone admit it. */
+static void admit_alone(struct kvt_client *c, struct rsm *deviant)
+{
+	bool is_sequencer = rsm_sequencer(deviant);
+	int err;
+
+	deviant->disk.quota = 0;
+	err = KVT(c, PUT("b", kvt_text('x', QUOTA))).error;
+
+	/*
+	 * A sequencer numbers the retry of a call that it has executed as a lookup. The
+	 * others find no such call, so the client learns only that the outcome is unknown.
+	 */
+	SIM_CHECK(err == -ENOSPC || (is_sequencer && err == -ETIMEDOUT));
+}
+
 SIM_SCENARIO(damage, admits_alone)
 {
 	struct kvt_client *c = start_with_quota();
 
-	rsm_of(sim->seed % KVT_REPLICAS)->disk.quota = 0;
-	SIM_CHECK(KVT(c, PUT("b", kvt_text('x', QUOTA))).error == -ENOSPC);
+	admit_alone(c, rsm_of(sim->seed % KVT_REPLICAS));
 	sim_run(15000);
 	SIM_CHECK(!KVT(c, GET("b")).count);
 	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
@@ -220,15 +236,20 @@ SIM_SCENARIO(damage, outvoted_and_restarted)
 {
 	struct kvt_client *c = start_with_quota();
 	struct sim_proc *p = kvt_store.proc[0];
+	uint64_t index = rsm_index(rsm_of(0));
 
-	rsm_of(0)->disk.quota = 0;
-	SIM_CHECK(KVT(c, PUT("b", kvt_text('x', QUOTA))).error == -ENOSPC);
+	admit_alone(c, rsm_of(0));
+	SIM_AWAIT(rsm_index(rsm_of(0)) != index, 5000);
+
+	/* The next write corrects the stamp, whose quota would reveal the damage. */
+	rsm_of(0)->disk.quota = QUOTA;
 	SIM_CHECK(!KVT(c, ADD("a", 1)).error);
 	SIM_AWAIT(rsm_of(0)->phase == DAMAGED, 5000);
 
 	sim_kill(p);
 	sim_run(10000);
 	SIM_CHECK(KVT(c, GET("a")).item[0].number == 2);
+	SIM_CHECK(!KVT(c, GET("b")).count);
 	SIM_AWAIT(all_are_equal(), RECOVERY_MS);
 	SIM_CHECK(rsm_of(0)->stamp.record.count == 1);
 }
@@ -270,8 +291,10 @@ SIM_SCENARIO(restore, write_follows_a_queued_hold)
 	SIM_CHECK(rsm_on_hold(rsm_of(0)) && kvt_store.kv[0]->live_keys == 1);
 }
 
+/* Return a follower, which stays one as long as the sequencer runs. */
 static struct rsm *some_follower(void)
 {
+	sim_steady();
 	return rsm_of((find_sequencer() + 1 + sim_random(2)) % KVT_REPLICAS);
 }
 

@@ -136,6 +136,12 @@ static void send_malformed(struct kvt_client *c)
 	SIM_CHECK(!raw_send(KIT_CALL_POLL));
 	check_truncations(1, KIT_CALL_POLL);
 
+	/* The client knows this store, but its watch has the revisions of another. */
+	poll.store = raw.store + 1;
+	kit_kv_put_poll(raw_begin(KV_WATCH), &poll);
+	SIM_CHECK(raw_send(KIT_CALL_POLL) == ERANGE);
+	poll.store = raw.store;
+
 	for (int i = 0; i < KV_WATCH_RANGES_MAX; i++)
 		kit_kv_put_range(&ranges, &read.keys);
 	poll.ranges = kv_bytes(&ranges);
