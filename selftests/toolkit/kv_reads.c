@@ -2,7 +2,7 @@
 /* Stale reads, pages and watches with slow replicas and slow clients (D1 to D5). */
 #include "client/protocol.h"
 #include "kv/state.h"
-#include "replica/rsm.h"
+#include "replica/replica.h"
 #include "kv_test.h"
 
 #define PAUSE_MAX_MS 100
@@ -21,9 +21,7 @@ static void start(int n)
 {
 	replicas = n;
 	kvt_start_replicas(n + 2, n, 0);
-	sim->latency_us = 100;
-	for (int i = 0; i < n + 2; i++)
-		sim_node(i)->sync_us = 200;
+	sim_steady();
 }
 
 static struct kvt_client *client_on(int node)
@@ -344,34 +342,40 @@ SIM_SCENARIO(reads, slow_watcher)
 	kvt_exit(watcher);
 }
 
-/* The source is stopped, and the standbys decline the poll while they have no majority. */
+/* A replica that believes the store to be on hold declines polls, as in an election. */
+static void let_replicas_decline(bool decline)
+{
+	for (int i = 0; i < replicas; i++)
+		kvt_store.kv[i]->rsm->disk.roster.origin.holder =
+			decline ? STORE_NO_HOLDER_YET : 0;
+}
+
+/* The source is stopped, and the standbys decline the poll for a while. */
 SIM_SCENARIO(reads, standbys_return)
 {
 	struct kvt_client *writer, *watcher;
 	struct kvt_watch *w;
-	int other;
+	int follower;
 
 	start(3);
 	writer = client_on(4);
-	observe_node(3);
-	for (;;) {
-		watcher = client_on(3);
-		w = WATCH(watcher, LIST("k"));
-		VERIFY(writer, PUT("k", "0"));
-		kvt_await_watches(watcher);
-		sim_run(1500);
-		if (!rsm_sequencer(kvt_store.kv[source]->rsm))
-			break;
-		kvt_exit(watcher);
-	}
+	watcher = client_on(3);
+	w = WATCH(watcher, LIST("k"));
+	kvt_await_watches(watcher);
+	sim_run(200);
 
-	for (other = 0; !rsm_sequencer(kvt_store.kv[other]->rsm); other++)
-		;
-	sim_pause(kvt_store.proc[source]);
-	sim_kill(kvt_store.proc[other]);
-	sim_run(300);
-	sim_start(kvt_store.proc[other]);
+	/* The event makes the watcher poll again. Only the stopped replica does not decline. */
+	sim_pause(watcher->proc);
+	VERIFY(writer, PUT("k", "0"));
+	sim_run(200);
+	follower = rsm_sequencer(kvt_store.kv[0]->rsm) ? 1 : 0;
+	sim_pause(kvt_store.proc[follower]);
+	let_replicas_decline(true);
+	sim_resume(watcher->proc);
+	sim_run(200);
 
+	/* The event must arrive before the client checks its silent poll, after 2 s. */
+	let_replicas_decline(false);
 	VERIFY(writer, PUT("k", "1"));
 	SIM_AWAIT(kvm_watch_complete(&w->check), 3 * PAUSE_MAX_MS);
 	kvt_exit(watcher);

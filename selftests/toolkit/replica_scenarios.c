@@ -1068,6 +1068,14 @@ SIM_SCENARIO(replica, earlier_disk_returns)
 	bed_finish();
 }
 
+/* As if replica 2 had received all further records just before it stopped. */
+static void assume_receipts_of_replica_2(void)
+{
+	struct peer *p = (struct peer *)roster_peer(host_rsm(0), "n2");
+
+	p->feed.received = UINT64_MAX;
+}
+
 /* Replica 2 confirms the removal of a disk to the sequencer, but never logs it. */
 static void hang_at_removal(struct sim_proc *p, const struct kit_dest *dest,
 			    const void *data, size_t len)
@@ -1085,12 +1093,15 @@ SIM_SCENARIO(replica, new_disk_waits_for_removal)
 	uint64_t durable;
 
 	bed_start(3, 3);
+	sim_steady();
 	writes(2);
 	sim_run(200);
 	durable = rsm_commit_index(host_rsm(0));
 	sim->on_send = hang_at_removal;
 	restart_with_disk(1, 1);
 	SIM_AWAIT(roster_voters(&host_rsm(0)->disk.roster) == 2, RECOVERY_MS);
+
+	assume_receipts_of_replica_2();
 	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
 	SIM_CHECK(rsm_commit_index(host_rsm(0)) == durable);
 
@@ -1118,9 +1129,7 @@ SIM_SCENARIO(replica, unlisted_disk_does_not_count)
 	restart_with_disk(1, 1);
 	SIM_AWAIT(host_rsm(1) && rsm_serving(host_rsm(1)), 5000);
 
-	/* As if replica 2 had received the next write just before it stopped. */
-	((struct peer *)roster_peer(host_rsm(0), "n2"))->feed.received =
-		UINT64_MAX;
+	assume_receipts_of_replica_2();
 	SIM_CHECK(await(start_write(0, 2000)) == -ETIMEDOUT);
 	SIM_CHECK(rsm_commit_index(host_rsm(0)) == durable);
 

@@ -424,6 +424,12 @@ SIM_SCENARIO(sequencer, fastest_follower_fails)
 	began = sim_ms();
 	writes(50);
 	SIM_CHECK(sim_ms() - began < 50 * 4);
+
+	/* The first burst ends the deferral. Otherwise each would wait for a batch. */
+	for (int i = 0; peer_at(0, 3 - prompt)->feed.deferred; i++) {
+		SIM_CHECK(i < 2000);
+		writes(1);
+	}
 }
 
 /* A write outside a burst reaches the surplus follower without the deferral. */
