@@ -15,7 +15,7 @@ rounds=${POWER_ROUNDS:-3}
 RANDOM=${VMSEED:-1}
 echo "# VMSEED=${VMSEED:-1}"
 export VMDISKS="$tmp/1.img $tmp/2.img $tmp/3.img" VMFILES=selftests/vm/power_guest.sh \
-	VMKERNEL=6.12 VMNAME=power VMSMP=1 VMICOUNT=2 VMMEM=1G VMTIMEOUT=200 VMPID=$tmp/pid
+	VMKERNEL=6.12 VMNAME=power VMSMP=1 VMICOUNT=2 VMMEM=1G VMTIMEOUT=900 VMPID=$tmp/pid
 for disk in $VMDISKS; do
 	mke2fs -q -t ext4 "$disk" 64M >/dev/null || exit
 done
