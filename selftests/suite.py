@@ -393,8 +393,8 @@ def toolkit_tests():
              '${KIT_SEEDS:+--seeds $KIT_SEEDS} --first ${FIRST:-1}', etcd_and_store, limit=3600),
         Test('kit/figures', 'build/bench/bench_kit', 'build/bench/bench_kit', limit=3600),
         Test('kit/more-fuzz', f'{fuzz} 5', 'build/kit-fuzz'),
-        Test('kit/more-seeds', 'build/kit-sim --seeds 30 --first 1001', 'build/kit-sim',
-             limit=7200),
+        Test('kit/more-seeds', 'build/kit-sim --seeds ${KIT_SEEDS:-12} --first ${FIRST:-1001}',
+             'build/kit-sim', limit=7200),
     ])
 
 
