@@ -226,7 +226,7 @@ set_detect_time() {
 		detect $((${2:-600} * scale))ms
 }
 
-# set_detect_times MS: likewise for the nodes 1 to 3.
+# set_detect_times MS: set the detection time of the nodes 1 to 3.
 set_detect_times() {
 	local i
 	for i in 1 2 3; do set_detect_time "$i" "$1" || return; done

@@ -364,7 +364,10 @@ SIM_SCENARIO(reads, standbys_return)
 	kvt_await_watches(watcher);
 	sim_run(200);
 
-	/* The event makes the watcher poll again. Only the stopped replica does not decline. */
+	/*
+	 * The event makes the watcher poll again. Only the stopped replica does not
+	 * decline, so it becomes the source.
+	 */
 	sim_pause(watcher->proc);
 	VERIFY(writer, PUT("k", "0"));
 	sim_run(200);

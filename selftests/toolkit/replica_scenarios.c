@@ -1068,7 +1068,7 @@ SIM_SCENARIO(replica, earlier_disk_returns)
 	bed_finish();
 }
 
-/* As if replica 2 had received all further records just before it stopped. */
+/* Pretend that replica 2 received all further records just before it stopped. */
 static void assume_receipts_of_replica_2(void)
 {
 	struct peer *p = (struct peer *)roster_peer(host_rsm(0), "n2");

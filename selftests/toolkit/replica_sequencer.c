@@ -425,7 +425,10 @@ SIM_SCENARIO(sequencer, fastest_follower_fails)
 	writes(50);
 	SIM_CHECK(sim_ms() - began < 50 * 4);
 
-	/* The first burst ends the deferral. Otherwise each would wait for a batch. */
+	/*
+	 * The first burst must end the deferral, or every burst would wait for a batch.
+	 * Random delays break most series of writes, so allow many.
+	 */
 	for (int i = 0; peer_at(0, 3 - prompt)->feed.deferred; i++) {
 		SIM_CHECK(i < 2000);
 		writes(1);

@@ -410,7 +410,8 @@ static void client_unknown(void)
 /* A survivor that cannot report the departure must not deliver the message. */
 static void client_unknown_nomem(void)
 {
-	lose_new_client(true);
+	if (n_read(lose_new_client(true)))
+		fail("departure", "the survivor should not read the message");
 }
 
 /* A safe message is forwarded in a view whose new node lacks the log entry. */
