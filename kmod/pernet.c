@@ -62,7 +62,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 	/* Each of these three workers queues the next. */
 	cancel_work_sync(&gn->work);
 	cancel_work_sync(&gn->admin_work);
-	cancel_work_sync(&gn->sysfs.work);
+	cancel_delayed_work_sync(&gn->sysfs.work);
 	cancel_delayed_work_sync(&gn->charge.work);
 	gsk_sysfs_net_exit(gn);
 
@@ -88,12 +88,17 @@ static void gsk_net_stop(struct gsk_net *gn)
 /* The sysfs worker. Any user can delay it, by being preempted in a read of sysfs. */
 static void gsk_net_sysfs_work(struct work_struct *work)
 {
-	struct gsk_net *gn = container_of(work, struct gsk_net, sysfs.work);
+	struct gsk_net *gn =
+		container_of(to_delayed_work(work), struct gsk_net, sysfs.work);
 	char name[GROUP_NAME_MAX + 1];
 	bool has_sockets;
 	u32 n;
 
 	gsk_sysfs_update_node(gn, xchg(&gn->sysfs.node_changed, 0));
+
+	/* If memory was short, try again: an idle node has no event that would. */
+	if (!gn->sysfs.node_files_valid)
+		queue_delayed_work(gsk_wq, &gn->sysfs.work, HZ);
 
 	for (n = 0; n < GSK_WORK_QUANTUM; n++) {
 		if (!gsk_group_next_for_sysfs(gn, name, &has_sockets))
@@ -101,7 +106,7 @@ static void gsk_net_sysfs_work(struct work_struct *work)
 		gsk_sysfs_update_group(gn, name, has_sockets);
 		cond_resched();
 	}
-	queue_work(gsk_wq, work);
+	mod_delayed_work(gsk_wq, &gn->sysfs.work, 0);
 }
 
 /* Send netlink notifications for changed groups. */
@@ -184,7 +189,7 @@ static void gsk_net_admin_work(struct work_struct *work)
 		gsk_bearer_check_addrs(gn);
 	gsk_net_notify_node(gn);
 
-	queue_work(gsk_wq, &gn->sysfs.work);
+	mod_delayed_work(gsk_wq, &gn->sysfs.work, 0);
 }
 
 /* Return true if the administration worker or the sysfs worker has something to do. */
@@ -256,7 +261,7 @@ static int __net_init gsk_net_init(struct net *net)
 
 	INIT_WORK(&gn->work, gsk_net_work);
 	INIT_WORK(&gn->admin_work, gsk_net_admin_work);
-	INIT_WORK(&gn->sysfs.work, gsk_net_sysfs_work);
+	INIT_DELAYED_WORK(&gn->sysfs.work, gsk_net_sysfs_work);
 	gsk_run_timer_init(gn);
 	gsk_signals_init(gn);
 	return gsk_sysctl_init(gn);

@@ -120,7 +120,7 @@ struct gsk_net_left {
 
 /* admin/sysfs.c: the directories in sysfs. From @node on, only @work writes; no lock. */
 struct gsk_net_sysfs {
-	struct work_struct work;
+	struct delayed_work work;
 	struct list_head changed_groups; /* by gsk_group.sysfs_node */
 	int node_changed; /* cleared by xchg() */
 	struct device *node; /* NULL until the worker has added it */

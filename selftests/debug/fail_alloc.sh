@@ -136,7 +136,7 @@ show_all() {
 		# shellcheck disable=SC2086
 		in_node 1 gsockctl $what || return
 	done
-	retry ip netns exec n1 sh -c 'cd /sys/class/group/node && cat state quorate nodes/*'
+	wait_for 10 ip netns exec n1 sh -c 'cd /sys/class/group/node && cat state quorate nodes/*'
 }
 
 # Add an access rule, and attach a container.
