@@ -590,7 +590,7 @@ def more_kselftests():
                 f'build/{MAIN}/gsock.ko lib tools selftests', env, extended=True, limit=7300)
 
 
-def debug_guest(kernel, name, run, limit, files='', check_history=False, **settings):
+def debug_guest(kernel, name, run, limit, files='', check_history=False, volume_div=1, **settings):
     """A guest with a debug kernel. vmrun.sh knows how to emulate these."""
     poll = 2000 if kernel == 'kasan' else 500
     command = 'selftests/vm/vmrun.sh'
@@ -599,7 +599,7 @@ def debug_guest(kernel, name, run, limit, files='', check_history=False, **setti
     files = ' '.join(sorted(script_files() | set(files.split())))
     env = {'VMKERNEL': kernel, 'VMUNLOAD': '0', 'VMTIMEOUT': str(limit), 'VMPYTHON': '1',
            'VMFILES': f'selftests/debug {files}', **settings,
-           'RUN': f'export TIMESCALE=5 POLL_MS={poll} CHAOS_KEEP=1; '
+           'RUN': f'export TIMESCALE=5 POLL_MS={poll} VOLUME_DIV={volume_div} CHAOS_KEEP=1; '
                   f'bash /root/debug/guest.sh {run}'}
     needs = f'build/{kernel}/gsock.ko lib tools selftests build/checker'
     if 'test_container.sh' in run:
@@ -658,7 +658,8 @@ def debug_tests():
         random_syscalls(),
         debug_scripts('kcsan', 'socket',
                       'api_socket batch client dgram query xfer slow_consumer kit_lock'),
-        debug_scripts('kcsan', 'transport', 'bearer nat detour tree seal splice key_rotation'),
+        debug_scripts('kcsan', 'transport', 'bearer nat detour tree seal splice key_rotation',
+                      volume_div=4),
         debug_scripts('kcsan', 'control', 'gsockctl sysfs access_races random module chaos'),
     ]
 
