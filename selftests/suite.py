@@ -660,7 +660,9 @@ def debug_tests():
                       'api_socket batch client dgram query xfer slow_consumer kit_lock'),
         debug_scripts('kcsan', 'transport', 'bearer nat detour tree seal splice key_rotation',
                       volume_div=4),
-        debug_scripts('kcsan', 'control', 'gsockctl sysfs access_races random module chaos'),
+        debug_scripts('kcsan', 'control', 'gsockctl sysfs access_races module chaos'),
+        # The fuzzer's nodes have a sixth of the usual detection time.
+        debug_guest('kcsan', 'random', 'env TIMESCALE=15 /selftests/net/run.sh test_random.sh', 2400),
     ]
 
 
