@@ -93,11 +93,9 @@ static struct flood *start_flood(unsigned int flags, size_t len)
 static void start_store(void)
 {
 	bed_create(3, 3);
-	sim->latency_us = 100;
-	for (int i = 0; i < 3; i++) {
-		sim_node(i)->sync_us = 200;
+	sim_steady();
+	for (int i = 0; i < 3; i++)
 		host_start(i);
-	}
 	writes(2);
 	sim_run(200);
 }

@@ -25,9 +25,8 @@ static void start_fast(int hosts, uint32_t flags, uint64_t retain)
 	int i;
 
 	bed_create(hosts, hosts);
-	sim->latency_us = 100;
+	sim_steady();
 	for (i = 0; i < hosts; i++) {
-		sim_node(i)->sync_us = 200;
 		H(i)->config.flags = flags;
 		H(i)->config.retain = retain;
 		host_start(i);
@@ -750,28 +749,49 @@ SIM_SCENARIO(sequencer, all_are_slow)
 	SIM_CHECK(term_counter(1) == 1);
 }
 
-static uint64_t call_work_us;
+/* For each call, the sequencer computes and then waits for so long. */
+static uint64_t call_work_ms, call_wait_ms;
 
 static void work_on_call(struct sim_proc *p, const struct kit_dest *dest,
 			 const void *data, size_t len)
 {
-	if (dest->reply.id && p == P(0))
-		sim_work(call_work_us);
+	if (!dest->reply.id || p != P(0))
+		return;
+
+	sim_work(call_work_ms * 1000);
+	if (call_wait_ms)
+		sim_sleep(call_wait_ms);
+}
+
+static void busy_write(uint64_t work_ms, uint64_t wait_ms)
+{
+	call_work_ms = work_ms;
+	call_wait_ms = wait_ms;
+	sim->on_send = work_on_call;
+
+	/* The followers complete the call while the sequencer is still working. */
+	writes(1);
+	sim_run(work_ms + wait_ms + 10);
 }
 
 /* Probes wait behind the calls, and would at any other sequencer. */
 SIM_SCENARIO(sequencer, is_busy)
 {
-	int i;
-
 	start_fast(3, 0, 0);
-	call_work_us = sim->seed % 2 ? 40000 : 240000;
-	sim->on_send = work_on_call;
-	for (i = 0; i < 40; i++) {
-		/* The followers complete the call while the sequencer is still working. */
-		writes(1);
-		sim_run(call_work_us / 1000 + 10);
-	}
+	for (int i = 0; i < 40; i++)
+		busy_write(sim->seed % 2 ? 40 : 240, 0);
+	SIM_CHECK(term_counter(1) == 1);
+}
+
+/* One brief wait, as for a slow sync, does not make the work of a long call count as a delay. */
+SIM_SCENARIO(sequencer, is_busy_and_waits)
+{
+	start_fast(3, 0, 0);
+
+	/* After an idle time, a probe starts with the call, and so waits for all of it. */
+	sim_run(2500);
+	busy_write(240, 8);
+	busy_write(200, 0);
 	SIM_CHECK(term_counter(1) == 1);
 }
 

@@ -244,15 +244,21 @@ static void note_echo(struct rsm *r, struct peer *p, uint64_t peer_work_ms)
 	struct timing *t = &p->timing;
 	uint64_t previous_ms = t->round_trip_ms;
 	uint64_t work_ms = peer_work_ms + work_ahead_ms(r, &t->probe_work_ms);
+	uint64_t wait_ms;
 
 	t->round_trip_ms = silence_ms(r, p);
 	t->work_ms = MIN(work_ms, t->round_trip_ms);
 	t->worst_ms[0] = MAX(t->worst_ms[0], t->round_trip_ms);
 	t->probing = false;
-	note_stall(r, p, t->round_trip_ms - t->work_ms, previous_ms);
 
-	/* Take back the points for a silence that has turned out to be work. */
-	if (!responds_slowly(r, p))
+	wait_ms = t->round_trip_ms - t->work_ms;
+	note_stall(r, p, wait_ms, previous_ms);
+
+	/*
+	 * Take back the points for a silence that has turned out to be work. A wait that is
+	 * shorter than the interval of probes would have earned none of them.
+	 */
+	if (wait_ms < PROBE_MS || !responds_slowly(r, p))
 		t->score = MIN(t->score, t->probe_score);
 }
 
