@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * many_members GROUP: join GROUP with so many sockets that the delivery of each message
+ * large_group GROUP: join GROUP with so many sockets that the delivery of each message
  * exhausts the lock budget. Then print "ready", and wait for a signal.
  */
 #include <err.h>

@@ -112,7 +112,8 @@ flood() {
 	[ "$lost" = 0 ] && [ "$(counter 1 view_changes)" = "$views" ]
 }
 ip netns exec n1 large_group crowd >/tmp/crowd &
-check 'a group has thousands of members' wait_for 60 grep ready /tmp/crowd
+# Each view goes to all members, so these joins take minutes under KCSAN.
+check 'a group has thousands of members' wait_for 180 grep ready /tmp/crowd
 check 'a flood of forgeries does not fill the receive queue' flood t
 check 'nor does a flood of copies' flood a
 
