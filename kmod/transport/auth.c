@@ -26,6 +26,7 @@ static void gsk_auth_open(const struct gsk_key *key, const struct sk_buff *skb,
 			  struct gsk_rx_state *rx, u32 end)
 {
 	struct gsk_skb_reader packet = gsk_auth_reader(rx, skb);
+	bool flooded = rx->congested && gsk_auth_recently_forged(rx);
 	u32 at, len, cost;
 
 	rx->base = rx->off;
@@ -45,8 +46,11 @@ static void gsk_auth_open(const struct gsk_key *key, const struct sk_buff *skb,
 		/*
 		 * One softirq can receive a whole send window, each packet with a
 		 * new GSK_AUTH_BUDGET. So the budget of the jiffy must cover this.
+		 * In a flood, however, each call has to take more from the queue
+		 * than the one packet that has caused the call.
 		 */
-		rx->cost += cost;
+		if (!flooded)
+			rx->cost += cost;
 	}
 	rx->opened = at;
 }

@@ -15,6 +15,12 @@
  */
 #define GSK_AUTH_BUDGET (4 * GSK_LOCK_BUDGET)
 
+/* Return true if a datagram of the last second was forged, or may have been replayed. */
+static inline bool gsk_auth_recently_forged(const struct gsk_rx_state *rx)
+{
+	return jiffies - READ_ONCE(rx->last_forged) < HZ;
+}
+
 /* Return a reader for the datagram at @rx->off: decrypted, if it was opened. */
 static inline struct gsk_skb_reader
 gsk_auth_reader(const struct gsk_rx_state *rx, const struct sk_buff *skb)

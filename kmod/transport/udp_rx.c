@@ -308,10 +308,9 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
  */
 static bool gsk_udp_flooded(const struct gsk_udp *udp)
 {
-	bool recently_forged = jiffies - READ_ONCE(udp->rx.last_forged) < HZ;
 	const struct sock *sk = rcu_dereference(udp->sk);
 
-	if (!recently_forged || !sk)
+	if (!gsk_auth_recently_forged(&udp->rx) || !sk)
 		return false;
 	return sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED;
 }

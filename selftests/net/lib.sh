@@ -218,6 +218,9 @@ addr() {
 	if [ "${IPV:-4}" = 6 ]; then echo "fd00::$1"; else echo "10.0.0.$1"; fi
 }
 
+# udp_overflows N: print how many packets have not fitted a UDP receive queue of node N.
+udp_overflows() { in_node "$1" cat /proc/net/snmp | awk '/^Udp: [0-9]/ { print $6 }'; }
+
 # set_detect_time N [MS]: set the failure detection time of node N, scaled by TIMESCALE.
 # The default of 600 ms is half the module's default, because the tests wait for many
 # node failures. It is still longer than a loaded host deschedules a guest CPU.

@@ -452,6 +452,9 @@ static void drip(void)
 /* ---- flooding ---- */
 
 #define BURST 64
+/* A mixed flood has datagrams of at least this size, of which one in so many is forged. */
+#define MIXED_LEN_MIN 900
+#define MIXED_PERIOD 12
 
 static bool flooding(const char *kind)
 {
@@ -465,6 +468,10 @@ static void flood_template(struct datagram *d)
 		await(d, EVERYONE, HELLO);
 	} else if (flooding("multicast")) {
 		await(d, EVERYONE, DATA);
+	} else if (flooding("mixed")) {
+		do
+			await(d, VICTIM, DATA);
+		while (d->sent.len < MIXED_LEN_MIN);
 	} else if (flooding("challenge")) {
 		/* A replayed datagram makes its receiver send a CHALLENGE. */
 		while (!next_datagram(d) || d->from != SOURCE ||
@@ -490,6 +497,7 @@ static void flood_template(struct datagram *d)
  *	key		ever new key ids
  *	plain		a plain heartbeat
  *	replay		a genuine heartbeat
+ *	mixed		a large genuine DATA, with a wrong tag now and then
  *	challenge	a genuine CHALLENGE
  *	multicast	a genuine multicast of a stream, to all nodes
  *	hello		a genuine HELLO, to all nodes from ever new addresses
@@ -500,6 +508,7 @@ static void flood(void)
 	static uint8_t data[BURST][65536];
 	static struct envelope envelopes[BURST];
 	int per_packet = atoi(args[2]), vary = 0;
+	int period = flooding("mixed") ? MIXED_PERIOD : 1;
 	struct mmsghdr burst[BURST];
 	uint32_t packets = 0;
 	struct datagram d = {};
@@ -515,7 +524,7 @@ static void flood(void)
 	set_option(wire.out, SOL_SOCKET, SO_SNDBUF, 16384);
 	if (flooding("key"))
 		vary = AT_KEY_ID;
-	else if (flooding("small") || flooding("large") ||
+	else if (flooding("small") || flooding("large") || flooding("mixed") ||
 		 flooding("forged-hello"))
 		vary = AT_NUMBER;
 	len = per_packet * d.sent.len;
@@ -530,7 +539,7 @@ static void flood(void)
 
 			packets++;
 			for (size_t off = 0; vary && off < len;
-			     off += d.sent.len)
+			     off += period * d.sent.len)
 				memcpy(data[i] + off + vary, &packets, 4);
 			burst[i].msg_hdr = wire_message(&envelopes[i], from,
 							d.to, data[i], len,
