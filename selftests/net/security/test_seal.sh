@@ -89,14 +89,33 @@ after_plain() {
 }
 check 'a sealed datagram does not pass behind a plain one' after_plain
 
-overflows() { in_node 1 cat /proc/net/snmp | awk '/^Udp: [0-9]/ { print $6 }'; }
 rx_exceeds() { [ "$(counter 1 rx_packets)" -gt "$1" ]; }
+
+# recovers_from_flood PATTERN: with a CPU of its own, the forger sends faster than another CPU
+# verifies tags. That may suspend the node, but all messages must arrive once the flood has ended.
+recovers_from_flood() {
+	local before rc
+	before=$(counter 1 rx_packets)
+	ip netns exec n9 timeout $((5 * scale)) gso_forger "$1" 0 &
+	pid[forger]=$!
+	scale=$((3 * scale)) exchange crowd 10 10
+	rc=$?
+	wait "${pid[forger]}"
+	[ "$rc" = 0 ] && rx_exceeds $((before + 30000 / scale))
+}
+
 # flood LETTER: deliveries to many members exhaust the lock budget, which passes the
 # socket to the receive worker. The flood continues after that.
 flood() {
-	local views lost rc
-	views=$(counter 1 view_changes) lost=$(overflows)
-	ip netns exec n9 gso_forger "$(printf "$1%.0s" {1..64})" 0 &
+	local views lost rc pattern
+	pattern=$(printf "$1%.0s" {1..64})
+	if [ "$(nproc)" != 1 ]; then
+		recovers_from_flood "$pattern"
+		return
+	fi
+
+	views=$(counter 1 view_changes) lost=$(udp_overflows 1)
+	ip netns exec n9 gso_forger "$pattern" 0 &
 	pid[forger]=$!
 	# Keep the worker from preempting the forger at once.
 	renice -n -8 -p $!
@@ -104,12 +123,9 @@ flood() {
 		wait_for 30 rx_exceeds $(($(counter 1 rx_packets) + 30000 / scale))
 	rc=$?
 	kill_bg forger
-	lost=$(($(overflows) - lost))
+	lost=$(($(udp_overflows 1) - lost))
 	echo "$lost packets did not fit the receive queue"
-	[ "$rc" = 0 ] || return
-	# With several CPUs, the host may pause the one that drains the queue.
-	[ "$(nproc)" = 1 ] || return 0
-	[ "$lost" = 0 ] && [ "$(counter 1 view_changes)" = "$views" ]
+	[ "$rc" = 0 ] && [ "$lost" = 0 ] && [ "$(counter 1 view_changes)" = "$views" ]
 }
 ip netns exec n1 large_group crowd >/tmp/crowd &
 # Each view goes to all members, so these joins take minutes under KCSAN.
