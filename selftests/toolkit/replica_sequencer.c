@@ -749,6 +749,61 @@ SIM_SCENARIO(sequencer, all_are_slow)
 	SIM_CHECK(term_counter(1) == 1);
 }
 
+/* The links need longer for one of these writes than an attempt usually may take. */
+SIM_SCENARIO(sequencer, large_writes_on_slow_links)
+{
+	const struct sim_link link = { .delay_ms = 5,
+				       .kbit = 8000 >> sim->seed % 4 };
+	const size_t size = 1000000;
+	const uint64_t copy_ms = 8 * size / link.kbit;
+
+	start_fast(3, 0, 0);
+	for (int i = 0; i < 3; i++)
+		sim_set_link(sim_node(i), link);
+
+	/* An attempt takes three copies: to the sequencer, and to each follower. */
+	for (int i = 0; i < 3; i++)
+		SIM_CHECK(!await(start_write(size, 30 * copy_ms)));
+}
+
+#define TRANSFER_MS 700
+
+/*
+ * A large record holds up the echoes of its sender, and no others. A slow link of the simulator
+ * cannot show that, since all senders share its queue.
+ */
+static void delay_large_feed(struct sim_proc *p, const struct kit_dest *dest,
+			     const void *data, size_t len)
+{
+	if (len > LARGE && !dest->reply.id &&
+	    *(const uint8_t *)data == STORE_FEED)
+		sim_sleep(TRANSFER_MS);
+}
+
+SIM_SCENARIO(sequencer, echoes_wait_for_records)
+{
+	start_fast(3, 0, 0);
+
+	/* The first failover shows that further ones would not help. */
+	sim->on_send = delay_large_feed;
+	for (int i = 0; i < 3; i++) {
+		SIM_CHECK(!await(start_write(LARGE, RECOVERY_MS)));
+		write_for(3 * TRANSFER_MS);
+	}
+	SIM_CHECK(term_counter(1) == 2);
+
+	/* A sequencer that hangs is still replaced, and after a while as fast as before. */
+	sim->on_send = NULL;
+	if (sim->seed % 2) {
+		sim_pause(P(await_sequencer()));
+		expect_write_within(0, 8 * TRANSFER_MS);
+	} else {
+		sim_run(64 * TRANSFER_MS);
+		sim_pause(P(await_sequencer()));
+		expect_write_within(0, FAILOVER_MS);
+	}
+}
+
 /* For each call, the sequencer computes and then waits for so long. */
 static uint64_t call_work_ms, call_wait_ms;
 

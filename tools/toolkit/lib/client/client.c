@@ -51,6 +51,17 @@
 	"no replica is running: start the replicas, or check the store's name"
 #define NO_QUORUM "the node has no quorum; see 'gsockctl status'"
 
+/* Return for how long the present attempt of @call may take. */
+static uint64_t attempt_ms(const struct call *call)
+{
+	uint64_t ms = STORE_ATTEMPT_MS << call->backoff;
+
+	/* Retries that follow faster than the links carry them would queue up without end. */
+	if (call->backoff && !call->probing)
+		ms = MAX(ms, call->request.len / STORE_RATE_MIN);
+	return ms;
+}
+
 static bool store_name_is_valid(const char *store)
 {
 	const char *c;
@@ -966,7 +977,7 @@ static void send_attempt(struct call *call, size_t len)
 	call->term = dest.to ? c->locator.term : 0;
 	call->declined = true;
 	call->replied = 0;
-	call_wake_in(call, STORE_ATTEMPT_MS << call->backoff);
+	call_wake_in(call, attempt_ms(call));
 }
 
 static void back_off(struct call *call)

@@ -9,6 +9,8 @@
 
 /* A replica holds a poll for longer than this, and a client then repeats it. */
 #define STORE_ATTEMPT_MS 2000
+/* The lowest rate, in bytes per millisecond, for which the timeouts of a large call allow. */
+#define STORE_RATE_MIN 8
 /* The size of a text in a reply, which may name each replica and its disk. */
 #define STORE_ERRMSG_MAX 1200
 

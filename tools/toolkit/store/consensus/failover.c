@@ -47,6 +47,10 @@
 #define BACKOFF_MAX 1024
 /* No backoff protects a sequencer that has been silent for so long. */
 #define SILENCE_MS 2000
+/* A transfer that has outlasted its term excuses delays of up to this multiple of its time. */
+#define TRANSFER_MARGIN 3
+/* It does so for this multiple of its time. */
+#define TRANSFER_MEMORY 32
 /*
  * A round trip is a stall if it exceeds SLOW_FACTOR times the last one by SEVERE_MS, as after
  * a lost packet. One that does so by LONG_STALL_MS counts as several.
@@ -295,14 +299,40 @@ unsigned int failover_slow_ranks(const struct rsm *r)
 
 /* ---- the pre-vote ---- */
 
+static uint64_t recent_transfer_ms(const struct rsm *r)
+{
+	const struct failover *f = &r->failover;
+	uint64_t age_ms = kit_now(r->loop) - f->transfer_at;
+
+	return age_ms < TRANSFER_MEMORY * f->transfer_ms ? f->transfer_ms : 0;
+}
+
+/*
+ * An echo waits behind the records that were sent before it. If each sequencer were replaced
+ * during that silence, a large call would never be executed on slow links.
+ */
+void failover_note_late_feed(struct rsm *r, const struct peer *p, size_t len)
+{
+	/* The silence may also be that of a process that was stopped. */
+	uint64_t ms = MIN(silence_ms(r, p), len / STORE_RATE_MIN);
+
+	if (ms < MAX(PROBE_MS, recent_transfer_ms(r)))
+		return;
+
+	r->failover.transfer_ms = ms;
+	r->failover.transfer_at = kit_now(r->loop);
+}
+
 /* Return the open term if this replica suspects its sequencer, or else 0. */
 static uint64_t suspected_term(const struct rsm *r)
 {
 	const struct peer *p = rsm_sequencer_peer(r);
 
-	if (p && flaps(r, p))
+	if (!p || delay_ms(r, p) < TRANSFER_MARGIN * recent_transfer_ms(r))
+		return 0;
+	if (flaps(r, p))
 		return r->stream.term;
-	if (!p || !p->timing.slow_since)
+	if (!p->timing.slow_since)
 		return 0;
 	if (p->timing.score < SLOW_SCORE * r->failover.backoff &&
 	    silence_ms(r, p) < SILENCE_MS)

@@ -55,6 +55,8 @@ struct timing {
  * @began_at: when the open term began here
  * @follows_failover: the sequencer of the term before it has not failed, but was replaced
  * @backoff: multiplies the time for which the sequencer must be slow
+ * @transfer_ms: for how long a former sequencer was silent while its records were on their way
+ * @transfer_at: when they arrived
  * @commit_ms: the shorter of the last two commits
  * @last_commit_ms: the last one
  * @committed_at: when it ended
@@ -67,6 +69,8 @@ struct failover {
 	uint64_t began_at;
 	bool follows_failover;
 	unsigned int backoff;
+	uint64_t transfer_ms;
+	uint64_t transfer_at;
 	uint64_t commit_ms;
 	uint64_t last_commit_ms;
 	uint64_t committed_at;
@@ -85,6 +89,9 @@ void failover_note_commit(struct rsm *r, uint64_t ms);
 
 /* The socket is empty, so the next message waits only behind the work from now on. */
 void failover_note_idle(struct rsm *r);
+
+/* A STORE_FEED of @len bytes has arrived from @p after the end of its term. */
+void failover_note_late_feed(struct rsm *r, const struct peer *p, size_t len);
 
 /* Age what is remembered of the response times. */
 void failover_tick(struct rsm *r);
