@@ -601,6 +601,19 @@ SIM_SCENARIO(replica, foreign_disk_is_listed)
 	SIM_CHECK(strstr(H(0)->errmsg, "n2 is foreign; 1 of 3"));
 }
 
+/* The disks of a majority are present, so nothing may advise the operator to force the store. */
+SIM_SCENARIO(replica, hello_is_late)
+{
+	bed_start(3, 3);
+	writes(1);
+	sim_run(2 * TICK_MS);
+
+	sim_pause(P(1));
+	sim_kill(P(0));
+	expect_wait("n1 is joining; the store is recovering");
+	bed_finish();
+}
+
 /* Replica 1 is restored from a copy, and replica 2 is out of date. */
 static void restore_copy(uint32_t flags)
 {

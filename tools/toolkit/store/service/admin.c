@@ -184,6 +184,18 @@ static int explain_voters(const struct rsm *r, const struct roster *roster,
 	return ready;
 }
 
+/* Count the listed disks whose replicas run, and have yet to report their state. */
+static int count_joining_voters(const struct rsm *r,
+				const struct roster *roster)
+{
+	int i, count = 0;
+
+	for (i = 0; i < roster->size; i++)
+		if (state_of(r, roster_voter(r, roster, i)) == STATE_JOINING)
+			count++;
+	return count;
+}
+
 /* Name the listed disks that no member is known to have. */
 static void name_missing_disks(const struct rsm *r, const struct roster *roster,
 			       char *reason)
@@ -303,7 +315,7 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		append(reason, "%d of %d disks can vote, and %d must. ", ready,
 		       voters, quorum);
 		explain_damaged_majority(r, best, reason);
-	} else if (best && ready < quorum) {
+	} else if (best && ready + count_joining_voters(r, roster) < quorum) {
 		append(reason, "%d of %d disks can vote, and %d must: start ",
 		       ready, voters, quorum);
 		name_missing_disks(r, roster, reason);
