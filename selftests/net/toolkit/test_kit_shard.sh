@@ -114,6 +114,12 @@ check "its age is shown while it is received" gives 0 '^bank .* ago' \
 kill_bg send receive
 check "an old backup is reported" gives 1 'too old' gsock backup status --max-age 1ms $T/far
 
+mkdir $T/read-only && mount -t tmpfs -o mode=700 none $T/read-only &&
+	cp $T/far/backup.db $T/read-only && mount -o remount,ro $T/read-only
+check "a backup on a read-only medium gets a remedy" gives 1 'copy the directory' \
+	gsock backup status $T/read-only
+umount $T/read-only
+
 create copy 3
 check "the backup is restored into one store" gs backup restore $T/far copy
 kv del b/t

@@ -99,6 +99,19 @@ static int backup_take(struct cmd *cmd)
 	return status;
 }
 
+/* SQLite creates two files beside the database, even to read it. */
+static int read_existing(struct cmd *cmd, struct backup *b, const char *dir)
+{
+	int err = backup_read(b, cmd->loop, dir);
+
+	if (err != -EIO || !access(dir, W_OK) || errno != EROFS)
+		return err;
+	return kit_fail(cmd->loop, -EROFS,
+			"%s is on a read-only file system: copy the directory "
+			"to a writable one, and use the copy",
+			dir);
+}
+
 /* Like backup_read() of the first argument, but explain a wrong argument. */
 static int read_dir(struct cmd *cmd, struct backup *b)
 {
@@ -108,7 +121,7 @@ static int read_dir(struct cmd *cmd, struct backup *b)
 	*b = (struct backup){};
 	snprintf(path, sizeof(path), "%s/" BACKUP_FILE, dir);
 	if (!access(path, F_OK) || (errno != ENOENT && errno != ENOTDIR))
-		return backup_read(b, cmd->loop, dir);
+		return read_existing(cmd, b, dir);
 
 	if (errno == ENOTDIR)
 		return kit_fail(cmd->loop, -ENOTDIR,
