@@ -47,6 +47,7 @@ check "the host's other files are read-only" host_is_read_only
 check 'the cluster is healthy' says 0 'healthy: 4 of 4' gsock-lab on n4 gsockctl status
 check 'it has a key' says 0 '^key use [0-9a-f]{8}' gsock-lab on n4 gsockctl save
 check '"on" returns the status' gives 7 '^n2$' gsock-lab on n2 sh -c 'uname -n; exit 7'
+check 'a missing program gives 127' says 127 'is not found' gsock-lab on n2 missing
 check 'an unknown node is refused' says 125 'no node "n5"' gsock-lab cut n5
 
 gsock-lab start all gsockctl cat --keep chat

@@ -48,7 +48,9 @@ command_on() {
 }
 
 require_program() {
-	PATH=$user_path type -P -- "$1" >/dev/null || die "$1 is not found, or is not executable"
+	PATH=$user_path type -P -- "$1" >/dev/null && return
+	echo "gsock-lab: $1 is not found, or is not executable" >&2
+	exit 127
 }
 
 command_start() {
