@@ -611,6 +611,12 @@ SIM_SCENARIO(replica, hello_is_late)
 	sim_pause(P(1));
 	sim_kill(P(0));
 	expect_wait("n1 is joining; the store is recovering");
+
+	/* After a restart, a replica does not even know which disk the other has. */
+	sim_kill(P(2));
+	host_start(2);
+	sim_run(5 * TICK_MS);
+	SIM_CHECK(!strstr(H(2)->errmsg, "store force"));
 	bed_finish();
 }
 

@@ -184,15 +184,19 @@ static int explain_voters(const struct rsm *r, const struct roster *roster,
 	return ready;
 }
 
-/* Count the listed disks whose replicas run, and have yet to report their state. */
+/* Count the replicas that may have a listed disk, and have yet to report their state. */
 static int count_joining_voters(const struct rsm *r,
 				const struct roster *roster)
 {
 	int i, count = 0;
 
-	for (i = 0; i < roster->size; i++)
-		if (state_of(r, roster_voter(r, roster, i)) == STATE_JOINING)
+	for (i = 0; i < roster->size; i++) {
+		const struct peer *p = roster_peer(r, roster->name[i]);
+
+		if (roster->disk_id[i] && state_of(r, p) == STATE_JOINING &&
+		    !has_other_disk(r, roster, i))
 			count++;
+	}
 	return count;
 }
 
@@ -272,6 +276,7 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 	int voters = roster_voters(roster);
 	int quorum = roster_quorum(roster);
 	int ready;
+	bool lacks_disks;
 
 	*reason = 0;
 	if (roster_settled(r))
@@ -304,6 +309,7 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 
 	/* First describe the voters, then what follows for the store. */
 	ready = explain_voters(r, roster, reason);
+	lacks_disks = best && ready + count_joining_voters(r, roster) < quorum;
 	if (damage_disputed(r)) {
 		append(reason,
 		       "no majority has the same state as %s: start all "
@@ -311,11 +317,11 @@ static void explain_store(const struct rsm *r, char reason[REASON_MAX])
 		       "deterministic: fix it, and keep the state of one with "
 		       "'gsock store force %s REPLICA'",
 		       r->name, r->store);
-	} else if (best && ready < quorum && damage_is_reported(r)) {
+	} else if (lacks_disks && damage_is_reported(r)) {
 		append(reason, "%d of %d disks can vote, and %d must. ", ready,
 		       voters, quorum);
 		explain_damaged_majority(r, best, reason);
-	} else if (best && ready + count_joining_voters(r, roster) < quorum) {
+	} else if (lacks_disks) {
 		append(reason, "%d of %d disks can vote, and %d must: start ",
 		       ready, voters, quorum);
 		name_missing_disks(r, roster, reason);
