@@ -130,8 +130,8 @@ flood() {
 ip netns exec n1 large_group crowd >/tmp/crowd &
 # Each view goes to all members, so these joins take minutes under KCSAN.
 check 'a group has thousands of members' wait_for 180 grep ready /tmp/crowd
-check 'a flood of forgeries does not fill the receive queue' flood t
-check 'nor does a flood of copies' flood a
+check 'the node withstands a flood of forgeries' flood t
+check 'and a flood of copies' flood a
 
 check 'all nodes can be removed' nodes_down
 rm -rf "$dir" /tmp/crowd
