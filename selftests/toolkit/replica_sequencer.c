@@ -784,13 +784,13 @@ SIM_SCENARIO(sequencer, echoes_wait_for_records)
 {
 	start_fast(3, 0, 0);
 
-	/* The first failover shows that further ones would not help. */
+	/* The second failover shows that further ones would not help. */
 	sim->on_send = delay_large_feed;
-	for (int i = 0; i < 3; i++) {
+	for (int i = 0; i < 5; i++) {
 		SIM_CHECK(!await(start_write(LARGE, RECOVERY_MS)));
 		write_for(3 * TRANSFER_MS);
 	}
-	SIM_CHECK(term_counter(1) == 2);
+	SIM_CHECK(term_counter(1) == 3);
 
 	/* A sequencer that hangs is still replaced, and after a while as fast as before. */
 	sim->on_send = NULL;
@@ -802,6 +802,20 @@ SIM_SCENARIO(sequencer, echoes_wait_for_records)
 		sim_pause(P(await_sequencer()));
 		expect_write_within(0, FAILOVER_MS);
 	}
+}
+
+/* One sequencer that pauses before a large record says nothing about the links. */
+SIM_SCENARIO(sequencer, pauses_before_a_record)
+{
+	start_fast(3, 0, 0);
+	sim_break(P(0), SIM_AT_SEND, 1);
+	SIM_CHECK(!await(start_write(LARGE, RECOVERY_MS)));
+	sim_run(3000);
+	sim_resume(P(0));
+	write_for(3000);
+
+	sim_pause(P(await_sequencer()));
+	expect_write_within(0, FAILOVER_MS);
 }
 
 /* For each call, the sequencer computes and then waits for so long. */

@@ -51,14 +51,14 @@
 	"no replica is running: start the replicas, or check the store's name"
 #define NO_QUORUM "the node has no quorum; see 'gsockctl status'"
 
-/* Return for how long the present attempt of @call may take. */
+/* Return the timeout for the present attempt of @call. */
 static uint64_t attempt_ms(const struct call *call)
 {
 	uint64_t ms = STORE_ATTEMPT_MS << call->backoff;
 
 	/* Retries that follow faster than the links carry them would queue up without end. */
 	if (call->backoff && !call->probing)
-		ms = MAX(ms, call->request.len / STORE_RATE_MIN);
+		ms = MAX(ms, call->request.len / STORE_BYTES_PER_MS_MIN);
 	return ms;
 }
 

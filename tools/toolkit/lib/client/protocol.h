@@ -9,8 +9,8 @@
 
 /* A replica holds a poll for longer than this, and a client then repeats it. */
 #define STORE_ATTEMPT_MS 2000
-/* The lowest rate, in bytes per millisecond, for which the timeouts of a large call allow. */
-#define STORE_RATE_MIN 8
+/* The timeouts of a large call allow for this rate from end to end, which is 64 kbit/s. */
+#define STORE_BYTES_PER_MS_MIN 8
 /* The size of a text in a reply, which may name each replica and its disk. */
 #define STORE_ERRMSG_MAX 1200
 

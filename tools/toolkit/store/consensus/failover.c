@@ -47,9 +47,9 @@
 #define BACKOFF_MAX 1024
 /* No backoff protects a sequencer that has been silent for so long. */
 #define SILENCE_MS 2000
-/* A transfer that has outlasted its term excuses delays of up to this multiple of its time. */
+/* Transfers that have outlasted their terms excuse delays of this multiple of their time. */
 #define TRANSFER_MARGIN 3
-/* It does so for this multiple of its time. */
+/* A transfer is remembered for this multiple of its time. */
 #define TRANSFER_MEMORY 32
 /*
  * A round trip is a stall if it exceeds SLOW_FACTOR times the last one by SEVERE_MS, as after
@@ -311,16 +311,30 @@ static uint64_t recent_transfer_ms(const struct rsm *r)
  * An echo waits behind the records that were sent before it. If each sequencer were replaced
  * during that silence, a large call would never be executed on slow links.
  */
-void failover_note_late_feed(struct rsm *r, const struct peer *p, size_t len)
+void failover_note_late_feed(struct rsm *r, const struct peer *p, uint64_t term,
+			     size_t len)
 {
-	/* The silence may also be that of a process that was stopped. */
-	uint64_t ms = MIN(silence_ms(r, p), len / STORE_RATE_MIN);
+	uint64_t ms = MIN(silence_ms(r, p), len / STORE_BYTES_PER_MS_MIN);
+	uint64_t previous_ms = recent_transfer_ms(r);
+	struct failover *f = &r->failover;
 
-	if (ms < MAX(PROBE_MS, recent_transfer_ms(r)))
+	/* A much shorter transfer neither confirms nor replaces the previous one. */
+	if (ms < MAX(PROBE_MS, previous_ms / TRANSFER_MARGIN))
 		return;
 
-	r->failover.transfer_ms = ms;
-	r->failover.transfer_at = kit_now(r->loop);
+	/* The records of a single term may be late because their sender was stopped. */
+	if (term != f->transfer_term)
+		f->transfer_recurs = previous_ms != 0;
+	f->transfer_term = term;
+	f->transfer_ms = ms;
+	f->transfer_at = kit_now(r->loop);
+}
+
+/* Return whether the delay of @p is one that large records cause with any sequencer. */
+static bool transfer_explains_delay(const struct rsm *r, const struct peer *p)
+{
+	return r->failover.transfer_recurs &&
+	       delay_ms(r, p) < TRANSFER_MARGIN * recent_transfer_ms(r);
 }
 
 /* Return the open term if this replica suspects its sequencer, or else 0. */
@@ -328,7 +342,7 @@ static uint64_t suspected_term(const struct rsm *r)
 {
 	const struct peer *p = rsm_sequencer_peer(r);
 
-	if (!p || delay_ms(r, p) < TRANSFER_MARGIN * recent_transfer_ms(r))
+	if (!p || transfer_explains_delay(r, p))
 		return 0;
 	if (flaps(r, p))
 		return r->stream.term;

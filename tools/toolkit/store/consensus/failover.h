@@ -57,6 +57,8 @@ struct timing {
  * @backoff: multiplies the time for which the sequencer must be slow
  * @transfer_ms: for how long a former sequencer was silent while its records were on their way
  * @transfer_at: when they arrived
+ * @transfer_term: their term
+ * @transfer_recurs: the records of another recent term were late too
  * @commit_ms: the shorter of the last two commits
  * @last_commit_ms: the last one
  * @committed_at: when it ended
@@ -71,6 +73,8 @@ struct failover {
 	unsigned int backoff;
 	uint64_t transfer_ms;
 	uint64_t transfer_at;
+	uint64_t transfer_term;
+	bool transfer_recurs;
 	uint64_t commit_ms;
 	uint64_t last_commit_ms;
 	uint64_t committed_at;
@@ -90,8 +94,9 @@ void failover_note_commit(struct rsm *r, uint64_t ms);
 /* The socket is empty, so the next message waits only behind the work from now on. */
 void failover_note_idle(struct rsm *r);
 
-/* A STORE_FEED of @len bytes has arrived from @p after the end of its term. */
-void failover_note_late_feed(struct rsm *r, const struct peer *p, size_t len);
+/* A STORE_FEED of @len bytes has arrived from @p after the end of its @term. */
+void failover_note_late_feed(struct rsm *r, const struct peer *p, uint64_t term,
+			     size_t len);
 
 /* Age what is remembered of the response times. */
 void failover_tick(struct rsm *r);

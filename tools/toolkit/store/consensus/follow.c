@@ -244,7 +244,7 @@ int follow_take_feed(struct rsm *r, const struct peer *p, struct rbuf msg,
 	/* After its hello, a replica must log nothing that the hello lacks (R20). */
 	if (!rsm_term_is_open(r) || term != stream->term ||
 	    !kit_addr_equal(p->addr, stream->sequencer)) {
-		failover_note_late_feed(r, p, len);
+		failover_note_late_feed(r, p, term, len);
 		return 0;
 	}
 
