@@ -818,6 +818,20 @@ SIM_SCENARIO(sequencer, pauses_before_a_record)
 	expect_write_within(0, FAILOVER_MS);
 }
 
+/* The former sequencer may still be sending a large record, but not for ever. */
+SIM_SCENARIO(sequencer, deposed_is_evicted_late)
+{
+	start_fast(3, 0, 0);
+	sim_pause(P(0));
+	writes(1);
+
+	sim_run(3 * EVICT_TICKS * TICK_MS);
+	SIM_CHECK(peer_at(1, 0));
+	sim_run(DEPOSED_EVICT_TICKS * TICK_MS);
+	SIM_CHECK(!peer_at(1, 0));
+	bed_finish();
+}
+
 /* For each call, the sequencer computes and then waits for so long. */
 static uint64_t call_work_ms, call_wait_ms;
 

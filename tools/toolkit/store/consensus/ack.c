@@ -490,6 +490,8 @@ static unsigned int eviction_ticks(const struct peer *p)
 {
 	if (p->feed.got_snapshot && !p->serving)
 		return SNAPSHOT_EVICT_TICKS;
+	if (p->timing.deposed)
+		return DEPOSED_EVICT_TICKS;
 	return EVICT_TICKS;
 }
 

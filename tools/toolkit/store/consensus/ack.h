@@ -13,6 +13,11 @@ struct rsm;
 #define EVICT_TICKS 6
 /* An eviction would make a snapshot start again, so its recipient may stall for longer. */
 #define SNAPSHOT_EVICT_TICKS 600
+/*
+ * A former sequencer may be silent behind a large record. An eviction would discard that
+ * record, from which the others learn that their links are slow (R25).
+ */
+#define DEPOSED_EVICT_TICKS 120
 
 /**
  * struct claim - what an ACK says about its sender's log
