@@ -29,6 +29,8 @@
 
 /* The delay of an ACK to a replica without polls. */
 #define ACK_DELAY_MS 50
+/* An ACK may queue behind so many bytes. If it is left out, the next one can take a tick. */
+#define ACK_BACKLOG_MAX 512
 /* Entries that one compaction deletes, at most; this bounds the pause. */
 #define COMPACT_MAX 2048
 /* A compaction deletes at least this fraction of the entries, so that it is rare. */
@@ -88,7 +90,7 @@ static bool gets_ack(const struct rsm *r, const struct peer *p, bool for_all)
 		return true;
 
 	/* ACKs must not pile up at a replica that hangs, or that receives the state. */
-	if (kit_backlog(r->sock, &p->addr))
+	if (kit_backlog(r->sock, &p->addr) > ACK_BACKLOG_MAX)
 		return false;
 	if (for_all)
 		return p->serving || p->damaged;
