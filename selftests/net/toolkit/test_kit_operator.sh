@@ -55,7 +55,8 @@ new_key() {
 }
 
 serving() { [ "$(on 1 gsock store status conf -t 1 | grep -c 'voter *serving')" = 3 ]; }
-held() { ! flock -n "$dir/guard" true; }
+# A probe with flock(1) would hold the file for a moment, and look like a second holder.
+held() { grep "FLOCK.*:$(stat -c %i "$dir/guard") " /proc/locks; }
 more_writes() { [ "$(wc -l <"$dir/acknowledged")" -gt "$1" ]; }
 # The store has each acknowledged write. The lock has had one holder at a time, with
 # rising tokens.
