@@ -301,17 +301,29 @@ static bool lost_only_copy(const struct gsock_commit_status *s)
 	       !(txn_of(s->id)->prepared & ~(1 << w->victim));
 }
 
+/* Return whether each participant has finished all that it has prepared. */
+static bool all_finished(void)
+{
+	const struct txn *t;
+
+	for (t = w->txn + 1; t <= w->last; t++)
+		if (t->prepared & ~t->finished & ~w->wiped)
+			return false;
+	return true;
+}
+
 /* Bring everything back, and check termination. After a wipe, an operator may help. */
 static void settle(void)
 {
 	const struct gsock_commit_status *s;
-	struct txn *t;
 	int tries;
 
 	sim_recover();
-	for (tries = 0; revive(ALL), !all_idle(); tries++) {
+
+	/* The query of all_idle() can overtake the request of a client that has died. */
+	for (tries = 0; revive(ALL), !all_idle() || !all_finished(); tries++) {
 		if (tries == 40)
-			sim_fail("termination: the participants stay busy");
+			sim_fail("termination: a transaction does not end");
 		s = &w->client->result.status[tries % N];
 		if (tries > 10 && lost_only_copy(s))
 			wipe(w->victim);
@@ -322,9 +334,6 @@ static void settle(void)
 			     s->id);
 		sim_run(20 * tries * tries / 4 + 5);
 	}
-	for (t = w->txn + 1; t <= w->last; t++)
-		if (t->prepared & ~t->finished & ~w->wiped)
-			sim_fail("termination: %llx", (long long)t->id);
 }
 
 static void setup(int n)

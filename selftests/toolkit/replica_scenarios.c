@@ -1397,6 +1397,13 @@ SIM_SCENARIO(replica, slow_snapshot)
 	SIM_CHECK(!await(start_write(0, RECOVERY_MS)));
 }
 
+/* A write can wait for several slow steps in turn: two saves, or the syncs of its retries. */
+static void slow_writes(int n)
+{
+	while (n--)
+		SIM_CHECK(!await(start_write(0, 2 * RECOVERY_MS)));
+}
+
 /* Evicting a replica that the majority needs would close the term at each write. */
 SIM_SCENARIO(replica, slow_replica_is_needed)
 {
@@ -1407,15 +1414,8 @@ SIM_SCENARIO(replica, slow_replica_is_needed)
 	sim_kill(P(2));
 	term = host_rsm(0)->disk.term;
 	sim_node(1)->sync_min_ms = 9000;
-	writes(3);
+	slow_writes(3);
 	SIM_CHECK(host_rsm(0)->disk.term == term);
-}
-
-/* The sequencer may begin to save only when a follower has finished. */
-static void slow_writes(int n)
-{
-	while (n--)
-		SIM_CHECK(!await(start_write(0, 2 * RECOVERY_MS)));
 }
 
 /* The program needs longer for save and load than any timeout allows. */
