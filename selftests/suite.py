@@ -69,12 +69,13 @@ SHARDS = {
     5: r'.*corosync-|lab/|demo|bench|upgrade|kit/power',
     6: r'6\.1[/-]|newest|arm64|in-tree|two-guests|vm/',
     7: r'kasan/(races|access|locks|messages|module|socket|random)',
-    8: r'kcsan/',
+    8: r'kcsan/(?!transport)',
     9: r'deb|dkms|machines|failover|switch|etcd-unit',
     10: r'distros/',
     11: r'6\.12/(?!wide|many|stall-full|test_kit_gossip_crowd)',
     12: r'6\.12/',
     13: r'kasan/',
+    14: r'kcsan/',
 }
 
 # These tests run the real Corosync or etcd, to confirm what other tests expect of our daemons.
