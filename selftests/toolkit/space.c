@@ -61,8 +61,13 @@ static int burst(enum depot_command command, size_t size)
 	struct depot_call *calls[BURST];
 	int i, succeeded = 0;
 
-	/* After a failover, retries would expire, because the log holds few such calls. */
+	/*
+	 * After a failover, retries would expire, because the log holds few such calls. So
+	 * prevent a new one, and let the client learn of any earlier one.
+	 */
 	sim_steady();
+	depot_read();
+
 	for (i = 0; i < BURST; i++)
 		calls[i] = depot_begin(command, size, DEPOT_WAIT_MS);
 	for (i = 0; i < BURST; i++) {
