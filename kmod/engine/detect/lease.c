@@ -33,55 +33,53 @@
  */
 #define GPE_GRANT_SIXTEENTHS 21
 
+/*
+ * Long round trips stretch a lease to at most this length. The limit must be a
+ * constant, since a grantor that restarts has forgotten what it measured.
+ */
+#define GPE_LEASE_STRETCH_MAX_NS (2000 * GPE_MS)
+
 /* This share of a lease lasts for two attempts to renew it. */
 #define GPE_LEASE_RESERVE_SHARE 5
 
 /*
- * Return the round trip that the lease should allow for: the longest one in the
- * epoch, but so that the lease is at most 5/2 of the tolerance. The others wait
- * for the grants to a failed node, so one slow node must not stretch them.
- */
-static u64 gpe_lease_rtt(const struct gpe_node *node)
-{
-	const struct gpe_detect *det = node->detect;
-	const struct gpe_epoch *ep = &node->ctx.ep;
-	struct gpe_set ranks = gpe_set_minus(gpe_all(ep), det->delayed);
-
-	return min(gpe_ranks_rtt(ep, ranks), det->tolerance_ns / 8 * 5);
-}
-
-/*
- * Follow the round trips, but lengthen the lease by at most a second per second. A
- * grant cannot be shortened, so a burst of delayed probes would otherwise bind the
- * grantors long after it.
+ * Let the lease allow for the longest round trip in the epoch. The others wait for
+ * the grants to a failed node, so a delayed node must not stretch them.
  */
 static void gpe_lease_update_rtt(struct gpe_node *node)
 {
-	struct gpe_lease *lease = &node->detect->lease;
-	const struct gpe_ctx *ctx = &node->ctx;
-	u64 elapsed =
-		min(ctx->now - lease->rtt_updated_ns, ctx->cfg.heartbeat_ns);
-	u64 present = max(lease->rtt_ns, div_u64(ctx->cfg.detect_ns, 6));
+	struct gpe_detect *det = node->detect;
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	struct gpe_set ranks = gpe_set_minus(gpe_all(ep), det->delayed);
 
-	lease->rtt_ns = min(gpe_lease_rtt(node), present + elapsed / 4);
-	lease->rtt_updated_ns = ctx->now;
+	det->lease.rtt_ns = gpe_ranks_rtt(ep, ranks);
 }
 
 /*
- * Return the length of the lease to request, at most 40 s. With 2/3 of the
- * detection time, a grant ends before its silent holder is suspected. A slow
- * network needs four round trips, or no grant would arrive in time.
+ * Return the length of a lease on a fast network. With 2/3 of the detection time,
+ * a grant ends before its silent holder is suspected.
  */
+static u64 gpe_lease_base(const struct gpe_node *node)
+{
+	return div_u64(2 * node->ctx.cfg.detect_ns, 3);
+}
+
+u64 gpe_lease_limit(const struct gpe_node *node)
+{
+	return max_t(u64, gpe_lease_base(node), GPE_LEASE_STRETCH_MAX_NS);
+}
+
+/* Return the length of the lease to request, which allows for a slow network. */
 static u64 gpe_lease_len(const struct gpe_node *node)
 {
-	return max(div_u64(2 * node->ctx.cfg.detect_ns, 3),
-		   4 * node->detect->lease.rtt_ns);
+	u64 needed = GPE_LEASE_RTTS * node->detect->lease.rtt_ns;
+
+	return clamp(needed, gpe_lease_base(node), gpe_lease_limit(node));
 }
 
 /*
- * Return the longest lease that this node grants, and so assumes to have granted
- * before a restart. It is never below the default, so that the nodes can change
- * to a shorter detection time one by one.
+ * Return the longest lease that this node grants at present. It is never below the
+ * default, so that the nodes can change to a shorter detection time one by one.
  */
 static u64 gpe_lease_max(const struct gpe_node *node)
 {
@@ -430,7 +428,7 @@ static void gpe_lease_rx_request(struct gpe_node *node,
 	if (hb->flags & GPE_HBF_URGENT)
 		p->backoff.heartbeat_ns = 0;
 
-	/* Grant no more than this node would wait for after a restart. */
+	/* This node must be able to wait out the grant even after a restart. */
 	len = min(requested, gpe_lease_max(node));
 	end = node->ctx.now + gpe_grant_len(len);
 	peer->granted_ns = max(peer->granted_ns, end);
@@ -537,7 +535,7 @@ bool gpe_lease_binds(const struct gpe_node *node)
 		return true;
 
 	/* A node that has just started may have forgotten the longest grant. */
-	return now - lease->started_ns < gpe_grant_len(gpe_lease_max(node));
+	return now - lease->started_ns < gpe_grant_len(gpe_lease_limit(node));
 }
 
 void gpe_lease_voted(struct gpe_node *node)
@@ -598,7 +596,7 @@ void gpe_lease_new_epoch(struct gpe_node *node)
 	u32 rank;
 
 	gpe_lease_close_epoch(&node->detect->lease);
-	node->detect->lease.rtt_ns = gpe_lease_rtt(node);
+	gpe_lease_update_rtt(node);
 
 	/* An endless lease was valid for the votes of the last epoch only. */
 	if (!ctx->ep.n || ctx->lease_ns == U64_MAX)

@@ -42,7 +42,6 @@ struct gpe_lease_peer {
  * @requested_ns: end of the lease last requested; never decreases
  * @void_ns: the requests that end by this time were released
  * @rtt_ns: the round trip that the length of the lease allows for
- * @rtt_updated_ns: when that was last adjusted
  * @missing: lower bound of the votes that must renew their grants before the
  *	lease can be extended; saves counting them with each heartbeat
  * @confirmed: nodes of the epoch that have granted a request beyond @void_ns
@@ -58,7 +57,6 @@ struct gpe_lease {
 	u64 requested_ns;
 	u64 void_ns;
 	u64 rtt_ns;
-	u64 rtt_updated_ns;
 	int missing;
 	u32 confirmed;
 	struct gpe_set omitted;
@@ -68,6 +66,11 @@ struct gpe_lease {
 	struct gpe_lease_peer peer[GPE_NODES_MAX];
 };
 
+/* A lease should last this many round trips, so that a lost renewal can be repeated. */
+#define GPE_LEASE_RTTS 4
+
+/* Return the longest lease that these settings allow, on any network: 2 to 40 s. */
+u64 gpe_lease_limit(const struct gpe_node *node);
 /* Give up the lease, and all grants that may still arrive. */
 void gpe_lease_drop(struct gpe_node *node);
 /* Start over after the epoch has changed. An unexpired lease remains valid. */

@@ -134,11 +134,8 @@ const struct gpe_path *gpe_path_high_rtt(const struct gpe_node *node)
 	u64 detect = node->ctx.cfg.detect_ns;
 	u64 limit;
 
-	/*
-	 * A lease lasts at least four round trips. If one takes over a sixth of
-	 * the detection time, the lease outlasts the wait of a restarted grantor.
-	 */
-	limit = min(detect, div_u64(max(detect, GPE_DETECT_NS), 6));
+	/* Warn as soon as the lease is shorter than the round trip calls for. */
+	limit = min(detect, gpe_lease_limit(node) / GPE_LEASE_RTTS);
 
 	gpe_for_each_path(p, node) {
 		if (!p->up || p->view_rank >= node->ctx.ep.n)

@@ -590,6 +590,8 @@ void sim_heal(void)
 		slow_end(&S.node[i]);
 		heal_node(&S.node[i]);
 	}
+	if (slow_network_defeats_lease())
+		slow_raise_detection(S.rtt_ns);
 	if (S.migration)
 		address_follow_names();
 	for (i = 0; i < S.n_nodes; i++)

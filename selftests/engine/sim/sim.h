@@ -36,6 +36,8 @@ enum {
 #define SIM_S (1000 * SIM_MS)
 /* Detection time: a quarter of the default, for more view changes per run. */
 #define SIM_DETECT_NS (300 * SIM_MS)
+/* Up to this round trip, nodes must keep their leases with any detection time. */
+#define SIM_LEASE_RTT_MAX_NS (1500 * SIM_MS)
 
 struct sim_chan;
 struct sim_client;
@@ -755,6 +757,10 @@ void slow_begin(struct sim_node *n, enum sim_slowness kind);
 /* Set the further delay of all links towards @n, and from it. */
 void slow_delay(struct sim_node *n, u64 in_ns, u64 out_ns);
 void slow_end(struct sim_node *n);
+/* Return true if the round trips are too long for a lease at this detection time. */
+bool slow_network_defeats_lease(void);
+/* Fit the detection time of all nodes to @rtt_ns, as their operator must. */
+void slow_raise_detection(u64 rtt_ns);
 void slow_fault_node(struct sim_node *n);
 void slow_fault_link(struct sim_node *n);
 /* Pause @n if its processor is throttled at the time @at. */

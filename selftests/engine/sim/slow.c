@@ -95,6 +95,39 @@ void slow_end(struct sim_node *n)
 	n->slow.read_ns = 0;
 }
 
+bool slow_network_defeats_lease(void)
+{
+	u64 limit = max(SIM_LEASE_RTT_MAX_NS, S.detect_ns / 2);
+	u32 a, b;
+
+	/* Only the distance counts. S.rtt_ns may include queues, which drain. */
+	for (a = 0; a < S.n_nodes; a++)
+		for (b = 0; b < a; b++)
+			if ((u64)S.link[a][b].delay + S.link[b][a].delay > limit)
+				return true;
+	return false;
+}
+
+void slow_raise_detection(u64 rtt_ns)
+{
+	struct sim_node *n;
+
+	/* Half of what the manual advises, to keep the bound of V11 tight. */
+	S.detect_ns = 3 * rtt_ns;
+	sim_trace("the detection time becomes %llu ms", S.detect_ns / SIM_MS);
+
+	for (n = S.node; n < S.node + S.n_nodes; n++) {
+		struct gpe_event ev = { .type = GPE_EV_CONFIG };
+
+		if (!n->host.engine)
+			continue;
+		ev.config.cfg = *gpe_settings(n->host.engine);
+		ev.config.cfg.detect_ns = S.detect_ns;
+		ev.config.wall_ns = sim_wall(n);
+		sim_node_step(n, &ev);
+	}
+}
+
 void slow_fault_node(struct sim_node *n)
 {
 	slow_begin(n, sim_rand(SIM_SLOW_KINDS));

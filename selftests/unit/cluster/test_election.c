@@ -922,7 +922,9 @@ static void gpe_primary_reachable__old_heartbeats_of_excluded_node(void **state)
 		u_kill(net, i);
 		u_start(net, i);
 	}
-	u_wait(net, u_one_view(net, 7), 2500);
+
+	/* They wait 2.6 s for the grants that they have forgotten. */
+	u_wait(net, u_one_view(net, 7), 3000);
 	u_free(net);
 }
 

@@ -136,15 +136,16 @@ static void report_reason(struct report *r, const char *reason)
 	case GSOCK_NODE_REASON_NO_LEASE:
 		add_msg(r->problems,
 			"groups are suspended: %s; they resume when its "
-			"heartbeats are acknowledged. If this recurs, check "
-			"the network for outages and the hosts for pauses, or "
-			"raise detect",
+			"heartbeats are acknowledged in time. If this lasts or "
+			"recurs, look for outages, pauses and long round trips "
+			"(gsockctl peer show), or raise detect on all nodes, "
+			"to at least six round trips",
 			reason);
 		break;
 	case GSOCK_NODE_REASON_HIGH_RTT:
 		add_msg(r->problems,
-			"%s. If a majority restarts, a partitioned node may "
-			"be suspended too late: find the slow links with "
+			"%s. Groups stop whenever the lease cannot be "
+			"renewed in time: find the slow links with "
 			"gsockctl peer show, or raise detect to six round "
 			"trips on all nodes",
 			reason);

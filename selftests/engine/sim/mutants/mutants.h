@@ -665,10 +665,6 @@
 	  "a flush lasts while any survivor advances")                         \
 	X(VOTE_WHILE_BOUND, "Voting together", "progress",                     \
 	  "nodes vote before a quorum can")                                    \
-	X(LEASE_UNCAPPED, "Lease length", "progress",                          \
-	  "one distant node stretches all leases")                             \
-	X(LEASE_JUMPS, "Lease length", "progress",                             \
-	  "a burst of delay leaves long grants")                               \
 	X(NO_BACKOFF, "Backoff", "progress",                                   \
 	  "delay prompts ever more packets")                                   \
 	X(STALE_RTT_KEPT, "Stability", "progress",                             \
@@ -919,6 +915,10 @@
 	  "a node that has voted continues to grant")                          \
 	X(NO_GRANT_ON_ENTRY, "Grants outlast epochs", "V15",                   \
 	  "a node enters an epoch without any grants")                         \
+	X(LEASE_UNLIMITED, "Longest grant", "V15",                             \
+	  "long round trips stretch a lease without a limit")                  \
+	X(RESTART_TRUSTS_RTT, "Longest grant", "V15",                          \
+	  "a restarted node waits only for what it would grant now")           \
 	X(RESTART_FREES_VOTE, "Grants bind formations", "V15",                 \
 	  "a node that has just started votes for a formation")                \
 	X(SHORT_GRANT_VOID, "Longest grant", "V11",                            \

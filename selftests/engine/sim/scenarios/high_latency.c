@@ -32,7 +32,11 @@ static void expect_stable(u32 mask, const char *what)
 
 	run_ms(rtts_ms(4));
 	b = take_baseline(mask);
-	expect_progress(mask, 5000 + rtts_ms(4), what);
+	/* Without leases, deliveries wait until sim_heal() has changed the settings. */
+	if (slow_network_defeats_lease())
+		expect_same_view(mask, 5000 + rtts_ms(4), what);
+	else
+		expect_progress(mask, 5000 + rtts_ms(4), what);
 	expect_at_most(&b, 0, 0, what);
 }
 

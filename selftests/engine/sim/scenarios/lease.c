@@ -169,6 +169,38 @@ static void lease_longer(void)
 	heal(8 * DETECT_MS);
 }
 
+/*
+ * Slow links have stretched the lease of node 0. It is cut off, and the others
+ * restart. Their link is fast by then, so nothing tells them of that lease.
+ */
+static void lease_stretched(void)
+{
+	u32 i, rest = all() & ~bit(0);
+	u64 delay = between(250, 750) * SIM_MS;
+
+	set_workload(DETECT_MS);
+	S.mix.send = 10;
+	for (i = 0; i < S.n_nodes; i++)
+		slow_delay(&S.node[i], delay, delay);
+	start(all());
+	expect_view(all(), 8 * BOUND_MS, "a slow cluster should form");
+	expect_progress(all(), 4 * BOUND_MS, "all should keep the view");
+
+	/* Packets in flight would make the formation wait for node 0. */
+	cut(bit(0), rest, true);
+	run_ms(delay / SIM_MS);
+	split(bit(0), true);
+	crash(rest);
+	for (i = 0; i < S.n_nodes; i++)
+		slow_end(&S.node[i]);
+
+	S.mix.send = 200;
+	start(rest);
+	expect_view(rest, FORM_MS + BOUND_MS, "a cluster should form");
+	run_ms(500);
+	heal(8 * BOUND_MS);
+}
+
 static void set_votes(u32 i, u32 votes)
 {
 	struct gpe_cfg cfg = info_of(i).cfg;
@@ -538,6 +570,8 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  2, 2, lease_peer_removed },
 	{ "lease-restart", "all grantors restart quickly", 3, 3,
 	  lease_restart },
+	{ "lease-stretched", "the grantors of a long lease restart", 3, 3,
+	  lease_stretched },
 	{ "lease-rejoin", "all grantors take new incarnations", 3, 3,
 	  lease_rejoin },
 	{ "lease-longer", "grantors with a shorter detection time restart", 3,

@@ -177,7 +177,7 @@ static void move_by_replay(void)
  */
 static void move_ahead_of_queue(void)
 {
-	enum { QUEUED_MS = 400, GAP_MS = 100 };
+	enum { QUEUED_MS = 400, GAP_MS = 100, FORGOTTEN_GRANT_MS = 2625 };
 	u32 restarted = all() & ~bit(1);
 	struct sim_route r;
 	u64 queued;
@@ -201,7 +201,8 @@ static void move_ahead_of_queue(void)
 	address_set(0, address_fresh());
 	address_set(sim_path(0, 1), sim_path(0, 1));
 	start(restarted);
-	expect_view(restarted, 2 * FORM_MS, "the others should form a cluster");
+	expect_view(restarted, FORGOTTEN_GRANT_MS + FORM_MS,
+		    "the others should form a cluster");
 	if (!S.failed && counter_sum(bit(1), GPE_CNT_DROP_DUP_ID))
 		fail("V11", "a node that has ended should cause no refusal");
 	address_follow_names();

@@ -232,17 +232,24 @@ static void distant_crash(void)
 static void slow_needed(void)
 {
 	u32 slow, victim;
+	u64 rtt;
 
 	form_quiet_cluster();
 	slow = draw_slow();
 	victim = draw_except(bit(slow));
 	crash(bit(victim));
-	slow_delay(&S.node[slow], between(1000, 3000) * SIM_MS, 0);
+	rtt = between(1000, 3000) * SIM_MS;
+	slow_delay(&S.node[slow], rtt, 0);
 
 	run_ms(40000);
 	expect_view(all() & ~bit(victim), 20000, "the two should continue");
 	run_ms(15000);
 	expect_same_view(all() & ~bit(victim), 10000, "the two should stay");
+
+	if (rtt > SIM_LEASE_RTT_MAX_NS) {
+		slow_raise_detection(rtt);
+		run_ms(2 * rtt / SIM_MS);
+	}
 	if (info_of(slow).no_lease ||
 	    info_of(draw_except(bit(slow) | bit(victim))).no_lease)
 		fail("V11", "the two should have leases");
