@@ -458,7 +458,7 @@ static void judge_store(struct report *r, struct json_object *part,
 {
 	struct json_object *details = await_details(r, part, run);
 	struct json_object *replicas, *replica;
-	size_t i, serving = 0;
+	size_t i, serving = 0, total = 0;
 
 	if (!details)
 		return;
@@ -473,6 +473,9 @@ static void judge_store(struct report *r, struct json_object *part,
 	for (i = 0; (replica = element(replicas, i)); i++) {
 		const char *fault = replica_fault(replica);
 
+		/* A replica with a missing disk has a second row. */
+		if (!field_is(replica, "state", "missing"))
+			total++;
 		if (field_is(replica, "state", "serving"))
 			serving++;
 		if (fault)
@@ -482,7 +485,7 @@ static void judge_store(struct report *r, struct json_object *part,
 				field(replica, "name"), fault,
 				field(part, "name"));
 	}
-	summarize(part, "%zu of %zu replicas serve", serving, i);
+	summarize(part, "%zu of %zu replicas serve", serving, total);
 }
 
 static void examine_stores(struct report *r)
