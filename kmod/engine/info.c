@@ -64,8 +64,11 @@ static void gpe_node_fill_state(const struct gpe_node *node,
 
 	/* A node that is in a view suspends its members only for its lease. */
 	in_view = info->state == GPE_ST_NORMAL || info->state == GPE_ST_WEDGED;
-	info->no_lease = in_view && node->ctx.suspended &&
-			 node->detect->suspension;
+	info->no_lease = in_view && node->ctx.suspended;
+
+	/* The wait for the first lease is no fault, unless it may never end. */
+	if (!node->detect->suspension && !far)
+		info->no_lease = false;
 
 	if (info->no_lease)
 		info->reason = GPE_NODE_REASON_NO_LEASE;

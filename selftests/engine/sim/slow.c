@@ -112,8 +112,8 @@ void slow_raise_detection(u64 rtt_ns)
 {
 	struct sim_node *n;
 
-	/* Half of what the manual advises, to keep the bound of V11 tight. */
-	S.detect_ns = 3 * rtt_ns;
+	/* The shortest time for which V11 promises deliveries. */
+	S.detect_ns = 2 * rtt_ns;
 	sim_trace("the detection time becomes %llu ms", S.detect_ns / SIM_MS);
 
 	for (n = S.node; n < S.node + S.n_nodes; n++) {

@@ -139,15 +139,15 @@ static void report_reason(struct report *r, const char *reason)
 			"heartbeats are acknowledged in time. If this lasts or "
 			"recurs, look for outages, pauses and long round trips "
 			"(gsockctl peer show), or raise detect on all nodes, "
-			"to at least six round trips",
+			"to more than six round trips",
 			reason);
 		break;
 	case GSOCK_NODE_REASON_HIGH_RTT:
 		add_msg(r->problems,
 			"%s. Groups stop whenever the lease cannot be "
 			"renewed in time: find the slow links with "
-			"gsockctl peer show, or raise detect to six round "
-			"trips on all nodes",
+			"gsockctl peer show, or raise detect to more than six "
+			"round trips on all nodes",
 			reason);
 		break;
 	default:

@@ -26,6 +26,17 @@ static void form_slowly(u32 mask)
 		    "a slow cluster should form");
 }
 
+/* A node that has never had a lease must say so, like one that has lost it. */
+static void expect_suspensions_reported(u32 mask)
+{
+	u32 i;
+
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
+		if ((mask & bit(i)) && S.node[i].host.engine->ctx.suspended &&
+		    !info_of(i).no_lease)
+			fail("V11", "a node without a lease should report that");
+}
+
 static void expect_stable(u32 mask, const char *what)
 {
 	struct baseline b;
@@ -38,6 +49,7 @@ static void expect_stable(u32 mask, const char *what)
 	else
 		expect_progress(mask, 5000 + rtts_ms(4), what);
 	expect_at_most(&b, 0, 0, what);
+	expect_suspensions_reported(mask);
 }
 
 static void latency_formation(void)
