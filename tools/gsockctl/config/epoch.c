@@ -9,14 +9,11 @@
  * View ids, and so fencing tokens, begin with the epoch, so it must never fall.
  */
 #include <errno.h>
-#include <fcntl.h>
-#include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
 #include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
@@ -45,19 +42,7 @@ static const struct sockaddr_un tracker_addr = { AF_UNIX, TRACKER_NAME };
 
 int epoch_read(uint64_t *epoch)
 {
-	char text[32] = "", errbuf[PARSE_ERR_MAX];
-	FILE *f = fopen(EPOCH_FILE, "re");
-
-	*epoch = 0;
-	if (!f)
-		return errno == ENOENT ? 0 : -errno;
-
-	if (!fgets(text, sizeof(text), f))
-		*text = 0;
-	fclose(f);
-
-	text[strcspn(text, "\n")] = 0;
-	return parse_num64(text, 0, INT64_MAX, epoch, errbuf) ? -EBADMSG : 0;
+	return state_read(EPOCH_FILE, epoch);
 }
 
 const char *epoch_read_error(int err)
@@ -68,42 +53,11 @@ const char *epoch_read_error(int err)
 	return strerror(-err);
 }
 
-/* Flush and close @fd, which may be the result of a failed open(). */
-static bool sync_close(int fd)
-{
-	bool synced = fd >= 0 && !fsync(fd);
-
-	return fd >= 0 && !close(fd) && synced;
-}
-
-/* Replace the file @path by @text, durably. Return 0 or the exit status. */
-static int state_store(const struct cmd *cmd, const char *path,
-		       const char *text)
-{
-	char new[PATH_MAX];
-	bool written;
-	int fd;
-
-	if (mkdir(STATE_DIR, 0755) && errno != EEXIST)
-		return refusal(cmd, "%s: %s", path, strerror(errno));
-
-	snprintf(new, sizeof(new), "%s.new", path);
-	fd = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-	written = fd >= 0 && dprintf(fd, "%s", text) > 0;
-
-	/* The content reaches the disk before its name, and the name before the return. */
-	if (!sync_close(fd) || !written || rename(new, path) ||
-	    !sync_close(open(STATE_DIR, O_RDONLY | O_CLOEXEC)))
-		return refusal(cmd, "%s: %s", path, strerror(errno));
-	return 0;
-}
-
 static int epoch_store(const struct cmd *cmd, uint64_t epoch)
 {
-	char text[32];
+	int err = state_store(EPOCH_FILE, epoch);
 
-	snprintf(text, sizeof(text), "%" PRIu64 "\n", epoch);
-	return state_store(cmd, EPOCH_FILE, text);
+	return err ? refusal(cmd, EPOCH_FILE ": %s", strerror(-err)) : 0;
 }
 
 /* Get the number @attr of the node. Return 0 or the exit status. */

@@ -4,6 +4,7 @@
 #define GSOCKCTL_CONFIG_EPOCH_H
 
 #include "gsockctl.h"
+#include "config/state.h"
 
 /* Set the epoch floor from the stored epoch, if any. Return 0 or the exit status. */
 int epoch_restore(const struct cmd *cmd, struct gsock_ctx *ctx);
@@ -25,7 +26,6 @@ int epoch_announce_tracker(void);
 /* Return true if "node track" is known to store no epochs in this network namespace. */
 bool epoch_tracker_is_absent(void);
 
-#define STATE_DIR "/var/lib/gsock"
 #define EPOCH_FILE STATE_DIR "/epoch"
 /* Set *@epoch to the stored epoch, or to 0 if none is. Return 0 or -errno. */
 int epoch_read(uint64_t *epoch);
