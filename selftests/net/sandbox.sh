@@ -109,7 +109,7 @@ add_kernel_files() {
 # create_root SCRIPT
 create_root() {
 	mount -t tmpfs -o mode=755 sandbox $root
-	mkdir -p $root/{bin,dev/pts,etc,proc,root,run/netns,sys,usr/bin,var}
+	mkdir -p $root/{bin,dev/pts,etc,proc,root,run/netns,sys,usr/bin,var/lib}
 	mkdir -m 1777 $root/tmp $root/dev/shm
 	ln -s ../run $root/var/run
 	printf '%s\n' root:x:0:0:root:/root:/bin/sh nobody:x:65534:65534:nobody:/:/bin/sh \

@@ -15,6 +15,7 @@
 #include "resolve.h"
 #include "runstate.h"
 #include "config/check.h"
+#include "config/detect.h"
 #include "config/epoch.h"
 #include "config/file.h"
 #include "config/names.h"
@@ -184,6 +185,12 @@ static void warn_restored_keys(const struct conf *conf)
 
 /* ---- settings ---- */
 
+/* Return the detection time that the statements set, or 0 if they leave it as it is. */
+static uint64_t new_detect_ms(const struct conf *conf)
+{
+	return conf->settings.attr[GSOCK_A_NODE_DETECT_MS].value;
+}
+
 static int set_node(struct apply *apply)
 {
 	struct conf *conf = apply->conf;
@@ -192,6 +199,7 @@ static int set_node(struct apply *apply)
 	if (!conf->set_line && !conf_is_restore(conf))
 		return 0;
 
+	detect_store(new_detect_ms(conf));
 	err = settings_send(&conf->settings, conf->ctx);
 	if (err)
 		return kernel_error(blame(apply, "node set", conf->set_line),
@@ -569,6 +577,10 @@ static int apply_offline(struct apply *apply)
 {
 	struct conf *conf = apply->conf;
 	int ret;
+
+	/* An empty file only stops the node. Any other may get its bearers later. */
+	if (conf_is_restore(conf) && conf->has_statement && !apply->rollback)
+		detect_await_old_leases(new_detect_ms(conf));
 
 	/* No name may be free when the node begins to admit joins. */
 	ret = set_rules(apply);

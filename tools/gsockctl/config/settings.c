@@ -22,7 +22,7 @@ static const struct setting_syntax {
 	{ "votes", GSOCK_A_NODE_VOTES, 0, 16, PLAIN },
 	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 4096, PLAIN },
 	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000, TIME },
-	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000, TIME },
+	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, DETECT_MAX_MS, TIME },
 	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0, PLAIN },
 	{ "epoch-floor", GSOCK_A_NODE_EPOCH_FLOOR, 0, EPOCH_FLOOR_MAX, PLAIN },
 	{ "epoch-limit", GSOCK_A_NODE_EPOCH_LIMIT, 0, INT64_MAX, PLAIN },

@@ -11,6 +11,8 @@
 
 /* The kernel's limit of the setting epoch-floor. */
 #define EPOCH_FLOOR_MAX (29ULL << 57)
+/* The longest detection time that the kernel accepts. */
+#define DETECT_MAX_MS 60000
 /* The size of a cluster's name, with its NUL. */
 #define CLUSTER_NAME_SIZE 64
 
