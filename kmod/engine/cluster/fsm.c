@@ -827,6 +827,7 @@ static void gpe_cfg_apply(struct gpe_node *node, const struct gpe_cfg *cfg)
 
 	/* Keep the range of versions: the peers have learned it already. */
 	proto.set = cfg->proto.set;
+	gpe_lease_remember_limit(node);
 	node->ctx.cfg = *cfg;
 	node->ctx.cfg.proto = proto;
 	if (gpe_cluster_configured(node, cfg))

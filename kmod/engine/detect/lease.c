@@ -69,6 +69,17 @@ u64 gpe_lease_limit(const struct gpe_node *node)
 	return max_t(u64, gpe_lease_base(node), GPE_LEASE_STRETCH_MAX_NS);
 }
 
+/* Return the longest lease that the present or any earlier settings allow. */
+static u64 gpe_lease_highest_limit(const struct gpe_node *node)
+{
+	return max(node->detect->lease.past_limit_ns, gpe_lease_limit(node));
+}
+
+void gpe_lease_remember_limit(struct gpe_node *node)
+{
+	node->detect->lease.past_limit_ns = gpe_lease_highest_limit(node);
+}
+
 /* Return the length of the lease to request, which allows for a slow network. */
 static u64 gpe_lease_len(const struct gpe_node *node)
 {
@@ -535,7 +546,8 @@ bool gpe_lease_binds(const struct gpe_node *node)
 		return true;
 
 	/* A node that has just started may have forgotten the longest grant. */
-	return now - lease->started_ns < gpe_grant_len(gpe_lease_limit(node));
+	return now - lease->started_ns <
+	       gpe_grant_len(gpe_lease_highest_limit(node));
 }
 
 void gpe_lease_voted(struct gpe_node *node)

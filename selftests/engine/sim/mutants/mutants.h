@@ -919,6 +919,8 @@
 	  "long round trips stretch a lease without a limit")                  \
 	X(RESTART_TRUSTS_RTT, "Longest grant", "V15",                          \
 	  "a restarted node waits only for what it would grant now")           \
+	X(SETTING_FREES_VOTE, "Longest grant", "V15",                          \
+	  "a lower detection time shortens the wait after a start")            \
 	X(RESTART_FREES_VOTE, "Grants bind formations", "V15",                 \
 	  "a node that has just started votes for a formation")                \
 	X(SHORT_GRANT_VOID, "Longest grant", "V11",                            \

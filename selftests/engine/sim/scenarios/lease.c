@@ -201,6 +201,27 @@ static void lease_stretched(void)
 	heal(8 * BOUND_MS);
 }
 
+/* The grantors of node 0 restart, and their detection time is lowered while they wait. */
+static void lease_lowered(void)
+{
+	u32 i, rest = all() & ~bit(0);
+
+	busy_cluster(8 * DETECT_MS);
+	split(bit(0), true);
+	crash(rest);
+	start(rest);
+	for (i = 1; i < S.n_nodes; i++) {
+		struct gpe_cfg cfg = info_of(i).cfg;
+
+		cfg.detect_ns = GPE_DETECT_NS;
+		cfg_set(i, &cfg);
+	}
+
+	expect_view(rest, 8 * DETECT_MS + BOUND_MS, "a cluster should form");
+	run_ms(500);
+	heal_and_wait();
+}
+
 static void set_votes(u32 i, u32 votes)
 {
 	struct gpe_cfg cfg = info_of(i).cfg;
@@ -572,6 +593,8 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  lease_restart },
 	{ "lease-stretched", "the grantors of a long lease restart", 3, 3,
 	  lease_stretched },
+	{ "lease-lowered", "restarted grantors get a lower detection time", 3,
+	  3, lease_lowered },
 	{ "lease-rejoin", "all grantors take new incarnations", 3, 3,
 	  lease_rejoin },
 	{ "lease-longer", "grantors with a shorter detection time restart", 3,

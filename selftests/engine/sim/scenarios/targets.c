@@ -383,6 +383,7 @@ static const struct {
 	{ "RESTART_FREES_VOTE", "lease-restart" },
 	{ "LEASE_UNLIMITED", "lease-stretched" },
 	{ "RESTART_TRUSTS_RTT", "lease-stretched" },
+	{ "SETTING_FREES_VOTE", "lease-lowered" },
 	{ "SHORT_GRANT_VOID", "lease-long-request" },
 	{ "GRANT_UNLIMITED", "lease-longer" },
 	{ "REJOIN_FREES_VOTE", "lease-rejoin" },
