@@ -194,7 +194,7 @@ link_up() {
 	[ -z "${OWNER-}" ] || netns_cmd="attach n$i $OWNER"
 	wait_for 20 no_link "v$i" || return
 	# Nodes without a disk of their own must not inherit each other's detection time.
-	[ ! -e /var/lib/gsock/detect ] || rm -f /var/lib/gsock/detect
+	[ ! -e /var/lib/gsock/detection-time ] || rm -f /var/lib/gsock/detection-time
 	ip -batch - <<-END || return
 		netns $netns_cmd
 		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i

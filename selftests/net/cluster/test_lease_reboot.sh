@@ -12,7 +12,7 @@ explain() { tail "$dir"/*.log; }
 start_programs() {
 	printf '%s\n' "node set detect $((600 * scale))ms" "key use $(test_key)" \
 		"bearer add 10.0.0.$1" 'peer add 10.0.0.'{1,2,3} >"$dir/$1.conf"
-	on "$1" gsockctl restore "$dir/$1.conf" 2>"$dir/restore$1.log" &
+	on "$1" gsockctl restore "$dir/$1.conf" 2>"$dir/restore$1.log"
 }
 
 # The candidates share a log, which so shows the order of their lines.
@@ -36,10 +36,14 @@ one_leader() {
 		[ "$(uniq "$dir/leader.log" | xargs)" = 'ann follows bob leads' ]
 }
 check 'the old leader follows before a rebooted host leads' one_leader
-check 'restore says what it waits for' grep 'waiting 18 s for the leases' "$dir/restore2.log"
+check 'restore explains the wait' grep 'starts after up to 18 s' "$dir/restore2.log"
+check 'the node has the time of its file' prints "detect $((600 * scale))ms" 2 save
 
-no_second_wait() { reboot_others && ! grep waiting "$dir/restore2.log"; }
-check 'the next reboot does not wait' no_second_wait
+file_deleted() {
+	rm "$dir"/[23]/lib/gsock/detection-time && reboot_others &&
+		! grep 'starts after' "$dir/restore2.log"
+}
+check 'the note ends when the stored time is deleted' file_deleted
 
 power_off 1 2 3
 rm -r "$dir"

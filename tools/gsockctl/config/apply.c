@@ -185,12 +185,6 @@ static void warn_restored_keys(const struct conf *conf)
 
 /* ---- settings ---- */
 
-/* Return the detection time that the statements set, or 0 if they leave it as it is. */
-static uint64_t new_detect_ms(const struct conf *conf)
-{
-	return conf->settings.attr[GSOCK_A_NODE_DETECT_MS].value;
-}
-
 static int set_node(struct apply *apply)
 {
 	struct conf *conf = apply->conf;
@@ -199,12 +193,13 @@ static int set_node(struct apply *apply)
 	if (!conf->set_line && !conf_is_restore(conf))
 		return 0;
 
-	detect_store(new_detect_ms(conf));
 	err = settings_send(&conf->settings, conf->ctx);
 	if (err)
 		return kernel_error(blame(apply, "node set", conf->set_line),
 				    conf->ctx, err);
 	apply->to_undo++;
+
+	detect_store(conf->settings.attr[GSOCK_A_NODE_DETECT_MS].value);
 	return 0;
 }
 
@@ -578,10 +573,6 @@ static int apply_offline(struct apply *apply)
 	struct conf *conf = apply->conf;
 	int ret;
 
-	/* An empty file only stops the node. Any other may get its bearers later. */
-	if (conf_is_restore(conf) && conf->has_statement && !apply->rollback)
-		detect_await_old_leases(new_detect_ms(conf));
-
 	/* No name may be free when the node begins to admit joins. */
 	ret = set_rules(apply);
 	if (ret)
@@ -607,6 +598,12 @@ static int apply_offline(struct apply *apply)
 	ret = check_weight(apply);
 	if (ret)
 		return ret;
+
+	if (conf->bearers.n) {
+		ret = detect_restore(blame(apply, "", 0), conf->ctx);
+		if (ret)
+			return ret;
+	}
 	return add_bearers(apply);
 }
 

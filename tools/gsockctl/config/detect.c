@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The stored detection time. A node that starts waits for the leases that it may have
- * granted before, but the kernel derives their length from the present detection time.
- * That is too short if, for example, a reboot has undone "node set detect 20s". So the
- * longest time since the node's last start is stored, and "restore" waits accordingly.
+ * The stored detection time. A cluster that starts with a node missing waits for the lease
+ * of that node, whose length follows from the detection time. That wait would be too short
+ * if, for example, a reboot has undone "node set detect 20s". So the longest time is stored.
+ * It never falls, since nothing here can tell when the last such lease has ended.
  * See "Longest grant" in protocol.rst.
  */
 #include <stdio.h>
@@ -11,11 +11,10 @@
 #include <sys/param.h>
 #include <unistd.h>
 #include "config/detect.h"
-#include "wait.h"
 #include "config/settings.h"
 #include "config/state.h"
 
-#define DETECT_FILE STATE_DIR "/detect"
+#define DETECT_FILE STATE_DIR "/detection-time"
 /* The kernel's own wait covers the leases of any detection time up to this one. */
 #define COVERED_DETECT_MS 3000
 /* A grant lasts this many eighths of the detection time. */
@@ -49,20 +48,27 @@ void detect_store(uint64_t detect_ms)
 			strerror(-err));
 }
 
-void detect_await_old_leases(uint64_t detect_ms)
+int detect_restore(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
-	uint64_t old_ms = stored_ms();
+	uint64_t present_ms, old_ms = stored_ms();
 	int grant_ms = old_ms * GRANT_EIGHTHS / 8;
+	int ret;
 
-	if (old_ms <= detect_ms)
-		return;
+	if (!old_ms)
+		return 0;
+	ret = node_num_get(cmd, ctx, GSOCK_A_NODE_DETECT_MS, &present_ms);
+	if (ret || old_ms <= present_ms)
+		return ret;
 
 	fprintf(stderr,
-		"gsockctl: note: the detection time was longer before; waiting "
-		"%d s for the leases from then to end\n",
+		"gsockctl: note: the detection time was longer before, so a "
+		"cluster with a host missing starts after up to %d s. Once all "
+		"hosts run with the new time, delete " DETECT_FILE "\n",
 		howmany(grant_ms, 1000));
-	wait_ms(-1, grant_ms);
 
-	/* If the file stays, the next start merely waits again. */
-	unlink(DETECT_FILE);
+	/* The kernel's wait follows the longest time that the node has had. */
+	ret = node_num_set(cmd, ctx, GSOCK_A_NODE_DETECT_MS, old_ms);
+	if (ret)
+		return ret;
+	return node_num_set(cmd, ctx, GSOCK_A_NODE_DETECT_MS, present_ms);
 }

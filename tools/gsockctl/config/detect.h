@@ -3,17 +3,17 @@
 #ifndef GSOCKCTL_CONFIG_DETECT_H
 #define GSOCKCTL_CONFIG_DETECT_H
 
-#include <stdint.h>
+#include "gsockctl.h"
 
 /*
- * Call this before the node gets the detection time @detect_ms. A failure to store it only
- * causes a warning, since a longer time may be what a stopped cluster needs.
+ * Record that the node has accepted the detection time @detect_ms. A failure only causes a
+ * warning, since a longer time may be what a stopped cluster needs.
  */
 void detect_store(uint64_t detect_ms);
 /*
- * Call this before a node without a bearer starts with @detect_ms. If it had a longer time
- * before, sleep until the leases from then have ended: at most 53 s. A signal ends the process.
+ * Make the node allow for the leases of the stored time. Call this before it gets its first
+ * bearer. Return 0 or the exit status.
  */
-void detect_await_old_leases(uint64_t detect_ms);
+int detect_restore(const struct cmd *cmd, struct gsock_ctx *ctx);
 
 #endif /* GSOCKCTL_CONFIG_DETECT_H */

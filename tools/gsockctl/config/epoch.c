@@ -60,30 +60,6 @@ static int epoch_store(const struct cmd *cmd, uint64_t epoch)
 	return err ? refusal(cmd, EPOCH_FILE ": %s", strerror(-err)) : 0;
 }
 
-/* Get the number @attr of the node. Return 0 or the exit status. */
-static int node_num_get(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
-			uint64_t *value)
-{
-	struct gsock_rec *node;
-	int err = gsock_node_get(ctx, &node);
-
-	*value = err ? 0 : gsock_rec_num(node, attr);
-	gsock_rec_free(node);
-	return err ? kernel_error(cmd, ctx, err) : 0;
-}
-
-/* Change the setting @attr of the node. Return 0 or the exit status. */
-static int node_num_set(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
-			uint64_t value)
-{
-	struct settings settings = {};
-	int err;
-
-	settings_put(&settings, attr, value, 0);
-	err = settings_send(&settings, ctx);
-	return err ? kernel_error(cmd, ctx, err) : 0;
-}
-
 int epoch_restore(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
 	uint64_t stored, known, floor;

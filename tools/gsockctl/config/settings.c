@@ -186,3 +186,25 @@ int settings_send(const struct settings *settings, struct gsock_ctx *ctx)
 	gsock_settings_free(set);
 	return err;
 }
+
+int node_num_get(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
+		 uint64_t *value)
+{
+	struct gsock_rec *node;
+	int err = gsock_node_get(ctx, &node);
+
+	*value = err ? 0 : gsock_rec_num(node, attr);
+	gsock_rec_free(node);
+	return err ? kernel_error(cmd, ctx, err) : 0;
+}
+
+int node_num_set(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
+		 uint64_t value)
+{
+	struct settings settings = {};
+	int err;
+
+	settings_put(&settings, attr, value, 0);
+	err = settings_send(&settings, ctx);
+	return err ? kernel_error(cmd, ctx, err) : 0;
+}

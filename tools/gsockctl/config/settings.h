@@ -50,4 +50,11 @@ void settings_merge(struct settings *to, const struct settings *from);
 /* Send @settings to the kernel, which accepts all or none. Return 0 or -errno. */
 int settings_send(const struct settings *settings, struct gsock_ctx *ctx);
 
+/* Get the number @attr of the node. Return 0 or the exit status. */
+int node_num_get(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
+		 uint64_t *value);
+/* Change the setting @attr of the node. Return 0 or the exit status. */
+int node_num_set(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
+		 uint64_t value);
+
 #endif /* GSOCKCTL_CONFIG_SETTINGS_H */
