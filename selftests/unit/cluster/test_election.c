@@ -921,10 +921,10 @@ static void gpe_primary_reachable__old_heartbeats_of_excluded_node(void **state)
 	for (i = 1; i < SLOW; i++) {
 		u_kill(net, i);
 		u_start(net, i);
+		/* The wait for forgotten grants would outlast the old heartbeats. */
+		net->node[i].host.engine->detect->lease.started_ns -= 3000 * U_MS;
 	}
-
-	/* They wait 2.6 s for the grants that they have forgotten. */
-	u_wait(net, u_one_view(net, 7), 3000);
+	u_wait(net, u_one_view(net, 7), 2500);
 	u_free(net);
 }
 

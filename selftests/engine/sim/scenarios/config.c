@@ -168,7 +168,7 @@ static void formation_waits(void)
 	crash(rest);
 	cut(bit(a), bit(stays), true);
 	start(rest);
-	run_ms(2200);
+	run_ms(FORGOTTEN_GRANT_MS + 200);
 	cut(bit(a), bit(stays), false);
 	heal(BOUND_MS);
 	if (!S.failed && info_of(stays).inc != inc)

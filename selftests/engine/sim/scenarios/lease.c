@@ -559,24 +559,23 @@ static void lease_far(void)
 }
 
 /*
- * Only the probes of one node are delayed, so it requests a far longer lease than
+ * Only one node has a long detection time, so it requests a far longer lease than
  * the others grant. It releases that request, and then needs a lease again.
  */
 static void lease_long_request(void)
 {
 	u32 i = sim_rand(S.n_nodes);
-	struct sim_route r = attack_route(i);
+	struct gpe_cfg cfg;
 
 	S.working = false;
 	form_cluster();
-	r.types = BIT(GPE_PK_PROBE);
-	r.delay_ns = 5 * SIM_S;
-	r.diverts = true;
-	attack_forward(&r, 30000);
-	run_ms(33000);
+	cfg = info_of(i).cfg;
+	cfg.detect_ns = 30 * SIM_S;
+	cfg_set(i, &cfg);
+	run_ms(1000);
 
 	split(bit(i), true);
-	run_ms(1000);
+	expect_view(all() & ~bit(i), BOUND_MS, "the others should continue");
 	split(bit(i), false);
 	run_ms(BOUND_MS + GPE_FLAP_MIN_NS / SIM_MS);
 	if (!S.failed && (!one_view(all()) || info_of(i).no_lease))

@@ -177,7 +177,7 @@ static void move_by_replay(void)
  */
 static void move_ahead_of_queue(void)
 {
-	enum { QUEUED_MS = 400, GAP_MS = 100, FORGOTTEN_GRANT_MS = 2625 };
+	enum { QUEUED_MS = 400, GAP_MS = 100 };
 	u32 restarted = all() & ~bit(1);
 	struct sim_route r;
 	u64 queued;

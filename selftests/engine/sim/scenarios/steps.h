@@ -14,6 +14,8 @@
  * retransmission of one window. FORM_MS is the time to form a cluster.
  */
 enum { BOUND_MS = 3500, FORM_MS = 1000 };
+/* For this long after its start, a node votes for no formation with a node missing. */
+enum { FORGOTTEN_GRANT_MS = 2625 };
 
 /**
  * struct baseline - counter values that expect_at_most() compares with

@@ -187,6 +187,9 @@ static void upgrade_relayed(void)
 	}
 	for (i = 0; i < S.n_nodes; i++)
 		sim_node_start(&S.node[i]);
+
+	/* The wait after a start must not outlast the attack. */
+	run_ms(FORGOTTEN_GRANT_MS);
 	await_sent(newer, proposer, GPE_PK_PROMISE, FORM_MS + BOUND_MS);
 	run_ms(10);
 
