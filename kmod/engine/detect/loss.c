@@ -19,7 +19,14 @@
  * four times that rate to or from one node, in bytes/s.
  */
 #define GPE_BUSY_RATE 32000
-/* It stays busy for this many detection times, in which its peers see the loss end. */
+/*
+ * A thin link is overloaded at a lower rate. So a link is also busy once it has received
+ * 7/8 of the minimum rate for several periods in a row. A faulty link loses over a
+ * quarter of that rate, and lets the senders exceed it only briefly.
+ */
+#define GPE_STEADY_RATE 7000
+#define GPE_STEADY_PERIODS 5
+/* A link stays busy for this many detection times, in which its peers see the loss end. */
 #define GPE_BUSY_TIMES 3
 
 void gpe_loss_probed(const struct gpe_node *node, struct gpe_path *p)
@@ -105,37 +112,55 @@ bool gpe_loss_recent(const struct gpe_node *node, const struct gpe_path *p)
 	return p->loss.history & (BIT_ULL(GPE_LOSS_RECENT) - 1);
 }
 
+/* Return true if @bytes in @period are more than @rate, which is in bytes/s. */
+static bool gpe_exceeds_rate(u64 bytes, u64 period, u32 rate)
+{
+	return bytes > div_u64(period, 1000 * GPE_MS / rate);
+}
+
+/* End a @period of measurement on @p. Return true if its streams make the link busy. */
+static bool gpe_loss_measure_load(const struct gpe_ctx *ctx, struct gpe_path *p,
+				  u64 period)
+{
+	const struct gpe_pace *pace = &ctx->pace[p->view_rank];
+	struct gpe_path_loss *loss = &p->loss;
+	/* Best-effort messages keep their rate on a faulty link too. */
+	u64 tx_bytes = pace->tx_bytes - pace->lossy_bytes;
+	u64 rx_bytes = pace->rx_stream_bytes;
+	/* The counters start again with each epoch. */
+	u64 sent = tx_bytes - min(loss->tx_bytes, tx_bytes);
+	u64 received = rx_bytes - min(loss->rx_bytes, rx_bytes);
+
+	loss->tx_bytes = tx_bytes;
+	loss->rx_bytes = rx_bytes;
+
+	if (!gpe_exceeds_rate(received, period, GPE_STEADY_RATE))
+		loss->steady_periods = 0;
+	else if (loss->steady_periods < GPE_STEADY_PERIODS)
+		loss->steady_periods++;
+
+	if (loss->steady_periods == GPE_STEADY_PERIODS)
+		return true;
+	return gpe_exceeds_rate(max(sent, received), period, GPE_BUSY_RATE);
+}
+
 void gpe_loss_tick(struct gpe_node *node)
 {
 	struct gpe_link_load *load = &node->detect->load;
 	const struct gpe_ctx *ctx = &node->ctx;
 	u64 period = ctx->now - load->measured_ns;
 	struct gpe_path *p;
-	u64 busy_bytes;
 
 	if (period < ctx->cfg.detect_ns)
 		return;
-	busy_bytes = div_u64(period, 1000 * GPE_MS / GPE_BUSY_RATE);
 	load->measured_ns = ctx->now;
 
 	gpe_for_each_path(p, node) {
-		const struct gpe_pace *pace;
-		u64 sent, received;
-
 		if (p->view_rank >= ctx->ep.n)
 			continue;
-
-		/* Best-effort messages keep their rate on a faulty link too. */
-		pace = &ctx->pace[p->view_rank];
-		sent = pace->tx_bytes - pace->lossy_bytes;
-		received = pace->rx_stream_bytes;
-
-		if (sent > p->loss.tx_bytes + busy_bytes ||
-		    received > p->loss.rx_bytes + busy_bytes)
+		if (gpe_loss_measure_load(ctx, p, period))
 			load->busy_until =
 				ctx->now + GPE_BUSY_TIMES * ctx->cfg.detect_ns;
-		p->loss.tx_bytes = sent;
-		p->loss.rx_bytes = received;
 	}
 }
 

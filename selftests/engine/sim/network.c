@@ -313,6 +313,16 @@ static bool policed(struct sim_link *l, const struct gpe_shim_buf *buf)
 	return false;
 }
 
+/* Return the room in the queue of @port that is paid for but still occupied, as a time. */
+static u64 paid_backlog(const struct sim_port *port)
+{
+	u64 unpaid = port->head_leaves_at - S.now;
+
+	if (!port->stores_whole || S.now >= port->head_leaves_at)
+		return 0;
+	return port->head_cost - min(unpaid, port->head_cost);
+}
+
 /*
  * Pass a packet of @len bytes through @port, and add its queueing delay to
  * *@wait. Return false if the port drops the packet. In a fair queue, a packet
@@ -332,9 +342,13 @@ static bool forwarded(struct sim_port *port, u32 len, bool bulk, u64 *wait)
 	limit = port->queue * SIM_S / port->rate;
 	if (port->counts_packets)
 		limit += cost;
-	if (delay > limit) {
+	if (delay + paid_backlog(port) > limit) {
 		port->dropped++;
 		return false;
+	}
+	if (S.now >= port->head_leaves_at || cost > port->head_cost) {
+		port->head_leaves_at = S.now + delay;
+		port->head_cost = cost;
 	}
 	port->passed++;
 	port->bytes += len + 46;

@@ -128,6 +128,9 @@ struct sim_port {
 	u32 queue; /* size of the queue, bytes */
 	u64 full_at; /* time at which the bucket is full again */
 	bool counts_packets; /* a full queue drops small packets like large ones */
+	bool stores_whole; /* as in Linux's tbf, a packet keeps all its room until it leaves */
+	u64 head_leaves_at; /* if @stores_whole: when the last large packet leaves */
+	u64 head_cost; /* the time for which that packet needs the port, ns */
 	bool fair; /* the normal class does not wait for the bulk class */
 	u64 normal_full_at; /* if @fair: @full_at without the bulk class */
 	u64 max_wait; /* longest queueing delay so far, ns */

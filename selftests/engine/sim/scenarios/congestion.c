@@ -348,6 +348,29 @@ static void slow_policer(void)
 	expect_utilisation(&load, 35);
 }
 
+/* While a datagram waits in the queue of the port, the probes find no room there. */
+static void one_datagram_queue(void)
+{
+	struct load load = { .senders = bit(0),
+			     .level = GPE_TOTAL,
+			     .gap_us = 5000,
+			     .ms = 180000 };
+
+	sim_delays(SIM_MS / 10);
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = between(180, 200) * KBIT,
+					  .burst = 4096,
+					  .queue = 1500,
+					  .stores_whole = true };
+	offer(&load);
+	expect_utilisation(&load, 25);
+
+	/* From the minimum rate, the backlog takes longer than the end of a run allows. */
+	load.senders = 0;
+	load.ms = 10000;
+	offer(&load);
+}
+
 /* Retransmissions can take each token of a policer just before a request arrives. */
 static void policer_no_reports(void)
 {
@@ -587,6 +610,8 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  short_queue },
 	{ "slow-policer", "a sender saturates a policer of 200 kbit/s", 2, 3,
 	  slow_policer },
+	{ "one-datagram-queue", "a thin, busy port queues one datagram", 3, 3,
+	  one_datagram_queue },
 	{ "policer-no-reports", "a policer drops every request for a report", 2,
 	  3, policer_no_reports },
 	{ "fast-policer", "a sender saturates a policer of up to 20 Mbit/s", 2,
