@@ -184,6 +184,10 @@ int gsock_settings_put_str(struct gsock_settings *settings, int attr,
  * setting. -EDEADLK: the node view would lose its quorum. -ENOLINK: the node has no
  * quorum, and the change could give it a second one. -EPERM, also from the
  * following functions: the caller lacks CAP_NET_ADMIN.
+ *
+ * A reboot must not undo a longer detection time, or higher maxima for locks, or the
+ * cluster may wait too briefly for an absent host. gsockctl stores these settings; a
+ * caller of this function has to do so itself.
  */
 int gsock_node_set(struct gsock_ctx *ctx,
 		   const struct gsock_settings *settings);

@@ -15,11 +15,11 @@
 #include "resolve.h"
 #include "runstate.h"
 #include "config/check.h"
-#include "config/detect.h"
 #include "config/epoch.h"
 #include "config/file.h"
 #include "config/names.h"
 #include "config/parse.h"
+#include "config/waits.h"
 
 /* ---- errors ---- */
 
@@ -185,22 +185,29 @@ static void warn_restored_keys(const struct conf *conf)
 
 /* ---- settings ---- */
 
-static int set_node(struct apply *apply)
+/* Send the settings. @has_bearer: the node has a bearer by now. */
+static int set_node(struct apply *apply, bool has_bearer)
 {
 	struct conf *conf = apply->conf;
-	int err;
+	const struct cmd *cmd;
+	int ret;
 
 	if (!conf->set_line && !conf_is_restore(conf))
 		return 0;
+	cmd = blame(apply, "node set", conf->set_line);
 
-	err = settings_send(&conf->settings, conf->ctx);
-	if (err)
-		return kernel_error(blame(apply, "node set", conf->set_line),
-				    conf->ctx, err);
-	apply->to_undo++;
+	/* A file may merely lack a raised maximum, so only "node set" lowers one. */
+	if (has_bearer && conf_is_restore(conf) && !apply->rollback)
+		waits_keep_maxima(&conf->settings);
 
-	detect_store(conf->settings.attr[GSOCK_A_NODE_DETECT_MS].value);
-	return 0;
+	/* Other hosts can rely only on the settings of a node that has a bearer. */
+	if (has_bearer)
+		ret = waits_send_settings(cmd, conf->ctx, &conf->settings);
+	else
+		ret = settings_apply(cmd, conf->ctx, &conf->settings);
+	if (!ret)
+		apply->to_undo++;
+	return ret;
 }
 
 /* ---- access rules ---- */
@@ -588,7 +595,7 @@ static int apply_offline(struct apply *apply)
 	if (conf_is_restore(conf) && conf->self_id && !keeps_running(conf))
 		settings_put(&conf->settings, GSOCK_A_NODE_ID, conf->self_id,
 			     0);
-	ret = set_node(apply);
+	ret = set_node(apply, false);
 	if (ret)
 		return ret;
 
@@ -600,7 +607,7 @@ static int apply_offline(struct apply *apply)
 		return ret;
 
 	if (conf->bearers.n) {
-		ret = detect_restore(blame(apply, "", 0), conf->ctx);
+		ret = waits_start(blame(apply, "", 0), conf->ctx);
 		if (ret)
 			return ret;
 	}
@@ -655,7 +662,7 @@ static int apply_online(struct apply *apply)
 		return ret;
 
 	if (!settings_last) {
-		ret = set_node(apply);
+		ret = set_node(apply, true);
 		if (ret)
 			return ret;
 	}
@@ -663,7 +670,7 @@ static int apply_online(struct apply *apply)
 	if (ret)
 		return ret;
 	if (settings_last) {
-		ret = set_node(apply);
+		ret = set_node(apply, !leaves_cluster);
 		if (ret)
 			return ret;
 	}

@@ -29,8 +29,9 @@ static const struct setting_syntax {
 	{ "version", GSOCK_A_NODE_VERSION, 1, 255, PLAIN },
 	{ "dscp", GSOCK_A_NODE_DSCP, 0, 63, PLAIN },
 	{ "bulk-dscp", GSOCK_A_NODE_BULK_DSCP, 0, 63, PLAIN },
-	{ "max-tolerance", GSOCK_A_NODE_MAX_TOLERANCE_MS, 1000, 1800000, TIME },
-	{ "max-stop-time", GSOCK_A_NODE_MAX_STOP_MS, 200, 1800000, TIME },
+	{ "max-tolerance", GSOCK_A_NODE_MAX_TOLERANCE_MS, 1000, LOCK_MAX_MS,
+	  TIME },
+	{ "max-stop-time", GSOCK_A_NODE_MAX_STOP_MS, 200, LOCK_MAX_MS, TIME },
 };
 
 #define N_KEYWORDS (sizeof(syntax) / sizeof(syntax[0]))
@@ -187,6 +188,14 @@ int settings_send(const struct settings *settings, struct gsock_ctx *ctx)
 	return err;
 }
 
+int settings_apply(const struct cmd *cmd, struct gsock_ctx *ctx,
+		   const struct settings *settings)
+{
+	int err = settings_send(settings, ctx);
+
+	return err ? kernel_error(cmd, ctx, err) : 0;
+}
+
 int node_num_get(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
 		 uint64_t *value)
 {
@@ -202,9 +211,7 @@ int node_num_set(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,
 		 uint64_t value)
 {
 	struct settings settings = {};
-	int err;
 
 	settings_put(&settings, attr, value, 0);
-	err = settings_send(&settings, ctx);
-	return err ? kernel_error(cmd, ctx, err) : 0;
+	return settings_apply(cmd, ctx, &settings);
 }

@@ -8,6 +8,8 @@
 /* The defaults of the settings max-tolerance and max-stop-time. */
 #define DEFAULT_MAX_TOLERANCE_MS 10000
 #define DEFAULT_MAX_STOP_MS 30000
+/* The highest value of either that the kernel accepts. */
+#define LOCK_MAX_MS 1800000
 
 /* The kernel's limit of the setting epoch-floor. */
 #define EPOCH_FLOOR_MAX (29ULL << 57)
@@ -49,6 +51,9 @@ void settings_put(struct settings *settings, int attr, uint64_t value,
 void settings_merge(struct settings *to, const struct settings *from);
 /* Send @settings to the kernel, which accepts all or none. Return 0 or -errno. */
 int settings_send(const struct settings *settings, struct gsock_ctx *ctx);
+/* Like settings_send(), but print an error. Return 0 or the exit status. */
+int settings_apply(const struct cmd *cmd, struct gsock_ctx *ctx,
+		   const struct settings *settings);
 
 /* Get the number @attr of the node. Return 0 or the exit status. */
 int node_num_get(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,

@@ -24,6 +24,7 @@
 #include "config/file.h"
 #include "config/names.h"
 #include "config/save.h"
+#include "config/waits.h"
 
 /**
  * struct transaction - a transaction in progress
@@ -142,10 +143,12 @@ int transact_statement(const struct cmd *cmd, struct gsock_ctx *ctx,
 	int lock = -1, ret;
 
 	/*
-	 * "node set" is one request, and needs no lock. It must not wait for one either,
-	 * because it is the remedy for a restore that hangs on a failed disk.
+	 * "node set" is one request, and needs no lock unless it stores a value. It must not
+	 * wait for one either, because it is the remedy for a restore that hangs on a failed
+	 * disk.
 	 */
-	if (statement->type != STATEMENT_NODE_SET)
+	if (statement->type != STATEMENT_NODE_SET ||
+	    waits_are_given(&statement->settings))
 		lock = runstate_lock();
 
 	ret = transaction_begin(&t, cmd, ctx, CONF_COMMAND);
