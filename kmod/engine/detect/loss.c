@@ -20,9 +20,9 @@
  */
 #define GPE_BUSY_RATE 32000
 /*
- * A thin link is overloaded at a lower rate. So a link is also busy once it has received
- * 7/8 of the minimum rate for several periods in a row. A faulty link loses over a
- * quarter of that rate, and lets the senders exceed it only briefly.
+ * A thin link is overloaded at a lower rate. So a link is also busy once a throttled
+ * sender has got 7/8 of the minimum rate across it for several periods in a row. Heavy
+ * loss leaves less of that rate, and lets a throttled sender exceed it only briefly.
  */
 #define GPE_STEADY_RATE 7000
 #define GPE_STEADY_PERIODS 5
@@ -130,11 +130,13 @@ static bool gpe_loss_measure_load(const struct gpe_ctx *ctx, struct gpe_path *p,
 	/* The counters start again with each epoch. */
 	u64 sent = tx_bytes - min(loss->tx_bytes, tx_bytes);
 	u64 received = rx_bytes - min(loss->rx_bytes, rx_bytes);
+	/* A light load gets through a faulty link too, but does not overload any. */
+	bool throttled = ctx->now < pace->peer_throttled_until;
 
 	loss->tx_bytes = tx_bytes;
 	loss->rx_bytes = rx_bytes;
 
-	if (!gpe_exceeds_rate(received, period, GPE_STEADY_RATE))
+	if (!throttled || !gpe_exceeds_rate(received, period, GPE_STEADY_RATE))
 		loss->steady_periods = 0;
 	else if (loss->steady_periods < GPE_STEADY_PERIODS)
 		loss->steady_periods++;

@@ -20,7 +20,7 @@ struct gpe_path;
  * @tx_bytes, @rx_bytes: what streams had sent and received at gpe_link_load.measured_ns
  * @history: a bit for each finished sample, set if it was lost; bit 0 is the last
  * @samples: the valid bits of @history, at most GPE_LOSS_SAMPLES
- * @steady_periods: successive periods of measurement in which data has kept arriving
+ * @steady_periods: successive periods of measurement with data from a throttled sender
  * @bypassed: the last reply has come directly, while the samples take a detour
  *
  * This describes the link, so it outlasts a node's incarnations.

@@ -699,6 +699,30 @@ static void lossy_junior(void)
 	lossy_node(S.n_nodes - 1);
 }
 
+/* A steady stream that its sender does not have to throttle is no excuse for loss. */
+static void lossy_light_load(void)
+{
+	u32 lossy, rest, i;
+	struct sim_sock *s;
+
+	form_everyone();
+	lossy = draw_slow();
+	rest = all() & ~bit(lossy);
+	s = sock_of(draw_except(bit(lossy)), EVERYONE);
+
+	for (i = 0; i < 400 && !S.failed && !one_view(rest); i++) {
+		if (i == 100)
+			set_node_loss(lossy, 30);
+		if (!s->pending)
+			sim_multicast(s, GPE_FIFO, 1000);
+		run_ms(100);
+	}
+	expect_view(rest, 1, "a lossy node should be excluded");
+
+	set_node_loss(lossy, 0);
+	expect_view(all(), 8000, "the node should return after the repair");
+}
+
 /* Let @sender send @count best-effort messages of 1,000 B at once, and wait for @ms. */
 static void send_best_effort(u32 sender, u32 count, u32 ms)
 {
@@ -889,6 +913,8 @@ const struct sim_scenario sim_scenarios_slow[] = {
 	  lossy_senior },
 	{ "lossy-junior", "the link of a junior node loses 30 %", 3, 5,
 	  lossy_junior },
+	{ "lossy-light-load", "a lossy node receives a steady 80 kbit/s", 3, 5,
+	  lossy_light_load },
 	{ "lossy-best-effort", "a lossy node sends best-effort messages", 3, 5,
 	  lossy_best_effort },
 	{ "thin-best-effort", "best-effort messages overload the link of one node", 3, 5,
