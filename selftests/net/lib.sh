@@ -189,14 +189,12 @@ insmod_standalone() { insmod "$@" && gsockctl node set standalone on; }
 # device of that name is gone. With OWNER=PID, use the network namespace of that
 # process. The node is standalone, except with OWNER or STANDALONE=0.
 link_up() {
-	local i=$1 mtu=${2:-1500} netns_cmd="add n$1" ipv6_cmd='' stored
+	local i=$1 mtu=${2:-1500} netns_cmd="add n$1" ipv6_cmd=
 	[ ! -e /proc/net/if_inet6 ] || ipv6_cmd="addr add fd00::$i/64 dev eth0 nodad"
 	[ -z "${OWNER-}" ] || netns_cmd="attach n$i $OWNER"
 	wait_for 20 no_link "v$i" || return
 	# Nodes without a disk of their own must not inherit each other's stored settings.
-	for stored in /var/lib/gsock/{detection-time,max-tolerance,max-stop-time}; do
-		[ ! -e "$stored" ] || rm -f "$stored"
-	done
+	[ ! -d /var/lib/gsock ] || rm -f /var/lib/gsock/{detection-time,max-tolerance,max-stop-time}
 	ip -batch - <<-END || return
 		netns $netns_cmd
 		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i

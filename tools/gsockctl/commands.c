@@ -142,7 +142,8 @@ static const struct opt node_set_opts[] = {
 	{ .name = "force", .letter = 'f',
 	  .what = "accept expected votes that do not match the\n"
 		  "configured nodes, votes of which the view has no\n"
-		  "majority, or new votes without a quorum" },
+		  "majority, new votes without a quorum, or lower\n"
+		  "maxima for locks while a host is absent" },
 	{}
 };
 

@@ -39,16 +39,8 @@ check 'a rebooted host gets the lock only after the holder has stopped' one_hold
 check 'restore says how to lower the maximum' \
 	grep 'stays at .*node set max-tolerance 1000ms' "$dir/restore2.log"
 
-
 reloaded() { start_programs 2 && has_maxima $((20000 * scale))ms 1000ms; }
 check 'a reload does not lower it either' reloaded
-
-restart_service() { on 2 gsockctl restore /dev/null && start_programs 2; }
-lowered() {
-	on 2 gsockctl node set max-tolerance 1s && restart_service && has_maxima 1000ms 1000ms &&
-		reboot_others && has_maxima 1000ms 1000ms
-}
-check 'a maximum that is lowered on a running node stays low' lowered
 
 # is_refused MESSAGE SETTING...: "node set" fails, and changes neither the node nor a file.
 is_refused() {
@@ -57,6 +49,15 @@ is_refused() {
 	says 1 "$1" on 2 gsockctl node set "${@:2}" &&
 		[ "$(on 2 gsockctl save && stored)" = "$before" ]
 }
+check 'a maximum is not lowered while a host is absent' is_refused 'absent.*--force' max-tolerance 1s
+
+restart_service() { on 2 gsockctl restore /dev/null && start_programs 2; }
+lowered() {
+	on 2 gsockctl node set --force max-tolerance 1s && restart_service &&
+		has_maxima 1000ms 1000ms && reboot_others && has_maxima 1000ms 1000ms
+}
+check 'a maximum that is lowered on a running node stays low' lowered
+
 check 'settings that the kernel refuses are not stored' \
 	is_refused '3 heartbeats' max-stop-time 5m detect 20s heartbeat 10s
 
@@ -64,6 +65,8 @@ on 2 mount -o remount,bind,ro /var/lib
 check 'a detection time that cannot be stored is refused' \
 	is_refused 'detection-time: Read-only.*writable' detect 20s
 check 'and so is a maximum' is_refused 'max-stop-time: Read-only.*writable' max-stop-time 5m
+check 'a value that cannot be lowered on disk causes a warning' \
+	says 0 'keeps the higher value' on 2 gsockctl node set --force max-stop-time 500ms
 check 'the stored settings need no writable disk' restart_service
 
 first_bearer_refused() {
@@ -74,10 +77,19 @@ check 'a node does not start with a setting that cannot be stored' first_bearer_
 
 damaged() {
 	echo garbage >"$dir/2/lib/gsock/max-stop-time" && reboot_others &&
-		has_maxima 1000ms 1800000ms && on 2 gsockctl node set max-stop-time 1s &&
+		grep 'max-stop-time: contains no time' "$dir/restore2.log" &&
+		has_maxima 1000ms 1800000ms && on 2 gsockctl node set --force max-stop-time 1s &&
 		grep -x 1000 "$dir/2/lib/gsock/max-stop-time"
 }
 check 'a damaged file counts as the highest value, until the maximum is set' damaged
+
+# Host 2 starts with the defaults on an empty disk, and then gets its file with the low maxima.
+defaults_kept() {
+	rm "$dir"/2/lib/gsock/max-* && on 2 gsockctl restore /dev/null &&
+		grep -v '^node set' "$dir/2.conf" | on 2 gsockctl restore - &&
+		reboot_others && grep 'max-stop-time stays at 30000ms' "$dir/restore2.log"
+}
+check 'a new file and a reboot do not lower the defaults either' defaults_kept
 
 power_off 1 2 3
 rm -r "$dir"

@@ -185,26 +185,37 @@ static void warn_restored_keys(const struct conf *conf)
 
 /* ---- settings ---- */
 
-/* Send the settings. @has_bearer: the node has a bearer by now. */
-static int set_node(struct apply *apply, bool has_bearer)
+/* Send the settings to a node that has no bearer, or is losing its last one. */
+static int set_offline_node(struct apply *apply)
 {
 	struct conf *conf = apply->conf;
-	const struct cmd *cmd;
 	int ret;
 
 	if (!conf->set_line && !conf_is_restore(conf))
 		return 0;
-	cmd = blame(apply, "node set", conf->set_line);
+
+	ret = settings_apply(blame(apply, "node set", conf->set_line),
+			     conf->ctx, &conf->settings);
+	if (!ret)
+		apply->to_undo++;
+	return ret;
+}
+
+/* Send the settings to a node that keeps a bearer, so that other hosts may rely on them. */
+static int set_online_node(struct apply *apply)
+{
+	struct conf *conf = apply->conf;
+	int ret;
+
+	if (!conf->set_line && !conf_is_restore(conf))
+		return 0;
 
 	/* A file may merely lack a raised maximum, so only "node set" lowers one. */
-	if (has_bearer && conf_is_restore(conf) && !apply->rollback)
+	if (conf_is_restore(conf))
 		waits_keep_maxima(&conf->settings);
 
-	/* Other hosts can rely only on the settings of a node that has a bearer. */
-	if (has_bearer)
-		ret = waits_send_settings(cmd, conf->ctx, &conf->settings);
-	else
-		ret = settings_apply(cmd, conf->ctx, &conf->settings);
+	ret = waits_send_settings(blame(apply, "node set", conf->set_line),
+				  conf->ctx, &conf->settings);
 	if (!ret)
 		apply->to_undo++;
 	return ret;
@@ -595,7 +606,7 @@ static int apply_offline(struct apply *apply)
 	if (conf_is_restore(conf) && conf->self_id && !keeps_running(conf))
 		settings_put(&conf->settings, GSOCK_A_NODE_ID, conf->self_id,
 			     0);
-	ret = set_node(apply, false);
+	ret = set_offline_node(apply);
 	if (ret)
 		return ret;
 
@@ -662,7 +673,7 @@ static int apply_online(struct apply *apply)
 		return ret;
 
 	if (!settings_last) {
-		ret = set_node(apply, true);
+		ret = set_online_node(apply);
 		if (ret)
 			return ret;
 	}
@@ -670,7 +681,8 @@ static int apply_online(struct apply *apply)
 	if (ret)
 		return ret;
 	if (settings_last) {
-		ret = set_node(apply, !leaves_cluster);
+		ret = leaves_cluster ? set_offline_node(apply) :
+				       set_online_node(apply);
 		if (ret)
 			return ret;
 	}

@@ -40,18 +40,42 @@ int state_store(const char *path, uint64_t value)
 {
 	char new[PATH_MAX];
 	bool written;
-	int fd;
+	int fd, err;
 
 	if (mkdir(STATE_DIR, 0755) && errno != EEXIST)
 		return -errno;
 
-	snprintf(new, sizeof(new), "%s.new", path);
+	/* The nodes of other network namespaces may be writing the same file. */
+	snprintf(new, sizeof(new), "%s.new%d", path, getpid());
 	fd = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
 	written = fd >= 0 && dprintf(fd, "%" PRIu64 "\n", value) > 0;
 
 	/* The content reaches the disk before its name, and the name before the return. */
-	if (!sync_close(fd) || !written || rename(new, path) ||
-	    !sync_close(open(STATE_DIR, O_RDONLY | O_CLOEXEC)))
-		return -errno;
-	return 0;
+	if (!sync_close(fd) || !written || rename(new, path)) {
+		err = -errno;
+		unlink(new);
+		return err;
+	}
+	return sync_close(open(STATE_DIR, O_RDONLY | O_CLOEXEC)) ? 0 : -errno;
+}
+
+/* Only the initial user namespace, or one that equals it, maps all user ids at once. */
+static bool in_user_namespace(void)
+{
+	FILE *map = fopen("/proc/self/uid_map", "re");
+	unsigned int count;
+	bool maps_all;
+
+	if (!map)
+		return false;
+	maps_all = fscanf(map, "%*u %*u %u", &count) == 1 && count == UINT_MAX;
+	fclose(map);
+	return !maps_all;
+}
+
+bool state_is_foreign(void)
+{
+	const char *dir = access(STATE_DIR, F_OK) ? STATE_PARENT : STATE_DIR;
+
+	return in_user_namespace() && access(dir, W_OK);
 }

@@ -8,6 +8,7 @@
  * So these settings are stored before a node with a bearer gets them, and neither a start
  * nor a restore shortens a wait. See "Longest grant" and "New cluster" in protocol.rst.
  */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,7 +31,7 @@
  * @attr: its netlink attribute
  * @word: its keyword
  * @path: its file, which has a number of milliseconds
- * @default_ms: for a maximum of locks, the value that needs no file
+ * @default_ms: the highest value that a node without any configuration waits for
  * @limit_ms: the highest value that the kernel accepts
  */
 static const struct wait_setting {
@@ -40,7 +41,8 @@ static const struct wait_setting {
 	uint64_t default_ms;
 	uint64_t limit_ms;
 } waits[] = {
-	{ GSOCK_A_NODE_DETECT_MS, "detect", DETECT_FILE, 0, DETECT_MAX_MS },
+	{ GSOCK_A_NODE_DETECT_MS, "detect", DETECT_FILE, COVERED_DETECT_MS,
+	  DETECT_MAX_MS },
 	{ GSOCK_A_NODE_MAX_TOLERANCE_MS, "max-tolerance",
 	  STATE_DIR "/max-tolerance", DEFAULT_MAX_TOLERANCE_MS, LOCK_MAX_MS },
 	{ GSOCK_A_NODE_MAX_STOP_MS, "max-stop-time", STATE_DIR "/max-stop-time",
@@ -48,6 +50,7 @@ static const struct wait_setting {
 };
 
 #define N_WAITS (sizeof(waits) / sizeof(waits[0]))
+#define for_each_wait(wait) for (wait = waits; wait < waits + N_WAITS; wait++)
 
 static bool is_detection_time(const struct wait_setting *wait)
 {
@@ -56,10 +59,10 @@ static bool is_detection_time(const struct wait_setting *wait)
 
 bool waits_are_given(const struct settings *settings)
 {
-	size_t i;
+	const struct wait_setting *wait;
 
-	for (i = 0; i < N_WAITS; i++)
-		if (settings->attr[waits[i].attr].given)
+	for_each_wait(wait)
+		if (settings->attr[wait->attr].given)
 			return true;
 	return false;
 }
@@ -76,59 +79,78 @@ static uint64_t read_stored(const struct wait_setting *wait)
 	return MIN(ms, wait->limit_ms);
 }
 
-/* Return true if the node must not have the value @ms while @stored is on disk. */
-static bool needs_storing(const struct wait_setting *wait, uint64_t ms,
-			  uint64_t stored)
+static const char *store_remedy(int err)
 {
-	if (ms <= stored)
-		return false;
-	if (is_detection_time(wait))
-		return ms > COVERED_DETECT_MS;
-	return stored != NOT_STORED || ms != wait->default_ms;
+	if (err == -EACCES)
+		return "run this as root";
+	if (err == -ENOSPC)
+		return "free some space";
+	return "make " STATE_DIR " writable";
 }
 
-static int store(const struct cmd *cmd, const struct wait_setting *wait,
-		 uint64_t ms)
+/*
+ * Raise the stored value to @ms. Up to @harmless_ms, a failure is ignored, so that a
+ * node whose disk has failed can go on as it is.
+ */
+static int raise_stored(const struct cmd *cmd, const struct wait_setting *wait,
+			uint64_t ms, uint64_t harmless_ms)
 {
-	int err = state_store(wait->path, ms);
+	int err;
 
-	if (!err)
+	if (is_detection_time(wait) && ms <= COVERED_DETECT_MS)
+		return 0;
+	if (ms <= read_stored(wait))
+		return 0;
+
+	err = state_store(wait->path, ms);
+	if (!err || ms <= harmless_ms)
 		return 0;
 	return refusal(cmd,
 		       "%s: %s; %s %" PRIu64 "ms is safe only if it outlasts a "
-		       "reboot: make " STATE_DIR " writable",
-		       wait->path, strerror(-err), wait->word, ms);
+		       "reboot: %s",
+		       wait->path, strerror(-err), wait->word, ms,
+		       store_remedy(err));
 }
 
-/* Lower the stored value to @ms. A failure is harmless, since it only prolongs a wait. */
+/* Lower the stored value to @ms. A failure is safe, since it only prolongs a wait. */
 static void lower_stored(const struct wait_setting *wait, uint64_t ms)
 {
+	int err;
+
 	if (read_stored(wait) <= ms)
 		return;
 
 	if (ms == NOT_STORED)
-		unlink(wait->path);
+		err = unlink(wait->path) ? -errno : 0;
 	else
-		state_store(wait->path, ms);
+		err = state_store(wait->path, ms);
+	if (err)
+		fprintf(stderr,
+			"gsockctl: warning: %s: %s; it keeps the higher "
+			"value\n",
+			wait->path, strerror(-err));
 }
-
-/* ---- a node that runs ---- */
 
 static void note_maximum_kept(const struct wait_setting *wait, uint64_t stored,
 			      uint64_t wanted)
 {
 	fprintf(stderr,
 		"gsockctl: note: %s stays at %" PRIu64 "ms, since a lock may "
-		"rely on that. Once no lock does: gsockctl node set %s %" PRIu64
-		"ms\n",
+		"rely on that. Once all hosts are present and no lock does: "
+		"gsockctl node set %s %" PRIu64 "ms\n",
 		wait->word, stored, wait->word, wanted);
 }
+
+/* ---- a node that runs ---- */
 
 void waits_keep_maxima(struct settings *settings)
 {
 	const struct wait_setting *wait;
 
-	for (wait = waits; wait < waits + N_WAITS; wait++) {
+	if (state_is_foreign())
+		return;
+
+	for_each_wait(wait) {
 		struct setting *setting = &settings->attr[wait->attr];
 		uint64_t stored = read_stored(wait);
 
@@ -139,59 +161,107 @@ void waits_keep_maxima(struct settings *settings)
 	}
 }
 
-static int store_and_send(const struct cmd *cmd, struct gsock_ctx *ctx,
-			  const struct settings *settings,
-			  const uint64_t stored[N_WAITS])
+static bool votes_are_missing(const struct gsock_rec *node)
 {
-	size_t i;
+	return !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) ||
+	       gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES) <
+		       gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE);
+}
+
+/* Make it safe to give @node the value that @settings has for @wait, or refuse that. */
+static int prepare_change(const struct cmd *cmd, const struct gsock_rec *node,
+			  const struct wait_setting *wait,
+			  const struct settings *settings)
+{
+	uint64_t present = gsock_rec_num(node, wait->attr);
+	uint64_t ms = settings->attr[wait->attr].value;
+	bool lowers_maximum = ms < present && !is_detection_time(wait);
+	bool forced = settings->attr[GSOCK_A_NODE_FORCE].given;
+
+	/* That would cut short a wait for the holders on an absent host. */
+	if (lowers_maximum && votes_are_missing(node) && !forced)
+		return refusal(cmd,
+			       "an absent host may hold a lock that relies on "
+			       "%s %" PRIu64 "ms: wait for all hosts, or use "
+			       "--force if it holds none",
+			       wait->word, present);
+	return raise_stored(cmd, wait, ms, present);
+}
+
+static int store_and_send(const struct cmd *cmd, struct gsock_ctx *ctx,
+			  const struct settings *settings)
+{
+	const struct wait_setting *wait;
+	struct gsock_rec *node;
 	int ret;
 
-	for (i = 0; i < N_WAITS; i++) {
-		uint64_t ms = settings->attr[waits[i].attr].value;
+	ret = gsock_node_get(ctx, &node);
+	if (ret)
+		return kernel_error(cmd, ctx, ret);
 
-		if (!needs_storing(&waits[i], ms, stored[i]))
-			continue;
-		ret = store(cmd, &waits[i], ms);
-		if (ret)
-			return ret;
-	}
+	for_each_wait(wait)
+		if (!ret && settings->attr[wait->attr].given)
+			ret = prepare_change(cmd, node, wait, settings);
+	gsock_rec_free(node);
+	if (ret)
+		return ret;
 
 	return settings_apply(cmd, ctx, settings);
+}
+
+/*
+ * By lowering a maximum, the administrator asserts that no holder exceeds it. The detection
+ * time does not fall, since nobody can tell when the last long lease has ended.
+ */
+static void store_lower_maxima(const struct settings *settings)
+{
+	const struct wait_setting *wait;
+
+	for_each_wait(wait)
+		if (settings->attr[wait->attr].given &&
+		    !is_detection_time(wait))
+			lower_stored(wait, settings->attr[wait->attr].value);
 }
 
 int waits_send_settings(const struct cmd *cmd, struct gsock_ctx *ctx,
 			const struct settings *settings)
 {
-	uint64_t stored[N_WAITS] = {};
+	uint64_t before[N_WAITS];
 	size_t i;
 	int ret;
 
 	/* Other settings must work even while the disk hangs. */
+	if (!waits_are_given(settings) || state_is_foreign())
+		return settings_apply(cmd, ctx, settings);
+
 	for (i = 0; i < N_WAITS; i++)
-		if (settings->attr[waits[i].attr].given)
-			stored[i] = read_stored(&waits[i]);
+		before[i] = read_stored(&waits[i]);
 
-	ret = store_and_send(cmd, ctx, settings, stored);
-
-	/*
-	 * A refusal leaves the files as they were. Otherwise only a maximum falls, by which
-	 * the administrator asserts that no holder exceeds it. Nobody can tell when the last
-	 * lease of a longer detection time has ended.
-	 */
-	for (i = 0; i < N_WAITS; i++) {
-		const struct setting *setting = &settings->attr[waits[i].attr];
-
-		if (!setting->given)
-			continue;
-		if (ret)
-			lower_stored(&waits[i], stored[i]);
-		else if (!is_detection_time(&waits[i]))
-			lower_stored(&waits[i], setting->value);
+	ret = store_and_send(cmd, ctx, settings);
+	if (ret) {
+		for (i = 0; i < N_WAITS; i++)
+			lower_stored(&waits[i], before[i]);
+		return ret;
 	}
-	return ret;
+
+	store_lower_maxima(settings);
+	return 0;
 }
 
 /* ---- a node that starts ---- */
+
+static void warn_if_damaged(const struct wait_setting *wait)
+{
+	uint64_t ms;
+	int err = state_read(wait->path, &ms);
+
+	if (err)
+		fprintf(stderr,
+			"gsockctl: warning: %s: %s; assuming the highest "
+			"value\n",
+			wait->path,
+			err == -EBADMSG ? "contains no time" : strerror(-err));
+}
 
 /* The kernel's wait follows the longest time that the node has had since its start. */
 static int recall_detection_time(const struct cmd *cmd, struct gsock_ctx *ctx,
@@ -221,11 +291,8 @@ static int reconcile(const struct cmd *cmd, struct gsock_ctx *ctx,
 
 	if (ret)
 		return ret;
-	if (needs_storing(wait, present, stored))
-		return store(cmd, wait, present);
 	if (stored <= present)
-		return 0;
-
+		return raise_stored(cmd, wait, present, wait->default_ms);
 	if (is_detection_time(wait))
 		return recall_detection_time(cmd, ctx, stored, present);
 
@@ -236,11 +303,15 @@ static int reconcile(const struct cmd *cmd, struct gsock_ctx *ctx,
 
 int waits_start(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
-	size_t i;
+	const struct wait_setting *wait;
 	int ret;
 
-	for (i = 0; i < N_WAITS; i++) {
-		ret = reconcile(cmd, ctx, &waits[i]);
+	if (state_is_foreign())
+		return 0;
+
+	for_each_wait(wait) {
+		warn_if_damaged(wait);
+		ret = reconcile(cmd, ctx, wait);
 		if (ret)
 			return ret;
 	}

@@ -12,14 +12,17 @@ bool waits_are_given(const struct settings *settings);
 void waits_keep_maxima(struct settings *settings);
 
 /*
- * The following return 0, or print an error and return the exit status. The caller holds
- * runstate_lock(). A value that has to be stored, but cannot be, is an error.
+ * The following return 0, or print an error and return the exit status. A value that has to
+ * be stored, but cannot be, is an error.
  */
 
-/* Send @settings to a node that has a bearer and keeps it, and store them as needed. */
+/*
+ * Send @settings to a node that has a bearer and keeps it, and store them as needed. If
+ * waits_are_given(), the caller holds runstate_lock().
+ */
 int waits_send_settings(const struct cmd *cmd, struct gsock_ctx *ctx,
 			const struct settings *settings);
-/* Reconcile the node with the stored settings, just before it gets its first bearer. */
+/* Reconcile the node with the stored settings before its first bearer, under that lock. */
 int waits_start(const struct cmd *cmd, struct gsock_ctx *ctx);
 
 #endif /* GSOCKCTL_CONFIG_WAITS_H */
