@@ -78,6 +78,7 @@ check_path() {
 }
 
 MEASURE_MS=5000 check_path '50 Mbit/s, a local network with a queue of 1 MB' 50 0 1000000
-check_path '50 Mbit/s, 80 ms, a queue of one round trip' 50 80 500000
+# Behind a long queue, a single loss shifts the share of three cycles by more than the margin.
+MEASURE_MS=42000 check_path '50 Mbit/s, 80 ms, a queue of one round trip' 50 80 500000
 check_path '100 Mbit/s, 40 ms, a queue of a quarter round trip' 100 40 125000
 finish
