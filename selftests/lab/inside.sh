@@ -12,7 +12,8 @@ sees_edit() {
 # Even root in the guest cannot lift the restriction, because the host enforces it.
 host_is_read_only() {
 	mount -o remount,rw /
-	says 1 'Read-only' touch "$(dirname "$0")/intruder"
+	# The source tree may lie below /tmp, which the lab covers with a writable layer.
+	says 1 'Read-only' touch /usr/intruder
 }
 
 partition() {
