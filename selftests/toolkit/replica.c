@@ -6,6 +6,7 @@
  * - No state contains a write twice, or a write that has failed with "no effect".
  * - The state has a hash of all its commands. Once an index is acknowledged or reported
  *   as durable, every such report must have the same hash for it.
+ * - The program loads nothing but what it has saved.
  * - Each change of the roster adds or removes one disk.
  * - After the faults have ended, calls succeed and all replicas catch up.
  */
@@ -112,7 +113,24 @@ static int save(void *arg, FILE *out)
 
 	if (m->host->stream_ms)
 		sim_sleep(m->host->stream_ms);
-	return fwrite(&m->state, sizeof(m->state), 1, out) == 1 ? 0 : -EIO;
+
+	fwrite(&m->state, sizeof(m->state), 1, out);
+	for (size_t n = 0; n < bed->filler_bytes; n += strlen(FILLER))
+		fputs(FILLER, out);
+	return ferror(out) ? -EIO : 0;
+}
+
+static int load_filler(FILE *in)
+{
+	char text[sizeof(FILLER)] = {};
+
+	for (size_t n = 0; n < bed->filler_bytes; n += strlen(FILLER)) {
+		if (fread(text, strlen(FILLER), 1, in) != 1)
+			return -EIO;
+		if (strcmp(text, FILLER))
+			sim_fail("the program has loaded a damaged snapshot");
+	}
+	return 0;
 }
 
 static int load(void *arg, FILE *in)
@@ -123,7 +141,10 @@ static int load(void *arg, FILE *in)
 		sim_sleep(m->host->stream_ms);
 	m->host->loads++;
 	memset(m->hash, 0, sizeof(m->hash));
-	return fread(&m->state, sizeof(m->state), 1, in) == 1 ? 0 : -EIO;
+
+	if (fread(&m->state, sizeof(m->state), 1, in) != 1)
+		return -EIO;
+	return load_filler(in);
 }
 
 static void durable(void *arg, uint64_t index)

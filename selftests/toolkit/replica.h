@@ -15,6 +15,8 @@
 #define RECOVERY_MS 60000
 /* A healthy majority serves within this time, whatever the other replicas do. */
 #define MAJORITY_MS 3000
+/* See bed.filler_bytes. */
+#define FILLER "filler. "
 
 /**
  * struct host - a replica, across its restarts
@@ -70,6 +72,7 @@ struct job {
  * @clock_lag: is subtracted from the number of such a request
  * @stale_errors: counts the jobs that await() has repeated after -ESTALE
  * @query_us: the processor time that a read takes
+ * @filler_bytes: a snapshot ends with so many bytes of FILLER, on which no result depends
  * @closes: a replica that is stopped takes a snapshot
  * @may_forget: the script makes the store lose calls, so the checkers are off
  * @may_fail: a replica may stop with an error that is not one of its disk
@@ -84,6 +87,7 @@ struct bed {
 	int clock_lag;
 	int stale_errors;
 	uint64_t query_us;
+	size_t filler_bytes;
 	bool closes;
 	bool may_forget;
 	bool may_fail;

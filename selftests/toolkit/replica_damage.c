@@ -218,6 +218,145 @@ SIM_SCENARIO(damage, checksums_are_missing)
 	SIM_CHECK(!damage_count(0));
 }
 
+/* Start three replicas whose snapshots have @bytes of FILLER. */
+static void start_with_filler(size_t bytes)
+{
+	bed_create(3, 3);
+	bed->filler_bytes = bytes;
+	for (int i = 0; i < 3; i++)
+		host_start(i);
+	writes(3);
+	sim_run(2 * TICK_MS);
+}
+
+/*
+ * Return an offset at which @path of replica 2 has FILLER in an overflow page. SQLite keeps
+ * the end of a long row in such pages, and no other page has so much FILLER in one piece.
+ */
+static long find_overflow(const char *path)
+{
+	char text[DB_PAGE_BYTES - 32] = "";
+	long offset;
+
+	while (strlen(text) + strlen(FILLER) < sizeof(text))
+		strcat(text, FILLER);
+	offset = sim_file_find(sim_node(2), path, text, 0);
+	SIM_CHECK(offset >= 0);
+	return offset;
+}
+
+static long damaged_offset;
+
+/* Damage an overflow page, and have the idle replica find that with @read. */
+static void read_damaged_overflow(void (*read)(struct sim_proc *p))
+{
+	start_with_filler(16 * DB_PAGE_BYTES);
+	sim_call(P(2), checkpoint);
+	damaged_offset = find_overflow(DB_PATH);
+	sim_damage(sim_node(2), DB_PATH, SIM_FLIPPED_BIT, damaged_offset);
+
+	SIM_CHECK(sim_call(P(2), read));
+	expect_refill(2, 2 * TICK_MS, "has a wrong checksum");
+}
+
+static void read_rows(struct sim_proc *p)
+{
+	struct db *db = &host_rsm(p->node->index)->db;
+	uint64_t sum;
+
+	sqlite3_db_release_memory(db->sql);
+	SIM_CHECK(sums_scan(db, "snapshot", &sum) == -EUCLEAN);
+}
+
+/* How SQLite reads a long row depends on its version and on its build. */
+SIM_SCENARIO(damage, long_row_is_read)
+{
+	read_damaged_overflow(read_rows);
+}
+
+static void read_part_of_page(struct sim_proc *p)
+{
+	sqlite3 *sql = host_rsm(p->node->index)->db.sql;
+	char text[sizeof(FILLER)];
+	sqlite3_file *file;
+
+	sqlite3_file_control(sql, NULL, SQLITE_FCNTL_FILE_POINTER, &file);
+	SIM_CHECK(file->pMethods->xRead(file, text, sizeof(text),
+					damaged_offset) == SQLITE_CORRUPT);
+}
+
+/* From version 3.45 on, SQLite reads only the part of an overflow page that it needs. */
+SIM_SCENARIO(damage, part_of_page_is_read)
+{
+	read_damaged_overflow(read_part_of_page);
+}
+
+/* The rows are intact, but the last page could not be verified from now on. */
+SIM_SCENARIO(damage, last_page_is_cut_short)
+{
+	size_t size;
+
+	start_with_filler(16 * DB_PAGE_BYTES);
+	stop(2);
+	size = sim_file_size(sim_node(2), DB_PATH);
+	sim_file_resize(sim_node(2), DB_PATH, size - DB_CHECKSUM_BYTES / 2);
+	host_start(2);
+	expect_refill(2, 1000, "has a wrong checksum");
+}
+
+/* The start has verified the snapshot, and then writes one of its pages to the database. */
+SIM_SCENARIO(damage, write_is_torn_during_start)
+{
+	start_with_filler(32 * DB_PAGE_BYTES);
+	sim_kill(P(2));
+	sim_damage(sim_node(2), DB_PATH, SIM_TORN_WRITE, 16 * DB_PAGE_BYTES);
+	host_start(2);
+	expect_refill(2, SCRUB_MS, "is not what was written");
+}
+
+/* This exceeds SQLite's cache, and still fits into the write-ahead log. */
+#define UNCACHED_BYTES (3 << 20)
+
+/*
+ * Start replica 2 after a power failure. Damage its write-ahead log at @offset when the
+ * replica has verified its rows, and is about to copy that log to its database.
+ */
+static void damage_during_start(long offset)
+{
+	sim_crash(sim_node(2));
+	sim_boot(sim_node(2));
+	host_start(2);
+	sim_break(P(2), SIM_AT_SYNC, 1);
+	SIM_AWAIT(P(2)->paused, PROMPT_MS);
+
+	SIM_CHECK(sim_damage(sim_node(2), WAL_PATH, SIM_FLIPPED_BIT, offset));
+	sim_resume(P(2));
+	expect_refill(2, PROMPT_MS, "of the -wal file");
+}
+
+/* The command would have another result, as if the program had changed. */
+SIM_SCENARIO(damage, entry_changes_during_start)
+{
+	enum { PAD_BYTES = 100000 };
+	size_t first_entry;
+
+	start_quiet(3);
+	first_entry = sim_file_size(sim_node(2), WAL_PATH);
+
+	/* An entry has the padding twice, in its command and in its result. */
+	for (size_t n = 0; n < UNCACHED_BYTES; n += 2 * PAD_BYTES)
+		SIM_CHECK(!await(start_write(PAD_BYTES, 5000)));
+	sim_run(2 * TICK_MS);
+	damage_during_start(first_entry + PAD_BYTES);
+}
+
+/* No result would show that the program has another state. */
+SIM_SCENARIO(damage, snapshot_changes_during_start)
+{
+	start_with_filler(UNCACHED_BYTES);
+	damage_during_start(find_overflow(WAL_PATH));
+}
+
 /* ---- R14 ---- */
 
 /* Zeros replace the end of a long command, and with it the page's checksum. */

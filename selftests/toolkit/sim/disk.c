@@ -10,6 +10,8 @@
 #define SECTOR SIM_SECTOR
 #define SHM_REGIONS 64
 #define PATH_LEN 512
+/* As in some builds of SQLite, a connection maps this much of its file by default. */
+#define MAPPING_BYTES ((sqlite3_int64)1 << 30)
 
 struct bytes {
 	uint8_t *data;
@@ -682,6 +684,20 @@ static int shm_unmap(sqlite3_file *file, int delete)
 	return SQLITE_OK;
 }
 
+/* No read of a mapping can be verified, so a file whose reads are intercepted must have none. */
+static int io_fetch(sqlite3_file *file, sqlite3_int64 at, int len, void **data)
+{
+	if (file->pMethods->xRead != io_read)
+		sim_fail("%s is mapped", ((struct handle *)file)->file->path);
+	*data = NULL;
+	return SQLITE_OK;
+}
+
+static int io_unfetch(sqlite3_file *file, sqlite3_int64 at, void *data)
+{
+	return SQLITE_OK;
+}
+
 static int io_close(sqlite3_file *file)
 {
 	shm_unmap(file, 0);
@@ -701,7 +717,7 @@ void disk_release(const struct proc *p)
 }
 
 static const sqlite3_io_methods methods = {
-	.iVersion = 2,
+	.iVersion = 3,
 	.xClose = io_close,
 	.xRead = io_read,
 	.xWrite = io_write,
@@ -718,6 +734,8 @@ static const sqlite3_io_methods methods = {
 	.xShmLock = shm_lock,
 	.xShmBarrier = shm_barrier,
 	.xShmUnmap = shm_unmap,
+	.xFetch = io_fetch,
+	.xUnfetch = io_unfetch,
 };
 
 /* ---- files outside SQLite ---- */
@@ -945,6 +963,8 @@ void disks_reset(void)
 	if (!ready && (sqlite3_config(SQLITE_CONFIG_SINGLETHREAD) ||
 		       sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0) ||
 		       sqlite3_config(SQLITE_CONFIG_MALLOC, &mem) ||
+		       sqlite3_config(SQLITE_CONFIG_MMAP_SIZE, MAPPING_BYTES,
+				      MAPPING_BYTES) ||
 		       sqlite3_vfs_register(&vfs, 1)))
 		abort();
 	ready = true;

@@ -177,6 +177,21 @@ struct rbuf db_blob(sqlite3_stmt *stmt, int column)
 	return empty;
 }
 
+/*
+ * Override the defaults that would keep pages.c from verifying the file. A distribution can
+ * change them in its build of SQLite, and a program can turn mappings on for its process.
+ */
+static int override_defaults(struct db *db)
+{
+	_Static_assert(DB_PAGE_BYTES == 4096, "the SQL repeats this number");
+
+	if (sqlite3_exec(db->sql,
+			 "PRAGMA mmap_size = 0; PRAGMA page_size = 4096", NULL,
+			 NULL, NULL))
+		return db_fail(db);
+	return 0;
+}
+
 int db_connect(struct db *db, bool create)
 {
 	int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX;
@@ -199,7 +214,7 @@ int db_connect(struct db *db, bool create)
 		return db_fail(db);
 
 	sqlite3_busy_timeout(db->sql, db->shared ? SHARED_BUSY_MS : 0);
-	return 0;
+	return override_defaults(db);
 }
 
 /*

@@ -11,6 +11,9 @@
  * of the page. So the process also remembers a fingerprint of 4 bytes for each region that
  * it has written or verified, and compares each read with that. A region is a page of the
  * database, or in the WAL its header, the header of a frame, or the page of a frame.
+ *
+ * Which ranges SQLite reads depends on its version and its build, so every read is served
+ * from whole regions. db_connect() prevents mappings, which would bypass the reads.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -238,11 +241,14 @@ static int verify_region(const struct checked *c, size_t region,
 	if (c->kind == MAIN_FILE)
 		return verify_page(c, region, data);
 
-	/* SQLite has verified the frames of an earlier process when it recovered them. */
-	if (!known)
-		return SQLITE_OK;
-
+	/*
+	 * SQLite has verified the frames of an earlier process when it recovered them, but
+	 * does not when it reads them again. The checkpoint of a start must copy the same
+	 * bytes that the start has checked.
+	 */
 	hash = db_hash(offset, data, region_len(WAL_FILE, region));
+	if (!known)
+		return remember(c, region, hash);
 	if (known != fingerprint_of(hash))
 		return found_damage(c, offset, "is not what was written");
 	return SQLITE_OK;
@@ -250,29 +256,75 @@ static int verify_region(const struct checked *c, size_t region,
 
 /* ---- the methods of a file ---- */
 
-static int checked_read(sqlite3_file *file, void *data, int len,
-			sqlite3_int64 offset)
+static bool is_beyond_end(sqlite3_file *file, uint64_t offset)
+{
+	sqlite3_int64 size;
+
+	return file->pMethods->xFileSize(file, &size) == SQLITE_OK &&
+	       offset >= (uint64_t)size;
+}
+
+/* Read all of @region into @data, and verify it. Return SQLite's result. */
+static int read_region(sqlite3_file *file, size_t region, void *data)
 {
 	const struct checked *c = checked_of(file);
-	size_t region = region_at(c->kind, offset);
+	uint64_t offset = region_start(c->kind, region);
 	int ret;
 
-	ret = c->base->xRead(file, data, len, offset);
+	ret = c->base->xRead(file, data, region_len(c->kind, region), offset);
 	if (ret != SQLITE_OK && ret != SQLITE_IOERR_SHORT_READ)
 		return found_damage(c, offset, "cannot be read");
-	if (!is_whole_region(c->kind, offset, len))
-		return ret;
 
+	/* A short read is filled with zeros. A page that the file has in part is verified. */
 	if (ret == SQLITE_IOERR_SHORT_READ) {
 		if (recall(&c->pages->memory[c->kind], region))
 			return found_damage(c, offset, "is missing");
-		return ret;
+		if (c->kind == WAL_FILE || is_beyond_end(file, offset))
+			return ret;
 	}
 
 	ret = verify_region(c, region, data);
 	if (c->kind == MAIN_FILE)
 		memset((uint8_t *)data + DATA_BYTES, 0, DB_CHECKSUM_BYTES);
 	return ret;
+}
+
+/*
+ * Read any range of bytes, through the regions that it overlaps. From version 3.45 on,
+ * SQLite bypasses its cache for long rows, and asks for just a part of each of their pages.
+ */
+static int read_range(sqlite3_file *file, uint8_t *data, size_t len,
+		      uint64_t offset)
+{
+	enum file_kind kind = checked_of(file)->kind;
+	uint8_t whole[DB_PAGE_BYTES];
+
+	while (len) {
+		size_t region = region_at(kind, offset);
+		size_t skip = offset - region_start(kind, region);
+		size_t part = MIN(len, region_len(kind, region) - skip);
+		int ret = read_region(file, region, whole);
+
+		/* As in SQLite's cache, what lies beyond the end of the file reads as zeros. */
+		if (ret != SQLITE_OK && ret != SQLITE_IOERR_SHORT_READ)
+			return ret;
+
+		memcpy(data, whole + skip, part);
+		data += part;
+		offset += part;
+		len -= part;
+	}
+	return SQLITE_OK;
+}
+
+static int checked_read(sqlite3_file *file, void *data, int len,
+			sqlite3_int64 offset)
+{
+	enum file_kind kind = checked_of(file)->kind;
+
+	if (is_whole_region(kind, offset, len))
+		return read_region(file, region_at(kind, offset), data);
+	return read_range(file, data, len, offset);
 }
 
 /* Pass on @ret, the result of a method that changes the file and may have set errno. */
