@@ -90,6 +90,23 @@ static void destroy_root(int replica, const char *name)
 			   (root - 1) * DB_PAGE_BYTES + at);
 }
 
+/* R14: without the checksums of the pages, only the sums show the change at the start. */
+SIM_SCENARIO(damage, value_changes_while_stopped)
+{
+	uint8_t *file;
+	size_t len;
+
+	fill();
+	stop_all();
+	damage(0, "old1");
+	file = sim_file(sim_node(0), DB_PATH, &len);
+	for (size_t at = DB_PAGE_BYTES; at <= len; at += DB_PAGE_BYTES)
+		memset(file + at - DB_CHECKSUM_BYTES, 0, DB_CHECKSUM_BYTES);
+
+	sim_start(kvt_store.proc[0]);
+	SIM_AWAIT(strstr(sim_node(0)->warning, "does not have the rows"), 1000);
+}
+
 /* ---- salvaging ---- */
 
 static void append(char *list, struct rbuf key, const char *text)

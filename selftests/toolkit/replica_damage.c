@@ -384,6 +384,53 @@ SIM_SCENARIO(damage, snapshot_changes_while_stopped)
 	expect_refill(2, 1000, "the table snapshot");
 }
 
+static void roll_back(struct sim_proc *p)
+{
+	struct rsm *r = host_rsm(p->node->index);
+
+	rsm_check(r, log_roll_back(r));
+}
+
+/* After a broken transfer, a program loads rows that were last verified long ago. */
+static void change_before_load(const char *sql, const char *cause)
+{
+	start_with_filler(DB_PAGE_BYTES);
+	change_unseen(2, sql);
+	SIM_CHECK(sim_call(P(2), roll_back));
+	expect_refill(2, 1000, cause);
+}
+
+SIM_SCENARIO(damage, entry_changes_before_load)
+{
+	change_before_load("UPDATE log SET result = x'00' WHERE idx ="
+			   " (SELECT min(idx) FROM log WHERE kind = 0)",
+			   "the table log");
+}
+
+SIM_SCENARIO(damage, snapshot_changes_before_load)
+{
+	change_before_load("UPDATE snapshot SET data = CAST(substr(data, 1, "
+			   "length(data) - 1) || 'x' AS BLOB) WHERE seq = 2",
+			   "the table snapshot");
+}
+
+/* The files are intact, so a refill would hide that the program differs from the others. */
+SIM_SCENARIO(damage, changed_program_is_refused)
+{
+	start_quiet(3);
+	stop(2);
+	bed->may_fail = H(2)->lies = true;
+	host_start(2);
+	SIM_AWAIT(H(2)->error, PROMPT_MS);
+	SIM_CHECK(H(2)->error == -EBADMSG);
+	SIM_CHECK(strstr(H(2)->errmsg, "the program has changed"));
+
+	SIM_AWAIT(!P(2)->alive, 1000);
+	H(2)->lies = false;
+	start(2);
+	SIM_CHECK(!damage_count(2));
+}
+
 /* The disk has forgotten a change of the roster, but not its entry. */
 SIM_SCENARIO(damage, summary_is_outdated)
 {

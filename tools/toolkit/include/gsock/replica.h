@@ -117,7 +117,7 @@ struct gsock_replica_config {
  * directory; -EPERM if another user can write to it or to the replica's files;
  * -EMEDIUMTYPE if the database is not of this store and replica;
  * -ESTALE if the store was forced without it;
- * -EBADMSG if apply returns another result than the log has;
+ * -EBADMSG if apply returns another result than the intact log has;
  * -EPROTONOSUPPORT if the program does not support the version of the database;
  * -ENOSPC, -EIO and others. See gsock_loop_error().
  */

@@ -799,10 +799,22 @@ int log_recreate_tables(struct rsm *r)
 
 int log_load(struct rsm *r)
 {
-	int err = read_disk(r);
+	int err;
 
+	err = read_disk(r);
 	if (err)
 		return err;
+
+	/*
+	 * A state machine with local tables rebuilds its memory from them and from the log.
+	 * A damaged row would give it a wrong state, or would pass for a changed program (R14).
+	 */
+	if (r->ops->local_tables) {
+		err = sums_verify(r);
+		if (err)
+			return err;
+	}
+
 	return log_callback(r, r->ops->load(r->arg, r->db.sql));
 }
 

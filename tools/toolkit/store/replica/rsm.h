@@ -36,6 +36,7 @@ struct rsm_usage {
  *	column of each is its primary key: an integer, a text or a blob.
  * @local_tables: the tables may differ between replicas, and may change at any time.
  *	Otherwise they change only in @apply and @compact, or before the first entry.
+ *	With local tables, all rows are verified before @load, except after @migrate.
  * @load: the tables were opened, replaced or rolled back: reload all caches. It runs
  *	in a transaction, first within rsm_new() unless the disk is damaged.
  * @unload: the database is being closed: finalize all statements, and use no table

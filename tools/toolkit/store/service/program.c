@@ -238,9 +238,9 @@ static int program_changed(struct rsm *r, long long index)
 }
 
 /*
- * Apply the commands that @log yields. A changed program would silently build another
- * state from them, so a different result is an error unless the replay is forced. Then
- * it only sets *@differs.
+ * Apply the commands that @log yields, which log_load() has verified. A changed program
+ * would silently build another state from them, so a different result is an error unless
+ * the replay is forced. Then it only sets *@differs.
  */
 static int replay_rows(struct gsock_replica *g, sqlite3_stmt *log,
 		       bool *differs)
