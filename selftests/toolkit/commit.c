@@ -530,6 +530,26 @@ SIM_SCENARIO(commit, disk_returns)
 	EXPECT(RUN, 0, 0, "");
 }
 
+/* The disk dies under the first write of a transaction, so its repair fails too. */
+SIM_SCENARIO(commit, repair_fails)
+{
+	setup(2);
+	EXPECT(RUN, 0, 0, "");
+
+	/* The rollback drops the pages from SQLite's cache, and the next write reads them. */
+	sim_node(1)->disk_fault = SIM_DISK_EIO;
+	EXPECT(RUN, 0, -ECANCELED, "aborted by n1");
+	settle();
+	sim_node(1)->disk_fault = SIM_DISK_DEAD;
+	start(GSOCK_COMMIT_RUN, 0);
+	SIM_AWAIT(!role(1)->alive, 1000);
+	SIM_CHECK(strstr(sim_node(1)->warning, "n1 is damaged"));
+
+	sim_recover();
+	settle();
+	EXPECT(RUN, 0, 0, "");
+}
+
 SIM_SCENARIO(commit, votes)
 {
 	setup(3);

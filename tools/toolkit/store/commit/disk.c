@@ -430,15 +430,11 @@ out:
 	return err;
 }
 
-/* Repair the database if @err, the last error, says that it is damaged. Else return @err. */
-static int repair(struct commit_disk *d, int err)
+/* Replace the damaged database, open the new one, and make the stamp describe it. */
+static int replace_and_reopen(struct commit_disk *d)
 {
 	struct commit_stamp stamp = d->stamp;
-
-	if (err != -EUCLEAN)
-		return err;
-	db_warn("participant %s is damaged: %s", d->name,
-		gsock_loop_error(d->loop));
+	int err;
 
 	db_abandon(&d->db);
 	err = replace_database(d, &stamp);
@@ -458,6 +454,21 @@ static int repair(struct commit_disk *d, int err)
 		d->dir);
 	d->stamp = stamp;
 	return commit_disk_stamp(d);
+}
+
+/* Repair the database if @err, the last error, says that it is damaged. Else return @err. */
+static int repair(struct commit_disk *d, int err)
+{
+	if (err != -EUCLEAN)
+		return err;
+	db_warn("participant %s is damaged: %s", d->name,
+		gsock_loop_error(d->loop));
+
+	/* A repair can fail at any step, and only a new start resumes it from there. */
+	err = replace_and_reopen(d);
+	if (err)
+		db_abandon(&d->db);
+	return err;
 }
 
 static int commit(struct commit_disk *d, const struct change *change)

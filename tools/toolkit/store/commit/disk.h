@@ -53,7 +53,7 @@ struct commit_stamp {
  * @dir: their directory
  * @group: the participant's group
  * @name: its name
- * @db: the database; closed if @unusable
+ * @db: the database; closed if @unusable, and after a repair that has failed
  * @stamp_fd: the file with the stamp
  * @stamp: as of the last commit
  * @request: the request of the latest transaction; empty if it was lost to damage
@@ -71,6 +71,12 @@ struct commit_disk {
 	struct wbuf request;
 	bool unusable;
 };
+
+/* Return whether an error has closed the database. Then only commit_disk_close() may follow. */
+static inline bool commit_disk_has_failed(const struct commit_disk *d)
+{
+	return !d->db.sql && !d->unusable;
+}
 
 /* Open or create the files. Call commit_disk_close() in any case. */
 int commit_disk_open(struct commit_disk *d, struct gsock_loop *loop,

@@ -646,9 +646,14 @@ static const char *begin(struct gsock_commit *c, const struct kit_msg *msg,
 	if (refusal)
 		return refusal;
 
-	/* If this first write fails, the participant only votes no (C4). */
 	err = commit_disk_begin(&c->disk, m, c->next_serial,
 				rbuf_of(msg->data, msg->len));
+	if (err && commit_disk_has_failed(&c->disk)) {
+		stop(c, err);
+		return NULL;
+	}
+
+	/* If only this first write has failed, the participant just votes no (C4). */
 	if (err) {
 		snprintf(text, TEXT_SIZE, "%s", gsock_loop_error(c->loop));
 		return text;
