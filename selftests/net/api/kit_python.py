@@ -172,6 +172,14 @@ def test_child_does_not_wait_for_a_thread_of_its_parent():
         assert os.waitpid(child, 0)[1] == 0
 
 
+def next_known(watch):
+    """Skip stale lists. One occurs if a time to live ends while the watch awaits a reply."""
+    while True:
+        instances = watch.recv(timeout=DEADLINE)
+        if not watch.stale:
+            return instances
+
+
 def test_services_are_found():
     with gsock.ServiceWatch("web", {"zone": "a"}) as web:
         assert web.recv(timeout=DEADLINE) == []
@@ -182,7 +190,7 @@ def test_services_are_found():
         assert web.recv(timeout=DEADLINE) == []
         with gsock.Service("web", {"zone": "a"}, ttl=0.5 * SCALE) as service:
             service.renew()
-            assert web.recv(timeout=DEADLINE) and not web.recv(timeout=DEADLINE)
+            assert next_known(web) and not next_known(web)
     raises(ValueError, gsock.Service, "web", {"a": "1\nzone=a"})
 
 
