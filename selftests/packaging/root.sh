@@ -10,11 +10,16 @@ mirror=${MIRROR:-http://deb.debian.org}
 flavour=6.12-cloud-amd64
 
 bootstrap() {
-	local new=$cache/$suite.new
+	local new=$cache/$suite.new tool=$cache/debootstrap
+
+	# Like a kernel, debootstrap is only unpacked.
+	selftests/vm/archive.sh bookworm unpack "$tool" debootstrap || return
+
 	rm -rf "$new"
 	mkdir -p "$new"/etc/{dpkg/dpkg.cfg.d,apt/apt.conf.d}
 	echo force-unsafe-io >"$new/etc/dpkg/dpkg.cfg.d/unsafe-io"
-	debootstrap --variant=minbase --include=make "$suite" "$new" "$mirror/debian" || return
+	DEBOOTSTRAP_DIR=$tool/usr/share/debootstrap "$tool/usr/sbin/debootstrap" \
+		--variant=minbase --include=make "$suite" "$new" "$mirror/debian" || return
 	echo "deb $mirror/debian $suite-updates main
 deb $mirror/debian-security $suite-security main" >>"$new/etc/apt/sources.list"
 	{

@@ -194,7 +194,14 @@ requirements() {
 			dh-python		program dh_python3
 		END
 		;;
-	chroot) echo debootstrap program debootstrap ;;
+	chroot)
+		cat <<-END
+			wget			program wget
+			apt			program apt-get
+			dpkg			program dpkg-deb
+			debian-archive-keyring	file /usr/share/keyrings/debian-archive-keyring.gpg
+		END
+		;;
 	lint)
 		requirements deb
 		requirements chroot
