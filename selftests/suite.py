@@ -83,6 +83,19 @@ SHARDS = {
 # The story pacemaker_three always runs, because it also tests a store beside Corosync.
 PEER_TESTS = r'.*corosync-oracle-(?!pacemaker_three)|etcd/kubernetes-members'
 
+# `make check-full` repeats these tests in a Debian 13, because they depend on the versions of
+# the distribution's libraries.
+LIBRARY_DEPENDENT = (
+    # SQLite.
+    'kit/sim/.*', f'{MAIN}/test_kit_(store|damage)',
+    # Python.
+    'python-.*', f'{MAIN}/test_.*python',
+    # libnl, json-c and the C library, in the commands.
+    f'{MAIN}/test_gsockctl', 'gsock-(usage|flow)', 'install',
+    # llhttp, nghttp2, protobuf-c and OpenSSL; Corosync's libraries.
+    'etcd/(api|limits|metrics|security)', 'corosync-config',
+)
+
 # Virtual time: the guest's clock counts instructions. Host load causes no timeouts,
 # and idle time is skipped.
 COUNTED = {'VMICOUNT': '2', 'VMSMP': '1'}
@@ -301,6 +314,12 @@ def on_machines(name, script, packages=''):
     """A script of packaging/ for QEMU machines with systemd, our packages and these."""
     command = f'selftests/packaging/machines.sh update {packages} && selftests/packaging/{script}'
     return as_root(name, command, 'deb deps-machines', limit=3600, realtime=True)
+
+
+def debian_13_test():
+    pattern = shlex.quote(f'^({"|".join(LIBRARY_DEPENDENT)})$')
+    return as_root('trixie-libraries', f'selftests/packaging/trixie.sh {pattern}',
+                   'dist deps-chroot', limit=3600)
 
 
 def host_tests():
@@ -677,7 +696,8 @@ def shard_of(test):
 
 
 def tests():
-    table = kernel_tests(MAIN) + [basic_socket_test()] + driver_tests() + lab_tests()
+    table = kernel_tests(MAIN) + [basic_socket_test(), debian_13_test()]
+    table += driver_tests() + lab_tests()
     table.append(smoke_tests(SHIPPED, SMOKE))
     table += etcd_tests() + etcd_client_tests() + corosync_tests()
     table += host_tests() + toolkit_tests()
