@@ -180,9 +180,14 @@ SIM_SCENARIO(model, damage)
 	}
 }
 
+/*
+ * After a failed sync, a commit is visible but never reaches the disk, and a power failure
+ * would drop all commits behind it. So, like a replica, each start writes the pages again.
+ */
 SIM_RANDOM(model, linearizable)
 {
-	struct sim_proc *p = start(WAL "PRAGMA synchronous = EXTRA");
+	struct sim_proc *p = start(WAL "PRAGMA synchronous = EXTRA; "
+				       "PRAGMA wal_checkpoint(TRUNCATE)");
 	int before;
 
 	sim_op_end(sim_op_begin("%s", ""), "w n %d", w->committed);
