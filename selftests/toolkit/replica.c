@@ -682,6 +682,12 @@ static struct summary inspect(int host)
 	return summary;
 }
 
+/* Return whether replica @i finds its files corrupt. It has no vote, whatever the rosters say. */
+static bool awaits_refill(int i)
+{
+	return host_rsm(i) && host_rsm(i)->damage.kind == DAMAGE_CORRUPT;
+}
+
 /*
  * Wipe a disk only if all others have the state and a vote. More wipes would be safe
  * too, but the store would rightly wait for ever.
@@ -696,7 +702,7 @@ static bool may_wipe(struct sim_node *node)
 	for (i = 0; i < bed->hosts; i++) {
 		if (i == node->index)
 			continue;
-		if (!disks[i].has_log)
+		if (!disks[i].has_log || awaits_refill(i))
 			return false;
 		for (j = 0; j < bed->hosts; j++)
 			if (j != node->index &&
