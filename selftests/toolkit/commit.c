@@ -32,6 +32,7 @@ struct txn {
 	uint64_t id;
 	enum outcome outcome;
 	unsigned int listed, prepared, voted, decided, finished;
+	bool lists_former_disk; /* the victim has drawn a new disk id since it began */
 };
 
 struct participant {
@@ -301,6 +302,25 @@ static bool lost_only_copy(const struct gsock_commit_status *s)
 	       !(txn_of(s->id)->prepared & ~(1 << w->victim));
 }
 
+/*
+ * Return whether an operator may have to decide the transaction of @s. Only a disk of its
+ * list can prove that it has not voted (C5). That disk is gone after a wipe, and after a
+ * repair that has lost records (C9).
+ */
+static bool needs_operator(const struct gsock_commit_status *s)
+{
+	const struct txn *t;
+
+	if (!s->blocked)
+		return false;
+	if (w->wiped)
+		return true;
+
+	/* A repair keeps the record of a transaction that the victim has not finished. */
+	t = txn_of(s->id);
+	return t->lists_former_disk && !(t->prepared & 1 << w->victim);
+}
+
 /* Return whether each participant has finished all that it has prepared. */
 static bool all_finished(void)
 {
@@ -312,7 +332,7 @@ static bool all_finished(void)
 	return true;
 }
 
-/* Bring everything back, and check termination. After a wipe, an operator may help. */
+/* Bring everything back, and check termination. After a loss of records, an operator may help. */
 static void settle(void)
 {
 	const struct gsock_commit_status *s;
@@ -327,7 +347,7 @@ static void settle(void)
 		s = &w->client->result.status[tries % N];
 		if (tries > 10 && lost_only_copy(s))
 			wipe(w->victim);
-		else if (w->wiped && tries > 10 && s->blocked)
+		else if (tries > 10 && needs_operator(s))
 			call(txn_of(s->id)->outcome == COMMIT ?
 				     GSOCK_COMMIT_FORCE_COMMIT :
 				     GSOCK_COMMIT_FORCE_ABORT,
@@ -1020,9 +1040,17 @@ static void damage_database(void)
 	sim_damage_randomly(sim_node(w->victim), DB_PATH, NULL);
 }
 
+static void note_new_disk(struct sim_node *node, const char *warning)
+{
+	if (!strstr(warning, "may have forgotten"))
+		return;
+	for (struct txn *t = w->txn + 1; t <= w->last; t++)
+		t->lists_former_disk = true;
+}
+
 /*
  * The database of one participant is damaged again and again. An operator helps only if
- * that has destroyed the one copy of a request.
+ * that has destroyed the one copy of a request, or the proof that it has not voted.
  */
 SIM_RANDOM(commit, damage)
 {
@@ -1033,6 +1061,7 @@ SIM_RANDOM(commit, damage)
 	w->random = true;
 	w->victim = sim_random(N);
 	sim->fault = damage_database;
+	sim->on_warning = note_new_disk;
 	for (i = 0; i < N; i++)
 		role(i)->restart = true;
 	c = new_client(keep_running, N);
