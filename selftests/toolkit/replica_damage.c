@@ -795,6 +795,31 @@ SIM_SCENARIO(damage, read_fails_once)
 	bed_finish();
 }
 
+static int unlucky_founder;
+
+static void fail_at_first_term(struct sim_proc *p, const struct kit_dest *dest,
+			       const void *data, size_t len)
+{
+	if (unlucky_founder >= 0 || *(const uint8_t *)data != STORE_BEGIN)
+		return;
+	unlucky_founder = (p->node->index + 1) % bed->hosts;
+	sim_node(unlucky_founder)->disk_fault = SIM_DISK_DEAD;
+}
+
+/* The others serve, but can refill nobody until this founder has their term too (R6). */
+SIM_SCENARIO(damage, read_fails_in_first_term)
+{
+	unlucky_founder = -1;
+	bed_create(3, 3);
+	sim->on_send = fail_at_first_term;
+	for (int i = 0; i < 3; i++)
+		host_start(i);
+	SIM_AWAIT(unlucky_founder >= 0, PROMPT_MS);
+	SIM_AWAIT(host_rsm(unlucky_founder)->damage.kind == DAMAGE_CORRUPT,
+		  PROMPT_MS);
+	bed_finish();
+}
+
 /* Here the journal restores a valid header, after the damaged one was read. */
 SIM_SCENARIO(damage, header_is_junk_during_creation)
 {

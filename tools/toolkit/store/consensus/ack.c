@@ -255,6 +255,10 @@ int ack_receive(struct rsm *r, struct peer *p, struct rbuf msg)
 	if (!rbuf_done(&msg) || !disk_id || claim.commit_index > claim.index)
 		return 0;
 
+	/* A store without a durable entry offers no refill, since it waits for all founders. */
+	if (r->phase == DAMAGED && claim.commit_index)
+		damage_hear_ack(r);
+
 	/* Only an ACK of the open term says that the sender has our entries (R9). */
 	if (r->phase != SERVING || term != r->disk.term)
 		return 0;

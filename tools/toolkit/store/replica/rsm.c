@@ -288,8 +288,6 @@ static int take_ack(struct rsm *r, struct peer *p, struct rbuf b)
 	int err;
 
 	r->dirty = true;
-	if (r->phase == DAMAGED)
-		damage_hear_ack(r);
 	err = ack_receive(r, p, b);
 
 	/* Unless that costs a commit, serve the polls before the calls that follow. */
