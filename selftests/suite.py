@@ -316,10 +316,14 @@ def on_machines(name, script, packages=''):
     return as_root(name, command, 'deb deps-machines', limit=3600, realtime=True)
 
 
-def debian_13_test():
+def debian_13_test(table):
+    """The test that repeats the LIBRARY_DEPENDENT tests of this table."""
+    for entry in LIBRARY_DEPENDENT:
+        if not any(re.fullmatch(entry, t.name) and not t.extended for t in table):
+            raise SystemExit(f'No test of check-full matches {entry}. Correct LIBRARY_DEPENDENT.')
+
     pattern = shlex.quote(f'^({"|".join(LIBRARY_DEPENDENT)})$')
-    return as_root('trixie-libraries', f'selftests/packaging/trixie.sh {pattern}',
-                   'dist deps-chroot', limit=3600)
+    return as_root('trixie-libraries', f'selftests/packaging/trixie.sh {pattern}', 'dist', limit=3600)
 
 
 def host_tests():
@@ -696,11 +700,11 @@ def shard_of(test):
 
 
 def tests():
-    table = kernel_tests(MAIN) + [basic_socket_test(), debian_13_test()]
-    table += driver_tests() + lab_tests()
+    table = kernel_tests(MAIN) + [basic_socket_test()] + driver_tests() + lab_tests()
     table.append(smoke_tests(SHIPPED, SMOKE))
     table += etcd_tests() + etcd_client_tests() + corosync_tests()
     table += host_tests() + toolkit_tests()
+    table.insert(0, debian_13_test(table))
     table.append(guest(MAIN, 'full-volume',
                        'POLL_MS=200 /selftests/net/run.sh test_bearer.sh test_congestion.sh '
                        'test_fuzz.sh test_outsider.sh test_tree.sh test_attack.sh test_client.sh',

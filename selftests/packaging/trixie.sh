@@ -3,7 +3,7 @@
 # trixie.sh REGEX: runs `make check-full T=REGEX` from the archive of `make dist`, in a
 # fresh Debian 13. The packages that it needs are installed only there.
 # Needs root and a Debian mirror. After a failure, the root stays in build/trixie. Prints TAP.
-set -u -o pipefail
+set -u
 cd "$(dirname "$0")/../.." || exit
 pattern=${1:?usage: trixie.sh REGEX}
 suite=trixie
@@ -27,9 +27,13 @@ prepare() {
 
 check 'there is a Debian 13 with the sources and their packages' prepare || finish
 
+in_sources make check-full "T=$pattern" >"$tmp/results" 2>&1
+status=$?
+
 # Without the tests that have passed, the output ends with the failures and the totals.
-in_sources make check-full "T=$pattern" 2>&1 | grep -avE '^\[[ 0-9/]+\] ok .* passed \(' | tap_comment
-check 'the tests pass on Debian 13' test $? = 0
+grep -avE '^\[[ 0-9/]+\] ok .* passed \(' "$tmp/results" | tap_comment
+check 'the tests pass on Debian 13' test $status = 0
+check 'none of them is skipped' test "$(grep -acE '^# [0-9]+ skipped' "$tmp/results")" = 0
 
 [ "$fails" != 0 ] || rm -rf "$root"
 finish

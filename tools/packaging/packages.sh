@@ -114,6 +114,7 @@ requirements() {
 		requirements html
 		requirements corosync
 		requirements etcd
+		requirements chroot
 		cat <<-END
 			abigail-tools		program abidiff
 			bc			program bc
