@@ -455,8 +455,10 @@ void depot_check_equal(void)
 			continue;
 		depot_await(i);
 
-		/* The read has needed only a majority, so a follower may lag. */
-		SIM_AWAIT(rsm_index(depot->host[i].rsm) >= index, DEPOT_WAIT_MS);
+		/* The read has needed only a majority, so a follower may lag, or restart. */
+		SIM_AWAIT(depot->host[i].rsm &&
+				  rsm_index(depot->host[i].rsm) >= index,
+			  DEPOT_WAIT_MS);
 
 		m = depot->host[i].machine;
 		SIM_CHECK(m->state.version == state->version);
