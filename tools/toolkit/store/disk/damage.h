@@ -35,8 +35,8 @@ enum damage_kind {
  * @kind: what is wrong
  * @cause: its description
  * @outvoted: the -EUCLEAN that is being returned comes from damage_outvoted()
- * @ticks: ticks since the damage was found, or since the last ACK of another replica
- * @store_serves: such an ACK has arrived recently
+ * @ticks: ticks since the damage was found, or since the last damage_hear_ack()
+ * @store_serves: that function was called recently
  * @delay_ticks: ticks until the next attempt at a repair
  * @delayed_by_relapses: that delay is due to @relapses, and not to an attempt that failed
  * @retry_ticks: the delay if that attempt fails
@@ -84,7 +84,7 @@ int damage_tick(struct rsm *r);
 /* Delete the damaged files that were moved aside, since the store needs their space. */
 void damage_free_space(struct rsm *r);
 
-/* Note that another replica serves, while this one is damaged. */
+/* Note an ACK from a store that has a durable entry, and so can refill this damaged replica. */
 void damage_hear_ack(struct rsm *r);
 
 /* Write what is wrong with this replica, and what it waits for. */
