@@ -13,6 +13,8 @@
 /* Times other than the defaults. */
 #define TOLERANCE_MS 6000
 #define STOP_MS 3000
+/* For how long the others wait for a holder with these times, without the margin. */
+#define AWAITED_MS ((TOLERANCE_MS + STOP_MS) * 5 / 4)
 #define ORPHANS_MAX 64
 /* Long enough for an exclusion or a rejoin, and the wait for the default times. */
 #define CHANGE_MS (5 * SIM_DETECT_MS)
@@ -375,7 +377,7 @@ SIM_SCENARIO(lock, cut)
 		sim_boot(sim_node(1));
 	}
 	next = next ?: spawn(1, holder, 1);
-	SIM_AWAIT(next->grants, TOLERANCE_MS + STOP_MS + 500);
+	SIM_AWAIT(next->grants, AWAITED_MS + 500);
 	SIM_CHECK(first->state == -ENOLCK);
 }
 
@@ -504,7 +506,7 @@ SIM_SCENARIO(lock, new_cluster)
 		sim_heal(sim_node(0));
 		SIM_AWAIT(next->grants, TOLERANCE_MS + STOP_MS);
 	}
-	SIM_AWAIT(next->grants, 45000);
+	SIM_AWAIT(next->grants, 55000);
 }
 
 /* Return when a watch names a holder. */
@@ -563,7 +565,7 @@ SIM_SCENARIO(lock, watch_cut_off)
 	sim_run(500);
 	sim_cut(sim_node(0));
 	SIM_AWAIT(!sim_node(0)->in_view, CHANGE_MS);
-	sim_run(TOLERANCE_MS + STOP_MS - 50);
+	sim_run(AWAITED_MS - 50);
 	SIM_CHECK(!w->watch_state);
 
 	sim_cut(sim_node(1));
@@ -607,7 +609,7 @@ SIM_SCENARIO(lock, turn_is_kept)
 	while (w->users < USERS_MAX)
 		enqueue(2, holder, 1);
 	sim_crash(sim_node(0));
-	SIM_AWAIT(w->grants == 2, CHANGE_MS + TOLERANCE_MS + STOP_MS);
+	SIM_AWAIT(w->grants == 2, CHANGE_MS + AWAITED_MS);
 	SIM_CHECK(second->grants);
 }
 

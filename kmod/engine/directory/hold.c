@@ -25,8 +25,12 @@
 #include "directory/overflow.h"
 #include "directory/request.h"
 
-/* A successor waits longer by this fraction, since clocks run at different rates. */
-#define GPE_HOLD_DRIFT 128
+/*
+ * A successor waits longer by this share of the holder's times, because its clock may be
+ * faster by a quarter. The lease makes the same assumption. Linux lets a time daemon slew
+ * CLOCK_BOOTTIME by 10 % either way, so a margin for the hardware alone would not do.
+ */
+#define GPE_HOLD_DRIFT_SHARE 4
 
 static u32 gpe_hold_units(u32 ms)
 {
@@ -42,8 +46,9 @@ u16 gpe_hold_guard(struct gpe_hold_times times)
 static u64 gpe_guard_ns(u32 guard)
 {
 	u32 ms = guard * GPE_HOLD_UNIT_MS;
+	u32 drift_ms = ms / GPE_HOLD_DRIFT_SHARE;
 
-	return (u64)(ms + ms / GPE_HOLD_DRIFT + GPE_HOLD_MARGIN_MS) * GPE_MS;
+	return (u64)(ms + drift_ms + GPE_HOLD_MARGIN_MS) * GPE_MS;
 }
 
 static const struct gpe_hold_times gpe_base_times = {

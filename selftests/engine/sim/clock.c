@@ -54,9 +54,23 @@ static void set(struct sim_node *n, u64 value, u64 at)
 	n->clock.at = at;
 }
 
+/* Draw the error of a clock that runs freely. */
+static s32 draw_drift_ppm(void)
+{
+	return sim_chance(500) ? 0 : (s32)sim_rand(2001) - 1000;
+}
+
+/* Draw the error of a clock that a time daemon slews. Most are at either limit. */
+static s32 draw_slew_ppm(void)
+{
+	s32 ppm = sim_chance(750) ? SIM_SLEW_PPM : sim_rand(SIM_SLEW_PPM);
+
+	return sim_chance(500) ? ppm : -ppm;
+}
+
 void sim_clock_start(struct sim_node *n)
 {
-	n->clock.ppm = sim_chance(500) ? 0 : (s32)sim_rand(2001) - 1000;
+	n->clock.ppm = S.slewing ? draw_slew_ppm() : draw_drift_ppm();
 	set(n, SIM_S + sim_rand(1000) * SIM_S, S.now);
 }
 

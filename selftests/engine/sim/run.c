@@ -357,6 +357,7 @@ static void draw_holders(const struct sim_case *c)
 		S.mix.leave = DIV_ROUND_UP(S.mix.leave, S.fault_spacing);
 		S.mix.mass_change /= S.fault_spacing;
 	}
+	S.slewing = sim_chance(500);
 	S.rng = was;
 }
 

@@ -107,6 +107,9 @@ struct sim_group {
 	u64 unread; /* flow control cost of the unread messages */
 };
 
+/* The largest error of a clock's rate: 10/9 exceeds 8/9 by the quarter that V15 permits. */
+enum { SIM_SLEW_PPM = 111111 };
+
 /*
  * The monotonic clock of a node; see clock.c. It reads @value at the simulated
  * time @at, and runs from then on. It is stopped while @at is in the future.
@@ -446,6 +449,7 @@ struct sim {
 	struct lease_epoch *epochs; /* for check/lease.c */
 	u32 n_epochs;
 	u64 proxy_leases; /* leases that only the coordinator has extended */
+	bool slewing; /* the rates of the clocks differ by up to a quarter */
 	bool clock_fault; /* a monotonic clock has stopped or jumped */
 	bool wall_fault; /* a wall clock was wrong, or a clock has jumped */
 	bool never_standalone; /* no node runs alone before it joins the cluster */

@@ -7,7 +7,7 @@
 
 #define MARGIN_US (100 * MS)
 /* The default tolerance plus the default stop time. */
-#define BASE_GUARD_US (1200 * MS)
+#define BASE_GUARD_MS 1200
 #define FOREACH_HOLD(s, g) \
 	for (struct kit_sock *s = (g)->holds; s; s = s->hold.next)
 
@@ -37,6 +37,12 @@ static void add_rival(struct group_hold_status *rivals,
 	}
 	rivals->count = !rivals->rivals || rivals->count == count ? count : 1;
 	rivals->rivals++;
+}
+
+/* Return for how long the kernel awaits a holder whose times add up to @guard_ms. */
+static uint64_t awaited_us(uint64_t guard_ms)
+{
+	return guard_ms * MS * 5 / 4 + MARGIN_US;
 }
 
 static bool has_turn(const struct group_hold_status *ahead,
@@ -257,8 +263,8 @@ void holds_exclude(struct group *g, uint32_t nodes)
 		else if (s->hold.recorded &&
 			 (peer->identity.hold_flags || has_turn(&survivors, s)))
 			s->hold.absent_until =
-				sim->now_us + MARGIN_US +
-				(times->tolerance_ms + times->stop_ms) * MS;
+				sim->now_us +
+				awaited_us(times->tolerance_ms + times->stop_ms);
 	}
 
 	/* A new cluster has no records. */
@@ -269,7 +275,7 @@ void holds_exclude(struct group *g, uint32_t nodes)
 		}
 }
 
-/* Set the lowest maxima in @status. Return the highest sum of the two, in us. */
+/* Set the lowest maxima in @status. Return the highest sum of the two, in ms. */
 static uint64_t get_maxima(struct group_hold_status *status)
 {
 	uint64_t guard_ms = 0;
@@ -285,14 +291,14 @@ static uint64_t get_maxima(struct group_hold_status *status)
 		status->max_stop_ms = MIN(status->max_stop_ms, n->max_stop_ms);
 		guard_ms = MAX(guard_ms, n->max_tolerance_ms + n->max_stop_ms);
 	}
-	return guard_ms * MS;
+	return guard_ms;
 }
 
 /* Return until when @g may have holders of an earlier cluster. */
-static uint64_t unknown_until(const struct group *g, uint64_t longest_us)
+static uint64_t unknown_until(const struct group *g, uint64_t longest_ms)
 {
-	uint64_t wait_us = cluster.incomplete ? longest_us : BASE_GUARD_US;
-	uint64_t until = cluster.formed + wait_us + MARGIN_US;
+	uint64_t guard_ms = cluster.incomplete ? longest_ms : BASE_GUARD_MS;
+	uint64_t until = cluster.formed + awaited_us(guard_ms);
 
 	if (g->forced_at > cluster.formed)
 		return 0;

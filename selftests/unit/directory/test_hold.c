@@ -4,7 +4,9 @@
 #include "directory/hold.h"
 #include "gpe_holder.h"
 
+/* The sum of a contender's times, and for how long the others then wait for it. */
 #define GUARD_MS 20000
+#define AWAITED_MS 25100
 
 /* Join @name on node @i, whose index is also the member's uid, as a contender. */
 static struct u_sock *contender(struct u_net *net, u32 i, const char *name,
@@ -74,10 +76,10 @@ static void gpe_snapshot_load__absent_holders(void **state)
 	s = contender(net, 3, "a", 1);
 	assert_int_equal(rivals(s).absent, 1);
 	assert_false(rivals(s).unknown);
-	assert_in_range(rivals(s).wait_ms, GUARD_MS / 2, GUARD_MS + 300);
+	assert_in_range(rivals(s).wait_ms, GUARD_MS / 2, AWAITED_MS);
 	assert_int_equal(rivals(contender(net, 3, "b", 1)).wait_ms, 0);
 
-	u_wait(net, !rivals(s).n, GUARD_MS + 300);
+	u_wait(net, !rivals(s).n, AWAITED_MS + 200);
 	u_free(net);
 }
 
@@ -108,13 +110,13 @@ static void gpe_holds_resume__holder_keeps_its_turn(void **state)
 	exclude(net, 2, 3);
 	u_isolate(net, 2, false);
 	u_wait(net, u_members(next) == 2 && !state_of(first).interrupted, 10000);
-	assert_in_range(state_of(first).slack_ms, GUARD_MS / 2, GUARD_MS + 300);
+	assert_in_range(state_of(first).slack_ms, GUARD_MS / 2, AWAITED_MS);
 	assert_int_equal(rivals(next).n, 1);
 	assert_int_equal(rivals(next).absent, 0);
 
 	exclude(net, 2, 3);
 	assert_int_equal(rivals(next).absent, 1);
-	u_run(net, (GUARD_MS + 300) * U_MS);
+	u_run(net, (AWAITED_MS + 200) * U_MS);
 	u_isolate(net, 2, false);
 	u_wait(net, u_members(next) == 2, 40000);
 	u_run(net, 50 * U_MS);
@@ -174,7 +176,7 @@ static void gpe_holds_add__overflow_spares_other_groups(void **state)
 	assert_false(rivals(stand_by).unknown);
 
 	assert_true(rivals(next).unknown);
-	u_wait(net, !rivals(next).unknown, GUARD_MS + 300);
+	u_wait(net, !rivals(next).unknown, AWAITED_MS + 200);
 	u_free(net);
 }
 
@@ -195,7 +197,7 @@ static void gpe_holds_force__ends_the_wait_for_unrecorded_holders(void **state)
 	u_wait(net, u_one_view(net, 15), 10000);
 	next = contender(net, 3, "unrecorded", 1);
 	assert_true(rivals(next).unknown);
-	assert_in_range(rivals(next).wait_ms, GUARD_MS / 2, GUARD_MS + 300);
+	assert_in_range(rivals(next).wait_ms, GUARD_MS / 2, AWAITED_MS);
 
 	net->hold.forces = true;
 	u_member(net, 0, "unrecorded");
@@ -229,7 +231,7 @@ static void gpe_holds_refused__new_cluster_waits(void **state)
 	u_wait(net, !first->base.bound, 10000);
 	assert_int_equal(first->error, -EACCES);
 
-	u_run(net, GUARD_MS * U_MS);
+	u_run(net, (AWAITED_MS - 200) * U_MS);
 	assert_true(u_one_view(net, 31));
 	assert_true(rivals(next).unknown);
 	u_wait(net, !rivals(next).unknown, 1000);
@@ -258,7 +260,7 @@ static void gpe_local_excluded__new_cluster_waits(void **state)
 	u_wait(net, !first->base.bound, 10000);
 	assert_int_equal(first->error, -ECONNRESET);
 
-	u_run(net, GUARD_MS * U_MS);
+	u_run(net, (AWAITED_MS - 200) * U_MS);
 	assert_true(u_one_view(net, 31));
 	assert_true(rivals(next).unknown);
 	u_wait(net, !rivals(next).unknown, 1000);
@@ -277,7 +279,7 @@ static void gpe_holder_check__gone_before_the_first_check(void **state)
 	(void)state;
 	u_event(net, 2, &ev);
 	exclude(net, 2, 3);
-	u_run(net, (GUARD_MS + 300) * U_MS);
+	u_run(net, (AWAITED_MS + 200) * U_MS);
 	u_isolate(net, 2, false);
 	u_wait(net, !first->base.bound, 40000);
 
@@ -318,7 +320,7 @@ static void gpe_maxima_request__new_cluster_waits_for_the_highest(void **state)
 
 	s = contender(net, 0, "a", 1);
 	assert_true(rivals(s).unknown);
-	assert_in_range(rivals(s).wait_ms, 50000, 52000);
+	assert_in_range(rivals(s).wait_ms, 62750, 64750);
 	assert_int_equal(rivals(s).max.tolerance_ms, 1000);
 	assert_int_equal(rivals(s).max.stop_ms, 1000);
 

@@ -269,7 +269,7 @@ static u32 release_all(void)
 /* Run until all queues are empty. None may stand still for longer than a holder's times. */
 static void drain_queues(void)
 {
-	u64 patience = (SIM_MAX_TOLERANCE_MS + SIM_MAX_STOP_MS) * SIM_MS +
+	u64 patience = (SIM_MAX_TOLERANCE_MS + SIM_MAX_STOP_MS) * SIM_MS * 3 / 2 +
 		       SIM_S + 40 * S.rtt_ns;
 	u32 before = U32_MAX, remaining;
 	u64 since = 0;

@@ -147,8 +147,8 @@
 	  "a lost holder gets no record")                                      \
 	X(GUARD_WITHOUT_STOP, "Absent holders", "overlap",                     \
 	  "a record lasts only for the tolerance")                             \
-	X(GUARD_WITHOUT_DRIFT, "Absent holders", "overlap",                    \
-	  "a record does not allow for the rates of clocks")                   \
+	X(GUARD_LOW_DRIFT, "Absent holders", "overlap",                        \
+	  "a record allows for clock rates that differ by a sixth")            \
 	X(HOLDERS_NOT_LOADED, "Absent holders", "overlap",                     \
 	  "a newcomer ignores the records in its snapshot")                    \
 	X(WAITER_AWAITED, "Absent holders", "lock-progress",                   \

@@ -11,7 +11,7 @@
 /* The time for a grant that awaits no holder, and for one that awaits the longest times. */
 enum {
 	PROMPT_MS = 1000,
-	LONGEST_MS = SIM_MAX_TOLERANCE_MS + SIM_MAX_STOP_MS + BOUND_MS,
+	LONGEST_MS = (SIM_MAX_TOLERANCE_MS + SIM_MAX_STOP_MS) * 5 / 4 + BOUND_MS,
 };
 
 static const struct group_hold usual = { 1, GPE_HOLD_BASE_TOLERANCE_MS,
@@ -150,22 +150,23 @@ static void counts(void)
 	expect_grant(request(1, S.seed % 2 ? two : three), LONGEST_MS);
 }
 
-/* With times of minutes, the rates of the clocks matter more than the margin. */
+/* The clocks of the others are faster by a quarter than that of the holder. */
 static void drift(void)
 {
-	const struct group_hold minutes = { 1, 200000, 200, 0 };
+	const struct group_hold long_times = { 1, GPE_HOLD_MAX_TOLERANCE_MS,
+					       GPE_HOLD_MAX_STOP_MS, 0 };
 	u32 i;
 
 	form();
 	for (i = 0; i < S.n_nodes; i++) {
-		set_maxima(i, minutes);
+		set_maxima(i, long_times);
 		sim_clock_resume(&S.node[i]);
-		S.node[i].clock.ppm = i ? 1000 : -1000;
+		S.node[i].clock.ppm = i ? SIM_SLEW_PPM : -SIM_SLEW_PPM;
 		sim_node_rearm(&S.node[i]);
 	}
-	acquire(0, minutes);
+	acquire(0, long_times);
 	exclude(0);
-	expect_grant(request(1, usual), minutes.tolerance_ms + BOUND_MS);
+	expect_grant(request(1, usual), 50000 + BOUND_MS);
 }
 
 static void newcomer(void)
@@ -395,6 +396,7 @@ static void outages(void)
 	u32 i, side;
 
 	locks_setup();
+	S.slewing = S.seed % 2;
 	S.n_groups = 1;
 	S.n_socks = 1;
 	S.mix.send = 0;

@@ -10,7 +10,7 @@ static const struct {
 } targets[] = {
 	{ "HOLDER_FORGOTTEN", "lock-cut-off" },
 	{ "GUARD_WITHOUT_STOP", "lock-cut-off" },
-	{ "GUARD_WITHOUT_DRIFT", "lock-drift" },
+	{ "GUARD_LOW_DRIFT", "lock-drift" },
 	{ "HOLDERS_NOT_LOADED", "lock-newcomer" },
 	{ "WAITER_AWAITED", "lock-lost-waiters" },
 	{ "LOST_RIVALS_COUNT", "lock-unseen-release" },

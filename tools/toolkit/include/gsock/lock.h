@@ -118,7 +118,7 @@ int gsock_lock_request(struct gsock_loop *loop,
  * The state is 0 while the queue is known, and -EINPROGRESS while there is no quorum, or
  * while a new cluster cannot know whether a missing host holds the lock. While the lock is
  * free, the watch looks for a request only four times a second. After a change of the
- * node view, the first queue is reported up to 300 ms late, when locks are granted again.
+ * node view, the first queue is reported up to 350 ms late, when locks are granted again.
  *
  * Return: 0; -EINVAL; -ENOMEM.
  */

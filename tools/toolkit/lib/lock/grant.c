@@ -7,10 +7,10 @@
 #include "lock/grant.h"
 
 /*
- * No lock is granted for this long after a node view. It is the default stop time, plus a
- * margin for scheduling and for killing the holder.
+ * No lock is granted for this long after a node view. It is the default stop time, a quarter
+ * of that for the rates of the clocks, and a margin for scheduling and for killing the holder.
  */
-#define LOCK_GUARD_MS (GSOCK_LOCK_STOP_MS + 100)
+#define LOCK_GUARD_MS (GSOCK_LOCK_STOP_MS + GSOCK_LOCK_STOP_MS / 4 + 100)
 
 /*
  * It is a request's turn if all earlier requests have the same count as itself, and are
