@@ -61,8 +61,6 @@ static const struct nla_policy gsk_node_policy[] = {
 	[GSOCK_A_NODE_EPOCH_LIMIT] = { .type = NLA_U64 },
 	[GSOCK_A_NODE_DSCP] = NLA_POLICY_MAX(NLA_U32, 63),
 	[GSOCK_A_NODE_BULK_DSCP] = NLA_POLICY_MAX(NLA_U32, 63),
-	[GSOCK_A_NODE_MAX_TOLERANCE_MS] = { .type = NLA_U32 },
-	[GSOCK_A_NODE_MAX_STOP_MS] = { .type = NLA_U32 },
 };
 
 /* Bearers and peers share this policy, and the code that parses addresses. */
@@ -327,13 +325,6 @@ static void gsk_node_parse(struct nlattr **a, struct gpe_cfg *cfg)
 	if (a[GSOCK_A_NODE_EPOCH_LIMIT])
 		cfg->epoch_limit = nla_get_u64(a[GSOCK_A_NODE_EPOCH_LIMIT]);
 
-	if (a[GSOCK_A_NODE_MAX_TOLERANCE_MS])
-		cfg->hold_max.tolerance_ms =
-			nla_get_u32(a[GSOCK_A_NODE_MAX_TOLERANCE_MS]);
-	if (a[GSOCK_A_NODE_MAX_STOP_MS])
-		cfg->hold_max.stop_ms =
-			nla_get_u32(a[GSOCK_A_NODE_MAX_STOP_MS]);
-
 	if (a[GSOCK_A_NODE_HEARTBEAT_MS])
 		cfg->heartbeat_ns =
 			gsk_attr_ms_to_ns(a[GSOCK_A_NODE_HEARTBEAT_MS]);
@@ -360,22 +351,6 @@ static int gsk_node_check_ranges(struct genl_info *info,
 	if (cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX) {
 		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_EPOCH_FLOOR],
 				    "epoch floor must be at most 29 * 2^57");
-		return -ERANGE;
-	}
-
-	if (cfg->hold_max.tolerance_ms < GPE_HOLD_BASE_TOLERANCE_MS ||
-	    cfg->hold_max.tolerance_ms > GPE_HOLD_LIMIT_MS) {
-		NL_SET_ERR_MSG_ATTR(info->extack,
-				    a[GSOCK_A_NODE_MAX_TOLERANCE_MS],
-				    "maximum tolerance must be 1 s to 30 min");
-		return -ERANGE;
-	}
-
-	if (cfg->hold_max.stop_ms < GPE_HOLD_BASE_STOP_MS ||
-	    cfg->hold_max.stop_ms > GPE_HOLD_LIMIT_MS) {
-		NL_SET_ERR_MSG_ATTR(
-			info->extack, a[GSOCK_A_NODE_MAX_STOP_MS],
-			"maximum stop time must be 200 ms to 30 min");
 		return -ERANGE;
 	}
 

@@ -108,10 +108,6 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_NODE_DETECT_MS,
 			div_u64(info->cfg.detect_ns, NSEC_PER_MSEC)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_DSCP, READ_ONCE(gn->dscp)) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_MAX_TOLERANCE_MS,
-			info->cfg.hold_max.tolerance_ms) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_MAX_STOP_MS,
-			info->cfg.hold_max.stop_ms) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_BULK_DSCP,
 			READ_ONCE(gn->bulk_dscp)) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !info->cfg.clustered) ||

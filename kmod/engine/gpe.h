@@ -695,7 +695,6 @@ static inline bool gpe_speaks(const struct gpe_proto *proto, u32 version)
  *	after a restart. 0: it stores no epochs. See "Stored epochs" in protocol.rst
  * @heartbeat_ns: heartbeat interval, 10 ms to 10 s
  * @detect_ns: silence after which a node is suspected, at least 3 heartbeats
- * @hold_max: the longest times of a hold, up to GPE_HOLD_LIMIT_MS; 0: the default
  * @proto: if @proto.max is 0, GPE_VERSION_MIN to GPE_VERSION_MAX; only tests give
  *	another range. GPE_EV_CONFIG changes only @proto.set
  * @host: host name for display: printable ASCII without spaces, may be empty
@@ -711,7 +710,6 @@ struct gpe_cfg {
 	u64 epoch_limit;
 	u64 heartbeat_ns;
 	u64 detect_ns;
-	struct gpe_hold_times hold_max;
 	struct gpe_proto proto;
 	char host[GPE_HOST_MAX + 1];
 };

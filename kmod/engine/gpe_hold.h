@@ -17,10 +17,9 @@ enum {
 	/* The times that every cluster permits, even on a node without votes. */
 	GPE_HOLD_BASE_TOLERANCE_MS = 1000,
 	GPE_HOLD_BASE_STOP_MS = 200,
-	/* The defaults of the maxima in struct gpe_cfg, and their upper limit. */
+	/* The longest times on a node with votes. */
 	GPE_HOLD_MAX_TOLERANCE_MS = 10000,
 	GPE_HOLD_MAX_STOP_MS = 30000,
-	GPE_HOLD_LIMIT_MS = 1800000,
 };
 
 /* A tolerance and a stop time, or their maxima. */
@@ -55,7 +54,6 @@ struct gpe_hold_state {
  * @wait_ms: time until all absent holders, known or not, must have stopped
  * @addr: one of the @n, an absent one if there is any
  * @pid: its process
- * @max: the lowest maxima of the nodes of this epoch; 0 until they are agreed
  */
 struct gpe_rivals {
 	u32 n;
@@ -65,7 +63,6 @@ struct gpe_rivals {
 	u32 wait_ms;
 	struct gpe_addr addr;
 	u32 pid;
-	struct gpe_hold_times max;
 };
 
 /* Return gpe_hold.guard for a holder with @times. */

@@ -66,10 +66,10 @@
 #define GPE_BULK_OVERHEAD 32
 
 /* The protocol versions that the engine speaks; CONTRIBUTING.md has the rules. */
-#define GPE_VERSION_MIN 20
-#define GPE_VERSION_MAX 20
+#define GPE_VERSION_MIN 21
+#define GPE_VERSION_MAX 21
 /* The version in HELLO, CHALLENGE and RESPONSE, whatever their sender speaks. */
-#define GPE_VERSION_FIRST 20
+#define GPE_VERSION_FIRST 21
 
 /* Nodes per epoch, a multiple of 64. The engine is also tested with 1,024. */
 #ifndef GPE_NODES_MAX

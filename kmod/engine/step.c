@@ -375,7 +375,6 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 		break;
 	case GPE_EV_CONFIG:
 		ev->config.ret = gpe_cluster_config(node, &ev->config);
-		gpe_maxima_changed(node);
 		break;
 	case GPE_EV_KEY:
 		ev->key.ret = gpe_key_change(node, &ev->key);

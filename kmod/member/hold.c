@@ -15,6 +15,8 @@
 #define GSK_SIGNAL_RECHECK_NS (10ULL * NSEC_PER_MSEC)
 
 static_assert(GPE_TURN_MS == GROUP_TURN_MS);
+static_assert(GPE_HOLD_MAX_TOLERANCE_MS == GROUP_HOLD_TOLERANCE_MAX_MS);
+static_assert(GPE_HOLD_MAX_STOP_MS == GROUP_HOLD_STOP_MAX_MS);
 
 /* Dequeue the timer, unless its callback is running. The caller has a reference. */
 static void gsk_hold_try_to_disarm(struct gsk_sock *gsk)

@@ -202,8 +202,6 @@ static void gsk_hold_get_rivals(struct gsk_sock *gsk,
 	status->count = rivals.count;
 	status->absent = rivals.absent;
 	status->wait_ms = rivals.wait_ms;
-	status->max_tolerance_ms = rivals.max.tolerance_ms;
-	status->max_stop_ms = rivals.max.stop_ms;
 	status->node = rivals.addr.node;
 	status->pid = rivals.pid;
 	if (rivals.n)

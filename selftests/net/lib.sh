@@ -193,8 +193,8 @@ link_up() {
 	[ ! -e /proc/net/if_inet6 ] || ipv6_cmd="addr add fd00::$i/64 dev eth0 nodad"
 	[ -z "${OWNER-}" ] || netns_cmd="attach n$i $OWNER"
 	wait_for 20 no_link "v$i" || return
-	# Nodes without a disk of their own must not inherit each other's stored settings.
-	[ ! -d /var/lib/gsock ] || rm -f /var/lib/gsock/{detection-time,max-tolerance,max-stop-time}
+	# Nodes without a disk of their own must not inherit each other's stored detection time.
+	[ ! -d /var/lib/gsock ] || rm -f /var/lib/gsock/detection-time
 	ip -batch - <<-END || return
 		netns $netns_cmd
 		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i

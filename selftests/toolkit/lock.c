@@ -483,7 +483,7 @@ SIM_SCENARIO(lock, no_needless_wait)
 
 /*
  * The other nodes reboot and form a cluster without the holder's. The successor's own node
- * has lower maxima than the holder's times, and was down when the lock was granted.
+ * was down when the lock was granted.
  */
 SIM_SCENARIO(lock, new_cluster)
 {
@@ -491,8 +491,6 @@ SIM_SCENARIO(lock, new_cluster)
 
 	begin(3);
 	sim_crash(sim_node(1));
-	sim_node(1)->max_tolerance_ms = GSOCK_LOCK_TOLERANCE_MS;
-	sim_node(1)->max_stop_ms = GSOCK_LOCK_STOP_MS;
 	sim_run(CHANGE_MS);
 	slow_holder(0);
 	sim_cut(sim_node(0));
@@ -570,17 +568,6 @@ SIM_SCENARIO(lock, watch_cut_off)
 
 	sim_cut(sim_node(1));
 	SIM_AWAIT(w->watch_state == -EINPROGRESS, CHANGE_MS);
-}
-
-SIM_SCENARIO(lock, maxima)
-{
-	struct user *u;
-
-	begin(3);
-	sim_node(sim->seed & 1)->max_stop_ms = STOP_MS - 1;
-	u = spawn(0, holder, 1);
-	u->stop_ms = STOP_MS;
-	SIM_AWAIT(u->state == -ERANGE, 1000);
 }
 
 SIM_SCENARIO(lock, stopped_waiter)

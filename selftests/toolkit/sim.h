@@ -204,8 +204,6 @@ struct sim_disk;
  * @cpu_us: if not 0, the usual time that its processes lose at each SIM_AT_* point
  * @files_copied: the next replica that starts finds that its directory is a copy
  * @votes: 1; 0 suits a node that has only clients
- * @max_tolerance_ms: the setting max-tolerance
- * @max_stop_ms: the setting max-stop-time
  */
 struct sim_node {
 	int index;
@@ -226,8 +224,6 @@ struct sim_node {
 	uint32_t cpu_us;
 	bool files_copied;
 	int votes;
-	uint32_t max_tolerance_ms;
-	uint32_t max_stop_ms;
 };
 
 /**

@@ -4,7 +4,7 @@
 -- FIELDS gives each field its type. The functions below it list the fields of each
 -- structure in their order on the wire. selftests/lib/dissect_capture.py tests both.
 
-local VERSION, PORT = 20, 7018
+local VERSION, PORT = 21, 7018
 local MAGIC, HEADER_LEN, TAG_LEN = 'GS', 64, 16
 local SHORT, CONTINUATION = 0x80, 0x81
 local band = bit.band
@@ -29,7 +29,7 @@ local NAMES = {
 	['query.kind'] = enum 'query reply decline',
 	['chan.op'] = enum 'CREDIT CANCEL END ABORT',
 	['log.op'] = enum [[join connect leave transfer transferred permissions barrier floor
-		bulk normal maxima]],
+		bulk normal]],
 	['bulk_port.kind'] = enum 'offer probe reply',
 	['credit.kind'] = enum '0=update request grant recall',
 	['hb.state'] = enum '0=joining normal wedged suspended stopped',

@@ -21,7 +21,7 @@ try:
 except ImportError:
     sys.exit('gsock-decode: PyNaCl is missing; install python3-nacl')
 
-VERSION = 20
+VERSION = 21
 MAGIC = b'GS'
 PLAIN = bytes(4)
 IP_MULTICAST, BULK = 1, 2

@@ -142,8 +142,7 @@ static const struct opt node_set_opts[] = {
 	{ .name = "force", .letter = 'f',
 	  .what = "accept expected votes that do not match the\n"
 		  "configured nodes, votes of which the view has no\n"
-		  "majority, new votes without a quorum, or lower\n"
-		  "maxima for locks while a host is absent" },
+		  "majority, or new votes without a quorum" },
 	{}
 };
 
@@ -160,8 +159,7 @@ static const struct verb node_verbs[] = {
 		    "[heartbeat TIME] [detect TIME]\n"
 		    "[standalone on|off] [epoch-floor N]\n"
 		    "[epoch-limit N] [version N|auto] [dscp N]\n"
-		    "[bulk-dscp N] [max-tolerance TIME] [max-stop-time TIME]\n"
-		    "[-f]",
+		    "[bulk-dscp N] [-f]",
 	  .what =
 	  "Change settings of this node. If one is rejected, none changes.\n"
 	  "  id              1 to 2147483647, unique in the cluster\n"
@@ -190,10 +188,6 @@ static const struct verb node_verbs[] = {
 	  "                  absent nodes\n"
 	  "  dscp            0 to 63: DSCP of heartbeats and small messages\n"
 	  "  bulk-dscp       0 to 63: DSCP of state transfers and bulk senders\n"
-	  "  max-tolerance   1s to 30m: the longest tolerance of a lock\n"
-	  "                  (10s)\n"
-	  "  max-stop-time   200ms to 30m: the longest stop time of a lock\n"
-	  "                  (30s)\n"
 	  "Each of these times needs its unit.\n"
 	  "After a change of the id or the cluster name, the node leaves its\n"
 	  "cluster and joins as a new node.",

@@ -252,6 +252,10 @@ struct group_identity {
 #define GROUP_HOLD_KILL		4	/* SIGKILL to the owner at the end of the stop time */
 #define GROUP_HOLD_FORCE	8	/* before bind(): the join ends all holds at once */
 
+/* The longest times of a hold; a node without votes permits less. */
+#define GROUP_HOLD_TOLERANCE_MAX_MS	10000
+#define GROUP_HOLD_STOP_MAX_MS		30000
+
 /* A place in the queue of a group; see group-hold(7). Only flags change after bind(). */
 struct group_hold {
 	__u32	count;		/* how many may hold together, 1 to 4096; 0: not in the queue */
@@ -274,8 +278,6 @@ struct group_hold_status {
 	__u32	count;			/* the count that they all have, or else 1 */
 	__u32	absent;			/* rivals that were lost with their nodes */
 	__u32	wait_ms;		/* until all absent holders must have stopped */
-	__u32	max_tolerance_ms;	/* lowest maximum of all nodes; 0: not agreed yet */
-	__u32	max_stop_ms;		/* likewise */
 	__u32	node;			/* node id of a rival, an absent one if possible */
 	__u32	pid;			/* its process */
 	char	host[GROUP_HOST_MAX + 1];	/* its host name; "" if unknown */

@@ -428,12 +428,6 @@ attribute-sets:
         doc: |
           DSCP of the packets in the bulk traffic class: state transfers, and the
           messages of senders that keep much data in flight. The default is 0.
-      - name: max-tolerance-ms
-        type: u32
-        doc: The longest tolerance of a hold, 1000 to 1800000; 10000 by default.
-      - name: max-stop-ms
-        type: u32
-        doc: The longest stop time of a hold, 200 to 1800000; 30000 by default.
       - name: absent-holders
         type: u32
         doc: |
@@ -1077,7 +1071,7 @@ operations:
                         epoch-floor, view-age-ms, version, version-min,
                         version-max, version-decided, configured,
                         max-epoch, epoch-limit, dscp, bulk-dscp,
-                        max-tolerance-ms, max-stop-ms, absent-holders,
+                        absent-holders,
                         container ]
     -
       name: node-set
@@ -1100,8 +1094,7 @@ operations:
         request:
           attributes: [ id, cluster, votes, expected-votes,
                         heartbeat-ms, detect-ms, standalone, force,
-                        epoch-floor, version, epoch-limit, dscp, bulk-dscp,
-                        max-tolerance-ms, max-stop-ms ]
+                        epoch-floor, version, epoch-limit, dscp, bulk-dscp ]
     -
       name: bearer-add
       doc: |

@@ -132,20 +132,6 @@ struct gpe_holds {
 	bool incomplete;
 };
 
-/**
- * struct gpe_maxima - the exchange of the maxima of holds in this epoch
- * @needed: a group has had a contender
- * @report_due: this node has yet to report its present maxima
- * @agreed: the last log entry, see GPE_MAXIMA_AGREED(); 0: none
- * @report: coordinator: the reports by rank, see GPE_MAXIMA(); 0: none
- */
-struct gpe_maxima {
-	bool needed;
-	bool report_due;
-	u64 agreed;
-	u32 report[GPE_NODES_MAX];
-};
-
 /* A name that ordinary users may not take before @until; see directory/takeover.c. */
 struct gpe_name_claim {
 	u64 name_hash;
@@ -176,7 +162,6 @@ struct gpe_dir_state {
 	struct gpe_holds holds;
 	/* Until when a local lock holder whose rejoin was refused may be acting. */
 	u64 refused_holder_ns;
-	struct gpe_maxima maxima;
 	struct gpe_name_claim name_claims[GPE_NAME_CLAIMS_MAX]; /* coordinator */
 };
 

@@ -9,21 +9,18 @@
  * time. So when a node view removes it, every node keeps a record of the absent holder
  * for that long. The records are part of a snapshot, and expire on each node's own clock.
  *
- * A cluster that has just formed has no records. It waits for the longest times that any
- * of its nodes permits, or until all nodes are back. For that the nodes exchange their
- * maxima, in each epoch in which there is a contender.
+ * A cluster that has just formed has no records. It waits for the longest times that a
+ * holder can have, or until all nodes are back. These times are constants, because a
+ * setting could be lower on the nodes that form the cluster than on the holder's.
  */
 #include "directory/hold.h"
 #include "base/epoch.h"
 #include "base/node.h"
-#include "wire/item.h"
 #include "stream/region.h"
 #include "group/local.h"
 #include "group/table.h"
-#include "directory/batch.h"
 #include "directory/bootstrap.h"
 #include "directory/overflow.h"
-#include "directory/request.h"
 
 /*
  * A successor waits longer by this share of the holder's times, because its clock may be
@@ -32,14 +29,11 @@
  */
 #define GPE_HOLD_DRIFT_SHARE 4
 
-static u32 gpe_hold_units(u32 ms)
-{
-	return (ms + GPE_HOLD_UNIT_MS - 1) / GPE_HOLD_UNIT_MS;
-}
-
 u16 gpe_hold_guard(struct gpe_hold_times times)
 {
-	return gpe_hold_units(times.tolerance_ms + times.stop_ms);
+	u32 ms = times.tolerance_ms + times.stop_ms;
+
+	return DIV_ROUND_UP(ms, GPE_HOLD_UNIT_MS);
 }
 
 /* Return for how many ns a holder with this gpe_hold.guard is awaited. */
@@ -56,13 +50,10 @@ static const struct gpe_hold_times gpe_base_times = {
 	GPE_HOLD_BASE_STOP_MS,
 };
 
-static void gpe_maxima_need(struct gpe_maxima *maxima)
-{
-	if (maxima->needed)
-		return;
-	maxima->needed = true;
-	maxima->report_due = true;
-}
+static const struct gpe_hold_times gpe_max_times = {
+	GPE_HOLD_MAX_TOLERANCE_MS,
+	GPE_HOLD_MAX_STOP_MS,
+};
 
 /* ---- the queue ---- */
 
@@ -183,7 +174,6 @@ void gpe_holds_open_group(struct gpe_node *node, const struct gpe_group *grp)
 
 		if (!hold.count)
 			continue;
-		gpe_maxima_need(&node->dir.maxima);
 
 		if (gpe_addr_rank(&node->ctx, &m->addr) >= 0)
 			gpe_rivals_add(&survivors, hold.count);
@@ -226,7 +216,8 @@ static void gpe_holds_force(struct gpe_node *node, struct gpe_group *grp)
 	struct gpe_absent_holder **link = &holds->first;
 	struct gpe_absent_holder waiver = {
 		.name_hash = gpe_name_hash(grp->name),
-		.until_ns = node->ctx.now + gpe_guard_ns(U16_MAX),
+		.until_ns = node->ctx.now +
+			    gpe_guard_ns(gpe_hold_guard(gpe_max_times)),
 		.waiver = true,
 	};
 	struct gpe_local *loc;
@@ -262,7 +253,6 @@ static void gpe_contender_joined(struct gpe_node *node, struct gpe_group *grp,
 	struct gpe_local *loc = NULL;
 	u32 slack_ms = U32_MAX;
 
-	gpe_maxima_need(&node->dir.maxima);
 	if (m->ident->hold.resumed)
 		slack_ms = gpe_holds_resume(node, gpe_name_hash(grp->name), m);
 
@@ -318,7 +308,6 @@ void gpe_holds_new_epoch(struct gpe_node *node)
 	struct gpe_holds *holds = &node->dir.holds;
 	u64 now = node->ctx.now;
 
-	memset(&node->dir.maxima, 0, sizeof(node->dir.maxima));
 	gpe_holds_prune(holds, now, false);
 	gpe_overflow_prune(&holds->overflow, now);
 }
@@ -344,68 +333,13 @@ void gpe_holds_formed(struct gpe_node *node)
 	node->dir.holds.incomplete = true;
 }
 
-/* ---- maxima ---- */
-
-static struct gpe_hold_times gpe_configured_max(const struct gpe_cfg *cfg)
-{
-	return (struct gpe_hold_times){
-		cfg->hold_max.tolerance_ms ?: GPE_HOLD_MAX_TOLERANCE_MS,
-		cfg->hold_max.stop_ms ?: GPE_HOLD_MAX_STOP_MS,
-	};
-}
+/* ---- queries of the host ---- */
 
 struct gpe_hold_times gpe_hold_own_max(const struct gpe_node *node)
 {
 	/* A new cluster cannot tell that a node without votes is missing. */
-	if (!node->ctx.cfg.votes)
-		return gpe_base_times;
-	return gpe_configured_max(&node->ctx.cfg);
+	return node->ctx.cfg.votes ? gpe_max_times : gpe_base_times;
 }
-
-void gpe_maxima_changed(struct gpe_node *node)
-{
-	node->dir.maxima.report_due = node->dir.maxima.needed;
-}
-
-void gpe_maxima_output(struct gpe_node *node)
-{
-	struct gpe_hold_times own = gpe_configured_max(&node->ctx.cfg);
-	struct gpe_request req = {
-		.op = GPE_OP_MAXIMA,
-		.port = GPE_MAXIMA(gpe_hold_units(own.tolerance_ms),
-				   gpe_hold_units(own.stop_ms)),
-	};
-
-	if (gpe_request_send(node, &req))
-		node->dir.maxima.report_due = false;
-	else
-		gpe_dir_retry(node);
-}
-
-bool gpe_maxima_request(struct gpe_node *node, u32 rank, u32 report)
-{
-	struct gpe_log_entry entry = { .op = GPE_OP_MAXIMA };
-	struct gpe_maxima *maxima = &node->dir.maxima;
-	u32 tolerance = U16_MAX, stop = U16_MAX, guard = 0;
-	u32 i;
-
-	maxima->report[rank] = report;
-	for (i = 0; i < node->ctx.ep.n; i++) {
-		u32 its_tolerance = GPE_MAXIMA_TOLERANCE(maxima->report[i]);
-		u32 its_stop = GPE_MAXIMA_STOP(maxima->report[i]);
-
-		if (!maxima->report[i])
-			return true;
-		tolerance = min(tolerance, its_tolerance);
-		stop = min(stop, its_stop);
-		guard = max(guard, its_tolerance + its_stop);
-	}
-
-	entry.grp_id = GPE_MAXIMA_AGREED(GPE_MAXIMA(tolerance, stop), guard);
-	return entry.grp_id == maxima->agreed || gpe_log_write(node, &entry);
-}
-
-/* ---- queries of the host ---- */
 
 struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
 				     const struct gpe_local *loc, u64 now)
@@ -436,12 +370,11 @@ struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
 static u64 gpe_formation_wait_end(const struct gpe_node *node)
 {
 	const struct gpe_holds *holds = &node->dir.holds;
-	u64 agreed = node->dir.maxima.agreed;
 	u32 guard = gpe_hold_guard(gpe_base_times);
 
 	/* With all votes present, only a node without votes can be absent. */
 	if (holds->incomplete)
-		guard = agreed ? GPE_MAXIMA_GUARD(agreed) : U16_MAX;
+		guard = gpe_hold_guard(gpe_max_times);
 	return max_t(s64, 0, holds->formed_ns + gpe_guard_ns(guard));
 }
 
@@ -558,11 +491,7 @@ static void gpe_rivals_absent(struct gpe_rivals *rivals,
 struct gpe_rivals gpe_hold_rivals(const struct gpe_node *node,
 				  const struct gpe_local *loc, u64 now)
 {
-	u32 lowest = node->dir.maxima.agreed;
-	struct gpe_rivals rivals = {
-		.max = { GPE_MAXIMA_TOLERANCE(lowest) * GPE_HOLD_UNIT_MS,
-			 GPE_MAXIMA_STOP(lowest) * GPE_HOLD_UNIT_MS },
-	};
+	struct gpe_rivals rivals = {};
 
 	if (!loc->grp)
 		return (struct gpe_rivals){ .unknown = true };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* Absent holders, and the maxima of the times of holds. */
+/* Lock holders that are in no view. */
 #ifndef GPE_DIRECTORY_HOLD_H
 #define GPE_DIRECTORY_HOLD_H
 
@@ -12,7 +12,7 @@ struct gpe_group;
 void gpe_holds_open_group(struct gpe_node *node, const struct gpe_group *grp);
 /* Take note of the members that have joined in the latest view of @grp. */
 void gpe_holds_joined(struct gpe_node *node, struct gpe_group *grp);
-/* Begin the exchange of the maxima again, and free the records that have expired. */
+/* Free the records that have expired. */
 void gpe_holds_new_epoch(struct gpe_node *node);
 /* Forget all holders, before the node drops its epoch. */
 void gpe_holds_drop(struct gpe_node *node);
@@ -27,11 +27,5 @@ void gpe_holds_refused(struct gpe_node *node, const struct gpe_local *loc);
 bool gpe_holds_accounted_for(const struct gpe_node *node);
 /* Return the number of absent holders that may still be acting. */
 u32 gpe_holds_absent(const struct gpe_node *node);
-/* The settings have changed, and perhaps the maxima. */
-void gpe_maxima_changed(struct gpe_node *node);
-/* Report this node's maxima to the coordinator. */
-void gpe_maxima_output(struct gpe_node *node);
-/* Coordinator: handle the report @maxima of node @rank. Return false to retry later. */
-bool gpe_maxima_request(struct gpe_node *node, u32 rank, u32 maxima);
 
 #endif /* GPE_DIRECTORY_HOLD_H */

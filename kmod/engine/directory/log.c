@@ -636,8 +636,6 @@ static int gpe_log_apply(struct gpe_node *node, struct gpe_log_entry *entry)
 	 */
 	if (entry->op == GPE_OP_BARRIER)
 		gpe_barrier_apply(node, entry->grp_id);
-	if (entry->op == GPE_OP_MAXIMA)
-		node->dir.maxima.agreed = entry->grp_id;
 	if (gpe_op_is_global(entry->op))
 		return 0;
 

@@ -24,7 +24,6 @@
  *   Until that entry, the barrier, no group bootstraps its state.
  * - GPE_OP_FLOOR: the node has finished the views that had ended by a log index.
  *   The entry makes that index the floor, which frees the unused regions.
- * - GPE_OP_MAXIMA: the longest times of a hold that the node permits (hold.c).
  */
 #include "directory/request.h"
 #include "base/epoch.h"
@@ -501,8 +500,6 @@ static bool gpe_dir_handle_request(struct gpe_node *node, u32 rank,
 		return gpe_barrier_request(node, rank, req->reason);
 	case GPE_OP_FLOOR:
 		return gpe_floor_request(node, rank);
-	case GPE_OP_MAXIMA:
-		return gpe_maxima_request(node, rank, req->port);
 	}
 
 	/* The other requests are void if their group has ended. */
@@ -959,8 +956,6 @@ void gpe_dir_output(struct gpe_node *node)
 
 	gpe_batches_output(node);
 	gpe_barrier_output(node);
-	if (node->dir.maxima.report_due)
-		gpe_maxima_output(node);
 	gpe_donor_output(node);
 	if (retry && node->dir.floor.report_due)
 		gpe_floor_output(node);

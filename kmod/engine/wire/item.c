@@ -464,13 +464,11 @@ static bool gpe_reason_ok(u8 op, u16 reason)
 	return false;
 }
 
-/* Validate a request without a group. It has only its op, and a reason or maxima. */
+/* Validate a request without a group. It has only its op and a reason. */
 static bool gpe_global_request_ok(const struct gpe_w_request *w)
 {
 	struct gpe_w_request bare = { .op = w->op, .reason = w->reason };
 
-	if (w->op == GPE_OP_MAXIMA)
-		bare.port = w->port;
 	return gpe_op_is_global(w->op) &&
 	       be16_to_cpu(w->reason) <= GPE_BARRIER_REQ_FORGET &&
 	       !memcmp(w, &bare, sizeof(bare));
@@ -698,7 +696,7 @@ static bool gpe_bare_entry_ok(const struct gpe_w_log *w)
 {
 	if (w->name_len || w->n || w->ident_len)
 		return false;
-	if (gpe_op_is_class(w->op) || w->op == GPE_OP_MAXIMA)
+	if (gpe_op_is_class(w->op))
 		return true;
 
 	/* An entry without a group has the barrier's result in place of its id. */

@@ -110,7 +110,6 @@ enum gpe_dir_op {
 	GPE_OP_FLOOR, /* the nodes have finished the ended views */
 	GPE_OP_BULK, /* a group moves to the bulk traffic class */
 	GPE_OP_NORMAL, /* log only: it returns to the normal class */
-	GPE_OP_MAXIMA, /* the longest times of a hold that the nodes permit */
 };
 
 /* Reasons of a GPE_OP_BARRIER request. */
@@ -125,14 +124,6 @@ enum {
 	GPE_BARRIER_COMPLETE, /* none: all expected votes are present */
 	GPE_BARRIER_FORCED, /* none: the administrator has given them up */
 };
-
-/* The port of a GPE_OP_MAXIMA request: a node's maxima, in GPE_HOLD_UNIT_MS. */
-#define GPE_MAXIMA(tolerance, stop) ((u32)(tolerance) << 16 | (stop))
-#define GPE_MAXIMA_TOLERANCE(maxima) ((u16)((maxima) >> 16))
-#define GPE_MAXIMA_STOP(maxima) ((u16)(maxima))
-/* The group id of its log entry: the lowest maxima, and the highest sum of any node. */
-#define GPE_MAXIMA_AGREED(lowest, guard) ((u64)(guard) << 32 | (lowest))
-#define GPE_MAXIMA_GUARD(agreed) ((u16)((agreed) >> 32))
 
 /* Flag in the reason of a join: the member donates the state. */
 #define GPE_JOIN_DONOR 0x80
@@ -160,8 +151,7 @@ static inline bool gpe_op_is_class(u8 op)
  */
 static inline bool gpe_op_is_global(u8 op)
 {
-	return op == GPE_OP_BARRIER || op == GPE_OP_FLOOR ||
-	       op == GPE_OP_MAXIMA;
+	return op == GPE_OP_BARRIER || op == GPE_OP_FLOOR;
 }
 
 #define GPE_PORT_RANGES_MAX \

@@ -185,9 +185,9 @@ int gsock_settings_put_str(struct gsock_settings *settings, int attr,
  * quorum, and the change could give it a second one. -EPERM, also from the
  * following functions: the caller lacks CAP_NET_ADMIN.
  *
- * A reboot must not undo a longer detection time, or higher maxima for locks, or the
- * cluster may wait too briefly for an absent host. gsockctl stores these settings; a
- * caller of this function has to do so itself.
+ * A reboot must not undo a longer detection time, or the cluster may wait too briefly
+ * for an absent host. gsockctl stores that setting; a caller of this function has to do
+ * so itself.
  */
 int gsock_node_set(struct gsock_ctx *ctx,
 		   const struct gsock_settings *settings);

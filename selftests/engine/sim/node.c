@@ -687,7 +687,6 @@ static bool engine_new(struct sim_node *n)
 			       .heartbeat_ns = S.heartbeat_ns,
 			       .detect_ns = S.detect_ns,
 			       .proto = n->proto,
-			       .hold_max = n->hold_max,
 			       .expected_votes = configured ? S.n_votes : 0 };
 	struct sim_node *copy = snapshot_begin(n);
 

@@ -210,7 +210,6 @@ struct sim_node {
 	struct sim_group *groups;
 	struct sim_sock *sock;
 	struct sim_locks *locks; /* NULL in a run without holders */
-	struct gpe_hold_times hold_max;
 	u32 lock_uid; /* the user who requests locks */
 	bool lock_no_rejoin; /* their sockets end at an exclusion */
 	struct sim_chan *chans; /* see check/channel.c */
@@ -449,6 +448,7 @@ struct sim {
 	struct lease_epoch *epochs; /* for check/lease.c */
 	u32 n_epochs;
 	u64 proxy_leases; /* leases that only the coordinator has extended */
+	bool forgotten; /* the administrator has given up absent nodes */
 	bool slewing; /* the rates of the clocks differ by up to a quarter */
 	bool clock_fault; /* a monotonic clock has stopped or jumped */
 	bool wall_fault; /* a wall clock was wrong, or a clock has jumped */

@@ -49,7 +49,7 @@ SIZE(group_view, 32);
 AT(group_view, header_len, 24);
 AT(group_view, members, 16);
 SIZE(group_hold, 16);
-SIZE(group_hold_status, 104);
+SIZE(group_hold_status, 96);
 SIZE(group_identity, 208);
 AT(group_identity, pid, 88);
 AT(group_identity, label, 104);

@@ -45,6 +45,33 @@ file_deleted() {
 }
 check 'the note ends when the stored time is deleted' file_deleted
 
+# is_refused MESSAGE SETTING...: "node set" fails, and changes neither the node nor a file.
+stored() { grep -r . "$dir/2/lib/gsock" | sort; }
+is_refused() {
+	local before
+	before=$(on 2 gsockctl save && stored)
+	says 1 "$1" on 2 gsockctl node set "${@:2}" &&
+		[ "$(on 2 gsockctl save && stored)" = "$before" ]
+}
+check 'a time that the kernel refuses is not stored' is_refused '3 heartbeats' detect 20s heartbeat 10s
+
+on 2 mount -o remount,bind,ro /var/lib
+check 'a time that cannot be stored is refused' \
+	is_refused 'detection-time: Read-only.*writable' detect 20s
+
+first_bearer_refused() {
+	on 2 gsockctl restore /dev/null && on 2 gsockctl node set detect 20s &&
+		says 1 'detection-time: Read-only' on 2 gsockctl bearer add 10.0.0.2
+}
+check 'a node does not start with such a time' first_bearer_refused
+
+damaged() {
+	echo garbage >"$dir/2/lib/gsock/detection-time" && start_programs 2 &&
+		grep 'detection-time: contains no time' "$dir/restore2.log" &&
+		grep 'starts after up to 53 s' "$dir/restore2.log"
+}
+check 'a damaged file counts as the longest time' damaged
+
 power_off 1 2 3
 rm -r "$dir"
 nodes_down

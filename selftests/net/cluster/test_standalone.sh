@@ -82,11 +82,6 @@ check 'status reports a node that a reboot would make standalone again' \
 	wait_for 10 gives 1 'says standalone' gsockctl status
 gsockctl save >$conf
 check 'until its configuration is saved' wait_for 10 gsockctl status
-gsockctl node set max-stop-time 2m
-check 'it also reports a maximum for locks that the file lacks' \
-	gives 1 'lower max-tolerance or max-stop-time' gsockctl status
-gsockctl save >$conf
-check 'until that is saved too' wait_for 10 gsockctl status
 rm $conf && restart_machine && gsockctl cluster standalone >/dev/null
 
 printf '%s\n' 'node set expected-votes 1' 'bearer add 127.0.0.1' >$conf

@@ -223,11 +223,11 @@ check_json heartbeat_ms 50 node show
 check_command 1 'standalone: .*expected votes; remove them first$' node set standalone on
 check_command 2 "standalone: 'yes' is not on or off" node set standalone yes
 check_command 2 'epoch-floor: .* out of range' node set epoch-floor 99999999999999999999
-check_command 1 'version: this module speaks only versions' node set version 19
+check_command 1 'version: this module speaks only versions' node set version 20
 check_command 2 "version: 'new'" node set version new
-check_command 0 '' node set version 20
-check_command 0 '^version .*; this node speaks 20.*, set to 20' node show
-check_command 0 '^node set version 20$' save
+check_command 0 '' node set version 21
+check_command 0 '^version .*; this node speaks 21.*, set to 21' node show
+check_command 0 '^node set version 21$' save
 check_command 0 '' node set version auto
 check_json version 0 node show
 check_json standalone false node show

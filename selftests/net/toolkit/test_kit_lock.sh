@@ -265,9 +265,9 @@ try 'after kill -9, the lock passes on before any timeout' fast_kill
 fast_cut() {
 	timed_handover 9 link_cut 1 && note "cut, detection time 600 ms: after $took us" &&
 		ends a 75 && grep 'lost lock:k' a.out && exits 71 lock 1 -w 0.2 k -- true &&
-		heal 1 && [ "$took" -lt $((2100000 * scale)) ]
+		heal 1 && [ "$took" -lt $((2400000 * scale)) ]
 }
-try 'after a cut it passes on within the detection time, the default times and 0.3 s' fast_cut
+try 'after a cut it passes on within the detection time, 5/4 of the default times, and 0.3 s' fast_cut
 
 stopped_and_cut() {
 	two_in_line escaped && kill -STOP "${pid[a]}" "$(supervisor a)" && link_cut 1 &&

@@ -42,7 +42,6 @@ heal() { link_heal "$1" && wait_for 40 all_in_view 3 1 2 3; }
 holder() { clear && start a 1 "$@" && wait_for 10 holds a; }
 # two_in_line TOLERANCE_MS STOP_MS: also, "b" waits on node 2, with the default times.
 two_in_line() { holder "$@" && start b 2 0 0 && wait_for 5 queue 2 'holds waits'; }
-set_maxima() { in_node "$1" gsockctl node set max-tolerance "${2}ms" max-stop-time "${3}ms"; }
 excluded() { link_cut 1 && wait_for 10 all_in_view 2 2 3; }
 
 check 'three nodes form a cluster' nodes_up 3
@@ -94,7 +93,6 @@ newcomer() {
 		in_node 3 gsockctl node set id 33 && start b 3 0 0 && passed_to b &&
 		in_node 3 gsockctl node set id 3 && heal 1
 }
-for i in 1 2 3; do set_maxima $i 6000 2000; done
 try 'a cluster that cannot know of the holder waits for the maxima' newcomer
 
 # The lock k gets a waiter, and the lock "idle" has no group.
@@ -232,11 +230,11 @@ forced_death() {
 try 'it also ends the stop time of a dead holder, and needs root' forced_death
 
 maxima() {
-	clear && set_maxima 2 5000 1000 && start a 2 0 1001 && wait_for 5 grep 'this node permits' a.out &&
-		start b 1 5100 0 && wait_for 5 grep 'another node permits' b.out &&
-		start c 1 5000 1000 && wait_for 5 holds c && ! set_maxima 2 999 1000
+	clear && start a 2 0 30001 && wait_for 5 grep 'stop time of a lock is at most 30 s' a.out &&
+		start b 1 10001 0 && wait_for 5 grep 'tolerance of a lock is at most 10 s' b.out &&
+		start c 1 10000 30000 && wait_for 5 holds c
 }
-try 'a request above the maximum of any node is refused' maxima
+try 'a request above a maximum is refused' maxima
 
 # A new cluster would not wait for the times of a holder on a node without votes.
 vote_needed() {

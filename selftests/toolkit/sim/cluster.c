@@ -197,8 +197,6 @@ void sim_cluster(int nodes)
 		node->pub.disk = disk_new();
 		node->pub.sync_us = sim_one_in(2) ? 200 : 2000;
 		node->pub.votes = 1;
-		node->pub.max_tolerance_ms = 10000;
-		node->pub.max_stop_ms = 30000;
 		power_on(node);
 	}
 	settle(NULL);

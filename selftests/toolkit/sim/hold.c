@@ -8,6 +8,8 @@
 #define MARGIN_US (100 * MS)
 /* The default tolerance plus the default stop time. */
 #define BASE_GUARD_MS 1200
+/* The sum of the longest times. */
+#define MAX_GUARD_MS (GROUP_HOLD_TOLERANCE_MAX_MS + GROUP_HOLD_STOP_MAX_MS)
 #define FOREACH_HOLD(s, g) \
 	for (struct kit_sock *s = (g)->holds; s; s = s->hold.next)
 
@@ -58,8 +60,8 @@ int hold_open(struct kit_sock *s)
 {
 	const struct group_hold *hold = &s->config.hold;
 
-	if (hold->tolerance_ms > s->node->pub.max_tolerance_ms ||
-	    hold->stop_ms > s->node->pub.max_stop_ms)
+	if (hold->tolerance_ms > GROUP_HOLD_TOLERANCE_MAX_MS ||
+	    hold->stop_ms > GROUP_HOLD_STOP_MAX_MS)
 		return -ERANGE;
 
 	if (hold->count) {
@@ -275,29 +277,10 @@ void holds_exclude(struct group *g, uint32_t nodes)
 		}
 }
 
-/* Set the lowest maxima in @status. Return the highest sum of the two, in ms. */
-static uint64_t get_maxima(struct group_hold_status *status)
-{
-	uint64_t guard_ms = 0;
-
-	status->max_tolerance_ms = status->max_stop_ms = UINT32_MAX;
-	for (int i = 0; i < sim->nodes; i++) {
-		const struct sim_node *n = sim_node(i);
-
-		if (!n->in_view)
-			continue;
-		status->max_tolerance_ms =
-			MIN(status->max_tolerance_ms, n->max_tolerance_ms);
-		status->max_stop_ms = MIN(status->max_stop_ms, n->max_stop_ms);
-		guard_ms = MAX(guard_ms, n->max_tolerance_ms + n->max_stop_ms);
-	}
-	return guard_ms;
-}
-
 /* Return until when @g may have holders of an earlier cluster. */
-static uint64_t unknown_until(const struct group *g, uint64_t longest_ms)
+static uint64_t unknown_until(const struct group *g)
 {
-	uint64_t guard_ms = cluster.incomplete ? longest_ms : BASE_GUARD_MS;
+	uint64_t guard_ms = cluster.incomplete ? MAX_GUARD_MS : BASE_GUARD_MS;
 	uint64_t until = cluster.formed + awaited_us(guard_ms);
 
 	if (g->forced_at > cluster.formed)
@@ -320,7 +303,7 @@ static void get_rivals(const struct kit_sock *me,
 		       struct group_hold_status *status)
 {
 	const struct group *g = me->group;
-	uint64_t until = unknown_until(g, get_maxima(status));
+	uint64_t until = unknown_until(g);
 	bool ahead = true;
 
 	if (until > sim->now_us)

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The directory's records of absent holders, and the exchange of the maxima. */
+/* The directory's records of absent holders. */
 #include "lib/cluster.h"
 #include "directory/hold.h"
 #include "gpe_holder.h"
@@ -288,41 +288,19 @@ static void gpe_holder_check__gone_before_the_first_check(void **state)
 	u_free(net);
 }
 
-/* No request of any member follows the node view, or the change of the setting. */
-static void gpe_maxima_output__in_an_idle_cluster(void **state)
-{
-	struct gpe_event ev = { .type = GPE_EV_CONFIG };
-	struct u_net *net = settled(3);
-	struct u_sock *s = contender(net, 0, "a", 1);
-
-	(void)state;
-	exclude(net, 2, 3);
-	u_wait(net, rivals(s).max.stop_ms == GPE_HOLD_MAX_STOP_MS, 100);
-
-	ev.config.cfg = *gpe_settings(net->node[1].host.engine);
-	ev.config.cfg.hold_max.stop_ms = 5000;
-	u_event(net, 1, &ev);
-	u_wait(net, rivals(s).max.stop_ms == 5000, 100);
-	u_free(net);
-}
-
-static void gpe_maxima_request__new_cluster_waits_for_the_highest(void **state)
+static void gpe_holds_formed__waits_for_the_longest_times(void **state)
 {
 	struct u_net *net = u_new(3);
 	struct u_sock *s, *forced;
 
 	(void)state;
-	net->node[0].cfg.hold_max = (struct gpe_hold_times){ 2000, 1000 };
-	net->node[1].cfg.hold_max = (struct gpe_hold_times){ 1000, 50000 };
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);
 
 	s = contender(net, 0, "a", 1);
 	assert_true(rivals(s).unknown);
-	assert_in_range(rivals(s).wait_ms, 62750, 64750);
-	assert_int_equal(rivals(s).max.tolerance_ms, 1000);
-	assert_int_equal(rivals(s).max.stop_ms, 1000);
+	assert_in_range(rivals(s).wait_ms, 49500, 50100);
 
 	net->hold.forces = true;
 	forced = u_member(net, 1, "b");
@@ -348,9 +326,7 @@ int main(void)
 		cmocka_unit_test(gpe_holds_refused__new_cluster_waits),
 		cmocka_unit_test(gpe_local_excluded__new_cluster_waits),
 		cmocka_unit_test(gpe_holder_check__gone_before_the_first_check),
-		cmocka_unit_test(gpe_maxima_output__in_an_idle_cluster),
-		cmocka_unit_test(
-			gpe_maxima_request__new_cluster_waits_for_the_highest),
+		cmocka_unit_test(gpe_holds_formed__waits_for_the_longest_times),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -39,8 +39,6 @@ static const struct field node_fields[] = {
 	{ "detect_ms", GSOCK_A_NODE_DETECT_MS, FIELD_NUM },
 	{ "dscp", GSOCK_A_NODE_DSCP, FIELD_NUM },
 	{ "bulk_dscp", GSOCK_A_NODE_BULK_DSCP, FIELD_NUM },
-	{ "max_tolerance_ms", GSOCK_A_NODE_MAX_TOLERANCE_MS, FIELD_NUM },
-	{ "max_stop_ms", GSOCK_A_NODE_MAX_STOP_MS, FIELD_NUM },
 	{ "addr_family", GSOCK_A_NODE_ADDR_FAMILY, FIELD_NUM },
 	{ "groups", GSOCK_A_NODE_GROUPS, FIELD_OPT_NUM },
 	{ "awaits_donors", GSOCK_A_NODE_AWAITS_DONORS, FIELD_BOOL },

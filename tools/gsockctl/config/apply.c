@@ -15,11 +15,11 @@
 #include "resolve.h"
 #include "runstate.h"
 #include "config/check.h"
+#include "config/detect.h"
 #include "config/epoch.h"
 #include "config/file.h"
 #include "config/names.h"
 #include "config/parse.h"
-#include "config/waits.h"
 
 /* ---- errors ---- */
 
@@ -210,12 +210,8 @@ static int set_online_node(struct apply *apply)
 	if (!conf->set_line && !conf_is_restore(conf))
 		return 0;
 
-	/* A file may merely lack a raised maximum, so only "node set" lowers one. */
-	if (conf_is_restore(conf))
-		waits_keep_maxima(&conf->settings);
-
-	ret = waits_send_settings(blame(apply, "node set", conf->set_line),
-				  conf->ctx, &conf->settings);
+	ret = detect_send_settings(blame(apply, "node set", conf->set_line),
+				   conf->ctx, &conf->settings);
 	if (!ret)
 		apply->to_undo++;
 	return ret;
@@ -618,7 +614,7 @@ static int apply_offline(struct apply *apply)
 		return ret;
 
 	if (conf->bearers.n) {
-		ret = waits_start(blame(apply, "", 0), conf->ctx);
+		ret = detect_start(blame(apply, "", 0), conf->ctx);
 		if (ret)
 			return ret;
 	}

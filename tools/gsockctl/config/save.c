@@ -126,8 +126,6 @@ static void print_settings(const struct conf *conf,
 	uint64_t version = gsock_rec_num(node, GSOCK_A_NODE_VERSION);
 	uint64_t dscp = gsock_rec_num(node, GSOCK_A_NODE_DSCP);
 	uint64_t bulk_dscp = gsock_rec_num(node, GSOCK_A_NODE_BULK_DSCP);
-	uint64_t tolerance = gsock_rec_num(node, GSOCK_A_NODE_MAX_TOLERANCE_MS);
-	uint64_t stop = gsock_rec_num(node, GSOCK_A_NODE_MAX_STOP_MS);
 
 	if (!is_shared(conf))
 		fprintf(f,
@@ -150,12 +148,6 @@ static void print_settings(const struct conf *conf,
 	if (dscp || bulk_dscp)
 		fprintf(f, "node set dscp %" PRIu64 " bulk-dscp %" PRIu64 "\n",
 			dscp, bulk_dscp);
-	if (tolerance != DEFAULT_MAX_TOLERANCE_MS ||
-	    stop != DEFAULT_MAX_STOP_MS)
-		fprintf(f,
-			"node set max-tolerance %" PRIu64
-			"ms max-stop-time %" PRIu64 "ms\n",
-			tolerance, stop);
 }
 
 int conf_to_text(const struct conf *conf, char **text)

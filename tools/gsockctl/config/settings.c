@@ -29,9 +29,6 @@ static const struct setting_syntax {
 	{ "version", GSOCK_A_NODE_VERSION, 1, 255, PLAIN },
 	{ "dscp", GSOCK_A_NODE_DSCP, 0, 63, PLAIN },
 	{ "bulk-dscp", GSOCK_A_NODE_BULK_DSCP, 0, 63, PLAIN },
-	{ "max-tolerance", GSOCK_A_NODE_MAX_TOLERANCE_MS, 1000, LOCK_MAX_MS,
-	  TIME },
-	{ "max-stop-time", GSOCK_A_NODE_MAX_STOP_MS, 200, LOCK_MAX_MS, TIME },
 };
 
 #define N_KEYWORDS (sizeof(syntax) / sizeof(syntax[0]))
@@ -52,10 +49,6 @@ void settings_set_defaults(struct settings *settings)
 	settings_put(settings, GSOCK_A_NODE_VERSION, VERSION_AUTO, 0);
 	settings_put(settings, GSOCK_A_NODE_DSCP, 0, 0);
 	settings_put(settings, GSOCK_A_NODE_BULK_DSCP, 0, 0);
-	settings_put(settings, GSOCK_A_NODE_MAX_TOLERANCE_MS,
-		     DEFAULT_MAX_TOLERANCE_MS, 0);
-	settings_put(settings, GSOCK_A_NODE_MAX_STOP_MS, DEFAULT_MAX_STOP_MS,
-		     0);
 }
 
 void settings_merge(struct settings *to, const struct settings *from)

@@ -5,12 +5,6 @@
 
 #include "gsockctl.h"
 
-/* The defaults of the settings max-tolerance and max-stop-time. */
-#define DEFAULT_MAX_TOLERANCE_MS 10000
-#define DEFAULT_MAX_STOP_MS 30000
-/* The highest value of either that the kernel accepts. */
-#define LOCK_MAX_MS 1800000
-
 /* The kernel's limit of the setting epoch-floor. */
 #define EPOCH_FLOOR_MAX (29ULL << 57)
 /* The longest detection time that the kernel accepts. */

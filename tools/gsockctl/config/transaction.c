@@ -20,11 +20,11 @@
 #include "runstate.h"
 #include "config/apply.h"
 #include "config/check.h"
+#include "config/detect.h"
 #include "config/edit.h"
 #include "config/file.h"
 #include "config/names.h"
 #include "config/save.h"
-#include "config/waits.h"
 
 /**
  * struct transaction - a transaction in progress
@@ -148,7 +148,7 @@ int transact_statement(const struct cmd *cmd, struct gsock_ctx *ctx,
 	 * disk.
 	 */
 	if (statement->type != STATEMENT_NODE_SET ||
-	    waits_are_given(&statement->settings))
+	    statement->settings.attr[GSOCK_A_NODE_DETECT_MS].given)
 		lock = runstate_lock();
 
 	ret = transaction_begin(&t, cmd, ctx, CONF_COMMAND);

@@ -317,18 +317,6 @@ static void check_saved_version(const struct report *r, struct conf *saved)
 		 range_text(own, range));
 }
 
-/* Return true if a new host with @saved would wait too briefly for the locks of this one. */
-static bool lowers_lock_maxima(const struct report *r, const struct conf *saved)
-{
-	const struct setting *attr = saved->settings.attr;
-	uint64_t running = node_num(r, GSOCK_A_NODE_MAX_TOLERANCE_MS) +
-			   node_num(r, GSOCK_A_NODE_MAX_STOP_MS);
-	uint64_t at_boot = attr[GSOCK_A_NODE_MAX_TOLERANCE_MS].value +
-			   attr[GSOCK_A_NODE_MAX_STOP_MS].value;
-
-	return saved->has_statement && at_boot < running;
-}
-
 void check_file(struct report *r)
 {
 	struct conf *saved = conf_new(CONF_RESTORE);
@@ -345,11 +333,6 @@ void check_file(struct report *r)
 		add_msg(r->problems, CONF_FILE
 			" says standalone, so after a reboot this node would "
 			"be a second cluster, and grant the same locks: "
-			"gsockctl save >" CONF_FILE);
-	else if (r->now->bearers && lowers_lock_maxima(r, saved))
-		add_msg(r->problems, CONF_FILE
-			" has a lower max-tolerance or max-stop-time, so new "
-			"hosts with that file could grant a held lock: "
 			"gsockctl save >" CONF_FILE);
 	conf_free(saved);
 }

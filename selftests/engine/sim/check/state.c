@@ -27,7 +27,6 @@ static struct {
 	struct snapshot *snapshot;
 	u32 n_snapshots;
 	bool forced[SIM_GROUPS];
-	bool forgotten;
 } all;
 
 /* The messages of the list that is being searched have the current @stamp. */
@@ -98,7 +97,7 @@ static void check_choice(const struct sim_sock *s)
 	const struct sim_sock *t = NULL;
 	int id;
 
-	if (all.forced[s->group] || all.forgotten || S.too_few_votes ||
+	if (all.forced[s->group] || S.forgotten || S.too_few_votes ||
 	    s->closing)
 		return;
 	while ((t = next_donor(t, s->group))) {
@@ -240,7 +239,7 @@ void state_forget(struct sim_node *n)
 	struct gpe_event ev = { .type = GPE_EV_FORGET };
 
 	sim_trace("node %u: absent nodes are forgotten", n->index);
-	all.forgotten = true;
+	S.forgotten = true;
 	sim_node_step(n, &ev);
 }
 

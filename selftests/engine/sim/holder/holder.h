@@ -13,8 +13,13 @@
 
 enum { SIM_LOCKS = 2, SIM_LOCK_SOCKS = 3 };
 
-/* The highest maxima that a node has. They are low, so that runs outlast them. */
-enum { SIM_MAX_TOLERANCE_MS = 3000, SIM_MAX_STOP_MS = 2000 };
+/* The longest times of random requests. They are low, so that runs outlast them. */
+enum { SIM_LONG_TOLERANCE_MS = 3000, SIM_LONG_STOP_MS = 2000 };
+
+/* For how long the others wait for an absent holder, without the margin. */
+#define SIM_AWAITED_MS(tolerance_ms, stop_ms) (((tolerance_ms) + (stop_ms)) * 5 / 4)
+#define SIM_AWAITED_MAX_MS \
+	SIM_AWAITED_MS(GPE_HOLD_MAX_TOLERANCE_MS, GPE_HOLD_MAX_STOP_MS)
 
 /* A place in the directory logs: an index in sim.epochs, and a view of that epoch or 0. */
 struct log_position {

@@ -46,16 +46,12 @@ void lock_program_release(struct lock_sock *s)
 	lock_sock_close(s, false);
 }
 
-/* Return true if the waiter @s may take its turn. End a request that has failed. */
+/* Return true if the waiter @s may take its turn. */
 static bool decide(struct lock_sock *s)
 {
 	struct group_hold_status status = lock_sock_status(s);
 	u64 view_age = sim_clock(s->node) - s->node->host.engine->installed_ns;
 
-	if (lock_exceeds_maxima(&s->opt, &status)) {
-		lock_program_release(s);
-		return false;
-	}
 	return !s->suspended &&
 	       lock_obstacle(&s->opt, &status, s->holder.turn) == NOTHING &&
 	       !lock_guard_ms(view_age / SIM_MS);
@@ -173,10 +169,6 @@ void locks_setup(void)
 	for (n = S.node; n < S.node + S.n_nodes; n++) {
 		n->lock_uid = two_users ? draw_between(1, 2) : 1;
 		n->lock_no_rejoin = S.faults && (S.seed + (n - S.node)) % 5 == 0;
-		n->hold_max.tolerance_ms = draw_between(
-			GPE_HOLD_BASE_TOLERANCE_MS, SIM_MAX_TOLERANCE_MS);
-		n->hold_max.stop_ms =
-			draw_between(GPE_HOLD_BASE_STOP_MS, SIM_MAX_STOP_MS);
 	}
 }
 
@@ -185,6 +177,9 @@ static void start_request(struct sim_node *n, u32 lock)
 	struct gpe_hold_times max = gpe_hold_own_max(n->host.engine);
 	struct group_hold opt = default_request;
 	struct lock_sock *s;
+
+	max.tolerance_ms = min_t(u32, max.tolerance_ms, SIM_LONG_TOLERANCE_MS);
+	max.stop_ms = min_t(u32, max.stop_ms, SIM_LONG_STOP_MS);
 
 	opt.count = sim_chance(800) ? usual_count[lock] : draw_count();
 	if (sim_chance(500))
@@ -266,11 +261,25 @@ static u32 release_all(void)
 	return remaining;
 }
 
+/*
+ * Return the longest wait for a holder. A new cluster assumes the longest times until a barrier
+ * has all votes. There is none while a node is down, or after the absent nodes were forgotten.
+ */
+static u32 awaited_ms(void)
+{
+	const struct sim_node *n;
+
+	for (n = S.node; n < S.node + S.n_nodes; n++)
+		if (!n->host.engine || S.forgotten)
+			return SIM_AWAITED_MAX_MS;
+	return SIM_AWAITED_MS(SIM_LONG_TOLERANCE_MS, SIM_LONG_STOP_MS);
+}
+
 /* Run until all queues are empty. None may stand still for longer than a holder's times. */
 static void drain_queues(void)
 {
-	u64 patience = (SIM_MAX_TOLERANCE_MS + SIM_MAX_STOP_MS) * SIM_MS * 3 / 2 +
-		       SIM_S + 40 * S.rtt_ns;
+	u64 on_slowest_clock = awaited_ms() * SIM_MS * 9 / 8;
+	u64 patience = on_slowest_clock + SIM_S + 40 * S.rtt_ns;
 	u32 before = U32_MAX, remaining;
 	u64 since = 0;
 

@@ -316,8 +316,6 @@ struct group_hold_status lock_sock_status(struct lock_sock *s)
 	status.rivals = rivals.n;
 	status.count = rivals.count;
 	status.absent = rivals.absent;
-	status.max_tolerance_ms = rivals.max.tolerance_ms;
-	status.max_stop_ms = rivals.max.stop_ms;
 	return status;
 }
 

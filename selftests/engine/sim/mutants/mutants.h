@@ -185,10 +185,6 @@
 	  "a node without votes permits long times")                           \
 	X(REFUSED_NOT_AWAITED, "Refused holders", "overlap",                   \
 	  "the barrier does not wait for a refused holder")                    \
-	X(MAXIMA_IGNORED, "Maxima", "overlap",                                 \
-	  "a request may exceed the maxima of other nodes")                    \
-	X(LOWEST_MAXIMA_AWAITED, "Maxima", "overlap",                          \
-	  "a new cluster waits for the lowest maxima")                         \
 	X(FORCE_REPEATED, "Force", "overlap",                                  \
 	  "a rejoin repeats a forced break")                                   \
 	X(FORCE_SPARES_HOLDER, "Force", "lock-progress",                       \

@@ -8,16 +8,19 @@
 #include "scenarios/scenario.h"
 #include "scenarios/steps.h"
 
-/* The time for a grant that awaits no holder, and for one that awaits the longest times. */
+/* The time for a grant that awaits no holder, one with long times, and any holder. */
 enum {
 	PROMPT_MS = 1000,
-	LONGEST_MS = (SIM_MAX_TOLERANCE_MS + SIM_MAX_STOP_MS) * 5 / 4 + BOUND_MS,
+	LONG_MS = SIM_AWAITED_MS(SIM_LONG_TOLERANCE_MS, SIM_LONG_STOP_MS) + BOUND_MS,
+	LONGEST_MS = SIM_AWAITED_MAX_MS + BOUND_MS,
 };
 
 static const struct group_hold usual = { 1, GPE_HOLD_BASE_TOLERANCE_MS,
 					 GPE_HOLD_BASE_STOP_MS, 0 };
-static const struct group_hold longest = { 1, SIM_MAX_TOLERANCE_MS,
-					   SIM_MAX_STOP_MS, 0 };
+static const struct group_hold patient = { 1, SIM_LONG_TOLERANCE_MS,
+					   SIM_LONG_STOP_MS, 0 };
+static const struct group_hold longest = { 1, GPE_HOLD_MAX_TOLERANCE_MS,
+					   GPE_HOLD_MAX_STOP_MS, 0 };
 static const struct group_hold evict = {};
 static const struct group_hold force = { .flags = GROUP_HOLD_FORCE };
 
@@ -29,11 +32,8 @@ static void form(void)
 	locks_setup();
 	S.working = false;
 	S.mix.defer = 0;
-	for (n = S.node; n < S.node + S.n_nodes; n++) {
+	for (n = S.node; n < S.node + S.n_nodes; n++)
 		n->lock_uid = 1;
-		n->hold_max.tolerance_ms = SIM_MAX_TOLERANCE_MS;
-		n->hold_max.stop_ms = SIM_MAX_STOP_MS;
-	}
 	form_cluster();
 	run_ms(PROMPT_MS);
 }
@@ -100,21 +100,12 @@ static void form_without(u32 node)
 	expect_view(others, FORM_MS + BOUND_MS, "a new cluster should form");
 }
 
-static void set_maxima(u32 node, struct group_hold max)
-{
-	struct gpe_cfg cfg = info_of(node).cfg;
-
-	cfg.hold_max = (struct gpe_hold_times){ max.tolerance_ms, max.stop_ms };
-	S.node[node].hold_max = cfg.hold_max;
-	cfg_set(node, &cfg);
-}
-
 static void cut_off(void)
 {
 	form();
-	acquire(0, longest);
+	acquire(0, patient);
 	exclude(0);
-	expect_grant(request(1, usual), LONGEST_MS);
+	expect_grant(request(1, usual), LONG_MS);
 }
 
 /* Other locks have used up the records of the waiter's node. */
@@ -125,7 +116,7 @@ static void overflow(void)
 	long bytes;
 
 	form();
-	acquire(0, longest);
+	acquire(0, patient);
 
 	bytes = gpe_shim_bytes;
 	other.until_ns = sim_clock(n) + BOUND_MS * SIM_MS;
@@ -134,12 +125,12 @@ static void overflow(void)
 	n->bytes += gpe_shim_bytes - bytes;
 
 	exclude(0);
-	expect_grant(request(1, usual), LONGEST_MS);
+	expect_grant(request(1, usual), LONG_MS);
 }
 
 static void counts(void)
 {
-	struct group_hold two = longest, three = usual;
+	struct group_hold two = patient, three = usual;
 
 	two.count = 2;
 	three.count = 3;
@@ -147,26 +138,23 @@ static void counts(void)
 	acquire(0, two);
 	acquire(0, two);
 	exclude(0);
-	expect_grant(request(1, S.seed % 2 ? two : three), LONGEST_MS);
+	expect_grant(request(1, S.seed % 2 ? two : three), LONG_MS);
 }
 
 /* The clocks of the others are faster by a quarter than that of the holder. */
 static void drift(void)
 {
-	const struct group_hold long_times = { 1, GPE_HOLD_MAX_TOLERANCE_MS,
-					       GPE_HOLD_MAX_STOP_MS, 0 };
 	u32 i;
 
 	form();
 	for (i = 0; i < S.n_nodes; i++) {
-		set_maxima(i, long_times);
 		sim_clock_resume(&S.node[i]);
 		S.node[i].clock.ppm = i ? SIM_SLEW_PPM : -SIM_SLEW_PPM;
 		sim_node_rearm(&S.node[i]);
 	}
-	acquire(0, long_times);
+	acquire(0, longest);
 	exclude(0);
-	expect_grant(request(1, usual), 50000 + BOUND_MS);
+	expect_grant(request(1, usual), LONGEST_MS);
 }
 
 static void newcomer(void)
@@ -174,12 +162,12 @@ static void newcomer(void)
 	form();
 	crash(bit(1));
 	expect_view(all() & ~bit(1), BOUND_MS, "the others should go on");
-	acquire(0, longest);
+	acquire(0, patient);
 
 	split(bit(0), true);
 	expect_view(all() & ~bit(0) & ~bit(1), BOUND_MS, "three should go on");
 	start(bit(1));
-	expect_grant(request(1, usual), LONGEST_MS);
+	expect_grant(request(1, usual), LONG_MS);
 }
 
 static void paused(void)
@@ -196,10 +184,10 @@ static void no_rejoin(void)
 {
 	form();
 	S.node[0].lock_no_rejoin = true;
-	acquire(0, longest)->program.stopped = true;
-	pause_nodes(bit(0), LONGEST_MS);
-	expect_grant(request(1, usual), LONGEST_MS);
-	run_ms(LONGEST_MS);
+	acquire(0, patient)->program.stopped = true;
+	pause_nodes(bit(0), LONG_MS);
+	expect_grant(request(1, usual), LONG_MS);
+	run_ms(LONG_MS);
 }
 
 /* The waiter has found no obstacle when its node is paused. */
@@ -208,13 +196,13 @@ static void stale_turn(void)
 	struct lock_sock *s;
 
 	form();
-	s = lock_program_start(&S.node[0], 0, longest);
+	s = lock_program_start(&S.node[0], 0, patient);
 	s->program.stopped = true;
 	run_ms(200);
 
 	/* It runs first after the pause, before the engine reports the suspension. */
-	pause_nodes(bit(0), LONGEST_MS);
-	expect_grant(request(1, usual), LONGEST_MS);
+	pause_nodes(bit(0), LONG_MS);
+	expect_grant(request(1, usual), LONG_MS);
 	if (!S.failed && lock_sock_take(s))
 		fail("overlap", "a turn that has passed should be refused");
 }
@@ -224,15 +212,15 @@ static void ride_through(void)
 	struct lock_sock *holder, *waiter;
 
 	form();
-	holder = acquire(0, longest);
+	holder = acquire(0, patient);
 	waiter = request(1, usual);
 	exclude(0);
 	readmit(0);
-	expect_kept(holder, LONGEST_MS);
+	expect_kept(holder, LONG_MS);
 
 	/* The holder is now behind the waiter in the view. */
 	exclude(0);
-	expect_grant(waiter, LONGEST_MS);
+	expect_grant(waiter, LONG_MS);
 }
 
 /* The coordinator is cut off just before it logs the join of its own contender. */
@@ -244,12 +232,9 @@ static void unrecorded(void)
 	form();
 	coordinator = at_rank(0, 0);
 	other = at_rank(1, 0);
-	/* This makes the nodes agree on their maxima. */
-	lock_program_release(acquire(other, longest));
-	run_ms(200);
 
 	split(bit(coordinator), true);
-	s = request(coordinator, S.seed % 2 ? usual : longest);
+	s = request(coordinator, S.seed % 2 ? usual : patient);
 	if (S.seed % 2)
 		expect_grant(s, PROMPT_MS);
 	expect_grant(request(other, usual), BOUND_MS);
@@ -265,32 +250,20 @@ static void unseen_release(void)
 	coordinator = at_rank(0, 0);
 	other = at_rank(1, 0);
 	holder = acquire(S.seed % 2 ? coordinator : other, usual);
-	request(coordinator, longest);
+	request(coordinator, patient);
 	run_ms(200);
 
 	cut(bit(coordinator), all(), true);
 	lock_program_release(holder);
 	run_ms(50);
 	exclude(coordinator);
-	expect_grant(request(other, usual), LONGEST_MS);
+	expect_grant(request(other, usual), LONG_MS);
 }
 
 static void new_cluster(void)
 {
 	form();
 	acquire(0, longest);
-	set_maxima(1, usual);
-	form_without(0);
-	expect_grant(request(1, usual), LONGEST_MS);
-}
-
-static void beyond_maxima(void)
-{
-	form();
-	set_maxima(1, usual);
-	set_maxima(2, usual);
-	request(0, longest);
-	run_ms(PROMPT_MS);
 	form_without(0);
 	expect_grant(request(1, usual), LONGEST_MS);
 }
@@ -316,12 +289,12 @@ static void forgotten(void)
 	struct lock_sock *waiter;
 
 	form();
-	acquire(0, longest);
+	acquire(0, patient);
 	form_without(0);
 	S.node[1].lock_uid += S.seed % 2;
 	waiter = request(1, usual);
 	readmit(0);
-	expect_grant(waiter, LONGEST_MS);
+	expect_grant(waiter, LONG_MS);
 }
 
 static void stop_time(void)
@@ -329,15 +302,15 @@ static void stop_time(void)
 	struct lock_sock *second;
 
 	form();
-	acquire(0, longest);
-	second = request(1, longest);
+	acquire(0, patient);
+	second = request(1, patient);
 	request(2, evict);
-	expect_grant(second, SIM_MAX_STOP_MS + PROMPT_MS);
+	expect_grant(second, SIM_LONG_STOP_MS + PROMPT_MS);
 	if (S.failed)
 		return;
 
 	lock_sock_close(second, true);
-	expect_grant(request(2, usual), SIM_MAX_STOP_MS + PROMPT_MS);
+	expect_grant(request(2, usual), SIM_LONG_STOP_MS + PROMPT_MS);
 }
 
 static void forced(void)
@@ -345,13 +318,13 @@ static void forced(void)
 	struct lock_sock *absent;
 
 	form();
-	acquire(1, longest);
+	acquire(1, patient);
 	request(2, force);
-	absent = acquire(0, longest);
+	absent = acquire(0, patient);
 
 	exclude(0);
 	request(2, force);
-	acquire(1, longest);
+	acquire(1, patient);
 	readmit(0);
 	run_ms(200);
 	if (!absent->holder.stop_end)
@@ -369,7 +342,7 @@ static void force_rejoins(void)
 	form();
 	lock_program_start(&S.node[0], 0, force)->program.stopped = true;
 	run_ms(200);
-	holder = acquire(1, longest);
+	holder = acquire(1, patient);
 	request(2, usual);
 	exclude(0);
 	readmit(0);
@@ -383,7 +356,7 @@ static void lost_waiters(void)
 
 	form();
 	holder = acquire(1, usual);
-	request(0, longest);
+	request(0, patient);
 	request(2, usual)->program.stopped = true;
 	exclude(0);
 	lock_program_release(holder);
@@ -434,8 +407,6 @@ const struct sim_scenario sim_scenarios_lock[] = {
 	  unseen_release },
 	{ "lock-new-cluster", "a cluster forms without the holder", 3, 5,
 	  new_cluster },
-	{ "lock-maxima", "a request exceeds the maxima of other nodes", 3, 3,
-	  beyond_maxima },
 	{ "lock-no-votes", "a cluster forms without a holder that has no vote",
 	  4, 5, no_votes },
 	{ "lock-forgotten", "a holder returns to a new cluster", 3, 5,

@@ -29,8 +29,6 @@ static const struct {
 	{ "COMPLETE_NO_WAIT", "lock-no-votes" },
 	{ "VOTELESS_LONG_TIMES", "lock-no-votes" },
 	{ "REFUSED_NOT_AWAITED", "lock-forgotten" },
-	{ "MAXIMA_IGNORED", "lock-maxima" },
-	{ "LOWEST_MAXIMA_AWAITED", "lock-new-cluster" },
 	{ "FORCE_REPEATED", "lock-force-rejoins" },
 	{ "FORCE_SPARES_HOLDER", "lock-forced" },
 	{ "FORCE_KEEPS_RECORDS", "lock-forced" },

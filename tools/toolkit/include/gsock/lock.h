@@ -45,8 +45,8 @@ struct gsock_lock;
  * @flags: GSOCK_LOCK_KILL, or 0
  * @reserved: 0
  *
- * The next holder waits for the times of the last one, whatever its own are. The node
- * settings max-tolerance and max-stop-time limit them.
+ * The next holder waits for the times of the last one, whatever its own are. The tolerance
+ * is at most 10 s, and the stop time at most 30 s.
  */
 struct gsock_lock_spec {
 	uint32_t size;

@@ -35,7 +35,6 @@ enum obstacle lock_obstacle(const struct group_hold *hold,
 			    const struct group_hold_status *status, bool turn)
 {
 	struct lock_ahead rivals;
-	bool agreed;
 
 	/* A holder that is absent, or has rejoined, is not ahead in the view (L4, L6). */
 	rivals = (struct lock_ahead){ status->rivals, status->count };
@@ -44,27 +43,13 @@ enum obstacle lock_obstacle(const struct group_hold *hold,
 							  HOLDER;
 	if (!turn)
 		return QUORUM;
-
-	agreed = status->max_stop_ms;
 	if (status->flags & GROUP_HOLD_IS_UNKNOWN)
-		return agreed ? UNKNOWN_HOLDER : AGREEMENT;
+		return UNKNOWN_HOLDER;
 
 	/* The others would not wait for longer times unless they knew them (L9). */
 	if (has_default_times(hold))
 		return NOTHING;
-	if (!agreed || !(status->flags & GROUP_HOLD_IS_RECORDED))
-		return AGREEMENT;
-	return NOTHING;
-}
-
-/* A new cluster waits for the maxima of its own nodes, whichever those are (L9). */
-bool lock_exceeds_maxima(const struct group_hold *hold,
-			 const struct group_hold_status *status)
-{
-	if (!status->max_stop_ms)
-		return false;
-	return hold->tolerance_ms > status->max_tolerance_ms ||
-	       hold->stop_ms > status->max_stop_ms;
+	return status->flags & GROUP_HOLD_IS_RECORDED ? NOTHING : UNRECORDED;
 }
 
 /*

@@ -20,7 +20,7 @@ enum obstacle {
 	HOLDER, /* a holder or an earlier request that is in the view */
 	ABSENT_HOLDER, /* one that was lost with its node */
 	UNKNOWN_HOLDER, /* any that a new cluster cannot know of */
-	AGREEMENT, /* all nodes have to learn the times, and to state their maxima */
+	UNRECORDED, /* all nodes have to learn the times */
 };
 
 /* Put a request with @count behind @ahead. Return whether it is its turn. */
@@ -31,9 +31,6 @@ bool lock_queue_up(struct lock_ahead *ahead, uint32_t count);
  */
 enum obstacle lock_obstacle(const struct group_hold *hold,
 			    const struct group_hold_status *status, bool turn);
-/* Return whether some node is known not to permit the times of @hold. */
-bool lock_exceeds_maxima(const struct group_hold *hold,
-			 const struct group_hold_status *status);
 /* Return for how many more ms a node view of @view_age_ms forbids any grant. */
 uint64_t lock_guard_ms(uint64_t view_age_ms);
 

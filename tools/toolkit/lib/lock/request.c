@@ -144,20 +144,6 @@ static void deadline_expired(struct kit_timer *timer)
 	give_up(container_of(timer, struct gsock_lock, deadline));
 }
 
-static int check_maxima(const struct lock_slot *slot)
-{
-	const struct group_hold_status *status = &slot->status;
-
-	if (!lock_exceeds_maxima(&slot->hold, status))
-		return 0;
-
-	return kit_fail(slot->lock->loop, -ERANGE,
-			"another node permits a tolerance of %u ms and a stop "
-			"time of %u ms: request less, or raise 'node set "
-			"max-tolerance' and 'max-stop-time' on all hosts",
-			status->max_tolerance_ms, status->max_stop_ms);
-}
-
 /* Become the holder in all queues. Return 0, or an error and hold nothing. */
 static int take_turns(struct gsock_lock *lock)
 {
@@ -229,7 +215,7 @@ static void look_again(const struct lock_slot *slot, enum obstacle obstacle)
 	struct gsock_lock *lock = slot->lock;
 	uint32_t ms = KEEP_TURN_MS;
 
-	if (obstacle == AGREEMENT)
+	if (obstacle == UNRECORDED)
 		ms = ROUND_TRIP_MS;
 	else if (slot->status.wait_ms && slot->status.wait_ms < ms)
 		ms = slot->status.wait_ms;
@@ -244,7 +230,6 @@ static int next_state(struct gsock_lock *lock)
 {
 	struct lock_slot *slot = awaited_slot(lock);
 	enum obstacle obstacle;
-	unsigned int i;
 	int err;
 
 	/*
@@ -259,12 +244,6 @@ static int next_state(struct gsock_lock *lock)
 
 	slot = lock->slots;
 	obstacle = first_obstacle(lock, &slot);
-	for (i = 0; i < lock->n; i++) {
-		err = check_maxima(&lock->slots[i]);
-		if (err)
-			return err;
-	}
-
 	if (lock->no_wait && is_conflict(slot, obstacle)) {
 		err = describe(lock, slot, obstacle);
 		return kit_fail(lock->loop, err, "%s", lock->error);

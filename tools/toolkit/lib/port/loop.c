@@ -7,7 +7,6 @@
  * that serves all timers. A standalone node is a cluster of its own.
  */
 #include <errno.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -26,8 +25,6 @@
 #define NS_PER_US 1000
 /* The value of gsock_loop.armed while the alarm is not set. */
 #define NEVER UINT64_MAX
-
-#define CONF_FILE "/etc/gsock.conf"
 
 int kit_fail(struct gsock_loop *loop, int err, const char *fmt, ...)
 {
@@ -131,29 +128,6 @@ bool kit_has_absent_holders(struct gsock_loop *loop)
 	any = gsock_rec_num(node, GSOCK_A_NODE_ABSENT_HOLDERS);
 	gsock_rec_free(node);
 	return any;
-}
-
-int kit_fail_hold_range(struct gsock_loop *loop)
-{
-	struct gsock_rec *node;
-
-	if (get_node(loop, &node))
-		return -ERANGE;
-
-	if (!gsock_rec_num(node, GSOCK_A_NODE_VOTES))
-		kit_fail(loop, 0,
-			 "a node without votes permits only the default "
-			 "tolerance and stop time: give it a vote");
-	else
-		kit_fail(loop, 0,
-			 "this node permits a tolerance of %" PRIu64
-			 " ms and a stop time of %" PRIu64
-			 " ms: request less, or raise 'node set max-tolerance' "
-			 "and 'max-stop-time' in " CONF_FILE " on all hosts",
-			 gsock_rec_num(node, GSOCK_A_NODE_MAX_TOLERANCE_MS),
-			 gsock_rec_num(node, GSOCK_A_NODE_MAX_STOP_MS));
-	gsock_rec_free(node);
-	return -ERANGE;
 }
 
 static enum kit_cluster cluster_state(const struct gsock_rec *node)

@@ -62,8 +62,6 @@ struct gsock_loop {
 	char error[KIT_ERROR_MAX];
 };
 
-/* Fail with -ERANGE, and say which times this node permits a hold. */
-int kit_fail_hold_range(struct gsock_loop *loop);
 /* Poll @watch for the EPOLL* @events. Pass 0 before closing the descriptor. */
 int kit_watch(struct gsock_loop *loop, struct kit_watch *watch,
 	      uint32_t events);

@@ -133,6 +133,23 @@ static bool was_evicted(const struct kit_sock *s)
 	       status.state == GROUP_STATUS_CLIENT;
 }
 
+/* Say why the kernel refuses the times of the hold of @s. Return -ERANGE. */
+static int describe_hold_range(struct kit_sock *s)
+{
+	if (s->hold.tolerance_ms > GROUP_HOLD_TOLERANCE_MAX_MS)
+		return kit_fail(s->loop, -ERANGE,
+				"the tolerance of a lock is at most %d s",
+				GROUP_HOLD_TOLERANCE_MAX_MS / 1000);
+	if (s->hold.stop_ms > GROUP_HOLD_STOP_MAX_MS)
+		return kit_fail(s->loop, -ERANGE,
+				"the stop time of a lock is at most %d s",
+				GROUP_HOLD_STOP_MAX_MS / 1000);
+
+	return kit_fail(s->loop, -ERANGE,
+			"a node without votes permits only the default "
+			"tolerance and stop time: give it a vote");
+}
+
 /* Set the text of gsock_loop_error() for the error @err of a socket. Return @err. */
 static int describe(struct kit_sock *s, int err)
 {
@@ -146,7 +163,7 @@ static int describe(struct kit_sock *s, int err)
 		return kit_fail(s->loop, err, KIT_NO_MODULE);
 
 	if (err == -ERANGE && s->hold.count)
-		return kit_fail_hold_range(s->loop);
+		return describe_hold_range(s);
 
 	/* The kernel does not enter the group of a user whom the socket does not trust. */
 	if (err == -EADDRINUSE && !s->trusted)
