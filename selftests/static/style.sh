@@ -106,6 +106,14 @@ packet_version() {
 		{ echo "packets.rst does not describe version $is"; return 1; }
 }
 
+# A reboot undoes these commands. The two overrides for a failed disk are meant to end then.
+lasting_remedies() {
+	local commands='(peer|bearer|key|access) (add|del|use)|node set [a-z-]+'
+
+	! cat tools/gsockctl/diagnose/*.[ch] | tr -d '\n' | sed 's/"[[:space:]\\]*"//g' |
+		grep -oE "gsockctl ($commands)" | grep -vE 'set (standalone|epoch-limit)$'
+}
+
 check 'every source has an SPDX line' spdx
 check 'files include and call only what they may' selftests/static/includes.sh
 check 'the documents name only identifiers and files that exist' selftests/static/references.sh
@@ -121,6 +129,7 @@ check 'the patch of the upgrade test applies' \
 	command patch --dry-run -s -f -F0 -p1 -i selftests/vm/next_version.patch
 check 'so does that of the store' \
 	command patch --dry-run -s -f -F0 -p1 -i selftests/vm/next_store.patch
+check 'the remedies of gsockctl status outlast a reboot' lasting_remedies
 check 'gsockctl(8) documents every JSON key' json_names
 check 'gsockctl(8) documents every counter' counter_names
 finish

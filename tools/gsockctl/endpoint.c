@@ -6,6 +6,12 @@
 #include "endpoint.h"
 #include "resolve.h"
 
+bool same_options(const struct endpoint *a, const struct endpoint *b)
+{
+	return a->opts.discover == b->opts.discover &&
+	       !strcmp(a->opts.dev, b->opts.dev);
+}
+
 bool is_self(const struct inaddr *addr)
 {
 	return !strcmp(addr->name, NAME_SELF);

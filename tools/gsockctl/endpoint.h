@@ -83,6 +83,8 @@ struct endpoints {
 
 /* Return true if @a and @b were given by the same name and port. */
 bool same_name(const struct inaddr *a, const struct inaddr *b);
+/* Return true if the bearers @a and @b have the same options. */
+bool same_options(const struct endpoint *a, const struct endpoint *b);
 /* Return true if @addr was given as NAME_SELF. */
 bool is_self(const struct inaddr *addr);
 

@@ -205,3 +205,47 @@ void rule_print_grants(const struct rule *rule, FILE *f)
 		fprintf(f, " %s %s %s", role_word(grant->role),
 			grant->is_group ? "group" : "user", grant->account);
 }
+
+void rule_print(const struct rule *rule, FILE *f)
+{
+	/* The quotes protect a name that begins like a comment. */
+	fprintf(f, "access add '%s'", rule->name);
+	rule_print_grants(rule, f);
+	fputc('\n', f);
+}
+
+/* Return true if @rule has the grant @wanted, whose account has the number @id. */
+static bool has_grant(const struct rule *rule, const struct grant *wanted,
+		      uint32_t id)
+{
+	const struct grant *grant;
+	uint32_t found;
+
+	for (grant = rule->grants; grant < rule->grants + rule->n_grants;
+	     grant++) {
+		if (grant->role != wanted->role ||
+		    grant->is_group != wanted->is_group)
+			continue;
+		if (!grant_lookup(grant, &found) && found == id)
+			return true;
+	}
+	return false;
+}
+
+/* Return true if @rule has all grants of @part, except those that restore would omit. */
+static bool has_grants_of(const struct rule *rule, const struct rule *part)
+{
+	const struct grant *grant;
+	uint32_t id;
+
+	for (grant = part->grants; grant < part->grants + part->n_grants;
+	     grant++)
+		if (!grant_lookup(grant, &id) && !has_grant(rule, grant, id))
+			return false;
+	return true;
+}
+
+bool rule_grants_equal(const struct rule *a, const struct rule *b)
+{
+	return has_grants_of(a, b) && has_grants_of(b, a);
+}

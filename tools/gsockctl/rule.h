@@ -44,6 +44,10 @@ size_t pattern_specificity(const char *pattern);
 void rule_from_rec(struct rule *rule, const struct gsock_rec *rec);
 /* Print the grants of @rule as in a statement, each after a blank. */
 void rule_print_grants(const struct rule *rule, FILE *f);
+/* Print the statement that adds @rule. */
+void rule_print(const struct rule *rule, FILE *f);
+/* Return true if @a and @b give each account that this host knows the same role. */
+bool rule_grants_equal(const struct rule *a, const struct rule *b);
 /* Set *@id for the account of @grant. Return 0, -ENOENT, or the error of the lookup. */
 int grant_lookup(const struct grant *grant, uint32_t *id);
 

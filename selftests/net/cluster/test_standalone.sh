@@ -79,14 +79,14 @@ check 'and is then granted' wait_for 20 grep -x granted "$tmp/early"
 
 gsockctl node set expected-votes 1 && gsockctl bearer add 127.0.0.1
 check 'status reports a node that a reboot would make standalone again' \
-	wait_for 10 gives 1 'says standalone' gsockctl status
+	wait_for 10 gives 1 'Only the file has "node set standalone on"' gsockctl status
 gsockctl save >$conf
 check 'until its configuration is saved' wait_for 10 gsockctl status
 rm $conf && restart_machine && gsockctl cluster standalone >/dev/null
 
 printf '%s\n' 'node set expected-votes 1' 'bearer add 127.0.0.1' >$conf
 check 'the machine stays standalone until another file is loaded' grants
-check 'status reports that file' gives 1 'describes another' gsockctl status
+check 'status reports that file' gives 1 'Only the node has "node set standalone on"' gsockctl status
 systemctl restart gsock
 check 'a node of a cluster refuses the command' gives 1 'in a cluster' gsockctl cluster standalone
 

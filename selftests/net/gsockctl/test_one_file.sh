@@ -80,10 +80,10 @@ done <<-END
 	node set version 2|speaks only
 END
 no_alarm() {
-	edited 's/^bearer add self/& discover on # faster/' 0 ^healthy >"$dir/status" &&
+	edited 's/^bearer add self/& # as on all hosts/' 0 ^healthy >"$dir/status" &&
 		! grep note: "$dir/status"
 }
-check 'a new option of the bearer, and a comment, raise no alarm' no_alarm
+check 'a comment raises no alarm' no_alarm
 check 'that option cannot be set on the running bearer' \
 	gives 2 'other options: change its line' on 1 gsockctl bearer add self discover on
 

@@ -46,7 +46,7 @@ check 'a wrong cluster name is reported on the misconfigured node' \
 check 'each peer with a different cluster name is listed' \
 	await_status 3 2 "different cluster name at 10.0.0.2: test"
 check 'a wrong cluster name is reported on another node' \
-	await_status 1 1 "different cluster name at 10.0.0.3: tset: .* cluster test there"
+	await_status 1 1 "different cluster name at 10.0.0.3: tset: .* cluster test. in /etc/gsock.conf there"
 in_node 3 gsockctl node set cluster production
 check 'a long cluster name is truncated' await_status 1 1 '10.0.0.3: pro[.]{3}: '
 in_node 3 gsockctl node set cluster test
@@ -55,7 +55,7 @@ link_cut 3
 ip -n n3 addr del 10.0.0.3/24 dev eth0
 check 'an address that was removed with its link is reported' \
 	await_status 3 2 'address 10.0.0.3 was removed from this host: check its link'
-no_stale_advice() { ! grep "bearer del\|different cluster name" "$dir/3"; }
+no_stale_advice() { ! grep "delete it as a bearer\|different cluster name" "$dir/3"; }
 check 'status neither suggests deleting the bearer nor repeats the corrected name' \
 	no_stale_advice
 ip -n n3 addr add 10.0.0.3/24 dev eth0
@@ -256,13 +256,13 @@ check 'a node with peers but no bearer reports the missing bearer' \
 in_node 3 gsockctl bearer add 10.0.0.3 port 7019 --force
 in_node 3 gsockctl peer add 10.0.0.3
 check 'a node reports that its peer list has it at another port' \
-	await_status 3 2 'peer 10.0.0.3 is this host at another port .* add a bearer at port 7018'
+	await_status 3 2 'peer 10.0.0.3 is this host at another port .* give the peer and the bearer the port'
 in_node 3 gsockctl peer del 10.0.0.3
 check 'status suggests replacing the old port of a node that has moved' \
-	await_status 1 1 'peer add 10.0.0.3 alias 10.0.0.3 port 7019, and peer del the other'
+	await_status 1 1 '10.0.0.3 port 7019: .* added with port 7018: correct the port in /etc'
 in_node 1 gsockctl peer add 10.0.0.3 port 7019
 check 'status suggests deleting the old port if only the new one was added' \
-	await_status 1 1 'check this network. If the node has moved, gsockctl peer del 10.0.0.3$'
+	await_status 1 1 'check this network. If the node has moved, delete the old address in /etc'
 
 # start_node N ARGS...: start a node without peers, and add its bearer with ARGS.
 start_node() {
@@ -352,7 +352,7 @@ check 'healthy after the port is changed back' \
 
 in_node 3 gsockctl node set id 2
 check 'a node with a duplicate ID reports the holder of that ID' \
-	await_status 3 2 '10.0.0.2 has id 2, like this node at 10.0.0.3: .* node set id'
+	await_status 3 2 '10.0.0.2 has id 2, like this node at 10.0.0.3: .*node set id'
 check 'that node does not blame a firewall' no_peer_blamed
 check 'the holder of the ID reports the duplicate' \
 	await_status 2 1 '10.0.0.3 has id 2, like this node'
@@ -498,22 +498,18 @@ nodes_down
 
 # ---- a node changes its address ----
 
-# follow_advice N PATTERN NODE...: run on each NODE the gsockctl command that the status
-# of node N suggests, and that matches PATTERN.
-follow_advice() {
-	local words i
-	await_status "$1" 1 "gsockctl $2" || return
-	words=$(grep -oE -- "gsockctl $2" "$dir/$1" | head -n 1)
-	# shellcheck disable=SC2086
-	for i in "${@:3}"; do in_node "$i" $words || return; done
-}
 expects() { in_node 1 gsockctl -j node show | json_check expected_local | grep -x "$1"; }
-# readmit_moved_node PATTERN: apply the advice of node 1 on nodes 1 and 2. Node 3 is
+# readmit_moved_node ADDRESS: as node 1 advises, nodes 1 and 2 get this line for node 3. It is
 # disconnected meanwhile, so that its addresses cannot be recognized as aliases and a
 # surplus expected vote would show. Afterwards node 3 must be admitted.
 readmit_moved_node() {
-	await_status 1 1 'sends from|replies from' && link_cut 3 || return
-	follow_advice 1 "$1" 1 2 && expects 3 || return
+	local i
+	await_status 1 1 "(from $1,|^  $1:).* correct (its address|the port) in /etc" && link_cut 3 || return
+	for i in 1 2; do
+		ctl "$i" save | sed "s/^peer add 10.0.0.3$/peer add $1/" >"$dir/conf" &&
+			on_host "$i" gsockctl restore "$dir/conf" || return
+	done
+	expects 3 || return
 	link_heal 3
 	wait_for 20 all_in_view 3 1 2 3
 }
@@ -526,7 +522,7 @@ ip -n n3 addr add 10.0.0.13/24 dev eth0
 on_host 3 gsockctl bearer add 10.0.0.13
 wait_for 20 all_in_view 2 1 2
 check 'the advice for a node at a new address adds no expected vote' \
-	readmit_moved_node 'peer add [0-9.]* alias [0-9.]*[0-9]'
+	readmit_moved_node 10.0.0.13
 
 prepare_peer_lists 1 2 3
 add_bearers 1 2 3
@@ -534,7 +530,7 @@ wait_for 20 all_in_view 3 1 2 3
 in_node 3 gsockctl bearer del 10.0.0.3
 on_host 3 gsockctl bearer add 10.0.0.3 port 7019 --force
 check 'the advice for a node at a new port adds no expected vote' \
-	readmit_moved_node 'peer add [0-9.]* alias [0-9. port]*[0-9]'
+	readmit_moved_node '10.0.0.3 port 7019'
 
 # Node 3 is down, and an unconfigured fourth node tries to join.
 prepare_peer_lists 1 2 4
@@ -542,7 +538,7 @@ add_bearers 1 2
 wait_for 20 all_in_view 2 1 2
 add_bearers 4
 check 'status suggests that an unknown sender may be a peer that was never seen' \
-	await_status 1 1 'if it is the node meant by 10.0.0.3, gsockctl peer add 10.0.0.3 alias 10.0.0.4'
+	await_status 1 1 'if it is the node meant by 10.0.0.3, correct that address in /etc'
 in_node 4 gsockctl node set id 2
 check 'an unknown sender with the ID of a live node is reported as a duplicate' \
 	await_status 1 1 '10.0.0.4 has the id of node n2'
@@ -559,7 +555,7 @@ ip -n n3 addr add 10.0.0.13/24 dev eth0
 on_host 3 gsockctl bearer add 10.0.0.13
 wait_for 20 all_in_view 3 1 2 3
 check 'a node that has moved is advised to delete its old address as a peer, too' \
-	await_status 3 1 'gsockctl peer del 10.0.0.3, then gsockctl bearer del 10.0.0.3$'
+	await_status 3 1 '10.0.0.3 was removed .* delete it as a bearer and as a peer'
 check 'that node is not advised to correct its address' omits 3 'waits for that address'
 
 prepare_peer_lists 1

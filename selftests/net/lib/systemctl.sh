@@ -3,7 +3,7 @@
 # systemctl for the hosts of hosts.sh, in a guest without systemd. It runs the Exec lines
 # of the shipped units, and follows their User, Wants, PartOf and Restart settings.
 #
-#	systemctl start|stop|reload|is-active|enable --now|disable --now UNIT
+#	systemctl start|stop|reload|reload-or-restart|is-active|enable --now|disable --now UNIT
 #	systemctl boot|halt
 #	systemctl show ...	what gsock status asks for, of all instances of templates
 set -u
@@ -114,6 +114,7 @@ case "$*" in
 start\ * | stop\ *) "$1" "$2" ;;
 restart\ *) stop "$2" && start "$2" ;;
 reload\ *) is_active "$2" && run "$2" ExecReload ;;
+reload-or-restart\ *) if is_active "$2"; then run "$2" ExecReload; else start "$2"; fi ;;
 is-active\ *) is_active "$2" ;;
 enable\ --now\ *) : >"$enabled/$3" && start "$3" ;;
 disable\ --now\ *) rm "$enabled/$3" && stop "$3" ;;

@@ -174,10 +174,9 @@ check 'save: prints the key before the bearer' \
 
 # ---- saving ----
 
-check 'status: a note if the file describes another node' \
-	reports 1 0 "note: key $a is in use but not saved"
+check 'status: a note if there is no file' reports 1 0 'note: this node is not saved'
 ctl 1 save | grep -v '^key' >$conf
-check 'status: degraded if the file lacks the key' reports 1 1 "^  key $a is in use but not saved"
+check 'status: degraded if the file lacks the key' reports 1 1 "Only the node has .key use $a"
 check 'restore: such a file keeps the key, with a warning' \
 	eval "audited 0 'no key line' on_host 1 gsockctl restore && keys_are 1 'use $a'"
 restart() {
@@ -194,7 +193,7 @@ mv "$dir/a" "$keys/$a.key"
 # ---- steps that would lock a node out ----
 
 ctl_each '1 2' key add "$b"
-check 'status: reports keys that differ from the saved ones' reports 1 1 'keys differ from those'
+check 'status: reports keys that differ from the saved ones' reports 1 1 "Only the node has .key add $b"
 rm $conf
 check 'use: is refused while a node lacks the key' \
 	refuses 1 1 "key $b is not accepted by node n3, which" ctl 1 key use "$b"
@@ -232,7 +231,7 @@ check 'use: too' refuses 1 1 'node n3 at 10.0.0.3 is not in' ctl 1 key use "$a"
 check 'del: can be forced' ctl_each '1 2' key del "$a" --force
 start 3 "key use $a"
 check 'status: the cluster names the wrong key' \
-	reports 1 1 "10.0.0.3 claims key $a, which this node lacks: .*replaced, .*key use $b there"
+	reports 1 1 "10.0.0.3 claims key $a, which this node lacks: .*replaced, .*key use $b.* in /etc/gsock.conf there"
 check 'status: the node names the missing key' \
 	reports 3 2 "10.0.0.1 claims key $b, which this node lacks: .*copy it to $keys"
 check 'peer show: names it, too' audited 0 "claims key $b" ctl 3 peer show
@@ -246,11 +245,11 @@ check 'status: a node that reads the others suspects its key' \
 	reports 3 2 "10.0.0.1 sends, but does not reply: it may have deleted key $a"
 ctl 3 save | sed "s/^key use.*//; s/^key add/key use/" >$conf
 check 'status: does not only advise overwriting a corrected file' \
-	reports 3 2 'but if the file has the newer keys, gsockctl restore'
+	reports 3 2 "Only the file has .key use $b.*reload"
 rm $conf
 check 'the node joins when it uses the new key' eval "ctl 3 key use $b && formed"
 check 'status: all nodes note that it still accepts the old key' \
-	reports 1 0 "note: .*unfinished: key $a is accepted by node n3: .*key del $a there"
+	reports 1 0 "note: .*unfinished: key $a is accepted by node n3: .*old key, delete its line"
 
 # ---- plain and forged packets ----
 

@@ -336,7 +336,8 @@ static int check_no_cluster(const struct cmd *cmd, struct gsock_ctx *ctx)
 static int write_standalone_file(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
 	struct conf *saved = conf_new(CONF_RESTORE);
-	bool done = conf_read_saved(ctx, saved) && conf_standalone_line(saved);
+	bool done = conf_read_saved(ctx, saved, LOOKUP_NONE) &&
+		    conf_standalone_line(saved);
 	int ret;
 
 	conf_free(saved);

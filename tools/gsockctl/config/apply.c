@@ -127,7 +127,7 @@ static const char *encryption_evidence(struct gsock_ctx *ctx)
 	bool file_uses_key;
 
 	/* The lines before an invalid line still show what is intended. */
-	conf_read_saved(ctx, saved);
+	conf_read_saved(ctx, saved, LOOKUP_NONE);
 	file_uses_key = saved->keys.to.used != GSOCK_KEY_NONE;
 	conf_free(saved);
 

@@ -53,7 +53,8 @@ int conf_file_read(const struct cmd *cmd, const char *file, char **text)
 	return ret;
 }
 
-bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf)
+bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf,
+		     enum lookup lookup)
 {
 	struct cmd cmd = {
 		.file = CONF_FILE,
@@ -68,7 +69,7 @@ bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf)
 	if (conf_file_is_absent())
 		return true;
 
-	conf->lookup = LOOKUP_NONE;
+	conf->lookup = lookup;
 	ret = conf_file_read(&cmd, CONF_FILE, &text);
 	if (!ret)
 		ret = conf_edit_text(&cmd, conf, text);

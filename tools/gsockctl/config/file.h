@@ -16,9 +16,10 @@ int conf_file_read(const struct cmd *cmd, const char *file, char **text);
 
 /*
  * Fill @conf, a new model for CONF_RESTORE, with the changes that restoring CONF_FILE
- * would make. Look up no names, and print no errors. Return false if the file exists,
- * but is unreadable or invalid.
+ * would make. Look up the names that @lookup says, and print no errors. Return false if
+ * the file exists, but is unreadable or invalid.
  */
-bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf);
+bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf,
+		     enum lookup lookup);
 
 #endif /* GSOCKCTL_CONFIG_FILE_H */

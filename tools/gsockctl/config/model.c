@@ -229,12 +229,6 @@ int conf_append(const struct cmd *cmd, const struct conf *conf,
 	return 0;
 }
 
-static bool same_options(const struct endpoint *a, const struct endpoint *b)
-{
-	return a->opts.discover == b->opts.discover &&
-	       !strcmp(a->opts.dev, b->opts.dev);
-}
-
 static int report_duplicate_bearer(const struct cmd *cmd,
 				   const struct conf *conf,
 				   const struct endpoint *existing,
@@ -333,17 +327,6 @@ static bool is_live_bearer(const struct conf *conf, const struct inaddr *addr)
 
 	for_each_live_endpoint(p, &conf->bearers)
 		if (same_addr(&p->addr, addr))
-			return true;
-	return false;
-}
-
-bool conf_describes_node(const struct conf *saved)
-{
-	const struct endpoint *p;
-
-	/* A bearer whose options differ is both deleted and new. */
-	for_each_endpoint(p, &saved->bearers)
-		if (p->state != ENDPOINT_NEW && is_live_bearer(saved, &p->addr))
 			return true;
 	return false;
 }

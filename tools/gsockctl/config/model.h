@@ -142,8 +142,6 @@ bool conf_is_incomplete(const struct conf *conf);
 bool conf_hears_peer(const struct conf *conf);
 /* Return true if a bearer that is not being deleted has the address @family. */
 bool conf_has_bearer_of_family(const struct conf *conf, int family);
-/* Return true if the file @saved has a bearer of the running node, with any options. */
-bool conf_describes_node(const struct conf *saved);
 /* Return true if the pending changes add or delete a node, not just an alias. */
 bool conf_changes_nodes(const struct conf *conf);
 /* Return true if the live @peer is the first address of its node. */

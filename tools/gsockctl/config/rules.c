@@ -9,9 +9,6 @@
 #include "config/rules.h"
 #include "args.h"
 
-#define for_each_edit(edit, rules) \
-	for (edit = (rules)->at; edit < (rules)->at + (rules)->n; edit++)
-
 static struct rule_edit *rules_append(struct rules *rules)
 {
 	rules->at = check_alloc(
@@ -19,7 +16,7 @@ static struct rule_edit *rules_append(struct rules *rules)
 	return memset(&rules->at[rules->n++], 0, sizeof(*rules->at));
 }
 
-static struct rule_edit *rules_find(const struct rules *rules, const char *name)
+struct rule_edit *rules_find(const struct rules *rules, const char *name)
 {
 	struct rule_edit *edit;
 
@@ -59,12 +56,8 @@ void rules_print(const struct rules *rules, FILE *f)
 {
 	const struct rule_edit *edit;
 
-	/* The quotes protect a name that begins like a comment. */
-	for_each_edit(edit, rules) {
-		fprintf(f, "access add '%s'", edit->rule.name);
-		rule_print_grants(&edit->rule, f);
-		fputc('\n', f);
-	}
+	for_each_edit(edit, rules)
+		rule_print(&edit->rule, f);
 }
 
 /* ---- statements ---- */

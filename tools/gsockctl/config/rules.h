@@ -25,6 +25,9 @@ struct rules {
 	int n;
 };
 
+#define for_each_edit(edit, rules) \
+	for (edit = (rules)->at; edit < (rules)->at + (rules)->n; edit++)
+
 /* How rules_apply() treats the rules that no line names, and unknown accounts. */
 enum {
 	/* Delete those rules. */
@@ -38,6 +41,8 @@ enum {
 /* Read the kernel's rules into the zeroed @rules. Return 0 or -errno. */
 int rules_read(struct rules *rules, struct gsock_ctx *ctx);
 void rules_free(struct rules *rules);
+/* Return the entry for the name or prefix @name, or NULL. */
+struct rule_edit *rules_find(const struct rules *rules, const char *name);
 /* Print the statements that recreate the rules that were read. */
 void rules_print(const struct rules *rules, FILE *f);
 

@@ -20,9 +20,7 @@ static void print_addr(const struct inaddr *addr, FILE *f)
 		fprintf(f, " port %u", addr->port);
 }
 
-/* One line stands for all bearers of "self". *@self_done tells that it is printed. */
-static void print_bearer(const struct endpoint *bearer, bool *self_done,
-			 FILE *f)
+void conf_print_bearer(const struct endpoint *bearer, bool *self_done, FILE *f)
 {
 	if (is_self(&bearer->addr)) {
 		if (*self_done)
@@ -39,9 +37,8 @@ static void print_bearer(const struct endpoint *bearer, bool *self_done,
 	fputc('\n', f);
 }
 
-/* Print all addresses of the node whose first address is @first. */
-static void print_node(const struct conf *conf, const struct endpoint *first,
-		       FILE *f)
+void conf_print_node(const struct conf *conf, const struct endpoint *first,
+		     FILE *f)
 {
 	const struct endpoint *p;
 	int on_line = 1;
@@ -83,14 +80,14 @@ static void print_endpoints(const struct conf *conf, FILE *f)
 	bool self_done = false;
 
 	for_each_endpoint(p, &conf->bearers)
-		print_bearer(p, &self_done, f);
+		conf_print_bearer(p, &self_done, f);
 	for_each_endpoint(p, &conf->recorded)
 		if (p->late)
-			print_bearer(p, &self_done, f);
+			conf_print_bearer(p, &self_done, f);
 
 	for_each_endpoint(p, &conf->peers)
 		if (p == first_peer_of(conf, p->node))
-			print_node(conf, p, f);
+			conf_print_node(conf, p, f);
 }
 
 static void print_keys(const struct conf *conf, FILE *f)

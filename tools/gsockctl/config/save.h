@@ -9,5 +9,13 @@
 int conf_to_text(const struct conf *conf, char **text);
 /* Return the statements for the bearers and peers. The caller frees the text. */
 char *conf_endpoints_to_text(const struct conf *conf);
+/*
+ * Print the line of @bearer. One line stands for all bearers of "self"; *@self_done, which is
+ * false at first, tells that it is printed.
+ */
+void conf_print_bearer(const struct endpoint *bearer, bool *self_done, FILE *f);
+/* Print all addresses of the node whose first address is @first. */
+void conf_print_node(const struct conf *conf, const struct endpoint *first,
+		     FILE *f);
 
 #endif /* GSOCKCTL_CONFIG_SAVE_H */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The settings of a node: their keywords, ranges and defaults. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include "config/settings.h"
@@ -140,6 +141,85 @@ int settings_parse(const struct cmd *cmd, struct settings *settings)
 	if (cmd->force)
 		settings_put(settings, GSOCK_A_NODE_FORCE, 1, cmd->line);
 	return 0;
+}
+
+/* ---- comparing a file with the node ---- */
+
+int settings_read(struct settings *settings, struct gsock_ctx *ctx)
+{
+	struct gsock_rec *node;
+	size_t i;
+	int err;
+
+	err = gsock_node_get(ctx, &node);
+	if (err)
+		return err;
+
+	for (i = 0; i < N_KEYWORDS; i++) {
+		int attr = syntax[i].attr;
+
+		/* These two rise while the node runs. */
+		if (attr == GSOCK_A_NODE_EPOCH_FLOOR ||
+		    attr == GSOCK_A_NODE_EPOCH_LIMIT)
+			continue;
+		settings_put(settings, attr, gsock_rec_num(node, attr), 0);
+	}
+
+	snprintf(settings->cluster, CLUSTER_NAME_SIZE, "%s",
+		 gsock_rec_str(node, GSOCK_A_NODE_CLUSTER));
+	gsock_rec_free(node);
+	return 0;
+}
+
+/* Return true if @settings determine @attr. Without a line, a node is not standalone. */
+static bool is_determined(const struct settings *settings, int attr)
+{
+	return settings->attr[attr].given || attr == GSOCK_A_NODE_STANDALONE;
+}
+
+static bool is_equal(const struct settings *a, const struct settings *b,
+		     int attr)
+{
+	if (attr == GSOCK_A_NODE_CLUSTER)
+		return !strcmp(a->cluster, b->cluster);
+	return a->attr[attr].value == b->attr[attr].value;
+}
+
+static void print_setting(const struct settings *settings,
+			  const struct setting_syntax *setting, FILE *f)
+{
+	uint64_t value = settings->attr[setting->attr].value;
+
+	fprintf(f, "node set %s ", setting->word);
+	if (setting->attr == GSOCK_A_NODE_CLUSTER)
+		fputs(settings->cluster, f);
+	else if (setting->attr == GSOCK_A_NODE_STANDALONE)
+		fputs(value ? "on" : "off", f);
+	else if (setting->attr == GSOCK_A_NODE_VERSION && value == VERSION_AUTO)
+		fputs("auto", f);
+	else
+		fprintf(f, "%" PRIu64 "%s", value,
+			setting->kind == TIME ? "ms" : "");
+	fputc('\n', f);
+}
+
+void settings_print_differing(const struct settings *own,
+			      const struct settings *other, FILE *f)
+{
+	struct settings defaults = {};
+	size_t i;
+
+	settings_set_defaults(&defaults);
+	for (i = 0; i < N_KEYWORDS; i++) {
+		int attr = syntax[i].attr;
+
+		if (!is_determined(own, attr) || !is_determined(other, attr))
+			continue;
+		if (is_equal(own, other, attr))
+			continue;
+		if (own->attr[attr].line || !is_equal(own, &defaults, attr))
+			print_setting(own, &syntax[i], f);
+	}
 }
 
 /* ---- the request ---- */

@@ -3,6 +3,7 @@
 #ifndef GSOCKCTL_CONFIG_SETTINGS_H
 #define GSOCKCTL_CONFIG_SETTINGS_H
 
+#include <stdio.h>
 #include "gsockctl.h"
 
 /* The kernel's limit of the setting epoch-floor. */
@@ -43,6 +44,14 @@ void settings_put(struct settings *settings, int attr, uint64_t value,
 		  int line);
 /* Copy the settings that @from gives. */
 void settings_merge(struct settings *to, const struct settings *from);
+/* Give the zeroed @settings the node's values, except for its epochs. Return 0 or -errno. */
+int settings_read(struct settings *settings, struct gsock_ctx *ctx);
+/*
+ * Print a statement for each setting that @own and @other both give, with different values.
+ * Leave out a default that no line of @own states; the reverse call prints the other value.
+ */
+void settings_print_differing(const struct settings *own,
+			      const struct settings *other, FILE *f);
 /* Send @settings to the kernel, which accepts all or none. Return 0 or -errno. */
 int settings_send(const struct settings *settings, struct gsock_ctx *ctx);
 /* Like settings_send(), but print an error. Return 0 or the exit status. */

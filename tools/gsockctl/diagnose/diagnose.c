@@ -13,6 +13,7 @@
 #include <sys/param.h>
 #include "diagnose/diagnose.h"
 #include "diagnose/epoch.h"
+#include "diagnose/file.h"
 #include "diagnose/group.h"
 #include "diagnose/key.h"
 #include "diagnose/node.h"
@@ -95,11 +96,6 @@ static void report_lost(const struct report *r)
 	}
 }
 
-static bool has_problems(const struct report *r)
-{
-	return json_object_array_length(r->problems) > 0;
-}
-
 /* Report the nodes of the view that have no vote, as during their removal. */
 static void report_nonvoting(struct report *r)
 {
@@ -113,7 +109,7 @@ static void report_nonvoting(struct report *r)
 			continue;
 		add_msg(r->problems,
 			"node %s has no vote: finish its removal, or correct "
-			"votes or expected-votes",
+			"votes or expected-votes " IN_FILE_THERE,
 			view_node_text(r->now->node, id, name));
 	}
 }

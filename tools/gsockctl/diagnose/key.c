@@ -16,9 +16,6 @@
 #include "diagnose/util.h"
 #include "key/file.h"
 
-/* The source of the access rule with which gsock-corosync(8) reserves its group. */
-#define COROSYNC_SOURCE "gsock-corosync"
-
 /* A quorum proves nothing about the right key: its nodes may have outdated files. */
 static void report_unknown_key(const struct report *r,
 			       const struct gsock_rec *rec,
@@ -38,10 +35,10 @@ static void report_unknown_key(const struct report *r,
 		return;
 	}
 	add_msg(list,
-		"%s %s: if it belongs here, and that key was replaced, "
-		"gsockctl "
-		"key use %s there; otherwise, if that key is the current one, "
-		"copy it to " KEY_DIR ", and gsockctl key use %08x here",
+		"%s %s: if it belongs here, and that key was replaced, put "
+		"\"key use %s\" in place of the key lines " IN_FILE_THERE
+		". Otherwise, if that key is the current one, copy it "
+		"to " KEY_DIR ", and do that here with \"key use %08x\"",
 		endpoint_text(rec, at), key_rejection_text(rec, what),
 		key_text(own, used), claimed);
 }
@@ -123,10 +120,10 @@ static void check_unfinished(struct report *r)
 	keyring_nodes_text(ring, 0, KEY_ACCEPTED, id, nodes);
 	add_msg(r->notes,
 		"a change of keys is unfinished: key %08x is accepted by %s: "
-		"if it is the new key, gsockctl key use it on all nodes; if "
-		"it is the old key, gsockctl key del %08x there; see \"Keys\" "
-		"in gsockctl(8)",
-		id, nodes, id);
+		"if it is the new key, list it with \"key use\" and the old "
+		"one with \"key add\"; if it is the old key, delete its line. "
+		"Do that " IN_ALL_FILES "; see \"Keys\" in gsockctl(8)",
+		id, nodes);
 }
 
 /* Report the keys of @set that restore could not load, except those of @skip. */
@@ -148,42 +145,15 @@ static void check_files(struct report *r, struct json_object *list,
 	}
 }
 
-/* Compare the keys of a node that has a bearer with those in the file, @saved. */
-static void check_saved(struct report *r, const struct conf *saved)
+/* Report the keys of a node that has a bearer, and those of @saved, that have no file. */
+static void check_stored(struct report *r, const struct conf *saved)
 {
-	const struct keyset *own = &saved->keys.from;
-	const struct keyset plain = { .n = 1, .id = { GSOCK_KEY_NONE } };
-	const struct keyset *boot = saved->key_line ? &saved->keys.to : &plain;
-	bool in_file = conf_describes_node(saved);
-	bool used_is_saved = in_file && own->used == boot->used;
-	/* A node that is not in the file may be configured otherwise, as in a container. */
-	struct json_object *list = in_file ? r->problems : r->notes;
-	bool needs_restart = (own->used == GSOCK_KEY_NONE) !=
-			     (boot->used == GSOCK_KEY_NONE);
-	const char *caution = "";
+	/* A node without a file may be configured otherwise, as in a container. */
+	struct json_object *list = saved->has_statement ? r->problems :
+							  r->notes;
 
-	/* Saving would overwrite a file that has been edited for the next step. */
-	if (in_file && saved->key_line && needs_restart)
-		caution = "; but if the file is right, systemctl restart gsock";
-	else if (in_file && saved->key_line)
-		caution = "; but if the file has the newer keys, gsockctl "
-			  "restore";
-
-	if (own->used != GSOCK_KEY_NONE && !used_is_saved)
-		add_msg(list,
-			"key %08x is in use but not saved: this node will not "
-			"come back after a reboot: gsockctl save >" CONF_FILE
-			"%s",
-			own->used, caution);
-	else if (in_file && !keyset_equal(own, boot))
-		add_msg(list,
-			"the keys differ from those that a reboot would "
-			"restore: gsockctl save >" CONF_FILE "%s",
-			caution);
-
-	check_files(r, list, own, NULL);
-	if (in_file)
-		check_files(r, list, boot, own);
+	check_files(r, list, &saved->keys.from, NULL);
+	check_files(r, list, &saved->keys.to, &saved->keys.from);
 }
 
 /*
@@ -192,10 +162,7 @@ static void check_saved(struct report *r, const struct conf *saved)
  */
 static void check_key_line_missing(struct report *r, const struct conf *saved)
 {
-	bool starts_bearer = r->now->bearers ? conf_describes_node(saved) :
-					       saved->bearers.n > 0;
-
-	if (!starts_bearer || saved->key_line)
+	if (!endpoint_count_live(&saved->bearers) || saved->key_line)
 		return;
 	if (!keyset_is_plain(&saved->keys.from) || !keyfile_any())
 		return;
@@ -205,28 +172,6 @@ static void check_key_line_missing(struct report *r, const struct conf *saved)
 			" names none, so this node cannot start at "
 			"boot: add the line \"key use ID\", or for "
 			"plain packets \"key use none\"");
-}
-
-/*
- * Return true if gsock-corosync derives the node's key from corosync.conf at each start,
- * as it does without CONF_FILE. Its rule outlasts the daemon, but it stores no key, so a
- * key file shows that the node has since been configured by hand.
- */
-static bool keys_come_from_corosync(const struct report *r)
-{
-	struct gsock_rec *rules, *rule;
-	bool has_rule = false;
-
-	if (!r->now->bearers || !conf_file_is_absent() || keyfile_any())
-		return false;
-	if (gsock_rule_list(r->now->ctx, &rules))
-		return false;
-
-	for (rule = rules; rule && !has_rule; rule = gsock_rec_next(rule))
-		has_rule = !strcmp(gsock_rec_str(rule, GSOCK_A_RULE_SOURCE),
-				   COROSYNC_SOURCE);
-	gsock_rec_free(rules);
-	return has_rule;
 }
 
 static void check_corosync_keys(struct report *r)
@@ -241,7 +186,7 @@ static void check_corosync_keys(struct report *r)
 static void check_own_keys(struct report *r)
 {
 	struct conf *saved = conf_new(CONF_RESTORE);
-	bool have_file = conf_read_saved(r->now->ctx, saved);
+	bool have_file = conf_read_saved(r->now->ctx, saved, LOOKUP_NONE);
 
 	if (r->now->bearers) {
 		check_plain(r);
@@ -251,7 +196,7 @@ static void check_own_keys(struct report *r)
 	if (have_file) {
 		check_key_line_missing(r, saved);
 		if (r->now->bearers)
-			check_saved(r, saved);
+			check_stored(r, saved);
 		else if (!node_num(r, GSOCK_A_NODE_STANDALONE))
 			check_files(r, r->problems, &saved->keys.to,
 				    &saved->keys.from);
@@ -261,7 +206,7 @@ static void check_own_keys(struct report *r)
 
 void check_keys(struct report *r)
 {
-	if (keys_come_from_corosync(r))
+	if (is_configured_by_corosync(r))
 		check_corosync_keys(r);
 	else
 		check_own_keys(r);

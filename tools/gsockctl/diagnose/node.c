@@ -16,7 +16,6 @@
 #include "diagnose/util.h"
 #include "config/file.h"
 #include "resolve.h"
-#include "versions.h"
 #include "config/epoch.h"
 #include "config/check.h"
 
@@ -106,7 +105,7 @@ static void check_votes_waiting(struct report *r)
 			"so new nodes that cannot reach it could form a second "
 			"cluster. Start new nodes one at a time, each once the "
 			"previous one is reachable from here, or correct "
-			"expected-votes or the peers",
+			"expected-votes or the peers " IN_ALL_FILES,
 			own, present, view);
 }
 
@@ -138,8 +137,8 @@ static void report_reason(struct report *r, const char *reason)
 			"groups are suspended: %s; they resume when its "
 			"heartbeats are acknowledged in time. If this lasts or "
 			"recurs, look for outages, pauses and long round trips "
-			"(gsockctl peer show), or raise detect on all nodes, "
-			"to more than six round trips",
+			"(gsockctl peer show), or raise detect to more than "
+			"six round trips " IN_ALL_FILES,
 			reason);
 		break;
 	case GSOCK_NODE_REASON_HIGH_RTT:
@@ -147,7 +146,7 @@ static void report_reason(struct report *r, const char *reason)
 			"%s. Groups stop whenever the lease cannot be "
 			"renewed in time: find the slow links with "
 			"gsockctl peer show, or raise detect to more than six "
-			"round trips on all nodes",
+			"round trips " IN_ALL_FILES,
 			reason);
 		break;
 	default:
@@ -164,7 +163,8 @@ static void report_votes_raised(struct report *r)
 
 	add_msg(r->problems,
 		"expected-votes is %u, but %u nodes are configured, and the "
-		"higher number applies: correct the setting or the peers",
+		"higher number applies: correct the setting or the "
+		"peers " IN_ALL_FILES,
 		set, counted);
 }
 
@@ -224,8 +224,6 @@ static bool has_backup(const struct report *r, const struct gsock_rec *bearer)
 static void check_removed_addr(struct report *r, const struct gsock_rec *bearer,
 			       const char *at)
 {
-	char first[ENDPOINT_TEXT_MAX + 32] = "";
-
 	if (!has_backup(r, bearer)) {
 		add_msg(r->problems,
 			"address %s was removed from this host: check its "
@@ -236,12 +234,11 @@ static void check_removed_addr(struct report *r, const struct gsock_rec *bearer,
 		return;
 	}
 
-	if (find_addr(r->now->peers, bearer, gsock_rec_port(bearer)))
-		sprintf(first, "gsockctl peer del %s, then ", at);
 	add_msg(r->problems,
 		"address %s was removed from this host: check its link. If "
-		"another bearer has replaced it: %sgsockctl bearer del %s",
-		at, first, at);
+		"another bearer has replaced it, delete it as a bearer and as "
+		"a peer " IN_FILE_HERE,
+		at);
 }
 
 void check_bearer(struct report *r, const struct gsock_rec *bearer)
@@ -298,56 +295,6 @@ static const struct gsock_rec *find_misgrouped(const struct report *r)
 	return NULL;
 }
 
-/* Record an error in @saved if it sets a version that the loaded module does not speak. */
-static void check_saved_version(const struct report *r, struct conf *saved)
-{
-	const struct setting *version =
-		&saved->settings.attr[GSOCK_A_NODE_VERSION];
-	struct versions own = versions_of_node(r->now->node);
-	char range[VERSIONS_TEXT_MAX];
-
-	if (!version->value)
-		return;
-	if (version->value >= own.min && version->value <= own.max)
-		return;
-
-	saved->error_line = version->line;
-	snprintf(saved->error, sizeof(saved->error),
-		 "node set: version: this module speaks only %s",
-		 range_text(own, range));
-}
-
-void check_file(struct report *r)
-{
-	struct conf *saved = conf_new(CONF_RESTORE);
-
-	if (conf_read_saved(r->now->ctx, saved))
-		check_saved_version(r, saved);
-	if (saved->error_line)
-		add_msg(r->problems,
-			"this node cannot start at boot: " CONF_FILE
-			":%d: %s. Correct the line, and run systemctl "
-			"reload-or-restart gsock",
-			saved->error_line, saved->error);
-	else if (r->now->bearers && conf_standalone_line(saved))
-		add_msg(r->problems, CONF_FILE
-			" says standalone, so after a reboot this node would "
-			"be a second cluster, and grant the same locks: "
-			"gsockctl save >" CONF_FILE);
-	conf_free(saved);
-}
-
-static bool bearer_is_saved(struct gsock_ctx *ctx)
-{
-	struct conf *saved = conf_new(CONF_RESTORE);
-	bool found;
-
-	conf_read_saved(ctx, saved);
-	found = saved->bearers.n || saved->named.n;
-	conf_free(saved);
-	return found;
-}
-
 void check_incomplete(struct report *r)
 {
 	struct conf *conf = conf_new(CONF_BATCH);
@@ -371,15 +318,12 @@ void check_incomplete(struct report *r)
 	conf_free(conf);
 }
 
-/*
- * Advise starting the service on a node that it has configured before. Its epoch limit
- * remains, and after a mere "gsockctl restore" nothing would raise that.
- */
+/* Advise starting the service: after a mere "gsockctl restore", nothing would store epochs. */
 static void report_service_down(struct report *r)
 {
 	struct conf *saved = conf_new(CONF_RESTORE);
 
-	conf_read_saved(r->now->ctx, saved);
+	conf_read_saved(r->now->ctx, saved, LOOKUP_NONE);
 	if (conf_file_is_absent())
 		add_msg(r->problems,
 			"no bearer: groups are suspended, because the service "
@@ -404,28 +348,14 @@ static void report_service_down(struct report *r)
 
 void check_no_bearer(struct report *r)
 {
-	bool standalone = node_num(r, GSOCK_A_NODE_STANDALONE);
-
-	if (standalone && bearer_is_saved(r->now->ctx))
-		add_msg(r->problems,
-			"this node is a cluster of its own, but " CONF_FILE
-			" describes another: systemctl restart gsock; or, "
-			"if the node has left that cluster, gsockctl save "
-			">" CONF_FILE " && gsockctl restore");
-	else if (standalone)
+	if (node_num(r, GSOCK_A_NODE_STANDALONE))
 		add_msg(r->notes,
 			"single-node cluster: to add nodes, see \"Growing from "
 			"a standalone machine\" in the administrator's guide");
 	else if (!node_num(r, GSOCK_A_NODE_CONFIGURED))
 		add_msg(r->problems, NOT_CONFIGURED_TEXT);
-	else if (node_num(r, GSOCK_A_NODE_EPOCH_LIMIT))
-		report_service_down(r);
 	else
-		add_msg(r->problems,
-			"no bearer: groups are suspended: gsockctl restore, or "
-			"gsockctl bearer add ADDRESS. Only if this node "
-			"belongs to no cluster: gsockctl node set standalone "
-			"on");
+		report_service_down(r);
 }
 
 void check_size(struct report *r)
@@ -446,7 +376,8 @@ void check_size(struct report *r)
 		add_msg(r->problems,
 			"%u nodes are configured or discovered, but a view has "
 			"at most %d, and no more are admitted: remove nodes, "
-			"or name the addresses of one node with alias",
+			"or name the addresses of one node with "
+			"alias, " IN_ALL_FILES,
 			n, VIEW_NODES_MAX);
 }
 
@@ -460,7 +391,7 @@ void check_heartbeats(struct report *r)
 		add_msg(r->notes,
 			"detect %ums is less than %d heartbeats of %ums, so "
 			"every node is sent heartbeats, not only neighbors: "
-			"raise detect, or lower heartbeat",
+			"raise detect, or lower heartbeat, " IN_ALL_FILES,
 			detect, NEIGHBOR_HEARTBEATS, heartbeat);
 }
 
@@ -481,15 +412,16 @@ void check_alone(struct report *r)
 		add_msg(r->problems,
 			"alone: %s counts as an address of this node, because "
 			"it was added together with one: if that is wrong, "
-			"delete the peers and run one gsockctl peer add per "
-			"node",
+			"give each node a peer line of its own " IN_ALL_FILES,
 			endpoint_text(misgrouped, at));
 	else if (!discovers(r))
 		add_msg(r->problems,
 			"alone: no other node is a peer and discovery is off: "
-			"run gsockctl peer add ADDRESS on both nodes; or add "
-			"the bearer with discover on; or, for a cluster of "
-			"one, gsockctl node set expected-votes 1");
+			"copy " CONF_FILE
+			" from a node of its cluster, with a line \"peer add "
+			"HOST\" for each node; only for a cluster of one, put "
+			"\"node set "
+			"expected-votes 1\" " IN_FILE_HERE);
 	else
 		add_msg(r->problems,
 			"alone: no other node of cluster %s was discovered: "
@@ -545,7 +477,7 @@ static void report_expected_votes(struct report *r,
 	if (node_num(r, GSOCK_A_NODE_EXPECTED_VOTES))
 		settings = "the same expected-votes";
 	add_msg(r->problems,
-		"node %s expects %u vote%s, this one %u: set %s on all nodes",
+		"node %s expects %u vote%s, this one %u: set %s " IN_ALL_FILES,
 		peer_node_text(peer, name), theirs, theirs == 1 ? "" : "s", own,
 		settings);
 }
@@ -586,8 +518,8 @@ void check_cluster_size(struct report *r)
 
 	add_msg(r->problems,
 		"discovery cannot tell the size of the cluster, so this node "
-		"forms none by itself: run gsockctl node set expected-votes N "
-		"on all nodes, with one vote for each");
+		"forms none by itself: put \"node set expected-votes N\", "
+		"with one vote for each node, " IN_ALL_FILES);
 }
 
 /* ---- joining ---- */

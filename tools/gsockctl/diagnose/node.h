@@ -34,7 +34,5 @@ void check_alone(struct report *r);
 void check_expected_votes(struct report *r, enum votes_difference kind);
 void check_cluster_size(struct report *r);
 void check_joining(struct report *r);
-/* Report a line of the configuration file on which restore would fail, or leave the cluster. */
-void check_file(struct report *r);
 
 #endif /* GSOCKCTL_DIAGNOSE_NODE_H */

@@ -127,8 +127,9 @@ static const char *present_addr_text(const struct gsock_rec *peer, char *buf)
 static void report_dup_id(struct report *r, unsigned int id, const char *at)
 {
 	const char *remedy =
-		"stop one of the two machines, or give it a line of its own in "
-		"/etc/gsock.conf, or gsockctl node set id NUMBER";
+		"stop one of the two machines, or give it a peer line or a "
+		"\"node set id\" of its own in " CONF_FILE
+		", and restart gsock.service there";
 	char name[NODE_TEXT_MAX], other[INADDR_TEXT_MAX];
 	bool is_own = id == node_num(r, GSOCK_A_NODE_ID);
 	const struct gsock_rec *first = is_own ? r->now->bearers :
@@ -223,14 +224,15 @@ static void report_up_elsewhere(struct report *r, const struct gsock_rec *peer,
 		add_msg(r->problems,
 			"%s is down, and its node id %u is now used at %s: if "
 			"that is another machine, give it an id of its own. If "
-			"the node has moved, gsockctl peer del %s",
-			at, node, endpoint_text(up, other), at);
+			"the node has moved, delete the old "
+			"address " IN_ALL_FILES,
+			at, node, endpoint_text(up, other));
 	else
 		add_msg(r->problems,
 			"%s is down, but its node is up on another path: check "
-			"this network. If the node has moved, gsockctl peer "
-			"del %s",
-			named_peer_text(peer, who), at);
+			"this network. If the node has moved, delete the old "
+			"address " IN_ALL_FILES,
+			named_peer_text(peer, who));
 }
 
 /*
@@ -461,7 +463,7 @@ static void check_missing_alias(struct report *r, const struct gsock_rec *peer,
 		add_msg(r->problems,
 			"one node replies at %s and %s, which count as two "
 			"votes: only if both addresses are its own, list them "
-			"in one line: peer add %s alias %s",
+			"as \"peer add %s alias %s\" " IN_ALL_FILES,
 			other, at, other, at);
 		return;
 	}
@@ -548,9 +550,9 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 	else if (is_this_host(r, peer))
 		add_msg(r->problems,
 			"peer %s is this host at another port than its bearer, "
-			"and counts as a vote: gsockctl peer del %s; or add a "
-			"bearer at port %u, if other nodes expect it there",
-			at, at, gsock_rec_port(peer));
+			"and counts as a vote: give the peer and the bearer "
+			"the port that the other nodes use " IN_FILE_HERE,
+			at);
 	else if (reason == GSOCK_PEER_REASON_RELAYED)
 		add_msg(r->problems,
 			"%s: %s: repair the link, route or firewall before "
@@ -667,26 +669,14 @@ static void report_cluster_name(const struct report *r,
 	if (r->alone)
 		add_msg(list,
 			"different cluster name at %s: %s, and %s here: if "
-			"both belong together, gsockctl node set cluster NAME "
-			"where it is wrong",
+			"both belong together, correct \"node set cluster\" "
+			"where it is wrong, " IN_FILE_HERE,
 			at, theirs, name);
 	else
 		add_msg(list,
 			"different cluster name at %s: %s: if it belongs here, "
-			"gsockctl node set cluster %s there",
+			"put \"node set cluster %s\" " IN_FILE_THERE,
 			at, theirs, name);
-}
-
-/* Format the "gsockctl peer add" command that merges both addresses into one node. */
-#define MERGE_MAX (2 * ENDPOINT_TEXT_MAX + 32)
-static const char *merge_command(const struct gsock_rec *old,
-				 const struct gsock_rec *new, char *buf)
-{
-	char was[ENDPOINT_TEXT_MAX], at[ENDPOINT_TEXT_MAX];
-
-	sprintf(buf, "gsockctl peer add %s alias %s", endpoint_text(old, was),
-		endpoint_text(new, at));
-	return buf;
 }
 
 /* Return the first configured peer whose node is down on all its paths, or NULL. */
@@ -701,21 +691,19 @@ static const struct gsock_rec *find_down_node(const struct report *r)
 }
 
 /* Report an unknown node of this cluster. Adding it as a peer adds a vote. */
-static void check_unknown_sender(struct report *r, const struct gsock_rec *rec,
-				 const char *at)
+static void check_unknown_sender(struct report *r, const char *at)
 {
 	const struct gsock_rec *down = find_down_node(r);
-	char down_at[ENDPOINT_TEXT_MAX], merge[MERGE_MAX];
+	char who[NAMED_PEER_MAX];
 
 	if (down)
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
 			"peer, and is refused: if it was removed, disable "
-			"gsock.service there; "
-			"if it is the node meant by %s, %s; only if it "
-			"is a new one, gsockctl peer add %s",
-			at, endpoint_text(down, down_at),
-			merge_command(down, rec, merge), at);
+			"gsock.service there; if it is the node meant by %s, "
+			"correct that address " IN_ALL_FILES
+			". Add a new node only after all others are back",
+			at, named_peer_text(down, who));
 	else if (discovers(r))
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
@@ -727,16 +715,16 @@ static void check_unknown_sender(struct report *r, const struct gsock_rec *rec,
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
 			"peer, and is refused: if it was removed, disable "
-			"gsock.service there. "
-			"Otherwise turn discovery on for all nodes; or "
-			"gsockctl peer add %s here, and add this node there",
+			"gsock.service there. If it is new, put its line, such "
+			"as \"peer add "
+			"%s\", " IN_ALL_FILES ". Add one node at a time",
 			at, at);
 }
 
 /*
  * Report a node of this cluster that sends from an address that is not a peer.
  * If the node already has a vote it must not get a second one, so advise
- * merging its addresses.
+ * changing its line instead of adding one.
  */
 static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 			   const char *at)
@@ -746,7 +734,7 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	const struct gsock_rec *same_host = find_addr(r->now->peers, rec, 0);
 	bool host_is_down = same_host &&
 			    !gsock_rec_num(same_host, GSOCK_A_PEER_UP);
-	char peer_at[ENDPOINT_TEXT_MAX], merge[MERGE_MAX], name[NODE_TEXT_MAX];
+	char peer_at[ENDPOINT_TEXT_MAX], name[NODE_TEXT_MAX];
 
 	if (has_dup_id(r, rec)) {
 		add_msg(r->problems,
@@ -762,17 +750,15 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	if (!peer && host_is_down && is_configured(same_host))
 		peer = same_host;
 	if (!peer) {
-		check_unknown_sender(r, rec, at);
+		check_unknown_sender(r, at);
 		return;
 	}
 
-	merge_command(peer, rec, merge);
 	if (peer == same_host && host_is_down) {
 		add_msg(r->problems,
 			"%s: a node replies from there, but the peer was added "
-			"with port %u: %s, and peer del the other, on all "
-			"nodes including that one",
-			at, gsock_rec_port(peer), merge);
+			"with port %u: correct the port " IN_ALL_FILES,
+			at, gsock_rec_port(peer));
 		return;
 	}
 
@@ -790,9 +776,12 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	add_msg(r->problems,
 		"a machine with the id of node %s sends from %s, and is "
 		"refused, because that node is a peer at %s. If it is a copy, "
-		"disable gsock.service there. If it is that node, on all "
-		"nodes: %s",
-		name, at, endpoint_text(peer, peer_at), merge);
+		"disable gsock.service there. If it is that node, "
+		"%s " IN_ALL_FILES,
+		name, at, endpoint_text(peer, peer_at),
+		has_path_up(r, peer) ?
+			"append this address to its line as an alias" :
+			"correct its address");
 }
 
 /* Return true if a peer has moved to @sender, which stays listed for some seconds. */

@@ -6,10 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 #include "diagnose/util.h"
+#include "config/file.h"
 #include "args.h"
 #include "lookup.h"
 #include "resolve.h"
 #include "runstate.h"
+
+/* The source of the access rule with which gsock-corosync(8) reserves its group. */
+#define COROSYNC_SOURCE "gsock-corosync"
 
 /* An outage that is too short for a suspicion costs up to four probes. */
 #define PROBES_LOST_MIN 5
@@ -99,4 +103,30 @@ bool has_left(const struct report *r, unsigned int node)
 
 	return fault && gsock_rec_num(fault, GSOCK_A_FAULT_REASON) ==
 				GSOCK_FAULT_REASON_GOODBYE;
+}
+
+bool has_problems(const struct report *r)
+{
+	return json_object_array_length(r->problems) > 0;
+}
+
+/*
+ * The daemon does so at each start if there is no CONF_FILE. Its rule outlasts it, but it stores
+ * no key, so a key file shows that the node has since been configured by hand.
+ */
+bool is_configured_by_corosync(const struct report *r)
+{
+	struct gsock_rec *rules, *rule;
+	bool has_rule = false;
+
+	if (!r->now->bearers || !conf_file_is_absent() || keyfile_any())
+		return false;
+	if (gsock_rule_list(r->now->ctx, &rules))
+		return false;
+
+	for (rule = rules; rule && !has_rule; rule = gsock_rec_next(rule))
+		has_rule = !strcmp(gsock_rec_str(rule, GSOCK_A_RULE_SOURCE),
+				   COROSYNC_SOURCE);
+	gsock_rec_free(rules);
+	return has_rule;
 }

@@ -3,13 +3,27 @@
 #ifndef GSOCKCTL_DIAGNOSE_UTIL_H
 #define GSOCKCTL_DIAGNOSE_UTIL_H
 
+#include "config/model.h"
 #include "diagnose/diagnose.h"
+
+/*
+ * The ends of remedies. A remedy changes the file, because a reboot would undo a command, and
+ * the host could then form a second cluster with its old peers.
+ */
+#define IN_FILE_HERE "in " CONF_FILE ", and run systemctl reload gsock"
+#define IN_FILE_THERE \
+	"in " CONF_FILE " there, and run systemctl reload gsock there"
+#define IN_ALL_FILES                                                        \
+	"in " CONF_FILE " on all hosts, and run systemctl reload gsock on " \
+	"each"
 
 /* Return a numeric attribute of this node, from the current snapshot. */
 uint64_t node_num(const struct report *r, int attr);
 /* Return true if fewer votes are present than the kernel expects. */
 bool votes_are_missing(const struct report *r);
 
+/* Return true if a check has found a problem. */
+bool has_problems(const struct report *r);
 /* Append a message to the problems or the notes of a report. */
 void add_msg(struct json_object *list, const char *fmt, ...)
 	__attribute__((format(printf, 2, 3)));
@@ -31,5 +45,7 @@ const char *named_peer_text(const struct gsock_rec *peer, char *buf);
 const char *loss_text(const struct gsock_rec *peer, char *buf);
 /* Return true if a bearer has discovery on. */
 bool discovers(const struct report *r);
+/* Return true if gsock-corosync(8) derives this node's configuration from corosync.conf. */
+bool is_configured_by_corosync(const struct report *r);
 
 #endif /* GSOCKCTL_DIAGNOSE_UTIL_H */

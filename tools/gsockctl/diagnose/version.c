@@ -35,8 +35,8 @@ static void report_refused(struct report *r, const struct gsock_rec *peer,
 	else
 		add_msg(r->problems,
 			"node %s speaks version %s, but the cluster uses %u: "
-			"upgrade the nodes that do not speak %u, then gsockctl "
-			"node set version %u on all nodes of the view",
+			"upgrade the nodes that do not speak %u, then put "
+			"\"node set version %u\" " IN_ALL_FILES,
 			name, range, version, theirs.min, theirs.min);
 }
 
@@ -164,12 +164,12 @@ void check_upgrade(struct report *r)
 		add_msg(r->notes,
 			"the cluster uses version %u, because of the setting "
 			"of node %s: when no rollback is needed any more, "
-			"gsockctl node set version auto on all nodes",
+			"delete \"node set version\" " IN_ALL_FILES,
 			own.decided, up.holder);
 	else
 		add_msg(r->notes,
 			"the cluster uses version %u, because an absent node "
-			"may need it: to rise without waiting, gsockctl node "
-			"set version %u on all nodes of the view",
+			"may need it: to rise without waiting, put \"node "
+			"set version %u\" " IN_ALL_FILES,
 			own.decided, up.common);
 }

@@ -209,7 +209,8 @@ int describe_refusal(struct gsock_loop *loop, const char *group, int err)
 
 	if (err == -EACCES)
 		text = "permission denied: root can grant access with "
-		       "'gsockctl access add', or take the name from another "
+		       "'access add' in /etc/gsock.conf, or take the name from "
+		       "another "
 		       "user with 'gsockctl group take'";
 	else
 		text = "it belongs to another user: if you trust that user, "
@@ -222,7 +223,8 @@ int describe_refusal(struct gsock_loop *loop, const char *group, int err)
 			       "role; see 'gsockctl container show'";
 		else
 			text = "it belongs to a user of the host, where "
-			       "'gsockctl access add' can reserve the name";
+			       "'access add' in /etc/gsock.conf can reserve "
+			       "the name";
 	}
 	kit_fail(loop, err, "group %s: %s", group, text);
 

@@ -1,0 +1,135 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# The remedies of gsockctl status outlast a reboot, and status reports whatever a reboot would
+# change. Otherwise hosts come back with their old peers, and form a second cluster.
+# check: VMFILES=tools/packaging
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source=selftests/net/lib/hosts.sh
+. "$(dirname "$0")/../lib/hosts.sh"
+names=('' db{1..5})
+conf=/etc/gsock.conf
+
+copy_files() { on 1 sh -c "tar -C / -c etc/gsock.conf etc/gsock/keys | ssh db$1 tar -C / -x"; }
+append() { printf '%s\n' "${@:2}" >>"$dir/$1$conf"; }
+reload() { on "$1" systemctl reload-or-restart gsock; }
+
+setup() {
+	local i
+	for i in {1..5}; do
+		install_host "$i" && power_on "$i" || return
+		dns "$i" db{1=10.0.0.1,2=10.0.0.2,3=10.0.0.3,4=10.0.0.4,5=10.0.0.5}
+	done
+	on 1 gsockctl cluster init db1 db2 db3 && append 1 "node set detect $((1200 * scale))ms" || return
+	for i in {2..5}; do copy_files "$i" || return; done
+	for i in 1 2 3; do on "$i" systemctl enable --now gsock || return; done
+	wait_for 60 healthy 1 2 3
+}
+check 'three hosts are healthy' setup
+
+# ---- the comparison of the file with the node ----
+
+# differs PATTERN: status on host 1 is degraded, and PATTERN matches all the lines that it quotes.
+differs() { gives 1 "would change it[.] $1[.] Make the file" on 1 gsockctl status; }
+# undone: a reload of the original file makes host 1 healthy again.
+undone() { cp "$dir/2$conf" "$dir/1$conf" && reload 1 && wait_for 30 healthy 1; }
+# unsaved PATTERN ARGUMENT...: status reports the effect of this command of gsockctl.
+unsaved() { on 1 gsockctl "${@:2}" && differs "$1" && undone; }
+# edited PATTERN SCRIPT: status reports the effect of this script of sed on the file.
+edited() { sed -i "$2" "$dir/1$conf" && differs "$1" && undone; }
+node='Only the node has'
+file='Only the file has'
+
+check 'a peer that is not saved is reported' unsaved "$node \"peer add db4\"" peer add db4
+check 'so is an alias' unsaved "$node \"peer add db2 alias fd00::2\". $file \"peer add db2\"" \
+	peer add db2 alias fd00::2
+check 'a bearer' unsaved "$node \"bearer add 10.0.0.1 port 7019\"" bearer add 10.0.0.1 port 7019
+check 'the expected votes' unsaved "$node \"node set expected-votes 3\"" node set expected-votes 3
+check 'a time' unsaved "$node \"node set heartbeat 50ms\"" node set heartbeat 50ms
+check 'a new rule' unsaved "$node \"access add 'lock:a' reader user root\"" \
+	access add lock:a reader user 0
+check 'a deleted rule' unsaved "$file \"access add 'lock:failover.[*]' member user root\"" \
+	access del 'lock:failover.*'
+
+check 'a peer that the file has lost is reported' edited "$node \"peer add db3\"" '/add db3/d'
+check 'so is one that is not loaded yet' edited "$file \"peer add db4\"" '$ a peer add db4'
+check 'two hosts on one line' edited \
+	"$node \"peer add db2\", \"peer add db3\". $file \"peer add db2 alias db3\"" \
+	'/add db3/d; s/add db2/& alias db3/'
+check 'another cluster name' edited "$file \"node set cluster other\"" '$ a node set cluster other'
+check 'the option of a bearer' edited "$node \"bearer add self\". $file \"bearer add self discover on\"" \
+	's/add self/& discover on/'
+check 'a file without the key' edited "$node \"key use [0-9a-f]{8}\"" '/^key/d'
+check 'the file of a standalone machine, of which only some lines are quoted' edited \
+	"$node \"peer add db1\", .* and [0-9]+ more. $file \"node set standalone on\"" \
+	'1 s/.*/node set standalone on/; 1! d'
+
+unprivileged() {
+	on 1 gsockctl peer add db4 &&
+		gives 1 "$node \"peer add db4\"[.] Make" on 1 /usr/bin/setpriv --reuid 65534 gsockctl status &&
+		undone && on 1 /usr/bin/setpriv --reuid 65534 gsockctl status
+}
+check 'any user sees the same' unprivileged
+
+equivalent() {
+	tac "$dir/2$conf" | sed 's/add db2/add 10.0.0.2/; s/user root/user 0/' >"$dir/1$conf" &&
+		append 1 'node set heartbeat 100ms votes 1' && healthy 1 && undone
+}
+check 'the order, numbers for names, and stated defaults are no differences' equivalent
+
+names_lost() {
+	on 1 sh -c 'find /run/gsock -name "[0-9]*" ! -name "*.*" | xargs rm' && healthy 1 &&
+		edited "$node \"peer add 10.0.0.3\"" '/add db3/d'
+}
+check 'a host that could not record its names is compared by their addresses' names_lost
+
+no_file() { rm "$dir/1$conf" && gives 0 'note: this node is not saved' on 1 gsockctl status && undone; }
+check 'a missing file is a note, since such a host grants nothing after a reboot' no_file
+
+# ---- an operator who follows the advice ----
+
+# advice N ADDRESS: print what host N says about the unknown node at ADDRESS.
+advice() { on "$1" gsockctl status | grep "sends from $2, which is not a peer"; }
+
+# admit N ADDRESS: run a command that host N advises, or else add the line and reload.
+admit() {
+	local text
+	wait_for 60 advice "$1" "$2" && text=$(advice "$1" "$2") || return
+	if [[ $text =~ gsockctl\ peer\ add\ [0-9.]+ ]]; then
+		on "$1" sh -c "${BASH_REMATCH[0]}"
+	else
+		[[ $text =~ \"(peer\ add\ [0-9.]+)\".*$conf.*systemctl\ reload ]] &&
+			append "$1" "${BASH_REMATCH[1]}" && on "$1" systemctl reload gsock
+	fi
+}
+
+grow() {
+	local i
+	append 4 'peer add db4' && on 4 systemctl enable --now gsock || return
+	for i in 1 2 3; do admit "$i" 10.0.0.4 || return; done
+	wait_for 60 all_in_view 4 {1..4} || return
+
+	append 5 'peer add db'{4,5} && on 5 systemctl enable --now gsock || return
+	for i in {1..4}; do admit "$i" 10.0.0.5 || return; done
+	wait_for 60 healthy {1..5}
+}
+check 'three hosts grow to five as status advises' grow
+
+# Hosts 1 and 2 were a majority of the first three.
+reboot_apart() {
+	local i
+	power_off 1 2 && ip link add rack up type bridge || return
+	for i in 1 2; do
+		power_on "$i" && ip link set "v$i" master rack && start_programs "$i" || return
+	done
+	wait_for 30 gives 2 '^no quorum: 2 of 5 votes present' on 1 gsockctl status &&
+		wait_for 30 gives 1 '^degraded: 3 of 5 votes present' on 4 gsockctl status
+}
+check 'two of them that reboot apart from the others have no quorum' reboot_apart
+
+power_off {1..5}
+ip link del rack
+rm -r "$dir"
+nodes_down
+finish
