@@ -267,8 +267,8 @@ exclusive() {
 try 'two hosts never have them, after kill -9 of all processes of gsock' exclusive kill_both
 try '... and after a cut of a holder that is stopped' exclusive stop_and_cut
 # The tests detect a failure 600 ms earlier than the default does.
-quick() { echo "${took_ms:=99999} ms" && ((took_ms + 600 < 5500)); }
-try_timing 'that move has taken about 5 s' quick
+quick() { echo "${took_ms:=99999} ms" && ((took_ms + 600 < 6300)); }
+try_timing 'that move has taken about 6 s' quick
 
 frozen() {
 	local freezer=/tmp/cg2/holder status=0

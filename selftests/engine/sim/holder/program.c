@@ -267,18 +267,25 @@ static u32 release_all(void)
  */
 static u32 awaited_ms(void)
 {
+	bool barrier_possible = !S.forgotten, incomplete = false;
 	const struct sim_node *n;
 
-	for (n = S.node; n < S.node + S.n_nodes; n++)
-		if (!n->host.engine || S.forgotten)
-			return SIM_AWAITED_MAX_MS;
+	for (n = S.node; n < S.node + S.n_nodes; n++) {
+		if (!n->host.engine)
+			barrier_possible = false;
+		else if (n->host.engine->dir.holds.incomplete)
+			incomplete = true;
+	}
+
+	if (incomplete && !barrier_possible)
+		return SIM_AWAITED_MAX_MS;
 	return SIM_AWAITED_MS(SIM_LONG_TOLERANCE_MS, SIM_LONG_STOP_MS);
 }
 
 /* Run until all queues are empty. None may stand still for longer than a holder's times. */
 static void drain_queues(void)
 {
-	u64 on_slowest_clock = awaited_ms() * SIM_MS * 9 / 8;
+	u64 on_slowest_clock = awaited_ms() * SIM_MS / (1000000 - SIM_SLEW_PPM) * 1000000;
 	u64 patience = on_slowest_clock + SIM_S + 40 * S.rtt_ns;
 	u32 before = U32_MAX, remaining;
 	u64 since = 0;

@@ -99,7 +99,7 @@ struct gsock_lock_entry {
  * A waiter that does not step the loop for two seconds after its turn has come loses
  * that turn, and queues again.
  *
- * Return: 0; -EINVAL; -ERANGE if a time exceeds this node's maximum;
+ * Return: 0; -EINVAL; -ERANGE if a time is longer than permitted;
  * an error of bind(2).
  */
 int gsock_lock_request(struct gsock_loop *loop,
@@ -171,7 +171,7 @@ int gsock_lock_force(struct gsock_loop *loop, const char *name,
  * holder. -ETIMEDOUT: it expired while waiting for the cluster. -ECONNRESET: the waiter
  * was evicted. -EACCES: the group's mode excludes the caller. -EPERM: its owner is not
  * trusted; see <gsock/loop.h>.
- * -ERANGE: a time exceeds the maximum of another node.
+ * -ERANGE: the node has given up its vote, and permits only the default times.
  */
 int gsock_lock_state(struct gsock_lock *lock);
 

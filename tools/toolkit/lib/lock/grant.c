@@ -6,11 +6,13 @@
 #include <gsock/lock.h>
 #include "lock/grant.h"
 
-/*
- * No lock is granted for this long after a node view. It is the default stop time, a quarter
- * of that for the rates of the clocks, and a margin for scheduling and for killing the holder.
- */
-#define LOCK_GUARD_MS (GSOCK_LOCK_STOP_MS + GSOCK_LOCK_STOP_MS / 4 + 100)
+/* As in the kernel: a clock may be faster by this share, and a kill takes this margin. */
+#define DRIFT_SHARE 4
+#define MARGIN_MS 100
+
+/* No lock is granted for this long after a node view. It covers the default stop time. */
+#define LOCK_GUARD_MS \
+	(GSOCK_LOCK_STOP_MS + GSOCK_LOCK_STOP_MS / DRIFT_SHARE + MARGIN_MS)
 
 /*
  * It is a request's turn if all earlier requests have the same count as itself, and are

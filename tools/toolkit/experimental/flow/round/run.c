@@ -14,8 +14,8 @@
 #include "lock/lock.h"
 #include "round/run.h"
 
-/* The time that a member has to act on withdrawn outputs, plus a margin. */
-#define GUARD_MS (GSOCK_FLOW_GRACE_MS + 100)
+/* The time that a member has to act on withdrawn outputs, on a slow clock, plus a margin. */
+#define GUARD_MS (GSOCK_FLOW_GRACE_MS * 5 / 4 + 100)
 
 static const char *const aggregations[] = { "tree", "ring", "sequenced",
 					    "star" };
