@@ -214,38 +214,58 @@ void rule_print(const struct rule *rule, FILE *f)
 	fputc('\n', f);
 }
 
-/* Return true if @rule has the grant @wanted, whose account has the number @id. */
-static bool has_grant(const struct rule *rule, const struct grant *wanted,
-		      uint32_t id)
-{
-	const struct grant *grant;
-	uint32_t found;
+/* The grants of a rule, with the numbers of their accounts. */
+struct resolved_grants {
+	int n;
+	struct resolved_grant {
+		const struct grant *grant;
+		uint32_t id;
+	} at[GRANTS_MAX];
+};
 
-	for (grant = rule->grants; grant < rule->grants + rule->n_grants;
-	     grant++) {
-		if (grant->role != wanted->role ||
-		    grant->is_group != wanted->is_group)
-			continue;
-		if (!grant_lookup(grant, &found) && found == id)
-			return true;
-	}
-	return false;
-}
-
-/* Return true if @rule has all grants of @part, except those that restore would omit. */
-static bool has_grants_of(const struct rule *rule, const struct rule *part)
+/* Look each account up once. Like restore, omit those that this host does not know. */
+static void resolve_grants(const struct rule *rule, struct resolved_grants *all)
 {
 	const struct grant *grant;
 	uint32_t id;
 
-	for (grant = part->grants; grant < part->grants + part->n_grants;
+	all->n = 0;
+	for (grant = rule->grants; grant < rule->grants + rule->n_grants;
 	     grant++)
-		if (!grant_lookup(grant, &id) && !has_grant(rule, grant, id))
+		if (!grant_lookup(grant, &id))
+			all->at[all->n++] =
+				(struct resolved_grant){ grant, id };
+}
+
+static bool has_grant(const struct resolved_grants *all,
+		      const struct resolved_grant *wanted)
+{
+	const struct resolved_grant *p;
+
+	for (p = all->at; p < all->at + all->n; p++)
+		if (p->id == wanted->id &&
+		    p->grant->role == wanted->grant->role &&
+		    p->grant->is_group == wanted->grant->is_group)
+			return true;
+	return false;
+}
+
+static bool has_grants(const struct resolved_grants *all,
+		       const struct resolved_grants *wanted)
+{
+	int i;
+
+	for (i = 0; i < wanted->n; i++)
+		if (!has_grant(all, &wanted->at[i]))
 			return false;
 	return true;
 }
 
 bool rule_grants_equal(const struct rule *a, const struct rule *b)
 {
-	return has_grants_of(a, b) && has_grants_of(b, a);
+	struct resolved_grants of_a, of_b;
+
+	resolve_grants(a, &of_a);
+	resolve_grants(b, &of_b);
+	return has_grants(&of_a, &of_b) && has_grants(&of_b, &of_a);
 }

@@ -84,6 +84,24 @@ names_lost() {
 }
 check 'a host that could not record its names is compared by their addresses' names_lost
 
+repeated() {
+	sed -i 's/add db2/& alias 10.0.0.2/' "$dir/1$conf" && reload 1 && healthy 1 && undone
+}
+check 'a name beside its own address is no difference' repeated
+
+unlisted() {
+	sed -i '/add db[13]/d; /add db2/ s/db2/db4/' "$dir/1$conf" &&
+		gives 1 '/etc/gsock.conf differs|cannot start at boot' on 1 gsockctl status && undone
+}
+check 'a file that does not list this host is a problem' unlisted
+
+without_quorum() {
+	link_cut 1 && append 1 'peer add db4' &&
+		wait_for 30 gives 2 'lost its quorum.* give the file the peers' on 1 gsockctl status &&
+		link_heal 1 && undone
+}
+check 'a node that has lost its quorum is told to undo a change of the peers' without_quorum
+
 no_file() { rm "$dir/1$conf" && gives 0 'note: this node is not saved' on 1 gsockctl status && undone; }
 check 'a missing file is a note, since such a host grants nothing after a reboot' no_file
 

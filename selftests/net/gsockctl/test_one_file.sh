@@ -84,7 +84,7 @@ no_alarm() {
 		! grep note: "$dir/status"
 }
 check 'a comment raises no alarm' no_alarm
-check 'that option cannot be set on the running bearer' \
+check 'an option cannot be set on the running bearer' \
 	gives 2 'other options: change its line' on 1 gsockctl bearer add self discover on
 
 # ---- names that fail ----

@@ -143,6 +143,12 @@ int conf_check_weight(const struct cmd *cmd, const struct conf *conf)
 	return total ? refusal(cmd, WEIGHT_TEXT, total) : 0;
 }
 
+bool node_lost_quorum(const struct gsock_rec *node)
+{
+	return gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED) &&
+	       !gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
+}
+
 int conf_check_quorum(const struct cmd *cmd, const struct conf *conf)
 {
 	struct gsock_rec *node;
@@ -152,8 +158,7 @@ int conf_check_quorum(const struct cmd *cmd, const struct conf *conf)
 	err = gsock_node_get(conf->ctx, &node);
 	if (err)
 		return kernel_error(cmd, conf->ctx, err);
-	lost = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED) &&
-	       !gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
+	lost = node_lost_quorum(node);
 	gsock_rec_free(node);
 
 	if (!lost)

@@ -26,5 +26,7 @@ bool node_votes_raised(const struct gsock_rec *node);
 void warn_votes(struct gsock_ctx *ctx);
 /* Print a warning if the version was set too late to permit a rollback. */
 void warn_version(struct gsock_ctx *ctx);
+/* Return true if @node has had a quorum since its start, but has none now. */
+bool node_lost_quorum(const struct gsock_rec *node);
 
 #endif /* GSOCKCTL_CONFIG_CHECK_H */

@@ -77,7 +77,7 @@ bool conf_read_saved(struct gsock_ctx *ctx, struct conf *conf,
 		ret = conf_check_lines(&cmd, conf);
 	free(text);
 
-	if (ret == EXIT_USAGE)
+	if (ret)
 		conf->error_line = cmd.line;
 	return !ret;
 }

@@ -33,6 +33,8 @@ enum lookup {
 	LOOKUP_REFRESH,
 	/* Likewise, but only the names of stale endpoints. */
 	LOOKUP_STALE,
+	/* Only those that the run state lacks. */
+	LOOKUP_NEW,
 	LOOKUP_NONE,
 };
 

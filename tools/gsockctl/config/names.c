@@ -79,6 +79,8 @@ static bool needs_lookup(const struct conf *conf,
 	if (conf->lookup == LOOKUP_STALE)
 		return !recorded || recorded->stale ||
 		       is_placeholder(&recorded->addr);
+	if (conf->lookup == LOOKUP_NEW)
+		return !recorded;
 	return conf->lookup != LOOKUP_NONE;
 }
 
@@ -161,6 +163,8 @@ int conf_resolve_peer(const struct cmd *cmd, struct conf *conf,
 		      struct inaddr *addr)
 {
 	const struct endpoint *recorded = find_recorded(conf, addr, false);
+	bool is_tracking = conf->lookup == LOOKUP_REFRESH ||
+			   conf->lookup == LOOKUP_STALE;
 	bool restore = conf_is_restore(conf);
 	const char *failure;
 
@@ -180,7 +184,7 @@ int conf_resolve_peer(const struct cmd *cmd, struct conf *conf,
 	if (failure)
 		return handle_failed_lookup(cmd, conf, addr, recorded, failure);
 
-	if (conf->lookup != LOOKUP_ALL && is_taken(conf, addr)) {
+	if (is_tracking && is_taken(conf, addr)) {
 		use_recorded(addr, recorded);
 		return 0;
 	}

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "diagnose/file.h"
+#include "config/check.h"
 #include "config/diff.h"
 #include "config/file.h"
 #include "diagnose/util.h"
@@ -61,6 +62,18 @@ static void print_missing(const char *who, const struct conf *conf,
 	free(lines);
 }
 
+static const char *remedy_text(const struct report *r, const struct conf *saved)
+{
+	/* A reload refuses such a file, but a start would not. */
+	if (node_lost_quorum(r->now->node) && conf_changes_nodes(saved))
+		return "This node has lost its quorum, and could form a second "
+		       "cluster with other peers: give the file the peers that "
+		       "gsockctl save prints, before any restart";
+
+	return "Make the file say what is intended (gsockctl save prints what "
+	       "runs), and then run systemctl reload-or-restart gsock";
+}
+
 static void check_differences(struct report *r, const struct conf *running,
 			      const struct conf *saved)
 {
@@ -74,12 +87,9 @@ static void check_differences(struct report *r, const struct conf *running,
 
 	if (*text)
 		add_msg(r->problems,
-			CONF_FILE
-			" differs from the running node, so a reboot would "
-			"change it. %sMake the file say what is intended "
-			"(gsockctl save prints what runs), and then run "
-			"systemctl reload-or-restart gsock",
-			text);
+			CONF_FILE " differs from the running node, so a reboot "
+				  "would change it. %s%s",
+			text, remedy_text(r, saved));
 	free(text);
 }
 
@@ -96,16 +106,14 @@ static void report_no_file(struct report *r)
 }
 
 /* Read the file into @saved, and report why if that fails. Return true on success. */
-static bool read_file(struct report *r, const struct conf *running,
-		      struct conf *saved)
+static bool read_file(struct report *r, struct conf *saved)
 {
-	/* Where /run is not writable, only a lookup tells what a name stands for. */
-	bool names_unknown = running->bearers.n && !running->recorded.n;
+	/* A file that is loaded needs no name server, and neither does a stopped node. */
+	enum lookup lookup = r->now->bearers ? LOOKUP_NEW : LOOKUP_NONE;
 	bool valid;
 
 	saved->may_wait = true;
-	valid = conf_read_saved(r->now->ctx, saved,
-				names_unknown ? LOOKUP_ALL : LOOKUP_NONE);
+	valid = conf_read_saved(r->now->ctx, saved, lookup);
 	if (valid)
 		check_saved_version(r, saved);
 
@@ -124,7 +132,7 @@ static bool read_file(struct report *r, const struct conf *running,
 static void check_saved(struct report *r, const struct conf *running)
 {
 	struct conf *saved = conf_new(CONF_RESTORE);
-	bool valid = read_file(r, running, saved);
+	bool valid = read_file(r, saved);
 	bool has_bearer = r->now->bearers;
 	bool runs = has_bearer || node_num(r, GSOCK_A_NODE_STANDALONE);
 
