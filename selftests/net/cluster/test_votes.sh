@@ -38,7 +38,7 @@ check 'three nodes with two addresses each get the same peer list' common_peer_l
 check 'the nodes form one view' wait_for 20 all_in_view 3 1 2 3
 check 'each peer counts as a vote' wait_for 10 expects_votes 5 1 2 3
 check 'status names the missing alias' \
-	wait_for 10 gives 1 'two votes: .*peer add 10.0.0.2 alias fd00::2' in_node 1 gsockctl status
+	wait_for 10 gives 1 '10.0.0.2 and fd00::2, which count as two votes: .*alias' in_node 1 gsockctl status
 for i in 1 2 3; do
 	for j in 1 2 3; do echo "peer add 10.0.0.$j alias fd00::$j"; done | in_node $i gsockctl -b -
 done

@@ -110,26 +110,26 @@ check 'a missing file is a note, since such a host grants nothing after a reboot
 # advice N ADDRESS: print what host N says about the unknown node at ADDRESS.
 advice() { on "$1" gsockctl status | grep "sends from $2, which is not a peer"; }
 
-# admit N ADDRESS: run a command that host N advises, or else add the line and reload.
+# admit N NEW: for host NEW, run the command that host N advises, or copy the line and reload.
 admit() {
 	local text
-	wait_for 60 advice "$1" "$2" && text=$(advice "$1" "$2") || return
+	wait_for 60 advice "$1" "10.0.0.$2" && text=$(advice "$1" "10.0.0.$2") || return
 	if [[ $text =~ gsockctl\ peer\ add\ [0-9.]+ ]]; then
 		on "$1" sh -c "${BASH_REMATCH[0]}"
 	else
-		[[ $text =~ \"(peer\ add\ [0-9.]+)\".*$conf.*systemctl\ reload ]] &&
-			append "$1" "${BASH_REMATCH[1]}" && on "$1" systemctl reload gsock
+		[[ $text =~ copy\ its\ own.*$conf.*systemctl\ reload ]] &&
+			append "$1" "$(grep "peer add db$2" "$dir/$2$conf")" && on "$1" systemctl reload gsock
 	fi
 }
 
 grow() {
 	local i
 	append 4 'peer add db4' && on 4 systemctl enable --now gsock || return
-	for i in 1 2 3; do admit "$i" 10.0.0.4 || return; done
+	for i in 1 2 3; do admit "$i" 4 || return; done
 	wait_for 60 all_in_view 4 {1..4} || return
 
 	append 5 'peer add db'{4,5} && on 5 systemctl enable --now gsock || return
-	for i in {1..4}; do admit "$i" 10.0.0.5 || return; done
+	for i in {1..4}; do admit "$i" 5 || return; done
 	wait_for 60 healthy {1..5}
 }
 check 'three hosts grow to five as status advises' grow
@@ -148,6 +148,22 @@ check 'two of them that reboot apart from the others have no quorum' reboot_apar
 
 power_off {1..5}
 ip link del rack
+
+# With three votes expected, two pairs of these hosts could each form a cluster.
+discovered() {
+	local i
+	for i in {1..4}; do
+		sed -i '/^peer add/d; s/^bearer add self/bearer add eth0 discover on/' "$dir/$i$conf" &&
+			append "$i" 'node set expected-votes 3' && boot "$i" || return
+	done
+	wait_for 60 gives 1 'expected-votes is 3, but 4 votes are present' on 1 gsockctl status || return
+
+	for i in {1..4}; do sed -i 's/votes 3/votes 4/' "$dir/$i$conf" && reload "$i" || return; done
+	wait_for 60 healthy {1..4}
+}
+check 'a discovered host beyond the expected votes is a problem until the files count it' discovered
+
+power_off {1..4}
 rm -r "$dir"
 nodes_down
 finish

@@ -103,7 +103,7 @@ date -s "@$((EPOCHSECONDS + 86400))" >/dev/null
 unsaved() {
 	key 2 use "$new" && on 3 gsockctl key use "$new" && key 1 del "$old" &&
 		key 2 del "$old" && outage 3 && boot 3 &&
-		wait_for 20 gives 1 "gsockctl key use $new there" on 1 gsockctl status &&
+		wait_for 20 gives 1 "key use $new.* in /etc/gsock.conf there" on 1 gsockctl status &&
 		key 3 use "$new" && key 3 del "$old" && intact
 }
 check 'a host reboots with a step that it has not saved' unsaved

@@ -35,10 +35,11 @@ static void report_unknown_key(const struct report *r,
 		return;
 	}
 	add_msg(list,
-		"%s %s: if it belongs here, and that key was replaced, put "
-		"\"key use %s\" in place of the key lines " IN_FILE_THERE
-		". Otherwise, if that key is the current one, copy it "
-		"to " KEY_DIR ", and do that here with \"key use %08x\"",
+		"%s %s: if it belongs here, and that key was replaced, copy "
+		"the current one to " KEY_DIR
+		" there, and put \"key use %s\" in place of the key "
+		"lines " IN_FILE_THERE ". Otherwise copy it to " KEY_DIR
+		", and do that here with \"key use %08x\"",
 		endpoint_text(rec, at), key_rejection_text(rec, what),
 		key_text(own, used), claimed);
 }

@@ -168,6 +168,20 @@ static void report_votes_raised(struct report *r)
 		set, counted);
 }
 
+/* Discovery admits further nodes, but only a person raises the expected votes. */
+static void check_surplus_votes(struct report *r)
+{
+	unsigned int set = node_num(r, GSOCK_A_NODE_EXPECTED_VOTES);
+	unsigned int present = node_num(r, GSOCK_A_NODE_TOTAL_VOTES);
+
+	if (set && present > set)
+		add_msg(r->problems,
+			"expected-votes is %u, but %u votes are present, so a "
+			"reboot can cause a split brain: raise "
+			"it " IN_ALL_FILES,
+			set, present);
+}
+
 void check_node(struct report *r)
 {
 	bool quorate = node_num(r, GSOCK_A_NODE_QUORATE);
@@ -193,6 +207,8 @@ void check_node(struct report *r)
 		check_votes_waiting(r);
 	if (node_votes_raised(r->now->node))
 		report_votes_raised(r);
+	else
+		check_surplus_votes(r);
 }
 
 /*
@@ -417,8 +433,7 @@ void check_alone(struct report *r)
 	else if (!discovers(r))
 		add_msg(r->problems,
 			"alone: no other node is a peer and discovery is off: "
-			"copy " CONF_FILE
-			" from a node of its cluster, with a line \"peer add "
+			"copy the file of another node, with a line \"peer add "
 			"HOST\" for each node; only for a cluster of one, put "
 			"\"node set "
 			"expected-votes 1\" " IN_FILE_HERE);

@@ -18,6 +18,7 @@
 #include "lookup.h"
 #include "resolve.h"
 #include "runstate.h"
+#include "config/check.h"
 #include "diagnose/key.h"
 #include "diagnose/node.h"
 #include "diagnose/util.h"
@@ -462,9 +463,9 @@ static void check_missing_alias(struct report *r, const struct gsock_rec *peer,
 		endpoint_text(p, other);
 		add_msg(r->problems,
 			"one node replies at %s and %s, which count as two "
-			"votes: only if both addresses are its own, list them "
-			"as \"peer add %s alias %s\" " IN_ALL_FILES,
-			other, at, other, at);
+			"votes: only if both addresses are its own, join their "
+			"lines with \"alias\" " IN_ALL_FILES,
+			other, at);
 		return;
 	}
 }
@@ -690,6 +691,15 @@ static const struct gsock_rec *find_down_node(const struct report *r)
 	return NULL;
 }
 
+/* Say how to change the address of a peer. A reload takes that for a change of the nodes. */
+static const char *address_edit_text(const struct report *r)
+{
+	if (node_lost_quorum(r->now->node))
+		return "in " CONF_FILE " on all hosts, while gsock.service is "
+				       "stopped on all of them";
+	return IN_ALL_FILES;
+}
+
 /* Report an unknown node of this cluster. Adding it as a peer adds a vote. */
 static void check_unknown_sender(struct report *r, const char *at)
 {
@@ -701,9 +711,9 @@ static void check_unknown_sender(struct report *r, const char *at)
 			"a node of this cluster sends from %s, which is not a "
 			"peer, and is refused: if it was removed, disable "
 			"gsock.service there; if it is the node meant by %s, "
-			"correct that address " IN_ALL_FILES
-			". Add a new node only after all others are back",
-			at, named_peer_text(down, who));
+			"correct that address %s. Add a new node only after "
+			"all others are back",
+			at, named_peer_text(down, who), address_edit_text(r));
 	else if (discovers(r))
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
@@ -715,10 +725,11 @@ static void check_unknown_sender(struct report *r, const char *at)
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
 			"peer, and is refused: if it was removed, disable "
-			"gsock.service there. If it is new, put its line, such "
-			"as \"peer add "
-			"%s\", " IN_ALL_FILES ". Add one node at a time",
-			at, at);
+			"gsock.service there. If it is new, copy its own "
+			"\"peer add\" line to " CONF_FILE
+			" on the other hosts, and run systemctl reload gsock "
+			"on each. Add one node at a time",
+			at);
 }
 
 /*
@@ -735,6 +746,7 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	bool host_is_down = same_host &&
 			    !gsock_rec_num(same_host, GSOCK_A_PEER_UP);
 	char peer_at[ENDPOINT_TEXT_MAX], name[NODE_TEXT_MAX];
+	bool is_further;
 
 	if (has_dup_id(r, rec)) {
 		add_msg(r->problems,
@@ -757,8 +769,8 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	if (peer == same_host && host_is_down) {
 		add_msg(r->problems,
 			"%s: a node replies from there, but the peer was added "
-			"with port %u: correct the port " IN_ALL_FILES,
-			at, gsock_rec_port(peer));
+			"with port %u: correct the port %s",
+			at, gsock_rec_port(peer), address_edit_text(r));
 		return;
 	}
 
@@ -773,15 +785,16 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 			runstate_peer_name(peer), at);
 		return;
 	}
+
+	is_further = has_path_up(r, peer);
 	add_msg(r->problems,
 		"a machine with the id of node %s sends from %s, and is "
 		"refused, because that node is a peer at %s. If it is a copy, "
-		"disable gsock.service there. If it is that node, "
-		"%s " IN_ALL_FILES,
+		"disable gsock.service there. If it is that node, %s %s",
 		name, at, endpoint_text(peer, peer_at),
-		has_path_up(r, peer) ?
-			"append this address to its line as an alias" :
-			"correct its address");
+		is_further ? "append this address to its line as an alias" :
+			     "correct its address",
+		is_further ? IN_ALL_FILES : address_edit_text(r));
 }
 
 /* Return true if a peer has moved to @sender, which stays listed for some seconds. */

@@ -139,7 +139,7 @@ static bool locks_out(const struct keychange *change,
 	    *keyring_nodes_text(ring, 1, KEY_LACKED, to->used, nodes)) {
 		sprintf(errbuf,
 			"key %s is not accepted by %s, which would be locked "
-			"out: first run gsockctl key add %s there",
+			"out: first apply and save \"key add %s\" there",
 			used, nodes, used);
 		return true;
 	}
@@ -149,7 +149,7 @@ static bool locks_out(const struct keychange *change,
 			continue;
 		sprintf(errbuf,
 			"key %s is still used by %s, which would be locked "
-			"out: first run gsockctl key use %s there",
+			"out: first apply and save \"key use %s\" there",
 			key_text(from->id[i], old), nodes, used);
 		return true;
 	}

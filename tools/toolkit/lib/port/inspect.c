@@ -210,8 +210,7 @@ int describe_refusal(struct gsock_loop *loop, const char *group, int err)
 	if (err == -EACCES)
 		text = "permission denied: root can grant access with "
 		       "'access add' in /etc/gsock.conf, or take the name from "
-		       "another "
-		       "user with 'gsockctl group take'";
+		       "another user with 'gsockctl group take'";
 	else
 		text = "it belongs to another user: if you trust that user, "
 		       "add --owner or install the access rule on its host; "
