@@ -9,7 +9,7 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 dir=$(mktemp -d)
 cd "$dir" || exit
-explain() { tail -n 8 ./*.out log; }
+explain() { tail -n 8 ./*.out log; ip -n n3 neigh show; }
 # ONLY=REGEX selects checks by their functions; see lock_mutants.txt.
 try() { ! [[ $2 =~ ${ONLY-} ]] || check "$@"; }
 try_timing() { ! [[ $2 =~ ${ONLY-} ]] || check_timing "$@"; }
@@ -131,7 +131,11 @@ count() { ip -n "n$1" addr show | grep -cE ' (10.0.0.100|fd00::100)/'; }
 has() { [ "$(count "$1")" = 2 ]; }
 lacks() { [ "$(count "$1")" = 0 ]; }
 mac() { ip -n "n$1" link show eth0 | awk '/ether/ { print $2 }'; }
-# Node 3 is a client. It sends nothing while its cache is examined.
+# Node 3 is a client. It sends nothing while its cache is examined. Its kernel must not probe an
+# address either: after 8 s without a reply it would drop the entry, and ignore the announcement.
+for family in ipv4 ipv6; do
+	in_node 3 sh -c "echo 600 >/proc/sys/net/$family/neigh/eth0/delay_first_probe_time"
+done
 reaches() { on 3 ping -c 1 10.0.0.100 && on 3 ping -c 1 fd00::100; }
 cached() { [ "$(ip -n n3 neigh show | grep -E '^(10.0.0|fd00:)[.:]100 ' | grep -c "$(mac "$1")")" = 2 ]; }
 

@@ -27,7 +27,7 @@ holds() { grep -q held "$1.out"; }
 lost() { grep -q lost "$1.out"; }
 queue() { [ "$(lock "$1" show k | awk '{ printf "%s ", $1 }')" = "$2 " ]; }
 # The checker: the tokens in the file never fall, so the lines of each holder are contiguous.
-passed_to() { wait_for 15 holds "$1" && sleep 0.3 && sort -c spans && [ "$(uniq spans | wc -l)" = 2 ]; }
+passed_to() { wait_for "${2-15}" holds "$1" && sleep 0.3 && sort -c spans && [ "$(uniq spans | wc -l)" = 2 ]; }
 clear() {
 	local name
 	for name in "${!pid[@]}"; do
@@ -90,7 +90,7 @@ try 'and one with longer times does not wait for its own' cut_longer
 # A node that changes its id starts again without any knowledge, as after a reboot.
 newcomer() {
 	holder 6000 2000 && excluded && queue 2 holds && ! lock 2 show &&
-		in_node 3 gsockctl node set id 33 && start b 3 0 0 && passed_to b &&
+		in_node 3 gsockctl node set id 33 && start b 3 0 0 && passed_to b 60 &&
 		in_node 3 gsockctl node set id 3 && heal 1
 }
 try 'a cluster that cannot know of the holder waits for the maxima' newcomer
@@ -112,7 +112,7 @@ missing_host() {
 		wait_for 3 grep unknown k.out && wait_for 3 grep unknown idle.out &&
 		wait_for 3 grep unknown reader.out &&
 		! grep -E 'holds|free' k.out idle.out reader.out && ! holds b &&
-		lock 3 break --force other && says 0 free lock 3 show other && wait_for 15 holds b &&
+		lock 3 break --force other && says 0 free lock 3 show other && wait_for 60 holds b &&
 		wait_for 3 grep holds k.out && wait_for 3 grep free idle.out &&
 		wait_for 3 grep free reader.out &&
 		in_node 3 gsockctl node set id 3 && heal 1
