@@ -97,9 +97,12 @@ own_end() {
 }
 try 'it also runs when the command ends by itself' own_end
 
+# The order in the log is not enough: the successor's allowance for clock rates would hide a
+# release command that starts late.
 stubborn() {
 	local serve=(sh -c 'trap "" TERM; echo "$NAME starts" >>log; exec sleep 1000')
-	two_in_line --stop-time 2 "${release[@]}" && kill -STOP "${pid[a]}" && cut &&
+	local release=(--on-release '[ "$GSOCK_TIME_LEFT" -gt 1000 ] && echo "$NAME $GSOCK_REASON" >>log')
+	two_in_line --stop-time 4 "${release[@]}" && kill -STOP "${pid[a]}" && cut &&
 		logs 'a starts,a lost,b starts' && ends a 75 && kill_bg b && heal 1
 }
 try 'a command that ignores SIGTERM leaves it half of the stop time' stubborn
