@@ -695,8 +695,7 @@ static const struct gsock_rec *find_down_node(const struct report *r)
 static const char *address_edit_text(const struct report *r)
 {
 	if (node_lost_quorum(r->now->node))
-		return "in " CONF_FILE " on all hosts, while gsock.service is "
-				       "stopped on all of them";
+		return IN_ALL_FILES_WHILE_STOPPED;
 	return IN_ALL_FILES;
 }
 

@@ -16,6 +16,9 @@
 #define IN_ALL_FILES                                                        \
 	"in " CONF_FILE " on all hosts, and run systemctl reload gsock on " \
 	"each"
+#define IN_ALL_FILES_WHILE_STOPPED \
+	"in " CONF_FILE            \
+	" on all hosts, while gsock.service is stopped on all of them"
 
 /* Return a numeric attribute of this node, from the current snapshot. */
 uint64_t node_num(const struct report *r, int attr);
