@@ -101,8 +101,9 @@ function gsock_rows(    detect) {
 
 	row("memory", "memory", "resident MB of a replica, 100,000 keys", "<=", 0.2, "x")
 	row("lock", "lock_kill", "lock handover, ms: kill -9 of the holder", "<=", 10, "ms")
-	# The next holder also waits for the default tolerance of a lock, which is 1,000 ms.
-	row("lock", "lock_cut", "lock handover, ms: holder's node cut off", "<=", detect + 1500, "ms")
+	# The next holder also waits for the default tolerance and stop time of a lock, and a
+	# quarter longer for the rates of the clocks. Together that is 1,500 ms.
+	row("lock", "lock_cut", "lock handover, ms: holder's node cut off", "<=", detect + 1800, "ms")
 	row("pause", "pause_client", "longest pause, ms: idle client's node dies", "<=", 50, "ms")
 	row("pause", "pause_follower", "longest pause, ms: a follower's node dies", "<=", 100, "ms")
 	row("pause", "pause_leader", "longest pause, ms: the leader's node dies",
