@@ -68,11 +68,12 @@ others_reboot() {
 }
 try 'it also outlasts a crash and a reboot of each other host' others_reboot
 
+# The pause outlasts the 12.6 s for which "b" would await "a", had "a" stayed absent.
 ride_through() {
 	two_in_line 8000 2000 && excluded && queue 2 'holds waits' &&
 		lock 3 -n --verbose k -- true 2>&1 | grep 'held by' && heal 1 &&
 		wait_for 5 queue 1 'holds waits' && lock 3 show | grep '^k  n1 .* waiters 1' &&
-		sleep 9 && ! lost a && ! holds b && kill "${pid[a]}" && wait_for 2 holds b && passed_to b
+		sleep 13 && ! lost a && ! holds b && kill "${pid[a]}" && wait_for 2 holds b && passed_to b
 }
 try 'an excluded holder keeps the lock if it is back within its tolerance' ride_through
 
