@@ -193,8 +193,8 @@ link_up() {
 	[ ! -e /proc/net/if_inet6 ] || ipv6_cmd="addr add fd00::$i/64 dev eth0 nodad"
 	[ -z "${OWNER-}" ] || netns_cmd="attach n$i $OWNER"
 	wait_for 20 no_link "v$i" || return
-	# Nodes without a disk of their own must not inherit each other's stored detection time.
-	[ ! -d /var/lib/gsock ] || rm -f /var/lib/gsock/detection-time
+	# Nodes without a disk of their own must not inherit each other's host id and record.
+	[ ! -d /var/lib/gsock ] || rm -f /var/lib/gsock/host
 	ip -batch - <<-END || return
 		netns $netns_cmd
 		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i
@@ -223,23 +223,21 @@ addr() {
 # udp_overflows N: print how many packets have not fitted a UDP receive queue of node N.
 udp_overflows() { in_node "$1" cat /proc/net/snmp | awk '/^Udp: [0-9]/ { print $6 }'; }
 
-# set_detect_time N [MS]: set the failure detection time of node N, scaled by TIMESCALE.
-# The default of 600 ms is half the module's default, because the tests wait for many
-# node failures. It is still longer than a loaded host deschedules a guest CPU.
+# set_detect_time N [MS]: set the failure detection time that node N proposes for the first
+# record of its cluster. MS defaults to $DETECT_MS, and is scaled by TIMESCALE. The default of
+# 600 ms is half the module's default, because the tests wait for many node failures. It is
+# still longer than a loaded host deschedules a guest CPU.
 set_detect_time() {
-	in_node "$1" gsockctl node set heartbeat $((100 * scale))ms \
-		detect $((${2:-600} * scale))ms
+	ctl "$1" node set heartbeat $((100 * scale))ms detect $((${2:-${DETECT_MS:-600}} * scale))ms
 }
 
-# set_detect_times MS: set the detection time of the nodes 1 to 3.
-set_detect_times() {
-	local i
-	for i in 1 2 3; do set_detect_time "$i" "$1" || return; done
-}
+# change_detect_time MS [N]: change the detection time of a cluster that has formed, by a command
+# on node N, or on node 1. This takes two view changes.
+change_detect_time() { on "${2:-1}" gsockctl cluster set detect $(($1 * scale))ms; }
 
-# tolerate_link_flaps: keep the nodes 1 to 3 in the view if a link is down for a moment. The loss
+# tolerate_link_flaps: keep the nodes in the view if a link is down for a moment. The loss
 # of the carrier empties the ARP cache. If the next request is lost, the outage lasts a second.
-tolerate_link_flaps() { set_detect_times 5000; }
+tolerate_link_flaps() { change_detect_time 5000; }
 
 # test_key: print the id of the script's key. The first call generates it.
 test_key() {
@@ -255,12 +253,14 @@ cluster_key() { if [ "${KEYED:-1}" = 0 ]; then echo none; else test_key; fi; }
 use_key() { [ "${KEYED:-1}" = 0 ] || in_node "$1" gsockctl key use "$(test_key)"; }
 
 # node_config N SIZE: configure node N of a cluster of SIZE nodes: its key, its settings,
-# the other nodes as peers, and its bearer.
+# the other nodes as peers, and its bearer. The first formation needs all SIZE nodes. With
+# SUPPLIED=1, the node starts with a record of them, so that a majority is enough.
 node_config() {
 	local i=$1 n=$2 j
 	use_key "$i" || return
 	in_node "$i" gsockctl node set id "$i" cluster "${CLUSTER:-test}" \
-		expected-votes "$n" && set_detect_time "$i" || return
+		bootstrap-expect "$n" && set_detect_time "$i" || return
+	[ "${SUPPLIED-}" != 1 ] || on "$i" supply_record "$n" || return
 	for ((j = 1; j <= n; j++)); do
 		[ "$i" = "$j" ] || { printf 'peer add ' && addr "$j"; }
 	done | in_node "$i" gsockctl -b - || return
@@ -295,6 +295,12 @@ last_view() {
 			sub(/.* members/, "", last)
 			exit split(last, names) != expected
 		}' "$1"
+}
+
+# has_votes COUNT NODE...: succeed if the record of each NODE has COUNT votes in all.
+has_votes() {
+	local i
+	for i in "${@:2}"; do prints "^quorum .* of $1 votes present" "$i" node show || return; done
 }
 
 # all_in_view COUNT NODE...: succeed if each NODE is in a view of COUNT nodes.

@@ -7,7 +7,8 @@
 #   install_host N   before power_on: also its own /etc in $dir/N/etc, ssh, modprobe, and
 #                    systemctl, which needs VMFILES=tools/packaging
 #
-# "on N COMMAND..." and power_off work with each of these.
+# "on N COMMAND..." and power_off work with each of these. A host stores its record only if it
+# runs gsock.service. Any other node is volatile.
 
 dir=$(mktemp -d)
 PATH=$dir/bin:$PATH
