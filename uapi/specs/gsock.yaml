@@ -3,6 +3,7 @@
 # uapi/linux/group_netlink.h is generated from this file: run
 # "selftests/static/ynl.sh regen" after a change. Add attributes, enum entries
 # and operations at the end of their lists, because the position is the value.
+# A "value" skips the numbers of attributes that no longer exist.
 
 name: gsock
 # Only the legacy schema allows uns-admin-perm. Nothing else here needs it.
@@ -47,6 +48,21 @@ definitions:
     type: const
     value: 0
     doc: The key id that stands for plain packets.
+  -
+    name: votes-max
+    type: const
+    value: 16
+    doc: The most votes of one host.
+  -
+    name: hosts-max
+    type: const
+    value: 512
+    doc: The most hosts of a cluster record, and twice those of a configuration.
+  -
+    name: host-name-max
+    type: const
+    value: 63
+    doc: The longest host name, in bytes.
   -
     name: node-state
     type: enum
@@ -115,6 +131,9 @@ definitions:
       - name: rollback
         doc: rejoining, because the machine was restored from a snapshot or
           cloned
+      - name: removed
+        doc: the node left its view, because the cluster record no longer lists
+          its host
   -
     name: bearer-state
     type: enum
@@ -271,20 +290,14 @@ attribute-sets:
         checks: { max-len: 63 }
       - name: votes
         type: u32
-        doc: Votes that the node contributes to a quorum.
-        checks: { max: 16 }
-      - name: expected-votes
+        doc: Votes that the cluster record gives the node.
+      - name: heartbeat-ms
+        value: 8
         type: u32
         doc: |
-          Configured votes of the whole cluster. If 0, the node expects one
-          vote for itself and one for each other node that is a configured
-          peer. If there is no such peer and a bearer has discovery enabled,
-          it takes the number from other nodes. Unless it is forced, a number
-          below that count is raised to it.
-        checks: { max: 4096 }
-      - name: heartbeat-ms
-        type: u32
-        doc: Heartbeat interval. The default is 100.
+          Heartbeat interval. The default is 100. This setting and detect-ms go
+          into the first record of a cluster. A node that has a record takes
+          both from it.
         checks: { min: 10, max: 10000 }
       - name: detect-ms
         type: u32
@@ -325,19 +338,12 @@ attribute-sets:
         doc: |
           Votes of the node view. Without a quorum, the votes of this node and
           of all nodes with which it has two-way connectivity.
-      - name: quorum-base
+      - name: cluster-votes
+        value: 20
         type: u32
         doc: |
-          Unstable. Votes of which total-votes must be a majority.
-      - name: expected-local
-        type: u32
-        doc: |
-          Unstable. Votes that this node expects, as configured or as counted
-          from its peers. The highest value among all nodes applies.
-      - name: expected-decided
-        type: u32
-        doc: |
-          Unstable. Expected votes agreed with the view; 0 without a view.
+          Votes of all hosts in the current configuration of the cluster record;
+          0 without a record.
       - name: addr-family
         type: u32
         doc: Number of the address family AF_GROUP.
@@ -364,17 +370,12 @@ attribute-sets:
         type: u32
         doc: |
           1 if the node is a cluster of its own, else 0, which is the default.
-          The first bearer, peer or number of expected votes sets it to 0, and
+          The first bearer, peer or bootstrap-expect sets it to 0, and
           only node-set changes it again. A node that is not standalone is
           suspended while it has no bearer.
         checks: { max: 1 }
-      - name: force
-        type: u32
-        doc: |
-          In a request, 1 to accept votes that would otherwise be refused. In a
-          reply, 1 if expected-votes was set in this way.
-        checks: { max: 1 }
       - name: epoch-floor
+        value: 29
         type: u64
         doc: Later epochs exceed this number, which is at most 29 * 2^57.
       - name: view-age-ms
@@ -414,8 +415,8 @@ attribute-sets:
         type: u64
         doc: |
           A promise that, after a reboot, epoch-floor will be far above this number;
-          0 (default) if the host stores no epochs. A cluster that expects votes
-          forms, or skips epoch numbers, only within the limits of a majority.
+          0 (default) if the host stores no epochs. A cluster forms, or skips
+          epoch numbers, only within the limits of a majority.
       - name: dscp
         type: u32
         checks: { max: 63 }
@@ -438,6 +439,21 @@ attribute-sets:
         doc: |
           Present if the caller's namespace is attached, with the name of that
           container. The other attributes then describe the host's node.
+      - name: bootstrap-expect
+        type: u32
+        doc: |
+          Number of hosts that form the cluster for the first time, or 0
+          (default) if the configured peers tell. A node with neither never
+          starts a cluster, but can join one.
+        checks: { max: 256 }
+      - name: bootstrap-hosts
+        type: u32
+        doc: |
+          Number of hosts that a first formation needs: bootstrap-expect, or this
+          node and its configured peers if these are more; 0 if unknown.
+      - name: record-revision
+        type: u64
+        doc: The revision that record-get reports.
   -
     name: view-node
     subset-of: node
@@ -506,7 +522,7 @@ attribute-sets:
         type: u32
         doc: |
           Unstable. Lowest index among the paths to the same node. Peers with
-          the same value count as one node in a quorum.
+          the same value count as one host in bootstrap-hosts.
       - name: config-id
         type: u32
         doc: |
@@ -550,10 +566,8 @@ attribute-sets:
           Unstable. Id of a node at this address that is not admitted because
           another node has the same id, or is at an alias of this address; 0 if
           there is none.
-      - name: expected-votes
-        type: u32
-        doc: Unstable. The node's own expected-local, if the peer is up; else 0.
       - name: damping-ms
+        value: 19
         type: u64
         doc: |
           Unstable. Time until flap damping admits the node to the view; 0 if
@@ -652,6 +666,31 @@ attribute-sets:
       - name: expected-node
         type: u32
         doc: The node id that peer-set has given the peer, or 0.
+      - name: host-id
+        type: u64
+        doc: |
+          Unstable. Id of the node's host; 0 if that is volatile. This attribute
+          and the following ones are known while the peer is up.
+      - name: cluster-id
+        type: u64
+        doc: Unstable. Cluster id of the node's record; 0 if it has none.
+      - name: record-generation
+        type: u32
+        doc: Unstable. Generation of the node's record.
+      - name: record-epoch
+        type: u64
+        doc: Unstable. Epoch of the node's record.
+      - name: record-stored
+        type: u32
+        doc: Unstable. 1 if the node's host has stored that record, else 0.
+      - name: bootstrap-hosts
+        type: u32
+        doc: Unstable. The node's own bootstrap-hosts.
+      - name: host-index
+        type: u32
+        doc: |
+          Unstable. Position of the node's host in the local node's record, from
+          0; absent if the record does not list it.
   -
     name: peer-addr
     subset-of: peer
@@ -759,8 +798,8 @@ attribute-sets:
         type: u32
         doc: |
           Unstable. If no donor has the state, an absent node that may have it;
-          0 if none. 0xffffffff stands for all nodes that are missing from the
-          expected votes.
+          0 if none. 0xffffffff stands for all hosts of the cluster record that
+          are absent.
       - name: waiting-node
         type: u32
         doc: |
@@ -1053,6 +1092,132 @@ attribute-sets:
         type: nest
         nested-attributes: grant
         multi-attr: true
+  -
+    name: record
+    doc: |
+      The cluster record: the hosts of the cluster, their votes, and the settings
+      that they share. It has a current and a new configuration, which differ
+      only during a change. Of two records of one cluster, the one with the
+      higher generation is newer, and then the one with the higher epoch.
+    attributes:
+      - name: pad
+        type: pad
+      - name: revision
+        type: u64
+        doc: |
+          Counts the changes of the record on this node. A request names the
+          revision that its sender has read, and fails with ESTALE if the node
+          has another one.
+      - name: host-id
+        type: u64
+        doc: |
+          The random id on the disk of this host; 0 if the host is volatile,
+          which means that it stores nothing.
+      - name: cluster-id
+        type: u64
+        doc: Random id that the first formation has drawn; 0 without a record.
+      - name: generation
+        type: u32
+        doc: How often the record was forced.
+      - name: epoch
+        type: u64
+        doc: Epoch that decided the record, or of the formation that renewed it.
+      - name: provisional
+        type: u32
+        doc: |
+          1 after the first formation, until all hosts have stored the record.
+          Meanwhile only all hosts together are a quorum.
+        checks: { max: 1 }
+      - name: unlisted-holders
+        type: u32
+        doc: |
+          1 if a node that is not listed may hold a lease or a lock, so that even
+          a formation with all hosts waits for these to end.
+        checks: { max: 1 }
+      - name: heartbeat-ms
+        type: u32
+        doc: Heartbeat interval of the current configuration.
+        checks: { min: 10, max: 10000 }
+      - name: detect-ms
+        type: u32
+        doc: Its detection time, at least three heartbeat intervals.
+        checks: { min: 30, max: 60000 }
+      - name: open
+        type: u32
+        doc: 1 if it lets nodes that are not listed join without a vote, else 0.
+        checks: { max: 1 }
+      - name: new-heartbeat-ms
+        type: u32
+        doc: Like heartbeat-ms, for the new configuration.
+        checks: { min: 10, max: 10000 }
+      - name: new-detect-ms
+        type: u32
+        doc: Like detect-ms, for the new configuration.
+        checks: { min: 30, max: 60000 }
+      - name: new-open
+        type: u32
+        doc: Like open, for the new configuration.
+        checks: { max: 1 }
+      - name: host
+        type: nest
+        nested-attributes: host
+        multi-attr: true
+      - name: joint
+        type: u32
+        doc: 1 if the two configurations differ, else 0.
+      - name: stored
+        type: u32
+        doc: 1 if this host has stored the record or is volatile, else 0.
+      - name: committed
+        type: u32
+        doc: |
+          1 if the node has a quorum, and knows that half of the votes of each
+          configuration have stored the record; else 0.
+      - name: requested
+        type: u32
+        doc: |
+          1 while a record-change of this node awaits a decision. The request
+          ends when the record changes, when the node loses its quorum, or after
+          a timeout.
+  -
+    name: host
+    doc: |
+      A host of the cluster record. Its id identifies it. A volatile host has
+      none, and is identified by node, or else by name.
+    attributes:
+      - name: pad
+        type: pad
+      - name: id
+        type: u64
+        doc: The random id on the host's disk; 0 for a volatile host.
+      - name: node
+        type: u32
+        doc: Node id that identifies a volatile host; else 0.
+        checks: { max: s32-max }
+      - name: name
+        type: string
+        doc: Host name, in printable ASCII characters without spaces.
+        checks: { max-len: 63 }
+      - name: votes
+        type: u32
+        doc: Votes in the current configuration; absent if that lacks the host.
+        checks: { max: 16 }
+      - name: new-votes
+        type: u32
+        doc: Votes in the new configuration; absent if that lacks the host.
+        checks: { max: 16 }
+      - name: self
+        type: u32
+        doc: 1 for the host of the local node, else 0.
+      - name: live-node
+        type: u32
+        doc: Id of the host's node if that is in the view or is heard, else 0.
+      - name: in-view
+        type: u32
+        doc: 1 if that node is in the view of the local node, else 0.
+      - name: stored
+        type: u32
+        doc: 1 if that node has reported that its host has stored this record.
 
 operations:
   list:
@@ -1062,39 +1227,33 @@ operations:
       attribute-set: node
       do:
         reply:
-          attributes: [ id, inc, host, cluster, votes, expected-votes,
+          attributes: [ id, inc, host, cluster, votes,
                         heartbeat-ms, detect-ms, state, reason,
                         max-rtt-node, max-rtt-us, epoch, prev-epoch, quorate,
-                        total-votes, quorum-base, expected-local,
-                        expected-decided, addr-family, groups, ballots,
-                        view-changes, view, awaits-donors, standalone, force,
+                        total-votes, cluster-votes, addr-family, groups,
+                        ballots, view-changes, view, awaits-donors, standalone,
                         epoch-floor, view-age-ms, version, version-min,
                         version-max, version-decided, configured,
                         max-epoch, epoch-limit, dscp, bulk-dscp,
-                        absent-holders,
-                        container ]
+                        absent-holders, container, bootstrap-expect,
+                        bootstrap-hosts, record-revision ]
     -
       name: node-set
       doc: |
         Change settings of the node atomically. After a change of the id or the
         cluster name, the node leaves its cluster and joins as a new node.
-        Fails with EBUSY if a node with bearers, peers or expected votes is made
-        standalone, and with EINVAL if it would have several votes
-        and no expected-votes. Without force, fails with ERANGE if
-        fewer votes are expected than those of the node plus one for each peer;
-        with EDEADLK if a view of several nodes would lose its quorum; with
-        EOVERFLOW if more votes are expected than the view has, although it
-        contains all peers and discovery is off; and with ENOLINK if the node has
-        lost its quorum, and would get more votes or expect another number than
-        its last view. Fails with EPROTONOSUPPORT if the module does not speak
-        the version.
+        A volatile node also forgets its record then. Making the node standalone
+        fails with EBUSY if it has bearers, peers or bootstrap-expect, and with
+        EEXIST if its record has other hosts. Fails with EPERM if the node has a
+        record with another heartbeat-ms or detect-ms; use record-change. Fails
+        with EPROTONOSUPPORT if the module does not speak the version.
       attribute-set: node
       flags: [ uns-admin-perm ]
       do:
         request:
-          attributes: [ id, cluster, votes, expected-votes,
-                        heartbeat-ms, detect-ms, standalone, force,
-                        epoch-floor, version, epoch-limit, dscp, bulk-dscp ]
+          attributes: [ id, cluster, heartbeat-ms, detect-ms, standalone,
+                        epoch-floor, version, epoch-limit, dscp, bulk-dscp,
+                        bootstrap-expect ]
     -
       name: bearer-add
       doc: |
@@ -1156,13 +1315,15 @@ operations:
         reply: &peer
           attributes: [ addr, port, path, first-path, config-id, discovered,
                         self, node, inc, host, up, two-way, unconfirmed, reason,
-                        dup-id, expected-votes, damping-ms, last-seen-ms,
+                        dup-id, damping-ms, last-seen-ms,
                         rtt-us, mtu, tx-packets, tx-bytes, tx-drops, rx-packets,
                         rx-bytes, epoch, version, version-min, version-max,
                         version-decided, moved-port, expected-node,
                         ping-ns, probes, probes-lost, relay,
                         detours, relaying, last-multicast-ms, delay-us,
-                        delayed-ms ]
+                        delayed-ms, host-id, cluster-id, record-generation,
+                        record-epoch, record-stored, bootstrap-hosts,
+                        host-index ]
     -
       name: group-get
       doc: |
@@ -1209,7 +1370,7 @@ operations:
           attributes: [ counter ]
     -
       name: node-ntf
-      doc: The state or the view of the node has changed.
+      doc: The state, the view or the record of the node has changed.
       notify: node-get
       mcgrp: events
     -
@@ -1277,7 +1438,7 @@ operations:
         first consults the other nodes, and the request fails with EAGAIN until
         all have replied: repeat it at least twice a second. It then fails with
         EBUSY if a node lacks the key or is deleting it, and otherwise with
-        EHOSTDOWN if the node has a quorum but expected nodes are absent.
+        EHOSTDOWN if the node has a quorum but hosts of its record are absent.
       attribute-set: key
       flags: [ uns-admin-perm ]
       do:
@@ -1433,7 +1594,7 @@ operations:
     -
       name: peer-set
       doc: |
-        Change a configured peer, which keeps its vote. alt-addr replaces its
+        Change a configured peer. alt-addr replaces its
         address; a peer that has that address gets the old one. node is the id
         of the node that the peer stands for, by which that is recognized at
         another port. The id of this node makes the peer local. Fails with
@@ -1443,6 +1604,76 @@ operations:
       do:
         request:
           attributes: [ addr, port, alt-addr, node ]
+    -
+      name: record-get
+      doc: |
+        Dump the cluster record. The first message has all attributes but host,
+        or only revision, host-id and cluster-id if the node has no record. Each
+        further message has one host. The dump has NLM_F_DUMP_INTR if the
+        revision changes meanwhile. It is empty if the namespace has not used
+        AF_GROUP yet.
+      attribute-set: record
+      dump:
+        reply:
+          attributes: [ revision, host-id, cluster-id, generation, epoch,
+                        provisional, unlisted-holders, heartbeat-ms, detect-ms,
+                        open, new-heartbeat-ms, new-detect-ms, new-open, host,
+                        joint, stored, committed, requested ]
+    -
+      name: record-load
+      doc: |
+        Give the node its host-id and the record that the host has stored, or no
+        record if cluster-id is 0 or absent. The node leaves its view. A node
+        whose host-id is unchanged and not 0 keeps its own record, which may be
+        newer. Fails with EISCONN if the node has a bearer, with EINVAL if the
+        record is invalid, and with E2BIG if it has too many hosts.
+      attribute-set: record
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ host-id, cluster-id, generation, epoch, provisional,
+                        unlisted-holders, heartbeat-ms, detect-ms, open,
+                        new-heartbeat-ms, new-detect-ms, new-open, host ]
+    -
+      name: record-stored
+      doc: |
+        Acknowledge that the record of this revision is on the host's disk, and
+        that epoch-floor will exceed its epoch after a reboot.
+      attribute-set: record
+      flags: [ uns-admin-perm ]
+      do:
+        request:
+          attributes: [ revision ]
+    -
+      name: record-change
+      doc: |
+        Ask the cluster to change to a new configuration. Each host needs
+        new-votes. Success means that the node will propose the change. The
+        change is complete when record-get shows that configuration, committed
+        and not joint. It was not decided if requested is 0 and the record is
+        unchanged. Fails with ENOLINK without a quorum, with EBUSY during another
+        change or while the record is provisional, with EDEADLK if the nodes of
+        the view are no quorum of the new configuration, and with EINVAL or E2BIG
+        like record-load.
+      attribute-set: record
+      flags: [ uns-admin-perm ]
+      do:
+        request: &new-configuration
+          attributes: [ revision, new-heartbeat-ms, new-detect-ms, new-open,
+                        host ]
+    -
+      name: record-force
+      doc: |
+        Replace the record of this node by a new configuration in the next
+        generation, without a quorum. If the omitted hosts are still running,
+        the cluster can have two quorums. Fails with ENOENT if the node has no
+        record, with EISCONN if it has a quorum or reaches a node that has one,
+        with EDEADLK if the configuration lacks this host, and with EINVAL or
+        E2BIG like record-load.
+      attribute-set: record
+      flags: [ uns-admin-perm ]
+      do:
+        request: *new-configuration
 
 mcast-groups:
   list:

@@ -66,6 +66,8 @@ int gsock_nl_errno(int nle);
 int gsock_nl_from_kernel(struct nl_msg *msg, void *arg);
 /* Allocate a request without attributes. Return NULL if out of memory. */
 struct nl_msg *gsock_nl_msg(struct gsock_ctx *ctx, int cmd, int flags);
+/* Like gsock_nl_msg(), for a request of up to @size bytes instead of one page. */
+struct nl_msg *gsock_nl_large_msg(struct gsock_ctx *ctx, int cmd, int size);
 /*
  * Send @req, wait for the complete reply, and free @req. Retry an interrupted dump.
  * On success, *@out receives the records unless @out is NULL. Return 0 or -errno, and

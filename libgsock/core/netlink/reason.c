@@ -52,6 +52,8 @@ static const struct reason node_reasons[] = {
 		"the node has no bearer, and is not standalone" },
 	[GSOCK_NODE_REASON_ROLLBACK] = { "rollback",
 		"rejoining: this machine was restored from a snapshot, or cloned" },
+	[GSOCK_NODE_REASON_REMOVED] = { "removed",
+		"this host was removed from the cluster" },
 };
 
 static const struct reason peer_reasons[] = {

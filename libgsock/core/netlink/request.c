@@ -268,9 +268,8 @@ const char *gsock_error_attr_name(const struct gsock_ctx *ctx)
 	} names[] = {
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_ID, "id" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_CLUSTER, "cluster" },
-		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_VOTES, "votes" },
-		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_EXPECTED_VOTES,
-		  "expected-votes" },
+		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_BOOTSTRAP_EXPECT,
+		  "bootstrap-expect" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_HEARTBEAT_MS, "heartbeat" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_DETECT_MS, "detect" },
 		{ GSOCK_CMD_NODE_SET, GSOCK_A_NODE_STANDALONE, "standalone" },
@@ -323,10 +322,10 @@ static int find_family(struct gsock_ctx *ctx)
 	return 0;
 }
 
-struct nl_msg *gsock_nl_msg(struct gsock_ctx *ctx, int cmd, int flags)
+/* Add the headers to @msg, which may be NULL, or free it and return NULL. */
+static struct nl_msg *put_headers(struct gsock_ctx *ctx, struct nl_msg *msg,
+				  int cmd, int flags)
 {
-	struct nl_msg *msg = nlmsg_alloc();
-
 	if (!msg)
 		return NULL;
 
@@ -336,6 +335,19 @@ struct nl_msg *gsock_nl_msg(struct gsock_ctx *ctx, int cmd, int flags)
 		return NULL;
 	}
 	return msg;
+}
+
+struct nl_msg *gsock_nl_msg(struct gsock_ctx *ctx, int cmd, int flags)
+{
+	return put_headers(ctx, nlmsg_alloc(), cmd, flags);
+}
+
+struct nl_msg *gsock_nl_large_msg(struct gsock_ctx *ctx, int cmd, int size)
+{
+	/* A request must fit the send buffer, which some versions of libnl make small. */
+	(void)setsockopt(nl_socket_get_fd(ctx->sk), SOL_SOCKET, SO_SNDBUF,
+			 &size, sizeof(size));
+	return put_headers(ctx, nlmsg_alloc_size(size), cmd, 0);
 }
 
 static void discard_records(struct gsock_ctx *ctx)

@@ -180,14 +180,10 @@ int gsock_settings_put_str(struct gsock_settings *settings, int attr,
 			   const char *value);
 /*
  * Apply all settings in the list, or none. The caller still owns the list.
- * -ERANGE, -EOVERFLOW, -EINVAL, -EBUSY: gsock_error_attr() returns the offending
- * setting. -EDEADLK: the node view would lose its quorum. -ENOLINK: the node has no
- * quorum, and the change could give it a second one. -EPERM, also from the
- * following functions: the caller lacks CAP_NET_ADMIN.
- *
- * A reboot must not undo a longer detection time, or the cluster may wait too briefly
- * for an absent host. gsockctl stores that setting; a caller of this function has to do
- * so itself.
+ * -ERANGE, -EINVAL, -EBUSY, -EEXIST: gsock_error_attr() returns the offending
+ * setting. -EPERM, also from the following functions: the caller lacks
+ * CAP_NET_ADMIN. -EPERM with an offending setting: the cluster record determines
+ * it; see gsock_cluster_change().
  */
 int gsock_node_set(struct gsock_ctx *ctx,
 		   const struct gsock_settings *settings);
@@ -234,7 +230,7 @@ int gsock_peer_add(struct gsock_ctx *ctx, int family, const void *addr,
 int gsock_peer_add_node(struct gsock_ctx *ctx,
 			const struct sockaddr *const addrs[], size_t n);
 /*
- * Change the peer at addr, which keeps its vote. Unless it is NULL, new_addr replaces
+ * Change the peer at addr. Unless it is NULL, new_addr replaces
  * its address; a peer that has that address gets the old one. node is 0, or the
  * id of the node that the peer stands for. -ENOENT: no such peer.
  */
@@ -243,6 +239,132 @@ int gsock_peer_set(struct gsock_ctx *ctx, const struct sockaddr *addr,
 /* Delete a peer. -ENOENT: no such peer. */
 int gsock_peer_del(struct gsock_ctx *ctx, int family, const void *addr,
 		   uint16_t port);
+
+/* ---- The cluster record ---- */
+
+/**
+ * enum gsock_side - the two configurations of a cluster record
+ * @GSOCK_CURRENT: the one in force
+ * @GSOCK_NEW: the one that a change leads to; otherwise equal to the current one
+ * @GSOCK_SIDES: their number
+ */
+enum gsock_side {
+	GSOCK_CURRENT,
+	GSOCK_NEW,
+	GSOCK_SIDES,
+};
+
+/**
+ * struct gsock_host - a host of the cluster record
+ * @id: the random id on the host's disk; 0 for a volatile host, which stores nothing
+ * @node: the node id that identifies a volatile host, or 0 if @name does. 0 if @id is set
+ * @listed: by enum gsock_side: 1 if that configuration has the host, else 0
+ * @votes: by enum gsock_side: its votes there, up to GSOCK_VOTES_MAX
+ * @name: its host name; only for display if @id or @node is set
+ * @self: 1 for the host of this node. Requests ignore this and the following fields
+ * @in_view: 1 if the host's node is in the view of this node
+ * @stored: 1 if the host's node has reported that the host has stored this record
+ * @live_node: the id of the host's node if that is in the view or is heard, else 0
+ */
+struct gsock_host {
+	uint64_t id;
+	uint32_t node;
+	uint8_t listed[GSOCK_SIDES];
+	uint8_t votes[GSOCK_SIDES];
+	char name[GSOCK_HOST_NAME_MAX + 1];
+	uint8_t self;
+	uint8_t in_view;
+	uint8_t stored;
+	uint32_t live_node;
+};
+
+/**
+ * struct gsock_cluster_params - the settings that all hosts of a cluster share
+ * @heartbeat_ms: heartbeat interval, 10 ms to 10 s
+ * @detect_ms: silence after which a node is suspected, 3 heartbeats to 60 s
+ * @open: 1 if nodes that are not listed may join, without a vote
+ */
+struct gsock_cluster_params {
+	uint32_t heartbeat_ms;
+	uint32_t detect_ms;
+	uint32_t open;
+};
+
+/**
+ * struct gsock_cluster - the cluster record of a node, and its state; about 44 KiB
+ * @revision: counts the changes of the record on this node
+ * @host_id: the id of this host; 0 if it is volatile
+ * @cluster_id: the random id of the cluster. 0: the node has no record, and all
+ *	following fields are 0
+ * @epoch: the epoch that decided the record, or of the formation that renewed it
+ * @generation: how often the record was forced; it outranks @epoch
+ * @provisional: 1 after the first formation, until all hosts have stored the record
+ * @unlisted_holders: 1 if a node that is not listed may hold a lease or a lock
+ * @joint: 1 if the two configurations differ. Requests ignore this and the next three
+ * @stored: 1 if this host has stored the record, or is volatile
+ * @committed: 1 if the node has a quorum, and knows that half of the votes of each
+ *	configuration have stored the record
+ * @requested: 1 while a gsock_cluster_change() on this node awaits a decision
+ * @params: by enum gsock_side
+ * @n_hosts: entries of @hosts in use
+ * @hosts: the hosts of both configurations
+ */
+struct gsock_cluster {
+	uint64_t revision;
+	uint64_t host_id;
+	uint64_t cluster_id;
+	uint64_t epoch;
+	uint32_t generation;
+	uint8_t provisional;
+	uint8_t unlisted_holders;
+	uint8_t joint;
+	uint8_t stored;
+	uint8_t committed;
+	uint8_t requested;
+	struct gsock_cluster_params params[GSOCK_SIDES];
+	uint32_t n_hosts;
+	struct gsock_host hosts[GSOCK_HOSTS_MAX];
+};
+
+/*
+ * Fill cluster with one revision of the node's record. This needs no privilege. A
+ * node notification announces each new revision. -EBUSY: a change interrupted every
+ * attempt; try again.
+ */
+int gsock_cluster_get(struct gsock_ctx *ctx, struct gsock_cluster *cluster);
+/*
+ * Give the node the host_id and the record in cluster, with both configurations, or
+ * no record if cluster_id is 0. The node leaves its view. If its host_id is unchanged
+ * and not 0, it keeps its own record, which may be newer. -EISCONN: the node has a
+ * bearer. -EINVAL, -ERANGE, -E2BIG: the record is invalid; see gsock_error_text().
+ */
+int gsock_cluster_load(struct gsock_ctx *ctx,
+		       const struct gsock_cluster *cluster);
+/*
+ * Acknowledge that the record of this revision is on the host's disk, and that the
+ * epoch floor will exceed its epoch after a reboot. -ESTALE: the node has another
+ * revision; get and store that one.
+ */
+int gsock_cluster_stored(struct gsock_ctx *ctx, uint64_t revision);
+/*
+ * Ask the cluster to change to the configuration GSOCK_NEW of cluster, which the
+ * caller has read with gsock_cluster_get() and edited. Success means that the node
+ * will propose the change. It is complete when the record has that configuration, is
+ * committed, and is not joint. -ESTALE: the record has changed since it was read.
+ * -ENOLINK: the node has no quorum. -EBUSY: another change is in progress, or the
+ * record is provisional. -EDEADLK: the nodes of the view are no quorum of the new
+ * configuration. An invalid one fails as in gsock_cluster_load().
+ */
+int gsock_cluster_change(struct gsock_ctx *ctx,
+			 const struct gsock_cluster *cluster);
+/*
+ * Like gsock_cluster_change(), but replace the record of this node at once, without a
+ * quorum. The omitted hosts must be off, or the cluster can have two quorums.
+ * -ENOENT: the node has no record. -EISCONN: it has a quorum, or reaches a node that
+ * has one. -EDEADLK: the configuration lacks this host.
+ */
+int gsock_cluster_force(struct gsock_ctx *ctx,
+			const struct gsock_cluster *cluster);
 
 /* ---- Keys ---- */
 
@@ -264,8 +386,8 @@ int gsock_key_add(struct gsock_ctx *ctx, const void *secret);
  * between plain and keyed.
  * -ENOKEY: the key was not added. If force is 0, the node first consults
  * the other nodes. -EAGAIN: not all have replied yet; repeat the call at least twice
- * a second. -EBUSY: a node does not accept the key. -EHOSTDOWN: expected nodes are
- * absent.
+ * a second. -EBUSY: a node does not accept the key. -EHOSTDOWN: hosts of the cluster
+ * record are absent.
  */
 int gsock_key_use(struct gsock_ctx *ctx, uint32_t id, int force);
 /*

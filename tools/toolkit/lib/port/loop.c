@@ -133,7 +133,7 @@ bool kit_has_absent_holders(struct gsock_loop *loop)
 static enum kit_cluster cluster_state(const struct gsock_rec *node)
 {
 	uint64_t present = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
-	uint64_t expected = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED);
+	uint64_t expected = gsock_rec_num(node, GSOCK_A_NODE_CLUSTER_VOTES);
 
 	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
 		return KIT_STANDALONE;
