@@ -59,6 +59,18 @@ groups:
     labels: { severity: warning }
     annotations:
       summary: The cluster of {{ $labels.instance }} lacks {{ $value }} of its votes.
+  - alert: GsockRecordNotStored
+    expr: gsock_record_stored == 0
+    for: 2m
+    labels: { severity: warning }
+    annotations:
+      summary: The host {{ $labels.instance }} has not stored the cluster record.
+  - alert: GsockRecordChangeStuck
+    expr: gsock_record_changing == 1 and gsock_quorate == 1
+    for: 5m
+    labels: { severity: warning }
+    annotations:
+      summary: A change of the cluster record of {{ $labels.instance }} does not finish.
   - alert: GsockViewFlapping
     expr: sum without(cause) (increase(gsock_nodes_lost_total{cause!="goodbye"}[15m])) > 2.5
     labels: { severity: warning }

@@ -38,13 +38,16 @@ meets() { wait_for 30 holds "$@" || has "${@:3}"; }
 keep() { cp "$dir/now" "$dir/export/$1.prom"; }
 lost() { echo "gsock_nodes_lost_total{cause=\"$1\"}"; }
 peer() { echo "gsock_peer_$1{peer=\"n$2\",address=\"10.0.0.$2:7018\"}"; }
+host() { echo "gsock_host_$1{host=\"n$2\",id=\"0000000000000000\"}"; }
 chat() { echo "gsock_group_$1{group=\"chat\"}"; }
 
 healthy() {
 	meets node 1 'gsock_up == 1' 'gsock_quorate == 1' 'gsock_votes_present == 3' \
 		'gsock_votes_expected == 3' 'gsock_nodes_joined_total >= 2' 'gsock_problems == 0' \
 		'gsock_node_info{cluster="test",host="n1",id="1"} == 1' "$(peer up 2) == 1" \
-		"$(peer round_trip_seconds 3) > 0" 'gsock_heartbeat_delay_seconds_count > 0'
+		"$(peer round_trip_seconds 3) > 0" 'gsock_heartbeat_delay_seconds_count > 0' \
+		"$(host votes 3) == 1" "$(host present 3) == 1" 'gsock_record_stored == 1' \
+		'gsock_record_changing == 0' 'gsock_record_open == 0'
 }
 
 traffic() {
@@ -179,7 +182,8 @@ stopped_watcher() {
 node_lost() {
 	link_cut 3
 	meets node 1 "$(lost timeout) == 1" "$(lost goodbye) == 0" 'gsock_votes_present == 2' \
-		"$(peer up 3) == 0" 'gsock_node_state{state="normal"} == 1' && keep degraded &&
+		"$(peer up 3) == 0" "$(host present 3) == 0" 'gsock_node_state{state="normal"} == 1' &&
+		keep degraded &&
 		meets store 1 'gsock_store_serving{store="conf"} == 1' \
 			'gsock_store_replica_serving{store="conf",replica="r3",role="voter"} == 0' &&
 		keep store-degraded

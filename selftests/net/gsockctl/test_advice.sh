@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # The remedies of gsockctl status outlast a reboot, and status reports whatever a reboot would
-# change. Otherwise hosts come back with their old peers, and form a second cluster.
+# change. test_advice_record.sh follows the remedies that concern the cluster record.
 # check: VMFILES=tools/packaging
 set -u
 # shellcheck source=selftests/net/lib.sh
@@ -45,8 +45,7 @@ check 'a peer that is not saved is reported' unsaved "$node \"peer add db4\"" pe
 check 'so is an alias' unsaved "$node \"peer add db2 alias fd00::2\". $file \"peer add db2\"" \
 	peer add db2 alias fd00::2
 check 'a bearer' unsaved "$node \"bearer add 10.0.0.1 port 7019\"" bearer add 10.0.0.1 port 7019
-check 'the expected votes' unsaved "$node \"node set expected-votes 3\"" node set expected-votes 3
-check 'a time' unsaved "$node \"node set heartbeat 50ms\"" node set heartbeat 50ms
+check 'a setting' unsaved "$node \"node set dscp 26\"" node set dscp 26
 check 'a new rule' unsaved "$node \"access add 'lock:a' reader user root\"" \
 	access add lock:a reader user 0
 check 'a deleted rule' unsaved "$file \"access add 'lock:failover.[*]' member user root\"" \
@@ -61,9 +60,23 @@ check 'another cluster name' edited "$file \"node set cluster other\"" '$ a node
 check 'the option of a bearer' edited "$node \"bearer add self\". $file \"bearer add self discover on\"" \
 	's/add self/& discover on/'
 check 'a file without the key' edited "$node \"key use [0-9a-f]{8}\"" '/^key/d'
-check 'the file of a standalone machine, of which only some lines are quoted' edited \
-	"$node \"peer add db1\", .* and [0-9]+ more. $file \"node set standalone on\"" \
-	'1 s/.*/node set standalone on/; 1! d'
+check 'many differences, of which only some are quoted' edited "$node .* and [0-9]+ more. $file .*" \
+	'/^access/d; /^key/d; s/add db3/add db4/'
+
+standalone_file() {
+	echo 'node set standalone on' >"$dir/1$conf" &&
+		gives 1 'cannot start at boot: .*:1: .*record has other hosts' on 1 gsockctl status && undone
+}
+check 'the file of a standalone machine is reported on a host of a cluster' standalone_file
+
+overridden_time() {
+	local advice='gsockctl cluster set heartbeat 50ms'
+	append 1 'node set heartbeat 50ms' && reload 1 &&
+		gives 1 "heartbeat 50ms has no effect, .* has 100ms: .* $advice" on 1 gsockctl status &&
+		on 1 sh -c "$advice" && wait_for 30 healthy 1 2 &&
+		on 1 gsockctl cluster set heartbeat 100ms && undone
+}
+check 'a time that the record overrides is reported, and one that the file omits is not' overridden_time
 
 unprivileged() {
 	on 1 gsockctl peer add db4 &&
@@ -74,7 +87,7 @@ check 'any user sees the same' unprivileged
 
 equivalent() {
 	tac "$dir/2$conf" | sed 's/add db2/add 10.0.0.2/; s/user root/user 0/' >"$dir/1$conf" &&
-		append 1 'node set heartbeat 100ms votes 1' && healthy 1 && undone
+		append 1 'node set heartbeat 100ms dscp 0' && healthy 1 && undone
 }
 check 'the order, numbers for names, and stated defaults are no differences' equivalent
 
@@ -95,13 +108,6 @@ unlisted() {
 }
 check 'a file that does not list this host is a problem' unlisted
 
-without_quorum() {
-	link_cut 1 && append 1 'peer add db4' &&
-		wait_for 30 gives 2 'lost its quorum.* give the file the peers' on 1 gsockctl status &&
-		link_heal 1 && undone
-}
-check 'a node that has lost its quorum is told to undo a change of the peers' without_quorum
-
 no_file() { rm "$dir/1$conf" && gives 0 'note: this node is not saved' on 1 gsockctl status && undone; }
 check 'a missing file is a note, since such a host grants nothing after a reboot' no_file
 
@@ -110,27 +116,23 @@ check 'a missing file is a note, since such a host grants nothing after a reboot
 # advice N ADDRESS: print what host N says about the unknown node at ADDRESS.
 advice() { on "$1" gsockctl status | grep "sends from $2, which is not a peer"; }
 
-# admit N NEW: for host NEW, run the command that host N advises, or copy the line and reload.
+# admit N NEW: as host N advises, copy the line of host NEW, and reload.
 admit() {
-	local text
-	wait_for 60 advice "$1" "10.0.0.$2" && text=$(advice "$1" "10.0.0.$2") || return
-	if [[ $text =~ gsockctl\ peer\ add\ [0-9.]+ ]]; then
-		on "$1" sh -c "${BASH_REMATCH[0]}"
-	else
-		[[ $text =~ copy\ its\ own.*$conf.*systemctl\ reload ]] &&
-			append "$1" "$(grep "peer add db$2" "$dir/$2$conf")" && on "$1" systemctl reload gsock
-	fi
+	wait_for 60 advice "$1" "10.0.0.$2" &&
+		[[ $(advice "$1" "10.0.0.$2") =~ copy\ its\ own.*$conf.*systemctl\ reload ]] &&
+		append "$1" "$(grep "peer add db$2" "$dir/$2$conf")" && on "$1" systemctl reload gsock
 }
+add() { wait_for 60 gives 1 "gsockctl cluster add db$1" on 1 gsockctl status && on 1 gsockctl cluster add "db$1"; }
 
 grow() {
 	local i
 	append 4 'peer add db4' && on 4 systemctl enable --now gsock || return
 	for i in 1 2 3; do admit "$i" 4 || return; done
-	wait_for 60 all_in_view 4 {1..4} || return
+	add 4 || return
 
 	append 5 'peer add db'{4,5} && on 5 systemctl enable --now gsock || return
 	for i in {1..4}; do admit "$i" 5 || return; done
-	wait_for 60 healthy {1..5}
+	add 5 && wait_for 60 healthy {1..5}
 }
 check 'three hosts grow to five as status advises' grow
 
@@ -149,19 +151,16 @@ check 'two of them that reboot apart from the others have no quorum' reboot_apar
 power_off {1..5}
 ip link del rack
 
-# With three votes expected, two pairs of these hosts could each form a cluster.
-discovered() {
-	local i
-	for i in {1..4}; do
-		sed -i '/^peer add/d; s/^bearer add self/bearer add eth0 discover on/' "$dir/$i$conf" &&
-			append "$i" 'node set expected-votes 3' && boot "$i" || return
-	done
-	wait_for 60 gives 1 'expected-votes is 3, but 4 votes are present' on 1 gsockctl status || return
-
-	for i in {1..4}; do sed -i 's/votes 3/votes 4/' "$dir/$i$conf" && reload "$i" || return; done
-	wait_for 60 healthy {1..4}
+discovers() {
+	sed -i '/^peer add/d; s/^bearer add self/bearer add eth0 discover on/' "$dir/$1$conf" &&
+		append "$1" 'node set bootstrap-expect 3' && rm "$dir/$1/lib/gsock/host" && boot "$1"
 }
-check 'a discovered host beyond the expected votes is a problem until the files count it' discovered
+discovered() {
+	discovers 1 && discovers 2 && discovers 3 && wait_for 60 healthy 1 2 3 && discovers 4 &&
+		wait_for 60 gives 0 '3 of 3.*note: .* gsockctl cluster add db4' on 4 gsockctl status &&
+		on 4 gsockctl cluster add db4 && wait_for 60 gives 0 '^healthy: 4 of 4' on 1 gsockctl status
+}
+check 'a further discovered host is told how to get a vote' discovered
 
 power_off {1..4}
 rm -r "$dir"

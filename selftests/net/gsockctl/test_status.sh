@@ -62,33 +62,15 @@ ip -n n3 addr add 10.0.0.3/24 dev eth0
 link_heal 3
 check 'healthy after the link and the address are restored' await_status 1 0 '^healthy: 3 of 3'
 
-# ---- inconsistent settings ----
+# ---- a peer that is no host ----
 
-in_node 3 gsockctl node set expected-votes 5 --force
-check 'a node that expects more votes is reported on another node' \
-	await_status 1 1 '^  node n3 expects 5 votes, this one 3: set the same '
-check 'a node that expects fewer votes is reported on the node that expects more' \
-	await_status 3 1 '^  node n1 expects 3 votes, this one 5: set the same '
-none_missing() { ! grep -q 'is missing' "$dir"/[13]; }
-check 'no node is reported as missing' none_missing
-in_node 3 gsockctl node set expected-votes 3
-check 'healthy with consistent settings' await_status 3 0 '^healthy: 3 of 3'
-
-set_expected_votes() { for i in 1 2 3; do in_node $i gsockctl node set expected-votes "$1"; done; }
-# With expected-votes 0, a node derives the expected votes from its peers.
-set_expected_votes 0
-check 'healthy when the expected votes are derived from the peers' \
-	await_status 1 0 '^healthy: 3 of 3'
 in_node 3 gsockctl peer add 10.0.0.4
-check 'a node with an additional peer is reported on another node' \
-	await_status 1 1 '^  node n3 expects 4 votes, this one 3: set the same peers'
-check 'the node with the additional peer reports that peer as never seen' \
-	await_status 3 1 '10.0.0.4 was never seen'
-no_vote_mismatch() { ! grep 'expects' "$dir/3"; }
-check 'that node does not blame the nodes that lack the new peer' no_vote_mismatch
+check 'an additional peer is reported on its node, and costs no vote' \
+	await_status 3 1 '^degraded: 3 of 3 votes present'
+check 'that node says that the peer is no host' \
+	status_is 3 1 'peer 10.0.0.4 is down, and is no host of the cluster'
+check 'the other nodes are healthy' await_status 1 0 '^healthy: 3 of 3'
 in_node 3 gsockctl peer del 10.0.0.4
-set_expected_votes 3
-check 'healthy with explicit expected votes again' await_status 1 0 '^healthy: 3 of 3'
 
 # ---- a firewall blocks the UDP port on one node ----
 
@@ -117,6 +99,7 @@ check 'a blocked UDP port is reported on the affected node' \
 	await_status 3 2 'all 2 peers are down: .* UDP port 7018 is open on this host'
 check 'status reports the lack of a quorum, and the votes needed' \
 	await_status 3 2 '^no quorum: 1 of 3 votes present, 2 needed$'
+check 'it names the hosts that a majority lacks' status_is 3 2 'majority of the votes .*: start n1, n2,'
 check 'a suspended node labels its view as the last view' prints '^last view ' 3 status
 check 'why reports the loss of a node' prints '^node n3, .* ago: lost: ' 1 why n3
 logged() { dmesg | grep -q "gsock: $1"; }
@@ -276,19 +259,22 @@ reset_nodes() { nodes_down && rm -f "$dir"/[0-9]* && bridge_up; }
 reset_nodes
 start_node 1 discover on
 start_node 2 discover on
-check 'discovery without expected votes forms no cluster, and status says why' \
-	await_status 1 2 '^  discovery cannot tell the size of the cluster.* expected-votes N'
-in_node 1 gsockctl node set expected-votes 2
-check 'one node with expected votes suffices for a cluster' await_status 1 0 '^healthy: 2 of 2'
-check 'the other node still asks for them' await_status 2 1 '^  discovery cannot tell'
-in_node 2 gsockctl node set expected-votes 2
-check 'healthy when both nodes have them' await_status 2 0 '^healthy: 2 of 2'
+check 'discovery without bootstrap-expect forms no cluster, and status says why' \
+	await_status 1 2 '^  discovery cannot tell the size of a new cluster.* bootstrap-expect N'
+in_node 1 gsockctl node set bootstrap-expect 3
+check 'a first start with discovery reports how many hosts it has found' \
+	await_status 1 2 'the first start needs all 3 hosts, and has found 2'
+in_node 2 gsockctl node set bootstrap-expect 2
+check 'a node that has found its hosts reports one that waits for more' \
+	await_status 2 2 'waits for 3 hosts at the first start, and this one for 2'
+in_node 1 gsockctl node set bootstrap-expect 2
+check 'healthy when both nodes wait for two' await_status 2 0 '^healthy: 2 of 2'
 link_cut 2
 check 'a silent discovered node is reported by the only other node' \
 	await_status 1 1 'node 2 .*at 10.0.0.2 has been silent for .* port 7018 is open'
 reset_nodes
 start_node 1 discover on
-in_node 1 gsockctl node set expected-votes 2
+in_node 1 gsockctl node set bootstrap-expect 2
 start_node 2
 check 'a node without peers or discovery reports that it is alone' \
 	await_status 2 2 'alone: no other node is a peer and discovery is off'
@@ -310,9 +296,9 @@ block_port 3 udp
 set_detect_time 3
 in_node 3 gsockctl node set id 3 cluster find
 in_node 3 gsockctl bearer add 10.0.0.3 discover on
-set_expected_votes 3
+for i in 1 2 3; do ctl $i node set bootstrap-expect 3; done
 check 'a blocked port is reported for a discovered node that never replied' \
-	await_status 1 1 \
+	await_status 1 2 \
 	'10.0.0.3 was discovered, but does not reply: check that UDP port 7018 is open'
 # An unresponsive discovered path must not expire after 10 s and be rediscovered, which
 # would make the report flicker.
@@ -332,7 +318,7 @@ check 'healthy after the port of the restarted node is unblocked' \
 	await_status 3 0 '^healthy: 3 of 3'
 link_cut 3
 check 'a lost node is still reported after its discovered address expires' \
-	wait_for 60 await_status 1 1 '^  node 3 .*is missing'
+	wait_for 60 await_status 1 1 '^  host 3 is missing; .* ago: lost.* cluster remove 3$'
 link_heal 3
 wait_for 60 all_in_view 3 1 2 3
 # move_port FROM TO: change the port of node 3 without leaving it without a bearer.
@@ -431,30 +417,24 @@ kill "${pid[member]}"
 wait "${pid[member]}"
 check 'all nodes can be removed' nodes_down
 
-# After its peer entry is deleted, the only trace of node 3 is its missing vote.
-missing() {
-	nodes_up 3 && in_node 1 gsockctl node set expected-votes 3 || return
-	link_cut 3
-	wait_for 20 all_in_view 2 1 2 && in_node 1 gsockctl peer del 10.0.0.3 &&
-		in_node 1 gsockctl status | grep 'node n3 is missing; .* ago: lost'
+# After its peer entry is deleted, the only trace of node 3 is its entry in the record.
+no_peer_line() {
+	nodes_up 3 && link_cut 3 && wait_for 20 all_in_view 2 1 2 && ctl 1 peer del 10.0.0.3 &&
+		await_status 1 1 'host n3 is in the cluster record, but is no peer of this node'
 }
-check 'a lost node is reported as long as its vote is missing' missing
+check 'a host of the record is reported although it is no peer' no_peer_line
 nodes_down
 
-# Node 3 changes its ID to 4, and then node 2 is lost.
+# A volatile host is known by its name, whatever its node id is.
 in_node_view() { in_node "$1" gsockctl node show | grep -E "^ +[0-9] +$2 +n"; }
 id_changed() {
-	nodes_up 3 && in_node 3 gsockctl node set id 4 &&
-		wait_for 20 in_node_view 1 4 || return
-	link_cut 2
-	wait_for 20 all_in_view 2 1 3 && in_node 1 gsockctl peer del 10.0.0.2 &&
-		await_status 1 1 'node n2 is missing; .* ago: lost' &&
-		! grep -E 'node n?3.* is missing' "$dir/1"
+	nodes_up 3 && in_node 3 gsockctl node set id 4 && wait_for 20 in_node_view 1 4 &&
+		await_status 1 0 '^healthy: 3 of 3'
 }
 check 'a node that changed its ID is not reported missing under the old ID' id_changed
 nodes_down
 
-# ---- nodes that derive the expected votes from a common peer list ----
+# ---- volatile hosts with a common peer list ----
 
 # prepare_peer_lists N...: create these nodes with the peers 1 to 3, but without a
 # bearer.
@@ -471,37 +451,32 @@ add_bearers() { for i in "$@"; do on_host "$i" gsockctl bearer add "10.0.0.$i" -
 # omits N PATTERN: succeed if no line of the last status of node N matches PATTERN.
 omits() { ! grep -E -- "$2" "$dir/$1"; }
 
-# Node 3 is removed as the guide says, and then the removal of node 2 begins.
-second_removal() {
-	prepare_peer_lists 1 2 3 && add_bearers 1 2 3 && wait_for 20 all_in_view 3 1 2 3 || return
-
-	ctl 3 restore /dev/null && wait_for 20 all_in_view 2 1 2 || return
-	ctl 1 peer del 10.0.0.3 && ctl 2 peer del 10.0.0.3 &&
-		await_status 1 0 '^healthy: 2 of 2' || return
-
-	ctl 2 node set votes 0 && await_status 1 1 'node n2 has no vote' && omits 1 'is missing'
+# A new node id makes a volatile node forget its record, as a restart does.
+majority_restarted() {
+	prepare_peer_lists 1 2 3 && add_bearers 1 2 3 && wait_for 20 all_in_view 3 1 2 3 &&
+		link_cut 3 && wait_for 20 all_in_view 2 1 2 && link_cut 2 &&
+		ctl 1 node set id 11 && link_heal 2 &&
+		await_status 2 2 'volatile hosts n1 have restarted .* or all its hosts: start n3$'
 }
-check 'a vote that was given up is not blamed on a node that was removed' second_removal
+check 'after a restart of volatile hosts, status names those that are needed' majority_restarted
+check 'the restarted node refers to one that has the record' \
+	await_status 1 2 'node n2 belongs to a cluster that has no quorum'
+link_heal 3
+check 'healthy when all hosts are there' wait_for 60 status_is 1 0 '^healthy: 3 of 3'
 
-prepare_peer_lists 1 2 3
-in_node 3 gsockctl node set expected-votes 30
-add_bearers 1 2 3
-too_many='^  node n3 expects 30 votes, this one 3: '
-check 'a node that expects too many votes is reported on the other nodes' \
-	await_status 1 1 "$too_many"
-check 'the other nodes report that it is not admitted' \
-	status_is 1 1 'node n3 at 10.0.0.3 is not admitted: '
-check 'that node reports no quorum, rather than a join in progress' \
-	status_is 3 2 '^no quorum: 3 of 30 votes present, 16 needed$'
-check 'that node is not said to wait for a view' omits 3 'waits for a view'
+second_machine() {
+	link_up 4 && use_key 4 && set_detect_time 4 && ctl 2 peer add 10.0.0.4 &&
+		printf '%s\n' 'node set id 4 cluster list' 'peer add 10.0.0.'{1,2,3} | ctl 4 -b - &&
+		in_node 4 unshare -u sh -c 'hostname n3 && gsockctl bearer add 10.0.0.4' &&
+		await_status 2 1 'at 10.0.0.4 is a second machine with the name'
+}
+check 'a second machine with the name of a volatile host is reported' second_machine
 nodes_down
 
 # ---- a node changes its address ----
 
-expects() { in_node 1 gsockctl -j node show | json_check expected_local | grep -x "$1"; }
-# readmit_moved_node ADDRESS: as node 1 advises, nodes 1 and 2 get this line for node 3. It is
-# disconnected meanwhile, so that its addresses cannot be recognized as aliases and a
-# surplus expected vote would show. Afterwards node 3 must be admitted.
+# readmit_moved_node ADDRESS: as node 1 advises, nodes 1 and 2 get this line for node 3, which
+# is disconnected meanwhile. Afterwards node 3 must be admitted.
 readmit_moved_node() {
 	local i
 	await_status 1 1 "(from $1,|^  $1:).* correct (its address|the port) in /etc" && link_cut 3 || return
@@ -509,7 +484,6 @@ readmit_moved_node() {
 		ctl "$i" save | sed "s/^peer add 10.0.0.3$/peer add $1/" >"$dir/conf" &&
 			on_host "$i" gsockctl restore "$dir/conf" || return
 	done
-	expects 3 || return
 	link_heal 3
 	wait_for 20 all_in_view 3 1 2 3
 }
@@ -521,7 +495,7 @@ ip -n n3 addr del 10.0.0.3/24 dev eth0
 ip -n n3 addr add 10.0.0.13/24 dev eth0
 on_host 3 gsockctl bearer add 10.0.0.13
 wait_for 20 all_in_view 2 1 2
-check 'the advice for a node at a new address adds no expected vote' \
+check 'the advice for a node at a new address readmits it' \
 	readmit_moved_node 10.0.0.13
 
 prepare_peer_lists 1 2 3
@@ -529,19 +503,17 @@ add_bearers 1 2 3
 wait_for 20 all_in_view 3 1 2 3
 in_node 3 gsockctl bearer del 10.0.0.3
 on_host 3 gsockctl bearer add 10.0.0.3 port 7019 --force
-check 'the advice for a node at a new port adds no expected vote' \
+check 'the advice for a node at a new port readmits it' \
 	readmit_moved_node '10.0.0.3 port 7019'
 
 # Node 3 is down, and an unconfigured fourth node tries to join.
 prepare_peer_lists 1 2 4
-add_bearers 1 2
-wait_for 20 all_in_view 2 1 2
-add_bearers 4
+add_bearers 1 2 4
 check 'status suggests that an unknown sender may be a peer that was never seen' \
-	await_status 1 1 'if it is the node meant by 10.0.0.3, correct that address in /etc'
+	await_status 1 2 'if it is the node meant by 10.0.0.3, correct that address in /etc'
 in_node 4 gsockctl node set id 2
 check 'an unknown sender with the ID of a live node is reported as a duplicate' \
-	await_status 1 1 '10.0.0.4 has the id of node n2'
+	await_status 1 2 '10.0.0.4 has the id of node n2'
 nodes_down
 
 # ---- stale configuration after nodes have moved or were removed ----

@@ -7,7 +7,7 @@
 #include "cmd/metrics.h"
 #include "args.h"
 #include "prom.h"
-#include "diagnose/diagnose.h"
+#include "diagnose/hosts.h"
 
 #define GROUPS_DEFAULT 100
 #define GROUPS_MAX 10000
@@ -48,6 +48,8 @@ static const struct attr_metric node_metrics[] = {
 	  "1 if the node is a cluster of its own." },
 	{ "gsock_votes_present", GSOCK_A_NODE_TOTAL_VOTES, 1,
 	  "Votes of the node view; without a quorum, of the reachable nodes." },
+	{ "gsock_votes_expected", GSOCK_A_NODE_CLUSTER_VOTES, 1,
+	  "Votes of all hosts of the cluster record; 0 without a record." },
 	{ "gsock_detection_time_seconds", GSOCK_A_NODE_DETECT_MS, 1e-3,
 	  "Silence after which a node is suspected." },
 	{ "gsock_protocol_version", GSOCK_A_NODE_VERSION_DECIDED, 1,
@@ -94,9 +96,6 @@ static void put_node(struct prom *p, const struct report *r)
 	for (m = node_metrics; m->name; m++)
 		if (gsock_rec_has(node, m->attr))
 			prom_single(p, m->name, m->help, attr_value(node, m));
-	prom_single(p, "gsock_votes_expected",
-		    "Votes of which a quorum is a majority; 0 if none apply.",
-		    r->quorum_base);
 	prom_single(p, "gsock_view_nodes", "Nodes in the last node view.",
 		    count_recs(gsock_rec_nested(node)));
 	put_bearers(p, r->now->bearers);
@@ -107,6 +106,55 @@ static void put_node(struct prom *p, const struct report *r)
 	prom_single(p, "gsock_problems",
 		    "Problems that gsockctl status reports.",
 		    json_object_array_length(r->problems));
+}
+
+/* ---- the cluster record ---- */
+
+/* Names need not be unique, so the series of a host also have its id. */
+static void put_host(struct prom *p, const struct report *r,
+		     const struct gsock_host *host, double value)
+{
+	char name[NODE_TEXT_MAX], id[24];
+
+	snprintf(id, sizeof(id), "%016" PRIx64, host->id);
+	prom_sample(p, value, "host", record_host_text(r, host, name), "id",
+		    id);
+}
+
+static void put_record(struct prom *p, const struct report *r)
+{
+	const struct gsock_cluster *cluster = r->now->cluster;
+	const struct gsock_host *host;
+	char id[24];
+
+	snprintf(id, sizeof(id), "%016" PRIx64, cluster->cluster_id);
+	prom_metric(p, "gsock_cluster_info",
+		    "The id of the cluster; always 1, and absent without a "
+		    "record.");
+	prom_sample(p, 1, "id", id);
+
+	prom_single(p, "gsock_record_generation",
+		    "Times that the cluster record was forced.",
+		    cluster->generation);
+	prom_single(p, "gsock_record_changing",
+		    "1 while the first start, or a change of the record, is "
+		    "unfinished.",
+		    cluster->joint || cluster->provisional);
+	prom_single(p, "gsock_record_stored",
+		    "1 if this host has stored the record, or is volatile.",
+		    cluster->stored);
+	prom_single(p, "gsock_record_open",
+		    "1 if nodes that the record does not list may join.",
+		    record_is_open(r));
+
+	prom_metric(p, "gsock_host_votes", "Votes of a host of the record.");
+	for_each_record_host(host, cluster)
+		put_host(p, r, host, host->votes[GSOCK_CURRENT]);
+	prom_metric(p, "gsock_host_present",
+		    "1 if the host is in the node view; without a quorum, if "
+		    "it is reachable.");
+	for_each_record_host(host, cluster)
+		put_host(p, r, host, host_is_present(r, host));
 }
 
 /* ---- peers ---- */
@@ -458,6 +506,8 @@ static int collect(struct prom *p, struct gsock_ctx *ctx, uint32_t max_groups)
 
 	if (!err) {
 		put_node(p, &r);
+		if (has_record(&r))
+			put_record(p, &r);
 		put_counters(p, gsock_rec_nested(counters));
 		put_heartbeats(p, gsock_rec_nested(counters));
 		put_peers(p, r.now->peers);

@@ -129,7 +129,7 @@ static void print_report(const struct report *r)
 	char votes[VOTES_TEXT_MAX], name[NODE_TEXT_MAX];
 
 	printf("%s: ", status_name(r));
-	puts(votes_text(node, r->quorum_base, votes));
+	puts(votes_text(node, votes));
 
 	print_list(r->problems, "");
 	print_list(r->notes, "note: ");
@@ -151,7 +151,8 @@ static struct json_object *report_json(const struct report *r)
 	json_add_str(obj, "status", status_name(r));
 	json_add_num(obj, "total_votes",
 		     gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES));
-	json_add_num(obj, "quorum_base", r->quorum_base);
+	json_add_num(obj, "cluster_votes",
+		     gsock_rec_num(node, GSOCK_A_NODE_CLUSTER_VOTES));
 	json_object_object_add(obj, "problems", json_object_get(r->problems));
 	json_object_object_add(obj, "notes", json_object_get(r->notes));
 	return obj;

@@ -13,7 +13,6 @@
 #include "wait.h"
 #include "cmd/group.h"
 #include "diagnose/diagnose.h"
-#include "diagnose/node.h"
 
 #define DELAY_DEFAULT_MS 2000
 #define DELAY_MIN_MS 100
@@ -238,7 +237,7 @@ static void print_summary(const struct frame *f)
 
 	printf("node %s: %s, %s; ", node_rec_text(node, text),
 	       gsock_node_state_name(gsock_rec_num(node, GSOCK_A_NODE_STATE)),
-	       votes_text(node, quorum_base(f->now), votes));
+	       votes_text(node, votes));
 	if (f->now->groups_unknown)
 		fputs("groups unknown", stdout);
 	else

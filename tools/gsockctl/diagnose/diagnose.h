@@ -17,6 +17,7 @@
 struct snapshot {
 	struct gsock_ctx *ctx;
 	struct gsock_rec *node;
+	struct gsock_cluster *cluster;
 	struct gsock_rec *bearers;
 	struct gsock_rec *peers;
 	struct gsock_rec *rejected;
@@ -40,7 +41,6 @@ bool group_is_used(const struct gsock_rec *group);
  * @problems: JSON array of messages
  * @notes: JSON array of messages about conditions that may be intended
  * @port: UDP port of the first bearer
- * @quorum_base: a quorum is more than half of this many votes
  * @alone: the view contains no other node
  * @rx_blocked: there are several peers, and nothing is received from any
  * @tx_blocked: several nodes are up, but none of them receives from this node
@@ -56,7 +56,6 @@ struct report {
 	struct json_object *problems;
 	struct json_object *notes;
 	unsigned int port;
-	unsigned int quorum_base;
 	bool alone;
 	bool rx_blocked;
 	bool tx_blocked;

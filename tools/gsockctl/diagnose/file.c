@@ -2,18 +2,17 @@
 /*
  * Checks of the configuration file, which the next boot applies.
  *
- * Any difference from the running node is a problem, since a host that comes back with other
- * peers or votes can form a second cluster. A missing file is only worth a note: such a node
- * comes back unconfigured, and grants nothing.
+ * Any difference from the running node is a problem, since the host may not find its cluster
+ * after a reboot. A missing file is only worth a note: such a node is not meant to come back.
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include "diagnose/file.h"
-#include "config/check.h"
 #include "config/diff.h"
 #include "config/file.h"
-#include "diagnose/util.h"
+#include "diagnose/hosts.h"
 #include "versions.h"
 
 /* The number of differing lines that are quoted for the node, and for the file. */
@@ -62,16 +61,42 @@ static void print_missing(const char *who, const struct conf *conf,
 	free(lines);
 }
 
-static const char *remedy_text(const struct report *r, const struct conf *saved)
+/* Record an error in @saved if it is for a standalone machine, but the host has a cluster. */
+static void check_saved_standalone(const struct report *r, struct conf *saved)
 {
-	/* A reload refuses such a file, but a start would not. */
-	if (node_lost_quorum(r->now->node) && conf_changes_nodes(saved))
-		return "This node has lost its quorum, and could form a second "
-		       "cluster with other peers: give the file the peers that "
-		       "gsockctl save prints, before any restart";
+	const struct gsock_cluster *cluster = r->now->cluster;
+	bool is_only_host = cluster->n_hosts == 1 && cluster->hosts[0].self;
 
-	return "Make the file say what is intended (gsockctl save prints what "
-	       "runs), and then run systemctl reload-or-restart gsock";
+	/* A volatile host forgets its record at the reboot. */
+	if (!conf_standalone_line(saved) || !cluster->host_id ||
+	    !has_record(r) || is_only_host)
+		return;
+
+	saved->error_line = conf_standalone_line(saved);
+	snprintf(saved->error, sizeof(saved->error),
+		 "node set: standalone: the cluster record has other hosts, "
+		 "until gsockctl cluster leave discards it");
+}
+
+/*
+ * Report a time in the file that the record overrides, and exempt the setting from the
+ * comparison with the node. @word is the keyword of the setting @attr.
+ */
+static void check_saved_time(struct report *r, struct conf *saved,
+			     const char *word, int attr)
+{
+	struct setting *setting = &saved->settings.attr[attr];
+	uint64_t agreed = node_num(r, attr);
+
+	if (setting->line && setting->value != agreed)
+		add_msg(r->problems,
+			CONF_FILE
+			":%d: %s %" PRIu64 "ms has no effect, because "
+			"the cluster record has %" PRIu64 "ms: delete the "
+			"setting, or run gsockctl cluster set %s %" PRIu64 "ms",
+			setting->line, word, setting->value, agreed, word,
+			setting->value);
+	setting->given = false;
 }
 
 static void check_differences(struct report *r, const struct conf *running,
@@ -87,9 +112,12 @@ static void check_differences(struct report *r, const struct conf *running,
 
 	if (*text)
 		add_msg(r->problems,
-			CONF_FILE " differs from the running node, so a reboot "
-				  "would change it. %s%s",
-			text, remedy_text(r, saved));
+			CONF_FILE
+			" differs from the running node, so a reboot "
+			"would change it. %sMake the file say what is intended "
+			"(gsockctl save prints what runs), and then run "
+			"systemctl reload-or-restart gsock",
+			text);
 	free(text);
 }
 
@@ -114,8 +142,10 @@ static bool read_file(struct report *r, struct conf *saved)
 
 	saved->may_wait = true;
 	valid = conf_read_saved(r->now->ctx, saved, lookup);
-	if (valid)
+	if (valid) {
 		check_saved_version(r, saved);
+		check_saved_standalone(r, saved);
+	}
 
 	if (saved->error_line)
 		add_msg(r->problems,
@@ -135,6 +165,12 @@ static void check_saved(struct report *r, const struct conf *running)
 	bool valid = read_file(r, saved);
 	bool has_bearer = r->now->bearers;
 	bool runs = has_bearer || node_num(r, GSOCK_A_NODE_STANDALONE);
+
+	if (valid && runs && has_record(r)) {
+		check_saved_time(r, saved, "heartbeat",
+				 GSOCK_A_NODE_HEARTBEAT_MS);
+		check_saved_time(r, saved, "detect", GSOCK_A_NODE_DETECT_MS);
+	}
 
 	if (valid && saved->has_statement && runs)
 		check_differences(r, running, saved);

@@ -21,8 +21,8 @@
 /* A reader is named once it has held up its senders for this long, and this much. */
 #define HOLDUP_MS 3000
 #define HOLDUP_PERCENT 50
-/* GSOCK_A_GROUP_AWAITED_NODE of a group that waits for all expected votes. */
-#define AWAITS_ALL_VOTES UINT32_MAX
+/* GSOCK_A_GROUP_AWAITED_NODE of a group that waits for all hosts of the record. */
+#define AWAITS_ALL_HOSTS UINT32_MAX
 
 /* Return @group in the previous snapshot. If it is not there, request another. */
 static const struct gsock_rec *group_before(struct report *r,
@@ -130,7 +130,7 @@ static void check_xfer(struct report *r, const struct gsock_rec *group)
 static void report_awaited(struct report *r, const char *group,
 			   unsigned int awaited)
 {
-	unsigned int expected = node_num(r, GSOCK_A_NODE_EXPECTED_DECIDED);
+	unsigned int hosts = r->now->cluster->n_hosts;
 	const char *remedy = "start the absent nodes, or give up their state "
 			     "with gsockctl node forget";
 	char text[NODE_TEXT_MAX];
@@ -138,11 +138,11 @@ static void report_awaited(struct report *r, const char *group,
 	if (r->split_brain)
 		remedy = "end the split brain";
 
-	if (awaited == AWAITS_ALL_VOTES)
+	if (awaited == AWAITS_ALL_HOSTS)
 		add_msg(r->problems,
-			"group %s waits for all %u expected votes, because an "
+			"group %s waits for all %u hosts, because an "
 			"absent node may have its latest state: %s",
-			group, expected, remedy);
+			group, hosts, remedy);
 	else if (find_num(r->now->peers, GSOCK_A_PEER_NODE, awaited))
 		add_msg(r->problems,
 			"group %s waits for node %s, because that absent node "
@@ -153,8 +153,8 @@ static void report_awaited(struct report *r, const char *group,
 			"group %s waits for node %s, which may have its latest "
 			"state, but no peer has that id now. If the machine "
 			"has rebooted with a new id, the group waits for all "
-			"%u expected votes: %s",
-			group, node_text(awaited, "", text), expected, remedy);
+			"%u hosts: %s",
+			group, node_text(awaited, "", text), hosts, remedy);
 }
 
 /* Report replicas that wait for a state, or whose state conflicts with the group's. */

@@ -1,23 +1,16 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Checks of the local node: quorum, bearers and expected votes.
+ * Checks of the local node: its state and its bearers.
  *
- * Each node has its own number of expected votes, which is set or else counted
- * from its peers (EXPECTED_LOCAL), and a view agrees on one (EXPECTED_DECIDED).
  * A node whose epoch is 0 is in no view.
- *
  * A node has an epoch limit once gsock.service has had it store its epochs.
  */
 #include <arpa/inet.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <sys/param.h>
 #include "diagnose/node.h"
-#include "diagnose/util.h"
+#include "diagnose/hosts.h"
 #include "config/file.h"
 #include "resolve.h"
 #include "config/epoch.h"
-#include "config/check.h"
 
 #define RETRY_TEXT                                                           \
 	"gsock-track.service keeps trying, and gsockctl restore prints the " \
@@ -30,104 +23,6 @@
 #define FULL_MESH_NODES 9
 #define NEIGHBOR_HEARTBEATS 8
 
-static bool is_majority(uint64_t votes, uint64_t of)
-{
-	return 2 * votes > of;
-}
-
-/* Return the votes that the node at @peer expects, or 0 without two-way connectivity. */
-static unsigned int expected_by(const struct gsock_rec *peer)
-{
-	if (!gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY) ||
-	    gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID))
-		return 0;
-	return gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
-}
-
-/*
- * A view has agreed on the expected votes. Without a quorum, the kernel reports
- * the value of this node or of its last view, but the next view needs a
- * majority of the highest value that any of its nodes expects.
- */
-unsigned int quorum_base(const struct snapshot *snap)
-{
-	unsigned int base = gsock_rec_num(snap->node, GSOCK_A_NODE_QUORUM_BASE);
-	const struct gsock_rec *p = snap->peers;
-
-	if (gsock_rec_num(snap->node, GSOCK_A_NODE_QUORATE))
-		return base;
-
-	for (; p; p = gsock_rec_next(p))
-		base = MAX(base, expected_by(p));
-	return MAX(base,
-		   gsock_rec_num(snap->node, GSOCK_A_NODE_EXPECTED_LOCAL));
-}
-
-/*
- * Return true if the quorum is missing only because nodes disagree on the
- * expected votes.
- */
-static bool expected_votes_conflict(const struct report *r)
-{
-	uint64_t present = node_num(r, GSOCK_A_NODE_TOTAL_VOTES);
-	uint64_t own = node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
-	const struct gsock_rec *p;
-
-	if (is_majority(present, r->quorum_base))
-		return false;
-
-	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
-		uint64_t theirs = expected_by(p);
-
-		if (theirs && theirs != own &&
-		    is_majority(present, MIN(theirs, own)))
-			return true;
-	}
-	return false;
-}
-
-/*
- * Report a higher number of expected votes that the view has not adopted. The
- * absent votes are then enough to form a cluster, and no node can tell whether
- * they exist.
- */
-static void check_votes_waiting(struct report *r)
-{
-	const struct gsock_rec *node = r->now->node;
-	unsigned int own = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_LOCAL);
-	unsigned int view = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_DECIDED);
-	unsigned int present = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
-
-	if (view && own > view && is_majority(own - present, own))
-		add_msg(r->problems,
-			"a split brain is possible: this node expects %u "
-			"votes, but the view has only %u and still expects %u, "
-			"so new nodes that cannot reach it could form a second "
-			"cluster. Start new nodes one at a time, each once the "
-			"previous one is reachable from here, or correct "
-			"expected-votes or the peers " IN_ALL_FILES,
-			own, present, view);
-}
-
-/* The last resort is a note, so that it follows the causes. */
-static void report_no_quorum(struct report *r)
-{
-	if (expected_votes_conflict(r)) {
-		add_msg(r->problems,
-			"groups are suspended: the nodes disagree on the "
-			"expected votes, and the highest value applies");
-		return;
-	}
-
-	add_msg(r->problems,
-		"groups are suspended until more nodes are reachable");
-	add_msg(r->notes,
-		"only if the missing nodes will never run again: stop "
-		"gsock.service on all remaining nodes, delete the lost nodes "
-		"from /etc/gsock.conf, and start it; see \"Recovering\" in "
-		"gsockctl(8)");
-}
-
 /* Report the kernel's reason, with the text @reason, on a node that has a quorum. */
 static void report_reason(struct report *r, const char *reason)
 {
@@ -138,7 +33,7 @@ static void report_reason(struct report *r, const char *reason)
 			"heartbeats are acknowledged in time. If this lasts or "
 			"recurs, look for outages, pauses and long round trips "
 			"(gsockctl peer show), or raise detect to more than "
-			"six round trips " IN_ALL_FILES,
+			"six round trips: gsockctl cluster set detect TIME",
 			reason);
 		break;
 	case GSOCK_NODE_REASON_HIGH_RTT:
@@ -146,7 +41,7 @@ static void report_reason(struct report *r, const char *reason)
 			"%s. Groups stop whenever the lease cannot be "
 			"renewed in time: find the slow links with "
 			"gsockctl peer show, or raise detect to more than six "
-			"round trips " IN_ALL_FILES,
+			"round trips: gsockctl cluster set detect TIME",
 			reason);
 		break;
 	default:
@@ -156,40 +51,15 @@ static void report_reason(struct report *r, const char *reason)
 	}
 }
 
-static void report_votes_raised(struct report *r)
-{
-	unsigned int set = node_num(r, GSOCK_A_NODE_EXPECTED_VOTES);
-	unsigned int counted = node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
-
-	add_msg(r->problems,
-		"expected-votes is %u, but %u nodes are configured, and the "
-		"higher number applies: correct the setting or the "
-		"peers " IN_ALL_FILES,
-		set, counted);
-}
-
-/* Discovery admits further nodes, but only a person raises the expected votes. */
-static void check_surplus_votes(struct report *r)
-{
-	unsigned int set = node_num(r, GSOCK_A_NODE_EXPECTED_VOTES);
-	unsigned int present = node_num(r, GSOCK_A_NODE_TOTAL_VOTES);
-
-	if (set && present > set)
-		add_msg(r->problems,
-			"expected-votes is %u, but %u votes are present, so a "
-			"reboot can cause a split brain: raise "
-			"it " IN_ALL_FILES,
-			set, present);
-}
-
 void check_node(struct report *r)
 {
-	bool quorate = node_num(r, GSOCK_A_NODE_QUORATE);
+	uint64_t code = node_num(r, GSOCK_A_NODE_REASON);
 	char buf[REASON_TEXT_MAX];
 	const char *reason = node_reason_text(r->now->node, buf);
 
-	/* check_no_bearer() reports this. */
-	if (node_num(r, GSOCK_A_NODE_REASON) == GSOCK_NODE_REASON_NO_BEARER)
+	/* check_no_bearer() and check_quorum() report these. */
+	if (code == GSOCK_NODE_REASON_NO_BEARER ||
+	    code == GSOCK_NODE_REASON_REMOVED)
 		return;
 
 	if (!node_num(r, GSOCK_A_NODE_EPOCH)) {
@@ -197,18 +67,9 @@ void check_node(struct report *r)
 			reason = gsock_node_reason_text(
 				GSOCK_NODE_REASON_SEARCHING);
 		add_msg(r->problems, "this node is in no view: %s", reason);
-	} else if (!quorate) {
-		report_no_quorum(r);
-	} else {
+	} else if (node_num(r, GSOCK_A_NODE_QUORATE)) {
 		report_reason(r, reason);
 	}
-
-	if (quorate)
-		check_votes_waiting(r);
-	if (node_votes_raised(r->now->node))
-		report_votes_raised(r);
-	else
-		check_surplus_votes(r);
 }
 
 /*
@@ -366,7 +227,7 @@ void check_no_bearer(struct report *r)
 {
 	if (node_num(r, GSOCK_A_NODE_STANDALONE))
 		add_msg(r->notes,
-			"single-node cluster: to add nodes, see \"Growing from "
+			"single-node cluster: to add hosts, see \"Growing from "
 			"a standalone machine\" in the administrator's guide");
 	else if (!node_num(r, GSOCK_A_NODE_CONFIGURED))
 		add_msg(r->problems, NOT_CONFIGURED_TEXT);
@@ -380,13 +241,9 @@ void check_size(struct report *r)
 	unsigned int n = 1;
 
 	/* Count this node, and each other node at its first path. */
-	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
-		if (gsock_rec_num(p, GSOCK_A_PEER_SELF))
-			continue;
-		if (gsock_rec_num(p, GSOCK_A_PEER_PATH) ==
-		    gsock_rec_num(p, GSOCK_A_PEER_FIRST_PATH))
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (is_first_path(p))
 			n++;
-	}
 
 	if (n > VIEW_NODES_MAX)
 		add_msg(r->problems,
@@ -407,7 +264,8 @@ void check_heartbeats(struct report *r)
 		add_msg(r->notes,
 			"detect %ums is less than %d heartbeats of %ums, so "
 			"every node is sent heartbeats, not only neighbors: "
-			"raise detect, or lower heartbeat, " IN_ALL_FILES,
+			"raise detect, or lower heartbeat, with gsockctl "
+			"cluster set",
 			detect, NEIGHBOR_HEARTBEATS, heartbeat);
 }
 
@@ -416,12 +274,11 @@ void check_alone(struct report *r)
 {
 	const struct gsock_rec *misgrouped = find_misgrouped(r);
 	const struct gsock_rec *node = r->now->node;
-	uint64_t expected = gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
 	char at[ENDPOINT_TEXT_MAX];
 
-	/* A cluster of one by configuration. */
-	if (expected && expected <= gsock_rec_num(node, GSOCK_A_NODE_VOTES) &&
-	    !misgrouped)
+	/* A cluster of one, or a host for which check_record() names the missing peers. */
+	if (has_record(r) && !misgrouped &&
+	    (node_num(r, GSOCK_A_NODE_QUORATE) || !discovers(r)))
 		return;
 
 	if (!discovers(r) && misgrouped)
@@ -435,8 +292,7 @@ void check_alone(struct report *r)
 			"alone: no other node is a peer and discovery is off: "
 			"copy the file of another node, with a line \"peer add "
 			"HOST\" for each node; only for a cluster of one, put "
-			"\"node set "
-			"expected-votes 1\" " IN_FILE_HERE);
+			"\"node set bootstrap-expect 1\" " IN_FILE_HERE);
 	else
 		add_msg(r->problems,
 			"alone: no other node of cluster %s was discovered: "
@@ -446,150 +302,17 @@ void check_alone(struct report *r)
 			gsock_rec_str(node, GSOCK_A_NODE_CLUSTER), r->port);
 }
 
-/* ---- expected votes ---- */
-
-/* Return the votes that this node has counted from its peers, or 0 if they are set. */
-static unsigned int counted_votes(const struct report *r)
-{
-	if (node_num(r, GSOCK_A_NODE_EXPECTED_VOTES))
-		return 0;
-	return node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
-}
-
-/* Return true if @peer is up and its expected votes differ from ours. */
-static bool expects_differently(const struct report *r,
-				const struct gsock_rec *peer)
-{
-	return gsock_rec_num(peer, GSOCK_A_PEER_UP) &&
-	       !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
-	       !gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID) &&
-	       gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES) !=
-		       node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
-}
-
-/* Return true if an earlier peer has the same differing value, and was reported. */
-static bool already_reported(const struct report *r,
-			     const struct gsock_rec *peer)
-{
-	uint64_t votes = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
-	const struct gsock_rec *p;
-
-	for (p = r->now->peers; p != peer; p = gsock_rec_next(p))
-		if (expects_differently(r, p) &&
-		    gsock_rec_num(p, GSOCK_A_PEER_EXPECTED_VOTES) == votes)
-			return true;
-	return false;
-}
-
-static void report_expected_votes(struct report *r,
-				  const struct gsock_rec *peer)
-{
-	unsigned int theirs = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
-	unsigned int own = node_num(r, GSOCK_A_NODE_EXPECTED_LOCAL);
-	const char *settings = "the same peers, or expected-votes,";
-	char name[NODE_TEXT_MAX];
-
-	if (node_num(r, GSOCK_A_NODE_EXPECTED_VOTES))
-		settings = "the same expected-votes";
-	add_msg(r->problems,
-		"node %s expects %u vote%s, this one %u: set %s " IN_ALL_FILES,
-		peer_node_text(peer, name), theirs, theirs == 1 ? "" : "s", own,
-		settings);
-}
-
-static enum votes_difference votes_difference(const struct report *r,
-					      const struct gsock_rec *peer)
-{
-	uint64_t theirs = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
-
-	if (theirs < counted_votes(r))
-		return VOTES_BELOW_COUNTED;
-	return VOTES_CONFLICTING;
-}
-
-void check_expected_votes(struct report *r, enum votes_difference kind)
-{
-	const struct gsock_rec *p;
-
-	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
-		if (!expects_differently(r, p) || already_reported(r, p))
-			continue;
-		if (votes_difference(r, p) == kind)
-			report_expected_votes(r, p);
-	}
-}
-
-/* Report a node that relies on discovery alone, which cannot count absent nodes. */
-void check_cluster_size(struct report *r)
-{
-	const struct gsock_rec *p;
-
-	if (!discovers(r) || node_num(r, GSOCK_A_NODE_EXPECTED_VOTES))
-		return;
-	for (p = r->now->peers; p; p = gsock_rec_next(p))
-		if (!gsock_rec_num(p, GSOCK_A_PEER_DISCOVERED) &&
-		    !gsock_rec_num(p, GSOCK_A_PEER_SELF))
-			return;
-
-	add_msg(r->problems,
-		"discovery cannot tell the size of the cluster, so this node "
-		"forms none by itself: put \"node set expected-votes N\", "
-		"with one vote for each node, " IN_ALL_FILES);
-}
-
-/* ---- joining ---- */
-
-/* Explain why a node that hears a running cluster does not form its own. */
-static void check_other_view(struct report *r)
-{
-	const struct gsock_rec *p;
-	char name[NODE_TEXT_MAX];
-
-	for (p = r->now->peers; p; p = gsock_rec_next(p))
-		if (gsock_rec_num(p, GSOCK_A_PEER_TWO_WAY) &&
-		    gsock_rec_num(p, GSOCK_A_PEER_EPOCH))
-			break;
-	if (!p)
-		return;
-
-	add_msg(r->problems,
-		"node %s is in a view with a quorum, so this node forms no "
-		"other cluster: to be admitted, it must reach every node of "
-		"that view, and expect the same votes. See gsockctl status "
-		"there",
-		peer_node_text(p, name));
-}
-
-/* Return true if this node has no quorum yet, but reaches enough votes for one. */
-static bool reaches_quorum(const struct report *r)
-{
-	if (!r->now->bearers || node_num(r, GSOCK_A_NODE_QUORATE))
-		return false;
-
-	/* A node that has counted only itself waits for others to be configured. */
-	if (r->quorum_base == 1 && !node_num(r, GSOCK_A_NODE_EXPECTED_VOTES))
-		return false;
-	return is_majority(node_num(r, GSOCK_A_NODE_TOTAL_VOTES),
-			   r->quorum_base);
-}
-
 /*
- * Detect a node that reaches a quorum but is in no view yet. That lasts a
- * moment at startup, and longer under flap damping, whose duration only the
- * other nodes know.
+ * A node that reaches a quorum is in no view for a moment at startup, and longer under flap
+ * damping, whose duration only the other nodes know.
  */
 void check_joining(struct report *r)
 {
-	bool reaches_others = node_num(r, GSOCK_A_NODE_TOTAL_VOTES) >
-			      node_num(r, GSOCK_A_NODE_VOTES);
+	/* check_peers() has found why the node cannot join. */
+	if (r->dup_id || r->bad_version)
+		r->joining = false;
 
-	/* The node is in a view, or check_peers() has found why it cannot be. */
-	if (node_num(r, GSOCK_A_NODE_EPOCH) || r->dup_id || r->bad_version)
-		return;
-
-	check_other_view(r);
-	r->joining = reaches_quorum(r);
-	if (r->joining && reaches_others)
+	if (r->joining && r->now->peers)
 		add_msg(r->notes,
 			"this node reaches a quorum, and waits for a view: if "
 			"that lasts, see gsockctl status on each other node");

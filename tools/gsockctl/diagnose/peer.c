@@ -18,7 +18,8 @@
 #include "lookup.h"
 #include "resolve.h"
 #include "runstate.h"
-#include "config/check.h"
+#include "diagnose/admission.h"
+#include "diagnose/hosts.h"
 #include "diagnose/key.h"
 #include "diagnose/node.h"
 #include "diagnose/util.h"
@@ -38,13 +39,6 @@ static bool is_this_host(const struct report *r, const struct gsock_rec *peer)
 	return !gsock_rec_num(peer, GSOCK_A_PEER_NODE) &&
 	       !gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED) &&
 	       find_addr(r->now->bearers, peer, 0);
-}
-
-/* Return true if @peer is a configured address of another node. */
-static bool is_configured(const struct gsock_rec *peer)
-{
-	return !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
-	       !gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED);
 }
 
 /* Return a configured peer at which the node id of @sender was last seen or is expected. */
@@ -307,6 +301,27 @@ static void report_no_bearer_for(struct report *r, const struct gsock_rec *peer)
 		who, version);
 }
 
+/* Return true if @peer is down, although the view has all hosts of the record. */
+static bool is_surplus(const struct report *r, const struct gsock_rec *peer)
+{
+	if (!is_configured(peer) || has_path_up(r, peer) ||
+	    find_up(r, gsock_rec_num(peer, GSOCK_A_PEER_NODE)))
+		return false;
+	return node_num(r, GSOCK_A_NODE_QUORATE) && !record_is_open(r) &&
+	       !find_host(r, host_is_absent);
+}
+
+static void report_surplus(struct report *r, const struct gsock_rec *peer)
+{
+	char who[NAMED_PEER_MAX];
+
+	add_msg(r->problems,
+		"peer %s is down, and is no host of the cluster: if it was "
+		"removed, delete its line " IN_FILE_HERE ". If it is new, "
+		"start it, and check that UDP port %u is open",
+		named_peer_text(peer, who), gsock_rec_port(peer));
+}
+
 /* Explain a peer that is down, unless another report covers it. */
 static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 			    const char *at)
@@ -321,6 +336,11 @@ static void check_peer_down(struct report *r, const struct gsock_rec *peer,
 
 	if (!node && lacks_bearer_for(r, peer)) {
 		report_no_bearer_for(r, peer);
+		return;
+	}
+	if (!gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED) &&
+	    is_surplus(r, peer)) {
+		report_surplus(r, peer);
 		return;
 	}
 	if (!node || gsock_rec_num(peer, GSOCK_A_PEER_UNCONFIRMED)) {
@@ -375,8 +395,6 @@ static void report_flapping(struct report *r, const struct gsock_rec *peer,
 static void check_not_in_view(struct report *r, const struct gsock_rec *peer,
 			      const char *at)
 {
-	uint64_t expected = gsock_rec_num(peer, GSOCK_A_PEER_EXPECTED_VOTES);
-	uint64_t votes_with_peer = node_num(r, GSOCK_A_NODE_TOTAL_VOTES) + 1;
 	bool damped = gsock_rec_num(peer, GSOCK_A_PEER_DAMPING_MS);
 	char name[NODE_TEXT_MAX];
 
@@ -385,13 +403,9 @@ static void check_not_in_view(struct report *r, const struct gsock_rec *peer,
 		r->split_brain = true;
 		add_msg(r->problems,
 			"split brain: node %s at %s is in another view that "
-			"has a quorum: compare gsockctl save here and there, "
+			"has a quorum: compare gsockctl cluster show here and "
+			"there, "
 			"and stop gsock.service on the side that is wrong",
-			name, at);
-	} else if (!damped && 2 * votes_with_peer <= expected) {
-		add_msg(r->problems,
-			"node %s at %s is not admitted: with it, the view "
-			"would have no majority of the votes that it expects",
 			name, at);
 	} else if (damped) {
 		report_flapping(r, peer, name);
@@ -443,7 +457,7 @@ static void report_refused(struct report *r, const struct gsock_rec *peer,
 		at, endpoint_text(occupant, other));
 }
 
-/* Report @peer if its node is also up at an earlier peer, and so counts twice. */
+/* Report @peer if its node is also up at an earlier peer, and so passes for two. */
 static void check_missing_alias(struct report *r, const struct gsock_rec *peer,
 				const char *at)
 {
@@ -463,7 +477,7 @@ static void check_missing_alias(struct report *r, const struct gsock_rec *peer,
 		endpoint_text(p, other);
 		add_msg(r->problems,
 			"one node replies at %s and %s, which count as two "
-			"votes: only if both addresses are its own, join their "
+			"peers: only if both addresses are its own, join their "
 			"lines with \"alias\" " IN_ALL_FILES,
 			other, at);
 		return;
@@ -478,6 +492,9 @@ static void check_peer_up(struct report *r, const struct gsock_rec *peer,
 	bool one_way = !gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY);
 	bool one_way_explained = r->dup_id || r->tx_blocked;
 	char who[NAMED_PEER_MAX], loss[REASON_TEXT_MAX];
+
+	if (!one_way && check_admission(r, peer, at))
+		return;
 
 	named_peer_text(peer, who);
 	if (one_way && !one_way_explained)
@@ -502,18 +519,6 @@ static bool is_unresolved(const struct gsock_rec *peer)
 
 	return rec_addr(peer, &addr) && is_placeholder(&addr) &&
 	       *runstate_peer_name(peer);
-}
-
-/* Return true if any path to the node of @peer is up. */
-static bool has_path_up(const struct report *r, const struct gsock_rec *peer)
-{
-	const struct gsock_rec *p;
-
-	for (p = r->now->peers; p; p = gsock_rec_next(p))
-		if (gsock_rec_num(p, GSOCK_A_PEER_UP) &&
-		    same_num(p, peer, GSOCK_A_PEER_FIRST_PATH))
-			return true;
-	return false;
 }
 
 /* Note a peer to which NAT has assigned another port. */
@@ -551,7 +556,8 @@ static void check_peer(struct report *r, const struct gsock_rec *peer)
 	else if (is_this_host(r, peer))
 		add_msg(r->problems,
 			"peer %s is this host at another port than its bearer, "
-			"and counts as a vote: give the peer and the bearer "
+			"and counts as another node: give the peer and the "
+			"bearer "
 			"the port that the other nodes use " IN_FILE_HERE,
 			at);
 	else if (reason == GSOCK_PEER_REASON_RELAYED)
@@ -691,15 +697,7 @@ static const struct gsock_rec *find_down_node(const struct report *r)
 	return NULL;
 }
 
-/* Say how to change the address of a peer. A reload takes that for a change of the nodes. */
-static const char *address_edit_text(const struct report *r)
-{
-	if (node_lost_quorum(r->now->node))
-		return IN_ALL_FILES_WHILE_STOPPED;
-	return IN_ALL_FILES;
-}
-
-/* Report an unknown node of this cluster. Adding it as a peer adds a vote. */
+/* Report an unknown node of this cluster. */
 static void check_unknown_sender(struct report *r, const char *at)
 {
 	const struct gsock_rec *down = find_down_node(r);
@@ -710,9 +708,9 @@ static void check_unknown_sender(struct report *r, const char *at)
 			"a node of this cluster sends from %s, which is not a "
 			"peer, and is refused: if it was removed, disable "
 			"gsock.service there; if it is the node meant by %s, "
-			"correct that address %s. Add a new node only after "
-			"all others are back",
-			at, named_peer_text(down, who), address_edit_text(r));
+			"correct that address " IN_ALL_FILES ". If it is new, "
+			"add its own \"peer add\" line instead",
+			at, named_peer_text(down, who));
 	else if (discovers(r))
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
@@ -724,17 +722,16 @@ static void check_unknown_sender(struct report *r, const char *at)
 		add_msg(r->problems,
 			"a node of this cluster sends from %s, which is not a "
 			"peer, and is refused: if it was removed, disable "
-			"gsock.service there. If it is new, copy its own "
+			"gsock.service there. Otherwise copy its own "
 			"\"peer add\" line to " CONF_FILE
 			" on the other hosts, and run systemctl reload gsock "
-			"on each. Add one node at a time",
+			"on each",
 			at);
 }
 
 /*
  * Report a node of this cluster that sends from an address that is not a peer.
- * If the node already has a vote it must not get a second one, so advise
- * changing its line instead of adding one.
+ * If the node already has a line, advise changing that instead of adding one.
  */
 static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 			   const char *at)
@@ -768,8 +765,8 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	if (peer == same_host && host_is_down) {
 		add_msg(r->problems,
 			"%s: a node replies from there, but the peer was added "
-			"with port %u: correct the port %s",
-			at, gsock_rec_port(peer), address_edit_text(r));
+			"with port %u: correct the port " IN_ALL_FILES,
+			at, gsock_rec_port(peer));
 		return;
 	}
 
@@ -789,11 +786,11 @@ static void check_not_peer(struct report *r, const struct gsock_rec *rec,
 	add_msg(r->problems,
 		"a machine with the id of node %s sends from %s, and is "
 		"refused, because that node is a peer at %s. If it is a copy, "
-		"disable gsock.service there. If it is that node, %s %s",
+		"disable gsock.service there. If it is that node, "
+		"%s " IN_ALL_FILES,
 		name, at, endpoint_text(peer, peer_at),
 		is_further ? "append this address to its line as an alias" :
-			     "correct its address",
-		is_further ? IN_ALL_FILES : address_edit_text(r));
+			     "correct its address");
 }
 
 /* Return true if a peer has moved to @sender, which stays listed for some seconds. */
@@ -863,7 +860,7 @@ static bool is_unknown_node(const struct report *r, const struct gsock_rec *rec)
 }
 
 /*
- * Detect nodes that were given up as lost, and have returned with their old files.
+ * Detect hosts that "cluster force" has given up, and that have returned with their old record.
  * Their packets are dropped unread, so only their number suggests a quorum.
  */
 static void check_second_cluster(struct report *r)
@@ -874,7 +871,8 @@ static void check_second_cluster(struct report *r)
 	for (; rec; rec = gsock_rec_next(rec))
 		if (is_unknown_node(r, rec))
 			n++;
-	if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE) ||
+	if (!r->now->cluster->generation ||
+	    !gsock_rec_num(node, GSOCK_A_NODE_QUORATE) ||
 	    n <= gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES))
 		return;
 

@@ -26,7 +26,7 @@ uint64_t node_num(const struct report *r, int attr)
 bool votes_are_missing(const struct report *r)
 {
 	return node_num(r, GSOCK_A_NODE_TOTAL_VOTES) <
-	       node_num(r, GSOCK_A_NODE_QUORUM_BASE);
+	       node_num(r, GSOCK_A_NODE_CLUSTER_VOTES);
 }
 
 void add_msg(struct json_object *list, const char *fmt, ...)
@@ -89,6 +89,47 @@ const struct gsock_rec *find_addr(const struct gsock_rec *list,
 			return list;
 	}
 	return NULL;
+}
+
+bool is_configured(const struct gsock_rec *peer)
+{
+	return !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_DISCOVERED);
+}
+
+bool is_first_path(const struct gsock_rec *peer)
+{
+	return !gsock_rec_num(peer, GSOCK_A_PEER_SELF) &&
+	       gsock_rec_num(peer, GSOCK_A_PEER_PATH) ==
+		       gsock_rec_num(peer, GSOCK_A_PEER_FIRST_PATH);
+}
+
+bool is_reachable(const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_TWO_WAY) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_DUP_ID);
+}
+
+bool has_path_up(const struct report *r, const struct gsock_rec *peer)
+{
+	const struct gsock_rec *p;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (gsock_rec_num(p, GSOCK_A_PEER_UP) &&
+		    same_num(p, peer, GSOCK_A_PEER_FIRST_PATH))
+			return true;
+	return false;
+}
+
+bool has_reachable_path(const struct report *r, const struct gsock_rec *peer)
+{
+	const struct gsock_rec *p;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (is_reachable(p) &&
+		    same_num(p, peer, GSOCK_A_PEER_FIRST_PATH))
+			return true;
+	return false;
 }
 
 bool discovers(const struct report *r)

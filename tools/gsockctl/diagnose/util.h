@@ -7,8 +7,8 @@
 #include "diagnose/diagnose.h"
 
 /*
- * The ends of remedies. A remedy changes the file, because a reboot would undo a command, and
- * the host could then form a second cluster with its old peers.
+ * The ends of remedies. A remedy changes the file or the cluster record, because a reboot would
+ * undo any other command.
  */
 #define IN_FILE_HERE "in " CONF_FILE ", and run systemctl reload gsock"
 #define IN_FILE_THERE \
@@ -16,13 +16,10 @@
 #define IN_ALL_FILES                                                        \
 	"in " CONF_FILE " on all hosts, and run systemctl reload gsock on " \
 	"each"
-#define IN_ALL_FILES_WHILE_STOPPED \
-	"in " CONF_FILE            \
-	" on all hosts, while gsock.service is stopped on all of them"
 
 /* Return a numeric attribute of this node, from the current snapshot. */
 uint64_t node_num(const struct report *r, int attr);
-/* Return true if fewer votes are present than the kernel expects. */
+/* Return true if fewer votes are present than the cluster record has. */
 bool votes_are_missing(const struct report *r);
 
 /* Return true if a check has found a problem. */
@@ -39,6 +36,15 @@ const char *endpoint_text(const struct gsock_rec *rec, char *buf);
 const struct gsock_rec *find_addr(const struct gsock_rec *list,
 				  const struct gsock_rec *rec,
 				  unsigned int port);
+/* Return true if @peer is a configured address of another node. */
+bool is_configured(const struct gsock_rec *peer);
+/* Return true if @peer is the first of the paths to another node. */
+bool is_first_path(const struct gsock_rec *peer);
+/* Return true if there is two-way connectivity with @peer, and its node id is accepted. */
+bool is_reachable(const struct gsock_rec *peer);
+/* Return true if any path to the node of @peer is up, or is reachable. */
+bool has_path_up(const struct report *r, const struct gsock_rec *peer);
+bool has_reachable_path(const struct report *r, const struct gsock_rec *peer);
 /* Return true if the most recent fault of @node is that it left in an orderly way. */
 bool has_left(const struct report *r, unsigned int node);
 /* Format the endpoint of @peer, after its configured name if it has one. */

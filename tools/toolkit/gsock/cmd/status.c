@@ -228,7 +228,7 @@ static void judge_cluster(struct report *r, struct capture *run)
 	else
 		summarize(r->cluster, "%s of %s votes present",
 			  field(details, "total_votes"),
-			  field(details, "quorum_base"));
+			  field(details, "cluster_votes"));
 
 	problems = json_object_object_get(details, "problems");
 	for (i = 0; (problem = element(problems, i)); i++)

@@ -1,0 +1,505 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Checks of the cluster record: its hosts, its quorum, and its changes.
+ *
+ * A node without a record is blank. It waits for all hosts of a first formation, or for a
+ * cluster to admit it. Only the nodes of that cluster know whether they list it, so
+ * admission.c gives the exact remedy on their side.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include "diagnose/record.h"
+#include "config/epoch.h"
+#include "config/host.h"
+#include "diagnose/hosts.h"
+#include "lookup.h"
+#include "runstate.h"
+
+#define STORING_REMEDY \
+	"systemctl start gsock gsock-track, and check the disk of " STATE_DIR
+
+static bool is_self(const struct report *r, const struct gsock_host *host)
+{
+	return host->self;
+}
+
+/* Return this host's name for use in a command, or a placeholder if it has none. */
+static const char *own_name(const struct report *r)
+{
+	const char *name = gsock_rec_str(r->now->node, GSOCK_A_NODE_HOST);
+
+	return *name ? name : "ADDRESS";
+}
+
+/* Return a reachable peer that has a record of a cluster that this node could join. */
+static const struct gsock_rec *find_cluster(const struct report *r,
+					    bool with_quorum)
+{
+	uint64_t own = r->now->cluster->cluster_id;
+	const struct gsock_rec *p;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		uint64_t theirs = gsock_rec_num(p, GSOCK_A_PEER_CLUSTER_ID);
+
+		if (!is_reachable(p) || !theirs || (own && theirs != own))
+			continue;
+		if (!with_quorum || gsock_rec_num(p, GSOCK_A_PEER_EPOCH))
+			return p;
+	}
+	return NULL;
+}
+
+/* ---- a blank node ---- */
+
+/* Report the first reachable node that waits for more hosts than this one. */
+static bool check_bootstrap_differs(struct report *r, unsigned int own)
+{
+	const struct gsock_rec *p;
+	char name[NODE_TEXT_MAX];
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		unsigned int theirs =
+			gsock_rec_num(p, GSOCK_A_PEER_BOOTSTRAP_HOSTS);
+
+		if (!is_reachable(p) || theirs <= own)
+			continue;
+		add_msg(r->problems,
+			"node %s waits for %u hosts at the first start, and "
+			"this one for %u: set the same peers and "
+			"bootstrap-expect " IN_ALL_FILES,
+			peer_node_text(p, name), theirs, own);
+		return true;
+	}
+	return false;
+}
+
+/* Count this node and those that it reaches, and list the configured ones that it does not. */
+static unsigned int count_reachable(const struct report *r,
+				    struct name_list *missing)
+{
+	const struct gsock_rec *p;
+	char who[NAMED_PEER_MAX];
+	unsigned int reachable = 1;
+
+	for (p = r->now->peers; p; p = gsock_rec_next(p)) {
+		if (!is_first_path(p))
+			continue;
+		if (has_reachable_path(r, p))
+			reachable++;
+		else if (is_configured(p))
+			name_list_add(missing, named_peer_text(p, who));
+	}
+	return reachable;
+}
+
+static void check_first_formation(struct report *r)
+{
+	unsigned int needed = node_num(r, GSOCK_A_NODE_BOOTSTRAP_HOSTS);
+	struct name_list missing = {};
+	unsigned int present = count_reachable(r, &missing);
+
+	/* Without discovery, check_alone() reports such a node. */
+	if (!needed) {
+		if (discovers(r))
+			add_msg(r->problems,
+				"discovery cannot tell the size of a new "
+				"cluster, so this node starts none: put \"node "
+				"set bootstrap-expect N\", with the number of "
+				"hosts, " IN_ALL_FILES);
+		return;
+	}
+
+	if (check_bootstrap_differs(r, needed))
+		return;
+
+	if (missing.n)
+		add_msg(r->problems,
+			"the first start needs all %u hosts, and waits for %s: "
+			"start them. To begin without a host, delete its "
+			"line " IN_ALL_FILES,
+			needed, missing.text);
+	else if (present < needed)
+		add_msg(r->problems,
+			"the first start needs all %u hosts, and has found %u: "
+			"start the others, or correct "
+			"bootstrap-expect " IN_ALL_FILES,
+			needed, present);
+	else
+		r->joining = true;
+}
+
+static void check_blank(struct report *r)
+{
+	const struct gsock_rec *running = find_cluster(r, true);
+	const struct gsock_rec *suspended = find_cluster(r, false);
+	char name[NODE_TEXT_MAX];
+
+	if (running)
+		add_msg(r->problems,
+			"node %s is in a view with a quorum, so this node "
+			"forms no other cluster, and waits to be admitted: see "
+			"gsockctl status there. If this host is new, run "
+			"gsockctl cluster add %s there; if it was reinstalled, "
+			"gsockctl cluster replace %s",
+			peer_node_text(running, name), own_name(r),
+			own_name(r));
+	else if (suspended)
+		add_msg(r->problems,
+			"node %s belongs to a cluster that has no quorum, and "
+			"this host has no record of that cluster: gsockctl "
+			"status there names the hosts to start",
+			peer_node_text(suspended, name));
+	else
+		check_first_formation(r);
+}
+
+/* ---- a node with a record, but without a quorum ---- */
+
+/* A volatile host that has restarted is listed, but no longer knows the record. */
+static bool has_lost_record(const struct report *r,
+			    const struct gsock_host *host)
+{
+	const struct gsock_rec *peer = peer_of_host(r, host);
+
+	return peer && !gsock_rec_num(peer, GSOCK_A_PEER_CLUSTER_ID);
+}
+
+/* Return true if the present hosts that have a record are a majority of @side. */
+static bool has_majority(const struct report *r, enum gsock_side side)
+{
+	unsigned int all = 0, present = 0;
+	const struct gsock_host *host;
+
+	for_each_record_host(host, r->now->cluster) {
+		all += host->votes[side];
+		if (host_is_present(r, host) && !has_lost_record(r, host))
+			present += host->votes[side];
+	}
+	return 2 * present > all;
+}
+
+static bool is_absent_voter(const struct report *r,
+			    const struct gsock_host *host)
+{
+	bool has_vote = host->votes[GSOCK_CURRENT] || host->votes[GSOCK_NEW];
+
+	return has_vote && host_is_absent(r, host);
+}
+
+/* The last resort is a note, so that it follows the causes. */
+static void note_force(struct report *r)
+{
+	const struct gsock_host *host;
+	char name[NODE_TEXT_MAX];
+	char *hosts = NULL;
+	size_t size;
+	FILE *f = check_alloc(open_memstream(&hosts, &size));
+
+	for_each_record_host(host, r->now->cluster)
+		if (host_is_present(r, host))
+			fprintf(f, " %s", record_host_text(r, host, name));
+	check_alloc(fclose(f) ? NULL : hosts);
+
+	add_msg(r->notes,
+		"only if the missing hosts are off, and will never run again "
+		"with their disks: gsockctl cluster force%s. See \"When most "
+		"nodes are lost for good\" in troubleshooting.rst",
+		hosts);
+	free(hosts);
+}
+
+/* Report the hosts that a quorum lacks. Return false if there are none. */
+static bool check_majority(struct report *r)
+{
+	struct name_list restarted = list_hosts(r, has_lost_record);
+	struct name_list absent = list_hosts(r, host_is_absent);
+	bool provisional = r->now->cluster->provisional;
+
+	if (!absent.n)
+		return false;
+	if (!provisional && has_majority(r, GSOCK_CURRENT) &&
+	    has_majority(r, GSOCK_NEW))
+		return false;
+
+	if (provisional)
+		add_msg(r->problems,
+			"the first start was interrupted, and needs all hosts: "
+			"start %s",
+			absent.text);
+	else if (restarted.n)
+		add_msg(r->problems,
+			"the volatile hosts %s have restarted without the "
+			"cluster record, so the cluster needs a majority of "
+			"the others, or all its hosts: start %s",
+			restarted.text, absent.text);
+	else
+		add_msg(r->problems,
+			"groups are suspended until a majority of the votes is "
+			"reachable: start %s, or repair the network",
+			list_hosts(r, is_absent_voter).text);
+	note_force(r);
+	return true;
+}
+
+static void report_removed(struct report *r)
+{
+	add_msg(r->problems,
+		"this host was removed from its cluster: systemctl disable "
+		"--now gsock. To let it return, run gsockctl cluster add %s on "
+		"a host of the cluster. To use it in another cluster, run "
+		"gsockctl cluster leave here",
+		own_name(r));
+}
+
+static void report_not_admitted(struct report *r, const struct gsock_rec *peer)
+{
+	const char *cause = "To be admitted, it must reach every node of that "
+			    "view";
+	char name[NODE_TEXT_MAX];
+
+	if (has_newer_record(r, peer))
+		cause = "That view has a newer cluster record, from which this "
+			"host may have been removed";
+	else
+		r->joining = has_majority(r, GSOCK_CURRENT);
+
+	add_msg(r->problems,
+		"node %s is in a view with a quorum, so this node forms no "
+		"other cluster. %s: see gsockctl status there",
+		peer_node_text(peer, name), cause);
+}
+
+static void check_member(struct report *r)
+{
+	const struct gsock_rec *running = find_cluster(r, true);
+
+	if (!find_host(r, is_self) && !record_is_open(r))
+		report_removed(r);
+	else if (running)
+		report_not_admitted(r, running);
+	else if (!check_majority(r))
+		r->joining = true;
+}
+
+void check_quorum(struct report *r)
+{
+	if (!r->now->bearers || node_num(r, GSOCK_A_NODE_QUORATE))
+		return;
+
+	if (has_record(r))
+		check_member(r);
+	else
+		check_blank(r);
+}
+
+/* ---- the record itself ---- */
+
+static bool has_not_stored(const struct report *r,
+			   const struct gsock_host *host)
+{
+	return !host->stored;
+}
+
+static void check_storing(struct report *r)
+{
+	const struct gsock_cluster *cluster = r->now->cluster;
+	struct name_list late = list_hosts(r, has_not_stored);
+
+	if (!cluster->stored)
+		add_msg(r->problems, "this host has not stored the cluster "
+				     "record: " STORING_REMEDY);
+	if (!node_num(r, GSOCK_A_NODE_QUORATE) || !late.n)
+		return;
+
+	if (cluster->provisional)
+		add_msg(r->problems,
+			"the cluster tolerates no failure until all hosts have "
+			"stored its first record, and waits for %s. "
+			"There: " STORING_REMEDY,
+			late.text);
+	else if (cluster->joint)
+		add_msg(r->problems,
+			"a change of the cluster record is in progress, and "
+			"waits for the disks of %s. There: " STORING_REMEDY,
+			late.text);
+}
+
+/* Return true if @peer could be the absent @host, as far as this node can tell. */
+static bool may_be_peer_of(const struct report *r, const struct gsock_rec *peer,
+			   const struct gsock_host *host)
+{
+	const struct gsock_host *other;
+
+	if (!has_path_up(r, peer)) {
+		/* A line may have any name or address, unless it names another host. */
+		for_each_record_host(other, r->now->cluster)
+			if (*other->name &&
+			    !strcmp(other->name, runstate_peer_name(peer)))
+				return other == host;
+		return true;
+	}
+
+	/* The host is reachable but not admitted, or a new machine has taken its name. */
+	return host_of_peer(r, peer) == host ||
+	       !strcmp(gsock_rec_str(peer, GSOCK_A_PEER_HOST), host->name);
+}
+
+static bool lacks_peer_line(const struct report *r,
+			    const struct gsock_host *host)
+{
+	const struct gsock_rec *p;
+
+	if (host_is_present(r, host) || discovers(r))
+		return false;
+	for (p = r->now->peers; p; p = gsock_rec_next(p))
+		if (is_configured(p) && may_be_peer_of(r, p, host))
+			return false;
+	return true;
+}
+
+static void check_peer_lines(struct report *r)
+{
+	const struct gsock_host *host;
+	char name[NODE_TEXT_MAX];
+
+	for_each_record_host(host, r->now->cluster) {
+		if (!lacks_peer_line(r, host))
+			continue;
+		record_host_text(r, host, name);
+		add_msg(r->problems,
+			"host %s is in the cluster record, but is no peer of "
+			"this node: put its \"peer add\" line " IN_FILE_HERE
+			". If it is gone for good: gsockctl cluster remove %s",
+			name, name);
+	}
+}
+
+static bool has_no_vote(const struct report *r, const struct gsock_host *host)
+{
+	return host->listed[GSOCK_NEW] && !host->votes[GSOCK_NEW];
+}
+
+/* An interrupted "cluster add" leaves such a host, but it may also be intended. */
+static void note_voteless(struct report *r)
+{
+	struct name_list voteless = list_hosts(r, has_no_vote);
+
+	if (voteless.n == 1)
+		add_msg(r->notes,
+			"host %s has no vote: to give it one, run gsockctl "
+			"cluster set %s votes 1",
+			voteless.text, voteless.text);
+	else if (voteless.n)
+		add_msg(r->notes,
+			"the hosts %s have no vote: to give them one, run "
+			"gsockctl cluster set HOST votes 1",
+			voteless.text);
+}
+
+static bool is_listed(const struct report *r, uint32_t node)
+{
+	const struct gsock_host *host;
+
+	for_each_record_host(host, r->now->cluster)
+		if (host->in_view && host->live_node == node)
+			return true;
+	return false;
+}
+
+/* Note the nodes that an open cluster has admitted without listing them. */
+static void note_unlisted(struct report *r)
+{
+	const struct gsock_rec *entry = gsock_rec_nested(r->now->node);
+	struct name_list unlisted = {};
+	char name[NODE_TEXT_MAX];
+
+	for (; entry; entry = gsock_rec_next(entry))
+		if (!is_listed(r, gsock_rec_num(entry, GSOCK_A_NODE_ID)))
+			name_list_add(&unlisted, node_rec_text(entry, name));
+
+	if (unlisted.n && !is_configured_by_corosync(r))
+		add_msg(r->notes,
+			"the cluster record does not list %s: to give such a "
+			"node a vote, run gsockctl cluster add %s",
+			unlisted.text,
+			unlisted.n == 1 ? unlisted.text : "HOST");
+}
+
+static void check_host_file(struct report *r)
+{
+	int err = host_file_check();
+
+	/* The service may be able to read a file that this user cannot. */
+	if (err && err != -EACCES)
+		add_msg(r->problems,
+			"gsock.service cannot start: " HOST_FILE ": %s",
+			host_file_error(err));
+}
+
+void check_record(struct report *r)
+{
+	bool has_bearer = r->now->bearers;
+	bool quorate = node_num(r, GSOCK_A_NODE_QUORATE);
+
+	check_host_file(r);
+
+	/* The service is not running, which check_no_bearer() reports. */
+	if (!has_record(r) || (!has_bearer && !quorate))
+		return;
+
+	check_storing(r);
+	if (find_host(r, is_self) || record_is_open(r))
+		check_peer_lines(r);
+	if (!quorate)
+		return;
+
+	note_voteless(r);
+	if (record_is_open(r))
+		note_unlisted(r);
+}
+
+/* Return the most recent fault of a node that has run on @host, or NULL. */
+static const struct gsock_rec *find_fault(const struct report *r,
+					  const struct gsock_host *host)
+{
+	const struct gsock_rec *fault = r->now->faults;
+
+	if (host->node)
+		return find_num(fault, GSOCK_A_FAULT_NODE, host->node);
+
+	for (; fault; fault = gsock_rec_next(fault))
+		if (!strcmp(gsock_rec_str(fault, GSOCK_A_FAULT_HOST),
+			    host->name))
+			return fault;
+	return NULL;
+}
+
+static void report_absent(struct report *r, const struct gsock_host *host)
+{
+	char name[NODE_TEXT_MAX], ago[AGO_TEXT_MAX], reason[REASON_TEXT_MAX];
+	char history[AGO_TEXT_MAX + REASON_TEXT_MAX + 16] = "";
+	const struct gsock_rec *fault = find_fault(r, host);
+
+	if (fault) {
+		ago_text(gsock_rec_num(fault, GSOCK_A_FAULT_AGE_MS), ago);
+		snprintf(history, sizeof(history), "; %s ago: %s", ago,
+			 fault_text(fault, reason));
+	}
+
+	record_host_text(r, host, name);
+	add_msg(r->problems,
+		"host %s is missing%s. Start it, or see gsockctl status there. "
+		"If it is gone for good: gsockctl cluster remove %s",
+		name, history, name);
+}
+
+void check_absent_hosts(struct report *r)
+{
+	const struct gsock_host *host;
+
+	for_each_record_host(host, r->now->cluster)
+		if (host_is_absent(r, host))
+			report_absent(r, host);
+}
