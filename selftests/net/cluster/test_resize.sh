@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Follows "Changing the nodes" in the administrator's guide, from a standalone machine to five
+# Follows "Changing the hosts" in the administrator's guide, from a standalone machine to five
 # nodes and back to one. The operator takes longer for each host than a lock tolerates. An
 # idle_member and a gsock lock on the remaining nodes must last, and the store keep its writes.
 # check: extended VMFILES='tools/packaging tools/docs/admin-guide.rst tools/docs/troubleshooting.rst'
@@ -17,7 +17,7 @@ keepers=()
 
 after_command() {
 	case $1 in
-	*'reload gsock' | *'--now gsock' | *'votes 0') sleep $((3 * scale)) ;;
+	*'reload gsock' | *'--now gsock' | *'cluster remove'*) sleep $((3 * scale)) ;;
 	esac
 }
 
@@ -45,12 +45,12 @@ changes() {
 # These two add and remove the last of N nodes. The guide shows that for four.
 add() {
 	new_host "$1" "db$1" &&
-		changes 'Adding a node' "s/db4/db$1/g; s/1-3/1-$(($1 - 1))/; s/4 of 4.*/$1 of $1.../"
+		changes 'Adding a host' "s/db4/db$1/g; s/1-3/1-$(($1 - 1))/; s/4 of 4.*/$1 of $1.../"
 }
 remove() {
 	local rest=$(($1 - 1))
-	changes 'Removing a node' \
-		"s/db4/db$1/g; s/1-3/1-$rest/; s/3 of 3/$rest of $rest/; s/3 of 4/$rest of $1/" &&
+	changes 'Removing a host' \
+		"s/db4/db$1/g; s/1-3/1-$rest/; s/3 of 3/$rest of $rest/" &&
 		power_off "$1"
 }
 
@@ -60,29 +60,22 @@ standalone_runs() {
 		on 1 gsock store init conf db1 && keep 1
 }
 
-second_replica_runs() {
-	on 2 systemctl enable --now gsock-store@conf &&
-		wait_for 30 on 2 gsock store add conf db2 && keep 2
-}
-
-replace_third() { power_off 3 && new_host 3 db3 && changes 'Replacing a node'; }
+replace_third() { power_off 3 && new_host 3 db3 && changes 'Replacing or reinstalling a host'; }
 
 remove_senior() {
 	keepers=(2)
-	changes 'Removing a node' "s/db1/db2/; s/db4/db1/g; s/1-3/2/; s/3 of 3/1 of 1/; s/3 of 4/1 of 2/
-		s,&& systemctl reload,\\&\\& echo node set expected-votes 1 >>/etc/gsock.conf &,"
+	changes 'Removing a host' "s/db1/db2/; s/db4/db1/g; s/1-3/2/; s/3 of 3/1 of 1/"
 }
 
 check 'programs run on a standalone machine' standalone_runs || finish
 start_client
 check 'it becomes a cluster of one' changes 'Growing from a standalone machine' || finish
-new_host 2 db2
-check 'it grows to 2 nodes' changes 'Growing from one node' || finish
-check 'programs run on the second node' second_replica_runs || finish
+check 'it grows to 2 nodes' add 2 || finish
+check 'programs run on the second node' keep 2 || finish
 for size in 3 4 5; do check "it grows to $size nodes" add $size; done
 for size in 5 4; do check "one of $size nodes is removed" remove $size; done
 check 'one of 3 nodes is replaced' replace_third
-check 'the tie-breaker is removed' remove 3
+check 'the witness is removed' remove 3
 check 'the senior of 2 nodes is removed' remove_senior
 
 kill_bg client

@@ -24,11 +24,13 @@ shows_file() {
 check 'the guide shows the file' shows_file
 start_client
 new_host 4 db4
-check 'adding a node' works 'Adding a node'
-check 'removing a node' works 'Removing a node'
+check 'adding a host' works 'Adding a host'
+check 'removing a host' works 'Removing a host'
+check 'moving a host' follow 'Moving a host to another cluster'
+check 'changing votes and times' works 'Changing votes and times'
 power_off 3 4
 new_host 4 db3
-check 'replacing a node' works 'Replacing a node'
+check 'replacing a host' works 'Replacing or reinstalling a host'
 damage_disk() {
 	on 4 systemctl stop gsock-store@conf && seq 1000 >"$dir/4/lib/gsock/conf/replica.db" &&
 		on 4 systemctl start gsock-store@conf
@@ -110,7 +112,7 @@ check 'status warns when the lost nodes return' they_return
 power_off 1 2 4
 
 new_host 1 db1 && new_host 2 db2 && new_host 3 arbiter
-check 'two nodes and a tie-breaker' follow 'Two nodes and a tie-breaker'
+check 'two hosts and a witness' follow 'Two hosts and a witness'
 start_client
 check 'either of the two may fail' eval 'intact 1 && power_off 1 && intact 2 &&
 	power_on 1 && on 1 systemctl boot && wait_for 60 healthy 1 && power_off 2 && intact 1'
