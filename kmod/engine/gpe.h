@@ -20,6 +20,7 @@
 #include "gpe_key.h"
 #include "gpe_hold.h"
 #include "gpe_limits.h"
+#include "gpe_record.h"
 #include "gpe_stats.h"
 #include "gpe_view.h"
 
@@ -316,9 +317,10 @@ enum gpe_ev_type {
 	GPE_EV_GRANT, /* the access grant of a member or client has changed */
 	GPE_EV_ADMIN, /* like GPE_EV_PERM, by the administrator without a socket */
 	GPE_EV_REJOIN, /* a socket changes gpe_ev_join.no_rejoin */
+	GPE_EV_RECORD, /* load, acknowledge or change the cluster record */
 };
 
-/* In place of a node id: every node that is missing from the expected votes. */
+/* In place of a node id: every host with a vote that is absent. */
 #define GPE_ANY_NODE U32_MAX
 
 /* A member's roles in state transfer. GPE_XFER_DONATE implies GPE_XFER_RECEIVE. */
@@ -682,29 +684,27 @@ static inline bool gpe_speaks(const struct gpe_proto *proto, u32 version)
  * struct gpe_cfg - node configuration
  * @id: node id, not 0
  * @cluster: hash of the cluster name
- * @votes: votes of this node, 0 to 16
- * @expected_votes: votes of the whole cluster. 0: one for this node and one for
- *	each configured peer node; with discovery and no configured peers, those
- *	of the node's view. A number below that count is raised to it
- * @forced: @expected_votes applies even if it is below that count
+ * @bootstrap_expect: number of hosts of the first formation, up to GPE_NODES_MAX, or 0.
+ *	It is at least this host and all configured peers
  * @clustered: without a bearer the node is in no view. If false, the node is
  *	standalone: a cluster of its own. The engine sets this whenever the node
- *	has a bearer, a peer or @expected_votes; only the caller clears it
+ *	has a bearer, a peer, @bootstrap_expect, or a record with other hosts; only the
+ *	caller clears it
  * @epoch_floor: later epochs exceed this number; at most GPE_EPOCH_FLOOR_MAX
  * @epoch_limit: the host guarantees that @epoch_floor will be far above this number
  *	after a restart. 0: it stores no epochs. See "Stored epochs" in protocol.rst
  * @heartbeat_ns: heartbeat interval, 10 ms to 10 s
- * @detect_ns: silence after which a node is suspected, at least 3 heartbeats
+ * @detect_ns: silence after which a node is suspected, at least 3 heartbeats. These
+ *	two go into a first record; once the node has a record, they are copied from that
  * @proto: if @proto.max is 0, GPE_VERSION_MIN to GPE_VERSION_MAX; only tests give
  *	another range. GPE_EV_CONFIG changes only @proto.set
- * @host: host name for display: printable ASCII without spaces, may be empty
+ * @host: host name: printable ASCII without spaces, may be empty. It may identify a
+ *	volatile host, which therefore keeps its name while it has a record
  */
 struct gpe_cfg {
 	u32 id;
 	u64 cluster;
-	u32 votes;
-	u32 expected_votes;
-	bool forced;
+	u32 bootstrap_expect;
 	bool clustered;
 	u64 epoch_floor;
 	u64 epoch_limit;
@@ -760,7 +760,7 @@ struct gpe_endpoint {
  * @candidate: only find out which node is at @addr; implies @discovered
  *
  * GPE_EV_PEER_ADD for an existing path updates its other fields. The caller does
- * not add this node's own addresses: each would count as a vote.
+ * not add this node's own addresses: the first formation would wait for each.
  */
 struct gpe_ev_peer {
 	u32 path;
@@ -803,6 +803,7 @@ struct gpe_event {
 		int forget_ret;
 		struct gpe_ev_chan chan;
 		struct gpe_ev_key key;
+		struct gpe_ev_record record;
 		/* GPE_EV_CONSUMED: list of struct gpe_rec; emptied by the step */
 		struct list_head *consumed;
 	};

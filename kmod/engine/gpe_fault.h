@@ -31,6 +31,7 @@ enum gpe_node_reason {
 	GPE_NODE_REASON_HIGH_RTT,
 	GPE_NODE_REASON_NO_BEARER,
 	GPE_NODE_REASON_ROLLBACK,
+	GPE_NODE_REASON_REMOVED,
 };
 
 enum gpe_peer_reason {

@@ -14,10 +14,7 @@ enum {
 	GPE_HOLD_UNIT_MS = 100,
 	/* What a successor allows beyond a stop time, for scheduling and for a kill. */
 	GPE_HOLD_MARGIN_MS = 100,
-	/* The times that every cluster permits, even on a node without votes. */
-	GPE_HOLD_BASE_TOLERANCE_MS = 1000,
-	GPE_HOLD_BASE_STOP_MS = 200,
-	/* The longest times on a node with votes. */
+	/* The longest times of a holder. */
 	GPE_HOLD_MAX_TOLERANCE_MS = 10000,
 	GPE_HOLD_MAX_STOP_MS = 30000,
 };
@@ -67,8 +64,6 @@ struct gpe_rivals {
 
 /* Return gpe_hold.guard for a holder with @times. */
 u16 gpe_hold_guard(struct gpe_hold_times times);
-/* Return the longest times that the members of this node may have. */
-struct gpe_hold_times gpe_hold_own_max(const struct gpe_node *node);
 /* Return the index in @view of the first contender whose turn has not come, or @view->n. */
 u32 gpe_hold_front(const struct gpe_view *view);
 /* Describe the hold of @loc at the time @now, or only the lease if @loc is NULL. */

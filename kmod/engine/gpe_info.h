@@ -15,7 +15,8 @@
  * @no_lease: members are suspended, although @state is normal or wedged
  * @total_votes: votes of the node view; without quorum, the votes of this node
  *	and of all nodes with a two-way link to it
- * @quorum_base: votes of which @total_votes must be a majority
+ * @expected_votes: votes of all hosts of the record; 0: no record
+ * @bootstrap_hosts: nodes that a first formation needs; 0: unknown
  * @awaits_donors: some bootstrap would wait for a node that is absent
  * @members: members of all groups; counted on the coordinator only, else 0
  * @max_rtt_node, @max_rtt_ns: with GPE_NODE_REASON_HIGH_RTT, the slowest node
@@ -31,10 +32,9 @@ struct gpe_node_info {
 	bool no_lease;
 	bool quorate;
 	bool awaits_donors;
-	u32 expected_votes; /* cluster size in votes, as agreed; 0: no view */
+	u32 expected_votes;
 	u32 total_votes;
-	u32 quorum_base;
-	u32 expected_local; /* expected votes by local settings */
+	u32 bootstrap_hosts;
 	u32 n_nodes;
 	struct gpe_node_entry nodes[GPE_NODES_MAX]; /* only @n_nodes are set */
 	u32 groups;
@@ -57,12 +57,10 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info);
 int gpe_directory_check(const struct gpe_node *node);
 const struct gpe_cfg *gpe_settings(const struct gpe_node *node);
 /*
- * Check a change of the configuration to @cfg. Return 0; -EBUSY if the node
- * cannot become standalone; -EINVAL for several votes without expected votes;
- * -ERANGE or -EOVERFLOW if fewer or more votes would be expected than the
- * configured nodes have; -ENOLINK if a suspended node could get a second quorum;
- * or -EDEADLK if the node view would lose its quorum. The engine accepts @cfg in
- * any case, see struct gpe_cfg and cluster/admission.c.
+ * Check a change of the configuration to @cfg. Return 0; -EBUSY if bearers, peers or
+ * settings keep the node from becoming standalone; -EEXIST if other hosts in its record
+ * do; or -EPERM if the times differ from those of the record. The engine accepts @cfg
+ * in any case, and then ignores these parts.
  */
 int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg);
 /* Return the array of counters, indexed by enum gpe_counter. */
@@ -155,7 +153,12 @@ struct gpe_peer_info {
 	bool relaying; /* this node relays a detour of the peer */
 	u32 first_path; /* lowest path to the same node */
 	u32 dup_id; /* node id that the peer shares with another node */
-	u32 expected_votes; /* as the peer advertises; 0: none, or peer down */
+	/* The next five are as the peer advertises, and 0 or -ENOENT if it is down. */
+	u64 disk; /* the id of its host; 0: volatile */
+	struct gpe_record_id record;
+	bool stored; /* its host has stored @record */
+	u32 bootstrap_hosts; /* see struct gpe_node_info */
+	int host_index; /* its entry in this node's record, or -ENOENT */
 	u64 epoch; /* of the peer's view; 0: no quorum there, or peer down */
 	u8 version; /* of the peer's view; 0: none, or peer down */
 	/* 0 unless the peer is up, or replies but has no version in common. */

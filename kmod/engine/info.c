@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
-/*
- * Read-only access to a node's state, peers, groups and counters.
- *
- * With 0 expected votes, each partition may continue.
- */
+/* Read-only access to a node's state, record, peers, groups and counters. */
 #include "gpe_info.h"
 #include "base/node.h"
 #include "detect/multihome.h"
@@ -22,6 +18,7 @@
 #include "directory/hold.h"
 #include "cluster/fsm.h"
 #include "cluster/paxos.h"
+#include "cluster/reconfig.h"
 #include "stream/region.h"
 #include "wire/packet.h"
 
@@ -30,22 +27,50 @@ const u64 *gpe_counters(const struct gpe_node *node)
 	return node->ctx.counters;
 }
 
-/* Return the votes of the view or, without a quorum, of the reachable nodes. */
-static u32 gpe_total_votes(const struct gpe_node *node)
+/* Return true if the node at @p is linked to this one, and has no other cluster's record. */
+static bool gpe_path_is_ours(const struct gpe_node *node,
+			     const struct gpe_path *p)
 {
-	u32 votes = node->ctx.cfg.votes;
-	const struct gpe_path *p;
+	u64 cluster = gpe_record_id_of(node->record.rec).cluster;
 
-	if (node->quorate)
-		return gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
-	if (!node->n_bearers)
-		return votes;
+	if (!node->n_bearers || !p->up || !p->two_way)
+		return false;
+	return !p->hb.record.cluster || p->hb.record.cluster == cluster;
+}
+
+/* Return the number of blank nodes that are linked to this one, including itself. */
+static u32 gpe_blank_nodes(const struct gpe_node *node)
+{
+	const struct gpe_path *p;
+	u32 n = 1;
 
 	/* Count a multihomed node once, at its best path. */
 	gpe_for_each_path(p, node)
-		if (p->up && p->two_way &&
+		if (gpe_path_is_ours(node, p) &&
 		    gpe_path_lookup(node, p->id, p->inc) == p->nr)
-			votes += p->hb.votes;
+			n++;
+	return n;
+}
+
+/* Return the votes of the view or, without a quorum, of the reachable nodes. */
+static u32 gpe_total_votes(const struct gpe_node *node)
+{
+	const struct gpe_record *rec = node->record.rec;
+	struct gpe_hosts counted = {};
+	const struct gpe_path *p;
+	u32 votes = 0;
+
+	if (node->quorate)
+		return gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
+	if (!rec)
+		return gpe_blank_nodes(node);
+
+	if (gpe_hosts_add(&counted, node->record.self))
+		votes = rec->host[node->record.self].votes[GPE_OLD];
+	gpe_for_each_path(p, node)
+		if (gpe_path_is_ours(node, p) &&
+		    gpe_hosts_add(&counted, gpe_path_host(p)))
+			votes += rec->host[gpe_path_host(p)].votes[GPE_OLD];
 	return votes;
 }
 
@@ -84,6 +109,7 @@ static void gpe_node_fill_state(const struct gpe_node *node,
 void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 {
 	const struct gpe_decision *dec = gpe_decision_current(node);
+	const struct gpe_record *rec = node->record.rec;
 	const struct gpe_epoch *ep = &node->ctx.ep;
 	u32 i;
 
@@ -99,16 +125,15 @@ void gpe_node_info(const struct gpe_node *node, struct gpe_node_info *info)
 	info->installed_ns = node->installed_ns;
 
 	info->quorate = node->quorate;
-	info->expected_votes = ep->expected;
-	info->expected_local = gpe_expected_votes(node);
-	info->quorum_base = ep->n ? ep->expected : gpe_expected_votes(node);
+	info->expected_votes = rec ? gpe_record_votes(rec, GPE_OLD) : 0;
+	info->bootstrap_hosts = gpe_bootstrap_hosts(node);
 	info->total_votes = gpe_total_votes(node);
 
 	info->n_nodes = ep->n;
 	for (i = 0; i < ep->n; i++) {
 		info->nodes[i].id = ep->nodes[i].id;
 		info->nodes[i].inc = ep->nodes[i].inc;
-		info->nodes[i].votes = ep->nodes[i].votes;
+		info->nodes[i].votes = ep->nodes[i].votes[GPE_OLD];
 	}
 
 	info->groups = node->ctx.groups.n;
@@ -148,95 +173,69 @@ const struct gpe_cfg *gpe_settings(const struct gpe_node *node)
 	return &node->ctx.cfg;
 }
 
-/* Return true if @cfg expects fewer votes than the configured nodes have. */
-static bool gpe_expects_too_few(const struct gpe_node *node,
-				const struct gpe_cfg *cfg)
-{
-	u32 configured = max(cfg->votes, 1U) + node->n_configured;
-	const struct gpe_cfg *old = &node->ctx.cfg;
-
-	if (!cfg->expected_votes || cfg->expected_votes >= configured)
-		return false;
-
-	/* An existing shortfall must not prevent unrelated changes. */
-	return cfg->expected_votes != old->expected_votes ||
-	       cfg->votes > old->votes || (old->forced && !cfg->forced);
-}
-
-/*
- * Return true if @cfg could give a quorum to this node, which has none, while
- * another partition has one too. @expected is the votes that @cfg expects.
- */
-static bool gpe_risks_second_quorum(const struct gpe_node *node,
-				    const struct gpe_cfg *cfg, u32 expected)
-{
-	const struct gpe_cfg *old = &node->ctx.cfg;
-	const struct gpe_epoch *ep = &node->ctx.ep;
-
-	if (!ep->expected || node->quorate)
-		return false;
-	if (cfg->votes > old->votes)
-		return true;
-
-	/* It may adopt the number of its last view, but set no other. */
-	if (!cfg->expected_votes || cfg->expected_votes == old->expected_votes)
-		return false;
-	return expected != ep->expected;
-}
-
-/*
- * Check that the node view keeps its quorum with @cfg, which expects @expected
- * votes. Return 0, -EDEADLK or -EOVERFLOW.
- */
-static int gpe_quorum_check(const struct gpe_node *node,
-			    const struct gpe_cfg *cfg, u32 expected)
-{
-	const struct gpe_cfg *old = &node->ctx.cfg;
-	const struct gpe_epoch *ep = &node->ctx.ep;
-	bool all_present;
-	u32 votes;
-
-	if (ep->n < 2 || !node->quorate)
-		return 0;
-
-	/* With a new id or cluster, the node leaves this view anyway. */
-	if (cfg->id != old->id || cfg->cluster != old->cluster)
-		return 0;
-
-	/* Only fewer votes, or more expected votes, endanger the quorum. */
-	if (cfg->votes >= old->votes && expected <= gpe_expected_by(node, old))
-		return 0;
-
-	votes = gpe_votes(ep, gpe_all(ep)) - ep->nodes[ep->self].votes +
-		cfg->votes;
-	if (!gpe_majority(votes, expected, expected == 2))
-		return -EDEADLK;
-
-	/* With all peers in the view and no discovery, no vote can be absent. */
-	all_present = ep->n > node->n_configured && !node->ctx.n_discovering;
-	if (all_present && cfg->expected_votes != old->expected_votes &&
-	    expected > max(votes, ep->expected))
-		return -EOVERFLOW;
-	return 0;
-}
-
 int gpe_settings_check(const struct gpe_node *node, const struct gpe_cfg *cfg)
 {
-	bool becomes_standalone = node->ctx.cfg.clustered && !cfg->clustered;
-	u32 expected = gpe_expected_by(node, cfg);
+	const struct gpe_cfg *old = &node->ctx.cfg;
+	bool becomes_standalone = old->clustered && !cfg->clustered;
+	bool new_times = cfg->heartbeat_ns != old->heartbeat_ns ||
+			 cfg->detect_ns != old->detect_ns;
 
 	if (becomes_standalone && gpe_cluster_configured(node, cfg))
 		return -EBUSY;
+	if (gpe_cluster_forgets_record(node, cfg))
+		return 0;
 
-	/* By default, the expected votes count one for each node. */
-	if (cfg->votes > 1 && !cfg->expected_votes)
-		return -EINVAL;
+	if (becomes_standalone && gpe_record_has_others(node))
+		return -EEXIST;
+	if (new_times && node->record.rec)
+		return -EPERM;
+	return 0;
+}
 
-	if (gpe_expects_too_few(node, cfg))
-		return -ERANGE;
-	if (gpe_risks_second_quorum(node, cfg, expected))
-		return -ENOLINK;
-	return gpe_quorum_check(node, cfg, expected);
+static int gpe_host_index(u16 host)
+{
+	return host == GPE_NO_HOST ? -ENOENT : host;
+}
+
+void gpe_record_info(const struct gpe_node *node, struct gpe_record_info *info)
+{
+	*info = (struct gpe_record_info){
+		.rec = node->record.rec,
+		.revision = node->record.revision,
+		.disk = node->record.disk,
+		.stored = node->record.stored,
+		.committed = gpe_record_committed(node),
+		.requested = gpe_reconfig_requested(node),
+		.self = gpe_host_index(node->record.self),
+	};
+}
+
+void gpe_host_info(const struct gpe_node *node, u32 index,
+		   struct gpe_host_info *info)
+{
+	const struct gpe_path *p;
+
+	*info = (struct gpe_host_info){};
+	if (index == node->record.self) {
+		info->node = node->ctx.cfg.id;
+		info->in_view = node->ctx.ep.n;
+		info->stored = node->record.stored;
+		return;
+	}
+
+	/* Of two machines that claim the entry, report the one in the view. */
+	gpe_for_each_path(p, node) {
+		bool in_view = p->view_rank < node->ctx.ep.n;
+
+		if (gpe_path_host(p) != index || info->in_view)
+			continue;
+		if (!in_view && !(p->up && node->n_bearers))
+			continue;
+
+		info->node = p->id;
+		info->in_view = in_view;
+		info->stored = p->hb.stored && gpe_path_has_record(node, p);
+	}
 }
 
 const char *gpe_host_of(const struct gpe_node *node, u32 id, u64 inc)
@@ -313,8 +312,13 @@ static void gpe_peer_fill_claims(const struct gpe_node *node,
 	/* Its response to a challenge has proved that the node is alive. */
 	bool verified = node->ctx.now < p->proof.expires_ns;
 
+	info->host_index = -ENOENT;
 	if (p->up) {
-		info->expected_votes = p->hb.expected;
+		info->disk = p->hb.disk;
+		info->record = p->hb.record;
+		info->stored = p->hb.stored;
+		info->bootstrap_hosts = p->hb.bootstrap_hosts;
+		info->host_index = gpe_host_index(gpe_path_host(p));
 		info->version = p->hb.version;
 		if (p->hb.flags & GPE_HBF_QUORATE)
 			info->epoch = p->hb.epoch;

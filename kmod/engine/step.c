@@ -379,6 +379,9 @@ static void gpe_event(struct gpe_node *node, struct gpe_event *ev)
 	case GPE_EV_KEY:
 		ev->key.ret = gpe_key_change(node, &ev->key);
 		break;
+	case GPE_EV_RECORD:
+		ev->record.ret = gpe_cluster_record(node, &ev->record);
+		break;
 	case GPE_EV_PING:
 		gpe_detect_ping(node, ev->peer.path);
 		break;

@@ -2,9 +2,8 @@
 /*
  * Ranks, votes and quorum arithmetic of an epoch; all pure functions.
  *
- * The survivors of a view change need both a quorum of the epoch and a majority
- * of the expected votes. Otherwise restarted nodes could form a second cluster
- * beside them.
+ * A quorum is counted against all votes of the record, and not against those of the
+ * view. Otherwise restarted nodes could form a second cluster beside the survivors.
  */
 #include "base/epoch.h"
 #include "base/ctx.h"
@@ -31,59 +30,119 @@ struct gpe_set gpe_epoch_omits(const struct gpe_epoch *next,
 	return omitted;
 }
 
-bool gpe_majority(u32 votes, u32 total, bool half)
+void gpe_epoch_weigh(struct gpe_epoch *ep, const struct gpe_record *rec)
 {
-	return 2 * votes > total || (half && 2 * votes == total);
+	struct gpe_hosts present = {};
+	struct gpe_epoch_node *enode;
+	u32 side;
+
+	ep->uniform = true;
+	for (enode = ep->nodes; enode < ep->nodes + ep->n; enode++) {
+		bool listed = gpe_hosts_add(&present, enode->host);
+
+		gpe_for_each_side(side) {
+			enode->votes[side] =
+				listed ? rec->host[enode->host].votes[side] : 0;
+			if (enode->votes[side] != ep->nodes[0].votes[GPE_OLD])
+				ep->uniform = false;
+		}
+	}
+
+	gpe_for_each_side(side)
+		ep->record_votes[side] = gpe_record_votes(rec, side);
+	ep->complete = gpe_record_covered(rec, &present);
+	ep->joint = gpe_record_is_joint(rec);
+	ep->provisional = rec->provisional;
+	ep->unlisted_holders = rec->unlisted_holders;
+	ep->detect_max_ms = max(rec->params[GPE_OLD].detect_ms,
+				rec->params[GPE_NEW].detect_ms);
 }
 
-u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask)
+bool gpe_epoch_has_unlisted(const struct gpe_epoch *ep)
+{
+	u32 rank;
+
+	for (rank = 0; rank < ep->n; rank++)
+		if (ep->nodes[rank].host == GPE_NO_HOST)
+			return true;
+	return false;
+}
+
+static u32 gpe_side_votes(const struct gpe_epoch *ep, struct gpe_set mask,
+			  enum gpe_side side)
 {
 	u32 i, votes = 0;
 
 	mask = gpe_set_and(mask, gpe_all(ep));
 	if (ep->uniform)
-		return gpe_set_count(mask) * ep->nodes[0].votes;
+		return gpe_set_count(mask) * ep->nodes[0].votes[side];
 
 	gpe_set_for_each(i, mask)
-		votes += ep->nodes[i].votes;
+		votes += ep->nodes[i].votes[side];
 	return votes;
 }
 
+u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask)
+{
+	return gpe_side_votes(ep, mask, GPE_OLD);
+}
+
 /* Return true if @mask has the most senior node with votes, which breaks a tie. */
-static bool gpe_has_tie_breaker(const struct gpe_epoch *ep, struct gpe_set mask)
+static bool gpe_has_tie_breaker(const struct gpe_epoch *ep, struct gpe_set mask,
+				enum gpe_side side)
 {
 	u32 rank;
 
 	for (rank = 0; rank < ep->n; rank++)
-		if (ep->nodes[rank].votes)
+		if (ep->nodes[rank].votes[side])
 			return gpe_set_has(mask, rank);
 	return false;
 }
 
+static bool gpe_side_quorum(const struct gpe_epoch *ep, struct gpe_set mask,
+			    enum gpe_side side)
+{
+	u32 votes = gpe_side_votes(ep, mask, side);
+	u32 total = ep->record_votes[side];
+
+	if (ep->provisional)
+		return votes == total;
+	if (2 * votes > total)
+		return true;
+
+	/*
+	 * Exactly half suffices only of two votes, so that one node of a pair can go
+	 * on. With more, two clusters could hold one half each.
+	 */
+	return total == 2 && votes == 1 && gpe_has_tie_breaker(ep, mask, side);
+}
+
 bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask)
 {
-	return gpe_majority(gpe_votes(ep, mask), gpe_votes(ep, gpe_all(ep)),
-			    gpe_has_tie_breaker(ep, mask));
+	if (!gpe_side_quorum(ep, mask, GPE_OLD))
+		return false;
+	return !ep->joint || gpe_side_quorum(ep, mask, GPE_NEW);
 }
 
-/*
- * Exactly half suffices only of two votes, so that one node of a pair can go
- * on. With more, two clusters could hold one half each.
- */
-bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask)
+bool gpe_strict_majority(const struct gpe_epoch *ep, struct gpe_set mask)
 {
-	return gpe_majority(gpe_votes(ep, mask), ep->expected,
-			    ep->expected == 2);
+	u32 side;
+
+	gpe_for_each_side(side)
+		if (2 * gpe_side_votes(ep, mask, side) <=
+		    ep->record_votes[side])
+			return false;
+	return true;
 }
 
-bool gpe_can_continue(const struct gpe_epoch *ep, struct gpe_set mask)
+bool gpe_meets_all_majorities(const struct gpe_epoch *ep, struct gpe_set mask)
 {
-	return gpe_quorum(ep, mask) && gpe_survivors_quorate(ep, mask);
-}
+	u32 side;
 
-u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected)
-{
-	return max(expected, gpe_votes(ep, gpe_all(ep)));
+	gpe_for_each_side(side)
+		if (2 * gpe_side_votes(ep, mask, side) < ep->record_votes[side])
+			return false;
+	return true;
 }
 
 struct gpe_set gpe_members_mask(const struct gpe_ctx *ctx,

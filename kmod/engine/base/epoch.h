@@ -7,6 +7,7 @@
 #ifndef GPE_BASE_EPOCH_H
 #define GPE_BASE_EPOCH_H
 
+#include "base/record.h"
 #include "base/set.h"
 
 struct gpe_cut;
@@ -19,6 +20,8 @@ struct gpe_ctx;
 
 /**
  * struct gpe_epoch_node - a node of an epoch, indexed by rank
+ * @host: its index in the record, or GPE_NO_HOST
+ * @votes: the votes of that host, by enum gpe_side
  * @path: active path to the node; GPE_NO_PATH for this node, or if none is
  *	known
  * @rtt_ns: smoothed RTT of that path, 0: unknown
@@ -29,7 +32,8 @@ struct gpe_ctx;
  */
 struct gpe_epoch_node {
 	u32 id;
-	u32 votes;
+	u16 host;
+	u8 votes[GPE_SIDES];
 	u64 inc;
 	u16 path;
 	u64 rtt_ns;
@@ -43,17 +47,28 @@ struct gpe_epoch_node {
  * @epoch: its number, 0: none
  * @n: number of nodes
  * @self: this node's rank
- * @expected: expected votes of the cluster, agreed with the view; at least 1
  * @version: protocol version of its streams, log and cut
- * @uniform: all nodes are known to have equal votes
+ * @uniform: all nodes have equal votes, on both sides
+ * @complete: every host of the record has a node in the view
+ * @joint: gpe_record_is_joint() of the record
+ * @provisional, @unlisted_holders: as in the record
+ * @record_votes: the votes of all hosts of the record, by enum gpe_side
+ * @detect_max_ms: the longer detection time of the record
+ *
+ * gpe_epoch_weigh() derives @uniform and the later fields from the view's record.
  */
 struct gpe_epoch {
 	u64 epoch;
 	u32 n;
 	u32 self;
-	u32 expected;
 	u8 version;
 	bool uniform;
+	bool complete;
+	bool joint;
+	bool provisional;
+	bool unlisted_holders;
+	u32 record_votes[GPE_SIDES];
+	u32 detect_max_ms;
 	struct gpe_epoch_node nodes[GPE_NODES_MAX];
 };
 
@@ -162,14 +177,10 @@ static inline struct gpe_vid gpe_vid_max(struct gpe_vid a, struct gpe_vid b)
 	return gpe_vid_cmp(&a, &b) > 0 ? a : b;
 }
 
-/* Return true if @votes exceeds half of @total; with @half, a tie suffices. */
-bool gpe_majority(u32 votes, u32 total, bool half);
-/*
- * Return @expected, raised to the total votes of @ep. With a
- * lower value, one half of the nodes could keep quorum while the other half
- * forms a second cluster (split brain).
- */
-u32 gpe_expected_min(const struct gpe_epoch *ep, u32 expected);
+/* Derive the votes of @ep, whose nodes have their hosts, from its record @rec. */
+void gpe_epoch_weigh(struct gpe_epoch *ep, const struct gpe_record *rec);
+/* Return true if a node of @ep is not listed in the record. */
+bool gpe_epoch_has_unlisted(const struct gpe_epoch *ep);
 /* Return the nodes of the current epoch that have any of the @n entries at @m. */
 struct gpe_set gpe_members_mask(const struct gpe_ctx *ctx,
 				const struct gpe_member *m, u32 n);
@@ -178,21 +189,18 @@ int gpe_epoch_rank(const struct gpe_epoch *ep, u32 id, u64 inc);
 /* Return the ranks of @ep that are not in @next. */
 struct gpe_set gpe_epoch_omits(const struct gpe_epoch *next,
 			       const struct gpe_epoch *ep);
+/* Return the votes of the ranks @mask in the configuration that is in force. */
 u32 gpe_votes(const struct gpe_epoch *ep, struct gpe_set mask);
 /*
- * Return true if the nodes in @mask are a quorum of @ep: more than half of its
- * votes, or exactly half including the most senior node that has votes.
+ * Return true if the ranks @mask are a quorum of @ep. In each configuration, they need
+ * more than half of the votes, or of exactly two votes the senior one. In a provisional
+ * record, they need all votes.
  */
 bool gpe_quorum(const struct gpe_epoch *ep, struct gpe_set mask);
-/*
- * Return true if the survivors @mask of the closing epoch @ep may continue as
- * the primary component. They need more than half of the expected votes, so
- * that no second cluster can form. Exactly half suffices only if two votes are
- * expected; protocol.rst shows a split brain for larger numbers.
- */
-bool gpe_survivors_quorate(const struct gpe_epoch *ep, struct gpe_set mask);
-/* Return true if @mask can both decide the next view and be its survivors. */
-bool gpe_can_continue(const struct gpe_epoch *ep, struct gpe_set mask);
+/* Return true if @mask has more than half of the votes of each configuration. */
+bool gpe_strict_majority(const struct gpe_epoch *ep, struct gpe_set mask);
+/* Return true if @mask has at least half of them, and so a node of each later formation. */
+bool gpe_meets_all_majorities(const struct gpe_epoch *ep, struct gpe_set mask);
 /* Return the longest RTT to any of @ranks in ns, or 0 if unknown. */
 u64 gpe_ranks_rtt(const struct gpe_epoch *ep, struct gpe_set ranks);
 /* Likewise, without queueing delay. */

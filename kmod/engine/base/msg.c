@@ -179,7 +179,7 @@ struct gpe_nodes *gpe_nodes_new(const struct gpe_epoch *ep)
 	for (i = 0; i < ep->n; i++) {
 		nodes->node[i].id = ep->nodes[i].id;
 		nodes->node[i].inc = ep->nodes[i].inc;
-		nodes->node[i].votes = ep->nodes[i].votes;
+		nodes->node[i].votes = ep->nodes[i].votes[GPE_OLD];
 	}
 	return nodes;
 }

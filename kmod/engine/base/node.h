@@ -62,13 +62,13 @@ struct gpe_absent_donor {
 
 /**
  * struct gpe_absent - donors for which a bootstrap must wait
- * @expected: highest expected votes since no donor was absent. Only to report
+ * @record_votes: most votes of the record since no donor was absent. Only to report
  *	forcing; unlike the other fields, it is not replicated
  * @n: entries in @donor
  * @overflow: the groups that may have donors on any absent node
  */
 struct gpe_absent {
-	u32 expected;
+	u32 record_votes;
 	u32 n;
 	struct gpe_absent_donor donor[GPE_ABSENT_MAX];
 	struct gpe_overflow overflow;
@@ -122,7 +122,7 @@ struct gpe_absent_holder {
  * @n: their number
  * @overflow: the groups that may have holders without a record
  * @formed_ns: when the cluster formed; negative if that was before this machine started
- * @incomplete: since then, there has been no barrier with all expected votes
+ * @incomplete: since then, there has been no barrier with all possible holders
  */
 struct gpe_holds {
 	struct gpe_absent_holder *first;
@@ -194,6 +194,7 @@ struct gpe_node {
 
 	/* node membership */
 	struct gpe_cluster *cluster;
+	struct gpe_record_state record;
 	bool quorate;
 	bool left_cluster; /* has voted to found a new cluster */
 	u64 max_epoch; /* highest epoch number seen or entered */

@@ -43,8 +43,10 @@
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "cluster/election.h"
+#include "cluster/formation.h"
 #include "cluster/reasm.h"
 #include "cluster/paxos.h"
+#include "cluster/reconfig.h"
 
 /*
  * A node gives up its flush after this many ballot timeouts without progress,
@@ -168,6 +170,8 @@ bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 	if (closing)
 		gpe_cut_clear(&node->ctx);
 
+	if (cmp > 0)
+		acc->lapsed = false;
 	acc->closing = closing;
 	acc->promised = *ballot;
 	gpe_blob_put(acc->report);
@@ -281,9 +285,13 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 
 	prop->included = rank >= 0;
 
+	if (gpe_record_is_foreign(node, &val->record->id))
+		return false;
+
 	/* A new lineage must exceed all epochs that were proposed to this node. */
 	if (!val->closing)
-		return val->next.epoch > node->formation_floor;
+		return val->next.epoch > node->formation_floor &&
+		       gpe_formation_acceptable(node, val);
 
 	if (node->ctx.state == GPE_ST_JOINING) {
 		prop->newcomer = rank >= 0 &&
@@ -469,6 +477,18 @@ bool gpe_acceptor_must_wait(const struct gpe_node *node)
 				  node->cluster->prop.needs_limit);
 }
 
+/*
+ * Return true if this node has promised @ballot of a formation, and has not served a
+ * lineage since. That lineage could have readmitted a host that had accepted the
+ * formation and then restarted, and could have gone on to change the record. The
+ * formation would give the old record a higher epoch than the new one.
+ */
+static bool gpe_formation_promised(const struct gpe_acceptor *acc,
+				   const struct gpe_ballot *ballot)
+{
+	return !acc->lapsed && !gpe_ballot_cmp(ballot, &acc->promised);
+}
+
 bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 			 const struct gpe_ballot *ballot, struct gpe_blob *blob)
 {
@@ -477,6 +497,11 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 
 	if (!gpe_instance_open(node, closing) ||
 	    gpe_acceptor_preempted(acc, ballot) || gpe_acceptor_must_wait(node))
+		return false;
+
+	if (closing)
+		cl->acc[GPE_ACC_FORMATION].lapsed = true;
+	else if (!gpe_formation_promised(acc, ballot))
 		return false;
 
 	gpe_lease_voted(node);

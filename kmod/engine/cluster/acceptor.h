@@ -14,6 +14,7 @@ struct gpe_acceptor {
 	struct gpe_ballot accepted; /* ballot of @value; id 0 if none */
 	struct gpe_blob *value;
 	struct gpe_blob *report; /* cached PROMISE body, or NULL */
+	bool lapsed; /* formation: the node has served a lineage since its promise */
 };
 
 /* The proposal that this node takes part in, and the state of its flush. */

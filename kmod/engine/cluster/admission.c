@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Admission. A view expects the highest number of votes that any of its nodes
- * expects, so one mistyped setting could cost all nodes their quorum. A view
- * therefore takes in only the nodes and settings that leave it a majority. The
- * election and the proposal use the same plan, so that no ballot is started for
- * a change that its proposal would omit.
+ * Admission. The election and the proposal use the same plan, so that no ballot is
+ * started for a change that its proposal would omit.
  *
  * The plan includes the version; see "Rules of protocol versions" in protocol.rst.
  *
@@ -15,63 +12,23 @@
  */
 #include "cluster/admission.h"
 #include "base/node.h"
-#include "detect/multihome.h"
 #include "detect/path.h"
 #include "cluster/clique.h"
 
 /* As the limit of gpe_admission_version(), this permits any version. */
 #define GPE_ANY_VERSION U8_MAX
 
-/*
- * Remove from @paths the nodes that expect too many votes: more than @floor,
- * and so many that the rest, with @votes more, are no majority. The nodes are
- * considered together, since several may make up a number that none would alone.
- * Return the votes that remain, including @votes.
- */
-static u32 gpe_admission_fit(const struct gpe_node *node,
-			     struct gpe_paths *paths, u32 votes, u32 floor)
+/* Return the hosts of this node and of those at @paths. */
+static struct gpe_hosts gpe_paths_hosts(const struct gpe_node *node,
+					const struct gpe_paths *paths)
 {
-	const struct gpe_path *p;
-	bool removed;
-	u32 sum;
-
-	do {
-		removed = false;
-
-		sum = votes;
-		gpe_for_each_path_in(p, node, paths)
-			sum += p->hb.votes;
-
-		gpe_for_each_path_in(p, node, paths) {
-			if (p->hb.expected <= floor ||
-			    gpe_majority(sum, p->hb.expected, false))
-				continue;
-			gpe_paths_del(paths, p);
-			removed = true;
-		}
-	} while (removed);
-
-	return sum;
-}
-
-void gpe_admission_formation(const struct gpe_node *node,
-			     struct gpe_paths *paths)
-{
+	struct gpe_hosts hosts = {};
 	const struct gpe_path *p;
 
-	*paths = (struct gpe_paths){};
-	gpe_for_each_path(p, node)
-		if (gpe_formation_candidate(node, p->nr))
-			gpe_paths_add(paths, p);
-
-	gpe_admission_fit(node, paths, node->ctx.cfg.votes, 0);
-}
-
-u32 gpe_admission_votes(const struct gpe_node *node, u32 rank)
-{
-	if (rank == node->ctx.ep.self)
-		return node->ctx.cfg.votes;
-	return node->path[node->ctx.ep.nodes[rank].path].hb.votes;
+	gpe_hosts_add(&hosts, node->record.self);
+	gpe_for_each_path_in(p, node, paths)
+		gpe_hosts_add(&hosts, gpe_path_host(p));
+	return hosts;
 }
 
 /* Find the joining nodes that extend the clique of @paths, one path per id. */
@@ -79,6 +36,8 @@ static void gpe_newcomers(const struct gpe_node *node,
 			  const struct gpe_paths *paths,
 			  struct gpe_paths *newcomers)
 {
+	bool open = node->record.rec->params[GPE_OLD].open;
+	struct gpe_hosts taken = gpe_paths_hosts(node, paths);
 	u32 n = 1 + gpe_paths_count(node, paths);
 	struct gpe_paths all = *paths;
 	const struct gpe_path *p;
@@ -91,65 +50,14 @@ static void gpe_newcomers(const struct gpe_node *node,
 		    gpe_paths_have_id(node, &all, p->id))
 			continue;
 
+		/* A second machine of one host could only be an unlisted node. */
+		if (!gpe_hosts_add(&taken, gpe_path_host(p)) && !open)
+			continue;
+
 		gpe_paths_add(&all, p);
 		gpe_paths_add(newcomers, p);
 		n++;
 	}
-}
-
-/*
- * Raise @plan->expected to the votes that one node expects. If the view's
- * @votes are no majority of those, that node counts with at most the number
- * @agreed in the closing epoch, until more nodes are present.
- */
-static void gpe_admission_expect(struct gpe_admission *plan, u32 expected,
-				 u32 agreed, u32 votes)
-{
-	if (!gpe_majority(votes, expected, false))
-		expected = min(expected, agreed);
-	plan->expected = max(plan->expected, expected);
-}
-
-/*
- * Complete @plan for survivors at @paths that have @votes together with this
- * node. Return true if the view has a majority of its expected votes.
- */
-static bool gpe_admission_try(const struct gpe_node *node,
-			      const struct gpe_paths *paths, u32 votes,
-			      struct gpe_admission *plan)
-{
-	u32 agreed = node->ctx.ep.expected;
-	const struct gpe_path *p;
-
-	gpe_newcomers(node, paths, &plan->newcomers);
-	votes = gpe_admission_fit(node, &plan->newcomers, votes, agreed);
-
-	plan->expected = 0;
-	gpe_admission_expect(plan, gpe_expected_votes(node), agreed, votes);
-	gpe_for_each_path(p, node)
-		if (gpe_paths_has(paths, p) ||
-		    gpe_paths_has(&plan->newcomers, p))
-			gpe_admission_expect(plan, p->hb.expected, agreed,
-					     votes);
-
-	/*
-	 * Exactly half of the votes suffices only if two are expected. With
-	 * more, two clusters could come to hold one half each ("Half only of
-	 * two").
-	 */
-	return gpe_majority(votes, plan->expected, plan->expected == 2);
-}
-
-/*
- * Return true if this node and those at @paths, which have @votes together, are
- * known to be the whole cluster.
- */
-static bool gpe_admission_complete(const struct gpe_node *node,
-				   const struct gpe_paths *paths, u32 votes,
-				   u32 expected)
-{
-	return votes >= expected &&
-	       gpe_paths_count(node, paths) >= node->n_configured;
 }
 
 /*
@@ -180,7 +88,6 @@ u8 gpe_admission_first_version(const struct gpe_node *node,
 			       const struct gpe_paths *paths,
 			       const struct gpe_epoch *next)
 {
-	u32 votes = gpe_votes(next, gpe_all(next));
 	u8 limit = node->ctx.ep.version;
 	const struct gpe_path *p;
 
@@ -191,32 +98,27 @@ u8 gpe_admission_first_version(const struct gpe_node *node,
 	gpe_for_each_path_in(p, node, paths)
 		limit = max(limit, p->hb.version);
 
-	if (gpe_admission_complete(node, paths, votes, next->expected))
+	if (next->complete)
 		limit = GPE_ANY_VERSION;
 
 	return gpe_admission_version(node, paths, limit);
 }
 
-/* Return the version for survivors at @paths that have @votes with this node. */
+/* Return the version for this node and the survivors at @paths. */
 static u8 gpe_admission_upgrade(const struct gpe_node *node,
-				const struct gpe_paths *paths, u32 votes,
-				u32 expected)
+				const struct gpe_paths *paths)
 {
+	struct gpe_hosts present = gpe_paths_hosts(node, paths);
 	u8 version = node->ctx.ep.version, limit = version;
 	const struct gpe_path *p;
-	struct gpe_paths present = *paths;
 
 	/* A node that is too new to be admitted is not absent. */
-	gpe_for_each_path(p, node) {
-		if (!p->two_way || p->proto.min <= version ||
-		    gpe_paths_have_id(node, &present, p->id))
-			continue;
-		gpe_paths_add(&present, p);
-		votes += p->hb.votes;
-	}
+	gpe_for_each_path(p, node)
+		if (p->two_way && p->proto.min > version)
+			gpe_hosts_add(&present, gpe_path_host(p));
 
-	/* The version rises only if no node is absent, and it never falls. */
-	if (gpe_admission_complete(node, &present, votes, expected))
+	/* The version rises only if no host is absent, and it never falls. */
+	if (gpe_record_covered(node->record.rec, &present))
 		limit = GPE_ANY_VERSION;
 	return max(version, gpe_admission_version(node, paths, limit));
 }
@@ -224,22 +126,13 @@ static u8 gpe_admission_upgrade(const struct gpe_node *node,
 void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 			struct gpe_admission *plan)
 {
-	u32 rank, votes = 0, old_votes = gpe_votes(&node->ctx.ep, survivors);
 	struct gpe_paths paths;
 
 	gpe_ranks_paths(node, survivors, &paths);
-	gpe_set_for_each(rank, survivors)
-		votes += gpe_admission_votes(node, rank);
-
-	/* Lowered votes wait as long as they would cost the view its majority. */
-	plan->new_votes = gpe_admission_try(node, &paths, votes, plan) ||
-			  votes >= old_votes;
-	if (!plan->new_votes)
-		gpe_admission_try(node, &paths, old_votes, plan);
+	gpe_newcomers(node, &paths, &plan->newcomers);
 
 	/* A view that admits nodes keeps the version, which their snapshot has. */
 	plan->version = node->ctx.ep.version;
 	if (!gpe_paths_count(node, &plan->newcomers))
-		plan->version = gpe_admission_upgrade(node, &paths, votes,
-						      plan->expected);
+		plan->version = gpe_admission_upgrade(node, &paths);
 }

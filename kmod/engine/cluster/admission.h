@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* Admission: which nodes, and which of their settings, the next view accepts. */
+/* Admission: which nodes the next view accepts, and its protocol version. */
 #ifndef GPE_CLUSTER_ADMISSION_H
 #define GPE_CLUSTER_ADMISSION_H
 
@@ -8,26 +8,16 @@
 /**
  * struct gpe_admission - the plan for the successor of the current epoch
  * @newcomers: one path to each node that is admitted
- * @expected: expected votes of the view, before gpe_expected_min()
- * @new_votes: the survivors get the votes that they advertise. Otherwise they
- *	keep those of the current epoch
  * @version: protocol version of the view
  */
 struct gpe_admission {
 	struct gpe_paths newcomers;
-	u32 expected;
-	bool new_votes;
 	u8 version;
 };
 
 /* Plan a view of the ranks in @survivors, which are this node and linked ones. */
 void gpe_admission_plan(const struct gpe_node *node, struct gpe_set survivors,
 			struct gpe_admission *plan);
-/* Return the votes that @rank advertises. It is this node, or a linked one. */
-u32 gpe_admission_votes(const struct gpe_node *node, u32 rank);
-/* Return one path to each node that this node would include in a formation. */
-void gpe_admission_formation(const struct gpe_node *node,
-			     struct gpe_paths *paths);
 /* Return the version of the formation @next of this node and those at @paths. */
 u8 gpe_admission_first_version(const struct gpe_node *node,
 			       const struct gpe_paths *paths,

@@ -14,8 +14,8 @@
  * quorum. Of a path, p->reaches has the paths that its node reports to receive
  * from, and p->view_rank is that node's rank in our epoch, if it has one.
  *
- * Only if the expected votes are set too low can two components have a quorum.
- * When those meet, one yields: its nodes leave their view, and join the other
+ * Only after a record was forced in error can two components of a cluster have a
+ * quorum. When those meet, one yields: its nodes leave their view, and join the other
  * as new incarnations.
  */
 #include "cluster/clique.h"
@@ -24,6 +24,7 @@
 #include "wire/packet.h"
 #include "detect/path.h"
 #include "cluster/paxos.h"
+#include "cluster/reconfig.h"
 
 /* Bound on gpe_clique_search(), which is exponential in the worst case. */
 #define GPE_CLIQUE_STEPS (896 + 2 * GPE_NODES_MAX)
@@ -176,7 +177,7 @@ static struct gpe_set gpe_clique_search(const struct gpe_node *node,
 
 		/* Prune a branch that cannot win even with all its candidates. */
 		if (gpe_clique_weight(node, all) <= best_weight ||
-		    !gpe_can_continue(&node->ctx.ep, all)) {
+		    !gpe_quorum(&node->ctx.ep, all)) {
 			depth--;
 			continue;
 		}
@@ -222,7 +223,7 @@ struct gpe_set gpe_clique_select(const struct gpe_node *node,
 
 	set = ranks;
 	gpe_set_add(&set, node->ctx.ep.self);
-	if (!gpe_can_continue(&node->ctx.ep, set))
+	if (!gpe_quorum(&node->ctx.ep, set))
 		return GPE_SET_NONE;
 
 	/* Usually no link among them is missing, and no search is needed. */
@@ -245,6 +246,9 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 	if (p->view_rank < node->ctx.ep.n || p->id == node->ctx.cfg.id)
 		return false;
 
+	if (!gpe_path_admitted(node, p))
+		return false;
+
 	/* The node could not read the packets of the view. */
 	if (!gpe_speaks(&p->proto, node->ctx.ep.version))
 		return false;
@@ -262,17 +266,15 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 }
 
 /*
- * Return true if a majority of the votes has formed a new component while this
+ * Return true if the other nodes may have formed a new component while this
  * node is suspended. After a total restart with a slow wall clock the new epoch
- * number is below ours, so gpe_cluster_catch_up() does not apply. Fewer votes
- * are no reason to yield: an unrelated cluster may have a quorum of its own.
+ * number is below ours, so gpe_cluster_catch_up() does not apply.
  */
 static bool gpe_component_reformed(const struct gpe_node *node,
 				   const struct gpe_path *p)
 {
 	return node->ctx.state == GPE_ST_SUSPENDED &&
-	       p->hb.epoch < node->ctx.ep.epoch &&
-	       2 * p->hb.view_votes > node->ctx.ep.expected;
+	       p->hb.epoch < node->ctx.ep.epoch;
 }
 
 /* Return true if this node operates in a view that has a quorum. */
@@ -300,6 +302,9 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 	if (!gpe_in_component(node) && !gpe_component_reformed(node, p))
 		return false;
 
+	if (gpe_record_is_foreign(node, &p->hb.record))
+		return false;
+
 	/* The other node must be in a quorate view. */
 	if (p->hb.state != GPE_ST_NORMAL || !(p->hb.flags & GPE_HBF_QUORATE))
 		return false;
@@ -311,11 +316,11 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 bool gpe_component_yields_to(const struct gpe_node *node,
 			     const struct gpe_path *p)
 {
-	u32 votes = gpe_votes(&node->ctx.ep, gpe_all(&node->ctx.ep));
+	u32 generation = gpe_record_id_of(node->record.rec).generation;
 
 	if (node->ctx.state == GPE_ST_SUSPENDED)
 		return true;
-	if (p->hb.view_votes != votes)
-		return p->hb.view_votes > votes;
+	if (p->hb.record.generation != generation)
+		return p->hb.record.generation > generation;
 	return p->hb.epoch > node->ctx.ep.epoch;
 }

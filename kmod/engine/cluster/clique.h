@@ -65,7 +65,7 @@ bool gpe_component_is_foreign(const struct gpe_node *node,
 			      const struct gpe_path *p);
 /*
  * Return true if this side of a split brain must dissolve and join the side of
- * @p: ours is suspended, has fewer votes, or equal votes and the older epoch.
+ * @p: ours is suspended, has the lower generation, or else the older epoch.
  */
 bool gpe_component_yields_to(const struct gpe_node *node,
 			     const struct gpe_path *p);

@@ -6,8 +6,6 @@
  * To form a new cluster, the joining and suspended nodes elect a proposer by
  * the same method.
  *
- * A formation needs a majority of the expected votes.
- *
  * Timeouts include response_max_ns, the largest RTO between any two nodes, so
  * that they also hold on a slow network.
  */
@@ -16,14 +14,15 @@
 #include "base/node.h"
 #include "base/ctx.h"
 #include "wire/packet.h"
-#include "detect/multihome.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "cluster/admission.h"
 #include "cluster/proposer.h"
 #include "cluster/clique.h"
+#include "cluster/formation.h"
 #include "cluster/fsm.h"
 #include "cluster/paxos.h"
+#include "cluster/reconfig.h"
 
 /* Ballot timeouts after which a silent proposer counts as stalled. */
 #define GPE_CONTACT_TIMEOUTS 2
@@ -105,7 +104,7 @@ static bool gpe_slow_node_removable(const struct gpe_node *node)
 	return !gpe_set_empty(gpe_clique_select(node, gpe_ranks_timely(node)));
 }
 
-/* Return true if a ballot would admit a node, or apply a changed setting. */
+/* Return true if a ballot would admit a node, or change the record or the version. */
 static bool gpe_admission_due(const struct gpe_node *node)
 {
 	struct gpe_set reachable = gpe_ranks_reachable(node);
@@ -124,6 +123,9 @@ static bool gpe_admission_due(const struct gpe_node *node)
 		return gpe_limit_permits_next(node->ctx.cfg.epoch_limit,
 					      node->max_epoch);
 
+	if (gpe_reconfig_due(node))
+		return true;
+
 	for (i = 0; i < ep->n; i++) {
 		/*
 		 * Wait until each node has advertised its settings in this
@@ -134,14 +136,9 @@ static bool gpe_admission_due(const struct gpe_node *node)
 		if (i != ep->self &&
 		    node->path[ep->nodes[i].path].hb.epoch != ep->epoch)
 			return false;
-
-		if (plan.new_votes &&
-		    ep->nodes[i].votes != gpe_admission_votes(node, i))
-			return true;
 	}
 
-	return gpe_expected_min(ep, plan.expected) != ep->expected ||
-	       plan.version != ep->version;
+	return plan.version != ep->version;
 }
 
 /* Return true if the proposer of the promised ballot has stalled. */
@@ -314,7 +311,7 @@ static bool gpe_unlinked_senior_leads(const struct gpe_node *node, u32 rank,
 		gpe_set_add(&supporters, p->view_rank);
 		alive = true;
 	}
-	return alive && gpe_can_continue(ep, supporters);
+	return alive && gpe_quorum(ep, supporters);
 }
 
 /*
@@ -395,6 +392,17 @@ static bool gpe_is_preferred_leader(const struct gpe_node *node)
 	return true;
 }
 
+/*
+ * Return true if this node leads because only it knows of a requested change. After a
+ * failure it does not, since it would compete with the preferred leader.
+ */
+static bool gpe_leads_change(const struct gpe_node *node, struct gpe_set clique)
+{
+	return gpe_reconfig_requested(node) &&
+	       node->ctx.state == GPE_ST_NORMAL &&
+	       gpe_set_equal(clique, gpe_all(&node->ctx.ep));
+}
+
 /* ---- the next epoch ---- */
 
 /*
@@ -406,7 +414,7 @@ static bool gpe_quorum_gone(const struct gpe_node *node)
 	const struct gpe_epoch *ep = &node->ctx.ep;
 	struct gpe_set rest = gpe_set_minus(gpe_all(ep), gpe_detect_gone(node));
 
-	return !gpe_can_continue(ep, rest);
+	return !gpe_quorum(ep, rest);
 }
 
 /* Suspend the node if the loss of quorum is final or persists. */
@@ -458,7 +466,8 @@ void gpe_election_check_epoch(struct gpe_node *node)
 		return;
 	}
 
-	if (gpe_may_lead_now(node, gpe_is_preferred_leader(node)))
+	if (gpe_may_lead_now(node, gpe_leads_change(node, clique) ||
+					   gpe_is_preferred_leader(node)))
 		gpe_proposer_start(node, node->ctx.ep.epoch);
 }
 
@@ -473,7 +482,8 @@ bool gpe_primary_reachable(const struct gpe_node *node)
 		if (p->two_way && (p->hb.flags & GPE_HBF_QUORATE) &&
 		    (p->hb.state == GPE_ST_NORMAL ||
 		     p->hb.state == GPE_ST_WEDGED) &&
-		    gpe_standing_of(node, p) != GPE_STANDING_EXCLUDED)
+		    gpe_standing_of(node, p) != GPE_STANDING_EXCLUDED &&
+		    !gpe_record_is_foreign(node, &p->hb.record))
 			return true;
 	return false;
 }
@@ -505,40 +515,26 @@ static bool gpe_formation_precedes(const struct gpe_node *node,
 	return p->id < node->ctx.cfg.id;
 }
 
-/* Return true if this node would be the senior of a formation with @paths. */
+/*
+ * Return true if this node has the newest record, and would be the senior of those nodes
+ * at @paths that have it too.
+ */
 static bool gpe_formation_preferred(const struct gpe_node *node,
 				    const struct gpe_paths *paths)
 {
 	const struct gpe_path *p;
 
-	gpe_for_each_path_in(p, node, paths)
-		if (gpe_formation_precedes(node, p))
+	gpe_for_each_path(p, node)
+		if (gpe_formation_is_newer(node, p))
 			return false;
-	return true;
-}
-
-/*
- * Return true if this node and those at @paths have the votes to form a
- * cluster.
- */
-static bool gpe_formation_quorate(const struct gpe_node *node,
-				  const struct gpe_paths *paths)
-{
-	u32 votes = node->ctx.cfg.votes, expected = gpe_expected_votes(node);
-	const struct gpe_path *p;
 
 	gpe_for_each_path_in(p, node, paths) {
-		votes += p->hb.votes;
-		expected = max(expected, p->hb.expected);
+		if (node->record.rec && !gpe_path_has_record(node, p))
+			continue;
+		if (gpe_formation_precedes(node, p))
+			return false;
 	}
-
-	/*
-	 * Without peers, only a setting shows that one vote is the whole cluster.
-	 * Discovery does not, since it cannot count the nodes that are cut off.
-	 */
-	if (expected == 1 && !node->ctx.cfg.expected_votes)
-		return false;
-	return gpe_majority(votes, expected, false);
+	return true;
 }
 
 /*
@@ -559,7 +555,7 @@ static bool gpe_formation_waits(struct gpe_node *node)
 		return false;
 	/* The view will continue when these nodes have all heard each other. */
 	if (node->ctx.state == GPE_ST_SUSPENDED && !node->left_cluster &&
-	    gpe_can_continue(&node->ctx.ep, gpe_ranks_reachable(node)))
+	    gpe_quorum(&node->ctx.ep, gpe_ranks_reachable(node)))
 		return true;
 
 	gpe_for_each_path(p, node) {
@@ -567,7 +563,8 @@ static bool gpe_formation_waits(struct gpe_node *node)
 			/* An unverified packet has recently claimed a view. */
 			if (node->ctx.now < p->proof.in_view_until)
 				return true;
-		} else if (p->hb.epoch) {
+		} else if (p->hb.epoch &&
+			   !gpe_record_is_foreign(node, &p->hb.record)) {
 			u16 path = gpe_path_lookup(node, p->id, p->inc);
 
 			if (!gpe_formation_candidate(node, path))
@@ -588,9 +585,9 @@ void gpe_election_check_formation(struct gpe_node *node)
 		return;
 
 	/* There is a cluster to join, or there are too few votes to form one. */
-	gpe_admission_formation(node, &paths);
+	gpe_formation_paths(node, &paths);
 	if (gpe_primary_reachable(node) || gpe_join_pending(node) ||
-	    !gpe_formation_quorate(node, &paths)) {
+	    !gpe_formation_possible(node, &paths)) {
 		elect->formable_ns = 0;
 		elect->defer_until = 0;
 		return;

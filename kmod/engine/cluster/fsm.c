@@ -15,6 +15,7 @@
 #include "base/ctx.h"
 #include "wire/control.h"
 #include "wire/packet.h"
+#include "wire/record.h"
 #include "wire/value.h"
 #include "stream/ack.h"
 #include "stream/cut.h"
@@ -35,9 +36,11 @@
 #include "cluster/proposer.h"
 #include "cluster/clique.h"
 #include "cluster/election.h"
+#include "cluster/formation.h"
 #include "cluster/reasm.h"
 #include "cluster/paxos.h"
 #include "cluster/paxos_msg.h"
+#include "cluster/reconfig.h"
 
 /* Ballot timeouts that a node waits for the formation it has voted for. */
 #define GPE_CONFLICT_TIMEOUTS 2
@@ -46,11 +49,8 @@
 /* Detection times for which a node sees another component before it yields. */
 #define GPE_YIELD_DETECT_TIMES 3
 
-/* The valid ranges of gpe_cfg.heartbeat_ns and gpe_cfg.detect_ns. */
-#define GPE_HEARTBEAT_MIN_NS (10 * GPE_MS)
-#define GPE_HEARTBEAT_MAX_NS (10000 * GPE_MS)
-#define GPE_DETECT_MIN_HEARTBEATS 3
-#define GPE_DETECT_MAX_NS (60000 * GPE_MS)
+/* How often a node without a bearer checks whether its record has to change. */
+#define GPE_ALONE_CHECK_NS (1000 * GPE_MS)
 
 /* ---- states ---- */
 
@@ -73,6 +73,7 @@ static void gpe_cluster_reset(struct gpe_node *node)
 	 * the incarnation. Each epoch has an instance of its own.
 	 */
 	gpe_acceptor_clear(&cl->acc[GPE_ACC_FORMATION]);
+	cl->acc[GPE_ACC_FORMATION].lapsed = true;
 	gpe_acceptor_clear(acc);
 	memset(&acc->promised, 0, sizeof(acc->promised));
 	acc->closing = node->ctx.ep.epoch;
@@ -115,24 +116,65 @@ static int gpe_cluster_enter(struct gpe_node *node, struct gpe_set bye)
 	return gpe_epoch_open(node, bye);
 }
 
+/* Give the blank node, which is alone in its view, a first record. */
+static int gpe_singleton_record(struct gpe_node *node)
+{
+	struct gpe_record *rec = gpe_first_record(node, &node->ctx.ep, 1);
+
+	if (!rec)
+		return -ENOMEM;
+
+	gpe_record_adopt(node, rec);
+	gpe_epoch_weigh(&node->ctx.ep, rec);
+	return 0;
+}
+
+/* Build the view of a standalone node, and enter it. */
+static int gpe_singleton_enter(struct gpe_node *node)
+{
+	struct gpe_epoch *ep = &node->ctx.ep;
+
+	ep->epoch = gpe_first_epoch(node);
+	ep->n = 1;
+	ep->version = node->ctx.cfg.proto.max;
+	ep->nodes[0] = (struct gpe_epoch_node){
+		.id = node->ctx.cfg.id,
+		.inc = node->ctx.inc,
+		.votes = { 1, 1 },
+		.path = GPE_NO_PATH,
+	};
+
+	/* A volatile node stays blank, so that it can still found a cluster with others. */
+	if (node->record.rec) {
+		gpe_epoch_weigh(ep, node->record.rec);
+	} else if (!node->record.disk) {
+		ep->record_votes[GPE_OLD] = 1;
+		ep->record_votes[GPE_NEW] = 1;
+		ep->complete = true;
+	} else if (gpe_singleton_record(node)) {
+		return -ENOMEM;
+	}
+
+	if (ep->unlisted_holders)
+		gpe_holds_formed(node);
+	return gpe_cluster_enter(node, GPE_SET_NONE);
+}
+
 /* Enter a view of this node alone. If that fails, the timer tries again. */
 static int gpe_form_singleton(struct gpe_node *node)
 {
-	struct gpe_epoch *ep = &node->ctx.ep;
+	const struct gpe_record *rec = node->record.rec;
 	int ret;
 
-	gpe_epoch_drop(node);
-	gpe_holds_formed(node);
-	ep->epoch = gpe_first_epoch(node);
-	ep->n = 1;
-	ep->expected = 1;
-	ep->version = node->ctx.cfg.proto.max;
-	ep->nodes[0].id = node->ctx.cfg.id;
-	ep->nodes[0].inc = node->ctx.inc;
-	ep->nodes[0].votes = node->ctx.cfg.votes;
-	ep->nodes[0].path = GPE_NO_PATH;
+	/* A host that has just been removed may still have a lease. */
+	if (rec && rec->unlisted_holders &&
+	    gpe_lease_past_binds(node, node->ctx.cfg.detect_ns)) {
+		gpe_paxos_arm_timer(node);
+		return -EAGAIN;
+	}
 
-	ret = gpe_cluster_enter(node, GPE_SET_NONE);
+	gpe_epoch_drop(node);
+	ret = gpe_singleton_enter(node);
 	if (ret) {
 		gpe_epoch_drop(node);
 		node->ctx.state = GPE_ST_JOINING;
@@ -152,6 +194,7 @@ void gpe_cluster_rejoin(struct gpe_node *node, enum gpe_node_reason reason)
 	if (node->ctx.ep.n > 1)
 		gpe_fault_suspended(node, reason);
 	gpe_epoch_drop(node);
+	gpe_reconfig_cancel(node);
 
 	/* The new incarnation is bound by no promise of the old one. */
 	node->ctx.inc = gpe_random64(&node->ctx);
@@ -192,6 +235,7 @@ void gpe_cluster_suspend(struct gpe_node *node, enum gpe_node_reason reason)
 	node->quorate = false;
 	node->act_node = true;
 
+	gpe_reconfig_cancel(node);
 	gpe_groups_suspend(&node->ctx);
 	gpe_lease_drop(node);
 	gpe_fault_suspended(node, reason);
@@ -267,6 +311,13 @@ static int gpe_newcomer_load(struct gpe_node *node, const struct gpe_blob *blob,
 				 prop->snapshot->len, prop->closing);
 }
 
+/* Move the record of the decided value @val to the node. */
+static void gpe_take_record(struct gpe_node *node, struct gpe_value *val)
+{
+	gpe_record_adopt(node, val->record);
+	val->record = NULL;
+}
+
 /* Leave the present state for the view @val, in which this node has @rank. */
 static int gpe_install_view(struct gpe_node *node, struct gpe_value *val,
 			    struct gpe_blob *blob, int rank)
@@ -288,6 +339,7 @@ static int gpe_install_view(struct gpe_node *node, struct gpe_value *val,
 
 	if (!val->closing)
 		gpe_holds_formed(node);
+	gpe_take_record(node, val);
 	node->ctx.ep = val->next;
 	node->ctx.ep.self = rank;
 	return gpe_cluster_enter(node, val->bye);
@@ -314,8 +366,11 @@ static void gpe_install(struct gpe_node *node, struct gpe_value *val,
 
 	if (rank < 0) {
 		/* A joining node ignores views that do not include it. */
-		if (node->ctx.state != GPE_ST_JOINING && val->closing)
-			gpe_cluster_rejoin(node, GPE_NODE_REASON_EXCLUDED);
+		if (node->ctx.state == GPE_ST_JOINING || !val->closing)
+			return;
+
+		gpe_take_record(node, val);
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_EXCLUDED);
 		return;
 	}
 
@@ -390,6 +445,8 @@ void gpe_cluster_decided(struct gpe_node *node, u64 closing,
 	 */
 	if (val->closing != closing || val->next.epoch <= node->ctx.ep.epoch)
 		goto out;
+	if (gpe_record_is_foreign(node, &val->record->id))
+		goto out;
 
 	rank = gpe_epoch_rank(&val->next, node->ctx.cfg.id, node->ctx.inc);
 	if (!closing && gpe_formation_conflicts(node, ballot, blob)) {
@@ -416,6 +473,8 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u16 path, u64 closing)
 
 	if (!closing || closing != node->ctx.ep.epoch ||
 	    node->ctx.state == GPE_ST_JOINING || p->hb.epoch <= closing)
+		return;
+	if (gpe_record_is_foreign(node, &p->hb.record))
 		return;
 
 	/* Both sides have a quorum: gpe_resolve_split_brain() decides. */
@@ -507,7 +566,8 @@ static void gpe_cluster_rx_hb(struct gpe_node *node, const struct gpe_pkt *pkt)
 	struct gpe_cluster *cl = node->cluster;
 
 	if (pkt->epoch > node->ctx.ep.epoch) {
-		gpe_cluster_catch_up(node, pkt);
+		if (!gpe_record_is_foreign(node, &p->hb.record))
+			gpe_cluster_catch_up(node, pkt);
 	} else if (p->view_rank < node->ctx.ep.n) {
 		/*
 		 * A node of our view has either installed it, or still needs
@@ -556,6 +616,49 @@ static void gpe_cluster_rolled_back(struct gpe_node *node)
 
 /* ---- events and timers ---- */
 
+/* Send GOODBYE once, under the current identity. Peers that miss it time out. */
+static void gpe_goodbye_send(struct gpe_node *node)
+{
+	struct gpe_ctx *ctx = &node->ctx;
+	const struct gpe_path *p;
+	u32 version;
+
+	if (!node->n_bearers)
+		return;
+
+	/*
+	 * The output has no room for a datagram for each peer, so all peers
+	 * that get the same version share one.
+	 */
+	for (version = ctx->cfg.proto.min; version <= ctx->cfg.proto.max;
+	     version++) {
+		struct gpe_dests to =
+			gpe_dests_begin(ctx, node->detect->n_by_id);
+		u8 *body;
+
+		gpe_for_each_path(p, node)
+			if (p->up && gpe_path_version(node, p->nr) == version)
+				gpe_dests_add(ctx, &to, p->nr);
+
+		body = gpe_control_begin(ctx, to, GPE_PK_GOODBYE, 0, version);
+		if (body)
+			gpe_control_end(ctx, body, 0);
+	}
+}
+
+/*
+ * Return true if the record no longer lists this node, which is still in the view. The
+ * node stays until that record is committed, since nobody else might know the decision.
+ */
+static bool gpe_cluster_removed(const struct gpe_node *node)
+{
+	const struct gpe_epoch *ep = &node->ctx.ep;
+
+	return node->ctx.state == GPE_ST_NORMAL &&
+	       !gpe_record_admits(node->record.rec, ep->nodes[ep->self].host) &&
+	       gpe_record_committed(node);
+}
+
 /* Reevaluate the need for a ballot after a change in reachability. */
 static void gpe_cluster_check_election(struct gpe_node *node)
 {
@@ -563,6 +666,12 @@ static void gpe_cluster_check_election(struct gpe_node *node)
 
 	if (!node->n_bearers || was == GPE_ST_STOPPED)
 		return;
+
+	if (gpe_cluster_removed(node)) {
+		gpe_goodbye_send(node);
+		gpe_cluster_rejoin(node, GPE_NODE_REASON_REMOVED);
+		return;
+	}
 
 	if (was != GPE_ST_JOINING && !node->left_cluster)
 		gpe_election_check_epoch(node);
@@ -654,6 +763,15 @@ static bool gpe_cluster_busy(const struct gpe_node *node)
 	return false;
 }
 
+/* A node without a bearer runs no ballots, and no other timer would change its record. */
+static void gpe_cluster_tick_alone(struct gpe_node *node)
+{
+	gpe_reconfig_alone(node);
+	if (node->ctx.ep.unlisted_holders || gpe_reconfig_requested(node))
+		gpe_timer_reduce(&node->ctx, &node->cluster->timer,
+				 node->ctx.now + GPE_ALONE_CHECK_NS);
+}
+
 void gpe_cluster_timer(struct gpe_node *node)
 {
 	struct gpe_cluster *cl = node->cluster;
@@ -664,6 +782,9 @@ void gpe_cluster_timer(struct gpe_node *node)
 		gpe_form_singleton(node);
 		return;
 	}
+
+	if (!node->n_bearers)
+		gpe_cluster_tick_alone(node);
 
 	/* A newcomer drops its proposal when the proposer falls silent. */
 	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
@@ -686,36 +807,6 @@ void gpe_cluster_timer(struct gpe_node *node)
 
 /* ---- configuration, setup and teardown ---- */
 
-/* Send GOODBYE once, under the current identity. Peers that miss it time out. */
-static void gpe_goodbye_send(struct gpe_node *node)
-{
-	struct gpe_ctx *ctx = &node->ctx;
-	const struct gpe_path *p;
-	u32 version;
-
-	if (!node->n_bearers)
-		return;
-
-	/*
-	 * The output has no room for a datagram for each peer, so all peers
-	 * that get the same version share one.
-	 */
-	for (version = ctx->cfg.proto.min; version <= ctx->cfg.proto.max;
-	     version++) {
-		struct gpe_dests to =
-			gpe_dests_begin(ctx, node->detect->n_by_id);
-		u8 *body;
-
-		gpe_for_each_path(p, node)
-			if (p->up && gpe_path_version(node, p->nr) == version)
-				gpe_dests_add(ctx, &to, p->nr);
-
-		body = gpe_control_begin(ctx, to, GPE_PK_GOODBYE, 0, version);
-		if (body)
-			gpe_control_end(ctx, body, 0);
-	}
-}
-
 /* Look for a cluster to join. Delay forming one: more peers may be added. */
 static void gpe_cluster_start_joining(struct gpe_node *node)
 {
@@ -726,32 +817,29 @@ static void gpe_cluster_start_joining(struct gpe_node *node)
 bool gpe_cluster_configured(const struct gpe_node *node,
 			    const struct gpe_cfg *cfg)
 {
-	return node->n_bearers || node->n_configured || cfg->expected_votes;
+	return node->n_bearers || node->n_configured || cfg->bootstrap_expect;
 }
 
-/* Return true if the configuration no longer permits the view of this node alone. */
+/* Return true if a node that was standalone, and is blank, has to look for other hosts. */
 static bool gpe_singleton_outgrown(const struct gpe_node *node)
 {
-	const struct gpe_ctx *ctx = &node->ctx;
-	u32 expected = gpe_expected_votes(node);
-
-	if (!ctx->cfg.clustered || ctx->ep.n != 1)
+	if (!node->ctx.cfg.clustered || node->ctx.ep.n != 1 || node->record.rec)
 		return false;
+	return gpe_bootstrap_hosts(node) != 1;
+}
 
-	/* A node that was standalone keeps its view only as a cluster of one. */
-	if (!node->n_bearers)
-		return node->n_configured || ctx->cfg.expected_votes != 1;
-
-	/* Against half of the votes, the new nodes cannot form a cluster. */
-	return expected > max(ctx->ep.expected, 1U) &&
-	       !gpe_majority(ctx->cfg.votes, expected, true);
+/* Return true if a node that gets its first bearer keeps its view, as a cluster of one. */
+static bool gpe_singleton_stays(struct gpe_node *node)
+{
+	if (node->ctx.ep.n != 1 || gpe_singleton_outgrown(node))
+		return false;
+	return node->record.rec || !gpe_singleton_record(node);
 }
 
 void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 {
 	bool first_added = !node->n_bearers && ev->count;
 	bool last_removed = node->n_bearers && !ev->count;
-	bool cluster_of_one = node->ctx.cfg.clustered && node->ctx.ep.n == 1;
 
 	/* The secure sockets of a plain node would lose their groups. */
 	if (first_added && !node->ctx.key_id && node->ctx.n_secure) {
@@ -777,7 +865,7 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev)
 
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return;
-	if (first_added && cluster_of_one)
+	if (first_added && gpe_singleton_stays(node))
 		gpe_detect_restart(node);
 	else if (first_added)
 		gpe_cluster_start_joining(node);
@@ -807,31 +895,28 @@ static bool gpe_cfg_ok(const struct gpe_cfg *cfg)
 {
 	if (!cfg->id || !gpe_host_ok(cfg->host))
 		return false;
-	if (cfg->votes > GPE_VOTES_MAX ||
-	    cfg->expected_votes > GPE_EXPECTED_MAX)
+	if (cfg->bootstrap_expect > GPE_NODES_MAX ||
+	    cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX)
 		return false;
-	if (cfg->epoch_floor > GPE_EPOCH_FLOOR_MAX)
-		return false;
-	if (cfg->heartbeat_ns < GPE_HEARTBEAT_MIN_NS ||
-	    cfg->heartbeat_ns > GPE_HEARTBEAT_MAX_NS)
-		return false;
-
-	return cfg->detect_ns >=
-		       GPE_DETECT_MIN_HEARTBEATS * cfg->heartbeat_ns &&
-	       cfg->detect_ns <= GPE_DETECT_MAX_NS;
+	return gpe_times_ok(cfg->heartbeat_ns, cfg->detect_ns);
 }
 
 static void gpe_cfg_apply(struct gpe_node *node, const struct gpe_cfg *cfg)
 {
-	struct gpe_proto proto = node->ctx.cfg.proto;
+	struct gpe_cfg new = *cfg;
 
 	/* Keep the range of versions: the peers have learned it already. */
-	proto.set = cfg->proto.set;
-	gpe_lease_remember_limit(node);
-	node->ctx.cfg = *cfg;
-	node->ctx.cfg.proto = proto;
-	if (gpe_cluster_configured(node, cfg))
-		node->ctx.cfg.clustered = true;
+	new.proto.min = node->ctx.cfg.proto.min;
+	new.proto.max = node->ctx.cfg.proto.max;
+
+	/* The record may know a volatile host by its name. */
+	if (node->record.rec && !node->record.disk)
+		memcpy(new.host, node->ctx.cfg.host, sizeof(new.host));
+
+	if (gpe_cluster_configured(node, cfg) || gpe_record_has_others(node))
+		new.clustered = true;
+	node->ctx.cfg = new;
+	gpe_record_apply(node);
 
 	/*
 	 * The epoch floor comes from stable storage, and stands for the epochs
@@ -841,11 +926,24 @@ static void gpe_cfg_apply(struct gpe_node *node, const struct gpe_cfg *cfg)
 	node->formation_floor = max(node->formation_floor, cfg->epoch_floor);
 }
 
+static bool gpe_is_new_identity(const struct gpe_node *node,
+				const struct gpe_cfg *cfg)
+{
+	return cfg->id != node->ctx.cfg.id ||
+	       cfg->cluster != node->ctx.cfg.cluster;
+}
+
+bool gpe_cluster_forgets_record(const struct gpe_node *node,
+				const struct gpe_cfg *cfg)
+{
+	return node->record.rec && !node->record.disk &&
+	       gpe_is_new_identity(node, cfg);
+}
+
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 {
 	const struct gpe_cfg *cfg = &ev->cfg;
-	bool new_identity = cfg->id != node->ctx.cfg.id ||
-			    cfg->cluster != node->ctx.cfg.cluster;
+	bool new_identity = gpe_is_new_identity(node, cfg);
 	bool was_clustered = node->ctx.cfg.clustered;
 	bool below_floor;
 
@@ -856,25 +954,71 @@ int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 
 	if (new_identity)
 		gpe_goodbye_send(node);
+
+	if (gpe_cluster_forgets_record(node, cfg))
+		gpe_record_adopt(node, NULL);
 	gpe_cfg_apply(node, cfg);
 	node->wall_off = ev->wall_ns - node->ctx.now;
 	if (node->ctx.state == GPE_ST_STOPPED)
 		return 0;
 
-	/*
-	 * A standalone node has no view changes that would apply the floor or
-	 * new votes. It starts a new epoch for the floor, and edits its votes.
-	 */
+	/* A standalone node has no view changes that would apply the floor. */
 	below_floor = !was_clustered && node->ctx.ep.epoch <= cfg->epoch_floor;
 	if (new_identity || (was_clustered && !node->ctx.cfg.clustered) ||
 	    gpe_singleton_outgrown(node) || below_floor)
 		gpe_cluster_start_joining(node);
-	else if (!node->n_bearers && node->ctx.ep.n == 1)
-		node->ctx.ep.nodes[0].votes = cfg->votes;
 
 	gpe_detect_restart(node);
 	node->act_node = true;
 	return 0;
+}
+
+static int gpe_cluster_load(struct gpe_node *node,
+			    const struct gpe_ev_record *ev)
+{
+	int changed = gpe_record_load(node, ev->disk, ev->rec);
+
+	if (changed <= 0)
+		return changed;
+
+	if (gpe_record_has_others(node))
+		node->ctx.cfg.clustered = true;
+	gpe_cluster_start_joining(node);
+	return 0;
+}
+
+static int gpe_cluster_force(struct gpe_node *node,
+			     const struct gpe_record *rec)
+{
+	int err = gpe_reconfig_force(node, rec);
+
+	if (err)
+		return err;
+
+	/* The node's promises and its view belong to the earlier generation. */
+	gpe_cluster_rejoin(node, GPE_NODE_REASON_SEARCHING);
+	return 0;
+}
+
+int gpe_cluster_record(struct gpe_node *node, const struct gpe_ev_record *ev)
+{
+	if (node->ctx.state == GPE_ST_STOPPED)
+		return -ESHUTDOWN;
+	if (ev->op == GPE_RECORD_LOAD)
+		return gpe_cluster_load(node, ev);
+
+	if (ev->revision != node->record.revision)
+		return -ESTALE;
+	if (ev->op == GPE_RECORD_STORED) {
+		gpe_record_stored(node);
+		return 0;
+	}
+
+	if (!ev->rec)
+		return -EINVAL;
+	if (ev->op == GPE_RECORD_FORCE)
+		return gpe_cluster_force(node, ev->rec);
+	return gpe_reconfig_request(node, ev->rec);
 }
 
 void gpe_cluster_goodbye(struct gpe_node *node)
@@ -889,6 +1033,8 @@ int gpe_cluster_init(struct gpe_node *node, const struct gpe_cfg *cfg)
 {
 	node->cluster->timer.kind = GPE_TM_VIEW;
 	node->cluster->prop.path = GPE_NO_PATH;
+	node->record.self = GPE_NO_HOST;
+	node->record.stored = true;
 
 	node->ctx.cfg.proto.min = cfg->proto.min ?: GPE_VERSION_MIN;
 	node->ctx.cfg.proto.max = cfg->proto.max ?: GPE_VERSION_MAX;
@@ -905,6 +1051,8 @@ void gpe_cluster_destroy(struct gpe_node *node)
 	u32 i;
 
 	gpe_cluster_reset(node);
+	gpe_reconfig_cancel(node);
+	gpe_free(node->record.rec);
 	for (i = 0; i < GPE_DECISIONS; i++)
 		gpe_blob_put(node->cluster->decision[i].blob);
 }

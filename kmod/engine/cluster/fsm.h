@@ -59,6 +59,11 @@ static inline void gpe_cluster_check_lease(struct gpe_node *node)
 
 /* Apply settings; rejoin on a new id or cluster name. Return 0 or -EINVAL. */
 int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev);
+/* Return true if @cfg gives a volatile node a new identity, which is like a restart. */
+bool gpe_cluster_forgets_record(const struct gpe_node *node,
+				const struct gpe_cfg *cfg);
+/* Execute an operation on the record. Return as struct gpe_ev_record describes. */
+int gpe_cluster_record(struct gpe_node *node, const struct gpe_ev_record *ev);
 /* Return true if bearers, peers or @cfg rule out that the node is standalone. */
 bool gpe_cluster_configured(const struct gpe_node *node,
 			    const struct gpe_cfg *cfg);
@@ -67,7 +72,7 @@ void gpe_cluster_bearers(struct gpe_node *node, struct gpe_ev_bearers *ev);
 /* Send GOODBYE to all peers and stop the node permanently. */
 void gpe_cluster_goodbye(struct gpe_node *node);
 /*
- * Leave a singleton cluster that a new peer leaves without a quorum. @before is
+ * Leave the view of a blank standalone node that has got a peer. @before is
  * the previous value of node->n_configured.
  */
 void gpe_cluster_peers_changed(struct gpe_node *node, u32 before);

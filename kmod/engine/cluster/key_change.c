@@ -84,7 +84,7 @@ static int gpe_step_consult(struct gpe_node *node, struct gpe_key_step *step)
 		return -EAGAIN;
 
 	/* The keys of absent nodes are unknown. */
-	if (in_view && gpe_votes(ep, gpe_all(ep)) < ep->expected)
+	if (in_view && !ep->complete)
 		return -EHOSTDOWN;
 	return 0;
 }

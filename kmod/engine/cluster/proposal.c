@@ -21,7 +21,9 @@
 #include "detect/path.h"
 #include "cluster/admission.h"
 #include "cluster/clique.h"
+#include "cluster/formation.h"
 #include "cluster/paxos.h"
+#include "cluster/reconfig.h"
 
 /* ---- nodes ---- */
 
@@ -73,18 +75,13 @@ static struct gpe_set gpe_survivors(struct gpe_node *node)
 }
 
 /* Give the node with @rank in the closing epoch the next rank of the proposal. */
-static void gpe_propose_survivor(struct gpe_node *node, u32 rank,
-				 bool new_votes)
+static void gpe_propose_survivor(struct gpe_node *node, u32 rank)
 {
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_value *val = &cl->val;
 	u32 new_rank = val->next.n++;
-	struct gpe_epoch_node *enode = &val->next.nodes[new_rank];
 
-	*enode = node->ctx.ep.nodes[rank];
-	if (new_votes)
-		enode->votes = gpe_admission_votes(node, rank);
-
+	val->next.nodes[new_rank] = node->ctx.ep.nodes[rank];
 	gpe_set_add(&val->survivors, new_rank);
 	val->old_rank[new_rank] = rank;
 	cl->proposer.voter[rank].included = true;
@@ -93,7 +90,7 @@ static void gpe_propose_survivor(struct gpe_node *node, u32 rank,
 /*
  * Return true if the next epoch may skip to a number above all known ones. The
  * @survivors whose epoch limits permit that must include a node of each later
- * formation, so they need half of the expected votes.
+ * formation, so they need half of the votes.
  */
 static bool gpe_may_skip_epochs(const struct gpe_node *node,
 				struct gpe_set survivors)
@@ -107,8 +104,7 @@ static bool gpe_may_skip_epochs(const struct gpe_node *node,
 					   node->max_epoch))
 			gpe_set_add(&permitting, rank);
 
-	return gpe_majority(gpe_votes(&node->ctx.ep, permitting),
-			    node->ctx.ep.expected, true);
+	return gpe_meets_all_majorities(&node->ctx.ep, permitting);
 }
 
 /* Postpone the admission of the nodes that know a later epoch than the closing one. */
@@ -134,9 +130,8 @@ static void gpe_propose_newcomers(struct gpe_node *node,
 			gpe_voter_add(&cl->proposer, p->id, p->inc, p->nr);
 
 		voter->included = true;
-		next->nodes[next->n++] = (struct gpe_epoch_node){
-			.id = p->id, .inc = p->inc, .votes = p->hb.votes
-		};
+		next->nodes[next->n++] =
+			(struct gpe_epoch_node){ .id = p->id, .inc = p->inc };
 	}
 }
 
@@ -297,8 +292,10 @@ static int gpe_propose_formation(struct gpe_node *node)
 	struct gpe_cluster *cl = node->cluster;
 	struct gpe_proposer *proposer = &cl->proposer;
 	struct gpe_value *val = &cl->val;
+	struct gpe_founders founders = {};
 	struct gpe_voter *voter;
 	struct gpe_paths paths = {};
+	int err;
 
 	sort(proposer->voter, proposer->n, sizeof(*voter), gpe_voter_cmp, NULL);
 	gpe_for_each_voter(voter, proposer) {
@@ -313,16 +310,20 @@ static int gpe_propose_formation(struct gpe_node *node)
 
 		enode->id = voter->id;
 		enode->inc = voter->inc;
-		enode->votes = voter->votes;
+		if (voter->founder.blank)
+			gpe_set_add(&val->blank, val->next.n);
 		val->next.n++;
-		val->next.expected = max(val->next.expected, voter->expected);
+		gpe_founders_add(&founders, voter->founder);
 	}
-
-	if (!gpe_majority(gpe_votes(&val->next, gpe_all(&val->next)),
-			  val->next.expected, false))
+	if (!gpe_founders_suffice(node, &founders))
 		return -EAGAIN;
 
 	val->next.epoch = gpe_first_epoch(node);
+	err = gpe_formation_record(node, &founders, val);
+	if (err)
+		return err;
+
+	gpe_proposer_weigh(proposer, val);
 	val->next.version =
 		gpe_admission_first_version(node, &paths, &val->next);
 	return 0;
@@ -336,6 +337,7 @@ static int gpe_propose_regular(struct gpe_node *node)
 	struct gpe_set set;
 	bool may_skip;
 	u32 rank;
+	int err;
 
 	gpe_newcomers_forget(node);
 	set = gpe_survivors(node);
@@ -348,10 +350,9 @@ static int gpe_propose_regular(struct gpe_node *node)
 
 	gpe_admission_plan(node, set, &plan);
 	gpe_set_for_each(rank, set)
-		gpe_propose_survivor(node, rank, plan.new_votes);
+		gpe_propose_survivor(node, rank);
 	gpe_propose_newcomers(node, &plan.newcomers);
 
-	cl->val.next.expected = plan.expected;
 	cl->val.next.version = plan.version;
 	cl->val.closing = node->ctx.ep.epoch;
 
@@ -361,6 +362,9 @@ static int gpe_propose_regular(struct gpe_node *node)
 		cl->val.next.epoch = node->ctx.ep.epoch + 1;
 	cl->val.bye = node->detect->departed;
 
+	err = gpe_reconfig_propose(node, &cl->val);
+	if (err)
+		return err;
 	return gpe_cut_make(node, set);
 }
 
@@ -377,9 +381,6 @@ int gpe_proposal_build(struct gpe_node *node)
 		ret = gpe_propose_formation(node);
 	if (ret)
 		goto out;
-
-	val->next.expected = gpe_expected_min(&val->next, val->next.expected);
-	proposer->expected = val->next.expected;
 
 	proposer->value = gpe_blob_new(gpe_value_len(val));
 	if (!proposer->value) {

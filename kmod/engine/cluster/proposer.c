@@ -39,12 +39,11 @@
 #include "wire/value.h"
 #include "stream/cut.h"
 #include "detect/lease.h"
-#include "detect/multihome.h"
 #include "detect/path.h"
 #include "detect/timeout.h"
 #include "directory/snapshot.h"
 #include "cluster/acceptor.h"
-#include "cluster/admission.h"
+#include "cluster/formation.h"
 #include "cluster/fsm.h"
 #include "cluster/proposal.h"
 #include "cluster/paxos.h"
@@ -131,19 +130,17 @@ static void gpe_voters_formation(struct gpe_node *node)
 	voter = gpe_voter_add(proposer, node->ctx.cfg.id, node->ctx.inc,
 			      GPE_NO_PATH);
 	voter->self = true;
-	voter->votes = node->ctx.cfg.votes;
-	voter->expected = gpe_expected_votes(node);
+	voter->founder = gpe_founder_at(node, NULL);
 	voter->epoch = node->ctx.ep.epoch;
 	voter->rank = node->ctx.ep.self;
 
-	gpe_admission_formation(node, &paths);
+	gpe_formation_paths(node, &paths);
 	gpe_for_each_path_in(p, node, &paths) {
 		if (proposer->n == GPE_NODES_MAX)
 			break;
 
 		voter = gpe_voter_add(proposer, p->id, p->inc, p->nr);
-		voter->votes = p->hb.votes;
-		voter->expected = p->hb.expected;
+		voter->founder = gpe_founder_at(node, p);
 		voter->epoch = p->hb.epoch;
 		voter->rank = p->hb.rank;
 	}
@@ -233,24 +230,70 @@ void gpe_proposer_start(struct gpe_node *node, u64 closing)
 
 /* ---- ACCEPT: votes ---- */
 
+void gpe_proposer_weigh(struct gpe_proposer *proposer,
+			const struct gpe_value *val)
+{
+	const struct gpe_epoch *next = &val->next;
+	struct gpe_set recorded = gpe_set_minus(gpe_all(next), val->blank);
+	struct gpe_voter *voter;
+
+	memcpy(proposer->record_votes, next->record_votes,
+	       sizeof(proposer->record_votes));
+	proposer->unanimous = 0;
+	if (next->provisional || !gpe_strict_majority(next, recorded))
+		proposer->unanimous = next->n;
+
+	gpe_for_each_voter(voter, proposer) {
+		int rank = gpe_epoch_rank(next, voter->id, voter->inc);
+
+		voter->included = rank >= 0 && voter->promised;
+		memset(voter->votes, 0, sizeof(voter->votes));
+		if (voter->included && gpe_set_has(recorded, rank))
+			memcpy(voter->votes, next->nodes[rank].votes,
+			       sizeof(voter->votes));
+	}
+}
+
+/*
+ * Return true if the voters that have accepted the formation decide it. With @all, assume
+ * that all included voters accept.
+ */
+static bool gpe_formation_carried(const struct gpe_proposer *proposer, bool all)
+{
+	u32 votes[GPE_SIDES] = {}, side, n = 0;
+	const struct gpe_voter *voter;
+
+	gpe_for_each_voter(voter, proposer) {
+		if (!voter->included || !(all || voter->accepted))
+			continue;
+		n++;
+		gpe_for_each_side(side)
+			votes[side] += voter->votes[side];
+	}
+
+	if (proposer->unanimous)
+		return n == proposer->unanimous;
+
+	gpe_for_each_side(side)
+		if (2 * votes[side] <= proposer->record_votes[side])
+			return false;
+	return true;
+}
+
 /* Return true if a quorum has accepted the value. */
 static bool gpe_decided(const struct gpe_node *node)
 {
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_set mask = GPE_SET_NONE;
 	const struct gpe_voter *voter;
-	u32 votes = 0;
 
-	gpe_for_each_voter(voter, proposer) {
-		if (!voter->accepted)
-			continue;
-		gpe_set_add(&mask, voter->rank);
-		votes += voter->votes;
-	}
+	if (!proposer->closing)
+		return gpe_formation_carried(proposer, false);
 
-	if (proposer->closing)
-		return gpe_quorum(&node->ctx.ep, mask);
-	return gpe_majority(votes, proposer->expected, false);
+	gpe_for_each_voter(voter, proposer)
+		if (voter->accepted)
+			gpe_set_add(&mask, voter->rank);
+	return gpe_quorum(&node->ctx.ep, mask);
 }
 
 /* If the value is decided, install it and tell the other nodes. */
@@ -461,7 +504,7 @@ static void gpe_flush_check(struct gpe_node *node)
 	}
 
 	if (!proposer->flushed_ns && self_ready &&
-	    gpe_can_continue(&node->ctx.ep, flushed))
+	    gpe_quorum(&node->ctx.ep, flushed))
 		proposer->flushed_ns = node->ctx.now;
 
 	if (newcomers && !proposer->snapshot && self_ready)
@@ -547,14 +590,13 @@ static bool gpe_promise_quorum(const struct gpe_node *node, bool *all)
 	const struct gpe_proposer *proposer = &node->cluster->proposer;
 	struct gpe_set unwanted = gpe_ranks_unwanted(node);
 	struct gpe_set mask = GPE_SET_NONE;
+	struct gpe_founders founders = {};
 	const struct gpe_voter *voter;
-	u32 votes = 0, expected = 0;
 
 	*all = true;
 	gpe_for_each_voter(voter, proposer) {
-		expected = max(expected, voter->expected);
 		if (voter->promised) {
-			votes += voter->votes;
+			gpe_founders_add(&founders, voter->founder);
 			gpe_set_add(&mask, voter->rank);
 			continue;
 		}
@@ -566,32 +608,27 @@ static bool gpe_promise_quorum(const struct gpe_node *node, bool *all)
 	}
 	if (proposer->closing)
 		return gpe_quorum(&node->ctx.ep, mask);
-	return gpe_majority(votes, expected, false);
+	return gpe_founders_suffice(node, &founders);
 }
 
 /*
- * Return true if the accepted formation @next binds this ballot. It does not if a
- * promising node is already in its epoch or a later one or would refuse its number,
- * if it lists no promising node, or if they lack a majority of its expected votes.
- * This is safe: a majority of the expected votes accepts the new value and never
- * enters the old, which thus gets no quorum.
+ * Return true if the accepted formation @val binds this ballot. It does not if a
+ * promising node is already in its epoch or a later one or would refuse its number, if
+ * this node would refuse its record, or if the promising nodes could not decide it.
+ * This is safe: a majority accepts the new value and never enters the old, which thus
+ * gets no quorum.
  */
-static bool gpe_formation_binds(const struct gpe_proposer *proposer,
-				const struct gpe_epoch *next)
+static bool gpe_formation_binds(struct gpe_node *node,
+				const struct gpe_value *val)
 {
-	const struct gpe_voter *voter;
-	bool listed = false;
-	u32 votes = 0;
+	struct gpe_proposer *proposer = &node->cluster->proposer;
 
-	gpe_for_each_voter(voter, proposer) {
-		if (!voter->promised)
-			continue;
-		if (gpe_epoch_rank(next, voter->id, voter->inc) >= 0)
-			listed = true;
-		votes += voter->votes;
-	}
-	return next->epoch > proposer->epoch && listed &&
-	       gpe_majority(votes, next->expected, false);
+	if (val->next.epoch <= proposer->epoch ||
+	    !gpe_formation_acceptable(node, val))
+		return false;
+
+	gpe_proposer_weigh(proposer, val);
+	return gpe_formation_carried(proposer, true);
 }
 
 /*
@@ -610,10 +647,9 @@ static int gpe_adopt_value(struct gpe_node *node)
 
 	if (gpe_value_get(top->value, top->value_len, &cl->val))
 		return -EINVAL;
-	proposer->expected = cl->val.next.expected;
 	binds = cl->val.closing == proposer->closing;
 	if (binds && !proposer->closing)
-		binds = gpe_formation_binds(proposer, &cl->val.next);
+		binds = gpe_formation_binds(node, &cl->val);
 	gpe_value_free(&cl->val);
 	if (!binds)
 		return 0;
@@ -779,7 +815,7 @@ static bool gpe_flush_held_up_by(const struct gpe_node *node, u32 rank)
 		if (voter->ready || voter->holder == rank + 1)
 			gpe_set_add(&others, voter->rank);
 	}
-	return gpe_can_continue(&node->ctx.ep, others);
+	return gpe_quorum(&node->ctx.ep, others);
 }
 
 /*

@@ -4,6 +4,7 @@
 #define GPE_CLUSTER_PROPOSER_H
 
 #include "wire/value.h"
+#include "cluster/formation.h"
 
 struct gpe_blob;
 
@@ -17,8 +18,8 @@ enum gpe_phase {
 /* The proposer's record of one node that takes part in its ballot. */
 struct gpe_voter {
 	u32 id;
-	u32 votes;
-	u32 expected;
+	struct gpe_founder founder; /* new cluster only */
+	u8 votes[GPE_SIDES]; /* new cluster only: what its vote for the value counts */
 	u16 holder; /* from its last READY: rank + 1 of the only node that it waits for */
 	u64 inc;
 	u64 epoch; /* new cluster only: the node's last epoch */
@@ -58,7 +59,9 @@ struct gpe_proposer {
 	struct gpe_cut *cut; /* @n_cut entries, sorted */
 	u32 n_cut;
 	u64 epoch; /* highest gpe_promise.epoch */
-	u32 expected; /* new cluster: votes expected */
+	u32 record_votes
+		[GPE_SIDES]; /* new cluster: all votes of the value's record */
+	u32 unanimous; /* new cluster: its nodes if all have to accept, else 0 */
 	u32 n; /* entries of @voter */
 	struct gpe_voter voter[GPE_VOTERS_MAX];
 };
@@ -78,6 +81,9 @@ enum gpe_phase gpe_proposer_runs(const struct gpe_node *node, u64 closing,
 				 const struct gpe_ballot *ballot);
 struct gpe_voter *gpe_voter_add(struct gpe_proposer *proposer, u32 id, u64 inc,
 				u16 path);
+/* Determine whose votes decide the formation @val, which this node is to propose. */
+void gpe_proposer_weigh(struct gpe_proposer *proposer,
+			const struct gpe_value *val);
 /* Handle the awaited promise of the voter at @path (GPE_NO_PATH: this node). */
 void gpe_proposer_rx_promise(struct gpe_node *node, u16 path,
 			     struct gpe_blob *blob);

@@ -227,7 +227,7 @@ u64 gpe_delay_current(const struct gpe_node *node, const struct gpe_path *p)
 static bool gpe_quorum_with(const struct gpe_epoch *ep, struct gpe_set others)
 {
 	return !gpe_set_empty(others) &&
-	       gpe_can_continue(ep, gpe_set_or(others, gpe_set_of(ep->self)));
+	       gpe_quorum(ep, gpe_set_or(others, gpe_set_of(ep->self)));
 }
 
 /* Return true if @tolerance is ample for the round trips to some quorum. */

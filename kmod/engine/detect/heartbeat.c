@@ -390,8 +390,25 @@ static bool gpe_hb_differs(const struct gpe_path *p, const struct gpe_pkt *pkt)
 	if (changed_flags & ~(GPE_HBF_PERIODIC | GPE_HBF_URGENT))
 		return true;
 
-	return p->hb.votes != hb->votes || p->hb.expected != hb->expected ||
+	if (p->hb.record.cluster != hb->record.cluster ||
+	    gpe_record_id_cmp(&p->hb.record, &hb->record) ||
+	    p->hb.stored != hb->stored)
+		return true;
+
+	return p->hb.bootstrap_hosts != hb->bootstrap_hosts ||
 	       p->proto.set != hb->version_set;
+}
+
+u16 gpe_path_host(const struct gpe_path *p)
+{
+	return p->hb.listed ? p->hb.host_index : GPE_NO_HOST;
+}
+
+void gpe_path_find_host(const struct gpe_node *node, struct gpe_path *p)
+{
+	p->hb.host_index = gpe_record_find(node->record.rec, p->hb.disk, p->id,
+					   p->hb.host);
+	p->hb.listed = p->hb.number && p->hb.host_index != GPE_NO_HOST;
 }
 
 /* Store what the heartbeat @pkt, the latest on @p, says about its sender. */
@@ -399,6 +416,8 @@ static void gpe_hb_record(struct gpe_node *node, struct gpe_path *p,
 			  const struct gpe_pkt *pkt)
 {
 	const struct gpe_pkt_hb *hb = &pkt->hb;
+	bool new_host = !p->hb.number || p->hb.disk != hb->disk ||
+			strcmp(p->hb.host, hb->host);
 
 	p->hb.number = pkt->number;
 	p->hb.seq_ns = node->ctx.now;
@@ -407,9 +426,10 @@ static void gpe_hb_record(struct gpe_node *node, struct gpe_path *p,
 	p->hb.flags = hb->flags;
 	p->hb.version = hb->version;
 	p->proto.set = hb->version_set;
-	p->hb.votes = hb->votes;
-	p->hb.expected = hb->expected;
-	p->hb.view_votes = hb->view_votes;
+	p->hb.disk = hb->disk;
+	p->hb.record = hb->record;
+	p->hb.stored = hb->stored;
+	p->hb.bootstrap_hosts = hb->bootstrap_hosts;
 	p->hb.lag_ns = hb->lag_ms * GPE_MS;
 	p->hb.response_ns = hb->response_ms * GPE_MS;
 	p->hb.quorum_loss = hb->quorum_loss;
@@ -418,6 +438,8 @@ static void gpe_hb_record(struct gpe_node *node, struct gpe_path *p,
 	p->hb.epoch = pkt->epoch;
 	p->hb.max_epoch = max(hb->max_epoch, pkt->epoch);
 
+	if (new_host)
+		gpe_path_find_host(node, p);
 	gpe_note_max_epoch(node, p);
 	gpe_keys_rx(node, pkt);
 }
@@ -746,9 +768,10 @@ static void gpe_hb_fill(struct gpe_node *node)
 	const struct gpe_ctx *ctx = &node->ctx;
 
 	hb->max_epoch = node->max_epoch;
-	hb->votes = ctx->cfg.votes;
-	hb->expected = gpe_expected_votes(node);
-	hb->view_votes = gpe_votes(&ctx->ep, gpe_all(&ctx->ep));
+	hb->disk = node->record.disk;
+	hb->record = gpe_record_id_of(node->record.rec);
+	hb->stored = node->record.stored;
+	hb->bootstrap_hosts = gpe_bootstrap_hosts(node);
 
 	/* The protocol version of the view, and the one that the operator has set. */
 	hb->version = ctx->ep.version;

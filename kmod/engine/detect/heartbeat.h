@@ -18,9 +18,12 @@ struct gpe_path_hb {
 	u64 number; /* its packet number, or 0 */
 	u64 seq_ns; /* arrival of that heartbeat or a later probe, or 0 */
 	u64 queue_until; /* until then, heartbeats count as queued behind data */
-	u32 votes;
-	u32 expected; /* expected votes */
-	u32 view_votes; /* total votes of the sender's node view */
+	u64 disk; /* see struct gpe_pkt_hb, also for the next three */
+	struct gpe_record_id record;
+	bool stored;
+	u16 bootstrap_hosts;
+	bool listed; /* this node's record has the sender's host, at @host_index */
+	u16 host_index;
 	u64 epoch;
 	u64 max_epoch; /* highest epoch known to the sender */
 	u64 lag_ns; /* the sender's recent scheduling lag */
@@ -51,6 +54,11 @@ static inline u64 gpe_probe_time(u64 ns)
 {
 	return ns & ~GPE_PROBE_PMTU;
 }
+
+/* Return the index of the host at @p in this node's record, or GPE_NO_HOST. */
+u16 gpe_path_host(const struct gpe_path *p);
+/* Look that index up again, after the record or the host has changed. */
+void gpe_path_find_host(const struct gpe_node *node, struct gpe_path *p);
 
 void gpe_detect_init(struct gpe_node *node);
 /*

@@ -59,25 +59,19 @@ static void gpe_lease_update_rtt(struct gpe_node *node)
  * Return the length of a lease on a fast network. With 2/3 of the detection time,
  * a grant ends before its silent holder is suspected.
  */
-static u64 gpe_lease_base(const struct gpe_node *node)
+static u64 gpe_lease_base(u64 detect_ns)
 {
-	return div_u64(2 * node->ctx.cfg.detect_ns, 3);
+	return div_u64(2 * detect_ns, 3);
+}
+
+static u64 gpe_lease_limit_for(u64 detect_ns)
+{
+	return max_t(u64, gpe_lease_base(detect_ns), GPE_LEASE_STRETCH_MAX_NS);
 }
 
 u64 gpe_lease_limit(const struct gpe_node *node)
 {
-	return max_t(u64, gpe_lease_base(node), GPE_LEASE_STRETCH_MAX_NS);
-}
-
-/* Return the longest lease that the present or any earlier settings allow. */
-static u64 gpe_lease_highest_limit(const struct gpe_node *node)
-{
-	return max(node->detect->lease.past_limit_ns, gpe_lease_limit(node));
-}
-
-void gpe_lease_remember_limit(struct gpe_node *node)
-{
-	node->detect->lease.past_limit_ns = gpe_lease_highest_limit(node);
+	return gpe_lease_limit_for(node->ctx.cfg.detect_ns);
 }
 
 /* Return the length of the lease to request, which allows for a slow network. */
@@ -85,12 +79,13 @@ static u64 gpe_lease_len(const struct gpe_node *node)
 {
 	u64 needed = GPE_LEASE_RTTS * node->detect->lease.rtt_ns;
 
-	return clamp(needed, gpe_lease_base(node), gpe_lease_limit(node));
+	return clamp(needed, gpe_lease_base(node->ctx.cfg.detect_ns),
+		     gpe_lease_limit(node));
 }
 
 /*
  * Return the longest lease that this node grants at present. It is never below the
- * default, so that the nodes can change to a shorter detection time one by one.
+ * default, so that a node may request more than its grantor's round trips call for.
  */
 static u64 gpe_lease_max(const struct gpe_node *node)
 {
@@ -170,9 +165,9 @@ static void gpe_lease_extend(struct gpe_node *node)
 		}
 
 		if (!gpe_set_equal(grantors, gpe_all(ep)) &&
-		    !gpe_can_continue(ep, grantors)) {
+		    !gpe_quorum(ep, grantors)) {
 			/* A lower bound: half the votes may be a quorum. */
-			lease->missing = gpe_votes(ep, gpe_all(ep)) / 2 -
+			lease->missing = ep->record_votes[GPE_OLD] / 2 -
 					 gpe_votes(ep, grantors);
 			return;
 		}
@@ -254,7 +249,7 @@ static void gpe_lease_hold(struct gpe_node *node, u32 rank, u64 end)
 	peer->held_ns = end;
 
 	/* Count the grants only when they may have become a quorum. */
-	lease->missing -= node->ctx.ep.nodes[rank].votes;
+	lease->missing -= node->ctx.ep.nodes[rank].votes[GPE_OLD];
 	if (lease->missing <= 0)
 		gpe_lease_extend(node);
 }
@@ -495,15 +490,14 @@ void gpe_lease_rx(struct gpe_node *node, const struct gpe_pkt *pkt)
 /* ---- view changes ---- */
 
 /*
- * Return true if the formation @next has this incarnation, all configured peers
- * and all expected votes. They all have promised, so none has a lease left.
+ * Return true if the formation @next has this incarnation, and all hosts that
+ * may have had a lease. They all have promised, so none has a lease left.
  */
 static bool gpe_formation_complete(const struct gpe_node *node,
 				   const struct gpe_epoch *next)
 {
 	return gpe_epoch_rank(next, node->ctx.cfg.id, node->ctx.inc) >= 0 &&
-	       next->n > node->n_configured &&
-	       gpe_votes(next, gpe_all(next)) >= next->expected;
+	       next->complete && !next->unlisted_holders;
 }
 
 void gpe_lease_proposed(struct gpe_node *node, const struct gpe_epoch *next,
@@ -515,6 +509,7 @@ void gpe_lease_proposed(struct gpe_node *node, const struct gpe_epoch *next,
 		/* It continues without all members, even of its own nodes. */
 		lease->omitted = gpe_all(&node->ctx.ep);
 		lease->forming = !gpe_formation_complete(node, next);
+		lease->detect_max_ns = next->detect_max_ms * GPE_MS;
 	} else {
 		lease->omitted = gpe_epoch_omits(next, &node->ctx.ep);
 		lease->forming = false;
@@ -525,6 +520,18 @@ void gpe_lease_proposed(struct gpe_node *node, const struct gpe_epoch *next,
 		gpe_lease_drop(node);
 		gpe_detect_announce(node);
 	}
+}
+
+bool gpe_lease_past_binds(const struct gpe_node *node, u64 detect_ns)
+{
+	const struct gpe_lease *lease = &node->detect->lease;
+
+	if (node->ctx.now < lease->past_ns)
+		return true;
+
+	/* A node that has just started may have forgotten the longest grant. */
+	return node->ctx.now - lease->started_ns <
+	       gpe_grant_len(gpe_lease_limit_for(detect_ns));
 }
 
 bool gpe_lease_binds(const struct gpe_node *node)
@@ -538,16 +545,9 @@ bool gpe_lease_binds(const struct gpe_node *node)
 		    now < lease->peer[rank].granted_ns)
 			return true;
 
-	if (!lease->forming)
-		return false;
-
 	/* A formation must also wait for the grants of earlier epochs. */
-	if (now < lease->past_ns)
-		return true;
-
-	/* A node that has just started may have forgotten the longest grant. */
-	return now - lease->started_ns <
-	       gpe_grant_len(gpe_lease_highest_limit(node));
+	return lease->forming &&
+	       gpe_lease_past_binds(node, lease->detect_max_ns);
 }
 
 void gpe_lease_voted(struct gpe_node *node)
@@ -597,6 +597,7 @@ static void gpe_lease_open_peer(struct gpe_node *node, u32 rank)
 	 * The node may bring a lease from the last epoch. Grant it again, since
 	 * the quorums of this epoch need not contain any of its grantors.
 	 */
+	len = max(len, gpe_lease_base(node->ctx.ep.detect_max_ms * GPE_MS));
 	if (path < GPE_PATHS_MAX)
 		len = max(len, node->path[path].hb.lease_ns);
 	peer->granted_ns = node->ctx.now + gpe_grant_len(len);
@@ -604,7 +605,7 @@ static void gpe_lease_open_peer(struct gpe_node *node, u32 rank)
 
 void gpe_lease_new_epoch(struct gpe_node *node)
 {
-	const struct gpe_ctx *ctx = &node->ctx;
+	struct gpe_ctx *ctx = &node->ctx;
 	u32 rank;
 
 	gpe_lease_close_epoch(&node->detect->lease);
@@ -615,6 +616,9 @@ void gpe_lease_new_epoch(struct gpe_node *node)
 		gpe_lease_drop(node);
 	if (!ctx->ep.n)
 		return;
+
+	/* The detection time may have been lowered, and with it the wait of a formation. */
+	ctx->lease_ns = min(ctx->lease_ns, ctx->now + gpe_lease_limit(node));
 
 	for (rank = 0; rank < ctx->ep.n; rank++)
 		gpe_lease_open_peer(node, rank);

@@ -38,7 +38,7 @@ struct gpe_lease_peer {
 /**
  * struct gpe_lease - lease state of a node; its end is gpe_ctx.lease_ns
  * @started_ns: when the node started, and so forgot its earlier grants
- * @past_limit_ns: the highest gpe_lease_limit() of its earlier settings
+ * @detect_max_ns: with @forming: the longer detection time of the proposed record
  * @past_ns: end of the grants given in earlier epochs and incarnations
  * @requested_ns: end of the lease last requested; never decreases
  * @void_ns: the requests that end by this time were released
@@ -54,7 +54,7 @@ struct gpe_lease_peer {
  */
 struct gpe_lease {
 	u64 started_ns;
-	u64 past_limit_ns;
+	u64 detect_max_ns;
 	u64 past_ns;
 	u64 requested_ns;
 	u64 void_ns;
@@ -71,10 +71,13 @@ struct gpe_lease {
 /* A lease should last this many round trips, so that a lost renewal can be repeated. */
 #define GPE_LEASE_RTTS 4
 
-/* Return the longest lease that these settings allow, on any network: 2 to 40 s. */
+/* Return the longest lease that the detection time allows, on any network: 2 to 40 s. */
 u64 gpe_lease_limit(const struct gpe_node *node);
-/* Call this before the settings change, which must not shorten the wait after a start. */
-void gpe_lease_remember_limit(struct gpe_node *node);
+/*
+ * Return true if a grant of an earlier epoch or incarnation may still run, in a cluster
+ * whose detection time is at most @detect_ns.
+ */
+bool gpe_lease_past_binds(const struct gpe_node *node, u64 detect_ns);
 /* Give up the lease, and all grants that may still arrive. */
 void gpe_lease_drop(struct gpe_node *node);
 /* Start over after the epoch has changed. An unexpired lease remains valid. */

@@ -125,7 +125,7 @@ void gpe_multihome_count_nodes(struct gpe_node *node)
 			gpe_paths_add(&seen, q);
 	}
 
-	/* Advertise the new expected votes before the next view is proposed. */
+	/* Advertise the new number before a first formation is proposed. */
 	if (node->n_configured != before)
 		gpe_detect_announce(node);
 }
@@ -259,31 +259,12 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 	return status;
 }
 
-/* ---- expected votes ---- */
+/* ---- the first formation ---- */
 
-u32 gpe_expected_by(const struct gpe_node *node, const struct gpe_cfg *cfg)
+u32 gpe_bootstrap_hosts(const struct gpe_node *node)
 {
-	/*
-	 * With discovery alone, the size of the cluster is unknown. The node keeps
-	 * the number of its view, which must not shrink as other nodes are lost.
-	 */
-	if (node->ctx.n_discovering && !node->n_configured &&
-	    !cfg->expected_votes)
-		return max(node->ctx.ep.expected, 1U);
-
-	/* Fewer votes than nodes permit a split brain, so that must be forced. */
-	if (cfg->expected_votes && cfg->forced)
-		return cfg->expected_votes;
-	return max(cfg->expected_votes, 1 + node->n_configured);
-}
-
-u32 gpe_expected_votes(const struct gpe_node *node)
-{
-	const struct gpe_ctx *ctx = &node->ctx;
-	u32 expected = gpe_expected_by(node, &ctx->cfg);
-
-	/* The rest of a suspended node's view may still be running. */
-	if (ctx->state == GPE_ST_SUSPENDED)
-		return max(expected, gpe_votes(&ctx->ep, gpe_all(&ctx->ep)));
-	return expected;
+	/* Without peers, only a setting shows that this host is the whole cluster. */
+	if (!node->n_configured)
+		return node->ctx.cfg.bootstrap_expect;
+	return max(node->ctx.cfg.bootstrap_expect, 1 + node->n_configured);
 }

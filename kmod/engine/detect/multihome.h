@@ -72,9 +72,7 @@ bool gpe_multihome_is_rival(const struct gpe_node *node,
 enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 					  const struct gpe_pkt *pkt);
 
-/* Return the votes that @cfg and the peers make up, at least 1. */
-u32 gpe_expected_by(const struct gpe_node *node, const struct gpe_cfg *cfg);
-/* The same for the node's settings; if suspended, at least its view's votes. */
-u32 gpe_expected_votes(const struct gpe_node *node);
+/* Return the number of nodes that a first formation needs, or 0 if that is unknown. */
+u32 gpe_bootstrap_hosts(const struct gpe_node *node);
 
 #endif /* GPE_DETECT_MULTIHOME_H */

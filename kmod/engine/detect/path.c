@@ -251,6 +251,7 @@ static void gpe_path_reset(struct gpe_node *node, struct gpe_path *p)
 
 	/* The packet numbers of the next incarnation start over. */
 	p->hb.number = 0;
+	p->hb.listed = false;
 	p->proof.expires_ns = 0;
 	p->window.top = 0;
 	p->mcast_window.top = 0;

@@ -127,22 +127,28 @@ static bool gpe_epoch_has_id(const struct gpe_epoch *ep, u32 id)
 
 /* ---- the barrier ---- */
 
+/* Return true if a barrier may end a wait for donors, or for the holders of locks. */
+static bool gpe_barrier_needed(const struct gpe_node *node)
+{
+	return gpe_absent_any(&node->dir.absent) ||
+	       gpe_holds_await_barrier(node);
+}
+
 void gpe_barrier_start(struct gpe_node *node)
 {
 	struct gpe_barrier *barrier = &node->dir.barrier;
 	struct gpe_absent *absent = &node->dir.absent;
 	const struct gpe_epoch *ep = &node->ctx.ep;
+	u32 votes = ep->record_votes[GPE_OLD];
 
-	barrier->active = gpe_absent_any(absent);
+	barrier->active = gpe_barrier_needed(node);
 	barrier->report_due = barrier->active;
 	barrier->missing = gpe_all(ep);
 	if (!barrier->active)
 		node->dir.incomplete = false;
 
-	if (barrier->active)
-		absent->expected = max(absent->expected, ep->expected);
-	else
-		absent->expected = ep->expected;
+	if (!gpe_absent_any(absent) || absent->record_votes < votes)
+		absent->record_votes = votes;
 }
 
 int gpe_barrier_forget(struct gpe_node *node)
@@ -194,17 +200,17 @@ void gpe_barrier_output(struct gpe_node *node)
 }
 
 /*
- * Only one view with all expected votes proves that no other node exists. If
+ * Only one view with all votes of the record proves that no other node exists. If
  * votes were summed over time, a node that changes its id would count twice.
  */
 static u64 gpe_barrier_result(const struct gpe_node *node)
 {
 	const struct gpe_epoch *ep = &node->ctx.ep;
-	u32 votes = max(gpe_votes(ep, gpe_all(ep)), 1U);
+	u32 votes = gpe_votes(ep, gpe_all(ep));
 
-	if (votes >= node->dir.absent.expected)
+	if (votes >= node->dir.absent.record_votes)
 		return GPE_BARRIER_COMPLETE;
-	if (votes >= ep->expected || node->dir.barrier.forget)
+	if (votes >= ep->record_votes[GPE_OLD] || node->dir.barrier.forget)
 		return GPE_BARRIER_FORCED;
 	return GPE_BARRIER_PARTIAL;
 }
@@ -219,12 +225,8 @@ bool gpe_barrier_request(struct gpe_node *node, u32 rank, bool forget)
 	else
 		gpe_set_del(&barrier->missing, rank);
 
-	/*
-	 * Log the barrier when all nodes have reported, unless no donor is
-	 * absent.
-	 */
-	if (!gpe_set_empty(barrier->missing) ||
-	    !gpe_absent_any(&node->dir.absent))
+	/* Log the barrier when all nodes have reported, unless nothing waits for it. */
+	if (!gpe_set_empty(barrier->missing) || !gpe_barrier_needed(node))
 		return true;
 
 	/* The entry names no group, so that field carries the result. */
@@ -255,7 +257,7 @@ void gpe_barrier_apply(struct gpe_node *node, u64 result)
 	struct gpe_group *grp;
 
 	/* Every lock holder that is left is in the view of its group again. */
-	if (result == GPE_BARRIER_COMPLETE)
+	if (gpe_holds_await_barrier(node))
 		node->dir.holds.incomplete = false;
 
 	if (result == GPE_BARRIER_PARTIAL)
@@ -263,7 +265,7 @@ void gpe_barrier_apply(struct gpe_node *node, u64 result)
 	else
 		gpe_absent_clear(node);
 	if (!gpe_absent_any(absent))
-		absent->expected = node->ctx.ep.expected;
+		absent->record_votes = node->ctx.ep.record_votes[GPE_OLD];
 
 	if (result == GPE_BARRIER_FORCED)
 		gpe_fault_forgotten(node);
@@ -308,7 +310,7 @@ const struct gpe_xfer_req *gpe_bootstrap_choose(struct gpe_node *node,
 {
 	const struct gpe_xfer_req *xreq, *best = NULL;
 	bool absent = gpe_absent_find(node, grp), force = false;
-	bool alone = node->ctx.ep.n == 1 && node->ctx.ep.expected <= 1;
+	bool alone = node->ctx.ep.n == 1 && node->ctx.ep.complete;
 	const struct gpe_version *ver;
 
 	list_for_each_entry(xreq, &grp->xfer->reqs, list) {

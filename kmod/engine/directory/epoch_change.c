@@ -389,13 +389,12 @@ bool gpe_epoch_output(struct gpe_node *node)
 	return true;
 }
 
-/* Compute what speeds up the lookups in @ctx->ep: @ctx->ranks and @ep.uniform. */
+/* Compute @ctx->ranks, which speeds up the lookups in @ctx->ep. */
 static void gpe_epoch_index(struct gpe_ctx *ctx)
 {
 	struct gpe_epoch *ep = &ctx->ep;
 	u32 rank;
 
-	ep->uniform = true;
 	memset(ctx->ranks, 0, sizeof(ctx->ranks));
 
 	for (rank = 0; rank < ep->n; rank++) {
@@ -408,9 +407,6 @@ static void gpe_epoch_index(struct gpe_ctx *ctx)
 		while (ctx->ranks[at % ARRAY_SIZE(ctx->ranks)])
 			at++;
 		ctx->ranks[at % ARRAY_SIZE(ctx->ranks)] = 1 + rank;
-
-		if (ep->nodes[rank].votes != ep->nodes[0].votes)
-			ep->uniform = false;
 	}
 }
 

@@ -45,11 +45,6 @@ static u64 gpe_guard_ns(u32 guard)
 	return (u64)(ms + drift_ms + GPE_HOLD_MARGIN_MS) * GPE_MS;
 }
 
-static const struct gpe_hold_times gpe_base_times = {
-	GPE_HOLD_BASE_TOLERANCE_MS,
-	GPE_HOLD_BASE_STOP_MS,
-};
-
 static const struct gpe_hold_times gpe_max_times = {
 	GPE_HOLD_MAX_TOLERANCE_MS,
 	GPE_HOLD_MAX_STOP_MS,
@@ -333,13 +328,15 @@ void gpe_holds_formed(struct gpe_node *node)
 	node->dir.holds.incomplete = true;
 }
 
-/* ---- queries of the host ---- */
-
-struct gpe_hold_times gpe_hold_own_max(const struct gpe_node *node)
+bool gpe_holds_await_barrier(const struct gpe_node *node)
 {
-	/* A new cluster cannot tell that a node without votes is missing. */
-	return node->ctx.cfg.votes ? gpe_max_times : gpe_base_times;
+	const struct gpe_epoch *ep = &node->ctx.ep;
+
+	return node->dir.holds.incomplete && ep->complete &&
+	       !ep->unlisted_holders;
 }
+
+/* ---- queries of the host ---- */
 
 struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
 				     const struct gpe_local *loc, u64 now)
@@ -370,11 +367,10 @@ struct gpe_hold_state gpe_hold_state(struct gpe_node *node,
 static u64 gpe_formation_wait_end(const struct gpe_node *node)
 {
 	const struct gpe_holds *holds = &node->dir.holds;
-	u32 guard = gpe_hold_guard(gpe_base_times);
+	u32 guard = gpe_hold_guard(gpe_max_times);
 
-	/* With all votes present, only a node without votes can be absent. */
-	if (holds->incomplete)
-		guard = gpe_hold_guard(gpe_max_times);
+	if (!holds->incomplete)
+		return 0;
 	return max_t(s64, 0, holds->formed_ns + gpe_guard_ns(guard));
 }
 
@@ -394,7 +390,7 @@ bool gpe_holds_accounted_for(const struct gpe_node *node)
 	u64 now = node->ctx.now;
 
 	/* Only a new cluster has no record of a holder that is in no view. */
-	if (!node->ctx.cfg.clustered || gpe_formation_wait_end(node) <= now)
+	if (gpe_formation_wait_end(node) <= now)
 		return true;
 	return node->dir.refused_holder_ns <= now;
 }
@@ -405,8 +401,7 @@ u32 gpe_holds_absent(const struct gpe_node *node)
 	u32 n = 0;
 
 	/* The holders that a missing host may have count as one. */
-	if (node->ctx.cfg.clustered && node->dir.holds.incomplete &&
-	    gpe_formation_wait_end(node) > node->ctx.now)
+	if (gpe_formation_wait_end(node) > node->ctx.now)
 		n++;
 
 	for (rec = node->dir.holds.first; rec; rec = rec->next)
@@ -415,13 +410,17 @@ u32 gpe_holds_absent(const struct gpe_node *node)
 	return n;
 }
 
+bool gpe_holds_awaited(const struct gpe_node *node)
+{
+	return gpe_holds_absent(node) ||
+	       node->dir.holds.overflow.last_until_ns > node->ctx.now;
+}
+
 /* Return until when any group may have holders of which this node has no record. */
 static u64 gpe_unknown_until(const struct gpe_node *node)
 {
 	u64 until = node->dir.holds.overflow.all_until_ns;
 
-	if (!node->ctx.cfg.clustered)
-		return until;
 	return max(until, gpe_formation_wait_end(node));
 }
 

@@ -27,5 +27,9 @@ void gpe_holds_refused(struct gpe_node *node, const struct gpe_local *loc);
 bool gpe_holds_accounted_for(const struct gpe_node *node);
 /* Return the number of absent holders that may still be acting. */
 u32 gpe_holds_absent(const struct gpe_node *node);
+/* Return true if a new cluster waits for holders, and all that may exist are in the view. */
+bool gpe_holds_await_barrier(const struct gpe_node *node);
+/* Return true if any holder that is in no view, known or not, may still act. */
+bool gpe_holds_awaited(const struct gpe_node *node);
 
 #endif /* GPE_DIRECTORY_HOLD_H */

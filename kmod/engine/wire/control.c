@@ -14,6 +14,7 @@
 #include "wire/control.h"
 #include "base/epoch.h"
 #include "wire/packet.h"
+#include "wire/record.h"
 
 static_assert(GPE_WIRE_HDR + GPE_LEN(hb) + GPE_HEARD_MAX * GPE_LEN(heard) +
 		      2 * GPE_NODES_MAX / 8 + GPE_HOST_MAX <=
@@ -134,9 +135,10 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 
 	w->max_epoch = cpu_to_be64(hb->max_epoch);
 	w->nonce = cpu_to_be64(hb->nonce);
-	w->votes = cpu_to_be16(hb->votes);
-	w->expected = cpu_to_be16(hb->expected);
-	w->view_votes = cpu_to_be16(hb->view_votes);
+	w->disk = cpu_to_be64(hb->disk);
+	gpe_record_id_put(&w->record, &hb->record);
+	w->bootstrap_hosts = cpu_to_be16(hb->bootstrap_hosts);
+	w->stored = hb->stored;
 	w->state = hb->state;
 	w->rank = cpu_to_be16(hb->rank);
 	w->flags = hb->flags;
@@ -216,8 +218,8 @@ static bool gpe_heard_decode(struct gpe_pkt_hb *hb, const struct gpe_w_hb *w)
 /* Return true if the fields of fixed size in @hb are within their ranges. */
 static bool gpe_hb_ok(const struct gpe_pkt_hb *hb)
 {
-	if (hb->votes > GPE_VOTES_MAX || hb->expected > GPE_EXPECTED_MAX ||
-	    hb->view_votes > GPE_VOTES_MAX * GPE_NODES_MAX)
+	if (hb->record.epoch >= GPE_EPOCH_LIMIT ||
+	    hb->bootstrap_hosts > 1 + GPE_PATHS_MAX)
 		return false;
 
 	return hb->max_epoch < GPE_EPOCH_LIMIT && hb->state <= GPE_ST_STOPPED &&
@@ -234,9 +236,10 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 
 	hb->max_epoch = be64_to_cpu(w->max_epoch);
 	hb->nonce = be64_to_cpu(w->nonce);
-	hb->votes = be16_to_cpu(w->votes);
-	hb->expected = be16_to_cpu(w->expected);
-	hb->view_votes = be16_to_cpu(w->view_votes);
+	hb->disk = be64_to_cpu(w->disk);
+	hb->record = gpe_record_id_get(&w->record);
+	hb->bootstrap_hosts = be16_to_cpu(w->bootstrap_hosts);
+	hb->stored = w->stored;
 	hb->state = w->state;
 	hb->rank = be16_to_cpu(w->rank);
 	hb->flags = w->flags;
@@ -249,7 +252,7 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->version = w->version;
 	hb->version_set = w->version_set;
 	host_len = w->host_len;
-	if (!gpe_hb_ok(hb) || host_len > GPE_HOST_MAX ||
+	if (!gpe_hb_ok(hb) || host_len > GPE_HOST_MAX || w->stored > 1 ||
 	    !gpe_keys_decode(&hb->keys, &w->keys))
 		return GPE_BAD(MALFORMED);
 

@@ -7,9 +7,6 @@
 
 bool gpe_host_ok(const char *host);
 
-/* Maximum votes of a node, and maximum expected votes of a cluster. */
-#define GPE_VOTES_MAX 16
-#define GPE_EXPECTED_MAX (GPE_VOTES_MAX * GPE_NODES_MAX)
 #define GPE_PROBE_LEN GPE_LEN(probe)
 
 /*

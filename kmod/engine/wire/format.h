@@ -71,13 +71,20 @@ struct gpe_w_keys {
 	u8 step_op;
 } __packed;
 
+struct gpe_w_record_id {
+	__be64 cluster;
+	__be32 generation;
+	__be64 epoch;
+} __packed;
+
 /* Heartbeat; @heard is followed by a set of @ranks_len bytes, and the host name. */
 struct gpe_w_hb {
 	__be64 max_epoch;
 	__be64 nonce;
-	__be16 votes;
-	__be16 expected;
-	__be16 view_votes;
+	__be64 disk;
+	struct gpe_w_record_id record;
+	__be16 bootstrap_hosts;
+	u8 stored;
 	u8 state;
 	u8 ranks_len;
 	u8 flags;
@@ -468,18 +475,44 @@ struct gpe_w_cut {
 	u8 zero;
 } __packed;
 
-struct gpe_w_epoch_node {
-	struct gpe_w_node node;
-	u8 votes;
-	u8 zero;
-	__be16 old_rank;
+struct gpe_w_host {
+	__be64 disk;
+	__be32 node;
+	u8 votes[GPE_SIDES];
+	u8 name_len;
+	char name[];
 } __packed;
 
-/* Paxos value; @nodes is followed by a set of @bye_len bytes, and @n_cut cut entries. */
+struct gpe_w_params {
+	__be16 heartbeat_ms;
+	__be16 detect_ms;
+	u8 open;
+} __packed;
+
+/* Cluster record; followed by @n gpe_w_host. */
+struct gpe_w_record {
+	struct gpe_w_record_id id;
+	struct gpe_w_params params[GPE_SIDES];
+	u8 flags;
+	__be16 n;
+} __packed;
+
+struct gpe_w_epoch_node {
+	struct gpe_w_node node;
+	__be16 host;
+	__be16 old_rank;
+	u8 blank;
+} __packed;
+
+/*
+ * Paxos value; @nodes is followed by a set of @bye_len bytes, a record of @record_len
+ * bytes, and @n_cut cut entries.
+ */
 struct gpe_w_value {
 	__be64 closing;
 	__be64 epoch;
-	__be32 expected;
+	__be64 renews;
+	__be16 record_len;
 	__be16 n;
 	__be16 survivors; /* the first so many of @nodes */
 	u8 version;

@@ -121,7 +121,7 @@ enum {
 /* Results of GPE_OP_BARRIER: for which absent donors bootstraps still wait. */
 enum {
 	GPE_BARRIER_PARTIAL, /* those of the nodes outside the epoch */
-	GPE_BARRIER_COMPLETE, /* none: all expected votes are present */
+	GPE_BARRIER_COMPLETE, /* none: all votes of the record are present */
 	GPE_BARRIER_FORCED, /* none: the administrator has given them up */
 };
 

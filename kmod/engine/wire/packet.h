@@ -237,9 +237,10 @@ struct gpe_key_report {
 struct gpe_pkt_hb {
 	u64 max_epoch;
 	u64 nonce; /* nonce of the probe replied to, or 0 */
-	u32 votes;
-	u32 expected;
-	u32 view_votes; /* total votes of the sender's node view */
+	u64 disk; /* id of the sender's host; 0: volatile */
+	struct gpe_record_id record; /* the sender's; zeroed if it has none */
+	bool stored; /* its host has stored @record */
+	u16 bootstrap_hosts; /* nodes that it needs for a first formation, or 0 */
 	u32 lag_ms; /* sender's recent scheduling delay */
 	u8 quorum_loss; /* loss rate to the sender's best quorum, in 1/64 */
 	u32 response_ms; /* largest RTO of the sender's paths */

@@ -3,7 +3,7 @@
  * Encoding and validation of Paxos values, cut entries and promises.
  *
  * Input from the network is untrusted. In a validated value, all node sets lie
- * within their view and node ids are unique.
+ * within their view and node ids are unique. No two nodes have the same host.
  *
  * A value closes one epoch, and names the next. The survivors come first, and
  * then the newcomers. The set "bye" has the old ranks of nodes that have sent
@@ -13,7 +13,7 @@
  */
 #include "wire/value.h"
 #include "base/epoch.h"
-#include "wire/control.h"
+#include "wire/record.h"
 
 /* gpe_w_cut.flags */
 #define GPE_CUT_DIR 1
@@ -127,17 +127,20 @@ int gpe_cut_cmp(const void *left, const void *right)
 u32 gpe_value_len(const struct gpe_value *val)
 {
 	return GPE_LEN(value) + val->next.n * GPE_LEN(epoch_node) +
-	       gpe_set_wire_len(val->bye) + gpe_cuts_len(val->cut, val->n_cut);
+	       gpe_set_wire_len(val->bye) + gpe_record_len(val->record) +
+	       gpe_cuts_len(val->cut, val->n_cut);
 }
 
 void gpe_value_put(u8 *p, const struct gpe_value *val)
 {
+	u32 record_len = gpe_record_len(val->record);
 	struct gpe_w_value *w = (void *)p;
 	u32 i;
 
 	w->closing = cpu_to_be64(val->closing);
 	w->epoch = cpu_to_be64(val->next.epoch);
-	w->expected = cpu_to_be32(val->next.expected);
+	w->renews = cpu_to_be64(val->renews);
+	w->record_len = cpu_to_be16(record_len);
 	w->n = cpu_to_be16(val->next.n);
 	w->version = val->next.version;
 	w->survivors = cpu_to_be16(gpe_set_count(val->survivors));
@@ -148,13 +151,15 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 		w->nodes[i] = (struct gpe_w_epoch_node){
 			.node.id = cpu_to_be32(val->next.nodes[i].id),
 			.node.inc = cpu_to_be64(val->next.nodes[i].inc),
-			.votes = val->next.nodes[i].votes,
+			.host = cpu_to_be16(val->next.nodes[i].host),
+			.blank = gpe_set_has(val->blank, i),
 			.old_rank = cpu_to_be16(val->old_rank[i]),
 		};
 
 	p = (u8 *)(w->nodes + val->next.n);
 	p += gpe_set_put(p, &val->bye, w->bye_len);
-	gpe_cuts_put(p, val->cut, val->n_cut);
+	gpe_record_put(p, val->record);
+	gpe_cuts_put(p + record_len, val->cut, val->n_cut);
 }
 
 struct gpe_set gpe_value_survivors(const struct gpe_value *val)
@@ -178,13 +183,18 @@ static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 
 		en->id = be32_to_cpu(w->node.id);
 		en->inc = be64_to_cpu(w->node.inc);
-		en->votes = w->votes;
+		en->host = be16_to_cpu(w->host);
 		en->path = GPE_NO_PATH;
 		val->old_rank[i] = be16_to_cpu(w->old_rank);
 
-		if (!en->id || !en->inc || w->votes > GPE_VOTES_MAX ||
-		    val->old_rank[i] >= GPE_NODES_MAX || w->zero)
+		if (!en->id || !en->inc || val->old_rank[i] >= GPE_NODES_MAX)
 			return false;
+
+		/* Only a formation tells which nodes are blank. */
+		if (w->blank > 1 || (w->blank && val->closing))
+			return false;
+		if (w->blank)
+			gpe_set_add(&val->blank, i);
 
 		/* Node ids are unique. */
 		for (j = 0; j < i; j++)
@@ -203,6 +213,28 @@ static bool gpe_value_nodes_ok(const u8 *p, struct gpe_value *val)
 		}
 	}
 	return true;
+}
+
+/* Return true if the nodes and the epoch of @val are consistent with its record. */
+static bool gpe_value_hosts_ok(const struct gpe_value *val)
+{
+	const struct gpe_record *rec = val->record;
+	struct gpe_hosts taken = {};
+	u32 i;
+
+	for (i = 0; i < val->next.n; i++) {
+		u16 host = val->next.nodes[i].host;
+
+		if (host == GPE_NO_HOST)
+			continue;
+		if (host >= rec->n || !gpe_hosts_add(&taken, host))
+			return false;
+	}
+
+	if (val->closing)
+		return !val->renews && rec->id.epoch <= val->next.epoch;
+	return val->renews < val->next.epoch &&
+	       rec->id.epoch == val->next.epoch;
 }
 
 /* Decode the @len bytes at @p into @val->cut; return false if they are invalid. */
@@ -228,7 +260,7 @@ static bool gpe_cuts_ok(const u8 *p, u32 len, struct gpe_value *val)
 	return !len;
 }
 
-/* Decode all but the nodes and the cut. Return the offset of the cut, or 0. */
+/* Decode all but the nodes, the record and the cut. Return the offset of the cut, or 0. */
 static u32 gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 {
 	const struct gpe_w_value *w = (const void *)p;
@@ -240,7 +272,7 @@ static u32 gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 
 	val->closing = be64_to_cpu(w->closing);
 	next->epoch = be64_to_cpu(w->epoch);
-	next->expected = be32_to_cpu(w->expected);
+	val->renews = be64_to_cpu(w->renews);
 	next->n = be16_to_cpu(w->n);
 	next->version = w->version;
 	val->n_cut = be32_to_cpu(w->n_cut);
@@ -250,13 +282,11 @@ static u32 gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 		return 0;
 	if (next->epoch <= val->closing || next->epoch >= GPE_EPOCH_LIMIT)
 		return 0;
-	if (!next->expected || next->expected > GPE_EXPECTED_MAX)
-		return 0;
 	val->survivors = gpe_set_below(survivors);
 
 	/* The length bounds the number of cut entries, and so their allocation. */
 	bye_off = GPE_LEN(value) + next->n * GPE_LEN(epoch_node);
-	cut_off = bye_off + w->bye_len;
+	cut_off = bye_off + w->bye_len + be16_to_cpu(w->record_len);
 	if (len < cut_off || val->n_cut > (len - cut_off) / GPE_LEN(cut))
 		return 0;
 	if (!gpe_set_get(p + bye_off, w->bye_len, &val->bye))
@@ -274,9 +304,38 @@ static u32 gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 	return cut_off;
 }
 
+/* Decode the record of the value at @p, which ends at @cut_off, and weigh the view. */
+static int gpe_value_record_get(const u8 *p, u32 cut_off, struct gpe_value *val)
+{
+	const struct gpe_w_value *w = (const void *)p;
+	u32 len = be16_to_cpu(w->record_len);
+	int err;
+
+	err = gpe_record_get(p + cut_off - len, len, &val->record);
+	if (err)
+		return err;
+	if (!gpe_value_hosts_ok(val))
+		return -EINVAL;
+
+	gpe_epoch_weigh(&val->next, val->record);
+	return 0;
+}
+
+static int gpe_value_cut_get(const u8 *p, u32 len, struct gpe_value *val)
+{
+	if (!val->n_cut)
+		return len ? -EINVAL : 0;
+
+	val->cut = gpe_alloc((size_t)val->n_cut * sizeof(*val->cut));
+	if (!val->cut)
+		return -ENOMEM;
+	return gpe_cuts_ok(p, len, val) ? 0 : -EINVAL;
+}
+
 int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val)
 {
 	u32 cut_off;
+	int err;
 
 	memset(val, 0, sizeof(*val));
 	cut_off = gpe_value_head(p, len, val);
@@ -287,21 +346,19 @@ int gpe_value_get(const u8 *p, u32 len, struct gpe_value *val)
 	if (gpe_set_intersects(gpe_value_survivors(val), val->bye))
 		return -EINVAL;
 
-	if (!val->n_cut)
-		return cut_off == len ? 0 : -EINVAL;
-
-	val->cut = gpe_alloc((size_t)val->n_cut * sizeof(*val->cut));
-	if (!val->cut)
-		return -ENOMEM;
-	if (!gpe_cuts_ok(p + cut_off, len - cut_off, val)) {
+	err = gpe_value_record_get(p, cut_off, val);
+	if (!err)
+		err = gpe_value_cut_get(p + cut_off, len - cut_off, val);
+	if (err)
 		gpe_value_free(val);
-		return -EINVAL;
-	}
-	return 0;
+	return err;
 }
 
 void gpe_value_free(struct gpe_value *val)
 {
+	gpe_free(val->record);
+	val->record = NULL;
+
 	gpe_free(val->cut);
 	val->cut = NULL;
 	val->n_cut = 0;

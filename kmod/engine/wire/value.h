@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
 /*
- * Paxos payloads: the value (the next node view, and the cut: where each stream
- * of the closing epoch ends) and the promise. The only allocation is for the
- * cut of a decoded value.
+ * Paxos payloads: the value (the next node view, its record, and the cut: where each
+ * stream of the closing epoch ends) and the promise. The only allocations are for the
+ * record and the cut of a decoded value.
  */
 #ifndef GPE_WIRE_VALUE_H
 #define GPE_WIRE_VALUE_H
@@ -34,6 +34,9 @@ struct gpe_cut {
  * struct gpe_value - the value that Paxos decides: the next node view
  * @closing: the epoch that ends, 0 if the value founds a new cluster
  * @next: the new epoch; @next.self and the paths are not part of the value
+ * @record: the cluster record of @next
+ * @renews: formation: the epoch of the record that @record renews, or 0
+ * @blank: formation: ranks of @next that had no record
  * @survivors: ranks of @next that were in the closing epoch
  * @old_rank: their ranks in the closing epoch
  * @bye: ranks of the closing epoch that sent GOODBYE
@@ -42,6 +45,9 @@ struct gpe_cut {
 struct gpe_value {
 	u64 closing;
 	struct gpe_epoch next;
+	struct gpe_record *record;
+	u64 renews;
+	struct gpe_set blank;
 	struct gpe_set survivors;
 	u16 old_rank[GPE_NODES_MAX];
 	struct gpe_set bye;
