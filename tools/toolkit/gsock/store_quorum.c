@@ -52,7 +52,7 @@ static bool a_majority_lacks_quorum(const struct gsock_rec *node,
 				    const struct gsock_rec *members,
 				    const char *const *voters, int count)
 {
-	uint64_t all_votes = gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE);
+	uint64_t all_votes = gsock_rec_num(node, GSOCK_A_NODE_CLUSTER_VOTES);
 	uint32_t host_ids[GSOCK_REPLICAS_MAX] = {};
 	const struct gsock_rec *member;
 	unsigned int running = 0, set;

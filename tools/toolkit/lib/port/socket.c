@@ -140,14 +140,9 @@ static int describe_hold_range(struct kit_sock *s)
 		return kit_fail(s->loop, -ERANGE,
 				"the tolerance of a lock is at most %d s",
 				GROUP_HOLD_TOLERANCE_MAX_MS / 1000);
-	if (s->hold.stop_ms > GROUP_HOLD_STOP_MAX_MS)
-		return kit_fail(s->loop, -ERANGE,
-				"the stop time of a lock is at most %d s",
-				GROUP_HOLD_STOP_MAX_MS / 1000);
-
 	return kit_fail(s->loop, -ERANGE,
-			"a node without votes permits only the default "
-			"tolerance and stop time: give it a vote");
+			"the stop time of a lock is at most %d s",
+			GROUP_HOLD_STOP_MAX_MS / 1000);
 }
 
 /* Set the text of gsock_loop_error() for the error @err of a socket. Return @err. */
