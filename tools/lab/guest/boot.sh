@@ -24,7 +24,10 @@ link set lo up
 link set eth0 up
 END
 
+# These are the commands of gsock.service, by which the node stores the cluster record.
+gsockctl node set epoch-limit 1 >&2
 gsockctl restore >&2
+gsockctl node track >/dev/null 2>&1 &
 
 sleep infinity >/dev/null 2>&1 &
 echo $!

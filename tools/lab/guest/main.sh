@@ -17,7 +17,7 @@ print_configuration() {
 	local peer
 
 	echo "key use $2"
-	echo "node set id ${1#n} expected-votes $size"
+	echo "node set id ${1#n} bootstrap-expect $size"
 	echo "bearer add 10.0.0.${1#n}"
 	for peer in "${all_nodes[@]}"; do
 		[ "$peer" = "$1" ] || echo "peer add 10.0.0.${peer#n}"
