@@ -393,6 +393,7 @@ def host_tests():
                   'dist deps-chroot', limit=7200) for suite in ('bookworm', 'trixie')),
         as_root('deb', 'selftests/packaging/deb.sh', 'deb deps-lint', limit=3600),
         on_machines('machines', 'reboot.sh'),
+        on_machines('resize', 'resize.sh'),
         on_machines('failover', 'failover.sh'),
         on_machines('switch', 'switch.sh', 'corosync pacemaker pacemaker-cli-utils libsodium23'),
     ])

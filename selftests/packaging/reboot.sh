@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # An encrypted cluster with a store, set up from the packages by the commands of the
 # administrator's guide, on three machines with systemd. It must survive reboots, a power
-# failure and an upgrade. The image comes from machines.sh. Prints TAP.
+# failure, a reinstalled host and an upgrade. The image comes from machines.sh. Prints TAP.
 set -u
 cd "$(dirname "$0")/../.." || exit
 # shellcheck source=selftests/packaging/machines_lib.sh
@@ -57,11 +57,29 @@ check 'all return after a reboot at once' together || finish
 blackout() { write 2 && $machines poweroff 1 2 3 && $machines start 1 2 3 && intact 3; }
 check 'all return after a power failure' blackout || finish
 
+majority_starts() {
+	write 3 && $machines poweroff 1 2 3 && $machines start 2 3 && write 2 && eventually read_back 3 &&
+		on 3 gsock lock -w $deadline after-blackout -- true && $machines start 1 && intact 1
+}
+check 'after another one, two machines work before the third is back' majority_starts || finish
+
 no_failure() {
 	all journalctl -q >"$tmp/journal" && grep -q 'Stopped gsock.service' "$tmp/journal" &&
 		! grep -E 'gsock.*(Failed|timed out|ordering cycle)|kernel: (WARNING|BUG)' "$tmp/journal"
 }
 check 'no unit has ever failed, and no kernel has warned' no_failure
+
+# "Replacing or reinstalling a host" in the guide.
+new_disk() {
+	$machines wipe 2 && $machines start 2 &&
+		on 1 'tar -C / -c etc/gsock.conf etc/gsock/keys | ssh n2 tar -C / -x' &&
+		on 2 'systemctl enable --now gsock && systemctl enable --now gsock-store@conf' &&
+		eventually shows 'gsockctl cluster replace n2' on 1 gsockctl status &&
+		gives 2 '^no quorum' on 2 gsockctl status
+}
+check 'a reinstalled machine stays out, and the status names the command' new_disk || finish
+replace() { on 1 gsockctl cluster replace n2 && intact 2 && one 2; }
+check 'it then takes its place again, also after a reboot' replace || finish
 
 # A unit that restarts gets a new invocation ID.
 invocations() { on 3 systemctl show -P InvocationID gsock gsock-store@conf | grep .; }
@@ -86,8 +104,9 @@ reinstall() {
 check 'the node returns when the package does' reinstall
 single_machine() {
 	on 3 'systemctl disable --now gsock-store@conf gsock && rm /etc/gsock.conf &&
+		! gsockctl cluster standalone && gsockctl cluster leave &&
 		gsockctl cluster standalone && systemctl is-enabled gsock &&
 		gsock lock -w 60 alone -- true'
 }
-check 'one command makes a machine a cluster of its own' single_machine
+check 'a machine that has left becomes a cluster of its own' single_machine
 finish
