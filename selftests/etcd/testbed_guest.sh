@@ -16,10 +16,7 @@ tls=/root/tls
 
 start_gateways() {
 	local i
-	for i in 1 2 3; do
-		link_up $i && start_service $i &&
-			on $i gsockctl node set detect "${DETECT_MS}ms" heartbeat "${HEARTBEAT_MS}ms" || return
-	done
+	for i in 1 2 3; do link_up $i && start_service $i || return; done
 	wait_for 120 all_in_view 3 1 2 3 || return
 
 	for i in 1 2 3; do

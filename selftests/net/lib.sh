@@ -193,8 +193,6 @@ link_up() {
 	[ ! -e /proc/net/if_inet6 ] || ipv6_cmd="addr add fd00::$i/64 dev eth0 nodad"
 	[ -z "${OWNER-}" ] || netns_cmd="attach n$i $OWNER"
 	wait_for 20 no_link "v$i" || return
-	# Nodes without a disk of their own must not inherit each other's host id and record.
-	[ ! -d /var/lib/gsock ] || rm -f /var/lib/gsock/host
 	ip -batch - <<-END || return
 		netns $netns_cmd
 		link add v$i mtu $mtu type veth peer name eth0 mtu $mtu netns n$i
@@ -223,13 +221,16 @@ addr() {
 # udp_overflows N: print how many packets have not fitted a UDP receive queue of node N.
 udp_overflows() { in_node "$1" cat /proc/net/snmp | awk '/^Udp: [0-9]/ { print $6 }'; }
 
-# set_detect_time N [MS]: set the failure detection time that node N proposes for the first
-# record of its cluster. MS defaults to $DETECT_MS, and is scaled by TIMESCALE. The default of
-# 600 ms is half the module's default, because the tests wait for many node failures. It is
-# still longer than a loaded host deschedules a guest CPU.
-set_detect_time() {
-	ctl "$1" node set heartbeat $((100 * scale))ms detect $((${2:-${DETECT_MS:-600}} * scale))ms
+# detect_settings [MS]: print the settings for a failure detection time of MS or $DETECT_MS,
+# scaled by TIMESCALE. The default of 600 ms is half the module's default, because the tests wait
+# for many node failures. It is still longer than a loaded host deschedules a guest CPU.
+detect_settings() {
+	echo "heartbeat $((${HEARTBEAT_MS:-100} * scale))ms detect $((${1:-${DETECT_MS:-600}} * scale))ms"
 }
+
+# set_detect_time N [MS]: set the time that node N proposes for the first record of its cluster.
+# shellcheck disable=SC2046
+set_detect_time() { ctl "$1" node set $(detect_settings "${2-}"); }
 
 # change_detect_time MS [N]: change the detection time of a cluster that has formed, by a command
 # on node N, or on node 1. This takes two view changes.
@@ -252,9 +253,16 @@ cluster_key() { if [ "${KEYED:-1}" = 0 ]; then echo none; else test_key; fi; }
 # use_key N: give node N the cluster's key. Call this before the node has a bearer.
 use_key() { [ "${KEYED:-1}" = 0 ] || in_node "$1" gsockctl key use "$(test_key)"; }
 
+# supply N SIZE: give node N, which has no bearer, the id N and a record of the nodes 1 to SIZE,
+# unless it has a record. A majority of such nodes forms a cluster, as if they had disks.
+supply() {
+	ctl "$1" node set id "$1" cluster "${CLUSTER:-test}" standalone off &&
+		set_detect_time "$1" && on "$1" supply_record "$2"
+}
+
 # node_config N SIZE: configure node N of a cluster of SIZE nodes: its key, its settings,
 # the other nodes as peers, and its bearer. The first formation needs all SIZE nodes. With
-# SUPPLIED=1, the node starts with a record of them, so that a majority is enough.
+# SUPPLIED=1, the node starts with a record of them; see supply.
 node_config() {
 	local i=$1 n=$2 j
 	use_key "$i" || return

@@ -454,8 +454,7 @@ part_size() {
 system=cluster
 mkdir -p $dir
 # The nodes have a key only on request, because the members of etcd do not encrypt.
-KEYED=${KEYED:-0} nodes_up 5 || fail "no cluster of five"
-for i in 1 2 3 4 5; do set_detect_time $i $detect_ms; done
+KEYED=${KEYED:-0} DETECT_MS=$detect_ms nodes_up 5 || fail "no cluster of five"
 figure detect $detect_ms
 for part in $PARTS; do
 	for system in $SYSTEMS; do

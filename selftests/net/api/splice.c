@@ -100,7 +100,7 @@ static bool node_up(int i)
 	int on = 1;
 
 	snprintf(cmd, sizeof(cmd),
-		 "ip link set lo up && gsockctl node set expected-votes 2 detect 60000ms && "
+		 "ip link set lo up && gsockctl node set detect 60000ms && "
 		 "gsockctl peer add 127.0.0.1 port %d && gsockctl bearer add 127.0.0.1",
 		 RELAY_PORT);
 	if (unshare(CLONE_NEWNET) || system(cmd))

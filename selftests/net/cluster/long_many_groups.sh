@@ -22,7 +22,7 @@ set_rcu_stall_timeout 3
 dmesg -c >/dev/null
 check 'three nodes form a cluster' nodes_up 3
 # Use a longer detection time, because the host may pause the guest.
-for i in 1 2 3; do in_node $i gsockctl node set heartbeat 300ms detect 3000ms; done
+check 'the detection time can be raised' ctl 1 cluster set heartbeat 300ms detect 3000ms
 for i in 1 2 3; do
 	ip netns exec n$i many_members "$groups" 3 "$limit" >/tmp/members$i 2>&1 &
 	members[i]=$!

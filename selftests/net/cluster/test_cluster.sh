@@ -301,18 +301,13 @@ netem_off() {
 		in_node "$i" tc qdisc del dev eth0 root
 	done
 }
-# Set the detection time of all nodes. The host may pause an emulated guest for longer
-# than a heartbeat interval, which combined with packet loss could cause a false
-# suspicion. The loss tests are about retransmission, not failure detection, so they use
-# a longer time.
-set_all_detect_times() {
-	local i
-	for i in 1 2 3; do set_detect_time "$i" "$@"; done
-}
 logs_match_with_loss() {
 	three_join "$1" -s -z "$sizes" -r 2 && all_logs_match 54
 }
-set_all_detect_times 2000
+# The host may pause an emulated guest for longer than a heartbeat interval, which combined
+# with packet loss could cause a false suspicion. The loss tests are about retransmission, not
+# failure detection, so they use a longer time.
+check 'the detection time can be raised' change_detect_time 2000
 netem_on loss 10%
 check 'members agree with 10 % loss of GSO packets' logs_match_with_loss loss
 kill_bg a b c
@@ -324,7 +319,7 @@ netem_on loss 10% duplicate 5% delay 1ms reorder 10%
 check 'members agree with datagram loss, duplication and reordering' \
 	logs_match_with_loss single
 netem_off
-set_all_detect_times
+check 'and lowered again' change_detect_time 600
 kill_bg a b c
 
 # ---- nodes that leave and join ----
@@ -376,7 +371,7 @@ kill_bg a b
 
 duplicate_node_id() {
 	link_up 4 && use_key 4 || return
-	in_node 4 gsockctl node set id 2 cluster test expected-votes 3 || return
+	in_node 4 gsockctl node set id 2 cluster test bootstrap-expect 3 || return
 	in_node 4 gsockctl peer add "$(addr 1)" || return
 	in_node 1 gsockctl peer add "$(addr 4)" || return
 	in_node 4 gsockctl bearer add "$(addr 4)" || return

@@ -21,7 +21,7 @@ last_time() { awk -v word="$2" '$1 == word { t = $2 } END { print t }' "$dir/$1.
 
 setup() {
 	local i
-	nodes_up 3 && set_detect_times 1200 || return
+	DETECT_MS=1200 nodes_up 3 || return
 	for i in 1 2 3; do
 		start "$i" "lock$i" lock_holder lock &&
 			wait_for 10 logged "lock$i" "^rank $((i - 1)) of $i" || return
@@ -72,7 +72,7 @@ cat "$dir/margins"
 no_lease() { in_node 3 gsockctl node show | grep -q '^state *suspended: no lease'; }
 short_outage() {
 	local was
-	set_detect_times 9000 && was=$(epoch 1) && link_cut 3 && wait_for 10 no_lease || return
+	change_detect_time 9000 && was=$(epoch 1) && link_cut 3 && wait_for 10 no_lease || return
 	in_node 3 gsockctl status >"$dir/status.log"
 	link_heal 3 && logged status 'groups are suspended: no lease' &&
 		wait_for 10 logged lock3 '^resumed: same view' &&

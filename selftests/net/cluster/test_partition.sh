@@ -390,12 +390,11 @@ total_failure() {
 	local i
 	for i in 1 2 3; do kill_bg "m$i"; done
 	crash 1 2 3 4 5 || return
-	for i in 1 2; do start_node "$i" 5 || return; done
-	wait_for 10 states joining 1 2 && holds_for 3 states joining 1 2 || return
-	for i in 3 4 5; do start_node "$i" 5 || return; done
-	wait_for 20 all_in_view 5 1 2 3 4 5
+	for i in 1 2 3 4; do start_node "$i" 5 || return; done
+	wait_for 10 states joining 1 2 3 4 && holds_for 3 states joining 1 2 3 4 || return
+	start_node 5 5 && wait_for 20 all_in_view 5 1 2 3 4 5
 }
-check 'total-failure: after all nodes crash, two of five form no cluster; five do' \
+check 'total-failure: after all nodes crash, four of five form no cluster; five do' \
 	total_failure
 check 'all five nodes can be removed' nodes_down
 
@@ -418,9 +417,9 @@ kill_bg m2 m3
 check 'all three nodes can be removed' nodes_down
 
 # Split brain: nodes 1 and 2 are in a view. Node 2 restarts and forms a new cluster with
-# node 3, so node 1 must not continue.
+# node 3, so node 1 must not continue. Without a record, these two would wait for node 1.
 two_primaries() {
-	local i
+	local i SUPPLIED=1
 	bridge_up
 	for i in 1 2 3; do link_up "$i" || return; done
 	for i in 1 2; do node_config "$i" 3 || return; done
@@ -448,13 +447,13 @@ rtt_reported() {
 		grep -q "^state *normal: the round-trip time is too long for the detection time of $((300 * scale)) ms: [0-9]* ms to node n[23]"
 }
 latency_crash() {
-	nodes_up 3 && add_delay 1 2 3 && set_detect_time 1 300 && set_detect_time 2 300 &&
+	nodes_up 3 && add_delay 1 2 3 && change_detect_time 300 &&
 		wait_for 20 rtt_reported && crash 3 && wait_for 20 all_in_view 2 1 2
 }
 check 'latency-crash: two nodes survive a crash, with an RTT above the detection time' \
 	latency_crash
 latency_join() {
-	link_up 3 && add_delay 3 && node_config 3 3 && set_detect_time 3 300 &&
+	link_up 3 && add_delay 3 && DETECT_MS=300 node_config 3 3 &&
 		wait_for 40 all_in_view 3 1 2 3
 }
 check 'latency-join: a node is admitted, with an RTT above the detection time' latency_join

@@ -84,8 +84,7 @@ reader_named() {
 		prints '^gsock_group_blocked_seconds_total\{group="feed"\} [1-9]' 1 metrics
 }
 
-check 'five nodes form a cluster' nodes_up 5
-for i in 1 2 3 4 5; do set_detect_time $i 1200; done
+DETECT_MS=1200 check 'five nodes form a cluster' nodes_up 5
 ip netns exec n2 gsock lock x -- sleep 9999 &
 pid[holder]=$!
 

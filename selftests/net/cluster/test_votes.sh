@@ -1,19 +1,10 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# Multihoming and the quorum: each configured peer has one vote and one node, however
-# many addresses it has, and also while they change.
+# Multihoming and the quorum: a host has the votes that the record gives it, however many
+# addresses it has, and also while they change.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
-
-# expects_votes COUNT NODE...: succeed if each NODE expects COUNT votes.
-expects_votes() {
-	local n=$1 i
-	shift
-	for i in "$@"; do
-		prints "^quorum .* of $n votes present" "$i" node show || return
-	done
-}
 
 # Give all nodes the same peer list, with each address as a separate peer, before adding
 # their bearers.
@@ -35,14 +26,14 @@ common_peer_list() {
 
 bridge_up
 check 'three nodes with two addresses each get the same peer list' common_peer_list
-check 'the nodes form one view' wait_for 20 all_in_view 3 1 2 3
-check 'each peer counts as a vote' wait_for 10 expects_votes 5 1 2 3
 check 'status names the missing alias' \
-	wait_for 10 gives 1 '10.0.0.2 and fd00::2, which count as two votes: .*alias' in_node 1 gsockctl status
+	wait_for 10 gives 2 '10.0.0.2 and fd00::2, which count as two peers: .*alias' ctl 1 status
+check 'the first formation waits for a host for each peer' no wait_for 5 view_is 1 3
 for i in 1 2 3; do
 	for j in 1 2 3; do echo "peer add 10.0.0.$j alias fd00::$j"; done | in_node $i gsockctl -b -
 done
-check 'with aliases, each node expects three votes' wait_for 10 expects_votes 3 1 2 3
+check 'with aliases, the nodes form one view' wait_for 20 all_in_view 3 1 2 3
+check 'each host has one vote' has_votes 3 1 2 3
 check 'peer show marks the local address' \
 	prints '^fd00::1 .* 1 +[^ ]+ +self +- ' 1 peer show
 check 'peer show lists a second address as an alias of the first' \
@@ -65,7 +56,7 @@ check 'the bearer reports that its address was removed' \
 new_address_up() { prints '^10.0.0.22 +7018 +2 +[^ ]+ +up ' 1 peer show; }
 check 'node 1 reaches node 2 at the new address' wait_for 10 new_address_up
 check 'both nodes are in one view' wait_for 20 all_in_view 2 1 2
-check 'three votes are still expected' expects_votes 3 1 2
+check 'the record still has three votes' has_votes 3 1 2
 ip -n n2 addr add 10.0.0.2/24 dev eth0
 check 'the old bearer is ready again when its address is back' \
 	wait_for 10 prints '^10.0.0.2 .* ready$' 2 bearer show
@@ -75,8 +66,7 @@ for i in 1 2; do ip netns del n$i; done
 second_network_down() {
 	local i j
 	for i in 1 2; do
-		link_up "$i" && use_key "$i" && set_detect_time "$i" &&
-			in_node "$i" gsockctl node set id "$i" cluster multihomed || return
+		link_up "$i" && use_key "$i" && supply "$i" 3 || return
 		for j in 1 2 3; do
 			in_node "$i" gsockctl peer add "10.0.0.$j" alias "10.9.0.$j" || return
 		done
@@ -85,24 +75,7 @@ second_network_down() {
 }
 check 'two nodes are configured with both addresses of each peer' second_network_down
 check 'two of three nodes form a cluster' wait_for 20 all_in_view 2 1 2
-check 'three votes are expected' expects_votes 3 1 2
-
-# Node 3 starts at the address that node 1 has as an alias of node 2.
-second_node_starts() {
-	link_up 3 && use_key 3 && set_detect_time 3 &&
-		in_node 1 gsockctl peer add 10.0.0.2 alias 10.0.0.3 &&
-		printf '%s\n' 'node set id 3 cluster multihomed' 'peer add 10.0.0.'{1,2} \
-			'bearer add 10.0.0.3' | in_node 3 gsockctl -b -
-}
-separate_peers() { in_node 1 gsockctl peer del 10.0.0.3 && in_node 1 gsockctl peer add 10.0.0.3; }
-check 'a second node starts within one peer' second_node_starts
-check 'it is refused and reported' wait_for 20 \
-	gives 1 '10.0.0.3 is an alias of 10.0.0.2, .* is refused' in_node 1 gsockctl status
-check 'its own status has the cause' gives 2 'configured as its alias' in_node 3 gsockctl status
-check 'the first node stays' all_in_view 2 1 2
-check 'the second gets a peer of its own' separate_peers
-check 'it is then admitted' wait_for 20 all_in_view 3 1 2 3
-ip netns del n3
+check 'status counts each absent host once' prints '^degraded: 2 of 3 votes' 1 status
 
 # Add a bearer during IPv6 duplicate address detection, while the address is tentative.
 tentative_address() {
@@ -151,6 +124,15 @@ move_node() {
 nodes_down
 nodes_up 3
 check 'a node changes its address without a view change' move_node
+
+check 'a host can get more votes' ctl 2 cluster set n3 votes 3
+outweighs() {
+	link_cut 3 && wait_for 20 view_is 3 1 && wait_for 20 prints '^quorum +no' 1 node show &&
+		has_votes 5 1 3
+}
+check 'it then continues alone, and the other two do not' outweighs
+keeps_quorum() { says 1 quorum ctl 3 cluster set n3 votes 1 && view_is 3 1 && has_votes 5 3; }
+check 'a change that would lose the quorum is refused' keeps_quorum
 
 check 'all nodes can be removed' nodes_down
 finish

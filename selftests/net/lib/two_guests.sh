@@ -19,8 +19,7 @@ nodes_here() {
 	bridge_up
 	ip link set eth0 master br0 up || return
 	for i in "${here[@]}"; do
-		link_up "$i" && node_config "$i" 3 &&
-			set_detect_time "$i" "$detect_ms" || return
+		link_up "$i" && DETECT_MS=$detect_ms node_config "$i" 3 || return
 	done
 }
 

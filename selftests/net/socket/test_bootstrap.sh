@@ -13,7 +13,9 @@ explain() {
 	dmesg | grep gsock: | tail -n 12
 }
 
+# With a supplied record, two nodes form a cluster even if one of them has rebooted.
 configure() {
+	supply "$1" 3 || return
 	printf '%s\n' "node set id $1 cluster test heartbeat $((100 * scale))ms" \
 		"node set detect $((600 * scale))ms" 'peer add 10.0.0.'{1,2,3} \
 		"key use $(cluster_key)" "bearer add 10.0.0.$1" | in_node "$1" gsockctl restore -
@@ -69,7 +71,7 @@ first_start() {
 	group=first
 	configure 1 && configure 2 && wait_for 20 all_in_view 2 1 2 || return
 	serve 1 2
-	waits 1 'all 3 expected votes' && configure 3 && wait_for 20 synced 1 2 && healthy 1
+	waits 1 'all 3 hosts' && configure 3 && wait_for 20 synced 1 2 && healthy 1
 }
 check 'a cluster that forms without a node waits until that node is there' first_start
 
@@ -105,7 +107,7 @@ stale_majority() {
 	recreate stale && cut_off 3 1 && set_value 1 new || return
 	link_cut 1
 	reboot 2 && configure 2 && serve 2 && link_heal 3 &&
-		waits 2 'all 3 expected votes' && link_heal 1 &&
+		waits 2 'all 3 hosts' && link_heal 1 &&
 		wait_for 30 synced 2 3 && value_is 3 new &&
 		logged "node 1: member .* of group stale resumes its state$"
 }
@@ -128,7 +130,7 @@ early_program() {
 	link_cut 1 2
 	reboot 3 && serve 3 && wait_for 10 synced 3 1 || return
 	[ $# = 0 ] || set_value 3 "$1" || return
-	configure 3 && link_heal 2 && waits 2 'all 3 expected votes' && link_heal 1 &&
+	configure 3 && link_heal 2 && waits 2 'all 3 hosts' && link_heal 1 &&
 		wait_for 30 synced 1 $((3 - $#)) && value_is 3 old
 }
 check 'an empty state from a standalone node is replaced' early_program
@@ -162,12 +164,12 @@ check 'the forgotten member keeps its map, and holds nobody up' returns
 resolved() { kill_bg map3; serve 3; wait_for 10 synced 1 3 && healthy 1; }
 check 'restarting that member resolves the conflict' resolved
 
-peer_deleted() {
+host_removed() {
 	cut_off 3 1 && last_donor_ends && forget_log || return
-	for i in 1 2; do in_node "$i" gsockctl peer del 10.0.0.3 || return; done
-	wait_for 20 synced 1 2 && logged 'node 1: forced: groups no longer wait'
+	ctl 1 cluster remove n3 && wait_for 20 synced 1 2 &&
+		logged 'node 1: forced: groups no longer wait'
 }
-check 'deleting the absent peer counts as forcing' peer_deleted
+check 'removing the absent host counts as forcing' host_removed
 
 check 'all nodes can be removed' nodes_down
 rm -r "$dir"

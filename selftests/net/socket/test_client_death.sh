@@ -18,9 +18,7 @@ ready() { wait_for 10 grep -q ready "$logs/$1"; }
 
 # form CLIENT SENDER READER OTHER: the arguments are places in the node view.
 form() {
-	local i
-	nodes_up 4 || return
-	for i in 1 2 3 4; do set_detect_time "$i" 1200 || return; done
+	DETECT_MS=1200 nodes_up 4 || return
 	client=$(node_at "$1") sender=$(node_at "$2") reader=$(node_at "$3") other=$(node_at "$4")
 	rm -f "$logs"/*
 	start reader "$reader" read g

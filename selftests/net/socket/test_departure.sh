@@ -33,7 +33,7 @@ check 'the victim learns the reason' wait_for 10 grep -q 'evicted: evicted' "$lo
 check 'the detection time can be raised' tolerate_link_flaps
 check 'the port of the toolkit does not block in a partition' in_node 3 api_kit_evict
 check 'a nonblocking socket does not block in a partition' api_nonblock
-check 'and lowered again' set_detect_times 600
+check 'and lowered again' change_detect_time 600
 subtest 'no socket overlooks a gap or a suspension' api_outage
 check 'all nodes have returned' wait_for 20 all_in_view 3 1 2 3
 check 'GROUP_EVICT and GROUP_EV_CLIENT_LEFT' api_departure

@@ -41,7 +41,7 @@ replies_are() {
 check 'three nodes form a cluster' nodes_up 3
 check 'the detection time can be raised' tolerate_link_flaps
 check 'queries end at every limit, and wait for room' api_query
-check 'and lowered again' set_detect_times 600
+check 'and lowered again' change_detect_time 600
 
 query_all() {
 	start_responder 1 all a && start_responder 2 all b &&

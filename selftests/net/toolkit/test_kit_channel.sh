@@ -25,9 +25,9 @@ at_least() { [ "$(count "$1" "$2")" -ge "$3" ]; }
 # The loss is in the bridge's ports, so a sending node does not learn of it.
 lossy_nodes() {
 	local i
-	nodes_up 3 || return
+	DETECT_MS=1200 nodes_up 3 || return
 	for i in 1 2 3; do
-		set_detect_time "$i" 1200 && ip -n "n$i" link set eth0 gso_max_segs 1 &&
+		ip -n "n$i" link set eth0 gso_max_segs 1 &&
 			tc qdisc add dev "v$i" root netem loss 10% || return
 	done
 }

@@ -13,8 +13,7 @@ set -u
 
 setup() {
 	local i
-	replicas_up 1 2 3 && create_store && wait_for 30 serving 1 2 3 &&
-		set_detect_times 1200 || return
+	DETECT_MS=1200 replicas_up 1 2 3 && create_store && wait_for 30 serving 1 2 3 || return
 	for i in 1 2 3; do
 		slow_link "$i" rate 512kbit delay 5ms || return
 	done

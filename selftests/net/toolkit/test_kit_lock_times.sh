@@ -44,7 +44,9 @@ holder() { clear && start a 1 "$@" && wait_for 10 holds a; }
 two_in_line() { holder "$@" && start b 2 0 0 && wait_for 5 queue 2 'holds waits'; }
 excluded() { link_cut 1 && wait_for 10 all_in_view 2 2 3; }
 
-check 'three nodes form a cluster' nodes_up 3
+# With supplied records, two nodes form a cluster even if one of them has rebooted.
+SUPPLIED=1
+DETECT_MS=1200 check 'three nodes form a cluster' nodes_up 3
 
 # With the default detection time, the lease ends after 0.8 s at most. The silence, which is
 # up to a heartbeat longer than the outage, has to stay below 1.2 s: flap damping would keep
@@ -54,14 +56,11 @@ short_outage() {
 	two_in_line 0 0 && ip link set v1 nomaster && sleep 0.9 && ip link set v1 master br0 &&
 		wait_for 40 all_in_view 3 1 2 3 && sleep 1.5 && ! lost a && ! holds b
 }
-for i in 1 2 3; do set_detect_time $i 1200; done
 try 'by default, a holder rides through an outage that suspends its node' short_outage
-for i in 1 2 3; do set_detect_time $i; done
+check 'the detection time can be lowered' change_detect_time 600
 
-reboot_node() {
-	link_cut "$1" && ip netns del "n$1" && link_up "$1" && node_config "$1" 3 &&
-		wait_for 40 all_in_view 3 1 2 3
-}
+restart_node() { link_cut "$1" && ip netns del "n$1" && link_up "$1" && node_config "$1" 3; }
+reboot_node() { restart_node "$1" && wait_for 40 all_in_view 3 1 2 3; }
 others_reboot() {
 	clear && start a 3 0 0 && wait_for 10 holds a && reboot_node 1 && reboot_node 2 &&
 		wait_for 10 queue 1 holds && ! lost a
@@ -88,18 +87,16 @@ cut_longer() {
 }
 try 'and one with longer times does not wait for its own' cut_longer
 
-# A node that changes its id starts again without any knowledge, as after a reboot.
 newcomer() {
 	holder 6000 2000 && excluded && queue 2 holds && ! lock 2 show &&
-		in_node 3 gsockctl node set id 33 && start b 3 0 0 && passed_to b 60 &&
-		in_node 3 gsockctl node set id 3 && heal 1
+		restart_node 3 && start b 3 0 0 && passed_to b 60 && heal 1
 }
 try 'a cluster that cannot know of the holder waits for the maxima' newcomer
 
 # The lock k gets a waiter, and the lock "idle" has no group.
 missing_host() {
 	local name
-	clear && excluded && in_node 3 gsockctl node set id 33 &&
+	clear && excluded && restart_node 3 &&
 		wait_for 10 all_in_view 2 2 3 && start b 2 0 0 || return
 	for name in k idle; do
 		/bin/nsenter -n/run/netns/n3 gsock lock show -w "$name" >"$name.out" &
@@ -115,8 +112,7 @@ missing_host() {
 		! grep -E 'holds|free' k.out idle.out reader.out && ! holds b &&
 		lock 3 break --force other && says 0 free lock 3 show other && wait_for 60 holds b &&
 		wait_for 3 grep holds k.out && wait_for 3 grep free idle.out &&
-		wait_for 3 grep free reader.out &&
-		in_node 3 gsockctl node set id 3 && heal 1
+		wait_for 3 grep free reader.out && heal 1
 }
 try 'meanwhile no command says that a lock is free, or names a holder' missing_host
 
@@ -237,20 +233,11 @@ maxima() {
 }
 try 'a request above a maximum is refused' maxima
 
-# A new cluster would not wait for the times of a holder on a node without votes.
-vote_needed() {
-	holder 0 1000 && start b 1 2000 0 && wait_for 5 queue 1 'holds waits' &&
-		says 1 'stop its holder first' ctl 1 node set votes 0 --force
+without_votes() {
+	clear && ctl 2 cluster set n1 votes 0 && holder 10000 30000 &&
+		ctl 2 cluster set n1 votes 1 && ! lost a
 }
-late_turn() {
-	holder 0 0 && start b 1 2000 0 && wait_for 5 queue 1 'holds waits' &&
-		ctl 1 node set votes 0 && kill "${pid[a]}" &&
-		wait_for 5 grep 'a node without votes permits only' b.out && ! holds b
-}
-try 'a node keeps its vote while a holder has more than the default times' vote_needed
-ctl 1 node set votes 1
-try 'a waiter with such times is refused if its node has given up the vote' late_turn
-ctl 1 node set votes 1
+try 'a node without votes permits the same times' without_votes
 
 stopped_waiter() {
 	two_in_line 0 0 && kill -STOP "${pid[b]}" && kill "${pid[a]}" &&

@@ -27,7 +27,7 @@ outage() {
 
 # What gsock.service and gsock-track.service run.
 start_service() {
-	on "$1" gsockctl node set standalone off
+	on "$1" gsockctl node set epoch-limit 1
 	spawn "$1" track 'exec gsockctl node track'
 	on "$1" gsockctl restore
 }

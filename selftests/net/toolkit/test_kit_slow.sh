@@ -22,8 +22,7 @@ kv() { on 4 gsock kv "$1" conf "${@:2}"; }
 
 setup() {
 	local i
-	nodes_up 5 || return
-	for i in 1 2 3 4 5; do set_detect_time "$i" 1200; done
+	DETECT_MS=1200 nodes_up 5 || return
 	for i in 1 2 3; do mkdir "$dir/disk$i" && start_replica "$i"; done
 	create_store && wait_for 30 serving 1 2 3 && start_writer 4 bench_kv gsock conf 25 64
 }

@@ -18,7 +18,7 @@ on_all() { on 1 "$@" && on 2 "$@" && on 3 "$@"; }
 # discover N ID: start node N with this id, and without peers.
 discover() {
 	in_node "$1" gsockctl restore - <<-END
-		node set id $2 cluster SecretCl expected-votes 3
+		node set id $2 cluster SecretCl bootstrap-expect 2
 		key use ${key:-none}
 		bearer add $(addr "$1") discover on
 	END
@@ -34,7 +34,7 @@ form() {
 		wait_for 20 has 1.log " $i member" || [ "$i" = 3 ] || return
 		[ "$i" != 2 ] || discover 3 3 || return
 	done
-	has 1.log ' 3 members'
+	has 1.log ' 3 members' && on 1 gsockctl cluster add "$(addr 3)"
 }
 
 messages() {

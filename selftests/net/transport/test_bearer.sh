@@ -71,13 +71,14 @@ net_down() {
 configure_nodes() {
 	local i j
 	for i in $nodes; do
-		use_key "$i" && in_node "$i" gsockctl node set id "$i" && set_detect_time "$i" &&
-			in_node "$i" gsockctl bearer add "$(addr "$1" "$i")" || return
+		use_key "$i" && in_node "$i" gsockctl node set id "$i" && set_detect_time "$i" ||
+			return
 		for j in $nodes; do
 			[ "$i" = "$j" ] ||
 				in_node "$i" gsockctl peer add "$(addr "$1" "$j")" ||
 				return
 		done
+		in_node "$i" gsockctl bearer add "$(addr "$1" "$i")" || return
 	done
 }
 
@@ -396,12 +397,8 @@ cycle_bearers() {
 # message may be lost. Each node keeps a second bearer meanwhile, because a node leaves
 # its cluster when its last bearer is deleted.
 test_cycle_bearers() {
-	local i
 	net_up
-	configure_nodes 4
-	for i in $nodes; do
-		in_node "$i" gsockctl node set detect 20000ms
-	done
+	DETECT_MS=$((20000 / scale)) configure_nodes 4
 	in_node 2 gsockctl bearer add fd00::2
 	check 'all messages arrive while bearers are removed and added' \
 		under_traffic 1000 cycle_bearers

@@ -56,10 +56,9 @@ drain() {
 # A node shows its counters once it has had a member.
 cluster() {
 	local i
-	nodes_up 3 || return
+	DETECT_MS=1200 nodes_up 3 || return
 	for i in 1 2 3; do
-		set_detect_time $i 1200 && in_node $i pingpong "own$i" 1 &&
-			wait_for 10 counter $i rx_items || return
+		in_node $i pingpong "own$i" 1 && wait_for 10 counter $i rx_items || return
 	done
 }
 check 'three nodes form a cluster' cluster

@@ -67,9 +67,8 @@ undisturbed() {
 
 # run NAME FAULT REPAIR
 run() {
-	check "$1: three nodes form a cluster" nodes_up 3
 	# The detour must be found in half of this time, also in a slow guest.
-	for i in 1 2 3; do set_detect_time $i 1200; done
+	DETECT_MS=1200 check "$1: three nodes form a cluster" nodes_up 3
 	before=$(epoch 1)
 	$2
 	check "$1: both ends use the third node" wait_for 10 relayed

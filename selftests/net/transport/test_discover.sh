@@ -5,15 +5,15 @@ set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-# start_discovering N...: start these nodes with only a cluster name, the expected votes
+# start_discovering N...: start these nodes with only a cluster name, the number of hosts
 # and a bearer that has discovery enabled.
 start_discovering() {
 	local i
 	for i in "$@"; do
 		link_up "$i" && use_key "$i" && set_detect_time "$i" &&
 			in_node "$i" gsockctl node set cluster "${CLUSTER:-find}" \
-				expected-votes "${VOTES:-3}" &&
-			in_node "$i" gsockctl bearer add "$(addr "$i")" \
+				bootstrap-expect "${HOSTS:-3}" &&
+			on_host "$i" gsockctl bearer add "$(addr "$i")" \
 				discover on --force || return
 	done
 }
@@ -36,7 +36,7 @@ for IPV in 4 6; do
 	check "IPv$IPV: a discovered node is listed as a peer" \
 		prints "^$(addr 2) .* up .* discovered\$" 1 peer show
 	check "IPv$IPV: the nodes have a quorum" prints '^quorum +yes' 1 node show
-	CLUSTER=other VOTES=1 check "IPv$IPV: a node of another cluster is started" \
+	CLUSTER=other HOSTS=1 check "IPv$IPV: a node of another cluster is started" \
 		start_discovering 4
 	check "IPv$IPV: the node of the other cluster stays alone" wait_for 10 all_in_view 1 4
 	check "IPv$IPV: the cluster does not admit it" all_in_view 3 1 2 3
@@ -73,8 +73,11 @@ check 'the suspended node rejoins' wait_for 40 all_in_view 3 1 2 3
 
 ip netns del n4
 check 'a fourth node is started' start_discovering 4
-check 'the fourth node is admitted although only three votes are expected' \
+check 'the fourth node is admitted although the record lists only three' \
 	wait_for 20 all_in_view 4 1 2 3 4
+check 'it has no vote' has_votes 3 1 2 3 4
+check 'it can be added' ctl 1 cluster add n4
+check 'it then has a vote' wait_for 10 has_votes 4 1 2 3 4
 link_cut 3 4
 check 'node 1 is suspended in a two-two split' wait_for 20 suspended 1
 check 'node 2 is suspended in a two-two split' wait_for 20 suspended 2
@@ -99,15 +102,14 @@ check 'bearer show reports whether discovery is on' \
 reuse_slot() {
 	link_up 5 && use_key 5 && set_detect_time 5 &&
 		ip -n n5 addr add fd00::105/64 dev eth0 nodad &&
-		in_node 5 gsockctl node set cluster reuse expected-votes 3 &&
+		in_node 5 gsockctl node set cluster reuse bootstrap-expect 2 &&
 		in_node 5 gsockctl bearer add fd00::105 &&
 		in_node 5 gsockctl bearer add fd00::5 &&
 		in_node 5 gsockctl bearer del fd00::5 &&
 		in_node 5 gsockctl bearer add fd00::5 discover on
 }
 one_address() { prints '^fd00::5 ' 6 peer show && ! prints '^fd00::105 ' 6 peer show; }
-CLUSTER=reuse check 'a node of a new cluster is started' start_discovering 6
-in_node 6 gsockctl node set votes 2
+CLUSTER=reuse HOSTS=2 check 'a node of a new cluster is started' start_discovering 6
 check 'a second node reuses a bearer slot for discovery' reuse_slot
 check 'the two nodes form one view' wait_for 20 all_in_view 2 5 6
 check 'only the bearer with discovery sends announcements' one_address
@@ -115,8 +117,8 @@ check 'only the bearer with discovery sends announcements' one_address
 # Fill the table of node 6, whose one discovered peer has left the view. Under KASAN,
 # heartbeats to so many peers at the usual rate would leave gsockctl no processor time.
 fill_peers() {
-	link_cut 5 && wait_for 20 all_in_view 1 6 &&
-		in_node 6 gsockctl node set heartbeat $((500 * scale))ms detect $((3 * scale))s &&
+	ctl 6 cluster set n6 votes 2 && link_cut 5 && wait_for 20 all_in_view 1 6 &&
+		ctl 6 cluster set heartbeat $((500 * scale))ms detect $((3 * scale))s &&
 		printf 'peer add 192.0.2.1 port %d\n' {1..1023} | in_node 6 gsockctl -b -
 }
 cut_at=$SECONDS

@@ -109,7 +109,7 @@ multihomed_up() {
 	for i in 1 2; do link_up "$i" && use_key "$i" || return; done
 	second_network_up
 	for i in 1 2; do
-		in_node "$i" gsockctl node set id "$i" cluster two expected-votes 2 &&
+		in_node "$i" gsockctl node set id "$i" cluster two &&
 			set_detect_time "$i" &&
 			in_node "$i" gsockctl peer add 10.0.0.$((3 - i)) alias "$1$((3 - i))" &&
 			in_node "$i" gsockctl bearer add "10.0.0.$i" &&

@@ -16,8 +16,8 @@ nat() {
 
 # configure N KEY PEER
 configure() {
-	printf '%s\n' "key use $2" "node set id $1" "peer add $3" "bearer add 10.0.0.$1" |
-		on_host "$1" gsockctl restore - && set_detect_time "$1" 1200
+	printf '%s\n' "key use $2" "node set id $1" "peer add $3" "bearer add 10.0.0.$1" \
+		"node set $(detect_settings 1200)" | on_host "$1" gsockctl restore -
 }
 
 # pair KEY
@@ -42,6 +42,15 @@ check 'two nodes with a key form a cluster through NAT' pair "$(test_key)"
 check 'the peer follows a new port, without a view change' follows 4001 'moved to 10.0.0.9 port 4001'
 check 'status notes that' prints 'has moved to port 4001' 1 status
 check 'the peer returns to the configured one' follows 4000 'ms *$'
+
+# The NAT forgets its mapping while the host restarts.
+restarts_at_configured_port() {
+	follows 4001 'moved to' && link_cut 2 && ip netns del n2 && nat 4000 && link_up 2 &&
+		ip -n n9 neigh flush all && configure 2 "$(test_key)" 10.0.0.19 &&
+		wait_for 60 all_in_view 2 1 2
+}
+check 'a node that has moved is admitted after a restart at the configured port' \
+	restarts_at_configured_port
 
 # An attacker relays node 3 to the port of node 2. An alias takes the place of forged sources.
 after_relay() {

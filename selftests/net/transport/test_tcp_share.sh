@@ -34,7 +34,7 @@ cluster() {
 		tc -n n3 qdisc add dev eth0 root netem limit 20000 delay "$2ms" &&
 		tc qdisc add dev v3 root tbf rate "$1mbit" burst 16k limit "$3" || return
 	for i in 1 3; do
-		use_key "$i" && ctl "$i" node set id "$i" cluster test expected-votes 2 &&
+		use_key "$i" && ctl "$i" node set id "$i" cluster test &&
 			ctl "$i" peer add "$(addr $((4 - i)))" && on_host "$i" gsockctl bearer add "$(addr "$i")" ||
 			return
 	done

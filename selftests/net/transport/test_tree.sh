@@ -57,7 +57,7 @@ cluster() {
 	for i in "${nodes[@]}"; do link_up "$i" || return; done
 	for i in "${nodes[@]}"; do
 		{
-			echo "node set id $i cluster tree expected-votes $size"
+			echo "node set id $i cluster tree bootstrap-expect $size"
 			echo "node set heartbeat $((100 * slow))ms detect $((1200 * slow))ms"
 			[ "$KEYED" = 0 ] || echo "key use $(test_key)"
 			for j in "${nodes[@]}"; do
@@ -136,7 +136,7 @@ by_multicast() {
 
 slow_heartbeat() {
 	! in_node 1 gsockctl status | grep 'heartbeats of' &&
-		in_node 1 gsockctl node set heartbeat $((200 * slow))ms &&
+		in_node 1 gsockctl cluster set heartbeat $((200 * slow))ms &&
 		in_node 1 gsockctl status | grep 'note: detect .* less than 8 heartbeats of'
 }
 

@@ -57,7 +57,7 @@ for IPV in 4 6; do
 		check "IPv$IPV: a bearer in a VRF works when bound to $dev" works
 		leave
 	done
-	ctl 1 node set expected-votes 2
+	ctl 1 node set bootstrap-expect 2
 	ctl 1 bearer add "$(addr 1)" discover on
 	ctl 2 bearer add "$(addr 2)" dev blue discover on
 	check "IPv$IPV: discovery works in a VRF" wait_for 30 all_in_view 2 1 2
@@ -108,7 +108,7 @@ leave
 
 # Node 2 starts afresh, so the nodes meet only if discovery works on node 1.
 discovered() {
-	ctl 2 node set expected-votes 2 && ctl 2 bearer add 10.0.0.2 dev blue discover on &&
+	ctl 2 node set bootstrap-expect 2 && ctl 2 bearer add 10.0.0.2 dev blue discover on &&
 		wait_for 30 all_in_view 2 1 2
 }
 ip -n n1 link del decoy
