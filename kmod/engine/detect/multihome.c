@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause
 /*
- * Multihoming; see "One vote per peer" and "One node per peer" in protocol.rst.
- * A peer is a set of paths that were configured together, which are aliases of
- * each other. Each peer counts as one vote, whatever responds at its addresses.
- * So a peer must not give two nodes a place in the cluster.
+ * Multihoming. A peer is a set of paths that were configured together, which are
+ * aliases of each other. A first formation waits for one node for each peer.
  *
  * An incarnation claims a path when it responds there and is not yet the path's
  * node. The path records the latest claimant, and the time of its first response
  * (claim_id, claim_inc, claim_ns). The claim succeeds once no other living
- * incarnation has its node id or its peer.
+ * incarnation has its node id.
  */
 #include "detect/multihome.h"
 #include "base/node.h"
@@ -41,44 +39,6 @@ u32 gpe_multihome_first(const struct gpe_node *node, const struct gpe_path *p)
 	return first;
 }
 
-/*
- * Give the peer of @p to the incarnation at @p. Any other incarnation at an alias
- * loses its proof there, and has to claim the path like a new one.
- */
-static void gpe_peer_occupy(struct gpe_node *node, struct gpe_path *p)
-{
-	struct gpe_path *q;
-
-	gpe_for_each_alias(q, node, p) {
-		if (!q->id || q->inc == p->inc || q->mh.superseded)
-			continue;
-
-		q->mh.superseded = true;
-		q->proof.expires_ns = 0;
-		if (q->claim_inc == q->inc)
-			q->claim_inc = 0;
-	}
-}
-
-/* Return true if the node at @p holds the place of its peer, be it up or down. */
-static bool gpe_occupies_peer(const struct gpe_path *p)
-{
-	return p->id && !p->mh.redirected && !p->mh.superseded;
-}
-
-/* If running nodes have been merged into the peer of @p, all nodes keep the senior. */
-static void gpe_peer_keep_senior(struct gpe_node *node, struct gpe_path *p)
-{
-	struct gpe_path *q, *senior = p;
-
-	gpe_for_each_alias(q, node, p)
-		if (gpe_occupies_peer(q) && q->view_rank < senior->view_rank)
-			senior = q;
-
-	if (senior->up && gpe_occupies_peer(senior))
-		gpe_peer_occupy(node, senior);
-}
-
 void gpe_multihome_unlink(struct gpe_node *node, struct gpe_path *p)
 {
 	struct gpe_path *prev = p;
@@ -104,7 +64,6 @@ void gpe_multihome_configure(struct gpe_node *node, struct gpe_path *p, u32 id)
 
 		p->mh.next = q->mh.next;
 		q->mh.next = p->nr;
-		gpe_peer_keep_senior(node, p);
 		return;
 	}
 }
@@ -169,14 +128,10 @@ void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
 	if (bearer_hash == p->mh.addr_hash)
 		p->mh.confirmed = true;
 
-	p->mh.superseded = false;
 	p->mh.redirected = !p->mh.confirmed &&
 			   gpe_known_elsewhere(node, p, bearer_hash);
-	if (p->mh.redirected)
-		return;
-
-	gpe_mark_others_redirected(node, p);
-	gpe_peer_occupy(node, p);
+	if (!p->mh.redirected)
+		gpe_mark_others_redirected(node, p);
 }
 
 /* ---- claims ---- */
@@ -199,16 +154,9 @@ static bool gpe_incarnation_ended(const struct gpe_node *node,
 	return gpe_heartbeat_missed(node, gpe_path_heard(p), node->ctx.now);
 }
 
-bool gpe_multihome_is_rival(const struct gpe_node *node,
-			    const struct gpe_path *p, const struct gpe_pkt *pkt)
+bool gpe_multihome_is_rival(const struct gpe_path *p, const struct gpe_pkt *pkt)
 {
-	const struct gpe_path *here = &node->path[pkt->path];
-
-	if (p->inc == pkt->src_inc || p->mh.superseded)
-		return false;
-	if (p->id == pkt->src)
-		return true;
-	return p != here && gpe_same_peer(here, p) && gpe_occupies_peer(p);
+	return p->id == pkt->src && p->inc != pkt->src_inc;
 }
 
 /* Decide the claim of the sender of @pkt against the one rival at @p. */
@@ -220,14 +168,6 @@ static enum gpe_id_status gpe_check_rival(const struct gpe_node *node,
 	/* Its other packets may have waited in a queue since before it ended. */
 	bool ran_together = p->proof.alive_ns >= here->claim_ns;
 	u64 now = node->ctx.now;
-
-	/*
-	 * A machine that has run beside the rival, and lacks the rival's address,
-	 * is no reboot. It stays refused while the rival is silent, because the
-	 * rival may be using the vote of the peer in another partition.
-	 */
-	if (ran_together && gpe_same_peer(here, p) && !gpe_claimed_by(p, pkt))
-		return GPE_ID_IN_USE;
 
 	if (p->departed ||
 	    now - gpe_path_heard(p) > gpe_suspect_timeout(node, p))
@@ -254,7 +194,7 @@ enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,
 	const struct gpe_path *p;
 
 	gpe_for_each_path(p, node)
-		if (p->nr != pkt->path && gpe_multihome_is_rival(node, p, pkt))
+		if (p->nr != pkt->path && gpe_multihome_is_rival(p, pkt))
 			status = max(status, gpe_check_rival(node, p, pkt));
 	return status;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0 OR BSD-2-Clause */
-/* Multihoming: the paths of one configured peer (aliases) share a vote and a node. */
+/* Multihoming: the paths of one configured peer (aliases), and claims of a node id. */
 #ifndef GPE_DETECT_MULTIHOME_H
 #define GPE_DETECT_MULTIHOME_H
 
@@ -16,7 +16,6 @@ struct gpe_pkt;
  * @next: the next path in the ring of aliases; the path itself if it has none
  * @confirmed: the incarnation at the path has named @addr_hash as its bearer
  * @redirected: it has not, and its node is known at another address
- * @superseded: another incarnation has since taken the peer, at an alias
  */
 struct gpe_path_multihome {
 	u64 addr_hash;
@@ -25,7 +24,6 @@ struct gpe_path_multihome {
 	u16 next;
 	bool confirmed;
 	bool redirected;
-	bool superseded;
 };
 
 /* The outcome of a claim. With several rivals, the highest value applies. */
@@ -48,16 +46,15 @@ void gpe_multihome_unlink(struct gpe_node *node, struct gpe_path *p);
  * @bearer_hash: the address hash that the response names
  *
  * Confirms @p if that is its address. Otherwise decides whether @p is redirected.
- * Updates the sender's other paths, and gives it the peer unless @p is redirected.
+ * Updates the sender's other paths unless @p is redirected.
  */
 void gpe_multihome_locate(struct gpe_node *node, struct gpe_path *p,
 			  u64 bearer_hash);
-/* Return true if @p has another incarnation with the id or the peer of the sender of @pkt. */
-bool gpe_multihome_is_rival(const struct gpe_node *node,
-			    const struct gpe_path *p,
+/* Return true if @p has another incarnation with the id of the sender of @pkt. */
+bool gpe_multihome_is_rival(const struct gpe_path *p,
 			    const struct gpe_pkt *pkt);
 /**
- * gpe_multihome_check_id() - check that the id and the peer of an incarnation are free
+ * gpe_multihome_check_id() - check that the node id of an incarnation is free
  * @node: the receiving node
  * @pkt: a valid RESPONSE from an incarnation that is new on its path
  *
@@ -66,7 +63,7 @@ bool gpe_multihome_is_rival(const struct gpe_node *node,
  * only if the old incarnation has responded to a challenge that is
  * younger than the claim. Only GPE_ID_FREE is meaningful before gpe_path_claim().
  *
- * Return: GPE_ID_FREE, GPE_ID_IN_USE if another machine has either, or
+ * Return: GPE_ID_FREE, GPE_ID_IN_USE if another machine has the id, or
  * GPE_ID_UNDECIDED if it is too early to know.
  */
 enum gpe_id_status gpe_multihome_check_id(const struct gpe_node *node,

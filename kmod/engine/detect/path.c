@@ -291,11 +291,15 @@ static void gpe_challenge_rivals(struct gpe_node *node,
 	struct gpe_path *p;
 
 	gpe_for_each_path(p, node)
-		if (gpe_multihome_is_rival(node, p, pkt))
+		if (gpe_multihome_is_rival(p, pkt))
 			gpe_challenge_prompt(node, p);
 }
 
-bool gpe_path_claim(struct gpe_node *node, struct gpe_pkt *pkt)
+/*
+ * Record the claim of the sender of the RESPONSE @pkt to its node id. Return true
+ * if the id is free. Otherwise refuse the sender, or seek the proof for that.
+ */
+static bool gpe_path_claim(struct gpe_node *node, struct gpe_pkt *pkt)
 {
 	struct gpe_path *p = &node->path[pkt->path];
 	enum gpe_id_status status;
@@ -365,11 +369,8 @@ bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt)
 	}
 
 	/* The usual case: the known incarnation renews its proof. */
-	if (p->id == pkt->src && p->inc == pkt->src_inc) {
-		if (p->departed)
-			return false;
-		return !p->mh.superseded || gpe_path_claim(node, pkt);
-	}
+	if (p->id == pkt->src && p->inc == pkt->src_inc)
+		return !p->departed;
 
 	if (!gpe_path_claim(node, pkt))
 		return false;

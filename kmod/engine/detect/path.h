@@ -84,7 +84,7 @@ struct gpe_path {
 	u32 claim_id; /* a new node here whose id may be a duplicate */
 	u64 claim_inc;
 	u64 claim_ns; /* first RESPONSE of that node */
-	u32 dup_id; /* a node that is refused here, for its id or its peer */
+	u32 dup_id; /* a node that is refused here, for its id */
 	u64 dup_first_ns; /* when the duplicate id was first seen */
 	u64 dup_last_ns;
 	u64 refuse_inc; /* incarnation that the REFUSE is addressed to */
@@ -320,11 +320,6 @@ bool gpe_path_has_dup_id(const struct gpe_node *node, const struct gpe_path *p);
  * the caller must go on to gpe_multihome_locate().
  */
 bool gpe_path_identify(struct gpe_node *node, struct gpe_pkt *pkt);
-/*
- * Record the claim of the sender of the RESPONSE @pkt to its node id. Return true
- * if the id is free. Otherwise refuse the sender, or seek the proof for that.
- */
-bool gpe_path_claim(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Queue a REFUSE for the sender of the RESPONSE @pkt, whose node id is in use. */
 void gpe_path_refuse(struct gpe_node *node, struct gpe_pkt *pkt);
 /* Make @p the unused entry @nr of the path table. */
