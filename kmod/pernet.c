@@ -239,6 +239,7 @@ static int __net_init gsk_net_init(struct net *net)
 	mutex_init(&gn->cfg_lock);
 	init_waitqueue_head(&gn->cfg_wait);
 	INIT_LIST_HEAD(&gn->sysfs.node_files);
+	INIT_LIST_HEAD(&gn->sysfs.host_dirs);
 	INIT_LIST_HEAD(&gn->sysfs.groups);
 	INIT_LIST_HEAD(&gn->sysfs.changed_groups);
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));

@@ -28,7 +28,8 @@ static const char *const gsk_lost_reasons[] = {
 static const char *gsk_suspend_reason(enum gpe_node_reason reason)
 {
 	static const char *const texts[] = {
-		[GPE_NODE_REASON_SEARCHING] = "new node id or cluster name",
+		[GPE_NODE_REASON_SEARCHING] =
+			"new node id, cluster name or record",
 		[GPE_NODE_REASON_NO_LEASE] = "no lease",
 		[GPE_NODE_REASON_NOMEM] = "out of memory in a view change",
 		[GPE_NODE_REASON_LEFT_PRIMARY] = "voted for a new cluster",
@@ -43,6 +44,7 @@ static const char *gsk_suspend_reason(enum gpe_node_reason reason)
 		[GPE_NODE_REASON_NO_BEARER] = "no bearer",
 		[GPE_NODE_REASON_ROLLBACK] =
 			"restored from a snapshot, or cloned",
+		[GPE_NODE_REASON_REMOVED] = "removed from the cluster",
 	};
 
 	if (reason < ARRAY_SIZE(texts) && texts[reason])

@@ -26,9 +26,8 @@ static void gsk_keys_set_extack(struct netlink_ext_ack *extack,
 		NL_SET_ERR_MSG(extack, "waiting for other nodes; try again");
 		break;
 	case -EHOSTDOWN:
-		NL_SET_ERR_MSG(extack,
-			       "expected nodes are absent, and could be "
-			       "locked out; start them, or force it");
+		NL_SET_ERR_MSG(extack, "some hosts are absent, and could be "
+				       "locked out; start them, or force it");
 		break;
 	case -ENOKEY:
 		NL_SET_ERR_MSG(extack, "no such key; add it first");

@@ -26,6 +26,7 @@
 #include "admin/netlink.h"
 #include "admin/netlink_fill.h"
 #include "admin/peer.h"
+#include "admin/record.h"
 #include "core/sysctl.h"
 #include "member/cred.h"
 #include "member/sockaddr.h"
@@ -40,27 +41,24 @@ static struct genl_family gsk_genl;
 /* Indices into gsk_genl_groups. */
 enum gsk_mcgrp { GSK_MC_EVENTS, GSK_MC_PRIVATE };
 
-/* Limits of the settings; the texts of the errors repeat them. */
-#define GSK_DETECT_MIN_HEARTBEATS 3
-#define GSK_DETECT_MAX_NS (60ULL * NSEC_PER_SEC)
-
 /* ---- policies ---- */
+
+#define GSK_HEARTBEAT_POLICY NLA_POLICY_RANGE(NLA_U32, 10, 10000)
 
 static const struct nla_policy gsk_node_policy[] = {
 	[GSOCK_A_NODE_ID] = { .type = NLA_U32 },
 	[GSOCK_A_NODE_CLUSTER] = { .type = NLA_NUL_STRING,
 				   .len = GROUP_NAME_MAX },
-	[GSOCK_A_NODE_VOTES] = NLA_POLICY_MAX(NLA_U32, 16),
-	[GSOCK_A_NODE_EXPECTED_VOTES] = NLA_POLICY_MAX(NLA_U32, 4096),
-	[GSOCK_A_NODE_HEARTBEAT_MS] = NLA_POLICY_RANGE(NLA_U32, 10, 10000),
+	[GSOCK_A_NODE_HEARTBEAT_MS] = GSK_HEARTBEAT_POLICY,
 	[GSOCK_A_NODE_DETECT_MS] = { .type = NLA_U32 },
 	[GSOCK_A_NODE_STANDALONE] = NLA_POLICY_MAX(NLA_U32, 1),
-	[GSOCK_A_NODE_FORCE] = NLA_POLICY_MAX(NLA_U32, 1),
 	[GSOCK_A_NODE_EPOCH_FLOOR] = { .type = NLA_U64 },
 	[GSOCK_A_NODE_VERSION] = NLA_POLICY_MAX(NLA_U32, U8_MAX),
 	[GSOCK_A_NODE_EPOCH_LIMIT] = { .type = NLA_U64 },
 	[GSOCK_A_NODE_DSCP] = NLA_POLICY_MAX(NLA_U32, 63),
 	[GSOCK_A_NODE_BULK_DSCP] = NLA_POLICY_MAX(NLA_U32, 63),
+	[GSOCK_A_NODE_BOOTSTRAP_EXPECT] =
+		NLA_POLICY_MAX(NLA_U32, GPE_NODES_MAX),
 };
 
 /* Bearers and peers share this policy, and the code that parses addresses. */
@@ -161,6 +159,50 @@ static const struct nla_policy gsk_evict_policy[] = {
 	[GSOCK_A_MEMBER_NODE] = { .type = NLA_U32 },
 	[GSOCK_A_MEMBER_INC] = { .type = NLA_U64 },
 	[GSOCK_A_MEMBER_PORT] = { .type = NLA_U32 },
+};
+
+#define GSK_HOST_IDENTITY_POLICY                   \
+	[GSOCK_A_HOST_ID] = { .type = NLA_U64 },   \
+	[GSOCK_A_HOST_NODE] = { .type = NLA_U32 }, \
+	[GSOCK_A_HOST_NAME] = { .type = NLA_NUL_STRING, .len = GPE_HOST_MAX }
+
+static const struct nla_policy gsk_loaded_host_policy[] = {
+	GSK_HOST_IDENTITY_POLICY,
+	[GSOCK_A_HOST_VOTES] = NLA_POLICY_MAX(NLA_U32, GPE_VOTES_MAX),
+	[GSOCK_A_HOST_NEW_VOTES] = NLA_POLICY_MAX(NLA_U32, GPE_VOTES_MAX),
+};
+
+static const struct nla_policy gsk_record_load_policy[] = {
+	[GSOCK_A_RECORD_HOST_ID] = { .type = NLA_U64 },
+	[GSOCK_A_RECORD_CLUSTER_ID] = { .type = NLA_U64 },
+	[GSOCK_A_RECORD_GENERATION] = { .type = NLA_U32 },
+	[GSOCK_A_RECORD_EPOCH] = { .type = NLA_U64 },
+	[GSOCK_A_RECORD_PROVISIONAL] = NLA_POLICY_MAX(NLA_U32, 1),
+	[GSOCK_A_RECORD_UNLISTED_HOLDERS] = NLA_POLICY_MAX(NLA_U32, 1),
+	[GSOCK_A_RECORD_HEARTBEAT_MS] = GSK_HEARTBEAT_POLICY,
+	[GSOCK_A_RECORD_DETECT_MS] = { .type = NLA_U32 },
+	[GSOCK_A_RECORD_OPEN] = NLA_POLICY_MAX(NLA_U32, 1),
+	[GSOCK_A_RECORD_NEW_HEARTBEAT_MS] = GSK_HEARTBEAT_POLICY,
+	[GSOCK_A_RECORD_NEW_DETECT_MS] = { .type = NLA_U32 },
+	[GSOCK_A_RECORD_NEW_OPEN] = NLA_POLICY_MAX(NLA_U32, 1),
+	[GSOCK_A_RECORD_HOST] = NLA_POLICY_NESTED(gsk_loaded_host_policy),
+};
+
+static const struct nla_policy gsk_record_stored_policy[] = {
+	[GSOCK_A_RECORD_REVISION] = { .type = NLA_U64 },
+};
+
+static const struct nla_policy gsk_new_host_policy[] = {
+	GSK_HOST_IDENTITY_POLICY,
+	[GSOCK_A_HOST_NEW_VOTES] = NLA_POLICY_MAX(NLA_U32, GPE_VOTES_MAX),
+};
+
+static const struct nla_policy gsk_record_change_policy[] = {
+	[GSOCK_A_RECORD_REVISION] = { .type = NLA_U64 },
+	[GSOCK_A_RECORD_NEW_HEARTBEAT_MS] = GSK_HEARTBEAT_POLICY,
+	[GSOCK_A_RECORD_NEW_DETECT_MS] = { .type = NLA_U32 },
+	[GSOCK_A_RECORD_NEW_OPEN] = NLA_POLICY_MAX(NLA_U32, 1),
+	[GSOCK_A_RECORD_HOST] = NLA_POLICY_NESTED(gsk_new_host_policy),
 };
 
 /* An operation without a policy rejects all attributes. */
@@ -306,19 +348,16 @@ static void gsk_node_parse(struct nlattr **a, struct gpe_cfg *cfg)
 {
 	if (a[GSOCK_A_NODE_ID])
 		cfg->id = nla_get_u32(a[GSOCK_A_NODE_ID]);
+	if (a[GSOCK_A_NODE_CLUSTER])
+		cfg->cluster =
+			gsk_cluster_hash(nla_data(a[GSOCK_A_NODE_CLUSTER]));
 	if (a[GSOCK_A_NODE_STANDALONE])
 		cfg->clustered = !gsk_attr_bool(a[GSOCK_A_NODE_STANDALONE]);
 	if (a[GSOCK_A_NODE_VERSION])
 		cfg->proto.set = nla_get_u32(a[GSOCK_A_NODE_VERSION]);
-
-	if (a[GSOCK_A_NODE_VOTES])
-		cfg->votes = nla_get_u32(a[GSOCK_A_NODE_VOTES]);
-	if (a[GSOCK_A_NODE_EXPECTED_VOTES]) {
-		cfg->expected_votes =
-			nla_get_u32(a[GSOCK_A_NODE_EXPECTED_VOTES]);
-		cfg->forced = cfg->expected_votes &&
-			      gsk_attr_bool(a[GSOCK_A_NODE_FORCE]);
-	}
+	if (a[GSOCK_A_NODE_BOOTSTRAP_EXPECT])
+		cfg->bootstrap_expect =
+			nla_get_u32(a[GSOCK_A_NODE_BOOTSTRAP_EXPECT]);
 
 	if (a[GSOCK_A_NODE_EPOCH_FLOOR])
 		cfg->epoch_floor = nla_get_u64(a[GSOCK_A_NODE_EPOCH_FLOOR]);
@@ -334,6 +373,14 @@ static void gsk_node_parse(struct nlattr **a, struct gpe_cfg *cfg)
 
 #define GSK_VERSIONS \
 	__stringify(GPE_VERSION_MIN) " to " __stringify(GPE_VERSION_MAX)
+
+/* Return the attribute to blame for the heartbeat or the detection time, or NULL. */
+static struct nlattr *gsk_node_times_attr(struct genl_info *info)
+{
+	struct nlattr *detect = info->attrs[GSOCK_A_NODE_DETECT_MS];
+
+	return detect ? detect : info->attrs[GSOCK_A_NODE_HEARTBEAT_MS];
+}
 
 /* Refuse settings that are outside of a range which the policy cannot express. */
 static int gsk_node_check_ranges(struct genl_info *info,
@@ -360,77 +407,55 @@ static int gsk_node_check_ranges(struct genl_info *info,
 		return -ERANGE;
 	}
 
-	if (cfg->detect_ns < GSK_DETECT_MIN_HEARTBEATS * cfg->heartbeat_ns ||
-	    cfg->detect_ns > GSK_DETECT_MAX_NS) {
-		struct nlattr *bad = a[GSOCK_A_NODE_DETECT_MS];
-
-		if (!bad)
-			bad = a[GSOCK_A_NODE_HEARTBEAT_MS];
-		NL_SET_ERR_MSG_ATTR(info->extack, bad,
-				    "detection time must be 3 heartbeats to 60 "
-				    "s; raise detect, or lower heartbeat");
-		return -ERANGE;
-	}
-	return 0;
+	return gsk_nl_check_detect(info, gsk_node_times_attr(info),
+				   cfg->heartbeat_ns, cfg->detect_ns);
 }
 
-/* Explain an error of gpe_settings_check() that the attribute FORCE would override. */
-static void gsk_votes_set_extack(struct genl_info *info, int err)
+/* Explain an error of gpe_settings_check(). */
+static void gsk_settings_set_extack(struct genl_info *info, int err)
 {
-	struct nlattr *expected = info->attrs[GSOCK_A_NODE_EXPECTED_VOTES];
+	struct nlattr *standalone = info->attrs[GSOCK_A_NODE_STANDALONE];
 
 	switch (err) {
-	case -ERANGE:
-		NL_SET_ERR_MSG_ATTR(info->extack, expected,
-				    "fewer votes than configured nodes permit "
-				    "a split brain; delete peers, or force it");
+	case -EBUSY:
+		NL_SET_ERR_MSG_ATTR(info->extack, standalone,
+				    "the node has bearers, peers or "
+				    "bootstrap-expect; remove them first");
 		break;
-	case -EOVERFLOW:
-		NL_SET_ERR_MSG_ATTR(info->extack, expected,
-				    "more votes than the configured nodes "
-				    "have; add peers first, or force it");
+	case -EEXIST:
+		NL_SET_ERR_MSG_ATTR(
+			info->extack, standalone,
+			"this host belongs to a cluster of several; "
+			"run 'gsockctl cluster leave' first");
 		break;
-	case -ENOLINK:
-		NL_SET_ERR_MSG(info->extack,
-			       "without a quorum, new votes permit a split "
-			       "brain; wait for it, or force it");
+	case -EPERM:
+		NL_SET_ERR_MSG_ATTR(info->extack, gsk_node_times_attr(info),
+				    "the cluster has agreed on another value; "
+				    "use 'gsockctl cluster set'");
 		break;
-	default:
-		NL_SET_ERR_MSG(info->extack,
-			       "the view would have no majority of the "
-			       "expected votes; add nodes, or force it");
 	}
 }
 
-/* Refuse settings that contradict the bearers, the peers or the node view. */
-static int gsk_node_check_state(struct gsk_net *gn, struct genl_info *info,
-				const struct gpe_cfg *cfg)
+/*
+ * Store in @cfg the node's settings with the changes of a request. Return 0, or an error
+ * if they are out of range, or contradict the bearers, the peers or the cluster record.
+ */
+static int gsk_node_new_settings(struct gsk_net *gn, struct genl_info *info,
+				 struct gpe_cfg *cfg)
 {
-	struct nlattr **a = info->attrs;
-	bool standalone = gsk_attr_bool(a[GSOCK_A_NODE_STANDALONE]);
 	int err;
 
-	spin_lock_bh(&gn->lock);
-	err = gpe_settings_check(gn->node, cfg);
-	spin_unlock_bh(&gn->lock);
+	/* Unlike cfg_lock, this lock keeps a new record from changing the settings. */
+	lockdep_assert_held(&gn->lock);
+	*cfg = *gpe_settings(gn->node);
+	gsk_node_parse(info->attrs, cfg);
 
-	if (err == -EBUSY || (standalone && cfg->expected_votes)) {
-		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_STANDALONE],
-				    "the node has bearers, peers or expected "
-				    "votes; remove them first");
-		return -EBUSY;
-	}
-	if (err == -EINVAL) {
-		NL_SET_ERR_MSG_ATTR(info->extack, a[GSOCK_A_NODE_VOTES],
-				    "more than one vote needs expected-votes, "
-				    "the total of all nodes");
+	err = gsk_node_check_ranges(info, cfg);
+	if (err)
 		return err;
-	}
 
-	/* The other errors are risks that the administrator may accept. */
-	if (!err || gsk_attr_bool(a[GSOCK_A_NODE_FORCE]))
-		return 0;
-	gsk_votes_set_extack(info, err);
+	err = gpe_settings_check(gn->node, cfg);
+	gsk_settings_set_extack(info, err);
 	return err;
 }
 
@@ -457,26 +482,17 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 		return -EINVAL;
 	}
 
-	gsk_node_get_cfg(gn, &cfg);
-	gsk_node_parse(info->attrs, &cfg);
-	if (name)
-		cfg.cluster = gsk_cluster_hash(name);
+	spin_lock_bh(&gn->lock);
+	err = gsk_node_new_settings(gn, info, &cfg);
+	spin_unlock_bh(&gn->lock);
+	if (err)
+		return err;
 
-	err = gsk_node_check_ranges(info, &cfg);
-	if (err)
-		return err;
-	err = gsk_node_check_state(gn, info, &cfg);
-	if (err)
-		return err;
+	/* A node that expects only itself records its name before it has a bearer. */
+	if (cfg.bootstrap_expect == 1 && !gn->bearers->n_bearers)
+		gsk_host_name(cfg.host);
 
 	err = gsk_node_set_cfg(gn, &cfg);
-	if (err == -EBUSY) {
-		NL_SET_ERR_MSG_ATTR(info->extack,
-				    info->attrs[GSOCK_A_NODE_VOTES],
-				    "a lock with a long tolerance or stop time "
-				    "is held here; stop its holder first");
-		return err;
-	}
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");
 		return err;
@@ -731,6 +747,14 @@ static int gsk_change_dispatch(struct gsk_net *gn, struct genl_info *info)
 		return gsk_nl_peer_del(gn, info);
 	case GSOCK_CMD_PEER_SET:
 		return gsk_nl_peer_set(gn, info);
+	case GSOCK_CMD_RECORD_LOAD:
+		return gsk_nl_record_load(gn, info);
+	case GSOCK_CMD_RECORD_STORED:
+		return gsk_nl_record_stored(gn, info);
+	case GSOCK_CMD_RECORD_CHANGE:
+		return gsk_nl_record_change(gn, info);
+	case GSOCK_CMD_RECORD_FORCE:
+		return gsk_nl_record_force(gn, info);
 	case GSOCK_CMD_KEY_ADD:
 		return gsk_nl_key_add(gn, info);
 	case GSOCK_CMD_KEY_USE:
@@ -754,7 +778,7 @@ static int gsk_change_dispatch(struct gsk_net *gn, struct genl_info *info)
 	}
 }
 
-/* Keys, rules and containers say nothing about the cluster that a node belongs to. */
+/* Keys, rules, containers and a record do not yet say how the node finds its cluster. */
 static bool gsk_cmd_configures(u8 cmd)
 {
 	return cmd == GSOCK_CMD_NODE_SET || cmd == GSOCK_CMD_BEARER_ADD ||
@@ -885,6 +909,53 @@ static int gsk_nl_table_dump(struct sk_buff *skb, struct netlink_callback *cb)
 
 	if (err == -EINTR)
 		return err;
+	return skb->len;
+}
+
+/* ---- the dump of the cluster record ---- */
+
+/* Add the message at the cursor. Return 0, -EMSGSIZE, or -ENOENT after the last one. */
+static int gsk_record_dump_one(struct sk_buff *skb, struct netlink_callback *cb,
+			       struct gsk_net *gn)
+{
+	void *hdr = gsk_dump_put(skb, cb, GSOCK_CMD_RECORD_GET);
+	struct gpe_record_info info;
+	int err;
+
+	if (!hdr)
+		return -EMSGSIZE;
+
+	spin_lock_bh(&gn->lock);
+	gpe_record_info(gn->node, &info);
+	if (cb->args[0])
+		err = gsk_nl_fill_host(skb, gn, &info, cb->args[0] - 1);
+	else
+		err = gsk_nl_fill_record(skb, &info);
+	spin_unlock_bh(&gn->lock);
+
+	/*
+	 * A cb->seq of 0 would disable the check. If this message is cancelled, the next
+	 * one or NLMSG_DONE has to report the interruption.
+	 */
+	cb->seq = lower_32_bits(info.revision) << 1 | 1;
+	if (!err)
+		genl_dump_check_consistent(cb, hdr);
+	gsk_dump_end(skb, hdr, err);
+	return err;
+}
+
+/* The cursor, cb->args[0], is 0 for the head of the record, and 1 for its first host. */
+static int gsk_nl_record_dump(struct sk_buff *skb, struct netlink_callback *cb)
+{
+	struct gsk_net *gn = gsk_net(sock_net(skb->sk));
+
+	if (gsk_check_own_node(gn, cb->extack))
+		return -EPERM;
+	if (!gsk_bearers(gn))
+		return 0;
+
+	while (!gsk_record_dump_one(skb, cb, gn))
+		cb->args[0]++;
 	return skb->len;
 }
 
@@ -1312,6 +1383,11 @@ static const struct genl_ops gsk_genl_ops[] = {
 	GSK_CHANGE_OP(GSOCK_CMD_GROUP_SET, gsk_group_set_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_GROUP_TAKE, gsk_group_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_MEMBER_EVICT, gsk_evict_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_RECORD_LOAD, gsk_record_load_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_RECORD_STORED, gsk_record_stored_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_RECORD_CHANGE, gsk_record_change_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_RECORD_FORCE, gsk_record_change_policy),
+	{ .cmd = GSOCK_CMD_RECORD_GET, .dumpit = gsk_nl_record_dump },
 	{ .cmd = GSOCK_CMD_CONTAINER_GET, .dumpit = gsk_nl_container_dump },
 	{ .cmd = GSOCK_CMD_BEARER_GET, .dumpit = gsk_nl_table_dump },
 	{ .cmd = GSOCK_CMD_PEER_GET, .dumpit = gsk_nl_table_dump },

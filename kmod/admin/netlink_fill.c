@@ -33,7 +33,7 @@ static_assert((int)GSOCK_A_BEARER_ADDR == (int)GSOCK_A_PEER_ADDR &&
 	      (int)GSOCK_A_REJECTED_PORT == (int)GSOCK_A_PEER_PORT);
 static_assert((GSOCK_A_NODE_PAD | GSOCK_A_PEER_PAD | GSOCK_A_GROUP_PAD |
 	       GSOCK_A_MEMBER_PAD | GSOCK_A_COUNTER_PAD | GSOCK_A_REJECTED_PAD |
-	       GSOCK_A_FAULT_PAD) == 1);
+	       GSOCK_A_FAULT_PAD | GSOCK_A_RECORD_PAD | GSOCK_A_HOST_PAD) == 1);
 
 static int gsk_put_u64(struct sk_buff *skb, int attr, u64 val)
 {
@@ -72,6 +72,30 @@ static int gsk_put_node_view(struct sk_buff *skb, struct gsk_net *gn,
 	return 0;
 }
 
+static int gsk_put_quorum(struct sk_buff *skb, struct gsk_net *gn,
+			  const struct gpe_node_info *info)
+{
+	struct gpe_record_info record;
+	u32 own_votes = 0;
+
+	gpe_record_info(gn->node, &record);
+	if (record.rec && record.self >= 0)
+		own_votes = record.rec->host[record.self].votes[GPE_OLD];
+
+	if (nla_put_u32(skb, GSOCK_A_NODE_QUORATE, info->quorate) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_VOTES, own_votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_TOTAL_VOTES, info->total_votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_CLUSTER_VOTES,
+			info->expected_votes) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_BOOTSTRAP_EXPECT,
+			info->cfg.bootstrap_expect) ||
+	    nla_put_u32(skb, GSOCK_A_NODE_BOOTSTRAP_HOSTS,
+			info->bootstrap_hosts) ||
+	    gsk_put_u64(skb, GSOCK_A_NODE_RECORD_REVISION, record.revision))
+		return -EMSGSIZE;
+	return 0;
+}
+
 static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 			const struct gpe_node_info *info)
 {
@@ -90,16 +114,7 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 	    gsk_put_u64(skb, GSOCK_A_NODE_PREV_EPOCH, info->prev_epoch))
 		return -EMSGSIZE;
 
-	/* Quorum. */
-	if (nla_put_u32(skb, GSOCK_A_NODE_QUORATE, info->quorate) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_VOTES, info->cfg.votes) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_VOTES,
-			info->cfg.expected_votes) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_DECIDED,
-			info->expected_votes) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_TOTAL_VOTES, info->total_votes) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_QUORUM_BASE, info->quorum_base) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_EXPECTED_LOCAL, info->expected_local))
+	if (gsk_put_quorum(skb, gn, info))
 		return -EMSGSIZE;
 
 	/* Settings, and the limits of epochs and protocol versions. */
@@ -113,7 +128,6 @@ static int gsk_put_node(struct sk_buff *skb, struct gsk_net *gn,
 	    nla_put_u32(skb, GSOCK_A_NODE_STANDALONE, !info->cfg.clustered) ||
 	    nla_put_u32(skb, GSOCK_A_NODE_CONFIGURED,
 			READ_ONCE(gn->configured)) ||
-	    nla_put_u32(skb, GSOCK_A_NODE_FORCE, info->cfg.forced) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_FLOOR, info->cfg.epoch_floor) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_EPOCH_LIMIT, info->cfg.epoch_limit) ||
 	    gsk_put_u64(skb, GSOCK_A_NODE_MAX_EPOCH, info->max_epoch) ||
@@ -165,6 +179,90 @@ int gsk_nl_fill_node(struct sk_buff *skb, struct gsk_net *gn)
 
 	kfree(info);
 	return err;
+}
+
+static int gsk_put_params(struct sk_buff *skb, const struct gpe_record *rec)
+{
+	const struct gpe_params *old = &rec->params[GPE_OLD];
+	const struct gpe_params *new = &rec->params[GPE_NEW];
+
+	if (nla_put_u32(skb, GSOCK_A_RECORD_HEARTBEAT_MS, old->heartbeat_ms) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_DETECT_MS, old->detect_ms) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_OPEN, old->open) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_NEW_HEARTBEAT_MS,
+			new->heartbeat_ms) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_NEW_DETECT_MS, new->detect_ms) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_NEW_OPEN, new->open))
+		return -EMSGSIZE;
+	return 0;
+}
+
+int gsk_nl_fill_record(struct sk_buff *skb, const struct gpe_record_info *info)
+{
+	const struct gpe_record *rec = info->rec;
+
+	if (gsk_put_u64(skb, GSOCK_A_RECORD_REVISION, info->revision) ||
+	    gsk_put_u64(skb, GSOCK_A_RECORD_HOST_ID, info->disk))
+		return -EMSGSIZE;
+	if (!rec)
+		return gsk_put_u64(skb, GSOCK_A_RECORD_CLUSTER_ID, 0);
+
+	/* What a host stores. */
+	if (gsk_put_u64(skb, GSOCK_A_RECORD_CLUSTER_ID, rec->id.cluster) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_GENERATION, rec->id.generation) ||
+	    gsk_put_u64(skb, GSOCK_A_RECORD_EPOCH, rec->id.epoch) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_PROVISIONAL, rec->provisional) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_UNLISTED_HOLDERS,
+			rec->unlisted_holders) ||
+	    gsk_put_params(skb, rec))
+		return -EMSGSIZE;
+
+	/* The progress of a change. */
+	if (nla_put_u32(skb, GSOCK_A_RECORD_JOINT, gpe_record_is_joint(rec)) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_STORED, info->stored) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_COMMITTED, info->committed) ||
+	    nla_put_u32(skb, GSOCK_A_RECORD_REQUESTED, info->requested))
+		return -EMSGSIZE;
+	return 0;
+}
+
+/* Add the part of @host that the record contains. */
+static int gsk_put_host(struct sk_buff *skb, const struct gpe_host *host)
+{
+	if (gsk_put_u64(skb, GSOCK_A_HOST_ID, host->disk) ||
+	    nla_put_u32(skb, GSOCK_A_HOST_NODE, host->node) ||
+	    nla_put_string(skb, GSOCK_A_HOST_NAME, host->name))
+		return -EMSGSIZE;
+
+	if (host->listed[GPE_OLD] &&
+	    nla_put_u32(skb, GSOCK_A_HOST_VOTES, host->votes[GPE_OLD]))
+		return -EMSGSIZE;
+	if (host->listed[GPE_NEW] &&
+	    nla_put_u32(skb, GSOCK_A_HOST_NEW_VOTES, host->votes[GPE_NEW]))
+		return -EMSGSIZE;
+	return 0;
+}
+
+int gsk_nl_fill_host(struct sk_buff *skb, struct gsk_net *gn,
+		     const struct gpe_record_info *info, u32 i)
+{
+	struct gpe_host_info state;
+	struct nlattr *nest;
+
+	if (!info->rec || i >= info->rec->n)
+		return -ENOENT;
+	gpe_host_info(gn->node, i, &state);
+
+	nest = nla_nest_start(skb, GSOCK_A_RECORD_HOST);
+	if (!nest || gsk_put_host(skb, &info->rec->host[i]) ||
+	    nla_put_u32(skb, GSOCK_A_HOST_SELF, info->self == (int)i) ||
+	    nla_put_u32(skb, GSOCK_A_HOST_LIVE_NODE, state.node) ||
+	    nla_put_u32(skb, GSOCK_A_HOST_IN_VIEW, state.in_view) ||
+	    nla_put_u32(skb, GSOCK_A_HOST_STORED, state.stored))
+		return -EMSGSIZE;
+
+	nla_nest_end(skb, nest);
+	return 0;
 }
 
 static int gsk_addr_len(const struct gsk_addr *addr)
@@ -264,11 +362,30 @@ static int gsk_put_peer_addrs(struct sk_buff *skb, const struct gsk_peer *peer)
 			   ntohs(peer->addr.port));
 }
 
+/* Add what the node of a peer reports about its host and its cluster record. */
+static int gsk_put_peer_record(struct sk_buff *skb,
+			       const struct gpe_peer_info *info)
+{
+	if (gsk_put_u64(skb, GSOCK_A_PEER_HOST_ID, info->disk) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_CLUSTER_ID, info->record.cluster) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_RECORD_GENERATION,
+			info->record.generation) ||
+	    gsk_put_u64(skb, GSOCK_A_PEER_RECORD_EPOCH, info->record.epoch) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_RECORD_STORED, info->stored) ||
+	    nla_put_u32(skb, GSOCK_A_PEER_BOOTSTRAP_HOSTS,
+			info->bootstrap_hosts))
+		return -EMSGSIZE;
+
+	if (info->host_index < 0)
+		return 0;
+	return nla_put_u32(skb, GSOCK_A_PEER_HOST_INDEX, info->host_index);
+}
+
 int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 {
 	struct gsk_peer *peer = gn->bearers->peer[path];
 	u64 now = ktime_get_boottime_ns();
-	struct gpe_peer_info info = {};
+	struct gpe_peer_info info = { .host_index = -ENOENT };
 	struct gpe_addr self;
 	unsigned long last_mcast;
 	u64 mcast_age_ms = 0;
@@ -320,8 +437,6 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	 */
 	if (nla_put_u32(skb, GSOCK_A_PEER_DUP_ID, info.dup_id) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_CONFIG_ID, peer->config_id) ||
-	    nla_put_u32(skb, GSOCK_A_PEER_EXPECTED_VOTES,
-			info.expected_votes) ||
 	    gsk_put_u64(skb, GSOCK_A_PEER_EPOCH, info.epoch) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_VERSION, info.proto.set) ||
 	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_MIN, info.proto.min) ||
@@ -329,6 +444,8 @@ int gsk_nl_fill_peer(struct sk_buff *skb, struct gsk_net *gn, u32 path)
 	    nla_put_u32(skb, GSOCK_A_PEER_VERSION_DECIDED, info.version))
 		return -EMSGSIZE;
 
+	if (gsk_put_peer_record(skb, &info))
+		return -EMSGSIZE;
 	return gsk_put_peer_stats(skb, peer, &info, now);
 }
 

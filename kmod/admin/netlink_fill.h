@@ -23,6 +23,12 @@ int gsk_nl_fill_fault(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 int gsk_nl_fill_left(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 int gsk_nl_fill_keys(struct sk_buff *skb, struct gsk_net *gn, u32 i);
 
+/* Describe the cluster record without its hosts, under the gn->lock that gave @info. */
+int gsk_nl_fill_record(struct sk_buff *skb, const struct gpe_record_info *info);
+/* Likewise, describe its host @i. -ENOENT: it has no such host. */
+int gsk_nl_fill_host(struct sk_buff *skb, struct gsk_net *gn,
+		     const struct gpe_record_info *info, u32 i);
+
 /* Describe a member that has left. This needs no lock if @left is a copy. */
 int gsk_nl_put_left(struct sk_buff *skb, const struct gsk_left *left);
 

@@ -92,7 +92,7 @@ static bool gsk_peer_is_self(struct gsk_net *gn, const struct gsk_peer *peer,
 	if (peer->node == own_id)
 		return true;
 
-	/* This host may have been given the address of another, whose vote must stay. */
+	/* This host may have been given the address of another, which must still count. */
 	if (READ_ONCE(peer->remote))
 		return false;
 	return gsk_addr_is_local(gn, &peer->addr);

@@ -57,6 +57,38 @@ struct gsk_node_file {
 	char name[sizeof("4294967295")];
 };
 
+/* The files in the directory of a host. */
+enum gsk_host_field {
+	GSK_HOST_NAME,
+	GSK_HOST_ID,
+	GSK_HOST_NODE,
+	GSK_HOST_VOTES,
+	GSK_HOST_FIELDS
+};
+
+/* A file that shows @field of the host at @index in the cluster record. */
+struct gsk_host_file {
+	struct device_attribute attr;
+	enum gsk_host_field field;
+	u32 index;
+};
+
+/**
+ * struct gsk_host_dir - the directory node/host<N>, for one host of the cluster record
+ * @group: the directory; its removal waits for its readers, and precedes kfree()
+ * @list: entry in gsk_net_sysfs.host_dirs
+ * @file: its files
+ * @attrs: pointers to them, followed by NULL
+ * @name: "host<N>"
+ */
+struct gsk_host_dir {
+	struct attribute_group group;
+	struct list_head list;
+	struct gsk_host_file file[GSK_HOST_FIELDS];
+	struct attribute *attrs[GSK_HOST_FIELDS + 1];
+	char name[sizeof("host4294967295")];
+};
+
 static struct gsk_dev *to_gsk_dev(const struct device *dev)
 {
 	return container_of(dev, struct gsk_dev, dev);
@@ -182,6 +214,116 @@ static const struct attribute_group gsk_group_group = {
 	.is_visible = gsk_group_file_mode,
 };
 __ATTRIBUTE_GROUPS(gsk_group);
+
+/* ---- the files of the cluster record ---- */
+
+/* What the files in node/record show. All but @host_id are 0 without a record. */
+struct gsk_record_snapshot {
+	u64 host_id;
+	struct gpe_record_id id;
+	struct gpe_params params;
+	u32 hosts;
+	u32 votes;
+	bool joint;
+	bool stored;
+};
+
+static struct gsk_record_snapshot gsk_record_snapshot(struct gsk_net *gn)
+{
+	struct gsk_record_snapshot s = {};
+	struct gpe_record_info info;
+
+	spin_lock_bh(&gn->lock);
+	gpe_record_info(gn->node, &info);
+	s.host_id = info.disk;
+	if (info.rec) {
+		s.id = info.rec->id;
+		s.params = info.rec->params[GPE_OLD];
+		s.hosts = info.rec->n;
+		s.votes = gpe_record_votes(info.rec, GPE_OLD);
+		s.joint = gpe_record_is_joint(info.rec);
+		s.stored = info.stored;
+	}
+	spin_unlock_bh(&gn->lock);
+	return s;
+}
+
+/* Define the file @name, which shows @field of the snapshot. */
+#define GSK_RECORD_ATTR(name, fmt, field)                                    \
+	static ssize_t name##_show(struct device *dev,                       \
+				   struct device_attribute *attr, char *buf) \
+	{                                                                    \
+		struct gsk_net *gn = to_gsk_dev(dev)->gn;                    \
+		return sysfs_emit(buf, fmt "\n",                             \
+				  gsk_record_snapshot(gn).field);            \
+	}                                                                    \
+	static DEVICE_ATTR_RO(name)
+
+GSK_RECORD_ATTR(host_id, "%016llx", host_id);
+GSK_RECORD_ATTR(cluster_id, "%016llx", id.cluster);
+GSK_RECORD_ATTR(generation, "%u", id.generation);
+GSK_RECORD_ATTR(epoch, "%llu", id.epoch);
+GSK_RECORD_ATTR(heartbeat_ms, "%u", params.heartbeat_ms);
+GSK_RECORD_ATTR(detect_ms, "%u", params.detect_ms);
+GSK_RECORD_ATTR(open, "%d", params.open);
+GSK_RECORD_ATTR(hosts, "%u", hosts);
+GSK_RECORD_ATTR(votes, "%u", votes);
+GSK_RECORD_ATTR(joint, "%d", joint);
+GSK_RECORD_ATTR(stored, "%d", stored);
+
+static struct attribute *gsk_record_attrs[] = {
+	&dev_attr_host_id.attr,	     &dev_attr_cluster_id.attr,
+	&dev_attr_generation.attr,   &dev_attr_epoch.attr,
+	&dev_attr_heartbeat_ms.attr, &dev_attr_detect_ms.attr,
+	&dev_attr_open.attr,	     &dev_attr_hosts.attr,
+	&dev_attr_votes.attr,	     &dev_attr_joint.attr,
+	&dev_attr_stored.attr,	     NULL,
+};
+
+static const struct attribute_group gsk_record_group = {
+	.name = "record",
+	.attrs = gsk_record_attrs,
+};
+
+static const char *const gsk_host_file_names[GSK_HOST_FIELDS] = {
+	[GSK_HOST_NAME] = "name",
+	[GSK_HOST_ID] = "id",
+	[GSK_HOST_NODE] = "node",
+	[GSK_HOST_VOTES] = "votes",
+};
+
+static ssize_t gsk_host_emit(char *buf, const struct gpe_host *host,
+			     enum gsk_host_field field)
+{
+	switch (field) {
+	case GSK_HOST_NAME:
+		return sysfs_emit(buf, "%s\n", host->name);
+	case GSK_HOST_ID:
+		return sysfs_emit(buf, "%016llx\n", host->disk);
+	case GSK_HOST_NODE:
+		return sysfs_emit(buf, "%u\n", host->node);
+	default:
+		return sysfs_emit(buf, "%u\n", host->votes[GPE_OLD]);
+	}
+}
+
+static ssize_t gsk_host_file_show(struct device *dev,
+				  struct device_attribute *attr, char *buf)
+{
+	const struct gsk_host_file *file =
+		container_of(attr, struct gsk_host_file, attr);
+	struct gsk_net *gn = to_gsk_dev(dev)->gn;
+	struct gpe_record_info info;
+	ssize_t ret = -ENOENT;
+
+	spin_lock_bh(&gn->lock);
+	gpe_record_info(gn->node, &info);
+	if (info.rec && file->index < info.rec->n)
+		ret = gsk_host_emit(buf, &info.rec->host[file->index],
+				    file->field);
+	spin_unlock_bh(&gn->lock);
+	return ret;
+}
 
 /* ---- the files of the node ---- */
 
@@ -321,6 +463,7 @@ static const struct attribute_group gsk_nodes_group = {
 static const struct attribute_group *gsk_node_groups[] = {
 	&gsk_node_attr_group,
 	&gsk_nodes_group,
+	&gsk_record_group,
 	&gsk_counter_group,
 	NULL,
 };
@@ -509,6 +652,60 @@ static int gsk_node_files_update(struct gsk_net *gn)
 	return err;
 }
 
+/* Add the directory of the host at @index, after the others. Return 0 or -errno. */
+static int gsk_host_dir_add(struct gsk_net *gn, u32 index)
+{
+	struct gsk_host_dir *dir = kzalloc(sizeof(*dir), GFP_KERNEL);
+	int field, err;
+
+	if (!dir)
+		return -ENOMEM;
+
+	for (field = 0; field < GSK_HOST_FIELDS; field++) {
+		struct gsk_host_file *file = &dir->file[field];
+
+		file->field = field;
+		file->index = index;
+		sysfs_attr_init(&file->attr.attr);
+		file->attr.attr.name = gsk_host_file_names[field];
+		file->attr.attr.mode = 0444;
+		file->attr.show = gsk_host_file_show;
+		dir->attrs[field] = &file->attr.attr;
+	}
+
+	snprintf(dir->name, sizeof(dir->name), "host%u", index);
+	dir->group.name = dir->name;
+	dir->group.attrs = dir->attrs;
+	err = sysfs_create_group(&gn->sysfs.node->kobj, &dir->group);
+	if (err) {
+		kfree(dir);
+		return err;
+	}
+
+	list_add_tail(&dir->list, &gn->sysfs.host_dirs);
+	return 0;
+}
+
+/* Make the node have the directories of exactly @n hosts. Return 0 or -errno. */
+static int gsk_host_dirs_resize(struct gsk_net *gn, u32 n)
+{
+	struct gsk_host_dir *dir, *next;
+	u32 index = 0;
+	int err = 0;
+
+	list_for_each_entry_safe(dir, next, &gn->sysfs.host_dirs, list) {
+		if (index++ < n)
+			continue;
+		sysfs_remove_group(&gn->sysfs.node->kobj, &dir->group);
+		list_del(&dir->list);
+		kfree(dir);
+	}
+
+	for (; index < n && !err; index++)
+		err = gsk_host_dir_add(gn, index);
+	return err;
+}
+
 static struct device *gsk_node_dev_add(struct gsk_net *gn)
 {
 	struct gsk_dev *gd = gsk_dev_alloc(gn, gsk_node_groups);
@@ -525,14 +722,20 @@ static struct device *gsk_node_dev_add(struct gsk_net *gn)
 
 void gsk_sysfs_update_node(struct gsk_net *gn, bool changed)
 {
+	int err;
+
 	if (!gn->sysfs.node)
 		gn->sysfs.node = gsk_node_dev_add(gn);
 	if (!gn->sysfs.node)
 		return;
 
-	if (changed || !gn->sysfs.node_files_valid)
-		WRITE_ONCE(gn->sysfs.node_files_valid,
-			   gsk_node_files_update(gn) == 0);
+	if (!changed && gn->sysfs.node_files_valid)
+		return;
+
+	err = gsk_node_files_update(gn);
+	if (!err)
+		err = gsk_host_dirs_resize(gn, gsk_record_snapshot(gn).hosts);
+	WRITE_ONCE(gn->sysfs.node_files_valid, !err);
 }
 
 /* ---- setup and teardown ---- */
@@ -547,6 +750,7 @@ void gsk_sysfs_net_exit(struct gsk_net *gn)
 
 	list_for_each_entry_safe(file, next_file, &gn->sysfs.node_files, list)
 		gsk_node_file_del(gn, file);
+	gsk_host_dirs_resize(gn, 0);
 	if (gn->sysfs.node)
 		device_unregister(gn->sysfs.node);
 }

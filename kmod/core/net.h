@@ -125,7 +125,8 @@ struct gsk_net_sysfs {
 	int node_changed; /* cleared by xchg() */
 	struct device *node; /* NULL until the worker has added it */
 	struct list_head node_files; /* struct gsk_node_file */
-	bool node_files_valid; /* their last update has succeeded */
+	struct list_head host_dirs; /* struct gsk_host_dir, by index */
+	bool node_files_valid; /* the last update of both has succeeded */
 	struct list_head groups; /* struct gsk_dev */
 	u32 n_groups;
 	u64 next_number; /* of a group's directory */
@@ -136,7 +137,7 @@ struct gsk_net_changed {
 	struct list_head groups; /* groups with a new view, owner or mode */
 	int peers; /* see gsk_peers_update(); cleared by xchg() */
 	int addrs; /* addresses or devices changed; cleared by xchg() */
-	bool node; /* the node's state or the cluster membership changed */
+	bool node; /* the node's state, view or record changed */
 };
 
 /**

@@ -100,6 +100,14 @@ static u8 *gpe_put_indirect(u8 *p, struct gpe_capture_step *step)
 	case GPE_EV_READ:
 		ev->read.recs = NULL;
 		break;
+	case GPE_EV_RECORD:
+		if (ev->record.rec) {
+			u32 n = min_t(u32, ev->record.rec->n, GPE_HOSTS_MAX);
+
+			p = gpe_put(p, ev->record.rec, gpe_record_size(n));
+		}
+		ev->record.rec = NULL;
+		break;
 	default:
 		break;
 	}
@@ -328,6 +336,8 @@ static u64 gpe_hash_event_result(u64 h, const struct gpe_event *ev)
 		return gpe_hash(h, (u32)ev->chan.ret);
 	case GPE_EV_CONFIG:
 		return gpe_hash(h, (u32)ev->config.ret);
+	case GPE_EV_RECORD:
+		return gpe_hash(h, (u32)ev->record.ret);
 	default:
 		return h;
 	}

@@ -22,12 +22,15 @@
 #include "gpe.h"
 
 #define GPE_CAPTURE_MAGIC 0x47504552 /* "GPER" */
-#define GPE_CAPTURE_VERSION 20
+#define GPE_CAPTURE_VERSION 21
 #define GPE_CAPTURE_HEAD sizeof(struct gpe_capture_head)
 #define GPE_CAPTURE_EVENT offsetof(struct gpe_capture_step, ev)
 #define GPE_CAPTURE_RESULT 11
-/* The largest data of an event is a datagram header or a destination list. */
-#define GPE_CAPTURE_MAX (sizeof(struct gpe_capture_step) + GPE_HDR_MAX)
+/* The largest data of an event is a cluster record. */
+#define GPE_CAPTURE_DATA_MAX \
+	(sizeof(struct gpe_record) + GPE_HOSTS_MAX * sizeof(struct gpe_host))
+#define GPE_CAPTURE_MAX (sizeof(struct gpe_capture_step) + GPE_CAPTURE_DATA_MAX)
+static_assert(GPE_HDR_MAX <= GPE_CAPTURE_DATA_MAX);
 static_assert(GPE_DSTS_MAX * sizeof(struct gpe_addr) <= GPE_HDR_MAX);
 
 /**
@@ -63,8 +66,8 @@ struct gpe_capture_step {
 	u32 port; /* of the event's handle */
 	u64 now;
 	u32 need; /* cells missing from the pool */
-	u16 n_data; /* bytes of indirect data */
-	u16 n_ev; /* bytes of @ev */
+	u32 n_data; /* bytes of indirect data */
+	u32 n_ev; /* bytes of @ev */
 	struct gpe_event ev;
 };
 

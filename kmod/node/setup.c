@@ -83,8 +83,11 @@ u64 gsk_cluster_hash(const char *name)
 	       siphash(name, len, &key) >> (GSK_CLUSTER_PREFIX * BITS_PER_BYTE);
 }
 
-/* Get the host name in the caller's UTS namespace; "" if it was never set. */
-static void gsk_host_name(char *host)
+/*
+ * Fill the GPE_HOST_MAX + 1 bytes of @host with the host name in the caller's UTS
+ * namespace; "" if it was never set.
+ */
+void gsk_host_name(char *host)
 {
 	const char *name = utsname()->nodename;
 	u32 i;
@@ -118,7 +121,6 @@ static struct gpe_node *gsk_node_create(struct gsk_net *gn,
 		.cfg = {
 			.id = get_random_u32() % S32_MAX + 1,
 			.cluster = gsk_cluster_hash(gn->cluster),
-			.votes = 1,
 			.clustered = true,
 			.heartbeat_ns = GPE_HEARTBEAT_NS,
 			.detect_ns = GPE_DETECT_NS,
@@ -272,36 +274,12 @@ void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg)
 	spin_unlock_bh(&gn->lock);
 }
 
-/*
- * Return true if a lock holder on this node has longer times than a node without votes
- * permits. A new cluster cannot tell that such a node is missing, and would pass
- * the lock on before that holder has stopped. max_members bounds the search.
- */
-static bool gsk_node_has_long_holder(struct gsk_net *gn)
-{
-	struct gsk_sock *gsk;
-	unsigned long port;
-
-	lockdep_assert_held(&gn->lock);
-	xa_for_each(&gn->socks, port, gsk) {
-		const struct group_hold *opt = &gsk->hold.opt;
-
-		if (!gsk_is_holder(&gsk->hold))
-			continue;
-		if (opt->tolerance_ms > GPE_HOLD_BASE_TOLERANCE_MS ||
-		    opt->stop_ms > GPE_HOLD_BASE_STOP_MS)
-			return true;
-	}
-	return false;
-}
-
 /**
  * gsk_node_set_cfg() - change the settings of an existing node
  * @gn: the node; its cfg_lock makes the caller's read-modify-write of @cfg atomic
  * @cfg: the new settings
  *
- * Return: 0, -EINVAL if a setting is out of range, or -EBUSY if the holder of a lock
- * needs the vote that @cfg gives up.
+ * Return: 0, or -EINVAL if a setting is out of range.
  */
 int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
 {
@@ -315,11 +293,6 @@ int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg)
 	ev.config.ret = -ESHUTDOWN;
 
 	spin_lock_bh(&gn->lock);
-	if (!cfg->votes && gsk_node_has_long_holder(gn)) {
-		spin_unlock_bh(&gn->lock);
-		return -EBUSY;
-	}
-
 	gsk_run_locked(gn, &ev);
 	gsk_run_unlock(gn);
 	return ev.config.ret;

@@ -77,21 +77,10 @@ static int gsk_hold_set_unbound(struct gsk_sock *gsk,
 	return 0;
 }
 
-/* Return true if the node permits the times of @gsk. Under gn->lock. */
-static bool gsk_hold_times_permitted(const struct gsk_sock *gsk)
-{
-	struct gpe_hold_times max = gpe_hold_own_max(gsk->gn->node);
-	const struct group_hold *opt = &gsk->hold.opt;
-
-	return opt->tolerance_ms <= max.tolerance_ms &&
-	       opt->stop_ms <= max.stop_ms;
-}
-
 /* Return 0 if the locked socket may join with its hold, else -EINVAL or -ERANGE. */
 int gsk_hold_check_join(struct gsk_sock *gsk)
 {
 	const struct group_hold *opt = &gsk->hold.opt;
-	bool permitted;
 
 	if (!opt->count && !opt->flags)
 		return 0;
@@ -102,11 +91,10 @@ int gsk_hold_check_join(struct gsk_sock *gsk)
 	if (strlen(gsk->opt.label) > GROUP_HOLD_LABEL_MAX)
 		return -EINVAL;
 
-	spin_lock_bh(&gsk->gn->lock);
-	permitted = gsk_hold_times_permitted(gsk);
-	spin_unlock_bh(&gsk->gn->lock);
-
-	return permitted ? 0 : -ERANGE;
+	if (opt->tolerance_ms > GPE_HOLD_MAX_TOLERANCE_MS ||
+	    opt->stop_ms > GPE_HOLD_MAX_STOP_MS)
+		return -ERANGE;
+	return 0;
 }
 
 static bool gsk_hold_may_take(struct gsk_sock *gsk)
@@ -119,7 +107,7 @@ static bool gsk_hold_may_take(struct gsk_sock *gsk)
 				   now);
 }
 
-/* Change the flags of a member, which may begin or end its hold. Return 0, -EAGAIN or -ERANGE. */
+/* Change the flags of a member, which may begin or end its hold. Return 0 or -EAGAIN. */
 static int gsk_hold_set_flags(struct gsk_sock *gsk, u32 flags)
 {
 	struct gpe_event ev = { .type = GPE_EV_HOLD };
@@ -130,10 +118,6 @@ static int gsk_hold_set_flags(struct gsk_sock *gsk, u32 flags)
 	lockdep_assert_held(&gsk->gn->lock);
 	if (changes && held && !gsk_hold_may_take(gsk))
 		return -EAGAIN;
-
-	/* The node may have given up its vote while the member was waiting. */
-	if (changes && held && !gsk_hold_times_permitted(gsk))
-		return -ERANGE;
 
 	hold->opt.flags = flags;
 	if (changes) {

@@ -163,7 +163,7 @@ static inline struct gsk_skb_cb *gsk_skb_cb(const struct sk_buff *skb)
  * @candidate: see struct gpe_ev_peer; such a peer is not listed
  * @try_home: the worker is to make @home a candidate; also set under gn->lock
  * @node: the node id that the configuration expects, or 0
- * @remote: another node is expected or has been up here, so the peer keeps its vote even
+ * @remote: another node is expected or has been up here, so the peer counts as a host even
  *	if this host gets its address; also set under gn->lock
  * @target: the peer to which the worker is to give the port of this candidate, or NULL;
  *	under gn->lock

@@ -252,7 +252,7 @@ struct group_identity {
 #define GROUP_HOLD_KILL		4	/* SIGKILL to the owner at the end of the stop time */
 #define GROUP_HOLD_FORCE	8	/* before bind(): the join ends all holds at once */
 
-/* The longest times of a hold; a node without votes permits less. */
+/* The longest times of a hold. */
 #define GROUP_HOLD_TOLERANCE_MAX_MS	10000
 #define GROUP_HOLD_STOP_MAX_MS		30000
 

@@ -1125,8 +1125,8 @@ attribute-sets:
       - name: provisional
         type: u32
         doc: |
-          1 after the first formation, until all hosts have stored the record.
-          Meanwhile only all hosts together are a quorum.
+          1 after the first formation or record-force, until all hosts have stored
+          the record. Meanwhile only all hosts together are a quorum.
         checks: { max: 1 }
       - name: unlisted-holders
         type: u32
@@ -1193,7 +1193,6 @@ attribute-sets:
       - name: node
         type: u32
         doc: Node id that identifies a volatile host; else 0.
-        checks: { max: s32-max }
       - name: name
         type: string
         doc: Host name, in printable ASCII characters without spaces.
@@ -1623,10 +1622,11 @@ operations:
       name: record-load
       doc: |
         Give the node its host-id and the record that the host has stored, or no
-        record if cluster-id is 0 or absent. The node leaves its view. A node
-        whose host-id is unchanged and not 0 keeps its own record, which may be
-        newer. Fails with EISCONN if the node has a bearer, with EINVAL if the
-        record is invalid, and with E2BIG if it has too many hosts.
+        record if cluster-id is 0 or absent. A node whose host-id is unchanged
+        and not 0 keeps its own record, which may be newer. Otherwise the node
+        leaves its view, or the request fails with EISCONN if the node has a
+        bearer. Fails with EINVAL if the record is invalid, and with E2BIG if it
+        has more than hosts-max hosts.
       attribute-set: record
       flags: [ uns-admin-perm ]
       do:
@@ -1651,10 +1651,11 @@ operations:
         new-votes. Success means that the node will propose the change. The
         change is complete when record-get shows that configuration, committed
         and not joint. It was not decided if requested is 0 and the record is
-        unchanged. Fails with ENOLINK without a quorum, with EBUSY during another
-        change or while the record is provisional, with EDEADLK if the nodes of
-        the view are no quorum of the new configuration, and with EINVAL or E2BIG
-        like record-load.
+        unchanged. Fails with ENOLINK without a quorum, or if other hosts are
+        listed and the node has no bearer; with EBUSY during another change or
+        while the record is provisional; with EDEADLK if the nodes of the view are
+        no quorum of the new configuration; and with EINVAL or E2BIG like
+        record-load.
       attribute-set: record
       flags: [ uns-admin-perm ]
       do:
@@ -1668,8 +1669,9 @@ operations:
         generation, without a quorum. If the omitted hosts are still running,
         the cluster can have two quorums. Fails with ENOENT if the node has no
         record, with EISCONN if it has a quorum or reaches a node that has one,
-        with EDEADLK if the configuration lacks this host, and with EINVAL or
-        E2BIG like record-load.
+        with EDEADLK if the configuration lacks this host, with EHOSTUNREACH if
+        the node does not reach all of its hosts, and with EINVAL or E2BIG like
+        record-load.
       attribute-set: record
       flags: [ uns-admin-perm ]
       do:

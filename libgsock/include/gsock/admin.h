@@ -298,7 +298,7 @@ struct gsock_cluster_params {
  *	following fields are 0
  * @epoch: the epoch that decided the record, or of the formation that renewed it
  * @generation: how often the record was forced; it outranks @epoch
- * @provisional: 1 after the first formation, until all hosts have stored the record
+ * @provisional: 1 after the first formation or a force, until all hosts have stored it
  * @unlisted_holders: 1 if a node that is not listed may hold a lease or a lock
  * @joint: 1 if the two configurations differ. Requests ignore this and the next three
  * @stored: 1 if this host has stored the record, or is volatile
@@ -351,9 +351,9 @@ int gsock_cluster_stored(struct gsock_ctx *ctx, uint64_t revision);
  * caller has read with gsock_cluster_get() and edited. Success means that the node
  * will propose the change. It is complete when the record has that configuration, is
  * committed, and is not joint. -ESTALE: the record has changed since it was read.
- * -ENOLINK: the node has no quorum. -EBUSY: another change is in progress, or the
- * record is provisional. -EDEADLK: the nodes of the view are no quorum of the new
- * configuration. An invalid one fails as in gsock_cluster_load().
+ * -ENOLINK: the node has no quorum, or needs a bearer. -EBUSY: another change is in
+ * progress, or the record is provisional. -EDEADLK: the nodes of the view are no quorum
+ * of the new configuration. An invalid one fails as in gsock_cluster_load().
  */
 int gsock_cluster_change(struct gsock_ctx *ctx,
 			 const struct gsock_cluster *cluster);
@@ -361,7 +361,8 @@ int gsock_cluster_change(struct gsock_ctx *ctx,
  * Like gsock_cluster_change(), but replace the record of this node at once, without a
  * quorum. The omitted hosts must be off, or the cluster can have two quorums.
  * -ENOENT: the node has no record. -EISCONN: it has a quorum, or reaches a node that
- * has one. -EDEADLK: the configuration lacks this host.
+ * has one. -EDEADLK: the configuration lacks this host. -EHOSTUNREACH: the node does
+ * not reach all of its hosts.
  */
 int gsock_cluster_force(struct gsock_ctx *ctx,
 			const struct gsock_cluster *cluster);

@@ -185,6 +185,18 @@ static void get_read(struct gpe_ev_read *read)
 	}
 }
 
+/* Return the cluster record of GPE_EV_RECORD, or NULL if the event has none. */
+static const struct gpe_record *get_record(void)
+{
+	static u64 aligned[GPE_CAPTURE_DATA_MAX / sizeof(u64)];
+	u32 len = min_t(u32, R.end - R.p, sizeof(aligned));
+
+	if (!len)
+		return NULL;
+	memset(aligned, 0, sizeof(aligned));
+	return memcpy(aligned, get(len), len);
+}
+
 /* Restore the pointers of the event of @step from its data, which R.p refers to. */
 static void get_pointers(struct gpe_capture_step *step, struct list_head *list,
 			 struct gpe_shim_buf **buf, char *name)
@@ -224,6 +236,9 @@ static void get_pointers(struct gpe_capture_step *step, struct list_head *list,
 		break;
 	case GPE_EV_READ:
 		get_read(&ev->read);
+		break;
+	case GPE_EV_RECORD:
+		ev->record.rec = get_record();
 		break;
 	default:
 		break;

@@ -7,8 +7,7 @@
 static const struct gpe_capture_args args = {
 	.cfg = {
 		.id = 0x01020304, .cluster = 0x1112131415161718ULL,
-		.votes = 3, .expected_votes = 7,
-		.forced = true, .clustered = true, .epoch_floor = 1ULL << 40,
+		.bootstrap_expect = 7, .clustered = true, .epoch_floor = 1ULL << 40,
 		.heartbeat_ns = 100 * U_MS, .detect_ns = 300 * U_MS,
 		.host = "db3",
 	},
@@ -111,6 +110,27 @@ static void gpe_capture_event__join(void **state)
 		    !step.ev.join.name && !step.ev.join.ident &&
 		    !step.ev.join.handle);
 	gpe_ident_put(ev.join.ident);
+}
+
+static void gpe_capture_event__record(void **state)
+{
+	size_t size = gpe_record_size(GPE_HOSTS_MAX);
+	struct gpe_record *rec = test_calloc(1, size);
+	struct gpe_event ev = { .type = GPE_EV_RECORD, .record.disk = 7 };
+	struct gpe_capture_step step = written(&ev);
+
+	(void)state;
+	assert_int_equal(step.ev.record.disk, 7);
+	assert_int_equal(step.n_data, 0);
+
+	rec->n = GPE_HOSTS_MAX;
+	rec->host[GPE_HOSTS_MAX - 1].disk = 9;
+	ev.record.rec = rec;
+	step = written(&ev);
+	assert_null(step.ev.record.rec);
+	assert_int_equal(step.n_data, size);
+	assert_memory_equal(data, rec, size);
+	test_free(rec);
 }
 
 static void gpe_capture_event__handle_becomes_port(void **state)
@@ -246,6 +266,8 @@ static void gpe_capture_result__event_results(void **state)
 	CHANGES(&s, s.ev.join.ret);
 	s.ev = (struct gpe_event){ .type = GPE_EV_CONFIG };
 	CHANGES(&s, s.ev.config.ret);
+	s.ev = (struct gpe_event){ .type = GPE_EV_RECORD };
+	CHANGES(&s, s.ev.record.ret);
 	s.ev = (struct gpe_event){ .type = GPE_EV_PACKET };
 	TOGGLES(&s, s.ev.packet.discovered);
 	s.out->more = true;
@@ -417,6 +439,7 @@ int main(void)
 		cmocka_unit_test(gpe_capture_event__packet),
 		cmocka_unit_test(gpe_capture_event__submit),
 		cmocka_unit_test(gpe_capture_event__join),
+		cmocka_unit_test(gpe_capture_event__record),
 		cmocka_unit_test(gpe_capture_event__handle_becomes_port),
 		cmocka_unit_test(gpe_capture_event__has_no_addresses),
 		cmocka_unit_test(gpe_capture_result__event_results),
