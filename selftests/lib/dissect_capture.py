@@ -109,10 +109,10 @@ def check_plain(name, datagrams):
         return {f.get('show') for _, _, s in datagrams for f in s.fields[field]}
     check(f'{name}: the bodies have the names and numbers that the guest used',
           values('hb.host') == {'SecretHost'} and 'SecretGroup' in values('group.name') and
-          values('value.expected') == {'3'} and values('snapshot.members') and
+          values('record.hosts') == {'3'} and values('snapshot.members') and
           values('node.id') - {'0', str(2**32 - 1)} == {'1', '2', '3'} and
           any('region={0,1,2}' in s.title for _, _, s in datagrams),
-          [values(f) for f in ('hb.host', 'group.name', 'value.expected', 'node.id')])
+          [values(f) for f in ('hb.host', 'group.name', 'record.hosts', 'node.id')])
 
 
 def check_sealed(datagrams):
@@ -169,7 +169,7 @@ def check_other_port(path, datagrams):
     rows = columns(path, '_ws.col.Protocol', '_ws.col.Info')
     check('on another port, a heartbeat is recognized and summarized, and other data is not',
           [row[0] for row in rows] == ['GSOCK', 'UDP'] and
-          re.fullmatch(r'HB node=\d epoch=\d+ host=SecretHost \w+ votes=\d/3', rows[0][1]), rows)
+          re.fullmatch(r'HB node=\d epoch=\d+ host=SecretHost \w+ record=0\.\d+', rows[0][1]), rows)
 
 
 def main(directory):

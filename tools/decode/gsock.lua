@@ -49,6 +49,7 @@ local BITS = {
 	['paxos.flags'] = enum 'nack flushed 4=unknown_epoch',
 	['props.flags'] = enum 'assigned secure',
 	['credit.flags'] = enum 'slow wait',
+	['record.flags'] = enum 'provisional unlisted_holders',
 	['cut.flags'] = enum 'directory 64=bulk 128=wide',
 }
 
@@ -63,14 +64,20 @@ type u1 Type; hop u1 Hop; header_len u2 Length of the header part; src u4 Source
 cluster b8 Cluster; dst_inc u8 Destination incarnation; epoch u8 Epoch
 payload b Payload; zero b1 Reserved; extension b Fields of a later version
 
-node.id u4 Node; node.inc u8 Incarnation; node.votes u1 Votes; node.count u2 Nodes
+node.id u4 Node; node.inc u8 Incarnation; node.count u2 Nodes
 rank rank Rank; nonce x8 Nonce; max_epoch u8 Highest epoch seen; count u1 Entries
 group u8 Group number; group.name s Group name; group.name_len u1 Length of the name
 stamp.epoch u8 Stamp epoch; stamp.index u8 Stamp log index; lamport u8 Lamport timestamp
 view.epoch u8 View epoch; view.index u8 View log index
 port u4 Port; dst_port u4 Destination port; uid u4 User; gid u4 Unix group
 
-hb.votes u2 Votes; hb.expected u2 Expected votes; hb.view_votes u2 Votes of the node view
+record.cluster x8 Cluster id; record.generation u4 Generation; record.epoch u8 Epoch of the record
+record.heartbeat u2 Heartbeat (ms); record.detect u2 Detection time (ms); record.open u1 Open
+record.flags x1 Flags; record.hosts u2 Hosts
+host.id x8 Host id; host.node u4 Node id; host.votes u1 Votes; host.new_votes u1 New votes
+host.name_len u1 Length of the name; host.name s Host name
+
+hb.bootstrap_hosts u2 Hosts of a first formation; hb.stored u1 The record is stored
 hb.state u1 State; hb.flags x1 Flags; hb.lag u2 Scheduling lag (ms)
 hb.response u2 Worst response time (ms); hb.lease_end u4 End of the requested lease
 hb.lease u2 Lease (ms); hb.version u1 Version of the epoch; hb.version_set u1 Version set
@@ -140,7 +147,8 @@ blob.total u4 Length of the blob; blob.offset u4 Offset; blob.part b Part of the
 promise.epoch u8 Acceptor's epoch; promise.ballot u8 Accepted ballot
 promise.epoch_limit u8 Epoch limit
 promise.proposer u4 Accepted proposer; promise.value_len u4 Length of the accepted value
-value.closing u8 Closing epoch; value.epoch u8 Next epoch; value.expected u4 Expected votes
+value.closing u8 Closing epoch; value.epoch u8 Next epoch; value.renews u8 Epoch of the renewed record
+value.record_len u2 Length of the record; value.host u2 Index of the host; value.blank u1 Had no record
 value.version u1 Version of the next epoch
 value.survivors u2 Survivors; value.goodbye_len u1 Length of the set; value.goodbye set Ranks that sent GOODBYE
 cut.count u4 Cut entries; cut.last u8 Last item; cut.holder u1 Holder; cut.flags x1 Flags
@@ -443,11 +451,25 @@ CONTROL.FLUSHED = cut_entry
 
 local function cut(count) times(count, 'Cut entry', cut_entry) end
 
+local function host()
+	local v = read 'host.id host.node host.votes host.new_votes host.name_len'
+	take('host.name', v['host.name_len'])
+end
+
+local function record()
+	read 'record.cluster record.generation record.epoch'
+	for _, label in ipairs { 'Current configuration', 'New configuration' } do
+		subtree(label, function() read 'record.heartbeat record.detect record.open' end)
+	end
+	times(read('record.flags record.hosts')['record.hosts'], 'Host', host)
+end
+
 local function value()
-	local v = read [[value.closing value.epoch value.expected node.count
+	local v = read [[value.closing value.epoch value.renews value.record_len node.count
 		value.survivors value.version value.goodbye_len cut.count]]
-	times(v['node.count'], 'Node', 'node.id node.inc node.votes zero rank')
+	times(v['node.count'], 'Node', 'node.id node.inc value.host rank value.blank')
 	take('value.goodbye', v['value.goodbye_len'])
+	subtree('Cluster record', record)
 	cut(v['cut.count'])
 	say('next=%s nodes=%d', tostring(v['value.epoch']), v['node.count'])
 end
@@ -560,7 +582,8 @@ function BODIES.REFUSE()
 end
 
 function BODIES.HB()
-	local v = read [[max_epoch nonce hb.votes hb.expected hb.view_votes hb.state hb.ranks_len hb.flags
+	local v = read [[max_epoch nonce host.id record.cluster record.generation record.epoch
+		hb.bootstrap_hosts hb.stored hb.state hb.ranks_len hb.flags
 		count hb.lag hb.response hb.lease_end hb.lease hb.version hb.version_set
 		hb.key hb.key hb.key hb.key hb.step_key hb.key_step rank
 		hb.heard_inc hb.granted hb.excess hb.first_id hb.last_id hb.proxy
@@ -568,8 +591,8 @@ function BODIES.HB()
 	times(v.count, 'Receives from', 'node.id hb.inc_low')
 	take('hb.ranks', v['hb.ranks_len'])
 	take('hb.late', v['hb.late_len'])
-	say('host=%s %s votes=%d/%d', take('hb.host', v['hb.host_len']):gsub('[^!-~]', '?'),
-	    NAMES['hb.state'][v['hb.state']] or '?', v['hb.view_votes'], v['hb.expected'])
+	say('host=%s %s record=%d.%s', take('hb.host', v['hb.host_len']):gsub('[^!-~]', '?'),
+	    NAMES['hb.state'][v['hb.state']] or '?', v['record.generation'], tostring(v['record.epoch']))
 end
 
 function BODIES.HELLO()
