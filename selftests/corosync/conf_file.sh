@@ -83,6 +83,7 @@ refuses 'a device with three nodes' 22 'only for two nodes' '20a device {\nmodel
 refuses 'too few expected votes' 21 'below the 3 votes' '20a expected_votes: 2'
 refuses 'too many votes' 8 'at most 16 votes' '7a quorum_votes: 17'
 refuses 'a duplicate id' 15 'two nodes have the nodeid 2' 's/nodeid: 3/nodeid: 2/'
+refuses 'ids that differ only in the highest bit' 15 'low 31 bits' 's/nodeid: 3/nodeid: 2147483650/'
 refuses 'a duplicate address' 16 'another node has the address' 's/100.3/100.2/'
 refuses 'a link that some nodes lack' 12 'ring1_addr must be given for all' '8a ring1_addr: ::1'
 refuses 'a number out of range' 7 'number of 32 bits' 's/nodeid: 1/nodeid: 4294967297/'

@@ -14,7 +14,6 @@
 #include "fixture.h"
 #include "service/service.h"
 
-#define KERNEL_EXPECTED_MAX 4096
 #define N_CLIENTS (2 * N_SERVICES)
 #define N_PEERS 4
 #define OWN_PORT 0
@@ -39,12 +38,12 @@ static struct {
 	struct table in_flight;
 } fuzz;
 
-#define require(condition)                                     \
-	do {                                                   \
-		if (!(condition)) {                            \
+#define require(condition)                                       \
+	do {                                                     \
+		if (!(condition)) {                              \
 			fprintf(stderr, "not " #condition "\n"); \
-			abort();                               \
-		}                                              \
+			abort();                                 \
+		}                                                \
 	} while (0)
 
 /* ---- the clients ---- */
@@ -133,17 +132,50 @@ static bool get_peers(struct daemon *daemon,
 {
 	status[1].is_up = fuzz.now % 3;
 	status[1].quorate = fuzz.now % 5 == 0;
-	status[1].expected = fuzz.now % KERNEL_EXPECTED_MAX;
 	return fuzz.now % 7;
 }
 
-static void set_votes(struct daemon *daemon, uint32_t votes, uint32_t expected)
+/* The time also decides how many hosts of the file the record has. */
+static bool get_record(struct daemon *daemon, struct kernel_record *record)
 {
-	require(votes <= CONFIG_VOTES_MAX && expected <= KERNEL_EXPECTED_MAX);
+	kernel_record_of_config(daemon->config, record);
+	record->n -= fuzz.now % record->n;
+	record->is_changing = fuzz.now % 11 == 0;
+	return fuzz.now % 13;
 }
 
-static const struct daemon_host host = { respond, notify, disconnect, reload,
-					 get_links, get_peers, set_votes };
+/* The kernel refuses a record without votes, with too many, or with a host twice. */
+static void change_record(struct daemon *daemon,
+			  const struct kernel_record *record)
+{
+	require(record->n && record->n <= CONFIG_NODES_MAX);
+	for (unsigned int i = 0; i < record->n; i++) {
+		const struct kernel_host *host = &record->hosts[i];
+
+		require(host->votes && host->votes <= CONFIG_VOTES_MAX);
+		for (unsigned int earlier = 0; earlier < i; earlier++)
+			require(record->hosts[earlier].id != host->id);
+	}
+}
+
+static bool force_record(struct daemon *daemon,
+			 const struct kernel_record *record)
+{
+	change_record(daemon, record);
+	return fuzz.now % 2;
+}
+
+static const struct daemon_host host = {
+	.respond = respond,
+	.notify = notify,
+	.disconnect = disconnect,
+	.reload = reload,
+	.get_links = get_links,
+	.get_peers = get_peers,
+	.get_record = get_record,
+	.change_record = change_record,
+	.force_record = force_record,
+};
 
 /* ---- the socket ---- */
 
@@ -204,10 +236,10 @@ static uint32_t detect_ms(struct ring_socket *socket)
 	return 1200;
 }
 
-static struct ring_socket socket_ops = {
-	reopen, receive, multicast, send_to_member, send_to_member,
-	evict,	detect_ms
-};
+static struct ring_socket socket_ops = { reopen,	 receive,
+					 multicast,	 send_to_member,
+					 send_to_member, evict,
+					 detect_ms };
 
 static void pass_record(struct ring_record record)
 {

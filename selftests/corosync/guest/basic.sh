@@ -201,7 +201,7 @@ for i in 1 2; do on $i gsockctl restore; done
 spawn squatter 2 "${nobody[@]}" cs_hostile group-name
 check 'a user keeps a state in the group, on a host without the rule' wait_for 20 group_has 1 corosync 1
 start_daemon 1
-check 'the daemon of another host takes the name' wait_for 20 prints corosync/1 1 -j group show corosync
+check 'the daemon of another host takes the name' wait_for 20 prints corosync/2 1 -j group show corosync
 kill_bg squatter
 start_daemon 2
 check 'then the daemons use the node as it is' wait_for 60 ring_is 2 1 2
@@ -221,9 +221,10 @@ check 'nor the votes' shows CS_ERR_NOT_SUPPORTED on 2 corosync-quorumtool -v 2 -
 configure_nodes 2
 check 'nor can a reload remove a node' shows CS_ERR_INVALID_PARAM on 2 corosync-cfgtool -R
 on 2 gsockctl restore /dev/null
-sed -i 's/^peer add 10.0.0.1$/node set expected-votes 1/' /etc/gsock.conf
+sed -i 's/^peer add 10.0.0.1$/node set bootstrap-expect 1/' /etc/gsock.conf
 on 2 gsockctl restore
-check 'until gsock.conf has removed it' on 2 corosync-cfgtool -R
+wait_for 20 view_is 1 2
+check 'until the cluster record lacks it' on 2 corosync-cfgtool -R
 check 'which gives the quorum' wait_for 20 shows 'Quorate: +Yes' on 2 corosync-quorumtool -s
 
 cluster_down

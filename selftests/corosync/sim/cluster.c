@@ -56,16 +56,10 @@ static void disconnect(struct client *client, const char *reason)
 	((struct app *)client)->was_disconnected = true;
 }
 
-static bool get_peers(struct daemon *daemon,
-		      struct peer_status status[CONFIG_NODES_MAX])
+static struct config *reload(struct daemon *daemon)
 {
-	memcpy(status, sim.heartbeats, sizeof(sim.heartbeats));
-	return true;
-}
-
-static void set_votes(struct daemon *daemon, uint32_t votes, uint32_t expected)
-{
-	sim.heartbeats[daemon->config->self->id - 1].expected = expected;
+	return fixture_config(daemon->config->self->id, sim.file_nodes,
+			      sim.file_totem, sim.quorum);
 }
 
 static const struct daemon_host daemon_host = { respond, notify, disconnect };
@@ -73,8 +67,11 @@ static const struct daemon_host owner_host = {
 	.respond = respond,
 	.notify = notify,
 	.disconnect = disconnect,
-	.get_peers = get_peers,
-	.set_votes = set_votes,
+	.reload = reload,
+	.get_peers = kernel_get_peers,
+	.get_record = kernel_get_record,
+	.change_record = kernel_change_record,
+	.force_record = kernel_force_record,
 };
 
 /* ---- clients ---- */
@@ -197,8 +194,7 @@ void start_daemon_as(struct host *host, uint32_t id, const char *totem)
 
 	host->daemon = zalloc(sizeof(*host->daemon));
 	daemon_init(host->daemon, sim.owns_nodes ? &owner_host : &daemon_host,
-		    &host->ops,
-		    fixture_config(id, sim.n, totem, sim.quorum));
+		    &host->ops, fixture_config(id, sim.n, totem, sim.quorum));
 
 	host->observer = app_connect(host, SERVICE_CPG);
 	app_join(host->observer, "all");

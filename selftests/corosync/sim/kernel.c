@@ -66,8 +66,8 @@ static struct {
 	uint32_t last_number;
 } group;
 
-#define for_each_member(member)                                           \
-	for (struct model_socket **next = group.members, *member;         \
+#define for_each_member(member)                                          \
+	for (struct model_socket **next = group.members, *member;        \
 	     next < group.members + group.n_members && (member = *next); \
 	     next++)
 
@@ -124,21 +124,98 @@ static bool is_silent_for(const struct model_socket *socket, int64_t ms)
 	return sim.now - socket->host->last_contact >= ms;
 }
 
+static bool is_connected(const struct host *host)
+{
+	return host->cut_until <= sim.now;
+}
+
+/* Return true if the hosts that are not cut off have a majority of @record. */
+static bool has_majority(const struct kernel_record *record)
+{
+	uint32_t connected = 0, total = 0;
+
+	for (unsigned int i = 0; i < record->n; i++) {
+		total += record->hosts[i].votes;
+		if (is_connected(&sim.hosts[record->hosts[i].id - 1]))
+			connected += record->hosts[i].votes;
+	}
+	return 2 * connected > total;
+}
+
+static bool has_quorum(void)
+{
+	bool senior_of_two = sim.n == 2 && is_connected(&sim.hosts[0]);
+	unsigned int connected = 0;
+
+	if (sim.owns_nodes)
+		return has_majority(&sim.record);
+
+	for_each_host(host)
+		if (is_connected(host))
+			connected++;
+	return 2 * connected > sim.n || senior_of_two;
+}
+
 /* Return true if the hosts that are not cut off have the quorum. */
 static bool update_contact(void)
 {
-	bool senior_of_two = sim.n == 2 && sim.hosts[0].cut_until <= sim.now;
-	unsigned int connected = 0;
-
-	for_each_host(host)
-		if (host->cut_until <= sim.now)
-			connected++;
-	if (2 * connected <= sim.n && !senior_of_two)
+	if (!has_quorum())
 		return false;
 
 	for_each_host(host)
-		if (host->cut_until <= sim.now)
+		if (is_connected(host))
 			host->last_contact = sim.now;
+	return true;
+}
+
+/* ---- the cluster record ---- */
+
+static struct host *host_of(const struct daemon *daemon)
+{
+	return &sim.hosts[daemon->config->self->id - 1];
+}
+
+bool kernel_get_peers(struct daemon *daemon,
+		      struct peer_status status[CONFIG_NODES_MAX])
+{
+	for_each_host(host) {
+		if (!is_connected(host) || !is_connected(host_of(daemon)))
+			continue;
+		status[host->id - 1].is_up = true;
+		status[host->id - 1].quorate = has_quorum();
+	}
+	return true;
+}
+
+bool kernel_get_record(struct daemon *daemon, struct kernel_record *record)
+{
+	*record = sim.record;
+	return true;
+}
+
+void kernel_change_record(struct daemon *daemon,
+			  const struct kernel_record *record)
+{
+	if (!is_connected(host_of(daemon)) || !has_quorum() ||
+	    !has_majority(record) || chance(20))
+		return;
+
+	sim.record = *record;
+	sim.n_records++;
+}
+
+bool kernel_force_record(struct daemon *daemon,
+			 const struct kernel_record *record)
+{
+	expect(is_connected(host_of(daemon)) && !has_quorum(),
+	       "node %u forces a record beside a quorum", host_of(daemon)->id);
+	for (unsigned int i = 0; i < record->n; i++)
+		expect(is_connected(&sim.hosts[record->hosts[i].id - 1]),
+		       "a forced record lists a node that is not heard");
+
+	sim.record = *record;
+	sim.n_records++;
+	update_contact();
 	return true;
 }
 
@@ -285,8 +362,8 @@ static void update_lease(struct model_socket *socket)
 static void deliver_unsafely(struct model_socket *socket)
 {
 	const struct host *host = socket->host;
-	bool will_be_excluded =
-		host->cut_until > host->last_contact + sim.detect_ms;
+	bool will_be_excluded = host->cut_until >
+				host->last_contact + sim.detect_ms;
 
 	if (socket->is_safe || socket->is_suspended || !will_be_excluded)
 		return;

@@ -32,8 +32,7 @@ static void stall(struct host *host, int64_t ms)
 /* End all faults, and check that all nodes have one ring and the quorum. */
 static void recover(void)
 {
-	for_each_host(host)
-	{
+	for_each_host(host) {
 		host->cut_until = host->stalled_until = 0;
 		if (!host->daemon)
 			start_daemon(host);
@@ -41,8 +40,9 @@ static void recover(void)
 	run_idle(SETTLE_MS);
 
 	check_settled(all_nodes());
-	for_each_host(host) expect(host->tracker->quorate,
-				   "node %u ends without the quorum", host->id);
+	for_each_host(host)
+		expect(host->tracker->quorate,
+		       "node %u ends without the quorum", host->id);
 }
 
 static void expect_quorum(struct host *host, bool quorate, const char *when)
@@ -68,7 +68,8 @@ static void inject_fault(void)
 
 	switch (random_below(10)) {
 	case 0:
-		for_each_host(each) cut(each, outage);
+		for_each_host(each)
+			cut(each, outage);
 		break;
 	case 1:
 		stall(host, random_outage());
@@ -95,8 +96,9 @@ static void chaos(void)
 
 	cluster_init(n, chance(70) ? 1200 : 3000, n == 2 ? "two_node: 1" : "");
 	for (int round = 0; round < 12; round++) {
-		for_each_host(host) if (!host->daemon && chance(60))
-			start_daemon(host);
+		for_each_host(host)
+			if (!host->daemon && chance(60))
+				start_daemon(host);
 		run_busy(random_below(chance(40) ? 300 : 2 * sim.detect_ms));
 		inject_fault();
 	}
@@ -241,7 +243,8 @@ static void expect_full_group(const char *when)
 
 	run_idle(SETTLE_MS);
 	check_settled(all_nodes());
-	for_each_host(host) n += count_members(host);
+	for_each_host(host)
+		n += count_members(host);
 	expect(n == CPG_MEMBERS_MAX &&
 		       sim.hosts[0].observer->n_members == CPG_MEMBERS_MAX,
 	       "%u clients are members %s", n, when);
@@ -384,85 +387,181 @@ static void expected_votes(void)
 	expect_quorum(last, false, "with two of five votes");
 }
 
-/* Start the first @n of five daemons, which hear each other but cannot form a ring. */
-static void start_minority(unsigned int n)
+/* ---- the kernel's record ---- */
+
+#define FOR_GOOD (1000 * SETTLE_MS)
+
+static void power_on(struct host *host)
 {
+	host->cut_until = 0;
+	start_daemon(host);
+}
+
+static void power_off(struct host *host)
+{
+	kill_daemon(host);
+	cut(host, FOR_GOOD);
+}
+
+/* Start the first @n of five hosts, whose daemons own their nodes. */
+static void start_owners(unsigned int n)
+{
+	struct config *config = fixture_config(1, 5, "", "");
+
 	cluster_init(5, 1200, "");
 	sim.owns_nodes = true;
-	for_each_host(host) cut(host, 1000 * SETTLE_MS);
-	run_idle(SETTLE_MS);
+	kernel_record_of_config(config, &sim.record);
+	config_free(config);
+	for_each_host(host)
+		cut(host, FOR_GOOD);
 
-	for (unsigned int i = 0; i < n; i++) {
-		start_daemon(&sim.hosts[i]);
-		sim.heartbeats[i].is_up = true;
-	}
+	for (unsigned int i = 0; i < n; i++)
+		power_on(&sim.hosts[i]);
 	run_idle(SETTLE_MS);
 }
 
-static void expect_in_kernel(struct host *host, uint32_t wanted,
-			     const char *when)
+/* Check that the record comes to rest with @wanted, a digit for the votes of each node. */
+static void expect_record(const char *wanted, const char *when)
 {
-	uint32_t actual;
+	char actual[] = "00000";
+	unsigned int n_records;
 
 	run_idle(SETTLE_MS);
-	actual = sim.heartbeats[host->id - 1].expected;
-	expect(actual == wanted, "the kernel of node %u expects %u votes %s",
-	       host->id, actual, when);
+	for (unsigned int i = 0; i < sim.record.n; i++)
+		actual[sim.record.hosts[i].id - 1] += sim.record.hosts[i].votes;
+	expect(!strcmp(actual, wanted), "the record has the votes %s %s",
+	       actual, when);
+
+	n_records = sim.n_records;
+	run_idle(SETTLE_MS);
+	expect(sim.n_records == n_records, "the record keeps changing %s",
+	       when);
+}
+
+static cs_error_t set_votes(struct host *host, uint32_t votes)
+{
+	struct app *app = app_connect(host, SERVICE_VOTEQUORUM);
+	struct ipc_votes_set request = { .node = host->id, .votes = votes };
+
+	app_call(app, VOTES_REQUEST_SETVOTES, &request, sizeof(request));
+	run_idle(SETTLE_MS);
+	return app->error;
+}
+
+static void reload(struct host *host, unsigned int n_nodes, const char *totem)
+{
+	sim.file_nodes = n_nodes;
+	sim.file_totem = totem;
+	app_call(app_connect(host, SERVICE_CFG), CFG_REQUEST_RELOAD, NULL, 0);
+	run_idle(SETTLE_MS);
+}
+
+static void changes(void)
+{
+	struct host *first = &sim.hosts[0];
+
+	start_owners(4);
+	expect(!sim.n_records, "a start changes the record");
+	reload(first, 4, "token: 500");
+	expect_record("11110", "after a reload");
+	reload(first, 4, "token: 600");
+	expect(sim.record.detect_ms == first->daemon->config->detect_ms,
+	       "the record keeps its detection time");
+
+	/* This node has the old file, and must not undo the changes of the others. */
+	power_on(&sim.hosts[4]);
+	expect_record("11111", "after a node has joined");
+	set_votes(first, 2);
+	expect_record("21111", "after a change of the votes");
 }
 
 static void minority(void)
 {
 	struct host *first = &sim.hosts[0], *second = &sim.hosts[1];
-	struct ipc_votes_set majority = { .node = 1, .votes = 3 };
-	struct app *app;
 
-	start_minority(2);
-	app = app_connect(first, SERVICE_VOTEQUORUM);
+	start_owners(2);
 	expect(set_expected(first, 1) == CS_ERR_INVALID_PARAM,
 	       "fewer votes are expected than are alive");
-	expect(app_call(app, VOTES_REQUEST_SETVOTES, &majority,
-			sizeof(majority)) == CS_ERR_NOT_SUPPORTED,
+	expect(set_votes(first, 3) == CS_ERR_NOT_SUPPORTED,
 	       "one of two isolated nodes takes a majority of the votes");
+	expect(set_expected(first, 4) == CS_OK,
+	       "four votes cannot be expected");
+	expect_record("11111", "although the nodes are no majority");
 
 	/* What a node has missed must not give it a quorum at some later time. */
-	stall(second, first->daemon->config->detect_ms + 1000);
+	stall(second, 3 * SETTLE_MS);
 	expect(set_expected(first, 2) == CS_OK,
 	       "the votes that are alive cannot be expected");
-	expect_in_kernel(first, 2, "after the command");
-	expect_in_kernel(second, 5, "although it has missed the announcement");
-
-	set_expected(first, 2);
-	expect_in_kernel(second, 2, "after an announcement");
+	expect_record("11000", "after the command");
+	check_settled(1 << first->id | 1 << second->id);
+	expect_quorum(second, false, "although it has missed the command");
 }
 
-/* The second node has no daemon here; the scenario writes its heartbeats. */
+static void rescue(void)
+{
+	struct host *first = &sim.hosts[0], *second = &sim.hosts[1];
+
+	start_owners(2);
+	set_expected(second, 3);
+	expect_quorum(first, true, "after the command on another node");
+	expect_record("11100", "with three expected votes");
+
+	/* With the others, the first node is a majority of its file, but not of its record. */
+	power_off(second);
+	run_idle(SETTLE_MS);
+	power_on(&sim.hosts[3]);
+	expect_record("11100", "with two of five nodes");
+	power_on(&sim.hosts[4]);
+	expect_record("11111", "with three of five nodes");
+	expect_quorum(first, true, "with three of five nodes");
+}
+
 static void returning(void)
 {
-	const uint32_t announcement = 2048;
-	struct peer_status *other = &sim.heartbeats[1];
-	struct host *host = &sim.hosts[0];
+	struct host *first = &sim.hosts[0], *last = &sim.hosts[4];
+	struct ipc_number two = { 2 };
 
-	start_minority(1);
-	other->is_up = true;
-	other->expected = announcement + 2;
-	expect_in_kernel(host, 5, "after an announcement of unknown age");
+	start_owners(1);
+	set_expected(first, 1);
+	expect_record("10000", "after the command");
 
-	other->expected = 5;
-	run_idle(SETTLE_MS);
-	other->expected = announcement + 1;
-	expect_in_kernel(host, 5,
-			 "after an announcement that has overlooked it");
-
-	other->quorate = true;
-	other->expected = 1;
-	expect_in_kernel(host, 2, "in order to join a single node");
-	expect_quorum(host, false, "before it has joined");
-	expect(set_expected(host, 2) == CS_ERR_TRY_AGAIN,
+	power_on(last);
+	expect(app_call(app_connect(last, SERVICE_VOTEQUORUM),
+			VOTES_REQUEST_SETEXPECTED, &two,
+			sizeof(two)) == CS_ERR_TRY_AGAIN,
 	       "the votes are lowered beside a quorum");
-
-	other->is_up = false;
-	expect_in_kernel(host, 5, "after the node with the quorum has gone");
+	expect_record("10001", "after a node has returned");
+	expect_quorum(last, true, "after it has returned");
 }
+
+static void single_node(void)
+{
+	start_owners(1);
+	set_votes(&sim.hosts[0], 3);
+	expect_record("31100", "after a single node has taken the majority");
+}
+
+static void reload_minority(void)
+{
+	struct host *first = &sim.hosts[0], *second = &sim.hosts[1];
+
+	start_owners(2);
+	reload(first, 3, "");
+	expect_quorum(first, false, "before the other node has the new file");
+	check_settled(1 << first->id | 1 << second->id);
+	reload(second, 3, "");
+	expect_record("11100", "after both nodes have reloaded");
+
+	/* The cluster grows again, but these two nodes keep their short file. */
+	for (int i = 2; i < 5; i++)
+		power_on(&sim.hosts[i]);
+	expect_record("11111", "after all nodes have joined");
+	for (int i = 2; i < 5; i++)
+		power_off(&sim.hosts[i]);
+	expect_record("11111", "although it is newer than the file");
+}
+
+/* ---- the quorum device ---- */
 
 static cs_error_t poll_device(struct app *device, const struct ring *ring,
 			      bool casts_vote)
@@ -502,8 +601,7 @@ static void device(void)
 
 	cut(winner, 100 * SETTLE_MS);
 	run_idle(3000);
-	for_each_host(host)
-	{
+	for_each_host(host) {
 		expect(host->tracker->nodes == all_nodes(),
 		       "node %u reports a quorum before the device has voted",
 		       host->id);
@@ -535,8 +633,12 @@ const struct scenario scenarios[] = {
 	{ "votes/two_node", two_node },
 	{ "votes/tie_breaker", tie_breaker },
 	{ "votes/expected", expected_votes },
-	{ "votes/minority", minority },
-	{ "votes/returning", returning },
 	{ "votes/device", device },
+	{ "record/changes", changes },
+	{ "record/minority", minority },
+	{ "record/rescue", rescue },
+	{ "record/returning", returning },
+	{ "record/single_node", single_node },
+	{ "record/reload", reload_minority },
 	{},
 };

@@ -106,8 +106,11 @@ struct app {
  * @detect_ms: the kernel's detection time
  * @quorum: further lines for that section of corosync.conf
  * @outage_ms: the time so far for which some host was cut off or stalled
- * @owns_nodes: the daemons set the votes of their nodes. The model's quorum ignores these
- * @heartbeats: what all daemons then hear of each node; the scenario sets the flags
+ * @owns_nodes: the daemons keep @record up to date. Otherwise each host has one vote
+ * @record: the newest cluster record, which the hosts that are not cut off share
+ * @n_records: how often it was changed or forced
+ * @file_nodes: a reload finds the nodes from 1 to this number in corosync.conf
+ * @file_totem: and these further lines in the section "totem"
  */
 struct sim {
 	int64_t now;
@@ -117,7 +120,10 @@ struct sim {
 	const char *quorum;
 	int64_t outage_ms;
 	bool owns_nodes;
-	struct peer_status heartbeats[HOSTS_MAX];
+	struct kernel_record record;
+	unsigned int n_records;
+	unsigned int file_nodes;
+	const char *file_totem;
 };
 
 extern struct sim sim;
@@ -155,6 +161,15 @@ void kernel_attach(struct host *host);
 void kernel_close(struct host *host);
 void kernel_tick(void);
 void kernel_free(void);
+
+/* These are the functions of struct daemon_host, for a daemon that owns its node. */
+bool kernel_get_peers(struct daemon *daemon,
+		      struct peer_status status[CONFIG_NODES_MAX]);
+bool kernel_get_record(struct daemon *daemon, struct kernel_record *record);
+void kernel_change_record(struct daemon *daemon,
+			  const struct kernel_record *record);
+bool kernel_force_record(struct daemon *daemon,
+			 const struct kernel_record *record);
 
 /* ---- cluster.c ---- */
 

@@ -176,11 +176,21 @@ static bool get_peers(struct daemon *daemon,
 	return node_get_peers(&process.node, daemon->config, status);
 }
 
-static void set_votes(struct daemon *daemon, uint32_t votes, uint32_t expected)
+static bool get_record(struct daemon *daemon, struct kernel_record *record)
 {
-	node_set_votes(&process.node, votes, expected);
-	if (daemon_is_isolated(daemon))
-		node_leave_larger_view(&process.node, daemon->config);
+	return node_get_record(&process.node, record);
+}
+
+static void change_record(struct daemon *daemon,
+			  const struct kernel_record *record)
+{
+	node_change_record(&process.node, daemon->config, record);
+}
+
+static bool force_record(struct daemon *daemon,
+			 const struct kernel_record *record)
+{
+	return node_force_record(&process.node, daemon->config, record);
 }
 
 static struct daemon_host host = {
@@ -190,6 +200,8 @@ static struct daemon_host host = {
 	.reload = reload,
 	.get_links = get_links,
 	.get_peers = get_peers,
+	.change_record = change_record,
+	.force_record = force_record,
 };
 
 /* ---- the event loop ---- */
@@ -243,7 +255,7 @@ static int serve(struct config *config)
 	}
 
 	if (process.node.is_derived)
-		host.set_votes = set_votes;
+		host.get_record = get_record;
 
 	set_priority(config);
 	reserve_resources();

@@ -174,6 +174,16 @@ static bool has_address(const struct config_node *node)
 	return false;
 }
 
+/* Return true if the kernel can tell the node @id from the earlier nodes. */
+static bool has_own_kernel_id(const struct config *config, uint32_t id)
+{
+	for (unsigned int i = 0; i < config->n_nodes; i++)
+		if (config_kernel_id(config->nodes[i].id) ==
+		    config_kernel_id(id))
+			return false;
+	return config_kernel_id(id);
+}
+
 static bool finish_node(struct config *config, const struct config_host *host)
 {
 	unsigned int index = config->n_nodes;
@@ -186,6 +196,11 @@ static bool finish_node(struct config *config, const struct config_host *host)
 				   "each node needs a nodeid above 0");
 	if (config_find_node(config, node->id))
 		return config_fail(config, key, "two nodes have the nodeid %u",
+				   node->id);
+	if (!has_own_kernel_id(config, node->id))
+		return config_fail(config, key,
+				   "the low 31 bits of the nodeid %u are 0 or "
+				   "those of another node; choose another id",
 				   node->id);
 
 	node_key(key, index, "quorum_votes");

@@ -127,6 +127,12 @@ void config_free(struct config *config);
 /* Log each option that is accepted although it has no effect. */
 void config_log_ignored(const struct config *config);
 
+/* Return the id that the kernel has for the node @id. The kernel's ids have only 31 bits. */
+static inline uint32_t config_kernel_id(uint32_t id)
+{
+	return id & INT32_MAX;
+}
+
 /* Return the node with @id, or NULL. */
 const struct config_node *config_find_node(const struct config *config,
 					   uint32_t id);

@@ -31,6 +31,9 @@
 #define HEARTBEATS_PER_DETECTION 40
 #define HEARTBEAT_MIN_MS 100
 
+#define FNV_OFFSET_BASIS 0xcbf29ce484222325
+#define FNV_PRIME 0x100000001b3
+
 /* ---- what the kernel knows ---- */
 
 static bool fail(const struct node *node, const char *action, int err)
@@ -146,8 +149,6 @@ bool node_get_peers(struct node *node, const struct config *config,
 			continue;
 		status[i].is_up = true;
 		status[i].quorate = gsock_rec_num(link, GSOCK_A_PEER_EPOCH);
-		status[i].expected =
-			gsock_rec_num(link, GSOCK_A_PEER_EXPECTED_VOTES);
 	}
 	gsock_rec_free(peers);
 	return true;
@@ -186,10 +187,15 @@ static bool check_peers(struct node *node, const struct config *config)
 	return !missing;
 }
 
-/* With other votes, a ring could have Corosync's quorum and yet be unable to form. */
-static bool check_settings(struct node *node, const struct config *config)
+/*
+ * With other votes, a ring could have Corosync's quorum and yet be unable to form. A node that
+ * @is_starting without a quorum may have an outdated record or none, which proves nothing.
+ */
+static bool check_settings(struct node *node, const struct config *config,
+			   bool is_starting)
 {
 	uint32_t expected, votes;
+	bool quorate, is_current, agrees;
 	struct gsock_rec *rec;
 	int err = gsock_node_get(node->ctx, &rec);
 
@@ -203,30 +209,34 @@ static bool check_settings(struct node *node, const struct config *config)
 		return false;
 	}
 
-	expected = gsock_rec_num(rec, GSOCK_A_NODE_EXPECTED_LOCAL);
+	expected = gsock_rec_num(rec, GSOCK_A_NODE_CLUSTER_VOTES);
 	votes = gsock_rec_num(rec, GSOCK_A_NODE_VOTES);
+	quorate = gsock_rec_num(rec, GSOCK_A_NODE_QUORATE);
 	gsock_rec_free(rec);
 
-	if (expected != config->node_votes || votes != config->self->votes) {
-		log_error("the kernel's node has %u of %u votes, but %s gives "
-			  "it %u of %u; make " NODE_FILE " agree, and reload "
-			  "gsock.service",
+	is_current = quorate || !is_starting;
+	agrees = expected == config->node_votes && votes == config->self->votes;
+	if (is_current && !agrees) {
+		log_error("the cluster record gives this node %u of %u votes, "
+			  "but %s gives it %u of %u; correct that file, or see "
+			  "gsockctl cluster show",
 			  votes, expected, config->file, config->self->votes,
 			  config->node_votes);
 		return false;
 	}
 
 	if (node_detect_ms(node) < config->detect_ms)
-		log_warning(
-			"an outage of %u ms removes a node; for Corosync's "
-			"tolerance, add 'node set detect %ums' to " NODE_FILE,
-			node->detect_ms, config->detect_ms);
+		log_warning("an outage of %u ms removes a node; for Corosync's "
+			    "tolerance, run gsockctl cluster set detect %ums",
+			    node->detect_ms, config->detect_ms);
 	return true;
 }
 
-static bool check_node(struct node *node, const struct config *config)
+static bool check_node(struct node *node, const struct config *config,
+		       bool is_starting)
 {
-	return check_settings(node, config) && check_peers(node, config);
+	return check_settings(node, config, is_starting) &&
+	       check_peers(node, config);
 }
 
 /* ---- a derived configuration ---- */
@@ -300,36 +310,31 @@ static void write_addresses(int fd, const struct config *config,
 	}
 }
 
-/*
- * The votes and the peers are forced, because Corosync's rules decide which changes are
- * permitted. New votes of a reload follow through node_set_votes(), when the ring has them.
- */
+/* What restore() gives the node. Each includes the earlier ones. */
+enum extent { CONFIGURE_NOTHING, CONFIGURE_IDENTITY, CONFIGURE_NETWORK };
+
+/* The votes and the times are in the record, and so have no command. */
 static void write_commands(int fd, const struct node *node,
-			   const struct config *config)
+			   const struct config *config, enum extent extent)
 {
-	uint32_t heartbeat_ms = MAX(
-		config->detect_ms / HEARTBEATS_PER_DETECTION, HEARTBEAT_MIN_MS);
+	if (extent == CONFIGURE_NOTHING)
+		return;
 
-	/* Corosync has larger ids than the kernel, which then keeps a random one. */
-	if (config->self->id <= INT32_MAX)
-		dprintf(fd, "node set id %u\n", config->self->id);
+	dprintf(fd, "node set id %u\n", config_kernel_id(config->self->id));
 	dprintf(fd, "node set cluster %s\n", config->cluster);
-	dprintf(fd, "node set votes %u expected-votes %u --force\n",
-		node->votes, node->expected);
-	dprintf(fd, "node set heartbeat %ums detect %ums\n", heartbeat_ms,
-		config->detect_ms);
-
 	if (node->key_id)
 		dprintf(fd, "key use %08x\n", node->key_id);
 	else
 		dprintf(fd, "key use none\n");
+	if (extent == CONFIGURE_IDENTITY)
+		return;
 
 	write_addresses(fd, config, config->self, "bearer add", "\nbearer add");
 	dprintf(fd, "\n");
 	for (unsigned int i = 0; i < config->n_nodes; i++) {
 		write_addresses(fd, config, &config->nodes[i], "peer add",
 				" alias");
-		dprintf(fd, " --force\n");
+		dprintf(fd, "\n");
 	}
 }
 
@@ -389,15 +394,16 @@ static bool run_restore(int input, int output)
 	return false;
 }
 
-/* Make the node's configuration that of @config, or remove it if that is NULL. */
-static bool restore(const struct node *node, const struct config *config)
+/* Replace the node's configuration by that of @config, to the given @extent. */
+static bool restore(const struct node *node, const struct config *config,
+		    enum extent extent)
 {
 	int input = memfd_create("commands", MFD_CLOEXEC);
 	int output = memfd_create("messages", MFD_CLOEXEC);
 	bool ok = input >= 0 && output >= 0;
 
-	if (ok && config)
-		write_commands(input, node, config);
+	if (ok)
+		write_commands(input, node, config, extent);
 	ok = ok && run_restore(input, output);
 	if (!ok)
 		log_error("cannot configure the kernel's node");
@@ -437,90 +443,144 @@ static bool check_unused(struct node *node, const struct config *config)
 	return !is_foreign;
 }
 
-/* ---- the votes of a derived node ---- */
+/* ---- the record of a derived node ---- */
 
-static int force_votes(struct node *node, uint32_t votes, uint32_t expected)
+static bool read_cluster(struct node *node)
 {
-	struct gsock_settings *settings;
-	int err = gsock_settings_new(&settings);
+	int err = gsock_cluster_get(node->ctx, &node->cluster);
 
-	if (err)
-		return err;
-
-	err = gsock_settings_put_num(settings, GSOCK_A_NODE_VOTES, votes);
-	if (!err)
-		err = gsock_settings_put_num(
-			settings, GSOCK_A_NODE_EXPECTED_VOTES, expected);
-	if (!err)
-		err = gsock_settings_put_num(settings, GSOCK_A_NODE_FORCE, 1);
-	if (!err)
-		err = gsock_node_set(node->ctx, settings);
-	gsock_settings_free(settings);
-	return err;
+	/* A change has interrupted the dump, and the caller will try again. */
+	if (err == -EBUSY)
+		return false;
+	return !err || fail(node, "read the cluster record", err);
 }
 
-void node_set_votes(struct node *node, uint32_t votes, uint32_t expected)
+bool node_get_record(struct node *node, struct kernel_record *record)
 {
-	int err;
+	const struct gsock_cluster *cluster = &node->cluster;
 
-	if (votes == node->votes && expected == node->expected)
-		return;
-
-	err = force_votes(node, votes, expected);
-	if (err) {
-		fail(node, "set the votes of the kernel's node", err);
-		return;
-	}
-	node->votes = votes;
-	node->expected = expected;
-}
-
-static bool waits_in_larger_view(struct node *node)
-{
-	struct gsock_rec *rec;
-	uint32_t decided;
-	bool quorate;
-
-	if (gsock_node_get(node->ctx, &rec))
+	if (!read_cluster(node) || !cluster->cluster_id)
 		return false;
 
-	decided = gsock_rec_num(rec, GSOCK_A_NODE_EXPECTED_DECIDED);
-	quorate = gsock_rec_num(rec, GSOCK_A_NODE_QUORATE);
-	gsock_rec_free(rec);
-	return !quorate && decided > node->expected;
+	*record = (struct kernel_record){
+		.detect_ms = cluster->params[GSOCK_CURRENT].detect_ms,
+		.is_changing = cluster->joint || cluster->requested,
+	};
+	for (uint32_t i = 0; i < cluster->n_hosts; i++) {
+		const struct gsock_host *host = &cluster->hosts[i];
+		uint32_t votes = host->votes[GSOCK_CURRENT];
+
+		if (votes && record->n < CONFIG_NODES_MAX)
+			record->hosts[record->n++] =
+				(struct kernel_host){ host->node, votes };
+	}
+	return true;
 }
 
-/*
- * Whatever is set, a suspended node expects the votes of its last view. It leaves that view
- * with its last bearer, as in "Changing the nodes" in gsockctl(8).
- */
-void node_leave_larger_view(struct node *node, const struct config *config)
+static void append_host(struct gsock_cluster *cluster, uint32_t id,
+			uint32_t votes)
 {
-	const struct ip_address *links = config->self->links;
+	cluster->hosts[cluster->n_hosts++] = (struct gsock_host){
+		.node = id,
+		.listed = { true, true },
+		.votes = { votes, votes },
+	};
+}
+
+/* Make @record both configurations of @cluster. It is open, so that any peer can join. */
+static void write_cluster(struct gsock_cluster *cluster,
+			  const struct config *config,
+			  const struct kernel_record *record)
+{
+	uint32_t own_id = config_kernel_id(config->self->id);
+	struct gsock_cluster_params params = {
+		.heartbeat_ms =
+			MAX(record->detect_ms / HEARTBEATS_PER_DETECTION,
+			    HEARTBEAT_MIN_MS),
+		.detect_ms = record->detect_ms,
+		.open = true,
+	};
+	bool lists_self = false;
+
+	cluster->params[GSOCK_CURRENT] = params;
+	cluster->params[GSOCK_NEW] = params;
+
+	cluster->n_hosts = 0;
+	for (unsigned int i = 0; i < record->n; i++) {
+		append_host(cluster, record->hosts[i].id,
+			    record->hosts[i].votes);
+		if (record->hosts[i].id == own_id)
+			lists_self = true;
+	}
+
+	/* A node can force only a record that lists it. */
+	if (!lists_self)
+		append_host(cluster, own_id, 0);
+}
+
+void node_change_record(struct node *node, const struct config *config,
+			const struct kernel_record *record)
+{
 	int err;
 
-	if (!waits_in_larger_view(node))
+	if (!read_cluster(node))
 		return;
 
-	log_notice("the kernel's node joins again, and expects %u votes",
-		   node->expected);
+	write_cluster(&node->cluster, config, record);
+	err = gsock_cluster_change(node->ctx, &node->cluster);
 
-	/* If a bearer remains, adding it fails, and is reported. */
-	for (int i = 0; i < CONFIG_LINKS_MAX; i++)
-		if (links[i].family)
-			gsock_bearer_del(node->ctx, links[i].family,
-					 links[i].bytes, config->ports[i]);
+	/* These conditions end when another change does, or when more nodes have joined. */
+	if (err == -ESTALE || err == -EBUSY || err == -ENOLINK ||
+	    err == -EDEADLK)
+		return;
+	if (err)
+		fail(node, "change the cluster record", err);
+}
 
-	for (int i = 0; i < CONFIG_LINKS_MAX; i++) {
-		if (!links[i].family)
-			continue;
-		err = gsock_bearer_add(node->ctx, links[i].family,
-				       links[i].bytes, config->ports[i], NULL);
-		if (err)
-			log_error("cannot use link %d again: %s; repair it, "
-				  "and run corosync-cfgtool -R",
-				  i, strerror(-err));
+bool node_force_record(struct node *node, const struct config *config,
+		       const struct kernel_record *record)
+{
+	int err;
+
+	if (!read_cluster(node))
+		return false;
+
+	write_cluster(&node->cluster, config, record);
+	err = gsock_cluster_force(node->ctx, &node->cluster);
+	if (err)
+		return fail(node, "force the cluster record", err);
+
+	log_notice("forced a cluster record of the %u nodes that are alive",
+		   node->cluster.n_hosts);
+	return true;
+}
+
+/* Return the id that all nodes give the cluster @name: its FNV-1a hash, but never 0. */
+static uint64_t cluster_id_of(const char *name)
+{
+	uint64_t hash = FNV_OFFSET_BASIS;
+
+	for (; *name; name++)
+		hash = (hash ^ (uint8_t)*name) * FNV_PRIME;
+	return hash ?: 1;
+}
+
+/* Make the node volatile, and give it the record of @config, or none if that is NULL. */
+static bool supply_record(struct node *node, const struct config *config)
+{
+	struct gsock_cluster *cluster = &node->cluster;
+	struct kernel_record record;
+	int err;
+
+	memset(cluster, 0, sizeof(*cluster));
+	if (config) {
+		kernel_record_of_config(config, &record);
+		write_cluster(cluster, config, &record);
+		cluster->cluster_id = cluster_id_of(config->cluster);
 	}
+
+	err = gsock_cluster_load(node->ctx, cluster);
+	return !err || fail(node, "load the cluster record", err);
 }
 
 /* ---- start and stop ---- */
@@ -544,14 +604,17 @@ bool node_start(struct node *node, const struct config *config)
 		return fail(node, "reserve the group " NODE_GROUP, err);
 
 	if (!lstat(NODE_FILE, &unused))
-		return check_node(node, config);
+		return check_node(node, config, true);
 
-	node->votes = config->self->votes;
-	node->expected = config->node_votes;
-	node->is_derived = check_unused(node, config) &&
-			   identify_key(node, config, true, &node->key_id) &&
-			   restore(node, config);
-	return node->is_derived;
+	if (!check_unused(node, config) ||
+	    !identify_key(node, config, true, &node->key_id))
+		return false;
+
+	/* A node accepts a record only while it has no bearer, and forgets it with its id. */
+	node->is_derived = true;
+	return restore(node, config, CONFIGURE_IDENTITY) &&
+	       supply_record(node, config) &&
+	       restore(node, config, CONFIGURE_NETWORK);
 }
 
 bool node_reload(struct node *node, const struct config *config)
@@ -559,7 +622,7 @@ bool node_reload(struct node *node, const struct config *config)
 	uint32_t key_id;
 
 	if (!node->is_derived)
-		return check_node(node, config);
+		return check_node(node, config, false);
 
 	if (!identify_key(node, config, false, &key_id))
 		return false;
@@ -567,12 +630,12 @@ bool node_reload(struct node *node, const struct config *config)
 		log_error("a reload cannot change the key; restart all nodes");
 		return false;
 	}
-	return restore(node, config);
+	return restore(node, config, CONFIGURE_NETWORK);
 }
 
 void node_stop(struct node *node)
 {
-	if (node->is_derived)
-		restore(node, NULL);
+	if (node->is_derived && restore(node, NULL, CONFIGURE_NOTHING))
+		supply_record(node, NULL);
 	gsock_ctx_free(node->ctx);
 }

@@ -17,17 +17,15 @@
  * @ctx: the netlink socket
  * @is_derived: its configuration comes from corosync.conf
  * @key_id: if so, the id of the key in use, or 0
- * @votes: if so, the votes that it was last given
- * @expected: likewise, its expected votes
  * @detect_ms: the detection time when it was last read
+ * @cluster: room for the cluster record
  */
 struct node {
 	struct gsock_ctx *ctx;
 	bool is_derived;
 	uint32_t key_id;
-	uint32_t votes;
-	uint32_t expected;
 	uint32_t detect_ms;
+	struct gsock_cluster cluster;
 };
 
 /* These two log the cause of a failure. A failed reload changes nothing. */
@@ -47,9 +45,11 @@ void node_get_links(struct node *node, const struct config_node *peer,
 bool node_get_peers(struct node *node, const struct config *config,
 		    struct peer_status status[CONFIG_NODES_MAX]);
 
-/* Set the votes of a derived node. A failure is logged, and the next call tries again. */
-void node_set_votes(struct node *node, uint32_t votes, uint32_t expected);
-/* Make a derived node without a quorum forget a view that expects more votes than it does. */
-void node_leave_larger_view(struct node *node, const struct config *config);
+/* The record of a derived node; see struct daemon_host. These log the cause of a failure. */
+bool node_get_record(struct node *node, struct kernel_record *record);
+void node_change_record(struct node *node, const struct config *config,
+			const struct kernel_record *record);
+bool node_force_record(struct node *node, const struct config *config,
+		       const struct kernel_record *record);
 
 #endif /* HOST_NODE_H */

@@ -19,7 +19,7 @@
 #include "ring/ring.h"
 
 /* The kernel keeps apart the daemons whose formats differ. */
-#define PROTOCOL_TAG "corosync/1"
+#define PROTOCOL_TAG "corosync/2"
 #define HELLO_MAGIC 0x48454c4f
 
 /* A batch takes no further message that would make it longer than this. */

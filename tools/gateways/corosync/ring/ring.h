@@ -253,6 +253,12 @@ void ring_free(struct ring *ring);
 void ring_send(struct ring *ring, const struct buffer *head, const void *data,
 	       size_t len);
 
+/* Return true if this daemon is the most senior one of its view, and no merge is in progress. */
+static inline bool ring_is_senior(const struct ring *ring)
+{
+	return ring->n_peers && !ring->rank && !ring->hellos_missing;
+}
+
 /* Read the socket, deliver, and transmit. Not to be called from the listener. */
 void ring_run(struct ring *ring, int64_t now);
 

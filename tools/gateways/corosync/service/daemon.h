@@ -69,12 +69,35 @@ struct link_status {
 	uint32_t mtu;
 };
 
-/* A node whose heartbeats arrive @is_up. They tell its kernel's quorum and expected votes. */
+/* A node whose heartbeats arrive @is_up. They tell whether its kernel has a quorum. */
 struct peer_status {
 	bool is_up;
 	bool quorate;
-	uint32_t expected;
 };
+
+/* A host of the kernel's record: the result of config_kernel_id(), and at least one vote. */
+struct kernel_host {
+	uint32_t id;
+	uint32_t votes;
+};
+
+/**
+ * struct kernel_record - the configuration in the kernel's cluster record
+ * @hosts: the @n hosts that have votes, in any order
+ * @n: their number
+ * @detect_ms: the detection time
+ * @is_changing: a change to another configuration is in progress; requests ignore this
+ */
+struct kernel_record {
+	struct kernel_host hosts[CONFIG_NODES_MAX];
+	unsigned int n;
+	uint32_t detect_ms;
+	bool is_changing;
+};
+
+/* Make @record the one with which a node of @config starts. */
+void kernel_record_of_config(const struct config *config,
+			     struct kernel_record *record);
 
 /**
  * struct daemon_host - the I/O of the services; none of these calls back into them
@@ -86,8 +109,10 @@ struct peer_status {
  * @get_links: fill in the status of each link to @node
  * @get_peers: fill in the zeroed status of each node, in the order of the configuration.
  *	Return false on failure
- * @set_votes: make these the numbers of the kernel's node. The call is repeated, whether or
- *	not they change. NULL if the daemon does not own the node; @get_peers is then unused
+ * @get_record: read the kernel's record, or return false. NULL if the daemon does not own
+ *	the node; @get_peers and the next two are then unused
+ * @change_record: ask the cluster to change to @record, which may or may not happen
+ * @force_record: replace the record of a node without a quorum, or return false
  */
 struct daemon_host {
 	void (*respond)(struct client *client, const struct iovec *iov, int n);
@@ -98,8 +123,11 @@ struct daemon_host {
 			  struct link_status status[CONFIG_LINKS_MAX]);
 	bool (*get_peers)(struct daemon *daemon,
 			  struct peer_status status[CONFIG_NODES_MAX]);
-	void (*set_votes)(struct daemon *daemon, uint32_t votes,
-			  uint32_t expected);
+	bool (*get_record)(struct daemon *daemon, struct kernel_record *record);
+	void (*change_record)(struct daemon *daemon,
+			      const struct kernel_record *record);
+	bool (*force_record)(struct daemon *daemon,
+			     const struct kernel_record *record);
 };
 
 /* The quorum device as one node sees it: VOTEQUORUM_INFO_QDEVICE_*, and its name or "". */
@@ -128,10 +156,9 @@ struct voter {
  * @device_deadline: when the device counts as dead
  * @device_unreported: the other nodes do not have the latest state of the device
  * @device_report_queued: a message with its state is on its way
- * @update_kernel_at: when the kernel's node is next given its votes
- * @announce_until: until when @expected is announced to the nodes that have no ring, or 0
- * @may_announce: for each node of the configuration, it was heard without an announcement
- *	during this isolation, and has been up since
+ * @update_kernel_at: when the kernel's record is next compared with the votes
+ * @forced_until: until when the @expected that was set in isolation prevails in a merge
+ * @reload_unrecorded: the kernel's record has not matched the ring since the last reload
  */
 struct votes {
 	struct voter voters[VOTERS_MAX];
@@ -144,8 +171,8 @@ struct votes {
 	bool device_unreported;
 	bool device_report_queued;
 	int64_t update_kernel_at;
-	int64_t announce_until;
-	bool may_announce[CONFIG_NODES_MAX];
+	int64_t forced_until;
+	bool reload_unrecorded;
 };
 
 /* The @client that asks to shut down, or NULL, with its flags and the end of the wait. */

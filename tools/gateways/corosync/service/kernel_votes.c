@@ -1,47 +1,93 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The votes of the kernel's node. Its quorum decides which nodes can form a ring, so a
- * daemon that owns the node gives it the numbers of votes.c (R8 to R11 in corosync.rst).
+ * The votes in the kernel's cluster record. Its quorum decides which nodes can form a ring,
+ * so a daemon that owns the node keeps the record in step with votes.c (R8 and R9 in
+ * corosync.rst).
  *
  * A daemon is isolated while the kernel has no quorum. It then cannot send messages, but
- * the kernel's heartbeats still tell which nodes are alive, and how many votes they expect.
+ * the kernel's heartbeats still tell which nodes are alive.
  */
-#include <string.h>
 #include <sys/param.h>
 #include "service/service.h"
 
 #define UPDATE_INTERVAL_MS 200
-
-/*
- * No cluster has more votes than this, and the kernel accepts twice as many. A node that
- * expects ANNOUNCEMENT_BASE + N votes announces that the administrator has set N.
- */
-#define ANNOUNCEMENT_BASE (CONFIG_NODES_MAX * CONFIG_VOTES_MAX)
+/* The time that a ring has to form after a forced record, besides the kernel's detection time. */
+#define FORMATION_MS 10000
+/* A limit on the votes of a record that leaves out no node. */
+#define ALL_VOTES UINT32_MAX
 
 /**
- * struct survey - the nodes that an isolated daemon hears; a number is 0 if there is no such node
+ * struct survey - the nodes that an isolated daemon hears
  * @n_peers: how many they are
- * @isolated_votes: the votes of those without a quorum, and of this node
- * @quorate_expected: the most votes that one with a quorum expects
- * @isolated_expected: the most votes that another one expects, unless it announces
- * @announced: the highest number that one has begun to announce while it was heard
+ * @hears_quorum: one of them has the kernel's quorum
+ * @alive: the voters among them and this node
  */
 struct survey {
 	unsigned int n_peers;
-	uint32_t isolated_votes;
-	uint32_t quorate_expected;
-	uint32_t isolated_expected;
-	uint32_t announced;
+	bool hears_quorum;
+	struct kernel_record alive;
 };
 
 static bool owns_node(const struct daemon *daemon)
 {
-	return daemon->host->set_votes;
+	return daemon->host->get_record;
 }
 
-static uint32_t own_votes(struct daemon *daemon)
+/* ---- records ---- */
+
+static uint32_t votes_in(const struct kernel_record *record, uint32_t kernel_id)
 {
-	return votes_find(daemon, own_id(daemon))->votes;
+	for (unsigned int i = 0; i < record->n; i++)
+		if (record->hosts[i].id == kernel_id)
+			return record->hosts[i].votes;
+	return 0;
+}
+
+static uint32_t total_votes(const struct kernel_record *record)
+{
+	uint32_t total = 0;
+
+	for (unsigned int i = 0; i < record->n; i++)
+		total += record->hosts[i].votes;
+	return total;
+}
+
+/* A record is open, so a node without votes needs no entry. */
+static void add_host(struct kernel_record *record, uint32_t node_id,
+		     uint32_t votes)
+{
+	uint32_t id = config_kernel_id(node_id);
+
+	if (votes && record->n < CONFIG_NODES_MAX && !votes_in(record, id))
+		record->hosts[record->n++] = (struct kernel_host){ id, votes };
+}
+
+static bool records_equal(const struct kernel_record *a,
+			  const struct kernel_record *b)
+{
+	for (unsigned int i = 0; i < a->n; i++)
+		if (votes_in(b, a->hosts[i].id) != a->hosts[i].votes)
+			return false;
+	return a->n == b->n && a->detect_ms == b->detect_ms;
+}
+
+/* Return true if the hosts of @alive have more than half of the votes of @record. */
+static bool is_majority(const struct kernel_record *alive,
+			const struct kernel_record *record)
+{
+	uint32_t present = 0;
+
+	for (unsigned int i = 0; i < alive->n; i++)
+		present += votes_in(record, alive->hosts[i].id);
+	return 2 * present > total_votes(record);
+}
+
+void kernel_record_of_config(const struct config *config,
+			     struct kernel_record *record)
+{
+	*record = (struct kernel_record){ .detect_ms = config->detect_ms };
+	for (unsigned int i = 0; i < config->n_nodes; i++)
+		add_host(record, config->nodes[i].id, config->nodes[i].votes);
 }
 
 /* A node may still have the votes that were set at run time, or those of the file again. */
@@ -53,37 +99,39 @@ static uint32_t most_votes_of(struct daemon *daemon,
 	return voter ? MAX(voter->votes, node->votes) : node->votes;
 }
 
-/* Votes that no node has, such as that of a quorum device, must not prevent a ring. */
-static uint32_t expected_of_nodes(struct daemon *daemon)
+/* Make @record one of the members of the ring. */
+static void list_members(struct daemon *daemon, struct kernel_record *record)
+{
+	const struct node_set *members = &daemon->ring.members;
+
+	*record = (struct kernel_record){
+		.detect_ms = daemon->config->detect_ms,
+	};
+	for (uint32_t i = 0; i < members->n; i++)
+		add_host(record, members->ids[i],
+			 votes_find(daemon, members->ids[i])->votes);
+}
+
+/*
+ * Add the absent nodes of the file to @record, until it has @expected votes. Votes that no
+ * node has, such as that of a quorum device, are left out, since they could prevent a ring.
+ */
+static void add_absent(struct daemon *daemon, struct kernel_record *record,
+		       uint32_t expected)
 {
 	const struct config *config = daemon->config;
-	uint32_t total = 0;
 
-	for (unsigned int i = 0; i < config->n_nodes; i++)
-		total += most_votes_of(daemon, &config->nodes[i]);
-	return MIN(daemon->votes.expected, total);
-}
+	for (unsigned int i = 0; i < config->n_nodes; i++) {
+		const struct config_node *node = &config->nodes[i];
+		uint32_t total = total_votes(record);
 
-/* A daemon that dies while it announces leaves the number in its kernel (R10). */
-static void track_announcers(struct daemon *daemon,
-			     const struct peer_status *peers)
-{
-	bool *may_announce = daemon->votes.may_announce;
-
-	for (unsigned int i = 0; i < daemon->config->n_nodes; i++) {
-		if (!peers[i].is_up)
-			may_announce[i] = false;
-		else if (peers[i].expected <= ANNOUNCEMENT_BASE)
-			may_announce[i] = true;
+		if (total >= expected)
+			return;
+		if (!node_set_has(&daemon->ring.members, node->id))
+			add_host(record, node->id,
+				 MIN(most_votes_of(daemon, node),
+				     expected - total));
 	}
-}
-
-static void end_announcements(struct daemon *daemon)
-{
-	struct votes *votes = &daemon->votes;
-
-	votes->announce_until = 0;
-	memset(votes->may_announce, 0, sizeof(votes->may_announce));
 }
 
 static bool survey_peers(struct daemon *daemon, struct survey *survey)
@@ -93,32 +141,31 @@ static bool survey_peers(struct daemon *daemon, struct survey *survey)
 
 	if (!daemon->host->get_peers(daemon, peers))
 		return false;
-	track_announcers(daemon, peers);
 
-	*survey = (struct survey){ .isolated_votes = own_votes(daemon) };
+	*survey = (struct survey){};
+	list_members(daemon, &survey->alive);
 	for (unsigned int i = 0; i < config->n_nodes; i++) {
 		const struct config_node *node = &config->nodes[i];
-		uint32_t expected = peers[i].expected;
 
 		if (node == config->self || !peers[i].is_up)
 			continue;
 
 		survey->n_peers++;
-		if (peers[i].quorate) {
-			survey->quorate_expected =
-				MAX(survey->quorate_expected, expected);
-			continue;
-		}
-
-		survey->isolated_votes += most_votes_of(daemon, node);
-		if (expected <= ANNOUNCEMENT_BASE)
-			survey->isolated_expected =
-				MAX(survey->isolated_expected, expected);
-		else if (daemon->votes.may_announce[i])
-			survey->announced = MAX(survey->announced,
-						expected - ANNOUNCEMENT_BASE);
+		if (peers[i].quorate)
+			survey->hears_quorum = true;
+		add_host(&survey->alive, node->id, most_votes_of(daemon, node));
 	}
 	return true;
+}
+
+/* Return true if the nodes that are alive would have the quorum of a ring with @expected votes. */
+static bool would_have_quorum(struct daemon *daemon,
+			      const struct survey *survey, uint32_t expected)
+{
+	struct kernel_record all = survey->alive;
+
+	add_absent(daemon, &all, expected);
+	return is_majority(&survey->alive, &all);
 }
 
 /* ---- requests to an isolated daemon ---- */
@@ -127,15 +174,15 @@ static bool survey_peers(struct daemon *daemon, struct survey *survey)
 static cs_error_t check_change(struct daemon *daemon, struct survey *survey)
 {
 	if (!owns_node(daemon)) {
-		log_warning("cannot change the votes: /etc/gsock.conf sets "
-			    "those of the kernel, which has no quorum; see "
+		log_warning("cannot change the votes: the kernel has no "
+			    "quorum, and /etc/gsock.conf configures it; see "
 			    "\"Lost nodes\" in gsock-corosync(8)");
 		return CS_ERR_NOT_SUPPORTED;
 	}
 	if (!survey_peers(daemon, survey))
 		return CS_ERR_TRY_AGAIN;
 
-	if (survey->quorate_expected) {
+	if (survey->hears_quorum) {
 		log_warning("cannot change the votes: another node reports a "
 			    "quorum; try again, or see gsockctl status");
 		return CS_ERR_TRY_AGAIN;
@@ -143,7 +190,7 @@ static cs_error_t check_change(struct daemon *daemon, struct survey *survey)
 	return CS_OK;
 }
 
-cs_error_t kernel_votes_announce(struct daemon *daemon, uint32_t expected)
+cs_error_t kernel_votes_force(struct daemon *daemon, uint32_t expected)
 {
 	struct survey survey;
 	cs_error_t error = check_change(daemon, &survey);
@@ -152,17 +199,21 @@ cs_error_t kernel_votes_announce(struct daemon *daemon, uint32_t expected)
 		return error;
 
 	/* With a lower number, the nodes that are alive could have two majorities (R9). */
-	if (expected < survey.isolated_votes) {
+	if (expected < total_votes(&survey.alive)) {
 		log_warning("cannot set the expected votes to %u: the nodes "
 			    "that are alive have %u; if all others are off, "
 			    "set that number",
-			    expected, survey.isolated_votes);
+			    expected, total_votes(&survey.alive));
 		return CS_ERR_INVALID_PARAM;
 	}
+	if (would_have_quorum(daemon, &survey, expected) &&
+	    !daemon->host->force_record(daemon, &survey.alive))
+		return CS_ERR_TRY_AGAIN;
 
 	log_notice("this node has set the expected votes to %u", expected);
 	votes_set_expected(daemon, expected);
-	daemon->votes.announce_until = daemon->now + daemon->config->detect_ms;
+	daemon->votes.forced_until =
+		daemon->now + daemon->config->detect_ms + FORMATION_MS;
 	return CS_OK;
 }
 
@@ -177,7 +228,7 @@ cs_error_t kernel_votes_check_alone(struct daemon *daemon)
 	log_warning("cannot change the votes: the nodes that are alive have "
 		    "no ring; if all others are off, first run "
 		    "corosync-quorumtool -e %u",
-		    survey.isolated_votes);
+		    total_votes(&survey.alive));
 	return CS_ERR_NOT_SUPPORTED;
 }
 
@@ -195,84 +246,75 @@ bool daemon_may_reload(struct daemon *daemon, const struct config *config)
 
 /* ---- updating the kernel ---- */
 
-/* Only an announcement counts, since a low number as such may be from an old file (R10). */
-static void adopt_announcement(struct daemon *daemon,
-			       const struct survey *survey)
+/* Return true if the @current record keeps the nodes from a quorum that Corosync gives them (R8). */
+static bool record_is_obstacle(struct daemon *daemon,
+			       const struct survey *survey,
+			       const struct kernel_record *current)
 {
-	uint32_t announced = survey->announced;
+	const struct votes *votes = &daemon->votes;
+	bool lacks_votes = total_votes(current) < daemon->config->node_votes;
 
-	if (!announced || announced >= daemon->votes.expected)
-		return;
-
-	/* This node may hear more nodes than the one that has checked the number. */
-	if (survey->quorate_expected || announced < survey->isolated_votes)
-		return;
-
-	log_notice("another node has announced %u expected votes", announced);
-	votes_set_expected(daemon, announced);
-}
-
-/* End this node's announcement if it @is_adopted by all, or too old. Return true if it goes on. */
-static bool continue_announcement(struct daemon *daemon, bool is_adopted)
-{
-	struct votes *votes = &daemon->votes;
-
-	if (!votes->announce_until)
+	if (is_majority(&survey->alive, current) && !current->is_changing)
 		return false;
-	if (!is_adopted && daemon->now < votes->announce_until)
-		return true;
+	if (votes->quorate)
+		return would_have_quorum(daemon, survey, votes->expected);
 
-	if (!is_adopted)
-		log_warning("another node still expects more votes; run "
-			    "corosync-quorumtool -e %u there too",
-			    votes->expected);
-	votes->announce_until = 0;
-	return false;
+	/* Any other record may be newer than this node's file. */
+	if (!votes->reload_unrecorded && !lacks_votes)
+		return false;
+
+	/* A lowered number does not count, since a merge takes the highest. */
+	return would_have_quorum(daemon, survey, ALL_VOTES);
 }
 
-/* Return the votes that the kernel of an isolated daemon is to expect. */
-static uint32_t expected_in_isolation(struct daemon *daemon)
+static void update_in_isolation(struct daemon *daemon,
+				const struct kernel_record *current)
 {
 	struct survey survey;
-	uint32_t expected, admissible;
 
-	if (!survey_peers(daemon, &survey))
-		return expected_of_nodes(daemon);
+	if (!survey_peers(daemon, &survey) || survey.hears_quorum)
+		return;
+	if (record_is_obstacle(daemon, &survey, current))
+		daemon->host->force_record(daemon, &survey.alive);
+}
 
-	adopt_announcement(daemon, &survey);
-	expected = expected_of_nodes(daemon);
+/* Ask for a record with the votes of the ring, unless the @current one has them (R8). */
+static void update_in_ring(struct daemon *daemon,
+			   const struct kernel_record *current)
+{
+	struct kernel_record wanted;
 
-	if (continue_announcement(daemon, survey.isolated_expected <= expected))
-		return ANNOUNCEMENT_BASE + expected;
+	if (current->is_changing)
+		return;
 
-	if (!survey.quorate_expected)
-		return expected;
+	list_members(daemon, &wanted);
+	add_absent(daemon, &wanted, daemon->votes.expected);
+	if (records_equal(&wanted, current)) {
+		daemon->votes.reload_unrecorded = false;
+		return;
+	}
 
-	/*
-	 * A cluster admits nodes only if it has a majority of their number with them.
-	 * That holds for twice their votes, of which they are no majority alone (R11).
-	 */
-	admissible = MAX(survey.quorate_expected, 2 * survey.isolated_votes);
-	return MIN(expected, admissible);
+	/* One daemon asks, since daemons with different files would undo each other's changes. */
+	if (daemon->votes.quorate && ring_is_senior(&daemon->ring))
+		daemon->host->change_record(daemon, &wanted);
 }
 
 void kernel_votes_run(struct daemon *daemon)
 {
 	struct votes *votes = &daemon->votes;
-	uint32_t expected;
+	struct kernel_record current;
 
 	if (!owns_node(daemon))
 		votes->update_kernel_at = NEVER;
 	if (daemon->now < votes->update_kernel_at)
 		return;
 
-	if (daemon_is_isolated(daemon)) {
-		expected = expected_in_isolation(daemon);
-	} else {
-		expected = expected_of_nodes(daemon);
-		end_announcements(daemon);
-	}
-
-	daemon->host->set_votes(daemon, own_votes(daemon), expected);
 	votes->update_kernel_at = daemon->now + UPDATE_INTERVAL_MS;
+	if (!daemon->host->get_record(daemon, &current))
+		return;
+
+	if (daemon_is_isolated(daemon))
+		update_in_isolation(daemon, &current);
+	else
+		update_in_ring(daemon, &current);
 }

@@ -165,8 +165,8 @@ void votes_device_polled(struct daemon *daemon, bool casts_vote);
 /* ---- kernel_votes.c ---- */
 
 void kernel_votes_run(struct daemon *daemon);
-/* For an isolated daemon: set the expected votes of all nodes that it hears, or refuse to. */
-cs_error_t kernel_votes_announce(struct daemon *daemon, uint32_t expected);
+/* For an isolated daemon: set the expected votes for all nodes that it hears, or refuse to. */
+cs_error_t kernel_votes_force(struct daemon *daemon, uint32_t expected);
 /* For an isolated daemon: return CS_OK if it owns the kernel's node, and hears no other. */
 cs_error_t kernel_votes_check_alone(struct daemon *daemon);
 

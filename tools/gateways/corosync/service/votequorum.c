@@ -159,7 +159,7 @@ static cs_error_t handle_setexpected(const struct call *call)
 		return CS_ERR_INVALID_PARAM;
 
 	if (daemon_is_isolated(daemon))
-		return kernel_votes_announce(daemon, expected->value);
+		return kernel_votes_force(daemon, expected->value);
 
 	votes_send_expected(daemon, call->client, expected->value);
 	return NO_RESPONSE;

@@ -283,16 +283,18 @@ void votes_write_state(struct daemon *daemon, struct buffer *state)
 	put_u32(state, self->votes);
 	put_u32(state, daemon->votes.expected);
 	put_u8(state, daemon->votes.quorate);
+	put_u8(state, daemon->now < daemon->votes.forced_until);
 	put_device(state, &self->device);
 }
 
 /*
  * The nodes that have the quorum know how many votes to expect, and end the wait for
- * all. If there are none, the highest expectation is the safe one.
+ * all. If there are none, a number counts that the administrator has just forced (R9).
+ * Any other low number may be outdated, so the highest expectation is the safe one.
  */
 static void merge_votes(struct daemon *daemon, struct ring_change *change)
 {
-	uint32_t highest = 0, highest_of_quorate = 0;
+	uint32_t highest = 0, highest_of_quorate = 0, highest_forced = 0;
 	struct votes *votes = &daemon->votes;
 
 	for (unsigned int i = 0; i < change->n_states; i++) {
@@ -301,6 +303,7 @@ static void merge_votes(struct daemon *daemon, struct ring_change *change)
 		uint32_t node_votes = get_u32(state);
 		uint32_t expected = get_u32(state);
 		bool is_quorate = get_u8(state);
+		bool is_forced = get_u8(state);
 		struct device_state device;
 		struct voter *voter;
 
@@ -308,6 +311,8 @@ static void merge_votes(struct daemon *daemon, struct ring_change *change)
 		highest = MAX(highest, expected);
 		if (is_quorate)
 			highest_of_quorate = MAX(highest_of_quorate, expected);
+		if (is_forced)
+			highest_forced = MAX(highest_forced, expected);
 
 		if (id == own_id(daemon))
 			continue;
@@ -316,9 +321,12 @@ static void merge_votes(struct daemon *daemon, struct ring_change *change)
 		voter->device = device;
 	}
 
-	votes->expected = highest_of_quorate ?: highest;
-	if (highest_of_quorate)
+	if (highest_of_quorate) {
+		votes->expected = highest_of_quorate;
 		votes->waits_for_all = false;
+	} else {
+		votes->expected = highest_forced ?: highest;
+	}
 }
 
 void votes_ring_changed(struct daemon *daemon, struct ring_change *change)
@@ -466,8 +474,7 @@ void votes_reloaded(struct daemon *daemon)
 	const struct config *config = daemon->config;
 	struct votes *votes = &daemon->votes;
 
-	/* The nodes may have other positions now. */
-	memset(votes->may_announce, 0, sizeof(votes->may_announce));
+	votes->reload_unrecorded = true;
 
 	/* Counted against the old expectation, the new votes could give a minority the quorum. */
 	if (own_voter(daemon)->votes != config->self->votes)
