@@ -11,7 +11,7 @@
  * stranger	No path leaves its configured IP address. No node enters a view with
  *		a machine to which no configuration points.
  *
- * That no move lowers the expected votes is checked by check/validation.c.
+ * That no move changes the number of peers is checked by check/validation.c.
  */
 #include "detect/path.h"
 #include "sim.h"

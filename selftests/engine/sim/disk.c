@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * The stored epoch of an installed host. This follows gsock.service and
- * "gsockctl node track" (tools/gsockctl/config/epoch.c). A write takes time, can stall,
- * and is lost if the node crashes before its end.
+ * The disk of an installed host, with its id, its record and its epoch. This follows
+ * gsock.service and "gsockctl node track", which stores the epoch, then the record, and
+ * then acknowledges the record. Each write takes time, can stall, and is lost if the node
+ * crashes before its end.
  */
 #include "sim.h"
 
@@ -10,13 +11,34 @@
 #define FLOOR_MARGIN BIT_ULL(40)
 #define LIMIT_MARGIN BIT_ULL(39)
 
-enum { WRITE_MS_MAX = 40, STALL_POLL_MS = 20 };
+enum { STALL_POLL_MS = 20 };
 
-void disk_restore(struct sim_node *n, struct gpe_cfg *cfg)
+u64 disk_id(const struct sim_node *n)
 {
-	if (!S.stores_epochs)
+	if (!(S.disks & sim_bit(n->index)))
+		return 0;
+	return (u64)(n->disk.wipes + 1) << 12 | n->index;
+}
+
+void disk_abort_write(struct sim_node *n)
+{
+	free(n->disk.next_record);
+	n->disk.next_record = NULL;
+	n->disk.next_epoch = 0;
+}
+
+void disk_wipe(struct sim_node *n)
+{
+	disk_abort_write(n);
+	free(n->disk.record);
+	n->disk = (struct sim_disk){ .wipes = n->disk.wipes + 1 };
+}
+
+void disk_restore(const struct sim_node *n, struct gpe_cfg *cfg)
+{
+	if (!disk_id(n))
 		return;
-	n->disk.writing = 0;
+	cfg->clustered = true;
 	cfg->epoch_limit = 1;
 	if (n->disk.epoch)
 		cfg->epoch_floor = n->disk.epoch + FLOOR_MARGIN;
@@ -28,28 +50,42 @@ static void finish_write_in(struct sim_node *n, u32 ms)
 		     NULL);
 }
 
-void disk_observe(struct sim_node *n, const struct gpe_node_info *info)
+static void begin_write(struct sim_node *n)
 {
-	if (!S.stores_epochs || n->disk.writing ||
-	    info->max_epoch <= n->disk.epoch)
-		return;
-	n->disk.writing = info->max_epoch;
-	finish_write_in(n, sim_draw(&n->rng, WRITE_MS_MAX));
+	finish_write_in(n, sim_draw(&n->rng, SIM_WRITE_MS_MAX));
 }
 
-void disk_finish_write(struct sim_node *n, u32 start)
+void disk_observe(struct sim_node *n, const struct gpe_node_info *info)
+{
+	struct sim_disk *disk = &n->disk;
+	struct gpe_record_info record;
+
+	if (!disk_id(n) || disk->next_epoch || disk->next_record)
+		return;
+
+	if (info->max_epoch > disk->epoch)
+		disk->next_epoch = info->max_epoch;
+
+	record = record_info(n);
+	if (record.rec && !record.stored) {
+		disk->next_record = record_copy(record.rec);
+		disk->next_revision = record.revision;
+		operator_threaten_power(n);
+	}
+
+	if (disk->next_epoch || disk->next_record)
+		begin_write(n);
+}
+
+static void finish_epoch(struct sim_node *n)
 {
 	struct gpe_event ev = { .type = GPE_EV_CONFIG };
 	struct gpe_cfg *cfg = &ev.config.cfg;
 
-	if (!n->host.engine || start != n->starts)
-		return;
-	if (n->disk.stalled) {
-		finish_write_in(n, STALL_POLL_MS);
-		return;
-	}
-	n->disk.epoch = n->disk.writing;
-	n->disk.writing = 0;
+	n->disk.epoch = n->disk.next_epoch;
+	n->disk.next_epoch = 0;
+	if (n->disk.next_record)
+		begin_write(n);
 
 	*cfg = *gpe_settings(n->host.engine);
 	if (cfg->epoch_limit >= n->disk.epoch + LIMIT_MARGIN / 2)
@@ -58,6 +94,34 @@ void disk_finish_write(struct sim_node *n, u32 start)
 	cfg->epoch_limit = n->disk.epoch + LIMIT_MARGIN;
 	ev.config.wall_ns = sim_wall(n);
 	sim_node_step(n, &ev);
+}
+
+static void finish_record(struct sim_node *n)
+{
+	struct gpe_event ev = { .type = GPE_EV_RECORD };
+
+	free(n->disk.record);
+	n->disk.record = n->disk.next_record;
+	n->disk.next_record = NULL;
+	sim_trace("node %u has stored the record of epoch %llu", n->index,
+		  n->disk.record->id.epoch);
+
+	ev.record.op = GPE_RECORD_STORED;
+	ev.record.revision = n->disk.next_revision;
+	sim_node_step(n, &ev);
+}
+
+void disk_finish_write(struct sim_node *n, u32 start)
+{
+	if (!n->host.engine || start != n->starts)
+		return;
+
+	if (n->disk.stalled)
+		finish_write_in(n, STALL_POLL_MS);
+	else if (n->disk.next_epoch)
+		finish_epoch(n);
+	else
+		finish_record(n);
 }
 
 void disk_toggle_stall(struct sim_node *n)

@@ -272,7 +272,7 @@ static u64 random_nodes(void)
 	return mask & all;
 }
 
-static void partition(struct sim_node *n)
+void sim_partition(struct sim_node *n)
 {
 	u64 side = random_nodes();
 
@@ -450,7 +450,7 @@ static const struct {
 	{ &S.mix.jump, jump },
 	{ &S.mix.wall, wall },
 	{ &S.mix.nomem, nomem },
-	{ &S.mix.partition, partition },
+	{ &S.mix.partition, sim_partition },
 	{ &S.mix.oneway, cut_oneway },
 	{ &S.mix.link, cut_link },
 	{ &S.mix.no_rx, cut_rx },
@@ -559,18 +559,9 @@ static void heal_node(struct sim_node *n)
 		sim_node_peer(n, i, true);
 }
 
-static u32 votes_alive(void)
-{
-	u32 i, votes = 0;
-
-	for (i = 0; i < S.n_nodes; i++)
-		votes += S.node[i].host.engine ? S.node[i].votes : 0;
-	return votes;
-}
-
 /*
  * End all faults and attacks: restore the links, resume paused nodes and restart
- * crashed ones. Some nodes may stay down if the others have a quorum.
+ * crashed ones. Some nodes stay down, until repair_hosts() finds that they are needed.
  */
 void sim_heal(void)
 {
@@ -590,12 +581,13 @@ void sim_heal(void)
 		slow_end(&S.node[i]);
 		heal_node(&S.node[i]);
 	}
+	if (S.operator)
+		repair_files();
 	if (slow_network_defeats_lease())
 		slow_raise_detection(S.rtt_ns);
 	if (S.migration)
 		address_follow_names();
 	for (i = 0; i < S.n_nodes; i++)
-		if (!S.node[i].host.engine &&
-		    (2 * votes_alive() <= S.n_votes || sim_chance(500)))
+		if (!S.node[i].host.engine && sim_chance(600))
 			sim_node_start(&S.node[i]);
 }

@@ -10,6 +10,8 @@
  *   --holders		give every random run holders of locks, instead of half
  *   --no-holders	give none holders; implied by --nodes, --groups,
  *			--history and --corpus
+ *   --operator		give every random run of up to 7 nodes an operator
+ *			(operator.c), instead of a third
  *   --seconds S		start no seed after S seconds or after a failure,
  *			and print for long.sh how many consecutive seeds had no
  *			violation, and which seeds ended early
@@ -62,6 +64,8 @@ static struct sim_case request;
  * @mcast_used, @mcast_lost: likewise
  * @with_holders: runs with holders
  * @lock_stats: sums of sim.lock_stats
+ * @with_operator: runs with an operator
+ * @host_stats: sums of sim.host_stats over those runs
  * @hash: sum of the seeds' hashes, which is independent of their order
  * @proc: per process: the current seed (0 when finished), and its first failed
  *	seed
@@ -89,6 +93,8 @@ struct tally {
 	u64 mcast_lost;
 	u64 with_holders;
 	u64 lock_stats[LOCK_STATS];
+	u64 with_operator;
+	u64 host_stats[HOST_STATS];
 	bool hashed;
 	u64 hash;
 	struct sim_max max;
@@ -109,7 +115,7 @@ static void tally_reset(struct tally *t)
 }
 
 /* splitmix64 */
-static u64 mixed(u64 z)
+u64 sim_mixed(u64 z)
 {
 	z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9ULL;
 	z = (z ^ (z >> 27)) * 0x94d049bb133111ebULL;
@@ -119,7 +125,7 @@ static u64 mixed(u64 z)
 u32 sim_draw(u64 *rng, u32 below)
 {
 	*rng += 0x9e3779b97f4a7c15ULL;
-	return (u32)(mixed(*rng) >> 32) % below;
+	return (u32)(sim_mixed(*rng) >> 32) % below;
 }
 
 bool sim_node_chance(struct sim_node *n, u32 per_mille)
@@ -142,8 +148,8 @@ u64 sim_rng_select(enum sim_decision kind, u32 a, u32 b, u32 c)
 {
 	u64 was = S.rng, x = S.seed * 0x2545f4914f6cdd1dULL + kind;
 
-	x = mixed(x) ^ ((u64)a << 32 | b);
-	S.rng = mixed(x * 0x9e3779b97f4a7c15ULL + c);
+	x = sim_mixed(x) ^ ((u64)a << 32 | b);
+	S.rng = sim_mixed(x * 0x9e3779b97f4a7c15ULL + c);
 	return was;
 }
 
@@ -219,8 +225,8 @@ static const char *replay(void)
 {
 	static char text[160];
 	u32 at = snprintf(text, sizeof(text),
-			  "replay: build/sim --seeds 1 --first %llu%s", S.seed,
-			  holders_option());
+			  "replay: build/sim --seeds 1 --first %llu%s%s", S.seed,
+			  holders_option(), request.operator ? " --operator" : "");
 
 	if (request.scenario)
 		at += snprintf(text + at, sizeof(text) - at, " --scenario %s",
@@ -259,6 +265,9 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->with_holders, S.holders, __ATOMIC_RELAXED);
 	for (i = 0; i < LOCK_STATS; i++)
 		__atomic_add_fetch(&t->lock_stats[i], S.lock_stats[i], __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->with_operator, S.operator, __ATOMIC_RELAXED);
+	for (i = 0; S.operator && i < HOST_STATS; i++)
+		__atomic_add_fetch(&t->host_stats[i], S.host_stats[i], __ATOMIC_RELAXED);
 	atomic_max(&t->max.nodes, S.max.nodes);
 	atomic_max(&t->max.groups, S.max.groups);
 	atomic_max(&t->max.regions, S.max.regions);
@@ -275,7 +284,7 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->bulk_unicasts, S.bulk_unicasts, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->mcast_used, S.mcast_used, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->mcast_lost, S.mcast_lost, __ATOMIC_RELAXED);
-	__atomic_add_fetch(&t->hash, mixed(S.hash + seed), __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->hash, sim_mixed(S.hash + seed), __ATOMIC_RELAXED);
 	if (S.voided && t->until)
 		printf("seed %llu: ended early\n", seed);
 	if (!S.failed)
@@ -610,6 +619,35 @@ static bool report_locks(const struct tally *t)
 	return false;
 }
 
+/* Likewise for the operator. */
+static bool report_operator(const struct tally *t)
+{
+	static const char *const names[HOST_STATS] = {
+		[HOST_CHANGES] = "completed changes",
+		[HOST_RESUMED_CHANGES] = "formations during a change",
+		[HOST_FORCES] = "forced records",
+		[HOST_WIPES] = "wiped disks",
+		[HOST_STALE_BOOTS] = "boots with a stale file",
+		[HOST_POWER_CUTS] = "power cuts while a record was being stored",
+	};
+	u64 rarest = U64_MAX;
+	u32 i;
+
+	if (request.scenario || request.nodes || request.groups ||
+	    sim_hist_enabled())
+		return true;
+
+	printf("sim: %llu seeds had an operator, with\n", t->with_operator);
+	for (i = 0; i < HOST_STATS; i++) {
+		printf("sim: %8llu %s\n", t->host_stats[i], names[i]);
+		rarest = min(rarest, t->host_stats[i]);
+	}
+	if (t->done < 400 || rarest >= t->done / 50)
+		return true;
+	printf("sim: those are too few\n");
+	return false;
+}
+
 static int run_range(struct tally *t, const struct sim_opts *o)
 {
 	double began = real_time();
@@ -648,6 +686,7 @@ static int run_range(struct tally *t, const struct sim_opts *o)
 	died += !report_multicast(t);
 	died += !report_bulk(t);
 	died += !report_locks(t);
+	died += !report_operator(t);
 	printf("sim: up to %u nodes, %u groups, %u regions per node\n",
 	       t->max.nodes, t->max.groups, t->max.regions);
 	printf("sim: up to %u floors per epoch\n", t->max.floors);

@@ -110,6 +110,12 @@ static void dispatch(struct sim_node *n, const struct host_event *ev)
 	case SIM_EV_UNDO:
 		sim_undo(n, ev->path);
 		break;
+	case SIM_EV_OPERATOR:
+		operator_turn();
+		break;
+	case SIM_EV_POWER:
+		operator_cut_power(n);
+		break;
 	case SIM_EV_INJECT:
 		if (!S.healed)
 			deliver(S.now, ev->node, ev->path, ev->buf);

@@ -295,6 +295,7 @@ static const struct host_ops node_ops = { act, transmit, receive };
 static void observe(struct sim_node *n, const struct gpe_node_info *info)
 {
 	sim_bound_observe(n, info);
+	agreement_observe(n, info);
 	primary_observe(n, info);
 	disk_observe(n, info);
 	secure_observe(n, info->epoch);
@@ -420,7 +421,8 @@ void sim_node_rearm(struct sim_node *n)
 static void add_entropy(struct sim_node *n, struct gpe_event *ev)
 {
 	if (ev->type != GPE_EV_TICK && ev->type != GPE_EV_CONFIG &&
-	    ev->type != GPE_EV_BEARERS && ev->type != GPE_EV_KEY)
+	    ev->type != GPE_EV_BEARERS && ev->type != GPE_EV_KEY &&
+	    ev->type != GPE_EV_RECORD)
 		return;
 	ev->random = (u64)sim_draw(&n->entropy, U32_MAX) << 32;
 	ev->random |= sim_draw(&n->entropy, U32_MAX);
@@ -504,11 +506,6 @@ static u64 own_hash(const struct sim_node *n, u32 network)
 			     S.nat * GPE_PATHS_MAX);
 }
 
-u32 sim_peer_of(u32 node)
-{
-	return S.wrong_alias && node == 1 ? 0 : node;
-}
-
 void sim_node_path(struct sim_node *n, u32 path, bool add)
 {
 	struct gpe_event ev = { .type = add ? GPE_EV_PEER_ADD :
@@ -521,7 +518,7 @@ void sim_node_path(struct sim_node *n, u32 path, bool add)
 	ev.peer.addr_hash = sim_addr_hash(path);
 	ev.peer.mtu = S.link[n->index][to].mtu;
 	ev.peer.discovered = S.discovery;
-	ev.peer.config_id = S.discovery ? 0 : 1 + sim_peer_of(to);
+	ev.peer.config_id = S.discovery ? 0 : 1 + to;
 	if (S.migration)
 		address_describe(n, &ev.peer, is_new);
 	sim_node_step(n, &ev);
@@ -583,6 +580,13 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 	return (1 + ev.packet.taken) * len;
 }
 
+static bool is_peer(const struct sim_node *n, u32 to)
+{
+	if (S.operator && !S.discovery)
+		return n->peers & sim_bit(to);
+	return !S.node[to].absent;
+}
+
 /*
  * Add or remove all addresses of node @to as peers of node @n. With discovery,
  * only update the paths that are already known, e.g. with a new MTU.
@@ -591,7 +595,7 @@ void sim_node_peer(struct sim_node *n, u32 to, bool add)
 {
 	u32 network;
 
-	if (S.node[to].absent || to == n->index)
+	if (to == n->index || (add && !is_peer(n, to)))
 		return;
 	/* A clone takes its original's line for its own. */
 	if (S.n_unlisted && (to >= S.n_nodes - S.n_unlisted || n->id == to + 1))
@@ -606,6 +610,9 @@ static void set_bearers(struct sim_node *n, bool add, bool discover)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 	u32 i;
+
+	if (add && S.supplied && !record_info(n).rec && !n->bearer)
+		record_supply(n);
 
 	/* Let the engine send its GOODBYE before the bearer is removed. */
 	n->bearer = true;
@@ -651,6 +658,7 @@ void sim_node_destroy(struct sim_node *n)
 	free(n->sock);
 	free(n->locks);
 	free(n->validation);
+	disk_wipe(n);
 }
 
 /* Create an engine for @n, from the random stream of the node's start. */
@@ -672,31 +680,34 @@ static void engine_create(struct sim_node *n, const struct gpe_cfg *cfg,
 }
 
 /*
- * Create the node's engine. The expected votes are configured only if the node
- * cannot derive them from its peers: with discovery, if peer addresses are
- * removed temporarily, if votes are not one per node, or if it has no peers.
+ * The setting is needed only if the node cannot count its peers: with discovery, if peer
+ * addresses are removed temporarily, or if it has no peers.
  */
+u32 sim_bootstrap_expect(const struct sim_node *n)
+{
+	u32 hosts = S.operator ? hweight64(n->peers) : sim_present();
+
+	if (n->unsized)
+		return 0;
+	if (S.bootstrap_expect)
+		return S.bootstrap_expect;
+	return S.discovery || S.mix.peer || hosts == 1 ? hosts : 0;
+}
+
 static bool engine_new(struct sim_node *n)
 {
-	bool configured = S.discovery || S.mix.peer ||
-			  S.n_votes != sim_present() || sim_present() == 1;
 	struct gpe_cfg cfg = { .id = n->id ? n->id : n->index + 1,
 			       .cluster = 7,
-			       .votes = n->votes,
 			       .clustered = S.never_standalone,
 			       .heartbeat_ns = S.heartbeat_ns,
 			       .detect_ns = S.detect_ns,
-			       .proto = n->proto,
-			       .expected_votes = configured ? S.n_votes : 0 };
+			       .proto = n->proto };
 	struct sim_node *copy = snapshot_begin(n);
 
-	if (n->unsized)
-		cfg.expected_votes = 0;
-	if (S.too_few_votes) {
-		cfg.expected_votes = max(n->votes, 1U);
-		cfg.forced = true;
-	}
-	snprintf(cfg.host, sizeof(cfg.host), "host%u", n->index);
+	/* A host must have its id and its record before it may start a cluster of one. */
+	if (!disk_id(n) && !S.supplied)
+		cfg.bootstrap_expect = sim_bootstrap_expect(n);
+	strcpy(cfg.host, record_identity_of(n).name);
 	disk_restore(n, &cfg);
 	engine_create(n, &cfg, n->starts);
 	if (copy)
@@ -704,6 +715,25 @@ static bool engine_new(struct sim_node *n)
 	if (!n->host.engine)
 		snapshot_follow_crash(n);
 	return n->host.engine;
+}
+
+/* Load the host's disk, and then its file. A host without peers may be standalone. */
+static void restore_host(struct sim_node *n)
+{
+	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+	struct gpe_cfg *cfg = &ev.config.cfg;
+	u32 hosts = sim_bootstrap_expect(n);
+
+	record_load(n, n->disk.record);
+
+	*cfg = *gpe_settings(n->host.engine);
+	cfg->clustered = hosts != 1 || S.seed % 2;
+	if (gpe_settings_check(n->host.engine, cfg))
+		cfg->clustered = true;
+	if (cfg->clustered)
+		cfg->bootstrap_expect = hosts;
+	ev.config.wall_ns = sim_wall(n);
+	sim_node_step(n, &ev);
 }
 
 void sim_node_configure(struct sim_node *n)
@@ -726,6 +756,8 @@ static void node_reset(struct sim_node *n)
 	n->last_epoch = 0;
 	n->primary_epoch = 0;
 	n->last_ballots = 0;
+	n->last_revision = 0;
+	n->last_cluster = 0;
 	n->last_n = 0;
 	memset(n->n_left, 0, sizeof(n->n_left));
 	n->tick_at = 0;
@@ -744,6 +776,8 @@ void sim_node_start(struct sim_node *n)
 		return;
 	if (!n->starts++)
 		sim_node_init(n, &node_ops);
+	if (S.operator)
+		operator_boot(n);
 	late = sim_delay_config(n);
 	version_start(n);
 	if (!engine_new(n)) {
@@ -754,6 +788,8 @@ void sim_node_start(struct sim_node *n)
 	node_reset(n);
 	sim_trace("node %u starts, inc %llx", n->index, n->inc & 0xffff);
 	n->bearer = false;
+	if (disk_id(n))
+		restore_host(n);
 	if (S.migration)
 		address_start(n);
 	if (!late)
@@ -794,6 +830,7 @@ void sim_node_crash(struct sim_node *n)
 		if (n->sock[i].base.bound)
 			sim_sock_free(&n->sock[i]);
 	locks_crash(n);
+	disk_abort_write(n);
 	gpe_shim_holder = holder(n);
 	host_stop(&n->host);
 	chan_crash(n);

@@ -25,6 +25,7 @@ enum opt {
 	REPLAY,
 	HOLDERS,
 	NO_HOLDERS,
+	OPERATOR,
 	HASH,
 	CORPUS,
 	N_OPTS
@@ -40,6 +41,7 @@ static const struct option opts[N_OPTS + 1] = {
 	{ "catch", 1, NULL, CATCH },	     { "pauses", 0, NULL, PAUSES },
 	{ "replay", 1, NULL, REPLAY },	     { "holders", 0, NULL, HOLDERS },
 	{ "no-holders", 0, NULL, NO_HOLDERS },
+	{ "operator", 0, NULL, OPERATOR },
 	{ "hash", 0, NULL, HASH },
 	{ "corpus", 1, NULL, CORPUS },
 };
@@ -58,6 +60,7 @@ static const struct {
 	{ PAUSES, 0 },
 	{ CATCH, RUN },
 	{ HOLDERS, ~(1U << NO_HOLDERS | 1U << CORPUS) },
+	{ OPERATOR, ~(1U << NODES | 1U << GROUPS | 1U << HISTORY) },
 	{ SCENARIO, RUN | 1 << TRACE | 1 << NO_SHRINK | 1 << HISTORY |
 			    1 << MUTANT | 1 << HASH },
 };
@@ -171,6 +174,9 @@ static void parse_option(struct sim_opts *o, enum opt opt)
 		break;
 	case NO_HOLDERS:
 		o->first.holders = SIM_HOLDERS_NONE;
+		break;
+	case OPERATOR:
+		o->first.operator = true;
 		break;
 	case HASH:
 		o->hash = true;

@@ -129,17 +129,15 @@ static void draw_network(bool plain)
 	S.queue = 100000 + sim_rand(1000000);
 }
 
-/* Draw the votes of the nodes; in most runs each has one. */
+/* Draw the votes of a supplied record; in many runs each node has one. */
 static void draw_votes(bool equal)
 {
 	u32 i;
 
 	sim_rng_select(SIM_SETUP, 1, 0, 0);
-	equal |= sim_chance(700);
-	for (i = 0; i < S.n_nodes; i++) {
+	equal |= sim_chance(400);
+	for (i = 0; i < S.n_nodes; i++)
 		S.node[i].votes = equal ? 1 : 1 + sim_rand(3);
-		S.n_votes += S.node[i].absent ? 0 : S.node[i].votes;
-	}
 }
 
 /*
@@ -297,7 +295,7 @@ static void draw_migration(bool plain)
 {
 	u64 was = sim_rng_select(SIM_SETUP, 54, 0, 0);
 
-	if (!plain && !S.discovery && !S.copied &&
+	if (!plain && !S.discovery && !S.copied && !S.operator &&
 	    S.n_nodes <= SIM_MIGRATION_NODES && sim_chance(200)) {
 		address_enable();
 		S.mix.address = draw(600);
@@ -306,13 +304,35 @@ static void draw_migration(bool plain)
 	S.rng = was;
 }
 
-/* Draw whether the nodes store their epochs. A snapshot would roll a disk back. */
-static void draw_disks(bool plain)
+/*
+ * Draw whether the run has an operator. Its share of the runs has few faults that rule out
+ * holders. The operator would change a given size, and histories have no format for it.
+ */
+static void draw_operator(const struct sim_case *c)
+{
+	bool possible = !c->scenario && !big() && !c->nodes && !c->groups &&
+			!sim_hist_enabled();
+	u64 was = sim_rng_select(SIM_SETUP, 57, 0, 0);
+
+	S.operator = possible && (sim_chance(333) || c->operator);
+	if (S.operator)
+		S.copied = 0;
+	if (S.operator && sim_chance(800))
+		S.mix.freeze = S.mix.jump = 0;
+	S.rng = was;
+}
+
+/*
+ * Draw where the nodes get their records from: from their files, from their disks, or
+ * only from each other. A snapshot would roll back any record but a supplied one.
+ */
+static void draw_hosts(bool plain)
 {
 	u64 was = sim_rng_select(SIM_SETUP, 32, 0, 0);
 
-	if (!plain && !S.copied && sim_chance(300)) {
-		S.stores_epochs = true;
+	S.supplied = plain || S.copied || (!S.operator && sim_chance(300));
+	if (!S.supplied && sim_chance(700)) {
+		S.disks = sim_chance(800) ? U64_MAX : sim_rand(U32_MAX);
 		S.never_standalone = sim_chance(700);
 		S.mix.disk = draw(500);
 	}
@@ -351,7 +371,7 @@ static void draw_holders(const struct sim_case *c)
 	locks_setup();
 
 	/* A lock passes on only if a quorum lasts for longer than the holder's times. */
-	if (!big() && sim_chance(500)) {
+	if (!big() && (sim_chance(500) || S.operator)) {
 		S.fault_spacing = 4;
 		S.mix.send /= S.fault_spacing;
 		S.mix.leave = DIV_ROUND_UP(S.mix.leave, S.fault_spacing);
@@ -399,6 +419,7 @@ static void setup(const struct sim_case *c)
 	if (!scenario && sim_chance(200)) {
 		S.heartbeat_ns = (20 + sim_rand(180)) * SIM_MS;
 		S.detect_ns = (300 + sim_rand(200)) * S.heartbeat_ns / 100;
+		S.detect_ns -= S.detect_ns % SIM_MS;
 	}
 	gpe_shim_neighbors = GPE_NEIGHBORS_DEFAULT;
 	if (S.seed % 4 == 2)
@@ -406,7 +427,7 @@ static void setup(const struct sim_case *c)
 	/* With few heartbeats in a detection time, the alert would never end. */
 	if (!scenario && S.seed % 4 == 2 &&
 	    S.n_nodes > gpe_shim_neighbors + 1 && !big())
-		S.heartbeat_ns = max(S.detect_ns / 10, 10 * SIM_MS);
+		S.heartbeat_ns = max(S.detect_ns / SIM_MS / 10, 10ULL) * SIM_MS;
 	draw_mix();
 	draw_network(scenario);
 	if (scenario)
@@ -423,7 +444,8 @@ static void setup(const struct sim_case *c)
 	draw_restarts(scenario);
 	draw_multicast(scenario);
 	draw_attacks(scenario);
-	draw_disks(scenario);
+	draw_operator(c);
+	draw_hosts(scenario);
 	draw_migration(scenario);
 	draw_slowness(scenario);
 	draw_holders(c);
@@ -438,20 +460,10 @@ static void setup(const struct sim_case *c)
 		S.node[i].entropy = ~S.node[i].rng;
 	}
 	draw_votes(scenario);
+	if (S.operator)
+		operator_setup();
 	sim_upgrade_setup(scenario);
 	primary_reset();
-}
-
-/* Return true if the node view expects the right number of votes. */
-static bool votes_right(const struct gpe_node_info *info)
-{
-	u32 i, votes = 0;
-
-	for (i = 0; i < info->n_nodes; i++)
-		votes += info->nodes[i].votes;
-	if (!S.too_few_votes)
-		votes = max(votes, S.n_votes);
-	return info->expected_votes == votes;
 }
 
 /* Return true if @n has not converged yet. @up is the number of running nodes. */
@@ -459,7 +471,7 @@ static bool unconverged(struct sim_node *n, u32 up, struct gpe_node_info *info)
 {
 	gpe_node_info(n->host.engine, info);
 	return info->state != GPE_ST_NORMAL || info->n_nodes != up ||
-	       !votes_right(info) || !version_settled(info) ||
+	       !repair_is_complete(n) || !version_settled(info) ||
 	       sim_node_waiting(n) || validation_stray_path(n) != GPE_NO_PATH;
 }
 
@@ -486,7 +498,7 @@ static bool converged(void)
 	u32 i, up = sim_alive();
 	u64 epoch = 0;
 
-	if (S.copy == SIM_COPY_RUNS)
+	if (S.copy == SIM_COPY_RUNS || (!up && sim_present()))
 		return false;
 	for (i = 0; i < S.n_nodes; i++) {
 		if (!S.node[i].host.engine)
@@ -505,7 +517,7 @@ static bool converged(void)
  */
 static const char *unconverged_cause(void)
 {
-	bool votes = false, state = false, apart = false, version = false;
+	bool record = false, state = false, apart = false, version = false;
 	const char *waiting = NULL;
 	struct gpe_node_info info;
 	const struct sim_node *n;
@@ -514,7 +526,7 @@ static const char *unconverged_cause(void)
 		if (!n->host.engine)
 			continue;
 		gpe_node_info(n->host.engine, &info);
-		votes |= info.n_nodes && !votes_right(&info);
+		record |= !repair_is_complete(n);
 		state |= info.state != GPE_ST_NORMAL;
 		apart |= info.n_nodes != sim_alive();
 		version |= info.n_nodes && !version_settled(&info);
@@ -522,12 +534,12 @@ static const char *unconverged_cause(void)
 			waiting = sim_node_waiting(n);
 	}
 
-	if (votes)
-		return "a view expects the wrong number of votes";
 	if (state)
 		return "a node is joining, wedged or suspended";
 	if (apart)
 		return "a view does not consist of the running nodes";
+	if (record)
+		return "the record is not as requested, or not stored";
 	if (version)
 		return "the version does not rise";
 	return waiting ?: "the nodes are in two views";
@@ -576,6 +588,7 @@ static void teardown(void)
 	sim_net_clear();
 	attack_reset();
 	validation_reset();
+	agreement_reset();
 	check_free();
 	xfer_reset();
 	version_reset();
@@ -661,8 +674,13 @@ static void run_random_faults(const struct sim_case *c)
 	/* The other seeds test the formation under faults. */
 	if (c->nodes && big() && S.seed % 2)
 		grow_to_size(c->groups);
+	/* The first formation needs all hosts, so faults could prevent it for the whole run. */
+	else if (!S.supplied && S.seed % 8)
+		await_size(&S.max.nodes, sim_present());
 	run_slow_node();
 	sim_schedule(S.now + 500 * unit, SIM_EV_FAULT, 0, 0, NULL);
+	if (S.operator)
+		sim_schedule(S.now, SIM_EV_OPERATOR, 0, 0, NULL);
 	sim_run(S.now + (2000 + sim_rand(big() ? 1500 : 6000)) * unit);
 }
 
@@ -718,7 +736,7 @@ static void await_convergence(void)
 	const struct sim_sock *unheard;
 
 	while (!S.failed && S.now < sim_bound_time() && !converged()) {
-		if (sim_upgrade_repair() || validation_repair())
+		if (sim_upgrade_repair() || validation_repair() || repair_hosts())
 			S.healed = S.now;
 		sim_run(S.now + 100 * SIM_MS);
 	}

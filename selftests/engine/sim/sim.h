@@ -9,6 +9,7 @@
 #define SIM_H
 
 #include "gpe_info.h"
+#include "gpe_record.h"
 #include "base/node.h"
 #include "host/host.h"
 
@@ -25,6 +26,7 @@ enum {
 	SIM_MIGRATION_NODES = 16, /* addresses change only in clusters up to this size */
 	SIM_CANDIDATES = 8, /* paths of a node that may be candidates */
 	SIM_SOCKS = 48, /* maximum number of sockets per node */
+	SIM_WRITE_MS_MAX = 40, /* duration of a write to a disk */
 	SIM_MSGS = 1 << 16,
 	SIM_DSTS = 3, /* destinations of a multi-destination send */
 	SIM_LIMIT = GPE_MSG_MAX + GPE_LIMIT_SLACK, /* receive queue limit */
@@ -164,7 +166,12 @@ enum sim_slowness {
 /* The disk of a node, which outlasts its crashes; see disk.c. */
 struct sim_disk {
 	u64 epoch; /* stored durably, or 0 */
-	u64 writing; /* the epoch of the write in progress, or 0 */
+	struct gpe_record *record; /* likewise, or NULL */
+	/* What is being written, in this order; or 0 and NULL. */
+	u64 next_epoch;
+	struct gpe_record *next_record;
+	u64 next_revision; /* of @next_record */
+	u32 wipes; /* each gives the host another id */
 	bool stalled; /* no write ends */
 };
 
@@ -188,11 +195,14 @@ struct sim_node {
 	struct gpe_paths paths; /* that the engine knows */
 	struct gpe_paths expired; /* that it has asked to remove */
 	struct gpe_paths clamped; /* whose MTU it has clamped */
-	bool absent;		/* removed while minimising a failing run */
+	bool absent;		/* a spare, or removed while minimising a failing run */
 	bool backlog;		/* the last step used up its work budget */
 	u32 starts;
-	u32 votes;
-	bool unsized;		/* it has no expected votes set */
+	u32 votes;		/* in a supplied record; 0: it is not listed there */
+	bool unsized;		/* bootstrap-expect is not set */
+	/* With an operator: the machines that its file lists, and its present peers. */
+	u64 file;
+	u64 peers;
 	struct gpe_proto proto; /* its module's range, and its setting */
 	u32 work_rounds;
 	u32 flaps;		/* remaining changes of its link state */
@@ -203,6 +213,8 @@ struct sim_node {
 	u64 busy_until;		/* time at which its transmit queue is empty */
 	u64 last_epoch;
 	u64 last_ballots;
+	u64 last_revision; /* of its record */
+	u64 last_cluster; /* the cluster id of its record, or 0 */
 	u64 adopted_inc; /* the incarnation that its copy has taken, or 0 */
 	u32 last_n;
 	struct gpe_node_entry last_nodes[SIM_NODES];
@@ -354,6 +366,17 @@ enum lock_stat {
 	LOCK_STATS
 };
 
+/* What has happened to the hosts of a run; main.c describes each. */
+enum host_stat {
+	HOST_CHANGES,
+	HOST_RESUMED_CHANGES,
+	HOST_FORCES,
+	HOST_WIPES,
+	HOST_STALE_BOOTS,
+	HOST_POWER_CUTS,
+	HOST_STATS
+};
+
 /* What a scenario's packet filter does with a packet. */
 enum sim_tap {
 	SIM_PASS,
@@ -376,11 +399,11 @@ struct sim {
 	bool hashed;
 	u64 hash;		/* hash of all engine actions, if @hashed */
 	u32 n_nodes;
-	u32 n_votes;		/* sum of the votes of all nodes */
 	u32 n_groups;
 	u32 n_socks;
 	u64 heartbeat_ns;
 	u64 detect_ns;
+	u64 longest_detect_ns; /* that a change has requested */
 	u64 rate;		/* transmit rate of a node, bytes/s; 0: unlimited */
 	u64 queue;		/* size of a node's transmit queue, bytes */
 	u64 rtt_ns;		/* longest round trip, without queueing */
@@ -391,7 +414,16 @@ struct sim {
 	u32 focus;		/* index + 1 of the group to trace; 0: all */
 	u32 at_group; /* index + 1 of the group being processed, or 0 */
 	u32 focus_found;
-	bool too_few_votes;	/* each node is forced to expect only its own */
+	bool supplied; /* each node gets a record from its file, as from gsock-corosync */
+	u64 disks; /* nodes that have a disk; the others are volatile */
+	bool nameless; /* the hosts have no names */
+	bool operator; /* the hosts change; see operator.c */
+	u64 founders; /* with @operator: the machines of the first formation */
+	u64 spares; /* the machines that the operator may install */
+	u32 n_repairs; /* changes and forces after the faults */
+	u64 host_stats[HOST_STATS];
+	u32 bootstrap_expect; /* if not 0, that setting of all nodes */
+	bool two_quorums; /* a scenario breaks an assumption of V10 on purpose */
 	bool xfers;		/* some groups use state transfer */
 	bool secure; /* all groups are secure */
 	bool dgrams; /* every other group is a datagram group */
@@ -415,7 +447,6 @@ struct sim {
 	bool bulk_multicasts; /* a multicast was sent in the bulk class */
 	bool bulk_unicasts; /* and a unicast */
 	u32 n_networks;		/* networks; every node is attached to all */
-	bool wrong_alias; /* the others have nodes 0 and 1 as a single peer */
 	bool nat; /* no node knows the addresses at which its peers see it */
 	bool migration; /* addresses may change; see address.c */
 	bool plain; /* with @migration: the nodes have no key */
@@ -453,7 +484,6 @@ struct sim {
 	bool clock_fault; /* a monotonic clock has stopped or jumped */
 	bool wall_fault; /* a wall clock was wrong, or a clock has jumped */
 	bool never_standalone; /* no node runs alone before it joins the cluster */
-	bool stores_epochs; /* the nodes are installed hosts; see disk.c */
 	u64 suspended; /* nodes that have suspended a member */
 	bool captures; /* the attacker keeps all datagrams */
 	u64 copied; /* nodes of which a snapshot can be taken */
@@ -468,6 +498,11 @@ struct sim {
 };
 
 extern struct sim S;
+
+#define for_each_present(n)                           \
+	for (n = S.node; n < S.node + S.n_nodes; n++) \
+		if (n->absent) {                      \
+		} else
 
 /* Return the index of the node with @id. A reboot may add SIM_NODES to an id. */
 static inline u32 sim_index(u32 id)
@@ -491,6 +526,7 @@ static inline u32 sim_limit(void)
 }
 
 /* main.c */
+u64 sim_mixed(u64 z);
 u32 sim_rand(u32 below);
 bool sim_chance(u32 per_mille);
 u32 sim_draw(u64 *rng, u32 below);
@@ -521,6 +557,7 @@ enum sim_decision {
 	SIM_CHOWN,
 	SIM_EVICT,
 	SIM_LOCK,
+	SIM_OPERATOR,
 };
 u64 sim_rng_select(enum sim_decision kind, u32 a, u32 b, u32 c);
 
@@ -539,6 +576,7 @@ struct sim_case {
 	u32 groups;
 	const struct sim_scenario *scenario;
 	enum sim_holders holders;
+	bool operator; /* in every run, instead of a third */
 };
 
 /* shrink.c */
@@ -563,6 +601,8 @@ enum sim_ev_type {
 	SIM_EV_HOLD,
 	SIM_EV_FAULT,
 	SIM_EV_UNDO,
+	SIM_EV_OPERATOR,
+	SIM_EV_POWER,
 	SIM_EV_INJECT, /* a packet from the attacker */
 };
 void sim_schedule(u64 when, enum sim_ev_type type, u32 node, u32 path,
@@ -674,11 +714,78 @@ void sim_clock_jump(struct sim_node *n, u64 ns);
 void sim_clock_stop(struct sim_node *n, u64 until);
 void sim_clock_resume(struct sim_node *n);
 
+/* record.c; the caller frees copies and drafts with free() */
+/* Return the state of the running node @n; all is empty if it is down. */
+struct gpe_record_info record_info(const struct sim_node *n);
+/* Return the record of @n, or of its disk if it is down; or NULL. */
+const struct gpe_record *record_of(const struct sim_node *n);
+struct gpe_record *record_copy(const struct gpe_record *rec);
+bool record_is_newer(const struct gpe_record *a, const struct gpe_record *b);
+/* Return the name, node id and host id by which an entry can match the machine @index. */
+struct gpe_host record_identity(u32 index, u32 id, u64 disk);
+struct gpe_host record_identity_of(const struct sim_node *n);
+/* These two return the matching entry of @rec, or NULL. */
+const struct gpe_host *record_find(const struct gpe_record *rec,
+				   struct gpe_host who);
+const struct gpe_host *record_entry(const struct gpe_record *rec,
+				    const struct sim_node *n);
+u32 record_total(const struct gpe_record *rec, enum gpe_side side);
+/* Return a hash of one configuration, whatever the order of its hosts. */
+u64 record_digest(const struct gpe_record *rec, enum gpe_side side);
+/* A draft is one configuration, with room for more hosts. */
+struct gpe_record *draft_empty(struct gpe_params params);
+struct gpe_record *draft_from(const struct gpe_record *rec);
+/* List the host of @n with @votes. */
+void draft_set(struct gpe_record *draft, const struct sim_node *n, u32 votes);
+/* Remove @entry of @draft, unless it is NULL. */
+void draft_remove(struct gpe_record *draft, const struct gpe_host *entry);
+void draft_set_detection(struct gpe_record *draft, u64 detect_ns);
+/* Request or force @draft on @n, and free it. Return the engine's result. */
+int draft_submit(struct sim_node *n, enum gpe_record_op op,
+		 struct gpe_record *draft);
+/* Give @n, which has no bearer yet, its host id and @rec, which may be NULL. */
+void record_load(struct sim_node *n, const struct gpe_record *rec);
+/* Likewise with a record of all present nodes and their sim_node.votes. */
+void record_supply(struct sim_node *n);
+/* Describe @rec in a static buffer, if the run is traced. */
+const char *record_text(const struct gpe_record *rec);
+
+/* operator.c */
+/* Give the run an operator, and set machines aside. Call this before any node starts. */
+void operator_setup(void);
+void operator_turn(void);
+/* Return the mask of the present machines. */
+u64 operator_machines(void);
+/* Read the file of the starting node @n. */
+void operator_boot(struct sim_node *n);
+/* Change the peers of the running node @n, but not its file. */
+void operator_set_peers(struct sim_node *n, u64 peers);
+/* Force a record of @hosts, with one vote each, on @n. Return the engine's result. */
+int operator_force(struct sim_node *n, u64 hosts);
+/* @n begins to store a record. Perhaps schedule operator_cut_power() before it has. */
+void operator_threaten_power(struct sim_node *n);
+void operator_cut_power(struct sim_node *first);
+
+/* repair.c */
+/* Return an entry of @rec that matches no present machine, or NULL. */
+const struct gpe_host *repair_lost_entry(const struct gpe_record *rec);
+/* Let all files list the present machines, and reload them. */
+void repair_files(void);
+/* Start a host, or change or force the record, if that is needed. Return true if so. */
+bool repair_hosts(void);
+/* Return true if the record of @n is final and stored, and needs no repair. */
+bool repair_is_complete(const struct sim_node *n);
+
 /* disk.c */
+/* Return the host id of @n, or 0 if it is volatile. */
+u64 disk_id(const struct sim_node *n);
 /* Give the settings @cfg of the starting node @n their epoch floor and limit. */
-void disk_restore(struct sim_node *n, struct gpe_cfg *cfg);
-/* Begin to store a new epoch, after a step. */
+void disk_restore(const struct sim_node *n, struct gpe_cfg *cfg);
+/* Begin to store a new epoch or record, after a step. */
 void disk_observe(struct sim_node *n, const struct gpe_node_info *info);
+void disk_abort_write(struct sim_node *n);
+/* Erase the disk of @n, which is down. */
+void disk_wipe(struct sim_node *n);
 /* End the write that @n has begun when sim_node.starts was @start. */
 void disk_finish_write(struct sim_node *n, u32 start);
 void disk_toggle_stall(struct sim_node *n);
@@ -692,10 +799,10 @@ void sim_node_start(struct sim_node *n);
 void sim_node_adopt(struct sim_node *n, struct sim_node *copy);
 /* Make one step, but neither check nor execute its actions. */
 void sim_engine_step(struct sim_node *n, struct gpe_event *ev);
+/* Return the setting bootstrap-expect for @n. */
+u32 sim_bootstrap_expect(const struct sim_node *n);
 void sim_node_configure(struct sim_node *n);
 void sim_node_crash(struct sim_node *n);
-/* Return the first node of the configured peer that has the addresses of @node. */
-u32 sim_peer_of(u32 node);
 void sim_node_step(struct sim_node *n, struct gpe_event *ev);
 void sim_node_tick(struct sim_node *n);
 void sim_node_rearm(struct sim_node *n);
@@ -753,6 +860,8 @@ bool locks_gone(struct sim_node *n, const struct host_sock *base);
 u32 sim_alive(void);
 u32 sim_present(void);
 void sim_fault(void);
+/* Cut all links between two random sets of nodes. */
+void sim_partition(struct sim_node *n);
 /* Decide whether @n starts without its configuration, and if so schedule that. */
 bool sim_delay_config(struct sim_node *n);
 void sim_undo(struct sim_node *n, u32 what);
@@ -766,7 +875,7 @@ void slow_delay(struct sim_node *n, u64 in_ns, u64 out_ns);
 void slow_end(struct sim_node *n);
 /* Return true if the round trips are too long for a lease at this detection time. */
 bool slow_network_defeats_lease(void);
-/* Fit the detection time of all nodes to @rtt_ns, as their operator must. */
+/* Fit the detection time to @rtt_ns. repair_hosts() then changes the record. */
 void slow_raise_detection(u64 rtt_ns);
 void slow_fault_node(struct sim_node *n);
 void slow_fault_link(struct sim_node *n);
@@ -964,6 +1073,16 @@ void progress_expect_delivery(struct sim_sock *s, u64 members, u32 len);
 void progress_expect_settled(const struct sim_sock *s);
 /* In a cluster that has converged: make one node slow, and perhaps crash another. */
 void progress_check_random(void);
+
+/* check/agreement.c */
+void agreement_reset(void);
+void agreement_note_request(const struct gpe_record *draft);
+void agreement_observe(struct sim_node *n, const struct gpe_node_info *info);
+/* Return the entry of @rec for a @node of a view, or NULL. */
+const struct gpe_host *agreement_entry(const struct gpe_record *rec,
+				       const struct gpe_node_entry *node);
+/* Return the record of the view that was decided last, or NULL. */
+const struct gpe_record *agreement_latest(void);
 
 /* check/primary.c */
 void primary_reset(void);

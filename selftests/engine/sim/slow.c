@@ -110,22 +110,9 @@ bool slow_network_defeats_lease(void)
 
 void slow_raise_detection(u64 rtt_ns)
 {
-	struct sim_node *n;
-
 	/* The shortest time for which V11 promises deliveries. */
 	S.detect_ns = 2 * rtt_ns;
 	sim_trace("the detection time becomes %llu ms", S.detect_ns / SIM_MS);
-
-	for (n = S.node; n < S.node + S.n_nodes; n++) {
-		struct gpe_event ev = { .type = GPE_EV_CONFIG };
-
-		if (!n->host.engine)
-			continue;
-		ev.config.cfg = *gpe_settings(n->host.engine);
-		ev.config.cfg.detect_ns = S.detect_ns;
-		ev.config.wall_ns = sim_wall(n);
-		sim_node_step(n, &ev);
-	}
 }
 
 void slow_fault_node(struct sim_node *n)

@@ -28,6 +28,11 @@
 #include "cluster/paxos.h"
 #include "sim.h"
 
+static u64 longest_detection(void)
+{
+	return max(S.detect_ns, S.longest_detect_ns);
+}
+
 static void note_flap(struct sim_node *n, u32 id)
 {
 	u32 i = sim_index(id);
@@ -37,7 +42,7 @@ static void note_flap(struct sim_node *n, u32 id)
 		n->n_left[i]++;
 	ns = min_t(u64, GPE_FLAP_MIN_NS << (n->n_left[i] - 1), GPE_FLAP_MAX_NS);
 	/* Flapping long after the last fault does not extend the bound. */
-	if (!S.healed || S.now < S.healed + 10 * S.detect_ns + 4 * SIM_S)
+	if (!S.healed || S.now < S.healed + 10 * longest_detection() + 4 * SIM_S)
 		S.holdoff_until = max(S.holdoff_until, S.now + ns);
 }
 
@@ -383,7 +388,7 @@ static u64 faults_end(void)
 /* Return the time by which the cluster must have converged. */
 u64 sim_bound_time(void)
 {
-	return max(faults_end(), S.holdoff_until) + 10 * S.detect_ns +
+	return max(faults_end(), S.holdoff_until) + 10 * longest_detection() +
 	       (S.discovery ? GPE_HELLO_NS : 0) + 40 * S.rtt_ns +
 	       sim_bound_pacing() +
 	       (S.mix.type_loss || S.mix.black_hole ? 40 * S.heartbeat_ns : 0) +

@@ -12,7 +12,7 @@
 /**
  * struct lease_epoch - an epoch, in the order of first installation
  * @lineage: index of the formation from which it descends
- * @primary: it expects several votes, and not too few, so no other lineage may run beside it
+ * @primary: it has a record, and V10 is assumed, so no other lineage may run beside it
  * @in_use: a node has delivered or accepted something in it
  * @inc: by node index: the incarnation that it includes, or 0
  */
@@ -35,7 +35,7 @@ static u32 find(u64 number)
 	return S.n_epochs;
 }
 
-static void learn(const struct gpe_node_info *info)
+static void learn(const struct sim_node *n, const struct gpe_node_info *info)
 {
 	u32 i, before = find(info->prev_epoch);
 	struct lease_epoch *e;
@@ -46,8 +46,7 @@ static void learn(const struct gpe_node_info *info)
 	e = &S.epochs[S.n_epochs];
 	*e = (struct lease_epoch){ .number = info->epoch,
 				   .lineage = S.n_epochs,
-				   .primary = info->expected_votes > 1 &&
-					      !S.too_few_votes };
+				   .primary = record_of(n) && !S.two_quorums };
 	if (before < S.n_epochs)
 		e->lineage = S.epochs[before].lineage;
 	for (i = 0; i < info->n_nodes; i++)
@@ -105,7 +104,7 @@ void lease_observe(struct sim_node *n, const struct gpe_node_info *info)
 		return;
 	n->lease_epoch = find(info->epoch);
 	if (n->lease_epoch == S.n_epochs)
-		learn(info);
+		learn(n, info);
 }
 
 /* Return true if the epoch of index @i continues without @n. */

@@ -553,6 +553,15 @@ void check_gone(struct sim_member *m)
 	checker_exit(S.check->checker, m->m, CHECKER_CRASHED);
 }
 
+/*
+ * Return true if epochs may be ahead of the clocks by a floor that later nodes lack.
+ * check/primary.c knows the records, and checks the order where it holds even then.
+ */
+static bool may_lose_floors(void)
+{
+	return S.disks && (S.disks != U64_MAX || S.operator);
+}
+
 static void note_epoch(const struct gpe_node_info *info)
 {
 	char list[GPE_NODES_MAX * 40] = "", time[32] = "";
@@ -564,16 +573,16 @@ static void note_epoch(const struct gpe_node_info *info)
 		at += snprintf(list + at, sizeof(list) - at, "%s\"%u:%llx\"",
 			       i ? "," : "", info->nodes[i].id,
 			       info->nodes[i].inc);
-	if (!S.mix.wall && !S.mix.jump)
+	if (!S.mix.wall && !S.mix.jump && !may_lose_floors())
 		snprintf(time, sizeof(time), ",\"at\":%llu", S.now);
 	sim_hist("{\"e\":\"epoch\",\"n\":%u,\"inc\":\"%llx\",\"epoch\":%llu,"
 		 "\"before\":%llu,\"nodes\":[%s]%s%s}",
 		 info->cfg.id, info->inc, info->epoch, info->prev_epoch, list,
-		 time, S.too_few_votes ? ",\"quorum\":false" : "");
+		 time, S.two_quorums ? ",\"quorum\":false" : "");
 }
 
 /*
- * Report a node view. With too few expected votes, there are several lineages,
+ * Report a node view. With S.two_quorums, there are several lineages,
  * and epoch numbers need only be distinct.
  */
 void check_epoch(const struct gpe_node_info *info)
@@ -588,8 +597,9 @@ void check_epoch(const struct gpe_node_info *info)
 		 * If clocks jump or are rolled back, and all other nodes restart,
 		 * a later epoch may have a lower number.
 		 */
-		.timed = !S.mix.wall && !S.mix.jump && !S.rolled_back,
-		.no_quorum = S.too_few_votes,
+		.timed = !S.mix.wall && !S.mix.jump && !S.rolled_back &&
+			 !may_lose_floors(),
+		.no_quorum = S.two_quorums,
 	};
 	u32 i;
 

@@ -22,12 +22,22 @@
 #include "sim.h"
 #include "history.h"
 
+/* A node of a view, with its votes in each configuration of the view's record. */
+struct voter {
+	u32 id;
+	u64 inc;
+	u32 votes[GPE_SIDES];
+	bool listed;
+};
+
 struct lineage_epoch {
 	u64 number;
 	u64 root;		/* first epoch of its lineage */
-	u32 expected;
+	struct gpe_record_id record;
+	u32 total[GPE_SIDES];	/* votes of the record */
+	u32 required;		/* if the record is provisional: its hosts; else 0 */
 	u32 n;
-	struct gpe_node_entry node[SIM_NODES];
+	struct voter node[SIM_NODES];
 };
 
 static struct lineage_epoch *epochs;
@@ -53,11 +63,12 @@ static struct lineage_epoch *find(u64 number)
 	return NULL;
 }
 
-static void learn(const struct gpe_node_info *info)
+static void learn(const struct gpe_record *rec, const struct gpe_node_info *info)
 {
 	const struct lineage_epoch *last = find(info->prev_epoch);
 	u64 root = last ? last->root : info->prev_epoch;
 	struct lineage_epoch *e;
+	u32 i, side;
 
 	if (n_epochs == size) {
 		size = size ? 2 * size : 256;
@@ -68,9 +79,21 @@ static void learn(const struct gpe_node_info *info)
 	e = &epochs[n_epochs++];
 	e->number = info->epoch;
 	e->root = root ? root : info->epoch;
-	e->expected = info->expected_votes;
+	e->record = rec->id;
+	e->required = rec->provisional ? rec->n : 0;
+	for (side = 0; side < GPE_SIDES; side++)
+		e->total[side] = record_total(rec, side);
+
 	e->n = info->n_nodes;
-	memcpy(e->node, info->nodes, e->n * sizeof(e->node[0]));
+	for (i = 0; i < e->n; i++) {
+		const struct gpe_host *entry = agreement_entry(rec, &info->nodes[i]);
+
+		e->node[i] = (struct voter){ .id = info->nodes[i].id,
+					     .inc = info->nodes[i].inc,
+					     .listed = entry };
+		for (side = 0; entry && side < GPE_SIDES; side++)
+			e->node[i].votes[side] = entry->votes[side];
+	}
 }
 
 /* Return true if the node of this rank is still in @e, and so can vote. */
@@ -83,36 +106,33 @@ static bool is_in(const struct lineage_epoch *e, u32 rank)
 }
 
 /*
- * Return true if the ranks in @mask can decide the next view and be its
- * survivors. This implements the rules of quorum independently of the engine.
+ * Return true if the nodes that are still in @e are a quorum of one configuration. This
+ * implements the rule independently of the engine.
  */
-static bool primary_quorum(const struct gpe_node_entry *node, u32 n,
-			   u32 expected, struct gpe_set mask)
+static bool has_quorum(const struct lineage_epoch *e, enum gpe_side side)
 {
-	u32 i, votes = 0, here = 0;
-	int senior = -1;
+	u32 rank, senior = e->n, votes = 0;
 
-	for (i = 0; i < n; i++) {
-		bool in = gpe_set_has(mask, i);
-
-		votes += node[i].votes;
-		here += in ? node[i].votes : 0;
-		if (senior < 0 && node[i].votes)
-			senior = in;
+	for (rank = 0; rank < e->n; rank++) {
+		if (e->node[rank].votes[side])
+			senior = min(senior, rank);
+		if (is_in(e, rank))
+			votes += e->node[rank].votes[side];
 	}
-	return (2 * here > votes || (2 * here == votes && senior == 1)) &&
-	       (2 * here > expected || (expected == 2 && here == 1));
+	if (e->total[side] == 2 && votes == 1)
+		return is_in(e, senior);
+	return 2 * votes > e->total[side];
 }
 
 static bool is_live(const struct lineage_epoch *e)
 {
-	struct gpe_set here = GPE_SET_NONE;
-	u32 i;
+	u32 rank, hosts = 0;
 
-	for (i = 0; i < e->n; i++)
-		if (is_in(e, i))
-			gpe_set_add(&here, i);
-	return primary_quorum(e->node, e->n, e->expected, here);
+	for (rank = 0; rank < e->n; rank++)
+		if (e->node[rank].listed && is_in(e, rank))
+			hosts++;
+	return hosts >= e->required && has_quorum(e, GPE_OLD) &&
+	       has_quorum(e, GPE_NEW);
 }
 
 static bool has_ended(u64 root)
@@ -136,21 +156,29 @@ static void end_lineage(u64 root)
 	ended[n_ended++] = root;
 }
 
-/* Return true if the nodes have either stored epochs or correct wall clocks. */
-static bool order_is_guaranteed(void)
+/*
+ * Return true if the lineage of @later must exceed the epoch @e. Without disks, that needs
+ * correct wall clocks. With disks, a force or a new cluster may have lost the epochs.
+ */
+static bool order_is_guaranteed(const struct lineage_epoch *e,
+				const struct lineage_epoch *later)
 {
-	return !S.rolled_back && (S.stores_epochs || !S.wall_fault);
+	if (!S.disks)
+		return !S.rolled_back && !S.wall_fault;
+	return S.disks == U64_MAX && e->record.cluster == later->record.cluster &&
+	       e->record.generation == later->record.generation;
 }
 
 /* Check that no earlier lineage has reached the numbers of the live one. */
 static void check_order(void)
 {
-	const struct lineage_epoch *e;
+	const struct lineage_epoch *e, *first = find(live_root);
 
-	if (!order_is_guaranteed())
+	if (!first)
 		return;
 	for (e = epochs; e < epochs + n_epochs; e++)
-		if (e->number >= live_root && has_ended(e->root))
+		if (e->number >= live_root && has_ended(e->root) &&
+		    order_is_guaranteed(e, first))
 			sim_violation("V10",
 				      "view ids fall: a lineage begins with epoch "
 				      "%llu, but an earlier one has epoch %llu",
@@ -186,19 +214,14 @@ static void check(void)
 	live_root = one->root;
 }
 
-/*
- * Check a node after each of its steps. Epochs that expect at most one vote are
- * ignored: those of a node without a bearer, and all if too few votes are expected.
- */
+/* Check a node after each of its steps. A volatile standalone node belongs to no cluster. */
 void primary_observe(struct sim_node *n, const struct gpe_node_info *info)
 {
-	u64 epoch = n->host.engine->left_cluster ||
-				    info->state == GPE_ST_JOINING ||
-				    info->state == GPE_ST_STOPPED ||
-				    info->expected_votes <= 1 ||
-				    S.too_few_votes ?
-			    0 :
-			    info->epoch;
+	const struct gpe_record *rec = record_of(n);
+	bool can_vote = rec && !n->host.engine->left_cluster &&
+			info->state != GPE_ST_JOINING &&
+			info->state != GPE_ST_STOPPED;
+	u64 epoch = can_vote && !S.two_quorums ? info->epoch : 0;
 
 	if ((n->primary_epoch == epoch && n->primary_inc == info->inc) ||
 	    sim_hist_active())
@@ -206,7 +229,7 @@ void primary_observe(struct sim_node *n, const struct gpe_node_info *info)
 	n->primary_epoch = epoch;
 	n->primary_inc = info->inc;
 	if (epoch && !find(epoch))
-		learn(info);
+		learn(rec, info);
 	check();
 	check_order();
 }

@@ -97,7 +97,7 @@ static void check_choice(const struct sim_sock *s)
 	const struct sim_sock *t = NULL;
 	int id;
 
-	if (all.forced[s->group] || S.forgotten || S.too_few_votes ||
+	if (all.forced[s->group] || S.forgotten || S.two_quorums ||
 	    s->closing)
 		return;
 	while ((t = next_donor(t, s->group))) {
@@ -116,7 +116,6 @@ static void check_choice(const struct sim_sock *s)
 void state_bootstrap(struct sim_sock *s, const struct gpe_xfer_rec *rec,
 		     bool chosen)
 {
-	struct gpe_node_info info;
 	bool alone;
 
 	all.forced[s->group] |= rec->forced;
@@ -132,8 +131,7 @@ void state_bootstrap(struct sim_sock *s, const struct gpe_xfer_rec *rec,
 	if (!(s->xfer.flags & GPE_XFER_DONATE))
 		sim_violation("initial-state", "n%u-%u is chosen, but no donor",
 			      s->node->index + 1, s->base.port);
-	gpe_node_info(s->node->host.engine, &info);
-	alone = info.n_nodes == 1 && info.expected_votes <= 1;
+	alone = !record_of(s->node);
 	s->state.standalone = alone &&
 			      (s->state.standalone || !s->state.exists);
 	/* To declare a node of a cluster standalone is to force it. */

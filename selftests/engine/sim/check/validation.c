@@ -6,8 +6,8 @@
  * replay	No datagram is accepted twice on a path. Only a datagram that is newer
  *		than all before it is a sign of life. A node believes an incarnation
  *		only if that has run recently, and not after its successor.
- * votes	A node expects a vote for each other node that it has as a peer, and
- *		no further one because an attacker has redirected a response.
+ * peers	A node counts each peer of its configuration once, and no further one
+ *		because an attacker has redirected a response.
  * residue	After an attack, no address is taken for that of another node.
  * rollback	No incarnation is drawn twice.
  * limits	Discovery adds no address but that of the HELLO's sender.
@@ -41,7 +41,7 @@ struct block {
  * struct sim_validation - the checker's record of one engine
  * @created: when the engine was created
  * @own: index + 1 of its incarnation, or 0
- * @expected: its expected votes at the last check
+ * @n_configured: its number of peers at the last check
  * @highest: per path: the highest unicast accepted from the incarnation @highest_inc
  * @owner: per path: the last node that has confirmed its address
  * @size: entries of the hash table @block, a power of two
@@ -50,7 +50,7 @@ struct block {
 struct sim_validation {
 	u64 created;
 	u32 own;
-	u32 expected;
+	u32 n_configured;
 	u64 highest[GPE_PATHS_MAX];
 	u64 highest_inc[GPE_PATHS_MAX];
 	u32 owner[GPE_PATHS_MAX];
@@ -401,27 +401,27 @@ bool validation_repair(void)
 	return acted;
 }
 
-/* ---- votes ---- */
+/* ---- peers ---- */
 
 /* Check that @n counts the peers of its configuration, whatever it has received. */
-static void check_votes(const struct sim_node *n,
+static void check_peers(const struct sim_node *n,
 			const struct gpe_node_info *info)
 {
 	struct gpe_set peers = GPE_SET_NONE;
 	u32 path, n_peers;
 
-	if (S.discovery || info->cfg.forced)
+	if (S.discovery)
 		return;
 
 	for (path = 0; path < S.n_nodes * S.n_networks; path++)
 		if (test_bit(path, n->paths.map))
-			gpe_set_add(&peers, sim_peer_of(sim_path_node(path)));
+			gpe_set_add(&peers, sim_path_node(path));
 	n_peers = gpe_set_count(peers);
 
 	if (n->host.engine->n_configured != n_peers ||
-	    info->expected_local <= n_peers)
-		sim_violation("votes", "node %u expects %u votes, with %u peers",
-			      n->index, info->expected_local, n_peers);
+	    (n_peers && info->bootstrap_hosts <= n_peers))
+		sim_violation("peers", "node %u waits for %u hosts, with %u peers",
+			      n->index, info->bootstrap_hosts, n_peers);
 }
 
 void validation_observe(struct sim_node *n, const struct gpe_event *ev,
@@ -432,7 +432,7 @@ void validation_observe(struct sim_node *n, const struct gpe_event *ev,
 	    ev->packet.path < n->host.engine->paths_end)
 		check_packet(n, &ev->packet);
 	if (ev->type == GPE_EV_PEER_ADD ||
-	    info->expected_local != n->validation->expected)
-		check_votes(n, info);
-	n->validation->expected = info->expected_local;
+	    n->host.engine->n_configured != n->validation->n_configured)
+		check_peers(n, info);
+	n->validation->n_configured = n->host.engine->n_configured;
 }

@@ -13,6 +13,9 @@
 
 enum { SIM_LOCKS = 2, SIM_LOCK_SOCKS = 3 };
 
+/* The toolkit's default times. */
+enum { SIM_USUAL_TOLERANCE_MS = 1000, SIM_USUAL_STOP_MS = 200 };
+
 /* The longest times of random requests. They are low, so that runs outlast them. */
 enum { SIM_LONG_TOLERANCE_MS = 3000, SIM_LONG_STOP_MS = 2000 };
 

@@ -20,8 +20,8 @@ static u32 usual_count[SIM_LOCKS];
 
 static const struct group_hold default_request = {
 	.count = 1,
-	.tolerance_ms = GPE_HOLD_BASE_TOLERANCE_MS,
-	.stop_ms = GPE_HOLD_BASE_STOP_MS,
+	.tolerance_ms = SIM_USUAL_TOLERANCE_MS,
+	.stop_ms = SIM_USUAL_STOP_MS,
 };
 
 /* ---- one program ---- */
@@ -174,19 +174,15 @@ void locks_setup(void)
 
 static void start_request(struct sim_node *n, u32 lock)
 {
-	struct gpe_hold_times max = gpe_hold_own_max(n->host.engine);
 	struct group_hold opt = default_request;
 	struct lock_sock *s;
 
-	max.tolerance_ms = min_t(u32, max.tolerance_ms, SIM_LONG_TOLERANCE_MS);
-	max.stop_ms = min_t(u32, max.stop_ms, SIM_LONG_STOP_MS);
-
 	opt.count = sim_chance(800) ? usual_count[lock] : draw_count();
 	if (sim_chance(500))
-		opt.tolerance_ms = draw_between(1, max.tolerance_ms);
+		opt.tolerance_ms = draw_between(1, SIM_LONG_TOLERANCE_MS);
 	/* The stop time exceeds a round, so that a holder's use has no gaps. */
 	if (sim_chance(500))
-		opt.stop_ms = draw_between(30, max.stop_ms);
+		opt.stop_ms = draw_between(30, SIM_LONG_STOP_MS);
 
 	s = lock_program_start(n, lock, opt);
 	if (!s)
@@ -263,17 +259,20 @@ static u32 release_all(void)
 
 /*
  * Return the longest wait for a holder. A new cluster assumes the longest times until a barrier
- * has all votes. There is none while a node is down, or after the absent nodes were forgotten.
+ * has all hosts. There is none while a node is down, while an unlisted node may hold a lock,
+ * or after the absent nodes were forgotten.
  */
 static u32 awaited_ms(void)
 {
 	bool barrier_possible = !S.forgotten, incomplete = false;
 	const struct sim_node *n;
 
-	for (n = S.node; n < S.node + S.n_nodes; n++) {
-		if (!n->host.engine)
+	for_each_present(n) {
+		const struct gpe_record *rec = record_info(n).rec;
+
+		if (!rec || rec->unlisted_holders)
 			barrier_possible = false;
-		else if (n->host.engine->dir.holds.incomplete)
+		if (rec && n->host.engine->dir.holds.incomplete)
 			incomplete = true;
 	}
 

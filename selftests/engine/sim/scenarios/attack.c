@@ -319,9 +319,8 @@ static void relay_dead_alias(void)
 	if (S.failed)
 		return;
 	is = peer_of(i, path);
-	if (info_of(i).expected_local != S.n_nodes ||
-	    info_of(i).expected_votes != S.n_nodes)
-		fail("votes", "the expected votes should be as before");
+	if (info_of(i).bootstrap_hosts != S.n_nodes)
+		fail("peers", "the number of peers should be as before");
 	if (is.node != was.node || is.inc != was.inc ||
 	    is.heard_ns != was.heard_ns || is.first_path != was.first_path)
 		fail("residue", "the path should be as before");

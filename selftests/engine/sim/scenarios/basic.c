@@ -420,10 +420,8 @@ static void churn(void)
 {
 	u32 a, b, turns = between(50, 150);
 
-	S.n_votes = 0;
 	for (a = 0; a < S.n_nodes; a++) {
 		S.node[a].votes = between(1, 3);
-		S.n_votes += S.node[a].votes;
 		for (b = 0; b < S.n_nodes; b++)
 			S.link[a][b].delay = between(1, 60) * SIM_MS;
 	}
@@ -728,13 +726,13 @@ static const struct sim_scenario scenarios[] = {
 	{ "growing-lag", "a node pauses repeatedly, and advertises its lag", 3,
 	  7, growing_lag },
 	{ "pause-all", "all nodes pause", 2, 7, pause_all },
-	{ "split-brain", "too few votes: singleton clusters merge", 2, 7,
+	{ "split-brain", "false forces: singleton clusters merge", 2, 7,
 	  split_brain },
-	{ "split-brain-slow", "too few votes: two nodes meet on a slow network",
+	{ "split-brain-slow", "false forces: two nodes meet on a slow network",
 	  2, 2, split_brain_slow },
 	{ "discovery-unsized", "only one node knows the size of the cluster", 3,
 	  3, discovery_unsized },
-	{ "discovery-quorum", "discovery with configured expected votes", 3, 7,
+	{ "discovery-quorum", "a discovered minority is cut off", 3, 7,
 	  discovery_quorum },
 	{ "discovery-surplus", "more nodes are discovered than expected", 4, 4,
 	  discovery_surplus },
@@ -742,18 +740,12 @@ static const struct sim_scenario scenarios[] = {
 	  discovery_merge },
 	{ "discovery-expiry", "the path of a discovered node expires", 3, 4,
 	  discovery_expiry },
-	{ "multihome-votes", "a multihomed node crashes", 3, 7,
-	  multihome_votes },
+	{ "multihome-crash", "a multihomed node crashes", 3, 7,
+	  multihome_crash },
 	{ "multihome-unseen", "one network and one node were never up", 3, 7,
 	  multihome_unseen },
 	{ "multihome-restart", "a multihomed node restarts quickly", 3, 5,
 	  multihome_restart },
-	{ "second-node", "two nodes are configured as one peer", 5, 12,
-	  second_node },
-	{ "second-node-returns", "likewise, and the first is cut off", 5, 12,
-	  second_node_returns },
-	{ "second-node-in-view", "likewise, while both are in the view", 5, 12,
-	  second_node_in_view },
 	{ "pair-memory", "two nodes with many regions and full pools", 2, 2,
 	  pair_memory },
 	{ "multihome-memory", "many paths, full pools and repeated failures", 7,
@@ -790,6 +782,7 @@ static const struct sim_scenario *const tables[] = { scenarios,
 						     sim_scenarios_migration,
 						     sim_scenarios_failover,
 						     sim_scenarios_lock,
+						     sim_scenarios_record,
 						     sim_scenarios_resize };
 
 const struct sim_scenario *

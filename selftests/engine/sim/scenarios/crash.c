@@ -4,7 +4,7 @@
  * scenarios with delayed packets or slow consumers. Each is a near-minimal run
  * that needs one rule of streams, order, the directory or the flush.
  */
-#include "scenarios/steps.h"
+#include "scenarios/hosts.h"
 #include "scenarios/scenario.h"
 
 /* Select a workload of one busy group, with @socks sockets per node. */
@@ -471,20 +471,22 @@ static void grant_sender_leaves(void)
 }
 
 /*
- * No application reads. One node is cut off, and forms a new cluster whenever it
- * regains its bearer. The queues of its members stay full across the rejoins.
+ * No application reads. One node is cut off and forced, so it forms a cluster whenever
+ * it regains its bearer. The queues of its members stay full across the rejoins.
  */
 static void unread_rejoin(void)
 {
 	u32 i = sim_rand(S.n_nodes), round;
 
-	S.too_few_votes = true;
+	S.two_quorums = true;
 	busy_group(2);
 	form_cluster();
 	S.mix.slow_consumer = 1000;
 	S.mix.big = 1000;
 	S.faults = true;
 	split(bit(i), true);
+	expect_state(i, GPE_ST_SUSPENDED, BOUND_MS, "the node should be suspended");
+	force_alone(i);
 	for (round = 0; round < 8 && !S.failed; round++) {
 		sim_node_bearer(&S.node[i], false);
 		run_ms(20);

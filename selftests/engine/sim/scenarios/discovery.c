@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Scenarios with multicast discovery instead of configured peers. */
 #include "sim.h"
-#include "scenarios/steps.h"
+#include "scenarios/hosts.h"
 #include "scenarios/scenario.h"
 
-/* The expected votes are configured, so a minority is suspended. */
 void discovery_quorum(void)
 {
 	u32 side = 0, rest, i;
 	struct baseline b;
 
+	use_volatile_hosts();
 	S.discovery = true;
 	form_cluster();
 	b = take_baseline(all());
@@ -27,65 +27,53 @@ void discovery_quorum(void)
 	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * Discovery finds one node more than expected. The cluster splits in half, and
- * one half restarts. That half has a majority of the configured votes and forms
- * a cluster, so the other half must not continue, although it has the senior.
- */
+/* Discovery finds more machines than the first formation needs. Those get no vote. */
 void discovery_surplus(void)
 {
-	u32 half, rest, i;
+	u32 voters = 0, i;
 
+	use_disks();
 	S.discovery = true;
-	S.n_votes = S.n_nodes - 1;
+	S.bootstrap_expect = S.n_nodes - 1;
 	form_cluster();
-	half = bit(at_rank(0, 0)) | bit(at_rank(between(1, 3), 0));
-	rest = all() & ~half;
-	split(half, true);
-	run_ms(sim_rand(2000));
-	crash(rest);
-	start(rest);
-	expect_view(rest, FORM_MS + BOUND_MS,
-		    "the half that restarts should form a cluster");
-	expect_progress(rest, 2000, "that half should keep the view");
+	await_final(0);
 	for (i = 0; i < S.n_nodes && !S.failed; i++)
-		if ((half & bit(i)) && state_is(i, GPE_ST_NORMAL))
-			fail("V10", "both halves of a cluster continue");
+		if (record_entry(record_of(&S.node[0]), &S.node[i]))
+			voters |= bit(i);
+	if (!S.failed && hweight64(voters) != S.bootstrap_expect)
+		fail("record", "only the expected hosts should be listed");
+	if (S.failed)
+		return;
+
+	voters &= ~bit(__ffs64(voters));
+	split(voters, true);
+	expect_view(voters, BOUND_MS, "two of three voters should continue");
 	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/*
- * Only the first node has expected votes. The others must not form a cluster without it,
- * and must keep its number when it is gone.
- */
+/* Only the first node has bootstrap-expect. The others must not form a cluster without it. */
 void discovery_unsized(void)
 {
 	const u32 others = all() & ~bit(0);
 	u32 i;
 
+	use_volatile_hosts();
 	S.discovery = true;
-	for (i = 0; i < S.n_nodes; i++) {
-		S.node[i].votes = 1;
-		S.node[i].unsized = i > 0;
-	}
-	S.n_votes = S.n_nodes;
+	for (i = 1; i < S.n_nodes; i++)
+		S.node[i].unsized = true;
 	start(others);
-	run_ms(FORM_MS + BOUND_MS);
-	if (state_is(1, GPE_ST_NORMAL) || state_is(2, GPE_ST_NORMAL))
-		fail("V10", "a cluster of unknown size has formed");
+	expect_no_quorum(others, FORM_MS + BOUND_MS,
+			 "a cluster of unknown size should not form");
 
 	start(bit(0));
 	expect_view(all(), FORM_MS + 2 * BOUND_MS, "the cluster should form");
 	run_ms(500);
 	split(bit(0), true);
 	expect_view(others, BOUND_MS, "the majority should continue");
-	run_ms(BOUND_MS);
-	if (info_of(1).expected_votes != S.n_votes)
-		fail("V10", "the expected votes have fallen");
 	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
-/* With too few expected votes, each node runs alone until it discovers the others. */
+/* After a false force, each node runs alone until it discovers the others. */
 void discovery_merge(void)
 {
 	S.discovery = true;

@@ -101,7 +101,6 @@ static void latency_join_again(void)
 
 	S.working = false;
 	S.node[proposer].votes++;
-	S.n_votes++;
 	sim_delays(2 * SIM_S);
 	form_slowly(bit(proposer));
 	tap(proposer, newcomer, GPE_PK_PART, SIM_DROP);

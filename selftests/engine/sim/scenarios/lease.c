@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Scenarios of the lease. V15 itself is checked in every run, by check/lease.c. */
-#include "scenarios/steps.h"
+#include "scenarios/hosts.h"
 #include "scenarios/scenario.h"
 
 /* The module's default detection time, and the lease that follows from it. */
@@ -100,7 +100,6 @@ static void lease_not_told(void)
 static void lease_peer_removed(void)
 {
 	S.node[1].votes = 2;
-	S.n_votes = 3;
 	busy_cluster(DETECT_MS);
 	sim_node_peer(&S.node[1], 0, false);
 	expect_view(bit(1), BOUND_MS, "the node should continue alone");
@@ -147,26 +146,22 @@ static void lease_rejoin(void)
 	grantors_return(false);
 }
 
-/* Only node 0 has a long detection time. It is cut off, and the others restart. */
-static void lease_longer(void)
+/* An unlisted node has a lease. It is cut off, and all listed hosts restart. */
+static void lease_unlisted(void)
 {
 	u32 rest = all() & ~bit(0);
-	struct gpe_cfg cfg;
 
-	busy_cluster(DETECT_MS);
-	cfg = info_of(0).cfg;
-	cfg.detect_ns *= 8;
-	cfg_set(0, &cfg);
-	expect_progress(all(), 2000, "all should keep the view");
-	expect_not_suspended(all(), "unequal settings should suspend nobody");
+	S.discovery = true;
+	S.node[0].votes = 0;
+	set_workload(8 * DETECT_MS);
+	start(all());
+	expect_view(all(), 8 * DETECT_MS + BOUND_MS, "a cluster should form");
+	run_ms(8 * DETECT_MS);
 	split(bit(0), true);
-	crash(rest);
-	start(rest);
-	expect_view(rest, FORM_MS + BOUND_MS, "a cluster should form");
+	reboot(rest);
+	expect_view(rest, 8 * DETECT_MS + BOUND_MS, "a cluster should form");
 	run_ms(500);
-	cfg.detect_ns = S.detect_ns;
-	cfg_set(0, &cfg);
-	heal(8 * DETECT_MS);
+	heal_and_wait();
 }
 
 /*
@@ -201,61 +196,81 @@ static void lease_stretched(void)
 	heal(8 * BOUND_MS);
 }
 
-/* The grantors of node 0 restart, and their detection time is lowered while they wait. */
-static void lease_lowered(void)
+/* Node 0 is cut off in the course of a change, and its grantors restart from their disks. */
+static void grantors_restart_in_change(void)
 {
-	u32 i, rest = all() & ~bit(0);
+	u32 rest = all() & ~bit(0);
 
-	busy_cluster(8 * DETECT_MS);
 	split(bit(0), true);
 	crash(rest);
+	tap_end();
+	stall_disks(0);
 	start(rest);
-	for (i = 1; i < S.n_nodes; i++) {
-		struct gpe_cfg cfg = info_of(i).cfg;
-
-		cfg.detect_ns = GPE_DETECT_NS;
-		cfg_set(i, &cfg);
-	}
-
-	expect_view(rest, 8 * DETECT_MS + BOUND_MS, "a cluster should form");
+	expect_view(rest, 8 * DETECT_MS + REUNION_MS, "a cluster should form");
 	run_ms(500);
-	heal_and_wait();
+	split(bit(0), false);
 }
 
-static void set_votes(u32 i, u32 votes)
+static void busy_hosts(u32 detect_ms)
 {
-	struct gpe_cfg cfg = info_of(i).cfg;
-
-	cfg.votes = votes;
-	cfg_set(i, &cfg);
+	use_disks();
+	busy_cluster(detect_ms);
+	await_final(1);
+	run_ms(detect_ms);
 }
 
-/* Let the proposer, node 0, become a quorum by itself in the next epoch. */
-static void promote_proposer(void)
+/* Node 0 takes a long lease into an epoch with a short detection time. */
+static void lease_lowered(void)
 {
-	u64 epoch = info_of(0).epoch;
+	busy_hosts(16 * DETECT_MS);
+	request_detection(1, DETECT_MS);
+	await_final(1);
+	run_ms(4 * SIM_WRITE_MS_MAX);
+	grantors_restart_in_change();
+}
 
-	set_votes(0, 5);
-	await_epoch(0, epoch, BOUND_MS);
+/* Node 0 never learns that the detection time is being lowered. */
+static void lease_lowering(void)
+{
+	busy_hosts(8 * DETECT_MS);
+	tap(1, 0, GPE_PK_INSTALL, SIM_DROP);
+	tap(2, 0, GPE_PK_INSTALL, SIM_DROP);
+	request_detection(1, DETECT_MS);
+	await_joint(bit(1) | bit(2));
+	split(bit(0), true);
+	run_ms(4 * SIM_WRITE_MS_MAX);
+	grantors_restart_in_change();
+}
+
+/* The grantors of node 0 forget that the detection time was being raised. */
+static void lease_raising(void)
+{
+	busy_hosts(DETECT_MS);
+	stall_disks(all());
+	request_detection(1, 8 * DETECT_MS);
+	await_joint(all());
+	run_ms(2 * DETECT_MS);
+	grantors_restart_in_change();
 }
 
 /*
- * Nodes 1 and 2 vote for the next epoch and never learn of it. They are a
- * quorum of the old epoch, but node 0 no longer needs them.
+ * Nodes 1 and 2 vote for the end of a change and never learn of it. They were a
+ * quorum before the change, but node 0 no longer needs them.
  */
 static void lease_voters(void)
 {
 	busy_cluster(DETECT_MS);
+	request_hosts(0, "511");
+	await_joint(all());
 	tap(0, 1, GPE_PK_INSTALL, SIM_DROP);
 	tap(0, 2, GPE_PK_INSTALL, SIM_DROP);
 	tap(1, 2, GPE_PK_PREPARE, SIM_DROP);
 	tap(2, 1, GPE_PK_PREPARE, SIM_DROP);
-	promote_proposer();
+	await_final(0);
 	split(bit(0), true);
 	expect_view(bit(0), BOUND_MS, "the proposer should continue alone");
 	run_ms(200);
 	heal_and_wait();
-	set_votes(0, 1);
 }
 
 /*
@@ -269,7 +284,8 @@ static void lease_next_epoch(void)
 	busy_cluster(DETECT_MS);
 	tap(1, 0, GPE_PK_HB, SIM_DROP);
 	run_ms(DETECT_MS);
-	promote_proposer();
+	request_hosts(0, "511");
+	await_final(0);
 	split(bit(1), true);
 	sim_node_step(&S.node[2], &bye);
 	crash(bit(2));
@@ -277,7 +293,6 @@ static void lease_next_epoch(void)
 	run_ms(200);
 	start(bit(2));
 	heal_and_wait();
-	set_votes(0, 1);
 }
 
 /* ---- the lease does not disturb or delay ---- */
@@ -439,47 +454,6 @@ static void lease_newcomer_leaves(void)
 	heal_and_wait();
 }
 
-/*
- * The only holder of a part of the cut crashes. The proposer has a far longer
- * detection time than the others, which must wait for its next ballot.
- */
-static void lease_slow_proposer(void)
-{
-	u32 leaver, holder, rest, i;
-	struct gpe_cfg cfg;
-	u64 inc[5];
-
-	sim_delays(SIM_MS / 2);
-	busy_cluster(DETECT_MS);
-	leaver = at_rank(4, 0);
-	holder = at_rank(3, 0);
-	rest = all() & ~bit(leaver) & ~bit(holder);
-	cfg = info_of(at_rank(0, 0)).cfg;
-	cfg.detect_ns *= 5;
-	cfg_set(at_rank(0, 0), &cfg);
-	run_ms(1000);
-	for (i = 0; i < S.n_nodes; i++) {
-		inc[i] = S.node[i].host.engine->ctx.inc;
-		if (i != holder)
-			tap(holder, i, GPE_PK_DATA, SIM_DROP);
-	}
-	run_ms(150);
-	sim_node_bearer(&S.node[leaver], false);
-	await_sent(holder, at_rank(0, 0), GPE_PK_PROMISE, DETECT_MS);
-	run_ms(1);
-	crash(bit(holder));
-	tap_end();
-	expect_view(rest, 5 * BOUND_MS, "the others should continue");
-	for (i = 0; i < S.n_nodes; i++)
-		if (!S.failed && (rest & bit(i)) &&
-		    S.node[i].host.engine->ctx.inc != inc[i])
-			fail("disruption", "a healthy node should not rejoin");
-	sim_node_bearer(&S.node[leaver], true);
-	start(bit(holder));
-	S.detect_ns = cfg.detect_ns;
-	heal_and_wait();
-}
-
 /* A node that the quorum needs never gets the cut. It must rejoin, to end the flush. */
 static void lease_starved_flush(void)
 {
@@ -558,30 +532,6 @@ static void lease_far(void)
 	memset(S.cut, 0, sizeof(S.cut));
 }
 
-/*
- * Only one node has a long detection time, so it requests a far longer lease than
- * the others grant. It releases that request, and then needs a lease again.
- */
-static void lease_long_request(void)
-{
-	u32 i = sim_rand(S.n_nodes);
-	struct gpe_cfg cfg;
-
-	S.working = false;
-	form_cluster();
-	cfg = info_of(i).cfg;
-	cfg.detect_ns = 30 * SIM_S;
-	cfg_set(i, &cfg);
-	run_ms(1000);
-
-	split(bit(i), true);
-	expect_view(all() & ~bit(i), BOUND_MS, "the others should continue");
-	split(bit(i), false);
-	run_ms(BOUND_MS + GPE_FLAP_MIN_NS / SIM_MS);
-	if (!S.failed && (!one_view(all()) || info_of(i).no_lease))
-		fail("V11", "the node should have a lease again");
-}
-
 const struct sim_scenario sim_scenarios_lease[] = {
 	{ "lease-cut-off", "a node is partitioned", 3, 7, lease_cut_off },
 	{ "lease-not-told", "a node is excluded while it has a lease", 5, 7,
@@ -592,12 +542,16 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  lease_restart },
 	{ "lease-stretched", "the grantors of a long lease restart", 3, 3,
 	  lease_stretched },
-	{ "lease-lowered", "restarted grantors get a lower detection time", 3,
+	{ "lease-lowered", "grantors restart with a lowered detection time", 3,
 	  3, lease_lowered },
+	{ "lease-lowering", "likewise, before the change has ended", 3, 3,
+	  lease_lowering },
+	{ "lease-raising", "grantors forget a raised detection time", 3, 3,
+	  lease_raising },
 	{ "lease-rejoin", "all grantors take new incarnations", 3, 3,
 	  lease_rejoin },
-	{ "lease-longer", "grantors with a shorter detection time restart", 3,
-	  3, lease_longer },
+	{ "lease-unlisted", "all listed hosts restart beside an unlisted one", 4,
+	  4, lease_unlisted },
 	{ "lease-voters", "a quorum of the closed epoch is left behind", 3, 3,
 	  lease_voters },
 	{ "lease-next-epoch", "a lease lasts into an epoch with other quorums",
@@ -617,9 +571,6 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  lease_restart_in_flush },
 	{ "lease-newcomer-leaves", "a newcomer leaves during the flush", 5, 5,
 	  lease_newcomer_leaves },
-	{ "lease-slow-proposer",
-	  "a flush stalls, and detection times differ", 5, 5,
-	  lease_slow_proposer },
 	{ "lease-starved-flush", "a node that is needed never gets the cut", 3,
 	  3, lease_starved_flush },
 	{ "lease-last-starts", "the last node starts during a formation", 3, 5,
@@ -627,7 +578,5 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	{ "lease-lossy", "a fifth of all packets is lost", 3, 5, lease_lossy },
 	{ "lease-far", "the round trip exceeds the detection time", 3, 3,
 	  lease_far },
-	{ "lease-long-request", "a node releases a request that was shortened",
-	  3, 5, lease_long_request },
 	{ 0 }
 };

@@ -4,27 +4,15 @@
  * epoch of the previous one. check/primary.c checks that view ids do not fall, and
  * check/state.c that no state is replaced silently.
  */
-#include "scenarios/steps.h"
+#include "scenarios/hosts.h"
 #include "scenarios/scenario.h"
 
 #define DAY_MS 86400000LL
-
-/* Allows for two hold-offs of flap damping. */
-enum { RETURN_MS = FORM_MS + BOUND_MS + 3 * GPE_FLAP_MIN_NS / SIM_MS };
 
 /* Return the nodes with the lowest indices that are a majority. */
 static u32 majority(void)
 {
 	return bit(S.n_nodes / 2 + 1) - 1;
-}
-
-static void stall_disks(u32 mask)
-{
-	u32 i;
-
-	sim_trace("-- the disks of %x are stalled", mask);
-	for (i = 0; i < S.n_nodes; i++)
-		S.node[i].disk.stalled = mask & bit(i);
 }
 
 static void set_all_clocks(s64 ms)
@@ -56,7 +44,8 @@ static void frozen_proposer(void)
 	enum { FROZEN = 2, FROZEN_MS = 8000 };
 	u32 others = all() & ~bit(FROZEN);
 
-	S.stores_epochs = S.seed % 2 == 0;
+	if (S.seed % 2 == 0)
+		use_disks();
 	/* A standalone epoch would carry the clock of a restarted node. */
 	S.never_standalone = true;
 	S.xfers = true;
@@ -71,17 +60,17 @@ static void frozen_proposer(void)
 		    "the others should form a cluster");
 	run_ms(500);
 	crash(others);
-	if (S.stores_epochs) {
+	if (S.disks) {
 		wall_set(0, -DAY_MS);
 		wall_set(1, -DAY_MS);
 	}
 	sim_run(max(S.now, S.node[FROZEN].paused_until));
 
 	start(bit(0));
-	expect_view(bit(0) | bit(FROZEN), RETURN_MS,
+	expect_view(bit(0) | bit(FROZEN), REUNION_MS,
 		    "the frozen node should form a cluster");
 	start(all());
-	expect_view(all(), RETURN_MS, "all should share a view again");
+	expect_view(all(), REUNION_MS, "all should share a view again");
 }
 
 /*
@@ -112,10 +101,10 @@ static void decision_missed(void)
 	tap_end();
 
 	start(bit(third));
-	expect_view(bit(voter) | bit(third), RETURN_MS,
+	expect_view(bit(voter) | bit(third), REUNION_MS,
 		    "the other two should form a cluster");
 	start(all());
-	expect_view(all(), RETURN_MS, "all should share a view again");
+	expect_view(all(), REUNION_MS, "all should share a view again");
 }
 
 /*
@@ -124,7 +113,7 @@ static void decision_missed(void)
  */
 static void formation_unstored(void)
 {
-	S.stores_epochs = true;
+	use_disks();
 	form_cluster();
 
 	crash(all());
@@ -137,12 +126,12 @@ static void formation_unstored(void)
 	set_all_clocks(0);
 	stall_disks(0);
 	start(majority());
-	expect_view(majority(), RETURN_MS, "a majority should form a cluster");
+	expect_view(majority(), REUNION_MS, "a majority should form a cluster");
 
 	crash(all());
 	stall_disks(bit(sim_rand(S.n_nodes)));
 	start(all());
-	expect_view(all(), RETURN_MS, "one stalled disk should stop no node");
+	expect_view(all(), REUNION_MS, "one stalled disk should stop no node");
 }
 
 /*
@@ -154,7 +143,7 @@ static void admission_unstored(void)
 {
 	u32 restarting = bit(S.n_nodes - 1), round;
 
-	S.stores_epochs = true;
+	use_disks();
 	form_cluster();
 
 	stall_disks(majority());
@@ -168,9 +157,9 @@ static void admission_unstored(void)
 	crash(all());
 	stall_disks(0);
 	start(majority());
-	expect_view(majority(), RETURN_MS, "a majority should form a cluster");
+	expect_view(majority(), REUNION_MS, "a majority should form a cluster");
 	start(all());
-	expect_view(all(), RETURN_MS, "all should share a view again");
+	expect_view(all(), REUNION_MS, "all should share a view again");
 }
 
 /* A node restarts while the disk of the coordinator is stalled. */
@@ -178,14 +167,14 @@ static void coordinator_disk(void)
 {
 	u32 restarting;
 
-	S.stores_epochs = true;
+	use_disks();
 	form_cluster();
 	restarting = bit(at_rank(S.n_nodes - 1, 0));
 
 	stall_disks(bit(at_rank(0, 0)));
 	crash(restarting);
 	start(restarting);
-	expect_view(all(), RETURN_MS,
+	expect_view(all(), REUNION_MS,
 		    "one stalled disk should not keep a node out");
 }
 
@@ -209,7 +198,7 @@ static void no_rejoin(void)
 	forbid_rejoin(client);
 
 	split(bit(0), true);
-	expect_view(others, RETURN_MS, "the others should go on");
+	expect_view(others, REUNION_MS, "the others should go on");
 	if (!member->base.bound || !client->base.bound)
 		fail("gap", "a suspension should end no socket");
 
@@ -218,7 +207,7 @@ static void no_rejoin(void)
 		start(others);
 	}
 	split(bit(0), false);
-	expect_view(all(), RETURN_MS, "all should share a view again");
+	expect_view(all(), REUNION_MS, "all should share a view again");
 	run_ms(FORM_MS);
 	if (member->base.bound || client->base.bound)
 		fail("gap", "the sockets should have ended");

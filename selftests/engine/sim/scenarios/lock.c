@@ -6,7 +6,7 @@
 #include "directory/hold.h"
 #include "holder/holder.h"
 #include "scenarios/scenario.h"
-#include "scenarios/steps.h"
+#include "scenarios/hosts.h"
 
 /* The time for a grant that awaits no holder, one with long times, and any holder. */
 enum {
@@ -15,8 +15,8 @@ enum {
 	LONGEST_MS = SIM_AWAITED_MAX_MS + BOUND_MS,
 };
 
-static const struct group_hold usual = { 1, GPE_HOLD_BASE_TOLERANCE_MS,
-					 GPE_HOLD_BASE_STOP_MS, 0 };
+static const struct group_hold usual = { 1, SIM_USUAL_TOLERANCE_MS,
+					 SIM_USUAL_STOP_MS, 0 };
 static const struct group_hold patient = { 1, SIM_LONG_TOLERANCE_MS,
 					   SIM_LONG_STOP_MS, 0 };
 static const struct group_hold longest = { 1, GPE_HOLD_MAX_TOLERANCE_MS,
@@ -268,19 +268,101 @@ static void new_cluster(void)
 	expect_grant(request(1, usual), LONGEST_MS);
 }
 
+/* Restart all nodes but the holder's, node 0. Their cluster has all votes, but must wait. */
+static void expect_holder_awaited(void)
+{
+	form_without(0);
+	expect_grant(request(1, usual), LONGEST_MS);
+}
+
+/* Form a cluster with disks, and change it to @hosts. Wait until it is known to be complete. */
+static void form_as(const char *hosts)
+{
+	use_disks();
+	form();
+	change_hosts(1, hosts);
+	run_ms(BOUND_MS);
+}
+
 static void no_votes(void)
 {
-	struct gpe_hold_times max;
+	form_as("0111");
+	acquire(0, longest);
+	expect_holder_awaited();
+}
 
-	/* With configured peers, the cluster would expect a vote for each of them. */
-	S.discovery = true;
-	S.node[0].votes = 0;
-	S.n_votes--;
+static void unlisted(void)
+{
+	struct gpe_record *draft;
+
+	form_as("-111");
+	draft = draft_of(1, "-111");
+	draft->params[GPE_NEW].open = true;
+	request_draft(1, draft);
+	expect_view(all(), REUNION_MS, "the unlisted node should join");
+	run_ms(PROMPT_MS);
+
+	acquire(0, longest);
+	expect_holder_awaited();
+}
+
+static void removed(void)
+{
+	use_disks();
 	form();
-	max = gpe_hold_own_max(S.node[0].host.engine);
-	acquire(0, (struct group_hold){ 1, max.tolerance_ms, max.stop_ms, 0 });
+	acquire(0, longest);
+	exclude(0);
+	change_hosts(1, "-111");
+	run_ms(BOUND_MS);
+	expect_holder_awaited();
+}
+
+/* Once no removed host can hold a lock, a restart of all hosts needs no wait. */
+static void removed_long_ago(void)
+{
+	form_as("-111");
 	form_without(0);
-	expect_grant(request(1, usual), BOUND_MS);
+	expect_grant(request(1, usual), PROMPT_MS);
+}
+
+/* The holder's node has no quorum, but it still runs when another host is forced. */
+static void force_omits_holder(void)
+{
+	use_disks();
+	form();
+	acquire(0, longest);
+	split(bit(0), true);
+	wipe(bit(2));
+	expect_state(1, GPE_ST_SUSPENDED, BOUND_MS, "the node should be suspended");
+
+	if (!S.failed && operator_force(&S.node[1], bit(1)))
+		fail("V11", "the force should be permitted");
+	expect_view(bit(1), REUNION_MS, "the forced host should form a cluster");
+	expect_grant(request(1, usual), LONGEST_MS);
+}
+
+/* Node 1 misses the addition of the holder's host, and node 2 forgets it in a restart. */
+static void addition_forgotten(void)
+{
+	const u32 old = bit(1) | bit(2);
+
+	use_volatile_hosts();
+	form();
+	change_hosts(2, "-12");
+	run_ms(BOUND_MS);
+	split(bit(1), true);
+	change_hosts(2, "012");
+	expect_view(bit(0) | bit(2), REUNION_MS, "the host should be admitted");
+	run_ms(PROMPT_MS);
+	acquire(0, longest);
+
+	split(bit(1), false);
+	split(bit(0), true);
+	reboot(bit(2));
+	sim_node_peer(&S.node[1], 0, false);
+	sim_node_peer(&S.node[2], 0, false);
+	expect_view(old, REUNION_MS, "the old hosts should form a cluster");
+	expect_grant(request(1, usual), LONGEST_MS);
 }
 
 /* The holder's node completes a new cluster, in which another user may own the group. */
@@ -408,7 +490,17 @@ const struct sim_scenario sim_scenarios_lock[] = {
 	{ "lock-new-cluster", "a cluster forms without the holder", 3, 5,
 	  new_cluster },
 	{ "lock-no-votes", "a cluster forms without a holder that has no vote",
-	  4, 5, no_votes },
+	  4, 4, no_votes },
+	{ "lock-unlisted", "likewise, and the holder's node is not listed", 4, 4,
+	  unlisted },
+	{ "lock-removed", "likewise, and the holder's host was removed", 4, 4,
+	  removed },
+	{ "lock-removed-long-ago", "all hosts restart long after a removal", 4, 4,
+	  removed_long_ago },
+	{ "lock-force-omits", "a forced record omits the holder's host", 3, 3,
+	  force_omits_holder },
+	{ "lock-addition-forgotten", "volatile hosts forget the holder's host", 3,
+	  3, addition_forgotten },
 	{ "lock-forgotten", "a holder returns to a new cluster", 3, 5,
 	  forgotten },
 	{ "lock-stop-time", "a holder is evicted, and the next one dies", 3, 5,

@@ -1,9 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/*
- * Scenarios of multihomed nodes, with one address in each of several networks.
- * The expected votes are not configured, so nodes derive them from their peers.
- */
-#include "detect/path.h"
+/* Scenarios of multihomed nodes, with one address in each of several networks. */
 #include "sim.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
@@ -24,7 +20,7 @@ static void restart_and_heal(u32 mask)
 }
 
 /* All nodes have been seen at all their addresses. One crashes, and the rest continue. */
-void multihome_votes(void)
+void multihome_crash(void)
 {
 	u32 dead = sim_rand(S.n_nodes), rest = all() & ~bit(dead);
 
@@ -36,10 +32,7 @@ void multihome_votes(void)
 	restart_and_heal(bit(dead));
 }
 
-/*
- * One network and one node have never been up. The other nodes still expect
- * the right number of votes.
- */
+/* One network and one node have never been up. */
 void multihome_unseen(void)
 {
 	u32 dead = sim_rand(S.n_nodes), rest = all() & ~bit(dead);
@@ -57,7 +50,7 @@ void multihome_unseen(void)
 /*
  * A node restarts quickly. Its new incarnation appears at one address just
  * after the old one was seen at another. That must not count as a duplicate
- * node id or, in odd seeds, in which the node takes a new id, as a second node.
+ * node id. In odd seeds the node takes a new id.
  */
 void multihome_restart(void)
 {
@@ -77,101 +70,6 @@ void multihome_restart(void)
 			fail("disruption",
 			     "a restart is mistaken for a duplicate id");
 	restart_and_heal(0);
-}
-
-/* ---- two nodes that the others have as one peer ---- */
-
-static void set_wrong_alias(bool wrong)
-{
-	u32 i;
-
-	S.wrong_alias = wrong;
-	for (i = 2; i < S.n_nodes; i++)
-		if (S.node[i].host.engine)
-			sim_node_peer(&S.node[i], 1, true);
-}
-
-/* Check that all others refuse and report @second, which is node 0 or 1. */
-static void expect_refused(u32 second)
-{
-	struct gpe_peer_info peer;
-	u32 i;
-
-	run_ms(BOUND_MS);
-	for (i = 2; i < S.n_nodes && !S.failed; i++) {
-		gpe_peer_info(S.node[i].host.engine, sim_path(second, 0), &peer);
-		if (peer.up || !peer.dup_id)
-			fail("votes", "the second node should be refused");
-	}
-}
-
-static void correct_alias(void)
-{
-	set_wrong_alias(false);
-	heal(GPE_FLAP_MAX_NS / SIM_MS);
-}
-
-static void form_without_second(void)
-{
-	S.nat = sim_chance(500);
-	set_wrong_alias(true);
-	start(all() & ~bit(1));
-	expect_view(all() & ~bit(1), FORM_MS + BOUND_MS, "a cluster should form");
-	run_ms(FORM_MS);
-}
-
-/* The first node keeps its place, also across a partition and a reboot. */
-void second_node(void)
-{
-	u32 rest = all() & ~bit(1);
-
-	form_without_second();
-	start(bit(1));
-	expect_refused(1);
-	expect_same_view(rest, 1000, "the first node should stay");
-
-	split(bit(0), true);
-	expect_refused(1);
-
-	crash(bit(0));
-	split(bit(0), false);
-	start(bit(0));
-	expect_refused(1);
-	expect_view(rest, BOUND_MS, "a reboot is no second node");
-	correct_alias();
-}
-
-/* Node 1 starts while node 0 is cut off, which looks like a reboot. Then node 0 returns. */
-void second_node_returns(void)
-{
-	u64 heard;
-
-	form_without_second();
-	split(bit(0), true);
-	start(bit(1));
-	expect_view(all() & ~bit(0), BOUND_MS, "node 1 should take the place");
-
-	/* Its old incarnation must not be heard either, although that had a proof. */
-	heard = S.node[2].host.engine->path[sim_path(0, 0)].heard_ns;
-	split(bit(0), false);
-	expect_refused(0);
-	if (S.node[2].host.engine->path[sim_path(0, 0)].heard_ns != heard)
-		fail("votes", "two nodes of one peer are heard");
-	expect_same_view(all() & ~bit(0), 1000, "node 1 should stay");
-	correct_alias();
-}
-
-/* Both nodes are in the view when they are declared as one. */
-void second_node_in_view(void)
-{
-	u32 junior;
-
-	form_cluster();
-	junior = rank_of(0) < rank_of(1) ? 1 : 0;
-	set_wrong_alias(true);
-	expect_refused(junior);
-	expect_view(all() & ~bit(junior), BOUND_MS, "the senior should stay");
-	correct_alias();
 }
 
 /* ---- memory ---- */

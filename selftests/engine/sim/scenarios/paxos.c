@@ -8,7 +8,7 @@
  * Most have three nodes, A, B and C. PREPARE and ACCEPT are dropped between A
  * and B, and both reach C. So each of them tries to decide a view with C alone.
  */
-#include "scenarios/steps.h"
+#include "scenarios/hosts.h"
 #include "scenarios/scenario.h"
 
 struct trio {
@@ -37,28 +37,21 @@ static struct trio form_trio(void)
 	return t;
 }
 
-static void set_votes(u32 i, u32 votes)
+/* Make node @i start a ballot, by a change of the record that has no effect on quorums. */
+static void provoke_ballot(u32 i)
 {
-	struct gpe_cfg cfg = info_of(i).cfg;
-
-	sim_trace("-- node %u: %u votes", i, votes);
-	cfg.votes = votes;
-	cfg_set(i, &cfg);
+	request_detection(i, S.detect_ns / SIM_MS + 1);
 }
 
-/*
- * Cut the link from A to B. Before that is noticed, make A start a ballot by
- * changing its votes. Restore the votes once A has sent PREPARE.
- */
+/* Cut the link from A to B. Before that is noticed, make A start a ballot. */
 static struct trio senior_proposes(void)
 {
 	struct trio t = form_trio();
 
 	cut(bit(t.a), bit(t.b), true);
 	run_ms(150);
-	set_votes(t.a, 2);
+	provoke_ballot(t.a);
 	await_sent(t.a, t.c, GPE_PK_PREPARE, 100);
-	set_votes(t.a, 1);
 	return t;
 }
 
@@ -206,9 +199,8 @@ static void duplicate_vote(void)
 		if (rest & bit(i))
 			tap(a, i, GPE_PK_ACCEPT, SIM_DROP);
 	tap(c, a, GPE_PK_ACCEPTED, SIM_HOLD);
-	set_votes(a, 2);
+	provoke_ballot(a);
 	await_sent(a, c, GPE_PK_PREPARE, 100);
-	set_votes(a, 1);
 	await_sent(c, a, GPE_PK_ACCEPTED, BOUND_MS);
 	await_sent(c, a, GPE_PK_ACCEPTED, BOUND_MS);
 	/* Split first, or the rest would learn a wrong decision and follow it. */

@@ -5,11 +5,11 @@
  */
 #include "base/node.h"
 #include "wire/format.h"
-#include "scenarios/steps.h"
+#include "scenarios/hosts.h"
 #include "scenarios/scenario.h"
 
 /*
- * A node with half of the votes accepts a view, and pauses. The others install
+ * A node that the quorum needs accepts a view, and pauses. The others install
  * that view and then exclude the node. It resumes, and finds the decision in
  * its queue.
  */
@@ -17,16 +17,9 @@ static void pause_after_vote(void)
 {
 	const u32 proposer = 0, votes = 1, joins = 2;
 
-	S.too_few_votes = true;
-	S.node[proposer].votes = 1;
-	S.node[votes].votes = 2;
-	S.node[joins].votes = 3;
-	start(bit(proposer));
-	expect_view(bit(proposer), FORM_MS + BOUND_MS,
-		    "the first node should form a cluster");
-	start(bit(votes));
+	start(bit(proposer) | bit(votes));
 	expect_view(bit(proposer) | bit(votes), FORM_MS + BOUND_MS,
-		    "a node with more votes should be admitted");
+		    "two of three should form a cluster");
 	run_ms(500);
 	tap(votes, proposer, GPE_PK_ACCEPTED, SIM_PASS);
 	tap(proposer, votes, GPE_PK_INSTALL, SIM_DROP);
@@ -74,30 +67,24 @@ static void formation_crash(void)
 }
 
 /*
- * One node expects so many votes that a formation needs all nodes. The
- * formation is accepted but not decided. Then that node crashes, and the others
- * expect the right number.
+ * A first formation is accepted but not decided, and then one node restarts. That value
+ * needs the vote of an incarnation that has ended, so it must not bind later ballots.
  */
-static void formation_oversized(void)
+static void formation_undecidable(void)
 {
-	u32 i, wrong = S.n_nodes - 1;
-	struct gpe_cfg cfg;
+	u32 i;
 
-	start(all());
-	cfg = info_of(wrong).cfg;
-	cfg.expected_votes = 2 * S.n_nodes - 1;
-	cfg_set(wrong, &cfg);
+	use_volatile_hosts();
 	for (i = 1; i < S.n_nodes; i++)
 		tap(i, 0, GPE_PK_ACCEPTED, SIM_DROP);
+	start(all());
 	for (i = 1; i < S.n_nodes; i++)
 		await_sent(i, 0, GPE_PK_ACCEPTED, FORM_MS + BOUND_MS);
-	crash(bit(wrong));
+
+	crash(bit(S.n_nodes - 1));
 	tap_end();
-	expect_view(all() & ~bit(wrong),
-		    BOUND_MS + 2 * GPE_BACKOFF_MAX_NS / SIM_MS,
-		    "the others should form a cluster");
-	start(bit(wrong));
-	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
+	start(all());
+	heal(FORM_MS + 2 * GPE_BACKOFF_MAX_NS / SIM_MS);
 }
 
 /*
@@ -184,23 +171,23 @@ static void large_repair(void)
 }
 
 /*
- * A node runs as a singleton with its wall clock decades ahead. When it
- * returns, the view ids that its members read must still increase.
+ * A node runs standalone with its wall clock decades ahead. When it is
+ * configured, the view ids that its members read must still increase.
  */
 static void clock_ahead(void)
 {
 	u32 a = sim_rand(S.n_nodes);
 
-	S.too_few_votes = true;
 	form_cluster();
-	wall_set(a, 30 * 365 * 86400000LL);
-	split(bit(a), true);
+	crash(bit(a));
 	expect_view(all() & ~bit(a), BOUND_MS, "the others should continue");
-	sim_node_bearer(&S.node[a], false);
-	sim_node_bearer(&S.node[a], true);
-	expect_view(bit(a), FORM_MS + BOUND_MS, "the node should form a cluster");
-	run_ms(between(300, 600));
-	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
+
+	wall_set(a, 30 * 365 * 86400000LL);
+	S.mix.late_config = 1000;
+	S.faults = true;
+	sim_node_start(&S.node[a]);
+	S.faults = false;
+	heal(2 * FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
 /* The last ACK from node 1 to node 0, and the number of DATA packets lost to node 2. */
@@ -293,8 +280,8 @@ const struct sim_scenario sim_scenarios_regressions[] = {
 	  pause_after_vote },
 	{ "formation-crash", "the proposer of a formation crashes", 3, 7,
 	  formation_crash },
-	{ "formation-oversized", "a formation expects too many votes", 3, 7,
-	  formation_oversized },
+	{ "formation-undecidable", "a founder restarts after its vote", 3, 7,
+	  formation_undecidable },
 	{ "two-formations", "a node is in one formation, and accepts another",
 	  5, 5, two_formations },
 	{ "large-repair", "a survivor lacks many items of the cut", 10, 10,

@@ -1,48 +1,17 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenarios for "Changing the nodes" in admin-guide.rst. One node, the keeper, has a
+ * Scenarios for "Changing the hosts" in admin-guide.rst. One node, the keeper, has a
  * member and a lock, which end if it leaves its view. The operator takes longer for each
- * host than the lock tolerates. A node that is not in the file counts as absent.
+ * step than the lock tolerates.
  */
 #include "holder/holder.h"
+#include "scenarios/hosts.h"
 #include "scenarios/scenario.h"
-#include "scenarios/steps.h"
 
-enum { OPERATOR_MS = 2 * GPE_HOLD_BASE_TOLERANCE_MS };
+enum { OPERATOR_MS = 2 * SIM_USUAL_TOLERANCE_MS };
 
 static u32 keeper;
 static struct lock_sock *holder;
-
-/* Return the nodes that the file lists. */
-static u32 listed(void)
-{
-	u32 i, mask = 0;
-
-	for (i = 0; i < S.n_nodes; i++)
-		if (!S.node[i].absent)
-			mask |= bit(i);
-	return mask;
-}
-
-static void edit_file(u32 mask)
-{
-	u32 i;
-
-	for (i = 0; i < S.n_nodes; i++)
-		S.node[i].absent = !(mask & bit(i));
-	S.n_votes = hweight64(mask);
-}
-
-static void set_votes(u32 i, u32 votes, u32 expected)
-{
-	struct gpe_cfg cfg = info_of(i).cfg;
-
-	cfg.votes = votes;
-	cfg.expected_votes = expected;
-	if (gpe_settings_check(S.node[i].host.engine, &cfg))
-		fail("votes", "the module would refuse the settings");
-	cfg_set(i, &cfg);
-}
 
 static void operator_pauses(void)
 {
@@ -56,124 +25,129 @@ static void operator_pauses(void)
 		fail("disruption", "the holder should keep the lock");
 }
 
-/* Reload the file on one host after the other. It has gained or lost node @changed. */
-static void reload_hosts(u32 changed)
+/* Let the nodes in @mask be the machines, and give all running ones these peers. */
+static void set_machines(u32 mask)
 {
-	bool needs_number = S.discovery || S.n_votes == 1;
-	u32 i, network;
+	u32 i;
 
-	for (i = 0; i < S.n_nodes && !S.failed; i++) {
-		if (i == changed || S.node[i].absent)
-			continue;
-
-		for (network = 0; !S.discovery && network < S.n_networks; network++)
-			sim_node_path(&S.node[i], sim_path(changed, network),
-				      !S.node[changed].absent);
-		set_votes(i, 1, needs_number ? S.n_votes : 0);
-		operator_pauses();
-	}
+	for (i = 0; i < S.n_nodes; i++)
+		S.node[i].absent = !(mask & bit(i));
+	repair_files();
 }
 
-static void add_node(u32 i)
+static void change_votes(u32 i, u32 votes)
 {
-	edit_file(listed() | bit(i));
-	reload_hosts(i);
+	struct gpe_record *draft = draft_from(record_of(&S.node[keeper]));
 
-	/* The new node must not form a cluster while a firewall keeps it out. */
-	split(bit(i), true);
+	draft_set(draft, &S.node[i], votes);
+	request_draft(keeper, draft);
+	await_final(keeper);
+}
+
+static void add_host(u32 i)
+{
+	set_machines(operator_machines() | bit(i));
 	start(bit(i));
 	operator_pauses();
-	if (!S.failed && info_of(i).epoch)
-		fail("V10", "the new node should wait");
+	if (!S.failed && info_of(i).quorate)
+		fail("V10", "the new host should wait");
 
-	split(bit(i), false);
-	expect_view(listed(), FORM_MS + BOUND_MS, "the node should be admitted");
+	change_votes(i, 0);
+	expect_view(operator_machines(), REUNION_MS, "the host should be admitted");
 	join_group(bit(i), 0, false);
+	change_votes(i, 1);
 	operator_pauses();
 }
 
-static void remove_node(u32 i)
+static void remove_host(u32 i)
 {
-	set_votes(i, 0, info_of(i).cfg.expected_votes);
+	struct gpe_record *draft = draft_from(record_of(&S.node[keeper]));
+	u32 rest = operator_machines() & ~bit(i);
+
+	draft_remove(draft, record_entry(draft, &S.node[i]));
+	request_draft(sim_chance(500) ? keeper : i, draft);
+	expect_view(rest, BOUND_MS, "the host should leave");
 	operator_pauses();
 
-	sim_node_bearer(&S.node[i], false);
-	operator_pauses();
-	crash(bit(i));
-
-	edit_file(listed() & ~bit(i));
-	reload_hosts(i);
-	expect_view(listed(), BOUND_MS, "the others should go on");
-	if (!S.failed && info_of(keeper).expected_votes != S.n_votes)
-		fail("votes", "the view should expect the votes of the file");
+	wipe(bit(i));
+	set_machines(rest);
 }
 
 /* Form a cluster of the nodes in @mask, and start the programs on its junior. */
 static void form(u32 mask)
 {
-	const struct group_hold usual = { 1, GPE_HOLD_BASE_TOLERANCE_MS,
-					  GPE_HOLD_BASE_STOP_MS, 0 };
+	const struct group_hold usual = { 1, SIM_USUAL_TOLERANCE_MS,
+					  SIM_USUAL_STOP_MS, 0 };
 
+	S.operator = true;
 	locks_setup();
 	quiet_setup();
-	S.discovery = S.seed % 3 == 0;
 	S.n_networks = between(1, 2);
-	edit_file(mask);
+	set_machines(mask);
 	start(mask);
 	expect_view(mask, FORM_MS + BOUND_MS, "a cluster should form");
+	await_final(0);
 	join_group(mask, 0, false);
 	run_ms(OPERATOR_MS);
 	if (S.failed)
 		return;
 
-	keeper = at_rank(S.n_votes - 1, 0);
+	keeper = at_rank(sim_present() - 1, 0);
 	forbid_rejoin(sock_of(keeper, 0));
 	S.node[keeper].lock_no_rejoin = true;
 	holder = lock_program_start(&S.node[keeper], 0, usual);
 	operator_pauses();
 }
 
+static void choose_hosts(void)
+{
+	if (S.seed % 3)
+		use_disks();
+	else
+		use_volatile_hosts();
+}
+
 static void grow_and_shrink(void)
 {
 	u32 i;
 
+	choose_hosts();
 	form(bit(0));
 	for (i = 1; i < S.n_nodes && !S.failed; i++)
-		add_node(i);
+		add_host(i);
 	while (--i && !S.failed)
-		remove_node(i);
+		remove_host(i);
 }
 
 static void remove_seniors(void)
 {
+	choose_hosts();
 	form(all());
-	while (S.n_votes > 1 && !S.failed)
-		remove_node(at_rank(0, keeper));
+	while (sim_present() > 1 && !S.failed)
+		remove_host(at_rank(0, keeper));
 }
 
-/* Two new nodes are a majority of three, so the old one must not go on alone. */
-static void outnumbered(void)
+/* A standalone host has grown to three. It reboots with the file that it had at first. */
+static void stale_standalone(void)
 {
+	use_disks();
 	form(bit(0));
-	edit_file(all());
-	set_votes(0, 1, S.n_votes);
-	sim_node_configure(&S.node[0]);
+	if (!S.failed)
+		add_host(1);
+	if (!S.failed)
+		add_host(2);
 
-	split(bit(0), true);
-	start(all());
-	expect_view(all() & ~bit(0), FORM_MS + BOUND_MS,
-		    "the new nodes should form a cluster");
-	if (!S.failed && info_of(0).quorate)
-		fail("V10", "the old node should have left its view");
-	split(bit(0), false);
+	S.node[0].file = bit(0);
+	reboot(bit(0));
+	expect_no_quorum(bit(0), FORM_MS + BOUND_MS, "the host should not run alone");
 }
 
 const struct sim_scenario sim_scenarios_resize[] = {
-	{ "resize", "one node grows to eleven, and the juniors are removed", 11,
+	{ "resize", "one host grows to eleven, and the juniors are removed", 11,
 	  11, grow_and_shrink },
-	{ "resize-seniors", "the senior is removed until one node is left", 11,
+	{ "resize-seniors", "the senior is removed until one host is left", 11,
 	  11, remove_seniors },
-	{ "resize-outnumbered", "one node gets two peers at once", 3, 3,
-	  outnumbered },
+	{ "resize-reboot", "a host that has grown reboots with its first file",
+	  3, 3, stale_standalone },
 	{ 0 }
 };

@@ -31,6 +31,7 @@ void sim_scenario_run(const struct sim_scenario *scenario);
 
 extern const struct sim_scenario sim_scenarios_paxos[];
 extern const struct sim_scenario sim_scenarios_config[];
+extern const struct sim_scenario sim_scenarios_record[];
 extern const struct sim_scenario sim_scenarios_resize[];
 extern const struct sim_scenario sim_scenarios_lineage[];
 extern const struct sim_scenario sim_scenarios_upgrade[];
@@ -73,12 +74,9 @@ void discovery_expiry(void);
 
 /* ---- scenarios/multihome.c ---- */
 
-void multihome_votes(void);
+void multihome_crash(void);
 void multihome_unseen(void);
 void multihome_restart(void);
-void second_node(void);
-void second_node_returns(void);
-void second_node_in_view(void);
 void pair_memory(void);
 void multihome_memory(void);
 

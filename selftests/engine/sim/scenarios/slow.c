@@ -4,7 +4,7 @@
  * safe messages in a group of their own, which must never pause for long.
  */
 #include "detect/path.h"
-#include "scenarios/steps.h"
+#include "scenarios/hosts.h"
 #include "scenarios/scenario.h"
 
 enum { HEALTHY, EVERYONE }; /* the groups */
@@ -248,7 +248,8 @@ static void slow_needed(void)
 
 	if (rtt > SIM_LEASE_RTT_MAX_NS) {
 		slow_raise_detection(rtt);
-		run_ms(2 * rtt / SIM_MS);
+		request_detection(slow, DIV_ROUND_UP(S.detect_ns, SIM_MS));
+		run_ms(20 * rtt / SIM_MS);
 	}
 	if (info_of(slow).no_lease ||
 	    info_of(draw_except(bit(slow) | bit(victim))).no_lease)
@@ -547,10 +548,8 @@ static void pause_loses_link(void)
 	u32 slow, junior;
 
 	/* It may also outweigh that node. */
-	if (sim_chance(500)) {
+	if (sim_chance(500))
 		S.node[1].votes++;
-		S.n_votes++;
-	}
 
 	form_quiet_cluster();
 	slow = at_rank(1, 0);
