@@ -17,6 +17,8 @@
 #include "cmd/peer.h"
 #include "cmd/perf.h"
 #include "cmd/ping.h"
+#include "cmd/reconfigure.h"
+#include "cmd/record.h"
 #include "cmd/socket.h"
 #include "cmd/status.h"
 #include "cmd/tap.h"
@@ -138,14 +140,6 @@ static const struct verb perf_verbs[] = {
 	{}
 };
 
-static const struct opt node_set_opts[] = {
-	{ .name = "force", .letter = 'f',
-	  .what = "accept expected votes that do not match the\n"
-		  "configured nodes, votes of which the view has no\n"
-		  "majority, or new votes without a quorum" },
-	{}
-};
-
 static const struct verb node_verbs[] = {
 	{ .name = "show", .run = node_show,
 	  .syntax = "",
@@ -154,44 +148,45 @@ static const struct verb node_verbs[] = {
 	  "operating normally, and the nodes of its view in rank order.",
 	  .example = "gsockctl node show" },
 	{ .name = "set", .run = change_run, .max = STATEMENT_ARGS,
-	  .opts = node_set_opts,
-	  .syntax = "[id N] [cluster NAME] [votes N] [expected-votes N]\n"
+	  .syntax = "[id N] [cluster NAME] [bootstrap-expect N]\n"
 		    "[heartbeat TIME] [detect TIME]\n"
-		    "[standalone on|off] [epoch-floor N]\n"
+		    "[standalone on|off] [volatile on|off] [epoch-floor N]\n"
 		    "[epoch-limit N] [version N|auto] [dscp N]\n"
-		    "[bulk-dscp N] [-f]",
+		    "[bulk-dscp N]",
 	  .what =
 	  "Change settings of this node. If one is rejected, none changes.\n"
-	  "  id              1 to 2147483647, unique in the cluster\n"
-	  "  cluster         1 to 63 bytes. Nodes of other clusters are\n"
-	  "                  ignored\n"
-	  "  votes           0 to 16: votes of this node in a quorum. More\n"
-	  "                  than 1 needs expected-votes\n"
-	  "  expected-votes  0 to 4096: votes of the whole cluster. 0: one\n"
-	  "                  for this node and one for each other node that\n"
-	  "                  is a peer. Discovery without peers needs it\n"
-	  "  heartbeat       10ms to 10s: heartbeat interval\n"
-	  "  detect          30ms to 1m: detection time,\n"
-	  "                  at least 3 heartbeats. The default of 1200ms\n"
-	  "                  tolerates virtual machines that pause for a\n"
-	  "                  second\n"
-	  "  standalone      on: be a cluster of one; needs no bearer, peer or\n"
-	  "                  expected-votes. Any of those turns it off. off:\n"
-	  "                  the node is suspended while it has no bearer\n"
-	  "  epoch-floor     later epochs, and so view ids, exceed this number\n"
-	  "  epoch-limit     highest epoch that is safe on disk; node track\n"
-	  "                  raises it. 0: do not wait for the disk\n"
-	  "  version         protocol version that the cluster must not rise\n"
-	  "                  above, so that nodes can be rolled back. auto:\n"
-	  "                  the highest that all nodes speak, once all are\n"
-	  "                  present. A number on all nodes does not wait for\n"
-	  "                  absent nodes\n"
-	  "  dscp            0 to 63: DSCP of heartbeats and small messages\n"
-	  "  bulk-dscp       0 to 63: DSCP of state transfers and bulk senders\n"
+	  "  id                1 to 2147483647, unique in the cluster\n"
+	  "  cluster           1 to 63 bytes. Nodes of other clusters are\n"
+	  "                    ignored\n"
+	  "  bootstrap-expect  0 to 256: hosts that form the cluster for the\n"
+	  "                    first time. 0: this one and its peers.\n"
+	  "                    Discovery without peers needs it\n"
+	  "  heartbeat         10ms to 10s: heartbeat interval of a new\n"
+	  "                    cluster. Later, use cluster set\n"
+	  "  detect            30ms to 1m: likewise the detection time, at\n"
+	  "                    least 3 heartbeats. The default of 1200ms\n"
+	  "                    tolerates virtual machines that pause for a\n"
+	  "                    second\n"
+	  "  standalone        on: be a cluster of one; needs no bearer, peer\n"
+	  "                    or bootstrap-expect. Any of those turns it off.\n"
+	  "                    off: the node is suspended without a bearer\n"
+	  "  volatile          only in a file. on: store no cluster record,\n"
+	  "                    because /var/lib does not outlast a reboot\n"
+	  "  epoch-floor       later epochs, and so view ids, exceed this\n"
+	  "  epoch-limit       highest epoch that is safe on disk; node track\n"
+	  "                    raises it. 0: do not wait for the disk\n"
+	  "  version           protocol version that the cluster must not rise\n"
+	  "                    above, so that nodes can be rolled back. auto:\n"
+	  "                    the highest that all nodes speak, once all are\n"
+	  "                    present. A number on all nodes does not wait\n"
+	  "                    for absent nodes\n"
+	  "  dscp              0 to 63: DSCP of heartbeats and small messages\n"
+	  "  bulk-dscp         0 to 63: DSCP of state transfers and bulk\n"
+	  "                    senders\n"
 	  "Each of these times needs its unit.\n"
 	  "After a change of the id or the cluster name, the node leaves its\n"
-	  "cluster and joins as a new node.",
-	  .example = "gsockctl node set id 1 cluster demo votes 1 expected-votes 3 heartbeat 100ms detect 1200ms" },
+	  "view and joins as a new node.",
+	  .example = "gsockctl node set id 1 cluster demo bootstrap-expect 3 heartbeat 100ms detect 1200ms" },
 	{ .name = "forget", .run = node_forget,
 	  .destructive = true,
 	  .syntax = "",
@@ -205,10 +200,11 @@ static const struct verb node_verbs[] = {
 	{ .name = "track", .run = track_run,
 	  .syntax = "",
 	  .what =
-	  "Store each epoch of this node in /var/lib/gsock/epoch, until SIGINT\n"
-	  "or SIGTERM. restore sets epoch-floor from that file, so that view ids\n"
-	  "grow across reboots. Also look up the configured names again, and add\n"
-	  "the bearers that were late. gsock-track.service runs this command.",
+	  "Store the cluster record and each epoch of this node in /var/lib/gsock,\n"
+	  "until SIGINT or SIGTERM. restore loads both, so that the host keeps its\n"
+	  "place and view ids grow across reboots. Also look up the configured\n"
+	  "names again, and add the bearers that were late. gsock-track.service\n"
+	  "runs this command.",
 	  .example = "gsockctl node track" },
 	{}
 };
@@ -219,7 +215,31 @@ static const struct opt cluster_init_opts[] = {
 	{}
 };
 
+#define TIMEOUT_OPT { .name = "timeout", .letter = 'W', .value = "TIME", \
+		      .what = "stop waiting after this time, and fail" }
+
+static const struct opt cluster_change_opts[] = {
+	TIMEOUT_OPT,
+	{}
+};
+
+static const struct opt cluster_force_opts[] = {
+	{ .name = "yes", .letter = 'y',
+	  .what = "do not ask for a confirmation" },
+	TIMEOUT_OPT,
+	{}
+};
+
 static const struct verb cluster_verbs[] = {
+	{ .name = "show", .run = cluster_show,
+	  .syntax = "",
+	  .what =
+	  "Show the cluster record: the hosts with their votes, and the settings\n"
+	  "that they share. The STATE of a host is one of:\n"
+	  "  present  it is in the view of this node\n"
+	  "  heard    it is running, but is not in that view\n"
+	  "  absent   this node does not hear it",
+	  .example = "gsockctl cluster show" },
 	{ .name = "init", .run = cluster_init, .min = 1, .max = INT_MAX,
 	  .opts = cluster_init_opts,
 	  .missing = "a host",
@@ -239,6 +259,66 @@ static const struct verb cluster_verbs[] = {
 	  "configuration is never overwritten. In a network namespace that\n"
 	  "shares /etc with its host, change only the node of that namespace.",
 	  .example = "gsockctl cluster standalone" },
+	{ .name = "add", .run = cluster_add, .min = 1, .max = 3,
+	  .opts = cluster_change_opts,
+	  .missing = "a host",
+	  .syntax = "HOST [votes N] [-W TIME]",
+	  .what =
+	  "Add a host that is running, and is a peer of this node. It gets its\n"
+	  "votes, 0 to 16 and by default 1, when it has joined. Run this once, on\n"
+	  "any host with a quorum; if it is interrupted, run it again. HOST is a\n"
+	  "host name, an address or a node id.",
+	  .example = "gsockctl cluster add db4" },
+	{ .name = "remove", .run = cluster_remove, .min = 1, .max = 1,
+	  .destructive = true,
+	  .opts = cluster_change_opts,
+	  .missing = "a host",
+	  .syntax = "HOST [-W TIME]",
+	  .what =
+	  "Remove a host, which may be absent, or this one. It loses its votes,\n"
+	  "and leaves the view. HOST may also be an ID from cluster show.",
+	  .example = "gsockctl cluster remove db4" },
+	{ .name = "replace", .run = cluster_replace, .min = 1, .max = 2,
+	  .destructive = true,
+	  .opts = cluster_change_opts,
+	  .missing = "a host",
+	  .syntax = "HOST [NEW] [-W TIME]",
+	  .what =
+	  "Give the place and the votes of a host to the running host NEW. By\n"
+	  "default that is the new or reinstalled machine with the same name.",
+	  .example = "gsockctl cluster replace db3" },
+	{ .name = "set", .run = cluster_set, .min = 1, .max = 6,
+	  .opts = cluster_change_opts,
+	  .missing = "a setting",
+	  .syntax = "HOST votes N | [heartbeat TIME] [detect TIME]\n"
+		    "[open on|off] [-W TIME]",
+	  .what =
+	  "Change the votes of a host, or the settings of all hosts.\n"
+	  "  votes      0 to 16\n"
+	  "  heartbeat  10ms to 10s: heartbeat interval\n"
+	  "  detect     30ms to 1m: detection time, at least 3 heartbeats\n"
+	  "  open       on: admit nodes that are not listed, without a vote",
+	  .example = "gsockctl cluster set db3 votes 2\n"
+		     "gsockctl cluster set detect 2s" },
+	{ .name = "force", .run = cluster_force, .min = 1, .max = INT_MAX,
+	  .destructive = true,
+	  .opts = cluster_force_opts,
+	  .missing = "the list of the remaining hosts",
+	  .syntax = "HOST... [-y] [-W TIME]",
+	  .what =
+	  "After a majority is lost for good, go on with these hosts only. List\n"
+	  "all that are left, including this one. The others must be off, and\n"
+	  "stay off, or there can be two clusters. The command names them, and\n"
+	  "asks for a confirmation.",
+	  .example = "gsockctl cluster force db1" },
+	{ .name = "leave", .run = cluster_leave,
+	  .destructive = true,
+	  .syntax = "",
+	  .what =
+	  "Discard the cluster record and the id of this host, so that it can\n"
+	  "join another cluster as a new host. The host must have been removed,\n"
+	  "or be stopped.",
+	  .example = "gsockctl cluster leave" },
 	{}
 };
 
@@ -261,7 +341,8 @@ static const struct verb bearer_verbs[] = {
 	  "  dev          send and receive only through this device, or in\n"
 	  "               this VRF. An address in a VRF needs it\n"
 	  "  discover on  discover nodes of the same cluster, link and port\n"
-	  "               by multicast. Without peers, also set expected-votes",
+	  "               by multicast. Without peers, also set\n"
+	  "               bootstrap-expect",
 	  .example = "gsockctl bearer add 10.0.0.1" },
 	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
 	  .destructive = true,
@@ -283,36 +364,22 @@ static const struct verb bearer_verbs[] = {
 	{}
 };
 
-static const struct opt peer_add_opts[] = {
-	{ .name = "force", .letter = 'f',
-	  .what = "add a node although this node has lost its quorum" },
-	{}
-};
-
-static const struct opt peer_del_opts[] = {
-	{ .name = "force", .letter = 'f',
-	  .what = "delete a node although this node has lost its\n"
-		  "quorum" },
-	{}
-};
-
 static const struct verb peer_verbs[] = {
 	{ .name = "add", .run = change_run, .max = STATEMENT_ARGS,
-	  .opts = peer_add_opts,
-	  .syntax = "ADDRESS [port N] [alias ADDRESS [port N]]... [-f]",
+	  .syntax = "ADDRESS [port N] [alias ADDRESS [port N]]...",
 	  .what =
-	  "Add one other node. Addresses of this node are accepted and ignored,\n"
-	  "so all nodes can be given the same list. ADDRESS is an IP address\n"
-	  "or a host name, with an optional :PORT.\n"
+	  "Add the address of another node; cluster add admits a new host. The\n"
+	  "addresses of this node are accepted and ignored, so all nodes can be\n"
+	  "given the same list. ADDRESS is an IP address or a host name, with an\n"
+	  "optional :PORT.\n"
 	  "  alias  a further address of the same node, up to 7. Together they\n"
-	  "         have one vote, even before that node is up",
+	  "         count as one host, even before that node is up",
 	  .example = "gsockctl peer add 10.0.0.2 alias fd00::2" },
 	{ .name = "del", .run = change_run, .max = STATEMENT_ARGS,
 	  .destructive = true,
-	  .opts = peer_del_opts,
-	  .syntax = "ADDRESS [port N] [-f]",
+	  .syntax = "ADDRESS [port N]",
 	  .what =
-	  "Delete a peer.",
+	  "Delete a peer. Its host keeps its votes; see cluster remove.",
 	  .example = "gsockctl peer del fd00::2 port 7018" },
 	{ .name = "show", .run = peer_show,
 	  .syntax = "",
@@ -320,7 +387,7 @@ static const struct verb peer_verbs[] = {
 	  "Show all peers: node, up or down, when last seen, and round-trip\n"
 	  "time; with -d also the traffic counters. At the end of the line:\n"
 	  "  with ADDRESS  the peer is the same multihomed node as ADDRESS;\n"
-	  "                together they have one vote\n"
+	  "                together they are one host\n"
 	  "  discovered    discovered by multicast, not configured\n"
 	  "followed by the fault of the path, if there is one.",
 	  .example = "gsockctl -j peer show" },
@@ -708,7 +775,7 @@ static const struct noun nouns[] = {
 	{ "perf", .what = "the rate and latency of a group", .verbs = perf_verbs },
 	{ "save", .what = "the configuration as text", .verbs = save_verbs },
 	{ "restore", .what = "the configuration from a file", .verbs = restore_verbs },
-	{ "cluster", .what = "one configuration for all nodes", .verbs = cluster_verbs },
+	{ "cluster", .what = "the hosts, and their votes", .verbs = cluster_verbs },
 	{ "access", .what = "who may use which names", .verbs = access_verbs },
 	{ "container", .what = "the namespaces that use this node", .verbs = container_verbs },
 };

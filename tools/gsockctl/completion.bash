@@ -34,6 +34,13 @@ _gsockctl_words() {
 	'bearer add')
 		ip -o addr show scope global | awk '{ sub("/.*", "", $4); print $4 }'
 		;;
+	'cluster remove' | 'cluster replace' | 'cluster force'* | 'cluster set')
+		[ "$2" != set ] || echo heartbeat detect open
+		gsockctl cluster show | awk 'hosts && /^[^ ]/ { print $1 == "-" ? $4 : $1 } /^HOST/ { hosts = 1 }'
+		;;
+	'cluster add' | 'cluster replace '*)
+		(($# > 3)) || gsockctl peer show | awk '$5 == "up" { print $4 == "-" ? $1 : $4 }'
+		;;
 	'cluster init'*)
 		compgen -A hostname
 		;;

@@ -103,6 +103,14 @@ const char *host_text(const struct gsock_rec *rec, int attr)
 	return *host ? host : "-";
 }
 
+const char *hex_id_text(uint64_t id, char *buf)
+{
+	*buf = 0;
+	if (id)
+		snprintf(buf, HEX_ID_TEXT_MAX, "%016" PRIx64, id);
+	return buf;
+}
+
 const char *mode_text(uint64_t mode, char *buf)
 {
 	strcpy(buf, "rwxrwxrwx");
@@ -112,21 +120,26 @@ const char *mode_text(uint64_t mode, char *buf)
 	return buf;
 }
 
-const char *votes_text(const struct gsock_rec *node, unsigned int of, char *buf)
+const char *votes_text(const struct gsock_rec *node, char *buf)
 {
 	unsigned int present = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES);
-	bool in_view = gsock_rec_num(node, GSOCK_A_NODE_EPOCH);
-	bool counted = !gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES);
-	unsigned int needed = of / 2 + 1;
+	unsigned int of = gsock_rec_num(node, GSOCK_A_NODE_CLUSTER_VOTES);
+	bool quorate = gsock_rec_num(node, GSOCK_A_NODE_QUORATE);
+	unsigned int needed;
 
 	if (gsock_rec_num(node, GSOCK_A_NODE_REASON) ==
 	    GSOCK_NODE_REASON_NO_BEARER)
 		return strcpy(buf, "no bearer");
-	if (of == 1 && counted && !in_view)
-		return strcpy(buf, "no other node is configured");
+	if (!of && !quorate)
+		return strcpy(buf, "this host is in no cluster yet");
+
+	/* A volatile node that is standalone has no record. */
+	if (!of)
+		of = present;
+	needed = of / 2 + 1;
 
 	/* In a tie the senior node breaks it, so half of the votes can be a quorum. */
-	if (gsock_rec_num(node, GSOCK_A_NODE_QUORATE) && present < needed)
+	if (quorate && present < needed)
 		needed = present;
 	snprintf(buf, VOTES_TEXT_MAX, "%u of %u votes present, %u needed",
 		 present, of, needed);
@@ -255,6 +268,8 @@ static struct json_object *field_json(const struct gsock_rec *rec,
 		return json_object_new_string(inaddr_text(&moved, buf));
 	case FIELD_ID:
 		return json_id(num);
+	case FIELD_HEX_ID:
+		return json_object_new_string(hex_id_text(num, buf));
 	case FIELD_BOOL:
 		return json_object_new_boolean(num != 0);
 	case FIELD_STR:

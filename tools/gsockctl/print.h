@@ -15,6 +15,7 @@ enum field_kind {
 	FIELD_OPT_NUM, /* null if it is absent */
 	FIELD_MOVED, /* the address to which a peer has moved, or "" */
 	FIELD_ID, /* a number of up to 20 digits: a string in JSON */
+	FIELD_HEX_ID, /* the id of a host or cluster; see hex_id_text() */
 	FIELD_BOOL,
 	FIELD_STR,
 	FIELD_ADDR,
@@ -66,6 +67,9 @@ struct json_object *recs_json(const struct gsock_rec *recs,
 /* Format @mode as ls(1) does. All *_text() functions return their @buf. */
 #define MODE_TEXT_MAX 10
 const char *mode_text(uint64_t mode, char *buf);
+/* Format the random id of a host or cluster as 16 hexadecimal digits, or 0 as "". */
+#define HEX_ID_TEXT_MAX 17
+const char *hex_id_text(uint64_t id, char *buf);
 /* Format the id of a view as EPOCH.SEQ. The second number alone is ambiguous. */
 #define VIEW_TEXT_MAX 48
 const char *view_text(uint64_t epoch, uint64_t seq, char *buf);
@@ -99,10 +103,9 @@ const char *view_node_text(const struct gsock_rec *node, uint64_t id,
 			   char *buf);
 /* Return the host name in attribute @attr, or "-" if it is unknown. */
 const char *host_text(const struct gsock_rec *rec, int attr);
-/* Format the votes, for example "2 of 3 votes present, 2 needed" if @of is 3. */
+/* Format the votes, for example "2 of 3 votes present, 2 needed". */
 #define VOTES_TEXT_MAX 80
-const char *votes_text(const struct gsock_rec *node, unsigned int of,
-		       char *buf);
+const char *votes_text(const struct gsock_rec *node, char *buf);
 /* Size of the buffer for the next two functions. */
 #define REASON_TEXT_MAX 256
 /* Describe why @node is not operating normally; "" if it is. Return @buf. */

@@ -51,7 +51,7 @@ bool local_source(const struct inaddr *to, struct inaddr *found);
 
 /*
  * A name without an address gets a placeholder from the discard prefix 100::/64 (RFC
- * 6666). The kernel then counts that node as absent, in each rule that concerns votes.
+ * 6666). The kernel then counts that node as absent, so a first formation waits for it.
  */
 void set_placeholder(struct inaddr *addr);
 bool is_placeholder(const struct inaddr *addr);

@@ -144,16 +144,26 @@ void runstate_write(const struct endpoints *peers,
 			path, strerror(errno));
 }
 
-int runstate_lock(void)
+static int lock_file(const char *suffix)
 {
 	char path[RUN_PATH_MAX];
 	int fd;
 
 	runstate_make_dir();
-	fd = open(run_path(".lock", path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+	fd = open(run_path(suffix, path), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 	if (fd >= 0)
 		flock(fd, LOCK_EX);
 	return fd;
+}
+
+int runstate_lock(void)
+{
+	return lock_file(".lock");
+}
+
+int runstate_lock_host(void)
+{
+	return lock_file(".host.lock");
 }
 
 void runstate_unlock(int lock)

@@ -23,6 +23,8 @@ void runstate_write(const struct endpoints *peers,
 void runstate_make_dir(void);
 /* Exclude other writers. Return a descriptor for runstate_unlock(), or -1. */
 int runstate_lock(void);
+/* Likewise for the host file, whose writers must not wait for a name server. Take it last. */
+int runstate_lock_host(void);
 void runstate_unlock(int lock);
 
 /*

@@ -15,6 +15,7 @@
 #include "resolve.h"
 #include "config/edit.h"
 #include "config/file.h"
+#include "config/host.h"
 #include "config/transaction.h"
 
 /* In the text of host_lines(), the first host follows the line of the bearer. */
@@ -26,6 +27,8 @@
 	"access add 'register:*' member user gsock\n"        \
 	"access add 'register-config:*' member user gsock\n" \
 	"access add 'lock:failover.*' member user root\n"
+
+#define LEAVE_COMMANDS "systemctl stop gsock; gsockctl cluster leave"
 
 #define STANDALONE_TEXT                                              \
 	"# This machine is a cluster of its own; see gsockctl(8).\n" \
@@ -112,7 +115,7 @@ static char *host_lines(const struct cmd *cmd)
 
 	/* Without other peers, only this setting lets the node form a cluster. */
 	if (cmd->argc == 1)
-		fputs("node set expected-votes 1\n", f);
+		fputs("node set bootstrap-expect 1\n", f);
 	return check_alloc(fclose(f) ? NULL : text);
 }
 
@@ -128,8 +131,8 @@ static int check_lines(const struct cmd *cmd, struct gsock_ctx *ctx,
 	if (ret)
 		return kernel_error(cmd, ctx, ret);
 	if (conf->bearers.n)
-		return refusal(cmd, "this node is in a cluster: to leave it, "
-				    "systemctl stop gsock");
+		return refusal(cmd, "this node is in a cluster: to leave "
+				    "it, " LEAVE_COMMANDS);
 
 	conf->may_wait = cmd->force;
 	ret = conf_edit_text(&line, conf, lines);
@@ -215,7 +218,9 @@ static void print_steps(const struct conf *conf, const char *key_file)
 
 	printf("Allow UDP port %u between the hosts. Then, on each:\n"
 	       "  systemctl enable --now gsock\n"
-	       "On a host that is standalone, restart that service instead.\n",
+	       "A host that is standalone, or was in another cluster, first "
+	       "needs:\n"
+	       "  " LEAVE_COMMANDS "\n",
 	       conf->bearers.at[0].addr.port);
 }
 
@@ -289,14 +294,6 @@ int cluster_init(struct cmd *cmd)
 
 /* ---- a single machine ---- */
 
-static bool is_same_file(const char *path, const char *other_path)
-{
-	struct stat a, b;
-
-	return !stat(path, &a) && !stat(other_path, &b) &&
-	       a.st_dev == b.st_dev && a.st_ino == b.st_ino;
-}
-
 /*
  * Return false if CONF_FILE configures another node, as after "unshare -n": that of init.
  * A caller who may not inspect init does not administer the machine.
@@ -324,12 +321,37 @@ static int check_no_cluster(const struct cmd *cmd, struct gsock_ctx *ctx)
 	else if (ret)
 		ret = kernel_error(cmd, ctx, ret);
 	else if (bearers)
-		ret = refusal(cmd, "this node is in a cluster: to leave it, "
-				   "systemctl stop gsock");
+		ret = refusal(cmd, "this node is in a cluster: to leave "
+				   "it, " LEAVE_COMMANDS);
 
 	gsock_rec_free(bearers);
 	gsock_rec_free(node);
 	return ret;
+}
+
+/* The kernel would refuse too, but only after the file has been written. */
+static int check_no_other_hosts(const struct cmd *cmd, struct gsock_ctx *ctx)
+{
+	struct gsock_cluster cluster;
+	uint32_t i;
+	int ret;
+
+	ret = host_get_record(cmd, ctx, &cluster);
+	if (ret)
+		return ret;
+
+	for (i = 0; i < cluster.n_hosts; i++) {
+		const struct gsock_host *host = &cluster.hosts[i];
+		bool is_self = host->self ||
+			       (host->id && host->id == cluster.host_id);
+
+		if (!is_self)
+			return refusal(
+				cmd,
+				"this host belongs to a cluster with other "
+				"hosts: first run gsockctl cluster leave");
+	}
+	return 0;
 }
 
 /* Keep a file that makes the node standalone already, so that the command can be repeated. */
@@ -356,6 +378,8 @@ static int make_machine_standalone(const struct cmd *cmd, struct gsock_ctx *ctx)
 	int ret;
 
 	ret = check_no_cluster(cmd, ctx);
+	if (!ret)
+		ret = check_no_other_hosts(cmd, ctx);
 	if (ret)
 		return ret;
 	ret = write_standalone_file(cmd, ctx);
@@ -382,13 +406,17 @@ static int make_machine_standalone(const struct cmd *cmd, struct gsock_ctx *ctx)
 static int make_namespace_standalone(const struct cmd *cmd,
 				     struct gsock_ctx *ctx)
 {
-	struct settings settings = {};
-	int err;
+	struct statement statement = { .type = STATEMENT_NODE_SET };
+	struct cmd line = *cmd;
+	int ret;
 
-	settings_put(&settings, GSOCK_A_NODE_STANDALONE, true, 0);
-	err = settings_send(&settings, ctx);
-	if (err)
-		return kernel_error(cmd, ctx, err);
+	/* To the model, a command is line 1. */
+	line.line = 1;
+	settings_put(&statement.settings, GSOCK_A_NODE_STANDALONE, true,
+		     line.line);
+	ret = transact_statement(&line, ctx, &statement);
+	if (ret)
+		return ret;
 
 	puts("This network namespace is a cluster of its own until it ends.");
 	return EXIT_OK;

@@ -20,14 +20,12 @@ static const struct field node_fields[] = {
 	{ "prev_epoch", GSOCK_A_NODE_PREV_EPOCH, FIELD_ID },
 	{ "quorate", GSOCK_A_NODE_QUORATE, FIELD_BOOL },
 	{ "votes", GSOCK_A_NODE_VOTES, FIELD_NUM },
-	{ "expected_votes", GSOCK_A_NODE_EXPECTED_VOTES, FIELD_NUM },
-	{ "expected_decided", GSOCK_A_NODE_EXPECTED_DECIDED, FIELD_NUM },
 	{ "total_votes", GSOCK_A_NODE_TOTAL_VOTES, FIELD_NUM },
-	{ "quorum_base", GSOCK_A_NODE_QUORUM_BASE, FIELD_NUM },
-	{ "expected_local", GSOCK_A_NODE_EXPECTED_LOCAL, FIELD_NUM },
+	{ "cluster_votes", GSOCK_A_NODE_CLUSTER_VOTES, FIELD_NUM },
+	{ "bootstrap_expect", GSOCK_A_NODE_BOOTSTRAP_EXPECT, FIELD_NUM },
+	{ "bootstrap_hosts", GSOCK_A_NODE_BOOTSTRAP_HOSTS, FIELD_NUM },
 	{ "standalone", GSOCK_A_NODE_STANDALONE, FIELD_BOOL },
 	{ "configured", GSOCK_A_NODE_CONFIGURED, FIELD_BOOL },
-	{ "forced", GSOCK_A_NODE_FORCE, FIELD_BOOL },
 	{ "epoch_floor", GSOCK_A_NODE_EPOCH_FLOOR, FIELD_ID },
 	{ "epoch_limit", GSOCK_A_NODE_EPOCH_LIMIT, FIELD_ID },
 	{ "max_epoch", GSOCK_A_NODE_MAX_EPOCH, FIELD_ID },
@@ -72,24 +70,15 @@ struct json_object *node_json(const struct gsock_rec *node)
 	return obj;
 }
 
-static const char *expected_votes_note(const struct gsock_rec *node)
-{
-	if (!gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES))
-		return " (one for each node configured)";
-	return gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " (forced)" : "";
-}
-
 static void show_quorum(const struct gsock_rec *node)
 {
+	uint64_t expect = gsock_rec_num(node, GSOCK_A_NODE_BOOTSTRAP_EXPECT);
 	char votes[VOTES_TEXT_MAX];
 
-	votes_text(node, gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE), votes);
-	printf("quorum        %s: %s\n", quorum_word(node), votes);
-	printf("settings      votes %" PRIu64 ", expected-votes %" PRIu64
-	       "%s\n",
-	       gsock_rec_num(node, GSOCK_A_NODE_VOTES),
-	       gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES),
-	       expected_votes_note(node));
+	printf("quorum        %s: %s\n", quorum_word(node),
+	       votes_text(node, votes));
+	if (expect)
+		printf("settings      bootstrap-expect %" PRIu64 "\n", expect);
 
 	if (gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
 		puts("standalone    on");

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * gsockctl node track: keep the stored epoch and the addresses of names up to date.
+ * gsockctl node track: keep the stored epoch, the stored cluster record and the addresses
+ * of names up to date.
  *
  * A child process follows the names (retry.c), so that a silent name server delays no
  * epoch, and a failed disk no lookup.
@@ -17,8 +18,9 @@
 #include "wait.h"
 #include "cmd/retry.h"
 #include "config/epoch.h"
+#include "config/host.h"
 
-/* The pause after a failure to store the epoch. */
+/* The pause after a failure to store. */
 #define RETRY_MS 10000
 
 /* The descriptors before FD_MONITOR end the command. */
@@ -40,11 +42,11 @@ static int drain(struct gsock_mon *mon)
 	}
 }
 
-/* Store the epoch now, after each notification, and when the command is to end. */
+/* Store what is new: now, after each notification, and when the command is to end. */
 static int store_until_stopped(const struct cmd *cmd, struct gsock_ctx *ctx,
 			       struct gsock_mon *mon, struct pollfd *fds)
 {
-	uint64_t stored = 0;
+	struct stored stored = {};
 	int err, ret;
 
 	/* The file must not be replaced before the node has learned its content. */
@@ -56,7 +58,7 @@ static int store_until_stopped(const struct cmd *cmd, struct gsock_ctx *ctx,
 		err = drain(mon);
 
 		/* Even after an error of the monitor, store what is known. */
-		ret = epoch_update(cmd, ctx, &stored);
+		ret = host_update(cmd, ctx, &stored);
 		if (ret)
 			return ret;
 		if (err)
@@ -70,9 +72,9 @@ static int store_until_stopped(const struct cmd *cmd, struct gsock_ctx *ctx,
 	}
 }
 
-/* Store epochs until a signal arrives, or the pipe @child_alive is closed. */
-static int track_epochs(const struct cmd *cmd, struct gsock_ctx *ctx,
-			int child_alive)
+/* Store epochs and records until a signal arrives, or the pipe @child_alive is closed. */
+static int track_state(const struct cmd *cmd, struct gsock_ctx *ctx,
+		       int child_alive)
 {
 	struct pollfd fds[FD_N] = {
 		[FD_STOP] = { .fd = stop_fd(), .events = POLLIN },
@@ -125,7 +127,7 @@ static int track(const struct cmd *cmd, struct gsock_ctx *ctx)
 		_exit(run_child(cmd, parent));
 
 	close(alive[1]);
-	ret = track_epochs(cmd, ctx, alive[0]);
+	ret = track_state(cmd, ctx, alive[0]);
 
 	kill(child, SIGTERM);
 	waitpid(child, NULL, 0);

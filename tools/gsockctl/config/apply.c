@@ -15,9 +15,9 @@
 #include "resolve.h"
 #include "runstate.h"
 #include "config/check.h"
-#include "config/detect.h"
 #include "config/epoch.h"
 #include "config/file.h"
+#include "config/host.h"
 #include "config/names.h"
 #include "config/parse.h"
 
@@ -185,33 +185,21 @@ static void warn_restored_keys(const struct conf *conf)
 
 /* ---- settings ---- */
 
-/* Send the settings to a node that has no bearer, or is losing its last one. */
-static int set_offline_node(struct apply *apply)
+static int set_node(struct apply *apply)
 {
 	struct conf *conf = apply->conf;
+	const struct cmd *cmd;
 	int ret;
 
 	if (!conf->set_line && !conf_is_restore(conf))
 		return 0;
 
-	ret = settings_apply(blame(apply, "node set", conf->set_line),
-			     conf->ctx, &conf->settings);
-	if (!ret)
-		apply->to_undo++;
-	return ret;
-}
-
-/* Send the settings to a node that keeps a bearer, so that other hosts may rely on them. */
-static int set_online_node(struct apply *apply)
-{
-	struct conf *conf = apply->conf;
-	int ret;
-
-	if (!conf->set_line && !conf_is_restore(conf))
-		return 0;
-
-	ret = detect_send_settings(blame(apply, "node set", conf->set_line),
-				   conf->ctx, &conf->settings);
+	/* A file that the cluster record has overtaken must not keep its host from starting. */
+	cmd = blame(apply, "node set", conf->set_line);
+	if (conf_is_restore(conf))
+		ret = settings_restore(cmd, conf->ctx, &conf->settings);
+	else
+		ret = settings_apply(cmd, conf->ctx, &conf->settings);
 	if (!ret)
 		apply->to_undo++;
 	return ret;
@@ -317,7 +305,7 @@ static int request_node(struct apply *apply,
 	return record_result(apply, "peer add", peers[0], err);
 }
 
-/* If the name of @peer has moved, add it as an alias, so that no vote is added. */
+/* If the name of @peer has moved, add it as an alias, so that it remains one host. */
 static int add_moved_peer(struct apply *apply, const struct endpoint *peer)
 {
 	const struct endpoint *both[2] = { peer };
@@ -431,7 +419,7 @@ static int identify_peers(struct apply *apply)
 	for_each_live_endpoint(p, &conf->peers) {
 		uint32_t id = expected_id(conf, p, own_id);
 
-		/* Two lines with one id would hide a vote. */
+		/* Two lines with one id would hide a host. */
 		if (id == own_id && p->node != conf->own_node)
 			id = 0;
 		if (id == p->expected_id)
@@ -544,38 +532,22 @@ static int del_endpoints(struct apply *apply, struct endpoints *all,
 
 /* ---- the order of the requests ---- */
 
-/* The kernel has checked the votes of a node that starts before it knew the peers. */
-static int check_weight(struct apply *apply)
-{
-	const struct conf *conf = apply->conf;
-
-	if (!conf->bearers.n)
-		return 0;
-
-	/*
-	 * A node that is set up by separate commands may be incomplete, and only gets
-	 * warnings. A bearer with a name, such as "self", is taken to come last.
-	 */
-	if (conf->mode == CONF_COMMAND && !conf->named.n)
-		return 0;
-	return conf_check_weight(blame(apply, "", conf->set_line), conf);
-}
-
-/* Return true if a standalone node becomes a cluster of one, and so keeps its view. */
+/* Return true if a standalone node keeps its view, as a cluster of one that can grow. */
 static bool keeps_running(const struct conf *conf)
 {
+	const struct setting *expect =
+		&conf->settings.attr[GSOCK_A_NODE_BOOTSTRAP_EXPECT];
+	bool stays_alone = expect->value == 1 && !conf_count_others(conf);
+	bool is_standalone, has_record;
 	struct gsock_rec *node;
-	bool in_view;
 
-	if (conf->settings.attr[GSOCK_A_NODE_EXPECTED_VOTES].value != 1 ||
-	    conf_count_others(conf))
-		return false;
 	if (gsock_node_get(conf->ctx, &node))
 		return false;
-
-	in_view = gsock_rec_num(node, GSOCK_A_NODE_EPOCH);
+	is_standalone = gsock_rec_num(node, GSOCK_A_NODE_STANDALONE);
+	has_record = gsock_rec_num(node, GSOCK_A_NODE_CLUSTER_VOTES);
 	gsock_rec_free(node);
-	return in_view;
+
+	return is_standalone && (has_record || stays_alone);
 }
 
 /*
@@ -602,22 +574,13 @@ static int apply_offline(struct apply *apply)
 	if (conf_is_restore(conf) && conf->self_id && !keeps_running(conf))
 		settings_put(&conf->settings, GSOCK_A_NODE_ID, conf->self_id,
 			     0);
-	ret = set_offline_node(apply);
+	ret = set_node(apply);
 	if (ret)
 		return ret;
 
 	ret = add_peers(apply);
 	if (ret)
 		return ret;
-	ret = check_weight(apply);
-	if (ret)
-		return ret;
-
-	if (conf->bearers.n) {
-		ret = detect_start(blame(apply, "", 0), conf->ctx);
-		if (ret)
-			return ret;
-	}
 	return add_bearers(apply);
 }
 
@@ -639,7 +602,7 @@ static int add_endpoints(struct apply *apply)
 	return add_bearers(apply);
 }
 
-/* The bearers go first, because a node that is to leave must not count fewer votes. */
+/* The bearers go first, because a node that is to leave must not form a smaller cluster. */
 static int del_obsolete_endpoints(struct apply *apply)
 {
 	int ret;
@@ -669,7 +632,7 @@ static int apply_online(struct apply *apply)
 		return ret;
 
 	if (!settings_last) {
-		ret = set_online_node(apply);
+		ret = set_node(apply);
 		if (ret)
 			return ret;
 	}
@@ -677,8 +640,7 @@ static int apply_online(struct apply *apply)
 	if (ret)
 		return ret;
 	if (settings_last) {
-		ret = leaves_cluster ? set_offline_node(apply) :
-				       set_online_node(apply);
+		ret = set_node(apply);
 		if (ret)
 			return ret;
 	}
@@ -703,7 +665,7 @@ static int apply_online(struct apply *apply)
 
 /* ---- before and after the requests ---- */
 
-/* Refuse changes that could lock out another node, or cause a split brain. */
+/* Refuse changes that could lock out another node, or send plain packets by mistake. */
 static int check_changes(struct apply *apply)
 {
 	const struct conf *conf = apply->conf;
@@ -715,18 +677,26 @@ static int check_changes(struct apply *apply)
 	ret = prepare_keys(apply);
 	if (ret)
 		return ret;
-	ret = check_plain(apply);
-	if (ret)
-		return ret;
-
-	if (conf->force_peers || apply->rollback)
-		return 0;
-	if (!endpoint_count_live(&conf->bearers) || !conf_changes_nodes(conf))
-		return 0;
-	return conf_check_quorum(blame(apply, "", 0), conf);
+	return check_plain(apply);
 }
 
-/* Before restore lets a node run, tell it what it knew before the reboot. */
+static bool has_bearer_in_kernel(const struct conf *conf)
+{
+	return endpoint_count(&conf->bearers, ENDPOINT_NEW) < conf->bearers.n;
+}
+
+static enum host_start kind_of_start(const struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+
+	if (conf->settings.attr[SETTING_VOLATILE].value)
+		return START_VOLATILE;
+	if (conf_is_restore(conf) && !strcmp(apply->cmd.file, CONF_FILE))
+		return START_BOOT_FILE;
+	return START_MANUAL;
+}
+
+/* Before a node runs, tell it what it knew before the reboot. */
 static int load_stored_state(struct apply *apply)
 {
 	const struct cmd *cmd = blame(apply, "", 0);
@@ -734,9 +704,15 @@ static int load_stored_state(struct apply *apply)
 	bool standalone = conf_standalone_line(conf);
 	int ret;
 
-	if (!conf_is_restore(conf))
-		return 0;
 	if (!standalone && !endpoint_count_live(&conf->bearers))
+		return 0;
+
+	if (!has_bearer_in_kernel(conf) && !apply->rollback) {
+		ret = host_load(cmd, conf->ctx, kind_of_start(apply));
+		if (ret)
+			return ret;
+	}
+	if (!conf_is_restore(conf))
 		return 0;
 
 	ret = epoch_restore(cmd, conf->ctx);
@@ -759,14 +735,12 @@ static void write_run_state(const struct conf *conf)
 static int send_requests(struct apply *apply)
 {
 	const struct conf *conf = apply->conf;
-	bool had_bearer = endpoint_count(&conf->bearers, ENDPOINT_NEW) <
-			  conf->bearers.n;
 	int ret;
 
 	ret = move_peers(apply);
 	if (ret)
 		return ret;
-	if (had_bearer) {
+	if (has_bearer_in_kernel(conf)) {
 		ret = apply_online(apply);
 		if (ret)
 			undo_moves(apply, conf->n_moves);
@@ -785,19 +759,18 @@ static int send_requests(struct apply *apply)
 static void print_warnings(const struct apply *apply)
 {
 	const struct conf *conf = apply->conf;
-	bool command = conf->mode == CONF_COMMAND;
-	bool adds_peer = conf->last_node > conf->last_kernel_node;
+	bool restores_bearer = conf_is_restore(conf) &&
+			       endpoint_count_live(&conf->bearers);
 
-	/* A command warns only of what it may have caused itself. */
-	if (!command || adds_peer || conf->named.n)
-		warn_votes(conf->ctx);
 	if (apply->rollback)
 		return;
 
 	if (conf->set_line)
 		warn_version(conf->ctx);
-	if (conf_is_restore(conf) && endpoint_count_live(&conf->bearers))
+	if (restores_bearer)
 		warn_restored_keys(conf);
+	if (restores_bearer && kind_of_start(apply) == START_BOOT_FILE)
+		host_warn_if_volatile(conf->ctx);
 }
 
 int conf_apply(struct apply *apply)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * A node has two configurations: the running one, and the file that the next boot applies.
- * A command changes only the first, and an editor only the second. Either difference can give
- * two quorums after a reboot, so all parts are compared, and not only those that have done so.
+ * A command changes only the first, and an editor only the second. Either difference can keep
+ * the host out of its cluster after a reboot.
  */
 #include <stdio.h>
 #include <string.h>
@@ -160,7 +160,7 @@ char *conf_lines_missing(const struct conf *conf, const struct conf *other)
 	size_t size;
 	FILE *f = check_alloc(open_memstream(&text, &size));
 
-	/* The votes come first, since the reader may be shown only some lines. */
+	/* The peers come first, since the reader may be shown only some lines. */
 	print_peers(conf, other, f);
 	settings_print_differing(&conf->settings, &other->settings, f);
 	print_bearers(conf, other, f);

@@ -319,10 +319,8 @@ int conf_edit(const struct cmd *cmd, struct conf *conf,
 		return del_endpoint(cmd, conf, &conf->bearers,
 				    statement->addr[0]);
 	case STATEMENT_PEER_ADD:
-		conf->force_peers |= statement->force;
 		return add_peer(cmd, conf, statement);
 	case STATEMENT_PEER_DEL:
-		conf->force_peers |= statement->force;
 		return del_endpoint(cmd, conf, &conf->peers,
 				    statement->addr[0]);
 	case STATEMENT_KEY_ADD:

@@ -9,6 +9,7 @@
  * View ids, and so fencing tokens, begin with the epoch, so it must never fall.
  */
 #include <errno.h>
+#include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
@@ -30,6 +31,8 @@
 /* The kernel counts later wall clocks as this one. */
 #define WALL_CLOCK_MAX (7ULL << 59)
 
+#define EPOCH_TEXT_MAX 32
+
 /*
  * "node track" binds this abstract address as a sign of life. Like the node, it belongs
  * to the network namespace, and it needs no writable file system. Only "status" relies
@@ -42,21 +45,36 @@ static const struct sockaddr_un tracker_addr = { AF_UNIX, TRACKER_NAME };
 
 int epoch_read(uint64_t *epoch)
 {
-	return state_read(EPOCH_FILE, epoch);
+	char text[EPOCH_TEXT_MAX] = "", errbuf[PARSE_ERR_MAX];
+	FILE *f = fopen(EPOCH_FILE, "re");
+
+	*epoch = 0;
+	if (!f)
+		return errno == ENOENT ? 0 : -errno;
+
+	if (!fgets(text, sizeof(text), f))
+		*text = 0;
+	fclose(f);
+
+	text[strcspn(text, "\n")] = 0;
+	return parse_num64(text, 0, INT64_MAX, epoch, errbuf) ? -EBADMSG : 0;
 }
 
 const char *epoch_read_error(int err)
 {
 	if (err == -EBADMSG)
-		return "contains no epoch; copy it from another node, or "
-		       "delete it";
+		return "contains no epoch: check this host's clock, and delete "
+		       "the file";
 	return strerror(-err);
 }
 
 static int epoch_store(const struct cmd *cmd, uint64_t epoch)
 {
-	int err = state_store(EPOCH_FILE, epoch);
+	char text[EPOCH_TEXT_MAX];
+	int err;
 
+	snprintf(text, sizeof(text), "%" PRIu64 "\n", epoch);
+	err = state_store(EPOCH_FILE, text);
 	return err ? refusal(cmd, EPOCH_FILE ": %s", strerror(-err)) : 0;
 }
 

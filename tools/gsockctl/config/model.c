@@ -331,55 +331,6 @@ static bool is_live_bearer(const struct conf *conf, const struct inaddr *addr)
 	return false;
 }
 
-/* Return true if the node of the new or deleted @peer has an address that is kept. */
-static bool has_kept_alias(const struct conf *conf, const struct endpoint *peer)
-{
-	const struct endpoint *p;
-
-	for_each_endpoint(p, &conf->peers) {
-		bool same_node = peer->state == ENDPOINT_DELETED ?
-					 p->kernel_node == peer->kernel_node :
-					 p->node == peer->node;
-
-		if (p->state == ENDPOINT_KEPT && same_node)
-			return true;
-	}
-	return false;
-}
-
-/* Return true if @peer is a placeholder that gets its address, or that address. */
-static bool resolves_placeholder(const struct conf *conf,
-				 const struct endpoint *peer)
-{
-	const struct endpoint *p;
-
-	for_each_endpoint(p, &conf->peers) {
-		const struct endpoint *old =
-			p->state == ENDPOINT_DELETED ? p : peer;
-
-		if (p != peer && same_name(&p->addr, &peer->addr) &&
-		    is_placeholder(&old->addr))
-			return true;
-	}
-	return false;
-}
-
-bool conf_changes_nodes(const struct conf *conf)
-{
-	const struct endpoint *p;
-
-	for_each_endpoint(p, &conf->peers) {
-		if (p->state == ENDPOINT_KEPT)
-			continue;
-		/* A peer that was not configured has no vote to take away. */
-		if (p->state == ENDPOINT_DELETED && !p->kernel_node)
-			continue;
-		if (!has_kept_alias(conf, p) && !resolves_placeholder(conf, p))
-			return true;
-	}
-	return false;
-}
-
 bool conf_is_first_address(const struct conf *conf, const struct endpoint *peer)
 {
 	const struct endpoint *p;

@@ -10,9 +10,6 @@
 
 #define CONF_FILE "/etc/gsock.conf"
 
-/* Maximum number of nodes in a view. */
-#define VIEW_NODES_MAX 256
-
 /* Where the statements come from. */
 enum conf_mode {
 	/* One statement, from the command line. */
@@ -71,7 +68,6 @@ struct move {
  * @key_line: the last line with a key command, or 0
  * @use_line: the line with "key use", or 0
  * @force_plain: a line that adds a bearer ends in --force
- * @force_peers: a line that adds or deletes a peer ends in --force
  * @error_line: the line that conf_read_saved() has found invalid, or 0
  * @error: the fault of that line
  */
@@ -100,7 +96,6 @@ struct conf {
 	int key_line;
 	int use_line;
 	bool force_plain;
-	bool force_peers;
 	int error_line;
 	char error[ERROR_MAX];
 };
@@ -144,8 +139,6 @@ bool conf_is_incomplete(const struct conf *conf);
 bool conf_hears_peer(const struct conf *conf);
 /* Return true if a bearer that is not being deleted has the address @family. */
 bool conf_has_bearer_of_family(const struct conf *conf, int family);
-/* Return true if the pending changes add or delete a node, not just an alias. */
-bool conf_changes_nodes(const struct conf *conf);
 /* Return true if the live @peer is the first address of its node. */
 bool conf_is_first_address(const struct conf *conf,
 			   const struct endpoint *peer);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
  * A new address is not a new node. A peer whose address changes is moved, and not
- * deleted and added, so the expected votes stay the same and no quorum is needed.
+ * deleted and added, so that a first formation never needs fewer hosts meanwhile.
  */
 #include "config/moves.h"
 #include "resolve.h"

@@ -4,8 +4,8 @@
  * never had one, it is an error on a running node, where it is probably mistyped. At
  * boot it gets a placeholder, because the name of a dead host must not stop the others.
  *
- * The placeholder is derived from the name. With it the host still counts among the
- * expected votes, so the quorum does not shrink. The last address of each name is
+ * The placeholder is derived from the name. With it the host still counts among those
+ * that a first formation needs. The last address of each name is
  * recorded in the run state, under /run.
  */
 #include "config/names.h"
@@ -189,7 +189,7 @@ int conf_resolve_peer(const struct cmd *cmd, struct conf *conf,
 		return 0;
 	}
 
-	/* Merging the two hosts would lower the number of expected votes. */
+	/* Merging the two hosts would let a first formation do without one. */
 	if (restore && endpoint_find(&conf->peers, addr, false)) {
 		if (recorded && !is_placeholder(&recorded->addr))
 			recorded = NULL;
@@ -342,8 +342,8 @@ static int add_self_bearers(const struct cmd *cmd, struct conf *conf,
 
 /*
  * A host cannot tell an alias on a network that is down from the address of another host.
- * If a wrong alias joined two hosts, and both started, each side of a partition could
- * count the vote of their peer. So the first entry of a peer decides which host it is.
+ * If a wrong alias joined two hosts, and both started, they would have one node id, and
+ * count as one host in a first formation. So the first entry of a peer decides which host it is.
  */
 int conf_check_own_peer(const struct cmd *cmd, const struct conf *conf)
 {

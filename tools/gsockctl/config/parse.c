@@ -13,8 +13,17 @@
 
 /* ---- the arguments of each statement; each function fills @cmd->statement ---- */
 
+/* Most statements have no check that could be overridden. */
+static int report_force(const struct cmd *cmd)
+{
+	return usage_error(cmd, "takes no option --force");
+}
+
 static int parse_node_set(struct cmd *cmd)
 {
+	if (cmd->force)
+		return report_force(cmd);
+
 	cmd->statement->type = STATEMENT_NODE_SET;
 	return settings_parse(cmd, &cmd->statement->settings);
 }
@@ -96,9 +105,8 @@ static int parse_bearer_del(struct cmd *cmd)
 {
 	struct keyword port = { .word = "port" };
 
-	/* No check applies to this change, so there is none to override. */
 	if (cmd->force)
-		return usage_error(cmd, "takes no option -f");
+		return report_force(cmd);
 
 	cmd->statement->type = STATEMENT_BEARER_DEL;
 	return parse_endpoint(cmd, &port, 1);
@@ -111,6 +119,8 @@ static int parse_peer_add(struct cmd *cmd)
 	const char *bad;
 	int i, at;
 
+	if (cmd->force)
+		return report_force(cmd);
 	if (!cmd->argc)
 		return usage_error(cmd, "an address is missing");
 
@@ -130,6 +140,9 @@ static int parse_peer_add(struct cmd *cmd)
 static int parse_peer_del(struct cmd *cmd)
 {
 	struct keyword port = { .word = "port" };
+
+	if (cmd->force)
+		return report_force(cmd);
 
 	cmd->statement->type = STATEMENT_PEER_DEL;
 	return parse_endpoint(cmd, &port, 1);

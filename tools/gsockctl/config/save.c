@@ -117,9 +117,22 @@ static bool is_shared(const struct conf *conf)
 	return false;
 }
 
+static bool is_volatile_by_setting(const struct conf *conf,
+				   const struct gsock_rec *node)
+{
+	struct settings running = {};
+
+	/* Any node is without its disk until it has been started. */
+	if (!conf->bearers.n && !gsock_rec_num(node, GSOCK_A_NODE_STANDALONE))
+		return false;
+	return !settings_read(&running, conf->ctx) &&
+	       running.attr[SETTING_VOLATILE].value;
+}
+
 static void print_settings(const struct conf *conf,
 			   const struct gsock_rec *node, FILE *f)
 {
+	uint64_t expect = gsock_rec_num(node, GSOCK_A_NODE_BOOTSTRAP_EXPECT);
 	uint64_t version = gsock_rec_num(node, GSOCK_A_NODE_VERSION);
 	uint64_t dscp = gsock_rec_num(node, GSOCK_A_NODE_DSCP);
 	uint64_t bulk_dscp = gsock_rec_num(node, GSOCK_A_NODE_BULK_DSCP);
@@ -133,10 +146,10 @@ static void print_settings(const struct conf *conf,
 	fprintf(f, "node set cluster %s\n",
 		gsock_rec_str(node, GSOCK_A_NODE_CLUSTER));
 
-	fprintf(f, "node set votes %" PRIu64 " expected-votes %" PRIu64 "%s\n",
-		gsock_rec_num(node, GSOCK_A_NODE_VOTES),
-		gsock_rec_num(node, GSOCK_A_NODE_EXPECTED_VOTES),
-		gsock_rec_num(node, GSOCK_A_NODE_FORCE) ? " --force" : "");
+	if (expect)
+		fprintf(f, "node set bootstrap-expect %" PRIu64 "\n", expect);
+	if (is_volatile_by_setting(conf, node))
+		fputs("node set volatile on\n", f);
 	fprintf(f, "node set heartbeat %" PRIu64 "ms detect %" PRIu64 "ms\n",
 		gsock_rec_num(node, GSOCK_A_NODE_HEARTBEAT_MS),
 		gsock_rec_num(node, GSOCK_A_NODE_DETECT_MS));

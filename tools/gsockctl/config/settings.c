@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The settings of a node: their keywords, ranges and defaults. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,15 +17,16 @@ static const struct setting_syntax {
 	int attr;
 	uint64_t min;
 	uint64_t max;
-	enum { PLAIN, TIME } kind;
+	enum { PLAIN, TIME, SWITCH } kind;
 } syntax[] = {
 	{ "id", GSOCK_A_NODE_ID, 1, INT32_MAX, PLAIN },
 	{ "cluster", GSOCK_A_NODE_CLUSTER, 0, 0, PLAIN },
-	{ "votes", GSOCK_A_NODE_VOTES, 0, 16, PLAIN },
-	{ "expected-votes", GSOCK_A_NODE_EXPECTED_VOTES, 0, 4096, PLAIN },
+	{ "bootstrap-expect", GSOCK_A_NODE_BOOTSTRAP_EXPECT, 0, VIEW_NODES_MAX,
+	  PLAIN },
 	{ "heartbeat", GSOCK_A_NODE_HEARTBEAT_MS, 10, 10000, TIME },
-	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, DETECT_MAX_MS, TIME },
-	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0, PLAIN },
+	{ "detect", GSOCK_A_NODE_DETECT_MS, 30, 60000, TIME },
+	{ "standalone", GSOCK_A_NODE_STANDALONE, 0, 0, SWITCH },
+	{ "volatile", SETTING_VOLATILE, 0, 0, SWITCH },
 	{ "epoch-floor", GSOCK_A_NODE_EPOCH_FLOOR, 0, EPOCH_FLOOR_MAX, PLAIN },
 	{ "epoch-limit", GSOCK_A_NODE_EPOCH_LIMIT, 0, INT64_MAX, PLAIN },
 	{ "version", GSOCK_A_NODE_VERSION, 1, 255, PLAIN },
@@ -43,8 +45,8 @@ void settings_set_defaults(struct settings *settings)
 {
 	strcpy(settings->cluster, "default");
 	settings_put(settings, GSOCK_A_NODE_CLUSTER, 0, 0);
-	settings_put(settings, GSOCK_A_NODE_VOTES, 1, 0);
-	settings_put(settings, GSOCK_A_NODE_EXPECTED_VOTES, 0, 0);
+	settings_put(settings, GSOCK_A_NODE_BOOTSTRAP_EXPECT, 0, 0);
+	settings_put(settings, SETTING_VOLATILE, false, 0);
 	settings_put(settings, GSOCK_A_NODE_HEARTBEAT_MS, 100, 0);
 	settings_put(settings, GSOCK_A_NODE_DETECT_MS, 1200, 0);
 	settings_put(settings, GSOCK_A_NODE_VERSION, VERSION_AUTO, 0);
@@ -56,7 +58,7 @@ void settings_merge(struct settings *to, const struct settings *from)
 {
 	int attr;
 
-	for (attr = 0; attr <= GSOCK_A_NODE_MAX; attr++)
+	for (attr = 0; attr <= SETTING_VOLATILE; attr++)
 		if (from->attr[attr].given)
 			to->attr[attr] = from->attr[attr];
 	if (from->attr[GSOCK_A_NODE_CLUSTER].given)
@@ -65,7 +67,7 @@ void settings_merge(struct settings *to, const struct settings *from)
 
 /* ---- parsing; errors are phrases, as in parse.h ---- */
 
-static const char *parse_standalone(const char *text, uint64_t *value)
+static const char *parse_switch(const char *text, uint64_t *value)
 {
 	if (!strcmp(text, "on"))
 		*value = true;
@@ -96,8 +98,8 @@ static int parse_setting(const struct cmd *cmd,
 
 	if (setting->attr == GSOCK_A_NODE_CLUSTER)
 		bad = parse_cluster(text);
-	else if (setting->attr == GSOCK_A_NODE_STANDALONE)
-		bad = parse_standalone(text, &value);
+	else if (setting->kind == SWITCH)
+		bad = parse_switch(text, &value);
 	else if (setting->attr == GSOCK_A_NODE_VERSION && !strcmp(text, "auto"))
 		value = VERSION_AUTO;
 	else if (setting->kind == TIME)
@@ -113,6 +115,16 @@ static int parse_setting(const struct cmd *cmd,
 		snprintf(settings->cluster, CLUSTER_NAME_SIZE, "%s", text);
 	settings_put(settings, setting->attr, value, cmd->line);
 	return 0;
+}
+
+int settings_parse_one(const struct cmd *cmd, int attr, const char *text,
+		       struct settings *settings)
+{
+	const struct setting_syntax *setting = syntax;
+
+	while (setting->attr != attr)
+		setting++;
+	return parse_setting(cmd, setting, text, settings);
 }
 
 int settings_parse(const struct cmd *cmd, struct settings *settings)
@@ -138,31 +150,59 @@ int settings_parse(const struct cmd *cmd, struct settings *settings)
 			return ret;
 	}
 
-	if (cmd->force)
-		settings_put(settings, GSOCK_A_NODE_FORCE, 1, cmd->line);
+	if (settings->attr[SETTING_VOLATILE].given && !cmd->file)
+		return usage_error(cmd,
+				   "volatile must be set at each start: put "
+				   "the line into the configuration file");
 	return 0;
 }
 
 /* ---- comparing a file with the node ---- */
 
+/* Return true if the node's value of @attr is the one that a file has to reproduce. */
+static bool comes_from_file(int attr, const struct gsock_rec *node,
+			    const struct gsock_cluster *cluster)
+{
+	switch (attr) {
+	case GSOCK_A_NODE_EPOCH_FLOOR:
+	case GSOCK_A_NODE_EPOCH_LIMIT:
+		/* These two rise while the node runs. */
+		return false;
+	case GSOCK_A_NODE_HEARTBEAT_MS:
+	case GSOCK_A_NODE_DETECT_MS:
+		return !cluster->cluster_id;
+	case SETTING_VOLATILE:
+		/* Outside gsock.service, a node can be volatile without that setting. */
+		return cluster->host_id ||
+		       gsock_rec_num(node, GSOCK_A_NODE_EPOCH_LIMIT);
+	default:
+		return true;
+	}
+}
+
 int settings_read(struct settings *settings, struct gsock_ctx *ctx)
 {
+	struct gsock_cluster cluster;
 	struct gsock_rec *node;
 	size_t i;
 	int err;
 
-	err = gsock_node_get(ctx, &node);
+	err = gsock_cluster_get(ctx, &cluster);
+	if (!err)
+		err = gsock_node_get(ctx, &node);
 	if (err)
 		return err;
 
 	for (i = 0; i < N_KEYWORDS; i++) {
 		int attr = syntax[i].attr;
 
-		/* These two rise while the node runs. */
-		if (attr == GSOCK_A_NODE_EPOCH_FLOOR ||
-		    attr == GSOCK_A_NODE_EPOCH_LIMIT)
+		if (!comes_from_file(attr, node, &cluster))
 			continue;
-		settings_put(settings, attr, gsock_rec_num(node, attr), 0);
+		if (attr == SETTING_VOLATILE)
+			settings_put(settings, attr, !cluster.host_id, 0);
+		else
+			settings_put(settings, attr, gsock_rec_num(node, attr),
+				     0);
 	}
 
 	snprintf(settings->cluster, CLUSTER_NAME_SIZE, "%s",
@@ -193,7 +233,7 @@ static void print_setting(const struct settings *settings,
 	fprintf(f, "node set %s ", setting->word);
 	if (setting->attr == GSOCK_A_NODE_CLUSTER)
 		fputs(settings->cluster, f);
-	else if (setting->attr == GSOCK_A_NODE_STANDALONE)
+	else if (setting->kind == SWITCH)
 		fputs(value ? "on" : "off", f);
 	else if (setting->attr == GSOCK_A_NODE_VERSION && value == VERSION_AUTO)
 		fputs("auto", f);
@@ -267,6 +307,21 @@ int settings_apply(const struct cmd *cmd, struct gsock_ctx *ctx,
 	int err = settings_send(settings, ctx);
 
 	return err ? kernel_error(cmd, ctx, err) : 0;
+}
+
+int settings_restore(const struct cmd *cmd, struct gsock_ctx *ctx,
+		     const struct settings *settings)
+{
+	struct settings others = *settings;
+	int err = settings_send(settings, ctx);
+
+	/* The node can get a record at any moment, so only this error tells that it has one. */
+	if (err != -EPERM)
+		return err ? kernel_error(cmd, ctx, err) : 0;
+
+	others.attr[GSOCK_A_NODE_HEARTBEAT_MS] = (struct setting){};
+	others.attr[GSOCK_A_NODE_DETECT_MS] = (struct setting){};
+	return settings_apply(cmd, ctx, &others);
 }
 
 int node_num_get(const struct cmd *cmd, struct gsock_ctx *ctx, int attr,

@@ -1,32 +1,26 @@
 // SPDX-License-Identifier: GPL-2.0
-/* The numbers that a host remembers across a reboot, each in a file of its own. */
+/* The directory in which a host keeps what its node must remember across a reboot. */
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 #include "config/state.h"
-#include "args.h"
 
-int state_read(const char *path, uint64_t *value)
-{
-	char text[32] = "", errbuf[PARSE_ERR_MAX];
-	FILE *f = fopen(path, "re");
+/* The module has this sysctl only in the initial network namespace. */
+#define INITIAL_NETNS_SYSCTL "/proc/sys/net/group/userns_sockets"
+/* The kernel's PROC_PID_INIT_INO, the fixed inode number of the initial PID namespace. */
+#define INITIAL_PIDNS_INODE 0xeffffffcU
+/* In /proc/PID/stat, the start time is this many fields after the name of the command. */
+#define START_TIME_FIELD 20
 
-	*value = 0;
-	if (!f)
-		return errno == ENOENT ? 0 : -errno;
+#define PROC_PATH_MAX 64
 
-	if (!fgets(text, sizeof(text), f))
-		*text = 0;
-	fclose(f);
-
-	text[strcspn(text, "\n")] = 0;
-	return parse_num64(text, 0, INT64_MAX, value, errbuf) ? -EBADMSG : 0;
-}
+/* ---- writing ---- */
 
 /* Flush and close @fd, which may be the result of a failed open(). */
 static bool sync_close(int fd)
@@ -36,19 +30,32 @@ static bool sync_close(int fd)
 	return fd >= 0 && !close(fd) && synced;
 }
 
-int state_store(const char *path, uint64_t value)
+static int sync_dir(const char *path)
+{
+	return sync_close(open(path, O_RDONLY | O_CLOEXEC)) ? 0 : -errno;
+}
+
+static int make_dir(void)
+{
+	if (mkdir(STATE_DIR, 0755))
+		return errno == EEXIST ? 0 : -errno;
+	return sync_dir(STATE_PARENT);
+}
+
+int state_store(const char *path, const char *text)
 {
 	char new[PATH_MAX];
 	bool written;
 	int fd, err;
 
-	if (mkdir(STATE_DIR, 0755) && errno != EEXIST)
-		return -errno;
+	err = make_dir();
+	if (err)
+		return err;
 
 	/* The nodes of other network namespaces may be writing the same file. */
 	snprintf(new, sizeof(new), "%s.new%d", path, getpid());
 	fd = open(new, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-	written = fd >= 0 && dprintf(fd, "%" PRIu64 "\n", value) > 0;
+	written = fd >= 0 && dprintf(fd, "%s", text) > 0;
 
 	/* The content reaches the disk before its name, and the name before the return. */
 	if (!sync_close(fd) || !written || rename(new, path)) {
@@ -56,26 +63,109 @@ int state_store(const char *path, uint64_t value)
 		unlink(new);
 		return err;
 	}
-	return sync_close(open(STATE_DIR, O_RDONLY | O_CLOEXEC)) ? 0 : -errno;
+	return sync_dir(STATE_DIR);
 }
 
-/* Only the initial user namespace, or one that equals it, maps all user ids at once. */
-static bool in_user_namespace(void)
+/* ---- the owner ---- */
+
+bool is_same_file(const char *path, const char *other_path)
 {
-	FILE *map = fopen("/proc/self/uid_map", "re");
-	unsigned int count;
-	bool maps_all;
+	struct stat a, b;
 
-	if (!map)
-		return false;
-	maps_all = fscanf(map, "%*u %*u %u", &count) == 1 && count == UINT_MAX;
-	fclose(map);
-	return !maps_all;
+	return !stat(path, &a) && !stat(other_path, &b) &&
+	       a.st_dev == b.st_dev && a.st_ino == b.st_ino;
 }
 
-bool state_is_foreign(void)
+bool state_in_container(void)
+{
+	struct stat ns;
+
+	return !stat("/proc/self/ns/pid", &ns) &&
+	       ns.st_ino != INITIAL_PIDNS_INODE;
+}
+
+/* Return the start of process @pid in clock ticks, or ULLONG_MAX if it has ended. */
+static unsigned long long start_time(int pid)
+{
+	char path[PROC_PATH_MAX], text[1024] = "";
+	const char *field;
+	FILE *f;
+	int i;
+
+	snprintf(path, sizeof(path), "/proc/%d/stat", pid);
+	f = fopen(path, "re");
+	if (!f)
+		return ULLONG_MAX;
+	text[fread(text, 1, sizeof(text) - 1, f)] = 0;
+	fclose(f);
+
+	/* The name of the command is in parentheses, and may contain anything. */
+	field = strrchr(text, ')');
+	for (i = 0; field && i < START_TIME_FIELD; i++)
+		field = strchr(field + 1, ' ');
+	return field ? strtoull(field, NULL, 10) : ULLONG_MAX;
+}
+
+/* Return true if process @pid has our @dir at that path, or if we may not find out. */
+static bool may_see(int pid, const char *dir)
+{
+	char path[PROC_PATH_MAX];
+
+	snprintf(path, sizeof(path), "/proc/%d/root%s", pid, dir);
+	if (access(path, F_OK))
+		return errno == EACCES;
+	return is_same_file(path, dir);
+}
+
+/* Return the oldest process that may see @dir, or 0 if /proc shows none. */
+static int oldest_to_see(const char *dir)
+{
+	unsigned long long oldest_start = ULLONG_MAX;
+	DIR *proc = opendir("/proc");
+	const struct dirent *entry;
+	int oldest = 0;
+
+	if (!proc)
+		return 0;
+
+	while ((entry = readdir(proc))) {
+		int pid = atoi(entry->d_name);
+		unsigned long long start;
+
+		if (!pid || !may_see(pid, dir))
+			continue;
+		start = start_time(pid);
+		if (start < oldest_start) {
+			oldest_start = start;
+			oldest = pid;
+		}
+
+		/* No process is older than init. */
+		if (oldest == 1)
+			break;
+	}
+	closedir(proc);
+	return oldest;
+}
+
+/*
+ * The directory belongs to the system that has mounted it, and so to the network namespace
+ * of the oldest process that sees it. That is init, on a machine as in a container.
+ */
+bool state_is_own(bool of_machine)
 {
 	const char *dir = access(STATE_DIR, F_OK) ? STATE_PARENT : STATE_DIR;
+	char netns[PROC_PATH_MAX];
 
-	return in_user_namespace() && access(dir, W_OK);
+	if (!access(INITIAL_NETNS_SYSCTL, F_OK))
+		return true;
+
+	/* A container cannot see the older processes of its host. */
+	if (of_machine && state_in_container())
+		return false;
+	if (access(dir, W_OK) && errno == EACCES)
+		return false;
+
+	snprintf(netns, sizeof(netns), "/proc/%d/ns/net", oldest_to_see(dir));
+	return is_same_file(netns, "/proc/self/ns/net");
 }

@@ -1,25 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0 */
-/* The numbers that a host remembers across a reboot, each in a file of its own. */
+/* The directory in which a host keeps what its node must remember across a reboot. */
 #ifndef GSOCKCTL_CONFIG_STATE_H
 #define GSOCKCTL_CONFIG_STATE_H
 
 #include <stdbool.h>
-#include <stdint.h>
 
 #define STATE_PARENT "/var/lib"
 #define STATE_DIR STATE_PARENT "/gsock"
 
-/*
- * Set *@value to the number in the file @path, or to 0 if there is no such file. Return 0,
- * -EBADMSG if the file has no number, or another -errno.
+/* Replace the file @path, which is in STATE_DIR, by @text, durably. Return 0 or -errno. */
+int state_store(const char *path, const char *text);
+
+/* Return true in a PID namespace other than the machine's initial one. */
+bool state_in_container(void);
+/**
+ * state_is_own() - tell whether STATE_DIR belongs to the node of this network namespace
+ * @of_machine: the directory is known to have been set up outside any container
+ *
+ * Each network namespace has a node, and many may see the same directory. Only one of them
+ * may take its identity from there, or the others would be clones of the host.
+ *
+ * Return: true for that one namespace.
  */
-int state_read(const char *path, uint64_t *value);
-/* Replace the file @path, which is in STATE_DIR, by @value, durably. Return 0 or -errno. */
-int state_store(const char *path, uint64_t value);
-/*
- * Return true in a user namespace that may not write to STATE_DIR. The files there are
- * then those of the host's node, and the node of this namespace has none.
- */
-bool state_is_foreign(void);
+bool state_is_own(bool of_machine);
+
+/* Return true if both paths exist, and lead to the same file. */
+bool is_same_file(const char *path, const char *other_path);
 
 #endif /* GSOCKCTL_CONFIG_STATE_H */

@@ -20,7 +20,6 @@
 #include "runstate.h"
 #include "config/apply.h"
 #include "config/check.h"
-#include "config/detect.h"
 #include "config/edit.h"
 #include "config/file.h"
 #include "config/names.h"
@@ -143,12 +142,10 @@ int transact_statement(const struct cmd *cmd, struct gsock_ctx *ctx,
 	int lock = -1, ret;
 
 	/*
-	 * "node set" is one request, and needs no lock unless it stores a value. It must not
-	 * wait for one either, because it is the remedy for a restore that hangs on a failed
-	 * disk.
+	 * "node set" is one request, and needs no lock. It must not wait for one either,
+	 * because it is the remedy for a restore that hangs on a failed disk.
 	 */
-	if (statement->type != STATEMENT_NODE_SET ||
-	    statement->settings.attr[GSOCK_A_NODE_DETECT_MS].given)
+	if (statement->type != STATEMENT_NODE_SET)
 		lock = runstate_lock();
 
 	ret = transaction_begin(&t, cmd, ctx, CONF_COMMAND);

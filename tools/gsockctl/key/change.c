@@ -197,7 +197,7 @@ static bool find_absent(const struct gsock_rec *node,
 			const struct gsock_rec *peers, char *buf)
 {
 	bool votes_missing = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES) <
-			     gsock_rec_num(node, GSOCK_A_NODE_QUORUM_BASE);
+			     gsock_rec_num(node, GSOCK_A_NODE_CLUSTER_VOTES);
 	char text[NODE_TEXT_MAX], addr[ADDR_TEXT_MAX];
 	const struct gsock_rec *p;
 	uint64_t id;
@@ -219,7 +219,7 @@ static bool find_absent(const struct gsock_rec *node,
 		return true;
 	}
 
-	strcpy(buf, "a node whose vote is expected");
+	strcpy(buf, "a host of the cluster");
 	return votes_missing;
 }
 

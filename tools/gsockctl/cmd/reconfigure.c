@@ -1,0 +1,594 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The verbs of gsockctl cluster that change the cluster record. */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include "cmd/reconfigure.h"
+#include "args.h"
+#include "print.h"
+#include "resolve.h"
+#include "runstate.h"
+#include "cmd/record.h"
+#include "config/change.h"
+#include "config/host.h"
+#include "config/model.h"
+
+/* A host that has just been started gets this long to be heard. */
+#define HEAR_MS 5000
+#define DEFAULT_VOTES 1
+
+/* ---- what all verbs share ---- */
+
+/* The work of a verb. It may complete @edit, which has the values from the command line. */
+typedef int verb_fn(struct change *change, struct edit *edit);
+
+static int run_change(const struct cmd *cmd, verb_fn *verb, struct edit edit)
+{
+	struct change change;
+	int ret;
+
+	ret = change_begin(&change, cmd);
+	if (!ret)
+		ret = verb(&change, &edit);
+	if (!ret && cmd->json)
+		cluster_print_json(&change.now.cluster);
+	change_end(&change);
+	return ret;
+}
+
+/* Print a part of the result for people, unless JSON is wanted. */
+__attribute__((format(printf, 2, 3))) static void
+report(const struct change *change, const char *fmt, ...)
+{
+	va_list args;
+
+	if (change->cmd->json)
+		return;
+
+	va_start(args, fmt);
+	vprintf(fmt, args);
+	va_end(args);
+}
+
+static int check_has_record(const struct change *change)
+{
+	if (change->now.cluster.cluster_id)
+		return 0;
+	return refusal(change->cmd,
+		       "this node has no cluster record: run the command on a "
+		       "host of the cluster, or see gsockctl status");
+}
+
+static bool has_quorum(const struct change *change)
+{
+	return gsock_rec_num(change->now.node, GSOCK_A_NODE_QUORATE);
+}
+
+static int check_may_change(const struct change *change)
+{
+	if (check_has_record(change))
+		return EXIT_REFUSED;
+	if (has_quorum(change))
+		return 0;
+	return refusal(
+		change->cmd,
+		"this node has no quorum: run the command on a host that "
+		"has one, or see gsockctl status");
+}
+
+/* Copy the entry that @word names to @host. */
+static int get_listed(const struct change *change, const char *word,
+		      struct gsock_host *host)
+{
+	const struct gsock_host *found;
+	int n = hosts_find_listed(&change->now, word, &found);
+
+	if (!n)
+		return refusal(change->cmd,
+			       "the cluster has no host '%s': see gsockctl "
+			       "cluster show",
+			       word);
+	if (n > 1)
+		return refusal(
+			change->cmd,
+			"'%s' is the name of several hosts: give the ID or "
+			"the NODE from gsockctl cluster show",
+			word);
+	*host = *found;
+	return 0;
+}
+
+/* Return the votes that @host has once the present change, if there is one, has ended. */
+static unsigned int votes_of(const struct gsock_host *host)
+{
+	return host->votes[GSOCK_NEW];
+}
+
+static const char *plural(unsigned int n)
+{
+	return n == 1 ? "" : "s";
+}
+
+/* ---- add and replace ---- */
+
+static int check_newcomer(const struct change *change, const char *word,
+			  const struct gsock_rec *peer,
+			  const struct gsock_host *host)
+{
+	const struct gsock_cluster *cluster = &change->now.cluster;
+	uint64_t cluster_id = gsock_rec_num(peer, GSOCK_A_PEER_CLUSTER_ID);
+
+	if (cluster_id && cluster_id != cluster->cluster_id)
+		return refusal(
+			change->cmd,
+			"%s belongs to another cluster, or was standalone: "
+			"there, run systemctl stop gsock; gsockctl cluster "
+			"leave; systemctl start gsock",
+			word);
+	if (host->id && host_index(cluster, host) >= 0)
+		return refusal(
+			change->cmd,
+			"%s has the id of another host, like a clone: "
+			"there, run systemctl stop gsock; gsockctl cluster "
+			"leave; systemctl start gsock",
+			word);
+	return 0;
+}
+
+/* Fill @host with the identity of the running, unlisted node that @word names. */
+static int get_newcomer(struct change *change, const char *word,
+			struct gsock_host *host)
+{
+	const struct gsock_rec *peer;
+	int n, ret;
+
+	while (!(n = hosts_find_unlisted(&change->now, word, &peer))) {
+		if (change->waited_ms >= HEAR_MS)
+			return refusal(
+				change->cmd,
+				"no new host '%s' is heard: give it the key, "
+				"add its peer line to " CONF_FILE " on all "
+				"hosts, reload them, and start gsock.service "
+				"there; see gsockctl peer show",
+				word);
+		ret = change_wait(change, "a new host %s to be heard", word);
+		if (ret)
+			return ret;
+	}
+	if (n > 1)
+		return refusal(
+			change->cmd,
+			"'%s' is the name of several new hosts: give the "
+			"ADDRESS or the NODE from gsockctl peer show",
+			word);
+
+	*host = entry_for_peer(&change->now, peer);
+	return check_newcomer(change, word, peer, host);
+}
+
+/* Fill @host with the host that "add" names. It is listed if the command is being repeated. */
+static int get_added(struct change *change, const char *word,
+		     struct gsock_host *host)
+{
+	const struct gsock_host *listed;
+	const struct gsock_rec *peer;
+
+	if (!hosts_find_listed(&change->now, word, &listed))
+		return get_newcomer(change, word, host);
+
+	if (hosts_find_unlisted(&change->now, word, &peer))
+		return refusal(
+			change->cmd,
+			"the cluster has another host '%s': run gsockctl "
+			"cluster replace %s; to keep both, give the new "
+			"one's NODE from gsockctl peer show",
+			word, word);
+	return get_listed(change, word, host);
+}
+
+/* As etcd does with a learner, give a host its votes only when it can use them. */
+static int add(struct change *change, struct edit *edit)
+{
+	const struct cmd *cmd = change->cmd;
+	bool votes_given = cmd->argc > 1;
+	struct gsock_host host = {};
+	struct edit listing = { .put = &host };
+	char label[NODE_TEXT_MAX];
+	int ret;
+
+	ret = check_may_change(change);
+	if (!ret)
+		ret = get_added(change, cmd->argv[0], &host);
+	if (ret)
+		return ret;
+	host_label(&change->now.cluster, &host, label);
+
+	if (votes_of(&host) && votes_given && votes_of(&host) != edit->votes)
+		return refusal(
+			cmd,
+			"%s is in the cluster already: to change its votes, "
+			"use gsockctl cluster set",
+			label);
+
+	if (votes_of(&host)) {
+		edit->votes = votes_of(&host);
+	} else {
+		ret = change_commit(change, &listing);
+		if (!ret)
+			ret = change_await_host(change, &host);
+		if (ret)
+			return ret;
+	}
+
+	edit->put = &host;
+	ret = change_commit(change, edit);
+	if (!ret)
+		report(change, "Host %s is in the cluster, with %u vote%s.\n",
+		       label, edit->votes, plural(edit->votes));
+	return ret;
+}
+
+/* Parse "votes N", if the command has that after its first argument. */
+static int parse_votes(const struct cmd *cmd, struct edit *edit)
+{
+	struct keyword votes = { .word = "votes" };
+	int ret = args_keywords(cmd, 1, &votes, 1);
+
+	if (ret || !votes.given)
+		return ret;
+	return args_num(cmd, "votes", votes.value, 0, GSOCK_VOTES_MAX,
+			&edit->votes);
+}
+
+int cluster_add(struct cmd *cmd)
+{
+	struct edit edit = { .votes = DEFAULT_VOTES };
+	int ret = parse_votes(cmd, &edit);
+
+	return ret ? ret : run_change(cmd, add, edit);
+}
+
+/* One change suffices, since the number of votes, and so the quorum, stays the same. */
+static int replace(struct change *change, struct edit *edit)
+{
+	const struct cmd *cmd = change->cmd;
+	struct gsock_host old, new;
+	char label[NODE_TEXT_MAX];
+	int ret;
+
+	ret = check_may_change(change);
+	if (!ret)
+		ret = get_listed(change, cmd->argv[0], &old);
+	if (!ret)
+		ret = get_newcomer(
+			change, cmd->argc > 1 ? cmd->argv[1] : old.name, &new);
+	if (ret)
+		return ret;
+	host_label(&change->now.cluster, &old, label);
+
+	*edit = (struct edit){ .remove = &old,
+			       .put = &new,
+			       .votes = votes_of(&old) };
+	ret = change_commit(change, edit);
+	if (!ret)
+		ret = change_await_host(change, &new);
+	if (!ret)
+		report(change,
+		       "Host %s is replaced. The new host has its %u vote%s.\n",
+		       label, edit->votes, plural(edit->votes));
+	return ret;
+}
+
+int cluster_replace(struct cmd *cmd)
+{
+	return run_change(cmd, replace, (struct edit){});
+}
+
+/* ---- remove and set ---- */
+
+static int remove_host(struct change *change, struct edit *edit)
+{
+	char label[NODE_TEXT_MAX];
+	struct gsock_host host;
+	int ret;
+
+	ret = check_may_change(change);
+	if (!ret)
+		ret = get_listed(change, change->cmd->argv[0], &host);
+	if (ret)
+		return ret;
+	host_label(&change->now.cluster, &host, label);
+
+	edit->remove = &host;
+	ret = change_commit(change, edit);
+	if (!ret)
+		report(change,
+		       "Host %s is removed. Disable gsock.service there, and "
+		       "delete its\n"
+		       "peer line from " CONF_FILE " on the other hosts.\n",
+		       label);
+	return ret;
+}
+
+int cluster_remove(struct cmd *cmd)
+{
+	return run_change(cmd, remove_host, (struct edit){});
+}
+
+static int set_votes(struct change *change, struct edit *edit)
+{
+	struct gsock_host host;
+	int ret;
+
+	ret = check_may_change(change);
+	if (!ret)
+		ret = get_listed(change, change->cmd->argv[0], &host);
+	if (ret)
+		return ret;
+
+	edit->put = &host;
+	return change_commit(change, edit);
+}
+
+static int set_params(struct change *change, struct edit *edit)
+{
+	int ret = check_may_change(change);
+
+	return ret ? ret : change_commit(change, edit);
+}
+
+static int parse_time_word(const struct cmd *cmd, const struct keyword *word,
+			   int attr, uint32_t *ms)
+{
+	struct settings settings = {};
+	int ret;
+
+	if (!word->given)
+		return 0;
+
+	ret = settings_parse_one(cmd, attr, word->value, &settings);
+	*ms = settings.attr[attr].value;
+	return ret;
+}
+
+static int parse_params(const struct cmd *cmd, struct edit *edit)
+{
+	enum { HEARTBEAT, DETECT, OPEN, N_WORDS };
+	struct keyword words[N_WORDS] = {
+		[HEARTBEAT] = { .word = "heartbeat" },
+		[DETECT] = { .word = "detect" },
+		[OPEN] = { .word = "open" },
+	};
+	int ret;
+
+	if (!strcmp(cmd->argv[0], "votes"))
+		return usage_error(cmd, "'votes' needs a host before it");
+
+	ret = args_keywords(cmd, 0, words, N_WORDS);
+	if (!ret)
+		ret = parse_time_word(cmd, &words[HEARTBEAT],
+				      GSOCK_A_NODE_HEARTBEAT_MS,
+				      &edit->heartbeat_ms);
+	if (!ret)
+		ret = parse_time_word(cmd, &words[DETECT],
+				      GSOCK_A_NODE_DETECT_MS, &edit->detect_ms);
+	if (ret || !words[OPEN].given)
+		return ret;
+
+	edit->sets_open = true;
+	return args_bool(cmd, "open", words[OPEN].value, &edit->open);
+}
+
+int cluster_set(struct cmd *cmd)
+{
+	/* No value of the other form begins like the keyword votes. */
+	bool of_host = cmd->argc > 1 && cmd->argv[1][0] == 'v';
+	struct edit edit = {};
+	int ret;
+
+	ret = of_host ? parse_votes(cmd, &edit) : parse_params(cmd, &edit);
+	if (ret)
+		return ret;
+	return run_change(cmd, of_host ? set_votes : set_params, edit);
+}
+
+/* ---- force ---- */
+
+/* Make the hosts of the command line the new configuration of @wanted, with their votes. */
+static int choose_survivors(const struct change *change,
+			    struct gsock_cluster *wanted)
+{
+	const struct cmd *cmd = change->cmd;
+	struct gsock_host named, *host;
+	bool any_votes = false;
+	int i, ret;
+
+	for_each_host(host, wanted) {
+		host->listed[GSOCK_NEW] = false;
+		host->votes[GSOCK_NEW] = 0;
+	}
+
+	for (i = 0; i < cmd->argc; i++) {
+		ret = get_listed(change, cmd->argv[i], &named);
+		if (ret)
+			return ret;
+
+		host = &wanted->hosts[host_index(wanted, &named)];
+		host->listed[GSOCK_NEW] = true;
+		host->votes[GSOCK_NEW] = votes_of(&named);
+		if (votes_of(&named))
+			any_votes = true;
+	}
+
+	for_each_host(host, wanted)
+		if (host->listed[GSOCK_NEW] && !any_votes)
+			host->votes[GSOCK_NEW] = DEFAULT_VOTES;
+	return 0;
+}
+
+/*
+ * The survivors must be exactly the hosts that are heard. A listed host that is out of reach
+ * could be running on, and would later bring the forced record a second quorum.
+ */
+static int check_survivors(const struct change *change,
+			   const struct gsock_cluster *wanted)
+{
+	const struct gsock_host *host;
+	char label[NODE_TEXT_MAX];
+	bool omits_any = false;
+
+	for_each_host(host, wanted) {
+		bool runs = host->self || host->live_node;
+
+		host_label(wanted, host, label);
+		if (host->listed[GSOCK_NEW] && !runs)
+			return refusal(change->cmd,
+				       "%s is not heard: start it, or omit it",
+				       label);
+		if (!host->listed[GSOCK_NEW] && runs)
+			return refusal(change->cmd,
+				       "%s is running: list it too, or stop it",
+				       label);
+		if (!runs)
+			omits_any = true;
+	}
+
+	if (omits_any)
+		return 0;
+	return refusal(change->cmd, "no host is missing, so this would not "
+				    "help: see gsockctl status");
+}
+
+static int confirm_force(const struct change *change,
+			 const struct gsock_cluster *wanted)
+{
+	char label[NODE_TEXT_MAX], answer[sizeof("yes\n")];
+	const struct gsock_host *host;
+
+	fputs("These hosts must be off, and stay off:", stderr);
+	for_each_host(host, wanted)
+		if (!host->listed[GSOCK_NEW])
+			fprintf(stderr, " %s", host_label(wanted, host, label));
+	fputs("\nIf they run, now or later, they can form a second cluster "
+	      "that grants the\n"
+	      "same locks.\n",
+	      stderr);
+	if (cmd_opt(change->cmd, "yes"))
+		return 0;
+
+	fputs("Type yes to go on without them: ", stderr);
+	if (!fgets(answer, sizeof(answer), stdin))
+		fputc('\n', stderr);
+	else if (!strcmp(answer, "yes\n"))
+		return 0;
+	return refusal(
+		change->cmd,
+		"not confirmed, so nothing was changed; a script needs --yes");
+}
+
+static int force(struct change *change, struct edit *no_edit)
+{
+	struct gsock_cluster wanted = change->now.cluster;
+	int err, ret;
+
+	if (check_has_record(change))
+		return EXIT_REFUSED;
+	if (has_quorum(change))
+		return refusal(change->cmd,
+			       "this node has a quorum: use gsockctl "
+			       "cluster remove");
+
+	ret = choose_survivors(change, &wanted);
+	if (!ret)
+		ret = check_survivors(change, &wanted);
+	if (!ret)
+		ret = confirm_force(change, &wanted);
+	if (ret)
+		return ret;
+
+	err = gsock_cluster_force(change->ctx, &wanted);
+	if (err)
+		return kernel_error(change->cmd, change->ctx, err);
+
+	ret = change_wait(change, "the cluster to form");
+	if (!ret)
+		ret = change_commit(change, no_edit);
+	if (!ret)
+		report(change, "The cluster has a quorum again. Delete the "
+			       "peer lines of the lost hosts\n"
+			       "from " CONF_FILE ".\n");
+	return ret;
+}
+
+int cluster_force(struct cmd *cmd)
+{
+	return run_change(cmd, force, (struct edit){});
+}
+
+/* ---- leave ---- */
+
+static bool lists_self(const struct gsock_cluster *cluster)
+{
+	const struct gsock_host *host;
+
+	for_each_host(host, cluster)
+		if (host->self)
+			return true;
+	return false;
+}
+
+/* Only a node without a bearer can take another identity. */
+static int delete_bearers(const struct change *change)
+{
+	struct gsock_rec *bearers, *rec;
+	struct inaddr addr;
+	int err;
+
+	err = gsock_bearer_list(change->ctx, &bearers);
+	if (err)
+		return kernel_error(change->cmd, change->ctx, err);
+	if (bearers && lists_self(&change->now.cluster)) {
+		gsock_rec_free(bearers);
+		return refusal(change->cmd,
+			       "this host runs in its cluster: first remove it "
+			       "with gsockctl cluster remove, or run systemctl "
+			       "stop gsock");
+	}
+
+	for (rec = bearers; rec && !err; rec = gsock_rec_next(rec))
+		if (rec_addr(rec, &addr))
+			err = gsock_bearer_del(change->ctx, addr.family,
+					       addr.bytes, addr.port);
+	gsock_rec_free(bearers);
+	return err ? kernel_error(change->cmd, change->ctx, err) : 0;
+}
+
+static int leave(struct change *change, struct edit *no_edit)
+{
+	int lock = runstate_lock();
+	int err, ret;
+
+	(void)no_edit;
+	ret = delete_bearers(change);
+	if (!ret)
+		ret = host_reset(change->cmd, change->ctx);
+	runstate_unlock(lock);
+	if (ret)
+		return ret;
+
+	err = hosts_read(&change->now, change->ctx);
+	if (err)
+		return kernel_error(change->cmd, change->ctx, err);
+
+	report(change,
+	       "This host is in no cluster now. Give it the " CONF_FILE
+	       " of the cluster\n"
+	       "that it is to join, and run systemctl restart gsock.\n");
+	return EXIT_OK;
+}
+
+int cluster_leave(struct cmd *cmd)
+{
+	return run_change(cmd, leave, (struct edit){});
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/* The id and the cluster record that a host keeps on its disk. */
+#ifndef GSOCKCTL_CONFIG_HOST_H
+#define GSOCKCTL_CONFIG_HOST_H
+
+#include "gsockctl.h"
+#include "config/state.h"
+
+#define HOST_FILE STATE_DIR "/host"
+
+/* Return 0 if HOST_FILE is intact, absent, or that of another node; else -errno. */
+int host_file_check(void);
+/* Describe the error @err of host_file_check(), with its remedy if there is one. */
+const char *host_file_error(int err);
+
+/* How a node is being started. */
+enum host_start {
+	/* By a command, or from another file than the one for the boot. */
+	START_MANUAL,
+	/* From the file for the boot. */
+	START_BOOT_FILE,
+	/* From any file with the line "node set volatile on". */
+	START_VOLATILE,
+};
+
+/* The following return 0, or print an error and return the exit status. */
+
+/*
+ * Give a node without a bearer the id and the record of its host, before it gets a bearer
+ * or becomes standalone. If that changes its identity, the node is no longer standalone.
+ */
+int host_load(const struct cmd *cmd, struct gsock_ctx *ctx,
+	      enum host_start start);
+/* Print a warning if gsock.service starts a node that already runs without its disk. */
+void host_warn_if_volatile(struct gsock_ctx *ctx);
+/* Fill @cluster with the node's record or, if that is yet to be loaded, with the file's. */
+int host_get_record(const struct cmd *cmd, struct gsock_ctx *ctx,
+		    struct gsock_cluster *cluster);
+/* Make a node without a bearer a new host: it has no record, and its disk a new id. */
+int host_reset(const struct cmd *cmd, struct gsock_ctx *ctx);
+
+/**
+ * struct stored - what "node track" has written; all zero at first
+ * @epoch: the epoch
+ * @has_revision: @revision is valid
+ * @revision: the revision of the record that needs no more storing
+ */
+struct stored {
+	uint64_t epoch;
+	bool has_revision;
+	uint64_t revision;
+};
+
+/* Store the node's epoch and its record if they have changed, and tell the kernel so. */
+int host_update(const struct cmd *cmd, struct gsock_ctx *ctx,
+		struct stored *stored);
+
+#endif /* GSOCKCTL_CONFIG_HOST_H */
