@@ -216,11 +216,10 @@ static void op_config(struct fuzz_host *h, const u8 *arg)
 	ev.config.wall_ns = gpe_wall(h->engine);
 	switch (arg[0] % 6) {
 	case 0:
-		cfg->votes = arg[1] % 4;
-		break;
+		fuzz_record(h, arg[3] % (GPE_RECORD_FORCE + 1), arg[1], arg[2]);
+		return;
 	case 1:
-		cfg->expected_votes = arg[1] % 6;
-		cfg->forced = arg[2] % 2;
+		cfg->bootstrap_expect = arg[1] % 6;
 		cfg->clustered = arg[2] % 4 < 2;
 		break;
 	case 2:

@@ -42,7 +42,7 @@ enum fuzz_setup {
 	FUZZ_FOUR_NODES = 0x01,	/* else three */
 	FUZZ_TWO_NETWORKS = 0x02, /* two networks connect the nodes */
 	FUZZ_DISCOVER = 0x04,	/* by multicast; no peers are configured */
-	FUZZ_NO_QUORUM = 0x08,	/* each node is forced to expect one vote */
+	FUZZ_NO_QUORUM = 0x08,	/* each node starts with a record of itself alone */
 	FUZZ_GRO = 0x10,	/* datagrams arrive in GRO batches */
 	FUZZ_CAPTURE = 0x20,	/* steps are captured, see gpe_capture.h */
 	FUZZ_SMALL_TABLES = 0x40, /* minimal tables, fan-out and number of neighbors */

@@ -121,6 +121,13 @@ void check_state(const struct gpe_node *node);
 
 /* step_host.c */
 void fuzz_watchdog(void);
+/* Options of a record. */
+enum { FUZZ_RECORD_OPEN = 1, FUZZ_RECORD_WEIGHTED = 2, FUZZ_RECORD_SLOW = 4 };
+
+/* Return a record, for free(), of the nodes in the mask @hosts. It is invalid if that is 0. */
+struct gpe_record *fuzz_record_new(u8 hosts, u8 options);
+/* Execute @op with such a record. */
+void fuzz_record(struct fuzz_host *h, enum gpe_record_op op, u8 hosts, u8 options);
 void fuzz_start(struct fuzz_host *h);
 void fuzz_stop(struct fuzz_host *h);
 void fuzz_event(struct fuzz_host *h, struct gpe_event *ev);

@@ -80,9 +80,13 @@ static void forge_heartbeat(struct forger *f)
 		draw(f, 2) * ((world.now - draw(f, 2) * GPE_MS) ^ path->salt);
 	hb.lease_until = about(f, world.now >> 20);
 	hb.lease_ms = draw(f, 2) * about(f, 800) % (U16_MAX + 1);
-	hb.votes = about(f, 1) % (GPE_VOTES_MAX + 1);
-	hb.expected = about(f, f->ctx->ep.expected) % GPE_EXPECTED_MAX;
-	hb.view_votes = about(f, world.n) % GPE_EXPECTED_MAX;
+	hb.disk = one_in(f, 16);
+	hb.record = gpe_record_id_of(f->node->record.rec);
+	hb.record.cluster += one_in(f, 16);
+	hb.record.generation += one_in(f, 16);
+	hb.record.epoch = about(f, hb.record.epoch);
+	hb.stored = draw(f, 2);
+	hb.bootstrap_hosts = about(f, world.n) % GPE_NODES_MAX;
 	hb.lag_ms = about(f, 0);
 	hb.response_ms = about(f, 0);
 	hb.state = draw(f, GPE_ST_STOPPED + 1);
@@ -167,8 +171,9 @@ static u32 forge_cuts(struct forger *f, struct gpe_set holders,
 	return kept;
 }
 
-static void add_node(struct forger *f, struct gpe_epoch *ep, u32 id, u64 inc)
+static void add_node(struct gpe_value *val, u32 id, u64 inc)
 {
+	struct gpe_epoch *ep = &val->next;
 	u32 i;
 
 	for (i = 0; i < ep->n; i++)
@@ -176,8 +181,33 @@ static void add_node(struct forger *f, struct gpe_epoch *ep, u32 id, u64 inc)
 			return;
 	if (ep->n < GPE_NODES_MAX)
 		ep->nodes[ep->n++] = (struct gpe_epoch_node){
-			.id = id, .inc = inc, .votes = about(f, 1) % 4
+			.id = id,
+			.inc = inc,
+			.host = gpe_record_find(val->record, 0, id, "fuzz"),
 		};
+}
+
+/* Give @val a record, for free(): mostly of the receiver's cluster, and with its hosts. */
+static void forge_record(struct forger *f, struct gpe_value *val)
+{
+	const struct gpe_record *own = f->node->record.rec;
+	u8 hosts = one_in(f, 4) ? draw(f, U8_MAX) : BIT(world.n) - 1;
+	struct gpe_record *rec = fuzz_record_new(hosts, draw(f, U8_MAX));
+
+	if (own && !one_in(f, 16))
+		rec->id = own->id;
+	rec->id.generation += one_in(f, 16);
+	rec->provisional = one_in(f, 16);
+	rec->unlisted_holders = one_in(f, 4);
+	if (rec->n && one_in(f, 4))
+		rec->host[0].votes[GPE_NEW] = draw(f, 4);
+
+	if (!val->closing) {
+		val->renews = about(f, rec->id.epoch);
+		val->blank = gpe_set_below(draw(f, world.n + 1));
+		rec->id.epoch = val->next.epoch;
+	}
+	val->record = rec;
 }
 
 /* Add random survivors of the closing epoch to @val. Return their old ranks. */
@@ -191,12 +221,12 @@ static struct gpe_set add_survivors(struct forger *f, struct gpe_value *val)
 		if (rank != f->rank && one_in(f, 4))
 			continue;
 		val->old_rank[val->next.n] = rank;
-		add_node(f, &val->next, ep->nodes[rank].id,
+		add_node(val, ep->nodes[rank].id,
 			 ep->nodes[rank].inc);
 		gpe_set_add(&stay, rank);
 	}
 	if (!ep->n)
-		add_node(f, &val->next, f->id, f->inc);
+		add_node(val, f->id, f->inc);
 	val->survivors = gpe_all(&val->next);
 	return stay;
 }
@@ -208,23 +238,24 @@ static void forge_value(struct forger *f, u64 closing, struct blob *blob)
 	u32 i, ghosts;
 
 	val.next.epoch = about(f, max(closing, f->node->max_epoch) + 1);
-	val.next.expected = draw(f, 2) * world.n;
+	forge_record(f, &val);
 	val.next.version = GPE_VERSION_MAX + one_in(f, 32);
 	val.cut = cut;
 	if (closing)
 		val.n_cut = forge_cuts(f, add_survivors(f, &val), cut);
 	if (one_in(f, 2))
-		add_node(f, &val.next, f->id, f->inc);
+		add_node(&val, f->id, f->inc);
 	if (!closing || !f->ctx->ep.n)
-		add_node(f, &val.next, f->ctx->cfg.id, f->ctx->inc);
+		add_node(&val, f->ctx->cfg.id, f->ctx->inc);
 	for (i = 0; i < world.n; i++)
 		if (one_in(f, 2) && &world.host[i] != f->to)
-			add_node(f, &val.next, world.host[i].engine->ctx.cfg.id,
+			add_node(&val, world.host[i].engine->ctx.cfg.id,
 				 world.host[i].engine->ctx.inc);
 	for (ghosts = one_in(f, 8) << draw(f, 7); ghosts; ghosts--)
-		add_node(f, &val.next, 100 + ghosts, 1);
+		add_node(&val, 100 + ghosts, 1);
 	blob->len = gpe_value_len(&val);
 	gpe_value_put(blob->data, &val);
+	free(val.record);
 }
 
 static void forge_promise(struct forger *f, u64 closing, struct blob *blob)

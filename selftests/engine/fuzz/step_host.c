@@ -609,13 +609,50 @@ void fuzz_inspect(const struct fuzz_host *h)
 	}
 }
 
+struct gpe_record *fuzz_record_new(u8 hosts, u8 options)
+{
+	struct gpe_record *rec = calloc(1, gpe_record_size(FUZZ_NODES));
+	u8 votes = options & FUZZ_RECORD_WEIGHTED ? 3 : 1;
+	const struct gpe_params params = {
+		.heartbeat_ms = 300,
+		.detect_ms = options & FUZZ_RECORD_SLOW ? 4000 : 900,
+		.open = options & FUZZ_RECORD_OPEN,
+	};
+	u32 i;
+
+	*rec = (struct gpe_record){ .id.cluster = FUZZ_CLUSTER,
+				    .params = { params, params } };
+	for (i = 0; i < FUZZ_NODES; i++) {
+		if (!(hosts & BIT(i)))
+			continue;
+		rec->host[rec->n++] = (struct gpe_host){
+			.node = i + 1,
+			.listed = { true, true },
+			.votes = { votes, votes },
+		};
+		votes = 1;
+	}
+	return rec;
+}
+
+void fuzz_record(struct fuzz_host *h, enum gpe_record_op op, u8 hosts, u8 options)
+{
+	struct gpe_record *rec = fuzz_record_new(hosts, options);
+	struct gpe_event ev = { .type = GPE_EV_RECORD };
+
+	ev.record.op = op;
+	ev.record.revision = h->engine->record.revision;
+	ev.record.rec = rec;
+	fuzz_event(h, &ev);
+	free(rec);
+}
+
 void fuzz_start(struct fuzz_host *h)
 {
 	/* Slow heartbeats leave more of the step budget to the script. */
 	struct gpe_capture_args args = {
 		.cfg = { .id = h - world.host + 1,
 			 .cluster = FUZZ_CLUSTER,
-			 .votes = 1,
 			 .heartbeat_ns = 300 * GPE_MS,
 			 .detect_ns = 900 * GPE_MS,
 			 .host = "fuzz" },
@@ -625,12 +662,8 @@ void fuzz_start(struct fuzz_host *h)
 	u8 head[GPE_CAPTURE_HEAD];
 	u32 path;
 
-	if (world.setup & FUZZ_NO_QUORUM) {
-		args.cfg.expected_votes = 1;
-		args.cfg.forced = true;
-	} else if (world.setup & FUZZ_DISCOVER) {
-		args.cfg.expected_votes = world.n;
-	}
+	if (world.setup & FUZZ_DISCOVER)
+		args.cfg.bootstrap_expect = world.n;
 
 	gpe_capture_head(head, &args);
 	*h = (struct fuzz_host){ .index = h - world.host };
@@ -639,6 +672,8 @@ void fuzz_start(struct fuzz_host *h)
 				    wall_clock());
 	host_grow_paths(h->engine, FUZZ_PATHS - 1);
 	h->bytes = gpe_shim_bytes - before;
+	if (world.setup & FUZZ_NO_QUORUM)
+		fuzz_record(h, GPE_RECORD_LOAD, BIT(h->index), FUZZ_RECORD_OPEN);
 	fuzz_bearer(h, true);
 	for (path = 0; path < FUZZ_PATHS; path++)
 		if (!(world.setup & FUZZ_DISCOVER) &&

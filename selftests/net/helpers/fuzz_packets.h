@@ -243,11 +243,11 @@ static inline bool hostile_range(struct hostile_corpus *c,
 	switch (p->data[HOSTILE_AT_TYPE]) {
 	case HOSTILE_HEARTBEAT:
 		if (hostile_rand(c, 2))
-			body[22] = 5 + hostile_rand(c, 251); /* state */
+			body[47] = 5 + hostile_rand(c, 251); /* state */
 		else if (hostile_rand(c, 2))
-			body[58] |= 4 << hostile_rand(c, 6); /* key step */
+			body[83] |= 4 << hostile_rand(c, 6); /* key step */
 		else
-			body[59] = 1 + hostile_rand(c, 255); /* rank */
+			body[84] = 1 + hostile_rand(c, 255); /* rank */
 		return true;
 	case HOSTILE_DATA:
 		if (hostile_rand(c, 2))

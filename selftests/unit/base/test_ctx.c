@@ -204,10 +204,7 @@ static void gpe_cluster_config__ranges(void **state)
 	cfg.id = 0;
 	assert_int_equal(config(net, &cfg), -EINVAL);
 	cfg = good;
-	cfg.votes = 17;
-	assert_int_equal(config(net, &cfg), -EINVAL);
-	cfg = good;
-	cfg.expected_votes = 4097;
+	cfg.bootstrap_expect = GPE_NODES_MAX + 1;
 	assert_int_equal(config(net, &cfg), -EINVAL);
 	for (i = 0; i < 2; i++) {
 		cfg = good;
@@ -223,8 +220,7 @@ static void gpe_cluster_config__ranges(void **state)
 	gpe_node_info(net->node[0].host.engine, &info);
 	assert_memory_equal(&info.cfg, &good, sizeof(good));
 	cfg = good;
-	cfg.votes = 16;
-	cfg.expected_votes = 1024;
+	cfg.bootstrap_expect = GPE_NODES_MAX;
 	cfg.clustered = true;
 	cfg.epoch_floor = GPE_EPOCH_FLOOR_MAX + 1;
 	assert_int_equal(config(net, &cfg), -EINVAL);

@@ -20,6 +20,7 @@ static void gpe_acceptor_rx_proposal__inconsistent_value(void **state)
 	struct u_net *net = u_cluster(3);
 	struct gpe_node *e = net->node[0].host.engine;
 	struct gpe_value val = { .closing = e->ctx.ep.epoch,
+				 .record = e->record.rec,
 				 .survivors = U_SET(1) };
 	struct gpe_cut cut = { .region.mask = U_SET(1ULL << 40 | 1), .seq = 5 };
 	struct gpe_pkt_ballot v = { .closing = e->ctx.ep.epoch,
@@ -93,22 +94,73 @@ static void gpe_acceptor_rx_prepare__not_from_the_proposer(void **state)
 	u_free(net);
 }
 
-/* Ask node 0 to accept a formation with the number @epoch. Return true if it does. */
-static bool accepts_formation(struct u_net *net, u64 epoch, u64 ballot_nr)
+/* Ask node 0 to promise the formation ballot @ballot_nr. */
+static void prepare_formation(struct u_net *net, u64 ballot_nr)
+{
+	send_view(net, GPE_PK_PREPARE,
+		  (struct gpe_pkt_ballot){ .ballot = { ballot_nr, 2 } });
+}
+
+/*
+ * Ask node 0 to accept a formation with the number @epoch, which renews a record that is
+ * @age epochs older than its own. Return true if it does.
+ */
+static bool accepts_renewal(struct u_net *net, u64 epoch, u64 age, u64 ballot_nr)
 {
 	struct gpe_node *e = net->node[0].host.engine;
-	struct gpe_value val = { .next = e->ctx.ep };
+	struct gpe_value val = { .next = e->ctx.ep,
+				 .record = gpe_record_copy(e->record.rec),
+				 .renews = e->record.rec->id.epoch - age };
 	struct gpe_pkt_ballot v = { .kind = GPE_BK_VALUE,
 				    .ballot = { ballot_nr, 2 } };
-	u8 p[256];
+	u8 p[GPE_BLOB_PART];
 
 	val.next.epoch = epoch;
+	val.record->id.epoch = epoch;
 	gpe_value_put(p, &val);
 	v.total = gpe_value_len(&val);
 	v.len = v.total;
 	v.part = p;
+	gpe_value_free(&val);
 	send_view(net, GPE_PK_ACCEPT, v);
 	return e->cluster->acc[GPE_ACC_FORMATION].accepted.nr == ballot_nr;
+}
+
+static bool accepts_formation(struct u_net *net, u64 epoch, u64 ballot_nr)
+{
+	prepare_formation(net, ballot_nr);
+	return accepts_renewal(net, epoch, 0, ballot_nr);
+}
+
+/* Cut off the nodes 0 and 1 of five from the others, until they are suspended. */
+static void cut_off_two(struct u_net *net, bool off)
+{
+	u32 i;
+
+	for (i = 2; i < 5; i++)
+		u_isolate(net, i, off);
+	u_run(net, 5000 * GPE_MS);
+}
+
+static void gpe_acceptor_accept__formation_needs_promise_and_record(void **state)
+{
+	struct u_net *net = u_cluster(5);
+	u64 epoch = net->node[0].host.engine->ctx.ep.epoch + 1000;
+
+	(void)state;
+	cut_off_two(net, true);
+	assert_false(accepts_renewal(net, epoch, 0, 10 << 20));
+	prepare_formation(net, 11 << 20);
+	assert_false(accepts_renewal(net, epoch, 1, 11 << 20));
+
+	/* The promise lapses when the lineage goes on, and a repeated request does not renew it. */
+	cut_off_two(net, false);
+	assert_true(u_one_view(net, 31));
+	cut_off_two(net, true);
+	epoch = gpe_known_epoch(net->node[0].host.engine) + 1000;
+	assert_false(accepts_formation(net, epoch, 11 << 20));
+	assert_true(accepts_formation(net, epoch, 12 << 20));
+	u_free(net);
 }
 
 /* A formation may have been numbered before the node saw a later proposal. */
@@ -137,6 +189,8 @@ static void gpe_acceptor_accept__formation_between_floor_and_limit(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			gpe_acceptor_accept__formation_needs_promise_and_record),
 		cmocka_unit_test(gpe_acceptor_rx_proposal__inconsistent_value),
 		cmocka_unit_test(
 			gpe_acceptor_rx_prepare__not_from_the_proposer),

@@ -6,31 +6,17 @@ static struct u_sock *s[U_NODES];
 
 /* ---- tables ---- */
 
-static void gpe_majority__table(void **state)
+/* Return a view of @n nodes with @votes, or one each, of a record with @total votes. */
+static struct gpe_epoch epoch_of(u32 n, const u32 *votes, u32 total)
 {
-	u32 votes, total;
-
-	(void)state;
-	for (total = 0; total < 12; total++) {
-		for (votes = 0; votes <= total; votes++) {
-			assert_int_equal(gpe_majority(votes, total, false),
-					 votes > total - votes);
-			assert_int_equal(gpe_majority(votes, total, true),
-					 votes >= total - votes);
-		}
-	}
-	assert_false(gpe_majority(1, 3, true));
-	assert_true(gpe_majority(2, 3, false));
-	assert_false(gpe_majority(2, 4, false));
-}
-
-static struct gpe_epoch epoch_of(u32 n, const u32 *votes, u32 expected)
-{
-	struct gpe_epoch ep = { .epoch = 1, .n = n, .expected = expected };
-	u32 i;
+	struct gpe_epoch ep = { .epoch = 1,
+				.n = n,
+				.record_votes = { total, total } };
+	u32 i, side;
 
 	for (i = 0; i < n; i++)
-		ep.nodes[i].votes = votes ? votes[i] : 1;
+		gpe_for_each_side(side)
+			ep.nodes[i].votes[side] = votes ? votes[i] : 1;
 	return ep;
 }
 
@@ -45,7 +31,7 @@ static void gpe_quorum__one_vote_each(void **state)
 
 		for (mask = 0; mask < 1ULL << n; mask++) {
 			u32 have = hweight64(mask);
-			bool tie = 2 * have == n && (mask & 1);
+			bool tie = n == 2 && mask == 1;
 
 			assert_int_equal(gpe_quorum(&ep, U_SET(mask)),
 					 2 * have > n || tie);
@@ -73,7 +59,7 @@ static void gpe_quorum__votes_differ(void **state)
 		{ 3, { 0, 0, 0 }, 7, false },	/* no node has a vote */
 		{ 3, { 3, 1, 1 }, 1, true },
 		{ 3, { 3, 1, 1 }, 6, false },
-		{ 4, { 2, 1, 1, 2 }, 1 + 2, true },
+		{ 4, { 2, 1, 1, 2 }, 1 + 2, false },
 		{ 4, { 2, 1, 1, 2 }, 4 + 8, false },
 		{ 5, { 16, 16, 16, 16, 16 }, 0x1c, true },
 		{ 5, { 16, 16, 16, 16, 16 }, 0x3, false },
@@ -85,30 +71,47 @@ static void gpe_quorum__votes_differ(void **state)
 
 	(void)state;
 	for (i = 0; i < ARRAY_SIZE(c); i++) {
-		struct gpe_epoch ep = epoch_of(c[i].n, c[i].votes, 1);
+		struct gpe_epoch ep = epoch_of(c[i].n, c[i].votes, 0);
 
+		ep.record_votes[GPE_OLD] = gpe_votes(&ep, gpe_all(&ep));
 		if (gpe_quorum(&ep, U_SET(c[i].mask)) != c[i].quorum)
 			fail_msg("case %u", i);
 	}
 }
 
-static void gpe_survivors_quorate__table(void **state)
+static void gpe_quorum__absent_hosts_count(void **state)
 {
-	u32 n, expected;
+	u32 n, total;
 	u64 mask;
 
 	(void)state;
 	for (n = 1; n <= 5; n++) {
-		for (expected = 1; expected <= 8; expected++) {
-			struct gpe_epoch ep = epoch_of(n, NULL, expected);
+		for (total = max(n, 3U); total <= 8; total++) {
+			struct gpe_epoch ep = epoch_of(n, NULL, total);
 
 			for (mask = 0; mask < 1ULL << n; mask++)
-				assert_int_equal(
-					gpe_survivors_quorate(&ep, U_SET(mask)),
-					2 * hweight64(mask) > expected ||
-						(expected == 2 &&
-						 hweight64(mask) == 1));
+				assert_int_equal(gpe_quorum(&ep, U_SET(mask)),
+						 2 * (u32)hweight64(mask) > total);
 		}
+	}
+}
+
+/* Three hosts become the pair of the ranks 1 and 2. */
+static void gpe_quorum__joint_record(void **state)
+{
+	struct gpe_epoch ep = epoch_of(3, NULL, 3);
+	u64 mask;
+
+	(void)state;
+	ep.joint = true;
+	ep.nodes[0].votes[GPE_NEW] = 0;
+	ep.record_votes[GPE_NEW] = 2;
+	for (mask = 0; mask < 8; mask++) {
+		assert_int_equal(gpe_quorum(&ep, U_SET(mask)),
+				 mask == 3 || mask >= 6);
+		assert_int_equal(gpe_strict_majority(&ep, U_SET(mask)), mask >= 6);
+		assert_int_equal(gpe_meets_all_majorities(&ep, U_SET(mask)),
+				 mask == 3 || mask >= 5);
 	}
 }
 
@@ -119,7 +122,7 @@ static void gpe_votes__of_all_64(void **state)
 	(void)state;
 	assert_int_equal(gpe_votes(&ep, gpe_all(&ep)), 64);
 	assert_int_equal(gpe_votes(&ep, gpe_set_of(63)), 1);
-	assert_true(gpe_quorum(&ep, U_SET(0xffffffffULL)));
+	assert_false(gpe_quorum(&ep, U_SET(0xffffffffULL)));
 	assert_false(gpe_quorum(&ep, U_SET(0xffffffffULL << 32)));
 	assert_true(gpe_quorum(&ep, U_SET(0x1ffffffffULL << 31)));
 }
@@ -600,11 +603,12 @@ static void gpe_cluster_suspend__full_partition_heals(void **state)
 
 /* ---- formations ---- */
 
-static void gpe_formation_quorate__half_is_not_enough(void **state)
+static void gpe_founders_suffice__half_is_not_enough(void **state)
 {
 	struct u_net *net = u_new(4);
 
 	(void)state;
+	u_supply(net, NULL);
 	u_start(net, 0);
 	u_start(net, 1);
 	u_run(net, 5000 * U_MS);
@@ -641,6 +645,7 @@ static void gpe_newcomer_pending__arrivals_are_gathered(void **state)
 	u32 i;
 
 	(void)state;
+	u_supply(net, NULL);
 	for (i = 0; i < 3; i++)
 		u_start(net, i);
 	u_wait(net, u_one_view(net, 7), 5000);
@@ -683,27 +688,27 @@ static void gpe_flap_account__hold_off_doubles(void **state)
 	u_free(net);
 }
 
-/* A split brain, caused by expected votes that are set too low. */
-static void gpe_resolve_split_brain__fewer_votes_yield(void **state)
+/* A split brain, caused by forcing a record while the other hosts are running. */
+static void gpe_resolve_split_brain__lower_generation_yields(void **state)
 {
-	struct u_net *net = u_new(3);
+	struct u_net *net = u_cluster(3);
+	struct gpe_record *alone = u_record_new(net, (u8[]){ U_UNLISTED, U_UNLISTED, 1 });
 	u32 i;
 
 	(void)state;
 	u_isolate(net, 2, true);
-	for (i = 0; i < 3; i++) {
-		net->node[i].cfg.expected_votes = 1;
-		net->node[i].cfg.forced = true;
-		u_start(net, i);
-	}
+	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 3000);
+	alone->params[GPE_NEW].open = true;
+	assert_int_equal(u_record(net, 2, GPE_RECORD_FORCE, alone), 0);
+	free(alone);
 	u_wait(net, u_one_view(net, 3) && u_one_view(net, 4), 10000);
 	for (i = 0; i < 3; i++)
 		s[i] = u_join(net, i, "g");
 	u_wait(net, u_members(s[0]) == 2 && u_members(s[2]) == 1, 1000);
 	u_isolate(net, 2, false);
 	expect_view(net, 7, 10000);
-	assert_int_equal(u_recs(s[2], GPE_REC_SUSPENDED), 1);
-	assert_int_equal(u_recs(s[0], GPE_REC_SUSPENDED), 0);
+	assert_int_equal(u_recs(s[2], GPE_REC_SUSPENDED), 0);
+	assert_int_equal(u_recs(s[0], GPE_REC_SUSPENDED), 1);
 	u_check(net);
 	u_free(net);
 }
@@ -720,11 +725,9 @@ static void gpe_component_reformed__wall_clock_is_slow(void **state)
 	u32 i;
 
 	(void)state;
-	net->node[1].cfg.votes = 3;
-	for (i = 0; i < 2; i++) {
-		net->node[i].cfg.expected_votes = 4;
+	u_supply(net, (u8[]){ 1, 3 });
+	for (i = 0; i < 2; i++)
 		u_start(net, i);
-	}
 	u_wait(net, u_one_view(net, 3), 5000);
 	/* Node 1 continues alone, in an epoch that node 0 never sees. */
 	u_isolate(net, 1, true);
@@ -747,17 +750,14 @@ static void gpe_component_reformed__wall_clock_is_slow(void **state)
 static void gpe_admission_due__votes_change_with_a_view(void **state)
 {
 	struct u_net *net = u_group(3, s);
-	struct gpe_event ev = { .type = GPE_EV_CONFIG };
+	struct gpe_record *rec = u_record_new(net, (u8[]){ 1, 3, 1 });
 	u32 views[3], i;
 
 	(void)state;
 	for (i = 0; i < 3; i++)
 		views[i] = u_recs(s[i], GPE_REC_VIEW);
-	ev.config.cfg = net->node[1].cfg;
-	ev.config.cfg.votes = 3;
-	ev.config.wall_ns = 1700000000ULL * 1000 * U_MS;
-	u_event(net, 1, &ev);
-	assert_int_equal(ev.config.ret, 0);
+	assert_int_equal(u_record(net, 1, GPE_RECORD_CHANGE, rec), 0);
+	free(rec);
 	u_wait(net, gpe_votes(&net->node[0].host.engine->ctx.ep, U_SET(7)) == 5,
 	       3000);
 	u_wait(net, u_one_view(net, 7), 1000);
@@ -822,7 +822,7 @@ gpe_cluster_needs_decision__left_for_a_formation_that_failed(void **state)
 	(void)state;
 	for (i = 0; i < 5; i++)
 		r[i] = u_at_rank(net, i);
-	u_kill(net, r[4]);
+	u_crash(net, r[4]);
 	expect_view(net, 31 & ~bit(r[4]), 2000);
 	for (i = 0; i < 2; i++)
 		for (k = 2; k < 4; k++)
@@ -919,7 +919,7 @@ static void gpe_primary_reachable__old_heartbeats_of_excluded_node(void **state)
 
 	/* The restarted nodes need the vote of LISTENER. */
 	for (i = 1; i < SLOW; i++) {
-		u_kill(net, i);
+		u_crash(net, i);
 		u_start(net, i);
 		/* The wait for forgotten grants would outlast the old heartbeats. */
 		net->node[i].host.engine->detect->lease.started_ns -= 3000 * U_MS;
@@ -933,13 +933,13 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
 			gpe_primary_reachable__old_heartbeats_of_excluded_node),
-		cmocka_unit_test(gpe_majority__table),
+		cmocka_unit_test(gpe_quorum__joint_record),
 		cmocka_unit_test(gpe_votes__of_all_64),
 		cmocka_unit_test(gpe_quorum__one_vote_each),
 		cmocka_unit_test(gpe_quorum__votes_differ),
 		cmocka_unit_test(gpe_quorum__senior_of_two_survives),
 		cmocka_unit_test(gpe_quorum__four_halved),
-		cmocka_unit_test(gpe_survivors_quorate__table),
+		cmocka_unit_test(gpe_quorum__absent_hosts_count),
 		cmocka_unit_test(
 			gpe_ranks_reachable__no_ballot_without_reception),
 		cmocka_unit_test(
@@ -967,13 +967,13 @@ int main(void)
 			gpe_cluster_suspend__minority_suspends_and_rejoins),
 		cmocka_unit_test(gpe_cluster_suspend__healed_in_time),
 		cmocka_unit_test(gpe_cluster_suspend__full_partition_heals),
-		cmocka_unit_test(gpe_formation_quorate__half_is_not_enough),
+		cmocka_unit_test(gpe_founders_suffice__half_is_not_enough),
 		cmocka_unit_test(
 			gpe_election_check_formation__not_before_its_time),
 		cmocka_unit_test(gpe_flap_account__hold_off_doubles),
 		cmocka_unit_test(
 			gpe_flush_check_gone__restart_retries_ballot),
-		cmocka_unit_test(gpe_resolve_split_brain__fewer_votes_yield),
+		cmocka_unit_test(gpe_resolve_split_brain__lower_generation_yields),
 		cmocka_unit_test(gpe_component_reformed__wall_clock_is_slow),
 		cmocka_unit_test(
 			gpe_cluster_needs_decision__left_for_a_formation_that_failed),

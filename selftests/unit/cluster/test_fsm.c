@@ -86,42 +86,15 @@ static void gpe_cluster_peers_changed__first_peer_ends_standalone(void **state)
 	u_free(net);
 }
 
-static void gpe_settings_check__votes(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	const struct gpe_node *e = net->node[0].host.engine;
-	struct gpe_cfg cfg = e->ctx.cfg;
-	static const int ret[] = { 0,	       -ERANGE,	   -ERANGE, 0,
-				   -EOVERFLOW, -EOVERFLOW, -EDEADLK };
-
-	(void)state;
-	for (cfg.expected_votes = 0; cfg.expected_votes < ARRAY_SIZE(ret);
-	     cfg.expected_votes++)
-		assert_int_equal(gpe_settings_check(e, &cfg),
-				 ret[cfg.expected_votes]);
-	cfg.votes = 0;
-	cfg.expected_votes = 3;
-	assert_int_equal(gpe_settings_check(e, &cfg), 0);
-	cfg.expected_votes = 4;
-	assert_int_equal(gpe_settings_check(e, &cfg), -EDEADLK);
-	cfg.votes = 3;
-	assert_int_equal(gpe_settings_check(e, &cfg), -ERANGE);
-	cfg.expected_votes = 5;
-	assert_int_equal(gpe_settings_check(e, &cfg), 0);
-	cfg.expected_votes = 0;
-	assert_int_equal(gpe_settings_check(e, &cfg), -EINVAL);
-	u_free(net);
-}
-
-/* A node that expects one vote is a singleton cluster, until its peers outnumber it. */
+/* A cluster of one has a record, which new peers do not change. */
 static void
-gpe_cluster_peers_changed__two_peers_end_the_cluster_of_one(void **state)
+gpe_cluster_peers_changed__peers_do_not_end_the_cluster_of_one(void **state)
 {
 	struct u_net *net = u_new(3);
 	struct gpe_event ev = { .type = GPE_EV_PEER_ADD };
 
 	(void)state;
-	net->node[0].cfg.expected_votes = 1;
+	net->node[0].cfg.bootstrap_expect = 1;
 	u_start_alone(net, 0);
 	bearers(net, 0, 1);
 	u_wait(net, u_state_is(net, 0, GPE_ST_NORMAL), 3000);
@@ -131,11 +104,10 @@ gpe_cluster_peers_changed__two_peers_end_the_cluster_of_one(void **state)
 	assert_true(u_state_is(net, 0, GPE_ST_NORMAL));
 	ev.peer.path = 2;
 	u_event(net, 0, &ev);
-	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
-	u_run(net, 3000 * U_MS);
-	assert_true(u_state_is(net, 0, GPE_ST_JOINING));
 	u_start(net, 1);
-	u_wait(net, u_one_view(net, 3), 5000);
+	u_start(net, 2);
+	assert_false(u_until(net, !u_one_view(net, 1), 10000));
+	assert_true(u_state_is(net, 1, GPE_ST_JOINING));
 	u_free(net);
 }
 
@@ -151,7 +123,7 @@ static void gpe_cluster_config__standalone_becomes_cluster_of_one(void **state)
 	for (i = 0; i < 2; i++) {
 		u_start_alone(net, i);
 		ev.config.cfg = net->node[i].cfg;
-		ev.config.cfg.expected_votes = 1;
+		ev.config.cfg.bootstrap_expect = 1;
 		u_event(net, i, &ev);
 	}
 
@@ -261,14 +233,13 @@ int main(void)
 		cmocka_unit_test(gpe_cluster_init__cluster_of_one_at_once),
 		cmocka_unit_test(gpe_cluster_bearers__first_and_last_one),
 		cmocka_unit_test(
-			gpe_cluster_peers_changed__two_peers_end_the_cluster_of_one),
+			gpe_cluster_peers_changed__peers_do_not_end_the_cluster_of_one),
 		cmocka_unit_test(
 			gpe_cluster_config__standalone_becomes_cluster_of_one),
 		cmocka_unit_test(
 			gpe_cluster_config__another_id_is_another_node),
 		cmocka_unit_test(
 			gpe_cluster_peers_changed__first_peer_ends_standalone),
-		cmocka_unit_test(gpe_settings_check__votes),
 		cmocka_unit_test(gpe_cluster_goodbye__stop_is_final),
 		cmocka_unit_test(gpe_cluster_catch_up__requests_the_decision),
 		cmocka_unit_test(gpe_survivor_close__after_suspension),

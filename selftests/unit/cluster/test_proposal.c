@@ -79,10 +79,7 @@ gpe_propose_survivor__order_survives_newcomers_come_last(void **state)
 	u32 order[] = { 3, 1, 4, 0, 2 }, i, k;
 
 	(void)state;
-	for (i = 0; i < 5; i++) {
-		net->node[i].cfg.expected_votes = 3;
-		net->node[i].cfg.forced = true;
-	}
+	u_supply(net, NULL);
 	for (i = 0; i < 3; i++)
 		u_start(net, order[i]);
 	u_wait(net, u_one_view(net, 26), 5000);

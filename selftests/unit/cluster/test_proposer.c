@@ -143,6 +143,7 @@ static void gpe_proposer_retransmit__each_packet_lost_at_the_start(void **state)
 
 		net->filter = lossy;
 		net->filter_arg = type | 3 << 8;
+		u_supply(net, NULL);
 		for (i = 0; i < 3; i++)
 			u_start(net, i);
 		u_wait(net, u_one_view(net, 7), 10000);
@@ -161,6 +162,7 @@ static void gpe_flush_expired__newcomer_dies(void **state)
 	u32 i;
 
 	(void)state;
+	u_supply(net, NULL);
 	for (i = 0; i < 3; i++)
 		u_start(net, i);
 	u_wait(net, u_one_view(net, 7), 5000);

@@ -225,31 +225,22 @@ static void gpe_discovery_refresh__only_while_table_is_half_free(void **state)
 	u_free(net);
 }
 
-static void gpe_expected_votes__with_discovery(void **state)
+static void gpe_bootstrap_hosts__with_discovery(void **state)
 {
 	struct u_net *net = singleton(1);
 	struct gpe_node *node = net->node[0].host.engine;
 
 	(void)state;
 	add(net, 3, true);
-	assert_int_equal(gpe_expected_votes(node), 1);
-	node->ctx.cfg.expected_votes = 3;
-	assert_int_equal(gpe_expected_votes(node), 3);
-	node->ctx.cfg.expected_votes = 0;
+	assert_int_equal(gpe_bootstrap_hosts(node), 0);
+	node->ctx.cfg.bootstrap_expect = 3;
+	assert_int_equal(gpe_bootstrap_hosts(node), 3);
+	node->ctx.cfg.bootstrap_expect = 1;
 	/* A configured node counts. */
 	add(net, 4, false);
-	assert_int_equal(gpe_expected_votes(node), 2);
-	/* A suspended node expects at least the votes of its last view. */
-	node->ctx.state = GPE_ST_SUSPENDED;
-	node->ctx.ep.n = 1;
-	node->ctx.ep.expected = 7;
-	node->ctx.ep.nodes[0].votes = 5;
-	assert_int_equal(gpe_expected_votes(node), 5);
-	node->ctx.ep.n = 0;
-	node->ctx.state = GPE_ST_NORMAL;
-	node->ctx.n_discovering = 0;
+	assert_int_equal(gpe_bootstrap_hosts(node), 2);
 	add(net, 4, true);
-	assert_int_equal(gpe_expected_votes(node), 1);
+	assert_int_equal(gpe_bootstrap_hosts(node), 1);
 	u_free(net);
 }
 
@@ -266,7 +257,7 @@ int main(void)
 			gpe_discovery_expire__silent_paths_are_dropped),
 		cmocka_unit_test(
 			gpe_discovery_refresh__only_while_table_is_half_free),
-		cmocka_unit_test(gpe_expected_votes__with_discovery),
+		cmocka_unit_test(gpe_bootstrap_hosts__with_discovery),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -10,7 +10,7 @@ static struct u_net *two_networks(u32 n, struct u_sock **s)
 	u32 i;
 
 	for (i = 0; i < n; i++) {
-		net->node[i].cfg.expected_votes = n;
+		net->node[i].cfg.bootstrap_expect = n;
 		u_start(net, i);
 	}
 	u_add_second_network(net);

@@ -12,6 +12,7 @@ static void gpe_path_identify__id_in_use_is_refused(void **state)
 	u32 i;
 
 	(void)state;
+	u_supply(net, NULL);
 	for (i = 0; i < 3; i++)
 		u_start(net, i);
 	u_wait(net, u_one_view(net, 7), 5000);
@@ -47,11 +48,9 @@ static void gpe_path_identify__two_newcomers_of_one_id(void **state)
 
 	(void)state;
 	net->node[3].cfg.id = 3;	/* same id as node 2 */
-	for (i = 0; i < 4; i++) {
-		net->node[i].cfg.expected_votes = 3;
-		net->node[i].cfg.forced = true;
+	u_supply(net, (u8[]){ 1, 1, 0, 0 });
+	for (i = 0; i < 4; i++)
 		u_start(net, i);
-	}
 	u_run(net, 10000 * U_MS);
 	in = u_state_is(net, 2, GPE_ST_NORMAL) +
 	     u_state_is(net, 3, GPE_ST_NORMAL);
@@ -69,6 +68,7 @@ static void gpe_wire_decode__other_cluster_is_dropped(void **state)
 
 	(void)state;
 	net->node[2].cfg.cluster = 8;
+	u_supply(net, NULL);
 	for (i = 0; i < 3; i++)
 		u_start(net, i);
 	u_wait(net, u_one_view(net, 3), 5000);
@@ -247,6 +247,7 @@ static void gpe_cluster_check_lease__decision_queued_during_pause(void **state)
 	u32 i;
 
 	(void)state;
+	u_supply(net, NULL);
 	for (i = 0; i < 3; i++)
 		u_start(net, i);
 	proposer = net->node[0].host.engine;

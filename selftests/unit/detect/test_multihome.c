@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Multihoming: aliases, claims and the count of expected votes. */
+/* Multihoming: aliases, claims and the count of the peers. */
 #include "lib/cluster.h"
 
 /* Create a node with a bearer and no peers. */
@@ -48,7 +48,7 @@ static void learn(struct u_net *net, u32 path, u32 id, u64 inc)
 
 static u32 expected(struct u_net *net)
 {
-	return gpe_expected_votes(net->node[0].host.engine);
+	return gpe_bootstrap_hosts(net->node[0].host.engine);
 }
 
 static u32 first(struct u_net *net, u32 path)
@@ -206,27 +206,6 @@ static void gpe_multihome_check_id__multihomed_node_restarts(void **state)
 	u_free(net);
 }
 
-/* With one file for all hosts, two machines that share a line also share an id. */
-static void gpe_multihome_check_id__second_machine_in_a_peer(void **state)
-{
-	struct u_net *net = singleton();
-	struct gpe_node *node = net->node[0].host.engine;
-
-	(void)state;
-	add(net, 1, 5);
-	add(net, 2, 5);
-	learn(net, 1, 7, 70);
-	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_UNDECIDED);
-	node->path[1].proof.alive_ns = node->ctx.now;
-	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_IN_USE);
-
-	/* The first falls silent. Only a new incarnation can be its reboot. */
-	node->ctx.now += 10 * node->ctx.cfg.detect_ns;
-	assert_int_equal(claim(net, 2, 7, 71), GPE_ID_IN_USE);
-	assert_int_equal(claim(net, 2, 7, 72), GPE_ID_FREE);
-	u_free(net);
-}
-
 /* A discovered alias of a node in the view expires. */
 static void gpe_discovery_expire__second_address_of_a_node_in_view(void **state)
 {
@@ -262,8 +241,6 @@ int main(void)
 			gpe_path_check_redirected__forgets_what_was_learned),
 		cmocka_unit_test(
 			gpe_multihome_check_id__multihomed_node_restarts),
-		cmocka_unit_test(
-			gpe_multihome_check_id__second_machine_in_a_peer),
 		cmocka_unit_test(
 			gpe_discovery_expire__second_address_of_a_node_in_view),
 	};

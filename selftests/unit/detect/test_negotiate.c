@@ -103,6 +103,7 @@ static void gpe_install__version_is_not_spoken(void **state)
 	u_wait(net, u_one_view(net, 3), 5000);
 	u_run(net, 100 * U_MS);
 	val.next = ctx_of(net, 0)->ep;
+	val.record = net->node[0].host.engine->record.rec;
 	v.closing = val.closing = val.next.epoch++;
 	val.next.version = V + 1;
 	v.len = v.total = gpe_value_len(&val);
@@ -119,6 +120,7 @@ static void gpe_refuse__in_a_common_version(void **state)
 	u32 i;
 
 	(void)state;
+	u_supply(net, NULL);
 	for (i = 0; i < 2; i++) {
 		net->node[i].cfg.proto = (struct gpe_proto){ V, V + 1, 0 };
 		u_start(net, i);

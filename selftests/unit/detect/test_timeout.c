@@ -260,21 +260,30 @@ static struct u_net *slow_cluster(u32 ms)
 	lossy_node = U32_MAX;
 	net->filter = add_latency;
 	net->filter_arg = ms * U_MS / 2;
-	for (i = 0; i < 3; i++) {
-		net->node[i].cfg.expected_votes = 3;
-		net->node[i].cfg.forced = true;
+	u_supply(net, (u8[]){ 1, 1, 1, 0 });
+	for (i = 0; i < 3; i++)
 		u_start(net, i);
-	}
 	u_wait(net, u_one_view(net, 7), 5000 + 20 * ms);
 	u_run(net, 30000 * U_MS);
 	memset(n_sent, 0, sizeof(n_sent));
 	return net;
 }
 
+static void change_detect_time(struct u_net *net, u32 ms)
+{
+	const struct gpe_node *node = net->node[0].host.engine;
+	struct gpe_record *rec = u_record_new(net, (u8[]){ 1, 1, 1, 0 });
+
+	rec->params[GPE_NEW].detect_ms = ms;
+	assert_int_equal(u_record(net, 0, GPE_RECORD_CHANGE, rec), 0);
+	free(rec);
+	u_wait(net, node->ctx.cfg.detect_ns == ms * U_MS && u_one_view(net, 7),
+	       30000);
+}
+
 static void gpe_path_high_rtt__detection_below_the_round_trip(void **state)
 {
 	struct u_net *net = slow_cluster(700);
-	struct gpe_event ev = { .type = GPE_EV_CONFIG };
 	struct gpe_node_info info;
 
 	(void)state;
@@ -284,12 +293,9 @@ static void gpe_path_high_rtt__detection_below_the_round_trip(void **state)
 	assert_int_equal(info.max_rtt_ns / U_MS, 700);
 	assert_in_range(gpe_response_time_max(net->node[0].host.engine),
 			700 * U_MS, 710 * U_MS);
-	ev.config.cfg = net->node[0].cfg;
-	ev.config.cfg.detect_ns = 4100 * U_MS;
-	u_event(net, 0, &ev);
+	change_detect_time(net, 4100);
 	assert_int_equal(u_reason(net, 0), GPE_NODE_REASON_HIGH_RTT);
-	ev.config.cfg.detect_ns = 4300 * U_MS;
-	u_event(net, 0, &ev);
+	change_detect_time(net, 4300);
 	assert_int_equal(u_reason(net, 0), GPE_NODE_REASON_NONE);
 	u_free(net);
 }

@@ -96,7 +96,7 @@ static void gpe_response_rx__needs_nonce_and_incarnation(void **state)
 	u_free(net);
 }
 
-static void gpe_response_rx__no_response_changes_the_votes(void **state)
+static void gpe_response_rx__no_response_changes_the_count(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_path *p = add_path(net, 5);
@@ -105,10 +105,10 @@ static void gpe_response_rx__no_response_changes_the_votes(void **state)
 	(void)state;
 	respond(net, 1, 5, node->ctx.inc, p->proof.nonce, 0);
 	assert_int_equal(p->id, 2);
-	assert_int_equal(gpe_expected_votes(node), 3);
+	assert_int_equal(gpe_bootstrap_hosts(node), 3);
 	u_wait(net, p->proof.nonce, 1000);
 	respond(net, 1, 5, node->ctx.inc, p->proof.nonce, 5);
-	assert_int_equal(gpe_expected_votes(node), 3);
+	assert_int_equal(gpe_bootstrap_hosts(node), 3);
 	u_free(net);
 }
 
@@ -186,7 +186,7 @@ static void gpe_detect_check_sender__reflection_keeps_the_vote(void **state)
 	(void)state;
 	add_path(net, 0);
 	u_run(net, 1000 * U_MS);
-	assert_int_equal(gpe_expected_votes(engine(net, 0)), 3);
+	assert_int_equal(gpe_bootstrap_hosts(engine(net, 0)), 3);
 	gpe_peer_info(engine(net, 0), 0, &info);
 	assert_int_equal(info.reason, GPE_PEER_REASON_LOOPED);
 	u_free(net);
@@ -351,7 +351,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_response_rx__needs_nonce_and_incarnation),
 		cmocka_unit_test(
-			gpe_response_rx__no_response_changes_the_votes),
+			gpe_response_rx__no_response_changes_the_count),
 		cmocka_unit_test(
 			gpe_response_rx__relayed_response_displaces_nobody),
 		cmocka_unit_test(gpe_response_rx__relayed_promises_stay_apart),

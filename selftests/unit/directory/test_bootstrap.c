@@ -313,6 +313,8 @@ static void gpe_barrier_result__votes_of_one_view(void **state)
 	struct u_sock *a;
 
 	(void)state;
+	net->node[1].disk = 100;
+	u_supply(net, NULL);
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);
@@ -345,7 +347,7 @@ static void gpe_version_freeze__recipient_keeps_its_version(void **state)
 	u_isolate(net, 2, false);
 	u_wait(net, u_recs(b, GPE_REC_XFER) == 2, 10000);
 	u_kill(net, 1);
-	u_kill(net, 0);
+	u_crash(net, 0);
 	u_start(net, 0);
 	empty = u_join(net, 0, "g");
 	await(net, empty, GPE_XFER_WAIT);
@@ -369,7 +371,7 @@ static void gpe_dir_xfer_result__late_confirmation_fails(void **state)
 	ev.xfer = (struct gpe_ev_xfer){ &b->base.local, last_xfer(b)->vid,
 					.result = GPE_XFER_COMPLETE };
 	u_kill(net, 1);
-	u_kill(net, 0);
+	u_crash(net, 0);
 	u_start(net, 0);
 	await(net, b, GPE_XFER_WAIT);
 	u_event(net, 2, &ev);
@@ -466,8 +468,9 @@ static void gpe_version_follow__state_of_a_former_singleton(void **state)
 	struct u_sock *a, *b;
 
 	(void)state;
-	net->node[0].cfg.expected_votes = 1;
-	net->node[0].cfg.forced = true;
+	net->node[0].stored = u_record_new(net, (u8[]){ 1, U_UNLISTED });
+	net->node[0].stored->params[GPE_OLD].open = true;
+	net->node[0].stored->params[GPE_NEW].open = true;
 	u_start(net, 0);
 	u_wait(net, u_one_view(net, 1), 5000);
 	a = founder(net, 0);

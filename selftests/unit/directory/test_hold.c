@@ -221,9 +221,9 @@ static void gpe_holds_refused__new_cluster_waits(void **state)
 	u_event(net, 1, &ev);
 	u_wait(net, first->base.local->props.perm.managed, 1000);
 
-	u_kill(net, 0);
-	u_kill(net, 3);
-	u_kill(net, 4);
+	u_crash(net, 0);
+	u_crash(net, 3);
+	u_crash(net, 4);
 	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 5000);
 	u_start(net, 0);
 	u_start(net, 3);
@@ -248,9 +248,9 @@ static void gpe_local_excluded__new_cluster_waits(void **state)
 
 	(void)state;
 	u_event(net, 2, &ev);
-	u_kill(net, 0);
-	u_kill(net, 3);
-	u_kill(net, 4);
+	u_crash(net, 0);
+	u_crash(net, 3);
+	u_crash(net, 4);
 	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 5000);
 	assert_true(first->base.bound);
 
@@ -294,6 +294,7 @@ static void gpe_holds_formed__waits_for_the_longest_times(void **state)
 	struct u_sock *s, *forced;
 
 	(void)state;
+	u_supply(net, NULL);
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);

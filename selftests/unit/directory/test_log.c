@@ -369,6 +369,7 @@ static void gpe_view_add_range__identities(void **state)
 
 	(void)state;
 	net->own_process = true;
+	u_supply(net, NULL);
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);

@@ -367,8 +367,8 @@ static void gpe_owner_trusted__changed_meanwhile(void **state)
 /* Suspend node 2, by a crash of the other two. */
 static void lose_quorum(struct u_net *net)
 {
-	u_kill(net, 0);
-	u_kill(net, 1);
+	u_crash(net, 0);
+	u_crash(net, 1);
 	u_wait(net, u_state_is(net, 2, GPE_ST_SUSPENDED), 5000);
 }
 

@@ -304,6 +304,7 @@ static void gpe_snapshot_put__large_snapshot_is_fetched(void **state)
 
 	(void)state;
 	net = u_new(3);
+	u_supply(net, NULL);
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);
@@ -336,6 +337,7 @@ static void gpe_snapshot_put__as_of_the_cut(void **state)
 
 	(void)state;
 	net = u_new(3);
+	u_supply(net, NULL);
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);

@@ -451,7 +451,6 @@ static u64 lost(void)
 static void up(u32 seed)
 {
 	struct gpe_cfg cfg = { .cluster = 7,
-			       .votes = 1,
 			       .heartbeat_ns = GPE_HEARTBEAT_NS,
 			       .detect_ns = GPE_DETECT_NS };
 	u64 wall = 1700000000000 * MS;

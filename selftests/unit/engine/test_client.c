@@ -106,6 +106,7 @@ static void gpe_snap_get_group__has_clients(void **state)
 	struct gpe_addr addr;
 
 	(void)state;
+	u_supply(net, NULL);
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);

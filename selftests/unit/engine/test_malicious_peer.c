@@ -117,6 +117,7 @@ static struct gpe_value next_view(struct gpe_cut *cut)
 {
 	struct gpe_value val = { .closing = ctx_of(victim)->ep.epoch,
 				 .next = ctx_of(victim)->ep,
+				 .record = net->node[victim].host.engine->record.rec,
 				 .survivors = U_SET(7),
 				 .old_rank = { 0, 1, 2 },
 				 .n_cut = !!cut,

@@ -303,7 +303,7 @@ static void gpe_buf_from_packet__fails_for_a_while(void **state)
 
 static void gpe_node_create__each_allocation_fails(void **state)
 {
-	struct gpe_cfg cfg = { .id = 1, .votes = 1,
+	struct gpe_cfg cfg = { .id = 1,
 			       .heartbeat_ns = GPE_HEARTBEAT_NS,
 			       .detect_ns = GPE_DETECT_NS };
 	struct gpe_node *node = NULL;

@@ -80,6 +80,7 @@ static void gpe_snapshot_load__replicas(void **state)
 	struct u_sock *a, *b;
 
 	(void)state;
+	u_supply(net, NULL);
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);
@@ -128,12 +129,21 @@ static void gpe_view_for_xfer__non_members_are_ignored(void **state)
 
 static void gpe_host_of__each_node(void **state)
 {
-	struct u_net *net = u_cluster(2);
-	struct gpe_node *node = net->node[0].host.engine;
+	struct u_net *net = u_new(2);
+	struct gpe_node *node;
 	struct gpe_addr addr;
 	u32 i;
 
 	(void)state;
+	/* Only a host with a disk can be renamed while it has a record. */
+	for (i = 0; i < 2; i++) {
+		net->node[i].disk = 100 + i;
+		net->node[i].cfg.clustered = true;
+		u_start(net, i);
+	}
+	u_wait(net, u_one_view(net, 3), 5000);
+	node = net->node[0].host.engine;
+
 	for (i = 0; i < 2; i++) {
 		struct gpe_event ev = { .type = GPE_EV_CONFIG };
 
@@ -212,6 +222,7 @@ static void gpe_snap_put_replicas__each_keeps_its_state(void **state)
 	struct u_sock *a, *b;
 
 	(void)state;
+	u_supply(net, NULL);
 	u_start(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 5000);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Nodes, network and clock of the test cluster. */
+#include <stdio.h>
 #include "lib/cluster.h"
 
 #define U_LATENCY 100000
@@ -404,7 +405,7 @@ struct u_net *u_new(u32 n)
 		node->mtu = 1472;
 		node->cfg.id = i + 1;
 		node->cfg.cluster = 7;
-		node->cfg.votes = 1;
+		snprintf(node->cfg.host, sizeof(node->cfg.host), "n%u", i + 1);
 		node->cfg.heartbeat_ns = GPE_HEARTBEAT_NS;
 		node->cfg.detect_ns = U_DETECT_NS;
 	}
@@ -424,6 +425,74 @@ void u_start_alone(struct u_net *net, u32 i)
 	assert_non_null(n->host.engine);
 	n->host.out = calloc(1, sizeof(*n->host.out));
 	assert_non_null(n->host.out);
+	if (n->disk || n->stored)
+		assert_int_equal(u_record(net, i, GPE_RECORD_LOAD, n->stored), 0);
+}
+
+int u_record(struct u_net *net, u32 i, enum gpe_record_op op,
+	     const struct gpe_record *rec)
+{
+	struct u_node *n = &net->node[i];
+	struct gpe_event ev = { .type = GPE_EV_RECORD };
+
+	ev.record.op = op;
+	ev.record.disk = n->disk;
+	ev.record.revision = n->host.engine->record.revision;
+	ev.record.rec = rec;
+	u_event(net, i, &ev);
+	return ev.record.ret;
+}
+
+struct gpe_record *u_record_new(const struct u_net *net, const u8 *votes)
+{
+	struct gpe_record *rec = calloc(1, gpe_record_size(U_NODES));
+	u32 i, side;
+
+	assert_non_null(rec);
+	rec->id.cluster = 77;
+	gpe_for_each_side(side) {
+		rec->params[side].heartbeat_ms = net->node[0].cfg.heartbeat_ns / U_MS;
+		rec->params[side].detect_ms = net->node[0].cfg.detect_ns / U_MS;
+	}
+
+	for (i = 0; i < net->n; i++) {
+		const struct u_node *n = &net->node[i];
+		u8 own = votes ? votes[i] : 1;
+
+		if (own == U_UNLISTED)
+			continue;
+		rec->host[rec->n] = (struct gpe_host){
+			.disk = n->disk,
+			.listed = { true, true },
+			.votes = { own, own },
+		};
+		strcpy(rec->host[rec->n++].name, n->cfg.host);
+	}
+	return rec;
+}
+
+void u_supply(struct u_net *net, const u8 *votes)
+{
+	u32 i;
+
+	for (i = 0; i < net->n; i++) {
+		free(net->node[i].stored);
+		net->node[i].stored = u_record_new(net, votes);
+	}
+}
+
+void u_store(struct u_net *net, u32 i)
+{
+	struct u_node *n = &net->node[i];
+	const struct gpe_record *rec = n->host.engine->record.rec;
+
+	if (!rec)
+		return;
+	n->stored = realloc(n->stored, gpe_record_size(rec->n));
+	assert_non_null(n->stored);
+	memcpy(n->stored, rec, gpe_record_size(rec->n));
+	n->cfg.epoch_floor = gpe_known_epoch(n->host.engine);
+	assert_int_equal(u_record(net, i, GPE_RECORD_STORED, NULL), 0);
 }
 
 void u_standalone(struct u_net *net, u32 i)
@@ -433,7 +502,7 @@ void u_standalone(struct u_net *net, u32 i)
 
 	ev.config.cfg = e->ctx.cfg;
 	ev.config.cfg.clustered = false;
-	ev.config.cfg.expected_votes = 0;
+	ev.config.cfg.bootstrap_expect = 0;
 	ev.config.wall_ns = e->ctx.now + e->wall_off;
 	assert_int_equal(gpe_settings_check(e, &ev.config.cfg), 0);
 	u_event(net, i, &ev);
@@ -487,6 +556,12 @@ void u_kill(struct u_net *net, u32 i)
 	h->out = NULL;
 }
 
+void u_crash(struct u_net *net, u32 i)
+{
+	u_store(net, i);
+	u_kill(net, i);
+}
+
 void u_goodbye(struct u_net *net, u32 i)
 {
 	struct gpe_event ev = { .type = GPE_EV_GOODBYE };
@@ -511,6 +586,7 @@ static void node_free(struct u_node *n)
 	list_for_each_entry_safe(g, next, &n->host.groups, link)
 		free(g);
 	host_destroy(&n->host);
+	free(n->stored);
 }
 
 void u_free(struct u_net *net)
@@ -534,7 +610,7 @@ struct u_net *u_cluster(u32 n)
 
 	/* A node without peers forms a cluster only if it is told to. */
 	if (n == 1)
-		net->node[0].cfg.expected_votes = 1;
+		net->node[0].cfg.bootstrap_expect = 1;
 	for (i = 0; i < n; i++)
 		u_start(net, i);
 	u_wait(net, u_one_view(net, (1 << n) - 1), 5000);

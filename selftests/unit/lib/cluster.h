@@ -72,6 +72,7 @@
 #include "cluster/election.h"
 #include "cluster/fsm.h"
 #include "cluster/reasm.h"
+#include "cluster/reconfig.h"
 #include "cluster/proposal.h"
 #include "cluster/paxos.h"
 #include "cluster/paxos_msg.h"
@@ -129,6 +130,8 @@ struct u_node {
 	struct u_net *net;
 	u32 index;
 	struct gpe_cfg cfg;
+	u64 disk;		/* the id of its host; 0: volatile */
+	struct gpe_record *stored; /* is loaded at each start; from malloc() */
 	u64 inc;
 	u64 skew;		/* its monotonic clock is ahead by this, ns */
 	u64 wall_behind;	/* its wall clock is behind by this, ns */
@@ -207,7 +210,20 @@ void u_start(struct u_net *net, u32 i);
 void u_start_alone(struct u_net *net, u32 i);
 /* Make a node without bearer or peers standalone again. */
 void u_standalone(struct u_net *net, u32 i);
+/* In a list of votes: the node is no host of the record. */
+#define U_UNLISTED U8_MAX
+/* Return a record, for free(), in which node i has @votes[i]; one each if @votes is NULL. */
+struct gpe_record *u_record_new(const struct u_net *net, const u8 *votes);
+/* Let each node load such a record at each start, so that a majority suffices. */
+void u_supply(struct u_net *net, const u8 *votes);
+/* Store the record of node @i, as its host would, and acknowledge that. */
+void u_store(struct u_net *net, u32 i);
+/* Execute an operation on the present revision of the record of node @i. */
+int u_record(struct u_net *net, u32 i, enum gpe_record_op op,
+	     const struct gpe_record *rec);
 void u_kill(struct u_net *net, u32 i);
+/* Like u_kill(), but the next incarnation has the record, as if from a disk. */
+void u_crash(struct u_net *net, u32 i);
 void u_goodbye(struct u_net *net, u32 i);
 /* Cut or restore both directions of a link. */
 void u_link(struct u_net *net, u32 a, u32 b, bool up);

@@ -30,7 +30,7 @@ static u8 *w_mem;
 static inline int w_setup(void **state)
 {
 	struct gpe_cfg cfg = { .id = 9, .cluster = 0x1122334455667788ULL,
-			       .votes = 1, .heartbeat_ns = GPE_HEARTBEAT_NS,
+			       .heartbeat_ns = GPE_HEARTBEAT_NS,
 			       .detect_ns = GPE_DETECT_NS };
 
 	(void)state;

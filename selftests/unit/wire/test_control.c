@@ -3,12 +3,22 @@
  * Control packets and Paxos blobs: round trips, and rejection of malformed
  * input.
  */
+#include <stdio.h>
 #include "lib/packets.h"
+#include "wire/record.h"
 
 #define BODY GPE_WIRE_HDR
 #define HEARD (BODY + GPE_LEN(hb))
 #define KEYS(field) (BODY + offsetof(struct gpe_w_hb, keys.field))
-#define NODES 30 /* offset of the nodes in a value */
+#define HB(field) (BODY + offsetof(struct gpe_w_hb, field))
+/* Offsets in the value of value_fill(), which has three nodes and two hosts. */
+#define VALUE(field) offsetof(struct gpe_w_value, field)
+#define NODE(i, field) VALUE(nodes[i].field)
+#define BYE VALUE(nodes[3])
+#define RECORD(field) (BYE + 8 + offsetof(struct gpe_w_record, field))
+#define HOST(i, field) \
+	(BYE + 8 + GPE_LEN(record) + (i) * (GPE_LEN(host) + 3) + offsetof(struct gpe_w_host, field))
+#define CUTS HOST(2, disk)
 
 static void hb_fill(struct w_pkt *w, u32 n)
 {
@@ -16,9 +26,10 @@ static void hb_fill(struct w_pkt *w, u32 n)
 				 .nonce = 5,
 				 .lease_until = 7,
 				 .lease_ms = 8,
-				 .votes = 1,
-				 .expected = 3,
-				 .view_votes = 2,
+				 .disk = 21,
+				 .record = { 22, 23, 24 },
+				 .stored = true,
+				 .bootstrap_hosts = 3,
 				 .state = GPE_ST_WEDGED,
 				 .rank = 1,
 				 .flags = GPE_HBF_QUORATE,
@@ -100,9 +111,10 @@ static void gpe_control_hb__round_trip(void **state)
 		assert_int_equal(b->nonce, 5);
 		assert_int_equal(b->lease_until, 7);
 		assert_int_equal(b->lease_ms, 8);
-		assert_int_equal(b->votes, 1);
-		assert_int_equal(b->expected, 3);
-		assert_int_equal(b->view_votes, 2);
+		assert_true(b->disk == 21 && b->stored);
+		assert_true(b->record.cluster == 22 && b->record.epoch == 24);
+		assert_int_equal(b->record.generation, 23);
+		assert_int_equal(b->bootstrap_hosts, 3);
 		assert_int_equal(b->state, GPE_ST_WEDGED);
 		assert_int_equal(b->rank, 1);
 		assert_int_equal(b->flags, GPE_HBF_QUORATE);
@@ -180,32 +192,28 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ BODY, 8, 1ULL << 62, 0 },
 		{ BODY, 8, U64_MAX, 0 },
 		{ BODY + 8, 8, U64_MAX, 1 }, /* nonce */
-		{ BODY + 16, 2, 0, 1 }, /* votes */
-		{ BODY + 16, 2, 16, 1 },
-		{ BODY + 16, 2, 17, 0 },
-		{ BODY + 18, 2, 0, 1 }, /* expected */
-		{ BODY + 18, 2, 1, 1 },
-		{ BODY + 18, 2, GPE_EXPECTED_MAX, 1 },
-		{ BODY + 18, 2, GPE_EXPECTED_MAX + 1, 0 },
-		{ BODY + 20, 2, GPE_EXPECTED_MAX, 1 }, /* view_votes */
-		{ BODY + 20, 2, GPE_EXPECTED_MAX + 1, 0 },
-		{ BODY + 22, 1, GPE_ST_STOPPED, 1 }, /* state */
-		{ BODY + 22, 1, GPE_ST_STOPPED + 1, 0 },
-		{ BODY + 23, 1, 8, 0 }, /* bytes of the set */
-		{ BODY + offsetof(struct gpe_w_hb, rank), 2, GPE_NODES_MAX - 1,
-		  1 },
-		{ BODY + offsetof(struct gpe_w_hb, rank), 2, GPE_NODES_MAX, 0 },
-		{ BODY + 24, 1, U8_MAX, 1 }, /* flags */
-		{ BODY + offsetof(struct gpe_w_hb, proxy), 4, U32_MAX, 1 },
-		{ BODY + offsetof(struct gpe_w_hb, late_len), 1, 8, 0 },
-		{ BODY + 25, 1, 1, 0 }, /* n */
-		{ BODY + 25, 1, 3, 0 },
-		{ BODY + 25, 1, 65, 0 },
-		{ BODY + 25, 1, 255, 0 },
-		{ BODY + 26, 2, 65535, 1 }, /* lag_ms */
-		{ BODY + 28, 2, 65535, 1 }, /* response_ms */
-		{ BODY + 30, 4, U32_MAX, 1 }, /* lease_until */
-		{ BODY + 34, 2, 65535, 1 }, /* lease_ms */
+		{ HB(disk), 8, U64_MAX, 1 },
+		{ HB(record.epoch), 8, (1ULL << 62) - 1, 1 },
+		{ HB(record.epoch), 8, 1ULL << 62, 0 },
+		{ HB(bootstrap_hosts), 2, 1 + GPE_PATHS_MAX, 1 },
+		{ HB(bootstrap_hosts), 2, 2 + GPE_PATHS_MAX, 0 },
+		{ HB(stored), 1, 2, 0 },
+		{ HB(state), 1, GPE_ST_STOPPED, 1 },
+		{ HB(state), 1, GPE_ST_STOPPED + 1, 0 },
+		{ HB(ranks_len), 1, 8, 0 },
+		{ HB(rank), 2, GPE_NODES_MAX - 1, 1 },
+		{ HB(rank), 2, GPE_NODES_MAX, 0 },
+		{ HB(flags), 1, U8_MAX, 1 },
+		{ HB(proxy), 4, U32_MAX, 1 },
+		{ HB(late_len), 1, 8, 0 },
+		{ HB(n), 1, 1, 0 },
+		{ HB(n), 1, 3, 0 },
+		{ HB(n), 1, 65, 0 },
+		{ HB(n), 1, 255, 0 },
+		{ HB(lag_ms), 2, 65535, 1 },
+		{ HB(response_ms), 2, 65535, 1 },
+		{ HB(lease_until), 4, U32_MAX, 1 },
+		{ HB(lease_ms), 2, 65535, 1 },
 		{ KEYS(id), 4, U32_MAX, 1 },
 		{ KEYS(step_op), 1, GPE_KEY_DEL, 1 },
 		{ KEYS(step_op), 1, GPE_KEY_DEL + 1, 0 },
@@ -539,6 +547,24 @@ static struct gpe_cut cuts[] = {
 	  .holder = 2 },
 };
 
+/* Return a record, for free(), of epoch @epoch with @n hosts of one vote: h00, h01, ... */
+static struct gpe_record *record_of(u32 n, u64 epoch)
+{
+	struct gpe_record *rec = calloc(1, gpe_record_size(n));
+	const struct gpe_params params = { 200, 1200, false };
+	u32 i;
+
+	*rec = (struct gpe_record){ .id = { 7, 1, epoch },
+				    .params = { params, params },
+				    .n = n };
+	for (i = 0; i < n; i++) {
+		rec->host[i] = (struct gpe_host){ .listed = { true, true },
+						  .votes = { 1, 1 } };
+		sprintf(rec->host[i].name, "h%02u", i);
+	}
+	return rec;
+}
+
 /*
  * Encode a value in which ranks 0 and 2 of three nodes survive and one node
  * joins.
@@ -551,18 +577,19 @@ static u32 value_fill(u8 *p)
 				 .old_rank = { 0, 2, 0 },
 				 .n_cut = 4,
 				 .cut = cuts };
+	u32 len;
 
+	val.record = record_of(2, 45);
+	val.record->host[0].votes[GPE_OLD] = 16;
 	val.next.epoch = 51;
 	val.next.n = 3;
-	val.next.expected = 3;
-	val.next.nodes[0] =
-		(struct gpe_epoch_node){ .id = 4, .inc = 40, .votes = 1 };
-	val.next.nodes[1] =
-		(struct gpe_epoch_node){ .id = 2, .inc = 20, .votes = 16 };
-	val.next.nodes[2] =
-		(struct gpe_epoch_node){ .id = 9, .inc = 90, .votes = 0 };
+	val.next.nodes[0] = (struct gpe_epoch_node){ .id = 4, .inc = 40, .host = 1 };
+	val.next.nodes[1] = (struct gpe_epoch_node){ .id = 2, .inc = 20, .host = 0 };
+	val.next.nodes[2] = (struct gpe_epoch_node){ .id = 9, .inc = 90, .host = GPE_NO_HOST };
 	gpe_value_put(p, &val);
-	return gpe_value_len(&val);
+	len = gpe_value_len(&val);
+	free(val.record);
+	return len;
 }
 
 static void gpe_value_get__round_trip(void **state)
@@ -572,18 +599,22 @@ static void gpe_value_get__round_trip(void **state)
 	u32 len = value_fill(p), i;
 
 	(void)state;
-	assert_int_equal(len, NODES + 3 * 16 + 8 + 4 * 28);
+	assert_int_equal(len, CUTS + 4 * 28);
 	assert_int_equal(value_try(p, len, &val), 0);
 	assert_int_equal(val.closing, 50);
 	assert_int_equal(val.next.epoch, 51);
 	assert_int_equal(val.next.n, 3);
-	assert_int_equal(val.next.expected, 3);
+	assert_int_equal(val.next.record_votes[GPE_OLD], 17);
+	assert_int_equal(val.next.record_votes[GPE_NEW], 2);
+	assert_true(val.next.joint && val.next.complete);
+	assert_string_equal(val.record->host[1].name, "h01");
 	assert_true(gpe_set_equal(val.survivors, U_SET(3)));
 	assert_true(gpe_set_equal(val.bye, U_SET(2)));
 	assert_int_equal(val.old_rank[1], 2);
 	assert_int_equal(val.next.nodes[1].id, 2);
 	assert_int_equal(val.next.nodes[1].inc, 20);
-	assert_int_equal(val.next.nodes[1].votes, 16);
+	assert_int_equal(val.next.nodes[1].votes[GPE_OLD], 16);
+	assert_int_equal(val.next.nodes[2].votes[GPE_OLD], 0);
 	assert_int_equal(val.n_cut, 4);
 	for (i = 0; i < 4; i++) {
 		assert_false(
@@ -625,25 +656,25 @@ static void gpe_value_get__malformed_head(void **state)
 		{ 8, 8, 50, 0 }, /* epoch */
 		{ 8, 8, (1ULL << 62) - 1, 1 },
 		{ 8, 8, 1ULL << 62, 0 },
-		{ 16, 4, 0, 0 }, /* expected */
-		{ 16, 4, GPE_EXPECTED_MAX, 1 },
-		{ 16, 4, GPE_EXPECTED_MAX + 1, 0 },
-		{ 20, 2, 0, 0 }, /* n */
-		{ 20, 2, 2, 0 },
-		{ 20, 2, GPE_NODES_MAX + 1, 0 },
-		{ 22, 2, 0, 0 }, /* survivors: none */
-		{ 22, 2, 1, 0 }, /* a newcomer with an old rank */
-		{ 22, 2, 4, 0 }, /* more survivors than nodes */
-		{ 24, 1, 255, 1 }, /* version */
-		{ 25, 1, 0, 0 }, /* length of bye */
-		{ 25, 1, 7, 0 },
-		{ 25, 1, 16, 0 },
-		{ 26, 4, 3, 0 }, /* cuts */
-		{ 26, 4, 5, 0 },
-		{ 26, 4, U32_MAX, 0 },
-		{ NODES + 3 * 16, 8, 1, 0 }, /* bye: a survivor */
-		{ NODES + 3 * 16, 8, 4, 0 },
-		{ NODES + 3 * 16, 8, 0, 1 },
+		{ VALUE(renews), 8, 1, 0 },
+		{ VALUE(record_len), 2, 0, 0 },
+		{ VALUE(record_len), 2, U16_MAX, 0 },
+		{ VALUE(n), 2, 0, 0 },
+		{ VALUE(n), 2, 2, 0 },
+		{ VALUE(n), 2, GPE_NODES_MAX + 1, 0 },
+		{ VALUE(survivors), 2, 0, 0 },
+		{ VALUE(survivors), 2, 1, 0 }, /* a newcomer with an old rank */
+		{ VALUE(survivors), 2, 4, 0 },
+		{ VALUE(version), 1, 255, 1 },
+		{ VALUE(bye_len), 1, 0, 0 },
+		{ VALUE(bye_len), 1, 7, 0 },
+		{ VALUE(bye_len), 1, 16, 0 },
+		{ VALUE(n_cut), 4, 3, 0 },
+		{ VALUE(n_cut), 4, 5, 0 },
+		{ VALUE(n_cut), 4, U32_MAX, 0 },
+		{ BYE, 8, 1, 0 }, /* a survivor */
+		{ BYE, 8, 4, 0 },
+		{ BYE, 8, 0, 1 },
 	};
 	u8 p[512];
 	u32 len = value_fill(p);
@@ -655,19 +686,20 @@ static void gpe_value_get__malformed_head(void **state)
 static void gpe_value_get__malformed_nodes(void **state)
 {
 	static const struct w_case cases[] = {
-		{ NODES, 4, 0, 0 }, /* id */
-		{ NODES, 4, 2, 0 }, /* duplicate id */
-		{ NODES + 32, 4, 4, 0 },
-		{ NODES + 4, 8, 0, 0 }, /* incarnation */
-		{ NODES + 12, 1, 16, 1 }, /* votes */
-		{ NODES + 12, 1, 17, 0 },
-		{ NODES + 16 + 14, 2, 0, 0 }, /* old ranks ascend */
-		{ NODES + 14, 2, 2, 0 },
-		{ NODES + 14, 2, 3, 0 },
-		{ NODES + 16 + 14, 2, 63, 0 }, /* holder does not survive */
-		{ NODES + 16 + 14, 2, GPE_NODES_MAX, 0 },
-		{ NODES + 32 + 14, 2, 1, 0 }, /* newcomer with an old rank */
-		{ NODES + 13, 1, 1, 0 },
+		{ NODE(0, node.id), 4, 0, 0 },
+		{ NODE(0, node.id), 4, 2, 0 }, /* duplicate id */
+		{ NODE(2, node.id), 4, 4, 0 },
+		{ NODE(0, node.inc), 8, 0, 0 },
+		{ NODE(0, host), 2, GPE_NO_HOST, 1 },
+		{ NODE(0, host), 2, 0, 0 }, /* duplicate host */
+		{ NODE(0, host), 2, 2, 0 },
+		{ NODE(1, old_rank), 2, 0, 0 }, /* old ranks ascend */
+		{ NODE(0, old_rank), 2, 2, 0 },
+		{ NODE(0, old_rank), 2, 3, 0 },
+		{ NODE(1, old_rank), 2, 63, 0 }, /* holder does not survive */
+		{ NODE(1, old_rank), 2, GPE_NODES_MAX, 0 },
+		{ NODE(2, old_rank), 2, 1, 0 }, /* newcomer with an old rank */
+		{ NODE(2, blank), 1, 1, 0 },
 	};
 	u8 p[512];
 	u32 len = value_fill(p);
@@ -676,9 +708,72 @@ static void gpe_value_get__malformed_nodes(void **state)
 	value_cases(p, len, cases, ARRAY_SIZE(cases));
 }
 
+static void gpe_record_get__malformed(void **state)
+{
+	static const struct w_case cases[] = {
+		{ RECORD(id.cluster), 8, 0, 0 },
+		{ RECORD(id.generation), 4, U32_MAX, 1 },
+		{ RECORD(id.epoch), 8, 51, 1 },
+		{ RECORD(id.epoch), 8, 52, 0 }, /* after the view's */
+		{ RECORD(params[0].heartbeat_ms), 2, 9, 0 },
+		{ RECORD(params[1].heartbeat_ms), 2, 400, 1 },
+		{ RECORD(params[1].heartbeat_ms), 2, 401, 0 },
+		{ RECORD(params[1].detect_ms), 2, 60000, 1 },
+		{ RECORD(params[1].detect_ms), 2, 60001, 0 },
+		{ RECORD(params[0].open), 1, 1, 1 },
+		{ RECORD(params[0].open), 1, 2, 0 },
+		{ RECORD(flags), 1, 1, 0 }, /* provisional and joint */
+		{ RECORD(flags), 1, 2, 1 },
+		{ RECORD(flags), 1, 4, 0 },
+		{ RECORD(n), 2, 0, 0 },
+		{ RECORD(n), 2, 1, 0 },
+		{ RECORD(n), 2, 3, 0 },
+		{ RECORD(n), 2, GPE_HOSTS_MAX + 1, 0 },
+		{ HOST(0, disk), 8, U64_MAX, 1 },
+		{ HOST(0, node), 4, 5, 1 },
+		{ HOST(0, disk) + 7, 2, 0x101, 0 }, /* both a disk and a node id */
+		{ HOST(0, votes[0]), 1, 17, 0 },
+		{ HOST(0, votes[0]), 1, 255, 1 },
+		{ HOST(0, votes[0]), 2, 0xffff, 0 }, /* in neither configuration */
+		{ HOST(0, name_len), 1, 2, 0 },
+		{ HOST(1, name_len), 1, 4, 0 },
+		{ HOST(1, name_len), 1, 255, 0 },
+		{ HOST(1, name) + 2, 1, '0', 0 }, /* duplicate name */
+		{ HOST(1, name) + 2, 1, ' ', 0 },
+		{ HOST(1, name) + 2, 1, 0, 0 },
+	};
+	u8 p[512];
+	u32 len = value_fill(p);
+
+	(void)state;
+	value_cases(p, len, cases, ARRAY_SIZE(cases));
+}
+
+/* A change replaces all hosts of a full cluster, whose names have the greatest length. */
+static void gpe_record_get__largest(void **state)
+{
+	struct gpe_record *rec = record_of(GPE_HOSTS_MAX, 1), *out;
+	static u8 p[U16_MAX];
+	u32 i;
+
+	(void)state;
+	assert_false(gpe_record_ok(rec));
+	for (i = 0; i < rec->n; i++) {
+		rec->host[i].listed[i % 2] = false;
+		rec->host[i].votes[i % 2] = 0;
+		sprintf(rec->host[i].name, "%0*u", GPE_HOST_MAX, i);
+	}
+
+	gpe_record_put(p, rec);
+	assert_int_equal(gpe_record_get(p, gpe_record_len(rec), &out), 0);
+	assert_true(gpe_record_equal(rec, out));
+	gpe_free(out);
+	free(rec);
+}
+
 static void gpe_value_get__malformed_cuts(void **state)
 {
-	enum { CUT = NODES + 3 * 16 + 8, LEN = GPE_LEN(cut) };
+	enum { CUT = CUTS, LEN = GPE_LEN(cut) };
 	static const struct w_case cases[] = {
 		{ CUT, 8, 0, 0 }, /* region without sender */
 		{ CUT, 8, 6, 0 },
@@ -719,41 +814,51 @@ static void gpe_value_get__truncated(void **state)
 
 static void gpe_value_get__formation(void **state)
 {
-	struct gpe_value val = { .next = { .epoch = 5, .n = 64,
-					   .expected = 64 } }, out;
-	u8 p[NODES + 64 * 16 + 8];
-	u32 i;
+	struct gpe_value val = { .next = { .epoch = 5, .n = 64 },
+				 .record = record_of(64, 5),
+				 .renews = 4,
+				 .blank = U_SET(2) }, out;
+	u32 i, len = gpe_value_len(&val);
+	u8 p[4096];
 
 	(void)state;
 	for (i = 0; i < 64; i++) {
 		val.next.nodes[i].id = 64 - i;
 		val.next.nodes[i].inc = 1;
-		val.next.nodes[i].votes = 1;
+		val.next.nodes[i].host = i;
 	}
 	gpe_value_put(p, &val);
-	assert_int_equal(value_try(p, sizeof(p), &out), 0);
+	assert_int_equal(value_try(p, len, &out), 0);
+	assert_true(gpe_set_equal(out.blank, U_SET(2)) && out.renews == 4);
 	assert_null(out.cut);
 	assert_int_equal(out.next.n, 64);
 	gpe_value_free(&out);
 	val.survivors = gpe_set_below(64);
 	gpe_value_put(p, &val);
-	assert_int_equal(value_try(p, sizeof(p), &out), -EINVAL);
+	assert_int_equal(value_try(p, len, &out), -EINVAL);
 	val.survivors = GPE_SET_NONE;
 	val.bye = U_SET(1);
 	gpe_value_put(p, &val);
-	assert_int_equal(value_try(p, sizeof(p), &out), -EINVAL);
+	assert_int_equal(value_try(p, len, &out), -EINVAL);
+	val.bye = GPE_SET_NONE;
+	val.record->id.epoch = 4;
+	gpe_value_put(p, &val);
+	assert_int_equal(value_try(p, len, &out), -EINVAL);
+	free(val.record);
 }
 
 static void gpe_value_get__no_memory(void **state)
 {
 	struct gpe_value val;
 	u8 p[512];
-	u32 len = value_fill(p);
+	u32 len = value_fill(p), nr;
 
 	(void)state;
-	gpe_shim_fail_in = 1;
-	assert_int_equal(value_try(p, len, &val), -ENOMEM);
-	assert_null(val.cut);
+	for (nr = 1; nr <= 2; nr++) {
+		gpe_shim_fail_in = nr;
+		assert_int_equal(value_try(p, len, &val), -ENOMEM);
+		assert_true(!val.cut && !val.record);
+	}
 	gpe_shim_fail_in = 0;
 }
 
@@ -909,6 +1014,8 @@ int main(void)
 		cmocka_unit_test(gpe_value_get__formation),
 		cmocka_unit_test(gpe_value_get__malformed_head),
 		cmocka_unit_test(gpe_value_get__malformed_nodes),
+		cmocka_unit_test(gpe_record_get__malformed),
+		cmocka_unit_test(gpe_record_get__largest),
 		cmocka_unit_test(gpe_value_get__malformed_cuts),
 		cmocka_unit_test(gpe_value_get__truncated),
 		cmocka_unit_test(gpe_value_get__no_memory),

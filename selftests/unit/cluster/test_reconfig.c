@@ -1,0 +1,383 @@
+// SPDX-License-Identifier: GPL-2.0
+/* The cluster record: first formation, changes, restarts from disks, and force. */
+#include "lib/cluster.h"
+#include "directory/hold.h"
+
+#define NO U_UNLISTED
+/* The wait of a new cluster for unknown holders, and a little more. */
+#define HOLDER_WAIT_MS 53000
+
+static struct gpe_node *engine(struct u_net *net, u32 i)
+{
+	return net->node[i].host.engine;
+}
+
+static const struct gpe_record *record(struct u_net *net, u32 i)
+{
+	return engine(net, i)->record.rec;
+}
+
+/* Let the hosts in @mask store their records. Return true, for use in a condition. */
+static bool store(struct u_net *net, u32 mask)
+{
+	u32 i;
+
+	for (i = 0; i < net->n; i++)
+		if (mask >> i & 1 && engine(net, i) &&
+		    !engine(net, i)->record.stored)
+			u_store(net, i);
+	return true;
+}
+
+/* Return true if the nodes @mask are a view whose record is final, and stored by all. */
+static bool settled(struct u_net *net, u32 mask)
+{
+	const struct gpe_node *e = engine(net, __ffs64(mask));
+
+	store(net, U32_MAX);
+	return u_one_view(net, mask) && !e->ctx.ep.joint &&
+	       !e->ctx.ep.provisional && gpe_record_committed(e);
+}
+
+/* Create @n hosts with disks, and start them as a cluster. */
+static struct u_net *cluster_with_disks(u32 n)
+{
+	struct u_net *net = u_new(n);
+	u32 i;
+
+	for (i = 0; i < n; i++) {
+		net->node[i].disk = 100 + i;
+		net->node[i].cfg.clustered = true;
+		u_start(net, i);
+	}
+	u_wait(net, settled(net, (1 << n) - 1), 5000);
+	return net;
+}
+
+static int ask(struct u_net *net, u32 i, enum gpe_record_op op, const u8 *votes)
+{
+	struct gpe_record *rec = u_record_new(net, votes);
+	int ret = u_record(net, i, op, rec);
+
+	free(rec);
+	return ret;
+}
+
+/* Have node @i change the votes, and wait until the nodes @mask are the resulting view. */
+static void change(struct u_net *net, u32 i, const u8 *votes, u32 mask)
+{
+	assert_int_equal(ask(net, i, GPE_RECORD_CHANGE, votes), 0);
+	u_wait(net, !gpe_reconfig_requested(engine(net, i)), 3000);
+	u_wait(net, settled(net, mask), 5000);
+}
+
+static void restart(struct u_net *net, u32 i)
+{
+	u_kill(net, i);
+	u_start(net, i);
+}
+
+static void gpe_first_record__provisional_until_all_have_stored(void **state)
+{
+	struct u_net *net = u_new(3);
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++) {
+		net->node[i].disk = 100 + i;
+		net->node[i].cfg.clustered = true;
+	}
+	u_start(net, 0);
+	u_start(net, 1);
+	assert_false(u_until(net, record(net, 0), 10000));
+
+	u_start(net, 2);
+	u_wait(net, u_one_view(net, 7), 5000);
+	store(net, 3);
+	assert_false(u_until(net, !record(net, 0)->provisional, 2000));
+
+	/* The third host reboots blank. The others need it, and then take it back. */
+	u_kill(net, 2);
+	assert_false(u_until(net, u_one_view(net, 3), 10000));
+	u_start(net, 2);
+	u_wait(net, settled(net, 7), 10000);
+	u_free(net);
+}
+
+static void gpe_reconfig__grows_from_one_and_shrinks_again(void **state)
+{
+	struct u_net *net = u_new(3);
+	struct u_sock *member;
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++) {
+		net->node[i].disk = 100 + i;
+		net->node[i].cfg.clustered = i;
+		u_start(net, i);
+	}
+	member = u_member(net, 0, "g");
+
+	/* The two blank hosts neither join nor start a cluster. */
+	assert_false(u_until(net, record(net, 1) || record(net, 2), 10000));
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ 1, 1, NO }),
+			 -EDEADLK);
+
+	change(net, 0, (u8[]){ 1, 0, 0 }, 7);
+	change(net, 2, (u8[]){ 1, 1, 1 }, 7);
+	assert_int_equal(engine(net, 1)->ctx.ep.record_votes[GPE_OLD], 3);
+
+	change(net, 1, (u8[]){ 1, NO, NO }, 1);
+	assert_int_equal(u_reason(net, 1), GPE_NODE_REASON_REMOVED);
+	u_wait(net, !record(net, 0)->unlisted_holders, 3000);
+	assert_false(u_until(net, !settled(net, 1), 10000));
+	assert_int_equal(u_recs(member, GPE_REC_SUSPENDED), 0);
+	u_free(net);
+}
+
+static void gpe_reconfig__removes_the_senior_of_a_pair(void **state)
+{
+	struct u_net *net = cluster_with_disks(2);
+	struct u_sock *member = u_member(net, 1, "g");
+
+	(void)state;
+	assert_int_equal(u_at_rank(net, 0), 0);
+	change(net, 0, (u8[]){ NO, 1 }, 2);
+	assert_int_equal(u_recs(member, GPE_REC_SUSPENDED), 0);
+
+	/* The removed host stays out, although it has a record and a link. */
+	restart(net, 0);
+	restart(net, 1);
+	u_wait(net, settled(net, 2), 10000);
+	assert_false(u_until(net, !u_state_is(net, 0, GPE_ST_JOINING), 10000));
+	u_free(net);
+}
+
+static void gpe_record_committed__change_waits_for_the_disks(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+	u32 i;
+
+	(void)state;
+	assert_int_equal(ask(net, 1, GPE_RECORD_CHANGE, (u8[]){ 3, 1, 1 }), 0);
+	u_wait(net, u_one_view(net, 7) && engine(net, 0)->ctx.ep.joint, 3000);
+	assert_int_equal(ask(net, 2, GPE_RECORD_CHANGE, (u8[]){ 1, 1, 2 }),
+			 -EBUSY);
+
+	/* These two are half of the old votes, but not of the new ones. */
+	store(net, 6);
+	assert_false(u_until(net, !engine(net, 0)->ctx.ep.joint, 3000));
+
+	/* After a power failure, the change is finished. */
+	for (i = 0; i < 3; i++)
+		restart(net, i);
+	u_wait(net, settled(net, 7), 10000);
+	assert_int_equal(record(net, 0)->host[0].votes[GPE_OLD], 3);
+	u_free(net);
+}
+
+static void gpe_record_find__reinstalled_host_has_no_vote(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+
+	(void)state;
+	free(net->node[2].stored);
+	net->node[2].stored = NULL;
+	net->node[2].disk = 999;
+	restart(net, 2);
+	u_wait(net, settled(net, 3), 5000);
+	assert_false(u_until(net, record(net, 2), 5000));
+
+	change(net, 1, (u8[]){ 1, 1, 1 }, 7);
+	u_free(net);
+}
+
+static void gpe_founders_suffice__blank_majority_needs_all(void **state)
+{
+	struct u_net *net = u_cluster(3);
+
+	(void)state;
+	u_kill(net, 2);
+	restart(net, 1);
+	assert_false(u_until(net, u_one_view(net, 3), 10000));
+
+	u_start(net, 2);
+	u_wait(net, u_one_view(net, 7), 10000);
+	assert_true(record(net, 0)->unlisted_holders);
+	assert_false(u_until(net, !gpe_holds_absent(engine(net, 0)), 45000));
+	u_wait(net, !record(net, 0)->unlisted_holders, HOLDER_WAIT_MS - 45000);
+	u_free(net);
+}
+
+static void gpe_holds_await_barrier__ends_with_the_last_host(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+	u32 i;
+
+	(void)state;
+	change(net, 0, (u8[]){ 1, 1, 0 }, 7);
+	for (i = 0; i < 3; i++)
+		u_kill(net, i);
+	u_start(net, 0);
+	u_start(net, 1);
+	u_wait(net, settled(net, 3), 10000);
+	assert_false(u_until(net, !gpe_holds_absent(engine(net, 0)), 5000));
+
+	u_start(net, 2);
+	u_wait(net, !gpe_holds_absent(engine(net, 0)), 3000);
+	u_free(net);
+}
+
+static void gpe_reconfig_force__only_without_a_quorum(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+	const u8 alone[] = { 1, NO, NO };
+
+	(void)state;
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, alone), -EISCONN);
+	u_kill(net, 1);
+	u_kill(net, 2);
+	u_wait(net, u_state_is(net, 0, GPE_ST_SUSPENDED), 3000);
+
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, alone), -ENOLINK);
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, (u8[]){ NO, 1, NO }),
+			 -EDEADLK);
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, (u8[]){ 1, 1, NO }),
+			 -EHOSTUNREACH);
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, (u8[]){ 0, NO, NO }),
+			 -EINVAL);
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, alone), 0);
+	u_wait(net, settled(net, 1), 10000);
+	assert_int_equal(record(net, 0)->id.generation, 1);
+	assert_true(gpe_holds_absent(engine(net, 0)));
+
+	/* The former majority finds a cluster, and does not form another. */
+	u_start(net, 1);
+	u_start(net, 2);
+	assert_false(u_until(net, u_one_view(net, 6), 10000));
+	change(net, 0, (u8[]){ 1, 0, 0 }, 7);
+	u_free(net);
+}
+
+static void gpe_record_apply__times_come_from_the_record(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+	struct gpe_cfg cfg;
+
+	(void)state;
+	net->node[0].cfg.heartbeat_ns = 500 * U_MS;
+	net->node[0].cfg.detect_ns = 9000 * U_MS;
+	change(net, 2, NULL, 7);
+
+	restart(net, 1);
+	cfg = *gpe_settings(engine(net, 1));
+	assert_int_equal(cfg.detect_ns, 9000 * U_MS);
+	cfg.detect_ns = 2000 * U_MS;
+	assert_int_equal(gpe_settings_check(engine(net, 1), &cfg), -EPERM);
+	u_free(net);
+}
+
+static void gpe_record_load__other_hosts_end_standalone(void **state)
+{
+	struct u_net *net = cluster_with_disks(2);
+	struct gpe_event stale = { .type = GPE_EV_RECORD,
+				   .record.op = GPE_RECORD_STORED };
+	struct gpe_node_info info;
+	struct gpe_cfg cfg;
+
+	(void)state;
+	u_event(net, 0, &stale);
+	assert_int_equal(stale.record.ret, -ESTALE);
+	assert_int_equal(u_record(net, 0, GPE_RECORD_LOAD, NULL), 0);
+	assert_non_null(record(net, 0));
+	net->node[1].disk++;
+	assert_int_equal(u_record(net, 1, GPE_RECORD_LOAD, NULL), -EISCONN);
+
+	/* The host reboots with the settings from before it had a peer. */
+	u_kill(net, 0);
+	net->node[0].cfg.clustered = false;
+	u_start_alone(net, 0);
+	u_run(net, 10000 * U_MS);
+	gpe_node_info(engine(net, 0), &info);
+	assert_false(info.quorate);
+
+	cfg = info.cfg;
+	cfg.clustered = false;
+	assert_int_equal(gpe_settings_check(engine(net, 0), &cfg), -EEXIST);
+	u_free(net);
+}
+
+static void gpe_reconfig_alone__standalone_host_changes_its_record(void **state)
+{
+	struct u_net *net = u_new(2);
+	const u8 alone[] = { 1, NO };
+
+	(void)state;
+	net->node[0].disk = 100;
+	net->node[0].stored = u_record_new(net, alone);
+	net->node[0].stored->unlisted_holders = true;
+	u_start_alone(net, 0);
+
+	/* A host that was removed just before the reboot may have a lease, and a lock. */
+	assert_false(u_until(net, u_state_is(net, 0, GPE_ST_NORMAL), 2000));
+	u_wait(net, u_state_is(net, 0, GPE_ST_NORMAL), 1000);
+	assert_true(gpe_holds_absent(engine(net, 0)));
+	u_wait(net, !record(net, 0)->unlisted_holders, HOLDER_WAIT_MS);
+
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ 1, 0 }),
+			 -ENOLINK);
+	net->node[0].cfg.detect_ns = 5000 * U_MS;
+	change(net, 0, alone, 1);
+	assert_int_equal(record(net, 0)->params[GPE_OLD].detect_ms, 5000);
+	u_free(net);
+}
+
+/* The allocation with each number fails once, on the node that proposes a removal. */
+static void gpe_reconfig__no_memory(void **state)
+{
+	const u8 votes[] = { 1, 1, NO };
+	bool failed = true;
+	long nr;
+
+	(void)state;
+	for (nr = 1; failed; nr++) {
+		struct u_net *net = cluster_with_disks(3);
+
+		net->node[0].fail_in = nr;
+		while (record(net, 0)->n != 2) {
+			ask(net, 0, GPE_RECORD_CHANGE, votes);
+			u_until(net, store(net, 7) && record(net, 0)->n == 2,
+				3000);
+			assert_true(net->now < 100000 * U_MS);
+		}
+		u_wait(net, settled(net, 3), 20000);
+		failed = net->node[0].failed;
+		u_free(net);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(
+			gpe_first_record__provisional_until_all_have_stored),
+		cmocka_unit_test(
+			gpe_reconfig__grows_from_one_and_shrinks_again),
+		cmocka_unit_test(gpe_reconfig__removes_the_senior_of_a_pair),
+		cmocka_unit_test(
+			gpe_record_committed__change_waits_for_the_disks),
+		cmocka_unit_test(gpe_record_find__reinstalled_host_has_no_vote),
+		cmocka_unit_test(
+			gpe_founders_suffice__blank_majority_needs_all),
+		cmocka_unit_test(
+			gpe_holds_await_barrier__ends_with_the_last_host),
+		cmocka_unit_test(gpe_reconfig_force__only_without_a_quorum),
+		cmocka_unit_test(gpe_record_apply__times_come_from_the_record),
+		cmocka_unit_test(gpe_record_load__other_hosts_end_standalone),
+		cmocka_unit_test(
+			gpe_reconfig_alone__standalone_host_changes_its_record),
+		cmocka_unit_test(gpe_reconfig__no_memory),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
