@@ -137,7 +137,7 @@ static void put_record(struct prom *p, const struct report *r)
 		    "Times that the cluster record was forced.",
 		    cluster->generation);
 	prom_single(p, "gsock_record_changing",
-		    "1 while the first start, or a change of the record, is "
+		    "1 while the first start, a force or a change is "
 		    "unfinished.",
 		    cluster->joint || cluster->provisional);
 	prom_single(p, "gsock_record_stored",

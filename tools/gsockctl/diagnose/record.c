@@ -20,8 +20,9 @@
 #define STORING_REMEDY \
 	"systemctl start gsock gsock-track, and check the disk of " STATE_DIR
 
-static bool is_self(const struct report *r, const struct gsock_host *host)
+static bool is_own_host(const struct report *r, const struct gsock_host *host)
 {
+	(void)r;
 	return host->self;
 }
 
@@ -225,8 +226,8 @@ static bool check_majority(struct report *r)
 
 	if (provisional)
 		add_msg(r->problems,
-			"the first start was interrupted, and needs all hosts: "
-			"start %s",
+			"a first start or a forced record needs all its hosts "
+			"until they have stored it: start %s",
 			absent.text);
 	else if (restarted.n)
 		add_msg(r->problems,
@@ -275,7 +276,7 @@ static void check_member(struct report *r)
 {
 	const struct gsock_rec *running = find_cluster(r, true);
 
-	if (!find_host(r, is_self) && !record_is_open(r))
+	if (!find_host(r, is_own_host) && !record_is_open(r))
 		report_removed(r);
 	else if (running)
 		report_not_admitted(r, running);
@@ -299,6 +300,7 @@ void check_quorum(struct report *r)
 static bool has_not_stored(const struct report *r,
 			   const struct gsock_host *host)
 {
+	(void)r;
 	return !host->stored;
 }
 
@@ -316,7 +318,7 @@ static void check_storing(struct report *r)
 	if (cluster->provisional)
 		add_msg(r->problems,
 			"the cluster tolerates no failure until all hosts have "
-			"stored its first record, and waits for %s. "
+			"stored its new record, and waits for %s. "
 			"There: " STORING_REMEDY,
 			late.text);
 	else if (cluster->joint)
@@ -378,6 +380,7 @@ static void check_peer_lines(struct report *r)
 
 static bool has_no_vote(const struct report *r, const struct gsock_host *host)
 {
+	(void)r;
 	return host->listed[GSOCK_NEW] && !host->votes[GSOCK_NEW];
 }
 
@@ -450,7 +453,7 @@ void check_record(struct report *r)
 		return;
 
 	check_storing(r);
-	if (find_host(r, is_self) || record_is_open(r))
+	if (find_host(r, is_own_host) || record_is_open(r))
 		check_peer_lines(r);
 	if (!quorate)
 		return;
