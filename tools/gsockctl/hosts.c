@@ -11,6 +11,39 @@
 
 #define SEVERAL 2
 
+static bool is_heard(const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_UP) &&
+	       !gsock_rec_num(peer, GSOCK_A_PEER_SELF);
+}
+
+/* Return a node that is heard, and is the host at @index of the record; or 0. */
+static uint32_t heard_node(const struct hosts *hosts, uint32_t index)
+{
+	const struct gsock_rec *peer;
+
+	for (peer = hosts->peers; peer; peer = gsock_rec_next(peer))
+		if (is_heard(peer) &&
+		    gsock_rec_has(peer, GSOCK_A_PEER_HOST_INDEX) &&
+		    gsock_rec_num(peer, GSOCK_A_PEER_HOST_INDEX) == index)
+			return gsock_rec_num(peer, GSOCK_A_PEER_NODE);
+	return 0;
+}
+
+/* A node without a quorum still reports its last view, whose hosts may have failed since. */
+static void disregard_view(struct hosts *hosts)
+{
+	struct gsock_host *host;
+
+	for_each_host(host, &hosts->cluster) {
+		if (host->self || !host->in_view)
+			continue;
+		host->in_view = false;
+		host->live_node =
+			heard_node(hosts, host - hosts->cluster.hosts);
+	}
+}
+
 int hosts_read(struct hosts *hosts, struct gsock_ctx *ctx)
 {
 	int err;
@@ -21,7 +54,19 @@ int hosts_read(struct hosts *hosts, struct gsock_ctx *ctx)
 	err = gsock_cluster_get(ctx, &hosts->cluster);
 	if (!err)
 		err = gsock_node_get(ctx, &hosts->node);
-	return err ? err : gsock_peer_list(ctx, &hosts->peers);
+	if (!err)
+		err = gsock_peer_list(ctx, &hosts->peers);
+	if (err)
+		return err;
+
+	if (!hosts_have_quorum(hosts))
+		disregard_view(hosts);
+	return 0;
+}
+
+bool hosts_have_quorum(const struct hosts *hosts)
+{
+	return gsock_rec_num(hosts->node, GSOCK_A_NODE_QUORATE);
 }
 
 void hosts_free(struct hosts *hosts)
@@ -79,12 +124,6 @@ const char *host_label(const struct gsock_cluster *cluster,
 		snprintf(buf, NODE_TEXT_MAX, "%s%s%" PRIu32, host->name,
 			 *host->name ? "#" : "", host->node);
 	return buf;
-}
-
-static bool is_heard(const struct gsock_rec *peer)
-{
-	return gsock_rec_num(peer, GSOCK_A_PEER_UP) &&
-	       !gsock_rec_num(peer, GSOCK_A_PEER_SELF);
 }
 
 /* Return true if a node other than the one at @peer has its host name. */

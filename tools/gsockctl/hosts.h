@@ -8,7 +8,7 @@
 
 /**
  * struct hosts - what the node knows about hosts at one moment; all zero at first
- * @cluster: its record
+ * @cluster: its record. Without a quorum, no other host counts as being in the view
  * @node: the node itself
  * @peers: its peers
  */
@@ -21,6 +21,8 @@ struct hosts {
 /* Fill or refresh @hosts, which invalidates all pointers into it. Return 0 or -errno. */
 int hosts_read(struct hosts *hosts, struct gsock_ctx *ctx);
 void hosts_free(struct hosts *hosts);
+/* Return true if the node has a quorum. */
+bool hosts_have_quorum(const struct hosts *hosts);
 
 #define for_each_host(host, cluster)  \
 	for (host = (cluster)->hosts; \

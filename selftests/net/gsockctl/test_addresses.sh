@@ -37,7 +37,7 @@ assign() {
 # boot_at N ADDRESS
 boot_at() { power_on "$1" && assign "$1" "$2" && on "$1" systemctl boot; }
 
-# Succeed if all hosts are in one view, expect three votes, and find nothing wrong.
+# Succeed if all hosts are in one view, count three votes, and find nothing wrong.
 whole() {
 	local i
 	for i in 1 2 3; do
@@ -106,14 +106,13 @@ one_moves() {
 all_move() {
 	local i
 	renumber 10.0.0.9 && edit 10.0.0.1 10.0.0.91 && edit 10.0.0.2 10.0.0.92 &&
-		edit 10.0.0.83 10.0.0.93 && lost_quorum &&
-		gives 1 'lost its quorum' on 1 gsockctl restore || return
-	for i in 1 2 3; do on "$i" systemctl restart gsock || return; done
+		edit 10.0.0.83 10.0.0.93 && lost_quorum || return
+	for i in 1 2 3; do on "$i" systemctl reload gsock || return; done
 	recovers
 }
 check 'a cluster without a key starts with addresses' cluster plain 10.0.0.{1,2,3}
 check 'a host that has moved waits for the files' one_moves
-check 'all move, and the new file needs a restart' all_move
+check 'all move, and a reload without a quorum suffices' all_move
 
 power_off 1 2 3
 check 'all nodes can be removed' nodes_down

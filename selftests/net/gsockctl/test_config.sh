@@ -90,56 +90,27 @@ restarts() {
 check 'orderly restarts earn no hold-off' restarts
 check 'the other nodes were never suspended' undisturbed
 
-# ---- mistyped votes ----
+# ---- a mistyped number of hosts ----
 
-check 'too many expected votes are refused' \
-	says 1 'no majority of the expected votes' ctl 3 node set expected-votes 33
-check 'the same in a file that is reloaded' \
-	says 1 'no majority' service_start 3 'node set expected-votes 33'
-check 'too few expected votes are refused' \
-	says 1 'expected-votes: .*split brain' ctl 3 node set expected-votes 1
-check 'more votes than the three nodes have are refused' \
-	says 1 'expected-votes: more votes than the' ctl 3 node set expected-votes 5
-check 'a weight without the total is refused' \
-	says 1 'votes: more than one vote needs expected-votes' ctl 3 node set votes 3 --force
-check 'the number can be forced' ctl 3 node set expected-votes 33 --force
-check 'status reports it on another node' wait_for 10 says 1 'expects 33 votes' ctl 1 status
-check 'the view keeps its number' field_is 1 expected_decided 3
-check 'status warns that absent nodes could form a cluster' \
-	says 1 'split brain is possible: .* 33 votes, .* only 3 and still expects 3,' ctl 3 status
-forced_is_saved() {
-	ctl 3 save >"$dir/saved" && ctl 3 restore "$dir/saved" && field_is 3 forced true
+check 'it has no effect on a node with a record' eval 'ctl 3 node set bootstrap-expect 33 && confirms 3'
+is_saved() {
+	ctl 3 save >"$dir/saved" && service_start 3 && field_is 3 bootstrap_expect 0 &&
+		ctl 3 restore "$dir/saved" && field_is 3 bootstrap_expect 33
 }
-check 'save and restore keep a forced number' forced_is_saved
+check 'restore resets a setting that the file omits, and save keeps it' is_saved
 
 power_off 3
 link_up 3
-service_start 3 'node set expected-votes 33'
-check 'a node that boots with too many votes is not admitted' \
-	wait_for 20 says 1 '10.0.0.3 is not admitted' ctl 1 status
-check 'the other nodes confirm messages' confirms 1
+service_start 3 'node set bootstrap-expect 33'
+check 'a node that boots with too high a number joins' wait_for 20 all_in_view 3 1 2 3
 check 'the other nodes were never suspended' undisturbed
-service_start 3
-check 'the node joins when the line is deleted' wait_for 20 all_in_view 3 1 2 3
 
 power_off 3
 link_up 3 && link_cut 3
-check 'a weight without the total is refused at boot' \
-	says 2 'more than one vote needs' service_start 3 'node set votes 3'
-check 'so is a total that leaves no votes for the peers' \
-	says 1 'at least 5 votes' service_start 3 'node set votes 3 expected-votes 3'
-check 'the node then has no bearer' field_is 3 reason no-bearer
-service_stop 3
-check 'too few votes in a file get a warning' \
-	says 0 'expected-votes is 1, but 3 nodes' service_start 3 'node set expected-votes 1'
-check 'that node forms no cluster of its own' no confirms 3
-ctl 3 node set expected-votes 1 --force
-check 'with force it does' wait_for 10 confirms 3
-service_start 3
-check 'restore resets a setting that the file omits' field_is 3 forced false
-check 'the node then confirms nothing' no confirms 3
+service_start 3 'node set bootstrap-expect 1'
+check 'a node with too low a number forms no cluster of its own' no confirms 3
 link_heal 3
-check 'the node joins when its link is up' wait_for 40 all_in_view 3 1 2 3
+check 'it joins when its link is up' wait_for 40 all_in_view 3 1 2 3
 
 # ---- a rolling restart that is too fast ----
 
@@ -168,12 +139,12 @@ check 'node track stores that epoch, too' wait_for 10 stored
 last=$(field 1 epoch)
 kill_bg track
 power_off 1 2 3
-for i in 1 2; do link_up $i && service_start $i; done
+for i in 1 2 3; do link_up $i && service_start $i; done
 check 'view ids grow after all nodes have rebooted' wait_for 20 epoch_above "$last"
 
-# The service sets the lowest limit. Node 1 then tracks its epochs, and node 2 cannot.
-power_off 1 2
-for i in 1 2; do link_up $i && ctl $i node set epoch-limit 1 && service_start $i; done
+# The service sets the lowest limit. Node 1 then tracks its epochs, and the others cannot.
+power_off 1 2 3
+for i in 1 2 3; do link_up $i && ctl $i node set epoch-limit 1 && service_start $i; done
 /bin/nsenter -n/run/netns/n1 gsockctl node track &
 pid[track]=$!
 floor=$(field 2 epoch_floor)
@@ -186,7 +157,7 @@ check 'it waits until a majority has stored its epoch' no wait_for 3 epoch_above
 check 'status names the node that has not' awaits_disk 2
 check 'status does not blame the other node' wait_for 10 no awaits_disk 1
 ctl 2 node set epoch-limit 0
-check 'the administrator can force it' wait_for 20 all_in_view 2 1 2
+check 'the administrator can force it' wait_for 20 all_in_view 3 1 2 3
 kill_bg track
 ctl 1 node set epoch-limit 0
 
@@ -204,7 +175,7 @@ rm -r /var/lib/gsock
 
 defaults() {
 	# A file without key lines keeps the keys.
-	ctl 1 restore - <<<'key use none' &&
+	ctl 1 cluster leave && ctl 1 restore - <<<'key use none' &&
 		diff <(ctl 1 save | grep -v ' id ') <(unshare -n gsockctl save | grep -v ' id ')
 }
 check 'an empty file gives the settings of a new node' defaults

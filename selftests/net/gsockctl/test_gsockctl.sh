@@ -61,7 +61,7 @@ three_nodes() {
 		in_cut_node $i ip link set e0 up
 		in_cut_node $i ip link set lo up
 		in_cut_node $i gsockctl key use "$(cluster_key)"
-		in_cut_node $i gsockctl node set id $i cluster cut expected-votes 3
+		in_cut_node $i gsockctl node set id $i cluster cut bootstrap-expect 3
 		in_cut_node $i unshare -u sh -c "
 			echo n$i >/proc/sys/kernel/hostname
 			gsockctl bearer add 10.7.0.$i"
@@ -166,7 +166,7 @@ check_command 0 'gsockctl node set' node help
 check_command 0 'Example' node set help
 check_command 0 'Example' bearer add --help
 check_command 0 'Example' help peer del
-for noun in status why node bearer peer key group member counters monitor cat tap ping perf socket save restore; do
+for noun in status why node bearer peer key group member counters monitor cat tap ping perf socket save restore cluster; do
 	check_command 0 "gsockctl $noun" "$noun" help
 done
 check_command 2 "did you mean 'bearer'" baerer show
@@ -193,12 +193,10 @@ check_command 0 '^quorum +yes: 1 of 1 votes present, 1 needed' n
 check_command 0 '^state +normal' n s
 check_command 0 '^epoch +[0-9]+' -d node
 check_command 0 '^ +rank +node +host +votes +incarnation' -d node
-check_command 0 '' node set id 7 cluster demo votes 2 expected-votes 3 \
-	heartbeat 50ms detect 0.2s
+check_command 0 '' node set id 7 cluster demo bootstrap-expect 3 heartbeat 50ms detect 0.2s
 check_json id 7 node show
 check_json cluster demo node show
-check_json votes 2 node show
-check_json expected_votes 3 node show
+check_json bootstrap_expect 3 node show
 check_json heartbeat_ms 50 node show
 check_json detect_ms 200 node show
 check_command 0 '^node +7$' node show
@@ -209,18 +207,18 @@ check_command 2 "id: 'x' is not a whole number from 1 to 2147483647" node set id
 check_command 2 "id: '0' is out of range: 1 to 2147483647" node set id 0
 check_command 2 "id: '-1' is out of range" node set id -1
 check_command 2 "id: '2147483648' is out of range" node set id 2147483648
-check_command 2 "votes: '17' is out of range: 0 to 16" node set votes 17
-check_command 2 'expected-votes: .* 0 to 4096' node set expected-votes 4097
+check_command 2 'bootstrap-expect: .* 0 to 256' node set bootstrap-expect 257
+check_command 2 'volatile must be set at each start' node set volatile on
 check_command 2 'heartbeat: .* 10ms to 10s' node set heartbeat 9ms
 check_command 2 'detect: .* 30ms to 1m' node set detect 60001ms
-check_command 2 'not a whole number' node set votes 1x
-check_command 2 'not a whole number' node set votes ''
+check_command 2 'not a whole number' node set dscp 1x
+check_command 2 'not a whole number' node set dscp ''
 check_command 2 "cluster: 'a b' has a byte" node set cluster 'a b'
 check_command 2 'cluster: .* is empty' node set cluster ''
 check_command 2 'longer than 63' node set cluster "$(printf 'x%063d' 0)"
 check_command 1 'detect: .*3 heartbeats' node set heartbeat 100ms detect 200ms
 check_json heartbeat_ms 50 node show
-check_command 1 'standalone: .*expected votes; remove them first$' node set standalone on
+check_command 1 'standalone: .*bootstrap-expect; remove them first$' node set standalone on
 check_command 2 "standalone: 'yes' is not on or off" node set standalone yes
 check_command 2 'epoch-floor: .* out of range' node set epoch-floor 99999999999999999999
 check_command 1 'version: this module speaks only versions' node set version 20
@@ -231,7 +229,7 @@ check_command 0 '^node set version 21$' save
 check_command 0 '' node set version auto
 check_json version 0 node show
 check_json standalone false node show
-check_command 0 '' node set expected-votes 0 votes 1 standalone on
+check_command 0 '' node set bootstrap-expect 0 standalone on
 check 'node show: the state is normal if the local vote is a quorum' \
 	wait_for 10 sh -c 'gsockctl node show | grep -q "^state  *normal"'
 
@@ -296,8 +294,21 @@ check_command 0 '' peer del 127.0.0.1 port 7100
 check_command 0 '' peer del ::1 port 7100
 check 'peer show: prints nothing without peers' gives 0 '^$' gsockctl peer show
 check '-j peer show: prints JSON without peers, too' prints_json peer show
-check_command 0 '' node set expected-votes 1
+check_command 0 '' node set bootstrap-expect 1
 check 'group show: succeeds once the node has a quorum' wait_for 10 gsockctl group show
+
+# ---- the cluster record; test_hosts.sh has its changes ----
+
+check_command 0 '^- +volatile +1 +7 +present +\* this host' cluster
+check_json hosts.0.votes 1 cluster show
+check_json detect_ms 200 cluster show
+check_command 2 'a host is missing' cluster add
+check_command 2 "votes: '17' is out of range: 0 to 16" cluster add db4 votes 17
+check_command 2 "'votes' needs a host before it" cluster set votes 2
+check_command 2 "'votes' needs a value" cluster set db4 votes
+check_command 2 'detect: .* needs a unit' cluster set detect 50
+check_command 2 "open: 'yes' is not on or off" cluster set open yes
+check_command 2 "'remove' cannot be abbreviated" cluster rem db4
 
 # ---- unprivileged users may query, but not configure ----
 
@@ -307,14 +318,15 @@ if command -v setpriv >/dev/null; then
 			--bounding-set=-net_admin "$@"
 	}
 	for args in 'bearer add 127.0.0.1 port 7030' 'bearer del 127.0.0.1' \
-		'peer add 127.0.0.1 port 9' 'peer del 127.0.0.1' 'node set votes 3'; do
+		'peer add 127.0.0.1 port 9' 'peer del 127.0.0.1' 'node set dscp 3' \
+		'cluster set detect 1s'; do
 		verb=$(cut -d ' ' -f 1-2 <<<"$args")
 		# shellcheck disable=SC2086
 		check "not permitted: $verb" \
 			gives 1 "^gsockctl: $verb: needs CAP_NET_ADMIN\$" unprivileged gsockctl $args
 	done
 	for args in 'node show' 'bearer show' 'peer show' 'group show' \
-		'counters show'; do
+		'counters show' 'cluster show'; do
 		# shellcheck disable=SC2086
 		check "permitted: $args" unprivileged gsockctl $args
 	done
@@ -337,7 +349,7 @@ gsockctl -j monitor >"$tmp/mon.json" 2>&1 &
 monj=$!
 # Both monitors have subscribed once they have printed a notification.
 monitors_ready() {
-	gsockctl node set heartbeat 40ms && gsockctl node set heartbeat 50ms
+	gsockctl cluster set heartbeat 40ms && gsockctl cluster set heartbeat 50ms
 	[ -s "$tmp/mon" ] && [ -s "$tmp/mon.json" ]
 }
 check 'monitor: shows changes of the node' wait_for 10 monitors_ready

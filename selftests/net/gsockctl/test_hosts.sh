@@ -123,7 +123,7 @@ check 'a change that would lose the quorum is refused' \
 	gives 1 'would have no quorum' cluster 1 set db3 votes 3
 check 'force is refused with a quorum' gives 1 'has a quorum' cluster 1 force db1 db2 --yes
 
-install 3 && configure 3 1 2 3 && enable 3
+install 3 && configure 3 1 2 3 4 && enable 3
 heard() { prints '^10.0.0.3 .* up ' 1 peer show; }
 wait_for 20 heard
 check 'add refers to replace for a reinstalled host' gives 1 'cluster replace db3' cluster 1 add db3
@@ -190,7 +190,8 @@ check 'it returns without its /var/lib, and without a command' wait_for 60 healt
 # ---- force ----
 
 power_off 3 1
-wait_for 20 gives 2 '^no quorum' on 2 gsockctl status
+both_absent() { [ "$(cluster 2 show | grep -c absent)" = 2 ]; }
+check 'show does not take the last view for the present one' wait_for 20 both_absent
 check 'no change is made without a quorum' gives 1 'has no quorum' cluster 2 remove db1
 check 'force refuses a host that is not heard' gives 1 'db1 is not heard' cluster 2 force db1 db2 -y
 check 'it names the lost hosts, and needs a confirmation' \

@@ -73,8 +73,6 @@ while IFS='|' read -r line error; do
 		edited "1i $line" 1 "cannot start at boot: /etc/gsock.conf:1: .*$error"
 done <<-END
 	node set heartbeat 500ms|set detect to 1500ms or more
-	node set votes 2|needs expected-votes
-	node set votes 4 expected-votes 3|less than the 4 votes
 	node set standalone on|has no bearers
 	node set id 7|id of its own
 	node set version 2|speaks only
@@ -175,7 +173,7 @@ check 'save warns of that' gives 0 'warning: this node has no bearer' on 4 gsock
 } >"$dir/full"
 check 'a file can name 256 nodes' on 4 gsockctl restore "$dir/full"
 check 'status does not object' eval '! on 4 gsockctl | grep "a view has at most"'
-on 4 gsockctl peer add 192.0.2.4 --force
+on 4 gsockctl peer add 192.0.2.4
 check 'it reports one more' gives 2 '257 nodes are .* at most 256' on 4 gsockctl
 on 4 gsockctl restore /dev/null 2>/dev/null
 

@@ -50,7 +50,7 @@ start() {
 	for i in 1 2; do
 		link_up "$i" || return
 		write_conf '# a comment' '' "node set id $i" 'node set detect 600ms' \
-			"  node set  cluster office	votes 2 expected-votes 4" \
+			"  node set  cluster office	bootstrap-expect 2" \
 			"bearer add 10.0.0.$i" 'peer add 10.0.0.1 alias fd00::1' \
 			'peer add 10.0.0.2 port 7018 alias fd00::2' "key use $(cluster_key)"
 		ctl "$i" restore "$conf" || return
@@ -71,7 +71,7 @@ save_output() {
 	local line
 	ctl 1 save >/tmp/before
 	for line in 'node set id 1' 'node set cluster office' "key use $(cluster_key)" \
-		'node set votes 2 expected-votes 4' \
+		'node set bootstrap-expect 2' \
 		'node set heartbeat 100ms detect 600ms' 'bearer add 10.0.0.1' \
 		'peer add 10.0.0.1 alias fd00::1' 'peer add 10.0.0.2 alias fd00::2'; do
 		grep -qxF "$line" /tmp/before || { echo "no line: $line"; return 1; }
@@ -91,17 +91,17 @@ check 'restore: a rebooted node rejoins its cluster' restore_after_reboot
 # ---- lines that gsockctl rejects ----
 
 check 'an unknown noun is rejected, with its line number' \
-	rejects_lines "3: unknown noun 'baerer'" 'node set votes 3' '' 'baerer add 10.0.0.9'
+	rejects_lines "3: unknown noun 'baerer'" 'node set dscp 3' '' 'baerer add 10.0.0.9'
 check 'an unknown setting is rejected' \
-	rejects_lines "1: node set: unknown keyword 'vote5'" 'node set vote5 3'
+	rejects_lines "1: node set: unknown keyword 'votes'" 'node set votes 3'
 check 'a value out of range is rejected' \
-	rejects_lines "2: node set: votes: '17' is out of range" 'peer add 10.0.0.9' \
-	'node set votes 17'
+	rejects_lines "2: node set: dscp: '64' is out of range" 'peer add 10.0.0.9' \
+	'node set dscp 64'
 check 'a duplicate bearer is rejected' \
-	rejects_lines '2: bearer add: 10.0.0.1: bearer already exists' 'node set votes 3' \
+	rejects_lines '2: bearer add: 10.0.0.1: bearer already exists' 'node set dscp 3' \
 	'bearer add 10.0.0.1'
 check 'a duplicate peer is rejected' \
-	rejects_lines '2: peer add: fd00::2: peer already exists' 'node set votes 3' \
+	rejects_lines '2: peer add: fd00::2: peer already exists' 'node set dscp 3' \
 	'peer add fd00::2 alias 10.0.0.2'
 check 'a bearer that does not exist cannot be deleted' \
 	rejects_lines '2: bearer del: 10.0.0.1: no such bearer' 'bearer del 10.0.0.1' \
@@ -112,6 +112,8 @@ check 'a fifth bearer is rejected' \
 	rejects_lines '4: bearer add: a node has at most 4 bearers' \
 	'bearer add 10.0.0.1 port 1' 'bearer add 10.0.0.1 port 2' \
 	'bearer add 10.0.0.1 port 3' 'bearer add 10.0.0.1 port 4'
+check 'a line without a check cannot be forced' \
+	rejects_lines '1: peer add: takes no option --force' 'peer add 10.0.0.9 --force'
 check 'read-only commands are rejected' \
 	rejects_lines '1: node show: not allowed in a file' 'node show'
 check 'a file cannot abbreviate a destructive verb' \
@@ -131,7 +133,7 @@ check '-b: earlier lines are rolled back when the kernel rejects a line' \
 check 'restore: earlier lines are rolled back, too' \
 	refuses 1 "gsockctl: $conf:4: bearer add: 10.0.0.99: not an address of this node" \
 	gsockctl restore $conf
-write_conf 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500ms' 'node set votes 1'
+write_conf 'bearer add 10.0.0.1 port 7020' 'node set heartbeat 500ms' 'node set dscp 1'
 check 'inconsistent settings are rejected' \
 	refuses 1 "gsockctl: $conf:3: node set: heartbeat: detection time must be" \
 	gsockctl -b $conf

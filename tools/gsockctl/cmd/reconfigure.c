@@ -60,16 +60,11 @@ static int check_has_record(const struct change *change)
 		       "host of the cluster, or see gsockctl status");
 }
 
-static bool has_quorum(const struct change *change)
-{
-	return gsock_rec_num(change->now.node, GSOCK_A_NODE_QUORATE);
-}
-
 static int check_may_change(const struct change *change)
 {
 	if (check_has_record(change))
 		return EXIT_REFUSED;
-	if (has_quorum(change))
+	if (hosts_have_quorum(&change->now))
 		return 0;
 	return refusal(
 		change->cmd,
@@ -436,7 +431,6 @@ static int check_survivors(const struct change *change,
 {
 	const struct gsock_host *host;
 	char label[NODE_TEXT_MAX];
-	bool omits_any = false;
 
 	for_each_host(host, wanted) {
 		bool runs = host->self || host->live_node;
@@ -450,14 +444,8 @@ static int check_survivors(const struct change *change,
 			return refusal(change->cmd,
 				       "%s is running: list it too, or stop it",
 				       label);
-		if (!runs)
-			omits_any = true;
 	}
-
-	if (omits_any)
-		return 0;
-	return refusal(change->cmd, "no host is missing, so this would not "
-				    "help: see gsockctl status");
+	return 0;
 }
 
 static int confirm_force(const struct change *change,
@@ -465,11 +453,16 @@ static int confirm_force(const struct change *change,
 {
 	char label[NODE_TEXT_MAX], answer[sizeof("yes\n")];
 	const struct gsock_host *host;
+	const char *separator = ": ";
 
-	fputs("These hosts must be off, and stay off:", stderr);
-	for_each_host(host, wanted)
-		if (!host->listed[GSOCK_NEW])
-			fprintf(stderr, " %s", host_label(wanted, host, label));
+	fputs("All other hosts must be off, and stay off", stderr);
+	for_each_host(host, wanted) {
+		if (host->listed[GSOCK_NEW])
+			continue;
+		fprintf(stderr, "%s%s", separator,
+			host_label(wanted, host, label));
+		separator = " ";
+	}
 	fputs("\nIf they run, now or later, they can form a second cluster "
 	      "that grants the\n"
 	      "same locks.\n",
@@ -494,7 +487,7 @@ static int force(struct change *change, struct edit *no_edit)
 
 	if (check_has_record(change))
 		return EXIT_REFUSED;
-	if (has_quorum(change))
+	if (hosts_have_quorum(&change->now))
 		return refusal(change->cmd,
 			       "this node has a quorum: use gsockctl "
 			       "cluster remove");

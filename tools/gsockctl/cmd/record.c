@@ -11,7 +11,7 @@
 
 static const char *host_state(const struct gsock_host *host)
 {
-	if (host->in_view)
+	if (host->in_view || host->self)
 		return "present";
 	return host->live_node ? "heard" : "absent";
 }
@@ -154,7 +154,7 @@ static void show_record(const struct gsock_cluster *cluster, bool details)
 
 int cluster_show(struct cmd *cmd)
 {
-	struct gsock_cluster cluster;
+	struct hosts hosts = {};
 	struct gsock_ctx *ctx;
 	int err, ret;
 
@@ -162,16 +162,17 @@ int cluster_show(struct cmd *cmd)
 	if (ret)
 		return ret;
 
-	err = gsock_cluster_get(ctx, &cluster);
+	err = hosts_read(&hosts, ctx);
 	if (err)
 		ret = kernel_error(cmd, ctx, err);
 	else if (cmd->json)
-		cluster_print_json(&cluster);
-	else if (cluster.cluster_id)
-		show_record(&cluster, cmd->details);
+		cluster_print_json(&hosts.cluster);
+	else if (hosts.cluster.cluster_id)
+		show_record(&hosts.cluster, cmd->details);
 	else
 		puts("record        none; see gsockctl status");
 
+	hosts_free(&hosts);
 	gsock_ctx_free(ctx);
 	return ret;
 }

@@ -86,11 +86,6 @@ int change_wait(struct change *change, const char *fmt, ...)
 	return refresh(change);
 }
 
-static bool has_quorum(const struct change *change)
-{
-	return gsock_rec_num(change->now.node, GSOCK_A_NODE_QUORATE);
-}
-
 static bool was_removed(const struct change *change)
 {
 	return gsock_rec_num(change->now.node, GSOCK_A_NODE_REASON) ==
@@ -104,7 +99,7 @@ static int await_progress(struct change *change)
 	const struct gsock_host *host;
 	char label[NODE_TEXT_MAX];
 
-	if (!has_quorum(change))
+	if (!hosts_have_quorum(&change->now))
 		return change_wait(change, "a quorum (see gsockctl status)");
 	if (cluster->requested)
 		return change_wait(change, "the cluster to decide the change");
