@@ -198,6 +198,10 @@ static bool gpe_unlisted_holders_gone(const struct gpe_node *node)
 		return false;
 	if (ep->joint || ep->provisional || gpe_epoch_has_unlisted(ep))
 		return false;
+
+	/* A formation from the joint record on the disks could admit a removed host. */
+	if (!gpe_record_committed(node))
+		return false;
 	return !gpe_holds_awaited(node);
 }
 
