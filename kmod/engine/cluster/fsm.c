@@ -482,6 +482,11 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u16 path, u64 closing)
 	    gpe_has_lease(&node->ctx))
 		return;
 
+	/* The epochs of an earlier generation say nothing about a forced cluster. */
+	if (node->quorate && p->hb.record.generation <
+				     gpe_record_id_of(node->record.rec).generation)
+		return;
+
 	gpe_cluster_rejoin(node, GPE_NODE_REASON_STALE_EPOCH);
 }
 
