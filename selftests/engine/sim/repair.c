@@ -92,13 +92,20 @@ static bool request_change(struct sim_node *n)
 
 /* ---- without a quorum ---- */
 
+static bool is_admitted(const struct gpe_record *rec, const struct sim_node *n)
+{
+	const struct gpe_host *entry = record_entry(rec, n);
+
+	return rec->params[GPE_OLD].open || (entry && entry->listed[GPE_OLD]);
+}
+
 static bool holders_are_majority(const struct gpe_record *rec, enum gpe_side side)
 {
 	const struct sim_node *n;
 	u32 votes = 0;
 
 	for_each_present(n)
-		if (record_info(n).rec && record_entry(rec, n))
+		if (record_info(n).rec && record_entry(rec, n) && is_admitted(rec, n))
 			votes += record_entry(rec, n)->votes[side];
 	return 2 * votes > record_total(rec, side);
 }
@@ -106,10 +113,17 @@ static bool holders_are_majority(const struct gpe_record *rec, enum gpe_side sid
 /* Return true if the running nodes can form a cluster from @rec, which may be NULL. */
 static bool can_form(const struct gpe_record *rec)
 {
+	const struct sim_node *n;
+
 	if (rec && !rec->provisional && holders_are_majority(rec, GPE_OLD) &&
 	    holders_are_majority(rec, GPE_NEW))
 		return true;
-	return sim_alive() == sim_present() && !(rec && repair_lost_entry(rec));
+
+	/* Otherwise it takes all hosts of the record, and all their peers. */
+	for_each_present(n)
+		if (!n->host.engine || (rec && !is_admitted(rec, n)))
+			return false;
+	return !rec || !repair_lost_entry(rec);
 }
 
 /* Return the running node with the newest record, or NULL. */

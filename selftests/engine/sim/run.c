@@ -545,6 +545,17 @@ static const char *unconverged_cause(void)
 	return waiting ?: "the nodes are in two views";
 }
 
+static void trace_records(void)
+{
+	const struct sim_node *n;
+
+	for_each_present(n)
+		if (record_info(n).rec)
+			sim_trace("node %u, in state %u, ends with the record %s",
+				  n->index, n->host.engine->ctx.state,
+				  record_text(record_of(n)));
+}
+
 static void report_unconverged(void)
 {
 	struct gpe_node_info info;
@@ -569,6 +580,7 @@ static void report_unconverged(void)
 		sim_violation("V11",
 			      "the copy of node %u keeps its incarnation",
 			      S.node[SIM_COPY].index);
+	trace_records();
 	state_check_waiting();
 	sim_violation("V11", "not converged, %u up: %s (node:state/nodes)%s",
 		      up, unconverged_cause(), text);

@@ -70,6 +70,7 @@ struct sim_state {
 	u32 safe;		/* list of its safe messages */
 	bool exists;
 	bool standalone;	/* founded without a cluster, and not resumed in one */
+	bool given_up;		/* its host has been absent without a vote */
 };
 
 /* A socket. The entry is free while it is not bound. */
@@ -1019,6 +1020,8 @@ void state_bootstrap(struct sim_sock *s, const struct gpe_xfer_rec *rec,
 		     bool chosen);
 void state_donate(const struct sim_sock *s, const struct gpe_xfer_rec *rec);
 void state_install(struct sim_sock *s);
+/* Report that a view with @rec has been decided, and that @n is not in it. */
+void state_note_absent(struct sim_node *n, const struct gpe_record *rec);
 void state_check_waiting(void);
 void state_forget(struct sim_node *n);
 /* Let the replica @s change its options, and its administrator intervene. */

@@ -180,6 +180,7 @@ static void learn(const struct gpe_record *rec, const struct gpe_node_info *info
 {
 	const struct agreed_epoch *before;
 	struct agreed_epoch *e;
+	struct sim_node *n;
 	u32 i;
 
 	all.epoch = sim_grow(all.epoch, all.n_epochs, sizeof(*all.epoch));
@@ -192,6 +193,10 @@ static void learn(const struct gpe_record *rec, const struct gpe_node_info *info
 		abort();
 	for (i = 0; i < e->n; i++)
 		e->inc[i] = info->nodes[i].inc;
+
+	for_each_present(n)
+		if (n->host.engine && !has_node(e, n->host.engine->ctx.inc))
+			state_note_absent(n, rec);
 
 	check_votes(rec, info);
 	before = find(info->prev_epoch);

@@ -91,6 +91,19 @@ void state_message(struct sim_sock *s, u64 id)
 		s->state.safe = append(s->state.safe, id);
 }
 
+/* A cluster waits only for the donors on hosts with votes. */
+void state_note_absent(struct sim_node *n, const struct gpe_record *rec)
+{
+	const struct gpe_host *entry = record_entry(rec, n);
+	u32 i;
+
+	if (entry && entry->votes[GPE_OLD])
+		return;
+	for (i = 0; i < S.n_socks; i++)
+		if (n->sock[i].state.exists)
+			n->sock[i].state.given_up = true;
+}
+
 /* V14 (a): the chosen @s has all safe messages that a living donor has read. */
 static void check_choice(const struct sim_sock *s)
 {
@@ -101,7 +114,7 @@ static void check_choice(const struct sim_sock *s)
 	    s->closing)
 		return;
 	while ((t = next_donor(t, s->group))) {
-		if (t->state.standalone || !t->base.local)
+		if (t->state.standalone || t->state.given_up || !t->base.local)
 			continue;
 		id = missing(t->state.safe, s->state.safe);
 		if (id >= 0)
@@ -173,6 +186,7 @@ void state_install(struct sim_sock *s)
 			      "which it has read",
 			      s->node->index + 1, s->base.port, id);
 	s->state = snap->state;
+	s->state.given_up = false;
 	for (at = s->xfer.queued; at; at = all.link[at - 1].prev)
 		s->state.safe = append(s->state.safe, all.link[at - 1].id);
 }

@@ -95,20 +95,23 @@ static u8 version_of(u64 epoch)
 	return 0;
 }
 
-/* Return true if a node outside the mask @in might be locked out above @version. */
-static bool absent_matters(struct gpe_set in, u8 version)
+/* Return true if a host of @rec outside the mask @in might be locked out above @version. */
+static bool absent_matters(const struct gpe_record *rec, struct gpe_set in, u8 version)
 {
-	u32 i;
+	const struct sim_node *n;
 
-	for (i = 0; i < S.n_nodes; i++)
-		if (!gpe_set_has(in, i) && !S.node[i].absent &&
-		    highest_min[i] <= version)
+	for_each_present(n) {
+		const struct gpe_host *entry = record_entry(rec, n);
+
+		if (entry && entry->listed[GPE_OLD] && !gpe_set_has(in, n->index) &&
+		    highest_min[n->index] <= version)
 			return true;
+	}
 	return false;
 }
 
 /* Check the version of a new epoch, whose predecessor had @before, or 0. */
-static void check_choice(const struct gpe_node_info *info, u8 before)
+static void check_choice(const struct gpe_record *rec, const struct gpe_node_info *info, u8 before)
 {
 	u8 base = before, permitted = U8_MAX, used = 0;
 	bool all_set = true;
@@ -139,13 +142,13 @@ static void check_choice(const struct gpe_node_info *info, u8 before)
 			      info->version, permitted);
 	if (all_set || (!before && info->version <= used))
 		return;
-	if (absent_matters(in, before ?: U8_MAX))
+	if (absent_matters(rec, in, before ?: U8_MAX))
 		sim_violation("version",
 			      "version %u is chosen by only %u nodes",
 			      info->version, gpe_set_count(in));
 }
 
-static void check_new_epoch(const struct gpe_node_info *info)
+static void check_new_epoch(const struct gpe_record *rec, const struct gpe_node_info *info)
 {
 	u8 before = version_of(info->prev_epoch);
 
@@ -153,7 +156,7 @@ static void check_new_epoch(const struct gpe_node_info *info)
 		sim_violation("version", "the version falls from %u to %u",
 			      before, info->version);
 	if (before || !info->prev_epoch)
-		check_choice(info, before);
+		check_choice(rec, info, before);
 	epochs = sim_grow(epochs, n_epochs, sizeof(*epochs));
 	epochs[n_epochs++] =
 		(struct epoch_version){ info->epoch, info->version };
@@ -166,10 +169,10 @@ void version_observe(const struct sim_node *n, const struct gpe_node_info *info)
 	p->permitted = max_t(u8, p->permitted, n->proto.set ?: n->proto.max);
 	p->set |= n->proto.set != 0;
 	if (!info->epoch || info->epoch == n->last_epoch ||
-	    !info->cfg.clustered)
+	    !info->cfg.clustered || !record_of(n))
 		return;
 	if (!version_of(info->epoch))
-		check_new_epoch(info);
+		check_new_epoch(record_of(n), info);
 	if (version_of(info->epoch) != info->version)
 		sim_violation("version",
 			      "epoch %llu has the versions %u and %u",

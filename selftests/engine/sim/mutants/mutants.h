@@ -121,8 +121,6 @@
 	  "a silent node is never suspected")                                  \
 	X(NO_CLIQUE, "Asymmetric links", "disruption",                         \
 	  "a view includes nodes without two-way links")                       \
-	X(UNSIZED_SHRINKS, "Unknown cluster size", "V10",                      \
-	  "a node without expected votes lets the number fall")                \
 	X(HELLO_ONCE, "Hello", "V11",                                          \
 	  "a node sends HELLO only once")                                      \
 	X(NEVER_YIELD, "Split brain", "V11",                                   \
@@ -131,18 +129,10 @@
 	  "a node yields before it knows the round trip")                      \
 	X(NO_QUORUM, "Quorum", "V10",                                          \
 	  "a ballot is decided without a quorum")                              \
-	X(SURVIVORS_MINORITY, "Survivors", "V10",                              \
-	  "survivors continue with a minority of the expected votes")          \
-	X(SECOND_NODE_ACCEPTED, "One node per peer", "votes",                  \
-	  "two nodes with different ids share a peer")                         \
-	X(SECOND_NODE_INHERITS, "One node per peer", "votes",                  \
-	  "a refused node takes the peer when the first is silent")            \
-	X(SUPERSEDED_RETURNS, "One node per peer", "votes",                    \
-	  "a node returns to a peer that another has taken")                   \
-	X(SINGLETON_OUTNUMBERED, "Admission", "V10",                           \
-	  "a single node goes on against a majority of new ones")              \
-	X(VOTE_PER_ADDRESS, "One vote per peer", "votes",                      \
-	  "each address of a multihomed node counts as a node")                \
+	X(SURVIVORS_MINORITY, "Quorum", "V10",                                 \
+	  "a quorum is counted by the votes of the view")                      \
+	X(VOTE_PER_ADDRESS, "First formation", "peers",                        \
+	  "each address of a multihomed node counts as a host")                \
 	X(HOLDER_FORGOTTEN, "Absent holders", "overlap",                       \
 	  "a lost holder gets no record")                                      \
 	X(GUARD_WITHOUT_STOP, "Absent holders", "overlap",                     \
@@ -175,14 +165,8 @@
 	  "a holder resumes without a record")                                 \
 	X(OUTAGE_NEVER_ENDS, "Resumption", "lock-progress",                    \
 	  "a holder that has resumed still loses its hold")                    \
-	X(FORMATION_BASE_WAIT, "New cluster", "overlap",                       \
-	  "an incomplete cluster waits only for the default times")            \
 	X(UNKNOWN_IGNORED, "New cluster", "overlap",                           \
 	  "a request does not wait for unknown holders")                       \
-	X(COMPLETE_NO_WAIT, "New cluster", "overlap",                          \
-	  "a cluster with all votes does not wait")                            \
-	X(VOTELESS_LONG_TIMES, "New cluster", "overlap",                       \
-	  "a node without votes permits long times")                           \
 	X(REFUSED_NOT_AWAITED, "Refused holders", "overlap",                   \
 	  "the barrier does not wait for a refused holder")                    \
 	X(FORCE_REPEATED, "Force", "overlap",                                  \
@@ -507,26 +491,104 @@
 	  "nonces come from the generator for jitter")                         \
 	X(NO_TIE_BREAKER, "Quorum", "V10",                                     \
 	  "any half of the votes is a quorum")                                 \
-	X(HALF_OF_FOUR, "Half only of two", "V10",                             \
-	  "survivors with half of four expected votes continue")               \
-	X(EXPECTED_TOO_LOW, "Minimum of expected votes", "V10",                \
-	  "a view expects fewer votes than its nodes have")                    \
+	X(HALF_OF_FOUR, "Quorum", "V10",                                       \
+	  "the half with the senior continues, of any number of votes")        \
+	X(RECORD_NOT_ADOPTED, "Record", "record",                              \
+	  "a node that has a record does not take that of a formation")        \
+	X(STALE_REVISION, "Commit", "record",                                  \
+	  "the acknowledgement of an earlier record counts")                   \
+	X(DISK_BY_NAME, "Hosts", "record",                                     \
+	  "a host with another disk is recognized by its name")                \
+	X(ENTRY_SHARED, "Hosts", "record",                                     \
+	  "a second machine with the name of a host is admitted")              \
+	X(NAME_CHANGES, "Hosts", "record",                                     \
+	  "a volatile host that has a record changes its name")                \
+	X(NEW_ID_KEEPS_RECORD, "Hosts", "record",                              \
+	  "a volatile host keeps its record under a new node id")              \
+	X(UNLISTED_ADMITTED, "Admission", "record",                            \
+	  "a closed record admits any node")                                   \
+	X(ADDED_HOST_EARLY, "Admission", "record",                             \
+	  "a host is admitted by the new configuration of a change")           \
+	X(CLUSTERS_MERGE, "Split brain", "record",                             \
+	  "cluster ids are not compared")                                      \
+	X(JOINT_OLD_ONLY, "Joint record", "V10",                               \
+	  "the old configuration alone makes a quorum")                        \
+	X(JOINT_NEW_ONLY, "Joint record", "V10",                               \
+	  "the new configuration alone makes a quorum")                        \
+	X(JOINT_FORMS_ONE_SIDE, "Joint record", "V10",                         \
+	  "a formation counts only the old configuration")                     \
+	X(CHANGES_OVERLAP, "Joint record", "record",                           \
+	  "a change is requested during another")                              \
+	X(CHANGE_COSTS_QUORUM, "Joint record", "record",                       \
+	  "a change to a configuration without a quorum is accepted")          \
+	X(FINAL_UNSTORED, "Commit", "V10",                                     \
+	  "a change ends before the joint record is stored")                   \
+	X(FINAL_NEVER, "Commit", "V11",                                        \
+	  "a lineage does not finish the change of an earlier one")            \
+	X(REMOVED_STAYS, "Removal", "V11",                                     \
+	  "a removed host stays in the view")                                  \
+	X(REMOVED_LEAVES_EARLY, "Removal", "disruption",                       \
+	  "a removed host leaves before the record is committed")              \
+	X(REMOVAL_UNFLAGGED, "Unlisted holders", "overlap",                    \
+	  "a removal does not set the flag")                                   \
+	X(OPEN_UNFLAGGED, "Unlisted holders", "overlap",                       \
+	  "a record that becomes open does not get the flag")                  \
+	X(FORCE_UNFLAGGED, "Unlisted holders", "overlap",                      \
+	  "a forced record does not get the flag")                             \
+	X(BLANK_UNFLAGGED, "Unlisted holders", "overlap",                      \
+	  "a formation that needs blank nodes does not set the flag")          \
+	X(FLAG_CLEARED_EARLY, "Unlisted holders", "overlap",                   \
+	  "the flag is cleared while a holder is awaited")                     \
+	X(FLAG_FOREVER, "Unlisted holders", "lock-progress",                   \
+	  "the flag is never cleared")                                         \
+	X(FLAG_IGNORED_BY_LEASE, "Unlisted holders", "V15",                    \
+	  "a formation of all hosts never waits for leases")                   \
+	X(FORMATION_NO_WAIT, "New cluster", "overlap",                         \
+	  "an incomplete cluster does not wait for holders")                   \
+	X(VOTELESS_NOT_AWAITED, "New cluster", "overlap",                      \
+	  "a view with all votes counts as complete")                          \
+	X(FORCE_BESIDE_QUORUM, "Force", "record",                              \
+	  "a node that has a quorum is forced")                                \
+	X(FORCE_UNREACHED, "Force", "record",                                  \
+	  "a forced record lists a host that is not reached")                  \
+	X(FORCE_NOT_PROVISIONAL, "Force", "V10",                               \
+	  "a majority of the forced hosts suffices at once")                   \
+	X(GENERATION_UNRANKED, "Force", "V11",                                 \
+	  "records are ordered only by their epochs")                          \
+	X(YIELD_BY_EPOCH, "Split brain", "record",                             \
+	  "the generation does not decide which component yields")             \
+	X(STANDALONE_FORGETS, "Standalone", "V10",                             \
+	  "a host becomes standalone although its record has others")          \
+	X(SINGLETON_REJOINS, "Standalone", "disruption",                       \
+	  "a cluster of one leaves its view when it gets a peer")              \
+	X(OLDER_RECORD_FORMS, "Newest record", "V10",                          \
+	  "a node with a newer record takes part in a formation")              \
+	X(RECORD_NOT_RENEWED, "Newest record", "record",                       \
+	  "a formation leaves the record its epoch")                           \
+	X(BLANK_VOTES, "Blank nodes", "V10",                                   \
+	  "the vote of a blank node counts in a formation")                    \
+	X(BLANK_PEERS_IGNORED, "Blank nodes", "V10",                           \
+	  "the hosts of the record suffice, whatever peers they have")         \
+	X(FIRST_BY_MAJORITY, "First formation", "V10",                         \
+	  "a majority of the hosts suffices for the first formation")          \
+	X(NOT_PROVISIONAL, "First formation", "V10",                           \
+	  "a majority is a quorum before the first record is stored")          \
+	X(RECORD_UNHEARD, "First formation", "V10",                            \
+	  "blank nodes start a cluster although they hear of a record")        \
+	X(PROMISE_NEVER_LAPSES, "Lapsed promise", "record",                    \
+	  "a vote in an epoch leaves the promise for a formation valid")       \
+	X(LEASE_NOT_SHORTENED, "Detection time", "V15",                        \
+	  "a long lease lasts into an epoch with a short detection time")      \
+	X(WAIT_BY_SHORTER, "Detection time", "V15",                            \
+	  "a joint record counts with its new detection time alone")           \
+	X(LEASE_BY_LONGER, "Detection time", "V15",                            \
+	  "leases follow a raised detection time before it is stored")         \
+	X(FLAG_CLEARED_UNSTORED, "Unlisted holders", "record",                 \
+	  "the flag is cleared before the final record is stored")             \
 	X(ALONE_WITHOUT_BEARER, "Standalone", "V10",                           \
 	  "a node without a bearer is a cluster of its own")                   \
-	X(ALONE_WITHOUT_PEERS, "Standalone", "V10",                            \
+	X(ALONE_WITHOUT_PEERS, "First formation", "V10",                       \
 	  "a node without peers forms a cluster of its own")                   \
-	X(EXPECTED_BELOW_PEERS, "One vote per peer", "votes",                  \
-	  "a node expects fewer votes than it has peers")                      \
-	X(FORMATION_ANY_VOTES, "Admission", "V11",                             \
-	  "a formation includes a node that expects too many votes")           \
-	X(ADMIT_ANY_VOTES, "Admission", "disruption",                          \
-	  "a newcomer that expects too many votes is admitted")                \
-	X(EXPECTED_NEVER_WAITS, "Admission", "disruption",                     \
-	  "a survivor's expected votes apply without a majority")              \
-	X(VOTES_NEVER_WAIT, "Admission", "disruption",                         \
-	  "a survivor gives up a vote that the quorum needs")                  \
-	X(NEWCOMERS_SINGLY, "Admission", "V11",                                \
-	  "each newcomer must make a majority by itself")                      \
 	X(GOODBYE_FLAPS, "Flap damping", "V11",                                \
 	  "a node is held off after a GOODBYE")                                \
 	X(OUTAGE_HASTY, "End of an outage", "disruption",                      \
@@ -575,8 +637,8 @@
 	  "a successor skips numbers beyond the limits")                       \
 	X(ALL_DISKS_AWAITED, "Stored epochs", "V11",                           \
 	  "an admission waits for the disks of all survivors")                 \
-	X(FORMATION_BY_HALF, "Formation", "V10",                               \
-	  "half of the expected votes suffice for a formation")                \
+	X(FORMATION_BY_HALF, "Newest record", "V10",                           \
+	  "half of the votes suffice for a formation")                         \
 	X(FORMATION_NO_SUSPENDED, "Formation", "V11",                          \
 	  "suspended nodes take no part in formations")                        \
 	X(EPOCH_FROM_WALL_CLOCK, "Epoch numbers", "V11",                       \
@@ -919,8 +981,6 @@
 	  "long round trips stretch a lease without a limit")                  \
 	X(RESTART_TRUSTS_RTT, "Longest grant", "V15",                          \
 	  "a restarted node waits only for what it would grant now")           \
-	X(SETTING_FREES_VOTE, "Longest grant", "V15",                          \
-	  "a lower detection time shortens the wait after a start")            \
 	X(RESTART_FREES_VOTE, "Grants bind formations", "V15",                 \
 	  "a node that has just started votes for a formation")                \
 	X(SHORT_GRANT_VOID, "Longest grant", "V11",                            \

@@ -243,6 +243,42 @@ static void change_lost(void)
 		fail("record", "a change that was passed over should not return");
 }
 
+/*
+ * Node 2 promises a formation to node 1, which has restarted. Before that proposal arrives,
+ * node 2 votes for the next epoch of node 0, and is suspended again.
+ */
+static void lapsed_promise(void)
+{
+	use_disks();
+	S.heartbeat_ns = 10 * SIM_MS;
+	S.detect_ns = 60 * SIM_MS;
+	S.working = false;
+	form_as(NULL);
+
+	cut(all(), all(), true);
+	reboot(bit(1));
+	run_ms(FORGOTTEN_GRANT_MS);
+	tap(2, 1, GPE_PK_PREPARE, SIM_DROP);
+	tap(1, 2, GPE_PK_ACCEPT, SIM_DROP);
+	tap(2, 0, GPE_PK_PREPARE, SIM_DROP);
+	tap(2, 0, GPE_PK_ACCEPTED, SIM_DROP);
+	gather(bit(1) | bit(2));
+	await_sent(1, 2, GPE_PK_ACCEPT, BOUND_MS);
+	tap(1, 2, GPE_PK_PREPARE, SIM_DROP);
+
+	cut(bit(0), bit(2), false);
+	cut(bit(2), bit(0), false);
+	await_sent(2, 0, GPE_PK_ACCEPTED, BOUND_MS);
+	split(bit(0), true);
+	expect_state(2, GPE_ST_SUSPENDED, BOUND_MS, "the node should be suspended");
+
+	tap(1, 2, GPE_PK_ACCEPT, SIM_PASS);
+	await_sent(2, 1, GPE_PK_ACCEPTED, BOUND_MS);
+	if (!S.failed && n_sent(2, 1, GPE_PK_ACCEPTED))
+		fail("record", "the promise for the formation should have lapsed");
+	tap_end();
+}
+
 /* ---- changes ---- */
 
 /* During a change, one side has a majority of the old votes, and the other of the new. */
@@ -257,6 +293,30 @@ static void joint_split(void)
 	split(bit(0) | bit(1), true);
 	run_ms(BOUND_MS);
 	expect_no_quorum(all(), WATCH_MS, "a quorum needs both configurations");
+}
+
+/* Likewise, and all hosts restart with the joint record. */
+static void joint_restart(void)
+{
+	u32 i;
+
+	use_disks();
+	form_as("11100");
+	request_hosts(0, "00111");
+	await_joint(all());
+
+	/* No ballot ends the change, while the hosts store it. */
+	cut(all(), all(), true);
+	run_ms(4 * SIM_WRITE_MS_MAX);
+	crash(all());
+	gather(bit(0) | bit(1));
+	gather(bit(2) | bit(3) | bit(4));
+	start(all());
+	expect_no_quorum(all(), 2 * WATCH_MS, "a formation needs both configurations");
+
+	for (i = 0; i < S.n_nodes && !S.failed; i++)
+		if (info_of(i).epoch)
+			fail("V10", "no view should have been decided");
 }
 
 /* The old majority stores nothing of a change, and restarts apart from the new one. */
@@ -347,21 +407,41 @@ static void added_host_waits(void)
 	expect_view(all(), REUNION_MS, "the added host should be admitted");
 }
 
+/* Run until node @i has just got the final record with @hosts, and let no disk store that. */
+static void stall_final(u32 i, const char *hosts)
+{
+	u64 end = S.now + BOUND_MS * SIM_MS;
+
+	while (!S.failed && S.now < end && !has_hosts(i, hosts))
+		run_steps(1);
+	stall_disks(all());
+}
+
+/* While the disks have the joint record, the removed host could return after a restart. */
+static void removal_unstored(void)
+{
+	use_disks();
+	form_as(NULL);
+	crash(bit(0));
+	expect_view(all() & ~bit(0), BOUND_MS, "the others should go on");
+	request_hosts(1, "-11");
+	stall_final(1, "-11");
+
+	run_ms(BOUND_MS);
+	if (!S.failed && !record_of(&S.node[1])->unlisted_holders)
+		fail("record", "the flag should stay until the removal is stored");
+}
+
 /* The removed host stays until the final record is stored, then leaves, and stays out. */
 static void removed_host(void)
 {
 	const u32 rest = all() & ~bit(0);
-	u64 end;
 
 	use_disks();
 	form_as(NULL);
 	request_hosts(0, "-11");
 	await_joint(all());
-	for (end = S.now + BOUND_MS * SIM_MS;
-	     !S.failed && S.now < end && !has_hosts(0, "-11");)
-		run_steps(1);
-
-	stall_disks(all());
+	stall_final(0, "-11");
 	run_ms(100);
 	expect_same_view(all(), 2000, "the removed host should wait for the disks");
 
@@ -464,6 +544,34 @@ static void majority_lost(void)
 	wipe(bit(3) | bit(4));
 }
 
+/*
+ * Node 0 is forced, with the hosts that it reaches, while node 2 has yet to restart. That
+ * node has a majority by itself, and is cut off right after the force.
+ */
+static void force_interrupted(void)
+{
+	u32 i;
+
+	use_disks();
+	form_as("113");
+	crash(bit(2));
+	run_ms(BOUND_MS);
+	expect_result(operator_force(&S.node[0], all()), -EHOSTUNREACH,
+		      "a force should list only hosts that are reached");
+
+	/* No formation comes before the force. */
+	for (i = 0; i < S.n_nodes; i++)
+		tap(i, (i + 1) % S.n_nodes, GPE_PK_PREPARE, SIM_DROP);
+	start(bit(2));
+	run_ms(500);
+	expect_result(operator_force(&S.node[0], all()), 0,
+		      "the force should be permitted");
+	tap_end();
+	split(bit(2), true);
+	expect_view(bit(2), REUNION_MS, "the old majority should form a cluster");
+	run_ms(WATCH_MS);
+}
+
 /* A node is forced while the others go on, and reach far higher epochs. They yield. */
 static void false_force(void)
 {
@@ -481,6 +589,8 @@ static void false_force(void)
 	expect_view(others, REUNION_MS, "the others should form a cluster");
 	split(bit(0), false);
 	expect_view(all(), 2 * REUNION_MS, "the lower generation should yield");
+	if (!S.failed && !has_hosts(1, "1--"))
+		fail("record", "the forced record should prevail");
 }
 
 const struct sim_scenario sim_scenarios_record[] = {
@@ -503,8 +613,11 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  blank_majority },
 	{ "change-lost", "a formation passes over a joint record", 3, 3,
 	  change_lost },
+	{ "lapsed-promise", "a node votes in an epoch during a formation", 3, 3,
+	  lapsed_promise },
 	{ "joint-split", "a partition separates the old and the new majority",
 	  5, 5, joint_split },
+	{ "joint-restart", "likewise, and all hosts restart", 5, 5, joint_restart },
 	{ "joint-unstored", "the old majority does not store a change", 5, 5,
 	  joint_unstored },
 	{ "change-interrupted", "the power fails during a change", 5, 5,
@@ -513,6 +626,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  changes_refused },
 	{ "added-host-waits", "a host is added while the disks are stalled", 4,
 	  4, added_host_waits },
+	{ "removal-unstored", "no disk stores the end of a removal", 3, 3,
+	  removal_unstored },
 	{ "removed-host", "a host removes itself", 3, 3, removed_host },
 	{ "reinstalled", "a host returns with an empty disk", 3, 3, reinstalled },
 	{ "same-name", "two volatile machines have one name", 4, 4, same_name },
@@ -520,6 +635,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  volatile_renamed },
 	{ "majority-lost", "the hosts that are left are forced", 5, 5,
 	  majority_lost },
+	{ "force-interrupted", "a forced host is cut off, and forms a cluster", 3,
+	  3, force_interrupted },
 	{ "false-force", "a host is forced beside a quorum", 3, 3, false_force },
 	{ 0 }
 };
