@@ -355,10 +355,10 @@ TEST(refusals_keep_errno_text_and_attribute)
 	EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_GROUP_NAME);
 
 	ASSERT_EQ(gsock_settings_new(&set), 0);
-	EXPECT_EQ(gsock_settings_put_num(set, GSOCK_A_NODE_VOTES, 1), 0);
-	EXPECT_EQ(gsock_settings_put_num(set, GSOCK_A_NODE_VOTES, 17), 0);
+	EXPECT_EQ(gsock_settings_put_num(set, GSOCK_A_NODE_DSCP, 1), 0);
+	EXPECT_EQ(gsock_settings_put_num(set, GSOCK_A_NODE_DSCP, 64), 0);
 	EXPECT_EQ(gsock_node_set(ctx, set), -ERANGE);
-	EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_NODE_VOTES);
+	EXPECT_EQ(gsock_error_attr(ctx), GSOCK_A_NODE_DSCP);
 	gsock_settings_free(set);
 
 	/* A successful request clears the error in the context. */

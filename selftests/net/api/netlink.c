@@ -25,7 +25,7 @@
 struct req {
 	struct nlmsghdr nlh;
 	struct genlmsghdr genl;
-	char attrs[4096];
+	char attrs[32768];
 };
 
 struct response {
@@ -231,8 +231,7 @@ TEST_F(nl, node_settings_out_of_range_are_refused)
 	} bad[] = {
 		{ GSOCK_A_NODE_ID, 0 },
 		{ GSOCK_A_NODE_ID, 0x80000000 },
-		{ GSOCK_A_NODE_VOTES, 17 },
-		{ GSOCK_A_NODE_EXPECTED_VOTES, 4097 },
+		{ GSOCK_A_NODE_BOOTSTRAP_EXPECT, 257 },
 		{ GSOCK_A_NODE_HEARTBEAT_MS, 9 },
 		{ GSOCK_A_NODE_HEARTBEAT_MS, 10001 },
 		{ GSOCK_A_NODE_DETECT_MS, 299 },
@@ -475,6 +474,11 @@ TEST_F(nl, attributes_of_other_commands_are_refused)
 		{ GSOCK_CMD_NODE_GET, 0, GSOCK_A_NODE_ID },
 		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_NODE_EPOCH },
 		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_NODE_INC },
+		{ GSOCK_CMD_NODE_SET, 0, GSOCK_A_NODE_VOTES },
+		{ GSOCK_CMD_RECORD_GET, NLM_F_DUMP, GSOCK_A_RECORD_GENERATION },
+		{ GSOCK_CMD_RECORD_LOAD, 0, GSOCK_A_RECORD_STORED },
+		{ GSOCK_CMD_RECORD_CHANGE, 0, GSOCK_A_RECORD_DETECT_MS },
+		{ GSOCK_CMD_RECORD_FORCE, 0, GSOCK_A_RECORD_GENERATION },
 		{ GSOCK_CMD_BEARER_ADD, 0, GSOCK_A_BEARER_STATE },
 		{ GSOCK_CMD_BEARER_DEL, 0, GSOCK_A_BEARER_DISCOVER },
 		{ GSOCK_CMD_PEER_ADD, 0, GSOCK_A_PEER_PATH },
@@ -493,6 +497,115 @@ TEST_F(nl, attributes_of_other_commands_are_refused)
 		begin(&r, family, bad[i].cmd, bad[i].flags);
 		put_u32(&r, bad[i].attr, 1);
 		REFUSED(&r, EINVAL, bad[i].attr);
+	}
+}
+
+/* Add @n volatile hosts, with the node ids from 1 on, and a vote in both configurations. */
+static void put_hosts(struct req *r, uint32_t n)
+{
+	struct {
+		struct nlattr head;
+		uint32_t value;
+	} host[] = {
+		{ { sizeof(host[0]), GSOCK_A_HOST_NODE }, 1 },
+		{ { sizeof(host[0]), GSOCK_A_HOST_VOTES }, 1 },
+		{ { sizeof(host[0]), GSOCK_A_HOST_NEW_VOTES }, 1 },
+	};
+
+	for (; host[0].value <= n; host[0].value++)
+		put(r, GSOCK_A_RECORD_HOST | NLA_F_NESTED, host, sizeof(host));
+}
+
+static void begin_record_load(struct req *r, uint32_t hosts)
+{
+	const uint64_t cluster_id = 1;
+
+	begin(r, family, GSOCK_CMD_RECORD_LOAD, 0);
+	put(r, GSOCK_A_RECORD_CLUSTER_ID, &cluster_id, sizeof(cluster_id));
+	put_u32(r, GSOCK_A_RECORD_HEARTBEAT_MS, 100);
+	put_u32(r, GSOCK_A_RECORD_DETECT_MS, 1200);
+	put_u32(r, GSOCK_A_RECORD_NEW_HEARTBEAT_MS, 100);
+	put_u32(r, GSOCK_A_RECORD_NEW_DETECT_MS, 1200);
+	put_hosts(r, hosts);
+}
+
+TEST_F(nl, malformed_records_are_refused)
+{
+	const int nest = GSOCK_A_RECORD_HOST | NLA_F_NESTED;
+	const struct nlattr too_long = { 200, GSOCK_A_HOST_NAME };
+	const struct nlattr too_short = { NLA_HDRLEN, GSOCK_A_HOST_ID };
+	const uint64_t revision = 0;
+	struct req r;
+
+	begin(&r, family, GSOCK_CMD_RECORD_STORED, 0);
+	MISSING(&r, GSOCK_A_RECORD_REVISION);
+	begin(&r, family, GSOCK_CMD_RECORD_FORCE, 0);
+	MISSING(&r, GSOCK_A_RECORD_REVISION);
+	put(&r, GSOCK_A_RECORD_REVISION, &revision, sizeof(revision));
+	MISSING(&r, GSOCK_A_RECORD_NEW_HEARTBEAT_MS);
+
+	/* A request cannot set the votes of the current configuration. */
+	put_hosts(&r, 1);
+	REFUSED(&r, EINVAL, GSOCK_A_HOST_VOTES);
+
+	/* The cluster id is missing. */
+	begin(&r, family, GSOCK_CMD_RECORD_LOAD, 0);
+	put_hosts(&r, 1);
+	REFUSED(&r, EINVAL, 0);
+
+	begin_record_load(&r, 1);
+	put(&r, nest, &too_long, sizeof(too_long));
+	REFUSED(&r, EINVAL, 0);
+	begin_record_load(&r, 1);
+	put(&r, nest, &too_short, sizeof(too_short));
+	EXPECT_NE(0, transact(&r).err);
+	begin_record_load(&r, GSOCK_HOSTS_MAX + 1);
+	REFUSED(&r, E2BIG, nest);
+
+	begin(&r, family, GSOCK_CMD_RECORD_GET, NLM_F_DUMP);
+	EXPECT_EQ(1, transact(&r).replies);
+}
+
+/* Read the rest of a dump from @fd. Return true if it has NLM_F_DUMP_INTR. */
+static bool dump_is_interrupted(int fd)
+{
+	char buf[8192] __attribute__((aligned(8)));
+	int flags = 0;
+	ssize_t len;
+
+	while ((len = recv(fd, buf, sizeof(buf), 0)) > 0) {
+		struct nlmsghdr *n = (void *)buf;
+
+		for (; NLMSG_OK(n, len); n = NLMSG_NEXT(n, len)) {
+			flags |= n->nlmsg_flags;
+			if (n->nlmsg_type == NLMSG_DONE)
+				return flags & NLM_F_DUMP_INTR;
+		}
+	}
+	abort();
+}
+
+/* The kernel writes the first part of a dump at once, and the next when that is read. */
+TEST_F(nl, new_record_interrupts_its_dump)
+{
+	static const uint32_t hosts_afterwards[] = { 255, 1 };
+	struct req load, dump;
+	int i, fd;
+
+	ASSERT_EQ(0, unshare(CLONE_NEWNET));
+	ASSERT_LE(0, fd = nl_open());
+	begin(&dump, family, GSOCK_CMD_RECORD_GET, NLM_F_DUMP);
+
+	for (i = 0; i < 2; i++) {
+		begin_record_load(&load, 256);
+		ASSERT_EQ(0, transact(&load).err);
+		ASSERT_LT(0, send(fd, &dump, dump.nlh.nlmsg_len, 0));
+		EXPECT_FALSE(dump_is_interrupted(fd));
+
+		ASSERT_LT(0, send(fd, &dump, dump.nlh.nlmsg_len, 0));
+		begin_record_load(&load, hosts_afterwards[i]);
+		ASSERT_EQ(0, transact(&load).err);
+		EXPECT_TRUE(dump_is_interrupted(fd));
 	}
 }
 
@@ -626,8 +739,8 @@ TEST_F(nl, refused_request_changes_nothing)
 	ASSERT_EQ(0, getsockname(fd, (struct sockaddr *)&before, &len));
 	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
 	put_u32(&r, GSOCK_A_NODE_ID, 99);
-	put_u32(&r, GSOCK_A_NODE_VOTES, 17);
-	REFUSED(&r, ERANGE, GSOCK_A_NODE_VOTES);
+	put_u32(&r, GSOCK_A_NODE_DSCP, 64);
+	REFUSED(&r, ERANGE, GSOCK_A_NODE_DSCP);
 	begin(&r, family, GSOCK_CMD_NODE_SET, 0);
 	put_u32(&r, GSOCK_A_NODE_ID, 99);
 	put(&r, GSOCK_A_NODE_CLUSTER, "a b", 4);

@@ -110,13 +110,9 @@ static void put_any_setting(struct request *r)
 	case 3:
 		return put_u32(r, GSOCK_A_NODE_DETECT_MS, 30 + below(500));
 	case 4 ... 5:
-		return put_u32(r,
-			       ONE_OF(GSOCK_A_NODE_STANDALONE,
-				      GSOCK_A_NODE_FORCE),
-			       one_in(8) ? 2 : below(2));
+		return put_u32(r, GSOCK_A_NODE_STANDALONE, one_in(8) ? 2 : below(2));
 	default:
-		return put_u32(r, ONE_OF(GSOCK_A_NODE_VOTES, GSOCK_A_NODE_EXPECTED_VOTES),
-			       below(4));
+		return put_u32(r, GSOCK_A_NODE_BOOTSTRAP_EXPECT, below(4));
 	}
 }
 
@@ -189,6 +185,77 @@ static void put_any_member(struct request *r)
 	put_u32(r, GSOCK_A_MEMBER_PORT, addr.sgr_port);
 }
 
+static void put_u64(struct request *r, int type, uint64_t val)
+{
+	put(r, type, &val, sizeof(val));
+}
+
+/* Return the revision of the node's record. It is the first attribute of the dump. */
+static uint64_t record_revision(void)
+{
+	struct nlattr *attr;
+	uint64_t revision;
+	struct request r;
+
+	request_begin(&r, GSOCK_CMD_RECORD_GET);
+	r.head.nlmsg_flags |= NLM_F_DUMP;
+	if (request_run(&r))
+		return 0;
+
+	attr = (void *)r.attrs;
+	if (attr->nla_type == GSOCK_A_RECORD_PAD)
+		attr++;
+	memcpy(&revision, attr + 1, sizeof(revision));
+	return revision;
+}
+
+/* Add most of the nodes as hosts, usually as volatile ones. */
+static void put_any_hosts(struct request *r, bool with_current_votes)
+{
+	int node;
+
+	for (node = 1; node <= NODES + 1; node++) {
+		struct nlattr *nest;
+
+		if (one_in(node > NODES ? 2 : 8))
+			continue;
+
+		nest = put(r, GSOCK_A_RECORD_HOST | NLA_F_NESTED, "", 0);
+		if (one_in(8))
+			put_u64(r, GSOCK_A_HOST_ID, node);
+		else
+			put_u32(r, GSOCK_A_HOST_NODE, node);
+		if (with_current_votes)
+			put_u32(r, GSOCK_A_HOST_VOTES, ONE_OF(0, 1, 1, 2));
+		put_u32(r, GSOCK_A_HOST_NEW_VOTES, node > NODES ? 0 : ONE_OF(0, 1, 1, 2));
+		nest->nla_len = (char *)r + r->head.nlmsg_len - (char *)nest;
+	}
+}
+
+/* Add the attributes of the record command @cmd. */
+static void put_any_record(struct request *r, int cmd)
+{
+	bool load = cmd == GSOCK_CMD_RECORD_LOAD;
+
+	if (load) {
+		put_u64(r, GSOCK_A_RECORD_HOST_ID, ONE_OF(0, 0, below(NODES + 1)));
+		if (one_in(2))
+			return;
+		put_u64(r, GSOCK_A_RECORD_CLUSTER_ID, 1 + below(2));
+		put_u32(r, GSOCK_A_RECORD_HEARTBEAT_MS, 20 * time_scale());
+		put_u32(r, GSOCK_A_RECORD_DETECT_MS, 100 * time_scale());
+	} else {
+		put_u64(r, GSOCK_A_RECORD_REVISION, record_revision());
+	}
+	if (cmd == GSOCK_CMD_RECORD_STORED)
+		return;
+
+	put_u32(r, GSOCK_A_RECORD_NEW_HEARTBEAT_MS, 20 * time_scale());
+	put_u32(r, GSOCK_A_RECORD_NEW_DETECT_MS, ONE_OF(100, 100, 200) * time_scale());
+	put_u32(r, GSOCK_A_RECORD_NEW_OPEN, below(2));
+	put_any_hosts(r, load);
+}
+
 /* Keys are numbered. Key 0 is the key none, and there are more than a node can hold. */
 #define KEYS 7
 
@@ -256,6 +323,9 @@ static void request_any(struct request *r, int cmd)
 	case GSOCK_CMD_KEY_DERIVE:
 		put_key(r, cmd, below(KEYS), below(2));
 		break;
+	case GSOCK_CMD_RECORD_LOAD ... GSOCK_CMD_RECORD_FORCE:
+		put_any_record(r, cmd);
+		break;
 	case GSOCK_CMD_RULE_SET:
 	case GSOCK_CMD_RULE_DEL:
 		put_string(r, GSOCK_A_RULE_NAME, one_in(8) ? "*" : any_group());
@@ -305,6 +375,15 @@ static bool call_configure(void)
 	return !request_run(&r);
 }
 
+static bool call_record(void)
+{
+	struct request r;
+
+	request_any(&r, ONE_OF(GSOCK_CMD_RECORD_LOAD, GSOCK_CMD_RECORD_STORED,
+			       GSOCK_CMD_RECORD_CHANGE, GSOCK_CMD_RECORD_FORCE));
+	return !request_run(&r);
+}
+
 /* Change who may use a group. */
 static bool call_access(void)
 {
@@ -333,7 +412,7 @@ static void request_query(struct request *r)
 			      GSOCK_CMD_REJECTED_GET, GSOCK_CMD_FAULT_GET,
 			      GSOCK_CMD_KEY_GET, GSOCK_CMD_RULE_GET,
 			      GSOCK_CMD_CONTAINER_GET, GSOCK_CMD_LEFT_GET,
-			      below(GSOCK_CMD_MAX + 2)));
+			      GSOCK_CMD_RECORD_GET, below(GSOCK_CMD_MAX + 2)));
 	if (!one_in(3))
 		r->head.nlmsg_flags |= NLM_F_DUMP;
 }

@@ -86,11 +86,14 @@ static bool configure_node(int node)
 	request_begin(&r, GSOCK_CMD_NODE_SET);
 	put_u32(&r, GSOCK_A_NODE_ID, node + 1);
 	put_string(&r, GSOCK_A_NODE_CLUSTER, "default");
-	put_u32(&r, GSOCK_A_NODE_VOTES, 1);
-	put_u32(&r, GSOCK_A_NODE_EXPECTED_VOTES, NODES);
+	put_u32(&r, GSOCK_A_NODE_BOOTSTRAP_EXPECT, NODES);
+	ok = !request_run(&r);
+
+	/* A node that has a record with other times refuses these. */
+	request_begin(&r, GSOCK_CMD_NODE_SET);
 	put_u32(&r, GSOCK_A_NODE_HEARTBEAT_MS, 20 * time_scale());
 	put_u32(&r, GSOCK_A_NODE_DETECT_MS, 100 * time_scale());
-	ok = !request_run(&r);
+	ok &= !request_run(&r);
 	if (keyed)
 		ok &= request_key(GSOCK_CMD_KEY_ADD, keyed, false);
 	/* Only a node without a bearer changes between keyed and plain. */

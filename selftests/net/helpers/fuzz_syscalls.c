@@ -58,6 +58,7 @@ static const struct action actions[] = {
 	{ "query", 200, call_query, UNLOADED },
 	{ "monitor", 300, call_monitor },
 	{ "configure", 60, call_configure, UNLOADED | DISRUPTS },
+	{ "record", 30, call_record, UNLOADED | DISRUPTS },
 	{ "access", 60, call_access, UNLOADED },
 	{ "attach", 60, call_attach, UNLOADED },
 	{ "container", 2, call_container, UNLOADED },
@@ -95,7 +96,8 @@ static bool unprivileged(void)
 /* Read a sysfs file of the first node, which may be removed concurrently. */
 static bool call_sysfs(void)
 {
-	static const char *const dirs[] = { "node", "node/nodes", "group*" };
+	static const char *const dirs[] = { "node", "node/nodes", "node/record",
+					    "node/host*", "group*" };
 	char pattern[64];
 	bool ok = false;
 	glob_t files;

@@ -36,6 +36,7 @@ SETS = {s['name']: {a['name']: a for a in s['attributes']} for s in spec['attrib
 client = runpy.run_path('/root/ynl/cli.py')['main']
 used = set()
 MOVED = ['moved-port']
+UNHEARD = MOVED + ['host-index']
 
 
 def cli(*args):
@@ -91,21 +92,47 @@ def shell(command):
 
 
 def node_is_configured():
-    do('node-set', {'id': 1, 'cluster': 'ynl', 'votes': 2, 'expected-votes': 3,
+    do('node-set', {'id': 1, 'cluster': 'ynl', 'bootstrap-expect': 2,
                     'heartbeat-ms': 200, 'detect-ms': 3000})
     do('bearer-add', {'addr': address('10.0.0.1'), 'port': 7018, 'discover': 0})
     do('peer-add', {'addr': address('10.0.0.2'), 'port': 7018,
                     'alt-addr': [{'addr': address('fd00::2'), 'port': 7019}]})
     shell('''ip netns exec other gsockctl -b - <<-END
-        node set id 2 cluster ynl expected-votes 3 heartbeat 200ms detect 3000ms
+        node set id 2 cluster ynl bootstrap-expect 2 heartbeat 200ms detect 3000ms
         bearer add 10.0.0.2
         peer add 10.0.0.1
 END''')
     until(lambda: len(do('node-get').get('view', [])) == 2)
     node = do('node-get')
     has(node, 'node-get', 'do', ['max-rtt-node', 'max-rtt-us', 'container'], id=1, cluster='ynl',
-        state='normal', reason='none', total_votes=3, detect_ms=3000)
-    assert {(n['id'], n['votes']) for n in node['view']} == {(1, 2), (2, 1)}, node
+        state='normal', reason='none', total_votes=2, detect_ms=3000)
+    assert {(n['id'], n['votes']) for n in node['view']} == {(1, 1), (2, 1)}, node
+
+
+def configuration(votes):
+    """Return a request for a new configuration, with these votes by node id."""
+    return {'revision': dump('record-get')[0]['revision'], 'new-heartbeat-ms': 200,
+            'new-detect-ms': 3000, 'host': [{'node': n, 'new-votes': v} for n, v in votes.items()]}
+
+
+def record_is_changed():
+    def settled():
+        head = dump('record-get')[0]
+        return head['committed'] and not head['joint'] and not head['requested']
+
+    until(settled)
+    do('record-change', configuration({1: 2, 2: 1}))
+    until(settled)
+
+    head, *hosts = dump('record-get')
+    has(head, 'record-get', 'dump', ['host'], host_id=0, generation=0, detect_ms=3000, stored=1)
+    hosts = [message['host'][0] for message in hosts]
+    assert all(set(host) == set(SETS['host']) - {'pad'} for host in hosts), hosts
+    assert {(h['live-node'], h['votes'], h['self']) for h in hosts} == {(1, 2, 1), (2, 1, 0)}, hosts
+    has(dump('peer-get')[0], 'peer-get', 'dump', MOVED, cluster_id=head['cluster-id'])
+
+    text, _ = cli('--do', 'record-load', '--json', '{}')
+    assert 'has a bearer' in text, text
 
 
 def limits_of_the_spec_are_enforced():
@@ -125,7 +152,7 @@ def bearers_are_dumped():
 def peers_are_dumped():
     first, second = dump('peer-get')
     has(first, 'peer-get', 'dump', MOVED, addr='10.0.0.2', node=2, up=1, reason='none')
-    has(second, 'peer-get', 'dump', MOVED, addr='fd00::2', port=7019, up=0,
+    has(second, 'peer-get', 'dump', UNHEARD, addr='fd00::2', port=7019, up=0,
         config_id=first['config-id'])
 
 
@@ -138,7 +165,8 @@ def peers_are_changed():
     old = {'addr': address('10.0.0.2'), 'port': 7018}
     new = {'addr': address('10.0.0.9'), 'port': 7018}
     do('peer-set', {**old, 'alt-addr': [new], 'node': 2})
-    has(dump('peer-get')[0], 'peer-get', 'dump', MOVED, addr='10.0.0.9', expected_node=2)
+    peer = dump('peer-get')[0]
+    assert (peer['addr'], peer['expected-node']) == ('10.0.0.9', 2), peer
     do('peer-set', {**new, 'alt-addr': [old]})
 
 
@@ -189,7 +217,7 @@ def notifications_are_received():
     assert ok, text
     last = {message['name']: message['msg'] for message in json.loads(text)}
     used.update(last)
-    has(last['peer-ntf'], 'peer-get', 'dump', MOVED, node=2, up=0)
+    has(last['peer-ntf'], 'peer-get', 'dump', UNHEARD, node=2, up=0)
     has(last['group-ntf'], 'group-get', 'do', name='news')
     has(last['left-ntf'], 'left-get', 'dump', group_name='news')
     assert [n['id'] for n in last['node-ntf']['view']] == [1], last
@@ -257,18 +285,31 @@ def configuration_is_deleted():
     assert len(dump('peer-get')) == 1 and not dump('bearer-get')
 
 
+def record_is_loaded_and_forced():
+    hosts = [{'id': n, 'name': f'db{n}', 'votes': 1, 'new-votes': 1} for n in (1, 2, 3)]
+    times = {'heartbeat-ms': 200, 'detect-ms': 3000, 'new-heartbeat-ms': 200, 'new-detect-ms': 3000}
+    do('record-load', {'host-id': 1, 'cluster-id': 7, 'epoch': 9, 'host': hosts, **times})
+    do('record-force', {**configuration({}), 'host': [{'id': 1, 'new-votes': 1}]})
+
+    head, _ = dump('record-get')
+    has(head, 'record-get', 'dump', ['host'], cluster_id=7, generation=1, stored=0)
+    do('record-stored', {'revision': head['revision']})
+    assert dump('record-get')[0]['stored']
+
+
 def all_operations_of_the_spec_were_used():
     assert used == set(OPS), set(OPS) - used
 
 
 def main():
-    tests = [node_is_configured, limits_of_the_spec_are_enforced, bearers_are_dumped,
-             peers_are_dumped, groups_and_members_are_dumped, counters_are_read,
+    tests = [node_is_configured, record_is_changed, limits_of_the_spec_are_enforced,
+             bearers_are_dumped, peers_are_dumped,
+             groups_and_members_are_dumped, counters_are_read,
              peers_are_pinged, peers_are_changed,
              keys_are_changed, notifications_are_received, rejected_senders_are_dumped,
              faults_are_dumped, absent_nodes_are_forgotten, rules_are_changed,
              containers_are_attached, groups_are_administered, configuration_is_deleted,
-             all_operations_of_the_spec_were_used]
+             record_is_loaded_and_forced, all_operations_of_the_spec_were_used]
     failed = False
     shell('''ip netns add other
              ip link add eth0 type veth peer name eth0 netns other

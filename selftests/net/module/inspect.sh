@@ -19,7 +19,7 @@ wait_for 10 in_node 1 test -e $class/group0/sent
 
 documented() {
 	sed -n 's/^What:\t*//p' /root/ABI/testing/* | grep -v '/$\|<counter>' |
-		sed 's/<N>/0/; /<id>/ { s/<id>/1/p; s/1$/2/; }'
+		sed '/host<N>/ { s/<N>/1/p; s/host1/host0/; }; s/<N>/0/; /<id>/ { s/<id>/1/p; s/1$/2/; }'
 	in_node 1 gsockctl -j -a counters show | sed -n "s,^ *\"\(.*\)\":.*,$class/node/counters/\1,p"
 }
 # The driver core adds uevent and the link to the subsystem.
@@ -53,7 +53,7 @@ unacknowledged() {
 	mkfifo /tmp/lines
 	ip netns exec n2 gsockctl cat -k -m 644 jobs <>/tmp/lines >/dev/null 2>&1 &
 	pid[cat]=$!
-	set_detect_time 1 20000 && set_detect_time 2 20000 &&
+	change_detect_time 20000 &&
 		wait_for 10 in_node 1 grep -qx 2 "$class"/group0/members || return
 	link_cut 1
 	printf '%099d\n' 0 >/tmp/lines

@@ -28,6 +28,7 @@ subtest 'views report why a member left' api_leave
 subtest 'generic socket options work or are rejected' api_sockopt
 subtest 'the joins and leaves of each view yield its member list' api_view_diff
 subtest 'invalid netlink requests are rejected' api_netlink
+subtest 'the cluster record is read, checked and changed' api_record
 subtest 'bind and send have no effect when an allocation fails' api_nomem
 subtest 'a 64-bit program can use the interface' api_abi_layout
 subtest 'a 32-bit program can use the interface' api_abi_layout32
@@ -107,12 +108,11 @@ done
 
 # Without a quorum, a closed socket (an orphan) can never complete its leave. Its
 # namespace must still be destroyed within a second, including its veth device.
-configure_node() { # configure_node NETNS ID VOTES ADDRESS PEER
-	ip netns exec "$1" gsockctl node set id "$2" cluster orphan \
-		votes "$3" expected-votes 3 &&
+configure_node() { # configure_node NETNS ID ADDRESS PEER
+	ip netns exec "$1" gsockctl node set id "$2" cluster orphan bootstrap-expect 2 &&
 		ip netns exec "$1" gsockctl key use "$(cluster_key)" &&
-		ip netns exec "$1" gsockctl bearer add "$4" &&
-		ip netns exec "$1" gsockctl peer add "$5"
+		ip netns exec "$1" gsockctl bearer add "$3" &&
+		ip netns exec "$1" gsockctl peer add "$4"
 }
 
 node_shows() { # node_shows NETNS PATTERN
@@ -126,9 +126,10 @@ ip -n near addr add 10.9.0.1/24 dev v0
 ip -n far addr add 10.9.0.2/24 dev v1
 ip -n near link set v0 up
 ip -n far link set v1 up
-check 'the first node is configured' configure_node near 1 1 10.9.0.1 10.9.0.2
-check 'the second node is configured' configure_node far 2 2 10.9.0.2 10.9.0.1
+check 'the first node is configured' configure_node near 1 10.9.0.1 10.9.0.2
+check 'the second node is configured' configure_node far 2 10.9.0.2 10.9.0.1
 check 'both nodes are in one view' wait_for 10 node_shows near '^ +[01] +2 '
+check 'the second node gets the majority' ip netns exec far gsockctl cluster set 2 votes 2
 start_member orphan near
 ip -n far link set v1 down
 check 'the minority node is suspended when the link is down' \

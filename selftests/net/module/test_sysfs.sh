@@ -9,7 +9,7 @@ set -u
 
 class=/sys/class/group
 user=(setpriv --reuid 1002 --regid 1002 --clear-groups)
-explain() { in_node 1 sh -c "cd $class && grep . node/* node/nodes/* group*/*" 2>&1; }
+explain() { in_node 1 sh -c "cd $class && grep . node/* node/nodes/* node/record/* node/host*/* group*/*" 2>&1; }
 
 # reads N FILES VALUES: succeed if the FILES, which may be patterns, have these VALUES on node N.
 reads() {
@@ -17,15 +17,20 @@ reads() {
 	values=$(in_node "$1" sh -c "cd $class && cat $2") && [ "${values//$'\n'/ }" = "$3" ]
 }
 
-default_cluster() {
-	nodes_up 3 && set_detect_time 1 1200 && set_detect_time 2 1200 &&
-		set_detect_time 3 1200
-}
-check 'three nodes form a cluster' default_cluster
+DETECT_MS=1200 check 'three nodes form a cluster' nodes_up 3
 check 'the node has its id, its state and a quorum' \
 	wait_for 10 reads 1 'node/id node/state node/quorate' '1 normal 1'
 check 'each node of the view has a file with its host name' \
 	wait_for 10 reads 1 'node/nodes/1 node/nodes/2 node/nodes/3' 'n1 n2 n3'
+
+check 'the record has the hosts, their votes and the detection time' wait_for 10 reads 1 \
+	'node/record/hosts node/record/votes node/record/detect_ms node/host*/votes' \
+	"3 3 $((1200 * scale)) 1 1 1"
+host_names() { in_node 1 "${user[@]}" sh -c "sort $class/node/host*/name" | xargs echo; }
+check 'any user can read the names of these hosts' says 0 '^n1 n2 n3$' host_names
+cluster_id=$(in_node 2 cat $class/node/record/cluster_id)
+same_cluster() { ((0x$cluster_id)) && reads 1 node/record/cluster_id "$cluster_id"; }
+check 'the nodes have the same cluster id' same_cluster
 
 for n in 1 2 3; do
 	launch "member$n" "$tmp/member$n" /bin/nsenter "-n/run/netns/n$n" gsockctl cat -k secret
@@ -116,5 +121,8 @@ check "root sees another user's group" wait_for 10 reads 1 group2/name theirs
 kill -STOP "${pid[evicted]}"
 ctl 1 access add theirs
 check 'an evicted socket keeps no directory' wait_for 10 in_node 1 test ! -e $class/group2
+
+check 'a host is removed from the record' ctl 1 cluster remove n3
+check 'its directory ends' wait_for 10 reads 1 'node/record/hosts node/host*/votes' '2 1 1'
 check 'the kernel log is clean' kernel_log_clean
 finish

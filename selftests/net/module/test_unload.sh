@@ -15,7 +15,7 @@ has_members() { group_has 1 late "$1"; }
 # Queued best-effort datagrams hold a reference to the bearer's socket. The sender
 # starts as soon as a receiver joins, so it is stopped until the qdisc is installed.
 hold_packets() {
-	nodes_up 2 && set_detect_time 1 10000 && set_detect_time 2 10000 || return
+	DETECT_MS=10000 nodes_up 2 || return
 	ip netns exec n1 api_dgram send late 50 >/dev/null &
 	pid[sender]=$!
 	wait_for 10 has_members 1 && kill -STOP "${pid[sender]}" || return

@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0
 # A key does not stop the attacks that only copy datagrams. Show that such an attack works
 # against a module that lacks one rule of the protocol, and fails against the same module
-# with that rule. The attacks on the expected votes have no mutant, because no packet
-# has a part in that number.
+# with that rule. The attacks on the number of hosts of a first formation have no mutant,
+# because no packet can lower that number.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"

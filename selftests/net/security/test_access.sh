@@ -138,7 +138,7 @@ has_no_node() {
 		gives 1 userns_sockets "${tenant[@]}" -n gsockctl cat x </dev/null &&
 		gives 71 userns_sockets "${tenant[@]}" -n gsock lock x -- true &&
 		gives 71 userns_sockets "${tenant[@]}" -n gsock lock show &&
-		gives 1 userns_sockets "${tenant[@]}" -n gsockctl node set votes 1
+		gives 1 userns_sockets "${tenant[@]}" -n gsockctl node set dscp 1
 }
 check_in_guest 'with userns_sockets=0, a user namespace has no node' has_no_node
 check_in_guest "it can use its host's network namespace" \

@@ -13,7 +13,6 @@ old=$(gsockctl key generate) new=$(gsockctl key generate)
 
 on_others() { in_node 2 gsockctl "$@" && in_node 3 gsockctl "$@"; }
 changed_view() { [ "$(counter 3 view_changes)" != "$1" ]; }
-two_votes() { in_node 3 gsockctl -j node show | grep '"expected_decided": *2,'; }
 
 # A slow operator: the nodes disagree on the key until the view has changed.
 switch_keys() {
@@ -25,8 +24,8 @@ switch_keys() {
 }
 
 remove_peer() {
-	wait_for 30 all_in_view 2 2 3 && on_others peer del "$(addr 1)" &&
-		wait_for 10 two_votes && in_node 2 gsockctl save >"$dir/2.conf" &&
+	wait_for 30 all_in_view 2 2 3 && ctl 2 cluster remove 1 && on_others peer del "$(addr 1)" &&
+		wait_for 10 has_votes 2 3 && in_node 2 gsockctl save >"$dir/2.conf" &&
 		! grep "$old" "$dir/2.conf" && delivers
 }
 
@@ -50,7 +49,7 @@ check 'the network is set up' network_up
 check 'a cluster with a key forms' cluster_up
 check 'whoever has the key can read' works read
 check 'the other two nodes change to a new key, and delete the old one' switch_keys
-check 'they form a view, and delete the peer' remove_peer
+check 'they form a view, and remove the host and the peer' remove_peer
 check 'the node with the old key stays out, also after a restart' stays_out
 stop 1
 key=$new

@@ -15,7 +15,7 @@ cluster_up() {
 	for i in {1..11}; do link_up "$i" || return; done
 	for i in {1..11}; do
 		in_node "$i" gsockctl restore - <<-END || return
-			node set id $i cluster test expected-votes 11
+			node set id $i cluster test bootstrap-expect 11
 			node set heartbeat $((100 * scale))ms detect $((1200 * scale))ms
 			bearer add $(addr "$i") discover on
 		END

@@ -43,8 +43,8 @@ transfer() {
 
 start_load() {
 	local i
+	change_detect_time 1200 || return
 	for i in 1 2 3; do
-		set_detect_time "$i" 1200 || return
 		# The rate stretches each transfer over several steps.
 		tc qdisc add dev "v$i" root netem loss 5% rate 4mbit || return
 		{ wait_for 20 test -e "$dir/begin" && feed "$i"; } |

@@ -40,7 +40,7 @@ large_cluster_up() {
 	printf 'qdisc add dev v%s clsact\n' "${nodes[@]}" | tc -batch -
 	for i in "${nodes[@]}"; do
 		in_node "$i" gsockctl restore - <<-END || return
-			node set id $i cluster test expected-votes $size
+			node set id $i cluster test bootstrap-expect $size
 			node set heartbeat $((100 * scale))ms detect $((1200 * scale))ms
 			key use $key
 			bearer add $(addr "$i") discover on

@@ -13,7 +13,7 @@ attacker=9
 
 explain() { in_node 1 gsockctl status; in_node 1 gsockctl peer show; }
 
-# node_start N: configure node N of $size. It derives the expected votes from its peers.
+# node_start N: configure node N of $size. It derives the number of hosts from its peers.
 node_start() {
 	local i
 	{
@@ -66,8 +66,10 @@ attack_begins() {
 	wait_for 20 is_up 1 "$stolen" && wait_for 20 is_up 2 "$stolen"
 }
 
-# expects_all N: succeed if node N expects one vote for each node.
-expects_all() { in_node "$1" gsockctl -j node show | grep "\"expected_local\": *$size,"; }
+# expects_all N: succeed if node N counts each host once, and has one vote for each.
+expects_all() {
+	prints "\"bootstrap_hosts\": *$size," "$1" -j node show && has_votes "$size" "$1"
+}
 
 as_before() { knowledge "$1" | diff "$tmp/before.$1" -; }
 

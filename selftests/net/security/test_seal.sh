@@ -49,7 +49,7 @@ discover() {
 	local i
 	for i in 3 4; do
 		link_up "$i" && in_node "$i" gsockctl key use "$(test_key)" &&
-			in_node "$i" gsockctl node set expected-votes 2 &&
+			in_node "$i" gsockctl node set bootstrap-expect 2 &&
 			in_node "$i" gsockctl bearer add "$(addr "$i")" discover on || return
 	done
 	wait_for 20 all_in_view 2 3 4

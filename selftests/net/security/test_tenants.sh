@@ -50,7 +50,7 @@ configure() {
 	in_node 1 gsockctl bearer del 127.0.0.4 &&
 		in_node 1 gsockctl bearer add 127.0.0.4 discover on || return
 	for i in 4 1 2 3; do in_node 1 gsockctl bearer del "127.0.0.$i" || return; done
-	in_node 1 gsockctl node set expected-votes 1 &&
+	in_node 1 gsockctl node set bootstrap-expect 1 &&
 		in_node 1 gsockctl bearer add 127.0.0.1 discover on
 }
 
