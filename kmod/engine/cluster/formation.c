@@ -53,23 +53,58 @@ static bool gpe_founders_are_majority(const struct gpe_record *rec,
 	return gpe_record_majority(rec, &founders->recorded);
 }
 
+static bool gpe_is_configured(const struct gpe_node *node,
+			      const struct gpe_path *p)
+{
+	const struct gpe_path *q;
+
+	gpe_for_each_path_to(q, node, p->id, p->inc)
+		if (!q->discovered)
+			return true;
+	return false;
+}
+
+/*
+ * Add the peers that the record does not admit, such as one that is about to be added.
+ * They cannot take part, but they show that they have no quorum and no newer record.
+ */
+static void gpe_founders_add_unadmitted(const struct gpe_node *node,
+					struct gpe_founders *founders)
+{
+	const struct gpe_path *p;
+
+	gpe_for_each_path(p, node) {
+		if (gpe_path_admitted(node, p) ||
+		    gpe_formation_is_newer(node, p) ||
+		    gpe_record_is_foreign(node, &p->hb.record))
+			continue;
+		if (gpe_formation_candidate(node, p->nr) &&
+		    gpe_is_configured(node, p))
+			gpe_founders_add(founders, gpe_founder_at(node, p));
+	}
+}
+
 bool gpe_founders_suffice(const struct gpe_node *node,
 			  const struct gpe_founders *founders)
 {
 	const struct gpe_record *rec = node->record.rec;
+	struct gpe_founders all = *founders;
 
-	if (rec && gpe_founders_are_majority(rec, founders))
+	if (!rec && founders->n < founders->bootstrap_hosts)
+		return false;
+	if (!rec)
+		return founders->bootstrap_hosts;
+	if (gpe_founders_are_majority(rec, founders))
 		return true;
 
 	/*
 	 * The record may be outdated, so all peers of the founders are needed too, unless
 	 * the administrator has declared that the others are off.
 	 */
-	if (founders->n < founders->bootstrap_hosts && !node->record.forced)
+	gpe_founders_add_unadmitted(node, &all);
+	if (all.n < all.bootstrap_hosts && !node->record.forced)
 		return false;
-	if (rec)
-		return gpe_record_covered(rec, &founders->present);
-	return founders->bootstrap_hosts;
+	return gpe_record_covered(rec, &all.present);
 }
 
 /* ---- the participants ---- */
@@ -81,17 +116,6 @@ static bool gpe_bootstrap_discovers(const struct gpe_node *node)
 		return false;
 	return !node->n_configured ||
 	       node->ctx.cfg.bootstrap_expect > 1 + node->n_configured;
-}
-
-static bool gpe_is_configured(const struct gpe_node *node,
-			      const struct gpe_path *p)
-{
-	const struct gpe_path *q;
-
-	gpe_for_each_path_to(q, node, p->id, p->inc)
-		if (!q->discovered)
-			return true;
-	return false;
 }
 
 bool gpe_formation_is_newer(const struct gpe_node *node,

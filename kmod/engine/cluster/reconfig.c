@@ -202,6 +202,7 @@ static bool gpe_unlisted_holders_gone(const struct gpe_node *node)
 	/* A formation from the joint record on the disks could admit a removed host. */
 	if (!gpe_record_committed(node))
 		return false;
+
 	return !gpe_holds_awaited(node);
 }
 

@@ -209,6 +209,40 @@ static void gpe_founders_suffice__blank_majority_needs_all(void **state)
 	u_free(net);
 }
 
+static void gpe_founders_suffice__unlisted_peer_counts_if_heard(void **state)
+{
+	struct u_net *net = u_cluster(4);
+
+	(void)state;
+	change(net, 0, (u8[]){ 1, 1, 1, NO }, 7);
+	u_kill(net, 3);
+	restart(net, 1);
+	restart(net, 2);
+	assert_false(u_until(net, u_one_view(net, 7), 10000));
+
+	u_start(net, 3);
+	u_wait(net, u_one_view(net, 7), 10000);
+	u_free(net);
+}
+
+static void gpe_unlisted_holders_gone__only_after_the_commit(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+
+	(void)state;
+	u_kill(net, 2);
+	u_wait(net, u_one_view(net, 3), 3000);
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ 1, 1, NO }), 0);
+	u_wait(net, u_one_view(net, 3) && engine(net, 0)->ctx.ep.joint, 3000);
+	store(net, 3);
+	u_wait(net, record(net, 0)->n == 2, 3000);
+
+	assert_false(u_until(net, !record(net, 0)->unlisted_holders, 5000));
+	store(net, 3);
+	u_wait(net, !record(net, 0)->unlisted_holders, 3000);
+	u_free(net);
+}
+
 static void gpe_holds_await_barrier__ends_with_the_last_host(void **state)
 {
 	struct u_net *net = cluster_with_disks(3);
@@ -376,6 +410,10 @@ int main(void)
 		cmocka_unit_test(gpe_record_load__other_hosts_end_standalone),
 		cmocka_unit_test(
 			gpe_reconfig_alone__standalone_host_changes_its_record),
+		cmocka_unit_test(
+			gpe_founders_suffice__unlisted_peer_counts_if_heard),
+		cmocka_unit_test(
+			gpe_unlisted_holders_gone__only_after_the_commit),
 		cmocka_unit_test(gpe_reconfig__no_memory),
 	};
 
