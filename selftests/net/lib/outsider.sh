@@ -28,7 +28,7 @@ explain() {
 
 # ---- the cluster ----
 
-# start N...: configure these nodes. They count their votes from the peers 1 to 3, and
+# start N...: configure these nodes. They count their hosts from the peers 1 to 3, and
 # also discover other nodes.
 start() {
 	local i
@@ -267,7 +267,7 @@ attack_old_session() {
 	wait_for 3 peer_2_up || grows 1 drop_unverified
 }
 
-expects() { in_node 1 gsockctl -j node show | grep "\"expected_local\": *$1,"; }
+expects() { in_node 1 gsockctl -j node show | grep "\"bootstrap_hosts\": *$1,"; }
 
 # Make node 1 take its peers for its own addresses, and deliver safe messages alone.
 attack_reflect() {
@@ -279,7 +279,7 @@ attack_reflect() {
 }
 
 # Make node 1 take the addresses of nodes 2 and 3 for one node, so that it expects only
-# two votes.
+# two hosts.
 attack_relay() {
 	stop 1 2 3 && link_cut 3 && outsider_start 1 relay &&
 		ip -n n1 neigh replace "$(addr 3)" lladdr 02:00:00:00:00:03 dev eth0 &&
