@@ -194,8 +194,13 @@ static void gsk_force_set_extack(struct netlink_ext_ack *extack, int err)
 				       "it on a host that has one");
 		break;
 	case -EISCONN:
-		NL_SET_ERR_MSG(extack, "the cluster has a quorum; change its "
-				       "hosts without force");
+		NL_SET_ERR_MSG(extack,
+			       "the cluster has a quorum, or is forming one; "
+			       "change its hosts without force");
+		break;
+	case -EREMOTE:
+		NL_SET_ERR_MSG(extack, "a running host has a newer cluster "
+				       "record; force it on that host");
 		break;
 	case -EHOSTUNREACH:
 		NL_SET_ERR_MSG(extack,

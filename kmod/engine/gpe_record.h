@@ -32,7 +32,8 @@ enum gpe_side {
  * @node: volatile host: its node id, or 0 if @name identifies the host. Else 0
  * @listed: by enum gpe_side: the host belongs to that configuration; at least one is set
  * @votes: likewise: its votes, up to GPE_VOTES_MAX; 0 where it is not listed
- * @name: its host name, as in struct gpe_cfg. Only for display, if @disk or @node is set
+ * @name: its host name, as in struct gpe_cfg, padded with zeros. Only for display, if
+ *	@disk or @node is set
  */
 struct gpe_host {
 	u64 disk;
@@ -129,9 +130,10 @@ enum gpe_record_op {
  * provisional, and -EDEADLK if the nodes of the view are no quorum of @rec.
  *
  * GPE_RECORD_FORCE replaces the node's record by that configuration, in the next generation.
- * The errors are -ENOENT if the node has no record, -EISCONN if the node has a quorum or
- * reaches a node that has one, -EDEADLK if @rec does not list this host, and
- * -EHOSTUNREACH if it lists a host to which the node has no two-way link.
+ * The errors are -ENOENT if the node has no record; -EISCONN if it has or reaches a quorum,
+ * or reaches enough hosts to form one; -EREMOTE if a linked node has a newer record;
+ * -EDEADLK if @rec does not list this host; and -EHOSTUNREACH if it lists a host to which
+ * the node has no two-way link.
  */
 struct gpe_ev_record {
 	enum gpe_record_op op;

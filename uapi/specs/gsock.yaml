@@ -1668,7 +1668,8 @@ operations:
         Replace the record of this node by a new configuration in the next
         generation, without a quorum. If the omitted hosts are still running,
         the cluster can have two quorums. Fails with ENOENT if the node has no
-        record, with EISCONN if it has a quorum or reaches a node that has one,
+        record, with EISCONN if it has or reaches a quorum or reaches enough
+        hosts to form one, with EREMOTE if it reaches a host with a newer record,
         with EDEADLK if the configuration lacks this host, with EHOSTUNREACH if
         the node does not reach all of its hosts, and with EINVAL or E2BIG like
         record-load.

@@ -54,8 +54,7 @@ void gpe_epoch_weigh(struct gpe_epoch *ep, const struct gpe_record *rec)
 	ep->joint = gpe_record_is_joint(rec);
 	ep->provisional = rec->provisional;
 	ep->unlisted_holders = rec->unlisted_holders;
-	ep->detect_max_ms = max(rec->params[GPE_OLD].detect_ms,
-				rec->params[GPE_NEW].detect_ms);
+	ep->detect_max_ms = gpe_record_detect_max(rec);
 }
 
 bool gpe_epoch_has_unlisted(const struct gpe_epoch *ep)

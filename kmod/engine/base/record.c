@@ -11,7 +11,7 @@ bool gpe_same_host(const struct gpe_host *a, const struct gpe_host *b)
 		return a->disk == b->disk;
 	if (a->node || b->node)
 		return a->node == b->node;
-	return !strcmp(a->name, b->name);
+	return !memcmp(a->name, b->name, sizeof(a->name));
 }
 
 u16 gpe_record_find(const struct gpe_record *rec, u64 disk, u32 node,

@@ -59,6 +59,13 @@ gpe_record_id_of(const struct gpe_record *rec)
 	return rec ? rec->id : (struct gpe_record_id){};
 }
 
+/* Return the longer detection time of the two configurations of @rec, in ms. */
+static inline u32 gpe_record_detect_max(const struct gpe_record *rec)
+{
+	return max(rec->params[GPE_OLD].detect_ms,
+		   rec->params[GPE_NEW].detect_ms);
+}
+
 /* Return true if @a and @b are entries of the same host. */
 bool gpe_same_host(const struct gpe_host *a, const struct gpe_host *b);
 /*

@@ -142,6 +142,19 @@ static bool gpe_formation_includes(const struct gpe_node *node,
 	return gpe_path_admitted(node, p) && !gpe_formation_is_newer(node, p);
 }
 
+/* Drop from @paths each node that lacks a link to an earlier one that stays. */
+static void gpe_paths_keep_clique(const struct gpe_node *node,
+				  struct gpe_paths *paths)
+{
+	struct gpe_paths all = *paths;
+	const struct gpe_path *p;
+
+	*paths = (struct gpe_paths){};
+	gpe_for_each_path_in(p, node, &all)
+		if (gpe_clique_can_add(node, p->nr, paths))
+			gpe_paths_add(paths, p);
+}
+
 void gpe_formation_paths(const struct gpe_node *node, struct gpe_paths *paths)
 {
 	const struct gpe_path *p;
@@ -151,6 +164,10 @@ void gpe_formation_paths(const struct gpe_node *node, struct gpe_paths *paths)
 		if (gpe_formation_candidate(node, p->nr) &&
 		    gpe_formation_includes(node, p))
 			gpe_paths_add(paths, p);
+
+	/* A ballot whose nodes cannot share a view would keep all others from leading. */
+	if (!gpe_paths_are_clique(node, paths))
+		gpe_paths_keep_clique(node, paths);
 }
 
 /* Return true if a node is heard that has the record of any cluster but @cluster. */
@@ -199,6 +216,18 @@ bool gpe_formation_possible(const struct gpe_node *node,
 	return gpe_founders_suffice(node, &founders);
 }
 
+bool gpe_formation_has_majority(const struct gpe_node *node)
+{
+	struct gpe_founders founders = {};
+	const struct gpe_path *p;
+
+	gpe_founders_add(&founders, gpe_founder_at(node, NULL));
+	gpe_for_each_path(p, node)
+		if (p->two_way && gpe_path_admitted(node, p))
+			gpe_founders_add(&founders, gpe_founder_at(node, p));
+	return gpe_founders_are_majority(node->record.rec, &founders);
+}
+
 bool gpe_formation_acceptable(const struct gpe_node *node,
 			      const struct gpe_value *val)
 {
@@ -216,14 +245,15 @@ bool gpe_formation_acceptable(const struct gpe_node *node,
 
 /* ---- the record ---- */
 
-/* Return true if the name of the volatile host @index cannot identify it. */
-static bool gpe_name_is_ambiguous(const struct gpe_record *rec, u32 index)
+/* Return true if the name of the host @index is empty, or is also that of another. */
+static bool gpe_name_is_ambiguous(const struct gpe_host *hosts, u32 n,
+				  u32 index)
 {
-	const char *name = rec->host[index].name;
+	const char *name = hosts[index].name;
 	u32 i;
 
-	for (i = 0; i < rec->n; i++)
-		if (i != index && !strcmp(rec->host[i].name, name))
+	for (i = 0; i < n; i++)
+		if (i != index && !strcmp(hosts[i].name, name))
 			return true;
 	return !name[0];
 }
@@ -231,7 +261,7 @@ static bool gpe_name_is_ambiguous(const struct gpe_record *rec, u32 index)
 struct gpe_record *gpe_first_record(struct gpe_node *node,
 				    const struct gpe_epoch *ep, u32 n)
 {
-	struct gpe_record *rec = gpe_alloc(gpe_record_size(n));
+	struct gpe_record *rec = gpe_alloc(gpe_record_size(ep->n));
 	const struct gpe_params params = {
 		.heartbeat_ms = div_u64(node->ctx.cfg.heartbeat_ns, GPE_MS),
 		.detect_ms = div_u64(node->ctx.cfg.detect_ns, GPE_MS),
@@ -249,7 +279,8 @@ struct gpe_record *gpe_first_record(struct gpe_node *node,
 	rec->unlisted_holders = params.open;
 	rec->n = n;
 
-	for (i = 0; i < n; i++) {
+	/* The unlisted nodes are entered behind the hosts, for the sake of their names. */
+	for (i = 0; i < ep->n; i++) {
 		struct gpe_host *host = &rec->host[i];
 
 		*host = (struct gpe_host){ .listed = { true, true },
@@ -257,13 +288,14 @@ struct gpe_record *gpe_first_record(struct gpe_node *node,
 		gpe_host_identify(node, &ep->nodes[i], host);
 
 		/* A host that reboots without the record could help to start a second cluster. */
-		if (host->disk && n > 1)
+		if (host->disk && i < n && n > 1)
 			rec->provisional = true;
 	}
 
 	/* A node id is random unless it is set, so only a name survives a restart. */
 	for (i = 0; i < n; i++)
-		if (rec->host[i].disk || !gpe_name_is_ambiguous(rec, i))
+		if (rec->host[i].disk ||
+		    !gpe_name_is_ambiguous(rec->host, ep->n, i))
 			rec->host[i].node = 0;
 	return rec;
 }

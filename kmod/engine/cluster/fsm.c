@@ -168,7 +168,7 @@ static int gpe_form_singleton(struct gpe_node *node)
 
 	/* A host that has just been removed may still have a lease. */
 	if (rec && rec->unlisted_holders &&
-	    gpe_lease_past_binds(node, node->ctx.cfg.detect_ns)) {
+	    gpe_lease_past_binds(node, gpe_record_detect_max(rec) * GPE_MS)) {
 		gpe_paxos_arm_timer(node);
 		return -EAGAIN;
 	}
@@ -483,8 +483,9 @@ void gpe_cluster_rx_gone(struct gpe_node *node, u16 path, u64 closing)
 		return;
 
 	/* The epochs of an earlier generation say nothing about a forced cluster. */
-	if (node->quorate && p->hb.record.generation <
-				     gpe_record_id_of(node->record.rec).generation)
+	if (node->quorate &&
+	    p->hb.record.generation <
+		    gpe_record_id_of(node->record.rec).generation)
 		return;
 
 	gpe_cluster_rejoin(node, GPE_NODE_REASON_STALE_EPOCH);
@@ -772,7 +773,8 @@ static bool gpe_cluster_busy(const struct gpe_node *node)
 static void gpe_cluster_tick_alone(struct gpe_node *node)
 {
 	gpe_reconfig_alone(node);
-	if (node->ctx.ep.unlisted_holders || gpe_reconfig_requested(node))
+	if (node->ctx.ep.unlisted_holders || node->ctx.ep.joint ||
+	    gpe_reconfig_requested(node))
 		gpe_timer_reduce(&node->ctx, &node->cluster->timer,
 				 node->ctx.now + GPE_ALONE_CHECK_NS);
 }

@@ -8,8 +8,8 @@
  *
  * This is joint consensus (Ongaro and Ousterhout, USENIX ATC 2014), except that the
  * nodes store a record after its decision, and not before their vote. So no view change
- * waits for a disk; only the end of a change does. A change that has been decided is
- * always finished, if need be by the next lineage.
+ * waits for a disk; only the end of a change does. If the cluster restarts during a change,
+ * the next lineage finishes it, unless none of its founders had stored the joint record.
  */
 #include "cluster/reconfig.h"
 #include "wire/record.h"
@@ -18,6 +18,7 @@
 #include "detect/path.h"
 #include "directory/hold.h"
 #include "cluster/clique.h"
+#include "cluster/formation.h"
 #include "cluster/paxos.h"
 
 /* Ballot timeouts after which a request expires, so that it cannot take effect much later. */
@@ -122,7 +123,8 @@ void gpe_host_identify(const struct gpe_node *node,
 	host->node = enode->id;
 	if (enode->id == node->ctx.cfg.id) {
 		host->disk = node->record.disk;
-		memcpy(host->name, node->ctx.cfg.host, sizeof(host->name));
+		memcpy(host->name, node->ctx.cfg.host,
+		       strlen(node->ctx.cfg.host));
 	} else if (path != GPE_NO_PATH) {
 		host->disk = node->path[path].hb.disk;
 		memcpy(host->name, node->path[path].hb.host,
@@ -259,19 +261,16 @@ int gpe_reconfig_propose(struct gpe_node *node, struct gpe_value *val)
  */
 void gpe_reconfig_alone(struct gpe_node *node)
 {
-	struct gpe_record *next, *final;
+	struct gpe_record *next;
 
 	if (node->ctx.state != GPE_ST_NORMAL || !gpe_reconfig_due(node))
 		return;
 
 	next = gpe_record_next(node);
-	final = next ? gpe_record_final(next) : NULL;
-	gpe_free(next);
-	if (!final)
+	if (!next)
 		return;
 
-	gpe_record_adopt(node, final);
-	gpe_reconfig_cancel(node);
+	gpe_record_adopt(node, next);
 	gpe_epoch_weigh(&node->ctx.ep, node->record.rec);
 }
 
@@ -428,6 +427,20 @@ static int gpe_force_prepare(const struct gpe_node *node,
 	return 0;
 }
 
+/* A volatile node is exempt, since it may have been given an old record at its start. */
+static bool gpe_newer_record_linked(const struct gpe_node *node)
+{
+	const struct gpe_path *p;
+
+	if (!node->record.disk || !node->n_bearers)
+		return false;
+
+	gpe_for_each_path(p, node)
+		if (gpe_formation_is_newer(node, p))
+			return true;
+	return false;
+}
+
 int gpe_reconfig_force(struct gpe_node *node, const struct gpe_record *rec)
 {
 	struct gpe_record *forced;
@@ -436,6 +449,12 @@ int gpe_reconfig_force(struct gpe_node *node, const struct gpe_record *rec)
 	if (!node->record.rec)
 		return -ENOENT;
 	if (node->quorate || gpe_primary_reachable(node))
+		return -EISCONN;
+
+	/* A majority could still form a cluster of the old generation, and outgrow its hosts. */
+	if (gpe_newer_record_linked(node))
+		return -EREMOTE;
+	if (node->n_bearers && gpe_formation_has_majority(node))
 		return -EISCONN;
 
 	err = gpe_record_wanted(node, rec, &forced);

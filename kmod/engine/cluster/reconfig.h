@@ -21,7 +21,7 @@ bool gpe_path_has_record(const struct gpe_node *node, const struct gpe_path *p);
 /* Return true if the node's record, which must exist, admits the node at @p. */
 bool gpe_path_admitted(const struct gpe_node *node, const struct gpe_path *p);
 
-/* Set the disk, node id and name of @host to those of @enode, which is this node or heard. */
+/* Set the disk, node id and name of the zeroed @host to those of @enode, which is this node or heard. */
 void gpe_host_identify(const struct gpe_node *node,
 		       const struct gpe_epoch_node *enode,
 		       struct gpe_host *host);

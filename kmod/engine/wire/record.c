@@ -70,6 +70,11 @@ static bool gpe_entry_ok(const struct gpe_record *rec, u32 index)
 	if (!host->disk && !host->node && !host->name[0])
 		return false;
 
+	/* Names are compared by words, which keeps the search for duplicates short. */
+	for (i = strlen(host->name); i < sizeof(host->name); i++)
+		if (host->name[i])
+			return false;
+
 	for (i = 0; i < index; i++)
 		if (gpe_same_host(&rec->host[i], host))
 			return false;

@@ -360,8 +360,9 @@ int gsock_cluster_change(struct gsock_ctx *ctx,
 /*
  * Like gsock_cluster_change(), but replace the record of this node at once, without a
  * quorum. The omitted hosts must be off, or the cluster can have two quorums.
- * -ENOENT: the node has no record. -EISCONN: it has a quorum, or reaches a node that
- * has one. -EDEADLK: the configuration lacks this host. -EHOSTUNREACH: the node does
+ * -ENOENT: the node has no record. -EISCONN: it has or reaches a quorum, or reaches
+ * enough hosts to form one. -EREMOTE: it reaches a host with a newer record.
+ * -EDEADLK: the configuration lacks this host. -EHOSTUNREACH: the node does
  * not reach all of its hosts.
  */
 int gsock_cluster_force(struct gsock_ctx *ctx,

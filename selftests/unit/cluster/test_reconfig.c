@@ -366,6 +366,85 @@ static void gpe_reconfig_alone__standalone_host_changes_its_record(void **state)
 	u_free(net);
 }
 
+/* The second host has the file of a time when the cluster had only the first two. */
+static void gpe_formation_paths__host_with_one_link_stops_nobody(void **state)
+{
+	struct u_net *net = cluster_with_disks(5);
+	u32 i;
+
+	(void)state;
+	net->node[0].cfg.detect_ns = GPE_DETECT_NS;
+	change(net, 0, NULL, 31);
+
+	for (i = 2; i < 5; i++)
+		u_link(net, 1, i, false);
+	for (i = 0; i < 5; i++)
+		restart(net, i);
+	u_wait(net, settled(net, 31 - 2), 15000);
+	u_free(net);
+}
+
+/* The other host could still form a cluster of the old generation, and grow it. */
+static void gpe_reconfig_force__not_while_a_majority_forms(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+	const u8 two[] = { 1, 1, NO };
+
+	(void)state;
+	u_kill(net, 2);
+	restart(net, 0);
+	restart(net, 1);
+	u_run(net, 500 * U_MS);
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, two), -EISCONN);
+	u_wait(net, settled(net, 3), 10000);
+
+	/* Only the host with the newest record can tell what a majority is. */
+	u_kill(net, 1);
+	restart(net, 0);
+	u_start(net, 2);
+	u_run(net, 500 * U_MS);
+	assert_int_equal(ask(net, 2, GPE_RECORD_FORCE, (u8[]){ 1, NO, 1 }),
+			 -EREMOTE);
+	u_free(net);
+}
+
+static void gpe_reconfig_alone__opens_only_after_storing(void **state)
+{
+	struct u_net *net = u_new(1);
+	struct gpe_record *rec;
+
+	(void)state;
+	net->node[0].disk = 100;
+	u_start_alone(net, 0);
+	store(net, 1);
+
+	rec = u_record_new(net, NULL);
+	rec->params[GPE_NEW].open = true;
+	assert_int_equal(u_record(net, 0, GPE_RECORD_CHANGE, rec), 0);
+	free(rec);
+	assert_false(u_until(net, record(net, 0)->params[GPE_OLD].open, 5000));
+	u_wait(net, store(net, 1) && record(net, 0)->params[GPE_OLD].open,
+	       5000);
+	u_free(net);
+}
+
+static void gpe_form_singleton__waits_for_the_longer_lease(void **state)
+{
+	struct u_net *net = u_new(1);
+	struct gpe_record *joint;
+
+	(void)state;
+	net->node[0].disk = 100;
+	joint = net->node[0].stored = u_record_new(net, NULL);
+	joint->unlisted_holders = true;
+	joint->params[GPE_OLD].detect_ms = 60000;
+
+	u_start_alone(net, 0);
+	assert_false(u_until(net, u_state_is(net, 0, GPE_ST_NORMAL), 50000));
+	u_wait(net, settled(net, 1), 5000);
+	u_free(net);
+}
+
 /* The allocation with each number fails once, on the node that proposes a removal. */
 static void gpe_reconfig__no_memory(void **state)
 {
@@ -414,6 +493,13 @@ int main(void)
 			gpe_founders_suffice__unlisted_peer_counts_if_heard),
 		cmocka_unit_test(
 			gpe_unlisted_holders_gone__only_after_the_commit),
+		cmocka_unit_test(
+			gpe_formation_paths__host_with_one_link_stops_nobody),
+		cmocka_unit_test(
+			gpe_reconfig_force__not_while_a_majority_forms),
+		cmocka_unit_test(gpe_reconfig_alone__opens_only_after_storing),
+		cmocka_unit_test(
+			gpe_form_singleton__waits_for_the_longer_lease),
 		cmocka_unit_test(gpe_reconfig__no_memory),
 	};
 
