@@ -67,7 +67,7 @@ bool repair_is_complete(const struct sim_node *n)
 {
 	struct gpe_record_info info = record_info(n);
 
-	if (!info.rec || !info.stored || !info.committed)
+	if (!info.rec || !info.stored || !info.committed || info.requested)
 		return false;
 	return !info.rec->provisional && !gpe_record_is_joint(info.rec) &&
 	       is_wanted(info.rec);
@@ -121,7 +121,7 @@ static bool can_form(const struct gpe_record *rec)
 
 	/* Otherwise it takes all hosts of the record, and all their peers. */
 	for_each_present(n)
-		if (!n->host.engine || (rec && !is_admitted(rec, n)))
+		if (!n->host.engine || (S.discovery && rec && !is_admitted(rec, n)))
 			return false;
 	return !rec || !repair_lost_entry(rec);
 }

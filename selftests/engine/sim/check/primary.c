@@ -34,6 +34,7 @@ struct lineage_epoch {
 	u64 number;
 	u64 root;		/* first epoch of its lineage */
 	struct gpe_record_id record;
+	u64 forces;		/* so far in the run; two may draw the same generation */
 	u32 total[GPE_SIDES];	/* votes of the record */
 	u32 required;		/* if the record is provisional: its hosts; else 0 */
 	u32 n;
@@ -80,6 +81,7 @@ static void learn(const struct gpe_record *rec, const struct gpe_node_info *info
 	e->number = info->epoch;
 	e->root = root ? root : info->epoch;
 	e->record = rec->id;
+	e->forces = S.host_stats[HOST_FORCES];
 	e->required = rec->provisional ? rec->n : 0;
 	for (side = 0; side < GPE_SIDES; side++)
 		e->total[side] = record_total(rec, side);
@@ -166,7 +168,8 @@ static bool order_is_guaranteed(const struct lineage_epoch *e,
 	if (!S.disks)
 		return !S.rolled_back && !S.wall_fault;
 	return S.disks == U64_MAX && e->record.cluster == later->record.cluster &&
-	       e->record.generation == later->record.generation;
+	       e->record.generation == later->record.generation &&
+	       e->forces == later->forces;
 }
 
 /* Check that no earlier lineage has reached the numbers of the live one. */

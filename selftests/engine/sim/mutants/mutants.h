@@ -127,9 +127,9 @@
 	  "neither of two components yields when they meet")                   \
 	X(YIELD_BEFORE_RTT, "Split brain", "V11",                              \
 	  "a node yields before it knows the round trip")                      \
-	X(NO_QUORUM, "Quorum", "V10",                                          \
-	  "a ballot is decided without a quorum")                              \
-	X(SURVIVORS_MINORITY, "Quorum", "V10",                                 \
+	X(NO_QUORUM, "Quorum", "V15",                                          \
+	  "any set of nodes is a quorum")                                      \
+	X(SURVIVORS_MINORITY, "Quorum", "V15",                                 \
 	  "a quorum is counted by the votes of the view")                      \
 	X(VOTE_PER_ADDRESS, "First formation", "peers",                        \
 	  "each address of a multihomed node counts as a host")                \
@@ -509,7 +509,7 @@
 	  "a closed record admits any node")                                   \
 	X(ADDED_HOST_EARLY, "Admission", "record",                             \
 	  "a host is admitted by the new configuration of a change")           \
-	X(CLUSTERS_MERGE, "Split brain", "record",                             \
+	X(CLUSTERS_MERGE, "Split brain", "disruption",                         \
 	  "cluster ids are not compared")                                      \
 	X(JOINT_OLD_ONLY, "Joint record", "V10",                               \
 	  "the old configuration alone makes a quorum")                        \
@@ -585,9 +585,19 @@
 	  "leases follow a raised detection time before it is stored")         \
 	X(FLAG_CLEARED_UNSTORED, "Unlisted holders", "record",                 \
 	  "the flag is cleared before the final record is stored")             \
+	X(FOREIGN_ADMITTED, "Admission", "disruption",                         \
+	  "a host of another cluster is proposed as a newcomer")               \
+	X(LOWER_GENERATION_ENDS, "Split brain", "record",                      \
+	  "a higher epoch of an earlier generation ends a forced view")        \
+	X(FORCE_BESIDE_MAJORITY, "Force", "record",                            \
+	  "a node that could form a cluster is forced")                        \
+	X(FORCE_OLDER_RECORD, "Force", "record",                               \
+	  "a host is forced although it reaches a newer record")               \
+	X(UNADMITTED_PEER_AWAITED, "Blank nodes", "V11",                       \
+	  "a peer that the record does not admit blocks a formation")          \
 	X(ALONE_WITHOUT_BEARER, "Standalone", "V10",                           \
 	  "a node without a bearer is a cluster of its own")                   \
-	X(ALONE_WITHOUT_PEERS, "First formation", "V10",                       \
+	X(ALONE_WITHOUT_PEERS, "First formation", "V15",                       \
 	  "a node without peers forms a cluster of its own")                   \
 	X(GOODBYE_FLAPS, "Flap damping", "V11",                                \
 	  "a node is held off after a GOODBYE")                                \

@@ -127,6 +127,15 @@ void await_final(u32 at)
 	await_record(at, is_final, "the record should become final");
 }
 
+void stall_final(u32 i, const char *hosts)
+{
+	u64 end = S.now + BOUND_MS * SIM_MS;
+
+	while (!S.failed && S.now < end && !has_hosts(i, hosts))
+		run_steps(1);
+	stall_disks(all());
+}
+
 void change_hosts(u32 at, const char *hosts)
 {
 	await_final(at);

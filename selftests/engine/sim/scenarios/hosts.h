@@ -36,6 +36,8 @@ void request_detection(u32 at, u32 ms);
 void await_joint(u32 mask);
 /* Wait until node @at has a committed record that is neither joint nor provisional. */
 void await_final(u32 at);
+/* Run until node @i has just got the final record with @hosts, and let no disk store that. */
+void stall_final(u32 i, const char *hosts);
 /* Request a change on node @at, and wait for its end. */
 void change_hosts(u32 at, const char *hosts);
 /* Force node @i to be an open cluster of its own, whether the others run or not. */

@@ -196,19 +196,19 @@ static void lease_stretched(void)
 	heal(8 * BOUND_MS);
 }
 
-/* Node 0 is cut off in the course of a change, and its grantors restart from their disks. */
+/* The junior, node 2, is cut off during a change. Its grantors restart from their disks. */
 static void grantors_restart_in_change(void)
 {
-	u32 rest = all() & ~bit(0);
+	u32 rest = all() & ~bit(2);
 
-	split(bit(0), true);
+	split(bit(2), true);
 	crash(rest);
 	tap_end();
 	stall_disks(0);
 	start(rest);
 	expect_view(rest, 8 * DETECT_MS + REUNION_MS, "a cluster should form");
 	run_ms(500);
-	split(bit(0), false);
+	split(bit(2), false);
 }
 
 static void busy_hosts(u32 detect_ms)
@@ -219,30 +219,37 @@ static void busy_hosts(u32 detect_ms)
 	run_ms(detect_ms);
 }
 
-/* Node 0 takes a long lease into an epoch with a short detection time. */
+/* Node 2 takes a long lease into the change to a short detection time, and misses its end. */
 static void lease_lowered(void)
 {
+	/* With less, the loss of its quorum would suspend the node in time. */
+	enum { LOWERED_MS = 3000 };
+
 	busy_hosts(16 * DETECT_MS);
-	request_detection(1, DETECT_MS);
-	await_final(1);
-	run_ms(4 * SIM_WRITE_MS_MAX);
+	request_detection(0, LOWERED_MS);
+	await_joint(all());
+	tap(0, 2, GPE_PK_ACCEPT, SIM_DROP);
+	tap(0, 2, GPE_PK_INSTALL, SIM_DROP);
+	tap(1, 2, GPE_PK_INSTALL, SIM_DROP);
+	await_final(0);
+	run_ms(2 * SIM_WRITE_MS_MAX);
 	grantors_restart_in_change();
 }
 
-/* Node 0 never learns that the detection time is being lowered. */
+/* Node 2 never learns that the detection time is being lowered. */
 static void lease_lowering(void)
 {
 	busy_hosts(8 * DETECT_MS);
-	tap(1, 0, GPE_PK_INSTALL, SIM_DROP);
-	tap(2, 0, GPE_PK_INSTALL, SIM_DROP);
-	request_detection(1, DETECT_MS);
-	await_joint(bit(1) | bit(2));
-	split(bit(0), true);
+	tap(0, 2, GPE_PK_INSTALL, SIM_DROP);
+	tap(1, 2, GPE_PK_INSTALL, SIM_DROP);
+	request_detection(0, DETECT_MS);
+	await_joint(bit(0) | bit(1));
+	split(bit(2), true);
 	run_ms(4 * SIM_WRITE_MS_MAX);
 	grantors_restart_in_change();
 }
 
-/* The grantors of node 0 forget that the detection time was being raised. */
+/* The grantors of node 2 forget that the detection time was being raised. */
 static void lease_raising(void)
 {
 	busy_hosts(DETECT_MS);

@@ -96,6 +96,7 @@ static void form_without(u32 node)
 
 	split(bit(node), true);
 	crash(others);
+	stall_disks(0);
 	start(others);
 	expect_view(others, FORM_MS + BOUND_MS, "a new cluster should form");
 }
@@ -291,6 +292,7 @@ static void no_votes(void)
 	expect_holder_awaited();
 }
 
+/* The record becomes open, but the disks keep the joint record. */
 static void unlisted(void)
 {
 	struct gpe_record *draft;
@@ -299,6 +301,8 @@ static void unlisted(void)
 	draft = draft_of(1, "-111");
 	draft->params[GPE_NEW].open = true;
 	request_draft(1, draft);
+	await_joint(bit(1));
+	stall_final(1, "-111");
 	expect_view(all(), REUNION_MS, "the unlisted node should join");
 	run_ms(PROMPT_MS);
 

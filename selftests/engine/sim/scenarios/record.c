@@ -216,6 +216,17 @@ static void blank_majority(void)
 		fail("record", "the record should outlast the restart");
 }
 
+/* Likewise, while the files name a machine that the record does not list. */
+static void unlisted_peer(void)
+{
+	const u32 hosts = all() & ~bit(3);
+
+	use_volatile_hosts();
+	form_as("111-");
+	reboot(bit(1) | bit(2));
+	expect_view(hosts, REUNION_MS, "the hosts should form a cluster");
+}
+
 /*
  * Only node 0 has stored a joint record when the power fails. The others go on without that
  * change, which must not come back later.
@@ -407,16 +418,6 @@ static void added_host_waits(void)
 	expect_view(all(), REUNION_MS, "the added host should be admitted");
 }
 
-/* Run until node @i has just got the final record with @hosts, and let no disk store that. */
-static void stall_final(u32 i, const char *hosts)
-{
-	u64 end = S.now + BOUND_MS * SIM_MS;
-
-	while (!S.failed && S.now < end && !has_hosts(i, hosts))
-		run_steps(1);
-	stall_disks(all());
-}
-
 /* While the disks have the joint record, the removed host could return after a restart. */
 static void removal_unstored(void)
 {
@@ -460,8 +461,8 @@ static void reinstalled(void)
 	use_disks();
 	form_as(NULL);
 	wipe(bit(2));
-	start(bit(2));
 	expect_view(rest, BOUND_MS, "the others should go on");
+	start(bit(2));
 	run_ms(WATCH_MS);
 
 	change_hosts(0, "111");
@@ -516,14 +517,18 @@ static void volatile_renamed(void)
 /* ---- force ---- */
 
 /*
- * Three of five hosts are lost. The force is given on the survivor with the older record.
- * One of the lost hosts returns after all.
+ * Three of five hosts are lost, and one survivor has an older record. Only a volatile host
+ * may be forced from that. One of the lost hosts returns after all.
  */
 static void majority_lost(void)
 {
 	const u32 kept = bit(0) | bit(1);
+	int ret;
 
-	use_disks();
+	if (S.seed % 2)
+		use_disks();
+	else
+		use_volatile_hosts();
 	form_as(NULL);
 	exclude(bit(0));
 	change_hosts(1, "11112");
@@ -531,8 +536,12 @@ static void majority_lost(void)
 	split(bit(0), false);
 	run_ms(BOUND_MS);
 
-	expect_result(operator_force(&S.node[0], kept), 0,
-		      "the force should be permitted");
+	ret = operator_force(&S.node[0], kept);
+	if (S.disks) {
+		expect_result(ret, -EREMOTE, "the older record should not be forced");
+		ret = operator_force(&S.node[1], kept);
+	}
+	expect_result(ret, 0, "the force should be permitted");
 	expect_view(kept, REUNION_MS, "the forced hosts should form a cluster");
 	await_final(1);
 	run_ms(BOUND_MS);
@@ -544,32 +553,36 @@ static void majority_lost(void)
 	wipe(bit(3) | bit(4));
 }
 
-/*
- * Node 0 is forced, with the hosts that it reaches, while node 2 has yet to restart. That
- * node has a majority by itself, and is cut off right after the force.
- */
+/* The host with most votes is lost. Of the three that are forced, one is cut off at once. */
 static void force_interrupted(void)
 {
-	u32 i;
+	const u32 kept = all() & ~bit(3);
 
 	use_disks();
-	form_as("113");
-	crash(bit(2));
+	form_as("1114");
+	wipe(bit(3));
 	run_ms(BOUND_MS);
 	expect_result(operator_force(&S.node[0], all()), -EHOSTUNREACH,
 		      "a force should list only hosts that are reached");
-
-	/* No formation comes before the force. */
-	for (i = 0; i < S.n_nodes; i++)
-		tap(i, (i + 1) % S.n_nodes, GPE_PK_PREPARE, SIM_DROP);
-	start(bit(2));
-	run_ms(500);
-	expect_result(operator_force(&S.node[0], all()), 0,
+	expect_result(operator_force(&S.node[0], kept), 0,
 		      "the force should be permitted");
-	tap_end();
+
 	split(bit(2), true);
-	expect_view(bit(2), REUNION_MS, "the old majority should form a cluster");
-	run_ms(WATCH_MS);
+	expect_no_quorum(kept, 2 * WATCH_MS, "a forced record needs all its hosts");
+	split(bit(2), false);
+	expect_view(kept, REUNION_MS, "the forced hosts should form a cluster");
+}
+
+/* A majority has restarted, and has yet to wait for forgotten leases. */
+static void force_needless(void)
+{
+	use_disks();
+	form_as(NULL);
+	crash(all());
+	start(bit(0) | bit(1));
+	run_ms(FORM_MS);
+	expect_result(operator_force(&S.node[0], bit(0)), -EISCONN,
+		      "a majority should refuse a force");
 }
 
 /* A node is forced while the others go on, and reach far higher epochs. They yield. */
@@ -611,6 +624,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  blank_peers },
 	{ "blank-majority", "a majority of volatile hosts restarts", 5, 5,
 	  blank_majority },
+	{ "unlisted-peer", "likewise, beside a peer that is not listed", 4, 4,
+	  unlisted_peer },
 	{ "change-lost", "a formation passes over a joint record", 3, 3,
 	  change_lost },
 	{ "lapsed-promise", "a node votes in an epoch during a formation", 3, 3,
@@ -635,8 +650,9 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  volatile_renamed },
 	{ "majority-lost", "the hosts that are left are forced", 5, 5,
 	  majority_lost },
-	{ "force-interrupted", "a forced host is cut off, and forms a cluster", 3,
-	  3, force_interrupted },
+	{ "force-interrupted", "a forced host is cut off", 4, 4, force_interrupted },
+	{ "force-needless", "a force precedes the formation of a majority", 3, 3,
+	  force_needless },
 	{ "false-force", "a host is forced beside a quorum", 3, 3, false_force },
 	{ 0 }
 };

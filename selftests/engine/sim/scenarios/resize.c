@@ -138,7 +138,8 @@ static void stale_standalone(void)
 		add_host(2);
 
 	S.node[0].file = bit(0);
-	reboot(bit(0));
+	crash(bit(0));
+	sim_node_start(&S.node[0]);
 	expect_no_quorum(bit(0), FORM_MS + BOUND_MS, "the host should not run alone");
 }
 
