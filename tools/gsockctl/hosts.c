@@ -79,7 +79,7 @@ void hosts_free(struct hosts *hosts)
 
 /* ---- identities ---- */
 
-static bool is_same_host(const struct gsock_host *a, const struct gsock_host *b)
+bool host_is_same(const struct gsock_host *a, const struct gsock_host *b)
 {
 	if (a->id || b->id)
 		return a->id == b->id;
@@ -94,7 +94,7 @@ int host_index(const struct gsock_cluster *cluster,
 	const struct gsock_host *entry;
 
 	for_each_host(entry, cluster)
-		if (is_same_host(entry, host))
+		if (host_is_same(entry, host))
 			return entry - cluster->hosts;
 	return -ENOENT;
 }
@@ -106,7 +106,7 @@ static bool has_namesake(const struct gsock_cluster *cluster,
 
 	for_each_host(other, cluster)
 		if (!strcmp(other->name, host->name) &&
-		    !is_same_host(other, host))
+		    !host_is_same(other, host))
 			return true;
 	return false;
 }
@@ -200,6 +200,15 @@ static bool names_address_of(const struct hosts *hosts, const char *word,
 	return false;
 }
 
+bool host_has_name(const struct hosts *hosts, const struct gsock_host *host,
+		   const char *word)
+{
+	uint32_t node = host->node ? host->node : host->live_node;
+
+	return names_host(word, host->name, host->id, node) ||
+	       names_address_of(hosts, word, node);
+}
+
 int hosts_find_listed(const struct hosts *hosts, const char *word,
 		      const struct gsock_host **found)
 {
@@ -207,10 +216,7 @@ int hosts_find_listed(const struct hosts *hosts, const char *word,
 
 	*found = NULL;
 	for_each_host(host, &hosts->cluster) {
-		uint32_t node = host->node ? host->node : host->live_node;
-
-		if (!names_host(word, host->name, host->id, node) &&
-		    !names_address_of(hosts, word, node))
+		if (!host_has_name(hosts, host, word))
 			continue;
 		if (*found)
 			return SEVERAL;

@@ -28,6 +28,8 @@ bool hosts_have_quorum(const struct hosts *hosts);
 	for (host = (cluster)->hosts; \
 	     host < (cluster)->hosts + (cluster)->n_hosts; host++)
 
+/* Return true if both entries have the same identity. */
+bool host_is_same(const struct gsock_host *a, const struct gsock_host *b);
 /* Return the index in @cluster of the host that has the identity of @host, or -ENOENT. */
 int host_index(const struct gsock_cluster *cluster,
 	       const struct gsock_host *host);
@@ -36,9 +38,15 @@ const char *host_label(const struct gsock_cluster *cluster,
 		       const struct gsock_host *host, char *buf);
 
 /*
- * A word names a host by its name, its id, the id of its node, NAME#NODE, or the address or
- * configured name of a peer. The next two functions return the number of hosts that @word
- * names, of which 2 stands for several, and set *@found to one of them.
+ * Return true if @word names the listed @host: by its name, its id, the id of its node,
+ * NAME#NODE, or the address or configured name of a peer.
+ */
+bool host_has_name(const struct hosts *hosts, const struct gsock_host *host,
+		   const char *word);
+
+/*
+ * The next two return the number of hosts that @word names, of which 2 stands for several,
+ * and set *@found to one of them.
  */
 
 /* Search the record. */

@@ -127,7 +127,11 @@ install 3 && configure 3 1 2 3 4 && enable 3
 heard() { prints '^10.0.0.3 .* up ' 1 peer show; }
 wait_for 20 heard
 check 'add refers to replace for a reinstalled host' gives 1 'cluster replace db3' cluster 1 add db3
-check 'replace gives it the vote' eval 'cluster 1 replace db3 && lists 1 db{1,2,3}:1 && view_is 1 3'
+on 3 systemctl stop gsock-track
+check 'replace waits for the new host' gives 1 'timed out .* to store' cluster 1 replace db3 -W 5s
+check 'it has no vote meanwhile' lists 1 db1:1 db2:1 db3:0 db3:1
+on 3 systemctl start gsock-track
+check 'running it again gives it the vote' eval 'cluster 1 replace db3 && lists 1 db{1,2,3}:1 && view_is 1 3'
 on 4 systemctl restart gsock
 check 'a host can take the place of a running one' \
 	eval 'cluster 1 replace db3 db4 && lists 1 db{1,2,4}:1'

@@ -182,13 +182,26 @@ static int get_added(struct change *change, const char *word,
 	return get_listed(change, word, host);
 }
 
-/* As etcd does with a learner, give a host its votes only when it can use them. */
+/*
+ * List @host without a vote, and wait until it has joined. As with a learner of etcd, a host
+ * that cannot join then does not endanger the quorum.
+ */
+static int admit(struct change *change, const struct gsock_host *host)
+{
+	const struct edit listing = { .put = host };
+	int ret = 0;
+
+	/* A repeated command must not take away the votes that it has just given. */
+	if (!host->listed[GSOCK_NEW])
+		ret = change_commit(change, &listing);
+	return ret ? ret : change_await_host(change, host);
+}
+
 static int add(struct change *change, struct edit *edit)
 {
 	const struct cmd *cmd = change->cmd;
 	bool votes_given = cmd->argc > 1;
 	struct gsock_host host = {};
-	struct edit listing = { .put = &host };
 	char label[NODE_TEXT_MAX];
 	int ret;
 
@@ -209,9 +222,7 @@ static int add(struct change *change, struct edit *edit)
 	if (votes_of(&host)) {
 		edit->votes = votes_of(&host);
 	} else {
-		ret = change_commit(change, &listing);
-		if (!ret)
-			ret = change_await_host(change, &host);
+		ret = admit(change, &host);
 		if (ret)
 			return ret;
 	}
@@ -244,34 +255,79 @@ int cluster_add(struct cmd *cmd)
 	return ret ? ret : run_change(cmd, add, edit);
 }
 
-/* One change suffices, since the number of votes, and so the quorum, stays the same. */
+/*
+ * Return the only listed host that @word names, among those with votes or among those
+ * without; or NULL. An interrupted "replace" leaves one of each under the same name.
+ */
+static const struct gsock_host *find_only(const struct change *change,
+					  const char *word, bool with_votes)
+{
+	const struct gsock_host *host, *found = NULL;
+
+	for_each_host(host, &change->now.cluster) {
+		bool has_votes = host->votes[GSOCK_CURRENT];
+
+		if (has_votes != with_votes ||
+		    !host_has_name(&change->now, host, word))
+			continue;
+		if (found)
+			return NULL;
+		found = host;
+	}
+	return found;
+}
+
+static int get_replaced(const struct change *change, const char *word,
+			struct gsock_host *old)
+{
+	const struct gsock_host *voter = find_only(change, word, true);
+
+	if (!voter)
+		return get_listed(change, word, old);
+	*old = *voter;
+	return 0;
+}
+
+/* Fill @new with the successor of @old. It is listed if the command is being repeated. */
+static int get_successor(struct change *change, const struct gsock_host *old,
+			 struct gsock_host *new)
+{
+	const struct cmd *cmd = change->cmd;
+	const char *word = cmd->argc > 1 ? cmd->argv[1] : old->name;
+	const struct gsock_host *listed = find_only(change, word, false);
+	const struct gsock_rec *peer;
+
+	if (!listed || host_is_same(listed, old) ||
+	    hosts_find_unlisted(&change->now, word, &peer))
+		return get_newcomer(change, word, new);
+	*new = *listed;
+	return 0;
+}
+
 static int replace(struct change *change, struct edit *edit)
 {
 	const struct cmd *cmd = change->cmd;
 	struct gsock_host old, new;
-	char label[NODE_TEXT_MAX];
 	int ret;
 
 	ret = check_may_change(change);
 	if (!ret)
-		ret = get_listed(change, cmd->argv[0], &old);
+		ret = get_replaced(change, cmd->argv[0], &old);
 	if (!ret)
-		ret = get_newcomer(
-			change, cmd->argc > 1 ? cmd->argv[1] : old.name, &new);
+		ret = get_successor(change, &old, &new);
 	if (ret)
 		return ret;
-	host_label(&change->now.cluster, &old, label);
 
 	*edit = (struct edit){ .remove = &old,
 			       .put = &new,
-			       .votes = votes_of(&old) };
-	ret = change_commit(change, edit);
+			       .votes = old.votes[GSOCK_CURRENT] };
+	ret = admit(change, &new);
 	if (!ret)
-		ret = change_await_host(change, &new);
+		ret = change_commit(change, edit);
 	if (!ret)
 		report(change,
 		       "Host %s is replaced. The new host has its %u vote%s.\n",
-		       label, edit->votes, plural(edit->votes));
+		       cmd->argv[0], edit->votes, plural(edit->votes));
 	return ret;
 }
 

@@ -121,8 +121,7 @@ int change_await_host(struct change *change, const struct gsock_host *host)
 
 	host_label(cluster, host, label);
 
-	/* A host that has replaced itself learns no more. */
-	while (!ret && !was_removed(change)) {
+	while (!ret) {
 		int index = host_index(cluster, host);
 
 		if (index < 0)
