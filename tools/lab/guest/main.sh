@@ -47,6 +47,9 @@ create_files() {
 	done
 }
 
+# Until its first record is committed, a cluster tolerates no failure.
+record_is_committed() { [[ $(exec_on n1 gsockctl -j cluster show) == *'"committed"'* ]]; }
+
 form_cluster() {
 	local node
 
@@ -55,6 +58,7 @@ form_cluster() {
 	ip address add 10.0.0.254/24 dev br0
 	for node in "${all_nodes[@]}"; do boot_node "$node"; done
 	wait_for_cluster
+	retry $CLUSTER_SECONDS record_is_committed
 }
 
 # Messages have a small buffer of their own, so that they cannot displace the views.
