@@ -15,6 +15,7 @@ seconds=200	# CPU time limit for a case
 
 # kind | model | options | property that has to fail
 #   all	    exhaustive search finds no error, and reaches every line of the model
+#   part    the same, but the options leave parts of the model unused
 #   live	    the liveness property holds under weak fairness
 #   large   bitstate search of a larger model finds no error
 #   unfair  liveness must fail without fairness, or the property is vacuous
@@ -97,6 +98,70 @@ not | lease | NO_RELEASE_DROPS | V15
 not | lease | NO_RELEASE_VOIDS | V15
 not | lease | NO_RELEASE_IN_ORDER | V15
 not | lease | NO_RELEASE_SAME_EPOCH | V15
+part | record | CHANGES=2 |
+part | record | FORMATIONS=2 |
+part | record | FORMATIONS=0 MIN_VOTES=0 MAX_VOTES=2 |
+part | record | N=2 MIN_VOTES=0 MAX_VOTES=2 CHANGES=2 |
+part | record | VOLATILE=7 CHANGES=2 |
+part | record | VOLATILE=7 MAX_VOTES=2 |
+part | record | VOLATILE=7 SLOW_FORMATION FORMATIONS=2 |
+part | record | VOLATILE=4 SLOW_FORMATION |
+part | record | VOLATILE=6 SLOW_FORMATION |
+part | record | VOLATILE=15 SLOW_FORMATION N=4 FIRST=7 |
+part | record | VOLATILE=4 FIRST=7 FILES=2 |
+part | record | DISCOVERY=2 |
+part | record | DISCOVERY=2 CHANGES=0 FORMATIONS=2 SLOW_FORMATION |
+part | record | DISCOVERY=2 CHANGES=0 FORMATIONS=2 LOCKS |
+part | record | DISCOVERY=3 CHANGES=0 FORMATIONS=2 SLOW_FORMATION VOLATILE=7 |
+part | record | LOCKS FIRST=3 |
+part | record | LOCKS FIRST=7 MIN_VOTES=0 |
+part | record | LOCKS VOLATILE=7 |
+part | record | LOCKS N=2 OPENING |
+part | record | LOCKS VOLATILE=2 FIRST=3 MIN_VOTES=0 SAME_VOTERS NO_CURRENT_FILES |
+part | record | FORCE FIRST=7 NO_NEEDED_FORCE |
+part | record | FORCE LOCKS N=2 |
+part | record | FORCE VOLATILE=7 FIRST=7 NO_NEEDED_FORCE |
+part | record | DETECT |
+see | record | SEE_RESUMED |
+see | record | SEE_UNDONE |
+see | record | DISCOVERY=2 CHANGES=0 FORMATIONS=2 SEE_SECOND_ID |
+not | record | NO_JOINT | V10
+not | record | NO_BOTH_QUORUMS | V10
+not | record | NO_BOTH_MAJORITIES | V10
+not | record | NO_COMMIT | V10
+not | record | FIRST=7 CHANGES=2 FORMATIONS=2 NO_STORED_EPOCH | V10
+not | record | N=2 MAX_VOTES=2 NO_HALF_ONLY_OF_TWO | V10
+not | record | NO_STRICT_MAJORITY | V10
+not | record | NO_NEWEST_RECORD | V10
+not | record | CHANGES=2 NO_RENEWAL | V10
+not | record | FORMATIONS=2 NO_EPOCH_FLOOR | V10
+not | record | VOLATILE=7 NO_BLANK_HAS_NO_VOTE | V10
+not | record | VOLATILE=4 FIRST=7 FILES=2 NO_ALL_LISTED | V10
+not | record | VOLATILE=7 NO_ALL_PEERS | V10
+not | record | VOLATILE=7 NO_CURRENT_FILES | V10
+not | record | VOLATILE=7 SLOW_FORMATION NO_VOTE_LAPSES | V10
+not | record | VOLATILE=7 SLOW_FORMATION FORMATIONS=2 NO_ENTRY_LAPSES | V10
+not | record | DISCOVERY=2 CHANGES=0 NO_PROVISIONAL | V10
+not | record | DISCOVERY=2 CHANGES=0 N=4 | V10
+not | record | DISCOVERY=2 CHANGES=0 VOLATILE=7 | V10
+not | record | FORCE NO_NEEDED_FORCE NO_GENERATION | V10
+not | record | FORCE FIRST=7 NO_NEEDED_FORCE NO_FORCE_PROVISIONAL | V10
+not | record | FORCE FIRST=7 NO_NEEDED_FORCE NO_TRUE_FORCE | V10
+not | record | LOCKS FIRST=3 NO_ADMIT_OLD | ONE_HOLDER
+not | record | LOCKS FIRST=3 NO_FORM_OLD | ONE_HOLDER
+not | record | LOCKS FIRST=3 NO_COMPLETE | ONE_HOLDER
+not | record | LOCKS FIRST=3 NO_FLAG_REMOVAL | ONE_HOLDER
+not | record | LOCKS FIRST=3 NO_FLAG_AWAITED | ONE_HOLDER
+not | record | LOCKS FIRST=3 NO_FLAG_IN_VIEW | ONE_HOLDER
+not | record | LOCKS FIRST=7 MIN_VOTES=0 NO_FLAG_COMMITTED | ONE_HOLDER
+not | record | LOCKS N=2 OPENING NO_FLAG_OPEN | ONE_HOLDER
+not | record | LOCKS N=2 FORCE NO_FLAG_FORCE | ONE_HOLDER
+not | record | LOCKS N=2 FORCE NO_NEEDED_FORCE | ONE_HOLDER
+not | record | LOCKS VOLATILE=2 FIRST=3 MIN_VOTES=0 SAME_VOTERS NO_CURRENT_FILES NO_FLAG_BLANK | ONE_HOLDER
+not | record | DETECT NO_SHORTER_LEASE | V15
+not | record | DETECT NO_LEASE_CAP | V15
+not | record | DETECT NO_LONGER_WAIT | V15
+not | record | DETECT NO_LONGER_GRANT | V15
 all | proxy | |
 see | proxy | SEE_PROXY_OUTLASTS |
 not | proxy | NO_PROXY_BINDS | V15
@@ -215,7 +280,7 @@ complete() {
 verdict() {
 	case $1 in
 	all) complete "$3" && all_reached "$3" ;;
-	live) complete "$3" ;;
+	part | live) complete "$3" ;;
 	large) grep -q 'errors: 0' "$3" && ! grep -q 'depth too small' "$3" ;;
 	see) grep -qE 'assertion violated \(*SEEN\|' "$3" ;;
 	unfair) grep -q 'acceptance cycle' "$3" ;;
@@ -237,6 +302,7 @@ one() {
 	options=("${options[@]/#/-D}")
 	case $kind in
 	all) compile=(-O2 -DSAFETY -DNOCLAIM) run+=(-w25) ;;
+	part) compile+=(-DSAFETY -DNOCLAIM) run+=(-w24) ;;
 	live) compile=(-O2) run+=(-a -f -w22) ;;
 	unfair) run+=(-a -w20) ;;
 	large) compile=(-O2 -DSAFETY -DNOCLAIM -DBITSTATE) run+=(-w30 -k2 -Q1) ;;
