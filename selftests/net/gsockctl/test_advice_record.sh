@@ -87,6 +87,15 @@ not_listed() {
 check 'once it has left that cluster, it is added as advised' not_listed
 check 'all of that outlasts a reboot' eval 'reboot 1 2 3 && all_healthy'
 
+# Host 3 misses a change that gives host 2 most votes.
+outdated() {
+	power_off 3 && on 1 gsockctl cluster set db2 votes 3 && power_off 2 && boot 3 &&
+		says 3 2 'node db1 has a newer cluster record, but no quorum' && no shows force on 3 gsockctl status &&
+		says 1 2 'start db2,' && boot 2 && wait_for 60 healthy 1 2 3 &&
+		on 1 gsockctl cluster set db2 votes 1 && all_healthy
+}
+check 'a host with an outdated record refers to one that knows better' outdated
+
 lost_majority() {
 	power_off 1 2 3 && boot 1 &&
 		says 1 2 '^no quorum: 1 of 3.*start db[23], db[23],.*note: only if .* cluster force db1[.]' &&

@@ -461,7 +461,10 @@ majority_restarted() {
 check 'after a restart of volatile hosts, status names those that are needed' majority_restarted
 check 'the restarted node refers to one that has the record' \
 	await_status 1 2 'node n2 belongs to a cluster that has no quorum'
+ctl 2 peer add 10.0.0.9
 link_heal 3
+check 'a peer that is no host is needed too' await_status 2 2 'needs all peers: start 10.0.0.9, or delete'
+ctl 2 peer del 10.0.0.9
 check 'healthy when all hosts are there' wait_for 60 status_is 1 0 '^healthy: 3 of 3'
 
 second_machine() {

@@ -211,6 +211,24 @@ static void note_force(struct report *r)
 	free(hosts);
 }
 
+/* The record may be outdated after @restarted have lost theirs, so all peers are needed too. */
+static bool check_unlisted_peers(struct report *r,
+				 const struct name_list *restarted)
+{
+	struct name_list missing = {};
+
+	count_reachable(r, &missing);
+	if (!missing.n)
+		return false;
+
+	add_msg(r->problems,
+		"the volatile hosts %s have restarted without the cluster "
+		"record, so the cluster needs all peers: start %s, or delete "
+		"their lines " IN_ALL_FILES,
+		restarted->text, missing.text);
+	return true;
+}
+
 /* Report the hosts that a quorum lacks. Return false if there are none. */
 static bool check_majority(struct report *r)
 {
@@ -218,11 +236,11 @@ static bool check_majority(struct report *r)
 	struct name_list absent = list_hosts(r, host_is_absent);
 	bool provisional = r->now->cluster->provisional;
 
-	if (!absent.n)
-		return false;
 	if (!provisional && has_majority(r, GSOCK_CURRENT) &&
 	    has_majority(r, GSOCK_NEW))
 		return false;
+	if (!absent.n)
+		return restarted.n && check_unlisted_peers(r, &restarted);
 
 	if (provisional)
 		add_msg(r->problems,
@@ -272,6 +290,24 @@ static void report_not_admitted(struct report *r, const struct gsock_rec *peer)
 		peer_node_text(peer, name), cause);
 }
 
+/* Refer to a reachable node that has a newer record. Return false if there is none. */
+static bool check_outdated(struct report *r)
+{
+	const struct gsock_rec *p = r->now->peers;
+	char name[NODE_TEXT_MAX];
+
+	while (p && !(is_reachable(p) && has_newer_record(r, p)))
+		p = gsock_rec_next(p);
+	if (!p)
+		return false;
+
+	add_msg(r->problems,
+		"node %s has a newer cluster record, but no quorum: gsockctl "
+		"status there names the hosts to start",
+		peer_node_text(p, name));
+	return true;
+}
+
 static void check_member(struct report *r)
 {
 	const struct gsock_rec *running = find_cluster(r, true);
@@ -280,7 +316,7 @@ static void check_member(struct report *r)
 		report_removed(r);
 	else if (running)
 		report_not_admitted(r, running);
-	else if (!check_majority(r))
+	else if (!check_outdated(r) && !check_majority(r))
 		r->joining = true;
 }
 
