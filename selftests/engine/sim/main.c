@@ -225,8 +225,9 @@ static const char *replay(void)
 {
 	static char text[160];
 	u32 at = snprintf(text, sizeof(text),
-			  "replay: build/sim --seeds 1 --first %llu%s%s", S.seed,
-			  holders_option(), request.operator ? " --operator" : "");
+			  "replay: build/sim --seeds 1 --first %llu%s%s",
+			  S.seed, holders_option(),
+			  request.operator? " --operator" : "");
 
 	if (request.scenario)
 		at += snprintf(text + at, sizeof(text) - at, " --scenario %s",
@@ -266,8 +267,9 @@ static void report(struct tally *t, u64 seed)
 	for (i = 0; i < LOCK_STATS; i++)
 		__atomic_add_fetch(&t->lock_stats[i], S.lock_stats[i], __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->with_operator, S.operator, __ATOMIC_RELAXED);
-	for (i = 0; S.operator && i < HOST_STATS; i++)
-		__atomic_add_fetch(&t->host_stats[i], S.host_stats[i], __ATOMIC_RELAXED);
+	for (i = 0; S.operator&& i<HOST_STATS; i++)
+		__atomic_add_fetch(&t->host_stats[i], S.host_stats[i],
+				   __ATOMIC_RELAXED);
 	atomic_max(&t->max.nodes, S.max.nodes);
 	atomic_max(&t->max.groups, S.max.groups);
 	atomic_max(&t->max.regions, S.max.regions);
@@ -284,7 +286,8 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->bulk_unicasts, S.bulk_unicasts, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->mcast_used, S.mcast_used, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->mcast_lost, S.mcast_lost, __ATOMIC_RELAXED);
-	__atomic_add_fetch(&t->hash, sim_mixed(S.hash + seed), __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->hash, sim_mixed(S.hash + seed),
+			   __ATOMIC_RELAXED);
 	if (S.voided && t->until)
 		printf("seed %llu: ended early\n", seed);
 	if (!S.failed)
@@ -628,7 +631,8 @@ static bool report_operator(const struct tally *t)
 		[HOST_FORCES] = "forced records",
 		[HOST_WIPES] = "wiped disks",
 		[HOST_STALE_BOOTS] = "boots with a stale file",
-		[HOST_POWER_CUTS] = "power cuts while a record was being stored",
+		[HOST_POWER_CUTS] =
+			"power cuts while a record was being stored",
 	};
 	u64 rarest = U64_MAX;
 	u32 i;

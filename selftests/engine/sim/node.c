@@ -292,10 +292,21 @@ static const struct host_ops node_ops = { act, transmit, receive };
 
 /* ---- steps ---- */
 
+static void observe_new_epoch(const struct sim_node *n,
+			      const struct gpe_node_info *info)
+{
+	sim_trace("node %u (inc %llx) epoch %llu of %u nodes, %u votes "
+		  "expected, version %u, was %llu",
+		  n->index, info->inc & 0xffff, info->epoch, info->n_nodes,
+		  info->expected_votes, info->version, n->last_epoch);
+	check_epoch(info);
+	address_observe(n, info);
+}
+
 static void observe(struct sim_node *n, const struct gpe_node_info *info)
 {
 	sim_bound_observe(n, info);
-	agreement_observe(n, info);
+	agreement_note_disk(n, info->inc);
 	primary_observe(n, info);
 	disk_observe(n, info);
 	secure_observe(n, info->epoch);
@@ -310,15 +321,12 @@ static void observe(struct sim_node *n, const struct gpe_node_info *info)
 			      "node %u lacks messages that its next node view "
 			      "requires",
 			      n->index);
-	if (!info->epoch || info->epoch == n->last_epoch)
-		return;
-	sim_trace("node %u (inc %llx) epoch %llu of %u nodes, %u votes "
-		  "expected, version %u, was %llu",
-		  n->index, info->inc & 0xffff, info->epoch, info->n_nodes,
-		  info->expected_votes, info->version, n->last_epoch);
-	check_epoch(info);
-	address_observe(n, info);
-	n->last_epoch = info->epoch;
+
+	if (info->epoch && info->epoch != n->last_epoch)
+		observe_new_epoch(n, info);
+	agreement_observe(n, info);
+	if (info->epoch)
+		n->last_epoch = info->epoch;
 }
 
 static bool no_memory(void)
@@ -582,7 +590,7 @@ u32 sim_node_packet(struct sim_node *n, u32 path, struct gpe_shim_buf *buf,
 
 static bool is_peer(const struct sim_node *n, u32 to)
 {
-	if (S.operator && !S.discovery)
+	if (S.operator&& !S.discovery)
 		return n->peers & sim_bit(to);
 	return !S.node[to].absent;
 }
@@ -685,7 +693,7 @@ static void engine_create(struct sim_node *n, const struct gpe_cfg *cfg,
  */
 u32 sim_bootstrap_expect(const struct sim_node *n)
 {
-	u32 hosts = S.operator ? hweight64(n->peers) : sim_present();
+	u32 hosts = S.operator? hweight64(n->peers) : sim_present();
 
 	if (n->unsized)
 		return 0;

@@ -355,8 +355,8 @@ static void toggle_open(struct gpe_record *draft)
 static void change(struct sim_node *n)
 {
 	static void (*const edits[])(struct gpe_record *) = {
-		add_host,  add_host,  add_host,	     remove_host,
-		replace_host, set_votes, promote_hosts, promote_hosts,
+		add_host,      add_host,    add_host,	   remove_host,
+		replace_host,  set_votes,   promote_hosts, promote_hosts,
 		set_detection, toggle_open,
 	};
 	struct gpe_record *draft;
@@ -425,7 +425,7 @@ static void force(struct sim_node *n)
 
 void operator_threaten_power(struct sim_node *n)
 {
-	if (!S.operator || !S.faults || !sim_node_chance(n, mix.power_cut))
+	if (!S.operator|| !S.faults || !sim_node_chance(n, mix.power_cut))
 		return;
 	sim_schedule(S.now + sim_draw(&n->rng, SIM_WRITE_MS_MAX) * SIM_MS,
 		     SIM_EV_POWER, n->index, 0, NULL);
@@ -456,7 +456,7 @@ void operator_setup(void)
 	struct sim_node *n;
 	u32 founders = 1 + sim_rand(S.n_nodes);
 
-	S.operator = true;
+	S.operator= true;
 	n_turns = 0;
 	mix.install = 100 + sim_rand(500);
 	mix.retire = sim_rand(150);
@@ -482,10 +482,10 @@ void operator_turn(void)
 		const u32 *chance;
 		void (*make)(struct sim_node *n);
 	} steps[] = {
-		{ &mix.change, change },   { &mix.install, install },
-		{ &mix.retire, retire },   { &mix.wipe, wipe },
-		{ &mix.force, force },	   { &mix.edit_file, edit_file },
-		{ &mix.reload, reload },   { &mix.reboot, reboot },
+		{ &mix.change, change }, { &mix.install, install },
+		{ &mix.retire, retire }, { &mix.wipe, wipe },
+		{ &mix.force, force },	 { &mix.edit_file, edit_file },
+		{ &mix.reload, reload }, { &mix.reboot, reboot },
 		{ &mix.change, change },
 	};
 	u32 i, turn = n_turns++;
@@ -499,7 +499,8 @@ void operator_turn(void)
 		     SIM_EV_OPERATOR, 0, 0, NULL);
 	for (i = 0; i < ARRAY_SIZE(steps) && !S.failed; i++) {
 		sim_rng_select(SIM_OPERATOR, turn, i + 1, 1);
-		if (sim_chance(*steps[i].chance) && sim_enabled(SIM_FAULT, 1, turn, i))
+		if (sim_chance(*steps[i].chance) &&
+		    sim_enabled(SIM_FAULT, 1, turn, i))
 			steps[i].make(draw_machine());
 	}
 	S.rng = was;

@@ -32,14 +32,21 @@ enum opt {
 };
 
 static const struct option opts[N_OPTS + 1] = {
-	{ "seeds", 1, NULL, SEEDS },	     { "first", 1, NULL, FIRST },
-	{ "nodes", 1, NULL, NODES },	     { "groups", 1, NULL, GROUPS },
-	{ "procs", 1, NULL, PROCS },	     { "seconds", 1, NULL, SECONDS },
-	{ "scenario", 1, NULL, SCENARIO },   { "trace", 0, NULL, TRACE },
-	{ "no-shrink", 0, NULL, NO_SHRINK }, { "history", 1, NULL, HISTORY },
+	{ "seeds", 1, NULL, SEEDS },
+	{ "first", 1, NULL, FIRST },
+	{ "nodes", 1, NULL, NODES },
+	{ "groups", 1, NULL, GROUPS },
+	{ "procs", 1, NULL, PROCS },
+	{ "seconds", 1, NULL, SECONDS },
+	{ "scenario", 1, NULL, SCENARIO },
+	{ "trace", 0, NULL, TRACE },
+	{ "no-shrink", 0, NULL, NO_SHRINK },
+	{ "history", 1, NULL, HISTORY },
 	{ "mutant", 1, NULL, MUTANT },
-	{ "catch", 1, NULL, CATCH },	     { "pauses", 0, NULL, PAUSES },
-	{ "replay", 1, NULL, REPLAY },	     { "holders", 0, NULL, HOLDERS },
+	{ "catch", 1, NULL, CATCH },
+	{ "pauses", 0, NULL, PAUSES },
+	{ "replay", 1, NULL, REPLAY },
+	{ "holders", 0, NULL, HOLDERS },
 	{ "no-holders", 0, NULL, NO_HOLDERS },
 	{ "operator", 0, NULL, OPERATOR },
 	{ "hash", 0, NULL, HASH },
@@ -176,7 +183,7 @@ static void parse_option(struct sim_opts *o, enum opt opt)
 		o->first.holders = SIM_HOLDERS_NONE;
 		break;
 	case OPERATOR:
-		o->first.operator = true;
+		o->first.operator= true;
 		break;
 	case HASH:
 		o->hash = true;

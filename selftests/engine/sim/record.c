@@ -59,7 +59,8 @@ struct gpe_host record_identity_of(const struct sim_node *n)
 	u32 id = n->id ?: n->index + 1;
 	bool is_clone = S.n_unlisted && n->id;
 
-	return record_identity(is_clone ? sim_index(id) : n->index, id, disk_id(n));
+	return record_identity(is_clone ? sim_index(id) : n->index, id,
+			       disk_id(n));
 }
 
 static bool matches(const struct gpe_host *entry, const struct gpe_host *who)
@@ -100,7 +101,8 @@ u32 record_total(const struct gpe_record *rec, enum gpe_side side)
 u64 record_digest(const struct gpe_record *rec, enum gpe_side side)
 {
 	const struct gpe_params *params = &rec->params[side];
-	u64 sum = sim_mixed((u64)params->heartbeat_ms << 32 | params->detect_ms);
+	u64 sum =
+		sim_mixed((u64)params->heartbeat_ms << 32 | params->detect_ms);
 	const struct gpe_host *host;
 	const char *c;
 

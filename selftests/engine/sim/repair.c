@@ -57,7 +57,8 @@ static struct gpe_record *draft_wanted(const struct gpe_record *rec)
 static bool is_wanted(const struct gpe_record *rec)
 {
 	struct gpe_record *draft = draft_wanted(rec);
-	bool same = record_digest(draft, GPE_NEW) == record_digest(rec, GPE_NEW);
+	bool same = record_digest(draft, GPE_NEW) ==
+		    record_digest(rec, GPE_NEW);
 
 	free(draft);
 	return same;
@@ -99,13 +100,15 @@ static bool is_admitted(const struct gpe_record *rec, const struct sim_node *n)
 	return rec->params[GPE_OLD].open || (entry && entry->listed[GPE_OLD]);
 }
 
-static bool holders_are_majority(const struct gpe_record *rec, enum gpe_side side)
+static bool holders_are_majority(const struct gpe_record *rec,
+				 enum gpe_side side)
 {
 	const struct sim_node *n;
 	u32 votes = 0;
 
 	for_each_present(n)
-		if (record_info(n).rec && record_entry(rec, n) && is_admitted(rec, n))
+		if (record_info(n).rec && record_entry(rec, n) &&
+		    is_admitted(rec, n))
 			votes += record_entry(rec, n)->votes[side];
 	return 2 * votes > record_total(rec, side);
 }
@@ -121,7 +124,8 @@ static bool can_form(const struct gpe_record *rec)
 
 	/* Otherwise it takes all hosts of the record, and all their peers. */
 	for_each_present(n)
-		if (!n->host.engine || (S.discovery && rec && !is_admitted(rec, n)))
+		if (!n->host.engine ||
+		    (S.discovery && rec && !is_admitted(rec, n)))
 			return false;
 	return !rec || !repair_lost_entry(rec);
 }
@@ -133,7 +137,8 @@ static struct sim_node *find_newest(void)
 
 	for_each_present(n)
 		if (record_info(n).rec &&
-		    (!newest || record_is_newer(record_of(n), record_of(newest))))
+		    (!newest ||
+		     record_is_newer(record_of(n), record_of(newest))))
 			newest = n;
 	return newest;
 }
@@ -152,8 +157,8 @@ static bool restore_quorum(void)
 		return true;
 	}
 
-	if (!newest || !S.operator || S.n_repairs == REQUESTS_MAX ||
-	    operator_force(newest, operator_machines()))
+	if (!newest || !S.operator|| S.n_repairs == REQUESTS_MAX ||
+			operator_force(newest, operator_machines()))
 		return false;
 	S.n_repairs++;
 	return true;

@@ -295,8 +295,8 @@ static void draw_migration(bool plain)
 {
 	u64 was = sim_rng_select(SIM_SETUP, 54, 0, 0);
 
-	if (!plain && !S.discovery && !S.copied && !S.operator &&
-	    S.n_nodes <= SIM_MIGRATION_NODES && sim_chance(200)) {
+	if (!plain && !S.discovery && !S.copied &&
+	    !S.operator&& S.n_nodes <= SIM_MIGRATION_NODES && sim_chance(200)) {
 		address_enable();
 		S.mix.address = draw(600);
 		S.mix.reboot = 0;
@@ -314,10 +314,10 @@ static void draw_operator(const struct sim_case *c)
 			!sim_hist_enabled();
 	u64 was = sim_rng_select(SIM_SETUP, 57, 0, 0);
 
-	S.operator = possible && (sim_chance(333) || c->operator);
+	S.operator= possible &&(sim_chance(333) || c->operator);
 	if (S.operator)
 		S.copied = 0;
-	if (S.operator && sim_chance(800))
+	if (S.operator&& sim_chance(800))
 		S.mix.freeze = S.mix.jump = 0;
 	S.rng = was;
 }
@@ -330,7 +330,7 @@ static void draw_hosts(bool plain)
 {
 	u64 was = sim_rng_select(SIM_SETUP, 32, 0, 0);
 
-	S.supplied = plain || S.copied || (!S.operator && sim_chance(300));
+	S.supplied = plain || S.copied || (!S.operator&& sim_chance(300));
 	if (!S.supplied && sim_chance(700)) {
 		S.disks = sim_chance(800) ? U64_MAX : sim_rand(U32_MAX);
 		S.never_standalone = sim_chance(700);
@@ -551,9 +551,10 @@ static void trace_records(void)
 
 	for_each_present(n)
 		if (record_info(n).rec)
-			sim_trace("node %u, in state %u, ends with the record %s",
-				  n->index, n->host.engine->ctx.state,
-				  record_text(record_of(n)));
+			sim_trace(
+				"node %u, in state %u, ends with the record %s",
+				n->index, n->host.engine->ctx.state,
+				record_text(record_of(n)));
 }
 
 static void report_unconverged(void)
@@ -748,7 +749,8 @@ static void await_convergence(void)
 	const struct sim_sock *unheard;
 
 	while (!S.failed && S.now < sim_bound_time() && !converged()) {
-		if (sim_upgrade_repair() || validation_repair() || repair_hosts())
+		if (sim_upgrade_repair() || validation_repair() ||
+		    repair_hosts())
 			S.healed = S.now;
 		sim_run(S.now + 100 * SIM_MS);
 	}

@@ -1080,6 +1080,8 @@ void progress_check_random(void);
 /* check/agreement.c */
 void agreement_reset(void);
 void agreement_note_request(const struct gpe_record *draft);
+/* Report that @n runs as the incarnation @inc. agreement_entry() relies on that. */
+void agreement_note_disk(const struct sim_node *n, u64 inc);
 void agreement_observe(struct sim_node *n, const struct gpe_node_info *info);
 /* Return the entry of @rec for a @node of a view, or NULL. */
 const struct gpe_host *agreement_entry(const struct gpe_record *rec,

@@ -76,7 +76,7 @@ static u64 disk_of(u64 inc)
 	return 0;
 }
 
-static void note_disk(const struct sim_node *n, u64 inc)
+void agreement_note_disk(const struct sim_node *n, u64 inc)
 {
 	if (!disk_id(n) || disk_of(inc))
 		return;
@@ -133,7 +133,8 @@ static void check_succession(const struct gpe_record *before,
 		sim_violation("record", "epoch %llu skips or aborts a change",
 			      rec->id.epoch);
 	else if (!was_requested(new))
-		sim_violation("record", "nobody has requested the change of epoch %llu",
+		sim_violation("record",
+			      "nobody has requested the change of epoch %llu",
 			      rec->id.epoch);
 }
 
@@ -146,14 +147,17 @@ static void check_newcomers(const struct agreed_epoch *before,
 		return;
 
 	for (node = info->nodes; node < info->nodes + info->n_nodes; node++) {
-		const struct gpe_host *entry = agreement_entry(before->rec, node);
+		const struct gpe_host *entry =
+			agreement_entry(before->rec, node);
 
-		if (has_node(before, node->inc) || (entry && entry->listed[GPE_OLD]))
+		if (has_node(before, node->inc) ||
+		    (entry && entry->listed[GPE_OLD]))
 			continue;
 		/* The view that ends a change may admit the hosts that it adds. */
 		if (entry && !gpe_record_is_joint(agreement_latest()))
 			continue;
-		sim_violation("record", "node id %u is admitted, but not listed",
+		sim_violation("record",
+			      "node id %u is admitted, but not listed",
 			      node->id);
 	}
 }
@@ -168,7 +172,8 @@ static void check_votes(const struct gpe_record *rec,
 		u32 votes = entry ? entry->votes[GPE_OLD] : 0;
 
 		if (node->votes != votes)
-			sim_violation("record", "node id %u has %u votes instead of %u",
+			sim_violation("record",
+				      "node id %u has %u votes instead of %u",
 				      node->id, node->votes, votes);
 	}
 	if (info->expected_votes != record_total(rec, GPE_OLD))
@@ -176,7 +181,8 @@ static void check_votes(const struct gpe_record *rec,
 			      info->epoch, info->expected_votes);
 }
 
-static void learn(const struct gpe_record *rec, const struct gpe_node_info *info)
+static void learn(const struct gpe_record *rec,
+		  const struct gpe_node_info *info)
 {
 	const struct agreed_epoch *before;
 	struct agreed_epoch *e;
@@ -208,7 +214,8 @@ static void learn(const struct gpe_record *rec, const struct gpe_node_info *info
 	}
 }
 
-static bool records_equal(const struct gpe_record *a, const struct gpe_record *b)
+static bool records_equal(const struct gpe_record *a,
+			  const struct gpe_record *b)
 {
 	return a->id.cluster == b->id.cluster && !record_is_newer(a, b) &&
 	       !record_is_newer(b, a) && a->provisional == b->provisional &&
@@ -223,9 +230,9 @@ void agreement_observe(struct sim_node *n, const struct gpe_node_info *info)
 	const struct gpe_record *rec = record.rec;
 	const struct agreed_epoch *e;
 
-	note_disk(n, info->inc);
 	if (rec && record.revision != n->last_revision)
-		sim_trace("node %u has the record %s", n->index, record_text(rec));
+		sim_trace("node %u has the record %s", n->index,
+			  record_text(rec));
 	n->last_revision = record.revision;
 
 	if (rec && n->last_cluster && rec->id.cluster != n->last_cluster)
@@ -240,6 +247,7 @@ void agreement_observe(struct sim_node *n, const struct gpe_node_info *info)
 	if (!e)
 		learn(rec, info);
 	else if (!records_equal(e->rec, rec))
-		sim_violation("record", "node %u has another record in epoch %llu",
+		sim_violation("record",
+			      "node %u has another record in epoch %llu",
 			      n->index, info->epoch);
 }

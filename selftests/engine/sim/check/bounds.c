@@ -42,7 +42,8 @@ static void note_flap(struct sim_node *n, u32 id)
 		n->n_left[i]++;
 	ns = min_t(u64, GPE_FLAP_MIN_NS << (n->n_left[i] - 1), GPE_FLAP_MAX_NS);
 	/* Flapping long after the last fault does not extend the bound. */
-	if (!S.healed || S.now < S.healed + 10 * longest_detection() + 4 * SIM_S)
+	if (!S.healed ||
+	    S.now < S.healed + 10 * longest_detection() + 4 * SIM_S)
 		S.holdoff_until = max(S.holdoff_until, S.now + ns);
 }
 

@@ -34,9 +34,9 @@ struct lineage_epoch {
 	u64 number;
 	u64 root;		/* first epoch of its lineage */
 	struct gpe_record_id record;
-	u64 forces;		/* so far in the run; two may draw the same generation */
-	u32 total[GPE_SIDES];	/* votes of the record */
-	u32 required;		/* if the record is provisional: its hosts; else 0 */
+	u64 forces; /* so far in the run; two may draw the same generation */
+	u32 total[GPE_SIDES]; /* votes of the record */
+	u32 required; /* if the record is provisional: its hosts; else 0 */
 	u32 n;
 	struct voter node[SIM_NODES];
 };
@@ -64,7 +64,8 @@ static struct lineage_epoch *find(u64 number)
 	return NULL;
 }
 
-static void learn(const struct gpe_record *rec, const struct gpe_node_info *info)
+static void learn(const struct gpe_record *rec,
+		  const struct gpe_node_info *info)
 {
 	const struct lineage_epoch *last = find(info->prev_epoch);
 	u64 root = last ? last->root : info->prev_epoch;
@@ -88,7 +89,8 @@ static void learn(const struct gpe_record *rec, const struct gpe_node_info *info
 
 	e->n = info->n_nodes;
 	for (i = 0; i < e->n; i++) {
-		const struct gpe_host *entry = agreement_entry(rec, &info->nodes[i]);
+		const struct gpe_host *entry =
+			agreement_entry(rec, &info->nodes[i]);
 
 		e->node[i] = (struct voter){ .id = info->nodes[i].id,
 					     .inc = info->nodes[i].inc,
@@ -167,7 +169,8 @@ static bool order_is_guaranteed(const struct lineage_epoch *e,
 {
 	if (!S.disks)
 		return !S.rolled_back && !S.wall_fault;
-	return S.disks == U64_MAX && e->record.cluster == later->record.cluster &&
+	return S.disks == U64_MAX &&
+	       e->record.cluster == later->record.cluster &&
 	       e->record.generation == later->record.generation &&
 	       e->forces == later->forces;
 }

@@ -110,8 +110,7 @@ static void check_choice(const struct sim_sock *s)
 	const struct sim_sock *t = NULL;
 	int id;
 
-	if (all.forced[s->group] || S.forgotten || S.two_quorums ||
-	    s->closing)
+	if (all.forced[s->group] || S.forgotten || S.two_quorums || s->closing)
 		return;
 	while ((t = next_donor(t, s->group))) {
 		if (t->state.standalone || t->state.given_up || !t->base.local)

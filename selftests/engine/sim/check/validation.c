@@ -420,7 +420,8 @@ static void check_peers(const struct sim_node *n,
 
 	if (n->host.engine->n_configured != n_peers ||
 	    (n_peers && info->bootstrap_hosts <= n_peers))
-		sim_violation("peers", "node %u waits for %u hosts, with %u peers",
+		sim_violation("peers",
+			      "node %u waits for %u hosts, with %u peers",
 			      n->index, info->bootstrap_hosts, n_peers);
 }
 

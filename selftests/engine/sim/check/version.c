@@ -96,14 +96,16 @@ static u8 version_of(u64 epoch)
 }
 
 /* Return true if a host of @rec outside the mask @in might be locked out above @version. */
-static bool absent_matters(const struct gpe_record *rec, struct gpe_set in, u8 version)
+static bool absent_matters(const struct gpe_record *rec, struct gpe_set in,
+			   u8 version)
 {
 	const struct sim_node *n;
 
 	for_each_present(n) {
 		const struct gpe_host *entry = record_entry(rec, n);
 
-		if (entry && entry->listed[GPE_OLD] && !gpe_set_has(in, n->index) &&
+		if (entry && entry->listed[GPE_OLD] &&
+		    !gpe_set_has(in, n->index) &&
 		    highest_min[n->index] <= version)
 			return true;
 	}
@@ -111,7 +113,8 @@ static bool absent_matters(const struct gpe_record *rec, struct gpe_set in, u8 v
 }
 
 /* Check the version of a new epoch, whose predecessor had @before, or 0. */
-static void check_choice(const struct gpe_record *rec, const struct gpe_node_info *info, u8 before)
+static void check_choice(const struct gpe_record *rec,
+			 const struct gpe_node_info *info, u8 before)
 {
 	u8 base = before, permitted = U8_MAX, used = 0;
 	bool all_set = true;
@@ -148,7 +151,8 @@ static void check_choice(const struct gpe_record *rec, const struct gpe_node_inf
 			      info->version, gpe_set_count(in));
 }
 
-static void check_new_epoch(const struct gpe_record *rec, const struct gpe_node_info *info)
+static void check_new_epoch(const struct gpe_record *rec,
+			    const struct gpe_node_info *info)
 {
 	u8 before = version_of(info->prev_epoch);
 

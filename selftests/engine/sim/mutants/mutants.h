@@ -401,8 +401,6 @@
 	  "the flush waits for a newcomer that has left")                      \
 	X(STARVED_NODE_STAYS, "Lost cut", "disruption",                        \
 	  "a node that never gets the cut does not rejoin")                    \
-	X(STARVED_IN_ONE_BALLOT, "Lost cut", "disruption",                     \
-	  "a node rejoins before the proposer has tried another cut")          \
 	X(READY_WITHOUT_CUT, "Flush before vote", "V11",                       \
 	  "a survivor is READY without the whole cut")                         \
 	X(CHAN_BEFORE_ENTRY, "Entry first", "V11",                             \
@@ -595,6 +593,12 @@
 	  "a host is forced although it reaches a newer record")               \
 	X(UNADMITTED_PEER_AWAITED, "Blank nodes", "V11",                       \
 	  "a peer that the record does not admit blocks a formation")          \
+	X(PROVISIONAL_ENDS_EARLY, "First formation", "V10",                    \
+	  "a provisional record ends when half have stored it")                \
+	X(SUPPLIED_UNFLAGGED, "Unlisted holders", "V15",                       \
+	  "an open record that is supplied does not get the flag")             \
+	X(SINGLETON_STAYS, "Standalone", "V10",                                \
+	  "a volatile standalone node keeps its view when it gets peers")      \
 	X(ALONE_WITHOUT_BEARER, "Standalone", "V10",                           \
 	  "a node without a bearer is a cluster of its own")                   \
 	X(ALONE_WITHOUT_PEERS, "First formation", "V15",                       \
@@ -615,7 +619,7 @@
 	  "a node sends in its own version to all")                            \
 	X(VERSION_PER_NODE, "One version per epoch", "version",                \
 	  "each node uses its highest version in an epoch")                    \
-	X(ADMIT_ANY_VERSION, "Version of a newcomer", "disruption",            \
+	X(ADMIT_ANY_VERSION, "Version of a newcomer", "version",               \
 	  "an old node is proposed as a newcomer")                             \
 	X(VERSION_FALLS, "No downgrade", "version",                            \
 	  "a setting lowers the version")                                      \
@@ -631,7 +635,7 @@
 	  "the upgrade waits for a node that waits for it")                    \
 	X(FORMATION_HIGHEST, "Version of a formation", "version",              \
 	  "an incomplete formation takes the highest version")                 \
-	X(FORMATION_STALE_PATH, "Version of a formation", "version",           \
+	X(FORMATION_STALE_PATH, "Version of a formation", "V11",               \
 	  "a voter gets the versions of the node that took its path")          \
 	X(FORMATION_LOWEST, "Version of a formation", "version",               \
 	  "a formation drops the version of suspended nodes")                  \
@@ -993,10 +997,6 @@
 	  "a restarted node waits only for what it would grant now")           \
 	X(RESTART_FREES_VOTE, "Grants bind formations", "V15",                 \
 	  "a node that has just started votes for a formation")                \
-	X(SHORT_GRANT_VOID, "Longest grant", "V11",                            \
-	  "a grant that ends before a released request is ignored")            \
-	X(GRANT_UNLIMITED, "Longest grant", "V15",                             \
-	  "a grant outlasts the wait after a restart")                         \
 	X(REJOIN_FREES_VOTE, "Grants bind formations", "V15",                  \
 	  "a new incarnation forgets the grants of the last")                  \
 	X(WEDGED_IS_RELEASE, "Release", "V15",                                 \

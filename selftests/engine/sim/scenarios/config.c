@@ -116,7 +116,8 @@ static void outdated_peers(void)
 	cut(bit(1), bit(2), false);
 	cut(bit(2), bit(1), false);
 	start(bit(1));
-	expect_no_view(1, FORM_MS + BOUND_MS, "a second cluster forms beside the first");
+	expect_no_view(1, FORM_MS + BOUND_MS,
+		       "a second cluster forms beside the first");
 	expect_same_view(running, 500, "the cluster should not be disturbed");
 }
 

@@ -485,7 +485,8 @@ static void unread_rejoin(void)
 	S.mix.big = 1000;
 	S.faults = true;
 	split(bit(i), true);
-	expect_state(i, GPE_ST_SUSPENDED, BOUND_MS, "the node should be suspended");
+	expect_state(i, GPE_ST_SUSPENDED, BOUND_MS,
+		     "the node should be suspended");
 	force_alone(i);
 	for (round = 0; round < 8 && !S.failed; round++) {
 		sim_node_bearer(&S.node[i], false);

@@ -337,11 +337,13 @@ static void force_omits_holder(void)
 	acquire(0, longest);
 	split(bit(0), true);
 	wipe(bit(2));
-	expect_state(1, GPE_ST_SUSPENDED, BOUND_MS, "the node should be suspended");
+	expect_state(1, GPE_ST_SUSPENDED, BOUND_MS,
+		     "the node should be suspended");
 
 	if (!S.failed && operator_force(&S.node[1], bit(1)))
 		fail("V11", "the force should be permitted");
-	expect_view(bit(1), REUNION_MS, "the forced host should form a cluster");
+	expect_view(bit(1), REUNION_MS,
+		    "the forced host should form a cluster");
 	expect_grant(request(1, usual), LONGEST_MS);
 }
 
@@ -482,7 +484,8 @@ const struct sim_scenario sim_scenarios_lock[] = {
 	{ "lock-newcomer", "a node joins while a holder is absent", 5, 5,
 	  newcomer },
 	{ "lock-paused", "a pause outlasts a holder's times", 3, 5, paused },
-	{ "lock-no-rejoin", "a paused holder does not rejoin", 3, 5, no_rejoin },
+	{ "lock-no-rejoin", "a paused holder does not rejoin", 3, 5,
+	  no_rejoin },
 	{ "lock-stale-turn", "a pause outlasts a waiter's turn", 3, 5,
 	  stale_turn },
 	{ "lock-ride-through", "a holder rejoins within its tolerance", 3, 5,
@@ -495,22 +498,23 @@ const struct sim_scenario sim_scenarios_lock[] = {
 	  new_cluster },
 	{ "lock-no-votes", "a cluster forms without a holder that has no vote",
 	  4, 4, no_votes },
-	{ "lock-unlisted", "likewise, and the holder's node is not listed", 4, 4,
-	  unlisted },
+	{ "lock-unlisted", "likewise, and the holder's node is not listed", 4,
+	  4, unlisted },
 	{ "lock-removed", "likewise, and the holder's host was removed", 4, 4,
 	  removed },
-	{ "lock-removed-long-ago", "all hosts restart long after a removal", 4, 4,
-	  removed_long_ago },
+	{ "lock-removed-long-ago", "all hosts restart long after a removal", 4,
+	  4, removed_long_ago },
 	{ "lock-force-omits", "a forced record omits the holder's host", 3, 3,
 	  force_omits_holder },
-	{ "lock-addition-forgotten", "volatile hosts forget the holder's host", 3,
-	  3, addition_forgotten },
+	{ "lock-addition-forgotten", "volatile hosts forget the holder's host",
+	  3, 3, addition_forgotten },
 	{ "lock-forgotten", "a holder returns to a new cluster", 3, 5,
 	  forgotten },
 	{ "lock-stop-time", "a holder is evicted, and the next one dies", 3, 5,
 	  stop_time },
-	{ "lock-forced", "a present, an absent and an unknown holder are broken",
-	  3, 5, forced },
+	{ "lock-forced",
+	  "a present, an absent and an unknown holder are broken", 3, 5,
+	  forced },
 	{ "lock-force-rejoins", "the socket of a forced break rejoins", 3, 5,
 	  force_rejoins },
 	{ "lock-lost-waiters", "one waiter is cut off, and one is stopped", 3,

@@ -61,7 +61,8 @@ static void first_needs_all(void)
 	small_workload();
 
 	start(all() & ~missing);
-	expect_no_quorum(all(), WATCH_MS, "the first formation needs all hosts");
+	expect_no_quorum(all(), WATCH_MS,
+			 "the first formation needs all hosts");
 	form_cluster();
 }
 
@@ -87,9 +88,11 @@ static void founder_forgets(void)
 	crash(bit(2));
 	stall_disks(0);
 	start(others);
-	expect_view(others, REUNION_MS, "three blank machines should form a cluster");
+	expect_view(others, REUNION_MS,
+		    "three blank machines should form a cluster");
 	await_final(2);
-	expect_no_quorum(founders, 1000, "the first record should be provisional");
+	expect_no_quorum(founders, 1000,
+			 "the first record should be provisional");
 
 	wipe(founders);
 }
@@ -135,8 +138,24 @@ static void two_clusters(void)
 	crash(second);
 	start(bit(2));
 	run_ms(WATCH_MS);
-	expect_same_view(first, 500, "a host of another cluster should stay out");
+	expect_same_view(first, 500,
+			 "a host of another cluster should stay out");
 	wipe(second);
+}
+
+/* A volatile host restarts, and runs standalone until it is configured. */
+static void standalone_joins(void)
+{
+	use_volatile_hosts();
+	form_as(NULL);
+	crash(bit(0));
+	expect_view(all() & ~bit(0), BOUND_MS, "the others should go on");
+
+	S.mix.late_config = 1000;
+	S.faults = true;
+	sim_node_start(&S.node[0]);
+	S.faults = false;
+	expect_view(all(), FORM_MS + REUNION_MS, "the host should be admitted");
 }
 
 /* ---- later formations ---- */
@@ -162,7 +181,8 @@ static void outdated_pair(void)
 	gather(bit(0) | bit(1));
 	reboot(bit(1));
 	run_ms(WATCH_MS);
-	expect_view(all() & ~bit(0) & ~bit(1), BOUND_MS, "the voters should go on");
+	expect_view(all() & ~bit(0) & ~bit(1), BOUND_MS,
+		    "the voters should go on");
 }
 
 static void outdated_record(void)
@@ -251,7 +271,8 @@ static void change_lost(void)
 	expect_view(all(), REUNION_MS, "all should form a cluster");
 	await_final(0);
 	if (!S.failed && !has_hosts(0, "111"))
-		fail("record", "a change that was passed over should not return");
+		fail("record",
+		     "a change that was passed over should not return");
 }
 
 /*
@@ -281,12 +302,14 @@ static void lapsed_promise(void)
 	cut(bit(2), bit(0), false);
 	await_sent(2, 0, GPE_PK_ACCEPTED, BOUND_MS);
 	split(bit(0), true);
-	expect_state(2, GPE_ST_SUSPENDED, BOUND_MS, "the node should be suspended");
+	expect_state(2, GPE_ST_SUSPENDED, BOUND_MS,
+		     "the node should be suspended");
 
 	tap(1, 2, GPE_PK_ACCEPT, SIM_PASS);
 	await_sent(2, 1, GPE_PK_ACCEPTED, BOUND_MS);
 	if (!S.failed && n_sent(2, 1, GPE_PK_ACCEPTED))
-		fail("record", "the promise for the formation should have lapsed");
+		fail("record",
+		     "the promise for the formation should have lapsed");
 	tap_end();
 }
 
@@ -323,7 +346,8 @@ static void joint_restart(void)
 	gather(bit(0) | bit(1));
 	gather(bit(2) | bit(3) | bit(4));
 	start(all());
-	expect_no_quorum(all(), 2 * WATCH_MS, "a formation needs both configurations");
+	expect_no_quorum(all(), 2 * WATCH_MS,
+			 "a formation needs both configurations");
 
 	for (i = 0; i < S.n_nodes && !S.failed; i++)
 		if (info_of(i).epoch)
@@ -430,7 +454,8 @@ static void removal_unstored(void)
 
 	run_ms(BOUND_MS);
 	if (!S.failed && !record_of(&S.node[1])->unlisted_holders)
-		fail("record", "the flag should stay until the removal is stored");
+		fail("record",
+		     "the flag should stay until the removal is stored");
 }
 
 /* The removed host stays until the final record is stored, then leaves, and stays out. */
@@ -444,7 +469,8 @@ static void removed_host(void)
 	await_joint(all());
 	stall_final(0, "-11");
 	run_ms(100);
-	expect_same_view(all(), 2000, "the removed host should wait for the disks");
+	expect_same_view(all(), 2000,
+			 "the removed host should wait for the disks");
 
 	stall_disks(0);
 	expect_view(rest, BOUND_MS, "the removed host should leave");
@@ -504,7 +530,8 @@ static void volatile_renamed(void)
 	form_as(NULL);
 	rename_host(0, "other");
 	if (!S.failed && strcmp(info_of(0).cfg.host, "host0"))
-		fail("record", "the host should keep the name that the record has");
+		fail("record",
+		     "the host should keep the name that the record has");
 
 	cfg = info_of(0).cfg;
 	cfg.id += SIM_NODES;
@@ -538,7 +565,8 @@ static void majority_lost(void)
 
 	ret = operator_force(&S.node[0], kept);
 	if (S.disks) {
-		expect_result(ret, -EREMOTE, "the older record should not be forced");
+		expect_result(ret, -EREMOTE,
+			      "the older record should not be forced");
 		ret = operator_force(&S.node[1], kept);
 	}
 	expect_result(ret, 0, "the force should be permitted");
@@ -568,7 +596,8 @@ static void force_interrupted(void)
 		      "the force should be permitted");
 
 	split(bit(2), true);
-	expect_no_quorum(kept, 2 * WATCH_MS, "a forced record needs all its hosts");
+	expect_no_quorum(kept, 2 * WATCH_MS,
+			 "a forced record needs all its hosts");
 	split(bit(2), false);
 	expect_view(kept, REUNION_MS, "the forced hosts should form a cluster");
 }
@@ -594,9 +623,11 @@ static void false_force(void)
 	S.two_quorums = true;
 	form_as(NULL);
 	exclude(bit(0));
-	expect_state(0, GPE_ST_SUSPENDED, BOUND_MS, "the node should be suspended");
+	expect_state(0, GPE_ST_SUSPENDED, BOUND_MS,
+		     "the node should be suspended");
 	force_alone(0);
-	expect_view(bit(0), REUNION_MS, "the forced node should form a cluster");
+	expect_view(bit(0), REUNION_MS,
+		    "the forced node should form a cluster");
 
 	reboot(others);
 	expect_view(others, REUNION_MS, "the others should form a cluster");
@@ -613,7 +644,10 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  founder_forgets },
 	{ "record-heard", "blank machines discover a host with a record", 4, 4,
 	  record_heard },
-	{ "two-clusters", "two clusters discover each other", 4, 4, two_clusters },
+	{ "two-clusters", "two clusters discover each other", 4, 4,
+	  two_clusters },
+	{ "standalone-joins", "a volatile standalone node gets peers", 3, 3,
+	  standalone_joins },
 	{ "majority-restarts", "a majority starts from its disks", 3, 5,
 	  majority_restarts },
 	{ "outdated-record", "an outdated host meets one that has rebooted", 5,
@@ -632,7 +666,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  lapsed_promise },
 	{ "joint-split", "a partition separates the old and the new majority",
 	  5, 5, joint_split },
-	{ "joint-restart", "likewise, and all hosts restart", 5, 5, joint_restart },
+	{ "joint-restart", "likewise, and all hosts restart", 5, 5,
+	  joint_restart },
 	{ "joint-unstored", "the old majority does not store a change", 5, 5,
 	  joint_unstored },
 	{ "change-interrupted", "the power fails during a change", 5, 5,
@@ -644,15 +679,18 @@ const struct sim_scenario sim_scenarios_record[] = {
 	{ "removal-unstored", "no disk stores the end of a removal", 3, 3,
 	  removal_unstored },
 	{ "removed-host", "a host removes itself", 3, 3, removed_host },
-	{ "reinstalled", "a host returns with an empty disk", 3, 3, reinstalled },
+	{ "reinstalled", "a host returns with an empty disk", 3, 3,
+	  reinstalled },
 	{ "same-name", "two volatile machines have one name", 4, 4, same_name },
 	{ "volatile-renamed", "a volatile host gets another name and id", 3, 3,
 	  volatile_renamed },
 	{ "majority-lost", "the hosts that are left are forced", 5, 5,
 	  majority_lost },
-	{ "force-interrupted", "a forced host is cut off", 4, 4, force_interrupted },
-	{ "force-needless", "a force precedes the formation of a majority", 3, 3,
-	  force_needless },
-	{ "false-force", "a host is forced beside a quorum", 3, 3, false_force },
+	{ "force-interrupted", "a forced host is cut off", 4, 4,
+	  force_interrupted },
+	{ "force-needless", "a force precedes the formation of a majority", 3,
+	  3, force_needless },
+	{ "false-force", "a host is forced beside a quorum", 3, 3,
+	  false_force },
 	{ 0 }
 };

@@ -34,35 +34,38 @@ static void pause_after_vote(void)
 }
 
 /*
- * All nodes are suspended. The senior reaches the others before they reach each
- * other, and starts a formation. By the time of its ACCEPT, the others have
- * regained a quorum. They still accept the formation, and then the senior
- * crashes.
+ * All nodes are cut off, and node 0 restarts. It starts a formation with node 1. By the
+ * time of its ACCEPT, the other two have regained a quorum. Node 1 still accepts the
+ * formation, and then node 0 crashes.
  */
 static void formation_crash(void)
 {
-	u32 i, senior, rest;
+	const u32 rest = bit(1) | bit(2);
 
+	use_disks();
 	form_cluster();
-	senior = at_rank(0, 0);
-	rest = all() & ~bit(senior);
 	cut(all(), all(), true);
-	for (i = 0; i < S.n_nodes; i++)
-		expect_state(i, GPE_ST_SUSPENDED, BOUND_MS,
-			     "all should be suspended");
-	run_ms(sim_rand(1000));
-	for (i = 0; i < S.n_nodes; i++)
-		if (i != senior)
-			tap(i, senior, GPE_PK_ACCEPTED, SIM_DROP);
-	split(bit(senior), false);
-	await_sent(senior, (senior + 1) % S.n_nodes, GPE_PK_PREPARE, BOUND_MS);
-	cut(all(), all(), false);
-	await_sent((senior + 1) % S.n_nodes, senior, GPE_PK_ACCEPTED, BOUND_MS);
-	run_ms(1);
-	crash(bit(senior));
+	reboot(bit(0));
+	run_ms(FORGOTTEN_GRANT_MS);
+
+	tap(1, 0, GPE_PK_PREPARE, SIM_DROP);
+	tap(1, 2, GPE_PK_PREPARE, SIM_DROP);
+	tap(2, 1, GPE_PK_PREPARE, SIM_DROP);
+	tap(0, 1, GPE_PK_ACCEPT, SIM_DROP);
+	tap(1, 0, GPE_PK_ACCEPTED, SIM_DROP);
+	cut(bit(0) | bit(1), bit(0) | bit(1), false);
+	await_sent(0, 1, GPE_PK_ACCEPT, BOUND_MS);
+
+	cut(rest, rest, false);
+	run_ms(S.detect_ns / SIM_MS);
+	tap(0, 1, GPE_PK_ACCEPT, SIM_PASS);
+	await_sent(1, 0, GPE_PK_ACCEPTED, BOUND_MS);
+	crash(bit(0));
+	tap_end();
+
 	expect_view(rest, BOUND_MS + 2 * GPE_BACKOFF_MAX_NS / SIM_MS,
 		    "the survivors should form a cluster");
-	start(bit(senior));
+	start(bit(0));
 	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
@@ -278,7 +281,7 @@ static void causal_two_groups(void)
 const struct sim_scenario sim_scenarios_regressions[] = {
 	{ "pause-after-vote", "a node pauses after accepting a view", 3, 3,
 	  pause_after_vote },
-	{ "formation-crash", "the proposer of a formation crashes", 3, 7,
+	{ "formation-crash", "the proposer of a formation crashes", 3, 3,
 	  formation_crash },
 	{ "formation-undecidable", "a founder restarts after its vote", 3, 7,
 	  formation_undecidable },

@@ -53,7 +53,8 @@ static void add_host(u32 i)
 		fail("V10", "the new host should wait");
 
 	change_votes(i, 0);
-	expect_view(operator_machines(), REUNION_MS, "the host should be admitted");
+	expect_view(operator_machines(), REUNION_MS,
+		    "the host should be admitted");
 	join_group(bit(i), 0, false);
 	change_votes(i, 1);
 	operator_pauses();
@@ -79,7 +80,7 @@ static void form(u32 mask)
 	const struct group_hold usual = { 1, SIM_USUAL_TOLERANCE_MS,
 					  SIM_USUAL_STOP_MS, 0 };
 
-	S.operator = true;
+	S.operator= true;
 	locks_setup();
 	quiet_setup();
 	S.n_networks = between(1, 2);
@@ -140,7 +141,8 @@ static void stale_standalone(void)
 	S.node[0].file = bit(0);
 	crash(bit(0));
 	sim_node_start(&S.node[0]);
-	expect_no_quorum(bit(0), FORM_MS + BOUND_MS, "the host should not run alone");
+	expect_no_quorum(bit(0), FORM_MS + BOUND_MS,
+			 "the host should not run alone");
 }
 
 const struct sim_scenario sim_scenarios_resize[] = {
