@@ -2,8 +2,9 @@
 /*
  * Quorum rules against split brain: which nodes may decide the successor of an
  * epoch, which may form a new primary component, and what a restart does
- * (kmod/docs/protocol.rst, "Rules of quorum"). Member messages are modeled in
- * viewchange.pml; here the flush is reduced to READY.
+ * (kmod/docs/protocol.rst, "Rules of quorum" and "Rules of formation"). All hosts
+ * have stored the same record, which lists them all; record.pml changes it. Member
+ * messages are modeled in viewchange.pml; here the flush is reduced to READY.
  *
  * A ballot b belongs to a Paxos instance: the epoch that it closes, or a
  * formation. If b proposes its own value, that value opens epoch b; epoch 1
@@ -18,13 +19,12 @@
  * Rules, each of which -DNO_<rule> disables:
  *
  * QUORUM_CLOSING	the successor of an epoch is promised and accepted by
- *			more than half of its votes, or by half with
- * TIE_LOWEST_RANK	its lowest-ranked voting node
- * OLD_HALF_EXPECTED	survivors hold at least half of the expected votes,
- * HALF_ONLY_OF_TWO	where half suffices only if two votes are expected;
- *			otherwise two components could have one half each
- * JOINERS_DO_NOT_COUNT	newcomers do not count towards that
- * FORMATION_MAJORITY	a formation needs more than half of the expected votes
+ *			more than half of the votes
+ * VOTES_OF_RECORD	of the record, and not merely of the closing view,
+ * TIE_LOWEST_RANK	or by half with the lowest-ranked voting node,
+ * HALF_ONLY_OF_TWO	if the record has exactly two votes; otherwise two
+ *			components could have one half each
+ * FORMATION_MAJORITY	a formation needs more than half of the votes
  * FORMATION_LEAVES_OLD	a node that accepts a formation stops voting in its
  *			old component,
  * LEFT_STAYS_OUT	enters no epoch of that component, even one that was
@@ -32,8 +32,6 @@
  * ACCEPTED_BINDS	and enters no formation that started earlier
  * NEW_INCARNATION	a restarted node has no vote in its former epoch
  * TAKE_HIGHEST_ACCEPTED a proposer adopts the value accepted for the epoch
- * FLUSH_BEFORE_VOTE	ACCEPT is sent when all proposed nodes are READY; a
- *			node that has left the component never is
  *
  * Invariants: AGREEMENT (an epoch has one successor) and V10: no two components
  * are quorate at the same time, and a superseded component never becomes
@@ -56,13 +54,11 @@
 #ifndef VOTES_2
 #define VOTES_2 1		/* votes of node 2; all others have one */
 #endif
-#ifndef EXPECTED
-#define EXPECTED 3
-#endif
 
 #define BIT(i) (1 << (i))
 #define VOTES(m) (((m) & 1) + (((m) >> 1) & 1) + \
 		  (((m) >> 2) & 1) * VOTES_2 + (((m) >> 3) & 1))
+#define TOTAL VOTES(BIT(N) - 1)	/* votes of the record */
 #define EN(e, n) ((e) * N + (n))
 
 #define UNUSED 0		/* instance: no ballot yet, */
@@ -70,7 +66,7 @@
 #define ABORTED 101		/* aborted, or else the closing epoch */
 #define NOBODY N
 
-/* Node state. Nothing survives a restart. */
+/* Node state. Only the record survives a restart. */
 byte inc[N] = 1;
 byte ep[N];			/* epoch, 0: joining */
 byte rprom[N];			/* for the epoch: ballot promised */
@@ -120,8 +116,16 @@ hidden byte SEEN;
 
 /* ---- quorums ---- */
 
-#define HALF(e, m) (2 * VOTES((m) & nodes[e]) == VOTES(nodes[e]))
-
+#ifdef NO_VOTES_OF_RECORD
+#define BASE(e) VOTES(nodes[e])
+#else
+#define BASE(e) TOTAL
+#endif
+#ifdef NO_HALF_ONLY_OF_TWO
+#define HALF(e, m) (2 * VOTES((m) & nodes[e]) == BASE(e))
+#else
+#define HALF(e, m) (BASE(e) == 2 && VOTES((m) & nodes[e]) == 1)
+#endif
 #ifdef NO_TIE_LOWEST_RANK
 #define TIE(e, m) HALF(e, m)
 #else
@@ -130,28 +134,13 @@ hidden byte SEEN;
 #ifdef NO_QUORUM_CLOSING
 #define QUORUM(e, m) ((m) != 0)
 #else
-#define QUORUM(e, m) \
-	(2 * VOTES((m) & nodes[e]) > VOTES(nodes[e]) || TIE(e, m))
-#endif
-
-#ifdef NO_HALF_ONLY_OF_TWO
-#define STAY(m) (2 * VOTES(m) >= EXPECTED)
-#else
-#define STAY(m) (2 * VOTES(m) > EXPECTED || \
-		 (EXPECTED == 2 && VOTES(m) == 1))
-#endif
-#ifdef NO_OLD_HALF_EXPECTED
-#define ENOUGH(p, j) true
-#elif defined(NO_JOINERS_DO_NOT_COUNT)
-#define ENOUGH(p, j) STAY((p) | (j))
-#else
-#define ENOUGH(p, j) STAY(p)
+#define QUORUM(e, m) (2 * VOTES((m) & nodes[e]) > BASE(e) || TIE(e, m))
 #endif
 
 #ifdef NO_FORMATION_MAJORITY
-#define MAJORITY(m) (2 * VOTES(m) >= EXPECTED)
+#define MAJORITY(m) (2 * VOTES(m) >= TOTAL)
 #else
-#define MAJORITY(m) (2 * VOTES(m) > EXPECTED)
+#define MAJORITY(m) (2 * VOTES(m) > TOTAL)
 #endif
 
 #define IS_IN(n, e) (ep[n] == (e) && !left[n])
@@ -163,7 +152,7 @@ hidden byte SEEN;
 		   8 * IS_IN(3, e))
 #define ANY(what, x) (what(0, x) || what(1, x) || what(2, x) || what(3, x))
 #endif
-#define QUORATE(e) (QUORUM(e, ACTIVE(e)) && ENOUGH(ACTIVE(e), 0))
+#define QUORATE(e) QUORUM(e, ACTIVE(e))
 
 /* ---- reachability checks, one per run ---- */
 
@@ -377,9 +366,6 @@ inline propose(n, b, p, j)
 	if
 	:: best -> val[b] = val[best]; asked[b] = 1
 	:: else ->
-#ifdef NO_FLUSH_BEFORE_VOTE
-		asked[b] = 1;
-#endif
 		val[b] = b;
 		before[b] = inst[b];
 		root[b] = root[inst[b]];
@@ -781,8 +767,7 @@ end:	do
 			:: what == LEAD_FORMATION -> begin(me, b, FORMATION)
 			:: what == PROMISE -> promise(me, b)
 			:: what == PROPOSE && (p & BIT(me)) &&
-			   QUORUM(inst[b], p) && ENOUGH(p, j) ->
-				propose(me, b, p, j)
+			   QUORUM(inst[b], p) -> propose(me, b, p, j)
 			:: what == FORM && (p & BIT(me)) && MAJORITY(p) &&
 			   NEW(b, p) -> form(me, b, p)
 			:: what == READY -> ready(me, b)

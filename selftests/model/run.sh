@@ -32,8 +32,8 @@ all | viewchange | K=1 NEWCOMER |
 all | quorum | B=3 RESTARTS=2 |
 all | quorum | B=3 RESTARTS=2 FIRST=3 |
 all | quorum | B=3 RESTARTS=2 FIRST=0 |
-all | quorum | B=3 RESTARTS=2 EXPECTED=2 VOTES_2=0 |
-all | quorum | B=3 RESTARTS=2 EXPECTED=4 VOTES_2=2 |
+all | quorum | B=3 RESTARTS=2 VOTES_2=0 |
+all | quorum | B=3 RESTARTS=2 VOTES_2=2 |
 all | lease | |
 live | viewchange | LIVE K=1 CRASHES=1 B=2 |
 see | viewchange | K=1 SEE_REPAIRED |
@@ -52,7 +52,7 @@ see | quorum | B=3 SEE_FORMED_SUCC |
 see | quorum | B=3 SEE_TWICE |
 see | quorum | B=3 SEE_REFORMED |
 see | quorum | B=3 SEE_FORMED_LATE |
-see | quorum | B=3 EXPECTED=2 VOTES_2=0 SEE_TIE |
+see | quorum | B=3 VOTES_2=0 SEE_TIE |
 see | lease | SEE_OMITTED_LATER |
 unfair | viewchange | LIVE K=1 CRASHES=1 B=2 | eventually_decided
 not | viewchange | K=1 NO_WEDGE | NOT_BEYOND
@@ -76,18 +76,16 @@ not | viewchange | K=1 NO_NEW_INCARNATION | AGREEMENT
 not | viewchange | LIVE K=1 CRASHES=1 B=2 NO_ACCEPT_BY_ANY | eventually_decided
 not | viewchange | LIVE K=1 CRASHES=1 B=2 NO_INSTALL_REPLIES | eventually_decided
 not | viewchange | LIVE K=1 CRASHES=1 B=2 NO_NEXT_BALLOT | eventually_decided
-not | quorum | B=3 NO_QUORUM_CLOSING | AGREEMENT
-not | quorum | B=3 EXPECTED=2 VOTES_2=0 NO_TIE_LOWEST_RANK | AGREEMENT
-not | quorum | B=3 FIRST=3 NO_OLD_HALF_EXPECTED | V10
-not | quorum | B=3 FIRST=3 NO_JOINERS_DO_NOT_COUNT | V10
-not | quorum | B=3 EXPECTED=2 VOTES_2=0 NO_FORMATION_MAJORITY | V10
-not | quorum | B=3 EXPECTED=2 VOTES_2=0 NO_FORMATION_LEAVES_OLD | V10
-not | quorum | B=3 EXPECTED=2 VOTES_2=0 NO_LEFT_STAYS_OUT | V10
+not | quorum | B=3 NO_QUORUM_CLOSING | V10
+not | quorum | B=3 VOTES_2=0 NO_TIE_LOWEST_RANK | AGREEMENT
+not | quorum | B=3 FIRST=3 NO_VOTES_OF_RECORD | V10
+not | quorum | B=3 VOTES_2=0 NO_FORMATION_MAJORITY | V10
+not | quorum | B=3 VOTES_2=0 NO_FORMATION_LEAVES_OLD | V10
+not | quorum | B=3 VOTES_2=0 NO_LEFT_STAYS_OUT | V10
 not | quorum | B=3 NO_NEW_INCARNATION | AGREEMENT
 not | quorum | B=3 NO_TAKE_HIGHEST_ACCEPTED | AGREEMENT
-not | quorum | B=3 EXPECTED=4 VOTES_2=2 NO_HALF_ONLY_OF_TWO | V10
-not | quorum | B=3 EXPECTED=2 VOTES_2=0 NO_ACCEPTED_BINDS | V10
-not | quorum | B=3 FIRST=3 NO_FLUSH_BEFORE_VOTE | V10
+not | quorum | B=3 VOTES_2=2 NO_HALF_ONLY_OF_TWO | V10
+not | quorum | B=3 VOTES_2=0 NO_ACCEPTED_BINDS | V10
 not | lease | NO_GRANT_BINDS | V15
 not | lease | NO_VOTER_STOPS | V15
 not | lease | NO_SAME_EPOCH | V15
@@ -260,7 +258,7 @@ not | square | NO_COLUMN | CURRENT
 large | viewchange | K=2 B=3 |
 large | viewchange | K=2 S=2 N=4 |
 large | quorum | B=4 RESTARTS=2 |
-large | quorum | B=3 RESTARTS=2 N=4 EXPECTED=4 |
+large | quorum | B=3 RESTARTS=2 N=4 |
 END
 }
 

@@ -74,12 +74,10 @@
 #define COUNT(m) (((m) & 1) + (((m) >> 1) & 1) + (((m) >> 2) & 1) + \
 		  (((m) >> 3) & 1))
 #define VOTES(m) (COUNT(m) + (((m) >> 2) & 1) * (VOTES_2 - 1))
-#define HALF_UP(m) (2 * VOTES(m) > VOTES((1 << N) - 1) || \
-		    (2 * VOTES(m) == VOTES((1 << N) - 1) && ((m) & 1)))
 #ifdef NO_QUORUM_CLOSING
 #define QUORUM(m) ((m) != 0)
 #else
-#define QUORUM(m) HALF_UP(m)
+#define QUORUM(m) (2 * VOTES(m) > VOTES((1 << N) - 1))
 #endif
 
 /* Messages are bits. PREFIX() is the contiguous prefix of a mask. */
@@ -711,8 +709,8 @@ inline crash(n)
 #if N == 3
 #define PROPOSE_MORE(b)
 #else
-#define PROPOSE_MORE(b) PROPOSE(b, 9) PROPOSE(b, 11) PROPOSE(b, 13) \
-	PROPOSE(b, 14) PROPOSE(b, 15)
+#define PROPOSE_MORE(b) \
+	PROPOSE(b, 11) PROPOSE(b, 13) PROPOSE(b, 14) PROPOSE(b, 15)
 #endif
 
 #ifdef NO_FLUSH_BEFORE_VOTE
