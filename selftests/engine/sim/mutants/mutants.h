@@ -215,8 +215,6 @@
 	  "a path follows a clone behind the same NAT")                        \
 	X(LAST_BEARER_ONLY, "Same machine", "V11",                             \
 	  "a node whose bearers were exchanged is not followed")               \
-	X(MOVE_HIDES_HOME, "Address hashes", "residue",                        \
-	  "a migration hides the address of a node")                           \
 	X(HOME_NOT_PREFERRED, "Return home", "stranger",                       \
 	  "a machine at another port keeps out the configured one")            \
 	X(REFUSED_WITHOUT_PROOF, "Proof of a duplicate", "V11",                \
@@ -987,8 +985,6 @@
 	  "a wedged node grants no lease")                                     \
 	X(OMITTED_STILL_GRANTED, "Granting while wedged", "V11",               \
 	  "a node that the proposal omits still gets grants")                  \
-	X(VOTER_GRANTS, "No grants after a vote", "V15",                       \
-	  "a node that has voted continues to grant")                          \
 	X(NO_GRANT_ON_ENTRY, "Grants outlast epochs", "V15",                   \
 	  "a node enters an epoch without any grants")                         \
 	X(LEASE_UNLIMITED, "Longest grant", "V15",                             \

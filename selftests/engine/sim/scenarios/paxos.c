@@ -341,6 +341,31 @@ static void outage_ends(void)
 	expect_view(all(), BOUND_MS + 5 * detect_ms, "all should share a view");
 }
 
+/*
+ * One node restarts during an outage. When that ends, the senior first has a majority for a
+ * formation with that node, and a quorum of its view that is no clique yet.
+ */
+static void outage_with_restart(void)
+{
+	const u32 founders = bit(0) | bit(1) | bit(4);
+	const u32 link = bit(0) | bit(2);
+	u64 renewed;
+
+	form_cluster();
+	renewed = record_of(&S.node[0])->id.epoch;
+	cut(all(), all(), true);
+	reboot(bit(4));
+	run_ms(FORGOTTEN_GRANT_MS);
+
+	cut(link, link, false);
+	run_ms(BOUND_MS);
+	cut(founders, founders, false);
+	run_ms(3 * S.detect_ns / 2 / SIM_MS);
+	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
+	if (!S.failed && record_of(&S.node[0])->id.epoch != renewed)
+		fail("disruption", "the lineage should outlast the outage");
+}
+
 const struct sim_scenario sim_scenarios_paxos[] = {
 	{ "stale-prepare", "PREPARE arrives after a higher promise", 3, 3,
 	  stale_prepare },
@@ -363,6 +388,8 @@ const struct sim_scenario sim_scenarios_paxos[] = {
 	  late_heartbeats },
 	{ "outage-ends", "all links fail, and return one by one", 3, 14,
 	  outage_ends },
+	{ "outage-with-restart", "likewise, and a node has restarted", 5, 5,
+	  outage_with_restart },
 	{ "bearer-removed", "a node has no bearer for a while", 3, 7,
 	  bearer_removed },
 	{ "clocks-back", "wall clocks go back before a formation", 3, 5,

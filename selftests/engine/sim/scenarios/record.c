@@ -82,7 +82,7 @@ static void founder_forgets(void)
 	start(founders | bit(2));
 	await_epoch(2, 0, WATCH_MS);
 	stall_disks(bit(2));
-	run_ms(500);
+	run_ms(BOUND_MS);
 
 	split(founders, true);
 	crash(bit(2));

@@ -36,11 +36,11 @@ static void pause_after_vote(void)
 /*
  * All nodes are cut off, and node 0 restarts. It starts a formation with node 1. By the
  * time of its ACCEPT, the other two have regained a quorum. Node 1 still accepts the
- * formation, and then node 0 crashes.
+ * formation, and then the others crash.
  */
 static void formation_crash(void)
 {
-	const u32 rest = bit(1) | bit(2);
+	const u32 rest = bit(0) | bit(1);
 
 	use_disks();
 	form_cluster();
@@ -53,19 +53,22 @@ static void formation_crash(void)
 	tap(2, 1, GPE_PK_PREPARE, SIM_DROP);
 	tap(0, 1, GPE_PK_ACCEPT, SIM_DROP);
 	tap(1, 0, GPE_PK_ACCEPTED, SIM_DROP);
-	cut(bit(0) | bit(1), bit(0) | bit(1), false);
+	cut(rest, rest, false);
 	await_sent(0, 1, GPE_PK_ACCEPT, BOUND_MS);
 
-	cut(rest, rest, false);
+	cut(bit(1) | bit(2), bit(1) | bit(2), false);
 	run_ms(S.detect_ns / SIM_MS);
 	tap(0, 1, GPE_PK_ACCEPT, SIM_PASS);
 	await_sent(1, 0, GPE_PK_ACCEPTED, BOUND_MS);
-	crash(bit(0));
+	crash(bit(0) | bit(2));
 	tap_end();
 
-	expect_view(rest, BOUND_MS + 2 * GPE_BACKOFF_MAX_NS / SIM_MS,
-		    "the survivors should form a cluster");
+	/* Node 1 must be free to propose a formation itself. */
+	tap(0, 1, GPE_PK_PREPARE, SIM_DROP);
 	start(bit(0));
+	expect_view(rest, BOUND_MS + 2 * GPE_BACKOFF_MAX_NS / SIM_MS,
+		    "two of three should form a cluster");
+	start(bit(2));
 	heal(FORM_MS + GPE_FLAP_MIN_NS / SIM_MS);
 }
 
