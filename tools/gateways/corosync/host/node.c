@@ -547,6 +547,10 @@ bool node_force_record(struct node *node, const struct config *config,
 
 	write_cluster(&node->cluster, config, record);
 	err = gsock_cluster_force(node->ctx, &node->cluster);
+
+	/* The nodes have a quorum already, or are about to form one. */
+	if (err == -EISCONN)
+		return false;
 	if (err)
 		return fail(node, "force the cluster record", err);
 

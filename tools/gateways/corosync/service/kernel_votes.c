@@ -294,7 +294,10 @@ static void update_in_ring(struct daemon *daemon,
 		return;
 	}
 
-	/* One daemon asks, since daemons with different files would undo each other's changes. */
+	/*
+	 * A ring without the quorum may have outdated numbers. Only one daemon asks, since
+	 * daemons with different files would undo each other's changes.
+	 */
 	if (daemon->votes.quorate && ring_is_senior(&daemon->ring))
 		daemon->host->change_record(daemon, &wanted);
 }
