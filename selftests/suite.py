@@ -70,7 +70,7 @@ SHARDS = {
     6: r'6\.1[/-]|newest|arm64|in-tree|two-guests|vm/',
     7: r'kasan/(races|access|locks|messages|module|socket|random)',
     8: r'kcsan/(?!transport)',
-    9: r'deb|dkms|machines|failover|switch|etcd-unit',
+    9: r'deb|dkms|machines|resize|failover|switch|etcd-unit',
     10: r'distros/',
     11: r'6\.12/(?!wide|many|stall-full|test_kit_gossip_crowd)',
     12: r'6\.12/',
@@ -514,7 +514,7 @@ def corosync_tests():
                   'build/corosync/debian/usr')
     # The stories that need only Corosync's libraries and tools, and the others.
     short, further = 'calls three two', 'tools weights tie five halves slow reboots'
-    operator = 'minority rescue replace last more_votes'
+    operator = 'minority rescue after_rescue replace last more_votes'
     with_clients = ('pacemaker_three', 'pacemaker_two', 'pacemaker_five', 'sbd', 'qdevice')
 
     long_tests = [

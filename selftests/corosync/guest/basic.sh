@@ -97,6 +97,7 @@ on 1 corosync-cfgtool -k 3 >/dev/null
 check 'corosync-cfgtool -k ends a daemon' wait_for 20 exited daemon3
 check 'its clients are disconnected' wait_for 20 logged probe3 disconnected
 check 'it leaves no bearer' no prints 10.0.0.3 3 bearer show
+check 'no record' no prints volatile 3 cluster show
 check 'and no shared memory' gives 0 '^$' on 3 ls /dev/shm
 
 # ---- reload ----
@@ -110,11 +111,13 @@ check 'a reload cannot turn encryption off' shows CS_ERR_INVALID_PARAM on 1 coro
 check 'and says so' wait_for 20 logged daemon2 'whether to encrypt'
 
 totem=${totem%1}2
-configure 4
+timeouts=$'token: 1500\ntoken_coefficient: 0' configure 4
 check 'a reload adds a node' on 1 corosync-cfgtool -R
 boot 4
 check 'which joins' wait_for 60 last_is probe2 quorum 'yes 1 2 4'
 check 'and is expected' says 0 'Expected votes: +4' on 2 corosync-quorumtool -s
+check 'also by the kernel' wait_for 20 prints '3 of 4 votes present' 2 status
+check 'which has the new token time' wait_for 20 prints '"detect_ms": ?3300' 2 -j node show
 
 sed -i 's/config_version: 2/config_version: 1/' $conf
 start_daemon 3

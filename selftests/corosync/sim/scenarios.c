@@ -473,6 +473,12 @@ static void changes(void)
 	expect_record("11111", "after a node has joined");
 	set_votes(first, 2);
 	expect_record("21111", "after a change of the votes");
+
+	/* A daemon that is alone knows only its file, even if the kernel has a quorum. */
+	for_each_host(host)
+		kill_daemon(host);
+	start_daemon(first);
+	expect_record("21111", "after a single daemon has started");
 }
 
 static void minority(void)
