@@ -153,10 +153,10 @@ limit_raised() { [ "$(field 1 epoch_limit)" -gt "$(field 1 max_epoch)" ]; }
 awaits_disk() { ctl "$1" status | grep 'has not stored the latest epoch.*epoch-limit 0'; }
 check 'node track raises the limit' wait_for 10 limit_raised
 check 'a formation is proposed' wait_for 20 proposed
-check 'it waits until a majority has stored its epoch' no wait_for 3 epoch_above 0
+check 'it waits until its hosts have stored its epoch' no wait_for 3 epoch_above 0
 check 'status names the node that has not' awaits_disk 2
 check 'status does not blame the other node' wait_for 10 no awaits_disk 1
-ctl 2 node set epoch-limit 0
+for i in 2 3; do ctl $i node set epoch-limit 0; done
 check 'the administrator can force it' wait_for 20 all_in_view 3 1 2 3
 kill_bg track
 ctl 1 node set epoch-limit 0
