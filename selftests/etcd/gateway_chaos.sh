@@ -11,6 +11,7 @@ set -u
 . /selftests/net/lib.sh
 # shellcheck source=selftests/net/lib/store.sh
 . /selftests/net/lib/store.sh
+SUPPLIED=1
 # shellcheck source=selftests/etcd/isolate.sh
 . /root/isolate.sh
 explain() { tail -n 20 "$dir"/diary "$dir"/clients "$dir"/gateway?; }

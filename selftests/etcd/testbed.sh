@@ -62,7 +62,7 @@ start_guest() {
 	mkfifo "$scratch/guest"
 	exec {guest}<>"$scratch/guest"
 	start env VMKERNEL="${VMKERNEL:-6.12}" VMICOUNT=0 VMSLEEP=on VMSMP=1 VMUNLOAD=0 \
-		VMTIMEOUT=1800 VMNET="$net" VMIN="$scratch/guest" VMPROGRAMS='gsock gsockctl supply_record' \
+		VMTIMEOUT=1800 VMNET="$net" VMIN="$scratch/guest" VMPROGRAMS='gsock gsockctl' \
 		VMFILES="selftests/etcd/testbed_guest.sh selftests/etcd/isolate.sh $scratch/tls $2" \
 		RUN="bash /root/testbed_guest.sh $1" selftests/vm/vmrun.sh
 }

@@ -268,7 +268,7 @@ node_config() {
 	use_key "$i" || return
 	in_node "$i" gsockctl node set id "$i" cluster "${CLUSTER:-test}" \
 		bootstrap-expect "$n" && set_detect_time "$i" || return
-	[ "${SUPPLIED-}" != 1 ] || on "$i" supply_record "$n" || return
+	[ "${SUPPLIED-}" != 1 ] || on_host "$i" supply_record "$n" || return
 	for ((j = 1; j <= n; j++)); do
 		[ "$i" = "$j" ] || { printf 'peer add ' && addr "$j"; }
 	done | in_node "$i" gsockctl -b - || return

@@ -59,7 +59,7 @@ check 'all return after a power failure' blackout || finish
 
 majority_starts() {
 	write 3 && $machines poweroff 1 2 3 && $machines start 2 3 && write 2 && eventually read_back 3 &&
-		on 3 gsock lock -w $deadline after-blackout -- true && $machines start 1 && intact 1
+		on 3 gsock lock -w "$deadline" after-blackout -- true && $machines start 1 && intact 1
 }
 check 'after another one, two machines work before the third is back' majority_starts || finish
 

@@ -47,11 +47,11 @@ for size in 2 3 4 5; do check "it grows to $size machines" add $size || finish; 
 remove() {
 	local rest=$(($1 - 1))
 	on 1 gsockctl cluster remove "n$1" && on "$1" systemctl disable --now gsock &&
-		on_first $rest "sed -i '/^peer add n$1\$/d' /etc/gsock.conf && systemctl reload gsock" &&
-		$machines wipe "$1" && healthy $rest && still_held $rest
+		on_first "$rest" "sed -i '/^peer add n$1\$/d' /etc/gsock.conf && systemctl reload gsock" &&
+		$machines wipe "$1" && healthy "$rest" && still_held "$rest"
 }
 for size in 5 4 3 2; do check "one of $size machines is removed" remove $size || finish; done
 
-alone_again() { $machines reboot 1 && healthy 1 && on 1 gsock lock -w $deadline job -- true; }
+alone_again() { $machines reboot 1 && healthy 1 && on 1 gsock lock -w "$deadline" job -- true; }
 check 'the last machine grants the lock after a reboot' alone_again
 finish

@@ -29,7 +29,7 @@ one_leader() {
 		[ "$(uniq "$dir/leader.log" | xargs)" = 'ann follows bob leads' ]
 }
 check 'the old leader follows before a rebooted host leads' one_leader
-check 'the rebooted host has the time of the record' prints 'detect.* 20 ?s' 2 cluster show
+check 'the rebooted host has the time of the record' prints 'detect 20000ms' 2 cluster show
 
 lost_disks() { power_off 2 3 && rm -r "$dir"/[23]/lib/gsock && boot 2 3 && get_no_quorum 2 3; }
 check 'two hosts that have lost the record with their disks form no cluster' lost_disks

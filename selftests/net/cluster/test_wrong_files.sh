@@ -39,9 +39,9 @@ late_tie_breaker() {
 	junior=$((3 - senior))
 	hold "$senior" && apart "$senior" && wait_for 20 view_is "$senior" 1 || return
 
-	append 'peer add db3' $junior && reload $junior && new_hosts 3 && copy_files $junior 3 &&
-		start 3 && on $junior systemctl restart gsock || return
-	get_no_quorum $junior 3 && says 1 quorum on $junior gsockctl cluster add db3 && still_held
+	append 'peer add db3' "$junior" && reload "$junior" && new_hosts 3 && copy_files "$junior" 3 &&
+		start 3 && on "$junior" systemctl restart gsock || return
+	get_no_quorum "$junior" 3 && says 1 quorum on "$junior" gsockctl cluster add db3 && still_held
 }
 scene 'the junior of a split pair gets no quorum from a new tie-breaker' late_tie_breaker
 
@@ -61,7 +61,7 @@ scene 'a new machine does not get the vote of a host that is only cut off' repla
 wrong_alias() {
 	local i
 	configure_hosts 1 2 3 4 && edit '/^peer add db4/d; s/^peer add db3/& alias db4/' 1 2 3 4 || return
-	for i in 1 2 3 4; do edit "s/^bearer add self/bearer add 10.0.0.$i/" $i || return; done
+	for i in 1 2 3 4; do edit "s/^bearer add self/bearer add 10.0.0.$i/" "$i" || return; done
 	apart 2 4 && start 1 2 3 4 && get_no_quorum 1 2 3 4
 }
 scene 'a wrong alias gives neither half of four hosts a quorum' wrong_alias
@@ -78,7 +78,7 @@ follow_advice() {
 status_advice() {
 	local new=$'peer add db4\npeer add db5'
 	cluster_up 1 2 3 && new_hosts 4 5 && copy_files 1 4 5 && append "$new" 4 5 && start 4 5 &&
-		wait_for 30 prints '"peer add [^"]*".*gsock.conf|gsock.conf.*"peer add ' 1 status || return
+		wait_for 30 prints '"peer add" line to /etc/gsock.conf' 1 status || return
 	append "$new" 1 2 3 && reload 1 2 3 && wait_for 60 follow_advice 1 && hold 4 || return
 
 	power_off 1 2 && edit '/^peer add db[45]/d' 1 2 && boot_apart 1 2 &&

@@ -13,12 +13,14 @@ explain() {
 
 note() { echo "$*" >>"$dir/diary"; }
 
-# These two run the commands of gsock.service. A supplied record stands for the stored one.
+# These two run the commands of gsock.service. With SUPPLIED=1, a supplied record stands for the
+# stored one, so that two hosts form a cluster after a power failure.
 start_service() {
 	printf '%s\n' "node set id $1 cluster test" "key use $(cluster_key)" \
 		"node set $(detect_settings)" 'peer add 10.0.0.'{1,2,3} \
 		"bearer add 10.0.0.$1" >"$dir/conf$1"
-	supply "$1" 3 && on "$1" gsockctl restore "$dir/conf$1"
+	[ "${SUPPLIED-}" != 1 ] || supply "$1" 3 || return
+	on "$1" gsockctl restore "$dir/conf$1"
 }
 stop_service() { on "$1" gsockctl restore /dev/null; }
 

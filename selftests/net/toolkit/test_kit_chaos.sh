@@ -18,6 +18,7 @@ needs_guest 'it sets the clock'
 # shellcheck source=selftests/net/lib/slow.sh
 . "$(dirname "$0")/../lib/slow.sh"
 
+SUPPLIED=1
 wrap_disk=1
 RANDOM=${CHAOS_SEED:-$VMSEED}
 clients=0 clock_offset=0

@@ -1,34 +1,41 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # A new cluster grants no lock until holders from before its formation must have stopped.
-# Meanwhile "gsock lock show" has to call the first request "next", on every node.
+# Meanwhile "gsock lock show" must not call the first request a holder, on any node.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
 cd "$tmp" || exit
 explain() { tail ./*.out; }
 
-# Two of three nodes could form the cluster early, and the queue would then be unknown.
-separate_nodes() {
-	local n
-	bridge_up || return
-	for n in 1 2; do
-		link_up "$n" && ip link set v"$n" nomaster && node_config "$n" 2 || return
-	done
+# With supplied records, two of three nodes form a cluster, which waits for holders on the third.
+start_node() { link_up "$1" && SUPPLIED=1 node_config "$1" 3; }
+first_node() {
+	bridge_up && start_node 1 && ip netns add nbox &&
+		ctl 1 container attach box netns /run/netns/nbox member lock:job
 }
-check 'two nodes cannot reach each other' separate_nodes
+check 'one node starts, with a container' first_node
 
 launch holder holder.out on 1 gsock lock job -- sh -c 'echo started; exec sleep 1000'
 launch local local.out on 1 gsock lock show -w job
-launch remote remote.out on 2 gsock lock show -w job
 launch json json.out on 1 gsock lock show -w -j job
 check 'a watch has no quorum' wait_for 10 grep null json.out
 
-printf 'link set v%s master br0\n' 1 2 | ip -batch -
-check 'the cluster forms, and the command starts' wait_for 20 grep started holder.out
+check 'a second node starts' start_node 2
+launch remote remote.out on 2 gsock lock show -w job
+check "the requester's node calls the queue unknown" wait_for 20 grep unknown local.out
+check 'so does another node' wait_for 10 grep unknown remote.out
 
-next_then_holds() { [ "$(grep -oE 'next|holds|waits' "$1" | uniq | xargs)" = 'next holds' ]; }
-check_timing "the holder's node has shown next, and then holds" wait_for 5 next_then_holds local.out
-check_timing 'so has another node' wait_for 5 next_then_holds remote.out
-check_timing 'and so has JSON' wait_for 5 next_then_holds json.out
+# A container cannot ask the node whether it awaits holders.
+launch box box.out on box gsock lock show -w job
+launch box_json box_json.out on box gsock lock show -w -j job
+check 'a container calls the request next' wait_for 10 grep ^next box.out
+check 'also in JSON' wait_for 10 grep '"next"' box_json.out
+check 'the command has not started, and no watch has named a holder' no grep -E 'started|holds' ./*.out
+
+check 'the third node starts' start_node 3
+check 'the command starts' wait_for 20 grep started holder.out
+for watch in local remote json box box_json; do
+	check "$watch: the watch then shows the holder" wait_for 5 grep holds $watch.out
+done
 finish

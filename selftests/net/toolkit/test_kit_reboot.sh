@@ -8,6 +8,7 @@ set -u
 # shellcheck source=selftests/net/lib/store.sh
 . "$(dirname "$0")/../lib/store.sh"
 
+SUPPLIED=1
 writes=0
 
 # write HOST: increment the counter, and check that it has every earlier increment.

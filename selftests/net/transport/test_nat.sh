@@ -14,9 +14,9 @@ nat() {
 	pid[nat]=$!
 }
 
-# configure N KEY PEER
+# configure N KEY PEER [BEARER]
 configure() {
-	printf '%s\n' "key use $2" "node set id $1" "peer add $3" "bearer add 10.0.0.$1" \
+	printf '%s\n' "key use $2" "node set id $1" "peer add $3" "bearer add ${4:-10.0.0.$1}" \
 		"node set $(detect_settings 1200)" | on_host "$1" gsockctl restore -
 }
 
@@ -43,15 +43,6 @@ check 'the peer follows a new port, without a view change' follows 4001 'moved t
 check 'status notes that' prints 'has moved to port 4001' 1 status
 check 'the peer returns to the configured one' follows 4000 'ms *$'
 
-# The NAT forgets its mapping while the host restarts.
-restarts_at_configured_port() {
-	follows 4001 'moved to' && link_cut 2 && ip netns del n2 && nat 4000 && link_up 2 &&
-		ip -n n9 neigh flush all && configure 2 "$(test_key)" 10.0.0.19 &&
-		wait_for 60 all_in_view 2 1 2
-}
-check 'a node that has moved is admitted after a restart at the configured port' \
-	restarts_at_configured_port
-
 # An attacker relays node 3 to the port of node 2. An alias takes the place of forged sources.
 after_relay() {
 	link_up 3 && ctl 1 peer add 10.0.0.3 &&
@@ -69,6 +60,14 @@ after_other_bearer() {
 	nat 4000 12 && pause 5 && nat 4002 && wait_for 30 prints ' up .*port 4002' 1 peer show
 }
 poll=1 check 'and after the node was reached at another bearer' after_other_bearer
+
+# The host behind NAT reboots, and gets another private address, and so another port.
+new_private_address() {
+	link_cut 2 && ip netns del n2 && link_up 2 && ip -n n2 addr add 10.0.0.22/24 dev eth0 &&
+		nat 4003 22 && configure 2 "$(test_key)" 10.0.0.19 10.0.0.22 &&
+		wait_for 30 all_in_view 2 1 2
+}
+poll=1 check 'a node that restarts with another private address is admitted' new_private_address
 
 stays() {
 	nat 4001
