@@ -462,6 +462,7 @@ check 'after a restart of volatile hosts, status names those that are needed' ma
 check 'the restarted node refers to one that has the record' \
 	await_status 1 2 'node n2 belongs to a cluster that has no quorum'
 ctl 2 peer add 10.0.0.9
+ctl 3 node set id 13
 link_heal 3
 check 'a peer that is no host is needed too' await_status 2 2 'needs all peers: start 10.0.0.9, or delete'
 ctl 2 peer del 10.0.0.9

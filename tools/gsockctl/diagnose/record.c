@@ -461,7 +461,8 @@ static void note_unlisted(struct report *r)
 	if (unlisted.n && !is_configured_by_corosync(r))
 		add_msg(r->notes,
 			"the cluster record does not list %s: to give such a "
-			"node a vote, run gsockctl cluster add %s",
+			"node a vote, run gsockctl cluster add %s on a listed "
+			"host",
 			unlisted.text,
 			unlisted.n == 1 ? unlisted.text : "HOST");
 }
