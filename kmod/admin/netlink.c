@@ -488,10 +488,6 @@ static int gsk_node_change(struct gsk_net *gn, struct genl_info *info)
 	if (err)
 		return err;
 
-	/* A node that expects only itself records its name before it has a bearer. */
-	if (cfg.bootstrap_expect == 1 && !gn->bearers->n_bearers)
-		gsk_host_name(cfg.host);
-
 	err = gsk_node_set_cfg(gn, &cfg);
 	if (err) {
 		NL_SET_ERR_MSG(info->extack, "invalid node settings");

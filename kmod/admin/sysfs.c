@@ -733,7 +733,9 @@ void gsk_sysfs_update_node(struct gsk_net *gn, bool changed)
 		return;
 
 	err = gsk_node_files_update(gn);
-	if (!err)
+
+	/* The directories are not charged, and one request could create hundreds. */
+	if (!err && !gn->quota)
 		err = gsk_host_dirs_resize(gn, gsk_record_snapshot(gn).hosts);
 	WRITE_ONCE(gn->sysfs.node_files_valid, !err);
 }

@@ -83,11 +83,8 @@ u64 gsk_cluster_hash(const char *name)
 	       siphash(name, len, &key) >> (GSK_CLUSTER_PREFIX * BITS_PER_BYTE);
 }
 
-/*
- * Fill the GPE_HOST_MAX + 1 bytes of @host with the host name in the caller's UTS
- * namespace; "" if it was never set.
- */
-void gsk_host_name(char *host)
+/* Get the host name in the caller's UTS namespace; "" if it was never set. */
+static void gsk_host_name(char *host)
 {
 	const char *name = utsname()->nodename;
 	u32 i;

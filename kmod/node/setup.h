@@ -13,7 +13,6 @@ int gsk_node_add_slot(struct gsk_net *gn);
 void gsk_node_uncharge(struct gsk_quota *quota, u32 n_extra);
 int gsk_node_set_cfg(struct gsk_net *gn, const struct gpe_cfg *cfg);
 void gsk_node_get_cfg(struct gsk_net *gn, struct gpe_cfg *cfg);
-void gsk_host_name(char *host);
 void gsk_node_update_hostname(struct gsk_net *gn);
 void gsk_node_set_configured(struct gsk_net *gn);
 int gsk_node_check_configured(struct gsk_net *gn);

@@ -77,14 +77,17 @@ check 'and revokes the open file' wait_for 10 grep 'No such device' "$tmp/reader
 own_namespace() {
 	userns_sockets 1
 	launch own "$tmp/own" "${user[@]}" unshare -Urnm sh -c 'mount -t sysfs sysfs /sys &&
-		gsockctl node set standalone on &&
+		gsockctl node set id 1 && supply_record 1 && gsockctl node set standalone on &&
 		{ gsockctl cat -k mine >/dev/null & } &&
-		for i in $(seq $1); do grep -H . $0/*/name && break; sleep 1; done; kill $!' \
+		for i in $(seq $1); do grep -H . $0/*/name && break; sleep 1; done; kill $!
+		grep -H . $0/node/record/hosts $0/node/host0/votes' \
 		"$class" $((10 * scale))
 	wait "${pid[own]}"
 	grep group0/name:mine "$tmp/own" && ! grep secret "$tmp/own"
 }
 check_in_guest "the root of a user namespace sees the private groups of its own node" own_namespace
+no_host_directory() { grep record/hosts:1 "$tmp/own" && ! grep host0/votes:1 "$tmp/own"; }
+check_in_guest 'its record gets no directories, which would not be charged' no_host_directory
 
 # ---- a partition ----
 
