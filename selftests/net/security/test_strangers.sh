@@ -37,6 +37,7 @@ resolve() {
 
 reports() { wait_for 20 gives "$2" "$3" on "$1" gsockctl status; }
 together() { wait_for 40 all_in_view 3 "$@"; }
+has_final_record() { on "$1" gsockctl status && grep "^provisional 0" "$dir/$1/lib/gsock/host"; }
 
 form() {
 	local i
@@ -45,7 +46,10 @@ form() {
 	on 1 gsockctl cluster init db1 db2 db3 >/dev/null || return
 	for i in 2 3; do cp -a "$dir"/1/etc/gsock* "$dir/$i/etc"; done
 	for i in 1 2 3; do on "$i" systemctl enable --now gsock || return; done
-	together 1 2 3
+	together 1 2 3 || return
+
+	# The first record is provisional, and its successor takes one more view change.
+	for i in 1 2 3; do wait_for 20 has_final_record "$i" || return; done
 }
 check 'three hosts form a cluster in their second network' form
 
