@@ -252,7 +252,11 @@ check 'the view says that a rebooted host stays out' refers 1 1 'db3 .* not in t
 check 'so does that host' refers 3 2 'waits for a view'
 check 'the host with the read-only disk has the remedy' reports 2 1 "not stored the latest epoch$force"
 on 2 gsockctl node set epoch-limit 0
-check 'the advised command admits it' wait_for 60 healthy 1 2 3
+check 'the advised command admits it' wait_for 60 healthy 1 3
+check 'the record has no such override' reports 2 1 'has not stored the cluster record'
+
+# Host 4 is a clone, and has the record of host 1.
+on 4 gsockctl cluster leave >/dev/null
 
 # A stored epoch in the future has the same effect as a clock that was set back.
 epoch_file=$dir/4/lib/gsock/epoch
