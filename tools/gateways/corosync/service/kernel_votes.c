@@ -246,7 +246,7 @@ bool daemon_may_reload(struct daemon *daemon, const struct config *config)
 
 /* ---- updating the kernel ---- */
 
-/* Return true if the @current record keeps the nodes from a quorum that Corosync gives them (R8). */
+/* Return true if the @current record denies the nodes a quorum that Corosync gives them (R8). */
 static bool record_is_obstacle(struct daemon *daemon,
 			       const struct survey *survey,
 			       const struct kernel_record *current)
