@@ -24,6 +24,8 @@
 #include "config/hostfile.h"
 #include "config/settings.h"
 
+/* The limit that gsock.service sets before each start. */
+#define INITIAL_EPOCH_LIMIT 1
 /* The result of read_own_file() if STATE_DIR belongs to another network namespace. */
 #define FILE_FOREIGN (-EREMOTE)
 
@@ -203,7 +205,10 @@ int host_load(const struct cmd *cmd, struct gsock_ctx *ctx,
 	by_service = epoch_limit && start == START_BOOT_FILE;
 	if (has_identity(&now) && !by_service)
 		return 0;
-	if (!epoch_limit && file_is_absent())
+
+	/* A limit that "node track" has raised on a volatile node does not ask for a disk. */
+	if (!by_service && epoch_limit != INITIAL_EPOCH_LIMIT &&
+	    file_is_absent())
 		return 0;
 
 	lock = runstate_lock_host();
