@@ -109,7 +109,7 @@ def check_plain(name, datagrams):
         return {f.get('show') for _, _, s in datagrams for f in s.fields[field]}
     check(f'{name}: the bodies have the names and numbers that the guest used',
           values('hb.host') == {'SecretHost'} and 'SecretGroup' in values('group.name') and
-          values('record.hosts') == {'3'} and values('snapshot.members') and
+          values('record.hosts') == {'2', '3'} and values('snapshot.members') and
           values('node.id') - {'0', str(2**32 - 1)} == {'1', '2', '3'} and
           any('region={0,1,2}' in s.title for _, _, s in datagrams),
           [values(f) for f in ('hb.host', 'group.name', 'record.hosts', 'node.id')])
