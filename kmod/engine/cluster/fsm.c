@@ -549,10 +549,12 @@ static bool gpe_hb_from_proposer(const struct gpe_node *node,
 
 	/*
 	 * A newcomer has made no promise, and follows the sender of its
-	 * proposal.
+	 * proposal. For a formation, a heartbeat shows nothing: its proposer may
+	 * have restarted blank, and would then never propose again.
 	 */
 	if (node->ctx.state == GPE_ST_JOINING && cl->prop.blob &&
-	    pkt->path == cl->prop.path && pkt->epoch == cl->prop.closing)
+	    cl->prop.closing && pkt->path == cl->prop.path &&
+	    pkt->epoch == cl->prop.closing)
 		return true;
 
 	if (pkt->src != cl->acc[GPE_ACC_EPOCH].promised.id)
