@@ -577,7 +577,13 @@ static bool gpe_formation_waits(struct gpe_node *node)
 void gpe_election_check_formation(struct gpe_node *node)
 {
 	struct gpe_election *elect = &node->cluster->elect;
+	u64 longest_delay = max_t(u64, GPE_FORMATION_NS,
+				  GPE_REJOIN_NS + 2 * node->response_max_ns);
 	struct gpe_paths paths;
+
+	/* One delayed packet may have inflated the RTO by which the delay was set. */
+	elect->form_after =
+		min(elect->form_after, node->ctx.now + longest_delay);
 
 	if (node->ctx.now < elect->form_after ||
 	    node->ctx.now < elect->refused_until ||
