@@ -91,7 +91,7 @@ const struct gpe_host *agreement_entry(const struct gpe_record *rec,
 						disk_of(node->inc)));
 }
 
-static const struct agreed_epoch *find(u64 number)
+static struct agreed_epoch *find(u64 number)
 {
 	u32 i = all.n_epochs;
 
@@ -224,6 +224,18 @@ static bool records_equal(const struct gpe_record *a,
 	       record_digest(a, GPE_NEW) == record_digest(b, GPE_NEW);
 }
 
+/* A single host without a bearer runs no ballots, and changes its record within its epoch. */
+static void follow_single_host(const struct gpe_record *rec, u64 epoch)
+{
+	struct agreed_epoch *e = find(epoch);
+
+	if (!e || e->n > 1 || e->rec->n > 1 || rec->n > 1)
+		return;
+	check_succession(e->rec, rec);
+	free(e->rec);
+	e->rec = record_copy(rec);
+}
+
 void agreement_observe(struct sim_node *n, const struct gpe_node_info *info)
 {
 	struct gpe_record_info record = record_info(n);
@@ -233,6 +245,8 @@ void agreement_observe(struct sim_node *n, const struct gpe_node_info *info)
 	if (rec && record.revision != n->last_revision)
 		sim_trace("node %u has the record %s", n->index,
 			  record_text(rec));
+	if (rec && record.revision != n->last_revision && !n->bearer)
+		follow_single_host(rec, info->epoch);
 	n->last_revision = record.revision;
 
 	if (rec && n->last_cluster && rec->id.cluster != n->last_cluster)

@@ -35,6 +35,7 @@ struct lineage_epoch {
 	u64 root;		/* first epoch of its lineage */
 	struct gpe_record_id record;
 	u64 forces; /* so far in the run; two may draw the same generation */
+	bool unstored;		/* its host has been alone since it started standalone */
 	u32 total[GPE_SIDES]; /* votes of the record */
 	u32 required; /* if the record is provisional: its hosts; else 0 */
 	u32 n;
@@ -70,6 +71,7 @@ static void learn(const struct gpe_record *rec,
 	const struct lineage_epoch *last = find(info->prev_epoch);
 	u64 root = last ? last->root : info->prev_epoch;
 	struct lineage_epoch *e;
+	bool was_standalone = last ? last->unstored : !info->cfg.clustered;
 	u32 i, side;
 
 	if (n_epochs == size) {
@@ -82,6 +84,7 @@ static void learn(const struct gpe_record *rec,
 	e->number = info->epoch;
 	e->root = root ? root : info->epoch;
 	e->record = rec->id;
+	e->unstored = was_standalone && info->n_nodes == 1;
 	e->forces = S.host_stats[HOST_FORCES];
 	e->required = rec->provisional ? rec->n : 0;
 	for (side = 0; side < GPE_SIDES; side++)
@@ -167,6 +170,9 @@ static void end_lineage(u64 root)
 static bool order_is_guaranteed(const struct lineage_epoch *e,
 				const struct lineage_epoch *later)
 {
+	/* A standalone node does not wait for its disk before it uses an epoch. */
+	if (e->unstored)
+		return false;
 	if (!S.disks)
 		return !S.rolled_back && !S.wall_fault;
 	return S.disks == U64_MAX &&

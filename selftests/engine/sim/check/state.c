@@ -92,12 +92,18 @@ void state_message(struct sim_sock *s, u64 id)
 }
 
 /* A cluster waits only for the donors on hosts with votes. */
-void state_note_absent(struct sim_node *n, const struct gpe_record *rec)
+static bool is_awaited(const struct sim_node *n, const struct gpe_record *rec)
 {
 	const struct gpe_host *entry = record_entry(rec, n);
+
+	return entry && entry->votes[GPE_OLD];
+}
+
+void state_note_absent(struct sim_node *n, const struct gpe_record *rec)
+{
 	u32 i;
 
-	if (entry && entry->votes[GPE_OLD])
+	if (is_awaited(n, rec))
 		return;
 	for (i = 0; i < S.n_socks; i++)
 		if (n->sock[i].state.exists)
@@ -115,6 +121,12 @@ static void check_choice(const struct sim_sock *s)
 	while ((t = next_donor(t, s->group))) {
 		if (t->state.standalone || t->state.given_up || !t->base.local)
 			continue;
+
+		/* The view of this step has not been reported yet. */
+		if (t->node->last_epoch != s->node->host.engine->ctx.ep.epoch &&
+		    !is_awaited(t->node, record_of(s->node)))
+			continue;
+
 		id = missing(t->state.safe, s->state.safe);
 		if (id >= 0)
 			sim_violation("V14",

@@ -597,6 +597,8 @@
 	  "an open record that is supplied does not get the flag")             \
 	X(SINGLETON_STAYS, "Standalone", "V10",                                \
 	  "a volatile standalone node keeps its view when it gets peers")      \
+	X(BLANK_PROPOSER_AWAITED, "Formation", "V11",                          \
+	  "heartbeats of a former proposer keep others from a formation")      \
 	X(ALONE_WITHOUT_BEARER, "Standalone", "V10",                           \
 	  "a node without a bearer is a cluster of its own")                   \
 	X(ALONE_WITHOUT_PEERS, "First formation", "V15",                       \

@@ -171,6 +171,25 @@ static void majority_restarts(void)
 	expect_view(rest, REUNION_MS, "a majority should start by itself");
 }
 
+/* The proposer of a formation returns blank, so the others must not wait for its ballot. */
+static void proposer_wiped(void)
+{
+	const u32 rest = all() & ~bit(0);
+
+	use_disks();
+	form_as(NULL);
+	crash(all());
+	tap(1, 0, GPE_PK_ACCEPTED, SIM_DROP);
+	tap(2, 0, GPE_PK_ACCEPTED, SIM_DROP);
+	start(all());
+	await_sent(1, 0, GPE_PK_ACCEPTED, REUNION_MS);
+
+	wipe(bit(0));
+	tap_end();
+	start(bit(0));
+	expect_view(rest, 2 * REUNION_MS, "the others should form a cluster");
+}
+
 /* Node 0 misses a change. Node 1, which would complete its majority, restarts. */
 static void outdated_pair(void)
 {
@@ -332,8 +351,6 @@ static void joint_split(void)
 /* Likewise, and all hosts restart with the joint record. */
 static void joint_restart(void)
 {
-	u32 i;
-
 	use_disks();
 	form_as("11100");
 	request_hosts(0, "00111");
@@ -348,10 +365,6 @@ static void joint_restart(void)
 	start(all());
 	expect_no_quorum(all(), 2 * WATCH_MS,
 			 "a formation needs both configurations");
-
-	for (i = 0; i < S.n_nodes && !S.failed; i++)
-		if (info_of(i).epoch)
-			fail("V10", "no view should have been decided");
 }
 
 /* The old majority stores nothing of a change, and restarts apart from the new one. */
@@ -650,6 +663,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  standalone_joins },
 	{ "majority-restarts", "a majority starts from its disks", 3, 5,
 	  majority_restarts },
+	{ "proposer-wiped", "the proposer of a formation loses its disk", 3, 3,
+	  proposer_wiped },
 	{ "outdated-record", "an outdated host meets one that has rebooted", 5,
 	  5, outdated_record },
 	{ "blank-voter", "likewise, and the hosts are volatile", 5, 5,

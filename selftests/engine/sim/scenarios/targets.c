@@ -374,6 +374,7 @@ static const struct {
 	{ "PROVISIONAL_ENDS_EARLY", "founder-forgets" },
 	{ "SUPPLIED_UNFLAGGED", "lease-unlisted" },
 	{ "SINGLETON_STAYS", "standalone-joins" },
+	{ "BLANK_PROPOSER_AWAITED", "proposer-wiped" },
 	{ "ALONE_WITHOUT_BEARER", "service-stopped" },
 	{ "ALONE_WITHOUT_PEERS", "service-stopped" },
 	{ "GOODBYE_FLAPS", "orderly-restarts" },
