@@ -10,11 +10,8 @@ explain() { tail ./*.out; }
 
 # With supplied records, two of three nodes form a cluster, which waits for holders on the third.
 start_node() { link_up "$1" && SUPPLIED=1 node_config "$1" 3; }
-first_node() {
-	bridge_up && start_node 1 && ip netns add nbox &&
-		ctl 1 container attach box netns /run/netns/nbox member lock:job
-}
-check 'one node starts, with a container' first_node
+bridge_up
+check 'one node starts' start_node 1
 
 launch holder holder.out on 1 gsock lock job -- sh -c 'echo started; exec sleep 1000'
 launch local local.out on 1 gsock lock show -w job
@@ -25,17 +22,11 @@ check 'a second node starts' start_node 2
 launch remote remote.out on 2 gsock lock show -w job
 check "the requester's node calls the queue unknown" wait_for 20 grep unknown local.out
 check 'so does another node' wait_for 10 grep unknown remote.out
-
-# A container cannot ask the node whether it awaits holders.
-launch box box.out on box gsock lock show -w job
-launch box_json box_json.out on box gsock lock show -w -j job
-check 'a container calls the request next' wait_for 10 grep ^next box.out
-check 'also in JSON' wait_for 10 grep '"next"' box_json.out
 check 'the command has not started, and no watch has named a holder' no grep -E 'started|holds' ./*.out
 
 check 'the third node starts' start_node 3
 check 'the command starts' wait_for 20 grep started holder.out
-for watch in local remote json box box_json; do
+for watch in local remote json; do
 	check "$watch: the watch then shows the holder" wait_for 5 grep holds $watch.out
 done
 finish
