@@ -23,7 +23,7 @@ longest_times() {
 scene 'no host can shorten the wait for a holder with the longest times' longest_times
 
 new_hosts_wait() {
-	cluster_up 1 && says 2 'at most 10 ?s' on 1 gsock lock --tolerance 90s k -- true &&
+	cluster_up 1 && says 71 'at most 10 s' on 1 gsock lock --tolerance 90s k -- true &&
 		hold 1 "${longest[@]}" || return
 	append $'peer add db2\npeer add db3' 1 && reload 1 && new_hosts 2 3 && copy_files 1 2 3 &&
 		start 2 3 && on 1 gsockctl cluster add db2 && on 1 gsockctl cluster add db3 &&
