@@ -622,12 +622,18 @@ static bool gpe_formation_binds(struct gpe_node *node,
 				const struct gpe_value *val)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
+	struct gpe_voter *voter;
 
 	if (val->next.epoch <= proposer->epoch ||
 	    !gpe_formation_acceptable(node, val))
 		return false;
 
+	/* A host whose disk has failed would never store the epoch, and so never accept. */
 	gpe_proposer_weigh(proposer, val);
+	gpe_for_each_voter(voter, proposer)
+		if (!gpe_limit_permits(voter->epoch_limit, val->next.epoch))
+			voter->included = false;
+
 	return gpe_formation_carried(proposer, true);
 }
 
