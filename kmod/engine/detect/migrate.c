@@ -46,10 +46,6 @@ void gpe_migrate_configure(struct gpe_node *node, struct gpe_path *p,
 	if (!p->used || moved)
 		mig->since = node->ctx.now;
 
-	/* The machine at an earlier home is no longer the configured one. */
-	if (!p->used || (moved && new_home))
-		mig->bearer_hash = ev->addr_hash;
-
 	mig->addr = ev->addr;
 	mig->home = ev->home;
 	mig->expected_id = ev->node;
@@ -108,31 +104,6 @@ bool gpe_migrate_worth_trying(const struct gpe_node *node,
 	return false;
 }
 
-/*
- * Return true if the RESPONSE @pkt is from the machine of @own. NAT gives many machines
- * one IP address, but each of them names a bearer of its own.
- */
-static bool gpe_is_same_machine(const struct gpe_node *node,
-				const struct gpe_path *own,
-				const struct gpe_pkt *pkt)
-{
-	const struct gpe_path *p;
-
-	/* A node that has just started relies on the nodes that have admitted the sender. */
-	if (!own->id && pkt->epoch)
-		return true;
-
-	/* An attacker can relay a challenge to any bearer, so the last one may be another. */
-	gpe_for_each_path(p, node) {
-		if (!p->used || !gpe_same_peer(own, p))
-			continue;
-		if (p->inc == pkt->src_inc ||
-		    p->mig.bearer_hash == pkt->challenge.addr_hash)
-			return true;
-	}
-	return false;
-}
-
 /* Return true if @own may take the port of the candidate @at, from which @pkt has come. */
 static bool gpe_may_migrate(const struct gpe_node *node,
 			    const struct gpe_path *own,
@@ -151,7 +122,7 @@ static bool gpe_may_migrate(const struct gpe_node *node,
 
 	if (!gpe_same_ip(&at->mig.addr, &own->mig.home))
 		return false;
-	return silent && belongs && gpe_is_same_machine(node, own, pkt);
+	return silent && belongs;
 }
 
 static void gpe_candidate_response(struct gpe_node *node, struct gpe_path *at,

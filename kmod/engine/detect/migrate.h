@@ -11,7 +11,6 @@ struct gpe_pkt;
 /**
  * struct gpe_path_migration - where a path leads
  * @addr, @home, @expected_id, @candidate: see struct gpe_ev_peer
- * @bearer_hash: the bearer that the last direct response has named; at first, @home
  * @since: when the path got @addr
  * @direct_ns: the last sign of life that no relay has forwarded
  * @target: the other path of GPE_PATH_ACT_MIGRATE
@@ -21,7 +20,6 @@ struct gpe_path_migration {
 	struct gpe_endpoint addr;
 	struct gpe_endpoint home;
 	u32 expected_id;
-	u64 bearer_hash;
 	u64 since;
 	u64 direct_ns;
 	u16 target;

@@ -279,7 +279,6 @@ static void gpe_path_save_former(struct gpe_path *p)
 		.departed = p->departed,
 		.inc = p->inc,
 		.heard_ns = p->heard_ns,
-		.bearer_hash = p->mig.bearer_hash,
 	};
 	memcpy(p->former.host, p->hb.host, sizeof(p->former.host));
 }
@@ -484,7 +483,6 @@ static void gpe_path_restore(struct gpe_node *node, struct gpe_path *p)
 	p->mh.confirmed = former.confirmed;
 	p->departed = former.departed;
 	p->heard_ns = former.heard_ns;
-	p->mig.bearer_hash = former.bearer_hash;
 	memcpy(p->hb.host, former.host, sizeof(p->hb.host));
 
 	gpe_path_update_ranks(node);

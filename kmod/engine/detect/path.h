@@ -36,7 +36,6 @@ struct gpe_path_former {
 	bool departed;
 	u64 inc;
 	u64 heard_ns;
-	u64 bearer_hash;
 	char host[GPE_HOST_MAX + 1];
 };
 

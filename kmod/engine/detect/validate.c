@@ -104,10 +104,8 @@ static void gpe_response_rx(struct gpe_node *node, struct gpe_pkt *pkt)
 	if (!gpe_path_identify(node, pkt))
 		return;
 	gpe_proof_accept(node, p, pkt);
-	if (!pkt->hop) {
+	if (!pkt->hop)
 		p->mig.unproven = false;
-		p->mig.bearer_hash = pkt->challenge.addr_hash;
-	}
 	gpe_multihome_locate(node, p, pkt->challenge.addr_hash);
 }
 

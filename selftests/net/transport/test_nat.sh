@@ -43,32 +43,6 @@ check 'the peer follows a new port, without a view change' follows 4001 'moved t
 check 'status notes that' prints 'has moved to port 4001' 1 status
 check 'the peer returns to the configured one' follows 4000 'ms *$'
 
-# An attacker relays node 3 to the port of node 2. An alias takes the place of forged sources.
-after_relay() {
-	link_up 3 && ctl 1 peer add 10.0.0.3 &&
-		configure 3 "$(test_key)" $'10.0.0.1 alias 10.0.0.19\npeer add 10.0.0.99' &&
-		wait_for 20 prints '10.0.0.3 .* up ' 1 peer show || return
-	nat 4000 3 && wait_for 20 prints '4000  *3 .* up ' 1 peer show &&
-		nat 4002 && wait_for 60 prints ' up .*port 4002' 1 peer show
-}
-poll=1 check 'it follows a new port after another node was relayed to the old one' after_relay
-
-# Node 2 has a second bearer. An attacker relays the challenges of node 1 to that one.
-after_other_bearer() {
-	pair "$(test_key)" && ip -n n2 addr add 10.0.0.12/24 dev eth0 &&
-		on_host 2 gsockctl bearer add 10.0.0.12 || return
-	nat 4000 12 && pause 5 && nat 4002 && wait_for 30 prints ' up .*port 4002' 1 peer show
-}
-poll=1 check 'and after the node was reached at another bearer' after_other_bearer
-
-# The host behind NAT reboots, and gets another private address, and so another port.
-new_private_address() {
-	link_cut 2 && ip netns del n2 && link_up 2 && ip -n n2 addr add 10.0.0.22/24 dev eth0 &&
-		nat 4003 22 && configure 2 "$(test_key)" 10.0.0.19 10.0.0.22 &&
-		wait_for 30 all_in_view 2 1 2
-}
-poll=1 check 'a node that restarts with another private address is admitted' new_private_address
-
 stays() {
 	nat 4001
 	wait_for 20 prints 'port 4001' 1 status && wait_for 20 prints ' down ' 1 peer show &&

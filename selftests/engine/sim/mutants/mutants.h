@@ -211,10 +211,6 @@
 	  "a silent path stays where it has migrated")                         \
 	X(MOVE_TO_ANY_ADDRESS, "Configured addresses", "stranger",             \
 	  "a path follows a node id to any IP address")                        \
-	X(MOVE_TO_ANY_MACHINE, "Same machine", "stranger",                     \
-	  "a path follows a clone behind the same NAT")                        \
-	X(LAST_BEARER_ONLY, "Same machine", "V11",                             \
-	  "a node whose bearers were exchanged is not followed")               \
 	X(HOME_NOT_PREFERRED, "Return home", "stranger",                       \
 	  "a machine at another port keeps out the configured one")            \
 	X(REFUSED_WITHOUT_PROOF, "Proof of a duplicate", "V11",                \

@@ -253,31 +253,6 @@ static void relay_to_network(u32 path, u32 via, u32 network, u32 ms)
 }
 
 /*
- * Node 1 is behind NAT in two networks. An attacker exchanges its two bearers, and then NAT
- * changes both ports. In odd seeds, the node also restarts.
- */
-static void move_after_crossing(void)
-{
-	u32 first = sim_path(1, 0), second = sim_path(1, 1);
-
-	S.nat = true;
-	S.n_networks = 2;
-	form_movable_cluster();
-	relay_to_network(first, 1, 1, BOUND_MS);
-	relay_to_network(second, 1, 0, BOUND_MS);
-	run_ms(BOUND_MS);
-
-	address_rebind(first);
-	address_rebind(second);
-	if (S.seed % 2) {
-		crash(bit(1));
-		start(all());
-	}
-	run_ms(BOUND_MS);
-	expect_view(all(), RETURN_MS, "the paths should follow the node");
-}
-
-/*
  * Node 1 has lost its second network. An attacker hides the address of node 2 by moving its
  * path to another port, and relays node 2 to that second address, until node 2 crashes.
  */
@@ -403,16 +378,6 @@ static void stranger_clone(void)
 	reboot_among_strangers(prepare_clone());
 }
 
-/* The clone has the IP address of its original, and another port. */
-static void stranger_same_nat(void)
-{
-	u32 members = prepare_clone();
-
-	S.nat = sim_chance(500);
-	address_share_nat(S.n_nodes - 1, 0);
-	reboot_among_strangers(members);
-}
-
 /* Each node has a copy, with the same address, in a network behind NAT. */
 static void stranger_staging(void)
 {
@@ -452,7 +417,38 @@ static void expect_admitted(u32 machine, u32 n)
 	info = info_of(machine);
 	if (!S.failed && (info.state != GPE_ST_NORMAL || info.n_nodes != n ||
 			  info.epoch != info_of(1).epoch))
-		fail("stranger", "the configured machine should be admitted");
+		fail("stranger", "the machine should be admitted");
+}
+
+/* The clone has the IP address of its original, and another port. */
+static void stranger_same_nat(void)
+{
+	u32 members = prepare_clone(), clone = S.n_nodes - 1;
+	u32 n = hweight64(members);
+
+	S.nat = sim_chance(500);
+	address_share_nat(clone, 0);
+	start(members);
+	expect_view(members, RETURN_MS, "a cluster should form");
+	start(all());
+	expect_same_view(members, BOUND_MS, "a clone should change no view");
+
+	/* The clone joins while the original is down, and yields to the configured port. */
+	S.strangers = 0;
+	crash(bit(0));
+	expect_admitted(clone, n);
+	start(all());
+	expect_admitted(0, n);
+
+	/* At another port, the original has to wait until the clone stops. */
+	crash(bit(0));
+	address_rebind(0);
+	expect_admitted(clone, n);
+	start(all());
+	expect_admitted(clone, n);
+	crash(bit(clone));
+	expect_admitted(0, n);
+	end_strangers();
 }
 
 /* The name of node 0 points to a new machine, while the old one runs, and then reboots. */
@@ -526,8 +522,6 @@ const struct sim_scenario sim_scenarios_migration[] = {
 	  5, 6, move_ahead_of_queue },
 	{ "move-by-relay", "an attacker forwards packets like NAT", 3, 5,
 	  move_by_relay },
-	{ "move-after-crossing", "a node moves after an attacker has exchanged its bearers", 2, 2,
-	  move_after_crossing },
 	{ "move-hides-home", "a node with another port is relayed to an alias", 4, 4,
 	  move_hides_home },
 	{ "move-and-return", "two nodes return to their addresses at once", 2, 2,

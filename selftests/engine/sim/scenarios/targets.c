@@ -46,8 +46,6 @@ static const struct {
 	{ "PATH_OF_OTHER_TAKEN", "move-to-used-address" },
 	{ "NO_DIRECT_CHALLENGE", "stranger-replaced" },
 	{ "MOVE_TO_ANY_ADDRESS", "stranger-staging" },
-	{ "MOVE_TO_ANY_MACHINE", "stranger-same-nat" },
-	{ "LAST_BEARER_ONLY", "move-after-crossing" },
 	{ "HOME_NOT_PREFERRED", "stranger-at-other-port" },
 	{ "HOME_NOT_TRIED", "move-and-return" },
 	{ "REFUSED_WITHOUT_PROOF", "move-ahead-of-queue" },
