@@ -334,9 +334,9 @@ void address_share_nat(u32 interface, u32 other)
 	assign(interface, address_new_port(net.at[other]));
 }
 
-void address_copy_own(u32 interface, u32 other)
+void address_set_private(u32 interface, u32 addr)
 {
-	net.own[interface] = net.own[other];
+	net.own[interface] = addr;
 }
 
 void address_set(u32 interface, u32 addr)

@@ -648,9 +648,10 @@ void address_rebind(u32 interface);
 /* Return another port, of the attacker, that leads to @interface, until the end. */
 u32 address_relay(u32 interface);
 void address_relay_end(void);
-/* Put @interface behind the NAT of @other, or give it the same address behind another. */
+/* Put @interface behind the NAT of @other, at another port. */
 void address_share_nat(u32 interface, u32 other);
-void address_copy_own(u32 interface, u32 other);
+/* Give @interface of a node that is down the address @addr, which NAT hides. */
+void address_set_private(u32 interface, u32 addr);
 /* Point the name of @interface to @addr. A running node needs address_look_up(). */
 void address_name(u32 interface, u32 addr);
 void address_look_up(struct sim_node *n);

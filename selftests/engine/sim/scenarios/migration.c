@@ -67,6 +67,33 @@ static void move_at_restart(void)
 	heal(RETURN_MS);
 }
 
+/*
+ * A node behind NAT restarts at its configured IP address with another port, and its peers
+ * cannot recognize its bearer. In odd seeds, it has another private address, as a container
+ * may. In even seeds, the peers have restarted while it was down.
+ */
+static void move_while_down(void)
+{
+	u32 peers = all() & ~bit(0);
+
+	S.nat = true;
+	form_movable_cluster();
+	crash(bit(0));
+	address_rebind(0);
+
+	if (S.seed % 2) {
+		address_set_private(0, address_fresh());
+	} else {
+		crash(peers);
+		start(peers);
+	}
+	expect_view(peers, RETURN_MS, "the peers should share a view");
+
+	start(all());
+	expect_view(all(), RETURN_MS, "the node behind NAT should return");
+	heal(RETURN_MS);
+}
+
 /* A running node gets another IP address, and waits for its name. */
 static void move_before_name(void)
 {
@@ -385,7 +412,7 @@ static void stranger_staging(void)
 
 	for (i = 0; i < n; i++) {
 		S.node[n + i].id = i + 1;
-		address_copy_own(n + i, i);
+		address_set_private(n + i, address_own(i));
 	}
 	reboot_among_strangers(members);
 }
@@ -506,6 +533,8 @@ const struct sim_scenario sim_scenarios_migration[] = {
 	  move_during_detour },
 	{ "move-at-restart", "a node restarts with another port", 3, 5,
 	  move_at_restart },
+	{ "move-while-down", "a node behind NAT returns with an unknown bearer", 3, 5,
+	  move_while_down },
 	{ "move-before-name", "a node moves, and its name follows late", 3, 5,
 	  move_before_name },
 	{ "move-far-apart", "a node has another port on a very slow network", 2, 2,
