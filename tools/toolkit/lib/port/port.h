@@ -58,7 +58,7 @@ int kit_view_age(struct gsock_loop *loop, uint64_t *ms);
 
 enum kit_cluster {
 	KIT_STANDALONE, /* the node belongs to no cluster */
-	KIT_INCOMPLETE, /* expected votes are absent, or the node cannot be inspected */
+	KIT_INCOMPLETE, /* hosts with votes are absent, or the node cannot be inspected */
 	KIT_COMPLETE,
 };
 
