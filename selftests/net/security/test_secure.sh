@@ -20,7 +20,9 @@ check 'a running node cannot become plain' \
 	gives 1 'cannot be turned off' ctl 2 key use none --force
 
 for i in 1 2 3; do ctl $i save | sed 's/^key use.*/key use none/' >"$log.$i"; done
-restart_plain() { ctl "$1" restore /dev/null && on_host "$1" gsockctl restore "$log.$1"; }
+# An empty file would reset the cluster's name, and so make these volatile nodes forget the record.
+stop_node() { ctl "$1" save | grep -v '^bearer' >"$log.0" && ctl "$1" restore "$log.0"; }
+restart_plain() { stop_node "$1" && on_host "$1" gsockctl restore "$log.$1"; }
 check 'nodes without a secure socket restart as plain ones' eval 'restart_plain 2 && restart_plain 3'
 check 'they form a view' wait_for 20 all_in_view 2 2 3
 check 'the node of the member does not' gives 1 'socket of a secure group' restart_plain 1
