@@ -221,6 +221,8 @@ attack_goodbye() {
 
 attack_join() {
 	local rc=0
+	# A closed cluster would keep the node out even without a key.
+	ctl 3 cluster set open on || return 2
 	forger_start 4 join && start 4 && member 4 && say 4 'from outside' || return 2
 	wait_for 4 has 3.log 'from outside' || rc=1
 	stop 4

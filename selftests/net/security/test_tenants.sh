@@ -145,7 +145,8 @@ tenant_is_charged() {
 	local before
 	cgroup_up "$cgroup" || return
 	bash -c "echo 0 >$cgroup/cgroup.procs; exec $nobody sh -c \
-		'gsockctl peer add 10.0.0.9 && echo made && exec sleep 9999'" >"$tmp/tenant" &
+		'gsockctl peer add 10.0.0.9 && gsockctl peer del 10.0.0.9 && echo made &&
+		exec sleep 9999'" >"$tmp/tenant" &
 	wait_for 20 grep made "$tmp/tenant" && bridge_up && link_up 1 &&
 		OWNER=$! link_up 2 && node_config 1 2 && node_config 2 2 &&
 		wait_for 20 all_in_view 2 1 2 || return
