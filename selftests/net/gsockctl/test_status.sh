@@ -502,8 +502,9 @@ wait_for 20 all_in_view 2 1 2
 check 'the advice for a node at a new address readmits it' \
 	readmit_moved_node 10.0.0.13
 
-prepare_peer_lists 1 2 3
-add_bearers 1 2 3
+# With a key, the peers would follow the node to its new port without any advice.
+KEYED=0 prepare_peer_lists 1 2 3
+KEYED=0 add_bearers 1 2 3
 wait_for 20 all_in_view 3 1 2 3
 in_node 3 gsockctl bearer del 10.0.0.3
 on_host 3 gsockctl bearer add 10.0.0.3 port 7019 --force
