@@ -985,10 +985,16 @@ int gpe_cluster_config(struct gpe_node *node, struct gpe_ev_config *ev)
 static int gpe_cluster_load(struct gpe_node *node,
 			    const struct gpe_ev_record *ev)
 {
-	int changed = gpe_record_load(node, ev->disk, ev->rec);
+	int err;
 
-	if (changed <= 0)
-		return changed;
+	if (ev->rec && !gpe_record_ok(ev->rec))
+		return -EINVAL;
+	if (gpe_record_is_loaded(node, ev->disk, ev->rec))
+		return 0;
+
+	err = gpe_record_load(node, ev->disk, ev->rec);
+	if (err)
+		return err;
 
 	if (gpe_record_has_others(node))
 		node->ctx.cfg.clustered = true;

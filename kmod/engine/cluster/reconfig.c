@@ -276,18 +276,26 @@ void gpe_reconfig_alone(struct gpe_node *node)
 
 /* ---- the administrator's operations ---- */
 
+bool gpe_record_is_loaded(const struct gpe_node *node, u64 disk,
+			  const struct gpe_record *rec)
+{
+	const struct gpe_record_state *state = &node->record;
+
+	if (disk != state->disk)
+		return false;
+	if (!state->rec)
+		return !rec;
+
+	/* The node's record is at least as new as that on its disk. */
+	return disk;
+}
+
 int gpe_record_load(struct gpe_node *node, u64 disk,
 		    const struct gpe_record *rec)
 {
 	struct gpe_record_state *state = &node->record;
 	struct gpe_record *copy = NULL;
 
-	if (rec && !gpe_record_ok(rec))
-		return -EINVAL;
-
-	/* The node's record is at least as new as that on its disk. */
-	if (disk == state->disk && (state->rec ? disk : !rec))
-		return 0;
 	if (node->n_bearers)
 		return -EISCONN;
 
@@ -305,7 +313,7 @@ int gpe_record_load(struct gpe_node *node, u64 disk,
 	gpe_record_adopt(node, NULL);
 	gpe_record_adopt(node, copy);
 	state->stored = true;
-	return 1;
+	return 0;
 }
 
 void gpe_record_stored(struct gpe_node *node)

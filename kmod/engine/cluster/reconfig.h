@@ -47,7 +47,10 @@ void gpe_reconfig_cancel(struct gpe_node *node);
 
 /* The operations of struct gpe_ev_record, which has their errors. */
 
-/* Return 1 if the node has taken a new identity or record, 0 if not, or an error. */
+/* Return true if loading @disk and @rec, which may be NULL, would tell the node nothing new. */
+bool gpe_record_is_loaded(const struct gpe_node *node, u64 disk,
+			  const struct gpe_record *rec);
+/* @rec is NULL or valid. */
 int gpe_record_load(struct gpe_node *node, u64 disk,
 		    const struct gpe_record *rec);
 void gpe_record_stored(struct gpe_node *node);
