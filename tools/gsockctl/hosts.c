@@ -126,37 +126,50 @@ const char *host_label(const struct gsock_cluster *cluster,
 	return buf;
 }
 
-/* Return true if a node other than the one at @peer has its host name. */
-static bool shares_name(const struct hosts *hosts, const struct gsock_rec *peer)
+/* Return true if a node other than @node has the host name @name. */
+static bool shares_name(const struct hosts *hosts, const char *name,
+			uint32_t node)
 {
-	const char *name = gsock_rec_str(peer, GSOCK_A_PEER_HOST);
-	const struct gsock_rec *other;
+	const struct gsock_rec *peer;
 
-	if (!strcmp(gsock_rec_str(hosts->node, GSOCK_A_NODE_HOST), name))
+	if (gsock_rec_num(hosts->node, GSOCK_A_NODE_ID) != node &&
+	    !strcmp(gsock_rec_str(hosts->node, GSOCK_A_NODE_HOST), name))
 		return true;
 
-	for (other = hosts->peers; other; other = gsock_rec_next(other))
-		if (is_heard(other) &&
-		    !same_num(other, peer, GSOCK_A_PEER_NODE) &&
-		    !strcmp(gsock_rec_str(other, GSOCK_A_PEER_HOST), name))
+	for (peer = hosts->peers; peer; peer = gsock_rec_next(peer))
+		if (is_heard(peer) &&
+		    gsock_rec_num(peer, GSOCK_A_PEER_NODE) != node &&
+		    !strcmp(gsock_rec_str(peer, GSOCK_A_PEER_HOST), name))
 			return true;
 	return false;
+}
+
+static struct gsock_host new_entry(const struct hosts *hosts, const char *name,
+				   uint64_t id, uint32_t node)
+{
+	struct gsock_host host = { .id = id };
+
+	snprintf(host.name, sizeof(host.name), "%s", name);
+
+	/* A name is preferred, because a node id may be drawn anew at each boot. */
+	if (!id && (!*name || shares_name(hosts, name, node)))
+		host.node = node;
+	return host;
 }
 
 struct gsock_host entry_for_peer(const struct hosts *hosts,
 				 const struct gsock_rec *peer)
 {
-	struct gsock_host host = {
-		.id = gsock_rec_num(peer, GSOCK_A_PEER_HOST_ID),
-	};
+	return new_entry(hosts, gsock_rec_str(peer, GSOCK_A_PEER_HOST),
+			 gsock_rec_num(peer, GSOCK_A_PEER_HOST_ID),
+			 gsock_rec_num(peer, GSOCK_A_PEER_NODE));
+}
 
-	snprintf(host.name, sizeof(host.name), "%s",
-		 gsock_rec_str(peer, GSOCK_A_PEER_HOST));
-
-	/* A name is preferred, because a node id may be drawn anew at each boot. */
-	if (!host.id && (!*host.name || shares_name(hosts, peer)))
-		host.node = gsock_rec_num(peer, GSOCK_A_PEER_NODE);
-	return host;
+struct gsock_host entry_for_self(const struct hosts *hosts)
+{
+	return new_entry(hosts, gsock_rec_str(hosts->node, GSOCK_A_NODE_HOST),
+			 hosts->cluster.host_id,
+			 gsock_rec_num(hosts->node, GSOCK_A_NODE_ID));
 }
 
 /* ---- words ---- */
@@ -233,6 +246,15 @@ static bool serves_entry(const struct gsock_cluster *cluster, uint32_t node)
 		if (host->live_node == node)
 			return true;
 	return false;
+}
+
+bool names_unlisted_self(const struct hosts *hosts, const char *word)
+{
+	const char *name = gsock_rec_str(hosts->node, GSOCK_A_NODE_HOST);
+	uint32_t node = gsock_rec_num(hosts->node, GSOCK_A_NODE_ID);
+
+	return !serves_entry(&hosts->cluster, node) &&
+	       names_host(word, name, hosts->cluster.host_id, node);
 }
 
 int hosts_find_unlisted(const struct hosts *hosts, const char *word,

@@ -55,9 +55,13 @@ int hosts_find_listed(const struct hosts *hosts, const char *word,
 /* Search the nodes that are heard, and that serve no entry of the record. *@found is a peer. */
 int hosts_find_unlisted(const struct hosts *hosts, const char *word,
 			const struct gsock_rec **found);
+/* Return true if @word names this host, and the record does not list it, as in an open cluster. */
+bool names_unlisted_self(const struct hosts *hosts, const char *word);
 
 /* Return the entry by which the record can recognize the node at @peer, without votes. */
 struct gsock_host entry_for_peer(const struct hosts *hosts,
 				 const struct gsock_rec *peer);
+/* Likewise for this node. */
+struct gsock_host entry_for_self(const struct hosts *hosts);
 
 #endif /* GSOCKCTL_HOSTS_H */

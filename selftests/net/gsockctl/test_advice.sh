@@ -157,8 +157,8 @@ discovers() {
 }
 discovered() {
 	discovers 1 && discovers 2 && discovers 3 && wait_for 60 healthy 1 2 3 && discovers 4 &&
-		wait_for 60 gives 0 '3 of 3.*note: .* gsockctl cluster add db4 on a listed host' on 4 gsockctl status &&
-		on 1 gsockctl cluster add db4 && wait_for 60 gives 0 '^healthy: 4 of 4' on 1 gsockctl status
+		wait_for 60 gives 0 '3 of 3.*note: .* gsockctl cluster add db4' on 4 gsockctl status &&
+		on 4 gsockctl cluster add db4 && wait_for 60 gives 0 '^healthy: 4 of 4' on 1 gsockctl status
 }
 check 'a further discovered host is told how to get a vote' discovered
 

@@ -7,7 +7,7 @@
 #include "cmd/metrics.h"
 #include "args.h"
 #include "prom.h"
-#include "diagnose/hosts.h"
+#include "diagnose/presence.h"
 
 #define GROUPS_DEFAULT 100
 #define GROUPS_MAX 10000
@@ -117,8 +117,8 @@ static void put_host(struct prom *p, const struct report *r,
 	char name[NODE_TEXT_MAX], id[24];
 
 	snprintf(id, sizeof(id), "%016" PRIx64, host->id);
-	prom_sample(p, value, "host", record_host_text(r, host, name), "id",
-		    id);
+	prom_sample(p, value, "host", host_label(r->now->cluster, host, name),
+		    "id", id);
 }
 
 static void put_record(struct prom *p, const struct report *r)
@@ -148,12 +148,12 @@ static void put_record(struct prom *p, const struct report *r)
 		    record_is_open(r));
 
 	prom_metric(p, "gsock_host_votes", "Votes of a host of the record.");
-	for_each_record_host(host, cluster)
+	for_each_host(host, cluster)
 		put_host(p, r, host, host->votes[GSOCK_CURRENT]);
 	prom_metric(p, "gsock_host_present",
 		    "1 if the host is in the node view; without a quorum, if "
 		    "it is reachable.");
-	for_each_record_host(host, cluster)
+	for_each_host(host, cluster)
 		put_host(p, r, host, host_is_present(r, host));
 }
 

@@ -107,12 +107,20 @@ static const char *plural(unsigned int n)
 
 /* ---- add and replace ---- */
 
+/* Return true if @word names a running node that the record does not list. */
+static bool names_newcomer(const struct change *change, const char *word)
+{
+	const struct gsock_rec *peer;
+
+	return names_unlisted_self(&change->now, word) ||
+	       hosts_find_unlisted(&change->now, word, &peer);
+}
+
+/* @cluster_id is that of the newcomer's record, or 0. */
 static int check_newcomer(const struct change *change, const char *word,
-			  const struct gsock_rec *peer,
-			  const struct gsock_host *host)
+			  uint64_t cluster_id, const struct gsock_host *host)
 {
 	const struct gsock_cluster *cluster = &change->now.cluster;
-	uint64_t cluster_id = gsock_rec_num(peer, GSOCK_A_PEER_CLUSTER_ID);
 
 	if (cluster_id && cluster_id != cluster->cluster_id)
 		return refusal(
@@ -135,10 +143,12 @@ static int check_newcomer(const struct change *change, const char *word,
 static int get_newcomer(struct change *change, const char *word,
 			struct gsock_host *host)
 {
+	const struct hosts *now = &change->now;
 	const struct gsock_rec *peer;
-	int n, ret;
+	unsigned int n;
+	int ret;
 
-	while (!(n = hosts_find_unlisted(&change->now, word, &peer))) {
+	while (!names_newcomer(change, word)) {
 		if (change->waited_ms >= HEAR_MS)
 			return refusal(
 				change->cmd,
@@ -151,6 +161,10 @@ static int get_newcomer(struct change *change, const char *word,
 		if (ret)
 			return ret;
 	}
+
+	n = hosts_find_unlisted(now, word, &peer);
+	if (names_unlisted_self(now, word))
+		n++;
 	if (n > 1)
 		return refusal(
 			change->cmd,
@@ -158,8 +172,16 @@ static int get_newcomer(struct change *change, const char *word,
 			"ADDRESS or the NODE from gsockctl peer show",
 			word);
 
-	*host = entry_for_peer(&change->now, peer);
-	return check_newcomer(change, word, peer, host);
+	if (!peer) {
+		*host = entry_for_self(now);
+		return check_newcomer(change, word, now->cluster.cluster_id,
+				      host);
+	}
+
+	*host = entry_for_peer(now, peer);
+	return check_newcomer(change, word,
+			      gsock_rec_num(peer, GSOCK_A_PEER_CLUSTER_ID),
+			      host);
 }
 
 /* Fill @host with the host that "add" names. It is listed if the command is being repeated. */
@@ -167,12 +189,11 @@ static int get_added(struct change *change, const char *word,
 		     struct gsock_host *host)
 {
 	const struct gsock_host *listed;
-	const struct gsock_rec *peer;
 
 	if (!hosts_find_listed(&change->now, word, &listed))
 		return get_newcomer(change, word, host);
 
-	if (hosts_find_unlisted(&change->now, word, &peer))
+	if (names_newcomer(change, word))
 		return refusal(
 			change->cmd,
 			"the cluster has another host '%s': run gsockctl "
@@ -295,10 +316,9 @@ static int get_successor(struct change *change, const struct gsock_host *old,
 	const struct cmd *cmd = change->cmd;
 	const char *word = cmd->argc > 1 ? cmd->argv[1] : old->name;
 	const struct gsock_host *listed = find_only(change, word, false);
-	const struct gsock_rec *peer;
 
 	if (!listed || host_is_same(listed, old) ||
-	    hosts_find_unlisted(&change->now, word, &peer))
+	    names_newcomer(change, word))
 		return get_newcomer(change, word, new);
 	*new = *listed;
 	return 0;

@@ -9,7 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include "diagnose/admission.h"
-#include "diagnose/hosts.h"
+#include "diagnose/presence.h"
 #include "lookup.h"
 
 enum standing {
@@ -28,7 +28,7 @@ static const struct gsock_host *find_namesake(const struct report *r,
 	const char *name = gsock_rec_str(peer, GSOCK_A_PEER_HOST);
 	const struct gsock_host *host;
 
-	for_each_record_host(host, r->now->cluster)
+	for_each_host(host, r->now->cluster)
 		if (*name && !host->node && !strcmp(host->name, name))
 			return host;
 	return NULL;
@@ -95,7 +95,7 @@ static const char *argument_text(const struct report *r,
 	const char *name = gsock_rec_str(peer, GSOCK_A_PEER_HOST);
 	const struct gsock_host *host;
 
-	for_each_record_host(host, r->now->cluster)
+	for_each_host(host, r->now->cluster)
 		if (!strcmp(host->name, name))
 			return addr_text(peer, buf);
 	return *name ? name : addr_text(peer, buf);

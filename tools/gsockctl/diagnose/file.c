@@ -12,7 +12,7 @@
 #include "diagnose/file.h"
 #include "config/diff.h"
 #include "config/file.h"
-#include "diagnose/hosts.h"
+#include "diagnose/presence.h"
 #include "versions.h"
 
 /* The number of differing lines that are quoted for the node, and for the file. */

@@ -7,7 +7,7 @@
  */
 #include <arpa/inet.h>
 #include "diagnose/node.h"
-#include "diagnose/hosts.h"
+#include "diagnose/presence.h"
 #include "config/file.h"
 #include "resolve.h"
 #include "config/epoch.h"

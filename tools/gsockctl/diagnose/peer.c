@@ -19,7 +19,7 @@
 #include "resolve.h"
 #include "runstate.h"
 #include "diagnose/admission.h"
-#include "diagnose/hosts.h"
+#include "diagnose/presence.h"
 #include "diagnose/key.h"
 #include "diagnose/node.h"
 #include "diagnose/util.h"

@@ -13,7 +13,7 @@
 #include "diagnose/record.h"
 #include "config/epoch.h"
 #include "config/host.h"
-#include "diagnose/hosts.h"
+#include "diagnose/presence.h"
 #include "lookup.h"
 #include "runstate.h"
 
@@ -173,7 +173,7 @@ static bool has_majority(const struct report *r, enum gsock_side side)
 	unsigned int all = 0, present = 0;
 	const struct gsock_host *host;
 
-	for_each_record_host(host, r->now->cluster) {
+	for_each_host(host, r->now->cluster) {
 		all += host->votes[side];
 		if (host_is_present(r, host) && !has_lost_record(r, host))
 			present += host->votes[side];
@@ -198,9 +198,10 @@ static void note_force(struct report *r)
 	size_t size;
 	FILE *f = check_alloc(open_memstream(&hosts, &size));
 
-	for_each_record_host(host, r->now->cluster)
+	for_each_host(host, r->now->cluster)
 		if (host_is_present(r, host))
-			fprintf(f, " %s", record_host_text(r, host, name));
+			fprintf(f, " %s",
+				host_label(r->now->cluster, host, name));
 	check_alloc(fclose(f) ? NULL : hosts);
 
 	add_msg(r->notes,
@@ -372,7 +373,7 @@ static bool may_be_peer_of(const struct report *r, const struct gsock_rec *peer,
 
 	if (!has_path_up(r, peer)) {
 		/* A line may have any name or address, unless it names another host. */
-		for_each_record_host(other, r->now->cluster)
+		for_each_host(other, r->now->cluster)
 			if (*other->name &&
 			    !strcmp(other->name, runstate_peer_name(peer)))
 				return other == host;
@@ -402,10 +403,10 @@ static void check_peer_lines(struct report *r)
 	const struct gsock_host *host;
 	char name[NODE_TEXT_MAX];
 
-	for_each_record_host(host, r->now->cluster) {
+	for_each_host(host, r->now->cluster) {
 		if (!lacks_peer_line(r, host))
 			continue;
-		record_host_text(r, host, name);
+		host_label(r->now->cluster, host, name);
 		add_msg(r->problems,
 			"host %s is in the cluster record, but is no peer of "
 			"this node: put its \"peer add\" line " IN_FILE_HERE
@@ -441,7 +442,7 @@ static bool is_listed(const struct report *r, uint32_t node)
 {
 	const struct gsock_host *host;
 
-	for_each_record_host(host, r->now->cluster)
+	for_each_host(host, r->now->cluster)
 		if (host->in_view && host->live_node == node)
 			return true;
 	return false;
@@ -461,8 +462,7 @@ static void note_unlisted(struct report *r)
 	if (unlisted.n && !is_configured_by_corosync(r))
 		add_msg(r->notes,
 			"the cluster record does not list %s: to give such a "
-			"node a vote, run gsockctl cluster add %s on a listed "
-			"host",
+			"node a vote, run gsockctl cluster add %s",
 			unlisted.text,
 			unlisted.n == 1 ? unlisted.text : "HOST");
 }
@@ -528,7 +528,7 @@ static void report_absent(struct report *r, const struct gsock_host *host)
 			 fault_text(fault, reason));
 	}
 
-	record_host_text(r, host, name);
+	host_label(r->now->cluster, host, name);
 	add_msg(r->problems,
 		"host %s is missing%s. Start it, or see gsockctl status there. "
 		"If it is gone for good: gsockctl cluster remove %s",
@@ -539,7 +539,7 @@ void check_absent_hosts(struct report *r)
 {
 	const struct gsock_host *host;
 
-	for_each_record_host(host, r->now->cluster)
+	for_each_host(host, r->now->cluster)
 		if (host_is_absent(r, host))
 			report_absent(r, host);
 }

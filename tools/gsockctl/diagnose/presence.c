@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Questions about the hosts of the cluster record, for the checks of "gsockctl status". */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include "diagnose/hosts.h"
+#include "diagnose/presence.h"
 
 bool has_record(const struct report *r)
 {
@@ -32,7 +31,7 @@ const struct gsock_host *find_host(const struct report *r, host_test *test)
 {
 	const struct gsock_host *host;
 
-	for_each_record_host(host, r->now->cluster)
+	for_each_host(host, r->now->cluster)
 		if (test(r, host))
 			return host;
 	return NULL;
@@ -74,31 +73,6 @@ bool host_is_absent(const struct report *r, const struct gsock_host *host)
 	return !host_is_present(r, host);
 }
 
-static bool has_unique_name(const struct report *r,
-			    const struct gsock_host *host)
-{
-	const struct gsock_host *other;
-
-	for_each_record_host(other, r->now->cluster)
-		if (other != host && !strcmp(other->name, host->name))
-			return false;
-	return *host->name;
-}
-
-const char *record_host_text(const struct report *r,
-			     const struct gsock_host *host, char *buf)
-{
-	bool is_known_by_name = !host->id && !host->node;
-
-	if (is_known_by_name || has_unique_name(r, host))
-		snprintf(buf, NODE_TEXT_MAX, "%s", host->name);
-	else if (host->node)
-		snprintf(buf, NODE_TEXT_MAX, "%u", host->node);
-	else
-		snprintf(buf, NODE_TEXT_MAX, "%016" PRIx64, host->id);
-	return buf;
-}
-
 void name_list_add(struct name_list *list, const char *name)
 {
 	char *end = list->text + list->shown_len;
@@ -118,8 +92,9 @@ struct name_list list_hosts(const struct report *r, host_test *test)
 	struct name_list list = {};
 	char name[NODE_TEXT_MAX];
 
-	for_each_record_host(host, r->now->cluster)
+	for_each_host(host, r->now->cluster)
 		if (test(r, host))
-			name_list_add(&list, record_host_text(r, host, name));
+			name_list_add(&list,
+				      host_label(r->now->cluster, host, name));
 	return list;
 }

@@ -1,13 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0 */
 /* Questions about the hosts of the cluster record, for the checks of "gsockctl status". */
-#ifndef GSOCKCTL_DIAGNOSE_HOSTS_H
-#define GSOCKCTL_DIAGNOSE_HOSTS_H
+#ifndef GSOCKCTL_DIAGNOSE_PRESENCE_H
+#define GSOCKCTL_DIAGNOSE_PRESENCE_H
 
+#include "hosts.h"
 #include "diagnose/util.h"
-
-#define for_each_record_host(host, cluster) \
-	for (host = (cluster)->hosts;       \
-	     host < (cluster)->hosts + (cluster)->n_hosts; host++)
 
 typedef bool host_test(const struct report *r, const struct gsock_host *host);
 
@@ -30,10 +27,6 @@ const struct gsock_rec *peer_of_host(const struct report *r,
 bool host_is_present(const struct report *r, const struct gsock_host *host);
 bool host_is_absent(const struct report *r, const struct gsock_host *host);
 
-/* Format @host as "gsockctl cluster" accepts it, in NODE_TEXT_MAX bytes. Return @buf. */
-const char *record_host_text(const struct report *r,
-			     const struct gsock_host *host, char *buf);
-
 /* The first names of a list, for a message. A list starts zeroed. */
 #define NAMES_SHOWN 5
 struct name_list {
@@ -47,4 +40,4 @@ void name_list_add(struct name_list *list, const char *name);
 /* Return a list of the hosts that pass @test. */
 struct name_list list_hosts(const struct report *r, host_test *test);
 
-#endif /* GSOCKCTL_DIAGNOSE_HOSTS_H */
+#endif /* GSOCKCTL_DIAGNOSE_PRESENCE_H */
