@@ -305,8 +305,7 @@ int gpe_record_load(struct gpe_node *node, u64 disk,
 			return -ENOMEM;
 		if (rec->params[GPE_OLD].open)
 			copy->unlisted_holders = true;
-		gpe_learn_epoch(node,
-				min_t(u64, rec->id.epoch, GPE_EPOCH_FLOOR_MAX));
+		gpe_learn_epoch(node, rec->id.epoch);
 	}
 
 	state->disk = disk;

@@ -341,6 +341,26 @@ static void gpe_record_load__other_hosts_end_standalone(void **state)
 	u_free(net);
 }
 
+/* A forged heartbeat can give a record an epoch that no epoch floor reaches. */
+static void gpe_record_load__formation_exceeds_any_stored_epoch(void **state)
+{
+	const u64 epoch = GPE_EPOCH_FLOOR_MAX + GPE_EPOCH_AHEAD / 2;
+	struct u_net *net = cluster_with_disks(2);
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 2; i++) {
+		u_kill(net, i);
+		net->node[i].stored->id.epoch = epoch;
+	}
+	for (i = 0; i < 2; i++)
+		u_start(net, i);
+
+	u_wait(net, settled(net, 3), 10000);
+	assert_true(record(net, 0)->id.epoch > epoch);
+	u_free(net);
+}
+
 static void gpe_reconfig_alone__standalone_host_changes_its_record(void **state)
 {
 	struct u_net *net = u_new(2);
@@ -487,6 +507,8 @@ int main(void)
 		cmocka_unit_test(gpe_reconfig_force__only_without_a_quorum),
 		cmocka_unit_test(gpe_record_apply__times_come_from_the_record),
 		cmocka_unit_test(gpe_record_load__other_hosts_end_standalone),
+		cmocka_unit_test(
+			gpe_record_load__formation_exceeds_any_stored_epoch),
 		cmocka_unit_test(
 			gpe_reconfig_alone__standalone_host_changes_its_record),
 		cmocka_unit_test(
