@@ -698,7 +698,7 @@ static inline bool gpe_speaks(const struct gpe_proto *proto, u32 version)
  *	two go into a first record; once the node has a record, they are copied from that
  * @proto: if @proto.max is 0, GPE_VERSION_MIN to GPE_VERSION_MAX; only tests give
  *	another range. GPE_EV_CONFIG changes only @proto.set
- * @host: host name: printable ASCII without spaces, may be empty. It may identify a
+ * @host: host name, as gpe_host_char_ok() permits; may be empty. It may identify a
  *	volatile host, which therefore keeps its name while it has a record
  */
 struct gpe_cfg {

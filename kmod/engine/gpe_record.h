@@ -43,6 +43,20 @@ struct gpe_host {
 	char name[GPE_HOST_MAX + 1];
 };
 
+/*
+ * Return true if a host name may have @c at @index. Administrators copy names into commands,
+ * so a name from the network must mean nothing to a shell, and must not look like an option.
+ */
+static inline bool gpe_host_char_ok(char c, u32 index)
+{
+	bool letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
+	bool digit = c >= '0' && c <= '9';
+
+	if (c == '-')
+		return index > 0;
+	return letter || digit || c == '.' || c == '_';
+}
+
 /**
  * struct gpe_params - the settings that all nodes of a cluster share
  * @heartbeat_ms: heartbeat interval, 10 ms to 10 s

@@ -94,7 +94,7 @@ static void gsk_host_name(char *host)
 		return;
 
 	for (i = 0; i < GPE_HOST_MAX && name[i]; i++)
-		host[i] = isascii(name[i]) && isgraph(name[i]) ? name[i] : '?';
+		host[i] = gpe_host_char_ok(name[i], i) ? name[i] : '_';
 }
 
 static u64 gsk_random_nonzero(void)

@@ -1195,7 +1195,7 @@ attribute-sets:
         doc: Node id that identifies a volatile host; else 0.
       - name: name
         type: string
-        doc: Host name, in printable ASCII characters without spaces.
+        doc: Host name, of letters, digits, dots, underscores and hyphens.
         checks: { max-len: 63 }
       - name: votes
         type: u32

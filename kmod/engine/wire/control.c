@@ -55,9 +55,12 @@ void gpe_control_end(struct gpe_ctx *ctx, u8 *body, u32 len)
 
 bool gpe_host_ok(const char *host)
 {
-	u32 len = strnlen(host, GPE_HOST_MAX + 1);
+	u32 i, len = strnlen(host, GPE_HOST_MAX + 1);
 
-	return len <= GPE_HOST_MAX && gpe_printable((const u8 *)host, len);
+	for (i = 0; i < len; i++)
+		if (!gpe_host_char_ok(host[i], i))
+			return false;
+	return len <= GPE_HOST_MAX;
 }
 
 static void gpe_keys_encode(struct gpe_w_keys *w,

@@ -16,8 +16,9 @@
 #define NODE(i, field) VALUE(nodes[i].field)
 #define BYE VALUE(nodes[3])
 #define RECORD(field) (BYE + 8 + offsetof(struct gpe_w_record, field))
-#define HOST(i, field) \
-	(BYE + 8 + GPE_LEN(record) + (i) * (GPE_LEN(host) + 3) + offsetof(struct gpe_w_host, field))
+#define HOST(i, field)                                           \
+	(BYE + 8 + GPE_LEN(record) + (i) * (GPE_LEN(host) + 3) + \
+	 offsetof(struct gpe_w_host, field))
 #define CUTS HOST(2, disk)
 
 static void hb_fill(struct w_pkt *w, u32 n)
@@ -64,8 +65,9 @@ static const u8 bytes[GPE_BLOB_PART + 1] = { 1, 2, 3 };
 /* Build a valid Paxos message of @type, PREPARE to PART. */
 static void paxos_valid(struct w_pkt *w, enum gpe_pkt_type type)
 {
-	struct gpe_pkt_ballot v = { .closing = 77, .ballot = { 9, 2 },
-				  .nonce = 0 };
+	struct gpe_pkt_ballot v = { .closing = 77,
+				    .ballot = { 9, 2 },
+				    .nonce = 0 };
 
 	switch (type) {
 	case GPE_PK_PROMISE:
@@ -225,8 +227,8 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ HEARD + 4, 4, 0, 1 }, /* incarnation */
 		{ HEARD + 8, 4, 500, 1 },
 		{ HEARD + 8, 4, 501, 0 }, /* beyond the page */
-		{ HEARD + 16, 1, '!', 1 }, /* host */
-		{ HEARD + 16, 1, '~', 1 },
+		{ HEARD + 16, 1, '_', 1 }, /* host */
+		{ HEARD + 16, 1, '$', 0 },
 		{ HEARD + 16, 1, ' ', 0 },
 		{ HEARD + 16, 1, 0x7f, 0 },
 		{ HEARD + 16, 1, 0xc3, 0 },
@@ -261,6 +263,16 @@ static void gpe_control_decode__host_length(void **state)
 	assert_int_equal(host_decode(63), 0);
 	assert_int_equal(strlen(w_out.hb.host), 63);
 	assert_int_equal(host_decode(64), GPE_CNT_DROP_MALFORMED + 1);
+}
+
+static void gpe_host_ok__name_is_harmless_in_a_command(void **state)
+{
+	(void)state;
+	assert_true(gpe_host_ok("Db-3_b.example"));
+	assert_false(gpe_host_ok("db3$(id)"));
+	assert_false(gpe_host_ok("db3;id"));
+	assert_false(gpe_host_ok("db?"));
+	assert_false(gpe_host_ok("--yes"));
 }
 
 static void small_fill(struct w_pkt *w, enum gpe_pkt_type type)
@@ -316,13 +328,13 @@ static void gpe_control_refuse__round_trip(void **state)
 static void gpe_control_ballot__round_trip(void **state)
 {
 	struct gpe_pkt_ballot v = { .closing = 0x0102030405060708ULL,
-				  .ballot = { 0x1112131415161718ULL, 7 },
-				  .kind = GPE_BK_DIR,
-				  .total = 3 * GPE_BLOB_PART,
-				  .off = 2 * GPE_BLOB_PART,
-				  .len = GPE_BLOB_PART,
-				  .nonce = 0x3132333435363738ULL,
-				  .part = bytes };
+				    .ballot = { 0x1112131415161718ULL, 7 },
+				    .kind = GPE_BK_DIR,
+				    .total = 3 * GPE_BLOB_PART,
+				    .off = 2 * GPE_BLOB_PART,
+				    .len = GPE_BLOB_PART,
+				    .nonce = 0x3132333435363738ULL,
+				    .part = bytes };
 	const struct gpe_pkt_ballot *o = &w_out.view;
 	struct w_pkt w;
 
@@ -348,25 +360,25 @@ static void gpe_control_ballot__round_trip(void **state)
 static void gpe_control_decode__paxos_ranges(void **state)
 {
 	static const struct w_case cases[] = {
-		{ BODY, 8, 0, 1 },			/* closing */
+		{ BODY, 8, 0, 1 }, /* closing */
 		{ BODY, 8, (1ULL << 62) - 1, 1 },
 		{ BODY, 8, 1ULL << 62, 0 },
-		{ BODY + 8, 8, (1ULL << 62) - 1, 1 },	/* ballot */
+		{ BODY + 8, 8, (1ULL << 62) - 1, 1 }, /* ballot */
 		{ BODY + 8, 8, 1ULL << 62, 0 },
 		{ BODY + 16, 4, 0, 0 },
 		{ BODY + 16, 4, U32_MAX, 1 },
-		{ BODY + 20, 1, GPE_BK_N, 0 },		/* kind */
+		{ BODY + 20, 1, GPE_BK_N, 0 }, /* kind */
 		{ BODY + 20, 1, 255, 0 },
-		{ BODY + 21, 1, GPE_VF_GONE, 0 },	/* flags */
+		{ BODY + 21, 1, GPE_VF_GONE, 0 }, /* flags */
 		{ BODY + 21, 1, 16, 0 },
-		{ BODY + 22, 2, 11, 0 },		/* len */
+		{ BODY + 22, 2, 11, 0 }, /* len */
 		{ BODY + 22, 2, 0xffff, 0 },
 		{ BODY + 25, 1, 1, 0 },
-		{ BODY + 26, 2, GPE_NODES_MAX + 1, 0 },	/* holder */
-		{ BODY + 28, 4, 9, 0 },			/* total */
+		{ BODY + 26, 2, GPE_NODES_MAX + 1, 0 }, /* holder */
+		{ BODY + 28, 4, 9, 0 }, /* total */
 		{ BODY + 28, 4, 11, 0 },
 		{ BODY + 28, 4, GPE_BLOB_MAX + 1, 0 },
-		{ BODY + 32, 4, 1, 0 },			/* off */
+		{ BODY + 32, 4, 1, 0 }, /* off */
 		{ BODY + 32, 4, GPE_BLOB_PART, 0 },
 		{ BODY + 32, 4, U32_MAX, 0 },
 	};
@@ -384,14 +396,16 @@ static void gpe_control_decode__paxos_ranges(void **state)
 			if (cases[i].off == BODY + 32 && type == GPE_PK_GET)
 				continue;
 			/* A decision is valid without a ballot. */
-			if (cases[i].off == BODY + 16 &&
-			    type == GPE_PK_INSTALL)
+			if (cases[i].off == BODY + 16 && type == GPE_PK_INSTALL)
 				continue;
 			w_cases(&w, &cases[i], 1);
 		}
 
 		/* Only READY names a holder. */
-		w_cases(&w, &(struct w_case){ BODY + 26, 2, 1, type == GPE_PK_READY }, 1);
+		w_cases(&w,
+			&(struct w_case){ BODY + 26, 2, 1,
+					  type == GPE_PK_READY },
+			1);
 	}
 }
 
@@ -424,8 +438,10 @@ static void gpe_control_decode__fields_of_other_types(void **state)
 
 static void gpe_control_decode__replies_without_a_part(void **state)
 {
-	struct gpe_pkt_ballot v = { .closing = 5, .ballot = { 1, 1 },
-				  .flags = GPE_VF_NAK, .nonce = 7 };
+	struct gpe_pkt_ballot v = { .closing = 5,
+				    .ballot = { 1, 1 },
+				    .flags = GPE_VF_NAK,
+				    .nonce = 7 };
 	struct w_pkt w;
 
 	(void)state;
@@ -583,9 +599,13 @@ static u32 value_fill(u8 *p)
 	val.record->host[0].votes[GPE_OLD] = 16;
 	val.next.epoch = 51;
 	val.next.n = 3;
-	val.next.nodes[0] = (struct gpe_epoch_node){ .id = 4, .inc = 40, .host = 1 };
-	val.next.nodes[1] = (struct gpe_epoch_node){ .id = 2, .inc = 20, .host = 0 };
-	val.next.nodes[2] = (struct gpe_epoch_node){ .id = 9, .inc = 90, .host = GPE_NO_HOST };
+	val.next.nodes[0] =
+		(struct gpe_epoch_node){ .id = 4, .inc = 40, .host = 1 };
+	val.next.nodes[1] =
+		(struct gpe_epoch_node){ .id = 2, .inc = 20, .host = 0 };
+	val.next.nodes[2] = (struct gpe_epoch_node){ .id = 9,
+						     .inc = 90,
+						     .host = GPE_NO_HOST };
 	gpe_value_put(p, &val);
 	len = gpe_value_len(&val);
 	free(val.record);
@@ -731,10 +751,12 @@ static void gpe_record_get__malformed(void **state)
 		{ RECORD(n), 2, GPE_HOSTS_MAX + 1, 0 },
 		{ HOST(0, disk), 8, U64_MAX, 1 },
 		{ HOST(0, node), 4, 5, 1 },
-		{ HOST(0, disk) + 7, 2, 0x101, 0 }, /* both a disk and a node id */
+		{ HOST(0, disk) + 7, 2, 0x101,
+		  0 }, /* both a disk and a node id */
 		{ HOST(0, votes[0]), 1, 17, 0 },
 		{ HOST(0, votes[0]), 1, 255, 1 },
-		{ HOST(0, votes[0]), 2, 0xffff, 0 }, /* in neither configuration */
+		{ HOST(0, votes[0]), 2, 0xffff,
+		  0 }, /* in neither configuration */
 		{ HOST(0, name_len), 1, 2, 0 },
 		{ HOST(1, name_len), 1, 4, 0 },
 		{ HOST(1, name_len), 1, 255, 0 },
@@ -817,7 +839,8 @@ static void gpe_value_get__formation(void **state)
 	struct gpe_value val = { .next = { .epoch = 5, .n = 64 },
 				 .record = record_of(64, 5),
 				 .renews = 4,
-				 .blank = U_SET(2) }, out;
+				 .blank = U_SET(2) },
+			 out;
 	u32 i, len = gpe_value_len(&val);
 	u8 p[4096];
 
@@ -1000,6 +1023,7 @@ int main(void)
 		cmocka_unit_test(gpe_control_challenge__round_trip),
 		cmocka_unit_test(gpe_control_hello__round_trip),
 		cmocka_unit_test(gpe_control_decode__host_length),
+		cmocka_unit_test(gpe_host_ok__name_is_harmless_in_a_command),
 		cmocka_unit_test(gpe_control_probe__round_trip),
 		cmocka_unit_test(gpe_control_refuse__round_trip),
 		cmocka_unit_test(gpe_control_ballot__round_trip),
