@@ -167,7 +167,13 @@ check 'the service does not start there' gives 1 'belongs to another network nam
 	on 3 /bin/unshare -n sh -ec 'ip link set lo up; ip addr add 10.0.0.3 dev lo
 		gsockctl node set epoch-limit 1; gsockctl restore'
 
-on 3 systemctl boot
+# A user's process is older than those of host 3, and has a link that root resolves to its directory.
+power_off 3
+launch impostor "$dir/impostor" /bin/unshare -Urm sh -c \
+	'mount -t tmpfs none /var/lib && ln -s /var/lib/gsock /var/lib/gsock && echo ready && exec sleep 9999'
+wait_for 20 grep -q ready "$dir/impostor" && power_on 3
+check 'a user namespace cannot claim the directory' eval "! exited impostor && on 3 systemctl boot"
+kill_bg impostor
 check 'the host itself returns' wait_for 60 healthy 1 2 3
 repairs() { rm "$(host_file 3)" && on 3 systemctl restart gsock-track && wait_for 10 grep "$id3" "$(host_file 3)"; }
 check 'the tracker writes a deleted file again' repairs

@@ -106,6 +106,15 @@ static unsigned long long start_time(int pid)
 	return field ? strtoull(field, NULL, 10) : ULLONG_MAX;
 }
 
+/* Only the processes of our own user namespace, and of those below it, can be inspected. */
+static bool is_in_lower_userns(int pid)
+{
+	char path[PROC_PATH_MAX];
+
+	snprintf(path, sizeof(path), "/proc/%d/ns/user", pid);
+	return !access(path, F_OK) && !is_same_file(path, "/proc/self/ns/user");
+}
+
 /* Return true if process @pid has our @dir at that path, or if we may not find out. */
 static bool may_see(int pid, const char *dir)
 {
@@ -132,7 +141,8 @@ static int oldest_to_see(const char *dir)
 		int pid = atoi(entry->d_name);
 		unsigned long long start;
 
-		if (!pid || !may_see(pid, dir))
+		/* In a user namespace, any user can pretend to have mounted the directory. */
+		if (!pid || is_in_lower_userns(pid) || !may_see(pid, dir))
 			continue;
 		start = start_time(pid);
 		if (start < oldest_start) {
