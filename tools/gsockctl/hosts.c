@@ -79,6 +79,19 @@ void hosts_free(struct hosts *hosts)
 
 /* ---- identities ---- */
 
+bool has_other_hosts(const struct gsock_cluster *cluster)
+{
+	const struct gsock_host *host;
+
+	for_each_host(host, cluster) {
+		bool has_own_id = host->id && host->id == cluster->host_id;
+
+		if (!host->self && !has_own_id)
+			return true;
+	}
+	return false;
+}
+
 bool host_is_same(const struct gsock_host *a, const struct gsock_host *b)
 {
 	if (a->id || b->id)

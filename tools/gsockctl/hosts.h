@@ -28,6 +28,8 @@ bool hosts_have_quorum(const struct hosts *hosts);
 	for (host = (cluster)->hosts; \
 	     host < (cluster)->hosts + (cluster)->n_hosts; host++)
 
+/* Return true if @cluster, the record of a node or of its host's file, lists another host. */
+bool has_other_hosts(const struct gsock_cluster *cluster);
 /* Return true if both entries have the same identity. */
 bool host_is_same(const struct gsock_host *a, const struct gsock_host *b);
 /* Return the index in @cluster of the host that has the identity of @host, or -ENOENT. */

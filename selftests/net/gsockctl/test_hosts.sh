@@ -58,6 +58,8 @@ check 'it grants a lock' hold 1
 check 'its only host cannot be removed' gives 1 'no host would have a vote' cluster 1 remove db1
 
 configure 1 1 2 3 4
+check 'status says that it would keep its own cluster' \
+	gives 1 'to join theirs, run .*cluster leave' on 1 gsockctl status
 check 'a reload gives it peers' on 1 systemctl reload gsock
 check 'add says what a host needs to be heard' gives 1 "no new host 'db2' is heard: give it" \
 	cluster 1 add db2
@@ -139,6 +141,20 @@ check 'and give it back' eval 'cluster 1 replace db4 db3 && cluster 1 add db4 &&
 power_off 4
 check 'an absent host can be removed, also by its id' \
 	eval "cluster 2 remove $(id_on_disk 4) && lists 2 db{1,2,3}:1"
+
+# refuses_file N LINE...: a reload of such a file fails, and leaves host N in its cluster of three.
+refuses_file() {
+	printf '%s\n' "${@:2}" >"$dir/$1/etc/gsock.conf" &&
+		gives 1 'use the file of that cluster' on "$1" systemctl reload gsock && view_is "$1" 3
+}
+check 'the file of a standalone machine changes nothing' refuses_file 1 'node set standalone on'
+alone=('key use none' 'bearer add self' 'peer add db3' 'node set volatile on bootstrap-expect 1')
+check 'nor does that of a volatile cluster of one' refuses_file 3 "${alone[@]}"
+power_cycle 3
+check 'that file gives no quorum after a reboot' gives 1 'volatile: this host belongs' on 3 systemctl boot
+check 'status names it as the cause' gives 1 'makes a host of a cluster volatile' on 3 gsockctl status
+configure 3 1 2 3
+check 'its advice brings the host back' eval 'on 3 systemctl restart gsock && wait_for 60 all_in_view 3 1 2 3'
 check 'the lock was held throughout' still_held
 kill_bg holder
 for i in 1 2 3; do configure $i 1 2 3 && on $i systemctl reload gsock; done

@@ -237,7 +237,7 @@ refers() { reports "$1" "$2" "$3.* on each other node" && ! on "$1" gsockctl sta
 on 1 systemctl stop gsock-track
 check 'status reports that nothing stores epochs' reports 1 1 'gsock-track.service is not running'
 on 1 systemctl stop gsock 2>/dev/null
-check 'after a stop, it advises starting the service' reports 1 2 'no bearer.*systemctl start gsock'
+check 'after a stop, it advises starting the service' reports 1 2 'no bearer.*systemctl restart gsock'
 
 power_off 1 2 3
 for i in 1 2 3; do dns $i "${all[@]}"; done

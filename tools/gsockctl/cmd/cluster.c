@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "cmd/cluster.h"
 #include "args.h"
+#include "hosts.h"
 #include "resolve.h"
 #include "config/edit.h"
 #include "config/file.h"
@@ -27,8 +28,6 @@
 	"access add 'register:*' member user gsock\n"        \
 	"access add 'register-config:*' member user gsock\n" \
 	"access add 'lock:failover.*' member user root\n"
-
-#define LEAVE_COMMANDS "systemctl stop gsock; gsockctl cluster leave"
 
 #define STANDALONE_TEXT                                              \
 	"# This machine is a cluster of its own; see gsockctl(8).\n" \
@@ -48,8 +47,8 @@ static int check_no_file(const struct cmd *cmd)
 	else if (text_has_statement(text))
 		ret = refusal(cmd, CONF_FILE
 			      " has a configuration, and is not overwritten: "
-			      "to add a node, edit it; for a new cluster, "
-			      "move it away");
+			      "to add a host, see gsockctl cluster add; for a "
+			      "new cluster, move it away");
 	free(text);
 	return ret;
 }
@@ -333,25 +332,12 @@ static int check_no_cluster(const struct cmd *cmd, struct gsock_ctx *ctx)
 static int check_no_other_hosts(const struct cmd *cmd, struct gsock_ctx *ctx)
 {
 	struct gsock_cluster cluster;
-	uint32_t i;
-	int ret;
+	int ret = host_get_record(cmd, ctx, &cluster);
 
-	ret = host_get_record(cmd, ctx, &cluster);
-	if (ret)
+	if (ret || !has_other_hosts(&cluster))
 		return ret;
-
-	for (i = 0; i < cluster.n_hosts; i++) {
-		const struct gsock_host *host = &cluster.hosts[i];
-		bool is_self = host->self ||
-			       (host->id && host->id == cluster.host_id);
-
-		if (!is_self)
-			return refusal(
-				cmd,
-				"this host belongs to a cluster with other "
-				"hosts: first run gsockctl cluster leave");
-	}
-	return 0;
+	return refusal(cmd,
+		       HAS_CLUSTER_TEXT ": to give it up, " LEAVE_COMMANDS);
 }
 
 /* Keep a file that makes the node standalone already, so that the command can be repeated. */

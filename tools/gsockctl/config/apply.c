@@ -721,6 +721,34 @@ static int load_stored_state(struct apply *apply)
 	return standalone ? epoch_reserve(cmd, conf->ctx) : 0;
 }
 
+/* The kernel would refuse to make the node standalone only after its bearers are gone. */
+static int check_against_record(struct apply *apply)
+{
+	const struct conf *conf = apply->conf;
+	struct gsock_cluster cluster;
+	const char *setting;
+	int err, line;
+
+	if (!conf->set_line)
+		return 0;
+	err = gsock_cluster_get(conf->ctx, &cluster);
+	if (err)
+		return kernel_error(&apply->cmd, conf->ctx, err);
+
+	/* A stopped volatile node may drop its record, by taking another identity. */
+	if (!cluster.host_id && !has_bearer_in_kernel(conf))
+		return 0;
+
+	line = conf_line_against_record(conf, &cluster, &setting);
+	if (!line)
+		return 0;
+	return refusal(blame(apply, "node set", line),
+		       "%s: " HAS_CLUSTER_TEXT
+		       ": use the file of that cluster. "
+		       "To give the cluster up instead, " LEAVE_COMMANDS,
+		       setting);
+}
+
 static void write_run_state(const struct conf *conf)
 {
 	/* Such a command changes no endpoint. */
@@ -782,6 +810,9 @@ int conf_apply(struct apply *apply)
 	if (ret)
 		return ret;
 	ret = load_stored_state(apply);
+	if (ret)
+		return ret;
+	ret = check_against_record(apply);
 	if (ret)
 		return ret;
 

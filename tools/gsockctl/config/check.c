@@ -5,6 +5,7 @@
 #include <sys/param.h>
 #include "config/check.h"
 #include "args.h"
+#include "hosts.h"
 #include "versions.h"
 
 /* Attribute an error to the later line of two settings that contradict each other. */
@@ -74,6 +75,23 @@ int conf_check_lines(struct cmd *cmd, const struct conf *conf)
 			     "ID\", or for plain packets \"key use none\"");
 	}
 	return check_settings(cmd, conf->settings.attr);
+}
+
+int conf_line_against_record(const struct conf *conf,
+			     const struct gsock_cluster *cluster,
+			     const char **setting)
+{
+	const struct setting *no_disk = &conf->settings.attr[SETTING_VOLATILE];
+
+	if (!has_other_hosts(cluster))
+		return 0;
+
+	if (no_disk->value && cluster->host_id) {
+		*setting = "volatile";
+		return no_disk->line;
+	}
+	*setting = "standalone";
+	return conf_standalone_line(conf);
 }
 
 void warn_version(struct gsock_ctx *ctx)

@@ -10,6 +10,13 @@
  * @cmd->line to its line, and return the exit status.
  */
 int conf_check_lines(struct cmd *cmd, const struct conf *conf);
+/*
+ * Return the line of @conf that would have the host disregard its record @cluster, or 0.
+ * Such a line makes the node standalone or volatile, which *@setting then names.
+ */
+int conf_line_against_record(const struct conf *conf,
+			     const struct gsock_cluster *cluster,
+			     const char **setting);
 /* Print a warning if the version was set too late to permit a rollback. */
 void warn_version(struct gsock_ctx *ctx);
 

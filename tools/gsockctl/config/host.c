@@ -19,6 +19,7 @@
 #include <unistd.h>
 #include "config/host.h"
 #include "args.h"
+#include "hosts.h"
 #include "runstate.h"
 #include "config/epoch.h"
 #include "config/hostfile.h"
@@ -185,6 +186,13 @@ static int load_file(const struct cmd *cmd, struct gsock_ctx *ctx,
 	return send_identity(cmd, ctx, &file.cluster);
 }
 
+static bool file_has_other_hosts(void)
+{
+	struct hostfile file;
+
+	return !read_own_file(&file) && has_other_hosts(&file.cluster);
+}
+
 int host_load(const struct cmd *cmd, struct gsock_ctx *ctx,
 	      enum host_start start)
 {
@@ -196,7 +204,9 @@ int host_load(const struct cmd *cmd, struct gsock_ctx *ctx,
 	ret = get_record(cmd, ctx, &now);
 	if (ret)
 		return ret;
-	if (start == START_VOLATILE)
+
+	/* A host that disregarded its record could start a second cluster. */
+	if (start == START_VOLATILE && !file_has_other_hosts())
 		return now.host_id ? make_volatile(cmd, ctx) : 0;
 
 	ret = node_num_get(cmd, ctx, GSOCK_A_NODE_EPOCH_LIMIT, &epoch_limit);

@@ -8,6 +8,9 @@
 
 #define HOST_FILE STATE_DIR "/host"
 
+#define HAS_CLUSTER_TEXT "this host belongs to a cluster with other hosts"
+#define LEAVE_COMMANDS "systemctl stop gsock; gsockctl cluster leave"
+
 /* Return 0 if HOST_FILE is intact, absent, or that of another node; else -errno. */
 int host_file_check(void);
 /* Describe the error @err of host_file_check(), with its remedy if there is one. */
@@ -19,7 +22,7 @@ enum host_start {
 	START_MANUAL,
 	/* From the file for the boot. */
 	START_BOOT_FILE,
-	/* From any file with the line "node set volatile on". */
+	/* From any file with the line "node set volatile on", which a stored cluster overrides. */
 	START_VOLATILE,
 };
 

@@ -10,8 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include "diagnose/file.h"
+#include "config/check.h"
 #include "config/diff.h"
 #include "config/file.h"
+#include "config/host.h"
 #include "diagnose/presence.h"
 #include "versions.h"
 
@@ -61,21 +63,22 @@ static void print_missing(const char *who, const struct conf *conf,
 	free(lines);
 }
 
-/* Record an error in @saved if it is for a standalone machine, but the host has a cluster. */
-static void check_saved_standalone(const struct report *r, struct conf *saved)
+/* Record an error in @saved if it would have the host disregard its cluster. */
+static void check_saved_against_record(const struct report *r,
+				       struct conf *saved)
 {
-	const struct gsock_cluster *cluster = r->now->cluster;
-	bool is_only_host = cluster->n_hosts == 1 && cluster->hosts[0].self;
+	const char *setting;
+	int line = conf_line_against_record(saved, r->now->cluster, &setting);
 
 	/* A volatile host forgets its record at the reboot. */
-	if (!conf_standalone_line(saved) || !cluster->host_id ||
-	    !has_record(r) || is_only_host)
+	if (!line || !r->now->cluster->host_id)
 		return;
 
-	saved->error_line = conf_standalone_line(saved);
+	saved->error_line = line;
 	snprintf(saved->error, sizeof(saved->error),
-		 "node set: standalone: the cluster record has other hosts, "
-		 "until gsockctl cluster leave discards it");
+		 "node set: %s: the cluster record has other hosts, "
+		 "until gsockctl cluster leave discards it",
+		 setting);
 }
 
 /*
@@ -99,6 +102,24 @@ static void check_saved_time(struct report *r, struct conf *saved,
 	setting->given = false;
 }
 
+/* Return what makes the file @saved take effect on the node, which has @running. */
+static const char *how_to_apply(const struct report *r,
+				const struct conf *running,
+				const struct conf *saved)
+{
+	bool is_standalone = node_num(r, GSOCK_A_NODE_STANDALONE);
+
+	if (running->settings.attr[SETTING_VOLATILE].value !=
+	    saved->settings.attr[SETTING_VOLATILE].value)
+		return "systemctl restart gsock";
+
+	if (is_standalone && has_record(r) && conf_count_others(saved))
+		return "systemctl reload-or-restart gsock, if the peers are to "
+		       "join this host's cluster. If it is to join theirs, "
+		       "run " LEAVE_COMMANDS "; systemctl start gsock";
+	return "systemctl reload-or-restart gsock";
+}
+
 static void check_differences(struct report *r, const struct conf *running,
 			      const struct conf *saved)
 {
@@ -115,9 +136,8 @@ static void check_differences(struct report *r, const struct conf *running,
 			CONF_FILE
 			" differs from the running node, so a reboot "
 			"would change it. %sMake the file say what is intended "
-			"(gsockctl save prints what runs), and then run "
-			"systemctl reload-or-restart gsock",
-			text);
+			"(gsockctl save prints what runs), and then run %s",
+			text, how_to_apply(r, running, saved));
 	free(text);
 }
 
@@ -144,7 +164,7 @@ static bool read_file(struct report *r, struct conf *saved)
 	valid = conf_read_saved(r->now->ctx, saved, lookup);
 	if (valid) {
 		check_saved_version(r, saved);
-		check_saved_standalone(r, saved);
+		check_saved_against_record(r, saved);
 	}
 
 	if (saved->error_line)

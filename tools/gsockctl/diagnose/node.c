@@ -8,6 +8,7 @@
 #include <arpa/inet.h>
 #include "diagnose/node.h"
 #include "diagnose/presence.h"
+#include "config/check.h"
 #include "config/file.h"
 #include "resolve.h"
 #include "config/epoch.h"
@@ -199,9 +200,16 @@ void check_incomplete(struct report *r)
 static void report_service_down(struct report *r)
 {
 	struct conf *saved = conf_new(CONF_RESTORE);
+	const char *setting;
 
 	conf_read_saved(r->now->ctx, saved, LOOKUP_NONE);
-	if (conf_file_is_absent())
+	if (conf_line_against_record(saved, r->now->cluster, &setting))
+		add_msg(r->problems,
+			"no bearer: groups are suspended, because " CONF_FILE
+			" makes a host of a cluster %s: copy the file of "
+			"another host, and run systemctl restart gsock",
+			setting);
+	else if (conf_file_is_absent())
 		add_msg(r->problems,
 			"no bearer: groups are suspended, because the service "
 			"needs " CONF_FILE ": copy it from another node, or "
@@ -210,7 +218,8 @@ static void report_service_down(struct report *r)
 	else if (conf_standalone_line(saved))
 		add_msg(r->problems,
 			"groups are suspended until gsock.service has started "
-			"and stored an epoch: systemctl start gsock, and check "
+			"and stored an epoch: systemctl restart gsock, and "
+			"check "
 			"the disk of " STATE_DIR ". To go on, although fencing "
 			"tokens could then fall after a reboot: gsockctl node "
 			"set standalone on");
@@ -218,7 +227,8 @@ static void report_service_down(struct report *r)
 		add_msg(r->problems,
 			"no bearer: groups are suspended, because "
 			"gsock.service is stopped or has failed: systemctl "
-			"start gsock. journalctl -u gsock shows what it lacks, "
+			"restart gsock. journalctl -u gsock shows what it "
+			"lacks, "
 			"such as a name or an address");
 	conf_free(saved);
 }
