@@ -276,7 +276,8 @@ static const struct verb cluster_verbs[] = {
 	  .syntax = "HOST [-W TIME]",
 	  .what =
 	  "Remove a host, which may be absent, or this one. It loses its votes,\n"
-	  "and leaves the view. HOST may also be an ID from cluster show.",
+	  "and leaves the view. HOST may also be an ID from cluster show. First\n"
+	  "remove its replicas from the stores, with gsock store del.",
 	  .example = "gsockctl cluster remove db4" },
 	{ .name = "replace", .run = cluster_replace, .min = 1, .max = 2,
 	  .destructive = true,
@@ -317,7 +318,7 @@ static const struct verb cluster_verbs[] = {
 	  .what =
 	  "Discard the cluster record and the id of this host, so that it can\n"
 	  "join another cluster as a new host. The host must have been removed,\n"
-	  "or be stopped.",
+	  "be stopped, or be standalone.",
 	  .example = "gsockctl cluster leave" },
 	{}
 };

@@ -138,6 +138,14 @@ const char *votes_text(const struct gsock_rec *node, char *buf)
 		of = present;
 	needed = of / 2 + 1;
 
+	if (!quorate && present >= needed) {
+		snprintf(buf, VOTES_TEXT_MAX,
+			 "%u of %u votes present, but not in a view with this "
+			 "node",
+			 present, of);
+		return buf;
+	}
+
 	/* In a tie the senior node breaks it, so half of the votes can be a quorum. */
 	if (quorate && present < needed)
 		needed = present;

@@ -162,6 +162,13 @@ discovered() {
 }
 check 'a further discovered host is told how to get a vote' discovered
 
+reinstalled() {
+	power_off 4 && rm "$dir/4/lib/gsock/host" && boot 4 &&
+		wait_for 60 gives 1 'this host was reinstalled: .* cluster replace db4' on 4 gsockctl status &&
+		on 4 gsockctl cluster replace db4 && wait_for 60 gives 0 '^healthy: 4 of 4' on 4 gsockctl status
+}
+check 'after a reinstallation, it is told how to get that vote back' reinstalled
+
 power_off {1..4}
 rm -r "$dir"
 nodes_down

@@ -113,7 +113,12 @@ wait_for 30 all_in_view 4 1 2 3 4 && cluster 1 set detect 1200ms
 check 'a host can remove itself' gives 0 '^Host db4 is removed' cluster 4 remove db4
 check 'it leaves the view' eval 'wait_for 10 all_in_view 3 1 2 3 && lists 1 db{1,2,3}:1'
 check 'it can then change nothing' gives 1 'has no quorum' cluster 4 set open on
+check 'its status does not count on the votes of the others' \
+	wait_for 20 gives 1 '^no quorum: 3 of 3 votes present, but not' on 4 gsockctl status
 check 'it can leave without a stop' eval 'cluster 4 leave && field_is 4 state none'
+check 'replace says that a host is present' gives 1 'db3 is present in the cluster' cluster 1 replace db3
+check 'a user learns at once that a change needs a privilege' \
+	gives 1 'needs CAP_NET_ADMIN' on 1 /bin/unshare -U gsockctl cluster add db4
 check 'an unknown host is an error' gives 1 "no host 'db4'" cluster 1 remove db4
 
 # ---- a host that fails ----
@@ -224,6 +229,8 @@ check 'it names the lost hosts, and needs a confirmation' \
 	gives 1 'stay off: db1 db3.*not confirmed' cluster 2 force db2 </dev/null
 check 'no other answer confirms it' gives 1 'not confirmed' cluster 2 force db2 <<<y
 check 'it then restores the quorum' eval 'cluster 2 force db2 <<<yes && lists 2 db2:1'
+check 'status does not ask for the lost hosts' \
+	wait_for 20 gives 1 'db1 .*is no host of the cluster' on 2 gsockctl status
 power_cycle 2 && on 2 systemctl boot
 check 'the forced record outlasts a reboot' wait_for 30 lists 2 db2:1
 

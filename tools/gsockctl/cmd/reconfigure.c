@@ -14,7 +14,7 @@
 #include "config/host.h"
 #include "config/model.h"
 
-/* A host that has just been started gets this long to be heard. */
+/* A host that has just been started gets this long to be heard, unless --timeout is given. */
 #define HEAR_MS 5000
 #define DEFAULT_VOTES 1
 
@@ -139,6 +139,30 @@ static int check_newcomer(const struct change *change, const char *word,
 	return 0;
 }
 
+static int report_not_heard(const struct change *change, const char *word)
+{
+	const struct gsock_host *listed;
+
+	if (gsock_rec_num(change->now.node, GSOCK_A_NODE_STANDALONE))
+		return refusal(
+			change->cmd,
+			"a standalone machine hears no other: see \"Growing "
+			"from a standalone machine\" in the administrator's "
+			"guide");
+	if (hosts_find_listed(&change->now, word, &listed) && listed->in_view)
+		return refusal(
+			change->cmd,
+			"%s is present in the cluster, and no new host of "
+			"that name is heard",
+			word);
+	return refusal(change->cmd,
+		       "no new host '%s' is heard: give it the key, "
+		       "add its peer line to " CONF_FILE " on all "
+		       "hosts, reload them, and start gsock.service "
+		       "there. If that is done, see gsockctl status",
+		       word);
+}
+
 /* Fill @host with the identity of the running, unlisted node that @word names. */
 static int get_newcomer(struct change *change, const char *word,
 			struct gsock_host *host)
@@ -149,14 +173,8 @@ static int get_newcomer(struct change *change, const char *word,
 	int ret;
 
 	while (!names_newcomer(change, word)) {
-		if (change->waited_ms >= HEAR_MS)
-			return refusal(
-				change->cmd,
-				"no new host '%s' is heard: give it the key, "
-				"add its peer line to " CONF_FILE " on all "
-				"hosts, reload them, and start gsock.service "
-				"there; see gsockctl peer show",
-				word);
+		if (!change->timeout_ms && change->waited_ms >= HEAR_MS)
+			return report_not_heard(change, word);
 		ret = change_wait(change, "a new host %s to be heard", word);
 		if (ret)
 			return ret;
@@ -377,7 +395,9 @@ static int remove_host(struct change *change, struct edit *edit)
 		report(change,
 		       "Host %s is removed. Disable gsock.service there, and "
 		       "delete its\n"
-		       "peer line from " CONF_FILE " on the other hosts.\n",
+		       "peer line from " CONF_FILE
+		       " on the other hosts. If it has a replica\n"
+		       "of a store, also run gsock store del.\n",
 		       label);
 	return ret;
 }
@@ -584,9 +604,12 @@ static int force(struct change *change, struct edit *no_edit)
 	if (!ret)
 		ret = change_commit(change, no_edit);
 	if (!ret)
-		report(change, "The cluster has a quorum again. Delete the "
-			       "peer lines of the lost hosts\n"
-			       "from " CONF_FILE ".\n");
+		report(change,
+		       "The cluster has a quorum again. Delete the "
+		       "peer lines of the lost hosts\n"
+		       "from " CONF_FILE
+		       ". Locks wait for up to 50 s, and a store that has\n"
+		       "lost its majority needs gsock store force.\n");
 	return ret;
 }
 
@@ -653,7 +676,7 @@ static int leave(struct change *change, struct edit *no_edit)
 	report(change,
 	       "This host is in no cluster now. Give it the " CONF_FILE
 	       " of the cluster\n"
-	       "that it is to join, and run systemctl restart gsock.\n");
+	       "that it is to join. Then enable and restart gsock.service.\n");
 	return EXIT_OK;
 }
 

@@ -31,6 +31,14 @@ static int refresh(struct change *change)
 	return err ? kernel_error(change->cmd, change->ctx, err) : 0;
 }
 
+/* Fail before any advice is given. The request has no effect, since its revision is stale. */
+static int check_privilege(const struct change *change)
+{
+	int err = gsock_cluster_stored(change->ctx, UINT64_MAX);
+
+	return err == -EPERM ? kernel_error(change->cmd, change->ctx, err) : 0;
+}
+
 int change_begin(struct change *change, const struct cmd *cmd)
 {
 	int ret;
@@ -39,6 +47,8 @@ int change_begin(struct change *change, const struct cmd *cmd)
 	ret = args_time(cmd, "timeout", &change->timeout_ms);
 	if (!ret)
 		ret = open_ctx(cmd, &change->ctx);
+	if (!ret)
+		ret = check_privilege(change);
 	return ret ? ret : refresh(change);
 }
 
@@ -129,10 +139,10 @@ int change_await_host(struct change *change, const struct gsock_host *host)
 				       "another command has removed %s", label);
 
 		if (!cluster->hosts[index].in_view)
-			ret = change_wait(
-				change,
-				"%s to join (see gsockctl status there)",
-				label);
+			ret = change_wait(change,
+					  "%s to join (all hosts need its peer "
+					  "line; see gsockctl status on each)",
+					  label);
 		else if (!cluster->hosts[index].stored)
 			ret = change_wait(
 				change,

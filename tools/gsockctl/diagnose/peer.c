@@ -946,7 +946,7 @@ static void check_rx_blocked(struct report *r)
 			continue;
 		if (!is_silent_without_cause(p))
 			return;
-		if (!is_this_host(r, p))
+		if (!is_this_host(r, p) && !is_surplus(r, p))
 			remote++;
 	}
 	if (remote <= 1)

@@ -259,7 +259,8 @@ static bool check_majority(struct report *r)
 			"groups are suspended until a majority of the votes is "
 			"reachable: start %s, or repair the network",
 			list_hosts(r, is_absent_voter).text);
-	note_force(r);
+	if (find_host(r, is_own_host))
+		note_force(r);
 	return true;
 }
 
@@ -398,13 +399,21 @@ static bool lacks_peer_line(const struct report *r,
 	return true;
 }
 
+/* Return true if this host is a new installation of @host, as an open cluster admits it. */
+static bool is_predecessor(const struct report *r,
+			   const struct gsock_host *host)
+{
+	return !find_host(r, is_own_host) && host_is_absent(r, host) &&
+	       !strcmp(host->name, own_name(r));
+}
+
 static void check_peer_lines(struct report *r)
 {
 	const struct gsock_host *host;
 	char name[NODE_TEXT_MAX];
 
 	for_each_host(host, r->now->cluster) {
-		if (!lacks_peer_line(r, host))
+		if (!lacks_peer_line(r, host) || is_predecessor(r, host))
 			continue;
 		host_label(r->now->cluster, host, name);
 		add_msg(r->problems,
@@ -415,10 +424,11 @@ static void check_peer_lines(struct report *r)
 	}
 }
 
+/* An absent host is left out, since its vote would only endanger the quorum. */
 static bool has_no_vote(const struct report *r, const struct gsock_host *host)
 {
-	(void)r;
-	return host->listed[GSOCK_NEW] && !host->votes[GSOCK_NEW];
+	return host_is_present(r, host) && host->listed[GSOCK_NEW] &&
+	       !host->votes[GSOCK_NEW];
 }
 
 /* An interrupted "cluster add" leaves such a host, but it may also be intended. */
@@ -448,6 +458,19 @@ static bool is_listed(const struct report *r, uint32_t node)
 	return false;
 }
 
+static bool has_absent_namesake(const struct report *r,
+				const struct gsock_rec *node)
+{
+	const char *name = gsock_rec_str(node, GSOCK_A_NODE_HOST);
+	const struct gsock_host *host;
+
+	for_each_host(host, r->now->cluster)
+		if (*name && host_is_absent(r, host) &&
+		    !strcmp(host->name, name))
+			return true;
+	return false;
+}
+
 /* Note the nodes that an open cluster has admitted without listing them. */
 static void note_unlisted(struct report *r)
 {
@@ -455,8 +478,10 @@ static void note_unlisted(struct report *r)
 	struct name_list unlisted = {};
 	char name[NODE_TEXT_MAX];
 
+	/* A reinstalled host is to replace its namesake, which is reported as a problem. */
 	for (; entry; entry = gsock_rec_next(entry))
-		if (!is_listed(r, gsock_rec_num(entry, GSOCK_A_NODE_ID)))
+		if (!is_listed(r, gsock_rec_num(entry, GSOCK_A_NODE_ID)) &&
+		    !has_absent_namesake(r, entry))
 			name_list_add(&unlisted, node_rec_text(entry, name));
 
 	if (unlisted.n && !is_configured_by_corosync(r))
@@ -495,6 +520,12 @@ void check_record(struct report *r)
 	if (!quorate)
 		return;
 
+	if (find_host(r, is_predecessor))
+		add_msg(r->problems,
+			"this host was reinstalled: to give it the place of "
+			"the "
+			"old one, run gsockctl cluster replace %s",
+			own_name(r));
 	note_voteless(r);
 	if (record_is_open(r))
 		note_unlisted(r);
