@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include "diagnose/admission.h"
+#include "config/host.h"
 #include "diagnose/presence.h"
 #include "lookup.h"
 
@@ -16,6 +17,7 @@ enum standing {
 	ADMISSIBLE,
 	OTHER_CLUSTER,
 	SECOND_MACHINE,
+	FORCED_OUT,
 	REMOVED,
 	REINSTALLED,
 	NOT_LISTED,
@@ -39,7 +41,12 @@ static enum standing standing_of_unlisted(const struct report *r,
 {
 	const struct gsock_host *namesake = find_namesake(r, peer);
 	bool was_member = gsock_rec_num(peer, GSOCK_A_PEER_CLUSTER_ID);
+	uint64_t generation =
+		gsock_rec_num(peer, GSOCK_A_PEER_RECORD_GENERATION);
 	bool is_open = record_is_open(r);
+
+	if (was_member && generation < r->now->cluster->generation)
+		return FORCED_OUT;
 
 	/* In an open cluster, unlisted nodes have the record too. */
 	if (was_member && !is_open)
@@ -122,6 +129,16 @@ static void report_standing(struct report *r, const struct gsock_rec *peer,
 			"the disk of a host that is present: disable "
 			"gsock.service there. To make it a new host, give it a "
 			"name of its own, and run gsockctl cluster leave there",
+			name, at);
+		break;
+	case FORCED_OUT:
+		add_msg(r->problems,
+			"node %s at %s has returned with its record from "
+			"before "
+			"a force, and can help to form a second cluster "
+			"whenever this "
+			"one is out of reach: there, run " LEAVE_COMMANDS
+			". It can then be started, and added as a new host",
 			name, at);
 		break;
 	case REMOVED:

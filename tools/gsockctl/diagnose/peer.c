@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 #include "diagnose/peer.h"
+#include "config/host.h"
 #include "lookup.h"
 #include "resolve.h"
 #include "runstate.h"
@@ -879,9 +880,9 @@ static void check_second_cluster(struct report *r)
 	r->split_brain = true;
 	add_msg(r->problems,
 		"a split brain is likely: %u nodes that are no peers take this "
-		"node for theirs, and are enough for a quorum. Stop their "
-		"programs and save their data before you change any peer: when "
-		"two clusters merge, only one state survives",
+		"node for theirs, and may be enough for a quorum. Stop their "
+		"programs and save their data. Then, on each of them, "
+		"run " LEAVE_COMMANDS,
 		n);
 }
 

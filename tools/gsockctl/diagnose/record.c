@@ -254,6 +254,14 @@ static bool check_majority(struct report *r)
 			"cluster record, so the cluster needs a majority of "
 			"the others, or all its hosts: start %s",
 			restarted.text, absent.text);
+	else if (r->now->cluster->joint)
+		add_msg(r->problems,
+			"a change of the cluster record was interrupted, so "
+			"groups are "
+			"suspended until majorities of both the old and the "
+			"new "
+			"votes are reachable: start %s, or repair the network",
+			list_hosts(r, is_absent_voter).text);
 	else
 		add_msg(r->problems,
 			"groups are suspended until a majority of the votes is "
@@ -350,16 +358,20 @@ static void check_storing(struct report *r)
 	if (!cluster->stored)
 		add_msg(r->problems, "this host has not stored the cluster "
 				     "record: " STORING_REMEDY);
-	if (!node_num(r, GSOCK_A_NODE_QUORATE) || !late.n)
+	if (!node_num(r, GSOCK_A_NODE_QUORATE))
 		return;
 
-	if (cluster->provisional)
+	if (cluster->provisional && !late.n)
+		add_msg(r->problems,
+			"the cluster tolerates no failure until it "
+			"has confirmed its new record: wait a moment");
+	else if (cluster->provisional)
 		add_msg(r->problems,
 			"the cluster tolerates no failure until all hosts have "
 			"stored its new record, and waits for %s. "
 			"There: " STORING_REMEDY,
 			late.text);
-	else if (cluster->joint)
+	else if (cluster->joint && late.n)
 		add_msg(r->problems,
 			"a change of the cluster record is in progress, and "
 			"waits for the disks of %s. There: " STORING_REMEDY,
