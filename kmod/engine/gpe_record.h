@@ -140,8 +140,8 @@ enum gpe_record_op {
  *
  * GPE_RECORD_CHANGE asks the cluster to change to the configuration in @rec. The result 0
  * means only that the node will propose that; see gpe_record_info.requested. The errors
- * are -ENOLINK without a quorum, -EBUSY during another change or while the record is
- * provisional, and -EDEADLK if the nodes of the view are no quorum of @rec.
+ * are -ENOLINK without a quorum, -EBUSY during another change, until a removed node has left,
+ * or while the record is provisional; and -EDEADLK if the nodes of the view are no quorum of @rec.
  *
  * GPE_RECORD_FORCE replaces the node's record by that configuration, in the next generation.
  * The errors are -ENOENT if the node has no record; -EISCONN if it has or reaches a quorum,

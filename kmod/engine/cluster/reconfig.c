@@ -362,6 +362,18 @@ static bool gpe_joint_keeps_quorum(struct gpe_node *node,
 	return gpe_quorum(trial, reachable);
 }
 
+/* Return true if the view has a node that the record has removed, and that is about to leave. */
+static bool gpe_view_has_removed(const struct gpe_node *node)
+{
+	const struct gpe_epoch *ep = &node->ctx.ep;
+	u32 rank;
+
+	for (rank = 0; rank < ep->n; rank++)
+		if (!gpe_record_admits(node->record.rec, ep->nodes[rank].host))
+			return true;
+	return false;
+}
+
 int gpe_reconfig_request(struct gpe_node *node, const struct gpe_record *rec)
 {
 	struct gpe_record_state *state = &node->record;
@@ -372,6 +384,10 @@ int gpe_reconfig_request(struct gpe_node *node, const struct gpe_record *rec)
 		return -ENOLINK;
 	if (node->ctx.ep.joint || node->ctx.ep.provisional ||
 	    gpe_reconfig_requested(node))
+		return -EBUSY;
+
+	/* A change that relied on the votes of a leaving node could never end. */
+	if (gpe_view_has_removed(node))
 		return -EBUSY;
 
 	err = gpe_record_wanted(node, rec, &wanted);

@@ -577,6 +577,8 @@
 	  "leases follow a raised detection time before it is stored")         \
 	X(FLAG_CLEARED_UNSTORED, "Unlisted holders", "record",                 \
 	  "the flag is cleared before the final record is stored")             \
+	X(LEAVER_COUNTED, "Removal", "record",                                 \
+	  "a change relies on a node that is about to leave")                  \
 	X(FOREIGN_ADMITTED, "Admission", "disruption",                         \
 	  "a host of another cluster is proposed as a newcomer")               \
 	X(LOWER_GENERATION_ENDS, "Split brain", "record",                      \

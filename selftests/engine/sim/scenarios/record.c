@@ -471,6 +471,24 @@ static void removal_unstored(void)
 		     "the flag should stay until the removal is stored");
 }
 
+/* A removed host is to get most votes while it is still in the view, which it then leaves. */
+static void removal_undone(void)
+{
+	use_disks();
+	form_as(NULL);
+	request_hosts(1, "-11");
+	await_joint(all());
+	stall_final(1, "-11");
+	run_ms(100);
+
+	if (draft_submit(&S.node[1], GPE_RECORD_CHANGE, draft_of(1, "311")) !=
+	    -EBUSY)
+		fail("record",
+		     "the change should wait until the host has left");
+	stall_disks(0);
+	expect_view(all() & ~bit(0), BOUND_MS, "the removed host should leave");
+}
+
 /* The removed host stays until the final record is stored, then leaves, and stays out. */
 static void removed_host(void)
 {
@@ -693,6 +711,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  4, added_host_waits },
 	{ "removal-unstored", "no disk stores the end of a removal", 3, 3,
 	  removal_unstored },
+	{ "removal-undone", "a host gets votes while it is leaving", 3, 3,
+	  removal_undone },
 	{ "removed-host", "a host removes itself", 3, 3, removed_host },
 	{ "reinstalled", "a host returns with an empty disk", 3, 3,
 	  reinstalled },

@@ -363,6 +363,7 @@ static const struct {
 	{ "WAIT_BY_SHORTER", "lease-lowering" },
 	{ "LEASE_BY_LONGER", "lease-raising" },
 	{ "FLAG_CLEARED_UNSTORED", "removal-unstored" },
+	{ "LEAVER_COUNTED", "removal-undone" },
 	{ "NO_QUORUM", "split-2-2" },
 	{ "FOREIGN_ADMITTED", "two-clusters" },
 	{ "LOWER_GENERATION_ENDS", "false-force" },
