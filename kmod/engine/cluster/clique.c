@@ -249,6 +249,10 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 	if (!gpe_path_admitted(node, p))
 		return false;
 
+	/* By joining, a host would lose its forced record, and all changes since. */
+	if (p->hb.record.generation > node->record.rec->id.generation)
+		return false;
+
 	/* The node could not read the packets of the view. */
 	if (!gpe_speaks(&p->proto, node->ctx.ep.version))
 		return false;

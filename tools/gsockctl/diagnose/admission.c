@@ -41,11 +41,9 @@ static enum standing standing_of_unlisted(const struct report *r,
 {
 	const struct gsock_host *namesake = find_namesake(r, peer);
 	bool was_member = gsock_rec_num(peer, GSOCK_A_PEER_CLUSTER_ID);
-	uint64_t generation =
-		gsock_rec_num(peer, GSOCK_A_PEER_RECORD_GENERATION);
 	bool is_open = record_is_open(r);
 
-	if (was_member && generation < r->now->cluster->generation)
+	if (predates_force(r, peer))
 		return FORCED_OUT;
 
 	/* In an open cluster, unlisted nodes have the record too. */

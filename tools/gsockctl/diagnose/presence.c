@@ -27,6 +27,13 @@ bool has_newer_record(const struct report *r, const struct gsock_rec *peer)
 	return gsock_rec_num(peer, GSOCK_A_PEER_RECORD_EPOCH) > own->epoch;
 }
 
+bool predates_force(const struct report *r, const struct gsock_rec *peer)
+{
+	return gsock_rec_num(peer, GSOCK_A_PEER_CLUSTER_ID) &&
+	       gsock_rec_num(peer, GSOCK_A_PEER_RECORD_GENERATION) <
+		       r->now->cluster->generation;
+}
+
 const struct gsock_host *find_host(const struct report *r, host_test *test)
 {
 	const struct gsock_host *host;

@@ -13,6 +13,8 @@ bool has_record(const struct report *r);
 bool record_is_open(const struct report *r);
 /* Return true if @peer has a record of this node's cluster that is newer than ours. */
 bool has_newer_record(const struct report *r, const struct gsock_rec *peer);
+/* Return true if @peer has a record from before the force that ours stems from. */
+bool predates_force(const struct report *r, const struct gsock_rec *peer);
 
 /* Return the first host that passes @test, or NULL. */
 const struct gsock_host *find_host(const struct report *r, host_test *test);

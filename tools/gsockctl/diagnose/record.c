@@ -318,12 +318,28 @@ static bool check_outdated(struct report *r)
 	return true;
 }
 
+static void report_old_cluster(struct report *r, const struct gsock_rec *peer)
+{
+	char name[NODE_TEXT_MAX];
+
+	add_msg(r->problems,
+		"node %s is in a second cluster, with the record from before a "
+		"force, so this node waits: save the data of that cluster, and "
+		"on "
+		"each of its hosts, run " LEAVE_COMMANDS
+		". To give up the forced "
+		"cluster instead, do that here",
+		peer_node_text(peer, name));
+}
+
 static void check_member(struct report *r)
 {
 	const struct gsock_rec *running = find_cluster(r, true);
 
 	if (!find_host(r, is_own_host) && !record_is_open(r))
 		report_removed(r);
+	else if (running && predates_force(r, running))
+		report_old_cluster(r, running);
 	else if (running)
 		report_not_admitted(r, running);
 	else if (!check_outdated(r) && !check_majority(r))

@@ -581,6 +581,8 @@
 	  "a change relies on a node that is about to leave")                  \
 	X(FOREIGN_ADMITTED, "Admission", "disruption",                         \
 	  "a host of another cluster is proposed as a newcomer")               \
+	X(FORCED_ADMITTED, "Admission", "record",                              \
+	  "a forced host joins a cluster of an earlier generation")            \
 	X(LOWER_GENERATION_ENDS, "Split brain", "record",                      \
 	  "a higher epoch of an earlier generation ends a forced view")        \
 	X(FORCE_BESIDE_MAJORITY, "Force", "record",                            \

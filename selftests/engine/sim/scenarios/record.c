@@ -668,6 +668,34 @@ static void false_force(void)
 		fail("record", "the forced record should prevail");
 }
 
+/* The hosts that a force has given up return while the forced host is down. */
+static void force_outlived(void)
+{
+	const u32 others = all() & ~bit(0);
+
+	use_disks();
+	form_as(NULL);
+	crash(others);
+	expect_state(0, GPE_ST_SUSPENDED, BOUND_MS,
+		     "the node should be suspended");
+	force_alone(0);
+	expect_view(bit(0), REUNION_MS,
+		    "the forced node should form a cluster");
+	await_final(0);
+
+	S.two_quorums = true;
+	crash(bit(0));
+	start(others);
+	expect_view(others, REUNION_MS, "the others should form a cluster");
+	start(bit(0));
+	run_ms(REUNION_MS);
+	if (!S.failed && !has_hosts(0, "1--"))
+		fail("record", "the host should keep its forced record");
+
+	wipe(others);
+	expect_view(bit(0), REUNION_MS, "it should go on once they are off");
+}
+
 const struct sim_scenario sim_scenarios_record[] = {
 	{ "first-needs-all", "a host is missing at the first start", 2, 5,
 	  first_needs_all },
@@ -727,5 +755,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  3, force_needless },
 	{ "false-force", "a host is forced beside a quorum", 3, 3,
 	  false_force },
+	{ "force-outlived",
+	  "the lost hosts return while the forced one is down", 3, 3,
+	  force_outlived },
 	{ 0 }
 };
