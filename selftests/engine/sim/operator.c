@@ -166,8 +166,10 @@ static void switch_off(struct sim_node *n)
 
 static void boot_soon(struct sim_node *n)
 {
-	sim_schedule(S.now + sim_rand(BOOT_MS_MAX) * SIM_MS, SIM_EV_START,
-		     n->index, 0, NULL);
+	u64 at = S.now + sim_rand(BOOT_MS_MAX) * SIM_MS;
+
+	S.booted_at = max(S.booted_at, at);
+	sim_schedule(at, SIM_EV_START, n->index, 0, NULL);
 }
 
 static void reboot(struct sim_node *n)

@@ -748,6 +748,10 @@ static void await_convergence(void)
 {
 	const struct sim_sock *unheard;
 
+	/* A host that is still booting may need a repair too. */
+	if (S.booted_at > S.now)
+		sim_run(S.booted_at);
+
 	while (!S.failed && S.now < sim_bound_time() && !converged()) {
 		if (sim_upgrade_repair() || validation_repair() ||
 		    repair_hosts())

@@ -474,6 +474,7 @@ struct sim {
 	u32 n_msgs;
 	u32 n_faults;
 	u64 healed;		/* time at which faults ended, or 0 */
+	u64 booted_at;		/* when the operator's last reboot ends */
 	u64 late_at;		/* when packets held by a paused node arrive */
 	u64 holdoff_until; /* when flap damping last stops delaying a join */
 	struct sim_check *check;
