@@ -114,7 +114,7 @@ check 'a host can remove itself' gives 0 '^Host db4 is removed' cluster 4 remove
 check 'it leaves the view' eval 'wait_for 10 all_in_view 3 1 2 3 && lists 1 db{1,2,3}:1'
 check 'it can then change nothing' gives 1 'has no quorum' cluster 4 set open on
 check 'its status does not count on the votes of the others' \
-	wait_for 20 gives 1 '^no quorum: 3 of 3 votes present, but not' on 4 gsockctl status
+	wait_for 20 gives 2 '^no quorum: 3 of 3 votes present, but not' on 4 gsockctl status
 check 'it can leave without a stop' eval 'cluster 4 leave && field_is 4 state none'
 check 'replace says that a host is present' gives 1 'db3 is present in the cluster' cluster 1 replace db3
 check 'a user learns at once that a change needs a privilege' \
@@ -157,7 +157,7 @@ alone=('key use none' 'bearer add self' 'peer add db3' 'node set volatile on boo
 check 'nor does that of a volatile cluster of one' refuses_file 3 "${alone[@]}"
 power_cycle 3
 check 'that file gives no quorum after a reboot' gives 1 'volatile: this host belongs' on 3 systemctl boot
-check 'status names it as the cause' gives 1 'makes a host of a cluster volatile' on 3 gsockctl status
+check 'status names it as the cause' gives 2 'makes a host of a cluster volatile' on 3 gsockctl status
 configure 3 1 2 3
 check 'its advice brings the host back' eval 'on 3 systemctl restart gsock && wait_for 60 all_in_view 3 1 2 3'
 check 'the lock was held throughout' still_held
