@@ -118,7 +118,9 @@ static void check_first_formation(struct report *r)
 	if (missing.n)
 		add_msg(r->problems,
 			"the first start needs all %u hosts, and waits for %s: "
-			"start them. To begin without a host, delete its "
+			"start them, or repair the network. Only if a host has "
+			"never run in this cluster, "
+			"you can begin without it: delete its "
 			"line " IN_ALL_FILES,
 			needed, missing.text);
 	else if (present < needed)
@@ -187,6 +189,13 @@ static bool is_absent_voter(const struct report *r,
 	bool has_vote = host->votes[GSOCK_CURRENT] || host->votes[GSOCK_NEW];
 
 	return has_vote && host_is_absent(r, host);
+}
+
+/* Such a node may be one of the missing hosts, which a force would wrongly give up. */
+static bool refuses_running_node(const struct report *r)
+{
+	return find_num(r->now->rejected, GSOCK_A_REJECTED_REASON,
+			GSOCK_REJECT_REASON_NOT_PEER);
 }
 
 /* The last resort is a note, so that it follows the causes. */
@@ -267,7 +276,7 @@ static bool check_majority(struct report *r)
 			"groups are suspended until a majority of the votes is "
 			"reachable: start %s, or repair the network",
 			list_hosts(r, is_absent_voter).text);
-	if (find_host(r, is_own_host))
+	if (find_host(r, is_own_host) && !refuses_running_node(r))
 		note_force(r);
 	return true;
 }
