@@ -211,6 +211,8 @@
 	  "a silent path stays where it has migrated")                         \
 	X(MOVE_TO_ANY_ADDRESS, "Configured addresses", "stranger",             \
 	  "a path follows a node id to any IP address")                        \
+	X(MOVE_HIDES_HOME, "Address hashes", "residue",                        \
+	  "a migration hides the address of a node")                           \
 	X(HOME_NOT_PREFERRED, "Return home", "stranger",                       \
 	  "a machine at another port keeps out the configured one")            \
 	X(REFUSED_WITHOUT_PROOF, "Proof of a duplicate", "V11",                \
@@ -395,6 +397,8 @@
 	  "the flush waits for a newcomer that has left")                      \
 	X(STARVED_NODE_STAYS, "Lost cut", "disruption",                        \
 	  "a node that never gets the cut does not rejoin")                    \
+	X(STARVED_IN_ONE_BALLOT, "Lost cut", "disruption",                     \
+	  "a node rejoins before the proposer has tried further cuts")         \
 	X(READY_WITHOUT_CUT, "Flush before vote", "V11",                       \
 	  "a survivor is READY without the whole cut")                         \
 	X(CHAN_BEFORE_ENTRY, "Entry first", "V11",                             \
@@ -573,6 +577,8 @@
 	  "a long lease lasts into an epoch with a short detection time")      \
 	X(WAIT_BY_SHORTER, "Detection time", "V15",                            \
 	  "a joint record counts with its new detection time alone")           \
+	X(ENTRY_GRANT_BY_SHORTER, "Detection time", "V15",                     \
+	  "the grants on entering a joint epoch follow the shorter time")      \
 	X(LEASE_BY_LONGER, "Detection time", "V15",                            \
 	  "leases follow a raised detection time before it is stored")         \
 	X(FLAG_CLEARED_UNSTORED, "Unlisted holders", "record",                 \
@@ -995,6 +1001,10 @@
 	  "a restarted node waits only for what it would grant now")           \
 	X(RESTART_FREES_VOTE, "Grants bind formations", "V15",                 \
 	  "a node that has just started votes for a formation")                \
+	X(SHORT_GRANT_VOID, "Longest grant", "V11",                            \
+	  "a grant that ends before a released request is ignored")            \
+	X(GRANT_UNLIMITED, "Longest grant", "V15",                             \
+	  "a grant outlasts the wait after a restart")                         \
 	X(REJOIN_FREES_VOTE, "Grants bind formations", "V15",                  \
 	  "a new incarnation forgets the grants of the last")                  \
 	X(WEDGED_IS_RELEASE, "Release", "V15",                                 \

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Scenarios of the lease. V15 itself is checked in every run, by check/lease.c. */
+#include "cluster/paxos.h"
 #include "scenarios/hosts.h"
 #include "scenarios/scenario.h"
 
@@ -249,6 +250,54 @@ static void lease_lowering(void)
 	grantors_restart_in_change();
 }
 
+/*
+ * Likewise, but the grantors stay up. They remove node 2 from their peers just before they
+ * enter the joint epoch, so only the record tells them how long its lease may be.
+ */
+static void lease_lowering_unheard(void)
+{
+	u32 rest = all() & ~bit(2);
+
+	busy_hosts(8 * DETECT_MS);
+	tap(0, 2, GPE_PK_ACCEPT, SIM_DROP);
+	tap(1, 0, GPE_PK_ACCEPTED, SIM_DROP);
+	request_detection(0, DETECT_MS);
+	await_sent(1, 0, GPE_PK_ACCEPTED, BOUND_MS);
+
+	split(bit(2), true);
+	sim_node_peer(&S.node[0], 2, false);
+	sim_node_peer(&S.node[1], 2, false);
+	tap_end();
+	expect_view(rest, 8 * DETECT_MS + BOUND_MS,
+		    "the others should continue");
+	run_ms(500);
+
+	sim_node_peer(&S.node[0], 2, true);
+	sim_node_peer(&S.node[1], 2, true);
+	split(bit(2), false);
+}
+
+/*
+ * No request ends before an earlier one. So after the detection time is lowered, a node
+ * requests far more than it is granted. It releases that request, and needs a lease again.
+ */
+static void lease_long_request(void)
+{
+	u32 i = sim_rand(S.n_nodes), rest = all() & ~bit(i);
+
+	busy_hosts(16 * DETECT_MS);
+	request_detection(0, DETECT_MS);
+	await_joint(all());
+	await_final(0);
+
+	cut(rest, bit(i), true);
+	expect_view(rest, 2 * BOUND_MS, "the others should continue");
+	cut(rest, bit(i), false);
+	run_ms(BOUND_MS + GPE_FLAP_MIN_NS / SIM_MS);
+	if (!S.failed && (!one_view(all()) || info_of(i).no_lease))
+		fail("V11", "the node should have a lease again");
+}
+
 /* The grantors of node 2 forget that the detection time was being raised. */
 static void lease_raising(void)
 {
@@ -485,6 +534,46 @@ static void lease_starved_flush(void)
 	heal_and_wait();
 }
 
+/*
+ * A node that the quorum needs misses the first cut, and then no ballot gets its promises
+ * for a long time. The node must get a chance to fetch the second cut.
+ */
+static void lease_second_cut(void)
+{
+	const struct gpe_proposal *prop;
+	u32 senior, starved, leaver;
+	u64 inc, began;
+
+	sim_delays(SIM_MS / 2);
+	busy_cluster(DETECT_MS);
+	senior = at_rank(0, 0);
+	starved = at_rank(1, 0);
+	leaver = at_rank(2, 0);
+	inc = info_of(starved).inc;
+	prop = &S.node[starved].host.engine->cluster->prop;
+
+	tap(senior, starved, GPE_PK_DATA, SIM_DROP);
+	run_ms(150);
+	sim_node_bearer(&S.node[leaver], false);
+	run_ms(DETECT_MS / 2);
+	tap(senior, starved, GPE_PK_PROMISE, SIM_DROP);
+	tap(starved, senior, GPE_PK_PROMISE, SIM_DROP);
+	run_ms(5 * DETECT_MS);
+
+	tap(senior, starved, GPE_PK_PROMISE, SIM_PASS);
+	tap(starved, senior, GPE_PK_PROMISE, SIM_PASS);
+	began = S.now;
+	while (!S.failed && !prop->cut_set && ms_since(began) < 2 * BOUND_MS)
+		run_ms(1);
+	run_ms(DETECT_MS / 4);
+	tap_end();
+	if (!S.failed && info_of(starved).inc != inc)
+		fail("disruption", "the node should wait for the second cut");
+
+	sim_node_bearer(&S.node[leaver], true);
+	heal_and_wait();
+}
+
 /* A majority waits for forgotten grants, until the last node makes that needless. */
 static void lease_last_starts(void)
 {
@@ -553,6 +642,11 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  3, lease_lowered },
 	{ "lease-lowering", "likewise, before the change has ended", 3, 3,
 	  lease_lowering },
+	{ "lease-lowering-unheard", "grantors lose the holder's last request",
+	  3, 3, lease_lowering_unheard },
+	{ "lease-long-request",
+	  "a node releases a request from before a change", 3, 3,
+	  lease_long_request },
 	{ "lease-raising", "grantors forget a raised detection time", 3, 3,
 	  lease_raising },
 	{ "lease-rejoin", "all grantors take new incarnations", 3, 3,
@@ -580,6 +674,8 @@ const struct sim_scenario sim_scenarios_lease[] = {
 	  lease_newcomer_leaves },
 	{ "lease-starved-flush", "a node that is needed never gets the cut", 3,
 	  3, lease_starved_flush },
+	{ "lease-second-cut", "a second cut comes long after the first", 3, 3,
+	  lease_second_cut },
 	{ "lease-last-starts", "the last node starts during a formation", 3, 5,
 	  lease_last_starts },
 	{ "lease-lossy", "a fifth of all packets is lost", 3, 5, lease_lossy },

@@ -286,7 +286,8 @@ static void relay_to_network(u32 path, u32 via, u32 network, u32 ms)
 static void move_hides_home(void)
 {
 	enum { RELAY_MS = 3 * BOUND_MS };
-	u32 hidden = sim_path(2, 0);
+	u32 hidden = sim_path(2, 0), relayed_id;
+	const struct gpe_path *paths;
 
 	S.n_networks = 2;
 	S.no_relay = true;
@@ -294,6 +295,7 @@ static void move_hides_home(void)
 	address_enable();
 	address_omit_ids();
 	form_cluster();
+	relayed_id = info_of(2).cfg.id;
 	S.nic_down[1] = all();
 	address_rebind(hidden);
 	run_ms(BOUND_MS);
@@ -312,8 +314,11 @@ static void move_hides_home(void)
 	run_ms(RELAY_MS);
 	split(bit(0), false);
 	run_ms(RETURN_MS);
-	if (!S.failed && !S.node[0].host.engine->path[sim_path(1, 0)].up)
+	paths = S.node[0].host.engine->path;
+	if (!S.failed && !paths[sim_path(1, 0)].up)
 		fail("residue", "a relayed node keeps a configured one out");
+	if (!S.failed && paths[sim_path(1, 1)].id == relayed_id)
+		fail("residue", "a relayed node stays at the second address");
 
 	S.nic_down[1] = 0;
 	address_follow_names();
