@@ -152,10 +152,40 @@ static void gpe_acceptor_accept__formation_needs_promise_and_record(void **state
 	assert_false(accepts_renewal(net, epoch, 0, 10 << 20));
 	prepare_formation(net, 11 << 20);
 	assert_false(accepts_renewal(net, epoch, 1, 11 << 20));
+	assert_false(accepts_renewal(net, epoch, 0, (11 << 20) + 1));
 
 	/* The promise lapses when the lineage goes on, and a repeated request does not renew it. */
 	cut_off_two(net, false);
 	assert_true(u_one_view(net, 31));
+	cut_off_two(net, true);
+	epoch = gpe_known_epoch(net->node[0].host.engine) + 1000;
+	assert_false(accepts_formation(net, epoch, 11 << 20));
+	assert_true(accepts_formation(net, epoch, 12 << 20));
+	u_free(net);
+}
+
+/* A newcomer enters an epoch without a vote. */
+static void gpe_acceptor_accept__promise_lapses_on_admission(void **state)
+{
+	struct u_net *net = u_cluster(5);
+	u64 epoch;
+	u32 i;
+
+	(void)state;
+	cut_off_two(net, true);
+	u_crash(net, 0);
+	u_start(net, 0);
+	u_run(net, 5000 * GPE_MS);
+	prepare_formation(net, 11 << 20);
+
+	/* Node 0 is admitted last, so it votes in no later view change. */
+	for (i = 2; i < 5; i++)
+		u_isolate(net, i, false);
+	u_isolate(net, 0, true);
+	u_wait(net, u_one_view(net, 30), 10000);
+	u_isolate(net, 0, false);
+	u_wait(net, u_one_view(net, 31), 10000);
+
 	cut_off_two(net, true);
 	epoch = gpe_known_epoch(net->node[0].host.engine) + 1000;
 	assert_false(accepts_formation(net, epoch, 11 << 20));
@@ -191,6 +221,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
 			gpe_acceptor_accept__formation_needs_promise_and_record),
+		cmocka_unit_test(
+			gpe_acceptor_accept__promise_lapses_on_admission),
 		cmocka_unit_test(gpe_acceptor_rx_proposal__inconsistent_value),
 		cmocka_unit_test(
 			gpe_acceptor_rx_prepare__not_from_the_proposer),

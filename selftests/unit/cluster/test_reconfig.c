@@ -465,6 +465,449 @@ static void gpe_form_singleton__waits_for_the_longer_lease(void **state)
 	u_free(net);
 }
 
+/* Have node 0 ask for a record with @votes that is @open or closed. */
+static void set_open(struct u_net *net, const u8 *votes, bool open)
+{
+	struct gpe_record *rec = u_record_new(net, votes);
+
+	rec->params[GPE_NEW].open = open;
+	assert_int_equal(u_record(net, 0, GPE_RECORD_CHANGE, rec), 0);
+	free(rec);
+}
+
+/* Start node @i with discovery. It has the nodes in @peers configured, and finds the rest. */
+static void start_discovering(struct u_net *net, u32 i, u32 peers)
+{
+	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+	const struct gpe_node *node;
+	u32 k;
+
+	u_start_alone(net, i);
+	node = engine(net, i);
+	ev.bearers.count = 1;
+	ev.bearers.discovering = 1;
+	ev.bearers.wall_ns = node->ctx.now + node->wall_off;
+	u_event(net, i, &ev);
+
+	for (k = 0; k < net->n; k++) {
+		if (k == i)
+			continue;
+
+		ev = (struct gpe_event){ .type = GPE_EV_PEER_ADD };
+		ev.peer.path = k;
+		ev.peer.mtu = net->node[i].mtu;
+		ev.peer.discovered = !(peers & BIT(k));
+		u_event(net, i, &ev);
+	}
+}
+
+/* Drop the packets of one type, which is the filter's argument. */
+static void drop_type(struct u_net *net, u32 from, u32 to,
+		      const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	(void)from;
+	(void)to;
+	if (host_packet_type(buf) == net->filter_arg)
+		fate->copies = 0;
+}
+
+/* Drop the votes and the ballots of the node whose index is the filter's argument. */
+static void drop_votes(struct u_net *net, u32 from, u32 to,
+		       const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	enum gpe_pkt_type type = host_packet_type(buf);
+
+	(void)to;
+	if (from == net->filter_arg &&
+	    (type == GPE_PK_ACCEPTED || type == GPE_PK_PREPARE))
+		fate->copies = 0;
+}
+
+/* Let only the node whose index is the filter's argument run a ballot. */
+static void one_proposer(struct u_net *net, u32 from, u32 to,
+			 const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	enum gpe_pkt_type type = host_packet_type(buf);
+
+	(void)to;
+	if (from != net->filter_arg &&
+	    (type == GPE_PK_PREPARE || type == GPE_PK_ACCEPT))
+		fate->copies = 0;
+}
+
+/* Delay the heartbeats to the node whose index is the filter's argument. */
+static void delay_heartbeats(struct u_net *net, u32 from, u32 to,
+			     const struct gpe_shim_buf *buf,
+			     struct u_fate *fate)
+{
+	(void)from;
+	if (to == net->filter_arg && host_packet_type(buf) == GPE_PK_HB)
+		fate->delay_ns = U_DETECT_NS / 5;
+}
+
+static bool accepted_formation(struct u_net *net, u32 i)
+{
+	return engine(net, i)->cluster->acc[GPE_ACC_FORMATION].value;
+}
+
+/* Cut the power of three hosts during a change that only the last one has stored. */
+static struct u_net *newer_record_on_last(void)
+{
+	struct u_net *net = cluster_with_disks(3);
+	u32 i;
+
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ 2, 2, 2 }), 0);
+	u_wait(net, engine(net, 2)->ctx.ep.joint, 3000);
+	u_store(net, 2);
+	for (i = 0; i < 3; i++)
+		u_kill(net, i);
+	return net;
+}
+
+/* Two pairs share a link, and one host of each is off. */
+static void gpe_formation_includes__no_stranger_for_a_peer(void **state)
+{
+	struct u_net *net = u_new(4);
+
+	(void)state;
+	start_discovering(net, 0, BIT(1));
+	start_discovering(net, 2, BIT(3));
+	assert_false(u_until(net, record(net, 0) || record(net, 2), 10000));
+
+	start_discovering(net, 1, BIT(0));
+	u_wait(net, u_one_view(net, 3), 10000);
+	u_free(net);
+}
+
+/* The first two of three discovered nodes are listed, and the third has a name of theirs. */
+static void gpe_first_record__name_shared_with_unlisted_node(void **state)
+{
+	struct u_net *net = u_new(3);
+	u32 i;
+
+	(void)state;
+	strcpy(net->node[2].cfg.host, net->node[1].cfg.host);
+	for (i = 0; i < 3; i++) {
+		net->node[i].cfg.bootstrap_expect = 2;
+		start_discovering(net, i, 0);
+	}
+	u_wait(net, u_one_view(net, 7), 10000);
+	assert_int_equal(record(net, 0)->n, 2);
+
+	/* The unlisted node does not inherit the vote. */
+	u_kill(net, 1);
+	u_wait(net, u_one_view(net, 5), 5000);
+	assert_int_equal(gpe_votes(&engine(net, 0)->ctx.ep, U_SET(3)), 1);
+	u_free(net);
+}
+
+static void gpe_first_record__unique_name_outlasts_node_id(void **state)
+{
+	struct u_net *net = u_cluster(3);
+
+	(void)state;
+	net->node[2].cfg.id += 100;
+	restart(net, 2);
+	u_wait(net, record(net, 2), 10000);
+	u_free(net);
+}
+
+static void gpe_hosts_assign__second_machine_has_no_vote(void **state)
+{
+	struct u_net *net = u_new(3);
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 2; i++) {
+		net->node[i].cfg.bootstrap_expect = 2;
+		start_discovering(net, i, 0);
+	}
+	u_wait(net, u_one_view(net, 3), 10000);
+	assert_true(record(net, 0)->unlisted_holders);
+
+	strcpy(net->node[2].cfg.host, net->node[1].cfg.host);
+	start_discovering(net, 2, 0);
+	u_wait(net, u_one_view(net, 7), 10000);
+	assert_int_equal(engine(net, 0)->ctx.ep.nodes[2].host, GPE_NO_HOST);
+	u_free(net);
+}
+
+static void gpe_proposer_weigh__blank_nodes_must_all_accept(void **state)
+{
+	struct u_net *net = u_new(3);
+	u32 i;
+
+	(void)state;
+	net->filter = drop_votes;
+	net->filter_arg = 2;
+	for (i = 0; i < 3; i++)
+		u_start(net, i);
+	assert_false(u_until(net, record(net, 0) || record(net, 1), 5000));
+
+	net->filter = NULL;
+	u_wait(net, u_one_view(net, 7), 10000);
+	u_free(net);
+}
+
+/* The files of the first two hosts do not name the third, which the record lists. */
+static void gpe_founders_suffice__blank_nodes_need_each_host(void **state)
+{
+	struct u_net *net = u_cluster(3);
+
+	(void)state;
+	u_crash(net, 0);
+	u_kill(net, 1);
+	u_kill(net, 2);
+	start_discovering(net, 0, BIT(1));
+	start_discovering(net, 1, BIT(0));
+	assert_false(u_until(net, record(net, 1), 10000));
+	u_free(net);
+}
+
+/* The fourth host was added while the first was off. Then the other two have lost it. */
+static void gpe_founders_suffice__peer_with_newer_record(void **state)
+{
+	struct u_net *net = u_cluster(4);
+	u32 i;
+
+	(void)state;
+	change(net, 0, (u8[]){ 1, 1, 1, NO }, 7);
+	u_crash(net, 0);
+	u_wait(net, u_one_view(net, 6), 5000);
+	change(net, 1, (u8[]){ 1, 1, 1, 0 }, 14);
+	u_crash(net, 3);
+	u_kill(net, 1);
+	u_kill(net, 2);
+
+	net->filter = one_proposer;
+	net->filter_arg = 0;
+	for (i = 0; i < 4; i++)
+		u_start(net, i);
+	assert_false(u_until(net, record(net, 1), 10000));
+
+	net->filter = NULL;
+	u_wait(net, u_one_view(net, 15), 10000);
+	u_free(net);
+}
+
+static void gpe_founders_suffice__provisional_needs_all(void **state)
+{
+	struct u_net *net = u_new(3);
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++) {
+		net->node[i].disk = 100 + i;
+		net->node[i].cfg.clustered = true;
+		u_start(net, i);
+	}
+	u_wait(net, u_one_view(net, 7), 5000);
+	store(net, 3);
+	u_kill(net, 2);
+	restart(net, 0);
+	restart(net, 1);
+	assert_false(u_until(net, accepted_formation(net, 0), 10000));
+	u_free(net);
+}
+
+static void gpe_founders_suffice__force_waives_the_peers(void **state)
+{
+	struct u_net *net = u_cluster(3);
+
+	(void)state;
+	u_kill(net, 2);
+	restart(net, 1);
+	u_run(net, 3000 * U_MS);
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, (u8[]){ 1, 1, NO }), 0);
+	u_wait(net, settled(net, 3), 10000);
+	u_free(net);
+}
+
+static void gpe_formation_preferred__newest_record_leads(void **state)
+{
+	struct u_net *net = newer_record_on_last();
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		u_start(net, i);
+	u_wait(net, u_one_view(net, 7),
+	       (GPE_FORMATION_NS + U_DETECT_NS) / U_MS);
+	assert_int_equal(u_count(net, 0, GPE_CNT_BALLOTS), 0);
+	assert_int_equal(record(net, 0)->host[0].votes[GPE_NEW], 2);
+	u_free(net);
+}
+
+static void gpe_formation_binds__not_with_an_outdated_record(void **state)
+{
+	struct u_net *net = newer_record_on_last();
+
+	(void)state;
+	net->filter = drop_type;
+	net->filter_arg = GPE_PK_ACCEPTED;
+	u_start(net, 0);
+	u_start(net, 1);
+	u_wait(net, accepted_formation(net, 0) && accepted_formation(net, 1),
+	       10000);
+
+	net->filter = one_proposer;
+	net->filter_arg = 2;
+	u_start(net, 2);
+	u_wait(net, u_one_view(net, 7), 20000);
+	u_free(net);
+}
+
+static void gpe_formation_binds__not_if_it_needs_a_failed_disk(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+	struct gpe_cfg *failed = &net->node[1].cfg;
+
+	(void)state;
+	u_kill(net, 2);
+	failed->epoch_limit = failed->epoch_floor;
+	restart(net, 0);
+	restart(net, 1);
+	u_wait(net, accepted_formation(net, 0), 10000);
+	assert_false(u_until(net, u_state_is(net, 0, GPE_ST_NORMAL), 3000));
+
+	u_start(net, 2);
+	u_wait(net, u_state_is(net, 2, GPE_ST_NORMAL), 20000);
+	u_free(net);
+}
+
+/* The junior of a pair needs the senior, which has stored its own removal. */
+static void gpe_formation_possible__removed_host_passes_record_on(void **state)
+{
+	struct u_net *net = cluster_with_disks(2);
+
+	(void)state;
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ NO, 1 }), 0);
+	u_wait(net, u_one_view(net, 3) && engine(net, 0)->ctx.ep.joint, 3000);
+	store(net, 3);
+	u_wait(net, record(net, 0)->n == 1, 3000);
+	u_store(net, 0);
+
+	restart(net, 0);
+	restart(net, 1);
+	u_wait(net, settled(net, 2), 20000);
+	u_free(net);
+}
+
+static void gpe_election_check_formation__delay_follows_the_rto(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+
+	(void)state;
+	u_kill(net, 1);
+	u_kill(net, 2);
+	u_wait(net, u_state_is(net, 0, GPE_ST_SUSPENDED), 3000);
+
+	/* A late packet has this effect, until the next measurement. */
+	engine(net, 0)->response_max_ns = GPE_RTT_MAX_NS;
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, (u8[]){ 1, NO, NO }), 0);
+	u_wait(net, settled(net, 1), 5000);
+	u_free(net);
+}
+
+/* A volatile host is forced with an old record, beside one that was forced before. */
+static void gpe_force_prepare__exceeds_linked_generations(void **state)
+{
+	struct u_net *net = u_new(5);
+
+	(void)state;
+	u_supply(net, NULL);
+	net->node[1].stored->id.generation = 3;
+	u_start(net, 0);
+	u_start(net, 1);
+	u_run(net, 1000 * U_MS);
+	assert_int_equal(
+		ask(net, 0, GPE_RECORD_FORCE, (u8[]){ 1, 1, NO, NO, NO }), 0);
+	u_wait(net, settled(net, 3), 10000);
+	assert_int_equal(record(net, 1)->n, 2);
+	u_free(net);
+}
+
+/* With the third host off, the senior would be left with one of two votes. */
+static void gpe_joint_keeps_quorum__tie_is_no_majority(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+
+	(void)state;
+	u_kill(net, 2);
+	u_wait(net, u_one_view(net, 3), 3000);
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ 1, NO, 1 }),
+			 -EDEADLK);
+	u_free(net);
+}
+
+static void gpe_reconfig_propose__drops_request_after_failure(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+
+	(void)state;
+	u_kill(net, 2);
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ 1, 1, 5 }), 0);
+	u_wait(net, settled(net, 3), 5000);
+	assert_int_equal(record(net, 0)->host[2].votes[GPE_NEW], 1);
+	u_free(net);
+}
+
+/* The other hosts miss the decision, and go on reporting that their record is stored. */
+static void gpe_record_committed__only_by_the_same_record(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+
+	(void)state;
+	net->filter = drop_type;
+	net->filter_arg = GPE_PK_INSTALL;
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ 2, 2, 2 }), 0);
+	u_wait(net, engine(net, 0)->ctx.ep.joint, 3000);
+	u_store(net, 0);
+	assert_false(u_until(net, gpe_record_committed(engine(net, 0)), 200));
+	u_free(net);
+}
+
+/* A host that is a quorum by itself pauses before it can propose the change. */
+static void gpe_reconfig_requested__expires(void **state)
+{
+	struct u_net *net = u_new(1);
+
+	(void)state;
+	net->node[0].cfg.bootstrap_expect = 1;
+	u_start(net, 0);
+	u_wait(net, settled(net, 1), 5000);
+
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ 2 }), 0);
+	net->node[0].paused_until = net->now + 15000 * U_MS;
+	u_run(net, 20000 * U_MS);
+	assert_int_equal(record(net, 0)->host[0].votes[GPE_NEW], 1);
+	u_free(net);
+}
+
+static void gpe_unlisted_holders_gone__not_while_one_may_exist(void **state)
+{
+	struct u_net *net = cluster_with_disks(3);
+	const u8 two[] = { 1, 1, NO };
+
+	(void)state;
+	set_open(net, two, true);
+	u_wait(net, settled(net, 7) && record(net, 0)->n == 2, 5000);
+	u_kill(net, 2);
+	u_wait(net, settled(net, 3), 5000);
+	assert_false(u_until(
+		net, store(net, 3) && !record(net, 0)->unlisted_holders, 5000));
+
+	/* When the record is closed, the unlisted node is the last to see the commit. */
+	u_start(net, 2);
+	u_wait(net, settled(net, 7), 10000);
+	set_open(net, two, false);
+	net->filter = delay_heartbeats;
+	net->filter_arg = 2;
+	u_wait(net, store(net, 7) && !record(net, 0)->unlisted_holders, 5000);
+	assert_int_equal(engine(net, 0)->ctx.ep.n, 2);
+	u_free(net);
+}
+
 /* The allocation with each number fails once, on the node that proposes a removal. */
 static void gpe_reconfig__no_memory(void **state)
 {
@@ -522,6 +965,37 @@ int main(void)
 		cmocka_unit_test(gpe_reconfig_alone__opens_only_after_storing),
 		cmocka_unit_test(
 			gpe_form_singleton__waits_for_the_longer_lease),
+		cmocka_unit_test(
+			gpe_formation_includes__no_stranger_for_a_peer),
+		cmocka_unit_test(
+			gpe_first_record__name_shared_with_unlisted_node),
+		cmocka_unit_test(
+			gpe_first_record__unique_name_outlasts_node_id),
+		cmocka_unit_test(gpe_hosts_assign__second_machine_has_no_vote),
+		cmocka_unit_test(
+			gpe_proposer_weigh__blank_nodes_must_all_accept),
+		cmocka_unit_test(
+			gpe_founders_suffice__blank_nodes_need_each_host),
+		cmocka_unit_test(gpe_founders_suffice__peer_with_newer_record),
+		cmocka_unit_test(gpe_founders_suffice__provisional_needs_all),
+		cmocka_unit_test(gpe_founders_suffice__force_waives_the_peers),
+		cmocka_unit_test(gpe_formation_preferred__newest_record_leads),
+		cmocka_unit_test(
+			gpe_formation_binds__not_with_an_outdated_record),
+		cmocka_unit_test(
+			gpe_formation_binds__not_if_it_needs_a_failed_disk),
+		cmocka_unit_test(
+			gpe_formation_possible__removed_host_passes_record_on),
+		cmocka_unit_test(
+			gpe_election_check_formation__delay_follows_the_rto),
+		cmocka_unit_test(gpe_force_prepare__exceeds_linked_generations),
+		cmocka_unit_test(gpe_joint_keeps_quorum__tie_is_no_majority),
+		cmocka_unit_test(
+			gpe_reconfig_propose__drops_request_after_failure),
+		cmocka_unit_test(gpe_record_committed__only_by_the_same_record),
+		cmocka_unit_test(gpe_reconfig_requested__expires),
+		cmocka_unit_test(
+			gpe_unlisted_holders_gone__not_while_one_may_exist),
 		cmocka_unit_test(gpe_reconfig__no_memory),
 	};
 

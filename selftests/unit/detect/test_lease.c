@@ -213,6 +213,38 @@ static void gpe_lease_rx_request__grantor_enters_late(void **state)
 	u_free(net);
 }
 
+/* Hide the decision from the nodes 1 and 2, and keep them from a ballot of their own. */
+static void hide_decision(struct u_net *net, u32 from, u32 to,
+			  const struct gpe_shim_buf *buf, struct u_fate *fate)
+{
+	enum gpe_pkt_type type = host_packet_type(buf);
+
+	(void)net;
+	(void)to;
+	if (type == GPE_PK_INSTALL || (from && type == GPE_PK_PREPARE))
+		fate->copies = 0;
+}
+
+/* Two of three nodes stay in the closed epoch, of which they are a quorum. */
+static void gpe_lease_voted__voters_renew_no_lease(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_record *rec = u_record_new(net, (u8[]){ 2, 2, 2 });
+	const struct gpe_ctx *proposer = &net->node[0].host.engine->ctx;
+	const struct gpe_ctx *voter = &net->node[1].host.engine->ctx;
+
+	(void)state;
+	net->filter = hide_decision;
+	assert_int_equal(u_record(net, 0, GPE_RECORD_CHANGE, rec), 0);
+	free(rec);
+	u_wait(net, proposer->ep.joint, 3000);
+
+	u_run(net, U_DETECT_NS);
+	assert_int_equal(voter->state, GPE_ST_WEDGED);
+	assert_false(gpe_has_lease(voter));
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -226,6 +258,7 @@ int main(void)
 		cmocka_unit_test(gpe_lease_len__long_round_trip),
 		cmocka_unit_test(gpe_lease_rx_grant__time_wraps),
 		cmocka_unit_test(gpe_lease_rx_request__grantor_enters_late),
+		cmocka_unit_test(gpe_lease_voted__voters_renew_no_lease),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
