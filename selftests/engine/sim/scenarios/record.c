@@ -351,6 +351,8 @@ static void joint_split(void)
 /* Likewise, and all hosts restart with the joint record. */
 static void joint_restart(void)
 {
+	u32 i;
+
 	use_disks();
 	form_as("11100");
 	request_hosts(0, "00111");
@@ -365,6 +367,11 @@ static void joint_restart(void)
 	start(all());
 	expect_no_quorum(all(), 2 * WATCH_MS,
 			 "a formation needs both configurations");
+
+	/* Even a view without a quorum would renew the record, which may be outdated. */
+	for (i = 0; i < S.n_nodes; i++)
+		if (!S.failed && info_of(i).epoch)
+			fail("V10", "one configuration should form no view");
 }
 
 /* The old majority stores nothing of a change, and restarts apart from the new one. */
