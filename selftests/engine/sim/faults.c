@@ -546,6 +546,9 @@ static void heal_node(struct sim_node *n)
 	n->disk.stalled = false;
 	if (n->paused_until > S.now) {
 		S.late_at = max(S.late_at, n->paused_until);
+		/* The pause may have deferred a boot. */
+		if (S.operator && !n->host.engine)
+			S.booted_at = max(S.booted_at, n->paused_until);
 		n->paused_until = S.now;
 		sim_clock_resume(n);
 		if (n->host.engine)

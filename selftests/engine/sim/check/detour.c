@@ -107,7 +107,9 @@ static u32 draw_running(u32 except)
 
 void detour_check_ended(void)
 {
-	u64 end = S.now + 12 * S.detect_ns + 3 * S.rtt_ns;
+	/* A hold-down keeps its length if the detection time is lowered meanwhile. */
+	u64 detect_ns = max(S.detect_ns, S.longest_detect_ns);
+	u64 end = S.now + 12 * detect_ns + 3 * S.rtt_ns;
 
 	while (!S.failed && S.now < end && with_detour() != SIM_NODES)
 		sim_run(S.now + S.detect_ns);

@@ -162,6 +162,10 @@ void progress_check_random(void)
 	if (!is_majority(healthy, &info))
 		return;
 
+	/* Under a provisional record, only all hosts together are a quorum. */
+	if (record_of(slow)->provisional)
+		return;
+
 	progress_watch(healthy);
 	slow_fault_node(slow);
 	progress_run(sim_rand(6 * S.detect_ns / SIM_MS) * SIM_MS);
