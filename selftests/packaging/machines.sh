@@ -163,7 +163,8 @@ start_qemu() {
 	mkfifo "$dir/$n.qmp.in"
 	: >"$dir/$n.qmp.out"
 	: >"$dir/$n.console"
-	qemu-system-x86_64 -nodefaults -accel tcg -cpu Nehalem -m 1G -display none \
+	# QEMU 7.2 can corrupt the flags after a failed CMPXCHG16B, which panics the guest.
+	qemu-system-x86_64 -nodefaults -accel tcg -cpu Nehalem,-cx16 -m 1G -display none \
 		-drive "file=$dir/$n.disk,if=none,id=disk,cache=unsafe" \
 		-device nvme,drive=disk,serial=disk "${links[@]}" \
 		-netdev "user,id=host,restrict=on,ipv6=off,hostfwd=tcp:127.0.0.1:$(port "$n")-:22" \
