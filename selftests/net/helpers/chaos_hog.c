@@ -75,6 +75,13 @@ static int hog_mem(double end)
 		fclose(f);
 	}
 	setpriority(PRIO_PROCESS, 0, -20);
+
+	/*
+	 * khugepaged has the lowest priority, and locks the address space while it
+	 * works. A victim could then not exit, and the OOM killer would take the test.
+	 */
+	prctl(PR_SET_THP_DISABLE, 1, 0, 0, 0);
+
 	/* On a slow host, allow extra time until the first OOM kill. */
 	while (now() < end + grace) {
 		pid_t pid = fork();
