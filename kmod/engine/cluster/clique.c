@@ -249,8 +249,12 @@ bool gpe_newcomer_admissible(const struct gpe_node *node, u32 path)
 	if (!gpe_path_admitted(node, p))
 		return false;
 
-	/* By joining, a host would lose its forced record, and all changes since. */
-	if (p->hb.record.generation > node->record.rec->id.generation)
+	/*
+	 * By joining, a host would lose its forced record, and all changes since. A volatile
+	 * host is exempt, since its peers may have restarted with a supplied record.
+	 */
+	if (p->hb.disk &&
+	    p->hb.record.generation > node->record.rec->id.generation)
 		return false;
 
 	/* The node could not read the packets of the view. */
