@@ -551,7 +551,7 @@
 	  "a majority of the forced hosts suffices at once")                   \
 	X(GENERATION_UNRANKED, "Force", "V11",                                 \
 	  "records are ordered only by their epochs")                          \
-	X(YIELD_BY_EPOCH, "Split brain", "record",                             \
+	X(YIELD_BY_EPOCH, "Split brain", "V11",                                \
 	  "the generation does not decide which component yields")             \
 	X(STANDALONE_FORGETS, "Standalone", "V10",                             \
 	  "a host becomes standalone although its record has others")          \
