@@ -126,16 +126,14 @@ static int check_newcomer(const struct change *change, const char *word,
 		return refusal(
 			change->cmd,
 			"%s belongs to another cluster, or was standalone: "
-			"there, run systemctl stop gsock; gsockctl cluster "
-			"leave; systemctl start gsock",
+			"there, run " LEAVE_COMMANDS "; systemctl start gsock",
 			word);
 	if (host->id && host_index(cluster, host) >= 0)
-		return refusal(
-			change->cmd,
-			"%s has the id of another host, like a clone: "
-			"there, run systemctl stop gsock; gsockctl cluster "
-			"leave; systemctl start gsock",
-			word);
+		return refusal(change->cmd,
+			       "%s has the id of another host, like a clone: "
+			       "there, run " LEAVE_COMMANDS
+			       "; systemctl start gsock",
+			       word);
 	return 0;
 }
 

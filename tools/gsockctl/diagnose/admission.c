@@ -132,10 +132,9 @@ static void report_standing(struct report *r, const struct gsock_rec *peer,
 	case FORCED_OUT:
 		add_msg(r->problems,
 			"node %s at %s has returned with its record from "
-			"before "
-			"a force, and can help to form a second cluster "
-			"whenever this "
-			"one is out of reach: there, run " LEAVE_COMMANDS
+			"before a force, and can help to form a second cluster "
+			"whenever this one is out of reach: there, "
+			"run " LEAVE_COMMANDS
 			". It can then be started, and added as a new host",
 			name, at);
 		break;

@@ -219,8 +219,8 @@ static void report_service_down(struct report *r)
 		add_msg(r->problems,
 			"groups are suspended until gsock.service has started "
 			"and stored an epoch: systemctl restart gsock, and "
-			"check "
-			"the disk of " STATE_DIR ". To go on, although fencing "
+			"check the disk of " STATE_DIR
+			". To go on, although fencing "
 			"tokens could then fall after a reboot: gsockctl node "
 			"set standalone on");
 	else
@@ -228,8 +228,7 @@ static void report_service_down(struct report *r)
 			"no bearer: groups are suspended, because "
 			"gsock.service is stopped or has failed: systemctl "
 			"restart gsock. journalctl -u gsock shows what it "
-			"lacks, "
-			"such as a name or an address");
+			"lacks, such as a name or an address");
 	conf_free(saved);
 }
 

@@ -119,9 +119,8 @@ static void check_first_formation(struct report *r)
 		add_msg(r->problems,
 			"the first start needs all %u hosts, and waits for %s: "
 			"start them, or repair the network. Only if a host has "
-			"never run in this cluster, "
-			"you can begin without it: delete its "
-			"line " IN_ALL_FILES,
+			"never run in this cluster, you can begin without it: "
+			"delete its line " IN_ALL_FILES,
 			needed, missing.text);
 	else if (present < needed)
 		add_msg(r->problems,
@@ -266,10 +265,9 @@ static bool check_majority(struct report *r)
 	else if (r->now->cluster->joint)
 		add_msg(r->problems,
 			"a change of the cluster record was interrupted, so "
-			"groups are "
-			"suspended until majorities of both the old and the "
-			"new "
-			"votes are reachable: start %s, or repair the network",
+			"groups are suspended until majorities of both the old "
+			"and the new votes are reachable: start %s, or repair "
+			"the network",
 			list_hosts(r, is_absent_voter).text);
 	else
 		add_msg(r->problems,
@@ -334,10 +332,8 @@ static void report_old_cluster(struct report *r, const struct gsock_rec *peer)
 	add_msg(r->problems,
 		"node %s is in a second cluster, with the record from before a "
 		"force, so this node waits: save the data of that cluster, and "
-		"on "
-		"each of its hosts, run " LEAVE_COMMANDS
-		". To give up the forced "
-		"cluster instead, do that here",
+		"on each of its hosts, run " LEAVE_COMMANDS
+		". To give up the forced cluster instead, do that here",
 		peer_node_text(peer, name));
 }
 
@@ -560,8 +556,7 @@ void check_record(struct report *r)
 	if (find_host(r, is_predecessor))
 		add_msg(r->problems,
 			"this host was reinstalled: to give it the place of "
-			"the "
-			"old one, run gsockctl cluster replace %s",
+			"the old one, run gsockctl cluster replace %s",
 			own_name(r));
 	note_voteless(r);
 	if (record_is_open(r))
