@@ -51,6 +51,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 
 	gsk_run_task(gn, &ev);
 	gsk_bearer_exit(gn);
+	gsk_udp_stop(gn->bearers);
 
 	spin_lock_bh(&gn->lock);
 	/* gsk_credit_return() reads @dead without the lock. */
@@ -313,6 +314,7 @@ int gsk_pernet_init(void)
 	if (!gsk_wq)
 		return -ENOMEM;
 
+	gsk_fallback_init();
 	err = register_pernet_device(&gsk_net_ops);
 	if (err)
 		destroy_workqueue(gsk_wq);
@@ -322,6 +324,7 @@ int gsk_pernet_init(void)
 void gsk_pernet_exit(void)
 {
 	unregister_pernet_device(&gsk_net_ops);
+	gsk_fallback_exit();
 	destroy_workqueue(gsk_wq);
 	/*
 	 * Wait for the RCU callbacks of recently closed sockets, which call

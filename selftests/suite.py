@@ -53,6 +53,7 @@ KERNEL_DEPENDENT = (
     'test_splice', 'test_tree',
     # Timers, work queues and preemption.
     'test_lease', 'test_kit_lock', 'test_attack', 'test_tenants', 'test_chaos', 'stall',
+    'test_busy_host',
 )
 # The module for this kernel is built as it is shipped; see NODEBUG_KERNELS in vm/build.mk.
 SHIPPED = '6.1'

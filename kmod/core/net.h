@@ -16,6 +16,7 @@
 #include <net/sock.h>
 #include <linux/group.h>
 #include "compat/bh_work.h"
+#include "core/fallback.h"
 #include "core/rules.h"
 #include "gpe_info.h"
 #include "gpe_step.h"
@@ -66,6 +67,7 @@ struct gsk_net_run {
 	struct gpe_out *out; /* actions output by the engine */
 	struct hrtimer timer; /* the engine's next deadline; schedules @tick */
 	struct gsk_bh_work tick; /* runs the engine, in softirq context */
+	struct gsk_fallback fallback; /* for the worker, while @busy */
 	u32 cells_needed; /* blocks that the engine's pool last lacked */
 	pid_t sender; /* the task that sent last; a hint, without the lock */
 	u32 sender_sleeps; /* its voluntary context switches by then; likewise */

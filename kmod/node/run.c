@@ -320,8 +320,10 @@ static void gsk_run_end(struct gsk_net *gn, u64 latest)
 	lockdep_assert_held(&gn->lock);
 	gsk_alloc_exit();
 
-	if (gn->run.busy)
+	if (gn->run.busy) {
 		gsk_net_schedule_locked(gn);
+		gsk_fallback_arm(&gn->run.fallback);
+	}
 	WRITE_ONCE(gn->run.cells_needed, gpe_pool_need(gn->node));
 	gsk_run_rearm(gn, latest);
 }
@@ -445,14 +447,24 @@ bool gsk_run_task(struct gsk_net *gn, struct gpe_event *ev)
 void gsk_run_pending(struct gsk_net *gn)
 {
 	struct gpe_event tick = { .type = GPE_EV_TICK };
-	int rounds = 0;
+	int rounds;
 
 	/* If work remains, gsk_run_end() has scheduled the worker again. */
-	while (gsk_run_task(gn, &tick)) {
-		if (rounds++ == GSK_WORK_ROUNDS)
+	for (rounds = 0; rounds < GSK_WORK_ROUNDS; rounds++) {
+		gsk_fallback_postpone(&gn->run.fallback);
+		if (!gsk_run_task(gn, &tick))
 			return;
 		cond_resched();
 	}
+}
+
+static void gsk_run_fallback(struct gsk_fallback *fallback)
+{
+	struct gsk_net *gn =
+		container_of(fallback, struct gsk_net, run.fallback);
+	struct gpe_event tick = { .type = GPE_EV_TICK };
+
+	gsk_run(gn, &tick);
 }
 
 /*
@@ -611,6 +623,7 @@ static enum hrtimer_restart gsk_run_timer(struct hrtimer *timer)
 
 void gsk_run_timer_init(struct gsk_net *gn)
 {
+	gsk_fallback_setup(&gn->run.fallback, gn->net, gsk_run_fallback);
 	gsk_bh_work_init(&gn->run.tick, gsk_run_tick);
 	hrtimer_setup(&gn->run.timer, gsk_run_timer, CLOCK_BOOTTIME,
 		      HRTIMER_MODE_ABS_HARD);
@@ -619,6 +632,7 @@ void gsk_run_timer_init(struct gsk_net *gn)
 /* Stop the timer and wait for it. gn->dead must be set. */
 void gsk_run_timer_exit(struct gsk_net *gn)
 {
+	gsk_fallback_stop(&gn->run.fallback);
 	hrtimer_cancel(&gn->run.timer);
 	gsk_bh_work_cancel_sync(&gn->run.tick);
 }

@@ -105,6 +105,7 @@ struct gsk_bearer;
  *	not 0, a CPU is draining the queue or @rx_work will, even if @sk is
  *	replaced
  * @rx_work: drains the queue when a softirq has exhausted its budget
+ * @rx_fallback: does so if that worker is starved
  * @rx_deferred: no CPU is draining the queue although @rx_pending is not 0.
  *	Whoever clears this flag, by xchg(), has to continue
  * @rx: receive progress. This field and the following ones belong to the CPU
@@ -117,6 +118,7 @@ struct gsk_udp {
 	struct sock __rcu *sk;
 	atomic_t rx_pending;
 	struct delayed_work rx_work;
+	struct gsk_fallback rx_fallback;
 	int rx_deferred;
 	struct gsk_rx_state rx;
 	unsigned long rx_budget_start;
@@ -361,6 +363,7 @@ struct gsk_sealq {
  * @mcast_pending: multicast packets are queued; an int, for xchg()
  * @tx_deferred: peers that were left to @tx_work; atomic
  * @tx_work: sends the packets that exceeded a budget
+ * @tx_fallback: does so if that worker is starved
  * @tx_rotor: the peer at which round-robin transmission resumes
  * @budget: the node's softirq transmit budget on each CPU
  * @tx_frag: page fragment for outgoing datagrams; under gn->lock
@@ -391,6 +394,7 @@ struct gsk_bearers {
 	int mcast_pending;
 	DECLARE_BITMAP(tx_deferred, GPE_PATHS_MAX);
 	struct work_struct tx_work;
+	struct gsk_fallback tx_fallback;
 	u32 tx_rotor;
 	struct gsk_budget __percpu *budget;
 	struct page_frag tx_frag;

@@ -182,7 +182,24 @@ static void gsk_tx_work(struct work_struct *work)
 {
 	struct gsk_bearers *b = container_of(work, struct gsk_bearers, tx_work);
 
+	gsk_fallback_postpone(&b->tx_fallback);
 	gsk_tx_flush(b->bearer[0].gn, false);
+}
+
+/* A fallback limits its own share of the processor, so it has the budget of a task. */
+static void gsk_tx_fallback(struct gsk_fallback *fallback)
+{
+	struct gsk_bearers *b =
+		container_of(fallback, struct gsk_bearers, tx_fallback);
+
+	gsk_tx_flush(b->bearer[0].gn, false);
+}
+
+/* Leave the datagrams that exceed a budget to the worker. */
+static void gsk_tx_defer(struct gsk_bearers *b)
+{
+	queue_work(gsk_wq, &b->tx_work);
+	gsk_fallback_arm(&b->tx_fallback);
 }
 
 /* Allocate the bearer and peer tables. */
@@ -216,6 +233,7 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 	INIT_LIST_HEAD(&b->sealq.list);
 	INIT_LIST_HEAD(&b->sealq.bulk);
 	INIT_WORK(&b->tx_work, gsk_tx_work);
+	gsk_fallback_setup(&b->tx_fallback, gn->net, gsk_tx_fallback);
 	INIT_KFIFO(b->faults);
 	INIT_KFIFO(b->candidates);
 	/* Sample one rejected datagram per ms on average, in bursts of 20. */
@@ -858,7 +876,7 @@ static int gsk_sealq_flush(struct gsk_net *gn, int budget, unsigned long *paths)
 			return used;
 
 		if (used >= budget) {
-			queue_work(gsk_wq, &gn->bearers->tx_work);
+			gsk_tx_defer(gn->bearers);
 			return used;
 		}
 
@@ -1015,7 +1033,7 @@ static void gsk_peers_flush(struct gsk_net *gn, const unsigned long *paths,
 		if (*budget <= 0) {
 			/* Ordered before the worker's xchg() by queue_work(). */
 			set_bit(path, b->tx_deferred);
-			queue_work(gsk_wq, &b->tx_work);
+			gsk_tx_defer(b);
 		}
 	}
 }
@@ -1031,7 +1049,7 @@ static void gsk_mcast_flush(struct gsk_net *gn, int *budget)
 		gsk_peer_flush(gn, &b->bearer[i].mcast_peer, budget);
 	if (*budget <= 0) {
 		WRITE_ONCE(b->mcast_pending, 1);
-		queue_work(gsk_wq, &b->tx_work);
+		gsk_tx_defer(b);
 	}
 	*budget += kept;
 }
@@ -1056,7 +1074,7 @@ static noinline void __gsk_tx_flush(struct gsk_net *gn, bool in_bh)
 	if (in_bh)
 		budget = gsk_tx_budget(b, 0);
 	if (budget <= 0) {
-		queue_work(gsk_wq, &b->tx_work);
+		gsk_tx_defer(b);
 		return;
 	}
 

@@ -352,6 +352,7 @@ static void gsk_udp_defer(struct gsk_udp *udp)
 	/* Pairs with xchg() in gsk_udp_rx_resume(). */
 	smp_store_release(&udp->rx_deferred, 1);
 	queue_delayed_work(gsk_wq, &udp->rx_work, flooded ? 1 : 0);
+	gsk_fallback_arm(&udp->rx_fallback);
 }
 
 /*
@@ -370,7 +371,8 @@ static void gsk_udp_rx(struct gsk_udp *udp)
 
 	/* Go on until no callback has come since the queue was seen empty. */
 	do {
-		seen = atomic_read(&udp->rx_pending);
+		/* Pairs with atomic_fetch_inc(): the counted packets are in the queue. */
+		seen = atomic_read_acquire(&udp->rx_pending);
 		if (!gsk_udp_drain(udp, &budget)) {
 			gsk_udp_defer(udp);
 			return;
@@ -391,11 +393,17 @@ static void gsk_udp_rx_work(struct work_struct *work)
 {
 	struct gsk_udp *udp = container_of(work, struct gsk_udp, rx_work.work);
 
+	gsk_fallback_postpone(&udp->rx_fallback);
 	local_bh_disable();
 	rcu_read_lock();
 	gsk_udp_rx_resume(udp);
 	rcu_read_unlock();
 	local_bh_enable();
+}
+
+static void gsk_udp_rx_fallback(struct gsk_fallback *fallback)
+{
+	gsk_udp_rx_resume(container_of(fallback, struct gsk_udp, rx_fallback));
 }
 
 static void gsk_udp_ready(struct sock *sk)
@@ -414,6 +422,24 @@ static void gsk_udp_ready(struct sock *sk)
 }
 
 /* ---- open and close, under cfg_lock ---- */
+
+static void gsk_udp_stop_one(struct gsk_udp *udp)
+{
+	if (udp->rx.buf)
+		gsk_fallback_stop(&udp->rx_fallback);
+}
+
+/* Stop the fallbacks of the transport, a grace period before gsk_udp_exit(). */
+void gsk_udp_stop(struct gsk_bearers *b)
+{
+	int i;
+
+	gsk_fallback_stop(&b->tx_fallback);
+	for (i = 0; i < GSK_BEARERS_MAX; i++) {
+		gsk_udp_stop_one(&b->bearer[i].ucast_sock);
+		gsk_udp_stop_one(&b->bearer[i].mcast_sock);
+	}
+}
 
 static void gsk_udp_exit_one(struct gsk_udp *udp)
 {
@@ -720,6 +746,8 @@ int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
 		if (!udp->rx.buf)
 			return -ENOMEM;
 		INIT_DELAYED_WORK(&udp->rx_work, gsk_udp_rx_work);
+		gsk_fallback_setup(&udp->rx_fallback, udp->brr->gn->net,
+				   gsk_udp_rx_fallback);
 	}
 
 	err = gsk_udp_guard(udp->brr);

@@ -4,6 +4,7 @@
 
 #include "transport/transport.h"
 
+void gsk_udp_stop(struct gsk_bearers *b);
 void gsk_udp_exit(struct gsk_bearers *b);
 int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
 		 struct netlink_ext_ack *extack);
