@@ -18,13 +18,29 @@ static_assert(GPE_TURN_MS == GROUP_TURN_MS);
 static_assert(GPE_HOLD_MAX_TOLERANCE_MS == GROUP_HOLD_TOLERANCE_MAX_MS);
 static_assert(GPE_HOLD_MAX_STOP_MS == GROUP_HOLD_STOP_MAX_MS);
 
+/* Both timers are pinned, because a softirq runs on the processor that raises it. */
+static void gsk_hold_start_timer(struct gsk_sock_hold *hold, u64 time)
+{
+	hrtimer_start(&hold->timer, ns_to_ktime(time),
+		      HRTIMER_MODE_ABS_PINNED_SOFT);
+	hrtimer_start(&hold->hard_timer, ns_to_ktime(time),
+		      HRTIMER_MODE_ABS_PINNED_HARD);
+}
+
+/* The hard timer's callback takes no lock of the module, so this may wait for it. */
+static void gsk_hold_timer_ended(struct gsk_sock_hold *hold)
+{
+	hrtimer_cancel(&hold->hard_timer);
+	hold->armed = false;
+}
+
 /* Dequeue the timer, unless its callback is running. The caller has a reference. */
 static void gsk_hold_try_to_disarm(struct gsk_sock *gsk)
 {
 	if (!gsk->hold.armed || hrtimer_try_to_cancel(&gsk->hold.timer) != 1)
 		return;
 
-	gsk->hold.armed = false;
+	gsk_hold_timer_ended(&gsk->hold);
 	__sock_put(&gsk->sk);
 }
 
@@ -39,7 +55,7 @@ static void gsk_hold_disarm(struct gsk_sock *gsk)
 	 * the namespace has ended. Have the same softirq run it once more. The second
 	 * attempt is for a callback that has just returned.
 	 */
-	hrtimer_start(&gsk->hold.timer, 0, HRTIMER_MODE_ABS_SOFT);
+	gsk_hold_start_timer(&gsk->hold, 0);
 	gsk_hold_try_to_disarm(gsk);
 }
 
@@ -54,8 +70,7 @@ static void gsk_hold_set_timer(struct gsk_sock *gsk, u64 time)
 	if (!gsk->hold.armed)
 		sock_hold(&gsk->sk);
 	gsk->hold.armed = true;
-	hrtimer_start(&gsk->hold.timer, ns_to_ktime(time),
-		      HRTIMER_MODE_ABS_SOFT);
+	gsk_hold_start_timer(&gsk->hold, time);
 }
 
 /* Give the callback of the timer, which has just taken gn->lock, a reference of its own. */
@@ -67,7 +82,7 @@ void gsk_hold_timer_expired(struct gsk_sock *gsk)
 	if (hrtimer_is_queued(&gsk->hold.timer))
 		sock_hold(&gsk->sk);
 	else
-		gsk->hold.armed = false;
+		gsk_hold_timer_ended(&gsk->hold);
 }
 
 /* Evict a member that lets its turn pass. Return the time of the next check. */

@@ -17,6 +17,8 @@
  *	socket once, however often the timer is started
  * @timer: expires at the next of those times, in softirq context.
  *	The timer wheel would be late by up to an eighth of the time
+ * @hard_timer: expires with @timer, so that its softirq does not wait for ksoftirqd.
+ *	Active only while @armed
  *
  * Times are in ns on CLOCK_BOOTTIME.
  */
@@ -29,6 +31,7 @@ struct gsk_sock_hold {
 	bool armed;
 	u16 reason;
 	struct hrtimer timer;
+	struct hrtimer hard_timer;
 };
 
 static inline bool gsk_is_holder(const struct gsk_sock_hold *hold)

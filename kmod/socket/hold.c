@@ -50,6 +50,8 @@ void gsk_hold_init(struct gsk_sock *gsk)
 {
 	hrtimer_setup(&gsk->hold.timer, gsk_hold_timer, CLOCK_BOOTTIME,
 		      HRTIMER_MODE_ABS_SOFT);
+	hrtimer_setup(&gsk->hold.hard_timer, gsk_fallback_raise_softirq,
+		      CLOCK_BOOTTIME, HRTIMER_MODE_ABS_HARD);
 }
 
 /* Set what the member requests when it joins. */

@@ -6,6 +6,7 @@
  */
 #define _GNU_SOURCE
 #include <glob.h>
+#include <netinet/in.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/mount.h>
@@ -50,11 +51,16 @@ static bool stop(pid_t pid)
 	return waitpid(pid, &status, 0) == pid && status == W_EXITCODE(0, SIGKILL);
 }
 
-static int set_realtime(int priority)
+static int give_priority(pid_t pid, int priority)
 {
 	struct sched_param param = { priority };
 
-	return sched_setscheduler(0, SCHED_FIFO | SCHED_RESET_ON_FORK, &param);
+	return sched_setscheduler(pid, SCHED_FIFO | SCHED_RESET_ON_FORK, &param);
+}
+
+static int set_realtime(int priority)
+{
+	return give_priority(0, priority);
 }
 
 static void set_option(void)
@@ -113,6 +119,84 @@ TEST(wake_up_does_not_wait_for_a_preempted_user)
 	EXPECT_TRUE(stop(last));
 	EXPECT_TRUE(stop(first));
 	EXPECT_TRUE(stop(user));
+}
+
+static void send_datagram(void)
+{
+	send(user_fd, "x", 1, 0);
+}
+
+static void receive_datagram(void)
+{
+	recv(user_fd, NULL, 0, 0);
+}
+
+/* Return a UDP socket that is connected to itself, or -1. */
+static int udp_loop(void)
+{
+	struct sockaddr_in addr = { AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
+	int fd = socket(AF_INET, SOCK_DGRAM, 0);
+	socklen_t len = sizeof(addr);
+
+	if (bind(fd, (struct sockaddr *)&addr, len) ||
+	    getsockname(fd, (struct sockaddr *)&addr, &len) ||
+	    connect(fd, (struct sockaddr *)&addr, len))
+		return -1;
+	return fd;
+}
+
+#define STOP_MS 50
+
+/* Start a process that loses a hold at once, and has asked to be killed after STOP_MS. */
+static pid_t start_overstaying_holder(int round)
+{
+	pid_t pid = fork();
+	char name[32];
+	int fd;
+
+	if (pid) {
+		give_priority(pid, 3);
+		return pid;
+	}
+
+	snprintf(name, sizeof(name), "overstay%d", round);
+	fd = join_as_holder(name, STOP_MS);
+	if (fcntl(fd, F_SETOWN, getpid()) ||
+	    set_hold(fd, STOP_MS, GROUP_HOLD_HELD | GROUP_HOLD_KILL) || evict_self(fd))
+		_exit(1);
+	pause();
+	_exit(1);
+}
+
+/*
+ * A softirq that wakes a more urgent task leaves further softirqs to ksoftirqd. Before
+ * Linux 6.5, soft timers then wait for that task, which the sender keeps from running.
+ */
+TEST(kill_does_not_wait_for_ksoftirqd)
+{
+	pid_t holder, sender, reader;
+	int round, status;
+	uint64_t start;
+
+	user_fd = udp_loop();
+	ASSERT_LE(0, user_fd);
+	ASSERT_EQ(0, set_realtime(4));
+
+	sender = start_user(send_datagram);
+	reader = start_user(receive_datagram);
+	EXPECT_EQ(0, give_priority(sender, 1));
+	EXPECT_EQ(0, give_priority(reader, 2));
+
+	for (round = 0; round < ROUNDS; round++) {
+		start = now_ms();
+		holder = start_overstaying_holder(round);
+		EXPECT_EQ(holder, waitpid(holder, &status, 0));
+		EXPECT_GT(STOP_MS + DELAY_MAX_MS, now_ms() - start);
+		EXPECT_EQ(W_EXITCODE(0, SIGKILL), status);
+	}
+
+	EXPECT_TRUE(stop(sender));
+	EXPECT_TRUE(stop(reader));
 }
 
 static void dump_peers(void)
