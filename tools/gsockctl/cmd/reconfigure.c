@@ -395,7 +395,9 @@ static int remove_host(struct change *change, struct edit *edit)
 		       "delete its\n"
 		       "peer line from " CONF_FILE
 		       " on the other hosts. If it has a replica\n"
-		       "of a store, also run gsock store del.\n",
+		       "of a store, first run gsock store del. If the store "
+		       "has no majority for\n"
+		       "that, add the host again meanwhile.\n",
 		       label);
 	return ret;
 }
@@ -603,11 +605,12 @@ static int force(struct change *change, struct edit *no_edit)
 		ret = change_commit(change, no_edit);
 	if (!ret)
 		report(change,
-		       "The cluster has a quorum again. Delete the "
-		       "peer lines of the lost hosts\n"
-		       "from " CONF_FILE
-		       ". Locks wait for up to 50 s, and a store that has\n"
-		       "lost its majority needs gsock store force.\n");
+		       "The cluster has a quorum again. Locks wait for up to "
+		       "50 s, and a store\n"
+		       "that has lost its majority needs gsock store force. "
+		       "Keep the peer lines of\n"
+		       "the lost hosts until their disks are erased or "
+		       "lost.\n");
 	return ret;
 }
 

@@ -35,10 +35,12 @@ static void report_unknown_key(const struct report *r,
 		return;
 	}
 	add_msg(list,
-		"%s %s: if it belongs here, and that key was replaced, copy "
-		"the current one to " KEY_DIR
+		"%s %s: if that host was removed or compromised, disconnect "
+		"it. If you trust it, and its key was replaced, copy the "
+		"current one to " KEY_DIR
 		" there, and put \"key use %s\" in place of the key "
-		"lines " IN_FILE_THERE ". Otherwise copy it to " KEY_DIR
+		"lines " IN_FILE_THERE ". If its key is the newer one, "
+		"copy it to " KEY_DIR
 		", and do that here with \"key use %08x\"",
 		endpoint_text(rec, at), key_rejection_text(rec, what),
 		key_text(own, used), claimed);

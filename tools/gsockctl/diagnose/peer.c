@@ -318,7 +318,8 @@ static void report_surplus(struct report *r, const struct gsock_rec *peer)
 
 	add_msg(r->problems,
 		"peer %s is down, and is no host of the cluster: if it was "
-		"removed, delete its line " IN_FILE_HERE ". If it is new, "
+		"removed, delete its line " IN_FILE_HERE "; after a force, "
+		"only once its disk is erased or lost. If it is new, "
 		"start it, and check that UDP port %u is open",
 		named_peer_text(peer, who), gsock_rec_port(peer));
 }

@@ -331,9 +331,11 @@ static void report_old_cluster(struct report *r, const struct gsock_rec *peer)
 
 	add_msg(r->problems,
 		"node %s is in a second cluster, with the record from before a "
-		"force, so this node waits: save the data of that cluster, and "
-		"on each of its hosts, run " LEAVE_COMMANDS
-		". To give up the forced cluster instead, do that here",
+		"force, so this node waits: stop the programs on all hosts of "
+		"that cluster, and save their data. Only then, on each of "
+		"them, run " LEAVE_COMMANDS ". To give up the forced cluster "
+		"instead, do that on its hosts, after moving the directories "
+		"of their stores away",
 		peer_node_text(peer, name));
 }
 
