@@ -198,6 +198,10 @@ static void gsk_force_set_extack(struct netlink_ext_ack *extack, int err)
 			       "the cluster has a quorum, or is forming one; "
 			       "change its hosts without force");
 		break;
+	case -EBUSY:
+		NL_SET_ERR_MSG(extack, "some hosts have not stored the last "
+				       "change; wait, or stop gsock here");
+		break;
 	case -EREMOTE:
 		NL_SET_ERR_MSG(extack, "a running host has a newer cluster "
 				       "record; force it on that host");

@@ -146,6 +146,7 @@ enum gpe_record_op {
  * GPE_RECORD_FORCE replaces the node's record by that configuration, in the next generation.
  * The errors are -ENOENT if the node has no record; -EISCONN if it has or reaches a quorum,
  * or reaches enough hosts to form one; -EREMOTE if a linked node has a newer record;
+ * -EBUSY if the hosts that it reaches could still pass over its unfinished change;
  * -EDEADLK if @rec does not list this host; and -EHOSTUNREACH if it lists a host to which
  * the node has no two-way link.
  */

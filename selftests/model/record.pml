@@ -40,6 +40,9 @@
  *			needs all of them
  * GENERATION		a forced record is newer than all earlier ones,
  * FORCE_PROVISIONAL	and is provisional
+ * FORCE_OUTVOTED	force is refused while hosts that lack the newest record
+ *			are a majority of its old configuration,
+ * FORCE_UNSTORED	and during a change, while a host has yet to store its record
  * ADMIT_OLD		only a host of the old configuration is admitted, unless
  *			that is open,
  * FORM_OLD		and the same holds for the view of a formation
@@ -64,7 +67,7 @@
  * TRUE_FORCE		the hosts that force omits take no further part in the
  *			earlier generation
  * NEEDED_FORCE		the hosts that force keeps cannot form a cluster without
- *			it. Only ONE_HOLDER depends on this: force could add a
+ *			it. Otherwise force could add a
  *			host, which locks before the others have stored the record
  *
  * The engine also waits for half of the new votes before it ends a change. No
@@ -83,7 +86,8 @@
  * Invariants: V10 (no formation is possible beside a quorum of the running
  * lineage), ONE_HOLDER (with -DLOCKS: the lineage grants no lock while a node
  * outside its view may hold it) and V15 (with -DDETECT: no view omits a node
- * before its lease has ended).
+ * before its lease has ended). With NEEDED_FORCE, V10 also says that the earlier
+ * generation cannot form again, since it could then grow beyond the hosts of the model.
  */
 #ifndef N
 #define N 3			/* hosts, at most 4 */
@@ -153,6 +157,7 @@ byte promised;			/* nodes that have yet to accept it */
 byte lineages;			/* numbers in use, as bits */
 byte changes, formations;
 bit forced;
+bit superseded;			/* forced, while no decision was on its way to a kept host */
 byte forcer;			/* the node whose record comes straight from force */
 byte given_up;			/* hosts that force has omitted */
 
@@ -612,6 +617,7 @@ inline check_formations()
 		:: possible ->
 			nodes = view & ~set;
 			assert(V10 || !QUORUM(nodes, cur));
+			assert(V10 || !superseded || (base.epoch & FORCED));
 			assert(V15 || WITHIN(long_leases, set) || LONG_WAIT(base));
 			assert(ONE_HOLDER || WITHIN(holder, members) ||
 			       !IS_COMPLETE(members, base))
@@ -624,6 +630,9 @@ inline force(h)
 {
 	printf("%d forces hosts %d\n", h, set);
 	forced = 1;
+#ifndef NO_NEEDED_FORCE
+	superseded = WITHIN(set & view, entered);
+#endif
 	forcer = BIT(h);
 #ifndef NO_TRUE_FORCE
 	given_up = ALL & ~set;
@@ -822,10 +831,22 @@ inline try_change()
 	fi
 }
 
+#define IS_UNSTORED(h) (!SAME(disk[h], mem[h]))
+#ifdef NO_FORCE_UNSTORED
+#define UNSTORED false
+#else
+#define UNSTORED (base.old != base.new && (set & ~VOLATILE & THOSE(IS_UNSTORED)))
+#endif
+#ifdef NO_FORCE_OUTVOTED
+#define OUTVOTED false
+#else
+#define OUTVOTED MORE_THAN_HALF(recorded & ~THOSE(HAS_BASE), base.old)
+#endif
+
 #ifdef NO_NEEDED_FORCE
 #define FORCE_IS_NEEDED true
 #else
-#define FORCE_IS_NEEDED (!possible)
+#define FORCE_IS_NEEDED (!possible && !QUORUM(set & view, cur) && !OUTVOTED && !UNSTORED)
 #endif
 
 inline try_force()

@@ -1670,6 +1670,7 @@ operations:
         the cluster can have two quorums. Fails with ENOENT if the node has no
         record, with EISCONN if it has or reaches a quorum or reaches enough
         hosts to form one, with EREMOTE if it reaches a host with a newer record,
+        with EBUSY if the hosts that it reaches could still pass over its unfinished change,
         with EDEADLK if the configuration lacks this host, with EHOSTUNREACH if
         the node does not reach all of its hosts, and with EINVAL or E2BIG like
         record-load.

@@ -66,22 +66,22 @@ bool gpe_record_covered(const struct gpe_record *rec,
 	return true;
 }
 
+bool gpe_side_majority(const struct gpe_record *rec, enum gpe_side side,
+		       const struct gpe_hosts *hosts)
+{
+	u32 i, votes = 0;
+
+	for (i = 0; i < rec->n; i++)
+		if (test_bit(i, hosts->map))
+			votes += rec->host[i].votes[side];
+	return 2 * votes > gpe_record_votes(rec, side);
+}
+
 bool gpe_record_majority(const struct gpe_record *rec,
 			 const struct gpe_hosts *hosts)
 {
-	u32 side, i;
-
-	gpe_for_each_side(side) {
-		u32 votes = 0;
-
-		for (i = 0; i < rec->n; i++)
-			if (test_bit(i, hosts->map))
-				votes += rec->host[i].votes[side];
-
-		if (2 * votes <= gpe_record_votes(rec, side))
-			return false;
-	}
-	return true;
+	return gpe_side_majority(rec, GPE_OLD, hosts) &&
+	       gpe_side_majority(rec, GPE_NEW, hosts);
 }
 
 static bool gpe_params_equal(const struct gpe_params *a,

@@ -79,6 +79,9 @@ bool gpe_record_admits(const struct gpe_record *rec, u16 host);
 /* Return true if @hosts has every host of @rec. */
 bool gpe_record_covered(const struct gpe_record *rec,
 			const struct gpe_hosts *hosts);
+/* Return true if @hosts has more than half of the votes of one configuration. */
+bool gpe_side_majority(const struct gpe_record *rec, enum gpe_side side,
+		       const struct gpe_hosts *hosts);
 /* Return true if @hosts has more than half of the votes of each configuration. */
 bool gpe_record_majority(const struct gpe_record *rec,
 			 const struct gpe_hosts *hosts);

@@ -464,6 +464,34 @@ static bool gpe_newer_record_linked(const struct gpe_node *node)
 	return false;
 }
 
+/*
+ * Return true if linked hosts could form a cluster from a record that preceded this
+ * node's joint one, and that needs the votes of only one configuration.
+ */
+static bool gpe_change_can_be_lost(const struct gpe_node *node)
+{
+	const struct gpe_record *rec = node->record.rec;
+	struct gpe_hosts outdated = {};
+	const struct gpe_path *p;
+
+	if (!node->n_bearers || !gpe_record_is_joint(rec))
+		return false;
+
+	/* Until a host has stored its record, a reboot brings back an unknown one. */
+	if (!node->record.stored)
+		return true;
+
+	gpe_for_each_path(p, node) {
+		if (!p->two_way || p->hb.record.cluster != rec->id.cluster)
+			continue;
+		if (!p->hb.stored)
+			return true;
+		if (!gpe_path_has_record(node, p))
+			gpe_hosts_add(&outdated, gpe_path_host(p));
+	}
+	return gpe_side_majority(rec, GPE_OLD, &outdated);
+}
+
 int gpe_reconfig_force(struct gpe_node *node, const struct gpe_record *rec)
 {
 	struct gpe_record *forced;
@@ -479,6 +507,8 @@ int gpe_reconfig_force(struct gpe_node *node, const struct gpe_record *rec)
 		return -EREMOTE;
 	if (node->n_bearers && gpe_formation_has_majority(node))
 		return -EISCONN;
+	if (gpe_change_can_be_lost(node))
+		return -EBUSY;
 
 	err = gpe_record_wanted(node, rec, &forced);
 	if (err)

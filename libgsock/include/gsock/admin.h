@@ -362,6 +362,7 @@ int gsock_cluster_change(struct gsock_ctx *ctx,
  * quorum. The omitted hosts must be off, or the cluster can have two quorums.
  * -ENOENT: the node has no record. -EISCONN: it has or reaches a quorum, or reaches
  * enough hosts to form one. -EREMOTE: it reaches a host with a newer record.
+ * -EBUSY: the hosts that it reaches could still pass over its unfinished change.
  * -EDEADLK: the configuration lacks this host. -EHOSTUNREACH: the node does
  * not reach all of its hosts.
  */

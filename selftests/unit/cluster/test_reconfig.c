@@ -428,6 +428,36 @@ static void gpe_reconfig_force__not_while_a_majority_forms(void **state)
 	u_free(net);
 }
 
+/* Two of five hosts survive a change, and the host @last is the second to store it. */
+static void force_during_change(u32 last)
+{
+	struct u_net *net = cluster_with_disks(5);
+	const u8 two[] = { 1, 1, NO, NO, NO };
+	u32 i;
+
+	assert_int_equal(ask(net, 0, GPE_RECORD_CHANGE, (u8[]){ 1, 1, 1, 1, 2 }), 0);
+	u_wait(net, engine(net, 0)->ctx.ep.joint && engine(net, 1)->ctx.ep.joint, 3000);
+	for (i = 2; i < 5; i++)
+		u_kill(net, i);
+
+	u_store(net, 1 - last);
+	u_run(net, 5000 * U_MS);
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, two), -EBUSY);
+
+	u_store(net, last);
+	u_run(net, 500 * U_MS);
+	assert_int_equal(ask(net, 0, GPE_RECORD_FORCE, two), 0);
+	u_wait(net, settled(net, 3), 15000);
+	u_free(net);
+}
+
+static void gpe_reconfig_force__waits_until_a_change_is_stored(void **state)
+{
+	(void)state;
+	force_during_change(0);
+	force_during_change(1);
+}
+
 static void gpe_reconfig_alone__opens_only_after_storing(void **state)
 {
 	struct u_net *net = u_new(1);
@@ -962,6 +992,8 @@ int main(void)
 			gpe_formation_paths__host_with_one_link_stops_nobody),
 		cmocka_unit_test(
 			gpe_reconfig_force__not_while_a_majority_forms),
+		cmocka_unit_test(
+			gpe_reconfig_force__waits_until_a_change_is_stored),
 		cmocka_unit_test(gpe_reconfig_alone__opens_only_after_storing),
 		cmocka_unit_test(
 			gpe_form_singleton__waits_for_the_longer_lease),

@@ -591,6 +591,8 @@
 	  "a forced host joins a cluster of an earlier generation")            \
 	X(LOWER_GENERATION_ENDS, "Split brain", "record",                      \
 	  "a higher epoch of an earlier generation ends a forced view")        \
+	X(FORCE_BESIDE_OLD_MAJORITY, "Force", "V10",                           \
+	  "a joint record is forced beside a majority that lacks it")          \
 	X(FORCE_BESIDE_MAJORITY, "Force", "record",                            \
 	  "a node that could form a cluster is forced")                        \
 	X(FORCE_OLDER_RECORD, "Force", "record",                               \

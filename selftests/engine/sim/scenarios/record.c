@@ -652,6 +652,41 @@ static void force_needless(void)
 		      "a majority should refuse a force");
 }
 
+/*
+ * The only voter has not stored a change when the host with the new votes is lost. So the
+ * voter goes on by itself, and hands the cluster over to a new machine. If node 1 had been
+ * forced meanwhile, the voter would later help that record to a second quorum.
+ */
+static void force_unstored(void)
+{
+	const u32 kept = bit(0) | bit(1);
+
+	use_disks();
+	form_as("100-");
+	run_ms(BOUND_MS);
+	wipe(bit(3));
+	stall_disks(bit(0));
+	request_hosts(0, "103-");
+	await_joint(kept | bit(2));
+	run_ms(500);
+	wipe(bit(2));
+	reboot(kept);
+	stall_disks(0);
+	run_ms(FORM_MS);
+	operator_force(&S.node[1], kept);
+
+	split(bit(1), true);
+	start(bit(3));
+	expect_view(bit(0), REUNION_MS, "the voter should form a cluster");
+	change_hosts(0, "1--0");
+	expect_view(bit(0) | bit(3), REUNION_MS, "the new host should join");
+	change_hosts(0, "1--2");
+
+	gather(kept);
+	reboot(bit(0));
+	run_ms(2 * WATCH_MS);
+}
+
 /* A node is forced while the others go on, and reach far higher epochs. They yield. */
 static void false_force(void)
 {
@@ -760,6 +795,8 @@ const struct sim_scenario sim_scenarios_record[] = {
 	  force_interrupted },
 	{ "force-needless", "a force precedes the formation of a majority", 3,
 	  3, force_needless },
+	{ "force-unstored", "a force follows a change that a majority lacks", 4,
+	  4, force_unstored },
 	{ "false-force", "a host is forced beside a quorum", 3, 3,
 	  false_force },
 	{ "force-outlived",

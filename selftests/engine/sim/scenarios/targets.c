@@ -369,6 +369,7 @@ static const struct {
 	{ "LEAVER_COUNTED", "removal-undone" },
 	{ "NO_QUORUM", "split-2-2" },
 	{ "FOREIGN_ADMITTED", "two-clusters" },
+	{ "FORCE_BESIDE_OLD_MAJORITY", "force-unstored" },
 	{ "FORCED_ADMITTED", "force-outlived" },
 	{ "LOWER_GENERATION_ENDS", "false-force" },
 	{ "FORCE_BESIDE_MAJORITY", "force-needless" },
