@@ -10,8 +10,10 @@
  *
  * The socket core charges a cgroup only through a struct sock, under its lock.
  * An application can hold the lock of its own socket indefinitely, in a page
- * fault, so a worker must not wait for that lock. Each socket therefore has a
- * second struct sock, charge.sk, which only this file uses.
+ * fault. It can do the same with any lock under which it charges, because a task
+ * above its memory.high sleeps within the charge. Each socket therefore has two
+ * accounts, each with a private struct sock: charge.tasks for system calls, and
+ * charge.worker, so that no program can postpone the charges of the worker.
  *
  * The parts of gsk->charge are: rcvbuf, the precharge, of which xfer was added
  * for a state transfer; own, for the socket's sent messages and its queries;
@@ -57,7 +59,7 @@ void gsk_memcg_proto_init(struct proto *proto)
 	proto->sysctl_mem = gsk_sysctl_mem;
 }
 
-/* Allocate charge.sk, which charges the caller's cgroup. May sleep, or fail. */
+/* Allocate a struct sock that charges the caller's cgroup. May sleep, or fail. */
 struct sock *gsk_memcg_sock_alloc(struct net *net, int family)
 {
 	return sk_alloc(net, family, GFP_KERNEL_ACCOUNT, &gsk_memory_proto, 1);
@@ -101,14 +103,14 @@ bool gsk_memcg_has_room(struct gsk_sock *gsk, u32 bytes)
 	int err;
 
 	/* Above memory.high the attempt would succeed, after a penalty of seconds. */
-	if (gsk_memcg_exceeds_high(gsk->charge.sk, bytes))
+	if (gsk_memcg_exceeds_high(gsk->charge.tasks.sk, bytes))
 		return false;
 
-	mutex_lock(&gsk->charge.lock);
-	err = gsk_memcg_add(gsk->charge.sk, delta);
+	mutex_lock(&gsk->charge.tasks.lock);
+	err = gsk_memcg_add(gsk->charge.tasks.sk, delta);
 	if (!err)
-		gsk_memcg_add(gsk->charge.sk, -delta);
-	mutex_unlock(&gsk->charge.lock);
+		gsk_memcg_add(gsk->charge.tasks.sk, -delta);
+	mutex_unlock(&gsk->charge.tasks.lock);
 	return !err;
 }
 
@@ -130,20 +132,21 @@ u32 gsk_sock_rcvbuf_limit(const struct gsk_sock *gsk)
 }
 
 /*
- * Set *@charge to @bytes, a multiple of PAGE_SIZE. Return 0 or, with nothing
- * changed, -ENOMEM (cgroup limit) or -EDQUOT (user limit).
+ * Set *@charge, which @account carries, to @bytes, a multiple of PAGE_SIZE. Return 0
+ * or, with nothing changed, -ENOMEM (cgroup limit) or -EDQUOT (user limit).
  */
-static int gsk_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
+static int gsk_charge(struct gsk_sock *gsk, struct gsk_memcg_account *account,
+		      u32 *charge, u32 bytes)
 {
 	int delta = bytes - *charge;
 	int err;
 
-	lockdep_assert_held(&gsk->charge.lock);
+	lockdep_assert_held(&account->lock);
 	err = gsk_user_charge(gsk, delta);
 	if (err)
 		return err;
 
-	err = gsk_memcg_add(gsk->charge.sk, delta);
+	err = gsk_memcg_add(account->sk, delta);
 	if (err) {
 		gsk_user_charge(gsk, -delta);
 		return err;
@@ -161,26 +164,28 @@ int gsk_memcg_charge(struct gsk_sock *gsk, u32 *charge, u32 bytes)
 {
 	int err = 0;
 
-	mutex_lock(&gsk->charge.lock);
+	mutex_lock(&gsk->charge.tasks.lock);
 	if (bytes < *charge || !sock_flag(&gsk->sk, SOCK_DEAD))
-		err = gsk_charge(gsk, charge, bytes);
-	mutex_unlock(&gsk->charge.lock);
+		err = gsk_charge(gsk, &gsk->charge.tasks, charge, bytes);
+	mutex_unlock(&gsk->charge.tasks.lock);
 	return err;
 }
 
 /*
- * Like gsk_memcg_charge() for charge.excess, but return -EBUSY instead of waiting for
- * a task of the socket's user: the worker serves all users.
+ * Like gsk_charge() for charge.excess, unless the socket has been uncharged. Only the
+ * worker calls this. It serves all users, and so never waits for one of their tasks.
  */
-int gsk_memcg_try_charge_excess(struct gsk_sock *gsk, u32 bytes)
+int gsk_memcg_charge_excess(struct gsk_sock *gsk, u32 bytes)
 {
+	struct gsk_memcg_account *account = &gsk->charge.worker;
 	int err = 0;
 
-	if (!mutex_trylock(&gsk->charge.lock))
-		return -EBUSY;
-	if (!sock_flag(&gsk->sk, SOCK_DEAD))
-		err = gsk_charge(gsk, &gsk->charge.excess, bytes);
-	mutex_unlock(&gsk->charge.lock);
+	/* Only gsk_memcg_uncharge() competes for the lock, when the queue is gone. */
+	if (!mutex_trylock(&account->lock))
+		return 0;
+	if (READ_ONCE(gsk->charge.rcvbuf))
+		err = gsk_charge(gsk, account, &gsk->charge.excess, bytes);
+	mutex_unlock(&account->lock);
 	return err;
 }
 
@@ -239,9 +244,10 @@ static int gsk_own_recharge(struct gsk_sock *gsk)
 {
 	int err;
 
-	mutex_lock(&gsk->charge.lock);
-	err = gsk_charge(gsk, &gsk->charge.own, gsk_own_charge_needed(gsk));
-	mutex_unlock(&gsk->charge.lock);
+	mutex_lock(&gsk->charge.tasks.lock);
+	err = gsk_charge(gsk, &gsk->charge.tasks, &gsk->charge.own,
+			 gsk_own_charge_needed(gsk));
+	mutex_unlock(&gsk->charge.tasks.lock);
 	return err;
 }
 
@@ -272,26 +278,30 @@ void gsk_memcg_uncharge(struct gsk_sock *gsk)
 {
 	u32 all;
 
-	mutex_lock(&gsk->charge.lock);
+	mutex_lock(&gsk->charge.tasks.lock);
 
-	/* Merge all charges into charge.own, and then lower that. */
-	all = gsk->charge.own + gsk->charge.rcvbuf + gsk->charge.excess +
-	      gsk->charge.departures;
+	/* Merge the charges of this account into charge.own, and then lower that. */
+	all = gsk->charge.own + gsk->charge.rcvbuf + gsk->charge.departures;
 	gsk->charge.departures = 0;
 	WRITE_ONCE(gsk->charge.rcvbuf, 0);
-	WRITE_ONCE(gsk->charge.excess, 0);
 	WRITE_ONCE(gsk->charge.own, all);
 
-	gsk_charge(gsk, &gsk->charge.own,
+	gsk_charge(gsk, &gsk->charge.tasks, &gsk->charge.own,
 		   min_t(u32, all, PAGE_ALIGN(gsk_own_truesize(gsk))));
-	mutex_unlock(&gsk->charge.lock);
+	mutex_unlock(&gsk->charge.tasks.lock);
+
+	/* Now that charge.rcvbuf is 0, the worker adds nothing after this. */
+	mutex_lock(&gsk->charge.worker.lock);
+	gsk_charge(gsk, &gsk->charge.worker, &gsk->charge.excess, 0);
+	mutex_unlock(&gsk->charge.worker.lock);
 }
 
 /* Uncharge the rest from the cgroup; gsk_user_leave() did so for the user. */
 void gsk_memcg_destruct(struct gsk_sock *gsk)
 {
-	sk_mem_uncharge(gsk->charge.sk, gsk->charge.own);
-	sk_free(gsk->charge.sk);
+	sk_mem_uncharge(gsk->charge.tasks.sk, gsk->charge.own);
+	sk_free(gsk->charge.tasks.sk);
+	sk_free(gsk->charge.worker.sk);
 	gsk_quota_put(gsk->usage.user);
 	gsk_quota_put(gsk->usage.quota);
 }

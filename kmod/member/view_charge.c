@@ -268,18 +268,9 @@ static bool gsk_view_charge_reclaim(struct gsk_sock *gsk)
 /* Set charge.excess to @bytes. If that fails, evict or purge the socket. */
 static void gsk_view_charge_apply(struct gsk_sock *gsk, u32 bytes)
 {
-	int err = gsk_memcg_try_charge_excess(gsk, bytes);
+	int err = gsk_memcg_charge_excess(gsk, bytes);
 	struct gsk_net *gn = gsk->gn;
 	bool done = !err;
-
-	/* Try again in the next run. */
-	if (err == -EBUSY) {
-		spin_lock_bh(&gn->lock);
-		if (gsk->grp)
-			gsk_view_charge_schedule(gn, gsk->grp);
-		spin_unlock_bh(&gn->lock);
-		return;
-	}
 
 	while (!done) {
 		spin_lock_bh(&gn->lock);

@@ -432,16 +432,19 @@ static void gsk_init_fields(struct gsk_sock *gsk)
 static int gsk_sock_create(struct net *net, struct socket *sock,
 			   const struct gsk_node_ref *ref)
 {
-	struct sock *sk, *charge_sk;
+	struct sock *sk, *tasks_sk, *worker_sk;
 	struct gsk_acct *acct;
 	struct gsk_sock *gsk;
 
 	acct = gsk_acct_new();
 	if (!acct)
 		return -ENOMEM;
-	charge_sk = gsk_memcg_sock_alloc(ref->gn->net, gsk_family);
-	if (!charge_sk)
+	tasks_sk = gsk_memcg_sock_alloc(ref->gn->net, gsk_family);
+	if (!tasks_sk)
 		goto err_acct;
+	worker_sk = gsk_memcg_sock_alloc(ref->gn->net, gsk_family);
+	if (!worker_sk)
+		goto err_tasks_sk;
 
 	/*
 	 * Allocate a kernel socket, since a user socket would pin the namespace
@@ -453,7 +456,7 @@ static int gsk_sock_create(struct net *net, struct socket *sock,
 	sk = sk_alloc(net, gsk_family, GFP_KERNEL_ACCOUNT, &gsk_sock_proto,
 		      !ref->container);
 	if (!sk)
-		goto err_charge_sk;
+		goto err_worker_sk;
 
 	gsk_sock_init_data(sock, sk);
 	sock->ops = &gsk_ops;
@@ -467,8 +470,10 @@ static int gsk_sock_create(struct net *net, struct socket *sock,
 	gsk->who.container = ref->container;
 	gsk_node_hold(ref);
 	gsk->acct = acct;
-	gsk->charge.sk = charge_sk;
-	mutex_init(&gsk->charge.lock);
+	gsk->charge.tasks.sk = tasks_sk;
+	mutex_init(&gsk->charge.tasks.lock);
+	gsk->charge.worker.sk = worker_sk;
+	mutex_init(&gsk->charge.worker.lock);
 	acct->gfp = mem_cgroup_sk_enabled(sk) ? 0 : __GFP_ACCOUNT;
 	acct->write_space_deferred = gsk_write_space_deferred;
 	gsk_acct_set_sock(acct, sk);
@@ -484,8 +489,10 @@ static int gsk_sock_create(struct net *net, struct socket *sock,
 	}
 	return 0;
 
-err_charge_sk:
-	sk_free(charge_sk);
+err_worker_sk:
+	sk_free(worker_sk);
+err_tasks_sk:
+	sk_free(tasks_sk);
 err_acct:
 	gsk_acct_put(acct);
 	return -ENOMEM;

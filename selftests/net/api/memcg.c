@@ -258,6 +258,43 @@ TEST_F(charge, unread_views_are_charged_once_to_each_cgroup)
 	EXPECT_TRUE(wait_usage("b", 0, 2 * MB));
 }
 
+/* Raise and lower the charge for sent messages, which precedes the check of their size. */
+static void send_oversized(int fd)
+{
+	send(fd, buf, MB / 2, 0);
+	send(fd, buf, 2, 0);
+}
+
+/* Above memory.high, a sender sleeps for seconds within each charge of its socket. */
+TEST_F(charge, throttled_sender_does_not_postpone_the_charge_for_views)
+{
+	pid_t sender;
+	int fd, i;
+
+	for (i = 0; i < 200; i++)
+		ASSERT_LE(0, join_small("throttled", 1));
+	ASSERT_EQ(0, enter("a"));
+	ASSERT_LE(0, fd = join_views("throttled"));
+	ASSERT_LE(0, sender = fork());
+	if (!sender) {
+		/* Take the page faults first, since they would be throttled too. */
+		send_oversized(fd);
+		raise(SIGSTOP);
+		for (;;)
+			send_oversized(fd);
+	}
+
+	EXPECT_EQ(0, enter(NULL));
+	EXPECT_EQ(sender, waitpid(sender, NULL, WUNTRACED));
+	EXPECT_EQ(0, put_file(path_of("a", "memory.high"), "4096"));
+	kill(sender, SIGCONT);
+	EXPECT_EQ(300, churn("throttled", 300));
+	EXPECT_TRUE(wait_usage("a", 9 * MB / 2, 9 * MB));
+
+	kill(sender, SIGKILL);
+	waitpid(sender, NULL, 0);
+}
+
 /* Cgroup b pins 4 MB of views. Ten later members in cgroup a share 0.8 MB. */
 TEST_F(charge, views_of_another_cgroup_do_not_raise_the_charge)
 {
