@@ -241,7 +241,7 @@ static int __net_init gsk_net_init(struct net *net)
 	init_waitqueue_head(&gn->cfg_wait);
 	INIT_LIST_HEAD(&gn->sysfs.node_files);
 	INIT_LIST_HEAD(&gn->sysfs.host_dirs);
-	INIT_LIST_HEAD(&gn->sysfs.groups);
+	gn->sysfs.groups = RB_ROOT;
 	INIT_LIST_HEAD(&gn->sysfs.changed_groups);
 	strscpy(gn->cluster, "default", sizeof(gn->cluster));
 	gn->groups = RB_ROOT;

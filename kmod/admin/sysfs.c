@@ -13,31 +13,29 @@
  */
 #include <linux/device.h>
 #include <linux/netdevice.h>
+#include <linux/rbtree.h>
 #include <linux/slab.h>
 #include "admin/sysfs.h"
 #include "member/group.h"
 #include "member/order.h"
 #include "node/setup.h"
 
-/* Maximum number of directories of groups in one namespace. */
-#define GSK_SYSFS_MAX 1024
-
 /**
  * struct gsk_dev - the sysfs directory of a group or of the node
  * @dev: the device; its release function frees this structure
  * @gn: the namespace, which outlives the device
- * @list: entry in gsk_net_sysfs.groups
+ * @by_name: entry in gsk_net_sysfs.groups
  * @number: the N of "group<N>"
  * @is_public: all users may read the group's files
  * @name: name of the group
  *
- * The node uses only @dev and @gn. Readers need no lock, because only @list
+ * The node uses only @dev and @gn. Readers need no lock, because only @by_name
  * changes after the registration, and that belongs to the worker.
  */
 struct gsk_dev {
 	struct device dev;
 	struct gsk_net *gn;
-	struct list_head list;
+	struct rb_node by_name;
 	u64 number;
 	bool is_public;
 	char name[GROUP_NAME_MAX + 1];
@@ -515,14 +513,25 @@ static struct gsk_dev *gsk_dev_alloc(struct gsk_net *gn,
 
 /* ---- following the groups ---- */
 
+static struct gsk_dev *gsk_group_dev_of(const struct rb_node *node)
+{
+	return rb_entry_safe(node, struct gsk_dev, by_name);
+}
+
+static int gsk_group_dev_cmp(const void *name, const struct rb_node *node)
+{
+	return strcmp(name, gsk_group_dev_of(node)->name);
+}
+
+static bool gsk_group_dev_less(struct rb_node *a, const struct rb_node *b)
+{
+	return gsk_group_dev_cmp(gsk_group_dev_of(a)->name, b) < 0;
+}
+
 static struct gsk_dev *gsk_group_dev_find(struct gsk_net *gn, const char *name)
 {
-	struct gsk_dev *gd;
-
-	list_for_each_entry(gd, &gn->sysfs.groups, list)
-		if (!strcmp(gd->name, name))
-			return gd;
-	return NULL;
+	return gsk_group_dev_of(
+		rb_find(name, &gn->sysfs.groups, gsk_group_dev_cmp));
 }
 
 /* After a failure, the next change of the group tries again. */
@@ -543,14 +552,12 @@ static void gsk_group_dev_add(struct gsk_net *gn, const char *name, u64 number,
 		return;
 	}
 
-	list_add_tail(&gd->list, &gn->sysfs.groups);
-	gn->sysfs.n_groups++;
+	rb_add(&gd->by_name, &gn->sysfs.groups, gsk_group_dev_less);
 }
 
 static void gsk_group_dev_del(struct gsk_net *gn, struct gsk_dev *gd)
 {
-	list_del(&gd->list);
-	gn->sysfs.n_groups--;
+	rb_erase(&gd->by_name, &gn->sysfs.groups);
 	device_unregister(&gd->dev);
 }
 
@@ -574,9 +581,7 @@ void gsk_sysfs_update_group(struct gsk_net *gn, const char *name,
 	spin_unlock_bh(&gn->lock);
 
 	if (!gd) {
-		if (gn->sysfs.n_groups < GSK_SYSFS_MAX)
-			gsk_group_dev_add(gn, name, gn->sysfs.next_number++,
-					  is_public);
+		gsk_group_dev_add(gn, name, gn->sysfs.next_number++, is_public);
 		return;
 	}
 
@@ -745,10 +750,12 @@ void gsk_sysfs_update_node(struct gsk_net *gn, bool changed)
 void gsk_sysfs_net_exit(struct gsk_net *gn)
 {
 	struct gsk_node_file *file, *next_file;
-	struct gsk_dev *gd, *next;
 
-	list_for_each_entry_safe(gd, next, &gn->sysfs.groups, list)
-		gsk_group_dev_del(gn, gd);
+	while (!RB_EMPTY_ROOT(&gn->sysfs.groups)) {
+		gsk_group_dev_del(
+			gn, gsk_group_dev_of(rb_first(&gn->sysfs.groups)));
+		cond_resched();
+	}
 
 	list_for_each_entry_safe(file, next_file, &gn->sysfs.node_files, list)
 		gsk_node_file_del(gn, file);

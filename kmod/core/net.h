@@ -129,8 +129,7 @@ struct gsk_net_sysfs {
 	struct list_head node_files; /* struct gsk_node_file */
 	struct list_head host_dirs; /* struct gsk_host_dir, by index */
 	bool node_files_valid; /* the last update of both has succeeded */
-	struct list_head groups; /* struct gsk_dev */
-	u32 n_groups;
+	struct rb_root groups; /* struct gsk_dev, by name */
 	u64 next_number; /* of a group's directory */
 };
 

@@ -175,9 +175,8 @@ check 'groups can be created again afterwards' many_groups $((8192 / volume_div)
 many_groups 3000 hold >/tmp/member.out &
 member_pid=$!
 wait_for $many_groups_s grep -q joined /tmp/member.out
-dirs_at_limit() { [ "$(count_dirs)" = 1024 ]; }
-check 'only 1,024 of 3,000 groups get a sysfs directory' \
-	wait_for $many_groups_s dirs_at_limit
+all_have_dirs() { [ "$(count_dirs)" = 3000 ]; }
+check 'each of 3,000 groups gets a sysfs directory' wait_for $many_groups_s all_have_dirs
 stop_member
 restore_rcu_stall_timeout
 
