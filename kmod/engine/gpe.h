@@ -287,6 +287,11 @@ struct gpe_msg;
 void gpe_msg_info(const struct gpe_rec *rec, struct gpe_msg_info *info);
 /* Return the payload length of a message, and its sender's port in *@port. */
 u32 gpe_msg_len(const struct gpe_rec *rec, u32 *port);
+/*
+ * Return true if a message that has just been delivered is the multicast of a client
+ * that took no credit at this node, because the node had no member when it was sent.
+ */
+bool gpe_msg_bypassed_credit(const struct gpe_rec *rec);
 /* Get the payload, *@len bytes at *@off in *@buf. Return false if it is empty. */
 bool gpe_msg_payload(const struct gpe_rec *rec, void **buf, u32 *off, u32 *len);
 

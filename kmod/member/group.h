@@ -32,6 +32,8 @@
  *	involves this node, else 0. Also read without the lock
  * @xfer_limit_max: maximum of @xfer_limit so far. Senders may still hold credit
  *	for that much, so a member is evicted only at twice this value
+ * @uncredited: total cost of the multicasts that were in flight when this node got its
+ *	first member, up to GSK_UNCREDITED_MAX; see gpe_msg_bypassed_credit()
  * @xfer_checked: jiffies of the last check whether a transfer is in progress
  * @had_subscriber: a member has subscribed to GROUP_EV_CLIENT_LEFT
  * @has_holds: a socket with GROUP_HOLD has joined
@@ -64,6 +66,7 @@ struct gsk_group {
 	u32 limit_wanted;
 	u32 xfer_limit;
 	u32 xfer_limit_max;
+	u32 uncredited;
 	unsigned long xfer_checked;
 	bool had_subscriber;
 	bool has_holds;

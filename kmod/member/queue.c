@@ -38,6 +38,9 @@
 /* Senders that GROUP_OWN_MAX has blocked are woken at this many unread bytes. */
 #define GSK_OWN_LOW_WATERMARK (GROUP_OWN_MAX / 4 * 3)
 
+/* Maximum of gsk_group.uncredited, so that a faulty node cannot lift the bound on queues. */
+#define GSK_UNCREDITED_MAX (256U << 20)
+
 void gsk_queue_init(struct gsk_sock *gsk)
 {
 	INIT_LIST_HEAD(&gsk->rxq.unicast);
@@ -331,14 +334,19 @@ static void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 }
 
 /*
- * Return the highest queue limit for which senders may still hold flow-control
- * credit. A state transfer does not raise the queue limit of a client.
+ * Return the cost of unread records beyond which the socket is evicted. Flow control
+ * keeps a queue below twice the highest limit for which senders may still hold credit,
+ * apart from the messages that took no credit at this node.
  */
-static u32 gsk_queue_limit_max(const struct gsk_sock *gsk)
+static u64 gsk_queue_hard_limit(const struct gsk_sock *gsk)
 {
+	const struct gsk_group *grp = gsk->grp;
+
+	/* A client receives neither a state nor multicasts. */
 	if (gsk->client)
-		return gsk->rxq.limit_max;
-	return max(gsk->rxq.limit_max, gsk->grp->xfer_limit_max);
+		return 2ULL * gsk->rxq.limit_max;
+	return 2ULL * max(gsk->rxq.limit_max, grp->xfer_limit_max) +
+	       grp->uncredited;
 }
 
 /*
@@ -366,7 +374,7 @@ static void gsk_queue_decline(struct gsk_sock *gsk, struct gpe_rec *rec)
 
 	/* Only a faulty node sends a query without credit, or exceeds it. */
 	if (!rec->holds_credit ||
-	    query->declines_cost > 4ULL * gsk_queue_limit_max(gsk))
+	    query->declines_cost > 2 * gsk_queue_hard_limit(gsk))
 		return;
 
 	gsk->gn->cost += GSK_COST_VISIT;
@@ -803,7 +811,7 @@ static __always_inline void gsk_queue_account_add(struct gsk_sock *gsk,
 		gsk_view_charge_schedule(gsk->gn, gsk->grp);
 
 	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
-	    rxq->bytes > 2ULL * gsk_queue_limit_max(gsk))
+	    rxq->bytes > gsk_queue_hard_limit(gsk))
 		gsk_queue_overflow(gsk);
 
 	/* Watch a member whose unread messages could block senders. */
@@ -831,6 +839,9 @@ void gsk_queue_rec_init(struct gsk_group *grp, struct gpe_rec *rec, u64 pos,
 	if (rec->type == GPE_REC_MSG) {
 		cb->cost += gpe_msg_len(rec, &port);
 		cb->local_port = rec->own_copy ? port : 0;
+		if (unlikely(gpe_msg_bypassed_credit(rec)))
+			grp->uncredited = min_t(u32, grp->uncredited + cb->cost,
+						GSK_UNCREDITED_MAX);
 	}
 	grp->log_cost += cb->cost;
 }

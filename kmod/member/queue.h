@@ -55,7 +55,7 @@ struct gsk_rxq_batch {
  * @view_bytes: memory of the queued views
  * @limit: value of @bytes at which flow control blocks senders; changes also
  *	need the socket lock
- * @limit_max: maximum of @limit so far; the member is evicted at twice that
+ * @limit_max: maximum of @limit so far; see gsk_queue_hard_limit()
  * @own_bytes: size of the socket's own queued messages, for GROUP_OWN_MAX
  * @own_truesize: their memory, plus that of the socket's open queries
  * @received: number of messages read

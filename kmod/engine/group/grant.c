@@ -447,6 +447,15 @@ static bool gpe_grant_counts(const struct gpe_credit *cr,
 	return msg->vid.epoch == msg->epoch && msg->vid.seq >= cr->rx_since.seq;
 }
 
+bool gpe_msg_bypassed_credit(const struct gpe_rec *rec)
+{
+	const struct gpe_msg *msg =
+		container_of(rec, const struct gpe_msg, rec);
+
+	return rec->holds_credit && gpe_msg_is_forwarded(msg) &&
+	       msg->credit == GPE_CREDIT_NO_ENTRY;
+}
+
 void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 			 struct gpe_msg *msg, bool read)
 {

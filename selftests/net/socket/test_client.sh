@@ -13,6 +13,10 @@ check 'five nodes form a cluster' nodes_up 5
 api_tests() { in_node 1 api_client; }
 check 'connect() and its errors' api_tests
 
+tc -n n2 qdisc add dev eth0 root tbf rate 8mbit burst 70k latency 20ms
+check "multicasts in flight do not evict a node's first member" api_first_member
+tc -n n2 qdisc del dev eth0 root
+
 has_members() { group_has 1 "$1" "$2"; }
 man_example() {
 	ip netns exec n1 man_echo &
