@@ -28,7 +28,6 @@ ccflags-y += $(call gsock-has,namespace..const struct device,linux/device/class.
 ccflags-y += $(call gsock-has,register_net_sysctl_sz,net/net_namespace.h,GSK_HAVE_SYSCTL_SZ)
 ccflags-y += $(call gsock-has,SOCK_CUSTOM_SOCKOPT,linux/net.h,GSK_HAVE_CUSTOM_SOCKOPT)
 ccflags-y += $(call gsock-has,struct proto_accept_arg;,linux/net.h,GSK_HAVE_ACCEPT_ARG)
-ccflags-y += $(call gsock-has,file_f_owner_allocate,linux/fs.h,GSK_HAVE_FILE_F_OWNER)
 ccflags-y += $(call gsock-has,define cmp_int,linux/sort.h,GSK_HAVE_CMP_INT)
 ccflags-y += $(call gsock-has,define timer_container_of,linux/timer.h,GSK_HAVE_TIMER_CONTAINER_OF)
 ccflags-y += $(call gsock-has,void hrtimer_setup.struct,linux/hrtimer.h,GSK_HAVE_HRTIMER_SETUP)

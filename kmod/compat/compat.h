@@ -45,11 +45,6 @@
 #define mem_cgroup_sk_enabled(sk) (mem_cgroup_sockets_enabled && (sk)->sk_memcg)
 #endif
 
-#ifndef GSK_HAVE_FILE_F_OWNER
-#define file_f_owner(file) (&(file)->f_owner)
-#define file_f_owner_allocate(file) 0
-#endif
-
 #ifndef GSK_HAVE_SOCKADDR_UNSIZED
 #define sockaddr_unsized sockaddr
 #endif

@@ -4,28 +4,17 @@
  * exclusion depends on them, so they wait neither for wake-ups nor for a worker.
  * "Signals" in kmod/docs/security.rst gives the reasons for the permission rules.
  *
- * kill_fasync() sends GROUP_SUSPEND_SIGNAL, so that the permission check and the LSM
- * hook are those of SIGIO. The signal number is a property of a file's owner, and
- * F_SETSIG has that of the socket's file. So the option creates a file of its own,
- * which has no descriptor.
- *
- * Process 1 of a PID namespace discards such a signal unless it has a handler. Only a
- * forced SIGKILL ends it, which bypasses all permission checks. That signal therefore
- * goes only to a process that has requested it for itself.
- *
- * The check of SIGIO also fails once root of a user namespace has dropped its privileges.
- * A process that has requested the signal for itself then gets it directly.
+ * A process can request these signals only for itself. They can therefore be forced,
+ * which bypasses all permission checks. Only a forced SIGKILL ends process 1 of a PID
+ * namespace, which discards other signals unless it has a handler.
  */
-#include <linux/anon_inodes.h>
 #include <linux/cred.h>
-#include <linux/file.h>
-#include <linux/fs.h>
-#include <linux/module.h>
+#include <linux/sched/signal.h>
 #include <linux/signal.h>
 #include "member/signal.h"
 #include "member/sock.h"
 
-/* ---- signals that a process has requested for itself ---- */
+/* ---- the process that has requested a signal ---- */
 
 static struct gsk_requester gsk_requester_get_current(void)
 {
@@ -55,25 +44,40 @@ static bool gsk_requester_is_unchanged(const struct gsk_requester *who)
 	return unchanged;
 }
 
+/*
+ * Signal the program that the requester has since executed, and that may have gained
+ * privileges. An ordinary signal with the old credentials checks the user IDs and the
+ * LSMs. Return true if @sig is permitted, but has yet to be forced.
+ */
+static bool gsk_signal_next_program(const struct gsk_requester *who, int sig)
+{
+	int err = kill_pid_usb_asyncio(sig, 0, (sigval_t){}, who->tgid,
+				       who->cred);
+
+	switch (err) {
+	case 0:
+		/* Process 1 has discarded the ordinary SIGKILL. */
+		return sig == SIGKILL;
+	case -EAGAIN:
+		/* The queue of real-time signals is full. */
+		return true;
+	case -EPERM:
+		/*
+		 * The check ignores CAP_KILL, which is valid in every user namespace
+		 * that the process can enter.
+		 */
+		return cap_raised(who->cred->cap_effective, CAP_KILL);
+	default:
+		return false;
+	}
+}
+
 static void gsk_requester_signal(const struct gsk_requester *who, int sig)
 {
-	/*
-	 * A program may always signal itself, but the next one in its process may have
-	 * gained privileges. So first send that one an ordinary signal with the old
-	 * credentials, which checks the user IDs and the LSMs, but ignores CAP_KILL.
-	 * The capability is valid in every user namespace that the process can enter.
-	 */
-	if (!gsk_requester_is_unchanged(who)) {
-		bool may_kill_any_user =
-			cap_raised(who->cred->cap_effective, CAP_KILL);
-		int err = kill_pid_usb_asyncio(sig, 0, (sigval_t){}, who->tgid,
-					       who->cred);
-
-		if (err && !(err == -EPERM && may_kill_any_user))
-			return;
-	}
-
-	kill_pid(who->tgid, sig, 1);
+	/* A program may always signal itself. */
+	if (gsk_requester_is_unchanged(who) ||
+	    gsk_signal_next_program(who, sig))
+		kill_pid(who->tgid, sig, 1);
 }
 
 /* Carry out GROUP_HOLD_KILL. The lock ensures that no kill follows a release. */
@@ -113,54 +117,21 @@ static bool gsk_signal_is_fatal(struct pid *tgid, int sig)
 	return fatal;
 }
 
-/* Return true if the user IDs permit SIGIO, which ignores CAP_KILL. Under RCU. */
-static bool gsk_may_send_sigio(const struct cred *from,
-			       const struct task_struct *task)
-{
-	const struct cred *to = __task_cred(task);
-
-	return uid_eq(from->euid, GLOBAL_ROOT_UID) ||
-	       uid_eq(from->euid, to->suid) || uid_eq(from->euid, to->uid) ||
-	       uid_eq(from->uid, to->suid) || uid_eq(from->uid, to->uid);
-}
-
-/* Return true if the process has become a user whom its own SIGIO does not reach. */
-static bool gsk_requester_misses_sigio(const struct gsk_requester *who)
-{
-	const struct task_struct *task;
-	bool misses;
-
-	rcu_read_lock();
-	task = pid_task(who->tgid, PIDTYPE_TGID);
-	misses = task && !gsk_may_send_sigio(who->cred, task);
-	rcu_read_unlock();
-	return misses;
-}
-
 /* Send GROUP_SUSPEND_SIGNAL, if it is set. The caller does not hold gn->lock. */
 void gsk_signal_send(struct gsk_sock *gsk)
 {
-	struct gsk_requester self;
+	const struct gsk_requester *who = &gsk->signal.recipient;
 	int sig;
 
-	spin_lock_bh(&gsk->gn->lock);
+	spin_lock_bh(&gsk->signal.lock);
 	sig = gsk->opt.suspend_signal;
-	self = gsk->signal.self;
-	get_pid(self.tgid);
-	get_cred(self.cred);
-
-	/* This comes first, because a handler may reset itself when it runs. */
-	if (self.tgid && is_child_reaper(self.tgid) &&
-	    gsk_signal_is_fatal(self.tgid, sig))
-		gsk_requester_signal(&self, SIGKILL);
-	spin_unlock_bh(&gsk->gn->lock);
-
-	kill_fasync(&gsk->signal.fasync, SIGIO, POLL_MSG);
-
-	/* This comes last, so that a concurrent setuid() cannot lose the signal. */
-	if (gsk_requester_misses_sigio(&self))
-		gsk_requester_signal(&self, sig);
-	gsk_requester_put(&self);
+	if (sig) {
+		if (is_child_reaper(who->tgid) &&
+		    gsk_signal_is_fatal(who->tgid, sig))
+			sig = SIGKILL;
+		gsk_requester_signal(who, sig);
+	}
+	spin_unlock_bh(&gsk->signal.lock);
 }
 
 /* Have a softirq send GROUP_SUSPEND_SIGNAL, if it is set, once gn->lock is dropped. */
@@ -242,147 +213,41 @@ void gsk_signals_init(struct gsk_net *gn)
 
 /* ---- the options ---- */
 
-/**
- * struct gsk_owner - the owner of a socket, as set by F_SETOWN
- * @pid: a process or a thread, referenced
- * @type: PIDTYPE_TGID or PIDTYPE_PID
- * @is_caller: the owner is the calling process, or one of its threads
- */
-struct gsk_owner {
-	struct pid *pid;
-	enum pid_type type;
-	bool is_caller;
-};
-
-/* Set @owner->is_caller. Return 0 if @sig would reach @owner now. Under RCU. */
-static int gsk_owner_check(struct gsk_owner *owner, int sig)
+/* Return false if @sig would kill the host's init, or stop any process 1. */
+static bool gsk_may_request_signal(int sig)
 {
-	struct task_struct *task = pid_task(owner->pid, PIDTYPE_PID);
-	bool can_be_forced;
-
-	/* The members of a process group change, and their number has no bound. */
-	if (owner->type != PIDTYPE_TGID && owner->type != PIDTYPE_PID)
-		return -EINVAL;
-	if (!task)
-		return -ESRCH;
-	owner->is_caller = same_thread_group(task, current);
-
-	/* Process 1 discards SIGKILL and SIGSTOP, for which it cannot have a handler. */
-	can_be_forced = sig == SIGKILL && owner->is_caller &&
-			!is_global_init(task);
-	if (is_child_reaper(task_tgid(task)) && sig_kernel_only(sig) &&
-	    !can_be_forced)
-		return -EPERM;
-
-	if (owner->is_caller)
-		return 0;
-	if (!gsk_may_send_sigio(current_cred(), task) ||
-	    kill_pid(owner->pid, 0, 0))
-		return -EPERM;
-	return 0;
-}
-
-/* Get the owner as the recipient of @sig. Return 0, -ESRCH, -EINVAL or -EPERM. */
-static int gsk_owner_get(struct gsk_sock *gsk, int sig, struct gsk_owner *owner)
-{
-	struct file *file = gsk->sk.sk_socket->file;
-	struct fown_struct *fown = file ? file_f_owner(file) : NULL;
-	bool same_user;
-	int err;
-
-	if (!fown)
-		return -ESRCH;
-
-	read_lock_irq(&fown->lock);
-	owner->pid = get_pid(fown->pid);
-	owner->type = fown->pid_type;
-	same_user = uid_eq(fown->uid, current_uid()) &&
-		    uid_eq(fown->euid, current_euid());
-	read_unlock_irq(&fown->lock);
-	if (!owner->pid)
-		return -ESRCH;
-
-	/* Another user who shares the descriptor must not choose the caller's target. */
-	rcu_read_lock();
-	err = same_user ? gsk_owner_check(owner, sig) : -EPERM;
-	rcu_read_unlock();
-	if (err)
-		put_pid(owner->pid);
-	return err;
-}
-
-static const struct file_operations gsk_signal_fops = { .owner = THIS_MODULE };
-
-/* Create a file that sends @sig to @owner. Return it or an ERR_PTR(). */
-static struct file *gsk_signal_open(struct gsk_sock *gsk, int sig,
-				    const struct gsk_owner *owner)
-{
-	struct file *file;
-	int err;
-
-	file = anon_inode_getfile("[gsock]", &gsk_signal_fops, NULL, 0);
-	if (IS_ERR(file))
-		return file;
-
-	err = file_f_owner_allocate(file);
-	if (err)
-		goto err_put;
-
-	__f_setown(file, owner->pid, owner->type, 1);
-	file_f_owner(file)->signum = sig;
-	err = fasync_helper(-1, file, 1, &gsk->signal.fasync);
-	if (err < 0)
-		goto err_put;
-	return file;
-
-err_put:
-	fput(file);
-	return ERR_PTR(err);
+	if (sig == SIGKILL)
+		return !is_global_init(current);
+	if (sig == SIGSTOP)
+		return !is_child_reaper(task_tgid(current));
+	return true;
 }
 
 /*
- * Set GROUP_SUSPEND_SIGNAL to @sig, or to none if that is 0, which cannot fail. The
- * socket is locked, or being released. Return 0 or an error listed in group-hold(7).
+ * Request @sig as GROUP_SUSPEND_SIGNAL for the calling process, or no signal if @sig is
+ * 0, which cannot fail. Return 0 or an error listed in group-hold(7).
  */
 int gsk_signal_set(struct gsk_sock *gsk, int sig)
 {
-	struct file *old = gsk->signal.file;
-	struct gsk_requester self = {};
-	struct file *file = NULL;
-	struct gsk_owner owner;
-	int err;
+	struct gsk_requester recipient = {};
 
 	if (!valid_signal(sig))
 		return -EINVAL;
+	if (!gsk_may_request_signal(sig))
+		return -EPERM;
+	if (sig)
+		recipient = gsk_requester_get_current();
 
-	if (sig) {
-		err = gsk_owner_get(gsk, sig, &owner);
-		if (err)
-			return err;
-
-		file = gsk_signal_open(gsk, sig, &owner);
-		put_pid(owner.pid);
-		if (IS_ERR(file))
-			return PTR_ERR(file);
-
-		if (owner.is_caller)
-			self = gsk_requester_get_current();
-	}
-	gsk->signal.file = file;
-
-	spin_lock_bh(&gsk->gn->lock);
+	spin_lock_bh(&gsk->signal.lock);
+	swap(gsk->signal.recipient, recipient);
+	spin_lock(&gsk->gn->lock);
 	WRITE_ONCE(gsk->opt.suspend_signal, sig);
-	swap(gsk->signal.self, self);
 	if (!sig)
 		list_del_init(&gsk->signal.pending_node);
-	spin_unlock_bh(&gsk->gn->lock);
-	gsk_requester_put(&self);
+	spin_unlock(&gsk->gn->lock);
+	spin_unlock_bh(&gsk->signal.lock);
 
-	/* Remove the old file last, so that no signal is missed in between. */
-	if (old) {
-		fasync_helper(-1, old, 0, &gsk->signal.fasync);
-		fput(old);
-	}
+	gsk_requester_put(&recipient);
 	return 0;
 }
 
@@ -396,21 +261,10 @@ static void gsk_signal_replace_holder(struct gsk_sock *gsk,
 	gsk_requester_put(&holder);
 }
 
-/*
- * Make the caller, which must own the locked socket, the process that GROUP_HOLD_KILL
- * ends. Return 0 or an error listed in group-hold(7).
- */
+/* Make the caller the process that GROUP_HOLD_KILL ends. Return 0 or -EPERM. */
 int gsk_signal_set_kill(struct gsk_sock *gsk)
 {
-	struct gsk_owner owner;
-	int err;
-
-	err = gsk_owner_get(gsk, SIGKILL, &owner);
-	if (err)
-		return err;
-
-	put_pid(owner.pid);
-	if (!owner.is_caller)
+	if (!gsk_may_request_signal(SIGKILL))
 		return -EPERM;
 
 	gsk_signal_replace_holder(gsk, gsk_requester_get_current());

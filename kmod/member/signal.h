@@ -18,19 +18,18 @@ struct gsk_requester {
 
 /**
  * struct gsk_sock_signal - the signals that stop the program of a socket
- * @fasync: sends GROUP_SUSPEND_SIGNAL; NULL without that option. Read under RCU
- * @file: the file of @fasync; under the socket lock
+ * @lock: held while GROUP_SUSPEND_SIGNAL is sent, so that no signal follows its
+ *	cancellation. A change of opt.suspend_signal needs this lock and then gn->lock
+ * @recipient: the process that has requested that signal; under @lock
  * @pending_node: in gn->signals.pending while that signal is due. The list holds no
- *	reference, since close removes the socket. This field and the following ones
+ *	reference, since close removes the socket. This field and the following one
  *	are under gn->lock
- * @self: the recipient of that signal, if it has set the option itself
  * @holder: the process that GROUP_HOLD_KILL ends
  */
 struct gsk_sock_signal {
-	struct fasync_struct *fasync;
-	struct file *file;
+	spinlock_t lock;
+	struct gsk_requester recipient;
 	struct list_head pending_node;
-	struct gsk_requester self;
 	struct gsk_requester holder;
 };
 

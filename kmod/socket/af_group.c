@@ -415,6 +415,7 @@ static void gsk_init_fields(struct gsk_sock *gsk)
 	INIT_LIST_HEAD(&gsk->group_node);
 	INIT_LIST_HEAD(&gsk->live_node);
 	INIT_LIST_HEAD(&gsk->evict_node);
+	spin_lock_init(&gsk->signal.lock);
 	INIT_LIST_HEAD(&gsk->signal.pending_node);
 	gsk_queue_init(gsk);
 	gsk_hold_init(gsk);

@@ -264,12 +264,6 @@ int gsock_set_events(int fd, unsigned int mask)
 
 int gsock_set_suspend_signal(int fd, int sig)
 {
-	/*
-	 * The signal goes to the owner of the socket, so there must be one. If fcntl()
-	 * fails, so does the option.
-	 */
-	if (sig && !fcntl(fd, F_GETOWN))
-		fcntl(fd, F_SETOWN, getpid());
 	return set_opt(fd, GROUP_SUSPEND_SIGNAL, &sig, sizeof(sig));
 }
 

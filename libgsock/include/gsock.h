@@ -114,10 +114,9 @@ int gsock_member_addr(int fd, const struct group_member *member,
 int gsock_set_events(int fd, unsigned int mask);
 /*
  * Request the signal sig when the socket is suspended or evicted, which is before
- * other members continue without it; 0 requests none. The signal goes to the socket's
- * owner (F_SETOWN). If there is none, the calling process becomes the owner. -EINVAL:
- * no such signal, or the owner is a process group. -EPERM: another user has set the
- * owner, or the caller cannot signal it.
+ * other members continue without it; 0 requests none. The signal goes to the calling
+ * process, and replaces any earlier request on the socket. -EINVAL: no such signal.
+ * -EPERM: SIGKILL for the init of the host, or SIGSTOP for any process 1.
  */
 int gsock_set_suspend_signal(int fd, int sig);
 /*

@@ -129,7 +129,6 @@ TEST(victim_is_signalled_before_the_view)
 	sigemptyset(&set);
 	sigaddset(&set, SIGUSR1);
 	sigprocmask(SIG_BLOCK, &set, NULL);
-	ASSERT_EQ(0, fcntl(victim, F_SETOWN, getpid()));
 	ASSERT_EQ(0, set_int(victim, GROUP_SUSPEND_SIGNAL, SIGUSR1));
 	ASSERT_EQ(0, next_event(heir, &ev));
 	ASSERT_EQ(1, send(heir, "x", 1, 0));

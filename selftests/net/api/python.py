@@ -3,7 +3,6 @@
 import asyncio
 import errno
 import faulthandler
-import fcntl
 import functools
 import inspect
 import io
@@ -147,10 +146,9 @@ def test_view_reports_the_fatal_signal():
         assert (left.reason, left.signal) == (gsock.Reason.KILLED, signal.SIGKILL)
 
 
-def test_suspend_signal_makes_the_process_the_owner():
+def test_suspend_signal_must_be_a_signal():
     with gsock.join("py-signal", timeout=10) as group:
         group.set_suspend_signal(signal.SIGUSR1)
-        assert fcntl.fcntl(group, fcntl.F_GETOWN) == os.getpid()
         refused(errno.EINVAL, group.set_suspend_signal, 1000)
         group.set_suspend_signal(0)
 

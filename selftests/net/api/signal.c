@@ -48,14 +48,13 @@ static int run(void (*scenario)(void), int clone_flags)
 	return waitpid(child, &status, 0) == child ? status : -1;
 }
 
-static void take_hold(pid_t owner)
+static void take_hold(void)
 {
 	char name[32];
 
 	/* The group of an earlier scenario may belong to another user. */
 	snprintf(name, sizeof(name), "signal%llu.%u", (unsigned long long)now_ms(), geteuid());
 	REQUIRE(dup2(join_as_holder(name, STOP_MS), HOLDER) == HOLDER);
-	REQUIRE(!fcntl(HOLDER, F_SETOWN, owner));
 }
 
 static int request_kill(void)
@@ -83,7 +82,7 @@ static void lose_hold(void)
 static void overstays(void)
 {
 	REQUIRE(!setuid(ALICE));
-	take_hold(getpid());
+	take_hold();
 	REQUIRE(!request_kill());
 	lose_hold();
 }
@@ -113,7 +112,6 @@ static void request_expensive_signals(void)
 
 		snprintf(name, sizeof(name), "expensive%d", i);
 		fd = join_with(name, &small, 1);
-		REQUIRE(!fcntl(fd, F_SETOWN, getpid()));
 		REQUIRE(!set_int(fd, GROUP_SUSPEND_SIGNAL, SIGRTMIN));
 	}
 
@@ -133,7 +131,7 @@ static void request_own_death(void)
 {
 	int fd = join("victim");
 
-	REQUIRE(!fcntl(fd, F_SETOWN, getpid()) && !set_int(fd, GROUP_SUSPEND_SIGNAL, SIGKILL));
+	REQUIRE(!set_int(fd, GROUP_SUSPEND_SIGNAL, SIGKILL));
 }
 
 /* Return a child that has run @prepare, and is stopped. */
@@ -191,7 +189,7 @@ static int suspend_signal;
 
 static void gets_signal(void)
 {
-	take_hold(getpid());
+	take_hold();
 	REQUIRE(!request_signal(suspend_signal));
 	lose_hold();
 }
@@ -227,83 +225,48 @@ TEST(process_1_dies_only_of_a_fatal_suspend_signal)
 	EXPECT_EQ(SURVIVED, run(gets_signal, CLONE_NEWPID));
 }
 
-static void names_process_1(void)
+static void cannot_request_stop(void)
 {
-	take_hold(1);
-	REQUIRE(request_kill() == -EPERM);
-	REQUIRE(request_signal(SIGKILL) == -EPERM);
+	take_hold();
 	REQUIRE(request_signal(SIGSTOP) == -EPERM);
-	REQUIRE(!request_signal(SIGTERM));
-	lose_hold();
 }
 
-static void is_named_by_its_child(void)
+TEST(process_1_cannot_request_sigstop)
 {
-	REQUIRE(run(names_process_1, 0) == SURVIVED);
+	EXPECT_EQ(SURVIVED, run(cannot_request_stop, CLONE_NEWPID));
 }
 
-TEST(container_cannot_kill_its_process_1)
+static void makes_parent_the_owner(void)
 {
-	EXPECT_EQ(SURVIVED, run(is_named_by_its_child, CLONE_NEWPID));
-}
-
-static void names_root(void)
-{
-	REQUIRE(!setuid(ALICE));
-	take_hold(getppid());
-	REQUIRE(request_kill() == -EPERM);
-	REQUIRE(request_signal(SIGKILL) == -EPERM);
-	lose_hold();
-}
-
-static void names_process_group(void)
-{
-	REQUIRE(!setpgid(0, 0));
-	take_hold(-getpid());
-	REQUIRE(request_kill() == -EINVAL);
-	REQUIRE(request_signal(SIGKILL) == -EINVAL);
-	lose_hold();
-}
-
-static void names_parent(void)
-{
-	take_hold(getppid());
-	REQUIRE(request_kill() == -EPERM);
-	lose_hold();
-}
-
-TEST(signal_that_cannot_be_promised_is_refused)
-{
-	EXPECT_EQ(SURVIVED, run(names_root, 0));
-	EXPECT_EQ(SURVIVED, run(names_process_group, 0));
-	EXPECT_EQ(SURVIVED, run(names_parent, 0));
-}
-
-static void changes_owner(void)
-{
-	take_hold(getpid());
-	REQUIRE(!request_kill());
+	take_hold();
 	REQUIRE(!fcntl(HOLDER, F_SETOWN, getppid()));
+	REQUIRE(!(suspend_signal ? request_signal(suspend_signal) : request_kill()));
 	lose_hold();
+}
+
+TEST(owner_of_the_socket_is_not_signalled)
+{
+	EXPECT_EQ(KILLED, run(makes_parent_the_owner, 0));
+
+	suspend_signal = SIGKILL;
+	EXPECT_EQ(KILLED, run(makes_parent_the_owner, 0));
 }
 
 static void takes_over(void)
 {
-	REQUIRE(!fcntl(HOLDER, F_SETOWN, getpid()));
 	REQUIRE(!request_kill());
 	lose_hold();
 }
 
 static void passes_descriptor(void)
 {
-	take_hold(getpid());
+	take_hold();
 	REQUIRE(!request_kill());
 	REQUIRE(run(takes_over, 0) == KILLED);
 }
 
 TEST(last_process_to_request_the_kill_gets_it)
 {
-	EXPECT_EQ(KILLED, run(changes_owner, 0));
 	EXPECT_EQ(SURVIVED, run(passes_descriptor, 0));
 }
 
@@ -328,7 +291,7 @@ static void changes_user(void)
 	char byte;
 
 	REQUIRE(!setresuid(first_uid, first_uid, 0));
-	take_hold(getpid());
+	take_hold();
 	REQUIRE(!(suspend_signal ? request_signal(suspend_signal) : request_kill()));
 
 	/* A child remains the group's owner, and evicts the member after the change. */
@@ -366,7 +329,6 @@ TEST(next_program_is_killed_only_with_permission)
 	EXPECT_EQ(KILLED, run_as(0, ALICE, CLONE_NEWPID));
 }
 
-/* Like root in a user namespace, Alice fails the check of SIGIO once she has become Bob. */
 TEST(own_suspend_signal_survives_a_change_of_user)
 {
 	suspend_signal = SIGKILL;
@@ -382,8 +344,33 @@ TEST(own_suspend_signal_survives_a_change_of_user)
 	EXPECT_EQ(SURVIVED, run_as(ALICE, 0, 0));
 }
 
+/* Real-time signals are queued, so the next program can count them. */
+static void executes_with_blocked_signal(void)
+{
+	sigset_t set;
+
+	REQUIRE(!setuid(ALICE));
+	sigfillset(&set);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	take_hold();
+	REQUIRE(!request_signal(SIGRTMIN));
+	REQUIRE(!execl("/proc/self/exe", "api_signal", "count-signals", NULL));
+}
+
+TEST(next_program_gets_the_suspend_signal_once)
+{
+	EXPECT_EQ(SURVIVED, run(executes_with_blocked_signal, 0));
+}
+
 static void __attribute__((constructor)) continue_after_exec(int argc, char **argv)
 {
+	if (argc == 2 && !strcmp(argv[1], "count-signals")) {
+		int before = queued_signals(getpid());
+
+		lose_hold();
+		REQUIRE(queued_signals(getpid()) == before + 1);
+		_exit(0);
+	}
 	if (argc == 2 && !strcmp(argv[1], "await-leave")) {
 		end_change_and_await_leave();
 		_exit(0);

@@ -30,13 +30,7 @@ setup() {
 	start 1 leader leader lead ann "$dir/disk" && wait_for 10 logged leader leads &&
 		start 2 leader leader lead bob "$dir/disk" &&
 		wait_for 10 logged leader follows || return
-	for i in root user; do
-		sleep 1000 &
-		pid[$i]=$!
-	done
-	start 1 root lock_holder by-root "${pid[root]}" 0 &&
-		says 1 'not permitted' on 1 lock_holder by-user "${pid[user]}" 1000 &&
-		wait_for 10 logged root '^rank' && logged lock1 '^acquired'
+	logged lock1 '^acquired'
 }
 check 'the first member holds the lock' setup
 
@@ -58,10 +52,6 @@ one_leader() {
 		[ "$(uniq "$dir/leader.log" | xargs)" = 'ann follows bob leads' ]
 }
 check 'leader.c: the old leader follows before the new one leads' one_leader
-killed() { ! grep -q '^State:.[RS]' "/proc/${pid[$1]}/status"; }
-check 'the signal goes to the owner of the socket' wait_for 10 killed root
-survives() { ! killed "$1"; }
-check 'a user cannot signal a process of root' survives user
 
 rejoin() { link_heal "$1" && wait_for 40 logged "lock$1" '^rank 2 of 3'; }
 second_handover() { rejoin 1 && handover 2 3 && rejoin 2; }

@@ -135,7 +135,6 @@ static int tour(void)
 
 	MUST(setsockopt(a, SOL_GROUP, GROUP_OWNER, &owner, sizeof(owner)));
 	MUST(setsockopt(a, SOL_SOCKET, SO_TIMESTAMP, &on, sizeof(on)));
-	MUST(fcntl(a, F_SETOWN, getpid()));
 	/* SIGURG is ignored, in case the node is suspended. */
 	MUST(set_int(a, GROUP_SUSPEND_SIGNAL, SIGURG));
 	MUST(getsockname(a, (void *)&self, &len));

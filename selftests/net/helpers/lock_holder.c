@@ -3,13 +3,9 @@
  * lock_holder GROUP: hold a lock while this is the first member of GROUP. Print
  * "acquired" and "released" with the monotonic time in microseconds, and the
  * kind of each resumption. Only GROUP_SUSPEND_SIGNAL releases the lock.
- *
- * lock_holder GROUP PID UID: as user UID, ask for SIGKILL to process PID instead.
  */
-#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/signalfd.h>
 #include <poll.h>
@@ -54,7 +50,7 @@ int main(int argc, char **argv)
 	sigset_t set;
 	int fd, err;
 
-	if ((argc != 2 && argc != 4) || (argc == 4 && setuid(atoi(argv[3]))))
+	if (argc != 2)
 		return 2;
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	sigemptyset(&set);
@@ -64,9 +60,7 @@ int main(int argc, char **argv)
 	p[0].fd = signalfd(-1, &set, 0);
 	p[1].fd = fd;
 
-	if (argc == 4 && fcntl(fd, F_SETOWN, atoi(argv[2])))
-		return 2;
-	err = gsock_set_suspend_signal(fd, argc == 4 ? SIGKILL : SIGUSR1);
+	err = gsock_set_suspend_signal(fd, SIGUSR1);
 	if (err) {
 		fprintf(stderr, "lock_holder: %s\n", strerror(-err));
 		return 1;

@@ -281,7 +281,7 @@ class Group:
 
         The signal is sent before other nodes continue without this one, and does not
         wait behind unread messages. With signal.SIGKILL, a lock holder stops even if
-        it is busy. If the socket has an owner (F_SETOWN), that gets the signal.
+        it is busy.
         """
         self._call(c.set_suspend_signal, signum)
 

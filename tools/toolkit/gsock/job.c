@@ -586,8 +586,7 @@ static __attribute__((noreturn)) void supervise(struct job *job)
 	 * wakes a supervisor that is stopped (L3).
 	 */
 	for (i = 0; i < locks->n; i++)
-		if (fcntl(locks->fds[i], F_SETOWN, getpid()) ||
-		    gsock_set_suspend_signal(locks->fds[i], SIGCONT))
+		if (gsock_set_suspend_signal(locks->fds[i], SIGCONT))
 			err(EX_OSERR, "cannot tie the command to its locks");
 
 	if (locks->on_release)

@@ -1069,18 +1069,13 @@ int kit_set_hold(struct kit_sock *s, uint32_t flags)
 {
 	int err;
 
-	/* Only the owner of the socket can request SIGKILL. */
-	if (flags & GROUP_HOLD_KILL && !fcntl(s->watch.fd, F_GETOWN))
-		fcntl(s->watch.fd, F_SETOWN, getpid());
-
 	s->hold.flags = flags;
 	err = set_hold(s);
 	if (err == -EPERM && flags & GROUP_HOLD_KILL)
 		return kit_fail(
 			s->loop, err,
 			"the holder of %s could not be killed: take the "
-			"lock in the process that owns its socket, and "
-			"not in the host's init",
+			"lock in a process other than the host's init",
 			s->group.sgr_name);
 	return err && err != -EAGAIN ? describe(s, err) : err;
 }
