@@ -1,14 +1,13 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# check: extended
-# The attacks of api/hostile.c by a local user, on eleven nodes.
+# check: extended VMICOUNT=0
+# The attacks of api/hostile.c by a local user, on eleven nodes. One check bounds a delay by
+# the rate of a link, so the guest's processor must be fast enough to encrypt at that rate.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
 needs_guest 'it exhausts the limits of a user'
 
-# The cluster is plain, because one check bounds a delay by the rate of a link. With a key,
-# the guest's only processor would be the limit instead.
 cluster_up() {
 	local i
 	bridge_up
@@ -17,6 +16,7 @@ cluster_up() {
 		in_node "$i" gsockctl restore - <<-END || return
 			node set id $i cluster test bootstrap-expect 11
 			node set heartbeat $((100 * scale))ms detect $((1200 * scale))ms
+			key use $(cluster_key)
 			bearer add $(addr "$i") discover on
 		END
 	done
