@@ -134,7 +134,6 @@ req.cred_flags x1 Credential flags; req.gids u1 Further ids; req.trusted u4 Trus
 
 lossy.flags x1 Flags; report.time u8 Time of the request; report.sent u8 Bytes sent
 report.lossy u8 Bytes sent in LOSSY; report.received u8 Bytes received
-report.throttled u1 Sender is throttled
 bulk_port.kind u1 Kind; bulk_port.value u2 Port or path
 credit.limit u8 Limit or cost sent; credit.serial u4 Serial number
 credit.need u4 Blocked cost or window; credit.kind u1 Kind; credit.flags x1 Flags
@@ -570,7 +569,7 @@ local BODIES = {
 	ACK = acknowledgement,
 	STATUS = status,
 	LOSSY = 'group' .. STAMP .. 'seq lamport port dst_port lossy.flags zero zero zero',
-	REPORT = 'report.time report.sent report.lossy report.received report.throttled',
+	REPORT = 'report.time report.sent report.lossy report.received',
 	PORT = 'bulk_port.kind zero bulk_port.value',
 }
 for name in ('PREPARE PROMISE PROPOSE READY ACCEPT ACCEPTED INSTALL GET PART'):gmatch('%u+') do

@@ -154,21 +154,18 @@ struct gpe_credit_state {
  * @tx_bytes: gpe_pace.tx_bytes of the requester at that time
  * @lossy_bytes: likewise, gpe_pace.lossy_bytes
  * @rx_bytes: gpe_pace.rx_bytes of the replying node; 0 in a request
- * @throttled: the requester has a rate limit, and more data than it may send
  */
 struct gpe_report {
 	u64 sent_ns;
 	u64 tx_bytes;
 	u64 lossy_bytes;
 	u64 rx_bytes;
-	bool throttled;
 };
 
 /**
  * struct gpe_pace - traffic with one node in this epoch; owned by stream/pace.c
  * @tx_bytes, @rx_bytes: DATA, LOSSY and REPORT requests sent and received
  * @rx_stream_bytes: the part of @rx_bytes that is DATA
- * @peer_throttled_until: until then, the node counts as throttled by its rate limit
  * @request: the last request for a report
  * @sample, @sample_ns: the reply that ended the last loss sample; its arrival
  * @backlog: data has waited for a window or for the limit since @sample_ns
@@ -191,7 +188,6 @@ struct gpe_pace {
 	u64 tx_bytes;
 	u64 rx_bytes;
 	u64 rx_stream_bytes;
-	u64 peer_throttled_until;
 	struct gpe_report request;
 	struct gpe_report sample;
 	u64 sample_ns;

@@ -19,13 +19,6 @@
  * four times that rate to or from one node, in bytes/s.
  */
 #define GPE_BUSY_RATE 32000
-/*
- * A thin link is overloaded at a lower rate. So a link is also busy once a throttled
- * sender has got 7/8 of the minimum rate across it for several periods in a row. Heavy
- * loss leaves less of that rate, and lets a throttled sender exceed it only briefly.
- */
-#define GPE_STEADY_RATE 7000
-#define GPE_STEADY_PERIODS 5
 /* A link stays busy for this many detection times, in which its peers see the loss end. */
 #define GPE_BUSY_TIMES 3
 
@@ -112,12 +105,6 @@ bool gpe_loss_recent(const struct gpe_node *node, const struct gpe_path *p)
 	return p->loss.history & (BIT_ULL(GPE_LOSS_RECENT) - 1);
 }
 
-/* Return true if @bytes in @period are more than @rate, which is in bytes/s. */
-static bool gpe_exceeds_rate(u64 bytes, u64 period, u32 rate)
-{
-	return bytes > div_u64(period, 1000 * GPE_MS / rate);
-}
-
 /* End a @period of measurement on @p. Return true if its streams make the link busy. */
 static bool gpe_loss_measure_load(const struct gpe_ctx *ctx, struct gpe_path *p,
 				  u64 period)
@@ -130,20 +117,12 @@ static bool gpe_loss_measure_load(const struct gpe_ctx *ctx, struct gpe_path *p,
 	/* The counters start again with each epoch. */
 	u64 sent = tx_bytes - min(loss->tx_bytes, tx_bytes);
 	u64 received = rx_bytes - min(loss->rx_bytes, rx_bytes);
-	/* A light load gets through a faulty link too, but does not overload any. */
-	bool throttled = ctx->now < pace->peer_throttled_until;
+	u64 busy_bytes = div_u64(period, 1000 * GPE_MS / GPE_BUSY_RATE);
 
 	loss->tx_bytes = tx_bytes;
 	loss->rx_bytes = rx_bytes;
 
-	if (!throttled || !gpe_exceeds_rate(received, period, GPE_STEADY_RATE))
-		loss->steady_periods = 0;
-	else if (loss->steady_periods < GPE_STEADY_PERIODS)
-		loss->steady_periods++;
-
-	if (loss->steady_periods == GPE_STEADY_PERIODS)
-		return true;
-	return gpe_exceeds_rate(max(sent, received), period, GPE_BUSY_RATE);
+	return max(sent, received) > busy_bytes;
 }
 
 void gpe_loss_tick(struct gpe_node *node)

@@ -20,7 +20,6 @@ struct gpe_path;
  * @tx_bytes, @rx_bytes: what streams had sent and received at gpe_link_load.measured_ns
  * @history: a bit for each finished sample, set if it was lost; bit 0 is the last
  * @samples: the valid bits of @history, at most GPE_LOSS_SAMPLES
- * @steady_periods: successive periods of measurement with data from a throttled sender
  * @bypassed: the last reply has come directly, while the samples take a detour
  *
  * This describes the link, so it outlasts a node's incarnations.
@@ -33,7 +32,6 @@ struct gpe_path_loss {
 	u64 rx_bytes;
 	u64 history;
 	u32 samples;
-	u32 steady_periods;
 	bool bypassed;
 };
 

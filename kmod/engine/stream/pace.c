@@ -42,8 +42,6 @@
 #define GPE_PACE_FAST 2000000
 /* The limit ends after this time without a sample, or when it reaches U32_MAX. */
 #define GPE_PACE_KEEP_NS (5000 * GPE_MS)
-/* A request marks its sender as throttled for several requests at the minimum rate. */
-#define GPE_PACE_THROTTLED_NS (2500 * GPE_MS)
 /* This many requests in a row are hardly lost at random. */
 #define GPE_PACE_NO_FEEDBACK 6
 /* Minimum rate, bytes/s. */
@@ -142,7 +140,6 @@ static void gpe_report_request(struct gpe_ctx *ctx, u32 rank)
 	p->request.sent_ns = ctx->now;
 	p->request.tx_bytes = p->tx_bytes;
 	p->request.lossy_bytes = p->lossy_bytes;
-	p->request.throttled = p->backlog && gpe_set_has(ctx->paced, rank);
 	gpe_report_send(ctx, rank, &p->request);
 }
 
@@ -548,12 +545,7 @@ void gpe_pace_rx_report(struct gpe_ctx *ctx, const struct gpe_pkt *pkt)
 		return;
 	}
 
-	/* It is a request. The failure detector needs to know of a throttled sender. */
-	if (pkt->report.throttled)
-		ctx->pace[rank].peer_throttled_until =
-			ctx->now + GPE_PACE_THROTTLED_NS;
-
-	/* Echo the request, with the bytes that have arrived so far. */
+	/* It is a request. Echo it, with the bytes that have arrived so far. */
 	ctx->pace[rank].rx_bytes += pkt->len;
 	reply.rx_bytes = ctx->pace[rank].rx_bytes;
 	gpe_report_send(ctx, rank, &reply);

@@ -220,7 +220,6 @@ struct gpe_w_report {
 	__be64 tx_bytes;
 	__be64 lossy_bytes;
 	__be64 rx_bytes;
-	u8 throttled; /* 0 or 1 */
 } __packed;
 
 struct gpe_w_port {

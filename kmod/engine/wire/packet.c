@@ -1035,7 +1035,6 @@ u32 gpe_wire_report(u8 *p, const struct gpe_report *r)
 	w->tx_bytes = cpu_to_be64(r->tx_bytes);
 	w->lossy_bytes = cpu_to_be64(r->lossy_bytes);
 	w->rx_bytes = cpu_to_be64(r->rx_bytes);
-	w->throttled = r->throttled;
 	return sizeof(*w);
 }
 
@@ -1045,14 +1044,11 @@ static int gpe_decode_report(const u8 *p, u32 len, struct gpe_report *r)
 
 	if (len != sizeof(*w))
 		return GPE_BAD(SHORT);
-	if (w->throttled > 1)
-		return GPE_BAD(MALFORMED);
 
 	r->sent_ns = be64_to_cpu(w->sent_ns);
 	r->tx_bytes = be64_to_cpu(w->tx_bytes);
 	r->lossy_bytes = be64_to_cpu(w->lossy_bytes);
 	r->rx_bytes = be64_to_cpu(w->rx_bytes);
-	r->throttled = w->throttled;
 	return 0;
 }
 

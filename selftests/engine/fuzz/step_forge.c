@@ -618,7 +618,6 @@ static void forge_report(struct forger *f)
 	report.tx_bytes = about(f, pace->tx_bytes);
 	report.lossy_bytes = about(f, pace->lossy_bytes);
 	report.rx_bytes = about(f, pace->tx_bytes >> draw(f, 64));
-	report.throttled = draw(f, 2);
 	forge_begin(f, GPE_PK_REPORT);
 	f->len += gpe_wire_report(f->hdr + f->len, &report);
 	forge_send(f, 0, false);

@@ -83,8 +83,8 @@ sed 's/^/# /' "$logs/beside"
 drain beside
 
 # A queue of one datagram makes the token bucket a policer. Heartbeats and probes may
-# take half of its rate, and the minimum rate of pacing carries 7 items a second.
-policer() { port tbf rate 200kbit burst 4k limit 1500; }
+# take a fifth of its rate, and the minimum rate of pacing carries 7 items a second.
+policer() { port tbf rate 512kbit burst 4k limit 1500; }
 
 is_limited() { [ "$(counter 1 rate_cuts)" -gt "$cuts" ]; }
 forwarded() { tc -s qdisc show dev v3 | awk '$1 == "Sent" { print $2; exit }'; }
@@ -93,14 +93,14 @@ policer
 cuts=$(counter 1 rate_cuts)
 offer policed total 1000 200 20 &
 pid[offer]=$!
-check '200 kbit/s, no queue: the rate is limited' wait_for 10 is_limited
+check '512 kbit/s, no queue: the rate is limited' wait_for 10 is_limited
 early=$(($(counter 1 tx_retransmits) - retransmits))
 bytes=$(forwarded) began=${EPOCHREALTIME/./}
 wait "${pid[offer]}"
 bytes=$(($(forwarded) - bytes)) us=$((${EPOCHREALTIME/./} - began))
-check '200 kbit/s, no queue: no node is suspected or suspended' undisturbed policed
-check '200 kbit/s, no queue: few items are retransmitted' efficient 100 500
-sed "s/.*/# &, $early of them before the limit; $((bytes * 4000 / us)) % of the rate/" \
+check '512 kbit/s, no queue: no node is suspected or suspended' undisturbed policed
+check '512 kbit/s, no queue: few items are retransmitted' efficient 100 500
+sed "s/.*/# &, $early of them before the limit; $((100 * bytes * 8000 / us / 512)) % of the rate/" \
 	"$logs/figures"
 
 # The two fragments of a message form one GSO packet, which never fits into that queue.
@@ -136,7 +136,7 @@ if [ "${VOLUME_DIV:-1}" = 1 ]; then
 	drain fragments
 	for round in 1 2 3; do
 		nodes_down && cluster
-		check "200 kbit/s from the start: no node is suspended ($round)" policer_is_found $round
+		check "512 kbit/s from the start: no node is suspended ($round)" policer_is_found $round
 		drain "start$round"
 	done
 	nodes_down && cluster

@@ -735,10 +735,6 @@
 	  "best-effort traffic keeps a lossy node in the view")                \
 	X(OVERLOAD_EXCLUDES, "Loss rate", "disruption",                        \
 	  "loss by overload counts as a fault")                                \
-	X(THIN_OVERLOAD_EXCLUDES, "Loss rate", "congestion",                   \
-	  "overload below 256 kbit/s counts as a fault")                       \
-	X(LIGHT_LOAD_EXCUSES, "Loss rate", "V11",                              \
-	  "a light load keeps a lossy node in the view")                       \
 	X(HOLDDOWN_EXCLUDES, "Recovery", "progress",                           \
 	  "a node that is well again is excluded during its hold-down")        \
 	X(SLOW_READMITTED, "Recovery", "disruption",                           \

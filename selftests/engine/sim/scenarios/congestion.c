@@ -14,6 +14,7 @@
 
 enum { BULK, OTHER }; /* the groups */
 enum { MSG_LEN = 1000, KBIT = 1000 / 8, MBIT = 1000 * KBIT };
+enum { MIN_LINK_RATE = 512 * KBIT }; /* what networks.rst requires */
 
 /**
  * struct load - what the applications offer, and what the slow node has received
@@ -338,7 +339,7 @@ static void slow_policer(void)
 			     .ms = 1000 };
 
 	form_groups();
-	*slow_port() = (struct sim_port){ .rate = 200 * KBIT,
+	*slow_port() = (struct sim_port){ .rate = MIN_LINK_RATE,
 					  .burst = between(2, 10) * 1500 };
 	offer(&load);
 	at_most(load.retransmits, 700, "retransmissions until pacing begins");
@@ -358,7 +359,7 @@ static void one_datagram_queue(void)
 
 	sim_delays(SIM_MS / 10);
 	form_groups();
-	*slow_port() = (struct sim_port){ .rate = between(180, 200) * KBIT,
+	*slow_port() = (struct sim_port){ .rate = MIN_LINK_RATE,
 					  .burst = 4096,
 					  .queue = 1500,
 					  .stores_whole = true };
@@ -380,7 +381,7 @@ static void policer_no_reports(void)
 
 	sim_delays(SIM_MS / 10);
 	form_groups();
-	*slow_port() = (struct sim_port){ .rate = 200 * KBIT, .burst = 4500 };
+	*slow_port() = (struct sim_port){ .rate = MIN_LINK_RATE, .burst = 4500 };
 	tap(0, slow_node(), GPE_PK_REPORT, SIM_DROP);
 	offer(&load);
 	load.ms = 3000;
@@ -438,7 +439,7 @@ static void lossy_policer(void)
 	struct sim_port *port = slow_port();
 
 	form_groups();
-	*port = (struct sim_port){ .rate = between(200, 2000) * KBIT,
+	*port = (struct sim_port){ .rate = between(MIN_LINK_RATE, 2 * MBIT),
 				   .burst = between(2, 10) * 1500 };
 	offer(&load);
 	at_most(port->dropped, 1000 + port->passed / 4,
@@ -608,7 +609,7 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  heartbeat_amid_queue },
 	{ "short-queue", "senders saturate 2 Mbit/s with a short queue", 2, 4,
 	  short_queue },
-	{ "slow-policer", "a sender saturates a policer of 200 kbit/s", 2, 3,
+	{ "slow-policer", "a sender saturates a policer of 512 kbit/s", 2, 3,
 	  slow_policer },
 	{ "one-datagram-queue", "a thin, busy port queues one datagram", 3, 3,
 	  one_datagram_queue },

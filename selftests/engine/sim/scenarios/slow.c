@@ -698,7 +698,7 @@ static void lossy_junior(void)
 	lossy_node(S.n_nodes - 1);
 }
 
-/* A steady stream that its sender does not have to throttle is no excuse for loss. */
+/* A light, steady stream is no excuse for loss. */
 static void lossy_light_load(void)
 {
 	u32 lossy, rest, i;

@@ -202,8 +202,6 @@ static const struct {
 	{ "BEST_EFFORT_EXCUSES", "lossy-best-effort" },
 	{ "TRIAL_REVEALS_LOSS", "relay-distant" },
 	{ "OVERLOAD_EXCLUDES", "thin-link" },
-	{ "THIN_OVERLOAD_EXCLUDES", "one-datagram-queue" },
-	{ "LIGHT_LOAD_EXCUSES", "lossy-light-load" },
 	{ "SLOW_READMITTED", "slow-excluded" },
 	{ "RELAPSE_IGNORED", "slow-relapses" },
 	{ "FLUSH_UNLIMITED", "slow-flush" },
