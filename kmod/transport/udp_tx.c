@@ -397,6 +397,22 @@ static bool gsk_udp_bulk_port_works(struct gsk_peer *peer)
 	return false;
 }
 
+/*
+ * Keep all packets of the flow @hash in one queue of the qdisc and of the device.
+ *
+ * Transmit packet steering (XPS) selects the device's queue by the sending CPU, and a
+ * node sends from any CPU, so its packets would overtake each other. A flow has no
+ * connected socket to remember its queue. It therefore names a fixed CPU, counted
+ * from 1. If that CPU has no queue, the stack selects one by the hash.
+ */
+static void gsk_udp_set_flow(struct sk_buff *skb, u32 hash)
+{
+	skb_set_hash(skb, hash, PKT_HASH_TYPE_L4);
+#ifdef CONFIG_XPS
+	skb->sender_cpu = 1 + reciprocal_scale(hash, nr_cpu_ids);
+#endif
+}
+
 /* Give @skb and @out the marks of the traffic class of @skb. */
 static void gsk_udp_classify(struct gsk_udp_out *out, struct sk_buff *skb)
 {
@@ -409,7 +425,7 @@ static void gsk_udp_classify(struct gsk_udp_out *out, struct sk_buff *skb)
 	if (!cb->bulk) {
 		out->tos = READ_ONCE(gn->dscp) << GSK_DSCP_SHIFT;
 		out->label = 0;
-		skb_set_hash(skb, hash & ~GSK_HASH_BULK, PKT_HASH_TYPE_L4);
+		gsk_udp_set_flow(skb, hash & ~GSK_HASH_BULK);
 		return;
 	}
 
@@ -418,7 +434,7 @@ static void gsk_udp_classify(struct gsk_udp_out *out, struct sk_buff *skb)
 	/* Labels that no socket has leased are in the upper half of the range. */
 	out->label = (htonl(hash) & IPV6_FLOWLABEL_MASK) |
 		     IPV6_FLOWLABEL_STATELESS_FLAG;
-	skb_set_hash(skb, hash, PKT_HASH_TYPE_L4);
+	gsk_udp_set_flow(skb, hash);
 
 	bulk_port = READ_ONCE(gn->bearers->bulk_port);
 	if (bulk_port && (cb->port_probe || gsk_udp_bulk_port_works(out->peer)))
