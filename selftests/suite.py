@@ -212,6 +212,12 @@ def chaos_guest(kernel, name, seconds, **more):
                  'build/checker', **more)
 
 
+def cards_on_hub(*models):
+    """QEMU's options for a network card of each model, all connected to each other."""
+    return ' '.join(f'-netdev hubport,id=card{i},hubid=0 -device {model},netdev=card{i},romfile='
+                    for i, model in enumerate(models))
+
+
 def own_guests(kernel):
     """The tests that do not share a guest."""
     load_seconds = os.environ.get('LOAD_SECONDS', 120)
@@ -231,6 +237,9 @@ def own_guests(kernel):
         guest(kernel, 'capture', 'POLL_MS=200 bash /selftests/net/transport/capture.sh', COUNTED,
               f'selftests/vm/vmrun.sh && selftests/lib/decode_capture.py build/vm/{kernel}-capture.out'
               f' && selftests/lib/dissect_capture.py build/vm/{kernel}-capture.out'),
+        guest(kernel, 'cards', 'POLL_MS=200 bash /selftests/net/transport/cards.sh',
+              {**COUNTED, 'VMMODULES': 'vmxnet3',
+               'VMQEMU': cards_on_hub('virtio-net-pci', 'vmxnet3')}),
         guest(kernel, 'inspect', 'POLL_MS=200 /selftests/net/run.sh inspect.sh no_ipv6.sh',
               {**COUNTED, 'VMAPPEND': 'ipv6.disable=1',
                'VMFILES': '/usr/bin/ss /usr/bin/strace kmod/docs/ABI'}),

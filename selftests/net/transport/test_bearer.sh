@@ -264,7 +264,7 @@ test_link() {
 	check 'corrupt datagrams are counted in InCsumErrors' detects_corruption
 	netem limit 100000
 	for n in $nodes; do
-		in_node "$n" offload eth0 off
+		in_node "$n" offload eth0 off tx rx
 	done
 	check 'without checksum offload, all checksums are valid' checksums_are_valid
 	netem corrupt 5%
