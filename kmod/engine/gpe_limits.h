@@ -367,8 +367,9 @@ enum {
  */
 #define GPE_NACKS_PROMPT 6
 #define GPE_NACK_BACKOFF_MAX 6
-/* Reordering window: a missing item counts as lost only after this time. */
-#define GPE_REORDER_NS (250 * 1000ULL)
+/* Bounds of the reordering window, after which a missing item counts as lost. */
+#define GPE_REORDER_MIN_NS (250 * 1000ULL)
+#define GPE_REORDER_MAX_NS (10 * GPE_MS)
 /* Received items that trigger an immediate ACK. */
 #define GPE_ACK_EVERY 32
 /* The same while the rest of a message is on its way; see gpe_ack_held(). */

@@ -54,6 +54,21 @@ struct gpe_peerack {
 };
 
 /**
+ * struct gpe_reorder - how much the path of a stream reorders; see retransmit.c
+ * @number: packet number of the reference, a recent DATA packet that has opened a
+ *	gap; 0: none
+ * @arrived_ns: when the reference arrived
+ * @window_ns: the reordering window, if that is above GPE_REORDER_MIN_NS
+ * @rank: the node that has sent or forwarded the reference, and so numbered it
+ */
+struct gpe_reorder {
+	u64 number;
+	u64 arrived_ns;
+	u32 window_ns;
+	u16 rank;
+};
+
+/**
  * struct gpe_stream - the items of one sender in one region
  * @msgs: messages in sequence order, kept until both stable and dispatched
  * @hint: the message that was looked up last
@@ -85,6 +100,7 @@ struct gpe_peerack {
  * @nack_covered: the highest item that the last NACK has covered, or that the first
  *	NACK of a new gap will cover
  * @nacks: NACKs sent since the last new item arrived
+ * @reorder: decides how long a gap lasts before its first NACK
  * @mcast_score: not 0 while this node is a listener; see tree.c
  * @mcast_first, @mcast_holddown: the item that made it one; when it may be one again
  * @mcast_repaired: the highest item whose repair has lowered @mcast_score
@@ -120,6 +136,7 @@ struct gpe_stream {
 	u64 nack_high;
 	u64 nack_at;
 	u64 nack_covered;
+	struct gpe_reorder reorder;
 	u64 mcast_first;
 	u64 mcast_repaired;
 	u64 mcast_holddown;

@@ -5,6 +5,12 @@
  * A receiver has all items up to gpe_stream.cum, and knows that those up to
  * gpe_stream.top exist. Its ACKs list the gaps between them as NACK ranges. The
  * sender keeps a struct gpe_peerack for each receiver.
+ *
+ * A gap is NACKed when it has outlasted the reordering window. As in RACK
+ * (RFC 8985, 6.2), reordering widens that window up to a bound, and loss recovery
+ * narrows it again. RACK has to infer reordering from duplicates. Here it can be
+ * measured, because a retransmission has a new packet number: a packet that arrives
+ * after one with a higher number was overtaken by at least the time between them.
  */
 #include "stream/retransmit.h"
 #include "base/epoch.h"
@@ -16,6 +22,44 @@
 
 /* Maximum of gpe_peerack.backoff; the interval doubles every second step. */
 #define GPE_RTX_BACKOFF_MAX 20
+/* The reordering window exceeds the measured delay by this share of it. */
+#define GPE_REORDER_MARGIN_SHARE 4
+/* Each NACK narrows the window by this share. */
+#define GPE_REORDER_DECAY_SHARE 16
+
+static u64 gpe_reorder_window(const struct gpe_stream *s)
+{
+	return max_t(u64, s->reorder.window_ns, GPE_REORDER_MIN_NS);
+}
+
+void gpe_reorder_sample(const struct gpe_ctx *ctx, struct gpe_stream *s,
+			const struct gpe_pkt *pkt)
+{
+	struct gpe_reorder *reorder = &s->reorder;
+	u64 elapsed = ctx->now - reorder->arrived_ns;
+	bool opens_gap = pkt->data.base > s->top;
+	u64 window;
+
+	/* A reference must outlast the window to show that the window is too narrow. */
+	if (opens_gap && elapsed > 2 * gpe_reorder_window(s)) {
+		reorder->number = pkt->number;
+		reorder->rank = pkt->rank;
+		reorder->arrived_ns = ctx->now;
+		return;
+	}
+
+	/* Only a packet that the reference has overtaken is a sample. */
+	if (pkt->rank != reorder->rank || pkt->number >= reorder->number)
+		return;
+
+	/* Not even the widest window would have waited for this packet. */
+	if (elapsed > GPE_REORDER_MAX_NS)
+		return;
+
+	window = elapsed + elapsed / GPE_REORDER_MARGIN_SHARE;
+	if (window > reorder->window_ns)
+		reorder->window_ns = min_t(u64, window, GPE_REORDER_MAX_NS);
+}
 
 bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		  struct gpe_stream *s)
@@ -27,7 +71,7 @@ bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (s->nack_covered <= s->cum) {
 		s->nack_high = s->top;
 		s->nack_covered = s->top;
-		s->nack_at = ctx->now + GPE_REORDER_NS;
+		s->nack_at = ctx->now + gpe_reorder_window(s);
 	}
 
 	if (ctx->now >= s->nack_at)
@@ -67,6 +111,9 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	s->nack_covered = s->nack_high;
 	s->nack_high = s->top;
 
+	/* If this NACK is needless, the late packet will widen the window again. */
+	s->reorder.window_ns -= s->reorder.window_ns / GPE_REORDER_DECAY_SHARE;
+
 	/*
 	 * NACKs without effect back off, or they would flood the reverse path
 	 * while a retransmission waits for pacing.
@@ -75,6 +122,9 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		s->nacks++;
 	if (s->nacks > GPE_NACKS_PROMPT)
 		interval <<= s->nacks - GPE_NACKS_PROMPT;
+
+	/* The next NACK also covers the gaps that have only just opened. */
+	interval = max(interval, gpe_reorder_window(s));
 
 	/* The retransmission cannot arrive in less than a round trip. */
 	s->nack_at = ctx->now + max(interval, gpe_nack_rtt(ctx, rgn, rank));

@@ -6,6 +6,7 @@
 #include "gpe.h"
 
 struct gpe_peerack;
+struct gpe_pkt;
 struct gpe_pkt_ack;
 struct gpe_range;
 struct gpe_region;
@@ -13,12 +14,17 @@ struct gpe_ctx;
 struct gpe_stream;
 
 /*
+ * Adapt the reordering window of @s to the DATA packet @pkt, which is out of
+ * sequence. Call this before the items of @pkt are stored.
+ */
+void gpe_reorder_sample(const struct gpe_ctx *ctx, struct gpe_stream *s,
+			const struct gpe_pkt *pkt);
+/*
  * Return true if a NACK for @s is due. If one will be due later, lower
  * gpe_region.ack_at to that time.
  *
  * A gap may be caused by reordering, as on multipath networks, so it is NACKed
- * only after it has lasted for GPE_REORDER_NS (a fixed form of the reordering
- * window of RFC 8985).
+ * only after it has lasted for the stream's reordering window.
  */
 bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 		  struct gpe_stream *s);

@@ -237,7 +237,7 @@ void sim_delays(u64 ns)
 
 static u64 latency(struct sim_node *n, const struct sim_link *l)
 {
-	u64 ns = l->delay + l->slow_ns + sim_draw(&n->rng, 200000);
+	u64 ns = l->delay + l->slow_ns + sim_draw(&n->rng, 200000 + l->jitter);
 
 	if (S.faults && sim_node_chance(n, S.mix.reorder))
 		ns += sim_draw(&n->rng, 20) * SIM_MS;

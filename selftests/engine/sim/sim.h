@@ -243,6 +243,7 @@ struct sim_link {
 	u32 unclamped; /* @mtu before a PMTU clamp; 0: none */
 	u32 pmtu; /* larger IP fragments are silently dropped; 0: no limit */
 	u32 delay;	/* one-way delay, ns */
+	u32 jitter; /* further random delay of each packet, at most this, ns */
 	u64 slow_ns; /* further delay, while the link or a node is slow */
 	u32 drop_types;	/* mask of packet types with extra loss */
 	u32 drop_rate;	/* loss per 1000 of the types in @drop_types */

@@ -72,7 +72,7 @@ static u64 retransmits_after(u64 ns)
 static void gpe_nack_due__reordering_is_not_loss(void **state)
 {
 	(void)state;
-	assert_int_equal(retransmits_after(GPE_REORDER_NS / 2), 0);
+	assert_int_equal(retransmits_after(GPE_REORDER_MIN_NS / 2), 0);
 	assert_int_equal(retransmits_after(10 * U_MS), 1);
 }
 
@@ -84,7 +84,7 @@ static void gpe_nack_list__one_nack_per_gap(void **state)
 	net->filter = count_acks;
 	u_push(net, s[0], GPE_FIFO, 100, 1);
 	u_push(net, s[0], GPE_FIFO, 100, 2);
-	u_run(net, GPE_REORDER_NS + 350000);
+	u_run(net, GPE_REORDER_MIN_NS + 350000);
 
 	/* One NACK, and the ACK for the retransmission. */
 	assert_int_equal(net->filter_arg - 1, 2);
@@ -108,15 +108,66 @@ static void gpe_nack_due__next_gap_follows_the_repair(void **state)
 
 	(void)state;
 	open_gap(net, 1);
-	u_run(net, GPE_REORDER_NS / 2);
+	u_run(net, GPE_REORDER_MIN_NS / 2);
 	open_gap(net, 3);
 
 	u_wait(net, u_got(s[1], 2), 100);
 	assert_false(u_got(s[1], 4));
 	repaired = net->now;
 	u_wait(net, u_got(s[1], 4), 100);
-	assert_in_range(net->now - repaired, GPE_REORDER_NS,
-			2 * GPE_REORDER_NS);
+	assert_in_range(net->now - repaired, GPE_REORDER_MIN_NS,
+			2 * GPE_REORDER_MIN_NS);
+	u_free(net);
+}
+
+/* Send a message that takes @ns longer, and one that overtakes it. */
+static void overtake(struct u_net *net, u64 tag, u64 ns)
+{
+	net->filter = delay_next;
+	net->filter_arg = ns;
+	u_send_slept(net, s[0], GPE_FIFO, 100, tag);
+	u_send_slept(net, s[0], GPE_FIFO, 100, tag + 1);
+	u_run(net, 100 * U_MS);
+}
+
+/* Lose message @tag, which is the next one, and return how long its repair takes. */
+static u64 repair_time(struct u_net *net, u64 tag)
+{
+	u64 began;
+
+	u_run(net, 30 * U_MS);
+	open_gap(net, tag);
+	began = net->now;
+	u_wait(net, u_got(s[1], tag + 1), 100);
+	return net->now - began;
+}
+
+static void gpe_reorder_sample__window_is_bounded(void **state)
+{
+	struct u_net *net = cluster(2);
+
+	(void)state;
+	overtake(net, 1, 2 * GPE_REORDER_MAX_NS);
+	assert_in_range(repair_time(net, 3), GPE_REORDER_MIN_NS, U_MS);
+
+	overtake(net, 5, GPE_REORDER_MAX_NS - U_MS / 2);
+	assert_in_range(repair_time(net, 7), GPE_REORDER_MAX_NS,
+			GPE_REORDER_MAX_NS + U_MS);
+	u_free(net);
+}
+
+static void gpe_nack_list__loss_narrows_the_window(void **state)
+{
+	struct u_net *net = cluster(2);
+	u64 tag;
+
+	(void)state;
+	overtake(net, 1, 2 * U_MS);
+	assert_in_range(repair_time(net, 3), 2 * U_MS, 4 * U_MS);
+
+	for (tag = 5; tag < 85; tag += 2)
+		repair_time(net, tag);
+	assert_in_range(repair_time(net, tag), GPE_REORDER_MIN_NS, U_MS);
 	u_free(net);
 }
 
@@ -150,7 +201,7 @@ static void gpe_rx_items__closed_gap_is_acked_at_once(void **state)
 	(void)state;
 	open_gap(net, 1);
 	u_wait(net, u_got(s[1], 2), 100);
-	u_run(net, GPE_REORDER_NS);
+	u_run(net, GPE_REORDER_MIN_NS);
 	assert_int_equal(rgn->own->stable, rgn->own->top);
 	u_free(net);
 }
@@ -222,6 +273,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_nack_due__reordering_is_not_loss),
+		cmocka_unit_test(gpe_reorder_sample__window_is_bounded),
+		cmocka_unit_test(gpe_nack_list__loss_narrows_the_window),
 		cmocka_unit_test(gpe_nack_list__one_nack_per_gap),
 		cmocka_unit_test(gpe_nack_due__next_gap_follows_the_repair),
 		cmocka_unit_test(gpe_nack_list__obsolete_estimate_is_ignored),

@@ -945,6 +945,8 @@
 	  "a departure overtakes messages that are held back")                 \
 	X(LEAVE_BEFORE_REPLIES, "Last replies", "V13",                         \
 	  "a member leaves with a reply in flight")                            \
+	X(FIXED_REORDER_WINDOW, "Retransmission", "congestion",                \
+	  "the reordering window does not adapt to the path")                  \
 	X(NO_REORDER_WINDOW, "Retransmission", "retransmits",                  \
 	  "a gap is NACKed immediately")                                       \
 	X(NO_RETRANSMIT_BACKOFF, "Retransmission", "retransmits",              \

@@ -465,6 +465,21 @@ static void random_loss(void)
 	at_least(load.bytes_per_s, 11500000, "bytes delivered per second");
 }
 
+/* The path loses nothing, so each retransmission is needless. */
+static void reordering_path(void)
+{
+	struct load load = {
+		.senders = bit(0), .level = GPE_TOTAL, .gap_us = 100, .ms = 1000
+	};
+
+	sim_delays(SIM_MS / 10);
+	form_groups();
+	S.link[0][slow_node()].jitter = between(1, 5) * SIM_MS;
+	offer(&load);
+	at_most(load.retransmits, load.items / 50, "retransmissions");
+	at_least(load.bytes_per_s, 8000000, "bytes delivered per second");
+}
+
 /* A low limit must end although the network now loses packets at random. */
 static void policer_then_loss(void)
 {
@@ -623,6 +638,8 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  lossy_policer },
 	{ "random-loss", "a fast network loses a tenth of all packets", 3, 3,
 	  random_loss },
+	{ "reordering-path", "a path reorders packets by up to 5 ms", 2, 3,
+	  reordering_path },
 	{ "policer-then-loss", "random loss follows a policer", 2, 3,
 	  policer_then_loss },
 	{ "window-hog", "one user keeps the send window full", 2, 2,

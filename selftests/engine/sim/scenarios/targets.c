@@ -272,6 +272,7 @@ static const struct {
 	{ "LEAVE_BEFORE_RECEIPT", "client-leaves" },
 	{ "LEAVE_BEFORE_REPLIES", "last-reply" },
 	{ "LEAVE_BEFORE_UNICASTS", "client-leaves" },
+	{ "FIXED_REORDER_WINDOW", "reordering-path" },
 	{ "NO_REORDER_WINDOW", "pmtu-black-hole" },
 	{ "MARKER_NEEDS_CREDIT", "stopped-consumer" },
 	{ "UNATTRIBUTED_IGNORED", "unread-rejoin" },
