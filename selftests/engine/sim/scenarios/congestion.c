@@ -347,6 +347,9 @@ static void slow_policer(void)
 	offer(&load);
 	at_most(load.retransmits, load.items / 3, "retransmissions");
 	expect_utilisation(&load, 35);
+
+	/* Requests for credit have to slow down with the data. */
+	at_most(slow_port()->passed, 4 * load.items, "packets forwarded");
 }
 
 /* While a datagram waits in the queue of the port, the probes find no room there. */
@@ -388,8 +391,10 @@ static void policer_no_reports(void)
 	offer(&load);
 	at_most(load.retransmits, 60, "retransmissions");
 	tap_end();
-	offer(&load);
+
+	/* The limit first has to grow from its minimum, an eighth of the port's rate. */
 	load.ms = 10000;
+	offer(&load);
 	offer(&load);
 	expect_utilisation(&load, 35);
 }
