@@ -36,6 +36,11 @@ struct gsock_loop;
 
 /* gsock_loop_options.flags: create and require encrypted groups; see GROUP_SECURE. */
 #define GSOCK_LOOP_SECURE 1
+/*
+ * gsock_loop_options.flags: close the loop's group sockets in the child of fork(2), so
+ * that no child keeps a lock or a membership alive. The child must not free the objects.
+ */
+#define GSOCK_LOOP_CLOFORK 2
 
 /**
  * struct gsock_loop_options - settings for all objects of a loop; 0 is the default

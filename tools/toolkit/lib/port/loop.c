@@ -402,7 +402,8 @@ int gsock_loop_new(struct gsock_loop **out,
 	err = copy_sized(&options, sizeof(options), given);
 	if (err)
 		return err;
-	if (options.mode & ~0666 || options.flags & ~GSOCK_LOOP_SECURE)
+	if (options.mode & ~0666 ||
+	    options.flags & ~(GSOCK_LOOP_SECURE | GSOCK_LOOP_CLOFORK))
 		return -EINVAL;
 
 	loop = calloc(1, sizeof(*loop));

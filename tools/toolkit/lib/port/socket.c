@@ -20,6 +20,7 @@
 #include <unistd.h>
 #include <gsock.h>
 #include "port/backlog.h"
+#include "port/clofork.h"
 #include "port/inspect.h"
 #include "port/local.h"
 #include "port/loop.h"
@@ -609,12 +610,27 @@ static int check_joined(struct kit_sock *s)
 	return narrow_mode(s, &owner);
 }
 
+static bool closes_on_fork(const struct kit_sock *s)
+{
+	return s->loop->options.flags & GSOCK_LOOP_CLOFORK;
+}
+
+/* Close a descriptor from open_fd(). */
+static void close_fd(const struct kit_sock *s, int fd)
+{
+	if (closes_on_fork(s))
+		clofork_close(fd);
+	else
+		close(fd);
+}
+
 /* Open a descriptor with the socket's properties and trust. Return it, or -errno. */
 static int open_fd(const struct kit_sock *s)
 {
 	struct group_owner owner = { s->loop->options.owner, -1, -1 };
 	int type = s->dgram ? SOCK_DGRAM : SOCK_SEQPACKET;
-	int fd = gsock_open(type | SOCK_NONBLOCK | SOCK_CLOEXEC);
+	int flags = type | SOCK_NONBLOCK | SOCK_CLOEXEC;
+	int fd = closes_on_fork(s) ? clofork_open(flags) : gsock_open(flags);
 	int err;
 
 	if (fd < 0)
@@ -624,7 +640,7 @@ static int open_fd(const struct kit_sock *s)
 	if (!err && owner.uid)
 		err = gsock_set_owner(fd, &owner, sizeof(owner));
 	if (err) {
-		close(fd);
+		close_fd(s, fd);
 		return err;
 	}
 	return fd;
@@ -645,7 +661,7 @@ static int start_polling(struct kit_sock *s)
 	fd = open_fd(s);
 	if (fd < 0)
 		return fd;
-	close(s->watch.fd);
+	close_fd(s, s->watch.fd);
 	s->watch.fd = fd;
 	s->client = true;
 
@@ -849,7 +865,7 @@ static int join_again(struct kit_sock *s)
 	if (fd < 0)
 		return fd;
 	err = dup3(fd, s->watch.fd, O_CLOEXEC) < 0 ? -errno : 0;
-	close(fd);
+	close_fd(s, fd);
 	return err ? err : join(s);
 }
 
@@ -970,7 +986,7 @@ void kit_close(struct kit_sock *s)
 	kit_timer_stop(s->loop, &s->poll_timer);
 	kit_watch(s->loop, &s->watch, 0);
 
-	close(s->watch.fd);
+	close_fd(s, s->watch.fd);
 	s->watch.fd = -1;
 	s->ended = true;
 
