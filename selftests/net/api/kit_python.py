@@ -143,6 +143,25 @@ def test_child_does_not_close_the_lock_of_its_parent():
         refused(errno.EAGAIN, take, "a", timeout=0)
 
 
+def test_child_does_not_keep_the_lock_of_its_dead_parent():
+    read, write = os.pipe()
+    if not (parent := os.fork()):
+        try:
+            os.close(write)
+            with gsock.lock("orphan"):
+                if not os.fork():
+                    os.read(read, 1)
+                os._exit(0)
+        finally:
+            os._exit(1)
+    try:
+        assert os.waitpid(parent, 0)[1] == 0
+        take("orphan", timeout=DEADLINE)
+    finally:
+        os.close(read)
+        os.close(write)
+
+
 def test_second_entry_does_not_release_the_lock():
     with gsock.lock("a") as held:
         raises(RuntimeError, held.__enter__)

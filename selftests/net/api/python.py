@@ -146,6 +146,29 @@ def test_view_reports_the_fatal_signal():
         assert (left.reason, left.signal) == (gsock.Reason.KILLED, signal.SIGKILL)
 
 
+def test_child_has_a_closed_group_but_can_donate():
+    join = functools.partial(gsock.join, "py-fork", state=gsock.Xfer.DONATE, events=False)
+    with join() as donor, join() as recipient:
+        assert donor.recv().kind == gsock.StateKind.NONE
+        outgoing, incoming, fd = donor.recv(), recipient.recv(), donor.fileno()
+        if not (child := os.fork()):
+            try:
+                refused(errno.EBADF, os.fstat, fd)
+                refused(errno.EBADF, donor.send, b"child")
+                refused(errno.EBADF, donor.recv)
+                with outgoing.open() as file:
+                    file.write(b"state")
+                os._exit(0)
+            finally:
+                os._exit(1)
+
+        assert os.waitpid(child, 0)[1] == 0
+        with incoming.open() as file:
+            assert file.read() == b"state"
+        donor.send(b"parent")
+        assert recipient.recv().data == b"parent"
+
+
 def test_suspend_signal_must_be_a_signal():
     with gsock.join("py-signal", timeout=10) as group:
         group.set_suspend_signal(signal.SIGUSR1)

@@ -81,10 +81,15 @@ Its entry points are::
 
 Each of these objects has a background thread, so it works while the program is busy,
 and it ends with close(), ``with``, ``async with`` or the process. Threads and tasks can
-share an object, but a child process cannot use it. A method that can block has a
+share an object. A method that can block has a
 coroutine whose name begins with "a". Each constructor, lock() and commit() also take
 mode, owner and secure, which gsock-toolkit(3) describes. tools/examples/stock.py in
 the source tree is a complete replicated service.
+
+In the child of os.fork(), such as a worker of multiprocessing, the groups and the toolkit's
+objects are closed, and their calls fail with EBADF. So a child neither disturbs its parent,
+nor keeps the parent's locks and memberships alive. It can create objects of its own. Only the
+State of a donor stays usable, so that a child can write the snapshot.
 
 The package needs the C libraries of gsock, but loads them only at first use. So a test
 can import and mock it on any machine. Without them, a call raises OSError with ENOSYS.

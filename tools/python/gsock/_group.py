@@ -20,7 +20,7 @@ from ._records import Evicted, Identity, Left, Member, Message, Nodes, Order, Ow
 from ._records import Props, Reason, Reply, Resumed, ResumeKind, StateKind, Suspended
 from ._records import ClientLeft, View, ViewId, Xfer
 from ._transfer import State
-from ._wait import Steps, Wait, Waiters, deadline_of, milliseconds
+from ._wait import Steps, Wait, Waiters, deadline_of, fork_lock, milliseconds
 
 Record = Union[Message, View, Nodes, Suspended, Resumed, Evicted, ClientLeft, State]
 _Receivers = Union[Member, Collection[Member], None]
@@ -146,7 +146,8 @@ class Group:
         c.call(name, c.rx_new, byref(self._rx), 0)
         weakref.finalize(self, c.rx_free, self._rx)
         flags = c.SOCK_CLOEXEC | c.SOCK_NONBLOCK
-        self._io = Waiters(name, c.call(name, c.open_socket, flags))
+        with fork_lock:
+            self._io = Waiters(name, c.call(name, c.open_socket, flags))
         # The remaining attributes are used only in steps, under the lock of _io.
         self._backlog: Deque[Record] = deque()
         self._backlog_bytes = 0
@@ -684,6 +685,10 @@ class Group:
     # ---- receiving ----
 
     def _recv(self, wait: bool) -> Steps:
+        # A child process must not get the records that its parent has read ahead.
+        if self._io.fd < 0:
+            raise c.error(self.name, errno.EBADF)
+
         while not self._backlog:
             try:
                 if not self._read():

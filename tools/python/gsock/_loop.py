@@ -31,7 +31,7 @@ Self = TypeVar("Self", bound="Object")
 # The key of Wait that is notified after each step of the loop.
 _STEP = "step"
 # GSOCK_LOOP_*
-_SECURE = 1
+_SECURE, _CLOFORK = 1, 2
 
 
 class LoopOptions(c.Sized):
@@ -43,16 +43,6 @@ _free = toolkit("loop_free", None, c_void_p)
 _fd = toolkit("loop_fd", c_int, c_void_p)
 _step = toolkit("loop_step", c_int, c_void_p, c_int)
 _error = toolkit("loop_error", c_char_p, c_void_p)
-
-
-def _after_fork() -> None:
-    """Replace the locks, which threads that the child lacks may have held."""
-    for loop in _loops.values():
-        loop._lock, loop._waiting = threading.RLock(), {}
-
-
-_loops: Any = weakref.WeakValueDictionary()
-os.register_at_fork(after_in_child=_after_fork)
 
 
 def encode(text: Any) -> Optional[bytes]:
@@ -92,9 +82,7 @@ class Loop(Waiters):
         self._failure: Optional[BaseException] = None
         self._owned: Dict[int, Any] = {}  # by id(), in order of creation
         self._warned = False  # that the node is not configured
-        self._pid = os.getpid()
-        _loops[id(self)] = self
-        flags = _SECURE if secure else 0
+        flags = _CLOFORK | (_SECURE if secure else 0)
         c.call(name, _new, self.handle, LoopOptions(mode, owner, flags))
         self._thread = threading.Thread(None, self._serve, f"gsock {name}", (setup,), daemon=True)
         self._thread.start()
@@ -126,9 +114,7 @@ class Loop(Waiters):
             logging.getLogger("gsock").warning("%s: waiting: %s", self.name, c.NOT_CONFIGURED)
 
     def stop(self, wait: bool) -> None:
-        """Have the thread free the loop and its objects, unless the parent process owns them."""
-        if self._pid != os.getpid():
-            return
+        """Have the thread free the loop and its objects. A child process has no such thread."""
         with self._lock:
             if self.fd >= 0:
                 signal_eventfd(self.fd)
@@ -175,7 +161,7 @@ class Loop(Waiters):
     def _check(self) -> None:
         if self._failure:
             raise self._failure
-        if self.fd < 0 or self._pid != os.getpid():
+        if self.fd < 0:
             raise c.error(self.name, errno.EBADF, "closed, or inherited from the parent process")
 
     def call(self, function: Any, *args: Any, allow: int = 0) -> Any:

@@ -11,7 +11,7 @@ from typing import Any, AsyncIterator, BinaryIO, Iterator, Optional, Union
 
 from . import _native as c
 from ._records import StateKind
-from ._wait import Steps, Wait, Waiters, deadline_of
+from ._wait import Steps, Wait, Waiters, deadline_of, fork_lock
 
 _CHUNK = 65536
 
@@ -140,8 +140,9 @@ class State:
         # ties this one to its event, in whatever order the program opens them.
         if kind in (StateKind.RECIPIENT, StateKind.DONOR):
             try:
-                fd = c.call(group.name, c.state_accept, group.fd)
-                self._transfer = Waiters(group.name, fd)
+                with fork_lock:
+                    fd = c.call(group.name, c.state_accept, group.fd)
+                    self._transfer = Waiters(group.name, fd, inheritable=kind == StateKind.DONOR)
             except ConnectionAbortedError:
                 # Whether a transfer fails before or after accept() is a race.
                 self._transfer = _failed(group.name)
@@ -172,7 +173,7 @@ class State:
         gets no multicasts, is no donor, and another State follows.
 
         A donor takes the snapshot before it handles the next record, but may write it
-        later, or in another thread. timeout: for the whole transfer.
+        later, in another thread or in a forked child. timeout: for the whole transfer.
         """
         channel = self._take(deadline_of(timeout))
         with contextlib.closing(channel.waiters), channel:

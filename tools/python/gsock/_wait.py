@@ -15,6 +15,7 @@ import os
 import select
 import threading
 import time
+import weakref
 from typing import Any, Callable, Dict, Generator, NamedTuple, Optional, Tuple, TypeVar
 
 from . import _native
@@ -68,18 +69,46 @@ def milliseconds(seconds: float) -> int:
     return math.ceil(min(max(seconds * 1000, 0), 0x7FFFFFFF))
 
 
-class Waiters:
-    """Owns a descriptor of the group name, and knows who is waiting on it."""
+# Held during fork(), and while a socket is open but not in Waiters.fd, where a child would miss it.
+fork_lock = threading.RLock()
+_all_waiters: weakref.WeakSet[Waiters] = weakref.WeakSet()
 
-    def __init__(self, name: str, fd: int):
+
+def _after_fork_in_child() -> None:
+    fork_lock.release()
+    for waiters in list(_all_waiters):
+        waiters.after_fork()
+
+
+os.register_at_fork(before=fork_lock.acquire, after_in_parent=fork_lock.release,
+                    after_in_child=_after_fork_in_child)
+
+
+class Waiters:
+    """Owns a descriptor of the group name, and knows who is waiting on it.
+
+    In the child of a fork, the descriptor is closed unless it is inheritable.
+    """
+
+    def __init__(self, name: str, fd: int, inheritable: bool = False):
         self.name = name
         self.fd = fd
+        self._inheritable = inheritable
         # Reentrant for signal handlers and finalizers.
         self._lock = threading.RLock()
         # Wake-up functions in order of arrival, by Wait.keys and by (loop, events).
         # Each returns False if its waiter was already awake.
         self._waiting: Dict[Any, Dict[Callable[[], bool], None]] = {}
         self._streak = 0
+        _all_waiters.add(self)
+
+    def after_fork(self) -> None:
+        """Detach this object of a child process from the threads and tasks of the parent."""
+        # A thread that the child lacks may have held the lock. Waking or unwatching the
+        # waiters would act on the eventfd and epoll instances of the parent.
+        self._lock, self._waiting = threading.RLock(), {}
+        if not self._inheritable:
+            self.close()
 
     def close(self) -> None:
         """Close the descriptor. Waiting operations then fail with EBADF."""
@@ -87,9 +116,10 @@ class Waiters:
             for key in list(self._waiting):
                 self.notify(key)
                 self._unwatch(key)
-            fd, self.fd = self.fd, -1
-            if fd >= 0:
-                os.close(fd)
+            with fork_lock:
+                fd, self.fd = self.fd, -1
+                if fd >= 0:
+                    os.close(fd)
 
     __del__ = close
 
