@@ -48,7 +48,7 @@ static bool gsk_slow_in_xfer(struct gsk_sock *gsk)
 		return true;
 
 	/* A donor may have read the event without having accepted it yet. */
-	return gsk->xfer.n_pending &&
+	return gsk->xfer.pending &&
 	       gpe_xfer_status(gsk->gn->node, gsk->local, GPE_XFER_IS_DONATING);
 }
 

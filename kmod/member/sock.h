@@ -129,8 +129,8 @@ enum gsk_xfer_rx_state {
  * @offer_vid: view of the last transfer that was delivered, in either role
  * @offer_pos: log position of its record
  * @accept_timer: deadline to accept the transfers so far; holds the socket
- * @pending: struct gsk_xfer: transfers whose event was read, until accept()
- * @n_pending: length of @pending
+ * @pending_id: this member's end of the last transfer whose event was read
+ * @pending: accept() has yet to take @pending_id, which may have failed already
  * @n_active: accepted transfers that the idle timer watches; needs no lock
  */
 struct gsk_sock_xfer {
@@ -143,8 +143,8 @@ struct gsk_sock_xfer {
 	struct gpe_vid offer_vid;
 	u64 offer_pos;
 	struct timer_list accept_timer;
-	struct list_head pending;
-	u32 n_pending;
+	struct gpe_chan_id pending_id;
+	bool pending;
 	atomic_t n_active;
 };
 

@@ -265,7 +265,7 @@ static __poll_t gsk_poll(struct file *file, struct socket *sock,
 		gsk_slow_wait_begin(gsk);
 
 	/* A state transfer can be accepted. */
-	if (gsk->xfer.n_pending)
+	if (gsk->xfer.pending)
 		mask |= EPOLLPRI;
 	if (gsk->evicting)
 		mask |= EPOLLRDHUP;
@@ -370,7 +370,7 @@ static int gsk_release(struct socket *sock)
 		/* The socket is closed, so these timers are not restarted. */
 		sk_stop_timer_sync(sk, &gsk->slow.timer);
 		sk_stop_timer_sync(sk, &sk->sk_timer);
-		gsk_xfers_drop(gsk);
+		sk_stop_timer_sync(&gsk->sk, &gsk->xfer.accept_timer);
 	}
 
 	gsk_departure_free(gsk);
@@ -419,7 +419,6 @@ static void gsk_init_fields(struct gsk_sock *gsk)
 	INIT_LIST_HEAD(&gsk->signal.pending_node);
 	gsk_queue_init(gsk);
 	gsk_hold_init(gsk);
-	INIT_LIST_HEAD(&gsk->xfer.pending);
 	INIT_LIST_HEAD(&gsk->query.list);
 	INIT_LIST_HEAD(&gsk->query.declines);
 	INIT_LIST_HEAD(&gsk->query.declines_node);

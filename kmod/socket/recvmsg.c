@@ -479,14 +479,13 @@ static noinline int gsk_recv_event(struct gsk_sock *gsk, struct msghdr *msg,
 	if (ev.len > space)
 		msg->msg_flags |= MSG_TRUNC;
 	len = flags & MSG_TRUNC ? ev.len : space - msg_data_left(msg);
-	if (flags & MSG_PEEK)
-		return len;
 
-	/* Reading a GROUP_EV_STATE takes the state transfer to its next step. */
-	if (ev.type == GROUP_EV_STATE) {
-		err = gsk_xfer_read(gsk, gsk_rec_xfer(rec));
-		if (err)
-			return err;
+	if (ev.type == GROUP_EV_STATE &&
+	    gsk_rec_xfer(rec)->kind == GPE_XFER_FROM_DONOR) {
+		/* This flag ends recvmmsg(), whose next offer would decline this one. */
+		msg->msg_flags |= MSG_OOB;
+		if (!(flags & MSG_PEEK))
+			gsk_xfer_offer_read(gsk, gsk_rec_xfer(rec));
 	}
 	return len;
 }

@@ -4,9 +4,8 @@
 
 #include "member/sock.h"
 
-int gsk_xfer_read(struct gsk_sock *gsk, const struct gpe_xfer_rec *rec);
+void gsk_xfer_offer_read(struct gsk_sock *gsk, const struct gpe_xfer_rec *rec);
 int gsk_xfer_accept(gsk_accept_args(sock, newsock));
 void gsk_xfer_accept_timer(struct timer_list *t);
-void gsk_xfers_drop(struct gsk_sock *gsk);
 
 #endif /* GSK_XFER_ACCEPT_H */

@@ -411,8 +411,9 @@ const struct group_node *gsock_rx_nodes(const struct gsock_rx *rx,
  */
 int gsock_set_xfer(int fd, const struct group_xfer *state, size_t size);
 /*
- * Accept the transfer that the oldest GROUP_STATE_DONOR or GROUP_STATE_RECIPIENT
- * event has announced. Never blocks. Return the transfer's descriptor, which is
+ * Accept the transfer that the last GROUP_STATE_DONOR or GROUP_STATE_RECIPIENT
+ * event has announced; reading the next such event declines it.
+ * Never blocks. Return the transfer's descriptor, which is
  * blocking and close-on-exec, and which the caller closes. A donor may pass it to
  * a child process. After any failure of a transfer the recipient gets another
  * event. -EINVAL: no such event was read. -ECONNABORTED: the transfer has already

@@ -16,6 +16,7 @@
 #include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/mount.h>
+#include <sys/resource.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -477,6 +478,100 @@ TEST_F(xfer, max_recipients_queues_further_recipients)
 	EXPECT_TRUE(transfer(self->a, lazy));
 }
 
+/* ---- offers that are not accepted ---- */
+
+/* Call accept() while no descriptor is free, and return its errno. */
+static int accept_without_descriptors(int fd)
+{
+	struct rlimit limit;
+	int err;
+
+	getrlimit(RLIMIT_NOFILE, &limit);
+	setrlimit(RLIMIT_NOFILE, &(struct rlimit){ 0, limit.rlim_max });
+	err = ERRNO(accept(fd, NULL, NULL));
+	setrlimit(RLIMIT_NOFILE, &limit);
+	return err;
+}
+
+/* Return true if @fd becomes readable once the time to accept an offer has passed. */
+static bool readable_after_deadline(int fd)
+{
+	struct pollfd p = { fd, POLLIN, 0 };
+
+	return poll(&p, 1, GROUP_ACCEPT_MS + DEADLINE_MS) == 1;
+}
+
+/* @a reads its offer to donate to @b. Later members do not donate. */
+#define OFFER()                                                    \
+	do {                                                       \
+		self->a = xfer_member(1);                          \
+		ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));  \
+		state.flags = GROUP_XFER_RECEIVE;                  \
+		self->b = xfer_member(variant->node);              \
+		ASSERT_EQ(GROUP_STATE_DONOR, next_state(self->a)); \
+	} while (0)
+
+TEST_F(xfer, offer_follows_a_failed_accept_of_the_donor)
+{
+	OFFER();
+	ASSERT_EQ(EMFILE, accept_without_descriptors(self->a));
+	ASSERT_EQ(GROUP_STATE_RECIPIENT, next_state(self->b));
+	EXPECT_EQ(-ECONNRESET, read_snapshot(accept(self->b, NULL, NULL)));
+	EXPECT_TRUE(transfer(self->a, self->b));
+}
+
+TEST_F(xfer, offer_follows_a_failed_accept_of_the_recipient)
+{
+	OFFER();
+	ASSERT_LE(0, accept(self->a, NULL, NULL));
+	ASSERT_EQ(GROUP_STATE_RECIPIENT, next_state(self->b));
+	ASSERT_EQ(EMFILE, accept_without_descriptors(self->b));
+	ASSERT_TRUE(readable_after_deadline(self->b));
+	EXPECT_TRUE(transfer(self->a, self->b));
+}
+
+TEST_F(xfer, offer_is_repeated_only_to_a_recipient_that_reads)
+{
+	OFFER();
+	ASSERT_FALSE(readable_after_deadline(self->a));
+
+	/* The recipient continues, and skips the offer that has expired. */
+	ASSERT_EQ(GROUP_STATE_RECIPIENT, next_state(self->b));
+	ASSERT_TRUE(readable_after_deadline(self->b));
+	EXPECT_TRUE(transfer(self->a, self->b));
+}
+
+/* With the later snapshot, @b would apply the messages between the two offers twice. */
+TEST_F(xfer, offer_that_was_skipped_gets_no_later_snapshot)
+{
+	OFFER();
+	ASSERT_EQ(GROUP_STATE_RECIPIENT, next_state(self->b));
+	self->from = accept(self->b, NULL, NULL);
+	set_timeo(self->from, SO_RCVTIMEO, GROUP_ACCEPT_MS / 2);
+
+	EXPECT_TRUE(transfer(self->a, xfer_member(3)));
+	ASSERT_EQ(-ECONNRESET, read_snapshot(self->from));
+	EXPECT_TRUE(transfer(self->a, self->b));
+}
+
+TEST_F(xfer, offer_ends_recvmmsg)
+{
+	struct iovec iov = { block, sizeof(block) };
+	struct mmsghdr one = { .msg_hdr = { .msg_iov = &iov, .msg_iovlen = 1 } };
+	struct mmsghdr two[] = { one, one };
+
+	self->a = xfer_member(1);
+	ASSERT_EQ(GROUP_STATE_NONE, next_state(self->a));
+	xfer_member(variant->node);
+	xfer_member(variant->node);
+
+	ASSERT_EQ(0, fcntl(self->a, F_SETFL, 0));
+	for (int i = 0; i < 2; i++) {
+		ASSERT_EQ(1, recvmmsg(self->a, two, 2, 0, NULL));
+		EXPECT_LE(0, accept(self->a, NULL, NULL));
+	}
+}
+
 /* ---- messages during a transfer ---- */
 
 /* Send @fd a multicast and a unicast from @from, and wait until both are queued. */
@@ -857,7 +952,9 @@ TEST_F(remote, recipient_ignores_its_event)
 	ASSERT_EQ(1, poll(&(struct pollfd){ self->b, POLLIN, 0 }, 1,
 			  2 * DEADLINE_MS));
 	EXPECT_EQ(1, recv(self->b, block, 9, 0));
-	EXPECT_EQ(0, drain(self->b));
+	/* Only the next offer follows. */
+	ASSERT_EQ(sizeof(event), next(self->b, &event, sizeof(event), NULL));
+	EXPECT_EQ(GROUP_STATE_RECIPIENT, event.state);
 	do
 		unreported = system(
 			"gsockctl status | grep -q 'node n2.*has no state'");
