@@ -29,9 +29,12 @@ int gsock_lock_wait(struct gsock_lock *lock, int timeout_ms)
 			return err;
 	}
 
-	/* A holder reads all its events, which are there already, in any case. */
-	if (lock->granted) {
-		err = kit_wait(lock->loop, state_is_settled, lock, -1);
+	/*
+	 * A holder reads all its events in any case. They are there already, so it
+	 * must not sleep: a failed test for events counts as an event, too.
+	 */
+	while (lock->granted && !state_is_settled(lock)) {
+		err = gsock_loop_step(lock->loop, 0);
 		if (err)
 			return err;
 	}
