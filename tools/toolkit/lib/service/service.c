@@ -531,9 +531,16 @@ static int add_peer(struct gsock_service *s, const struct group_member *m)
 {
 	struct group_identity id;
 	struct peer *p;
+	int err;
 
-	if (kit_identity(s->sock, kit_addr_of(m), &id) ||
-	    strcmp(id.label, INSTANCE_LABEL))
+	/* Only a member that is gone may be left out of the list (SV2). */
+	err = kit_identity(s->sock, kit_addr_of(m), &id);
+	if (err == -EHOSTUNREACH || err == -ENOTCONN)
+		return 0;
+	if (err)
+		return kit_fail(s->loop, err, "cannot identify an instance: %s",
+				strerror(-err));
+	if (strcmp(id.label, INSTANCE_LABEL))
 		return 0;
 
 	p = malloc(sizeof(*p));
