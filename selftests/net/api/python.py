@@ -169,6 +169,17 @@ def test_child_has_a_closed_group_but_can_donate():
         assert recipient.recv().data == b"parent"
 
 
+def test_recipient_that_skips_its_state_gets_another():
+    join = functools.partial(gsock.join, "py-skip", state=gsock.Xfer.DONATE, events=False)
+    with join() as donor, join() as recipient:
+        assert donor.recv().kind == gsock.StateKind.NONE
+        skipped = recipient.recv()
+        # Dropping the donor's event fails the transfer, sooner than its idle time would.
+        assert donor.recv().kind == gsock.StateKind.DONOR
+        assert recipient.recv(timeout=60).kind == gsock.StateKind.RECIPIENT
+        refused(errno.ECONNRESET, skipped.open().__enter__)
+
+
 def test_suspend_signal_must_be_a_signal():
     with gsock.join("py-signal", timeout=10) as group:
         group.set_suspend_signal(signal.SIGUSR1)

@@ -33,6 +33,8 @@ _RECHECK = 0.05
 # Seconds past its deadline that a query waits for the kernel to end it. The kernel
 # does not if the replies have arrived, but are held for a state transfer.
 _GRACE = 1.0
+# Seconds between two tests whether a transfer that the recipient has not opened has failed.
+_TRANSFER_RECHECK = 1.0
 
 # Keys of Wait: the backlog has a record; more may be read ahead; a query may be sent.
 _RECORD, _READ_AHEAD, _ROOM = "record", "read ahead", "room"
@@ -155,6 +157,8 @@ class Group:
         self._pending: Dict[int, _Pending] = {}  # by query id
         self._query_id = 0
         self._state = c.Xfer()  # the last value of GROUP_XFER
+        # A weak reference to the last State for a recipient.
+        self._incoming: Callable[[], Optional[State]] = lambda: None
         self._returns_suspended = False  # recv() returns Suspended instead of raising ENOLINK
         self._is_client = False
 
@@ -171,7 +175,12 @@ class Group:
     def _status(self) -> c.Status:
         """Return the present status, whatever has been read. It is zero after close()."""
         status = c.Status()
-        c.get_status(self._io.fd, status, sizeof(status))
+        try:
+            c.call(self.name, c.get_status, self._io.fd, status, sizeof(status))
+        except OSError:
+            # A zero status would hide a suspension.
+            if self._io.fd >= 0:
+                raise
         return status
 
     def _cause(self, code: int) -> Optional[str]:
@@ -684,6 +693,11 @@ class Group:
 
     # ---- receiving ----
 
+    def _check_incoming(self) -> Optional[float]:
+        """End a skipped transfer that has failed. Return the seconds until the next check."""
+        state = self._incoming()
+        return _TRANSFER_RECHECK if state and state._close_if_failed() else None
+
     def _recv(self, wait: bool) -> Steps:
         # A child process must not get the records that its parent has read ahead.
         if self._io.fd < 0:
@@ -695,9 +709,10 @@ class Group:
                     return None
                 continue
             except BlockingIOError:
+                recheck = self._check_incoming()
                 if not wait:
                     raise
-            yield Wait(POLLIN, (_RECORD,))
+            yield Wait(POLLIN, (_RECORD,), seconds=recheck)
         record = self._backlog.popleft()
         self._backlog_bytes -= _cost(record)
         self._taken_at = time.monotonic()
@@ -804,7 +819,10 @@ class Group:
     def _state_event(self, kind: StateKind) -> State:
         hint = c.rx_hint(self._rx)
         hint = ctypes.string_at(hint, c.HINT_LEN) if hint else b""
-        return State(kind, hint, self._io)
+        state = State(kind, hint, self._io)
+        if kind == StateKind.RECIPIENT:
+            self._incoming = weakref.ref(state)
+        return state
 
     def _list(self, function: Any) -> List[Any]:
         n = c_uint()

@@ -6,7 +6,7 @@ import contextlib
 import ctypes
 import errno
 import io
-from select import POLLIN, POLLOUT
+from select import POLLIN, POLLOUT, poll
 from typing import Any, AsyncIterator, BinaryIO, Iterator, Optional, Union
 
 from . import _native as c
@@ -135,8 +135,9 @@ class State:
     def __init__(self, kind: StateKind, hint: bytes, group: Waiters):
         self.kind = kind
         self.hint = hint
+        self._group = group  # Its lock protects _transfer.
         self._transfer: Union[Waiters, OSError, None] = None
-        # The kernel hands out transfers in the order of their events. Accepting here
+        # The kernel hands out only the transfer of the last event. Accepting here
         # ties this one to its event, in whatever order the program opens them.
         if kind in (StateKind.RECIPIENT, StateKind.DONOR):
             try:
@@ -152,8 +153,27 @@ class State:
     def __repr__(self) -> str:
         return f"State(kind={self.kind})"
 
+    def _close_if_failed(self) -> bool:
+        """Close an unopened transfer that has failed. Return True if it may yet fail.
+
+        Only then does the kernel request another transfer. A program that skips the
+        event usually keeps this object while it waits for the next record.
+        """
+        if not isinstance(self._transfer, Waiters):
+            return False
+
+        errors = poll()
+        errors.register(self._transfer.fd, 0)
+        if not errors.poll(0):
+            return True
+
+        self._transfer.close()
+        self._transfer = _failed(self._group.name)
+        return False
+
     def _take(self, deadline: Optional[float]) -> _Channel:
-        transfer, self._transfer = self._transfer, None
+        with self._group._lock:
+            transfer, self._transfer = self._transfer, None
         if transfer is None:
             raise ValueError("this event has no transfer, or was opened before")
         if isinstance(transfer, OSError):
