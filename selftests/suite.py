@@ -218,6 +218,14 @@ def cards_on_hub(*models):
                     for i, model in enumerate(models))
 
 
+def failed_calls_guest(kernel, name, args, **more):
+    """Failed system calls in the tutorial's programs, map.c and the Python package."""
+    auctions = ' '.join(f'build/guest/auction{step}' for step in range(1, 6))
+    return guest(kernel, name, f'python3 /selftests/net/api/failed_calls.py {args}',
+                 {**COUNTED, 'VMFILES': f'{auctions} tools/examples/tutorial'},
+                 needs=auctions, **more)
+
+
 def own_guests(kernel):
     """The tests that do not share a guest."""
     load_seconds = os.environ.get('LOAD_SECONDS', 120)
@@ -230,6 +238,8 @@ def own_guests(kernel):
         guest(kernel, 'xfer-long',
               'STATE_LONG=1 POLL_MS=400 bash /selftests/net/socket/test_xfer.sh',
               COUNTED, extended=True),
+        failed_calls_guest(kernel, 'failed-calls', 'auction5 map typed'),
+        failed_calls_guest(kernel, 'failed-calls-all', '--all-errors', extended=True),
         guest(kernel, 'ynl', 'python3 /selftests/net/helpers/ynl_client.py',
               {**COUNTED, 'VMFILES': 'build/ynl/tools/net/ynl uapi/specs/gsock.yaml '
                                      '/usr/lib/python3/dist-packages/yaml'},

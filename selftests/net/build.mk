@@ -31,6 +31,11 @@ $(api_bin) $(helper_bin):
 	@mkdir -p $(@D)
 	@$(CC) $(filter %.o,$^) $(filter %.a,$^) -o $@ $(NL_LIBS) -lpthread $(NET_LIBS)
 
+# The C programs of the tutorial.
+$(B)/guest/auction%: tools/examples/tutorial/auction%.c $(B)/lib/libgsock.a
+	@mkdir -p $(@D)
+	@$(CC) $(CFLAGS) $(LIB_INC) $^ -o $@
+
 # Static, because the guest has no 32-bit libraries.
 $(eval $(call compile_rule,$(B)/obj/net32,@$$(CC) -m32 $$(CFLAGS) $(NET_CFLAGS),$(B)/linux/stamp))
 $(B)/bin/api_abi_layout32: $(B)/obj/net32/selftests/net/api/abi_layout.o
