@@ -173,8 +173,9 @@ static bool order_is_guaranteed(const struct lineage_epoch *e,
 	/* A standalone node does not wait for its disk before it uses an epoch. */
 	if (e->unstored)
 		return false;
+	/* A clock that runs a tenth too fast is soon wrong by more than a restart takes. */
 	if (!S.disks)
-		return !S.rolled_back && !S.wall_fault;
+		return !S.rolled_back && !S.wall_fault && !S.slewing;
 	return S.disks == U64_MAX &&
 	       e->record.cluster == later->record.cluster &&
 	       e->record.generation == later->record.generation &&
