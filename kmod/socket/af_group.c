@@ -370,7 +370,7 @@ static int gsk_release(struct socket *sock)
 		/* The socket is closed, so these timers are not restarted. */
 		sk_stop_timer_sync(sk, &gsk->slow.timer);
 		sk_stop_timer_sync(sk, &sk->sk_timer);
-		sk_stop_timer_sync(&gsk->sk, &gsk->xfer.accept_timer);
+		sk_stop_timer_sync(sk, &gsk->xfer.accept_timer);
 	}
 
 	gsk_departure_free(gsk);

@@ -161,8 +161,7 @@ static pid_t start_overstaying_holder(int round)
 
 	snprintf(name, sizeof(name), "overstay%d", round);
 	fd = join_as_holder(name, STOP_MS);
-	if (fcntl(fd, F_SETOWN, getpid()) ||
-	    set_hold(fd, STOP_MS, GROUP_HOLD_HELD | GROUP_HOLD_KILL) || evict_self(fd))
+	if (set_hold(fd, STOP_MS, GROUP_HOLD_HELD | GROUP_HOLD_KILL) || evict_self(fd))
 		_exit(1);
 	pause();
 	_exit(1);
