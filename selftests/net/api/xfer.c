@@ -952,8 +952,9 @@ TEST_F(remote, recipient_ignores_its_event)
 	ASSERT_EQ(1, poll(&(struct pollfd){ self->b, POLLIN, 0 }, 1,
 			  2 * DEADLINE_MS));
 	EXPECT_EQ(1, recv(self->b, block, 9, 0));
-	/* Only the next offer follows. */
-	ASSERT_EQ(sizeof(event), next(self->b, &event, sizeof(event), NULL));
+	/* Only the next offer follows. It stays unread, so it is the last. */
+	ASSERT_EQ(POLLIN, wait_for(self->b, POLLIN));
+	ASSERT_EQ(sizeof(event), recv(self->b, &event, sizeof(event), MSG_PEEK));
 	EXPECT_EQ(GROUP_STATE_RECIPIENT, event.state);
 	do
 		unreported = system(
