@@ -66,8 +66,13 @@ static u8 *gpe_put_indirect(u8 *p, struct gpe_capture_step *step)
 			u32 len = ev->submit.n_dsts * sizeof(struct gpe_addr);
 
 			p = gpe_put(p, ev->submit.dsts, len);
+		} else if (ev->submit.anycast) {
+			p = gpe_put(p, ev->submit.outstanding,
+				    ev->submit.n_outstanding *
+					    sizeof(struct gpe_addr));
 		}
 		ev->submit.dsts = NULL;
+		ev->submit.outstanding = NULL;
 		ev->submit.buf = NULL;
 		ev->submit.view = NULL;
 		break;

@@ -413,12 +413,14 @@ enum gpe_block {
  *	there are several, @len includes GPE_BATCH_ENTRY bytes for each, with
  *	which the caller delimits them
  * @unicast: send to @dst only
- * @anycast: let the engine choose one other member, round robin or, if flow
- *	control credit is scarce, the member with the most credit. The choice is
- *	returned in @dst
+ * @anycast: let the engine choose one other member, by flow control credit and
+ *	by @outstanding. The choice is returned in @dst
  * @dst: a member of the current view
  * @dsts: if not NULL, send to these distinct members only
  * @n_dsts: entries in @dsts, 1 to GPE_DSTS_MAX
+ * @outstanding: with @anycast, the target of each query of the sender that awaits
+ *	its reply. The member that is listed least often is preferred
+ * @n_outstanding: entries in @outstanding, 0 to GPE_DSTS_MAX
  * @check_view: fail with -ESTALE unless @vid is the current view
  * @own_copy: the caller accounts for the sender's loopback copy of the message
  *	itself, so flow control considers only the other local members
@@ -474,7 +476,9 @@ struct gpe_ev_submit {
 	u32 local_space;
 	struct gpe_addr dst;
 	const struct gpe_addr *dsts;
+	const struct gpe_addr *outstanding;
 	u32 n_dsts;
+	u32 n_outstanding;
 	u32 capacity;
 	struct gpe_vid vid;
 	struct gpe_view *view;

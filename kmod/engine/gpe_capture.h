@@ -22,7 +22,7 @@
 #include "gpe.h"
 
 #define GPE_CAPTURE_MAGIC 0x47504552 /* "GPER" */
-#define GPE_CAPTURE_VERSION 21
+#define GPE_CAPTURE_VERSION 22
 #define GPE_CAPTURE_HEAD sizeof(struct gpe_capture_head)
 #define GPE_CAPTURE_EVENT offsetof(struct gpe_capture_step, ev)
 #define GPE_CAPTURE_RESULT 11

@@ -264,6 +264,26 @@ int gsk_query_new(struct gsk_sock *gsk, const struct group_query *in,
 	return err;
 }
 
+/**
+ * gsk_query_outstanding() - list the members that owe the socket a reply
+ * @gsk: the socket; gn->lock is held
+ * @targets: room for GROUP_QUERIES_MAX entries; receives the target of each
+ *	unicast or anycast query whose reply has not arrived, and is still awaited
+ *
+ * Return: the number of entries.
+ */
+u32 gsk_query_outstanding(const struct gsk_sock *gsk, struct gpe_addr *targets)
+{
+	const struct gsk_query *query;
+	u32 n = 0;
+
+	lockdep_assert_held(&gsk->gn->lock);
+	list_for_each_entry(query, &gsk->query.list, list)
+		if (query->sent && query->awaited && !query->view)
+			targets[n++] = query->dst;
+	return n;
+}
+
 static void gsk_query_arm_timer(struct gsk_sock *gsk, unsigned long expires)
 {
 	if (!timer_pending(&gsk->query.timer) ||

@@ -49,6 +49,7 @@ int gsk_query_cancel(struct gsk_sock *gsk, u32 user_id);
 void gsk_query_end_all(struct gsk_sock *gsk);
 void gsk_query_purge(struct gsk_sock *gsk);
 void gsk_query_timeout(struct timer_list *t);
+u32 gsk_query_outstanding(const struct gsk_sock *gsk, struct gpe_addr *targets);
 bool gsk_query_sent(struct gsk_sock *gsk, const struct gpe_ev_submit *ev);
 int gsk_query_check_view(struct gsk_sock *gsk, const struct gpe_rec *rec);
 bool gsk_query_match_reply(struct gsk_sock *gsk, const struct gpe_rec *rec);

@@ -173,6 +173,21 @@ static void gsk_cells_refill(struct gsk_net *gn)
 	}
 }
 
+static_assert(GROUP_QUERIES_MAX <= GPE_DSTS_MAX);
+
+/*
+ * Tell the engine which members are busy with queries of the sender of @ev. The
+ * list is made under the lock of the step, so it includes those of other threads.
+ */
+static void gsk_run_list_outstanding(struct gsk_net *gn,
+				     struct gpe_ev_submit *ev)
+{
+	struct gsk_sock *gsk = container_of(ev->handle, struct gsk_sock, local);
+
+	ev->outstanding = gn->run.outstanding;
+	ev->n_outstanding = gsk_query_outstanding(gsk, gn->run.outstanding);
+}
+
 /*
  * Register a sent RPC query before executing the actions of the same engine
  * step, which may already deliver a reply, or a view without one of its
@@ -195,6 +210,9 @@ static void gsk_run_step(struct gsk_net *gn, u64 now, struct gpe_event *ev)
 	lockdep_assert_held(&gn->lock);
 	gsk_cells_refill(gn);
 	gn->now = now;
+
+	if (ev->type == GPE_EV_SUBMIT && ev->submit.anycast)
+		gsk_run_list_outstanding(gn, &ev->submit);
 
 	if (gsk_capturing(gn))
 		gsk_capture_event(gn, now, ev);

@@ -514,6 +514,13 @@ u64 gpe_credit_available_at(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return gpe_credit_available(cr);
 }
 
+bool gpe_credit_unknown_at(struct gpe_ctx *ctx, struct gpe_group *grp, u32 rank)
+{
+	const struct gpe_credit *cr = gpe_credit_get(ctx, grp, rank);
+
+	return cr && !cr->tx_window && !gpe_credit_is_self(cr);
+}
+
 /* Give back all unused credit at the node of @cr. */
 static void gpe_credit_return(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {

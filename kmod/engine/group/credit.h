@@ -140,6 +140,9 @@ int gpe_credit_check(struct gpe_ctx *ctx, struct gpe_group *grp,
 /* Return this node's credit at node @rank, in bytes. If it never had any, request some. */
 u64 gpe_credit_available_at(struct gpe_ctx *ctx, struct gpe_group *grp,
 			    u32 rank);
+/* Return true if node @rank has yet to announce its first credit to this node. */
+bool gpe_credit_unknown_at(struct gpe_ctx *ctx, struct gpe_group *grp,
+			   u32 rank);
 /* Consume the credit for @msg at each node of @mask, after gpe_credit_check(). */
 void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 		       const struct gpe_set *mask, const struct gpe_msg *msg);

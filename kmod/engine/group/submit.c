@@ -304,44 +304,95 @@ static int gpe_submit_blocked(struct gpe_ctx *ctx, struct gpe_group *grp,
 	return -EAGAIN;
 }
 
-/*
- * Rate a member on node @rank as an anycast destination; higher is better.
- * @replica is its state transfer entry, or NULL. More credit wins, and a local
- * member wins a tie. A recipient that is not synced yet is the last resort.
+/**
+ * struct gpe_candidate - a possible destination of an anycast
+ * @synced: it is not waiting for the end of a state transfer
+ * @has_room: its node is not known to lack credit for the message
+ * @outstanding: the sender's queries to which it has yet to reply
+ * @credit: bytes of credit at its node, up to gpe_ample_credit()
+ * @local: credit is scarce, and the member is on this node
+ *
+ * Candidates are compared by these fields, in this order.
  */
-static u64 gpe_anycast_score(struct gpe_ctx *ctx, struct gpe_group *grp,
-			     const struct gpe_replica *replica, u32 rank)
+struct gpe_candidate {
+	bool synced;
+	bool has_room;
+	u32 outstanding;
+	u64 credit;
+	bool local;
+};
+
+static bool gpe_candidate_better(const struct gpe_candidate *a,
+				 const struct gpe_candidate *b)
+{
+	if (a->synced != b->synced)
+		return a->synced;
+	if (a->has_room != b->has_room)
+		return a->has_room;
+	if (a->outstanding != b->outstanding)
+		return a->outstanding < b->outstanding;
+	if (a->credit != b->credit)
+		return a->credit > b->credit;
+	return a->local && !b->local;
+}
+
+/* Return how many of the sender's queries await a reply from @addr. */
+static u32 gpe_outstanding_at(const struct gpe_ev_submit *ev,
+			      const struct gpe_addr *addr)
+{
+	u32 i, n = 0;
+
+	for (i = 0; i < ev->n_outstanding; i++)
+		if (gpe_addr_equal(&ev->outstanding[i], addr))
+			n++;
+	return n;
+}
+
+/* Return the credit that is ample for @ev. */
+static u64 gpe_ample_credit(const struct gpe_ev_submit *ev)
+{
+	return (u64)GPE_ANYCAST_HEADROOM * gpe_cost(ev->len);
+}
+
+/* Fill in the fields of @c that depend on its node, which has this @rank. */
+static void gpe_candidate_rate_node(struct gpe_ctx *ctx, struct gpe_group *grp,
+				    const struct gpe_ev_submit *ev, u32 rank,
+				    struct gpe_candidate *c)
 {
 	/* This also requests the first credit, even from a recipient's node. */
 	u64 credit = gpe_credit_available_at(ctx, grp, rank);
 
-	if (replica && !replica->synced)
-		return 0;
-	if (rank == ctx->ep.self)
-		return 2 * credit + 2;
-	return 2 * credit + 1;
+	/* A new sender's queries must not all go to the node that replies first. */
+	c->has_room = credit >= gpe_cost(ev->len) ||
+		      gpe_credit_unknown_at(ctx, grp, rank);
+
+	/*
+	 * All nodes with ample credit are equal. Even more would not show who
+	 * reads faster, since updates are infrequent and advertised credit stands.
+	 */
+	c->credit = min(credit, gpe_ample_credit(ev));
+	c->local = rank == ctx->ep.self && credit < gpe_ample_credit(ev);
 }
 
 /*
  * Anycast: set @ev->dst to another member, or return -EHOSTUNREACH if there is
- * none. Members take turns, starting after the previous choice.
+ * none. Equal candidates take turns, starting after the previous choice.
  */
 static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
 			      struct gpe_ev_submit *ev)
 {
-	u64 ample_credit = (u64)GPE_ANYCAST_HEADROOM * gpe_cost(ev->len);
 	const struct gpe_view *view = grp->latest;
 	const struct gpe_local *loc = *ev->handle;
 	const struct gpe_addr *best = NULL;
 	u32 first = grp->anycast_last + 1;
-	u64 best_score = 0;
+	struct gpe_candidate best_rating = {};
 	u32 tried;
 
 	for (tried = 0; tried < view->n; tried++) {
 		const struct gpe_replica *replica = NULL;
 		u32 i = (first + tried) % view->n;
 		const struct gpe_addr *addr = &view->m[i].addr;
-		u64 score;
+		struct gpe_candidate rating;
 		int rank;
 
 		/* A view may be large, so be content with a few candidates. */
@@ -359,19 +410,18 @@ static int gpe_submit_anycast(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if ((u32)rank == ctx->ep.self && addr->port == loc->port)
 			continue;
 
-		score = gpe_anycast_score(ctx, grp, replica, rank);
-		if (best && score <= best_score)
+		rating.synced = !replica || replica->synced;
+		rating.outstanding = gpe_outstanding_at(ev, addr);
+		gpe_candidate_rate_node(ctx, grp, ev, rank, &rating);
+		if (best && !gpe_candidate_better(&rating, &best_rating))
 			continue;
 		best = addr;
-		best_score = score;
+		best_rating = rating;
 		grp->anycast_last = i;
 
-		/*
-		 * Take the first member with ample credit; a score is twice the
-		 * credit. Even more would not show who reads faster, since
-		 * updates are infrequent and advertised credit stands.
-		 */
-		if (score > 2 * ample_credit)
+		/* No candidate is better than an idle one with ample credit. */
+		if (rating.synced && !rating.outstanding &&
+		    rating.credit == gpe_ample_credit(ev))
 			break;
 	}
 	if (!best)

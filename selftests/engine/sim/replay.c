@@ -119,11 +119,14 @@ static void get_packet(struct gpe_ev_packet *pkt, struct gpe_shim_buf **buf)
 
 static void get_submit(struct gpe_ev_submit *sub, struct gpe_shim_buf **buf)
 {
-	static struct gpe_addr dsts[GPE_DSTS_MAX];
+	static struct gpe_addr addrs[GPE_DSTS_MAX];
+	u32 n = min_t(u32, (R.end - R.p) / sizeof(addrs[0]), GPE_DSTS_MAX);
 
-	sub->n_dsts = min_t(u32, (R.end - R.p) / sizeof(dsts[0]), GPE_DSTS_MAX);
-	sub->dsts = sub->n_dsts ? dsts : NULL;
-	memcpy(dsts, R.p, sub->n_dsts * sizeof(dsts[0]));
+	memcpy(addrs, R.p, n * sizeof(addrs[0]));
+	sub->n_outstanding = sub->anycast ? n : 0;
+	sub->outstanding = addrs;
+	sub->n_dsts = sub->anycast ? 0 : n;
+	sub->dsts = sub->n_dsts ? addrs : NULL;
 	*buf = gpe_shim_buf_new(min_t(u32, sub->len, 16 * GPE_MSG_MAX));
 	sub->buf = *buf;
 }

@@ -343,6 +343,35 @@ static void gpe_submit_anycast__round_robin(void **state)
 	u_free(net);
 }
 
+static void gpe_submit_anycast__fewest_outstanding(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	struct gpe_addr owed[3];
+	struct u_sock *s[3];
+	u32 i;
+
+	(void)state;
+	for (i = 0; i < 3; i++)
+		s[i] = u_member(net, i, "g");
+	u_run(net, 100 * U_MS);
+	owed[0] = u_addr(s[1]);
+	owed[1] = u_addr(s[2]);
+	owed[2] = u_addr(s[1]);
+	for (i = 1; i <= 4; i++) {
+		assert_int_equal(u_anycast(net, s[0], owed, 3, 8, i), 0);
+		u_wait(net, u_got(s[2], i), 1000);
+	}
+
+	/* Once that member's node lacks credit, the busier member is chosen. */
+	net->node[2].hold = true;
+	for (i = 100; i <= 200; i++) {
+		assert_int_equal(u_anycast(net, s[0], owed, 3, 20000, i), 0);
+		u_run(net, 20 * U_MS);
+	}
+	assert_true(u_got(s[1], 200));
+	u_free(net);
+}
+
 /* If no member has ample credit, the member with the most credit is chosen. */
 static void gpe_submit_anycast__credit_is_scarce(void **state)
 {
@@ -483,6 +512,7 @@ int main(void)
 		cmocka_unit_test(gpe_submit_dsts__no_cell),
 		cmocka_unit_test(gpe_submit_anycast__most_credit),
 		cmocka_unit_test(gpe_submit_anycast__round_robin),
+		cmocka_unit_test(gpe_submit_anycast__fewest_outstanding),
 		cmocka_unit_test(gpe_submit_anycast__credit_is_scarce),
 		cmocka_unit_test(
 			gpe_submit_anycast__unsynced_member_is_last_resort),

@@ -315,6 +315,9 @@ int u_decline(struct u_net *net, struct u_sock *s, const struct gpe_addr *to,
  */
 int u_query(struct u_net *net, struct u_sock *s, bool any, u32 number, u32 len,
 	    u64 tag);
+/* Anycast from a sender that awaits a reply from each of the @n entries of @outstanding. */
+int u_anycast(struct u_net *net, struct u_sock *s,
+	      const struct gpe_addr *outstanding, u32 n, u32 len, u64 tag);
 struct gpe_addr u_addr(const struct u_sock *s);
 /* Send a multicast, retrying after each GPE_ACT_WAKE until it is accepted. */
 void u_push(struct u_net *net, struct u_sock *s, u8 level, u32 len, u64 tag);

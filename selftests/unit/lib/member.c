@@ -202,6 +202,17 @@ int u_query(struct u_net *net, struct u_sock *s, bool any, u32 number, u32 len,
 	return submit(net, s, &ev, tag);
 }
 
+int u_anycast(struct u_net *net, struct u_sock *s,
+	      const struct gpe_addr *outstanding, u32 n, u32 len, u64 tag)
+{
+	struct gpe_event ev = { .submit = { .len = len, .level = GPE_FIFO } };
+
+	ev.submit.anycast = true;
+	ev.submit.outstanding = outstanding;
+	ev.submit.n_outstanding = n;
+	return submit(net, s, &ev, tag);
+}
+
 void u_fill(struct u_net *net,
 	    struct u_sock *(*join)(struct u_net *, u32, const char *), u32 max,
 	    int err)
