@@ -11,11 +11,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <gsock.h>
 
-/* The most jobs that are outstanding. Their queries have the ids 1 to WINDOW. */
-#define WINDOW 16
 #define LINE_SIZE 256
 
 /*
@@ -124,7 +123,7 @@ static bool read_job(char job[LINE_SIZE])
 	return true;
 }
 
-/* Anycast @job: the kernel chooses one of the workers. */
+/* Anycast @job: the kernel chooses the worker that has the fewest of our jobs. */
 static void submit(unsigned int id, char *job)
 {
 	struct sockaddr_group any = {
@@ -136,22 +135,45 @@ static void submit(unsigned int id, char *job)
 		err(1, "%s", job);
 }
 
+/*
+ * Return how many jobs may be outstanding: one for each worker. A further job could wait
+ * behind a long one while other workers are idle.
+ */
+static unsigned int window(void)
+{
+	struct group_view view;
+	socklen_t len = sizeof(view);
+
+	/* Without a view or a worker, submit() waits or reports the error. */
+	if (getsockopt(fd, gsock_level(), GROUP_VIEW, &view, &len) ||
+	    !view.members)
+		return 1;
+	return MIN(view.members, GROUP_QUERIES_MAX);
+}
+
 static void submit_all(void)
 {
-	static char jobs[WINDOW + 1][LINE_SIZE]; /* indexed by query id */
+	/* These are indexed by query id, which begins at 1. */
+	static char jobs[GROUP_QUERIES_MAX + 1][LINE_SIZE];
+	static bool in_use[GROUP_QUERIES_MAX + 1];
 	unsigned int id, outstanding = 0;
 	struct message reply;
 
-	for (id = 1; id <= WINDOW && read_job(jobs[id]); id++) {
-		submit(id, jobs[id]);
-		outstanding++;
-	}
+	for (;;) {
+		for (id = 1; outstanding < window(); id++) {
+			if (in_use[id])
+				continue;
+			if (!read_job(jobs[id]))
+				break;
+			submit(id, jobs[id]);
+			in_use[id] = true;
+			outstanding++;
+		}
+		if (!outstanding)
+			return;
 
-	/* Each reply frees an id, for the same job again or for the next one. */
-	while (outstanding) {
 		rpc_recv(GROUP_CMSG_REPLY, &reply);
 		id = reply.rpc.id;
-
 		if (reply.rpc.reason) {
 			fprintf(stderr, "%s: worker failed, retrying\n",
 				jobs[id]);
@@ -161,10 +183,8 @@ static void submit_all(void)
 
 		printf("%s: %s\n", jobs[id], reply.text);
 		fflush(stdout);
-		if (read_job(jobs[id]))
-			submit(id, jobs[id]);
-		else
-			outstanding--;
+		in_use[id] = false;
+		outstanding--;
 	}
 }
 

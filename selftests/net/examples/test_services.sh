@@ -113,6 +113,25 @@ kill_bg m2
 
 # ---- jobs ----
 
+# The job "long" lasts until all others are done. One worker shares the client's node.
+cat >"$dir/uneven" <<-END
+	#!/bin/sh
+	while [ \$1 = long ] && [ ! -e $dir/release ]; do sleep 1; done
+	echo done
+END
+chmod +x "$dir/uneven"
+uneven_done() { [ "$(grep -c ': done' "$dir/uneven.log")" = "$1" ]; }
+long_job_delays_no_other() {
+	local i
+	for i in 1 2 3; do start_bg "$i" "u$i" jobs uneven "$dir/uneven"; done
+	wait_for 10 group_has 1 uneven 3 || return
+	{ echo long && seq 20; } | ip netns exec n1 jobs uneven >"$dir/uneven.log" 2>&1 &
+	wait_for 20 uneven_done 20 && : >"$dir/release" && wait_for 10 uneven_done 21
+}
+check 'jobs: a long job delays no other' long_job_delays_no_other
+: >"$dir/release"
+kill_bg u1 u2 u3
+
 # Each job takes 50 ms, so that the worker that is killed has jobs in progress.
 cat >"$dir/work" <<-'END'
 	#!/bin/sh
