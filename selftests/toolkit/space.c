@@ -509,6 +509,15 @@ static bool somebody_sends_snapshot(void)
 	return false;
 }
 
+static int restarted_transfers;
+
+static void count_restarts(struct sim_node *node, const char *warning)
+{
+	fail_on_full_disk(node, warning);
+	if (strstr(warning, "restarts a snapshot transfer"))
+		restarted_transfers++;
+}
+
 /* A sender cannot empty its write-ahead log, through which more than its disk holds passes. */
 SIM_SCENARIO(space, sender_outlasts_a_slow_transfer)
 {
@@ -523,7 +532,8 @@ SIM_SCENARIO(space, sender_outlasts_a_slow_transfer)
 
 	/* With this entry, the snapshot exceeds the follower's window. */
 	SIM_CHECK(!depot_call(DEPOT_TOUCH, 100 * KB));
-	forbid_failed_commits();
+	restarted_transfers = 0;
+	sim->on_warning = count_restarts;
 
 	depot_run(3, 1);
 	SIM_AWAIT(somebody_sends_snapshot(), DEPOT_WAIT_MS);
@@ -531,6 +541,7 @@ SIM_SCENARIO(space, sender_outlasts_a_slow_transfer)
 	for (i = 0; i < 40; i++)
 		SIM_CHECK(!depot_call(DEPOT_TOUCH, 100 * KB));
 	sim->on_warning = NULL;
+	SIM_CHECK(restarted_transfers);
 
 	sim_resume(H(3)->proc);
 	depot_check_equal();

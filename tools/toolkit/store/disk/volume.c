@@ -154,6 +154,11 @@ int volume_make_room(struct rsm *r, const struct entry *entry)
 		    needed + margin + db_wal_size(&r->db))
 		return 0;
 
+	db_warn("store %s restarts a snapshot transfer, because the writes "
+		"during it have filled the sequencer's disk: free some space "
+		"in %s, or pause the writes",
+		r->store, r->dir);
+
 	/* A failed commit would end the transfers too, and the store would lack two replicas. */
 	snapshot_stop(r);
 	err = calls_flush(r);
