@@ -1415,6 +1415,10 @@ SIM_SCENARIO(replica, slow_replica_is_needed)
 	term = host_rsm(0)->disk.term;
 	sim_node(1)->sync_min_ms = 9000;
 	slow_writes(3);
+
+	sim_pause(P(1));
+	sim_run((EVICT_TICKS + 10) * TICK_MS);
+	SIM_CHECK(host_rsm(0)->npeers == 2);
 	SIM_CHECK(host_rsm(0)->disk.term == term);
 }
 

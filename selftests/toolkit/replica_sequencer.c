@@ -537,6 +537,19 @@ SIM_SCENARIO(sequencer, transfer_ends_under_load)
 	SIM_CHECK(term_counter(2) == 1 && rsm_received(host_rsm(2)) > LARGE);
 }
 
+/* A replica that catches up is silent for the 12 s in which one entry crosses its link. */
+SIM_SCENARIO(sequencer, large_entry_on_slow_link)
+{
+	start_fast(3, 0, 0);
+	sim_kill(P(2));
+	SIM_CHECK(!await(start_write(LARGE, RECOVERY_MS)));
+
+	sim_set_link(sim_node(2), (struct sim_link){ .kbit = LARGE * 8 / 12000 });
+	host_start(2);
+	SIM_AWAIT(H(2)->serves, 20000);
+	SIM_CHECK(!rsm_received(host_rsm(2)));
+}
+
 /* Restart replica 2 with a log that is too old, and stop it in the middle of its snapshot. */
 static void stop_in_snapshot(void)
 {
@@ -563,7 +576,7 @@ SIM_SCENARIO(sequencer, snapshot_outlasts_a_stall)
 	stop_in_snapshot();
 	view = host_rsm(0)->view.seq;
 	expect_write_within(0, 100);
-	sim_run(3 * EVICT_TICKS * TICK_MS);
+	sim_run(18000);
 	SIM_CHECK(host_rsm(0)->view.seq == view);
 	SIM_CHECK(peer_at(0, 2)->feed.state == FEED_SNAPSHOT);
 
@@ -576,7 +589,7 @@ SIM_SCENARIO(sequencer, snapshot_is_given_up)
 {
 	stop_in_snapshot();
 	SIM_AWAIT(LIST_EMPTY(&host_rsm(0)->snapshots),
-		  (SNAPSHOT_EVICT_TICKS + 5) * TICK_MS);
+		  (EVICT_TICKS + 5) * TICK_MS);
 	bed_finish();
 }
 
@@ -825,9 +838,9 @@ SIM_SCENARIO(sequencer, deposed_is_evicted_late)
 	sim_pause(P(0));
 	writes(1);
 
-	sim_run(3 * EVICT_TICKS * TICK_MS);
+	sim_run((EVICT_TICKS - 10) * TICK_MS);
 	SIM_CHECK(peer_at(1, 0));
-	sim_run(DEPOSED_EVICT_TICKS * TICK_MS);
+	sim_run(30 * TICK_MS);
 	SIM_CHECK(!peer_at(1, 0));
 	bed_finish();
 }

@@ -1,7 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
-# All links of a store are so slow that one write takes longer than a failover, an attempt of
-# the client, and the eviction of a silent replica. The write must complete nevertheless.
+# All links of a store are so slow that one write takes longer than a failover, or an attempt of
+# the client. The write must complete nevertheless.
 # check: extended
 set -u
 # shellcheck source=selftests/net/lib.sh

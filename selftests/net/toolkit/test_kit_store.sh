@@ -76,7 +76,7 @@ missed_writes() {
 }
 check 'a restart needs only the entries that were missed' missed_writes
 
-# A former sequencer is evicted only after two minutes, which the simulator checks.
+# A silent replica is evicted only after ten minutes, which the simulator checks.
 hung_sequencer() {
 	kill -STOP "${pid[a1]}"
 	kv put /k three
@@ -88,13 +88,12 @@ check 'a hung sequencer is replaced, and returns as a follower' hung_sequencer
 
 hung_replica() {
 	kill -STOP "${pid[a1]}"
-	kv put /k three && wait_for 10 gives 0 'a1 +voter +absent.*a1 is absent, so' \
-		store status conf
+	kv put /k three && wait_for 10 gives 0 'a1 +voter +silent' store status conf
 	local rc=$?
 	kill -CONT "${pid[a1]}"
 	[ "$rc" = 0 ] && wait_for 10 gives 0 'a1 +voter +serving' store status conf
 }
-check 'a hung replica is evicted, and rejoins by itself' hung_replica
+check 'a hung replica is reported, and returns by itself' hung_replica
 
 kill_bg c3
 check "another replica's database is refused" \

@@ -491,16 +491,6 @@ void ack_timer(struct kit_timer *timer)
 	rsm_settle(r, 0);
 }
 
-/* Return after how many ticks of silence the sequencer evicts @p. */
-static unsigned int eviction_ticks(const struct peer *p)
-{
-	if (p->feed.got_snapshot && !p->serving)
-		return SNAPSHOT_EVICT_TICKS;
-	if (p->timing.deposed)
-		return DEPOSED_EVICT_TICKS;
-	return EVICT_TICKS;
-}
-
 /* Count a tick of silence for each other replica, and evict those that hang. */
 static void count_silence(struct rsm *r)
 {
@@ -514,7 +504,7 @@ static void count_silence(struct rsm *r)
 			continue;
 
 		p->silent_ticks++;
-		if (may_evict && p->silent_ticks >= eviction_ticks(p))
+		if (may_evict && p->silent_ticks >= EVICT_TICKS)
 			kit_evict(r->sock, p->addr);
 	}
 }

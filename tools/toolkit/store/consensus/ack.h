@@ -9,15 +9,12 @@
 struct peer;
 struct rsm;
 
-/* A replica that has been silent for so many ticks is evicted. */
-#define EVICT_TICKS 6
-/* An eviction would make a snapshot start again, so its recipient may stall for longer. */
-#define SNAPSHOT_EVICT_TICKS 600
 /*
- * A former sequencer may be silent behind a large record. An eviction would discard that
- * record, from which the others learn that their links are slow (R25).
+ * A replica that has been silent for so many ticks is evicted. It may only be waiting for a
+ * large entry or a snapshot on a slow link, which an eviction would make start again. There
+ * is no hurry, since a minority that hangs delays no call.
  */
-#define DEPOSED_EVICT_TICKS 120
+#define EVICT_TICKS 600
 
 /**
  * struct claim - what an ACK says about its sender's log

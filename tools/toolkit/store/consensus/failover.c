@@ -254,7 +254,6 @@ static void note_echo(struct rsm *r, struct peer *p, uint64_t peer_work_ms)
 	t->work_ms = MIN(work_ms, t->round_trip_ms);
 	t->worst_ms[0] = MAX(t->worst_ms[0], t->round_trip_ms);
 	t->probing = false;
-	t->deposed = false;
 
 	wait_ms = t->round_trip_ms - t->work_ms;
 	note_stall(r, p, wait_ms, previous_ms);
@@ -410,9 +409,6 @@ void failover_end_term(struct rsm *r)
 	else
 		f->backoff = 1;
 	f->follows_failover = sequencer != NULL;
-
-	if (sequencer)
-		r->peers[sequencer - r->peers].timing.deposed = true;
 }
 
 /* A sequencer that is fast after its probation shows that the role makes no replica slow. */

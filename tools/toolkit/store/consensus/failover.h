@@ -13,7 +13,6 @@ struct rsm;
 /**
  * struct timing - how fast a peer responds; times are those of kit_now()
  * @probing: it owes the echo of a probe
- * @deposed: its term as the sequencer has ended since its last echo
  * @probed_at: when that was sent
  * @probe_score: the value of @score then
  * @probe_work_ms: this replica's db_processor_time_ms() then
@@ -32,7 +31,6 @@ struct rsm;
  */
 struct timing {
 	bool probing;
-	bool deposed;
 	uint64_t probed_at;
 	unsigned int probe_score;
 	uint64_t probe_work_ms;

@@ -114,7 +114,6 @@ static int begin_snapshot(struct rsm *r, struct peer *p)
 	int err;
 
 	p->feed.index = r->disk.index;
-	p->feed.got_snapshot = true;
 
 	err = snapshot_start(r, p, &summary);
 	if (!err)

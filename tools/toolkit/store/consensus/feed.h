@@ -30,7 +30,6 @@ enum feed_state { FEED_NONE, FEED_ASKED, FEED_SNAPSHOT, FEED_LOG, FEED_LIVE };
  * @sent: the last position that was sent
  * @received: the last position in its receipts
  * @deferred: a majority is fast enough without it, so its records are sent in batches
- * @got_snapshot: a snapshot has been begun for it
  * @sent_bytes: the feed_cost() of all messages that were sent
  * @received_bytes: likewise, of those that it has confirmed
  */
@@ -43,7 +42,6 @@ struct feed {
 	uint64_t sent;
 	uint64_t received;
 	bool deferred;
-	bool got_snapshot;
 	uint64_t sent_bytes;
 	uint64_t received_bytes;
 };

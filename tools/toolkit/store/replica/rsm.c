@@ -49,8 +49,8 @@
 /* The former socket of this replica may still be in the view; try so many times. */
 #define CONFLICTS_MAX 100
 /*
- * How long a replica that does not read may block a sender. The sequencer normally evicts it
- * sooner, but not during a snapshot, which would begin again after each stall of the disk.
+ * How long a replica that does not read may block a sender. With a short limit, a snapshot
+ * would begin again after each stall of the disk.
  */
 #define SLOW_MS 30000
 #define VALID_FLAGS                                            \
