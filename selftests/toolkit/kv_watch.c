@@ -266,6 +266,54 @@ static struct tally *tally(int64_t first)
 	return t;
 }
 
+static bool reports(struct kvt_client *c, const char *text)
+{
+	return strstr(gsock_kv_errmsg(c->kv), text);
+}
+
+static void for_each_replica_process(void (*fn)(struct sim_proc *p))
+{
+	for (int i = 0; i < kvt_store.replicas; i++)
+		fn(kvt_store.proc[i]);
+}
+
+/* A watch without changes reports each outage, and the end of it. */
+SIM_SCENARIO(kv, watch_reports_outages)
+{
+	struct tally *t = sim_alloc(sizeof(*t));
+	struct kvt_client *c;
+
+	walk_start(4, 0);
+	sim_steady();
+	c = kvt_client(3, tally_main, t);
+	sim_run(10000);
+
+	for (int i = 0; i < 2; i++) {
+		SIM_CHECK(!*gsock_kv_errmsg(c->kv));
+		sim_cut(sim_node(3));
+		SIM_AWAIT(reports(c, "no quorum"), 8000);
+		sim_run(sim_random(20000));
+		SIM_CHECK(reports(c, "no quorum"));
+		sim_heal(sim_node(3));
+		sim_run(10000);
+	}
+
+	for_each_replica_process(sim_pause);
+	SIM_AWAIT(reports(c, "has not replied"), 8000);
+	for_each_replica_process(sim_resume);
+	SIM_AWAIT(!*gsock_kv_errmsg(c->kv), 8000);
+
+	/* A minority that hangs is no outage. */
+	sim_run(10000);
+	sim_pause(kvt_store.proc[1]);
+	sim_run(10000);
+	for (int i = 0; i < 100; i++) {
+		SIM_CHECK(!*gsock_kv_errmsg(c->kv));
+		sim_run(100);
+	}
+	SIM_CHECK(!t->error);
+}
+
 /* Replies have a size limit, the history has a beginning, and a watch can wait for the future. */
 SIM_SCENARIO(kv, watch_history)
 {

@@ -84,7 +84,33 @@ wait_for 10 on 3 gsock service find web
 start watch 3 gsock service find --watch -j web
 check 'a watcher lists the instance' wait_for 10 lists 1
 
+# Each of these prints something when it has begun, and must say when it is cut off.
+watchers=(
+	'gsock kv watch --list watched key'
+	'gsock lock show --watch job'
+	'gsock service find --watch web'
+	'gsockctl status --watch'
+	'gsockctl top -b'
+)
+start_watchers() {
+	local i
+	start replica 1 gsock store serve --name a watched "$dir/db"
+	on 1 gsock store init watched a && on 1 gsock kv put watched key value || return
+	for i in "${!watchers[@]}"; do
+		# shellcheck disable=SC2086
+		start "watcher$i" 3 ${watchers[i]}
+		wait_for 10 test -s "watcher$i.out" || return
+	done
+}
+check 'further watchers start' start_watchers
+
 link_cut 3
+for i in "${!watchers[@]}"; do
+	check "${watchers[i]} says that it is cut off" \
+		wait_for 15 grep -E 'no quorum|groups unknown|does not reply' "watcher$i".*
+	kill_bg "watcher$i"
+done
+kill_bg replica
 check 'a node loses its quorum' wait_for 10 prints 'groups unknown' 3 status
 check 'no command there denies anything' none_denies on 3
 check 'the metrics have no number of groups' eval '! on 3 gsockctl metrics | grep "^gsock_groups "'

@@ -365,6 +365,9 @@ int gsock_kv_txn(struct gsock_kv *kv, const struct gsock_kv_op *ops,
  *
  * A client may have any number of watches; they share two requests to the store.
  *
+ * A watch waits through an outage, without a callback. To tell an outage from the absence of
+ * changes, check gsock_kv_errmsg() after each step of the loop.
+ *
  * Return: 0, -EINVAL or -ENOMEM.
  */
 int gsock_kv_watch_new(struct gsock_kv *kv, const struct gsock_kv_op *keys,

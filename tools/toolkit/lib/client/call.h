@@ -194,6 +194,8 @@ struct gsock_client {
 uint32_t client_next_query(struct gsock_client *c);
 /* An attempt has timed out. Without a quorum, no replica can give the reason. */
 void client_explain_silence(struct gsock_client *c);
+/* The replicas that hold a poll have ignored a survey, so its silence may hide changes. */
+void client_explain_failed_check(struct gsock_client *c);
 /* Make the next attempt in @ms milliseconds, or end @call at its deadline if that is earlier. */
 void call_wake_in(struct call *call, uint64_t ms);
 /* Count the attempt as failed, and make the next one after a pause. */

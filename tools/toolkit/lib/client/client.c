@@ -50,6 +50,7 @@
 #define NO_REPLICA \
 	"no replica is running: start the replicas, or check the store's name"
 #define NO_QUORUM "the node has no quorum; see 'gsockctl status'"
+#define NO_REPLY "the store has not replied in time; see 'gsock store status'"
 
 /* Return the timeout for the present attempt of @call. */
 static uint64_t attempt_ms(const struct call *call)
@@ -826,6 +827,10 @@ static void client_connected(void *arg)
 
 static void client_event(void *arg, const struct group_event *ev)
 {
+	/* A poll has no timeout at which it would find this out. */
+	if (ev->type == GROUP_EV_SUSPENDED)
+		client_explain_silence(arg);
+
 	if (ev->type == GROUP_EV_RESUMED &&
 	    ev->resumed == GROUP_RESUMED_REJOINED)
 		single_connected(arg);
@@ -1039,6 +1044,13 @@ void client_explain_silence(struct gsock_client *c)
 	}
 }
 
+void client_explain_failed_check(struct gsock_client *c)
+{
+	client_explain_silence(c);
+	if (!*c->wait_reason)
+		set_wait_reason(c, NO_REPLY);
+}
+
 static int connect_if_needed(struct gsock_client *c)
 {
 	struct kit_sock_config config = {
@@ -1058,8 +1070,7 @@ static void deadline_reached(struct call *call)
 	const char *reason = call->client->wait_reason;
 
 	if (!*reason)
-		reason = "the store has not replied in time; see "
-			 "'gsock store status'";
+		reason = NO_REPLY;
 	give_up(call, -ECONNREFUSED, reason);
 }
 

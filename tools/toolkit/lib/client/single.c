@@ -207,9 +207,11 @@ static void check_progress(struct call *call, uint64_t now)
 	struct single_call *a = &call->single;
 	uint32_t id;
 
-	/* For a poll, it is normal to get no reply. */
+	/* For a poll, it is normal to get no reply, but its surveys must get one. */
 	if (call->type != STORE_POLL)
 		client_explain_silence(c);
+	else if (a->rechecked && !a->offers)
+		client_explain_failed_check(c);
 
 	read_members(c);
 	id = survey_ask(c, a->sources | a->standbys);
@@ -266,6 +268,11 @@ static void step(struct call *call)
 		check_progress(call, now);
 	idle = find_idle_replica(call);
 	if (idle != NO_SLOT) {
+		/* If nothing changes, no result will show that an outage has ended. */
+		if (call->type == STORE_POLL &&
+		    !survey_of(call)->replicas[idle].declines)
+			*call->client->wait_reason = 0;
+
 		survey_of(call)->preferred = idle;
 		repeat(call);
 		return;
@@ -446,6 +453,13 @@ static bool take_standby_reply(struct call *call, int slot, int status,
 	/* It may merely lag. If the source is silent as well, the check ends the attempt. */
 	if (status == STORE_CHANGED)
 		return true;
+
+	/* While the source holds the poll, the reason of a standby is no outage. */
+	if (status == STORE_WAIT && call->type == STORE_POLL) {
+		note_decline(call, slot);
+		wake(call);
+		return true;
+	}
 
 	if (status == STORE_OFFERED) {
 		size_t len = get_num(&result, 4);
