@@ -867,7 +867,15 @@ def test_cut_ends_a_busy_holder_and_is_reported():
             time.sleep(SCALE)
             refused(errno.ESTALE, mirror.get, "a")
 
-    refused(errno.ENOLCK, hold)
+    log, logger = io.StringIO(), logging.getLogger("gsock")
+    logger.addHandler(logging.StreamHandler(log))
+    logger.setLevel(logging.WARNING)
+    with gsock.KV("conf") as kv:
+        watch = kv.watch("/idle")
+        assert not watch.waiting_for
+        refused(errno.ENOLCK, hold)
+        eventually(lambda: "no quorum" in watch.waiting_for)
+        assert "conf: waiting: the node has no quorum" in log.getvalue()
     assert os.waitpid(child, 0)[1] == signal.SIGTERM
 
 

@@ -6,6 +6,7 @@ import abc
 import contextlib
 import ctypes
 import errno
+import logging
 import math
 import threading
 import weakref
@@ -593,6 +594,9 @@ class KV(_Keys, MutableMapping[str, bytes]):
         while self._dropped:
             self._loop.disown(id(self._dropped.pop()))
 
+        if not self._loop.after_step:
+            self._loop.after_step = _OutageLog(self.name, self._kv).update
+
         feed = self._loop.own(_Feed(self._loop, self._kv, keys), _Feed.stop)
         watch = Watch(self, feed)
         yield from watch._wait(lambda: feed.store is not None, self.timeout)
@@ -685,6 +689,19 @@ class KV(_Keys, MutableMapping[str, bytes]):
             raise KeyError(key)
 
 
+class _OutageLog:
+    """Logs each new reason for which a client waits, once for all its watches."""
+
+    def __init__(self, name: str, kv: c_void_p):
+        self._name, self._kv, self._last = name, kv, ""
+
+    def update(self) -> None:
+        reason = decode(_errmsg(self._kv))
+        if reason and reason != self._last:
+            logging.getLogger("gsock").warning("%s: waiting: %s", self._name, reason)
+        self._last = reason
+
+
 class _Feed:
     """A watch of the C library, which collects events in the loop's thread.
 
@@ -746,6 +763,9 @@ class Watch(Receiver[List[Item]]):
 
     A client can have thousands. A Watch needs no closing, and takes little memory if it is
     not read: the history of the store keeps the changes, until that is compacted.
+
+    A Watch waits through an outage, as on a node that is cut off. The logger "gsock" then
+    gets a warning, and waiting_for has the reason.
     """
 
     def __init__(self, kv: KV, feed: _Feed):
@@ -758,6 +778,11 @@ class Watch(Receiver[List[Item]]):
         with self._loop._lock:
             unread = self._feed.events
             return unread[0].mod_revision - 1 if unread else self._feed.revision
+
+    @property
+    def waiting_for(self) -> str:
+        """Why changes may be delayed, or "" if the store serves. This lags by a few seconds."""
+        return decode(self._loop.call(_errmsg, self._kv._kv))
 
     def _explain(self) -> str:
         """Describe a timeout, which is no fault if the watch has begun and the store serves."""

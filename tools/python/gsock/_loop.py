@@ -79,6 +79,7 @@ class Loop(Waiters):
                  *, mode: int = 0, owner: int = 0, secure: bool = False):
         super().__init__(name, new_eventfd())
         self.handle = c_void_p()
+        self.after_step: Optional[Callable[[], None]] = None  # runs in the thread
         self._failure: Optional[BaseException] = None
         self._owned: Dict[int, Any] = {}  # by id(), in order of creation
         self._warned = False  # that the node is not configured
@@ -98,6 +99,8 @@ class Loop(Waiters):
                 with self._lock:
                     _step(self.handle, 0)
                     self._warn_if_unconfigured()
+                    if self.after_step:
+                        self.after_step()
                     self.notify()
         except BaseException as error:
             self.fail(error)
