@@ -30,7 +30,7 @@
 
 /*
  * Return the module parameter in the file @path, or @fallback if sysfs is not
- * available. -EAFNOSUPPORT: the module is not loaded.
+ * available. -EAFNOSUPPORT: the module is not loaded. Also -EMFILE, -ENFILE or -ENOMEM.
  */
 static int read_parameter(const char *path, int fallback)
 {
@@ -40,6 +40,8 @@ static int read_parameter(const char *path, int fallback)
 	int fd;
 
 	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0 && (errno == EMFILE || errno == ENFILE || errno == ENOMEM))
+		return syscall_result(fd, saved_errno);
 	if (fd < 0) {
 		bool has_sysfs = access("/sys/module", F_OK) == 0;
 

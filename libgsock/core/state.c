@@ -21,13 +21,18 @@ static int check_transfer(int fd)
 {
 	socklen_t len = sizeof(int);
 	int saved_errno = errno;
-	int type, family;
+	int type, family, expected;
 
 	if (getsockopt(fd, SOL_SOCKET, SO_TYPE, &type, &len) ||
 	    getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &family, &len))
 		return syscall_result(-1, saved_errno);
 
-	if (type != SOCK_STREAM || family != gsock_family())
+	if (type != SOCK_STREAM)
+		return -EINVAL;
+
+	/* Looking up the family takes a descriptor, and the transfer may have got the last. */
+	expected = gsock_family();
+	if (family != expected && expected != -EMFILE && expected != -ENFILE)
 		return -EINVAL;
 	return 0;
 }

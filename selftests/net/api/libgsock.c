@@ -547,4 +547,12 @@ TEST(socket_dump_ignores_other_processes)
 	EXPECT_EQ(dump.listed, N);
 }
 
+TEST(lack_of_descriptors_is_not_a_missing_module)
+{
+	struct rlimit none = {};
+
+	ASSERT_EQ(0, setrlimit(RLIMIT_NOFILE, &none));
+	EXPECT_EQ(-EMFILE, gsock_open(0));
+}
+
 TEST_HARNESS_MAIN
