@@ -73,8 +73,8 @@ struct gsk_net_run {
 	u32 sender_sleeps; /* its voluntary context switches by then; likewise */
 	u32 sender_preemptions; /* its other ones before that message; likewise */
 	bool busy; /* the engine has work left, and needs another tick */
-	struct gpe_addr
-		outstanding[GROUP_QUERIES_MAX]; /* of the current anycast */
+	/* The targets of the open queries of the socket that is sending an anycast. */
+	struct gpe_addr outstanding[GROUP_QUERIES_MAX];
 };
 
 /*
