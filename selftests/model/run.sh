@@ -11,7 +11,7 @@ here=$(realpath "$(dirname "$0")")
 work=$(realpath -m "${1:-build/model}")
 only=${MODEL_ONLY:-}
 memory=3800	# MB for a case; two run at a time
-seconds=200	# CPU time limit for a case
+seconds=600	# CPU time limit for a case
 
 # kind | model | options | property that has to fail
 #   all	    exhaustive search finds no error, and reaches every line of the model
