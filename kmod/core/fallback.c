@@ -131,6 +131,19 @@ static void gsk_fallback_work(struct gsk_bh_work *work)
 	rcu_read_unlock();
 }
 
+static enum hrtimer_restart gsk_fallback_timer(struct hrtimer *timer)
+{
+	gsk_bh_work_queue(&gsk_fallbacks.work);
+	return HRTIMER_NORESTART;
+}
+
+/* Work that is pending on one CPU raises no softirq on another, so each has its own. */
+static DEFINE_PER_CPU(struct gsk_bh_work, gsk_empty_work);
+
+static void gsk_do_nothing(struct gsk_bh_work *work)
+{
+}
+
 /**
  * gsk_fallback_raise_softirq() - callback of a hard timer that runs the pending softirqs
  * @timer: any timer; not used
@@ -142,7 +155,7 @@ static void gsk_fallback_work(struct gsk_bh_work *work)
  */
 enum hrtimer_restart gsk_fallback_raise_softirq(struct hrtimer *timer)
 {
-	gsk_bh_work_queue(&gsk_fallbacks.work);
+	gsk_bh_work_queue(this_cpu_ptr(&gsk_empty_work));
 	return HRTIMER_NORESTART;
 }
 
@@ -197,18 +210,27 @@ void gsk_fallback_setup(struct gsk_fallback *fallback, const struct net *net,
 
 void gsk_fallback_init(void)
 {
-	int i;
+	int cpu, i;
+
+	for_each_possible_cpu(cpu)
+		gsk_bh_work_init(per_cpu_ptr(&gsk_empty_work, cpu),
+				 gsk_do_nothing);
 
 	for (i = 0; i < GSK_FALLBACK_QUEUES; i++)
 		timerqueue_init_head(&gsk_fallbacks.queue[i]);
 	gsk_bh_work_init(&gsk_fallbacks.work, gsk_fallback_work);
-	hrtimer_setup(&gsk_fallbacks.timer, gsk_fallback_raise_softirq,
-		      CLOCK_MONOTONIC, HRTIMER_MODE_ABS_HARD);
+	hrtimer_setup(&gsk_fallbacks.timer, gsk_fallback_timer, CLOCK_MONOTONIC,
+		      HRTIMER_MODE_ABS_HARD);
 }
 
 /* All fallbacks have been stopped, so the work does not start the timer again. */
 void gsk_fallback_exit(void)
 {
+	int cpu;
+
+	for_each_possible_cpu(cpu)
+		gsk_bh_work_cancel_sync(per_cpu_ptr(&gsk_empty_work, cpu));
+
 	hrtimer_cancel(&gsk_fallbacks.timer);
 	gsk_bh_work_cancel_sync(&gsk_fallbacks.work);
 }
