@@ -185,6 +185,7 @@ struct gsk_net_changed {
  * @wake_list: sockets to be woken once @lock is dropped; lock-free
  * @wake_backlog: those that a flush has left to @wake_work; lock-free
  * @wake_work: wakes them
+ * @wake_pause_end: until this time of CLOCK_BOOTTIME, received packets cause no flush
  * @work: does what cannot be done in softirq context, or exceeds its budget
  * @admin_work: queued by @work for notifications, and for all that needs @cfg_lock
  * @evict_list: sockets that @work has to evict, or whose unread messages it has
@@ -240,6 +241,7 @@ struct gsk_net {
 	struct llist_head wake_list;
 	struct llist_head wake_backlog;
 	struct work_struct wake_work;
+	atomic64_t wake_pause_end;
 	struct work_struct work;
 	struct work_struct admin_work;
 	struct list_head evict_list;

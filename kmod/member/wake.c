@@ -14,6 +14,9 @@
 
 /* Maximum wake-ups in one flush; gn->wake_work does the rest. */
 #define GSK_FLUSH_WAKES_MAX 128
+/* Range of the pause after a slow flush. A faster flush causes no pause. */
+#define GSK_WAKE_PAUSE_MIN_NS (100 * NSEC_PER_USEC)
+#define GSK_WAKE_PAUSE_MAX_NS (100 * NSEC_PER_MSEC)
 
 void gsk_wake(struct gsk_net *gn, struct gsk_sock_wake *wake, int what)
 {
@@ -79,6 +82,20 @@ static void gsk_wake_later(struct gsk_net *gn, struct llist_head *rest,
 	gsk_wake_all(rest);
 }
 
+/*
+ * A user can make a wake-up take milliseconds, with many epoll watches. If each packet
+ * of a backlog caused one, the heartbeats behind them would be late. So the receive
+ * path gets as much time without wake-ups as the flush that began at @start has taken.
+ */
+static void gsk_wake_pause_if_slow(struct gsk_net *gn, u64 start)
+{
+	u64 now = ktime_get_boottime_ns();
+	u64 pause = min_t(u64, now - start, GSK_WAKE_PAUSE_MAX_NS);
+
+	if (pause >= GSK_WAKE_PAUSE_MIN_NS)
+		atomic64_set(&gn->wake_pause_end, now + pause);
+}
+
 /* Wake the sockets on gn->wake_list. The caller does not hold gn->lock. */
 void gsk_wake_flush(struct gsk_net *gn)
 {
@@ -87,11 +104,13 @@ void gsk_wake_flush(struct gsk_net *gn)
 	unsigned long slice_end;
 	LLIST_HEAD(rest);
 	u32 woken = 0;
+	u64 start;
 
 	if (llist_empty(&gn->wake_list))
 		return;
 
 	local_bh_disable();
+	start = ktime_get_boottime_ns();
 	slice_end = jiffies + GSK_SOFTIRQ_SLICE;
 	list = llist_del_all(&gn->wake_list);
 	llist_for_each_entry_safe(wake, next, list, node) {
@@ -111,6 +130,7 @@ void gsk_wake_flush(struct gsk_net *gn)
 		__llist_add(&wake->node, &rest);
 	}
 
+	gsk_wake_pause_if_slow(gn, start);
 	if (last)
 		gsk_wake_later(gn, &rest, last);
 	local_bh_enable();

@@ -587,6 +587,8 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 	struct gpe_event ev = { .type = GPE_EV_PACKET, .packet.path = path };
 	struct gsk_skb_reader packet = gsk_auth_reader(rx, skb);
 	u32 end = rx->key_id ? rx->opened : skb->len;
+	u64 pause_end = atomic64_read(&gn->wake_pause_end);
+	bool defer_wake = false;
 
 	ev.packet.buf = &packet;
 	ev.packet.off = rx->off;
@@ -604,13 +606,18 @@ void gsk_run_rx(struct gsk_net *gn, u32 path, u32 gen, struct sk_buff *skb,
 		gsk_run_datagrams(gn, &ev, end, rx);
 		rx->off = ev.packet.off;
 		rx->cost += gn->cost;
-		gsk_run_end(gn, U64_MAX);
+
+		/* After slow wake-ups, the next ones accumulate until the timer. */
+		defer_wake = gn->now < pause_end &&
+			     !llist_empty(&gn->wake_list);
+		gsk_run_end(gn, defer_wake ? pause_end : U64_MAX);
 	}
 	spin_unlock_bh(&gn->lock);
 
 	rx->fresh = ev.packet.fresh;
 	rx->newest = ev.packet.newest;
-	gsk_wake_flush(gn);
+	if (!defer_wake)
+		gsk_wake_flush(gn);
 	gsk_tx_flush(gn, true);
 }
 

@@ -53,6 +53,24 @@ undisturbed() {
 	[ "$before" = "$after" ] && [ "$packets" -gt 2000 ]
 }
 
+# Each small packet would wake a costly reader. The delay of the link lets them arrive in bursts.
+costly_wake_ups() {
+	local before after
+	wait_for 60 all_in_view 3 1 2 3 || return
+	before=$(suspensions 1 2 3)
+
+	start reader2 2 /usr/bin/chrt -f 3 costly_reader costly
+	wait_for 20 grep -q ready "$logs/reader2" &&
+		tc -n n1 qdisc add dev eth0 root netem delay 20ms || return
+	start sender 1 /usr/bin/chrt -f 5 paced_member send costly 2 lossy 16 20000 $((LOAD_SECONDS * 1000))
+	wait_for 20 grep -q '^sent' "$logs/sender" && after=$(suspensions 1 2 3)
+	kill_bg sender reader2
+	tc -n n1 qdisc del dev eth0 root
+
+	echo "suspensions: $before, then ${after-}"
+	[ "$before" = "${after-}" ]
+}
+
 # With many groups, a view change takes the engine more steps than one softirq may run.
 view_changes() {
 	local i
@@ -81,5 +99,6 @@ check 'three nodes form a cluster' nodes_up 3 || finish
 for bytes in 1000 1048576; do
 	check_timing "no node is suspended beside messages of $bytes bytes" verbosely undisturbed $bytes
 done
+check_timing 'nor beside a reader whose wake-ups take milliseconds' verbosely costly_wake_ups
 check_timing 'after a crash, a view change with 4,000 groups is prompt' verbosely view_changes
 finish
