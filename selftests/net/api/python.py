@@ -14,7 +14,7 @@ import textwrap
 import time
 import traceback
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import redirect_stdout
+from contextlib import redirect_stdout, suppress
 
 import gsock
 
@@ -178,6 +178,20 @@ def test_recipient_that_skips_its_state_gets_another():
         assert donor.recv().kind == gsock.StateKind.DONOR
         assert recipient.recv(timeout=60).kind == gsock.StateKind.RECIPIENT
         refused(errno.ECONNRESET, skipped.open().__enter__)
+
+
+def test_waiting_needs_no_free_descriptor():
+    with gsock.join("py-no-descriptor", events=False) as group:
+        refused(errno.ETIMEDOUT, group.recv, timeout=0.01)
+        taken = []
+        try:
+            with suppress(OSError):
+                while True:
+                    taken.append(os.dup(1))
+            refused(errno.ETIMEDOUT, group.recv, timeout=0.1)
+        finally:
+            for fd in taken:
+                os.close(fd)
 
 
 def test_suspend_signal_must_be_a_signal():

@@ -22,6 +22,8 @@ from . import _native
 
 # A task lets others run after this many operations that did not have to wait.
 _FAIR_SHARE = 64
+# Seconds between the attempts of an operation that cannot get an eventfd to wait on.
+_POLL_INTERVAL = 0.01
 
 # The stubs of mypy 1.0 lack the functions for eventfd.
 _os: Any = os
@@ -164,7 +166,13 @@ class Waiters:
     def _poll(self, wait: Wait, seconds: Optional[float]) -> None:
         """Block this thread. The lock is held, and is released meanwhile."""
         poll, woken = select.poll(), []
-        event = new_eventfd()
+        try:
+            event = new_eventfd()
+        except OSError:
+            # A passing lack of descriptors must not end a member, which may have the only state.
+            pause = _POLL_INTERVAL if seconds is None else min(seconds, _POLL_INTERVAL)
+            self._unlocked(time.sleep, pause)
+            return
 
         def wake() -> bool:
             signal_eventfd(event)
