@@ -133,8 +133,9 @@ static void report_standing(struct report *r, const struct gsock_rec *peer,
 		add_msg(r->problems,
 			"node %s at %s has returned with its record from "
 			"before a force, and can help to form a second cluster "
-			"whenever this one is out of reach: there, "
-			"run " LEAVE_COMMANDS
+			"whenever this one is out of reach: stop the programs "
+			"on all such hosts, and save their data. Only then, "
+			"there, run " LEAVE_COMMANDS
 			". It can then be started, and added as a new host",
 			name, at);
 		break;
