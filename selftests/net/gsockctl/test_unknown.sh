@@ -112,6 +112,12 @@ for i in "${!watchers[@]}"; do
 done
 kill_bg replica
 check 'a node loses its quorum' wait_for 10 prints 'groups unknown' 3 status
+for late in 'gsock service find --watch web' 'gsock service add web -- true' 'gsockctl monitor'; do
+	# shellcheck disable=SC2086
+	start late 3 $late
+	check "$late says so if it starts there" wait_for 15 grep 'no quorum' late.err
+	kill_bg late
+done
 check 'no command there denies anything' none_denies on 3
 check 'the metrics have no number of groups' eval '! on 3 gsockctl metrics | grep "^gsock_groups "'
 link_heal 3

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* gsockctl monitor: print netlink notifications until SIGINT or SIGTERM. */
+#include <err.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -266,6 +267,18 @@ static int watch(const struct cmd *cmd, struct gsock_ctx *ctx,
 	return 0;
 }
 
+/* No notification tells of a quorum that was lost before the monitor began. */
+static void warn_without_quorum(struct gsock_ctx *ctx)
+{
+	struct gsock_rec *node;
+
+	if (gsock_node_get(ctx, &node))
+		return;
+	if (!gsock_rec_num(node, GSOCK_A_NODE_QUORATE))
+		warnx("this node has no quorum; see gsockctl status");
+	gsock_rec_free(node);
+}
+
 int monitor_run(struct cmd *cmd)
 {
 	struct json_object *seen;
@@ -279,6 +292,7 @@ int monitor_run(struct cmd *cmd)
 	seen = show_private(cmd, ctx, NULL);
 	ret = gsock_mon_new(&mon);
 	if (!ret) {
+		warn_without_quorum(ctx);
 		ret = watch(cmd, ctx, mon, &seen);
 		gsock_mon_free(mon);
 	}

@@ -18,7 +18,7 @@
 #include "job.h"
 #include "listing.h"
 
-/* How long find waits for a quorum. */
+/* How long find waits for a quorum. A command that waits longer then says why. */
 #define CLUSTER_MS 10000
 /* How often find looks at the clock meanwhile. */
 #define POLL_MS 100
@@ -78,6 +78,21 @@ static int run_job(struct job *job, struct gsock_service *service,
 	return err;
 }
 
+/* Wait until the instance has joined or failed. */
+static void await_instance(struct cmd *cmd, struct gsock_service *service)
+{
+	uint64_t deadline = kit_now(cmd->loop) + CLUSTER_MS;
+	bool warned = false;
+
+	while (gsock_service_state(service) == -EINPROGRESS) {
+		if (!warned && kit_now(cmd->loop) > deadline) {
+			cmd_failed(cmd);
+			warned = true;
+		}
+		cmd_step(cmd, warned ? -1 : POLL_MS);
+	}
+}
+
 static int service_add(struct cmd *cmd)
 {
 	struct gsock_service *service;
@@ -92,8 +107,7 @@ static int service_add(struct cmd *cmd)
 	if (err)
 		return cmd_failed_with(cmd, err);
 
-	while (gsock_service_state(service) == -EINPROGRESS)
-		cmd_step(cmd, -1);
+	await_instance(cmd, service);
 	if (gsock_service_state(service)) {
 		cmd_failed(cmd);
 		return EX_OSERR;
@@ -176,7 +190,7 @@ static int service_find(struct cmd *cmd)
 	bool watch = cmd_opt(cmd, "watch");
 	struct gsock_service *service;
 	unsigned int found;
-	bool changed;
+	bool changed, first = true;
 	int err;
 
 	err = gsock_service_find(cmd->loop, cmd->argv[0], join_attrs(cmd),
@@ -187,8 +201,9 @@ static int service_find(struct cmd *cmd)
 	/* With --watch, print the list at each change, until the output fails. */
 	while (fflush(stdout) == 0) {
 		changed = false;
-		while (!changed && (watch || kit_now(cmd->loop) <= deadline))
-			cmd_step(cmd, watch ? -1 : POLL_MS);
+		while (!changed && (!first || kit_now(cmd->loop) <= deadline))
+			cmd_step(cmd, first ? POLL_MS : -1);
+		first = false;
 
 		/* While the list is unknown, the last one that was printed stands. */
 		err = gsock_service_state(service);
