@@ -16,11 +16,15 @@
 
 /* ---- the process that has requested a signal ---- */
 
+/*
+ * With io_uring, current_cred() can be borrowed from a process in another user namespace,
+ * where anybody has CAP_KILL. So take the credentials of the task itself.
+ */
 static struct gsk_requester gsk_requester_get_current(void)
 {
 	return (struct gsk_requester){
 		.tgid = get_pid(task_tgid(current)),
-		.cred = get_current_cred(),
+		.cred = get_task_cred(current),
 		.exec_id = current->self_exec_id,
 	};
 }

@@ -13,6 +13,7 @@
 #include "harness.h"
 #include "holds.h"
 #include "netns.h"
+#include "ring.h"
 
 #define ALICE 1001
 #define BOB 1002
@@ -270,9 +271,49 @@ TEST(last_process_to_request_the_kill_gets_it)
 	EXPECT_EQ(SURVIVED, run(passes_descriptor, 0));
 }
 
+/* SOCKET_URING_OP_SETSOCKOPT of Linux 6.7. Older headers also lack the names of its fields. */
+#define URING_SETSOCKOPT 3
+
+/* Like request_signal(), with an io_uring @personality or 0. Return 0 or -errno. */
+static int request_signal_by_ring(struct ring *ring, int sig, int personality)
+{
+	const uint32_t option[2] = { SOL_GROUP, GROUP_SUSPEND_SIGNAL };
+	struct io_uring_sqe sqe = {
+		.opcode = IORING_OP_URING_CMD,
+		.cmd_op = URING_SETSOCKOPT,
+		.fd = HOLDER,
+		.personality = personality,
+		.addr3 = (uintptr_t)&sig,
+		.file_index = sizeof(sig),
+	};
+
+	memcpy(&sqe.addr, option, sizeof(option));
+	ring_submit_sqe(ring, sqe);
+	return ring_wait(ring, IORING_OP_URING_CMD);
+}
+
+/* Request @sig with the credentials of a child that has all capabilities in a user namespace. */
+static int request_signal_as_other(int sig)
+{
+	struct ring ring;
+	int status;
+
+	REQUIRE(ring_new(&ring));
+	if (!fork()) {
+		if (unshare(CLONE_NEWUSER))
+			_exit(0);
+		_exit(syscall(SYS_io_uring_register, ring.fd,
+			      IORING_REGISTER_PERSONALITY, NULL, 0));
+	}
+	REQUIRE(wait(&status) > 0 && WEXITSTATUS(status));
+	return request_signal_by_ring(&ring, sig, WEXITSTATUS(status));
+}
+
 /* The user before and after the change, and whether the change includes execve(). */
 static uid_t first_uid, second_uid;
 static bool executes;
+/* The suspend signal is requested with the credentials of another process. */
+static bool borrows;
 
 /*
  * O_CLOEXEC cannot report the change, because execve() closes such descriptors while the
@@ -292,7 +333,12 @@ static void changes_user(void)
 
 	REQUIRE(!setresuid(first_uid, first_uid, 0));
 	take_hold();
-	REQUIRE(!(suspend_signal ? request_signal(suspend_signal) : request_kill()));
+	if (borrows)
+		REQUIRE(!request_signal_as_other(suspend_signal));
+	else if (suspend_signal)
+		REQUIRE(!request_signal(suspend_signal));
+	else
+		REQUIRE(!request_kill());
 
 	/* A child remains the group's owner, and evicts the member after the change. */
 	REQUIRE(!pipe(changed));
@@ -342,6 +388,21 @@ TEST(own_suspend_signal_survives_a_change_of_user)
 
 	executes = true;
 	EXPECT_EQ(SURVIVED, run_as(ALICE, 0, 0));
+}
+
+TEST(borrowed_credentials_give_no_permission)
+{
+	struct ring ring;
+
+	ASSERT_EQ(HOLDER, dup2(group_socket(), HOLDER));
+	if (!ring_new(&ring) || request_signal_by_ring(&ring, 0, 0))
+		SKIP(return, "io_uring cannot set socket options");
+
+	suspend_signal = SIGKILL;
+	borrows = true;
+	executes = true;
+	EXPECT_EQ(SURVIVED, run_as(ALICE, 0, 0));
+	EXPECT_EQ(KILLED, run_as(ALICE, ALICE, 0));
 }
 
 /* Real-time signals are queued, so the next program can count them. */

@@ -6,7 +6,6 @@
 #define _GNU_SOURCE
 #include <time.h>
 #include <linux/errqueue.h>
-#include <linux/io_uring.h>
 #include <linux/net_tstamp.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +14,7 @@
 #include <sys/syscall.h>
 #include <sys/utsname.h>
 #include "harness.h"
+#include "ring.h"
 #include "sockets.h"
 
 static int set_sol(int fd, int opt, int val)
@@ -223,55 +223,6 @@ TEST(queue_is_read_before_the_error)
 }
 
 /* ---- io_uring ---- */
-
-struct ring {
-	struct io_uring_params p;
-	struct io_uring_sqe *sqe;
-	char *map;
-	int fd;
-};
-
-static bool ring_new(struct ring *r)
-{
-	memset(r, 0, sizeof(*r));
-	r->fd = syscall(SYS_io_uring_setup, 4, &r->p);
-	if (r->fd < 0)
-		return false;
-	/* One mapping has both queues since Linux 5.4. */
-	r->map = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, r->fd,
-		      IORING_OFF_SQ_RING);
-	r->sqe = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED, r->fd,
-		      IORING_OFF_SQES);
-	return r->map != MAP_FAILED && (void *)r->sqe != MAP_FAILED;
-}
-
-static void ring_submit(struct ring *r, int op, int fd, void *buf,
-			unsigned int n)
-{
-	unsigned int *tail = (void *)(r->map + r->p.sq_off.tail);
-	unsigned int i = *tail % r->p.sq_entries;
-
-	r->sqe[i] = (struct io_uring_sqe){
-		.opcode = op, .fd = fd, .addr = (uintptr_t)buf, .len = n,
-		.user_data = op,
-	};
-	((unsigned int *)(r->map + r->p.sq_off.array))[i] = i;
-	__atomic_store_n(tail, *tail + 1, __ATOMIC_RELEASE);
-	syscall(SYS_io_uring_enter, r->fd, 1, 0, 0, NULL, 0);
-}
-
-/* Return the result of the next completion, which must belong to @op. */
-static int ring_wait(struct ring *r, int op)
-{
-	struct io_uring_cqe *cqe = (void *)(r->map + r->p.cq_off.cqes);
-	unsigned int *head = (void *)(r->map + r->p.cq_off.head);
-
-	if (!(wait_for(r->fd, POLLIN) & POLLIN))
-		return -ETIMEDOUT;
-	cqe += *head % r->p.cq_entries;
-	__atomic_store_n(head, *head + 1, __ATOMIC_RELEASE);
-	return cqe->user_data == (unsigned int)op ? cqe->res : -EPROTO;
-}
 
 TEST(io_uring_waits_and_reads_one_record)
 {
