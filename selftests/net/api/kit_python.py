@@ -876,6 +876,9 @@ def test_cut_ends_a_busy_holder_and_is_reported():
         refused(errno.ENOLCK, hold)
         eventually(lambda: "no quorum" in watch.waiting_for)
         assert "conf: waiting: the node has no quorum" in log.getvalue()
+    for late_watch in gsock.LockWatch("late-lock"), gsock.ServiceWatch("late-service"):
+        assert "quorum" in str(raises(TimeoutError, late_watch.recv, timeout=2.5))
+        assert f"{late_watch.name}: waiting: the list is unknown" in log.getvalue()
     assert os.waitpid(child, 0)[1] == signal.SIGTERM
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import abc
 import ctypes
 import errno
+import logging
 import re
 import threading
 import time
@@ -20,6 +21,9 @@ from ._wait import Steps, T
 LOCK_SHARED = 4096
 _LOCK_KILL = 1
 SERVICE_ATTRS_MAX = 1023
+# A watch that has no first list after so many seconds logs a warning.
+_FIRST_LIST_SECONDS = 2.0
+_NO_LIST = "the list is unknown, as on a node without a quorum; see 'gsockctl status'"
 
 
 class LockSpec(c.Sized):
@@ -280,6 +284,21 @@ class _Watch(_Polled, Receiver[List[T]], abc.ABC):
             return self._stale or self._list() != self._last
         return self._last is not None and not self._stale
 
+    def _explain(self) -> str:
+        return _NO_LIST if self._last is None or self._stale else ""
+
+    def _await_change(self, timeout: Optional[float]) -> Steps[None]:
+        # Without a first list, there is nothing to return as stale.
+        if self._last is None and (timeout is None or timeout > _FIRST_LIST_SECONDS):
+            try:
+                yield from self._loop.until(self._has_changed, _FIRST_LIST_SECONDS)
+            except TimeoutError:
+                logging.getLogger("gsock").warning("%s: waiting: %s", self.name, _NO_LIST)
+                if timeout is not None:
+                    timeout -= _FIRST_LIST_SECONDS
+
+        yield from self._loop.until(self._has_changed, timeout, self._explain)
+
     @property
     def stale(self) -> bool:
         """True if recv() has last returned an old list, because the current one is unknown."""
@@ -290,9 +309,10 @@ class _Watch(_Polled, Receiver[List[T]], abc.ABC):
         """Return the current list, once it differs from the last that was returned.
 
         When the list becomes unknown, as on a node that is cut off, this sets stale and
-        returns the last list once more.
+        returns the last list once more. If not even the first list is known after 2 s,
+        the logger "gsock" gets a warning, and the wait goes on.
         """
-        yield from self._loop.until(self._has_changed, timeout)
+        yield from self._await_change(timeout)
         self._stale = not self._ready()
         if self._stale:
             return self._without_claims(self._last or [])
