@@ -599,9 +599,12 @@ class Group:
     ) -> List[Reply]:
         """Send a query to all other members, and return their replies.
 
-        to: query only this member. any: query one member that has flow control
-        credit. replies: the number of replies to collect; 0 means one from each
-        member. order: as for send(). A replica without the state always declines.
+        to: query only this member. any: query the member with the fewest outstanding
+        queries of this socket. replies: the number of replies to collect; 0 means one from
+        each member. order: as for send(). A replica without the state always declines.
+
+        For a pool of workers, keep about as many queries outstanding as there are workers.
+        Further ones can wait behind a long job; see "Anycast" in group-send(7).
 
         A query that changes replicated state must go to all members: with to or any,
         it changes only one replica, whatever its order. Use Order.SAFE for it, so that

@@ -128,6 +128,10 @@ class State:
     StateKind.CONFLICT, the table has updates that the group lacks. Save them, and call
     Group.set_state(discard=True) to receive the group's state.
 
+    The package accepts a transfer when it reads the event. A transfer that is never opened
+    fails when this object is dropped, or else after net.group.max_state_idle_ms (30 s). The
+    recipient then gets another.
+
     For a donor, the attribute hint has the 24 bytes that the recipient has set, padded
     with zeros. A program can use them to request an incremental snapshot.
     """
