@@ -104,7 +104,7 @@ reinstall() {
 check 'the node returns when the package does' reinstall
 single_machine() {
 	on 3 'systemctl disable --now gsock-store@conf gsock && rm /etc/gsock.conf &&
-		! gsockctl cluster standalone && gsockctl cluster leave &&
+		! gsockctl cluster standalone && gsockctl cluster leave --yes &&
 		gsockctl cluster standalone && systemctl is-enabled gsock &&
 		gsock lock -w 60 alone -- true'
 }

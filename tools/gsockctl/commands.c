@@ -223,12 +223,11 @@ static const struct opt cluster_change_opts[] = {
 	{}
 };
 
-static const struct opt cluster_force_opts[] = {
-	{ .name = "yes", .letter = 'y',
-	  .what = "do not ask for a confirmation" },
-	TIMEOUT_OPT,
-	{}
-};
+#define YES_OPT { .name = "yes", .letter = 'y', \
+		  .what = "do not ask for a confirmation" }
+
+static const struct opt cluster_force_opts[] = { YES_OPT, TIMEOUT_OPT, {} };
+static const struct opt cluster_leave_opts[] = { YES_OPT, {} };
 
 static const struct verb cluster_verbs[] = {
 	{ .name = "show", .run = cluster_show,
@@ -314,11 +313,13 @@ static const struct verb cluster_verbs[] = {
 	  .example = "gsockctl cluster force db1" },
 	{ .name = "leave", .run = cluster_leave,
 	  .destructive = true,
-	  .syntax = "",
+	  .opts = cluster_leave_opts,
+	  .syntax = "[-y]",
 	  .what =
 	  "Discard the cluster record and the id of this host, so that it can\n"
 	  "join another cluster as a new host. The host must have been removed,\n"
-	  "be stopped, or be standalone.",
+	  "be stopped, or be standalone. If it has replicas of stores, the\n"
+	  "command names them, and asks for a confirmation.",
 	  .example = "gsockctl cluster leave" },
 	{}
 };

@@ -97,13 +97,19 @@ outdated() {
 check 'a host with an outdated record refers to one that knows better' outdated
 
 leaves() { on "$1" sh -ec 'systemctl stop gsock; gsockctl cluster leave'; }
+# The replicas of a store that was forced without host N must not return with that host.
+leaves_without_replica() {
+	on "$1" sh -ec 'systemctl stop gsock; mkdir /var/lib/gsock/conf; : >/var/lib/gsock/conf/replica.db' &&
+		gives 1 '/var/lib/gsock/conf.* forced .*not confirmed' on "$1" gsockctl cluster leave </dev/null &&
+		on "$1" rm -r /var/lib/gsock/conf && leaves "$1"
+}
 lost_majority() {
 	power_off 1 2 3 && boot 1 &&
 		says 1 2 '^no quorum: 1 of 3.*start db[23], db[23],.*note: only if .* cluster force db1[.]' &&
 		obey 1 force --yes && says 1 1 'peer db2 at 10.0.0.2 is down, and is no host' &&
 		boot 2 && says 1 1 'node db2 .* before a force.* stop the programs.* gsockctl cluster leave' &&
 		power_off 1 && boot 3 && wait_for 60 all_in_view 2 2 3 && boot 1 &&
-		says 1 2 'is in a second cluster.* gsockctl cluster leave' && leaves 2 && leaves 3 &&
+		says 1 2 'is in a second cluster.* gsockctl cluster leave' && leaves_without_replica 2 && leaves 3 &&
 		on 2 systemctl start gsock && says 1 1 '1 of 1.*cluster add db2' && power_off 2 3 &&
 		sed -i '/^peer add db[23]/d' "$dir/1$conf" && reboot 1 && says 1 0 '^healthy: 1 of 1'
 }

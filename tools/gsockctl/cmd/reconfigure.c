@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0
 /* The verbs of gsockctl cluster that change the cluster record. */
 #include <errno.h>
+#include <glob.h>
+#include <libgen.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,11 +19,31 @@
 /* A host that has just been started gets this long to be heard, unless --timeout is given. */
 #define HEAR_MS 5000
 #define DEFAULT_VOTES 1
+/* The databases of the replicas that gsock-store@.service runs. */
+#define REPLICA_FILES STATE_DIR "/*/replica.db"
 
 /* ---- what all verbs share ---- */
 
 /* The work of a verb. It may complete @edit, which has the values from the command line. */
 typedef int verb_fn(struct change *change, struct edit *edit);
+
+/* Ask whether to do @what, unless --yes is given. Return 0, or the status of a refusal. */
+static int confirm(const struct cmd *cmd, const char *what)
+{
+	char answer[sizeof("yes\n")];
+
+	if (cmd_opt(cmd, "yes"))
+		return 0;
+
+	fprintf(stderr, "Type yes to %s: ", what);
+	if (!fgets(answer, sizeof(answer), stdin))
+		fputc('\n', stderr);
+	else if (!strcmp(answer, "yes\n"))
+		return 0;
+	return refusal(
+		cmd,
+		"not confirmed, so nothing was changed; a script needs --yes");
+}
 
 static int run_change(const struct cmd *cmd, verb_fn *verb, struct edit edit)
 {
@@ -547,9 +569,9 @@ static int check_survivors(const struct change *change,
 static int confirm_force(const struct change *change,
 			 const struct gsock_cluster *wanted)
 {
-	char label[NODE_TEXT_MAX], answer[sizeof("yes\n")];
 	const struct gsock_host *host;
 	const char *separator = ": ";
+	char label[NODE_TEXT_MAX];
 
 	fputs("All other hosts must be off, and stay off", stderr);
 	for_each_host(host, wanted) {
@@ -563,17 +585,7 @@ static int confirm_force(const struct change *change,
 	      "that grants the\n"
 	      "same locks.\n",
 	      stderr);
-	if (cmd_opt(change->cmd, "yes"))
-		return 0;
-
-	fputs("Type yes to go on without them: ", stderr);
-	if (!fgets(answer, sizeof(answer), stdin))
-		fputc('\n', stderr);
-	else if (!strcmp(answer, "yes\n"))
-		return 0;
-	return refusal(
-		change->cmd,
-		"not confirmed, so nothing was changed; a script needs --yes");
+	return confirm(change->cmd, "go on without them");
 }
 
 static int force(struct change *change, struct edit *no_edit)
@@ -681,7 +693,36 @@ static int leave(struct change *change, struct edit *no_edit)
 	return EXIT_OK;
 }
 
+/*
+ * Leaving readmits the hosts that a force has given up. If a store was forced too, a majority
+ * of their replicas would serve its old data again, and accept writes that are later lost.
+ */
+static int confirm_replicas(const struct cmd *cmd)
+{
+	glob_t files;
+	size_t i;
+
+	if (glob(REPLICA_FILES, 0, NULL, &files))
+		return 0;
+
+	fputs("This host has replicas of stores:", stderr);
+	for (i = 0; i < files.gl_pathc; i++)
+		fprintf(stderr, " %s", dirname(files.gl_pathv[i]));
+	globfree(&files);
+
+	fputs("\nIf a store was forced or restored without this host, its old "
+	      "replicas can serve\n"
+	      "old data, and lose writes. Stop such a replica, and move its "
+	      "directory out of\n" STATE_DIR " first.\n",
+	      stderr);
+	return confirm(cmd, "keep these replicas");
+}
+
 int cluster_leave(struct cmd *cmd)
 {
+	int ret = confirm_replicas(cmd);
+
+	if (ret)
+		return ret;
 	return run_change(cmd, leave, (struct edit){});
 }
