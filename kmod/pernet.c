@@ -83,6 +83,7 @@ static void gsk_net_stop(struct gsk_net *gn)
 	gsk_capture_end(gn->capture);
 	gsk_reserve_free(gn->reserves);
 	gsk_node_uncharge(gn->quota, gn->extra_peers);
+	kfree(gn->run.outstanding);
 	kvfree(gn->run.out);
 }
 

@@ -73,8 +73,8 @@ struct gsk_net_run {
 	u32 sender_sleeps; /* its voluntary context switches by then; likewise */
 	u32 sender_preemptions; /* its other ones before that message; likewise */
 	bool busy; /* the engine has work left, and needs another tick */
-	/* The targets of the open queries of the socket that is sending an anycast. */
-	struct gpe_addr outstanding[GROUP_QUERIES_MAX];
+	/* Room for the targets of the GROUP_QUERIES_MAX queries of an anycast's sender. */
+	struct gpe_addr *outstanding;
 };
 
 /*

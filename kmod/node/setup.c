@@ -155,12 +155,15 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	struct gsk_reserves *reserves = gsk_reserve_new(gn);
 	struct gsk_bearers *b = gsk_bearers_new(gn);
 	struct gsk_capture *cap = NULL;
+	struct gpe_addr *outstanding;
 	struct gpe_node *node;
 	struct gpe_out *out;
 	int err = -ENOMEM;
 
 	out = kvmalloc(sizeof(*out), GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
-	if (!out || !b || !reserves)
+	outstanding = kcalloc(GROUP_QUERIES_MAX, sizeof(*outstanding),
+			      GFP_KERNEL_ACCOUNT | __GFP_NOWARN);
+	if (!out || !outstanding || !b || !reserves)
 		goto err_free;
 
 	node = gsk_node_create(gn, reserves, &cap);
@@ -174,6 +177,7 @@ static int gsk_node_new(struct gsk_net *gn, struct gsk_quota *quota)
 	}
 
 	gn->run.out = out;
+	gn->run.outstanding = outstanding;
 	gn->capture = cap;
 	gn->reserves = reserves;
 	gn->stats = b->stats;
@@ -196,6 +200,7 @@ err_unlock:
 	gpe_node_free(node);
 err_free:
 	gsk_capture_end(cap);
+	kfree(outstanding);
 	kvfree(out);
 	gsk_bearers_free(b);
 	gsk_reserve_free(reserves);
