@@ -706,6 +706,7 @@ static int service_new(struct gsock_loop *loop, const char *name,
 		.loop = loop,
 		.observer.loop = loop,
 		.state = -EINPROGRESS,
+		.error = NO_QUORUM_TEXT,
 		.publish.fn = publish,
 	};
 	strcpy(s->attrs, attrs);
@@ -769,7 +770,6 @@ int gsock_service_find(struct gsock_loop *loop, const char *name,
 	s->arg = arg;
 
 	/* A search joins only once the group exists, so that it never owns it (L8). */
-	strcpy(s->error, NO_QUORUM_TEXT);
 	s->observer.join = search_join;
 	s->observer.report = search_absent;
 	s->observer.group = s->group;
