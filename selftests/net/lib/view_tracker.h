@@ -14,19 +14,26 @@
 struct view_tracker {
 	bool initialized;
 	unsigned int n;
-	struct group_member *m;
+	struct group_member *m; /* sorted by view_tracker_cmp() */
 };
+
+static inline int view_tracker_cmp(const void *first, const void *second)
+{
+	const struct group_member *a = first, *b = second;
+
+	if (a->node != b->node)
+		return a->node < b->node ? -1 : 1;
+	if (a->inc != b->inc)
+		return a->inc < b->inc ? -1 : 1;
+	if (a->port != b->port)
+		return a->port < b->port ? -1 : 1;
+	return 0;
+}
 
 static inline struct group_member *
 view_tracker_find(const struct view_tracker *f, const struct group_member *m)
 {
-	unsigned int i;
-
-	for (i = 0; i < f->n; i++)
-		if (f->m[i].node == m->node && f->m[i].inc == m->inc &&
-		    f->m[i].port == m->port)
-			return &f->m[i];
-	return NULL;
+	return bsearch(m, f->m, f->n, sizeof(*m), view_tracker_cmp);
 }
 
 /*
@@ -50,16 +57,19 @@ static inline const char *view_tracker_apply(struct view_tracker *f,
 		entry = view_tracker_find(f, &left[i]);
 		if (!entry)
 			return "a member left that was not in the list";
-		*entry = f->m[--f->n];
+		f->n--;
+		memmove(entry, entry + 1, (f->m + f->n - entry) * sizeof(*m));
 	}
-	for (i = 0; i < n; i++) {
-		if (f->initialized && m[i].change != GROUP_JOINED)
-			continue;
-		if (view_tracker_find(f, &m[i]))
-			return "a member joined that was in the list";
-		f->m[f->n++] = m[i];
-	}
+
+	for (i = 0; i < n; i++)
+		if (!f->initialized || m[i].change == GROUP_JOINED)
+			f->m[f->n++] = m[i];
 	f->initialized = true;
+	qsort(f->m, f->n, sizeof(*m), view_tracker_cmp);
+	for (i = 1; i < f->n; i++)
+		if (!view_tracker_cmp(&f->m[i - 1], &f->m[i]))
+			return "a member joined that was in the list";
+
 	for (i = 0; i < n; i++)
 		if (!view_tracker_find(f, &m[i]))
 			return "a member of the view has never joined";
