@@ -115,7 +115,7 @@ static_assert(GPE_MEMBERS_MAX <= U16_MAX);
  * Size of what follows the replicas of a group. First comes the timeline, which names
  * the history of the state since its last bootstrap, with the earlier timelines from
  * which it descends. A last byte is 1 if the state is standalone: it was founded on a
- * node without a cluster, and has never been resumed in one.
+ * node without a cluster, and has never been in one.
  */
 #define GPE_SNAP_TIMELINE (GPE_LEN(branch) + 1)
 

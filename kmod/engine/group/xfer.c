@@ -279,6 +279,20 @@ void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 	}
 }
 
+/*
+ * The cluster of one host has grown, so the state is now that of a cluster. Otherwise a
+ * state that is founded later, on a node that is not configured yet, would outrank it.
+ */
+static void gpe_xfer_end_standalone(struct gpe_group *grp)
+{
+	struct gpe_local *loc;
+
+	grp->xfer->standalone = false;
+	list_for_each_entry(loc, &grp->locals, group_link)
+		if (loc->following)
+			loc->version->standalone = false;
+}
+
 void gpe_xfer_update(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_xfer_group *xfer = grp->xfer;
@@ -288,6 +302,8 @@ void gpe_xfer_update(struct gpe_ctx *ctx, struct gpe_group *grp)
 
 	if (ctx->ep.n != 1)
 		xfer->seen_all = false;
+	if (ctx->ep.n != 1 && xfer->standalone)
+		gpe_xfer_end_standalone(grp);
 
 	xfer->n_donors = 0;
 	list_for_each_entry(replica, &xfer->replicas, list) {

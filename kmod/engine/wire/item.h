@@ -44,7 +44,7 @@ struct gpe_timeline {
  * @history: its timeline, up to its position; then that timeline's ancestors
  * @changed: position at which it last changed; 0 if not since it was founded
  * @n_msgs: multicasts of any order in its last view, modulo 2^16; breaks ties
- * @standalone: founded on a node without a cluster, and never resumed in one
+ * @standalone: founded on a node without a cluster, and has never been in one
  */
 struct gpe_version {
 	struct gpe_timeline history[GPE_ANCESTORS];

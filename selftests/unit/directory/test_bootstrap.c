@@ -475,11 +475,16 @@ static void gpe_version_follow__state_of_a_former_singleton(void **state)
 	u_wait(net, u_one_view(net, 1), 5000);
 	a = founder(net, 0);
 	update(net, a);
+	assert_true(a->base.local->version->standalone);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 10000);
 	b = join_replica(net, 1, GPE_XFER_RECEIVE);
 	sync_up(net, b);
-	assert_true(b->base.local->version->standalone);
+
+	/* Both versions must now outrank any that a standalone node founds. */
+	assert_false(a->base.local->version->standalone);
+	assert_false(b->base.local->version->standalone);
+
 	u_leave(net, a);
 	founder(net, 0);
 	await(net, b, GPE_XFER_CONFLICT);
