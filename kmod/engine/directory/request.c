@@ -899,8 +899,11 @@ static void gpe_locals_output(struct gpe_node *node)
 		/* Dequeue first: on the coordinator, the request may requeue @loc. */
 		list_del_init(&loc->work);
 		if (!gpe_local_send_request(node, loc)) {
-			/* Stop here to keep the requests in order. */
-			list_add(&loc->work, due);
+			/*
+			 * Stop here to keep the requests in order. Even a failed
+			 * request may have requeued @loc.
+			 */
+			list_move(&loc->work, due);
 			break;
 		}
 	}
