@@ -837,6 +837,13 @@ static bool gpe_local_send_request(struct gpe_node *node, struct gpe_local *loc)
 	}
 
 	if (!gpe_request_send(node, &req)) {
+		/*
+		 * To make room for the request, the coordinator may have logged
+		 * earlier ones that removed @loc. Then there is nothing to repeat.
+		 */
+		if (loc->state >= GPE_LS_REMOVED)
+			return true;
+
 		loc->state = state;
 		loc->xfer_state = xfer_state;
 		if (req.op == GPE_OP_PERM && req.reason == GPE_PERM_MANAGE)

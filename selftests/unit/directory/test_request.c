@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Directory requests: joins, rejections, leaves, names and limits. */
+#include "directory/request.h"
 #include "lib/packets.h"
 
 static void gpe_dir_join__views_list_new_members(void **state)
@@ -129,8 +130,10 @@ static void gpe_dir_leave__reason_is_the_same_for_all(void **state)
 
 		/* Cover both the coordinator and the nodes that send it a request. */
 		out = u_member(net, k % 3, "g");
-		u_wait(net, u_members(s[0]) == 4 && u_members(s[1]) == 4 &&
-			    u_members(s[2]) == 4, 1000);
+		u_wait(net,
+		       u_members(s[0]) == 4 && u_members(s[1]) == 4 &&
+			       u_members(s[2]) == 4,
+		       1000);
 		ev.leave.handle = &out->base.local;
 		ev.leave.reason = reasons[k];
 		u_event(net, k % 3, &ev);
@@ -219,13 +222,11 @@ static void gpe_join_check__other_properties_are_rejected(void **state)
 	u32 i;
 
 	(void)state;
-	assert_int_equal(join_with(net, 1, GPE_TOTAL, 1 << GPE_TOTAL, 5000),
-			 0);
+	assert_int_equal(join_with(net, 1, GPE_TOTAL, 1 << GPE_TOTAL, 5000), 0);
 	for (i = 0; i < 3; i++) {
 		assert_int_equal(join_with(net, i, 0, 0, 0), 0);
 		assert_int_equal(join_with(net, i, GPE_TOTAL, 0, 0), 0);
-		assert_int_equal(join_with(net, i, 0, 1 << GPE_TOTAL, 5000),
-				 0);
+		assert_int_equal(join_with(net, i, 0, 1 << GPE_TOTAL, 5000), 0);
 		assert_int_equal(join_with(net, i, GPE_FIFO, 0, 0),
 				 -EPROTOTYPE);
 		assert_int_equal(join_with(net, i, 0, 1 << GPE_FIFO, 0),
@@ -259,11 +260,13 @@ static void gpe_props_match__defaults_may_be_named(void **state)
 		assert_int_equal(made ? join_with(net, 0, all[made - 1].order,
 						  all[made - 1].orders,
 						  all[made - 1].msg_max) :
-					join_with(net, 0, 0, 0, 0), 0);
+					join_with(net, 0, 0, 0, 0),
+				 0);
 		for (i = 0; i < ARRAY_SIZE(all); i++)
 			assert_int_equal(join_with(net, i & 1, all[i].order,
 						   all[i].orders,
-						   all[i].msg_max), 0);
+						   all[i].msg_max),
+					 0);
 		assert_int_equal(join_with(net, 1, 0, 0, 0), 0);
 		assert_int_equal(join_with(net, 0, GPE_FIFO, 0, 0),
 				 -EPROTOTYPE);
@@ -678,8 +681,8 @@ static void gpe_item_check__state_requests(void **state)
 	assert_memory_equal(out.hint, in.hint, GPE_HINT_LEN);
 	assert_memory_equal(out.version.history, in.version.history,
 			    sizeof(in.version.history));
-	assert_true(out.version.changed.vid.seq == 4 && out.version.standalone &&
-		    out.version.n_msgs == 5);
+	assert_true(out.version.changed.vid.seq == 4 &&
+		    out.version.standalone && out.version.n_msgs == 5);
 }
 
 /* All unused fields of a barrier entry and of its request must be zero. */
@@ -775,6 +778,44 @@ static void gpe_log_check__malformed(void **state)
 	check_cases(GPE_IT_LOG, p, 67, named, ARRAY_SIZE(named));
 }
 
+/* Queue the leave of @s without running a step, so that one step sends several. */
+static void queue_leave(struct u_sock *s)
+{
+	struct gpe_ev_leave leave = { .handle = &s->base.local,
+				      .reason = GPE_REASON_LEAVE };
+
+	gpe_dir_leave(s->node->host.engine, &leave);
+}
+
+/*
+ * The leave of a client finds the batch full. Writing the batch removes the last
+ * member, and so ends the group and removes the client.
+ */
+static void gpe_dir_leave__own_request_ends_the_group(void **state)
+{
+	struct u_sock *client[2 * GPE_PORT_RANGES_MAX + 2], *member;
+	struct u_net *net = u_cluster(1);
+	u32 i;
+
+	(void)state;
+	member = u_member(net, 0, "g");
+	for (i = 0; i < ARRAY_SIZE(client); i++) {
+		client[i] = u_connect(net, 0, "g");
+		u_wait(net, client[i]->base.attached, 1000);
+	}
+
+	/* Ports that are not adjacent take one range of the batch each. */
+	queue_leave(member);
+	for (i = 1; i < ARRAY_SIZE(client) - 1; i += 2)
+		queue_leave(client[i]);
+	u_leave(net, client[ARRAY_SIZE(client) - 1]);
+
+	for (i = 0; i < ARRAY_SIZE(client); i++)
+		u_wait(net, !client[i]->base.bound, 1000);
+	u_check(net);
+	u_free(net);
+}
+
 /* ---- failures ---- */
 
 static void gpe_open_local__repeats_requests_in_next_epoch(void **state)
@@ -808,6 +849,7 @@ int main(void)
 		cmocka_unit_test(gpe_dir_leave__reason_is_the_same_for_all),
 		cmocka_unit_test(gpe_dir_leave__overrun_is_an_error),
 		cmocka_unit_test(gpe_dir_leave__while_joining),
+		cmocka_unit_test(gpe_dir_leave__own_request_ends_the_group),
 		cmocka_unit_test(gpe_dir_leave__before_there_is_a_view),
 		cmocka_unit_test(gpe_join_check__other_properties_are_rejected),
 		cmocka_unit_test(gpe_props_match__defaults_may_be_named),
