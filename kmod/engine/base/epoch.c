@@ -144,6 +144,26 @@ bool gpe_meets_all_majorities(const struct gpe_epoch *ep, struct gpe_set mask)
 	return true;
 }
 
+void gpe_epoch_index(struct gpe_ctx *ctx)
+{
+	struct gpe_epoch *ep = &ctx->ep;
+	u32 rank;
+
+	memset(ctx->ranks, 0, sizeof(ctx->ranks));
+
+	for (rank = 0; rank < ep->n; rank++) {
+		u32 at = gpe_rank_slot(ep->nodes[rank].id);
+
+		/*
+		 * A hash table with linear probing, in which 0 marks a free
+		 * slot.
+		 */
+		while (ctx->ranks[at % ARRAY_SIZE(ctx->ranks)])
+			at++;
+		ctx->ranks[at % ARRAY_SIZE(ctx->ranks)] = 1 + rank;
+	}
+}
+
 struct gpe_set gpe_members_mask(const struct gpe_ctx *ctx,
 				const struct gpe_member *m, u32 n)
 {

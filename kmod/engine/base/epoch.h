@@ -181,6 +181,8 @@ static inline struct gpe_vid gpe_vid_max(struct gpe_vid a, struct gpe_vid b)
 void gpe_epoch_weigh(struct gpe_epoch *ep, const struct gpe_record *rec);
 /* Return true if a node of @ep is not listed in the record. */
 bool gpe_epoch_has_unlisted(const struct gpe_epoch *ep);
+/* Compute @ctx->ranks, which gpe_rank_of() needs, from the nodes of @ctx->ep. */
+void gpe_epoch_index(struct gpe_ctx *ctx);
 /* Return the nodes of the current epoch that have any of the @n entries at @m. */
 struct gpe_set gpe_members_mask(const struct gpe_ctx *ctx,
 				const struct gpe_member *m, u32 n);

@@ -389,27 +389,6 @@ bool gpe_epoch_output(struct gpe_node *node)
 	return true;
 }
 
-/* Compute @ctx->ranks, which speeds up the lookups in @ctx->ep. */
-static void gpe_epoch_index(struct gpe_ctx *ctx)
-{
-	struct gpe_epoch *ep = &ctx->ep;
-	u32 rank;
-
-	memset(ctx->ranks, 0, sizeof(ctx->ranks));
-
-	for (rank = 0; rank < ep->n; rank++) {
-		u32 at = gpe_rank_slot(ep->nodes[rank].id);
-
-		/*
-		 * A hash table with linear probing, in which 0 marks a free
-		 * slot.
-		 */
-		while (ctx->ranks[at % ARRAY_SIZE(ctx->ranks)])
-			at++;
-		ctx->ranks[at % ARRAY_SIZE(ctx->ranks)] = 1 + rank;
-	}
-}
-
 int gpe_epoch_open(struct gpe_node *node, struct gpe_set bye)
 {
 	struct gpe_ctx *ctx = &node->ctx;
