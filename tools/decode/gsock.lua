@@ -42,6 +42,7 @@ NAMES['frag.type'], NAMES['props.level'] = NAMES['item.type'], NAMES['msg.level'
 -- The parts of a field of one byte, by their masks. Each is a field of its own.
 local BITS = {
 	['hb.flags'] = enum 'quorum formation 4=lease_low 8=closed 16=timer 32=queued',
+	['hb.host_flags'] = enum 'stored discovery',
 	['stream.flags'] = enum [[directory repair 4=ack_now 8=tree 16=listener 32=listeners 64=bulk
 		128=wide]],
 	['clear.flags'] = enum 'ip_multicast bulk',
@@ -77,7 +78,7 @@ record.flags x1 Flags; record.hosts u2 Hosts
 host.id x8 Host id; host.node u4 Node id; host.votes u1 Votes; host.new_votes u1 New votes
 host.name_len u1 Length of the name; host.name s Host name
 
-hb.bootstrap_hosts u2 Hosts of a first formation; hb.stored u1 The record is stored
+hb.bootstrap_hosts u2 Hosts of a first formation; hb.host_flags x1 Flags of the host
 hb.state u1 State; hb.flags x1 Flags; hb.lag u2 Scheduling lag (ms)
 hb.response u2 Worst response time (ms); hb.lease_end u4 End of the requested lease
 hb.lease u2 Lease (ms); hb.version u1 Version of the epoch; hb.version_set u1 Version set
@@ -148,7 +149,7 @@ promise.epoch_limit u8 Epoch limit
 promise.proposer u4 Accepted proposer; promise.value_len u4 Length of the accepted value
 value.closing u8 Closing epoch; value.epoch u8 Next epoch; value.renews u8 Epoch of the renewed record
 value.record_len u2 Length of the record; value.host u2 Index of the host; value.blank u1 Had no record
-value.version u1 Version of the next epoch
+value.version u1 Version of the next epoch; value.ip_multicast u1 All nodes have discovery
 value.survivors u2 Survivors; value.goodbye_len u1 Length of the set; value.goodbye set Ranks that sent GOODBYE
 cut.count u4 Cut entries; cut.last u8 Last item; cut.holder u1 Holder; cut.flags x1 Flags
 snapshot.next_group u8 Next group number; snapshot.groups u4 Groups
@@ -465,7 +466,7 @@ end
 
 local function value()
 	local v = read [[value.closing value.epoch value.renews value.record_len node.count
-		value.survivors value.version value.goodbye_len cut.count]]
+		value.survivors value.version value.ip_multicast value.goodbye_len cut.count]]
 	times(v['node.count'], 'Node', 'node.id node.inc value.host rank value.blank')
 	take('value.goodbye', v['value.goodbye_len'])
 	subtree('Cluster record', record)
@@ -582,7 +583,7 @@ end
 
 function BODIES.HB()
 	local v = read [[max_epoch nonce host.id record.cluster record.generation record.epoch
-		hb.bootstrap_hosts hb.stored hb.state hb.ranks_len hb.flags
+		hb.bootstrap_hosts hb.host_flags hb.state hb.ranks_len hb.flags
 		count hb.lag hb.response hb.lease_end hb.lease hb.version hb.version_set
 		hb.key hb.key hb.key hb.key hb.step_key hb.key_step rank
 		hb.heard_inc hb.granted hb.excess hb.first_id hb.last_id hb.proxy

@@ -48,6 +48,7 @@ struct gpe_epoch_node {
  * @n: number of nodes
  * @self: this node's rank
  * @version: protocol version of its streams, log and cut
+ * @ip_multicast: all nodes had a bearer with discovery when the view was proposed
  * @uniform: all nodes have equal votes, on both sides
  * @complete: every host of the record has a node in the view
  * @joint: gpe_record_is_joint() of the record
@@ -62,6 +63,7 @@ struct gpe_epoch {
 	u32 n;
 	u32 self;
 	u8 version;
+	bool ip_multicast;
 	bool uniform;
 	bool complete;
 	bool joint;

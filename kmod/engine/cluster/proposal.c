@@ -368,6 +368,29 @@ static int gpe_propose_regular(struct gpe_node *node)
 	return gpe_cut_make(node, set);
 }
 
+/*
+ * Return true if all nodes of @next have a bearer with discovery, which IP multicast
+ * needs. The setting is local to each node, and can change at any time. The choice of
+ * regions depends on it, so the value fixes the proposer's answer for the whole epoch.
+ */
+static bool gpe_all_discover(const struct gpe_node *node,
+			     const struct gpe_epoch *next)
+{
+	const struct gpe_epoch_node *enode;
+
+	for (enode = next->nodes; enode < next->nodes + next->n; enode++) {
+		u16 path;
+
+		if (enode->id == node->ctx.cfg.id)
+			continue;
+
+		path = gpe_path_lookup(node, enode->id, enode->inc);
+		if (path == GPE_NO_PATH || !node->path[path].hb.discovers)
+			return false;
+	}
+	return node->ctx.n_discovering;
+}
+
 int gpe_proposal_build(struct gpe_node *node)
 {
 	struct gpe_proposer *proposer = &node->cluster->proposer;
@@ -381,6 +404,7 @@ int gpe_proposal_build(struct gpe_node *node)
 		ret = gpe_propose_formation(node);
 	if (ret)
 		goto out;
+	val->next.ip_multicast = gpe_all_discover(node, &val->next);
 
 	proposer->value = gpe_blob_new(gpe_value_len(val));
 	if (!proposer->value) {

@@ -429,6 +429,7 @@ static void gpe_hb_record(struct gpe_node *node, struct gpe_path *p,
 	p->hb.disk = hb->disk;
 	p->hb.record = hb->record;
 	p->hb.stored = hb->stored;
+	p->hb.discovers = hb->discovers;
 	p->hb.bootstrap_hosts = hb->bootstrap_hosts;
 	p->hb.lag_ns = hb->lag_ms * GPE_MS;
 	p->hb.response_ns = hb->response_ms * GPE_MS;
@@ -771,6 +772,7 @@ static void gpe_hb_fill(struct gpe_node *node)
 	hb->disk = node->record.disk;
 	hb->record = gpe_record_id_of(node->record.rec);
 	hb->stored = node->record.stored;
+	hb->discovers = ctx->n_discovering;
 	hb->bootstrap_hosts = gpe_bootstrap_hosts(node);
 
 	/* The protocol version of the view, and the one that the operator has set. */

@@ -18,9 +18,10 @@ struct gpe_path_hb {
 	u64 number; /* its packet number, or 0 */
 	u64 seq_ns; /* arrival of that heartbeat or a later probe, or 0 */
 	u64 queue_until; /* until then, heartbeats count as queued behind data */
-	u64 disk; /* see struct gpe_pkt_hb, also for the next three */
+	u64 disk; /* see struct gpe_pkt_hb, also for the next four */
 	struct gpe_record_id record;
 	bool stored;
+	bool discovers;
 	u16 bootstrap_hosts;
 	bool listed; /* this node's record has the sender's host, at @host_index */
 	u16 host_index;

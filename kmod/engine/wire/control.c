@@ -130,6 +130,21 @@ static u8 *gpe_heard_encode(struct gpe_w_hb *w, const struct gpe_pkt_hb *hb)
 	return end;
 }
 
+/* gpe_w_hb.host_flags */
+#define GPE_HOSTF_STORED 1
+#define GPE_HOSTF_DISCOVERS 2
+
+static u8 gpe_host_flags(const struct gpe_pkt_hb *hb)
+{
+	u8 flags = 0;
+
+	if (hb->stored)
+		flags |= GPE_HOSTF_STORED;
+	if (hb->discovers)
+		flags |= GPE_HOSTF_DISCOVERS;
+	return flags;
+}
+
 u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 {
 	struct gpe_w_hb *w = (void *)p;
@@ -141,7 +156,7 @@ u32 gpe_control_hb(u8 *p, const struct gpe_pkt_hb *hb)
 	w->disk = cpu_to_be64(hb->disk);
 	gpe_record_id_put(&w->record, &hb->record);
 	w->bootstrap_hosts = cpu_to_be16(hb->bootstrap_hosts);
-	w->stored = hb->stored;
+	w->host_flags = gpe_host_flags(hb);
 	w->state = hb->state;
 	w->rank = cpu_to_be16(hb->rank);
 	w->flags = hb->flags;
@@ -242,7 +257,8 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->disk = be64_to_cpu(w->disk);
 	hb->record = gpe_record_id_get(&w->record);
 	hb->bootstrap_hosts = be16_to_cpu(w->bootstrap_hosts);
-	hb->stored = w->stored;
+	hb->stored = w->host_flags & GPE_HOSTF_STORED;
+	hb->discovers = w->host_flags & GPE_HOSTF_DISCOVERS;
 	hb->state = w->state;
 	hb->rank = be16_to_cpu(w->rank);
 	hb->flags = w->flags;
@@ -255,7 +271,8 @@ static int gpe_hb_decode(const u8 *p, u32 len, struct gpe_pkt_hb *hb)
 	hb->version = w->version;
 	hb->version_set = w->version_set;
 	host_len = w->host_len;
-	if (!gpe_hb_ok(hb) || host_len > GPE_HOST_MAX || w->stored > 1 ||
+	if (!gpe_hb_ok(hb) || host_len > GPE_HOST_MAX ||
+	    w->host_flags != gpe_host_flags(hb) ||
 	    !gpe_keys_decode(&hb->keys, &w->keys))
 		return GPE_BAD(MALFORMED);
 

@@ -84,7 +84,7 @@ struct gpe_w_hb {
 	__be64 disk;
 	struct gpe_w_record_id record;
 	__be16 bootstrap_hosts;
-	u8 stored;
+	u8 host_flags; /* GPE_HOSTF_* in wire/control.c */
 	u8 state;
 	u8 ranks_len;
 	u8 flags;
@@ -515,6 +515,7 @@ struct gpe_w_value {
 	__be16 n;
 	__be16 survivors; /* the first so many of @nodes */
 	u8 version;
+	u8 ip_multicast;
 	u8 bye_len;
 	__be32 n_cut;
 	struct gpe_w_epoch_node nodes[];

@@ -240,6 +240,7 @@ struct gpe_pkt_hb {
 	u64 disk; /* id of the sender's host; 0: volatile */
 	struct gpe_record_id record; /* the sender's; zeroed if it has none */
 	bool stored; /* its host has stored @record */
+	bool discovers; /* it has a bearer with discovery */
 	u16 bootstrap_hosts; /* nodes that it needs for a first formation, or 0 */
 	u32 lag_ms; /* sender's recent scheduling delay */
 	u8 quorum_loss; /* loss rate to the sender's best quorum, in 1/64 */

@@ -143,6 +143,7 @@ void gpe_value_put(u8 *p, const struct gpe_value *val)
 	w->record_len = cpu_to_be16(record_len);
 	w->n = cpu_to_be16(val->next.n);
 	w->version = val->next.version;
+	w->ip_multicast = val->next.ip_multicast;
 	w->survivors = cpu_to_be16(gpe_set_count(val->survivors));
 	w->bye_len = gpe_set_wire_len(val->bye);
 	w->n_cut = cpu_to_be32(val->n_cut);
@@ -275,12 +276,15 @@ static u32 gpe_value_head(const u8 *p, u32 len, struct gpe_value *val)
 	val->renews = be64_to_cpu(w->renews);
 	next->n = be16_to_cpu(w->n);
 	next->version = w->version;
+	next->ip_multicast = w->ip_multicast;
 	val->n_cut = be32_to_cpu(w->n_cut);
 	survivors = be16_to_cpu(w->survivors);
 
 	if (!next->n || next->n > GPE_NODES_MAX || survivors > next->n)
 		return 0;
 	if (next->epoch <= val->closing || next->epoch >= GPE_EPOCH_LIMIT)
+		return 0;
+	if (w->ip_multicast > 1)
 		return 0;
 	val->survivors = gpe_set_below(survivors);
 

@@ -86,6 +86,7 @@ static void forge_heartbeat(struct forger *f)
 	hb.record.generation += one_in(f, 16);
 	hb.record.epoch = about(f, hb.record.epoch);
 	hb.stored = draw(f, 2);
+	hb.discovers = draw(f, 2);
 	hb.bootstrap_hosts = about(f, world.n) % GPE_NODES_MAX;
 	hb.lag_ms = about(f, 0);
 	hb.response_ms = about(f, 0);

@@ -199,7 +199,8 @@ static void gpe_control_decode__heartbeat_ranges(void **state)
 		{ HB(record.epoch), 8, 1ULL << 62, 0 },
 		{ HB(bootstrap_hosts), 2, 1 + GPE_PATHS_MAX, 1 },
 		{ HB(bootstrap_hosts), 2, 2 + GPE_PATHS_MAX, 0 },
-		{ HB(stored), 1, 2, 0 },
+		{ HB(host_flags), 1, 3, 1 },
+		{ HB(host_flags), 1, 4, 0 },
 		{ HB(state), 1, GPE_ST_STOPPED, 1 },
 		{ HB(state), 1, GPE_ST_STOPPED + 1, 0 },
 		{ HB(ranks_len), 1, 8, 0 },
@@ -686,6 +687,8 @@ static void gpe_value_get__malformed_head(void **state)
 		{ VALUE(survivors), 2, 1, 0 }, /* a newcomer with an old rank */
 		{ VALUE(survivors), 2, 4, 0 },
 		{ VALUE(version), 1, 255, 1 },
+		{ VALUE(ip_multicast), 1, 1, 1 },
+		{ VALUE(ip_multicast), 1, 2, 0 },
 		{ VALUE(bye_len), 1, 0, 0 },
 		{ VALUE(bye_len), 1, 7, 0 },
 		{ VALUE(bye_len), 1, 16, 0 },
