@@ -506,6 +506,10 @@ static int gpe_log_view_change(struct gpe_node *node, struct gpe_group *grp,
 
 	/* A joining node is not in the closing epoch, and delivers nothing from it. */
 	if (gpe_is_replaying(node)) {
+		struct gpe_set members =
+			gpe_members_mask(&node->ctx, view->m, view->n);
+
+		grp->widespread = gpe_is_widespread(&node->ctx, grp, members);
 		gpe_replicas_remove(grp, view->m + view->n, view->n_left);
 		gpe_group_set_view(&node->ctx, grp, view);
 		return 0;

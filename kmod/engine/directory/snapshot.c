@@ -75,7 +75,7 @@ struct gpe_w_group {
 	__be64 grp_id;
 	struct gpe_w_vid id;
 	u8 name_len;
-	u8 zero;
+	u8 widespread;
 	__be16 n;
 	struct gpe_w_props props;
 	struct gpe_w_vid stamp;
@@ -231,6 +231,7 @@ static u32 gpe_snap_put_groups(struct gpe_snap_out *out,
 			.grp_id = cpu_to_be64(grp->grp_id),
 			.id = gpe_vid_to_wire(grp->latest->id),
 			.name_len = strlen(grp->name),
+			.widespread = grp->widespread,
 			.n = cpu_to_be16(grp->latest->n),
 			.stamp = gpe_vid_to_wire(grp->latest->stamp),
 			.n_clients = cpu_to_be32(grp->latest->n_clients),
@@ -490,7 +491,7 @@ static bool gpe_snap_group_ok(const struct gpe_w_group *w, u32 len)
 	u32 clients = be32_to_cpu(w->n_clients);
 	u32 n = be16_to_cpu(w->n);
 
-	if (w->zero || !gpe_props_ok(&w->props))
+	if (w->widespread > 1 || !gpe_props_ok(&w->props))
 		return false;
 	if (!n || n > GPE_MEMBERS_MAX || clients > GPE_CLIENTS_MAX)
 		return false;
@@ -539,6 +540,7 @@ static int gpe_snap_get_group(struct gpe_snap_in *in, struct gpe_ctx *ctx)
 		return -ENOMEM;
 	}
 	gpe_group_set_view(ctx, grp, view);
+	grp->widespread = w->widespread;
 
 	return gpe_snap_get_replicas(in, grp);
 }
@@ -564,6 +566,9 @@ static int gpe_snap_get_nodes(struct gpe_snap_in *in, struct gpe_ctx *ctx,
 		if (to->id == ctx->cfg.id && to->inc == ctx->inc)
 			return -EINVAL;
 	}
+
+	/* The replay of log entries looks up the ranks of members. */
+	gpe_epoch_index(ctx);
 	return 0;
 }
 

@@ -2,7 +2,7 @@
 /*
  * The multicasts of clients; see "Rules of clients" in kmod/docs/protocol.rst.
  *
- * Only nodes with members have streams in a group's region. So the client's node,
+ * Only nodes with members multicast in a group's region. So the client's node,
  * the origin, sends a request to one of them, the ingress node, which may be itself:
  *
  *	origin --request--> ingress --multicast--> all nodes with members
@@ -174,7 +174,10 @@ static struct gpe_set gpe_route_candidates(struct gpe_group *grp)
 	return informed;
 }
 
-/* Choose this node, which saves a hop, or else the sequencer, which saves order records. */
+/*
+ * Choose this node, which saves a hop, or else the most senior one. That is usually the
+ * sequencer, which saves order records.
+ */
 static void gpe_route_choose(struct gpe_ctx *ctx, struct gpe_group *grp)
 {
 	struct gpe_set candidates = gpe_route_candidates(grp);

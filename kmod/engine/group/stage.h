@@ -14,6 +14,7 @@
 struct gpe_place {
 	struct gpe_set mask; /* nodes with members or clients */
 	struct gpe_set members; /* nodes with members */
+	bool widespread; /* see gpe_is_widespread() */
 	struct gpe_region_id region; /* the region that carries its multicasts */
 };
 

@@ -85,6 +85,7 @@ struct gpe_group {
 	bool perm_due; /* GPE_ACT_WAKE must report a new owner or mode */
 	/* Has donors, but none is synced or receiving: multicasts block. */
 	bool state_pending;
+	bool widespread; /* is on most nodes; see gpe_is_widespread() */
 	bool dead; /* has no members; freed after its last stage */
 	bool view_delivered; /* a view was delivered to local members */
 	bool suspended; /* local members were notified of the suspension */

@@ -7,9 +7,12 @@
  * sequencer then states in a marker (group/marker.c). The place of a view is its
  * nodes and its region in the current epoch.
  *
- * The node of a client is in no region of the group, and a change of clients
- * begins no stage. A node that has only clients gets an end stage for each change
- * of the members, which waits for nothing.
+ * A region can have nodes without members of the group. They acknowledge and flush
+ * its messages like the others, but have no stage for them, and so deliver nothing.
+ *
+ * Clients do not affect the region, and a change of clients begins no stage. A node
+ * that has only clients gets an end stage for each change of the members, which
+ * waits for nothing.
  *
  * OPEN is the item by which a node of the old view tells a node that is new in
  * the group that it may install the view. ctx->opening holds what the survivors
@@ -45,19 +48,47 @@ struct gpe_change {
 };
 
 /*
- * Return the region of a group with members on the nodes @members. @class is its
- * traffic class, as a tag. The choice depends only on the directory log, so all
- * nodes agree.
+ * A group becomes widespread when it has members on the first share of the nodes, in
+ * percent, and stays so down to the second. Without that hysteresis, each restart of
+ * a member at the threshold would take IP multicast away from the group.
  */
-static struct gpe_region_id gpe_region_for(struct gpe_ctx *ctx,
-					   struct gpe_set members, u64 class)
+#define GPE_WIDESPREAD_ENTER 75
+#define GPE_WIDESPREAD_STAY 50
+
+bool gpe_is_widespread(const struct gpe_ctx *ctx, const struct gpe_group *grp,
+		       struct gpe_set members)
+{
+	u32 share = grp->widespread ? GPE_WIDESPREAD_STAY :
+				      GPE_WIDESPREAD_ENTER;
+
+	/* A smaller cluster never uses IP multicast; see gpe_region_is_large(). */
+	if (ctx->ep.n <= GPE_FANOUT + 1)
+		return false;
+	return 100 * gpe_set_count(members) >= share * ctx->ep.n;
+}
+
+/*
+ * Return the region of a group at @place, of which @members and @widespread are set.
+ * @class is its traffic class, as a tag. The choice depends only on the epoch and the
+ * directory, so all nodes agree.
+ */
+static struct gpe_region_id
+gpe_region_for(struct gpe_ctx *ctx, const struct gpe_place *place, u64 class)
 {
 	struct gpe_region_id all = { gpe_all(&ctx->ep), class };
-	struct gpe_region_id id = { members, class };
+	struct gpe_region_id id = { place->members, class };
 	struct gpe_region_use *use;
 
-	if (gpe_set_empty(members))
+	if (gpe_set_empty(place->members))
 		return id;
+
+	/*
+	 * Only the region of all nodes has IP multicast. A few nodes then discard
+	 * the group's messages, which costs less than a copy for each of the others
+	 * (compare Vigfusson et al., Dr. Multicast, EuroSys 2010).
+	 */
+	if (place->widespread && ctx->ep.ip_multicast)
+		return all;
 
 	/*
 	 * The region of all nodes needs no entry in the table of regions. So it
@@ -164,7 +195,8 @@ static void gpe_place_region(struct gpe_ctx *ctx, const struct gpe_group *grp,
 	u64 class = grp->class.bulk ? GPE_TAG_BULK : GPE_TAG_DEFAULT;
 
 	place->members = gpe_members_mask(ctx, view->m, view->n);
-	place->region = gpe_region_for(ctx, place->members, class);
+	place->widespread = gpe_is_widespread(ctx, grp, place->members);
+	place->region = gpe_region_for(ctx, place, class);
 }
 
 /* Let @change take effect. @st is its stage, or NULL if this node has none. */
@@ -241,6 +273,7 @@ static void gpe_group_move(struct gpe_ctx *ctx, struct gpe_group *grp,
 	if (new_epoch || gpe_region_id_cmp(grp->region, place->region))
 		grp->class.load.round_end = 0;
 	grp->region = place->region;
+	grp->widespread = place->widespread;
 	grp->stamp = stamp;
 	grp->clients.lossy_sent = 0;
 }

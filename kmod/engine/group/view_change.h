@@ -4,10 +4,17 @@
 #define GPE_GROUP_VIEW_CHANGE_H
 
 #include "gpe.h"
+#include "base/set.h"
 
 struct gpe_group;
 struct gpe_ctx;
 
+/*
+ * Return the value of @grp->widespread for a next view with members on the nodes
+ * @members; see "Widespread groups" in kmod/docs/protocol.rst.
+ */
+bool gpe_is_widespread(const struct gpe_ctx *ctx, const struct gpe_group *grp,
+		       struct gpe_set members);
 /*
  * Make @view, created by log entry @index, the latest view of @grp. Return 0 and
  * consume the reference to @view, or -ENOMEM with @grp unchanged.

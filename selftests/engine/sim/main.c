@@ -61,7 +61,7 @@ static struct sim_case request;
  * @voided: those of them that ended early, see snapshot.c
  * @by_proxy: runs in which a lease was extended by proxy
  * @bulk_multicasts, @bulk_unicasts: runs with that field of struct sim set
- * @mcast_used, @mcast_lost: likewise
+ * @mcast_used, @mcast_lost, @widespread: likewise
  * @with_holders: runs with holders
  * @lock_stats: sums of sim.lock_stats
  * @with_operator: runs with an operator
@@ -91,6 +91,7 @@ struct tally {
 	u64 bulk_unicasts;
 	u64 mcast_used;
 	u64 mcast_lost;
+	u64 widespread;
 	u64 with_holders;
 	u64 lock_stats[LOCK_STATS];
 	u64 with_operator;
@@ -286,6 +287,7 @@ static void report(struct tally *t, u64 seed)
 	__atomic_add_fetch(&t->bulk_unicasts, S.bulk_unicasts, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->mcast_used, S.mcast_used, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->mcast_lost, S.mcast_lost, __ATOMIC_RELAXED);
+	__atomic_add_fetch(&t->widespread, S.widespread, __ATOMIC_RELAXED);
 	__atomic_add_fetch(&t->hash, sim_mixed(S.hash + seed),
 			   __ATOMIC_RELAXED);
 	if (S.voided && t->until)
@@ -574,7 +576,10 @@ static bool report_multicast(const struct tally *t)
 		return true;
 	printf("sim: %llu seeds used IP multicast; in %llu a node gave it up\n",
 	       t->mcast_used, t->mcast_lost);
-	if (t->mcast_used >= t->done / 20 && t->mcast_lost >= t->done / 50)
+	printf("sim: %llu seeds had a widespread group that lacked a node\n",
+	       t->widespread);
+	if (t->mcast_used >= t->done / 20 && t->mcast_lost >= t->done / 50 &&
+	    t->widespread >= t->done / 50)
 		return true;
 	printf("sim: those are too few\n");
 	return false;

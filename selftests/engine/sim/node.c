@@ -158,7 +158,7 @@ static void receive(struct host_sock *base, const struct gpe_rec *rec)
  * the unread messages. Messages without credit are for clients, which the module
  * would evict instead.
  */
-static void check_record(const struct gpe_act *a)
+static void check_record(const struct sim_node *n, const struct gpe_act *a)
 {
 	struct sim_group *g =
 		container_of(a->deliver.host, struct sim_group, base);
@@ -168,6 +168,8 @@ static void check_record(const struct gpe_act *a)
 		return;
 	gpe_msg_info(rec, &msg.info);
 	msg.id = payload(rec, msg.info.len);
+	if (!msg.info.dst_port && !rec->lossy)
+		region_check_multicast(n, &g->base);
 	if (rec->holds_credit)
 		g->unread += msg.info.len + GPE_RECORD_COST;
 	if (g->unread > 2 * sim_limit())
@@ -239,7 +241,7 @@ static void act(struct host *h, const struct gpe_act *a)
 	switch (a->type) {
 	case GPE_ACT_DELIVER:
 	case GPE_ACT_DELIVER_ONE:
-		check_record(a);
+		check_record(n, a);
 		break;
 	case GPE_ACT_GONE:
 		if (gpe_is_eviction(a->gone.reason) &&
@@ -311,6 +313,7 @@ static void observe(struct sim_node *n, const struct gpe_node_info *info)
 	disk_observe(n, info);
 	secure_observe(n, info->epoch);
 	version_observe(n, info);
+	region_observe(n);
 	/*
 	 * Flush before vote: every node of a decided view holds the whole cut. A copy
 	 * need not hold what its original has reported as READY.

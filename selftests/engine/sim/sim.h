@@ -214,6 +214,7 @@ struct sim_node {
 	u64 busy_until;		/* time at which its transmit queue is empty */
 	u64 last_epoch;
 	u64 last_ballots;
+	struct gpe_vid regions_checked; /* epoch and log index; see check/region.c */
 	u64 last_revision; /* of its record */
 	u64 last_cluster; /* the cluster id of its record, or 0 */
 	u64 adopted_inc; /* the incarnation that its copy has taken, or 0 */
@@ -442,6 +443,7 @@ struct sim {
 	u32 mcast_loss; /* further loss per 1000 of such multicasts */
 	bool mcast_used; /* a node has received a stream by IP multicast */
 	bool mcast_lost; /* and a node has given that up */
+	bool widespread; /* the region of a widespread group had nodes without members */
 	u64 one_port; /* nodes whose firewall drops the bulk ports of the others */
 	u64 from_bulk_port; /* datagrams other than probes that have passed from one */
 	u32 bulk_delay; /* further delay of the bulk class during faults, ns */
@@ -1029,6 +1031,11 @@ void state_check_waiting(void);
 void state_forget(struct sim_node *n);
 /* Let the replica @s change its options, and its administrator intervene. */
 void state_work(struct sim_sock *s);
+
+/* check/region.c */
+void region_observe(struct sim_node *n);
+/* Check that @n may deliver a reliable multicast of the group @g. */
+void region_check_multicast(const struct sim_node *n, const struct host_group *g);
 
 /* check/secure.c */
 void secure_check_send(const struct sim_node *n,

@@ -132,6 +132,8 @@ static void gpe_snapshot_load__malformed(void **state)
 		{ GROUP + 24, 1, 0, 0 }, /* name length */
 		{ GROUP + 24, 1, 64, 0 },
 		{ GROUP + 24, 1, 255, 0 },
+		{ GROUP + 25, 1, 1, 1 }, /* widespread */
+		{ GROUP + 25, 1, 2, 0 },
 		{ GROUP + 25, 3, 0, 0 }, /* members */
 		{ GROUP + 25, 3, 2, 0 },
 		{ GROUP + 25, 3, 0xffffff, 0 },

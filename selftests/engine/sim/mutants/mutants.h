@@ -847,6 +847,18 @@
 	  "probes without heartbeats are taken for a queue")                   \
 	X(WINDOW_NO_TURNS, "Turns", "congestion",                              \
 	  "the fastest sender takes each opening of the send window")          \
+	X(WIDESPREAD_FLAPS, "Widespread groups", "region",                     \
+	  "a group changes its region whenever it crosses one threshold")      \
+	X(WIDESPREAD_NOT_LOADED, "Agreed choice", "region",                    \
+	  "a newcomer does not learn which groups are widespread")             \
+	X(WIDESPREAD_NOT_REPLAYED, "Agreed choice", "region",                  \
+	  "the log entries of a snapshot make no group widespread")            \
+	X(DISCOVERY_LOCAL, "Agreed choice", "region",                          \
+	  "each node chooses regions by its own bearers")                      \
+	X(DISCOVERY_OF_PROPOSER, "Agreed choice", "region",                    \
+	  "only the bearers of the proposer count")                            \
+	X(BYSTANDER_DELIVERS, "Nodes without members", "region",               \
+	  "a node with only clients delivers multicasts")                      \
 	X(MCAST_ANY_REGION, "Only to all", "congestion",                       \
 	  "IP multicast floods the nodes outside the region")                  \
 	X(MCAST_ALSO_FORWARDED, "Listeners", "multicast",                      \

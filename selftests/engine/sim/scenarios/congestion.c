@@ -557,14 +557,15 @@ static void multicast_random_loss(void)
 	at_least(load.bytes_per_s, 80000000, "bytes delivered per second");
 }
 
-/* No ACK of a node outside the group could slow the stream down. */
+/* No ACK of a node outside the region could slow the stream down. */
 static void multicast_bystander(void)
 {
 	struct load load = {
 		.senders = bit(0), .level = GPE_FIFO, .gap_us = 200, .ms = 1000
 	};
 
-	form_multicast(all() & ~bit(slow_node()), 2);
+	/* Without one more node, the group is not widespread. */
+	form_multicast(all() & ~bit(slow_node()) & ~bit(slow_node() - 1), 2);
 	*slow_port() = (struct sim_port){ .rate = 2 * MBIT, .queue = 15000 };
 	offer(&load);
 	at_most(slow_port()->dropped, 0, "packets dropped at the slow port");
@@ -653,7 +654,7 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  4, 6, multicast_short_queue },
 	{ "multicast-random-loss", "each listener loses 0.3 % of IP multicasts",
 	  12, 12, multicast_random_loss },
-	{ "multicast-bystander", "a node with a slow port is outside the group",
-	  5, 6, multicast_bystander },
+	{ "multicast-bystander", "a node with a slow port is outside the region",
+	  6, 7, multicast_bystander },
 	{ 0 }
 };

@@ -39,6 +39,7 @@ extern const struct sim_scenario sim_scenarios_crash[];
 extern const struct sim_scenario sim_scenarios_client[];
 extern const struct sim_scenario sim_scenarios_credit[];
 extern const struct sim_scenario sim_scenarios_tree[];
+extern const struct sim_scenario sim_scenarios_widespread[];
 extern const struct sim_scenario sim_scenarios_commit[];
 extern const struct sim_scenario sim_scenarios_watch[];
 extern const struct sim_scenario sim_scenarios_detour[];
