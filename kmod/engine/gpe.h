@@ -292,6 +292,12 @@ u32 gpe_msg_len(const struct gpe_rec *rec, u32 *port);
  * that took no credit at this node, because the node had no member when it was sent.
  */
 bool gpe_msg_bypassed_credit(const struct gpe_rec *rec);
+/*
+ * Return the most bytes by which flow control has let the unread messages in the group
+ * of @rec exceed the receive limit: at most one message of maximum size for each node.
+ * Return 0 if @rec, which has just been delivered, holds no credit.
+ */
+u32 gpe_msg_overdraft_max(const struct gpe_rec *rec);
 /* Get the payload, *@len bytes at *@off in *@buf. Return false if it is empty. */
 bool gpe_msg_payload(const struct gpe_rec *rec, void **buf, u32 *off, u32 *len);
 

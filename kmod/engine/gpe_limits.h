@@ -41,9 +41,9 @@
 
 /*
  * Bytes that the engine may buffer (see gpe_backlog_full()) beyond the sum of
- * the members' receive queue limits. Flow control keeps queued messages within
- * those limits; this allowance covers stream windows, a full directory, and a
- * window of log entries for the largest group.
+ * the members' receive queue limits and the groups' overdrafts. Flow control keeps
+ * queued messages within that sum; this allowance covers stream windows, a full
+ * directory, and a window of log entries for the largest group.
  */
 #define GPE_BACKLOG_DEFAULT (256 * 1048576)
 
@@ -449,7 +449,7 @@ enum {
  * the group: a sender has to process the credit updates of all of them.
  */
 #define GPE_CREDIT_NODE_NS (20 * 1000ULL)
-/* An unused credit grant is returned after this time, and an unused loan may end. */
+/* An abandoned request is withdrawn after this time, and an unused loan may end. */
 #define GPE_CREDIT_IDLE_NS (1000 * GPE_MS)
 /*
  * Once local members have blocked a sender for this time, the node reports a

@@ -622,7 +622,7 @@ static void gpe_node_init_lists(struct gpe_node *node)
 	INIT_LIST_HEAD(&node->ctx.opens);
 	INIT_LIST_HEAD(&node->ctx.credit.updates);
 	INIT_LIST_HEAD(&node->ctx.credit.requests);
-	INIT_LIST_HEAD(&node->ctx.credit.grants);
+	INIT_LIST_HEAD(&node->ctx.credit.recalls);
 	gpe_chans_init(&node->ctx);
 
 	node->ctx.mark_timer.kind = GPE_TM_MARK;

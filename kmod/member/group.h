@@ -34,6 +34,7 @@
  *	for that much, so a member is evicted only at twice this value
  * @uncredited: total cost of the multicasts that were in flight when this node got its
  *	first member, up to GSK_UNCREDITED_MAX; see gpe_msg_bypassed_credit()
+ * @overdraft_max: the highest gpe_msg_overdraft_max() that a long queue has seen
  * @xfer_checked: jiffies of the last check whether a transfer is in progress
  * @had_subscriber: a member has subscribed to GROUP_EV_CLIENT_LEFT
  * @has_holds: a socket with GROUP_HOLD has joined
@@ -67,6 +68,7 @@ struct gsk_group {
 	u32 xfer_limit;
 	u32 xfer_limit_max;
 	u32 uncredited;
+	u32 overdraft_max;
 	unsigned long xfer_checked;
 	bool had_subscriber;
 	bool has_holds;

@@ -336,7 +336,7 @@ static void gsk_queue_del_unicast(struct gsk_sock *gsk, struct gpe_rec *rec)
 /*
  * Return the cost of unread records beyond which the socket is evicted. Flow control
  * keeps a queue below twice the highest limit for which senders may still hold credit,
- * apart from the messages that took no credit at this node.
+ * apart from overdrafts and the messages that took no credit at this node.
  */
 static u64 gsk_queue_hard_limit(const struct gsk_sock *gsk)
 {
@@ -346,7 +346,7 @@ static u64 gsk_queue_hard_limit(const struct gsk_sock *gsk)
 	if (gsk->client)
 		return 2ULL * gsk->rxq.limit_max;
 	return 2ULL * max(gsk->rxq.limit_max, grp->xfer_limit_max) +
-	       grp->uncredited;
+	       grp->overdraft_max + grp->uncredited;
 }
 
 /*
@@ -794,6 +794,23 @@ static void gsk_queue_xfer_offered(struct gsk_sock *gsk,
 	gsk->xfer.rx_state = GSK_XFER_RX_OFFERED;
 }
 
+/*
+ * With @rec, the queue pins more than the rxq.limit bytes that were charged in advance.
+ * Have the rest charged, and evict the member if the queue is beyond its bounds.
+ */
+static noinline void gsk_queue_check_excess(struct gsk_sock *gsk,
+					    const struct gpe_rec *rec)
+{
+	struct gsk_group *grp = gsk->grp;
+
+	gsk_view_charge_schedule(gsk->gn, grp);
+
+	grp->overdraft_max =
+		max(grp->overdraft_max, gpe_msg_overdraft_max(rec));
+	if (gsk->rxq.bytes > gsk_queue_hard_limit(gsk))
+		gsk_queue_overflow(gsk);
+}
+
 /* Add @rec to the queue's counters; evict the member if they are too high. */
 static __always_inline void gsk_queue_account_add(struct gsk_sock *gsk,
 						  const struct gpe_rec *rec)
@@ -806,12 +823,9 @@ static __always_inline void gsk_queue_account_add(struct gsk_sock *gsk,
 	if (gsk_rec_is_own(gsk, rec))
 		return;
 
-	/* Only rxq.limit bytes were charged in advance. */
 	if (gsk_cost_truesize(rxq->bytes) + rxq->view_bytes > rxq->limit)
-		gsk_view_charge_schedule(gsk->gn, gsk->grp);
-
-	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX ||
-	    rxq->bytes > gsk_queue_hard_limit(gsk))
+		gsk_queue_check_excess(gsk, rec);
+	if (rxq->view_bytes > GSK_VIEW_BYTES_MAX)
 		gsk_queue_overflow(gsk);
 
 	/* Watch a member whose unread messages could block senders. */

@@ -31,7 +31,7 @@ local NAMES = {
 	['log.op'] = enum [[join connect leave transfer transferred permissions barrier floor
 		bulk normal]],
 	['bulk_port.kind'] = enum 'offer probe reply',
-	['credit.kind'] = enum '0=update request grant recall',
+	['credit.kind'] = enum '0=update request recall',
 	['hb.state'] = enum '0=joining normal wedged suspended stopped',
 	['hb.key_step'] = enum '0=none add use delete',
 	['refuse.reason'] = enum 'duplicate-id',
@@ -49,7 +49,7 @@ local BITS = {
 	['msg.flags'] = enum '7=level query 16=uncontrolled 32=client 64=other_user 128=fragment',
 	['paxos.flags'] = enum 'nack flushed 4=unknown_epoch',
 	['props.flags'] = enum 'assigned secure',
-	['credit.flags'] = enum 'slow wait',
+	['credit.flags'] = enum 'slow',
 	['record.flags'] = enum 'provisional unlisted_holders',
 	['cut.flags'] = enum 'directory 64=bulk 128=wide',
 }

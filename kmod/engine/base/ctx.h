@@ -140,8 +140,7 @@ struct gpe_credit_state {
 	struct list_head updates; /* credit entries that must send an update */
 	struct list_head requests; /* credit entries that must request credit */
 	u64 request_ns; /* when the next request is due */
-	/* Credit entries with an unused grant, or whose credit is recalled. */
-	struct list_head grants;
+	struct list_head recalls; /* credit entries whose credit is recalled */
 	u64 slow_ns; /* start of the period that @n_slow counts */
 	u32 n_slow; /* slow consumer reports sent in this period */
 	struct gpe_timer timer;
@@ -242,7 +241,7 @@ struct gpe_ctx {
 	u64 draws; /* calls of gpe_random64() */
 	struct gpe_pool pool;
 	u64 backlog; /* bytes, see gpe_backlog_full() */
-	u64 limits; /* sum of the members' receive queue limits */
+	u64 limits; /* sum of the members' receive queue limits, and of overdrafts */
 	u64 counters[GPE_CNT_N];
 	u8 pending; /* enum gpe_node_pending */
 

@@ -6,32 +6,30 @@
  * limit on the cumulative cost of its messages (compare MAX_DATA in QUIC, RFC
  * 9000):
  *
- *	limit = rx_bytes + window + grant - unread - unattributed
+ *	limit = rx_bytes + window + overdraft - unread - unattributed
  *
  *	rx_bytes      cost of the sender's messages delivered so far
  *	window        an equal share of half the smallest receive limit, and a
  *	              loan if the sender is busy; see gpe_grant_lend()
- *	grant         extra credit for one message larger than the window
+ *	overdraft     extra credit for one message larger than half the window
  *	unread        the sender's messages that the slowest member has not read
  *	unattributed  an equal part of the unread messages that have no credit
  *	              entry, because their sender left or this node rejoined.
  *	              Without it, new senders could fill the same queues again.
  *
  * Windows shrink, but a limit stands once it is advertised. So the receiver also
- * keeps a budget (group/grant.c), which alone bounds its queues: less than twice
- * the receive limit is unread. There are two exceptions: a unicast or a client's
- * multicast can arrive after the entry that it was charged to has ended or before
- * it began, and a message with several destinations on one node needs credit for
- * one copy only.
+ * keeps a budget (group/grant.c), which alone bounds its queues: less than the receive
+ * limit is unread, plus one message of maximum size for each node. There are two
+ * exceptions: a unicast or a client's multicast can arrive after the entry that it was
+ * charged to has ended or before it began, and a message with several destinations on
+ * one node needs credit for one copy only.
  *
- * A sender requests its grants from all nodes at once. To avoid deadlock, it gives
- * back those above a rank that makes it wait (resource ordering, Havender 1968).
+ * A sender requests its overdrafts from all nodes at once. It can keep them while it
+ * waits for the last, because an overdraft takes nothing from other senders.
  *
  * A sender gives back credit by incrementing its serial number, which
  * invalidates updates for older requests. It also reports tx_bytes, since its
- * messages in flight still use the budget. The receiver repeats GPE_CREDIT_HELD
- * while a grant is unused. So the sender also returns a grant that it no longer
- * needs.
+ * messages in flight still use the budget.
  *
  * See also "Rules of flow control" in kmod/docs/protocol.rst.
  *
@@ -82,24 +80,16 @@ void gpe_credit_init(struct gpe_group *grp)
 	gpe_grant_set_window(grp);
 }
 
-static void gpe_credit_request_end(struct gpe_credit *cr)
-{
-	cr->tx_needed = 0;
-	cr->tx_joint = false;
-	cr->tx_refused = false;
-}
-
 /* Forget what this node has sent to the node of @cr, and its credit there. */
 static void gpe_credit_reset_tx(struct gpe_credit *cr)
 {
-	gpe_credit_request_end(cr);
 	list_del_init(&cr->request_link);
 
+	cr->tx_needed = 0;
 	cr->tx_bytes = 0;
 	cr->tx_limit = 0;
 	cr->tx_window = 0;
 	cr->tx_serial = 0;
-	cr->tx_granted = false;
 	cr->idle = 0;
 	cr->slow_ns = 0;
 }
@@ -113,13 +103,12 @@ static void gpe_credit_reset_rx(struct gpe_credit *cr)
 	if (grp->unread && grp->unread->grp == grp)
 		grp->unread->attributed -= cr->unread;
 
-	if (grp->credit.holder == cr)
-		grp->credit.holder = NULL;
+	grp->credit.overdrafts -= cr->overdraft;
 	if (gpe_credit_has_loan(cr))
 		grp->credit.n_borrowers--;
 
 	list_del_init(&cr->update_link);
-	list_del_init(&cr->grant_link);
+	list_del_init(&cr->recall_link);
 	list_del_init(&cr->loan_link);
 	list_del_init(&cr->wait_link);
 
@@ -130,8 +119,7 @@ static void gpe_credit_reset_rx(struct gpe_credit *cr)
 	cr->rx_serial = 0;
 	cr->rx_needed = 0;
 	cr->sample_bytes = 0;
-	cr->grant = 0;
-	cr->grant_used = false;
+	cr->overdraft = 0;
 }
 
 static void gpe_credit_del(struct gpe_credit *cr)
@@ -206,7 +194,7 @@ struct gpe_credit *gpe_credit_get(struct gpe_ctx *ctx, struct gpe_group *grp,
 
 	INIT_LIST_HEAD(&cr->update_link);
 	INIT_LIST_HEAD(&cr->request_link);
-	INIT_LIST_HEAD(&cr->grant_link);
+	INIT_LIST_HEAD(&cr->recall_link);
 	INIT_LIST_HEAD(&cr->loan_link);
 	INIT_LIST_HEAD(&cr->wait_link);
 	cr->grp = grp;
@@ -460,17 +448,12 @@ static void gpe_credit_request_now(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	ctx->credit.request_ns = 0;
 }
 
-/*
- * Request credit for a message of @cost from the node of @cr. With @joint, the
- * message goes to other nodes too.
- */
+/* Request credit for a message of @cost from the node of @cr. */
 static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
-			       u32 cost, bool joint)
+			       u32 cost)
 {
 	bool larger = cost > cr->tx_needed;
 
-	if (joint)
-		cr->tx_joint = true;
 	if (larger)
 		cr->tx_needed = cost;
 
@@ -489,6 +472,16 @@ static void gpe_credit_request(struct gpe_ctx *ctx, struct gpe_credit *cr,
 	/* Only a larger message restarts the backoff of an open request. */
 	if (list_empty(&cr->request_link) || larger)
 		gpe_credit_request_now(ctx, cr);
+}
+
+/* End the request to the node of @cr, if it is met. */
+static void gpe_credit_request_check(struct gpe_credit *cr)
+{
+	if (gpe_credit_available(cr) < cr->tx_needed)
+		return;
+
+	cr->tx_needed = 0;
+	list_del_init(&cr->request_link);
 }
 
 /* Request credit from the node of @cr, if it has never given any. */
@@ -533,66 +526,15 @@ static void gpe_credit_return(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	gpe_credit_settle(cr->grp);
 	cr->tx_serial++;
 	cr->tx_limit = cr->tx_bytes;
-	cr->tx_granted = false;
+	cr->grp->credit.last_cost = 0;
 	gpe_credit_request_now(ctx, cr);
 }
 
 /* Withdraw the request to @cr's node, and give back what it has brought. */
 static void gpe_credit_withdraw(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	gpe_credit_request_end(cr);
+	cr->tx_needed = 0;
 	gpe_credit_return(ctx, cr);
-}
-
-/*
- * Return true if the unused grant at the node of @cr has expired, because no
- * sender has tried for GPE_CREDIT_IDLE_NS to send a message that needs it.
- * Otherwise a sender that has given up could block the large messages of all
- * nodes ("Credit renewal"). @granted says whether there is such a grant.
- */
-static bool gpe_credit_expired(struct gpe_ctx *ctx, struct gpe_credit *cr,
-			       bool granted)
-{
-	u64 half_time;
-
-	if (!granted)
-		cr->renewed_ns = ctx->now;
-
-	/*
-	 * The engine does not learn when a sender gives up. So wake the senders
-	 * once: any that still waits will try again, which renews the grant.
-	 */
-	half_time = cr->renewed_ns + GPE_CREDIT_IDLE_NS / 2;
-	if (ctx->now > half_time && cr->grp->woken_ns <= half_time)
-		gpe_credit_wake(ctx, cr->grp);
-
-	return ctx->now > cr->renewed_ns + GPE_CREDIT_IDLE_NS;
-}
-
-/* Return true if a message of @cost needs or has a grant at the node of @cr. */
-static bool gpe_credit_is_large(const struct gpe_credit *cr, u32 cost)
-{
-	if (gpe_credit_is_self(cr))
-		return cost > gpe_grant_window(cr) || gpe_grant_unused(cr);
-	return cost > cr->tx_window || cr->tx_granted;
-}
-
-/*
- * A sender must wait for the node of @at. If its message has several receivers,
- * give back the grants of higher ranks. Otherwise two senders could each hold a
- * grant for which the other waits ("Credit grants").
- */
-static void gpe_credit_wait_at(struct gpe_ctx *ctx, struct gpe_credit *at)
-{
-	struct gpe_credit *cr;
-
-	if (at->tx_joint) {
-		list_for_each_entry(cr, &at->grp->credit.entries, list)
-			if (cr->rank > at->rank && cr->tx_joint &&
-			    gpe_credit_is_large(cr, cr->tx_needed))
-				gpe_credit_withdraw(ctx, cr);
-	}
-	at->awaited = true;
 }
 
 /* Return the cost of this node's messages to itself that await delivery. */
@@ -601,25 +543,6 @@ static u64 gpe_credit_own_in_flight(const struct gpe_credit *own)
 	if (own->tx_bytes <= own->rx_bytes)
 		return 0;
 	return own->tx_bytes - own->rx_bytes;
-}
-
-/*
- * This node has no credit at itself for a message of @cost. Return true if the
- * local members would unblock it just by reading what was delivered to them.
- */
-static bool gpe_credit_blocked_by_unread(const struct gpe_group *grp, u32 cost)
-{
-	const struct gpe_credit *holder = grp->credit.holder;
-	const struct gpe_credit *own = grp->credit.own;
-	u64 window = (u64)gpe_grant_window(own) + own->grant;
-
-	if (gpe_credit_own_in_flight(own) + cost <= window)
-		return true;
-
-	/* The grant is needed. Reading frees it only if its message is here. */
-	if (holder && !holder->grant_used)
-		return false;
-	return grp->credit.promised <= gpe_grant_budget(grp);
 }
 
 /*
@@ -646,9 +569,9 @@ static bool gpe_credit_own_copy_fits(const struct gpe_group *grp,
 	if (!ev->own_copy)
 		return false;
 
-	/* Credit beyond the budget, such as a grant, competes for the space. */
+	/* Promised credit beyond the budget and the overdrafts competes for the space. */
 	if (grp->credit.promised + need >
-	    ev->local_space + gpe_grant_budget(grp))
+	    ev->local_space + gpe_grant_budget(grp) + grp->credit.overdrafts)
 		return false;
 
 	/* A small message must leave half of the limit for a large message. */
@@ -667,19 +590,32 @@ static bool gpe_credit_own_fits(const struct gpe_credit *own,
 	       gpe_credit_own_copy_fits(own->grp, own, ev);
 }
 
+/*
+ * Return true if the peer of @cr gives the credit for a message of @cost without a request,
+ * as its members read. It refills the window, and the overdraft of the last message.
+ */
+static bool gpe_credit_is_refilled(const struct gpe_credit *cr, u32 cost)
+{
+	if (!cr->tx_window)
+		return false;
+	if (!gpe_cost_is_large(cost, cr->tx_window))
+		return true;
+	return cost <= cr->grp->credit.last_cost;
+}
+
 /**
  * struct gpe_shortage - the receivers of a message at which credit is lacking
  * @nodes: their ranks
  * @scarcest: the other receiver with the least credit, or NULL
  * @least: that credit; U64_MAX if there is no other receiver
- * @large: the message needs a grant at some receiver, or has one
+ * @ask_all: the credit at some peer will not suffice without a request
  * @requested: some receiver has an open request
  */
 struct gpe_shortage {
 	struct gpe_set nodes;
 	struct gpe_credit *scarcest;
 	u64 least;
-	bool large;
+	bool ask_all;
 	bool requested;
 };
 
@@ -692,7 +628,6 @@ static int gpe_credit_survey(struct gpe_ctx *ctx, struct gpe_group *grp,
 			     const struct gpe_ev_submit *ev,
 			     struct gpe_shortage *shortage)
 {
-	bool joint = gpe_set_count(mask) > 1;
 	u32 cost = gpe_cost(ev->len), rank;
 	struct gpe_credit *cr = NULL;
 
@@ -705,18 +640,8 @@ static int gpe_credit_survey(struct gpe_ctx *ctx, struct gpe_group *grp,
 		if (!cr)
 			return -ENOMEM;
 
-		/*
-		 * This attempt renews a grant unless its message is smaller
-		 * than the requested one. Nor may a multicast renew the grant
-		 * of a unicast, which gpe_credit_wait_at() would not give back.
-		 */
-		if (cost >= cr->tx_needed && (cr->tx_joint || !joint))
-			cr->renewed_ns = ctx->now;
-
 		if (cr->tx_needed)
 			shortage->requested = true;
-		if (gpe_credit_is_large(cr, cost))
-			shortage->large = true;
 
 		if (gpe_credit_is_self(cr)) {
 			if (!gpe_credit_own_fits(cr, ev))
@@ -725,8 +650,11 @@ static int gpe_credit_survey(struct gpe_ctx *ctx, struct gpe_group *grp,
 		}
 
 		available = gpe_credit_available(cr);
-		if (available < cost)
+		if (available < cost) {
 			gpe_set_add(&shortage->nodes, rank);
+			if (!gpe_credit_is_refilled(cr, cost))
+				shortage->ask_all = true;
+		}
 		if (available <= shortage->least) {
 			shortage->least = available;
 			shortage->scarcest = cr;
@@ -740,7 +668,7 @@ static int gpe_credit_survey(struct gpe_ctx *ctx, struct gpe_group *grp,
  * node meets its own request at once, remove it from @shortage.
  */
 static void gpe_credit_ask(struct gpe_ctx *ctx, struct gpe_group *grp,
-			   struct gpe_shortage *shortage, u32 cost, bool joint)
+			   struct gpe_shortage *shortage, u32 cost)
 {
 	u32 rank;
 
@@ -753,33 +681,23 @@ static void gpe_credit_ask(struct gpe_ctx *ctx, struct gpe_group *grp,
 		struct gpe_credit *cr;
 
 		/*
-		 * Peers refill a window without a request. So a small message
-		 * asks one peer only, which suffices to recover a lost update
-		 * or to have a slow consumer reported.
+		 * If the peers refill the credit anyway, ask one of them only.
+		 * That suffices to recover a lost update, or to have a slow
+		 * consumer reported.
 		 */
-		if (!shortage->large && !self &&
+		if (!shortage->ask_all && !self &&
 		    rank != shortage->scarcest->rank)
 			continue;
 
 		cr = gpe_credit_get(ctx, grp, rank);
-		gpe_credit_request(ctx, cr, cost, joint);
-		if (self && gpe_credit_available(cr) >= cost) {
-			gpe_set_del(&shortage->nodes, rank);
-			continue;
-		}
-		if (!self && !cr->tx_refused)
+		gpe_credit_request(ctx, cr, cost);
+		if (!self)
 			continue;
 
-		/*
-		 * This rank makes the sender wait, so request no grant above
-		 * it. For a peer, gpe_credit_rx_update() gives those back;
-		 * doing so here would make the senders wake each other.
-		 */
-		if (self)
-			gpe_credit_wait_at(ctx, cr);
-		cr->awaited = true;
-		if (shortage->large)
-			break;
+		if (gpe_credit_available(cr) >= cost)
+			gpe_set_del(&shortage->nodes, rank);
+		else
+			cr->awaited = true;
 	}
 }
 
@@ -802,12 +720,12 @@ static int gpe_credit_check_all(struct gpe_ctx *ctx, struct gpe_group *grp,
 		return GPE_BLOCK_NONE;
 	}
 
-	gpe_credit_ask(ctx, grp, &shortage, cost, gpe_set_count(mask) > 1);
+	gpe_credit_ask(ctx, grp, &shortage, cost);
 	if (gpe_set_empty(shortage.nodes))
 		return GPE_BLOCK_NONE;
 
 	/* If all peers have given enough credit, this node is the obstacle. */
-	if (shortage.least >= cost && gpe_credit_blocked_by_unread(grp, cost))
+	if (shortage.least >= cost)
 		return GPE_BLOCK_SELF;
 	return GPE_BLOCK_CREDIT;
 }
@@ -850,8 +768,7 @@ static void gpe_credit_use(struct gpe_credit *cr, const struct gpe_msg *msg)
 
 	/* End the request, unless it was made for a larger message. */
 	if (cr->tx_needed && cost >= cr->tx_needed) {
-		gpe_credit_request_end(cr);
-		cr->tx_granted = false;
+		cr->tx_needed = 0;
 		list_del_init(&cr->request_link);
 	}
 }
@@ -862,6 +779,8 @@ void gpe_credit_charge(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_group_credit *gc = &grp->credit;
 	u32 cost = gpe_cost(msg->len), rank;
 	struct gpe_credit *cr = NULL;
+
+	gc->last_cost = mask == &grp->member_nodes ? cost : 0;
 
 	/* On the fast path, gpe_credit_settle() charges the peers later. */
 	if (gpe_credit_fits_room(grp, mask, cost)) {
@@ -908,7 +827,6 @@ static void gpe_credit_rx_update(struct gpe_ctx *ctx, struct gpe_credit *cr,
 				 const struct gpe_credit_info *in)
 {
 	bool first_update = !cr->tx_window && in->need;
-	bool grant_unwanted;
 
 	cr->slow_ns = in->flags & GPE_CREDIT_SLOW ? ctx->now : 0;
 
@@ -924,12 +842,7 @@ static void gpe_credit_rx_update(struct gpe_ctx *ctx, struct gpe_credit *cr,
 		gpe_credit_queue_update(ctx, cr);
 	cr->tx_window = in->need;
 
-	/* Give back recalled credit, and a grant that no sender needs. */
-	if (gpe_credit_expired(ctx, cr, cr->tx_granted))
-		gpe_credit_request_end(cr);
-	cr->tx_granted = in->kind == GPE_CREDIT_HELD;
-	grant_unwanted = cr->tx_granted && !cr->tx_needed;
-	if (in->kind == GPE_CREDIT_RECALL || grant_unwanted) {
+	if (in->kind == GPE_CREDIT_RECALL) {
 		gpe_credit_return(ctx, cr);
 		return;
 	}
@@ -939,19 +852,7 @@ static void gpe_credit_rx_update(struct gpe_ctx *ctx, struct gpe_credit *cr,
 		gpe_credit_wake_for(ctx, cr);
 	}
 
-	/*
-	 * Stop repeating a request that is met. If it has brought a grant,
-	 * remember it, or the next update would find that grant unwanted.
-	 */
-	if (gpe_credit_available(cr) >= cr->tx_needed)
-		list_del_init(&cr->request_link);
-	if (list_empty(&cr->request_link) && !cr->tx_granted)
-		gpe_credit_request_end(cr);
-
-	cr->tx_refused = (in->flags & GPE_CREDIT_WAIT) &&
-			 gpe_credit_available(cr) < cr->tx_needed;
-	if (cr->tx_refused)
-		gpe_credit_wait_at(ctx, cr);
+	gpe_credit_request_check(cr);
 }
 
 /*
@@ -1051,18 +952,14 @@ static void gpe_credit_put_update(const struct gpe_ctx *ctx,
 	w->need = cpu_to_be32(min(gpe_grant_window(cr), gpe_cost(GPE_MSG_MAX)));
 
 	/* A recall ends when the node's credit is within its window again. */
-	if (!cr->grant && gpe_credit_promised(cr) <= gpe_grant_window(cr))
-		list_del_init(&cr->grant_link);
+	if (!gpe_credit_has_surplus(cr))
+		list_del_init(&cr->recall_link);
 
-	if (list_empty(&cr->grant_link))
+	if (list_empty(&cr->recall_link))
 		w->kind = GPE_CREDIT_UPDATE;
-	else if (cr->grant)
-		w->kind = GPE_CREDIT_HELD;
 	else
 		w->kind = GPE_CREDIT_RECALL;
 
-	if (cr->rx_needed && cr->rx_advertised < gpe_credit_wanted(cr))
-		w->flags |= GPE_CREDIT_WAIT;
 	if (gpe_credit_local_slow(ctx, cr->grp))
 		w->flags |= GPE_CREDIT_SLOW;
 }
@@ -1146,14 +1043,11 @@ static bool gpe_credit_abandoned(const struct gpe_ctx *ctx,
  */
 static u64 gpe_credit_poll_own(struct gpe_ctx *ctx, struct gpe_credit *own)
 {
-	if (gpe_credit_expired(ctx, own, gpe_grant_unused(own)))
-		gpe_credit_withdraw(ctx, own);
 	gpe_credit_report_slow(ctx, own);
 
-	if (!own->tx_needed) {
-		list_del_init(&own->request_link);
+	gpe_credit_request_check(own);
+	if (!own->tx_needed)
 		return U64_MAX;
-	}
 	return ctx->now + GPE_CREDIT_REQUEST_MAX_NS;
 }
 
@@ -1216,11 +1110,8 @@ void gpe_credit_timer(struct gpe_ctx *ctx)
 {
 	struct gpe_credit *cr;
 
-	/*
-	 * Repeat GPE_CREDIT_HELD and GPE_CREDIT_RECALL. Credit requests are
-	 * retransmitted by gpe_credit_output().
-	 */
-	list_for_each_entry(cr, &ctx->credit.grants, grant_link)
+	/* Repeat the recalls. gpe_credit_output() retransmits the requests. */
+	list_for_each_entry(cr, &ctx->credit.recalls, recall_link)
 		gpe_credit_queue_update(ctx, cr);
 }
 
@@ -1242,8 +1133,8 @@ void gpe_credit_output(struct gpe_ctx *ctx)
 					 ctx->credit.request_ns);
 	}
 
-	/* gpe_credit_timer() repeats unused grants and open recalls. */
-	if (!list_empty(&ctx->credit.grants))
+	/* gpe_credit_timer() repeats open recalls. */
+	if (!list_empty(&ctx->credit.recalls))
 		gpe_timer_reduce(ctx, &ctx->credit.timer,
 				 ctx->now + GPE_CREDIT_REQUEST_MAX_NS);
 }

@@ -26,13 +26,16 @@ struct gpe_pkt;
  * @borrowers, @n_borrowers: the entries with a loan, least recently busy first
  * @busy_ns: the latest gpe_credit.busy_ns
  * @waiters: entries whose node has requested credit, oldest request first
- * @holder: the entry with the grant, or NULL
+ * @overdrafts: sum of gpe_credit.overdraft over the entries
+ * @nodes_max: the most nodes that the group has had, counting those of clients
  * @promised: credit that was advertised, and whose messages may still arrive
  * @recall_due: an entry may have more credit than its window
  * @idle: gpe_ev_idle.balance of this node
  * @room: this node has at least so much credit at all other nodes with members
  * @unsettled: cost of the multicasts that were taken from @room, and are not in
  *	gpe_credit.tx_bytes of those nodes yet
+ * @last_cost: cost of the last message that this node has sent; 0 if that was no
+ *	multicast, or if credit was given back since
  * @slow_ns: time of the last slow-consumer report, or 0
  *
  * Owned by credit.c and grant.c. All amounts are costs, see gpe_cost().
@@ -52,12 +55,14 @@ struct gpe_group_credit {
 	struct list_head borrowers;
 	u64 busy_ns;
 	struct list_head waiters;
-	struct gpe_credit *holder;
+	u32 overdrafts;
+	u32 nodes_max;
 	u64 promised;
 	bool recall_due;
 	s16 idle;
 	u64 room;
 	u64 unsettled;
+	u32 last_cost;
 	u64 slow_ns;
 };
 
@@ -73,8 +78,8 @@ struct gpe_credit {
 	struct rb_node by_id;
 	struct list_head update_link; /* on ctx->credit.updates, if one is due */
 	struct list_head request_link; /* on ctx->credit.requests, until met */
-	/* On ctx->credit.grants during an unused grant, or a recall. */
-	struct list_head grant_link;
+	struct list_head
+		recall_link; /* on ctx->credit.recalls, during a recall */
 	struct list_head loan_link; /* on gpe_group_credit.borrowers */
 	struct list_head wait_link; /* on gpe_group_credit.waiters */
 
@@ -93,12 +98,8 @@ struct gpe_credit {
 	u32 tx_window; /* our credit window in the peer's last update */
 	u32 tx_serial; /* incremented when we give back credit */
 	u32 tx_needed; /* cost of our largest blocked message, or 0 */
-	bool tx_joint; /* a blocked message also needs credit at other nodes */
-	bool tx_granted; /* the peer's last update included an unused grant */
-	bool tx_refused; /* the peer cannot meet our request yet */
 	bool awaited; /* wake the senders when tx_limit rises */
 	u64 request_ns; /* time of the last credit request */
-	u64 renewed_ns; /* when a sender last needed the grant, or there was none */
 	u64 request_interval; /* current retransmission backoff, ns */
 
 	/* This node as a receiver. */
@@ -112,8 +113,7 @@ struct gpe_credit {
 	u64 sample_bytes; /* rx_bytes at sample_ns, to measure the peer's rate */
 	u64 sample_ns;
 	u64 busy_ns; /* time when that rate last earned a loan */
-	u32 grant; /* credit beyond the window, for one large message */
-	bool grant_used; /* the granted message was delivered, or will not be sent */
+	u32 overdraft; /* credit beyond the window, for one large message */
 
 	/* What the peer reports about its members. */
 	s16 idle; /* gpe_ev_idle.balance of the peer */
@@ -173,7 +173,7 @@ static inline bool gpe_credit_pending(const struct gpe_ctx *ctx)
 {
 	return !list_empty(&ctx->credit.updates) ||
 	       !list_empty(&ctx->credit.requests) ||
-	       !list_empty(&ctx->credit.grants);
+	       !list_empty(&ctx->credit.recalls);
 }
 
 #endif /* GPE_GROUP_CREDIT_H */

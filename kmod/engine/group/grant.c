@@ -4,16 +4,16 @@
  * return credit as members read.
  *
  * The budget is 7/8 of the limit. The unread messages and all credit that is
- * outstanding stay within the budget plus one grant, which is less than the limit.
+ * outstanding stay within the budget plus one message of maximum size for each node.
  * The last eighth is left for the records that need no credit, such as views.
  * Windows add up to the budget at most, so it is reached only while a node has
  * more than its window. That node is then asked to give back its credit.
  *
  * The receive limit is that of the local member with the smallest. Each sending
  * node has an entry (struct gpe_credit), and a window, which is its share of
- * half the limit plus a loan while it is busy. A message that exceeds the
- * window needs the grant, extra credit that only one node per group has at a
- * time.
+ * half the limit plus a loan while it is busy. A large message, which exceeds half of
+ * the window, gets an overdraft: extra credit that is repaid as messages are read.
+ * Each node can have one, so no sender waits for the large message of another.
  *
  * Unread messages are unattributed if no entry counts them, as after their sender
  * has left. They reduce the credit of all senders.
@@ -75,6 +75,7 @@ void gpe_grant_set_window(struct gpe_group *grp)
 		gc->share = GPE_LIMIT_SLACK;
 	}
 
+	gc->nodes_max = max(gc->nodes_max, n_nodes);
 	gc->loan_window = min(gc->share + loan, gc->limit / 2);
 	gc->recall_due = true;
 }
@@ -100,20 +101,23 @@ static u64 gpe_grant_unread(const struct gpe_group *grp)
 	return grp->unread ? grp->unread->bytes : 0;
 }
 
-/* Return what is left of the budget and the grant; negative if exceeded. */
+/* Return the cost of all messages that are unread, or that may still arrive. */
+static u64 gpe_grant_committed(const struct gpe_group *grp)
+{
+	return grp->credit.promised + gpe_grant_unread(grp);
+}
+
+/* Return what is left of the budget and the overdrafts; negative if exceeded. */
 static s64 gpe_grant_free(const struct gpe_group *grp)
 {
-	const struct gpe_credit *holder = grp->credit.holder;
-	u64 allowed = gpe_grant_budget(grp);
+	u64 allowed = gpe_grant_budget(grp) + grp->credit.overdrafts;
 
-	if (holder)
-		allowed += holder->grant;
-	return allowed - grp->credit.promised - gpe_grant_unread(grp);
+	return allowed - gpe_grant_committed(grp);
 }
 
 u64 gpe_credit_rx_limit(const struct gpe_credit *cr)
 {
-	s64 more = (s64)gpe_grant_window(cr) + cr->grant - cr->unread -
+	s64 more = (s64)gpe_grant_window(cr) + cr->overdraft - cr->unread -
 		   gpe_grant_unattributed(cr->grp) - gpe_credit_promised(cr);
 
 	/* The budget caps the increase, and an advertised limit never falls. */
@@ -150,7 +154,7 @@ void gpe_credit_wake_for(struct gpe_ctx *ctx, struct gpe_credit *cr)
 	cr->awaited = false;
 }
 
-/* ---- requests, grants and recalls ---- */
+/* ---- requests, overdrafts and recalls ---- */
 
 /*
  * Ask the peers that have more credit than their window to give it back.
@@ -163,44 +167,111 @@ static void gpe_grant_recall(struct gpe_ctx *ctx, struct gpe_group *grp)
 	grp->credit.recall_due = false;
 
 	list_for_each_entry(cr, &grp->credit.entries, list) {
-		if (cr->grant || gpe_credit_is_self(cr))
-			continue;
-		if (gpe_credit_promised(cr) <= gpe_grant_window(cr))
+		if (gpe_credit_is_self(cr) || !gpe_credit_has_surplus(cr))
 			continue;
 
-		list_move_tail(&cr->grant_link, &ctx->credit.grants);
+		list_move_tail(&cr->recall_link, &ctx->credit.recalls);
 		gpe_credit_queue_update(ctx, cr);
 	}
 }
 
-/* Return true if the group's only grant can go to the node of @cr now. */
-static bool gpe_grant_available(const struct gpe_credit *cr)
+static bool gpe_grant_is_large(const struct gpe_credit *cr, u32 cost)
 {
-	const struct gpe_group *grp = cr->grp;
-
-	/* The holder may enlarge its grant until it has used it. */
-	if (grp->credit.holder)
-		return grp->credit.holder == cr && !cr->grant_used;
-
-	/* The queues must have room for a large message. */
-	return gpe_grant_free(grp) >= 0 &&
-	       gpe_grant_unread(grp) <= grp->credit.limit / 2;
+	return gpe_cost_is_large(cost, gpe_grant_window(cr));
 }
 
-/* Give the grant to the node of @cr, if its blocked message needs it. */
-static void gpe_grant_assign(struct gpe_ctx *ctx, struct gpe_credit *cr)
+/* Return the cost of the largest message that @grp permits. */
+static u32 gpe_grant_cost_max(const struct gpe_group *grp)
 {
-	if (cr->rx_needed <= max(gpe_grant_window(cr), cr->grant))
-		return;
-	if (!gpe_grant_available(cr))
+	return gpe_cost(grp->props.msg_max ?: GPE_MSG_MAX);
+}
+
+/*
+ * Record that the queues of @grp can exceed the budget by @bytes. The limits on the
+ * node's backlog and on the host's queues follow, since they are meant for faulty peers.
+ */
+static void gpe_grant_note_overdraft(struct gpe_ctx *ctx, struct gpe_group *grp,
+				     u64 bytes)
+{
+	struct gpe_unread *u = grp->unread;
+
+	if (!u || bytes <= u->overdraft_max)
 		return;
 
-	cr->grp->credit.holder = cr;
-	cr->grant = cr->rx_needed;
+	ctx->limits += bytes - u->overdraft_max;
+	u->overdraft_max = bytes;
+}
 
-	/* Remind a peer of its grant until it uses it or gives it back. */
-	if (!gpe_credit_is_self(cr))
-		list_move_tail(&cr->grant_link, &ctx->credit.grants);
+u32 gpe_msg_overdraft_max(const struct gpe_rec *rec)
+{
+	if (!rec->holds_credit)
+		return 0;
+	return container_of(rec, const struct gpe_msg, rec)
+		->unread->overdraft_max;
+}
+
+static void gpe_grant_set_overdraft(struct gpe_ctx *ctx, struct gpe_credit *cr,
+				    u32 overdraft)
+{
+	struct gpe_group *grp = cr->grp;
+
+	grp->credit.overdrafts += overdraft - cr->overdraft;
+	cr->overdraft = overdraft;
+	gpe_grant_note_overdraft(ctx, grp, grp->credit.overdrafts);
+}
+
+/* Let the node of @cr overdraw its window by a large message of @cost. */
+static void gpe_grant_overdraw(struct gpe_ctx *ctx, struct gpe_credit *cr,
+			       u32 cost)
+{
+	/* Only a faulty node has a larger message. */
+	cost = min(cost, gpe_grant_cost_max(cr->grp));
+
+	if (cost > cr->overdraft)
+		gpe_grant_set_overdraft(ctx, cr, cost);
+}
+
+/*
+ * A message of @cost from the node of @cr has been read. Its credit repays the overdraft.
+ * But after a large message, a peer gets the overdraft for another of that size. Otherwise
+ * each would wait for a request to all nodes ("Overdraft").
+ */
+static void gpe_grant_repay(struct gpe_ctx *ctx, struct gpe_credit *cr,
+			    u32 cost)
+{
+	u32 repaid = min(cr->overdraft, cost);
+
+	if (unlikely(repaid))
+		gpe_grant_set_overdraft(ctx, cr, cr->overdraft - repaid);
+	if (unlikely(gpe_grant_is_large(cr, cost)) && !gpe_credit_is_self(cr))
+		gpe_grant_overdraw(ctx, cr, cost);
+}
+
+/*
+ * Meet the request of the node of @cr beyond the budget, if none of its messages is unread
+ * or in flight. Otherwise it would wait for the messages of other nodes to be read,
+ * by members that may be waiting for it ("One message"). Return true if it is met.
+ */
+static bool gpe_grant_one_message(struct gpe_ctx *ctx, struct gpe_credit *cr)
+{
+	struct gpe_group *grp = cr->grp;
+	u64 budget = gpe_grant_budget(grp);
+	u64 bound, committed;
+
+	if (cr->unread || cr->rx_sent > cr->rx_bytes)
+		return false;
+
+	/* Without a bound, each new sender could add a message to a full queue. */
+	bound = budget + (u64)grp->credit.nodes_max * gpe_grant_cost_max(grp);
+	committed = gpe_grant_committed(grp) + gpe_credit_wanted(cr) -
+		    cr->rx_advertised;
+	if (committed > bound)
+		return false;
+
+	gpe_grant_advertise(cr, gpe_credit_wanted(cr));
+	if (committed > budget)
+		gpe_grant_note_overdraft(ctx, grp, committed - budget);
+	return true;
 }
 
 void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp)
@@ -211,8 +282,10 @@ void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp)
 		if (cr->rx_advertised >= gpe_credit_wanted(cr))
 			continue;
 
-		gpe_grant_assign(ctx, cr);
-		if (gpe_credit_rx_limit(cr) >= gpe_credit_wanted(cr))
+		if (gpe_grant_is_large(cr, cr->rx_needed))
+			gpe_grant_overdraw(ctx, cr, cr->rx_needed);
+		if (gpe_credit_rx_limit(cr) >= gpe_credit_wanted(cr) ||
+		    gpe_grant_one_message(ctx, cr))
 			gpe_credit_queue_update(ctx, cr);
 
 		/*
@@ -220,7 +293,7 @@ void gpe_grant_next(struct gpe_ctx *ctx, struct gpe_group *grp)
 		 * if it has covered this request.
 		 */
 		if (grp->credit.recall_due &&
-		    gpe_grant_free(grp) < (s64)gpe_grant_window(cr) + cr->grant)
+		    gpe_grant_free(grp) < (s64)gpe_grant_window(cr))
 			gpe_grant_recall(ctx, grp);
 	}
 }
@@ -254,38 +327,6 @@ void gpe_grant_request(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent,
 	gpe_grant_next(ctx, cr->grp);
 }
 
-/*
- * End the used grant of @cr once the node's messages fit into its window again,
- * which means that the large message was read. If the grant ended earlier, two
- * messages of maximum size could be queued at once ("Credit grants").
- */
-static void gpe_grant_check(struct gpe_credit *cr)
-{
-	u64 in_flight;
-
-	if (!cr->grant_used)
-		return;
-
-	in_flight = max(cr->rx_sent, cr->rx_bytes) - cr->rx_bytes;
-	if (in_flight + cr->unread > gpe_grant_window(cr))
-		return;
-
-	cr->grant = 0;
-	cr->grant_used = false;
-	cr->grp->credit.holder = NULL;
-	cr->grp->credit.recall_due = true;
-}
-
-/* No further message will use the grant of @cr. */
-static void gpe_grant_set_used(struct gpe_ctx *ctx, struct gpe_credit *cr)
-{
-	cr->grant_used = true;
-	list_del_init(&cr->grant_link);
-	/* gpe_credit_own_copy_fits() may now admit a local sender. */
-	if (cr->grp->credit.own)
-		gpe_credit_wake_for(ctx, cr->grp->credit.own);
-}
-
 void gpe_grant_return(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent)
 {
 	u64 limit = clamp(sent, cr->rx_bytes, cr->rx_advertised);
@@ -295,12 +336,9 @@ void gpe_grant_return(struct gpe_ctx *ctx, struct gpe_credit *cr, u64 sent)
 	cr->rx_advertised = limit;
 	cr->rx_sent = limit;
 
-	/* This ends a recall, a request and a grant of the node. */
-	list_del_init(&cr->grant_link);
+	/* This ends a recall and a request of the node. */
+	list_del_init(&cr->recall_link);
 	gpe_grant_request_end(cr);
-	if (cr->grant)
-		gpe_grant_set_used(ctx, cr);
-	gpe_grant_check(cr);
 
 	gpe_grant_next(ctx, cr->grp);
 }
@@ -422,7 +460,6 @@ void gpe_grant_announce(struct gpe_ctx *ctx, struct gpe_group *grp,
 /* Hand out the credit that the reading of messages from @cr's node has freed. */
 static void gpe_grant_credit_freed(struct gpe_ctx *ctx, struct gpe_credit *cr)
 {
-	gpe_grant_check(cr);
 	if (!list_empty(&cr->grp->credit.waiters))
 		gpe_grant_next(ctx, cr->grp);
 	gpe_grant_update(ctx, cr);
@@ -481,20 +518,17 @@ void gpe_grant_delivered(struct gpe_ctx *ctx, struct gpe_group *grp,
 	gpe_grant_advertise(cr, cr->rx_bytes);
 	grp->credit.promised -= cost;
 
-	/*
-	 * Recognize the message of a grant by its size. The window may have
-	 * grown beyond that size since the grant was given.
-	 */
-	if (cr->grant && (cost > gpe_grant_window(cr) || cost >= cr->grant))
-		gpe_grant_set_used(ctx, cr);
+	/* gpe_credit_own_copy_fits() may admit a sender once a large message is here. */
+	if (cr->overdraft && gpe_grant_is_large(cr, cost) && grp->credit.own)
+		gpe_credit_wake_for(ctx, grp->credit.own);
 
-	/* A large enough message that was sent after a request ends it. */
-	if (cr->rx_needed && cost >= cr->rx_needed &&
-	    cr->rx_bytes > cr->rx_sent)
+	/* A request ends when the node has used the credit that it asked for. */
+	if (cr->rx_needed && cr->rx_bytes >= cr->rx_sent + cr->rx_needed)
 		gpe_grant_request_end(cr);
 
 	/* No local member has to read it, so its credit is free at once. */
 	if (read) {
+		gpe_grant_repay(ctx, cr, cost);
 		gpe_grant_credit_freed(ctx, cr);
 		return;
 	}
@@ -569,6 +603,7 @@ static struct gpe_credit *gpe_grant_msg_read(struct gpe_ctx *ctx,
 	cr->unread -= cost;
 	grp->unread->attributed -= cost;
 	grp->credit.read_rate.bytes += cost;
+	gpe_grant_repay(ctx, cr, cost);
 	return cr;
 }
 

@@ -99,12 +99,6 @@ static inline bool gpe_credit_has_loan(const struct gpe_credit *cr)
 	return !list_empty(&cr->loan_link);
 }
 
-/* Return true if the node of @cr has our grant, and may still use it. */
-static inline bool gpe_grant_unused(const struct gpe_credit *cr)
-{
-	return cr->grant && !cr->grant_used;
-}
-
 /* Return the credit window of the node of @cr at this node. */
 static inline u32 gpe_grant_window(const struct gpe_credit *cr)
 {
@@ -113,7 +107,23 @@ static inline u32 gpe_grant_window(const struct gpe_credit *cr)
 	return gpe_credit_has_loan(cr) ? gc->loan_window : gc->share;
 }
 
-/* Return what may be unread or promised in @grp, apart from a grant. */
+/*
+ * Return true if a message of @cost is large for a credit window of @window bytes. An update
+ * is due only when up to half of the window has been freed, so a sender cannot count on more.
+ */
+static inline bool gpe_cost_is_large(u32 cost, u32 window)
+{
+	return cost > window / 2;
+}
+
+/* Return true if the node of @cr has more credit than its window and its overdraft. */
+static inline bool gpe_credit_has_surplus(const struct gpe_credit *cr)
+{
+	return gpe_credit_promised(cr) >
+	       (u64)gpe_grant_window(cr) + cr->overdraft;
+}
+
+/* Return what may be unread or promised in @grp, apart from overdrafts. */
 static inline u64 gpe_grant_budget(const struct gpe_group *grp)
 {
 	return grp->credit.limit - grp->credit.limit / 8;

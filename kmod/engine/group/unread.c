@@ -44,6 +44,7 @@ void gpe_unread_put(struct gpe_ctx *ctx, struct gpe_unread *u)
 	if (--u->refs)
 		return;
 
+	ctx->limits -= u->overdraft_max;
 	rb_erase(&u->rb, &ctx->unread);
 	gpe_view_put(u->lossy.view);
 	gpe_view_put(u->lossy.clients);

@@ -21,6 +21,7 @@ struct gpe_unread {
 	struct gpe_group *grp; /* current group of that name, or NULL */
 	u64 bytes; /* cost of the unread messages that hold credit */
 	u64 attributed; /* part of bytes charged to a sender's credit entry */
+	u32 overdraft_max; /* see gpe_msg_overdraft_max(); counts in ctx->limits */
 	struct gpe_lossy_state lossy;
 	char name[GPE_NAME_MAX + 1];
 };

@@ -58,8 +58,7 @@ int gpe_credit_decode(const u8 *p, u32 len, struct gpe_pkt *pkt)
 		body->c[i].idle = (s16)be16_to_cpu(w->idle);
 		body->c[i].flags = w->flags;
 
-		if (w->kind > GPE_CREDIT_RECALL ||
-		    w->flags > (GPE_CREDIT_SLOW | GPE_CREDIT_WAIT) ||
+		if (w->kind > GPE_CREDIT_RECALL || w->flags > GPE_CREDIT_SLOW ||
 		    body->c[i].need > GPE_MSG_MAX + GPE_RECORD_COST)
 			return GPE_BAD(MALFORMED);
 	}

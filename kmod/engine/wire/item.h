@@ -12,13 +12,11 @@ struct gpe_pkt;
 enum gpe_credit_kind {
 	GPE_CREDIT_UPDATE,
 	GPE_CREDIT_REQUEST,
-	GPE_CREDIT_HELD, /* an update that includes an unused credit grant */
 	GPE_CREDIT_RECALL, /* an update that asks for the unused credit back */
 };
 
 /* Flags of an update. */
 #define GPE_CREDIT_SLOW 1 /* a local member is a slow consumer */
-#define GPE_CREDIT_WAIT 2 /* the limit does not meet the last request */
 
 /* Size of an identity without length byte and label; maximum total size. */
 #define GPE_IDENT_FIXED (GPE_LEN(ident) - 1)

@@ -150,7 +150,7 @@ struct gpe_pkt_repair {
  * @need: in a request: cost of the blocked message; else the credit window
  * @idle: see gpe_ev_idle
  * @kind: enum gpe_credit_kind
- * @flags: GPE_CREDIT_SLOW, GPE_CREDIT_WAIT; ignored in a request
+ * @flags: GPE_CREDIT_SLOW or 0; ignored in a request
  */
 struct gpe_credit_info {
 	u64 grp_id;

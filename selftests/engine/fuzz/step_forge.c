@@ -584,7 +584,7 @@ static void forge_credit(struct forger *f)
 	entry->serial = cpu_to_be32(about(f, cr ? cr->tx_serial : 0));
 	entry->need = cpu_to_be32(BIT(draw(f, 21)) - 1);
 	entry->kind = draw(f, GPE_CREDIT_RECALL + 1);
-	entry->flags = draw(f, 2 * GPE_CREDIT_WAIT);
+	entry->flags = draw(f, 2 * GPE_CREDIT_SLOW);
 	entry->idle = cpu_to_be16(be32_to_cpu(entry->need));
 	f->len += sizeof(*body) + sizeof(*entry);
 	forge_send(f, 0, false);

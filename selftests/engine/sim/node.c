@@ -154,9 +154,34 @@ static void receive(struct host_sock *base, const struct gpe_rec *rec)
 }
 
 /*
- * Decode and check a record before the sockets receive it. Flow control must bound
- * the unread messages. Messages without credit are for clients, which the module
- * would evict instead.
+ * Flow control must bound the unread messages, now that @rec is one of them: to the
+ * receive limit and the overdrafts, which are one message for each node at most.
+ */
+static void check_unread(struct sim_group *g, const struct gpe_rec *rec,
+			 u32 cost)
+{
+	u64 overdraft = gpe_msg_overdraft_max(rec);
+
+	g->unread += cost;
+	if (gpe_msg_bypassed_credit(rec))
+		g->uncredited += cost;
+
+	if (overdraft > sim_overdraft_max())
+		sim_violation("V13", "overdrafts of %llu bytes on %u nodes",
+			      overdraft, S.n_nodes);
+
+	/* A second limit covers the exceptions that group/credit.c lists. */
+	if (g->unread >
+	    sim_limit() + max_t(u64, sim_limit(), overdraft) + g->uncredited)
+		sim_violation("V13",
+			      "%llu bytes unread at a limit of %u and "
+			      "overdrafts of %llu",
+			      g->unread, sim_limit(), overdraft);
+}
+
+/*
+ * Decode and check a record before the sockets receive it. Messages without credit
+ * are for clients, which the module would evict if they did not read.
  */
 static void check_record(const struct sim_node *n, const struct gpe_act *a)
 {
@@ -171,10 +196,7 @@ static void check_record(const struct sim_node *n, const struct gpe_act *a)
 	if (!msg.info.dst_port && !rec->lossy)
 		region_check_multicast(n, &g->base);
 	if (rec->holds_credit)
-		g->unread += msg.info.len + GPE_RECORD_COST;
-	if (g->unread > 2 * sim_limit())
-		sim_violation("V13", "%llu bytes unread at a limit of %u",
-			      g->unread, sim_limit());
+		check_unread(g, rec, msg.info.len + GPE_RECORD_COST);
 }
 
 void sim_sock_free(struct sim_sock *s)

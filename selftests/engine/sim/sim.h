@@ -108,6 +108,7 @@ struct sim_sock {
 struct sim_group {
 	struct host_group base;
 	u64 unread; /* flow control cost of the unread messages */
+	u64 uncredited; /* that of all for which gpe_msg_bypassed_credit() was true */
 };
 
 /* The largest error of a clock's rate: 10/9 exceeds 8/9 by the quarter that V15 permits. */
@@ -528,6 +529,12 @@ static inline u64 sim_bit(u32 i)
 static inline u32 sim_limit(void)
 {
 	return max_t(u32, S.grown_bytes, SIM_LIMIT);
+}
+
+/* Return the most that the overdrafts in a group can add to a receive queue. */
+static inline u64 sim_overdraft_max(void)
+{
+	return (u64)S.n_nodes * (GPE_MSG_MAX + GPE_RECORD_COST);
 }
 
 /* main.c */

@@ -329,7 +329,7 @@ static void recovers(void)
 	u_kill(net, evil);
 	net->quiet = false;
 	u_wait(net, u_one_view(net, BIT(victim) | BIT(other)), 20000);
-	u_wait(net, !u_send(net, member[victim], GPE_TOTAL, 8, 77), 5000);
+	u_push(net, member[victim], GPE_TOTAL, 8, 77);
 	u_wait(net, u_got(member[other], 77), 1000);
 	end();
 }

@@ -44,8 +44,8 @@ static void gpe_grant_msg_read__entry_numbers_do_not_wrap(void **state)
 	u_free(net);
 }
 
-/* Node 1 gets a grant and returns it unused, so that node 2 can have it. */
-static void return_grants(u32 serial)
+/* Node 1 abandons two requests to node 0, and gives back its credit each time. */
+static void return_credit(u32 serial)
 {
 	struct u_net *net = u_cluster(3);
 	struct u_sock *s[3];
@@ -56,13 +56,18 @@ static void return_grants(u32 serial)
 	u_run(net, 100 * U_MS);
 	credit_of(net, 1, 0)->tx_serial = serial;
 	credit_of(net, 0, 1)->rx_serial = serial;
+	net->node[0].hold = true;
+	u_push(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1);
+	u_run(net, 500 * U_MS);
+
 	for (i = 1; i <= 2; i++) {
-		assert_int_equal(u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, i),
+		assert_int_equal(u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 2),
 				 -EAGAIN);
-		u_wait(net, credit_of(net, 0, 1)->grant, 500);
-		u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, i);
-		u_wait(net, u_got(s[0], i) && u_got(s[1], i), 5000);
-		assert_int_equal(credit_of(net, 0, 1)->rx_serial, serial + i);
+
+		/* A view wakes the sender, which does not try again. */
+		u_member(net, 2, "g");
+		u_wait(net, credit_of(net, 0, 1)->rx_serial == serial + i,
+		       5000);
 	}
 	u_free(net);
 }
@@ -70,8 +75,8 @@ static void return_grants(u32 serial)
 static void gpe_credit_rx_request__serial_wraps(void **state)
 {
 	(void)state;
-	return_grants(U32_MAX);
-	return_grants(U32_MAX / 2);
+	return_credit(U32_MAX);
+	return_credit(U32_MAX / 2);
 }
 
 /* Request a mode change as user @uid, or withdraw the request if @mask is 0. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Flow control: CREDIT packets, backpressure, grants and slow-consumer reports. */
+/* Flow control: CREDIT packets, backpressure, overdrafts and slow-consumer reports. */
 #include "lib/packets.h"
 
 #define BODY GPE_WIRE_HDR
@@ -69,12 +69,11 @@ static void gpe_credit_decode__malformed(void **state)
 		{ BODY + 4 + 28, 4, U32_MAX, 0 },
 		{ BODY + 4 + 32, 1, 1, 1 },
 		{ BODY + 4 + 32, 1, 2, 1 },
-		{ BODY + 4 + 32, 1, 3, 1 },
-		{ BODY + 4 + 32, 1, 4, 0 },
-		{ BODY + 4 + 33, 1, 3, 1 },
-		{ BODY + 4 + 33, 1, 4, 0 },
+		{ BODY + 4 + 32, 1, 3, 0 },
+		{ BODY + 4 + 33, 1, 1, 1 },
+		{ BODY + 4 + 33, 1, 2, 0 },
 		{ BODY + 4 + 35, 1, 1, 1 },
-		{ BODY + 4 + LEN + 33, 1, 4, 0 },
+		{ BODY + 4 + LEN + 33, 1, 2, 0 },
 	};
 	struct w_pkt w;
 
@@ -250,7 +249,7 @@ static void gpe_credit_check__local_consumer_gives_block_self(void **state)
 static void gpe_credit_check__memory_is_bounded(void **state)
 {
 	struct u_net *net = u_cluster(3);
-	u32 i, k, sent = 0, limit = 200000;
+	u32 i, k, sent = 0, unread = 0, limit = 200000;
 	long bufs;
 
 	(void)state;
@@ -258,17 +257,23 @@ static void gpe_credit_check__memory_is_bounded(void **state)
 	net->node[2].hold = true;
 	/* All three members send small and large messages as fast as they can. */
 	for (k = 1; k < 1000; k++) {
-		for (i = 0; i < 3; i++)
-			sent += !u_send(net, s[i], k & 1 ? GPE_TOTAL : GPE_FIFO,
-					k % 7 ? 100 : 60000, k);
+		u32 len = k % 7 ? 100 : 60000;
+
+		for (i = 0; i < 3; i++) {
+			if (u_send(net, s[i], k & 1 ? GPE_TOTAL : GPE_FIFO, len,
+				   k))
+				continue;
+			sent++;
+			unread += gpe_cost(len);
+		}
 		u_run(net, U_MS);
 	}
 	u_run(net, 1000 * U_MS);
 	bufs = gpe_shim_bufs;
 	assert_true(sent > 10);
 	assert_int_equal(u_unread(net, 2), sent);
-	/* The senders share half of the limit, plus one large message. */
-	assert_true(u_unread(net, 2) * 356 <= limit / 2 + 60256);
+	/* The senders share half of the limit, plus one large message each. */
+	assert_true(unread <= limit / 2 + 3 * gpe_cost(60000));
 	u_read(net, 2, U32_MAX);
 	u_run(net, 1000 * U_MS);
 	assert_true(gpe_shim_bufs < bufs);
@@ -322,7 +327,7 @@ static void gpe_credit_check__order_records_need_no_credit(void **state)
 }
 
 /* All members send maximum-size messages and retry when woken; no deadlock occurs. */
-static void gpe_grant_assign__large_messages_do_not_deadlock(void **state)
+static void gpe_grant_overdraw__large_messages_do_not_deadlock(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 done[3] = { 0 }, seen[3], i;
@@ -354,20 +359,45 @@ static void gpe_grant_assign__large_messages_do_not_deadlock(void **state)
 	u_free(net);
 }
 
-/* A sender requests a grant, and then sends a small message instead. */
-static void gpe_credit_request_output__unused_grant_is_returned(void **state)
+/* A sender requests an overdraft, and never uses it. */
+static void gpe_grant_overdraw__unused_overdraft_delays_nobody(void **state)
 {
 	struct u_net *net = u_cluster(3);
+	u64 start;
 
 	(void)state;
 	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
 	assert_int_equal(u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
-	u_run(net, 50 * U_MS);
-	u_push(net, s[1], GPE_FIFO, 10, 1);
-	/* The other senders proceed once the idle grant is returned. */
+	u_run(net, 5 * U_MS);
+
+	assert_int_equal(u_send(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2), -EAGAIN);
+	start = net->now;
 	u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2);
-	u_push(net, s[0], GPE_FIFO, GPE_MSG_MAX, 3);
-	u_wait(net, u_got(s[1], 2) && u_got(s[1], 3), 5000);
+	assert_true(net->now - start < GPE_CREDIT_REQUEST_NS);
+	u_free(net);
+}
+
+/* Unread overdrafts must not fill the backlog, or the node would drop all groups' items. */
+static void gpe_grant_note_overdraft__raises_the_backlog_limit(void **state)
+{
+	struct u_net *net = u_cluster(3);
+	const struct gpe_ctx *ctx = &net->node[2].host.engine->ctx;
+	u64 before = ctx->limits;
+	u32 i;
+
+	(void)state;
+	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
+	net->node[2].hold = true;
+	for (i = 0; i < 2; i++)
+		u_push(net, s[i], GPE_FIFO, GPE_MSG_MAX, i + 1);
+	u_wait(net, u_unread(net, 2) == 2, 2000);
+	assert_true(ctx->limits >= 2 * gpe_cost(GPE_MSG_MAX));
+
+	net->node[2].hold = false;
+	u_read(net, 2, U32_MAX);
+	for (i = 0; i < 3; i++)
+		u_leave(net, s[i]);
+	u_wait(net, ctx->limits == before, 5000);
 	u_free(net);
 }
 
@@ -380,8 +410,11 @@ static void drop_large(struct u_net *net, u32 from, u32 to,
 		fate->copies = 0;
 }
 
-/* A member leaves while its large message is in flight to a slow consumer. */
-static void gpe_credit_sync__grant_of_a_member_that_left(void **state)
+/*
+ * Members leave while their large messages are in flight to a slow consumer. These count
+ * towards the bound of one message for each of the three nodes.
+ */
+static void gpe_credit_sync__overdrafts_of_members_that_left(void **state)
 {
 	struct u_net *net = u_cluster(3);
 	u32 i;
@@ -389,21 +422,29 @@ static void gpe_credit_sync__grant_of_a_member_that_left(void **state)
 	(void)state;
 	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
 	net->node[2].hold = true;
-	while (u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1))
+	for (i = 1; i <= 2; i++) {
+		u_push(net, s[1], GPE_FIFO, GPE_MSG_MAX, i);
+		u_leave(net, s[1]);
+		u_wait(net, !s[1]->base.bound, 2000);
+		s[1] = u_member(net, 1, "g");
+	}
+
+	while (u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 3))
 		u_run(net, U_MS);
 	net->filter = drop_large;
 	u_leave(net, s[1]);
 	for (i = 0; i < 2000; i++) {
-		assert_int_equal(u_send(net, s[0], GPE_FIFO, GPE_MSG_MAX, 2),
+		assert_int_equal(u_send(net, s[0], GPE_FIFO, GPE_MSG_MAX, 4),
 				 -EAGAIN);
 		u_run(net, U_MS);
 	}
+
 	net->filter = NULL;
-	u_wait(net, u_got(s[2], 1), 2000);
-	assert_int_equal(u_send(net, s[0], GPE_FIFO, GPE_MSG_MAX, 2), -EAGAIN);
+	u_wait(net, u_got(s[2], 3), 2000);
+	assert_int_equal(u_send(net, s[0], GPE_FIFO, GPE_MSG_MAX, 4), -EAGAIN);
 	u_read(net, 2, U32_MAX);
-	u_push(net, s[0], GPE_FIFO, GPE_MSG_MAX, 2);
-	u_wait(net, u_got(s[2], 2), 2000);
+	u_push(net, s[0], GPE_FIFO, GPE_MSG_MAX, 4);
+	u_wait(net, u_got(s[2], 4), 2000);
 	u_free(net);
 }
 
@@ -467,87 +508,6 @@ static void gpe_credit_get__on_first_use(void **state)
 	u_free(net);
 }
 
-/*
- * The grant is held by a message in flight, later from a departed member.
- * Reading would not unblock the sender, so the reason must not be
- * GPE_BLOCK_SELF.
- */
-static void gpe_credit_blocked_by_unread__message_in_flight(void **state)
-{
-	struct u_net *net = u_cluster(3);
-
-	(void)state;
-	open_three(net, GPE_MSG_MAX + GPE_LIMIT_SLACK);
-	u_leave(net, s[0]);
-	u_run(net, 100 * U_MS);
-	net->filter = drop_large;
-	while (u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 1))
-		u_run(net, U_MS);
-	u_run(net, 50 * U_MS);
-	assert_int_equal(u_send(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2), -EAGAIN);
-	assert_int_equal(s[2]->block, GPE_BLOCK_CREDIT);
-	u_leave(net, s[1]);
-	u_run(net, 50 * U_MS);
-	assert_int_equal(u_send(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2), -EAGAIN);
-	assert_int_equal(s[2]->block, GPE_BLOCK_CREDIT);
-	net->filter = NULL;
-	u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, 2);
-	u_free(net);
-}
-
-static void no_records(struct u_net *net, u32 from, u32 to,
-		       const struct gpe_shim_buf *buf, struct u_fate *fate)
-{
-	(void)net;
-	if (!from && to == 1 && host_packet_type(buf) == GPE_PK_DATA)
-		fate->copies = 0;
-}
-
-/* Retry the send only if the sender was woken. */
-static bool woken_send(struct u_net *net, u32 *seen)
-{
-	if (*seen == s[1]->base.group->wakes)
-		return false;
-	*seen = s[1]->base.group->wakes;
-	return !u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 9);
-}
-
-/*
- * The sender needs its own node's grant, which another node holds. It sends a
- * smaller message meanwhile, which is still undelivered when the grant becomes
- * free. The sender is woken at once, since the budget covers that message.
- */
-static void gpe_grant_next__wakes_the_next_sender(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	u32 large = GPE_MSG_MAX + GPE_LIMIT_SLACK, i, seen = U32_MAX;
-
-	(void)state;
-	u_try_join(net, 0, "g", NULL, large, &s[0]);
-	u_try_join(net, 1, "g", NULL, 2 * large, &s[1]);
-	u_try_join(net, 2, "g", NULL, 2 * large, &s[2]);
-	for (i = 0; i < 3; i++)
-		u_wait(net, u_members(s[i]) == 3, 2000);
-	net->node[1].hold = true;
-	u_push(net, s[2], GPE_FIFO, GPE_MSG_MAX, 1);
-	u_wait(net, u_unread(net, 1) == 1 && u_got(s[0], 1), 2000);
-	for (i = 0; i < 60; i++) {
-		assert_int_equal(u_send(net, s[1], GPE_FIFO, GPE_MSG_MAX, 9),
-				 -EAGAIN);
-		u_run(net, U_MS);
-	}
-	net->filter = no_records;
-	assert_int_equal(u_send(net, s[1], GPE_TOTAL, 300000, 5), 0);
-	u_run(net, 30 * U_MS);
-	assert_false(woken_send(net, &seen));
-	u_read(net, 1, 1);
-	for (i = 0; i < 500 && !woken_send(net, &seen); i++)
-		u_run(net, U_MS);
-	assert_true(i < 500);
-	net->filter = NULL;
-	u_free(net);
-}
-
 static void set_limit(struct u_net *net, struct u_sock *sock, u32 limit)
 {
 	struct gpe_event ev = { .type = GPE_EV_LIMIT };
@@ -555,37 +515,6 @@ static void set_limit(struct u_net *net, struct u_sock *sock, u32 limit)
 	ev.limit.handle = &sock->base.local;
 	ev.limit.limit = limit;
 	u_event(net, sock->node->index, &ev);
-}
-
-/* The sender of the larger message gives back the grant that the other one waits with. */
-static void gpe_credit_return__blocked_senders_stay_asleep(void **state)
-{
-	struct u_net *net = u_cluster(3);
-	u32 wakes, i;
-
-	(void)state;
-	open_three(net, 100000);
-	set_limit(net, s[0], 600000);
-	net->node[0].hold = true;
-	u_push(net, s[2], GPE_FIFO, 400000, 1);
-	u_wait(net, u_got(s[1], 1), 2000);
-	net->node[1].hold = true;
-	fill(net, s[1], 1000, 100);
-	u_run(net, 10 * U_MS);
-	set_limit(net, s[1], 60000);
-	assert_int_equal(u_send(net, s[1], GPE_FIFO, 200000, 2), -EAGAIN);
-	u_run(net, 10 * U_MS);
-	wakes = s[1]->base.group->wakes;
-	for (i = 0; i < 3; i++) {
-		assert_int_equal(u_send(net, s[1], GPE_FIFO, 12000, 3),
-				 -EAGAIN);
-		assert_int_equal(u_send(net, s[1], GPE_FIFO, 200000, 2),
-				 -EAGAIN);
-	}
-	assert_int_equal(s[1]->base.group->wakes, wakes);
-	u_read(net, 0, U32_MAX);
-	u_wait(net, s[1]->base.group->wakes > wakes, 1000);
-	u_free(net);
 }
 
 static void gpe_grant_set_limit__increase_wakes_senders(void **state)
@@ -790,17 +719,15 @@ int main(void)
 		cmocka_unit_test(
 			gpe_credit_check__order_records_need_no_credit),
 		cmocka_unit_test(
-			gpe_grant_assign__large_messages_do_not_deadlock),
+			gpe_grant_overdraw__large_messages_do_not_deadlock),
 		cmocka_unit_test(
-			gpe_credit_request_output__unused_grant_is_returned),
-		cmocka_unit_test(gpe_credit_sync__grant_of_a_member_that_left),
+			gpe_grant_overdraw__unused_overdraft_delays_nobody),
+		cmocka_unit_test(
+			gpe_credit_sync__overdrafts_of_members_that_left),
 		cmocka_unit_test(gpe_credit_sync__credit_outlasts_the_epoch),
 		cmocka_unit_test(gpe_credit_get__on_first_use),
 		cmocka_unit_test(
-			gpe_credit_blocked_by_unread__message_in_flight),
-		cmocka_unit_test(gpe_grant_next__wakes_the_next_sender),
-		cmocka_unit_test(
-			gpe_credit_return__blocked_senders_stay_asleep),
+			gpe_grant_note_overdraft__raises_the_backlog_limit),
 		cmocka_unit_test(gpe_grant_set_limit__increase_wakes_senders),
 		cmocka_unit_test(gpe_grant_set_limit__of_a_member_that_left),
 		cmocka_unit_test(

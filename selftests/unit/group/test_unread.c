@@ -48,7 +48,7 @@ static void bearers(struct u_net *net, u32 count)
 	u_run(net, 10 * U_MS);
 }
 
-/* V13: a node rejoins several times, and its full receive queues must not grow. */
+/* V13: a node rejoins several times, and its receive queue must stay bounded. */
 static void gpe_unread_attach__node_rejoins(void **state)
 {
 	static const u32 sizes[] = { 1000, 100000, 1000000 };
@@ -72,7 +72,9 @@ static void gpe_unread_attach__node_rejoins(void **state)
 			u_standalone(net, 0);
 			fill(net, s, sizes[i]);
 		}
-		assert_true(unread(s) <= max(once, (u64)LIMIT / 2));
+		/* Each rejoin permits one more message, up to the bound for one node. */
+		assert_true(unread(s) <= once + 6 * gpe_cost(sizes[i]));
+		assert_true(unread(s) <= LIMIT + gpe_cost(GPE_MSG_MAX));
 		/* After everything is read, all credit is available again. */
 		u_read(net, 0, U32_MAX);
 		fill(net, s, sizes[i]);
@@ -97,7 +99,8 @@ static void gpe_grant_unattributed__departed_senders(void **state)
 		u_leave(net, s);
 		u_wait(net, !s->base.bound, 2000);
 	}
-	assert_true(unread(slow) <= LIMIT / 2);
+	/* Each sender may exceed its credit by one message. */
+	assert_true(unread(slow) <= LIMIT / 2 + 8 * gpe_cost(1000));
 	assert_true(unread(slow) > LIMIT / 4);
 	u_read(net, 0, U32_MAX);
 	s = u_member(net, 1, "g");
@@ -243,24 +246,18 @@ static struct u_net *one_has_read(struct u_sock **a, struct u_sock **b)
 	return net;
 }
 
-static void gpe_credit_own_copy_fits__one_large_message_at_a_time(void **state)
+/* A large message that a node sends to itself competes with no overdraft of another. */
+static void gpe_credit_own_copy_fits__beside_an_overdraft(void **state)
 {
 	struct u_sock *a, *b;
 	struct u_net *net = one_has_read(&a, &b);
 
 	(void)state;
+	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
+	u_run(net, 100 * U_MS);
 	push_own(net, b, GPE_MSG_MAX, LIMIT);
-	/* This message holds the only grant until it is read. */
-	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
-	u_run(net, 100 * U_MS);
-	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
-	u_free(net);
-
-	net = one_has_read(&a, &b);
-	/* The other node got the grant first, and has not used it yet. */
-	assert_int_equal(u_send(net, a, GPE_FIFO, GPE_MSG_MAX, 1), -EAGAIN);
-	u_run(net, 100 * U_MS);
-	assert_int_equal(send_own(net, b, GPE_MSG_MAX, LIMIT), -EAGAIN);
+	push_own(net, b, GPE_MSG_MAX, LIMIT);
+	u_push(net, a, GPE_FIFO, GPE_MSG_MAX, 1);
 	u_free(net);
 }
 
@@ -425,8 +422,7 @@ int main(void)
 		cmocka_unit_test(gpe_grant_read__credit_is_returned_once),
 		cmocka_unit_test(
 			gpe_credit_own_copy_fits__own_copies_need_no_credit),
-		cmocka_unit_test(
-			gpe_credit_own_copy_fits__one_large_message_at_a_time),
+		cmocka_unit_test(gpe_credit_own_copy_fits__beside_an_overdraft),
 		cmocka_unit_test(
 			gpe_credit_own_copy_fits__in_flight_messages_count),
 		cmocka_unit_test(gpe_buf_sent__once_it_is_stable),

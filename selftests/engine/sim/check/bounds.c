@@ -112,13 +112,13 @@ static void check_bytes(const struct sim_node *n,
 
 /*
  * Check the payload memory, counting each referenced buffer in full. A group
- * with local members may have twice the receive limit unread, and one limit
- * sent but not yet stable. One extra group is allowed, whose last member may
- * just have left. The observed maximum is below half of this bound.
+ * with local members may have the receive limit and the overdrafts unread, and one
+ * limit sent but not yet stable. One extra group is allowed, whose last member may
+ * just have left.
  */
 static void check_payload(const struct sim_node *n)
 {
-	const u64 each = 3ULL * sim_limit();
+	const u64 each = 2ULL * sim_limit() + sim_overdraft_max();
 	u64 groups[DIV_ROUND_UP(SIM_GROUPS, 64)] = { 0 };
 	u64 limit = each;
 	u32 i;
@@ -247,13 +247,15 @@ static void check_credit(const struct sim_node *n)
 	const struct gpe_credit *cr;
 
 	for (; grp; grp = gpe_group_next_by_id(grp)) {
-		u64 promised = 0;
+		u64 promised = 0, overdrafts = 0;
 
 		list_for_each_entry(cr, &grp->credit.entries, list) {
 			check_credit_entry(n, cr);
 			promised += gpe_credit_promised(cr);
+			overdrafts += cr->overdraft;
 		}
-		if (promised != grp->credit.promised)
+		if (promised != grp->credit.promised ||
+		    overdrafts != grp->credit.overdrafts)
 			sim_violation("credit", "node %u has lost budget of %s",
 				      n->index, grp->name);
 	}

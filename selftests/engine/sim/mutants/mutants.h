@@ -267,20 +267,26 @@
 	  "ACKs of another epoch are accepted")                                \
 	X(NO_FLOW_CONTROL, "Credit", "V13",                                    \
 	  "senders need no credit")                                            \
-	X(GRANT_RELEASED_EARLY, "Credit grants", "V13",                        \
-	  "a grant is released before its message has arrived")                \
+	X(CREDIT_RELEASED_EARLY, "Budget", "V13",                              \
+	  "credit is released before its message has arrived")                 \
 	X(NO_LOANS, "Loans", "credit",                                         \
 	  "a busy sender has only its share")                                  \
 	X(LOANS_ONLY_IF_BUSY, "Loans", "credit",                               \
 	  "a slow sender has only its share, although nobody is busy")         \
 	X(NO_CREDIT_BUDGET, "Budget", "V13",                                   \
 	  "each sender gets its window, whatever the others still have")       \
-	X(NO_RECALL, "Recall", "V11",                                          \
+	X(NO_RECALL, "Recall", "credit",                                       \
 	  "idle senders keep the whole budget")                                \
-	X(GRANTS_KEPT, "Credit grants", "V11",                                 \
-	  "a waiting sender keeps the grants of higher ranks")                 \
-	X(ANY_SENDER_RENEWS, "Credit renewal", "V11",                          \
-	  "any message keeps an unused grant from expiring")                   \
+	X(OVERDRAFT_NOT_RENEWED, "Overdraft", "credit",                        \
+	  "each large message needs a request")                                \
+	X(OVERDRAFT_NOT_REPAID, "Overdraft", "credit",                         \
+	  "small messages keep an overdraft")                                  \
+	X(NO_ONE_MESSAGE, "One message", "credit",                             \
+	  "a sender with nothing unread waits for the budget")                 \
+	X(ONE_MESSAGE_UNBOUNDED, "One message", "V13",                         \
+	  "each new sender adds a message to a full queue")                    \
+	X(ONE_MESSAGE_IF_UNREAD, "One message", "credit",                      \
+	  "a sender with unread messages exceeds the budget")                  \
 	X(CREDIT_OF_ONE_EPOCH, "Credit across epochs", "credit",               \
 	  "messages of a closed epoch do not count against the limit")         \
 	X(UNATTRIBUTED_IGNORED, "Unattributed messages", "V13",                \

@@ -438,16 +438,16 @@ static void ingress_new_node(void)
 
 /*
  * A client's node loses its last member, or gets its first, while a large multicast of
- * the client is delayed. A second one must wait for the member that does not read.
+ * the client is delayed. Its next one must wait for the member that does not read.
  */
 static void origin_changes_role(void)
 {
-	u32 member, origin, second;
+	u32 member, origin;
 
 	form();
 	/* The delayed stream must carry neither joins nor the markers of a flush. */
 	member = place(1, false);
-	second = place(2, false);
+	place(2, false);
 	origin = place(0, true);
 
 	/* The first message fixes the ingress node. */
@@ -463,12 +463,12 @@ static void origin_changes_role(void)
 	toggle_spare(origin, false);
 	run_ms(SETTLE_MS);
 
-	sim_multicast(sock_of(second, 0), GPE_FIFO, GPE_MSG_MAX);
+	sim_multicast(sock_of(origin, 0), GPE_FIFO, GPE_MSG_MAX);
 	run_ms(4 * SETTLE_MS);
 	tap_end();
 	run_ms(BOUND_MS);
-	if (!S.failed && !sock_of(second, 0)->pending)
-		fail("credit", "two large messages should not be unread at once");
+	if (!S.failed && !sock_of(origin, 0)->pending)
+		fail("credit", "two large messages of a node should not be unread at once");
 
 	stop_programs(0);
 	run_ms(BOUND_MS);

@@ -451,10 +451,10 @@ static void stopped_consumer(void)
 }
 
 /*
- * Large messages, which need grants, arrive slowly. Their senders leave, and no
+ * Large messages, which need overdrafts, arrive slowly. Their senders leave, and no
  * application reads.
  */
-static void grant_sender_leaves(void)
+static void large_sender_leaves(void)
 {
 	busy_group(2);
 	S.mix.leave = 100;
@@ -529,8 +529,8 @@ const struct sim_scenario sim_scenarios_crash[] = {
 	{ "slow-consumers", "no application reads", 2, 5, slow_consumers },
 	{ "stopped-consumer", "members join while one node does not read", 3, 5,
 	  stopped_consumer },
-	{ "grant-sender-leaves", "senders of unread large messages leave", 3, 5,
-	  grant_sender_leaves },
+	{ "large-sender-leaves", "senders of unread large messages leave", 3, 5,
+	  large_sender_leaves },
 	{ "unread-rejoin", "a node with full queues rejoins repeatedly", 3, 4,
 	  unread_rejoin },
 	{ 0 }
