@@ -11,15 +11,20 @@
  *
  * Rules, each of which -DNO_<rule> disables:
  *
- * BUDGET	unread and promised credit stay within the budget and one grant
+ * BUDGET	unread and promised credit stay within the budget and the overdrafts
  * RECALL	a sender with more credit than its window gives it back
  * SERIAL	a sender ignores the offers that precede its return
  * IN_FLIGHT	messages in flight still count when their credit is given back,
  * DEPARTED	and when their sender has left
- * RANK_ORDER	a sender that waits gives back the grants of higher ranks
+ * ONE_MESSAGE	a sender with nothing unread may exceed the budget by a message,
+ * CEILING	unless the total would exceed it by more than LARGE for each sender
  *
- * Invariant BOUND: at most BUDGET + LARGE is unread.
- * Invariant PROGRESS: when nothing more can happen, no sender is blocked.
+ * With STALLED, the receiver reads only the messages of sender 0.
+ *
+ * Invariant BOUND: what is unread exceeds the budget by no more than the receiver
+ * has recorded, which is at most LARGE for each sender.
+ * Invariant PROGRESS: when nothing more can happen, no sender is blocked. With
+ * STALLED, sender 0 is blocked only by the ceiling.
  */
 #ifndef R
 #define R 1
@@ -32,7 +37,7 @@
 #endif
 #define BUDGET 2
 #define LARGE 3
-#define NOBODY 2
+#define CEILING (BUDGET + 2 * LARGE)
 
 /* Indexed by PAIR(sender, receiver). */
 #define PAIR(s, r) ((r) * 2 + (s))
@@ -41,11 +46,11 @@ byte credit[2 * R];
 byte flight[2 * R];		/* messages on their way */
 byte unread[2 * R];
 byte promised[2 * R];		/* the receiver's count of the first three */
+byte overdraft[2 * R];
 bool returning[2 * R];		/* a return is on its way */
 
 byte borrower[R];		/* the sender with the loan */
-byte holder[R] = NOBODY;	/* of the grant */
-bool used[R];			/* the granted message was sent or withdrawn */
+byte excess[R];			/* the most that was allowed beyond the budget */
 byte late[R];			/* messages of departed senders, on their way */
 byte orphaned[R];		/* likewise, unread */
 byte need[2];			/* cost of the sender's next message, or 0 */
@@ -61,7 +66,7 @@ hidden byte i;
 /* The windows add up to the budget. An idle sender without a loan has none. */
 #define WINDOW(s, r) \
 	(borrower[r] == (s) -> BUDGET - (need[1 - (s)] > 0) : (need[s] > 0))
-#define GRANT(s, r) (holder[r] == (s) -> LARGE : 0)
+#define OVERDRAFTS(r) (overdraft[PAIR(0, r)] + overdraft[PAIR(1, r)])
 #define QUEUED(r) (unread[PAIR(0, r)] + unread[PAIR(1, r)] + orphaned[r])
 #ifdef NO_DEPARTED
 #define LATE(r) 0
@@ -72,24 +77,35 @@ hidden byte i;
 #ifdef NO_BUDGET
 #define FITS(r, more) true
 #else
-#define FITS(r, more) \
-	(TOTAL(r) + (more) <= BUDGET + (holder[r] == NOBODY -> 0 : LARGE))
+#define FITS(r, more) (TOTAL(r) + (more) <= BUDGET + OVERDRAFTS(r))
 #endif
 #define LACKS(s, r) (credit[PAIR(s, r)] < need[s])
 /* The receiver has nothing on its way that would meet the request. */
 #define REFUSES(s, r) (credit[PAIR(s, r)] + offered[PAIR(s, r)] < need[s])
-#ifdef NO_RANK_ORDER
-#define WAITS_BELOW(s, r) false
+#define MISSING(s, r) (need[s] - credit[PAIR(s, r)] - offered[PAIR(s, r)])
+#ifdef NO_CEILING
+#define BELOW_CEILING(s, r) true
 #else
-#define WAITS_BELOW(s, r) ((r) > 0 && REFUSES(s, 0) && holder[0] != (s))
+#define BELOW_CEILING(s, r) (TOTAL(r) + MISSING(s, r) <= CEILING)
+#endif
+#define BOUNDED(r) (QUEUED(r) <= BUDGET + excess[r] && BUDGET + excess[r] <= CEILING)
+#ifdef STALLED
+#define READS(s) ((s) == 0)
+#else
+#define READS(s) true
 #endif
 #ifdef NO_RECALL
 #define RECALLED(s, r) false
 #else
-#define RECALLED(s, r) (holder[r] != (s) && \
-	credit[PAIR(s, r)] + offered[PAIR(s, r)] > WINDOW(s, r) && \
+#define RECALLED(s, r) (credit[PAIR(s, r)] + offered[PAIR(s, r)] > \
+	WINDOW(s, r) + overdraft[PAIR(s, r)] && \
 	!FITS(r, 1) && (REFUSES(0, r) || REFUSES(1, r)))
 #endif
+
+inline record(r, beyond)
+{
+	excess[r] = (beyond > excess[r] -> beyond : excess[r])
+}
 
 inline give_back(s, r)
 {
@@ -109,11 +125,8 @@ inline depart(s, r)
 	flight[PAIR(s, r)] = 0;
 	unread[PAIR(s, r)] = 0;
 	promised[PAIR(s, r)] = 0;
-	returning[PAIR(s, r)] = false;
-	if
-	:: holder[r] == s -> holder[r] = NOBODY; used[r] = false
-	:: else
-	fi
+	overdraft[PAIR(s, r)] = 0;
+	returning[PAIR(s, r)] = false
 }
 
 /* What happens between sender @s and receiver @r. */
@@ -124,32 +137,39 @@ proctype pair(byte s; byte r)
 end:	do
 	:: d_step {
 		!returning[p] && FITS(r, 1) && REFUSES(s, r) &&
-		promised[p] + unread[p] < WINDOW(s, r) + GRANT(s, r) ->
+		promised[p] + unread[p] < WINDOW(s, r) + overdraft[p] ->
 		offered[p]++;
 		promised[p]++
 	}
-	/* A window is also refilled without a request. */
+	/* A window and an overdraft are also refilled without a request. */
 	:: d_step {
 		R == 1 && left[s] && !need[s] && !returning[p] && FITS(r, 1) &&
-		!REFUSES(1 - s, r) && promised[p] + unread[p] < WINDOW(s, r) ->
+		!REFUSES(1 - s, r) &&
+		promised[p] + unread[p] < WINDOW(s, r) + overdraft[p] ->
 		offered[p]++;
 		promised[p]++
 	}
 	:: d_step {
-		need[s] > WINDOW(s, r) && REFUSES(s, r) && !returning[p] &&
-		holder[r] == NOBODY && FITS(r, 0) && !WAITS_BELOW(s, r) ->
-		holder[r] = s
+		need[s] == LARGE && REFUSES(s, r) && !returning[p] &&
+		overdraft[p] < LARGE ->
+		overdraft[p] = LARGE;
+		record(r, OVERDRAFTS(r))
 	}
+#ifndef NO_ONE_MESSAGE
+	:: d_step {
+		!returning[p] && REFUSES(s, r) && !unread[p] && !flight[p] &&
+		!FITS(r, MISSING(s, r)) && BELOW_CEILING(s, r) ->
+		promised[p] = promised[p] + MISSING(s, r);
+		offered[p] = offered[p] + MISSING(s, r);
+		record(r, TOTAL(r) - BUDGET)
+	}
+#endif
 	:: d_step {
 		offered[p] ->
 		credit[p] = credit[p] + offered[p];
 		offered[p] = 0
 	}
-	:: d_step {
-		!returning[p] && (RECALLED(s, r) || (holder[r] == s && !used[r] &&
-			!flight[p] && (need[s] < LARGE || WAITS_BELOW(s, r)))) ->
-		give_back(s, r)
-	}
+	:: d_step { !returning[p] && RECALLED(s, r) -> give_back(s, r) }
 	:: d_step {
 		returning[p] ->
 		returning[p] = false;
@@ -158,21 +178,24 @@ end:	do
 #else
 		promised[p] = flight[p];
 #endif
-		used[r] = used[r] || holder[r] == s
 	}
 	:: d_step {
 		flight[p] ->
-		used[r] = used[r] || (holder[r] == s && flight[p] >= LARGE);
 		promised[p] = (promised[p] > flight[p] -> promised[p] - flight[p] : 0);
 		unread[p] = unread[p] + flight[p];
 		flight[p] = 0;
-		assert(BOUND || QUEUED(r) <= BUDGET + LARGE)
+		assert(BOUND || BOUNDED(r))
 	}
-	:: d_step { unread[p] -> unread[p] = 0 }
+	/* Reading repays the overdraft, and a large message renews it. */
 	:: d_step {
-		holder[r] == s && used[r] && unread[p] <= WINDOW(s, r) ->
-		holder[r] = NOBODY;
-		used[r] = false
+		unread[p] && READS(s) ->
+		if
+		:: unread[p] >= LARGE -> overdraft[p] = LARGE
+		:: else ->
+			overdraft[p] = (overdraft[p] > unread[p] -> overdraft[p] - unread[p] : 0)
+		fi;
+		record(r, OVERDRAFTS(r));
+		unread[p] = 0
 	}
 	od
 }
@@ -213,13 +236,19 @@ init
 		late[0] ->
 		orphaned[0] = orphaned[0] + late[0];
 		late[0] = 0;
-		assert(BOUND || QUEUED(0) <= BUDGET + LARGE)
+		assert(BOUND || BOUNDED(0))
 	}
+#ifndef STALLED
 	:: d_step { orphaned[0] -> orphaned[0] = 0 }
-#ifdef SEE_CROSSED
-	:: holder[0] == 0 && holder[LAST] == 1 -> assert(SEEN || false)
+#endif
+#ifdef SEE_BOTH_LARGE
+	:: unread[0] >= LARGE && unread[1] >= LARGE -> assert(SEEN || false)
 #endif
 	:: timeout -> break
 	od;
+#ifdef STALLED
+	assert(PROGRESS || !need[0] || !BELOW_CEILING(0, 0))
+#else
 	assert(PROGRESS || (!need[0] && !need[1]))
+#endif
 }

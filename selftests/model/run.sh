@@ -197,13 +197,15 @@ not | order | NO_PREFIX | V7
 not | order | FIFO NO_EARLIER | V7
 all | credit | |
 all | credit | R=2 K=1 MOVES=1 |
-see | credit | R=2 K=1 MOVES=0 SEE_CROSSED |
+all | credit | STALLED |
+see | credit | K=1 MOVES=0 SEE_BOTH_LARGE |
 not | credit | NO_BUDGET | BOUND
-not | credit | NO_RECALL | PROGRESS
+not | credit | NO_RECALL NO_ONE_MESSAGE | PROGRESS
 not | credit | NO_SERIAL | BOUND
 not | credit | NO_IN_FLIGHT | BOUND
 not | credit | NO_DEPARTED | BOUND
-not | credit | R=2 K=1 MOVES=0 NO_RANK_ORDER | PROGRESS
+not | credit | STALLED NO_ONE_MESSAGE | PROGRESS
+not | credit | NO_CEILING | BOUND
 all | commit | |
 all | commit | TWO_PHASE WIPE |
 all | commit | WIPE |
