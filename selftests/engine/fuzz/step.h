@@ -64,7 +64,7 @@ struct sock {
  *	time of the last timer expiry, and expiries at that time
  * @fail_in: see gpe_shim_fail_in
  * @bytes: memory that the engine holds
- * @limits: high-water mark of the sum of its sockets' receive limits
+ * @limits: high-water mark of the sum of its sockets' receive limits, and of overdrafts
  */
 struct fuzz_host {
 	struct gpe_node *engine;

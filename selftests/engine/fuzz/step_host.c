@@ -53,13 +53,16 @@ void __wrap_gpe_cell_put(struct gpe_ctx *ctx, void *cell)
  * to be useful here, so their actual number counts. The backlog charges
  * GPE_RECORD_COST for a message, which may take two cells.
  */
-static void check_memory(const struct fuzz_host *h)
+static void check_memory(struct fuzz_host *h)
 {
 	const struct gpe_node *node = h->engine;
-	u64 bound = FIXED_BYTES + 2 * (GPE_BACKLOG + h->limits) * 2 *
-					  GPE_CELL_SIZE / GPE_RECORD_COST;
+	u64 bound;
 	u32 i;
 
+	/* The overdrafts that the engine has granted raise the limit of the backlog. */
+	h->limits = max(h->limits, node->ctx.limits);
+	bound = FIXED_BYTES + 2 * (GPE_BACKLOG + h->limits) * 2 *
+				      GPE_CELL_SIZE / GPE_RECORD_COST;
 	bound += node->ctx.regions.n * GPE_NODES_MAX *
 		 (sizeof(struct gpe_stream) + sizeof(struct gpe_peerack));
 	for (i = 0; i < node->paths_end; i++)
