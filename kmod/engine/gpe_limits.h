@@ -382,6 +382,10 @@ enum {
 #define GPE_CWND_INIT 10
 #define GPE_CWND_MIN 4
 #define GPE_CWND_LOSS_MIN 32
+/* The streams that a lone sender keeps busy: its own, and the sequencer's. */
+#define GPE_LONE_STREAMS 2
+/* More busy streams than these divide this minimum among them. */
+#define GPE_CWND_LOSS_SUM (GPE_LONE_STREAMS * GPE_CWND_LOSS_MIN)
 /*
  * Streams tolerate a queueing delay of the detection time divided by the first
  * number (75 ms), and best-effort messages by the second (9 ms).

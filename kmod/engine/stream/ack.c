@@ -326,6 +326,9 @@ void gpe_region_rx_ack(struct gpe_ctx *ctx, struct gpe_pkt *pkt)
 	if (!rgn || !gpe_stream_get(rgn, rank))
 		return;
 
+	if (ack->n)
+		gpe_ack_of(rgn, rank)->listener = ack->by_tree && ack->listener;
+
 	/* A child acknowledges a stream that this node forwards. */
 	if (ack->by_tree && ack->origin != rgn->self) {
 		gpe_tree_rx_ack(ctx, rgn, rank, ack);
@@ -358,6 +361,25 @@ static void gpe_ack_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 		s->ack_held = false;
 	}
 	gpe_region_schedule(ctx, rgn);
+}
+
+/*
+ * Schedule an ACK for each stream whose NACK is due. Under incast most streams have a gap,
+ * so ACKs for all of them at each NACK would grow with the square of the senders.
+ */
+static void gpe_nack_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
+{
+	u32 rank;
+
+	rgn->nack_at = U64_MAX;
+	gpe_set_for_each(rank, rgn->ack_streams) {
+		struct gpe_stream *s = gpe_stream(rgn, rank);
+
+		if (!gpe_nack_due(ctx, rgn, s))
+			continue;
+		s->ack_held = false;
+		gpe_region_quickack(ctx, rgn, s);
+	}
 }
 
 void gpe_region_path_changed(struct gpe_ctx *ctx, struct gpe_set ranks)
@@ -436,6 +458,8 @@ void gpe_region_timer(struct gpe_ctx *ctx, struct gpe_region *rgn)
 	/* One timer serves all timeouts of the region. */
 	if (ctx->now >= rgn->ack_at)
 		gpe_ack_timer(ctx, rgn);
+	if (ctx->now >= rgn->nack_at)
+		gpe_nack_timer(ctx, rgn);
 	if (ctx->now >= rgn->rtx.rto_at)
 		gpe_rto_expired(ctx, rgn);
 	if (ctx->now >= rgn->cork.expires)

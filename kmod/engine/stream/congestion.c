@@ -98,6 +98,12 @@ void gpe_cc_restart(const struct gpe_ctx *ctx, struct gpe_region *rgn)
 	rgn->cc.recover = 0;
 }
 
+/* Return true if the stream was one of many busy ones at its last loss. */
+static bool gpe_cc_is_shared(const struct gpe_cc *cc)
+{
+	return cc->loss_min < GPE_CWND_LOSS_MIN;
+}
+
 /* Grow the window for @acked items. @round_over: a round trip ends with them. */
 static void gpe_cc_grow(const struct gpe_ctx *ctx, struct gpe_cc *cc, u32 acked,
 			bool round_over)
@@ -106,12 +112,16 @@ static void gpe_cc_grow(const struct gpe_ctx *ctx, struct gpe_cc *cc, u32 acked,
 		/* There was a queue lately: add an eighth per round trip. */
 		if (round_over)
 			cc->cwnd += 1 + cc->cwnd / 8;
-	} else if (cc->recover && cc->cwnd >= GPE_CWND_LOSS_MIN) {
-		/* Congestion avoidance, after a loss. */
-		cc->cwnd += 1 + acked / 8;
-	} else {
+	} else if (!cc->recover || cc->cwnd < cc->loss_min) {
 		/* Slow start. */
 		cc->cwnd += acked;
+	} else if (gpe_cc_is_shared(cc)) {
+		/* The increases of all senders add up, so each adds one item. */
+		if (round_over)
+			cc->cwnd++;
+	} else {
+		/* Congestion avoidance of a lone sender, after a loss. */
+		cc->cwnd += 1 + acked / 8;
 	}
 }
 
@@ -205,10 +215,27 @@ static void gpe_cc_retime(const struct gpe_ctx *ctx, struct gpe_region *rgn,
 	t->rtt_polled = true;
 }
 
+/* Return this stream's part of GPE_CWND_LOSS_SUM, among the busy streams of @rgn. */
+static u32 gpe_cc_loss_min(struct gpe_region *rgn)
+{
+	u32 senders = 1, rank;
+
+	gpe_set_for_each(rank, gpe_others(rgn)) {
+		const struct gpe_stream *s = gpe_stream(rgn, rank);
+
+		if (s->top > s->stable)
+			senders++;
+	}
+	return clamp_t(u32, GPE_CWND_LOSS_SUM / senders, GPE_CWND_MIN,
+		       GPE_CWND_LOSS_MIN);
+}
+
 void gpe_cc_lost(const struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		 u64 seq)
 {
+	u32 in_flight = rgn->tx_next - 1 - rgn->own->stable;
 	struct gpe_cc *cc = &rgn->cc;
+	u32 used = cc->cwnd;
 
 	gpe_cc_retime(ctx, rgn, seq);
 
@@ -223,8 +250,17 @@ void gpe_cc_lost(const struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 	gpe_capacity_lost(ctx, rgn);
 
 	/* Without the minimum, random loss would throttle a fast network. */
-	if (cc->cwnd > GPE_CWND_LOSS_MIN)
-		cc->cwnd = max_t(u32, cc->cwnd * 3 / 4, GPE_CWND_LOSS_MIN);
+	cc->loss_min = gpe_cc_loss_min(rgn);
+	if (cc->cwnd <= cc->loss_min)
+		return;
+
+	/*
+	 * Many senders can fill a queue without filling their windows. A reduction of
+	 * the unused part would have no effect (compare FlightSize in RFC 5681, 3.1).
+	 */
+	if (gpe_cc_is_shared(cc))
+		used = min(used, in_flight);
+	cc->cwnd = max(used * 3 / 4, cc->loss_min);
 }
 
 void gpe_cc_timeout(struct gpe_region *rgn)

@@ -34,6 +34,7 @@ struct gpe_rtx_range {
  * @loss_events: windows in which the receiver has lost an IP multicast; see
  *	gpe_cc_is_worst()
  * @recover: losses of earlier items belong to the last of those events
+ * @listener: its last NACK was for a stream that it gets by IP multicast
  * @rtx_at: earliest time for retransmitting an item again
  * @rtx: retransmission queue, @n_rtx ranges
  */
@@ -50,6 +51,7 @@ struct gpe_peerack {
 	u64 recover;
 	u64 rtx_at;
 	u32 n_rtx;
+	bool listener;
 	struct gpe_rtx_range rtx[GPE_NACKS_MAX];
 };
 
@@ -247,6 +249,7 @@ struct gpe_flush {
 /* Congestion window of a stream; owned by congestion.c. */
 struct gpe_cc {
 	u32 cwnd; /* items */
+	u32 loss_min; /* the least to which the last loss could reduce @cwnd */
 	u32 timeouts; /* consecutive timeouts without progress */
 	u32 loss_events; /* the highest gpe_peerack.loss_events */
 	u64 recover; /* earlier items' losses are ignored; 0: slow start */
@@ -395,6 +398,7 @@ struct gpe_region {
 	struct gpe_set status_to; /* nodes to poll with a STATUS packet */
 	struct gpe_commit commit;
 	u64 ack_at; /* delayed ACK timeout, U64_MAX: none */
+	u64 nack_at; /* when the NACK of some stream may be due, U64_MAX: none */
 	struct gpe_fetch fetch;
 	struct gpe_stream unused;
 	struct gpe_stream *stream[];

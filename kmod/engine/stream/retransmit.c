@@ -77,7 +77,7 @@ bool gpe_nack_due(struct gpe_ctx *ctx, struct gpe_region *rgn,
 	if (ctx->now >= s->nack_at)
 		return true;
 
-	rgn->ack_at = min(rgn->ack_at, s->nack_at);
+	rgn->nack_at = min(rgn->nack_at, s->nack_at);
 	return false;
 }
 
@@ -128,7 +128,7 @@ u32 gpe_nack_list(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 
 	/* The retransmission cannot arrive in less than a round trip. */
 	s->nack_at = ctx->now + max(interval, gpe_nack_rtt(ctx, rgn, rank));
-	rgn->ack_at = min(rgn->ack_at, s->nack_at);
+	rgn->nack_at = min(rgn->nack_at, s->nack_at);
 	return n;
 }
 

@@ -21,7 +21,7 @@ void gpe_reorder_sample(const struct gpe_ctx *ctx, struct gpe_stream *s,
 			const struct gpe_pkt *pkt);
 /*
  * Return true if a NACK for @s is due. If one will be due later, lower
- * gpe_region.ack_at to that time.
+ * gpe_region.nack_at to that time.
  *
  * A gap may be caused by reordering, as on multipath networks, so it is NACKed
  * only after it has lasted for the stream's reordering window.

@@ -787,6 +787,14 @@
 	  "random loss reduces the window to its minimum")                     \
 	X(CWND_SUMS_LOSSES, "Worst listener", "congestion",                    \
 	  "the losses of all listeners reduce the window")                     \
+	X(INCAST_AS_LONE, "Incast", "congestion",                              \
+	  "each of many senders reacts to loss like a lone one")               \
+	X(INCAST_ENDS_MCAST, "Incast", "congestion",                           \
+	  "listeners give up when many senders overflow their ports")          \
+	X(INCAST_PACES_LISTENER, "Incast", "congestion",                       \
+	  "the retransmissions to a listener start a rate limit")              \
+	X(INCAST_ACKS_ALL, "Incast", "congestion",                             \
+	  "the NACK timer of one stream acknowledges all streams")             \
 	X(CAPACITY_UNUSED, "Capacity", "congestion",                           \
 	  "the send window does not grow")                                     \
 	X(CAPACITY_COUNTS_QUEUE, "Capacity", "congestion",                     \

@@ -543,6 +543,76 @@ static void multicast_short_queue(void)
 	expect_utilisation(&load, 15);
 }
 
+/* One node has a gap in each stream. The NACKs of one must not add ACKs to the others. */
+static void gaps_in_all_streams(void)
+{
+	u32 acks, i;
+
+	sim_delays(SIM_MS / 10);
+	gpe_shim_fanout = GPE_FANOUT_DEFAULT;
+	form_groups();
+	for (i = 0; i < slow_node() && !S.failed; i++) {
+		tap(i, slow_node(), GPE_PK_DATA, SIM_DROP);
+		sim_multicast(sock_of(i, BULK), GPE_FIFO, 64);
+		run_ms(7);
+	}
+	run_ms(60);
+	acks = n_sent(slow_node(), 0, GPE_PK_ACK);
+	tap_end();
+
+	sim_trace("-- %u ACKs", acks);
+	at_most(acks, 35, "ACKs of one stream");
+}
+
+/* Make all nodes listeners of all streams, with a load that loses nothing. */
+static void form_incast(void)
+{
+	struct load load = {
+		.senders = all(), .level = GPE_FIFO, .gap_us = 2000, .ms = 200
+	};
+
+	sim_delays(SIM_MS / 10);
+	form_multicast(all(), GPE_FANOUT_DEFAULT);
+	offer(&load);
+}
+
+/* All nodes send by IP multicast, and together overflow every port. */
+static void multicast_incast(void)
+{
+	struct load load = {
+		.senders = all(), .level = GPE_FIFO, .gap_us = 100, .ms = 300
+	};
+	u32 i;
+
+	form_incast();
+	for (i = 0; i < S.n_nodes; i++)
+		S.node[i].port = (struct sim_port){ .rate = 200 * MBIT,
+						    .queue = 96000 };
+	offer(&load);
+	at_most(load.retransmits, 3 * load.items / 2, "retransmissions");
+	at_most(counter_sum(all(), GPE_CNT_IP_MULTICAST_LOST), 30,
+		"listeners that have given up");
+	expect_utilisation(&load, 40);
+}
+
+/* Many senders whose windows are at their minimum must not get a listener excluded. */
+static void multicast_incast_policer(void)
+{
+	struct load load = { .senders = all() & ~bit(slow_node()),
+			     .level = GPE_FIFO,
+			     .gap_us = 10000,
+			     .ms = 2000,
+			     .may_suspend = true };
+
+	form_incast();
+	*slow_port() = (struct sim_port){ .rate = 4 * MBIT, .burst = 15000 };
+	offer(&load);
+	load.ms = 4000;
+	load.may_suspend = false;
+	offer(&load);
+	expect_utilisation(&load, 25);
+}
+
 /* Each listener loses a few multicasts of its own, which is no congestion. */
 static void multicast_random_loss(void)
 {
@@ -554,6 +624,8 @@ static void multicast_random_loss(void)
 	form_multicast(all(), GPE_FANOUT_DEFAULT);
 	S.mcast_loss = 3;
 	offer(&load);
+	at_most(gpe_set_count(S.node[0].host.engine->ctx.measured), 0,
+		"listeners that are measured for a rate limit");
 	at_least(load.bytes_per_s, 80000000, "bytes delivered per second");
 }
 
@@ -652,6 +724,12 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  window_hog },
 	{ "multicast-short-queue", "IP multicast overflows a listener's port",
 	  4, 6, multicast_short_queue },
+	{ "gaps-in-all-streams", "one node gets no DATA from any sender", 9, 9,
+	  gaps_in_all_streams },
+	{ "multicast-incast", "all nodes multicast, and overflow all ports", 12,
+	  12, multicast_incast },
+	{ "multicast-incast-policer", "many multicast senders meet a policer",
+	  12, 12, multicast_incast_policer },
 	{ "multicast-random-loss", "each listener loses 0.3 % of IP multicasts",
 	  12, 12, multicast_random_loss },
 	{ "multicast-bystander", "a node with a slow port is outside the region",
