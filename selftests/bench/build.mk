@@ -86,8 +86,8 @@ endif
 bench_report := python3 -B selftests/bench/report/report.py --build $(B)
 
 bench-scale: $(B)/scale/scale | $(B)/deps-bench.stamp
-	@selftests/bench/scale/bench.sh $< >$(B)/scale/bench.out
-	@$(bench_report) show scale $(B)/scale/bench.out --strict
+	@ROWS='$(ROWS)' selftests/bench/scale/bench.sh $< >$(B)/scale/bench.out
+	@$(bench_report) show scale $(B)/scale/bench.out --strict $(if $(ROWS),--merge)
 
 # Put the last figures of the parts socket and scale into the manual and README.md.
 bench-docs: | $(B)/deps-bench.stamp

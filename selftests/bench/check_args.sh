@@ -45,14 +45,20 @@ done
 	fail "STORE_MB is '$STORE_MB'; give a number from 1 to 4000"
 
 [ -n "$ROWS" ] || exit 0
-[[ " $PARTS " =~ \ (socket|faults)\  ]] ||
-	fail "ROWS selects rows of the part socket or faults, and PARTS has neither"
+[[ " $PARTS " =~ \ (socket|scale|faults)\  ]] ||
+	fail "ROWS selects rows of the parts socket, scale and faults; add one of them to PARTS"
 grep -qE -e "$ROWS" /dev/null 2>/dev/null
 [ $? = 1 ] || fail "ROWS is no extended regular expression: $ROWS"
 
 if [[ " $PARTS " == *' faults '* ]]; then
 	names=$(awk '$1 == "row" { print $2 }' "$(dirname "$0")/store/faults.sh")
 	grep -qxE -e "$ROWS" <<<"$names" || fail "ROWS matches no whole name of a fault: ${names//$'\n'/ }"
+fi
+
+if [[ " $PARTS " == *' scale '* ]]; then
+	bench=$(dirname "$0")/scale/bench.sh
+	[ -n "$(LIST=1 "$bench")" ] || fail "ROWS matches no whole name SERIES/CASE/X of the part scale:
+$(LIST=1 ROWS='' "$bench" | summary)"
 fi
 
 [[ " $PARTS " == *' socket '* ]] || exit 0

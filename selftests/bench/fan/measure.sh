@@ -15,8 +15,9 @@ fi
 seconds=${SECONDS_EACH:-0.04}
 rows="^(${ROWS:-.*})\$"
 # What the next row needs. $netem impairs the way to each node. With gso=0, each datagram is a
-# packet of its own, as it is for a receiver without GRO.
-n=3 keyed=1 mtu=1500 gso=1 netem=''
+# packet of its own, as it is for a receiver without GRO. $uplink is the rate at which each node
+# can send, if that is limited.
+n=3 keyed=1 mtu=1500 gso=1 netem='' uplink=''
 # What has been set up.
 have_nodes='' have_system=''
 
@@ -94,6 +95,8 @@ node_up() {
 		[ "$gso" = 1 ] || echo 'link set eth0 gso_max_segs 1'
 		each_node neighbor
 	} | ip -n "n$1" -batch - || return
+	[ -z "$uplink" ] ||
+		tc -n "n$1" qdisc add dev eth0 root tbf rate "$uplink" burst 70k limit 4m || return
 	# shellcheck disable=SC2086 # $netem has several words.
 	[ -z "$netem" ] || tc qdisc add dev "v$1" root netem limit 100000 $netem
 }
@@ -108,7 +111,7 @@ prepare() {
 	tcp* | nodelay) start='' ;;
 	esac
 
-	nodes="$n $keyed $cluster $mtu $gso $netem"
+	nodes="$n $keyed $cluster $mtu $gso $uplink $netem"
 	if [ "$have_nodes" != "$nodes" ]; then
 		{ nodes_down 2>/dev/null && bridge_up && each_node node_up; } || fail "no $n nodes"
 		have_nodes=$nodes have_system=''
@@ -165,7 +168,8 @@ usual_rows() {
 	long=$(longer "$n / 2")
 
 	[[ $1 == tipc || $1 == tcp ]] || row trip "$1" "$n" 64 -o
-	row all64 "$1" "$n" 64 -s "$n" -t "$long"
+	# With more senders, the shared processor defeats the batching of safe messages.
+	[[ $1 == safe && $n -gt 8 ]] || row all64 "$1" "$n" 64 -s "$n" -t "$long"
 	((n != 3)) || row all1000 "$1" "$n" 1000 -s "$n" -t "$long"
 
 	# With many daemons, the remaining rows would take minutes.
@@ -247,6 +251,21 @@ network_rows() {
 	row state state 20 65536 -f 1 -n 2 -w 0.4 -t 0.2
 }
 
+# Many nodes send large messages at once. On limited links, senders that took turns would leave
+# most links idle, which the shared processor alone does not show.
+large_rows() {
+	local keyed=0 n=8 size
+	for size in 16000 128000; do
+		selected "shaped/total/$size" || continue
+		uplink=100mbit prepare total
+		run_fan -s 7 -w 0.5 -t 1 total $size
+		record "shaped/total/$size" "size=$size $figures"
+	done
+
+	# Each sender has one thread, which sends a message and reads until it returns.
+	for n in 3 8; do row largetrip total $n 200000 -o -s $n -w 0.1 -t 0.3; done
+}
+
 time='real time'
 [ -z "${COUNTED:-}" ] || time="$((1 << COUNTED)) ns per instruction"
 [ -n "${LIST-}" ] || echo "# Linux $(uname -r), $(nproc) CPU, $time" >/dev/ttyS3
@@ -254,5 +273,6 @@ time='real time'
 latency_rows
 best_case_rows
 network_rows
+large_rows
 peer_rows
 [ -n "${LIST-}" ] || nodes_down || fail "a namespace is left over"

@@ -2,7 +2,8 @@
 """The figures of the parts socket and scale.
 
 A row has a name SERIES/SYSTEM/X, and figures such as rate=, in messages per second. All modules
-pass them in one dictionary, whose keys have the form 'trip/safe/3:rate'.
+pass them in one dictionary, whose keys have the form 'trip/safe/3:rate'. A row that
+states the size= of its messages also gets the figure mbytes, their payload in MB/s.
 """
 import sys
 
@@ -19,6 +20,8 @@ def parse(path):
         for word in words:
             field, value = word.split('=')
             figures[f'{row}:{field}'] = float(value)
+        if f'{row}:size' in figures:
+            figures[f'{row}:mbytes'] = figures[f'{row}:rate'] * figures[f'{row}:size'] / 1e6
 
     if not figures:
         sys.exit(f'bench: {path} has no figures')

@@ -17,9 +17,9 @@ TOLERANCE = 0.05
 # The rates of these series are given, so a comparison uses their latency.
 PACED = ('latency/', 'idle/')
 
-# In a document, a generated table follows a comment that names it.
+# In a document, a generated table follows a comment that names it. A new comment has none yet.
 DOCUMENTS = ('tools/docs/performance.rst', 'tools/docs/corosync.rst')
-RST_TABLE = re.compile(r'(?m)^(\.\. make bench-docs: (\S+)\n\n)(?:.+\n)+')
+RST_TABLE = re.compile(r'(?m)^(\.\. make bench-docs: (\S+)\n\n)(?:=.+\n(?:.+\n)+\n)?')
 README_TABLE = re.compile(r'(?m)^(<!-- make bench-docs -->\n\n)(?:.+\n)+')
 
 
@@ -45,7 +45,7 @@ def show(args):
             print('\n' + tables.as_rst(make_table(figures)), end='')
 
     print(f'\nThe figures are in {path}.')
-    if args.part == 'scale':
+    if sweep.grids(figures):
         plot = args.build / 'bench/plots/sweep.svg'
         sweep.plot(figures, plot)
         print(f'The plot of the sweep is {plot}.')
@@ -88,7 +88,7 @@ def publish(args):
         sys.exit("bench: figures are missing; run make bench PARTS='socket scale'")
 
     def new_table(match):
-        return match[1] + tables.as_rst(tables.TABLES[match[2]](figures))
+        return match[1] + tables.as_rst(tables.TABLES[match[2]](figures)) + '\n'
 
     for path in map(Path, DOCUMENTS):
         path.write_text(RST_TABLE.sub(new_table, path.read_text()))

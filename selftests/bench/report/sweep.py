@@ -1,96 +1,114 @@
 # SPDX-License-Identifier: GPL-2.0
-"""The sweep of scale/bench.sh: its plot, and the places where the rate jumps.
+"""The sweep of scale/bench.sh: its plot, and the places where the throughput jumps.
 
-A curve is named ORDER,one or ORDER,all after its senders, or ORDER if X is their number.
+The sweep varies pairs of variables. A row has the name sweep-NETWORK-FIRST-SECOND/Y/X, where X
+is the value of the first variable, and Y that of the second.
 """
 import subprocess
 from itertools import groupby, pairwise
 from pathlib import Path
+from typing import NamedTuple
 
-from figures import rates
-
-# Neighbouring points whose rates differ by more than this factor need an explanation.
+# Neighbouring points whose throughputs differ by more than this factor need an explanation.
 CLIFF = 2
-# From weak to strong. Each order is the neighbour of the next.
-ORDERS = ['fifo', 'causal', 'total', 'safe']
-# For each variable, the label of its axis and the ticks.
-AXES = {
-    'nodes': ('nodes (1,000 B)', (2, 3, 4, 8, 16, 32)),
-    'size': ('bytes of a message (8 nodes)', (64, 250, 1000, 4000, 16000, 64000)),
-    'mtu': ('MTU (8 nodes, 8,000 B)', (1500, 2500, 4000, 6000, 9000)),
-    'senders': ('senders (16 nodes, 1,000 B)', (1, 2, 4, 8, 16)),
-}
+ORDERS = {1: 'FIFO', 2: 'causal', 3: 'total', 4: 'safe'}
+AXES = {'nodes': 'nodes', 'size': 'bytes of a message', 'senders': 'senders'}
+
+
+class Pair(NamedTuple):
+    """The two variables of a grid, and its network: unicast or multicast."""
+    network: str
+    first: str
+    second: str
+
+
+def grids(figures):
+    """Return the payload in MB/s as {Pair: {(X, Y): throughput}}."""
+    result = {}
+    for key, mbytes in figures.items():
+        row, field = key.split(':')
+        if row.startswith('sweep-') and field == 'mbytes':
+            series, y, x = row.split('/')
+            pair = Pair(*series.split('-')[1:])
+            result.setdefault(pair, {})[int(x), int(y)] = mbytes
+    return result
+
+
+def curves(grid):
+    """Return the points of a grid as {Y: [(X, throughput), ...]}, both in ascending order."""
+    result = {}
+    for x, y in sorted(grid, key=lambda point: point[::-1]):
+        result.setdefault(y, []).append((x, grid[x, y]))
+    return result
+
+
+def transposed(grid):
+    return {(y, x): mbytes for (x, y), mbytes in grid.items()}
+
+
+def label(variable, value):
+    if variable == 'order':
+        return ORDERS[value]
+    if variable == 'share':
+        return f'{value} %'
+    return f'{value:,}'
+
+
+def span(low, high):
+    return low if low == high else f'{low} to {high}'
 
 
 def is_cliff(factor):
     return not 1 / CLIFF <= round(factor, 2) <= CLIFF
 
 
-def span(low, high, form):
-    if low == high:
-        return format(low, form)
-    return f'{low:{form}} to {high:{form}}'
+def steps(grid):
+    """Return the factor of each step in X as {(X, next X): [(Y, factor), ...]}."""
+    result = {}
+    for y, points in curves(grid).items():
+        for (left, before), (right, after) in pairwise(points):
+            result.setdefault((left, right), []).append((y, after / before))
+    return result
 
 
-def describe(curve):
-    return curve.replace(',one', ', one sender').replace(',all', ', all send')
-
-
-def cliffs_along(variable, curves):
-    for curve, points in curves.items():
-        for left, right in pairwise(sorted(points)):
-            factor = points[right] / points[left]
-            if is_cliff(factor):
-                yield [f'{variable} {left:,} to {right:,}', describe(curve), f'{factor:.2f}']
-
-
-def cliffs_between(variable, curves, weak, strong):
-    """Consecutive values of X at which the two orders differ share a line."""
-    for curve, points in curves.items():
-        if not curve.startswith(weak):
-            continue
-
-        other = curves[curve.replace(weak, strong)]
-        factors = [(x, other[x] / points[x]) for x in sorted(points)]
-        for differs, run in groupby(factors, lambda point: is_cliff(point[1])):
-            if not differs:
+def cliffs_along(pair, grid):
+    """Yield the cliffs in the first variable. Consecutive values of the second share a line."""
+    for (left, right), factors in sorted(steps(grid).items()):
+        for steep, run in groupby(factors, lambda point: is_cliff(point[1])):
+            if not steep:
                 continue
-            xs, values = zip(*run)
-            place = describe(curve).replace(weak, f'{variable} {span(xs[0], xs[-1], ",")}')
-            yield [f'{weak} to {strong}', place, span(min(values), max(values), '.2f')]
+            ys, values = zip(*run)
+            yield [f'{pair.first} {span(label(pair.first, left), label(pair.first, right))}',
+                   f'{pair.second} {span(label(pair.second, ys[0]), label(pair.second, ys[-1]))}',
+                   pair.network, span(f'{min(values):.2f}', f'{max(values):.2f}')]
 
 
 def cliffs(figures):
     """Return the table of all neighbouring points that differ by more than CLIFF."""
-    lines = []
-    for variable in AXES:
-        curves = rates(figures, f'sweep-{variable}')
-        lines += cliffs_along(variable, curves)
-        for weak, strong in pairwise(ORDERS):
-            lines += cliffs_between(variable, curves, weak, strong)
-    return [['step of the sweep', 'where', 'factor of the rate'], *sorted(lines)]
+    lines = [['step of the sweep', 'where', 'network', 'factor of the MB/s']]
+    for pair, grid in grids(figures).items():
+        lines += cliffs_along(pair, grid)
+        lines += cliffs_along(Pair(pair.network, pair.second, pair.first), transposed(grid))
+    return lines
 
 
-def panel(variable, curves):
-    """Return the commands of gnuplot for one variable."""
-    label, ticks = AXES[variable]
+def panel(pair, grid):
+    """Return the commands of gnuplot for one grid."""
     styles, data = [], []
-    for curve, points in curves.items():
-        order, _, senders = curve.partition(',')
-        dashes = 2 if senders == 'one' else 1
-        styles.append(f'"-" with linespoints linestyle {ORDERS.index(order) + 1} '
-                      f'dashtype {dashes} title "{describe(curve)}"')
-        data += [f'{x} {rate}' for x, rate in sorted(points.items())] + ['e']
+    for number, (y, points) in enumerate(curves(grid).items(), 1):
+        styles.append(f'"-" with linespoints linestyle {number} title "{label(pair.second, y)}"')
+        data += [f'{x} {mbytes}' for x, mbytes in points] + ['e']
 
-    # The legend of the first panel serves all.
-    return [f'set xlabel "{label}"', f'set xtics {ticks}', 'plot ' + ', '.join(styles), *data,
-            'unset key']
+    base = 16 if pair.first == 'size' else 2
+    return [f'set title "{pair.network}"', f'set key title "{pair.second}"',
+            f'set xlabel "{AXES[pair.first]}"', f'set logscale x {base}',
+            'plot ' + ', '.join(styles), *data]
 
 
 def plot(figures, path):
     script = [Path(__file__).with_name('style.gnuplot').read_text()]
-    for variable in AXES:
-        script += panel(variable, rates(figures, f'sweep-{variable}'))
+    for pair, grid in grids(figures).items():
+        script += panel(pair, grid)
     script.append('unset multiplot\n')
 
     path.parent.mkdir(parents=True, exist_ok=True)

@@ -131,11 +131,33 @@ def libcpg(figures):
 
 
 def links(figures):
-    columns = {f'{nodes} nodes': nodes for nodes in (9, 16, 17, 32)}
+    columns = {f'{nodes} nodes': nodes for nodes in (9, 16, 17, 32, 64)}
     return grid(figures, 'messages/s of 8,000 B, 1 Gbit/s', columns, [
         Line('all nodes send', 'links/all/{}:rate'),
         Line('a lone sender', 'links/one/{}:rate'),
         Line('a lone sender, with IP multicast', 'links/multicast/{}:rate'),
+    ])
+
+
+def sizes(figures):
+    columns = {'16,000 B': 16000, '64,000 B': 64000, '128,000 B': 128000, '256,000 B': 256000,
+               '1 MiB': 1 << 20}
+    return grid(figures, 'MB/s, many senders', columns, [
+        Line('16 simulated nodes, 10 Gbit/s', 'sizes/all/{}:mbytes'),
+        Line('8 nodes in a guest, 100 Mbit/s', 'shaped/total/{}:mbytes'),
+    ])
+
+
+def incast(figures):
+    patterns = {'star': 'all to one', 'unicast': 'all to all', 'multicast': 'IP multicast'}
+    buffers = {128: '128 KiB', 4096: '4 MiB'}
+    columns = {f'{nodes} nodes': nodes for nodes in (8, 16, 32, 64)}
+    return grid(figures, 'payload, % of a link', columns, [
+        Line(f'{label}, {mbit // 1000} Gbit/s, {buffer}',
+             f'incast/{pattern}-{mbit}-{kib}/{{}}:mbytes', 100 * 8 / mbit)
+        for pattern, label in patterns.items()
+        for mbit in (1000, 10000)
+        for kib, buffer in buffers.items()
     ])
 
 
@@ -151,11 +173,19 @@ def large(figures):
 
 
 def quicksilver(figures):
-    return grid(figures, '100 Mbit/s, IP multicast', {'payload, % of the link': 'rate'}, [
-        Line('192 nodes, 1 group', 'quicksilver/1/192:{}', LINK_PERCENT),
-        Line('32 nodes, 1 group', 'quicksilver/1/32:{}', LINK_PERCENT),
-        Line('32 nodes, 1,024 groups', 'quicksilver/1024/32:{}', LINK_PERCENT),
-        Line('32 nodes, 8,192 groups', 'quicksilver/8192/32:{}', LINK_PERCENT),
+    columns = {'payload, % of the link': 'rate'}
+    cases = {
+        '1-all/192': '192 nodes, a group on all',
+        '1-189/192': '192 nodes, a group on 189',
+        '1-all/64': '64 nodes, a group on all',
+        '1-56/64': '64 nodes, a group on 56',
+        '200-all/32': '32 nodes, 200 groups on all',
+        '200-90%/32': '32 nodes, 200 groups, each on a random 90 %',
+        '1024-all/67': '67 nodes, 1,024 groups on all',
+        '8192-all/67': '67 nodes, 8,192 groups on all',
+    }
+    return grid(figures, '100 Mbit/s, IP multicast', columns, [
+        Line(label, f'quicksilver/{case}:{{}}', LINK_PERCENT) for case, label in cases.items()
     ])
 
 
@@ -171,6 +201,7 @@ def summary(figures):
 
 
 # The tables that the benchmark prints, under the names by which the documents ask for them.
+# The targets are for developers, and are in no document.
 TABLES = {
     'floods': floods,
     'trips': trips,
@@ -181,6 +212,8 @@ TABLES = {
     'state': state,
     'libcpg': libcpg,
     'links': links,
+    'sizes': sizes,
+    'incast': incast,
     'large': large,
     'quicksilver': quicksilver,
     'cliffs': sweep.cliffs,
