@@ -57,7 +57,7 @@ fi
 
 if [[ " $PARTS " == *' scale '* ]]; then
 	bench=$(dirname "$0")/scale/bench.sh
-	[ -n "$(LIST=1 "$bench")" ] || fail "ROWS matches no whole name SERIES/CASE/X of the part scale:
+	[ -n "$(LIST=1 "$bench")" ] || fail "ROWS matches no name SERIES/CASE/X of the part scale:
 $(LIST=1 ROWS='' "$bench" | summary)"
 fi
 
