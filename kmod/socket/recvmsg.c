@@ -135,20 +135,20 @@ bool gsk_recv_ready(struct gsk_sock *gsk)
 }
 
 /*
- * Classify the next read and get its record. If @pin, the caller holds rd_lock,
- * and must call gsk_recv_done() unless the result is GSK_RECV_NONE.
+ * Classify the next read and get its record. The caller holds rd_lock, and must
+ * call gsk_recv_done() unless the result is GSK_RECV_NONE.
  */
-static __always_inline enum gsk_recv_kind
-gsk_recv_peek(struct gsk_sock *gsk, struct gpe_rec **rec, bool pin)
+static __always_inline enum gsk_recv_kind gsk_recv_peek(struct gsk_sock *gsk,
+							struct gpe_rec **rec)
 {
 	enum gsk_recv_kind kind;
 
 	spin_lock_bh(&gsk->gn->lock);
 	*rec = gsk_queue_peek(gsk);
 	kind = gsk_recv_classify(gsk, *rec);
-	if (pin && kind == GSK_RECV_SAME_VIEW)
+	if (kind == GSK_RECV_SAME_VIEW)
 		gsk->rxq.view_repeated = gpe_view_get(gsk->rxq.view);
-	if (pin && (gsk_recv_dequeues(kind) || kind == GSK_RECV_RESUMED))
+	if (gsk_recv_dequeues(kind) || kind == GSK_RECV_RESUMED)
 		gsk_queue_read_begin(gsk, *rec);
 	else if (kind == GSK_RECV_NONE)
 		gsk_slow_wait_begin(gsk);
@@ -795,6 +795,60 @@ static int gsk_recv_error(enum gsk_recv_kind kind)
 	}
 }
 
+/*
+ * Take rd_lock, which serialises readers while one record is copied, and begin the next
+ * read. Return 0 with the lock held, or else -EAGAIN or the error for a signal.
+ */
+static __always_inline int gsk_recv_try_begin(struct gsk_sock *gsk, long timeo,
+					      enum gsk_recv_kind *kind,
+					      struct gpe_rec **rec)
+{
+	if (mutex_lock_interruptible(&gsk->rd_lock))
+		return sock_intr_errno(timeo);
+
+	*kind = gsk_recv_peek(gsk, rec);
+	if (*kind != GSK_RECV_NONE)
+		return 0;
+
+	mutex_unlock(&gsk->rd_lock);
+	return -EAGAIN;
+}
+
+/*
+ * Like gsk_recv_try_begin(), but wait for up to @timeo jiffies.
+ *
+ * Each attempt takes the node lock, so there is only one before a sleep and one after
+ * it. The reader is on the wait queue throughout, and wait_woken() does not sleep if a
+ * wake-up has come since the previous call. Thus no wake-up is lost.
+ */
+static int gsk_recv_begin(struct gsk_sock *gsk, long timeo,
+			  enum gsk_recv_kind *kind, struct gpe_rec **rec)
+{
+	DEFINE_WAIT_FUNC(wait, woken_wake_function);
+	int err;
+
+	/* A reader that is unlikely to sleep saves the work for the wait queue. */
+	if (!timeo || READ_ONCE(gsk->rxq.len)) {
+		err = gsk_recv_try_begin(gsk, timeo, kind, rec);
+		if (err != -EAGAIN || !timeo)
+			return err;
+	}
+
+	add_wait_queue(sk_sleep(&gsk->sk), &wait);
+	for (;;) {
+		err = gsk_recv_try_begin(gsk, timeo, kind, rec);
+		if (err != -EAGAIN || !timeo)
+			break;
+		if (signal_pending(current)) {
+			err = sock_intr_errno(timeo);
+			break;
+		}
+		timeo = wait_woken(&wait, TASK_INTERRUPTIBLE, timeo);
+	}
+	remove_wait_queue(sk_sleep(&gsk->sk), &wait);
+	return err;
+}
+
 /* Wait until something can be read, and copy it out. Return as recvmsg(). */
 static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 			 int flags)
@@ -803,32 +857,11 @@ static int gsk_recv_wait(struct gsk_sock *gsk, struct msghdr *msg, size_t len,
 	bool consume = !(flags & MSG_PEEK);
 	enum gsk_recv_kind kind;
 	struct gpe_rec *rec;
-	long left;
 	int ret;
 
-	for (;;) {
-		/* rd_lock serialises readers while one record is copied. */
-		if (mutex_lock_interruptible(&gsk->rd_lock))
-			return sock_intr_errno(timeo);
-		kind = gsk_recv_peek(gsk, &rec, true);
-		if (kind != GSK_RECV_NONE)
-			break;
-		mutex_unlock(&gsk->rd_lock);
-
-		if (!timeo)
-			return -EAGAIN;
-		left = wait_event_interruptible_timeout(
-			*sk_sleep(&gsk->sk),
-			gsk_recv_peek(gsk, &rec, false) != GSK_RECV_NONE,
-			timeo);
-		if (left < 0)
-			return sock_intr_errno(timeo);
-		if (!left)
-			return -EAGAIN;
-
-		/* Another reader may take the record first. */
-		timeo = left;
-	}
+	ret = gsk_recv_begin(gsk, timeo, &kind, &rec);
+	if (ret)
+		return ret;
 
 	msg->msg_namelen = 0;
 	if (kind == GSK_RECV_RECORD && rec->type == GPE_REC_MSG)
@@ -882,7 +915,7 @@ int gsk_recv_next_len(struct gsk_sock *gsk)
 
 	if (mutex_lock_interruptible(&gsk->rd_lock))
 		return -ERESTARTSYS;
-	kind = gsk_recv_peek(gsk, &rec, true);
+	kind = gsk_recv_peek(gsk, &rec);
 	if (kind != GSK_RECV_NONE) {
 		len = gsk_recv_len(gsk, kind, rec);
 		gsk_recv_done(gsk, kind, rec, false);
