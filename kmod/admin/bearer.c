@@ -27,8 +27,8 @@ static void gsk_bearer_close(struct gsk_bearer *brr)
 {
 	struct gsk_net *gn = brr->gn;
 
-	gsk_udp_close(&brr->mcast_sock);
-	gsk_udp_close(&brr->ucast_sock);
+	gsk_udp_mcast_close(brr);
+	gsk_udp_ucast_close(brr);
 	gsk_udp_unguard(brr);
 
 	spin_lock_bh(&gn->lock);
@@ -101,6 +101,23 @@ static int gsk_dev_index(struct net *net, const char *name)
 }
 
 /*
+ * Move @brr to the device @ifindex, which has replaced its previous one. This takes new
+ * sockets, because a socket that changes its device leaves its SO_REUSEPORT group.
+ */
+static void gsk_bearer_rebind(struct gsk_bearer *brr, int ifindex)
+{
+	if (gsk_udp_ucast_open(brr, ifindex, NULL))
+		return;
+	WRITE_ONCE(brr->bound, ifindex);
+
+	/* Discovery has to start again, since it sets an option of the sending socket. */
+	gsk_udp_mcast_close(brr);
+
+	/* Forget the routes through the old device. */
+	gsk_peers_quiesce(brr->gn->bearers);
+}
+
+/*
  * Follow the device and the address of @brr. If a socket cannot be bound or opened,
  * the next change tries again.
  */
@@ -112,11 +129,8 @@ static void gsk_bearer_follow(struct gsk_bearer *brr)
 	u32 state;
 
 	/* A device that was deleted and created again has a new index. */
-	if (bound && bound != brr->bound) {
-		gsk_udp_rebind(brr, bound);
-		/* Forget the routes through the old device. */
-		gsk_peers_quiesce(brr->gn->bearers);
-	}
+	if (bound && bound != brr->bound)
+		gsk_bearer_rebind(brr, bound);
 
 	state = gsk_addr_state(net, &brr->addr, brr->bound);
 	WRITE_ONCE(brr->state, state);
@@ -127,8 +141,8 @@ static void gsk_bearer_follow(struct gsk_bearer *brr)
 	if (state != GSOCK_BEARER_STATE_REMOVED)
 		mcast_ifindex = gsk_addr_ifindex(brr);
 	if (mcast_ifindex != brr->ifindex)
-		gsk_udp_close(&brr->mcast_sock);
-	if (mcast_ifindex && !rcu_access_pointer(brr->mcast_sock.sk))
+		gsk_udp_mcast_close(brr);
+	if (mcast_ifindex && !gsk_udp_mcast_is_open(brr))
 		gsk_udp_mcast_open(brr, mcast_ifindex, NULL);
 }
 
@@ -194,7 +208,7 @@ static int gsk_bearer_open(struct gsk_bearer *brr, bool discover,
 {
 	int err;
 
-	err = gsk_udp_open(&brr->ucast_sock, &brr->addr, brr->bound, extack);
+	err = gsk_udp_ucast_open(brr, brr->bound, extack);
 	if (err)
 		goto err_close;
 
@@ -253,7 +267,6 @@ int gsk_bearer_add(struct gsk_net *gn, const struct gsk_addr *addr,
 	}
 
 	brr->addr = *addr;
-	WRITE_ONCE(brr->ucast_sock.rx.local_hash, gsk_addr_hash(addr));
 	strscpy(brr->dev_name, dev, sizeof(brr->dev_name));
 	brr->bound = bound;
 	brr->state = gsk_addr_state(gn->net, addr, bound);

@@ -135,7 +135,7 @@ bool gsk_auth_next(struct gsk_net *gn, const struct gsk_addr *from,
 		else
 			gsk_inc_stat(gn, GPE_CNT_DROP_PLAIN);
 
-		WRITE_ONCE(rx->last_forged, jiffies);
+		gsk_auth_set_forged(rx);
 		if (__ratelimit(&b->rejected_ratelimit))
 			gsk_auth_record(gn, from, skb, rx, reason, true);
 
@@ -177,6 +177,6 @@ bool gsk_auth_unknown_source(struct gsk_net *gn, const struct sk_buff *skb,
 
 	/* A copy costs as much as a forgery, and no window limits either. */
 	if (rx->key_id && reason != GSOCK_REJECT_REASON_KEY)
-		WRITE_ONCE(rx->last_forged, jiffies);
+		gsk_auth_set_forged(rx);
 	return !reason && rx->key_id;
 }

@@ -15,6 +15,13 @@
  */
 #define GSK_AUTH_BUDGET (4 * GSK_LOCK_BUDGET)
 
+/* Record that the current datagram was forged, or may have been replayed. */
+static inline void gsk_auth_set_forged(struct gsk_rx_state *rx)
+{
+	WRITE_ONCE(rx->last_forged, jiffies);
+	rx->forged = true;
+}
+
 /* Return true if a datagram of the last second was forged, or may have been replayed. */
 static inline bool gsk_auth_recently_forged(const struct gsk_rx_state *rx)
 {

@@ -18,6 +18,8 @@
 struct netlink_ext_ack;
 
 #define GSK_BEARERS_MAX GPE_BEARERS_MAX
+/* Maximum number of unicast sockets of a bearer; see udp_share.c. */
+#define GSK_UDP_SOCKS_MAX 8
 /* Maximum number of addresses of one node in a netlink request. */
 #define GSK_PEER_ADDRS_MAX 8
 /* Maximum discovered nodes that a bearer queues; others are found again. */
@@ -57,18 +59,18 @@ static inline bool gsk_addr_equal(const struct gsk_addr *a,
  * @seg: length of each of its datagrams; the last one may be shorter
  * @key_id: key of the datagram at @off, once gsk_auth_next() has accepted it
  * @buf: private copy of the packet's bytes from offset @base to @opened, which
- *	are authentic and decrypted. GSK_AUTH_BUF bytes, allocated when the socket
- *	is first opened
+ *	are authentic and decrypted. GSK_AUTH_BUF bytes
  * @base: see @buf
  * @opened: see @buf; at most @off if no such datagram is left
  * @cost: work for the recent authentic packets: opening them, and gsk_net.cost
  * @auth_cost: work for authentication in this call, see GSK_AUTH_BUDGET
  * @last_forged: jiffies of the last datagram that was forged or may have been
  *	replayed; other CPUs read it
- * @local_hash: gsk_addr_hash() of the bearer
+ * @local_hash: gsk_addr_hash() of the bearer, or 0 for the multicast socket
  * @src_hash: gsk_addr_hash() of the current source, if that is not a peer
  * @by_mcast: the socket is bound to a multicast address
  * @congested: the socket has a backlog, so best-effort datagrams are dropped
+ * @forged: @last_forged was set since gsk_udp_forgery_begin() cleared this flag
  * @fresh: result of gsk_run_rx(), see struct gpe_ev_packet
  * @newest: likewise
  * @discovered: likewise
@@ -88,6 +90,7 @@ struct gsk_rx_state {
 	u64 src_hash;
 	bool by_mcast;
 	bool congested;
+	bool forged;
 	bool fresh;
 	bool newest;
 	bool discovered;
@@ -97,10 +100,12 @@ struct gsk_rx_state {
 struct gsk_bearer;
 
 /**
- * struct gsk_udp - a UDP socket of a bearer
- * @brr: the bearer that embeds this structure
+ * struct gsk_udp - a slot for a UDP socket of a bearer; freed only with its node
+ * @brr: the bearer
  * @sk: NULL if closed; written under cfg_lock. A softirq may continue to use a
  *	closed socket, which is freed after a grace period
+ * @shares: the bearer has further unicast sockets, with which this one shares the
+ *	receive buffer and the forgery budget; written under cfg_lock, read without it
  * @rx_pending: sk_data_ready() calls since the queue was last seen empty. If
  *	not 0, a CPU is draining the queue or @rx_work will, even if @sk is
  *	replaced
@@ -111,17 +116,21 @@ struct gsk_bearer;
  * @rx: receive progress. This field and the following ones belong to the CPU
  *	that drains the queue
  * @rx_budget_start: the jiffy to which @rx.cost applies
+ * @rx_pause_end: the forgery budget allows no packet before this time, in ns of
+ *	CLOCK_MONOTONIC; or 0
  * @rx_skb: a partly processed GSO packet, or NULL
  */
 struct gsk_udp {
 	struct gsk_bearer *brr;
 	struct sock __rcu *sk;
+	bool shares;
 	atomic_t rx_pending;
 	struct delayed_work rx_work;
 	struct gsk_fallback rx_fallback;
 	int rx_deferred;
 	struct gsk_rx_state rx;
 	unsigned long rx_budget_start;
+	u64 rx_pause_end;
 	struct sk_buff *rx_skb;
 };
 
@@ -256,7 +265,12 @@ struct gsk_peer {
 /**
  * struct gsk_bearer - a local address with its sockets
  * @gn: the node
- * @ucast_sock: the unicast socket; the slot is free while that is closed
+ * @tx_sk: the socket of @ucast_socks[0], which also transmits; NULL while the bearer's
+ *	slot is free. Written under cfg_lock
+ * @ucast_socks: receive the unicasts to @addr. An entry is NULL until it is first
+ *	needed, and is then set under cfg_lock, with release semantics
+ * @forgeries_end: when one processor would have finished with all forgeries that
+ *	@ucast_socks have processed, in ns of CLOCK_MONOTONIC
  * @guard: reserves the port; shared by the bearers with that port; under cfg_lock
  * @addr: local address
  * @dev_name: the device or VRF to which the bearer is bound, or ""
@@ -266,27 +280,29 @@ struct gsk_peer {
  * @ifindex: the device that has or last had @addr, if discovery is on, which is
  *	while @mcast_peer is in use; written under cfg_lock, read without it
  * @mcast_sock: receives the announcements and streams of other nodes; closed
- *	while @addr is removed
+ *	while @addr is removed, and NULL until it is first needed; under cfg_lock
  * @mcast_peer: the multicast group, as destination of this node's multicasts
  * @discovered: nodes for the worker to add as peers; under gn->lock
  */
 struct gsk_bearer {
 	struct gsk_net *gn;
-	struct gsk_udp ucast_sock;
+	struct sock __rcu *tx_sk;
+	struct gsk_udp *ucast_socks[GSK_UDP_SOCKS_MAX];
+	atomic64_t forgeries_end;
 	struct socket *guard;
 	struct gsk_addr addr;
 	char dev_name[IFNAMSIZ];
 	int bound;
 	u32 state;
 	int ifindex;
-	struct gsk_udp mcast_sock;
+	struct gsk_udp *mcast_sock;
 	struct gsk_peer mcast_peer;
 	DECLARE_KFIFO(discovered, struct gsk_addr, GSK_DISCOVERED_MAX);
 };
 
 static inline bool gsk_bearer_used(const struct gsk_bearer *brr)
 {
-	return rcu_access_pointer(brr->ucast_sock.sk);
+	return rcu_access_pointer(brr->tx_sk);
 }
 
 /**

@@ -222,8 +222,6 @@ struct gsk_bearers *gsk_bearers_new(struct gsk_net *gn)
 		struct gsk_bearer *brr = &b->bearer[i];
 
 		brr->gn = gn;
-		brr->ucast_sock.brr = brr;
-		brr->mcast_sock.brr = brr;
 		INIT_KFIFO(brr->discovered);
 		gsk_peer_init(&brr->mcast_peer);
 	}

@@ -10,7 +10,8 @@
  * sk_data_ready() drains the queue in softirq context. It may be called under a
  * lock that UDP sockets share, so nothing here may wait for another socket.
  *
- * A bearer's guard is a wildcard socket that only reserves the port.
+ * A bearer has several unicast sockets, which processors drain in parallel; see
+ * udp_share.c. Its guard is a wildcard socket that only reserves the port.
  *
  * A packet is an skb, which may hold several datagrams. A datagram is fresh if
  * it shows the engine that the peer is alive, which a replay does not. Three
@@ -28,16 +29,14 @@
 #include "transport/mcast.h"
 #include "transport/udp_mem.h"
 #include "transport/udp_rx.h"
+#include "transport/udp_share.h"
 #include "compat/udp.h"
 
-#define GSK_UDP_RCVBUF (8 << 20)
 /*
  * Backlog above which best-effort messages are dropped unprocessed. They have
  * no flow control, so they could fill the queue and displace all heartbeats.
  */
-#define GSK_UDP_CONGESTED (GSK_UDP_RCVBUF / 16)
-/* Backlog above which a flooded queue is discarded; see gsk_udp_shed(). */
-#define GSK_UDP_SHED (GSK_UDP_RCVBUF / 8 * 7)
+#define GSK_UDP_CONGESTED (GSK_UDP_RCVBUF_MIN / 2)
 /* Maximum number of packets processed in one softirq call. */
 #define GSK_RX_BUDGET 64
 
@@ -89,7 +88,7 @@ static void gsk_udp_rejected(struct gsk_udp *udp, const struct gsk_addr *from,
 	struct gsk_rx_state *rx = &udp->rx;
 
 	gsk_auth_identify(gn, from, skb, rx, false);
-	if (udp != &udp->brr->mcast_sock) {
+	if (!rx->by_mcast) {
 		gsk_udp_unknown_source(gn, rx, from, skb);
 		return;
 	}
@@ -126,7 +125,7 @@ static void gsk_udp_accepted(struct gsk_udp *udp, struct gsk_peer *peer,
 	/* A replayed datagram must not influence how this node sends. */
 	if (!rx->fresh) {
 		if (rx->key_id && !rx->newest)
-			WRITE_ONCE(rx->last_forged, jiffies);
+			gsk_auth_set_forged(rx);
 		return;
 	}
 
@@ -134,7 +133,7 @@ static void gsk_udp_accepted(struct gsk_udp *udp, struct gsk_peer *peer,
 		WRITE_ONCE(peer->last_rx_mcast, jiffies);
 
 	/* The peer knows this bearer, which thus qualifies as a source address. */
-	if (udp == &udp->brr->ucast_sock && !test_bit(nr, &peer->rx_bearers))
+	if (!rx->by_mcast && !test_bit(nr, &peer->rx_bearers))
 		set_bit(nr, &peer->rx_bearers);
 }
 
@@ -181,7 +180,6 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 	 * By multicast, take streams only from peers that are up. From others take a
 	 * HELLO, which may be the last datagram behind those of a stream.
 	 */
-	rx->by_mcast = udp == &udp->brr->mcast_sock;
 	if (rx->by_mcast && !(peer && READ_ONCE(peer->up))) {
 		rx->off = rounddown(skb->len - 1, rx->seg);
 		if (gsk_udp_has_flag(skb, rx->off, GPE_CLEAR_MCAST))
@@ -229,7 +227,13 @@ static bool gsk_udp_packet(struct gsk_udp *udp, struct sk_buff *skb)
 /* Process a packet and free it, or keep the remainder for @udp->rx_work. */
 static void gsk_udp_consume(struct gsk_udp *udp, struct sk_buff *skb)
 {
-	if (gsk_udp_packet(udp, skb)) {
+	u64 start = gsk_udp_forgery_begin(udp);
+	bool remains = gsk_udp_packet(udp, skb);
+
+	if (unlikely(start))
+		gsk_udp_forgery_end(udp, start);
+
+	if (remains) {
 		udp->rx_skb = skb;
 		return;
 	}
@@ -250,9 +254,9 @@ static void gsk_udp_count_drop(struct sock *sk, int mib)
 
 /*
  * Process queued packets. Return true if the queue is empty, false if *@budget,
- * GSK_LOCK_BUDGET or GSK_AUTH_BUDGET ran out. Read from the current socket of
- * @udp, which may have replaced the one whose callback led here: while rx_pending
- * is not 0, the callback of the new socket leaves its packets to this call.
+ * GSK_LOCK_BUDGET, GSK_AUTH_BUDGET or the forgery budget ran out. Read from the current
+ * socket of @udp, which may have replaced the one whose callback led here: while
+ * rx_pending is not 0, the callback of the new socket leaves its packets to this call.
  */
 static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 {
@@ -260,13 +264,15 @@ static bool gsk_udp_drain(struct gsk_udp *udp, int *budget)
 	struct sk_buff *skb;
 	int off, err;
 
+	if (gsk_udp_paused(udp))
+		return false;
 	if (udp->rx_skb)
 		gsk_udp_consume(udp, udp->rx_skb);
 	if (!sk)
 		return !udp->rx_skb;
 
 	while (*budget && udp->rx.cost < GSK_LOCK_BUDGET &&
-	       udp->rx.auth_cost < GSK_AUTH_BUDGET) {
+	       udp->rx.auth_cost < GSK_AUTH_BUDGET && !udp->rx_pause_end) {
 		/* This is much cheaper than a failing __skb_recv_udp(). */
 		if (skb_queue_empty_lockless(&udp_sk(sk)->reader_queue) &&
 		    skb_queue_empty_lockless(&sk->sk_receive_queue))
@@ -326,7 +332,7 @@ static void gsk_udp_shed(struct gsk_udp *udp)
 	int left = GSK_UDP_RCVBUF / SKB_TRUESIZE(0), off = 0, err;
 	struct sk_buff *skb;
 
-	if (!sk || sk_rmem_alloc_get(sk) < GSK_UDP_SHED)
+	if (!sk || sk_rmem_alloc_get(sk) < READ_ONCE(sk->sk_rcvbuf) / 8 * 7)
 		return;
 
 	/* The flood goes on meanwhile, so discard no more than the queue can hold. */
@@ -345,13 +351,14 @@ static void gsk_udp_shed(struct gsk_udp *udp)
 static void gsk_udp_defer(struct gsk_udp *udp)
 {
 	bool flooded = gsk_udp_flooded(udp);
+	unsigned long delay = flooded || udp->rx_pause_end ? 1 : 0;
 
 	if (flooded)
 		gsk_udp_shed(udp);
 
 	/* Pairs with xchg() in gsk_udp_rx_resume(). */
 	smp_store_release(&udp->rx_deferred, 1);
-	queue_delayed_work(gsk_wq, &udp->rx_work, flooded ? 1 : 0);
+	queue_delayed_work(gsk_wq, &udp->rx_work, delay);
 	gsk_fallback_arm(&udp->rx_fallback);
 }
 
@@ -413,6 +420,10 @@ static void gsk_udp_ready(struct sock *sk)
 	rcu_read_lock();
 	udp = rcu_dereference_sk_user_data(sk);
 	if (udp) {
+		/* Below this backlog, even the smallest buffer has room. */
+		if (sk_rmem_alloc_get(sk) > GSK_UDP_CONGESTED)
+			gsk_udp_share_rcvbuf(udp, sk);
+
 		if (atomic_fetch_inc(&udp->rx_pending) == 0)
 			gsk_udp_rx(udp);
 		else if (gsk_udp_flooded(udp))
@@ -423,42 +434,75 @@ static void gsk_udp_ready(struct sock *sk)
 
 /* ---- open and close, under cfg_lock ---- */
 
-static void gsk_udp_stop_one(struct gsk_udp *udp)
+/*
+ * Allocate a slot for a socket of @brr. Return NULL if out of memory. This is not
+ * inlined, so that fault injection covers the allocations of all slots at once.
+ */
+static noinline struct gsk_udp *gsk_udp_alloc(struct gsk_bearer *brr,
+					      bool mcast)
 {
-	if (udp->rx.buf)
-		gsk_fallback_stop(&udp->rx_fallback);
+	struct gsk_udp *udp = kzalloc(sizeof(*udp), GFP_KERNEL_ACCOUNT);
+
+	if (!udp)
+		return NULL;
+
+	udp->rx.buf = kvmalloc(GSK_AUTH_BUF, GFP_KERNEL_ACCOUNT);
+	if (!udp->rx.buf) {
+		kfree(udp);
+		return NULL;
+	}
+
+	udp->brr = brr;
+	udp->rx.by_mcast = mcast;
+	INIT_DELAYED_WORK(&udp->rx_work, gsk_udp_rx_work);
+	gsk_fallback_setup(&udp->rx_fallback, brr->gn->net,
+			   gsk_udp_rx_fallback);
+	return udp;
+}
+
+/* Call @fn for each slot that a bearer of @b has allocated. */
+static void gsk_udp_for_each(struct gsk_bearers *b,
+			     void (*fn)(struct gsk_udp *udp))
+{
+	struct gsk_bearer *brr;
+	int i;
+
+	for (brr = b->bearer; brr < b->bearer + GSK_BEARERS_MAX; brr++) {
+		for (i = 0; i < GSK_UDP_SOCKS_MAX; i++)
+			if (brr->ucast_socks[i])
+				fn(brr->ucast_socks[i]);
+		if (brr->mcast_sock)
+			fn(brr->mcast_sock);
+	}
+}
+
+static void gsk_udp_stop_fallback(struct gsk_udp *udp)
+{
+	gsk_fallback_stop(&udp->rx_fallback);
 }
 
 /* Stop the fallbacks of the transport, a grace period before gsk_udp_exit(). */
 void gsk_udp_stop(struct gsk_bearers *b)
 {
-	int i;
-
 	gsk_fallback_stop(&b->tx_fallback);
-	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		gsk_udp_stop_one(&b->bearer[i].ucast_sock);
-		gsk_udp_stop_one(&b->bearer[i].mcast_sock);
-	}
+	gsk_udp_for_each(b, gsk_udp_stop_fallback);
 }
 
-static void gsk_udp_exit_one(struct gsk_udp *udp)
+static void gsk_udp_free(struct gsk_udp *udp)
 {
-	if (!udp->rx.buf)
-		return;
 	cancel_delayed_work_sync(&udp->rx_work);
 	kfree_skb(udp->rx_skb);
 	kvfree(udp->rx.buf);
+	kfree(udp);
 }
 
-/* Stop deferred receiving. All sockets were closed at least a grace period ago. */
+/*
+ * Stop deferred receiving, and free the slots. All sockets were closed at least a grace
+ * period ago. Only the callback of an open socket looks at other slots than its own.
+ */
 void gsk_udp_exit(struct gsk_bearers *b)
 {
-	int i;
-
-	for (i = 0; i < GSK_BEARERS_MAX; i++) {
-		gsk_udp_exit_one(&b->bearer[i].ucast_sock);
-		gsk_udp_exit_one(&b->bearer[i].mcast_sock);
-	}
+	gsk_udp_for_each(b, gsk_udp_free);
 }
 
 static int gsk_udp_setopt(struct socket *sock, int level, int name, int val)
@@ -520,24 +564,25 @@ static void gsk_udp_release(struct socket *sock)
 }
 
 /*
- * Create a UDP socket that belongs to root, whoever the caller is. Sockets of one
- * user can share a port, so the caller could otherwise bind beside the guard.
+ * Create a UDP socket that belongs to no user. The sockets of one user can share a port
+ * by SO_REUSEPORT. A process of the owner could thus bind beside the guard, or join a
+ * bearer's sockets and steer their packets to itself, and would need no capability.
  */
 static int gsk_udp_create(struct net *net, int family, struct socket **sock)
 {
-	struct cred *root = prepare_creds();
+	struct cred *no_user = prepare_creds();
 	const struct cred *old;
 	int err;
 
-	if (!root)
+	if (!no_user)
 		return -ENOMEM;
-	root->fsuid = GLOBAL_ROOT_UID;
+	no_user->fsuid = INVALID_UID;
 
-	old = override_creds(root);
+	old = override_creds(no_user);
 	err = sock_create_kern(net, family, SOCK_DGRAM, IPPROTO_UDP, sock);
 	revert_creds(old);
 
-	put_cred(root);
+	put_cred(no_user);
 	return err;
 }
 
@@ -545,8 +590,7 @@ static int gsk_udp_create(struct net *net, int family, struct socket **sock)
  * Bind a new socket of @brr to @addr, and to the device @ifindex unless that is 0.
  *
  * Two sockets share a port only if both have SO_REUSEPORT when the second is bound.
- * The guard gets the option after its bind, so it fails if anyone has the port. The
- * others lose it after theirs, so nothing can be bound to their addresses.
+ * The guard gets the option after its bind, so it fails if anyone has the port.
  */
 static int gsk_udp_bind(struct gsk_bearer *brr, struct socket *sock,
 			const struct gsk_addr *addr, int ifindex)
@@ -561,9 +605,14 @@ static int gsk_udp_bind(struct gsk_bearer *brr, struct socket *sock,
 			return err;
 	}
 
-	/* An address in duplicate address detection needs IPV6_FREEBIND. */
-	if (brr->state == GSOCK_BEARER_STATE_TENTATIVE) {
-		err = gsk_udp_setopt(sock, SOL_IPV6, IPV6_FREEBIND, 1);
+	/*
+	 * The address may be in duplicate address detection. If the bearer exists
+	 * already, its new device may not have the address yet. The option of IPv4
+	 * serves both families.
+	 */
+	if (brr->state == GSOCK_BEARER_STATE_TENTATIVE ||
+	    gsk_bearer_used(brr)) {
+		err = gsk_udp_setopt(sock, SOL_IP, IP_FREEBIND, 1);
 		if (err)
 			return err;
 	}
@@ -574,11 +623,7 @@ static int gsk_udp_bind(struct gsk_bearer *brr, struct socket *sock,
 			return err;
 	}
 
-	err = gsk_udp_bind_to(sock, addr);
-	if (err)
-		return err;
-
-	return gsk_udp_setopt(sock, SOL_SOCKET, SO_REUSEPORT, 0);
+	return gsk_udp_bind_to(sock, addr);
 }
 
 /*
@@ -595,6 +640,9 @@ static int gsk_udp_socket(struct gsk_bearer *brr, const struct gsk_addr *addr,
 	if (err)
 		return err;
 	gsk_udp_mem_exempt((*sock)->sk);
+
+	/* Softirqs may still use the socket after gsk_udp_close(). */
+	sock_set_flag((*sock)->sk, SOCK_RCU_FREE);
 
 	err = gsk_udp_bind(brr, *sock, addr, ifindex);
 	if (err)
@@ -733,59 +781,23 @@ static void gsk_udp_explain(int err, struct netlink_ext_ack *extack)
 		NL_SET_ERR_MSG(extack, "cannot open a UDP socket");
 }
 
-/* Open @udp at @addr, bound to the device @ifindex unless that is 0. */
-int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
-		 struct netlink_ext_ack *extack)
-{
-	struct socket *sock;
-	int err;
-
-	/* The first socket of a slot sets up what lasts until gsk_udp_exit(). */
-	if (!udp->rx.buf) {
-		udp->rx.buf = kvmalloc(GSK_AUTH_BUF, GFP_KERNEL_ACCOUNT);
-		if (!udp->rx.buf)
-			return -ENOMEM;
-		INIT_DELAYED_WORK(&udp->rx_work, gsk_udp_rx_work);
-		gsk_fallback_setup(&udp->rx_fallback, udp->brr->gn->net,
-				   gsk_udp_rx_fallback);
-	}
-
-	err = gsk_udp_guard(udp->brr);
-	if (!err)
-		err = gsk_udp_socket(udp->brr, addr, ifindex, &sock);
-	if (err) {
-		gsk_udp_explain(err, extack);
-		return err;
-	}
-
-	/* Softirqs may still use the socket after gsk_udp_close(). */
-	sock_set_flag(sock->sk, SOCK_RCU_FREE);
-
-	/* Publish the socket before the callback, which reads from it. */
-	rcu_assign_pointer(udp->sk, sock->sk);
-	gsk_udp_setup(udp, sock);
-
-	/* Process packets that arrived before the callback was set. */
-	local_bh_disable();
-	gsk_udp_ready(sock->sk);
-	local_bh_enable();
-	return 0;
-}
-
+/* Return the socket of the slot @udp, or NULL if there is no such slot or socket. */
 static struct sock *gsk_udp_sk(const struct gsk_udp *udp)
 {
+	if (!udp)
+		return NULL;
 	return rcu_dereference_protected(
 		udp->sk, lockdep_is_held(&udp->brr->gn->cfg_lock));
 }
 
 /*
- * Close the socket. Unlike udp_tunnel_sock_release(), do not wait for a grace
- * period: this runs in netlink requests and in namespace exit, which would
+ * Close the socket of @udp, if any. Unlike udp_tunnel_sock_release(), do not wait for
+ * a grace period: this runs in netlink requests and in namespace exit, which would
  * delay other namespaces. A softirq may continue to use @sk, which is
  * SOCK_RCU_FREE, and @udp, which lives as long as the namespace. It never uses
  * the struct socket.
  */
-void gsk_udp_close(struct gsk_udp *udp)
+static void gsk_udp_close(struct gsk_udp *udp)
 {
 	struct sock *sk = gsk_udp_sk(udp);
 
@@ -796,6 +808,123 @@ void gsk_udp_close(struct gsk_udp *udp)
 	gsk_udp_release(sk->sk_socket);
 }
 
+/* Give the bound @sock to the closed slot @udp, and start to receive. */
+static void gsk_udp_start(struct gsk_udp *udp, struct socket *sock)
+{
+	/* Publish the socket before the callback, which reads from it. */
+	rcu_assign_pointer(udp->sk, sock->sk);
+	gsk_udp_setup(udp, sock);
+
+	/* Process packets that arrived before the callback was set. */
+	local_bh_disable();
+	gsk_udp_ready(sock->sk);
+	local_bh_enable();
+}
+
+/* Ensure that the slot *@udp of @brr exists. Return 0 or -ENOMEM. */
+static int gsk_udp_need_slot(struct gsk_bearer *brr, struct gsk_udp **udp)
+{
+	/* Pairs with smp_load_acquire() in gsk_udp_backlog(). */
+	if (!*udp)
+		smp_store_release(udp,
+				  gsk_udp_alloc(brr, udp == &brr->mcast_sock));
+	return *udp ? 0 : -ENOMEM;
+}
+
+/* Fill @socks with the @n sockets of an SO_REUSEPORT group for @brr: all, or none. */
+static int gsk_udp_ucast_sockets(struct gsk_bearer *brr, int ifindex,
+				 struct socket **socks, int n)
+{
+	int i, err;
+
+	for (i = 0; i < n; i++) {
+		err = gsk_udp_socket(brr, &brr->addr, ifindex, &socks[i]);
+		if (err)
+			goto err_release;
+	}
+
+	if (n > 1) {
+		err = gsk_udp_steer(socks[0]->sk, n);
+		if (err)
+			goto err_release;
+	}
+	return 0;
+
+err_release:
+	while (i--)
+		gsk_udp_release(socks[i]);
+	return err;
+}
+
+/**
+ * gsk_udp_ucast_open() - open the unicast sockets of a bearer, or replace them
+ * @brr: the bearer, whose address and state are set
+ * @ifindex: the device to which the sockets are bound, or 0. If @brr has sockets
+ *	already, this must be another device than theirs
+ * @extack: gets the reason for a failure; may be NULL
+ *
+ * Context: under cfg_lock; may sleep.
+ * Return: 0, or a negative errno. The previous sockets then remain, and so does the
+ * guard, which gsk_udp_unguard() releases.
+ */
+int gsk_udp_ucast_open(struct gsk_bearer *brr, int ifindex,
+		       struct netlink_ext_ack *extack)
+{
+	struct socket *socks[GSK_UDP_SOCKS_MAX];
+	int n = gsk_udp_n_socks(brr->gn->net);
+	int i, err;
+
+	lockdep_assert_held(&brr->gn->cfg_lock);
+	for (i = 0; i < n; i++) {
+		err = gsk_udp_need_slot(brr, &brr->ucast_socks[i]);
+		if (err)
+			return err;
+	}
+
+	err = gsk_udp_guard(brr);
+	if (!err)
+		err = gsk_udp_ucast_sockets(brr, ifindex, socks, n);
+	if (err) {
+		gsk_udp_explain(err, extack);
+		return err;
+	}
+
+	/* A replacement does not clear @tx_sk, since the bearer would then seem unused. */
+	rcu_assign_pointer(brr->tx_sk, socks[0]->sk);
+	for (i = 0; i < GSK_UDP_SOCKS_MAX; i++)
+		gsk_udp_close(brr->ucast_socks[i]);
+
+	for (i = 0; i < n; i++) {
+		struct gsk_udp *udp = brr->ucast_socks[i];
+
+		WRITE_ONCE(udp->rx.local_hash, gsk_addr_hash(&brr->addr));
+		WRITE_ONCE(udp->shares, n > 1);
+		gsk_udp_start(udp, socks[i]);
+	}
+	return 0;
+}
+
+/* Close the unicast sockets of @brr, if it has any. */
+void gsk_udp_ucast_close(struct gsk_bearer *brr)
+{
+	int i;
+
+	RCU_INIT_POINTER(brr->tx_sk, NULL);
+	for (i = 0; i < GSK_UDP_SOCKS_MAX; i++)
+		gsk_udp_close(brr->ucast_socks[i]);
+}
+
+bool gsk_udp_mcast_is_open(const struct gsk_bearer *brr)
+{
+	return gsk_udp_sk(brr->mcast_sock);
+}
+
+/* Close the discovery socket of @brr, if it has one. */
+void gsk_udp_mcast_close(struct gsk_bearer *brr)
+{
+	gsk_udp_close(brr->mcast_sock);
+}
+
 /* Return true if a bearer runs discovery on the same device, family and port. */
 static bool gsk_udp_mcast_in_use(const struct gsk_bearer *brr, int ifindex)
 {
@@ -804,7 +933,7 @@ static bool gsk_udp_mcast_in_use(const struct gsk_bearer *brr, int ifindex)
 	for (i = 0; i < GSK_BEARERS_MAX; i++) {
 		const struct gsk_bearer *other = &brr->gn->bearers->bearer[i];
 
-		if (gsk_udp_sk(&other->mcast_sock) &&
+		if (gsk_udp_mcast_is_open(other) &&
 		    other->guard == brr->guard && other->ifindex == ifindex &&
 		    other->addr.family == brr->addr.family)
 			return true;
@@ -812,11 +941,15 @@ static bool gsk_udp_mcast_in_use(const struct gsk_bearer *brr, int ifindex)
 	return false;
 }
 
-/* Open the discovery socket of @brr, and join its multicast group on @ifindex. */
+/*
+ * Open the discovery socket of @brr, which has its unicast sockets, and join its
+ * multicast group on @ifindex.
+ */
 int gsk_udp_mcast_open(struct gsk_bearer *brr, int ifindex,
 		       struct netlink_ext_ack *extack)
 {
 	struct gsk_addr group;
+	struct socket *sock;
 	int err;
 
 	if (!ifindex) {
@@ -831,23 +964,23 @@ int gsk_udp_mcast_open(struct gsk_bearer *brr, int ifindex,
 		return -EADDRINUSE;
 	}
 
-	gsk_mcast_addr(brr, &group);
-	err = gsk_udp_open(&brr->mcast_sock, &group, ifindex, extack);
+	err = gsk_udp_need_slot(brr, &brr->mcast_sock);
 	if (err)
 		return err;
 
-	err = gsk_mcast_join(brr, gsk_udp_sk(&brr->ucast_sock)->sk_socket,
-			     gsk_udp_sk(&brr->mcast_sock)->sk_socket);
+	gsk_mcast_addr(brr, &group);
+	err = gsk_udp_socket(brr, &group, ifindex, &sock);
+	if (err) {
+		gsk_udp_explain(err, extack);
+		return err;
+	}
+	gsk_udp_start(brr->mcast_sock, sock);
+
+	err = gsk_mcast_join(brr, gsk_udp_sk(brr->ucast_socks[0])->sk_socket,
+			     sock);
 	if (err) {
 		NL_SET_ERR_MSG(extack, "cannot join the multicast group");
-		gsk_udp_close(&brr->mcast_sock);
+		gsk_udp_mcast_close(brr);
 	}
 	return err;
-}
-
-/* Bind @brr to the device @ifindex, which has replaced its previous one. */
-void gsk_udp_rebind(struct gsk_bearer *brr, int ifindex)
-{
-	if (!sock_bindtoindex(gsk_udp_sk(&brr->ucast_sock), ifindex, true))
-		WRITE_ONCE(brr->bound, ifindex);
 }

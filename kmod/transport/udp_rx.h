@@ -6,14 +6,15 @@
 
 void gsk_udp_stop(struct gsk_bearers *b);
 void gsk_udp_exit(struct gsk_bearers *b);
-int gsk_udp_open(struct gsk_udp *udp, const struct gsk_addr *addr, int ifindex,
-		 struct netlink_ext_ack *extack);
+int gsk_udp_ucast_open(struct gsk_bearer *brr, int ifindex,
+		       struct netlink_ext_ack *extack);
+void gsk_udp_ucast_close(struct gsk_bearer *brr);
 int gsk_udp_mcast_open(struct gsk_bearer *brr, int ifindex,
 		       struct netlink_ext_ack *extack);
-void gsk_udp_close(struct gsk_udp *udp);
+bool gsk_udp_mcast_is_open(const struct gsk_bearer *brr);
+void gsk_udp_mcast_close(struct gsk_bearer *brr);
 void gsk_udp_bulk_open(struct gsk_net *gn);
 void gsk_udp_bulk_close(struct gsk_net *gn);
 void gsk_udp_unguard(struct gsk_bearer *brr);
-void gsk_udp_rebind(struct gsk_bearer *brr, int ifindex);
 
 #endif /* GSK_TRANSPORT_UDP_RX_H */

@@ -165,7 +165,7 @@ u32 gsk_udp_route_score(struct gsk_bearer *brr, struct gsk_peer *peer)
 	struct gsk_udp_out out = { .peer = peer };
 	enum gsk_route_score score;
 
-	out.sk = rcu_dereference(brr->ucast_sock.sk);
+	out.sk = rcu_dereference(brr->tx_sk);
 	if (!out.sk)
 		return GSK_ROUTE_UNUSABLE;
 
@@ -512,7 +512,7 @@ void gsk_udp_send(struct gsk_bearer *brr, struct gsk_peer *peer,
 	struct gsk_udp_out out = { .peer = peer, .brr = brr };
 	struct sk_buff *skb;
 
-	out.sk = rcu_dereference(brr->ucast_sock.sk);
+	out.sk = rcu_dereference(brr->tx_sk);
 	if (!out.sk || !gsk_udp_route(brr, &out))
 		goto release;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * A bearer's port is closed to other users, whatever address, device and options they
+ * A bearer's port is closed to all users, whatever address, device and options they
  * bind with. Each test has its own network namespace.
  */
 #define _GNU_SOURCE
@@ -10,13 +10,13 @@
 #include "harness.h"
 #include "sockets.h"
 
-/* As an ordinary user, bind the default port on @addr and @dev. Return 0 or an errno. */
-static int take_port(const char *addr, const char *dev)
+/* As the user @uid, bind the default port on @addr and @dev. Return 0 or an errno. */
+static int take_port_as(uid_t uid, const char *addr, const char *dev)
 {
 	struct addrinfo hints = { .ai_flags = AI_NUMERICHOST }, *ai;
 	int fd, one = 1, err = 0;
 
-	if (getaddrinfo(addr, "7018", &hints, &ai) || seteuid(1001))
+	if (getaddrinfo(addr, "7018", &hints, &ai) || seteuid(uid))
 		abort();
 	fd = socket(ai->ai_family, SOCK_DGRAM, 0);
 	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) ||
@@ -27,6 +27,11 @@ static int take_port(const char *addr, const char *dev)
 	close(fd);
 	freeaddrinfo(ai);
 	return seteuid(0) ?: err;
+}
+
+static int take_port(const char *addr, const char *dev)
+{
+	return take_port_as(1001, addr, dev);
 }
 
 FIXTURE(port)
@@ -60,6 +65,28 @@ TEST_F(port, is_reserved_on_other_addresses)
 	EXPECT_EQ(EADDRINUSE, take_port("127.0.0.1", ""));
 	EXPECT_EQ(EADDRINUSE, take_port("::ffff:127.0.0.1", ""));
 	EXPECT_EQ(EADDRINUSE, take_port("::1", ""));
+}
+
+/*
+ * A socket that joined the SO_REUSEPORT group of a bearer could steer all packets to
+ * itself. That takes only the uid of the group's owner, and no capability. Tools show
+ * the owner as the overflow uid, 65534.
+ */
+TEST_F(port, is_shared_with_no_user)
+{
+	const char *addrs[] = { "10.0.0.1", "::ffff:10.0.0.1", "fd00::1",
+				"127.0.0.1", "0.0.0.0", "::" };
+	const uid_t uids[] = { 0, 1001, 65534 };
+
+	ASSERT_EQ(0, system("ip addr add fd00::1/64 dev d0 nodad && "
+			    "gsockctl bearer add 10.0.0.1 dev d0 && "
+			    "gsockctl bearer add fd00::1"));
+	for (size_t u = 0; u < ARRAY_SIZE(uids); u++) {
+		for (size_t a = 0; a < ARRAY_SIZE(addrs); a++) {
+			EXPECT_EQ(EADDRINUSE, take_port_as(uids[u], addrs[a], ""));
+			EXPECT_EQ(EADDRINUSE, take_port_as(uids[u], addrs[a], "d0"));
+		}
+	}
 }
 
 TEST_F(port, is_released_with_its_last_bearer)

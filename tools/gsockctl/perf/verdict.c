@@ -107,7 +107,7 @@ static bool by_receiver(struct verdict *verdict, const struct result *result)
 			server->load.busy);
 }
 
-/* One processor receives all datagrams of a bearer, and one encrypts those of a node. */
+/* One processor receives all datagrams from a peer, and one encrypts those of a node. */
 static bool by_kernel(struct verdict *verdict, const struct result *result)
 {
 	for (size_t i = 0; i < result->n_sides; i++) {
