@@ -50,7 +50,7 @@ KERNEL_DEPENDENT = (
     'test_slow_consumer', 'test_autotune',
     # UDP, routing, offloads and ciphers.
     'test_bearer', 'test_discover', 'test_nat', 'test_vrf', 'test_xfer_ipv6', 'test_seal',
-    'test_splice', 'test_tree',
+    'test_splice', 'test_tree', 'test_receive_sockets',
     # Timers, work queues and preemption.
     'test_lease', 'test_kit_lock', 'test_attack', 'test_tenants', 'test_chaos', 'stall',
     'test_busy_host',
@@ -595,6 +595,7 @@ def driver_tests():
         driver('bench', 'make -s bench PARTS=socket SECONDS_EACH=0.02 NODES=4',
                Path('selftests/bench/fan/measure.sh').read_text(), COUNTED, (MAIN,),
                limit=3000),
+        driver('bench-receive', 'make -s bench PARTS=receive', 'receive.sh', COUNTED, (MAIN,)),
         driver(f'{MAIN}/clone', 'selftests/vm/clone.py', 'clone_guest.sh', COUNTED, (MAIN,)),
         driver('kit/power', 'selftests/vm/power.sh', 'power_guest.sh', COUNTED, (MAIN,),
                limit=3700),
@@ -695,7 +696,8 @@ def debug_tests():
         debug_scripts('kasan', 'transport', 'discover failover nat detour tree', no_lockdep),
         debug_scripts('kasan', 'hostile', 'fuzz flood seal outsider hostile quota', no_lockdep),
         debug_scripts('kasan', 'control', 'gsockctl key_rotation replay module chaos', no_lockdep),
-        debug_scripts('kasan', 'races', 'api_socket access_races splice', **PARALLEL),
+        debug_scripts('kasan', 'races', 'api_socket access_races splice receive_sockets',
+                      **PARALLEL),
         # Each allocation of the module fails once.
         debug_guest('kasan', 'fail-alloc',
                     'bash /root/debug/fail_alloc.sh /lib/gsock.ko /root/failsite.ko /root/sites', 3600,
@@ -703,7 +705,7 @@ def debug_tests():
         random_syscalls(),
         debug_scripts('kcsan', 'socket',
                       'api_socket batch client dgram query xfer slow_consumer kit_lock', volume_div=4),
-        debug_scripts('kcsan', 'transport', 'bearer nat detour tree seal splice key_rotation',
+        debug_scripts('kcsan', 'transport', 'bearer nat detour tree seal splice key_rotation receive_sockets',
                       volume_div=4),
         debug_scripts('kcsan', 'control', 'gsockctl sysfs access_races module chaos', volume_div=4),
         # The fuzzer's nodes have a sixth of the usual detection time.

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0
 # Benchmarks: the socket and the store in a guest, instruction counts on the host.
 .PHONY: bench bench-compare bench-socket bench-store bench-native bench-kit bench-scale \
-	bench-docs scale
+	bench-docs bench-receive scale
 
 bench_bin := $(B)/bin/bench_throughput $(B)/bin/bench_latency
 selftests: $(bench_bin)
@@ -55,14 +55,14 @@ $(B)/bench/bench_kit: $(call objects,$(B)/obj/simnet,$(wildcard selftests/bench/
 # The figures of a system that is left out are those of its last run.
 kit_parts := flow channel gossip register
 all_parts := socket scale rate watch fanout disk overwrite size memory lock pause restart faults \
-	native $(kit_parts)
+	native receive $(kit_parts)
 PARTS := $(if $(ROWS),socket,$(all_parts))
 SYSTEMS := gsock gateway etcd
 OVERWRITES := 1000000
 STORE_MB := 1000
 # With 1, the nodes of the store's parts have a key.
 KEYED := 0
-store_parts = $(filter-out socket scale native $(kit_parts),$(PARTS))
+store_parts = $(filter-out socket scale native receive $(kit_parts),$(PARTS))
 with_gateway = $(if $(filter gateway,$(SYSTEMS)),$(1))
 with_etcd = $(if $(filter etcd gateway,$(SYSTEMS)),$(1))
 etcd_files = $(call with_etcd,$(etcd_bin)/etcd $(etcd_bin)/etcdctl)
@@ -80,6 +80,7 @@ else
 	+@$(if $(filter scale,$(PARTS)),$(MAKE) -s bench-scale)
 	+@$(if $(store_parts),$(MAKE) -s bench-store)
 	+@$(if $(filter native,$(PARTS)),$(MAKE) -s bench-native)
+	+@$(if $(filter receive,$(PARTS)),$(MAKE) -s bench-receive)
 	+@$(if $(filter $(kit_parts),$(PARTS)),$(MAKE) -s bench-kit)
 endif
 
@@ -151,6 +152,16 @@ bench-compare: $(fan_files)
 	+@$(call fan_guest,bench-base,$(compared_rows),$(base_files),$(use_base))
 	+@$(call fan_guest,bench,$(compared_rows))
 	@$(bench_report) compare $(B)/vm/bench-base.out $(B)/vm/bench.out
+
+receive_probe := $(B)/6.12/probe/receive_probe.ko
+receive_programs := guest/gsockctl bin/bench_throughput bin/gso_forger bin/paced_member
+$(receive_probe): $(wildcard selftests/bench/probe/*) $(B)/kernels/6.12/release
+	+@$(call helper_module,6.12)
+bench-receive: $(receive_probe)
+	+@$(MAKE) -s vm VMNAME=bench-receive VMKERNEL=6.12 VMICOUNT=0 VMSMP=5 VMTIMEOUT=2400 \
+		VMCPU=Haswell-noTSX,-erms,check=off VMFILES='selftests/bench/receive.sh $<' \
+		VMPROGRAMS='$(notdir $(receive_programs))' VMTESTS='$(receive_programs:%=$(B)/%)' \
+		RUN='POLL_MS=500 bash /root/receive.sh'
 
 # In the part "size", two members of etcd have the values in their memory and their files.
 store_memory = $(if $(filter size,$(PARTS)),$$((3000 + 9 * $(STORE_MB)))M,6G)

@@ -78,7 +78,7 @@ TEST_F(port, is_shared_with_no_user)
 				"127.0.0.1", "0.0.0.0", "::" };
 	const uid_t uids[] = { 0, 1001, 65534 };
 
-	ASSERT_EQ(0, system("ip addr add fd00::1/64 dev d0 nodad && "
+	ASSERT_EQ(0, system("/usr/bin/ip addr add fd00::1/64 dev d0 nodad && "
 			    "gsockctl bearer add 10.0.0.1 dev d0 && "
 			    "gsockctl bearer add fd00::1"));
 	for (size_t u = 0; u < ARRAY_SIZE(uids); u++) {

@@ -24,6 +24,9 @@
 #include <gsock.h>
 #include "sockets.h"
 
+/* The median is that of so many most recent messages. */
+#define SAMPLES_MAX 1024
+
 static union {
 	struct group_event ev;
 	uint64_t due_us;
@@ -32,6 +35,7 @@ static union {
 
 static struct {
 	uint64_t n, sum_us, max_us, suspended;
+	uint64_t recent_us[SAMPLES_MAX];
 } seen;
 
 static uint64_t now_us(void)
@@ -59,7 +63,7 @@ static int read_one(int fd, int flags)
 	if (!in.due_us)
 		return m.msg_flags;
 	us = now_us() - in.due_us;
-	seen.n++;
+	seen.recent_us[seen.n++ % SAMPLES_MAX] = us;
 	seen.sum_us += us;
 	if (us > seen.max_us)
 		seen.max_us = us;
@@ -76,6 +80,23 @@ static void await_members(int fd, unsigned int members)
 			err(1, "waiting for members");
 	} while (!(flags & MSG_NOTIFICATION) || in.ev.type != GROUP_EV_VIEW ||
 		 in.ev.members < members);
+}
+
+static int compare_times(const void *a, const void *b)
+{
+	uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
+
+	if (x == y)
+		return 0;
+	return x < y ? -1 : 1;
+}
+
+static uint64_t median_us(void)
+{
+	size_t n = seen.n < SAMPLES_MAX ? seen.n : SAMPLES_MAX;
+
+	qsort(seen.recent_us, n, sizeof(seen.recent_us[0]), compare_times);
+	return seen.recent_us[n / 2];
 }
 
 static void offer(int fd, size_t bytes, unsigned int rate, unsigned int ms)
@@ -101,9 +122,10 @@ static void offer(int fd, size_t bytes, unsigned int rate, unsigned int ms)
 		while (read_one(fd, MSG_DONTWAIT) >= 0)
 			;
 	}
-	printf("sent %lu delivered %lu mean_ms %lu max_ms %lu suspended %lu\n",
+	printf("sent %lu delivered %lu mean_ms %lu max_ms %lu suspended %lu "
+	       "median_us %lu\n",
 	       sent, seen.n, seen.n ? seen.sum_us / seen.n / 1000 : 0,
-	       seen.max_us / 1000, seen.suspended);
+	       seen.max_us / 1000, seen.suspended, median_us());
 }
 
 static void visit(const struct sockaddr_group *addr, unsigned int ms)
