@@ -141,8 +141,10 @@ measure_forgers() {
 	verifying=$((($(<$delayed) - before) / 1000)) elapsed=$((${EPOCHREALTIME/./} - start))
 }
 
-# The script and the quiet group stay on the processor that no flood arrives on.
+# The script and the quiet group get a processor without floods and without workers. A worker
+# there would make them wait for a whole packet, which takes 6 ms with the slowed decryption.
 taskset -p 1 $$ >/dev/null
+echo 1e >/sys/devices/virtual/workqueue/cpumask
 locks=0 deliveries=1 rate=0 latency=0 queued=0
 
 check 'five nodes form a cluster' cluster_up
