@@ -705,8 +705,8 @@ def debug_tests():
         random_syscalls(),
         debug_scripts('kcsan', 'socket',
                       'api_socket batch client dgram query xfer slow_consumer kit_lock', volume_div=4),
-        debug_scripts('kcsan', 'transport', 'bearer nat detour tree seal splice key_rotation receive_sockets',
-                      volume_div=4),
+        debug_scripts('kcsan', 'transport',
+                      'bearer nat detour tree seal splice key_rotation receive_sockets', volume_div=4),
         debug_scripts('kcsan', 'control', 'gsockctl sysfs access_races module chaos', volume_div=4),
         # The fuzzer's nodes have a sixth of the usual detection time.
         debug_guest('kcsan', 'random', 'env TIMESCALE=15 /selftests/net/run.sh test_random.sh', 2400),

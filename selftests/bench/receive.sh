@@ -116,7 +116,8 @@ start_forgers() {
 
 	for i in "${busy[@]}"; do
 		ctl "$i" bearer del "$(addr "$i")" && ip -n n5 route add blackhole "$(addr "$i")" &&
-			tc -n "n$i" qdisc add dev eth0 root tbf rate 300mbit burst 64k limit 1m || return
+			tc -n "n$i" qdisc add dev eth0 root tbf rate 300mbit burst 64k limit 1m ||
+			return
 	done
 	for i in "${busy[@]}"; do
 		sent=$(datagrams_sent "$i")

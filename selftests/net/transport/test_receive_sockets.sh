@@ -44,7 +44,8 @@ stop_traffic() {
 	local i
 
 	for i in "${senders[@]}"; do
-		kill "${pid[sender$i]}" && wait "${pid[sender$i]}" && wait "${pid[receiver$i]}" || return
+		kill "${pid[sender$i]}" && wait "${pid[sender$i]}" &&
+			wait "${pid[receiver$i]}" || return
 	done
 }
 
