@@ -47,7 +47,7 @@
  */
 #define GPE_BACKLOG_DEFAULT (256 * 1048576)
 
-/* Children of a node in the tree of a region; all nodes must agree. */
+/* Children of a node in the tree of a stream; all nodes must agree. */
 #define GPE_FANOUT_DEFAULT 8
 /* In a region of up to this many nodes, no node forwards; all nodes must agree. */
 #define GPE_DIRECT_MAX_DEFAULT 16

@@ -158,6 +158,20 @@ static __always_inline u32 gpe_set_first(struct gpe_set set)
 	return 0;
 }
 
+/* The inverse of gpe_set_index(). @index must be below the count of @set. */
+static inline u32 gpe_set_nth(struct gpe_set set, u32 index)
+{
+	u32 i = 0;
+
+	while (i < GPE_SET_WORDS - 1 && index >= hweight64(set.bits[i]))
+		index -= hweight64(set.bits[i++]);
+
+	/* Remove the lower elements of that word. */
+	while (index--)
+		set.bits[i] &= set.bits[i] - 1;
+	return 64 * i + __ffs64(set.bits[i]);
+}
+
 /* Return the lowest number that is not in @set. */
 static inline u32 gpe_set_dense(struct gpe_set set)
 {

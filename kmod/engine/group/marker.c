@@ -13,7 +13,8 @@
  * One marker serves all affected groups. GPE_IT_OPEN tells a node that is new in a
  * view that another node has installed it.
  *
- * In a small region, the tree is flat: all nodes report to the sequencer.
+ * FLUSHED takes the tree of the sequencer's stream. In a small region, that tree is
+ * flat: all nodes report to the sequencer.
  *
  * A marker is lost if an epoch ends and no survivor has it. To detect that,
  * each stage (a view at this node) records its marker dependencies: the log
@@ -30,6 +31,7 @@
 #include "stream/receive.h"
 #include "stream/region.h"
 #include "stream/send.h"
+#include "stream/tree.h"
 #include "group/stage.h"
 #include "group/table.h"
 #include "group/total_order.h"
@@ -127,19 +129,20 @@ static void gpe_flush_advance(struct gpe_ctx *ctx, struct gpe_region *rgn)
  */
 static bool gpe_flushed_send(struct gpe_ctx *ctx, struct gpe_region *rgn)
 {
-	u32 parent = rgn->tree.parent;
-	u32 to = parent == GPE_NO_RANK ? rgn->sequencer : parent;
+	/* That stream exists, because the sequencer is among the receivers. */
+	const struct gpe_stream *s = gpe_stream(rgn, rgn->sequencer);
+	u64 index = rgn->own->flushed_index;
 	struct gpe_stream_body fields;
-	u64 index;
 	u32 len;
 	u8 *p;
 
-	index = gpe_flushed_by_subtrees(rgn, rgn->tree.children,
-					rgn->own->flushed_index);
+	if (s->forward)
+		index = gpe_flushed_by_subtrees(rgn, s->forward->children,
+						index);
 	if (index <= rgn->own->tree_index)
 		return true;
 
-	p = gpe_rank_begin(ctx, to, GPE_PK_FLUSHED);
+	p = gpe_rank_begin(ctx, s->parent, GPE_PK_FLUSHED);
 	if (!p)
 		return false;
 

@@ -10,6 +10,8 @@
 #include "base/ctx.h"
 #include "stream/autotune.h"
 
+struct gpe_forward;
+
 /*
  * The items @from to @to, inclusive, of the stream of node @origin. That is not
  * this node if it is a parent in the tree, or if the epoch is closing.
@@ -74,6 +76,7 @@ struct gpe_reorder {
  * struct gpe_stream - the items of one sender in one region
  * @msgs: messages in sequence order, kept until both stable and dispatched
  * @hint: the message that was looked up last
+ * @forward: NULL unless this node has children in the tree of this stream
  * @cum: cumulative ACK point: all items up to this one have been received
  * @next: first item not yet dispatched to its group or to the directory
  * @stable: stable mark: every node of the region has all items up to this one.
@@ -89,6 +92,7 @@ struct gpe_reorder {
  * @n_to_order: sequencer: how many of those still need an order record
  * @cut: last item that belongs to the closing epoch; U64_MAX while it is open
  * @rank: of the sender
+ * @parent: rank of this node's parent in the tree of this stream; may be the sender
  * @by_tree: the stream is forwarded along the tree. A receiver follows the last
  *	packet
  * @holder: closing epoch: rank of a node that has all items up to @cut
@@ -111,6 +115,7 @@ struct gpe_reorder {
 struct gpe_stream {
 	struct list_head msgs;
 	struct gpe_msg *hint;
+	struct gpe_forward *forward;
 	u64 cum;
 	u64 next;
 	u64 stable;
@@ -124,6 +129,7 @@ struct gpe_stream {
 	u32 n_to_order;
 	u64 cut;
 	u16 rank;
+	u16 parent;
 	bool by_tree;
 	u16 holder;
 	/* The rest is used only for the streams of other nodes. */
@@ -276,27 +282,25 @@ struct gpe_listeners {
 };
 
 /**
- * struct gpe_tree - this node's place in the tree of a region; owned by tree.c
- * @first_hop: the nodes to which this node sends its own stream
- * @children: the nodes to which it forwards the streams of others
- * @due: ranks whose streams have items or a STATUS to forward
- * @parent: rank; GPE_NO_RANK: all senders send to this node directly
+ * struct gpe_tree - the tree of this node's stream in a region; owned by tree.c
+ * @first_hop: the children of this node; the sequencer, if another node, is one
+ * @due: ranks of other nodes whose streams have items or a STATUS to forward
  * @depth: hops to the farthest node; 1: the tree is flat, and no node forwards
+ * @stride: the distance between two positions on the ring of nodes; see tree.c
+ * @inverse: of @stride, modulo the size of that ring
  * @since_ns: when this node's stream last made progress along the tree, left it, or
  *	could not return to it
- * @forwards: @children is not empty, and a struct gpe_forward follows each stream
  * @listeners: of this node's stream, among @first_hop
  * @trial_seq, @trial_at: first item of the last trial of IP multicast; time of the next
  * @mcast_next, @mcast_end: the items that are yet to be multicast; the end is exclusive
  */
 struct gpe_tree {
 	struct gpe_set first_hop;
-	struct gpe_set children;
 	struct gpe_set due;
-	u16 parent;
 	u16 depth;
+	u16 stride;
+	u16 inverse;
 	u64 since_ns;
-	bool forwards;
 	struct gpe_listeners listeners;
 	u64 trial_seq;
 	u64 trial_at;
