@@ -300,6 +300,8 @@ static void gpe_ack_apply(struct gpe_ctx *ctx, struct gpe_region *rgn, u32 rank,
 		pa->cum = ack->cum;
 		gpe_stable_update(ctx, rgn);
 		rgn->rtx.rto_ns = gpe_rto_base(rgn);
+		if (ack->by_tree && rank == rgn->sequencer)
+			gpe_tree_check_tail(ctx, rgn, ack->cum);
 	}
 
 	gpe_commit_update(ctx, rgn);

@@ -288,6 +288,7 @@ struct gpe_listeners {
  * @depth: hops to the farthest node; 1: the tree is flat, and no node forwards
  * @stride: the distance between two positions on the ring of nodes; see tree.c
  * @inverse: of @stride, modulo the size of that ring
+ * @probe: send a STATUS to the sequencer, which may have lost the last items
  * @since_ns: when this node's stream last made progress along the tree, left it, or
  *	could not return to it
  * @listeners: of this node's stream, among @first_hop
@@ -300,6 +301,7 @@ struct gpe_tree {
 	u16 depth;
 	u16 stride;
 	u16 inverse;
+	bool probe;
 	u64 since_ns;
 	struct gpe_listeners listeners;
 	u64 trial_seq;
