@@ -90,9 +90,9 @@ detour() {
 		wait_for 20 eval 'in_node 2 gsockctl peer show | grep "through node"'
 }
 
-# Node 2 may itself be the parent, so this burst comes from a leaf of the tree.
+# In the tree of node 17, node 18 has a third node as its parent.
 burst_through_parent() {
-	local parents=({2..8}) before
+	local parents=({2..8} {10..16}) before
 	before=$(sum tx_items "${parents[@]}")
 	from=17 burst && [ "$(sum tx_items "${parents[@]}")" -ge $((before + 40)) ]
 }

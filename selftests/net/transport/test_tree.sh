@@ -1,8 +1,8 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0
 # A group on 17 nodes, eight of which get the messages of node 1 from a parent or by
-# IP multicast: the multicast is copied, fails for one node and for all, and the parent
-# crashes.
+# IP multicast: the multicast is copied, fails for one node and for all, and then all
+# nodes send, each along its own tree, while one crashes.
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -12,6 +12,7 @@ size=17
 logs=$(mktemp -d)
 # A burst has 150 messages in at least 200 items. Packing can fill each datagram with them.
 messages=150 items=200 datagrams=$((200000 / 1500))
+senders=(1) sizes='1000 1000 2000'
 # At the default rate, the heartbeats after a crash would take most of the processor.
 slow=$((scale > 1 ? 8 * scale : 2))
 explain() { wc -l "$logs"/*.log; cat "$logs/errors"; }
@@ -84,40 +85,36 @@ has_all() {
 		END { exit different != sent || total != sent * nodes }' "${names[@]/#/$logs/}"
 }
 
-# burst [COMMAND...]: a further member on node 1 joins, and sends after COMMAND. All
-# members must get the same messages. Set $stalls to the number of times that the burst has
-# left the tree. That excludes the join and the leave, whose log may leave its own tree after
-# a delay of only 15 ms.
+# burst [COMMAND...]: a further member on each node in $senders joins, and sends after COMMAND.
+# All members must get the same messages. Set $stalls to the number of times that the burst of
+# node 1 has left the tree. That excludes the join and the leave, whose log may leave its own
+# tree after a delay of only 15 ms.
 burst() {
-	local before
+	local before i
 	rm -f "$logs/begin"
-	/bin/nsenter -n/run/netns/n1 member -g tree -s -l /dev/null -b "$logs/begin" \
-		-z '1000 1000 2000' -r $((messages / 3)) 2>>"$logs/errors" &
-	pid[sender]=$!
-	wait_for 20 all_joined $((size + 1)) && "${@:-true}" || return
+	for i in "${senders[@]}"; do
+		/bin/nsenter "-n/run/netns/n$i" member -g tree -s -l /dev/null -b "$logs/begin" \
+			-z "$sizes" -r $((messages / 3)) 2>>"$logs/errors" &
+		pid[sender$i]=$!
+	done
+	wait_for 20 all_joined $((size + ${#senders[@]})) && "${@:-true}" || return
 	before=$(fallbacks) || return
 	touch "$logs/begin"
-	sent=$((sent + messages))
+	sent=$((sent + messages * ${#senders[@]}))
 	wait_for 30 has_all || return
 	stalls=$(($(fallbacks) - before))
-	kill_bg sender
+	for i in "${senders[@]}"; do kill_bg "sender$i"; done
 	wait_for 20 joined ${#nodes[@]} && sample
 }
 
-# Set $parent to the one node that has forwarded the last burst.
-find_parent() {
+# Node 1 is the sequencer, so eight nodes have forwarded the last burst, each to one child.
+find_parents() {
 	local i found=()
 	for i in "${nodes[@]:1}"; do
 		[ "$(grown "$i" tx_items)" -lt "$items" ] || found+=("$i")
 	done
 	echo "parents: ${found[*]}; fallbacks: $stalls"
-	parent=${found[0]-2}
-	[ ${#found[@]} = 1 ] && [ "$stalls" = 0 ]
-}
-
-crash_parent() {
-	link_cut "$parent"
-	unset "nodes[parent - 1]"
+	[ ${#found[@]} = 8 ] && [ "$stalls" = 0 ]
 }
 
 # filter DEVICE ingress|egress ACTION...: act on the packets to the multicast group.
@@ -128,6 +125,30 @@ filter() {
 	tc qdisc add dev "$1" clsact || return
 	# shellcheck disable=SC2086
 	tc filter add dev "$1" "$2" protocol $match action "${@:3}"
+}
+
+# A smaller burst from each node, none of which can multicast.
+all_send() {
+	local senders=("${nodes[@]}") sizes='3000 3000 3000' messages=6 i
+	for i in "${nodes[@]}"; do filter "v$i" ingress drop || return; done
+	burst sample
+}
+
+# Each node but the sequencer sends its own 18 items, and forwards those of one other sender.
+# Order records and the log add fewer than 200. A parent for all senders would send 16 times 18.
+shared_forwarding() {
+	each tx_items -ge $((2 * 18)) "${nodes[@]:1}" && each tx_items -lt $((14 * 18)) "${nodes[@]}"
+}
+
+# Node 5 is a parent for the sequencer and one other sender, and a leaf for the rest.
+crash_parent() {
+	link_cut 5
+	unset 'nodes[4]'
+}
+
+all_send_through_crash() {
+	local senders=("${nodes[@]:0:4}" "${nodes[@]:5}") sizes='100 100 3000' messages=3
+	burst crash_parent
 }
 
 by_multicast() {
@@ -165,8 +186,10 @@ for setup in 'IPv6,key 6 1' 'IPv4 4 0'; do
 	check "$name: the next burst arrives" burst
 	check_timing "$name: it does not depend on repairs" \
 		each tx_retransmits -lt $items "${nodes[@]}"
-	check_timing "$name: one parent has forwarded it" find_parent
-	check "$name: the parent crashes, and the others get a burst" burst crash_parent
+	check_timing "$name: eight parents have forwarded it" find_parents
+	check "$name: all nodes send, and all members get one order" all_send
+	check_timing "$name: the nodes have shared the forwarding" shared_forwarding
+	check "$name: a parent crashes while the others send" all_send_through_crash
 	check "$name: status notes a heartbeat that is too slow for the tree" slow_heartbeat
 	nodes_down
 	# Each cluster takes half a minute of emulation.
@@ -176,7 +199,7 @@ done
 IPV=4 KEYED=1
 check "without discovery: $size nodes join a group" cluster off
 check 'without discovery: all members get a burst' burst
-check_timing 'without discovery: one parent has forwarded it' find_parent
+check_timing 'without discovery: eight parents have forwarded it' find_parents
 check 'without discovery: nothing is multicast' each tx_ip_multicast = 0 "${nodes[@]}"
 
 finish

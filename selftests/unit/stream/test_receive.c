@@ -391,7 +391,8 @@ static void gpe_tx_run__forwarded_items_are_new(void **state)
 		assert_int_equal(u_count(net, i, GPE_CNT_TX_RETRANSMITS), 0);
 	}
 	assert_true(frags > 8);
-	assert_int_equal(items, frags);
+	/* Nodes 1 and 2 have one child each. */
+	assert_int_equal(items, 2 * frags);
 	u_check(net);
 	u_free(net);
 	gpe_shim_fanout = GPE_FANOUT_DEFAULT;

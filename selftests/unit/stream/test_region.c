@@ -340,7 +340,7 @@ static void gpe_stream_get__first_item_waits_for_memory(void **state)
 	assert_false(u_got(m[LEAF], 2));
 	u_wait(net, u_got(m[LEAF], 2), 1000);
 	assert_true(has_stream(net, LEAF, 3));
-	assert_false(has_stream(net, LEAF, 4));
+	assert_false(has_stream(net, LEAF, 1));
 	tree_free(net);
 }
 
@@ -439,6 +439,46 @@ static void gpe_region_rx_data__invalid_packets_are_dropped(void **state)
 	data_to(net, 0, 1, 7, 1, 1, true, false, 0);	/* message in the log region */
 	assert_int_equal(u_count(net, 0, GPE_CNT_DROP_MISMATCH) - mismatch, 1);
 	u_free(net);
+}
+
+/* Give node @to a STATUS or an ACK of node @from, along the tree of @origin. */
+static bool tree_accepts(struct u_net *net, u32 to, u32 from,
+			 enum gpe_pkt_type type, u32 origin)
+{
+	u64 dropped = u_count(net, to, GPE_CNT_DROP_REGION);
+	struct w_pkt w;
+	u32 n;
+
+	w_as(net, from);
+	w_open(&w, type, 0);
+	n = gpe_wire_body(w.p + GPE_WIRE_HDR, &(struct gpe_stream_body){
+		.mask = &U_SET(BIT(TREE_NODES) - 1), .nr = origin });
+	gpe_wire_by_tree(w.p + GPE_WIRE_HDR, 0);
+	if (type == GPE_PK_ACK)
+		n += gpe_wire_applied(w.p + GPE_WIRE_HDR + n, 0);
+	w_close(&w, n, 0);
+	u_inject(net, to, from, w.p, w.len);
+	return u_count(net, to, GPE_CNT_DROP_REGION) == dropped;
+}
+
+/* In the tree of node 3, node 2 forwards to nodes 6 and 5, and node 1 to node 4. */
+static void gpe_tree_rx__only_from_the_tree_of_the_stream(void **state)
+{
+	struct u_net *net = tree();
+
+	(void)state;
+	assert_true(tree_accepts(net, 4, 1, GPE_PK_STATUS, 3));
+	assert_false(tree_accepts(net, 4, 2, GPE_PK_STATUS, 3));
+	assert_false(tree_accepts(net, 4, 1, GPE_PK_STATUS, 5));
+	assert_false(tree_accepts(net, 4, 1, GPE_PK_STATUS, 4));
+	assert_false(tree_accepts(net, 4, 1, GPE_PK_STATUS, TREE_NODES));
+
+	assert_true(tree_accepts(net, 1, 4, GPE_PK_ACK, 3));
+	assert_false(tree_accepts(net, 1, 5, GPE_PK_ACK, 3));
+	assert_false(tree_accepts(net, 1, 3, GPE_PK_ACK, 3));
+	assert_false(tree_accepts(net, 1, 4, GPE_PK_ACK, 5));
+	assert_false(tree_accepts(net, 1, 4, GPE_PK_ACK, TREE_NODES));
+	tree_free(net);
 }
 
 static void gpe_region_rx_ack__items_that_were_not_sent(void **state)
@@ -832,6 +872,7 @@ int main(void)
 		cmocka_unit_test(gpe_region_timer__idle_streams_cost_nothing),
 		cmocka_unit_test(gpe_stream_get__first_item_waits_for_memory),
 		cmocka_unit_test(gpe_tree_timeout__fallback_waits_for_memory),
+		cmocka_unit_test(gpe_tree_rx__only_from_the_tree_of_the_stream),
 		cmocka_unit_test(gpe_blocker__root_of_the_lagging_subtree),
 		cmocka_unit_test(gpe_wire_pad__large_messages_share_a_packet),
 		cmocka_unit_test(gpe_pack__only_the_last_datagram_is_short),

@@ -695,6 +695,8 @@
 	  "an idle stream keeps its window")                                   \
 	X(CWND_LEAF_AS_PARENT, "Congestion window", "congestion",              \
 	  "the distance of a leaf counts for each hop of the tree")            \
+	X(CWND_PARENT_EACH_HOP, "Congestion window", "congestion",             \
+	  "the distance of a parent counts for each hop of the tree")          \
 	X(CWND_NOT_RESET, "Congestion window", "congestion",                   \
 	  "a queue of seconds only halves the window")                         \
 	X(NO_TOLERANCE, "Delay tolerance", "progress",                         \
@@ -831,6 +833,10 @@
 	  "a parent acknowledges items that its children lack")                \
 	X(TREE_NO_FALLBACK, "Fallback", "tree",                                \
 	  "a stalled stream stays in the tree")                                \
+	X(TREE_NOT_ROTATED, "Rotation", "tree",                                \
+	  "all senders have the same parents")                                 \
+	X(TREE_NO_TAIL_PROBE, "Tail probe", "tree",                            \
+	  "a tail loss at the sequencer waits for a timeout")                  \
 	X(DETOUR_NO_SEARCH, "Search", "detour",                                \
 	  "a silent node is not probed through others")                        \
 	X(DETOUR_NOT_FOLLOWED, "Following", "detour",                          \

@@ -194,6 +194,49 @@ static void standing_queue(void)
 	at_least(load.busy, 80, "percent of the link in use");
 }
 
+/* The same over three hops. The slow node is a parent in the trees of these senders. */
+static void tree_standing_queue(void)
+{
+	struct load load = { .senders = bit(2) | bit(5) | bit(7),
+			     .level = GPE_FIFO,
+			     .gap_us = 5000,
+			     .ms = 100000 };
+
+	gpe_shim_fanout = 2;
+	S.multicast = false;
+	form_groups();
+	*slow_port() = (struct sim_port){ .rate = 2 * MBIT, .queue = 1500000 };
+	offer(&load);
+	at_least(load.busy, 80, "percent of the link in use");
+	at_most(slow_port()->max_wait / SIM_MS, 320, "queueing delay in ms");
+}
+
+/* All nodes send, and one loses a twentieth of its packets. It forwards for some senders. */
+static void tree_lossy_parent(void)
+{
+	struct load load = {
+		.senders = all(), .level = GPE_TOTAL, .gap_us = 5000, .ms = 2000
+	};
+	u64 offered = S.n_nodes * MSG_LEN * (1000000ULL / load.gap_us);
+	u32 i;
+
+	gpe_shim_fanout = 2;
+	S.multicast = false;
+	sim_delays(SIM_MS / 10);
+	form_groups();
+	for (i = 0; i < slow_node(); i++) {
+		struct sim_link *in = &S.link[i][slow_node()];
+		struct sim_link *out = &S.link[slow_node()][i];
+
+		in->drop_types = out->drop_types = U32_MAX;
+		in->drop_rate = out->drop_rate = 50;
+	}
+	offer(&load);
+	at_least(load.retransmits, 1, "retransmissions");
+	at_most(load.retransmits, load.items / 10, "retransmissions");
+	at_least(load.bytes_per_s, offered * 9 / 10, "bytes delivered per second");
+}
+
 /* The senders' own paths are fast, so only the streams' round trips show the queue. */
 static void tree_deep_queue(void)
 {
@@ -691,6 +734,10 @@ const struct sim_scenario sim_scenarios_congestion[] = {
 	  4, deep_queue },
 	{ "tree-deep-queue", "the same queue lies below a parent in the tree",
 	  4, 4, tree_deep_queue },
+	{ "tree-standing-queue", "a deep queue lies before a parent for minutes",
+	  9, 9, tree_standing_queue },
+	{ "tree-lossy-parent", "all nodes send, and one loses packets", 5, 9,
+	  tree_lossy_parent },
 	{ "idle-then-burst", "a slow sender suddenly saturates 2 Mbit/s", 2, 3,
 	  idle_then_burst },
 	{ "downlink-slows", "a receiver's link drops to 1 Mbit/s under load", 2,

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * Scenarios of regions and their trees. The fan-out is 2, so the node at rank i > 2
- * has the parent at rank (i - 1) / 2.
+ * Scenarios of regions and their trees. The fan-out is 2, so from four nodes on, each
+ * stream has a parent.
  */
 #include "base/node.h"
 #include "group/local.h"
 #include "group/stage.h"
 #include "group/table.h"
+#include "stream/region.h"
 #include "scenarios/steps.h"
 #include "scenarios/scenario.h"
 
@@ -20,6 +21,31 @@ static void form_tree(void)
 	join_group(all(), 0, false);
 	/* Streams that have fallen back during the formation may return. */
 	run_ms(2 * GPE_DETECT_NS / SIM_MS);
+}
+
+/* Return the parent of node @i in the tree of @sender, in the region of all nodes. */
+static u32 parent_of(u32 i, u32 sender)
+{
+	struct gpe_ctx *ctx = &S.node[i].host.engine->ctx;
+	struct gpe_region *rgn = gpe_region_dir(ctx);
+
+	return at_rank(gpe_stream_get(rgn, rank_of(sender))->parent, i);
+}
+
+/* Return the node of the highest rank that gets neither stream nor order from @sender. */
+static u32 forwarded_to(u32 sender)
+{
+	u32 sequencer = at_rank(0, 0), rank;
+
+	for (rank = S.n_nodes - 1; rank; rank--) {
+		u32 i = at_rank(rank, 0);
+
+		if (parent_of(i, sender) != sender &&
+		    parent_of(i, sequencer) != sender)
+			return i;
+	}
+	fail("tree", "the sender should not reach all nodes by itself");
+	return sequencer;
 }
 
 /* Send safe messages for @ms. All members must have them @late_ms afterwards. */
@@ -48,7 +74,7 @@ static void expect_delivery(u32 sender, u32 ms, u32 late_ms)
 	}
 }
 
-/* The sequencer must not send DATA to the last node, which has a parent. */
+/* @sender must not send DATA to @leaf, which has another parent. */
 static void expect_forwarding(u32 sender, u32 leaf)
 {
 	tap_end();
@@ -58,16 +84,18 @@ static void expect_forwarding(u32 sender, u32 leaf)
 		sim_violation("tree", "the sender bypasses the tree");
 }
 
-/* One link of the tree drops DATA, but no heartbeat, and is then repaired. */
-static void tree_link_drops(void)
+/* One link in the tree of rank @rank drops DATA, but no heartbeat, and is then repaired. */
+static void link_drops(u32 rank)
 {
 	u32 sender, parent, leaf;
 	struct baseline base;
 
 	form_tree();
-	sender = at_rank(0, 0);
-	parent = at_rank((S.n_nodes - 2) / 2, 0);
-	leaf = at_rank(S.n_nodes - 1, 0);
+	if (S.failed)
+		return;
+	sender = at_rank(rank, 0);
+	leaf = forwarded_to(sender);
+	parent = parent_of(leaf, sender);
 	base = take_baseline(all());
 	expect_delivery(sender, 100, 100);
 	expect_forwarding(sender, leaf);
@@ -77,6 +105,117 @@ static void tree_link_drops(void)
 	expect_delivery(sender, 3000, 100);
 	expect_forwarding(sender, leaf);
 	expect_at_most(&base, 0, 0, "a link of the tree has dropped data");
+}
+
+static void tree_link_drops(void)
+{
+	link_drops(0);
+}
+
+static void rotated_link_drops(void)
+{
+	link_drops(between(1, S.n_nodes - 1));
+}
+
+/* Let each node in @senders send @rounds messages, each in a datagram of its own. */
+static void send_rounds(u32 senders, u8 level, u32 rounds)
+{
+	u32 i;
+
+	while (rounds-- && !S.failed) {
+		for (i = 0; i < S.n_nodes; i++)
+			if (senders & bit(i) && !sock_of(i, 0)->pending)
+				sim_multicast(sock_of(i, 0), level, 64);
+		run_ms(GAP_MS);
+	}
+}
+
+/* When all nodes send, none sends many more datagrams than it would without a tree. */
+static void tree_shares_load(void)
+{
+	enum { ROUNDS = 20 };
+	u32 limit, from, to;
+
+	form_tree();
+	send_rounds(all(), GPE_FIFO, ROUNDS);
+	tap(0, 1, GPE_PK_DATA, SIM_PASS);
+	send_rounds(all(), GPE_FIFO, ROUNDS);
+
+	/* The parents in the sequencer's tree have up to two further children. */
+	limit = ROUNDS * (S.n_nodes - 1 + GPE_FANOUT);
+	for (from = 0; from < S.n_nodes; from++) {
+		u32 sent = 0;
+
+		for (to = 0; to < S.n_nodes; to++)
+			sent += n_sent(from, to, GPE_PK_DATA);
+		if (sent > limit + ROUNDS / 2)
+			sim_violation("tree", "node %u sends %u datagrams, not %u",
+				      from, sent, limit);
+	}
+
+	/* Without a tree, the load would be even too. */
+	for (from = 0; from < S.n_nodes && !S.failed; from++)
+		expect_forwarding(from, forwarded_to(from));
+	tap_end();
+}
+
+/* All nodes send while one crashes, which is a parent for some and a leaf for others. */
+static void tree_parent_crashes(void)
+{
+	u32 victim = between(0, S.n_nodes - 1), rest = all() & ~bit(victim);
+	struct baseline base;
+
+	form_tree();
+	base = take_baseline(rest);
+	send_rounds(all(), GPE_TOTAL, 10);
+
+	/* Only some nodes have the victim's last messages, and those that it forwards. */
+	tap(victim, (victim + 1) % S.n_nodes, GPE_PK_DATA, SIM_DROP);
+	send_rounds(all(), GPE_TOTAL, 3);
+	crash(bit(victim));
+	send_rounds(rest, GPE_SAFE, 10);
+	expect_view(rest, BOUND_MS, "the rest should continue");
+	tap_end();
+	expect_at_most(&base, 1, 3, "a parent has crashed");
+}
+
+/* Drop the datagram with which a message to the sequencer ends, once. */
+static enum sim_tap drop_tail(u32 from, u32 to, const struct gpe_shim_buf *buf)
+{
+	(void)from;
+	if (rank_of(to) || host_packet_type(buf) != GPE_PK_DATA || buf->len > 1000)
+		return SIM_PASS;
+	S.tap = NULL;
+	return SIM_DROP;
+}
+
+/* The sequencer loses the end of a burst. That must not take a retransmission timeout. */
+static void tree_tail_loss(void)
+{
+	u32 sender, sequencer, read;
+	u64 repairs;
+
+	sim_delays(SIM_MS / 50);
+	sim_default_classes();
+	S.multicast = false;
+	S.mix.more = 0;
+	form_tree();
+	if (S.failed)
+		return;
+	sequencer = at_rank(0, 0);
+	sender = at_rank(between(1, S.n_nodes - 1), 0);
+	expect_delivery(sender, 100, 300);
+
+	read = sock_of(sequencer, 0)->n_read;
+	repairs = counter_sum(all(), GPE_CNT_TX_RETRANSMITS);
+	S.tap = drop_tail;
+	sim_multicast(sock_of(sender, 0), GPE_FIFO, 3000);
+	sim_run(S.now + GPE_RTO_MIN_NS - SIM_MS / 10);
+	sim_read(&S.node[sequencer], true);
+	if (sock_of(sequencer, 0)->n_read == read)
+		fail("tree", "a tail loss at the sequencer waits for a timeout");
+	if (counter_sum(all(), GPE_CNT_TX_RETRANSMITS) != repairs + 1)
+		fail("tree", "one item should be retransmitted");
 }
 
 /* Return the log index of the view of @group that node @i has installed. */
@@ -110,8 +249,8 @@ static void tree_flush_lost(void)
 	gpe_shim_floor_regions = GPE_FLOOR_REGIONS_DEFAULT;
 	form_tree();
 	root = at_rank(0, 0);
-	parent = at_rank((S.n_nodes - 3) / 2, 0);
-	leaf = at_rank(S.n_nodes - 2, 0);
+	parent = at_rank(1, 0);
+	leaf = at_rank(3, 0);
 	last = at_rank(S.n_nodes - 1, 0);
 	join_group(all() & ~bit(last), 1, false);
 	base = take_baseline(all());
@@ -497,6 +636,14 @@ static void multicast_challenge(void)
 const struct sim_scenario sim_scenarios_tree[] = {
 	{ "tree-link-drops", "a parent's data does not reach its child", 4, 9,
 	  tree_link_drops },
+	{ "rotated-link-drops", "the same, and the sender is not the sequencer",
+	  4, 9, rotated_link_drops },
+	{ "tree-shares-load", "all nodes send, and share the forwarding", 7, 9,
+	  tree_shares_load },
+	{ "tree-parent-crashes", "all nodes send, and one of them crashes", 5,
+	  9, tree_parent_crashes },
+	{ "tree-tail-loss", "the sequencer loses the end of a burst", 4, 9,
+	  tree_tail_loss },
 	{ "tree-flush-lost", "a child's FLUSHED does not reach its parent", 5,
 	  7, tree_flush_lost },
 	{ "tree-joins", "several nodes join a group at once", 7, 7,
