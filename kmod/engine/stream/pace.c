@@ -403,9 +403,16 @@ static void gpe_pace_adjust(struct gpe_ctx *ctx, u32 rank,
 	bool limited = gpe_pace_limited(ctx, rank);
 	bool congested = gpe_pace_congested(ctx, p, s, limited);
 	u64 arrived = gpe_pace_arrival_rate(ctx, p, s, rx_bytes, limited);
-	u64 rate = limited ? p->rate : arrived;
+	u64 rate = p->rate;
 	/* Without a queue, it takes two congested samples to start a limit. */
 	bool confirmed = p->congested || limited || s->queued;
+
+	/*
+	 * A first limit is a reduction of what was sent. Under incast, a sender can lose
+	 * a whole burst, and what has arrived is then far below its share of the link.
+	 */
+	if (!limited)
+		rate = gpe_pace_rate(s->sent, ctx->now - p->sample_ns);
 
 	gpe_pace_update_random_loss(p, s, limited);
 

@@ -33,7 +33,8 @@ static void report_after(struct gpe_ctx *ctx, u32 bytes, u32 early)
 }
 
 /* After the path MTU has fallen, the queued fragments still have their old size. */
-static void gpe_pace_rx_report__reordered_large_datagram_is_no_loss(void **state)
+static void
+gpe_pace_rx_report__reordered_large_datagram_is_no_loss(void **state)
 {
 	struct u_net *net = u_cluster(2);
 	struct gpe_ctx *ctx = &net->node[0].host.engine->ctx;
@@ -53,10 +54,41 @@ static void gpe_pace_rx_report__reordered_large_datagram_is_no_loss(void **state
 	u_free(net);
 }
 
+/* After 50 ms in which @sent bytes went to rank 1, a reply shows that @arrived have arrived. */
+static void report_loss(struct gpe_ctx *ctx, u32 sent, u32 arrived)
+{
+	struct gpe_pkt pkt = { .type = GPE_PK_REPORT, .rank = 1 };
+
+	gpe_pace_sent(ctx, gpe_set_of(1), sent);
+	ctx->now += 50 * U_MS;
+	pkt.report.sent_ns = ctx->now;
+	pkt.report.tx_bytes = ctx->pace[1].tx_bytes;
+	pkt.report.rx_bytes = ctx->pace[1].sample.rx_bytes + arrived;
+	gpe_pace_rx_report(ctx, &pkt);
+}
+
+/* Under incast, one sender can lose nearly all of two bursts to the others. */
+static void gpe_pace_rx_report__first_limit_halves_at_most(void **state)
+{
+	struct u_net *net = u_cluster(2);
+	struct gpe_ctx *ctx = &net->node[0].host.engine->ctx;
+	const u32 burst = 100000, sent_per_s = 20 * burst;
+
+	(void)state;
+	report_after(ctx, burst, 0);
+	report_loss(ctx, burst, burst / 20);
+	report_loss(ctx, burst, burst / 20);
+	assert_int_equal(u_count(net, 0, GPE_CNT_RATE_CUTS), 1);
+	assert_int_equal(ctx->pace[1].rate, sent_per_s / 2);
+	u_free(net);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_pace_rx_report__sender_outside_the_view),
+		cmocka_unit_test(
+			gpe_pace_rx_report__first_limit_halves_at_most),
 		cmocka_unit_test(
 			gpe_pace_rx_report__reordered_large_datagram_is_no_loss),
 	};
