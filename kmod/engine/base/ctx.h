@@ -397,6 +397,13 @@ static inline bool gpe_backlog_full(const struct gpe_ctx *ctx, bool reserve)
 {
 	u64 limit = GPE_BACKLOG + ctx->limits;
 
+	/*
+	 * This node may store the messages of widespread groups without having a
+	 * member, whose overdrafts would make room for a message of each sender.
+	 */
+	if (ctx->ep.ip_multicast)
+		limit += (u64)ctx->ep.n * GPE_MSG_MAX;
+
 	if (reserve)
 		limit *= 2;
 	return ctx->backlog >= limit;

@@ -56,11 +56,17 @@ void __wrap_gpe_cell_put(struct gpe_ctx *ctx, void *cell)
 static void check_memory(struct fuzz_host *h)
 {
 	const struct gpe_node *node = h->engine;
-	u64 bound;
+	u64 bound, limits;
 	u32 i;
 
 	/* The overdrafts that the engine has granted raise the limit of the backlog. */
-	h->limits = max(h->limits, node->ctx.limits);
+	limits = node->ctx.limits;
+
+	/* So does an epoch that permits widespread groups. */
+	if (node->ctx.ep.ip_multicast)
+		limits += (u64)node->ctx.ep.n * GPE_MSG_MAX;
+
+	h->limits = max(h->limits, limits);
 	bound = FIXED_BYTES + 2 * (GPE_BACKLOG + h->limits) * 2 *
 				      GPE_CELL_SIZE / GPE_RECORD_COST;
 	bound += node->ctx.regions.n * GPE_NODES_MAX *

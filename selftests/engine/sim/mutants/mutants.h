@@ -877,6 +877,8 @@
 	  "each node chooses regions by its own bearers")                      \
 	X(DISCOVERY_OF_PROPOSER, "Agreed choice", "region",                    \
 	  "only the bearers of the proposer count")                            \
+	X(BYSTANDER_NO_ROOM, "Nodes without members", "V11",                   \
+	  "only members make room for large messages in the backlog")          \
 	X(BYSTANDER_DELIVERS, "Nodes without members", "region",               \
 	  "a node with only clients delivers multicasts")                      \
 	X(MCAST_ANY_REGION, "Only to all", "congestion",                       \

@@ -116,6 +116,7 @@ static const struct {
 	{ "DISCOVERY_LOCAL", "widespread-mixed" },
 	{ "DISCOVERY_OF_PROPOSER", "widespread-mixed" },
 	{ "BYSTANDER_DELIVERS", "widespread-bystanders" },
+	{ "BYSTANDER_NO_ROOM", "widespread-backlog" },
 	{ "MCAST_ANY_REGION", "multicast-bystander" },
 	{ "MCAST_ALSO_FORWARDED", "multicast-cut" },
 	{ "MCAST_ONE_TRIAL", "multicast-cut" },

@@ -228,6 +228,37 @@ static void widespread_bystanders(void)
 	expect_bystander(client);
 }
 
+/*
+ * All members send a message at once, and each message exceeds the fixed part of the backlog
+ * limit. If two nodes without members had room only for different ones, none would become stable.
+ */
+static void widespread_backlog(void)
+{
+	enum { BACKLOG = 32768, LEN = 40000, ROUNDS = 10 };
+	u32 members, round, i;
+
+	form();
+	members = ranks(0, ENTER);
+	join_group(members, 0, false);
+	expect_region(NODES, "the group should be widespread");
+
+	gpe_shim_backlog = BACKLOG;
+	for (round = 1; round <= ROUNDS && !S.failed; round++) {
+		u32 first = __ffs64(members), read = sock_of(first, 0)->n_read;
+
+		for (i = 0; i < S.n_nodes; i++)
+			if (members & bit(i))
+				sim_multicast(sock_of(i, 0), GPE_SAFE, LEN);
+		run_ms(BOUND_MS);
+
+		sim_read(&S.node[first], true);
+		if (sock_of(first, 0)->n_read != read + ENTER)
+			fail("V11",
+			     "the nodes without members stall the group");
+	}
+	gpe_shim_backlog = GPE_BACKLOG_DEFAULT;
+}
+
 const struct sim_scenario sim_scenarios_widespread[] = {
 	{ "widespread-threshold", "a member at the threshold restarts", NODES,
 	  NODES, widespread_threshold },
@@ -237,5 +268,7 @@ const struct sim_scenario sim_scenarios_widespread[] = {
 	  widespread_mixed },
 	{ "widespread-bystanders", "the sequencer's node has no member", NODES,
 	  NODES, widespread_bystanders },
+	{ "widespread-backlog", "nodes without members fill their backlog",
+	  NODES, NODES, widespread_backlog },
 	{ 0 }
 };
