@@ -4,6 +4,7 @@
 #define FUZZ_SOCKET_H
 
 #include <linux/sockios.h>
+#include <signal.h>
 #include <sys/ioctl.h>
 #include <sys/uio.h>
 #include "fuzz_syscalls.h"
@@ -300,6 +301,23 @@ static bool call_accept(void)
 	return move_fd(fd, FD_SOCKET + SOCKETS - 1 - below(3));
 }
 
+/* The signal goes to this process, so it must be harmless or invalid. */
+static int set_suspend_signal(int fd)
+{
+	int sig = ONE_OF(0, SIGURG, SIGALRM, -1, SIGRTMAX + 1);
+
+	return setsockopt(fd, SOL_GROUP, GROUP_SUSPEND_SIGNAL, &sig, fuzz_len(sizeof(sig)));
+}
+
+static int set_any_group_option(int fd)
+{
+	int opt = below(20);
+
+	if (opt == GROUP_SUSPEND_SIGNAL)
+		return set_suspend_signal(fd);
+	return set_number(fd, SOL_GROUP, opt, any_number());
+}
+
 static bool call_set(void)
 {
 	struct group_owner owner = { ONE_OF(-1, 0, 1), ONE_OF(-1, 0, 1),
@@ -318,7 +336,7 @@ static bool call_set(void)
 				   &last_received[fd - FD_SOCKET].from,
 				   sizeof(struct sockaddr_group));
 	default:
-		return !set_number(fd, SOL_GROUP, below(20), any_number());
+		return !set_any_group_option(fd);
 	}
 }
 

@@ -430,6 +430,15 @@ static void reload(pid_t pid, const char *module)
 	shared->phase = RELOADED;
 }
 
+/* Exit if the round's process @pid has ended, which only the supervisor may cause. */
+static void require_alive(pid_t pid)
+{
+	int status;
+
+	if (waitpid(pid, &status, WNOHANG))
+		errx(1, "seed %u: the process exited early, status %#x", seed, status);
+}
+
 static void supervise(unsigned int ms, const char *module)
 {
 	int status;
@@ -447,6 +456,7 @@ static void supervise(unsigned int ms, const char *module)
 	if (shared->phase != CALLING)
 		exit(1);
 	usleep(ms * 900);
+	require_alive(pid);
 	reload(pid, module);
 	usleep(ms * 100);
 	kill(-pid, SIGKILL);
