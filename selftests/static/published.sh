@@ -21,7 +21,9 @@ listings() {
 }
 
 # counter.go is a client of etcd, and joins no group. rolling.flow is a part of rolling.sh.
-examples() { basename -a -s .c tools/examples/*.* | grep -vxF -e counter.go -e rolling.flow; }
+examples() {
+	basename -a -s .c tools/examples/*.* | grep -vxF -e counter.go -e rolling.flow -e LICENSE.txt
+}
 
 tested() {
 	sed -n '/^programs=($/,/^)$/s/^\t//p' selftests/net/examples/test_published.sh \

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: MIT
 """A replicated bank for asyncio. Its accounts survive as long as one replica does.
 
     bank.py GROUP               run a replica

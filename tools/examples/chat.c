@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: MIT
 /* chat GROUP NAME: a chat with presence notifications. NAME is the member's label. */
 #include <ctype.h>
 #include <err.h>

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: MIT
 
 // Counter uses a store through gsock-etcd(8), with etcd's own client. It adds 1 to a key a
 // number of times, and prints the values that it has written. Any number of these programs can

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: MIT
 /*
  * A job queue.		./jobs QUEUE COMMAND (a worker)		./jobs QUEUE <FILE
  *

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: MIT
 /*
  * A replicated map, in memory. It survives as long as one member does, wherever that is:
  * if the member may be on an absent node, the others wait (see gsockctl status).

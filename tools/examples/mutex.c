@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: MIT
 /*
  * Three textbook algorithms for mutual exclusion, and what they cost in messages.
  *

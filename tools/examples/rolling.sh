@@ -1,5 +1,5 @@
 #!/bin/bash
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: MIT
 # A rolling restart. Start this on each host:
 #
 #	rolling.sh upgrade 5 systemctl restart nginx

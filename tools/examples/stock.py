@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: MIT
 """The stock of a warehouse, replicated and on disk.
 
     stock.py serve DIR                  run this on each host, and at every boot

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: MIT
 """A replicated table of values, with typed handlers, state transfer and encryption.
 
     values.py NAME [VALUE]

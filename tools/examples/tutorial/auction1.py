@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -u
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: MIT
 """An auction: step 1 of group-tutorial(7), messages."""
 import os
 import re

@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: MIT
 /* An auction: step 3 of group-tutorial(7), state transfer. */
 #include <err.h>
 #include <poll.h>

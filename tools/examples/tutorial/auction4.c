@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: MIT
 /* An auction: step 4 of group-tutorial(7), a partition. */
 #include <err.h>
 #include <poll.h>

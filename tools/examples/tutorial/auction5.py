@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -u
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: MIT
 """An auction: step 5 of group-tutorial(7), a slow member."""
 import os
 import re

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: MIT
 """Send 6 MB of worthless bids to the auction of group-tutorial(7), and then a bid of 90."""
 import gsock
 

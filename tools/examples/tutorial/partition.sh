@@ -1,5 +1,5 @@
 #!/bin/sh -e
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: MIT
 # A test of the auction of group-tutorial(7): gsock-lab run ./partition.sh ./auction5
 
 gsock-lab start n1 "$1"

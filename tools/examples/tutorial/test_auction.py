@@ -1,4 +1,4 @@
-# SPDX-License-Identifier: GPL-2.0
+# SPDX-License-Identifier: MIT
 """Tests of the auction of group-tutorial(7): gsock-lab run pytest-3 test_auction.py
 
 pytest itself runs in the lab, so all tests share one boot.
