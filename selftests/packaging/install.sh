@@ -86,6 +86,20 @@ LD_LIBRARY_PATH=$to/usr/$lib check 'the help texts agree with the pages of gsock
 	selftests/static/help_gsock.sh "$to/usr/bin/gsock"
 check 'the help texts agree with man gsockctl' \
 	selftests/static/help.sh "$to/usr/bin/gsockctl"
+# points_to COMMAND OTHER: COMMAND names OTHER for each noun that only OTHER has.
+points_to() {
+	local -x LD_LIBRARY_PATH=$to/usr/$lib PATH=$to/usr/bin:$PATH
+	local noun nouns
+
+	nouns=$("$2" --complete | grep -v '^-' | grep -vxF -f <("$1" --complete)) || return
+	for noun in $nouns; do
+		"$1" "$noun" show --all 2>&1 | grep -qF "see '$2 $noun --help'" && continue
+		echo "$1 $noun does not name $2"
+		return 1
+	done
+}
+check 'gsockctl points to gsock for its nouns' points_to gsockctl gsock
+check 'gsock points to gsockctl for its nouns' points_to gsock gsockctl
 check 'libraries, headers and man gsock list the same functions' \
 	selftests/static/symbols.sh "$to/usr/$lib"
 check 'the configuration is installed only as a template' \

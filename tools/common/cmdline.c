@@ -155,6 +155,19 @@ const char *refused_abbreviation(const struct program *program,
 	return NULL;
 }
 
+const char *sibling_noun(const struct cmdline *line)
+{
+	const char *const *noun;
+
+	if (line->noun || !line->argc)
+		return NULL;
+
+	for (noun = line->program->sibling_nouns; *noun; noun++)
+		if (!strcmp(*noun, line->argv[0]))
+			return *noun;
+	return NULL;
+}
+
 const struct verb *suggest_verb(const struct noun *noun, const char *word)
 {
 	const struct verb *verb = verb_by_synonym(noun, foreign_verbs, word);

@@ -102,6 +102,8 @@ struct noun {
  * @default_verb: the verb of a command line that has none, or NULL
  * @arguments_are_data: a last word "help" after other arguments is an argument too,
  *	such as the value of a key, and does not ask for the help text
+ * @sibling: the other program, with which users confuse this one
+ * @sibling_nouns: the nouns that only @sibling has, ending with NULL
  */
 struct program {
 	const char *name;
@@ -115,6 +117,8 @@ struct program {
 	const char *default_noun;
 	const char *default_verb;
 	bool arguments_are_data;
+	const char *sibling;
+	const char *const *sibling_nouns;
 };
 
 /* An option as it was given, after @argc arguments. @value is "" if it takes none. */
@@ -211,6 +215,11 @@ const struct verb *suggest_verb(const struct noun *noun, const char *word);
 #define WRITE_IN_FULL                                                         \
 	"'%s' cannot be abbreviated, because it is destructive; write it in " \
 	"full"
+
+/* Return the unknown noun of @line if the program's sibling has that noun, or NULL. */
+const char *sibling_noun(const struct cmdline *line);
+/* The message for the result of sibling_noun(), given that result and the sibling's name. */
+#define SIBLING_NOUN "'%1$s' is a noun of %2$s; see '%2$s %1$s --help'"
 
 /* Return the names of the nouns, or of the verbs of @noun, for error messages. */
 struct words noun_words(const struct program *program);

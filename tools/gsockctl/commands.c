@@ -803,6 +803,11 @@ static const struct opt common_opts[] = {
 
 const struct opt *const batch_option = &common_opts[0];
 
+static const char *const toolkit_nouns[] = {
+	"backup", "channel", "commit", "file", "flow", "gossip", "kv", "lease",
+	"lock", "register", "service", "store", NULL
+};
+
 const struct program gsockctl = {
 	.name = "gsockctl",
 	.what = "gsockctl shows and changes group sockets (AF_GROUP) of this network namespace.",
@@ -818,6 +823,8 @@ const struct program gsockctl = {
 	.opts = common_opts,
 	.default_noun = "status",
 	.default_verb = "show",
+	.sibling = "gsock",
+	.sibling_nouns = toolkit_nouns,
 };
 
 /* clang-format on */

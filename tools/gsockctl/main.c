@@ -175,6 +175,11 @@ static int run(struct cmd *cmd, const struct cmdline *line)
 		cmd_set_name(cmd, line->noun->name,
 			     line->verb ? line->verb->name : "");
 
+	/* The options that follow a noun of the other command are not the fault. */
+	if (sibling_noun(line))
+		return usage_error(cmd, SIBLING_NOUN, sibling_noun(line),
+				   gsockctl.sibling);
+
 	/* Whoever has tried the option of another verb is best served by the help. */
 	if (line->bad.error != OPTION_OK && !helps_with_option)
 		return report_bad_option(cmd, line);

@@ -32,6 +32,13 @@ static const struct opt common_opts[] = {
 	{}
 };
 
+static const char *const gsockctl_nouns[] = {
+	"access", "bearer", "cat",    "cluster", "container", "counters",
+	"group",  "key",    "member", "metrics", "monitor",   "node",
+	"peer",	  "perf",   "ping",   "restore", "save",      "socket",
+	"tap",	  "top",    "why",    NULL
+};
+
 /* main() adds the number of nouns, which only the linker knows. */
 static struct program program = {
 	.name = "gsock",
@@ -41,6 +48,8 @@ static struct program program = {
 	.nouns = __start_nouns,
 	.opts = common_opts,
 	.arguments_are_data = true,
+	.sibling = "gsockctl",
+	.sibling_nouns = gsockctl_nouns,
 };
 
 /* ---- errors in the command line ---- */
@@ -260,6 +269,9 @@ static int run(struct cmd *cmd, const struct cmdline *line)
 		print_completions(line);
 		return EXIT_OK;
 	}
+	if (sibling_noun(line))
+		return cmd_error(cmd, EXIT_USAGE, SIBLING_NOUN,
+				 sibling_noun(line), program.sibling);
 	if (line->bad.error != OPTION_OK)
 		return report_bad_option(cmd, line);
 	if (!cmd->noun && cmd->argc)
