@@ -312,7 +312,8 @@ static int find_family(struct gsock_ctx *ctx)
 	ret = genl_ctrl_resolve(ctx->sk, GSOCK_FAMILY_NAME);
 	if (ret == -NLE_OBJ_NOTFOUND) {
 		snprintf(ctx->text, sizeof(ctx->text),
-			 "the gsock module is not loaded");
+			 "the gsock module is not loaded: "
+			 "run 'modprobe gsock'");
 		return -EAFNOSUPPORT;
 	}
 	if (ret < 0)
