@@ -53,6 +53,10 @@ install_man = for f in $(1); do \
 	sed -E 's/^\.TH [^ ]+ [0-9]/& $(shell date -u -d @$(SOURCE_DATE_EPOCH) +%F) "gsock $(VERSION)"/' $$f | \
 	install -D -m 644 /dev/stdin $(dest)/share/man/man$${f\#\#*.}/$${f\#\#*/} || exit; done
 
+# $(call install_man_links,HEADER,PAGE): make each function of HEADER a name of PAGE(3).
+install_man_links = for f in $$(sed -nE '/^typedef/d; s/^([a-z].*[ *])?(gsock_\w+)\(.*/\2/p' $(1)); do \
+	ln -sf $(2).3 $(dest)/share/man/man3/$$f.3 || exit; done
+
 .PHONY: all install uninstall deps clean help FORCE
 
 all: module lib tools ## build the module, the libraries and the commands (parts: module lib tools)

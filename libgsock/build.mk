@@ -65,3 +65,5 @@ install-lib: lib
 	install -D -m 644 -t $(dest)/include/linux uapi/linux/*.h
 	install -D -m 644 -t $(dest)/share/ynl/specs uapi/specs/gsock.yaml
 	$(call install_man,libgsock/man/*.3)
+	@$(call install_man_links,libgsock/include/gsock.h,gsock)
+	@$(call install_man_links,libgsock/include/gsock/admin.h,gsock-admin)

@@ -37,6 +37,10 @@ all_installed() {
 	return "$status"
 }
 check 'programs, libraries, headers, manual pages and units are installed' all_installed
+mapfile -t installed < <(nm -D --defined-only "$to/usr/$lib"/libgsock*.so |
+	sed -n 's,.* T \(gsock_\w*\).*,share/man/man3/\1.3,p')
+check 'each function is a name of its manual page' all_installed
+check 'which is gsock(3) for gsock_send()' cmp "$to"/usr/share/man/man3/gsock{,_send}.3
 check 'gsock-etcd is left out' test -z "$(find "$to" -name '*etcd*')"
 check 'make install-etcd succeeds' make -s install-etcd DESTDIR="$to" PREFIX=/usr
 installed=(bin/gsock-etcd share/man/man8/gsock-etcd.8 lib/systemd/system/gsock-etcd@.service

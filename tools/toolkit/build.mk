@@ -57,6 +57,12 @@ $(archives): $(lib_obj) $(toolkit_obj) $(store_obj) $(experimental_obj)
 	@rm -f $@
 	$(AR) rcs $@ $^
 
+toolkit_headers := $(basename $(notdir $(wildcard tools/toolkit/include/gsock/*.h)))
+# $(call page_of,HEADER): the manual page of a header, which usually has the header's name.
+page-loop := gsock-toolkit
+page-client := gsock-replica
+page_of = $(or $(page-$(1)),gsock-$(1))
+
 install-lib: install-toolkit
 install-toolkit: lib
 	$(call install_library,gsock-toolkit,tools/toolkit/lib)
@@ -64,4 +70,6 @@ install-toolkit: lib
 	$(call install_library,gsock-experimental,tools/toolkit/experimental)
 	install -D -m 644 -t $(dest)/include/gsock tools/toolkit/include/gsock/*.h
 	$(call install_man,tools/toolkit/man/*.[37])
+	@$(foreach name,$(toolkit_headers), \
+		$(call install_man_links,tools/toolkit/include/gsock/$(name).h,$(call page_of,$(name)));)
 	install -D -m 644 -t $(dest)/share/gsock/flow $(flow_std)
