@@ -10,6 +10,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from docutils import nodes
+from sphinx import addnodes
 from sphinx.errors import SphinxError
 from sphinx.parsers import Parser
 
@@ -28,6 +29,7 @@ NODES = {
 INLINE = (nodes.Text, nodes.Inline)
 LISTING = re.compile(r'^\.(?:EX|nf)$.*?^\.(?:EE|fi)$', re.MULTILINE | re.DOTALL)
 C_SOURCE = re.compile(r'^(#include|struct \w+ )|\bgsock_\w+\(', re.MULTILINE)
+SUBJECT = re.compile(r'^\.SH NAME\n.*? \\- (.*)$', re.MULTILINE)
 BLANK_LINE = '@blank-line@'
 
 
@@ -152,7 +154,20 @@ class ManualPageParser(Parser):
         register_functions(document, env)
 
 
+def list_pages_by_subject(app, document):
+    """In the sidebar, show a page by the subject in its section NAME, and not by its name."""
+    for toctree in document.findall(addnodes.toctree):
+        for i, (_, docname) in enumerate(toctree['entries']):
+            path = Path(app.env.doc2path(docname))
+            if path.suffix != '.man':
+                continue
+            subject = SUBJECT.search(path.read_text())[1].replace(r'\-', '-')
+            toctree['entries'][i] = (subject[0].upper() + subject[1:], docname)
+
+
 def setup(app):
+    # Sphinx copies the entries at the default priority of 500.
+    app.connect('doctree-read', list_pages_by_subject, priority=400)
     app.add_source_suffix('.man', 'man')
     app.add_source_parser(ManualPageParser)
     app.add_crossref_type('function', 'function', objname='C function')

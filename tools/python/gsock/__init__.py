@@ -46,15 +46,7 @@ record. Tasks can share a Group, and each gets the replies to its own queries::
 Threads can share a Group in the same way. Close it only when no other thread is
 sending.
 
-Much of this page lists inherited methods. The main entry points are::
-
-    pydoc3 gsock.TypedGroup  typed handlers for updates, queries, views and the state
-    pydoc3 gsock.join        joining a group, with or without state transfer
-    pydoc3 gsock.connect     using a group as a client
-    pydoc3 gsock.Group       sending, receiving and queries
-    pydoc3 gsock.Query       replying
-    pydoc3 gsock.State       acting as the donor or recipient of a state transfer
-
+TypedGroup adds typed handlers for updates, queries, views and the state.
 tools/examples/bank.py in the source tree is a complete service for asyncio.
 group(7) describes the guarantees, the events and the errors. Errors are raised
 as OSError, with the name of the group in the attribute filename.
@@ -67,17 +59,9 @@ replicated objects and atomic commit::
     with gsock.lock("backup") as held:
         gsock.KV("conf")["/backup/token"] = held.token.encode()
 
-Its entry points are::
-
-    pydoc3 gsock.lock         locks and elections; gsock.LockWatch shows the holders
-    pydoc3 gsock.Service      announcing a service; gsock.ServiceWatch finds it
-    pydoc3 gsock.KV           the store: transactions, watches, leases and mirrors
-    pydoc3 gsock.Replica      replicating an object; gsock.Client calls it
-    pydoc3 gsock.Registers    registers in memory; gsock.RegisterServer holds them
-    pydoc3 gsock.Participant  atomic commit; gsock.commit runs a transaction
-    pydoc3 gsock.Flow         running a program in the data-flow language
-    pydoc3 gsock.Channel      multicast with the guarantees of such a program
-    pydoc3 gsock.Gossip       aggregates, overlays and lookup in a large group
+Its entry points are lock(), Service, KV, Replica and Client, and Participant and commit().
+Flow, Channel, Gossip and Registers are experimental. ``pydoc3 gsock.KV``, for example,
+describes one of them.
 
 Each of these objects has a background thread, so it works while the program is busy,
 and it ends with close(), ``with``, ``async with`` or the process. Threads and tasks can
