@@ -121,6 +121,8 @@ PROGRAMS |= {f'api_{p.stem}' for p in NET.glob('api/*.c')}
 PROGRAMS |= {'gsock', 'gsockctl.bash'}
 PROGRAMS |= {'api_abi_layout32', 'bench_latency', 'bench_throughput', 'checker', 'readme', 'sim'}
 PROGRAMS |= {'bench_kv', 'linearizable'}
+# The programs of the documents, which are made together with build/bin/readme.
+EXTRACTED = {'man_*', 'readme.py'}
 # Scripts that a guest may run. Those named run.sh cannot be told apart by name, and
 # lib.sh does not run sandbox.sh in a guest.
 SCRIPTS = [p for pattern in ('*/*.sh', 'net/*/*.sh') for p in Path('selftests').glob(pattern)
@@ -154,10 +156,10 @@ def guest_needs(kernel, command, settings):
     if 'python3' in used:
         env['VMPYTHON'] = '1'
     if any(w == 'readme' or w.startswith('man_') for w in used):
-        programs |= {'readme', 'man_*'}
+        programs |= {'readme', *EXTRACTED}
     env['VMPROGRAMS'] = ' '.join(sorted(programs | {'gsockctl'}))
     needs = [f'build/kernels/{kernel}/release', f'build/{kernel}/gsock.ko', 'lib', 'tools',
-             'build/guest/gsockctl', *(f'build/bin/{p}' for p in sorted(programs - {'man_*'}))]
+             'build/guest/gsockctl', *(f'build/bin/{p}' for p in sorted(programs - EXTRACTED))]
     if 'gsock' in programs:
         needs.append('build/guest/gsock')
     if not env['VMICOUNT'] and env['VMSMP'] != '1':

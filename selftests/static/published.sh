@@ -11,7 +11,9 @@ documents=(./*.md {kmod,libgsock,tools}/**/*.{[1-8],rst})
 # ../lib/extract_examples.sh would not extract is named by its place, which no test lists.
 # The tutorial has its own test, ../lab/test_tutorial.sh.
 listings() {
-	awk 'FNR == 1 { name = FILENAME == "./README.md" ? "readme" : "" }
+	awk 'FNR == 1 { name = "" }
+		FILENAME == "./README.md" && /^```c$/ { name = "readme" }
+		FILENAME == "./README.md" && /^```python$/ { name = "readme.py" }
 		FILENAME ~ /group-tutorial/ { next }
 		/^\.\\" program: / { name = $3 }
 		/^[ \t]*((int|func|fn) main\(|import gsock|from gsock )/ {

@@ -17,7 +17,7 @@ programs=(
 	man_client readme man_subset man_echo man_events man_safe man_dgram man_members man_creds
 	man_nodes man_state man_query man_greet chat leader map jobs man_any mutex bank.py values.py
 	man_lock man_service man_channel man_flow man_participant man_register man_kv
-	tickets man_call stock.py rolling.sh man_gossip
+	tickets man_call stock.py rolling.sh man_gossip readme.py
 )
 program=''
 explain() { tail -v -n 6 "$program"-*.out; }
@@ -67,6 +67,10 @@ before_readme() {
 }
 cut_readme() { ends 3 1 && last_is 3 '.*cut off from the group' && arrives_at 1 'members: 2'; }
 healed_readme() { start 3again && writes 3again 'message: hello'; }
+
+before_readme.py() { start 3 && writes 3 'message: hello' && writes 3 'members: [0-9]+'; }
+cut_readme.py() { ends 3 1 && last_is 3 'OSError: .*'; }
+healed_readme.py() { healed_readme; }
 
 subsets_read() { [ "$(grep -c 'keep this' readme-1.out)" = "$1" ]; }
 before_man_subset() { answers 3 '' && wait_for 30 subsets_read 1; }
