@@ -421,6 +421,8 @@ struct sim_proc *sim_spawn(struct sim_node *node, const char *name,
 			   void (*main)(struct sim_proc *p), void *arg);
 /* Start @p again, unless it is alive or its node is down. */
 void sim_start(struct sim_proc *p);
+/* Return the program of the oldest member of @group, or NULL if there is no member. */
+struct sim_proc *sim_oldest(const char *group);
 /* Return the current process, or NULL in the script. */
 struct sim_proc *sim_self(void);
 /*

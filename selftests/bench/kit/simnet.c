@@ -251,6 +251,19 @@ int kit_check_directory(struct gsock_loop *loop)
 	return 0;
 }
 
+/* No benchmark has a hierarchy of groups. */
+int kit_list_groups(struct gsock_loop *loop, const char *prefix,
+		    kit_group_fn *fn, void *arg)
+{
+	return -EOPNOTSUPP;
+}
+
+int kit_oldest_member(struct gsock_loop *loop, const char *group,
+		      struct kit_addr *addr, struct group_identity *identity)
+{
+	return -EOPNOTSUPP;
+}
+
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms)
 {
 	*ms = kit_now(loop);

@@ -58,6 +58,40 @@ struct peer *group_find(const struct group *g, const struct view *view,
 	return view_find(view, addr);
 }
 
+int kit_list_groups(struct gsock_loop *loop, const char *prefix,
+		    kit_group_fn *fn, void *arg)
+{
+	int err = kit_check_directory(loop);
+	const struct group *g;
+
+	if (err)
+		return err;
+
+	TAILQ_FOREACH(g, &groups, link)
+		if (g->view->n && !strncmp(g->name, prefix, strlen(prefix)))
+			fn(arg, g->name, g->type);
+	return 0;
+}
+
+int kit_oldest_member(struct gsock_loop *loop, const char *group,
+		      struct kit_addr *addr, struct group_identity *identity)
+{
+	const struct view *view = group_get(group)->view;
+
+	if (!view->n)
+		return -ENOENT;
+	*addr = view->members[0]->addr;
+	*identity = view->members[0]->identity;
+	return 0;
+}
+
+struct sim_proc *sim_oldest(const char *group)
+{
+	const struct view *view = group_get(group)->view;
+
+	return view->n ? &view->members[0]->sock->proc->pub : NULL;
+}
+
 /* ---- the log ---- */
 
 static void kick(void *arg)

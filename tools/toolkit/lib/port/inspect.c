@@ -8,7 +8,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 #include "port/inspect.h"
+#include "port/loop.h"
 
 /* Return @rec if it is a member, else NULL. The clients come last in a list. */
 static const struct gsock_rec *member_or_end(const struct gsock_rec *rec)
@@ -148,7 +151,7 @@ void member_poll_free(struct member_poll *poll)
 	free(poll->members);
 }
 
-/* ---- refusals ---- */
+/* ---- other groups ---- */
 
 static bool in_container(struct gsock_ctx *ctx)
 {
@@ -162,6 +165,141 @@ static bool in_container(struct gsock_ctx *ctx)
 	gsock_rec_free(node);
 	return attached;
 }
+
+int kit_oldest_member(struct gsock_loop *loop, const char *group,
+		      struct kit_addr *addr, struct group_identity *identity)
+{
+	struct member_poll poll = {};
+	int err = member_poll_next(&poll, group);
+
+	if (err >= 0 && !poll.head.members)
+		err = -ENOENT;
+	if (err >= 0) {
+		*addr = kit_addr_of(poll.members);
+		err = member_poll_identity(&poll, *addr, identity);
+	}
+
+	member_poll_free(&poll);
+	return err;
+}
+
+/* Return whether a socket of @loop would enter @group; see "Trust" in group-access(7). */
+static bool trusts_owner(const struct gsock_loop *loop,
+			 const struct gsock_rec *group)
+{
+	const uint32_t others_join = S_IROTH | S_IWOTH;
+	const uint32_t group_joins = S_IRGRP | S_IWGRP;
+	uid_t uid = gsock_rec_num(group, GSOCK_A_GROUP_UID);
+	gid_t gid = gsock_rec_num(group, GSOCK_A_GROUP_GID);
+	uint32_t mode = loop->options.mode;
+
+	if (uid == 0 || uid == geteuid() || uid == loop->options.owner)
+		return true;
+	if ((mode & others_join) == others_join)
+		return true;
+	return (mode & group_joins) == group_joins && gid == getegid();
+}
+
+/* Return whether the @pattern of a rule or a grant covers only some names with @prefix. */
+static bool divides(const char *pattern, const char *prefix)
+{
+	size_t len = strlen(prefix);
+
+	return !strncmp(pattern, prefix, len) && strcmp(pattern + len, "*");
+}
+
+/* Refuse to list the groups with @prefix if this node's rules may hide some of them. */
+static int check_rules(struct gsock_loop *loop, struct gsock_ctx *ctx,
+		       const char *prefix)
+{
+	bool container = in_container(ctx);
+	int name = container ? GSOCK_A_GRANT_NAME : GSOCK_A_RULE_NAME;
+	struct gsock_rec *list = NULL;
+	const struct gsock_rec *rec;
+	int err;
+
+	if (!container && geteuid() == 0)
+		return 0;
+
+	/* A container sees only its own record, whose grants take the place of rules. */
+	err = container ? gsock_container_list(ctx, &list) :
+			  gsock_rule_list(ctx, &list);
+	if (err)
+		return kit_fail(loop, err, "cannot list the access rules: %s",
+				strerror(-err));
+
+	rec = container && list ? gsock_rec_nested(list) : list;
+	while (rec && !divides(gsock_rec_str(rec, name), prefix))
+		rec = gsock_rec_next(rec);
+	if (rec)
+		err = kit_fail(loop, -EACCES,
+			       "access to '%s' is granted separately, which "
+			       "may hide other "
+			       "groups '%s*': grant one role for all of them",
+			       gsock_rec_str(rec, name), prefix);
+
+	gsock_rec_free(list);
+	return err;
+}
+
+/* Set @groups to all that the caller may read. Return as kit_list_groups(). */
+static int read_groups(struct gsock_loop *loop, struct gsock_ctx *ctx,
+		       struct gsock_rec **groups)
+{
+	/* The list itself would block while members are rejoining. */
+	int err = kit_check_directory(loop);
+
+	if (err)
+		return err;
+
+	err = gsock_group_list(ctx, groups);
+	if (err == -ENOLINK || err == -EAGAIN || err == -EBUSY)
+		return -EINPROGRESS;
+	if (err)
+		return kit_fail(loop, err, "cannot list the groups: %s",
+				strerror(-err));
+	return 0;
+}
+
+int kit_list_groups(struct gsock_loop *loop, const char *prefix,
+		    kit_group_fn *fn, void *arg)
+{
+	struct gsock_rec *groups = NULL;
+	const struct gsock_rec *rec;
+	struct gsock_ctx *ctx = NULL;
+	int err;
+
+	err = gsock_ctx_new(&ctx);
+	if (err)
+		return kit_fail(loop, err, "cannot list the groups: %s",
+				strerror(-err));
+
+	err = check_rules(loop, ctx, prefix);
+	if (!err)
+		err = read_groups(loop, ctx, &groups);
+	gsock_ctx_free(ctx);
+	if (err)
+		return err;
+
+	for (rec = groups; rec; rec = gsock_rec_next(rec)) {
+		const char *name = gsock_rec_str(rec, GSOCK_A_GROUP_NAME);
+		const void *tag = gsock_rec_bytes(rec, GSOCK_A_GROUP_TYPE,
+						  GROUP_TYPE_LEN);
+		char type[GROUP_TYPE_LEN + 1] = "";
+
+		if (strncmp(name, prefix, strlen(prefix)) ||
+		    !trusts_owner(loop, rec))
+			continue;
+		if (tag)
+			memcpy(type, tag, GROUP_TYPE_LEN);
+		fn(arg, name, type);
+	}
+
+	gsock_rec_free(groups);
+	return 0;
+}
+
+/* ---- refusals ---- */
 
 /*
  * Return @group for a command that root may paste into a shell, or else a placeholder.

@@ -56,6 +56,18 @@ bool kit_has_absent_holders(struct gsock_loop *loop);
 /* Get the milliseconds since this node installed its node view, by a netlink request. */
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms);
 
+/* Receives the name and the type of a group. It must not call the port. */
+typedef void kit_group_fn(void *arg, const char *name, const char *type);
+/*
+ * Call @fn for each group whose name begins with @prefix, if the caller may read it and
+ * trusts its owner. The list has every such group that exists throughout the call, as of a
+ * time after all views that the caller has read. This costs a netlink dump of all groups.
+ * -EINPROGRESS: the node does not know the groups now. Any other error is described, such
+ * as -EACCES if an access rule covers only some of the names.
+ */
+int kit_list_groups(struct gsock_loop *loop, const char *prefix,
+		    kit_group_fn *fn, void *arg);
+
 enum kit_cluster {
 	KIT_STANDALONE, /* the node belongs to no cluster */
 	KIT_INCOMPLETE, /* hosts with votes are absent, or the node cannot be inspected */
@@ -254,6 +266,12 @@ int kit_members(struct kit_sock *sock, struct kit_addr *members, int max);
 /* Get the identity of a member of the last view, or of a client; see GROUP_IDENTITY. */
 int kit_identity(struct kit_sock *sock, struct kit_addr addr,
 		 struct group_identity *identity);
+/*
+ * Get the oldest member of any @group, by a netlink request. -ENOENT: there is no such
+ * group. -EACCES: the caller may not read it. Other errors are possible.
+ */
+int kit_oldest_member(struct gsock_loop *loop, const char *group,
+		      struct kit_addr *addr, struct group_identity *identity);
 /* Format a node for a message: by its @host, or by its id if that is "". Return @buf. */
 static inline const char *kit_node_text(uint32_t node, const char *host,
 					char buf[GROUP_HOST_MAX + 1])
