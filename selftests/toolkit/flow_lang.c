@@ -98,14 +98,16 @@ ONCE(library)
 		"    elected := min candidate;\n"
 		"  leader := elected; }\n"
 		"object lock(bool wants) : bool holds {\n"
-		"  same int owner;\n"
+		"  same int owner;  bool first;  bool granted;\n"
 		"  where (wants) owner := elect(id);\n"
-		"  holds := wants and (owner = id);\n"
+		"  first := wants and (owner = id);\n"
+		"  granted := parent lock(any first) else true;\n"
+		"  holds := first and granted;\n"
 		"}\n"
 		"object stable(up set received) : s-up set everywhere {\n"
 		"  s-up set s := {};\n"
 		"  where (fresh s and s <= received) s := inter received;\n"
-		"  everywhere := s; }\n"
+		"  everywhere := parent stable(s) else s; }\n"
 		"object repair(up set received) : set fetch, s-up set drop {\n"
 		"  same set heard := {};\n"
 		"  heard := union received;  fetch := heard - received;\n"
@@ -169,7 +171,10 @@ ONCE(hash)
 			SIM_CHECK(seen[i] != seen[j]);
 	}
 	/* Members of different releases must agree. */
-	SIM_CHECK(hash("", "lock") == 0xc92b2ef9043969df);
+	SIM_CHECK(hash("object lock(bool wants) : bool holds { same int owner;"
+		       "where (wants) owner := elect(id);"
+		       "holds := wants and (owner = id); }",
+		       NULL) == 0xc92b2ef9043969df);
 }
 
 ONCE(errors)
@@ -259,6 +264,16 @@ ONCE(errors)
 		{ "object p() : int y { y := o(); } object o() : int x { x := "
 		  "^p(); }",
 		  "embeds itself" },
+		{ PORTS "{ x := ^parent o(any b, min i, union s); }", "cannot end" },
+		{ PORTS "{ x := 1 + ^parent elect(1) else 0; }", "cannot be an operand" },
+		{ PORTS "{ x := parent elect(1) else ^0, 1; }", "after 'else' is 2, not 1" },
+		{ PORTS "{ x := parent elect(^i) else 0; }", "has its own 'i'" },
+		{ PORTS "{ int y; where (b) y := 1; x := parent elect(^y) else 0; }",
+		  "has its own 'y'" },
+		{ PORTS "{ x := parent elect(^min i) else 0; }", "'elect.candidate' is up" },
+		{ "object p(same int j) : int y { y := j; }" PORTS
+		  "{ x := parent p(^min i) else 0; }",
+		  "each group gives its own" },
 		{ PORTS "{ x := ^elect(); }", "inputs of 'elect' is 1, not 0" },
 		{ PORTS "{ x := ^load(i); }", "outputs of 'load' is 2, not 1" },
 		{ PORTS "{ x := elect(^b); }",
@@ -436,7 +451,7 @@ static bool one_round(struct flow_state *a, struct flow_state *b)
 	struct gsock_flow_value part[FLOW_AGGREGATES_MAX] = {};
 	const struct flow *stuck;
 
-	SIM_CHECK(!flow_operands(a, sum) && !flow_operands(b, part));
+	SIM_CHECK(!flow_operands(a, 0, sum) && !flow_operands(b, 0, part));
 	SIM_CHECK(!flow_combine(a->program, sum, part));
 	SIM_CHECK(!flow_assign(a->program, a->values, sum, &stuck));
 	SIM_CHECK(!flow_evaluate(a, 0));
@@ -530,11 +545,11 @@ ONCE(tickets)
 	struct flow_state *s = flow_state_new(p);
 
 	set_input(s, "b", "true", 0);
-	SIM_CHECK(!s->wants_ticket && !flow_evaluate(s, 5));
+	SIM_CHECK(!s->wants_ticket[0] && !flow_evaluate(s, 5));
 	output_is(s, "y", "none");
 	s->fresh = true;
-	SIM_CHECK(!flow_evaluate(s, 0) && s->wants_ticket);
-	SIM_CHECK(!flow_evaluate(s, 6) && !s->wants_ticket);
+	SIM_CHECK(!flow_evaluate(s, 0) && s->wants_ticket[0]);
+	SIM_CHECK(!flow_evaluate(s, 6) && !s->wants_ticket[0]);
 	set_input(s, "a", "true", 0);
 	SIM_CHECK(!flow_evaluate(s, 7));
 	output_is(s, "x", "7");
@@ -568,7 +583,7 @@ ONCE(no_memory)
 		err = gsock_flow_value_parse("{1,3}", &v, &e);
 		s = err ? NULL : flow_state_new(p);
 		err = s ? flow_input(s, p->flows[0], &v) : -ENOMEM;
-		err = err ?: flow_evaluate(s, 0) ?: flow_operands(s, part);
+		err = err ?: flow_evaluate(s, 0) ?: flow_operands(s, 0, part);
 		err = err ?: flow_combine(p, part, part);
 		err = err ?: flow_assign(p, s->values, part, NULL);
 		err = err ?: flow_evaluate(s, 0);

@@ -486,7 +486,7 @@ static void read_record(struct member *m, bool unicast)
 /* Show and check the state of @m after an event, and let @m send what is due. */
 static void react(struct member *m, const char *event, bool action)
 {
-	bool wants_ticket = flow_round_state(m->round)->wants_ticket;
+	bool wants_ticket = flow_round_state(m->round)->wants_ticket[0];
 
 	observe(m, event, action);
 	must(flow_round_step(m->round));

@@ -130,7 +130,7 @@ static uint64_t hash_of(const struct gsock_flow_program *p)
 			for (const char *name = f->port.name; *name; name++)
 				mix(&hash, *name);
 
-		mix(&hash, f->slot << 16 | f->kind << 8 |
+		mix(&hash, f->level << 24 | f->slot << 16 | f->kind << 8 |
 				   f->port.qualifier << 4 | f->port.type);
 		mix_value(&hash, &f->initial);
 		mix_expr(&hash, f->guard);
@@ -148,9 +148,9 @@ static uint64_t hash_of(const struct gsock_flow_program *p)
 
 static struct gsock_flow_program *
 compile_object(struct flow_compiler *c, const struct flow_syntax *object,
-	       bool prove)
+	       unsigned int levels, bool prove)
 {
-	struct gsock_flow_program *p = flow_expand(c, object);
+	struct gsock_flow_program *p = flow_expand(c, object, levels);
 
 	if (prove)
 		flow_prove(c, p);
@@ -171,7 +171,11 @@ static struct gsock_flow_program *choose(struct flow_compiler *c,
 		if (flow_find_object(c->objects, o->text) != o)
 			flow_fail(c, o->place,
 				  "there already is an object '%s'", o->text);
-		p = compile_object(c, o, prove);
+		p = compile_object(c, o, 1, prove);
+
+		/* One level shows only what follows "else", and two show all of the text. */
+		if (p->own_parent)
+			compile_object(c, o, 2, prove);
 		if (!name || !strcmp(name, o->text))
 			chosen = p;
 	}
@@ -180,7 +184,19 @@ static struct gsock_flow_program *choose(struct flow_compiler *c,
 
 	if (!name)
 		flow_fail(c, NOWHERE, "the text has no object");
-	return compile_object(c, flow_library_object(c, name, NOWHERE), prove);
+	return compile_object(c, flow_library_object(c, name, NOWHERE), 1,
+			      prove);
+}
+
+/* Return the program of the object @name for @levels. The text has been checked before. */
+static struct gsock_flow_program *
+nest(struct flow_compiler *c, const char *name, unsigned int levels, bool prove)
+{
+	const struct flow_syntax *o = flow_find_object(c->objects, name);
+
+	if (!o)
+		o = flow_library_object(c, name, NOWHERE);
+	return compile_object(c, o, levels, prove);
 }
 
 /* An application sets the inputs of the outermost object, so they cannot be "same". */
@@ -209,7 +225,8 @@ static void check_inputs(struct flow_compiler *c,
  */
 static struct gsock_flow_program *compile(struct flow_compiler *c,
 					  const char *text, size_t len,
-					  const char *object, bool prove)
+					  const char *object,
+					  unsigned int levels, bool prove)
 {
 	struct gsock_flow_program *p;
 
@@ -221,11 +238,13 @@ static struct gsock_flow_program *compile(struct flow_compiler *c,
 
 	c->library = flow_parse_library(c);
 	c->objects = flow_parse(c, text, len);
-	p = choose(c, object, prove);
+	p = levels > 1 ? nest(c, object, levels, prove) :
+			 choose(c, object, prove);
 	check_inputs(c, p);
 
 	/* The program takes over all memory of the compilation, so this comes last. */
 	p->text = memcpy(flow_alloc(c, len + 1), text, len);
+	p->len = len;
 	p->hash = hash_of(p);
 	p->memory = c->memory;
 	return p;
@@ -237,8 +256,21 @@ int flow_compile(const char *text, size_t len, const char *object, bool prove,
 {
 	struct flow_compiler c = { .error = error };
 
-	*program = compile(&c, text, len, object, prove);
+	*program = compile(&c, text, len, object, 1, prove);
 	if (!*program)
+		free_blocks(c.memory);
+	return c.err;
+}
+
+int flow_nest(const struct gsock_flow_program *program, unsigned int levels,
+	      bool prove, struct gsock_flow_program **nested,
+	      struct gsock_flow_error *error)
+{
+	struct flow_compiler c = { .error = error };
+
+	*nested = compile(&c, program->text, program->len, program->name,
+			  levels, prove);
+	if (!*nested)
 		free_blocks(c.memory);
 	return c.err;
 }

@@ -21,6 +21,7 @@ enum flow_syntax_kind {
 	FLOW_SYNTAX_OPERATOR, /* @a, @b: the operands of @op */
 	FLOW_SYNTAX_ID,
 	FLOW_SYNTAX_EMBED, /* @a: the arguments */
+	FLOW_SYNTAX_PARENT, /* @a: an embedding; @b: the values after "else" */
 	FLOW_SYNTAX_DECLARE, /* @a: the initial value, or NULL */
 	FLOW_SYNTAX_ASSIGN, /* @a: the names; @b: the expression */
 	FLOW_SYNTAX_WHERE, /* @a: the condition; @b: the statement */
@@ -114,9 +115,10 @@ const struct flow_syntax *flow_find_object(const struct flow_syntax *objects,
 const struct flow_syntax *flow_library_object(struct flow_compiler *c,
 					      const char *name,
 					      struct flow_place place);
-/* Check names and types, and copy the embedded objects in. */
+/* Check names and types, and copy the embedded objects in, for a name of @levels parts. */
 struct gsock_flow_program *flow_expand(struct flow_compiler *c,
-				       const struct flow_syntax *object);
+				       const struct flow_syntax *object,
+				       unsigned int levels);
 /* Prove the qualifiers of @p, assuming those of its inputs. */
 void flow_prove(struct flow_compiler *c, const struct gsock_flow_program *p);
 

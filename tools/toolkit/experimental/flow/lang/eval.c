@@ -260,20 +260,21 @@ static int update_ticket(struct flow_state *s, const struct flow *id,
 		if (ticket)
 			*v = FLOW_VALUE(INT, ticket);
 		else
-			s->wants_ticket = true;
+			s->wants_ticket[id->level] = true;
 	}
 	return flow_nomem(&holds) ? -ENOMEM : 0;
 }
 
-int flow_evaluate(struct flow_state *s, int64_t ticket)
+int flow_draw(struct flow_state *s, unsigned int level, int64_t ticket)
 {
 	const struct flow *f;
 	int err = 0;
 
-	s->wants_ticket = false;
+	memset(s->wants_ticket, 0, sizeof(s->wants_ticket));
 	for (f = s->program->first; f && !err; f = f->next) {
 		if (f->kind == FLOW_TICKET)
-			err = update_ticket(s, f, ticket);
+			err = update_ticket(s, f,
+					    f->level == level ? ticket : 0);
 		else if (f->kind == FLOW_LOCAL)
 			err = flow_store(&s->values[f->slot],
 					 guarded(s, f->guard, f->expr, NULL));
@@ -296,14 +297,18 @@ static struct gsock_flow_value operand(const struct flow_state *s,
 	return v;
 }
 
-int flow_operands(const struct flow_state *s, struct gsock_flow_value *operands)
+int flow_operands(const struct flow_state *s, unsigned int level,
+		  struct gsock_flow_value *operands)
 {
 	const struct gsock_flow_program *p = s->program;
 	unsigned int i;
 	int err = 0;
 
+	flow_values_clear(operands, p->naggregates);
 	for (i = 0; i < p->naggregates && !err; i++)
-		err = flow_store(&operands[i], operand(s, p->aggregates[i]));
+		if (p->aggregates[i]->level == level)
+			err = flow_store(&operands[i],
+					 operand(s, p->aggregates[i]));
 	return err;
 }
 
@@ -334,13 +339,15 @@ int flow_combine(const struct gsock_flow_program *program,
 int flow_initial(const struct gsock_flow_program *program,
 		 struct gsock_flow_value *shared)
 {
-	const struct flow *f;
 	int err = 0;
 
-	for (f = program->first; f && !err; f = f->next)
-		if (f->kind == FLOW_SHARED)
+	for (unsigned int i = 0; i < program->nflows && !err; i++) {
+		const struct flow *f = program->flows[i];
+
+		if (f->replicated)
 			err = flow_store(&shared[f->slot],
 					 flow_copy(&f->initial));
+	}
 	return err;
 }
 

@@ -6,6 +6,9 @@
  *
  * A flow is shared if its assignment has an aggregate. To embed an object is to call it.
  *
+ * "parent" embeds an object one level up, where the members are groups (F11). The topmost
+ * level has the values after "else" instead, and so the expansion of a recursion ends.
+ *
  * An invariant is an assertion, which only "gsock flow simulate" evaluates. Its
  * aggregates range over all members at one instant, without a round.
  */
@@ -37,6 +40,7 @@ struct binding {
  * @object: its syntax
  * @outer: the copy that embeds it, or NULL
  * @site: the innermost embedding in the user's text
+ * @level: that of the group in which it runs
  * @bindings: its names so far
  * @ticket: its flow "id", or NULL before the first use
  */
@@ -44,15 +48,17 @@ struct scope {
 	const struct flow_syntax *object;
 	const struct scope *outer;
 	struct flow_place site;
+	unsigned int level;
 	struct binding *bindings;
 	struct flow *ticket;
 };
 
-/* The program under construction, and how much of each limit it uses. */
+/* The program under construction, the levels that it may use, and its use of each limit. */
 struct expansion {
 	struct flow_compiler *c;
 	struct gsock_flow_program *p;
 	struct flow **tail;
+	unsigned int levels;
 	unsigned int nodes;
 	unsigned int depth;
 	size_t part_bytes;
@@ -75,6 +81,13 @@ struct where {
 	bool invariant;
 	unsigned int aggregates;
 };
+
+static const struct gsock_flow_value yes = { .type = GSOCK_FLOW_BOOL,
+					     .num = true };
+/* The guard of a statement that is in no "where". */
+static const struct flow_expr always = { .op = FLOW_OP_CONSTANT,
+					 .type = GSOCK_FLOW_BOOL,
+					 .value = &yes };
 
 static struct flow_expr *expression(struct where *w,
 				    const struct flow_syntax *s);
@@ -146,6 +159,7 @@ static struct flow *new_flow(const struct where *w, const struct flow_syntax *s,
 	f->port = (struct gsock_flow_port){ s->text, type, s->qualifier };
 	f->object = w->scope->outer ? w->scope->object->text : NULL;
 	f->place = place_of(w, s);
+	f->level = w->scope->level;
 	/* False and the empty set are the least values. The integers have none. */
 	f->initial.type = type == GSOCK_FLOW_INT ? GSOCK_FLOW_NONE : type;
 
@@ -217,11 +231,27 @@ static struct binding *declare(const struct where *w,
 	return b;
 }
 
-/* Give the shared flow of @b its slot among the values that a round carries. */
+/* Give @f a slot among the values that rounds carry. Those of level @home change it. */
+static void replicate(const struct where *w, const struct flow_syntax *at,
+		      struct flow *f, unsigned int home)
+{
+	struct gsock_flow_program *p = w->x->p;
+
+	/* A part may have a value of a higher level twice: as it is, and in a checkpoint. */
+	count_part_bytes(w, at, f->port.type);
+	if (f->level)
+		count_part_bytes(w, at, f->port.type);
+	limit(w, at, p->nshared + 1, FLOW_AGGREGATES_MAX, "shared flows");
+
+	f->replicated = true;
+	f->slot = p->nshared++;
+	p->shared_types[f->slot] = f->port.type;
+	p->homes[f->slot] = home;
+}
+
 static void add_shared(const struct where *w, const struct flow_syntax *at,
 		       const struct binding *b)
 {
-	struct gsock_flow_program *p = w->x->p;
 	struct flow *f = b->flow;
 
 	/* A guard such as "x <= e" would keep x without a value for ever. */
@@ -232,9 +262,7 @@ static void add_shared(const struct where *w, const struct flow_syntax *at,
 		     "can be a copy of that",
 		     f->port.name, f->port.name);
 
-	count_part_bytes(w, at, f->port.type);
-	f->slot = p->nshared++;
-	p->shared_types[f->slot] = f->port.type;
+	replicate(w, at, f, f->level);
 }
 
 /* A local flow has no memory, so nothing may refer to an earlier value of it. */
@@ -340,9 +368,10 @@ static void body(const struct where *w)
 	}
 }
 
-/* Return the object that @call embeds. */
+/* Return the object that @call embeds at @level, to assign its outputs to @n flows. */
 static const struct flow_syntax *callee(const struct where *w,
-					const struct flow_syntax *call)
+					const struct flow_syntax *call,
+					unsigned int level, unsigned int n)
 {
 	bool in_library = call->place.line == 0;
 	struct flow_compiler *c = w->x->c;
@@ -356,11 +385,24 @@ static const struct flow_syntax *callee(const struct where *w,
 		o = flow_library_object(c, call->text, place_of(w, call));
 
 	for (s = w->scope; s; s = s->outer)
-		if (s->object == o)
-			FAIL(w, call, "'%s' embeds itself", o->text);
+		if (s->object == o && s->level == level)
+			FAIL(w, call,
+			     "'%s' embeds itself, so its expansion cannot end\n"
+			     "embed it one level up: 'x := parent %s(...) else "
+			     "VALUE;'",
+			     o->text, o->text);
 	if (length(call->a) != length(o->a))
 		FAIL(w, call, "the number of inputs of '%s' is %u, not %u",
 		     o->text, length(o->a), length(call->a));
+	if (w->invariant)
+		FAIL(w, call,
+		     "an invariant cannot embed an object\nassign the output "
+		     "to a flow");
+	if (n != length(o->b))
+		FAIL(w, call,
+		     "the number of outputs of '%s' is %u, not %u\n"
+		     "name a flow for each, as in 'a, b := %s(...);'",
+		     call->text, length(o->b), n, call->text);
 	return o;
 }
 
@@ -371,6 +413,7 @@ static struct flow_expr *new_expr(const struct where *w,
 	struct flow_expr *e = flow_alloc(w->x->c, sizeof(*e));
 
 	*e = (struct flow_expr){ op, type, place_of(w, s) };
+	e->level = w->scope->level;
 	return e;
 }
 
@@ -391,22 +434,14 @@ static struct flow_expr *reference(const struct where *w,
 static struct flow **embed(const struct where *w,
 			   const struct flow_syntax *call, unsigned int n)
 {
-	struct scope scope = { callee(w, call), w->scope, place_of(w, call) };
+	unsigned int level = w->scope->level;
+	struct scope scope = { callee(w, call, level, n), w->scope,
+			       place_of(w, call), level };
 	const struct flow_syntax *input = scope.object->a, *arg;
 	struct where inner = { w->x, &scope, w->guard };
 	struct gsock_flow_program *p = w->x->p;
 	const struct flow_expr *e;
 	struct flow **outputs;
-
-	if (w->invariant)
-		FAIL(w, call,
-		     "an invariant cannot embed an object\nassign the output "
-		     "to a flow");
-	if (n != length(scope.object->b))
-		FAIL(w, call,
-		     "the number of outputs of '%s' is %u, not %u\n"
-		     "name a flow for each, as in 'a, b := %s(...);'",
-		     call->text, length(scope.object->b), n, call->text);
 
 	/* Each input becomes a flow, to which its argument is assigned. */
 	for (arg = call->a; arg; arg = arg->next, input = input->next) {
@@ -434,13 +469,34 @@ static struct flow *ticket(const struct where *w, const struct flow_syntax *s)
 
 	w->scope->ticket = new_flow(w, s, GSOCK_FLOW_INT);
 	define(w, w->scope->ticket, FLOW_TICKET, NULL);
+
+	/* A group's ticket must outlast its delegate, so the group replicates it (F12). */
+	if (w->scope->level)
+		replicate(w, s, w->scope->ticket, w->scope->level - 1);
 	return w->scope->ticket;
+}
+
+/* Give the aggregate @e its place among the operands of a round. */
+static void add_aggregate(struct where *w, const struct flow_syntax *s,
+			  struct flow_expr *e)
+{
+	struct gsock_flow_program *p = w->x->p;
+
+	/* Each invariant numbers its own aggregates, since they are not part of a round. */
+	e->index = w->invariant ? w->aggregates : p->naggregates;
+	limit(w, s, e->index + 1, FLOW_AGGREGATES_MAX, "aggregates");
+	w->aggregates++;
+	if (w->invariant)
+		return;
+
+	count_part_bytes(w, s, e->type);
+	p->aggregate_types[e->index] = e->type;
+	p->aggregates[p->naggregates++] = e;
 }
 
 static struct flow_expr *aggregate(struct where *w, const struct flow_syntax *s)
 {
 	struct flow_expr *e = new_expr(w, s, s->op, s->type);
-	struct gsock_flow_program *p = w->x->p;
 	bool counts_bools;
 
 	if (w->inside)
@@ -459,16 +515,7 @@ static struct flow_expr *aggregate(struct where *w, const struct flow_syntax *s)
 	if (!counts_bools)
 		expect(w, s, s->type, e->b->type);
 
-	/* Each invariant numbers its own aggregates, since they are not part of a round. */
-	e->index = w->invariant ? w->aggregates : p->naggregates;
-	limit(w, s, e->index + 1, FLOW_AGGREGATES_MAX, "aggregates");
-	w->aggregates++;
-	if (w->invariant)
-		return e;
-
-	count_part_bytes(w, s, e->type);
-	p->aggregate_types[e->index] = e->type;
-	p->aggregates[p->naggregates++] = e;
+	add_aggregate(w, s, e);
 	return e;
 }
 
@@ -581,6 +628,200 @@ static struct flow_expr *expression(struct where *w,
 	return e;
 }
 
+/* ---- the parent group (F11) ---- */
+
+/* Create a flow @name that the text does not declare, for the embedding of @object. */
+static struct flow *hidden_flow(const struct where *w,
+				const struct flow_syntax *at,
+				const struct flow_syntax *object,
+				const char *name, int type)
+{
+	struct flow *f = new_flow(w, at, type);
+
+	f->port.name = name;
+	f->object = object->text;
+	return f;
+}
+
+/* Enter the level of @inner into the program, unless another "parent" has done so. */
+static void add_level(const struct where *inner, const struct flow_syntax *at)
+{
+	struct gsock_flow_program *p = inner->x->p;
+	unsigned int level = inner->scope->level;
+	struct flow *version;
+
+	if (level < p->nlevels)
+		return;
+
+	version = hidden_flow(inner, at, inner->scope->object, "version",
+			      GSOCK_FLOW_INT);
+	version->kind = FLOW_VERSION;
+	replicate(inner, at, version, level - 1);
+	p->versions[level] = version->slot;
+	p->nlevels++;
+}
+
+/*
+ * Return the guard for @inner, one level above @w: it holds for a group if that of @w
+ * holds at any member. Otherwise a group would keep a lock that no member asks for.
+ */
+static const struct flow_expr *lift_guard(const struct where *w,
+					  const struct where *inner,
+					  const struct flow_syntax *at)
+{
+	struct where unguarded = { w->x, w->scope, &always };
+	struct flow_expr *any, *guard;
+	struct flow *f;
+
+	if (w->guard == &always)
+		return &always;
+
+	any = new_expr(w, at, FLOW_OP_AGGREGATE, GSOCK_FLOW_BOOL);
+	any->fold = FLOW_OP_OR;
+	any->a = &always;
+	any->b = w->guard;
+	add_aggregate(&unguarded, at, any);
+
+	f = hidden_flow(w, at, inner->scope->object, "where", GSOCK_FLOW_BOOL);
+	define(&unguarded, f, FLOW_SHARED, any);
+	replicate(w, at, f, f->level);
+
+	guard = new_expr(inner, at, FLOW_OP_WHERE, GSOCK_FLOW_BOOL);
+	guard->a = &always;
+	guard->b = reference(inner, at, f);
+	return guard;
+}
+
+/* Return a flow of the level of @w that holds the argument @arg for @input of @object. */
+static struct flow *argument(const struct where *w,
+			     const struct flow_syntax *arg,
+			     const struct flow_syntax *object,
+			     const struct flow_syntax *input)
+{
+	struct where outer = { w->x, w->scope, w->guard };
+	const struct flow_expr *e = expression(&outer, arg);
+	struct flow *f = hidden_flow(w, arg, object, input->text, e->type);
+
+	f->argument = true;
+	if (outer.aggregates) {
+		define(&outer, f, FLOW_SHARED, e);
+		replicate(w, arg, f, f->level);
+	} else {
+		/* The group has this value, even at a member whose guard is false. */
+		outer.guard = &always;
+		define(&outer, f, FLOW_LOCAL, e);
+	}
+	return f;
+}
+
+/* Like embed(), but one level up. */
+static struct flow **embed_above(const struct where *w,
+				 const struct flow_syntax *call, unsigned int n)
+{
+	unsigned int level = w->scope->level + 1;
+	struct scope scope = { callee(w, call, level, n), w->scope,
+			       place_of(w, call), level };
+	const struct flow_syntax *input = scope.object->a, *arg;
+	struct where inner = { w->x, &scope };
+	struct gsock_flow_program *p = w->x->p;
+	struct flow **outputs;
+
+	add_level(&inner, call);
+	inner.guard = lift_guard(w, &inner, call);
+
+	for (arg = call->a; arg; arg = arg->next, input = input->next) {
+		const struct flow *f = argument(w, arg, scope.object, input);
+
+		assign(&inner, arg, declare(&inner, input),
+		       reference(&inner, arg, f));
+	}
+
+	outputs = &p->flows[p->nflows];
+	body(&inner);
+	return outputs;
+}
+
+/* Expand "@names := parent ... else ...;", whose right side is @s. */
+static void parent_assignment(const struct where *w,
+			      const struct flow_syntax *names,
+			      const struct flow_syntax *s)
+{
+	bool topmost = w->scope->level + 1 == w->x->levels;
+	const struct flow_syntax *name, *value = s->b;
+	struct flow **output;
+
+	w->x->p->recursive = true;
+	if (s->place.line)
+		w->x->p->own_parent = true;
+	if (length(value) != length(names))
+		FAIL(w, value,
+		     "the number of values after 'else' is %u, not %u\n"
+		     "write one for each flow that is assigned",
+		     length(value), length(names));
+
+	if (topmost) {
+		for (name = names; name;
+		     name = name->next, value = value->next) {
+			struct where own = { w->x, w->scope, w->guard };
+
+			assign(&own, name, lookup(w, name),
+			       expression(&own, value));
+		}
+		return;
+	}
+
+	output = embed_above(w, s->a, length(names));
+	for (name = names; name; name = name->next, output++)
+		assign(w, name, lookup(w, name), reference(w, s, *output));
+}
+
+/*
+ * Return a part of @e that each member of its group has for itself, or NULL. @own tells,
+ * by index, which local flows depend on such a part.
+ */
+static const struct flow_expr *members_own(const struct flow_expr *e,
+					   const bool *own)
+{
+	const struct flow *f;
+
+	if (!e || e->op == FLOW_OP_FRESH)
+		return e;
+
+	f = e->flow;
+	if (!f)
+		return members_own(e->a, own) ?: members_own(e->b, own);
+
+	/* A flow of the level below is the input of one member. */
+	if (f->level != e->level)
+		return f->level < e->level ? e : NULL;
+	if (f->kind == FLOW_INPUT || f->kind == FLOW_TICKET || own[f->index])
+		return e;
+	return NULL;
+}
+
+/* Any member can become the delegate, so all must have the same arguments of "parent". */
+static void check_arguments(struct flow_compiler *c,
+			    const struct gsock_flow_program *p)
+{
+	bool own[FLOW_FLOWS_MAX] = {};
+	const struct flow_expr *e;
+
+	for (const struct flow *f = p->first; f; f = f->next) {
+		if (f->kind != FLOW_LOCAL)
+			continue;
+
+		e = members_own(f->expr, own) ?: members_own(f->guard, own);
+		own[f->index] = e;
+		if (e && f->argument)
+			flow_fail(c, e->place,
+				  "a group gives one value to its parent, but "
+				  "each member has its own '%s'\n"
+				  "pass an aggregate, such as 'any', 'min' or "
+				  "'inter', or a shared flow",
+				  e->flow ? e->flow->port.name : "fresh");
+	}
+}
+
 /* ---- statements ---- */
 
 static void assignment(struct where *w, const struct flow_syntax *s)
@@ -589,6 +830,10 @@ static void assignment(struct where *w, const struct flow_syntax *s)
 	const struct binding *b = lookup(w, name);
 	struct flow **output;
 
+	if (right->kind == FLOW_SYNTAX_PARENT) {
+		parent_assignment(w, name, right);
+		return;
+	}
 	if (!name->next) {
 		assign(w, name, b, expression(w, right));
 		return;
@@ -664,33 +909,33 @@ static void check_shared(struct flow_compiler *c, const struct flow *f,
 }
 
 struct gsock_flow_program *flow_expand(struct flow_compiler *c,
-				       const struct flow_syntax *object)
+				       const struct flow_syntax *object,
+				       unsigned int levels)
 {
-	static const struct gsock_flow_value yes = { .type = GSOCK_FLOW_BOOL,
-						     .num = true };
-	static const struct flow_expr always = { .op = FLOW_OP_CONSTANT,
-						 .type = GSOCK_FLOW_BOOL,
-						 .value = &yes };
 	struct gsock_flow_program *p = flow_alloc(c, sizeof(*p));
-	struct expansion x = { .c = c, .p = p, .tail = &p->first };
+	struct expansion x = {
+		.c = c, .p = p, .tail = &p->first, .levels = levels
+	};
 	struct scope scope = { .object = object };
 	struct where w = { .x = &x, .scope = &scope, .guard = &always };
 	const struct flow_syntax *s;
 	unsigned int i, slot;
 
 	p->name = object->text;
+	p->nlevels = 1;
 	p->nports = length(object->a) + length(object->b);
 	for (s = object->a; s; s = s->next)
 		declare(&w, s)->flow->kind = FLOW_INPUT;
 	body(&w);
 
-	/* The shared flows already have the first slots. The others follow them. */
+	/* The replicated flows already have the first slots. The others follow them. */
 	slot = p->nshared;
 	for (i = 0; i < p->nflows; i++) {
 		if (p->flows[i]->kind == FLOW_SHARED)
 			check_shared(c, p->flows[i], p->flows[i]->expr);
-		else
+		if (!p->flows[i]->replicated)
 			p->flows[i]->slot = slot++;
 	}
+	check_arguments(c, p);
 	return p;
 }

@@ -45,6 +45,7 @@ static void advance(struct flow_compiler *c, const char *text, size_t len)
 object		return OBJECT;
 where		return WHERE;
 invariant	return INVARIANT;
+parent		return PARENT;
 id		TOKEN(ID, THIS->kind = FLOW_SYNTAX_ID);
 same		TOKEN(QUALIFIER, THIS->qualifier = GSOCK_FLOW_SAME);
 up		TOKEN(QUALIFIER, THIS->qualifier = GSOCK_FLOW_UP);

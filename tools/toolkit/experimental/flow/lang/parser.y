@@ -131,7 +131,7 @@ static void set(struct flow_compiler *c, struct flow_syntax *token,
 %token NAME "a name"
 %token OBJECT "'object'"
 
-%token INVARIANT ID QUALIFIER AGGREGATE FRESH NOT IF DOTS
+%token INVARIANT PARENT ID QUALIFIER AGGREGATE FRESH NOT IF DOTS
 %token START_PROGRAM START_CONSTANT
 %left OR
 %left AND
@@ -179,6 +179,15 @@ stmts	: %empty			{ $$ = NULL; }
 stmt	: param ASSIGN expr ';'		{ $1->a = $3; }
 	| param ';'
 	| names ASSIGN expr ';'		{ $$ = NODE($2, ASSIGN, $1, $3); }
+	| names ASSIGN PARENT call ELSE args ';' {
+		$$ = NODE($2, ASSIGN, $1, NODE($3, PARENT, $4, $6));
+	}
+	| names ASSIGN PARENT call ';' {
+		flow_fail(c, $3->place,
+			  "the topmost group has no parent, so the expansion cannot end there\n"
+			  "add the value for that group: 'parent %s(...) else VALUE'",
+			  $4->text);
+	}
 	| WHERE '(' expr ')' stmt	{ NODE($1, WHERE, $3, $5); }
 	| INVARIANT expr ';'		{ NODE($1, INVARIANT, $2, NULL); }
 	| block
@@ -206,12 +215,15 @@ unary	: AGGREGATE unary		{ $1->op = FLOW_OP_AGGREGATE; $1->b = $2; }
 	| AGGREGATE '(' expr ',' args ')' { min_or_max(c, $1, $3, $5); }
 	| NOT unary			{ $1->a = $2; }
 	| FRESH NAME			{ $1->a = $2; }
-	| NAME '(' args ')'		{ NODE($1, EMBED, $3, NULL); }
-	| NAME '(' ')'			{ NODE($1, EMBED, NULL, NULL); }
+	| call
 	| '(' expr ')'			{ $$ = $2; }
 	| NAME
 	| ID
 	| constant
+	;
+
+call	: NAME '(' args ')'		{ NODE($1, EMBED, $3, NULL); }
+	| NAME '(' ')'			{ NODE($1, EMBED, NULL, NULL); }
 	;
 
 args	: expr
@@ -302,6 +314,10 @@ static int yyreport_syntax_error(const yypcontext_t *context,
 		flow_fail(c, place,
 			  "a conditional expression that is an operand needs parentheses\n"
 			  "write '(if CONDITION then A else B)'");
+	if (!strcmp(text, "parent") && expects(tokens, count, YYSYMBOL_AGGREGATE))
+		flow_fail(c, place,
+			  "'parent' cannot be an operand\n"
+			  "assign it to a flow: 'x := parent OBJECT(...) else VALUE;'");
 	if (best == YYSYMBOL_NAME && is_word)
 		flow_fail(c, place, "'%s' is a reserved word\nchoose another name", text);
 

@@ -192,6 +192,15 @@ static struct doubt about_name(doubts *known, const struct flow_expr *e,
 	bool input = f->kind == FLOW_INPUT;
 	bool ticket = f->kind == FLOW_TICKET;
 
+	/* A group has one copy of the flows of its parent, and gives it one argument (F11). */
+	if (p == SAME && f->level > e->level)
+		return PROVED;
+	if (p == SAME && f->level < e->level)
+		return doubt(
+			e, f,
+			"each group gives its own '%1$s' to the parent\n"
+			"use an aggregate of '%1$s', or remove the qualifier");
+
 	if (p == UP && input && !(f->port.qualifier & GSOCK_FLOW_UP))
 		return doubt(
 			e, f,

@@ -243,7 +243,7 @@ static int give(struct flow_round *r)
 	err = flow_evaluate(r->state, current_ticket(r));
 	if (err)
 		return err;
-	err = flow_operands(r->state, r->last);
+	err = flow_operands(r->state, 0, r->last);
 	if (err)
 		return err;
 
@@ -314,10 +314,10 @@ static int needs_round(struct flow_round *r, bool *needed)
 {
 	struct gsock_flow_value now[FLOW_AGGREGATES_MAX] = {};
 	unsigned int n = r->program->naggregates;
-	int err = flow_operands(r->state, now);
+	int err = flow_operands(r->state, 0, now);
 
 	if (!err)
-		*needed = r->state->wants_ticket ||
+		*needed = r->state->wants_ticket[0] ||
 			  !flow_values_equal(now, r->last, n);
 	flow_values_clear(now, n);
 	return err;
