@@ -204,7 +204,8 @@ int gsock_flow_aggregation_parse(const char *text);
 /**
  * gsock_flow_run() - join a group, and run a program with its other members
  * @loop: the loop. While it is not stepped, the rounds of all members wait.
- * @name: any string but ""; the group is "flow:NAME"
+ * @name: any string but ""; the group is "flow:NAME". For a recursive program, a name
+ *	with slashes is a place in a hierarchy; see "RECURSION" in gsock-flow(7).
  * @program: must outlive @flow
  * @aggregation: like @program, the same at all members
  * @changed: runs when an output, the execution, gsock_flow_state() or gsock_flow_errmsg()
@@ -256,7 +257,8 @@ const struct gsock_flow_value *gsock_flow_get(const struct gsock_flow *flow,
  *
  * Return: 0 while the member has outputs; -EINPROGRESS before its first round has ended,
  * and while its node has no quorum; or a final error, which also sets
- * gsock_loop_error(). -EPROTOTYPE: the group runs another program or aggregation.
+ * gsock_loop_error(). -EPROTOTYPE: the group runs another program or aggregation,
+ * or the hierarchy has other levels.
  * -ECONNRESET: evicted. -EACCES: the group's mode excludes the caller. -EPERM: its owner
  * is not trusted; see <gsock/loop.h>.
  */
@@ -275,8 +277,8 @@ struct gsock_flow_version gsock_flow_version(const struct gsock_flow *flow);
  * @flow: the member
  *
  * Return: "", or a line with the condition and its remedy: a lost quorum, a member that
- * hangs, an invalid message, an overflow, or the final error. It is valid until the next
- * step of the loop.
+ * hangs, a group without a delegate, an invalid message, an overflow, or the final error.
+ * It is valid until the next step of the loop.
  */
 const char *gsock_flow_errmsg(const struct gsock_flow *flow);
 

@@ -7,7 +7,12 @@
  * Rounds run only on demand: a member whose part has changed sends a WAKE
  * towards the root, which multicasts a START. The rules F2 to F8 are in
  * experimental.rst.
+ *
+ * In a hierarchy, the members of a parent group stand for groups. Such a member keeps
+ * nothing to itself: its group replicates a checkpoint of the parent's values, draws the
+ * tickets, and computes the operands. So any delegate can continue (F12 to F14).
  */
+#include <assert.h>
 #include <errno.h>
 #include "round/round.h"
 
@@ -31,16 +36,33 @@ enum msg_type {
 	MSG_HUNG,
 };
 
+/* A checkpoint has only the number of its version. Any epoch but 0 marks that as valid. */
+#define CHECKPOINT_EPOCH 1
+
+/**
+ * struct checkpoint - what a delegate hands down to its group (F12)
+ * @version: the number of the parent's version; 0 if there is no checkpoint
+ * @ticket: one that the group may draw in the parent, or 0
+ * @shared: the parent's replicated values
+ */
+struct checkpoint {
+	uint64_t version;
+	uint64_t ticket;
+	struct gsock_flow_value shared[FLOW_AGGREGATES_MAX];
+};
+
 /**
  * struct part - what one member gives to a round, or several members combined
  * @version: of @shared; zero if the part has no shared values
  * @shared: the values of a fresh member, in the first round of a view
  * @operands: one for each aggregate
+ * @checkpoint: from the delegate
  */
 struct part {
 	struct gsock_flow_version version;
 	struct gsock_flow_value shared[FLOW_AGGREGATES_MAX];
 	struct gsock_flow_value operands[FLOW_AGGREGATES_MAX];
+	struct checkpoint checkpoint;
 };
 
 struct child {
@@ -55,7 +77,12 @@ struct child {
  * @fanout: the most children of a member
  * @send: the owner's callback
  * @arg: its argument
+ * @level: of the group
+ * @below: above level 0, the delegate that this member belongs to
+ * @above: in a delegate, its member of the parent group; otherwise NULL
  * @state: the flows
+ * @committed: the latest flows that cannot be lost while any process of the group lives,
+ *	or NULL if none are known yet. At level 0 this is not used, since @state is such.
  * @version: of the shared flows in @state
  * @stuck: see flow_round_stuck()
  * @view: the id of the view; the epoch is 0 while there is none
@@ -86,7 +113,11 @@ struct flow_round {
 	uint32_t fanout;
 	flow_send_fn *send;
 	void *arg;
+	unsigned int level;
+	struct flow_round *below;
+	struct flow_round *above;
 	struct flow_state *state;
+	struct flow_state *committed;
 	struct gsock_flow_version version;
 	const struct flow *stuck;
 	struct group_view_id view;
@@ -112,6 +143,132 @@ struct flow_round {
 	bool has_hung;
 };
 
+/* ---- a hierarchy of groups ---- */
+
+static bool has_parent_group(const struct flow_round *r)
+{
+	return r->level + 1 < r->program->nlevels;
+}
+
+/* In a parent group, the first round of a view only finds the latest values (F13). */
+static bool recovering(const struct flow_round *r)
+{
+	return r->below && r->results == 0;
+}
+
+/* Return the flows from which the delegate @r computes its operands in the parent (F14). */
+static const struct flow_state *committed_state(const struct flow_round *r)
+{
+	return r->below ? r->committed : r->state;
+}
+
+/* Return the version of the checkpoint of @level in @s, which may have no value. */
+static struct gsock_flow_value *checkpoint_version(struct flow_state *s,
+						   unsigned int level)
+{
+	return &s->values[s->program->versions[level]];
+}
+
+/* Set "fresh" in @s, which has a result of @r. It also needs those of all groups above. */
+static void update_fresh(const struct flow_round *r, struct flow_state *s)
+{
+	unsigned int top = r->program->nlevels - 1;
+
+	s->fresh = !has_parent_group(r) ||
+		   flow_present(checkpoint_version(s, top));
+}
+
+/* Copy the values that a group of @level has. Those of the groups below are left alone. */
+static int copy_level(const struct gsock_flow_program *program,
+		      unsigned int level, struct gsock_flow_value *to,
+		      const struct gsock_flow_value *from)
+{
+	int err = 0;
+
+	for (unsigned int i = 0; i < program->nshared && !err; i++)
+		if (program->homes[i] >= level)
+			err = flow_store(&to[i], flow_copy(&from[i]));
+	return err;
+}
+
+/* Return whether the flows @s of the group below have a checkpoint of the values of @r. */
+static bool has_checkpoint(const struct flow_state *s,
+			   const struct flow_round *r)
+{
+	const struct gsock_flow_program *program = r->program;
+
+	for (unsigned int i = 0; i < program->nshared; i++)
+		if (program->homes[i] >= r->level &&
+		    !flow_equal(&s->values[i], &r->state->values[i]))
+			return false;
+	return flow_present(&s->values[program->versions[r->level]]);
+}
+
+/* Return whether @r must hold back its part, until the group below has caught up (F12). */
+static bool awaits_group_below(const struct flow_round *r)
+{
+	const struct flow_state *s;
+
+	if (!r->below || recovering(r))
+		return false;
+
+	s = committed_state(r->below);
+	return !has_checkpoint(s, r) || s->wants_ticket[r->level];
+}
+
+/*
+ * Return whether the group of the delegate @r is to draw a ticket in its parent. No round
+ * of the parent may end before the ticket counts, or a higher one could overtake it (F12).
+ */
+static bool needs_parent_ticket(const struct flow_round *r)
+{
+	const struct flow_round *above = r->above;
+	bool owes_part = !recovering(above) && above->given == above->results;
+
+	return owes_part && committed_state(r)->wants_ticket[above->level] &&
+	       r->state->wants_ticket[above->level];
+}
+
+/* Return whether @r is a delegate that has something to hand down to its group. */
+static bool needs_checkpoint(const struct flow_round *r)
+{
+	if (!r->above || !r->above->version.epoch || recovering(r))
+		return false;
+	return !has_checkpoint(r->state, r->above) || needs_parent_ticket(r);
+}
+
+/* Adopt the checkpoint @c, and draw its ticket. */
+static int apply_checkpoint(struct flow_round *r, const struct checkpoint *c)
+{
+	unsigned int level = r->level + 1;
+	int err = copy_level(r->program, level, r->state->values, c->shared);
+
+	if (err)
+		return err;
+
+	*checkpoint_version(r->state, level) = FLOW_VALUE(INT, c->version);
+	update_fresh(r, r->state);
+	return flow_draw(r->state, level, c->ticket);
+}
+
+/* Make @shared the committed values: every group below has a checkpoint of them (F14). */
+static int commit(struct flow_round *r, const struct gsock_flow_value *shared)
+{
+	int err;
+
+	if (!r->committed)
+		r->committed = flow_state_new(r->program);
+	if (!r->committed)
+		return -ENOMEM;
+
+	err = copy_level(r->program, r->level, r->committed->values, shared);
+	if (err)
+		return err;
+
+	update_fresh(r, r->committed);
+	return flow_evaluate(r->committed, 0);
+}
+
 /* ---- parts and messages ---- */
 
 static void part_clear(const struct flow_round *r, struct part *p)
@@ -119,16 +276,21 @@ static void part_clear(const struct flow_round *r, struct part *p)
 	p->version = (struct gsock_flow_version){};
 	flow_values_clear(p->shared, r->program->nshared);
 	flow_values_clear(p->operands, r->program->naggregates);
+	p->checkpoint.version = 0;
+	flow_values_clear(p->checkpoint.shared, r->program->nshared);
 }
 
-/* All fresh members of a view have equal shared values, so any one's will do. */
+/*
+ * All members of a view that have read a result have equal shared values. But a new
+ * delegate has a checkpoint, which may be older, so the highest version counts (F13).
+ */
 static int part_add(struct flow_round *r, struct gsock_flow_version version,
 		    const struct gsock_flow_value *shared,
 		    const struct gsock_flow_value *operands)
 {
 	int err;
 
-	if (version.epoch && !r->sum.version.epoch) {
+	if (version.number > r->sum.version.number) {
 		r->sum.version = version;
 		err = flow_values_copy(r->sum.shared, shared,
 				       r->program->nshared);
@@ -153,6 +315,20 @@ static void put_part(const struct flow_round *r, struct wbuf *b,
 	flow_values_put(b, operands, r->program->naggregates);
 }
 
+static int get_checkpoint(const struct flow_round *r, struct rbuf *b,
+			  struct checkpoint *c)
+{
+	c->version = get_num(b, 8);
+	if (!c->version)
+		return 0;
+
+	c->ticket = get_num(b, 8);
+	if (c->version > VERSION_MAX || c->ticket > INT64_MAX)
+		return -EBADMSG;
+	return flow_values_get(b, c->shared, r->program->shared_types,
+			       r->program->nshared);
+}
+
 static int get_part(const struct flow_round *r, struct rbuf *b, struct part *p)
 {
 	const struct gsock_flow_program *program = r->program;
@@ -170,6 +346,8 @@ static int get_part(const struct flow_round *r, struct rbuf *b, struct part *p)
 
 	err = flow_values_get(b, p->operands, program->aggregate_types,
 			      program->naggregates);
+	if (!err && has_parent_group(r))
+		err = get_checkpoint(r, b, &p->checkpoint);
 	if (err)
 		return err;
 
@@ -229,6 +407,33 @@ static int64_t current_ticket(const struct flow_round *r)
 	return r->version.number * FLOW_MEMBERS_MAX + r->rank + 1;
 }
 
+/* Append to a part or a result what this member hands down, if it is the delegate. */
+static void put_checkpoint(const struct flow_round *r, struct wbuf *b)
+{
+	if (!needs_checkpoint(r)) {
+		put_num(b, 0, 8);
+		return;
+	}
+
+	put_num(b, r->above->version.number, 8);
+	put_num(b, needs_parent_ticket(r) ? current_ticket(r->above) : 0, 8);
+	flow_values_put(b, r->above->state->values, r->program->nshared);
+}
+
+/* Replace @operands by those that this member would give now. */
+static int own_operands(const struct flow_round *r,
+			struct gsock_flow_value *operands)
+{
+	if (!r->below)
+		return flow_operands(r->state, 0, operands);
+	if (!recovering(r))
+		return flow_operands(committed_state(r->below), r->level,
+				     operands);
+
+	flow_values_clear(operands, r->program->naggregates);
+	return 0;
+}
+
 /*
  * Send this member's operands as they are now, combined with the parts of its children
  * (F2). At the root, that is the result.
@@ -240,10 +445,11 @@ static int give(struct flow_round *r)
 	struct wbuf b;
 	int err;
 
-	err = flow_evaluate(r->state, current_ticket(r));
+	/* In a parent group, tickets are drawn by the groups below. */
+	err = flow_evaluate(r->state, r->below ? 0 : current_ticket(r));
 	if (err)
 		return err;
-	err = flow_operands(r->state, 0, r->last);
+	err = own_operands(r, r->last);
 	if (err)
 		return err;
 
@@ -267,6 +473,8 @@ static int give(struct flow_round *r)
 		/* Parts of the next round may now overtake the result. */
 		clear_sum(r);
 	}
+	if (has_parent_group(r))
+		put_checkpoint(r, &b);
 
 	r->given++;
 	r->running = true;
@@ -295,29 +503,36 @@ static int conclude(struct flow_round *r, struct part *p)
 		r->version = (struct gsock_flow_version){ r->view.epoch,
 							  r->view.seq };
 
+	if (!err && r->below && !recovering(r))
+		err = commit(r, p->shared);
+
+	/* A ticket belongs to the old values, with which the delegate has asked for it. */
+	if (!err && p->checkpoint.version)
+		err = apply_checkpoint(r, &p->checkpoint);
 	if (!err)
 		err = flow_assign(r->program, shared, p->operands, &r->stuck);
 	r->version.number++;
-	r->state->fresh = true;
+	update_fresh(r, r->state);
 
 	/* A change starts the next round. All members see it, so none sends a WAKE (F3). */
 	changed = !flow_values_equal(shared, p->shared, n);
-	enter_round(r, r->results + 1, changed);
+	enter_round(r, r->results + 1, changed || recovering(r));
 	if (err)
 		return err;
 
 	return flow_evaluate(r->state, 0);
 }
 
-/* Find out whether this member needs a round, for a ticket or for a changed part. */
+/* Find out whether this member needs a round: for a ticket, a checkpoint or a changed part. */
 static int needs_round(struct flow_round *r, bool *needed)
 {
 	struct gsock_flow_value now[FLOW_AGGREGATES_MAX] = {};
 	unsigned int n = r->program->naggregates;
-	int err = flow_operands(r->state, 0, now);
+	bool wants_ticket = !r->below && r->state->wants_ticket[0];
+	int err = own_operands(r, now);
 
 	if (!err)
-		*needed = r->state->wants_ticket[0] ||
+		*needed = wants_ticket || needs_checkpoint(r) ||
 			  !flow_values_equal(now, r->last, n);
 	flow_values_clear(now, n);
 	return err;
@@ -355,7 +570,7 @@ int flow_round_step(struct flow_round *r)
 {
 	bool awaits_result = r->given > r->results;
 
-	if (!r->view.epoch || awaits_result)
+	if (!r->view.epoch || awaits_result || awaits_group_below(r))
 		return 0;
 	if (!r->running)
 		return request_round(r);
@@ -379,6 +594,14 @@ static int read_part(struct flow_round *r, const struct kit_msg *msg,
 	if (!kit_addr_equal(msg->from, r->children[i].addr) ||
 	    msg->safe != r->sequenced)
 		return -EBADMSG;
+
+	/* Only the delegate hands down. It has rank 0, and so gives parts only in multicasts. */
+	if (p->checkpoint.version) {
+		if (rank != 0)
+			return -EBADMSG;
+		r->sum.checkpoint = p->checkpoint;
+		p->checkpoint = (struct checkpoint){};
+	}
 
 	r->children[i].arrived = true;
 	r->arrived++;
@@ -593,9 +816,10 @@ int flow_round_view(struct flow_round *r, const struct group_event *ev,
 
 	/*
 	 * Skip a version. Otherwise a member could draw the ticket that another has
-	 * drawn at the same rank in the abandoned round (F3).
+	 * drawn at the same rank in the abandoned round (F3). In a parent group the
+	 * recovery does that, and a checkpoint must not seem newer than it is (F13).
 	 */
-	if (r->state->fresh)
+	if (r->version.epoch && !r->below)
 		r->version.number++;
 
 	/* Each view begins with a round. */
@@ -607,6 +831,8 @@ int flow_round_view(struct flow_round *r, const struct group_event *ev,
 int flow_round_rejoin(struct flow_round *r)
 {
 	int err;
+
+	assert(!r->below && !r->above);
 
 	/* The member has missed results, so it is no longer fresh (F5). */
 	r->state->fresh = false;
@@ -708,10 +934,65 @@ struct flow_round *flow_round_new(const struct gsock_flow_program *program,
 	return r;
 }
 
+bool flow_round_is_delegate(const struct flow_round *r)
+{
+	if (!has_parent_group(r) || r->rank != 0)
+		return false;
+	return r->below ? r->committed != NULL : r->version.epoch != 0;
+}
+
+/*
+ * Continue from the latest checkpoint of the group below. It need not be committed, since
+ * some processes may already have seen its outputs (F13).
+ */
+static int restore(struct flow_round *r)
+{
+	struct flow_state *from = r->below->state;
+	const struct gsock_flow_value *version =
+		checkpoint_version(from, r->level);
+
+	if (!flow_present(version))
+		return 0;
+
+	r->version.epoch = CHECKPOINT_EPOCH;
+	r->version.number = version->num;
+	r->state->fresh = from->fresh;
+	return copy_level(r->program, r->level, r->state->values, from->values);
+}
+
+struct flow_round *flow_round_new_above(struct flow_round *child,
+					flow_send_fn *send, void *arg)
+{
+	struct flow_round *r =
+		flow_round_new(child->program, GSOCK_FLOW_TREE, send, arg);
+
+	assert(flow_round_is_delegate(child) && !child->above);
+	if (!r)
+		return NULL;
+
+	r->sequenced = child->sequenced;
+	r->fanout = child->fanout;
+	r->level = child->level + 1;
+	r->below = child;
+	child->above = r;
+
+	if (restore(r)) {
+		flow_round_free(r);
+		return NULL;
+	}
+	return r;
+}
+
 void flow_round_free(struct flow_round *r)
 {
 	if (!r)
 		return;
+
+	assert(!r->above);
+	if (r->below)
+		r->below->above = NULL;
+
+	flow_state_free(r->committed);
 	part_clear(r, &r->sum);
 	flow_values_clear(r->last, r->program->naggregates);
 	flow_state_free(r->state);

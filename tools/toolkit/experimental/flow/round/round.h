@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later */
 /*
  * The round protocol of one member, without a socket or a clock. experimental.rst has its
- * rules, F2 to F6.
+ * rules, F2 to F6, and F12 to F14 for a hierarchy of groups.
  *
  * The owner passes in the views and messages of a group, in the order of group(7). In
  * particular, a unicast may overtake a multicast, but not the view in which it was
@@ -36,6 +36,18 @@ typedef int flow_send_fn(void *arg, const struct kit_addr *to, const void *data,
 struct flow_round *flow_round_new(const struct gsock_flow_program *program,
 				  enum gsock_flow_aggregation aggregation,
 				  flow_send_fn *send, void *arg);
+/* Return whether the member must represent its group in the parent group. */
+bool flow_round_is_delegate(const struct flow_round *child);
+/*
+ * Create the member by which the delegate @child takes part in the parent group. It
+ * continues from the checkpoint that @child has. NULL without memory.
+ *
+ * The two depend on each other, so step both after an event at either. In each view, do
+ * not step the new member until every group below has a delegate in that view (F15). Free
+ * the new member before @child is freed or rejoins, and when it is no delegate any more.
+ */
+struct flow_round *flow_round_new_above(struct flow_round *child,
+					flow_send_fn *send, void *arg);
 void flow_round_free(struct flow_round *r);
 /* Return the member's flows, evaluated. Its outputs count only while it is fresh. */
 struct flow_state *flow_round_state(struct flow_round *r);

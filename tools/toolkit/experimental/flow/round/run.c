@@ -5,14 +5,18 @@
  * A member has outputs once it is fresh. The outputs may grant something, such
  * as a lock, so they are withdrawn when the member is suspended, is evicted or
  * fails. Its user then has the grace time to stop, and the others wait for the
- * longer guard time before they replace it. The rules F1 to F10 are in
+ * longer guard time before they replace it. The rules F1 to F16 are in
  * experimental.rst.
+ *
+ * In a hierarchy, a delegate is also a member of the parent group, and perhaps of the
+ * groups above that. It has a socket for each level, and they all stop or fail together.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include "lock/lock.h"
-#include "round/run.h"
+#include "round/hierarchy.h"
 
 /* The time that a member has to act on withdrawn outputs, on a slow clock, plus a margin. */
 #define GUARD_MS (GSOCK_FLOW_GRACE_MS * 5 / 4 + 100)
@@ -20,22 +24,66 @@
 static const char *const aggregations[] = { "tree", "ring", "sequenced",
 					    "star" };
 
+/* The first byte of a notice, which a text follows. It is below FLOW_MSG_FIRST. */
+#define MSG_NOTICE 1
+
 /**
- * struct gsock_flow - a member that runs a program
- * @loop: the loop
- * @program: the program
+ * struct notices - why rounds wait elsewhere in a hierarchy; only for display (F16)
+ * @heard: the last notice of another member of this group, or ""
+ * @sent: this member's last notice, or ""
+ * @repeat: the other members may have forgotten @sent
+ */
+struct notices {
+	char heard[FLOW_TEXT_MAX];
+	char sent[FLOW_TEXT_MAX];
+	bool repeat;
+};
+
+/**
+ * struct level - the membership in one group
+ * @flow: the process that it belongs to
  * @round: the protocol
  * @group: name of the group
- * @label: "AGGREGATION:OBJECT"
  * @sock: the member; NULL some time after a failure
- * @changed: the caller's callback, or NULL
- * @arg: its argument
- * @error: the final error, or 0
- * @reason: describes @error; otherwise see gsock_flow_errmsg()
+ * @self: its address
  * @suspended: the node has no quorum
  * @epoch: of the last view, or 0
  * @offender: the sender of the last invalid message
  * @offended: the version at that time plus one, or 0 if this view has had none
+ * @reason: what holds up the rounds of this group, or ""
+ * @census: above level 0, whether the view lacks a delegate
+ * @poll: pending until the census is repeated
+ * @notices: those of this group
+ */
+struct level {
+	struct gsock_flow *flow;
+	struct flow_round *round;
+	char group[GROUP_NAME_MAX + 1];
+	struct kit_sock *sock;
+	struct kit_addr self;
+	bool suspended;
+	uint64_t epoch;
+	struct kit_addr offender;
+	uint64_t offended;
+	char reason[FLOW_TEXT_MAX];
+	struct flow_census census;
+	struct kit_timer poll;
+	struct notices notices;
+};
+
+/**
+ * struct gsock_flow - a member that runs a program
+ * @loop: the loop
+ * @program: the program
+ * @nested: in a hierarchy, @program, which was compiled for its levels; otherwise NULL
+ * @aggregation: of all levels
+ * @label: "AGGREGATION:OBJECT"
+ * @levels: the member's own group, and those above it in which it is a delegate
+ * @joined: entries in @levels
+ * @changed: the caller's callback, or NULL
+ * @arg: its argument
+ * @error: the final error, or 0
+ * @reason: describes @error; otherwise see gsock_flow_errmsg()
  * @reported: what the caller could see at the last callback, encoded
  * @work: runs update() soon
  * @guard: pending while a former member may be in its grace time
@@ -44,23 +92,51 @@ static const char *const aggregations[] = { "tree", "ring", "sequenced",
 struct gsock_flow {
 	struct gsock_loop *loop;
 	const struct gsock_flow_program *program;
-	struct flow_round *round;
-	char group[GROUP_NAME_MAX + 1];
+	struct gsock_flow_program *nested;
+	enum gsock_flow_aggregation aggregation;
 	char label[GROUP_LABEL_MAX + 1];
-	struct kit_sock *sock;
+	struct level levels[FLOW_LEVELS_MAX];
+	unsigned int joined;
 	void (*changed)(void *arg);
 	void *arg;
 	int error;
 	char reason[FLOW_TEXT_MAX];
-	bool suspended;
-	uint64_t epoch;
-	struct kit_addr offender;
-	uint64_t offended;
 	struct wbuf reported;
 	struct kit_timer work;
 	struct kit_timer guard;
 	struct kit_timer tick;
 };
+
+#define for_each_level(l, f) \
+	for (l = (f)->levels; l < (f)->levels + (f)->joined; l++)
+
+static int join_parent(struct gsock_flow *f);
+
+/* Return the number of the level @l. */
+static unsigned int height(const struct level *l)
+{
+	return l - l->flow->levels;
+}
+
+/* Return the protocol of the member's own group, which has the inputs and outputs. */
+static struct flow_round *own_round(const struct gsock_flow *f)
+{
+	return f->levels[0].round;
+}
+
+/* Leave the groups from the level @first upwards. */
+static void leave_levels(struct gsock_flow *f, unsigned int first)
+{
+	while (f->joined > first) {
+		struct level *l = &f->levels[--f->joined];
+
+		kit_close(l->sock);
+		kit_timer_stop(f->loop, &l->poll);
+		flow_census_clear(&l->census);
+		flow_round_free(l->round);
+		*l = (struct level){};
+	}
+}
 
 /*
  * Stop for good, unless @err is 0; gsock_loop_error() has the reason. The member stays in
@@ -81,10 +157,10 @@ static void fail(struct gsock_flow *f, int err)
 }
 
 /* Likewise for an error of the rounds, which has no text yet. */
-static void check(struct gsock_flow *f, int err)
+static void check(struct level *l, int err)
 {
 	if (err)
-		fail(f, flow_describe(f->loop, f->group, err));
+		fail(l->flow, flow_describe(l->flow->loop, l->group, err));
 }
 
 int flow_describe(struct gsock_loop *loop, const char *group, int err)
@@ -105,21 +181,22 @@ int flow_describe(struct gsock_loop *loop, const char *group, int err)
  */
 static bool has_outputs(const struct gsock_flow *f)
 {
-	return !f->error && !f->suspended && flow_round_state(f->round)->fresh;
+	return !f->error && !f->levels[0].suspended &&
+	       flow_round_state(own_round(f))->fresh;
 }
 
 /* Return whether the last invalid message may still hold up a round. */
-static bool has_offender(const struct gsock_flow *f)
+static bool has_offender(const struct level *l)
 {
-	uint64_t harmless_from = f->offended;
+	uint64_t harmless_from = l->offended;
 
-	if (!f->offended)
+	if (!l->offended)
 		return false;
 
 	/* An invalid part may have overtaken a result, and so hold up the round after that. */
-	if (flow_round_busy(f->round))
+	if (flow_round_busy(l->round))
 		harmless_from++;
-	return flow_round_version(f->round).number < harmless_from;
+	return flow_round_version(l->round).number < harmless_from;
 }
 
 void flow_explain(const struct flow_round *round, struct kit_sock *sock,
@@ -151,30 +228,56 @@ void flow_explain(const struct flow_round *round, struct kit_sock *sock,
 			stuck->port.name, GSOCK_FLOW_RANGES_MAX);
 }
 
-static void explain(struct gsock_flow *f)
+static void explain_level(struct level *l)
 {
 	char node[GROUP_HOST_MAX + 1];
 	struct group_identity id;
 
-	flow_explain(f->round, f->sock, f->group, f->suspended, f->reason);
-	if (*f->reason || !has_offender(f))
+	flow_explain(l->round, l->sock, l->group, l->suspended, l->reason);
+	if (!*l->reason)
+		strcpy(l->reason, l->census.reason);
+	if (*l->reason || !has_offender(l))
 		return;
 
-	if (!kit_identity(f->sock, f->offender, &id))
+	if (!kit_identity(l->sock, l->offender, &id))
 		snprintf(
-			f->reason, sizeof(f->reason),
+			l->reason, sizeof(l->reason),
 			"ignoring an invalid message from process %u on node "
 			"%s: if rounds wait for it, run 'gsockctl member evict "
 			"%s %u/%u'",
-			id.pid, kit_node_text(f->offender.node, id.host, node),
-			f->group, f->offender.node, f->offender.port);
+			id.pid, kit_node_text(l->offender.node, id.host, node),
+			l->group, l->offender.node, l->offender.port);
+}
+
+/* Return the first reason that is known at any level other than @except, or "". */
+static const char *first_reason(const struct gsock_flow *f,
+				const struct level *except)
+{
+	const struct level *l;
+
+	for_each_level(l, f)
+		if (l != except && *l->reason)
+			return l->reason;
+	for_each_level(l, f)
+		if (l != except && *l->notices.heard)
+			return l->notices.heard;
+	return "";
+}
+
+static void explain(struct gsock_flow *f)
+{
+	struct level *l;
+
+	for_each_level(l, f)
+		explain_level(l);
+	strcpy(f->reason, first_reason(f, NULL));
 }
 
 /* Encode all that the caller can see, apart from the number of the version. */
 static struct wbuf encode_visible(const struct gsock_flow *f)
 {
 	struct gsock_flow_version version = gsock_flow_version(f);
-	struct flow_state *state = flow_round_state(f->round);
+	struct flow_state *state = flow_round_state(own_round(f));
 	struct wbuf b = {};
 
 	put_text(&b, f->reason);
@@ -211,28 +314,153 @@ static void report(struct gsock_flow *f)
 		f->changed(f->arg);
 }
 
-/* Report changes to the caller, and take part in the round. */
+/* ---- notices (F16) ---- */
+
+/* Tell the group of @l what this member knows from its other groups, if that is news. */
+static int send_notice(struct level *l)
+{
+	const char *text = first_reason(l->flow, l);
+	struct notices *notices = &l->notices;
+	char msg[1 + FLOW_TEXT_MAX] = { MSG_NOTICE };
+
+	if (!l->epoch || (!notices->repeat && !strcmp(text, notices->sent)))
+		return 0;
+
+	strcpy(notices->sent, text);
+	notices->repeat = false;
+	strcpy(msg + 1, text);
+	return flow_send(l->sock, NULL, msg, 1 + strlen(text));
+}
+
+static void forget_notice(struct notices *notices)
+{
+	*notices->heard = '\0';
+
+	/* The other members do the same, although this member's reason may still hold. */
+	if (*notices->sent)
+		notices->repeat = true;
+}
+
+static int read_notice(struct level *l, const struct kit_msg *msg)
+{
+	const unsigned char *text = (const unsigned char *)msg->data + 1;
+	size_t len = msg->len - 1;
+
+	if (len >= FLOW_TEXT_MAX)
+		return -EBADMSG;
+	if (kit_addr_equal(msg->from, l->self))
+		return 0;
+	if (!len)
+		forget_notice(&l->notices);
+
+	/* The text goes to a terminal. */
+	for (size_t i = 0; i < len; i++)
+		l->notices.heard[i] =
+			isascii(text[i]) && isprint(text[i]) ? text[i] : '?';
+	l->notices.heard[len] = '\0';
+	return 0;
+}
+
+/* ---- taking part ---- */
+
+/*
+ * A member on a node that the new node view has left out may still act on its outputs.
+ * So hold the rounds back until that view is as old as the guard time (F9).
+ */
+static int enter_node_view(struct gsock_flow *f)
+{
+	uint64_t age = GUARD_MS;
+	int err;
+
+	err = kit_view_age(f->loop, &age);
+	if (err)
+		return err;
+
+	if (age < GUARD_MS)
+		kit_timer_start(f->loop, &f->guard, GUARD_MS - age);
+	return 0;
+}
+
+/* Return whether every group below @l has a delegate in its view (F15). */
+static bool has_all_delegates(struct level *l)
+{
+	struct gsock_flow *f = l->flow;
+
+	if (!height(l) || l->census.complete)
+		return true;
+	if (!l->epoch || l->poll.pending)
+		return false;
+
+	fail(f, flow_census_take(&l->census, f->loop, l->group, height(l)));
+	if (!l->census.complete) {
+		kit_timer_start(f->loop, &l->poll,
+				flow_census_delay(&l->census));
+		return false;
+	}
+
+	/* A group without a delegate can be cut off, and cause no view here. */
+	fail(f, enter_node_view(f));
+	return !f->error;
+}
+
+/* Send what is due in the group of @l. */
+static void step(struct level *l)
+{
+	struct gsock_flow *f = l->flow;
+
+	/* No result of a new node view may precede the end of the guard time (F9). */
+	if (has_all_delegates(l) && !f->guard.pending)
+		check(l, flow_round_step(l->round));
+	if (!f->error && !f->tick.pending && flow_round_busy(l->round))
+		kit_timer_start(f->loop, &f->tick, FLOW_TICK_MS);
+}
+
+static bool has_unread(const struct gsock_flow *f)
+{
+	const struct level *l;
+
+	for_each_level(l, f)
+		if (kit_pending(l->sock))
+			return true;
+	return false;
+}
+
+static bool is_suspended(const struct gsock_flow *f)
+{
+	const struct level *l;
+
+	for_each_level(l, f)
+		if (l->suspended)
+			return true;
+	return false;
+}
+
+/* Report changes to the caller, and take part in the rounds. */
 static void update(struct gsock_flow *f)
 {
-	bool unread = !f->error && kit_pending(f->sock);
+	bool unread = !f->error && has_unread(f);
+	struct level *l;
 
 	/*
-	 * An unread record may void the outputs, and reading it leads back here. Only
-	 * their withdrawal does not wait for that (F9).
+	 * An unread record may void the outputs, or end the role of a delegate, and reading
+	 * it leads back here. Only the withdrawal of the outputs does not wait for that (F9).
 	 */
 	if (!unread || !has_outputs(f))
 		report(f);
-	if (unread || f->error || f->suspended)
+	if (unread || f->error || is_suspended(f))
 		return;
 
-	/* No result of a new node view may precede the end of the guard time (F9). */
-	if (!f->guard.pending)
-		check(f, flow_round_step(f->round));
-	if (!f->error && !f->tick.pending && flow_round_busy(f->round))
-		kit_timer_start(f->loop, &f->tick, FLOW_TICK_MS);
+	for_each_level(l, f)
+		if (!f->error)
+			step(l);
+	if (!f->error && flow_round_is_delegate(f->levels[f->joined - 1].round))
+		fail(f, join_parent(f));
 
-	/* The step may have drawn a ticket. */
+	/* A step may have drawn a ticket, or found that a delegate is missing. */
 	report(f);
+	for_each_level(l, f)
+		if (!f->error)
+			check(l, send_notice(l));
 }
 
 /* ---- timers ---- */
@@ -242,13 +470,19 @@ static void work(struct kit_timer *timer)
 	update(container_of(timer, struct gsock_flow, work));
 }
 
+static void poll_expired(struct kit_timer *timer)
+{
+	update(container_of(timer, struct level, poll)->flow);
+}
+
 static void guard_expired(struct kit_timer *timer)
 {
 	struct gsock_flow *f = container_of(timer, struct gsock_flow, guard);
 
 	if (f->error) {
-		kit_close(f->sock);
-		f->sock = NULL;
+		leave_levels(f, 1);
+		kit_close(f->levels[0].sock);
+		f->levels[0].sock = NULL;
 	}
 	update(f);
 }
@@ -256,13 +490,15 @@ static void guard_expired(struct kit_timer *timer)
 static void tick(struct kit_timer *timer)
 {
 	struct gsock_flow *f = container_of(timer, struct gsock_flow, tick);
+	struct level *l = f->levels;
 
 	/* No event tells why a join takes long. */
-	if (!f->epoch) {
-		f->suspended = kit_lacks_quorum(f->loop);
+	if (!l->epoch) {
+		l->suspended = kit_lacks_quorum(f->loop);
 		kit_timer_start(f->loop, &f->tick, FLOW_TICK_MS);
-	} else if (!f->suspended) {
-		check(f, flow_round_tick(f->round));
+	} else if (!is_suspended(f)) {
+		for_each_level(l, f)
+			check(l, flow_round_tick(l->round));
 	}
 	update(f);
 }
@@ -285,115 +521,145 @@ int flow_send(struct kit_sock *sock, const struct kit_addr *to,
 static int send_round(void *arg, const struct kit_addr *to, const void *data,
 		      size_t len)
 {
-	struct gsock_flow *f = arg;
+	struct level *l = arg;
 
-	return flow_send(f->sock, to, data, len);
-}
-
-/*
- * A member on a node that the new node view has left out may still act on its outputs.
- * So hold the rounds back until that view is as old as the guard time (F9).
- */
-static int enter_node_view(struct gsock_flow *f)
-{
-	uint64_t age = GUARD_MS;
-	int err;
-
-	err = kit_view_age(f->loop, &age);
-	if (err)
-		return err;
-
-	if (age < GUARD_MS)
-		kit_timer_start(f->loop, &f->guard, GUARD_MS - age);
-	return 0;
+	return flow_send(l->sock, to, data, len);
 }
 
 static void on_view(void *arg, const struct group_event *ev,
 		    const struct group_member *members)
 {
-	struct gsock_flow *f = arg;
+	struct level *l = arg;
+	struct gsock_flow *f = l->flow;
 
-	if (!f->error && ev->view.epoch != f->epoch)
+	if (!f->error && ev->view.epoch != l->epoch)
 		fail(f, enter_node_view(f));
-	if (f->error)
+	if (f->error || !ev->members)
 		return;
 
-	f->epoch = ev->view.epoch;
-	f->suspended = false;
-	f->offended = 0;
-	check(f, flow_round_view(f->round, ev, members));
+	/* Only the oldest member is a delegate. */
+	if (ev->rank != 0)
+		leave_levels(f, height(l) + 1);
+
+	l->epoch = ev->view.epoch;
+	l->self = kit_addr_of(&members[ev->rank]);
+	l->suspended = false;
+	l->offended = 0;
+	forget_notice(&l->notices);
+	check(l, flow_round_view(l->round, ev, members));
+
+	if (height(l)) {
+		kit_timer_stop(f->loop, &l->poll);
+		check(l, flow_census_view(&l->census, l->sock, members,
+					  ev->members));
+	}
 }
 
 static void on_event(void *arg, const struct group_event *ev)
 {
-	struct gsock_flow *f = arg;
+	struct level *l = arg;
+	struct gsock_flow *f = l->flow;
 
-	f->suspended = ev->type == GROUP_EV_SUSPENDED;
-	if (ev->resumed == GROUP_RESUMED_REJOINED)
-		check(f, flow_round_rejoin(f->round));
+	l->suspended = ev->type == GROUP_EV_SUSPENDED;
+	if (ev->resumed != GROUP_RESUMED_REJOINED)
+		return;
+
+	/* The node was excluded, so its groups have other delegates now (F13). */
+	leave_levels(f, 1);
+	if (l == f->levels)
+		check(l, flow_round_rejoin(l->round));
+	else
+		kit_timer_start(f->loop, &f->work, 0);
 }
 
 static void on_message(void *arg, const struct kit_msg *msg)
 {
-	struct gsock_flow *f = arg;
+	const uint8_t *type = msg->data;
+	struct level *l = arg;
 	int err;
 
-	if (f->error)
+	if (l->flow->error)
 		return;
 
-	err = flow_round_message(f->round, msg);
+	if (l->flow->nested && msg->len && *type == MSG_NOTICE)
+		err = read_notice(l, msg);
+	else
+		err = flow_round_message(l->round, msg);
+
 	if (err == -EBADMSG) {
-		f->offender = msg->from;
-		f->offended = flow_round_version(f->round).number + 1;
+		l->offender = msg->from;
+		l->offended = flow_round_version(l->round).number + 1;
 	} else {
-		check(f, err);
+		check(l, err);
 	}
 }
 
 static void on_flush(void *arg, bool empty)
 {
-	update(arg);
+	struct level *l = arg;
+
+	update(l->flow);
 }
 
 static void on_closed(void *arg, int err)
 {
-	struct gsock_flow *f = arg;
+	struct level *l = arg;
+	struct gsock_flow *f = l->flow;
 
 	if (err == -EPROTOTYPE)
 		kit_fail(f->loop, err,
-			 "group %s runs another program or aggregation than "
+			 "group %s runs another program%s or aggregation than "
 			 "'%s': compare with 'gsockctl member show %s', or "
 			 "choose another name",
-			 f->group, f->label, f->group);
+			 l->group, f->nested ? ", number of levels" : "",
+			 f->label, l->group);
 	fail(f, err);
 	report(f);
 }
 
-static int join(struct gsock_flow *f, enum gsock_flow_aggregation aggregation)
+/* Join the group of @l, which has its protocol, as a member with the @label. */
+static int join(struct level *l, const char *label)
 {
 	static const struct kit_sock_ops ops = { .view = on_view,
 						 .event = on_event,
 						 .message = on_message,
 						 .flush = on_flush,
 						 .closed = on_closed };
+	struct gsock_flow *f = l->flow;
+	uint64_t hash = (f->program->hash >> 16) ^ height(l);
 	char type[16];
 	struct kit_sock_config config = {
-		.group = f->group,
+		.group = l->group,
 		.type = type,
-		.label = f->label,
+		.label = label,
 		/* An evicted member, too, stays for the guard time (F9). */
 		.linger = true
 	};
 
 	/*
-	 * The type tag has the protocol's version, the aggregation and 48 bits of the
-	 * program's hash. So the kernel refuses a member that would misread the parts (F10).
+	 * The type tag has the protocol's version, the aggregation, and 48 bits of the
+	 * program's hash and the level. So the kernel refuses a member that would misread
+	 * the parts (F10).
 	 */
-	snprintf(type, sizeof(type), "f1%c%012" PRIx64,
-		 *aggregations[aggregation], f->program->hash >> 16);
-	snprintf(f->label, sizeof(f->label), "%s:%s", aggregations[aggregation],
-		 f->program->name);
-	return kit_open(f->loop, &config, &ops, f, &f->sock);
+	snprintf(type, sizeof(type), "%s%c%012" PRIx64,
+		 f->nested ? FLOW_NESTED_TYPE : "f1",
+		 *aggregations[f->aggregation], hash);
+	return kit_open(f->loop, &config, &ops, l, &l->sock);
+}
+
+/* Begin to represent the highest group of this member in its parent. */
+static int join_parent(struct gsock_flow *f)
+{
+	struct level *child = &f->levels[f->joined - 1], *l = child + 1;
+
+	l->round = flow_round_new_above(child->round, send_round, l);
+	if (!l->round)
+		return kit_fail(f->loop, -ENOMEM, "out of memory");
+
+	l->flow = f;
+	l->poll.fn = poll_expired;
+	f->joined++;
+	return join(l, flow_parent_name(child->group, l->group));
 }
 
 /* ---- the interface ---- */
@@ -411,20 +677,46 @@ int gsock_flow_aggregation_parse(const char *text)
 	return -EINVAL;
 }
 
-static int start(struct gsock_flow *f, const char *name,
-		 enum gsock_flow_aggregation aggregation)
+/* Compile the program again, for the levels of the hierarchy @name. */
+static int nest(struct gsock_flow *f, const char *name)
 {
+	int levels = flow_hierarchy_name(f->loop, name, f->levels[0].group);
+	struct gsock_flow_error error;
 	int err;
 
-	f->round = flow_round_new(f->program, aggregation, send_round, f);
-	if (!f->round)
-		return kit_fail(f->loop, -ENOMEM, "out of memory");
+	if (levels < 0)
+		return levels;
 
-	err = kit_group_name(f->loop, "flow", name, f->group);
+	err = flow_nest(f->program, levels, true, &f->nested, &error);
+	if (err)
+		return kit_fail(f->loop, err,
+				"'%s' cannot run on %d levels: %s",
+				f->program->name, levels, error.message);
+	f->program = f->nested;
+	return 0;
+}
+
+static int start(struct gsock_flow *f, const char *name)
+{
+	struct level *l = f->levels;
+	int err;
+
+	if (f->program->recursive && strchr(name, '/'))
+		err = nest(f, name);
+	else
+		err = kit_group_name(f->loop, "flow", name, l->group);
 	if (err)
 		return err;
 
-	return join(f, aggregation);
+	l->round = flow_round_new(f->program, f->aggregation, send_round, l);
+	if (!l->round)
+		return kit_fail(f->loop, -ENOMEM, "out of memory");
+	l->flow = f;
+	f->joined = 1;
+
+	snprintf(f->label, sizeof(f->label), "%s:%s",
+		 aggregations[f->aggregation], f->program->name);
+	return join(l, f->label);
 }
 
 int gsock_flow_run(struct gsock_loop *loop, const char *name,
@@ -446,6 +738,7 @@ int gsock_flow_run(struct gsock_loop *loop, const char *name,
 	*f = (struct gsock_flow){
 		.loop = loop,
 		.program = program,
+		.aggregation = aggregation,
 		.changed = changed,
 		.arg = arg,
 		.work.fn = work,
@@ -453,7 +746,7 @@ int gsock_flow_run(struct gsock_loop *loop, const char *name,
 		.tick.fn = tick,
 	};
 
-	err = start(f, name, aggregation);
+	err = start(f, name);
 	if (err) {
 		gsock_flow_free(f);
 		return err;
@@ -477,7 +770,7 @@ int gsock_flow_set(struct gsock_flow *f, const char *name,
 				f->program->name, name);
 
 	/* An invalid value changes nothing. Any other error is final. */
-	err = flow_round_set(f->round, input, value);
+	err = flow_round_set(own_round(f), input, value);
 	if (err == -EINVAL)
 		return kit_fail(f->loop, err, "'%s' needs a value of type %s",
 				name, flow_type_name(input->port.type));
@@ -488,7 +781,7 @@ int gsock_flow_set(struct gsock_flow *f, const char *name,
 		return kit_fail(f->loop, err,
 				"'%s' is declared 'up', and must not fall",
 				name);
-	check(f, err);
+	check(f->levels, err);
 
 	kit_timer_start(f->loop, &f->work, 0);
 	return err;
@@ -504,7 +797,7 @@ const struct gsock_flow_value *gsock_flow_get(const struct gsock_flow *f,
 		return NULL;
 	if (!has_outputs(f))
 		return &none;
-	return flow_value(flow_round_state(f->round), output);
+	return flow_value(flow_round_state(own_round(f)), output);
 }
 
 int gsock_flow_state(struct gsock_flow *f)
@@ -516,7 +809,7 @@ int gsock_flow_state(struct gsock_flow *f)
 
 struct gsock_flow_version gsock_flow_version(const struct gsock_flow *f)
 {
-	return has_outputs(f) ? flow_round_version(f->round) :
+	return has_outputs(f) ? flow_round_version(own_round(f)) :
 				(struct gsock_flow_version){};
 }
 
@@ -529,11 +822,11 @@ void gsock_flow_free(struct gsock_flow *f)
 {
 	if (!f)
 		return;
-	kit_close(f->sock);
+	leave_levels(f, 0);
 	kit_timer_stop(f->loop, &f->work);
 	kit_timer_stop(f->loop, &f->guard);
 	kit_timer_stop(f->loop, &f->tick);
-	flow_round_free(f->round);
+	gsock_flow_program_free(f->nested);
 	free(f->reported.data);
 	free(f);
 }
