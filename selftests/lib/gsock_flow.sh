@@ -39,7 +39,48 @@ object commit(up set yes, up set no) : set committed, set aborted {
 }
 END
 check 'lock has one holder' flow_gives 0 'no violation' simulate -r 500 -n 8 -o mutex p.flow
-check 'decide decides one way' flow_gives 0 '{"runs":500,"members":4}' simulate -r 500 -j p.flow
+check 'decide decides one way' \
+	flow_gives 0 '{"runs":500,"members":4,"levels":1}' simulate -r 500 -j p.flow
+for levels in 2 3; do
+	check "lock has one holder on $levels levels" \
+		flow_gives 0 "no violation*on $levels levels" simulate -r 200 -l "$levels" -o mutex p.flow
+	check "stable keeps its promises on $levels levels" \
+		flow_gives 0 "no violation*on $levels levels" simulate -r 200 -l "$levels" stable
+done
+# Each group takes the lock of its parent, but that parent asks nobody.
+cat >short.flow <<'END'
+object one(bool wants) : bool holds {
+  same int owner;
+  where (wants) owner := elect(id);
+  holds := wants and owner = id;
+}
+object two(bool wants) : bool holds {
+  bool first;
+  bool granted;
+  first := one(wants);
+  granted := parent one(any first) else true;
+  holds := first and granted;
+}
+object three(bool wants) : bool holds {
+  bool above;
+  above := parent three(true) else true;
+  holds := two(wants) and (above or true);
+  where (holds) invariant sum 1 <= 1;
+}
+END
+check 'a program with a parent is simulated on two levels' \
+	flow_gives 0 'on 2 levels' simulate -r 200 short.flow
+check 'a fault that needs three levels' \
+	flow_gives 1 'invariant is false*joins top/?/?*becomes a higher delegate' \
+	simulate -r 50 -l 3 short.flow
+echo 'object n() : int k { k := sum 1; }
+	object o() : s-up int groups { groups := parent n() else 1; }' >groups.flow
+check 'a qualifier is proved through a parent' \
+	flow_gives 1 "cannot prove that 'groups'" check groups.flow
+check 'and the simulator breaks it with a crash' \
+	flow_gives 1 "'groups' is not s-up*crashes" simulate -r 50 groups.flow
+check 'levels without a parent' flow_gives 2 "'elect' has no 'parent'" check -l 2 elect
+check 'too many levels' flow_gives 2 '--levels' check -l 5 lock
 echo 'object o(bool sick) : int n { bool some; int k; n := sum sick; some := any sick;
 	k := sum 1; invariant (n > 0) = some and n <= k; }' >count.flow
 check 'a sum of bools counts them, down to 0' flow_gives 0 'no violation' simulate -r 200 count.flow

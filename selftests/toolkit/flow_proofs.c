@@ -357,3 +357,35 @@ SIM_SCENARIO(lang, soundness)
 		gsock_flow_program_free(p);
 	}
 }
+
+/* The same for random programs that run in a parent group. */
+SIM_SCENARIO(lang, nested_soundness)
+{
+	static const char *const of_ints =
+		"object n(bool p, bool q, int i, int j) : int z {"
+		" bool q2; int j2 := 0; q2 := q2 or any q; j2 := max(j2, max j);"
+		" z := parent o(any p, q2, min i, j2) else 0; }";
+	static const char *const of_sets =
+		"object n(bool p, bool q, set s, set t) : int z {"
+		" bool q2; set t2; q2 := q2 or any q; t2 := t2 | union t;"
+		" z := parent o(any p, q2, inter s, t2) else 0; }";
+	struct gsock_flow_program *flat, *p;
+	struct gsock_flow_error error;
+	const char *text, *child;
+	struct model model;
+
+	for (int i = 0; i < 4; i++) {
+		text = random_program();
+		child = gen.favourite == INT ? of_ints : of_sets;
+		text = format("%s\n%s", text, child);
+		sim_trace("%s", text);
+
+		flat = compile(text, NULL);
+		SIM_CHECK(!flow_nest(flat, 2, false, &p, &error));
+		claim_all(p);
+		if (search(&model, p, 10))
+			sim_fail("%s", model.error.message);
+		gsock_flow_program_free(p);
+		gsock_flow_program_free(flat);
+	}
+}

@@ -148,6 +148,17 @@ static struct gsock_flow_program *compile_builtin(const struct cmd *cmd,
 	return program;
 }
 
+static __attribute__((noreturn)) void
+refuse(const struct cmd *cmd, const char *source,
+       const struct gsock_flow_error *error)
+{
+	struct json_object *obj = flow_report(cmd, stderr, source, error);
+
+	if (obj)
+		json_line(obj);
+	exit(EXIT_REFUSED);
+}
+
 /* Compile the file @path, or exit. */
 static struct gsock_flow_program *compile_file(const struct cmd *cmd,
 					       const char *path, bool prove)
@@ -155,16 +166,11 @@ static struct gsock_flow_program *compile_file(const struct cmd *cmd,
 	const char *object = cmd_opt(cmd, "object");
 	struct gsock_flow_program *program;
 	struct gsock_flow_error error;
-	struct json_object *obj;
 
 	read_text(cmd, path);
-	if (flow_compile(text, text_len, object, prove, &program, &error) == 0)
-		return program;
-
-	obj = flow_report(cmd, stderr, path, &error);
-	if (obj)
-		json_line(obj);
-	exit(EXIT_REFUSED);
+	if (flow_compile(text, text_len, object, prove, &program, &error))
+		refuse(cmd, path, &error);
+	return program;
 }
 
 struct gsock_flow_program *flow_read(const struct cmd *cmd, const char *source,
@@ -173,6 +179,29 @@ struct gsock_flow_program *flow_read(const struct cmd *cmd, const char *source,
 	if (strpbrk(source, "./"))
 		return compile_file(cmd, source, prove);
 	return compile_builtin(cmd, source, prove);
+}
+
+struct gsock_flow_program *flow_read_nested(const struct cmd *cmd,
+					    const char *source, bool prove)
+{
+	struct gsock_flow_program *flat = flow_read(cmd, source, prove),
+				  *nested;
+	unsigned int levels = cmd_num(cmd, "levels", 1, FLOW_LEVELS_MAX,
+				      flat->own_parent ? 2 : 1);
+	struct gsock_flow_error error;
+
+	if (levels == 1)
+		return flat;
+	if (!flat->recursive)
+		exit(cmd_error(cmd, EXIT_USAGE,
+			       "--levels: '%s' has no 'parent', and so runs in "
+			       "one group",
+			       flat->name));
+
+	if (flow_nest(flat, levels, prove, &nested, &error))
+		refuse(cmd, source, &error);
+	gsock_flow_program_free(flat);
+	return nested;
 }
 
 static struct json_object *ports_json(const struct gsock_flow_program *program,
@@ -217,7 +246,8 @@ static void print_ports(const struct gsock_flow_program *program, bool output)
 
 static int flow_check(struct cmd *cmd)
 {
-	struct gsock_flow_program *program = flow_load(cmd, cmd->argv[0]);
+	struct gsock_flow_program *program =
+		flow_read_nested(cmd, cmd->argv[0], true);
 	struct json_object *obj;
 	char hash[17];
 
@@ -240,7 +270,7 @@ static int flow_check(struct cmd *cmd)
 	return EXIT_OK;
 }
 
-static const struct opt check_opts[] = { FLOW_OBJECT_OPT, {} };
+static const struct opt check_opts[] = { FLOW_OBJECT_OPT, FLOW_LEVELS_OPT, {} };
 
 static const struct verb verbs[] = {
 	{ "run", flow_run, "PROGRAM NAME [INPUT=VALUE]...",

@@ -3,14 +3,15 @@
  * Run one script, and check qualifiers and invariants after each event.
  *
  * The group is a log of views and multicasts, which each member reads at its own pace.
- * A unicast may overtake the log, but not the view in which it was sent.
+ * A unicast may overtake the log, but not the view in which it was sent. In a hierarchy
+ * each group has such a log, and a delegate reads those of several groups.
  *
  * A script is a list of actions: joins, crashes and changes of inputs. The
  * members run the real protocol of rounds, each of which combines their inputs
  * and raises the version. A member is fresh once it has read the result of a
  * round. An execution lasts from the initial values until no member is fresh.
  * The timeline is the table of events that the user is shown. The rules F1 to
- * F10 are in experimental.rst.
+ * F16 are in experimental.rst.
  */
 #include <err.h>
 #include <inttypes.h>
@@ -28,6 +29,7 @@
  * @from: the sender of a message
  * @is_view: @data is an array of struct group_member, and not a message
  * @view: the number of the view, or of the view in which the message was sent
+ * @children: of a view of a parent, a bit for each child that has a delegate in it
  * @len: bytes in @data
  * @data: the contents
  */
@@ -37,6 +39,7 @@ struct record {
 	struct kit_addr from;
 	bool is_view;
 	uint64_t view;
+	unsigned int children;
 	size_t len;
 	uint64_t data[];
 };
@@ -50,13 +53,43 @@ struct sample {
 };
 
 /**
- * struct member - a slot
- * @run: the run
- * @round: the member's protocol; NULL while the slot is empty
- * @name: a letter, which is also the port of its address
+ * struct membership - a member in one group
+ * @member: the member
+ * @level: of the group
+ * @round: the protocol
  * @view: the last view that it has read
+ * @children: see &record.children, of that view
+ * @complete: no child has lacked a delegate at some time in that view
  * @log: where its next record of the log is or will be
  * @inbox: its unread unicasts
+ */
+struct membership {
+	struct member *member;
+	unsigned int level;
+	struct flow_round *round;
+	uint64_t view;
+	unsigned int children;
+	bool complete;
+	struct record **log;
+	struct record *inbox;
+};
+
+/* A group: its log, the end of that, and its @n members, the oldest first. */
+struct model_group {
+	struct record *log;
+	struct record **tail;
+	unsigned int n;
+	struct membership *members[MODEL_MEMBERS_MAX];
+};
+
+/**
+ * struct member - a slot
+ * @run: the run
+ * @round: the protocol of level 0; NULL while the slot is empty
+ * @name: a letter, which is also the port of its address
+ * @group: the number of its group of level 0
+ * @levels: its memberships, in that group and as a delegate above it
+ * @joined: entries in @levels
  * @rounds: those that it has ended since the last action
  * @fresh: it was fresh after its last event
  * @shown: its flows at that time
@@ -66,9 +99,9 @@ struct member {
 	struct run *run;
 	struct flow_round *round;
 	char name[2];
-	uint64_t view;
-	struct record **log;
-	struct record *inbox;
+	unsigned int group;
+	struct membership levels[FLOW_LEVELS_MAX];
+	unsigned int joined;
 	unsigned int rounds;
 	bool fresh;
 	struct flow_state *shown;
@@ -82,7 +115,7 @@ struct member {
  * @joins: so far
  * @view: the number of the last view
  * @rounds: those that have ended since the last action, at the fastest member
- * @tail: the end of the log
+ * @groups: by level and number
  * @records: all records, through &record.older
  * @history: for each flow, its distinct versions and values, the latest first
  * @members: the slots
@@ -93,7 +126,7 @@ struct run {
 	unsigned int joins;
 	uint64_t view;
 	unsigned int rounds;
-	struct record **tail;
+	struct model_group groups[FLOW_LEVELS_MAX][MODEL_GROUPS_MAX];
 	struct record *records;
 	struct sample *history[FLOW_FLOWS_MAX];
 	struct member members[MODEL_MEMBERS_MAX];
@@ -355,7 +388,8 @@ static void observe(struct member *m, const char *event, bool action)
 	m->fresh = flow_round_state(m->round)->fresh;
 
 	for (f = run->model->program->first; f; f = f->next) {
-		if (f->kind == FLOW_INVARIANT)
+		/* An invariant of a higher level is about groups, which have no single instant. */
+		if (f->kind == FLOW_INVARIANT && f->level == 0)
 			check_invariant(run, f);
 		else if (m->fresh)
 			check_qualifier(m, f);
@@ -378,62 +412,126 @@ static struct record *append(struct run *run, struct record **end,
 	while (*end)
 		end = &(*end)->next;
 	*end = r;
-	if (end == run->tail)
-		run->tail = &r->next;
 	return r;
 }
 
-/* Return the live member with the letter @name, or NULL. */
-static struct member *find_member(struct run *run, uint32_t name)
+/* Return the number of the group of @level that @m is in or below. */
+static unsigned int ancestor(const struct member *m, unsigned int level)
 {
-	struct member *m;
+	unsigned int group = m->group;
 
-	for_each_member(m, run)
-		if ((uint32_t)*m->name == name)
-			return m;
+	while (level--)
+		group /= MODEL_CHILDREN;
+	return group;
+}
+
+/* Return the bit for the child of a group of @level that @m is in or below. */
+static unsigned int child_bit(const struct member *m, unsigned int level)
+{
+	return level ? 1U << ancestor(m, level - 1) % MODEL_CHILDREN : 0;
+}
+
+static struct model_group *group_of(const struct membership *in)
+{
+	return &in->member->run
+			->groups[in->level][ancestor(in->member, in->level)];
+}
+
+static struct record *append_log(struct run *run, struct model_group *g,
+				 const void *data, size_t len)
+{
+	struct record *r = append(run, g->tail, data, len);
+
+	g->tail = &r->next;
+	return r;
+}
+
+/* Return the member of @g with the letter @name, or NULL. */
+static struct membership *find_member(const struct model_group *g,
+				      uint32_t name)
+{
+	for (unsigned int i = 0; i < g->n; i++)
+		if ((uint32_t)*g->members[i]->member->name == name)
+			return g->members[i];
 	return NULL;
 }
 
-/* The round protocol of the member @arg sends to @to, or multicasts if @to is NULL. */
+/* The round protocol of the membership @arg sends to @to, or multicasts if @to is NULL. */
 static int transmit(void *arg, const struct kit_addr *to, const void *data,
 		    size_t len)
 {
-	struct member *from = arg;
-	struct record **queue = from->run->tail;
+	struct membership *from = arg;
+	struct run *run = from->member->run;
 	struct record *r;
 
 	if (to) {
-		struct member *receiver = find_member(from->run, to->port);
+		struct membership *receiver =
+			find_member(group_of(from), to->port);
 
 		if (!receiver)
 			return -EHOSTUNREACH;
-		queue = &receiver->inbox;
+		r = append(run, &receiver->inbox, data, len);
+	} else {
+		r = append_log(run, group_of(from), data, len);
 	}
 
-	r = append(from->run, queue, data, len);
-	r->from.port = *from->name;
+	r->from.port = *from->member->name;
 	r->view = from->view;
 	return 0;
 }
 
-static void append_view(struct run *run)
+static void append_view(struct run *run, struct model_group *g)
 {
 	struct group_member list[MODEL_MEMBERS_MAX] = {};
+	unsigned int children = 0;
 	struct record *r;
-	size_t n = 0;
-	int name;
 
-	/* The oldest member comes first, and letters are assigned in the order of joins. */
-	for (name = 'A'; name <= 'Z'; name++)
-		if (find_member(run, name))
-			list[n++].port = name;
+	for (unsigned int i = 0; i < g->n; i++) {
+		const struct membership *in = g->members[i];
 
-	r = append(run, run->tail, list, n * sizeof(*list));
+		list[i].port = *in->member->name;
+		children |= child_bit(in->member, in->level);
+	}
+
+	r = append_log(run, g, list, g->n * sizeof(*list));
 	r->is_view = true;
 	r->view = ++run->view;
+	r->children = children;
 }
 
-static void read_view(struct member *m, const struct record *r)
+/* Have @m join the group of its next level. The caller creates the protocol. */
+static struct membership *join_group(struct member *m)
+{
+	struct membership *in = &m->levels[m->joined];
+	struct model_group *g;
+
+	in->member = m;
+	in->level = m->joined++;
+
+	g = group_of(in);
+	if (!g->tail)
+		g->tail = &g->log;
+	in->log = g->tail;
+	g->members[g->n++] = in;
+	append_view(m->run, g);
+	return in;
+}
+
+static void leave_group(struct membership *in)
+{
+	struct model_group *g = group_of(in);
+	unsigned int n = 0;
+
+	for (unsigned int i = 0; i < g->n; i++)
+		if (g->members[i] != in)
+			g->members[n++] = g->members[i];
+	g->n = n;
+
+	append_view(in->member->run, g);
+	flow_round_free(in->round);
+}
+
+static void read_view(struct membership *in, const struct record *r)
 {
 	const struct group_member *list = (const void *)r->data;
 	struct group_event ev = {
@@ -442,15 +540,19 @@ static void read_view(struct member *m, const struct record *r)
 		.members = r->len / sizeof(*list),
 	};
 
-	while (list[ev.rank].port != (uint32_t)*m->name)
+	while (list[ev.rank].port != (uint32_t)*in->member->name)
 		ev.rank++;
 
-	m->view = r->view;
-	must(flow_round_view(m->round, &ev, list));
+	in->view = r->view;
+	in->children = r->children;
+	in->complete = false;
+	must(flow_round_view(in->round, &ev, list));
 }
 
-static void read_message(struct member *m, const struct record *r, bool unicast)
+static void read_message(struct membership *in, const struct record *r,
+			 bool unicast)
 {
+	struct member *m = in->member;
 	uint64_t version = flow_round_version(m->round).number;
 	struct kit_msg msg = {
 		.from = r->from,
@@ -459,7 +561,7 @@ static void read_message(struct member *m, const struct record *r, bool unicast)
 		.safe = !unicast,
 	};
 
-	must(flow_round_message(m->round, &msg));
+	must(flow_round_message(in->round, &msg));
 
 	/* A message that changes the version has ended a round. */
 	if (flow_round_version(m->round).number != version)
@@ -467,20 +569,57 @@ static void read_message(struct member *m, const struct record *r, bool unicast)
 	m->run->rounds = MAX(m->run->rounds, m->rounds);
 }
 
-/* Have @m read the next record of its inbox, or of the log. */
-static void read_record(struct member *m, bool unicast)
+/* Have @in read the next record of its inbox, or of the log. */
+static void read_record(struct membership *in, bool unicast)
 {
-	const struct record *r = unicast ? m->inbox : *m->log;
+	const struct record *r = unicast ? in->inbox : *in->log;
 
 	if (unicast)
-		m->inbox = r->next;
+		in->inbox = r->next;
 	else
-		m->log = &(*m->log)->next;
+		in->log = &(*in->log)->next;
 
 	if (r->is_view)
-		read_view(m, r);
+		read_view(in, r);
 	else
-		read_message(m, r, unicast);
+		read_message(in, r, unicast);
+}
+
+/* Return whether each child with a live member has a delegate in the view of @in (F15). */
+static bool has_all_delegates(const struct membership *in)
+{
+	unsigned int group = ancestor(in->member, in->level);
+	struct member *m;
+
+	for_each_member(m, in->member->run)
+		if (ancestor(m, in->level) == group &&
+		    child_bit(m, in->level) & ~in->children)
+			return false;
+	return true;
+}
+
+/* Let @m send what is due in each of its groups, and become a delegate if it has to. */
+static void step_member(struct member *m)
+{
+	struct flow_round *highest = m->levels[m->joined - 1].round;
+	struct membership *in;
+
+	for (in = m->levels; in < m->levels + m->joined; in++) {
+		if (!in->complete)
+			in->complete = has_all_delegates(in);
+		if (in->complete)
+			must(flow_round_step(in->round));
+	}
+
+	if (!flow_round_is_delegate(highest))
+		return;
+
+	in = join_group(m);
+	in->round = check_alloc(flow_round_new_above(highest, transmit, in));
+	observe(m,
+		in->level == 1 ? "becomes a delegate" :
+				 "becomes a higher delegate",
+		true);
 }
 
 /* Show and check the state of @m after an event, and let @m send what is due. */
@@ -489,14 +628,14 @@ static void react(struct member *m, const char *event, bool action)
 	bool wants_ticket = flow_round_state(m->round)->wants_ticket[0];
 
 	observe(m, event, action);
-	must(flow_round_step(m->round));
+	step_member(m);
 	if (wants_ticket)
 		observe(m, "draws a ticket", false);
 }
 
 /* A record that can be read now: the next of @reader's inbox, or of the log. */
 struct choice {
-	struct member *reader;
+	struct membership *reader;
 	bool unicast;
 };
 
@@ -506,18 +645,23 @@ struct choice {
  */
 static bool deliver(struct run *run, unsigned short *random)
 {
-	struct choice choices[2 * MODEL_MEMBERS_MAX];
+	struct choice choices[2 * FLOW_LEVELS_MAX * MODEL_MEMBERS_MAX];
 	const struct choice *choice = &choices[0];
+	struct membership *in;
 	unsigned int n = 0;
 	struct member *m;
 
 	for_each_member(m, run) {
-		if (*m->log)
-			choices[n++] = (struct choice){ m, .unicast = false };
+		for (in = m->levels; in < m->levels + m->joined; in++) {
+			if (*in->log)
+				choices[n++] =
+					(struct choice){ in, .unicast = false };
 
-		/* A unicast waits until the reader has the view in which it was sent. */
-		if (m->inbox && m->inbox->view <= m->view)
-			choices[n++] = (struct choice){ m, .unicast = true };
+			/* A unicast waits until the reader has the view in which it was sent. */
+			if (in->inbox && in->inbox->view <= in->view)
+				choices[n++] =
+					(struct choice){ in, .unicast = true };
+		}
 	}
 	if (!n)
 		return false;
@@ -525,25 +669,35 @@ static bool deliver(struct run *run, unsigned short *random)
 	if (random)
 		choice = &choices[nrand48(random) % n];
 	read_record(choice->reader, choice->unicast);
-	react(choice->reader, "ends a round", false);
+	react(choice->reader->member, "ends a round", false);
 	return true;
 }
 
 /* ---- the script ---- */
 
-static void join(struct run *run, struct member *m,
+static void join(struct run *run, struct member *m, unsigned int group,
 		 enum gsock_flow_aggregation aggregation)
 {
 	const struct gsock_flow_program *p = run->model->program;
+	char event[32] = "joins";
+	struct membership *in;
 
-	*m = (struct member){ .run = run, .log = run->tail };
+	*m = (struct member){ .run = run, .group = group };
 	m->name[0] = 'A' + run->joins++;
-	m->round = check_alloc(flow_round_new(p, aggregation, transmit, m));
 	m->shown = check_alloc(flow_state_new(p));
 	m->last = check_alloc(calloc(p->nflows, sizeof(*m->last)));
 
-	append_view(run);
-	react(m, "joins", true);
+	in = join_group(m);
+	in->round = check_alloc(flow_round_new(p, aggregation, transmit, in));
+	m->round = in->round;
+
+	/* In a hierarchy, the groups are called top/1, top/2 and so on. */
+	if (p->nlevels > 1)
+		strcat(event, " top");
+	for (unsigned int level = p->nlevels - 1; level--;)
+		sprintf(event + strlen(event), "/%u",
+			1 + ancestor(m, level) % MODEL_CHILDREN);
+	react(m, event, true);
 }
 
 static void leave(struct member *m)
@@ -554,7 +708,9 @@ static void leave(struct member *m)
 		free(m->last[i].value.ranges);
 	free(m->last);
 	flow_state_free(m->shown);
-	flow_round_free(m->round);
+
+	while (m->joined)
+		leave_group(&m->levels[--m->joined]);
 	m->round = NULL;
 }
 
@@ -611,11 +767,10 @@ static void crash(struct run *run, struct member *victim)
 	if (run->model->row)
 		show(victim, "crashes", true);
 	leave(victim);
-	append_view(run);
 
-	/* An invariant can depend on the member that is gone. */
+	/* An invariant can depend on the member that is gone, and a parent can wait for it. */
 	for_each_member(m, run)
-		observe(m, "", false);
+		react(m, "", false);
 }
 
 /* Return false if the action @a is impossible, and is skipped. */
@@ -627,7 +782,7 @@ static bool perform(struct run *run, const struct model_action *a,
 	if (a->verb == MODEL_JOIN) {
 		if (m->round)
 			return false;
-		join(run, m, aggregation);
+		join(run, m, a->group, aggregation);
 		return true;
 	}
 
@@ -645,6 +800,7 @@ static void let_time_pass(struct run *run, const struct model_action *a)
 {
 	unsigned short random[3] = { a->order, a->order >> 16 };
 	const struct model *model = run->model;
+	unsigned int limit = model->rounds * model_scale(model);
 	uint32_t left = a->deliveries;
 	struct member *m;
 
@@ -652,11 +808,11 @@ static void let_time_pass(struct run *run, const struct model_action *a)
 		m->rounds = 0;
 	run->rounds = 0;
 
-	while (left-- && !run->failed && run->rounds < model->rounds)
+	while (left-- && !run->failed && run->rounds < limit)
 		if (!deliver(run, a->order ? random : NULL))
 			return;
 
-	if (run->rounds == model->rounds && !model->endless && !run->failed)
+	if (run->rounds == limit && !model->endless && !run->failed)
 		fail(run, NULL,
 		     "the rounds go on although no input and no member "
 		     "changes");
@@ -694,8 +850,7 @@ static void free_run(struct run *run)
 
 unsigned int model_run(struct model *model, const struct model_script *script)
 {
-	struct record *log = NULL;
-	struct run run = { .model = model, .tail = &log };
+	struct run run = { .model = model };
 	unsigned int done = 0;
 
 	while (done < script->length && !run.failed) {

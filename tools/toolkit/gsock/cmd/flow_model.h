@@ -13,6 +13,9 @@
 #define MODEL_ACTIONS_MAX 40
 /* After this many rounds without an action, a program counts as endless. */
 #define MODEL_ROUNDS_MAX 64
+/* In a hierarchy, the most children of a group, and so the most groups of level 0. */
+#define MODEL_CHILDREN 3
+#define MODEL_GROUPS_MAX (MODEL_CHILDREN * MODEL_CHILDREN * MODEL_CHILDREN)
 /* model_action.deliveries: until no message is left. */
 #define MODEL_SETTLE UINT32_MAX
 
@@ -23,6 +26,7 @@ enum model_verb { MODEL_JOIN, MODEL_SET, MODEL_CRASH };
  *	skipped, so that every part of a script is a script too.
  * @verb: what happens
  * @slot: the member; after its crash, a new member can join in the same slot
+ * @group: the one of level 0 that it joins. The parent of group g is g / MODEL_CHILDREN.
  * @input: the index of the input to set
  * @num: the new integer, or the element that a set gains or loses. A bool is inverted.
  * @deliveries: how many views and messages are read before the next action
@@ -31,6 +35,7 @@ enum model_verb { MODEL_JOIN, MODEL_SET, MODEL_CRASH };
 struct model_action {
 	enum model_verb verb;
 	uint32_t slot;
+	uint32_t group;
 	uint32_t input;
 	int64_t num;
 	uint32_t deliveries;
@@ -46,7 +51,7 @@ struct model_script {
 /**
  * struct model - what to simulate, and the outcome of the last run
  * @program: the program
- * @rounds: the most rounds after one action
+ * @rounds: the most rounds after one action, if the program has one level
  * @endless: reaching @rounds is no failure
  * @row: receives each line of the timeline, or is NULL. @version is 0 unless the member
  *	is fresh. @changes has " FLOW=VALUE" for each flow that has changed.
@@ -65,6 +70,13 @@ struct model {
 	const struct flow *culprit;
 	struct gsock_flow_error error;
 };
+
+/* Return how many rounds of level 0 one round of the topmost group may cause. */
+static inline unsigned int model_scale(const struct model *model)
+{
+	/* A checkpoint takes two rounds, and a ticket two more. */
+	return 1U << 2 * (model->program->nlevels - 1);
+}
 
 /* Return 0 if @script passes, and otherwise the number of actions up to the failure. */
 unsigned int model_run(struct model *model, const struct model_script *script);

@@ -12,6 +12,8 @@
 #include "cmd/flow_model.h"
 
 #define NUMBERS_MAX 32
+/* The most groups of level 0 in one script. More would rarely have a second member. */
+#define GROUPS_MAX 4
 /* The search ends when it has shrunk this many scripts. */
 #define FAILURES_MAX 30
 /* The low bits of the generator's initial state, as srand48(3) sets them. */
@@ -112,12 +114,16 @@ static void collect_numbers(struct search *s)
  * @overlap: of 4 actions, how many have only a limited number of deliveries after them
  * @numbers: inputs are set to this many of the simplest numbers
  * @crashes: of 8 actions of a live member, how many are crashes
+ * @ngroups: entries in @groups; 0 without a hierarchy
+ * @groups: those that members join
  */
 struct profile {
 	unsigned int slots;
 	unsigned int overlap;
 	unsigned int numbers;
 	unsigned int crashes;
+	unsigned int ngroups;
+	unsigned int groups[GROUPS_MAX];
 };
 
 /* Draw an action. @alive tells which slots have a member, and is updated. */
@@ -133,27 +139,46 @@ static void generate_action(struct search *s, const struct profile *p,
 		a->verb = MODEL_SET;
 	alive[a->slot] = a->verb != MODEL_CRASH;
 
+	a->group = p->ngroups ? p->groups[below(s, p->ngroups)] : 0;
 	a->input = below(s, s->inputs ?: 1);
 	a->num = s->numbers[below(s, p->numbers)];
 
 	/* An action that overlaps is followed by the next at once, or after a few messages. */
 	a->deliveries = MODEL_SETTLE;
 	if (below(s, 4) < p->overlap)
-		a->deliveries = below(s, 2) ? below(s, 6 * p->slots) : 0;
+		a->deliveries =
+			below(s, 2) ?
+				below(s, 6 * p->slots * model_scale(s->model)) :
+				0;
 	a->order = below(s, INT32_MAX);
+}
+
+static void choose_groups(struct search *s, struct profile *p)
+{
+	unsigned int all = 1;
+
+	for (unsigned int i = 1; i < s->model->program->nlevels; i++)
+		all *= MODEL_CHILDREN;
+	if (all == 1)
+		return;
+
+	p->ngroups = 2 + below(s, GROUPS_MAX - 1);
+	for (unsigned int i = 0; i < p->ngroups; i++)
+		p->groups[i] = below(s, all);
 }
 
 static void generate(struct search *s, unsigned int members,
 		     struct model_script *script)
 {
 	bool alive[MODEL_MEMBERS_MAX] = {};
-	struct profile profile;
+	struct profile profile = {};
 	unsigned int i;
 
 	profile.slots = 1 + below(s, members);
 	profile.overlap = below(s, 5);
 	profile.numbers = 1 + below(s, s->count);
 	profile.crashes = below(s, 4);
+	choose_groups(s, &profile);
 
 	script->aggregation = below(s, GSOCK_FLOW_SEQUENCED + 1);
 	script->length = 1 + below(s, MODEL_ACTIONS_MAX);

@@ -6,6 +6,9 @@
 
 #define DEFAULT_MEMBERS 4
 #define DEFAULT_RUNS 5000
+/* A hierarchy needs several members in several groups, and its runs are longer. */
+#define DEFAULT_NESTED_MEMBERS 6
+#define DEFAULT_NESTED_RUNS 1000
 /* The rounds after an action that are run with --endless, and shown if they are endless. */
 #define FEW_ROUNDS 4
 
@@ -100,11 +103,16 @@ static void print_failure(const struct cmd *cmd, struct model *model,
 
 int flow_simulate(struct cmd *cmd)
 {
+	struct model model = { .program = flow_read_nested(cmd, cmd->argv[0],
+							   false) };
+	unsigned int levels = model.program->nlevels;
 	unsigned int members =
-		cmd_num(cmd, "members", 1, MODEL_MEMBERS_MAX, DEFAULT_MEMBERS);
-	unsigned int runs = cmd_num(cmd, "runs", 1, UINT32_MAX, DEFAULT_RUNS);
+		cmd_num(cmd, "members", 1, MODEL_MEMBERS_MAX,
+			levels > 1 ? DEFAULT_NESTED_MEMBERS : DEFAULT_MEMBERS);
+	unsigned int runs =
+		cmd_num(cmd, "runs", 1, UINT32_MAX,
+			levels > 1 ? DEFAULT_NESTED_RUNS : DEFAULT_RUNS);
 	uint32_t seed = cmd_num(cmd, "seed", 0, UINT32_MAX, 1);
-	struct model model = { .program = flow_read(cmd, cmd->argv[0], false) };
 	struct model_script script;
 
 	model.endless = cmd_opt(cmd, "endless");
@@ -115,7 +123,12 @@ int flow_simulate(struct cmd *cmd)
 	}
 
 	if (cmd->json)
-		printf("{\"runs\":%u,\"members\":%u}\n", runs, members);
+		printf("{\"runs\":%u,\"members\":%u,\"levels\":%u}\n", runs,
+		       members, levels);
+	else if (levels > 1)
+		printf("ok: no violation in %u runs of up to %u members on %u "
+		       "levels\n",
+		       runs, members, levels);
 	else
 		printf("ok: no violation in %u runs of up to %u members\n",
 		       runs, members);
@@ -124,8 +137,10 @@ int flow_simulate(struct cmd *cmd)
 
 const struct opt flow_simulate_opts[] = {
 	FLOW_OBJECT_OPT,
-	{ "members", 'n', "N", "the most members at a time, up to 8 (4)" },
-	{ "runs", 'r', "N", "how many random runs to try (5000)" },
+	FLOW_LEVELS_OPT,
+	{ "members", 'n', "N",
+	  "the most members at a time, up to 8 (4, or 6)" },
+	{ "runs", 'r', "N", "how many random runs to try (5000, or 1000)" },
 	{ "seed", 0, "N", "choose other runs (1)" },
 	{ "endless", 0, NULL, "allow rounds that never end" },
 	{}
