@@ -120,7 +120,7 @@ static void check_program(struct round_member *m, const uint64_t *old)
 	int least = least_output();
 	bool reached;
 
-	if (least >= 0) {
+	if (least >= 0 && !w->nested) {
 		reached = at_most(port_of(m, true, least), m->out[least],
 				  m->set[0]);
 		if (old && m->follows && !reached)
@@ -133,6 +133,18 @@ static void check_program(struct round_member *m, const uint64_t *old)
 	}
 	if (is("load"))
 		SIM_CHECK(m->out[0] <= m->out[1] && m->out[1] < 64);
+}
+
+/* In a hierarchy, what is stable at @me has been received in all groups. */
+static void check_intersection(const struct round_member *me)
+{
+	const struct round_member *m;
+
+	for_each_member(m) {
+		if (m->counts && me->out[0] & ~m->set[0])
+			sim_fail("%#jx is stable in %s, but member %td of %s has only %#jx",
+				 me->out[0], me->name, m - w->member, m->name, m->set[0]);
+	}
 }
 
 static uint64_t number_of(const struct gsock_flow_value *value)
@@ -164,9 +176,13 @@ static void observe(struct round_member *m)
 			  !gsock_flow_get(m->flow, port->name)->type);
 		m->out[i] = number_of(gsock_flow_get(m->flow, port->name));
 	}
-	if (m->state)
+	if (m->state) {
+		m->counts = false;
 		return;
+	}
 	SIM_CHECK(m->version.epoch && m->version.number < VERSIONS_MAX);
+	if (w->nested && is("stable"))
+		check_intersection(m);
 	execution = execution_of(m->version);
 	check_qualifiers(m, execution, -1);
 	check_qualifiers(m, execution, 1);
@@ -211,7 +227,7 @@ static void check_final(const struct round_member *me)
 	{
 		if (!m->flow)
 			continue;
-		SIM_CHECK(
+		SIM_CHECK(strcmp(m->name, me->name) ||
 			!memcmp(&m->version, &me->version, sizeof(m->version)));
 		n++;
 		holders += m->holds;
@@ -365,6 +381,7 @@ static void member_died(struct sim_proc *p)
 	struct round_member *m = p->arg;
 
 	m->flow = NULL;
+	m->counts = false;
 	m->version.number = 0;
 	m->holds = false;
 	m->until = 0;
@@ -372,11 +389,19 @@ static void member_died(struct sim_proc *p)
 	memset(m->set, 0, sizeof(m->set));
 }
 
+/* The member is suspended or evicted, so the others may go on without it. */
+static void member_signalled(struct sim_proc *p)
+{
+	struct round_member *m = p->arg;
+
+	m->counts = false;
+}
+
 static void member(struct sim_proc *p)
 {
 	struct round_member *m = p->arg;
 
-	m->state = gsock_flow_run(p->loop, "f", m->program, m->aggregation,
+	m->state = gsock_flow_run(p->loop, m->name, m->program, m->aggregation,
 				  changed, m, &m->flow);
 	if (m->state)
 		return;
@@ -418,11 +443,13 @@ struct round_member *round_add(int node)
 {
 	struct round_member *m = &w->member[w->n++];
 
+	m->name = "f";
 	m->program = w->program;
 	m->aggregation = sim->seed % 3;
 	m->state = -EINPROGRESS;
 	m->proc = sim_spawn(sim_node(node), "member", member, m);
 	m->proc->on_death = member_died;
+	m->proc->on_signal = member_signalled;
 	return m;
 }
 
@@ -444,15 +471,10 @@ static void check_fairness(void)
 		sim_fail("member %td starves", m - w->member);
 }
 
-static void chaos(const char *object)
+void round_recover(void)
 {
-	int n = 2 + sim_random(7);
 	struct round_member *m;
 
-	round_begin(sim_one_in(2) ? 3 : 5, "", object)->active = true;
-	while (n--)
-		round_add(sim_random(sim->nodes))->proc->restart = true;
-	sim_nemesis(SIM_FAULTS | SIM_EVICT | SIM_NOMEM, 12000);
 	sim_recover();
 	sim_run(5000);
 	for_each_member(m)
@@ -463,6 +485,17 @@ static void chaos(const char *object)
 	if (is("lock"))
 		check_fairness();
 	w->active = false;
+}
+
+static void chaos(const char *object)
+{
+	int n = 2 + sim_random(7);
+
+	round_begin(sim_one_in(2) ? 3 : 5, "", object)->active = true;
+	while (n--)
+		round_add(sim_random(sim->nodes))->proc->restart = true;
+	sim_nemesis(SIM_FAULTS | SIM_EVICT | SIM_NOMEM, 12000);
+	round_recover();
 	round_settle();
 }
 

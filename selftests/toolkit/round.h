@@ -14,6 +14,7 @@
  *	has a bit for each element, and no value is 0.
  * @proc: the process
  * @flow: its member, or NULL
+ * @name: that of its group, or of its place in a hierarchy
  * @program: what it runs
  * @aggregation: and how
  * @in: the inputs that it is to set
@@ -23,6 +24,7 @@
  * @errmsg: its last gsock_flow_errmsg()
  * @version: of @out
  * @follows: its input had reached the s-up output when @version began
+ * @counts: in a hierarchy, no member's output of "stable" may exceed this member's input
  * @next: when it changes an input
  * @holds: it has been told that it holds the lock
  * @until: when it ceases to use the locked resource
@@ -34,6 +36,7 @@
 struct round_member {
 	struct sim_proc *proc;
 	struct gsock_flow *flow;
+	const char *name;
 	const struct gsock_flow_program *program;
 	enum gsock_flow_aggregation aggregation;
 	uint64_t in[ROUND_PORTS];
@@ -43,6 +46,7 @@ struct round_member {
 	char errmsg[320];
 	struct gsock_flow_version version;
 	bool follows;
+	bool counts;
 	uint64_t next;
 	bool holds;
 	uint64_t until;
@@ -59,6 +63,7 @@ struct round_member {
  * @member: the members
  * @n: their number
  * @active: the members change their inputs at random
+ * @nested: the members are in a hierarchy of groups
  * @sent: counts all messages
  * @executions: what the checker has seen
  */
@@ -68,6 +73,7 @@ struct round_world {
 	struct round_member member[ROUND_MEMBERS];
 	int n;
 	bool active;
+	bool nested;
 	int sent;
 	struct execution *executions;
 };
@@ -81,5 +87,7 @@ struct round_member *round_add(int node);
 void round_set(struct round_member *m, uint64_t value);
 /* Wait until nothing is sent any more, and check the outputs of all live members. */
 void round_settle(void);
+/* End all faults, and check that the members go on; those of "lock", each in its turn. */
+void round_recover(void);
 
 #endif /* KIT_TEST_ROUND_H */
