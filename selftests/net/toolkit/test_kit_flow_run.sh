@@ -5,9 +5,8 @@
 set -u
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"
-dir=$(mktemp -d)
-cd "$dir" || exit
-explain() { tail -n 8 ./*.out; }
+# shellcheck source=selftests/net/lib/flow.sh
+. "$(dirname "$0")/../lib/flow.sh"
 
 aggregations='tree ring sequenced'
 cat >all.flow <<'END'
@@ -16,28 +15,6 @@ object both(bool wants, int mine) : bool holds, same int mean, same int peak {
   mean, peak := load(mine);
 }
 END
-
-flow() { /bin/nsenter "-n/run/netns/n$1" gsock flow run "${@:2}"; }
-# start NAME NODE ARGUMENT...: run a member that reads NAME.in and writes NAME.out.
-start() {
-	[ -p "$1.in" ] || mkfifo "$1.in"
-	: >"$1.out"
-	/bin/nsenter "-n/run/netns/n$2" gsock flow run "${@:3}" <>"$1.in" >"$1.out" 2>&1 &
-	pid[$1]=$!
-}
-set_inputs() { printf '%s\n' "${@:2}" >"$1.in"; }
-# has NAME OUTPUT=VALUE...: succeed if these are the last values that NAME has printed.
-has() {
-	local line want
-	local -A last=()
-	while read -r line; do
-		[[ $line != ?*=* ]] || last[${line%%=*}]=$line
-	done <"$1.out"
-	for want in "${@:2}"; do
-		[ "${last[${want%%=*}]-}" = "$want" ] || return
-	done
-}
-said() { grep -q -- "$2" "$1.out"; }
 
 # each FUNCTION NUMBERS ARGUMENT...: apply it to these members of all three groups.
 each() {
