@@ -97,7 +97,8 @@ class Flow(Object, Receiver[Dict[str, Any]]):
     program names an object of the standard library, or of the text source, whose last
     object is the default. An error in source raises SyntaxError. inputs has the values
     for the first round. aggregation is "tree", "ring" or "sequenced". A member with
-    another program or aggregation than the group gets OSError with EPROTOTYPE.
+    another program or aggregation than the group gets OSError with EPROTOTYPE. A
+    recursive program, such as "lock", spans a hierarchy if name is like "site/rack".
 
     flow[name] = value changes an input, and flow[name] gets an output. A value is a
     bool, an int or a set. A set is given as a range or as an iterable of ints and
