@@ -410,12 +410,12 @@ static int gsk_parse_owner(struct genl_info *info, struct gpe_ev_admin *ev)
 	return 0;
 }
 
-/* Handle group-set and group-take. */
+/* Handle group-set and group-del. */
 int gsk_nl_group_change(struct gsk_net *gn, struct genl_info *info)
 {
 	struct gpe_event ev = {};
 
-	if (info->genlhdr->cmd == GSOCK_CMD_GROUP_TAKE) {
+	if (info->genlhdr->cmd == GSOCK_CMD_GROUP_DEL) {
 		ev.admin.mask = GPE_PERM_MANAGE;
 		ev.admin.to.closing = true;
 	} else if (gsk_parse_owner(info, &ev.admin)) {

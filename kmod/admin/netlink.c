@@ -765,7 +765,7 @@ static int gsk_change_dispatch(struct gsk_net *gn, struct genl_info *info)
 	case GSOCK_CMD_CONTAINER_DETACH:
 		return gsk_nl_container_detach(gn, info);
 	case GSOCK_CMD_GROUP_SET:
-	case GSOCK_CMD_GROUP_TAKE:
+	case GSOCK_CMD_GROUP_DEL:
 		return gsk_nl_group_change(gn, info);
 	case GSOCK_CMD_MEMBER_EVICT:
 		return gsk_nl_member_evict(gn, info);
@@ -1377,7 +1377,7 @@ static const struct genl_ops gsk_genl_ops[] = {
 	  .doit = gsk_nl_change, .flags = GENL_ADMIN_PERM },
 	GSK_CHANGE_OP(GSOCK_CMD_CONTAINER_DETACH, gsk_detach_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_GROUP_SET, gsk_group_set_policy),
-	GSK_CHANGE_OP(GSOCK_CMD_GROUP_TAKE, gsk_group_policy),
+	GSK_CHANGE_OP(GSOCK_CMD_GROUP_DEL, gsk_group_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_MEMBER_EVICT, gsk_evict_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_RECORD_LOAD, gsk_record_load_policy),
 	GSK_CHANGE_OP(GSOCK_CMD_RECORD_STORED, gsk_record_stored_policy),

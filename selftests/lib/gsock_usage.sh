@@ -99,13 +99,14 @@ only_in_full() {
 		"${@:1:$#-1}" "$word" --help 2>&1 | no grep "^$*" || return
 	done
 }
-for command in 'gsockctl '{{bearer,peer,key,access}' del','node forget','group take',restore} \
+for command in 'gsockctl '{{bearer,peer,key,access,group}' del','node forget',restore} \
 	'gsockctl '{'member evict','container detach','cluster standalone'} \
 	'gsock '{'kv '{del,compact},'store '{del,force,renumber,split},'lease revoke'} \
 	'gsock '{'backup restore','commit resolve','register init'}; do
 	# shellcheck disable=SC2086 # These are several words.
 	check "$command cannot be abbreviated" only_in_full $command
 done
+check_ctl 2 'exists while it has members*access add' group add chat
 check_ctl 2 "'forget' cannot be abbreviated" n f surplus
 check_ctl 2 "'restore' cannot be abbreviated" r /dev/null/file
 check_command 2 "'del' cannot be abbreviated" kv d

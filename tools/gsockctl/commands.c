@@ -545,15 +545,16 @@ static const struct verb group_verbs[] = {
 	  "         others\n"
 	  "  group  name or number",
 	  .example = "gsockctl group set chat mode 660 group staff" },
-	{ .name = "take", .run = group_take, .min = 1, .max = 1,
+	{ .name = "del", .run = group_del, .min = 1, .max = 1,
 	  .destructive = true,
 	  .missing = "the name of a group",
 	  .syntax = "NAME",
 	  .what =
-	  "Take a name from another user: evict all members and clients, wait\n"
-	  "until they have stopped, and reserve the name for root on this node\n"
-	  "unless it has a rule. The state of the group is lost.",
-	  .example = "gsockctl group take chat" },
+	  "End a group, whoever owns it: evict its members and clients on all\n"
+	  "nodes, and wait until they have stopped. State that is only in their\n"
+	  "memory is lost. Programs may create the group again; to prevent that,\n"
+	  "first reserve the name with access add.",
+	  .example = "gsockctl group del chat" },
 	{}
 };
 

@@ -6,7 +6,7 @@
 # Print the candidates that may follow the given words.
 _gsockctl_words() {
 	case "$*" in
-	cat | tap | 'group show' | 'group set' | 'member show' | 'member evict')
+	cat | tap | 'group show' | 'group set' | 'group del' | 'member show' | 'member evict')
 		gsockctl group show | awk 'NR > 1 && /^[^ ]/ { print $4 }'
 		;;
 	'member evict '*)

@@ -106,6 +106,15 @@ static int report_unknown_noun(const struct cmd *cmd, const char *word)
 	return unknown_word(cmd, &names, word, "noun");
 }
 
+/* Return true for "group add", which users of ip(8) will try. */
+static bool tries_to_add_group(const struct cmd *cmd)
+{
+	const char *word = cmd->argv[0];
+
+	return !strcmp(cmd->noun->name, "group") &&
+	       (!strcmp(word, "add") || !strcmp(word, "create"));
+}
+
 /* Report the word in the place of the noun or verb, which has named none. */
 static int report_unknown_word(const struct cmd *cmd)
 {
@@ -118,6 +127,11 @@ static int report_unknown_word(const struct cmd *cmd)
 		return usage_error(cmd, WRITE_IN_FULL, full);
 	if (!cmd->noun)
 		return report_unknown_noun(cmd, word);
+	if (tries_to_add_group(cmd))
+		return usage_error(cmd,
+				   "a group exists while it has members, so "
+				   "join it, as with gsockctl cat; to reserve "
+				   "its name, use gsockctl access add");
 
 	meant = suggest_verb(cmd->noun, word);
 	if (meant)

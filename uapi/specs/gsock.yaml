@@ -839,7 +839,7 @@ attribute-sets:
         doc: 1 if the group has the property GROUP_MANAGED, else 0.
       - name: closing
         type: u32
-        doc: 1 if the name is being taken from the group, which evicts all.
+        doc: 1 if the group is being deleted or taken over, which evicts all.
   -
     name: member
     doc: A member or client of a group.
@@ -1571,10 +1571,12 @@ operations:
         request:
           attributes: [ name, uid, gid, mode ]
     -
-      name: group-take
+      name: group-del
       doc: |
-        Like group-set, but evict all members and clients, and admit no others,
-        so that the group ends.
+        Like group-set, but end the group, whoever owns it: evict all members
+        and clients, and admit no others. The request applies to the group that
+        has the name when it arrives, so repeat it only after the node view has
+        changed.
       attribute-set: group
       flags: [ uns-admin-perm ]
       do:

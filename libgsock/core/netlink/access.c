@@ -210,10 +210,10 @@ int gsock_group_set(struct gsock_ctx *ctx, const char *name, uint32_t uid,
 	return send_filled(ctx, msg, ret);
 }
 
-int gsock_group_take(struct gsock_ctx *ctx, const char *name)
+int gsock_group_del(struct gsock_ctx *ctx, const char *name)
 {
 	struct nl_msg *msg =
-		named_msg(ctx, GSOCK_CMD_GROUP_TAKE, GSOCK_A_GROUP_NAME, name);
+		named_msg(ctx, GSOCK_CMD_GROUP_DEL, GSOCK_A_GROUP_NAME, name);
 
 	return gsock_nl_request(ctx, msg, NULL);
 }

@@ -457,8 +457,12 @@ int gsock_container_list(struct gsock_ctx *ctx, struct gsock_rec **containers);
  */
 int gsock_group_set(struct gsock_ctx *ctx, const char *name, uint32_t uid,
 		    uint32_t gid, uint32_t mode);
-/* Like gsock_group_set(), but evict all sockets, so that the group ends. */
-int gsock_group_take(struct gsock_ctx *ctx, const char *name);
+/*
+ * Like gsock_group_set(), but evict all sockets, so that the group ends. The request
+ * is lost only if the epoch of the node changes. Repeat it only then, because a
+ * duplicate could end the next group of that name.
+ */
+int gsock_group_del(struct gsock_ctx *ctx, const char *name);
 /*
  * Like gsock_group_set(), but evict a member or client. -EHOSTUNREACH: the group
  * does not have it.

@@ -501,7 +501,7 @@ TEST(root_in_a_container_is_not_root)
 	EXPECT_EQ(1, gsock_rec_num(rec, GSOCK_A_NODE_ID));
 	EXPECT_EQ(-EACCES, gsock_member_list(context(), "hosts", &rec));
 	EXPECT_EQ(-EPERM, gsock_rule_set(context(), "hosts", NULL, NULL));
-	EXPECT_EQ(-EPERM, gsock_group_take(context(), "hosts"));
+	EXPECT_EQ(-EPERM, gsock_group_del(context(), "hosts"));
 	EXPECT_EQ(-EPERM, gsock_node_forget(context()));
 	EXPECT_EQ(-EPERM, gsock_peer_list(context(), &rec));
 

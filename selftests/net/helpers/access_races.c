@@ -236,7 +236,7 @@ static int administer(struct gsock_ctx *ctx, struct gsock_grants *grants)
 		new_container(CONTAINERS + which);
 		return 0;
 	default:
-		return gsock_group_take(ctx, some_name());
+		return gsock_group_del(ctx, some_name());
 	}
 }
 

@@ -347,7 +347,7 @@ static void request_any(struct request *r, int cmd)
 		if (one_in(4))
 			put_u32(r, ONE_OF(GSOCK_A_GROUP_UID, GSOCK_A_GROUP_GID), below(3));
 		break;
-	case GSOCK_CMD_GROUP_TAKE:
+	case GSOCK_CMD_GROUP_DEL:
 		put_string(r, GSOCK_A_GROUP_NAME, any_group());
 		break;
 	case GSOCK_CMD_GROUP_GET:
@@ -392,7 +392,7 @@ static bool call_access(void)
 	request_any(&r,
 		    ONE_OF(GSOCK_CMD_RULE_SET, GSOCK_CMD_RULE_SET, GSOCK_CMD_RULE_DEL,
 			   GSOCK_CMD_RULE_DEL, GSOCK_CMD_GROUP_SET, GSOCK_CMD_MEMBER_EVICT,
-			   one_in(4) ? GSOCK_CMD_GROUP_TAKE : GSOCK_CMD_GROUP_SET));
+			   one_in(4) ? GSOCK_CMD_GROUP_DEL : GSOCK_CMD_GROUP_SET));
 	return !request_run(&r);
 }
 

@@ -275,7 +275,7 @@ def groups_are_administered():
         do('member-evict', {'group-name': 'team', **{k: first[k] for k in ('node', 'inc', 'port')}})
         until(lambda: [member['port'] for member in members()] == [second['port']])
 
-        do('group-take', {'name': 'team'})
+        do('group-del', {'name': 'team'})
         until(lambda: not dump('group-get'))
 
 

@@ -21,9 +21,10 @@ subtest 'the kernel enforces roles, rules and attachments' api_access
 squat() { job "$1" 2 1002 gsockctl cat -k "$2" && wait_for 10 group_has 1 "$2" 1; }
 squat squatter lock:taken
 check "root's error names the user, the host and the remedy" \
-	gives 71 "user 1002 on n2.*'gsockctl group take lock:taken'" on 1 gsock lock taken -- true
-check 'only root can take a name' gives 1 CAP_NET_ADMIN as 1 1002 gsockctl group take lock:taken
-check 'root takes it' ctl 1 group take lock:taken
+	gives 71 "user 1002 on n2.*'access add'.*'gsockctl group del lock:taken'" on 1 gsock lock taken -- true
+check 'only root can delete a group' gives 1 CAP_NET_ADMIN as 1 1002 gsockctl group del lock:taken
+check 'root reserves the name' ctl 1 access add lock:taken
+check 'and deletes the group' ctl 1 group del lock:taken
 job loop 2 1002 sh -c 'while :; do gsockctl cat -k lock:taken; usleep 50000; done'
 check 'and has the lock, although the user keeps trying' on 1 gsock lock taken -- true
 kill_bg loop

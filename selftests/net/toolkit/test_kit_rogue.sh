@@ -75,8 +75,8 @@ squatted() {
 }
 
 kill_bg rogue
-check 'root is told how to take the name of a store' squatted db-1 "'gsockctl group take store:db-1'"
-check 'but no command of a user is part of that advice' squatted 'db;reboot' "'gsockctl group take GROUP'"
+check 'root is told how to take the name of a store' squatted db-1 "'gsockctl group del store:db-1'"
+check 'but no command of a user is part of that advice' squatted 'db;reboot' "'gsockctl group del GROUP'"
 
 kill_bg idle
 ip netns del guest

@@ -31,7 +31,8 @@ static const struct gsock_rec *rule_for(const struct gsock_rec *list,
 	return best;
 }
 
-int access_is_reserved(struct gsock_ctx *ctx, const char *name, bool *reserved)
+/* Set *@reserved if a rule of this node matches @name. Return 0 or -errno. */
+static int is_reserved(struct gsock_ctx *ctx, const char *name, bool *reserved)
 {
 	struct gsock_rec *list;
 	int err = gsock_rule_list(ctx, &list);
@@ -55,7 +56,7 @@ static int change_program_rule(const struct cmd *cmd, struct gsock_ctx *ctx,
 	}
 
 	if (cmd_opt(cmd, "if-free"))
-		err = access_is_reserved(ctx, rule->name, &reserved);
+		err = is_reserved(ctx, rule->name, &reserved);
 	if (err)
 		return kernel_error(cmd, ctx, err);
 	return reserved ? 0 : rule_send(cmd, ctx, rule, 0);

@@ -8,7 +8,5 @@
 /* The verbs "add" and "del", and the verb "show". Return the exit status. */
 int access_change(struct cmd *cmd);
 int access_show(struct cmd *cmd);
-/* Set *@reserved if a rule of this node matches @name. Return 0 or -errno. */
-int access_is_reserved(struct gsock_ctx *ctx, const char *name, bool *reserved);
 
 #endif /* GSOCKCTL_CMD_ACCESS_H */

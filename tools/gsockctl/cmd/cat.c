@@ -733,8 +733,8 @@ static int exit_status(struct cat *cat, int err)
 			     "uses no key: see gsockctl status");
 	else if (err == -EADDRINUSE)
 		report_error(cat, "the group belongs to another user: if you "
-				  "trust that user, add --owner; root can take "
-				  "the name with gsockctl group take");
+				  "trust that user, add --owner; root can end "
+				  "the group with gsockctl group del");
 	else if (err == -EPROTOTYPE && cat->secure)
 		report_error(cat, "the group exists, and is not secure or has "
 				  "other properties");

@@ -10,7 +10,6 @@
 #include <unistd.h>
 #include "cmd/group.h"
 #include "args.h"
-#include "cmd/access.h"
 #include "names.h"
 #include "print.h"
 #include "wait.h"
@@ -351,105 +350,158 @@ int group_set(struct cmd *cmd)
 	return report_change(cmd, name, set_owner(name, &to), denied);
 }
 
-/* ---- taking a name ---- */
+/* ---- deleting a group ---- */
 
-/* Return 0 once the group with the id *@arg has ended. */
-static int try_take(struct gsock_ctx *ctx, const char *name, const void *arg)
-{
-	struct gsock_rec *group;
-	bool same, closing;
-	int ret;
-
-	ret = gsock_group_get(ctx, name, &group);
-	if (ret)
-		return ret == -ENOENT ? 0 : ret;
-
-	same = gsock_rec_num(group, GSOCK_A_GROUP_ID) == *(const uint64_t *)arg;
-	closing = gsock_rec_num(group, GSOCK_A_GROUP_CLOSING);
-	gsock_rec_free(group);
-	if (!same)
-		return 0;
-	if (closing)
-		return -EINPROGRESS;
-
-	ret = gsock_group_take(ctx, name);
-	return !ret || ret == -ENOENT ? -EAGAIN : ret;
-}
-
-/* End the group @name if another user has it. Return 0 or -errno. */
-static int end_foreign_group(struct gsock_ctx *ctx, const char *name)
-{
-	struct gsock_rec *group;
-	bool foreign;
+/**
+ * struct deletion - state of gsockctl group del
+ * @ctx: the netlink connection
+ * @name: the name of the group
+ * @found: the group has been seen, and @id is valid
+ * @id: the id of the group, which a later group of that name does not have
+ * @requested: a request has been sent, in the epoch @epoch
+ * @epoch: the number of the node view in which the last request was sent
+ * @recreated: a new group has the name already
+ */
+struct deletion {
+	struct gsock_ctx *ctx;
+	const char *name;
+	bool found;
 	uint64_t id;
-	int ret;
-
-	ret = gsock_group_get(ctx, name, &group);
-	if (ret)
-		return ret == -ENOENT ? 0 : ret;
-	id = gsock_rec_num(group, GSOCK_A_GROUP_ID);
-	foreign = gsock_rec_num(group, GSOCK_A_GROUP_UID) != 0;
-	gsock_rec_free(group);
-	if (!foreign)
-		return -EEXIST;
-
-	/* The members keep their places for their stop time, which has a maximum. */
-	while ((ret = repeat(try_take, name, &id)) == -EINPROGRESS)
-		wait_ms(-1, REPEAT_MS);
-	return ret;
-}
+	bool requested;
+	uint64_t epoch;
+	bool recreated;
+};
 
 /*
- * The rule makes each later join of root on this node take the name again, so the other
- * user gains nothing by creating the group again.
+ * Send the request once in each epoch. Only the end of an epoch can lose it, and a
+ * duplicate could arrive so late that it ends the next group of that name.
  */
-static int take(const struct cmd *cmd, struct gsock_ctx *ctx, const char *name)
+static int request_deletion(struct deletion *del)
 {
-	bool reserved;
+	struct gsock_rec *node;
+	uint64_t epoch;
 	int ret;
 
-	ret = end_foreign_group(ctx, name);
-	if (ret == -EEXIST)
-		return refusal(cmd,
-			       "'%s' belongs to root: to withdraw access, use "
-			       "access add or group set",
-			       name);
-	if (ret == -EPERM || ret == -EACCES)
-		return refusal(cmd, "needs CAP_NET_ADMIN");
+	ret = gsock_node_get(del->ctx, &node);
 	if (ret)
-		return report_change(cmd, name, ret, "");
+		return ret;
+	epoch = gsock_rec_num(node, GSOCK_A_NODE_EPOCH);
+	gsock_rec_free(node);
+	if (del->requested && epoch == del->epoch)
+		return 0;
 
-	ret = access_is_reserved(ctx, name, &reserved);
-	if (!ret && !reserved)
-		ret = gsock_rule_set(ctx, name, NULL, NULL);
+	ret = gsock_group_del(del->ctx, del->name);
 	if (ret)
-		return kernel_error(cmd, ctx, ret);
-
-	if (!reserved)
-		fprintf(stderr,
-			"gsockctl: note: to keep the name, put this line into "
-			"/etc/gsock.conf on all hosts: access add '%s'\n",
-			name);
+		return ret;
+	del->requested = true;
+	del->epoch = epoch;
 	return 0;
 }
 
-int group_take(struct cmd *cmd)
+/*
+ * Return 0 if the group has ended, -EAGAIN if the cluster has yet to accept the
+ * deletion, -EINPROGRESS while the members stop, or another error.
+ */
+static int try_delete(struct deletion *del)
 {
-	const char *name = cmd->argv[0];
-	struct gsock_ctx *ctx;
+	struct gsock_rec *group;
+	bool closing;
+	uint64_t id;
 	int ret;
 
-	ret = check_group_name(cmd, name);
+	ret = gsock_group_get(del->ctx, del->name, &group);
+	if (ret == -ENOENT && del->found)
+		return 0;
 	if (ret)
 		return ret;
-	if (name[strlen(name) - 1] == '*')
-		return usage_error(cmd, "for a prefix, use access add");
+	id = gsock_rec_num(group, GSOCK_A_GROUP_ID);
+	closing = gsock_rec_num(group, GSOCK_A_GROUP_CLOSING);
+	gsock_rec_free(group);
 
-	ret = open_ctx(cmd, &ctx);
+	if (del->found && id != del->id) {
+		del->recreated = true;
+		return 0;
+	}
+	del->found = true;
+	del->id = id;
+	if (closing)
+		return -EINPROGRESS;
+
+	ret = request_deletion(del);
+	return ret && ret != -ENOENT ? ret : -EAGAIN;
+}
+
+/* Delete the group, and wait until it has ended. Return 0 or -errno. */
+static int delete_group(struct deletion *del)
+{
+	int tries = REQUEST_TIMEOUT_SECONDS * 1000 / REPEAT_MS;
+
+	for (;;) {
+		int ret = try_delete(del);
+
+		/* A member's stop time has a maximum, so this wait needs no limit. */
+		if (ret != -EINPROGRESS && (ret != -EAGAIN || !tries--))
+			return ret;
+		wait_ms(-1, REPEAT_MS);
+	}
+}
+
+static bool is_host_absent(struct gsock_ctx *ctx)
+{
+	struct gsock_rec *node;
+	bool absent;
+
+	if (gsock_node_get(ctx, &node))
+		return false;
+
+	absent = gsock_rec_num(node, GSOCK_A_NODE_TOTAL_VOTES) <
+		 gsock_rec_num(node, GSOCK_A_NODE_CLUSTER_VOTES);
+	gsock_rec_free(node);
+	return absent;
+}
+
+/* Report the result @err of @del, and return the exit status. */
+static int report_deletion(const struct cmd *cmd, const struct deletion *del,
+			   int err)
+{
+	if (err && del->requested)
+		return refusal(cmd,
+			       "the deletion of '%s' was requested, but not "
+			       "confirmed: see gsockctl status",
+			       del->name);
+	if (err == -EACCES)
+		return refusal(cmd, "needs CAP_NET_ADMIN");
+	if (err == -ENOENT)
+		return refusal(cmd, "there is no group '%s'", del->name);
+	if (err)
+		return kernel_error(cmd, del->ctx, err);
+
+	if (del->recreated)
+		fputs("gsockctl: note: a program has created the group again; "
+		      "stop it, or deny it the name with access add\n",
+		      stderr);
+	if (is_host_absent(del->ctx))
+		fputs("gsockctl: note: a host is absent; its members create "
+		      "the "
+		      "group again if they rejoin\n",
+		      stderr);
+	return EXIT_OK;
+}
+
+int group_del(struct cmd *cmd)
+{
+	struct deletion del = { .name = cmd->argv[0] };
+	int ret;
+
+	ret = check_group_name(cmd, del.name);
 	if (ret)
 		return ret;
-	ret = take(cmd, ctx, name);
-	gsock_ctx_free(ctx);
+	ret = open_ctx(cmd, &del.ctx);
+	if (ret)
+		return ret;
+
+	ret = report_deletion(cmd, &del, delete_group(&del));
+	gsock_ctx_free(del.ctx);
 	return ret;
 }
 

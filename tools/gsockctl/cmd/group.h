@@ -10,7 +10,7 @@ extern const struct field group_fields[];
 
 int group_show(struct cmd *cmd);
 int group_set(struct cmd *cmd);
-int group_take(struct cmd *cmd);
+int group_del(struct cmd *cmd);
 int member_show(struct cmd *cmd);
 int member_evict(struct cmd *cmd);
 int counters_show(struct cmd *cmd);

@@ -70,7 +70,7 @@ void node_take_group(struct node *node)
 	owner = gsock_rec_num(group, GSOCK_A_GROUP_UID);
 	gsock_rec_free(group);
 
-	if (owner && !gsock_group_take(node->ctx, NODE_GROUP))
+	if (owner && !gsock_group_del(node->ctx, NODE_GROUP))
 		log_warning("taking the group " NODE_GROUP " from user %u",
 			    owner);
 }

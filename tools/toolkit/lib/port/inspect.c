@@ -331,8 +331,8 @@ static void describe_owner(struct gsock_loop *loop, struct gsock_ctx *ctx,
 	kit_fail(
 		loop, -EPERM,
 		"group %s belongs to user %u on %.20s: if you trust that user, "
-		"add --owner %u; root can take the name with 'gsockctl group "
-		"take %s'",
+		"add --owner %u; root can reserve the name with 'access add' "
+		"in /etc/gsock.conf, and then run 'gsockctl group del %s'",
 		group, uid,
 		members ? gsock_rec_str(members, GSOCK_A_MEMBER_HOST) :
 			  "a host",
@@ -347,12 +347,12 @@ int describe_refusal(struct gsock_loop *loop, const char *group, int err)
 
 	if (err == -EACCES)
 		text = "permission denied: root can grant access with "
-		       "'access add' in /etc/gsock.conf, or take the name from "
-		       "another user with 'gsockctl group take'";
+		       "'access add' in /etc/gsock.conf, or end another "
+		       "user's group with 'gsockctl group del'";
 	else
 		text = "it belongs to another user: if you trust that user, "
 		       "add --owner or install the access rule on its host; "
-		       "root can take the name with 'gsockctl group take'";
+		       "root can end the group with 'gsockctl group del'";
 
 	if (!gsock_ctx_new(&ctx) && in_container(ctx)) {
 		if (err == -EACCES)
