@@ -1070,6 +1070,44 @@ static int gsk_nl_check_directory(struct gsk_net *gn,
 	return err;
 }
 
+/*
+ * Say why the caller may not read @grp, which the attribute @name names. Only this node
+ * can tell that a rule is missing. The text reveals neither the owner nor the mode.
+ */
+static void gsk_nl_explain_denial(const struct gsk_node_ref *ref,
+				  const struct nlattr *name,
+				  const struct gpe_group_info *grp,
+				  struct netlink_ext_ack *extack)
+{
+	const struct gpe_perm *perm = &grp->props.perm;
+
+	if (perm->closing)
+		NL_SET_ERR_MSG_ATTR(extack, name,
+				    "permission denied: the group is being "
+				    "deleted; try again in a few seconds");
+	else if (ref->container)
+		NL_SET_ERR_MSG_ATTR(extack, name,
+				    "permission denied: this container lacks "
+				    "that role; see 'gsockctl container show'");
+	else if (gsk_rules_match(&ref->gn->rules, grp->name))
+		NL_SET_ERR_MSG_ATTR(extack, name,
+				    "permission denied: the access rule of "
+				    "this host gives this user no role; see "
+				    "'gsockctl access show'");
+	else if (perm->managed)
+		NL_SET_ERR_MSG_ATTR(
+			extack, name,
+			"permission denied: the group is under an "
+			"access rule that this host lacks; root can "
+			"add it with 'access add' in /etc/gsock.conf");
+	else
+		NL_SET_ERR_MSG_ATTR(
+			extack, name,
+			"permission denied: the group is private to "
+			"another user; root can use 'gsockctl group "
+			"set' or 'gsockctl group del'");
+}
+
 /* Find the group that the attribute @name of a request names, under gn->lock. */
 static int gsk_nl_find_group(const struct gsk_node_ref *ref,
 			     const struct nlattr *name,
@@ -1090,9 +1128,7 @@ static int gsk_nl_find_group(const struct gsk_node_ref *ref,
 
 	err = gsk_user_find_group(ref, nla_data(name), grp);
 	if (err == -EACCES)
-		NL_SET_ERR_MSG_ATTR(extack, name,
-				    "permission denied: the group exists, but "
-				    "this user may not read it");
+		gsk_nl_explain_denial(ref, name, grp, extack);
 	else if (err)
 		NL_SET_ERR_MSG_ATTR(extack, name, "no such group");
 	return err;

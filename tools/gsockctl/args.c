@@ -130,6 +130,19 @@ int errno_error(const struct cmd *cmd, int err)
 	return cmd->status ? STATUS_UNKNOWN : EXIT_REFUSED;
 }
 
+int access_error(const struct cmd *cmd, const char *group)
+{
+	struct gsock_ctx *ctx;
+	int ret;
+
+	if (gsock_denial() || gsock_ctx_new(&ctx))
+		return errno_error(cmd, -EACCES);
+
+	ret = refusal(cmd, "%s: %s", group, gsock_group_denial(ctx, group));
+	gsock_ctx_free(ctx);
+	return ret;
+}
+
 int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err)
 {
 	const char *text = gsock_error_text(ctx);

@@ -34,6 +34,8 @@ int unknown_word(const struct cmd *cmd, const struct words *words,
 		 const char *word, const char *what);
 int kernel_error(const struct cmd *cmd, const struct gsock_ctx *ctx, int err);
 int errno_error(const struct cmd *cmd, int err);
+/* Like errno_error(), for the -EACCES of a socket for @group. It names the cause. */
+int access_error(const struct cmd *cmd, const char *group);
 
 /* Fetch the records that a verb shows. Return 0 or -errno. */
 typedef int get_fn(struct gsock_ctx *ctx, const struct cmd *cmd,

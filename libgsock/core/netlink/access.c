@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The netlink commands for access control. admin.h documents each function. */
 #include <errno.h>
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <netlink/attr.h>
@@ -187,6 +188,44 @@ int gsock_container_detach(struct gsock_ctx *ctx, const char *name)
 int gsock_container_list(struct gsock_ctx *ctx, struct gsock_rec **containers)
 {
 	return dump(ctx, GSOCK_CMD_CONTAINER_GET, containers);
+}
+
+/* ---- refusals ---- */
+
+static bool in_container(struct gsock_ctx *ctx)
+{
+	struct gsock_rec *node;
+	bool attached;
+
+	if (gsock_node_get(ctx, &node))
+		return false;
+
+	attached = gsock_rec_has(node, GSOCK_A_NODE_CONTAINER);
+	gsock_rec_free(node);
+	return attached;
+}
+
+const char *gsock_group_denial(struct gsock_ctx *ctx, const char *name)
+{
+	struct gsock_rec *group = NULL;
+	int ret;
+
+	if (in_container(ctx))
+		return "permission denied: this container lacks that role; see "
+		       "'gsockctl container show'";
+
+	/* The kernel explains itself to a user who may not even read the group. */
+	ret = gsock_group_get(ctx, name, &group);
+	gsock_rec_free(group);
+	if (ret == -EACCES && *gsock_error_text(ctx))
+		return gsock_error_text(ctx);
+
+	if (ret == -ENOENT)
+		return "permission denied: an access rule reserves the name, "
+		       "or the group was deleted a few seconds ago; see "
+		       "'gsockctl access show'";
+	return "permission denied: this user lacks that role; root can grant "
+	       "it with 'access add' in /etc/gsock.conf";
 }
 
 /* ---- changes of a group ---- */

@@ -451,6 +451,12 @@ int gsock_container_detach(struct gsock_ctx *ctx, const char *name);
 /* Like gsock_rule_list(), for GSOCK_A_CONTAINER_* records. */
 int gsock_container_list(struct gsock_ctx *ctx, struct gsock_rec **containers);
 /*
+ * After a socket of this process has failed with -EACCES, return a text with the cause
+ * and the remedy, such as an access rule for the group that this host lacks. The
+ * string is valid until the next request with ctx.
+ */
+const char *gsock_group_denial(struct gsock_ctx *ctx, const char *name);
+/*
  * Ask the cluster to change those attributes of a group that are not UINT32_MAX.
  * The request may be lost, so repeat it until gsock_group_get() shows the result.
  * -ENOENT: no such group. -EAGAIN: the request cannot be sent now.

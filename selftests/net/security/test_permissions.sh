@@ -29,7 +29,7 @@ as() {
 sees() { "$@" gsockctl group show | grep -q ' secret '; }
 cannot_see() { ! sees "$@"; }
 joins() { echo hello | "$@" timeout 20 gsockctl cat --owner 1001 secret; }
-refused() { joins "$@" 2>&1 | grep -q 'Permission denied'; }
+refused() { joins "$@" 2>&1 | grep -q 'permission denied'; }
 
 check 'owner, mode and per-user limits are enforced on one node' api_permissions
 check "other users cannot bind a bearer's port" api_bearer_port
@@ -53,7 +53,7 @@ check 'another user cannot join from the other node' refused as 1002 60 --
 check 'a user with a matching GID can join' joins as 1002 60 50 --
 check 'root can join' joins in_node 2
 check 'root in a user namespace cannot join' \
-	shows 'Permission denied' as 1002 -- unshare -Ur gsockctl cat secret </dev/null
+	shows 'permission denied' as 1002 -- unshare -Ur gsockctl cat secret </dev/null
 check 'root in a user namespace does not see the group' cannot_see as 1002 -- unshare -Ur
 
 group_set() {

@@ -727,6 +727,9 @@ static int parse_options(const struct cmd *cmd, struct cat *cat)
 /* Report @err, which is 0 or the error that ended the loop. Return the exit status. */
 static int exit_status(struct cat *cat, int err)
 {
+	if (err == -EACCES)
+		return access_error(cat->cmd, cat->cmd->argv[0]);
+
 	if (err == -ENOKEY)
 		report_error(cat,
 			     "a secure group needs encryption, but this node "

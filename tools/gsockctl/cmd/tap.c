@@ -414,8 +414,7 @@ int tap_run(struct cmd *cmd)
 	gsock_ctx_free(tap.ctx);
 
 	if (ret == -EACCES)
-		return refusal(cmd, "this user may not read group %s",
-			       cmd->argv[0]);
+		return access_error(cmd, cmd->argv[0]);
 	if (ret == -ENOSPC)
 		return refusal(
 			cmd,

@@ -340,30 +340,29 @@ static void describe_owner(struct gsock_loop *loop, struct gsock_ctx *ctx,
 	gsock_rec_free(members);
 }
 
+/* Return the cause and the remedy of the refusal @err. @ctx may be NULL. */
+static const char *refusal_text(struct gsock_ctx *ctx, const char *group,
+				int err)
+{
+	if (err == -EACCES)
+		return ctx ? gsock_group_denial(ctx, group) :
+			     "permission denied";
+	if (ctx && in_container(ctx))
+		return "it belongs to a user of the host, where 'access add' "
+		       "in /etc/gsock.conf can reserve the name";
+	return "it belongs to another user: if you trust that user, add "
+	       "--owner or install the access rule on its host; root can end "
+	       "the group with 'gsockctl group del'";
+}
+
 int describe_refusal(struct gsock_loop *loop, const char *group, int err)
 {
-	struct gsock_ctx *ctx = NULL;
-	const char *text;
+	struct gsock_ctx *ctx;
 
-	if (err == -EACCES)
-		text = "permission denied: root can grant access with "
-		       "'access add' in /etc/gsock.conf, or end another "
-		       "user's group with 'gsockctl group del'";
-	else
-		text = "it belongs to another user: if you trust that user, "
-		       "add --owner or install the access rule on its host; "
-		       "root can end the group with 'gsockctl group del'";
-
-	if (!gsock_ctx_new(&ctx) && in_container(ctx)) {
-		if (err == -EACCES)
-			text = "permission denied: this container lacks that "
-			       "role; see 'gsockctl container show'";
-		else
-			text = "it belongs to a user of the host, where "
-			       "'access add' in /etc/gsock.conf can reserve "
-			       "the name";
-	}
-	kit_fail(loop, err, "group %s: %s", group, text);
+	if (gsock_ctx_new(&ctx))
+		ctx = NULL;
+	kit_fail(loop, err, "group %s: %s", group,
+		 refusal_text(ctx, group, err));
 
 	if (ctx && err == -EPERM)
 		describe_owner(loop, ctx, group);
