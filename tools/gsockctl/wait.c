@@ -5,10 +5,19 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <sys/signalfd.h>
+#include <time.h>
 #include "wait.h"
 #include "gsockctl.h"
 
 #define CONFIGURED_POLL_MS 200
+
+int64_t now_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
+}
 
 int stop_fd(void)
 {

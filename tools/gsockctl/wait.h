@@ -5,6 +5,10 @@
 
 #include <poll.h>
 #include <stdbool.h>
+#include <stdint.h>
+
+/* Return the time of CLOCK_MONOTONIC in milliseconds. */
+int64_t now_ms(void);
 
 /*
  * Block SIGINT and SIGTERM and return a signalfd for them, or -errno. Call this

@@ -14,19 +14,14 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 #include "cmd/cat.h"
 #include "args.h"
-#include "names.h"
+#include "lines.h"
+#include "message.h"
 #include "print.h"
 #include "wait.h"
-
-/* Holds the longest line with its newline, plus read-ahead. */
-#define BUF_SIZE (GROUP_MSG_MAX + 65536)
-
-#define NO_LINE (-1)
 
 enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
 
@@ -55,11 +50,7 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
  * @declines: queries whose decline the socket has not accepted yet
  * @n_declines: entries in @declines
  * @status: exit status of the program
- * @eof: no more input will be read
- * @buf: buffered input
- * @from: offset in @buf of the first unsent byte
- * @to: offset in @buf of the end of the input
- * @line: length of the line at @from, or NO_LINE if that line is incomplete
+ * @in: standard input
  */
 struct cat {
 	struct cmd *cmd;
@@ -82,24 +73,12 @@ struct cat {
 	struct gsock_request *declines;
 	size_t n_declines;
 	int status;
-	bool eof;
-	char *buf;
-	size_t from;
-	size_t to;
-	ssize_t line;
+	struct lines in;
 };
-
-static void stop_sending(struct cat *cat)
-{
-	cat->eof = true;
-	cat->from = 0;
-	cat->to = 0;
-	cat->line = NO_LINE;
-}
 
 static bool has_line(const struct cat *cat)
 {
-	return cat->line != NO_LINE;
+	return cat->in.complete;
 }
 
 static bool has_joined(const struct cat *cat)
@@ -123,44 +102,14 @@ report_error(struct cat *cat, const char *fmt, ...)
 
 /* ---- from standard input ---- */
 
-/* Find the end of the line at @from. The last line may lack its newline. */
-static void find_line(struct cat *cat)
+static void check_line_length(struct cat *cat)
 {
-	const char *at = cat->buf + cat->from;
-	size_t unsent = cat->to - cat->from;
-	const char *end = memchr(at, '\n', unsent);
+	if (!lines_too_long(&cat->in))
+		return;
 
-	cat->line = NO_LINE;
-	if (end) {
-		cat->line = end - at;
-	} else if (cat->eof && unsent) {
-		cat->line = unsent;
-	} else if (unsent > GROUP_MSG_MAX) {
-		report_error(cat,
-			     "a line has more than %d bytes; no more are sent",
-			     GROUP_MSG_MAX);
-		stop_sending(cat);
-	}
-}
-
-static int read_lines(struct cat *cat)
-{
-	ssize_t n;
-
-	if (cat->from) {
-		memmove(cat->buf, cat->buf + cat->from, cat->to - cat->from);
-		cat->to -= cat->from;
-		cat->from = 0;
-	}
-
-	n = read(STDIN_FILENO, cat->buf + cat->to, BUF_SIZE - cat->to);
-	if (n < 0)
-		return errno == EINTR || errno == EAGAIN ? 0 : -errno;
-
-	cat->to += n;
-	cat->eof = !n;
-	find_line(cat);
-	return 0;
+	report_error(cat, "a line has more than %d bytes; no more are sent",
+		     GROUP_MSG_MAX);
+	lines_discard(&cat->in);
 }
 
 /*
@@ -183,9 +132,9 @@ static int handle_send_error(struct cat *cat, int err)
 		break;
 	case -EMSGSIZE:
 		report_error(cat,
-			     "a line of %zd bytes is longer than this group's "
+			     "a line of %zu bytes is longer than this group's "
 			     "largest message; no more are sent",
-			     cat->line);
+			     cat->in.len);
 		break;
 	case -EDQUOT:
 		report_error(cat,
@@ -197,7 +146,7 @@ static int handle_send_error(struct cat *cat, int err)
 		return err;
 	}
 
-	stop_sending(cat);
+	lines_discard(&cat->in);
 	return 0;
 }
 
@@ -208,18 +157,15 @@ static int send_lines(struct cat *cat)
 
 	while (has_line(cat) && !cat->stale) {
 		ret = gsock_send_in_view(cat->fd, &cat->view,
-					 cat->buf + cat->from, cat->line,
+					 lines_current(&cat->in), cat->in.len,
 					 cat->order, MSG_DONTWAIT);
 		if (ret)
 			return handle_send_error(cat, ret);
 		cat->sent++;
 		cat->outstanding++;
 
-		/* Skip the line, and its newline if it has one. */
-		cat->from += cat->line;
-		if (cat->from < cat->to)
-			cat->from++;
-		find_line(cat);
+		lines_next(&cat->in);
+		check_line_length(cat);
 	}
 	return 0;
 }
@@ -325,44 +271,14 @@ static void text_event(struct cat *cat, const struct group_event *ev)
 	putchar('\n');
 }
 
-static void text_message(struct cat *cat)
-{
-	const struct sockaddr_group *from = gsock_rx_sender(cat->rx);
-	const struct name *name;
-	char buf[NAME_TEXT_MAX];
-	const void *data;
-	size_t len;
-
-	name = names_lookup(&cat->names, from->sgr_node, from->sgr_inc,
-			    from->sgr_port);
-	printf("%s: ", name_text(name, buf));
-
-	data = gsock_rx_data(cat->rx, &len);
-	print_safe(data, len);
-	putchar('\n');
-}
-
 /* ---- JSON output ---- */
-
-/* Add the address and the name of a member to @obj. */
-static void add_member(struct cat *cat, struct json_object *obj, uint32_t node,
-		       uint64_t inc, uint32_t port)
-{
-	const struct name *name = names_lookup(&cat->names, node, inc, port);
-
-	json_add_num(obj, "node", node);
-	json_add_str(obj, "host", name->host);
-	json_add_num(obj, "port", port);
-	json_add_str(obj, "label", name->label);
-	json_add_id(obj, "incarnation", inc);
-}
 
 static struct json_object *member_json(struct cat *cat,
 				       const struct group_member *m)
 {
 	struct json_object *obj = json_object_new_object();
 
-	add_member(cat, obj, m->node, m->inc, m->port);
+	json_add_name(obj, names_lookup(&cat->names, m->node, m->inc, m->port));
 	if (m->change == GROUP_LEFT) {
 		json_add_str(obj, "reason", gsock_reason_name(m->reason));
 		if (m->signal)
@@ -410,26 +326,6 @@ static void json_event(struct cat *cat, const struct group_event *ev)
 		m = gsock_rx_left(cat->rx, &n);
 		json_object_object_add(obj, "left", list_json(cat, m, n));
 	}
-	json_line(obj);
-}
-
-static void json_message(struct cat *cat)
-{
-	const struct sockaddr_group *from = gsock_rx_sender(cat->rx);
-	const struct group_msg_info *info = gsock_rx_info(cat->rx);
-	struct json_object *obj = json_object_new_object();
-	size_t len;
-	const void *data = gsock_rx_data(cat->rx, &len);
-
-	json_add_str(obj, "event", "message");
-	add_member(cat, obj, from->sgr_node, from->sgr_inc, from->sgr_port);
-	if (info) {
-		json_add_id(obj, "epoch", info->view.epoch);
-		json_add_num(obj, "seq", info->view.seq);
-		json_add_num(obj, "position", info->position);
-		json_add_str(obj, "order", gsock_order_name(info->order));
-	}
-	json_bytes(obj, data, len);
 	json_line(obj);
 }
 
@@ -508,9 +404,9 @@ static void handle_message(struct cat *cat)
 		queue_decline(cat, query);
 
 	if (cat->cmd->json)
-		json_message(cat);
+		json_line(message_json(&cat->names, cat->rx, "message"));
 	else
-		text_message(cat);
+		message_print(&cat->names, cat->rx);
 }
 
 static void handle_event(struct cat *cat)
@@ -566,7 +462,7 @@ static int receive(struct cat *cat)
 /* Leave the group once the input has ended and all lines were delivered. */
 static int leave_if_done(struct cat *cat)
 {
-	bool all_delivered = cat->eof && !has_line(cat) && !cat->outstanding;
+	bool all_delivered = cat->in.eof && !has_line(cat) && !cat->outstanding;
 	bool is_member = has_joined(cat) && !cat->leaving && !cat->ended;
 
 	if (cat->keep || !all_delivered || !is_member)
@@ -604,7 +500,7 @@ static void warn_join_overdue(const struct cat *cat, struct pollfd *timer)
 static void set_poll_events(const struct cat *cat, struct pollfd *fds)
 {
 	bool wants_to_send = has_line(cat) && has_joined(cat) && !cat->stale;
-	bool wants_input = !cat->eof && !has_line(cat);
+	bool wants_input = !cat->in.eof && !has_line(cat);
 
 	fds[FD_GROUP].events = POLLIN;
 	if (wants_to_send || cat->n_declines)
@@ -644,9 +540,10 @@ static int poll_once(struct cat *cat, struct pollfd *fds)
 		return ret;
 
 	if (fds[FD_STDIN].fd >= 0 && fds[FD_STDIN].revents) {
-		ret = read_lines(cat);
+		ret = lines_read(&cat->in);
 		if (ret)
 			return ret;
+		check_line_length(cat);
 	}
 	if (has_joined(cat) && !cat->blocked) {
 		ret = send_lines(cat);
@@ -753,7 +650,7 @@ int cat_run(struct cmd *cmd)
 		[FD_STDIN] = { .events = POLLIN },
 		[FD_JOIN_TIMER] = { .events = POLLIN },
 	};
-	struct cat cat = { .cmd = cmd, .fd = -1, .line = NO_LINE };
+	struct cat cat = { .cmd = cmd, .fd = -1 };
 	const char *bad;
 	int ret;
 
@@ -765,7 +662,7 @@ int cat_run(struct cmd *cmd)
 		return usage_error(cmd, "'%s' %s", cmd->argv[0], bad);
 
 	wait_until_configured(-1);
-	cat.buf = check_alloc(malloc(BUF_SIZE));
+	lines_init(&cat.in);
 	ret = start(&cat, fds);
 	while (!ret && !cat.ended)
 		ret = poll_once(&cat, fds);
@@ -773,7 +670,7 @@ int cat_run(struct cmd *cmd)
 	gsock_rx_free(cat.rx);
 	names_free(&cat.names);
 	free(cat.declines);
-	free(cat.buf);
+	lines_free(&cat.in);
 	if (cat.fd >= 0)
 		close(cat.fd);
 	return exit_status(&cat, ret);

@@ -11,7 +11,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <time.h>
 #include "cmd/ping.h"
 #include "args.h"
 #include "key/ring.h"
@@ -61,14 +60,6 @@ struct ping {
 	int stop;
 	bool stopped;
 };
-
-static int64_t now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec * 1000LL + now.tv_nsec / 1000000;
-}
 
 /* ---- arguments ---- */
 

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include "key/change.h"
 #include "args.h"
 #include "wait.h"
@@ -17,18 +16,10 @@
 #define POLL_MS 20
 #define SETTLE_MS 2000
 
-static uint64_t now_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_MONOTONIC, &now);
-	return now.tv_sec * 1000ULL + now.tv_nsec / 1000000;
-}
-
 /* Return the time at which a wait for the other nodes ends. */
-static uint64_t deadline_ms(struct gsock_ctx *ctx)
+static int64_t deadline_ms(struct gsock_ctx *ctx)
 {
-	uint64_t end = now_ms() + SETTLE_MS;
+	int64_t end = now_ms() + SETTLE_MS;
 	struct gsock_rec *node;
 
 	if (!gsock_node_get(ctx, &node))
@@ -38,7 +29,7 @@ static uint64_t deadline_ms(struct gsock_ctx *ctx)
 }
 
 /* Pause before another attempt. Return false if the time @end has passed. */
-static bool may_retry(uint64_t end)
+static bool may_retry(int64_t end)
 {
 	if (now_ms() >= end)
 		return false;
@@ -158,7 +149,7 @@ static bool locks_out(const struct keychange *change,
 
 /* Check the nodes whose keys are known, until they permit @change or the time @end. */
 static int check_present(const struct cmd *cmd, struct gsock_ctx *ctx,
-			 const struct keychange *change, uint64_t end)
+			 const struct keychange *change, int64_t end)
 {
 	char errbuf[LOCKOUT_TEXT_MAX];
 	struct keyring ring;
@@ -329,7 +320,7 @@ static int report_awaited(const struct keystep *s)
 /* Send a request, and repeat it while the kernel consults the other nodes. */
 static int request(const struct keystep *s, int op, uint32_t id)
 {
-	uint64_t end = deadline_ms(s->ctx);
+	int64_t end = deadline_ms(s->ctx);
 	int err;
 
 	do {
