@@ -107,6 +107,10 @@ for command in 'gsockctl '{{bearer,peer,key,access,group}' del','node forget',re
 	check "$command cannot be abbreviated" only_in_full $command
 done
 check_ctl 2 'exists while it has members*access add' group add chat
+check_ctl 2 '--first needs --query' cat chat --client --first 1
+check_ctl 2 '--timeout needs' cat chat --timeout 1s
+check_ctl 2 'are for a member' cat chat --query --reply yes
+check_ctl 2 "--first: '0'" cat chat --query --first 0
 check_ctl 2 "'forget' cannot be abbreviated" n f surplus
 check_ctl 2 "'restore' cannot be abbreviated" r /dev/null/file
 check_command 2 "'del' cannot be abbreviated" kv d

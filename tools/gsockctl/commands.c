@@ -681,6 +681,19 @@ static const struct opt cat_opts[] = {
 		  "  total   one order for all members\n"
 		  "  safe    total, once all members' nodes have them",
 	  .missing = "--order: nothing " NOT_AN_ORDER },
+	{ .name = "reply", .letter = 'r', .value = "TEXT",
+	  .what = "reply to each query, instead of declining it" },
+	{ .name = "client", .letter = 'c',
+	  .what = "send without joining the group" },
+	{ .name = "query", .letter = 'q',
+	  .what = "like --client, but send each line as a query, and\n"
+		  "print each member's reply, or why it is missing;\n"
+		  "exit with 3 if one is missing" },
+	{ .name = "first", .letter = 'n', .value = "N",
+	  .what = "with --query, wait only for this many replies" },
+	{ .name = "timeout", .letter = 'W', .value = "TIME",
+	  .what = "limit each wait for the group; the default is 10s\n"
+		  "with --query, and none with --client" },
 	{}
 };
 
@@ -688,7 +701,8 @@ static const struct verb cat_verbs[] = {
 	{ .name = "", .run = cat_run, .min = 1, .max = 1,
 	  .opts = cat_opts,
 	  .missing = "the name of a group",
-	  .syntax = "GROUP [-k] [-s] [-m MODE] [-u USER] [-o ORDER]",
+	  .syntax = "GROUP [-k] [-s] [-m MODE] [-u USER] [-o ORDER]\n"
+		    "[-r TEXT] [-c|-q] [-n N] [-W TIME]",
 	  .what =
 	  "Join a group, send it the lines of standard input, and print its\n"
 	  "messages and views. Leave when the input has ended and all lines\n"
@@ -698,7 +712,8 @@ static const struct verb cat_verbs[] = {
 	  "Control characters are printed as \\xNN. With -j, a message that\n"
 	  "is not UTF-8 has its bytes in \"hex\" and not in \"text\".\n"
 	  "To join a group called help: gsockctl cat -- help",
-	  .example = "gsockctl cat chat" },
+	  .example = "gsockctl cat workers --keep --reply idle\n"
+		     "echo load | gsockctl cat workers --query" },
 	{}
 };
 

@@ -21,7 +21,7 @@
 #include "parse.h"
 
 /* Exit status of the program, and of gsockctl status. */
-enum { EXIT_OK, EXIT_REFUSED, EXIT_USAGE };
+enum { EXIT_OK, EXIT_REFUSED, EXIT_USAGE, EXIT_NO_REPLY };
 enum { STATUS_HEALTHY, STATUS_DEGRADED, STATUS_NO_QUORUM, STATUS_UNKNOWN };
 
 #define ERROR_MAX 256

@@ -7,17 +7,20 @@
  * line is therefore delivered back to its sender before the next view, and a
  * line that is still outstanding when that view is read has been lost.
  *
- * Queries are printed and declined, so that no requester waits for this member.
+ * Queries are printed, and are declined unless --reply is given, so that no requester
+ * waits for this member. cmd/client.c has the modes that do not join.
  */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 #include "cmd/cat.h"
 #include "args.h"
+#include "cmd/client.h"
 #include "lines.h"
 #include "message.h"
 #include "print.h"
@@ -28,6 +31,8 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
 /* Warn if the join takes longer than this. With a quorum it is much faster. */
 #define JOIN_WARN_SECONDS 1
 
+#define QUERY_TIMEOUT_MS 10000
+
 /**
  * struct cat - state of gsockctl cat
  * @cmd: the command line
@@ -36,6 +41,7 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
  * @secure: the group must be secure
  * @mode: of a new group, or 0
  * @owner: a further user whose group is entered
+ * @reply: the text of the reply to each query, or NULL to decline
  * @fd: the group socket
  * @rx: the most recently read message or event
  * @view: the most recently read view; epoch 0 before the first
@@ -47,8 +53,8 @@ enum { FD_GROUP, FD_STOP, FD_STDIN, FD_JOIN_TIMER, FD_N };
  * @ended: the member has left the group, or a signal has stopped the program
  * @outstanding: lines sent in this view that have not been delivered back
  * @sent: lines sent in total
- * @declines: queries whose decline the socket has not accepted yet
- * @n_declines: entries in @declines
+ * @queries: queries whose reply the socket has not accepted yet
+ * @n_queries: entries in @queries
  * @status: exit status of the program
  * @in: standard input
  */
@@ -59,6 +65,7 @@ struct cat {
 	bool secure;
 	uint32_t mode;
 	uint32_t owner;
+	const char *reply;
 	int fd;
 	struct gsock_rx *rx;
 	struct group_view_id view;
@@ -70,8 +77,8 @@ struct cat {
 	bool ended;
 	unsigned long outstanding;
 	unsigned long sent;
-	struct gsock_request *declines;
-	size_t n_declines;
+	struct gsock_request *queries;
+	size_t n_queries;
 	int status;
 	struct lines in;
 };
@@ -354,30 +361,31 @@ static void handle_view(struct cat *cat, const struct group_event *ev)
 	cat->blocked = false;
 }
 
-/* Send the pending declines until the socket would block. */
-static int send_declines(struct cat *cat)
+/* Send the pending replies until the socket would block. */
+static int send_replies(struct cat *cat)
 {
+	size_t len = cat->reply ? strlen(cat->reply) : 0;
 	int ret;
 
-	while (cat->n_declines) {
-		ret = gsock_reply(cat->fd, &cat->declines[cat->n_declines - 1],
-				  NULL, 0, MSG_DONTWAIT);
+	while (cat->n_queries) {
+		ret = gsock_reply(cat->fd, &cat->queries[cat->n_queries - 1],
+				  cat->reply, len, MSG_DONTWAIT);
 		if (ret == -EAGAIN)
 			return 0;
-		/* After EPIPE, the view without this member ends the query. */
-		if (ret && ret != -EPIPE)
+		/* After these errors, the view without this member ends the query. */
+		if (ret && ret != -EPIPE && ret != -EACCES)
 			return ret;
-		cat->n_declines--;
+		cat->n_queries--;
 	}
 	return 0;
 }
 
-static void queue_decline(struct cat *cat, const struct gsock_request *query)
+static void queue_reply(struct cat *cat, const struct gsock_request *query)
 {
-	size_t size = (cat->n_declines + 1) * sizeof(*query);
+	size_t size = (cat->n_queries + 1) * sizeof(*query);
 
-	cat->declines = check_alloc(realloc(cat->declines, size));
-	cat->declines[cat->n_declines++] = *query;
+	cat->queries = check_alloc(realloc(cat->queries, size));
+	cat->queries[cat->n_queries++] = *query;
 }
 
 /* Return true if the message that was just read is a line of this member. */
@@ -401,7 +409,7 @@ static void handle_message(struct cat *cat)
 	if (cat->outstanding && is_own_line(cat))
 		cat->outstanding--;
 	if (query)
-		queue_decline(cat, query);
+		queue_reply(cat, query);
 
 	if (cat->cmd->json)
 		json_line(message_json(&cat->names, cat->rx, "message"));
@@ -437,7 +445,7 @@ static int receive(struct cat *cat)
 	int kind, ret;
 
 	while (!cat->ended) {
-		ret = send_declines(cat);
+		ret = send_replies(cat);
 		if (ret)
 			return ret;
 
@@ -503,7 +511,7 @@ static void set_poll_events(const struct cat *cat, struct pollfd *fds)
 	bool wants_input = !cat->in.eof && !has_line(cat);
 
 	fds[FD_GROUP].events = POLLIN;
-	if (wants_to_send || cat->n_declines)
+	if (wants_to_send || cat->n_queries)
 		fds[FD_GROUP].events |= POLLOUT;
 	fds[FD_STDIN].fd = wants_input ? STDIN_FILENO : -1;
 }
@@ -553,13 +561,28 @@ static int poll_once(struct cat *cat, struct pollfd *fds)
 	return leave_if_done(cat);
 }
 
-/* Set the options of the socket, and request the join. */
-static int join_group(struct cat *cat)
+/* Open the socket with the SOCK_* @flags, and say which groups it may enter. */
+static int open_socket(struct cat *cat, int flags)
 {
 	const struct group_owner owner = { cat->owner, UINT32_MAX, UINT32_MAX };
 	const struct group_props props = { .mode = cat->mode,
 					   .flags = cat->secure ? GROUP_SECURE :
 								  0 };
+	int ret;
+
+	cat->fd = gsock_open(SOCK_CLOEXEC | flags);
+	if (cat->fd < 0)
+		return cat->fd;
+
+	ret = gsock_set_props(cat->fd, &props, sizeof(props));
+	if (ret || !cat->owner)
+		return ret;
+	return gsock_set_owner(cat->fd, &owner, sizeof(owner));
+}
+
+/* Set the options of a member, and request the join. */
+static int join_group(struct cat *cat)
+{
 	int ret;
 
 	ret = gsock_set_events(cat->fd, GROUP_EV_VIEW | GROUP_EV_SUSPENDED |
@@ -570,14 +593,6 @@ static int join_group(struct cat *cat)
 	ret = gsock_set_info(cat->fd, 1);
 	if (ret)
 		return ret;
-	ret = gsock_set_props(cat->fd, &props, sizeof(props));
-	if (ret)
-		return ret;
-	if (cat->owner) {
-		ret = gsock_set_owner(cat->fd, &owner, sizeof(owner));
-		if (ret)
-			return ret;
-	}
 
 	return gsock_join(cat->fd, cat->cmd->argv[0]);
 }
@@ -593,9 +608,9 @@ static int start(struct cat *cat, struct pollfd *fds)
 	if (fds[FD_JOIN_TIMER].fd < 0)
 		return fds[FD_JOIN_TIMER].fd;
 
-	cat->fd = gsock_open(SOCK_CLOEXEC);
-	if (cat->fd < 0)
-		return cat->fd;
+	ret = open_socket(cat, 0);
+	if (ret)
+		return ret;
 	cat->names.fd = cat->fd;
 	fds[FD_GROUP].fd = cat->fd;
 
@@ -605,11 +620,89 @@ static int start(struct cat *cat, struct pollfd *fds)
 	return join_group(cat);
 }
 
+/* Take part in the group until the end. Return 0 or -errno. */
+static int run_member(struct cat *cat)
+{
+	struct pollfd fds[FD_N] = {
+		[FD_STOP] = { .events = POLLIN },
+		[FD_STDIN] = { .events = POLLIN },
+		[FD_JOIN_TIMER] = { .events = POLLIN },
+	};
+	int ret;
+
+	lines_init(&cat->in);
+	ret = start(cat, fds);
+	while (!ret && !cat->ended)
+		ret = poll_once(cat, fds);
+
+	gsock_rx_free(cat->rx);
+	names_free(&cat->names);
+	free(cat->queries);
+	lines_free(&cat->in);
+	return ret;
+}
+
+/* Like run_member(), without joining. */
+static int run_client(struct cat *cat, const struct client_options *options)
+{
+	int ret = open_socket(cat, SOCK_NONBLOCK);
+
+	if (!ret)
+		ret = client_run(cat->cmd, options, cat->fd);
+	if (ret < 0)
+		return ret;
+
+	cat->status = ret;
+	return 0;
+}
+
+/* ---- the command line ---- */
+
+static bool is_client(const struct cmd *cmd)
+{
+	return cmd_opt(cmd, "client") || cmd_opt(cmd, "query");
+}
+
+/* Refuse the options that would have no effect. */
+static int check_combination(const struct cmd *cmd)
+{
+	bool query = cmd_opt(cmd, "query");
+
+	if (is_client(cmd) && (cmd_opt(cmd, "mode") || cmd_opt(cmd, "reply")))
+		return usage_error(cmd, "--mode and --reply are for a member, "
+					"and not for --client or --query");
+	if (!is_client(cmd) && cmd_opt(cmd, "timeout"))
+		return usage_error(cmd, "--timeout needs --client or --query");
+	if (!query && cmd_opt(cmd, "first"))
+		return usage_error(cmd, "--first needs --query");
+	return 0;
+}
+
+static int parse_client_options(const struct cat *cat,
+				struct client_options *options)
+{
+	const char *first = cmd_opt(cat->cmd, "first");
+	bool query = cmd_opt(cat->cmd, "query");
+
+	*options = (struct client_options){
+		.order = cat->order,
+		.keep = cat->keep,
+		.query = query,
+		.timeout_ms = query ? QUERY_TIMEOUT_MS : NO_TIMEOUT,
+	};
+	if (first && args_num(cat->cmd, "--first", first, 1, INT32_MAX,
+			      &options->replies))
+		return EXIT_USAGE;
+	return args_time(cat->cmd, "timeout", &options->timeout_ms);
+}
+
 static int parse_options(const struct cmd *cmd, struct cat *cat)
 {
 	const char *owner = cmd_opt(cmd, "owner");
 	const char *mode = cmd_opt(cmd, "mode");
 
+	if (check_combination(cmd))
+		return EXIT_USAGE;
 	if (mode && args_mode(cmd, mode, &cat->mode))
 		return EXIT_USAGE;
 	if (owner && args_uid(cmd, owner, &cat->owner))
@@ -617,6 +710,7 @@ static int parse_options(const struct cmd *cmd, struct cat *cat)
 
 	cat->keep = cmd_opt(cmd, "keep");
 	cat->secure = cmd_opt(cmd, "secure");
+	cat->reply = cmd_opt(cmd, "reply");
 	cat->order = GROUP_ORDER_DEFAULT;
 	return args_order(cmd, &cat->order);
 }
@@ -631,6 +725,8 @@ static int exit_status(struct cat *cat, int err)
 		report_error(cat,
 			     "a secure group needs encryption, but this node "
 			     "uses no key: see gsockctl status");
+	else if (err == -ECONNREFUSED)
+		report_error(cat, "there is no group '%s'", cat->cmd->argv[0]);
 	else if (err == -EADDRINUSE)
 		report_error(cat, "the group belongs to another user: if you "
 				  "trust that user, add --owner; root can end "
@@ -645,32 +741,22 @@ static int exit_status(struct cat *cat, int err)
 
 int cat_run(struct cmd *cmd)
 {
-	struct pollfd fds[FD_N] = {
-		[FD_STOP] = { .events = POLLIN },
-		[FD_STDIN] = { .events = POLLIN },
-		[FD_JOIN_TIMER] = { .events = POLLIN },
-	};
 	struct cat cat = { .cmd = cmd, .fd = -1 };
+	struct client_options options;
 	const char *bad;
 	int ret;
 
 	ret = parse_options(cmd, &cat);
+	if (!ret)
+		ret = parse_client_options(&cat, &options);
 	if (ret)
 		return ret;
 	bad = parse_group(cmd->argv[0]);
 	if (bad)
 		return usage_error(cmd, "'%s' %s", cmd->argv[0], bad);
 
-	wait_until_configured(-1);
-	lines_init(&cat.in);
-	ret = start(&cat, fds);
-	while (!ret && !cat.ended)
-		ret = poll_once(&cat, fds);
-
-	gsock_rx_free(cat.rx);
-	names_free(&cat.names);
-	free(cat.declines);
-	lines_free(&cat.in);
+	wait_until_configured(options.timeout_ms);
+	ret = is_client(cmd) ? run_client(&cat, &options) : run_member(&cat);
 	if (cat.fd >= 0)
 		close(cat.fd);
 	return exit_status(&cat, ret);
