@@ -55,6 +55,10 @@ $(etcd_bin)/etcd: | $(test_deps)
 	@$(archive) trixie unpack $(B)/etcd.new etcd-server etcd-client
 	@mv $(B)/etcd.new $(B)/etcd
 
+# OpenVPN of a release of Debian, for net/transport/tunnel.sh.
+$(B)/openvpn/%/openvpn: selftests/vm/openvpn.sh | $(guest_deps)
+	@$< $* $@
+
 # Debian's kernel source.
 $(B)/source/linux-source-%.tar.xz: | $(guest_deps)
 	@$(unpack_packages) $@.new linux-source-$*

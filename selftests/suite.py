@@ -228,6 +228,15 @@ def failed_calls_guest(kernel, name, args, **more):
                  needs=auctions, **more)
 
 
+def tunnel_guest(kernel, name, release, **more):
+    """The recipe for TCP tunnels, with the OpenVPN of that release of Debian."""
+    openvpn = f'build/openvpn/{release}/openvpn'
+    return guest(kernel, name, 'POLL_MS=400 bash /selftests/net/transport/tunnel.sh',
+                 {**COUNTED, 'VMMODULES': 'tun',
+                  'VMFILES': f'{openvpn} tools/packaging tools/docs/networks.rst'},
+                 needs=openvpn, **more)
+
+
 def own_guests(kernel):
     """The tests that do not share a guest."""
     load_seconds = os.environ.get('LOAD_SECONDS', 120)
@@ -252,6 +261,8 @@ def own_guests(kernel):
         guest(kernel, 'cards', 'POLL_MS=200 bash /selftests/net/transport/cards.sh',
               {**COUNTED, 'VMMODULES': 'vmxnet3',
                'VMQEMU': cards_on_hub('virtio-net-pci', 'vmxnet3')}),
+        tunnel_guest(kernel, 'tunnel', 'bookworm'),
+        tunnel_guest(kernel, 'tunnel-trixie', 'trixie', extended=True),
         guest(kernel, 'inspect', 'POLL_MS=200 /selftests/net/run.sh inspect.sh no_ipv6.sh',
               {**COUNTED, 'VMAPPEND': 'ipv6.disable=1',
                'VMFILES': '/usr/bin/ss /usr/bin/strace kmod/docs/ABI'}),

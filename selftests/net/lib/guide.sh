@@ -45,7 +45,7 @@ step() {
 	[ "$1" != host ] || { sh -c "$command"; return; }
 	for i in "${!names[@]}"; do
 		# shellcheck disable=SC2053 # The prompt is a pattern.
-		[[ ${names[i]} == $1 && -n ${pid[host$i]-} ]] || continue
+		[[ ($1 = all || ${names[i]} == $1) && -n ${pid[host$i]-} ]] || continue
 		ran=0
 		case $command in
 		apt\ *) ;;

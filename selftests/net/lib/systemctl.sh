@@ -25,9 +25,12 @@ setting() {
 
 # run UNIT KEY [PREFIX]: run the commands KEY, and replace this process with the last one.
 run() {
-	local commands command
+	local commands command directory
 	commands=$(setting "$1" "$2")
 	commands=${commands//%S//var/lib}
+	commands=${commands//%t//run}
+	directory=$(setting "$1" WorkingDirectory)
+	[ -z "$directory" ] || cd "$directory" || exit
 	eval "$(setting "$1" Environment)"
 	while [[ $commands == *$'\n'* ]]; do
 		command=${commands%%$'\n'*}
