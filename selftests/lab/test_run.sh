@@ -51,6 +51,8 @@ explain() { cat messages; }
 
 check 'a wrong option is explained' says 125 'use 1 to 16' gsock-lab -n 0 run true
 check 'so is a wrong time' says 125 '"1x" is not a time' gsock-lab -t 1x run true
+check 'and a missing seed' says 125 'the seed is missing' gsock-lab --faults run sh x
+check 'and a missing time' says 125 '"run" is not a time' gsock-lab --timeout run sh x
 check 'a fault needs a lab' says 125 'only inside the lab' gsock-lab cut n1
 check 'the prompts need a terminal' says 125 'need a terminal' gsock-lab
 check 'a program finds the library on the host' runs_on_host
