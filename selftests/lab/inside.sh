@@ -54,6 +54,7 @@ check 'an unknown node is refused' says 125 'no node "n5"' gsock-lab cut n5
 gsock-lab start all gsockctl cat --keep chat
 check '"start" runs a program on each node' gsock-lab expect all '4 members'
 check '"expect" finds a line only once' says 1 'within 2 s' gsock-lab expect n1 '4 members' .02m
+check '"expect" refuses an invalid pattern' says 125 'invalid pattern' gsock-lab expect n1 '(node'
 check '"type" gives the program a line' types n2 'hello  there'
 check 'nodes are cut off, and return' partition
 check 'a slow link delays packets' slow_link

@@ -117,10 +117,16 @@ find_line() {
 	return 1
 }
 
+# A comparison has the status 2 if its pattern is invalid.
+# shellcheck disable=SC2319
+is_pattern() { [[ '' =~ $1 ]] || [ $? = 1 ]; }
+
 command_expect() {
 	local node position seconds
 
 	(($# == 2 || $# == 3)) || die 'usage: gsock-lab expect NODES PATTERN [TIME]'
+	is_pattern "$2" ||
+		die "invalid pattern \"$2\": use an extended regular expression, as for grep -E"
 	seconds=$(to_seconds "${3:-$EXPECT_SECONDS}")
 	parse_nodes "$1"
 
