@@ -49,6 +49,8 @@ runs_on_host() {
 
 explain() { cat messages; }
 
+check 'the lab has the version of the commands' \
+	test "$(gsock-lab --version)" = "$(gsockctl --version | sed s/gsockctl/gsock-lab/)"
 check 'a wrong option is explained' says 125 'use 1 to 16' gsock-lab -n 0 run true
 check 'so is a wrong time' says 125 '"1x" is not a time' gsock-lab -t 1x run true
 check 'and a missing seed' says 125 'the seed is missing' gsock-lab --faults run sh x
