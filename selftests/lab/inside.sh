@@ -39,6 +39,50 @@ types_into_latest() {
 		gsock-lab expect n1,n2 '^latest: two words$'
 }
 
+# The node n2 has a command of "start" with a pipeline, and a command of "on".
+start_counters() {
+	# shellcheck disable=SC2016
+	local count='n=0; while :; do echo $((n += 1)); sleep 0.3; done'
+
+	gsock-lab start n2 sh -c "($count) | sed -u 's/^/count /' | tee -a /tmp/started >/dev/null"
+	gsock-lab on n2 sh -c "$count" >/tmp/other &
+	other=$!
+	grows /tmp/started && grows /tmp/other
+}
+
+# grows FILE [SECONDS]: wait for a further line.
+grows() {
+	local deadline=$((SECONDS + ${2:-30})) lines
+	touch "$1" && lines=$(wc -l <"$1")
+	while [ "$(wc -l <"$1")" = "$lines" ]; do
+		((SECONDS < deadline)) || return
+		sleep 0.3
+	done
+}
+
+pauses() {
+	gsock-lab pause n2 && ! grows /tmp/started 2 && ! grows /tmp/other 2 &&
+		says 0 'n2 .* programs paused' gsock-lab status
+}
+
+# unpauses COMMAND...
+unpauses() { "$@" && grows /tmp/started && grows /tmp/other; }
+has_counted_twice() { grows /tmp/started && [ "$(grep -cx 'count 1' /tmp/started)" = 2 ]; }
+
+respawns() {
+	gsock-lab pause n2 && says 0 'not restarted on n2: sh' gsock-lab respawn n2 &&
+		gsock-lab expect n1 'left n2/1 .killed' && gsock-lab expect n1 'joined n2/' &&
+		has_counted_twice
+}
+
+# The command of "type" is the latest, and keeps its input.
+respawns_failed() {
+	gsock-lab start n4 sh -c 'echo failing; exit 3' && gsock-lab expect n4 'ended with status 3' &&
+		gsock-lab start n4 sed -u 's/^/still /' && gsock-lab respawn --failed all &&
+		gsock-lab expect n4 'ended with status 3' && gsock-lab type n4 here &&
+		gsock-lab expect n4 'still here' && has_counted_twice
+}
+
 restart() { gsock-lab restart n3 && gsock-lab expect all '4 members'; }
 own_disk() { gsock-lab on n3 test -e /var/lib/mine && gsock-lab on n1 test ! -e /var/lib/mine; }
 
@@ -62,6 +106,15 @@ check 'a node crashes without notice, also from its own prompt' crash
 check 'a restart brings its program back' restart
 check 'that program has input again' types n3 back
 check 'the node has kept its own /var/lib' own_disk
+check 'programs count on a node' start_counters
+check '"pause" freezes them, however they were started' pauses
+check 'a new command still runs there' says 0 'of 4 votes' gsock-lab on n2 gsockctl node show
+check '"unpause" lets them continue' unpauses gsock-lab unpause
+check '"respawn" restarts the commands of "start", and names the others' respawns
+check '"calm" unpauses those others' unpauses gsock-lab calm
+check 'they have not been restarted' test "$(grep -cx 1 /tmp/other)" = 1
+kill "$other"
+check '"respawn --failed" runs only the commands that have failed' respawns_failed
 gsock-lab stop n4
 check '"stop" ends the program, and not its node' gsock-lab expect n1 'left n4/1 .killed'
 check '"type" then fails' says 125 'no program reads input on n4' gsock-lab type n4 hello

@@ -33,6 +33,14 @@ keys C-z
 check 'Ctrl-Z stops a program' screen_has 1 'Stopped' || finish
 keys fg Enter 'hello again' Enter
 check 'fg continues it' screen_has 2 '^n1/1: hello again' || finish
+
+# A job that was stopped by a signal would lose the terminal, and its input would go to the shell.
+keys C-b Up 'gsock-lab pause n1; gsock-lab respawn n1; echo "status $?"' Enter
+check 'a respawn leaves the program at a prompt alone, and says so' \
+	screen_has 2 '^(gsock-lab: not restarted on n1: gsockctl;|status 0)' || finish
+keys C-b o 'hello after a pause' Enter C-b Up 'gsock-lab status; gsock-lab unpause' Enter C-b o
+check 'that program is paused' screen_has 1 '^n1 .* programs paused'
+check 'it continues in the foreground' screen_has 2 '^n1/1: hello after a pause' || finish
 keys C-c
 check 'Ctrl-C ends it, and the prompt returns' screen_has 1 '^(.C)?n1#$'
 keys C-b d

@@ -36,7 +36,7 @@ run_inside() {
 diagram_is_complete() {
 	local text
 	for text in '>n1 n2 n3 n4<' '>n2 n3 n4<' 'n1 is cut off' 'n1 is healed' 'n2 is slow' \
-		'n3 crashes'; do
+		'n3 crashes' 'n2 is paused' 'n2 continues' 'n2 respawns'; do
 		grep -F "$text" run.svg || return
 	done
 	# The legend has one dashed line, and each node was suspended.

@@ -18,6 +18,9 @@ are ignored. A member and an id are any single words. The kinds are:
     crash         Its node crashes.
     cut, slow     Its node loses the network, or its link becomes slow.
     heal          The network of its node works again.
+    pause         Its process is frozen, until "unpause" or its end.
+    unpause       Its process continues.
+    respawn       Its process is killed, and started again.
 
 The diagram keeps the order of the events, but not their distances: a message takes about a
 thousandth of the time in which a failure is detected.
@@ -30,11 +33,12 @@ from typing import NamedTuple
 
 # The room before an event of each kind, in relative units.
 ROOM = {'view': 1, 'send': 1.5, 'deliver': 1, 'suspend': 2, 'resume': 2, 'crash': 3, 'cut': 2,
-        'heal': 2, 'slow': 2, 'leave': 1}
+        'heal': 2, 'slow': 2, 'leave': 1, 'pause': 2, 'unpause': 2, 'respawn': 3}
 # The additional room before a new view, for its label.
 VIEW_ROOM = 5
 KINDS_WITH_ID = ('view', 'send', 'deliver')
-CAPTIONS = {'crash': 'crashes', 'cut': 'is cut off', 'slow': 'is slow', 'heal': 'is healed'}
+CAPTIONS = {'crash': 'crashes', 'cut': 'is cut off', 'slow': 'is slow', 'heal': 'is healed',
+            'pause': 'is paused', 'unpause': 'continues', 'respawn': 'respawns'}
 
 # In pixels.
 MIN_WIDTH = 880
@@ -47,6 +51,7 @@ OVERHANG = 16
 # The picture has a background of its own, so that it suits light and dark pages.
 PAPER, INK, GREY, FAULT = '#ffffff', '#1f2328', '#656d76', '#cf222e'
 LINK_COLOURS = {'cut': '#ffe3e0', 'slow': '#fff1c2'}
+PAUSE_COLOUR = '#cfe3f7'
 SENDER_COLOURS = ('#0072b2', '#c77c00', '#00875f', '#a8508a')
 
 
@@ -185,11 +190,20 @@ def draw_members(events, lanes):
     """Draw the line of each member, and its faults with their captions."""
     caption_y = max(lanes.values()) + OVERHANG + 18
     for fault in (e for e in events if e.kind in CAPTIONS):
-        colour = GREY if fault.kind == 'heal' else FAULT
+        colour = GREY if fault.kind in ('heal', 'unpause') else FAULT
         text(fault.x, caption_y, caption_of(fault), colour, 'start')
         if fault.kind in LINK_COLOURS:
             y, end = lanes[fault.member], end_of(fault, events, ('heal', 'crash'))
             line([(fault.x, y), (end, y)], LINK_COLOURS[fault.kind], 2 * OVERHANG)
+
+    # These lie on top of the faults of the links.
+    for fault in events:
+        x, y = fault.x, lanes[fault.member]
+        if fault.kind == 'pause':
+            end = end_of(fault, events, ('unpause', 'respawn', 'leave', 'crash'))
+            line([(x, y), (end, y)], PAUSE_COLOUR, OVERHANG)
+        elif fault.kind == 'respawn':
+            dot(x, y, FAULT, FAULT, 6)
 
     for member, y in lanes.items():
         text(LEFT, y + 5, member, anchor='end')

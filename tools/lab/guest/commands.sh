@@ -65,8 +65,10 @@ command_start() {
 	environment=$lab/environment.$$
 	(PATH=$user_path && export -p) >"$environment"
 	program=". $environment; cd ${PWD@Q} && PYTHONUNBUFFERED=1 ${*@Q}"
-	# shellcheck disable=SC2016 # The node's shell has the status.
-	program+=" || echo ${1@Q}"' "has ended with status $?"'
+	# The node's shell has these variables. It notes the failure before it reports it.
+	# shellcheck disable=SC2016
+	program+=' || { status=$?; echo "$BASH_EXECUTION_STRING" >>'$lab'/$GSOCK_LAB_NODE/failed;'
+	program+=" echo ${1@Q} has ended with status \$status; }"
 
 	lock
 	for node in "${nodes[@]}"; do
@@ -82,6 +84,7 @@ command_stop() {
 	for node in "${nodes[@]}"; do
 		: >"$lab/$node/programs"
 		kill_cgroup "$node/started"
+		: >"$lab/$node/failed"
 	done
 }
 
@@ -180,6 +183,58 @@ command_restart() {
 	for node in "${nodes[@]}"; do boot_node "$node"; done
 }
 
+# Name the node's programs that "respawn" leaves alone, so that a test does not pass unnoticed
+# without their restarts.
+report_other_programs() {
+	local pid pids name names=''
+
+	list_processes "$1" other other/paused
+	for pid in "${pids[@]}"; do
+		read -r name 2>/dev/null <"/proc/$pid/comm" || continue
+		names+=" $name"
+	done
+	[ -z "$names" ] ||
+		echo "gsock-lab: not restarted on $1:$names; for that, use \"gsock-lab start\"" >&2
+}
+
+command_respawn() {
+	local node with_programs=()
+
+	if [ "${1-}" = --failed ]; then
+		parse_nodes "${@:2}"
+		lock
+		for node in "${nodes[@]}"; do
+			! is_up "$node" || respawn_failed "$node"
+		done
+		return
+	fi
+
+	parse_nodes "$@"
+	lock
+	require_up
+
+	for node in "${nodes[@]}"; do
+		report_other_programs "$node"
+		[ ! -s "$lab/$node/programs" ] || with_programs+=("$node")
+	done
+	respawn_nodes "${with_programs[@]}"
+}
+
+command_pause() {
+	local node
+	parse_nodes "$@"
+	lock
+	require_up
+	for node in "${nodes[@]}"; do pause_node "$node"; done
+}
+
+command_unpause() {
+	local node
+	parse_nodes "${@:-all}"
+	lock
+	for node in "${nodes[@]}"; do unpause_node "$node"; done
+}
+
 command_faults() {
 	[ $# = 1 ] || die 'usage: gsock-lab faults SEED'
 	check_seed "$1"
@@ -196,6 +251,7 @@ command_calm() {
 	kill_cgroup faults
 	heal_nodes "${all_nodes[@]}"
 	for node in "${all_nodes[@]}"; do
+		unpause_node "$node"
 		is_up "$node" || boot_node "$node"
 	done
 	wait_for_cluster
@@ -209,6 +265,7 @@ command_status() {
 		for fault in "$lab/$node"/{cut,slow}; do
 			[ ! -s "$fault" ] || state+=", $(<"$fault")"
 		done
+		! is_paused "$node" || state+=', programs paused'
 		echo "$node 10.0.0.${node#n} $state"
 	done
 }

@@ -40,7 +40,10 @@ create_files() {
 	for node in "${all_nodes[@]}"; do
 		echo "10.0.0.${node#n} $node" >>/etc/hosts
 		print_configuration "$node" "$key" >"$lab/$node/gsock.conf"
-		mkdir -p "$lab/cgroup/$node/started"
+		mkdir -p "$lab/cgroup/$node"/{started,other}/paused
+		echo 1 >"$lab/cgroup/$node/started/paused/cgroup.freeze"
+		echo 1 >"$lab/cgroup/$node/other/paused/cgroup.freeze"
+		: >"$lab/$node/prompt"
 		: >"$lab/$node/programs"
 		: >"$lab/$node/log"
 		echo 0 >"$lab/$node/seen"

@@ -6,18 +6,27 @@
 # The files in the directory of a node:
 #
 #	pid		the process that holds its namespaces; empty while the node is down
+#	prompt		the shell of its prompt; empty under "gsock-lab run"
 #	cut, slow	the faults of its link, or empty
 #	programs	a line of Bash for each command of "gsock-lab start"
+#	failed		the lines of those commands that have failed, and have not been run again
 #	input		a FIFO to the latest of those commands
 #	log		the output of those commands
 #	seen		the number of lines of the log that "gsock-lab expect" has passed
 #	gsock.conf	its /etc/gsock.conf
 #	disk		its /var/lib
+#
+# The cgroup of a node has the node's own processes. The user's processes are below it:
+#
+#	started		the commands of "gsock-lab start"
+#	other		the prompt with its jobs, and the commands of "gsock-lab on"
+#	*/paused	those that "gsock-lab pause" has moved there; these cgroups are always frozen
 lab=/run/gsock-lab
 # shellcheck source=/dev/null
 . $lab/settings
 
 readonly CLUSTER_SECONDS=60
+readonly MOVE_ATTEMPTS=10
 
 # The user's PATH may lack the lab's tools, or be slow to search. Only the user's commands get it.
 user_path=$PATH
@@ -49,7 +58,7 @@ cgroup_is_empty() { [[ $(<"$lab/cgroup/$1/cgroup.events") == 'populated 0'* ]]; 
 kill_cgroup() { echo 1 >"$lab/cgroup/$1/cgroup.kill" && retry 30 cgroup_is_empty "$1"; }
 
 # exec_on NODE COMMAND...: replace this process by a command on a node, in the same directory.
-exec_on() { join_cgroup "$1" && enter "$@"; }
+exec_on() { join_cgroup "$1/other" && enter "$@"; }
 
 # enter NODE COMMAND...: likewise, for a process that is in a cgroup of the node already.
 # Releases of nsenter differ on whether the argument of -W can be a separate word.
@@ -70,10 +79,16 @@ copy_output() {
 # start_program NODE LINE: run a line of the file "programs" in the background. Its output is
 # copied outside the node, so that a crash loses none.
 start_program() {
+	local programs input=$lab/$1/input
+
+	# Only the latest command gets what is typed, also if an earlier one runs again.
+	mapfile -t programs <"$lab/$1/programs"
+	[ "$2" = "${programs[-1]}" ] || input+=.unused
+
 	# Each program has a new FIFO. It holds both ends, and so never reads an end of file.
-	rm -f "$lab/$1/input"
-	mkfifo "$lab/$1/input"
-	exec 8<>"$lab/$1/input"
+	rm -f "$input"
+	mkfifo "$input"
+	exec 8<>"$input"
 
 	{
 		# The caller's lock lasts until here, so that no crash can miss the program.
@@ -89,20 +104,92 @@ start_program() {
 	exec 8>&-
 }
 
+# start_programs NODE programs|failed: run the lines of that file.
+start_programs() {
+	local program lines
+
+	mapfile -t lines <"$lab/$1/$2"
+	: >"$lab/$1/failed"
+	for program in "${lines[@]}"; do start_program "$1" "$program"; done
+}
+
+# ---- faults of programs ----
+
+# list_processes NODE CGROUP...: set the array $pids to the processes in these cgroups of the node,
+# without the shell of its prompt.
+list_processes() {
+	local cgroup pid prompt=''
+
+	read -r prompt <"$lab/$1/prompt" || true
+	pids=()
+	for cgroup in "${@:2}"; do
+		while read -r pid; do
+			[ "$pid" = "$prompt" ] || pids+=("$pid")
+		done <"$lab/cgroup/$1/$cgroup/cgroup.procs"
+	done
+}
+
+# move_processes NODE FROM TO: move the processes between two cgroups of the node. Each of them
+# may fork or end meanwhile.
+move_processes() {
+	local pid pids attempt
+
+	# The attempts are limited because a process that is exiting is listed, but does not move.
+	for ((attempt = 0; attempt < MOVE_ATTEMPTS; attempt++)); do
+		list_processes "$1" "$2"
+		[ ${#pids[@]} -gt 0 ] || break
+		for pid in "${pids[@]}"; do
+			echo "$pid" 2>/dev/null >"$lab/cgroup/$1/$3/cgroup.procs" || true
+		done
+	done
+}
+
+is_paused() { ! cgroup_is_empty "$1/started/paused" || ! cgroup_is_empty "$1/other/paused"; }
+
+# The freezer is used because a parent would notice SIGSTOP: a shell would take the terminal away
+# from its job. The processes move to a frozen cgroup, so that new commands still run on the node.
+pause_node() {
+	move_processes "$1" started started/paused
+	move_processes "$1" other other/paused
+	! is_paused "$1" || mark pause "$1"
+}
+
+unpause_node() {
+	is_paused "$1" || return 0
+	mark unpause "$1"
+	move_processes "$1" started/paused started
+	move_processes "$1" other/paused other
+}
+
+# respawn_nodes NODE...: all programs end before the first one starts, so that none of them can
+# pass its state on.
+respawn_nodes() {
+	local node
+
+	for node; do
+		mark respawn "$node"
+		kill_cgroup "$node/started"
+	done
+	for node; do start_programs "$node" programs; done
+}
+
+respawn_failed() {
+	[ -s "$lab/$1/failed" ] || return 0
+	mark respawn "$1"
+	start_programs "$1" failed
+}
+
 # ---- booting and crashing ----
 
 # boot_node NODE: create the node, configure it as gsock.service would, and start its programs.
 boot_node() {
-	local node=$1 holder program
+	local node=$1 holder
 
 	holder=$(join_cgroup "$node" &&
 		exec setsid unshare -m -n -u bash $lab/guest/boot.sh "$node" </dev/null 9>&-) || return
 	ip link set "$node" master br0 up
 	echo "$holder" >"$lab/$node/pid"
-
-	while IFS= read -r program; do
-		start_program "$node" "$program"
-	done <"$lab/$node/programs"
+	start_programs "$node" programs
 }
 
 # crash_nodes NODE...: no program may act on the loss of its link, and no node may report the

@@ -15,7 +15,10 @@ tmux() { PATH=$user_path SHELL=/bin/bash "$tmux" -f $lab/guest/tmux.conf "$@"; }
 node_pane() {
 	trap : INT
 	while :; do
-		(exec_on "$1" /usr/bin/setsid -c "${shell[@]}" 2>&1)
+		(
+			echo $BASHPID >"$lab/$1/prompt"
+			exec_on "$1" /usr/bin/setsid -c "${shell[@]}" 2>&1
+		)
 		stty sane
 		is_up "$1" || printf '\n%s\n' "$1 is down; \"gsock-lab restart $1\" boots it."
 		until is_up "$1"; do pause 0.2; done
