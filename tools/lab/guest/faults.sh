@@ -18,15 +18,24 @@ inject() {
 	gsock-lab "$@"
 }
 
-# Set $victims to a random minority of the nodes, but at least one node.
+# For each kind of fault, the index of its next victim. It goes round the nodes from a random start,
+# so that the node of a leader cannot escape for long.
+declare -A next_victim=()
+
+# Set $victims to a minority of the nodes for $fault, but at least one node. Set $bystander to one
+# of the remaining nodes, if there is any.
 choose_victims() {
-	local first=$((RANDOM % size)) count=1 i
+	local first=${next_victim[$fault]:-$((RANDOM % size))} count=1 i
 
 	((size < 5)) || count=$((1 + RANDOM % ((size - 1) / 2)))
 	victims=${all_nodes[first]}
 	for ((i = 1; i < count; i++)); do
 		victims+=,${all_nodes[(first + i) % size]}
 	done
+	next_victim[$fault]=$(((first + count) % size))
+
+	bystander=$victims
+	((size == 1)) || bystander=${all_nodes[(first + count + RANDOM % (size - count)) % size]}
 }
 
 # The others continue without the victims: the detection time is 1.2 s.
@@ -62,7 +71,46 @@ slow_link() {
 	inject heal "$victims"
 }
 
-faults=(long_cut long_cut long_cut long_cut crash crash short_cut no_quorum slow_link)
+# respawn_beside NODES SLOW_NODES: the members on the slow nodes read the new views late.
+respawn_beside() {
+	inject slow "$2" $((100 + RANDOM % 200))ms
+	inject respawn "$1"
+	pause_between 2000 3500
+	inject heal "$2"
+}
+
+# Many programs exit at a partition, and a small group hides their faults, so those run again first.
+# The two sides take turns, since a delay at the sequencer holds up all members alike. The other
+# nodes are spared, so that a state that is only in memory survives.
+deployment() {
+	inject respawn --failed all
+	pause_between 1000 2000
+	respawn_beside "$victims" "$bystander"
+	respawn_beside "$bystander" "$victims"
+}
+
+long_pause() {
+	inject slow "$bystander" $((20 + RANDOM % 280))ms
+	inject pause "$victims"
+	pause_between 1500 4500
+	inject unpause "$victims"
+	inject heal "$bystander"
+}
+
+# Each round has all these faults in a random order, so that no seed omits a kind for long.
+readonly ROUND=(long_cut long_cut long_cut crash crash short_cut no_quorum slow_link deployment
+	long_pause)
+remaining=()
+
+# Set $fault to one of the remaining faults of the round.
+choose_fault() {
+	local i
+
+	[ ${#remaining[@]} -gt 0 ] || remaining=("${ROUND[@]}")
+	i=$((RANDOM % ${#remaining[@]}))
+	fault=${remaining[i]}
+	remaining=("${remaining[@]::i}" "${remaining[@]:i+1}")
+}
 
 seed=$1
 [ "$seed" != random ] || seed=$((10#${EPOCHREALTIME: -6}))
@@ -71,7 +119,7 @@ RANDOM=$seed
 
 while :; do
 	pause_between 2000 3500
+	choose_fault
 	choose_victims
-	fault=${faults[RANDOM % ${#faults[@]}]}
 	$fault
 done
