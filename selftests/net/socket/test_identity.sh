@@ -64,10 +64,10 @@ killed_member() {
 }
 check 'the identity of a killed member is still available' killed_member
 sender_credentials() {
-	ip netns exec n1 man_creds >"$dir/creds" 2>&1 &
+	ip netns exec n1 print_creds >"$dir/creds" 2>&1 &
 	pid[creds]=$!
 	wait_for 10 printed creds 'user 0: hello' || return
-	ip netns exec n2 setpriv --reuid 1234 --clear-groups man_creds \
+	ip netns exec n2 setpriv --reuid 1234 --clear-groups print_creds \
 		>"$dir/user" 2>&1 &
 	wait_for 10 printed creds 'user 1234: hello'
 }

@@ -6,10 +6,10 @@ set -u
 . "$(dirname "$0")/../lib.sh"
 dir=$(mktemp -d)
 
-# start N: run the node view example of group-examples(7) on node N.
+# start N: print the node views of node N.
 start() {
 	: >"$dir/$1"
-	ip netns exec "n$1" man_nodes >"$dir/$1" 2>&1 &
+	ip netns exec "n$1" print_nodes >"$dir/$1" 2>&1 &
 	pid[$1]=$!
 }
 # last_line_sorted_is N LINE: LINE has the sorted words of the last output on node N.
