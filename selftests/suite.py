@@ -750,6 +750,8 @@ def tests():
                        {**COUNTED, 'VMFILES': 'build/sqlite/newest'},
                        needs='build/sqlite/release build/sqlite/newest/gsock'))
     table.append(more_kselftests())
+    table.append(guest(MAIN, 'recipes', 'POLL_MS=50 bash /selftests/net/examples/recipes.sh',
+                       {**COUNTED, 'VMFILES': 'build/recipe-mutants'}, needs='recipe-mutants'))
     table.append(guest(MAIN, 'lock-mutants',
                        'POLL_MS=400 bash /selftests/net/toolkit/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},

@@ -42,7 +42,8 @@ ENGINE = Path('kmod/engine')
 LOCK_RULES = Path('tools/toolkit/lib/lock/grant.c')
 ENGINE_MUTANTS = Path('selftests/engine/sim/mutants')
 SEPARATE_MUTANTS = ('selftests/toolkit/mutants/*.txt', 'selftests/net/toolkit/lock_mutants.txt',
-                    'selftests/unit/mutants.txt', 'selftests/corosync/mutants/*.txt')
+                    'selftests/unit/mutants.txt', 'selftests/corosync/mutants/*.txt',
+                    'selftests/net/examples/recipe_mutants.txt')
 
 # A literal is matched too, because it may contain what looks like a comment.
 LITERAL_OR_COMMENT = re.compile(r'''("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|/\*.*?\*/|//[^\n]*''',
@@ -176,6 +177,14 @@ def parse(path):
     return mutants
 
 
+def find(path, name):
+    """Return the entry with this name in a file of mutants."""
+    for mutant in parse(path):
+        if mutant.name == name:
+            return mutant
+    raise MutantError(f'{path} has no mutant {name}')
+
+
 def apply(mutants):
     """Return the text of the file that all these mutants change, with all their changes."""
     splices, errors = [], []
@@ -265,12 +274,16 @@ def main():
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument('--engine', type=Path, metavar='DIR',
                         help='write the engine with all its mutants to DIR/engine')
+    parser.add_argument('--print', nargs=2, metavar=('LIST', 'NAME'),
+                        help='print the source with one mutant of the file LIST')
     args = parser.parse_args()
     if not ENGINE.is_dir():
         sys.exit('Run this in the top directory of the sources.')
     try:
         if args.engine:
             write_engine(args.engine / 'engine')
+        elif args.print:
+            print(find(Path(args.print[0]), args.print[1]).source(), end='')
         elif errors := list(all_errors()):
             sys.exit('\n'.join(errors))
     except MutantError as error:

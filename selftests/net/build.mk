@@ -60,6 +60,18 @@ $(B)/lock-mutants/list: selftests/net/toolkit/lock_mutants.py \
 		'$(gsock_obj) $(archives)' \
 		'$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3)'
 
+# The wrong variants of the recipes in group-examples(7).
+recipe_list := selftests/net/examples/recipe_mutants.txt
+recipe_mutants := $(addprefix $(B)/recipe-mutants/, \
+	$(shell awk '$$1 == "mutant" { print $$2 }' $(recipe_list)))
+.PHONY: recipe-mutants
+recipe-mutants: $(recipe_mutants)
+$(recipe_mutants): $(recipe_list) tools/examples/scheduler.c tools/examples/cache.c \
+		$(B)/lib/libgsock.a
+	@mkdir -p $(@D)
+	@selftests/lib/mutate.py --print $< $(@F) >$@.c
+	@$(CC) $(LIB_INC) -include signal.h $@.c $(B)/lib/libgsock.a -o $@
+
 # A module for Linux 6.12 with all mutants of the simulator, of which a parameter selects one.
 $(B)/mutant-module/gsock.ko: $(kmod_files) $(B)/mutants/stamp \
 	selftests/engine/sim/mutants/mutants.h \

@@ -118,6 +118,8 @@ check 'every source has an SPDX line' spdx
 check 'files include and call only what they may' selftests/static/includes.sh
 check 'the documents name only identifiers and files that exist' selftests/static/references.sh
 check 'each published program is tested through a partition' selftests/static/published.sh
+check 'group-examples(7) shows the recipes as they are' env -C tools/examples \
+	python3 ../../selftests/lab/follow_tutorial.py ../../kmod/docs/group-examples.7 listings
 check 'the documents name only goals and tests that exist' selftests/static/goals.py
 check 'the C sources of the product are formatted' format
 check 'shellcheck' scripts "${1-}"

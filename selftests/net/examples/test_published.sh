@@ -14,8 +14,8 @@ cd "$tmp" || exit
 
 # The order matters where programs share a group or a store.
 programs=(
-	man_client readme man_subset man_echo man_events man_safe man_dgram man_members man_creds
-	man_nodes man_state man_query man_greet chat leader map jobs man_any mutex bank.py values.py
+	man_client readme man_subset man_echo man_events man_safe man_dgram man_members scheduler
+	cache man_state man_query man_greet chat leader map jobs man_any mutex bank.py values.py
 	man_lock man_service man_channel man_flow man_participant man_register man_kv
 	tickets man_call stock.py rolling.sh man_gossip readme.py
 )
@@ -109,14 +109,6 @@ before_man_members() { start 1 staff ann && start 3 staff eve && members staff 2
 cut_man_members() { arrives_at 3 suspended && arrives_at 1 '- eve .*'; }
 healed_man_members() { writes 3 resumed && arrives_at 1 '\+ eve .*' && arrives_at 3 '\+ eve .*'; }
 
-before_man_creds() { start 3 && writes 3 'user 0: hello'; }
-cut_man_creds() { start 1 && writes 1 'user 0: hello'; }
-healed_man_creds() { ends 3 1; }
-
-before_man_nodes() { start 1 && start 3 && arrives_at 3 '. . . '; }
-cut_man_nodes() { arrives_at 3 suspended && arrives_at 1 '[12] [12] '; }
-healed_man_nodes() { arrives_at 3 '. . . ' && arrives_at 1 '. . . '; }
-
 before_man_state() { start 1 1 && writes 1 'total: 1' && start 3 2 && writes 1 'total: 3'; }
 cut_man_state() { start 2 4 && writes 1 'total: 7' && last_is 3 'total: 3'; }
 healed_man_state() { members total 3 && start 2more 8 && arrives_at 3 'total: 15'; }
@@ -135,6 +127,26 @@ cut_man_any() { start 3 two && answers 2 three three && waits 3; }
 healed_man_any() { ends 3 0 && last_is 3 two; }
 
 # ---- the examples that use sockets ----
+
+# recipes.sh has the harder cases of these two.
+jobs_of() { grep -c ^period "scheduler-$1.out"; }
+has_more_jobs() { [ "$(jobs_of "$1")" -gt "$2" ]; }
+works() { wait_for 30 has_more_jobs "$1" "$(jobs_of "$1")"; }
+before_scheduler() { start 3 periods 2000 && works 3 && start 1 periods 2000 && works 1; }
+cut_scheduler() { works 1; }
+healed_scheduler() { works 3 && [ -z "$(sort scheduler-?.out | uniq -d)" ]; }
+
+before_cache() {
+	start 1 prices database 600000 && writes 1 connected && start 3 prices database 600000 &&
+		enter 3 $'get 1\nget 1' && writes 3 '1 is 0 .cached.'
+}
+cut_cache() {
+	enter 1 'set 1 5' && writes 1 '1 is set to 5' && enter 3 'get 1' && writes 3 '1 is 5'
+}
+healed_cache() {
+	arrives_at 3 connected && enter 3 'set 1 6' && writes 3 '1 is set to 6' && enter 1 'get 1' &&
+		writes 1 '1 is 6'
+}
 
 before_chat() { start 1 room ann && start 3 room eve && members room 2; }
 cut_chat() { arrives_at 3 '\* cut off .*' && writes 1 '\* eve has left: node down'; }
