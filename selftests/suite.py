@@ -578,15 +578,17 @@ def corosync_tests():
 
 def lab_tests():
     """gsock-lab and the tutorial. The lab's clock follows the host's while the guest is idle."""
-    def lab(name, script):
+    def lab(name, script, needs=''):
         return Test(f'lab/{name}', f'selftests/lab/{script}',
-                    f'build/{MAIN}/gsock.ko build/lab/virtiofsd build/lab/installed', realtime=True)
+                    f'build/{MAIN}/gsock.ko build/lab/virtiofsd build/lab/installed {needs}',
+                    realtime=True)
 
     return [
         lab('run', 'test_run.sh'),
         lab('tutorial-c', 'test_tutorial.sh c'),
     ] + extended([
         lab('faults', 'test_faults.sh'),
+        lab('seeds', 'test_seeds.sh', 'build/bin/scheduler recipe-mutants'),
         lab('tutorial-python', 'test_tutorial.sh python'),
         lab('prompts', 'test_prompts.sh'),
         lab('end', 'test_end.sh'),
