@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: MIT
+
+package gsock
+
+import (
+	"context"
+
+	"golang.org/x/sys/unix"
+
+	"gsock.invalid/gsock/internal/abi"
+)
+
+// An Option changes how one message or query is sent. It is an [Order], or the result of [To],
+// [ToAny], [InView] or [Replies].
+type Option interface {
+	apply(envelope) envelope
+}
+
+// An envelope has all that is sent with the data of a message.
+type envelope struct {
+	kind    uint8 // GROUP_ADDR_*
+	to      Member
+	order   Order
+	inView  bool
+	view    abi.GroupViewID
+	replies int
+	query   abi.GroupQuery // is sent unless its ID is 0
+	reply   abi.GroupReply // likewise
+}
+
+type optionFunc func(envelope) envelope
+
+func (f optionFunc) apply(e envelope) envelope { return f(e) }
+
+func (o Order) apply(e envelope) envelope {
+	e.order = o
+	return e
+}
+
+// To sends to one member or client, instead of to all members. The unicasts of a sender arrive
+// in order, but are not ordered relative to multicasts. If the destination has already left,
+// the call fails with [ErrNoMember].
+func To(member Member) Option {
+	return optionFunc(func(e envelope) envelope {
+		e.kind, e.to = abi.GROUP_ADDR_MEMBER, member
+		return e
+	})
+}
+
+// ToAny sends to one other member, which the kernel chooses; see "Anycast" in group-send(7).
+// If there is none, the call fails with [ErrNoMember].
+func ToAny() Option {
+	return optionFunc(func(e envelope) envelope {
+		e.kind, e.to = abi.GROUP_ADDR_ANY, Member{}
+		return e
+	})
+}
+
+// InView sends only if this is still the current view. Otherwise the call fails with
+// [ErrStaleView]. A leader uses it for all that it sends as the leader.
+func InView(id ViewID) Option {
+	return optionFunc(func(e envelope) envelope {
+		e.inView, e.view = true, abi.GroupViewID(id)
+		return e
+	})
+}
+
+// Replies ends a query after n replies. The default, 0, is one from each other member. With
+// this option, members that fail or decline count only if too few others can reply.
+func Replies(n int) Option {
+	return optionFunc(func(e envelope) envelope {
+		e.replies = n
+		return e
+	})
+}
+
+func envelopeOf(options []Option) (e envelope) {
+	for _, option := range options {
+		e = option.apply(e)
+	}
+	return e
+}
+
+// Send multicasts data to all members; a member also receives its own multicasts. The data may
+// be empty, and can be reused when the call has returned. After an error, nothing was sent.
+//
+// Send waits for flow control and for view changes, but not until the message is delivered;
+// see Flush. During a suspension a client waits, whereas a member fails with [ErrSuspended].
+// A member also fails for as long as a suspension, gap or conflict has not been acknowledged.
+func (c *conn) Send(ctx context.Context, data []byte, options ...Option) error {
+	return c.error("send to", c.send(ctx, data, envelopeOf(options)))
+}
+
+func (c *conn) send(ctx context.Context, data []byte, e envelope) error {
+	var to *abi.SockaddrGroup
+	if e.kind != abi.GROUP_ADDR_NAME {
+		address := c.sock.address(e.kind, e.to)
+		to = &address
+	}
+
+	var control []byte
+	if e.order != DefaultOrder {
+		control = c.sock.appendControl(control, abi.GROUP_CMSG_ORDER, bytesOf(&e.order))
+	}
+	if e.inView {
+		control = c.sock.appendControl(control, abi.GROUP_CMSG_VIEW, bytesOf(&e.view))
+	}
+	if e.query.ID != 0 {
+		control = c.sock.appendControl(control, abi.GROUP_CMSG_QUERY, bytesOf(&e.query))
+	}
+	if e.reply.ID != 0 {
+		control = c.sock.appendControl(control, abi.GROUP_CMSG_REPLY, bytesOf(&e.reply))
+	}
+
+	return c.retryUnlessSuspended(ctx, func() error { return c.sock.sendmsg(data, to, control) })
+}
+
+// Flush waits until all nodes of the group have the messages that were sent so far, which then
+// survive a crash of this node. It fails like Send, and with [ErrGap] if they may be lost.
+func (c *conn) Flush(ctx context.Context) error {
+	err := c.retryUnlessSuspended(ctx, func() error { return c.sock.setNumber(abi.GROUP_FLUSH, 0) })
+
+	// A member that has rejoined gets this errno too, although its socket works.
+	if err == unix.ECONNRESET {
+		if status, _ := c.sock.status(); status.Error == 0 {
+			err = ErrGap
+		}
+	}
+	return c.error("flush", err)
+}
+
+// retryUnlessSuspended is like retry, but does not wait through a suspension. The call could
+// otherwise succeed after a rejoin, when another member has long been the leader.
+func (c *conn) retryUnlessSuspended(ctx context.Context, attempt func() error) error {
+	return c.retry(ctx, func() error {
+		if c.interrupted.Load() {
+			c.mu.Lock()
+			err := c.obstacle()
+			c.mu.Unlock()
+			if err != nil {
+				return err
+			}
+		}
+
+		err := attempt()
+		if err == unix.EAGAIN && !c.isClient && c.sock.hasState(abi.GROUP_STATUS_SUSPENDED) {
+			return ErrSuspended
+		}
+		return err
+	})
+}
