@@ -44,6 +44,10 @@ $(B)/go/stamp: | $(guest_deps)
 		xargs $(archive) trixie unpack $(@D)
 	@touch $@
 
+$(B)/examples/group-go: $(go_sources) | $(B)/go/usr/share/gocode/src/$(go_module)
+$(B)/go/usr/share/gocode/src/$(go_module): $(B)/go/stamp
+	@mkdir -p $(@D) && ln -sfnr tools/go $@
+
 # Debian's sources are not modules, and nothing is fetched from the network.
 go_build = GO111MODULE=off GOENV=off GOFLAGS= CGO_ENABLED=0 GOROOT=$(abspath $(B))/go/usr/lib/go \
 	GOPATH=$(abspath $(B))/go/usr/share/gocode GOCACHE=$(abspath $(B))/go/cache \

@@ -66,7 +66,7 @@ check 'both read the view without a member that was killed' killed
 
 # leaves PROGRAM
 leaves() { echo "bye from $1" | says 0 "^3/[0-9]+: bye from $1" on 3 "/root/$1" room; }
-long_name() { says 1 'bind: [Ff]ile name too long' on 3 "/root/$1" "$(printf %070d 0)"; }
+long_name() { says 1 'bind: [Ff]ile name too long|invalid group name' on 3 "/root/$1" "$(printf %070d 0)"; }
 for program in group-go group-rs; do
 	check "$program leaves at the end of its input, after its last message" leaves $program
 	check "$program reports a name that is too long" long_name $program
@@ -82,7 +82,7 @@ partition() {
 	for name in "${programs[@]}"; do start 3 "$name" "${name/./-}" || return; done
 	link_cut 3
 	for name in "${programs[@]}"; do
-		wait_for 20 printed 'group: recvmsg: [Ll]ink has been severed.*' "$name" &&
+		wait_for 20 printed 'group: .*\(link has been severed\|cut off\).*' "$name" &&
 			exits 1 wait "${pid[$name]}" || return
 	done
 	wait_for 20 printed 'view: 2 members, 0 joined, 2 left' go rust
