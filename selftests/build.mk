@@ -39,6 +39,7 @@ etcd_bin := $(B)/etcd/usr/bin
 
 include $(addprefix selftests/,$(addsuffix /build.mk,engine/checker unit engine/sim \
 	engine/fuzz toolkit etcd guards net abi bench vm debug corosync))
+include selftests/net/go/build.mk
 
 check-distros: dist $(B)/deps-chroot.stamp ## try the release archive in a fresh Debian 12 and 13; needs root
 	@SUITES='$(SUITES)' selftests/packaging/distros.sh "$$CHECK_PATTERN"

@@ -91,6 +91,8 @@ LIBRARY_DEPENDENT = (
     'kit/sim/.*', f'{MAIN}/test_kit_(store|damage)',
     # Python.
     'python-.*', f'{MAIN}/test_.*python',
+    # Go, and its package x/sys.
+    'go/offline',
     # libnl, json-c and the C library, in the commands.
     f'{MAIN}/test_gsockctl', 'gsock-(usage|flow)', 'install',
     # llhttp, nghttp2, protobuf-c and OpenSSL; Corosync's libraries.
@@ -516,6 +518,28 @@ def etcd_client_tests():
     ])
 
 
+def go_tests():
+    """The Go package. T=go/ selects all of them."""
+    def go_guest(name, script, programs, files='', **settings):
+        built = ' '.join(f'build/{program}' for program in programs.split())
+        return guest(MAIN, f'go/{name}', f'POLL_MS=200 bash /selftests/net/go/{script}',
+                     {**COUNTED, 'VMFILES': f'{built} {files}', **settings}, needs=built)
+
+    # The package must ask for these numbers.
+    numbers = 'family=27 level=400'
+    return [
+        go_guest('package', 'go_package.sh test-race', 'go-module/test-race', VMPARAM=numbers),
+        go_guest('examples', 'go_examples.sh',
+                 'go-module/group-go go-module/auction5-go guest/auction5',
+                 'tools/examples/tutorial/auction5.py'),
+        make('go/static', 'go-static', 'build/go-module/go.work'),
+        Test('go/offline', 'selftests/net/go/go_offline.sh', 'build/deps-go.stamp'),
+    ] + extended([
+        go_guest('package-386', 'go_package.sh test-386', 'go-module/test-386'),
+        go_guest('rate', 'go_rate.sh', 'go-module/rate-go go-module/rate-c', VMICOUNT='0'),
+    ])
+
+
 def corosync_guest(name, run, debian=False, managers=False):
     """A script of corosync/guest. With `debian`, the guest has Corosync and its clients,
     and with `managers` also pcs and crmsh."""
@@ -741,6 +765,7 @@ def tests():
     table = kernel_tests(MAIN) + [basic_socket_test()] + driver_tests() + lab_tests()
     table.append(smoke_tests(SHIPPED, SMOKE))
     table += etcd_tests() + etcd_client_tests() + corosync_tests()
+    table += go_tests()
     table += host_tests() + toolkit_tests()
     table.insert(0, debian_13_test(table))
     table.append(guest(MAIN, 'full-volume',

@@ -15,7 +15,7 @@ py_files=(tools/python/*/*.py tools/**/*.py selftests/**/*.py)
 spdx() {
 	local f bad=0
 	for f in "${c_files[@]}" "${py_files[@]}" selftests/**/*.sh tools/**/*.{sh,lua} Makefile Kbuild \
-		{kmod,libgsock,tools,selftests}/**/*.mk; do
+		{kmod,libgsock,tools,selftests}/**/*.{mk,go}; do
 		head -n 2 "$f" | grep -q 'SPDX-License-Identifier' || {
 			echo "$f: no SPDX line"
 			bad=1

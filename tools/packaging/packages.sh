@@ -87,6 +87,12 @@ requirements() {
 			tmux			program tmux
 		END
 		;;
+	go)
+		cat <<-END
+			golang-go		program go
+			golang-golang-x-sys-dev	file /usr/share/gocode/src/golang.org/x/sys/go.mod
+		END
+		;;
 	html)
 		cat <<-END
 			make			program make
@@ -113,6 +119,7 @@ requirements() {
 		requirements lab
 		requirements html
 		requirements corosync
+		requirements go
 		requirements etcd
 		requirements chroot
 		cat <<-END

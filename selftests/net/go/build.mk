@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-2.0
+# The programs that test the Go package. They are built with Debian's packages, without a
+# network, and nothing is written outside $(go_dir).
+.PHONY: go-static
+
+go_dir := $(B)/go-module
+go_env := GOENV=off GOFLAGS=-buildvcs=false GOPROXY=off GOTOOLCHAIN=local GO111MODULE=on \
+	CGO_ENABLED=0 GOWORK=$(abspath $(go_dir))/go.work GOCACHE=$(abspath $(go_dir))/cache \
+	GOPATH=$(abspath $(go_dir))/path XDG_CONFIG_HOME=$(abspath $(go_dir))/config
+go_tests := $(wildcard selftests/net/go/*_test.go)
+
+$(go_dir)/go.work: | $(B)/deps-go.stamp
+	@mkdir -p $(@D)
+	@$(go_env) go work init $(CURDIR)/tools/go
+	@$(go_env) go work edit -replace golang.org/x/sys=/usr/share/gocode/src/golang.org/x/sys
+
+$(go_dir)/group-go: tools/examples/group.go
+$(go_dir)/auction5-go: tools/examples/tutorial/auction5.go
+$(go_dir)/rate-go: selftests/net/go/rate.go
+$(addprefix $(go_dir)/,group-go auction5-go rate-go): $(go_sources) $(go_dir)/go.work
+	@$(go_env) go build -ldflags=-w -o $@ $(filter-out $(go_sources) %.work,$^)
+
+# Only the race detector needs cgo.
+$(go_dir)/test-race: $(go_tests) $(go_sources) $(go_dir)/go.work
+	@$(go_env) CGO_ENABLED=1 go test -c -race -vet=off -ldflags=-w -o $@ $(go_tests)
+$(go_dir)/test-386: $(go_tests) $(go_sources) $(go_dir)/go.work
+	@$(go_env) GOARCH=386 go test -c -vet=off -ldflags=-w -o $@ $(go_tests)
+
+$(go_dir)/rate-c: selftests/net/go/rate.c $(B)/lib/libgsock.a
+	@mkdir -p $(@D)
+	@$(CC) $(CFLAGS) $(WARN) $(LIB_INC) $^ -o $@
+
+go-static: $(go_dir)/go.work
+	@$(go_env) selftests/net/go/go_static.sh
