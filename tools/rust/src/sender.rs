@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: MIT
+
+//! Joining and sending, with calls that block.
+
+use std::io;
+use std::ops::Deref;
+use std::os::unix::io::{AsFd, BorrowedFd};
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use crate::sys::{self, Control, Wait};
+use crate::{Address, Options, Query, QueryId, QueryOptions, Receiver, SendOptions, Socket};
+
+/// Joins a group, which is created if it does not exist. The first event is a view.
+///
+/// The name has 1 to 63 printable ASCII characters, without spaces or slashes. The call waits for
+/// as long as the node has no quorum.
+///
+/// # Errors
+///
+/// `Unsupported` if the module is not loaded, and `InvalidInput` for a bad name or option. The
+/// other errors are those of `bind` in group(7), such as `ENETDOWN` on a node that has not been
+/// configured.
+pub fn join(name: &str) -> io::Result<(Sender, Receiver)> {
+    join_with(name, &Options::new())
+}
+
+/// Like [`join`], with options.
+pub fn join_with(name: &str, options: &Options) -> io::Result<(Sender, Receiver)> {
+    enter(Socket::start_join(name, options)?, options.timeout)
+}
+
+/// Waits until the socket has joined or connected.
+pub(crate) fn enter(
+    socket: Arc<Socket>,
+    timeout: Option<Duration>,
+) -> io::Result<(Sender, Receiver)> {
+    let start = Instant::now();
+    loop {
+        let remaining = timeout.map(|timeout| timeout.saturating_sub(start.elapsed()));
+        match sys::poll_writable(socket.as_fd(), remaining) {
+            Ok(true) => break,
+            Ok(false) => return Err(Socket::entry_timeout()),
+            // poll(2) ignores SA_RESTART, so any handled signal would end the join.
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+            Err(error) => return Err(error),
+        }
+    }
+
+    socket.check_entered()?;
+    Ok((Sender(socket.clone()), Receiver::new(socket)))
+}
+
+/// The sending half of a member or client. Clone it to send from several threads.
+///
+/// A send waits for flow control, and for the end of a suspension. After any error, the message
+/// has not been sent. These errors are common, and group(7) lists the others:
+///
+/// - `EMSGSIZE`: the message is longer than [`MESSAGE_MAX`](crate::MESSAGE_MAX), or than the limit
+///   of the group.
+/// - `EDEADLK`: the send has waited for two seconds, in which this member did not receive. Receive
+///   in another thread, or use [`Socket::try_send`].
+/// - `ConnectionReset`: the group has gone on without this socket, and earlier messages may be
+///   lost.
+/// - `BrokenPipe`: the member has left or was evicted, or its [`Receiver`] was dropped.
+#[derive(Clone, Debug)]
+pub struct Sender(Arc<Socket>);
+
+impl Sender {
+    /// Multicasts a message to all members, including this one.
+    pub fn send(&self, data: &[u8]) -> io::Result<()> {
+        self.send_with(data, SendOptions::new())
+    }
+
+    /// Sends a message to one member or client.
+    pub fn send_to(&self, data: &[u8], to: Address) -> io::Result<()> {
+        self.send_with(data, SendOptions::new().to(to))
+    }
+
+    /// Sends a message with its own destination, order or view.
+    pub fn send_with(&self, data: &[u8], options: SendOptions) -> io::Result<()> {
+        self.transmit(data, options, Control::new(), Wait::Yes)
+    }
+
+    /// Sends a query, whose replies arrive as [`Event::Reply`](crate::Event::Reply). If 64 queries
+    /// of this socket have replies outstanding, the call waits until one is complete.
+    pub fn send_query(&self, data: &[u8], options: QueryOptions) -> io::Result<QueryId> {
+        self.transmit_query(data, options, Wait::Yes)
+    }
+
+    /// Answers a query. The reply is dropped if the requester no longer waits for it.
+    pub fn reply(&self, query: &Query, data: &[u8]) -> io::Result<()> {
+        self.transmit_reply(query, Some(data), Wait::Yes)
+    }
+
+    /// Tells the requester that this member has not executed the query.
+    pub fn decline(&self, query: &Query) -> io::Result<()> {
+        self.transmit_reply(query, None, Wait::Yes)
+    }
+
+    /// Waits until all messages of this socket would survive a crash of its node. Fails with
+    /// `ConnectionReset` if some may have been lost in a partition.
+    pub fn flush(&self) -> io::Result<()> {
+        self.await_stability(Wait::Yes)
+    }
+
+    /// Limits the time for which a send of any clone waits, after which it fails with
+    /// `WouldBlock`. The limit does not apply to [`flush`](Self::flush).
+    pub fn set_timeout(&self, timeout: Option<Duration>) -> io::Result<()> {
+        sys::set_timeout(self.as_fd(), libc::SO_SNDTIMEO, timeout)
+    }
+}
+
+impl AsFd for Sender {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.0.as_fd()
+    }
+}
+
+impl Deref for Sender {
+    type Target = Socket;
+
+    fn deref(&self) -> &Socket {
+        &self.0
+    }
+}

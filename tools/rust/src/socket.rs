@@ -1,0 +1,276 @@
+// SPDX-License-Identifier: MIT
+
+//! The socket, and all calls that are the same with and without Tokio.
+
+use std::os::unix::io::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
+use std::path::Path;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::Arc;
+use std::{fmt, fs, io};
+
+use crate::abi::*;
+use crate::options::group_name;
+use crate::sys::{self, Control, Plain, Wait};
+use crate::{decode, Address, Destination, Options, Query, QueryId, QueryOptions, SendOptions};
+
+/// The process that has joined or connected, as the kernel of its node has recorded it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Identity {
+    /// Its [`Options::label`].
+    pub label: String,
+    /// The name of its host, or an empty string if that is unknown.
+    pub host: String,
+    /// Its process id on that host, for display only.
+    pub pid: u32,
+    /// Its effective user id.
+    pub uid: u32,
+    /// Its effective group id.
+    pub gid: u32,
+}
+
+/// The calls of a member or client that never wait. A [`Sender`](crate::Sender) dereferences to
+/// its socket, with and without Tokio.
+pub struct Socket {
+    fd: OwnedFd,
+    pub(crate) level: i32,
+    group: sockaddr_group,
+    /// The value of `GROUP_XFER`, which the kernel does not return.
+    pub(crate) transfer: Option<group_xfer>,
+    next_query: AtomicU32,
+}
+
+/// Returns a number that the module chose when it was loaded; see "Family and level" in group(7).
+fn parameter(name: &str, default: i32) -> io::Result<i32> {
+    let path = format!("/sys/module/gsock/parameters/{name}");
+    let failure = |kind, cause: &dyn fmt::Display| io::Error::new(kind, format!("{path}: {cause}"));
+
+    match fs::read_to_string(&path) {
+        Ok(text) => text.trim().parse().map_err(|e| failure(io::ErrorKind::InvalidData, &e)),
+        Err(error) if error.kind() != io::ErrorKind::NotFound => Err(failure(error.kind(), &error)),
+        // Without sysfs, as in a chroot, the default is all that can be known.
+        Err(_) if !Path::new("/sys/module").exists() => Ok(default),
+        Err(_) => Err(io::Error::new(
+            io::ErrorKind::Unsupported,
+            "the module gsock is not loaded: run \"modprobe gsock\" as root",
+        )),
+    }
+}
+
+fn text_of(field: &[u8]) -> String {
+    let len = field.iter().position(|&byte| byte == 0).unwrap_or(field.len());
+    String::from_utf8_lossy(&field[..len]).into_owned()
+}
+
+impl Socket {
+    fn open(name: &str, options: &Options) -> io::Result<Self> {
+        let sgr_name = group_name(name)?;
+        let family = parameter("family", AF_GROUP)?;
+
+        Ok(Self {
+            level: parameter("level", SOL_GROUP)?,
+            fd: sys::socket(family)?,
+            group: sockaddr_group { sgr_family: family as u16, sgr_name, ..Plain::zeroed() },
+            transfer: options.transfer()?,
+            next_query: AtomicU32::new(1),
+        })
+    }
+
+    /// Begins to join. When the socket is writable, `check_entered` has the result.
+    pub(crate) fn start_join(name: &str, options: &Options) -> io::Result<Arc<Self>> {
+        let socket = Self::open(name, options)?;
+        options.apply_to_member(&socket)?;
+        sys::bind(socket.as_fd(), &socket.group)?;
+        Ok(Arc::new(socket))
+    }
+
+    /// Like `start_join`, for a client.
+    pub(crate) fn start_connect(name: &str, options: &Options) -> io::Result<Arc<Self>> {
+        let socket = Self::open(name, options)?;
+        options.apply_to_client(&socket)?;
+        sys::start_connect(socket.as_fd(), &socket.group)?;
+        Ok(Arc::new(socket))
+    }
+
+    pub(crate) fn check_entered(&self) -> io::Result<()> {
+        match self.status()?.error {
+            0 => Ok(()),
+            error => Err(io::Error::from_raw_os_error(error)),
+        }
+    }
+
+    pub(crate) fn entry_timeout() -> io::Error {
+        let text = "the cluster has not answered in time: see \"gsockctl status\"";
+        io::Error::new(io::ErrorKind::TimedOut, text)
+    }
+
+    /// Returns this socket's own address, which usually changes when it rejoins.
+    pub fn address(&self) -> io::Result<Address> {
+        sys::local_address(self.as_fd()).map(|address| Address::of_socket(&address))
+    }
+
+    /// Returns the members of the last view that was received, oldest first. A client gets those
+    /// that its node knows now. Before a member's first view, the call fails with `NotConnected`.
+    pub fn members(&self) -> io::Result<Vec<Address>> {
+        let mut buffer = vec![0; GROUP_MSG_MAX];
+        let len = sys::option(self.as_fd(), self.level, GROUP_VIEW, &mut buffer)?;
+        decode::members(&buffer[..len]).ok_or_else(decode::malformed)
+    }
+
+    /// Describes a connected client, or a member that the last received view lists as present or
+    /// as having left. For any other address, the call fails with `EHOSTUNREACH`.
+    pub fn identity(&self, address: Address) -> io::Result<Identity> {
+        let request = group_identity { member: self.address_of(address), ..Plain::zeroed() };
+        let group_identity { label, host, pid, uid, gid, .. } =
+            self.get(GROUP_IDENTITY, request)?;
+        Ok(Identity { label: text_of(&label), host: text_of(&host), pid, uid, gid })
+    }
+
+    /// Tells whether the node is cut off now. [`Interruption::Suspended`] can come later, because
+    /// it follows the messages that are still unread.
+    ///
+    /// [`Interruption::Suspended`]: crate::Interruption::Suspended
+    pub fn is_suspended(&self) -> io::Result<bool> {
+        Ok(self.status()?.state == GROUP_STATUS_SUSPENDED)
+    }
+
+    /// Like [`Sender::send_with`](crate::Sender::send_with), but fails with `WouldBlock` instead
+    /// of waiting.
+    pub fn try_send(&self, data: &[u8], options: SendOptions) -> io::Result<()> {
+        self.transmit(data, options, Control::new(), Wait::No)
+    }
+
+    /// Ends a query as if it had timed out, unless it is complete. Its remaining replies still
+    /// have to be received, and members may still execute it.
+    pub fn cancel(&self, query: QueryId) -> io::Result<()> {
+        match self.set(GROUP_CANCEL, query.0) {
+            Err(error) if error.raw_os_error() == Some(libc::ENOENT) => Ok(()),
+            result => result,
+        }
+    }
+
+    /// Leaves the group. Messages that were sent are still delivered. The receiver gets the rest
+    /// of its queue, a view without this member, and then `None`.
+    pub fn leave(&self) -> io::Result<()> {
+        sys::shutdown(self.as_fd())
+    }
+
+    /// Sends a message with its options, and with the control messages that the caller has added.
+    pub(crate) fn transmit(
+        &self,
+        data: &[u8],
+        options: SendOptions,
+        mut control: Control,
+        wait: Wait,
+    ) -> io::Result<()> {
+        if let Some(order) = options.order {
+            control.push(self.level, GROUP_CMSG_ORDER, order.to_raw());
+        }
+        if let Some(view) = options.view {
+            let id = group_view_id { epoch: view.epoch, seq: view.seq };
+            control.push(self.level, GROUP_CMSG_VIEW, id);
+        }
+
+        let to = match options.to {
+            Destination::All => None,
+            Destination::Any => Some(sockaddr_group { sgr_kind: GROUP_ADDR_ANY, ..self.group }),
+            Destination::One(address) => Some(self.address_of(address)),
+        };
+        sys::send_message(self.as_fd(), data, to.as_ref(), &control, wait)
+    }
+
+    pub(crate) fn transmit_query(
+        &self,
+        data: &[u8],
+        options: QueryOptions,
+        wait: Wait,
+    ) -> io::Result<QueryId> {
+        let QueryOptions { send, replies, timeout_ms } = options;
+        let id = self.new_query_id();
+        let mut control = Control::new();
+
+        control.push(self.level, GROUP_CMSG_QUERY, group_query { id, replies, timeout_ms, pad: 0 });
+        self.transmit(data, send, control, wait)?;
+        Ok(QueryId(id))
+    }
+
+    /// Sends a reply with this payload, or declines if there is none.
+    pub(crate) fn transmit_reply(
+        &self,
+        query: &Query,
+        data: Option<&[u8]>,
+        wait: Wait,
+    ) -> io::Result<()> {
+        let reason = if data.is_some() { GROUP_REASON_NONE } else { GROUP_REASON_DECLINED };
+        let reply = group_reply { id: query.id, reason, ..Plain::zeroed() };
+        let options = SendOptions::new().to(query.message.sender);
+        let mut control = Control::new();
+
+        control.push(self.level, GROUP_CMSG_REPLY, reply);
+        self.transmit(data.unwrap_or_default(), options, control, wait)
+    }
+
+    pub(crate) fn await_stability(&self, wait: Wait) -> io::Result<()> {
+        match wait {
+            Wait::Yes => self.set(GROUP_FLUSH, -1),
+            Wait::No => self.set(GROUP_FLUSH, 0),
+        }
+    }
+
+    /// The counter wraps around, and 0 is not a valid id.
+    fn new_query_id(&self) -> u32 {
+        loop {
+            let id = self.next_query.fetch_add(1, Ordering::Relaxed);
+            if id != 0 {
+                return id;
+            }
+        }
+    }
+
+    fn address_of(&self, address: Address) -> sockaddr_group {
+        sockaddr_group {
+            sgr_kind: GROUP_ADDR_MEMBER,
+            sgr_node: address.node,
+            sgr_inc: address.incarnation,
+            sgr_port: address.port,
+            ..self.group
+        }
+    }
+
+    pub(crate) fn status(&self) -> io::Result<group_status> {
+        self.get(GROUP_STATUS, Plain::zeroed())
+    }
+
+    /// Reads an option over `value`, which holds the option's input or zeros.
+    fn get<T: Plain>(&self, name: i32, mut value: T) -> io::Result<T> {
+        sys::option(self.as_fd(), self.level, name, value.as_bytes_mut())?;
+        Ok(value)
+    }
+
+    pub(crate) fn set(&self, name: i32, value: impl Plain) -> io::Result<()> {
+        self.set_bytes(name, value.as_bytes())
+    }
+
+    pub(crate) fn set_bytes(&self, name: i32, value: &[u8]) -> io::Result<()> {
+        sys::set_option(self.as_fd(), self.level, name, value)
+    }
+}
+
+impl AsFd for Socket {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.fd.as_fd()
+    }
+}
+
+impl AsRawFd for Socket {
+    fn as_raw_fd(&self) -> RawFd {
+        self.fd.as_raw_fd()
+    }
+}
+
+impl fmt::Debug for Socket {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        let group = text_of(&self.group.sgr_name);
+        f.debug_struct("Socket").field("group", &group).field("fd", &self.as_raw_fd()).finish()
+    }
+}

@@ -1,0 +1,436 @@
+// SPDX-License-Identifier: MIT
+
+//! The same interface for Tokio, with the feature `tokio`.
+//!
+//! The types of this module only add the waiting; their namesakes in the crate's root describe the
+//! behavior and the errors. The runtime needs its I/O and time drivers, which `#[tokio::main]`
+//! enables. Use `tokio::time::timeout` to limit a wait.
+//!
+//! Sending and receiving are cancel safe: if a future is dropped before it completes, as in
+//! `tokio::select!`, nothing has been sent or received.
+//!
+//! This member keeps a log of all messages, and passes it on to new members:
+//!
+//! ```no_run
+//! use gsock::{Event, Options, Role, State};
+//! use std::io;
+//! use tokio::io::{AsyncReadExt, AsyncWriteExt};
+//!
+//! async fn run() -> io::Result<()> {
+//!     let options = Options::new().state(Role::Donate);
+//!     let (sender, mut receiver) = gsock::tokio::join_with("log", &options).await?;
+//!     let mut log = Vec::new();
+//!
+//!     // A send can wait until this member has received, so it gets a task of its own.
+//!     tokio::spawn(async move { sender.send(b"hello\n").await });
+//!
+//!     while let Some(event) = receiver.recv().await? {
+//!         match event {
+//!             Event::Message(message) => log.extend(message.data),
+//!             Event::State(State::Donor { mut writer, .. }) => {
+//!                 let snapshot = log.clone();
+//!                 tokio::spawn(async move {
+//!                     writer.write_all(&snapshot).await?;
+//!                     writer.finish()
+//!                 });
+//!             }
+//!             Event::State(State::Recipient { mut reader, .. }) => {
+//!                 let mut snapshot = Vec::new();
+//!                 if reader.read_to_end(&mut snapshot).await.is_ok()
+//!                     && reader.confirm().await.is_ok()
+//!                 {
+//!                     log = snapshot;
+//!                 }
+//!             }
+//!             _ => {}
+//!         }
+//!     }
+//!     Ok(())
+//! }
+//! ```
+
+use std::future::Future;
+use std::io;
+use std::ops::Deref;
+use std::os::unix::io::{AsFd, AsRawFd, BorrowedFd, RawFd};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use ::tokio::io::unix::{AsyncFd, AsyncFdReadyGuard};
+use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use ::tokio::time::{timeout, Instant};
+
+use crate::abi::{GROUP_DEADLOCK_MS, GROUP_OWN_MAX, GROUP_STATUS_JOINED};
+use crate::client::Inbox;
+use crate::sys::{self, Wait};
+use crate::{Address, Options, Query, QueryId, QueryOptions, Reply, SendOptions, Socket, State};
+
+/// `POLLOUT` refers only to the last message that was refused, which may be another task's. So a
+/// waiting send is also retried at this interval; see "Poll events" in group(7).
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+/// An event whose state transfers have the streams of this module.
+pub type Event = crate::Event<StateReader, StateWriter>;
+
+/// The registration with the runtime, which the senders and the receiver share.
+type Registration = Arc<AsyncFd<SharedSocket>>;
+
+/// `Arc<Socket>`, which in Rust 1.63 does not implement `AsRawFd`.
+#[derive(Debug)]
+struct SharedSocket(Arc<Socket>);
+
+impl AsRawFd for SharedSocket {
+    fn as_raw_fd(&self) -> RawFd {
+        self.0.as_raw_fd()
+    }
+}
+
+/// Joins a group, like [`crate::join`].
+pub async fn join(name: &str) -> io::Result<(Sender, Receiver)> {
+    join_with(name, &Options::new()).await
+}
+
+/// Like [`join`], with options.
+pub async fn join_with(name: &str, options: &Options) -> io::Result<(Sender, Receiver)> {
+    enter(Socket::start_join(name, options)?, options.timeout).await
+}
+
+/// Waits until the socket has joined or connected. It must not be registered any earlier, because
+/// an unbound socket reports `POLLHUP`, which Tokio never forgets.
+async fn enter(socket: Arc<Socket>, limit: Option<Duration>) -> io::Result<(Sender, Receiver)> {
+    let fd = Arc::new(AsyncFd::new(SharedSocket(socket.clone()))?);
+    let writable = timeout(limit.unwrap_or(Duration::MAX), fd.writable());
+
+    writable.await.map_err(|_| Socket::entry_timeout())??.retain_ready();
+    socket.check_entered()?;
+    Ok((Sender(fd.clone()), Receiver { inner: crate::Receiver::new(socket), fd }))
+}
+
+/// The sending half of a member or client, like [`crate::Sender`]. Clone it for other tasks.
+///
+/// Do not await a send in the task that receives. If all members did, they could wait for each
+/// other, and their sends would fail with `EDEADLK` after two seconds.
+#[derive(Clone, Debug)]
+pub struct Sender(Registration);
+
+impl Sender {
+    /// Multicasts a message to all members, including this one.
+    pub async fn send(&self, data: &[u8]) -> io::Result<()> {
+        self.send_with(data, SendOptions::new()).await
+    }
+
+    /// Sends a message to one member or client.
+    pub async fn send_to(&self, data: &[u8], to: Address) -> io::Result<()> {
+        self.send_with(data, SendOptions::new().to(to)).await
+    }
+
+    /// Sends a message with its own destination, order or view.
+    pub async fn send_with(&self, data: &[u8], options: SendOptions) -> io::Result<()> {
+        self.retry(|| self.try_send(data, options)).await
+    }
+
+    /// Sends a query, like [`crate::Sender::send_query`].
+    pub async fn send_query(&self, data: &[u8], options: QueryOptions) -> io::Result<QueryId> {
+        self.retry(|| self.transmit_query(data, options, Wait::No)).await
+    }
+
+    /// Answers a query.
+    pub async fn reply(&self, query: &Query, data: &[u8]) -> io::Result<()> {
+        self.retry(|| self.transmit_reply(query, Some(data), Wait::No)).await
+    }
+
+    /// Tells the requester that this member has not executed the query.
+    pub async fn decline(&self, query: &Query) -> io::Result<()> {
+        self.retry(|| self.transmit_reply(query, None, Wait::No)).await
+    }
+
+    /// Waits until all messages would survive a crash, like [`crate::Sender::flush`].
+    pub async fn flush(&self) -> io::Result<()> {
+        loop {
+            match self.await_stability(Wait::No) {
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.progress().await?,
+                result => return result,
+            }
+        }
+    }
+
+    async fn retry<T>(&self, send: impl Fn() -> io::Result<T>) -> io::Result<T> {
+        let mut detector = DeadlockDetector::default();
+        loop {
+            match send() {
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => detector.check(self)?,
+                result => return result,
+            }
+            self.progress().await?;
+        }
+    }
+
+    /// Waits until a refused call is worth repeating.
+    async fn progress(&self) -> io::Result<()> {
+        // The readiness is cleared before the next attempt, so no later wake-up is lost.
+        if let Ok(guard) = timeout(RETRY_INTERVAL, self.0.writable()).await {
+            guard?.clear_ready();
+        }
+        Ok(())
+    }
+}
+
+impl AsFd for Sender {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        Socket::as_fd(self)
+    }
+}
+
+impl Deref for Sender {
+    type Target = Socket;
+
+    fn deref(&self) -> &Socket {
+        &self.0.get_ref().0
+    }
+}
+
+/// Fails a member's send that has waited for two seconds while nobody read the member's queue. The
+/// kernel does that only for calls that block; see "Own messages and deadlock detection" in
+/// group-limits(7).
+#[derive(Default)]
+struct DeadlockDetector {
+    /// The number of messages that the member had read, and since when it has left others unread.
+    stalled: Option<(u64, Instant)>,
+}
+
+impl DeadlockDetector {
+    fn check(&mut self, socket: &Socket) -> io::Result<()> {
+        let status = socket.status()?;
+        let must_read = status.queued_bytes > 0 || status.own_bytes >= GROUP_OWN_MAX;
+
+        if !must_read || status.state != GROUP_STATUS_JOINED {
+            self.stalled = None;
+            return Ok(());
+        }
+        match self.stalled {
+            Some((received, since)) if received == status.received => {
+                if since.elapsed() >= Duration::from_millis(GROUP_DEADLOCK_MS) {
+                    return Err(io::Error::from_raw_os_error(libc::EDEADLK));
+                }
+            }
+            _ => self.stalled = Some((status.received, Instant::now())),
+        }
+        Ok(())
+    }
+}
+
+/// The receiving half of a member, like [`crate::Receiver`]. Dropping it leaves the group.
+#[derive(Debug)]
+pub struct Receiver {
+    inner: crate::Receiver,
+    fd: Registration,
+}
+
+impl Receiver {
+    /// Waits for the next event, like [`crate::Receiver::recv`]. This method is cancel safe.
+    pub async fn recv(&mut self) -> io::Result<Option<Event>> {
+        PollFn(|cx: &mut Context| self.poll_recv(cx)).await
+    }
+
+    /// Polls for the next event, for example to implement a `Stream`.
+    pub fn poll_recv(&mut self, cx: &mut Context) -> Poll<io::Result<Option<Event>>> {
+        self.inner.check_readable()?;
+        poll_io(|| self.fd.poll_read_ready(cx), || self.inner.try_recv()?.map(register).transpose())
+    }
+
+    /// See [`crate::Receiver::acknowledge_suspension`].
+    pub fn acknowledge_suspension(&mut self) {
+        self.inner.acknowledge_suspension();
+    }
+
+    /// See [`crate::Receiver::acknowledge_gap`].
+    pub fn acknowledge_gap(&mut self) {
+        self.inner.acknowledge_gap();
+    }
+
+    /// See [`crate::Receiver::discard_state`].
+    pub fn discard_state(&mut self) -> io::Result<bool> {
+        self.inner.discard_state()
+    }
+}
+
+impl AsFd for Receiver {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.inner.as_fd()
+    }
+}
+
+/// Registers the stream of an event, if it has one, with the runtime.
+fn register(event: crate::Event) -> io::Result<Event> {
+    Ok(match event {
+        crate::Event::Message(message) => Event::Message(message),
+        crate::Event::View(view) => Event::View(view),
+        crate::Event::Query(query) => Event::Query(query),
+        crate::Event::Reply(reply) => Event::Reply(reply),
+        crate::Event::ClientLeft(departure) => Event::ClientLeft(departure),
+        crate::Event::State(state) => Event::State(match state {
+            State::Founder => State::Founder,
+            State::Keep => State::Keep,
+            State::Wait => State::Wait,
+            State::Donor { writer, recipient, hint } => {
+                State::Donor { writer: StateWriter(AsyncFd::new(writer)?), recipient, hint }
+            }
+            State::Recipient { reader, donor } => {
+                State::Recipient { reader: StateReader(AsyncFd::new(reader)?), donor }
+            }
+        }),
+    })
+}
+
+/// Uses a group without joining it, like [`crate::Client`].
+#[derive(Debug)]
+pub struct Client {
+    sender: Sender,
+    receiver: Receiver,
+    inbox: Inbox<Event>,
+}
+
+impl Client {
+    /// Connects to a group.
+    pub async fn connect(name: &str) -> io::Result<Self> {
+        Self::connect_with(name, &Options::new()).await
+    }
+
+    /// Like [`connect`](Self::connect), with options.
+    pub async fn connect_with(name: &str, options: &Options) -> io::Result<Self> {
+        let socket = Socket::start_connect(name, options)?;
+        let (sender, receiver) = enter(socket, options.timeout).await?;
+        Ok(Self { sender, receiver, inbox: Inbox::new() })
+    }
+
+    /// Multicasts a message to all members.
+    pub async fn send(&self, data: &[u8]) -> io::Result<()> {
+        self.sender.send(data).await
+    }
+
+    /// Returns the sender, which has the other ways to send, and [`Sender::flush`].
+    pub fn sender(&self) -> &Sender {
+        &self.sender
+    }
+
+    /// Sends a query and returns all its replies, like [`crate::Client::query`].
+    ///
+    /// If the future is dropped, the members may still execute the query. Its replies are
+    /// discarded, and no other event is lost.
+    pub async fn query(&mut self, data: &[u8], options: QueryOptions) -> io::Result<Vec<Reply>> {
+        if let Some(abandoned) = self.inbox.query {
+            self.sender.cancel(abandoned)?;
+            self.collect().await?;
+        }
+
+        self.inbox.check_room()?;
+        self.inbox.begin(self.sender.send_query(data, options).await?);
+        self.collect().await
+    }
+
+    async fn collect(&mut self) -> io::Result<Vec<Reply>> {
+        while self.inbox.query.is_some() {
+            self.inbox.check_room()?;
+            self.inbox.sort(self.receiver.recv().await?)?;
+        }
+        Ok(self.inbox.take_replies())
+    }
+
+    /// Waits for the next unicast, or the next reply to [`Sender::send_query`]. This method is
+    /// cancel safe.
+    pub async fn recv(&mut self) -> io::Result<Event> {
+        loop {
+            if let Some(event) = self.inbox.pop() {
+                return Ok(event);
+            }
+            self.inbox.sort(self.receiver.recv().await?)?;
+        }
+    }
+}
+
+/// The snapshot that a recipient reads, like [`crate::StateReader`].
+#[derive(Debug)]
+pub struct StateReader(AsyncFd<crate::StateReader>);
+
+impl StateReader {
+    /// Tells the group that this member has the state, like [`crate::StateReader::confirm`].
+    pub async fn confirm(self) -> io::Result<()> {
+        let confirm = || self.0.get_ref().confirm_at_end(Wait::No);
+        PollFn(|cx: &mut Context| poll_io(|| self.0.poll_read_ready(cx), confirm)).await
+    }
+}
+
+impl AsyncRead for StateReader {
+    fn poll_read(
+        self: Pin<&mut Self>,
+        cx: &mut Context,
+        buffer: &mut ReadBuf,
+    ) -> Poll<io::Result<()>> {
+        let read = || sys::recv(self.as_fd(), buffer.initialize_unfilled(), Wait::No);
+        poll_io(|| self.0.poll_read_ready(cx), read).map_ok(|len| buffer.advance(len))
+    }
+}
+
+impl AsFd for StateReader {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.0.get_ref().as_fd()
+    }
+}
+
+/// The snapshot that a donor writes, like [`crate::StateWriter`].
+#[derive(Debug)]
+pub struct StateWriter(AsyncFd<crate::StateWriter>);
+
+impl StateWriter {
+    /// Marks the snapshot as complete, as does `AsyncWriteExt::shutdown`.
+    pub fn finish(self) -> io::Result<()> {
+        self.0.into_inner().finish()
+    }
+}
+
+impl AsyncWrite for StateWriter {
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context, data: &[u8]) -> Poll<io::Result<usize>> {
+        poll_io(|| self.0.poll_write_ready(cx), || sys::send(self.as_fd(), data, Wait::No))
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, _: &mut Context) -> Poll<io::Result<()>> {
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, _: &mut Context) -> Poll<io::Result<()>> {
+        Poll::Ready(sys::shutdown(self.as_fd()))
+    }
+}
+
+impl AsFd for StateWriter {
+    fn as_fd(&self) -> BorrowedFd<'_> {
+        self.0.get_ref().as_fd()
+    }
+}
+
+/// Repeats a nonblocking call whenever the descriptor is ready, until it does not fail with
+/// `WouldBlock`. Polling for readiness also makes a busy task yield to the others.
+fn poll_io<'a, F: AsRawFd + 'a, T>(
+    mut poll_ready: impl FnMut() -> Poll<io::Result<AsyncFdReadyGuard<'a, F>>>,
+    mut call: impl FnMut() -> io::Result<T>,
+) -> Poll<io::Result<T>> {
+    while let Poll::Ready(mut guard) = poll_ready()? {
+        if let Ok(result) = guard.try_io(|_| call()) {
+            return Poll::Ready(result);
+        }
+    }
+    Poll::Pending
+}
+
+/// `std::future::poll_fn`, which Rust 1.63 lacks.
+struct PollFn<F>(F);
+
+impl<T, F: FnMut(&mut Context) -> Poll<T> + Unpin> Future for PollFn<F> {
+    type Output = T;
+
+    fn poll(mut self: Pin<&mut Self>, cx: &mut Context) -> Poll<T> {
+        (self.0)(cx)
+    }
+}
