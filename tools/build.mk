@@ -3,7 +3,7 @@
 .PHONY: tools examples install-tools
 
 include tools/toolkit/build.mk tools/python/build.mk
-include tools/go/build.mk
+include tools/go/build.mk tools/rust/build.mk
 
 # The "Global Lua Plugins" of `tshark -G folders`.
 WIRESHARKDIR ?= $(LIBDIR)/wireshark/plugins
