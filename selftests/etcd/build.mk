@@ -55,9 +55,6 @@ go_build = GO111MODULE=off GOENV=off GOFLAGS= CGO_ENABLED=0 GOROOT=$(abspath $(B
 
 $(B)/examples/%-go: tools/examples/%.go $(B)/go/stamp
 	$(go_build) -o $@ $<
-$(B)/examples/%-rs: tools/examples/%.rs | $(B)/deps-rust.stamp
-	@mkdir -p $(@D)
-	rustc --edition 2021 $(if $(WERROR),-D warnings) -C strip=symbols -o $@ $<
 
 etcd-examples: $(addprefix $(B)/examples/,group-go group-rs counter-go)
 

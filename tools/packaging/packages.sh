@@ -118,6 +118,7 @@ requirements() {
 		requirements check
 		requirements lab
 		requirements html
+		requirements rust
 		requirements corosync
 		requirements go
 		requirements etcd
@@ -156,10 +157,18 @@ requirements() {
 			python3-yaml		python yaml
 		END
 		;;
-	rust) echo rustc program rustc ;;
+	rust)
+		# The tests are for the distribution's toolchain, so that of rustup does not count.
+		cat <<-END
+			cargo			file /usr/bin/cargo
+			rustc			file /usr/bin/rustc
+			rust-clippy		file /usr/bin/cargo-clippy
+			librust-libc-dev	crate libc
+			librust-tokio-dev	crate tokio
+		END
+		;;
 	test-all)
 		requirements test
-		requirements rust
 		cat <<-END
 			bpftrace		program bpftrace
 			e2fsprogs		program mke2fs
@@ -250,6 +259,7 @@ present() {
 	file) [ -e "$2" ] ;;
 	library) pkg-config --exists "$2" ;;
 	library-or-sources) pkg-config --exists "lib$2" || [ -e "/usr/share/$2/$2.c" ] ;;
+	crate) compgen -G "/usr/share/cargo/registry/$2-[0-9]*" ;;
 	header) ${CC:-cc} -E - <<<"#include <$2>" ;;
 	shared-object) ldconfig -p | grep -F "$2" ;;
 	libc) links cc "$2" ;;
