@@ -97,6 +97,8 @@ LIBRARY_DEPENDENT = (
     f'{MAIN}/test_gsockctl', 'gsock-(usage|flow)', 'install',
     # llhttp, nghttp2, protobuf-c and OpenSSL; Corosync's libraries.
     'etcd/(api|limits|metrics|security)', 'corosync-config',
+    # Rust, Clippy and Tokio.
+    'rust-crate',
 )
 
 # Virtual time: the guest's clock counts instructions. Host load causes no timeouts,
@@ -600,6 +602,24 @@ def corosync_tests():
     ])
 
 
+def rust_tests():
+    """The Rust crate. T=rust selects all of them."""
+    def rust_guest(name, script, programs, files='', **settings):
+        return guest(MAIN, name, f'POLL_MS=200 bash /selftests/net/rust/{script}',
+                     {**COUNTED, 'VMFILES': f'{programs} {files}', **settings}, needs=programs)
+
+    return [
+        rust_guest('rust', 'rust_module.sh',
+                   'build/examples/features-rs build/examples/group-rs '
+                   'build/examples/auction5-rs build/guest/auction5',
+                   'tools/examples/tutorial/auction5.py', VMPARAM='family=27 level=400'),
+        Test('rust-crate', 'selftests/net/rust/rust_crate.sh', 'build/examples/group-rs'),
+    ] + extended([
+        rust_guest('rust-rate', 'rust_rate.sh', 'build/examples/rate-rs build/examples/rate-c',
+                   VMICOUNT='0'),
+    ])
+
+
 def lab_tests():
     """gsock-lab and the tutorial. The lab's clock follows the host's while the guest is idle."""
     def lab(name, script, needs=''):
@@ -765,7 +785,7 @@ def tests():
     table = kernel_tests(MAIN) + [basic_socket_test()] + driver_tests() + lab_tests()
     table.append(smoke_tests(SHIPPED, SMOKE))
     table += etcd_tests() + etcd_client_tests() + corosync_tests()
-    table += go_tests()
+    table += go_tests() + rust_tests()
     table += host_tests() + toolkit_tests()
     table.insert(0, debian_13_test(table))
     table.append(guest(MAIN, 'full-volume',
