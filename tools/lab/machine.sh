@@ -70,12 +70,13 @@ share() {
 	local libraries=$usr/lib/x86_64-linux-gnu
 	gid=$(id -g)
 
-	# Its sandbox would need user namespaces, which many containers forbid.
+	# Its sandbox would need user namespaces, which many containers forbid. Run by root, it would
+	# insist on CAP_MKNOD, which Podman withholds.
 	"$libraries/ld-linux-x86-64.so.2" --library-path "$libraries" "$usr/libexec/virtiofsd" \
 		--socket-path "$tmp/$1" --shared-dir "$2" --sandbox none --no-announce-submounts \
 		--translate-uid "squash-guest:0:$UID:$all_ids" --translate-uid "host:$UID:0:1" \
 		--translate-gid "squash-guest:0:$gid:$all_ids" --translate-gid "host:$gid:0:1" \
-		--rlimit-nofile "$(ulimit -Hn)" "${@:3}" >"$tmp/$1.log" 2>&1 &
+		--modcaps=-mknod --rlimit-nofile "$(ulimit -Hn)" "${@:3}" >"$tmp/$1.log" 2>&1 &
 
 	until [ -S "$tmp/$1" ]; do
 		if ! kill -0 $! 2>/dev/null; then
@@ -149,6 +150,7 @@ if [ -n "$terminal" ]; then
 else
 	boot < <(time_command)
 fi || {
+	grep -h ERROR "$tmp"/{host,work}.log >&2
 	say 'the guest has failed'
 	exit $LAB_FAILED
 }
