@@ -279,6 +279,12 @@ def own_guests(kernel):
               needs='build/abi/old_program'),
         guest(kernel, 'oci', 'POLL_MS=400 bash /selftests/net/security/oci.sh /root/runc',
               {**COUNTED, 'VMFILES': 'build/guest/runc'}, needs='build/guest/runc', extended=True),
+        guest(kernel, 'podman', 'POLL_MS=400 unshare -m bash /selftests/net/security/podman.sh',
+              {**COUNTED, 'VMICOUNT': '0',
+               'VMMODULES': 'overlay tun nft_chain_nat nft_ct nft_fib_inet nft_masq nft_nat',
+               'VMFILES': 'build/podman/debian.tar tools/packaging tools/docs/admin-guide.rst '
+                          'tools/docs/troubleshooting.rst'},
+              needs='build/podman/debian.tar', extended=True),
         guest(kernel, 'real-host', 'POLL_MS=400 bash /selftests/net/real_host.sh', REAL_HOST),
         guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/module/stall.sh 0', STALL),
         guest(kernel, 'stall-full', 'POLL_MS=200 bash /selftests/net/module/stall.sh 0 full', STALL,

@@ -38,6 +38,16 @@ $(B)/guest/runc: | $(guest_deps)
 	@$(unpack_packages) $@.package runc
 	@mv $$(find $@.package/usr/*bin -type f -name runc) $@
 	@rm -r $@.package
+# Debian 13's Podman with all that it needs, for net/security/podman.sh. It is an archive because
+# VMFILES does not keep symbolic links.
+podman_packages := podman apparmor catatonit crun nftables passt uidmap
+$(B)/podman/debian.tar: | $(guest_deps)
+	@rm -rf $(@D)
+	@set -o pipefail; $(archive) trixie closure $(podman_packages) | \
+		xargs $(archive) trixie unpack $(@D)/tree
+	@tar -cf $@ -C $(@D)/tree --owner=0 --group=0 \
+		--exclude=usr/{share/{doc,info,locale,man},lib/cni,lib/*/gconv} etc usr
+	@rm -r $(@D)/tree
 # No guest boots without them.
 $(patsubst %,$(B)/kernels/%/release,$(KERNELS) 6.1-rt $(GENERIC_KERNEL) $(NEWEST_KERNELS) \
 	$(DEBUG_KERNELS)): | $(B)/guest/busybox $(B)/guest/bash
