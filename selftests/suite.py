@@ -642,6 +642,8 @@ def lab_tests():
         lab('tutorial-python', 'test_tutorial.sh python'),
         lab('prompts', 'test_prompts.sh'),
         lab('end', 'test_end.sh'),
+        as_root('lab/image', 'selftests/lab/test_image.sh', 'dist deps-chroot', limit=3600,
+                realtime=True),
     ])
 
 
