@@ -66,6 +66,21 @@ check 'a user who may use sudo installs through it' through_sudo
 echo ID=fedora >"$tmp/os-release"
 by_function() { says 2 'the library libnl-genl-3.0' run demo && apt_was_idle; }
 check 'another distribution is told which library is missing' by_function
+
+# This directory has the machine's programs, except for those of apt and dpkg.
+mkdir "$tmp/no-apt"
+find /usr/bin/ -mindepth 1 -maxdepth 1 ! -name 'apt*' ! -name 'dpkg*' -exec ln -st "$tmp/no-apt" {} +
+
+# points_to_container GOAL: the goal shows README's commands, and names no package to install.
+points_to_container() {
+	PATH=$tmp/no-apt OS_RELEASE=$tmp/os-release make B="$tmp/unused" "$1" 2>&1 | tee "$tmp/out"
+	diff <(grep -o '^ *podman [^#]*[^ #]' README.md) <(grep '^ *podman ' "$tmp/out") &&
+		grep Containerfile "$tmp/out" && no grep -i missing "$tmp/out" && [ ! -e "$tmp/unused" ]
+}
+for goal in demo lab; do
+	check "without apt, make $goal points to the container, and does nothing else" \
+		points_to_container $goal
+done
 echo ID=debian >"$tmp/os-release"
 
 rm "$tmp/bin/pkg-config"

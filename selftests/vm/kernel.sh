@@ -72,7 +72,7 @@ fetch_image() {
 [ ! -f "$dir/release" ] || exit 0
 [ "$(uname -m)" = x86_64 ] || die "guests run this machine's programs, so it must be an x86-64"
 [ "$(gcc -dumpversion | cut -d . -f 1)" -ge $GCC_MIN ] ||
-	die "the guests' kernels need gcc $GCC_MIN or later"
+	die "the guests' kernels need gcc $GCC_MIN or later; see CONTAINER in gsock-lab(1)"
 
 # The metapackage names the current release.
 headers=$(dependencies "$meta" '^linux-headers-')

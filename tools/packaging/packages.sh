@@ -314,6 +314,16 @@ stop() {
 	exit 1
 }
 
+# A guest's kernel is downloaded with apt, so no other package would help a machine that lacks it.
+require_apt_for_guests() {
+	[[ " ${sets[*]} " =~ \ (guest|lab)\  ]] && ! present program apt-get || return 0
+	stop 'The demo and the lab need apt, which this machine lacks. Nothing was installed.' \
+		'The lab also runs in a container, with Podman or Docker:' \
+		'    podman build -t gsock-lab -f tools/lab/Containerfile .' \
+		'    podman run --rm -it -v .:/work:z gsock-lab' \
+		'See CONTAINER in: man -l tools/lab/man/gsock-lab.1'
+}
+
 # Set $as_root to the prefix of a privileged command. sudo may ask for a password, and may
 # permit nothing but apt-get.
 become_root() {
@@ -364,6 +374,7 @@ if [ "$mode" = list ]; then
 	exit
 fi
 
+require_apt_for_guests
 find_missing
 [ ${#packages[@]} -gt 0 ] || exit 0
 report_missing >&2
