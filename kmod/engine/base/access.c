@@ -83,19 +83,23 @@ bool gpe_may_change(const struct gpe_perm *cur, const struct gpe_perm *to,
 {
 	bool new_owner = (mask & GPE_PERM_UID) && to->uid != cur->uid;
 	bool new_group = (mask & GPE_PERM_GID) && to->gid != cur->gid;
+	enum gpe_role role = gpe_role(cur, uid, GPE_NOBODY, cred);
 
 	/* Nothing may readmit the sockets of a group that has lost its name. */
 	if (cur->closing)
 		return false;
 	if (cred->privileged)
 		return true;
-	if (gpe_role(cur, uid, GPE_NOBODY, cred) != GPE_ROLE_OWNER)
-		return false;
 
+	/* An adoption only carries out the administrator's rule, and evicts nobody. */
+	if (mask == GPE_PERM_MANAGE)
+		return role >= GPE_ROLE_MEMBER && cred->reserved &&
+		       !to->closing;
+
+	if (role != GPE_ROLE_OWNER)
+		return false;
 	if (mask == GPE_PERM_EVICT)
 		return true;
-	if (mask == GPE_PERM_MANAGE)
-		return cred->reserved && !to->closing;
 	if (mask & ~GPE_PERM_ALL || cur->managed || cred->grant)
 		return false;
 

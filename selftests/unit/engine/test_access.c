@@ -8,6 +8,7 @@
 
 static const struct gpe_cred ordinary;
 static const struct gpe_cred under_rule = { .grant = GPE_ROLE_OWNER, .reserved = true };
+static const struct gpe_cred member_by_rule = { .grant = GPE_ROLE_MEMBER, .reserved = true };
 
 static struct gpe_perm perm_at(struct u_net *net, u32 i)
 {
@@ -76,6 +77,19 @@ static void gpe_role__table(void **state)
 	}
 }
 
+static void gpe_may_change__a_member_by_rule_only_adopts(void **state)
+{
+	const struct gpe_perm own = { .uid = 1, .mode = GPE_MODE_PRIVATE };
+	const struct gpe_perm open = { .mode = GPE_MODES }, ended = { .closing = true };
+
+	(void)state;
+	assert_true(gpe_may_change(&own, &own, GPE_PERM_MANAGE, 1, &member_by_rule));
+	assert_false(gpe_may_change(&own, &ended, GPE_PERM_MANAGE, 1, &member_by_rule));
+	assert_false(gpe_may_change(&own, &open, GPE_PERM_MODE, 1, &member_by_rule));
+	assert_false(gpe_may_change(&own, &own, GPE_PERM_EVICT, 1, &member_by_rule));
+	assert_true(gpe_may_change(&own, &own, GPE_PERM_EVICT, 2, &under_rule));
+}
+
 static void gpe_join_check__only_a_trusted_owner(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -134,7 +148,7 @@ static void gpe_local_adopts__nobody_is_evicted(void **state)
 	struct u_sock *first = u_member(net, 1, "g"), *other = u_member(net, 2, "g");
 
 	(void)state;
-	set_grant(net, first, under_rule);
+	set_grant(net, first, member_by_rule);
 	u_wait(net, perm_at(net, 2).managed && perm_at(net, 3).managed, 1000);
 	assert_false(gpe_is_evicted(other->base.local));
 
@@ -288,6 +302,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(gpe_role__table),
+		cmocka_unit_test(gpe_may_change__a_member_by_rule_only_adopts),
 		cmocka_unit_test(gpe_join_check__only_a_trusted_owner),
 		cmocka_unit_test(gpe_local_check_role__narrower_mode),
 		cmocka_unit_test(gpe_local_joined__grant_lowered_meanwhile),
