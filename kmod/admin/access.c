@@ -69,9 +69,10 @@ static int gsk_parse_role(struct genl_info *info, const struct nlattr *grant,
 	const struct nlattr *attr = nla_find_nested(grant, GSOCK_A_GRANT_ROLE);
 
 	*role = attr ? nla_get_u32(attr) : GPE_ROLE_NONE;
-	if (*role == GPE_ROLE_NONE || *role == GPE_ROLE_MEMBER) {
+	if (*role == GPE_ROLE_NONE) {
 		NL_SET_ERR_MSG_ATTR(info->extack, grant,
-				    "the role must be reader, client or owner");
+				    "the role must be reader, client, member "
+				    "or owner");
 		return -EINVAL;
 	}
 	return 0;

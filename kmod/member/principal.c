@@ -117,7 +117,7 @@ static bool gsk_rule_admits_owner(const struct gsk_rule *rule,
 		const struct gsk_grant *grant = &rule->grants[i];
 		u32 id = grant->is_group ? perm->gid : perm->uid;
 
-		if (grant->role == GPE_ROLE_OWNER && grant->id == id)
+		if (grant->role >= GPE_ROLE_MEMBER && grant->id == id)
 			return true;
 	}
 	return false;
@@ -136,13 +136,13 @@ static void gsk_cred_add_owners(struct gpe_cred *cred,
 
 	if (perm && gsk_rule_admits_owner(rule, perm))
 		gsk_cred_add_id(cred, perm->uid);
-	if (cred->grant == GPE_ROLE_OWNER && !who->container)
+	if (cred->grant >= GPE_ROLE_MEMBER && !who->container)
 		gsk_cred_add_id(cred, gsk_principal_uid(who));
 
 	for (i = 0; i < rule->n_grants; i++) {
 		const struct gsk_grant *grant = &rule->grants[i];
 
-		if (grant->role == GPE_ROLE_OWNER && !grant->is_group)
+		if (grant->role >= GPE_ROLE_MEMBER && !grant->is_group)
 			gsk_cred_add_id(cred, grant->id);
 	}
 }

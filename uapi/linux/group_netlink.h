@@ -237,8 +237,8 @@ enum gsock_replica_state {
  * @GSOCK_ROLE_NONE: nothing
  * @GSOCK_ROLE_READER: inspect the group, and tap it or connect as a reader
  * @GSOCK_ROLE_CLIENT: connect and send
- * @GSOCK_ROLE_MEMBER: join; only the mode of a group gives this role
- * @GSOCK_ROLE_OWNER: join, evict and administer; gsockctl calls this "member"
+ * @GSOCK_ROLE_MEMBER: join
+ * @GSOCK_ROLE_OWNER: join, evict and administer
  */
 enum gsock_role {
 	GSOCK_ROLE_NONE,

@@ -261,9 +261,9 @@ definitions:
       - name: client
         doc: connect and send
       - name: member
-        doc: join; only the mode of a group gives this role
+        doc: join
       - name: owner
-        doc: join, evict and administer; gsockctl calls this "member"
+        doc: join, evict and administer
 
 # The module and libgsock rely on pad, addr and port having the same values in all
 # sets that contain them.

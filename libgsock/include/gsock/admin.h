@@ -417,7 +417,8 @@ int gsock_grants_new(struct gsock_grants **grants);
 void gsock_grants_free(struct gsock_grants *grants);
 /*
  * Add a role for a user to the grants of a rule: GSOCK_ROLE_READER,
- * GSOCK_ROLE_CLIENT or GSOCK_ROLE_OWNER. -E2BIG: the list is full.
+ * GSOCK_ROLE_CLIENT, GSOCK_ROLE_MEMBER or GSOCK_ROLE_OWNER. -E2BIG: the list
+ * is full.
  */
 int gsock_grants_add_user(struct gsock_grants *grants, int role, uint32_t uid);
 /* Like gsock_grants_add_user(), for a user group. */

@@ -319,6 +319,61 @@ TEST(account_numbers_may_differ_between_hosts)
 	EXPECT_LE(0, member("app"));
 }
 
+static int evict(int fd, int victim)
+{
+	struct sockaddr_group addr;
+
+	return gsock_self(victim, &addr) ?: gsock_evict(fd, &addr);
+}
+
+TEST(only_an_owner_by_rule_evicts)
+{
+	int first, second, caller, owner;
+
+	ASSERT_EQ(0, reserve(1, "peers", GSOCK_ROLE_MEMBER, MALLORY));
+	ASSERT_EQ(0, reserve(2, "peers", GSOCK_ROLE_OWNER, APP));
+	become(1, MALLORY);
+	ASSERT_LE(0, first = member("peers"));
+	ASSERT_LE(0, caller = client("peers"));
+	become(2, APP);
+	ASSERT_LE(0, second = member("peers"));
+	ASSERT_LE(0, owner = member("peers"));
+
+	/* Creating the group has given no further rights. */
+	become(1, MALLORY);
+	EXPECT_EQ(-EPERM, evict(first, second));
+	EXPECT_EQ(-EPERM, evict(caller, second));
+	EXPECT_EQ(-EPERM, set_mode(first, 0666));
+	ASSERT_EQ(1, send(caller, "x", 1, 0));
+	EXPECT_EQ(0, sender_flags(second));
+
+	become(2, APP);
+	EXPECT_EQ(0, evict(owner, first));
+	EXPECT_TRUE(ended(first));
+
+	/* A socket that stays loses the right with the role. */
+	ASSERT_EQ(0, reserve(2, "peers", GSOCK_ROLE_MEMBER, APP));
+	become(2, APP);
+	EXPECT_EQ(-EPERM, evict(owner, second));
+	EXPECT_EQ(0, polled(owner, POLLRDHUP) | polled(second, POLLRDHUP));
+}
+
+TEST(a_member_by_rule_imposes_no_slow_ms)
+{
+	struct group_props impatient = { .msg_max = 64, .slow_ms = 1 };
+	int fd;
+
+	ASSERT_EQ(0, reserve(1, "policy", GSOCK_ROLE_MEMBER, MALLORY));
+	ASSERT_EQ(0, reserve(2, "policy", GSOCK_ROLE_MEMBER, APP));
+	become(1, MALLORY);
+	fd = make(0, 0);
+	ASSERT_EQ(0, gsock_set_props(fd, &impatient, sizeof(impatient)));
+	ASSERT_LE(0, join_by(fd, "policy"));
+
+	become(2, APP);
+	EXPECT_EQ(-EPROTOTYPE, member("policy"));
+}
+
 TEST(withdrawn_access_ends_at_once)
 {
 	struct linger linger = { 1, 1 };
@@ -415,11 +470,11 @@ TEST(a_rule_is_rolled_out_without_an_eviction)
 	become(2, APP);
 	ASSERT_LE(0, second = member("rollout"));
 
-	ASSERT_EQ(0, reserve(1, "rollout", GSOCK_ROLE_OWNER, APP));
+	ASSERT_EQ(0, reserve(1, "rollout", GSOCK_ROLE_MEMBER, APP));
 	EXPECT_LE(0, member("rollout"));
 	become(2, APP);
 	EXPECT_LE(0, member("rollout"));
-	ASSERT_EQ(0, reserve(2, "rollout", GSOCK_ROLE_OWNER, APP));
+	ASSERT_EQ(0, reserve(2, "rollout", GSOCK_ROLE_MEMBER, APP));
 	ASSERT_EQ(1, send(first, "x", 1, 0));
 	EXPECT_EQ(0, sender_flags(second));
 	EXPECT_EQ(0, polled(first, POLLRDHUP) | polled(second, POLLRDHUP));

@@ -215,7 +215,7 @@ static void new_container(int slot)
 
 static int administer(struct gsock_ctx *ctx, struct gsock_grants *grants)
 {
-	static const int roles[] = { GSOCK_ROLE_READER, GSOCK_ROLE_CLIENT, GSOCK_ROLE_OWNER,
+	static const int roles[] = { GSOCK_ROLE_READER, GSOCK_ROLE_CLIENT, GSOCK_ROLE_MEMBER,
 				     GSOCK_ROLE_OWNER, GSOCK_ROLE_OWNER };
 	const char *pattern = below(2) ? "r*" : some_name();
 	int role = roles[below(5)], which = below(2);

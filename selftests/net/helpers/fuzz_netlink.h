@@ -133,7 +133,8 @@ static void put_grants(struct request *r, int n)
 		struct nlattr *nest = put(r, GSOCK_A_RULE_GRANT | NLA_F_NESTED, "", 0);
 
 		put_u32(r, GSOCK_A_GRANT_ROLE,
-			ONE_OF(GSOCK_ROLE_READER, GSOCK_ROLE_CLIENT, GSOCK_ROLE_OWNER));
+			ONE_OF(GSOCK_ROLE_READER, GSOCK_ROLE_CLIENT, GSOCK_ROLE_MEMBER,
+			       GSOCK_ROLE_OWNER));
 		put_u32(r, ONE_OF(GSOCK_A_GRANT_UID, GSOCK_A_GRANT_GID), below(3));
 		nest->nla_len = (char *)r + r->head.nlmsg_len - (char *)nest;
 	}
