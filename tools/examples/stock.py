@@ -8,7 +8,7 @@
     stock.py take ARTICLE COUNT         fails rather than take more than there is
     stock.py show
 
-Its user needs a rule in /etc/gsock.conf: access add store:stock member user USER
+Its user needs a rule in /etc/gsock.conf: access add store:stock owner user USER
 
 Each command takes effect once, and survives the failure of any minority of the hosts
 and a power loss of all. `gsock store status stock` shows the replicas.

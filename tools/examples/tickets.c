@@ -8,7 +8,7 @@
  *	./tickets take				on any node: print the next number
  *	./tickets last				print the last number
  *
- * Its user needs a rule in /etc/gsock.conf: access add store:tickets member user USER
+ * Its user needs a rule in /etc/gsock.conf: access add store:tickets owner user USER
  *
  * The program keeps its state in memory, and says how to change, read, save and load it.
  * The library does the rest; see gsock-replica(3). `gsock store status tickets` works.

@@ -472,10 +472,11 @@ static const struct verb access_verbs[] = {
 	  "or replace its rule. A NAME that ends in * is a prefix; only the\n"
 	  "longest match applies. Sockets that lose their role are evicted. To\n"
 	  "keep the rule, add it to /etc/gsock.conf on all hosts. ROLE is one of:\n"
-	  "  member  join, as a replica or the holder of a lock; and administer\n"
+	  "  owner   also evict and administer, as to run a store or break a lock\n"
+	  "  member  join, as to hold a lock or offer a service\n"
 	  "  client  connect, as to read and write a store\n"
 	  "  reader  read a store, watch a lock, or find a service",
-	  .example = "gsockctl access add store:conf member user root reader group staff" },
+	  .example = "gsockctl access add store:conf owner user root reader group staff" },
 	{ .name = "del", .run = access_change, .max = STATEMENT_ARGS,
 	  .destructive = true,
 	  .opts = access_del_opts,

@@ -11,12 +11,12 @@
 /* A grant is "ROLE user|group ACCOUNT". */
 #define GRANT_WORDS 3
 
-/* A member under a rule is trusted like the owner of an ordinary group. */
 static const struct {
 	const char *word;
 	int role;
 } roles[] = {
-	{ "member", GSOCK_ROLE_OWNER },
+	{ "owner", GSOCK_ROLE_OWNER },
+	{ "member", GSOCK_ROLE_MEMBER },
 	{ "client", GSOCK_ROLE_CLIENT },
 	{ "reader", GSOCK_ROLE_READER },
 };
@@ -41,8 +41,9 @@ int role_parse(const struct cmd *cmd, const char *word, int *role)
 			return 0;
 		}
 	}
-	return usage_error(cmd, "'%s' is not a role: member, client or reader",
-			   word);
+	return usage_error(
+		cmd, "'%s' is not a role: owner, member, client or reader",
+		word);
 }
 
 /* ---- names and prefixes ---- */

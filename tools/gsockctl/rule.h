@@ -56,7 +56,7 @@ int grant_lookup(const struct grant *grant, uint32_t *id);
 /* Parse @word as a name or prefix. A file may have it in quotes, as a shell needs. */
 int pattern_parse(const struct cmd *cmd, const char *word,
 		  char pattern[GROUP_NAME_MAX + 1]);
-/* Parse "member", "client" or "reader" as a GROUP_ROLE_*. */
+/* Parse "owner", "member", "client" or "reader" as a GROUP_ROLE_*. */
 int role_parse(const struct cmd *cmd, const char *word, int *role);
 /* Parse the arguments of @cmd as "NAME [ROLE user|group ACCOUNT]...". */
 int rule_parse(const struct cmd *cmd, struct rule *rule);

@@ -53,7 +53,7 @@ check 'who cannot take the names of the units' no as_nobody gsock lock -w 10 fai
 # "Run a store on one machine" in gsock-store(1).
 user_runs_store() {
 	local data=/tmp/own_store
-	cp "$conf" "$tmp/conf" && echo 'access add store:own member user nobody' >>"$conf" &&
+	cp "$conf" "$tmp/conf" && echo 'access add store:own owner user nobody' >>"$conf" &&
 		systemctl reload gsock || return
 	launch store "$tmp/store" /usr/bin/setpriv --reuid 65534 \
 		gsock store serve own "$data" --name here

@@ -54,6 +54,26 @@ check 'a reader can' gives 0 holds as 2 1002 gsock lock show turn
 check 'but cannot break it' no as 2 1002 gsock lock break turn
 kill_bg root
 
+# contend NAME NODE UID: wait for the lock "peers", and hold it until it is taken away.
+contend() { job "$1" "$2" "$3" gsock lock peers -- sh -c "$hold" "$1"; }
+members_contend() {
+	: >"$tmp/turns" && everywhere access add lock:peers member user 990 owner user 991 &&
+		contend first 1 990 && wait_for 10 grep first "$tmp/turns" &&
+		contend second 2 990 && wait_for 10 group_has 1 lock:peers 2
+}
+check 'members by rule hold a lock and wait for it' members_contend
+check 'a member cannot break it, and is told which role can' \
+	gives 1 "role 'owner'" as 2 990 gsock lock break peers
+check 'nor evict its holder' gives 1 owner as 2 990 gsockctl member evict lock:peers \
+	"$(ctl 1 member show lock:peers | awk 'NR == 2 { print $2 "/" $4 }')"
+check 'the holder keeps the lock' test "$(uniq "$tmp/turns")" = first
+owner_breaks() {
+	as 2 991 gsock lock break peers && wait_for 10 grep second "$tmp/turns" &&
+		wait_for 10 exited first && [ "$(uniq "$tmp/turns" | xargs)" = 'first second' ]
+}
+check 'an owner by rule breaks it, and the holders do not overlap' owner_breaks
+kill_bg first second
+
 find_as_reader() {
 	job web 1 0 gsock --mode 0644 service add web port=80 -- sleep 1000 &&
 		wait_for 10 gives 0 port=80 as 2 1002 gsock service find web &&
@@ -65,8 +85,8 @@ kill_bg web
 # ---- stores and commit groups ----
 
 store_by_rule() {
-	ctl 1 access add store:app member user 990 &&
-		ctl 2 access add store:app member user 991 client user 992 reader group 993 &&
+	ctl 1 access add store:app owner user 990 &&
+		ctl 2 access add store:app owner user 991 client user 992 reader group 993 &&
 		job store 1 990 gsock store serve app "$tmp/app" --name a &&
 		wait_for 20 as 2 991 gsock store init app a && as 2 992 gsock kv put app /k v
 }
@@ -95,10 +115,10 @@ kill_bg first second
 rollout_keeps_store() {
 	job store 1 990 gsock store serve old "$tmp/old" --name a &&
 		wait_for 20 as 1 990 gsock store init old a && as 1 990 gsock kv put old /k v &&
-		ctl 2 access add store:old member user 991 &&
+		ctl 2 access add store:old owner user 991 &&
 		job spare 2 991 gsock store serve old "$tmp/new" --name b &&
 		wait_for 20 exited store && wait_for 20 grep 'have no data' "$tmp/spare.log" &&
-		ctl 1 access add store:old member user 990 &&
+		ctl 1 access add store:old owner user 990 &&
 		job store 1 990 gsock store serve old "$tmp/old" --name a &&
 		wait_for 20 gives 0 '^v$' as 2 991 gsock kv get old /k
 }
@@ -177,7 +197,7 @@ check "restore replaces the administrator's rules, and keeps the daemon's" \
 	test "$(rules)" = 'r* - member user nobody r.daemon daemon only root r.sys - only root'
 job kept 1 65534 gsockctl cat -k r.kept
 wait_for 10 group_has 2 r.kept 1
-check 'a faulty file changes nothing' gives 2 'not a role' reload 'access add r.a owner user 1'
+check 'a faulty file changes nothing' gives 2 'not a role' reload 'access add r.a admin user 1'
 check 'a reload that moves a grant to another rule evicts nobody' \
 	reload 'access add r*' 'access add r.kept member user nobody'
 check 'nor does stopping the service' ctl 1 restore /dev/null

@@ -24,7 +24,7 @@
 
 /* The names that the shipped units use. */
 #define UNIT_RULES                                           \
-	"access add 'store:*' member user gsock\n"           \
+	"access add 'store:*' owner user gsock\n"            \
 	"access add 'register:*' member user gsock\n"        \
 	"access add 'register-config:*' member user gsock\n" \
 	"access add 'lock:failover.*' member user root\n"

@@ -704,7 +704,9 @@ int member_evict(struct cmd *cmd)
 		return ret;
 
 	ret = evict(name, &member);
-	return report_change(cmd, name, ret, " belongs to another user");
+	return report_change(cmd, name, ret,
+			     " belongs to another user; under an access rule, "
+			     "evicting needs the role 'owner'");
 }
 
 /* ---- counters ---- */

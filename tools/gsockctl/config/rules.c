@@ -211,7 +211,7 @@ static bool has_member(const struct rule *rule)
 	int i;
 
 	for (i = 0; i < rule->n_grants; i++)
-		if (rule->grants[i].role == GSOCK_ROLE_OWNER)
+		if (rule->grants[i].role >= GSOCK_ROLE_MEMBER)
 			return true;
 	return false;
 }

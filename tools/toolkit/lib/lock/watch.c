@@ -351,10 +351,11 @@ static void break_timer(struct kit_timer *timer)
 	for (i = 0; i < lock->victims; i++) {
 		err = kit_evict(slot->sock, lock->addrs[i]);
 		if (err == -EPERM) {
-			kit_fail(
-				lock->loop, err,
-				"cannot break %s: run as its owner, or as root",
-				slot->group);
+			kit_fail(lock->loop, err,
+				 "cannot break %s: run as its owner, or as "
+				 "root; an access rule must give the role "
+				 "'owner'",
+				 slot->group);
 			lock_report(lock, err);
 			return;
 		}
