@@ -98,6 +98,15 @@ check 'a reader reads' gives 0 v as 2 993 gsock kv get app /k
 check 'a reader cannot write' gives 1 'only read' as 2 993 gsock kv put app /k w
 check 'a client cannot administer' gives 1 'only root' as 2 992 gsock store quota app 1G
 check 'the value is unchanged' gives 0 v as 1 990 gsock kv get app /k
+check 'a replica with the role owner has no warning' no grep warning "$tmp/store.log"
+kill_bg store
+
+check 'a rule that makes the replicas only members gets a note' \
+	gives 0 "change 'member' to 'owner'" ctl 1 access add store:app member user 990
+job store 1 990 gsock store serve app "$tmp/app" --name a
+check 'such a replica warns' wait_for 20 grep "change 'member' to 'owner'" "$tmp/store.log"
+check 'and serves' as 2 992 gsock kv put app /k w
+check 'its user cannot administer' gives 1 "role 'owner'" as 1 990 gsock store quota app 1G
 kill_bg store
 
 rollout_keeps_state() {

@@ -206,14 +206,19 @@ int rules_check(struct cmd cmd, const struct rules *rules, int flags)
 	return 0;
 }
 
-static bool has_member(const struct rule *rule)
+static int highest_role(const struct rule *rule)
 {
-	int i;
+	int i, role = GSOCK_ROLE_NONE;
 
 	for (i = 0; i < rule->n_grants; i++)
-		if (rule->grants[i].role >= GSOCK_ROLE_MEMBER)
-			return true;
-	return false;
+		if (rule->grants[i].role > role)
+			role = rule->grants[i].role;
+	return role;
+}
+
+static bool has_member(const struct rule *rule)
+{
+	return highest_role(rule) >= GSOCK_ROLE_MEMBER;
 }
 
 /* A rule that only adds readers to a prefix is likely to stop the servers by mistake. */
@@ -233,6 +238,17 @@ static void note_lost_members(const struct rules *rules,
 				"'%s', since the rule for '%s' does not apply "
 				"to it\n",
 				rule->name, edit->rule.name);
+}
+
+/* The replicas of a store evict one that hangs, which a member may not do. */
+static void note_store_without_owner(const struct rule *rule)
+{
+	if (pattern_covers("store:*", rule->name) &&
+	    highest_role(rule) == GSOCK_ROLE_MEMBER)
+		fprintf(stderr,
+			"gsockctl: note: the replicas of '%s' cannot evict one "
+			"that hangs: change 'member' to 'owner' in its rule\n",
+			rule->name);
 }
 
 static int most_specific_first(const void *a, const void *b)
@@ -265,6 +281,7 @@ int rules_apply(struct cmd cmd, struct gsock_ctx *ctx, struct rules *rules,
 		if (ret)
 			return ret;
 		note_lost_members(rules, &edit->rule, flags);
+		note_store_without_owner(&edit->rule);
 		++*changes;
 	}
 

@@ -46,6 +46,7 @@
  * @kv: the replica
  * @log_timer: delays the next line of the log
  * @logged: the value of rsm_errmsg() in the last line
+ * @warned: the log says that the replica lacks the owner's role
  * @error: the replica has stopped
  */
 struct server {
@@ -53,6 +54,7 @@ struct server {
 	struct kv *kv;
 	struct kit_timer log_timer;
 	char logged[TEXT_MAX];
+	bool warned;
 	int error;
 };
 
@@ -89,6 +91,19 @@ static void log_timer_expired(struct kit_timer *timer)
 	log_state(container_of(timer, struct server, log_timer));
 }
 
+/* The store is safe without evictions, so the replica goes on. */
+static void warn_of_role(struct server *s)
+{
+	if (s->warned || !rsm_lacks_owner_role(kv_rsm(s->kv)))
+		return;
+
+	s->warned = true;
+	fprintf(stderr,
+		"gsock: warning: this replica cannot evict another that hangs: "
+		"change 'member' to 'owner' in the access rule for store:%s\n",
+		s->cmd->argv[0]);
+}
+
 static void changed(void *arg, int error)
 {
 	struct server *s = arg;
@@ -99,6 +114,8 @@ static void changed(void *arg, int error)
 		cmd_failed(s->cmd);
 		return;
 	}
+
+	warn_of_role(s);
 
 	/* A wait is logged with a delay, so that the short ones do not fill the log. */
 	serves = !*rsm_errmsg(kv_rsm(s->kv));

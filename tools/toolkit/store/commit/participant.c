@@ -702,7 +702,7 @@ static const char *force(struct gsock_commit *c, const struct kit_msg *msg,
 
 	if (!msg->owner)
 		return "only root and the user of the participants may force "
-		       "an outcome";
+		       "an outcome; an access rule must give the role 'owner'";
 	if (!lists_view(c, m))
 		return "a participant has just started or stopped; try again";
 	if (!shows_blocked(c, m))

@@ -711,6 +711,15 @@ const char *rsm_errmsg(const struct rsm *r)
 	return r->wait_reason;
 }
 
+bool rsm_lacks_owner_role(const struct rsm *r)
+{
+	struct group_identity self;
+
+	if (!rsm_serving(r) || kit_identity(r->sock, rsm_self(r)->addr, &self))
+		return false;
+	return self.role < GROUP_ROLE_OWNER;
+}
+
 bool rsm_serving(const struct rsm *r)
 {
 	return r->phase == SERVING && !r->suspended;

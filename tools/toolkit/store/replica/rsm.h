@@ -111,6 +111,8 @@ int rsm_new(struct gsock_loop *loop, const struct gsock_replica_config *config,
 void rsm_free(struct rsm *rsm);
 /* Like gsock_replica_errmsg(). */
 const char *rsm_errmsg(const struct rsm *rsm);
+/* Return whether the replica serves, and has joined with a role that may not evict. */
+bool rsm_lacks_owner_role(const struct rsm *rsm);
 /* Return whether the replica applies the store's log, and is not suspended. */
 bool rsm_serving(const struct rsm *rsm);
 /*

@@ -758,13 +758,13 @@ static const char *denial(const struct rsm *r, const struct request *rq,
 		return NULL;
 
 	if (rq->type == STORE_ADMIN && get_num(&data, 1) != STORE_STATUS)
-		return "only root and the user who runs the replicas may "
-		       "change them";
+		return "only root and the store's owner may change its "
+		       "replicas; an access rule must give the role 'owner'";
 	if (rq->type == STORE_WRITE && msg->reader)
 		return "this user may only read the store";
 	if (rq->flags & STORE_OPERATOR && rsm_on_hold(r))
-		return "only root and the user who runs the replicas may use a "
-		       "store that is on hold";
+		return "only root and the store's owner may use a store that "
+		       "is on hold; an access rule must give the role 'owner'";
 	return NULL;
 }
 
