@@ -57,6 +57,10 @@ cut() { link_cut 1; }
 
 check 'three nodes form a cluster' nodes_up 3
 
+# The rule that "gsockctl cluster init" writes for the locks of failover.
+add_rule() { for i in 1 2 3; do ctl $i access add 'lock:*' member user root || return; done; }
+check 'the locks are reserved for root' add_rule
+
 bad_options() {
 	exits 2 lock 1 --ttl 1 a -- true && exits 2 lock 1 --stop-time 0 a -- true &&
 		says 2 'at least 5 s' lock 1 --stop-time 4 --address 10.0.0.100 a -- true &&
