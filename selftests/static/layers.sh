@@ -46,7 +46,7 @@ tools/toolkit/store/shard
 tools/toolkit/store/kv
 tools/toolkit/experimental/flow/lang tools/toolkit/experimental/gossip
 tools/toolkit/experimental/flow/round tools/toolkit/experimental/register
-tools/toolkit/experimental/channel
+tools/toolkit/experimental/channel tools/toolkit/experimental/vote
 tools/common
 tools/toolkit/gsock tools/gsockctl
 tools/gsockctl/key

@@ -40,7 +40,7 @@ library() {
 	same "${*:3}" "$tmp/h"
 }
 
-library tools/toolkit/experimental gsock-experimental gsock/{flow,channel,gossip,register}.h
+library tools/toolkit/experimental gsock-experimental gsock/{flow,channel,gossip,register,vote}.h
 library tools/toolkit/store gsock-store gsock/{replica,commit}.h
 library tools/toolkit/lib gsock-toolkit gsock/{loop,lock,service,client,kv}.h
 library libgsock/core gsock gsock.h gsock/admin.h

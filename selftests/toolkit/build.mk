@@ -22,7 +22,7 @@ $(eval $(call compile_rule,$(B)/kit/obj,@$(KIT_SIM_CC) $$(KIT_GUIDE),$(check_dep
 
 # sim/heap.c wraps these. Clang 14's AddressSanitizer may fail to start in a PIE.
 kit_wrapped := malloc calloc realloc reallocarray free strdup strndup asprintf
-KIT_SIM_LD = clang $(SAN) -no-pie $(kit_wrapped:%=-Wl,--wrap=%) $(SQLITE_LIBS)
+KIT_SIM_LD = clang $(SAN) -no-pie $(kit_wrapped:%=-Wl,--wrap=%) $(SQLITE_LIBS) $(SODIUM_LIBS)
 kit_sim_obj := $(call kit_objects,$(kit_sim_src) selftests/toolkit/sim/main.c)
 $(B)/kit-sim: $(kit_sim_obj)
 	@$(KIT_SIM_LD) $^ -o $@

@@ -32,6 +32,7 @@ requirements() {
 			libnl-3-dev		library libnl-3.0
 			libnl-genl-3-dev	library libnl-genl-3.0
 			libjson-c-dev		library json-c
+			libsodium-dev		library libsodium
 			libsqlite3-dev		library sqlite3
 			libxxhash-dev		header xxhash.h
 			flex			program flex
@@ -46,7 +47,6 @@ requirements() {
 			libcpg-dev		library libcpg
 			libqb-dev		library libqb
 			libquorum-dev		library libquorum
-			libsodium-dev		library libsodium
 			libvotequorum-dev	library libvotequorum
 		END
 		;;

@@ -7,6 +7,7 @@ KIT_CFLAGS := -D_GNU_SOURCE -Wno-unused-parameter -Wno-missing-field-initializer
 	-Ilibgsock -Itools/toolkit/lib -Itools/toolkit/store -Itools/toolkit/experimental \
 	-Itools/toolkit/experimental/flow
 SQLITE_LIBS = $(shell pkg-config --libs sqlite3)
+SODIUM_LIBS = $(shell pkg-config --libs libsodium)
 flow_gen := $(B)/gen/flow
 flow_std := $(sort $(wildcard tools/toolkit/experimental/flow/std/*.flow))
 toolkit_src := $(wildcard tools/toolkit/lib/*/*.c)
@@ -52,6 +53,7 @@ $(B)/lib/libgsock-experimental.so: tools/toolkit/experimental/gsock-experimental
 # The number 0 in a soname says that the library promises no ABI.
 abi-gsock-experimental := 0
 libs-gsock-store = $(SQLITE_LIBS)
+libs-gsock-experimental = $(SODIUM_LIBS)
 
 $(archives): $(lib_obj) $(toolkit_obj) $(store_obj) $(experimental_obj)
 	@rm -f $@
