@@ -42,7 +42,7 @@ $(B)/bin/gsockctl: $(gsockctl_obj) $(B)/lib/libgsock.a
 
 $(example_bin): $(B)/bin/%: $(B)/obj/examples/tools/examples/%.o $(static_libs)
 	@mkdir -p $(@D)
-	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ -Wl,--as-needed $(NL_LIBS) $(SQLITE_LIBS)
+	$(CC) $(CFLAGS) $(LDFLAGS) $^ -o $@ -Wl,--as-needed $(NL_LIBS) $(SQLITE_LIBS) $(SODIUM_LIBS)
 
 # An existing /etc/modprobe.d/gsock.conf is not overwritten. /etc/gsock.conf is left to
 # `gsockctl cluster`.

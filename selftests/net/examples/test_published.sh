@@ -17,7 +17,7 @@ programs=(
 	man_client readme man_subset man_echo man_events man_safe man_dgram man_members scheduler
 	cache man_state man_query man_greet chat leader map jobs man_any mutex bank.py values.py
 	man_lock man_service man_channel man_flow man_participant man_register man_kv
-	tickets man_call stock.py rolling.sh man_gossip readme.py
+	tickets man_call stock.py rolling.sh man_gossip tally readme.py
 )
 program=''
 explain() { tail -v -n 6 "$program"-*.out; }
@@ -275,6 +275,15 @@ before_tickets() {
 cut_tickets() { answers 1 3 take && ends 3client 1; }
 # Without replica 1, the majority needs the replica that has returned.
 healed_tickets() { arrives_at 3 'tickets: serving' && kill_bg tickets-1 && answers 3 5 take; }
+
+before_tally() {
+	start 1 serve && start 2 serve && start 3 serve && members vote:tally 3 &&
+		answers 3 '' init && answers 3 5 add 5
+}
+cut_tally() { answers 1 7 add 2; }
+healed_tally() {
+	arrives_at 3 'tally: serving' && kill_bg tally-1 && members vote:tally 2 && answers 3 8 add 1
+}
 
 before_man_call() { answers 3 2 take; }
 cut_man_call() { answers 1 4 take && ends 3 1; }
