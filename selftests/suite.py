@@ -811,6 +811,10 @@ def tests():
                        'POLL_MS=400 bash /selftests/net/toolkit/lock_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/lock-mutants'},
                        needs='build/lock-mutants/list', extended=True))
+    table.append(guest(MAIN, 'vote-mutants',
+                       'POLL_MS=400 bash /selftests/net/toolkit/vote_mutants.sh',
+                       {**COUNTED, 'VMFILES': 'build/vote-mutants'},
+                       needs='build/vote-mutants/list', extended=True))
     table.append(guest(MAIN, 'outsider-mutants',
                        'POLL_MS=400 bash /selftests/net/security/outsider_mutants.sh',
                        {**COUNTED, 'VMFILES': 'build/mutant-module/gsock.ko'},

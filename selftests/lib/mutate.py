@@ -41,9 +41,8 @@ ENGINE = Path('kmod/engine')
 # The engine's simulator also runs this file of the toolkit.
 LOCK_RULES = Path('tools/toolkit/lib/lock/grant.c')
 ENGINE_MUTANTS = Path('selftests/engine/sim/mutants')
-SEPARATE_MUTANTS = ('selftests/toolkit/mutants/*.txt', 'selftests/net/toolkit/lock_mutants.txt',
-                    'selftests/unit/mutants.txt', 'selftests/corosync/mutants/*.txt',
-                    'selftests/net/examples/recipe_mutants.txt')
+SEPARATE_MUTANTS = ('selftests/toolkit/mutants/*.txt', 'selftests/net/*/*_mutants.txt',
+                    'selftests/unit/mutants.txt', 'selftests/corosync/mutants/*.txt')
 
 # A literal is matched too, because it may contain what looks like a comment.
 LITERAL_OR_COMMENT = re.compile(r'''("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|/\*.*?\*/|//[^\n]*''',

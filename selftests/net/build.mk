@@ -25,7 +25,7 @@ $(B)/bin/outsider: NET_LIBS := -lsodium -lb2
 kit_bin := $(filter $(B)/bin/kit_% $(B)/bin/api_kit_%,$(api_bin) $(helper_bin))
 $(kit_bin): NET_EXTRA := $(KIT_CFLAGS)
 $(kit_bin): $(archives)
-$(kit_bin): NET_LIBS = -Wl,--as-needed $(SQLITE_LIBS)
+$(kit_bin): NET_LIBS = -Wl,--as-needed $(SQLITE_LIBS) $(SODIUM_LIBS)
 $(filter-out $(kit_bin),$(api_bin) $(helper_bin)): $(B)/lib/libgsock.a
 $(api_bin) $(helper_bin):
 	@mkdir -p $(@D)
@@ -59,6 +59,16 @@ $(B)/lock-mutants/list: selftests/net/toolkit/lock_mutants.py \
 	@$< $(@D) '$(CC) $(KIT_CFLAGS) -Itools/common -Itools/toolkit/gsock $(JSON_CFLAGS) $(NL_CFLAGS)' \
 		'$(gsock_obj) $(archives)' \
 		'$(shell pkg-config --static --libs libnl-genl-3.0 json-c sqlite3)'
+
+# Likewise, the two programs of test_kit_vote.sh.
+vote_mains := $(B)/obj/examples/tools/examples/tally.o $(B)/obj/net/selftests/net/helpers/kit_vote.o
+$(B)/vote-mutants/list: selftests/net/toolkit/lock_mutants.py \
+	selftests/net/toolkit/vote_mutants.txt $(vote_mains) $(archives)
+	@for main in $(vote_mains); do \
+		$< $(@D) '$(CC) $(KIT_CFLAGS)' "$$main $(archives)" \
+			'$(shell pkg-config --static --libs libnl-genl-3.0 libsodium)' \
+			$(word 2,$^) "$$(basename $$main .o)" || exit; \
+	done
 
 # The wrong variants of the recipes in group-examples(7).
 recipe_list := selftests/net/examples/recipe_mutants.txt

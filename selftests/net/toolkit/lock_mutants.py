@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0
-"""lock_mutants.py DIR COMPILE OBJECTS LIBS: build DIR/NAME/gsock for lock_mutants.txt.
+"""lock_mutants.py DIR COMPILE OBJECTS LIBS [MUTANTS PROGRAM]: build DIR/NAME/PROGRAM.
 
+There is one for each mutant in the file MUTANTS; by default, gsock for lock_mutants.txt.
 DIR/list gets a line "NAME REGEX" for each mutant, which lock_mutants.sh reads.
 """
 import shlex
@@ -13,15 +14,16 @@ sys.dont_write_bytecode = True
 sys.path.insert(0, 'selftests/lib')
 from mutate import parse
 
-top, compiler, objects, libs = Path(sys.argv[1]), *map(shlex.split, sys.argv[2:])
-mutants = parse(Path(__file__).with_suffix('.txt'))
+top, compiler, objects, libs = Path(sys.argv[1]), *map(shlex.split, sys.argv[2:5])
+source, program = sys.argv[5:] or (Path(__file__).with_suffix('.txt'), 'gsock')
+mutants = parse(Path(source))
 for mutant in mutants:
     folder = top / mutant.name
     folder.mkdir(parents=True, exist_ok=True)
     others = [o for o in objects if not o.endswith(f'/{mutant.file.with_suffix(".o")}')]
     # The linker warns about getpwnam() in a static program.
     result = subprocess.run([*compiler, f'-I{mutant.file.parent}', '-w', '-static', '-s',
-                             '-xc', '-', '-xnone', *others, *libs, '-o', folder / 'gsock'],
+                             '-xc', '-', '-xnone', *others, *libs, '-o', folder / program],
                             input=mutant.source(), text=True, capture_output=True, check=False)
     if result.returncode:
         sys.exit(f'{mutant.name} does not build\n{result.stderr}')
