@@ -156,6 +156,9 @@ struct kit_msg {
  *	A member gets only views that list it.
  * @event: GROUP_EV_SUSPENDED or GROUP_EV_RESUMED. Every socket subscribes to both, and
  *	so rejoins after an exclusion.
+ * @state: GROUP_EV_STATE, for a member with kit_sock_config.xfer. @hint has the
+ *	GROUP_HINT_LEN bytes of the recipient for a donor, and is otherwise NULL.
+ * @client_left: a client has left. @client is NULL if departures were missed.
  * @message: a message or query, including the socket's own multicasts
  * @reply: a reply to a query of this socket
  * @flush: follows each batch of the callbacks above. @empty tells that the receive
@@ -169,6 +172,9 @@ struct kit_sock_ops {
 	void (*view)(void *arg, const struct group_event *ev,
 		     const struct group_member *members);
 	void (*event)(void *arg, const struct group_event *ev);
+	void (*state)(void *arg, const struct group_event *ev,
+		      const void *hint);
+	void (*client_left)(void *arg, const struct group_member *client);
 	void (*message)(void *arg, const struct kit_msg *msg);
 	void (*reply)(void *arg, const struct kit_msg *msg);
 	void (*flush)(void *arg, bool empty);
@@ -191,6 +197,8 @@ struct kit_sock_ops {
  *	is then a client, and otherwise it cannot send.
  * @linger: when evicted, stay in the view until kit_close(), for up to a second
  * @hold: GROUP_HOLD, if its count or its flags are not 0
+ * @xfer: GROUP_XFER, if its flags are not 0. A transfer needs kit_sock_fd(), so the
+ *	simulator has neither this option nor the callbacks for states and clients.
  * @props: GROUP_PROPS, without the mode and the type
  */
 struct kit_sock_config {
@@ -204,6 +212,7 @@ struct kit_sock_config {
 	bool observer;
 	bool linger;
 	struct group_hold hold;
+	struct group_xfer xfer;
 	struct group_props props;
 };
 

@@ -78,6 +78,7 @@ struct control {
  * @arg: their argument
  * @group: the group's address, from which the addresses of members are made
  * @hold: the last value of GROUP_HOLD
+ * @xfer: see kit_sock_config.xfer
  * @client: the socket is a client
  * @dgram: the socket is of type SOCK_DGRAM
  * @trusted: the socket has joined, and the mode is checked; nothing is sent or read before
@@ -109,6 +110,7 @@ struct kit_sock {
 	void *arg;
 	struct sockaddr_group group;
 	struct group_hold hold;
+	struct group_xfer xfer;
 	bool client;
 	bool dgram;
 	bool trusted;
@@ -483,6 +485,13 @@ static void deliver_event(struct kit_sock *s, const struct gsock_rx *rx)
 		if (s->ops->event && !s->polling)
 			s->ops->event(s->arg, ev);
 		break;
+	case GROUP_EV_STATE:
+		s->ops->state(s->arg, ev, gsock_rx_hint(rx));
+		break;
+	case GROUP_EV_CLIENT_LEFT:
+		s->ops->client_left(s->arg,
+				    ev->left ? gsock_rx_left(rx, &n) : NULL);
+		break;
 	default:
 		/* The callbacks rely on getting only the types above. */
 		break;
@@ -803,6 +812,12 @@ static int set_options(struct kit_sock *s)
 			return err;
 	}
 
+	if (s->xfer.flags) {
+		err = gsock_set_xfer(fd, &s->xfer, sizeof(s->xfer));
+		if (err)
+			return err;
+	}
+
 	if (s->label) {
 		err = gsock_set_label(fd, s->label);
 		if (err)
@@ -946,6 +961,7 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		.ops = ops,
 		.arg = arg,
 		.hold = config->hold,
+		.xfer = config->xfer,
 		.poll_timer.fn = poll_members,
 		.props = props_for(loop, config),
 		.events = ops->view ? NODE_EVENTS | GROUP_EV_VIEW : NODE_EVENTS,
@@ -955,6 +971,8 @@ int kit_open(struct gsock_loop *loop, const struct kit_sock_config *config,
 		.client = config->client,
 		.dgram = config->dgram,
 	};
+	if (ops->client_left)
+		s->events |= GROUP_EV_CLIENT_LEFT;
 	backlog_init(&s->backlog);
 	snprintf(s->group.sgr_name, sizeof(s->group.sgr_name), "%s",
 		 config->group);
@@ -1011,7 +1029,7 @@ bool kit_pending(struct kit_sock *s)
 
 void kit_ignore_views(struct kit_sock *s)
 {
-	s->events = NODE_EVENTS;
+	s->events &= ~GROUP_EV_VIEW;
 	gsock_set_events(s->watch.fd, s->events);
 }
 
