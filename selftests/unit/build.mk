@@ -3,7 +3,7 @@
 .PHONY: unit-mutants coverage-programs
 
 UNIT_INC := $(ENGINE_INC) $(addprefix -Iselftests/,unit engine/sim engine/checker) $(LIB_INC) \
-	-Itools/common -Itools/gsockctl
+	-Itools/common -Itools/gsockctl -Itools/toolkit/lib -Itools/toolkit/include
 unit_src := $(wildcard selftests/unit/*/test_*.c)
 unit_lib_src := $(wildcard selftests/unit/lib/*.c) $(host_src)
 unit_bin := $(unit_src:selftests/unit/%.c=$(B)/unit/%)
