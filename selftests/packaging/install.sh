@@ -27,7 +27,7 @@ installed=(bin/gsockctl "$lib"/libgsock.{so,so.1,a} "$lib"/pkgconfig/gsock.pc \
 	include/gsock/channel.h share/man/man1/gsock-channel.1 share/gsock/flow/atomic.flow \
 	share/bash-completion/completions/gsock{,ctl} share/doc/gsock/admin-guide.rst \
 	share/gsock/alerts.yml lib/systemd/system/gsock-{metrics,store-metrics@}.{service,timer} \
-	lib/systemd/system/gsock{,-track,-store@,-register@,-failover@}.service \
+	lib/systemd/system/gsock{,-track,-store@,-file@,-register@,-failover@}.service \
 	lib/sysusers.d/gsock.conf bin/gsock-failover lib/systemd/system-generators/gsock-failover-generator)
 all_installed() {
 	local f status=0
@@ -135,7 +135,7 @@ unit() {
 	cp "$(type -P true)" "$to.systemd/usr/bin/modprobe"
 	cp "$(type -P true)" "$to.systemd/usr/bin/kill"
 	! systemd-analyze verify --man=no --root="$to.systemd" \
-		gsock{,-track,-store@conf,-register@routes,-failover@web,-etcd@conf}.service \
+		gsock{,-track,-store@conf,-file@index,-register@routes,-failover@web,-etcd@conf}.service \
 		gsock-{metrics,store-metrics@conf}.{service,timer} 2>&1 |
 		grep -E 'gsock.*[.](service|timer)'
 }

@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: GPL-2.0
+/* Keep a copy of a shared file on disk; see file_copy.h. */
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <sys/file.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "db/db.h"
+#include "file.h"
+#include "file_copy.h"
+
+/*
+ * The record file has two halves, which are overwritten in turn. So an update needs no new
+ * space, and a torn one leaves the former record. A half has a checksum and a blob.
+ */
+#define RECORD_HALF 16384
+/* The seed of the checksum, which identifies the format. */
+#define RECORD_FORMAT 1
+/* An incoming file goes to the disk in steps of so many bytes, so its last sync is short. */
+#define WRITE_BEHIND (8 << 20)
+#define NS_PER_S 1000000000ULL
+
+#define OPEN_FLAGS (O_NOFOLLOW | O_CLOEXEC)
+#define SLOT_NAME_SIZE sizeof("incoming.4294967295")
+
+long copy_check(const struct copy *copy, long ret, const char *action)
+{
+	if (ret < 0)
+		exit(cmd_error(copy->cmd, EXIT_REFUSED, "%s: cannot %s: %s",
+			       copy->path, action, strerror(errno)));
+	return ret;
+}
+
+static void refuse(const struct copy *copy, const char *problem)
+{
+	exit(cmd_error(copy->cmd, FILE_EXIT_UNUSABLE,
+		       "%s %s; " FILE_START_AFRESH, copy->path, problem));
+}
+
+int write_at(int fd, const void *data, size_t len, uint64_t offset)
+{
+	size_t done;
+	ssize_t n;
+
+	for (done = 0; done < len; done += n) {
+		n = pwrite(fd, (const char *)data + done, len - done,
+			   offset + done);
+		if (n < 0)
+			return -1;
+	}
+	return 0;
+}
+
+void copy_read(const struct copy *copy, int fd, void *data, size_t len,
+	       uint64_t offset)
+{
+	ssize_t n = copy_check(copy, pread(fd, data, len, offset), "read");
+
+	if ((size_t)n != len)
+		refuse(copy, "cannot be read to its end");
+}
+
+/* ---- incoming files ---- */
+
+static const char *slot_name(unsigned int slot, char name[SLOT_NAME_SIZE])
+{
+	sprintf(name, "incoming.%u", slot);
+	return name;
+}
+
+int incoming_open(const struct copy *copy, struct incoming *in)
+{
+	char name[SLOT_NAME_SIZE];
+
+	in->done = 0;
+	in->fd = openat(copy->dir, slot_name(in->change.slot, name),
+			O_RDWR | O_CREAT | O_EXCL | OPEN_FLAGS, 0600);
+	if (in->fd < 0)
+		return -errno;
+
+	if (!in->change.size)
+		return 0;
+	return -posix_fallocate(in->fd, 0, in->change.size);
+}
+
+int incoming_append(struct incoming *in, const void *data, size_t len)
+{
+	/* Wait for the previous step, and start the next. */
+	const int flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+	uint64_t step = in->done / WRITE_BEHIND;
+
+	if (len > in->change.size - in->done)
+		return -EMSGSIZE;
+	if (write_at(in->fd, data, len, in->done))
+		return -errno;
+	in->done += len;
+
+	if (in->done / WRITE_BEHIND != step &&
+	    sync_file_range(in->fd, 0, 0, flags))
+		return -errno;
+	return 0;
+}
+
+int incoming_sync(const struct copy *copy, struct incoming *in)
+{
+	if (in->done != in->change.size)
+		return -ENODATA;
+	if (fsync(in->fd) || fsync(copy->dir))
+		return -errno;
+	return 0;
+}
+
+static void delete_slot(const struct copy *copy, unsigned int slot)
+{
+	char name[SLOT_NAME_SIZE];
+
+	unlinkat(copy->dir, slot_name(slot, name), 0);
+}
+
+void incoming_discard(const struct copy *copy, struct incoming *in)
+{
+	if (in->fd >= 0)
+		close(in->fd);
+	in->fd = -1;
+	delete_slot(copy, in->change.slot);
+}
+
+/* ---- the record ---- */
+
+void copy_save(struct copy *copy)
+{
+	struct wbuf body = {}, half = {};
+	off_t offset;
+
+	put_num(&body, ++copy->serial, 8);
+	put_text(&body, copy->cmd->argv[0]);
+	put_num(&body, copy->id, 8);
+	put_history(&body, &copy->history);
+	put_cohort(&body, &copy->cohort);
+	put_num(&body, copy->pending.kind, 1);
+	put_num(&body, copy->pending.slot, 1);
+	put_num(&body, copy->pending.offset, 8);
+	put_num(&body, copy->pending.size, 8);
+	put_num(&body, copy->size, 8);
+	put_num(&body, copy->mtime, 8);
+	check_message(&body);
+
+	put_num(&half, db_hash(RECORD_FORMAT, body.data, body.len), 8);
+	put_blob(&half, body.data, body.len);
+	check_message(&half);
+	assert(half.len <= RECORD_HALF);
+
+	offset = copy->serial % 2 * RECORD_HALF;
+	copy_check(copy, write_at(copy->record, half.data, half.len, offset),
+		   "write its record");
+	copy_check(copy, fdatasync(copy->record), "write its record");
+	free(body.data);
+	free(half.data);
+}
+
+/* Load the half of the record at @data, if it is intact and the later one so far. */
+static void load_half(struct copy *copy, const uint8_t *data)
+{
+	struct rbuf half = rbuf_of(data, RECORD_HALF);
+	uint64_t checksum = get_num(&half, 8);
+	struct rbuf body = get_blob(&half);
+	uint64_t serial;
+
+	if (checksum != db_hash(RECORD_FORMAT, body.data, body.len))
+		return;
+	serial = get_num(&body, 8);
+	if (serial <= copy->serial)
+		return;
+
+	copy->serial = serial;
+	if (strcmp(get_text(&body, GROUP_NAME_MAX), copy->cmd->argv[0]))
+		refuse(copy, "belongs to a shared file of another name");
+	copy->id = get_num(&body, 8);
+	get_history(&body, &copy->history);
+	get_cohort(&body, &copy->cohort);
+	copy->pending.kind = get_num(&body, 1);
+	copy->pending.slot = get_num(&body, 1);
+	copy->pending.offset = get_num(&body, 8);
+	copy->pending.size = get_num(&body, 8);
+	copy->size = get_num(&body, 8);
+	copy->mtime = get_num(&body, 8);
+	if (!rbuf_done(&body) || copy->pending.kind > CHANGE_REPLACE)
+		refuse(copy, "has an invalid record");
+}
+
+static void open_record(struct copy *copy)
+{
+	uint8_t data[2 * RECORD_HALF] = {};
+
+	copy->record = openat(copy->dir, "record",
+			      O_RDWR | O_CREAT | OPEN_FLAGS, 0600);
+	copy_check(copy, copy->record, "open its record");
+	if (flock(copy->record, LOCK_EX | LOCK_NB))
+		exit(cmd_error(copy->cmd, EXIT_REFUSED,
+			       "%s has a server already", copy->path));
+
+	copy_check(copy, pread(copy->record, data, sizeof(data), 0),
+		   "read its record");
+	load_half(copy, data);
+	load_half(copy, data + RECORD_HALF);
+	if (copy->serial)
+		return;
+
+	/* Without a record, the copy is blank, and verify() tolerates no file. */
+	copy->id = kit_random(copy->cmd->loop);
+	copy_check(copy, write_at(copy->record, data, sizeof(data), 0),
+		   "write its record");
+	copy_save(copy);
+	copy_check(copy, fsync(copy->dir), "write its record");
+	copy_check(copy, fsync(copy->parent), "write its record");
+}
+
+/* ---- applying a change ---- */
+
+uint64_t mtime_of(const struct stat *st)
+{
+	return st->st_mtim.tv_sec * NS_PER_S + st->st_mtim.tv_nsec;
+}
+
+static void open_data(struct copy *copy)
+{
+	if (copy->fd >= 0)
+		close(copy->fd);
+	copy->fd = open(copy->path, O_RDWR | OPEN_FLAGS);
+	if (copy->fd < 0 && errno == ENOENT)
+		refuse(copy, "has been deleted");
+	copy_check(copy, copy->fd, "open");
+	copy_check(copy, fchmod(copy->fd, copy->mode), "set its mode");
+}
+
+static void redo_write(struct copy *copy, const char *name)
+{
+	const struct change *change = &copy->pending;
+	int source = openat(copy->dir, name, O_RDONLY | OPEN_FLAGS);
+	static char data[FILE_CHUNK];
+	uint64_t done;
+	size_t len;
+
+	copy_check(copy, source, "open the data of a write");
+	if (copy->fd < 0)
+		open_data(copy);
+
+	for (done = 0; done < change->size; done += len) {
+		len = MIN(sizeof(data), change->size - done);
+		copy_read(copy, source, data, len, done);
+		copy_check(copy,
+			   write_at(copy->fd, data, len, change->offset + done),
+			   "write");
+	}
+	close(source);
+}
+
+static void redo_replace(struct copy *copy, const char *name)
+{
+	int ret = fchmodat(copy->dir, name, copy->mode, 0);
+
+	/* If the file is gone, it was renamed before a crash. */
+	if (!ret || errno != ENOENT)
+		copy_check(copy,
+			   renameat(copy->dir, name, AT_FDCWD, copy->path),
+			   "replace");
+	copy_check(copy, fsync(copy->parent), "replace");
+	open_data(copy);
+}
+
+/* Apply the pending change. A crash may have interrupted an earlier attempt anywhere. */
+static void redo(struct copy *copy)
+{
+	unsigned int slot = copy->pending.slot;
+	char name[SLOT_NAME_SIZE];
+	struct stat st;
+
+	if (copy->pending.kind == CHANGE_WRITE)
+		redo_write(copy, slot_name(slot, name));
+	else
+		redo_replace(copy, slot_name(slot, name));
+	copy_check(copy, fsync(copy->fd), "write");
+	copy_check(copy, fstat(copy->fd, &st), "examine");
+
+	copy->size = st.st_size;
+	copy->mtime = mtime_of(&st);
+	copy->pending = (struct change){};
+	copy_save(copy);
+	delete_slot(copy, slot);
+}
+
+/* Refuse a file at the path that this program has not left there. */
+static void verify(const struct copy *copy, bool blank)
+{
+	struct stat st;
+
+	if (lstat(copy->path, &st)) {
+		if (errno != ENOENT)
+			copy_check(copy, -1, "examine");
+		if (!blank)
+			refuse(copy, "has been deleted");
+		return;
+	}
+
+	if (blank)
+		exit(cmd_error(
+			copy->cmd, FILE_EXIT_UNUSABLE,
+			"%s exists, and is no copy of a shared file; move "
+			"it away, and share it with 'gsock file put'",
+			copy->path));
+	if ((uint64_t)st.st_size != copy->size || mtime_of(&st) != copy->mtime)
+		refuse(copy, "has been changed by another program");
+}
+
+void copy_apply(struct copy *copy, struct incoming *in)
+{
+	assert(in->done == in->change.size);
+	verify(copy, copy->fd < 0);
+	close(in->fd);
+	in->fd = -1;
+
+	copy->pending = in->change;
+	copy_save(copy);
+	redo(copy);
+}
+
+/* ---- opening ---- */
+
+static void open_directories(struct copy *copy)
+{
+	char *parent = check_alloc(strdup(copy->path));
+	char *dir = file_beside(copy->path, "");
+	struct stat st;
+
+	copy->parent = open(dirname(parent), O_DIRECTORY | O_CLOEXEC);
+	copy_check(copy, copy->parent, "open its directory");
+
+	if (access(dir, F_OK)) {
+		verify(copy, true);
+		copy_check(copy, mkdir(dir, 0700),
+			   "create its directory " FILE_DIR_SUFFIX);
+	}
+	copy->dir = open(dir, O_DIRECTORY | OPEN_FLAGS);
+	copy_check(copy, copy->dir, "open its directory " FILE_DIR_SUFFIX);
+
+	/* In a place like /tmp, another user may have prepared the directory. */
+	copy_check(copy, fstat(copy->dir, &st), "examine");
+	if (st.st_uid != geteuid())
+		exit(cmd_error(copy->cmd, FILE_EXIT_UNUSABLE,
+			       "%s belongs to another user; run the server as "
+			       "that user, or choose another path",
+			       dir));
+	copy_check(copy, fchmod(copy->dir, (st.st_mode & S_ISGID) | 0711),
+		   "set its mode");
+	free(parent);
+	free(dir);
+}
+
+void copy_open(struct copy *copy, struct cmd *cmd, const char *path,
+	       mode_t mode)
+{
+	unsigned int slot;
+
+	*copy = (struct copy){
+		.cmd = cmd, .path = path, .mode = mode, .fd = -1
+	};
+	open_directories(copy);
+	open_record(copy);
+
+	if (copy->pending.kind != CHANGE_NONE)
+		redo(copy);
+	for (slot = 0; slot < FILE_CHANGES_MAX; slot++)
+		delete_slot(copy, slot);
+
+	verify(copy, !copy->history.count);
+	if (copy->history.count)
+		open_data(copy);
+}

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: GPL-2.0 */
+/*
+ * A host's copy of a shared file, and the directory PATH.gsock beside it:
+ *
+ *	record		the history and the cohort of the copy, and the change in progress
+ *	incoming.N	the data of a change that has not been applied; N is its slot
+ *	status		what readers learn about the copy; see file_status.h
+ *
+ * An incoming file is a redo log. It is durable before the record names it, and the record
+ * names it before the copy is touched. So copy_open() can finish any interrupted change.
+ *
+ * A server that cannot update its record or its copy must leave the group, so these
+ * functions then end the process. Those of incoming files return 0 or -errno instead.
+ */
+#ifndef GSOCK_CMD_FILE_COPY_H
+#define GSOCK_CMD_FILE_COPY_H
+
+#include <sys/stat.h>
+#include "cmd.h"
+#include "file_history.h"
+
+/* The bytes in a message, and in each read or write of a file. */
+#define FILE_CHUNK (256 << 10)
+#define FILE_DIR_SUFFIX ".gsock"
+
+enum change_kind { CHANGE_NONE, CHANGE_WRITE, CHANGE_REPLACE };
+
+/**
+ * struct change - a write of a range, or a replacement of the whole file
+ * @kind: which of them
+ * @slot: the number of the incoming file with the data
+ * @offset: where a write begins
+ * @size: bytes of data
+ */
+struct change {
+	enum change_kind kind;
+	unsigned int slot;
+	uint64_t offset;
+	uint64_t size;
+};
+
+/* An incoming file with the descriptor @fd, which has the first @done bytes of @change. */
+struct incoming {
+	struct change change;
+	int fd;
+	uint64_t done;
+};
+
+/**
+ * struct copy - an open copy
+ * @cmd: the command, whose arguments are the name of the shared file and the path
+ * @path: the path of the copy
+ * @mode: its permissions
+ * @parent: the directory that contains the copy
+ * @dir: the directory PATH.gsock
+ * @record: the record, which this process has locked
+ * @fd: the copy, or -1 while it is blank
+ * @serial: counts the updates of the record, which has the remaining fields
+ * @id: see struct replica
+ * @history: includes @pending
+ * @cohort: the copies of the last view in which this one was current
+ * @pending: the change that is being applied, if any
+ * @size: the size of the copy in bytes, before @pending
+ * @mtime: its time of modification in nanoseconds, to detect changes by other programs
+ */
+struct copy {
+	struct cmd *cmd;
+	const char *path;
+	mode_t mode;
+	int parent;
+	int dir;
+	int record;
+	int fd;
+	uint64_t serial;
+	uint64_t id;
+	struct history history;
+	struct cohort cohort;
+	struct change pending;
+	uint64_t size;
+	uint64_t mtime;
+};
+
+/* Write all @len bytes at @offset. Return 0, or -1 with errno. */
+int write_at(int fd, const void *data, size_t len, uint64_t offset);
+/* Return the time of modification in nanoseconds. */
+uint64_t mtime_of(const struct stat *st);
+
+/* Lock and load the copy at @path, or prepare a blank one, and finish a pending change. */
+void copy_open(struct copy *copy, struct cmd *cmd, const char *path,
+	       mode_t mode);
+/* Make the history and the cohort durable. */
+void copy_save(struct copy *copy);
+/* Apply and close the synchronized file @in. The history must already include its change. */
+void copy_apply(struct copy *copy, struct incoming *in);
+/* End the process if @ret is negative, with errno and the failed @action. Return @ret. */
+long copy_check(const struct copy *copy, long ret, const char *action);
+/* Read exactly @len bytes at @offset of @fd, which is the copy or an incoming file. */
+void copy_read(const struct copy *copy, int fd, void *data, size_t len,
+	       uint64_t offset);
+
+/* Create the file for @in->change, and reserve its space. Discard it even after a failure. */
+int incoming_open(const struct copy *copy, struct incoming *in);
+/* Append data. -EMSGSIZE: it exceeds the size of the change. */
+int incoming_append(struct incoming *in, const void *data, size_t len);
+/* Make the file durable. -ENODATA: it is incomplete. */
+int incoming_sync(const struct copy *copy, struct incoming *in);
+/* Close and delete the file. */
+void incoming_discard(const struct copy *copy, struct incoming *in);
+
+#endif /* GSOCK_CMD_FILE_COPY_H */

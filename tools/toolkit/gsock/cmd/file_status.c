@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: GPL-2.0
+/*
+ * Write and read the status file of a copy.
+ *
+ * A copy is current while its server holds a lock on the status file, and its lease has not
+ * expired. The lock reveals at once that the server has ended, and the lease that it is
+ * stopped. A thread renews the lease, because a server that waits for its disk is still
+ * current: no writer gets its acknowledgement meanwhile.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include "file.h"
+#include "file_status.h"
+
+#define LEASE_MS 1000
+#define WATCH_INTERVAL_MS 100
+#define NS_PER_MS 1000000
+
+static struct file_status *status;
+static struct gsock_loop *loop;
+static sigset_t suspend_signal;
+static int status_fd;
+
+/* ---- the server ---- */
+
+void status_set_current(bool current)
+{
+	status->current_until = current ? kit_now(loop) + LEASE_MS : 0;
+}
+
+static void *renew_lease(void *unused)
+{
+	const struct timespec period = { 0, FILE_HEARTBEAT_MS * NS_PER_MS };
+
+	for (;;) {
+		uint64_t lease = status->current_until;
+		uint64_t renewed = kit_now(loop) + LEASE_MS;
+
+		/*
+		 * The new lease counts from before the wait, so it cannot cover a suspension
+		 * whose signal is pending. The exchange does not undo a revocation.
+		 */
+		if (sigtimedwait(&suspend_signal, NULL, &period) > 0)
+			status_set_current(false);
+		else if (errno == EAGAIN && lease)
+			atomic_compare_exchange_strong(&status->current_until,
+						       &lease, renewed);
+	}
+	return NULL;
+}
+
+static void end_change(const struct copy *copy, bool replaced)
+{
+	status->version = history_head(&copy->history).last;
+	status->size = copy->size;
+	if (replaced)
+		status->replaced++;
+	status->sequence++;
+
+	/* A store into a mapping raises no event of inotify(7). */
+	futimens(status_fd, NULL);
+}
+
+void status_apply(struct copy *copy, struct incoming *in)
+{
+	status->sequence |= 1;
+	copy_apply(copy, in);
+	end_change(copy, in->change.kind == CHANGE_REPLACE);
+}
+
+struct file_status *status_open(const struct copy *copy)
+{
+	/* No reader can prevent a read lock, since a write lock needs write permission. */
+	struct flock lock = { .l_type = F_RDLCK };
+	const char *action = "open its status file";
+	pthread_t thread;
+
+	loop = copy->cmd->loop;
+	status_fd = openat(copy->dir, "status",
+			   O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	copy_check(copy, status_fd, action);
+	copy_check(copy, fchmod(status_fd, copy->mode), action);
+	errno = posix_fallocate(status_fd, 0, sizeof(*status));
+	copy_check(copy, -errno, action);
+	status = mmap(NULL, sizeof(*status), PROT_READ | PROT_WRITE, MAP_SHARED,
+		      status_fd, 0);
+	if (status == MAP_FAILED)
+		copy_check(copy, -1, action);
+
+	/* The lock must not revive the lease of an earlier server. */
+	status_set_current(false);
+	status->total = 0;
+	status->sequence |= 1;
+	end_change(copy, true);
+	copy_check(copy, fcntl(status_fd, F_OFD_SETLK, &lock), action);
+
+	sigemptyset(&suspend_signal);
+	sigaddset(&suspend_signal, FILE_SUSPEND_SIGNAL);
+	pthread_sigmask(SIG_BLOCK, &suspend_signal, NULL);
+	errno = pthread_create(&thread, NULL, renew_lease, NULL);
+	copy_check(copy, -errno, "start a thread");
+	return status;
+}
+
+/* ---- gsock file status ---- */
+
+/* Read the status file at @path. Return 0, or -errno. Set @stale to the reason, or NULL. */
+static int read_status(struct cmd *cmd, const char *path,
+		       struct file_status *seen, const char **stale)
+{
+	struct flock lock = { .l_type = F_WRLCK };
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	int err = 0;
+
+	if (fd < 0)
+		return -errno;
+	memset(seen, 0, sizeof(*seen));
+	if (fcntl(fd, F_OFD_GETLK, &lock) || read(fd, seen, sizeof(*seen)) < 0)
+		err = -errno;
+	close(fd);
+	seen->detail[sizeof(seen->detail) - 1] = '\0';
+
+	*stale = NULL;
+	if (lock.l_type == F_UNLCK) {
+		*stale = "its server is not running";
+		seen->total = 0;
+	} else if (!seen->current_until) {
+		*stale = *seen->detail ? seen->detail : "catching up";
+	} else if (seen->current_until <= kit_now(cmd->loop)) {
+		*stale = "its server does not respond";
+	}
+	return err;
+}
+
+/* Return the status as a line without its end, which the caller frees. */
+static char *format_status(const struct cmd *cmd,
+			   const struct file_status *seen, const char *stale)
+{
+	char text[2 * KIT_ERROR_MAX], progress[FILE_PROGRESS_SIZE];
+	struct json_object *obj;
+	char *line;
+	int len;
+
+	if (cmd->json) {
+		obj = json_object_new_object();
+		json_add_bool(obj, "current", !stale);
+		json_add_num(obj, "version", seen->version);
+		json_add_num(obj, "size", seen->size);
+		if (stale)
+			json_add_text(obj, "reason", stale);
+		if (seen->total) {
+			json_add_num(obj, "received", seen->done);
+			json_add_num(obj, "total", seen->total);
+		}
+		line = strdup(json_object_to_json_string_ext(
+			obj, JSON_C_TO_STRING_PLAIN));
+		json_object_put(obj);
+		return check_alloc(line);
+	}
+
+	len = sprintf(text, "%s: version %" PRIu64 ", %" PRIu64 " bytes",
+		      stale ? "stale" : "current", (uint64_t)seen->version,
+		      (uint64_t)seen->size);
+	if (stale)
+		len += sprintf(text + len, "; %s", stale);
+	if (seen->total)
+		sprintf(text + len, "; received %s",
+			file_progress(seen->done, seen->total, progress));
+	return safe_copy(text);
+}
+
+int file_status(struct cmd *cmd)
+{
+	char *path = file_beside(cmd->argv[0], "/status");
+	char *line, *printed = NULL;
+	struct file_status seen;
+	const char *stale = NULL;
+	int err;
+
+	for (;;) {
+		err = read_status(cmd, path, &seen, &stale);
+		if (err == -ENOENT)
+			return cmd_error(cmd, EXIT_REFUSED,
+					 "%s is no copy of a shared file; name "
+					 "the PATH of 'gsock file serve'",
+					 cmd->argv[0]);
+		if (err)
+			return cmd_error(cmd, EXIT_REFUSED, "%s: %s", path,
+					 strerror(-err));
+
+		line = format_status(cmd, &seen, stale);
+		if (!printed || strcmp(line, printed))
+			puts(line);
+		free(printed);
+		printed = line;
+
+		if (!cmd_opt(cmd, "watch") || fflush(stdout))
+			return stale ? FILE_EXIT_STALE : EXIT_OK;
+		cmd_step(cmd, WATCH_INTERVAL_MS);
+	}
+}
