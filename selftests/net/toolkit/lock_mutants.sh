@@ -11,6 +11,7 @@ mutants=/root/lock-mutants
 declare -A scripts=(
 	[lock]=test_kit_lock.sh [service]=test_kit_service.sh
 	[job]=test_kit_job.sh [failover]=test_kit_failover.sh
+	[file]=test_kit_file.sh
 )
 
 # run REGEX [DIRECTORY]: run these checks with the gsock in DIRECTORY.

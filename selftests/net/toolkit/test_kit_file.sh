@@ -1,0 +1,232 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0
+# gsock file: the copies stay equal, or are known to be stale, through crashes, partitions and
+# restarts. Each check has a shared file of its own, whose copy on node N is NAME.N/copy.
+# check: VMFILES=tools/packaging
+set -u
+# shellcheck source=selftests/net/lib.sh
+. "$(dirname "$0")/../lib.sh"
+chmod 755 "$tmp" && cd "$tmp" || exit
+explain() { tail -n 8 ./*.out; }
+
+# ONLY=REGEX selects checks by their functions; see lock_mutants.txt.
+try() {
+	[[ $2 =~ ${ONLY-} ]] || return 0
+	name=$2
+	mkdir "$name".{1,2,3}
+	check "$@"
+	kill_bg "${!pid[@]}"
+	rm -rf ./*.out "$name".{1,2,3}
+}
+
+# file NODE VERB ARGUMENT...: run a verb on the shared file.
+file() { on "$1" timeout $((60 * scale)) gsock file "$2" "$name" "${@:3}"; }
+# start NAME NODE COMMAND...: run a command in the background.
+start() { launch "$1" "$1.out" /bin/nsenter "-n/run/netns/n$2" "${@:3}"; }
+# serve NODE...: start servers, through the command in the array $wrapper.
+wrapper=()
+serve() {
+	local i
+	for i; do start "s$i" "$i" "${wrapper[@]}" gsock file serve "$name" "$name.$i/copy" || return; done
+}
+status() { gsock file status "$name.$1/copy"; }
+# reports PATTERN NODE...: wait until the status of each copy matches.
+reports() {
+	local i
+	for i in "${@:2}"; do wait_for 30 shows "$1" status "$i" || { status "$i"; return 1; }; done
+}
+# has FILE NODE...: succeed if these copies are current, and equal to FILE.
+has() {
+	local i
+	for i in "${@:2}"; do reports ^current "$i" && cmp "$1" "$name.$i/copy" || return; done
+}
+# share FILE NODE...: create the shared file with version 2, and serve it on these nodes.
+share() {
+	serve "${@:2}" && reports 'gsock file init' "${@:2}" && file "$2" init &&
+		file "$2" put "$1" && has "$@"
+}
+ended_with() { wait_for 60 exited "$2" && exits "$1" wait "${pid[$2]}" && unset "pid[$2]"; }
+reader_sees() { wait_for 10 shows "^$1\$" tail -n 1 reader.out; }
+no_incoming() { ! ls "$name".?/copy.gsock/incoming.*; }
+
+# The files a to d have 1 MiB of their letter.
+for letter in a b c d; do
+	printf "$letter%.0s" {1..1024} >$letter
+	for _ in 1 2 3 4 5; do cat $letter $letter $letter $letter >next && mv next $letter; done
+done
+head -c 3000001 /dev/urandom >large
+
+# hold_put FILE: begin a replacement on node 1, and stop its writer halfway.
+hold_put() {
+	local status=0
+	tc -n n1 qdisc add dev eth0 root tbf rate 8mbit burst 32k latency 20ms || return
+	start writer 1 gsock file put --progress "$name" "$1"
+	reports 'received' 2 && wait_for 10 grep -q 'sent .* of 2.9 MiB' writer.out &&
+		kill -STOP "${pid[writer]}" || status=1
+	tc -n n1 qdisc del dev eth0 root
+	return "$status"
+}
+
+check 'the cluster forms' nodes_up 3 || finish
+
+basics() {
+	share a 1 2 && start reader 2 file_reader "$name.2/copy" && reader_sees 'current 2 a' &&
+		start watch 2 gsock file status -w -j "$name.2/copy" &&
+		gives 0 '^version 3$' file 3 write 0 b && cmp b "$name.2/copy" && reader_sees 'current 3 b' &&
+		file 3 put - <c && reader_sees 'current 4 c' && no grep mixed reader.out &&
+		wait_for 5 grep '"current":true,"version":4,' watch.out && tail -n 1 watch.out | json_check &&
+		file 1 put large && printf xyz | file 2 write 1M - &&
+		{ head -c 1048576 large && printf xyz && tail -c +1048580 large; } >expected &&
+		serve 3 && has expected 1 2 3 && no_incoming
+}
+try 'writes and replacements reach a mapping, a watcher and a joiner' basics
+
+bad_input() {
+	says 1 'no members' file 1 put a && echo mine >"$name.3/copy" &&
+		says 5 'exists, and is no copy' file 3 serve "$name.3/copy" && grep -x mine "$name.3/copy" &&
+		share a 1 2 && says 1 'exists already' file 1 init && says 1 'is current' file 1 force &&
+		says 1 'beyond the file' file 1 write 1 b && says 2 offset file 1 write x b &&
+		says 1 'No such file' file 1 put missing && says 2 name on 1 gsock file put x/y a &&
+		says 1 'has a server already' file 1 serve "$name.1/copy" && has a 1 2 &&
+		kill_bg s2 && says 5 'another name' on 2 timeout 60 gsock file serve other "$name.2/copy" &&
+		cp b "$name.2/copy" && says 5 'changed by another program' file 2 serve "$name.2/copy"
+}
+try 'bad input is refused, and no foreign file is overwritten or served' bad_input
+
+other_user() {
+	local user=(/bin/nsenter -n/run/netns/n2 -S 1000 -G 1000)
+	share a 1 2 && chown 1000 "$name.3" && says 1 denied "${user[@]}" cat "$name.2/copy" &&
+		says 1 denied "${user[@]}" gsock file put "$name" b &&
+		says 1 denied "${user[@]}" gsock file serve "$name" "$name.3/copy" &&
+		says 5 'another user' file 3 serve "$name.3/copy" && kill_bg s2 &&
+		start s2 2 gsock file serve --readers all "$name" "$name.2/copy" && has a 2 &&
+		"${user[@]}" cmp a "$name.2/copy" && "${user[@]}" gsock file status "$name.2/copy" &&
+		no "${user[@]}" cp b "$name.2/copy"
+}
+try 'another user can neither write nor join, and reads only with --readers' other_user
+
+squatter() {
+	local user=(/bin/nsenter -n/run/netns/n1 -S 1000 -G 1000) rule
+	rule=$(sed -n "s/%i/$name/; s/user gsock/user 999/; s/^ExecStartPre=+gsockctl //p" \
+		/root/packaging/gsock-file@.service)
+	# shellcheck disable=SC2086
+	chown 1000 "$name.3" && ctl 1 $rule &&
+		says 1 denied timeout 10 "${user[@]}" gsock file serve "$name" "$name.3/copy" && share a 1
+}
+try 'the rule of the unit reserves the name before the group exists' squatter
+
+crash() {
+	share a 1 2 3 && start reader 3 file_reader "$name.3/copy" && reader_sees 'current 2 a' &&
+		kill -STOP "${pid[s3]}" && reports 'does not respond' 3 && reader_sees 'stale 2 a' &&
+		start writer 1 gsock file put "$name" b && wait_for 10 grep 'waiting for n3;' writer.out &&
+		kill -CONT "${pid[s3]}" && ended_with 0 writer && reader_sees 'current 3 b' &&
+		kill_bg s3 && says 3 '^stale: version 3.*not running' status 3 &&
+		file 1 write 0 c && reader_sees 'stale 3 b' &&
+		serve 3 && reader_sees 'current 4 c' && no grep mixed reader.out
+}
+try 'the copy of a stopped or killed server is stale, and catches up' crash
+
+# Node 3 is busy with its disk when it is cut off, so its server reads no event.
+partition() {
+	local status=0
+	share a 1 2 && wrapper=(slow_sync "$tmp/delay") && serve 3 && wrapper=() && has a 3 || return
+	echo $((6000 * scale)) >delay
+	start writer 1 gsock file write "$name" 0 b
+	wait_for 10 grep 'waiting for n3;' writer.out && says 0 '^current: version 2' status 3 &&
+		link_cut 3 && ended_with 0 writer && says 3 '^stale: version 2' status 3 || status=1
+	rm delay
+	reports 'no quorum' 3 && start lone 3 gsock file put "$name" d &&
+		wait_for 10 grep 'waiting for a quorum' lone.out && kill_bg lone || status=1
+	link_heal 3
+	wait_for 40 all_in_view 3 1 2 3 && has b 1 2 3 && return "$status"
+}
+try 'a copy that is cut off is stale before a write succeeds without it' partition
+
+restart() {
+	share a 1 2 3 && kill_bg s1 && file 2 put b && kill_bg s2 && file 3 write 0 c && kill_bg s3 &&
+		serve 1 && reports '^stale.*waiting for n2, n3,' 1 &&
+		serve 2 && reports '^stale.*waiting for n3,' 2 && reports 'on n2 takes precedence' 1 &&
+		says 1 'n2 takes precedence' file 1 force && cmp a "$name.1/copy" &&
+		serve 3 && has c 1 2 3 &&
+		kill_bg s1 s2 && file 3 put d && kill_bg s3 && serve 3 && has d 3
+}
+try 'after a restart of all servers, older copies wait for the last to fail' restart
+
+# No server of the majority has the file, and the only current one is cut off.
+cut_off_alone() {
+	local status=0
+	share a 1 3 && kill_bg s1 && file 3 put b && link_cut 3 && wait_for 20 all_in_view 2 1 2 &&
+		serve 2 && reports 'no server has the file' 2 &&
+		serve 1 && reports '^stale.*waiting for n3,' 1 || status=1
+	link_heal 3
+	wait_for 40 all_in_view 3 1 2 3 && has b 1 2 3 && return "$status"
+}
+try 'the majority waits for the only current copy, which is cut off' cut_off_alone
+
+divergence() {
+	share a 1 2 && kill_bg s1 && file 2 put b && kill_bg s2 &&
+		serve 1 && reports 'waiting for n2,' 1 && file 1 force &&
+		file 1 put c && file 1 put d && serve 2 && ended_with 5 s2 && grep diverged s2.out &&
+		cmp b "$name.2/copy" && says 3 ^stale status 2 &&
+		mv "$name.2" saved && mkdir "$name.2" && serve 2 && has d 1 2
+}
+try 'a copy with a write that a forced restart has lost is not overwritten' divergence
+
+# The limit on the size of its files ends the only server in the middle of the range.
+torn_write() {
+	cat a a >before && cat a b >after && share before 1 && kill_bg s1 &&
+		wrapper=(bash -c 'ulimit -f 1536 && exec "$@"' -) && serve 1 && wrapper=() &&
+		has before 1 && says 4 'may or may not' file 2 write 1M b && ended_with 1 s1 &&
+		no cmp before "$name.1/copy" && no cmp after "$name.1/copy" && says 3 ^stale status 1 &&
+		serve 1 2 && has after 1 2
+}
+try 'a half-written copy is stale, and is completed at the next start' torn_write
+
+torn_transfer() {
+	local status=0
+	share a 1 2 && kill_bg s2 && file 1 put large &&
+		tc -n n1 qdisc add dev eth0 root tbf rate 8mbit burst 32k latency 20ms || return
+	serve 2 && reports '^stale: version 2.*fetching version 3; received' 2 && kill_bg s1 &&
+		reports 'waiting for n1,' 2 && cmp a "$name.2/copy" && no_incoming || status=1
+	tc -n n1 qdisc del dev eth0 root
+	serve 1 && has large 1 2 && return "$status"
+}
+try 'a transfer whose donor crashes leaves the former copy' torn_transfer
+
+full_disk() {
+	local status=0
+	mount -t tmpfs -o size=3m tmpfs "$name.3" || return
+	share a 1 2 3 && says 1 'n3: No space left on device; nothing has changed' file 1 put large &&
+		has a 1 2 3 && wait_for 5 no_incoming && file 1 put b && has b 1 2 3 || status=1
+	kill_bg s3
+	umount "$name.3" && return "$status"
+}
+try 'a full disk on one host leaves the former version on all' full_disk
+
+killed_writer() {
+	share a 1 2 && hold_put large && kill_bg writer && wait_for 10 no_incoming && has a 1 2 &&
+		says 0 '^current: version 2, 1048576 bytes$' status 2
+}
+try 'so does a killed writer' killed_writer
+
+concurrent() {
+	share a 1 2 && hold_put large && file 2 put b && file 3 write 0 c && has c 1 2 &&
+		serve 3 && has c 3 && kill -CONT "${pid[writer]}" && ended_with 0 writer &&
+		grep 'starting again' writer.out && grep -x 'version 5' writer.out && has large 1 2 3
+}
+try 'a replacement, a write and a join overtake a replacement, which then succeeds' concurrent
+
+# The join comes between the votes and the commit.
+late_join() {
+	share a 2 && wrapper=(slow_sync "$tmp/delay") && serve 1 && wrapper=() && has a 1 &&
+		echo $((3000 * scale)) >delay && start writer 2 gsock file put "$name" b &&
+		wait_for 10 grep 'waiting for n1;' writer.out && kill -STOP "${pid[writer]}" && rm delay &&
+		serve 3 && has a 3 && kill -CONT "${pid[writer]}" && ended_with 0 writer &&
+		cmp b "$name.3/copy" && grep -x 'version 3' writer.out && has b 1 2 3 &&
+		[ "$(grep -c joining s3.out)" = 1 ]
+}
+try 'a join before the commit makes the writer start again' late_join
+
+cd /
+nodes_down
+finish
