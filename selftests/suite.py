@@ -666,6 +666,8 @@ def driver_tests():
         driver(f'{MAIN}/clone', 'selftests/vm/clone.py', 'clone_guest.sh', COUNTED, (MAIN,)),
         driver('kit/power', 'selftests/vm/power.sh', 'power_guest.sh', COUNTED, (MAIN,),
                limit=3700),
+        driver('kit/power-file', 'selftests/vm/power_file.sh', 'power_file_guest.sh', COUNTED,
+               (MAIN,), limit=3700),
         driver('vm/watchdog', 'selftests/vm/test_watchdog.sh', '', PARALLEL),
         guest(MAIN, 'static-keys', 'bash /root/static_keys.sh',
               {**PARALLEL, 'VMFILES': 'selftests/vm/static_keys.sh'}),
