@@ -293,22 +293,6 @@ static bool gpe_props_match(const struct gpe_props *requested,
 	return true;
 }
 
-/*
- * Return true if the join @req may enter a group with @have although it has not
- * requested all of these properties. Members by rule need not trust each other, and
- * any of them may have created the group. With a weak order it would make the others
- * diverge, and with a short slow_ms it would have them evicted. A hostile choice of
- * any other property makes calls fail or wait, and so does no silent harm.
- */
-static bool gpe_join_accepts_policy(const struct gpe_request *req,
-				    const struct gpe_props *have)
-{
-	if (req->op != GPE_OP_JOIN || req->cred.grant != GPE_ROLE_MEMBER)
-		return true;
-	return gpe_props_level(&req->props) == gpe_props_level(have) &&
-	       req->props.slow_ms == have->slow_ms;
-}
-
 static u32 gpe_request_uid(const struct gpe_request *req)
 {
 	const struct gpe_w_ident *w = (const void *)req->ident;
@@ -428,8 +412,6 @@ static int gpe_join_check(const struct gpe_node *node,
 		return -EADDRINUSE;
 
 	if (!gpe_props_match(&req->props, &grp->props))
-		return -EPROTOTYPE;
-	if (!gpe_join_accepts_policy(req, &grp->props))
 		return -EPROTOTYPE;
 	if (gpe_request_lacks_room(req, grp))
 		return client ? -EUSERS : -ENOSPC;

@@ -358,22 +358,6 @@ TEST(only_an_owner_by_rule_evicts)
 	EXPECT_EQ(0, polled(owner, POLLRDHUP) | polled(second, POLLRDHUP));
 }
 
-TEST(a_member_by_rule_imposes_no_slow_ms)
-{
-	struct group_props impatient = { .msg_max = 64, .slow_ms = 1 };
-	int fd;
-
-	ASSERT_EQ(0, reserve(1, "policy", GSOCK_ROLE_MEMBER, MALLORY));
-	ASSERT_EQ(0, reserve(2, "policy", GSOCK_ROLE_MEMBER, APP));
-	become(1, MALLORY);
-	fd = make(0, 0);
-	ASSERT_EQ(0, gsock_set_props(fd, &impatient, sizeof(impatient)));
-	ASSERT_LE(0, join_by(fd, "policy"));
-
-	become(2, APP);
-	EXPECT_EQ(-EPROTOTYPE, member("policy"));
-}
-
 TEST(withdrawn_access_ends_at_once)
 {
 	struct linger linger = { 1, 1 };

@@ -107,35 +107,6 @@ static void gpe_join_check__only_a_trusted_owner(void **state)
 	u_free(net);
 }
 
-/* Return the outcome of a join of @name on node 2, with @cred and @props. */
-static int join_with(struct u_net *net, const char *name, struct gpe_cred cred,
-		     const struct gpe_props *props)
-{
-	struct u_sock *s;
-
-	net->cred = cred;
-	assert_int_equal(u_try_join(net, 2, name, props, 0, &s), 0);
-	return outcome(net, s);
-}
-
-static void gpe_join_accepts_policy__only_what_was_requested(void **state)
-{
-	const struct gpe_props impatient = { .slow_ms = 1 }, unordered = { .order = GPE_FIFO };
-	struct u_net *net = u_cluster(3);
-
-	(void)state;
-	assert_int_equal(join_with(net, "g", member_by_rule, &impatient), 0);
-	assert_int_equal(join_with(net, "g", member_by_rule, NULL), -EPROTOTYPE);
-	assert_int_equal(outcome(net, u_connect(net, 1, "g")), 0);
-	assert_int_equal(join_with(net, "g", member_by_rule, &impatient), 0);
-	assert_int_equal(join_with(net, "g", under_rule, NULL), 0);
-
-	assert_int_equal(join_with(net, "h", member_by_rule, &unordered), 0);
-	assert_int_equal(join_with(net, "h", member_by_rule, NULL), -EPROTOTYPE);
-	assert_int_equal(join_with(net, "h", member_by_rule, &unordered), 0);
-	u_free(net);
-}
-
 static void gpe_local_check_role__narrower_mode(void **state)
 {
 	struct u_net *net = u_cluster(3);
@@ -333,7 +304,6 @@ int main(void)
 		cmocka_unit_test(gpe_role__table),
 		cmocka_unit_test(gpe_may_change__a_member_by_rule_only_adopts),
 		cmocka_unit_test(gpe_join_check__only_a_trusted_owner),
-		cmocka_unit_test(gpe_join_accepts_policy__only_what_was_requested),
 		cmocka_unit_test(gpe_local_check_role__narrower_mode),
 		cmocka_unit_test(gpe_local_joined__grant_lowered_meanwhile),
 		cmocka_unit_test(gpe_local_adopts__nobody_is_evicted),
