@@ -6,7 +6,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -430,9 +429,6 @@ static int run_change(struct cmd *cmd, struct change change, const char *path)
 	unsigned int attempts = 1;
 	struct source source;
 	struct client c;
-
-	/* The backlog copies one chunk after another, which would fragment the heap. */
-	mallopt(M_MMAP_THRESHOLD, FILE_CHUNK);
 
 	check_name(cmd);
 	open_source(cmd, path, &source);
