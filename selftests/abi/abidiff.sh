@@ -139,7 +139,8 @@ no_tail_padding() {
 		sed -n 's/^struct \(.*\) {$/\1/p')
 	[ -n "$tags" ] || return
 
-	include "${headers[@]}" >"$tmp/padding.c"
+	# The experimental headers have no record, but may have such structures too.
+	include "${headers[@]}" gsock/vote.h >"$tmp/padding.c"
 	for tag in $tags; do
 		# A field is "TYPE NAME;" or "TYPE (*NAME)(...);".
 		last=$(cat "$tmp"/include/{.,gsock}/*.h | sed -n "/^struct $tag {/,/^};/p" |
