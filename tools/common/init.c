@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
-/* Give process 1 the default actions of signals; see init.h. */
+/* The first steps of a command; see init.h. */
+#include <fcntl.h>
 #include <signal.h>
 #include <stddef.h>
 #include <unistd.h>
@@ -23,4 +24,18 @@ void end_on_signals_as_init(void)
 	for (sig = fatal; *sig; sig++)
 		if (signal(*sig, exit_on_signal) == SIG_IGN)
 			signal(*sig, SIG_IGN);
+}
+
+bool reserve_standard_streams(void)
+{
+	int fd;
+
+	for (fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
+		int direction = fd == STDIN_FILENO ? O_WRONLY : O_RDONLY;
+
+		if (fcntl(fd, F_GETFD) < 0 &&
+		    open("/dev/null", direction | O_CLOEXEC) < 0)
+			return false;
+	}
+	return true;
 }

@@ -216,6 +216,8 @@ int main(int argc, char **argv)
 	if (!argc)
 		return EXIT_USAGE;
 	end_on_signals_as_init();
+	if (!reserve_standard_streams())
+		return EXIT_REFUSED;
 
 	cmdline_parse(&line, &gsockctl, argc - 1, argv + 1);
 	cmd = (struct cmd){

@@ -185,6 +185,15 @@ check 'it creates no group' gives 1 "no group 'none'" ask 1 'x\n' none -c
 too_long() { head -c 1100000 /dev/zero | ctl 1 cat pool -c; }
 check 'it names a line that is too long' gives 1 'longer than.*line 1 and later ones are not' too_long
 
+# The socket must not take the place of a closed stream.
+output_closed() {
+	gives 1 'standard output' on 1 sh -c 'echo a | timeout 20 gsockctl cat pool -q >&-' &&
+		ask 1 'end\n' pool -c && logs pool1 ': end$' && no grep idle "$tmp/pool1.log"
+}
+check 'without standard output, nothing is printed into the group' output_closed
+check 'a closed standard input is an error' \
+	gives 1 'Bad file' on 1 sh -c 'exec timeout 10 gsockctl cat pool -c <&-'
+
 check 'a query prints each reply' gives 0 "^($idle){3}\$" ask 1 'load\n' pool -q
 check 'each line is a query' gives 0 "^($idle){6}\$" ask 1 'a\nb' pool -q
 check '--first collects fewer' gives 0 "^($idle){2}\$" ask 1 'a\nb\n' pool -q --first 1

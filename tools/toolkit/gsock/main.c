@@ -6,7 +6,6 @@
  * cmd/, whose NOUN() places it in the linker section between __start_nouns and
  * __stop_nouns.
  */
-#include <fcntl.h>
 #include <pwd.h>
 #include <sqlite3.h>
 #include <stdio.h>
@@ -294,24 +293,6 @@ static int run(struct cmd *cmd, const struct cmdline *line)
 	if (status)
 		return status;
 	return cmd->verb->run(cmd);
-}
-
-/*
- * A socket must not take the place of a closed standard stream. Open /dev/null there,
- * in the wrong direction, so that using the stream still fails.
- */
-static bool reserve_standard_streams(void)
-{
-	int fd;
-
-	for (fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++) {
-		int direction = fd == STDIN_FILENO ? O_WRONLY : O_RDONLY;
-
-		if (fcntl(fd, F_GETFD) < 0 &&
-		    open("/dev/null", direction | O_CLOEXEC) < 0)
-			return false;
-	}
-	return true;
 }
 
 int main(int argc, char **argv)
