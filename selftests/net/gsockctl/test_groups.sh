@@ -157,6 +157,8 @@ check 'cat names the rule that its host lacks' \
 	gives 1 "$lacks" as 2 1002 gsockctl cat lock:job </dev/null
 check 'so does a client' gives 1 "$lacks" as 2 1002 gsockctl cat -q lock:job </dev/null
 check 'and group show' gives 1 "$lacks" as 2 1002 gsockctl group show lock:job
+check 'and group set' gives 1 "$lacks" as 2 1002 gsockctl group set lock:job mode 666
+check 'and perf' gives 1 "$lacks" as 2 1002 gsockctl perf server lock:job
 check 'and gsock' gives 71 "$lacks" as 2 1002 gsock lock job -- true
 check "a rule of this host is not called missing" \
 	gives 1 'rule of this host gives this user no role' as 1 1003 gsockctl cat lock:job </dev/null

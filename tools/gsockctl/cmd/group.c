@@ -241,8 +241,7 @@ static int report_change(const struct cmd *cmd, const char *name, int ret,
 		usage_error(cmd, "there is no group '%s'", name);
 		break;
 	case -EACCES:
-		usage_error(cmd, "this user may not change '%s'", name);
-		break;
+		return access_error(cmd, name);
 	case -EADDRINUSE:
 	case -EPERM:
 		usage_error(cmd, "'%s'%s", name, denied);

@@ -34,10 +34,9 @@ int session_error(const struct session *s, int err)
 			       "another group",
 			       group);
 	case -EACCES:
-		return refusal(s->cmd,
-			       "this user may not join the group '%s': run all "
-			       "sides as one user, or see gsockctl access show",
-			       group);
+		access_error(s->cmd, group);
+		return refusal(s->cmd, "run all sides as one user, or under an "
+				       "access rule on each host");
 	case -EADDRINUSE:
 		return refusal(
 			s->cmd,
