@@ -700,6 +700,19 @@ def test_errors_say_why_the_socket_has_ended():
                 assert "last member" in raises(ConnectionResetError, call, b"")
 
 
+def test_refusal_names_its_cause():
+    if not os.path.exists("/gsock-test-guest"):
+        return  # The sandbox has only one user.
+
+    with gsock.join("py-private"):
+        os.seteuid(1002)
+        try:
+            for enter in (gsock.join, gsock.connect):
+                assert "private to another user" in raises(PermissionError, enter, "py-private")
+        finally:
+            os.seteuid(0)
+
+
 def test_call_without_other_members_has_no_reply():
     with gsock.join("py-alone") as group:
         for anycast in (False, True):

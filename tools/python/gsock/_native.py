@@ -297,6 +297,9 @@ fwrite = _libc("fwrite", c_size_t, c_void_p, c_size_t, c_size_t, c_void_p)
 
 open_socket = _function("open", c_int, c_int)
 denial = _function("denial", c_char_p)
+ctx_new = _function("ctx_new", c_int, POINTER(c_void_p))
+ctx_free = _function("ctx_free", None, c_void_p)
+group_denial = _function("group_denial", c_char_p, c_void_p, c_char_p)
 join = _function("join", c_int, c_int, c_char_p)
 connect = _function("connect", c_int, c_int, c_char_p)
 join_wait = _function("join_wait", c_int, c_int, c_int)
@@ -386,6 +389,17 @@ def error(name: str, code: int, text: Optional[str] = None) -> OSError:
     return OSError(code, text or _TEXTS.get(code) or os.strerror(code), name)
 
 
+def _why_denied(name: str) -> Optional[str]:
+    """Return why this process may not enter the group, such as a missing access rule."""
+    ctx = c_void_p()
+    if ctx_new(ctypes.byref(ctx)):
+        return None
+    try:
+        return group_denial(ctx, name.encode()).decode()
+    finally:
+        ctx_free(ctx)
+
+
 def call(name: str, function: Any, *args: Any) -> int:
     """Call a function for the group of this name, and raise OSError on failure.
 
@@ -397,6 +411,8 @@ def call(name: str, function: Any, *args: Any) -> int:
         ret = function(*args)
     if ret < 0 and function is open_socket:
         raise error(name, -ret, (denial() or b"").decode())
+    if ret == -errno.EACCES and function in (join, connect, join_wait):
+        raise error(name, -ret, _why_denied(name))
     if ret < 0:
         raise error(name, -ret, _TEXTS.get((function.__name__, -ret)))
     return ret
