@@ -92,9 +92,10 @@ kill_bg squatter cache
 
 # ---- locks and stores ----
 
-# hold NAME NODE LOCK: a holder that ignores SIGTERM, and writes its name until it is killed.
+# hold NAME NODE LOCK [OPTION...]: a holder that ignores SIGTERM, and writes its name until it
+# is killed. Its stop time is long enough for a successor that starts too early to overlap.
 hold() {
-	job "$1" "$2" 0 gsock lock "$3" -- sh -c \
+	job "$1" "$2" 0 gsock lock --stop-time 4s "${@:4}" "$3" -- sh -c \
 		"trap '' TERM; while :; do echo $1 >>$tmp/$3.turns; usleep 20000; done"
 }
 # turns LOCK FIRST SECOND: succeed if the second holder began after the first had stopped.
@@ -110,6 +111,14 @@ request_races() {
 		no wait "${pid[waiter]}" && hold second 2 a && turns a first second && ends_with del 0
 }
 check 'a lock that is requested during its deletion never has two holders' request_races
+kill_bg second
+
+stand_by_returns() {
+	hold first 3 c && wait_for 10 grep first "$tmp/c.turns" &&
+		hold second 2 c --stand-by && wait_for 10 group_has 1 lock:c 2 &&
+		ctl 1 group del lock:c && turns c first second
+}
+check 'a stand-by queues again, and takes over when the holder has stopped' stand_by_returns
 kill_bg second
 
 holder_is_absent() {

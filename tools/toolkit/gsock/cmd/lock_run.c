@@ -65,7 +65,7 @@
 enum turn_end {
 	TURN_COMPLETED,
 	TURN_UNHEALTHY,
-	/* With --follow, the check has failed before the job was started. */
+	/* Before the job was started, a stand-by was evicted, or its check has failed. */
 	TURN_DECLINED,
 	/* A message has been printed for these two. */
 	TURN_SETUP_FAILED,
@@ -701,6 +701,11 @@ static int hold(struct holder *holder)
 						  TURN_COMPLETED;
 }
 
+static bool stands_by(struct cmd *cmd)
+{
+	return cmd_opt(cmd, "stand-by") || cmd_opt(cmd, "follow");
+}
+
 /* Acquire the locks, use them and release them. Return an enum turn_end, or -errno. */
 static int take_turn(struct holder *holder, int timeout_ms)
 {
@@ -716,8 +721,13 @@ static int take_turn(struct holder *holder, int timeout_ms)
 		return result;
 
 	result = await_grant(holder);
-	if (!result)
+	if (!result) {
 		result = hold(holder);
+	} else if (result == -ECONNRESET && stands_by(cmd)) {
+		/* An evicted holder queues again, and must not be left without a stand-by. */
+		cmd_failed(cmd);
+		result = TURN_DECLINED;
+	}
 
 	/* A release asserts that the resource is no longer in use. */
 	if (result != TURN_RELEASE_FAILED)
@@ -740,7 +750,6 @@ int lock_run(struct cmd *cmd)
 {
 	int timeout = cmd_opt(cmd, "nonblock") ? 0 : cmd_time(cmd, "wait", -1);
 	int conflict = cmd_num(cmd, "conflict-exit-code", 0, 255, 1);
-	bool stands_by = cmd_opt(cmd, "stand-by") || cmd_opt(cmd, "follow");
 	static struct holder holder;
 	int result;
 
@@ -769,7 +778,7 @@ int lock_run(struct cmd *cmd)
 			break;
 
 		/* The locks were lost or given up. With --stand-by, queue for them again. */
-		if (!stands_by || holder.job.stopping)
+		if (!stands_by(cmd) || holder.job.stopping)
 			return EX_TEMPFAIL;
 		job_reset(&holder.job);
 		if (result == TURN_UNHEALTHY)
