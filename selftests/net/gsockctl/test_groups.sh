@@ -121,6 +121,16 @@ stand_by_returns() {
 check 'a stand-by queues again, and takes over when the holder has stopped' stand_by_returns
 kill_bg second
 
+cut_while_stopping() {
+	hold first 3 d && wait_for 10 grep first "$tmp/d.turns" &&
+		job waiter 2 0 gsock lock d -- true && wait_for 10 group_has 1 lock:d 2 &&
+		job del 1 0 gsockctl group del lock:d && wait_for 10 exited waiter && link_cut 3 &&
+		hold second 2 d && turns d first second && ends_with del 0
+}
+check 'a holder that is cut off during the deletion has its stop time too' cut_while_stopping
+kill_bg second
+check 'the partition heals' heal
+
 holder_is_absent() {
 	hold first 3 b && wait_for 10 grep first "$tmp/b.turns" &&
 		job waiter 2 0 gsock lock b -- true && wait_for 10 group_has 1 lock:b 2 &&
@@ -128,7 +138,7 @@ holder_is_absent() {
 		hold second 2 b && turns b first second
 }
 members split 0
-check 'nor if its holder is cut off' holder_is_absent
+check 'so has one that was cut off before' holder_is_absent
 kill_bg second
 check 'a node without a quorum deletes nothing' gives 1 'no quorum' ctl 3 group del split
 check 'the majority does, and warns of the absent host' \
