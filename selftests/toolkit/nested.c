@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /*
- * "lock" and "stable" in a hierarchy of groups: the rules F11 to F16. round.c has the
+ * "lock" and "stable" in a hierarchy of groups: the rules F11 to F17. round.c has the
  * checkers, which compare the processes of all groups, and know nothing of delegates.
  */
 #include <errno.h>
@@ -10,6 +10,8 @@
 
 /* Long enough for an exclusion or a rejoin, and the guard time. */
 #define CHANGE_MS (5 * SIM_DETECT_MS)
+/* Long enough for the groups of a process that has ended to end too. */
+#define LEAVE_MS 500
 #define RACKS 3
 
 /* The names of three racks, on two, three and four levels. */
@@ -101,6 +103,17 @@ static void orphan_rack(void)
 	sim_kill(m[3].proc);
 }
 
+/* Leave only rack b, in which member 5 holds the lock, and without a delegate. */
+static void vacate_parents(void)
+{
+	take_lock(5);
+	orphan_rack();
+	for (int i = 0; i < w->n; i++)
+		if (i / 3 != 1)
+			sim_kill(m[i].proc);
+	SIM_AWAIT(!sim_oldest("flow:s"), CHANGE_MS);
+}
+
 static bool waits_for_rack(const struct round_member *waiter)
 {
 	return strstr(waiter->errmsg, "waits for a delegate") &&
@@ -145,12 +158,7 @@ SIM_SCENARIO(nested, lost_parent)
 	struct round_member *new;
 
 	begin("", "lock");
-	take_lock(5);
-	orphan_rack();
-	for (int i = 0; i < w->n; i++)
-		if (i / 3 != 1)
-			sim_kill(m[i].proc);
-	SIM_AWAIT(!sim_oldest("flow:s"), CHANGE_MS);
+	vacate_parents();
 
 	new = add(racks[2], 3);
 	round_set(new, true);
@@ -295,6 +303,121 @@ SIM_SCENARIO(nested, refused)
 	}
 	round_settle();
 	SIM_CHECK(m[5].holds && m[5].grants == 1);
+}
+
+/* Rack b gets a delegate again, and has lost neither the lock nor a member. */
+static void check_undisturbed(void)
+{
+	sim_resume(m[4].proc);
+	round_settle();
+	SIM_CHECK(m[4].flow && m[5].holds && m[5].grants == 1);
+}
+
+/* F17: while the parents do not exist, their names are not free for another depth. */
+SIM_SCENARIO(nested, vacant_name)
+{
+	static const char *const names[] = { "s", "s/y", "s/d/e/f" };
+	struct round_member *new;
+
+	begin_levels(3, "", "lock");
+	vacate_parents();
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		sim_run(LEAVE_MS);
+		new = add(names[i], 3);
+		round_set(new, true);
+		SIM_AWAIT(new->state == -EPROTOTYPE, CHANGE_MS);
+		SIM_CHECK(strstr(new->errmsg, "is above flow:s:y:b"));
+	}
+	check_undisturbed();
+}
+
+/* F17: nor for another program, or a user who does not trust the racks. */
+SIM_SCENARIO(nested, vacant_stranger)
+{
+	struct gsock_flow_error error;
+	struct gsock_flow_program *stable;
+	struct round_member *new;
+
+	SIM_CHECK(!gsock_flow_compile("", "stable", &stable, &error));
+	begin_world(5, 2, "", "lock");
+	for (int i = 0; i < 3 * RACKS; i++) {
+		add(racks[i / 3], i / 3)->proc->uid = 1000;
+		SIM_AWAIT(!m[i].state, CHANGE_MS);
+	}
+	vacate_parents();
+
+	sim_run(LEAVE_MS);
+	new = add("s/d", 3);
+	new->proc->uid = 1000;
+	new->program = stable;
+	SIM_AWAIT(new->state == -EPROTOTYPE && !new->flow, CHANGE_MS);
+
+	sim_run(LEAVE_MS);
+	new = add("s/d", 3);
+	round_set(new, true);
+	SIM_AWAIT(new->state == -EPERM && !new->flow, CHANGE_MS);
+	check_undisturbed();
+}
+
+/* F17: a rack waits for a program that has taken the name of its parent, and says so. */
+SIM_SCENARIO(nested, squatter)
+{
+	struct round_member *new;
+
+	begin("", "lock");
+	vacate_parents();
+	new = add("s", 3);
+	SIM_AWAIT(sim_oldest("flow:s"), CHANGE_MS);
+	sim_pause(new->proc);
+
+	sim_resume(m[4].proc);
+	SIM_AWAIT(strstr(m[5].errmsg, "waits to join its parent"), CHANGE_MS);
+	sim_run(2000);
+	sim_kill(new->proc);
+	round_settle();
+	SIM_CHECK(m[4].flow && m[5].holds && m[5].grants == 1);
+}
+
+/* F17: a rack with another depth hangs. A parent that is newer waits, and does not fail. */
+SIM_SCENARIO(nested, hung_stranger)
+{
+	struct round_member *new;
+
+	begin_levels(2, "", "lock");
+	vacate_parents();
+	new = add("s/b/x", 3);
+	SIM_AWAIT(sim_oldest("flow:s:b:x"), CHANGE_MS);
+	sim_pause(new->proc);
+
+	sim_resume(m[4].proc);
+	SIM_AWAIT(strstr(m[5].errmsg, "flow:s:b:x"), CHANGE_MS);
+	sim_resume(new->proc);
+	round_settle();
+	SIM_CHECK(!new->flow && m[4].flow && m[5].holds && m[5].grants == 1);
+}
+
+/* F17: a flat lock that was cut off finds a hierarchy in its place when it returns. */
+SIM_SCENARIO(nested, returning_stranger)
+{
+	struct round_member *flat;
+
+	begin_world(5, 2, "", "lock");
+	flat = add("s", 4);
+	take_lock(0);
+	sim_cut(sim_node(4));
+	SIM_AWAIT(!sim_oldest("flow:s"), CHANGE_MS);
+
+	for (int i = 1; i <= 3; i++) {
+		add("s/b", 1);
+		SIM_AWAIT(!m[i].state, CHANGE_MS);
+	}
+	take_lock(3);
+	sim_pause(m[2].proc);
+	sim_kill(m[1].proc);
+	SIM_AWAIT(!sim_oldest("flow:s"), CHANGE_MS);
+
+	sim_heal(sim_node(4));
+	SIM_AWAIT(flat->state == -EPROTOTYPE, 2 * CHANGE_MS);
 }
 
 /* ---- random tests ---- */

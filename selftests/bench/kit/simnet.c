@@ -252,10 +252,10 @@ int kit_check_directory(struct gsock_loop *loop)
 }
 
 /* No benchmark has a hierarchy of groups. */
-int kit_list_groups(struct gsock_loop *loop, const char *prefix,
-		    kit_group_fn *fn, void *arg)
+int kit_list_groups(struct gsock_loop *loop, const char *top, kit_group_fn *fn,
+		    void *arg)
 {
-	return -EOPNOTSUPP;
+	return 0;
 }
 
 int kit_oldest_member(struct gsock_loop *loop, const char *group,

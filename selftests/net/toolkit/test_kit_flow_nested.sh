@@ -148,6 +148,34 @@ hidden_rack() {
 check 'a delegate that may not read another rack fails' hidden_rack </dev/null
 kill_bg a1 a2 a3
 
+# vacate SITE: a3 holds the lock, and its rack has no delegate, so that the parent ends.
+vacate() {
+	local name
+	for name in a1 a2 a3; do
+		start "$name" 1 lock "$1/a" && wait_for 10 has "$name" holds=false || return
+	done
+	set_inputs a3 wants=true && wait_for 10 has a3 holds=true &&
+		kill -STOP "${pid[a2]}" && kill_bg a1 && wait_for 10 no_group "flow:$1"
+}
+no_group() { ! in_node 1 gsockctl group show "$1"; }
+
+vacant_name() {
+	vacate gap && gives 71 'is above flow:gap:a' flow 2 lock gap wants=true &&
+		wait_for 10 no_group flow:gap &&
+		gives 71 'is above flow:gap:a' flow 2 stable gap/b
+}
+check 'while the parent has no member, a flat lock and another program are refused' \
+	vacant_name </dev/null
+
+squatter() {
+	wait_for 10 no_group flow:gap && start b1 2 elect gap && wait_for 10 said b1 leader= &&
+		kill -CONT "${pid[a2]}" && wait_for 10 said a3 'waits to join its parent' &&
+		has a3 holds=true && kill_bg b1 && set_inputs a3 wants=false &&
+		set_inputs a2 wants=true && wait_for 10 has a2 holds=true
+}
+check 'a rack waits for a program that has taken the name of its parent' squatter
+kill_bg a2 a3
+
 cd / && rm -r "$dir"
 nodes_down
 finish

@@ -12,10 +12,12 @@
 #define FOREACH_SOCK(s, g) FOREACH_SAFE(s, &(g)->socks, group_link)
 
 static TAILQ_HEAD(, group) groups;
+static uint64_t last_id;
 
 void groups_reset(void)
 {
 	TAILQ_INIT(&groups);
+	last_id = 0;
 }
 
 struct group *group_get(const char *name)
@@ -58,18 +60,29 @@ struct peer *group_find(const struct group *g, const struct view *view,
 	return view_find(view, addr);
 }
 
-int kit_list_groups(struct gsock_loop *loop, const char *prefix,
-		    kit_group_fn *fn, void *arg)
+/* Every user may read every group here, but trusts only root and itself. */
+int kit_list_groups(struct gsock_loop *loop, const char *top, kit_group_fn *fn,
+		    void *arg)
 {
 	int err = kit_check_directory(loop);
+	size_t len = strlen(top);
 	const struct group *g;
 
 	if (err)
 		return err;
 
-	TAILQ_FOREACH(g, &groups, link)
-		if (g->view->n && !strncmp(g->name, prefix, strlen(prefix)))
-			fn(arg, g->name, g->type);
+	TAILQ_FOREACH(g, &groups, link) {
+		struct kit_group entry = {
+			.name = g->name,
+			.type = g->type,
+			.id = g->id,
+			.trusted = !g->owner || g->owner == loop->proc->pub.uid,
+		};
+
+		if (g->view->n && !strncmp(g->name, top, len) &&
+		    (!g->name[len] || g->name[len] == ':'))
+			fn(arg, &entry);
+	}
 	return 0;
 }
 
@@ -224,6 +237,7 @@ static struct peer *new_peer(struct kit_sock *s)
 
 static void create(struct group *g, const struct kit_sock *s)
 {
+	g->id = ++last_id;
 	strcpy(g->type, s->config.type);
 	g->dgram = s->config.dgram;
 	g->props = s->config.props;

@@ -345,6 +345,7 @@ struct record {
 /**
  * struct group - a group name; the group exists while @view has members
  * @name: the name
+ * @id: rises each time that a group is created
  * @type: the type tag
  * @dgram: the group is of type SOCK_DGRAM
  * @props: the properties
@@ -365,6 +366,7 @@ struct record {
  */
 struct group {
 	char name[GROUP_NAME_MAX + 1];
+	uint64_t id;
 	char type[17];
 	bool dgram;
 	struct group_props props;

@@ -261,9 +261,10 @@ static int read_groups(struct gsock_loop *loop, struct gsock_ctx *ctx,
 	return 0;
 }
 
-int kit_list_groups(struct gsock_loop *loop, const char *prefix,
-		    kit_group_fn *fn, void *arg)
+int kit_list_groups(struct gsock_loop *loop, const char *top, kit_group_fn *fn,
+		    void *arg)
 {
+	char prefix[GROUP_NAME_MAX + 2];
 	struct gsock_rec *groups = NULL;
 	const struct gsock_rec *rec;
 	struct gsock_ctx *ctx = NULL;
@@ -274,6 +275,7 @@ int kit_list_groups(struct gsock_loop *loop, const char *prefix,
 		return kit_fail(loop, err, "cannot list the groups: %s",
 				strerror(-err));
 
+	snprintf(prefix, sizeof(prefix), "%s:", top);
 	err = check_rules(loop, ctx, prefix);
 	if (!err)
 		err = read_groups(loop, ctx, &groups);
@@ -282,17 +284,23 @@ int kit_list_groups(struct gsock_loop *loop, const char *prefix,
 		return err;
 
 	for (rec = groups; rec; rec = gsock_rec_next(rec)) {
-		const char *name = gsock_rec_str(rec, GSOCK_A_GROUP_NAME);
 		const void *tag = gsock_rec_bytes(rec, GSOCK_A_GROUP_TYPE,
 						  GROUP_TYPE_LEN);
 		char type[GROUP_TYPE_LEN + 1] = "";
+		struct kit_group group = {
+			.name = gsock_rec_str(rec, GSOCK_A_GROUP_NAME),
+			.type = type,
+			.id = gsock_rec_num(rec, GSOCK_A_GROUP_ID),
+			.trusted = trusts_owner(loop, rec),
+			.managed = gsock_rec_num(rec, GSOCK_A_GROUP_MANAGED),
+		};
 
-		if (strncmp(name, prefix, strlen(prefix)) ||
-		    !trusts_owner(loop, rec))
+		if (strcmp(group.name, top) &&
+		    strncmp(group.name, prefix, strlen(prefix)))
 			continue;
 		if (tag)
 			memcpy(type, tag, GROUP_TYPE_LEN);
-		fn(arg, name, type);
+		fn(arg, &group);
 	}
 
 	gsock_rec_free(groups);

@@ -56,17 +56,34 @@ bool kit_has_absent_holders(struct gsock_loop *loop);
 /* Get the milliseconds since this node installed its node view, by a netlink request. */
 int kit_view_age(struct gsock_loop *loop, uint64_t *ms);
 
-/* Receives the name and the type of a group. It must not call the port. */
-typedef void kit_group_fn(void *arg, const char *name, const char *type);
-/*
- * Call @fn for each group whose name begins with @prefix, if the caller may read it and
- * trusts its owner. The list has every such group that exists throughout the call, as of a
- * time after all views that the caller has read. This costs a netlink dump of all groups.
- * -EINPROGRESS: the node does not know the groups now. Any other error is described, such
- * as -EACCES if an access rule covers only some of the names.
+/**
+ * struct kit_group - an entry of kit_list_groups()
+ * @name: the name
+ * @type: the type tag
+ * @id: higher in a group that was created later
+ * @trusted: the caller's sockets would enter a group of this owner
+ * @managed: the group is under an access rule
  */
-int kit_list_groups(struct gsock_loop *loop, const char *prefix,
-		    kit_group_fn *fn, void *arg);
+struct kit_group {
+	const char *name;
+	const char *type;
+	uint64_t id;
+	bool trusted;
+	bool managed;
+};
+
+/* Receives a group, which is valid during the call. It must not call the port. */
+typedef void kit_group_fn(void *arg, const struct kit_group *group);
+/*
+ * Call @fn for the group @top, and for each group below it, whose name begins with @top and
+ * a colon, if the caller may read it. The list has every such group that exists throughout
+ * the call, as of a time after all views that the caller has read, unless the node is
+ * excluded meanwhile. This costs a netlink dump.
+ * -EINPROGRESS: the node does not know the groups now. Any other error is described, such
+ * as -EACCES if an access rule may hide some of the groups.
+ */
+int kit_list_groups(struct gsock_loop *loop, const char *top, kit_group_fn *fn,
+		    void *arg);
 
 enum kit_cluster {
 	KIT_STANDALONE, /* the node belongs to no cluster */

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /*
- * The names of a hierarchy, and the census of its groups (F15 in experimental.rst).
+ * The names of a hierarchy, and the census of its groups (F15 and F17 in experimental.rst).
  *
  * A parent group cannot remember its children: it ceases to exist when all delegates die
  * at once. But a child exists for as long as it has a process, and each node knows all
  * groups of the cluster. So the delegates ask their nodes.
  */
+#include <ctype.h>
 #include <stdio.h>
 #include "round/hierarchy.h"
 
@@ -31,17 +32,35 @@ struct flow_delegate {
 };
 
 /**
+ * struct rival - a group that needs the name of the parent, but cannot share it (F17)
+ * @name: the name, or "" if there is no such group
+ * @id: see struct kit_group
+ */
+struct rival {
+	char name[GROUP_NAME_MAX + 1];
+	uint64_t id;
+};
+
+/**
  * struct search - the state of flow_census_take()
  * @census: the view
+ * @place: the parent
  * @prefix: the name of the parent, and a colon
- * @level: of the parent
+ * @id: of the parent
+ * @managed: an access rule reserves the name of the parent
  * @absent: the highest group below a child that has no delegate, or ""
+ * @foreign: the oldest group below that has another program or depth
+ * @untrusted: the oldest group below whose owner is not trusted
  */
 struct search {
 	struct flow_census *census;
+	const struct flow_position *place;
 	char prefix[GROUP_NAME_MAX + 2];
-	unsigned int level;
+	uint64_t id;
+	bool managed;
 	char absent[GROUP_NAME_MAX + 1];
+	struct rival foreign;
+	struct rival untrusted;
 };
 
 /* Return the number of parts that @separator divides @name into, or 0 if one is invalid. */
@@ -123,33 +142,122 @@ int flow_census_view(struct flow_census *census, struct kit_sock *sock,
 	return 0;
 }
 
-/*
- * Find the delegate that stands for the group @name. That may be a grandchild, because the
- * child between them does not exist while all of its members are being replaced.
- */
-static void visit(void *arg, const char *name, const char *type)
+/* Return how many levels a group with the @type has above it: 0 outside a hierarchy. */
+static unsigned int levels_above(const char *type)
 {
-	struct search *s = arg;
-	const char *path = name + strlen(s->prefix);
-	unsigned int depth = count_parts(path, ':');
+	const size_t len = strlen(FLOW_NESTED_TYPE);
+
+	if (strncmp(type, FLOW_NESTED_TYPE, len) || !isdigit(type[len]))
+		return 0;
+	return type[len] - '0';
+}
+
+/* Return whether a group with the @type belongs @depth levels below @place. */
+static bool fits(const struct flow_position *place, const char *type,
+		 unsigned int depth)
+{
+	const size_t program = strlen(FLOW_NESTED_TYPE) + 1;
+
+	return depth <= place->level &&
+	       levels_above(type) == levels_above(place->type) + depth &&
+	       !strcmp(type + program, place->type + program);
+}
+
+static void keep_oldest(struct rival *rival, const struct kit_group *group)
+{
+	if (*rival->name && rival->id < group->id)
+		return;
+
+	snprintf(rival->name, sizeof(rival->name), "%s", group->name);
+	rival->id = group->id;
+}
+
+/*
+ * Mark the delegates that stand for the group at @path, and return whether there is one.
+ * The group may be a grandchild, because the child between them does not exist while all
+ * of its members are being replaced.
+ */
+static bool find_delegate(struct flow_census *census, const char *path)
+{
 	size_t len = strcspn(path, ":");
 	bool represented = false;
 
-	if (!depth || depth > s->level ||
-	    strncmp(type, FLOW_NESTED_TYPE, strlen(FLOW_NESTED_TYPE)))
-		return;
-
-	for (uint32_t i = 0; i < s->census->n; i++) {
-		struct flow_delegate *d = &s->census->delegates[i];
+	for (uint32_t i = 0; i < census->n; i++) {
+		struct flow_delegate *d = &census->delegates[i];
 
 		if (!strncmp(d->child, path, len) && !d->child[len]) {
 			d->listed = true;
 			represented = true;
 		}
 	}
+	return represented;
+}
 
-	if (!represented && (!*s->absent || strlen(name) < strlen(s->absent)))
-		snprintf(s->absent, sizeof(s->absent), "%s", name);
+static void visit(void *arg, const struct kit_group *group)
+{
+	struct search *s = arg;
+	unsigned int depth;
+	const char *path;
+
+	if (!strcmp(group->name, s->place->group)) {
+		s->id = group->id;
+		s->managed = group->managed;
+		return;
+	}
+
+	/* Skip a group whose hierarchy, if it has one, does not reach up to the parent. */
+	path = group->name + strlen(s->prefix);
+	depth = count_parts(path, ':');
+	if (!depth || depth > levels_above(group->type))
+		return;
+
+	if (!group->trusted) {
+		keep_oldest(&s->untrusted, group);
+		return;
+	}
+
+	/*
+	 * A parent also waits for a foreign group, until that has failed. Otherwise the
+	 * foreign group could outlive the older ones, and then pass for the first (F17).
+	 */
+	if (!fits(s->place, group->type, depth))
+		keep_oldest(&s->foreign, group);
+	else if (find_delegate(s->census, path))
+		return;
+
+	if (!*s->absent || strlen(group->name) < strlen(s->absent))
+		snprintf(s->absent, sizeof(s->absent), "%s", group->name);
+}
+
+static bool was_first(const struct search *s, const struct rival *rival)
+{
+	return *rival->name && rival->id < s->id;
+}
+
+/* A newcomer must not use a name that is free only because a hierarchy lacks delegates. */
+static int check_rivals(const struct search *s, struct gsock_loop *loop)
+{
+	const char *group = s->place->group;
+
+	if (s->place->established)
+		return 0;
+
+	if (was_first(s, &s->foreign))
+		return kit_fail(loop, -EPROTOTYPE,
+				"group %s is above %s, which runs another "
+				"program, number of levels or aggregation: "
+				"compare with 'gsockctl member show %s', or "
+				"choose another name",
+				group, s->foreign.name, s->foreign.name);
+
+	/* A rule has reserved the name, and no other user can keep it from being used. */
+	if (was_first(s, &s->untrusted) && !s->managed)
+		return kit_fail(loop, -EPERM,
+				"group %s is above %s, which belongs to "
+				"another user: use the same --mode or access "
+				"rule as that user, or choose another name",
+				group, s->untrusted.name);
+	return 0;
 }
 
 /* A member that may not read another child would not notice when that lacks a delegate. */
@@ -198,9 +306,9 @@ static void explain(struct gsock_loop *loop, const char *parent,
 }
 
 int flow_census_take(struct flow_census *census, struct gsock_loop *loop,
-		     const char *group, unsigned int level)
+		     const struct flow_position *place)
 {
-	struct search s = { .census = census, .level = level };
+	struct search s = { .census = census, .place = place };
 	int err;
 
 	census->attempts++;
@@ -208,18 +316,26 @@ int flow_census_take(struct flow_census *census, struct gsock_loop *loop,
 	for (uint32_t i = 0; i < census->n; i++)
 		census->delegates[i].listed = false;
 
-	snprintf(s.prefix, sizeof(s.prefix), "%s:", group);
-	err = kit_list_groups(loop, s.prefix, visit, &s);
+	snprintf(s.prefix, sizeof(s.prefix), "%s:", place->group);
+	err = kit_list_groups(loop, place->group, visit, &s);
+	if (!err)
+		err = check_rivals(&s, loop);
+	if (!err)
+		err = check_visible(&s, loop);
+
+	/* The administrator may be installing a rule, one host after the other. */
+	if (err == -EACCES && place->established) {
+		snprintf(census->reason, sizeof(census->reason), "%s",
+			 gsock_loop_error(loop));
+		return 0;
+	}
 	if (err)
 		return err == -EINPROGRESS ? 0 : err;
 
-	err = check_visible(&s, loop);
-	if (err)
-		return err;
-
-	census->complete = !*s.absent;
+	/* A group of level 0 keeps its name for as long as it has outputs, and need not wait. */
+	census->complete = !*s.absent || !place->level;
 	if (!census->complete && census->attempts > PATIENCE)
-		explain(loop, group, s.absent, census->reason);
+		explain(loop, place->group, s.absent, census->reason);
 	return 0;
 }
 

@@ -10,7 +10,7 @@
 
 #include "round/run.h"
 
-/* How the type tag of each group of a hierarchy begins. */
+/* How the type tag of a group of a hierarchy begins. The number of levels above it follows. */
 #define FLOW_NESTED_TYPE "n1"
 
 /*
@@ -27,7 +27,7 @@ const char *flow_parent_name(const char *child,
  * struct flow_census - compares a view of a parent with the groups below; zeroed at first
  * @delegates: the members of the view
  * @n: their number
- * @complete: every group below has had a delegate in this view, so its rounds may run
+ * @complete: the groups below allow the rounds of this view to run
  * @attempts: the calls of flow_census_take() in this view
  * @reason: once the wait has become long, what the parent waits for; otherwise ""
  */
@@ -42,12 +42,28 @@ struct flow_census {
 /* Begin again with the view that @sock has just read. Return 0 or -ENOMEM. */
 int flow_census_view(struct flow_census *census, struct kit_sock *sock,
 		     const struct group_member *members, uint32_t n);
+
+/**
+ * struct flow_position - where a member that takes a census is
+ * @group: the name of its group
+ * @type: the type tag of that group
+ * @level: of that group
+ * @established: the process has had outputs, so no other program was there before it
+ */
+struct flow_position {
+	const char *group;
+	const char *type;
+	unsigned int level;
+	bool established;
+};
+
 /*
- * Look for groups below @group, which has the @level, and update @census->complete and
- * @census->reason. Return 0, or a final error, which is described.
+ * Look for groups below @place, and update @census->complete and @census->reason. Return 0,
+ * or a final error, which is described, such as -EPROTOTYPE if the name of the group belongs
+ * to another hierarchy.
  */
 int flow_census_take(struct flow_census *census, struct gsock_loop *loop,
-		     const char *group, unsigned int level);
+		     const struct flow_position *place);
 /* Return the milliseconds after which a census that is not complete should be repeated. */
 uint64_t flow_census_delay(const struct flow_census *census);
 /* Free what @census holds, and zero it. */

@@ -5,7 +5,7 @@
  * A member has outputs once it is fresh. The outputs may grant something, such
  * as a lock, so they are withdrawn when the member is suspended, is evicted or
  * fails. Its user then has the grace time to stop, and the others wait for the
- * longer guard time before they replace it. The rules F1 to F16 are in
+ * longer guard time before they replace it. The rules F1 to F17 are in
  * experimental.rst.
  *
  * In a hierarchy, a delegate is also a member of the parent group, and perhaps of the
@@ -20,6 +20,9 @@
 
 /* The time that a member has to act on withdrawn outputs, on a slow clock, plus a margin. */
 #define GUARD_MS (GSOCK_FLOW_GRACE_MS * 5 / 4 + 100)
+
+/* The time after which a delegate asks a parent again that has refused it. */
+#define RETRY_MS 500
 
 static const char *const aggregations[] = { "tree", "ring", "sequenced",
 					    "star" };
@@ -44,14 +47,16 @@ struct notices {
  * @flow: the process that it belongs to
  * @round: the protocol
  * @group: name of the group
+ * @type: its type tag
  * @sock: the member; NULL some time after a failure
  * @self: its address
+ * @oldest: it has rank 0
  * @suspended: the node has no quorum
  * @epoch: of the last view, or 0
  * @offender: the sender of the last invalid message
  * @offended: the version at that time plus one, or 0 if this view has had none
  * @reason: what holds up the rounds of this group, or ""
- * @census: above level 0, whether the view lacks a delegate
+ * @census: whether the groups below allow rounds in this view
  * @poll: pending until the census is repeated
  * @notices: those of this group
  */
@@ -59,8 +64,10 @@ struct level {
 	struct gsock_flow *flow;
 	struct flow_round *round;
 	char group[GROUP_NAME_MAX + 1];
+	char type[GROUP_TYPE_LEN + 1];
 	struct kit_sock *sock;
 	struct kit_addr self;
+	bool oldest;
 	bool suspended;
 	uint64_t epoch;
 	struct kit_addr offender;
@@ -84,10 +91,13 @@ struct level {
  * @arg: its argument
  * @error: the final error, or 0
  * @reason: describes @error; otherwise see gsock_flow_errmsg()
+ * @refused: the level whose group has refused this delegate, or 0
+ * @refusal: why it has
  * @reported: what the caller could see at the last callback, encoded
  * @work: runs update() soon
  * @guard: pending while a former member may be in its grace time
  * @tick: pending while the member waits for a view or a result
+ * @retry: pending until the delegate asks the level @refused again
  */
 struct gsock_flow {
 	struct gsock_loop *loop;
@@ -101,16 +111,19 @@ struct gsock_flow {
 	void *arg;
 	int error;
 	char reason[FLOW_TEXT_MAX];
+	unsigned int refused;
+	char refusal[FLOW_TEXT_MAX];
 	struct wbuf reported;
 	struct kit_timer work;
 	struct kit_timer guard;
 	struct kit_timer tick;
+	struct kit_timer retry;
 };
 
 #define for_each_level(l, f) \
 	for (l = (f)->levels; l < (f)->levels + (f)->joined; l++)
 
-static int join_parent(struct gsock_flow *f);
+static void join_parent(struct gsock_flow *f);
 
 /* Return the number of the level @l. */
 static unsigned int height(const struct level *l)
@@ -122,6 +135,12 @@ static unsigned int height(const struct level *l)
 static struct flow_round *own_round(const struct gsock_flow *f)
 {
 	return f->levels[0].round;
+}
+
+/* Return whether the member has had outputs since it joined, or since its node rejoined. */
+static bool is_established(const struct gsock_flow *f)
+{
+	return flow_round_state(own_round(f))->fresh;
 }
 
 /* Leave the groups from the level @first upwards. */
@@ -255,6 +274,8 @@ static const char *first_reason(const struct gsock_flow *f,
 {
 	const struct level *l;
 
+	if (f->refused)
+		return f->refusal;
 	for_each_level(l, f)
 		if (l != except && *l->reason)
 			return l->reason;
@@ -381,17 +402,34 @@ static int enter_node_view(struct gsock_flow *f)
 	return 0;
 }
 
-/* Return whether every group below @l has a delegate in its view (F15). */
-static bool has_all_delegates(struct level *l)
+/* Return whether this member must look at the groups below @l before it takes part. */
+static bool needs_census(const struct level *l)
+{
+	if (l->census.complete)
+		return false;
+	if (height(l))
+		return true;
+
+	/* The first round of an execution needs the oldest member, which checks for all (F17). */
+	return l->flow->program->recursive && l->oldest &&
+	       !flow_round_version(l->round).epoch;
+}
+
+/* Return whether the groups below @l allow its rounds to run (F15, F17). */
+static bool passes_census(struct level *l)
 {
 	struct gsock_flow *f = l->flow;
+	struct flow_position place = { .group = l->group,
+				       .type = l->type,
+				       .level = height(l),
+				       .established = is_established(f) };
 
-	if (!height(l) || l->census.complete)
+	if (!needs_census(l))
 		return true;
 	if (!l->epoch || l->poll.pending)
 		return false;
 
-	fail(f, flow_census_take(&l->census, f->loop, l->group, height(l)));
+	fail(f, flow_census_take(&l->census, f->loop, &place));
 	if (!l->census.complete) {
 		kit_timer_start(f->loop, &l->poll,
 				flow_census_delay(&l->census));
@@ -409,7 +447,7 @@ static void step(struct level *l)
 	struct gsock_flow *f = l->flow;
 
 	/* No result of a new node view may precede the end of the guard time (F9). */
-	if (has_all_delegates(l) && !f->guard.pending)
+	if (passes_census(l) && !f->guard.pending)
 		check(l, flow_round_step(l->round));
 	if (!f->error && !f->tick.pending && flow_round_busy(l->round))
 		kit_timer_start(f->loop, &f->tick, FLOW_TICK_MS);
@@ -453,8 +491,9 @@ static void update(struct gsock_flow *f)
 	for_each_level(l, f)
 		if (!f->error)
 			step(l);
-	if (!f->error && flow_round_is_delegate(f->levels[f->joined - 1].round))
-		fail(f, join_parent(f));
+	if (!f->error && !f->retry.pending &&
+	    flow_round_is_delegate(f->levels[f->joined - 1].round))
+		join_parent(f);
 
 	/* A step may have drawn a ticket, or found that a delegate is missing. */
 	report(f);
@@ -473,6 +512,11 @@ static void work(struct kit_timer *timer)
 static void poll_expired(struct kit_timer *timer)
 {
 	update(container_of(timer, struct level, poll)->flow);
+}
+
+static void retry_expired(struct kit_timer *timer)
+{
+	update(container_of(timer, struct gsock_flow, retry));
 }
 
 static void guard_expired(struct kit_timer *timer)
@@ -538,8 +582,11 @@ static void on_view(void *arg, const struct group_event *ev,
 		return;
 
 	/* Only the oldest member is a delegate. */
-	if (ev->rank != 0)
+	l->oldest = ev->rank == 0;
+	if (!l->oldest)
 		leave_levels(f, height(l) + 1);
+	if (height(l) == f->refused)
+		f->refused = 0;
 
 	l->epoch = ev->view.epoch;
 	l->self = kit_addr_of(&members[ev->rank]);
@@ -548,11 +595,12 @@ static void on_view(void *arg, const struct group_event *ev,
 	forget_notice(&l->notices);
 	check(l, flow_round_view(l->round, ev, members));
 
-	if (height(l)) {
-		kit_timer_stop(f->loop, &l->poll);
+	kit_timer_stop(f->loop, &l->poll);
+	if (height(l))
 		check(l, flow_census_view(&l->census, l->sock, members,
 					  ev->members));
-	}
+	else
+		flow_census_clear(&l->census);
 }
 
 static void on_event(void *arg, const struct group_event *ev)
@@ -566,10 +614,14 @@ static void on_event(void *arg, const struct group_event *ev)
 
 	/* The node was excluded, so its groups have other delegates now (F13). */
 	leave_levels(f, 1);
-	if (l == f->levels)
-		check(l, flow_round_rejoin(l->round));
-	else
+	f->refused = 0;
+	if (l != f->levels) {
 		kit_timer_start(f->loop, &f->work, 0);
+		return;
+	}
+
+	l->oldest = false;
+	check(l, flow_round_rejoin(l->round));
 }
 
 static void on_message(void *arg, const struct kit_msg *msg)
@@ -601,6 +653,29 @@ static void on_flush(void *arg, bool empty)
 	update(l->flow);
 }
 
+/*
+ * Handle the error @err of the socket of @l. Anybody can take the name of a parent while it
+ * has no delegates. That must not end the groups below, so they wait for the name (F17).
+ */
+static void lose_level(struct level *l, int err)
+{
+	bool is_refusal = err == -EPROTOTYPE || err == -EPERM || err == -EACCES;
+	struct gsock_flow *f = l->flow;
+
+	if (f->error || !is_refusal || !height(l) || !is_established(f)) {
+		fail(f, err);
+		return;
+	}
+
+	snprintf(f->refusal, sizeof(f->refusal),
+		 "%s waits to join its parent: %.200s", l[-1].group,
+		 gsock_loop_error(f->loop));
+	f->refused = height(l);
+	leave_levels(f, f->refused);
+	kit_timer_start(f->loop, &f->retry, RETRY_MS);
+	kit_timer_start(f->loop, &f->work, 0);
+}
+
 static void on_closed(void *arg, int err)
 {
 	struct level *l = arg;
@@ -613,8 +688,25 @@ static void on_closed(void *arg, int err)
 			 "choose another name",
 			 l->group, f->nested ? ", number of levels" : "",
 			 f->label, l->group);
-	fail(f, err);
+	lose_level(l, err);
 	report(f);
+}
+
+/*
+ * The type tag has the protocol's version, the place in a hierarchy, the aggregation, and 48
+ * bits of the program's hash. So the kernel refuses a member that would misread the parts (F10).
+ */
+static void set_type(struct level *l)
+{
+	const struct gsock_flow *f = l->flow;
+	uint64_t hash = f->program->hash >> 16;
+	char kind[sizeof(FLOW_NESTED_TYPE) + 1] = "f1";
+
+	if (f->nested)
+		snprintf(kind, sizeof(kind), FLOW_NESTED_TYPE "%c",
+			 '0' + f->program->nlevels - 1 - height(l));
+	snprintf(l->type, sizeof(l->type), "%s%c%012" PRIx64, kind,
+		 *aggregations[f->aggregation], hash);
 }
 
 /* Join the group of @l, which has its protocol, as a member with the @label. */
@@ -626,40 +718,37 @@ static int join(struct level *l, const char *label)
 						 .flush = on_flush,
 						 .closed = on_closed };
 	struct gsock_flow *f = l->flow;
-	uint64_t hash = (f->program->hash >> 16) ^ height(l);
-	char type[16];
 	struct kit_sock_config config = {
 		.group = l->group,
-		.type = type,
+		.type = l->type,
 		.label = label,
 		/* An evicted member, too, stays for the guard time (F9). */
 		.linger = true
 	};
 
-	/*
-	 * The type tag has the protocol's version, the aggregation, and 48 bits of the
-	 * program's hash and the level. So the kernel refuses a member that would misread
-	 * the parts (F10).
-	 */
-	snprintf(type, sizeof(type), "%s%c%012" PRIx64,
-		 f->nested ? FLOW_NESTED_TYPE : "f1",
-		 *aggregations[f->aggregation], hash);
+	set_type(l);
 	return kit_open(f->loop, &config, &ops, l, &l->sock);
 }
 
 /* Begin to represent the highest group of this member in its parent. */
-static int join_parent(struct gsock_flow *f)
+static void join_parent(struct gsock_flow *f)
 {
 	struct level *child = &f->levels[f->joined - 1], *l = child + 1;
+	int err;
 
 	l->round = flow_round_new_above(child->round, send_round, l);
-	if (!l->round)
-		return kit_fail(f->loop, -ENOMEM, "out of memory");
+	if (!l->round) {
+		fail(f, kit_fail(f->loop, -ENOMEM, "out of memory"));
+		return;
+	}
 
 	l->flow = f;
 	l->poll.fn = poll_expired;
 	f->joined++;
-	return join(l, flow_parent_name(child->group, l->group));
+
+	err = join(l, flow_parent_name(child->group, l->group));
+	if (err)
+		lose_level(l, err);
 }
 
 /* ---- the interface ---- */
@@ -712,6 +801,7 @@ static int start(struct gsock_flow *f, const char *name)
 	if (!l->round)
 		return kit_fail(f->loop, -ENOMEM, "out of memory");
 	l->flow = f;
+	l->poll.fn = poll_expired;
 	f->joined = 1;
 
 	snprintf(f->label, sizeof(f->label), "%s:%s",
@@ -744,6 +834,7 @@ int gsock_flow_run(struct gsock_loop *loop, const char *name,
 		.work.fn = work,
 		.guard.fn = guard_expired,
 		.tick.fn = tick,
+		.retry.fn = retry_expired,
 	};
 
 	err = start(f, name);
@@ -826,6 +917,7 @@ void gsock_flow_free(struct gsock_flow *f)
 	kit_timer_stop(f->loop, &f->work);
 	kit_timer_stop(f->loop, &f->guard);
 	kit_timer_stop(f->loop, &f->tick);
+	kit_timer_stop(f->loop, &f->retry);
 	gsock_flow_program_free(f->nested);
 	free(f->reported.data);
 	free(f);
