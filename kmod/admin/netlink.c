@@ -1178,6 +1178,46 @@ static int gsk_group_dump_one(struct sk_buff *skb, struct netlink_callback *cb,
 	return err;
 }
 
+/* Return true if @name is the string @top, or begins with it and a colon. */
+static bool gsk_name_is_within(const char *name, const char *top)
+{
+	size_t len = strlen(top);
+
+	return !strncmp(name, top, len) && (!name[len] || name[len] == ':');
+}
+
+/*
+ * Add @grp to a dump, unless the request or the caller's rights leave it out. Return 0,
+ * -EMSGSIZE or -EACCES.
+ */
+static int gsk_group_visit(struct sk_buff *skb, struct netlink_callback *cb,
+			   const struct gsk_node_ref *ref,
+			   const struct gpe_group_info *grp)
+{
+	struct nlattr **attrs = gsk_dump_attrs(genl_dumpit_info(cb));
+	const struct nlattr *top = attrs[GSOCK_A_GROUP_NAME];
+	const struct gpe_perm *perm = &grp->props.perm;
+
+	if (top && !gsk_name_is_within(grp->name, nla_data(top)))
+		return 0;
+	if (gsk_may_inspect(ref->gn, ref->container, grp->name, perm))
+		return gsk_group_dump_one(skb, cb, ref->gn, grp);
+
+	/*
+	 * A caller whose host lacks a rule must not conclude that a service has no groups.
+	 * Other hidden groups do not fail the dump, since any user can create those.
+	 */
+	if (top && perm->managed) {
+		gsk_nl_explain_denial(ref, top, grp, cb->extack);
+		return -EACCES;
+	}
+
+	/* The flag would reveal that a private group exists below the name. */
+	if (!top)
+		cb->answer_flags |= NLM_F_DUMP_FILTERED;
+	return 0;
+}
+
 /* The cursor is the id of the last group visited. New groups get higher ids. */
 static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 {
@@ -1192,21 +1232,18 @@ static int gsk_nl_group_dump(struct sk_buff *skb, struct netlink_callback *cb)
 	spin_lock_bh(&gn->lock);
 	err = gsk_nl_check_directory(gn, cb->extack);
 	while (!err && gn->node && !gpe_group_next(gn->node, cursor, &grp)) {
-		bool visible = gsk_may_inspect(gn, ref.container, grp.name,
-					       &grp.props.perm);
-
-		if (!visible)
-			cb->answer_flags |= NLM_F_DUMP_FILTERED;
-		else if (gsk_group_dump_one(skb, cb, gn, &grp))
-			break;
-		cursor = grp.grp_id;
+		err = gsk_group_visit(skb, cb, &ref, &grp);
+		if (!err)
+			cursor = grp.grp_id;
 	}
 	spin_unlock_bh(&gn->lock);
 	revert_creds(old);
 	gsk_node_put(&ref);
 
 	put_unaligned(cursor, (u64 *)cb->ctx);
-	return err ?: skb->len;
+	if (err && err != -EMSGSIZE)
+		return err;
+	return skb->len;
 }
 
 /* Add the members of @grp from the cursor on. A new view sets NLM_F_DUMP_INTR. */

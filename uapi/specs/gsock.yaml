@@ -1331,6 +1331,9 @@ operations:
         any, NLMSG_DONE has NLM_F_DUMP_FILTERED. A node that does not know the
         groups fails with ENOLINK if it has no quorum, and with EAGAIN while
         the members of a cluster that has just formed rejoin their groups.
+        A dump with a name has only that group, and those whose names begin
+        with that name and a colon. It never has NLM_F_DUMP_FILTERED, but fails
+        with EACCES if it would omit a managed group.
       attribute-set: group
       do:
         request:
@@ -1346,6 +1349,8 @@ operations:
                         delivered-bytes, stalls, holdup-ms, blocked-ms, managed,
                         closing ]
       dump:
+        request:
+          attributes: [ name ]
         reply: *group
     -
       name: member-get

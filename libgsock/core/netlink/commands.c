@@ -423,6 +423,13 @@ int gsock_group_list(struct gsock_ctx *ctx, struct gsock_rec **groups)
 	return get(ctx, GSOCK_CMD_GROUP_GET, NLM_F_DUMP, groups);
 }
 
+int gsock_group_list_below(struct gsock_ctx *ctx, const char *name,
+			   struct gsock_rec **groups)
+{
+	return get_by_name(ctx, GSOCK_CMD_GROUP_GET, NLM_F_DUMP,
+			   GSOCK_A_GROUP_NAME, name, groups);
+}
+
 int gsock_member_list(struct gsock_ctx *ctx, const char *group,
 		      struct gsock_rec **members)
 {

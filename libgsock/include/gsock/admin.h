@@ -66,8 +66,8 @@ int gsock_bearer_list(struct gsock_ctx *ctx, struct gsock_rec **bearers);
 int gsock_peer_list(struct gsock_ctx *ctx, struct gsock_rec **peers);
 /*
  * Set group to one GSOCK_A_GROUP_* record. -ENOENT: no such group. -EACCES: the
- * caller may not read it. This and the next two functions fail with -ENOLINK if
- * the node does not know the groups, as without a quorum. After a cluster has
+ * caller may not read it. This and the next three functions fail with -ENOLINK
+ * if the node does not know the groups, as without a quorum. After a cluster has
  * formed, they wait up to two seconds for the members to rejoin.
  */
 int gsock_group_get(struct gsock_ctx *ctx, const char *name,
@@ -77,6 +77,13 @@ int gsock_group_get(struct gsock_ctx *ctx, const char *name,
  * may read.
  */
 int gsock_group_list(struct gsock_ctx *ctx, struct gsock_rec **groups);
+/*
+ * Likewise, but only the group name, and those whose names begin with name and
+ * a colon. -EACCES: one of them is under an access rule, and the caller may not
+ * read it.
+ */
+int gsock_group_list_below(struct gsock_ctx *ctx, const char *name,
+			   struct gsock_rec **groups);
 /*
  * Set members to a list of GSOCK_A_MEMBER_* records: the members of one view in
  * rank order, then the clients. -ENOENT: no such group. -EBUSY: a view change
