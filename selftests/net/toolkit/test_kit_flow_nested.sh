@@ -176,6 +176,18 @@ squatter() {
 check 'a rack waits for a program that has taken the name of its parent' squatter
 kill_bg a2 a3
 
+# Node 3 lacks the rule. Neither that rack nor a private group is in the way of "rule/b".
+missing_rule() {
+	in_node 2 gsockctl access del flow:ruled:a && vacate ruled &&
+		gives 71 'access rule that this host lacks' as_user 3 ruled/b &&
+		gives 71 'access rule that this host lacks' as_user 3 ruled &&
+		start b1 2 elect rule:private && wait_for 10 said b1 leader= &&
+		as_user 3 rule/b | grep -m 1 holds=true
+}
+check 'a host that lacks the rule is refused, although it sees no rack and no parent' \
+	missing_rule </dev/null
+kill_bg a2 a3 b1
+
 cd / && rm -r "$dir"
 nodes_down
 finish

@@ -242,9 +242,9 @@ static int check_rules(struct gsock_loop *loop, struct gsock_ctx *ctx,
 	return err;
 }
 
-/* Set @groups to all that the caller may read. Return as kit_list_groups(). */
+/* Set @groups to @top and the groups below it. Return as kit_list_groups(). */
 static int read_groups(struct gsock_loop *loop, struct gsock_ctx *ctx,
-		       struct gsock_rec **groups)
+		       const char *top, struct gsock_rec **groups)
 {
 	/* The list itself would block while members are rejoining. */
 	int err = kit_check_directory(loop);
@@ -252,9 +252,12 @@ static int read_groups(struct gsock_loop *loop, struct gsock_ctx *ctx,
 	if (err)
 		return err;
 
-	err = gsock_group_list(ctx, groups);
+	err = gsock_group_list_below(ctx, top, groups);
 	if (err == -ENOLINK || err == -EAGAIN || err == -EBUSY)
 		return -EINPROGRESS;
+	if (err == -EACCES)
+		return kit_fail(loop, err, "a group below %s: %s", top,
+				gsock_error_text(ctx));
 	if (err)
 		return kit_fail(loop, err, "cannot list the groups: %s",
 				strerror(-err));
@@ -278,7 +281,7 @@ int kit_list_groups(struct gsock_loop *loop, const char *top, kit_group_fn *fn,
 	snprintf(prefix, sizeof(prefix), "%s:", top);
 	err = check_rules(loop, ctx, prefix);
 	if (!err)
-		err = read_groups(loop, ctx, &groups);
+		err = read_groups(loop, ctx, top, &groups);
 	gsock_ctx_free(ctx);
 	if (err)
 		return err;
@@ -295,9 +298,6 @@ int kit_list_groups(struct gsock_loop *loop, const char *top, kit_group_fn *fn,
 			.managed = gsock_rec_num(rec, GSOCK_A_GROUP_MANAGED),
 		};
 
-		if (strcmp(group.name, top) &&
-		    strncmp(group.name, prefix, strlen(prefix)))
-			continue;
 		if (tag)
 			memcpy(type, tag, GROUP_TYPE_LEN);
 		fn(arg, &group);
