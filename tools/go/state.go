@@ -20,7 +20,8 @@ import (
 // [Group.Receive] calls both methods, in the goroutine of its caller and at the right place
 // among the messages. So a program that applies each message before it calls Receive again
 // needs no lock for them. If a method or WriteTo fails for a reason of its own, Receive returns
-// that error once. Whenever a transfer fails, the kernel arranges another.
+// that error once, with io.ErrUnexpectedEOF in place of io.EOF. Whenever a transfer fails, the
+// kernel arranges another.
 type State interface {
 	// Snapshot captures the state for a member that lacks it. The WriteTo method of the
 	// result then streams the snapshot in another goroutine, while Receive goes on. So the
@@ -179,11 +180,20 @@ func (c *conn) runTransfer(ctx context.Context, t *transfer) (Event, error) {
 	return c.restore(ctx, t)
 }
 
+// stateError wraps an error of the program's State. The result must not match io.EOF, which from
+// Receive means that the member has left.
+func stateError(op string, err error) error {
+	if errors.Is(err, io.EOF) {
+		err = explain(err.Error(), io.ErrUnexpectedEOF)
+	}
+	return fmt.Errorf("%s: %w", op, err)
+}
+
 func (c *conn) donate(t *transfer) error {
 	snapshot, err := c.state.Snapshot()
 	if err != nil {
 		c.endTransfer(t)
-		return fmt.Errorf("take a snapshot: %w", err)
+		return stateError("take a snapshot", err)
 	}
 
 	go c.writeSnapshot(t, snapshot)
@@ -201,7 +211,7 @@ func (c *conn) writeSnapshot(t *transfer, snapshot io.WriterTo) {
 		_ = t.confirm()
 	default:
 		c.mu.Lock()
-		c.push(&entry{err: fmt.Errorf("write a snapshot: %w", err)})
+		c.push(&entry{err: stateError("write a snapshot", err)})
 		c.changed.broadcast()
 		c.mu.Unlock()
 	}
@@ -229,7 +239,7 @@ func (c *conn) restore(ctx context.Context, t *transfer) (Event, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("restore the state: %w", err)
+		return nil, stateError("restore the state", err)
 	}
 
 	// A decoder may stop before the end of file, which alone proves the snapshot complete.

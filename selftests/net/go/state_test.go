@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"math/rand"
 	"syscall"
@@ -133,6 +134,12 @@ func TestFailedRestoreIsRepeated(tt *testing.T) {
 	copied := &blob{restore: func(io.Reader) error { return corrupt }}
 	g := t.join(2, &gsock.Config{State: copied})
 	t.fails(t.drain(g), corrupt)
+
+	// Only Leave may end Receive with io.EOF, which is how a decoder reports an empty snapshot.
+	copied.restore = func(io.Reader) error { return fmt.Errorf("decode: %w", io.EOF) }
+	err := t.drain(g)
+	t.equal(errors.Is(err, io.EOF), false)
+	t.fails(err, io.ErrUnexpectedEOF)
 
 	// Like a decoder, this does not read to the end of file.
 	copied.restore = func(snapshot io.Reader) error { return second(snapshot.Read([]byte{0})) }
