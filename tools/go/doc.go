@@ -57,12 +57,16 @@
 // member with [Config].Rejoin or Config.State can go on, by calling [Group.AcceptGap].
 //
 // The oldest member can act as the leader: from a view in which its rank is 0 until the next
-// view or error. It sends with [InView]. See "Electing a leader" in group(7).
+// view or error. It sends with [InView]. The error waits behind unread events, so a leader that
+// can be busy also sets Config.SuspendSignal. See "Electing a leader" in group(7).
 //
 // # Replicated state
 //
 // A member that joins has missed the earlier messages. With a [State] in its Config, it first
 // gets a snapshot from another member, and then exactly the messages that follow the snapshot.
+// Such a member can also get [ErrConflict], normally only after an operator or
+// [Config].ForceBootstrap has let the group start without it. The code above then returns;
+// [Group.DiscardState] goes on with the group's state instead.
 //
 // # Queries and clients
 //

@@ -45,7 +45,8 @@ func (id ViewID) String() string { return fmt.Sprintf("%d.%d", id.Epoch, id.Seq)
 
 // An Event is a *[Message], *[Query], *[View], *[StateEvent] or *[ClientLeft]. The event and
 // all its slices belong to the caller. A program may skip the types that it does not need:
-// whatever it must not miss is an error.
+// whatever it must not miss is an error. But a *Query is no *Message in a type switch, so a
+// replica whose state is changed by both needs both cases.
 type Event interface{ isEvent() }
 
 func (*Message) isEvent()    {}

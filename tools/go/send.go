@@ -86,7 +86,9 @@ func envelopeOf(options []Option) (e envelope) {
 //
 // Send waits for flow control and for view changes, but not until the message is delivered;
 // see Flush. During a suspension a client waits, whereas a member fails with [ErrSuspended].
-// A member also fails for as long as a suspension, gap or conflict has not been acknowledged.
+// A member also fails from when Receive has reported a suspension, gap or conflict until that is
+// acknowledged. But a member that rejoins can have a whole partition behind it, and still be
+// receiving earlier events. Its Send then succeeds, unless it has the option [InView].
 func (c *conn) Send(ctx context.Context, data []byte, options ...Option) error {
 	return c.error("send to", c.send(ctx, data, envelopeOf(options)))
 }
@@ -117,6 +119,10 @@ func (c *conn) send(ctx context.Context, data []byte, e envelope) error {
 
 // Flush waits until all nodes of the group have the messages that were sent so far, which then
 // survive a crash of this node. It fails like Send, and with [ErrGap] if they may be lost.
+//
+// After a rejoin, only one call reports that loss, even if it follows [Group.AcceptGap]. So
+// goroutines that share a member which rejoins cannot each rely on Flush. They send in the order
+// [Safe] instead, and wait until the member receives their message.
 func (c *conn) Flush(ctx context.Context) error {
 	err := c.retryUnlessSuspended(ctx, func() error { return c.sock.setNumber(abi.GROUP_FLUSH, 0) })
 

@@ -30,7 +30,8 @@ type State interface {
 
 	// Restore replaces the state by a snapshot of any size. If the donor fails, reading
 	// fails with an error other than io.EOF. Keep the old state until the new one is complete,
-	// because the group may have to resume from the old one.
+	// because the group may have to resume from the old one. Nothing is received until Restore
+	// has returned, so it must not call Receive, Query or Call.
 	Restore(snapshot io.Reader) error
 }
 
