@@ -74,6 +74,8 @@ type conn struct {
 	// interrupted is len(interruptions) > 0, for senders, which do not take mu.
 	interrupted atomic.Bool
 
+	lateReplyMu sync.Mutex // lets only one call of replyAfterSuspension poll the socket
+
 	writableMu sync.Mutex
 	writable   notifier
 
@@ -199,6 +201,14 @@ func (c *conn) wakeWriters() {
 	c.writableMu.Lock()
 	c.writable.broadcast()
 	c.writableMu.Unlock()
+}
+
+// reportOnce has Receive return the error of a goroutine that has no caller.
+func (c *conn) reportOnce(err error) {
+	c.mu.Lock()
+	c.push(&entry{err: err})
+	c.changed.broadcast()
+	c.mu.Unlock()
 }
 
 // ---- the backlog; the caller holds mu ----

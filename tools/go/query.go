@@ -21,22 +21,59 @@ type Query struct {
 	id   uint32
 }
 
-// Reply sends the reply. It waits and fails like [Group.Send].
+// Reply sends the reply, and waits for flow control like [Group.Send]. The data can be reused
+// when the call has returned.
+//
+// A suspension neither delays Reply nor makes it fail, since Receive reports that. The package
+// keeps the reply, and sends it when the node has a quorum again. If the member has left or has
+// a gap by then, the requester gets a negative reply instead. If the reply then turns out to be
+// too long for the group, Receive returns that error once.
 func (q *Query) Reply(ctx context.Context, data []byte) error {
 	return q.conn.error("reply in", q.respond(ctx, data, ReasonNone))
 }
 
-// Decline tells the sender that this member has not executed the query.
+// Decline tells the sender that this member has not executed the query. Otherwise it is like
+// [Query.Reply].
 func (q *Query) Decline(ctx context.Context) error {
 	return q.conn.error("decline in", q.respond(ctx, nil, ReasonDeclined))
 }
 
+// respond ignores interruptions. After a suspension without a gap, the requester still waits for
+// the reply; after a gap, the requester's kernel drops it.
 func (q *Query) respond(ctx context.Context, data []byte, reason Reason) error {
-	return q.conn.send(ctx, data, envelope{
+	c := q.conn
+	e := envelope{
 		kind:  abi.GROUP_ADDR_MEMBER,
 		to:    q.From,
 		reply: abi.GroupReply{ID: q.id, Reason: uint32(reason)},
+	}
+
+	return c.retry(ctx, func() error {
+		err := c.trySend(data, e)
+		if err == unix.EAGAIN && c.sock.hasState(abi.GROUP_STATUS_SUSPENDED) {
+			go c.replyAfterSuspension(clone(data), e)
+			return nil
+		}
+		return err
 	})
+}
+
+// replyAfterSuspension waits in place of Reply, whose caller must get to Receive and step down.
+// No query arrives during a suspension, which bounds the number of these calls.
+func (c *conn) replyAfterSuspension(data []byte, e envelope) {
+	c.lateReplyMu.Lock()
+	defer c.lateReplyMu.Unlock()
+
+	err := ErrDeadlock
+	for err == ErrDeadlock {
+		err = c.retry(context.Background(), func() error { return c.trySend(data, e) })
+	}
+
+	// The kernel replies in place of a member that has left.
+	hasLeft := err == ErrClosed || err == unix.EPIPE || err == unix.ECONNRESET
+	if err != nil && !hasLeft {
+		c.reportOnce(c.error("reply in", err))
+	}
 }
 
 // A Reply is the response of one member to a query. If the member has declined or left, the

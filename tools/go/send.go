@@ -94,6 +94,11 @@ func (c *conn) Send(ctx context.Context, data []byte, options ...Option) error {
 }
 
 func (c *conn) send(ctx context.Context, data []byte, e envelope) error {
+	return c.retryUnlessSuspended(ctx, func() error { return c.trySend(data, e) })
+}
+
+// trySend fails with EAGAIN instead of waiting.
+func (c *conn) trySend(data []byte, e envelope) error {
 	var to *abi.SockaddrGroup
 	if e.kind != abi.GROUP_ADDR_NAME {
 		address := c.sock.address(e.kind, e.to)
@@ -114,7 +119,7 @@ func (c *conn) send(ctx context.Context, data []byte, e envelope) error {
 		control = c.sock.appendControl(control, abi.GROUP_CMSG_REPLY, bytesOf(&e.reply))
 	}
 
-	return c.retryUnlessSuspended(ctx, func() error { return c.sock.sendmsg(data, to, control) })
+	return c.sock.sendmsg(data, to, control)
 }
 
 // Flush waits until all nodes of the group have the messages that were sent so far, which then

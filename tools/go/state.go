@@ -211,10 +211,7 @@ func (c *conn) writeSnapshot(t *transfer, snapshot io.WriterTo) {
 	case err == nil:
 		_ = t.confirm()
 	default:
-		c.mu.Lock()
-		c.push(&entry{err: stateError("write a snapshot", err)})
-		c.changed.broadcast()
-		c.mu.Unlock()
+		c.reportOnce(stateError("write a snapshot", err))
 	}
 }
 

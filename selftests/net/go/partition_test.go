@@ -4,6 +4,7 @@ package gsock_test
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
@@ -51,6 +52,42 @@ func TestSuspensionWithoutGap(tt *testing.T) {
 		t.equal(event, &gsock.View{ID: view.ID, Members: view.Members, Rank: rank})
 		t.equal(t.text(g), "again")
 	}
+}
+
+// The requester has no negative reply after such a suspension, and would wait for ever.
+func TestReplyOutlastsSuspension(tt *testing.T) {
+	t := begin(tt)
+	g := t.join(1, &gsock.Config{Properties: gsock.Properties{MaxMessageSize: 1000}})
+	client := t.dial(2)
+	call := func() (*gsock.Query, <-chan error) {
+		result := background(func() error {
+			reply, err := client.Call(t.ctx, nil)
+			if err == nil && string(reply) != "yes" {
+				return fmt.Errorf("the reply is %q", reply)
+			}
+			return err
+		})
+		return next[*gsock.Query](t, g), result
+	}
+	early, earlyResult := call()
+	late, lateResult := call()
+
+	t.cut(2, 3)
+	t.fails(t.drain(g), gsock.ErrSuspended)
+	data := []byte("yes")
+	t.ok(early.Reply(t.ctx, data))
+	copy(data, "no!")
+	t.ok(late.Reply(t.ctx, make([]byte, 1001)))
+
+	// The kernel has resumed, but the program has not.
+	t.heal(2)
+	t.ok(<-earlyResult)
+	t.ok(late.Reply(t.ctx, []byte("yes")))
+	t.ok(<-lateResult)
+	t.isStuck(g, gsock.ErrSuspended)
+
+	t.ok(g.Resume(t.ctx))
+	t.fails(t.drain(g), gsock.ErrTooLong)
 }
 
 func TestExclusion(tt *testing.T) {
