@@ -79,6 +79,9 @@ type conn struct {
 	writableMu sync.Mutex
 	writable   notifier
 
+	flushMu sync.Mutex // protects lost; may be taken under mu
+	lost    bool       // sent messages may be lost, and the gap is not yet accepted
+
 	mu      sync.Mutex // protects all that follows
 	changed notifier   // any of it has changed, or the socket may be readable
 	closed  bool

@@ -125,19 +125,41 @@ func (c *conn) trySend(data []byte, e envelope) error {
 // Flush waits until all nodes of the group have the messages that were sent so far, which then
 // survive a crash of this node. It fails like Send, and with [ErrGap] if they may be lost.
 //
-// After a rejoin, only one call reports that loss, even if it follows [Group.AcceptGap]. So
-// goroutines that share a member which rejoins cannot each rely on Flush. They send in the order
-// [Safe] instead, and wait until the member receives their message.
+// After such a loss, every Flush fails until [Group.AcceptGap]. From then on, Flush covers only
+// the messages that are sent after that call.
 func (c *conn) Flush(ctx context.Context) error {
-	err := c.retryUnlessSuspended(ctx, func() error { return c.sock.setNumber(abi.GROUP_FLUSH, 0) })
+	return c.error("flush", c.retryUnlessSuspended(ctx, c.tryFlush))
+}
+
+// tryFlush fails with EAGAIN instead of waiting. The kernel reports a loss only once, and so
+// would confirm the lost messages of a second goroutine.
+func (c *conn) tryFlush() error {
+	c.flushMu.Lock()
+	defer c.flushMu.Unlock()
+
+	if c.lost {
+		return ErrGap
+	}
+	err := c.sock.setNumber(abi.GROUP_FLUSH, 0)
+	if err != unix.ECONNRESET {
+		return err
+	}
 
 	// A member that has rejoined gets this errno too, although its socket works.
-	if err == unix.ECONNRESET {
-		if status, _ := c.sock.status(); status.Error == 0 {
-			err = ErrGap
-		}
+	if status, _ := c.sock.status(); status.Error != 0 {
+		return err
 	}
-	return c.error("flush", err)
+	c.lost = true
+	return ErrGap
+}
+
+// forgetLoss discards the report of a loss, whether the kernel still has it or not.
+func (c *conn) forgetLoss() {
+	c.flushMu.Lock()
+	defer c.flushMu.Unlock()
+
+	_ = c.sock.setNumber(abi.GROUP_FLUSH, 0)
+	c.lost = false
 }
 
 // retryUnlessSuspended is like retry, but does not wait through a suspension. The call could

@@ -74,6 +74,7 @@ func (c *conn) acceptGap() error {
 	if c.closed || c.reported(ErrGap) == nil {
 		return c.obstacle()
 	}
+	c.forgetLoss()
 	c.removeInterruption()
 	return nil
 }

@@ -184,3 +184,26 @@ func TestEviction(tt *testing.T) {
 	t.fails(t.drain(g[1]), gsock.ErrEvicted)
 	t.fails(g[1].Send(t.ctx, nil), gsock.ErrEvicted)
 }
+
+// The kernel reports the loss once, but any goroutine may have sent the lost message.
+func TestEveryFlushReportsALoss(tt *testing.T) {
+	t := begin(tt)
+	g := t.members(&gsock.Config{Rejoin: true}, 3, 1)
+	t.cut(3)
+	t.ok(g[0].Send(t.ctx, []byte("lost")))
+	t.viewOf(g[1], 1)
+	t.heal(3)
+	t.viewOf(g[1], 2)
+
+	// Nothing receives, so the member has not read of its suspension.
+	for g[0].Send(t.ctx, nil) != nil {
+		t.ok(t.ctx.Err())
+	}
+	t.fails(g[0].Flush(t.ctx), gsock.ErrGap)
+	t.fails(g[0].Flush(t.ctx), gsock.ErrGap)
+
+	t.fails(t.drain(g[0]), gsock.ErrSuspended)
+	t.fails(g[0].Resume(t.ctx), gsock.ErrGap)
+	t.ok(g[0].AcceptGap())
+	t.ok(g[0].Flush(t.ctx))
+}
