@@ -48,6 +48,10 @@ check 'the image has the manual pages' \
 # shellcheck disable=SC2016 # The container's shell expands this.
 check 'a program of the toolkit compiles with pkg-config' run sh -c \
 	'cc /opt/gsock/tools/examples/tickets.c -o tickets $(pkg-config --cflags --libs gsock-store)'
+# shellcheck disable=SC2016
+check 'one of the experimental library also starts' says 2 usage: run sh -c \
+	'cc /opt/gsock/tools/examples/tally.c -o tally \
+		$(pkg-config --cflags --libs gsock-experimental) && ./tally'
 check "in a directory of another user, commands run as the caller" \
 	gives 0 '^0$' podman run --rm -v /var/tmp:/work gsock-lab id -u
 
