@@ -1,4 +1,4 @@
-// SPDX-License-Identifier: GPL-2.0
+// SPDX-License-Identifier: MIT
 /*
  * A counter on three hosts that is right although one replica lies; see gsock-vote(3).
  *
