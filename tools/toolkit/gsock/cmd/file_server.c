@@ -647,7 +647,8 @@ static const char *objection(const struct server *s, const struct kit_msg *msg,
 			     bool init)
 {
 	if (!msg->owner)
-		return "only the owner of the group may do that";
+		return "only root and the owner of the group may do that; an "
+		       "access rule must give the role 'owner'";
 	if (init && own_version(s))
 		return "the file exists already";
 	if (!init && !own_version(s))
