@@ -58,7 +58,8 @@ heal() { link_heal "$1" && wait_for 40 all_in_view 4 1 2 3 4; }
 
 story_faults() {
 	check 'three correct replicas agree' start_service
-	check 'a second init changes nothing' gives 1 'claims to have a state of 2 requests' init
+	check 'a second init changes nothing, and lists every claim' \
+		gives 1 'n1 has 2, n2 has 2, n3 has 2$' init
 	check 'a client cannot init' gives 1 'only root and' as_client tally init --discard
 
 	faulty lie
@@ -147,7 +148,7 @@ story_start() {
 	faulty lie 20 7 && replica 2 3
 	check 'a liar that is first does not define the state' waiting 2 3
 	check 'no answer is accepted' gives 3 'n2 has no current state' as_client tally add 1
-	check 'init names the claim' gives 1 'n1 claims to have a state of 8' init
+	check 'init names the claim' gives 1 'requests: n1 has 8$' init
 	check 'the owner discards it' init --discard
 	check 'the count begins at 0' adds 'n1 dissents'
 

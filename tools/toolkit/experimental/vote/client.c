@@ -11,6 +11,8 @@
 
 /* How long a cancelled query may take to name the members that have not replied. */
 #define CANCEL_MS 100
+/* The room for the list of claims in an error message. */
+#define CLAIMS_TEXT_MAX 300
 
 /**
  * struct claim - the longest state that the replicas of one node say they have
@@ -81,26 +83,31 @@ static void on_closed(void *arg, int err)
 	c->closed = err;
 }
 
+static struct claim *claim_of(struct gsock_vote_client *c, uint32_t node)
+{
+	unsigned int i;
+
+	for (i = 0; i < c->nclaims; i++)
+		if (c->claims[i].addr.node == node)
+			return &c->claims[i];
+	return NULL;
+}
+
 static void record_claim(struct gsock_vote_client *c, const struct kit_msg *msg)
 {
 	struct rbuf b = rbuf_of(msg->data, msg->len);
 	uint8_t status = get_num(&b, 1);
 	bool has_state = get_num(&b, 1);
 	struct claim claim = { msg->from, get_num(&b, 8) };
-	unsigned int i;
+	struct claim *earlier = claim_of(c, msg->from.node);
 
 	if (msg->reply.reason || !rbuf_done(&b) || status != VOTE_OK ||
 	    !has_state)
 		return;
 
-	for (i = 0; i < c->nclaims; i++) {
-		if (c->claims[i].addr.node != claim.addr.node)
-			continue;
-		if (claim.applied > c->claims[i].applied)
-			c->claims[i] = claim;
-		return;
-	}
-	if (c->nclaims < VOTE_NODES_MAX)
+	if (earlier && claim.applied > earlier->applied)
+		*earlier = claim;
+	else if (!earlier && c->nclaims < VOTE_NODES_MAX)
 		c->claims[c->nclaims++] = claim;
 }
 
@@ -352,6 +359,35 @@ static int survey(struct gsock_vote_client *c, uint64_t deadline)
 	return 0;
 }
 
+/*
+ * Describe all claims, and return -EEXIST. If the owner saw only one, a liar could pass the
+ * service off as empty, or an old state could be chosen in place of a newer one.
+ */
+static int fail_with_claims(struct gsock_vote_client *c)
+{
+	char host[GROUP_HOST_MAX + 1], list[CLAIMS_TEXT_MAX] = "";
+	const struct voter *voter;
+	size_t len = 0;
+
+	for_each_voter(voter, &c->ballot) {
+		const struct claim *claim = claim_of(c, voter->addr.node);
+
+		if (!claim || len >= sizeof(list))
+			continue;
+		len += snprintf(list + len, sizeof(list) - len,
+				"%s%s has %" PRIu64, len ? ", " : "",
+				vote_host(c->sock, claim->addr, host),
+				claim->applied);
+	}
+
+	return kit_fail(c->service.loop, -EEXIST,
+			"group %s: replicas claim to have a state: keep that "
+			"of a host that you trust, or discard all; the numbers "
+			"of requests: %s%s",
+			c->service.group, list,
+			len >= sizeof(list) ? "..." : "");
+}
+
 /* Return 0 if the survey shows that starting afresh loses nothing. */
 static int check_no_state(struct gsock_vote_client *c)
 {
@@ -360,13 +396,7 @@ static int check_no_state(struct gsock_vote_client *c)
 	const struct voter *voter;
 
 	if (c->nclaims)
-		return kit_fail(
-			s->loop, -EEXIST,
-			"group %s: %s claims to have a state of %" PRIu64
-			" requests: keep the state of a host that you "
-			"trust, or discard all",
-			s->group, vote_host(c->sock, c->claims[0].addr, host),
-			c->claims[0].applied);
+		return fail_with_claims(c);
 
 	for_each_voter(voter, &c->ballot)
 		if (voter->silent || !voter->voted)
