@@ -77,6 +77,7 @@ story_faults() {
 	check "a replica's unicasts and its init change nothing" adds 'n1 dissents'
 	replica 4
 	check 'it cannot take all snapshots from a joiner' serving 4
+	check 'a name that two hosts have is not trusted' gives 1 'both node 3 and node 4' init n3
 	kill_bg r3 && members 10
 	check 'the joiner has the right state' adds 'n1 dissents'
 
@@ -182,6 +183,12 @@ story_control() {
 	check 'control: two liars win' gives 0 'n3 dissents.666$' as_client tally add 1
 }
 
+# This replaces the function of lib.sh, to give node 4 the host name of node 3.
+on_host() {
+	# shellcheck disable=SC2016 # The inner shell has the arguments.
+	in_node "$1" /bin/unshare -u sh -c \
+		'echo "$0" >/proc/sys/kernel/hostname; exec "$@"' "n${1/4/3}" "${@:2}"
+}
 add_rules() {
 	for node in 1 2 3 4; do
 		ctl "$node" access add vote:tally member user "$replica_uid" \

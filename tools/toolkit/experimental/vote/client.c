@@ -416,31 +416,46 @@ static int check_no_state(struct gsock_vote_client *c)
 	return 0;
 }
 
+static bool is_on_host(struct gsock_vote_client *c, struct kit_addr addr,
+		       const char *host)
+{
+	char text[GROUP_HOST_MAX + 1];
+
+	return !strcmp(host, vote_host(c->sock, addr, text)) ||
+	       !strcmp(host, kit_node_text(addr.node, "", text));
+}
+
 /* Append the address of the replica that has a state on @host to @body. */
 static int put_trusted(struct gsock_vote_client *c, const char *host,
 		       struct wbuf *body)
 {
-	char name[GROUP_HOST_MAX + 1], id[GROUP_HOST_MAX + 1];
-	unsigned int i;
+	const struct vote_service *s = &c->service;
+	const struct voter *voter, *named = NULL;
+	const struct claim *claim;
 
-	for (i = 0; i < c->nclaims; i++) {
-		struct kit_addr addr = c->claims[i].addr;
-
-		if (strcmp(host, vote_host(c->sock, addr, name)) &&
-		    strcmp(host, kit_node_text(addr.node, "", id)))
+	/* Host names need not be unique, and the other node may be the faulty one. */
+	for_each_voter(voter, &c->ballot) {
+		if (!is_on_host(c, voter->addr, host))
 			continue;
-
-		put_num(body, addr.node, 4);
-		put_num(body, addr.port, 4);
-		put_num(body, addr.inc, 8);
-		if (body->failed)
-			return kit_fail(c->service.loop, -ENOMEM,
-					"out of memory");
-		return 0;
+		if (named)
+			return kit_fail(s->loop, -ENOTUNIQ,
+					"group %s: %s names both node %u and "
+					"node %u: give the id of one",
+					s->group, host, named->addr.node,
+					voter->addr.node);
+		named = voter;
 	}
-	return kit_fail(c->service.loop, -ENOENT,
-			"group %s: no replica on %s has a state",
-			c->service.group, host);
+
+	claim = named ? claim_of(c, named->addr.node) : NULL;
+	if (!claim)
+		return kit_fail(s->loop, -ENOENT,
+				"group %s: no replica on %s has a state",
+				s->group, host);
+
+	put_num(body, claim->addr.node, 4);
+	put_num(body, claim->addr.port, 4);
+	put_num(body, claim->addr.inc, 8);
+	return body->failed ? kit_fail(s->loop, -ENOMEM, "out of memory") : 0;
 }
 
 int gsock_vote_init(struct gsock_vote_client *c, const char *host,

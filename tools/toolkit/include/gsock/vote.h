@@ -208,8 +208,9 @@ int gsock_vote_call(struct gsock_vote_client *client, const void *request,
  * This function runs the loop until it has ended.
  *
  * Return: 0; -EPERM without the owner's role; -EEXIST if a replica claims to have a state;
- * -ENOENT if @host has none; -EAGAIN if too few nodes reply, or one is silent. Nothing has changed
- * in these cases. Otherwise an error of gsock_vote_call().
+ * -ENOENT if @host has none; -ENOTUNIQ if it names two nodes with replicas; -EAGAIN if too few
+ * nodes reply, or one is silent. Nothing has changed in these cases.
+ * Otherwise an error of gsock_vote_call().
  */
 int gsock_vote_init(struct gsock_vote_client *client, const char *host,
 		    unsigned int flags, int timeout_ms);
