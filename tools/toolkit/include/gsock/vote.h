@@ -62,8 +62,9 @@ struct gsock_vote_config {
  * @changed: gsock_vote_errmsg() has changed. If @error is not 0, the replica has stopped
  *	for good.
  *
- * A negative errno from a callback stops the replica. @save and @load must not close the
- * stream. A callback that keeps senders waiting for 5 s gets the replica evicted.
+ * A negative errno from @apply or @load stops the replica, and one from @save only denies a
+ * joiner its snapshot. @save and @load must not close the stream.
+ * A callback that keeps senders waiting for 5 s gets the replica evicted.
  */
 struct gsock_vote_ops {
 	uint32_t size;
