@@ -30,6 +30,7 @@ scenarios! {
     bad_options_are_refused,
     state_is_a_stream_that_is_whole_or_fails,
     a_suspension_and_a_gap_persist,
+    every_sender_learns_of_a_loss_from_flush,
     a_suspension_without_a_gap_ends_with_a_view,
     the_only_donor_keeps_its_state,
     a_conflict_persists_until_the_state_is_discarded,
@@ -503,6 +504,29 @@ fn a_suspension_and_a_gap_persist() {
 
     replica.rejoined();
     transfer(&mut a, &mut replica, b"new");
+}
+
+fn every_sender_learns_of_a_loss_from_flush() {
+    let [mut observer] = group([plain()]);
+    let mut member = Member::join(3, plain().rejoin(true).loopback(false));
+    let senders = [member.sender.clone(), member.sender.clone()];
+    observer.view();
+
+    for sender in &senders {
+        wait!(sender.send(b"not flushed")).unwrap();
+    }
+    set_links(&[3], "down");
+    member.suspended();
+    while !matches!(observer.recv().unwrap(), Some(Event::View(view)) if !view.left.is_empty()) {}
+    set_links(&[3], "up");
+    member.rejoined();
+
+    for sender in &senders {
+        assert_eq!(kind(wait!(sender.flush())), ErrorKind::ConnectionReset);
+        wait!(sender.flush()).unwrap();
+    }
+    let later = member.sender.clone();
+    wait!(later.flush()).unwrap();
 }
 
 fn a_suspension_without_a_gap_ends_with_a_view() {

@@ -5,6 +5,7 @@
 use std::io;
 use std::ops::Deref;
 use std::os::unix::io::{AsFd, BorrowedFd};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -48,7 +49,7 @@ pub(crate) fn enter(
     }
 
     socket.check_entered()?;
-    Ok((Sender(socket.clone()), Receiver::new(socket)))
+    Ok((Sender::new(socket.clone()), Receiver::new(socket)))
 }
 
 /// The sending half of a member or client. Clone it to send from several threads.
@@ -63,10 +64,18 @@ pub(crate) fn enter(
 /// - `ConnectionReset`: the group has gone on without this socket, and earlier messages may be
 ///   lost.
 /// - `BrokenPipe`: the member has left or was evicted, or its [`Receiver`] was dropped.
-#[derive(Clone, Debug)]
-pub struct Sender(Arc<Socket>);
+#[derive(Debug)]
+pub struct Sender {
+    socket: Arc<Socket>,
+    /// The number of the socket's losses that this sender has reported, or that precede it.
+    known_losses: AtomicU32,
+}
 
 impl Sender {
+    pub(crate) fn new(socket: Arc<Socket>) -> Self {
+        Self { known_losses: AtomicU32::new(socket.losses()), socket }
+    }
+
     /// Multicasts a message to all members, including this one.
     pub fn send(&self, data: &[u8]) -> io::Result<()> {
         self.send_with(data, SendOptions::new())
@@ -100,8 +109,27 @@ impl Sender {
 
     /// Waits until all messages of this socket would survive a crash of its node. Fails with
     /// `ConnectionReset` if some may have been lost in a partition.
+    ///
+    /// If the member [rejoins](Options::rejoin), each clone gets that error once, and can then be
+    /// used again. So give each thread its own clone, and flush the clone that has sent.
     pub fn flush(&self) -> io::Result<()> {
-        self.await_stability(Wait::Yes)
+        self.flush_since(self.known_losses(), Wait::Yes)
+    }
+
+    pub(crate) fn known_losses(&self) -> u32 {
+        self.known_losses.load(Ordering::Relaxed)
+    }
+
+    /// The caller reads `known_losses` before it waits, so that all waiting calls report a loss.
+    pub(crate) fn flush_since(&self, known_losses: u32, wait: Wait) -> io::Result<()> {
+        self.await_stability(wait)?;
+
+        let losses = self.losses();
+        if losses != known_losses {
+            self.known_losses.store(losses, Ordering::Relaxed);
+            return Err(io::Error::from_raw_os_error(libc::ECONNRESET));
+        }
+        Ok(())
     }
 
     /// Limits the time for which a send of any clone waits, after which it fails with
@@ -111,9 +139,15 @@ impl Sender {
     }
 }
 
+impl Clone for Sender {
+    fn clone(&self) -> Self {
+        Self::new(self.socket.clone())
+    }
+}
+
 impl AsFd for Sender {
     fn as_fd(&self) -> BorrowedFd<'_> {
-        self.0.as_fd()
+        self.socket.as_fd()
     }
 }
 
@@ -121,6 +155,6 @@ impl Deref for Sender {
     type Target = Socket;
 
     fn deref(&self) -> &Socket {
-        &self.0
+        &self.socket
     }
 }

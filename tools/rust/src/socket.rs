@@ -5,7 +5,7 @@
 use std::os::unix::io::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
 use std::path::Path;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::{fmt, fs, io};
 
 use crate::abi::*;
@@ -38,6 +38,10 @@ pub struct Socket {
     /// The value of `GROUP_XFER`, which the kernel does not return.
     pub(crate) transfer: Option<group_xfer>,
     next_query: AtomicU32,
+    /// How often `GROUP_FLUSH` has reported that messages may be lost.
+    losses: AtomicU32,
+    /// Held from `GROUP_FLUSH` until its result is counted in `losses`.
+    flushing: Mutex<()>,
 }
 
 /// Returns a number that the module chose when it was loaded; see "Family and level" in group(7).
@@ -73,6 +77,8 @@ impl Socket {
             group: sockaddr_group { sgr_family: family as u16, sgr_name, ..Plain::zeroed() },
             transfer: options.transfer()?,
             next_query: AtomicU32::new(1),
+            losses: AtomicU32::new(0),
+            flushing: Mutex::new(()),
         })
     }
 
@@ -210,11 +216,26 @@ impl Socket {
         self.transmit(data.unwrap_or_default(), options, control, wait)
     }
 
+    /// The kernel reports a loss to one caller, but the messages may be those of any sender. So
+    /// this call only counts the loss, and each sender compares [`losses`](Self::losses).
     pub(crate) fn await_stability(&self, wait: Wait) -> io::Result<()> {
-        match wait {
+        let _flushing = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
+        let result = match wait {
             Wait::Yes => self.set(GROUP_FLUSH, -1),
             Wait::No => self.set(GROUP_FLUSH, 0),
+        };
+
+        match result {
+            Err(error) if error.kind() == io::ErrorKind::ConnectionReset => {
+                self.losses.fetch_add(1, Ordering::Relaxed);
+                Ok(())
+            }
+            result => result,
         }
+    }
+
+    pub(crate) fn losses(&self) -> u32 {
+        self.losses.load(Ordering::Relaxed)
     }
 
     /// The counter wraps around, and 0 is not a valid id.

@@ -105,7 +105,9 @@ async fn enter(socket: Arc<Socket>, limit: Option<Duration>) -> io::Result<(Send
 
     writable.await.map_err(|_| Socket::entry_timeout())??.retain_ready();
     socket.check_entered()?;
-    Ok((Sender(fd.clone()), Receiver { inner: crate::Receiver::new(socket), fd }))
+
+    let sender = Sender { inner: crate::Sender::new(socket.clone()), fd: fd.clone() };
+    Ok((sender, Receiver { inner: crate::Receiver::new(socket), fd }))
 }
 
 /// The sending half of a member or client, like [`crate::Sender`]. Clone it for other tasks.
@@ -113,7 +115,10 @@ async fn enter(socket: Arc<Socket>, limit: Option<Duration>) -> io::Result<(Send
 /// Do not await a send in the task that receives. If all members did, they could wait for each
 /// other, and their sends would fail with `EDEADLK` after two seconds.
 #[derive(Clone, Debug)]
-pub struct Sender(Registration);
+pub struct Sender {
+    inner: crate::Sender,
+    fd: Registration,
+}
 
 impl Sender {
     /// Multicasts a message to all members, including this one.
@@ -148,8 +153,9 @@ impl Sender {
 
     /// Waits until all messages would survive a crash, like [`crate::Sender::flush`].
     pub async fn flush(&self) -> io::Result<()> {
+        let known_losses = self.inner.known_losses();
         loop {
-            match self.await_stability(Wait::No) {
+            match self.inner.flush_since(known_losses, Wait::No) {
                 Err(error) if error.kind() == io::ErrorKind::WouldBlock => self.progress().await?,
                 result => return result,
             }
@@ -170,7 +176,7 @@ impl Sender {
     /// Waits until a refused call is worth repeating.
     async fn progress(&self) -> io::Result<()> {
         // The readiness is cleared before the next attempt, so no later wake-up is lost.
-        if let Ok(guard) = timeout(RETRY_INTERVAL, self.0.writable()).await {
+        if let Ok(guard) = timeout(RETRY_INTERVAL, self.fd.writable()).await {
             guard?.clear_ready();
         }
         Ok(())
@@ -187,7 +193,7 @@ impl Deref for Sender {
     type Target = Socket;
 
     fn deref(&self) -> &Socket {
-        &self.0.get_ref().0
+        &self.inner
     }
 }
 
