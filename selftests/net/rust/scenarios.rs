@@ -27,6 +27,7 @@ scenarios! {
     a_slow_member_is_evicted,
     queries_collect_replies_and_reasons,
     clients_query_and_keep_other_events,
+    unread_replies_end_a_waiting_query,
     bad_options_are_refused,
     state_is_a_stream_that_is_whole_or_fails,
     a_suspension_and_a_gap_persist,
@@ -406,6 +407,22 @@ fn clients_query_and_keep_other_events() {
     let mut client = connect(3).unwrap();
     drop(a);
     assert_eq!(kind(wait!(client.recv())), ErrorKind::ConnectionReset);
+}
+
+fn unread_replies_end_a_waiting_query() {
+    const QUERIES_MAX: usize = 64;
+    let [_silent] = group([plain()]);
+    let mut client = connect(2).unwrap();
+    let sender = client.sender().clone();
+    let ask = || wait!(sender.send_query(b"", QueryOptions::new().timeout(BRIEFLY)));
+
+    for _ in 0..QUERIES_MAX {
+        ask().unwrap();
+    }
+    assert_eq!(errno(ask()), Some(libc::EDEADLK));
+
+    expect!(wait!(client.recv()), Ok(Event::Reply(_)) => ());
+    ask().unwrap();
 }
 
 fn bad_options_are_refused() {

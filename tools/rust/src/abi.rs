@@ -21,6 +21,8 @@ pub const GROUP_TYPE_LEN: usize = 16;
 pub const GROUP_OWN_MAX: u32 = 67108864;
 #[cfg(feature = "tokio")]
 pub const GROUP_DEADLOCK_MS: u64 = 2000;
+#[cfg(feature = "tokio")]
+pub const GROUP_QUERIES_MAX: i32 = 64;
 
 pub const GROUP_ADDR_MEMBER: u8 = 1;
 pub const GROUP_ADDR_ANY: u8 = 2;

@@ -39,7 +39,7 @@ pub(crate) fn enter(
     let start = Instant::now();
     loop {
         let remaining = timeout.map(|timeout| timeout.saturating_sub(start.elapsed()));
-        match sys::poll_writable(socket.as_fd(), remaining) {
+        match sys::poll(socket.as_fd(), libc::POLLOUT, remaining) {
             Ok(true) => break,
             Ok(false) => return Err(Socket::entry_timeout()),
             // poll(2) ignores SA_RESTART, so any handled signal would end the join.
@@ -92,7 +92,8 @@ impl Sender {
     }
 
     /// Sends a query, whose replies arrive as [`Event::Reply`](crate::Event::Reply). If 64 queries
-    /// of this socket have replies outstanding, the call waits until one is complete.
+    /// of this socket are outstanding, the call waits until the last reply to one of them has been
+    /// received. It fails with `EDEADLK` if nobody receives.
     pub fn send_query(&self, data: &[u8], options: QueryOptions) -> io::Result<QueryId> {
         self.transmit_query(data, options, Wait::Yes)
     }

@@ -7,7 +7,7 @@ use std::os::unix::io::{AsRawFd, BorrowedFd, FromRawFd, OwnedFd};
 use std::time::Duration;
 use std::{io, ptr, slice};
 
-use libc::{c_int, socklen_t};
+use libc::{c_int, c_short, socklen_t};
 
 use crate::abi::*;
 
@@ -139,10 +139,14 @@ pub fn shutdown(fd: BorrowedFd) -> io::Result<()> {
     check(unsafe { libc::shutdown(fd.as_raw_fd(), libc::SHUT_RDWR) }).map(drop)
 }
 
-/// Returns false if the socket has neither become writable nor failed within the time.
-pub fn poll_writable(fd: BorrowedFd, timeout: Option<Duration>) -> io::Result<bool> {
-    let mut entry = libc::pollfd { fd: fd.as_raw_fd(), events: libc::POLLOUT, revents: 0 };
-    let timeout = timeout.map_or(-1, |time| milliseconds(time) as c_int);
+/// Returns false if the socket has neither had one of the events nor failed within the time.
+pub fn poll(fd: BorrowedFd, events: c_short, timeout: Option<Duration>) -> io::Result<bool> {
+    let mut entry = libc::pollfd { fd: fd.as_raw_fd(), events, revents: 0 };
+    let timeout = match timeout {
+        None => -1,
+        Some(Duration::ZERO) => 0,
+        Some(time) => milliseconds(time) as c_int,
+    };
     // SAFETY: the array has one entry.
     Ok(check(unsafe { libc::poll(&mut entry, 1, timeout) })? > 0)
 }

@@ -54,6 +54,7 @@ use std::io;
 use std::ops::Deref;
 use std::os::unix::io::{AsFd, AsRawFd, BorrowedFd, RawFd};
 use std::pin::Pin;
+use std::sync::atomic::{AtomicI32, Ordering};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
@@ -62,7 +63,7 @@ use ::tokio::io::unix::{AsyncFd, AsyncFdReadyGuard};
 use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use ::tokio::time::{timeout, Instant};
 
-use crate::abi::{GROUP_DEADLOCK_MS, GROUP_OWN_MAX, GROUP_STATUS_JOINED};
+use crate::abi::{GROUP_DEADLOCK_MS, GROUP_OWN_MAX, GROUP_QUERIES_MAX, GROUP_STATUS_JOINED};
 use crate::client::Inbox;
 use crate::sys::{self, Wait};
 use crate::{Address, Options, Query, QueryId, QueryOptions, Reply, SendOptions, Socket, State};
@@ -77,13 +78,24 @@ pub type Event = crate::Event<StateReader, StateWriter>;
 /// The registration with the runtime, which the senders and the receiver share.
 type Registration = Arc<AsyncFd<SharedSocket>>;
 
-/// `Arc<Socket>`, which in Rust 1.63 does not implement `AsRawFd`.
 #[derive(Debug)]
-struct SharedSocket(Arc<Socket>);
+struct SharedSocket {
+    socket: Arc<Socket>,
+    /// The queries whose last reply has not been received. A reply may be counted before its query.
+    queries: AtomicI32,
+}
+
+impl SharedSocket {
+    /// Tells whether no query can be sent until the program has received.
+    fn has_unread_replies_at_limit(&self) -> bool {
+        let is_readable = || sys::poll(self.socket.as_fd(), libc::POLLIN, Some(Duration::ZERO));
+        self.queries.load(Ordering::Relaxed) >= GROUP_QUERIES_MAX && is_readable().unwrap_or(false)
+    }
+}
 
 impl AsRawFd for SharedSocket {
     fn as_raw_fd(&self) -> RawFd {
-        self.0.as_raw_fd()
+        self.socket.as_raw_fd()
     }
 }
 
@@ -100,7 +112,8 @@ pub async fn join_with(name: &str, options: &Options) -> io::Result<(Sender, Rec
 /// Waits until the socket has joined or connected. It must not be registered any earlier, because
 /// an unbound socket reports `POLLHUP`, which Tokio never forgets.
 async fn enter(socket: Arc<Socket>, limit: Option<Duration>) -> io::Result<(Sender, Receiver)> {
-    let fd = Arc::new(AsyncFd::new(SharedSocket(socket.clone()))?);
+    let shared = SharedSocket { socket: socket.clone(), queries: 0.into() };
+    let fd = Arc::new(AsyncFd::new(shared)?);
     let writable = timeout(limit.unwrap_or(Duration::MAX), fd.writable());
 
     writable.await.map_err(|_| Socket::entry_timeout())??.retain_ready();
@@ -138,7 +151,12 @@ impl Sender {
 
     /// Sends a query, like [`crate::Sender::send_query`].
     pub async fn send_query(&self, data: &[u8], options: QueryOptions) -> io::Result<QueryId> {
-        self.retry(|| self.transmit_query(data, options, Wait::No)).await
+        let shared = self.fd.get_ref();
+        let send = || self.transmit_query(data, options, Wait::No);
+        let id = self.retry_with(send, || shared.has_unread_replies_at_limit()).await?;
+
+        shared.queries.fetch_add(1, Ordering::Relaxed);
+        Ok(id)
     }
 
     /// Answers a query.
@@ -163,10 +181,21 @@ impl Sender {
     }
 
     async fn retry<T>(&self, send: impl Fn() -> io::Result<T>) -> io::Result<T> {
+        self.retry_with(send, || false).await
+    }
+
+    /// `must_read` tells whether the call waits for the receiver, other than by flow control.
+    async fn retry_with<T>(
+        &self,
+        send: impl Fn() -> io::Result<T>,
+        must_read: impl Fn() -> bool,
+    ) -> io::Result<T> {
         let mut detector = DeadlockDetector::default();
         loop {
             match send() {
-                Err(error) if error.kind() == io::ErrorKind::WouldBlock => detector.check(self)?,
+                Err(error) if error.kind() == io::ErrorKind::WouldBlock => {
+                    detector.check(self, must_read())?
+                }
                 result => return result,
             }
             self.progress().await?;
@@ -197,21 +226,22 @@ impl Deref for Sender {
     }
 }
 
-/// Fails a member's send that has waited for two seconds while nobody read the member's queue. The
-/// kernel does that only for calls that block; see "Own messages and deadlock detection" in
-/// group-limits(7).
+/// Fails a send that has waited for two seconds while nobody read the socket's queue. The kernel
+/// does that only for calls that block; see "Own messages and deadlock detection" in
+/// group-limits(7), and "Completion and limits" in group-query(7).
 #[derive(Default)]
 struct DeadlockDetector {
-    /// The number of messages that the member had read, and since when it has left others unread.
+    /// The number of messages that the socket had read, and since when it has left others unread.
     stalled: Option<(u64, Instant)>,
 }
 
 impl DeadlockDetector {
-    fn check(&mut self, socket: &Socket) -> io::Result<()> {
+    fn check(&mut self, socket: &Socket, must_read: bool) -> io::Result<()> {
         let status = socket.status()?;
-        let must_read = status.queued_bytes > 0 || status.own_bytes >= GROUP_OWN_MAX;
+        let has_backlog = status.queued_bytes > 0 || status.own_bytes >= GROUP_OWN_MAX;
+        let blocks_senders = has_backlog && status.state == GROUP_STATUS_JOINED;
 
-        if !must_read || status.state != GROUP_STATUS_JOINED {
+        if !must_read && !blocks_senders {
             self.stalled = None;
             return Ok(());
         }
@@ -243,7 +273,13 @@ impl Receiver {
     /// Polls for the next event, for example to implement a `Stream`.
     pub fn poll_recv(&mut self, cx: &mut Context) -> Poll<io::Result<Option<Event>>> {
         self.inner.check_readable()?;
-        poll_io(|| self.fd.poll_read_ready(cx), || self.inner.try_recv()?.map(register).transpose())
+        let receive = || self.inner.try_recv()?.map(register).transpose();
+        let result = poll_io(|| self.fd.poll_read_ready(cx), receive);
+
+        if let Poll::Ready(Ok(Some(Event::Reply(Reply { remaining: 0, .. })))) = result {
+            self.fd.get_ref().queries.fetch_sub(1, Ordering::Relaxed);
+        }
+        result
     }
 
     /// See [`crate::Receiver::acknowledge_suspension`].
