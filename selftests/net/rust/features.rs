@@ -121,14 +121,29 @@ mod with_tokio {
         matches!(briefly!(client, client.recv()), Err(e) if e.kind() == io::ErrorKind::WouldBlock)
     }
 
+    /// The other task could be the one that receives. No send of this test has to wait.
+    pub fn a_busy_sender_lets_other_tasks_run() {
+        let (sender, _receiver) = on_node(1, || block_on(api::join("busy"))).unwrap();
+
+        block_on(async {
+            let other = tokio::spawn(async {});
+            for _ in 0..200 {
+                sender.send(b"").await.unwrap();
+            }
+            assert!(other.is_finished());
+        });
+    }
+
     pub mod scenarios;
 }
 
 fn main() {
     let arguments: Vec<String> = env::args().collect();
+    let only_tokio: &[(&str, fn())] =
+        &[("a_busy_sender_lets_other_tasks_run", with_tokio::a_busy_sender_lets_other_tasks_run)];
     let scenarios = match arguments[1].as_str() {
-        "tokio" => with_tokio::scenarios::ALL,
-        _ => blocking::scenarios::ALL,
+        "tokio" => [with_tokio::scenarios::ALL, only_tokio].concat(),
+        _ => blocking::scenarios::ALL.to_vec(),
     };
 
     match arguments.get(2) {

@@ -50,14 +50,14 @@
 //! ```
 
 use std::future::Future;
-use std::io;
 use std::ops::Deref;
 use std::os::unix::io::{AsFd, AsRawFd, BorrowedFd, RawFd};
 use std::pin::Pin;
-use std::sync::atomic::{AtomicI32, Ordering};
+use std::sync::atomic::{AtomicI32, AtomicU32, Ordering};
 use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
+use std::{io, mem};
 
 use ::tokio::io::unix::{AsyncFd, AsyncFdReadyGuard};
 use ::tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -72,6 +72,9 @@ use crate::{Address, Options, Query, QueryId, QueryOptions, Reply, SendOptions, 
 /// waiting send is also retried at this interval; see "Poll events" in group(7).
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
+/// A task yields before one in this many sends, as it does with the sockets of Tokio.
+const SENDS_PER_TURN: u32 = 128;
+
 /// An event whose state transfers have the streams of this module.
 pub type Event = crate::Event<StateReader, StateWriter>;
 
@@ -83,6 +86,7 @@ struct SharedSocket {
     socket: Arc<Socket>,
     /// The queries whose last reply has not been received. A reply may be counted before its query.
     queries: AtomicI32,
+    sends: AtomicU32,
 }
 
 impl SharedSocket {
@@ -112,7 +116,7 @@ pub async fn join_with(name: &str, options: &Options) -> io::Result<(Sender, Rec
 /// Waits until the socket has joined or connected. It must not be registered any earlier, because
 /// an unbound socket reports `POLLHUP`, which Tokio never forgets.
 async fn enter(socket: Arc<Socket>, limit: Option<Duration>) -> io::Result<(Sender, Receiver)> {
-    let shared = SharedSocket { socket: socket.clone(), queries: 0.into() };
+    let shared = SharedSocket { socket: socket.clone(), queries: 0.into(), sends: 1.into() };
     let fd = Arc::new(AsyncFd::new(shared)?);
     let writable = timeout(limit.unwrap_or(Duration::MAX), fd.writable());
 
@@ -190,6 +194,12 @@ impl Sender {
         send: impl Fn() -> io::Result<T>,
         must_read: impl Fn() -> bool,
     ) -> io::Result<T> {
+        // A send that succeeds at once polls nothing, so a loop of them would starve the receiver.
+        let turn = self.fd.get_ref().sends.fetch_add(1, Ordering::Relaxed) % SENDS_PER_TURN;
+        if turn == 0 {
+            yield_now().await;
+        }
+
         let mut detector = DeadlockDetector::default();
         loop {
             match send() {
@@ -464,6 +474,19 @@ fn poll_io<'a, F: AsRawFd + 'a, T>(
         }
     }
     Poll::Pending
+}
+
+/// `tokio::task::yield_now`, which needs Tokio's feature `rt`.
+async fn yield_now() {
+    let mut yielded = false;
+    PollFn(|cx: &mut Context| {
+        if mem::replace(&mut yielded, true) {
+            return Poll::Ready(());
+        }
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    })
+    .await
 }
 
 /// `std::future::poll_fn`, which Rust 1.63 lacks.
