@@ -63,8 +63,9 @@
 //! ```
 //!
 //! A member learns of a suspension only by receiving, and a send waits until the partition has
-//! healed. So the thread that receives should send with [`Socket::try_send`], and a leader should
-//! add [`SendOptions::in_view`]. "Electing a leader" in group(7) has all the rules.
+//! healed. So the thread that receives should use [`Socket::try_send`] and [`Socket::try_reply`],
+//! and a leader should add [`SendOptions::in_view`]. "Electing a leader" in group(7) has all the
+//! rules.
 //!
 //! # Replicated state
 //!

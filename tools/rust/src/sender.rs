@@ -99,6 +99,9 @@ impl Sender {
     }
 
     /// Answers a query. The reply is dropped if the requester no longer waits for it.
+    ///
+    /// The call waits like any send, also through a partition. A member that must notice a
+    /// suspension, such as a leader, replies from another thread or with [`Socket::try_reply`].
     pub fn reply(&self, query: &Query, data: &[u8]) -> io::Result<()> {
         self.transmit_reply(query, Some(data), Wait::Yes)
     }

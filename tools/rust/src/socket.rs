@@ -146,6 +146,17 @@ impl Socket {
         self.transmit(data, options, Control::new(), Wait::No)
     }
 
+    /// Like [`Sender::reply`](crate::Sender::reply), but fails with `WouldBlock` instead of
+    /// waiting. Keep the query to try again, since the requester waits until its timeout.
+    pub fn try_reply(&self, query: &Query, data: &[u8]) -> io::Result<()> {
+        self.transmit_reply(query, Some(data), Wait::No)
+    }
+
+    /// Like [`try_reply`](Self::try_reply), for [`Sender::decline`](crate::Sender::decline).
+    pub fn try_decline(&self, query: &Query) -> io::Result<()> {
+        self.transmit_reply(query, None, Wait::No)
+    }
+
     /// Ends a query as if it had timed out, unless it is complete. Its remaining replies still
     /// have to be received, and members may still execute it.
     pub fn cancel(&self, query: QueryId) -> io::Result<()> {

@@ -130,7 +130,8 @@ async fn enter(socket: Arc<Socket>, limit: Option<Duration>) -> io::Result<(Send
 /// The sending half of a member or client, like [`crate::Sender`]. Clone it for other tasks.
 ///
 /// Do not await a send in the task that receives. If all members did, they could wait for each
-/// other, and their sends would fail with `EDEADLK` after two seconds.
+/// other, and their sends would fail with `EDEADLK` after two seconds. The task would also miss a
+/// suspension. A reply is a send too: spawn a task for it, or use [`Socket::try_reply`].
 #[derive(Clone, Debug)]
 pub struct Sender {
     inner: crate::Sender,
@@ -165,12 +166,12 @@ impl Sender {
 
     /// Answers a query.
     pub async fn reply(&self, query: &Query, data: &[u8]) -> io::Result<()> {
-        self.retry(|| self.transmit_reply(query, Some(data), Wait::No)).await
+        self.retry(|| self.try_reply(query, data)).await
     }
 
     /// Tells the requester that this member has not executed the query.
     pub async fn decline(&self, query: &Query) -> io::Result<()> {
-        self.retry(|| self.transmit_reply(query, None, Wait::No)).await
+        self.retry(|| self.try_decline(query)).await
     }
 
     /// Waits until all messages would survive a crash, like [`crate::Sender::flush`].
