@@ -66,6 +66,9 @@ impl Client {
     /// Sends a query, and returns all its replies. For several queries at a time, use
     /// [`Sender::send_query`] and [`recv`](Self::recv).
     ///
+    /// `Ok` does not mean that a member has answered; see [`Reply::result`]. After an error, the
+    /// members may still execute the query.
+    ///
     /// Other events that arrive meanwhile are kept for `recv`. When 16 MiB of them are waiting,
     /// the call fails with `OutOfMemory`.
     pub fn query(&mut self, data: &[u8], options: QueryOptions) -> io::Result<Vec<Reply>> {

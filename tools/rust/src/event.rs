@@ -307,19 +307,22 @@ pub enum Event<R = StateReader, W = StateWriter> {
 ///
 /// [`Receiver::recv`](crate::Receiver::recv) fails with it as the payload of an [`io::Error`], and
 /// fails again on every call until the program calls the method that is named here. So a program
-/// that does not know of these conditions ends at its `?`, which is safe. The [crate's
-/// documentation](crate#partitions) has an example.
+/// that does not know of these conditions ends at its `?`, instead of acting on a stale view. The
+/// [crate's documentation](crate#partitions) has an example. A member with a [replicated
+/// state](crate#replicated-state) must not end, because all members can be suspended at once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Interruption {
     /// The node may be cut off, and the others may soon go on without this member. Stop leading,
-    /// and stop serving from the local state, until the next [`View`]. Then call
-    /// [`Receiver::acknowledge_suspension`](crate::Receiver::acknowledge_suspension).
+    /// stop serving from the local state, and call
+    /// [`Receiver::acknowledge_suspension`](crate::Receiver::acknowledge_suspension). Begin again
+    /// at the next [`View`], which has [`resumed`](View::resumed) unless a gap has preceded it.
     Suspended,
     /// The others have gone on without this member, which now rejoins, usually under a new
     /// address. It has missed messages, and its own last messages may be lost. Treat what was
     /// derived from messages as stale, and call
     /// [`Receiver::acknowledge_gap`](crate::Receiver::acknowledge_gap). With state transfer, keep
-    /// the old state until a [`State`] event has replaced it.
+    /// the old state, but do not serve from it. The next view comes before the new state, so wait
+    /// for a confirmed snapshot, [`State::Keep`] or [`State::Founder`].
     Gap,
     /// This member's state may contain messages that the group's state lacks. Save what is
     /// needed, and call [`Receiver::discard_state`](crate::Receiver::discard_state).

@@ -31,9 +31,10 @@
 //! # Partitions
 //!
 //! If the node loses touch with the majority, the program above ends with an error before the
-//! others go on without it. That is safe, and is enough if something restarts the program.
-//! Ignoring the error does not help, because [`Receiver::recv`] repeats it until the program has
-//! acknowledged the [`Interruption`]. This member stays, and leads while it is the oldest:
+//! others go on without it. That is enough for a program without a replicated state, if something
+//! restarts it. Ignoring the error does not help, because [`Receiver::recv`] repeats it until the
+//! program has acknowledged the [`Interruption`]. This member stays, and leads while it is the
+//! oldest:
 //!
 //! ```no_run
 //! use gsock::{Event, Interruption, Options};
@@ -70,30 +71,40 @@
 //! # Replicated state
 //!
 //! Change the state only when a message is received, and all members stay equal. A new member gets
-//! a snapshot from an older one, taken at the right place among the messages. This program counts
-//! the messages that the group has ever had:
+//! a snapshot from an older one, taken at the right place among the messages.
+//!
+//! A replica must outlast a suspension. All nodes can be suspended at once, as when their switch
+//! restarts, and the state would be lost if all members then ended. This program counts the
+//! messages that the group has ever had:
 //!
 //! ```no_run
-//! use gsock::{Event, Options, Role, State};
+//! use gsock::{Event, Interruption, Options, Role, State};
 //! use std::io::{Read, Write};
 //!
 //! let (_sender, mut receiver) = gsock::join_with("count", &Options::new().state(Role::Donate))?;
 //! let mut count = 0u64;
 //!
-//! while let Some(event) = receiver.recv()? {
-//!     match event {
-//!         Event::Message(_) => count += 1,
+//! loop {
+//!     match receiver.recv() {
+//!         Ok(Some(Event::Message(_))) => count += 1,
 //!         // If a transfer fails, the recipient gets another event. So neither side gives up.
-//!         Event::State(State::Donor { mut writer, .. }) => {
+//!         Ok(Some(Event::State(State::Donor { mut writer, .. }))) => {
 //!             let _ = writer.write_all(&count.to_be_bytes()).and_then(|()| writer.finish());
 //!         }
-//!         Event::State(State::Recipient { mut reader, .. }) => {
+//!         Ok(Some(Event::State(State::Recipient { mut reader, .. }))) => {
 //!             let mut snapshot = [0; 8];
 //!             if reader.read_exact(&mut snapshot).and_then(|()| reader.confirm()).is_ok() {
 //!                 count = u64::from_be_bytes(snapshot);
 //!             }
 //!         }
-//!         _ => {}
+//!         Ok(Some(_)) => {}
+//!         Ok(None) => break,
+//!         Err(error) => match Interruption::of(&error) {
+//!             Some(Interruption::Suspended) => receiver.acknowledge_suspension(),
+//!             // Keep the count. If another member has a better one, a snapshot replaces it.
+//!             Some(Interruption::Gap) => receiver.acknowledge_gap(),
+//!             _ => return Err(error),
+//!         },
 //!     }
 //! }
 //! # Ok::<(), std::io::Error>(())
@@ -102,7 +113,10 @@
 //! # Queries
 //!
 //! A query collects a reply from each member, or the reason for which a member does not reply. A
-//! client calls [`Client::query`], and a member [`Sender::send_query`]. This member answers:
+//! client calls [`Client::query`], and a member [`Sender::send_query`]. To update a replicated
+//! state, send a query to all members with [`Order::Safe`]; one reply then acknowledges the update.
+//! Without a reply, the update may still have been applied, so give it an id by which the members
+//! recognize a retry. This member answers queries:
 //!
 //! ```no_run
 //! use gsock::Event;

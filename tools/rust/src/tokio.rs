@@ -7,12 +7,13 @@
 //! enables. Use `tokio::time::timeout` to limit a wait.
 //!
 //! Sending and receiving are cancel safe: if a future is dropped before it completes, as in
-//! `tokio::select!`, nothing has been sent or received.
+//! `tokio::select!`, nothing has been sent or received. In `select!`, bind the whole result of
+//! `recv`. A pattern such as `Ok(event)` disables the branch at an error, and hides a suspension.
 //!
 //! This member keeps a log of all messages, and passes it on to new members:
 //!
 //! ```no_run
-//! use gsock::{Event, Options, Role, State};
+//! use gsock::{Event, Interruption, Options, Role, State};
 //! use std::io;
 //! use tokio::io::{AsyncReadExt, AsyncWriteExt};
 //!
@@ -24,17 +25,17 @@
 //!     // A send can wait until this member has received, so it gets a task of its own.
 //!     tokio::spawn(async move { sender.send(b"hello\n").await });
 //!
-//!     while let Some(event) = receiver.recv().await? {
-//!         match event {
-//!             Event::Message(message) => log.extend(message.data),
-//!             Event::State(State::Donor { mut writer, .. }) => {
+//!     loop {
+//!         match receiver.recv().await {
+//!             Ok(Some(Event::Message(message))) => log.extend(message.data),
+//!             Ok(Some(Event::State(State::Donor { mut writer, .. }))) => {
 //!                 let snapshot = log.clone();
 //!                 tokio::spawn(async move {
 //!                     writer.write_all(&snapshot).await?;
 //!                     writer.finish()
 //!                 });
 //!             }
-//!             Event::State(State::Recipient { mut reader, .. }) => {
+//!             Ok(Some(Event::State(State::Recipient { mut reader, .. }))) => {
 //!                 let mut snapshot = Vec::new();
 //!                 if reader.read_to_end(&mut snapshot).await.is_ok()
 //!                     && reader.confirm().await.is_ok()
@@ -42,10 +43,16 @@
 //!                     log = snapshot;
 //!                 }
 //!             }
-//!             _ => {}
+//!             Ok(Some(_)) => {}
+//!             Ok(None) => return Ok(()),
+//!             // All members can be suspended at once, and the log would be lost if they ended.
+//!             Err(error) => match Interruption::of(&error) {
+//!                 Some(Interruption::Suspended) => receiver.acknowledge_suspension(),
+//!                 Some(Interruption::Gap) => receiver.acknowledge_gap(),
+//!                 _ => return Err(error),
+//!             },
 //!         }
 //!     }
-//!     Ok(())
 //! }
 //! ```
 
