@@ -93,6 +93,22 @@ bad_input() {
 }
 try 'bad input is refused, and no foreign file is overwritten or served' bad_input
 
+scribble() { printf x | dd of="$name.$1/copy" bs=1 seek=2900000 conv=notrunc status=none; }
+tampering() {
+	share large 1 2 && scribble 2 && ended_with 5 s2 && says 3 ^stale status 2
+}
+try 'a copy that another program changes does not stay current' tampering
+
+tampered_donor() {
+	local status=0
+	share large 1 && tc -n n1 qdisc add dev eth0 root tbf rate 4mbit burst 32k latency 20ms || return
+	serve 2 && reports 'fetching version 2' 2 && scribble 1 && ended_with 5 s1 &&
+		reports '^stale: version 0.*no server has' 2 || status=1
+	tc -n n1 qdisc del dev eth0 root
+	return "$status"
+}
+try 'nor is it passed on to a joiner' tampered_donor
+
 other_user() {
 	local user=(/bin/nsenter -n/run/netns/n2 -S 1000 -G 1000)
 	share a 1 2 && chown 1000 "$name.3" && says 1 denied "${user[@]}" cat "$name.2/copy" &&

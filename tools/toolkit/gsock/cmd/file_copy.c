@@ -315,10 +315,15 @@ static void verify(const struct copy *copy, bool blank)
 		refuse(copy, "has been changed by another program");
 }
 
+void copy_verify(const struct copy *copy)
+{
+	verify(copy, copy->fd < 0);
+}
+
 void copy_apply(struct copy *copy, struct incoming *in)
 {
 	assert(in->done == in->change.size);
-	verify(copy, copy->fd < 0);
+	copy_verify(copy);
 	close(in->fd);
 	in->fd = -1;
 

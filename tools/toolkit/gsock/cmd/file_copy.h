@@ -90,6 +90,8 @@ void copy_open(struct copy *copy, struct cmd *cmd, const char *path,
 	       mode_t mode);
 /* Make the history and the cohort durable. */
 void copy_save(struct copy *copy);
+/* End the process if another program has created, changed or deleted the copy. */
+void copy_verify(const struct copy *copy);
 /* Apply and close the synchronized file @in. The history must already include its change. */
 void copy_apply(struct copy *copy, struct incoming *in);
 /* End the process if @ret is negative, with errno and the failed @action. Return @ret. */

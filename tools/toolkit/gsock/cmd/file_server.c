@@ -40,7 +40,7 @@ struct staged {
  * @sock: the member of the group
  * @copy: the copy
  * @status: its status file
- * @refresh: runs grant_lease()
+ * @refresh: verifies the copy, and runs grant_lease()
  * @current: the socket has the group's state
  * @suspended: the node has lost its quorum
  * @timeline: while @current, the timeline of the next version
@@ -115,6 +115,7 @@ static void on_refresh(struct kit_timer *timer)
 {
 	struct server *s = container_of(timer, struct server, refresh);
 
+	copy_verify(&s->copy);
 	grant_lease(s);
 	kit_timer_start(s->cmd->loop, timer, FILE_HEARTBEAT_MS);
 }
@@ -394,6 +395,9 @@ static void donate(struct server *s, int conn, const void *hint)
 		copy_read(&s->copy, s->copy.fd, data, len, done);
 		ok = transfer(conn, true, data, len);
 	}
+
+	/* The recipient installs nothing before the shutdown. */
+	copy_verify(&s->copy);
 	if (ok)
 		shutdown(conn, SHUT_WR);
 }
