@@ -188,6 +188,18 @@ divergence() {
 }
 try 'a copy with a write that a forced restart has lost is not overwritten' divergence
 
+# Node 3 has seen more views than node 1, and waits only for node 2, which has followed the force.
+forced_is_newer() {
+	share a 1 2 3 && kill_bg s1 || return
+	for _ in 1 2; do kill_bg s2 && serve 2 && has a 2 || return; done
+	kill -STOP "${pid[s3]}" && kill_bg s2 s3 &&
+		serve 1 && reports 'waiting for n[23], n[23],' 1 && file 1 force && serve 2 && has a 2 &&
+		kill_bg s2 && file 1 put b && kill_bg s1 &&
+		serve 2 3 && reports 'on n2 takes precedence' 3 && reports '^stale.*waiting for n1,' 2 &&
+		serve 1 && has b 1 2 3
+}
+try 'a copy that was given up for lost does not undo the changes after the force' forced_is_newer
+
 # The limit on the size of its files ends the only server in the middle of the range.
 torn_write() {
 	cat a a >before && cat a b >after && share before 1 && kill_bg s1 &&

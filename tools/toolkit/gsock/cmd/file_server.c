@@ -579,22 +579,32 @@ static void next_generation(struct server *s)
 	s->copy.cohort = s->census.present;
 }
 
-/* Make this copy the group's state. If it is blank, create an empty file. */
-static void found(struct server *s)
+/* Make a version with the same contents or, if the copy is blank, with none. */
+static void apply_empty_change(struct server *s)
 {
-	struct incoming empty = { .change.kind = CHANGE_REPLACE };
+	struct incoming empty = { .change.kind = CHANGE_WRITE };
 	struct copy *copy = &s->copy;
 
+	if (!copy->history.count)
+		empty.change.kind = CHANGE_REPLACE;
+	check_stored(s, &empty, incoming_open(copy, &empty));
+	check_stored(s, &empty, incoming_sync(copy, &empty));
+	history_advance(&copy->history, s->timeline);
+	status_apply(copy, &empty);
+}
+
+/*
+ * Make this copy the group's state. FORCE makes a version, as INIT does. Otherwise a copy
+ * that it has given up, with a later generation, could supersede those that have followed it.
+ */
+static void found(struct server *s)
+{
 	s->timeline = kit_random(s->cmd->loop);
 	next_generation(s);
-	if (copy->history.count) {
-		copy_save(copy);
-	} else {
-		check_stored(s, &empty, incoming_open(copy, &empty));
-		check_stored(s, &empty, incoming_sync(copy, &empty));
-		history_advance(&copy->history, s->timeline);
-		status_apply(copy, &empty);
-	}
+	if (s->forced)
+		apply_empty_change(s);
+	else
+		copy_save(&s->copy);
 
 	s->current = true;
 	respond_to_admin(s, RESULT_OK, "");
