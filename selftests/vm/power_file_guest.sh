@@ -12,10 +12,18 @@ all_report() {
 	local i
 	for i in 1 2 3; do gsock file status $i/copy | grep "$1" || return; done
 }
+# Before its server starts, a copy has the version that its status names, or an odd sequence.
+status_is_true() {
+	local sequence version
+	[ -e "$1" ] || return 0
+	read -r sequence version < <(od -An -tu8 -N16 "$1.gsock/status")
+	echo "# $1 has the sequence $sequence and the version $version"
+	((sequence % 2)) || { fill "$version" && cmp contents "$1"; }
+}
 
 i=0
 for disk in /dev/vd{a,b,c}; do
-	mkdir $((++i)) && mount -t ext4 "$disk" $i || exit
+	mkdir $((++i)) && mount -t ext4 "$disk" $i && status_is_true $i/copy || exit
 	on $i gsock file serve data $i/copy &
 done
 wait_for 60 all_report '^current\|file init' || exit

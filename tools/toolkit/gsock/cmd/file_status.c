@@ -69,7 +69,10 @@ static void end_change(const struct copy *copy, bool replaced)
 
 void status_apply(struct copy *copy, struct incoming *in)
 {
+	/* After a power failure, readers may come before the server has finished the change. */
 	status->sequence |= 1;
+	copy_check(copy, fdatasync(status_fd), "write its status file");
+
 	copy_apply(copy, in);
 	end_change(copy, in->change.kind == CHANGE_REPLACE);
 }
