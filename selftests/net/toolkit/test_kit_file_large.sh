@@ -16,6 +16,10 @@ small=$((16 << 20))
 slack=1024
 declare -A ms peak
 
+# In a long run, khugepaged would round a buffer of the process up to 2 MiB.
+huge=/sys/kernel/mm/transparent_hugepage/enabled
+[[ $(<$huge) =~ \[(.*)\] ]] && huge_before=${BASH_REMATCH[1]} && echo never >$huge || exit
+
 start() { launch "$1" "$1.out" /bin/nsenter "-n/run/netns/n$2" "${@:3}"; }
 serve() {
 	local i
@@ -85,4 +89,5 @@ kill_bg s1 s2 s3
 cd /
 nodes_down
 umount "$tmp/disk"
+echo "$huge_before" >$huge
 finish
