@@ -12,7 +12,6 @@
 #include <string.h>
 #include "names.h"
 #include "args.h"
-#include "print.h"
 
 static int by_address(const void *a, const void *b)
 {
@@ -116,8 +115,7 @@ static void fill_name(const struct names *names, const struct group_member *m,
 		fetch_identity(names, to);
 }
 
-/* Replace the cache with the @n entries of @name, which it takes over. */
-static void replace_names(struct names *names, struct name *name, size_t n)
+void names_replace(struct names *names, struct name *name, size_t n)
 {
 	mark_ambiguous(name, n);
 
@@ -138,38 +136,7 @@ void names_update(struct names *names, const struct gsock_rx *rx)
 		fill_name(names, &m[i], &name[i]);
 	for (i = 0; i < n_left; i++)
 		fill_name(names, &left[i], &name[n + i]);
-	replace_names(names, name, n + n_left);
-}
-
-static void name_from_rec(struct name *name, const struct gsock_rec *member)
-{
-	name->node = gsock_rec_num(member, GSOCK_A_MEMBER_NODE);
-	name->port = gsock_rec_num(member, GSOCK_A_MEMBER_PORT);
-	name->inc = gsock_rec_num(member, GSOCK_A_MEMBER_INC);
-	snprintf(name->host, sizeof(name->host), "%s",
-		 gsock_rec_str(member, GSOCK_A_MEMBER_HOST));
-	snprintf(name->label, sizeof(name->label), "%s",
-		 gsock_rec_str(member, GSOCK_A_MEMBER_LABEL));
-}
-
-void names_load(struct names *names, const char *group)
-{
-	const struct gsock_rec *rec;
-	struct gsock_rec *members;
-	struct name *name;
-	size_t n = 0;
-
-	if (!names->ctx && gsock_ctx_new(&names->ctx))
-		return;
-	if (gsock_member_list(names->ctx, group, &members))
-		return;
-
-	name = check_alloc(calloc(count_recs(members) + 1, sizeof(*name)));
-	for (rec = members; rec; rec = gsock_rec_next(rec))
-		if (!gsock_rec_num(rec, GSOCK_A_MEMBER_CLIENT))
-			name_from_rec(&name[n++], rec);
-	gsock_rec_free(members);
-	replace_names(names, name, n);
+	names_replace(names, name, n + n_left);
 }
 
 void names_free(struct names *names)
@@ -177,8 +144,6 @@ void names_free(struct names *names)
 	free(names->name);
 	names->name = NULL;
 	names->n = 0;
-	gsock_ctx_free(names->ctx);
-	names->ctx = NULL;
 }
 
 /* Return true if a member in @names has the host name of @name, but another node. */

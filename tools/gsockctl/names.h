@@ -12,7 +12,7 @@
 #define GSOCKCTL_NAMES_H
 
 #include <stdbool.h>
-#include <gsock/admin.h>
+#include <gsock.h>
 
 /* LABEL@HOST#NODE/PORT */
 #define NAME_TEXT_MAX (GROUP_LABEL_MAX + GROUP_HOST_MAX + 32)
@@ -38,14 +38,12 @@ struct name {
 /**
  * struct names - the members of the last view read, and those that left with it
  * @fd: the socket that reads the views
- * @ctx: the netlink connection of names_load(), or NULL
  * @n: number of entries in @name
  * @name: the members, sorted by address
  * @other: the most recent sender that is not in @name
  */
 struct names {
 	int fd;
-	struct gsock_ctx *ctx;
 	size_t n;
 	struct name *name;
 	struct name other;
@@ -53,11 +51,8 @@ struct names {
 
 /* Update the cache from the view in @rx. Only new members cost a system call. */
 void names_update(struct names *names, const struct gsock_rx *rx);
-/*
- * Fill the cache with the present members of @group, for a client, which reads no views.
- * It is unchanged if this user may not read the group, or the node does not know it.
- */
-void names_load(struct names *names, const char *group);
+/* Replace the cache with the @n entries of @name, from malloc(), which it takes over. */
+void names_replace(struct names *names, struct name *name, size_t n);
 void names_free(struct names *names);
 /* Return the name of a member. It is valid until the next call with @names. */
 const struct name *names_lookup(struct names *names, uint32_t node,

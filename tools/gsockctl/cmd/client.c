@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -33,6 +34,7 @@
  * @fd: the group socket
  * @rx: the most recently read message or event
  * @names: the names of the members, if this user may read them
+ * @ctx: the netlink connection that lists them, or NULL
  * @in: standard input
  * @sent: lines that were sent
  * @confirmed: lines that are stable, or whose query is complete
@@ -48,6 +50,7 @@ struct client {
 	int fd;
 	struct gsock_rx *rx;
 	struct names names;
+	struct gsock_ctx *ctx;
 	struct lines in;
 	uint64_t sent;
 	uint64_t confirmed;
@@ -56,6 +59,43 @@ struct client {
 	bool incomplete;
 	int error;
 };
+
+/* ---- the names of the members ---- */
+
+static void name_from_rec(struct name *name, const struct gsock_rec *member)
+{
+	name->node = gsock_rec_num(member, GSOCK_A_MEMBER_NODE);
+	name->port = gsock_rec_num(member, GSOCK_A_MEMBER_PORT);
+	name->inc = gsock_rec_num(member, GSOCK_A_MEMBER_INC);
+	snprintf(name->host, sizeof(name->host), "%s",
+		 gsock_rec_str(member, GSOCK_A_MEMBER_HOST));
+	snprintf(name->label, sizeof(name->label), "%s",
+		 gsock_rec_str(member, GSOCK_A_MEMBER_LABEL));
+}
+
+/*
+ * A client reads no views, so it asks its node for the names of the members. They stay
+ * unchanged if this user may not read the group, or if the node does not know it.
+ */
+static void load_names(struct client *c)
+{
+	const struct gsock_rec *rec;
+	struct gsock_rec *members;
+	struct name *name;
+	size_t n = 0;
+
+	if (!c->ctx && gsock_ctx_new(&c->ctx))
+		return;
+	if (gsock_member_list(c->ctx, c->group, &members))
+		return;
+
+	name = check_alloc(calloc(count_recs(members) + 1, sizeof(*name)));
+	for (rec = members; rec; rec = gsock_rec_next(rec))
+		if (!gsock_rec_num(rec, GSOCK_A_MEMBER_CLIENT))
+			name_from_rec(&name[n++], rec);
+	gsock_rec_free(members);
+	names_replace(&c->names, name, n);
+}
 
 /* ---- receiving ---- */
 
@@ -108,7 +148,7 @@ static void handle_reply(struct client *c, const struct group_reply *reply)
 static void handle_response(struct client *c)
 {
 	if (!*message_sender(&c->names, c->rx)->host)
-		names_load(&c->names, c->group);
+		load_names(c);
 
 	if (c->cmd->json)
 		json_line(message_json(&c->names, c->rx, "message"));
@@ -262,7 +302,7 @@ static int try_send(struct client *c)
 		return gsock_send(c->fd, line, c->in.len, options->order, 0);
 
 	/* A member that fails during the query is in no later list. */
-	names_load(&c->names, c->group);
+	load_names(c);
 	return gsock_query(c->fd, NULL, &query, sizeof(query), line, c->in.len,
 			   options->order, 0);
 }
@@ -409,6 +449,7 @@ int client_run(const struct cmd *cmd, const struct client_options *options,
 	ret = run(&c);
 	lines_free(&c.in);
 	names_free(&c.names);
+	gsock_ctx_free(c.ctx);
 	gsock_rx_free(c.rx);
 	return ret;
 }
