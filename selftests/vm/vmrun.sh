@@ -166,6 +166,8 @@ put_python() {
 	put /usr/bin/python3 "$root"
 	# For pthread_exit(3), with which Python ends a daemon thread at exit.
 	put /lib/x86_64-linux-gnu/libgcc_s.so.1 "$root" lib/x86_64-linux-gnu
+	# The module gsock loads our libraries, even those that no program of this guest uses.
+	put_libraries "$root" "$build"/lib/*.so
 	lib=$(/usr/bin/python3 -c 'import os; print(os.path.dirname(os.__file__))')
 	mkdir -p "$root$lib"
 	# Compiling these modules takes ten seconds under emulation. The host's bytecode is
