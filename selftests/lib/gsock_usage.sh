@@ -145,7 +145,7 @@ check_command 2 "'2X' is not a quota" store quota conf 2X
 
 experimental_nouns() { gsock help | awk '/\(experimental\)$/ { print $1 }' | sort | xargs; }
 check 'help marks the experimental nouns' \
-	gives_glob 0 'channel flow gossip register' experimental_nouns
+	gives_glob 0 'channel file flow gossip register' experimental_nouns
 check_command 0 'Experimental: ' flow run --help
 
 # ---- completion ----
