@@ -69,7 +69,7 @@ SHARDS = {
     4: r'.*etcd/',
     5: r'.*corosync-|lab/|demo|bench|upgrade|kit/power',
     6: r'6\.1[/-]|newest|arm64|in-tree|two-guests|vm/',
-    7: r'kasan/(races|access|locks|messages|module|socket|random)',
+    7: r'kasan/(races|access|groups|locks|messages|module|socket|random)',
     8: r'kcsan/(?!transport)',
     9: r'deb|dkms|machines|resize|failover|switch|etcd-unit',
     10: r'distros/',
@@ -756,6 +756,7 @@ def debug_tests():
     no_lockdep = 'build/kasan/failsite/nolockdep.ko'
     return [
         debug_scripts('kasan', 'access', 'access container permissions secure keys'),
+        debug_scripts('kasan', 'groups', 'groups kit_flow_nested', no_lockdep),
         debug_scripts('kasan', 'locks', 'kit_lock kit_lock_times api_signal'),
         debug_scripts('kasan', 'messages', 'batch autotune syscalls departure nodes api_tap'),
         debug_scripts('kasan', 'module',
