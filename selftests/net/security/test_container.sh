@@ -159,7 +159,7 @@ check 'a configured container cannot be attached' \
 kill_bg chat replica readme
 
 check 'programs wait for an attachment' start_early guest
-check 'they do not prevent it' gsockctl container attach guest pid "${pid[guest]}" member '*'
+check 'they do not prevent it' gsockctl container attach guest pid "${pid[guest]}" owner '*'
 check 'and go on' all_go_on guest
 check 'on the node of the host' gsockctl group show store:early
 gsockctl container detach guest
