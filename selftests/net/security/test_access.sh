@@ -54,11 +54,13 @@ check 'a reader can' gives 0 holds as 2 1002 gsock lock show turn
 check 'but cannot break it' no as 2 1002 gsock lock break turn
 kill_bg root
 
-# contend NAME NODE UID: wait for the lock "peers", and hold it until it is taken away.
-contend() { job "$1" "$2" "$3" gsock lock peers -- sh -c "$hold" "$1"; }
+# contend NAME NODE UID: wait for the lock "peers", and hold it until it is taken away. The file
+# is a new one, because the command of the last holder above may still be writing.
+contend() { job "$1" "$2" "$3" gsock lock peers -- sh -c "${hold/turns/peers}" "$1"; }
 members_contend() {
-	: >"$tmp/turns" && everywhere access add lock:peers member user 990 owner user 991 &&
-		contend first 1 990 && wait_for 10 grep first "$tmp/turns" &&
+	: >"$tmp/peers" && chmod 666 "$tmp/peers" &&
+		everywhere access add lock:peers member user 990 owner user 991 &&
+		contend first 1 990 && wait_for 10 grep first "$tmp/peers" &&
 		contend second 2 990 && wait_for 10 group_has 1 lock:peers 2
 }
 check 'members by rule hold a lock and wait for it' members_contend
@@ -66,10 +68,10 @@ check 'a member cannot break it, and is told which role can' \
 	gives 1 "role 'owner'" as 2 990 gsock lock break peers
 check 'nor evict its holder' gives 1 owner as 2 990 gsockctl member evict lock:peers \
 	"$(ctl 1 member show lock:peers | awk 'NR == 2 { print $2 "/" $4 }')"
-check 'the holder keeps the lock' test "$(uniq "$tmp/turns")" = first
+check 'the holder keeps the lock' test "$(uniq "$tmp/peers")" = first
 owner_breaks() {
-	as 2 991 gsock lock break peers && wait_for 10 grep second "$tmp/turns" &&
-		wait_for 10 exited first && [ "$(uniq "$tmp/turns" | xargs)" = 'first second' ]
+	as 2 991 gsock lock break peers && wait_for 10 grep second "$tmp/peers" &&
+		wait_for 10 exited first && [ "$(uniq "$tmp/peers" | xargs)" = 'first second' ]
 }
 check 'an owner by rule breaks it, and the holders do not overlap' owner_breaks
 kill_bg first second
