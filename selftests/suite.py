@@ -283,7 +283,7 @@ def own_guests(kernel):
               {**COUNTED, 'VMICOUNT': '0',
                'VMMODULES': 'overlay tun nft_chain_nat nft_ct nft_fib_inet nft_masq nft_nat',
                'VMFILES': 'build/podman/debian.tar tools/packaging tools/docs/admin-guide.rst '
-                          'tools/docs/troubleshooting.rst'},
+                          'tools/docs/troubleshooting.rst build/guest/gsock build/guest/gsockctl'},
               needs='build/podman/debian.tar', extended=True),
         guest(kernel, 'real-host', 'POLL_MS=400 bash /selftests/net/real_host.sh', REAL_HOST),
         guest(kernel, 'stall', 'POLL_MS=200 bash /selftests/net/module/stall.sh 0', STALL),

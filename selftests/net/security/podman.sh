@@ -69,7 +69,7 @@ import_image() {
 	local files=$tmp/image import
 
 	mkdir -p "$files"/{bin,tmp} && cp -a /bin/{busybox,cat,grep,sh,sleep} "$files/bin" &&
-		cp /usr/bin/{gsock,gsockctl} "$files/bin" || return
+		cp /root/{gsock,gsockctl} "$files/bin" || return
 	printf '#!/bin/sh\nexec sleep 9999\n' >"$files/bin/my-server"
 	chmod +x "$files/bin/my-server"
 	tar -cf /tmp/image.tar -C "$files" . || return
