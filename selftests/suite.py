@@ -541,7 +541,7 @@ def go_tests():
                  'go-module/group-go go-module/auction5-go guest/auction5',
                  'tools/examples/tutorial/auction5.py'),
         make('go/static', 'go-static', 'build/go-module/go.work'),
-        Test('go/offline', 'selftests/net/go/go_offline.sh', 'build/deps-go.stamp'),
+        Test('go/offline', 'selftests/bindings/go_offline.sh', 'build/deps-go.stamp'),
     ] + extended([
         go_guest('package-386', 'go_package.sh test-386', 'go-module/test-386'),
         go_guest('rate', 'go_rate.sh', 'go-module/rate-go go-module/rate-c', VMICOUNT='0'),
@@ -619,7 +619,7 @@ def rust_tests():
                    'build/examples/features-rs build/examples/group-rs '
                    'build/examples/auction5-rs build/guest/auction5',
                    'tools/examples/tutorial/auction5.py', VMPARAM='family=27 level=400'),
-        Test('rust-crate', 'selftests/net/rust/rust_crate.sh', 'build/examples/group-rs'),
+        Test('rust-crate', 'selftests/bindings/rust_crate.sh', 'build/examples/group-rs'),
     ] + extended([
         rust_guest('rust-rate', 'rust_rate.sh', 'build/examples/rate-rs build/examples/rate-c',
                    VMICOUNT='0'),

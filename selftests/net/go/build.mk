@@ -31,4 +31,4 @@ $(go_dir)/rate-c: selftests/net/go/rate.c $(B)/lib/libgsock.a
 	@$(CC) $(CFLAGS) $(WARN) $(LIB_INC) $^ -o $@
 
 go-static: $(go_dir)/go.work
-	@$(go_env) selftests/net/go/go_static.sh
+	@$(go_env) selftests/bindings/go_static.sh

@@ -3,7 +3,8 @@
 # The examples in Go: the tutorial's auction beside those in C and Python, and group.go.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/../lib.sh"
+needs_guest 'it needs files that only its guest has'
 declare -A input
 
 explain() { tail -n 12 "$tmp"/*.out; }

@@ -3,7 +3,8 @@
 # go_package.sh PROGRAM: runs the tests of the Go package, *_test.go, on three nodes.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/../lib.sh"
+needs_guest 'it needs files that only its guest has'
 
 check 'three nodes form a cluster' nodes_up 3 || finish
 check 'a fourth is not configured' ip netns add n4

@@ -3,7 +3,8 @@
 # The rate of small messages in Go, beside that in C. go.rst has the figures.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/../lib.sh"
+needs_guest 'it needs files that only its guest has'
 
 # rate LANGUAGE MEMBERS COUNT WINDOW BURST: print the messages per second that node 1 has received.
 rate() {

@@ -6,7 +6,7 @@ rust_sources := $(wildcard tools/rust/Cargo.toml tools/rust/src/*.rs tools/examp
 	tools/examples/tutorial/*.rs selftests/net/rust/*.rs selftests/net/rust/*.toml)
 
 $(rust_programs): $(B)/examples/%: $(rust_sources) | $(B)/deps-rust.stamp
-	@RUST_WORKSPACE=$(abspath $(B))/rust selftests/net/rust/cargo.sh build -q --release --bin $*
+	@RUST_WORKSPACE=$(abspath $(B))/rust selftests/bindings/cargo.sh build -q --release --bin $*
 	@install -D $(B)/rust/target/release/$* $@
 
 $(B)/examples/rate-c: selftests/net/rust/rate.c $(B)/lib/libgsock.a

@@ -4,7 +4,8 @@
 # interfaces, and the tutorial's auction runs in Rust, C and Python together.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/../lib.sh"
+needs_guest 'it needs files that only its guest has'
 declare -A input
 
 cluster_is_whole() { link_heal 1 2 3 && wait_for 40 all_in_view 3 1 2 3; }

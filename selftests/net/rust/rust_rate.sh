@@ -4,7 +4,8 @@
 # in C. "Speed" in rust.rst has the figures.
 set -u
 # shellcheck source=selftests/net/lib.sh
-. /selftests/net/lib.sh
+. "$(dirname "$0")/../lib.sh"
+needs_guest 'it needs files that only its guest has'
 readonly TARGET_PERCENT=70 RUNS=5
 
 # one_run MEMBERS COMMAND...: with a member on each of so many nodes, print the rate of the first.

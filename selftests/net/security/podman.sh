@@ -22,7 +22,7 @@ switch_root() {
 		mount -t securityfs none sys/kernel/security && chmod 666 dev/net/tun || return
 	mount --move . / && exec chroot . bash "$0"
 }
-[[ ! -e /gsock-test-guest || -e /usr/bin/podman ]] || switch_root || exit
+[[ ! -e /gsock-test-guest || ! -e /root/debian.tar ]] || switch_root || exit
 
 # shellcheck source=selftests/net/lib.sh
 . "$(dirname "$0")/../lib.sh"

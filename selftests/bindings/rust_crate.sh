@@ -3,7 +3,7 @@
 # The Rust crate without the module: its layouts, its own tests, the linters, and its use in
 # another project. Prints TAP.
 set -u -o pipefail
-cd "$(dirname "$0")/../../.." || exit
+cd "$(dirname "$0")/../.." || exit
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 unset MAKEFLAGS MAKELEVEL
@@ -12,7 +12,7 @@ workspace=${RUST_WORKSPACE:-$top/build/rust}
 toolchain=${RUST_BIN:-/usr/bin}
 abi=$top/tools/rust/src/abi.rs
 
-in_workspace() { selftests/net/rust/cargo.sh "$@"; }
+in_workspace() { selftests/bindings/cargo.sh "$@"; }
 
 # ---- layouts and constants ----
 

@@ -3,7 +3,7 @@
 # Installs the Go package, and builds a user's module with the commands of go.rst, without a
 # network. Prints TAP.
 set -u
-cd "$(dirname "$0")/../../.." || exit
+cd "$(dirname "$0")/../.." || exit
 # shellcheck source=selftests/lib/tap.sh
 . selftests/lib/tap.sh
 top=$PWD

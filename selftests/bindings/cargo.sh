@@ -7,7 +7,7 @@
 #	RUST_CRATES	another directory of crates
 #	RUST_WORKSPACE	another place for the workspace, which these two need
 set -eu
-top=$(cd "$(dirname "$0")/../../.." && pwd)
+top=$(cd "$(dirname "$0")/../.." && pwd)
 workspace=${RUST_WORKSPACE:-$top/build/rust}
 
 # Tests share the workspace, and run in parallel.
