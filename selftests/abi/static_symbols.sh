@@ -23,7 +23,7 @@ links() {
 	cc -Iuapi -Ilibgsock/include -Itools/toolkit/include \
 		tools/examples/tickets.c "$tmp/own.c" -o "$tmp/tickets" \
 		-Wl,--whole-archive "$@" -Wl,--no-whole-archive \
-		$(pkg-config --libs libnl-genl-3.0 sqlite3)
+		$(pkg-config --libs libnl-genl-3.0 sqlite3 libsodium)
 }
 
 # Such functions must not take the place of the library's, either.
