@@ -11,6 +11,7 @@ start() {
 	[ -p "$1.in" ] || mkfifo "$1.in"
 	: >"$1.out"
 	/bin/nsenter "-n/run/netns/n$2" gsock flow run "${@:3}" <>"$1.in" >"$1.out" 2>&1 &
+	# shellcheck disable=SC2034 # kill_bg and exited use it.
 	pid[$1]=$!
 }
 set_inputs() { printf '%s\n' "${@:2}" >"$1.in"; }

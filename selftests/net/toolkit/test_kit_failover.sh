@@ -58,7 +58,7 @@ cut() { link_cut 1; }
 check 'three nodes form a cluster' nodes_up 3
 
 # The rule that "gsockctl cluster init" writes for the locks of failover.
-add_rule() { for i in 1 2 3; do ctl $i access add 'lock:*' member user root || return; done; }
+add_rule() { for i in 1 2 3; do ctl "$i" access add 'lock:*' member user root || return; done; }
 check 'the locks are reserved for root' add_rule
 
 bad_options() {

@@ -18,14 +18,14 @@ openvpn=/root/openvpn
 install_openvpn() {
 	local program
 	mkdir -p /usr/sbin /run/openvpn-server
-	cp $openvpn/*.service /root/packaging
+	cp "$openvpn"/*.service /root/packaging
 	for program in /usr/sbin/openvpn /usr/bin/openssl; do
-		cat >$program <<-END
+		cat >"$program" <<-END
 			#!/bin/sh
 			export OPENSSL_CONF=$openvpn/openssl.cnf
 			exec $openvpn/ld-linux-x86-64.so.2 --library-path $openvpn $openvpn/${program##*/} "\$@"
 		END
-		chmod +x $program
+		chmod +x "$program"
 	done
 	/usr/sbin/openvpn --version | grep '^OpenVPN'
 }
@@ -35,8 +35,8 @@ drop_udp() {
 	local direction
 	tc qdisc add dev "v$1" clsact || return
 	for direction in ingress egress; do
-		tc filter add dev "v$1" $direction protocol ip flower ip_proto udp action drop &&
-			tc filter add dev "v$1" $direction protocol ipv6 flower ip_proto udp action drop ||
+		tc filter add dev "v$1" "$direction" protocol ip flower ip_proto udp action drop &&
+			tc filter add dev "v$1" "$direction" protocol ipv6 flower ip_proto udp action drop ||
 			return
 	done
 }
@@ -44,7 +44,7 @@ drop_udp() {
 firewall() {
 	local only_syn=0x02/0x12
 	drop_udp 3 &&
-		tc filter add dev v3 egress protocol ip flower ip_proto tcp tcp_flags $only_syn action drop &&
+		tc filter add dev v3 egress protocol ip flower ip_proto tcp tcp_flags "$only_syn" action drop &&
 		tc qdisc add dev v3 root netem delay 20ms
 }
 
@@ -80,7 +80,7 @@ fingerprint() {
 # /etc/openvpn, as for the tunnel of dbN, and with the fingerprint of the host PEER.
 write_file() {
 	local text path
-	text=$(sed -n "\,^    # /etc/openvpn/$2/,,/^\$/s/^    //p" $guide |
+	text=$(sed -n "\,^    # /etc/openvpn/$2/,,/^\$/s/^    //p" "$guide" |
 		sed "s/db1/db$4/; s/10.8.0.1/10.8.0.$4/; s/FINGERPRINT-OF-${names[$3]}/$(fingerprint "$3")/")
 	read -r _ path <<<"$text"
 	on "$1" tee "$path" <<<"$text"
@@ -93,7 +93,7 @@ after_command() {
 
 write_files() {
 	local i
-	for i in 1 2; do write_file $i server 3 $i && write_file 3 client $i $i || return; done
+	for i in 1 2; do write_file "$i" server 3 "$i" && write_file 3 client "$i" "$i" || return; done
 }
 
 check 'a pair forms a cluster' eval 'new_hosts && form 1 2 && wait_for 60 healthy 1 2' || finish
