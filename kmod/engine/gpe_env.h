@@ -34,8 +34,22 @@
 #include <asm/unaligned.h>
 #endif
 
-/* Warn once and evaluate to true if the invariant @cond is violated. */
-#define GPE_ASSERT(cond) WARN_ON_ONCE(!(cond))
+/**
+ * GPE_ASSERT() - state what the code relies on, or what it keeps true
+ * @cond: the invariant, which must have no side effect
+ *
+ * The simulators, the fuzzers and the unit tests abort if @cond is false, and a
+ * module with CONFIG_GSOCK_DEBUG warns. Any other module only compiles @cond.
+ *
+ * No packet and no request of a user may be able to make @cond false: such input
+ * is validated. Where going on would corrupt memory, test with WARN_ON_ONCE()
+ * instead, and return.
+ */
+#define GPE_ASSERT(cond)                            \
+	do {                                        \
+		if (IS_ENABLED(CONFIG_GSOCK_DEBUG)) \
+			WARN_ON_ONCE(!(cond));      \
+	} while (0)
 
 DECLARE_TRACEPOINT(group_send);
 DECLARE_TRACEPOINT(group_backpressure);

@@ -693,7 +693,7 @@ void gpe_node_free(struct gpe_node *node)
 	list_for_each_entry_safe(loc, next, &node->ctx.locals.list, list)
 		gpe_local_free(&node->ctx, loc);
 	gpe_recs_drop(&node->ctx, &node->ctx.quorum_recs);
-	GPE_ASSERT(!node->ctx.backlog);
+	WARN_ON_ONCE(node->ctx.backlog);
 
 	gpe_cluster_destroy(node);
 	while (node->ctx.pool.n)

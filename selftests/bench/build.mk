@@ -187,7 +187,10 @@ bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd) \
 		awk -v rows='$(ROWS)' -f selftests/bench/store/faults.awk $(B)/bench/figures)
 
 $(eval $(call compile_rule,$(B)/obj/cost,@$$(CC) $(SIM_CFLAGS) $(WARN) $(UNIT_INC),$(test_deps)))
-optimized_engine := $(call objects,$(B)/obj/sim,$(engine_src) $(shim_src))
+# Like a production module, the engine that is measured has no assertions.
+$(eval $(call compile_rule,$(B)/obj/production,@$$(CC) $(SIM_CFLAGS) -DGPE_NO_ASSERTIONS \
+	$(WARN) $(UNIT_INC)))
+optimized_engine := $(call objects,$(B)/obj/production,$(engine_src) $(shim_src))
 $(B)/cost/cost: $(call objects,$(B)/obj/cost,selftests/bench/cost.c $(unit_lib_src)) \
 		$(optimized_engine)
 	@mkdir -p $(@D)
@@ -197,8 +200,8 @@ scale_src := $(wildcard selftests/bench/scale/*.c) $(host_src)
 $(B)/scale/scale: $(call objects,$(B)/obj/cost,$(scale_src)) $(optimized_engine)
 	@mkdir -p $(@D)
 	@$(CC) -Wl,--wrap=gpe_alloc $^ -o $@
-$(eval $(call compile_rule,$(B)/obj/scale-1024,@$$(CC) -O2 -g -DGPE_NODES_MAX=1024 $(POPCNT) \
-	$(WARN) $(UNIT_INC),$(test_deps)))
+$(eval $(call compile_rule,$(B)/obj/scale-1024,@$$(CC) -O2 -g -DGPE_NODES_MAX=1024 \
+	-DGPE_NO_ASSERTIONS $(POPCNT) $(WARN) $(UNIT_INC),$(test_deps)))
 $(B)/scale/scale-1024: $(call objects,$(B)/obj/scale-1024,$(scale_src) $(engine_src) $(shim_src))
 	@mkdir -p $(@D)
 	@$(CC) -Wl,--wrap=gpe_alloc $^ -o $@

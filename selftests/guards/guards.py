@@ -30,7 +30,7 @@ sys.path.insert(0, str(Path(__file__).parent.parent / 'lib'))
 from mutate import Source
 
 # Conditions that only pass on an error, or that are never true in a correct engine.
-NO_GUARD = re.compile(r'!?(err|ret)( < 0)?|!GPE_ASSERT\(.*\)')
+NO_GUARD = re.compile(r'!?(err|ret)( < 0)?|!WARN_ON_ONCE\(.*\)')
 # The engine's simulator runs so many random seeds, in tests of BATCH seeds.
 SEEDS = 100
 BATCH = 5

@@ -559,7 +559,7 @@ static inline void gpe_send_seg(struct gpe_ctx *ctx, const struct gpe_seg *seg)
 {
 	struct gpe_act_send *send = gpe_send_current(ctx);
 
-	if (!seg->len || GPE_ASSERT(send->n_segs < GPE_SEGS_MAX))
+	if (!seg->len || WARN_ON_ONCE(send->n_segs >= GPE_SEGS_MAX))
 		return;
 
 	send->segs[send->n_segs++] = *seg;

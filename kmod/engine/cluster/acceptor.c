@@ -120,8 +120,8 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 		cut = gpe_alloc((size_t)pr.n_cut * sizeof(*cut));
 		if (!cut)
 			return NULL;
-		if (GPE_ASSERT(gpe_cut_report(&node->ctx, cut, pr.n_cut) ==
-			       pr.n_cut)) {
+		if (WARN_ON_ONCE(gpe_cut_report(&node->ctx, cut, pr.n_cut) !=
+				 pr.n_cut)) {
 			gpe_free(cut);
 			return NULL;
 		}

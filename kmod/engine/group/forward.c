@@ -271,7 +271,7 @@ static bool gpe_origin_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 void gpe_forward_send(struct gpe_ctx *ctx, struct gpe_group *grp,
 		      struct gpe_region *rgn, struct gpe_msg *msg)
 {
-	if (GPE_ASSERT(gpe_origin_send(ctx, grp, rgn, msg)))
+	if (WARN_ON_ONCE(!gpe_origin_send(ctx, grp, rgn, msg)))
 		gpe_origin_release(ctx, msg);
 }
 

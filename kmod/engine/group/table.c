@@ -279,7 +279,7 @@ void gpe_group_notify_quorum(struct gpe_ctx *ctx, struct gpe_group *grp,
 	struct gpe_quorum_rec *qrec = *spare;
 
 	grp->suspended = suspended;
-	if (GPE_ASSERT(qrec))
+	if (WARN_ON_ONCE(!qrec))
 		return;
 
 	/* If this fails, gpe_group_alloc_quorum_recs() tries again. */

@@ -336,7 +336,7 @@ int gpe_view_change(struct gpe_ctx *ctx, struct gpe_group *grp,
 			gpe_region_get(ctx, grp->region.mask, grp->region.tag);
 		if (!old_rgn)
 			return -ENOMEM;
-		if (had_members && GPE_ASSERT(last))
+		if (had_members && WARN_ON_ONCE(!last))
 			return -ENOMEM;
 	}
 

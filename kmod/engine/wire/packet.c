@@ -312,7 +312,7 @@ u32 gpe_wire_continue(u8 *p, const u8 *prev, u32 body_len,
 	struct gpe_w_stream *body = (void *)(p + GPE_WIRE_HDR);
 	u32 len = GPE_WIRE_HDR + body_len;
 
-	if (GPE_ASSERT(len + GPE_LEN(cont) <= GPE_RUN_HDR_MAX))
+	if (WARN_ON_ONCE(len + GPE_LEN(cont) > GPE_RUN_HDR_MAX))
 		return 0;
 
 	/*

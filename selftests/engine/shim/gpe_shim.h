@@ -441,8 +441,20 @@ extern void (*gpe_shim_panic)(void);
 /* The text of the assertion that has failed, for gpe_shim_panic(). */
 extern const char *gpe_shim_assertion;
 bool gpe_shim_assert_failed(const char *what, const char *file, int line);
-#define GPE_ASSERT(c) \
-	((c) ? false : gpe_shim_assert_failed(#c, __FILE__, __LINE__))
+#define WARN_ON_ONCE(c) \
+	((c) ? gpe_shim_assert_failed("!(" #c ")", __FILE__, __LINE__) : false)
+
+/* The benchmarks measure the engine as a production module has it. */
+#ifdef GPE_NO_ASSERTIONS
+#define GPE_SHIM_ASSERTS false
+#else
+#define GPE_SHIM_ASSERTS true
+#endif
+#define GPE_ASSERT(c)                                                   \
+	do {                                                            \
+		if (GPE_SHIM_ASSERTS && !(c))                           \
+			gpe_shim_assert_failed(#c, __FILE__, __LINE__); \
+	} while (0)
 
 /*
  * Live allocations, their bytes, and live buffers. If gpe_shim_fail_in is n >

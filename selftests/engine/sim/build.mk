@@ -16,7 +16,6 @@ $(B)/$(1): $(call objects,$(B)/obj/$(1),$(3)) $(4)
 	@$$(CC) $(2) $$^ -o $$@
 endef
 
-# The programs of the test `cost` and of `make scale` link these objects of the engine too.
 SIM_CFLAGS := -O2 $(TEST_DEBUG) $(POPCNT)
 $(eval $(call sim_rule,sim,$(SIM_CFLAGS),$(sim_src) $(sim_lib_src)))
 # Link-time optimization saves a quarter of the hours that long.sh takes.
