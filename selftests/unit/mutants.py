@@ -5,6 +5,7 @@
 `make check-all T=mutants/unit` passes the compiler, and the folder in which it has built the tests.
 """
 import argparse
+import os
 import re
 import shlex
 import subprocess
@@ -17,20 +18,29 @@ sys.path.insert(0, str(Path(__file__).parent.parent / 'lib'))
 from mutate import parse
 
 
-def failed_cases(program):
-    """Run a cmocka program, and return the names of the cases that fail."""
-    result = subprocess.run([program], capture_output=True, text=True, check=False)
-    return set(re.findall(r'\[  FAILED  \] (\w+__\w+)', result.stdout + result.stderr))
+def run(program):
+    """Run a cmocka program, in which a failed assertion only warns. Return its output."""
+    return subprocess.run([program], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                          env={**os.environ, 'GPE_ASSERT_WARNS': '1'}, check=False).stdout
+
+
+def failed_cases(output):
+    return set(re.findall(r'\[  FAILED  \] (\w+__\w+)', output))
+
+
+def asserts_first(output):
+    """Return whether an assertion of the engine has failed before any case."""
+    return 'assertion warns: ' in output.partition('[  FAILED  ]')[0]
 
 
 def catch(mutant, args, program):
-    """Build the mutant's test as `program`, and return the cases that fail."""
+    """Build the mutant's test as `program`, and return its output."""
     # The linker takes no object from the archive whose symbols are defined already.
     subprocess.run([*shlex.split(args.compile), '-w', '-O0', '-xc', '-', '-xnone',
                     args.build / f'obj/selftests/unit/{mutant.tests}.o',
                     args.build / 'engine.a', '-lcmocka', '-o', program],
                    input=mutant.source(), text=True, check=True)
-    return failed_cases(program)
+    return run(program)
 
 
 def main():
@@ -45,19 +55,23 @@ def main():
         sys.exit(f'there is no mutant {" ".join(sorted(unknown))}')
     mutants = [mutant for mutant in mutants if mutant.name in args.names or not args.names]
     for test in {mutant.tests for mutant in mutants}:
-        if failed_cases(args.build / test):
+        if failed_cases(run(args.build / test)):
             sys.exit(f'{test} fails without a mutant')
 
     survived = False
+    asserted = 0
     print(f'1..{len(mutants)}')
     for number, mutant in enumerate(mutants, 1):
         with tempfile.TemporaryDirectory() as tmp:
-            cases = catch(mutant, args, Path(tmp) / 'test')
-        if cases:
+            output = catch(mutant, args, Path(tmp) / 'test')
+        if asserts_first(output):
+            asserted += 1
+        if cases := failed_cases(output):
             print(f'ok {number} - {mutant.name} # {" ".join(sorted(cases))}', flush=True)
         else:
             print(f'not ok {number} - {mutant.name} survives {mutant.tests}', flush=True)
             survived = True
+    print(f'# an assertion failed first for {asserted} mutants')
     return survived
 
 

@@ -444,16 +444,24 @@ bool gpe_shim_assert_failed(const char *what, const char *file, int line);
 #define WARN_ON_ONCE(c) \
 	((c) ? gpe_shim_assert_failed("!(" #c ")", __FILE__, __LINE__) : false)
 
+/*
+ * A checker must catch each mutant by itself. So if GPE_ASSERT_WARNS is in the
+ * environment, a failed GPE_ASSERT() goes on, as in a debug module. It prints its
+ * location unless gpe_shim_warned is set, and then sets that.
+ */
+extern bool gpe_shim_warned;
+void gpe_shim_invariant_failed(const char *what, const char *file, int line);
+
 /* The benchmarks measure the engine as a production module has it. */
 #ifdef GPE_NO_ASSERTIONS
 #define GPE_SHIM_ASSERTS false
 #else
 #define GPE_SHIM_ASSERTS true
 #endif
-#define GPE_ASSERT(c)                                                   \
-	do {                                                            \
-		if (GPE_SHIM_ASSERTS && !(c))                           \
-			gpe_shim_assert_failed(#c, __FILE__, __LINE__); \
+#define GPE_ASSERT(c)                                                      \
+	do {                                                               \
+		if (GPE_SHIM_ASSERTS && !(c))                              \
+			gpe_shim_invariant_failed(#c, __FILE__, __LINE__); \
 	} while (0)
 
 /*

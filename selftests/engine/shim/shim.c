@@ -13,6 +13,7 @@
 
 void (*gpe_shim_panic)(void);
 const char *gpe_shim_assertion;
+bool gpe_shim_warned;
 long gpe_shim_allocs;
 long gpe_shim_bytes;
 bool (*gpe_shim_fail)(void);
@@ -46,6 +47,16 @@ bool gpe_shim_assert_failed(const char *what, const char *file, int line)
 	if (gpe_shim_panic)
 		gpe_shim_panic();
 	abort();
+}
+
+void gpe_shim_invariant_failed(const char *what, const char *file, int line)
+{
+	if (!getenv("GPE_ASSERT_WARNS"))
+		gpe_shim_assert_failed(what, file, line);
+
+	if (!gpe_shim_warned)
+		fprintf(stderr, "assertion warns: %s at %s:%d\n", what, file, line);
+	gpe_shim_warned = true;
 }
 
 void *gpe_alloc(size_t size)

@@ -179,6 +179,8 @@ void sim_violation(const char *property, const char *fmt, ...)
 	sim_trace("%s: %s", property, S.message);
 	/* This also ends the trace. */
 	S.failed = true;
+	/* An assertion that fails from here on has not found the fault first. */
+	gpe_shim_warned = true;
 }
 
 static void line(const char *fmt, va_list ap)
@@ -446,6 +448,8 @@ static void select_mutant(const char *opt, const char *name)
 	for (i = 1; i < ARRAY_SIZE(mutants); i++)
 		if (!strcmp(mutants[i].name, name)) {
 			gpe_mutant = i;
+			/* Let the run go on to the checker; see gpe_shim.h. */
+			setenv("GPE_ASSERT_WARNS", "1", 1);
 			if (request.holders == SIM_HOLDERS_DRAWN)
 				request.holders = holders_for_mutant();
 			return;

@@ -3,6 +3,7 @@
 # Runs the simulator with each mutant of mutants.h, or with the named ones. Each must
 # violate its listed property: in a scenario that targets it (scenarios/targets.c), in a
 # random run, or in any other scenario. The same run must pass without the mutant.
+# A failed assertion does not end a run, but the table shows if it came first.
 #
 #	run.sh SIM SIM_WITH_MUTANTS [NAME...]	from the top directory
 #
@@ -33,9 +34,11 @@ passes() {
 printf '%-22s %-36s %s\n' MUTANT RULE 'PROPERTY, RUNS NEEDED'
 caught=0
 survived=0
+asserted=0
 start=$(date +%s)
 for name in "$@"; do
-	line=$("$mutants" --catch "$name" --seeds "$seeds" | tail -n 1)
+	output=$("$mutants" --catch "$name" --seeds "$seeds" 2>&1)
+	line=${output##*$'\n'}
 	case $line in
 	'ok '*)
 		if passes "$line"; then
@@ -49,7 +52,11 @@ for name in "$@"; do
 	esac
 	rule=${line#*"$name: "}
 	printf '%-22s %-36s %s\n' "$name" "${rule%: *}" "${rule##*: }"
+	if warning=$(grep -m 1 '^assertion warns: ' <<<"$output"); then
+		asserted=$((asserted + 1))
+		echo "# first, $warning"
+	fi
 done
-echo "# $(($(date +%s) - start)) s"
+echo "# $(($(date +%s) - start)) s; an assertion failed first for $asserted mutants"
 echo "mutants: $caught caught, $survived survived"
 [ $survived = 0 ]
