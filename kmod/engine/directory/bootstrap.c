@@ -310,7 +310,7 @@ const struct gpe_xfer_req *gpe_bootstrap_choose(struct gpe_node *node,
 {
 	const struct gpe_xfer_req *xreq, *best = NULL;
 	bool absent = gpe_absent_find(node, grp), force = false;
-	bool alone = node->ctx.ep.n == 1 && node->ctx.ep.complete;
+	bool standalone = !node->ctx.cfg.clustered;
 	const struct gpe_version *ver;
 
 	list_for_each_entry(xreq, &grp->xfer->reqs, list) {
@@ -333,10 +333,13 @@ const struct gpe_xfer_req *gpe_bootstrap_choose(struct gpe_node *node,
 	if (absent && !force)
 		return NULL;
 
-	/* A state that has never been in a cluster ranks below all that have. */
+	/*
+	 * A state that has never been in a cluster ranks below all that have. A
+	 * cluster of one host counts, since nodes without a vote can belong to it.
+	 */
 	ver = &best->version;
 	*flags = absent ? GPE_BOOTSTRAP_FORCED : 0;
-	if (alone && (ver->standalone || !ver->history[0].id))
+	if (standalone && (ver->standalone || !ver->history[0].id))
 		*flags |= GPE_BOOTSTRAP_STANDALONE;
 
 	/* Begin a timeline, a new history of the state. */

@@ -280,8 +280,8 @@ void gpe_xfer_apply_entry(struct gpe_ctx *ctx, struct gpe_group *grp,
 }
 
 /*
- * The cluster of one host has grown, so the state is now that of a cluster. Otherwise a
- * state that is founded later, on a node that is not configured yet, would outrank it.
+ * The standalone node has admitted another, so the state is now that of a cluster.
+ * Otherwise a state that another standalone node founds later would outrank it.
  */
 static void gpe_xfer_end_standalone(struct gpe_group *grp)
 {

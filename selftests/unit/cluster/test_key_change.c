@@ -33,28 +33,18 @@ static void key_all(struct u_net *net, u32 op, u32 id)
 		assert_int_equal(key_wait(net, i, op, id, 2000), 0);
 }
 
-static void set_bearers(struct u_net *net, u32 i, u32 count)
-{
-	struct gpe_event ev = { .type = GPE_EV_BEARERS };
-
-	ev.bearers.count = count;
-	ev.bearers.wall_ns = net->now + net->node[i].host.engine->wall_off;
-	u_event(net, i, &ev);
-	assert_int_equal(ev.bearers.ret, 0);
-}
-
 static struct u_net *sealed_cluster(u32 n)
 {
 	struct u_net *net = u_cluster(n);
 	u32 i;
 
 	for (i = 0; i < n; i++)
-		set_bearers(net, i, 0);
+		u_bearers(net, i, 0);
 	u_run(net, 100 * U_MS);
 	key_all(net, GPE_KEY_ADD, OLD);
 	key_all(net, GPE_KEY_USE, OLD);
 	for (i = 0; i < n; i++)
-		set_bearers(net, i, 1);
+		u_bearers(net, i, 1);
 	u_wait(net, u_one_view(net, (1 << n) - 1), 5000);
 	return net;
 }
@@ -198,9 +188,9 @@ static void gpe_key_change__keyed_or_plain(void **state)
 
 	(void)state;
 	assert_int_equal(key(net, 2, GPE_KEY_USE, NONE, true), -EISCONN);
-	set_bearers(net, 2, 0);
+	u_bearers(net, 2, 0);
 	assert_int_equal(key(net, 2, GPE_KEY_USE, NONE, false), 0);
-	set_bearers(net, 2, 1);
+	u_bearers(net, 2, 1);
 	assert_int_equal(key(net, 2, GPE_KEY_USE, OLD, true), -EISCONN);
 	assert_int_equal(u_try_join(net, 2, "g", &secure, GPE_MSG_MAX, &s),
 			 -ENOKEY);
@@ -227,7 +217,7 @@ static void gpe_keys_exposed__first_bearer_is_refused(void **state)
 	key(net, 0, GPE_KEY_USE, OLD, false);
 	u_event(net, 0, &ev);
 	assert_int_equal(ev.bearers.ret, 0);
-	set_bearers(net, 0, 0);
+	u_bearers(net, 0, 0);
 	assert_int_equal(key(net, 0, GPE_KEY_USE, NONE, true), -EBUSY);
 	u_free(net);
 }
@@ -239,10 +229,10 @@ static void gpe_local_set_secure__waiting_socket_blocks_nothing(void **state)
 	struct u_sock *s;
 
 	(void)state;
-	set_bearers(net, 2, 0);
+	u_bearers(net, 2, 0);
 	assert_int_equal(u_try_join(net, 2, "g", &secure, GPE_MSG_MAX, &s), 0);
 	u_run(net, 1000 * U_MS);
-	set_bearers(net, 2, 1);
+	u_bearers(net, 2, 1);
 	u_wait(net, s->error, 5000);
 	assert_int_equal(s->error, -ENOKEY);
 	u_wait(net, u_one_view(net, 7), 1000);

@@ -461,21 +461,55 @@ static void gpe_donor_request__updates_cause_no_view(void **state)
 	u_free(net);
 }
 
-/* A singleton cluster grows. The new node has not seen the update, but its state has. */
-static void gpe_version_follow__state_of_a_former_singleton(void **state)
+/* Return two stopped nodes. The record of node 0 lists only itself, and admits others. */
+static struct u_net *one_host_and_a_guest(void)
 {
 	struct u_net *net = u_new(2);
-	struct u_sock *a, *b;
 
-	(void)state;
 	net->node[0].stored = u_record_new(net, (u8[]){ 1, U_UNLISTED });
 	net->node[0].stored->params[GPE_OLD].open = true;
 	net->node[0].stored->params[GPE_NEW].open = true;
+	return net;
+}
+
+/* The only host founds a state while a node without a vote is away with an older one. */
+static void gpe_bootstrap_choose__one_host_is_a_cluster(void **state)
+{
+	struct u_net *net = one_host_and_a_guest();
+	struct u_sock *newer, *older;
+
+	(void)state;
 	u_start(net, 0);
-	u_wait(net, u_one_view(net, 1), 5000);
+	u_start(net, 1);
+	u_wait(net, u_one_view(net, 3), 10000);
+	older = founder(net, 1);
+	cut_off(net, 1, 1);
+	newer = founder(net, 0);
+	update(net, newer);
+
+	/* Both nodes rejoin, so the group has to choose between the two states. */
+	u_bearers(net, 0, 0);
+	u_isolate(net, 1, false);
+	u_bearers(net, 0, 1);
+	await(net, newer, GPE_XFER_KEEP);
+	sync_up(net, older);
+	u_free(net);
+}
+
+/* A standalone node grows. The new node has not seen the update, but its state has. */
+static void gpe_version_follow__state_of_a_former_singleton(void **state)
+{
+	struct u_net *net = one_host_and_a_guest();
+	struct u_sock *a, *b;
+
+	(void)state;
+	u_start_alone(net, 0);
+	u_standalone(net, 0);
+	u_wait(net, u_one_view(net, 1), 60000);
 	a = founder(net, 0);
 	update(net, a);
 	assert_true(a->base.local->version->standalone);
+	u_configure(net, 0);
 	u_start(net, 1);
 	u_wait(net, u_one_view(net, 3), 10000);
 	b = join_replica(net, 1, GPE_XFER_RECEIVE);
@@ -514,6 +548,7 @@ int main(void)
 			gpe_bootstrap_delivered__reset_crosses_the_choice),
 		cmocka_unit_test(gpe_snapshot_load__absent_donors),
 		cmocka_unit_test(gpe_donor_request__updates_cause_no_view),
+		cmocka_unit_test(gpe_bootstrap_choose__one_host_is_a_cluster),
 		cmocka_unit_test(
 			gpe_version_follow__state_of_a_former_singleton),
 	};

@@ -508,12 +508,21 @@ void u_standalone(struct u_net *net, u32 i)
 	u_event(net, i, &ev);
 }
 
-void u_start(struct u_net *net, u32 i)
+void u_bearers(struct u_net *net, u32 i, u32 count)
+{
+	struct gpe_event ev = { .type = GPE_EV_BEARERS };
+
+	ev.bearers.count = count;
+	ev.bearers.wall_ns = net->now + net->node[i].host.engine->wall_off;
+	u_event(net, i, &ev);
+	assert_int_equal(ev.bearers.ret, 0);
+}
+
+void u_configure(struct u_net *net, u32 i)
 {
 	struct gpe_event ev = { .type = GPE_EV_BEARERS };
 	u32 k;
 
-	u_start_alone(net, i);
 	ev.bearers.count = 1;
 	ev.bearers.wall_ns = net->now + U_WALL - net->node[i].wall_behind;
 	u_event(net, i, &ev);
@@ -526,6 +535,12 @@ void u_start(struct u_net *net, u32 i)
 		ev.peer.mtu = net->node[i].mtu;
 		u_event(net, i, &ev);
 	}
+}
+
+void u_start(struct u_net *net, u32 i)
+{
+	u_start_alone(net, i);
+	u_configure(net, i);
 }
 
 void u_add_second_network(struct u_net *net)

@@ -208,6 +208,10 @@ struct u_net *u_cluster(u32 n);
 void u_start(struct u_net *net, u32 i);
 /* Start a node without bearer or peers, as a singleton cluster. */
 void u_start_alone(struct u_net *net, u32 i);
+/* Give such a node a bearer, and all other nodes as peers. */
+void u_configure(struct u_net *net, u32 i);
+/* Set the number of a node's bearers. */
+void u_bearers(struct u_net *net, u32 i, u32 count);
 /* Make a node without bearer or peers standalone again. */
 void u_standalone(struct u_net *net, u32 i);
 /* In a list of votes: the node is no host of the record. */
