@@ -57,6 +57,8 @@ KERNEL_DEPENDENT = (
 )
 # The module for this kernel is built as it is shipped; see NODEBUG_KERNELS in vm/build.mk.
 SHIPPED = '6.1'
+# MAIN again, with the module as it is shipped.
+BENCH = '6.12-production'
 REALTIME_KERNELS = ('6.1-rt', 'newest-rt')
 # The module is only built for these.
 CONFIGURATIONS = ('6.1-i386', '6.1-noipv6')
@@ -660,9 +662,9 @@ def driver_tests():
               {**COUNTED, 'VMFILES': 'build/next-store/gsock-next selftests/vm/upgrade_store.sh'},
               needs='build/next-store/gsock-next'),
         driver('bench', 'make -s bench PARTS=socket SECONDS_EACH=0.02 NODES=4',
-               Path('selftests/bench/fan/measure.sh').read_text(), COUNTED, (MAIN,),
+               Path('selftests/bench/fan/measure.sh').read_text(), COUNTED, (BENCH,),
                limit=3000),
-        driver('bench-receive', 'make -s bench PARTS=receive', 'receive.sh', COUNTED, (MAIN,)),
+        driver('bench-receive', 'make -s bench PARTS=receive', 'receive.sh', COUNTED, (BENCH,)),
         driver(f'{MAIN}/clone', 'selftests/vm/clone.py', 'clone_guest.sh', COUNTED, (MAIN,)),
         driver('kit/power', 'selftests/vm/power.sh', 'power_guest.sh', COUNTED, (MAIN,),
                limit=3700),

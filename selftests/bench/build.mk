@@ -108,7 +108,7 @@ bench-kit: $(B)/bench/bench_kit | $(B)/deps-bench.stamp
 bench-socket bench-compare bench-store: VMSMP := 1
 bench-socket bench-compare: VMTIMEOUT := 3000
 bench-socket bench-compare: VMICOUNT := 0
-bench-socket bench-compare: VMKERNEL := 6.12
+bench-socket bench-compare bench-store: VMKERNEL = $(BENCH_KERNEL)
 
 fan_files := $(addprefix selftests/bench/fan/,measure.sh corosync.sh) \
 	$(addprefix $(B)/bench/,bench_fan bench_sniff) $(corosync_files)
@@ -132,8 +132,8 @@ $(B)/bench/base/%/gsock.ko: | $(B)/kernels/6.12/release
 	@rm -rf $(@D) && mkdir -p $(@D)/tree/build
 	@git archive $* | tar -x -C $(@D)/tree
 	@ln -s $(abspath $(B))/kernels $(@D)/tree/build/
-	+@$(MAKE) -s -C $(@D)/tree build/6.12/gsock.ko build/guest/gsockctl >$(@D)/log 2>&1 || \
-		{ cat $(@D)/log; exit 1; }
+	+@$(MAKE) -s -C $(@D)/tree NODEBUG_KERNELS=6.12 build/6.12/gsock.ko build/guest/gsockctl \
+		>$(@D)/log 2>&1 || { cat $(@D)/log; exit 1; }
 	@cp $(addprefix $(@D)/tree/build/,guest/gsockctl 6.12/gsock.ko) $(@D)
 	@rm -r $(@D)/tree
 
@@ -158,7 +158,7 @@ receive_programs := guest/gsockctl bin/bench_throughput bin/gso_forger bin/paced
 $(receive_probe): $(wildcard selftests/bench/probe/*) $(B)/kernels/6.12/release
 	+@$(call helper_module,6.12)
 bench-receive: $(receive_probe)
-	+@$(MAKE) -s vm VMNAME=bench-receive VMKERNEL=6.12 VMICOUNT=0 VMSMP=5 VMTIMEOUT=2400 \
+	+@$(MAKE) -s vm VMNAME=bench-receive VMKERNEL=$(BENCH_KERNEL) VMICOUNT=0 VMSMP=5 VMTIMEOUT=2400 \
 		VMCPU=Haswell-noTSX,-erms,check=off VMFILES='selftests/bench/receive.sh $<' \
 		VMPROGRAMS='$(notdir $(receive_programs))' VMTESTS='$(receive_programs:%=$(B)/%)' \
 		RUN='POLL_MS=500 bash /root/receive.sh'
@@ -169,7 +169,8 @@ bench-store: VMICOUNT := 1
 bench-store: VMTIMEOUT := 7200
 bench-store: $(B)/bench/bench_store $(call with_etcd,$(etcd_bin)/etcd) \
 		$(call with_gateway,$(B)/bin/gsock-etcd)
-	+@$(MAKE) -s vm VMNAME=bench-store VMMEM=$(store_memory) VMMODULES=null_blk \
+	+@$(MAKE) -s vm VMNAME=bench-store VMKERNEL=$(VMKERNEL) \
+		VMMEM=$(store_memory) VMMODULES=null_blk \
 		VMPROGRAMS='gsockctl gsock bench_latency slow_sync $(call with_gateway,gsock-etcd)' \
 		VMTESTS='$(B)/guest/gsockctl $(B)/guest/gsock $(B)/bin/bench_latency $(B)/bin/slow_sync' \
 		VMFILES='$(wildcard selftests/bench/store/*.sh) $< $(etcd_files) /sbin/mke2fs' \

@@ -12,11 +12,15 @@ GENERIC_KERNEL := 6.12-generic
 NEWEST_KERNELS := newest newest-rt arm64
 # Built from source; see ../debug/kernel.sh.
 DEBUG_KERNELS := kasan kcsan
+# For the benchmarks: another name of 6.12, under which the module is built as it is shipped.
+BENCH_KERNEL := 6.12-production
 VMKERNEL ?= 6.12
 
 # Kernels are unpacked below $(B), once, and are not installed.
 $(patsubst %,$(B)/kernels/%/release,$(KERNELS) $(BUILD_KERNELS) $(GENERIC_KERNEL)): | $(guest_deps)
 	@selftests/vm/kernel.sh $(notdir $(@D)) $(@D)
+$(B)/kernels/$(BENCH_KERNEL)/release: | $(B)/kernels/6.12/release
+	@ln -sfn 6.12 $(@D)
 # If the download fails, the file `unavailable` beside the target has the reason.
 $(NEWEST_KERNELS:%=$(B)/kernels/%/release): | $(guest_deps)
 	@selftests/vm/newest.sh fetch $(notdir $(@D)) $(@D)
@@ -58,12 +62,13 @@ cflags-6.1-noipv6 := -include $(CURDIR)/selftests/vm/noipv6.h
 # Without tail calls, a stack trace shows the function that allocates.
 cflags-kasan := -fno-optimize-sibling-calls
 # These are built like the shipped module, without captures and test hooks.
-NODEBUG_KERNELS := 6.1 6.1-rt 6.1-noipv6
-# Four kernels use precompiled headers; the others use Kbuild as it is shipped.
-$(foreach k,$(KERNELS) $(BUILD_KERNELS) $(GENERIC_KERNEL) $(NEWEST_KERNELS) $(DEBUG_KERNELS), \
+NODEBUG_KERNELS := 6.1 6.1-rt 6.1-noipv6 $(BENCH_KERNEL)
+# These use precompiled headers; the others use Kbuild as it is shipped.
+PCH_KERNELS := $(KERNELS) $(GENERIC_KERNEL) $(BENCH_KERNEL) newest
+$(foreach k,$(sort $(PCH_KERNELS) $(BUILD_KERNELS) $(NEWEST_KERNELS) $(DEBUG_KERNELS)), \
 	$(eval $(call module_rule,$(k),W=1 GSOCK_CFLAGS='$(strip $(werror) $(KDEBUG) $(cflags-$(k)))' \
 		CONFIG_GSOCK_DEBUG=$(if $(filter $(NODEBUG_KERNELS),$(k)),n,y), \
-		$(if $(filter $(KERNELS) $(GENERIC_KERNEL) newest,$(k)),selftests/vm/pch.mk))))
+		$(if $(filter $(PCH_KERNELS),$(k)),selftests/vm/pch.mk))))
 
 sparse: $(KERNELS:%=$(B)/%/gsock.ko)
 	@for k in $(KERNELS); do \
