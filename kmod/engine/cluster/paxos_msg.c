@@ -48,9 +48,14 @@ static bool gpe_reasm_wanted(struct gpe_node *node, u16 path, u8 kind,
 	switch (kind) {
 	case GPE_BK_PROMISE:
 		voter = gpe_proposer_find_voter(node, path);
-		return voter && !voter->promised &&
-		       gpe_proposer_runs(node, closing, ballot) ==
-			       GPE_PH_PREPARE;
+		if (!voter || voter->promised)
+			return false;
+
+		/* A proposal that could not be built leaves newcomers among the voters. */
+		if (closing && !voter->incumbent)
+			return false;
+		return gpe_proposer_runs(node, closing, ballot) ==
+		       GPE_PH_PREPARE;
 	case GPE_BK_VALUE:
 		return gpe_acceptor_can_use(node, closing, ballot);
 	case GPE_BK_DECISION:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0
 /* Paxos proposer: crashes and packet loss at every point of a ballot. */
-#include "lib/cluster.h"
+#include "lib/packets.h"
 
 static struct u_sock *s[U_NODES];
 static u32 victim;	/* index of the node that dies, U32_MAX: none yet */
@@ -183,6 +183,59 @@ static void gpe_flush_expired__newcomer_dies(void **state)
 	u_free(net);
 }
 
+static const struct gpe_node *leader;
+
+/* Return true once the leader has added a newcomer to the proposal that it builds. */
+static bool builds_admission(void)
+{
+	const struct gpe_proposer *proposer = &leader->cluster->proposer;
+
+	return proposer->phase == GPE_PH_PREPARE &&
+	       proposer->n > leader->ctx.ep.n;
+}
+
+/* A newcomer has no rank, so its promise would count as that of the coordinator. */
+static void gpe_reasm_wanted__no_promise_of_a_newcomer(void **state)
+{
+	struct u_net *net = u_new(4);
+	const struct gpe_proposer *proposer;
+	struct gpe_pkt_ballot v = { .kind = GPE_BK_PROMISE };
+	u8 promise[GPE_LEN(promise)] = {};
+	struct w_pkt w;
+	u32 i, senior;
+
+	(void)state;
+	u_supply(net, NULL);
+	for (i = 0; i < 3; i++)
+		u_start(net, i);
+	u_wait(net, u_one_view(net, 7), 5000);
+	senior = u_at_rank(net, 0);
+	leader = net->node[senior].host.engine;
+	proposer = &leader->cluster->proposer;
+
+	/* Without memory for its value, the ballot stays in its first phase. */
+	u_start(net, 3);
+	gpe_shim_fail = builds_admission;
+	u_wait(net, builds_admission(), 5000);
+
+	v.closing = proposer->closing;
+	v.ballot = proposer->ballot;
+	v.part = promise;
+	v.len = sizeof(promise);
+	v.total = sizeof(promise);
+	w_node = net->node[3].host.engine;
+	w_open(&w, GPE_PK_PROMISE, 0);
+	w_close(&w, gpe_control_ballot(w.p + GPE_WIRE_HDR, &v), 0);
+
+	gpe_shim_fail = NULL;
+	u_inject(net, senior, 3, w.p, w.len);
+	assert_true(builds_admission());
+	assert_false(proposer->voter[3].promised);
+
+	u_wait(net, u_one_view(net, 15), 5000);
+	u_free(net);
+}
+
 /* Dueling proposers: the highest ballot wins, and no node is left wedged. */
 static void gpe_proposer_rx_nack__dueling_proposers(void **state)
 {
@@ -248,6 +301,7 @@ int main(void)
 			gpe_proposer_retransmit__each_packet_lost_at_the_start),
 		cmocka_unit_test(gpe_proposer_rx_nack__dueling_proposers),
 		cmocka_unit_test(gpe_flush_expired__newcomer_dies),
+		cmocka_unit_test(gpe_reasm_wanted__no_promise_of_a_newcomer),
 		cmocka_unit_test(gpe_flush_expired__one_cannot_repair),
 	};
 
