@@ -97,6 +97,12 @@ static struct gpe_blob *gpe_promise_build(struct gpe_node *node,
 	struct gpe_cut *cut = NULL;
 	struct gpe_blob *blob;
 
+	GPE_ASSERT(gpe_ballot_cmp(&acc->accepted, &acc->promised) <= 0);
+	if (acc->accepted.id)
+		GPE_ASSERT(acc->value);
+	if (acc->value)
+		GPE_ASSERT(acc->accepted.id);
+
 	pr.epoch = max(node->ctx.ep.epoch, node->formation_floor);
 	pr.max_epoch = node->max_epoch;
 	/* If this node has restarted, its clock stands for what it has forgotten. */
@@ -143,6 +149,12 @@ bool gpe_acceptor_promise(struct gpe_node *node, u64 closing,
 	struct gpe_acceptor *acc = gpe_acceptor(node, closing);
 	int cmp = gpe_ballot_cmp(ballot, &acc->promised);
 	struct gpe_blob *report;
+
+	/* gpe_formation_complete() relies on founders that have no lease. */
+	if (!closing)
+		GPE_ASSERT(!gpe_has_lease(&node->ctx));
+	else
+		GPE_ASSERT(closing == node->ctx.ep.epoch);
 
 	if (cmp < 0 || (closing && node->ctx.opening.active))
 		return false;
@@ -299,6 +311,8 @@ static bool gpe_proposal_enter(struct gpe_node *node,
 		return prop->newcomer;
 	}
 
+	GPE_ASSERT(val->closing == node->ctx.ep.epoch);
+	GPE_ASSERT(node->ctx.state != GPE_ST_NORMAL);
 	if (!gpe_value_matches_epoch(node, val))
 		return false;
 
@@ -352,6 +366,7 @@ bool gpe_acceptor_rx_proposal(struct gpe_node *node, u16 path, u64 closing,
 	    !gpe_acceptor_promise(node, closing, ballot))
 		return false;
 
+	GPE_ASSERT(!cl->val.record);
 	if (gpe_value_get(blob->data, blob->len, &cl->val))
 		return false;
 
@@ -388,6 +403,11 @@ void gpe_acceptor_check_ready(struct gpe_node *node)
 {
 	struct gpe_proposal *prop = &node->cluster->prop;
 
+	if (prop->newcomer)
+		GPE_ASSERT(node->ctx.state == GPE_ST_JOINING);
+	if (prop->cut_set)
+		GPE_ASSERT(prop->closing == node->ctx.ep.epoch);
+
 	if (!prop->blob || !prop->included || prop->ready)
 		return;
 
@@ -419,6 +439,7 @@ u64 gpe_acceptor_progress(const struct gpe_node *node)
 	u32 i;
 
 	if (prop->newcomer) {
+		GPE_ASSERT(prop->path < node->paths_end);
 		rx = &node->cluster->peer[prop->path].reasm;
 		return rx->base + hweight64((u64)rx->received);
 	}
@@ -504,6 +525,14 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 	else if (!gpe_formation_promised(acc, ballot))
 		return false;
 
+	/* The grants and the epoch limit were checked for the current proposal. */
+	GPE_ASSERT(cl->prop.closing == closing);
+	GPE_ASSERT(!gpe_ballot_cmp(&cl->prop.ballot, ballot));
+
+	GPE_ASSERT(!gpe_ballot_cmp(ballot, &acc->promised));
+	GPE_ASSERT(gpe_ballot_cmp(ballot, &acc->accepted) >= 0);
+	GPE_ASSERT(node->ctx.state != GPE_ST_NORMAL);
+
 	gpe_lease_voted(node);
 	acc->closing = closing;
 	acc->promised = *ballot;
@@ -514,6 +543,7 @@ bool gpe_acceptor_accept(struct gpe_node *node, u64 closing,
 
 	/* By voting for a formation, a node leaves its old lineage for good. */
 	if (!closing && node->ctx.ep.epoch && !node->left_cluster) {
+		GPE_ASSERT(node->ctx.state == GPE_ST_SUSPENDED);
 		node->left_cluster = true;
 		gpe_acceptor_clear(&cl->acc[GPE_ACC_EPOCH]);
 		/*

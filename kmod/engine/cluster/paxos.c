@@ -75,6 +75,9 @@ struct gpe_blob *gpe_blob_get(struct gpe_blob *blob)
 
 void gpe_blob_put(struct gpe_blob *blob)
 {
+	if (blob)
+		GPE_ASSERT(blob->refs);
+
 	if (blob && !--blob->refs)
 		gpe_free(blob);
 }
@@ -136,6 +139,8 @@ void gpe_decision_store(struct gpe_node *node, u64 closing, u64 epoch,
 	struct gpe_cluster *cl = node->cluster;
 	/* Keep one decision per instance; all new clusters use instance 0. */
 	struct gpe_decision *dec = gpe_decision(node, closing);
+
+	GPE_ASSERT(epoch > closing);
 
 	if (!dec)
 		dec = &cl->decision[cl->next_decision++ % GPE_DECISIONS];

@@ -106,6 +106,7 @@ static inline void gpe_paxos_queue(struct gpe_node *node, u16 path, u32 what)
 	if (path >= GPE_PATHS_MAX)
 		return;
 
+	GPE_ASSERT(path < node->paths_end);
 	node->cluster->peer[path].due |= what;
 	__set_bit(path, node->cluster->due.map);
 	node->cluster->any_due = true;
@@ -120,6 +121,8 @@ static inline void gpe_paxos_retransmit(struct gpe_node *node, u16 path,
 	if (path >= GPE_PATHS_MAX)
 		return;
 
+	GPE_ASSERT(path < node->paths_end);
+	GPE_ASSERT(hweight64((u64)what) == 1);
 	sent_ns = node->cluster->peer[path].sent_ns[__ffs64(what)];
 	if (node->ctx.now - sent_ns >= gpe_path_rto(node, path))
 		gpe_paxos_queue(node, path, what);
